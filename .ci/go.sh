@@ -96,7 +96,7 @@ step_race() {
 	missing+=" hydra wandb mlflow tensorboard optuna" # the steps e2e and slow cover these Python tools
 	command -v sshd /usr/sbin/sshd >/dev/null || missing+=" sshd"
 	command -v sbatch >/dev/null || missing+=" slurm"
-	local numeric='^Test(PopulationOfRealTrainings|LostMachineLeavesNoTraceInTheResults|ChainEqualsIndependentTrials|ReadsDoNotGrowWithTheSweep|HostilePrograms)$'
+	local numeric='^Test(PopulationOfRealTrainingRuns|LostMachineLeavesNoTraceInTheResults|ChainEqualsIndependentTrials|ReadsDoNotGrowWithTheSweep|HostilePrograms)$'
 	# Compression has no goroutines, and with the detector, tests that copy programs and unpack datasets would spend most of their time there.
 	local status=0 detect=(gotest -tags "$tags" -race '-gcflags=compress/...=-race=false' -ldflags=-w -count=1 -timeout 30m)
 	export CGO_ENABLED=1

@@ -122,7 +122,7 @@ func (a *invocation) sweepNames(ctx context.Context, cl *home.Client) (names []s
 
 // firstTrials returns the first trials of a sweep, and their column names.
 func (a *invocation) firstTrials(ctx context.Context, cl *home.Client, sweep string) (fields results.Fields, rows []results.Row) {
-	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Sort: "index", Limit: 200}, "", "")
+	_, found, err := a.query.Query(ctx, cl, sweep, results.Question{Sort: "index", Limit: 200}, "", "")
 	if err != nil {
 		return fields, nil
 	}
@@ -149,7 +149,7 @@ func (a *invocation) completeColumnName(cmd *cobra.Command, args []string, typed
 
 // completeNameInExpression completes the last name in an expression.
 func (a *invocation) completeNameInExpression(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	return a.completeLastName((*results.Fields).Spelled, cmd, args, typed)
+	return a.completeLastName((*results.Fields).ExpressionNames, cmd, args, typed)
 }
 
 func (a *invocation) completeLastName(names func(*results.Fields) []string, cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {

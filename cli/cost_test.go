@@ -53,7 +53,7 @@ func TestQueriesFetchStatusAndCatalogOnce(t *testing.T) {
 	go func() { ended <- c.Run(t.Context()) }()
 	t.Cleanup(func() { <-ended })
 	<-c.Ready()
-	sweep := sweeps.Imported{
+	sweep := sweeps.ImportedSweep{
 		ID: "s", File: "runs.csv", Source: []byte("name: s\ntrainer: imported\nmethod: grid\nmetric: {name: loss}\nparameters: {lr: {values: [0, 1]}}\n"),
 	}
 	for i := range int64(2) {

@@ -76,9 +76,9 @@ type sweepFilter func(sw *sweeps.Sweep, user string) bool
 // findLatestSweep returns the name of the latest matching sweep, and prints it with its origin, which is a directory or a file. After a login,
 // the sweep may be at that coordinator. From then on, the command asks only the place that has the sweep.
 func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches sweepFilter) (string, error) {
-	first, overSSH := a.Config.Route, a.Config.SSHLogin() != "" && a.Config.Coordinator == ""
+	first, overSSH := a.Config.Route, a.Config.SSHLoginAddress() != "" && a.Config.Coordinator == ""
 	if overSSH && home.Exists(a.Config.Home) {
-		first = first.Only(false)
+		first = first.SingleTarget(false)
 	}
 	cl, err := first.Connect(ctx, home.ToReadHome)
 	if err != nil {
@@ -90,7 +90,7 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 		return "", err
 	}
 	last := latestMatchingSweep(all, matches, "")
-	login := a.Config.Login()
+	login := a.Config.LoginAddress()
 	place := ""
 	atLogin := login != "" && cl.Addr == login
 	if !atLogin {
@@ -100,8 +100,8 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 				return "", err
 			}
 		} else if a.Config.Coordinator == "" {
-			if remote, err = a.Config.AtLogin(ctx, home.ShortWait); err != nil {
-				a.Warn("%s", console.OneLine(err))
+			if remote, err = a.Config.ConnectToLogin(ctx, home.ShortWait); err != nil {
+				a.Warn("%s", console.ErrorLine(err))
 			}
 		}
 		if remote != nil {
@@ -123,13 +123,13 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 		}
 	}
 	if last != nil {
-		a.Config.Route = a.Config.Only(atLogin)
+		a.Config.Route = a.Config.SingleTarget(atLogin)
 		switch { // the other place may have a sweep of this name, too
 		case overSSH && atLogin: // commands prefer that coordinator anyway
 		case place != "" && atLogin:
-			a.ConnFlags = " --coordinator " + command.Quoted(login)
+			a.ConnFlags = " --coordinator " + command.ShellQuote(login)
 		case place != "":
-			a.ConnFlags = " --home " + command.Quoted(a.Config.Home)
+			a.ConnFlags = " --home " + command.ShellQuote(a.Config.Home)
 		}
 		a.Note("%s, the latest sweep of %s%s:", last.Name, origin, place)
 		return last.Name, nil

@@ -23,7 +23,7 @@ type errorEvent struct {
 // reportError prints an error on standard error and, with --json, also on standard output.
 func (a *invocation) reportError(err error, code int) {
 	text, message := a.formatError(err)
-	console.Say(a.Stderr, "%s", text)
+	console.PrintWrapped(a.Stderr, "%s", text)
 	if a.JSON {
 		event := errorEvent{Event: "error", Message: message, ExitCode: code}
 		event.Kind, event.Parameters = errorKind(err)
@@ -61,7 +61,7 @@ func fileErrors(err error) spec.FileErrors {
 func (a *invocation) formatError(err error) (text string, message app.Message) {
 	all := fileErrors(err)
 	if len(all) == 0 {
-		text = a.WithConnFlags(strings.ReplaceAll(tabular.Clean(console.OneLine(err)), "; hint: ", "\nhint: "))
+		text = a.WithConnFlags(strings.ReplaceAll(tabular.Clean(console.ErrorLine(err)), "; hint: ", "\nhint: "))
 		return "error: " + text, app.ParseMessage(text)
 	}
 	var lines, problems, hints []string
@@ -74,7 +74,7 @@ func (a *invocation) formatError(err error) (text string, message app.Message) {
 		} else {
 			lines = append(lines, position+": error: "+m.Message)
 			if m.Hint != "" || i+1 == len(all) || e.Line != all[i+1].Line || e.Column != all[i+1].Column {
-				lines = append(lines, a.QuoteLine(e.Line, e.Column)...)
+				lines = append(lines, a.SourceExcerpt(e.Line, e.Column)...)
 			}
 		}
 		if m.Hint != "" {

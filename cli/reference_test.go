@@ -584,7 +584,7 @@ func (p *page) warnings() {
 				remedies = append(remedies, name)
 			}
 		}
-		table += fmt.Sprintf("\n| `%s` | %s | %s | %s |", kind, kind.Level(), strings.Join(remedies, ", "), kind.Info().Meaning)
+		table += fmt.Sprintf("\n| `%s` | %s | %s | %s |", kind, kind.Level(), strings.Join(remedies, ", "), kind.Info().Description)
 	}
 	p.add(table)
 }

@@ -29,7 +29,7 @@ func (c *Coordinator) Annotate(ctx context.Context, change sweeps.AnnotationChan
 			return err
 		}
 	}
-	entry := &sweeps.AuditEntry{Verb: "tag", Sweep: sw.ID, Of: sw.Name, Detail: change.String()}
+	entry := &sweeps.AuditEntry{Command: "tag", Sweep: sw.ID, Target: sw.Name, Detail: change.String()}
 	return c.sendRequest(ctx, request{audit: entry, annotation: &change}.withUserFrom(ctx))
 }
 

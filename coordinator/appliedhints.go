@@ -26,7 +26,7 @@ func (c *Coordinator) withoutAppliedHints(sw *sweeps.Sweep, stored sweeps.Warnin
 				continue
 			default: // the remedy has not helped, but another may
 				w.Fix = strings.Join(slices.DeleteFunc(strings.Split(w.Fix, "\n"), func(line string) bool {
-					followed, _ := spec.AdviceIn(line).FollowedBy(sw.Source)
+					followed, _ := spec.ParseHintEntries(line).AppliedIn(sw.Source)
 					return followed
 				}), "\n")
 			}
@@ -41,10 +41,10 @@ func versionBeforeFix(sw *sweeps.Sweep, w sweeps.Warning) (before *sweeps.Versio
 	if w.Trial == sweeps.WholeSweep || w.Kind.Info().ClearedBy&sweeps.ByRerun == 0 {
 		return nil, false
 	}
-	advice := spec.AdviceIn(w.Fix)
-	followed, byParameters := advice.FollowedBy(sw.Source)
+	advice := spec.ParseHintEntries(w.Fix)
+	followed, byParameters := advice.AppliedIn(sw.Source)
 	for i := len(sw.Versions) - 1; followed && i >= 0; i-- {
-		if had, _ := advice.FollowedBy(sw.Versions[i].Source); !had {
+		if had, _ := advice.AppliedIn(sw.Versions[i].Source); !had {
 			return &sw.Versions[i], byParameters
 		}
 	}
@@ -60,7 +60,7 @@ func (c *Coordinator) affectedTrialsBeforeEdit(sw *sweeps.Sweep, w sweeps.Warnin
 		if t == nil || t.Index >= edit.Next {
 			return false
 		}
-		if t.State != sweeps.TrialCancelled && !t.Started.IsZero() && (byParameters || t.Started.Before(edit.Until)) {
+		if t.State != sweeps.TrialCancelled && !t.Started.IsZero() && (byParameters || t.Started.Before(edit.EditedAt)) {
 			affected = append(affected, t)
 		}
 		seen++
@@ -88,7 +88,7 @@ func repairHint(sw *sweeps.Sweep, affected []*sweeps.Trial, all, byParameters bo
 	for _, t := range affected[:min(len(affected), maxListed)] {
 		indices = append(indices, fmt.Sprint(t.Index))
 		if t.State.Terminal() {
-			ended = append(ended, sweeps.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index)))
+			ended = append(ended, sweeps.QuoteIfNeeded(fmt.Sprintf("%s/%d", sw.Name, t.Index)))
 		}
 	}
 	which := strings.Join(indices, ", ")
@@ -98,7 +98,7 @@ func repairHint(sw *sweeps.Sweep, affected []*sweeps.Trial, all, byParameters bo
 	text := fmt.Sprintf("the sweep file now has the fix, but %s ran without it (%s)", plural.Count(len(affected), "trial"), which)
 	switch {
 	case byParameters:
-		return fmt.Sprintf("%s; a trial keeps its parameters, so repeat the sweep with `swath run %s --name %s`", text, sweeps.Quoted(sw.File), sweeps.Quoted(sw.Name+"-fixed"))
+		return fmt.Sprintf("%s; a trial keeps its parameters, so repeat the sweep with `swath run %s --name %s`", text, sweeps.QuoteIfNeeded(sw.File), sweeps.QuoteIfNeeded(sw.Name+"-fixed"))
 	case len(ended) > 0:
 		return fmt.Sprintf("%s; repair the results with `swath rerun %s --fresh`", text, strings.Join(ended, " "))
 	}

@@ -16,7 +16,7 @@ func TestArtifactRecordsNeedALiveAttemptAndAValidName(t *testing.T) {
 		synctest.Wait()
 		ref := at("s", 0, 1)
 		for _, a := range []sweeps.Artifact{{Ref: ref}, {Ref: ref, Name: "a", Size: -1}} {
-			if _, err := w.Files.Artifacts.Offer("a", a, files.ArtifactOffer{}); !errors.Is(err, sweeps.ErrInvalid) {
+			if _, err := w.Files.Artifacts.HandleOffer("a", a, files.ArtifactOffer{}); !errors.Is(err, sweeps.ErrInvalid) {
 				w.Errorf("offering %+v: %v", a, err)
 			}
 		}

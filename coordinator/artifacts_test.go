@@ -16,10 +16,10 @@ import (
 func (w *world) leave(ref sweeps.AttemptRef, name string, size int) {
 	w.Helper()
 	a := sweeps.Artifact{Ref: ref, Name: name, Size: int64(size), Worker: "host-a"}
-	if err := w.Files.Artifacts.Keep("a", a, strings.NewReader(strings.Repeat("x", size)), false); err != nil {
+	if err := w.Files.Artifacts.Put("a", a, strings.NewReader(strings.Repeat("x", size)), false); err != nil {
 		w.Errorf("artifact %s of %s: %v", name, ref, err)
 	}
-	w.Files.Artifacts.Trim()
+	w.Files.Artifacts.EnforceQuota()
 }
 
 // wantLeft compares the artifacts of a sweep or a trial, in words.
@@ -132,14 +132,14 @@ func TestLargeArtifactsOfTheBestTrialAreKept(t *testing.T) {
 			ref := at("s", int64(i), 1)
 			w.leave(ref, "plot", 10)
 			a := sweeps.Artifact{Ref: ref, Name: "model", Size: int64(trial.size)}
-			wanted, err := w.Files.Artifacts.Offer("a", a, files.ArtifactOffer{})
+			wanted, err := w.Files.Artifacts.HandleOffer("a", a, files.ArtifactOffer{})
 			if err != nil || wanted != (trial.size <= 1000) {
 				t.Fatalf("the offer of trial %d: wanted is %v, %v", i, wanted, err)
 			}
 			if wanted {
-				must(t, w.Files.Artifacts.Keep("a", a, strings.NewReader(strings.Repeat("x", trial.size)), true))
+				must(t, w.Files.Artifacts.Put("a", a, strings.NewReader(strings.Repeat("x", trial.size)), true))
 			}
-			w.Files.Artifacts.Trim()
+			w.Files.Artifacts.EnforceQuota()
 			m.run(ref, sweeps.ClassOK, trial.loss)
 		}
 		w.wantLeft("s", "", "0 model 600 elsewhere, 0 plot 10, 1 model 600, 1 plot 10, 2 model 600 elsewhere, 2 plot 10, 3 model 1001 elsewhere, 3 plot 10")

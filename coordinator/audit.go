@@ -18,8 +18,8 @@ import (
 
 type userKey struct{}
 
-// As returns a context for calls by a user. The audit log records their actions under this name.
-func As(ctx context.Context, name string) context.Context {
+// WithUser returns a context for calls by a user. The audit log records their actions under this name.
+func WithUser(ctx context.Context, name string) context.Context {
 	return context.WithValue(ctx, userKey{}, name)
 }
 
@@ -30,9 +30,11 @@ func userOf(ctx context.Context) string {
 
 type onlyOwnKey struct{}
 
-// OnlyOwn returns a context for calls that change only the user's own sweeps. For the sweep of another user they return
+// WithOnlyOwnSweeps returns a context for calls that change only the user's own sweeps. For the sweep of another user they return
 // ErrNotOwner, and change nothing.
-func OnlyOwn(ctx context.Context) context.Context { return context.WithValue(ctx, onlyOwnKey{}, true) }
+func WithOnlyOwnSweeps(ctx context.Context) context.Context {
+	return context.WithValue(ctx, onlyOwnKey{}, true)
+}
 
 // withUserFrom returns the request with the user of the context.
 func (r request) withUserFrom(ctx context.Context) request {
@@ -58,9 +60,9 @@ func (r request) checkOwner(sweep, owner string) error {
 	return nil
 }
 
-// Note adds an audit log entry for an action that does not involve the dispatcher.
-func (c *Coordinator) Note(ctx context.Context, action, subject, detail string) error {
-	return c.sendRequest(ctx, request{audit: &sweeps.AuditEntry{Verb: action, Of: subject, Detail: detail}}.withUserFrom(ctx))
+// RecordAuditEntry adds an audit log entry for an action that does not involve the dispatcher.
+func (c *Coordinator) RecordAuditEntry(ctx context.Context, action, subject, detail string) error {
+	return c.sendRequest(ctx, request{audit: &sweeps.AuditEntry{Command: action, Target: subject, Detail: detail}}.withUserFrom(ctx))
 }
 
 // AuditLog returns the audit log of a sweep, or the whole log if nameOrID is empty, newest first. It returns at most limit
@@ -77,7 +79,7 @@ func (c *Coordinator) AuditLog(nameOrID string, limit int) ([]sweeps.AuditEntry,
 		if sw != nil {
 			return a.Sweep == sw.ID
 		}
-		return a.Sweep != "" && (a.Of == nameOrID || string(a.Sweep) == nameOrID)
+		return a.Sweep != "" && (a.Target == nameOrID || string(a.Sweep) == nameOrID)
 	}, limit)
 	if len(list) > 0 {
 		err = nil
@@ -102,8 +104,8 @@ func (c *Coordinator) auditEntry(state *dispatch.State, r request) *sweeps.Audit
 		return nil
 	}
 	a.By, a.At = r.user, c.cfg.Now()
-	if a.Of == "" {
-		a.Of = c.reuseKeys[a.Sweep].name
+	if a.Target == "" {
+		a.Target = c.reuseKeys[a.Sweep].name
 	}
 	if len(a.Detail) > maxAuditDetail {
 		cut := maxAuditDetail
@@ -121,52 +123,52 @@ func (c *Coordinator) auditEntryOf(state *dispatch.State, ev dispatch.Event) *sw
 		if _, repeated := c.reuseKeys[e.Sweep.ID]; repeated {
 			return nil
 		}
-		return &sweeps.AuditEntry{Verb: "submit", Sweep: e.Sweep.ID, Of: e.Sweep.Name}
+		return &sweeps.AuditEntry{Command: "submit", Sweep: e.Sweep.ID, Target: e.Sweep.Name}
 	case dispatch.Import:
-		return &sweeps.AuditEntry{Verb: "import", Sweep: e.Sweep.ID, Of: e.Sweep.Name}
+		return &sweeps.AuditEntry{Command: "import", Sweep: e.Sweep.ID, Target: e.Sweep.Name}
 	case dispatch.Cancel:
-		return &sweeps.AuditEntry{Verb: "cancel", Sweep: e.Sweep}
+		return &sweeps.AuditEntry{Command: "cancel", Sweep: e.Sweep}
 	case dispatch.Pause:
-		return &sweeps.AuditEntry{Verb: "pause", Sweep: e.Sweep}
+		return &sweeps.AuditEntry{Command: "pause", Sweep: e.Sweep}
 	case dispatch.Resume:
-		return &sweeps.AuditEntry{Verb: "resume", Sweep: e.Sweep}
+		return &sweeps.AuditEntry{Command: "resume", Sweep: e.Sweep}
 	case dispatch.Remove:
-		return &sweeps.AuditEntry{Verb: "rm", Sweep: e.Sweep}
+		return &sweeps.AuditEntry{Command: "rm", Sweep: e.Sweep}
 	case dispatch.StopTrials:
-		return &sweeps.AuditEntry{Verb: "stop", Sweep: e.Sweep, Detail: "trials " + strings.Trim(fmt.Sprint(e.Indices), "[]")}
+		return &sweeps.AuditEntry{Command: "stop", Sweep: e.Sweep, Detail: "trials " + strings.Trim(fmt.Sprint(e.Indices), "[]")}
 	case dispatch.Discard:
-		a := &sweeps.AuditEntry{Verb: "discard", Sweep: e.Sweep.ID, Detail: "trials"}
+		a := &sweeps.AuditEntry{Command: "discard", Sweep: e.Sweep.ID, Detail: "trials"}
 		if e.Undo {
-			a.Verb = "discard --undo"
+			a.Command = "discard --undo"
 		}
-		for _, m := range e.Of {
+		for _, m := range e.Updates {
 			a.Detail += fmt.Sprintf(" %d", m.Ref.Index) // prunerHistory reads these
 		}
 		return a
 	case dispatch.Rerun:
-		if n := len(e.Further); n > 0 {
-			return &sweeps.AuditEntry{Verb: "extend", Sweep: e.Submit.Sweep.ID, Detail: plural.Count(n, "new trial")}
+		if n := len(e.NewTrials); n > 0 {
+			return &sweeps.AuditEntry{Command: "extend", Sweep: e.Submit.Sweep.ID, Detail: plural.Count(n, "new trial")}
 		}
 		detail := plural.Count(len(e.Trials), "trial")
-		return &sweeps.AuditEntry{Verb: "rerun", Sweep: e.Submit.Sweep.ID, Detail: detail}
+		return &sweeps.AuditEntry{Command: "rerun", Sweep: e.Submit.Sweep.ID, Detail: detail}
 	case dispatch.Remeasure:
-		return &sweeps.AuditEntry{Verb: "reread", Sweep: e.Sweep.ID}
+		return &sweeps.AuditEntry{Command: "reread", Sweep: e.Sweep.ID}
 	case dispatch.Relabel:
 		detail := "name: " + e.Name
 		if e.By != "" {
 			detail = "by: " + e.By
 		}
-		return &sweeps.AuditEntry{Verb: "edit", Sweep: e.Sweep.ID, Detail: detail}
+		return &sweeps.AuditEntry{Command: "edit", Sweep: e.Sweep.ID, Detail: detail}
 	case dispatch.Edit:
-		return &sweeps.AuditEntry{Verb: "edit", Sweep: e.Sweep.ID, Detail: describeEdit(e.Sweep.Source, e.Source)}
+		return &sweeps.AuditEntry{Command: "edit", Sweep: e.Sweep.ID, Detail: describeEdit(e.Sweep.Source, e.Source)}
 	case dispatch.Admit:
-		a := &sweeps.AuditEntry{Verb: "drain", Of: string(e.Worker)}
+		a := &sweeps.AuditEntry{Command: "drain", Target: string(e.Worker)}
 		if e.Admit {
-			a.Verb = "drain --undo"
+			a.Command = "drain --undo"
 		}
 		list := state.Workers()
 		if i := slices.IndexFunc(list, func(w sweeps.WorkerStatus) bool { return w.ID == e.Worker }); i >= 0 {
-			a.Of = list[i].Name
+			a.Target = list[i].Name
 		}
 		return a
 	}
@@ -178,12 +180,12 @@ func describeEdit(before, after []byte) string {
 	var parts []string
 	for _, d := range spec.Differences(before, after) {
 		switch {
-		case d.Before == "":
-			parts = append(parts, fmt.Sprintf("%s: %s", d.Key, d.After))
-		case d.After == "":
+		case d.OldValue == "":
+			parts = append(parts, fmt.Sprintf("%s: %s", d.Key, d.NewValue))
+		case d.NewValue == "":
 			parts = append(parts, "without "+d.Key)
 		default:
-			parts = append(parts, fmt.Sprintf("%s: %s (was %s)", d.Key, d.After, d.Before))
+			parts = append(parts, fmt.Sprintf("%s: %s (was %s)", d.Key, d.NewValue, d.OldValue))
 		}
 	}
 	return strings.Join(parts, "; ")

@@ -47,8 +47,8 @@ func (b *backupTracker) record(failed string, now time.Time) (before, after int)
 	return before, s.failures
 }
 
-// BackedUp records how a regular backup into a directory went. It returns how many failed in a row, with this one or before it.
-func (c *Coordinator) BackedUp(ctx context.Context, dir string, err error) (failures int) {
+// RecordBackupResult records how a regular backup into a directory went. It returns how many failed in a row, with this one or before it.
+func (c *Coordinator) RecordBackupResult(ctx context.Context, dir string, err error) (failures int) {
 	failed := ""
 	if err != nil {
 		failed = strings.TrimPrefix(err.Error(), sweeps.ErrStorage.Error()+": ")
@@ -62,7 +62,7 @@ func (c *Coordinator) BackedUp(ctx context.Context, dir string, err error) (fail
 		detail = "works again"
 	}
 	if detail != "" {
-		if err := c.Note(ctx, "backup", dir, detail); err != nil {
+		if err := c.RecordAuditEntry(ctx, "backup", dir, detail); err != nil {
 			c.cfg.Log.Warn("cannot record how the backups go", "err", err)
 		}
 	}
@@ -75,8 +75,8 @@ func (c *Coordinator) LastBackup() (at time.Time, failing bool) {
 	return b.lastSuccess, b.failures > 0
 }
 
-// Notes lists what the coordinator's operator should fix.
-func (c *Coordinator) Notes() (notes []string) {
+// OperatorWarnings lists what the coordinator's operator should fix.
+func (c *Coordinator) OperatorWarnings() (notes []string) {
 	b := c.backups.get()
 	if b.failures > 0 {
 		notes = append(notes, fmt.Sprintf("the coordinator has written no backup since %s: %s", b.failingSince.Local().Format(time.DateTime), b.lastError))

@@ -36,12 +36,12 @@ func (c *Coordinator) findBestTrial(sw *sweeps.Sweep, selector string) (*sweeps.
 	}
 	objective := l.spec.Objective.Name
 	switch {
-	case l.spec.Front() != nil:
+	case l.spec.ParetoObjectives() != nil:
 		return nil, none("it has several objectives", fmt.Sprintf("choose a trial from `swath results %s --pareto`", sw.Name))
 	case objective == "" && sw.Next == 1 && sw.State.Terminal() && sw.Counts.Finished == 1: // as for a final model
 	case objective == "":
 		return nil, none("it has no objective", "add `metric` to the sweep file, or name a trial by its index")
-	case c.checks.Candidates(sw, l.spec).WithholdWinner():
+	case c.checks.ObjectiveCandidates(sw, l.spec).WithholdWinner():
 		return nil, none(fmt.Sprintf("the metric %q is ambiguous", objective), fmt.Sprintf("`swath status %s` lists the candidates", sw.Name))
 	}
 	best := noBest
@@ -68,7 +68,7 @@ func (c *Coordinator) findBestTrial(sw *sweeps.Sweep, selector string) (*sweeps.
 	}
 	if best == noBest {
 		why := fmt.Sprintf("no trial has a valid value of %q", objective)
-		if len(l.spec.Limits) > 0 {
+		if len(l.spec.MetricConstraints) > 0 {
 			why = fmt.Sprintf("no configuration has a valid value of %q and satisfies the metric constraints", objective)
 		}
 		if scope != "" {
@@ -88,7 +88,7 @@ func (c *Coordinator) findBestTrial(sw *sweeps.Sweep, selector string) (*sweeps.
 
 // selectWinner returns the only winner that a selector names.
 func selectWinner(sw *sweeps.Sweep, ranking analysis.Ranking, selector string) (analysis.Winner, error) {
-	found, winners := ranking.Select(selector), ranking.Winners()
+	found, winners := ranking.SelectWinners(selector), ranking.Winners()
 	if len(found) == 1 {
 		return found[0], nil
 	}
@@ -100,7 +100,7 @@ func selectWinner(sw *sweeps.Sweep, ranking analysis.Ranking, selector string) (
 	}
 	var names []string
 	for _, w := range winners[:min(len(winners), 8)] {
-		names = append(names, command.Quoted(sw.Name+"/"+sweeps.BestTrial+w.Selector()))
+		names = append(names, command.ShellQuote(sw.Name+"/"+sweeps.BestTrial+w.Selector()))
 	}
 	return analysis.Winner{}, fmt.Errorf("%w: sweep %q has %s for %q\nhint: use %s", class, sw.Name, problem, selector, strings.Join(names, " or "))
 }
@@ -118,7 +118,7 @@ func (c *Coordinator) winningTrials(sw *sweeps.Sweep) ([]int64, error) {
 // missingModelWarnings warns about the winners of an ended sweep whose models were deleted. That happens if more configurations could
 // win than are kept, and if an edit or a discarded trial changes the ranking.
 func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Spec, others sweeps.Warnings) (list sweeps.Warnings) {
-	if !st.State.Terminal() || file.DiscardOutput || st.MayBe.WithholdWinner() || !c.savesModels(st.Sweep) {
+	if !st.State.Terminal() || file.DiscardFinalModel || st.MayBe.WithholdWinner() || !c.savesModels(st.Sweep) {
 		return nil
 	}
 	indices, err := c.winningTrials(st.Sweep)
@@ -134,11 +134,11 @@ func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Sp
 	for _, t := range trials {
 		switch {
 		case !c.lacksModel(t, file):
-		case slices.ContainsFunc(files.Evicted, func(e sweeps.Eviction) bool { return e.Index == t.Index }) && others.Has(sweeps.WarnEvicted):
+		case slices.ContainsFunc(files.Evictions, func(e sweeps.Eviction) bool { return e.Index == t.Index }) && others.Has(sweeps.WarnEvicted):
 		default:
 			list.Add(sweeps.Warning{
 				Kind: sweeps.WarnNoModel, Trial: t.Index, Problem: "is the best trial of a winning configuration, but its model has been deleted",
-				Fix: fmt.Sprintf("`swath rerun %s` trains it again", command.Quoted(fmt.Sprintf("%s/%d", st.Name, t.Index))),
+				Fix: fmt.Sprintf("`swath rerun %s` trains it again", command.ShellQuote(fmt.Sprintf("%s/%d", st.Name, t.Index))),
 			})
 		}
 	}
@@ -150,7 +150,7 @@ func (c *Coordinator) lacksModel(t *sweeps.Trial, file *spec.Spec) bool {
 	if gone, err := c.isModelGone(t); err != nil || !gone {
 		return false
 	}
-	if file.Front() != nil { // users name these trials by index, so no other seed stands in
+	if file.ParetoObjectives() != nil { // users name these trials by index, so no other seed stands in
 		return true
 	}
 	other, err := c.bestStoredSeed(t)

@@ -24,12 +24,12 @@ func content(name string, size int) []byte {
 // save uploads a checkpoint, and returns why that did not come to its end.
 func (w *world) save(worker sweeps.WorkerID, ref sweeps.AttemptRef, step int64, data []byte, value float64) error {
 	c := sweeps.Checkpoint{Step: step, Digest: storetest.Digest(data), Size: int64(len(data)), Value: value}
-	u, err := w.Files.Upload(worker, ref, c)
+	u, err := w.Files.BeginUpload(worker, ref, c)
 	if err != nil {
 		return err
 	}
 	defer u.Close()
-	if have := u.Have(); have < c.Size {
+	if have := u.ReceivedBytes(); have < c.Size {
 		if err := u.Write(have, data[have:]); err != nil {
 			return err
 		}
@@ -83,7 +83,7 @@ func TestCheckpointIsHandedToTheNextAttempt(t *testing.T) {
 		m := w.connect("a", 1)
 		w.submit("s", 1, "retries: 1")
 		m.wantSaid("start s/0#1")
-		m.Started(at("s", 0, 1), 0, nil)
+		m.OnStarted(at("s", 0, 1), 0, nil)
 		must(t, w.save("a", at("s", 0, 1), 5, content("five", 100), 1))
 		must(t, w.save("a", at("s", 0, 1), 10, content("ten", 100), 1))
 		must(t, w.save("a", at("s", 0, 1), 10, content("ten", 100), 1)) // repeated
@@ -112,13 +112,13 @@ func TestWhatHasArrivedIsRecordedThoughTheWorkerIsGone(t *testing.T) {
 		m := w.connect("a", 1)
 		w.submit("s", 1, "")
 		synctest.Wait()
-		m.Started(at("s", 0, 1), 0, nil)
+		m.OnStarted(at("s", 0, 1), 0, nil)
 		data := content("x", 100)
 		gone, cancel := context.WithCancel(w.Context())
 		cancel()
 		for step := range int64(20) { // what is ready and done with is chosen between at random
 			data[50] = byte(step)
-			u, err := w.Files.Upload("a", at("s", 0, 1), sweeps.Checkpoint{Step: step, Digest: storetest.Digest(data), Size: 100})
+			u, err := w.Files.BeginUpload("a", at("s", 0, 1), sweeps.Checkpoint{Step: step, Digest: storetest.Digest(data), Size: 100})
 			must(t, err)
 			must(t, u.Write(0, data))
 			must(t, u.Finish(gone))
@@ -132,13 +132,13 @@ func TestUploadGoesOnWhereItStopped(t *testing.T) {
 	bubble(t, func(w *world) {
 		m := w.connect("a", 1)
 		w.submit("s", 1, "")
-		m.Started(at("s", 0, 1), 0, nil)
+		m.OnStarted(at("s", 0, 1), 0, nil)
 		data := content("big", 1000)
 		c := sweeps.Checkpoint{Step: 1, Digest: storetest.Digest(data), Size: 1000}
-		u, err := w.Files.Upload("a", at("s", 0, 1), c)
+		u, err := w.Files.BeginUpload("a", at("s", 0, 1), c)
 		must(t, err)
 		must(t, u.Write(0, data[:400]))
-		if _, err := w.Files.Upload("a", at("s", 0, 1), c); !errors.Is(err, sweeps.ErrUnavailable) {
+		if _, err := w.Files.BeginUpload("a", at("s", 0, 1), c); !errors.Is(err, sweeps.ErrUnavailable) {
 			t.Errorf("a second upload of the same at once: %v", err)
 		}
 		if err := u.Finish(w.Context()); !errors.Is(err, sweeps.ErrInvalid) {
@@ -147,27 +147,27 @@ func TestUploadGoesOnWhereItStopped(t *testing.T) {
 		u.Close()
 		w.wantKept("s", "")
 		w.restart()
-		u, err = w.Files.Upload("a", at("s", 0, 1), c)
+		u, err = w.Files.BeginUpload("a", at("s", 0, 1), c)
 		must(t, err)
-		if u.Have() != 400 {
-			t.Errorf("%d bytes are there, want 400", u.Have())
+		if u.ReceivedBytes() != 400 {
+			t.Errorf("%d bytes are there, want 400", u.ReceivedBytes())
 		}
 		must(t, u.Write(400, data[400:]))
 		must(t, u.Finish(w.Context()))
 		u.Close()
 		w.wantKept("s", "0 at 1")
 		// Of another checkpoint that was begun, nothing stays behind when a newer one comes.
-		u, err = w.Files.Upload("a", at("s", 0, 1), sweeps.Checkpoint{Step: 2, Digest: storetest.Digest(data[1:]), Size: 999})
+		u, err = w.Files.BeginUpload("a", at("s", 0, 1), sweeps.Checkpoint{Step: 2, Digest: storetest.Digest(data[1:]), Size: 999})
 		must(t, err)
 		must(t, u.Write(0, data[1:100]))
 		u.Close()
 		must(t, w.save("a", at("s", 0, 1), 3, content("three", 50), 0))
-		if n, _, _ := w.files.Have(storetest.Digest(data[1:])); n != 0 {
+		if n, _, _ := w.files.Stat(storetest.Digest(data[1:])); n != 0 {
 			t.Errorf("%d bytes of a checkpoint that nobody wants are there", n)
 		}
 		// One that arrives damaged is not recorded.
 		bad := content("bad", 60)
-		u, err = w.Files.Upload("a", at("s", 0, 1), sweeps.Checkpoint{Step: 4, Digest: storetest.Digest(content("good", 60)), Size: 60})
+		u, err = w.Files.BeginUpload("a", at("s", 0, 1), sweeps.Checkpoint{Step: 4, Digest: storetest.Digest(content("good", 60)), Size: 60})
 		must(t, err)
 		must(t, u.Write(0, bad))
 		if err := u.Finish(w.Context()); !errors.Is(err, sweeps.ErrInvalid) {
@@ -184,7 +184,7 @@ func TestLastAndBestAreKept(t *testing.T) {
 		w.submit("s", 3, "checkpoints: {keep_last: 1, keep_best: 2}")
 		for i, values := range [][]float64{{3, 1, 2}, {5, 6, 7}, {4, 0.5, 9}} {
 			ref := at("s", int64(i), 1)
-			m.Started(ref, 0, nil)
+			m.OnStarted(ref, 0, nil)
 			for step, v := range values {
 				must(t, w.save("a", ref, int64(step+1), content(fmt.Sprint(i, step), 10), v))
 			}
@@ -197,7 +197,7 @@ func TestLastAndBestAreKept(t *testing.T) {
 		w.restart()
 		w.wantFiles(6)
 		list, err := w.Checkpoints("", "name-s/2")
-		if err != nil || len(list) != 2 || !slices.IsSortedFunc(list, func(a, b files.ListedCheckpoint) int { return b.Saved.Compare(a.Saved) }) {
+		if err != nil || len(list) != 2 || !slices.IsSortedFunc(list, func(a, b files.ListedCheckpoint) int { return b.SavedAt.Compare(a.SavedAt) }) {
 			t.Errorf("of trial 2: %+v, %v", list, err)
 		}
 	})
@@ -210,7 +210,7 @@ func TestBrokenLimitIsNotKeptAsBest(t *testing.T) {
 		w.submit("s", 2, "checkpoints: {keep_best: 2}\nconstraints: [metrics.loss <= 4]")
 		for i, loss := range []float64{3, 5} {
 			ref := at("s", int64(i), 1)
-			m.Started(ref, 0, nil)
+			m.OnStarted(ref, 0, nil)
 			m.points(ref, 0, loss)
 			synctest.Wait() // until the point is recorded
 			must(t, w.save("a", ref, 1, content(fmt.Sprint(i), 10), loss))
@@ -224,7 +224,7 @@ func TestOrphansAreCollected(t *testing.T) {
 	bubble(t, func(w *world) {
 		m := w.connect("a", 1)
 		w.submit("s", 1, "")
-		m.Started(at("s", 0, 1), 0, nil)
+		m.OnStarted(at("s", 0, 1), 0, nil)
 		must(t, w.save("a", at("s", 0, 1), 1, content("mine", 10), 0))
 		orphan := content("orphan", 10)
 		must(t, w.files.Append(storetest.Digest(orphan), 0, orphan))
@@ -243,7 +243,7 @@ func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 		m := w.connect("a", 3)
 		w.submit("s", 3, "checkpoints: {keep_last: 1}")
 		for i := range int64(3) {
-			m.Started(at("s", i, 1), 0, nil)
+			m.OnStarted(at("s", i, 1), 0, nil)
 		}
 		must(t, w.save("a", at("s", 0, 1), 1, content("zero", 100), 0))
 		must(t, w.save("a", at("s", 1, 1), 1, content("one", 100), 0))
@@ -257,7 +257,7 @@ func TestQuotaEvictsTheLeastValuable(t *testing.T) {
 		w.wantKept("s", "0 at 1, 2 at 2")
 		// A final model that is too large for the quota is refused, with the reason where users look.
 		huge := sweeps.Checkpoint{Step: 3, Digest: storetest.Digest(content("huge", 300)), Size: 300, Final: true}
-		_, err := w.Files.Upload("a", at("s", 2, 1), huge)
+		_, err := w.Files.BeginUpload("a", at("s", 2, 1), huge)
 		if !errors.Is(err, files.ErrRefused) || !strings.Contains(err.Error(), "300 bytes") || !strings.Contains(err.Error(), "checkpoint-quota") {
 			t.Errorf("huge: %v", err)
 		}
@@ -296,9 +296,9 @@ func TestQuotaHoldsForUploadsAtOnce(t *testing.T) {
 		}
 		var begun []*files.Upload
 		for i := range int64(8) {
-			m.Started(at("s", i, 1), 0, nil)
+			m.OnStarted(at("s", i, 1), 0, nil)
 			data := content(fmt.Sprint("ck", i), 400)
-			u, err := w.Files.Upload("a", at("s", i, 1), sweeps.Checkpoint{Step: 1, Digest: storetest.Digest(data), Size: 400})
+			u, err := w.Files.BeginUpload("a", at("s", i, 1), sweeps.Checkpoint{Step: 1, Digest: storetest.Digest(data), Size: 400})
 			if len(begun) == 2 {
 				if !errors.Is(err, sweeps.ErrUnavailable) || !strings.Contains(err.Error(), "checkpoint-quota") {
 					t.Errorf("a third at once: %v", err)
@@ -335,11 +335,11 @@ func TestQuotaOfOneCheckpoint(t *testing.T) {
 			m := w.connect("a", 1)
 			w.submit("s", 1, "checkpoints: {keep_last: 1, keep_best: 1}")
 			ref := at("s", 0, 1)
-			m.Started(ref, 0, nil)
+			m.OnStarted(ref, 0, nil)
 			must(t, w.save("a", ref, 1, content("one", 100), 5))
 			w.wantKept("s", "0 at 1 best")
 			data := content("two", 100)
-			u, err := w.Files.Upload("a", ref, sweeps.Checkpoint{Step: 2, Digest: storetest.Digest(data), Size: 100, Value: 4})
+			u, err := w.Files.BeginUpload("a", ref, sweeps.Checkpoint{Step: 2, Digest: storetest.Digest(data), Size: 100, Value: 4})
 			must(t, err)
 			must(t, u.Write(0, data))
 			w.wantKept("s", "0 at 1 best")
@@ -365,8 +365,8 @@ func TestReserveOfTheDiskIsLeftAlone(t *testing.T) {
 		w.restart()
 		m := w.connect("a", 2)
 		w.submit("s", 2, "checkpoints: {keep_last: 1}")
-		m.Started(at("s", 0, 1), 0, nil)
-		m.Started(at("s", 1, 1), 0, nil)
+		m.OnStarted(at("s", 0, 1), 0, nil)
+		m.OnStarted(at("s", 1, 1), 0, nil)
 		must(t, w.save("a", at("s", 0, 1), 1, content("fits", 50), 0))
 		w.files.Free = 1000
 		if err := w.save("a", at("s", 1, 1), 1, content("does not", 60), 0); !errors.Is(err, files.ErrRefused) || !strings.Contains(err.Error(), "reserved") {
@@ -389,7 +389,7 @@ func TestTrialsGoOnFromEachOther(t *testing.T) {
 		if err != nil || !strings.Contains(strings.Join(why, "\n"), "it continues trial 0, and waits until trial 0 has ended: that trial is on worker host-a") {
 			t.Errorf("explained by %q, %v", why, err)
 		}
-		m.Started(at("s", 0, 1), 0, nil)
+		m.OnStarted(at("s", 0, 1), 0, nil)
 		must(t, w.save("a", at("s", 0, 1), 80, content("eighty", 10), 0))
 		m.exit(at("s", 0, 1), sweeps.ClassOK)
 		m.wantSaid("forget s/0#1, start s/1#1 from step 80")
@@ -405,14 +405,14 @@ func TestTrialsGoOnFromEachOther(t *testing.T) {
 
 // The commit that records a checkpoint fails: it is tried again, and nothing is lost.
 func TestCheckpointOfAFailedCommit(t *testing.T) {
-	for _, verdict := range []storetest.Verdict{storetest.FailBefore, storetest.FailAfter} {
+	for _, verdict := range []storetest.FaultMode{storetest.FailBefore, storetest.FailAfter} {
 		bubble(t, func(w *world) {
 			m := w.connect("a", 1)
 			w.submit("s", 1, "retries: 1")
-			m.Started(at("s", 0, 1), 0, nil)
+			m.OnStarted(at("s", 0, 1), 0, nil)
 			synctest.Wait()
 			failed := false
-			w.store.Decide = func(c dispatch.Changes) storetest.Verdict {
+			w.store.Decide = func(c dispatch.Changes) storetest.FaultMode {
 				if len(c.Trials) > 0 && len(c.Trials[0].Checkpoints) > 0 && !failed {
 					failed = true
 					return verdict

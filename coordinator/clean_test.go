@@ -10,7 +10,7 @@ import (
 )
 
 func TestCleanDeletesOnlyTheRequestedFiles(t *testing.T) {
-	for _, what := range []sweeps.Clean{{Checkpoints: true}, {Artifacts: true}, {Checkpoints: true, Artifacts: true, DryRun: true}} {
+	for _, what := range []sweeps.CleanRequest{{Checkpoints: true}, {Artifacts: true}, {Checkpoints: true, Artifacts: true, DryRun: true}} {
 		t.Run(fmt.Sprintf("%+v", what), func(t *testing.T) {
 			bubble(t, func(w *world) {
 				m := w.connect("a", 1)
@@ -22,10 +22,10 @@ func TestCleanDeletesOnlyTheRequestedFiles(t *testing.T) {
 				w.wantOrders("a", "upload", unsent)
 				m.said()
 
-				var want sweeps.Cleaned
+				var want sweeps.CleanResult
 				kept, left, order := "0 at 1", "0 a.png 10", sweeps.DispositionUpload
 				if what.Checkpoints {
-					want.Checkpoints, want.Unsent = 100, 100
+					want.Checkpoints, want.UnsentBytes = 100, 100
 				}
 				if what.Artifacts {
 					want.Artifacts = 10
@@ -46,12 +46,12 @@ func TestCleanDeletesOnlyTheRequestedFiles(t *testing.T) {
 				}
 				w.wantKept("s", kept)
 				w.wantLeft("s", "", left)
-				orders, err := w.Files.Report(sweeps.FileReport{Worker: "a", Unsent: []sweeps.Unsent{unsent}, Cached: []sweeps.SweepID{"s"}})
+				orders, err := w.Files.HandleFileReport(sweeps.FileReport{Worker: "a", UnsentCheckpoints: []sweeps.UnsentCheckpoint{unsent}, CachedSweeps: []sweeps.SweepID{"s"}})
 				must(w.T, err)
-				if orders.Unsent[0] != order || (len(orders.Artifacts) > 0) != (left == "") || !slices.Contains(orders.Uncache, "s") {
+				if orders.Dispositions[0] != order || (len(orders.Artifacts) > 0) != (left == "") || !slices.Contains(orders.Uncache, "s") {
 					w.Errorf("the worker's orders are %+v", orders)
 				}
-				if again, err := w.Files.Report(sweeps.FileReport{Worker: "a", Since: orders.Until}); err != nil || len(again.Artifacts) > 0 {
+				if again, err := w.Files.HandleFileReport(sweeps.FileReport{Worker: "a", Since: orders.LastDeletion}); err != nil || len(again.Artifacts) > 0 {
 					w.Errorf("the orders are repeated: %+v, %v", again, err)
 				}
 			})

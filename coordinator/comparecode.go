@@ -29,7 +29,7 @@ type datedCodeState struct {
 func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 	l, unread := c.specs.get(sw)
 	reusesAnyCode := unread == nil && len(l.spec.ReuseFrom) > 0
-	resumes := unread != nil || !l.spec.StartsOver
+	resumes := unread != nil || !l.spec.ResumeDisabled
 	var pruner prunerHistory
 	if unread == nil {
 		if pruner, err = readPrunerHistory(c.store, sw.ID, l.spec); err != nil {
@@ -39,7 +39,7 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 	var all []datedCodeState
 	add := func(in sweeps.SweepID, s sweeps.CodeState, started time.Time) {
 		if s.Files != nil && err == nil {
-			s.Sources, err = c.Sources(in, s.Files.Sources)
+			s.Sources, err = c.SourceList(in, s.Files.Sources)
 		}
 		all = append(all, datedCodeState{s, started})
 	}
@@ -50,12 +50,12 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 		}
 		attempts := t.AllAttempts()
 		for i, a := range attempts {
-			if a.Run == nil || (t.Reused() && reusesAnyCode) {
+			if a.Run == nil || (t.IsReused() && reusesAnyCode) {
 				continue
 			}
 			s := codeStateOf(t, a, resumes)
 			s.Pruner = pruner.partOf(t, attempts, i)
-			if add(t.Latest().Sweep, s, a.Started); s.Use != sweeps.StateEvidence && s.Files != nil && s.Files.Mismatch != "" {
+			if add(t.LatestAttempt().Sweep, s, a.Started); s.Use != sweeps.StateEvidence && s.Files != nil && s.Files.Mismatch != "" {
 				h.mismatch = a
 			}
 		}
@@ -64,7 +64,7 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 	if readErr != nil {
 		return h, readErr
 	}
-	if sw.Reused > 0 && sw.Code.Sources != "" { // a reused result stands for a run of these files
+	if sw.ReusedTrials > 0 && sw.Code.Sources != "" { // a reused result stands for a run of these files
 		add(sw.ID, sweeps.CodeState{Use: sweeps.StateReference, Files: &sweeps.RunFiles{Sources: sw.Code.Sources}}, sw.Created)
 	}
 	h.states = sortStatesNewestFirst(all)
@@ -147,8 +147,8 @@ func (c *Coordinator) recordedWarnings(sw *sweeps.Sweep) sweeps.Warnings {
 		return list
 	}
 	snapshotVaries := sw.Code.Digest != "" && sw.FilesVary
-	if len(sw.Codes) > 1 || found.Has(sweeps.WarnCodeChanged) || snapshotVaries {
-		list = list.Without(sweeps.WarnCodeChanged)
+	if len(sw.CodeVersions) > 1 || found.Has(sweeps.WarnCodeChanged) || snapshotVaries {
+		list = list.WithoutKind(sweeps.WarnCodeChanged)
 	}
 	return slices.Concat(list, found)
 }
@@ -195,8 +195,8 @@ func (c *Coordinator) mixedCodeWarnings(sw *sweeps.Sweep) (sweeps.Warnings, erro
 
 // changeWarnings returns a line for each kind of difference. If there is a lead, it precedes the subject of those that affect results.
 func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, lead string) (list sweeps.Warnings) {
-	add := func(kind sweeps.WarningKind, subject string, o sweeps.Outdated) {
-		all := slices.Sorted(slices.Values(slices.Concat(o.Trials, o.Stopped)))
+	add := func(kind sweeps.WarningKind, subject string, o sweeps.OutdatedResults) {
+		all := slices.Sorted(slices.Values(slices.Concat(o.Trials, o.StoppedTrials)))
 		if len(all) == 0 {
 			return
 		}
@@ -209,8 +209,8 @@ func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, l
 		if len(o.Trials) > 0 {
 			w.Problem += fmt.Sprintf(" after %s %s had started", trialNoun(o.Trials), plural.List(indexRanges(o.Trials)))
 		}
-		if len(o.Stopped) > 0 {
-			w.Problem += fmt.Sprintf(", and early stopping compared %s %s with results from before that", trialNoun(o.Stopped), plural.List(indexRanges(o.Stopped)))
+		if len(o.StoppedTrials) > 0 {
+			w.Problem += fmt.Sprintf(", and early stopping compared %s %s with results from before that", trialNoun(o.StoppedTrials), plural.List(indexRanges(o.StoppedTrials)))
 			which = "the " + trialNoun(all)
 		}
 		rerun := []string{"swath", "rerun"}
@@ -220,7 +220,7 @@ func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, l
 		if slices.ContainsFunc(all, func(i int64) bool { return h.continuedTrials[i] }) {
 			rerun = append(rerun, "--fresh")
 		}
-		w.Fix = "repeat " + which + " with `" + command.Quoted(rerun...) + "`"
+		w.Fix = "repeat " + which + " with `" + command.ShellQuote(rerun...) + "`"
 		if subject == "" {
 			w.Fix = "if that affects training, " + w.Fix
 		} else if lead != "" {
@@ -230,7 +230,7 @@ func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, l
 	}
 	add(sweeps.WarnCodeChanged, "code", found.Version)
 	add(sweeps.WarnDataChanged, "data", found.Data)
-	add(sweeps.WarnFilesChanged, "", found.Others)
+	add(sweeps.WarnFilesChanged, "", found.OtherFiles)
 	return list
 }
 

@@ -56,7 +56,7 @@ func TestTrialWithResultIsNotStopped(t *testing.T) {
 			w.submit("s", 1, "early_terminate: {type: threshold, value: 6}")
 			a := w.connect("a", 1)
 			a.said()
-			if err := a.Points(w.Context(), at("s", 0, 1), 0, points); err != nil {
+			if err := a.RecordPoints(w.Context(), at("s", 0, 1), 0, points); err != nil {
 				t.Fatal(err)
 			}
 			synctest.Wait()

@@ -31,11 +31,11 @@ func (r *configReader) readValues(t *sweeps.Trial) (unswept, swept map[string]an
 	}
 	p := r.projects[t.Run.Code]
 	if p == nil {
-		text, _, err := r.c.AttemptText(t.Latest())
+		text, _, err := r.c.AttemptSourceText(t.LatestAttempt())
 		if err != nil {
 			return nil, nil, ignoreNotFound(err)
 		}
-		p = &storedProject{text, command.ProgramIn(text), map[string]command.Config{}}
+		p = &storedProject{text, command.ReadStoredProgram(text), map[string]command.Config{}}
 		r.projects[t.Run.Code] = p
 	}
 	unswept, swept = map[string]any{}, map[string]any{}
@@ -51,7 +51,7 @@ func (r *configReader) readValues(t *sweeps.Trial) (unswept, swept map[string]an
 			p.configs[name] = config
 		}
 		maps.Copy(unswept, config.Values)
-		maps.Copy(swept, config.Swept(p.program.SettingsFile(task, r.file.Config, name, params), params))
+		maps.Copy(swept, config.SweptValues(p.program.ConfigFileFor(task, r.file.Config, name, params), params))
 	}
 	for key := range swept {
 		delete(unswept, key)
@@ -81,7 +81,7 @@ func (r *configReader) columnValues(t *sweeps.Trial, keys []string) (sweeps.Para
 // DifferentConfigKeys returns the keys of config files whose unswept values differ between sweeps that are not large. Those that have a
 // string are listed separately, because it may be a secret.
 func (c *Coordinator) DifferentConfigKeys(list []*sweeps.Sweep) (numbers, texts []string, err error) {
-	if slices.ContainsFunc(list, func(sw *sweeps.Sweep) bool { return sw.Dispatched > maxTrialsWithUnlisted }) {
+	if slices.ContainsFunc(list, func(sw *sweeps.Sweep) bool { return sw.DispatchedTrials > maxTrialsWithUnlisted }) {
 		return nil, nil, nil
 	}
 	first := map[string]any{}

@@ -15,14 +15,14 @@ import (
 
 // isContinuedByDefault reports whether a trial builds on another one's checkpoint only because that is the default.
 func isContinuedByDefault(sw *sweeps.Sweep, file *spec.Spec, t *sweeps.Trial) bool {
-	return t.BuildsOnParent() && !file.Continuable() && (t.Origin.Kind != sweeps.OriginContinued || slices.Contains(sw.ContinuedByDefault, t.Index))
+	return t.BuildsOnParent() && !file.TrustsContinuation() && (t.Origin.Kind != sweeps.OriginContinued || slices.Contains(sw.ContinuedByDefault, t.Index))
 }
 
 // continuedWarnings warns about the continued trials that decide the winner. A trial may also have lost only because of its schedule,
 // so these are all extended trials, and the promoted ones with the budget of a winner.
 func (c *Coordinator) continuedWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
 	mayHaveContinued := file.Budget != nil || len(sw.ContinuedByDefault) > 0
-	if file.Continuable() || sw.Counts.Finished == 0 || !mayHaveContinued {
+	if file.TrustsContinuation() || sw.Counts.Finished == 0 || !mayHaveContinued {
 		return nil
 	}
 	indices, err := c.continuedContenders(sw, file)
@@ -76,7 +76,7 @@ func (c *Coordinator) continuedContenders(sw *sweeps.Sweep, file *spec.Spec) (in
 		switch {
 		case slices.ContainsFunc(winners, func(w *sweeps.Trial) bool { return w.Index == t.Index }):
 			indices = slices.Insert(indices, 0, t.Index)
-		case t.Origin.Kind == sweeps.OriginContinued, slices.ContainsFunc(winners, func(w *sweeps.Trial) bool { return file.Budget.Same(w, t) }):
+		case t.Origin.Kind == sweeps.OriginContinued, slices.ContainsFunc(winners, func(w *sweeps.Trial) bool { return file.Budget.IsEqualIn(w, t) }):
 			indices = append(indices, t.Index)
 		}
 	}
@@ -86,20 +86,20 @@ func (c *Coordinator) continuedContenders(sw *sweeps.Sweep, file *spec.Spec) (in
 // withRerunHints adds the command that replaces a result with that of a plain run. It is not stored with a warning, because the trials
 // that share the warning change.
 func withRerunHints(sw *sweeps.Sweep, file *spec.Spec, list sweeps.Warnings) sweeps.Warnings {
-	if file.Trainer == spec.Imported {
+	if file.Trainer == spec.ImportedTrainer {
 		return list
 	}
 	list = slices.Clone(list)
 	for i, w := range list {
 		isMisread := w.Kind == sweeps.WarnMixedReading || w.Kind == sweeps.WarnShortened || w.Kind == sweeps.WarnRepeated
-		needsPlainRun := w.Kind == sweeps.WarnNotContinued && !file.Adjusts()
+		needsPlainRun := w.Kind == sweeps.WarnNotContinued && !file.AdjustsParameters()
 		helps := isMisread || w.Kind == sweeps.WarnContinued || w.Kind == sweeps.WarnDiscontinuous || needsPlainRun
 		if !helps || w.Trial == sweeps.WholeSweep {
 			continue
 		}
 		var names []string
 		for _, index := range append([]int64{w.Trial}, w.Others...) {
-			names = append(names, command.Quoted(fmt.Sprintf("%s/%d", sw.Name, index)))
+			names = append(names, command.ShellQuote(fmt.Sprintf("%s/%d", sw.Name, index)))
 		}
 		rerun := sweeps.Warning{Fix: fmt.Sprintf("to train from the beginning, run `swath rerun %s --fresh`", strings.Join(names, " "))}
 		list[i].Fix = strings.TrimSpace(rerun.Fix + "\n" + w.Fix)

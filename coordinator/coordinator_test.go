@@ -29,7 +29,7 @@ const lease = 10 * time.Second
 type world struct {
 	*testing.T
 	*coordinator.Coordinator
-	store   *storetest.Fault
+	store   *storetest.FaultStore
 	metrics *storetest.FaultMetrics
 	logs    *storetest.FaultLogs
 	files   *storetest.MemBlobs
@@ -43,7 +43,7 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	w := &world{
-		T: t, store: &storetest.Fault{Store: storetest.NewMem()},
+		T: t, store: &storetest.FaultStore{Store: storetest.NewMem()},
 		metrics: &storetest.FaultMetrics{MetricStore: &storetest.MemMetrics{}},
 		logs:    &storetest.FaultLogs{LogStore: &storetest.MemLogs{}},
 		files:   &storetest.MemBlobs{},
@@ -58,7 +58,7 @@ func (w *world) start(dormant func(*sweeps.Sweep) bool) {
 	cfg := dispatch.DefaultConfig()
 	cfg.Lease = lease
 	w.Coordinator = coordinator.New(w.store, w.metrics, w.logs, coordinator.Config{
-		Dispatch: cfg, Dormant: dormant, Log: slog.New(slog.NewTextHandler(&w.log, nil)),
+		Dispatch: cfg, IsDormant: dormant, Log: slog.New(slog.NewTextHandler(&w.log, nil)),
 		Blobs: w.files, References: &w.shared, Quota: w.quota, Artifacts: w.left, ArtifactQuota: w.most,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
@@ -149,7 +149,7 @@ type machine struct {
 
 func (w *world) connect(id sweeps.WorkerID, slots int, held ...sweeps.AttemptRef) *machine {
 	w.Helper()
-	features := sweeps.Missing(sweeps.Release1d76eb9.Features(), []sweeps.Feature{sweeps.FeatureData})
+	features := sweeps.MissingFeatures(sweeps.Release1d76eb9.Features(), []sweeps.Feature{sweeps.FeatureData})
 	s, err := w.Connect(w.Context(), dispatch.Hello{Worker: sweeps.Worker{ID: id, Name: "host-" + string(id), Slots: slots, Features: features}, Attempts: held})
 	if err != nil {
 		w.Fatal(err)
@@ -164,7 +164,7 @@ func (m *machine) receive() ([]any, error) {
 	synctest.Wait()
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	list, err := m.Next(ctx)
+	list, err := m.NextMessages(ctx)
 	if errors.Is(err, context.Canceled) {
 		err = nil
 	}
@@ -212,7 +212,7 @@ func (m *machine) wantSaid(words string) {
 // run reports an attempt from its start to its end.
 func (m *machine) run(ref sweeps.AttemptRef, class sweeps.Class, losses ...float64) {
 	m.w.Helper()
-	m.Started(ref, 0, nil)
+	m.OnStarted(ref, 0, nil)
 	m.points(ref, 0, losses...)
 	synctest.Wait()
 	m.exit(ref, class)
@@ -227,14 +227,14 @@ func (m *machine) points(ref sweeps.AttemptRef, first int64, losses ...float64) 
 	for i, loss := range losses {
 		list = append(list, sweeps.Point{Metric: "loss", Step: first + int64(i), Value: loss, Time: time.Now()})
 	}
-	if err := m.Points(m.w.Context(), ref, first, list); err != nil {
+	if err := m.RecordPoints(m.w.Context(), ref, first, list); err != nil {
 		m.w.Fatal(err)
 	}
 }
 
 func (m *machine) exit(ref sweeps.AttemptRef, class sweeps.Class) {
 	m.w.Helper()
-	if err := m.Exited(ref, sweeps.Outcome{Class: class}, 0, 0, nil); err != nil {
+	if err := m.OnExited(ref, sweeps.Outcome{Class: class}, 0, 0, nil); err != nil {
 		m.w.Fatal(err)
 	}
 }
@@ -275,11 +275,11 @@ func TestNothingIsSaidBeforeItIsDurable(t *testing.T) {
 	bubble(t, func(w *world) {
 		m := w.connect("a", 2)
 		var commits, early int
-		w.store.Decide = func(c dispatch.Changes) storetest.Verdict {
+		w.store.Decide = func(c dispatch.Changes) storetest.FaultMode {
 			commits++
 			ctx, cancel := context.WithCancel(context.Background())
 			cancel()
-			said, _ := m.Next(ctx) // the error is that there is nothing
+			said, _ := m.NextMessages(ctx) // the error is that there is nothing
 			early += len(said)
 			return storetest.Pass
 		}
@@ -310,19 +310,19 @@ func TestNothingIsSaidBeforeItIsDurable(t *testing.T) {
 // A commit that fails, whether it was written or not, disconnects the workers and loses
 // nothing: they say again what was not acknowledged.
 func TestFailedCommit(t *testing.T) {
-	for name, verdict := range map[string]storetest.Verdict{"nothing written": storetest.FailBefore, "written nevertheless": storetest.FailAfter} {
+	for name, verdict := range map[string]storetest.FaultMode{"nothing written": storetest.FailBefore, "written nevertheless": storetest.FailAfter} {
 		t.Run(name, func(t *testing.T) {
 			bubble(t, func(w *world) {
 				a, b := w.connect("a", 1), w.connect("b", 1)
 				w.submit("s", 3, "")
 				a.wantSaid("start s/0#1")
 				b.wantSaid("start s/1#1")
-				a.Started(at("s", 0, 1), 0, nil)
-				b.Started(at("s", 1, 1), 0, nil)
+				a.OnStarted(at("s", 0, 1), 0, nil)
+				b.OnStarted(at("s", 1, 1), 0, nil)
 				told := w.watch("s")
 
 				fail := true
-				w.store.Decide = func(dispatch.Changes) storetest.Verdict {
+				w.store.Decide = func(dispatch.Changes) storetest.FaultMode {
 					if fail {
 						fail = false
 						return verdict
@@ -361,7 +361,7 @@ func TestFollowersLearnOfAnEndWhoseCommitFailed(t *testing.T) {
 		w.submit("s", 1, "")
 		a.wantSaid("start s/0#1")
 		told := w.watch("s")
-		w.store.Decide = func(dispatch.Changes) storetest.Verdict { return storetest.FailAfter }
+		w.store.Decide = func(dispatch.Changes) storetest.FaultMode { return storetest.FailAfter }
 		a.exit(at("s", 0, 1), sweeps.ClassOK)
 		time.Sleep(5 * time.Second)
 		told.want([]int64{0})
@@ -374,7 +374,7 @@ func TestStoreIsFullForAWhile(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.submit("s", 2, "")
 		full := true
-		w.store.Decide = func(dispatch.Changes) storetest.Verdict {
+		w.store.Decide = func(dispatch.Changes) storetest.FaultMode {
 			if full {
 				return storetest.FailBefore
 			}
@@ -458,9 +458,9 @@ func TestFencing(t *testing.T) {
 		old := w.connect("old", 1)
 		w.submit("s", 1, "")
 		old.wantSaid("start s/0#1")
-		old.Started(at("s", 0, 1), 0, nil)
+		old.OnStarted(at("s", 0, 1), 0, nil)
 		old.points(at("s", 0, 1), 0, 0.5)
-		if err := old.Log(w.Context(), at("s", 0, 1), "stdout", 0, []byte("one\n")); err != nil {
+		if err := old.RecordLog(w.Context(), at("s", 0, 1), "stdout", 0, []byte("one\n")); err != nil {
 			t.Fatal(err)
 		}
 		if said := old.said(); !strings.Contains(said, "points of s/0#1 below 1") || !strings.Contains(said, "stdout of s/0#1 below 4") {
@@ -472,17 +472,17 @@ func TestFencing(t *testing.T) {
 		}
 		heir := w.connect("heir", 1)
 		heir.wantSaid("start s/0#2")
-		heir.Started(at("s", 0, 2), 0, nil)
+		heir.OnStarted(at("s", 0, 2), 0, nil)
 		heir.points(at("s", 0, 2), 0, 0.125)
 
 		// The old worker wakes up and has not noticed.
 		late := w.connect("old", 1)
 		late.wantSaid("")
-		late.Started(at("s", 0, 1), 0, nil)
+		late.OnStarted(at("s", 0, 1), 0, nil)
 		late.wantSaid("forget s/0#1")
 		late.points(at("s", 0, 1), 1, 99, 98)
 		late.wantSaid("forget s/0#1")
-		if err := late.Log(w.Context(), at("s", 0, 1), "stdout", 4, []byte("late\n")); err != nil {
+		if err := late.RecordLog(w.Context(), at("s", 0, 1), "stdout", 4, []byte("late\n")); err != nil {
 			t.Fatal(err)
 		}
 		late.wantSaid("forget s/0#1")
@@ -588,12 +588,12 @@ func TestCutOffWorkerContinues(t *testing.T) {
 				w.submit("s", 2, "")
 				m := w.connect("a", 2)
 				m.wantSaid("start s/0#1, start s/1#1")
-				m.Started(at("s", 0, 1), 0, nil)
+				m.OnStarted(at("s", 0, 1), 0, nil)
 				m.points(at("s", 0, 1), 0, 3)
 				m.wantSaid("points of s/0#1 below 1")
 				time.Sleep(2 * lease)
 				w.want("s", sweeps.SweepRunning, "0 pending 1, 1 pending 1")
-				w.store.Decide = func(dispatch.Changes) storetest.Verdict {
+				w.store.Decide = func(dispatch.Changes) storetest.FaultMode {
 					time.Sleep(time.Second)
 					return storetest.Pass
 				}
@@ -623,10 +623,10 @@ func TestLeaseOutlastsAStall(t *testing.T) {
 		w.submit("s", 1, "")
 		a := w.connect("a", 1)
 		a.wantSaid("start s/0#1")
-		a.Started(at("s", 0, 1), 0, nil)
+		a.OnStarted(at("s", 0, 1), 0, nil)
 		synctest.Wait()
 		stuck := sync.OnceFunc(func() { time.Sleep(3 * lease) })
-		w.store.Decide = func(dispatch.Changes) storetest.Verdict {
+		w.store.Decide = func(dispatch.Changes) storetest.FaultMode {
 			stuck()
 			return storetest.Pass
 		}
@@ -649,18 +649,21 @@ func TestLeaseOutlastsAStuckPointOrLogStore(t *testing.T) {
 				m := w.connect("a", 1)
 				m.wantSaid("start s/0#1")
 				ref := at("s", 0, 1)
-				m.Started(ref, 0, nil)
+				m.OnStarted(ref, 0, nil)
 				synctest.Wait()
 				free := time.Now().Add(stuck)
-				w.metrics.Decide = func([]curves.Batch) storetest.Verdict { time.Sleep(time.Until(free)); return storetest.Pass }
-				w.logs.Decide = func(sweeps.AttemptRef, string) storetest.Verdict { time.Sleep(time.Until(free)); return storetest.Pass }
+				w.metrics.Decide = func([]curves.Batch) storetest.FaultMode { time.Sleep(time.Until(free)); return storetest.Pass }
+				w.logs.Decide = func(sweeps.AttemptRef, string) storetest.FaultMode {
+					time.Sleep(time.Until(free))
+					return storetest.Pass
+				}
 				go func() { // as the transport's receiver does
 					for i := range int64(1000) {
 						var err error
 						if what == "output" {
-							err = m.Log(w.Context(), ref, "stdout", i, []byte("x"))
+							err = m.RecordLog(w.Context(), ref, "stdout", i, []byte("x"))
 						} else {
-							err = m.Points(w.Context(), ref, i, []sweeps.Point{{Metric: "loss", Step: i, Value: 1}})
+							err = m.RecordPoints(w.Context(), ref, i, []sweeps.Point{{Metric: "loss", Step: i, Value: 1}})
 						}
 						if err != nil {
 							return
@@ -734,7 +737,7 @@ func TestASecondAgentOfAWorkerIsRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		first.wantSaid("start s/0#1")
-		first.Started(at("s", 0, 1), 0, nil)
+		first.OnStarted(at("s", 0, 1), 0, nil)
 		for range 3 {
 			_, err = present("two")
 			if !errors.Is(err, sweeps.ErrConflict) || !strings.Contains(err.Error(), "process 4711 on host host-one") || !strings.Contains(err.Error(), "remove /two/id") {

@@ -83,7 +83,7 @@ func TestUploadsRankOnlyToMakeRoom(t *testing.T) {
 			train(2)
 			w.wantFiles(3)
 			upload()
-			if beaten := content(fmt.Sprint("model ", next-1), 100); w.Files.Kept(storetest.Digest(beaten)) {
+			if beaten := content(fmt.Sprint("model ", next-1), 100); w.Files.IsStored(storetest.Digest(beaten)) {
 				w.Errorf("a beaten output stays although the %s is full", name)
 			}
 		}
@@ -99,12 +99,12 @@ func TestStatusDoesNotDeriveSeriesAgain(t *testing.T) {
 		m, ref := w.connect("a", 1), at("s", 0, 1)
 		w.submit("s", 1, lossIs("a * 2")+"constraints: [metrics.loss >= 0]")
 		synctest.Wait()
-		m.Started(ref, 0, nil)
+		m.OnStarted(ref, 0, nil)
 		points := make([]sweeps.Point, 2000)
 		for i := range points {
 			points[i] = sweeps.Point{Metric: "a", Step: int64(i), Value: float64(i)}
 		}
-		must(w.T, m.Points(w.Context(), ref, 0, points))
+		must(w.T, m.RecordPoints(w.Context(), ref, 0, points))
 		for step := int64(2000); step < 2050; step++ {
 			m.report(ref, step, "a", step, float64(step))
 			if shown := w.sweep("s").Running[0].Metrics["loss"]; shown.LastStep < step*99/100 || shown.Last != float64(2*shown.LastStep) {
@@ -150,10 +150,10 @@ func TestSamplesReadFewRecords(t *testing.T) {
 			w.Errorf("the first status read %d records, want each of the %d about once in its search for output", n, trials)
 		}
 
-		large.Dispatched = 300_000
+		large.DispatchedTrials = 300_000
 		store.scans.Store(0)
 		store.records.Store(0)
-		catalog, err := w.Catalog(large)
+		catalog, err := w.MetricCatalog(large)
 		must(w.T, err)
 		if len(catalog) != 1 || catalog[0].Name != "loss" {
 			w.Errorf("the catalog is %+v, want loss", catalog)

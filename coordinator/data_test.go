@@ -30,7 +30,7 @@ func newFaces(t *testing.T, texts ...string) faces {
 	}
 	dir, err := chunk.Scan(f.dir)
 	must(t, err)
-	f.manifest, err = dir.Describe(t.Context(), filepath.Join(t.TempDir(), "known"), func(int64) {})
+	f.manifest, err = dir.BuildManifest(t.Context(), filepath.Join(t.TempDir(), "known"), func(int64) {})
 	must(t, err)
 	f.Data = sweeps.Data{Path: "faces", Digest: chunk.Digest(f.manifest.Encode()), Stamp: dir.Fingerprint()}
 	return f
@@ -39,10 +39,10 @@ func newFaces(t *testing.T, texts ...string) faces {
 // sendBlob uploads a manifest or a piece.
 func (w *world) sendBlob(id sweeps.SweepID, data []byte) {
 	w.Helper()
-	u, err := w.Files.UploadData(w.Context(), id, chunk.Digest(data), int64(len(data)))
+	u, err := w.Files.BeginDataUpload(w.Context(), id, chunk.Digest(data), int64(len(data)))
 	must(w.T, err)
 	defer u.Close()
-	if have := u.Have(); have < int64(len(data)) {
+	if have := u.ReceivedBytes(); have < int64(len(data)) {
 		must(w.T, u.Write(have, data[have:]))
 	}
 	must(w.T, u.Finish(w.Context()))
@@ -53,17 +53,17 @@ func (w *world) sendFaces(id sweeps.SweepID, f faces) int {
 	w.Helper()
 	found, err := w.Files.FindData(id, f.Data)
 	must(w.T, err)
-	if !found.Known {
+	if !found.HasManifest {
 		w.sendBlob(id, f.manifest.Encode())
 		found, err = w.Files.FindData(id, f.Data)
 		must(w.T, err)
 	}
-	for _, i := range found.Missing {
-		piece, err := f.manifest.Read(f.dir, int(i), nil)
+	for _, i := range found.MissingChunks {
+		piece, err := f.manifest.ReadPiece(f.dir, int(i), nil)
 		must(w.T, err)
 		w.sendBlob(id, piece)
 	}
-	return len(found.Missing)
+	return len(found.MissingChunks)
 }
 
 func (w *world) submitWith(id sweeps.SweepID, f faces) error {
@@ -117,7 +117,7 @@ func TestProgramsOfReleasedVersions(t *testing.T) {
 	f := newFaces(t, "x", "y")
 	var whole []byte
 	for i := range f.manifest.Pieces {
-		piece, err := f.manifest.Read(f.dir, i, nil)
+		piece, err := f.manifest.ReadPiece(f.dir, i, nil)
 		must(t, err)
 		whole = append(whole, piece...)
 	}
@@ -129,11 +129,11 @@ func TestProgramsOfReleasedVersions(t *testing.T) {
 			_, err := w.Submit(w.Context(), s)
 			return err
 		}
-		if err := submit("a", sweeps.Code{Digest: digest, Pieces: f.Digest}); !errors.Is(err, sweeps.ErrUnavailable) {
+		if err := submit("a", sweeps.Code{Digest: digest, ManifestDigest: f.Digest}); !errors.Is(err, sweeps.ErrUnavailable) {
 			t.Errorf("a sweep without its program: %v", err)
 		}
 		w.sendFaces("a", f)
-		must(t, submit("a", sweeps.Code{Digest: digest, Pieces: f.Digest}))
+		must(t, submit("a", sweeps.Code{Digest: digest, ManifestDigest: f.Digest}))
 		w.restart()
 		w.wantFiles(3)
 		read, err := w.Files.OpenBlob(digest)
@@ -175,11 +175,11 @@ func TestDataIsReadFromItsSource(t *testing.T) {
 	bubble(t, func(w *world) {
 		found, err := w.Files.FindData("a", f.Data)
 		must(t, err)
-		if found.Known {
+		if found.HasManifest {
 			t.Error("the manifest is known before it came")
 		}
 		w.sendBlob("a", f.manifest.Encode())
-		if found, err = w.Files.FindData("a", f.Data); !found.HasSource || len(found.Missing) > 0 || err != nil {
+		if found, err = w.Files.FindData("a", f.Data); !found.HasSource || len(found.MissingChunks) > 0 || err != nil {
 			t.Errorf("of data on this machine is found %+v, %v", found, err)
 		}
 		must(t, w.submitWith("a", f))

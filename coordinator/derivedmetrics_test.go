@@ -13,7 +13,7 @@ import (
 // report sends one value of a metric.
 func (m *machine) report(ref sweeps.AttemptRef, number int64, metric string, step int64, value float64) {
 	m.w.Helper()
-	must(m.w.T, m.Points(m.w.Context(), ref, number, []sweeps.Point{{Metric: metric, Step: step, Value: value}}))
+	must(m.w.T, m.RecordPoints(m.w.Context(), ref, number, []sweeps.Point{{Metric: metric, Step: step, Value: value}}))
 	synctest.Wait()
 }
 
@@ -46,13 +46,13 @@ func TestDerivedMetricsFollowTheSweepFile(t *testing.T) {
 		for i := range int64(2) {
 			ref := at("s", i, 1)
 			synctest.Wait()
-			m.Started(ref, 0, nil)
+			m.OnStarted(ref, 0, nil)
 			m.report(ref, 0, "a", 0, 5)
 			m.report(ref, 1, "loss", 0, -1) // the file's definition counts
 			m.report(ref, 2, "a", 1, 7)
 			if i == 0 {
 				w.wantLosses("s", "5 7 (5)")
-				must(t, m.Log(w.Context(), ref, "stdout", 0, []byte("b=10\n")))
+				must(t, m.RecordLog(w.Context(), ref, "stdout", 0, []byte("b=10\n")))
 			}
 			m.exit(ref, sweeps.ClassOK)
 		}
@@ -84,7 +84,7 @@ func TestEarlyStoppingJudgesDerivedValuesOfOneStep(t *testing.T) {
 		w.submit("s", 1, lossIs("a - b")+"early_terminate: {type: threshold, value: 1, min_iter: 1}")
 		ref := at("s", 0, 1)
 		synctest.Wait()
-		m.Started(ref, 0, nil)
+		m.OnStarted(ref, 0, nil)
 		for step, b := range []float64{10, 20, 30, 35} { // a is ahead of b by 10 between their reports
 			m.report(ref, int64(2*step), "a", int64(step), float64(10*(step+1)))
 			m.report(ref, int64(2*step+1), "b", int64(step), b)
@@ -103,7 +103,7 @@ func TestCheckpointsAreRankedByADerivedObjective(t *testing.T) {
 		w.submit("s", 1, lossIs("0 - a")+"checkpoints: {keep_last: 1, keep_best: 1}")
 		ref := at("s", 0, 1)
 		synctest.Wait()
-		m.Started(ref, 0, nil)
+		m.OnStarted(ref, 0, nil)
 		for i, a := range []float64{3, 9, 1, 2} {
 			step, saved := int64(i), make(chan error)
 			go func() { saved <- w.save("a", ref, step, content(fmt.Sprint(i), 10), a) }()
@@ -122,9 +122,9 @@ func TestAnAmbiguousInputOfTheObjectiveIsReported(t *testing.T) {
 		for i, rate := range []float64{40000, 48000, 44000} {
 			ref := at("s", int64(i), 1)
 			synctest.Wait()
-			m.Started(ref, 0, nil)
+			m.OnStarted(ref, 0, nil)
 			text := fmt.Sprintf("Triad:  %v  %.6f\n", rate, 24/rate)
-			must(t, m.Log(w.Context(), ref, "stdout", 0, []byte(text)))
+			must(t, m.RecordLog(w.Context(), ref, "stdout", 0, []byte(text)))
 			m.report(ref, 0, "Triad", 1, rate)
 			m.exit(ref, sweeps.ClassOK)
 		}

@@ -20,7 +20,7 @@ func TestADivisionByZeroIsReported(t *testing.T) {
 		for i, curve := range curves {
 			ref := at("s", int64(i), 1)
 			synctest.Wait()
-			m.Started(ref, 0, nil)
+			m.OnStarted(ref, 0, nil)
 			for step, values := range curve {
 				m.report(ref, int64(2*step), "a", int64(step), values[0])
 				m.report(ref, int64(2*step+1), "b", int64(step), values[1])
@@ -41,8 +41,8 @@ func TestAnEditToAnAmbiguousInputMakesTheResultAmbiguous(t *testing.T) {
 		for i := range int64(2) { // both values of acc have the same best trial, but not the expression
 			ref := at("s", i, 1)
 			synctest.Wait()
-			m.Started(ref, 0, nil)
-			must(t, m.Log(w.Context(), ref, "stdout", 0, fmt.Appendf(nil, "{\n \"easy\": {\"acc\": %d},\n \"hard\": {\"acc\": %d}\n}\n", 10+5*i, 1+i)))
+			m.OnStarted(ref, 0, nil)
+			must(t, m.RecordLog(w.Context(), ref, "stdout", 0, fmt.Appendf(nil, "{\n \"easy\": {\"acc\": %d},\n \"hard\": {\"acc\": %d}\n}\n", 10+5*i, 1+i)))
 			m.report(ref, 0, "c", 1, float64(3*i))
 			m.report(ref, 1, "acc", 1, float64(10+5*i))
 			m.exit(ref, sweeps.ClassOK)
@@ -66,7 +66,7 @@ func TestACheckpointHasNoScoreOfAnEarlierExpression(t *testing.T) {
 		w.submit("s", 2, lossIs("a * 2")+keep)
 		ref := at("s", 0, 1)
 		synctest.Wait()
-		m.Started(ref, 0, nil)
+		m.OnStarted(ref, 0, nil)
 		m.report(ref, 0, "a", 1, 3)
 		must(t, w.save("a", ref, 1, content("model", 10), 3))
 		m.exit(ref, sweeps.ClassOK)

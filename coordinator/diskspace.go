@@ -13,13 +13,13 @@ const diskCheckInterval = time.Second
 
 // checkDisk halts the dispatcher when free disk space falls below the reserve, and resumes it when space is available again.
 func (c *Coordinator) checkDisk(state *dispatch.State, now time.Time) {
-	if c.cfg.DiskFull == nil {
+	if c.cfg.DiskFullReason == nil {
 		return
 	}
 	if now.Sub(c.diskCheckedAt) >= diskCheckInterval || now.Before(c.diskCheckedAt) {
-		c.diskCheckedAt, c.diskFullReason = now, c.cfg.DiskFull()
+		c.diskCheckedAt, c.diskFullReason = now, c.cfg.DiskFullReason()
 	}
-	oldReason := state.Halted()
+	oldReason := state.HaltReason()
 	if c.diskFullReason == oldReason {
 		return
 	}
@@ -65,12 +65,12 @@ func (h *diskHealth) problem(now time.Time) (what string, stuck bool) {
 	return "", false
 }
 
-// Disk returns the free space of the home's disk and the disk's size, in bytes; 0 and 0 if unknown.
-func (c *Coordinator) Disk() (free, total int64) {
+// DiskSpace returns the free space of the home's disk and the disk's size, in bytes; 0 and 0 if unknown.
+func (c *Coordinator) DiskSpace() (free, total int64) {
 	if c.cfg.Blobs == nil {
 		return 0, 0
 	}
-	return c.cfg.Blobs.Space()
+	return c.cfg.Blobs.DiskSpace()
 }
 
 func (h *diskHealth) update(halted string, idle bool) {
@@ -84,7 +84,7 @@ func (h *diskHealth) update(halted string, idle bool) {
 func (c *Coordinator) reportWriteFailure(ctx context.Context, what string, err error) {
 	if c.health.recordFailure(err, c.cfg.Now()) {
 		c.cfg.Log.ErrorContext(ctx, what, "err", err)
-		c.watchers.TouchAll() // no commit will wake them
+		c.watchers.NotifyAll() // no commit will wake them
 	}
 }
 

@@ -27,9 +27,9 @@ type earlyStopper struct {
 
 func earlyStopperOf(file *spec.Spec) *earlyStopper {
 	e := &earlyStopper{file: file, attempts: map[int64]attemptProgress{}, target: file.LiveTarget()}
-	if file.EarlyStop != nil {
-		criteria := file.Criteria()
-		e.pruner = search.NewPruners(file.EarlyStop, criteria)
+	if file.EarlyTerminate != nil {
+		criteria := file.PrunerCriteria()
+		e.pruner = search.NewPruners(file.EarlyTerminate, criteria)
 		e.otherMetrics = criteria.Metrics()
 		e.curves = map[int64]*judgedCurve{}
 	}
@@ -86,7 +86,7 @@ func (in *ingester) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) {
 		return nil, err
 	}
 	l, err := in.specs.get(sw)
-	if err != nil || (l.spec.EarlyStop == nil && l.spec.LiveTarget() == nil) {
+	if err != nil || (l.spec.EarlyTerminate == nil && l.spec.LiveTarget() == nil) {
 		return nil, nil //nolint:nilerr // a file that this version does not understand has no rules here
 	}
 	e := earlyStopperOf(l.spec)
@@ -162,7 +162,7 @@ func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (st
 		}
 		e.attempts[b.Ref.Index] = now
 		if stop := in.prune(e, b.Ref, points); stop != "" {
-			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Why: stop})
+			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Reason: stop})
 		}
 		if reached, known := e.reachesTarget(points); known {
 			in.hooks.enqueue(dispatch.OnTarget{Ref: b.Ref, Reached: reached})
@@ -192,9 +192,9 @@ func (e *earlyStopper) reachesTarget(points []sweeps.Point) (reached, known bool
 	for _, p := range points {
 		switch {
 		case p.Partial || p.Metric != objective.Name:
-		case !sweeps.Diverged(p.Value) && !objective.Goal.Better(*e.target, p.Value):
+		case !sweeps.IsDiverged(p.Value) && !objective.Goal.Better(*e.target, p.Value):
 			reached, known = true, true
-		case sweeps.Diverged(p.Value) || p.Anew: // the earlier values no longer count
+		case sweeps.IsDiverged(p.Value) || p.Anew: // the earlier values no longer count
 			reached, known = false, true
 		}
 	}

@@ -12,7 +12,7 @@ import (
 func stopperOf() *earlyStopper {
 	target := 0.2
 	e := earlyStopperOf(&spec.Spec{
-		Objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, Target: &target, EarlyStop: search.Threshold{Limit: 1, MinIter: 3},
+		Objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}, Target: &target, EarlyTerminate: search.Threshold{Limit: 1, MinIter: 3},
 	})
 	e.beginCurve(&sweeps.Trial{}, &judgedCurve{})
 	return e
@@ -37,8 +37,8 @@ func TestValuesThatCountForEarlyStopping(t *testing.T) {
 	} {
 		e := stopperOf()
 		enough, _ := e.reachesTarget(c.points)
-		if stop := e.feedPruner(0, c.points); e.pruner.Reported(0) != c.counted || (stop != "") != c.stop || enough != c.enough {
-			t.Errorf("%s: %d values count, the reason to stop is %q, and the target is reached: %t", c.name, e.pruner.Reported(0), stop, enough)
+		if stop := e.feedPruner(0, c.points); e.pruner.ValueCount(0) != c.counted || (stop != "") != c.stop || enough != c.enough {
+			t.Errorf("%s: %d values count, the reason to stop is %q, and the target is reached: %t", c.name, e.pruner.ValueCount(0), stop, enough)
 		}
 	}
 }

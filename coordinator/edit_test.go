@@ -47,16 +47,16 @@ func TestEdit(t *testing.T) {
 		source := func(n int, value string) []byte {
 			return []byte(strings.Replace(string(submission("s", n, target(value)).Source), "metric: {name: loss}\n", "", 1))
 		}
-		_, effects, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: source(4, "0.45"), File: "s.yaml", Of: 3})
+		_, effects, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: source(4, "0.45"), File: "s.yaml", BaseVersion: 3})
 		if got := strings.Join(effects, "; "); err != nil || !strings.HasSuffix(got, "no more trials start: trial 1 reached loss 0.4, the target is 0.45; trials are no longer stopped early") {
 			t.Errorf("with a target that was reached: %s, %v", got, err)
 		}
 		w.want("s", sweeps.SweepFinished, "0 finished 1 loss 0.5, 1 finished 1 loss 0.4, 4 finished 1 loss 0.7")
 		m.said()
-		if _, _, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: source(4, "0.1"), File: "s.yaml", Of: 3}); !errors.Is(err, sweeps.ErrConflict) {
+		if _, _, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: source(4, "0.1"), File: "s.yaml", BaseVersion: 3}); !errors.Is(err, sweeps.ErrConflict) {
 			t.Errorf("an edit of a version that is no more: %v", err)
 		}
-		st, _, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: source(4, "0.1"), File: "s.yaml", Of: 4})
+		st, _, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: source(4, "0.1"), File: "s.yaml", BaseVersion: 4})
 		if err != nil || st.State != sweeps.SweepRunning || len(st.Versions) != 4 || st.Total != 4 {
 			t.Errorf("with another target: %+v, %v", st, err)
 		}

@@ -34,7 +34,7 @@ type Extras struct {
 
 // AllColumns is like [Coordinator.Columns], with all unlisted metrics unless the sweep is large.
 func (c *Coordinator) AllColumns(sw *sweeps.Sweep) ([]*columns.Batch, error) {
-	if sw.Dispatched <= maxTrialsWithUnlisted {
+	if sw.DispatchedTrials <= maxTrialsWithUnlisted {
 		if list, err := c.ColumnsWith(sw, Extras{AllMetrics: true, settings: true}); list != nil || err != nil {
 			return list, err
 		}
@@ -65,7 +65,7 @@ func (c *Coordinator) TrialsWith(sw *sweeps.Sweep, extras Extras, fn func(t *swe
 	v, err := c.curves.ViewOf(sw.ID)
 	var catalog sweeps.MetricCatalog
 	if err == nil && extras.AllMetrics && !extras.settings {
-		catalog, err = c.Catalog(sw)
+		catalog, err = c.MetricCatalog(sw)
 	}
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (c *Coordinator) TrialsWith(sw *sweeps.Sweep, extras Extras, fn func(t *swe
 // WithAllMetrics returns a trial with the metrics that it has in [Coordinator.AllColumns].
 func (c *Coordinator) WithAllMetrics(sw *sweeps.Sweep, t *sweeps.Trial) (*sweeps.Trial, error) {
 	v, err := c.curves.ViewOf(sw.ID)
-	if err != nil || sw.Dispatched > maxTrialsWithUnlisted {
+	if err != nil || sw.DispatchedTrials > maxTrialsWithUnlisted {
 		return t, err
 	}
 	return withUnlistedMetrics(v, t, func(string) bool { return true })

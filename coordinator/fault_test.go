@@ -19,9 +19,9 @@ import (
 // Points that cannot be recorded, or whose recording fails afterwards, are not acknowledged:
 // the worker keeps them and says them again in its next session.
 func TestPointsOnAFullDisk(t *testing.T) {
-	for _, verdict := range []storetest.Verdict{storetest.FailBefore, storetest.FailAfter} {
+	for _, verdict := range []storetest.FaultMode{storetest.FailBefore, storetest.FailAfter} {
 		bubble(t, func(w *world) {
-			w.metrics.Decide = func([]curves.Batch) storetest.Verdict { return verdict }
+			w.metrics.Decide = func([]curves.Batch) storetest.FaultMode { return verdict }
 			w.submit("s", 1, "")
 			a := w.connect("a", 1)
 			a.wantSaid("start s/0#1")
@@ -84,9 +84,9 @@ func (f *faithful) say(r *rand.Rand) error {
 		}
 		f.m.points(ref, f.points, values...)
 	case f.log < int64(len(faithfulLog)):
-		return f.m.Log(f.w.Context(), ref, "stdout", f.log, []byte(faithfulLog)[f.log:])
+		return f.m.RecordLog(f.w.Context(), ref, "stdout", f.log, []byte(faithfulLog)[f.log:])
 	default:
-		return f.m.Exited(ref, sweeps.Outcome{Class: sweeps.ClassOK}, 0, 0, nil)
+		return f.m.OnExited(ref, sweeps.Outcome{Class: sweeps.ClassOK}, 0, 0, nil)
 	}
 	return nil
 }
@@ -100,19 +100,19 @@ func TestWhateverFailsIsRecordedOnce(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1)) // of what is said
 			var mu sync.Mutex                   // the stores are written to by several goroutines
 			fate, failures := rand.New(rand.NewPCG(seed, 2)), 0
-			decide := func() storetest.Verdict {
+			decide := func() storetest.FaultMode {
 				mu.Lock()
 				defer mu.Unlock()
 				if failures < 30 && fate.IntN(3) == 0 {
 					failures++
-					return storetest.Verdict(1 + fate.IntN(3))
+					return storetest.FaultMode(1 + fate.IntN(3))
 				}
 				return storetest.Pass
 			}
 			w.submit("s", 3, "")
-			w.store.Decide = func(dispatch.Changes) storetest.Verdict { return decide() }
-			w.metrics.Decide = func([]curves.Batch) storetest.Verdict { return decide() }
-			w.logs.Decide = func(sweeps.AttemptRef, string) storetest.Verdict { return decide() }
+			w.store.Decide = func(dispatch.Changes) storetest.FaultMode { return decide() }
+			w.metrics.Decide = func([]curves.Batch) storetest.FaultMode { return decide() }
+			w.logs.Decide = func(sweeps.AttemptRef, string) storetest.FaultMode { return decide() }
 			f := &faithful{w: w}
 			for range 2000 {
 				if w.sweep("s").State.Terminal() {
@@ -165,7 +165,7 @@ func TestWhateverFailsIsRecordedOnce(t *testing.T) {
 				if err != nil || !slices.Equal(values, []float64{0, 1, 2, 3, 4, 5, 6}) {
 					t.Errorf("seed %d: trial %d: series %v, %v", seed, i, values, err)
 				}
-				err = w.Log(w.Context(), fmt.Sprintf("s/%d", i), 0, 0, false, func(_ int, _ string, b []byte) bool { log.Write(b); return true })
+				err = w.ReadLog(w.Context(), fmt.Sprintf("s/%d", i), 0, 0, false, func(_ int, _ string, b []byte) bool { log.Write(b); return true })
 				if err != nil || log.String() != faithfulLog {
 					t.Errorf("seed %d: trial %d: log %q, %v", seed, i, &log, err)
 				}

@@ -11,7 +11,7 @@ import (
 // pinnedTrials is how many trials are compared with a sweep's plan to tell which release started it.
 const pinnedTrials = 1000
 
-// pinAllFeatures applies [spec.Pin] to the stored sweeps, including those that have ended, because they may be resumed.
+// pinAllFeatures applies [spec.PinFeatures] to the stored sweeps, including those that have ended, because they may be resumed.
 //
 // Compatibility: needed for releases up to 1d76eb96.
 func (c *Coordinator) pinAllFeatures(list []*sweeps.Sweep) error {
@@ -40,9 +40,9 @@ func (c *Coordinator) pinAllFeatures(list []*sweeps.Sweep) error {
 	return nil
 }
 
-// pinFeatures applies [spec.Pin] to a record in place.
+// pinFeatures applies [spec.PinFeatures] to a record in place.
 func (c *Coordinator) pinFeatures(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (changed bool, err error) {
-	pinned, ignored, err := spec.Pin(sw, trials)
+	pinned, ignored, err := spec.PinFeatures(sw, trials)
 	if err != nil {
 		return false, fmt.Errorf("load the trials of sweep %q: %w", sw.Name, err)
 	}

@@ -18,7 +18,7 @@ func (w *world) startOnlyTrial() sweeps.AttemptRef {
 	m, ref := w.connect("a", 1), at("s", 0, 1)
 	w.submit("s", 1, "")
 	m.wantSaid("start s/0#1")
-	m.Started(ref, 0, nil)
+	m.OnStarted(ref, 0, nil)
 	return ref
 }
 
@@ -61,7 +61,7 @@ func TestLeaseExpiresDuringAnUpload(t *testing.T) {
 	for _, sent := range []int64{50, 100} {
 		bubble(t, func(w *world) {
 			ref, model := w.startOnlyTrial(), content("model", 100)
-			u, err := w.Files.Upload("a", ref, sweeps.Checkpoint{Step: 5, Digest: storetest.Digest(model), Size: 100})
+			u, err := w.Files.BeginUpload("a", ref, sweeps.Checkpoint{Step: 5, Digest: storetest.Digest(model), Size: 100})
 			must(w.T, err)
 			must(w.T, u.Write(0, model[:sent]))
 			if expireLeases(); sent < 100 {

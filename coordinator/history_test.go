@@ -26,7 +26,7 @@ func TestExplainTellsOfAllAttempts(t *testing.T) {
 		w.submit("s", 1, "retries: 3")
 		for i, run := range []*sweeps.Provenance{old, brief, edited} {
 			ref := at("s", 0, i+1)
-			a.Started(ref, 0, run)
+			a.OnStarted(ref, 0, run)
 			synctest.Wait()
 			a.RenewLease()
 			time.Sleep(5 * time.Second)
@@ -35,7 +35,7 @@ func TestExplainTellsOfAllAttempts(t *testing.T) {
 			if i == 2 {
 				out = sweeps.Outcome{Class: sweeps.ClassOK}
 			}
-			must(t, a.Exited(ref, out, 0, 0, run))
+			must(t, a.OnExited(ref, out, 0, 0, run))
 			time.Sleep(3 * time.Second) // until it is tried again
 			synctest.Wait()
 		}

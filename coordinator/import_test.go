@@ -13,8 +13,8 @@ import (
 )
 
 // elsewhere is a sweep of two trials that another tool ran.
-func elsewhere(id sweeps.SweepID) sweeps.Imported {
-	return sweeps.Imported{
+func elsewhere(id sweeps.SweepID) sweeps.ImportedSweep {
+	return sweeps.ImportedSweep{
 		ID: id, File: "runs.csv", Source: []byte("name: old\ntrainer: imported\nmethod: random\nrun_cap: 2\nmetric: {name: loss}\nparameters: {x: {values: [0, 1]}}\n"),
 		Trials: []sweeps.ImportedTrial{
 			{Params: sweeps.Params{"x": int64(0)}, State: sweeps.TrialFinished, Points: []sweeps.Point{{Metric: "loss", Step: 1, Value: 2}, {Metric: "loss", Step: 2, Value: 0.5}}},
@@ -28,7 +28,7 @@ func TestImport(t *testing.T) {
 		w := newWorld(t)
 		defer func() { w.end() }()
 		for range 2 { // the second repeats the first, whose answer was lost
-			if st, err := w.Import(coordinator.As(t.Context(), "anna"), elsewhere("a")); err != nil || st.Name != "old" || st.By != "anna" || st.Counts.Finished != 1 || st.Counts.Failed != 1 {
+			if st, err := w.Import(coordinator.WithUser(t.Context(), "anna"), elsewhere("a")); err != nil || st.Name != "old" || st.By != "anna" || st.Counts.Finished != 1 || st.Counts.Failed != 1 {
 				t.Fatalf("%+v, %v", st, err)
 			}
 		}
@@ -54,13 +54,13 @@ func TestImportThatFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		defer func() { w.end() }()
-		w.store.Decide = func(dispatch.Changes) storetest.Verdict { return storetest.FailBefore }
+		w.store.Decide = func(dispatch.Changes) storetest.FaultMode { return storetest.FailBefore }
 		if _, err := w.Import(t.Context(), elsewhere("a")); err == nil {
 			t.Fatal("it was recorded without the store")
 		}
 		w.store.Decide = nil
 		w.wantGone("a")
-		w.metrics.Decide = func([]curves.Batch) storetest.Verdict { return storetest.FailBefore }
+		w.metrics.Decide = func([]curves.Batch) storetest.FaultMode { return storetest.FailBefore }
 		if _, err := w.Import(t.Context(), elsewhere("a")); err == nil {
 			t.Fatal("it was recorded without its points")
 		}
@@ -77,12 +77,12 @@ func TestImportRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		defer func() { w.end() }()
-		for what, spoil := range map[string]func(*sweeps.Imported){
-			"no id":         func(in *sweeps.Imported) { in.ID = "" },
-			"no trials":     func(in *sweeps.Imported) { in.Trials = nil },
-			"a real file":   func(in *sweeps.Imported) { in.Source = submission("a", 2, "").Source },
-			"a wrong name":  func(in *sweeps.Imported) { in.Name = "a/b" },
-			"it still runs": func(in *sweeps.Imported) { in.Trials[1].State = sweeps.TrialRunning },
+		for what, spoil := range map[string]func(*sweeps.ImportedSweep){
+			"no id":         func(in *sweeps.ImportedSweep) { in.ID = "" },
+			"no trials":     func(in *sweeps.ImportedSweep) { in.Trials = nil },
+			"a real file":   func(in *sweeps.ImportedSweep) { in.Source = submission("a", 2, "").Source },
+			"a wrong name":  func(in *sweeps.ImportedSweep) { in.Name = "a/b" },
+			"it still runs": func(in *sweeps.ImportedSweep) { in.Trials[1].State = sweeps.TrialRunning },
 		} {
 			in := elsewhere("a")
 			spoil(&in)

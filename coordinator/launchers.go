@@ -33,7 +33,7 @@ func (l *launcherReports) put(r sweeps.LauncherReport, now time.Time) {
 	if l.byLauncher == nil {
 		l.byLauncher = map[string]launcherReport{}
 	}
-	l.byLauncher[r.Launcher] = launcherReport{r.Sweeps, now.Add(r.Life)}
+	l.byLauncher[r.Launcher] = launcherReport{r.Sweeps, now.Add(r.TTL)}
 	maps.DeleteFunc(l.byLauncher, func(_ string, r launcherReport) bool { return !now.Before(r.expires) })
 }
 

@@ -15,7 +15,7 @@ func TestLauncherReports(t *testing.T) {
 		w.submit("s", 20, "")
 		const text = "1 kubernetes job cannot start: exceeded quota"
 		report := func(notable bool) {
-			w.ReportLauncher(sweeps.LauncherReport{Launcher: "k", Life: time.Minute, Sweeps: map[string]sweeps.LaunchStatus{"name-s": {Text: text, Notable: notable}}})
+			w.ReportLauncher(sweeps.LauncherReport{Launcher: "k", TTL: time.Minute, Sweeps: map[string]sweeps.LaunchStatus{"name-s": {Text: text, Notable: notable}}})
 		}
 		explains := func(trial string, want ...string) {
 			t.Helper()
@@ -29,7 +29,7 @@ func TestLauncherReports(t *testing.T) {
 		time.Sleep(time.Minute)
 		explains("name-s/next", "no worker is connected; hint: start one with `swath worker`, or over SSH with swath up HOST")
 
-		w.connect("a", 1).Started(at("s", 0, 1), 0, &sweeps.Provenance{ID: "r", Command: []string{"true"}})
+		w.connect("a", 1).OnStarted(at("s", 0, 1), 0, &sweeps.Provenance{ID: "r", Command: []string{"true"}})
 		synctest.Wait()
 		for _, notable := range []bool{true, false} {
 			if report(notable); slices.Contains(w.sweep("s").AllWarnings.Notes(), text) != notable {

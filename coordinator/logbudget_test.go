@@ -27,8 +27,8 @@ func (l *sameLogs) Read(_ sweeps.AttemptRef, stream string, offset int64, limit 
 	return data, err
 }
 
-func (l *sameLogs) Written(_ sweeps.AttemptRef, stream string) (int64, time.Time, error) {
-	return l.MemLogs.Written(sweeps.AttemptRef{}, stream)
+func (l *sameLogs) Stat(_ sweeps.AttemptRef, stream string) (int64, time.Time, error) {
+	return l.MemLogs.Stat(sweeps.AttemptRef{}, stream)
 }
 
 func TestAQueryReadsAtMost5MBOfLogs(t *testing.T) {
@@ -64,8 +64,8 @@ func TestAQueryReadsAtMost5MBOfLogs(t *testing.T) {
 			must(logs.Append(sweeps.AttemptRef{}, "stderr", 0, []byte(filler)))
 			sw := &sweeps.Sweep{
 				ID: "s", Name: "s", File: "s.yaml", State: sweeps.SweepFinished, Features: c.features, MetricSource: c.source,
-				Source:     []byte("method: random\nrun_cap: 40\ncommand: [x]\nparameters: {x: {min: 0.0, max: 1.0}}\n" + c.metrics),
-				Dispatched: trials, Counts: sweeps.Counts{Finished: trials},
+				Source:           []byte("method: random\nrun_cap: 40\ncommand: [x]\nparameters: {x: {min: 0.0, max: 1.0}}\n" + c.metrics),
+				DispatchedTrials: trials, Counts: sweeps.Counts{Finished: trials},
 			}
 			changes := dispatch.Changes{Sweeps: []*sweeps.Sweep{sw}}
 			for index := range int64(trials) {
@@ -78,8 +78,8 @@ func TestAQueryReadsAtMost5MBOfLogs(t *testing.T) {
 				for i, acc := range []float64{0.1, 0.2, 0.3, 0.4, 0.9} {
 					points = append(points, sweeps.Point{Metric: "acc", Step: int64(i + 1), Value: acc})
 				}
-				must(metrics.Append([]curves.Batch{{Ref: trial.Latest(), Points: points}}))
-				trial.Metrics, _ = metrics.Summaries(trial.Latest())
+				must(metrics.Append([]curves.Batch{{Ref: trial.LatestAttempt(), Points: points}}))
+				trial.Metrics, _ = metrics.Summaries(trial.LatestAttempt())
 				changes.Trials = append(changes.Trials, trial)
 			}
 			must(nil, store.Commit(changes))
@@ -89,7 +89,7 @@ func TestAQueryReadsAtMost5MBOfLogs(t *testing.T) {
 				ReadOutput: exec.ReadOutput, SurveyOutput: exec.SurveyOutput, QuoteOutput: exec.QuoteOutput, RecordedUnits: exec.RecordedUnits,
 			})
 			must(query.Sweep("s"))
-			must(query.Catalog(sw))
+			must(query.MetricCatalog(sw))
 			t.Logf("read %d bytes", logs.read)
 			if logs.read == 0 || logs.read > 5_000_000 {
 				t.Errorf("the status and the catalog have read %d bytes of logs", logs.read)

@@ -32,7 +32,7 @@ func TestLogSelectsAnAttempt(t *testing.T) {
 			want             string
 		}{{0, 0, "second"}, {1, 0, "first"}, {3, 0, ""}, {0, 2, ""}} {
 			got := ""
-			err := w.Log(w.Context(), "s/0", c.attempt, c.machine, false, func(_ int, _ string, data []byte) bool { got += string(data); return true })
+			err := w.ReadLog(w.Context(), "s/0", c.attempt, c.machine, false, func(_ int, _ string, data []byte) bool { got += string(data); return true })
 			if got != c.want || errors.Is(err, sweeps.ErrNotFound) != (c.want == "") {
 				w.Errorf("attempt %d, machine %d: %q, %v", c.attempt, c.machine, got, err)
 			}

@@ -17,7 +17,7 @@ func (m *machine) trainEpochs(index int64, attempt int, losses ...float64) {
 	m.w.Helper()
 	synctest.Wait()
 	ref := at("s", index, attempt)
-	m.Started(ref, 0, nil)
+	m.OnStarted(ref, 0, nil)
 	for i, loss := range losses {
 		m.report(ref, int64(i), "loss", int64(i), loss)
 		must(m.w.T, m.w.save("a", ref, int64(i), content(fmt.Sprint(ref, " epoch ", i), 100), loss))
@@ -119,13 +119,13 @@ func TestACheckpointThatFailedToLoadIsNotTheModel(t *testing.T) {
 		m := w.connect("a", 1)
 		w.submit("s", 1, "retries: 1")
 		synctest.Wait()
-		m.Started(at("s", 0, 1), 0, nil)
+		m.OnStarted(at("s", 0, 1), 0, nil)
 		must(w.T, w.save("a", at("s", 0, 1), 1, content("whole", 100), 2))
 		must(w.T, w.save("a", at("s", 0, 1), 2, content("torn", 100), 1))
 		m.exit(at("s", 0, 1), sweeps.ClassExit)
 		time.Sleep(2 * time.Second) // the backoff
-		m.Started(at("s", 0, 2), 0, nil)
-		must(w.T, m.Exited(at("s", 0, 2), sweeps.Outcome{Class: sweeps.ClassExit, Resumption: &sweeps.Resumption{Stalled: true}}, 0, 0, nil))
+		m.OnStarted(at("s", 0, 2), 0, nil)
+		must(w.T, m.OnExited(at("s", 0, 2), sweeps.Outcome{Class: sweeps.ClassExit, Resumption: &sweeps.Resumption{Stalled: true}}, 0, 0, nil))
 		synctest.Wait()
 		if list, err := w.Checkpoints("", "s/0"); err != nil || len(list) != 2 || list[0].Step != 1 {
 			w.Errorf("the checkpoints are %v, %v; want that of step 1 first", list, err)
@@ -146,7 +146,7 @@ func TestAnotherSeedStandsInForADeletedModel(t *testing.T) {
 		want := func(index int64, warnings string) {
 			w.Helper()
 			w.wantKinds("s", warnings)
-			if got, err := w.FindModel("s/best"); err != nil || got.Index != index {
+			if got, err := w.FindTrialWithModel("s/best"); err != nil || got.Index != index {
 				w.Errorf("the model is that of %+v, %v; want trial %d", got, err, index)
 			}
 		}
@@ -190,7 +190,7 @@ func TestAnUnsentModelStaysWithItsResult(t *testing.T) {
 		m.trainEpochs(0, 2, 5)
 		w.wantOrders("a", "keep", w.unsent(at("s", 0, 1), 9))
 		for trial, want := range map[string]int{"s/0": 0, "t/0": 1} {
-			if list, err := w.Unsent("", trial); err != nil || len(list) != want {
+			if list, err := w.UnsentCheckpoints("", trial); err != nil || len(list) != want {
 				w.Errorf("%s has the unsent checkpoints %v, %v; want %d", trial, list, err, want)
 			}
 		}

@@ -39,8 +39,8 @@ func TestRepeatedFailuresPauseASweepUnlessAParameterExplainsThem(t *testing.T) {
 						out = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: c.message(i)}
 					}
 					synctest.Wait()
-					m.Started(ref, 0, nil)
-					must(w.T, m.Exited(ref, out, 0, 0, nil))
+					m.OnStarted(ref, 0, nil)
+					must(w.T, m.OnExited(ref, out, 0, 0, nil))
 				}
 				if st := w.sweep("s"); st.State != c.want || st.Counts.Failed != int64(c.failures) {
 					w.Errorf("the sweep is %s after %d failures, want %s after %d", st.State, st.Counts.Failed, c.want, c.failures)

@@ -19,10 +19,10 @@ func TestOnlyTheOwnerChangesASweep(t *testing.T) {
 			user string
 			want error
 		}{{"ben", sweeps.ErrNotOwner}, {"anna", nil}} {
-			ctx := coordinator.OnlyOwn(coordinator.As(w.Context(), c.user))
+			ctx := coordinator.WithOnlyOwnSweeps(coordinator.WithUser(w.Context(), c.user))
 			_, cancelErr := w.Cancel(ctx, "s")
 			synctest.Wait()
-			if _, err := w.Clean(ctx, "s", sweeps.Clean{Checkpoints: true}); !errors.Is(cancelErr, c.want) || !errors.Is(err, c.want) {
+			if _, err := w.Clean(ctx, "s", sweeps.CleanRequest{Checkpoints: true}); !errors.Is(cancelErr, c.want) || !errors.Is(err, c.want) {
 				w.Errorf("%s: cancel gives %v and clean %v, want %v", c.user, cancelErr, err, c.want)
 			}
 		}
@@ -36,7 +36,7 @@ func TestAuditLogOutlivesItsSweep(t *testing.T) {
 		_, err := w.Remove(w.Context(), "s")
 		must(w.T, err)
 		w.submit("t", 1, "")
-		must(w.T, w.Note(w.Context(), "note", "", "x"+strings.Repeat("é", 500)))
+		must(w.T, w.RecordAuditEntry(w.Context(), "note", "", "x"+strings.Repeat("é", 500)))
 		for name, want := range map[string]int{"name-s": 2, "t": 1, "": 4} {
 			if list, err := w.AuditLog(name, 0); err != nil || len(list) != want {
 				w.Errorf("the log of %q has %+v, %v; want %d entries", name, list, err, want)

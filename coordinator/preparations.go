@@ -20,12 +20,12 @@ type preparation struct {
 	reason  string
 }
 
-// Preparing says, in a sentence, what an attempt waits for before its process starts; empty if it waits no longer.
-func (s *Session) Preparing(ref sweeps.AttemptRef, what string) {
+// OnPreparing says, in a sentence, what an attempt waits for before its process starts; empty if it waits no longer.
+func (s *Session) OnPreparing(ref sweeps.AttemptRef, what string) {
 	if waits := what != ""; waits != (s.c.preparations.reasonForTrial(ref.TrialKey) != "") { // the rest is progress
-		s.c.enqueueEvent(dispatch.Preparing{Worker: s.worker, Ref: ref, Waits: waits})
+		s.c.enqueueEvent(dispatch.AttemptPreparing{Worker: s.worker, Ref: ref, Waits: waits})
 	}
-	s.c.preparations.set(ref, what, func() bool { return s.c.fence.Passes(s.worker, ref) })
+	s.c.preparations.set(ref, what, func() bool { return s.c.fence.IsCurrentOn(s.worker, ref) })
 }
 
 // set records what an attempt waits for. It calls isCurrent under the lock, so that onCommit cannot miss an attempt that has just ended.
@@ -52,7 +52,9 @@ func (p *preparations) onCommit(changes dispatch.Changes) {
 			delete(p.byTrial, t.TrialKey)
 		}
 	}
-	maps.DeleteFunc(p.byTrial, func(key sweeps.TrialKey, _ preparation) bool { return slices.Contains(changes.Removed, key.Sweep) })
+	maps.DeleteFunc(p.byTrial, func(key sweeps.TrialKey, _ preparation) bool {
+		return slices.Contains(changes.RemovedSweeps, key.Sweep)
+	})
 }
 
 // reasonForTrial returns what a trial waits for; empty if nothing is known.

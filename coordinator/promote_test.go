@@ -126,7 +126,7 @@ func TestJudgeKnowsTheAttemptBefore(t *testing.T) {
 			a.wantSaid("points of s/0#1 below 3, forget s/0#1, start s/0#2")
 			loss := func(n int64) {
 				t.Helper()
-				if err := a.Points(w.Context(), at("s", 0, 2), n, []sweeps.Point{{Metric: "loss", Step: 3 + n, Value: 5, Time: time.Now()}}); err != nil {
+				if err := a.RecordPoints(w.Context(), at("s", 0, 2), n, []sweeps.Point{{Metric: "loss", Step: 3 + n, Value: 5, Time: time.Now()}}); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -25,7 +25,7 @@ func (c *Coordinator) answerProposal(ctx context.Context, q dispatch.Propose) {
 	for {
 		planned, err := c.computeProposal(q)
 		if failed := (*storeError)(nil); !errors.As(err, &failed) {
-			c.enqueueEvent(dispatch.Proposed{Sweep: q.Sweep, Index: q.Index, Question: q.Question, Trial: planned, Err: err})
+			c.enqueueEvent(dispatch.TrialProposed{Sweep: q.Sweep, Index: q.Index, Question: q.Question, Trial: planned, Err: err})
 			return
 		}
 		c.cfg.Log.Error("cannot read the trials of a search; retrying", "sweep", q.Sweep, "err", err)
@@ -38,25 +38,25 @@ func (c *Coordinator) answerProposal(ctx context.Context, q dispatch.Propose) {
 // storeError marks an error as one of the store, not of the search: the proposal is retried.
 type storeError struct{ error }
 
-func (c *Coordinator) computeProposal(q dispatch.Propose) (sweeps.Planned, error) {
+func (c *Coordinator) computeProposal(q dispatch.Propose) (sweeps.PlannedTrial, error) {
 	sw, err := c.store.Sweep(string(q.Sweep))
 	if isNotFound(err) {
-		return sweeps.Planned{}, err // the sweep was removed: the dispatcher ignores the answer
+		return sweeps.PlannedTrial{}, err // the sweep was removed: the dispatcher ignores the answer
 	}
 	if err != nil {
-		return sweeps.Planned{}, &storeError{err}
+		return sweeps.PlannedTrial{}, &storeError{err}
 	}
 	l, err := c.specs.get(sw)
 	if err != nil {
-		return sweeps.Planned{}, err
+		return sweeps.PlannedTrial{}, err
 	}
 	trials, err := c.trialCache.trials(q.Sweep, c.readAllTrials)
 	if err != nil {
-		return sweeps.Planned{}, &storeError{err}
+		return sweeps.PlannedTrial{}, &storeError{err}
 	}
 	earlier, err := c.warmStartSources(sw, l.spec)
 	if err != nil {
-		return sweeps.Planned{}, &storeError{err}
+		return sweeps.PlannedTrial{}, &storeError{err}
 	}
 	began := time.Now()
 	planned, err := l.plan.Propose(q.Index, trials, earlier)

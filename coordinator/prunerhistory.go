@@ -18,38 +18,40 @@ type prunerHistory struct {
 }
 
 func readPrunerHistory(store Store, id sweeps.SweepID, file *spec.Spec) (prunerHistory, error) {
-	switch file.EarlyStop.(type) {
+	switch file.EarlyTerminate.(type) {
 	case search.Threshold, search.Plateau:
 		return prunerHistory{}, nil
 	}
-	entries, err := store.AuditLog(func(e sweeps.AuditEntry) bool { return e.Sweep == id && (e.Verb == "rerun" || e.Verb == "discard") }, 0)
+	entries, err := store.AuditLog(func(e sweeps.AuditEntry) bool {
+		return e.Sweep == id && (e.Command == "rerun" || e.Command == "discard")
+	}, 0)
 	return prunerHistory{file, entries}, err
 }
 
 // partOf returns the part that one of a trial's attempts had in early stopping; nil unless it had a result.
-func (h prunerHistory) partOf(t *sweeps.Trial, attempts []sweeps.PastAttempt, i int) *sweeps.PrunerPart {
+func (h prunerHistory) partOf(t *sweeps.Trial, attempts []sweeps.PastAttempt, i int) *sweeps.PruningHistory {
 	a := attempts[i]
-	if h.file == nil || a.Ended.IsZero() || !a.Outcome.Class.Finishes() {
+	if h.file == nil || a.Ended.IsZero() || !a.Outcome.Class.FinishesTrial() {
 		return nil
 	}
-	part := &sweeps.PrunerPart{Problem: h.file.Entrant(t.Index, t.Params, t.Origin.Kind).Problem, From: a.Started}
+	part := &sweeps.PruningHistory{Problem: h.file.PrunerTrialInfo(t.Index, t.Params, t.Origin.Kind).Problem, CountedFrom: a.Started}
 	isLatest := a.Attempt == t.Attempt
 	if isLatest && t.State == sweeps.TrialFinished {
 		if a.Outcome.Class == sweeps.ClassStopped && t.Pruning.Stop != "" {
-			part.Stopped = a.Ended
+			part.StoppedAt = a.Ended
 		}
 		return part
 	}
 	endsIt := func(e sweeps.AuditEntry) bool {
-		if isLatest && t.Discarded() {
-			return e.Verb == "discard" && slices.Contains(strings.Fields(e.Detail), strconv.FormatInt(t.Index, 10))
+		if isLatest && t.IsDiscarded() {
+			return e.Command == "discard" && slices.Contains(strings.Fields(e.Detail), strconv.FormatInt(t.Index, 10))
 		}
 		// The entry of a rerun does not list its trials. The last one before the next attempt is the latest that can be meant.
-		return e.Verb == "rerun" && (isLatest || attempts[i+1].Started.IsZero() || !e.At.After(attempts[i+1].Started))
+		return e.Command == "rerun" && (isLatest || attempts[i+1].Started.IsZero() || !e.At.After(attempts[i+1].Started))
 	}
-	part.Until = a.Ended
+	part.CountedUntil = a.Ended
 	if last := slices.IndexFunc(h.entries, endsIt); last >= 0 {
-		part.Until = h.entries[last].At
+		part.CountedUntil = h.entries[last].At
 	}
 	return part
 }

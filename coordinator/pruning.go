@@ -46,14 +46,14 @@ func (e *earlyStopper) beginCurve(t *sweeps.Trial, curve *judgedCurve) {
 		curve.judgedValues = max(curve.judgedValues, parent.values)
 	}
 	e.curves[t.Index] = curve
-	entrant := e.file.Entrant(t.Index, t.Params, t.Origin.Kind)
+	entrant := e.file.PrunerTrialInfo(t.Index, t.Params, t.Origin.Kind)
 	for _, a := range t.Past {
-		if a.Outcome.Class.Finishes() {
+		if a.Outcome.Class.FinishesTrial() {
 			entrant.Reruns++
 		}
 	}
 	e.pruner.Begin(t.Index, entrant)
-	e.pruner.Recall(t.Index, curve.decision)
+	e.pruner.RestoreDecisions(t.Index, curve.decision)
 }
 
 // mayHaveCaughtUp reports whether an attempt that was behind an earlier one may no longer be. before and now count its values. Its
@@ -81,10 +81,10 @@ func (e *earlyStopper) resumeCurve(t *sweeps.Trial, b curves.Batch, values int) 
 
 // restoreCurve gives the pruner a trial's recorded values and decisions.
 func (in *ingester) restoreCurve(e *earlyStopper, t *sweeps.Trial) error {
-	if t.Discarded() {
+	if t.IsDiscarded() {
 		return nil
 	}
-	refs := []sweeps.AttemptRef{t.Latest()}
+	refs := []sweeps.AttemptRef{t.LatestAttempt()}
 	if !isComplete(t) {
 		refs = nil
 		for attempt := t.FreshAfter + 1; attempt <= t.Attempt; attempt++ {
@@ -127,11 +127,11 @@ func (in *ingester) endCurve(e *earlyStopper, t *sweeps.Trial) {
 	curve := e.curves[t.Index]
 	isReplaced := curve != nil && curve.attempt <= t.FreshAfter && !t.State.Terminal()
 	switch {
-	case t.Discarded() || isReplaced:
+	case t.IsDiscarded() || isReplaced:
 		delete(e.curves, t.Index)
 		e.pruner.Drop(t.Index)
 	case !t.State.Terminal():
-	case t.Reused(), isComplete(t) && curve != nil && (curve.attempt != t.Attempt || len(e.derivedCriteria()) > 0):
+	case t.IsReused(), isComplete(t) && curve != nil && (curve.attempt != t.Attempt || len(e.derivedCriteria()) > 0):
 		// The pruner has not seen the curve that counts, or not its last derived values.
 		if err := in.restoreCurve(e, t); err != nil {
 			in.log.Error("early stopping ignores a trial whose metrics cannot be read", "trial", t.TrialKey, "err", err)
@@ -150,7 +150,7 @@ func (in *ingester) prune(e *earlyStopper, ref sweeps.AttemptRef, points []sweep
 	}
 	if before := curve.decision; curve.attempt == ref.Attempt {
 		if e.feedPruner(ref.Index, points); curve.decision != before {
-			in.hooks.enqueue(dispatch.Judged{Ref: ref, Pruning: curve.decision})
+			in.hooks.enqueue(dispatch.PruningDecision{Ref: ref, Pruning: curve.decision})
 		}
 	}
 	if e.pruner.AtEnd(ref.Index) {
@@ -165,7 +165,7 @@ func (e *earlyStopper) feedPruner(trial int64, points []sweeps.Point) string {
 	curve, goal := e.curves[trial], e.file.Objective.Goal
 	for _, p := range points { // first, because a line may have them after the objective
 		if slices.Contains(e.otherMetrics, p.Metric) {
-			e.pruner.Note(trial, p)
+			e.pruner.ReportSecondary(trial, p)
 		}
 	}
 	stop, values := "", 0
@@ -181,9 +181,9 @@ func (e *earlyStopper) feedPruner(trial int64, points []sweeps.Point) string {
 		p.Value = goal.Cost(p.Value)
 		curve.values++
 		if curve.values <= curve.judgedValues || stop != "" || curve.decision.Stop != "" {
-			e.pruner.Restore(trial, p)
+			e.pruner.RestoreValue(trial, p)
 		} else if v := e.pruner.Report(trial, p); v.Stop {
-			stop, values = v.Why(goal), e.pruner.Reported(trial)
+			stop, values = v.Reason(goal), e.pruner.ValueCount(trial)
 		}
 	}
 	if stop != "" && !e.pruner.AtEnd(trial) {

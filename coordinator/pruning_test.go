@@ -38,7 +38,7 @@ func (s *prunedSweep) listen() {
 		switch m := message.(type) {
 		case dispatch.Start:
 			s.live[m.Ref.Index] = &simulatedAttempt{ref: m.Ref}
-			s.worker.Started(m.Ref, 0, nil)
+			s.worker.OnStarted(m.Ref, 0, nil)
 		case dispatch.Stop:
 			s.live[m.Ref.Index].stop = true
 		}
@@ -51,7 +51,7 @@ func (s *prunedSweep) report(a *simulatedAttempt, epoch int64) {
 	for ; a.epoch < epoch; a.epoch++ {
 		points = append(points, s.points(a.ref.Index, a.epoch+1)...)
 	}
-	if err := s.worker.Points(s.Context(), a.ref, a.sent, points); err != nil {
+	if err := s.worker.RecordPoints(s.Context(), a.ref, a.sent, points); err != nil {
 		s.Fatal(err)
 	}
 	a.sent += int64(len(points))

@@ -28,7 +28,7 @@ func TestBegunTrials(t *testing.T) {
 		if got := begun(); got != [2]int64{0, 3} {
 			t.Errorf("before any trainer runs: %v", got)
 		}
-		m.Started(at("s", 1, 1), 0, nil)
+		m.OnStarted(at("s", 1, 1), 0, nil)
 		if got := begun(); got != [2]int64{1, 3} {
 			t.Errorf("when one runs: %v", got)
 		}
@@ -57,24 +57,24 @@ func TestCurvesOfSomeTrials(t *testing.T) {
 			return true
 		}
 		sw := w.sweep("s")
-		if err := w.Curves(sw.ID, "loss", []int64{2, 0}, 40, tell); err != nil {
+		if err := w.SeriesAt(sw.ID, "loss", []int64{2, 0}, 40, tell); err != nil {
 			t.Fatal(err)
 		}
 		trial, err := w.FindTrial("s/1")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := w.ThinSeries("s", "loss", string(trial.ID[:8]), 40, tell); err != nil {
+		if err := w.DownsampledSeries("s", "loss", string(trial.ID[:8]), 40, tell); err != nil {
 			t.Fatal(err)
 		}
-		if err := w.ThinSeries("s", "", "1", 0, tell); err != nil {
+		if err := w.DownsampledSeries("s", "", "1", 0, tell); err != nil {
 			t.Fatal(err)
 		}
 		want := []string{"2: true points, peak 99", "0: true points, peak 99", "1: true points, peak 99", "1: false points, peak 99"}
 		if !slices.Equal(got, want) {
 			t.Errorf("the curves are\n%q, want\n%q", got, want)
 		}
-		for _, unknown := range []error{w.Series("s", "", "77", tell), w.Series("s", "", "abcdefab", tell), w.Series("s", "accuracy", "1", tell), w.Curves(sw.ID, "accuracy", []int64{1}, 0, tell)} {
+		for _, unknown := range []error{w.Series("s", "", "77", tell), w.Series("s", "", "abcdefab", tell), w.Series("s", "accuracy", "1", tell), w.SeriesAt(sw.ID, "accuracy", []int64{1}, 0, tell)} {
 			if !errors.Is(unknown, sweeps.ErrNotFound) {
 				t.Errorf("what is not there gives %v", unknown)
 			}

@@ -36,7 +36,7 @@ func (w *world) wantGone(id sweeps.SweepID) {
 	if b, err := w.logs.Read(at(id, 0, 1), "stdout", 0, 100); err != nil || len(b) > 0 {
 		w.Errorf("log of %s: %q, %v", id, b, err)
 	}
-	if left, err := w.store.Removed(); err != nil || len(left) > 0 {
+	if left, err := w.store.RemovedSweeps(); err != nil || len(left) > 0 {
 		w.Errorf("still to be purged: %v, %v", left, err)
 	}
 	w.wantFiles(0)
@@ -48,9 +48,9 @@ func TestRemove(t *testing.T) {
 		w.submit("s", 1, "checkpoints: {keep_last: 1, keep_best: 1}")
 		w.remove("s", "is running, and has not ended")
 		ref := at("s", 0, 1)
-		m.Started(ref, 0, nil)
+		m.OnStarted(ref, 0, nil)
 		must(t, w.save("a", ref, 5, content("five", 100), 1))
-		must(t, m.Log(w.Context(), ref, "stdout", 0, []byte("said")))
+		must(t, m.RecordLog(w.Context(), ref, "stdout", 0, []byte("said")))
 		m.run(ref, sweeps.ClassOK, 10)
 		w.wantFiles(1)
 		m.Close()
@@ -76,12 +76,12 @@ func TestRemove(t *testing.T) {
 // Whatever becomes of the commit, the sweep is there wholly or gone; and what is left of it
 // after a crash the next coordinator frees.
 func TestRemoveWhileTheStoreFails(t *testing.T) {
-	for _, verdict := range []storetest.Verdict{storetest.FailBefore, storetest.FailAfter} {
+	for _, verdict := range []storetest.FaultMode{storetest.FailBefore, storetest.FailAfter} {
 		bubble(t, func(w *world) {
 			w.submit("s", 1, "")
 			w.finish("s", 1)
-			w.store.Decide = func(c dispatch.Changes) storetest.Verdict {
-				if len(c.Removed) > 0 {
+			w.store.Decide = func(c dispatch.Changes) storetest.FaultMode {
+				if len(c.RemovedSweeps) > 0 {
 					w.store.Decide = nil
 					return verdict
 				}

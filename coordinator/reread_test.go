@@ -77,7 +77,7 @@ func (m *machine) runPrinting(ref sweeps.AttemptRef, class sweeps.Class, text st
 	m.w.Helper()
 	synctest.Wait()
 	if text != "" {
-		must(m.w.T, m.Log(m.w.Context(), ref, "stdout", 0, []byte(text)))
+		must(m.w.T, m.RecordLog(m.w.Context(), ref, "stdout", 0, []byte(text)))
 	}
 	m.run(ref, class, losses...)
 	synctest.Wait()
@@ -113,7 +113,7 @@ func TestRereadReplacesOnlyWhatItsRulesIdentify(t *testing.T) {
 				for _, changed := range []int64{c.changed, 0} { // the second time changes nothing
 					done, err := w.Reread(w.Context(), "s", c.rules, c.replace)
 					must(w.T, err)
-					if done.Trials != 1 || done.Changed["loss"] != changed || done.Without != c.without {
+					if done.Trials != 1 || done.ChangedTrials["loss"] != changed || done.WithoutObjective != c.without {
 						w.Errorf("got %+v, want %d changed and %d without a value", done, changed, c.without)
 					}
 					w.want("s", sweeps.SweepFinished, "0 finished 1"+c.want)
@@ -172,7 +172,7 @@ func TestRereadAppliesToTrialsThatEndLater(t *testing.T) {
 
 		w.submitReusing("t", 2, "", "")
 		w.want("t", sweeps.SweepFinished, "0 finished 0 loss 1, 1 finished 0 loss 2")
-		if done, err := w.Reread(w.Context(), "t", finalRule, false); err != nil || done.Trials != 0 || done.Reused != 2 {
+		if done, err := w.Reread(w.Context(), "t", finalRule, false); err != nil || done.Trials != 0 || done.ReusedTrials != 2 {
 			w.Errorf("read %+v, %v; want reused trials to be counted and skipped", done, err)
 		}
 	})
@@ -197,7 +197,7 @@ func TestRereadJoinsTheOutputOfResumedAttempts(t *testing.T) {
 // shortenedLogs is a log store whose quota has removed output.
 type shortenedLogs struct{ coordinator.LogStore }
 
-func (shortenedLogs) Shortened(sweeps.SweepID) bool { return true }
+func (shortenedLogs) IsShortened(sweeps.SweepID) bool { return true }
 
 func TestRefusedRereadChangesNothing(t *testing.T) {
 	withOutputReader(t, func(w *world, m *machine) {
@@ -246,11 +246,11 @@ func TestObjectiveIsRecordedInTheUnitOfTheFirstTrial(t *testing.T) {
 		}{{"loss=350 ms", "ms", 350}, {"loss=1.5 s", "s", 1.5}} {
 			ref := at("s", int64(i), 1)
 			synctest.Wait()
-			must(w.T, m.Log(w.Context(), ref, "stdout", 0, []byte(c.text)))
-			m.Started(ref, 0, nil)
+			must(w.T, m.RecordLog(w.Context(), ref, "stdout", 0, []byte(c.text)))
+			m.OnStarted(ref, 0, nil)
 			m.points(ref, 0, c.value)
 			synctest.Wait()
-			must(w.T, m.Exited(ref, sweeps.Outcome{Class: sweeps.ClassOK, Source: &sweeps.MetricSource{Unit: c.unit}}, 0, 0, nil))
+			must(w.T, m.OnExited(ref, sweeps.Outcome{Class: sweeps.ClassOK, Source: &sweeps.MetricSource{Unit: c.unit}}, 0, 0, nil))
 		}
 		w.want("s", sweeps.SweepFinished, "0 finished 1 loss 350, 1 finished 1 loss 1500")
 	})

@@ -16,8 +16,8 @@ import (
 // preserveFilesBeforeRerun keeps the files of those trials that have a result. After an error, they must not be rerun.
 func (c *Coordinator) preserveFilesBeforeRerun(ctx context.Context, sw *sweeps.Sweep, trials []*sweeps.Trial) error {
 	trials = slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool {
-		hasResult := t.State == sweeps.TrialFinished || t.Discarded()
-		return !hasResult || t.Reused()
+		hasResult := t.State == sweeps.TrialFinished || t.IsDiscarded()
+		return !hasResult || t.IsReused()
 	})
 	if len(trials) == 0 || c.cfg.Artifacts == nil {
 		return nil
@@ -31,9 +31,9 @@ func (c *Coordinator) preserveFilesBeforeRerun(ctx context.Context, sw *sweeps.S
 		return err
 	}
 	for _, t := range trials {
-		if err := c.Files.KeepResult(t, all); err != nil {
+		if err := c.Files.PreserveResultFiles(t, all); err != nil {
 			return fmt.Errorf("nothing was rerun, because the files of trial %d cannot be kept: %w; hint: to give them up, run `swath clean %s --checkpoints --artifacts`",
-				t.Index, err, command.Quoted(sw.Name))
+				t.Index, err, command.ShellQuote(sw.Name))
 		}
 	}
 	return nil
@@ -42,7 +42,7 @@ func (c *Coordinator) preserveFilesBeforeRerun(ctx context.Context, sw *sweeps.S
 // explainReplacedResults describes the results that reruns of a trial have replaced.
 func (c *Coordinator) explainReplacedResults(sw *sweeps.Sweep, file *spec.Spec, t *sweeps.Trial) (lines []string, err error) {
 	for _, a := range slices.Backward(t.AllAttempts()) {
-		if !a.Outcome.Class.Finishes() || a.Attempt > t.FreshAfter || t.Reused() {
+		if !a.Outcome.Class.FinishesTrial() || a.Attempt > t.FreshAfter || t.IsReused() {
 			continue
 		}
 		metrics, err := c.curves.FinalSummaries(sw.ID, sweeps.AttemptRef{TrialKey: t.TrialKey, Attempt: a.Attempt})

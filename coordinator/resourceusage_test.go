@@ -14,7 +14,7 @@ func TestUsageIsBesideTheMetrics(t *testing.T) {
 		w.submit("s", 1, "")
 		a := w.connect("a", 1)
 		ref := at("s", 0, 1)
-		a.Started(ref, 0, nil)
+		a.OnStarted(ref, 0, nil)
 		a.points(ref, 0, 3, 2)
 		for i := range 3 {
 			list := []sweeps.Point{
@@ -22,9 +22,9 @@ func TestUsageIsBesideTheMetrics(t *testing.T) {
 				{Metric: sweeps.UsageMemory, Step: int64(5 * i), Value: 2, Time: time.Now(), Anew: i == 0},
 				{Metric: "loss", Value: -1},
 			}
-			must(t, a.Usage(w.Context(), ref, list))
+			must(t, a.RecordUsage(w.Context(), ref, list))
 		}
-		must(t, a.Usage(w.Context(), at("s", 0, 2), []sweeps.Point{{Metric: sweeps.UsageCPU, Value: 9}})) // of no attempt that runs
+		must(t, a.RecordUsage(w.Context(), at("s", 0, 2), []sweeps.Point{{Metric: sweeps.UsageCPU, Value: 9}})) // of no attempt that runs
 		synctest.Wait()
 		a.exit(ref, sweeps.ClassOK)
 		synctest.Wait()

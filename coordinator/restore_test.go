@@ -32,19 +32,19 @@ func (s *savedSweep) Reference(digest string) (sharedstore.Copy, error) {
 }
 
 func (s *savedSweep) Sweep() *sweeps.Sweep { return s.sweep }
-func (s *savedSweep) At() time.Time        { return s.sweep.Created }
+func (s *savedSweep) CreatedAt() time.Time { return s.sweep.Created }
 func (s *savedSweep) Close()               {}
 
 func (s *savedSweep) BestEpochs() ([]sweeps.KeptCheckpoint, error) { return s.epochs, nil }
 
-func (s *savedSweep) Copy(change func(*sweeps.Trial)) error {
+func (s *savedSweep) RestoreTrials(change func(*sweeps.Trial)) error {
 	for _, t := range s.trials {
 		change(t)
 	}
 	return s.copyErr
 }
 
-func (s *savedSweep) Blob(digest string) (int64, error) {
+func (s *savedSweep) RestoreBlob(digest string) (int64, error) {
 	if digest != storetest.Digest(s.blob) {
 		return 0, sweeps.ErrNotFound
 	}
@@ -56,15 +56,15 @@ func (w *world) backUpRunningSweep(diskFull *string) *savedSweep {
 	s := &savedSweep{w: w, blob: content("resume point", 100)}
 	s.sweep = &sweeps.Sweep{
 		ID: "s", Name: "name-s", File: "s.yaml", Source: submission("s", 2, "").Source, State: sweeps.SweepRunning, Created: time.Now(),
-		Next: 2, Dispatched: 2, Counts: sweeps.Counts{Finished: 1, Running: 1},
+		Next: 2, DispatchedTrials: 2, Counts: sweeps.Counts{Finished: 1, Running: 1},
 	}
 	s.trials = []*sweeps.Trial{
 		{TrialKey: at("s", 0, 1).TrialKey, Attempt: 1, State: sweeps.TrialFinished, Checkpoints: []sweeps.Checkpoint{{Digest: storetest.Digest([]byte("evicted"))}}},
 		{TrialKey: at("s", 1, 1).TrialKey, Attempt: 1, State: sweeps.TrialRunning, Checkpoints: []sweeps.Checkpoint{{Digest: storetest.Digest(s.blob)}}},
 	}
 	w.restartWith(func(cfg *coordinator.Config) {
-		cfg.Saved = func(_, _ string) (files.Saved, error) { return s, nil }
-		cfg.DiskFull = func() string { return *diskFull }
+		cfg.FindInBackup = func(_, _ string) (files.SweepBackup, error) { return s, nil }
+		cfg.DiskFullReason = func() string { return *diskFull }
 		cfg.References = &w.shared
 	})
 	return s
@@ -116,12 +116,12 @@ func TestOnlyChangesOfTheBackupStatusAreAudited(t *testing.T) {
 			err      error
 			failures int
 		}{{nil, 0}, {broken, 1}, {broken, 2}, {nil, 2}, {nil, 0}} {
-			failures := w.BackedUp(w.Context(), "/backups", c.err)
+			failures := w.RecordBackupResult(w.Context(), "/backups", c.err)
 			if last, failing := w.LastBackup(); failures != c.failures || failing != (c.err != nil) || last.IsZero() {
 				w.Errorf("backup %d: %d failures, failing %v, last at %v", i, failures, failing, last)
 			}
 		}
-		entries, err := w.store.AuditLog(func(e sweeps.AuditEntry) bool { return e.Verb == "backup" }, 0)
+		entries, err := w.store.AuditLog(func(e sweeps.AuditEntry) bool { return e.Command == "backup" }, 0)
 		if err != nil || len(entries) != 2 || !strings.Contains(entries[1].Detail, "no disk") {
 			w.Errorf("the audit log has %+v, %v", entries, err)
 		}

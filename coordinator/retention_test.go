@@ -16,7 +16,7 @@ func (m *machine) train(index int, losses ...float64) {
 	m.w.Helper()
 	synctest.Wait()
 	ref := at("s", int64(index), 1)
-	m.Started(ref, 0, nil)
+	m.OnStarted(ref, 0, nil)
 	m.points(ref, 0, losses...)
 	synctest.Wait()
 	if err := m.w.save("a", ref, 1, content(fmt.Sprint("model ", index), 100), math.NaN()); err != nil {
@@ -113,7 +113,7 @@ func TestRestartDeletesNoOutput(t *testing.T) {
 		w.wantKept("s", "0 at 1, 1 at 1")
 		sw := w.sweep("s")
 		source := string(sw.Source) + "\nmetrics: [{name: loss, last: 1}]\n" // by this rule, trial 0 is beaten
-		_, _, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: []byte(source), File: sw.File, Of: 1})
+		_, _, err := w.Edit(w.Context(), "s", sweeps.Edit{Source: []byte(source), File: sw.File, BaseVersion: 1})
 		must(w.T, err)
 		w.restart()
 		w.wantKept("s", "0 at 1, 1 at 1")
@@ -128,7 +128,7 @@ func TestUpgradeDeletesNoUnsentModel(t *testing.T) {
 		m.train(0, 2)
 		worse, better := m.trainUnsent(1, 3), m.trainUnsent(2, 1)
 		worse.Worker, better.Worker = "a", "a"
-		must(w.T, w.store.PutSweepFiles(sweeps.SweepFiles{Sweep: "s", Unsent: []sweeps.Unsent{worse, better}}))
+		must(w.T, w.store.PutSweepFiles(sweeps.SweepFiles{Sweep: "s", UnsentCheckpoints: []sweeps.UnsentCheckpoint{worse, better}}))
 		w.restart()
 		w.wantOrders("a", "upload upload", worse, better)
 		must(w.T, w.save("a", better.Ref, 9, content("better", 100), math.NaN()))

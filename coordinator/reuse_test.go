@@ -21,7 +21,7 @@ func (w *world) finish(id sweeps.SweepID, n int) {
 	for i := range int64(n) {
 		synctest.Wait()
 		ref := at(id, i, 1)
-		if err := m.Log(w.Context(), ref, "stdout", 0, []byte("said "+ref.String())); err != nil {
+		if err := m.RecordLog(w.Context(), ref, "stdout", 0, []byte("said "+ref.String())); err != nil {
 			w.Fatal(err)
 		}
 		m.run(ref, sweeps.ClassOK, float64(10+i))
@@ -46,8 +46,8 @@ func TestReuse(t *testing.T) {
 		// Two of three exist; the third is to be run.
 		w.submitReusing("t", 3, "", "")
 		w.want("t", sweeps.SweepRunning, "0 finished 0 loss 10, 1 finished 0 loss 11")
-		if st := w.sweep("t"); st.Reused != 2 {
-			t.Errorf("%d results were reused, want 2", st.Reused)
+		if st := w.sweep("t"); st.ReusedTrials != 2 {
+			t.Errorf("%d results were reused, want 2", st.ReusedTrials)
 		}
 		why, err := w.Explain(w.Context(), "name-t/1")
 		if err != nil || !strings.Contains(strings.Join(why, " "), "name-s/1, which finished on worker host-a") {
@@ -64,7 +64,7 @@ func TestReuse(t *testing.T) {
 		if err != nil || points != "t/1 loss" {
 			t.Errorf("series %q, error %v", points, err)
 		}
-		err = w.Log(w.Context(), "t/1", 0, 0, true, func(_ int, _ string, data []byte) bool { log += string(data); return true })
+		err = w.ReadLog(w.Context(), "t/1", 0, 0, true, func(_ int, _ string, data []byte) bool { log += string(data); return true })
 		if err != nil || log != "said s/1#1" {
 			t.Errorf("log %q, error %v", log, err)
 		}
@@ -129,19 +129,19 @@ func TestReuseWhileTheStoreFails(t *testing.T) {
 		w.submit("s", 30, "")
 		w.finish("s", 30)
 		n := 0
-		w.store.Decide = func(c dispatch.Changes) storetest.Verdict {
+		w.store.Decide = func(c dispatch.Changes) storetest.FaultMode {
 			if len(c.Trials) == 0 {
 				return storetest.Pass
 			}
 			n++
-			return []storetest.Verdict{storetest.FailBefore, storetest.FailAfter, storetest.Pass}[min(n-1, 2)]
+			return []storetest.FaultMode{storetest.FailBefore, storetest.FailAfter, storetest.Pass}[min(n-1, 2)]
 		}
 		w.submitReusing("t", 30, "", "")
 		var last *sweeps.Progress
 		if err := w.Watch(w.Context(), "t", func(p *sweeps.Progress) error { last = p; return nil }); err != nil {
 			t.Fatal(err)
 		}
-		if last.State != sweeps.SweepFinished || last.Reused != 30 || last.Counts.Finished != 30 || last.Dispatched != 30 {
+		if last.State != sweeps.SweepFinished || last.ReusedTrials != 30 || last.Counts.Finished != 30 || last.DispatchedTrials != 30 {
 			t.Errorf("sweep %+v", last.Sweep)
 		}
 	})
@@ -156,7 +156,7 @@ func TestNoRoom(t *testing.T) {
 		cfg := dispatch.DefaultConfig()
 		cfg.Lease = lease
 		c := coordinator.New(storetest.NewMem(), &storetest.MemMetrics{}, &storetest.MemLogs{},
-			coordinator.Config{Dispatch: cfg, DiskFull: func() string { return full.Load().(string) }})
+			coordinator.Config{Dispatch: cfg, DiskFullReason: func() string { return full.Load().(string) }})
 		ctx, cancel := context.WithCancel(w.Context())
 		ended := make(chan error, 1)
 		go func() { ended <- c.Run(ctx) }()
@@ -174,12 +174,12 @@ func TestNoRoom(t *testing.T) {
 		}
 		wait()
 		full.Store("the disk has 3 MiB left")
-		m.Started(at("s", 0, 1), 0, nil)
+		m.OnStarted(at("s", 0, 1), 0, nil)
 		wait()
 		if what, stuck := c.HealthProblem(); what != full.Load() || stuck {
 			t.Errorf("obstacle %q, stuck %v, and a trial runs", what, stuck)
 		}
-		if err := m.Exited(at("s", 0, 1), sweeps.Outcome{Class: sweeps.ClassOK}, 0, 0, nil); err != nil {
+		if err := m.OnExited(at("s", 0, 1), sweeps.Outcome{Class: sweeps.ClassOK}, 0, 0, nil); err != nil {
 			t.Fatal(err)
 		}
 		wait()

@@ -19,7 +19,7 @@ func TestReuseFromANamedSweepTakesOnlyCompleteResults(t *testing.T) {
 		m.Close()
 		named := submission("t", 5, "reuse: [name-s]")
 		named.Program = "another program"
-		if reusable, trials, err := w.FindReusable(w.Context(), named); err != nil || reusable != 2 || trials != 5 {
+		if reusable, trials, err := w.CountReusable(w.Context(), named); err != nil || reusable != 2 || trials != 5 {
 			w.Errorf("%d of %d trials are reusable (%v), want 2 of 5", reusable, trials, err)
 		}
 		_, err := w.Submit(w.Context(), named)
@@ -89,7 +89,7 @@ func TestReuseFromANamedSweepOfAnOlderRelease(t *testing.T) {
 				w.restartWithRecord("s", func(sw *sweeps.Sweep) { sw.Features, sw.Code.Config = c.features, c.source })
 				named := submission("t", 1, "reuse: name-s")
 				named.Code.Config = c.own
-				if reusable, _, err := w.FindReusable(w.Context(), named); err != nil || reusable != c.want {
+				if reusable, _, err := w.CountReusable(w.Context(), named); err != nil || reusable != c.want {
 					w.Errorf("%d trials are reusable (%v), want %d", reusable, err, c.want)
 				}
 			})

@@ -35,13 +35,13 @@ func (c *Coordinator) readSourceSweep(sources sourceSweeps, id sweeps.SweepID) *
 
 // isUnsafeToReuse reports whether a sweep of the file must not take a trial's result, because of a warning or a fault of an older release.
 func (c *Coordinator) isUnsafeToReuse(sources sourceSweeps, file *spec.Spec, t *sweeps.Trial) bool {
-	owner, ran := c.readSourceSweep(sources, t.Sweep), c.readSourceSweep(sources, t.Latest().Sweep) // they differ if the trial is itself reused
+	owner, ran := c.readSourceSweep(sources, t.Sweep), c.readSourceSweep(sources, t.LatestAttempt().Sweep) // they differ if the trial is itself reused
 	if owner == nil || ran == nil {
 		return true
 	}
 	// Only a file that names its sources can get mixed versions. Any other selects its own version.
 	isMixed := len(file.ReuseFrom) > 0 && c.mixesVersions(ran.Sweep)
-	return isMixed || ran.Warnings.Doubt(t.Latest().Index) || isContinuedByDefault(owner.Sweep, owner.file, t) || hasOlderRules(ran.file, file)
+	return isMixed || ran.Warnings.MayAffectResultOf(t.LatestAttempt().Index) || isContinuedByDefault(owner.Sweep, owner.file, t) || hasOlderRules(ran.file, file)
 }
 
 // hasOlderRules reports whether a source read its output or edited its configs by a rule that is corrected for the file. The source's own
@@ -58,5 +58,5 @@ func hasOlderRules(source, file *spec.Spec) bool {
 // mixesVersions reports whether the results of a sweep come from several versions of the code or the data.
 func (c *Coordinator) mixesVersions(source *sweeps.Sweep) bool {
 	warnings := c.recordedWarnings(source)
-	return warnings.Has(sweeps.WarnDataChanged) || (len(source.Codes) > 1 && warnings.Has(sweeps.WarnCodeChanged))
+	return warnings.Has(sweeps.WarnDataChanged) || (len(source.CodeVersions) > 1 && warnings.Has(sweeps.WarnCodeChanged))
 }

@@ -55,7 +55,7 @@ func TestWarningOfUnevenSteps(t *testing.T) {
 					points = append(points, sweeps.Point{Metric: "loss", Step: step, Value: 1, Time: time.Now()})
 				}
 				a.said()
-				if err := a.Points(w.Context(), at("s", int64(trial), 1), 0, points); err != nil {
+				if err := a.RecordPoints(w.Context(), at("s", int64(trial), 1), 0, points); err != nil {
 					t.Fatal(err)
 				}
 				a.said()

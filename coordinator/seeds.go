@@ -14,7 +14,7 @@ import (
 )
 
 // AddSeeds repeats the configurations of some trials with other seeds, for all folds. It returns why each new trial exists.
-func (c *Coordinator) AddSeeds(ctx context.Context, nameOrID string, request sweeps.MoreSeeds) (*sweeps.SweepStatus, []string, error) {
+func (c *Coordinator) AddSeeds(ctx context.Context, nameOrID string, request sweeps.SeedRequest) (*sweeps.SweepStatus, []string, error) {
 	return c.addTrials(ctx, nameOrID, sweeps.ContinueFresh, func(sw *sweeps.Sweep, l *parsedSpec) ([]*sweeps.Trial, error) {
 		if why := l.spec.CannotAddSeeds(); why != "" {
 			return nil, fmt.Errorf("%w: cannot add seeds to sweep %q: %s", sweeps.ErrInvalid, sw.Name, why)

@@ -34,7 +34,7 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 		options = spec.Settle{Within: cmp.Or(options.Within, old.Within), MaxSeeds: cmp.Or(options.MaxSeeds, old.MaxSeeds)}
 	}
 	if old := l.spec.Settle; old == nil || *old != options {
-		edit := sweeps.Edit{Source: spec.WithSettle(sw.Source, options), File: sw.File, Of: len(sw.Versions) + 1}
+		edit := sweeps.Edit{Source: spec.WithSettle(sw.Source, options), File: sw.File, BaseVersion: len(sw.Versions) + 1}
 		if _, _, err := c.Edit(ctx, string(sw.ID), edit); err != nil {
 			if wrong := (*spec.FileError)(nil); errors.As(err, &wrong) { // its position is in a line that the user has not written
 				err = fmt.Errorf("%w: cannot settle sweep %q: %s", sweeps.ErrInvalid, sw.Name, wrong.Message)
@@ -70,7 +70,7 @@ func (c *Coordinator) resumeSettling(ctx context.Context, id sweeps.SweepID) err
 		if err != nil || len(round) == 0 {
 			return err
 		}
-		if err := c.applyEvent(ctx, dispatch.Rerun{Submit: dispatch.Submit{Sweep: sw, Plan: l.plan, Policy: l.policy()}, Further: round}); err != nil {
+		if err := c.applyEvent(ctx, dispatch.Rerun{Submit: dispatch.Submit{Sweep: sw, Plan: l.plan, Policy: l.policy()}, NewTrials: round}); err != nil {
 			return err
 		}
 	}
@@ -79,7 +79,7 @@ func (c *Coordinator) resumeSettling(ctx context.Context, id sweeps.SweepID) err
 
 // displacesGrid reports whether a trial that is added at an index would take the place of a configuration of a grid.
 func (ps *parsedSpec) displacesGrid(index int64) bool {
-	return ps.spec.Method == spec.Grid && ps.plan.Displaces(index)
+	return ps.spec.Method == spec.Grid && ps.plan.DisplacesPlannedTrial(index)
 }
 
 // planSettleRound computes the trials of the next round, from an index on.
@@ -90,7 +90,7 @@ func (c *Coordinator) planSettleRound(l *parsedSpec, index int64, trials []*swee
 	if slices.ContainsFunc(trials, l.spec.ReplacedSeed) {
 		return nil, fmt.Errorf("%w: the trials choose their own seed; hint: let them use the parameter seed that swath passes", sweeps.ErrConflict)
 	}
-	return l.planRepetitions(index, analysis.NextRound(l.spec, c.toResultRows(l.spec, trials)))
+	return l.planRepetitions(index, analysis.NextSettleRound(l.spec, c.toResultRows(l.spec, trials)))
 }
 
 // answerSettleRound answers a NextRound effect of the dispatcher, outside the loop.

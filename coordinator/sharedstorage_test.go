@@ -20,7 +20,7 @@ import (
 // beginShare begins to record a checkpoint of worker a that is on shared storage. Its content depends only on the step.
 func (w *world) beginShare(ref sweeps.AttemptRef, step int64) *files.Upload {
 	w.Helper()
-	u, err := w.Files.Share("a", ref, sweeps.Checkpoint{Step: step, Digest: storetest.Digest(content(fmt.Sprint(step), 100)), Size: 100}, "nfs")
+	u, err := w.Files.BeginSharedUpload("a", ref, sweeps.Checkpoint{Step: step, Digest: storetest.Digest(content(fmt.Sprint(step), 100)), Size: 100}, "nfs")
 	must(w.T, err)
 	return u
 }
@@ -30,7 +30,7 @@ func (w *world) share(ref sweeps.AttemptRef, step int64) sharedstore.Copy {
 	u := w.beginShare(ref, step)
 	defer u.Close()
 	must(w.T, u.Finish(w.Context()))
-	return *u.Copy()
+	return *u.SharedCopy()
 }
 
 // wantGarbage reports the copies as a listing, and checks which of them may be deleted.
@@ -43,7 +43,7 @@ func (w *world) wantGarbage(listed []sharedstore.Copy, want ...sharedstore.Copy)
 		}
 		return list
 	}
-	orders, err := w.Files.Shared.Report("a", sharedstore.Report{Dir: "/nfs", Store: "nfs", Listed: listed[0].Namespace, Files: files(listed)})
+	orders, err := w.Files.SharedStorage.HandleReport("a", sharedstore.Report{Dir: "/nfs", Store: "nfs", ListedNamespace: listed[0].Namespace, Files: files(listed)})
 	if err != nil || !slices.Equal(orders.Garbage, files(want)) {
 		w.Errorf("the garbage is %v (%v), want %v", orders.Garbage, err, files(want))
 	}
@@ -56,10 +56,10 @@ func TestGarbageOnSharedStorageNeverComesBack(t *testing.T) {
 		m, ref := w.connect("a", 1), at("s", 0, 1)
 		w.submit("s", 1, "")
 		m.wantSaid("start s/0#1")
-		m.Started(ref, 0, nil)
+		m.OnStarted(ref, 0, nil)
 
 		u := w.beginShare(ref, 1)
-		broken := *u.Copy()
+		broken := *u.SharedCopy()
 		w.wantGarbage([]sharedstore.Copy{broken}) // it may be about to be recorded
 		u.Close()
 		w.wantGarbage([]sharedstore.Copy{broken}, broken)
@@ -88,7 +88,7 @@ func TestOnlyOneWorkerCreatesTheStore(t *testing.T) {
 		unmarked := sharedstore.Report{Dir: "/nfs", Unmarked: true, Problem: "not mounted"}
 		report := func(worker sweeps.WorkerID, r sharedstore.Report, mayCreate bool, warnings string) {
 			t.Helper()
-			if orders, err := w.Files.Shared.Report(worker, r); err != nil || orders.MayCreate != mayCreate {
+			if orders, err := w.Files.SharedStorage.HandleReport(worker, r); err != nil || orders.MayCreate != mayCreate {
 				t.Errorf("worker %s reports %+v, and gets %+v, %v", worker, r, orders, err)
 			}
 			w.wantKinds("s", warnings)
@@ -108,7 +108,7 @@ func TestReleasedWorkerGetsNoTrialWhoseCheckpointNobodyCanServe(t *testing.T) {
 		old, ref := w.connect("a", 1), at("s", 0, 1)
 		w.submit("s", 1, "")
 		old.wantSaid("start s/0#1")
-		old.Started(ref, 0, nil)
+		old.OnStarted(ref, 0, nil)
 		saved := w.share(ref, 1)
 		old.exit(ref, sweeps.ClassPreempted)
 		w.idle(time.Minute, old)
@@ -134,7 +134,7 @@ func TestHomeLeavesANamespaceThatItsSnapshotWritesTo(t *testing.T) {
 		m, ref := w.connect("a", 1), at("s", 0, 1)
 		w.submit("s", 1, "")
 		m.wantSaid("start s/0#1")
-		m.Started(ref, 0, nil)
+		m.OnStarted(ref, 0, nil)
 		all := []sharedstore.Copy{w.share(ref, 1), w.share(ref, 2), w.share(ref, 3)}
 		w.wantGarbage(all, all[0])
 		twin := all[2]
@@ -152,7 +152,7 @@ func TestSharedCheckpointThatIsPutBackIsNoGarbage(t *testing.T) {
 		m, ref := w.connect("a", 1), at("other", 0, 1)
 		w.submit("other", 1, "")
 		m.wantSaid("start other/0#1")
-		m.Started(ref, 0, nil)
+		m.OnStarted(ref, 0, nil)
 		var all []sharedstore.Copy
 		for step := range int64(5) {
 			all = append(all, w.share(ref, step+1))
@@ -168,7 +168,7 @@ func TestSharedCheckpointThatIsPutBackIsNoGarbage(t *testing.T) {
 		_, _, err := w.Restore(w.Context(), "", "s", "")
 		must(t, err)
 		w.wantGarbage(all)
-		if got := w.Files.Shared.CopyOf(all[1].Digest); got == nil || *got != all[1] {
+		if got := w.Files.SharedStorage.CopyOf(all[1].Digest); got == nil || *got != all[1] {
 			t.Errorf("the restored checkpoint is at %v, want %v", got, all[1])
 		}
 	})
@@ -183,11 +183,11 @@ func TestMountEndsTheBackoffOfWaitingTrials(t *testing.T) {
 		m, ref := w.connect("a", 1), at("s", 0, 1)
 		w.submit("s", 1, "")
 		m.wantSaid("start s/0#1")
-		m.Started(ref, 0, nil)
+		m.OnStarted(ref, 0, nil)
 		w.share(ref, 1)
 		m.exit(ref, sweeps.ClassPreempted)
 		synctest.Wait()
-		must(t, m.Exited(at("s", 0, 2), sweeps.Outcome{Class: sweeps.ClassLost, Resumption: &sweeps.Resumption{Unrestored: true}}, 0, 0, nil))
+		must(t, m.OnExited(at("s", 0, 2), sweeps.Outcome{Class: sweeps.ClassLost, Resumption: &sweeps.Resumption{Unrestored: true}}, 0, 0, nil))
 		wantAttempt := func(want int) {
 			t.Helper()
 			synctest.Wait()
@@ -196,7 +196,7 @@ func TestMountEndsTheBackoffOfWaitingTrials(t *testing.T) {
 			}
 		}
 		wantAttempt(2)
-		_, err := w.Files.Shared.Report("a", sharedstore.Report{Dir: "/nfs", Store: "nfs"})
+		_, err := w.Files.SharedStorage.HandleReport("a", sharedstore.Report{Dir: "/nfs", Store: "nfs"})
 		must(t, err)
 		wantAttempt(3)
 	})

@@ -16,7 +16,7 @@ func TestSilentTrials(t *testing.T) {
 		a := w.connect("a", 2)
 		w.submit("s", 2, "retries: 3")
 		for i := range int64(2) {
-			a.Started(at("s", i, 1), 0, &sweeps.Provenance{ID: "r", Command: []string{"true"}})
+			a.OnStarted(at("s", i, 1), 0, &sweeps.Provenance{ID: "r", Command: []string{"true"}})
 		}
 		says := func(part string) bool {
 			w.T.Helper()
@@ -36,7 +36,7 @@ func TestSilentTrials(t *testing.T) {
 		}
 		const line = "10%\r20%\rloss 0.5\n"
 		for i := range 4 {
-			must(t, a.Log(w.Context(), at("s", 0, 1), "stdout", int64(i*len(line)), []byte(line)))
+			must(t, a.RecordLog(w.Context(), at("s", 0, 1), "stdout", int64(i*len(line)), []byte(line)))
 			pass(time.Minute)
 		}
 		if !says(`its last output was 1m0s ago: "loss 0.5"`) {

@@ -23,8 +23,8 @@ func (c *Coordinator) SourceText(nameOrID string) (sweeps.SourceText, error) {
 	return c.store.SourceText(sw.ID, sw.Code.Sources)
 }
 
-// Sources returns a record of a sweep without its text. If the record is missing, it has no files, and is partial.
-func (c *Coordinator) Sources(sweep sweeps.SweepID, id string) (*sweeps.SourceText, error) {
+// SourceList returns a record of a sweep without its text. If the record is missing, it has no files, and is partial.
+func (c *Coordinator) SourceList(sweep sweeps.SweepID, id string) (*sweeps.SourceText, error) {
 	if known, has := c.sourceLists.Get(sourceTextKey{sweep, id}); has {
 		return known, nil
 	}
@@ -59,8 +59,8 @@ func (c *Coordinator) storeSourceText(id sweeps.SweepID, text sweeps.SourceText)
 	}
 }
 
-// AttemptText returns the files that an attempt found when it started, and what it ran.
-func (c *Coordinator) AttemptText(ref sweeps.AttemptRef) (text sweeps.SourceText, run *sweeps.Provenance, err error) {
+// AttemptSourceText returns the files that an attempt found when it started, and what it ran.
+func (c *Coordinator) AttemptSourceText(ref sweeps.AttemptRef) (text sweeps.SourceText, run *sweeps.Provenance, err error) {
 	sw, t, err := files.ReadRecords(c.store, ref.TrialKey)
 	if err != nil {
 		return text, nil, err

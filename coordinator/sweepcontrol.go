@@ -21,8 +21,8 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	if err != nil {
 		return nil, err
 	}
-	if len(l.spec.Refused) > 0 {
-		return nil, l.spec.Refused
+	if len(l.spec.SubmitErrors) > 0 {
+		return nil, l.spec.SubmitErrors
 	}
 	name := cmp.Or(s.Name, l.spec.Name)
 	if err := sweeps.CheckName(name); err != nil {
@@ -87,9 +87,9 @@ func (c *Coordinator) Resume(ctx context.Context, nameOrID string) (*sweeps.Swee
 	return c.applyToSweep(ctx, nameOrID, "resumed", func(id sweeps.SweepID) dispatch.Event { return dispatch.Resume{Sweep: id} })
 }
 
-// Stop ends single trials of a sweep. A trial that trains is finished with the metrics that it has reported, and a trial
+// StopTrials ends single trials of a sweep. A trial that trains is finished with the metrics that it has reported, and a trial
 // that waits is cancelled. It returns how many trials it ends: trials that have ended stay as they are.
-func (c *Coordinator) Stop(ctx context.Context, nameOrID string, indices []int64) (*sweeps.SweepStatus, int64, error) {
+func (c *Coordinator) StopTrials(ctx context.Context, nameOrID string, indices []int64) (*sweeps.SweepStatus, int64, error) {
 	sw, err := c.findSweep(nameOrID)
 	if err != nil {
 		return nil, 0, err
@@ -147,17 +147,17 @@ func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Swe
 // wakeDormantSweep ends the dormancy of a sweep, once a user's request for the sweep has been applied. wokenSweeps remembers the sweep,
 // so that it stays awake when the state is loaded again.
 func (c *Coordinator) wakeDormantSweep(ctx context.Context, sw *sweeps.Sweep) error {
-	if !c.Dormant(sw) {
+	if !c.IsDormant(sw) {
 		return nil
 	}
 	c.wokenSweeps.Store(sw.ID, true)
 	return c.applyEvent(ctx, dispatch.Wake{Sweep: sw.ID})
 }
 
-// Dormant reports whether the coordinator dispatches nothing of the sweep: see Config.Dormant.
-func (c *Coordinator) Dormant(sw *sweeps.Sweep) bool {
+// IsDormant reports whether the coordinator dispatches nothing of the sweep: see Config.IsDormant.
+func (c *Coordinator) IsDormant(sw *sweeps.Sweep) bool {
 	_, awake := c.wokenSweeps.Load(sw.ID)
-	return !awake && c.cfg.Dormant != nil && c.cfg.Dormant(sw)
+	return !awake && c.cfg.IsDormant != nil && c.cfg.IsDormant(sw)
 }
 
 // Rerun makes trials of a sweep pending again and returns how many.
@@ -170,7 +170,7 @@ func (c *Coordinator) Rerun(ctx context.Context, nameOrID string, which sweeps.R
 	if err != nil {
 		return nil, 0, err
 	}
-	if l.spec.Trainer == spec.Imported {
+	if l.spec.Trainer == spec.ImportedTrainer {
 		return nil, 0, fmt.Errorf("%w: sweep %q was imported, so its trials cannot be rerun", sweeps.ErrConflict, sw.Name)
 	}
 	// One rerun at a time: between the read of the rows and their hand-over to the dispatcher no other call may rerun
@@ -186,22 +186,22 @@ func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, l *pars
 	for _, i := range which.Indices {
 		chosen[i] = true
 	}
-	event, policy := dispatch.Rerun{Unbegun: which.Unbegun, Fresh: which.Fresh, KeepsTime: keepsTime}, l.policy()
+	event, policy := dispatch.Rerun{IncludesUnstarted: which.Unstarted, Fresh: which.Fresh, KeepsTime: keepsTime}, l.policy()
 	var replaced map[int64]bool
-	if which.Failed && l.spec.Replaces() {
+	if which.Failed && l.spec.ReplacesTransientFailures() {
 		trials, err := c.readAllTrials(sw.ID)
 		if err != nil {
 			return nil, 0, err
 		}
-		replaced = spec.Replaced(trials)
+		replaced = spec.ReplacedFailures(trials)
 	}
 	err := c.store.Trials(sw.ID, 0, func(t *sweeps.Trial) bool {
 		switch {
 		case t.State == sweeps.TrialFailed && which.Failed && !replaced[t.Index],
 			chosen[t.Index] && t.State.Terminal() && (which.Finished || t.State != sweeps.TrialFinished):
 			event.Trials = append(event.Trials, t)
-		case which.Unbegun && policy.Chained && t.State.Terminal() && !t.Continued:
-			event.Ended = append(event.Ended, t)
+		case which.Unstarted && policy.Chained && t.State.Terminal() && !t.Continued:
+			event.EndedTrials = append(event.EndedTrials, t)
 		}
 		return true
 	})
@@ -223,8 +223,8 @@ func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, l *pars
 	return st, int64(len(event.Trials)), err
 }
 
-// Admit sets whether a worker, named by its id or its name, may be given trials.
-func (c *Coordinator) Admit(ctx context.Context, worker string, admit bool) (sweeps.WorkerStatus, error) {
+// SetWorkerAdmitted sets whether a worker, named by its id or its name, may be given trials.
+func (c *Coordinator) SetWorkerAdmitted(ctx context.Context, worker string, admit bool) (sweeps.WorkerStatus, error) {
 	w, err := c.findWorker(ctx, worker)
 	if err != nil {
 		return w, err

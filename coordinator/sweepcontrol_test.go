@@ -83,7 +83,7 @@ func TestCancelWithLiveAttempts(t *testing.T) {
 		a := w.connect("a", 2)
 		w.submit("s", 9, "retries: 3")
 		a.wantSaid("start s/0#1, start s/1#1")
-		a.Started(at("s", 0, 1), 0, nil)
+		a.OnStarted(at("s", 0, 1), 0, nil)
 		told := w.watch("s")
 		st, err := w.Cancel(w.Context(), "name-s")
 		if err != nil || st.State != sweeps.SweepCancelling {
@@ -115,7 +115,7 @@ func TestCancelThenRestart(t *testing.T) {
 		a := w.connect("a", 1)
 		w.submit("s", 3, "")
 		a.wantSaid("start s/0#1")
-		a.Started(at("s", 0, 1), 0, nil)
+		a.OnStarted(at("s", 0, 1), 0, nil)
 		if _, err := w.Cancel(w.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
@@ -185,7 +185,7 @@ func TestQueriesWithoutALoop(t *testing.T) {
 		"sweep":  func() error { _, err := c.Sweep("x"); return err }(),
 		"trials": c.Trials("x", func(*sweeps.Trial) bool { return true }),
 		"series": c.Series("x", "", "", func(*sweeps.Trial, []sweeps.Point) bool { return true }),
-		"log":    c.Log(t.Context(), "abcdef", 0, 0, false, func(int, string, []byte) bool { return true }),
+		"log":    c.ReadLog(t.Context(), "abcdef", 0, 0, false, func(int, string, []byte) bool { return true }),
 		"watch":  c.Watch(t.Context(), "x", func(*sweeps.Progress) error { return nil }),
 	} {
 		if !errors.Is(err, sweeps.ErrNotFound) {
@@ -215,10 +215,10 @@ func TestAfterTheEnd(t *testing.T) {
 		if _, err := w.Submit(t.Context(), submission("t", 1, "")); !errors.Is(err, sweeps.ErrUnavailable) {
 			t.Errorf("submit: %v", err)
 		}
-		a.Started(at("s", 0, 1), 0, nil)
+		a.OnStarted(at("s", 0, 1), 0, nil)
 		a.exit(at("s", 0, 1), sweeps.ClassOK)
 		for range 1000 { // more than any queue takes
-			if err := a.Points(t.Context(), at("s", 0, 1), 0, nil); err != nil && !errors.Is(err, sweeps.ErrUnavailable) {
+			if err := a.RecordPoints(t.Context(), at("s", 0, 1), 0, nil); err != nil && !errors.Is(err, sweeps.ErrUnavailable) {
 				t.Errorf("points: %v", err)
 			}
 		}
@@ -244,16 +244,16 @@ func TestSweepsThatRest(t *testing.T) {
 			t.Fatal(err)
 		}
 		a.wantSaid("start other/0#1")
-		if sw, err := w.Record("other"); err != nil || w.Dormant(sw) {
+		if sw, err := w.SweepRecord("other"); err != nil || w.IsDormant(sw) {
 			t.Errorf("it is to rest again when the state is loaded anew; error %v", err)
 		}
 		if _, err := w.Submit(w.Context(), submission("other", 2, "")); err != nil {
 			t.Errorf("submitted again: %v", err)
 		}
-		if _, _, err := w.Rerun(w.Context(), "unwanted", sweeps.Rerun{Unbegun: true}); err != nil {
+		if _, _, err := w.Rerun(w.Context(), "unwanted", sweeps.Rerun{Unstarted: true}); err != nil {
 			t.Fatal(err)
 		}
-		if sw, err := w.Record("unwanted"); err != nil || w.Dormant(sw) {
+		if sw, err := w.SweepRecord("unwanted"); err != nil || w.IsDormant(sw) {
 			t.Errorf("one that had ended is to rest again when the state is loaded anew; error %v", err)
 		}
 	})
@@ -265,22 +265,22 @@ func TestRerunTakesACancelBack(t *testing.T) {
 		a := w.connect("a", 1)
 		w.submit("s", 3, "")
 		a.wantSaid("start s/0#1")
-		a.Exited(at("s", 0, 1), sweeps.Outcome{Class: sweeps.ClassOK}, time.Second, 0, nil)
+		a.OnExited(at("s", 0, 1), sweeps.Outcome{Class: sweeps.ClassOK}, time.Second, 0, nil)
 		a.wantSaid("forget s/0#1, start s/1#1")
 		if _, err := w.Cancel(w.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
 		a.wantSaid("stop s/1#1")
-		a.Exited(at("s", 1, 1), sweeps.Outcome{Class: sweeps.ClassCancelled}, time.Second, 0, nil)
+		a.OnExited(at("s", 1, 1), sweeps.Outcome{Class: sweeps.ClassCancelled}, time.Second, 0, nil)
 		a.wantSaid("forget s/1#1")
-		st, n, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{0, 1}, Unbegun: true})
+		st, n, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{0, 1}, Unstarted: true})
 		if err != nil || n != 1 || st.Total != 3 || st.State != sweeps.SweepRunning {
 			t.Fatalf("%d trials run again of %+v, error %v", n, st, err)
 		}
 		a.wantSaid("start s/1#2")
-		a.Exited(at("s", 1, 2), sweeps.Outcome{Class: sweeps.ClassOK}, time.Second, 0, nil)
+		a.OnExited(at("s", 1, 2), sweeps.Outcome{Class: sweeps.ClassOK}, time.Second, 0, nil)
 		a.wantSaid("forget s/1#2, start s/2#1")
-		a.Exited(at("s", 2, 1), sweeps.Outcome{Class: sweeps.ClassOK}, time.Second, 0, nil)
+		a.OnExited(at("s", 2, 1), sweeps.Outcome{Class: sweeps.ClassOK}, time.Second, 0, nil)
 		a.wantSaid("forget s/2#1")
 		w.want("s", sweeps.SweepFinished, "0 finished 1, 1 finished 2, 2 finished 1")
 		if _, n, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{0}, Finished: true}); err != nil || n != 1 {
@@ -316,7 +316,7 @@ func TestSweepFileThatIsNotUnderstood(t *testing.T) {
 		a := w.connect("a", 4)
 		a.wantSaid("start c/0#1, start s/0#1, start s/1#1, start s/2#1")
 		for _, ref := range []sweeps.AttemptRef{at("c", 0, 1), at("s", 0, 1), at("s", 1, 1), at("s", 2, 1)} {
-			a.Started(ref, 0, nil)
+			a.OnStarted(ref, 0, nil)
 		}
 		if err := w.save("a", at("c", 0, 1), 7, content("seven", 10), 1); err != nil {
 			w.Fatal(err)
@@ -397,7 +397,7 @@ func (w *world) watch(id sweeps.SweepID) *watched {
 		f.done <- w.Watch(ctx, string(id), func(p *sweeps.Progress) error {
 			f.mu.Lock()
 			defer f.mu.Unlock()
-			for _, t := range p.Ended {
+			for _, t := range p.EndedTrials {
 				if !t.State.Terminal() {
 					w.Errorf("trial %d, told to have ended, is %s", t.Index, t.State)
 				}
@@ -507,15 +507,15 @@ func TestAWorkerThatIsGoneCanBeAdmitted(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.connect("a", 1).Close()
 		m := w.connect("a", 1)
-		if _, err := w.Admit(w.Context(), "a", false); err != nil {
+		if _, err := w.SetWorkerAdmitted(w.Context(), "a", false); err != nil {
 			t.Fatal(err)
 		}
 		m.Close()
 		w.restart() // it is read from the store
-		if st, err := w.Admit(w.Context(), "host-a", true); err != nil || st.NoTrials != "" {
+		if st, err := w.SetWorkerAdmitted(w.Context(), "host-a", true); err != nil || st.NoTrials != "" {
 			t.Errorf("admitted: %+v, error %v", st, err)
 		}
-		if _, err := w.Admit(w.Context(), "host-a", true); !errors.Is(err, sweeps.ErrNotFound) {
+		if _, err := w.SetWorkerAdmitted(w.Context(), "host-a", true); !errors.Is(err, sweeps.ErrNotFound) {
 			t.Errorf("admitted again: error %v, want not found", err)
 		}
 	})
@@ -577,7 +577,7 @@ func TestFollowReportsASweepThatChanges(t *testing.T) {
 		ctx, cancel := context.WithCancel(w.Context())
 		defer cancel()
 		var states []sweeps.SweepState
-		go w.Follow(ctx, func(sw *sweeps.Sweep) { states = append(states, sw.State) })
+		go w.WatchAllSweeps(ctx, func(sw *sweeps.Sweep) { states = append(states, sw.State) })
 		synctest.Wait()
 		if _, err := w.Pause(ctx, "s", false); err != nil {
 			w.Fatal(err)

@@ -70,7 +70,7 @@ func (tc *targetChecker) check(id sweeps.SweepID) error {
 	}
 	why, err := tc.targetReachedReason(sw, l.spec)
 	if why != "" {
-		tc.enqueue(dispatch.TargetReached{Sweep: id, Why: why})
+		tc.enqueue(dispatch.TargetReached{Sweep: id, Reason: why})
 	}
 	return err
 }

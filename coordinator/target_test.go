@@ -32,7 +32,7 @@ func TestOnlyATrialWithAResultReachesTheTarget(t *testing.T) {
 				m.points(at("s", 0, 1), 0, 0.05)
 				m.said()
 				m.run(at("s", 1, 1), sweeps.ClassOK, 0.5)
-				if n := w.sweep("s").Dispatched; n != 2 {
+				if n := w.sweep("s").DispatchedTrials; n != 2 {
 					w.Errorf("%d trials have started, although the first one is on target", n)
 				}
 				m.points(at("s", 0, 1), 1, c.last)
@@ -40,8 +40,8 @@ func TestOnlyATrialWithAResultReachesTheTarget(t *testing.T) {
 					m.exit(at("s", 0, 1), c.class)
 				}
 				sw := w.sweep("s")
-				if (sw.State == sweeps.SweepFinished) != c.ends || (sw.Dispatched == 2) != c.ends {
-					w.Errorf("the sweep is %s after %d trials: %s", sw.State, sw.Dispatched, sw.Reason)
+				if (sw.State == sweeps.SweepFinished) != c.ends || (sw.DispatchedTrials == 2) != c.ends {
+					w.Errorf("the sweep is %s after %d trials: %s", sw.State, sw.DispatchedTrials, sw.Reason)
 				}
 			})
 		})

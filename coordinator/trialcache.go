@@ -90,10 +90,10 @@ func (m *trialCache) onCommit(changes dispatch.Changes) {
 			delete(m.sweeps, sw.ID)
 		}
 	}
-	for _, id := range changes.Removed {
+	for _, id := range changes.RemovedSweeps {
 		delete(m.sweeps, id)
 	}
-	for _, r := range changes.Remeasured {
+	for _, r := range changes.TrialUpdates {
 		delete(m.sweeps, r.Ref.Sweep)
 	}
 }

@@ -16,19 +16,19 @@ import (
 )
 
 // unsent describes a complete checkpoint of an attempt whose upload failed.
-func (w *world) unsent(ref sweeps.AttemptRef, step int64) sweeps.Unsent {
+func (w *world) unsent(ref sweeps.AttemptRef, step int64) sweeps.UnsentCheckpoint {
 	w.Helper()
 	synctest.Wait()
 	t, err := w.FindTrial(fmt.Sprintf("%s/%d", ref.Sweep, ref.Index))
 	must(w.T, err)
-	return sweeps.Unsent{Ref: ref, Trial: t.ID, WorkerName: "gpu1", Path: fmt.Sprint("/unsent/", ref), Complete: true, Step: step, Size: 100, Reason: "no room"}
+	return sweeps.UnsentCheckpoint{Ref: ref, Trial: t.ID, WorkerName: "gpu1", Path: fmt.Sprint("/unsent/", ref), Complete: true, Step: step, Size: 100, Reason: "no room"}
 }
 
-func (w *world) wantOrders(worker sweeps.WorkerID, want string, list ...sweeps.Unsent) {
+func (w *world) wantOrders(worker sweeps.WorkerID, want string, list ...sweeps.UnsentCheckpoint) {
 	w.Helper()
 	synctest.Wait()
-	orders, err := w.Files.Report(sweeps.FileReport{Worker: worker, Unsent: list})
-	if got := strings.Trim(fmt.Sprint(orders.Unsent), "[]"); err != nil || got != want {
+	orders, err := w.Files.HandleFileReport(sweeps.FileReport{Worker: worker, UnsentCheckpoints: list})
+	if got := strings.Trim(fmt.Sprint(orders.Dispositions), "[]"); err != nil || got != want {
 		w.Errorf("the orders are %q (%v), want %q", got, err, want)
 	}
 }
@@ -46,10 +46,10 @@ func (w *world) wantKinds(id sweeps.SweepID, want string) {
 }
 
 // trainUnsent is train for a model that is not uploaded.
-func (m *machine) trainUnsent(index int64, loss float64) sweeps.Unsent {
+func (m *machine) trainUnsent(index int64, loss float64) sweeps.UnsentCheckpoint {
 	synctest.Wait()
 	ref := at("s", index, 1)
-	m.Started(ref, 0, nil)
+	m.OnStarted(ref, 0, nil)
 	m.points(ref, 0, loss)
 	synctest.Wait()
 	m.exit(ref, sweeps.ClassOK)
@@ -91,7 +91,7 @@ func TestEarlierCheckpointOfAnUnsentModelReplacesNoOtherModel(t *testing.T) {
 		m.train(0, 3)
 		synctest.Wait()
 		ref := at("s", 1, 1)
-		m.Started(ref, 0, nil)
+		m.OnStarted(ref, 0, nil)
 		must(t, w.save("a", ref, 1, content("early", 100), math.NaN()))
 		w.wantOrders("a", "keep", w.unsent(ref, 9))
 		m.trainUnsent(1, 1)
@@ -104,13 +104,13 @@ func TestUnsentResumePoint(t *testing.T) {
 		m := w.connect("a", 1)
 		w.submit("s", 1, "retries: 5")
 		m.wantSaid("start s/0#1")
-		m.Started(at("s", 0, 1), 0, nil)
+		m.OnStarted(at("s", 0, 1), 0, nil)
 		must(t, w.save("a", at("s", 0, 1), 2, content("two", 100), 1))
 		m.exit(at("s", 0, 1), sweeps.ClassExit)
 		eight := w.unsent(at("s", 0, 1), 8)
 		w.wantOrders("a", "upload", eight)
 		time.Sleep(2 * time.Second)
-		m.Started(at("s", 0, 2), 0, nil)
+		m.OnStarted(at("s", 0, 2), 0, nil)
 		must(t, w.save("a", at("s", 0, 2), 3, content("three", 100), 1))
 		w.wantOrders("a", "keep", eight) // the next attempt has not caught up
 		w.wantKinds("s", "")
@@ -129,7 +129,7 @@ func TestUsersDeleteUnsentCheckpoints(t *testing.T) {
 	for name, act := range map[string]func(*world) error{
 		"rm": func(w *world) error { _, err := w.Remove(w.Context(), "s"); return err },
 		"clean": func(w *world) error {
-			_, err := w.Clean(w.Context(), "s", sweeps.Clean{Checkpoints: true})
+			_, err := w.Clean(w.Context(), "s", sweeps.CleanRequest{Checkpoints: true})
 			return err
 		},
 		"rerun --fresh": func(w *world) error {
@@ -144,7 +144,7 @@ func TestUsersDeleteUnsentCheckpoints(t *testing.T) {
 				synctest.Wait()
 				m.run(at("s", 0, 1), sweeps.ClassExit)
 				ours := w.unsent(at("s", 0, 1), 5)
-				foreign := sweeps.Unsent{Ref: at("unknown", 0, 1), Path: "/unsent/unknown", Complete: true}
+				foreign := sweeps.UnsentCheckpoint{Ref: at("unknown", 0, 1), Path: "/unsent/unknown", Complete: true}
 				must(t, act(w))
 				w.restart() // the worker was offline
 				w.wantOrders("a", "delete keep", ours, foreign)
@@ -158,17 +158,17 @@ func TestCleanKeepsTheResults(t *testing.T) {
 		m := w.connect("a", 1)
 		w.submit("s", 2, "checkpoints: {keep_last: 1}")
 		m.train(0, 2)
-		all := sweeps.Clean{Checkpoints: true, Artifacts: true}
+		all := sweeps.CleanRequest{Checkpoints: true, Artifacts: true}
 		if _, err := w.Clean(w.Context(), "s", all); !errors.Is(err, sweeps.ErrConflict) {
 			t.Errorf("a running sweep: %v", err)
 		}
 		m.train(1, 1)
 		synctest.Wait()
-		if size, err := w.Clean(w.Context(), "s", sweeps.Clean{Checkpoints: true, DryRun: true}); err != nil || size.Checkpoints != 200 {
+		if size, err := w.Clean(w.Context(), "s", sweeps.CleanRequest{Checkpoints: true, DryRun: true}); err != nil || size.Checkpoints != 200 {
 			t.Errorf("a dry run: %+v, %v", size, err)
 		}
 		w.wantFiles(2)
-		_, err := w.Clean(w.Context(), "s", sweeps.Clean{Checkpoints: true})
+		_, err := w.Clean(w.Context(), "s", sweeps.CleanRequest{Checkpoints: true})
 		must(t, err)
 		w.wantFiles(0)
 		if best, err := w.FindTrial("name-s/best"); err != nil || best.Index != 1 {
@@ -198,7 +198,7 @@ func TestBestModelsAreEvictedLastAndWithAWarning(t *testing.T) {
 				m.train(0, 1)
 				w.submit("next", 1, "")
 				synctest.Wait()
-				m.Started(at("next", 0, 1), 0, nil)
+				m.OnStarted(at("next", 0, 1), 0, nil)
 				must(t, w.save("a", at("next", 0, 1), 1, content("resume point", 100), 0))
 				w.wantKept("s", c.kept)
 				w.restart()
@@ -213,7 +213,7 @@ func TestFailedRestore(t *testing.T) {
 		small := w.connect("a", 1)
 		w.submit("s", 1, "")
 		small.wantSaid("start s/0#1")
-		small.Started(at("s", 0, 1), 0, nil)
+		small.OnStarted(at("s", 0, 1), 0, nil)
 		for _, step := range []int64{80, 90} {
 			must(t, w.save("a", at("s", 0, 1), step, content(fmt.Sprint(step), 100), 1))
 		}
@@ -222,7 +222,7 @@ func TestFailedRestore(t *testing.T) {
 			out := sweeps.Outcome{Class: sweeps.ClassLost, Message: "no room", Resumption: &sweeps.Resumption{Unrestored: true, Unusable: unusable}}
 			synctest.Wait()
 			m.said()
-			must(t, m.Exited(at("s", 0, attempt), out, 0, 0, nil))
+			must(t, m.OnExited(at("s", 0, attempt), out, 0, 0, nil))
 		}
 		const tries = 8 // more than a trial may lose
 		for attempt := 2; attempt < 2+tries; attempt++ {
@@ -256,9 +256,9 @@ func TestCheckpointWithLinksGoesOnlyToWorkersThatRestoreIt(t *testing.T) {
 		old := w.connect("a", 1)
 		w.submit("s", 1, "")
 		old.wantSaid("start s/0#1")
-		old.Started(at("s", 0, 1), 0, nil)
+		old.OnStarted(at("s", 0, 1), 0, nil)
 		data := content("links", 100)
-		u, err := w.Files.Upload("a", at("s", 0, 1), sweeps.Checkpoint{Step: 1, Digest: storetest.Digest(data), Size: 100, Links: true})
+		u, err := w.Files.BeginUpload("a", at("s", 0, 1), sweeps.Checkpoint{Step: 1, Digest: storetest.Digest(data), Size: 100, Links: true})
 		must(t, err)
 		must(t, errors.Join(u.Write(0, data), u.Finish(w.Context())))
 		u.Close()
@@ -285,7 +285,7 @@ func TestRerunKeepsTheModelUntilANewCheckpointArrives(t *testing.T) {
 		_, _, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{0}, Finished: true})
 		must(t, err)
 		m.wantSaid("start s/0#2")
-		m.Started(at("s", 0, 2), 0, nil)
+		m.OnStarted(at("s", 0, 2), 0, nil)
 		w.wantKept("s", "0 at 1")
 		must(t, w.save("a", at("s", 0, 2), 7, content("new", 100), 1))
 		w.wantKept("s", "0 at 7")
@@ -299,7 +299,7 @@ func TestWarningsOutliveTheWorkerThatHasTheFiles(t *testing.T) {
 				m, ref := w.connect("a", 1), at("s", 0, 1)
 				w.submit("s", 1, "")
 				m.wantSaid("start s/0#1")
-				m.Started(ref, 0, nil)
+				m.OnStarted(ref, 0, nil)
 				u := w.unsent(ref, 8)
 				u.Running, u.Complete = running, !running
 				w.wantOrders("a", "keep", u)

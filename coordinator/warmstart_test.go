@@ -25,7 +25,7 @@ func TestWarmStartRecomputesDerivedMetrics(t *testing.T) {
 				busy = false
 				for _, effect := range list {
 					if start, is := effect.(dispatch.Start); is {
-						m.Started(start.Ref, 0, nil)
+						m.OnStarted(start.Ref, 0, nil)
 						m.report(start.Ref, 0, "a", 0, float64(start.Params["x"].(int64)))
 						if start.Ref.Sweep == "input" {
 							m.report(start.Ref, 1, "b", 0, 1)

@@ -53,7 +53,7 @@ func winnersOf(ranking analysis.Ranking, file *spec.Spec) winnerSet {
 		winners.all = append(winners.all, *s.BestTrial)
 	}
 	for _, w := range ranking.Winners() {
-		if w.Feasible && file.Front() == nil && !slices.Contains(winners.all, w.Trial.Index) {
+		if w.Feasible && file.ParetoObjectives() == nil && !slices.Contains(winners.all, w.Trial.Index) {
 			winners.all = append(winners.all, w.Trial.Index)
 		}
 	}

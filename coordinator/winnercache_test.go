@@ -31,7 +31,7 @@ func TestEndedSweepIsRankedOnce(t *testing.T) {
 		sw := w.sweep("s").Sweep
 		store.scans.Store(0)
 		w.sweep("s")
-		_, err := w.Catalog(sw)
+		_, err := w.MetricCatalog(sw)
 		must(w.T, err)
 		wantBest("at the end", 1)
 		if n := store.scans.Load(); n > 0 {

@@ -30,10 +30,10 @@ type Adapter struct {
 
 // adapterJob is the record of a job that has not ended.
 type adapterJob struct {
-	ID        string    `json:"id"` // the scheduler's
-	Need      Need      `json:"need"`
-	Template  string    `json:"template"`
-	Submitted time.Time `json:"submitted"`
+	ID         string    `json:"id"` // the scheduler's
+	Need       Need      `json:"need"`
+	Template   string    `json:"template"`
+	SubmitTime time.Time `json:"submitted"`
 }
 
 func (a Adapter) recordFile(name string) string { return filepath.Join(a.Dir, name+".json") }
@@ -112,7 +112,7 @@ func (a Adapter) jobScript(name string, n Need) (env []string, text string) {
 	return []string{
 		"JOB_NAME=" + name, "JOB_CPUS=" + strconv.Itoa(n.CPUs), fmt.Sprint("JOB_MEMORY_MIB=", n.mebibytes()), "JOB_GPUS=" + strconv.Itoa(n.GPUs),
 		"JOB_SECONDS=" + strconv.Itoa(int(limit.Seconds())), "JOB_GRACE_SECONDS=" + strconv.Itoa(int(stop.Seconds())),
-	}, text + workerScript(a.Name, n.WorkerName("job")+name, worker, n)
+	}, text + workerScript(a.Name, n.WorkerNamePrefix("job")+name, worker, n)
 }
 
 // Template implements [Queue]. It includes the adapter's content, so that a corrected adapter replaces its unstarted jobs.
@@ -130,7 +130,7 @@ func (a Adapter) Describe(_ context.Context, n Need) (string, error) {
 // Submit implements [Queue].
 func (a Adapter) Submit(ctx context.Context, n Need, join string) (_ string, err error) {
 	name := newJobName()
-	if err := fileio.ReplaceSecretly(a.envFile(name), []byte(environScript(os.Environ(), join))); err != nil {
+	if err := fileio.ReplacePrivateDurably(a.envFile(name), []byte(environScript(os.Environ(), join))); err != nil {
 		return "", fmt.Errorf("save the job's environment: %w", err)
 	}
 	defer func() {
@@ -148,7 +148,7 @@ func (a Adapter) Submit(ctx context.Context, n Need, join string) (_ string, err
 		return "", fmt.Errorf("%s submit printed %.200q instead of a job ID\nhint: print only the ID on the last line; the job may have been submitted",
 			filepath.Base(a.Program), strings.TrimSpace(out))
 	}
-	if err := fileio.ReplaceJSON(a.recordFile(name), adapterJob{ID: id[0], Need: n, Template: a.Template(), Submitted: time.Now()}); err != nil {
+	if err := fileio.ReplaceJSON(a.recordFile(name), adapterJob{ID: id[0], Need: n, Template: a.Template(), SubmitTime: time.Now()}); err != nil {
 		_, canceled := a.run(ctx, nil, "", "cancel", id[0])
 		return "", errors.Join(fmt.Errorf("save the record of job %s: %w", id[0], err), canceled)
 	}
@@ -194,7 +194,7 @@ func (a Adapter) Jobs(ctx context.Context) (jobs []Job, err error) {
 			return nil, fmt.Errorf("%s list printed %q\nhint: print the job ID, then waiting, stuck or running, then an optional reason",
 				filepath.Base(a.Program), strings.Join(append([]string{record.ID}, words...), " "))
 		}
-		submitted[name] = record.Submitted
+		submitted[name] = record.SubmitTime
 		jobs = append(jobs, Job{ID: name, Need: record.Need, Template: record.Template, State: State(words[0]), Reason: strings.Join(words[1:], " ")})
 	}
 	slices.SortStableFunc(jobs, func(a, b Job) int { return submitted[a.ID].Compare(submitted[b.ID]) })
@@ -235,5 +235,5 @@ func (a Adapter) Result(_ context.Context, name string) Result {
 	return r
 }
 
-// Largest implements [Queue].
-func (Adapter) Largest(context.Context) int64 { return 0 }
+// MaxNodeMemory implements [Queue].
+func (Adapter) MaxNodeMemory(context.Context) int64 { return 0 }

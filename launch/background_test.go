@@ -42,9 +42,9 @@ func TestAnotherMachinesProcess(t *testing.T) {
 		{Process{stranger.Process.Pid, []string{"sleep", "100"}, "gpu7", ""}, "it is running on the machine gpu7"},
 		{Process{stranger.Process.Pid, []string{"swath", "worker"}, "", ""}, "it is running on another machine"}, // of an earlier version
 		{Process{stranger.Process.Pid, []string{"sleep", "100"}, "", ""}, ""},
-		{Process{stranger.Process.Pid, []string{"sleep", "100"}, fileio.Machine(), ""}, ""},
-		{Process{stranger.Process.Pid, []string{"sleep", "100"}, fileio.Machine(), "another container"}, "it is running on the machine"},
-		{Process{stranger.Process.Pid, []string{"sleep", "100"}, "its earlier name", fileio.Boot()}, ""},
+		{Process{stranger.Process.Pid, []string{"sleep", "100"}, fileio.MachineName(), ""}, ""},
+		{Process{stranger.Process.Pid, []string{"sleep", "100"}, fileio.MachineName(), "another container"}, "it is running on the machine"},
+		{Process{stranger.Process.Pid, []string{"sleep", "100"}, "its earlier name", fileio.BootID()}, ""},
 	} {
 		b := Background{Dir: t.TempDir(), Name: "worker"}
 		text, err := json.Marshal(c.record)
@@ -61,7 +61,7 @@ func TestAnotherMachinesProcess(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, ok, err := b.Running()
+		p, ok, err := b.RunningProcess()
 		if c.want == "" && (!ok || err != nil || p.PID != stranger.Process.Pid) {
 			t.Errorf("%+v: running is %v, %v", c.record, ok, err)
 		}
@@ -91,10 +91,10 @@ func TestReadinessIsAnEvent(t *testing.T) {
 		`{"event":"error","hint":"ready"}` + "\n": "",
 	} {
 		b := Background{Dir: t.TempDir(), Name: "worker"}
-		if err := os.WriteFile(b.Log(), []byte(log), 0o600); err != nil {
+		if err := os.WriteFile(b.LogPath(), []byte(log), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := string(b.Ready()); got != want {
+		if got := string(b.ReadyEvent()); got != want {
 			t.Errorf("the log %q has the ready event %q, want %q", log, got, want)
 		}
 	}

@@ -19,7 +19,7 @@ var ErrNoCommands = errors.New("the SSH server did not run swath's command")
 type Machine struct {
 	System     string // as Go names it: linux/amd64
 	Home       string // the user's home directory
-	Has        bool   // the binary is there
+	HasBinary  bool   // the binary is there
 	OnRootDisk bool   // the remote home is on the root file system
 
 	glibc       string // its version; empty if it is not known
@@ -91,7 +91,7 @@ func parseMachine(out string) Machine {
 				}
 			}
 		case key == "has":
-			m.Has = true
+			m.HasBinary = true
 		case key == "noloader":
 			m.lacksLoader = true
 		case key == "noparent":
@@ -123,7 +123,7 @@ func (s SSH) CheckHome(m Machine, p Program) error {
 	switch {
 	case m.lacksParent: // creating it would fill the root disk
 		return fmt.Errorf("the directory %s does not exist on the host\nhint: check that the volume is mounted there, or %s", path.Dir(dir), choose)
-	case m.Has:
+	case m.HasBinary:
 		return nil
 	case m.free >= 0 && m.free < p.Size:
 		return fmt.Errorf("%s has %s free, but the swath binary needs %s\nhint: free some space, or %s", dir, bytesize.Format(m.free), bytesize.Format(p.Size), choose)

@@ -56,7 +56,7 @@ func TestInspectAndCopy(t *testing.T) {
 	}
 	s := SSH{Host: "pod", Home: filepath.Join(t.TempDir(), "my volume")}
 	m, err := s.Inspect(t.Context(), p)
-	if err = errors.Join(err, p.CheckMachine(m), s.CheckHome(m, p)); err != nil || m.Has {
+	if err = errors.Join(err, p.CheckMachine(m), s.CheckHome(m, p)); err != nil || m.HasBinary {
 		t.Fatalf("%+v: %v", m, err)
 	}
 	if exec.Command("getconf", "GNU_LIBC_VERSION").Run() == nil && (m.glibc == "" || compareVersions(p.glibc, "2.4") < 0 || p.loader == "") {
@@ -68,7 +68,7 @@ func TestInspectAndCopy(t *testing.T) {
 	if err := s.Copy(t.Context(), p); err != nil {
 		t.Fatal(err)
 	}
-	if m, err = s.Inspect(t.Context(), p); err != nil || !m.Has {
+	if m, err = s.Inspect(t.Context(), p); err != nil || !m.HasBinary {
 		t.Errorf("after the copy: %+v, %v", m, err)
 	}
 	if files, _ := os.ReadDir(filepath.Join(s.Home, "bin")); len(files) != 1 {

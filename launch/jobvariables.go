@@ -12,8 +12,8 @@ const (
 	homeVariable = "SWATH_LAUNCHER_HOME"
 )
 
-// Launched reports whether this process is the worker of a job that a launcher submitted.
-func Launched() bool { return os.Getenv(launchedVariable) != "" }
+// IsLaunchedWorker reports whether this process is the worker of a job that a launcher submitted.
+func IsLaunchedWorker() bool { return os.Getenv(launchedVariable) != "" }
 
 // GPUsAssigned reports whether the launcher knows that all visible GPUs belong to the job of this process.
 func GPUsAssigned() bool { return os.Getenv(assignedVariable) != "" }

@@ -96,8 +96,8 @@ func (k Kubernetes) Cancel(ctx context.Context, id string) error {
 	return err
 }
 
-// Largest implements [Queue]. The cluster may add nodes of any size.
-func (k Kubernetes) Largest(context.Context) int64 { return 0 }
+// MaxNodeMemory implements [Queue]. The cluster may add nodes of any size.
+func (k Kubernetes) MaxNodeMemory(context.Context) int64 { return 0 }
 
 func (k Kubernetes) runKubectl(ctx context.Context, input any, args ...string) ([]byte, error) {
 	var stdin []byte

@@ -13,12 +13,12 @@ import (
 
 // Need is what the waiting trials of a sweep need of a worker's machine. A field of zero leaves the amount to the cluster.
 type Need struct {
-	CPUs   int           `json:"cpus,omitempty"`
-	Memory int64         `json:"memory,omitempty"` // bytes
-	GPUs   int           `json:"gpus,omitempty"`
-	Time   time.Duration `json:"time,omitempty"`
-	Grace  time.Duration `json:"grace,omitempty"` // of the sweep file, in whole seconds
-	More   bool          `json:"more,omitempty"`  // Memory is more than the sweep file asks for: see [Need.Outgrown]
+	CPUs          int           `json:"cpus,omitempty"`
+	Memory        int64         `json:"memory,omitempty"` // bytes
+	GPUs          int           `json:"gpus,omitempty"`
+	Time          time.Duration `json:"time,omitempty"`
+	Grace         time.Duration `json:"grace,omitempty"` // of the sweep file, in whole seconds
+	HasMoreMemory bool          `json:"more,omitempty"`  // Memory is more than the sweep file asks for: see [Need.WithMoreMemory]
 }
 
 // uploadTime is how long a job may live after its trials' grace period, to upload their checkpoints.
@@ -33,10 +33,10 @@ func (n Need) stopTime(workerGrace time.Duration) time.Duration {
 // maxGrowth bounds the memory of a job, as a multiple of what the sweep file asks for.
 const maxGrowth = 8
 
-// Outgrown returns the need of a trial that ran out of memory on a worker: twice the memory of that worker's job, but no more than
+// WithMoreMemory returns the need of a trial that ran out of memory on a worker: twice the memory of that worker's job, but no more than
 // maxGrowth allows, or than the largest machine has. That is 0 if it is not known. Without an amount in the sweep file, it is unknown how
 // much the trial had, and the need stays as it is.
-func (n Need) Outgrown(worker string, largest int64) Need {
+func (n Need) WithMoreMemory(worker string, largest int64) Need {
 	had := n.Memory
 	for part := range strings.SplitSeq(worker, "-") {
 		var mib int64
@@ -49,15 +49,15 @@ func (n Need) Outgrown(worker string, largest int64) Need {
 		more = min(more, largest)
 	}
 	if more > n.Memory {
-		n.Memory, n.More = more, true
+		n.Memory, n.HasMoreMemory = more, true
 	}
 	return n
 }
 
-// WorkerName returns the start of the name of a job's worker, which the job's id follows. The records of trials keep the name. So it has
+// WorkerNamePrefix returns the start of the name of a job's worker, which the job's id follows. The records of trials keep the name. So it has
 // the memory, if the sweep file does not say that.
-func (n Need) WorkerName(kind string) string {
-	if n.More {
+func (n Need) WorkerNamePrefix(kind string) string {
+	if n.HasMoreMemory {
 		return fmt.Sprintf("%s-%dMiB-", kind, n.Memory>>20)
 	}
 	return kind + "-"
@@ -66,9 +66,9 @@ func (n Need) WorkerName(kind string) string {
 // Demand is how many trials wait for workers with the same need.
 type Demand struct {
 	Need
-	Waiting int64
-	Sweep   string // the sweep of the first waiting trial
-	Note    string // for the user; may be empty
+	WaitingTrials int64
+	Sweep         string // the sweep of the first waiting trial
+	Note          string // for the user; may be empty
 	// MayUseGPU says that the sweep file does not mention GPUs, so its trials would get one on an ordinary worker.
 	MayUseGPU bool
 }

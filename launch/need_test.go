@@ -22,11 +22,11 @@ func TestOutgrown(t *testing.T) {
 		{4 * gib, "slurm-12", 3 * gib, 4 * gib}, // the queue says that no machine is large enough
 		{0, "slurm-12", 0, 0},
 	} {
-		n := Need{Memory: c.asked}.Outgrown(c.worker, c.largest)
-		if n.Memory != c.want || n.More != (c.want > c.asked) {
+		n := Need{Memory: c.asked}.WithMoreMemory(c.worker, c.largest)
+		if n.Memory != c.want || n.HasMoreMemory != (c.want > c.asked) {
 			t.Errorf("%+v: the next job gets %+v", c, n)
 		}
-		if again := (Need{Memory: c.asked}).Outgrown(n.WorkerName("slurm")+"14", 0); c.want > c.asked && again.Memory != min(2*c.want, 8*c.asked) {
+		if again := (Need{Memory: c.asked}).WithMoreMemory(n.WorkerNamePrefix("slurm")+"14", 0); c.want > c.asked && again.Memory != min(2*c.want, 8*c.asked) {
 			t.Errorf("%+v: after a job with %+v comes one with %+v", c, n, again)
 		}
 	}
@@ -36,13 +36,13 @@ func TestOutgrown(t *testing.T) {
 func TestSlurmJobNames(t *testing.T) {
 	t.Parallel()
 	s := Slurm{Name: "abc"}
-	for _, n := range []Need{{}, {CPUs: 4, Memory: 3 << 30, GPUs: 2, Time: 90 * time.Minute}, {Memory: 2 << 30, More: true}} {
+	for _, n := range []Need{{}, {CPUs: 4, Memory: 3 << 30, GPUs: 2, Time: 90 * time.Minute}, {Memory: 2 << 30, HasMoreMemory: true}} {
 		if got, ours := s.parseName(s.jobName(n)); !ours || got.Need != n || got.Template != s.Template() {
 			t.Errorf("the name %s is read as %+v, %v", s.jobName(n), got, ours)
 		}
 	}
 	// The names of jobs that release 6eb4e9f4 submitted have no template.
-	for name, want := range map[string]Need{"swath-abc-2c-0m-1g-5t": {CPUs: 2, GPUs: 1, Time: 5 * time.Minute}, "swath-abc-0c-1m-0g-0t-more": {Memory: 1 << 20, More: true}} {
+	for name, want := range map[string]Need{"swath-abc-2c-0m-1g-5t": {CPUs: 2, GPUs: 1, Time: 5 * time.Minute}, "swath-abc-0c-1m-0g-0t-more": {Memory: 1 << 20, HasMoreMemory: true}} {
 		if got, ours := s.parseName(name); !ours || got != (Job{Need: want}) {
 			t.Errorf("the name %s is read as %+v, %v", name, got, ours)
 		}

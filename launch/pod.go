@@ -155,8 +155,8 @@ func (p Pod) selectsGPUs() bool {
 	return indexByField(env, "name", "NVIDIA_VISIBLE_DEVICES") >= 0 || indexByField(env, "name", "SWATH_GPUS") >= 0
 }
 
-// Overridden lists the fields of the template that the launcher replaces.
-func (k Kubernetes) Overridden() (fields []string) {
+// OverriddenFields lists the fields of the template that the launcher replaces.
+func (k Kubernetes) OverriddenFields() (fields []string) {
 	worker, _ := k.Pod.containers()
 	if image, given := worker["image"]; given && image != k.Image {
 		fields = append(fields, "the worker's image")
@@ -215,7 +215,7 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 	if withToken {
 		add(worker, "env", object{"name": "SWATH_JOIN", "valueFrom": object{"secretKeyRef": object{"name": k.secretName(), "key": "join"}}})
 	}
-	command = append(command, "--name", n.WorkerName("kubernetes")+id)
+	command = append(command, "--name", n.WorkerNamePrefix("kubernetes")+id)
 	if worker["command"] != nil { // its arguments are not worker flags
 		if k.KeepEntrypoint {
 			worker["command"] = slices.Concat(listAt(worker, "command"), listAt(worker, "args"))

@@ -90,7 +90,7 @@ func TestMistakesInAPodFile(t *testing.T) {
 		}
 	}
 	pod, ignored, err := ParsePod([]byte("metadata: {namespace: a, label: {}}\ncontainers: [{image: b, command: [c]}]"))
-	ignored = append(ignored, Kubernetes{Pod: pod}.Overridden()...)
+	ignored = append(ignored, Kubernetes{Pod: pod}.OverriddenFields()...)
 	if want := []string{"metadata.label", "metadata.namespace", "the worker's image", "the worker's command"}; err != nil || !slices.Equal(ignored, want) {
 		t.Errorf("ignored are %q (%v), want %q", ignored, err, want)
 	}

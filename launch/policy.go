@@ -5,18 +5,20 @@ import (
 	"time"
 )
 
-// Observed is a job together with the coordinator's view of its worker.
-type Observed struct {
+// ObservedJob is a job together with the coordinator's view of its worker.
+type ObservedJob struct {
 	Job
-	Present bool          // the worker is connected, or still has a lease on trials
-	Busy    bool          // the worker is running trials
-	Met     bool          // the worker has been present
-	Absent  time.Duration // how long the job has been running without its worker being present
-	Foreign bool          // another launcher, with other options, is managing the job
+	Present    bool          // the worker is connected, or still has a lease on trials
+	Busy       bool          // the worker is running trials
+	WasPresent bool          // the worker has been present
+	AbsentFor  time.Duration // how long the job has been running without its worker being present
+	Foreign    bool          // another launcher, with other options, is managing the job
 }
 
 // isUnstarted reports whether canceling the job interrupts nothing.
-func (j Observed) isUnstarted() bool { return (j.State == Waiting || j.State == Stuck) && !j.Present }
+func (j ObservedJob) isUnstarted() bool {
+	return (j.State == Waiting || j.State == Stuck) && !j.Present
+}
 
 // How long a running job may be without its worker. The first connection gets more time, because an image's entry point may install
 // packages.
@@ -52,15 +54,15 @@ type Policy struct {
 
 // Decide returns the jobs to cancel and to submit so that all waiting trials can run concurrently. The jobs are ordered oldest first.
 // A job whose worker is present is never canceled: an idle worker exits automatically.
-func (p Policy) Decide(demands []Demand, jobs []Observed) Plan {
+func (p Policy) Decide(demands []Demand, jobs []ObservedJob) Plan {
 	plan := Plan{Cancel: map[string]Cause{}}
 	uncovered := map[Need]int64{}
 	for _, d := range demands {
-		uncovered[d.Need] += d.Waiting
+		uncovered[d.Need] += d.WaitingTrials
 	}
-	var kept []Observed
+	var kept []ObservedJob
 	// Trials go to the jobs that are closest to running them, so the surplus is those that are stuck or were submitted last.
-	for _, j := range slices.SortedStableFunc(slices.Values(jobs), func(a, b Observed) int { return a.readinessRank() - b.readinessRank() }) {
+	for _, j := range slices.SortedStableFunc(slices.Values(jobs), func(a, b ObservedJob) int { return a.readinessRank() - b.readinessRank() }) {
 		if cause := p.cancelCause(j, uncovered[j.Need] > 0); cause != "" {
 			plan.Cancel[j.ID] = cause
 			continue
@@ -73,7 +75,7 @@ func (p Policy) Decide(demands []Demand, jobs []Observed) Plan {
 	plan.Submit = p.jobsToSubmit(demands, kept)
 	// Stuck jobs may never end, so they must not take all places from a sweep that has no job.
 	for _, d := range demands {
-		if slices.ContainsFunc(kept, func(j Observed) bool { return j.Need == d.Need }) ||
+		if slices.ContainsFunc(kept, func(j ObservedJob) bool { return j.Need == d.Need }) ||
 			slices.ContainsFunc(plan.Submit, func(s Demand) bool { return s.Need == d.Need }) {
 			continue
 		}
@@ -86,7 +88,7 @@ func (p Policy) Decide(demands []Demand, jobs []Observed) Plan {
 }
 
 // readinessRank orders jobs by how soon they can run a trial.
-func (j Observed) readinessRank() int {
+func (j ObservedJob) readinessRank() int {
 	switch {
 	case !j.isUnstarted():
 		return 0
@@ -97,13 +99,13 @@ func (j Observed) readinessRank() int {
 }
 
 // cancelCause returns why a job is to be canceled, or "" to keep it.
-func (p Policy) cancelCause(j Observed, needed bool) Cause {
+func (p Policy) cancelCause(j ObservedJob, needed bool) Cause {
 	switch {
 	case j.Present, j.Foreign:
 	case j.State == Exited:
 		return WorkerExited
 	case j.State == Running:
-		if j.Absent >= connectLimit || (j.Met && j.Absent >= reconnectLimit) {
+		if j.AbsentFor >= connectLimit || (j.WasPresent && j.AbsentFor >= reconnectLimit) {
 			return WorkerLost
 		}
 	case !needed:
@@ -117,9 +119,9 @@ func (p Policy) cancelCause(j Observed, needed bool) Cause {
 }
 
 // spareStuckJob returns the index of the last stuck job that is not the only job for its need, or -1.
-func spareStuckJob(jobs []Observed) int {
+func spareStuckJob(jobs []ObservedJob) int {
 	for i, j := range slices.Backward(jobs) {
-		if j.State == Stuck && j.isUnstarted() && !j.Foreign && slices.ContainsFunc(jobs[:i], func(o Observed) bool { return o.Need == j.Need }) {
+		if j.State == Stuck && j.isUnstarted() && !j.Foreign && slices.ContainsFunc(jobs[:i], func(o ObservedJob) bool { return o.Need == j.Need }) {
 			return i
 		}
 	}
@@ -127,7 +129,7 @@ func spareStuckJob(jobs []Observed) int {
 }
 
 // jobsToSubmit returns the jobs to submit, one element each. Jobs whose workers have yet to start, or are idle, count as available.
-func (p Policy) jobsToSubmit(waiting []Demand, jobs []Observed) (missing []Demand) {
+func (p Policy) jobsToSubmit(waiting []Demand, jobs []ObservedJob) (missing []Demand) {
 	demands := slices.Clone(waiting)
 	open := map[Need]int64{}
 	for _, j := range jobs {
@@ -140,15 +142,15 @@ func (p Policy) jobsToSubmit(waiting []Demand, jobs []Observed) (missing []Deman
 		again = false
 		for i := range demands {
 			d := &demands[i]
-			covered := min(open[d.Need], d.Waiting)
+			covered := min(open[d.Need], d.WaitingTrials)
 			open[d.Need] -= covered
-			d.Waiting -= covered
-			if d.Waiting <= 0 || room <= 0 {
+			d.WaitingTrials -= covered
+			if d.WaitingTrials <= 0 || room <= 0 {
 				continue
 			}
 			room--
-			open[d.Need] += max(0, int64(p.Slots)-d.Waiting) // another sweep can use the remaining slots
-			d.Waiting -= int64(p.Slots)
+			open[d.Need] += max(0, int64(p.Slots)-d.WaitingTrials) // another sweep can use the remaining slots
+			d.WaitingTrials -= int64(p.Slots)
 			missing = append(missing, *d)
 			again = true
 		}

@@ -10,23 +10,23 @@ import (
 func TestDecide(t *testing.T) {
 	t.Parallel()
 	small, big := Need{CPUs: 1}, Need{CPUs: 8, GPUs: 1}
-	waiting := func(n int64) []Demand { return []Demand{{Need: small, Waiting: n}} }
-	both := []Demand{{Need: small, Waiting: 100}, {Need: big, Waiting: 100}}
-	job := func(id string, s State, edits ...func(*Observed)) Observed {
-		o := Observed{Job: Job{ID: id, Need: small, State: s, Template: "new"}}
+	waiting := func(n int64) []Demand { return []Demand{{Need: small, WaitingTrials: n}} }
+	both := []Demand{{Need: small, WaitingTrials: 100}, {Need: big, WaitingTrials: 100}}
+	job := func(id string, s State, edits ...func(*ObservedJob)) ObservedJob {
+		o := ObservedJob{Job: Job{ID: id, Need: small, State: s, Template: "new"}}
 		for _, edit := range edits {
 			edit(&o)
 		}
 		return o
 	}
-	idle := func(o *Observed) { o.Present, o.Met = true, true }
-	busy := func(o *Observed) { o.Present, o.Met, o.Busy = true, true, true }
-	met := func(o *Observed) { o.Met = true }
-	old := func(o *Observed) { o.Template = "old" }
-	released := func(o *Observed) { o.Template = "" }
-	foreign := func(o *Observed) { o.Template, o.Foreign = "other", true }
-	absent := func(d time.Duration) func(*Observed) { return func(o *Observed) { o.Absent = d } }
-	type jobs = []Observed
+	idle := func(o *ObservedJob) { o.Present, o.WasPresent = true, true }
+	busy := func(o *ObservedJob) { o.Present, o.WasPresent, o.Busy = true, true, true }
+	met := func(o *ObservedJob) { o.WasPresent = true }
+	old := func(o *ObservedJob) { o.Template = "old" }
+	released := func(o *ObservedJob) { o.Template = "" }
+	foreign := func(o *ObservedJob) { o.Template, o.Foreign = "other", true }
+	absent := func(d time.Duration) func(*ObservedJob) { return func(o *ObservedJob) { o.AbsentFor = d } }
+	type jobs = []ObservedJob
 	type causes = map[string]Cause
 	for name, c := range map[string]struct {
 		demands      []Demand
@@ -44,7 +44,7 @@ func TestDecide(t *testing.T) {
 		"busy jobs do not":              {demands: waiting(1), jobs: jobs{job("a", Running, busy)}, small: 1},
 		"busy jobs take a place":        {demands: waiting(1), jobs: jobs{job("a", Running, busy)}, limit: 1},
 		"no sweep takes all places":     {demands: both, limit: 4, small: 2, big: 2},
-		"a job for another need":        {demands: []Demand{{Need: big, Waiting: 1}}, jobs: jobs{job("a", Waiting)}, big: 1, cancel: causes{"a": Unneeded}},
+		"a job for another need":        {demands: []Demand{{Need: big, WaitingTrials: 1}}, jobs: jobs{job("a", Waiting)}, big: 1, cancel: causes{"a": Unneeded}},
 
 		"the sweep was canceled":      {jobs: jobs{job("a", Waiting), job("b", Stuck), job("c", Running), job("d", Running, idle)}, cancel: causes{"a": Unneeded, "b": Unneeded}},
 		"the oldest job stays":        {demands: waiting(1), jobs: jobs{job("a", Waiting), job("b", Waiting)}, cancel: causes{"b": Unneeded}},

@@ -19,15 +19,15 @@ type Queue interface {
 	Template() string
 	// Describe returns what Submit would send to the scheduler, without a token, for --dry-run.
 	Describe(ctx context.Context, n Need) (string, error)
-	// Submit queues a job. The name of its worker must be [Need.WorkerName] followed by the returned id. join is the value of the worker's
+	// Submit queues a job. The name of its worker must be [Need.WorkerNamePrefix] followed by the returned id. join is the value of the worker's
 	// SWATH_JOIN, or empty if it needs none. It may differ for each job.
 	Submit(ctx context.Context, n Need, join string) (id string, err error)
 	// Cancel ends a job. It is no error if the job has already ended.
 	Cancel(ctx context.Context, id string) error
 	// Result reports how a job ended that Jobs no longer lists.
 	Result(ctx context.Context, id string) Result
-	// Largest returns the memory of the largest machine that jobs may get, or 0 if it is unknown.
-	Largest(ctx context.Context) int64
+	// MaxNodeMemory returns the memory of the largest machine that jobs may get, or 0 if it is unknown.
+	MaxNodeMemory(ctx context.Context) int64
 }
 
 // Job is a scheduler's job that runs one worker.

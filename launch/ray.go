@@ -52,11 +52,11 @@ func ParseRayRuntimeEnv(text string) (RayRuntimeEnv, error) {
 
 // rayJob is a job as Ray reports it.
 type rayJob struct {
-	ID        string            `json:"submission_id"`
-	Status    string            `json:"status"`
-	Message   string            `json:"message"`
-	Submitted int64             `json:"start_time"`
-	Metadata  map[string]string `json:"metadata"`
+	ID         string            `json:"submission_id"`
+	Status     string            `json:"status"`
+	Message    string            `json:"message"`
+	SubmitTime int64             `json:"start_time"`
+	Metadata   map[string]string `json:"metadata"`
 }
 
 // The keys of a job's metadata.
@@ -98,7 +98,7 @@ func (r Ray) submitRequest(id string, n Need, join string) ([]byte, error) {
 		Metadata   map[string]string  `json:"metadata"`
 	}{
 		// Older versions of Ray drop the file mode when they unpack a package.
-		id, "chmod +x swath\n" + workerScript(r.Name, n.WorkerName("ray")+id, worker, n), n.CPUs, n.GPUs, n.Memory, r.Resources, env,
+		id, "chmod +x swath\n" + workerScript(r.Name, n.WorkerNamePrefix("ray")+id, worker, n), n.CPUs, n.GPUs, n.Memory, r.Resources, env,
 		map[string]string{rayHomeKey: r.Name, rayNeedKey: string(need), rayTemplateKey: r.Template()},
 	})
 	return []byte(body.String()), err
@@ -134,7 +134,7 @@ func (r Ray) Jobs(ctx context.Context) (list []Job, err error) {
 	if err := r.API.call(ctx, http.MethodGet, "/api/jobs/", nil, &all); err != nil {
 		return nil, err
 	}
-	slices.SortStableFunc(all, func(a, b rayJob) int { return cmp.Compare(a.Submitted, b.Submitted) })
+	slices.SortStableFunc(all, func(a, b rayJob) int { return cmp.Compare(a.SubmitTime, b.SubmitTime) })
 	var nodes []map[string]float64
 	for _, j := range all {
 		job := Job{ID: j.ID, Template: j.Metadata[rayTemplateKey], State: Running}
@@ -223,5 +223,5 @@ func (r Ray) Result(ctx context.Context, id string) Result {
 	return Result{Failed: true, OutOfMemory: strings.Contains(job.Message, "running low on memory"), Message: lastError(job.Message)}
 }
 
-// Largest implements [Queue]. It is unknown, because an autoscaling cluster can add larger nodes than it has.
-func (Ray) Largest(context.Context) int64 { return 0 }
+// MaxNodeMemory implements [Queue]. It is unknown, because an autoscaling cluster can add larger nodes than it has.
+func (Ray) MaxNodeMemory(context.Context) int64 { return 0 }

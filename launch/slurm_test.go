@@ -30,7 +30,7 @@ func TestTimeOfAJob(t *testing.T) {
 		{"short", []string{"-p", "long"}, 6 * time.Hour, "--time=362"},
 	} {
 		t.Setenv("SBATCH_PARTITION", c.variable)
-		if args, _ := (Slurm{Args: c.args}).Command(t.Context(), Need{Time: c.time}); !slices.Contains(args, c.want) {
+		if args, _ := (Slurm{Args: c.args}).SbatchCommand(t.Context(), Need{Time: c.time}); !slices.Contains(args, c.want) {
 			t.Errorf("SBATCH_PARTITION=%s, %v, %s: %v, want %s", c.variable, c.args, c.time, args, c.want)
 		}
 	}
@@ -49,7 +49,7 @@ func TestLargestMachine(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "sinfo"), []byte("#!/bin/sh\ncat << END\n"+lines+"\nEND\n"), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if got := (Slurm{}).Largest(t.Context()); got != want {
+		if got := (Slurm{}).MaxNodeMemory(t.Context()); got != want {
 			t.Errorf("%q: the largest machine has %d bytes, want %d", lines, got, want)
 		}
 	}
@@ -134,7 +134,7 @@ i=1; for job in 'RUNNING|a|None' 'PENDING|a|None' 'PENDING|a|Priority' 'PENDING|
 
 func TestNeedSurvivesTheJobName(t *testing.T) {
 	s := Slurm{Name: "h"}
-	for _, n := range []Need{{}, {Grace: 5 * time.Minute}, {CPUs: 2, Memory: 1 << 30, GPUs: 1, Time: time.Hour, Grace: time.Second, More: true}} {
+	for _, n := range []Need{{}, {Grace: 5 * time.Minute}, {CPUs: 2, Memory: 1 << 30, GPUs: 1, Time: time.Hour, Grace: time.Second, HasMoreMemory: true}} {
 		if got, ours := s.parseName(s.jobName(n)); !ours || got != (Job{Need: n, Template: s.Template()}) {
 			t.Errorf("%s is parsed as %+v", s.jobName(n), got)
 		}

@@ -29,8 +29,8 @@ type SSH struct {
 	Options []string // additional arguments of ssh
 	Home    string   // the remote home, which must pass [CheckRemoteHome]; empty for ~/.swath
 
-	Sharing    Sharing
-	Unattended bool // ssh must not prompt
+	SharingMode SharingMode
+	Unattended  bool // ssh must not prompt
 }
 
 // CheckRemoteHome returns an error if a path cannot be the remote home. The path becomes part of command lines for any shell.
@@ -66,7 +66,7 @@ var rejection = lazyregexp.New(`.*(Permission denied \(|Too many authentication 
 var noForwardings = []string{"-o", "ClearAllForwardings=yes"}
 
 func (s SSH) command(ctx context.Context, options []string, remote string) *exec.Cmd {
-	if s.Sharing == Dedicated {
+	if s.SharingMode == Dedicated {
 		options = append([]string{"-o", "ControlPath=none"}, options...)
 	}
 	args := slices.Concat([]string{"-T", "-o", "RemoteCommand=none"}, options, s.Options, s.connectionOptions(ctx), []string{"--", s.Host, "sh -c '" + remote + "'"})
@@ -112,8 +112,8 @@ func sshError(ctx context.Context, err error, stdout, stderr string) error {
 	return nil
 }
 
-// Prompts reports whether ssh cannot log in without asking the user, as for a password.
-func (s SSH) Prompts(ctx context.Context) bool {
+// NeedsPrompt reports whether ssh cannot log in without asking the user, as for a password.
+func (s SSH) NeedsPrompt(ctx context.Context) bool {
 	s.Unattended = true
 	_, err := s.run(ctx, nil, "true")
 	return errors.Is(err, ErrRejected)

@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// Sharing says whether a command uses a connection together with others, through ssh's ControlMaster.
-type Sharing int
+// SharingMode says whether a command uses a connection together with others, through ssh's ControlMaster.
+type SharingMode int
 
 // The ways to share connections.
 const (
-	AsConfigured Sharing = iota // the user's ssh configuration decides
-	Shared                      // one login serves the commands of the next minutes
-	Dedicated                   // the login ends with the command
+	AsConfigured SharingMode = iota // the user's ssh configuration decides
+	Shared                          // one login serves the commands of the next minutes
+	Dedicated                       // the login ends with the command
 )
 
 // connectionOptions returns the options of ssh that follow the user's own. ssh takes the first value of each option.
@@ -30,7 +30,7 @@ func (s SSH) connectionOptions(ctx context.Context) (options []string) {
 	if s.Unattended {
 		add("BatchMode=yes")
 	}
-	if s.Sharing == AsConfigured {
+	if s.SharingMode == AsConfigured {
 		add("ConnectTimeout=15")
 		return options
 	}
@@ -39,7 +39,7 @@ func (s SSH) connectionOptions(ctx context.Context) (options []string) {
 		add("ConnectTimeout=60") // it includes the whole login to a jump host
 	}
 	add("ServerAliveInterval=15", "ServerAliveCountMax=3") // their product also limits each step of a login
-	if s.Sharing == Dedicated {
+	if s.SharingMode == Dedicated {
 		return options
 	}
 	if s.Unattended {

@@ -15,7 +15,7 @@ func TestSharedConnectionsRespectTheUsersSettings(t *testing.T) {
 		t.Skip("no sshd here, and no ssh")
 	}
 	options := func(setting string) string {
-		s := SSH{Host: "gpu1", Options: []string{"-F", os.DevNull, "-o", setting}, Sharing: Shared}
+		s := SSH{Host: "gpu1", Options: []string{"-F", os.DevNull, "-o", setting}, SharingMode: Shared}
 		return strings.Join(s.connectionOptions(t.Context()), " ")
 	}
 	if one, other := options("ProxyJump=a"), options("ProxyJump=b"); one == other || !strings.Contains(one, "ControlPath=") {

@@ -19,8 +19,8 @@ import (
 // greetingMark precedes the first message of the remote command. A shell's start-up files may print anything before it.
 const greetingMark = outputMark + "greeting "
 
-// Greet writes the first message of a command that [SSH.Stream] or [SSH.Call] has started.
-func Greet(w io.Writer, greeting any) error {
+// WriteGreeting writes the first message of a command that [SSH.Stream] or [SSH.Call] has started.
+func WriteGreeting(w io.Writer, greeting any) error {
 	text, err := json.Marshal(greeting)
 	if err == nil {
 		_, err = fmt.Fprintf(w, "\n%s%s\n", greetingMark, text)

@@ -84,7 +84,7 @@ func (g *grouping) scanGroups(q query, s *Selection, includeStopped bool) (hasRe
 			unfinished++
 			return true
 		}
-		if len(c.objectives.Limits) > 0 && len(c.violatedConstraints()) > 0 {
+		if len(c.objectives.MetricConstraints) > 0 && len(c.violatedConstraints()) > 0 {
 			infeasible++
 		}
 		early := agg.isExcludedAsStopped(c)
@@ -144,7 +144,7 @@ func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggreg
 			return from.File != nil && from.File.Space != nil && slices.Contains(from.File.SeedParameters(), name)
 		})
 	}
-	for _, name := range s.Fields.Varying() {
+	for _, name := range s.Fields.VaryingParams() {
 		f, err := s.Fields.lookup(qualifiedName(nsParams, name))
 		if err != nil {
 			return err
@@ -157,7 +157,7 @@ func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggreg
 			configurations.keyFields = append(configurations.keyFields, f)
 		}
 	}
-	if len(g.keyFields) == 0 || len(g.inputs) == 0 || len(configurations.keyFields) == len(g.keyFields) || !slices.ContainsFunc(s.Fields.Varying(), isSeed) {
+	if len(g.keyFields) == 0 || len(g.inputs) == 0 || len(configurations.keyFields) == len(g.keyFields) || !slices.ContainsFunc(s.Fields.VaryingParams(), isSeed) {
 		return nil // all trials are one group, each group is a configuration, or nothing was repeated
 	}
 	parts := aggregator{grouping: configurations, byKey: map[string]*groupState{}, state: agg.state, class: agg.class, includeStopped: agg.includeStopped}
@@ -196,7 +196,7 @@ func (a *aggregator) useConfigurationMeans(configurations []*groupState) (uneven
 	for _, part := range configurations {
 		var key []byte
 		for _, v := range part.keyValues[:len(a.keyFields)] {
-			key = append(sweeps.AppendPoint(key, toParamValue(v)), ',')
+			key = append(sweeps.AppendNormalizedJSON(key, toParamValue(v)), ',')
 		}
 		group := a.byKey[string(key)]
 		byGroup[group] = append(byGroup[group], part)
@@ -232,7 +232,7 @@ func (a *aggregator) prepareBatch(c *batchReader) {
 		b.finishedCode = 1 + uint32(slices.IndexFunc(state.dict, func(v value) bool { return v.str == string(sweeps.TrialFinished) }))
 	}
 	b.stoppedCode = 0
-	if class := c.column(a.class.key); class.column != nil && class.column.Coded() {
+	if class := c.column(a.class.key); class.column != nil && class.column.HasDictionary() {
 		b.classes = class.codes()
 		b.stoppedCode = 1 + uint32(slices.IndexFunc(class.dict, func(v value) bool { return v.str == string(sweeps.ClassStopped) }))
 	}
@@ -263,7 +263,7 @@ func (b *codedBatch) assignGroupCodes(c *batchReader, keyFields []field) {
 	groups := 1
 	for _, f := range keyFields {
 		o := c.column(f.key)
-		lacksCodes := o.column != nil && !o.column.Coded()
+		lacksCodes := o.column != nil && !o.column.HasDictionary()
 		if f.key.Name == "" || lacksCodes || groups*(len(o.dict)+1) > maxCodes {
 			b.codes, groups = b.codes[:0], 0
 			break
@@ -300,7 +300,7 @@ func (a *aggregator) groupOf(c Cursor) (*groupState, error) {
 	}
 	a.key = a.key[:0]
 	for _, f := range a.keyFields {
-		a.key = append(sweeps.AppendPoint(a.key, toParamValue(f.get(c))), ',')
+		a.key = append(sweeps.AppendNormalizedJSON(a.key, toParamValue(f.get(c))), ',')
 	}
 	group := a.byKey[string(a.key)]
 	if group == nil {

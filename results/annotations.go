@@ -17,13 +17,13 @@ var (
 func annotationField(name string, of func(sweeps.Annotation) string) field {
 	f := asShadowable(field{name: name, kind: text, isAnnotation: true, get: func(c Cursor) value {
 		if c.source != nil {
-			return textValue(of(c.source.Marks[c.Index]))
+			return textValue(of(c.source.Annotations[c.Index]))
 		}
 		return textValue(c.value(columns.Key{Name: name}).str)
 	}})
 	f.isWordList = name == columns.Tags
 	if f.isWordList {
-		f.typeErrorNote = "; a filter finds a tag as in \"" + sweeps.Star + "\" in " + name
+		f.typeErrorNote = "; a filter finds a tag as in \"" + sweeps.StarTag + "\" in " + name
 	}
 	return f
 }

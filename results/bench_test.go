@@ -79,7 +79,7 @@ func BenchmarkLines(b *testing.B) {
 		b.Run(string(format), func(b *testing.B) {
 			for b.Loop() {
 				for i, batch := range batches {
-					if _, err := Lines(format, Layout{Columns: list}, objectives, batch, time.Time{}, i == 0); err != nil {
+					if _, err := FormatBatch(format, Layout{Columns: list}, objectives, batch, time.Time{}, i == 0); err != nil {
 						b.Fatal(err)
 					}
 				}

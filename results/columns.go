@@ -47,8 +47,8 @@ func (c Column) heading() string {
 // trialID is an alias of the column trial.
 const trialID = "trial_id"
 
-// Param returns the name of the parameter that the column shows. ok is false for any other column.
-func (c Column) Param() (name string, ok bool) {
+// ParamName returns the name of the parameter that the column shows. ok is false for any other column.
+func (c Column) ParamName() (name string, ok bool) {
 	if c.field.key.Space != packed.Param {
 		return "", false
 	}
@@ -97,7 +97,7 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 	}
 	add(rankObjective, builtinColumns("index")...)
 	add(rankState, builtinColumns("state")...)
-	for _, name := range fields.Varying() {
+	for _, name := range fields.VaryingParams() {
 		add(rankParam, fields.paramColumn(name))
 	}
 	if name := objective.Name; name != "" && fields.bestDiffersFromLast[name] {
@@ -110,7 +110,7 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 	for _, name := range fields.metrics.list {
 		switch {
 		case name == objective.Name:
-		case slices.ContainsFunc(fields.constraints, func(l sweeps.Limit) bool { return l.Metric == name }):
+		case slices.ContainsFunc(fields.constraints, func(l sweeps.MetricConstraint) bool { return l.Metric == name }):
 			add(rankObjective, fields.metricColumn(name))
 		case !slices.Contains(constant, name):
 			add(rankMetric, fields.metricColumn(name))
@@ -145,7 +145,7 @@ func WithAllMetrics(columns []Column, fields Fields) []Column {
 		}
 	}
 	at := slices.IndexFunc(columns, func(c Column) bool { return c.field.isDuration })
-	for _, name := range slices.Backward(sweeps.ByRelevance(fields.metrics.list)) {
+	for _, name := range slices.Backward(sweeps.SortedByRelevance(fields.metrics.list)) {
 		if !slices.ContainsFunc(columns, func(c Column) bool { return c.field.metricName() == name }) {
 			columns = slices.Insert(columns, at, Column{field: fields.metricColumn(name).field, rank: rankParam})
 		}
@@ -162,8 +162,8 @@ func SortColumns(sort string) string {
 	return strings.Join(names, ", ")
 }
 
-// Keeping returns default columns with those that a --columns names, which even a narrow table then has.
-func Keeping(columns []Column, fields Fields, names string) []Column {
+// WithPinnedColumns returns default columns with those that a --columns names, which even a narrow table then has.
+func WithPinnedColumns(columns []Column, fields Fields, names string) []Column {
 	kept, _ := ParseColumns(names, fields) // the query has checked them
 	for _, k := range kept {
 		i := slices.IndexFunc(columns, func(c Column) bool { return c.Name() == k.Name() })
@@ -180,7 +180,7 @@ func Keeping(columns []Column, fields Fields, names string) []Column {
 func (d *Dataset) PlanColumns() (columns []Column, same []string) {
 	file, fields := d.sweep.File, d.observedFields()
 	columns = builtinColumns("index")
-	varying := append(Varying(file), fields.Varying()...)
+	varying := append(SweptParams(file), fields.VaryingParams()...)
 	for _, p := range file.Space.Parameters() {
 		if p.Distribution == spec.Derived { // the trials may agree in it, because they are the first ones only
 			varying = append(varying, p.Name)

@@ -58,9 +58,9 @@ func (c Column) Value(at Cursor) any {
 	return nil // the trial was added after the types were observed
 }
 
-// Plain returns the trial's value with the type that it has as a parameter; nil if the trial has none, or NaN or an
+// ParamValue returns the trial's value with the type that it has as a parameter; nil if the trial has none, or NaN or an
 // infinity.
-func (c Column) Plain(at Cursor) any {
+func (c Column) ParamValue(at Cursor) any {
 	v := c.field.get(at)
 	if v.kind == float && !isFinite(v.float()) {
 		return nil

@@ -13,23 +13,23 @@ import (
 // Objectives are the metric goals and metric constraints of one or more sweep files. Reading a row requires them,
 // because they determine its best values and whether the trial can be the best.
 type Objectives struct {
-	Goals  map[string]sweeps.Goal // as GoalsOf returns them
-	Limits sweeps.Limits          // of all files; none if the files differ in them
+	Goals             map[string]sweeps.Goal   // as GoalsOf returns them
+	MetricConstraints sweeps.MetricConstraints // of all files; none if the files differ in them
 }
 
 // ObjectivesOf returns the goals and constraints of the sweep files.
 func ObjectivesOf(files ...*spec.Spec) Objectives {
 	a := Objectives{Goals: GoalsOf(files...)}
-	if len(files) > 0 && DifferentLimits(files...) == "" {
-		a.Limits = files[0].Limits
+	if len(files) > 0 && ConstraintMismatchNote(files...) == "" {
+		a.MetricConstraints = files[0].MetricConstraints
 	}
 	return a
 }
 
-// DifferentLimits says that the files of sweeps differ in their constraints, so that none counts in a question about all of them. It
+// ConstraintMismatchNote says that the files of sweeps differ in their constraints, so that none counts in a question about all of them. It
 // is empty if they agree.
-func DifferentLimits(files ...*spec.Spec) string {
-	if !slices.ContainsFunc(files, func(file *spec.Spec) bool { return !slices.Equal(file.Limits, files[0].Limits) }) {
+func ConstraintMismatchNote(files ...*spec.Spec) string {
+	if !slices.ContainsFunc(files, func(file *spec.Spec) bool { return !slices.Equal(file.MetricConstraints, files[0].MetricConstraints) }) {
 		return ""
 	}
 	return "the sweeps have different metric constraints, so none is applied"
@@ -47,7 +47,7 @@ var violationsField = asShadowable(field{name: breaksColumn, kind: text, get: fu
 // violatedConstraints names the constraints that the trial violates.
 func (c Cursor) violatedConstraints() []string {
 	state, class := c.value(columns.Key{Name: columns.State}).str, c.value(columns.Key{Name: columns.Class}).str
-	return c.objectives.Limits.Broken(c.lastValue, ranToEnd(sweeps.TrialState(state), sweeps.Class(class)))
+	return c.objectives.MetricConstraints.DescribeViolations(c.lastValue, ranToEnd(sweeps.TrialState(state), sweeps.Class(class)))
 }
 
 // ranToEnd reports whether a trial had the chance to report all metrics, so that a missing one violates its constraint. Other trials
@@ -73,7 +73,7 @@ var byViolation = sortKey{field: field{name: breaksColumn, kind: float, get: fun
 	if c.isFailedOrCancelled() {
 		return floatValue(math.NaN())
 	}
-	return floatValue(c.objectives.Limits.Violation(c.lastValue))
+	return floatValue(c.objectives.MetricConstraints.Violation(c.lastValue))
 }}}
 
 // sortsFeasibleFirst reports whether the order begins with the trials that satisfy the constraints.
@@ -83,7 +83,7 @@ func (o Order) sortsFeasibleFirst() bool {
 
 // narrowToFeasible leaves out trials that violate a constraint, as far as whole columns show it.
 func narrowToFeasible(c *batchReader, places []uint32) []uint32 {
-	for _, l := range c.objectives.Limits {
+	for _, l := range c.objectives.MetricConstraints {
 		o := c.column(columns.Key{Space: columns.Last, Name: l.Metric})
 		if o.column == nil {
 			return places[:0]
@@ -102,17 +102,17 @@ func narrowToFeasible(c *batchReader, places []uint32) []uint32 {
 // bestFirstOrder is the order of trials from the best to the worst.
 func (a *Answer) bestFirstOrder() Order {
 	o := ObjectiveOrder(a.Objective)
-	if len(o.keys) > 0 && len(a.objectives.Limits) > 0 {
+	if len(o.keys) > 0 && len(a.objectives.MetricConstraints) > 0 {
 		o.keys = slices.Insert(o.keys, 0, byViolation)
 	}
 	return o
 }
 
-// Broken lists the constraints that the trial violates, for display.
-func (r *Row) Broken() string { return "violates " + strings.Join(r.Breaks, ", ") }
+// ViolationsText lists the constraints that the trial violates, for display.
+func (r *Row) ViolationsText() string { return "violates " + strings.Join(r.ViolatedConstraints, ", ") }
 
 // checkConstraints records which metric constraints the trial violates, and which ones it has recovered from.
-func (r *Row) checkConstraints(list sweeps.Limits, values func(metric string) (last, low, high float64)) {
+func (r *Row) checkConstraints(list sweeps.MetricConstraints, values func(metric string) (last, low, high float64)) {
 	if len(list) == 0 {
 		return
 	}
@@ -122,6 +122,6 @@ func (r *Row) checkConstraints(list sweeps.Limits, values func(metric string) (l
 		}
 		return math.NaN()
 	}
-	r.Breaks = append([]string{}, list.Broken(last, ranToEnd(r.State, r.Class))...)
+	r.ViolatedConstraints = append([]string{}, list.DescribeViolations(last, ranToEnd(r.State, r.Class))...)
 	r.ConstraintCheck = list.Check(values)
 }

@@ -84,7 +84,7 @@ func TestLimitedRows(t *testing.T) {
 		}
 	}
 	x := &sweeps.Trial{State: sweeps.TrialRunning, Metrics: map[string]sweeps.Summary{"acc": sweeps.Summary{}.Add(sweeps.Point{Value: 1})}}
-	if r := FromTrial(x, ObjectivesOf(source.File), start0); len(r.Breaks) > 0 || !math.IsInf(r.Violation, 1) {
+	if r := FromTrial(x, ObjectivesOf(source.File), start0); len(r.ViolatedConstraints) > 0 || !math.IsInf(r.Violation, 1) {
 		t.Errorf("a running trial without a latency: %+v", r)
 	}
 }
@@ -101,17 +101,17 @@ func TestAStoppedTrialViolatesOnlyWhatItHasReported(t *testing.T) {
 		trials, rows = append(trials, x), append(rows, FromTrial(x, ObjectivesOf(source.File), start0))
 	}
 	const want = "2 of 3 finished trials violate a metric constraint: latency <= 10 (1), latency is missing (1)"
-	if s := Summarise(rows, source.File.Objective, new(spec.Spec).Configurations(), nil, nil); s.Limited() != want || s.Unchecked != 1 {
-		t.Errorf("got %q with %d unchecked trials, want %q with 1", s.Limited(), s.Unchecked, want)
+	if s := Summarize(rows, source.File.Objective, new(spec.Spec).Configurations(), nil, nil); s.ViolationsSentence() != want || s.Unchecked != 1 {
+		t.Errorf("got %q with %d unchecked trials, want %q with 1", s.ViolationsSentence(), s.Unchecked, want)
 	}
-	if _, contends := rows[1].Contends("acc"); contends {
+	if _, contends := rows[1].FeasibleResult("acc"); contends {
 		t.Error("a trial without the constraint's metric can be the best")
 	}
 	var err error
 	if source.Batches, err = TrialsOf(trials).ByColumn(); err != nil {
 		t.Fatal(err)
 	}
-	if got, _, err := NewDataset(source, start0).Matching(`breaks != ""`); err != nil || fmt.Sprint(got) != "[0 2]" {
+	if got, _, err := NewDataset(source, start0).MatchingTrials(`breaks != ""`); err != nil || fmt.Sprint(got) != "[0 2]" {
 		t.Errorf("the column names violations of the trials %v, %v", got, err)
 	}
 }

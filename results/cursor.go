@@ -164,7 +164,7 @@ func (c Cursor) value(k columns.Key) value {
 	if o.column == nil {
 		return value{}
 	}
-	if o.column.Coded() {
+	if o.column.HasDictionary() {
 		if code := o.column.Code(c.row); code >= 0 && code < len(o.dict) {
 			return o.dict[code]
 		}
@@ -194,7 +194,7 @@ func (c Cursor) dictionaryCode(k columns.Key) (int, bool) {
 	switch o := c.column(k); {
 	case o.column == nil:
 		return -1, true
-	case o.column.Coded():
+	case o.column.HasDictionary():
 		return o.column.Code(c.row), true
 	default:
 		return 0, false

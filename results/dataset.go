@@ -15,7 +15,7 @@ import (
 type Data struct {
 	Name  string `json:"name"`  // as a filter spells it
 	Label string `json:"label"` // the name alone
-	Of    string `json:"of"`    // parameter, metric, best, at_best, last_step, start or trial
+	Kind  string `json:"of"`    // parameter, metric, best, at_best, last_step, start or trial
 	// Goal is the goal of the metric, for a column of best values.
 	Goal sweeps.Goal `json:"goal,omitempty"`
 	// Texts are the distinct values of a column that is not numeric, in their order. Values are then indices in this list. The value null
@@ -25,7 +25,7 @@ type Data struct {
 	Values []float64 `json:"-"`
 }
 
-// The values of Data.Of.
+// The values of Data.Kind.
 const (
 	OfParam  = "parameter"
 	OfMetric = "metric"
@@ -70,7 +70,7 @@ func (d *Dataset) Data() ([]Data, error) {
 	var err error
 	add := func(of, label string, c Column) {
 		if err == nil {
-			out = append(out, Data{Name: c.Name(), Label: label, Of: of})
+			out = append(out, Data{Name: c.Name(), Label: label, Kind: of})
 			err = d.readColumn(&out[len(out)-1], c.field)
 		}
 	}
@@ -80,7 +80,7 @@ func (d *Dataset) Data() ([]Data, error) {
 	if d.Fields.isMultiSweep {
 		add(OfTrial, columns.Sweep, builtinColumns(columns.Sweep)[0])
 	}
-	for _, name := range d.Fields.Varying() {
+	for _, name := range d.Fields.VaryingParams() {
 		add(OfParam, name, d.Fields.paramColumn(name))
 	}
 	for _, name := range d.Fields.metrics.list {
@@ -90,7 +90,7 @@ func (d *Dataset) Data() ([]Data, error) {
 		add(OfBest, name, Column{field: bestField(name)})
 		out[len(out)-1].Goal = d.objectives.Goals[name]
 	}
-	if metrics, objective := d.Fields.metrics.list, d.Objective.Name; d.sweep.Points != nil && d.Fields.bestDiffersFromLast[objective] && d.Trials()*(len(metrics)-1) <= maxCurvesAtBestStep {
+	if metrics, objective := d.Fields.metrics.list, d.Objective.Name; d.sweep.Points != nil && d.Fields.bestDiffersFromLast[objective] && d.TotalTrials()*(len(metrics)-1) <= maxCurvesAtBestStep {
 		for _, name := range metrics {
 			f, is, viewErr := d.Fields.resolveMetricView(name + ".at(" + nsBest + ")")
 			if name == objective || !is || viewErr != nil {
@@ -115,8 +115,8 @@ func (d *Dataset) Data() ([]Data, error) {
 	return out, err
 }
 
-// At returns the values that the objective had at a step, in the order of Data.
-func (d *Dataset) At(step int64) (Data, error) {
+// ObjectiveAtStep returns the values that the objective had at a step, in the order of Data.
+func (d *Dataset) ObjectiveAtStep(step int64) (Data, error) {
 	f, _, err := d.Fields.resolveMetricView(fmt.Sprintf("%s.at(%d)", d.Objective.Name, step))
 	if err != nil {
 		return Data{}, err
@@ -124,13 +124,13 @@ func (d *Dataset) At(step int64) (Data, error) {
 	if f.get == nil {
 		return Data{}, invalidf("no trial has a value of the objective yet")
 	}
-	out := Data{Name: f.name, Label: fmt.Sprintf("%s at step %d", d.Objective.Name, step), Of: OfTrial}
+	out := Data{Name: f.name, Label: fmt.Sprintf("%s at step %d", d.Objective.Name, step), Kind: OfTrial}
 	return out, d.readColumn(&out, f)
 }
 
 // readColumn reads a field of all trials: as numbers, or else as indices in the list of its texts.
 func (d *Dataset) readColumn(to *Data, f field) error {
-	to.Values = make([]float64, 0, d.Trials())
+	to.Values = make([]float64, 0, d.TotalTrials())
 	if f.key != (columns.Key{}) && f.kind != text {
 		if numbers, err := d.readNumbers(to, f.key); numbers || err != nil {
 			return err
@@ -161,7 +161,7 @@ func (d *Dataset) readNumbers(to *Data, key columns.Key) (bool, error) {
 			continue
 		}
 		numbers, _ := o.column.Numeric()
-		if !numbers && (!o.column.Coded() || slices.ContainsFunc(o.dict, func(v value) bool { return !v.kind.isNumber() })) {
+		if !numbers && (!o.column.HasDictionary() || slices.ContainsFunc(o.dict, func(v value) bool { return !v.kind.isNumber() })) {
 			return false, nil
 		}
 		to.Values = o.column.Floats(to.Values)
@@ -252,7 +252,7 @@ func (d *Dataset) Where(where string) (*Selection, error) {
 
 // Select answers a question about trials.
 func (d *Dataset) Select(q Question) (*Selection, error) {
-	isWholeSweep := !d.Fields.isMultiSweep && q.Where == "" && q.Pareto == "" && !q.Grouped()
+	isWholeSweep := !d.Fields.isMultiSweep && q.Where == "" && q.Pareto == "" && !q.IsGrouped()
 	if q.Shortlist && isWholeSweep {
 		return d.shortlist(nil)
 	}
@@ -277,8 +277,8 @@ func (d *Dataset) observedFields(params ...string) (f Fields) {
 	return f
 }
 
-// Matching returns the trials for which an expression is true: the index of each, and the name of its sweep.
-func (d *Dataset) Matching(where string) (indices []int64, sweeps []string, err error) {
+// MatchingTrials returns the trials for which an expression is true: the index of each, and the name of its sweep.
+func (d *Dataset) MatchingTrials(where string) (indices []int64, sweeps []string, err error) {
 	s, err := d.Where(where)
 	if err != nil {
 		return nil, nil, err

@@ -43,7 +43,7 @@ func TestDataIsOfTheRecords(t *testing.T) {
 			for i, trial := range trials {
 				row := FromTrial(trial, ObjectivesOf(file), now)
 				var want value
-				switch c.Of {
+				switch c.Kind {
 				case OfParam:
 					v, has := row.Params.Get(c.Label)
 					want = valueOf(v)
@@ -51,7 +51,7 @@ func TestDataIsOfTheRecords(t *testing.T) {
 						want = textValue("null")
 					}
 				case OfMetric, OfBest:
-					of := map[string]map[string]float64{OfMetric: row.Metrics, OfBest: row.Best}[c.Of]
+					of := map[string]map[string]float64{OfMetric: row.Metrics, OfBest: row.Best}[c.Kind]
 					if v, has := of[c.Label]; has {
 						want = floatValue(v)
 					}

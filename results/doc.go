@@ -16,7 +16,7 @@
 //   - A [Summary] counts the trials of a sweep, and finds the best single trial.
 //
 // Statistical inference is in package analysis, which builds on this package. Only the descriptive statistics that --agg
-// needs are here: [Interval], [CriticalT] and [Quantile].
+// needs are here: [MeanWithInterval], [CriticalT] and [Quantile].
 //
 // # Names
 //

@@ -60,7 +60,7 @@ func flatObjectEncoder[T any](s rowSchema[T]) func(*T, []byte) []byte {
 			if i > 0 {
 				b = append(b, ',')
 			}
-			b = sweeps.AppendText(b, h.name)
+			b = sweeps.AppendJSONString(b, h.name)
 			b = append(b, ':')
 			b = cells[i].appendJSON(b)
 		}
@@ -83,7 +83,7 @@ func csvWriter[T any](w *bufio.Writer, s rowSchema[T]) *Writer[T] {
 			if i > 0 {
 				line = append(line, ',')
 			}
-			line = appendCSVField(line, sweeps.SpreadsheetText(h.name))
+			line = appendCSVField(line, sweeps.EscapeForSpreadsheet(h.name))
 		}
 		_, err := w.Write(append(line, '\n'))
 		return err
@@ -100,7 +100,7 @@ func csvWriter[T any](w *bufio.Writer, s rowSchema[T]) *Writer[T] {
 				}
 				switch {
 				case v.kind == text:
-					line = appendCSVField(line, sweeps.SpreadsheetText(v.str))
+					line = appendCSVField(line, sweeps.EscapeForSpreadsheet(v.str))
 				case v.kind == integer:
 					line = strconv.AppendInt(line, v.bits, 10)
 				case v.kind == float && isFinite(v.float()):

@@ -27,7 +27,7 @@ type Fields struct {
 	hasMixedCode        bool                     // the rows have codes that differ, see sweeps.SameCode
 	isMultiSweep        bool                     // the rows are of several sweeps
 	edits               []int64                  // see Source
-	constraints         sweeps.Limits            // the metric constraints
+	constraints         sweeps.MetricConstraints // the metric constraints
 	hasAnnotations      bool                     // some trials have tags or notes
 }
 
@@ -92,7 +92,7 @@ func (f *Fields) observeCode(b *columns.Batch, h columns.Head) {
 	versions := []any{h.First}
 	if h.Distinct > 1 {
 		c, err := b.Column(h.Key, nil)
-		if err != nil || !c.Coded() {
+		if err != nil || !c.HasDictionary() {
 			f.hasMixedCode = true // they may differ
 			return
 		}
@@ -113,8 +113,8 @@ func (f *Fields) AddMetric(names ...string) {
 	}
 }
 
-// AddMarks adds the columns of tags and notes.
-func (f *Fields) AddMarks() { f.hasAnnotations = true }
+// AddAnnotations adds the columns of tags and notes.
+func (f *Fields) AddAnnotations() { f.hasAnnotations = true }
 
 // AddObjective adds the sweep's objective: a metric that has a best value.
 func (f *Fields) AddObjective(o sweeps.Objective) {
@@ -128,7 +128,7 @@ func (f *Fields) AddObjective(o sweeps.Objective) {
 // sweep's file.
 func (f *Fields) Observe(b *columns.Batch, objectives Objectives) {
 	f.rows += b.Rows()
-	f.constraints = objectives.Limits
+	f.constraints = objectives.MetricConstraints
 	for _, h := range b.Heads() {
 		switch {
 		case h.Key == columns.Key{Name: columns.ReusedFrom}:
@@ -227,25 +227,25 @@ func (f *Fields) Params() []string { return slices.Clone(f.params.list) }
 // Metrics returns the names of the metrics.
 func (f *Fields) Metrics() []string { return slices.Clone(f.metrics.list) }
 
-// Edits returns the indices at which the versions of the sweep's file begin, as in sweeps.Sweep.Edits.
+// Edits returns the indices at which the versions of the sweep's file begin, as in sweeps.Sweep.EditIndices.
 func (f *Fields) Edits() []int64 { return f.edits }
 
-// Tell returns the names in the fields, for a program that has not seen the rows.
-func (f *Fields) Tell() sweeps.TrialNames {
+// TrialNames returns the names in the fields, for a program that has not seen the rows.
+func (f *Fields) TrialNames() sweeps.TrialNames {
 	return sweeps.TrialNames{
-		Params: f.params.list, Varying: f.Varying(), Metrics: f.metrics.list, Best: f.best.list,
-		Peaked: slices.Sorted(maps.Keys(f.bestDiffersFromLast)), Constant: f.constantMetrics(), Reused: f.hasReusedTrials, Versions: f.hasMixedCode, Sweeps: f.isMultiSweep, Edits: f.edits, Marked: f.hasAnnotations,
+		Params: f.params.list, VaryingParams: f.VaryingParams(), Metrics: f.metrics.list, Best: f.best.list,
+		PeakedMetrics: slices.Sorted(maps.Keys(f.bestDiffersFromLast)), Constant: f.constantMetrics(), Reused: f.hasReusedTrials, Versions: f.hasMixedCode, Sweeps: f.isMultiSweep, Edits: f.edits, HasAnnotations: f.hasAnnotations,
 	}
 }
 
-// FieldsTold restores Fields from the names that TrialNames returned. They know what a column is and which columns to
+// FieldsFromNames restores Fields from the names that TrialNames returned. They know what a column is and which columns to
 // show, but not the kinds of the values. So questions must be compiled where the rows were seen.
 // objectives are those of the sweeps' files.
-func FieldsTold(n sweeps.TrialNames, objectives Objectives) Fields {
-	f := Fields{rows: 2, hasReusedTrials: n.Reused, hasMixedCode: n.Versions, isMultiSweep: n.Sweeps, edits: n.Edits, stats: map[string]*paramStat{}, bestDiffersFromLast: map[string]bool{}, constantValues: map[string]constantValue{}, constraints: objectives.Limits, hasAnnotations: n.Marked}
+func FieldsFromNames(n sweeps.TrialNames, objectives Objectives) Fields {
+	f := Fields{rows: 2, hasReusedTrials: n.Reused, hasMixedCode: n.Versions, isMultiSweep: n.Sweeps, edits: n.Edits, stats: map[string]*paramStat{}, bestDiffersFromLast: map[string]bool{}, constantValues: map[string]constantValue{}, constraints: objectives.MetricConstraints, hasAnnotations: n.HasAnnotations}
 	for _, name := range n.Params {
 		f.params.add(name)
-		f.stats[name] = &paramStat{rowCount: f.rows, varies: slices.Contains(n.Varying, name), kind: unknown}
+		f.stats[name] = &paramStat{rowCount: f.rows, varies: slices.Contains(n.VaryingParams, name), kind: unknown}
 	}
 	for _, name := range n.Metrics {
 		f.metrics.add(name)
@@ -256,7 +256,7 @@ func FieldsTold(n sweeps.TrialNames, objectives Objectives) Fields {
 	for _, name := range n.Best {
 		f.best.add(name)
 	}
-	for _, name := range n.Peaked {
+	for _, name := range n.PeakedMetrics {
 		f.bestDiffersFromLast[name] = true
 	}
 	return f
@@ -271,8 +271,8 @@ func (f *Fields) Names() []string {
 	return list
 }
 
-// Spelled returns the names of all columns as an expression needs them, such as params["batch-size"].
-func (f *Fields) Spelled() []string {
+// ExpressionNames returns the names of all columns as an expression needs them, such as params["batch-size"].
+func (f *Fields) ExpressionNames() []string {
 	list := f.Names()
 	for i, name := range list {
 		rest, isBest := strings.CutPrefix(name, nsBest+".")
@@ -289,9 +289,9 @@ func (f *Fields) Spelled() []string {
 	return list
 }
 
-// Varying returns the parameters whose value is not the same in all observed rows. For a single row, it returns
+// VaryingParams returns the parameters whose value is not the same in all observed rows. For a single row, it returns
 // all parameters.
-func (f *Fields) Varying() []string {
+func (f *Fields) VaryingParams() []string {
 	if f.rows == 1 {
 		return f.Params()
 	}

@@ -128,7 +128,7 @@ func (c *compiler) parseError(err error) error {
 	if spaced := c.suggestNameWithSpaces(); spaced != "" {
 		hint = "\nhint: write " + spaced
 	} else if fixed, why := c.suggestRepair(); fixed != "" {
-		hint = fmt.Sprintf("\nhint: %s, so write %s", why, command.Quoted(fixed))
+		hint = fmt.Sprintf("\nhint: %s, so write %s", why, command.ShellQuote(fixed))
 	}
 	return c.errorAt(e.Location, "%s%s", problem, hint)
 }

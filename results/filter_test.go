@@ -362,7 +362,7 @@ func TestExactNumbers(t *testing.T) {
 func TestSpelledNames(t *testing.T) {
 	row := Row{Params: sweeps.Params{"a-b": int64(1), "lr": 0.1}, Metrics: map[string]float64{"val/loss": 0.25}, Best: map[string]float64{"val/loss": 0.2}}
 	fields := FieldsOf([]Row{row})
-	names := fields.Spelled()
+	names := fields.ExpressionNames()
 	if !slices.Contains(names, "lr") || !slices.Contains(names, `params["a-b"]`) || !slices.Contains(names, `metrics["val/loss"]`) {
 		t.Errorf("offered are %q", names)
 	}

@@ -32,8 +32,8 @@ const (
 // Formats lists all formats.
 func Formats() []Format { return []Format{Table, CSV, JSON, JSONL, Markdown, LaTeX} }
 
-// Exact reports whether the format is for programs, which get the values as they were recorded.
-func (f Format) Exact() bool { return f == CSV || f == JSON || f == JSONL }
+// IsMachineReadable reports whether the format is for programs, which get the values as they were recorded.
+func (f Format) IsMachineReadable() bool { return f == CSV || f == JSON || f == JSONL }
 
 // ParseFormat returns the format that s names.
 func ParseFormat(s string) (Format, error) {
@@ -100,7 +100,7 @@ func NewWriter(w io.Writer, format Format, layout Layout) (*Writer[Cursor], erro
 			for i := range layout.Columns {
 				f := &layout.Columns[i].field
 				v := f.get(*c)
-				if f.key == (columns.Key{Name: columns.State}) && !format.Exact() {
+				if f.key == (columns.Key{Name: columns.State}) && !format.IsMachineReadable() {
 					if step, is := c.earlyStopStep(); is {
 						v = textValue("stopped at " + strconv.FormatInt(step, 10))
 					}
@@ -114,11 +114,11 @@ func NewWriter(w io.Writer, format Format, layout Layout) (*Writer[Cursor], erro
 	}
 	for _, c := range layout.Columns {
 		name := c.field.name
-		if !format.Exact() {
+		if !format.IsMachineReadable() {
 			name = c.heading()
 		}
 		cellStyle := c.field.style
-		if _, isParam := c.Param(); cellStyle == styleParam && !isParam {
+		if _, isParam := c.ParamName(); cellStyle == styleParam && !isParam {
 			cellStyle = styleNumber
 		}
 		s.headings = append(s.headings, heading{
@@ -150,9 +150,9 @@ func WriteBatch(w *Writer[Cursor], objectives Objectives, b *columns.Batch, now 
 	return errors.Join(err, readErr)
 }
 
-// Lines returns what WriteBatch prints for a batch in csv or jsonl. The lines of several batches can be joined:
+// FormatBatch returns what WriteBatch prints for a batch in csv or jsonl. The lines of several batches can be joined:
 // only the first batch begins with csv's header.
-func Lines(format Format, layout Layout, objectives Objectives, b *columns.Batch, now time.Time, first bool) ([]byte, error) {
+func FormatBatch(format Format, layout Layout, objectives Objectives, b *columns.Batch, now time.Time, first bool) ([]byte, error) {
 	layout.omitHeader = !first
 	var text bytes.Buffer
 	w, err := NewWriter(&text, format, layout)

@@ -206,7 +206,7 @@ func TestPlainMarkdown(t *testing.T) {
 		"<b>x</b> [l](u) &lt; &#9;":          "\\<b>x\\</b> [l\\](u) \\&lt; \\&#9;",
 		`C:\data\_x ~~y~~ $HOME`:             `C:\\data\\\_x \~\~y\~\~ \$HOME`,
 	} {
-		if got := PlainMarkdown(s); got != want {
+		if got := EscapeMarkdown(s); got != want {
 			t.Errorf("PlainMarkdown(%q) = %q, want %q", s, got, want)
 		}
 	}
@@ -252,7 +252,7 @@ func TestColumns(t *testing.T) {
 		t.Errorf("columns of clashing names: %s", diff)
 	}
 	alike := FieldsOf([]Row{{Metrics: map[string]float64{"hidden_size": 384, "loss": 1, "depth": 2}}, {Metrics: map[string]float64{"hidden_size": 384, "loss": 2}}})
-	for _, f := range []Fields{alike, FieldsTold(alike.Tell(), Objectives{})} {
+	for _, f := range []Fields{alike, FieldsFromNames(alike.TrialNames(), Objectives{})} {
 		if got := names(DefaultColumns(f, sweeps.Objective{})); slices.Contains(got, "hidden_size") || !slices.Contains(got, "loss") || !slices.Contains(got, "depth") {
 			t.Errorf("of the metrics, only hidden_size is the same in all trials, but the columns are %v", got)
 		}

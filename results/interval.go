@@ -8,9 +8,9 @@ import (
 	"swath/internal/memo"
 )
 
-// Interval returns the mean of the numbers, the sample standard deviation, and half the width of the 95 %
+// MeanWithInterval returns the mean of the numbers, the sample standard deviation, and half the width of the 95 %
 // confidence interval of the mean by Student's t. A result is NaN if there are too few numbers for it.
-func Interval(numbers []float64) (mean, sd, half float64) {
+func MeanWithInterval(numbers []float64) (mean, sd, half float64) {
 	var a accumulator
 	for _, v := range numbers {
 		a.add(v, false)
@@ -25,7 +25,7 @@ func CriticalT(freedom float64, intervals int) float64 {
 		return math.NaN()
 	}
 	key := [2]float64{freedom, float64(max(intervals, 1))}
-	return criticalValues.Of(key, func() float64 { return distuv.StudentsT{Sigma: 1, Nu: freedom}.Quantile(1 - 0.025/key[1]) })
+	return criticalValues.GetOrCompute(key, func() float64 { return distuv.StudentsT{Sigma: 1, Nu: freedom}.Quantile(1 - 0.025/key[1]) })
 }
 
 // criticalValues caches CriticalT: the quantile is found by iteration, and every configuration of a sweep needs the same few.

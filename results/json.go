@@ -16,16 +16,16 @@ import (
 func (r *Row) AppendJSON(b []byte) []byte {
 	b = append(b, '{')
 	if r.Sweep != "" {
-		b = append(sweeps.AppendText(append(b, `"sweep":`...), r.Sweep), ',')
+		b = append(sweeps.AppendJSONString(append(b, `"sweep":`...), r.Sweep), ',')
 	}
 	b = append(b, `"trial":`...)
-	b = sweeps.AppendText(b, string(r.Trial))
+	b = sweeps.AppendJSONString(b, string(r.Trial))
 	b = append(b, `,"index":`...)
 	b = strconv.AppendInt(b, r.Index, 10)
 	b = append(b, `,"state":`...)
-	b = sweeps.AppendText(b, string(r.State))
-	if r.Stopped() { // its state is that of a complete trial
-		b = sweeps.AppendText(append(b, `,"class":`...), string(r.Class))
+	b = sweeps.AppendJSONString(b, string(r.State))
+	if r.IsStoppedEarly() { // its state is that of a complete trial
+		b = sweeps.AppendJSONString(append(b, `,"class":`...), string(r.Class))
 	}
 	b = append(b, `,"params":`...)
 	b = sweeps.AppendValue(b, r.Params, appendTypedFloat)
@@ -33,20 +33,20 @@ func (r *Row) AppendJSON(b []byte) []byte {
 	b = sweeps.AppendMap(b, r.Metrics, appendFloat)
 	b = append(b, `,"best":`...)
 	b = sweeps.AppendMap(b, r.Best, appendFloat)
-	if r.Breaks != nil {
-		b = appendStrings(append(b, `,"breaks":`...), r.Breaks)
+	if r.ViolatedConstraints != nil {
+		b = appendStrings(append(b, `,"breaks":`...), r.ViolatedConstraints)
 	}
 	b = append(b, `,"attempts":`...)
 	b = strconv.AppendInt(b, int64(r.Attempts), 10)
 	b = append(b, `,"worker":`...)
-	b = sweeps.AppendText(b, r.Worker)
+	b = sweeps.AppendJSONString(b, r.Worker)
 	b = append(b, `,"duration_s":`...)
 	b = appendFloat(b, roundedSeconds(r.Duration))
 	if len(r.Tags) > 0 {
 		b = appendStrings(append(b, `,"tags":`...), r.Tags)
 	}
 	if r.Note != "" {
-		b = sweeps.AppendText(append(b, `,"note":`...), r.Note)
+		b = sweeps.AppendJSONString(append(b, `,"note":`...), r.Note)
 	}
 	return append(b, '}')
 }
@@ -112,7 +112,7 @@ func appendStrings(b []byte, list []string) []byte {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = sweeps.AppendText(b, s)
+		b = sweeps.AppendJSONString(b, s)
 	}
 	return append(b, ']')
 }

@@ -32,7 +32,7 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 		if at, is := position[index]; is {
 			picks[at] = s.places[i]
 			delete(position, index)
-		} else if d.sweep.File.Front() == nil {
+		} else if d.sweep.File.ParetoObjectives() == nil {
 			picks = append(picks, s.places[i])
 		}
 	}
@@ -44,7 +44,7 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 		empty = "the Pareto front is empty"
 	}
 	total := s.Count()
-	if limit > 0 && d.sweep.File.Front() != nil {
+	if limit > 0 && d.sweep.File.ParetoObjectives() != nil {
 		s.places = EvenlySpaced(s.places, limit)
 	} else if limit > 0 {
 		s.places = s.places[:min(total, limit)]
@@ -76,13 +76,13 @@ func EvenlySpaced[T any](list []T, n int) []T {
 // leaderboardColumns returns the trial, the objective, the state unless all listed trials ran to their end, the parameters, and the other
 // metrics that the sweep file names.
 func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.MetricCatalog) (list []Column) {
-	objective, varied := d.Objective.Name, Varying(d.sweep.File)
-	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.Stopped() })
+	objective, varied := d.Objective.Name, SweptParams(d.sweep.File)
+	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.IsStoppedEarly() })
 	hasObjective := slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has })
 	for _, c := range DefaultColumns(fields, d.Objective) {
 		metric := c.field.metricName()
 		isNamed := slices.ContainsFunc(d.sweep.File.MetricRules(), func(m sweeps.MetricRule) bool { return m.Name == metric })
-		switch param, isParam := c.Param(); {
+		switch param, isParam := c.ParamName(); {
 		case isParam && fields.rows == 1 && varied != nil && !slices.Contains(varied, param): // one trial does not show what varies
 		case isParam:
 			if short := d.ShortName(param, catalog); short != param {
@@ -130,7 +130,7 @@ func InlineParams(params sweeps.Params, names []string) string {
 // VaryingParams returns the parameters that differ between the trials, or all parameters if none does.
 func (d *Dataset) VaryingParams() []string {
 	fields := d.fieldsOfFile()
-	if names := fields.Varying(); len(names) > 0 {
+	if names := fields.VaryingParams(); len(names) > 0 {
 		return names
 	}
 	return fields.params.list

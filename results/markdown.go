@@ -9,7 +9,7 @@ import (
 	"swath/results/tabular"
 )
 
-var markdownMarkup = markup{escape: PlainMarkdown, number: "%s", plusMinus: " ± ", bold: "**%s**", headingSuffixes: uncertaintySuffixes}
+var markdownMarkup = markup{escape: EscapeMarkdown, number: "%s", plusMinus: " ± ", bold: "**%s**", headingSuffixes: uncertaintySuffixes}
 
 // writeMarkdown prints the grid as a table of GitHub's Markdown.
 func (g *tableBuffer) writeMarkdown(w *bufio.Writer) error {
@@ -48,9 +48,9 @@ func writeMarkdown(w *bufio.Writer, columns []tabular.Column) {
 	}
 }
 
-// PlainMarkdown escapes s so that Markdown shows it literally. Characters that are common in names and values, as in
+// EscapeMarkdown escapes s so that Markdown shows it literally. Characters that are common in names and values, as in
 // learning_rate and [64,32], are escaped only where they would have a meaning, because users read the source, too.
-func PlainMarkdown(s string) string {
+func EscapeMarkdown(s string) string {
 	if !strings.ContainsAny(s, "\\`*_]<|~$&") {
 		return s
 	}

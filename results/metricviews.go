@@ -75,7 +75,7 @@ func (f *Fields) resolveUsageMetric(name string) (resolved field, isUsage bool, 
 			return field{}, false, nil
 		}
 		var known []string
-		for _, u := range sweeps.Usage {
+		for _, u := range sweeps.UsageSeries {
 			known = append(known, u.Name)
 		}
 		return field{}, true, invalidf("unknown name %q\nhint: the resource usage metrics are %s", name, strings.Join(known, ", "))
@@ -314,7 +314,7 @@ func (v *pointsView) sparkline(c Cursor) value {
 	const width = 12
 	var points []plot.Point
 	v.forEachPoint(c, v.metric, func(p sweeps.Point) { points = append(points, plot.Point{X: float64(p.Step), Y: p.Value}) })
-	if curve := plot.Spark(points, width); curve != "" {
+	if curve := plot.Sparkline(points, width); curve != "" {
 		return textValue(curve)
 	}
 	return value{}

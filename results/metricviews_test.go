@@ -53,7 +53,7 @@ func (q Question) print(t *testing.T, show string, sources ...Source) []string {
 	if err != nil {
 		return []string{err.Error()}
 	}
-	fields := FieldsTold(s.Fields.Tell(), s.objectives)
+	fields := FieldsFromNames(s.Fields.TrialNames(), s.objectives)
 	list, err := ColumnsFor(CSV, show, fields, s.Objective)
 	if err != nil {
 		t.Fatal(err)
@@ -189,7 +189,7 @@ func TestValuesElsewhere(t *testing.T) {
 	}
 	atBest := map[string]string{}
 	for _, c := range data {
-		if c.Of == OfAtBest {
+		if c.Kind == OfAtBest {
 			atBest[c.Name] = fmt.Sprint(c.Values)
 		}
 	}

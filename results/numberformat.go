@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// Short formats a number with so many significant digits, or with more if it would read as a perfect score: 0.99996 is not 1, and
+// FormatSignificant formats a number with so many significant digits, or with more if it would read as a perfect score: 0.99996 is not 1, and
 // 99.9996 % are not 100 %.
-func Short(f float64, digits int) string {
+func FormatSignificant(f float64, digits int) string {
 	text := fmt.Sprintf("%.*g", digits, f)
 	for more := digits + 1; roundsToPerfectScore(f, text) && more <= digits+maxExtraDigits; more++ {
 		text = fmt.Sprintf("%.*g", more, f)
@@ -26,8 +26,10 @@ func roundsToPerfectScore(f float64, text string) bool {
 	return err == nil && (rounded == 1 || rounded == 100) && f < rounded
 }
 
-// FormatDigits is like [Short], but does not pad the exponent: 1e-5 instead of 1e-05.
-func FormatDigits(f float64, digits int) string { return trimExponentZero(Short(f, digits)) }
+// FormatDigits is like [FormatSignificant], but does not pad the exponent: 1e-5 instead of 1e-05.
+func FormatDigits(f float64, digits int) string {
+	return trimExponentZero(FormatSignificant(f, digits))
+}
 
 // FormatNumber formats a number for display with five significant digits. Large numbers below 1e15 are printed in full, without an exponent.
 func FormatNumber(f float64) string {

@@ -7,8 +7,8 @@ import (
 	"swath/sweeps/columns"
 )
 
-// Spread has the values of a parameter in the trials of a sweep.
-type Spread struct {
+// ParamValues has the values of a parameter in the trials of a sweep.
+type ParamValues struct {
 	distinct    []value // in order; at most maxDistinctValues
 	isTruncated bool    // there are more than maxDistinctValues
 	low, high   float64 // of the numbers
@@ -18,8 +18,8 @@ type Spread struct {
 // maxDistinctValues limits how many distinct values of a parameter are kept.
 const maxDistinctValues = 64
 
-// AddSpreads adds the values of all parameters in a batch of trials.
-func AddSpreads(to map[string]*Spread, b *columns.Batch) error {
+// CollectParamValues adds the values of all parameters in a batch of trials.
+func CollectParamValues(to map[string]*ParamValues, b *columns.Batch) error {
 	var c *columns.Column
 	for _, h := range b.Heads() {
 		if h.Space != columns.Param {
@@ -31,7 +31,7 @@ func AddSpreads(to map[string]*Spread, b *columns.Batch) error {
 		}
 		s := to[h.Name]
 		if s == nil {
-			s = &Spread{low: math.Inf(1), high: math.Inf(-1)}
+			s = &ParamValues{low: math.Inf(1), high: math.Inf(-1)}
 			to[h.Name] = s
 		}
 		for i := range c.Rows() {
@@ -39,7 +39,7 @@ func AddSpreads(to map[string]*Spread, b *columns.Batch) error {
 				s.trials++
 			}
 		}
-		if c.Coded() {
+		if c.HasDictionary() {
 			for _, v := range c.Dictionary {
 				s.add(valueOf(v))
 			}
@@ -54,7 +54,7 @@ func AddSpreads(to map[string]*Spread, b *columns.Batch) error {
 	return nil
 }
 
-func (s *Spread) add(v value) {
+func (s *ParamValues) add(v value) {
 	if v.kind.isNumber() {
 		s.low, s.high = min(s.low, v.float()), max(s.high, v.float())
 	}
@@ -72,12 +72,12 @@ func (s *Spread) add(v value) {
 }
 
 // Varies reports whether the trials of a sweep, of which there are so many, differ in the parameter or in whether they have it.
-func (s *Spread) Varies(trials int) bool {
+func (s *ParamValues) Varies(trials int) bool {
 	return s != nil && (len(s.distinct) > 1 || s.trials < trials)
 }
 
-// Value returns the only value, a list of a few values, or the least and the greatest of many numbers.
-func (s *Spread) Value() any {
+// Summary returns the only value, a list of a few values, or the least and the greatest of many numbers.
+func (s *ParamValues) Summary() any {
 	const few = 12
 	switch {
 	case s == nil || len(s.distinct) == 0:

@@ -76,7 +76,7 @@ func newParetoFront(goals []sweeps.Objective) *paretoFront {
 
 // add adds a trial that has all numbers and satisfies the constraints. Other trials cannot be on the front, and add reports false.
 func (f *paretoFront) add(c Cursor) bool {
-	if c.objectives.Limits.Violation(c.lastValue) > 0 {
+	if c.objectives.MetricConstraints.Violation(c.lastValue) > 0 {
 		if len(c.violatedConstraints()) > 0 {
 			f.infeasibleCount++
 		}
@@ -106,7 +106,7 @@ func (f *paretoFront) add(c Cursor) bool {
 
 // nonDominatedPositions returns the trials on the front, by their position among the trials that were added.
 func (f *paretoFront) nonDominatedPositions() []int {
-	fronts := sweeps.Fronts(f.costs, 1)
+	fronts := sweeps.ParetoFronts(f.costs, 1)
 	f.costs = nil
 	if len(fronts) == 0 {
 		return nil

@@ -23,7 +23,7 @@ func PivotBy(groupBy, pivot string) string {
 func Pivot(t sweeps.TrialGroups, pivot string, format Format) (sweeps.TrialGroups, error) {
 	var values []value // of the pivot
 	places := map[string]int{}
-	keyOf := func(g sweeps.TrialGroup) string { return string(sweeps.AppendPoint(nil, g.By[pivot])) }
+	keyOf := func(g sweeps.TrialGroup) string { return string(sweeps.AppendNormalizedJSON(nil, g.By[pivot])) }
 	for _, g := range t.Groups {
 		key := keyOf(g)
 		if _, known := places[key]; !known {
@@ -38,13 +38,13 @@ func Pivot(t sweeps.TrialGroups, pivot string, format Format) (sweeps.TrialGroup
 	plain := make([]any, len(values))
 	for i, v := range values {
 		plain[i] = toParamValue(v)
-		places[string(sweeps.AppendPoint(nil, plain[i]))] = i
+		places[string(sweeps.AppendNormalizedJSON(nil, plain[i]))] = i
 	}
 	out := sweeps.TrialGroups{By: slices.DeleteFunc(slices.Clone(t.By), func(name string) bool { return name == pivot })}
 	texts := sweeps.ValueTexts(plain)
 	for i, v := range values {
 		name := pivot + "=" + v.plainText()
-		if v.kind == float && !format.Exact() {
+		if v.kind == float && !format.IsMachineReadable() {
 			name = pivot + "=" + texts[i]
 		}
 		if v.kind == missing {

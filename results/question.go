@@ -31,8 +31,8 @@ type Question struct {
 // Goals in Question.Pareto stands for the best values of all metrics that have a goal in the sweep's file.
 const Goals = "goals"
 
-// Grouped reports whether the question is about groups of trials.
-func (q Question) Grouped() bool { return q.GroupBy != "" || q.Agg != "" }
+// IsGrouped reports whether the question is about groups of trials.
+func (q Question) IsGrouped() bool { return q.GroupBy != "" || q.Agg != "" }
 
 // Answer is the answer to a question.
 type Answer struct {
@@ -59,8 +59,8 @@ func (q Question) Ask(file *spec.Spec, trials Trials, now time.Time) (*Answer, e
 	return &s.Answer, err
 }
 
-// Compiles reports whether the question is valid for a dataset, and so are the columns that show names.
-func (q Question) Compiles(d *Dataset, show string) bool {
+// IsValidFor reports whether the question is valid for a dataset, and so are the columns that show names.
+func (q Question) IsValidFor(d *Dataset, show string) bool {
 	answer := d.Answer // compile adds hints
 	_, _, err := q.compile(&answer)
 	if err == nil && show != "" {
@@ -78,7 +78,7 @@ func (q Question) compile(a *Answer) (found query, groups *grouping, err error) 
 		}
 		a.Hints = append(a.Hints, found.where.Hints()...)
 	}
-	if q.Grouped() {
+	if q.IsGrouped() {
 		groups, err = newGrouping(q, a)
 		return found, groups, err
 	}
@@ -99,7 +99,7 @@ func (q Question) compile(a *Answer) (found query, groups *grouping, err error) 
 // fieldsOf returns the names in the files of sweeps.
 func fieldsOf(files ...*spec.Spec) Fields {
 	objectives := ObjectivesOf(files...)
-	f := Fields{isMultiSweep: len(files) > 1, constraints: objectives.Limits}
+	f := Fields{isMultiSweep: len(files) > 1, constraints: objectives.MetricConstraints}
 	for _, file := range files {
 		for _, p := range file.Space.Parameters() {
 			f.AddParam(p.Name)
@@ -116,8 +116,8 @@ func fieldsOf(files ...*spec.Spec) Fields {
 	return f
 }
 
-// Varying returns the parameters that differ between the trials of a sweep, according to its file.
-func Varying(file *spec.Spec) []string {
+// SweptParams returns the parameters that differ between the trials of a sweep, according to its file.
+func SweptParams(file *spec.Spec) []string {
 	var names []string
 	for _, p := range file.Space.Parameters() {
 		if p.Distribution != spec.Constant && p.Size != 1 {
@@ -130,9 +130,9 @@ func Varying(file *spec.Spec) []string {
 	return names
 }
 
-// Metric returns a metric that the rows have: the objective if they have it, else the first by name; empty if
+// DefaultMetric returns a metric that the rows have: the objective if they have it, else the first by name; empty if
 // they have none.
-func Metric(objective sweeps.Objective, rows []Row) (first string) {
+func DefaultMetric(objective sweeps.Objective, rows []Row) (first string) {
 	for _, r := range rows {
 		if _, has := r.Metrics[objective.Name]; has {
 			return objective.Name

@@ -83,13 +83,13 @@ func TestExampleMetric(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m := Metric(file.Objective, all.Rows); m != "loss" {
+	if m := DefaultMetric(file.Objective, all.Rows); m != "loss" {
 		t.Errorf("an example of a metric is %q", m)
 	}
-	if m := Metric(sweeps.Objective{Name: "other"}, all.Rows); m != "f1" {
+	if m := DefaultMetric(sweeps.Objective{Name: "other"}, all.Rows); m != "f1" {
 		t.Errorf("without the objective an example of a metric is %q", m)
 	}
-	if m := Metric(file.Objective, nil); m != "" {
+	if m := DefaultMetric(file.Objective, nil); m != "" {
 		t.Errorf("without rows an example of a metric is %q", m)
 	}
 }

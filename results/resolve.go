@@ -182,14 +182,14 @@ func (f *Fields) lookup(name string) (field, error) {
 	return f.resolveBareName(name)
 }
 
-// Knows reports whether a name is that of a column.
-func (f *Fields) Knows(name string) bool {
+// HasColumn reports whether a name is that of a column.
+func (f *Fields) HasColumn(name string) bool {
 	_, err := f.lookup(name)
 	return err == nil
 }
 
-// Yields reports whether a name is that of a column, but would mean an unlisted metric if there were one, as in released versions.
-func (f *Fields) Yields(name string) bool {
+// IsShadowable reports whether a name is that of a column, but would mean an unlisted metric if there were one, as in released versions.
+func (f *Fields) IsShadowable(name string) bool {
 	return name == columns.GPU || sweeps.FullName(name, f.params.list) != name
 }
 
@@ -304,7 +304,7 @@ func bestUnlessDivergedField(name string) field {
 	best := f.get
 	f.excludesDiverged = true
 	f.get = func(c Cursor) value {
-		if v := c.value(last); v.kind == float && sweeps.Diverged(v.float()) {
+		if v := c.value(last); v.kind == float && sweeps.IsDiverged(v.float()) {
 			return floatValue(math.NaN())
 		}
 		return best(c)

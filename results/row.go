@@ -18,10 +18,10 @@ type Row struct {
 	// Best and BestStep are the best values and their steps, for the metrics whose goal is known: the objective, at least.
 	Best     map[string]float64
 	BestStep map[string]int64
-	// Reached is the last step at which the trial reported a metric with a goal.
-	Reached int64
-	// Breaks lists the metric constraints that the trial violates; nil if the sweep has none.
-	Breaks []string
+	// LastStep is the last step at which the trial reported a metric with a goal.
+	LastStep int64
+	// ViolatedConstraints lists the metric constraints that the trial violates; nil if the sweep has none.
+	ViolatedConstraints []string
 	sweeps.ConstraintCheck
 	// Attempts is the number of attempts so far, including a running one.
 	Attempts int
@@ -55,7 +55,7 @@ func FromTrial(t *sweeps.Trial, objectives Objectives, now time.Time) Row {
 	r := Row{
 		Trial:    t.ID,
 		Index:    t.Index,
-		State:    t.State.Shown(t.Started),
+		State:    t.State.DisplayState(t.Started),
 		Params:   t.Params,
 		Attempts: t.Attempts(),
 		Worker:   t.WorkerName,
@@ -65,7 +65,7 @@ func FromTrial(t *sweeps.Trial, objectives Objectives, now time.Time) Row {
 		Error:    t.Outcome.Message,
 		Started:  t.Started,
 		Ended:    t.Ended,
-		Code:     t.Code(), ReusedFrom: t.ReusedFrom.String(), Origin: t.Origin.Kind,
+		Code:     t.CodeVersion(), ReusedFrom: t.ReusedFrom.String(), Origin: t.Origin.Kind,
 	}
 	if r.Class == sweeps.ClassStopped {
 		r.Error = "" // the message says why the trial was stopped early, which is no error
@@ -89,9 +89,9 @@ func FromTrial(t *sweeps.Trial, objectives Objectives, now time.Time) Row {
 			r.Best, r.BestStep = make(map[string]float64), make(map[string]int64)
 		}
 		r.Best[name], r.BestStep[name] = s.Best(goal)
-		r.Reached = max(r.Reached, s.LastStep)
+		r.LastStep = max(r.LastStep, s.LastStep)
 	}
-	r.checkConstraints(objectives.Limits, t.MetricRange)
+	r.checkConstraints(objectives.MetricConstraints, t.MetricRange)
 	return r
 }
 
@@ -126,8 +126,8 @@ func (c Cursor) Row() Row {
 			r.BestStep[h.Name] = c.value(columns.Key{Space: bestStepSpace, Name: h.Name}).bits
 		}
 	}
-	r.Reached, _ = c.earlyStopStep()
-	r.checkConstraints(c.objectives.Limits, c.metricRange)
+	r.LastStep, _ = c.earlyStopStep()
+	r.checkConstraints(c.objectives.MetricConstraints, c.metricRange)
 	r.readAnnotations(c)
 	return r
 }
@@ -146,13 +146,13 @@ func (c Cursor) completion(metric string) sweeps.Completion {
 	return sweeps.CompletionOf(state, class, last.floatOrNaN(), last.kind != missing)
 }
 
-// Stopped reports whether the trial was stopped early, by a rule or a user. Its values are those of a shorter training run.
-func (r *Row) Stopped() bool {
+// IsStoppedEarly reports whether the trial was stopped early, by a rule or a user. Its values are those of a shorter training run.
+func (r *Row) IsStoppedEarly() bool {
 	return r.State == sweeps.TrialFinished && r.Class == sweeps.ClassStopped
 }
 
-// Discarded reports whether a user discarded the trial's result; see [sweeps.Trial.Discarded].
-func (r *Row) Discarded() bool { return sweeps.Discarded(r.State, r.Class, len(r.Metrics)) }
+// IsDiscarded reports whether a user discarded the trial's result; see [sweeps.Trial.IsDiscarded].
+func (r *Row) IsDiscarded() bool { return sweeps.IsDiscarded(r.State, r.Class, len(r.Metrics)) }
 
 // setNestedParam puts a parameter into its groups.
 func setNestedParam(params map[string]any, h columns.Head, v any) {

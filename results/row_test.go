@@ -31,7 +31,7 @@ func TestFromTrial(t *testing.T) {
 		Metrics:  map[string]float64{"loss": 2, "acc": 0.2, "other": 0.2},
 		Best:     map[string]float64{"loss": 1, "acc": 0.3},
 		BestStep: map[string]int64{"loss": 1, "acc": 0},
-		Reached:  2,
+		LastStep: 2,
 		Attempts: 2, Worker: "alpha", Duration: 90 * time.Second,
 		Class: sweeps.ClassOOM, Error: "out of memory", Started: start0,
 	}

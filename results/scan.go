@@ -168,7 +168,7 @@ func (cond *columnCondition) filterRows(c *batchReader, places []uint32) (left [
 	}
 	test := func(place uint32) value { return cond.test(Cursor{batchReader: c, row: int(place)}) } // no column is the index
 	left = places[:0]
-	if o.column != nil && !o.column.Coded() {
+	if o.column != nil && !o.column.HasDictionary() {
 		for _, at := range places {
 			switch v := test(at); {
 			case v.kind == fault:
@@ -223,7 +223,7 @@ func (t *topK) candidateRows(c *batchReader, places []uint32) []uint32 {
 	if o.column == nil {
 		return places[:0] // missing values come last
 	}
-	if o.column.Coded() {
+	if o.column.HasDictionary() {
 		behind := []bool{true}
 		for _, v := range o.dict {
 			behind = append(behind, compareKeys(v, last, key.descending) > 0)

@@ -51,11 +51,11 @@ func selectionOf(sources []Source, now time.Time) Selection {
 	if len(sources) == 1 {
 		s.Fields.edits = sources[0].Edits
 	}
-	if note := DifferentLimits(files...); note != "" {
+	if note := ConstraintMismatchNote(files...); note != "" {
 		s.Hints = append(s.Hints, note)
 	}
 	for i := range sources {
-		s.Fields.hasAnnotations = s.Fields.hasAnnotations || len(sources[i].Marks) > 0
+		s.Fields.hasAnnotations = s.Fields.hasAnnotations || len(sources[i].Annotations) > 0
 		for _, b := range sources[i].Batches {
 			s.batches, s.sources = append(s.batches, b), append(s.sources, &sources[i])
 			s.Fields.Observe(b, s.objectives)
@@ -114,7 +114,7 @@ func (s *Selection) selectTop(q query) error {
 	if q.order.sortsFeasibleFirst() { // usually enough trials satisfy the constraints, and are found by column
 		top := &topK{order: Order{q.order.keys[1:]}, k: q.limit, feasibleOnly: true}
 		err := s.scan(q.where, top, func(c Cursor, p columns.Place) bool {
-			if c.objectives.Limits.Violation(c.lastValue) == 0 && !c.isFailedOrCancelled() {
+			if c.objectives.MetricConstraints.Violation(c.lastValue) == 0 && !c.isFailedOrCancelled() {
 				top.offer(c, p)
 			}
 			return true
@@ -186,7 +186,7 @@ func (s *Selection) sortByNumber(where *Filter, k sortKey) error {
 	type keyed struct{ key, place uint64 }
 	var all []keyed
 	if where == nil { // a slice that grows takes twice the memory, but with a filter the length is unknown
-		all = make([]keyed, 0, s.Trials())
+		all = make([]keyed, 0, s.TotalTrials())
 	}
 	err := s.scan(where, nil, func(c Cursor, p columns.Place) bool {
 		all = append(all, keyed{sortableBits(k.field.get(c), k.descending), encodePlace(p)})
@@ -205,8 +205,8 @@ func (s *Selection) sortByNumber(where *Filter, k sortKey) error {
 	return err
 }
 
-// Trials returns how many trials there are to choose from.
-func (s *Selection) Trials() (n int) {
+// TotalTrials returns how many trials there are to choose from.
+func (s *Selection) TotalTrials() (n int) {
 	for _, b := range s.batches {
 		n += b.Rows()
 	}
@@ -303,7 +303,7 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 	}
 	probe.earlyStopStep() // tables say it in the column of the state
 	// The receiver's ranking needs Row.Recovered.
-	for _, l := range s.objectives.Limits {
+	for _, l := range s.objectives.MetricConstraints {
 		probe.metricRange(l.Metric)
 	}
 	wanted := map[columns.Key]bool{{Name: columns.Origin}: true}
@@ -315,7 +315,7 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 	rows := max(pageRows, len(s.places)/maxPages+1)
 	for rest := s.places; len(rest) > 0; {
 		if whole := s.leadingFullBatchSize(rest); whole > 0 && !computes {
-			b, err := s.batches[rest[0].Batch].Choose(isWanted)
+			b, err := s.batches[rest[0].Batch].SelectColumns(isWanted)
 			if err == nil {
 				err = fn(b)
 			}

@@ -121,7 +121,7 @@ parameters: {lr: {values: [1]}, any: {values: [1]}}
 		if diff := gocmp.Diff(want, &got, options); diff != "" {
 			t.Fatalf("%s (-alone +together):\n%s", name, diff)
 		}
-		if diff := gocmp.Diff(want.Fields.Tell(), got.Fields.Tell(), options); diff != "" {
+		if diff := gocmp.Diff(want.Fields.TrialNames(), got.Fields.TrialNames(), options); diff != "" {
 			t.Fatalf("%s (-alone +together):\n%s", name, diff)
 		}
 		found += len(want.Rows) + len(want.Groups.Groups)

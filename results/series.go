@@ -30,11 +30,11 @@ func Series(trial sweeps.TrialID, index int64, points []sweeps.Point) []SeriesRo
 // AppendJSON appends the point as one JSON object, the jsonl form.
 func (r *SeriesRow) AppendJSON(b []byte) []byte {
 	b = append(b, `{"trial":`...)
-	b = sweeps.AppendText(b, string(r.Trial))
+	b = sweeps.AppendJSONString(b, string(r.Trial))
 	b = append(b, `,"index":`...)
 	b = strconv.AppendInt(b, r.Index, 10)
 	b = append(b, `,"metric":`...)
-	b = sweeps.AppendText(b, r.Metric)
+	b = sweeps.AppendJSONString(b, r.Metric)
 	b = append(b, `,"step":`...)
 	b = strconv.AppendInt(b, r.Step, 10)
 	b = append(b, `,"value":`...)
@@ -58,7 +58,7 @@ func (r *SeriesRow) time() value {
 // the same ones.
 func NewSeriesWriter(w io.Writer, format Format, layout Layout) (*Writer[SeriesRow], error) {
 	trial := []heading{{name: "trial"}}
-	if format.Exact() {
+	if format.IsMachineReadable() {
 		trial = []heading{{name: "trial", style: styleID}, {name: "index"}}
 	}
 	return newWriter(w, format, rowSchema[SeriesRow]{
@@ -66,7 +66,7 @@ func NewSeriesWriter(w io.Writer, format Format, layout Layout) (*Writer[SeriesR
 			{name: "metric"}, {name: "step"}, {name: "value", style: styleMetric}, {name: "time", style: styleID},
 		}...),
 		cells: func(r *SeriesRow, cells []value) []value {
-			if format.Exact() {
+			if format.IsMachineReadable() {
 				cells = append(cells, textValue(string(r.Trial)))
 			}
 			return append(cells, intValue(r.Index), textValue(r.Metric),

@@ -36,7 +36,7 @@ func (d *Dataset) shortlist(include []int64) (*Selection, error) {
 	file, unique := d.sweep.File, d.hasUniqueConfigurations()
 	severalGoals := len(file.Objectives()) > 1
 	needsFrontOfMeans := severalGoals && !unique
-	if d.Trials() <= maxTrialsWithoutShortlist || file.Budget != nil || file.Settle != nil || needsFrontOfMeans {
+	if d.TotalTrials() <= maxTrialsWithoutShortlist || file.Budget != nil || file.Settle != nil || needsFrontOfMeans {
 		return d.Where("")
 	}
 	chosen := setOf(include)
@@ -75,7 +75,7 @@ func (d *Dataset) shortlist(include []int64) (*Selection, error) {
 // hasUniqueConfigurations reports whether each trial has its own configuration, and all trials are compared with each other.
 func (d *Dataset) hasUniqueConfigurations() bool {
 	file := d.sweep.File
-	if slices.ContainsFunc(d.Fields.Varying(), func(name string) bool { return file.RoleOf(name).Role != spec.Tune }) {
+	if slices.ContainsFunc(d.Fields.VaryingParams(), func(name string) bool { return file.RoleOf(name).Role != spec.Tune }) {
 		return false
 	}
 	return file.Method == spec.Grid || slices.ContainsFunc(file.Space.Parameters(), func(p spec.ParameterInfo) bool {
@@ -120,7 +120,7 @@ type configurationTotals struct {
 // selectLeadingConfigurations selects all trials of the leading configurations of each part, and of those that have a chosen trial.
 func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int64]bool) error {
 	keys := map[spec.Role][]columns.Key{}
-	for _, name := range s.Fields.Varying() {
+	for _, name := range s.Fields.VaryingParams() {
 		role := file.RoleOf(name).Role
 		keys[role] = append(keys[role], columns.Key{Space: columns.Param, Name: name})
 	}
@@ -140,10 +140,10 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 		}
 		return sum
 	}
-	tallies := make([]configurationTotals, 0, int64(s.Trials())/file.PlannedTrials())
+	tallies := make([]configurationTotals, 0, int64(s.TotalTrials())/file.TrialsPerConfiguration())
 	var previous uint64
 	var at int32
-	places, tallyOf := map[uint64]int32{}, make([]int32, 0, s.Trials())
+	places, tallyOf := map[uint64]int32{}, make([]int32, 0, s.TotalTrials())
 	best, goal := bestField(s.Objective.Name), s.Objective.Goal
 	err := s.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
 		part := hash(c, hash(c, 0, keys[spec.Separate]), keys[spec.Compared])
@@ -165,7 +165,7 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 		stopped := completion == sweeps.CompletionStopped
 		t.tier.stopped = t.tier.stopped || stopped
 		t.tier.diverged = t.tier.diverged || completion == sweeps.CompletionDiverged
-		t.feasibility.Add(completion, c.objectives.Limits.Check(c.metricRange))
+		t.feasibility.Add(completion, c.objectives.MetricConstraints.Check(c.metricRange))
 		if !completion.HasResult(v) {
 			return true
 		}

@@ -11,12 +11,12 @@ import (
 
 // Source is a sweep to ask questions about.
 type Source struct {
-	Name    string // the sweep's
-	File    *spec.Spec
-	Batches []*columns.Batch            // of its trials, in order of index
-	Edits   []int64                     // as in sweeps.Sweep
-	Marks   map[int64]sweeps.Annotation // user annotations of trials, by index
-	Catalog sweeps.MetricCatalog        // may be nil
+	Name        string // the sweep's
+	File        *spec.Spec
+	Batches     []*columns.Batch            // of its trials, in order of index
+	Edits       []int64                     // as in sweeps.Sweep
+	Annotations map[int64]sweeps.Annotation // user annotations of trials, by index
+	Catalog     sweeps.MetricCatalog        // may be nil
 	// Points calls fn with the points of a metric of a trial, in recorded order, until fn returns false.
 	// Without Points, trials have no values at a step, no means and no curves.
 	Points func(index int64, metric string, fn func(sweeps.Point) bool) error

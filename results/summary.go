@@ -16,40 +16,40 @@ const SeedParam = sweeps.SeedParam
 
 // Summary counts the trials of a sweep by state, and qualifies its best trial.
 type Summary struct {
-	Total   int
-	Counts  sweeps.Counts
-	Waiting int64 // trials on a worker that have not started
-	Stopped int64 // finished trials that were stopped early
+	Total        int
+	Counts       sweeps.Counts
+	Waiting      int64 // trials on a worker that have not started
+	StoppedEarly int64 // finished trials that were stopped early
 	// Best is the best trial of the winning configuration, or nil. Nearest takes its place if no configuration satisfies the constraints.
 	Best, Nearest *Row
-	// Over is how many finished trials violate a constraint, and Violations counts them for each constraint.
-	Over   int64
-	Broken []Broken
+	// InfeasibleCount is how many finished trials violate a constraint, and Violations counts them for each constraint.
+	InfeasibleCount int64
+	Violations      []ViolationCount
 	// Unchecked counts the trials that were stopped early before they reported the metric of a constraint.
 	Unchecked int64
 	// Diverged is how many rows have a last value of the objective that is not finite. Lost is the one of them with the best
 	// value, if that is better than the value of Best.
-	Diverged int
-	Lost     *Row
-	// Tied is the row with the best last value among the finished trials whose best value is that of Best, if this last value
+	Diverged     int
+	BestDiverged *Row
+	// TiedTrial is the row with the best last value among the finished trials whose best value is that of Best, if this last value
 	// is better than that of Best.
-	Tied *Row
-	// Worsened says that all finished trials had their best value at step 0, and a worse one later. So the best value may be that of
+	TiedTrial *Row
+	// AllBestAtStepZero says that all finished trials had their best value at step 0, and a worse one later. So the best value may be that of
 	// a state before anything was trained or simulated.
-	Worsened bool
-	// Alike says that the finished trials differ in their parameters, but in no digit of the objective. So none is the
+	AllBestAtStepZero bool
+	// HasIdenticalResults says that the finished trials differ in their parameters, but in no digit of the objective. So none is the
 	// best.
-	Alike bool
+	HasIdenticalResults bool
 }
 
-// Broken is a metric constraint, or the absence of its metric, with the number of trials that it keeps from being the best.
-type Broken struct {
-	Limit  string
-	Trials int64
+// ViolationCount is a metric constraint, or the absence of its metric, with the number of trials that it keeps from being the best.
+type ViolationCount struct {
+	Constraint string
+	Trials     int64
 }
 
-// Summarise returns the [Summary] of a sweep's rows. best and nearest come from the ranking of package analysis.
-func Summarise(rows []Row, objective sweeps.Objective, configurations spec.Configurations, best, nearest *Row) Summary {
+// Summarize returns the [Summary] of a sweep's rows. best and nearest come from the ranking of package analysis.
+func Summarize(rows []Row, objective sweeps.Objective, configurations spec.Configurations, best, nearest *Row) Summary {
 	s := Summary{Total: len(rows), Best: best, Nearest: nearest}
 	for i := range rows {
 		r := &rows[i]
@@ -57,42 +57,44 @@ func Summarise(rows []Row, objective sweeps.Objective, configurations spec.Confi
 		if r.State == sweeps.TrialWaiting {
 			s.Waiting++
 		}
-		if r.Stopped() {
-			s.Stopped++
+		if r.IsStoppedEarly() {
+			s.StoppedEarly++
 		}
-		if r.State == sweeps.TrialFinished && len(r.Breaks) > 0 {
-			s.Over++
-			s.countViolations(r.Breaks)
+		if r.State == sweeps.TrialFinished && len(r.ViolatedConstraints) > 0 {
+			s.InfeasibleCount++
+			s.countViolations(r.ViolatedConstraints)
 		} else if r.State == sweeps.TrialFinished && r.Violation > 0 {
 			s.Unchecked++
 		}
-		if r.Diverged(objective.Name) {
+		if r.HasDiverged(objective.Name) {
 			s.Diverged++
-			if v, ok := r.Best[objective.Name]; ok && isFinite(v) && (s.Lost == nil || objective.Goal.Better(v, s.Lost.Best[objective.Name])) {
-				s.Lost = r
+			if v, ok := r.Best[objective.Name]; ok && isFinite(v) && (s.BestDiverged == nil || objective.Goal.Better(v, s.BestDiverged.Best[objective.Name])) {
+				s.BestDiverged = r
 			}
 		}
 	}
-	if s.Best != nil && s.Lost != nil && !objective.Goal.Better(s.Lost.Best[objective.Name], s.Best.Best[objective.Name]) {
-		s.Lost = nil
+	if s.Best != nil && s.BestDiverged != nil && !objective.Goal.Better(s.BestDiverged.Best[objective.Name], s.Best.Best[objective.Name]) {
+		s.BestDiverged = nil
 	}
-	slices.SortStableFunc(s.Broken, func(a, b Broken) int { return cmp.Or(cmp.Compare(b.Trials, a.Trials), cmp.Compare(a.Limit, b.Limit)) })
+	slices.SortStableFunc(s.Violations, func(a, b ViolationCount) int {
+		return cmp.Or(cmp.Compare(b.Trials, a.Trials), cmp.Compare(a.Constraint, b.Constraint))
+	})
 	for i := range rows {
 		r := &rows[i]
 		leader := s.Best
 		name := objective.Name
-		if s.Tied != nil {
-			leader = s.Tied
+		if s.TiedTrial != nil {
+			leader = s.TiedTrial
 		}
 		if leader == nil {
 			break
 		}
-		if v, ok := r.Contends(name); ok && v == leader.Best[name] && objective.Goal.Better(r.Metrics[name], leader.Metrics[name]) {
-			s.Tied = r
+		if v, ok := r.FeasibleResult(name); ok && v == leader.Best[name] && objective.Goal.Better(r.Metrics[name], leader.Metrics[name]) {
+			s.TiedTrial = r
 		}
 	}
-	s.Alike = s.Best != nil && haveIdenticalResults(rows, objective, configurations)
-	s.Worsened = s.Best != nil && allBestAtStepZero(rows, objective)
+	s.HasIdenticalResults = s.Best != nil && haveIdenticalResults(rows, objective, configurations)
+	s.AllBestAtStepZero = s.Best != nil && allBestAtStepZero(rows, objective)
 	return s
 }
 
@@ -116,30 +118,30 @@ func allBestAtStepZero(rows []Row, objective sweeps.Objective) bool {
 // countViolations counts a trial that violates constraints.
 func (s *Summary) countViolations(breaks []string) {
 	for _, name := range breaks {
-		at := slices.IndexFunc(s.Broken, func(b Broken) bool { return b.Limit == name })
+		at := slices.IndexFunc(s.Violations, func(b ViolationCount) bool { return b.Constraint == name })
 		if at < 0 {
-			at = len(s.Broken)
-			s.Broken = append(s.Broken, Broken{Limit: name})
+			at = len(s.Violations)
+			s.Violations = append(s.Violations, ViolationCount{Constraint: name})
 		}
-		s.Broken[at].Trials++
+		s.Violations[at].Trials++
 	}
 }
 
-// Limited says how many finished trials violate which constraints: "5 of 12 finished trials violate a metric constraint: latency_ms <= 10 (4),
+// ViolationsSentence says how many finished trials violate which constraints: "5 of 12 finished trials violate a metric constraint: latency_ms <= 10 (4),
 // latency_ms is missing (1)". It is empty if all satisfy the constraints.
-func (s Summary) Limited() string {
-	if s.Over == 0 {
+func (s Summary) ViolationsSentence() string {
+	if s.InfeasibleCount == 0 {
 		return ""
 	}
 	var each []string
-	for _, b := range s.Broken {
-		each = append(each, fmt.Sprintf("%s (%d)", b.Limit, b.Trials))
+	for _, b := range s.Violations {
+		each = append(each, fmt.Sprintf("%s (%d)", b.Constraint, b.Trials))
 	}
 	violate := "violate"
-	if s.Over == 1 {
+	if s.InfeasibleCount == 1 {
 		violate = "violates"
 	}
-	return fmt.Sprintf("%d of %d finished trials %s a metric constraint: %s", s.Over, s.Counts.Finished, violate, strings.Join(each, ", "))
+	return fmt.Sprintf("%d of %d finished trials %s a metric constraint: %s", s.InfeasibleCount, s.Counts.Finished, violate, strings.Join(each, ", "))
 }
 
 // haveIdenticalResults reports whether there are several finished trials, of several configurations, that all reported the same. The program
@@ -165,10 +167,10 @@ func haveIdenticalResults(rows []Row, objective sweeps.Objective, configurations
 	return configurationsDiffer
 }
 
-// Diverged reports whether the last value of a metric is NaN or infinite.
-func (r *Row) Diverged(metric string) bool {
+// HasDiverged reports whether the last value of a metric is NaN or infinite.
+func (r *Row) HasDiverged(metric string) bool {
 	last, has := r.Metrics[metric]
-	return has && sweeps.Diverged(last)
+	return has && sweeps.IsDiverged(last)
 }
 
 // Result returns the best value of a metric. ok is false if it is no result: the trial did not finish, or it diverged.
@@ -177,24 +179,24 @@ func (r *Row) Result(metric string) (v float64, ok bool) {
 	return v, has && sweeps.CompletionOf(r.State, r.Class, r.Metrics[metric], true).HasResult(v)
 }
 
-// Contends returns the best value of a metric. ok is false if the trial cannot be the best one: the value is no result, or the trial
+// FeasibleResult returns the best value of a metric. ok is false if the trial cannot be the best one: the value is no result, or the trial
 // violates a metric constraint.
-func (r *Row) Contends(metric string) (v float64, ok bool) {
+func (r *Row) FeasibleResult(metric string) (v float64, ok bool) {
 	v, ok = r.Result(metric)
 	return v, ok && r.Violation == 0
 }
 
-// Qualifies reports whether the row has a finite value of the metric, has not diverged, and satisfies the constraints.
-func (r *Row) Qualifies(metric string) bool {
+// HasFeasibleValue reports whether the row has a finite value of the metric, has not diverged, and satisfies the constraints.
+func (r *Row) HasFeasibleValue(metric string) bool {
 	v, has := r.Best[metric]
-	return has && isFinite(v) && !r.Diverged(metric) && r.Violation == 0
+	return has && isFinite(v) && !r.HasDiverged(metric) && r.Violation == 0
 }
 
 // Sentence counts the trials in each state: "6 trials: 5 finished (2 stopped early), 1 failed".
 func (s Summary) Sentence() string {
 	finished := "finished"
-	if s.Stopped > 0 {
-		finished += " (" + intValue(s.Stopped).plainText() + " stopped early)"
+	if s.StoppedEarly > 0 {
+		finished += " (" + intValue(s.StoppedEarly).plainText() + " stopped early)"
 	}
 	var parts []string
 	for _, c := range []struct {

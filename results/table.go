@@ -105,9 +105,9 @@ func (g *tableBuffer) formatColumns() []tabular.Column {
 		if g.brief && c.Right && h.style == styleParam {
 			roundParams(c.Cells, values)
 		}
-		c.Whole = c.Right || h.style == styleID
+		c.NeverShorten = c.Right || h.style == styleID
 		if h.isState && slices.ContainsFunc(values, func(v value) bool { return v.str != string(sweeps.TrialFinished) }) {
-			c.Rank, c.Whole = 0, true // without it, the value of a failed or pruned trial looks like a result
+			c.Rank, c.NeverShorten = 0, true // without it, the value of a failed or pruned trial looks like a result
 		}
 		if h.name == violationsColumn && h.rank == rankState && !isEmpty {
 			c.Rank = 0 // without it, an infeasible trial looks like a misplaced winner

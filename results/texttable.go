@@ -17,8 +17,8 @@ type TextColumn struct {
 	Marks []string // footnote marks, by row; may be nil
 }
 
-// Plain returns the column for a terminal. The marks follow the numbers, which stay aligned.
-func (c TextColumn) Plain() tabular.Column {
+// ForTerminal returns the column for a terminal. The marks follow the numbers, which stay aligned.
+func (c TextColumn) ForTerminal() tabular.Column {
 	width := 0
 	for _, marks := range c.Marks {
 		width = max(width, tabular.Width(marks))
@@ -70,7 +70,7 @@ func WriteTextTable(w io.Writer, format Format, columns []TextColumn, note strin
 		fmt.Fprintf(b, "%% %s\n", latexMarks.Replace(escapeLatex(note)))
 	} else {
 		writeMarkdown(b, marked)
-		fmt.Fprintf(b, "\n%s\n", PlainMarkdown(note))
+		fmt.Fprintf(b, "\n%s\n", EscapeMarkdown(note))
 	}
 	return b.Flush() // it returns the first error of the writer
 }

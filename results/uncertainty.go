@@ -82,7 +82,7 @@ func (g *tableBuffer) columnsWithUncertainties(m markup) (out []tabular.Column) 
 				texts[j] = m.escape(missingCell)
 			}
 		}
-		out = append(out, tabular.Column{Head: m.escape(head), Cells: texts, Right: true, Whole: true, Rank: g.headings[mean].rank})
+		out = append(out, tabular.Column{Head: m.escape(head), Cells: texts, Right: true, NeverShorten: true, Rank: g.headings[mean].rank})
 		i = max(mean, uncertainty)
 	}
 	return out

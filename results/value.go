@@ -191,7 +191,7 @@ func equal(a, b value) bool {
 
 // nearlyEqual reports whether two numbers differ only by rounding errors. Integers have none.
 func nearlyEqual(a, b value) bool {
-	return a.kind.isNumber() && b.kind.isNumber() && sweeps.Near(a.float(), b.float())
+	return a.kind.isNumber() && b.kind.isNumber() && sweeps.NearlyEqual(a.float(), b.float())
 }
 
 // plainText formats the value with full precision and no decoration, as CSV needs it. A missing value is an empty string.
@@ -223,7 +223,7 @@ func (v value) appendJSON(b []byte) []byte {
 	case float:
 		return appendFloat(b, v.float())
 	case text:
-		return sweeps.AppendText(b, v.str)
+		return sweeps.AppendJSONString(b, v.str)
 	case list:
 		return AppendJSON(b, v.ref)
 	default:

@@ -40,7 +40,7 @@ type Source struct {
 	Form  Form   `json:"form,omitempty"`
 	Label string `json:"label,omitempty"`
 	// Path is that of the first value in its table or document. Rivals are those of other values that the metric's name matches
-	// equally well, so that it is ambiguous: see [Source.Names].
+	// equally well, so that it is ambiguous: see [Source.MatchingNames].
 	Path   []string   `json:"path,omitempty"`
 	Rivals [][]string `json:"rivals,omitempty"`
 	// Entry is the record whose values count, if records have tags.
@@ -58,29 +58,29 @@ type Source struct {
 	Step int64 `json:"step,omitempty"`
 	// Summary is the first value that is better than those of the series.
 	Summary *summary `json:"summary,omitempty"`
-	// Pace tells the curve from the values after it.
-	Pace cadence `json:"pace,omitzero"`
-	// Crossing has the values on the other stream.
-	Crossing otherStream `json:"crossing,omitzero"`
-	// Closing is set while the last point may be the value with which the script ends. It is replaced and never changed.
-	Closing *closingPoint `json:"closing,omitempty"`
-	// Reached is that of the last value's [Step]. Repeats says that some value has repeated the epoch and the number of its predecessor.
-	Reached float64 `json:"reached,omitempty"`
-	Repeats bool    `json:"repeats,omitempty"`
+	// Cadence tells the curve from the values after it.
+	Cadence cadence `json:"pace,omitzero"`
+	// OtherStream has the values on the other stream.
+	OtherStream otherStream `json:"crossing,omitzero"`
+	// ClosingPoint is set while the last point may be the value with which the script ends. It is replaced and never changed.
+	ClosingPoint *closingPoint `json:"closing,omitempty"`
+	// ExactEpoch is that of the last value's [Step]. Repeats says that some value has repeated the epoch and the number of its predecessor.
+	ExactEpoch float64 `json:"reached,omitempty"`
+	Repeats    bool    `json:"repeats,omitempty"`
 	// Continued says that an earlier attempt has points of the metric, and left no [Memory] of their kind. Its series never begins anew.
 	Continued bool `json:"continued,omitempty"`
 	// Parts are the values whose mean counts: see [Rule].
 	Parts []foldValue `json:"parts,omitempty"`
 	// Guess says that some of the values are probably of something else, so that the first better value replaces them.
 	Guess bool `json:"guess,omitempty"`
-	// Replaced is the rank of the values that this series replaced.
-	Replaced Rank `json:"replaced,omitempty"`
-	// Shown describes the printed values, and Logger those that a logger recorded, regardless of which are the points.
-	Shown  printedCurve `json:"shown,omitzero"`
-	Logger loggerCurve  `json:"logger,omitzero"`
-	// Hidden is the source of the printed values while a logger's curve takes their place. It is replaced and never changed,
+	// ReplacedRank is the rank of the values that this series replaced.
+	ReplacedRank Rank `json:"replaced,omitempty"`
+	// PrintedCurve describes the printed values, and Logger those that a logger recorded, regardless of which are the points.
+	PrintedCurve printedCurve `json:"shown,omitzero"`
+	Logger       loggerCurve  `json:"logger,omitzero"`
+	// PrintedSource is the source of the printed values while a logger's curve takes their place. It is replaced and never changed,
 	// because positions share it.
-	Hidden *Source `json:"hidden,omitempty"`
+	PrintedSource *Source `json:"hidden,omitempty"`
 }
 
 // Rank orders readings of a metric by their kind, and within a kind by their form.
@@ -88,19 +88,19 @@ type Rank int
 
 func rankOf(kind Kind, form Form) Rank { return Rank(kind)<<8 + Rank(form) }
 
-// Superseded returns the rank of the values that the source's curve replaced; 0 if it replaced none. A single final value is no curve.
-func (s Source) Superseded() Rank {
-	if !s.Shown.Varies {
+// SupersededRank returns the rank of the values that the source's curve replaced; 0 if it replaced none. A single final value is no curve.
+func (s Source) SupersededRank() Rank {
+	if !s.PrintedCurve.Varies {
 		return 0
 	}
-	return s.Replaced
+	return s.ReplacedRank
 }
 
 // Rank returns the rank of the source's values; 0 if no better values can replace them.
 func (s Source) Rank() Rank {
 	isSettled := s.Values == 0 || s.Continued
 	if s.Kind == Logged {
-		isSettled = s.Hidden != nil
+		isSettled = s.PrintedSource != nil
 	}
 	if isSettled {
 		return 0
@@ -168,10 +168,10 @@ func (c *Choice) Steps() map[string]int64 { return maps.Clone(c.steps) }
 // Has reports whether the metric was found.
 func (c *Choice) Has(metric string) bool { return c.sources[metric] != nil }
 
-// Reported notes that a metric is in the report file: from now on its printed values do not
+// MarkReported notes that a metric is in the report file: from now on its printed values do not
 // count. It reports whether the metric's series begins anew. With [Rule.Legacy], points that were
 // printed as name=value on standard output stay.
-func (c *Choice) Reported(metric string, legacy bool) (anew bool) {
+func (c *Choice) MarkReported(metric string, legacy bool) (anew bool) {
 	s := c.source(metric)
 	before := *s
 	if before.Kind == Reported {
@@ -201,24 +201,24 @@ func (c *Choice) Restore(metric string, form uint8) {
 	*c.source(metric) = Source{Kind: kind, Continued: true}
 }
 
-// Count notes a point that an earlier attempt printed. The points of this attempt continue that
+// AddInheritedPoint notes a point that an earlier attempt printed. The points of this attempt continue that
 // series, whatever their kind. It reports whether the series begins anew, because so far only a
 // logger had the metric.
-func (c *Choice) Count(earlier protocol.Point) (anew bool) {
+func (c *Choice) AddInheritedPoint(earlier protocol.Point) (anew bool) {
 	s := c.source(earlier.Metric)
 	anew = s.Kind == Logged
 	if anew {
 		*s = Source{Logger: s.Logger}
 	}
-	s.Shown.add(earlier)
+	s.PrintedCurve.add(earlier)
 	c.steps.Take(earlier.Metric, earlier.Step, true)
 	s.Continued = true
 	return anew
 }
 
-// Take returns the values of a line that are points. The line may be one of a text, or whatever a
+// SelectPoints returns the values of a line that are points. The line may be one of a text, or whatever a
 // program writes at once.
-func (c *Choice) Take(line []Value) []protocol.Point {
+func (c *Choice) SelectPoints(line []Value) []protocol.Point {
 	var points []protocol.Point
 	c.latePoints = c.latePoints[:0]
 	top := c.bestPerMetric(line)
@@ -285,9 +285,9 @@ func (c *Choice) makePoint(s *Source, v *Value, anew bool) protocol.Point {
 	}
 	p.LineEpoch = v.Step.LineEpoch
 	p.Rewound = rewound && p.Step != v.Step.N
-	s.Shown.add(p)
-	s.Shown.OnBar = s.Shown.OnBar || v.onBar
-	s.Shown.Chosen = s.Shown.Chosen || v.keepsLast || v.isFromPattern
+	s.PrintedCurve.add(p)
+	s.PrintedCurve.OnBar = s.PrintedCurve.OnBar || v.onBar
+	s.PrintedCurve.Chosen = s.PrintedCurve.Chosen || v.keepsLast || v.isFromPattern
 	if c.onPoint != nil {
 		c.onPoint(p, v)
 	}
@@ -316,19 +316,19 @@ func (s *Source) isAnnouncement(v *Value) bool {
 	if s.Values == 0 || s.Kind < Whole || v.Kind < Whole || v.isFromPattern || hasOtherStep {
 		return false
 	}
-	last, number := math.Float64frombits(s.Shown.Last), convertUnit(v.Number, v.Unit, s.Unit)
+	last, number := math.Float64frombits(s.PrintedCurve.Last), convertUnit(v.Number, v.Unit, s.Unit)
 	if !roundsTo(last, number) && !roundsTo(number, last) {
 		return false
 	}
 	hasStep := v.stage.isKnown() || v.Step.Says != noStep
-	atSameStep := hasStep && v.stage == s.Pace.Stage
+	atSameStep := hasStep && v.stage == s.Cadence.Stage
 	firstWord, _, _ := strings.Cut(v.Line, " ")
 	addsDigits := strings.Contains(firstWord, "=") && !roundsTo(last, number) // as a line that is printed for swath
 	if atSameStep && !addsDigits && v.canBeFinal() && v.Kind <= s.Kind {
 		// The same line may be another evaluation within the epoch, unless it has the step itself.
 		line := []byte(v.place().Line)
 		hasOwnStep := mayHaveEpoch(line) || v.Step.Says > stepMentioned
-		isPrintedTwice := hasOwnStep && number == last && !s.Pace.Resumed // a resumed script shows in this way where it continues
+		isPrintedTwice := hasOwnStep && number == last && !s.Cadence.Resumed // a resumed script shows in this way where it continues
 		if isPrintedTwice || hashLetters(line) != hashLetters([]byte(s.First.Line)) {
 			return true
 		}
@@ -383,16 +383,16 @@ func (s *Source) restartSeries(v *Value, first Place) (anew bool) {
 	before := *s
 	*s = Source{
 		Kind: v.Kind, Form: v.Form, Label: v.Label, Path: v.path, First: first, Stepped: v.Step.Says != noStep,
-		Continued: s.Continued, Parts: s.Parts, Logger: s.Logger, Hidden: s.Hidden, Replaced: s.Replaced,
+		Continued: s.Continued, Parts: s.Parts, Logger: s.Logger, PrintedSource: s.PrintedSource, ReplacedRank: s.ReplacedRank,
 	}
 	if before.Kind == 0 { // the series takes the place of a single value
-		s.Crossing = before.Crossing
+		s.OtherStream = before.OtherStream
 	}
 	if before.Continued {
-		s.Shown = before.Shown
+		s.PrintedCurve = before.PrintedCurve
 	}
 	if anew && v.compareRank(before.Kind, before.Form) > 0 {
-		s.Replaced = rankOf(before.Kind, before.Form)
+		s.ReplacedRank = rankOf(before.Kind, before.Form)
 	}
 	return anew
 }
@@ -449,10 +449,10 @@ func (c *Choice) nextStep(metric string, line Step, form Form) int64 {
 const maxExcerpt = 200
 
 // place returns where a value stands.
-func (v *Value) place() Place { return Place{Quote(v.Line, v.At), v.End} }
+func (v *Value) place() Place { return Place{Excerpt(v.Line, v.At), v.End} }
 
-// Quote returns the part of a line that is shown to users. The number at an offset is in it.
-func Quote(line string, at int) string {
+// Excerpt returns the part of a line that is shown to users. The number at an offset is in it.
+func Excerpt(line string, at int) string {
 	if cut := at - maxExcerpt/2; cut > 0 && len(line) > maxExcerpt {
 		line = "…" + strings.ToValidUTF8(line[cut:min(len(line), cut+2*maxExcerpt)], "")
 	}

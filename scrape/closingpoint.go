@@ -8,27 +8,27 @@ import "math"
 
 // closingPoint marks a point that may be a closing value, and has the state of the series before it.
 type closingPoint struct {
-	Step  int64        `json:"step,omitempty"`
-	Shown printedCurve `json:"shown,omitzero"`
+	Step         int64        `json:"step,omitempty"`
+	PrintedCurve printedCurve `json:"shown,omitzero"`
 	// Summary says that the point is the source's summary.
 	Summary bool `json:"summary,omitempty"`
-	// Sure says that the point closes the curve even if the script has not exited: it only repeats the last of several values.
-	Sure bool `json:"sure,omitempty"`
+	// IsCertain says that the point closes the curve even if the script has not exited: it only repeats the last of several values.
+	IsCertain bool `json:"sure,omitempty"`
 }
 
 // updateClosingPoint notes whether a value may close the series that it is about to continue. That is so for the first value in a better form,
 // which isSummary says, and for the first one that repeats both the epoch and the number of its predecessor.
 func (s *Source) updateClosingPoint(v *Value, isSummary bool) {
-	last, number := math.Float64frombits(s.Shown.Last), convertUnit(v.Number, v.Unit, s.Unit)
+	last, number := math.Float64frombits(s.PrintedCurve.Last), convertUnit(v.Number, v.Unit, s.Unit)
 	same := roundsTo(last, number) || roundsTo(number, last)
-	repeats := same && v.Step.Reached > 0 && v.Step.Reached == s.Reached
-	s.Closing = nil
+	repeats := same && v.Step.Reached > 0 && v.Step.Reached == s.ExactEpoch
+	s.ClosingPoint = nil
 	isRunSummary := s.Values > 0 && isSummary && s.Summary.endsRun()
 	isFirstRepeat := s.Values > 0 && repeats && !s.Repeats
 	if isRunSummary || isFirstRepeat {
-		s.Closing = &closingPoint{s.Step, s.Shown, isSummary, same && s.Shown.Varies}
+		s.ClosingPoint = &closingPoint{s.Step, s.PrintedCurve, isSummary, same && s.PrintedCurve.Varies}
 	}
-	s.Reached, s.Repeats = v.Step.Reached, s.Repeats || repeats
+	s.ExactEpoch, s.Repeats = v.Step.Reached, s.Repeats || repeats
 }
 
 // endsRun reports whether a summary may be about the whole run, because its line has no step.
@@ -38,8 +38,8 @@ func (m *summary) endsRun() bool {
 
 // dropClosingPoint takes back the last point if it is a closing value, and reports whether it did. finished says that the script has finished.
 func (s *Source) dropClosingPoint(finished bool) bool {
-	last := s.Closing
-	if last == nil || (!finished && !last.Sure) {
+	last := s.ClosingPoint
+	if last == nil || (!finished && !last.IsCertain) {
 		return false
 	}
 	if last.Summary {
@@ -47,8 +47,8 @@ func (s *Source) dropClosingPoint(finished bool) bool {
 	}
 	s.Values--
 	s.Step = last.Step
-	s.Shown = last.Shown
-	s.Closing = nil
+	s.PrintedCurve = last.PrintedCurve
+	s.ClosingPoint = nil
 	s.Repeats = false
 	return true
 }

@@ -63,7 +63,7 @@ func (s *Scanner) discoverNames(line []byte) {
 			if name == "" || endsInsideCall(rest) {
 				continue
 			}
-			marks := s.state.Marks
+			marks := s.state.DecimalMark
 			_, end, r := readValue(value, &marks)
 			isTime := r == validNumber && (strings.HasPrefix(value[end:], ":") || strings.HasPrefix(value[end:], "it [")) // 12:30, or Validating: 3it [00:01
 			aligned := m[5]-m[4] > 1 && strings.TrimSpace(rest) == ""                                                     // a row of a table, with the number in its column
@@ -87,7 +87,7 @@ func (s *Scanner) discoverNames(line []byte) {
 
 // discoverTable finds the names above the numbers of a table, when its first row is printed. It reports whether the line is such a row.
 func (s *Scanner) discoverTable(line string) bool {
-	above := &s.state.Above
+	above := &s.state.HeadingLine
 	if strings.Contains(line, "|") && hasDigit(line) { // | ep_rew_mean | 21.3 |
 		if cells := splitCells(trimTableBorders(line)); len(cells) == 2 && isNumber(cells[1].Text) && !isNumber(trailingName(cells[0].Text)) {
 			s.addDiscoveredName(s.newNameFor(cells[0].Text))
@@ -130,7 +130,7 @@ func (s *Scanner) discoverTable(line string) bool {
 
 // discoverRowName finds the name of a row that has a value of its own, and not one in each column: accuracy   0.91   200.
 func (t *table) discoverRowName(s *Scanner, line string) bool {
-	if t.Steps || len(t.Headings) < 2 {
+	if t.HasSteps || len(t.Headings) < 2 {
 		return false
 	}
 	cells, label, isRow := t.parseRow(line)
@@ -189,7 +189,7 @@ func (s *Scanner) addDiscoveredName(name string) {
 	if rest := &s.discovery.state; len(rest.Names) == 0 { // without a name, it has not followed the epochs
 		rest.Epoch = s.state.Epoch
 		rest.Fractions = s.state.Fractions
-		rest.Reached = s.state.Reached
+		rest.ExactEpoch = s.state.ExactEpoch
 	}
 	s.discovery.state.Names = append(slices.Clip(s.discovery.state.Names), name) // positions share the list
 	s.discovery.addName(name)
@@ -279,7 +279,7 @@ func (s *Scanner) saveState() scanState {
 	p := s.state
 	if s.discovery != nil {
 		rest := s.discovery.state
-		p.Rest = &rest
+		p.Discovery = &rest
 	}
 	return p
 }
@@ -288,11 +288,11 @@ func (s *Scanner) saveState() scanState {
 func (s *Scanner) restoreState(p scanState) {
 	s.state = p
 	s.state.Document.Lines = slices.Clip(p.Document.Lines) // positions share the list
-	if s.discovery == nil || p.Rest == nil {
+	if s.discovery == nil || p.Discovery == nil {
 		return
 	}
-	s.discovery.restoreState(*p.Rest)
-	for _, name := range p.Rest.Names {
+	s.discovery.restoreState(*p.Discovery)
+	for _, name := range p.Discovery.Names {
 		s.discovery.addName(name)
 	}
 }

@@ -298,7 +298,7 @@ func (s *Scanner) addDocumentValues(root *node, step Step, phase Kind, inline bo
 			matches[v.Metric] = append(matches[v.Metric], v)
 		}
 	})
-	saved.Marks, saved.Doubt = s.state.Marks, s.state.Doubt
+	saved.DecimalMark, saved.AmbiguousLine = s.state.DecimalMark, s.state.AmbiguousLine
 	s.found = found
 	s.state = saved
 	s.phases = phases
@@ -325,7 +325,7 @@ func (s *Scanner) fieldValues(f field, step Step) (values []fieldValue) {
 	}
 	s.found = s.found[:0]
 	s.state.Phase = f.phase
-	s.state.Titled = nil
+	s.state.TitledMetrics = nil
 	if isNumber(f.text) || strings.HasPrefix(f.text, "[") {
 		s.addByName(line, step)
 	}

@@ -24,15 +24,15 @@ type cadence struct {
 	Stage stage `json:"stage,omitzero"` // of the last value
 	Step  Step  `json:"step,omitzero"`  // of the last value
 	// Current counts the values since the training last advanced, and MaxPerStep is the largest such count before that.
-	Current int `json:"current,omitempty"`
-	Most    int `json:"most,omitempty"`
+	Current    int `json:"current,omitempty"`
+	MaxPerStep int `json:"most,omitempty"`
 	// Overflowed says that too many values have waited, so that none waits until the training advances.
 	Overflowed bool `json:"overflowed,omitempty"`
 	// TestsAlways says that the word "test" also announces the points of the curve.
 	TestsAlways bool `json:"tests_always,omitempty"`
 	// Resumed says that the attempt has inherited the series, and has printed no value yet.
-	Resumed bool            `json:"resumed,omitempty"`
-	Waiting []deferredValue `json:"waiting,omitempty"` // positions share the list
+	Resumed        bool            `json:"resumed,omitempty"`
+	DeferredValues []deferredValue `json:"waiting,omitempty"` // positions share the list
 }
 
 // deferredValue is a value that is final unless the curve continues.
@@ -58,25 +58,25 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 	// Recording a value may reset the source, so the cadence is updated in a copy.
 	var p cadence
 	if continues {
-		p = s.Pace
+		p = s.Cadence
 	}
 	wasResumed := p.Resumed
 	followsTestWord := v.stage.Test != 0 && v.stage.Test != p.Stage.Test
-	isExtra := p.countValue(v, math.Float64frombits(s.Shown.Last)) // overwrites p.Resumed and p.Stage
+	isExtra := p.countValue(v, math.Float64frombits(s.PrintedCurve.Last)) // overwrites p.Resumed and p.Stage
 
 	isTest := followsTestWord && !p.TestsAlways
-	isValidation := !followsTestWord && len(p.Waiting) == 0 && isFinalValidation(v.Line)
+	isValidation := !followsTestWord && len(p.DeferredValues) == 0 && isFinalValidation(v.Line)
 	hasDiverged := math.IsNaN(v.Number) || math.IsInf(v.Number, 0)
 	mayBeFinal := continues && (isExtra || isTest) && !isValidation && !hasDiverged
 	if mayBeFinal && p.canDefer(followsTestWord) {
-		p.Waiting = append(slices.Clip(p.Waiting), deferredValue{
+		p.DeferredValues = append(slices.Clip(p.DeferredValues), deferredValue{
 			summary:         v.summary(),
 			Kind:            v.Kind,
 			IsTest:          isTest,
 			Epoch:           v.stage.Epoch,
-			MayBeValidation: !isExtra && p.Current <= max(p.Most, 1),
+			MayBeValidation: !isExtra && p.Current <= max(p.MaxPerStep, 1),
 		})
-		s.Pace = p
+		s.Cadence = p
 		return points
 	}
 
@@ -86,23 +86,23 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 	}
 	hadTestWords := p.TestsAlways && s.Values > 1 // before its first value, a script describes its data
 	p.TestsAlways = followsTestWord || hadTestWords || p.hasDeferredTest()
-	points = c.recordDeferred(points, s, v.Metric, p.Waiting, wasResumed)
+	points = c.recordDeferred(points, s, v.Metric, p.DeferredValues, wasResumed)
 	points = c.recordValue(points, s, v)
-	p.Waiting = nil
-	s.Pace = p
+	p.DeferredValues = nil
+	s.Cadence = p
 	return points
 }
 
 // canDefer reports whether there is room for another deferred value.
 func (p *cadence) canDefer(followsTestWord bool) bool {
-	if p.Most == 0 && !followsTestWord { // a training run of one epoch may have several evaluations
-		return len(p.Waiting) == 0
+	if p.MaxPerStep == 0 && !followsTestWord { // a training run of one epoch may have several evaluations
+		return len(p.DeferredValues) == 0
 	}
-	return len(p.Waiting) < maxDeferred
+	return len(p.DeferredValues) < maxDeferred
 }
 
 func (p *cadence) hasDeferredTest() bool {
-	return slices.ContainsFunc(p.Waiting, func(w deferredValue) bool { return w.IsTest })
+	return slices.ContainsFunc(p.DeferredValues, func(w deferredValue) bool { return w.IsTest })
 }
 
 // recordDeferred appends the points of deferred values, and remembers how far the training had come when each was printed.
@@ -150,11 +150,11 @@ func (p *cadence) countValue(v *Value, last float64) (isExtra bool) {
 	advanced := now.isAfter(before) || hasLaterStep
 	retraces := p.Resumed && hasStep && (before.isAfter(now) || v.Step.N < p.Step.N || roundsTo(v.Number, last))
 	if retraces && !advanced {
-		p.Waiting = nil // the script prints them again
+		p.DeferredValues = nil // the script prints them again
 	}
 	if advanced || retraces {
 		if hadStep {
-			p.Most = max(p.Most, p.Current)
+			p.MaxPerStep = max(p.MaxPerStep, p.Current)
 		}
 		p.Current, p.Overflowed = 0, false
 	}
@@ -162,15 +162,15 @@ func (p *cadence) countValue(v *Value, last float64) (isExtra bool) {
 	p.Stage = now
 	p.Step = v.Step
 	p.Resumed = false
-	return !p.Overflowed && (p.Most > 0 || now.Epoch > 0) && p.Current > max(p.Most, 1)
+	return !p.Overflowed && (p.MaxPerStep > 0 || now.Epoch > 0) && p.Current > max(p.MaxPerStep, 1)
 }
 
 // forResume returns the cadence for an attempt that resumes. A longer run does not have the final values at that place. Only in an
 // interrupted first epoch, an unlabeled value is more likely its second evaluation.
 func (p cadence) forResume(finished bool) cadence {
 	p.Stage.Test, p.Resumed = 0, true
-	if finished || p.Most > 0 || p.hasDeferredTest() {
-		p.Current, p.Waiting = max(1, p.Current-len(p.Waiting)), nil
+	if finished || p.MaxPerStep > 0 || p.hasDeferredTest() {
+		p.Current, p.DeferredValues = max(1, p.Current-len(p.DeferredValues)), nil
 	}
 	return p
 }
@@ -179,13 +179,13 @@ func (p cadence) forResume(finished bool) cadence {
 // epoch, and perhaps a final one.
 // Compatibility: needed for releases up to 59b84696.
 func (s *Source) inferCadence() {
-	p := cadence{Stage: stage{Epoch: s.Reached}, Current: 1, Most: 1, Resumed: true}
-	if s.Reached == 0 && s.Stepped {
+	p := cadence{Stage: stage{Epoch: s.ExactEpoch}, Current: 1, MaxPerStep: 1, Resumed: true}
+	if s.ExactEpoch == 0 && s.Stepped {
 		p.Stage.Epoch, p.Step = float64(s.Step+1), Step{N: s.Step, Says: stepMentioned}
 	}
-	isUnknown := !s.Pace.Stage.isKnown() && s.Pace.Step.Says == noStep
+	isUnknown := !s.Cadence.Stage.isKnown() && s.Cadence.Step.Says == noStep
 	if isUnknown && p.Stage.Epoch > 0 && math.Abs(float64(s.Values)-p.Stage.Epoch) <= 1 {
-		s.Pace = p
+		s.Cadence = p
 	}
 }
 
@@ -197,30 +197,30 @@ func isFinalValidation(line string) bool {
 
 // IsCurve reports whether the values follow printed epochs or steps, unlike those of batches or folds.
 func (s Source) IsCurve() bool {
-	return (s.Pace.Most > 0 && s.Kind >= InValidation) || len(s.Pace.Waiting) > 0
+	return (s.Cadence.MaxPerStep > 0 && s.Kind >= InValidation) || len(s.Cadence.DeferredValues) > 0
 }
 
-// Final is a value after the end of a curve.
-type Final struct {
+// FinalValue is a value after the end of a curve.
+type FinalValue struct {
 	protocol.Point // named test_NAME or final_NAME
 	Place          Place
 }
 
-// Finals returns the values after the curve of a metric, once the whole output has been read.
-func (s Source) Finals(metric string) (finals []Final) {
-	after := s.Pace.Waiting
-	if s.IsCurve() && int64(len(s.Crossing.Values)) < s.Values { // otherwise, both streams may have the curve
-		after = slices.Concat(s.Crossing.Values, after)
+// FinalValues returns the values after the curve of a metric, once the whole output has been read.
+func (s Source) FinalValues(metric string) (finals []FinalValue) {
+	after := s.Cadence.DeferredValues
+	if s.IsCurve() && int64(len(s.OtherStream.Values)) < s.Values { // otherwise, both streams may have the curve
+		after = slices.Concat(s.OtherStream.Values, after)
 	}
 	for _, w := range after {
 		p := protocol.Point{Metric: finalPrefix + metric, Step: s.Step, Value: convertUnit(math.Float64frombits(w.Bits), w.Unit, s.Unit)}
 		if w.MayBeValidation { // the results say if a final value would choose another winner
-			finals = append(finals, Final{p, w.Place})
+			finals = append(finals, FinalValue{p, w.Place})
 		}
 		if w.IsTest {
 			p.Metric = testPrefix + metric
 		}
-		finals = append(finals, Final{p, w.Place})
+		finals = append(finals, FinalValue{p, w.Place})
 	}
 	return finals
 }

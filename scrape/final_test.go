@@ -51,7 +51,7 @@ func TestACurveEndsWithItsTraining(t *testing.T) {
 		for _, p := range points {
 			got = append(got, fmt.Sprint(p.Value))
 		}
-		for _, f := range sources["eval_loss"].Finals("eval_loss") {
+		for _, f := range sources["eval_loss"].FinalValues("eval_loss") {
 			got = append(got, fmt.Sprint(f.Metric, "=", f.Value))
 		}
 		if want := strings.TrimSpace("0.1 0.2 0.3 " + c.want); err != nil || strings.Join(got, " ") != want {
@@ -76,7 +76,7 @@ func TestAFinalValueOnTheOtherStream(t *testing.T) {
 		for _, p := range points {
 			values = append(values, fmt.Sprint(p.Step, ":", p.Value))
 		}
-		for _, f := range sources["acc"].Finals("acc") {
+		for _, f := range sources["acc"].FinalValues("acc") {
 			finals = append(finals, fmt.Sprint(f.Metric, "=", f.Value))
 		}
 		if err != nil || fmt.Sprint(values) != "[1:0.1 2:0.2 3:0.3]" || fmt.Sprint(finals) != c.want {

@@ -63,7 +63,7 @@ func TestOutputIsParsedOnce(t *testing.T) {
 		if got := drain(must(newParser().NewReader(Position{}, &choice))); !slices.Equal(got, want) {
 			t.Errorf("after a crash at byte %d, there are %d points, want %d", saved, len(got), len(want))
 		}
-		if finals := choice.Sources()["val_acc"].Finals("val_acc"); len(finals) != 1 || finals[0].Value != 0.99 {
+		if finals := choice.Sources()["val_acc"].FinalValues("val_acc"); len(finals) != 1 || finals[0].Value != 0.99 {
 			t.Errorf("after a crash at byte %d, the final values are %v", saved, finals)
 		}
 	}

@@ -24,9 +24,9 @@ func (s *LineScanner) Line(line []byte) []protocol.Point {
 	var points []protocol.Point
 	for part := range bytes.FieldsFuncSeq(line, func(r rune) bool { return r == '\r' || r == '\n' }) {
 		before, now := s.held.releaseFinal(new(s.scanLine(part, 0, 0)))
-		points = append(append(points, s.choice.Take(before)...), s.choice.Take(now)...)
+		points = append(append(points, s.choice.SelectPoints(before)...), s.choice.SelectPoints(now)...)
 	}
-	points = append(points, s.choice.Take(s.held)...)
+	points = append(points, s.choice.SelectPoints(s.held)...)
 	s.held = nil
 	return points
 }

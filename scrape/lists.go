@@ -86,9 +86,9 @@ func expandSlashedLabel(label, numbers string) (names []string) {
 	return []string{label}
 }
 
-// InSlashes returns where the number of a name begins if names and numbers stand in such lists, and where the names begin. It returns 0 if they do
+// ValueInSlashedList returns where the number of a name begins if names and numbers stand in such lists, and where the names begin. It returns 0 if they do
 // not. In train/acc, a slash is between the data and the name.
-func InSlashes(line string, start, end int) (at, names int) {
+func ValueInSlashedList(line string, start, end int) (at, names int) {
 	if !strings.HasPrefix(line[end:], "/") && !strings.HasSuffix(line[:start], "/") {
 		return 0, 0
 	}
@@ -110,9 +110,9 @@ type phasedNumber struct {
 	kind Kind
 }
 
-// PhasesBefore returns where several phases begin that stand before a name or begin it: Train/Val accuracy. It returns the name's end if there are
+// PhaseListStart returns where several phases begin that stand before a name or begin it: Train/Val accuracy. It returns the name's end if there are
 // fewer.
-func PhasesBefore(line string, start, end int) (from int) {
+func PhaseListStart(line string, start, end int) (from int) {
 	from, n := start, 0
 	for {
 		before := strings.TrimRight(line[:from], " /,&|")
@@ -138,7 +138,7 @@ func PhasesBefore(line string, start, end int) (from int) {
 func (s *Scanner) numbersWithPhases(line string, p nameMatch) []phasedNumber {
 	const gap = 8 // characters between two words
 	phases, numbers, listed := 0, 0, 0
-	for at := PhasesBefore(line, p.start, p.end); ; {
+	for at := PhaseListStart(line, p.start, p.end); ; {
 		start, end := nextWord(line, at)
 		word := normalizeWord(line[start:end])
 		kind := Phase(word)

@@ -8,12 +8,12 @@ import (
 	"swath/trainer/protocol"
 )
 
-// Recorded chooses which of the values that a logger recorded are points. A metric that the program reports gets none. For a
+// LoggerReader chooses which of the values that a logger recorded are points. A metric that the program reports gets none. For a
 // metric that the program prints, [loggerCurve.isBetterSource] decides between the two sources.
 //
 // A value counts for the name that the program gave to the logger. It also counts for a metric of a rule that
 // has a similar name, as val_acc for Accuracy/var. The names are compared as on a printed line.
-type Recorded struct {
+type LoggerReader struct {
 	// History returns all values that were recorded under a name, including the one that is being taken. It is called when a logger's
 	// curve replaces printed values.
 	History func(recorded string) []protocol.Point
@@ -23,10 +23,10 @@ type Recorded struct {
 	valuesByName map[string][]Value // by recorded name, without number and step
 }
 
-// NewRecorded returns what chooses among the values of loggers. It shares the choice with the readers of the
+// NewLoggerReader returns what chooses among the values of loggers. It shares the choice with the readers of the
 // printed output. Rules with a pattern are for printed lines only.
-func NewRecorded(rules []Rule, choice *Choice) *Recorded {
-	r := &Recorded{choice: choice, valuesByName: map[string][]Value{}}
+func NewLoggerReader(rules []Rule, choice *Choice) *LoggerReader {
+	r := &LoggerReader{choice: choice, valuesByName: map[string][]Value{}}
 	for _, rule := range rules {
 		if rule.Pattern == "" {
 			r.names = append(r.names, newMetricName(rule.Name))
@@ -35,8 +35,8 @@ func NewRecorded(rules []Rule, choice *Choice) *Recorded {
 	return r
 }
 
-// Take returns the points that a recorded value becomes.
-func (r *Recorded) Take(p protocol.Point) []protocol.Point {
+// SelectPoints returns the points that a recorded value becomes.
+func (r *LoggerReader) SelectPoints(p protocol.Point) []protocol.Point {
 	known, ok := r.valuesByName[p.Metric]
 	if !ok {
 		known = r.valuesOf(p.Metric)
@@ -56,7 +56,7 @@ func (r *Recorded) Take(p protocol.Point) []protocol.Point {
 			replayed = append(replayed, r.replaceWithLoggerCurve(s, &v)...)
 		}
 	}
-	points := r.choice.Take(values)
+	points := r.choice.SelectPoints(values)
 	for i := range points {
 		points[i].Time = p.Time
 	}
@@ -67,7 +67,7 @@ func (r *Recorded) Take(p protocol.Point) []protocol.Point {
 const maxReplayed = 10_000
 
 // replaceWithLoggerCurve replaces the printed values of a metric with the logger's curve so far, whose last value is v.
-func (r *Recorded) replaceWithLoggerCurve(s *Source, v *Value) []protocol.Point {
+func (r *LoggerReader) replaceWithLoggerCurve(s *Source, v *Value) []protocol.Point {
 	if r.History == nil {
 		return nil
 	}
@@ -79,31 +79,31 @@ func (r *Recorded) replaceWithLoggerCurve(s *Source, v *Value) []protocol.Point 
 		points[i].Metric, points[i].Anew = v.Metric, i == 0
 	}
 	printed := *s
-	*s = Source{Kind: Logged, Form: v.Form, Label: v.Label, First: v.place(), Values: int64(len(points)), Logger: s.Logger, Hidden: &printed}
+	*s = Source{Kind: Logged, Form: v.Form, Label: v.Label, First: v.place(), Values: int64(len(points)), Logger: s.Logger, PrintedSource: &printed}
 	return points
 }
 
 // pointsBesideLogger returns the points that a printed value adds while a logger is the source of its metric.
 func (c *Choice) pointsBesideLogger(s *Source, v *Value) []protocol.Point {
 	var printed Source
-	if s.Hidden != nil {
-		printed = *s.Hidden
+	if s.PrintedSource != nil {
+		printed = *s.PrintedSource
 	} else {
 		// Compatibility: needed for releases up to 6eb4e9f4.
 		delete(c.steps, v.Metric) // earlier versions counted the logger's steps
 	}
 	points := c.appendPoints(nil, &printed, v)
-	if len(points) == 0 || s.Logger.isBetterSource(v.Metric, &printed, s.Hidden != nil) {
-		s.Hidden = &printed
+	if len(points) == 0 || s.Logger.isBetterSource(v.Metric, &printed, s.PrintedSource != nil) {
+		s.PrintedSource = &printed
 		return nil
 	}
-	if shown := printed.Shown; shown.Values > int64(len(points)) { // the first value seemed to be a summary
+	if shown := printed.PrintedCurve; shown.Values > int64(len(points)) { // the first value seemed to be a summary
 		points = append([]protocol.Point{{Metric: v.Metric, Step: shown.FirstStep, Value: math.Float64frombits(shown.First)}}, points...)
 	}
 	points[0].Anew = true
 	printed.Logger = s.Logger
 	if !roundsTo(math.Float64frombits(s.Logger.First), points[0].Value) { // otherwise the logger was only faster
-		printed.Replaced = rankOf(s.Kind, s.Form)
+		printed.ReplacedRank = rankOf(s.Kind, s.Form)
 	}
 	*s = printed
 	return points
@@ -151,7 +151,7 @@ func (l *loggerCurve) add(v *Value) {
 // with all digits, but it may have the loss of each batch under the name that is printed for each epoch. So the curve wins only over
 // prints that are a part of it. holds says that it has won before: prints that are ahead of the logger's file do not change that.
 func (l *loggerCurve) isBetterSource(metric string, printed *Source, holds bool) bool {
-	shown := printed.Shown
+	shown := printed.PrintedCurve
 	if l.Values < 2 || shown.Values == 0 || shown.Chosen || printed.Kind > Whole {
 		return false
 	}
@@ -185,7 +185,7 @@ func roundsTo(number, printed float64) bool {
 }
 
 // valuesOf returns the metrics that a recorded name stands for.
-func (r *Recorded) valuesOf(recorded string) []Value {
+func (r *LoggerReader) valuesOf(recorded string) []Value {
 	all := []Value{{Metric: recorded, Line: recorded, Kind: Logged, Form: Form(Reported), Label: recorded}}
 	spelled := []string{recorded, strings.ToLower(recorded)}
 	if i := strings.LastIndexByte(recorded, '/'); i > 0 && Phase(recorded[i+1:]) != 0 {

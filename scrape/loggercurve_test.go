@@ -32,8 +32,8 @@ func TestRecordedNames(t *testing.T) {
 		{"best_val_loss", "val_loss", false},
 		{"generator/loss", "loss", false},
 	} {
-		r := NewRecorded([]Rule{{Name: tc.asked}}, &Choice{})
-		points := r.Take(protocol.Point{Metric: tc.recorded, Step: 7, Value: 0.5})
+		r := NewLoggerReader([]Rule{{Name: tc.asked}}, &Choice{})
+		points := r.SelectPoints(protocol.Point{Metric: tc.recorded, Step: 7, Value: 0.5})
 		want := []protocol.Point{{Metric: tc.recorded, Step: 7, Value: 0.5}}
 		if tc.counts && tc.recorded != tc.asked {
 			want = append(want, protocol.Point{Metric: tc.asked, Step: 7, Value: 0.5})

@@ -26,13 +26,13 @@ type streamConventions struct {
 }
 
 func (p *scanState) conventions() streamConventions {
-	return streamConventions{p.Fractions, p.Epochless, p.Marks, p.Block}
+	return streamConventions{p.Fractions, p.Epochless, p.DecimalMark, p.Block}
 }
 
 func (p *scanState) restoreConventions(h streamConventions) {
 	p.Fractions = h.Fractions
 	p.Epochless = h.Epochless
-	p.Marks = h.Marks
+	p.DecimalMark = h.Marks
 	p.Block = h.Block
 }
 
@@ -43,9 +43,9 @@ func (m Memory) conventions(stderr bool) streamConventions {
 	return m.Streams[0]
 }
 
-// Remember returns what the readers of standard output and standard error have learned. finished says that the script has finished.
+// SaveMemory returns what the readers of standard output and standard error have learned. finished says that the script has finished.
 // closed has the metrics whose last point is a closing value, which the next attempt must not inherit.
-func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed []string) {
+func SaveMemory(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed []string) {
 	m = Memory{Metrics: map[string]savedSource{}}
 	for i, r := range readers {
 		m.Streams[i] = r.last.Habits
@@ -54,7 +54,7 @@ func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed
 		}
 	}
 	for metric, s := range readers[0].choice.Sources() {
-		isOnlyLogged := s.Kind == Logged && s.Hidden == nil
+		isOnlyLogged := s.Kind == Logged && s.PrintedSource == nil
 		if s.Kind == 0 || s.Kind == Reported || isOnlyLogged { // the report has all that is known
 			continue
 		}
@@ -65,16 +65,16 @@ func Remember(readers [2]*Reader, rules []Rule, finished bool) (m Memory, closed
 		if finished && s.Summary != nil && s.Summary.endsRun() {
 			s.Summary = nil
 		}
-		s.Entry, s.Pace = s.Entry.withoutProcessTags(), s.Pace.forResume(finished)
-		s.Closing, s.Crossing = nil, otherStream{} // only the attempt that printed a point can withhold it
+		s.Entry, s.Cadence = s.Entry.withoutProcessTags(), s.Cadence.forResume(finished)
+		s.ClosingPoint, s.OtherStream = nil, otherStream{} // only the attempt that printed a point can withhold it
 		m.Metrics[metric] = savedSource{s, rulesFingerprint(rules, metric)}
 	}
 	return m, closed
 }
 
-// Recall gives new readers the memory of earlier ones. The choice must have counted the inherited points. A metric whose rules were
+// RestoreMemory gives new readers the memory of earlier ones. The choice must have counted the inherited points. A metric whose rules were
 // edited is not recalled, so it continues with whatever the new rules find.
-func Recall(readers [2]*Reader, rules []Rule, m Memory) {
+func RestoreMemory(readers [2]*Reader, rules []Rule, m Memory) {
 	for i, r := range readers {
 		r.last.Habits = m.Streams[i] // its parser recalls them itself
 	}
@@ -83,9 +83,9 @@ func Recall(readers [2]*Reader, rules []Rule, m Memory) {
 		switch {
 		case s == nil, s.Kind == Reported, saved.Rules != rulesFingerprint(rules, metric):
 		case s.Kind == Logged && saved.Kind == Logged:
-			s.Hidden = saved.Hidden
+			s.PrintedSource = saved.PrintedSource
 		case s.Kind == Logged: // the logger's late values have replaced the printed ones
-			s.Hidden = &saved.Source
+			s.PrintedSource = &saved.Source
 		case saved.Kind != Logged:
 			saved.Logger = s.Logger
 			*s = saved.Source

@@ -33,7 +33,7 @@ func curveOf(t *testing.T, rules [][]sweeps.MetricRule, finished bool, outputs .
 		check(os.WriteFile(filepath.Join(dir, string(exec.Stdout)), []byte(output), 0o600))
 		check(os.WriteFile(exec.ReportFile(dir), report, 0o600))
 		n := int64(len(output))
-		printed, err := exec.Follow(dir, own).Printed(exec.Moment{Report: int64(len(report)), PrintedBefore: n, PrintedBy: n, Finished: finished})
+		printed, err := exec.Follow(dir, own).InheritanceAt(exec.Moment{Report: int64(len(report)), PrintedBefore: n, PrintedBy: n, Finished: finished})
 		check(err)
 		report, err = printed.AddTo(append(report, `{"checkpoint":"."}`+"\n"...))
 		check(err)

@@ -265,7 +265,7 @@ func (n *metricName) appendMatches(line, section string, all []nameMatch) []name
 	for start, end := nextWord(line, 0); start < end; start, end = nextWord(line, end) {
 		stop := n.matchSimilarAt(line, start)
 		if strings.HasPrefix(line[stop:], "/") {
-			if at, _ := InSlashes(line, start, stop); at == 0 {
+			if at, _ := ValueInSlashedList(line, start, stop); at == 0 {
 				continue
 			}
 		}

@@ -17,7 +17,7 @@ type lineResult struct {
 	Restarted bool
 	Blank     bool
 	Redrawn   bool // see [Scanner.mayBeRedrawn]
-	Text      bool // see [scanState.Text]
+	Text      bool // see [scanState.HasText]
 	Reached   float64
 	Habits    streamConventions
 
@@ -28,8 +28,8 @@ type lineResult struct {
 func (s *Scanner) scanLine(line []byte, start, end int64) lineResult {
 	f := lineResult{Anchor: start, End: end, Blank: isBlank(line), values: s.findValues(line)}
 	f.Redrawn = s.mayBeRedrawn
-	f.Text = s.state.Text
-	f.Reached = s.state.Reached
+	f.Text = s.state.HasText
+	f.Reached = s.state.ExactEpoch
 	f.Habits = s.state.conventions()
 	for i := range f.values {
 		f.values[i].End = end
@@ -166,7 +166,7 @@ func (p *Parser) parseTo(offset int64) error {
 
 // Save parses the file up to an offset, and writes the journal to disk. It returns the offset up to which no parser needs the file again.
 func (p *Parser) Save(offset int64) (int64, error) {
-	if p.scanner.Idle() {
+	if p.scanner.HasNoRules() {
 		return offset, nil
 	}
 	p.mu.Lock()
@@ -197,7 +197,7 @@ func (p *Parser) finish() {
 func (p *Parser) ambiguousLine() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.scanner.state.Doubt
+	return p.scanner.state.AmbiguousLine
 }
 
 // closeFile closes the file until it is read again.

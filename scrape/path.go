@@ -165,9 +165,9 @@ func equalButForDigits(a, b string) bool {
 	return strings.TrimRight(a, "0123456789") == strings.TrimRight(b, "0123456789")
 }
 
-// Names returns a name for each value of a table or a document that the metric's name matches, the recorded one first. It returns
+// MatchingNames returns a name for each value of a table or a document that the metric's name matches, the recorded one first. It returns
 // nothing if the metric is not read from such a structure.
-func (s Source) Names(metric string) (names []string) {
+func (s Source) MatchingNames(metric string) (names []string) {
 	if s.Path == nil {
 		return nil
 	}

@@ -87,8 +87,8 @@ func (s *Scanner) hasPartialValues(line string) bool {
 		return true
 	}
 	count := done + "/" + all
-	shown := count == s.state.Counted || done == "0"
-	s.state.Counted = count
+	shown := count == s.state.LastBarCount || done == "0"
+	s.state.LastBarCount = count
 	return shown
 }
 
@@ -114,8 +114,8 @@ func barProgress(line string) (done, all string) {
 // barStatus matches what a progress bar says about itself: its share, its count, its times and its speed.
 var barStatus = regexp.MustCompile(`\d+%(?:\|[^|]*\|| [━─╸╺]+)(?: *[\d.]+\w*/[\d.]+\w*)?(?:[ \[<,]*(?:[\d:?]*[:?][\d:?]*|[\d.?]+ ?\w*/\w+|[\d.]+s\b))*`)
 
-// BarOn returns the part of a line in which a progress bar describes its own progress. Both offsets are 0 if there is none.
-func BarOn(line string) (from, to int) {
+// BarSpan returns the part of a line in which a progress bar describes its own progress. Both offsets are 0 if there is none.
+func BarSpan(line string) (from, to int) {
 	if strings.Contains(line, "%") {
 		if at := barStatus.FindStringIndex(line); at != nil {
 			return at[0], at[1]
@@ -124,8 +124,8 @@ func BarOn(line string) (from, to int) {
 	return 0, 0
 }
 
-// Partial reports whether a line shows a progress bar that is not full.
-func Partial(line string) bool {
+// HasUnfinishedBar reports whether a line shows a progress bar that is not full.
+func HasUnfinishedBar(line string) bool {
 	kind, _ := classifyBar(line)
 	done, all := barProgress(line)
 	return kind == barPart || (kind != barNone && done != all)
@@ -168,15 +168,15 @@ var (
 // inSanityCheck reports whether a line belongs to a sanity check: the line says so, or the last progress bar did.
 func (p *scanState) inSanityCheck(line []byte) bool {
 	isMentioned := (bytes.Contains(line, []byte("anity")) || bytes.Contains(line, []byte("ANITY"))) && sanityCheck.Match(line)
-	if !isMentioned && !p.Sanity {
+	if !isMentioned && !p.InSanityCheck {
 		return false
 	}
 	if kind, _ := classifyBar(string(line)); kind != barNone {
-		p.Sanity = isMentioned
+		p.InSanityCheck = isMentioned
 	} else if laterEpoch.Match(line) {
-		p.Sanity = false
+		p.InSanityCheck = false
 	}
-	return isMentioned || p.Sanity
+	return isMentioned || p.InSanityCheck
 }
 
 // WithoutSanityCheck returns a program's output without the lines of a sanity check, whose values are those of the untrained model.
@@ -228,8 +228,8 @@ func messageAfterBar(line []byte) int {
 	return at
 }
 
-// WithBarsEnded returns a program's output with a line break between a progress bar and a message that follows it, as a [Reader] sees it.
-func WithBarsEnded(text string) string {
+// BreakLinesAfterBars returns a program's output with a line break between a progress bar and a message that follows it, as a [Reader] sees it.
+func BreakLinesAfterBars(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		if at := messageAfterBar([]byte(strings.TrimSuffix(line, "\n"))); at > 0 {

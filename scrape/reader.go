@@ -36,7 +36,7 @@ func (p *Parser) NewReader(from Position, choice *Choice) (*Reader, error) {
 // Next returns the points of the next line that has any. It returns io.EOF if no further line
 // is complete, or if there is no rule; a later call may find one. Any other error means that the file cannot be read.
 func (r *Reader) Next() ([]protocol.Point, error) {
-	for !r.Idle() && !r.stopped {
+	for !r.HasNoRules() && !r.stopped {
 		values := r.nextValues
 		r.nextValues = nil
 		if values == nil {
@@ -59,7 +59,7 @@ func (r *Reader) Next() ([]protocol.Point, error) {
 		if r.nextValues == nil && len(r.heldBack) == 0 {
 			r.offset = r.last.End
 		}
-		if points := r.choice.Take(slices.Clone(values)); len(points) > 0 { // readers share the values, and a choice changes them
+		if points := r.choice.SelectPoints(slices.Clone(values)); len(points) > 0 { // readers share the values, and a choice changes them
 			return points, nil
 		}
 	}
@@ -109,7 +109,7 @@ func (r *Reader) flushAtEnd(next *lineResult, parsed int64) ([]protocol.Point, e
 		}
 		r.offset, r.stopped = r.last.End, true
 	}
-	if points := r.choice.Take(values); len(points) > 0 {
+	if points := r.choice.SelectPoints(values); len(points) > 0 {
 		return points, nil
 	}
 	return nil, io.EOF
@@ -121,20 +121,20 @@ func (r *Reader) Finish() {
 	r.final = true
 }
 
-// Until treats an offset as the end of the file. A line that crosses it counts if its first value begins before it.
-func (r *Reader) Until(offset int64) { r.limit, r.final = offset, true }
+// TruncateAt treats an offset as the end of the file. A line that crosses it counts if its first value begins before it.
+func (r *Reader) TruncateAt(offset int64) { r.limit, r.final = offset, true }
 
-// Repeat is TruncateAt for the position of an earlier reader, which may have been in another process.
-func (r *Reader) Repeat(to Position) error {
-	r.Until(to.Offset)
+// ReplayTo is TruncateAt for the position of an earlier reader, which may have been in another process.
+func (r *Reader) ReplayTo(to Position) error {
+	r.TruncateAt(to.Offset)
 	return r.parser.catchUpTo(to.Offset)
 }
 
 // StopAfter makes Next return io.EOF at the first line that ends after an offset. The reader cannot continue afterward.
 func (r *Reader) StopAfter(offset int64) { r.limit = offset }
 
-// Idle reports whether there is no rule, so that no metric can be found.
-func (r *Reader) Idle() bool { return r.parser.scanner.Idle() }
+// HasNoRules reports whether there is no rule, so that no metric can be found.
+func (r *Reader) HasNoRules() bool { return r.parser.scanner.HasNoRules() }
 
 // Position is how far a file has been read. It is a value to be saved as JSON, and is never changed after it was returned. The zero
 // Position is the beginning of the file.
@@ -142,14 +142,14 @@ type Position struct {
 	Offset int64 `json:"offset"` // in bytes, behind the last line read
 	// Steps holds the last step of each metric, where the position is saved for all streams: see [Choice.Steps].
 	Steps map[string]int64 `json:"steps,omitempty"`
-	// Doubt is the first line with an ambiguous number.
-	Doubt string `json:"doubt,omitempty"`
+	// AmbiguousLine is the first line with an ambiguous number.
+	AmbiguousLine string `json:"doubt,omitempty"`
 }
 
 // Position returns how far the file has been read: up to the first line whose values are held back. It leaves out the state of
 // the choice, which two readers share.
 func (r *Reader) Position() Position {
-	return Position{Offset: r.offset, Doubt: r.parser.ambiguousLine()}
+	return Position{Offset: r.offset, AmbiguousLine: r.parser.ambiguousLine()}
 }
 
 // Close closes the file. Other readers of the parser open it again.
@@ -165,7 +165,7 @@ func ReadAll(rules []Rule, stdout, stderr io.Reader) (points []protocol.Point, s
 		}
 	}
 	take := func(values []Value) {
-		for _, p := range choice.Take(values) {
+		for _, p := range choice.SelectPoints(values) {
 			if p.Anew {
 				points = slices.DeleteFunc(points, func(earlier protocol.Point) bool { return earlier.Metric == p.Metric })
 				p.Anew = false
@@ -175,7 +175,7 @@ func ReadAll(rules []Rule, stdout, stderr io.Reader) (points []protocol.Point, s
 	}
 	for i, stream := range []io.Reader{stdout, stderr} {
 		s, err := NewScanner(rules, streamForm(i > 0))
-		if err != nil || s.Idle() {
+		if err != nil || s.HasNoRules() {
 			return nil, nil, err
 		}
 		s.hasWholeOutput = true

@@ -28,7 +28,7 @@ func isLabel(cell string) bool {
 func (t *table) labelRow(line string, cells []Cell, index string) tableRow {
 	r := tableRow{cells: cells, index: index}
 	add := func(text string, first bool) {
-		first = first && !t.Steps
+		first = first && !t.HasSteps
 		if isLabel(text) || (first && strings.ContainsFunc(text, unicode.IsLetter)) { // 7B
 			r.labels = append(r.labels, segment{text: text})
 		} else if first && hasDigit(text) && !strings.Contains(text, ".") { // a class or a rank
@@ -48,16 +48,16 @@ func (t *table) labelRow(line string, cells []Cell, index string) tableRow {
 		add(c.Text, true)
 	}
 	texts := make([]string, len(cells))
-	repeats := len(t.Above) == len(cells) && len(margin) == 0 && slices.ContainsFunc(cells, func(c Cell) bool { return isLabel(c.Text) })
+	repeats := len(t.PreviousRow) == len(cells) && len(margin) == 0 && slices.ContainsFunc(cells, func(c Cell) bool { return isLabel(c.Text) })
 	for i, c := range cells {
 		repeats = repeats && c.Text == ""
 		if repeats {
-			c.Text = t.Above[i]
+			c.Text = t.PreviousRow[i]
 		}
 		texts[i] = c.Text
 		add(c.Text, i == 0 && len(margin) == 0)
 	}
-	t.Margin, t.Above = margin, texts
+	t.Margin, t.PreviousRow = margin, texts
 	return r
 }
 
@@ -94,7 +94,7 @@ func (r *tableRow) names() (texts []string) {
 // classifyByLabels sets the kind and the label of a value from the labels of its row that the metric's name leaves out.
 func (s *Scanner) classifyByLabels(v *Value, omitted []string) {
 	kind := Whole
-	if s.state.Table.Steps {
+	if s.state.Table.HasSteps {
 		kind, v.hasLooseLabel = cmp.Or(lastPhase(omitted), Whole), true // a label may be a status that changes from step to step
 	} else if len(omitted) > 0 {
 		kind = cmp.Or(kindIn(omitted[0]), lastPhase(omitted), Single)
@@ -131,7 +131,7 @@ func (s *Scanner) addRowValue(n *metricName, r *tableRow, v Value) {
 // addByColumn adds the values under headings that are the metric's name, and reports whether there is such a heading.
 func (s *Scanner) addByColumn(n *metricName, r *tableRow, v Value) bool {
 	labels := r.names()
-	if s.classifyByLabels(&v, labels); labels == nil && r.index != "" && !s.state.Table.Steps {
+	if s.classifyByLabels(&v, labels); labels == nil && r.index != "" && !s.state.Table.HasSteps {
 		v.Kind = Single
 		v.Label = strings.Trim(r.index, "0123456789.,%/ ") // rows that are numbered are one series
 	}
@@ -271,19 +271,19 @@ func (t *table) sortByStep(row []Value) []Value {
 	var all []Value
 	for _, v := range row {
 		repeats := func(e earlierValue) bool { return e.Metric == v.Metric && e.Step == v.Step.N }
-		if len(t.Earlier) == maxEarlier || slices.ContainsFunc(t.Earlier, repeats) {
-			t.Earlier, t.Unsortable = nil, true
+		if len(t.EarlierValues) == maxEarlier || slices.ContainsFunc(t.EarlierValues, repeats) {
+			t.EarlierValues, t.Unsortable = nil, true
 			return row
 		}
-		at := slices.IndexFunc(t.Earlier, func(e earlierValue) bool { return e.Step > v.Step.N })
+		at := slices.IndexFunc(t.EarlierValues, func(e earlierValue) bool { return e.Step > v.Step.N })
 		late := at >= 0
 		if !late {
-			at, all = len(t.Earlier), append(all, v)
+			at, all = len(t.EarlierValues), append(all, v)
 		}
 		// Positions share the list.
-		t.Earlier = slices.Insert(slices.Clip(t.Earlier), at, earlierValue{v.Metric, v.Step.N, math.Float64bits(v.Number), v.Unit})
+		t.EarlierValues = slices.Insert(slices.Clip(t.EarlierValues), at, earlierValue{v.Metric, v.Step.N, math.Float64bits(v.Number), v.Unit})
 		v.reorders = true
-		for _, e := range t.Earlier {
+		for _, e := range t.EarlierValues {
 			if late && e.Metric == v.Metric {
 				v.Step.N, v.Number, v.Unit = e.Step, math.Float64frombits(e.Bits), e.Unit
 				all, v.reorders = append(all, v), false

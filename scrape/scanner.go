@@ -55,8 +55,8 @@ type scanState struct {
 	Epoch int64 `json:"epoch,omitempty"`
 	// Fractions says that epochs have fractions.
 	Fractions bool `json:"fractions,omitempty"`
-	// Reached is the last epoch that was printed, with its fraction, plus one; 0 for none.
-	Reached float64 `json:"reached,omitempty"`
+	// ExactEpoch is the last epoch that was printed, with its fraction, plus one; 0 for none.
+	ExactEpoch float64 `json:"reached,omitempty"`
 	// Epochless says that the latest values were printed before any epoch, so that the program may not number its values at all.
 	Epochless bool `json:"epochless,omitempty"`
 	// Stage is how far the training has come, and Tests counts the lines that announce a test.
@@ -66,15 +66,15 @@ type scanState struct {
 	Epochs int `json:"epochs,omitempty"`
 	// AboveBars are the metrics that have had a better value than those of progress bars.
 	AboveBars []string `json:"above_bars,omitempty"`
-	// Marks is the decimal separator.
-	Marks decimalMark `json:"marks,omitempty"`
+	// DecimalMark is the decimal separator.
+	DecimalMark decimalMark `json:"marks,omitempty"`
 	// Table is the table that is being printed.
 	Table table `json:"table,omitzero"`
 	// Document is the document that is being printed.
 	Document document `json:"document,omitzero"`
-	// Counted is the count of the last progress bar over epochs that had a value, such as
+	// LastBarCount is the count of the last progress bar over epochs that had a value, such as
 	// 3/10.
-	Counted string `json:"counted,omitempty"`
+	LastBarCount string `json:"counted,omitempty"`
 	// Passes tells an epoch's training bar from its evaluation bar.
 	Passes Passes `json:"passes,omitempty"`
 	// Section is the current section of a table, such as rollout/. Names in its rows lack this
@@ -82,21 +82,21 @@ type scanState struct {
 	Section string `json:"section,omitempty"`
 	// Phase is of which data the current block is, as its title says.
 	Phase Kind `json:"phase,omitempty"`
-	// Titled are the metrics that got a value under that title only because of it.
-	Titled []string `json:"titled,omitempty"`
-	// Sanity says that a sanity check is running, which evaluates the untrained model on a few batches.
-	Sanity bool `json:"sanity,omitempty"`
+	// TitledMetrics are the metrics that got a value under that title only because of it.
+	TitledMetrics []string `json:"titled,omitempty"`
+	// InSanityCheck says that a sanity check is running, which evaluates the untrained model on a few batches.
+	InSanityCheck bool `json:"sanity,omitempty"`
 	// Block is the title of the current block if it says whose values follow, such as Fold 1.
 	Block string `json:"block,omitempty"`
-	// Text says that a line was printed that is more than a number.
-	Text bool `json:"text,omitempty"`
-	// Doubt is the first line with an ambiguous number.
-	Doubt string `json:"doubt,omitempty"`
-	// Above is the last line that may have the headings of a table, if metrics are found without a rule of their own. Names are
+	// HasText says that a line was printed that is more than a number.
+	HasText bool `json:"text,omitempty"`
+	// AmbiguousLine is the first line with an ambiguous number.
+	AmbiguousLine string `json:"doubt,omitempty"`
+	// HeadingLine is the last line that may have the headings of a table, if metrics are found without a rule of their own. Names are
 	// these metrics, and Discovery is the state as their scanner sees it.
-	Above string     `json:"above,omitempty"`
-	Names []string   `json:"names,omitempty"`
-	Rest  *scanState `json:"rest,omitempty"`
+	HeadingLine string     `json:"above,omitempty"`
+	Names       []string   `json:"names,omitempty"`
+	Discovery   *scanState `json:"rest,omitempty"`
 }
 
 // NewScanner returns a scanner for the rules of a stream: [OnStdout], or 0 for standard error. The error names the rule that
@@ -136,13 +136,15 @@ func NewScanner(rules []Rule, stream Form) (*Scanner, error) {
 	return s, nil
 }
 
-// Idle reports whether there is no rule, so that reading lines is useless.
-func (s *Scanner) Idle() bool { return len(s.names) == 0 && len(s.patterns) == 0 && s.discovery == nil }
+// HasNoRules reports whether there is no rule, so that reading lines is useless.
+func (s *Scanner) HasNoRules() bool {
+	return len(s.names) == 0 && len(s.patterns) == 0 && s.discovery == nil
+}
 
 // findValues finds the values on a line without its line ending. They are valid until the next call.
 func (s *Scanner) findValues(line []byte) []Value {
 	found := s.findByRules(line)
-	reached := s.state.Reached
+	reached := s.state.ExactEpoch
 	if s.discovery != nil {
 		if !s.skipsDiscovery {
 			s.discoverNames(line)
@@ -150,7 +152,7 @@ func (s *Scanner) findValues(line []byte) []Value {
 		found = s.withTestNames(append(found, s.discovery.findByRules(line)...))
 		s.found, s.mayBeRedrawn = found, s.mayBeRedrawn || s.discovery.mayBeRedrawn
 		if len(s.names)+len(s.patterns) == 0 {
-			reached = s.discovery.state.Reached
+			reached = s.discovery.state.ExactEpoch
 		}
 	}
 	if !s.legacy {
@@ -185,14 +187,14 @@ func (s *Scanner) findByRules(line []byte) []Value {
 	// Names are not looked for line by line in a document, but patterns are.
 	found := slices.Clone(s.found)
 	if len(found) > 0 {
-		s.state.Epochless = s.state.Reached == 0
+		s.state.Epochless = s.state.ExactEpoch == 0
 	}
 	s.found = s.found[:0]
 	if before < 0 {
 		return append(found, s.findOnLine(line, s.patterns)...)
 	}
 	text := PlainText(line)
-	s.state.Text, s.state.Table = true, (table{})
+	s.state.HasText, s.state.Table = true, (table{})
 	if before > 0 {
 		s.findOnLine(text[:before], nil)
 	}
@@ -210,7 +212,7 @@ func (s *Scanner) findOnLine(line []byte, patterns []pattern) []Value {
 	if len(s.names) == 0 && len(s.patterns) == 0 {
 		return nil
 	}
-	if !s.state.Text && s.readBareNumber(line) {
+	if !s.state.HasText && s.readBareNumber(line) {
 		return s.found
 	}
 	sanity := s.state.inSanityCheck(line)
@@ -264,7 +266,7 @@ func (s *Scanner) findOnLine(line []byte, patterns []pattern) []Value {
 		}
 	}
 	if len(s.found) > 0 {
-		s.state.Epochless = s.state.Reached == 0
+		s.state.Epochless = s.state.ExactEpoch == 0
 	}
 	if len(s.found) > 0 && !s.mayBeRedrawn && s.hasPartialValues(text) {
 		for i := range s.found {
@@ -286,8 +288,8 @@ func (s *Scanner) readBareNumber(line []byte) bool {
 	}
 	value := trimRIndex(text)
 	_, end, r := readNumber(value, new(decimalMark))
-	s.state.Text = r != validNumber || end < len(value)
-	if s.state.Text || len(s.names) != 1 || len(s.patterns) > 0 {
+	s.state.HasText = r != validNumber || end < len(value)
+	if s.state.HasText || len(s.names) != 1 || len(s.patterns) > 0 {
 		return false
 	}
 	s.mayBeRedrawn = true
@@ -316,7 +318,7 @@ func (s *Scanner) addByPattern(p *pattern, line string, step Step) {
 			s.found[from].Label = s.state.Block // the epochs of a fold are one part of the mean
 		}
 	}
-	if len(s.ambiguousMatches) > 0 && s.state.Marks == 0 {
+	if len(s.ambiguousMatches) > 0 && s.state.DecimalMark == 0 {
 		s.learnDecimalMark(line)
 	}
 }
@@ -330,10 +332,10 @@ type patternValue struct {
 
 // addMatch adds the value of a match.
 func (s *Scanner) addMatch(m patternValue) {
-	number, end, r := readValue(m.value, &s.state.Marks)
+	number, end, r := readValue(m.value, &s.state.DecimalMark)
 	if r == ambiguousNumber {
 		s.learnDecimalMark(m.line)
-		number, end, r = readValue(m.value, &s.state.Marks)
+		number, end, r = readValue(m.value, &s.state.DecimalMark)
 		if r == ambiguousNumber {
 			s.state.recordAmbiguousLine(m.line)
 			if s.hasWholeOutput {
@@ -366,14 +368,14 @@ var anyNumber = regexp.MustCompile(`[-+]?(?:\d[\d.,]*|\.\d+)(?:[eE][-+]?\d+)?\pL
 // learnDecimalMark finds out what the separators in numbers mean, from all numbers of a line: 2,477 (41.3%)
 func (s *Scanner) learnDecimalMark(line string) {
 	for _, at := range anyNumber.FindAllStringIndex(line, -1) {
-		_, _, _ = readNumber(line[at[0]:], &s.state.Marks) // for the marks only
+		_, _, _ = readNumber(line[at[0]:], &s.state.DecimalMark) // for the marks only
 	}
 }
 
 // recordAmbiguousLine remembers the first line with an ambiguous number.
 func (p *scanState) recordAmbiguousLine(line string) {
-	if p.Doubt == "" {
-		p.Doubt = Quote(line, 0)
+	if p.AmbiguousLine == "" {
+		p.AmbiguousLine = Excerpt(line, 0)
 	}
 }
 

@@ -74,7 +74,7 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 			hasEpoch = hasEpoch || how > noStep || quotedNumber.MatchString(line[start+len("epoch"):])
 			isRate := strings.HasSuffix(line[:start], "/") || strings.HasSuffix(line[:start], "per ") // time/epoch: 12.5
 			if p.recordEpoch(line[start+len(stepLabels[i]):]) && reached == 0 && !isRate {
-				reached = p.Reached
+				reached = p.ExactEpoch
 			}
 			// If some epochs have fractions, the integral ones are not steps either.
 			p.Fractions = p.Fractions || (!ok && how > noStep)

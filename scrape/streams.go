@@ -24,12 +24,12 @@ func (s *Source) isOnOtherStream(v *Value) bool {
 
 // recordOtherStream notes such a value, which does not count. But if the series is a single value, and standard error has a curve, they change places.
 func (c *Choice) recordOtherStream(points []protocol.Point, s *Source, v *Value) []protocol.Point {
-	other := s.Crossing
+	other := s.OtherStream
 	hasAdvanced := len(other.Values) > 0 && v.stage.isAfter(other.Stage)
 	isCurve := hasAdvanced && other.Stage.isKnown() && v.compareRank(other.Values[0].Kind, other.Values[0].Form) == 0
 	if isCurve && s.Values == 1 {
-		single := deferredValue{summary: summary{Place: s.First, Unit: s.Unit, Bits: s.Shown.First}, IsTest: s.Pace.Stage.Test != 0 || s.Kind == Test}
-		*s = Source{Logger: s.Logger, Crossing: otherStream{Values: append([]deferredValue{single}, s.Pace.Waiting...)}}
+		single := deferredValue{summary: summary{Place: s.First, Unit: s.Unit, Bits: s.PrintedCurve.First}, IsTest: s.Cadence.Stage.Test != 0 || s.Kind == Test}
+		*s = Source{Logger: s.Logger, OtherStream: otherStream{Values: append([]deferredValue{single}, s.Cadence.DeferredValues...)}}
 		delete(c.steps, v.Metric)
 		first := len(points)
 		for _, w := range other.Values {
@@ -43,10 +43,10 @@ func (c *Choice) recordOtherStream(points []protocol.Point, s *Source, v *Value)
 	switch {
 	case other.Many:
 	case len(other.Values) == maxDeferred, hasAdvanced:
-		s.Crossing = otherStream{Many: true}
+		s.OtherStream = otherStream{Many: true}
 	case !math.IsNaN(v.Number):
 		w := deferredValue{v.summary(), v.Kind, v.stage.Test != 0 || v.Kind == Test, v.stage.Epoch, false}
-		s.Crossing = otherStream{Values: append(slices.Clip(other.Values), w), Stage: v.stage}
+		s.OtherStream = otherStream{Values: append(slices.Clip(other.Values), w), Stage: v.stage}
 	}
 	return points
 }

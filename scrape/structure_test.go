@@ -144,7 +144,7 @@ func TestTablesAndDocuments(t *testing.T) {
 			}
 			var names []string
 			if source.Rivals != nil {
-				names = source.Names(c.metric)
+				names = source.MatchingNames(c.metric)
 			}
 			if strings.Join(names, " ") != c.rivals {
 				t.Errorf("%s may be %q, want %s", c.metric, names, c.rivals)
@@ -192,7 +192,7 @@ func TestAMissingValueIsARival(t *testing.T) {
 		`{"a": {"acc": null}, "b": {"acc": 0.5}}` + "\n": {"b.acc", "a.acc"},
 	} {
 		got, _, source := values(t, "acc", printed)
-		if names := source.Names("acc"); !cmp.Equal(got, []float64{0.5}) || !cmp.Equal(names, want) {
+		if names := source.MatchingNames("acc"); !cmp.Equal(got, []float64{0.5}) || !cmp.Equal(names, want) {
 			t.Errorf("%q has the values %v and the names %q, want 0.5 and %q", printed, got, names, want)
 		}
 	}

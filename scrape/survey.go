@@ -92,7 +92,7 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 // withFinals adds a curve for the last final value of each name, unless the script prints that name itself.
 func withFinals(curves []Curve) []Curve {
 	for _, c := range curves {
-		for _, f := range slices.Backward(c.Source.Finals(c.Metric)) {
+		for _, f := range slices.Backward(c.Source.FinalValues(c.Metric)) {
 			if !slices.ContainsFunc(curves, func(other Curve) bool { return other.Metric == f.Metric }) {
 				curves = append(curves, Curve{Metric: f.Metric, Points: []protocol.Point{f.Point}, Source: Source{Unit: c.Source.Unit}, Final: true})
 			}
@@ -294,7 +294,7 @@ func (s *survey) recordValues(sh *lineShape, values []Value) {
 			s.printedMetrics[values[i].Metric] = true
 		}
 	}
-	points := s.choice.Take(values)
+	points := s.choice.SelectPoints(values)
 	for _, p := range points {
 		s.hasRuleValue = s.hasRuleValue || s.hasRule(p.Metric)
 	}

@@ -15,21 +15,21 @@ type table struct {
 	Lined bool `json:"lined,omitempty"`
 	// Commas says that commas separate them.
 	Commas bool `json:"commas,omitempty"`
-	// Steps says that a column has steps. Such a table grows while the program trains, and other
+	// HasSteps says that a column has steps. Such a table grows while the program trains, and other
 	// lines may stand between its rows. Any other table ends with its last row.
-	Steps bool `json:"steps,omitempty"`
+	HasSteps bool `json:"steps,omitempty"`
 	// Indent is the length of the text that a logger puts before each line: INFO: or [12:30].
 	Indent int `json:"indent,omitempty"`
-	// Begun says that there was a row. Before the first one, headings may continue on another line.
-	Begun bool `json:"begun,omitempty"`
-	// Above has the cells of the last row, and Margin its words before the first heading. The next row may repeat their labels.
-	Above  []string `json:"above,omitempty"`
-	Margin []Cell   `json:"margin,omitempty"`
+	// HasRows says that there was a row. Before the first one, headings may continue on another line.
+	HasRows bool `json:"begun,omitempty"`
+	// PreviousRow has the cells of the last row, and Margin its words before the first heading. The next row may repeat their labels.
+	PreviousRow []string `json:"above,omitempty"`
+	Margin      []Cell   `json:"margin,omitempty"`
 	// Gaps has, for each metric, the path of a cell that lacks its number. In another trial, that cell may be the one that is recorded.
 	Gaps map[string][]string `json:"gaps,omitempty"`
-	// Earlier has the values so far, ordered by step, unless the table is Unsortable: see [table.sortByStep].
-	Earlier    []earlierValue `json:"earlier,omitempty"`
-	Unsortable bool           `json:"unsortable,omitempty"`
+	// EarlierValues has the values so far, ordered by step, unless the table is Unsortable: see [table.sortByStep].
+	EarlierValues []earlierValue `json:"earlier,omitempty"`
+	Unsortable    bool           `json:"unsortable,omitempty"`
 }
 
 // Cell is a cell of a table, such as the heading of a column. From and To are its place on the line, in characters.
@@ -72,7 +72,7 @@ func (s *Scanner) readTableLine(line string, step Step) bool {
 		indent = 0
 	}
 	inner = strings.Repeat(" ", indent) + inner[indent:]
-	if len(t.Headings) > 0 && !t.Begun && !hasDigit(inner) {
+	if len(t.Headings) > 0 && !t.HasRows && !hasDigit(inner) {
 		if strings.HasPrefix(strings.TrimSpace(inner), "(") {
 			return true // units below the headings
 		}
@@ -87,18 +87,18 @@ func (s *Scanner) readTableLine(line string, step Step) bool {
 			return s.readTableRow(line, inner, cells, label, step)
 		}
 	}
-	continued := found.Lined && t.Lined && !t.Begun && len(found.Headings) == len(t.Headings) && !standaloneNumber.MatchString(inner)
+	continued := found.Lined && t.Lined && !t.HasRows && len(found.Headings) == len(t.Headings) && !standaloneNumber.MatchString(inner)
 	if continued || known {
 		for i := 0; continued && i < len(t.Headings); i++ {
 			found.Headings[i].Text = strings.TrimSpace(t.Headings[i].Text + " " + found.Headings[i].Text)
 		}
-		found.Steps = found.Steps || (continued && t.Steps)
+		found.HasSteps = found.HasSteps || (continued && t.HasSteps)
 		*t = found
 		return true
 	}
 	if len(found.Headings) > 2 { // another table begins, whose rows may have the names
 		*t = found
-		if found.Steps || s.isDiscovery || slices.ContainsFunc(found.Headings, func(h Cell) bool { return nameWithValue.MatchString(h.Text) }) {
+		if found.HasSteps || s.isDiscovery || slices.ContainsFunc(found.Headings, func(h Cell) bool { return nameWithValue.MatchString(h.Text) }) {
 			*t = table{}
 		}
 		return false
@@ -108,7 +108,7 @@ func (s *Scanner) readTableLine(line string, step Step) bool {
 	}
 	cells, label, is := t.parseRow(inner)
 	if !is {
-		if !t.Steps {
+		if !t.HasSteps {
 			*t = table{}
 		}
 		return false
@@ -119,8 +119,8 @@ func (s *Scanner) readTableLine(line string, step Step) bool {
 // readTableRow reads a row of the current table, and reports whether it has a value. inner is the line without what surrounds the cells.
 func (s *Scanner) readTableRow(line, inner string, cells []Cell, label string, step Step) bool {
 	t := &s.state.Table
-	t.Begun = true
-	if isEmpty := func(c Cell) bool { return c.Text == "" }; !t.Steps && s.isMetric(label) && slices.ContainsFunc(cells, isEmpty) {
+	t.HasRows = true
+	if isEmpty := func(c Cell) bool { return c.Text == "" }; !t.HasSteps && s.isMetric(label) && slices.ContainsFunc(cells, isEmpty) {
 		return false // the row has one value, that of its name: accuracy   0.91   200
 	}
 	counters := 0
@@ -262,7 +262,7 @@ func (s *Scanner) parseHeadings(line string) (t table, known bool) {
 			phases++
 		}
 		isSolverTime := texts == 1 && strings.EqualFold(h.Text, "time")
-		t.Steps = t.Steps || isStepName(h.Text) || isSolverTime
+		t.HasSteps = t.HasSteps || isStepName(h.Text) || isSolverTime
 		for i := range s.names {
 			if !known && !tight {
 				known = s.names[i].hasPart(h.Text) || s.names[i].endsWith(h.Text)
@@ -306,7 +306,7 @@ func (t *table) parseRow(line string) (cells []Cell, label string, isRow bool) {
 		cells = wordCells(trimRIndex(line))
 	} else if cells == nil {
 		cells = wordCells(line)
-		if !t.Steps || len(cells) != len(t.Headings) {
+		if !t.HasSteps || len(cells) != len(t.Headings) {
 			cells, label = t.alignToHeadings(cells)
 		}
 	}

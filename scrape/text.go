@@ -60,7 +60,7 @@ func (s *Scanner) addValueAt(n *metricName, line *printedLine, p nameMatch) {
 			from, form, between = at, Named, ""
 		}
 	}
-	at, names := InSlashes(line.text, p.start, p.end)
+	at, names := ValueInSlashedList(line.text, p.start, p.end)
 	if at > 0 {
 		from, form, between = at, Named, ""
 		p.start, p.kind = names, Whole
@@ -127,7 +127,7 @@ func (s *Scanner) addValueAt(n *metricName, line *printedLine, p nameMatch) {
 		if v.Label == "" && phase == 0 && line.step.Says <= stepMentioned && len(s.found) < manyValues {
 			if over := meanOver.FindStringSubmatch(text[:min(len(text), maxExcerpt/2)]); over != nil {
 				v.Label = over[1]
-			} else if row := RowOn(line.text[:from]); row != "" {
+			} else if row := RowLabel(line.text[:from]); row != "" {
 				v.Label, kind = row, min(kind, Single)
 			} else {
 				v.Label = subjectOf(line.text[:p.start])
@@ -155,8 +155,8 @@ func (s *Scanner) addValueBeforeUnit(n *metricName, v Value, at int) {
 // rowLabel matches the word before the first of several names with values: LOC: precision: 94%; recall: 96%
 var rowLabel = regexp.MustCompile(`(?:^|\s)(\pL[\w-]*): +\pL[\w-]*(?:[:=] *| +)(?:[\d.]|$)`)
 
-// RowOn returns the word with which a line says that its values are of one of several things, such as a class; empty if it does not.
-func RowOn(line string) string {
+// RowLabel returns the word with which a line says that its values are of one of several things, such as a class; empty if it does not.
+func RowLabel(line string) string {
 	if row := rowLabel.FindStringSubmatch(line); row != nil && isDistinctive(normalizeWord(row[1])) {
 		return row[1]
 	}
@@ -244,13 +244,13 @@ func (s *Scanner) addValue(v Value, text string) {
 		}
 	}
 	text = withoutSpacedThousands(text)
-	number, end, r := readValue(text, &s.state.Marks)
+	number, end, r := readValue(text, &s.state.DecimalMark)
 	if r == noNumber && v.Label == bestLabel && strings.HasPrefix(text, "-") { // a solver has found no solution, only bounds
 		number, r = math.NaN(), validNumber
 	}
 	if r == ambiguousNumber {
 		s.learnDecimalMark(v.Line)
-		number, end, r = readValue(text, &s.state.Marks)
+		number, end, r = readValue(text, &s.state.DecimalMark)
 		if r == ambiguousNumber {
 			s.state.recordAmbiguousLine(v.Line)
 		}

@@ -28,7 +28,7 @@ func (s *Scanner) readTitle(line string) bool {
 			return false
 		}
 		s.readStepAndPhases(line) // the title may have an epoch
-		s.state.Phase, s.state.Titled = phaseIn(on[1]), nil
+		s.state.Phase, s.state.TitledMetrics = phaseIn(on[1]), nil
 		return true
 	}
 	trimmed := strings.TrimSpace(line)
@@ -47,7 +47,7 @@ func (s *Scanner) readTitle(line string) bool {
 	if inputTitleWords[strings.ToLower(trailingName(text))] {
 		phase = 0
 	}
-	s.state.Phase, s.state.Titled = phase, nil
+	s.state.Phase, s.state.TitledMetrics = phase, nil
 	return true
 }
 
@@ -84,10 +84,10 @@ var inputTitleWords = setOf("example sample prompt config configuration args arg
 // markTitled notes that only the current title makes a value the metric's, as "Validation:" makes loss val_loss. It reports whether
 // the title did so before. An evaluation prints its title each time, so further values are probably those of the training.
 func (p *scanState) markTitled(metric string) bool {
-	if slices.Contains(p.Titled, metric) {
+	if slices.Contains(p.TitledMetrics, metric) {
 		return true
 	}
-	p.Titled = append(slices.Clip(p.Titled), metric) // positions share the list
+	p.TitledMetrics = append(slices.Clip(p.TitledMetrics), metric) // positions share the list
 	return false
 }
 

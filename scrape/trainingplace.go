@@ -16,7 +16,7 @@ func (p *scanState) recordEpoch(rest string) bool {
 		}
 	}
 	if epoch, how := numberAfter(rest); how > noStep && epoch >= 0 && epoch < math.MaxInt64 {
-		p.Reached = epoch + 1
+		p.ExactEpoch = epoch + 1
 		return true
 	}
 	return false

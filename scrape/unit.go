@@ -42,9 +42,9 @@ const NoUnit = "1"
 // baseUnit matches units without their prefix. The word behind a number may be any other one.
 var baseUnit = regexp.MustCompile(`^(?:s|sec|[Bb]|bits?|[Bb]ytes?|[bB]ps|[Hh]z|(?i:flops?)|[JW]|\w*/\w+)$`)
 
-// Measure returns the unit of the values if it is one that programs print with several prefixes, or %. It is [NoUnit] otherwise, and
+// ScalableUnit returns the unit of the values if it is one that programs print with several prefixes, or %. It is [NoUnit] otherwise, and
 // empty if there are no values.
-func (s Source) Measure() string {
+func (s Source) ScalableUnit() string {
 	_, of := splitUnitPrefix(s.Unit)
 	switch {
 	case s.Values == 0:
@@ -55,10 +55,10 @@ func (s Source) Measure() string {
 	return NoUnit
 }
 
-// RecordedUnit returns the unit that turns the printed values of the source into recorded ones: [Source.Measure], or that unit with another
+// RecordedUnit returns the unit that turns the printed values of the source into recorded ones: [Source.ScalableUnit], or that unit with another
 // prefix. It is empty if the values are not from the source, or if they are the same in every unit.
 func (s Source) RecordedUnit(printed, recorded []float64) string {
-	unit := s.Measure()
+	unit := s.ScalableUnit()
 	_, of := splitUnitPrefix(unit)
 	candidates := []string{unit, cmp.Or(of, NoUnit), "%", "min", "h"}
 	if of != "" {
@@ -96,9 +96,9 @@ func convertUnit(number float64, from, to string) float64 {
 	return number * a / b
 }
 
-// Amount reads the number that a text begins with. The number is without the prefix of its unit: 350 ms is 0.35. end is where the digits end,
+// ReadInBaseUnit reads the number that a text begins with. The number is without the prefix of its unit: 350 ms is 0.35. end is where the digits end,
 // or the prefix if it stands alone, as in 10.5k.
-func Amount(text string) (number float64, end int) {
+func ReadInBaseUnit(text string) (number float64, end int) {
 	mark := decimalMark('.')
 	number, end, r := readNumber(text, &mark)
 	if r != validNumber { // a version or a date

@@ -12,8 +12,8 @@ func TestMeasures(t *testing.T) {
 		"loss: 350 ms\n": "ms", "loss: 1.2 s\n": "s", "loss: 5 MiB/s\n": "MiB/s", "loss: 85%\n": "%", "loss: 3 GFLOPS\n": "GFLOPS",
 		"loss: 0.5\n": scrape.NoUnit, "loss: 0.5 mAP: 0.3\n": scrape.NoUnit, "loss: 0.5 saved\n": scrape.NoUnit, "nothing\n": "",
 	} {
-		if _, _, from := values(t, "loss", printed); from.Measure() != want {
-			t.Errorf("%q: the unit is %q, not %q", printed, from.Measure(), want)
+		if _, _, from := values(t, "loss", printed); from.ScalableUnit() != want {
+			t.Errorf("%q: the unit is %q, not %q", printed, from.ScalableUnit(), want)
 		}
 	}
 }

@@ -11,15 +11,15 @@ import (
 // authority, not the address, so a coordinator can move to another address.
 const CoordinatorName = "coordinator.swath"
 
-// Letters encodes secrets and digests in lower-case base32, which has no special characters for a shell.
-func Letters(b []byte) string {
+// EncodeBase32 encodes secrets and digests in lower-case base32, which has no special characters for a shell.
+func EncodeBase32(b []byte) string {
 	return strings.ToLower(base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(b))
 }
 
 // Fingerprint identifies a coordinator's certificate authority by a digest of the authority's certificate.
 func Fingerprint(certificate []byte) string {
 	sum := sha256.Sum256(certificate)
-	return Letters(sum[:20])
+	return EncodeBase32(sum[:20])
 }
 
 // Role says what a member of a coordinator may do.
@@ -39,25 +39,25 @@ var JoinRoles = []Role{RoleWorker, RoleViewer, RoleUser, RoleAdmin}
 
 // JoinToken is the record of a token with which machines or users join a coordinator.
 type JoinToken struct {
-	ID      string    `json:"id"`
-	Role    Role      `json:"role"`
-	Name    string    `json:"name,omitempty"` // of the members that join with the token; empty if each member names itself
-	Created time.Time `json:"created"`
-	Expires time.Time `json:"expires"`
-	Uses    int       `json:"uses,omitempty"` // how many members may join with it; 0 for any number
-	Used    int       `json:"used"`
-	By      string    `json:"by,omitempty"` // the id of the member who made it
+	ID        string    `json:"id"`
+	Role      Role      `json:"role"`
+	Name      string    `json:"name,omitempty"` // of the members that join with the token; empty if each member names itself
+	CreatedAt time.Time `json:"created"`
+	Expires   time.Time `json:"expires"`
+	MaxUses   int       `json:"uses,omitempty"` // how many members may join with it; 0 for any number
+	UseCount  int       `json:"used"`
+	CreatedBy string    `json:"by,omitempty"` // the id of the member who made it
 }
 
 // Member is a machine or a user that joined a coordinator.
 type Member struct {
-	ID      string    `json:"id"`
-	Name    string    `json:"name"`
-	Role    Role      `json:"role"`
-	Joined  time.Time `json:"joined"`
-	Expires time.Time `json:"expires"`          // when its latest certificate expires
-	Revoked time.Time `json:"revoked,omitzero"` // zero if it was not revoked
-	Token   string    `json:"token,omitempty"`  // the id of the token that it joined with; empty if that is not known
+	ID        string    `json:"id"`
+	Name      string    `json:"name"`
+	Role      Role      `json:"role"`
+	JoinedAt  time.Time `json:"joined"`
+	Expires   time.Time `json:"expires"`          // when its latest certificate expires
+	RevokedAt time.Time `json:"revoked,omitzero"` // zero if it was not revoked
+	Token     string    `json:"token,omitempty"`  // the id of the token that it joined with; empty if that is not known
 	// Workers are the workers that the member speaks for. No other member may speak for them.
 	Workers []WorkerID `json:"workers,omitempty"`
 }

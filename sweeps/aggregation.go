@@ -2,8 +2,8 @@ package sweeps
 
 import "fmt"
 
-// Counting says which values of a metric's series make a trial's result. The zero value selects the best one.
-type Counting struct {
+// Aggregation says which values of a metric's series make a trial's result. The zero value selects the best one.
+type Aggregation struct {
 	// Last is the number of final values whose mean counts: 1 for the last value alone, and AllValues for the whole series.
 	Last int
 }
@@ -11,11 +11,11 @@ type Counting struct {
 // AllValues is the Counting.Last of a mean over the whole series.
 const AllValues = -1
 
-// Best reports whether the best value counts.
-func (c Counting) Best() bool { return c.Last == 0 }
+// UsesBestValue reports whether the best value counts.
+func (c Aggregation) UsesBestValue() bool { return c.Last == 0 }
 
 // String names the rule: "best value", "last value", "mean of the last 10 values" or "mean of all values".
-func (c Counting) String() string {
+func (c Aggregation) String() string {
 	switch c.Last {
 	case 0:
 		return "best value"
@@ -27,22 +27,22 @@ func (c Counting) String() string {
 	return fmt.Sprintf("mean of the last %d values", c.Last)
 }
 
-// Counting returns which values of the rule's metric count.
-func (r MetricRule) Counting() Counting {
+// Aggregation returns which values of the rule's metric count.
+func (r MetricRule) Aggregation() Aggregation {
 	switch {
 	case r.Mean:
-		return Counting{AllValues}
+		return Aggregation{AllValues}
 	case r.Last:
-		return Counting{1}
+		return Aggregation{1}
 	}
-	return Counting{r.Window}
+	return Aggregation{r.Window}
 }
 
 // Apply returns the summary in which the value that counts is the last, the minimum and the maximum, so that everything that
 // ranks trials uses it. points is the series that s summarizes; it may be nil if only the last value counts. A result that the
 // script returned explicitly is kept. Readings of an unfinished progress bar count only if the series has nothing else.
-func (c Counting) Apply(s Summary, points []Point) Summary {
-	if c.Best() || s.Count == 0 {
+func (c Aggregation) Apply(s Summary, points []Point) Summary {
+	if c.UsesBestValue() || s.Count == 0 {
 		return s
 	}
 	if n := len(points); c.Last != 1 && n > 0 && !points[n-1].Result {

@@ -26,9 +26,9 @@ func TestCountingApply(t *testing.T) {
 		for _, p := range c.points {
 			s = s.Add(p)
 		}
-		got, _ := Counting{c.last}.Apply(s, c.points).Best(Minimize)
+		got, _ := Aggregation{c.last}.Apply(s, c.points).Best(Minimize)
 		if got != c.want && !(math.IsNaN(got) && math.IsNaN(c.want)) {
-			t.Errorf("the %s of %v is %v, want %v", Counting{c.last}, c.points, got, c.want)
+			t.Errorf("the %s of %v is %v, want %v", Aggregation{c.last}, c.points, got, c.want)
 		}
 	}
 }

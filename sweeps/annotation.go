@@ -15,8 +15,8 @@ type Annotation struct {
 	Note string   `json:"note,omitempty"`
 }
 
-// Star is the tag that the dashboard shows as a star.
-const Star = "star"
+// StarTag is the tag that the dashboard shows as a star.
+const StarTag = "star"
 
 // Empty reports whether there are no tags and no note.
 func (a Annotation) Empty() bool { return len(a.Tags) == 0 && a.Note == "" }

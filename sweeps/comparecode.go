@@ -16,15 +16,15 @@ type CodeState struct {
 	Sources   *SourceText // the record that Files refers to
 	Completed bool        // the script ran to its end
 	// Pruner is nil unless early stopping has compared the attempt's result with others.
-	Pruner *PrunerPart
+	Pruner *PruningHistory
 }
 
-// PrunerPart is the part that a result had in early stopping.
-type PrunerPart struct {
-	Problem string    // equal for trials that are compared
-	From    time.Time // when its values began to count
-	Until   time.Time // when a user replaced or discarded it; zero if it still counts
-	Stopped time.Time // when the pruner stopped it; zero unless it is a current result
+// PruningHistory is the part that a result had in early stopping.
+type PruningHistory struct {
+	Problem      string    // equal for trials that are compared
+	CountedFrom  time.Time // when its values began to count
+	CountedUntil time.Time // when a user replaced or discarded it; zero if it still counts
+	StoppedAt    time.Time // when the pruner stopped it; zero unless it is a current result
 }
 
 // StateUse is the part that a [CodeState] has in a comparison.
@@ -37,23 +37,23 @@ const (
 	StateResult                    // it is also a current result
 )
 
-// Outdated names results that did not come from the newest files, and those files. The lists are sorted.
-type Outdated struct {
+// OutdatedResults names results that did not come from the newest files, and those files. The lists are sorted.
+type OutdatedResults struct {
 	Trials []int64
 	Files  []string
-	// Stopped has the trials that ran the newest files, but that early stopping ended while an outdated result counted.
-	Stopped     []int64
-	competitors map[string][]outdatedCompetitor // by problem
+	// StoppedTrials has the trials that ran the newest files, but that early stopping ended while an outdated result counted.
+	StoppedTrials []int64
+	competitors   map[string][]outdatedCompetitor // by problem
 }
 
 // outdatedCompetitor is an outdated result with which early stopping has compared other trials.
 type outdatedCompetitor struct {
-	*PrunerPart
+	*PruningHistory
 	files []string
 }
 
 // CodeComparison has the outdated results by what has changed: the code version, only other files, or the data.
-type CodeComparison struct{ Version, Others, Data Outdated }
+type CodeComparison struct{ Version, OtherFiles, Data OutdatedResults }
 
 // CompareCode is the one comparison of code and data. The states are ordered from the newest to the oldest.
 func CompareCode(states []CodeState) (found CodeComparison) {
@@ -83,13 +83,13 @@ func CompareCode(states []CodeState) (found CodeComparison) {
 		if isOutdated {
 			found.Version.addResult(s, changed.code)
 		} else if len(changed.code) > 0 {
-			found.Others.addResult(s, changed.code)
+			found.OtherFiles.addResult(s, changed.code)
 		}
 		if len(changed.data) > 0 {
 			found.Data.addResult(s, changed.data)
 		}
 	}
-	for _, o := range []*Outdated{&found.Version, &found.Others, &found.Data} {
+	for _, o := range []*OutdatedResults{&found.Version, &found.OtherFiles, &found.Data} {
 		slices.Sort(o.Trials)
 		o.Trials = slices.Compact(o.Trials)
 		o.addStoppedTrials(states)
@@ -110,7 +110,7 @@ func UncheckedData(project SourceText, attempts []CodeState) []string {
 	return paths
 }
 
-func (o *Outdated) addResult(s CodeState, files []string) {
+func (o *OutdatedResults) addResult(s CodeState, files []string) {
 	if s.Use == StateResult {
 		o.Trials = append(o.Trials, s.Trial)
 		o.addFiles(files)
@@ -123,7 +123,7 @@ func (o *Outdated) addResult(s CodeState, files []string) {
 	}
 }
 
-func (o *Outdated) addFiles(files []string) {
+func (o *OutdatedResults) addFiles(files []string) {
 	for _, file := range files {
 		if i, has := slices.BinarySearch(o.Files, file); !has {
 			o.Files = slices.Insert(o.Files, i, file)
@@ -131,19 +131,21 @@ func (o *Outdated) addFiles(files []string) {
 	}
 }
 
-func (o *Outdated) addStoppedTrials(states []CodeState) {
+func (o *OutdatedResults) addStoppedTrials(states []CodeState) {
 	for _, s := range states {
-		if _, isListed := slices.BinarySearch(o.Trials, s.Trial); isListed || s.Pruner == nil || s.Pruner.Stopped.IsZero() {
+		if _, isListed := slices.BinarySearch(o.Trials, s.Trial); isListed || s.Pruner == nil || s.Pruner.StoppedAt.IsZero() {
 			continue
 		}
-		at, rivals := s.Pruner.Stopped, o.competitors[s.Pruner.Problem]
-		hasCounted := func(r outdatedCompetitor) bool { return r.From.Before(at) && (r.Until.IsZero() || r.Until.After(at)) }
+		at, rivals := s.Pruner.StoppedAt, o.competitors[s.Pruner.Problem]
+		hasCounted := func(r outdatedCompetitor) bool {
+			return r.CountedFrom.Before(at) && (r.CountedUntil.IsZero() || r.CountedUntil.After(at))
+		}
 		if i := slices.IndexFunc(rivals, hasCounted); i >= 0 {
-			o.Stopped = append(o.Stopped, s.Trial)
+			o.StoppedTrials = append(o.StoppedTrials, s.Trial)
 			o.addFiles(rivals[i].files)
 		}
 	}
-	slices.Sort(o.Stopped)
+	slices.Sort(o.StoppedTrials)
 	o.competitors = nil
 }
 
@@ -154,13 +156,13 @@ type fileHistory struct {
 	recordedDigests    map[*SourceText]map[string]string // digests by path
 	varyingPaths       map[string]bool                   // the paths that are not the same everywhere, except those that trials write
 	isData             map[string]bool
-	digestBeforeGrowth map[string]string // see FileChange.Grown
+	digestBeforeGrowth map[string]string // see FileChange.GrownDigest
 	newestDigests      map[string]string
 	changeCache        map[*RunFiles]changedFiles // most attempts share theirs
 
 	outputs       []string        // the paths that trials write
 	undecidedData []string        // trials may write it
-	digestsAfter  map[string]bool // see FileChange.After
+	digestsAfter  map[string]bool // see FileChange.DigestAfter
 }
 
 func newFileHistory(states []CodeState) *fileHistory {
@@ -175,9 +177,9 @@ func newFileHistory(states []CodeState) *fileHistory {
 			continue
 		}
 		for _, c := range s.Files.Changes {
-			h.varyingPaths[c.Path], h.digestsAfter[c.After] = true, true
-			if c.Grown != "" && h.originalDigest(c.Grown) != h.originalDigest(cmp.Or(c.After, c.Digest)) {
-				h.digestBeforeGrowth[h.originalDigest(c.Grown)] = cmp.Or(c.After, c.Digest)
+			h.varyingPaths[c.Path], h.digestsAfter[c.DigestAfter] = true, true
+			if c.GrownDigest != "" && h.originalDigest(c.GrownDigest) != h.originalDigest(cmp.Or(c.DigestAfter, c.Digest)) {
+				h.digestBeforeGrowth[h.originalDigest(c.GrownDigest)] = cmp.Or(c.DigestAfter, c.Digest)
 			}
 		}
 		if h.recordedDigests[s.Sources] != nil {
@@ -231,8 +233,8 @@ func (h *fileHistory) writtenByTrials(states []CodeState) (files, undecidedData 
 		}
 		attempts++
 		for _, c := range s.Files.Changes {
-			if c.After == "" {
-				if c.Grown != "" {
+			if c.DigestAfter == "" {
+				if c.GrownDigest != "" {
 					grown[c.Path]++
 				}
 				continue
@@ -251,7 +253,7 @@ func (h *fileHistory) writtenByTrials(states []CodeState) (files, undecidedData 
 		}
 		isOutput := writers[file]+grown[file] == attempts && len(writes[file]) >= needed
 		mayBeOutput := h.isData[file] && isSeen[file] && writers[file] == attempts
-		if isOutput || writes[file][FileChange{Path: file, Digest: DigestOutput, After: DigestOutput}] {
+		if isOutput || writes[file][FileChange{Path: file, Digest: DigestOutput, DigestAfter: DigestOutput}] {
 			files = append(files, file)
 		} else if mayBeOutput {
 			undecidedData = append(undecidedData, file)
@@ -275,7 +277,7 @@ func (h *fileHistory) changedSince(s CodeState) changedFiles {
 		if start == "" {
 			continue // the file is newer, so the attempt cannot have used it
 		}
-		end := h.originalDigest(cmp.Or(own[file].After, start))
+		end := h.originalDigest(cmp.Or(own[file].DigestAfter, start))
 		h.newestDigests[file] = cmp.Or(h.newestDigests[file], end)
 		switch {
 		case start == end && end == h.newestDigests[file]:

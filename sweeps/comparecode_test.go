@@ -15,7 +15,7 @@ func TestRerunningTheOutdatedTrialsLeavesNone(t *testing.T) {
 		random, project, ran := rand.New(rand.NewPCG(seed, 1)), [3]int{}, map[int64][3]int{}
 		var states []CodeState
 		run := func(trial int64) {
-			files := &RunFiles{Changes: []FileChange{{Path: "table.json", Digest: fmt.Sprint(len(states)), After: fmt.Sprint(len(states) + 1)}}}
+			files := &RunFiles{Changes: []FileChange{{Path: "table.json", Digest: fmt.Sprint(len(states)), DigestAfter: fmt.Sprint(len(states) + 1)}}}
 			for i, f := range sources.Files {
 				if project[i] != 0 {
 					files.Changes = append(files.Changes, FileChange{Path: f.Path, Digest: fmt.Sprint(project[i])})
@@ -30,7 +30,7 @@ func TestRerunningTheOutdatedTrialsLeavesNone(t *testing.T) {
 		}
 		outdated := func() []int64 {
 			found := CompareCode(states)
-			return slices.Concat(found.Version.Trials, found.Others.Trials, found.Data.Trials)
+			return slices.Concat(found.Version.Trials, found.OtherFiles.Trials, found.Data.Trials)
 		}
 		for trial := range int64(8) {
 			project[random.IntN(3)] = random.IntN(2)
@@ -52,26 +52,26 @@ func TestRerunningTheOutdatedTrialsLeavesNone(t *testing.T) {
 }
 
 func TestOneEditDuringAllTrialsIsNotTheirOutput(t *testing.T) {
-	s := CodeState{Use: StateResult, Sources: &SourceText{}, Completed: true, Files: &RunFiles{Changes: []FileChange{{Path: "c.yaml", Digest: "a", After: "b"}}}}
-	if found := CompareCode([]CodeState{s, s, s}); !slices.Equal(found.Others.Files, []string{"c.yaml"}) {
+	s := CodeState{Use: StateResult, Sources: &SourceText{}, Completed: true, Files: &RunFiles{Changes: []FileChange{{Path: "c.yaml", Digest: "a", DigestAfter: "b"}}}}
+	if found := CompareCode([]CodeState{s, s, s}); !slices.Equal(found.OtherFiles.Files, []string{"c.yaml"}) {
 		t.Errorf("found %+v", found)
 	}
 }
 
 func TestATrialThatOutdatedResultsStoppedIsOutdated(t *testing.T) {
 	at := func(hour int64) time.Time { return time.Unix(3600*hour, 0) }
-	stopped := CodeState{Use: StateResult, Trial: 1, Version: "new", Pruner: &PrunerPart{From: at(4), Stopped: at(5)}}
+	stopped := CodeState{Use: StateResult, Trial: 1, Version: "new", Pruner: &PruningHistory{CountedFrom: at(4), StoppedAt: at(5)}}
 	for name, c := range map[string]struct {
 		rival CodeState
 		want  []int64
 	}{
-		"an old result":                {CodeState{Use: StateResult, Version: "old", Pruner: &PrunerPart{From: at(1)}}, []int64{1}},
-		"one that was replaced later":  {CodeState{Version: "old", Pruner: &PrunerPart{From: at(1), Until: at(6)}}, []int64{1}},
-		"one that was replaced before": {CodeState{Version: "old", Pruner: &PrunerPart{From: at(1), Until: at(3)}}, nil},
-		"one of another problem":       {CodeState{Use: StateResult, Version: "old", Pruner: &PrunerPart{Problem: "b", From: at(1)}}, nil},
-		"a current result":             {CodeState{Use: StateResult, Version: "new", Pruner: &PrunerPart{From: at(1)}}, nil},
+		"an old result":                {CodeState{Use: StateResult, Version: "old", Pruner: &PruningHistory{CountedFrom: at(1)}}, []int64{1}},
+		"one that was replaced later":  {CodeState{Version: "old", Pruner: &PruningHistory{CountedFrom: at(1), CountedUntil: at(6)}}, []int64{1}},
+		"one that was replaced before": {CodeState{Version: "old", Pruner: &PruningHistory{CountedFrom: at(1), CountedUntil: at(3)}}, nil},
+		"one of another problem":       {CodeState{Use: StateResult, Version: "old", Pruner: &PruningHistory{Problem: "b", CountedFrom: at(1)}}, nil},
+		"a current result":             {CodeState{Use: StateResult, Version: "new", Pruner: &PruningHistory{CountedFrom: at(1)}}, nil},
 	} {
-		if got := CompareCode([]CodeState{stopped, c.rival}).Version.Stopped; !slices.Equal(got, c.want) {
+		if got := CompareCode([]CodeState{stopped, c.rival}).Version.StoppedTrials; !slices.Equal(got, c.want) {
 			t.Errorf("beside %s, the outdated stops are %v, want %v", name, got, c.want)
 		}
 	}
@@ -80,7 +80,7 @@ func TestATrialThatOutdatedResultsStoppedIsOutdated(t *testing.T) {
 func TestDataThatTrialsRewriteIsNoChange(t *testing.T) {
 	sources := &SourceText{Files: []SourceFile{{Path: "data", Digest: "0", Role: FileOfData}}}
 	ran := func(start, after, grown string) CodeState {
-		files := &RunFiles{Changes: []FileChange{{Path: "data", Digest: start, After: after, Grown: grown}}}
+		files := &RunFiles{Changes: []FileChange{{Path: "data", Digest: start, DigestAfter: after, GrownDigest: grown}}}
 		return CodeState{Use: StateResult, Sources: sources, Completed: true, Files: files}
 	}
 	adopted := func(start string) CodeState {

@@ -15,13 +15,13 @@ const (
 	CompletionFull
 )
 
-// Diverged reports whether a series with this last value has diverged.
-func Diverged(last float64) bool { return math.IsNaN(last) || math.IsInf(last, 0) }
+// IsDiverged reports whether a series with this last value has diverged.
+func IsDiverged(last float64) bool { return math.IsNaN(last) || math.IsInf(last, 0) }
 
 // CompletionOf classifies a trial by its last value of a metric, if it has reported one.
 func CompletionOf(state TrialState, class Class, last float64, reported bool) Completion {
 	switch {
-	case class == ClassDiverged, reported && Diverged(last):
+	case class == ClassDiverged, reported && IsDiverged(last):
 		return CompletionDiverged
 	case state != TrialFinished:
 		return CompletionNone
@@ -35,7 +35,7 @@ func CompletionOf(state TrialState, class Class, last float64, reported bool) Co
 
 // HasResult reports whether a trial's best value is a result. [ResultRule] has decided which value that is.
 func (c Completion) HasResult(best float64) bool {
-	return (c == CompletionFull || c == CompletionStopped) && !Diverged(best)
+	return (c == CompletionFull || c == CompletionStopped) && !IsDiverged(best)
 }
 
 // Completion classifies the trial by one of its metrics.

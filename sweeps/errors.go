@@ -28,9 +28,9 @@ var (
 	// ErrStorage says that the store could not keep the change (a full or
 	// read-only disk); nothing was changed.
 	ErrStorage = errors.New("storage")
-	// ErrUnknown says that the coordinator does not know the caller. The call came without a certificate, or the
+	// ErrUnauthenticated says that the coordinator does not know the caller. The call came without a certificate, or the
 	// certificate has expired, was revoked or is another coordinator's.
-	ErrUnknown = errors.New("not a member")
+	ErrUnauthenticated = errors.New("not a member")
 	// ErrForbidden says that the caller's role does not allow the call.
 	ErrForbidden = errors.New("not allowed")
 	// ErrNotOwner says that the sweep belongs to another user. Only callers that want to confirm such changes receive it.

@@ -24,14 +24,14 @@ func (s *Sweep) ExclusionWarning(list []Exclusion) Warning {
 	}
 	if x.NoFiles {
 		w := Warning{Kind: WarnExcluded, Trial: WholeSweep, Problem: fmt.Sprintf("worker %s gets no trials of this sweep%s: %s", x.Name, others, x.Error)}
-		w.Fix = fmt.Sprintf("to send the code and data, run `swath resume %s` on the machine that started the sweep", Quoted(s.Name))
+		w.Fix = fmt.Sprintf("to send the code and data, run `swath resume %s` on the machine that started the sweep", QuoteIfNeeded(s.Name))
 		return w
 	}
 	text := fmt.Sprintf("worker %s was excluded from this sweep%s, and its trials were moved, after %s failed there: %s",
 		x.Name, others, plural.Count(x.Failures, "trial"), x.Error)
 	w := Warning{Kind: WarnExcluded, Trial: WholeSweep, Problem: text}
 	if !s.State.Terminal() {
-		w.Fix = fmt.Sprintf("repair the worker, and run `swath resume %s` to use it again", Quoted(s.Name))
+		w.Fix = fmt.Sprintf("repair the worker, and run `swath resume %s` to use it again", QuoteIfNeeded(s.Name))
 	}
 	return w
 }

@@ -7,29 +7,29 @@ type ConstraintSet uint64
 
 // ConstraintCheck is what one trial shows about the metric constraints.
 type ConstraintCheck struct {
-	Violation float64       // see [Limits.Violation]
+	Violation float64       // see [MetricConstraints.Violation]
 	Violated  ConstraintSet // by its last values; a metric that it has not reported is not among them
 	Recovered ConstraintSet // violated by an earlier value, but not by the last one
 }
 
 // Check compares a trial with the constraints. values returns its last, lowest and highest value of a metric; last is NaN if it has none.
-func (list Limits) Check(values func(metric string) (last, low, high float64)) (c ConstraintCheck) {
+func (list MetricConstraints) Check(values func(metric string) (last, low, high float64)) (c ConstraintCheck) {
 	for i, l := range list {
 		last, low, high := values(l.Metric)
-		over := l.Over(last)
+		over := l.RelativeExcess(last)
 		c.Violation += max(0, over)
 		switch bit := ConstraintSet(1) << min(i, 63); {
 		case math.IsNaN(last):
 		case over > 0:
 			c.Violated |= bit
-		case low < high && max(l.Over(low), l.Over(high)) > 0:
+		case low < high && max(l.RelativeExcess(low), l.RelativeExcess(high)) > 0:
 			c.Recovered |= bit
 		}
 	}
 	return c
 }
 
-// MetricRange returns the trial's values of a metric for [Limits.Check].
+// MetricRange returns the trial's values of a metric for [MetricConstraints.Check].
 func (t *Trial) MetricRange(metric string) (last, low, high float64) {
 	return t.LastValue(metric), t.Metrics[metric].Min, t.Metrics[metric].Max
 }

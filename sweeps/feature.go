@@ -120,8 +120,8 @@ func ReleaseOf(version string) (Release, bool) {
 	return "", false
 }
 
-// Missing returns the features in need that are not in have.
-func Missing(need, have []Feature) []Feature {
+// MissingFeatures returns the features in need that are not in have.
+func MissingFeatures(need, have []Feature) []Feature {
 	return slices.DeleteFunc(slices.Clone(need), func(f Feature) bool { return slices.Contains(have, f) })
 }
 
@@ -134,10 +134,10 @@ func JoinFeatures(list []Feature) string {
 	return strings.Join(names, ", ")
 }
 
-// Has reports whether the worker has a feature.
-func (w *Worker) Has(f Feature) bool { return slices.Contains(w.Features, f) }
+// HasFeature reports whether the worker has a feature.
+func (w *Worker) HasFeature(f Feature) bool { return slices.Contains(w.Features, f) }
 
-// Restores reports whether the worker can restore a checkpoint. readsShared says that the coordinator can read the shared storage.
-func (w *Worker) Restores(c Checkpoint, readsShared bool) bool {
-	return (!c.Links || w.Has(FeatureLinks)) && (!c.Shared || readsShared || w.Has(FeatureShared))
+// CanRestore reports whether the worker can restore a checkpoint. readsShared says that the coordinator can read the shared storage.
+func (w *Worker) CanRestore(c Checkpoint, readsShared bool) bool {
+	return (!c.Links || w.HasFeature(FeatureLinks)) && (!c.Shared || readsShared || w.HasFeature(FeatureShared))
 }

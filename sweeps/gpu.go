@@ -65,7 +65,7 @@ func (r Resources) GPUCount() int {
 //     how much.
 //   - With gpu_memory alone it takes that much memory, and the same part of the device.
 //
-// ShareOf does not check whether the device has that much free: see [GPUShare.In].
+// ShareOf does not check whether the device has that much free: see [GPUShare.FitsOn].
 func (r Resources) ShareOf(g GPU) GPUShare {
 	s := GPUShare{GPU: g.ID, Part: WholeGPU, Memory: g.Memory}
 	switch {
@@ -87,20 +87,20 @@ func (r Resources) ShareOf(g GPU) GPUShare {
 	return s
 }
 
-// In reports whether the share still fits on the device when used is taken already.
-func (s GPUShare) In(g GPU, used GPUShare, needs Resources) bool {
+// FitsOn reports whether the share still fits on the device when used is taken already.
+func (s GPUShare) FitsOn(g GPU, used GPUShare, needs Resources) bool {
 	if needs.GPUMemory > g.Memory || (g.Alone && needs.GPUCount() > 1) {
 		return false // also if the device's memory is not known
 	}
 	return used.Part+s.Part <= WholeGPU && used.Memory+s.Memory <= g.Memory
 }
 
-// CountIn is how many of the devices one trial could get if all were idle. It counts the devices that meet the
+// CountSuitableGPUs is how many of the devices one trial could get if all were idle. It counts the devices that meet the
 // request, but only one of each group.
-func (r Resources) CountIn(list []GPU) (n int) {
+func (r Resources) CountSuitableGPUs(list []GPU) (n int) {
 	groups := map[string]bool{}
 	for _, g := range list {
-		if !groups[g.Group] && r.ShareOf(g).In(g, GPUShare{}, r) {
+		if !groups[g.Group] && r.ShareOf(g).FitsOn(g, GPUShare{}, r) {
 			groups[g.Group] = g.Group != ""
 			n++
 		}
@@ -108,10 +108,10 @@ func (r Resources) CountIn(list []GPU) (n int) {
 	return n
 }
 
-// Lacks says what an idle worker lacks for a request. asked is the part of the request that does not fit, as in "gpus
+// MissingResources says what an idle worker lacks for a request. asked is the part of the request that does not fit, as in "gpus
 // 2". has is what the worker has instead, as in "1". Both are empty if the request fits. Devices that other processes
 // use count, because they may become free.
-func (w Worker) Lacks(needs Resources) (asked, has string) {
+func (w Worker) MissingResources(needs Resources) (asked, has string) {
 	const slack = 1e-9
 	switch {
 	case needs.CPUs > w.Total.CPUs+slack:
@@ -121,7 +121,7 @@ func (w Worker) Lacks(needs Resources) (asked, has string) {
 	case !needs.WantsGPU():
 		return "", ""
 	}
-	fit, maxGPUMemory := needs.CountIn(w.GPUs), int64(0)
+	fit, maxGPUMemory := needs.CountSuitableGPUs(w.GPUs), int64(0)
 	for _, g := range w.GPUs {
 		maxGPUMemory = max(maxGPUMemory, g.Memory)
 	}
@@ -144,14 +144,14 @@ func (w Worker) Lacks(needs Resources) (asked, has string) {
 	}
 }
 
-// Admits reports whether other programs leave room on the device for a trial, beside the shares that are in use.
-func (g GPU) Admits(needs Resources, used GPUShare) bool {
+// HasRoomFor reports whether other programs leave room on the device for a trial, beside the shares that are in use.
+func (g GPU) HasRoomFor(needs Resources, used GPUShare) bool {
 	fitsFreeMemory := needs.GPUMemory > 0 && used.Memory+needs.GPUMemory <= g.Left
 	return g.Busy == "" || fitsFreeMemory
 }
 
-// UnusedGPU is the hint for a trial whose assigned GPU was idle and empty in every sample.
-func UnusedGPU(needs Resources) Hint {
+// UnusedGPUHint is the hint for a trial whose assigned GPU was idle and empty in every sample.
+func UnusedGPUHint(needs Resources) Hint {
 	const text = "the assigned GPU was unused in every sample, so the script probably runs on the CPU or on another GPU; " +
 		"hint: look for CUDA warnings in its log; a CPU build of the framework, an old driver or a container can cause this"
 	if needs.WantsGPU() {

@@ -26,14 +26,14 @@ func TestLacks(t *testing.T) {
 		{Resources{GPUs: 2, GPUMemory: 30 * gib}, "gpus 2 with gpu_memory 30 GiB", "1 such"},
 		{Resources{GPUMemory: 81 * gib}, "gpu_memory 81 GiB", "80 GiB on a GPU"},
 	} {
-		if asked, has := lab.Lacks(c.needs); asked != c.asked || has != c.has {
+		if asked, has := lab.MissingResources(c.needs); asked != c.asked || has != c.has {
 			t.Errorf("%v: asks for %q, has %q; want %q, %q", c.needs, asked, has, c.asked, c.has)
 		}
 	}
-	if asked, has := (Worker{}).Lacks(Resources{GPUs: 0.5, GPUMemory: gib}); asked != "gpus 0.5, gpu_memory 1 GiB" || has != "no GPU" {
+	if asked, has := (Worker{}).MissingResources(Resources{GPUs: 0.5, GPUMemory: gib}); asked != "gpus 0.5, gpu_memory 1 GiB" || has != "no GPU" {
 		t.Errorf("without any GPU: %q, %q", asked, has)
 	}
-	if asked, has := (Worker{GPUs: []GPU{{ID: "a"}}}).Lacks(Resources{GPUMemory: 1}); asked == "" || has != "GPUs whose driver does not report their memory" {
+	if asked, has := (Worker{GPUs: []GPU{{ID: "a"}}}).MissingResources(Resources{GPUMemory: 1}); asked == "" || has != "GPUs whose driver does not report their memory" {
 		t.Errorf("with a GPU that does not tell its memory: %q, %q", asked, has)
 	}
 }

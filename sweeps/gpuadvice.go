@@ -17,8 +17,8 @@ type ResourceUsage struct {
 	Points    int     // the number of GPU samples
 }
 
-// UsedBy sums up the points of the series in UsageSeries.
-func UsedBy(points []Point) ResourceUsage {
+// SummarizeUsage sums up the points of the series in UsageSeries.
+func SummarizeUsage(points []Point) ResourceUsage {
 	sum := map[string]float64{}
 	n := map[string]float64{}
 	greatest := math.NaN()
@@ -41,9 +41,9 @@ func UsedBy(points []Point) ResourceUsage {
 	return u
 }
 
-// Advise says how the trials of a sweep could use their GPUs better. It speaks only of trials that had a whole GPU and were
+// GPUUsageAdvice says how the trials of a sweep could use their GPUs better. It speaks only of trials that had a whole GPU and were
 // measured for a while, and only if all of them agree.
-func Advise(trials []ResourceUsage) (advice []string) {
+func GPUUsageAdvice(trials []ResourceUsage) (advice []string) {
 	const (
 		minSamples      = 6  // measurements of a trial
 		maxTrialsPerGPU = 8  // trials on a GPU: more have hardly been tried

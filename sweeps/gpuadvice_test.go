@@ -13,7 +13,7 @@ func usedBy(cores, gpus, busy, memory float64) ResourceUsage {
 			points = append(points, Point{Metric: name, Value: v})
 		}
 	}
-	return UsedBy(points)
+	return SummarizeUsage(points)
 }
 
 func TestAdvise(t *testing.T) {
@@ -26,7 +26,7 @@ func TestAdvise(t *testing.T) {
 		want   []string
 	}{
 		"nothing is known":                  {nil, nil},
-		"no GPU":                            {[]ResourceUsage{UsedBy([]Point{{Metric: UsageCPU, Value: 2}})}, nil},
+		"no GPU":                            {[]ResourceUsage{SummarizeUsage([]Point{{Metric: UsageCPU, Value: 2}})}, nil},
 		"small trials":                      {[]ResourceUsage{usedBy(0.3, 1, 20, 3), usedBy(0.3, 1, 10, 2)}, []string{fits("5", "0.2")}},
 		"a third":                           {[]ResourceUsage{usedBy(0.3, 1, 20, 7)}, []string{"trials use 7.0 of a GPU's 24 GiB, at 20 % utilization, so 3 would fit on one GPU; hint: set `resources: {gpus: 0.33}` in the sweep file, and give the workers enough slots"}},
 		"one of them is large":              {[]ResourceUsage{usedBy(0.3, 1, 20, 3), usedBy(0.3, 1, 20, 20)}, nil},
@@ -36,9 +36,9 @@ func TestAdvise(t *testing.T) {
 		"both":                              {[]ResourceUsage{usedBy(2, 1, 20, 3)}, []string{fits("5", "0.2"), loads}},
 		"they share GPUs already":           {[]ResourceUsage{usedBy(2, 0.25, 20, 3)}, nil},
 		"too short to say":                  {[]ResourceUsage{{GPUs: 1, GPU: 20, GPUMemory: 3, GPUSize: 24, Points: 2}}, nil},
-		"the driver tells no memory at all": {[]ResourceUsage{UsedBy(slices.Repeat([]Point{{Metric: UsageGPUs, Value: 1}, {Metric: UsageGPU, Value: 10}}, 10))}, nil},
+		"the driver tells no memory at all": {[]ResourceUsage{SummarizeUsage(slices.Repeat([]Point{{Metric: UsageGPUs, Value: 1}, {Metric: UsageGPU, Value: 10}}, 10))}, nil},
 	} {
-		if got := Advise(c.trials); !slices.Equal(got, c.want) {
+		if got := GPUUsageAdvice(c.trials); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

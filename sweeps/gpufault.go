@@ -50,7 +50,7 @@ func (f GPUFault) Describe(sweep string) string {
 
 // Fix says how the GPU returns to service.
 func (f GPUFault) Fix() string {
-	return fmt.Sprintf("when the GPU works again, run `swath drain %s --undo`", Quoted(f.Worker))
+	return fmt.Sprintf("when the GPU works again, run `swath drain %s --undo`", QuoteIfNeeded(f.Worker))
 }
 
 // gpuWarning describes one of the sweep's GPU faults.

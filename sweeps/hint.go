@@ -18,8 +18,8 @@ type Hint struct {
 	Text string      // "problem; hint: fix"
 }
 
-// Remark returns a hint of no special kind; none if there is no text.
-func Remark(text string) Hint {
+// RemarkHint returns a hint of no special kind; none if there is no text.
+func RemarkHint(text string) Hint {
 	if text == "" {
 		return Hint{}
 	}

@@ -8,7 +8,7 @@ import (
 
 // Records keep a hint with its kind. Released versions wrote the text alone.
 func TestHintsAreReadFromRecords(t *testing.T) {
-	for _, hint := range []sweeps.Hint{{}, sweeps.Remark("a is in doubt"), {Kind: sweeps.WarnUnread, Text: "[x] metrics: [y]"}, {Kind: "later", Text: "z"}} {
+	for _, hint := range []sweeps.Hint{{}, sweeps.RemarkHint("a is in doubt"), {Kind: sweeps.WarnUnread, Text: "[x] metrics: [y]"}, {Kind: "later", Text: "z"}} {
 		if got := sweeps.ParseHint(hint.String()); got != hint {
 			t.Errorf("%q is read as %+v", hint, got)
 		}

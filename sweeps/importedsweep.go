@@ -2,8 +2,8 @@ package sweeps
 
 import "time"
 
-// Imported is a sweep that another tool ran, with the results that the tool recorded.
-type Imported struct {
+// ImportedSweep is a sweep that another tool ran, with the results that the tool recorded.
+type ImportedSweep struct {
 	ID     SweepID // drawn by the importing client, so that a repeated import is recognised
 	Name   string  // overrides the file's if not empty
 	Source []byte  // a sweep file that describes it; see spec.ImportedTrainer
@@ -13,8 +13,8 @@ type Imported struct {
 	Warnings Warnings
 }
 
-// MaxImported is how many trials a sweep has at most that is imported: they are committed together, and the coordinator waits for that.
-const MaxImported = 100_000
+// MaxImportedTrials is how many trials a sweep has at most that is imported: they are committed together, and the coordinator waits for that.
+const MaxImportedTrials = 100_000
 
 // ImportedTrial is a trial of an imported sweep.
 type ImportedTrial struct {

@@ -45,9 +45,9 @@ func InferGoal(metric string) (goal Goal) {
 // splitPriority says what a metric is worth as an objective, by the data on which it was measured.
 var splitPriority = map[datasplit.Split]int{datasplit.Validation: 8, datasplit.Test: 6, datasplit.Train: 0}
 
-// Family returns the first word of a metric's name that does not say on which data it was measured. Metrics with the same word belong together:
+// MetricFamily returns the first word of a metric's name that does not say on which data it was measured. Metrics with the same word belong together:
 // train_loss and test_loss, or d_x and d_g_z.
-func Family(metric string) string {
+func MetricFamily(metric string) string {
 	for _, word := range metricNameWords(metric) {
 		if word != "" && datasplit.Of(word) == datasplit.None {
 			return word

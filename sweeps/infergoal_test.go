@@ -23,7 +23,7 @@ func TestMetricsOfOneFamily(t *testing.T) {
 	for name, want := range map[string]string{
 		"train_loss": "loss", "val/loss": "loss", "loss_g": "loss", "d_x": "d", "d_g_z1": "d", "testAccuracy": "accuracy", "images_per_second": "images", "eval": "", "": "",
 	} {
-		if got := sweeps.Family(name); got != want {
+		if got := sweeps.MetricFamily(name); got != want {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}

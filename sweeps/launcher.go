@@ -6,7 +6,7 @@ import "time"
 type LauncherReport struct {
 	Launcher string                  // identifies the launcher; a report replaces the previous one of the same launcher
 	Sweeps   map[string]LaunchStatus // by the sweep's name
-	Life     time.Duration           // how long the report is valid
+	TTL      time.Duration           // how long the report is valid
 }
 
 // LaunchStatus describes the jobs that a launcher has for one sweep.

@@ -8,8 +8,8 @@ import (
 // A script may print its objective for training batches before it prints a validation score, or print it before it reports it. The better
 // values replace the others within a trial. What one trial has shown holds for its sweep, so that no other trial is pruned in the meantime.
 
-// ReportRemedy returns the fix for every doubt about the printed values of a metric. Its line also works in a plain run.
-func ReportRemedy(metric string) string {
+// ReportFileHint returns the fix for every doubt about the printed values of a metric. Its line also works in a plain run.
+func ReportFileHint(metric string) string {
 	return fmt.Sprintf(`or report it: print(json.dumps({%q: value}), file=open(os.getenv("SWATH_REPORT", os.devnull), "a"))`, metric)
 }
 
@@ -29,23 +29,23 @@ func (k LineKind) IsPrinted() bool { return k.Rank > 0 && !k.Logged }
 
 // CountedLines says which values of a sweep's objective count.
 type CountedLines struct {
-	// Above is the best rank that a trial has replaced by a curve. Only better lines count.
-	Above int `json:"above,omitempty"`
+	// AboveRank is the best rank that a trial has replaced by a curve. Only better lines count.
+	AboveRank int `json:"above,omitempty"`
 	// Reported says that a trial has reported the objective, so that no printed line counts.
 	Reported bool `json:"reported,omitempty"`
 }
 
-// Learn returns what counts once a trial has values of a kind.
-func (c CountedLines) Learn(k LineKind) CountedLines {
-	return CountedLines{max(c.Above, k.Replaced), c.Reported || k.Reported}
+// UpdatedBy returns what counts once a trial has values of a kind.
+func (c CountedLines) UpdatedBy(k LineKind) CountedLines {
+	return CountedLines{max(c.AboveRank, k.Replaced), c.Reported || k.Reported}
 }
 
 // Excludes reports whether values of a kind will be replaced, so that they must decide nothing.
 func (c CountedLines) Excludes(k LineKind) bool {
 	if k.Logged { // a logger may win over any print
-		return k.Rank > 0 && k.Rank == c.Above
+		return k.Rank > 0 && k.Rank == c.AboveRank
 	}
-	return k.Rank > 0 && (c.Reported || k.Rank <= c.Above)
+	return k.Rank > 0 && (c.Reported || k.Rank <= c.AboveRank)
 }
 
 // PrintedResults are some of the trials whose results come from the worst kind of line so far. They get a warning if a later trial shows

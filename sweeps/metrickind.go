@@ -48,8 +48,8 @@ func (c MetricCatalog) Info(metric string) MetricInfo {
 // Kind returns the kind of a metric; empty if it is unknown.
 func (c MetricCatalog) Kind(metric string) MetricKind { return c.Info(metric).Kind }
 
-// Omitted returns the measured metrics that the default columns lack.
-func (c MetricCatalog) Omitted() (names []string) {
+// UnlistedMetrics returns the measured metrics that the default columns lack.
+func (c MetricCatalog) UnlistedMetrics() (names []string) {
 	for _, m := range c {
 		if m.Unlisted && m.Kind.IsMeasured() {
 			names = append(names, m.Name)
@@ -60,8 +60,8 @@ func (c MetricCatalog) Omitted() (names []string) {
 
 // LooksLikeSetting guesses from its name and value whether a number is a setting. It is for outputs that do not show when training began.
 func LooksLikeSetting(name string, value float64) bool {
-	evidence := EvidenceOfMetric(name)
-	if evidence == NamesMetric || evidence == NamesQuantity || IsSpeed(name) {
+	evidence := ClassifyName(name)
+	if evidence == NamesMetric || evidence == NamesQuantity || IsSpeedMetric(name) {
 		return false
 	}
 	isCount := value > 1 && value == float64(int64(value))
@@ -70,8 +70,8 @@ func LooksLikeSetting(name string, value float64) bool {
 
 var speedWords = strings.Fields("time runtime elapsed duration eta second seconds sec secs ms speed throughput fps flos flops")
 
-// IsSpeed reports whether a metric's name is that of a time or a rate.
-func IsSpeed(metric string) bool {
+// IsSpeedMetric reports whether a metric's name is that of a time or a rate.
+func IsSpeedMetric(metric string) bool {
 	isSpeed := func(word string) bool { return slices.Contains(speedWords, word) }
 	words := metricNameWords(metric)
 	last := words[len(words)-1]
@@ -84,14 +84,14 @@ func IsSpeed(metric string) bool {
 // IsTestScore reports whether a metric's name is that of a score on the test data.
 func IsTestScore(metric string) bool {
 	words := metricNameWords(metric)
-	return (slices.Contains(words, "test") || slices.Contains(words, "testing")) && !IsSpeed(metric)
+	return (slices.Contains(words, "test") || slices.Contains(words, "testing")) && !IsSpeedMetric(metric)
 }
 
-// Relevance orders metrics by how much a reader of results cares about them: test scores first, then final values, validation scores
+// MetricRelevance orders metrics by how much a reader of results cares about them: test scores first, then final values, validation scores
 // and others whose name tells a goal. It is negative for speeds.
-func Relevance(metric string) (rank int) {
+func MetricRelevance(metric string) (rank int) {
 	switch {
-	case IsSpeed(metric):
+	case IsSpeedMetric(metric):
 		return -1
 	case IsTestScore(metric):
 		rank = 6
@@ -106,12 +106,12 @@ func Relevance(metric string) (rank int) {
 	return rank
 }
 
-// ByRelevance sorts names of metrics, the most relevant first, and removes duplicates.
-func ByRelevance(names []string) []string {
+// SortedByRelevance sorts names of metrics, the most relevant first, and removes duplicates.
+func SortedByRelevance(names []string) []string {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	relevance := make(map[string]int, len(names))
 	for _, name := range names {
-		relevance[name] = Relevance(name)
+		relevance[name] = MetricRelevance(name)
 	}
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(relevance[b], relevance[a]) })
 	return names

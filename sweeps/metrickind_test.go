@@ -8,7 +8,7 @@ import (
 
 func TestTestScoresComeFirstAndSpeedsLast(t *testing.T) {
 	want := strings.Fields("test_acc test_kappa final_acc eval_f1 time_series_loss grad_norm eval_runtime img/s test_samples_per_second")
-	if got := ByRelevance(want); !slices.Equal(got, want) {
+	if got := SortedByRelevance(want); !slices.Equal(got, want) {
 		t.Errorf("the order is %v", got)
 	}
 }

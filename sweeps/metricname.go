@@ -36,8 +36,8 @@ var (
 	summaryWords = strings.Fields("best final mean avg average std last max min")
 )
 
-// EvidenceOfMetric classifies the name of a column or of a printed number.
-func EvidenceOfMetric(name string) NameEvidence {
+// ClassifyName classifies the name of a column or of a printed number.
+func ClassifyName(name string) NameEvidence {
 	words := slices.DeleteFunc(metricNameWords(name), func(word string) bool { return word == "" })
 	if len(words) == 0 {
 		return NamesNothing
@@ -66,8 +66,8 @@ func EvidenceOfMetric(name string) NameEvidence {
 	return NamesNothing
 }
 
-// Quantity returns what a metric measures, without the data split: train_top5_acc and val/top5_acc have the same quantity.
-func Quantity(metric string) string {
+// NameWithoutSplit returns what a metric measures, without the data split: train_top5_acc and val/top5_acc have the same quantity.
+func NameWithoutSplit(metric string) string {
 	words := slices.DeleteFunc(metricNameWords(metric), func(word string) bool { return word == "" || datasplit.Of(word) != datasplit.None })
 	return strings.Join(words, "_")
 }

@@ -14,7 +14,7 @@ func TestEvidenceOfMetric(t *testing.T) {
 		NamesMetric:   "val_acc valAccuracy best_val_f1 train/learning_rate eval_samples_per_second episode_reward_max val_batch_loss best_epoch",
 	} {
 		for name := range strings.FieldsSeq(names) {
-			if got := EvidenceOfMetric(name); got != want {
+			if got := ClassifyName(name); got != want {
 				t.Errorf("%s has evidence %d, want %d", name, got, want)
 			}
 		}

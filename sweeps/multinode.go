@@ -27,8 +27,8 @@ type Rendezvous struct {
 	Port    int    `json:"port"`
 }
 
-// Machine returns the index of the worker among the attempt's machines; -1 if it is none of them.
-func (t *Trial) Machine(id WorkerID) int {
+// MachineIndex returns the index of the worker among the attempt's machines; -1 if it is none of them.
+func (t *Trial) MachineIndex(id WorkerID) int {
 	return slices.IndexFunc(t.Machines, func(m Machine) bool { return m.Worker == id })
 }
 
@@ -37,21 +37,21 @@ func (t *Trial) RunsOn(id WorkerID) bool {
 	if len(t.Machines) == 0 {
 		return t.Worker == id
 	}
-	i := t.Machine(id)
+	i := t.MachineIndex(id)
 	return i >= 0 && t.Machines[i].Ended.IsZero()
 }
 
-// Joint returns how an attempt ended that has ended on all of its machines. If the first machine's program finished, or was
+// CombinedOutcome returns how an attempt ended that has ended on all of its machines. If the first machine's program finished, or was
 // cancelled alone, that counts. Otherwise the cause is the likeliest root cause: the loss of a machine explains the failures
 // of the others. Machines that were only stopped because of the others do not count.
-func (t *Trial) Joint() Outcome {
+func (t *Trial) CombinedOutcome() Outcome {
 	first := t.Machines[0].Outcome
-	if first.Class.Finishes() {
+	if first.Class.FinishesTrial() {
 		return first
 	}
 	var failed []int
 	for i, m := range t.Machines {
-		if m.Outcome.Class != ClassCancelled && !m.Outcome.Class.Finishes() {
+		if m.Outcome.Class != ClassCancelled && !m.Outcome.Class.FinishesTrial() {
 			failed = append(failed, i)
 		}
 	}

@@ -32,9 +32,9 @@ var (
 	invalidASCIINameChars = regexp.MustCompile(`[^A-Za-z0-9._-]+`)
 )
 
-// AsName reduces a text to what [CheckName] allows; empty if nothing is left. It uses Unicode's composed form (NFC),
+// SanitizeName reduces a text to what [CheckName] allows; empty if nothing is left. It uses Unicode's composed form (NFC),
 // in which ö is one character. macOS may write ö in a file's name as two, and a typed name has to match it.
-func AsName(text string) string {
+func SanitizeName(text string) string {
 	return replaceInvalidChars(norm.NFC.String(text), invalidNameChars())
 }
 
@@ -43,13 +43,13 @@ func AsName(text string) string {
 func ASCIIName(name string) string {
 	name = replaceInvalidChars(name, invalidASCIINameChars)
 	if name == "" {
-		return NoName
+		return DefaultName
 	}
 	return name
 }
 
-// NoName is the name of a sweep whose file gives it no name, or a name without a letter or digit.
-const NoName = "sweep"
+// DefaultName is the name of a sweep whose file gives it no name, or a name without a letter or digit.
+const DefaultName = "sweep"
 
 func replaceInvalidChars(text string, invalid *regexp.Regexp) string {
 	isInvalidStart := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }

@@ -8,8 +8,8 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// Reading is a number in the output of a sweep's trials that may be the objective.
-type Reading struct {
+// ObjectiveCandidate is a number in the output of a sweep's trials that may be the objective.
+type ObjectiveCandidate struct {
 	Name  string // the full name of a value in a table or a document; such a reading has no line
 	Read  string // the line in user-facing syntax: see [LinePattern]; empty for the values that the name finds
 	Last  bool   // the last value of a trial counts, not the best one
@@ -22,27 +22,27 @@ type Reading struct {
 	Curve    bool // they belong to the recorded curve, which keeps its winner until the user chooses
 }
 
-// Readings are the candidates for an ambiguous objective, the likeliest first.
-type Readings []Reading
+// ObjectiveCandidates are the candidates for an ambiguous objective, the likeliest first.
+type ObjectiveCandidates []ObjectiveCandidate
 
 // WithholdWinner reports whether there is no winner until the user chooses. A doubt about a recorded curve is only a warning.
-func (list Readings) WithholdWinner() bool { return len(list) > 0 && !list[0].Curve }
+func (list ObjectiveCandidates) WithholdWinner() bool { return len(list) > 0 && !list[0].Curve }
 
 // Rule returns the rule that records the reading as a metric.
-func (r Reading) Rule(metric string) MetricRule {
+func (r ObjectiveCandidate) Rule(metric string) MetricRule {
 	if r.Read == "" {
 		return MetricRule{Name: metric, Last: r.Last, Confirmed: !r.Last}
 	}
 	return MetricRule{Name: metric, Pattern: LinePattern(r.Read), Last: r.Last, Mean: r.Mean}
 }
 
-// Entry returns what to add to the sweep file or to change in it, so that the reading is recorded as a metric.
-func (r Reading) Entry(metric string) string {
+// SweepFileEntry returns what to add to the sweep file or to change in it, so that the reading is recorded as a metric.
+func (r ObjectiveCandidate) SweepFileEntry(metric string) string {
 	if r.Name != "" {
-		return "set metric.name to " + Quoted(r.Name)
+		return "set metric.name to " + QuoteIfNeeded(r.Name)
 	}
 	if r.Read == "" {
-		return fmt.Sprintf("metrics: [{name: %s, last: %t}]", Quoted(metric), r.Last)
+		return fmt.Sprintf("metrics: [{name: %s, last: %t}]", QuoteIfNeeded(metric), r.Last)
 	}
 	counts := ""
 	switch {
@@ -51,19 +51,19 @@ func (r Reading) Entry(metric string) string {
 	case r.Mean:
 		counts = ", mean: true"
 	}
-	return fmt.Sprintf("metrics: [{name: %s, read: %s%s}]", Quoted(metric), Quoted(r.Read), counts)
+	return fmt.Sprintf("metrics: [{name: %s, read: %s%s}]", QuoteIfNeeded(metric), QuoteIfNeeded(r.Read), counts)
 }
 
-// Note says how to record the reading.
-func (r Reading) Note(metric string) string {
+// HintText says how to record the reading.
+func (r ObjectiveCandidate) HintText(metric string) string {
 	if r.Name != "" {
-		return fmt.Sprintf("%s may be the value %q; hint: in the sweep file, %s", metric, r.Name, r.Entry(metric))
+		return fmt.Sprintf("%s may be the value %q; hint: in the sweep file, %s", metric, r.Name, r.SweepFileEntry(metric))
 	}
-	return fmt.Sprintf("%s may be the number on the line %q; hint: add to the sweep file: %s", metric, r.Read, r.Entry(metric))
+	return fmt.Sprintf("%s may be the number on the line %q; hint: add to the sweep file: %s", metric, r.Read, r.SweepFileEntry(metric))
 }
 
-// Quoted returns a text as a word of a sweep file, with quotes where it needs them.
-func Quoted(s string) string {
+// QuoteIfNeeded returns a text as a word of a sweep file, with quotes where it needs them.
+func QuoteIfNeeded(s string) string {
 	if plainWord().MatchString(s) {
 		return s
 	}

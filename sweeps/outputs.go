@@ -13,8 +13,8 @@ func (o Outputs) Covers(name string) bool {
 	return o.matchesPrefix(name, func(patternParts, nameParts int) bool { return patternParts <= nameParts })
 }
 
-// Below reports whether an output may be inside the directory at a clean path with slashes.
-func (o Outputs) Below(dir string) bool {
+// MayBeInside reports whether an output may be inside the directory at a clean path with slashes.
+func (o Outputs) MayBeInside(dir string) bool {
 	return o.matchesPrefix(dir, func(patternParts, nameParts int) bool { return patternParts > nameParts })
 }
 

@@ -19,7 +19,7 @@ import (
 //
 // No value of a planned trial is NaN or infinite, and each string is valid UTF-8. So a Params survives the round trip
 // through [Params.JSON] and [ParamsFromJSON] unchanged. A float64 stays a float64, because programs that keep types
-// distinguish 4.0 from 4. As points of a space the two are equal, as they are to W&B: see [AppendPoint].
+// distinguish 4.0 from 4. As points of a space the two are equal, as they are to W&B: see [AppendNormalizedJSON].
 type Params map[string]any
 
 // JSON returns the canonical JSON of the parameters: keys sorted, no spaces. A float has the fewest digits that parse
@@ -44,7 +44,7 @@ func ParamsFromJSON(b []byte) (Params, error) {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("%w: parameters: unexpected data after the JSON object", ErrInvalid)
 	}
-	v, err := Canonical(m)
+	v, err := CanonicalValue(m)
 	if err != nil {
 		return nil, fmt.Errorf("%w: parameters: %w", ErrInvalid, err)
 	}
@@ -142,8 +142,8 @@ func FormatValue(v any) string {
 	return string(AppendJSON(nil, v))
 }
 
-// Canonical converts v to the types of Params, with valid UTF-8. It fails for a value that no parameter can have.
-func Canonical(v any) (any, error) {
+// CanonicalValue converts v to the types of Params, with valid UTF-8. It fails for a value that no parameter can have.
+func CanonicalValue(v any) (any, error) {
 	switch v := v.(type) {
 	case nil, bool, int64:
 		return v, nil
@@ -165,7 +165,7 @@ func Canonical(v any) (any, error) {
 	case []any:
 		out := make([]any, len(v))
 		for i, x := range v {
-			c, err := Canonical(x)
+			c, err := CanonicalValue(x)
 			if err != nil {
 				return nil, err
 			}
@@ -175,7 +175,7 @@ func Canonical(v any) (any, error) {
 	case map[string]any:
 		out := make(map[string]any, len(v))
 		for k, x := range v {
-			c, err := Canonical(x)
+			c, err := CanonicalValue(x)
 			if err != nil {
 				return nil, err
 			}
@@ -193,9 +193,9 @@ func requireFinite(f float64) (any, error) {
 	return f, nil
 }
 
-// Whole returns a float64 with an integral value as an int64, if an int64 can hold it. It returns any other v
+// IntIfIntegral returns a float64 with an integral value as an int64, if an int64 can hold it. It returns any other v
 // unchanged.
-func Whole(v any) any {
+func IntIfIntegral(v any) any {
 	// 2^63 itself is a float64 but no int64.
 	if f, ok := v.(float64); ok && f == math.Trunc(f) && f >= -(1<<63) && f < 1<<63 {
 		return int64(f)
@@ -206,11 +206,11 @@ func Whole(v any) any {
 // AppendJSON appends the canonical JSON of a value, as [Params.JSON] writes it.
 func AppendJSON(b []byte, v any) []byte { return AppendValue(b, v, appendFloatLiteral) }
 
-// AppendPoint appends the JSON of a value as a point of a space: an integral float is written as an
+// AppendNormalizedJSON appends the JSON of a value as a point of a space: an integral float is written as an
 // integer, so equal points have equal bytes. It is what a [TrialID] hashes.
-func AppendPoint(b []byte, v any) []byte {
+func AppendNormalizedJSON(b []byte, v any) []byte {
 	return AppendValue(b, v, func(b []byte, f float64) []byte {
-		if n, ok := Whole(f).(int64); ok {
+		if n, ok := IntIfIntegral(f).(int64); ok {
 			return strconv.AppendInt(b, n, 10)
 		}
 		return appendFloatLiteral(b, f)
@@ -243,7 +243,7 @@ func AppendValue(b []byte, v any, float func(b []byte, f float64) []byte) []byte
 	case float64:
 		return float(b, v)
 	case string:
-		return AppendText(b, v)
+		return AppendJSONString(b, v)
 	case []any:
 		b = append(b, '[')
 		for i, x := range v {
@@ -268,7 +268,7 @@ func AppendMap[V any](b []byte, m map[string]V, add func([]byte, V) []byte) []by
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = append(AppendText(b, k), ':')
+		b = append(AppendJSONString(b, k), ':')
 		b = add(b, m[k])
 	}
 	return append(b, '}')
@@ -321,8 +321,8 @@ func appendDecimal(b []byte, f float64) (out []byte, ok bool) {
 	return b, true
 }
 
-// AppendText appends a quoted string.
-func AppendText(b []byte, s string) []byte {
+// AppendJSONString appends a quoted string.
+func AppendJSONString(b []byte, s string) []byte {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c == '"' || c == '\\' || c >= utf8.RuneSelf {
 			return appendEscaped(b, s)

@@ -65,7 +65,7 @@ func numberText(f float64) string {
 	if math.Abs(f) >= 1e15 {
 		return strings.Replace(strconv.FormatFloat(f, 'e', -1, 64), "e+", "e", 1)
 	}
-	return FormatValue(Whole(f))
+	return FormatValue(IntIfIntegral(f))
 }
 
 // ValueTexts formats a column of values with [ValueText], so that different numbers look different.

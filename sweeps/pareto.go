@@ -14,13 +14,13 @@ func (g Goal) Cost(value float64) float64 {
 	return value
 }
 
-// Fronts sorts points by Pareto dominance. A point dominates another one if none of its costs is higher and at least
+// ParetoFronts sorts points by Pareto dominance. A point dominates another one if none of its costs is higher and at least
 // one is lower. No point dominates the points of the first front. Only points of the first front dominate those of
 // the second, and so on. At most this many fronts are made; 0 means all. A front has the indices of its points,
 // ascending. A point with a cost that is NaN is on no front.
 //
 // Two costs take n log n steps. More costs take up to n steps for each point of a front.
-func Fronts(costs [][]float64, maxFronts int) [][]int {
+func ParetoFronts(costs [][]float64, maxFronts int) [][]int {
 	var order []int
 	for i, c := range costs {
 		if !slices.ContainsFunc(c, math.IsNaN) {

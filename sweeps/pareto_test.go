@@ -44,10 +44,10 @@ func TestFronts(t *testing.T) {
 			}
 		}
 		want := slowFronts(costs)
-		if got := Fronts(costs, 0); !slices.EqualFunc(got, want, slices.Equal[[]int]) {
+		if got := ParetoFronts(costs, 0); !slices.EqualFunc(got, want, slices.Equal[[]int]) {
 			t.Fatalf("the fronts of %v are %v, want %v", costs, got, want)
 		}
-		if got := Fronts(costs, 1); len(want) > 0 && (len(got) != 1 || !slices.Equal(got[0], want[0])) {
+		if got := ParetoFronts(costs, 1); len(want) > 0 && (len(got) != 1 || !slices.Equal(got[0], want[0])) {
 			t.Fatalf("the first front of %v is %v, want %v", costs, got, want[0])
 		}
 	}

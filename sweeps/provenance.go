@@ -13,7 +13,7 @@ import (
 // Provenance describes what an attempt ran, and where. It is immutable after ComputeID, because most attempts of a sweep on a
 // worker share one Provenance.
 type Provenance struct {
-	ID string `json:"id,omitempty"` // a digest of the other fields; see Identify
+	ID string `json:"id,omitempty"` // a digest of the other fields; see ComputeID
 	// Command is the command line. The parts that differ between trials are written as macros of the sweep file.
 	Command []string `json:"command"`
 	Program string   `json:"program,omitempty"` // the file that was started, such as the interpreter of a script
@@ -24,11 +24,11 @@ type Provenance struct {
 	Commit string `json:"commit,omitempty"`
 	Dirty  bool   `json:"dirty,omitempty"`
 	Host   string `json:"host,omitempty"`
-	// Processor is the host's CPU model. Cores is how many cores the worker had for its trials. Older versions did not
+	// CPUModel is the host's CPU model. Cores is how many cores the worker had for its trials. Older versions did not
 	// record them.
-	Processor string   `json:"processor,omitempty"`
-	Cores     float64  `json:"cores,omitempty"`
-	GPUs      []string `json:"gpus,omitempty"` // descriptions of the devices that the attempt was given
+	CPUModel string   `json:"processor,omitempty"`
+	Cores    float64  `json:"cores,omitempty"`
+	GPUs     []string `json:"gpus,omitempty"` // descriptions of the devices that the attempt was given
 	// Warm says how the process was started, and why so, if the sweep's file asks for warm starts.
 	Warm string `json:"warm,omitempty"`
 	// Env has the variables that Command needs in a fresh shell, as NAME=value. Values may have macros, including ${envvar:NAME}.
@@ -57,10 +57,10 @@ func (p *Provenance) Devices() string {
 	return strings.Join(names, ", ")
 }
 
-// Identify sets the ID.
-func (p *Provenance) Identify() {
+// ComputeID sets the ID.
+func (p *Provenance) ComputeID() {
 	text := fmt.Appendf(nil, "%q %q %q %q %q %t %q %q %g %q",
-		p.Command, p.Program, p.Dir, p.Code, p.Commit, p.Dirty, p.Host, p.Processor, p.Cores, p.GPUs)
+		p.Command, p.Program, p.Dir, p.Code, p.Commit, p.Dirty, p.Host, p.CPUModel, p.Cores, p.GPUs)
 	for _, entry := range p.Env {
 		text = fmt.Appendf(text, "%q", entry)
 	}
@@ -120,15 +120,15 @@ const editedMark = " edited"
 // CodeEdited reports whether a version is that of an attempt during which the program was edited.
 func CodeEdited(code string) bool { return strings.HasSuffix(code, editedMark) }
 
-// Edited returns a copy that records that the program was edited while the attempt ran. Programs load modules and
+// WithEditedMark returns a copy that records that the program was edited while the attempt ran. Programs load modules and
 // start scripts at any time, so such an attempt may have run a mixture of versions.
-func (p *Provenance) Edited() *Provenance {
+func (p *Provenance) WithEditedMark() *Provenance {
 	if CodeEdited(p.Code) {
 		return p
 	}
 	edited := *p
 	edited.Code += editedMark
-	edited.Identify()
+	edited.ComputeID()
 	return &edited
 }
 
@@ -137,7 +137,7 @@ func (p *Provenance) WithChanges(changes []FileChange) *Provenance {
 	run, files := *p, *p.Files
 	run.Files, files.Changes = &files, changes
 	files.WritesUnknown = false
-	run.Identify()
+	run.ComputeID()
 	return &run
 }
 
@@ -146,29 +146,29 @@ func (t *Trial) AllAttempts() []PastAttempt {
 	return append(slices.Clip(t.Past), PastAttempt{t.Attempt, t.WorkerName, t.Started, t.Ended, t.Outcome, t.Run})
 }
 
-// Replaced returns the last attempt whose result a rerun has replaced; 0 for none.
-func (t *Trial) Replaced() int {
+// LastReplacedAttempt returns the last attempt whose result a rerun has replaced; 0 for none.
+func (t *Trial) LastReplacedAttempt() int {
 	for _, a := range slices.Backward(t.Past) {
-		if a.Outcome.Class.Finishes() && a.Attempt <= t.FreshAfter {
+		if a.Outcome.Class.FinishesTrial() && a.Attempt <= t.FreshAfter {
 			return a.Attempt
 		}
 	}
 	return 0
 }
 
-// IsRetired reports whether the trial has started over since an attempt, whose files then do not belong to its result. An inherited
+// StartedOverSince reports whether the trial has started over since an attempt, whose files then do not belong to its result. An inherited
 // checkpoint has attempt 0, which is never retired.
-func (t *Trial) IsRetired(attempt int) bool { return attempt > 0 && attempt <= t.FreshAfter }
+func (t *Trial) StartedOverSince(attempt int) bool { return attempt > 0 && attempt <= t.FreshAfter }
 
-// NoteFiles records whether an attempt found other files than the sweep has recorded. run may be nil.
-func (s *Sweep) NoteFiles(run *Provenance) {
+// RecordFileChanges records whether an attempt found other files than the sweep has recorded. run may be nil.
+func (s *Sweep) RecordFileChanges(run *Provenance) {
 	if run != nil && run.Files != nil {
 		s.FilesVary = s.FilesVary || run.Files.Sources != s.Code.Sources || len(run.Files.Changes) > 0 || run.Files.Mismatch != ""
 	}
 }
 
-// Code names the version of the program that the latest attempt ran; empty if it is not known.
-func (t *Trial) Code() string {
+// CodeVersion names the version of the program that the latest attempt ran; empty if it is not known.
+func (t *Trial) CodeVersion() string {
 	if t.Run == nil {
 		return ""
 	}
@@ -178,14 +178,14 @@ func (t *Trial) Code() string {
 // maxCodeVersions bounds the versions that a sweep's record has: two are enough to warn.
 const maxCodeVersions = 8
 
-// NoteCode records the version of the program that an attempt ran, and reports whether the version is new to the
+// RecordCodeVersion records the version of the program that an attempt ran, and reports whether the version is new to the
 // sweep.
-func (s *Sweep) NoteCode(code string) bool {
+func (s *Sweep) RecordCodeVersion(code string) bool {
 	submitted := SameCode(s.Code.Version, code) // then the files that parameters name make no difference
 	isEquivalent := func(ran string) bool { return ran == code || (submitted && SameCode(ran, code)) }
-	if code == "" || len(s.Codes) >= maxCodeVersions || slices.ContainsFunc(s.Codes, isEquivalent) {
+	if code == "" || len(s.CodeVersions) >= maxCodeVersions || slices.ContainsFunc(s.CodeVersions, isEquivalent) {
 		return false
 	}
-	s.Codes = append(slices.Clip(s.Codes), code)
+	s.CodeVersions = append(slices.Clip(s.CodeVersions), code)
 	return true
 }

@@ -41,22 +41,22 @@ func TestFollowRemembersAttempts(t *testing.T) {
 func TestNoteCode(t *testing.T) {
 	s := &Sweep{}
 	for i, want := range []bool{false, true, false, true} {
-		if got := s.NoteCode([]string{"", "a", "a", "b"}[i]); got != want {
+		if got := s.RecordCodeVersion([]string{"", "a", "a", "b"}[i]); got != want {
 			t.Errorf("the version at %d is new: %t", i, got)
 		}
 	}
 	named := &Sweep{Code: Code{Version: "aa a.yaml:1 b.yaml:2"}}
 	for _, code := range []string{"aa a.yaml:1", "aa b.yaml:2", "aa b.yaml:3"} {
-		named.NoteCode(code)
+		named.RecordCodeVersion(code)
 	}
-	if len(named.Codes) != 2 {
-		t.Errorf("an edited file and two others are the versions %q", named.Codes)
+	if len(named.CodeVersions) != 2 {
+		t.Errorf("an edited file and two others are the versions %q", named.CodeVersions)
 	}
 	for i := range 2 * maxCodeVersions {
-		s.NoteCode(fmt.Sprint(i))
+		s.RecordCodeVersion(fmt.Sprint(i))
 	}
-	if len(s.Codes) != maxCodeVersions {
-		t.Errorf("a sweep remembers %d versions", len(s.Codes))
+	if len(s.CodeVersions) != maxCodeVersions {
+		t.Errorf("a sweep remembers %d versions", len(s.CodeVersions))
 	}
 }
 
@@ -80,7 +80,7 @@ func TestIdentifyTellsRunsApart(t *testing.T) {
 		{Command: []string{"a", "b"}}, {Command: []string{"a b"}}, {Command: []string{"a"}, Program: "b"}, {Command: []string{"a"}, Dirty: true},
 		{Command: []string{"a"}, GPUs: []string{"b"}}, {Command: []string{"a"}, Host: "b"}, {Command: []string{"a"}, Commit: "b"},
 	} {
-		if r.Identify(); r.ID == "" || seen[r.ID] {
+		if r.ComputeID(); r.ID == "" || seen[r.ID] {
 			t.Errorf("%+v is taken for another", r)
 		}
 		seen[r.ID] = true

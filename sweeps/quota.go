@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// PersonDay is what the trials of a user's sweeps used on one day. A trial uses a slot, or one for each GPU of each machine.
-type PersonDay struct {
+// DailyUsage is what the trials of a user's sweeps used on one day. A trial uses a slot, or one for each GPU of each machine.
+type DailyUsage struct {
 	By     string        `json:"-"`                // as in Sweep
 	Day    string        `json:"-"`                // by the coordinator's clock, such as 2026-12-21
 	Trials int64         `json:"trials,omitempty"` // that ended on this day
@@ -16,12 +16,12 @@ type PersonDay struct {
 	GPUs   time.Duration `json:"gpus,omitempty"`
 }
 
-// PersonUsage is what a user uses now and used in a span of days, with the limits that apply.
-type PersonUsage struct {
-	PersonDay         // Day is the first day
-	SlotsNow  int     // of running trials
-	GPUsNow   float64 // likewise
-	Quota     Quota
+// UserUsage is what a user uses now and used in a span of days, with the limits that apply.
+type UserUsage struct {
+	DailyUsage         // Day is the first day
+	SlotsNow   int     // of running trials
+	GPUsNow    float64 // likewise
+	Quota      Quota
 }
 
 // Quota bounds what one user may use. Zero stands for no limit.
@@ -31,8 +31,8 @@ type Quota struct {
 	GPUHours float64 // in a calendar month
 }
 
-// Everybody is the name under which the limits are set that apply to each user without limits of their own.
-const Everybody = "everybody"
+// AllUsers is the name under which the limits are set that apply to each user without limits of their own.
+const AllUsers = "everybody"
 
 // ParseQuota reads limits such as slots=16,gpus=2,gpu-hours=500.
 func ParseQuota(text string) (l Quota, err error) {
@@ -70,7 +70,7 @@ func (l Quota) String() string {
 	return strings.Join(parts, ",")
 }
 
-// DayOf names the day of an instant, as PersonDay does.
+// DayOf names the day of an instant, as DailyUsage does.
 func DayOf(t time.Time) string { return t.Format(time.DateOnly) }
 
 // FirstDay returns the first day of a span: today, month, all, a number of days such as 7d, or a date. Today is the last

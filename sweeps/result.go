@@ -9,15 +9,15 @@ import (
 
 // ResultRule says which values of a trial's series are its result. They all come from one step, so that they describe a model that existed.
 type ResultRule struct {
-	Goals     []Objective
-	Limits    Limits
-	Countings map[string]Counting // the rules that the sweep file states, by metric
+	Goals             []Objective
+	MetricConstraints MetricConstraints
+	Aggregations      map[string]Aggregation // the rules that the sweep file states, by metric
 }
 
 // Equal reports whether two rules give the same summaries for all series.
 func (r ResultRule) Equal(other ResultRule) bool {
-	goalsMatter := len(r.Limits) > 0 || max(len(r.Goals), len(other.Goals)) > 1
-	return maps.Equal(r.Countings, other.Countings) && slices.Equal(r.Limits, other.Limits) &&
+	goalsMatter := len(r.MetricConstraints) > 0 || max(len(r.Goals), len(other.Goals)) > 1
+	return maps.Equal(r.Aggregations, other.Aggregations) && slices.Equal(r.MetricConstraints, other.MetricConstraints) &&
 		(slices.Equal(r.Goals, other.Goals) || !goalsMatter)
 }
 
@@ -29,7 +29,7 @@ func (r ResultRule) Equal(other ResultRule) bool {
 //
 // read returns the points of a metric. It is called only if the summaries are not enough.
 func (r ResultRule) Apply(metrics map[string]Summary, read func(metric string) ([]Point, error)) error {
-	for name, rule := range r.Countings {
+	for name, rule := range r.Aggregations {
 		summary, has := metrics[name]
 		if !has {
 			continue
@@ -48,12 +48,12 @@ func (r ResultRule) Apply(metrics map[string]Summary, read func(metric string) (
 	curves := slices.DeleteFunc(slices.Clone(r.Goals), func(o Objective) bool { return !isCurve(o.Name) })
 	if len(curves) > 1 {
 		for _, o := range curves {
-			metrics[o.Name] = Counting{Last: 1}.Apply(metrics[o.Name], nil)
+			metrics[o.Name] = Aggregation{Last: 1}.Apply(metrics[o.Name], nil)
 		}
 		return nil
 	}
-	changing := slices.DeleteFunc(slices.Clone(r.Limits), func(l Limit) bool { return !isCurve(l.Metric) || !r.Countings[l.Metric].Best() })
-	if len(curves) == 0 || len(changing) == 0 || r.Limits.Violation((&Trial{Metrics: metrics}).LastValue) > 0 {
+	changing := slices.DeleteFunc(slices.Clone(r.MetricConstraints), func(l MetricConstraint) bool { return !isCurve(l.Metric) || !r.Aggregations[l.Metric].UsesBestValue() })
+	if len(curves) == 0 || len(changing) == 0 || r.MetricConstraints.Violation((&Trial{Metrics: metrics}).LastValue) > 0 {
 		return nil
 	}
 	objective, summary := curves[0], metrics[curves[0].Name]
@@ -91,7 +91,7 @@ func (r ResultRule) Apply(metrics map[string]Summary, read func(metric string) (
 // bestFeasible returns the objective's best value at a step that satisfies the constraints; NaN if there is none. At each step, a
 // constrained metric has its latest value at or before it. Only the objective's own steps count, because an older value of it may be of a
 // model that violated the constraints.
-func bestFeasible(objective Objective, limits Limits, points []Point) (best float64, step int64) {
+func bestFeasible(objective Objective, limits MetricConstraints, points []Point) (best float64, step int64) {
 	slices.SortStableFunc(points, func(a, b Point) int { return cmp.Compare(a.Step, b.Step) })
 	latest := map[string]float64{}
 	value := func(metric string) float64 {

@@ -4,7 +4,7 @@ import "testing"
 
 func TestResultComesFromOneStep(t *testing.T) {
 	acc, recall := Objective{"acc", Maximize}, Objective{"recall", Maximize}
-	sparse := Limits{{Metric: "sparsity", Least: true, Bound: 0.9}}
+	sparse := MetricConstraints{{Metric: "sparsity", Least: true, Bound: 0.9}}
 	type curves map[string]map[int64]float64 // values by step
 	for name, c := range map[string]struct {
 		rule   ResultRule
@@ -14,22 +14,22 @@ func TestResultComesFromOneStep(t *testing.T) {
 	}{
 		"the best step": {ResultRule{Goals: []Objective{acc}}, curves{"acc": {1: 5, 2: 9, 3: 6}}, 9, 2},
 		"the best feasible step": {
-			ResultRule{Goals: []Objective{acc}, Limits: sparse}, curves{"acc": {1: 9, 2: 7, 3: 6}, "sparsity": {1: 0.1, 2: 0.9, 3: 0.9}}, 7, 2,
+			ResultRule{Goals: []Objective{acc}, MetricConstraints: sparse}, curves{"acc": {1: 9, 2: 7, 3: 6}, "sparsity": {1: 0.1, 2: 0.9, 3: 0.9}}, 7, 2,
 		},
 		"a constraint keeps its value until the next one": {
-			ResultRule{Goals: []Objective{acc}, Limits: sparse}, curves{"acc": {1: 9, 3: 8, 5: 6}, "sparsity": {2: 0.9, 5: 0.95}}, 8, 3,
+			ResultRule{Goals: []Objective{acc}, MetricConstraints: sparse}, curves{"acc": {1: 9, 3: 8, 5: 6}, "sparsity": {2: 0.9, 5: 0.95}}, 8, 3,
 		},
 		"the constraint is met after the last value": {
-			ResultRule{Goals: []Objective{acc}, Limits: sparse}, curves{"acc": {1: 9, 2: 6}, "sparsity": {1: 0.1, 3: 0.9}}, 6, 2,
+			ResultRule{Goals: []Objective{acc}, MetricConstraints: sparse}, curves{"acc": {1: 9, 2: 6}, "sparsity": {1: 0.1, 3: 0.9}}, 6, 2,
 		},
 		"a value that is reported once applies to all steps": {
-			ResultRule{Goals: []Objective{acc}, Limits: sparse}, curves{"acc": {1: 9, 2: 6}, "sparsity": {2: 0.9}}, 9, 1,
+			ResultRule{Goals: []Objective{acc}, MetricConstraints: sparse}, curves{"acc": {1: 9, 2: 6}, "sparsity": {2: 0.9}}, 9, 1,
 		},
 		"an infeasible trial keeps its best value": {
-			ResultRule{Goals: []Objective{acc}, Limits: sparse}, curves{"acc": {1: 7, 2: 9, 3: 6}, "sparsity": {1: 0.9, 2: 0.1, 3: 0.1}}, 9, 2,
+			ResultRule{Goals: []Objective{acc}, MetricConstraints: sparse}, curves{"acc": {1: 7, 2: 9, 3: 6}, "sparsity": {1: 0.9, 2: 0.1, 3: 0.1}}, 9, 2,
 		},
 		"a stated rule decides": {
-			ResultRule{Goals: []Objective{acc}, Limits: sparse, Countings: map[string]Counting{"acc": {2}}},
+			ResultRule{Goals: []Objective{acc}, MetricConstraints: sparse, Aggregations: map[string]Aggregation{"acc": {2}}},
 			curves{"acc": {1: 9, 2: 8, 3: 6}, "sparsity": {1: 0.9, 2: 0.1, 3: 0.9}}, 7, 3,
 		},
 		"two curves":          {ResultRule{Goals: []Objective{acc, recall}}, curves{"acc": {1: 9, 2: 6}, "recall": {1: 1, 2: 5}}, 6, 2},

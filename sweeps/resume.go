@@ -9,7 +9,7 @@ import (
 type Resumption struct {
 	// Stalled says that the attempt failed before it reported a metric or saved a checkpoint.
 	Stalled bool `json:"stalled,omitempty"`
-	// Local says that the attempt resumed from an [Unsent] directory of its worker, and not from the coordinator's checkpoint.
+	// Local says that the attempt resumed from an [UnsentCheckpoint] directory of its worker, and not from the coordinator's checkpoint.
 	Local bool `json:"local,omitempty"`
 	// Unrestored says that the script did not start, because the worker could not restore the checkpoint. If no worker can, because
 	// the checkpoint is missing or corrupt, Unusable is its digest.
@@ -23,8 +23,8 @@ func (t *Trial) ResumePoint() int {
 	return slices.IndexFunc(t.Checkpoints, func(c Checkpoint) bool { return !c.Failed })
 }
 
-// IsNewest reports whether none of the trial's usable checkpoints is newer than one that an attempt saved at a step.
-func (t *Trial) IsNewest(attempt int, step int64) bool {
+// HasNoNewerCheckpoint reports whether none of the trial's usable checkpoints is newer than one that an attempt saved at a step.
+func (t *Trial) HasNoNewerCheckpoint(attempt int, step int64) bool {
 	return !slices.ContainsFunc(t.Checkpoints, func(c Checkpoint) bool {
 		isNewer := c.Attempt > attempt || (c.Attempt == attempt && c.Step > step)
 		return !c.Failed && isNewer

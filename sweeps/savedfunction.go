@@ -8,12 +8,12 @@ const (
 	FunctionArrays  = "array-" // the prefix of its large arrays
 )
 
-// SavedFunction returns the directory, on the caller's machine, of the function that swath.run or swath.optimize saved for the task. It
+// SavedFunctionDir returns the directory, on the caller's machine, of the function that swath.run or swath.optimize saved for the task. It
 // is empty for other tasks. The snapshot of such a task is of that directory, and not of the working directory.
-func (t *Task) SavedFunction() string {
+func (t *Task) SavedFunctionDir() string {
 	dir := filepath.Dir(t.Program)
 	isSaved := filepath.IsAbs(dir) && filepath.Base(t.Program) == FunctionProgram && filepath.Base(filepath.Dir(dir)) == "functions"
-	if !isSaved || len(t.Command) != 2 || t.Snapshot {
+	if !isSaved || len(t.Command) != 2 || t.CodeSnapshot {
 		return ""
 	}
 	return dir

@@ -1,7 +1,7 @@
 package sweeps
 
-// MoreSeeds asks for more seeds for the configurations of some trials. Each seed runs with every fold.
-type MoreSeeds struct {
+// SeedRequest asks for more seeds for the configurations of some trials. Each seed runs with every fold.
+type SeedRequest struct {
 	Indices []int64
 	// Exactly one of these is set: how many seeds each configuration has afterward, or how many it gets.
 	Total, Additional int

@@ -59,8 +59,8 @@ func (f SourceFile) InVersion() bool { return f.Role == FileOfVersion || f.Role 
 // IsZero reports whether nothing is recorded.
 func (s SourceText) IsZero() bool { return s.ID == "" && s.Version == "" }
 
-// Identify sets the ID.
-func (s *SourceText) Identify() {
+// ComputeID sets the ID.
+func (s *SourceText) ComputeID() {
 	text := fmt.Appendf(nil, "%q %q", s.Version, s.Dir)
 	for _, f := range s.Files {
 		text = fmt.Appendf(text, "%q %q", f.Path, f.Digest)
@@ -109,11 +109,11 @@ type RunFiles struct {
 
 // FileChange is a file or a path of data that differed when an attempt started, or that was written while it ran.
 type FileChange struct {
-	Path   string `json:"path"`
-	Digest string `json:"digest"`          // at the start
-	After  string `json:"after,omitempty"` // at the end; empty unless it was written meanwhile
-	// Grown is the digest of data that has only gained files, such as a cache. It means the same data as Digest.
-	Grown string `json:"grown,omitempty"`
+	Path        string `json:"path"`
+	Digest      string `json:"digest"`          // at the start
+	DigestAfter string `json:"after,omitempty"` // at the end; empty unless it was written meanwhile
+	// GrownDigest is the digest of data that has only gained files, such as a cache. It means the same data as Digest.
+	GrownDigest string `json:"grown,omitempty"`
 }
 
 // Digests that identify no content.

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// SpreadsheetText escapes a csv field so that a spreadsheet does not evaluate it. =1+1, -O2 and +model.lr would start a formula, which a
+// EscapeForSpreadsheet escapes a csv field so that a spreadsheet does not evaluate it. =1+1, -O2 and +model.lr would start a formula, which a
 // leading apostrophe prevents. Numbers stay numbers.
-func SpreadsheetText(s string) string {
+func EscapeForSpreadsheet(s string) string {
 	if len(s) < 2 || !strings.ContainsRune("=+-@\t\r", rune(s[0])) {
 		return s
 	}
@@ -17,9 +17,9 @@ func SpreadsheetText(s string) string {
 	return "'" + s
 }
 
-// ColumnName returns the name in a csv header, without the apostrophe that [SpreadsheetText] added.
-func ColumnName(field string) string {
-	if name, escaped := strings.CutPrefix(field, "'"); escaped && SpreadsheetText(name) == field {
+// UnescapeColumnName returns the name in a csv header, without the apostrophe that [EscapeForSpreadsheet] added.
+func UnescapeColumnName(field string) string {
+	if name, escaped := strings.CutPrefix(field, "'"); escaped && EscapeForSpreadsheet(name) == field {
 		return name
 	}
 	return field

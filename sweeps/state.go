@@ -36,8 +36,8 @@ const (
 // slot. No record has this state.
 const TrialWaiting TrialState = "waiting"
 
-// Shown is the state that answers give for a trial in state s. started is when its latest attempt started.
-func (s TrialState) Shown(started time.Time) TrialState {
+// DisplayState is the state that answers give for a trial in state s. started is when its latest attempt started.
+func (s TrialState) DisplayState(started time.Time) TrialState {
 	if s == TrialRunning && started.IsZero() {
 		return TrialWaiting
 	}

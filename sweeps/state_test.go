@@ -87,11 +87,11 @@ func TestClasses(t *testing.T) {
 		if c.Resumable() != (c.Retryable() || c == "cancelled") {
 			t.Errorf("%s: Resumable() = %t", c, c.Resumable())
 		}
-		if c.Charged() == slices.Contains(free, c) {
-			t.Errorf("%s: Charged() = %t", c, c.Charged())
+		if c.UsesRetry() == slices.Contains(free, c) {
+			t.Errorf("%s: Charged() = %t", c, c.UsesRetry())
 		}
-		if c.Finishes() != (c == "ok" || c == "stopped") {
-			t.Errorf("%s: Finishes() = %t", c, c.Finishes())
+		if c.FinishesTrial() != (c == "ok" || c == "stopped") {
+			t.Errorf("%s: Finishes() = %t", c, c.FinishesTrial())
 		}
 		if (Outcome{Class: c}).OK() != (c == ClassOK) {
 			t.Errorf("%s: OK() is wrong", c)

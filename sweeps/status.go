@@ -21,8 +21,8 @@ type Rerun struct {
 	Indices []int64 // the trials at these indices that failed or were cancelled
 	// Finished includes the trials at Indices that finished.
 	Finished bool
-	// Unbegun includes the points that had not begun when the sweep was cancelled.
-	Unbegun bool
+	// Unstarted includes the points that had not begun when the sweep was cancelled.
+	Unstarted bool
 	// Fresh discards the trials' checkpoints, including inherited ones, so that they start over.
 	Fresh bool
 }
@@ -40,7 +40,7 @@ type SweepStatus struct {
 	// BestLine is nil if the winner's result is not a single printed value, or if the sweep is large.
 	BestLine *BestLine
 	// MayBe are the numbers that may be the objective, the likeliest first, if the best trial depends on which of them it is.
-	MayBe Readings
+	MayBe ObjectiveCandidates
 	Disk  int64 // bytes that its artifacts and checkpoints take; 0 if nobody asked
 }
 
@@ -48,26 +48,26 @@ type SweepStatus struct {
 // since the message before.
 type Progress struct {
 	SweepStatus
-	Ended   []*Trial // trials that ended since the message before, once each
-	Workers int      // connected
-	Slots   int      // of the connected workers
+	EndedTrials []*Trial // trials that ended since the message before, once each
+	Workers     int      // connected
+	Slots       int      // of the connected workers
 }
 
 // TrialNames are the names that questions about a sweep's trials can use.
 type TrialNames struct {
-	Params  []string // a nested parameter's name has dots
-	Varying []string // the parameters whose value is not the same in all trials
-	Metrics []string
-	Best    []string // the metrics that have a best value
-	Peaked  []string // the metrics of Best whose best value is not the last one in some trial
+	Params        []string // a nested parameter's name has dots
+	VaryingParams []string // the parameters whose value is not the same in all trials
+	Metrics       []string
+	Best          []string // the metrics that have a best value
+	PeakedMetrics []string // the metrics of Best whose best value is not the last one in some trial
 	// Constant are the metrics that have the same value in all trials, and that no sweep file names.
 	Constant []string
 	Reused   bool // some trials took over the result of another sweep
 	// Versions says that not all trials ran the same version of the program.
-	Versions bool
-	Sweeps   bool    // the trials are of several sweeps
-	Edits    []int64 // see Sweep.Edits
-	Marked   bool    // some trials have tags or notes
+	Versions       bool
+	Sweeps         bool    // the trials are of several sweeps
+	Edits          []int64 // see Sweep.EditIndices
+	HasAnnotations bool    // some trials have tags or notes
 }
 
 // TrialGroups are groups of a sweep's trials, as a table.
@@ -91,22 +91,22 @@ type WorkerStatus struct {
 	Running            int    // how many trials run on it, without those that are queued there
 }
 
-// Reread is the result of reading the kept output of a sweep's trials again.
-type Reread struct {
-	Sweep   *SweepStatus
-	Trials  int64            // how many trials had ended and were read
-	Changed map[string]int64 // by metric, how many trials have other values than before
-	// Without counts the finished trials that have no value of the objective.
-	Without int64
-	// Reused counts the trials that took over the result of another sweep's trial. They were left alone.
-	Reused int64
+// RereadResult is the result of reading the kept output of a sweep's trials again.
+type RereadResult struct {
+	Sweep         *SweepStatus
+	Trials        int64            // how many trials had ended and were read
+	ChangedTrials map[string]int64 // by metric, how many trials have other values than before
+	// WithoutObjective counts the finished trials that have no value of the objective.
+	WithoutObjective int64
+	// ReusedTrials counts the trials that took over the result of another sweep's trial. They were left alone.
+	ReusedTrials int64
 }
 
-// Wait explains why a sweep's next trial has not started.
-type Wait struct {
+// WaitReason explains why a sweep's next trial has not started.
+type WaitReason struct {
 	Sentences []string
 	// Starting is true if nothing blocks the sweep: a worker is starting a trial, or the coordinator is choosing the next one.
 	Starting bool
-	// Preparing are those of the sentences that say how workers prepare trials, such as by copying data.
-	Preparing []string
+	// PreparationSentences are those of the sentences that say how workers prepare trials, such as by copying data.
+	PreparationSentences []string
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Unsent describes a checkpoint directory whose content exists only on a worker.
-type Unsent struct {
+// UnsentCheckpoint describes a checkpoint directory whose content exists only on a worker.
+type UnsentCheckpoint struct {
 	Ref        AttemptRef `json:"ref"`
 	Trial      TrialID    `json:"trial"` // empty if the worker does not know it
 	Worker     WorkerID   `json:"worker"`
@@ -25,7 +25,7 @@ type Unsent struct {
 }
 
 // Location names the directory and its worker.
-func (u Unsent) Location() string {
+func (u UnsentCheckpoint) Location() string {
 	where := fmt.Sprintf("%s on worker %s", u.Path, u.WorkerName)
 	if u.Temporary {
 		where += " (a job's temporary disk)"
@@ -34,7 +34,7 @@ func (u Unsent) Location() string {
 }
 
 // Describe says what the directory of an attempt that has ended has, and where it is.
-func (u Unsent) Describe() string {
+func (u UnsentCheckpoint) Describe() string {
 	if !u.Complete {
 		return fmt.Sprintf("files that are not known to be a complete checkpoint remain in %s", u.Location())
 	}
@@ -45,7 +45,7 @@ func (u Unsent) Describe() string {
 	return text
 }
 
-// Disposition tells a worker what to do with an [Unsent] directory.
+// Disposition tells a worker what to do with an [UnsentCheckpoint] directory.
 type Disposition string
 
 // The dispositions. A worker keeps a directory if it gets any other value.
@@ -58,9 +58,9 @@ const (
 // SweepFiles is the coordinator's record of a sweep's files, which the dispatcher does not need. It outlives the sweep, because a worker may
 // be offline when the sweep is removed.
 type SweepFiles struct {
-	Sweep   SweepID    `json:"sweep"`
-	Unsent  []Unsent   `json:"unsent,omitempty"`
-	Evicted []Eviction `json:"evicted,omitempty"`
+	Sweep             SweepID            `json:"sweep"`
+	UnsentCheckpoints []UnsentCheckpoint `json:"unsent,omitempty"`
+	Evictions         []Eviction         `json:"evicted,omitempty"`
 	// RankingVersion identifies the ranking rules of the release that recorded the oldest of UnsentCheckpoints.
 	RankingVersion int `json:"ranking_version,omitempty"`
 	// BestEpochs has, with keep_best, the best checkpoint of each trial that is not beaten.
@@ -73,17 +73,17 @@ type SweepFiles struct {
 
 // Clone returns a copy that shares no slices with the record.
 func (f SweepFiles) Clone() SweepFiles {
-	f.Unsent, f.Evicted = slices.Clone(f.Unsent), slices.Clone(f.Evicted)
+	f.UnsentCheckpoints, f.Evictions = slices.Clone(f.UnsentCheckpoints), slices.Clone(f.Evictions)
 	f.BestEpochs, f.DerivedChecks = slices.Clone(f.BestEpochs), slices.Clone(f.DerivedChecks)
 	return f
 }
 
 // DerivedCheck says what is wrong with the series of a derived metric, if anything. See spec.Derivation for the fields.
 type DerivedCheck struct {
-	Key       string `json:"key"` // identifies the attempt, the metric, the version of the sweep file and the inputs
-	Problem   string `json:"problem,omitempty"`
-	Missing   string `json:"missing,omitempty"`
-	NotFinite bool   `json:"not_finite,omitempty"`
+	Key          string `json:"key"` // identifies the attempt, the metric, the version of the sweep file and the inputs
+	Problem      string `json:"problem,omitempty"`
+	MissingInput string `json:"missing,omitempty"`
+	NotFinite    bool   `json:"not_finite,omitempty"`
 }
 
 // Eviction records that one of a sweep's best models was deleted to make room.
@@ -95,30 +95,30 @@ type Eviction struct {
 
 // FileReport lists the files of trials that a worker holds, apart from those of its attempts.
 type FileReport struct {
-	Worker WorkerID
-	Unsent []Unsent
-	Cached []SweepID // the sweeps that have checkpoints in the worker's cache
-	Since  time.Time // the last [FileOrders.Until] that the worker has carried out
+	Worker            WorkerID
+	UnsentCheckpoints []UnsentCheckpoint
+	CachedSweeps      []SweepID // the sweeps that have checkpoints in the worker's cache
+	Since             time.Time // the last [FileOrders.LastDeletion] that the worker has carried out
 }
 
 // FileOrders is the coordinator's response to a [FileReport].
 type FileOrders struct {
-	Unsent  []Disposition // in the order of the report
-	Uncache []SweepID
+	Dispositions []Disposition // in the order of the report
+	Uncache      []SweepID
 	// Artifacts has the sweeps whose artifacts a user has deleted, and how long ago that was. Newer artifacts stay.
-	Artifacts map[SweepID]time.Duration
-	Until     time.Time // by the coordinator's clock, the time of the latest of these deletions
+	Artifacts    map[SweepID]time.Duration
+	LastDeletion time.Time // by the coordinator's clock, the time of the latest of these deletions
 }
 
-// Clean selects the files to delete from a sweep that keeps its results.
-type Clean struct {
+// CleanRequest selects the files to delete from a sweep that keeps its results.
+type CleanRequest struct {
 	Checkpoints, Artifacts bool
 	DryRun                 bool
 }
 
-// Cleaned describes what a [Clean] deletes. Sizes are in bytes.
-type Cleaned struct {
+// CleanResult describes what a [CleanRequest] deletes. Sizes are in bytes.
+type CleanResult struct {
 	Checkpoints, Artifacts int64
-	Unsent                 int64    // checkpoints that are only on workers
+	UnsentBytes            int64    // checkpoints that are only on workers
 	ReusedBy               []string // the sweeps that reuse results of this one, and show its files
 }

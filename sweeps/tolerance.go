@@ -6,7 +6,7 @@ import "math"
 // of a distribution give 0.30000000000000004, which every table shows as 0.3.
 const RoundingError = 4e-15
 
-// Near reports whether two numbers differ only by rounding errors. Integers have none.
-func Near(x, y float64) bool {
+// NearlyEqual reports whether two numbers differ only by rounding errors. Integers have none.
+func NearlyEqual(x, y float64) bool {
 	return math.Abs(x-y) <= RoundingError*min(math.Abs(x), math.Abs(y)) && (x != math.Trunc(x) || y != math.Trunc(y))
 }

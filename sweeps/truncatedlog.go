@@ -25,9 +25,9 @@ const (
 	OmitsLines
 )
 
-// JoinShortened prepares a recorded stream for parsing, in place. It removes swath's notes, which may stand in the middle of a number.
+// BlankTruncationNotes prepares a recorded stream for parsing, in place. It removes swath's notes, which may stand in the middle of a number.
 // Spaces take their place, so that later lines keep their offsets.
-func JoinShortened(text []byte) Omission {
+func BlankTruncationNotes(text []byte) Omission {
 	at := bytes.Index(text, []byte(ShortenedNote))
 	if at < 0 {
 		return OmitsNothing

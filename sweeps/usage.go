@@ -2,9 +2,9 @@ package sweeps
 
 import "strings"
 
-// Usage names the series of what a trial's machine did, with their units. They are recorded beside the trial's metrics, and are no
+// UsageSeries names the series of what a trial's machine did, with their units. They are recorded beside the trial's metrics, and are no
 // metrics: they take part in no objective, default table or export.
-var Usage = []struct{ Name, Unit, About string }{
+var UsageSeries = []struct{ Name, Unit, Description string }{
 	{UsageCPU, "cores", "CPU cores used by the trial's processes"},
 	{UsageMemory, "GiB", "memory used by the trial's processes"},
 	{UsageGPU, "%", "utilization of the trial's GPUs, by all processes"},
@@ -38,7 +38,7 @@ func IsUsage(name string) bool {
 	if !strings.HasPrefix(name, UsagePrefix+".") {
 		return false
 	}
-	for _, u := range Usage {
+	for _, u := range UsageSeries {
 		if u.Name == name {
 			return true
 		}

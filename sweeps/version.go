@@ -11,23 +11,23 @@ type Version struct {
 	File   string `json:"file,omitempty"`
 	// Next is the sweep's cursor at the edit. Trials from this index on are of a later version.
 	Next int64 `json:"next"`
-	// Begun is how many trials had begun at the edit.
-	Begun int64     `json:"begun"`
-	Until time.Time `json:"until"` // when the file was edited
-	// IncludesLead says that a grid continued with the items of include that the edit added. Released versions ran them last,
+	// StartedTrials is how many trials had begun at the edit.
+	StartedTrials int64     `json:"begun"`
+	EditedAt      time.Time `json:"until"` // when the file was edited
+	// IncludeRunsFirst says that a grid continued with the items of include that the edit added. Released versions ran them last,
 	// and the trials of their sweeps keep these indices.
 	// Compatibility: needed for releases up to 6eb4e9f4.
-	IncludesLead bool `json:"includes_lead,omitempty"`
+	IncludeRunsFirst bool `json:"includes_lead,omitempty"`
 }
 
-// Revise gives the sweep another version of its file, and keeps the version before.
-func (s *Sweep) Revise(source []byte, file string, now time.Time) {
-	s.Versions = append(slices.Clip(s.Versions), Version{Source: s.Source, File: s.File, Next: s.Next, Begun: s.Dispatched, Until: now, IncludesLead: true})
+// AddFileVersion gives the sweep another version of its file, and keeps the version before.
+func (s *Sweep) AddFileVersion(source []byte, file string, now time.Time) {
+	s.Versions = append(slices.Clip(s.Versions), Version{Source: s.Source, File: s.File, Next: s.Next, StartedTrials: s.DispatchedTrials, EditedAt: now, IncludeRunsFirst: true})
 	s.Source, s.File = source, file
 }
 
-// Edits returns, for each edit, the index from which on trials are of the next version of the file.
-func (s *Sweep) Edits() []int64 {
+// EditIndices returns, for each edit, the index from which on trials are of the next version of the file.
+func (s *Sweep) EditIndices() []int64 {
 	var next []int64
 	for _, v := range s.Versions {
 		next = append(next, v.Next)
@@ -51,8 +51,8 @@ type Edit struct {
 	Name, By string // empty for an edit of the file; otherwise the file stays, and nothing else counts
 	Source   []byte
 	File     string // the file's name, for messages
-	// Of is the number of the version that the editor started from; 0 for any.
-	Of int
+	// BaseVersion is the number of the version that the editor started from; 0 for any.
+	BaseVersion int
 	// Preview asks what the edit would do, and changes nothing.
 	Preview bool
 	// Resumes says that the editor resumes the sweep next, so that the effects need not say how.

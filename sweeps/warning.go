@@ -102,15 +102,15 @@ func (w Warning) namesTrial(trial int64) bool {
 	return w.Trial == trial || slices.Contains(w.Others, trial)
 }
 
-// Doubt reports whether a warning that affects results may be about a trial, even if it does not name it.
-func (l Warnings) Doubt(trial int64) bool {
+// MayAffectResultOf reports whether a warning that affects results may be about a trial, even if it does not name it.
+func (l Warnings) MayAffectResultOf(trial int64) bool {
 	return slices.ContainsFunc(l, func(w Warning) bool {
 		return w.Kind.Level() == LevelResults && (w.namesTrial(trial) || w.Trial == WholeSweep || w.Truncated || w.Kind.Info().sampled)
 	})
 }
 
-// Renumbered returns the warnings for a copy of some trials. index returns a trial's index in the copy, or false if it is not copied.
-func (l Warnings) Renumbered(index func(int64) (int64, bool)) (list Warnings) {
+// WithTrialIndices returns the warnings for a copy of some trials. index returns a trial's index in the copy, or false if it is not copied.
+func (l Warnings) WithTrialIndices(index func(int64) (int64, bool)) (list Warnings) {
 	for _, w := range l {
 		var trials []int64
 		for _, old := range append([]int64{w.Trial}, w.Others...) {
@@ -174,8 +174,8 @@ func (l Warnings) AtLeast(level Level) Warnings {
 	return l.Where(func(k WarningKind) bool { return k.Level() >= level })
 }
 
-// BesideResults returns what is shown wherever trials are ranked. Only the user knows whether a changed file affects them.
-func (l Warnings) BesideResults() Warnings {
+// ShownWithResults returns what is shown wherever trials are ranked. Only the user knows whether a changed file affects them.
+func (l Warnings) ShownWithResults() Warnings {
 	return l.Where(func(k WarningKind) bool { return k.Level() == LevelResults || k == WarnFilesChanged })
 }
 
@@ -187,8 +187,8 @@ func (w Warning) Label() string {
 	return "warning"
 }
 
-// Without returns the warnings of all kinds but one, for an output that shows that kind in its own way.
-func (l Warnings) Without(kind WarningKind) Warnings {
+// WithoutKind returns the warnings of all kinds but one, for an output that shows that kind in its own way.
+func (l Warnings) WithoutKind(kind WarningKind) Warnings {
 	return l.Where(func(k WarningKind) bool { return k != kind })
 }
 
@@ -199,7 +199,7 @@ func (l Warnings) Has(kind WarningKind) bool {
 
 // Notes renders the list as the notes of a status, which released clients show.
 func (l Warnings) Notes() (notes []string) {
-	for _, w := range l.Without(WarnAmbiguous) { // the status has the candidates instead
+	for _, w := range l.WithoutKind(WarnAmbiguous) { // the status has the candidates instead
 		notes = append(notes, w.String())
 	}
 	return notes
@@ -220,13 +220,13 @@ func (s *Sweep) RecordedWarnings() Warnings {
 		list.Add(Warning{Kind: WarnSetAside, Trial: WholeSweep, Problem: s.SetAside, Fix: fix})
 	}
 	problem := ""
-	if n := len(s.Codes); n > 1 { // a current coordinator replaces this with what the results show
+	if n := len(s.CodeVersions); n > 1 { // a current coordinator replaces this with what the results show
 		problem = fmt.Sprintf("the trials ran %d versions of the code, which was changed after submission or differs between machines", n)
-	} else if n == 1 && !SameCode(s.Codes[0], s.Code.Version) {
+	} else if n == 1 && !SameCode(s.CodeVersions[0], s.Code.Version) {
 		problem = "the trials did not run the submitted version of the code, which was changed after submission or differs between machines"
 	}
 	if problem != "" {
-		list.Add(Warning{Kind: WarnCodeChanged, Trial: WholeSweep, Problem: problem, Fix: "`swath results " + Quoted(s.Name) + " --columns index,code` shows the version of each trial"})
+		list.Add(Warning{Kind: WarnCodeChanged, Trial: WholeSweep, Problem: problem, Fix: "`swath results " + QuoteIfNeeded(s.Name) + " --columns index,code` shows the version of each trial"})
 	}
 	return list
 }

@@ -9,17 +9,17 @@ import (
 )
 
 func TestWarningStaysUntilAllItsTrialsAreRerun(t *testing.T) {
-	sw := &sweeps.Sweep{Dispatched: 1000}
+	sw := &sweeps.Sweep{DispatchedTrials: 1000}
 	for i := range int64(6) {
 		sw.Warnings.Add(sweeps.Warning{Kind: sweeps.WarnMoved, Trial: i, Problem: fmt.Sprint("resumed in /", i%5)})
 	}
 	before := slices.Clone(sw.Warnings.Notes())
 	shared := sw.Warnings
-	if sw.Warnings.Add(sweeps.Warning{Kind: sweeps.WarnMoved, Trial: 4, Problem: "again"}) || sw.Clear(0, sweeps.ByRetry|sweeps.ByReread) {
+	if sw.Warnings.Add(sweeps.Warning{Kind: sweeps.WarnMoved, Trial: 4, Problem: "again"}) || sw.ClearWarnings(0, sweeps.ByRetry|sweeps.ByReread) {
 		t.Error("a repeated warning, or the wrong remedy, changed the list")
 	}
 	for i := range int64(4) {
-		sw.Clear(i, sweeps.ByRerun)
+		sw.ClearWarnings(i, sweeps.ByRerun)
 	}
 	if got, want := sw.Warnings.Notes(), []string{"trial 5 resumed in /0", "trial 4 resumed in /2"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
@@ -31,12 +31,12 @@ func TestWarningStaysUntilAllItsTrialsAreRerun(t *testing.T) {
 
 func TestWarningOfUnlistedOrUncheckedTrialsIsNeverCleared(t *testing.T) {
 	for kind, trials := range map[sweeps.WarningKind]int64{sweeps.WarnMoved: 500, sweeps.WarnShared: sweeps.SampledTrials} {
-		sw := &sweeps.Sweep{Dispatched: 500}
+		sw := &sweeps.Sweep{DispatchedTrials: 500}
 		for i := range trials {
 			sw.Warnings.Add(sweeps.Warning{Kind: kind, Trial: i, Problem: "a problem"})
 		}
 		for i := range trials {
-			sw.Clear(i, sweeps.ByRerun)
+			sw.ClearWarnings(i, sweeps.ByRerun)
 		}
 		if !sw.Warnings.Has(kind) {
 			t.Errorf("the warning %s is gone", kind)
@@ -48,7 +48,7 @@ func TestOneKindHidesNoOther(t *testing.T) {
 	var list sweeps.Warnings
 	for _, kind := range sweeps.WarningKinds() {
 		list.Add(sweeps.Warning{Kind: kind, Problem: "a problem"})
-		if kind.Info().Meaning == "" {
+		if kind.Info().Description == "" {
 			t.Errorf("%s has no description", kind)
 		}
 	}

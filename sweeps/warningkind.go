@@ -125,10 +125,10 @@ const (
 
 // KindInfo describes a kind of warning.
 type KindInfo struct {
-	Level     Level
-	ClearedBy Remedy
-	Meaning   string
-	predicate bool // the problem continues the words "trial N"
+	Level       Level
+	ClearedBy   Remedy
+	Description string
+	predicate   bool // the problem continues the words "trial N"
 	// sampled says that only the first trials of a sweep are checked, so rerunning those does not show that the others are right.
 	sampled bool
 }
@@ -240,10 +240,10 @@ func (k WarningKind) IsPredicate() bool { return k.Info().predicate }
 // IsSampled reports whether only the first trials of a sweep are checked for this kind, so that later ones may have the problem too.
 func (k WarningKind) IsSampled() bool { return k.Info().sampled }
 
-// Clear withdraws the warnings of a trial that a remedy clears, and reports whether the record has changed.
-func (s *Sweep) Clear(trial int64, by Remedy) bool {
+// ClearWarnings withdraws the warnings of a trial that a remedy clears, and reports whether the record has changed.
+func (s *Sweep) ClearWarnings(trial int64, by Remedy) bool {
 	return s.Warnings.Remove(trial, func(k WarningKind) bool {
 		info := k.Info()
-		return info.ClearedBy&by != 0 && !(info.sampled && s.Dispatched > SampledTrials)
+		return info.ClearedBy&by != 0 && !(info.sampled && s.DispatchedTrials > SampledTrials)
 	})
 }

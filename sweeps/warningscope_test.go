@@ -19,10 +19,10 @@ func TestAWarningMayBeAboutTrialsThatItDoesNotName(t *testing.T) {
 		{Warning{Kind: WarnRemark, Trial: 1, Problem: "p"}, nil, ""},
 	} {
 		list, copied := Warnings{c.warning}, ""
-		if got := slices.DeleteFunc([]int64{1, 2, 3}, func(i int64) bool { return !list.Doubt(i) }); !slices.Equal(got, c.doubted) {
+		if got := slices.DeleteFunc([]int64{1, 2, 3}, func(i int64) bool { return !list.MayAffectResultOf(i) }); !slices.Equal(got, c.doubted) {
 			t.Errorf("%+v casts doubt on %v, want %v", c.warning, got, c.doubted)
 		}
-		for _, w := range list.Renumbered(func(i int64) (int64, bool) { return 0, i == 3 }) {
+		for _, w := range list.WithTrialIndices(func(i int64) (int64, bool) { return 0, i == 3 }) {
 			copied = w.Message()
 		}
 		if copied != c.copied {

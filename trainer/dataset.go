@@ -16,7 +16,7 @@ func CheckData(set data.Set, o data.Options, batch int) []error {
 	for _, err := range set.Check(o) {
 		errs = append(errs, prefixWithParamName(err))
 	}
-	if images, _ := set.Images(o); len(errs) == 0 && images > 0 {
+	if images, _ := set.ImageCounts(o); len(errs) == 0 && images > 0 {
 		if err := CheckBatch(batch, images); err != nil {
 			errs = append(errs, err)
 		}

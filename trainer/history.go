@@ -13,18 +13,18 @@ import (
 // checkpoint must begin with the earlier reports. If the worker has not copied them into
 // the report file, History reports them again.
 type History struct {
-	// To records the metrics, as protocol.Session's Report does.
-	To func(step int64, metrics map[string]float64) error
-	// Told says that the report file already has the reports that the checkpoint
+	// Sink records the metrics, as protocol.Session's Report does.
+	Sink func(step int64, metrics map[string]float64) error
+	// AlreadyReported says that the report file already has the reports that the checkpoint
 	// remembers.
-	Told bool
+	AlreadyReported bool
 
 	reports []checkpoint.Report
 }
 
 // Report records metrics at a step.
 func (h *History) Report(step int64, metrics map[string]float64) error {
-	if err := h.To(step, metrics); err != nil {
+	if err := h.Sink(step, metrics); err != nil {
 		return err
 	}
 	h.reports = append(h.reports, checkpoint.Report{Step: step, Metrics: maps.Clone(metrics)})
@@ -40,7 +40,7 @@ func (h *History) Replay(reports []checkpoint.Report) error {
 	if len(h.reports) > 0 {
 		return errors.New("the reports of a checkpoint must be replayed before new reports")
 	}
-	if h.Told {
+	if h.AlreadyReported {
 		h.reports = append(h.reports, reports...)
 		return nil
 	}

@@ -75,7 +75,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	if ctx.Err() == nil || !errors.Is(err, ctx.Err()) {
 		return err
 	}
-	stop := Interrupted{cause: err, step: at.Steps(l.StepsPerEpoch), steps: l.Epochs * l.StepsPerEpoch}
+	stop := InterruptedError{cause: err, step: at.Steps(l.StepsPerEpoch), steps: l.Epochs * l.StepsPerEpoch}
 	// The process is about to end, and with it the work since the last checkpoint would be lost.
 	if stop.step > saved {
 		if err := l.saveCheckpoint(at, &saved); err != nil {
@@ -86,16 +86,16 @@ func (l *Loop) Run(ctx context.Context) error {
 	return stop
 }
 
-// Interrupted is the error of a loop whose context ended. It wraps the context's error. Its message is the last line in the log of a
+// InterruptedError is the error of a loop whose context ended. It wraps the context's error. Its message is the last line in the log of a
 // preempted trial, so it says whether any work was lost.
-type Interrupted struct {
+type InterruptedError struct {
 	cause error
 	step  int64
 	steps int
 	saved bool
 }
 
-func (e Interrupted) Error() string {
+func (e InterruptedError) Error() string {
 	text := fmt.Sprintf("interrupted after %d of %d steps", e.step, e.steps)
 	if e.saved {
 		return text + "; progress is saved in a checkpoint"
@@ -103,7 +103,7 @@ func (e Interrupted) Error() string {
 	return text + ", without saving a checkpoint"
 }
 
-func (e Interrupted) Unwrap() error { return e.cause }
+func (e InterruptedError) Unwrap() error { return e.cause }
 
 // run advances at to the end. saved is the number of steps done at the last checkpoint.
 func (l *Loop) run(ctx context.Context, at *Position, saved *int64) error {

@@ -213,7 +213,7 @@ func TestHistory(t *testing.T) {
 		said = append(said, fmt.Sprint(step, m))
 		return nil
 	}
-	first := History{To: to}
+	first := History{Sink: to}
 	m := map[string]float64{"x": 1}
 	for step := range int64(3) {
 		m["x"] = float64(step)
@@ -226,7 +226,7 @@ func TestHistory(t *testing.T) {
 	}
 	before := strings.Join(said, " ")
 	said = nil
-	second := History{To: to}
+	second := History{Sink: to}
 	if err := second.Replay(first.Reports()); err != nil {
 		t.Fatal(err)
 	}

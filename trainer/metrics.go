@@ -15,8 +15,8 @@ type Metric struct {
 	Names func(v Values) []string
 }
 
-// If returns a [Metric.Names] for a metric that only some trials report.
-func If(name string, reported func(v Values) bool) func(v Values) []string {
+// ReportedIf returns a [Metric.Names] for a metric that only some trials report.
+func ReportedIf(name string, reported func(v Values) bool) func(v Values) []string {
 	return func(v Values) []string {
 		if reported(v) {
 			return []string{name}
@@ -25,9 +25,9 @@ func If(name string, reported func(v Values) bool) func(v Values) []string {
 	}
 }
 
-// Reports returns the names of the metrics that a trial with these parameters reports. It fails if the parameters are not
+// MetricNames returns the names of the metrics that a trial with these parameters reports. It fails if the parameters are not
 // valid.
-func (t *Trainer) Reports(params map[string]any) ([]string, error) {
+func (t *Trainer) MetricNames(params map[string]any) ([]string, error) {
 	v, err := Decode(t.Name, t.Params, params)
 	if err != nil {
 		return nil, err

@@ -8,17 +8,17 @@ import (
 
 var testTrainer = Trainer{Name: "vit", Params: testParams, Metrics: []Metric{
 	{Name: "test_accuracy", Help: "after each epoch"},
-	{Name: "loss", Help: "if epochs is above 1", Names: If("loss", func(v Values) bool { return v.Int("epochs") > 1 })},
+	{Name: "loss", Help: "if epochs is above 1", Names: ReportedIf("loss", func(v Values) bool { return v.Int("epochs") > 1 })},
 	{Name: "layer_K", Help: "for each epoch", Names: func(v Values) []string { return []string{"layer_1", "layer_2", "layer_3"}[:v.Int("epochs")] }},
 }}
 
 func TestReports(t *testing.T) {
 	for epochs, want := range map[int][]string{1: {"test_accuracy", "layer_1"}, 3: {"test_accuracy", "loss", "layer_1", "layer_2", "layer_3"}} {
-		if got, err := testTrainer.Reports(map[string]any{"epochs": epochs}); err != nil || !slices.Equal(got, want) {
+		if got, err := testTrainer.MetricNames(map[string]any{"epochs": epochs}); err != nil || !slices.Equal(got, want) {
 			t.Errorf("a trial of %d epochs reports %v, want %v (%v)", epochs, got, want, err)
 		}
 	}
-	if _, err := testTrainer.Reports(map[string]any{"epoch": 1}); err == nil {
+	if _, err := testTrainer.MetricNames(map[string]any{"epoch": 1}); err == nil {
 		t.Error("wrong parameters are no error")
 	}
 }

@@ -49,8 +49,8 @@ type Values struct {
 	explicitValues map[string]any // before the defaults were filled in
 }
 
-// Given reports whether the trial sets a parameter, for defaults that depend on another parameter.
-func (v Values) Given(name string) bool {
+// IsSet reports whether the trial sets a parameter, for defaults that depend on another parameter.
+func (v Values) IsSet(name string) bool {
 	_, ok := v.explicitValues[name]
 	return ok
 }

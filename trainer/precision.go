@@ -43,9 +43,9 @@ func setPrecision(p string, gpu *device.Device) error {
 	return nil
 }
 
-// IdentifyPrecision adds a precision to the parameters of a checkpoint's identity. An identity without a precision means
+// AddPrecisionToIdentity adds a precision to the parameters of a checkpoint's identity. An identity without a precision means
 // float32.
-func IdentifyPrecision(params map[string]string, p string) {
+func AddPrecisionToIdentity(params map[string]string, p string) {
 	if p != float32Precision {
 		params["precision"] = p
 	}

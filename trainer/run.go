@@ -27,26 +27,26 @@ type Options struct {
 	ArtifactDir   string       // an existing directory for artifacts; empty: none are made
 	Log           *slog.Logger // for human-readable messages; nil: none are logged
 	Device        nn.Device    // that computes the model; nil: the CPU
-	// Told says that the report file already has what was reported before the checkpoint in CheckpointDir.
-	Told bool
-	// Adjusted are the parameters that may have other values in that checkpoint.
-	Adjusted []string
-	// Saved is called for every complete checkpoint, with its file name and the optimiser's step. Nil: it is not
+	// AlreadyReported says that the report file already has what was reported before the checkpoint in CheckpointDir.
+	AlreadyReported bool
+	// AdjustedParams are the parameters that may have other values in that checkpoint.
+	AdjustedParams []string
+	// OnCheckpoint is called for every complete checkpoint, with its file name and the optimiser's step. Nil: it is not
 	// called.
-	Saved func(name string, step int64) error
+	OnCheckpoint func(name string, step int64) error
 }
 
-// Keep makes the loop save checkpoints in o.CheckpointDir and start from the latest one there. If o.CheckpointDir is
+// EnableCheckpoints makes the loop save checkpoints in o.CheckpointDir and start from the latest one there. If o.CheckpointDir is
 // empty, it does nothing. restore loads a checkpoint into the model and returns its position; save makes a
 // checkpoint. A checkpoint with another identity is an error. A broken checkpoint is logged, and the one before it
 // is used.
-func (l *Loop) Keep(o Options, identity checkpoint.Identity, restore func(*checkpoint.Checkpoint) (Position, error), save func(Position) (*checkpoint.Checkpoint, error)) error {
+func (l *Loop) EnableCheckpoints(o Options, identity checkpoint.Identity, restore func(*checkpoint.Checkpoint) (Position, error), save func(Position) (*checkpoint.Checkpoint, error)) error {
 	if o.CheckpointDir == "" {
 		return nil
 	}
 	log := cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	identity = o.withDevice(identity)
-	dir := &checkpoint.Folder{Path: o.CheckpointDir, Identity: identity, Adjusted: append([]string{deviceKey}, o.Adjusted...)}
+	dir := &checkpoint.Dir{Path: o.CheckpointDir, Identity: identity, AdjustedParams: append([]string{deviceKey}, o.AdjustedParams...)}
 	saved, skipped, err := dir.Latest()
 	for _, s := range skipped {
 		log.Warn(s.Error())
@@ -68,30 +68,30 @@ func (l *Loop) Keep(o Options, identity checkpoint.Identity, restore func(*check
 		if err != nil {
 			return err
 		}
-		if err := dir.Save(saved); err != nil || o.Saved == nil {
+		if err := dir.Save(saved); err != nil || o.OnCheckpoint == nil {
 			return err
 		}
-		return o.Saved(checkpoint.FileName(saved.Step), saved.Step)
+		return o.OnCheckpoint(checkpoint.FileName(saved.Step), saved.Step)
 	}
 	return nil
 }
 
-// Tell logs which data a training run uses, and what was left out of the dataset.
-func (o Options) Tell(d *data.Dataset) {
-	o.Log.Info("data", "dataset", d.Name, "train_images", d.Train.Len(), "test_images", d.Test.Len(), "classes", data.SomeOf(d.Classes))
+// LogDataset logs which data a training run uses, and what was left out of the dataset.
+func (o Options) LogDataset(d *data.Dataset) {
+	o.Log.Info("data", "dataset", d.Name, "train_images", d.Train.Len(), "test_images", d.Test.Len(), "classes", data.JoinFirstFew(d.Classes))
 	for _, note := range d.Notes {
 		o.Log.Warn(note, "dataset", d.Name)
 	}
 }
 
-// Begin does what every trainer does first in a process of its own. It reads the session's parameters, chooses the
+// SetUpProcess does what every trainer does first in a process of its own. It reads the session's parameters, chooses the
 // numeric kernels and sets the number of threads. The trainer must have the parameter threads.
-func Begin(session *protocol.Session, name string, params []Param) (Values, Options, error) {
+func SetUpProcess(session *protocol.Session, name string, params []Param) (Values, Options, error) {
 	values, err := DecodeJSON(name, params, session.Params)
 	if err != nil {
 		return values, Options{}, fmt.Errorf("%w: %w", protocol.ErrSpec, err)
 	}
-	if err := kernel.Use(); err != nil {
+	if err := kernel.InstallBLAS(); err != nil {
 		return values, Options{}, fmt.Errorf("choosing numeric kernels: %w", err)
 	}
 	var adjusted []string
@@ -103,6 +103,6 @@ func Begin(session *protocol.Session, name string, params []Param) (Values, Opti
 	kernel.SetThreads(Threads(values.Int("threads"), session.CPUs))
 	return values, Options{
 		CheckpointDir: session.CheckpointDir, ArtifactDir: session.ArtifactDir,
-		Log: slog.New(slog.NewTextHandler(os.Stderr, nil)), Saved: session.Checkpoint, Told: session.Reported(), Adjusted: adjusted,
+		Log: slog.New(slog.NewTextHandler(os.Stderr, nil)), OnCheckpoint: session.Checkpoint, AlreadyReported: session.Reported(), AdjustedParams: adjusted,
 	}, nil
 }

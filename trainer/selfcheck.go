@@ -160,7 +160,7 @@ func (m Miniature) gradients(d nn.Device) (all []observation, err error) {
 	peers := 0.0
 	for _, l := range m.Learners {
 		for _, w := range l.Weights {
-			g, err := w.Total()
+			g, err := w.TotalGrad()
 			if err == nil && d != nil {
 				err = d.Download(g)
 			}

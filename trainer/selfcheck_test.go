@@ -54,7 +54,7 @@ func TestSelfCheckAcceptsTheDevice(t *testing.T) {
 }
 
 func TestSelfCheckOnTheEmulator(t *testing.T) {
-	devicetest.Emulator(t, "device")
+	devicetest.UseCUDAEmulator(t, "device")
 	t.Setenv(trainer.EnvStandIn, "")
 	t.Setenv("CUDA_VISIBLE_DEVICES", "0")
 	t.Setenv("ROCR_VISIBLE_DEVICES", "")

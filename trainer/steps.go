@@ -26,8 +26,8 @@ type Steps[C Configuration, M any] struct {
 	Train     func(context.Context, M, *data.Dataset, Recorder, Options) error
 }
 
-// With returns the trainer with these steps. t supplies its name, parameters and metrics.
-func (s Steps[C, M]) With(t Trainer) Trainer {
+// BuildTrainer returns the trainer with these steps. t supplies its name, parameters and metrics.
+func (s Steps[C, M]) BuildTrainer(t Trainer) Trainer {
 	t.Validate = func(params map[string]any) error {
 		_, err := s.Config(t, params)
 		return err
@@ -40,7 +40,7 @@ func (s Steps[C, M]) With(t Trainer) Trainer {
 		return Join(s.CheckData(&c, set)...)
 	}
 	t.Run = func(ctx context.Context, session *protocol.Session) error {
-		values, options, err := Begin(session, t.Name, t.Params)
+		values, options, err := SetUpProcess(session, t.Name, t.Params)
 		if err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (s Steps[C, M]) With(t Trainer) Trainer {
 		if err != nil {
 			return err
 		}
-		options.Tell(d)
+		options.LogDataset(d)
 		if err := options.OpenDevice(values.String("device"), values.String("precision"), config.Miniature); err != nil {
 			return err
 		}

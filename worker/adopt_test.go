@@ -164,7 +164,7 @@ func TestTrainersOutliveTheirAgent(t *testing.T) {
 
 func gonePid(t *testing.T, pid int) {
 	t.Helper()
-	testutil.Until(t, fmt.Sprintf("the end of process %d", pid), func() bool { return !alive(pid) })
+	testutil.WaitUntil(t, fmt.Sprintf("the end of process %d", pid), func() bool { return !alive(pid) })
 }
 
 // leftBehind is a trial that runs, in a home whose agent was killed.
@@ -182,18 +182,18 @@ func leftBehind(t *testing.T) (c *coordinator, home string, o outlived, pid int)
 func TestForgottenAttemptDoesNotEndItsTrial(t *testing.T) {
 	t.Parallel()
 	c, home, o, pid := leftBehind(t)
-	testutil.Until(t, "another agent of the keeper", func() bool {
+	testutil.WaitUntil(t, "another agent of the keeper", func() bool {
 		client, kept, err := keeper.Connect(filepath.Join(home, "worker", "0"))
 		if err != nil || len(kept) != 1 {
 			return false
 		}
 		kept[0].Process().Kill()
-		client.Leave()
+		client.Disconnect()
 		return true
 	})
 	gonePid(t, pid)
 	run(t, newAgent(t, c, home, func(cfg *Config) { cfg.Slots = 1; cfg.Binary = self(t) }))
-	if out := c.ended(o.Ref); out.Class.Charged() || !out.Class.Retryable() {
+	if out := c.ended(o.Ref); out.Class.UsesRetry() || !out.Class.Retryable() {
 		t.Errorf("outcome is %+v, which ends the trial", out)
 	}
 	c.check()
@@ -215,7 +215,7 @@ func testReleasedRecord(t *testing.T, source string) {
 	o.pid()
 	file := filepath.Join(home, "worker", "0", "attempts", attemptDirName(o.Ref), attemptFile)
 	var known map[string]any
-	testutil.Until(t, "the record", func() bool { return fileio.ReadJSON(file, &known) == nil })
+	testutil.WaitUntil(t, "the record", func() bool { return fileio.ReadJSON(file, &known) == nil })
 	first.signal(syscall.SIGKILL)
 	delete(known, "task")
 	known["sweep_name"], known["file"], known["work_dir"], known["source"] = "tests", "tests.yaml", "", source
@@ -306,7 +306,7 @@ func TestAgentAndKeeperKilled(t *testing.T) {
 	o, young := newOutlived(t, 0, 0), newOutlived(t, 1, 0)
 	c.start(o.Start)
 	pid := o.pid()
-	testutil.Until(t, "the record", func() bool {
+	testutil.WaitUntil(t, "the record", func() bool {
 		list, err := filepath.Glob(filepath.Join(home, "worker", "0", "attempts", "*", attemptFile))
 		return err == nil && len(list) == 1
 	})
@@ -445,7 +445,7 @@ func TestWandbTakesValuesOnlyFromTheTrial(t *testing.T) {
 		return filepath.Join(home, "worker", "0", "attempts", attemptDirName(m.Ref), attemptFile)
 	}
 	for i, m := range trials {
-		testutil.Until(t, "the address and the record", func() bool {
+		testutil.WaitUntil(t, "the address and the record", func() bool {
 			b, err := os.ReadFile(filepath.Join(dir, strconv.Itoa(i)))
 			addresses[i] = strings.TrimSpace(string(b))
 			st, unrecorded := os.Stat(record(m))

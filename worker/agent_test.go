@@ -498,16 +498,16 @@ func TestASecondAgentGivesUp(t *testing.T) {
 	refused := fmt.Errorf("%w: another one is this worker", sweeps.ErrConflict)
 	c := newCoordinator(t)
 	c.refuse = refused
-	second := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GiveUp = 20 * time.Millisecond })
+	second := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.ConflictTimeout = 20 * time.Millisecond })
 	if err := second.Run(t.Context()); !errors.Is(err, refused) {
 		t.Errorf("Run returns %v", err)
 	}
 
 	// It is patient where there is something to lose, and once it was accepted.
 	c = newCoordinator(t)
-	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GiveUp = time.Millisecond }))
+	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.ConflictTimeout = time.Millisecond }))
 	c.until("a session", func() bool { return len(c.hellos) == 1 })
-	testutil.Until(t, "it to know that it was accepted", r.Agent.wasAccepted.Load)
+	testutil.WaitUntil(t, "it to know that it was accepted", r.Agent.wasAccepted.Load)
 	c.do(func() { c.refuse = refused })
 	c.disconnect(false)
 	c.until("it to be refused often", func() bool { return c.sessions > 5 })

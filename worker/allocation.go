@@ -42,8 +42,8 @@ func (d *trialDurations) tooLateReason(now, until time.Time, allocationLength ti
 	return fmt.Sprintf("its allocation ends at %s, too soon for another trial (trials take up to %s)", until.UTC().Format("15:04 UTC"), d.longest.Round(time.Second))
 }
 
-// TooLate says why the agent, which holds no attempt, will begin none before its machine is taken away; empty if it may.
-func (a *Agent) TooLate() string {
+// TooLateReason says why the agent, which holds no attempt, will begin none before its machine is taken away; empty if it may.
+func (a *Agent) TooLateReason() string {
 	if len(a.heldAttempts()) > 0 {
 		return ""
 	}
@@ -52,7 +52,7 @@ func (a *Agent) TooLate() string {
 
 // tooLateReason is trialDurations.tooLateReason for the current time.
 func (a *Agent) tooLateReason() string {
-	return a.durations.tooLateReason(time.Now(), a.cfg.Until, a.cfg.Lent)
+	return a.durations.tooLateReason(time.Now(), a.cfg.AllocationEnd, a.cfg.AllocationLength)
 }
 
 // warningLead is how long before the time for saving a launcher's job may get its signal.
@@ -62,16 +62,16 @@ const warningLead = 2*time.Minute + 10*time.Second
 func (at *attempt) attributeToTimeLimit(out sweeps.Outcome, now time.Time) sweeps.Outcome {
 	cfg := at.agent.cfg
 	lead := cmp.Or(at.task.Grace, cfg.Grace, exec.DefaultGrace) + warningLead
-	if out.Class != sweeps.ClassPreempted || cfg.Until.IsZero() || cfg.InRun || cfg.Until.Sub(now) > lead {
+	if out.Class != sweeps.ClassPreempted || cfg.AllocationEnd.IsZero() || cfg.InRun || cfg.AllocationEnd.Sub(now) > lead {
 		return out
 	}
-	length := cmp.Or(cfg.Lent, cfg.Until.Sub(at.agent.startTime))
+	length := cmp.Or(cfg.AllocationLength, cfg.AllocationEnd.Sub(at.agent.startTime))
 	shown := length.Round(time.Second)
 	if length > 50*time.Second {
 		shown = length.Round(time.Minute) // older versions of Slurm say only how much time is left
 	}
 	out.Message = fmt.Sprintf("its job reached the time limit of %s", shown)
 	const startUp = 10 * time.Second
-	out.Outlasted = cfg.Until.Sub(at.slotSince) >= length-max(length/10, startUp)
+	out.Outlasted = cfg.AllocationEnd.Sub(at.slotSince) >= length-max(length/10, startUp)
 	return out
 }

@@ -36,7 +36,7 @@ func TestNoTrialBeginsThatCannotEnd(t *testing.T) {
 
 func TestTheTimeLimitIsBlamedOnlyAtTheEndOfAJob(t *testing.T) {
 	start := time.Now()
-	a := &Agent{cfg: Config{Until: start.Add(time.Hour), Lent: time.Hour}}
+	a := &Agent{cfg: Config{AllocationEnd: start.Add(time.Hour), AllocationLength: time.Hour}}
 	for _, c := range []struct {
 		from, to  time.Duration
 		message   string

@@ -89,8 +89,8 @@ func keptArtifactsDir(root, sweep string, ref sweeps.AttemptRef) string {
 	return dir
 }
 
-// ArtifactsUpTo is like keptArtifactsDir, but only if the directory includes the files of this attempt.
-func ArtifactsUpTo(root, sweep string, ref sweeps.AttemptRef) string {
+// ArtifactsDirIncluding is like keptArtifactsDir, but only if the directory includes the files of this attempt.
+func ArtifactsDirIncluding(root, sweep string, ref sweeps.AttemptRef) string {
 	dir := artifactsDir(root, sweep, ref.Index)
 	if owner, ours := artifactsOwner(dir, ref); !ours || owner.Attempt < ref.Attempt {
 		return ""

@@ -33,7 +33,7 @@ func (dc *dirCache) removeUnused() {
 		_ = dc.removeUnlessUsed(dir) // a later call removes what remains
 		_ = os.Remove(lock)
 	}
-	for pattern, expiry := range map[string]time.Duration{removingPrefix + "*": time.Hour, chunk.KnownFiles: cacheExpiry, environPrefix + "*": cacheExpiry} {
+	for pattern, expiry := range map[string]time.Duration{removingPrefix + "*": time.Hour, chunk.DigestCacheGlob: cacheExpiry, environPrefix + "*": cacheExpiry} {
 		left, _ := filepath.Glob(filepath.Join(dc.dir, pattern)) // likewise
 		for _, path := range left {
 			if st, err := os.Stat(path); err == nil && time.Since(st.ModTime()) > expiry {

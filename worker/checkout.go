@@ -17,8 +17,8 @@ func (at *attempt) checkout(dir string) *code.Checkout {
 	if task.Sources == nil {
 		return nil
 	}
-	return a.provenances.checkouts.Of(checkoutKey{task.Sources, dir}, func() *code.Checkout {
-		isProject := task.Trainer == "" && task.SavedFunction() == "" && !a.cache.contains(dir) && (dir == task.WorkDir || hasProgram(dir, task))
+	return a.provenances.checkouts.GetOrCompute(checkoutKey{task.Sources, dir}, func() *code.Checkout {
+		isProject := task.Trainer == "" && task.SavedFunctionDir() == "" && !a.cache.contains(dir) && (dir == task.WorkDir || hasProgram(dir, task))
 		if !isProject {
 			return code.NewCheckout(dir, task, nil)
 		}
@@ -29,14 +29,14 @@ func (at *attempt) checkout(dir string) *code.Checkout {
 			}
 		}
 		return code.NewCheckout(dir, task, func() sweeps.SourceText {
-			return openProgram(dir, task).Record(code.Recording{Task: task, Values: named})
+			return openProgram(dir, task).Record(code.RecordOptions{Task: task, Values: named})
 		})
 	})
 }
 
 // codeMismatch says why a directory that is not the submitter's must not run in place of the submitted code; empty if it may.
 func (at *attempt) codeMismatch(dir string) string {
-	if c := at.checkout(dir); c != nil && at.task.SavedFunction() == "" {
+	if c := at.checkout(dir); c != nil && at.task.SavedFunctionDir() == "" {
 		return c.Mismatch()
 	}
 	return ""

@@ -30,16 +30,16 @@ type depot struct {
 	refuses string
 	reads   int
 	last    sweeps.Checkpoint
-	unsent  []sweeps.Unsent    // as last reported
-	order   sweeps.Disposition // for all of them
+	unsent  []sweeps.UnsentCheckpoint // as last reported
+	order   sweeps.Disposition        // for all of them
 }
 
 func (d *depot) ReportFiles(_ context.Context, r sweeps.FileReport) (orders sweeps.FileOrders, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.unsent = r.Unsent
-	for range r.Unsent {
-		orders.Unsent = append(orders.Unsent, d.order)
+	d.unsent = r.UnsentCheckpoints
+	for range r.UnsentCheckpoints {
+		orders.Dispositions = append(orders.Dispositions, d.order)
 	}
 	return orders, nil
 }
@@ -103,7 +103,7 @@ func (d *depot) setup(t *testing.T, home string) (*coordinator, *running) {
 	c := newCoordinator(t)
 	t.Cleanup(c.check)
 	a := newAgent(t, c, home, func(cfg *Config) { cfg.Transfer, cfg.CheckpointEvery = d, 20*time.Millisecond })
-	a.uploads.Look = 5 * time.Millisecond
+	a.uploads.CheckpointPoll = 5 * time.Millisecond
 	return c, run(t, a)
 }
 
@@ -170,7 +170,7 @@ const holds = `hold() { held=${SWATH_REPORT%/*}/held; ln -s "$1" "$held"; while 
 func releaseWhenAnnounced(t *testing.T, attemptDir string) {
 	t.Helper()
 	held := filepath.Join(attemptDir, "held")
-	testutil.Until(t, "the worker announces the save", func() bool {
+	testutil.WaitUntil(t, "the worker announces the save", func() bool {
 		var announced struct{ Covers time.Time }
 		saved, err := os.Stat(held)
 		return err == nil && fileio.ReadJSON(filepath.Join(attemptDir, "checkpoint.json"), &announced) == nil && !announced.Covers.Before(saved.ModTime())
@@ -397,7 +397,7 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	const waits = "step; save; step; save; while [ ! -e ${SWATH_REPORT%/*}/end ]; do sleep 0.01; done; "
 	m := shell(0, saves+"i=0; while [ $i -lt 5 ]; do i=$((i + 1)); step; save; sleep 0.05; done; "+waits+"exit 1")
 	c.start(m)
-	testutil.Until(t, "the last checkpoint", func() bool { return strings.HasSuffix(d.steps(m.Ref), "7]") })
+	testutil.WaitUntil(t, "the last checkpoint", func() bool { return strings.HasSuffix(d.steps(m.Ref), "7]") })
 	if got := cached(t, r.Agent); got != "" || d.steps(m.Ref) == "[7]" {
 		t.Errorf("cached are %q, and uploaded were %s", got, d.steps(m.Ref))
 	}
@@ -419,7 +419,7 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	next := shell(0, saves+waits)
 	next.Ref.Attempt, next.From = 2, &last
 	c.start(next)
-	testutil.Until(t, "its own checkpoint", func() bool { return d.steps(next.Ref) == "[9]" })
+	testutil.WaitUntil(t, "its own checkpoint", func() bool { return d.steps(next.Ref) == "[9]" })
 	end(next)
 	if got := cached(t, r.Agent); got != "" || d.reads > 0 {
 		t.Errorf("cached are %q after %d reads, and the trial has finished", got, d.reads)
@@ -430,12 +430,12 @@ func TestLaunchedWorkerEmptiesItsCacheWhenItExits(t *testing.T) {
 	t.Parallel()
 	d, c := &depot{}, newCoordinator(t)
 	t.Cleanup(c.check)
-	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Transfer, cfg.Launched = d, true })
+	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Transfer, cfg.InJob = d, true })
 	r := run(t, a)
 	m := shell(0, saves+"step; save; exit 1")
 	c.start(m)
 	c.ended(m.Ref)
-	testutil.Until(t, "the checkpoint to be cached", func() bool { return cached(t, a) != "" })
+	testutil.WaitUntil(t, "the checkpoint to be cached", func() bool { return cached(t, a) != "" })
 	r.stop()
 	if got := cached(t, a); got != "" {
 		t.Errorf("cached are %q", got)
@@ -460,15 +460,15 @@ func TestCacheGivesWay(t *testing.T) {
 		}
 		cfg.DiskFull = full.Load
 	})
-	a.uploads.Look, a.timeouts.disk = 5*time.Millisecond, 5*time.Millisecond
+	a.uploads.CheckpointPoll, a.timeouts.disk = 5*time.Millisecond, 5*time.Millisecond
 	r := run(t, a)
 	for i, low := range []*atomic.Bool{&short, &full} {
 		m := shell(int64(i), saves+"step; save; exit 1")
 		c.start(m)
 		c.ended(m.Ref)
-		testutil.Until(t, "a cached checkpoint", func() bool { return cached(t, a) != "" })
+		testutil.WaitUntil(t, "a cached checkpoint", func() bool { return cached(t, a) != "" })
 		low.Store(true)
-		testutil.Until(t, "an empty cache", func() bool { return cached(t, a) == "" })
+		testutil.WaitUntil(t, "an empty cache", func() bool { return cached(t, a) == "" })
 		if why := r.refusalReason(); why != "" {
 			t.Errorf("no trials are taken: %s", why)
 		}

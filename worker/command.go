@@ -52,7 +52,7 @@ func (at *attempt) prepare() (exec.Command, error) {
 // withCheckpoint returns the command with ${resume} pointing into the checkpoint directory, which must have been restored.
 // moved says that the directory has another path than in cmd.
 func (at *attempt) withCheckpoint(cmd exec.Command, moved bool) (exec.Command, error) {
-	if !moved && !command.Resumes(at.task, at.start.Params) {
+	if !moved && !command.UsesResumeMacro(at.task, at.start.Params) {
 		return cmd, nil
 	}
 	resumed, _, err := at.buildCommand(cmd.Made, at.resumeMacroLookup())
@@ -64,25 +64,25 @@ func (at *attempt) buildCommand(made bool, find func(pattern string) string) (ex
 	a := at.agent
 	m := at.start
 	program := at.program
-	values := code.Values(program.dir, at.task)
-	task, given := values.Resume(at.task, m.Params, find)
+	values := code.MacroValues(program.dir, at.task)
+	task, given := values.ResolveResume(at.task, m.Params, find)
 	run := exec.Spec{
-		Dir:           program.dir,
-		AttemptDir:    at.dir,
-		CheckpointDir: at.uploads.CheckpointDir,
-		Made:          made,
-		DataDir:       a.cfg.DataDir,
-		Params:        at.paramsForFiles(given),
-		Sweep:         task.Sweep,
-		Trial:         m.TrialID,
-		Index:         m.Ref.Index,
-		Attempt:       m.Ref.Attempt,
-		CPUs:          allowedCPUs(task.Needs, m.GPUs, a.cfg),
-		Rules:         task.Metrics,
-		Warm:          task.Warm,
-		Grace:         at.uploads.Grace,
-		Timeout:       cmp.Or(m.Timeout, task.Timeout),
-		Finishes:      m.Finishes,
+		Dir:               program.dir,
+		AttemptDir:        at.dir,
+		CheckpointDir:     at.uploads.CheckpointDir,
+		DirsExist:         made,
+		DataDir:           a.cfg.DataDir,
+		Params:            at.paramsForFiles(given),
+		Sweep:             task.Sweep,
+		Trial:             m.TrialID,
+		Index:             m.Ref.Index,
+		Attempt:           m.Ref.Attempt,
+		CPUs:              allowedCPUs(task.Resources, m.GPUs, a.cfg),
+		Rules:             task.Metrics,
+		Warm:              task.Warm,
+		Grace:             at.uploads.Grace,
+		Timeout:           cmp.Or(m.Timeout, task.Timeout),
+		FinishesAtTimeout: m.TimeoutFinishes,
 	}
 	names := at.macroValues()
 	values.Names, values.LookupEnv = names, at.lookupEnv
@@ -97,13 +97,13 @@ func (at *attempt) buildCommand(made bool, find func(pattern string) string) (ex
 			return exec.Command{}, nil, err
 		}
 	}
-	values.Rejected = code.NoHydraKeys(run.Dir, task, values.Program, given)
+	values.RejectedParams = code.NoHydraKeys(run.Dir, task, values.Program, given)
 	at.values = values
-	params := names.Params(given)
+	params := names.ExpandParams(given)
 	if run.Argv, err = at.argv(task, values, params); err != nil {
 		return exec.Command{}, nil, err
 	}
-	run.Env = at.environment(task, values.Variables(task.Command, params))
+	run.Env = at.environment(task, values.ParamEnvVars(task.Command, params))
 	if task.Trainer == "" {
 		run.Config = a.wandb.Config(at.key()+at.secret, run.Params) // depends on the environment
 	}
@@ -135,7 +135,7 @@ func (at *attempt) wandbTrial(dir string) wandb.Trial {
 	return wandb.Trial{
 		Key: at.key() + at.secret, Sweep: string(at.start.Ref.Sweep), Config: exec.ConfigFile(dir),
 		Dir: exec.ArtifactDir(dir), Report: exec.ReportFile(dir), Params: at.wandbParams(),
-		Earlier: func() string { return keptArtifactsDir(at.agent.home.root, at.task.Sweep, at.start.Ref) },
+		EarlierArtifactDir: func() string { return keptArtifactsDir(at.agent.home.root, at.task.Sweep, at.start.Ref) },
 	}
 }
 
@@ -155,18 +155,18 @@ func (at *attempt) editConfigFiles(task *sweeps.Task, given sweeps.Params, run *
 	if at.delivery, err = code.Deliver(run.Dir, task, task.Code.Config, values, given, run.Params); err != nil {
 		return fmt.Errorf("%w: %w", exec.ErrSpec, err)
 	}
-	if lost := at.delivery.Lost(task); len(lost) > 0 {
+	if lost := at.delivery.UndeliveredParams(task); len(lost) > 0 {
 		return fmt.Errorf("%w: parameter %s is not a key of %s; hint: use the key's full name, as in optimizer.lr",
-			exec.ErrSpec, lost[0], command.CopiedSettings(task.Command, nil).Path)
+			exec.ErrSpec, lost[0], command.CopiedConfig(task.Command, nil).Path)
 	}
 	run.Settings = map[string][]byte{}
 	for _, f := range at.delivery.Files {
 		run.Settings[f.Artifact] = f.Text
 	}
 	// Compatibility: needed for releases up to 59b84696.
-	if task.Code.Config == sweeps.ConfigDefault && at.delivery.Copied() != "" && code.WrongDefault(run.Dir, task, given) != "" {
+	if task.Code.Config == sweeps.ConfigDefault && at.delivery.CopiedConfigFile() != "" && code.WrongDefaultConfig(run.Dir, task, given) != "" {
 		at.program.warn(sweeps.WarnWrongConfig, "an older version of swath started this sweep, so it trains with %s instead of the config file in its command; "+
-			"hint: upgrade the coordinator, and run the sweep file again, which starts a new sweep", at.delivery.Copied())
+			"hint: upgrade the coordinator, and run the sweep file again, which starts a new sweep", at.delivery.CopiedConfigFile())
 	}
 	return nil
 }
@@ -193,7 +193,7 @@ func intersectParams(params, others sweeps.Params) sweeps.Params {
 
 // wandbParams returns the parameters as W&B's client gets them. It omits ${resume}, which is no part of the configuration.
 func (at *attempt) wandbParams() sweeps.Params {
-	_, p := command.Values{}.Resume(at.task, at.start.Params, command.NoCheckpoint)
+	_, p := command.Values{}.ResolveResume(at.task, at.start.Params, command.NoCheckpoint)
 	return at.paramsForFiles(p)
 }
 
@@ -201,7 +201,7 @@ func (at *attempt) wandbParams() sweeps.Params {
 func (at *attempt) paramsForFiles(p sweeps.Params) sweeps.Params {
 	names := at.macroValues()
 	delete(names, "slot")
-	return names.Params(p)
+	return names.ExpandParams(p)
 }
 
 // argv returns the attempt's command line. values are what its macros stand for, without the parameters' file.

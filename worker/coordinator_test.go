@@ -440,7 +440,7 @@ const patience = time.Minute
 // gone waits until a path does not exist.
 func gone(t *testing.T, path string) {
 	t.Helper()
-	testutil.Until(t, path+" to go", func() bool {
+	testutil.WaitUntil(t, path+" to go", func() bool {
 		_, err := os.Stat(path)
 		return errors.Is(err, os.ErrNotExist)
 	})
@@ -449,7 +449,7 @@ func gone(t *testing.T, path string) {
 // awaitFile waits until a file has content and returns it.
 func awaitFile(t *testing.T, path string) (content string) {
 	t.Helper()
-	testutil.Until(t, path, func() bool {
+	testutil.WaitUntil(t, path, func() bool {
 		b, err := os.ReadFile(path)
 		content = strings.TrimSpace(string(b))
 		return err == nil && strings.HasSuffix(string(b), "\n")

@@ -43,7 +43,7 @@ func newDataset(t *testing.T, name, text string) *dataset {
 	putFile(t, filepath.Join(d.root, name), text)
 	dir, err := chunk.Scan(d.root)
 	if err == nil {
-		d.manifest, err = dir.Describe(t.Context(), chunk.Known(t.TempDir(), dir.Root), func(int64) {})
+		d.manifest, err = dir.BuildManifest(t.Context(), chunk.DigestCachePath(t.TempDir(), dir.Root), func(int64) {})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func (d *dataset) ReadCheckpoint(_ context.Context, digest string, offset int64,
 	content := d.manifest.Encode()
 	if digest != d.data.Digest {
 		d.downloads.Add(1)
-		if content, err = d.manifest.Read(d.root, 0, nil); err != nil {
+		if content, err = d.manifest.ReadPiece(d.root, 0, nil); err != nil {
 			return err
 		}
 	}
@@ -87,7 +87,7 @@ func (d *dataset) copyTo(t *testing.T, a *Agent, workDir string) (dir string) {
 	if err := a.cache.copyData(t.Context(), a, d.data, filepath.Join(workDir, "images"), dir, awaitedCopy()); err != nil {
 		t.Fatal(err)
 	}
-	if content, err := d.manifest.Read(filepath.Join(dir, "tree"), 0, nil); err != nil || chunk.Digest(content) != d.manifest.Pieces[0].Digest {
+	if content, err := d.manifest.ReadPiece(filepath.Join(dir, "tree"), 0, nil); err != nil || chunk.Digest(content) != d.manifest.Pieces[0].Digest {
 		t.Errorf("the copy has %q, %v", content, err)
 	}
 	return dir

@@ -154,7 +154,7 @@ func (p *dirPool) prepareForReuse(dir string) *pooledDir {
 		path := filepath.Join(dir, e.Name())
 		switch name := e.Name(); {
 		case !e.IsDir():
-			if !exec.Reusable(dir, name) && os.Remove(path) != nil {
+			if !exec.IsReusable(dir, name) && os.Remove(path) != nil {
 				return nil
 			}
 		case name != "artifacts", !hasNoEntries(path):

@@ -34,7 +34,7 @@ func (at *attempt) environment(task *sweeps.Task, fromParams []string) []string 
 	if roots := at.program.imports; len(roots) > 0 {
 		env = append(env, environ.Prepend(append(os.Environ(), env...), "PYTHONPATH", roots...))
 	}
-	if task.Adjusted {
+	if task.AdjustsParameters {
 		env = append(env, protocol.EnvAdjusted+"=1")
 	}
 	if task.Trainer == "" {
@@ -97,8 +97,8 @@ func (at *attempt) activateEnvironment() error {
 			p.env = append(p.env, "VIRTUAL_ENV="+code.ActiveEnviron(at.inheritedEnv()))
 		}
 		if !isOriginal {
-			err = at.addSetupVariables(plan, plan.Everything(), "")
-		} else if err := at.addSetupVariables(plan, plan.Replay(), ""); err != nil { // a laptop needs none of a cluster's modules
+			err = at.addSetupVariables(plan, plan.FullStage(), "")
+		} else if err := at.addSetupVariables(plan, plan.ReplayStage(), ""); err != nil { // a laptop needs none of a cluster's modules
 			p.warn(sweeps.WarnEnvironment, "%s, so trials may lack its variables; hint: correct the command, or append \"|| true\" if only some machines need it", err)
 		}
 		if activates := strings.Contains(strings.Join(at.task.Setup, " "), "activate"); activates || code.Python(at.inheritedEnv()) != before {
@@ -106,7 +106,7 @@ func (at *attempt) activateEnvironment() error {
 		}
 	}
 	// A saved function compares the versions of its packages instead.
-	if problem != "" && at.task.SavedFunction() == "" && !isCopiedFunction(at.task) && at.usesActivePython() {
+	if problem != "" && at.task.SavedFunctionDir() == "" && !isCopiedFunction(at.task) && at.usesActivePython() {
 		p.warn(sweeps.WarnEnvironment, "worker %s used %s instead of the submitted environment %s, %s",
 			at.agent.cfg.Name, cmp.Or(code.Python(at.inheritedEnv()), "no Python"), c.Env, problem)
 	}
@@ -134,8 +134,8 @@ func (at *attempt) activateSubmittedEnv() (problem string, err error) {
 	}
 	at.program.env = code.Activate(env, dir)
 	if hooks := filepath.Join(dir, "etc", "conda", "activate.d"); canEnterDir(hooks) && runtime.GOOS != "windows" { // packages such as CUDA set their variables there
-		plan := setup.Read(dir, []string{"for hook in " + command.Quoted(hooks) + `/*.sh; do . "$hook" || true; done`})
-		err = at.addSetupVariables(plan, plan.Everything(), "")
+		plan := setup.Read(dir, []string{"for hook in " + command.ShellQuote(hooks) + `/*.sh; do . "$hook" || true; done`})
+		err = at.addSetupVariables(plan, plan.FullStage(), "")
 	}
 	return "", err
 }
@@ -146,7 +146,7 @@ var loginEnviron = sync.OnceValue(func() string {
 	for _, name := range []string{"HOME", "USER", "LOGNAME"} {
 		fresh = append(fresh, name+"="+os.Getenv(name))
 	}
-	env, _ := environ.Login(context.Background(), fresh, true) // then the worker's environment stays, with a warning
+	env, _ := environ.LoginShellVariables(context.Background(), fresh, true) // then the worker's environment stays, with a warning
 	return code.ActiveEnviron(env)
 })
 
@@ -158,7 +158,7 @@ var (
 
 // usesActivePython reports whether the trial runs the Python that is first in its inherited PATH.
 func (at *attempt) usesActivePython() bool {
-	return at.agent.usesPython.Of(at.task, func() bool {
+	return at.agent.usesPython.GetOrCompute(at.task, func() bool {
 		text := strings.Join(append(slices.Clip(at.task.Command), at.task.Program), " ")
 		if !runsPython().MatchString(text) {
 			text += " " + scriptText(openProgram(at.program.dir, at.task).Sources())

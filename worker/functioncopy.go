@@ -16,7 +16,7 @@ const envFunctionCopy = "SWATH_FUNCTION_COPY"
 // adaptFunctionTask adapts the task of a saved Python function to this machine, and returns other tasks unchanged. The sweep file names the
 // function and the interpreter by the caller's paths, because it must stay the same when a local sweep moves to other machines.
 func adaptFunctionTask(task *sweeps.Task) *sweeps.Task {
-	if task.SavedFunction() == "" || task.Code.Digest == "" {
+	if task.SavedFunctionDir() == "" || task.Code.Digest == "" {
 		return task
 	}
 	placed := *task
@@ -28,7 +28,7 @@ func adaptFunctionTask(task *sweeps.Task) *sweeps.Task {
 	}
 	placed.Program = sweeps.FunctionProgram
 	placed.Command = []string{"${interpreter}", "${program}"}
-	placed.Snapshot = true
+	placed.CodeSnapshot = true
 	placed.Env = map[string]string{envFunctionCopy: "code"}
 	if len(usersData) > 0 {
 		placed.Env[envFunctionCopy] = "data"

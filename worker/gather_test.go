@@ -67,8 +67,8 @@ func (g *gallery) setup(t *testing.T) (*coordinator, *running) {
 	t.Helper()
 	c := newCoordinator(t)
 	t.Cleanup(c.check)
-	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Gatherer = g })
-	a.uploads.Gather = 5 * time.Millisecond
+	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.ArtifactTransfer = g })
+	a.uploads.ArtifactPoll = 5 * time.Millisecond
 	return c, run(t, a)
 }
 
@@ -83,7 +83,7 @@ func TestArtifactsAreGathered(t *testing.T) {
 echo half > log; touch -t 203712310000 log; echo 0 > .hidden; ln -s /etc/passwd elsewhere
 until [ -e `+go_+` ]; do sleep 0.01; done; echo whole > log; echo 2 > maps/epoch-2`)
 	c.start(m)
-	testutil.Until(t, "the first picture", func() bool { return g.has() == "3/maps/epoch-1" })
+	testutil.WaitUntil(t, "the first picture", func() bool { return g.has() == "3/maps/epoch-1" })
 	if err := os.WriteFile(go_, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func TestTooManyArtifacts(t *testing.T) {
 until [ -e %s ]; do sleep 0.01; done; echo changed > 00001; echo new > 00000`, upload.MaxArtifacts+1, next))
 	c.start(m)
 	arrived := func() int { return len(strings.Fields(g.has())) }
-	testutil.Until(t, "the first artifacts", func() bool { return arrived() == upload.MaxArtifacts })
+	testutil.WaitUntil(t, "the first artifacts", func() bool { return arrived() == upload.MaxArtifacts })
 	if err := os.WriteFile(next, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ func (at *attempt) claimGPUs() (fits bool) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	at.releaseClaim = g.claims.Take(shares)
+	at.releaseClaim = g.claims.Acquire(shares)
 	if !slices.ContainsFunc(shares, func(s sweeps.GPUShare) bool { return !g.claims.Fits(s.GPU, 0) }) {
 		return true
 	}

@@ -33,7 +33,7 @@ type gpuTracker struct {
 
 func newGPUTracker(set gpu.Set) *gpuTracker {
 	g := &gpuTracker{set: set, note: set.Note, offerChanged: make(chan struct{}, 1), blockedShares: map[string]int{}}
-	g.background.Claimed = g.claims.OfOthers
+	g.background.ClaimedParts = g.claims.PartsClaimedByOthers
 	return g
 }
 
@@ -46,7 +46,7 @@ func (g *gpuTracker) offer() (list []sweeps.GPU, note string) {
 	defer g.mu.Unlock()
 	for _, d := range g.set.Devices {
 		d.Busy, d.Left = g.availability(d.ID)
-		d.Memory -= g.background.Held(d.ID)
+		d.Memory -= g.background.UnavailableMemory(d.ID)
 		list = append(list, d.GPU)
 	}
 	return list, g.note
@@ -59,7 +59,7 @@ func (g *gpuTracker) availability(id string) (busy string, left int64) {
 	case g.blockedShares[id] > 0:
 		return "claimed by a trial of another swath worker on this machine", 0
 	case g.busyReasons[id] != "" && isListed && driverResponds:
-		return g.busyReasons[id], g.background.Left(id)
+		return g.busyReasons[id], g.background.FreeMemory(id)
 	}
 	return g.busyReasons[id], 0
 }
@@ -88,10 +88,10 @@ func (g *gpuTracker) isAnyUnavailable(shares []sweeps.GPUShare) bool {
 // gpuEnv returns the variables that make the attempt see its GPUs and no others. If the attempt was
 // given none, and the sweep file itself sets which GPUs it sees, gpuEnv returns nothing.
 func (at *attempt) gpuEnv(othersUseGPUs bool) []string {
-	if at.task.ShowsGPUs && len(at.start.GPUs) == 0 {
+	if at.task.SetsVisibleGPUs && len(at.start.GPUs) == 0 {
 		return nil
 	}
-	env := at.agent.gpus.env(at.start.GPUs, othersUseGPUs || at.task.Needs.NoGPU)
+	env := at.agent.gpus.env(at.start.GPUs, othersUseGPUs || at.task.Resources.NoGPU)
 	if len(at.start.GPUs) != 1 || at.start.GPUs[0].Part == sweeps.WholeGPU {
 		return env
 	}
@@ -133,7 +133,7 @@ func (g *gpuTracker) refresh(ctx context.Context, trials func() []gpu.Trial) (be
 	}
 	// The driver's answer may include trials that ended or began while it was asked.
 	running := append(then, trials()...)
-	found := g.set.Strangers(g.observeBackgroundUse(r, running), running)
+	found := g.set.BusyReasons(g.observeBackgroundUse(r, running), running)
 	note := g.set.Note
 	if err != nil {
 		found, note = map[string]string{}, err.Error()
@@ -161,7 +161,7 @@ func (g *gpuTracker) observeBackgroundUse(r gpu.Reading, trials []gpu.Trial) gpu
 	defer g.mu.Unlock()
 	held := func() (list []int64) {
 		for _, d := range g.set.Devices {
-			list = append(list, g.background.Held(d.ID), g.background.Left(d.ID))
+			list = append(list, g.background.UnavailableMemory(d.ID), g.background.FreeMemory(d.ID))
 		}
 		return list
 	}

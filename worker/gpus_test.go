@@ -74,7 +74,7 @@ func TestGPUsAreVacatedFirst(t *testing.T) {
 	c.start(one)
 	c.until("the first trial to run", func() bool { return c.started[one.Ref] > 0 })
 	c.start(two)
-	testutil.Until(t, "the second to arrive", func() bool { return len(r.heldAttempts()) == 2 })
+	testutil.WaitUntil(t, "the second to arrive", func() bool { return len(r.heldAttempts()) == 2 })
 	if busy, waiting := r.slots.Count(); busy != 1 || waiting != 1 {
 		t.Errorf("%d run and %d wait", busy, waiting)
 	}
@@ -164,7 +164,7 @@ func TestAWorkerWithGPUsExitsWhenIdleOrRefused(t *testing.T) {
 		set    func(*Config)
 	}{
 		"idle":    {nil, func(cfg *Config) { cfg.IdleExit = 50 * time.Millisecond }},
-		"refused": {sweeps.ErrConflict, func(cfg *Config) { cfg.GiveUp = 20 * time.Millisecond }},
+		"refused": {sweeps.ErrConflict, func(cfg *Config) { cfg.ConflictTimeout = 20 * time.Millisecond }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCoordinator(t)

@@ -32,7 +32,7 @@ func (a *Agent) sampleGPUUse(began time.Time) {
 			continue
 		}
 		a.gpus.mu.Lock()
-		unused := !read.Before(began) && a.gpus.background.Unused(reading, gpu.Trial{Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}, trials)
+		unused := !read.Before(began) && a.gpus.background.IsUnusedByTrial(reading, gpu.Trial{Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}, trials)
 		a.gpus.mu.Unlock()
 		if unused {
 			at.idleSamples.Add(1)
@@ -46,7 +46,7 @@ func (a *Agent) sampleGPUUse(began time.Time) {
 // unusedGPUHint returns the hint for a finished attempt that has never used its GPUs.
 func (at *attempt) unusedGPUHint() (hint sweeps.Hint) {
 	if at.idleSamples.Load() >= unusedAtEnd {
-		hint = sweeps.UnusedGPU(at.task.Needs)
+		hint = sweeps.UnusedGPUHint(at.task.Resources)
 	}
 	return hint
 }
@@ -61,7 +61,7 @@ func (at *attempt) wasGPUCrowded(out sweeps.Outcome) bool {
 	crowded := func() bool {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		return slices.ContainsFunc(at.start.GPUs, func(s sweeps.GPUShare) bool { return g.background.Crowded(s.GPU) })
+		return slices.ContainsFunc(at.start.GPUs, func(s sweeps.GPUShare) bool { return g.background.HasLargeProcess(s.GPU) })
 	}
 	before := crowded()
 	at.agent.checkGPUs(context.Background())

@@ -168,7 +168,7 @@ func (at *attempt) copyTo(dir string) error {
 	if saved := at.uploads.CheckpointDir; canEnterDir(saved) && !fileio.Contains(at.dir, saved) {
 		err = fileio.CopyDurably(saved, private)
 	}
-	return errors.Join(err, os.MkdirAll(private, 0o755), fileio.ReplaceSecretly(filepath.Join(dir, attemptFile), record))
+	return errors.Join(err, os.MkdirAll(private, 0o755), fileio.ReplacePrivateDurably(filepath.Join(dir, attemptFile), record))
 }
 
 // finalizeForHandover does the part of a report that needs this machine, and returns a record with its findings.
@@ -178,7 +178,7 @@ func (at *attempt) finalizeForHandover() (record []byte, err error) {
 	}
 	defer at.output.readMu.Unlock()
 	at.writeRecord() // now, because it reads the warnings
-	if out := at.end.Outcome; !at.concluded && out.Class.Finishes() {
+	if out := at.end.Outcome; !at.concluded && out.Class.FinishesTrial() {
 		read, err := at.output.readToEnd()
 		if err != nil {
 			return nil, err

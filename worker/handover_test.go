@@ -37,24 +37,24 @@ func TestAJobExitsOnlyAfterItHasCopiedItsResults(t *testing.T) {
 	if err := os.WriteFile(gate, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Until(t, "the job to try again", func() bool { return tries.Load() > 2 })
+	testutil.WaitUntil(t, "the job to try again", func() bool { return tries.Load() > 2 })
 	if err := os.Remove(shared); err != nil {
 		t.Fatal(err)
 	}
-	if err := <-ended; err != nil || LeftBehind(node) > 0 || len(Handovers(shared)) != 1 {
-		t.Fatalf("the job ended with %v, and left %d attempts on its node, and %v", err, LeftBehind(node), Handovers(shared))
+	if err := <-ended; err != nil || CountLeftoverAttempts(node) > 0 || len(HandoverDirs(shared)) != 1 {
+		t.Fatalf("the job ended with %v, and left %d attempts on its node, and %v", err, CountLeftoverAttempts(node), HandoverDirs(shared))
 	}
 
 	c.disconnect(false)
 	d := &depot{}
 	cfg := Config{Home: shared, Transfer: d, Dial: c.dial}
-	if err := Collect(t.Context(), cfg, Handovers(shared)[0]); err != nil || len(Handovers(shared)) > 0 {
-		t.Errorf("the collection ended with %v, and left %v", err, Handovers(shared))
+	if err := CollectHandover(t.Context(), cfg, HandoverDirs(shared)[0]); err != nil || len(HandoverDirs(shared)) > 0 {
+		t.Errorf("the collection ended with %v, and left %v", err, HandoverDirs(shared))
 	}
 	if out := c.ended(m.Ref); !out.OK() || !slices.Equal(c.values(m.Ref, "loss"), []float64{2, 1}) || len(d.kept[m.Ref]) != 1 {
 		t.Errorf("the trial ended as %+v, with %v and the models %v", out, c.values(m.Ref, "loss"), d.kept)
 	}
-	if hello := c.lastGreeting(); hello.Worker.ID != a.ID() || hello.Refusing == "" {
+	if hello := c.lastGreeting(); hello.Worker.ID != a.ID() || hello.RefusalReason == "" {
 		t.Errorf("the collector greeted with %+v", hello)
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"swath/worker/gpu"
 )
 
-// Handovers returns the directories in which jobs have left their results in a coordinator's home.
-func Handovers(root string) (dirs []string) {
+// HandoverDirs returns the directories in which jobs have left their results in a coordinator's home.
+func HandoverDirs(root string) (dirs []string) {
 	names, _ := fs.Glob(os.DirFS(root), "worker/"+handoverPrefix+"*/"+offerFile) // the pattern is valid
 	for _, name := range names {
 		dirs = append(dirs, filepath.Join(root, filepath.Dir(name)))
@@ -20,9 +20,9 @@ func Handovers(root string) (dirs []string) {
 	return dirs
 }
 
-// Collect reports one of [HandoverDirs] as the worker of its job, and runs no trials. cfg has the home and the connection. It removes
+// CollectHandover reports one of [HandoverDirs] as the worker of its job, and runs no trials. cfg has the home and the connection. It removes
 // the directory, unless it has files of which the coordinator has no copy.
-func Collect(ctx context.Context, cfg Config, dir string) (err error) {
+func CollectHandover(ctx context.Context, cfg Config, dir string) (err error) {
 	var o jobOffer
 	if err := fileio.ReadJSON(filepath.Join(dir, offerFile), &o); err != nil {
 		return err

@@ -41,7 +41,7 @@ type home struct {
 const (
 	lockName        = "lock"
 	idFile          = "id"
-	machineFile     = "machine"     // the machine whose agents use the directory: see fileio.Own
+	machineFile     = "machine"     // the machine whose agents use the directory: see fileio.ClaimOwnership
 	coordinatorFile = "coordinator" // keeps home.coordinator
 	generationFile  = "reign"       // keeps home.generation
 )
@@ -73,7 +73,7 @@ func claimHome(root string, preferred ...int) (*home, error) {
 			return nil, fmt.Errorf("%w: the worker cannot lock its home directory: %w", sweeps.ErrStorage, fileio.ExplainLock(root, err))
 		}
 		h.lock = f
-		mine, err := fileio.Own(filepath.Join(h.dir, machineFile))
+		mine, err := fileio.ClaimOwnership(filepath.Join(h.dir, machineFile))
 		if err != nil {
 			h.release()
 			return nil, homeError(root, err)
@@ -93,7 +93,7 @@ func (h *home) load() (_ *home, err error) {
 		h.release()
 		return nil, homeError(h.root, err)
 	}
-	h.fileIdentity = exec.Place(h.lock.Name())
+	h.fileIdentity = exec.FileIdentity(h.lock.Name())
 	if b, err := os.ReadFile(filepath.Join(h.dir, coordinatorFile)); err == nil {
 		h.coordinator = string(b)
 		_ = fileio.ReadJSON(filepath.Join(h.dir, generationFile), &h.generation) // most coordinators were never replaced
@@ -136,15 +136,15 @@ func (h *home) release() {
 	fileio.Unlock(h.lock)
 }
 
-// LeftBehind returns how many attempts earlier agents have left in the home at root: trainers
+// CountLeftoverAttempts returns how many attempts earlier agents have left in the home at root: trainers
 // that are still running, or ends that the coordinator does not know yet. Attempts of agents that still
 // run there are counted, too.
-func LeftBehind(root string) int {
+func CountLeftoverAttempts(root string) int {
 	return len(leftoverDirs(root, "attempts"))
 }
 
-// IDsOf returns the identities of the workers that use a home.
-func IDsOf(root string) (ids []sweeps.WorkerID) {
+// IDsInHome returns the identities of the workers that use a home.
+func IDsInHome(root string) (ids []sweeps.WorkerID) {
 	files, _ := fs.Glob(os.DirFS(root), "worker/*/"+idFile) // the only error is a malformed pattern
 	for _, file := range files {
 		if id, err := os.ReadFile(filepath.Join(root, file)); err == nil {

@@ -8,9 +8,9 @@ import (
 	"swath/internal/fileio"
 )
 
-// Inherit makes the directories under root available to this machine's agents, with the attempts that are left in them. The caller must
+// TakeOverHome makes the directories under root available to this machine's agents, with the attempts that are left in them. The caller must
 // know that no other machine uses root. A container that restarts under a new host name needs this to report its earlier attempts.
-func Inherit(root string) error {
+func TakeOverHome(root string) error {
 	files, _ := fs.Glob(os.DirFS(root), "worker/*/"+machineFile) // the only error is a malformed pattern
 	for _, file := range files {
 		if err := fileio.Disown(filepath.Join(root, file)); err != nil {

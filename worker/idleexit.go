@@ -48,7 +48,7 @@ func (a *Agent) timeUntilIdleExit() time.Duration {
 // awaitsUpload reports whether exiting could lose a checkpoint. Any machine may be erased after its worker has exited, except that a
 // launcher's job keeps a home outside its temporary disk.
 func (a *Agent) awaitsUpload() bool {
-	if a.cfg.Launched && !a.cfg.Temporary {
+	if a.cfg.InJob && !a.cfg.Temporary {
 		return false
 	}
 	return a.uploads.HoldsOnlyCopy(context.Background())

@@ -40,7 +40,7 @@ func TestIdleExitWaitsForTheOnlyCopyOfACheckpoint(t *testing.T) {
 	a := newAgent(t, newCoordinator(t), home, func(cfg *Config) {
 		cfg.Transfer, cfg.CheckpointEvery, cfg.IdleExit = d, 20*time.Millisecond, time.Millisecond
 	})
-	a.uploads.Look = 5 * time.Millisecond
+	a.uploads.CheckpointPoll = 5 * time.Millisecond
 	ended := make(chan error, 1)
 	go func() { ended <- a.Run(t.Context()) }()
 	for _, state := range []string{"sleeps", "refuses the checkpoint"} {
@@ -69,10 +69,10 @@ func TestInheritTakesOverTheDirectoryOfAnotherHostName(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, machineFile), []byte("an earlier container"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := Inherit(root); err != nil {
+	if err := TakeOverHome(root); err != nil {
 		t.Fatal(err)
 	}
-	if mine, err := fileio.Own(filepath.Join(dir, machineFile)); !mine || err != nil {
+	if mine, err := fileio.ClaimOwnership(filepath.Join(dir, machineFile)); !mine || err != nil {
 		t.Errorf("the directory still belongs to the other machine (%v)", err)
 	}
 }

@@ -15,7 +15,7 @@ import (
 // because nobody restarts that job, and it would otherwise wait until enough jobs run on the node concurrently.
 func (cfg Config) preferredDirs(root string) []int {
 	switch {
-	case cfg.Launched:
+	case cfg.InJob:
 		return dirsWithLeftovers(root)
 	case cfg.CoordinatorID != "":
 		return dirsForCoordinator(root, cfg.CoordinatorID)

@@ -77,7 +77,7 @@ func (l *launcher) start(at *attempt, cmd exec.Command, record []byte) (process,
 		}
 		p, err := client.Start(at.key(), keeper.Record{File: attemptFile, Content: record}, cmd)
 		if errors.Is(err, keeper.ErrGone) {
-			<-client.Gone() // it died this moment, and what it ran is being ended
+			<-client.Done() // it died this moment, and what it ran is being ended
 			continue
 		}
 		if err != nil {
@@ -94,7 +94,7 @@ func (l *launcher) ensureKeeper() *keeper.Client {
 	defer l.mu.Unlock()
 	if l.client != nil {
 		select {
-		case <-l.client.Gone():
+		case <-l.client.Done():
 			l.log.Error("the keeper died; its attempts count as lost, and a new keeper is starting")
 			l.client = nil
 		default:
@@ -120,7 +120,7 @@ func (l *launcher) ensureKeeper() *keeper.Client {
 // childProcess is a process that the agent started itself: it has begun.
 type childProcess struct{ *exec.Process }
 
-func (childProcess) Begun() error { return nil }
+func (childProcess) AwaitStart() error { return nil }
 
 // forget lets the keeper forget the attempt.
 func (l *launcher) forget(at *attempt) {

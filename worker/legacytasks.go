@@ -60,6 +60,6 @@ func (l *legacyTasks) recordedTask(record []byte, id sweeps.SweepID) (*sweeps.Ta
 		return task, nil
 	}
 	same := *task
-	same.Needs, same.Metrics = old.Needs, old.Rules // the output must be read by the same rules as before
+	same.Resources, same.Metrics = old.Needs, old.Rules // the output must be read by the same rules as before
 	return &same, nil
 }

@@ -60,22 +60,22 @@ var nextPhases = [...][]phase{
 
 // process is the attempt's process, which the agent itself or its keeper started.
 type process interface {
-	// Begun waits until it runs. An error says why it never will.
-	Begun() error
+	// AwaitStart waits until it runs. An error says why it never will.
+	AwaitStart() error
 	Pid() int
 	Note() string
-	// How says in which way a process that may be warm was started.
-	How() string
-	// Started is when the process was started; zero if it is not known.
-	Started() time.Time
+	// StartMethod says in which way a process that may be warm was started.
+	StartMethod() string
+	// StartTime is when the process was started; zero if it is not known.
+	StartTime() time.Time
 	Stop(class sweeps.Class, message string)
 	Kill()
 	Wait() (sweeps.Outcome, time.Time)
 	// Done is closed when Wait returns at once.
 	Done() <-chan struct{}
-	// Silent reports whether a process that has ended wrote nothing, and no process is left
+	// WasSilent reports whether a process that has ended wrote nothing, and no process is left
 	// that could.
-	Silent() bool
+	WasSilent() bool
 }
 
 func newLifecycle() lifecycle {
@@ -122,7 +122,7 @@ func (l *lifecycle) runTimeAndAge() (ran, ago time.Duration) {
 		began, until = l.end.Began, l.end.Ended
 		ago = max(0, time.Since(until))
 	case l.phase == phaseRunning:
-		began = l.proc.Started()
+		began = l.proc.StartTime()
 	}
 	if !began.IsZero() {
 		ran = max(1, until.Sub(began)) // the clock may have been set back
@@ -146,7 +146,7 @@ func (l *lifecycle) runInterval() (dir string, began, ended time.Time) {
 	case l.provenance != nil && l.end != nil:
 		return l.provenance.Dir, cmp.Or(l.end.Began, l.end.Ended), l.end.Ended
 	case l.provenance != nil && l.phase == phaseRunning:
-		return l.provenance.Dir, cmp.Or(l.proc.Started(), time.Now()), time.Now()
+		return l.provenance.Dir, cmp.Or(l.proc.StartTime(), time.Now()), time.Now()
 	case l.phase <= phaseRunning:
 		return l.launchDir, l.launchAt, time.Now()
 	}
@@ -270,5 +270,5 @@ func (l *lifecycle) wasSilent() bool {
 	l.mu.Lock()
 	proc := l.proc
 	l.mu.Unlock()
-	return proc != nil && proc.Silent()
+	return proc != nil && proc.WasSilent()
 }

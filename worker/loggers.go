@@ -17,11 +17,11 @@ func (at *attempt) watchLoggers(dir string) {
 	if run := at.currentProvenance(); dir == "" && at.view != nil && run != nil {
 		dir = run.Dir // the process is in the view
 	}
-	t := at.loggersTrial(at.proc.Started())
+	t := at.loggersTrial(at.proc.StartTime())
 	t.PID = at.proc.Pid()
 	t.WorkDir = dir
-	t.Others = at.agent.home.root
-	at.agent.loggers.Begin(t)
+	t.OtherTrialsDir = at.agent.home.root
+	at.agent.loggers.Watch(t)
 }
 
 // loggersTrial is the attempt as package loggers sees it.
@@ -49,15 +49,15 @@ func (at *attempt) endLoggers(began time.Time, untouched bool) (reported bool) {
 	}
 	t, f := at.loggersTrial(began), at.readFunctionSummary()
 	t.NoEventFiles = f != nil && f.NoLoggers
-	reported, at.loggerProblem = at.agent.loggers.End(t, untouched)
+	reported, at.loggerProblem = at.agent.loggers.Finish(t, untouched)
 	return reported
 }
 
 // objectiveLoggerName returns what brought the objective's values, if the program did not print them: see [sweeps.MetricSource].
 func (at *attempt) objectiveLoggerName(read exec.Position) string {
-	switch name, reported := read.Unprinted(at.task.Objective); {
+	switch name, reported := read.UnprintedSource(at.task.Objective); {
 	case name != "":
-		return loggers.Recorder(at.dir, name)
+		return loggers.LoggerOfMetric(at.dir, name)
 	case reported && (at.usedWandb.Load() || loggers.HasWandbRuns(at.dir)):
 		return "W&B"
 	case reported:

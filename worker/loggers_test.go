@@ -43,7 +43,7 @@ func TestEventFilesAreRecorded(t *testing.T) {
 		m := shell(int64(index), tc.script)
 		c.start(m)
 		if strings.Contains(tc.script, g.path) {
-			testutil.Until(t, "the logger's values arrive", func() bool { return slices.Contains(c.values(m.Ref, "loss"), 0.25) })
+			testutil.WaitUntil(t, "the logger's values arrive", func() bool { return slices.Contains(c.values(m.Ref, "loss"), 0.25) })
 			g.open()
 		}
 		if out := c.ended(m.Ref); !out.OK() || (out.Source == nil) != (tc.want == nil) || out.Source != nil && out.Source.Logger != tc.logger {

@@ -118,7 +118,7 @@ func (a *Agent) trimOutputs() {
 			if phase, _ := at.phaseAndOutcome(); phase != phaseRunning && phase != phaseEnded {
 				continue
 			}
-			if quiet, _ := at.output.follower.Quiet(time.Now()); !quiet {
+			if quiet, _ := at.output.follower.IsQuiet(time.Now()); !quiet {
 				at.output.trim(wire.Stdout)
 				at.output.trim(wire.Stderr)
 			}
@@ -144,7 +144,7 @@ func (o *output) trim(stream string) {
 	if to-from < limit.minTrimSize() {
 		return
 	}
-	parsed, err := o.follower.Save(exec.Stream(stream), to)
+	parsed, err := o.follower.SaveValues(exec.Stream(stream), to)
 	if err == nil {
 		_, err = o.extendSample(stream, to)
 	}

@@ -89,7 +89,7 @@ func awaitTrim(t *testing.T, dir string) {
 	const slack = 3 * chattyLimit / 2
 	for _, stream := range []string{wire.Stdout, wire.Stderr} {
 		path := filepath.Join(dir, stream)
-		testutil.Until(t, stream+" to be freed", func() bool {
+		testutil.WaitUntil(t, stream+" to be freed", func() bool {
 			st, err := os.Stat(path)
 			return err == nil && st.Size() > 200*chattyLines && diskUse(t, path) < slack
 		})

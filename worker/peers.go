@@ -54,7 +54,7 @@ const (
 
 func newPeers(cfg Config, worker sweeps.WorkerID) *peers {
 	p := &peers{
-		worker: worker, host: cfg.Address, tls: cfg.BetweenWorkers, locator: cfg.Locator, transfer: cfg.Transfer, log: cfg.Log,
+		worker: worker, host: cfg.Address, tls: cfg.PeerTLS, locator: cfg.Locator, transfer: cfg.Transfer, log: cfg.Log,
 		ownChunks: map[string]localChunk{}, failures: map[string]int{},
 	}
 	p.client.Transport = &http.Transport{
@@ -95,7 +95,7 @@ func (p *peers) getChunk(ctx context.Context, piece chunk.Piece) (data []byte, b
 		}
 		p.log.Debug("cannot get a data chunk from another worker", "from", from, "err", err)
 	}
-	data, err = upload.FetchPiece(ctx, p.transfer, piece.Digest, piece.Size)
+	data, err = upload.FetchChunk(ctx, p.transfer, piece.Digest, piece.Size)
 	return data, false, err
 }
 
@@ -231,7 +231,7 @@ func (p *peers) serveChunk(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "no such chunk", http.StatusNotFound)
 		return
 	}
-	data, err := n.manifest.Read(n.tree, n.piece, nil)
+	data, err := n.manifest.ReadPiece(n.tree, n.piece, nil)
 	if err != nil {
 		http.Error(w, "the chunk is gone", http.StatusNotFound)
 		return

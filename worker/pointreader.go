@@ -87,7 +87,7 @@ func (r *pointReader) read(limit int, ended bool) ([]sweeps.Point, error) {
 			r.writeJournal(before)
 			return b.Points, nil
 		}
-		if _, any := b.Next.Moved(before); !any {
+		if _, any := b.Next.HasMovedSince(before); !any {
 			return nil, nil
 		}
 	}
@@ -130,7 +130,7 @@ func (r *pointReader) replayBatch() ([]sweeps.Point, error) {
 // reproduced otherwise. It also does so after every pointsBatch points, to bound how much
 // replayBatch reads at once.
 func (r *pointReader) writeJournal(before exec.Position) {
-	if printed, _ := r.pos.Moved(before); !printed && r.pos.Seq-r.journaledPoints < pointsBatch {
+	if printed, _ := r.pos.HasMovedSince(before); !printed && r.pos.Seq-r.journaledPoints < pointsBatch {
 		return
 	}
 	line, err := json.Marshal(r.pos)

@@ -51,7 +51,7 @@ func oneSlot(t *testing.T, binary string, waiting ...wire.Start) (*coordinator, 
 	for _, m := range waiting {
 		c.start(m)
 	}
-	testutil.Until(t, "the trials to arrive", func() bool { return len(r.heldAttempts()) == 1+len(waiting) })
+	testutil.WaitUntil(t, "the trials to arrive", func() bool { return len(r.heldAttempts()) == 1+len(waiting) })
 	return c, r, g
 }
 
@@ -180,7 +180,7 @@ func testWaitingTrialsAreListedAndForgotten(t *testing.T, binary string) {
 	if got := len(c.lastGreeting().Attempts); got != 3 {
 		t.Errorf("Hello lists %d attempts", got)
 	}
-	testutil.Until(t, "the trial to be forgotten", func() bool { return r.findAttempt(one.Ref) == nil })
+	testutil.WaitUntil(t, "the trial to be forgotten", func() bool { return r.findAttempt(one.Ref) == nil })
 	g.open()
 	c.ended(two.Ref)
 	r.stop()
@@ -240,7 +240,7 @@ func TestWaitingTrialsNeedTheirResources(t *testing.T) {
 		c.start(m)
 	}
 	c.until("the first trial to run", func() bool { return c.started[one.Ref] > 0 })
-	testutil.Until(t, "the trials to arrive", func() bool { return len(r.heldAttempts()) == 3 })
+	testutil.WaitUntil(t, "the trials to arrive", func() bool { return len(r.heldAttempts()) == 3 })
 	if busy, waiting := r.slots.Count(); busy != 1 || waiting != 2 {
 		t.Errorf("%d run and %d wait", busy, waiting)
 	}
@@ -265,7 +265,7 @@ func TestNoSpawn(t *testing.T) {
 		}
 		gone(t, attemptPath(r.Agent, m))
 	}
-	testutil.Until(t, "everything to be forgotten", func() bool { return len(r.heldAttempts()) == 0 })
+	testutil.WaitUntil(t, "everything to be forgotten", func() bool { return len(r.heldAttempts()) == 0 })
 	r.stop()
 	for ref, m := range c.reports {
 		if m.Ran <= 0 {

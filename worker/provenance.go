@@ -51,7 +51,7 @@ func (r *provenanceCache) hasSubmittedCode(at *attempt, dir string) bool {
 // programIn returns the attempt's program as it is in a directory.
 func (r *provenanceCache) programIn(at *attempt, dir string) *code.Program {
 	key := runKey{sweep: at.start.Ref.Sweep, dir: dir}
-	p := r.programs.Of(key, func() *programRun { return &programRun{program: openProgram(dir, at.task)} })
+	p := r.programs.GetOrCompute(key, func() *programRun { return &programRun{program: openProgram(dir, at.task)} })
 	if p.program.Digest() == "" {
 		r.programs.Forget(key) // the user may still put it there
 	}
@@ -67,12 +67,12 @@ func (at *attempt) configVersion(dir string) string {
 	if !strings.Contains(at.task.Code.Version, ":") { // only the files count that the submitted version names
 		return ""
 	}
-	return code.Named(dir, code.WithConfigFiles(dir, at.task, nil, values), at.task.Code.Version)
+	return code.NamedFilesVersion(dir, code.WithConfigFiles(dir, at.task, nil, values), at.task.Code.Version)
 }
 
 // program returns what the attempts that run a command have in common.
 func (r *provenanceCache) program(at *attempt, cmd exec.Command) *programRun {
-	return r.programs.Of(runKey{at.start.Ref.Sweep, cmd.Dir, cmd.Path}, func() *programRun {
+	return r.programs.GetOrCompute(runKey{at.start.Ref.Sweep, cmd.Dir, cmd.Path}, func() *programRun {
 		if at.task.Trainer == "" {
 			return &programRun{program: code.Open(cmd.Dir, commandAsStarted(code.CommandWords(cmd.Dir, at.task), cmd))}
 		}
@@ -107,7 +107,7 @@ func (at *attempt) markCodeEdited() {
 	at.log.Warn("the code was edited while the trial ran, so its result may come from either version")
 	at.mu.Lock()
 	defer at.mu.Unlock()
-	at.provenance = at.provenance.Edited()
+	at.provenance = at.provenance.WithEditedMark()
 }
 
 // provenanceOf returns what an attempt that has just started runs. how says in which way it was started.
@@ -142,10 +142,10 @@ func (r *provenanceCache) provenanceOf(at *attempt, cmd exec.Command, how string
 		run = &sweeps.Provenance{
 			Command: words, Env: env, Program: cmd.Path, Python: at.pythonInterpreter(cmd.Path, cmd.Env), Dir: cmd.Dir,
 			Code: strings.TrimSpace(p.version.Digest + named), Commit: p.version.Commit, Dirty: p.version.Dirty,
-			Host: numberedHostname(0), Processor: at.agent.cfg.Processor, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: how,
+			Host: numberedHostname(0), CPUModel: at.agent.cfg.CPUModel, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: how,
 			Files: files, Texts: texts,
 		}
-		run.Identify()
+		run.ComputeID()
 		if p.provenances == nil || len(p.provenances) >= maxCachedProvenances {
 			p.provenances = map[string]*sweeps.Provenance{}
 		}
@@ -154,10 +154,10 @@ func (r *provenanceCache) provenanceOf(at *attempt, cmd exec.Command, how string
 	return run
 }
 
-// recordedCommand returns the attempt's command for [sweeps.Provenance], so that [command.Expand] gives a line that repeats the trial.
+// recordedCommand returns the attempt's command for [sweeps.Provenance], so that [command.ExpandRecorded] gives a line that repeats the trial.
 // It begins with env if parameters or the sweep file set variables. Values from ${envvar:NAME} are omitted, because they may be secrets.
 func (at *attempt) recordedCommand(cmd exec.Command) []string {
-	task, _ := at.values.Resume(at.task, at.start.Params, command.NoCheckpoint) // the line repeats the trial from its beginning
+	task, _ := at.values.ResolveResume(at.task, at.start.Params, command.NoCheckpoint) // the line repeats the trial from its beginning
 	task = at.delivery.Apply(task)
 	if task.Trainer != "" {
 		return []string{filepath.Base(cmd.Path), "trainer", task.Trainer}
@@ -179,13 +179,13 @@ func (at *attempt) recordedCommand(cmd exec.Command) []string {
 		}
 		return append(variables, commandAsStarted(words, cmd)...)
 	}
-	named := complete(command.Named(task, at.givenParams, values), values.VariableMacros(task.Command, at.givenParams), nil)
-	params := plain.Names.Params(at.givenParams)
+	named := complete(command.RecordedTemplate(task, at.givenParams, values), values.ParamEnvMacros(task.Command, at.givenParams), nil)
+	params := plain.Names.ExpandParams(at.givenParams)
 	ran, err := command.Line(task, params, values)
 	if err != nil {
 		return named // prepare has built the same line
 	}
-	return command.Exact(named, complete(ran, values.Variables(task.Command, params), plain.Names), at.start.Params, plain)
+	return command.CorrectTemplate(named, complete(ran, values.ParamEnvVars(task.Command, params), plain.Names), at.start.Params, plain)
 }
 
 // commandAsStarted adapts a command to how it was started. Package exec leaves out env, and may have found another interpreter.

@@ -51,7 +51,7 @@ func TestWhatRanIsReported(t *testing.T) {
 	}
 	edit("#!/bin/sh\n: edited\n")
 	next := int64(2)
-	testutil.Until(t, "the new version to run", func() bool { // a look is good for a moment
+	testutil.WaitUntil(t, "the new version to run", func() bool { // a look is good for a moment
 		now := trial(next).Run
 		next++
 		return now != nil && now.ID != first.ID && now.Code != first.Code
@@ -68,7 +68,7 @@ func TestWhatRunsIsAdopted(t *testing.T) {
 	o := newOutlived(t, 0, 0)
 	c.start(o.Start)
 	o.pid()
-	testutil.Until(t, "its record", func() bool {
+	testutil.WaitUntil(t, "its record", func() bool {
 		b, err := os.ReadFile(filepath.Join(home, "worker", "0", "attempts", attemptDirName(o.Ref), attemptFile))
 		return err == nil && strings.Contains(string(b), `"run":{`)
 	})

@@ -58,7 +58,7 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 	all := &at.agent.results
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	workDir := all.dirs.Of(run.Dir, func() *resultDir { return &resultDir{files: map[string]seenFile{}} })
+	workDir := all.dirs.GetOrCompute(run.Dir, func() *resultDir { return &resultDir{files: map[string]seenFile{}} })
 	if workDir.file == "" && at.start.Ref.Index >= firstTrials {
 		return false, hint // the first trials wrote none, and looking takes time
 	}
@@ -75,12 +75,12 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 	for _, dir := range at.privateDirs() {
 		if file == "" {
 			private := &resultDir{files: map[string]seenFile{}, file: workDir.file, isPrivate: true}
-			file, text, _ = private.findResultFile(dir, all.clocks.Ahead, began, ended, at.paramsForPaths(), nil, hasResult)
+			file, text, _ = private.findResultFile(dir, all.clocks.Offset, began, ended, at.paramsForPaths(), nil, hasResult)
 			workDir.file = private.file
 		}
 	}
 	if file == "" {
-		file, text, own = workDir.findResultFile(run.Dir, all.clocks.Ahead, began, ended, at.paramsForPaths(), others, hasResult)
+		file, text, own = workDir.findResultFile(run.Dir, all.clocks.Offset, began, ended, at.paramsForPaths(), others, hasResult)
 	}
 	if file == "" && overlapped && workDir.contestedSweep == at.start.Ref.Sweep {
 		file, own = workDir.contestedFile, false
@@ -117,7 +117,7 @@ func (at *attempt) privateDirs() []string {
 
 // paramsForPaths returns the parameters as paths may have them: with the trial's id in place of ${trial}.
 func (at *attempt) paramsForPaths() sweeps.Params {
-	return command.NamesOf(at.start.TrialID, at.start.Ref.Index, at.task.Sweep).Params(at.start.Params)
+	return command.NamesOf(at.start.TrialID, at.start.Ref.Index, at.task.Sweep).ExpandParams(at.start.Params)
 }
 
 // concurrentTrialParams returns the parameters of the other attempts that ran in a directory while this one did.
@@ -175,7 +175,7 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 		if digitRun().ReplaceAllString(name, "#") == r.file {
 			rank = 4 // as in the trials before
 		}
-		content, isJSON := exec.AsOutput(name, content)
+		content, isJSON := exec.ResultFileAsOutput(name, content)
 		if isJSON {
 			rank++
 		}

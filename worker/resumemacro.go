@@ -20,7 +20,7 @@ func (at *attempt) resumeMacroLookup() func(pattern string) string {
 	find := checkpointFinder(at.macroValues()["checkpoints"], exec.ReportFile(at.dir))
 	return func(pattern string) string {
 		found := find(pattern)
-		at.uploads.NoteResumeMacro(found != "")
+		at.uploads.RecordResumeMacro(found != "")
 		return found
 	}
 }

@@ -32,8 +32,8 @@ func (at *attempt) writeWatcherFor(dir string) *sharedfiles.Watcher {
 		}
 		return keys
 	}
-	return a.writeWatchers.Of(runKey{sweep: at.start.Ref.Sweep, dir: dir}, func() *sharedfiles.Watcher {
-		return sharedfiles.New(sharedfiles.Config{Dir: dir, Root: at.projectRoot(dir), Outputs: at.task.Outputs, Running: running})
+	return a.writeWatchers.GetOrCompute(runKey{sweep: at.start.Ref.Sweep, dir: dir}, func() *sharedfiles.Watcher {
+		return sharedfiles.New(sharedfiles.Config{Dir: dir, Root: at.projectRoot(dir), Outputs: at.task.Outputs, RunningTrials: running})
 	})
 }
 
@@ -44,7 +44,7 @@ func (at *attempt) sharedFilesHint(out sweeps.Outcome, function *functionSummary
 		return hint
 	}
 	if function != nil {
-		at.fileWatch.Wrote(slices.Concat(function.Reread, function.Resumed))
+		at.fileWatch.RecordWrites(slices.Concat(function.Reread, function.Resumed))
 		at.fileWatch.RecordOverwrites(function.Overwritten)
 	}
 	c := at.fileWatch.Collision(out.OK())
@@ -71,7 +71,7 @@ func (at *attempt) functionSharedFilesHint(f *functionSummary, c *sharedfiles.Co
 // privateCopyRemedy returns the hint that gives each trial its own copy of some files.
 func (at *attempt) privateCopyRemedy(dir string, files []string) string {
 	options := map[string]string{}
-	for _, o := range code.Values(dir, at.task).Program.Declared() {
+	for _, o := range code.MacroValues(dir, at.task).Program.Declarations() {
 		options[o.Parameter] = strings.Trim(o.Default, `"'`)
 	}
 	for _, leaf := range at.start.Params.Leaves() {
@@ -107,8 +107,8 @@ var pathExistsError = lazyregexp.New(`(?:FileExistsError.*|cannot create directo
 // collisionHint says that an attempt failed because another trial has what it needs. It is empty if that is not the cause.
 func (at *attempt) collisionHint(out sweeps.Outcome) (hint sweeps.Hint) {
 	run := at.currentProvenance()
-	if m := pathExistsError().FindStringSubmatch(out.Message); m != nil && run != nil && at.task.SavedFunction() == "" {
-		if name, remedy := at.writeWatcherFor(run.Dir).FreshPath(m[1]); remedy != "" {
+	if m := pathExistsError().FindStringSubmatch(out.Message); m != nil && run != nil && at.task.SavedFunctionDir() == "" {
+		if name, remedy := at.writeWatcherFor(run.Dir).ExistingPathRemedy(m[1]); remedy != "" {
 			return sweeps.Hintf(sweeps.WarnCollision, "the script cannot create %s, because another trial or an earlier run has; hint: %s", name, remedy)
 		}
 	}
@@ -121,7 +121,7 @@ func (at *attempt) collisionHint(out sweeps.Outcome) (hint sweeps.Hint) {
 
 // savedModelAdvice returns advice if a trial has written a model into the project, for the first attempt that asks.
 func (at *attempt) savedModelAdvice() string {
-	if advice := at.fileWatch.SavedModel(); advice != "" && at.task.SavedFunction() == "" {
+	if advice := at.fileWatch.SavedModelAdvice(); advice != "" && at.task.SavedFunctionDir() == "" {
 		return advice
 	}
 	return ""
@@ -129,7 +129,7 @@ func (at *attempt) savedModelAdvice() string {
 
 // incompleteSearchHint warns if swath may have missed files that the trial wrote. With outputs, the user has said where they are.
 func (at *attempt) incompleteSearchHint() (hint sweeps.Hint) {
-	if dir := at.fileWatch.Unsearched(); dir != "" && len(at.task.Outputs) == 0 && at.task.SavedFunction() == "" {
+	if dir := at.fileWatch.UnsearchedDir(); dir != "" && len(at.task.Outputs) == 0 && at.task.SavedFunctionDir() == "" {
 		hint = sweeps.Hintf(sweeps.WarnUnsearched, "the project is too large to search completely, so swath may miss shared models, result files and logs, as in %s; "+
 			"hint: if the script writes files, list them under `outputs`", dir)
 	}

@@ -11,11 +11,11 @@ import (
 // watchSilence stops the attempt when it has printed and reported nothing for as long as its sweep allows. Loggers count,
 // too, because their metrics are added to the report.
 func (at *attempt) watchSilence() {
-	limit := at.task.Silence
+	limit := at.task.SilenceTimeout
 	if limit <= 0 || at.isSecondaryNode() { // most programs print on the first machine only
 		return
 	}
-	began := at.proc.Started()
+	began := at.proc.StartTime()
 	at.agent.pool.Go(func() {
 		for wait := limit; ; {
 			select {

@@ -49,14 +49,14 @@ func (at *attempt) localProjectRoot() string {
 // fetchSnapshot is fetchWorkDir for the sweep's code. It also returns the directories in which a recursive search misses files.
 func (dc *dirCache) fetchSnapshot(at *attempt, original string, places []dataLocation) (dir string, partial []string, err error) {
 	c := at.task.Code
-	m := dc.mirrors.Of([2]string{original, c.Dir}, func() mirror.Mirror { return mirrorOf(original, c.Dir) })
+	m := dc.mirrors.GetOrCompute([2]string{original, c.Dir}, func() mirror.Mirror { return mirrorOf(original, c.Dir) })
 	if dir, err = dc.fetchWorkDir(at, c, m, places); err != nil || original == "" {
 		return dir, nil, err
 	}
 	// An earlier sweep may have made the snapshot, and the data may have changed since.
 	key := runKey{sweep: at.start.Ref.Sweep, dir: dir}
 	m.To = strings.TrimSuffix(dir, filepath.FromSlash(m.Work))
-	if partial, err = dc.completedSnapshots.Of(key, func() func() ([]string, error) { return sync.OnceValues(m.Build) })(); err != nil {
+	if partial, err = dc.completedSnapshots.GetOrCompute(key, func() func() ([]string, error) { return sync.OnceValues(m.Build) })(); err != nil {
 		dc.completedSnapshots.Forget(key)
 		return "", nil, fmt.Errorf("worker %s cannot link the files of %s into the code snapshot: %w", at.agent.cfg.Name, original, err)
 	}
@@ -68,7 +68,7 @@ func mirrorOf(original, work string) mirror.Mirror {
 	if original == "" {
 		return mirror.Mirror{Work: path.Clean(work)}
 	}
-	top := mirror.Top(original)
+	top := mirror.TopDir(original)
 	root, _ := filepath.Rel(top, original) // it is below top
 	return mirror.Mirror{From: top, Root: filepath.ToSlash(root), Work: path.Join(filepath.ToSlash(root), work)}
 }
@@ -120,8 +120,8 @@ func (dc *dirCache) fetchWorkDir(at *attempt, c sweeps.Code, m mirror.Mirror, pl
 	workDir := filepath.FromSlash(path.Join(parentDirsForData(m.Work, places), m.Work)) // the working directory in the tree
 	isReady := func(dir string) bool { return canEnterDir(filepath.Join(dir, "tree")) && !isExpiredSnapshot(dir) }
 	archive := ""
-	if c.Pieces != "" && !isReady(filepath.Join(dc.dir, name)) {
-		archive, err = dc.ensureDataCopy(at, sweeps.Data{Path: "of the code snapshot", File: bundle.Archive, Digest: c.Pieces}, "")
+	if c.ManifestDigest != "" && !isReady(filepath.Join(dc.dir, name)) {
+		archive, err = dc.ensureDataCopy(at, sweeps.Data{Path: "of the code snapshot", File: bundle.Archive, Digest: c.ManifestDigest}, "")
 		if at.setWaitReason(""); err != nil {
 			return "", fmt.Errorf("worker %s cannot get a copy of the directory %s: %w", a.cfg.Name, at.task.WorkDir, err)
 		}

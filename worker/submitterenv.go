@@ -32,8 +32,8 @@ func ForgetEnviron(root string, id sweeps.SweepID) {
 	_ = os.Remove(environFile(root, id)) // else it is removed when it is old
 }
 
-// StandBy tells the process that runs the trials of a sweep that this one can take them over, until the returned file is closed.
-func StandBy(root string, id sweeps.SweepID) (*os.File, error) {
+// OfferTakeover tells the process that runs the trials of a sweep that this one can take them over, until the returned file is closed.
+func OfferTakeover(root string, id sweeps.SweepID) (*os.File, error) {
 	f, err := os.OpenFile(environFile(root, id), os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
@@ -41,10 +41,10 @@ func StandBy(root string, id sweeps.SweepID) (*os.File, error) {
 	return f, fileio.Lock(f)
 }
 
-// HandsOver reports whether the agent can exit silently, because another process of the home stands by for the sweep: the agent's trials
+// CanHandOver reports whether the agent can exit silently, because another process of the home stands by for the sweep: the agent's trials
 // keep running, and the agent of that process adopts them.
-func (a *Agent) HandsOver(id sweeps.SweepID) bool {
-	return a.launcher.currentKeeper() != nil && fileio.Locked(environFile(a.home.root, id))
+func (a *Agent) CanHandOver(id sweeps.SweepID) bool {
+	return a.launcher.currentKeeper() != nil && fileio.IsLocked(environFile(a.home.root, id))
 }
 
 // submitterEnv returns the variables in which the environment of the submitting process differs from that of this one.

@@ -48,7 +48,7 @@ func (a *Agent) watchUsage() {
 		case <-time.After(max(a.timeouts.usage, pause)):
 		}
 		var due []usage.Points
-		due, pause = meter.Look(time.Now(), a.trialsToMeasure())
+		due, pause = meter.Sample(time.Now(), a.trialsToMeasure())
 		var list []wire.Usage
 		for _, u := range due {
 			list = append(list, wire.Usage{Ref: u.Ref, Points: u.Points})
@@ -69,11 +69,11 @@ func (a *Agent) trialsToMeasure() (list []usage.Trial) {
 		if !runs || at.isSecondaryNode() {
 			continue
 		}
-		t := usage.Trial{Ref: at.start.Ref, PID: proc.Pid(), Began: proc.Started()}
+		t := usage.Trial{Ref: at.start.Ref, PID: proc.Pid(), Began: proc.StartTime()}
 		if len(at.start.GPUs) > 0 && !read.IsZero() {
-			t.GPUs, t.Read = sweeps.CountGPUs(at.start.GPUs), read
+			t.GPUs, t.GPUReadAt = sweeps.CountGPUs(at.start.GPUs), read
 			on := gpu.Trial{PID: t.PID, Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}
-			t.GPU = func() gpu.Use { return reading.UseOf(on, trials) }
+			t.GPU = func() gpu.Usage { return reading.UsageOf(on, trials) }
 		}
 		list = append(list, t)
 	}

@@ -81,7 +81,7 @@ func (at *attempt) linkStagedFiles(workDir string) {
 	if parent == "" || filepath.Clean(parent) == shortTempDir {
 		return
 	}
-	mentions := at.agent.mentionsTempDir.Of(at.task, func() bool {
+	mentions := at.agent.mentionsTempDir.GetOrCompute(at.task, func() bool {
 		text := strings.Join(at.task.Command, " ") + string(at.start.Params.JSON()) + openProgram(workDir, at.task).Text()
 		return strings.Contains(text, "TMPDIR")
 	})

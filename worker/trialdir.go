@@ -143,7 +143,7 @@ func (at *attempt) relocateCheckpointDir(saved string) error {
 		return nil
 	}
 	timeout := at.agent.timeouts.handOver
-	if at.task.Adjusted { // the member of the population whose checkpoint was copied is usually training there
+	if at.task.AdjustsParameters { // the member of the population whose checkpoint was copied is usually training there
 		timeout = 0
 	}
 	// A free path is not enough: after a crash, the next agent would release it again for an attempt whose record still exists.

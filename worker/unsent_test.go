@@ -18,7 +18,7 @@ import (
 	"swath/sweeps"
 )
 
-func (d *depot) reported() (list []sweeps.Unsent) {
+func (d *depot) reported() (list []sweeps.UnsentCheckpoint) {
 	d.with(func() { list = d.unsent })
 	return list
 }
@@ -26,7 +26,7 @@ func (d *depot) reported() (list []sweeps.Unsent) {
 // awaitContent waits until a file has a content.
 func awaitContent(t *testing.T, path, want string) {
 	t.Helper()
-	testutil.Until(t, path, func() bool {
+	testutil.WaitUntil(t, path, func() bool {
 		got, _ := os.ReadFile(path)
 		return string(got) == want
 	})
@@ -53,7 +53,7 @@ func TestRefusedModelStaysAndIsRetried(t *testing.T) {
 	if c.ended(next.Ref); !next.From.Links || c.log(next.Ref, wire.Stdout) != "weights\n" {
 		t.Errorf("the uploaded checkpoint %+v has %q", next.From, c.log(next.Ref, wire.Stdout))
 	}
-	testutil.Until(t, "an empty report", func() bool { return len(d.reported()) == 0 })
+	testutil.WaitUntil(t, "an empty report", func() bool { return len(d.reported()) == 0 })
 }
 
 func TestOnlyTheCoordinatorsOrderDeletesAnUnsentDirectory(t *testing.T) {
@@ -72,7 +72,7 @@ func TestOnlyTheCoordinatorsOrderDeletesAnUnsentDirectory(t *testing.T) {
 	awaitContent(t, filepath.Join(list[0].Path, "shard-1"), "half\n")
 	d.with(func() { d.unsent = nil })
 	r.uploads.RequestReport()
-	testutil.Until(t, "another report", func() bool { return len(d.reported()) == 1 })
+	testutil.WaitUntil(t, "another report", func() bool { return len(d.reported()) == 1 })
 	d.with(func() { d.order = sweeps.DispositionDelete })
 	r.uploads.RequestReport()
 	gone(t, list[0].Path)
@@ -114,7 +114,7 @@ func TestSupersededAttemptKeepsItsCheckpoint(t *testing.T) {
 	c.start(m)
 	c.until("the checkpoint", func() bool { return c.logs[m.Ref][wire.Stdout] != "" })
 	c.do(func() { delete(c.starts, m.Ref) }, wire.Forget{Ref: m.Ref})
-	testutil.Until(t, "a report", func() bool { return len(d.reported()) == 1 })
+	testutil.WaitUntil(t, "a report", func() bool { return len(d.reported()) == 1 })
 	if u := d.reported()[0]; !u.Complete || u.Step != 2 {
 		t.Errorf("reported %+v", u)
 	}
@@ -178,7 +178,7 @@ while :; do
   sleep 0.001
 done`)
 	c.start(m)
-	testutil.Until(t, "a checkpoint with the model", func() (is bool) {
+	testutil.WaitUntil(t, "a checkpoint with the model", func() (is bool) {
 		d.with(func() { is = strings.Contains(string(d.files[d.last.Digest]), "model.zip") })
 		return is
 	})
@@ -199,7 +199,7 @@ func TestFinalCheckpointHasAllFiles(t *testing.T) {
 		c, r := d.setup(t, t.TempDir())
 		m := shell(0, script)
 		c.start(m)
-		testutil.Until(t, "a checkpoint", func() bool { return d.steps(m.Ref) != "[]" })
+		testutil.WaitUntil(t, "a checkpoint", func() bool { return d.steps(m.Ref) != "[]" })
 		if err := os.WriteFile(filepath.Join(attemptPath(r.Agent, m), "end"), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -216,7 +216,7 @@ func TestWorkerExitsWhileTheCoordinatorIsAway(t *testing.T) {
 	t.Parallel()
 	d, c := &depot{down: 1 << 30}, newCoordinator(t)
 	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Transfer = unreachable{d} })
-	a.uploads.Look, a.timeouts.leaveTimeout = time.Millisecond, 100*time.Millisecond
+	a.uploads.CheckpointPoll, a.timeouts.leaveTimeout = time.Millisecond, 100*time.Millisecond
 	r := run(t, a)
 	m := shell(0, saves+"step; save; echo saved; sleep 1000")
 	c.start(m)

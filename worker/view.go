@@ -47,7 +47,7 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	for _, f := range at.delivery.Files {
 		if f.InPlace {
 			f.Keys = slices.DeleteFunc(slices.Clone(f.Keys), at.values.Program.HasOption)
-			project.Edited = append(project.Edited, f)
+			project.EditedFiles = append(project.EditedFiles, f)
 		}
 	}
 	v, err := view.Create(at.agent.home.viewDirOf(store), project, store, fmt.Sprintf("%s-%d", safeName(at.task.Sweep), at.start.Ref.Index))
@@ -58,11 +58,11 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 		return cmd, fmt.Errorf("create the trial's view of %s: %w", cmd.Dir, err)
 	}
 	at.view, at.uploads.Refresh = v, v.Sync
-	at.warnOfLinks(v.Partial)
+	at.warnOfLinks(v.PartialDirs)
 	cmd.Argv, cmd.Env = at.withViewConfigPaths(cmd.Argv, cmd.Dir), at.withViewConfigPaths(cmd.Env, cmd.Dir)
-	cmd.Path, cmd.Dir, cmd.Argv = v.Source(cmd.Path), v.Dir(), slices.Clone(cmd.Argv)
+	cmd.Path, cmd.Dir, cmd.Argv = v.SourceCopyOf(cmd.Path), v.Dir(), slices.Clone(cmd.Argv)
 	for i, word := range cmd.Argv {
-		cmd.Argv[i] = v.Source(word)
+		cmd.Argv[i] = v.SourceCopyOf(word)
 	}
 	cmd.Env = slices.Concat(cmd.Env, viewEnv(v, project, append(os.Environ(), cmd.Env...)))
 	return cmd, nil
@@ -118,7 +118,7 @@ func (at *attempt) adoptView() {
 
 // closeView stores the outputs of an attempt whose script has ended, and warns if they were not private.
 func (at *attempt) closeView(out sweeps.Outcome) {
-	if file, keys := at.view.Unread(); file != "" && !at.isSecondaryNode() {
+	if file, keys := at.view.UnreadConfigFile(); file != "" && !at.isSecondaryNode() {
 		at.program.warn(sweeps.WarnUnread, "the script did not read its copy of %s, so it did not get %s; "+
 			"hint: list the file that it reads under `settings`, and let it use a relative path, not an absolute one or that of an installed package",
 			file, strings.Join(keys, ", "))
@@ -128,7 +128,7 @@ func (at *attempt) closeView(out sweeps.Outcome) {
 	case err != nil:
 		at.program.warn(sweeps.WarnOutput, "worker %s cannot store all files that the trial wrote, and keeps them in %s: %v",
 			at.agent.cfg.Name, filepath.Dir(at.agent.home.viewDirOf(at.uploads.CheckpointDir)), err)
-	case at.view.Leaked():
+	case at.view.HasLeakedOutputs():
 		at.program.warn(sweeps.WarnNotPrivate, "a path of outputs (%s) changed in the project itself while the trial ran, so trials may share it; "+
 			"hint: make the script use a relative path, or pass it ${checkpoints}", listed)
 	case out.OK() && listed != "" && !at.view.HasOutputs():

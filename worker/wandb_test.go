@@ -220,7 +220,7 @@ func TestWandbCurvesWithUsersDestination(t *testing.T) {
 	}
 	project, elsewhere := filepath.Join(t.TempDir(), "my project"), t.TempDir()
 	received := filepath.Join(t.TempDir(), "received")
-	account := wandb.Server{File: filepath.Join(t.TempDir(), "address")}
+	account := wandb.Server{AddressFile: filepath.Join(t.TempDir(), "address")}
 	defer account.Shutdown()
 	env, err := account.Environ(wandb.Trial{Key: "account", Dir: t.TempDir(), Report: received}, []string{"NETRC=" + os.DevNull})
 	if err != nil {

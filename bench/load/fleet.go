@@ -12,16 +12,16 @@ import (
 
 // Fleet is a number of simulated workers that share connections.
 type Fleet struct {
-	Addr        string         // of the coordinator
-	As          *wire.Identity // nil if the coordinator needs none
-	Workers     int
-	Connections int // to share; each worker has a session of its own on one of them
-	Slots       int // of each worker
-	Prefetch    int // of each worker
-	Run         time.Duration
-	Output      int // bytes that an attempt prints
-	Heartbeat   bool
-	Refills     *Refills
+	Addr            string         // of the coordinator
+	Identity        *wire.Identity // nil if the coordinator needs none
+	Workers         int
+	Connections     int // to share; each worker has a session of its own on one of them
+	Slots           int // of each worker
+	Prefetch        int // of each worker
+	AttemptDuration time.Duration
+	OutputBytes     int // bytes that an attempt prints
+	Heartbeat       bool
+	Refills         *Refills
 }
 
 // Start connects the workers and returns when the coordinator has accepted all of them.
@@ -50,7 +50,7 @@ func (f Fleet) Start(ctx context.Context) (stop func() error, err error) {
 		}
 	}
 	for range max(1, min(f.Connections, f.Workers)) {
-		c, err := wire.DialAs(f.As, f.Addr)
+		c, err := wire.DialAs(f.Identity, f.Addr)
 		if err != nil {
 			_ = stop() // err came first
 			return nil, err
@@ -63,9 +63,9 @@ func (f Fleet) Start(ctx context.Context) (stop func() error, err error) {
 	for i := range f.Workers {
 		name := fmt.Sprintf("bench-%05d", i)
 		w := &Worker{
-			Worker: sweeps.Worker{ID: sweeps.WorkerID(name), Name: name, Slots: f.Slots, Prefetch: f.Prefetch},
-			Run:    f.Run, Output: f.Output, Heartbeat: f.Heartbeat, Refills: f.Refills,
-			Ready: func() { <-connecting; ready <- struct{}{} },
+			Worker:          sweeps.Worker{ID: sweeps.WorkerID(name), Name: name, Slots: f.Slots, Prefetch: f.Prefetch},
+			AttemptDuration: f.AttemptDuration, OutputBytes: f.OutputBytes, Heartbeat: f.Heartbeat, Refills: f.Refills,
+			OnReady: func() { <-connecting; ready <- struct{}{} },
 		}
 		c := clients[i%len(clients)]
 		select {

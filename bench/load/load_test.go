@@ -85,7 +85,7 @@ func (p *pipe) start(indices ...int64) {
 func TestWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPipe()
-		w := &Worker{Worker: sweeps.Worker{ID: "w", Name: "w", Slots: 2}, Run: time.Second, Heartbeat: true}
+		w := &Worker{Worker: sweeps.Worker{ID: "w", Name: "w", Slots: 2}, AttemptDuration: time.Second, Heartbeat: true}
 		ended := make(chan error, 1)
 		go func() { ended <- w.Serve(t.Context(), p) }()
 		p.want(t, "hello")
@@ -243,7 +243,7 @@ func TestIngestDistrustsTheCoordinator(t *testing.T) {
 // The sweep of a benchmark has as many trials as it says.
 func TestSweep(t *testing.T) {
 	for _, n := range []int{1, 2, 1000} {
-		s := Sweep("bench", n, "sleep", "0.1")
+		s := NewSubmission("bench", n, "sleep", "0.1")
 		_, plan, err := spec.Read(s.Source, s.File)
 		if err != nil {
 			t.Fatal(err)
@@ -286,7 +286,7 @@ func TestRunSweep(t *testing.T) {
 			running := status(sweeps.SweepRunning, 1, 0)
 			client := &coordinatorOf{[]*sweeps.SweepStatus{running, running, c.last}}
 			var seen []int64
-			ran, err := RunSweep(t.Context(), client, Sweep("bench", 3, "true"), 3, func(ended int64) error {
+			ran, err := RunSweep(t.Context(), client, NewSubmission("bench", 3, "true"), 3, func(ended int64) error {
 				seen = append(seen, ended)
 				return nil
 			})

@@ -14,9 +14,9 @@ type Client interface {
 	Sweeps(ctx context.Context) ([]*sweeps.SweepStatus, error)
 }
 
-// Sweep returns a sweep of n trials that run the command. It has as many parameters as a
+// NewSubmission returns a sweep of n trials that run the command. It has as many parameters as a
 // typical sweep, because they are in every record and in every message.
-func Sweep(name string, n int, command ...string) sweeps.Submission {
+func NewSubmission(name string, n int, command ...string) sweeps.Submission {
 	argv := ""
 	for i, arg := range command {
 		if i > 0 {
@@ -39,8 +39,8 @@ parameters:
 	return sweeps.Submission{ID: sweeps.SweepID(name), Source: []byte(source), File: name + ".yaml"}
 }
 
-// Ran is how long a sweep took.
-type Ran struct {
+// SweepTiming is how long a sweep took.
+type SweepTiming struct {
 	Submit  time.Duration // how long the submission took
 	Elapsed time.Duration // from the submission to the end of the last trial, as a user saw it
 }
@@ -66,12 +66,12 @@ func Status(ctx context.Context, c Client, id sweeps.SweepID) (*sweeps.SweepStat
 
 // RunSweep submits a sweep and waits until all its n trials have finished. Each time that
 // it has the sweep's status, it calls onProgress with the number of ended trials. onProgress may be nil.
-func RunSweep(ctx context.Context, c Client, s sweeps.Submission, n int, onProgress func(ended int64) error) (Ran, error) {
+func RunSweep(ctx context.Context, c Client, s sweeps.Submission, n int, onProgress func(ended int64) error) (SweepTiming, error) {
 	begun := time.Now()
 	if _, err := c.Submit(ctx, s); err != nil {
-		return Ran{}, fmt.Errorf("submit the benchmark's sweep: %w", err)
+		return SweepTiming{}, fmt.Errorf("submit the benchmark's sweep: %w", err)
 	}
-	ran := Ran{Submit: time.Since(begun)}
+	ran := SweepTiming{Submit: time.Since(begun)}
 	err := Wait(ctx, c, s, n, onProgress)
 	ran.Elapsed = time.Since(begun)
 	return ran, err

@@ -27,16 +27,16 @@ type Session interface {
 // of their arrival, as in a real worker.
 type Worker struct {
 	sweeps.Worker
-	// Run is how long an attempt takes.
-	Run time.Duration
-	// Output is how many bytes an attempt prints.
-	Output int
+	// AttemptDuration is how long an attempt takes.
+	AttemptDuration time.Duration
+	// OutputBytes is how many bytes an attempt prints.
+	OutputBytes int
 	// Heartbeat makes the worker send heartbeats. A worker that is always busy needs none.
 	Heartbeat bool
 	// Refills records how long slots were free; may be nil.
 	Refills *Refills
-	// Ready is called once the coordinator has accepted the worker; may be nil.
-	Ready func()
+	// OnReady is called once the coordinator has accepted the worker; may be nil.
+	OnReady func()
 
 	mu        sync.Mutex
 	session   *lockedSession
@@ -75,8 +75,8 @@ func (w *Worker) serve(ctx context.Context) error {
 			if w.Heartbeat {
 				w.timers.Go(func() { w.session.sendHeartbeats(ctx, m.Heartbeat) })
 			}
-			if w.Ready != nil {
-				w.Ready()
+			if w.OnReady != nil {
+				w.OnReady()
 			}
 		case wire.Start:
 			err = w.startOrQueue(ctx, m.Ref)
@@ -107,7 +107,7 @@ func (w *Worker) runInSlot(ctx context.Context, ref sweeps.AttemptRef) error {
 		if err := w.session.Send(wire.Started{Ref: ref}); err != nil {
 			return err
 		}
-		if w.Run > 0 {
+		if w.AttemptDuration > 0 {
 			w.timers.Go(func() { w.exitAfterDuration(ctx, ref) })
 			return nil
 		}
@@ -124,7 +124,7 @@ func (w *Worker) exitAfterDuration(ctx context.Context, ref sweeps.AttemptRef) {
 	select {
 	case <-ctx.Done():
 		return
-	case <-time.After(w.Run):
+	case <-time.After(w.AttemptDuration):
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -138,9 +138,9 @@ func (w *Worker) exitAfterDuration(ctx context.Context, ref sweeps.AttemptRef) {
 // reportExitAndDequeue reports an end and returns the attempt that takes over the slot; nil if the slot
 // becomes free.
 func (w *Worker) reportExitAndDequeue(ref sweeps.AttemptRef) (*sweeps.AttemptRef, error) {
-	if w.Output > 0 {
+	if w.OutputBytes > 0 {
 		line := fmt.Sprintf("trial %d: ", ref.Index)
-		text := []byte(line + strings.Repeat("x", max(1, w.Output-len(line)-1)) + "\n")
+		text := []byte(line + strings.Repeat("x", max(1, w.OutputBytes-len(line)-1)) + "\n")
 		if err := w.session.Send(wire.LogChunk{Ref: ref, Stream: wire.Stdout, Data: text}); err != nil {
 			return nil, err
 		}

@@ -25,7 +25,7 @@ func swathMethod(name string) Method {
 // bayesWithRunCap returns bayes as a sweep with this run_cap runs it.
 func bayesWithRunCap(trials int) Method {
 	return func(s search.Space, h search.History, seed uint64) search.Proposal {
-		h.Initial = search.InitialPoints(int64(trials))
+		h.InitialPoints = search.InitialPoints(int64(trials))
 		return search.Bayes(s, h, seed)
 	}
 }
@@ -35,17 +35,17 @@ func isSwathMethod(method string) bool {
 	return swathMethod(method) != nil || epochMethods[method] != nil
 }
 
-// Entry is a method in a comparison.
-type Entry struct {
+// MethodEntry is a method in a comparison.
+type MethodEntry struct {
 	Name  string `json:"name"`  // a name that swath does not have is a method of the rival
 	Seeds int    `json:"seeds"` // searches on each problem; 0 for as many as the others have
 }
 
-// Entries reads names of methods, separated by commas. A name may end in a colon and a number of seeds.
-func Entries(list string) (entries []Entry, err error) {
+// ParseMethods reads names of methods, separated by commas. A name may end in a colon and a number of seeds.
+func ParseMethods(list string) (entries []MethodEntry, err error) {
 	for _, text := range strings.Split(list, ",") {
 		name, number, has := strings.Cut(strings.TrimSpace(text), ":")
-		e := Entry{Name: name}
+		e := MethodEntry{Name: name}
 		if has {
 			if e.Seeds, err = strconv.Atoi(number); err != nil || e.Seeds < 1 {
 				return nil, fmt.Errorf("method %q: %q is not a number of seeds", text, number)
@@ -58,10 +58,10 @@ func Entries(list string) (entries []Entry, err error) {
 
 // Options say what to compare.
 type Options struct {
-	Trials   int     // of each search
-	Parallel []int   // trials at a time; each is a comparison of its own
-	Seeds    int     // searches of a method on a problem, unless its entry says otherwise
-	Methods  []Entry // by default random search, tpe, bayes and all of the rival
+	Trials   int           // of each search
+	Parallel []int         // trials at a time; each is a comparison of its own
+	Seeds    int           // searches of a method on a problem, unless its entry says otherwise
+	Methods  []MethodEntry // by default random search, tpe, bayes and all of the rival
 	Rival    []string
 	Models   string // a directory of recorded models, which then are the problems; see LoadModelProblems
 	Record   string // a file of finished searches, from which an interrupted comparison resumes; may be empty
@@ -81,8 +81,8 @@ type Row struct {
 // minRegret replaces smaller regrets in comparisons, and in geometric means, which a regret of zero would make zero.
 const minRegret = 1e-4
 
-// All is the name of the rows over all problems.
-const All = "all"
+// AllProblems is the name of the rows over all problems.
+const AllProblems = "all"
 
 // comparison is the state of a running comparison.
 type comparison struct {
@@ -129,7 +129,7 @@ func Compare(ctx context.Context, o Options, onRow func(Row)) (err error) {
 			}
 		}
 		for k, m := range c.Methods {
-			row := Row{Parallel: parallel, Problem: All, Method: m.Name, Seeds: c.seedCount(m)}
+			row := Row{Parallel: parallel, Problem: AllProblems, Method: m.Name, Seeds: c.seedCount(m)}
 			for i, v := range logs[k] {
 				row.Regret[i] = math.Exp(v)
 			}
@@ -141,14 +141,14 @@ func Compare(ctx context.Context, o Options, onRow func(Row)) (err error) {
 
 func (o Options) problems() ([]*Problem, error) {
 	if o.Models != "" {
-		return Models(o.Models)
+		return LoadModelProblems(o.Models)
 	}
 	return Problems(), nil
 }
 
 // defaultMethods returns the methods of a comparison that names none.
-func (c *comparison) defaultMethods() ([]Entry, error) {
-	entries := []Entry{{Name: "random"}, {Name: "tpe"}, {Name: "bayes"}}
+func (c *comparison) defaultMethods() ([]MethodEntry, error) {
+	entries := []MethodEntry{{Name: "random"}, {Name: "tpe"}, {Name: "bayes"}}
 	if c.rival == nil {
 		return entries, nil
 	}
@@ -156,7 +156,7 @@ func (c *comparison) defaultMethods() ([]Entry, error) {
 	return append(entries, more...), err
 }
 
-func (c *comparison) seedCount(m Entry) int {
+func (c *comparison) seedCount(m MethodEntry) int {
 	if m.Seeds > 0 {
 		return m.Seeds
 	}
@@ -164,7 +164,7 @@ func (c *comparison) seedCount(m Entry) int {
 }
 
 // measureMethod lets a method search on a problem, once for each seed.
-func (c *comparison) measureMethod(ctx context.Context, p *Problem, m Entry, parallel int) (Row, error) {
+func (c *comparison) measureMethod(ctx context.Context, p *Problem, m MethodEntry, parallel int) (Row, error) {
 	row := Row{Parallel: parallel, Problem: p.Name, Method: m.Name, Seeds: c.seedCount(m)}
 	var regrets [3][]float64
 	for seed := uint64(1); seed <= uint64(row.Seeds); seed++ {

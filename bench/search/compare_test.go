@@ -55,7 +55,7 @@ func TestVerdicts(t *testing.T) {
 	got := Verdicts([]Row{
 		row("a", "random", 0.2), row("a", "bayes", 0.1), row("a", "gp", 0.3), row("a", "other", 0.05),
 		row("b", "random", 0.2), row("b", "bayes", 0.3), row("b", "gp", 0.4), row("b", "other", 0.4),
-		row(All, "random", 0.2), row(All, "bayes", 0.1), row(All, "gp", 0.35), row(All, "other", 0.2),
+		row(AllProblems, "random", 0.2), row(AllProblems, "bayes", 0.1), row(AllProblems, "gp", 0.35), row(AllProblems, "other", 0.2),
 	})
 	const want = "bayes, 1 at once: 0.50 times the regret of other; behind the rival on a; behind random search on b"
 	if len(got) != 1 || got[0].String() != want {

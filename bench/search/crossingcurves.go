@@ -7,9 +7,9 @@ import (
 	"swath/sweeps/search"
 )
 
-// Crossing returns a problem whose learning curves cross: a higher learning rate learns sooner, and ends lower. Its loss is
+// CrossingCurvesProblem returns a problem whose learning curves cross: a higher learning rate learns sooner, and ends lower. Its loss is
 // 1 minus an accuracy that is at most about 0.93, and a full training has 27 epochs.
-func Crossing() *Problem {
+func CrossingCurvesProblem() *Problem {
 	return &Problem{
 		Name: "crossing",
 		Space: search.Space{

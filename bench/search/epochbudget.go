@@ -68,8 +68,8 @@ func RunEpochs(p *Problem, method string, trials int, seed uint64) ([]float64, e
 	}
 	var rows []*sweeps.Trial
 	var pruner *search.Pruner
-	if file.EarlyStop != nil {
-		pruner = search.NewPruner(file.EarlyStop)
+	if file.EarlyTerminate != nil {
+		pruner = search.NewPruner(file.EarlyTerminate)
 	}
 	for index := int64(0); len(e.regret) < trials; index++ {
 		planned, err := plan.Propose(index, rows, nil)
@@ -82,7 +82,7 @@ func RunEpochs(p *Problem, method string, trials int, seed uint64) ([]float64, e
 			from = length(rows[l.Parent].Params)
 		}
 		if pruner != nil {
-			pruner.Begin(index, file.Entrant(index, planned.Params, planned.Origin.Kind))
+			pruner.Begin(index, file.PrunerTrialInfo(index, planned.Params, planned.Origin.Kind))
 		}
 		var sum sweeps.Summary
 		class := sweeps.ClassOK

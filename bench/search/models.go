@@ -26,9 +26,9 @@ type modelDimension struct {
 	Logit bool // distances are ratios of v / (1 - v); the search methods are not told
 }
 
-// Models returns a problem for each model that is recorded in a directory. The regret of a typical random trial is 1, so that
+// LoadModelProblems returns a problem for each model that is recorded in a directory. The regret of a typical random trial is 1, so that
 // models with different losses can be compared.
-func Models(dir string) ([]*Problem, error) {
+func LoadModelProblems(dir string) ([]*Problem, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.json.gz"))
 	if err != nil || len(paths) == 0 {
 		return nil, fmt.Errorf("read recorded models: there is no .json.gz file in the directory %s", dir)

@@ -52,7 +52,7 @@ func TestModels(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "svm.json.gz"), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	problems, err := Models(dir)
+	problems, err := LoadModelProblems(dir)
 	if err != nil || len(problems) != 1 || problems[0].Name != "svm" {
 		t.Fatalf("the folder with svm.json.gz has problems %v, error %v", problems, err)
 	}
@@ -92,7 +92,7 @@ func TestBadModels(t *testing.T) {
 		if text != "" {
 			writeModel(t, filepath.Join(dir, "bad.json.gz"), text)
 		}
-		if _, err := Models(dir); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := LoadModelProblems(dir); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: the error is %v, want %s", text, err, want)
 		}
 	}

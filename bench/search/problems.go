@@ -177,7 +177,7 @@ func (p *Problem) findLowestLoss(known ...search.Point) float64 {
 	}
 	for step := 0.2; step > 1e-7; step *= 0.8 {
 		for range 600 {
-			try(p.Space.Near(at, step, 0.5, r))
+			try(p.Space.RandomNeighbor(at, step, 0.5, r))
 		}
 	}
 	return best

@@ -74,8 +74,8 @@ func (r *Rival) receive(answer any) error {
 }
 
 // Methods asks which methods the rival has.
-func (r *Rival) Methods() ([]Entry, error) {
-	var answer struct{ Methods []Entry }
+func (r *Rival) Methods() ([]MethodEntry, error) {
+	var answer struct{ Methods []MethodEntry }
 	err := r.send(map[string]any{"methods": true})
 	if err == nil {
 		err = r.receive(&answer)
@@ -139,8 +139,8 @@ func (r *Rival) Run(p *Problem, method string, trials, parallel int, seed uint64
 	var failed error
 	told := 0
 	regret := Run(p, func(_ search.Space, h search.History, _ uint64) search.Proposal {
-		for ; told < len(h.Finished) && failed == nil; told++ {
-			failed = r.sendResult(h.Finished[told].Point, h.Finished[told].Value)
+		for ; told < len(h.Results) && failed == nil; told++ {
+			failed = r.sendResult(h.Results[told].Point, h.Results[told].Value)
 		}
 		point := make(search.Point, len(p.Space))
 		if failed == nil {

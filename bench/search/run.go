@@ -16,15 +16,15 @@ func Run(p *Problem, propose Method, trials, parallel int, seed uint64) []float6
 	var h search.History
 	regret := make([]float64, 0, trials)
 	best, distance := math.Inf(1), math.Inf(1)
-	for n := 0; len(h.Finished) < trials; n++ {
-		h.Running = append(h.Running, propose(p.Space, h, seed).Point)
-		if len(h.Running) < parallel {
+	for n := 0; len(h.Results) < trials; n++ {
+		h.RunningPoints = append(h.RunningPoints, propose(p.Space, h, seed).Point)
+		if len(h.RunningPoints) < parallel {
 			continue
 		}
-		at := h.Running[0]
-		h.Running = h.Running[1:]
-		measured, loss := p.measureWithNoise(at, seed, len(h.Finished))
-		h.Finished = append(h.Finished, search.Result{Point: at, Value: measured})
+		at := h.RunningPoints[0]
+		h.RunningPoints = h.RunningPoints[1:]
+		measured, loss := p.measureWithNoise(at, seed, len(h.Results))
+		h.Results = append(h.Results, search.Result{Point: at, Value: measured})
 		if measured < best {
 			best, distance = measured, loss-p.Best
 		}

@@ -8,18 +8,18 @@ import (
 
 // Verdict compares a method of swath with the rival's best method and with random search, after all trials.
 type Verdict struct {
-	Parallel int
-	Method   string
-	Rival    string   // the rival's method with the lowest regret over all problems; empty without a rival
-	Share    float64  // the regret over all problems, divided by that of the rival's method
-	Behind   []string // the problems on which a method of the rival has less regret
-	Random   []string // the problems on which random search has less regret
+	Parallel        int
+	Method          string
+	Rival           string   // the rival's method with the lowest regret over all problems; empty without a rival
+	RegretRatio     float64  // the regret over all problems, divided by that of the rival's method
+	LosesToRivalOn  []string // the problems on which a method of the rival has less regret
+	LosesToRandomOn []string // the problems on which random search has less regret
 }
 
 // Verdicts compares the methods of swath that learn with the others.
 func Verdicts(rows []Row) (verdicts []Verdict) {
 	for _, r := range rows {
-		if r.Problem != All || !isSwathMethod(r.Method) || r.Method == "random" {
+		if r.Problem != AllProblems || !isSwathMethod(r.Method) || r.Method == "random" {
 			continue
 		}
 		v := Verdict{Parallel: r.Parallel, Method: r.Method}
@@ -28,9 +28,9 @@ func Verdicts(rows []Row) (verdicts []Verdict) {
 			if other.Parallel != r.Parallel || !isBaseline {
 				continue
 			}
-			if other.Problem == All {
-				if share := r.Regret[2] / other.Regret[2]; other.Method != "random" && share > v.Share {
-					v.Rival, v.Share = other.Method, share
+			if other.Problem == AllProblems {
+				if share := r.Regret[2] / other.Regret[2]; other.Method != "random" && share > v.RegretRatio {
+					v.Rival, v.RegretRatio = other.Method, share
 				}
 				continue
 			}
@@ -40,9 +40,9 @@ func Verdicts(rows []Row) (verdicts []Verdict) {
 			switch {
 			case max(mine.Regret[2], minRegret) <= max(other.Regret[2], minRegret):
 			case other.Method == "random":
-				v.Random = append(v.Random, other.Problem)
-			case !slices.Contains(v.Behind, other.Problem):
-				v.Behind = append(v.Behind, other.Problem)
+				v.LosesToRandomOn = append(v.LosesToRandomOn, other.Problem)
+			case !slices.Contains(v.LosesToRivalOn, other.Problem):
+				v.LosesToRivalOn = append(v.LosesToRivalOn, other.Problem)
 			}
 		}
 		verdicts = append(verdicts, v)
@@ -53,9 +53,9 @@ func Verdicts(rows []Row) (verdicts []Verdict) {
 func (v Verdict) String() string {
 	text := fmt.Sprintf("%s, %d at once:", v.Method, v.Parallel)
 	if v.Rival != "" {
-		text += fmt.Sprintf(" %.2f times the regret of %s; behind the rival on %s;", v.Share, v.Rival, joinProblemNames(v.Behind))
+		text += fmt.Sprintf(" %.2f times the regret of %s; behind the rival on %s;", v.RegretRatio, v.Rival, joinProblemNames(v.LosesToRivalOn))
 	}
-	return text + " behind random search on " + joinProblemNames(v.Random)
+	return text + " behind random search on " + joinProblemNames(v.LosesToRandomOn)
 }
 
 func joinProblemNames(names []string) string {

@@ -15,7 +15,7 @@ type App struct {
 	Config         config.Config
 	Version        string    // of this binary
 	Command        string    // the last word of the command's name
-	Began          time.Time // when the command started
+	StartTime      time.Time // when the command started
 	Yes            bool      // --yes was given, or the user has confirmed the command
 	JSON           bool      // --json was given
 	Stdin          io.Reader
@@ -37,12 +37,12 @@ func (a *App) HoldTrials() (release func()) {
 // HoldsTrials reports whether a worker runs in this process. It is safe for concurrent use.
 func (a *App) HoldsTrials() bool { return a.workers.Load() > 0 }
 
-// ServingAnnotation marks the commands whose process is long-lived and wakes up often.
-var ServingAnnotation = map[string]string{"serving": "yes"}
+// LongLivedAnnotation marks the commands whose process is long-lived and wakes up often.
+var LongLivedAnnotation = map[string]string{"serving": "yes"}
 
 // New starts an invocation. Its configuration is read once the command is known.
 func New(version string, stdin io.Reader, stdout, stderr io.Writer) *App {
-	return &App{Version: version, Began: console.Now(), Stdin: stdin, Stdout: console.NewOutput(stdout), Stderr: console.NewOutput(stderr)}
+	return &App{Version: version, StartTime: console.Now(), Stdin: stdin, Stdout: console.NewOutput(stdout), Stderr: console.NewOutput(stderr)}
 }
 
 // Logger returns a logger to w, at the level, or at debug level with --verbose.

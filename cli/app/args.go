@@ -50,8 +50,8 @@ func SplitList(s string) (names []string) {
 	return names
 }
 
-// SomeArgs returns an error if there is no argument. what describes the arguments in the message.
-func SomeArgs(what string) cobra.PositionalArgs {
+// AtLeastOneArg returns an error if there is no argument. what describes the arguments in the message.
+func AtLeastOneArg(what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return ExactArgs(1, what)(cmd, args)

@@ -27,26 +27,26 @@ func (a *App) ConfirmChange(ownership error) error {
 	if a.Yes {
 		return nil
 	}
-	return a.Confirm(fmt.Sprintf("%s: %s it?", console.OneLine(ownership), a.Command), "nothing was changed")
+	return a.Confirm(fmt.Sprintf("%s: %s it?", console.ErrorLine(ownership), a.Command), "nothing was changed")
 }
 
-// OtherOwner names the owner of a sweep, or returns "" if the sweep belongs to the current user.
-func OtherOwner(cl *home.Client, st *sweeps.SweepStatus) string {
+// OtherOwnerSuffix names the owner of a sweep, or returns "" if the sweep belongs to the current user.
+func OtherOwnerSuffix(cl *home.Client, st *sweeps.SweepStatus) string {
 	if st.By == "" || st.By == cl.User() {
 		return ""
 	}
 	return " of " + st.By
 }
 
-// CanAsk reports whether a terminal is available for prompts.
-func (a *App) CanAsk() bool {
+// CanPrompt reports whether a terminal is available for prompts.
+func (a *App) CanPrompt() bool {
 	f, isFile := a.Stdin.(*os.File)
 	return isFile && term.IsTerminal(int(f.Fd()))
 }
 
 // Confirm asks the user to confirm the command, and needs a terminal for that. otherwise is the error if the answer is no.
 func (a *App) Confirm(question, otherwise string) error {
-	if !a.CanAsk() {
+	if !a.CanPrompt() {
 		return fmt.Errorf("%s: %s There is no terminal to ask for confirmation\nhint: confirm with --yes", a.Command, question)
 	}
 	answer, err := a.Prompt(question + " [y/N]")

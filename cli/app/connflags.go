@@ -56,9 +56,9 @@ func (a *App) WithConnFlags(text string) string {
 func ConnFlags(flags *pflag.FlagSet, cfg config.Config) string {
 	switch {
 	case flags.Changed("coordinator"):
-		return " --coordinator " + command.Quoted(cmp.Or(cfg.Coordinator, flags.Lookup("coordinator").Value.String()))
+		return " --coordinator " + command.ShellQuote(cmp.Or(cfg.Coordinator, flags.Lookup("coordinator").Value.String()))
 	case flags.Changed("home"):
-		return " --home " + command.Quoted(cmp.Or(cfg.Home, flags.Lookup("home").Value.String()))
+		return " --home " + command.ShellQuote(cmp.Or(cfg.Home, flags.Lookup("home").Value.String()))
 	}
 	return ""
 }

@@ -12,8 +12,8 @@ import (
 // function returns "" if the free space is sufficient or unknown.
 func (a *App) DiskReserveCheck() func() string {
 	return func() string {
-		free, total, known := fileio.Space(a.Config.Home)
-		least := max(a.Config.DiskReserve.Of(total), home.LeastSpace)
+		free, total, known := fileio.DiskSpace(a.Config.Home)
+		least := max(a.Config.DiskReserve.BytesFor(total), home.MinFreeSpace)
 		if !known || free >= least {
 			return ""
 		}
@@ -21,8 +21,8 @@ func (a *App) DiskReserveCheck() func() string {
 	}
 }
 
-// DiskFull reports whether the home's disk cannot even hold the few files that a trial writes.
-func (a *App) DiskFull() bool {
-	free, _, known := fileio.Space(a.Config.Home)
-	return known && free < home.LeastSpace
+// IsDiskFull reports whether the home's disk cannot even hold the few files that a trial writes.
+func (a *App) IsDiskFull() bool {
+	free, _, known := fileio.DiskSpace(a.Config.Home)
+	return known && free < home.MinFreeSpace
 }

@@ -49,19 +49,21 @@ type messageQueue struct {
 // warningLabel matches the start of a warning, which may follow a position in a file.
 var warningLabel = regexp.MustCompile(`^(\S.*?: )??warning: `)
 
-// Say prints prose on standard output, and ends the line. Like all messages, it is wrapped on a terminal. A log gets whole lines, for grep.
-func (a *App) Say(format string, args ...any) { console.Say(a.Stdout, format, args...) }
+// PrintWrapped prints prose on standard output, and ends the line. Like all messages, it is wrapped on a terminal. A log gets whole lines, for grep.
+func (a *App) PrintWrapped(format string, args ...any) {
+	console.PrintWrapped(a.Stdout, format, args...)
+}
 
 // Note prints a message for the user on standard error. A message that starts with "warning: " is handled as by [App.Warn].
 func (a *App) Note(format string, args ...any) { a.printMessage("", "", fmt.Sprintf(format, args...)) }
 
-// Warning prints a warning about a sweep as [App.Warn] does, and adds its kind to the JSON output. prefix precedes its text.
-func (a *App) Warning(prefix string, w sweeps.Warning) {
+// PrintWarning prints a warning about a sweep as [App.Warn] does, and adds its kind to the JSON output. prefix precedes its text.
+func (a *App) PrintWarning(prefix string, w sweeps.Warning) {
 	a.printMessage(string(w.Kind), w.Kind.Level().String(), w.Label()+": "+prefix+w.String())
 }
 
-// FileWarning prints a warning about a place in the sweep file, and adds its kind to the JSON output.
-func (a *App) FileWarning(w *spec.FileError) {
+// PrintFileWarning prints a warning about a place in the sweep file, and adds its kind to the JSON output.
+func (a *App) PrintFileWarning(w *spec.FileError) {
 	a.printMessage(w.Kind, "", a.ErrorPosition(w)+": warning: "+w.Message)
 }
 
@@ -74,7 +76,7 @@ func (a *App) WarningMessage(w sweeps.Warning) Message {
 
 func (a *App) printMessage(kind, level, text string) {
 	text = console.Sanitize(a.WithConnFlags(sweeps.MessageLines(text)))
-	console.Say(a.Stderr, "%s", text)
+	console.PrintWrapped(a.Stderr, "%s", text)
 	if !a.JSON {
 		return
 	}

@@ -6,8 +6,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// WithJSON adds --json to a command. what describes the output.
-func (a *App) WithJSON(what string, cmd *cobra.Command) *cobra.Command {
+// WithJSONFlag adds --json to a command. what describes the output.
+func (a *App) WithJSONFlag(what string, cmd *cobra.Command) *cobra.Command {
 	a.AddJSONFlag(cmd.Flags(), "print JSON, "+what)
 	return cmd
 }

@@ -30,8 +30,8 @@ const (
 	excerptRunesAfter  = 40
 )
 
-// QuoteLine shows a line of the sweep file, and a caret under the column.
-func (a *App) QuoteLine(line, column int) []string {
+// SourceExcerpt shows a line of the sweep file, and a caret under the column.
+func (a *App) SourceExcerpt(line, column int) []string {
 	if line > len(a.LastFile.Lines) {
 		return nil
 	}

@@ -82,7 +82,7 @@ func (a *commands) serveCoordinator(ctx context.Context, opt coordinatorOptions)
 	if a.Config.Verbose {
 		log = slog.New(slog.NewTextHandler(a.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
-	c := coordinator.New(stores.State, stores.Metrics, stores.Logs, coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, Pace: coordinator.DefaultPace})
+	c := coordinator.New(stores.State, stores.Metrics, stores.Logs, coordinator.Config{Dispatch: dispatch.DefaultConfig(), Log: log, MaxCommitDelay: coordinator.DefaultMaxCommitDelay})
 	var members *access.Authority
 	if opt.encrypted {
 		if members, err = openAuthority(a.Config.Home); err != nil {
@@ -110,7 +110,7 @@ func (a *commands) serveCoordinator(ctx context.Context, opt coordinatorOptions)
 			return err
 		}
 	}
-	return a.serveUsageRequests(listener.Addr().String(), stores.Sizes)
+	return a.serveUsageRequests(listener.Addr().String(), stores.DatabaseSizes)
 }
 
 // serveDashboard serves the dashboard until the process ends.
@@ -120,7 +120,7 @@ func (a *commands) serveDashboard(address string, c *coordinator.Coordinator) er
 		return fmt.Errorf("serve the dashboard: %w", err)
 	}
 	open := func(context.Context) (*coordinator.Coordinator, func(), error) { return c, func() {}, nil }
-	go func() { _ = web.New(web.Options{Open: open, Home: a.Config.Home}).HTTP().Serve(l) }()
+	go func() { _ = web.New(web.Options{Open: open, Home: a.Config.Home}).HTTPServer().Serve(l) }()
 	fmt.Fprintln(a.Stderr, "dashboard: http://"+l.Addr().String())
 	return nil
 }
@@ -141,7 +141,7 @@ func openAuthority(home string) (*access.Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	i, err := wire.MakeIdentity(members.Owner)
+	i, err := wire.MakeIdentity(members.IssueOwnerCertificate)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func openAuthority(home string) (*access.Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	return members, fileio.ReplaceSecretly(ownerFile(home), text)
+	return members, fileio.ReplacePrivateDurably(ownerFile(home), text)
 }
 
 // readIdentity reads the identity file. For an empty name it returns nil.

@@ -37,7 +37,7 @@ type dispatchResult struct {
 	Spawn           bool    `json:"spawn"`
 	Workers         int     `json:"workers"`
 	Slots           int     `json:"slots"` // of each worker
-	People          int     `json:"people"`
+	Users           int     `json:"people"`
 	// BarePerSecond is how many processes per second a loop without swath starts and awaits, as
 	// many at a time as there are slots. The loop discards their output. Ratio is swath's trials
 	// per second, divided by this figure. LoggedPerSecond and LoggedRatio are the same for a loop
@@ -154,7 +154,7 @@ func (a *commands) benchDispatch(ctx context.Context, opt dispatchOptions) (r di
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	r = dispatchResult{
-		Trials: opt.trials, Durable: !opt.noSync, Spawn: !opt.noSpawn, Workers: opt.workers, Slots: opt.slots, People: opt.users,
+		Trials: opt.trials, Durable: !opt.noSync, Spawn: !opt.noSpawn, Workers: opt.workers, Slots: opt.slots, Users: opt.users,
 	}
 	loops := baselineLoops{dir: filepath.Join(dir, "bare"), n: min(opt.trials, 5000) / 2, parallel: opt.workers * opt.slots}
 	if !opt.noSpawn {
@@ -201,13 +201,13 @@ func (a *commands) measureThroughput(ctx context.Context, opt dispatchOptions, h
 		return err
 	}
 
-	sweep, each := load.Sweep("bench", opt.trials/opt.users, "true"), opt.trials/opt.users
+	sweep, each := load.NewSubmission("bench", opt.trials/opt.users, "true"), opt.trials/opt.users
 	errHalf := errors.New("half of the trials have ended")
 	var half usage
 	begun := time.Now()
 	var others []sweeps.Submission
 	for i := 1; i < opt.users; i++ {
-		s := load.Sweep(fmt.Sprintf("bench-%d", i), each, "true")
+		s := load.NewSubmission(fmt.Sprintf("bench-%d", i), each, "true")
 		s.By = fmt.Sprintf("person-%d", i)
 		if _, err := c.Submit(ctx, s); err != nil {
 			return err
@@ -336,7 +336,7 @@ func (a *commands) measureSlotRefills(ctx context.Context, opt dispatchOptions, 
 		return err
 	}
 	n := refillRounds * opt.slots
-	_, err = load.RunSweep(ctx, c, load.Sweep("refill", n, "sleep", fmt.Sprint(refillTime.Seconds())), n, nil)
+	_, err = load.RunSweep(ctx, c, load.NewSubmission("refill", n, "sleep", fmt.Sprint(refillTime.Seconds())), n, nil)
 	if err = errors.Join(err, workers.stop()); err != nil {
 		return err
 	}
@@ -368,7 +368,7 @@ func (a *commands) startWorkers(ctx context.Context, opt dispatchOptions, addr, 
 			return nil, err
 		}
 		end, err = load.Fleet{
-			Addr: addr, As: owner, Workers: opt.workers, Connections: min(opt.workers, 100), Slots: opt.slots, Prefetch: opt.prefetch, Run: run, Output: opt.output, Refills: refills,
+			Addr: addr, Identity: owner, Workers: opt.workers, Connections: min(opt.workers, 100), Slots: opt.slots, Prefetch: opt.prefetch, AttemptDuration: run, OutputBytes: opt.output, Refills: refills,
 		}.Start(ctx)
 		return inProcessWorkers{end}, err
 	case refills != nil:

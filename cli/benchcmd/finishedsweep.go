@@ -86,7 +86,7 @@ func (opt finishedOptions) createHome(ctx context.Context, home string) (err err
 		return err
 	}
 	defer func() { err = errors.Join(err, stores.Close()) }()
-	if sw, err := stores.State.Sweep(finishedSweep); err == nil && sw.Dispatched == int64(opt.trials) {
+	if sw, err := stores.State.Sweep(finishedSweep); err == nil && sw.DispatchedTrials == int64(opt.trials) {
 		return nil // an earlier run made the home and kept it
 	}
 	began := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -105,7 +105,7 @@ func (opt finishedOptions) createHome(ctx context.Context, home string) (err err
 			}
 			n := int64(i + 1) // so an unfinished home has the number of trials that it really has
 			sweep.Next = n
-			sweep.Dispatched = n
+			sweep.DispatchedTrials = n
 			sweep.Counts.Finished = n
 			changes.Sweeps = []*sweeps.Sweep{sweep}
 			if err := stores.State.Commit(changes); err != nil {
@@ -116,7 +116,7 @@ func (opt finishedOptions) createHome(ctx context.Context, home string) (err err
 		if i >= opt.trialsWithSeries {
 			continue
 		}
-		if _, err := stores.Metrics.Append([]curves.Batch{{Ref: t.Latest(), Points: points}}); err != nil {
+		if _, err := stores.Metrics.Append([]curves.Batch{{Ref: t.LatestAttempt(), Points: points}}); err != nil {
 			return err
 		}
 	}

@@ -101,7 +101,7 @@ func (a *commands) benchIngest(ctx context.Context, opt ingestOptions) (r ingest
 
 	perWorker := opt.attempts / opt.workers
 	r = ingestResult{Points: opt.points, Attempts: perWorker * opt.workers, Workers: opt.workers, Durable: !opt.noSync}
-	sweep := load.Sweep("bench", r.Attempts, "true")
+	sweep := load.NewSubmission("bench", r.Attempts, "true")
 	if _, err := c.Submit(ctx, sweep); err != nil {
 		return r, err
 	}

@@ -175,7 +175,7 @@ const recordedPoints = 1_000_000
 func timeIngestion(ctx context.Context, c *coordinatorProcess, name string) (time.Duration, error) {
 	const attempts = 10
 	name = fmt.Sprintf("%s-%d", name, os.Getpid()) // a kept home has the sweeps and the workers of earlier runs
-	if _, err := c.Submit(ctx, load.Sweep(name, attempts, "true")); err != nil {
+	if _, err := c.Submit(ctx, load.NewSubmission(name, attempts, "true")); err != nil {
 		return 0, err
 	}
 	s, err := c.Session(ctx)

@@ -98,13 +98,13 @@ func (a *commands) benchScale(ctx context.Context, opt scaleOptions) (r scaleRes
 	defer func() { err = errors.Join(err, c.stop()) }()
 	if opt.trial > 0 {
 		n := int(float64(opt.workers)*(opt.duration().Seconds()+60)/opt.trial.Seconds()) + 2*opt.workers
-		if _, err := c.Submit(ctx, load.Sweep("bench", n, "true")); err != nil {
+		if _, err := c.Submit(ctx, load.NewSubmission("bench", n, "true")); err != nil {
 			return r, err
 		}
 	}
 	begun := time.Now()
 	stop, err := load.Fleet{
-		Addr: c.addr, As: c.owner, Workers: opt.workers, Connections: opt.connections, Slots: 1, Prefetch: 1, Run: opt.trial, Heartbeat: true,
+		Addr: c.addr, Identity: c.owner, Workers: opt.workers, Connections: opt.connections, Slots: 1, Prefetch: 1, AttemptDuration: opt.trial, Heartbeat: true,
 	}.Start(ctx)
 	if err != nil {
 		return r, err

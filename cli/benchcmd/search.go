@@ -67,7 +67,7 @@ func (a *commands) runSearch(ctx context.Context, opt searchOptions) (err error)
 	}
 	opt.compare.Rival = strings.Fields(opt.rival)
 	if opt.methods != "" {
-		if opt.compare.Methods, err = search.Entries(opt.methods); err != nil {
+		if opt.compare.Methods, err = search.ParseMethods(opt.methods); err != nil {
 			return err
 		}
 	}

@@ -55,7 +55,7 @@ func (a *commands) runTrain(ctx context.Context, opt trainOptions) error {
 		return fmt.Errorf("--model %q has no benchmark; choose one of %s", opt.bench.Model, strings.Join(bench.Models(), ", "))
 	}
 	var err error
-	if opt.bench.Params, err = bench.Params(t.Params, opt.params); err != nil {
+	if opt.bench.Params, err = bench.ParseParams(t.Params, opt.params); err != nil {
 		return err
 	}
 	r, err := bench.Run(ctx, opt.bench)

@@ -22,7 +22,7 @@ import (
 )
 
 func (a *commands) backupCommand() *cobra.Command {
-	return a.WithJSON("one object", &cobra.Command{
+	return a.WithJSONFlag("one object", &cobra.Command{
 		Use:   "backup FILE",
 		Short: "Back up all sweeps to one file, even while they are running",
 		Long: `Write a consistent snapshot of all sweeps to one tar file: trials, metrics, logs, checkpoints, and the
@@ -64,11 +64,11 @@ func (a *commands) writeBackup(ctx context.Context, file string) (err error) {
 	}
 	if cl.OverSSH() {
 		a.Note("the backup has the sweeps at %s. For those on this machine, add --home %s", cl.Addr, a.Config.Home)
-	} else if login := a.Config.TokenLogin(); login != "" && login != cl.Addr && a.ConnFlags == "" && a.Config.Coordinator == "" {
+	} else if login := a.Config.TokenLoginAddress(); login != "" && login != cl.Addr && a.ConnFlags == "" && a.Config.Coordinator == "" {
 		a.Note("the backup has the sweeps of the home %s. For the coordinator of the last login, add --coordinator %s", a.Config.Home, login)
 	}
-	a.Note("wrote %s (%s)\nhint: to restore it, run `swath restore %s --home DIR`", file, bytesize.Format(info.Size()), command.Quoted(file))
-	a.warnOfSharedCheckpoints(home.SharedInBackup(file), "back up the directory of --shared-checkpoints separately")
+	a.Note("wrote %s (%s)\nhint: to restore it, run `swath restore %s --home DIR`", file, bytesize.Format(info.Size()), command.ShellQuote(file))
+	a.warnOfSharedCheckpoints(home.CountSharedCheckpoints(file), "back up the directory of --shared-checkpoints separately")
 	if a.JSON {
 		return a.PrintJSON(jsonObject{"file": file, "bytes": info.Size()})
 	}
@@ -116,7 +116,7 @@ Backups do not include checkpoints on shared storage. A restored home or sweep u
 	cmd.Flags().StringVar(&opt.sweep, "sweep", "", "restore only this removed `SWEEP`, by name or ID")
 	cmd.Flags().StringVar(&opt.name, "name", "", "with --sweep, a new `NAME` for the sweep, if its old name is taken")
 	a.AddYesFlag(cmd.Flags())
-	return a.WithJSON("one object", cmd)
+	return a.WithJSONFlag("one object", cmd)
 }
 
 // restoreBackup restores a whole home directory, or one sweep.
@@ -130,7 +130,7 @@ func (a *commands) restoreBackup(ctx context.Context, args []string, opt restore
 	if err := a.restoreHome(home.Restore, args[0]); err != nil {
 		return err
 	}
-	a.Note("restored the home %s\nhint: to resume its sweeps, run `swath coordinator --home %s`", a.Config.Home, command.Quoted(a.Config.Home))
+	a.Note("restored the home %s\nhint: to resume its sweeps, run `swath coordinator --home %s`", a.Config.Home, command.ShellQuote(a.Config.Home))
 	if a.JSON {
 		return a.PrintJSON(jsonObject{"home": a.Config.Home})
 	}
@@ -146,7 +146,7 @@ func (a *commands) restoreSweep(ctx context.Context, from []string, sweep, name 
 			return err
 		}
 	}
-	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
 	}
@@ -175,7 +175,7 @@ func (a *commands) restoreHome(restore func(dir, from string) (asOf time.Time, e
 			asOf.Local().Format(time.DateTime))
 	}
 	if err == nil {
-		a.warnOfSharedCheckpoints(home.SharedInBackup(from), "with the same --shared-checkpoints, the restored home reads those that still exist, but never deletes them")
+		a.warnOfSharedCheckpoints(home.CountSharedCheckpoints(from), "with the same --shared-checkpoints, the restored home reads those that still exist, but never deletes them")
 	}
 	return err
 }

@@ -16,7 +16,7 @@ import (
 )
 
 func (a *commands) compactCommand() *cobra.Command {
-	return a.WithJSON("one line per file", &cobra.Command{
+	return a.WithJSONFlag("one line per file", &cobra.Command{
 		Use:   "compact",
 		Short: "Reclaim unused space in the database files",
 		Long: `Rewrite the two database files of the swath home without their free space, and print their sizes before
@@ -29,7 +29,7 @@ the command loses no data.`,
 }
 
 func (a *commands) compactHome() error {
-	if login := a.Config.SSHLogin(); login != "" {
+	if login := a.Config.SSHLoginAddress(); login != "" {
 		return fmt.Errorf("swath compact works only on this machine, but you are logged in to %s\nhint: run it on that host, or add --home %s", login, a.Config.Home)
 	}
 	if !home.Exists(a.Config.Home) {
@@ -44,14 +44,14 @@ func (a *commands) compactHome() error {
 			largest = max(largest, st.Size())
 		}
 	}
-	if free, _, known := fileio.Space(a.Config.Home); known && free < largest {
+	if free, _, known := fileio.DiskSpace(a.Config.Home); known && free < largest {
 		return fmt.Errorf("%[1]w: there is no room for a copy: the disk of %[3]s has %[2]s free, but the larger file needs %[4]s\nhint: free some space first",
 			sweeps.ErrStorage, bytesize.Format(free), a.Config.Home, bytesize.Format(largest))
 	}
 	done, err := home.Compact(a.Config.Home)
 	for _, c := range done {
-		err = errors.Join(err, a.PrintResult(jsonObject{"file": c.File, "bytes_before": c.Before, "bytes_after": c.After},
-			"%s: %s before, %s after", c.File, bytesize.Format(c.Before), bytesize.Format(c.After)))
+		err = errors.Join(err, a.PrintResult(jsonObject{"file": c.File, "bytes_before": c.SizeBefore, "bytes_after": c.SizeAfter},
+			"%s: %s before, %s after", c.File, bytesize.Format(c.SizeBefore), bytesize.Format(c.SizeAfter)))
 	}
 	if errors.Is(err, sweeps.ErrConflict) {
 		return home.InUseError(a.Config.Home)

@@ -30,7 +30,7 @@ func (a *commands) coordinatorCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "coordinator",
 		Short:       "Run the server that schedules trials and stores results",
-		Annotations: app.ServingAnnotation,
+		Annotations: app.LongLivedAnnotation,
 		Long: `Run a coordinator until it is stopped. When it is ready, it prints its address, and the dashboard's
 address on standard error. Unfinished sweeps resume. Workers may connect and disconnect at any time. You
 can also restart the coordinator at any time: running trials continue, and no results are lost.
@@ -53,7 +53,7 @@ commands.`,
 	a.host.AddInsecureFlag(cmd.Flags())
 	cmd.Flags().StringVar(&opt.restore, "restore", "", "restore this `BACKUP` first, if the swath home has no sweeps yet")
 	opt.flags = cmd.Flags()
-	return a.WithJSON("one object when the coordinator is ready", cmd)
+	return a.WithJSONFlag("one object when the coordinator is ready", cmd)
 }
 
 // runCoordinator restores the home directory if requested, and serves it.
@@ -70,11 +70,11 @@ func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) e
 		isExposed = true // a router on this machine may forward to a loopback address
 	}
 	if opt.restore != "" && !home.Exists(a.Config.Home) {
-		if err := a.restoreHome(home.TakeOver, opt.restore); err != nil {
+		if err := a.restoreHome(home.TakeOverFromBackup, opt.restore); err != nil {
 			return err
 		}
 	}
-	a.host.Restored = opt.restore
+	a.host.RestoreSource = opt.restore
 	return a.serveCoordinator(ctx, isExposed && !a.host.Insecure, opt.flags)
 }
 
@@ -98,10 +98,10 @@ func (a *commands) serveCoordinator(ctx context.Context, members bool, flags *pf
 		a.Warn("other machines that share the home cannot stop this coordinator: %v", err)
 	}
 	ready := jsonObject{"event": "ready", "address": s.Addr, "home": a.Config.Home}
-	if url := home.PageAddress(a.Config.Home); url != "" {
+	if url := home.DashboardAddress(a.Config.Home); url != "" {
 		ready["page"] = url
 	}
-	token, join, err := a.host.Invite(s)
+	token, join, err := a.host.CreateWorkerInvitation(s)
 	if err != nil {
 		return errors.Join(err, s.Stop())
 	}
@@ -113,7 +113,7 @@ func (a *commands) serveCoordinator(ctx context.Context, members bool, flags *pf
 		return errors.Join(err, s.Stop())
 	}
 	listing, cancel := context.WithTimeout(ctx, 10*time.Second) // a firewall may hide the coordinator's own address
-	a.host.NoteResumed(listing, cl)                             // before users learn that they can submit others
+	a.host.ReportResumedSweeps(listing, cl)                     // before users learn that they can submit others
 	cancel()
 	cl.Close()
 	_ = a.PrintResult(ready, "coordinator ready at %s (home %s)", s.Addr, a.Config.Home) // keep serving if nobody reads the output

@@ -33,7 +33,7 @@ func (a *commands) dataCommand() *cobra.Command {
 }
 
 func (a *commands) dataLsCommand() *cobra.Command {
-	return a.WithJSON("one line per dataset", &cobra.Command{
+	return a.WithJSONFlag("one line per dataset", &cobra.Command{
 		Use:     "ls",
 		Short:   "List the datasets, and whether this machine has them",
 		Example: `  swath data ls --data ~/datasets`,
@@ -97,15 +97,15 @@ For afhq, the dog faces of the DCGAN sweeps, it names the authors' download and 
 	}
 	cmd.Flags().StringVar(&opt.url, "url", "", "download from this `URL` instead of the published source")
 	cmd.Flags().StringVar(&opt.sha256, "sha256", "", "expect this `CHECKSUM` instead of the published one")
-	return a.WithJSON("one object", cmd)
+	return a.WithJSONFlag("one object", cmd)
 }
 
 func (a *commands) fetchDataset(ctx context.Context, name string, opt dataFetchOptions) error {
 	if strings.EqualFold(strings.TrimPrefix(name, "folder:"), data.AFHQ) {
 		return a.unpackAFHQ(ctx, opt)
 	}
-	p := console.NewDownload(a.Stderr, name)
-	o := fetch.Options{URL: opt.url, SHA256: opt.sha256, Progress: p.Update, Space: fileio.Space}
+	p := console.NewTransferProgress(a.Stderr, name)
+	o := fetch.Options{URL: opt.url, SHA256: opt.sha256, Progress: p.Update, Space: fileio.DiskSpace}
 	r, err := fetch.Fetch(ctx, name, a.Config.Data, o)
 	for announced := false; errors.Is(err, fileio.ErrLocked) && ctx.Err() == nil; announced = true {
 		if !announced {
@@ -122,7 +122,7 @@ func (a *commands) fetchDataset(ctx context.Context, name string, opt dataFetchO
 		}
 		return err
 	}
-	if r.Downloaded == 0 {
+	if r.DownloadedBytes == 0 {
 		a.Note("%s is already downloaded", name)
 	}
 	// Opening the set unpacks it, so that no trial has to.
@@ -132,7 +132,7 @@ func (a *commands) fetchDataset(ctx context.Context, name string, opt dataFetchO
 		}
 		a.Warn("the files were downloaded, but the trainers cannot read them: %v", err)
 	}
-	return a.PrintResult(jsonObject{"name": name, "path": r.Path, "bytes_downloaded": r.Downloaded}, "%s", r.Path)
+	return a.PrintResult(jsonObject{"name": name, "path": r.Path, "bytes_downloaded": r.DownloadedBytes}, "%s", r.Path)
 }
 
 func (a *commands) unpackAFHQ(ctx context.Context, opt dataFetchOptions) error {

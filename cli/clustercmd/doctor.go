@@ -37,7 +37,7 @@ speed of both. A GPU that fails this self-check is a warning.`,
 		Args: app.ExactArgs(0, "no arguments"),
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.runDoctor(cmd.Context()) },
 	}
-	return a.WithJSON("one line per check", cmd)
+	return a.WithJSONFlag("one line per check", cmd)
 }
 
 // checkResult is the result of a check.
@@ -78,7 +78,7 @@ func (a *commands) runDoctor(ctx context.Context) error {
 	for _, d := range gpus.Devices { // last, because they take seconds
 		checks = append(checks, check{"self-check", func(ctx context.Context) checkResult { return checker.check(ctx, d) }})
 	}
-	if login := a.Config.SSHLogin(); login != "" {
+	if login := a.Config.SSHLoginAddress(); login != "" {
 		a.Note("checking the coordinator at %s; the other checks are about this machine", login)
 	}
 	bad := false
@@ -117,7 +117,7 @@ func (a *commands) runDoctor(ctx context.Context) error {
 
 // checkHome checks whether files can be written to the home, or where the home would be created.
 func (a *commands) checkHome(context.Context) checkResult {
-	dir := fileio.Existing(a.Config.Home)
+	dir := fileio.NearestExistingDir(a.Config.Home)
 	f, err := os.CreateTemp(dir, ".swath-doctor-*")
 	if err != nil {
 		return checkFailed("choose another home with --home DIR", "%s is not writable: %v", dir, console.WithoutPath(err))
@@ -136,11 +136,11 @@ func (a *commands) checkHome(context.Context) checkResult {
 }
 
 func (a *commands) checkDisk(context.Context) checkResult {
-	free, total, known := fileio.Space(fileio.Existing(a.Config.Home))
+	free, total, known := fileio.DiskSpace(fileio.NearestExistingDir(a.Config.Home))
 	if !known {
 		return checkResult{}
 	}
-	if least := a.Config.DiskReserve.Of(total); free < least {
+	if least := a.Config.DiskReserve.BytesFor(total); free < least {
 		return checkFailed("free some space, or choose a home on another disk with --home DIR", "only %s are free for the home, and no trial starts below %s",
 			bytesize.Format(free), bytesize.Format(least))
 	}
@@ -161,7 +161,7 @@ var driverFiles = map[string]string{"/dev/nvidiactl": "nvidia-smi", "/dev/kfd": 
 // checkGPUs judges the result of [gpu.Find].
 func checkGPUs(set gpu.Set, err error) checkResult {
 	if err != nil {
-		return checkFailed("correct the gpus setting", "%s", console.OneLine(err))
+		return checkFailed("correct the gpus setting", "%s", console.ErrorLine(err))
 	}
 	var list []sweeps.GPU
 	for _, d := range set.Devices {
@@ -195,14 +195,14 @@ func (a *commands) checkPython(context.Context) checkResult {
 // checkCoordinator checks the coordinator that the commands would use. If there is none, it checks whether a coordinator
 // could listen.
 func (a *commands) checkCoordinator(ctx context.Context) checkResult {
-	if a.Config.SSHLogin() != "" {
+	if a.Config.SSHLoginAddress() != "" {
 		cl, err := a.Config.Connect(ctx, home.ToChange)
 		if err == nil {
 			defer cl.Close()
 			_, err = cl.Workers(ctx)
 		}
 		if err != nil {
-			m := app.ParseMessage(console.OneLine(err))
+			m := app.ParseMessage(console.ErrorLine(err))
 			return checkFailed(strings.ReplaceAll(m.Hint, "\n", "; "), "%s", m.Message)
 		}
 		return a.checkRunningCoordinator(ctx, cl)
@@ -220,13 +220,13 @@ func (a *commands) checkCoordinator(ctx context.Context) checkResult {
 	if addr != "" {
 		cl, err := a.Config.Dial(addr)
 		if err != nil {
-			return checkFailed("use --coordinator HOST:PORT", "%s", console.OneLine(err))
+			return checkFailed("use --coordinator HOST:PORT", "%s", console.ErrorLine(err))
 		}
 		defer cl.Close()
-		if answers, refusal := cl.Answers(ctx); !answers {
+		if answers, refusal := cl.Ping(ctx); !answers {
 			return checkFailed("start it with `swath coordinator`, or give its address with --coordinator HOST:PORT", "no coordinator responds at %s", addr)
-		} else if errors.Is(refusal, wire.ErrClock) {
-			return checkFailed("synchronize the clocks of both machines with NTP", "%s", console.OneLine(refusal))
+		} else if errors.Is(refusal, wire.ErrClockSkew) {
+			return checkFailed("synchronize the clocks of both machines with NTP", "%s", console.ErrorLine(refusal))
 		}
 		return a.checkRunningCoordinator(ctx, cl)
 	}
@@ -243,10 +243,10 @@ func (a *commands) checkCoordinator(ctx context.Context) checkResult {
 // checkRunningCoordinator checks the state and the version of a coordinator that responds.
 func (a *commands) checkRunningCoordinator(ctx context.Context, cl *home.Client) checkResult {
 	addr := cl.Addr
-	if notes, _ := cl.Notes(ctx); len(notes) > 0 {
+	if notes, _ := cl.OperatorWarnings(ctx); len(notes) > 0 {
 		return checkFailed("fix that on the coordinator's machine", "a coordinator responds at %s, but %s", addr, strings.Join(notes, "; "))
 	}
-	if problem, _ := cl.SharedProblem(ctx); problem != "" {
+	if problem, _ := cl.SharedStorageProblem(ctx); problem != "" {
 		return checkWarning("mount it there, unless only the workers should have it", "a coordinator responds at %s, but %s", addr, problem)
 	}
 	this := home.ThisBuild(a.Version)
@@ -254,7 +254,7 @@ func (a *commands) checkRunningCoordinator(ctx context.Context, cl *home.Client)
 	if cl.OverSSH() {
 		build = cl.Link.Greeting().Build
 	} else if addr == home.Address(a.Config.Home) && !home.ServedByRun(a.Config.Home) {
-		build = home.Running(a.Config.Home).Build
+		build = home.CurrentStart(a.Config.Home).Build
 	}
 	if order, known := build.Compare(this); known && order < 0 {
 		return checkWarning("restart it with this version; if swath up started it, repeat that command", "a coordinator responds at %s, but runs %s", addr, build)

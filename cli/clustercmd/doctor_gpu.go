@@ -67,11 +67,11 @@ func (c *gpuSelfChecker) check(ctx context.Context, d gpu.Device) checkResult {
 	switch {
 	case errors.Is(err, trainer.ErrWrongResults):
 		return with("wrong", checkWarning("the built-in trainers refuse this GPU, and can use device: cpu; if other programs compute correctly on it, report this as a bug in swath",
-			"%s failed: %s", name, console.OneLine(err)))
+			"%s failed: %s", name, console.ErrorLine(err)))
 	case errors.Is(err, device.ErrUnusable):
-		return with("unusable", checkWarning(scope, "%s cannot be opened: %s", name, strings.TrimPrefix(console.OneLine(err), device.ErrUnusable.Error()+": ")))
+		return with("unusable", checkWarning(scope, "%s cannot be opened: %s", name, strings.TrimPrefix(console.ErrorLine(err), device.ErrUnusable.Error()+": ")))
 	case err != nil:
-		return with("error", checkWarning("try again when the GPU is idle; "+scope, "%s could not be checked: %s", name, console.OneLine(err)))
+		return with("error", checkWarning("try again when the GPU is idle; "+scope, "%s could not be checked: %s", name, console.ErrorLine(err)))
 	}
 	r.StepMS = speed.StepMS
 	r.StepGFLOP = speed.StepGFLOP
@@ -89,7 +89,7 @@ func (c *gpuSelfChecker) cpuStepMillis(ctx context.Context, speed bench.Speed) f
 		ctx, cancel := context.WithTimeout(ctx, c.timeout)
 		defer cancel()
 		c.cpuMillisByGFLOP[speed.StepGFLOP] = 0
-		if cpu, err := speed.OnCPU(ctx); err == nil {
+		if cpu, err := speed.MeasureOnCPU(ctx); err == nil {
 			c.cpuMillisByGFLOP[speed.StepGFLOP] = cpu.StepMS
 		}
 	}

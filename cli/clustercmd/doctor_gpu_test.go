@@ -11,7 +11,7 @@ import (
 )
 
 func TestSelfCheckOfDoctor(t *testing.T) {
-	devicetest.Emulator(t, "../../trainer/device")
+	devicetest.UseCUDAEmulator(t, "../../trainer/device")
 	t.Setenv("SWATH_CUDA_HANGS", "GPU-hangs")
 	checker := gpuSelfChecker{set: gpu.Set{Vendor: gpu.NVIDIA}, cpuMillisByGFLOP: map[float64]float64{}}
 	for _, c := range []struct{ id, fault, capability, result, text string }{

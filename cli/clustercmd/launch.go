@@ -65,7 +65,7 @@ background, where it survives a logout.`,
 		},
 	}
 	opt.addFlags(cmd.Flags())
-	return a.WithJSON("one line per kind of job with --dry-run", cmd)
+	return a.WithJSONFlag("one line per kind of job with --dry-run", cmd)
 }
 
 func (opt *queueOptions) addFlags(f *pflag.FlagSet) {
@@ -125,7 +125,7 @@ no trial needs them, or if they have an outdated image or pod template.`,
 	cmd.Flags().StringVar(&opt.gpuResource, "gpu-resource", "nvidia.com/gpu", "`NAME` of the cluster's GPU resource")
 	cmd.Flags().StringVar(&opt.pod, "pod", "", "YAML or JSON `FILE` with a Pod or its spec, for labels, volumes, tolerations and the like")
 	cmd.Flags().BoolVar(&opt.keepEntrypoint, "keep-entrypoint", false, "start the worker through the image's entry point, which may activate an environment")
-	return a.WithJSON("one line per kind of job with --dry-run", cmd)
+	return a.WithJSONFlag("one line per kind of job with --dry-run", cmd)
 }
 
 // launchKubernetes starts workers as Kubernetes jobs. args are passed to kubectl.
@@ -139,12 +139,12 @@ func (a *commands) launchKubernetes(ctx context.Context, args []string, opt kube
 		var ignored []string
 		text, err := os.ReadFile(opt.pod)
 		if err == nil {
-			queue.Pod, ignored, err = launch.ParsePod([]byte(spec.Decoded(text)))
+			queue.Pod, ignored, err = launch.ParsePod([]byte(spec.DecodeText(text)))
 		}
 		if err != nil {
 			return fmt.Errorf("--pod %s: %w", opt.pod, console.WithoutPath(err))
 		}
-		ignored = append(ignored, queue.Overridden()...)
+		ignored = append(ignored, queue.OverriddenFields()...)
 		if len(ignored) > 0 {
 			a.Warn("--pod %s: ignoring %s\nhint: the flags --image, --keep-entrypoint and -- --namespace set the image, the command and the namespace", opt.pod, strings.Join(ignored, ", "))
 		}
@@ -200,7 +200,7 @@ func (a *commands) prepareCluster(ctx context.Context, kind string, opt queueOpt
 	if err != nil {
 		return nil, fmt.Errorf("%w: create the directory for the cluster's files: %w", sweeps.ErrStorage, err)
 	}
-	name, err := home.Name(filepath.Join(dir, "name"))
+	name, err := home.LoadOrCreateName(filepath.Join(dir, "name"))
 	if err != nil {
 		return nil, err
 	}
@@ -231,7 +231,7 @@ func (a *commands) prepareCluster(ctx context.Context, kind string, opt queueOpt
 
 // listTokens lists the coordinator's tokens, which also shows whether this user may create them.
 func (c *cluster) listTokens(ctx context.Context) ([]sweeps.JoinToken, error) {
-	tokens, _, err := c.cl.Access(ctx)
+	tokens, _, err := c.cl.TokensAndMembers(ctx)
 	if errors.Is(err, sweeps.ErrForbidden) {
 		return nil, fmt.Errorf("%w: launching workers requires the admin role, because it creates their tokens\nhint: run the launcher in the coordinator's swath home, or log in with an admin token", sweeps.ErrForbidden)
 	}
@@ -245,7 +245,7 @@ func (c *cluster) jobToken(ctx context.Context, shared bool) (none autoscale.Tok
 		return none, nil
 	}
 	if !shared {
-		t, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, Uses: 1}, life)
+		t, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, MaxUses: 1}, life)
 		return autoscale.Token{Join: c.addr + "/" + secret, ID: t.ID}, err
 	}
 	file := filepath.Join(c.dir, "token")
@@ -263,7 +263,7 @@ func (c *cluster) jobToken(ctx context.Context, shared bool) (none autoscale.Tok
 		kept.ID, kept.Secret = t.ID, secret
 		text, err := json.Marshal(kept)
 		if err == nil {
-			err = fileio.ReplaceSecretly(file, text)
+			err = fileio.ReplacePrivateDurably(file, text)
 		}
 		if err != nil {
 			return none, fmt.Errorf("%w: save the token of the jobs: %w", sweeps.ErrStorage, err)
@@ -339,7 +339,7 @@ func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue
 		Kind: c.kind, Name: c.name, Slots: opt.slots, Limit: opt.maxJobs, Labels: a.Config.WorkerLabels(), OwnGPUs: opt.ownGPUs,
 		Token:    func(ctx context.Context) (autoscale.Token, error) { return c.jobToken(ctx, opt.sharedToken) },
 		TokenDir: filepath.Join(c.dir, "tokens"),
-		Now:      console.Now, Note: a.Note, Message: console.OneLine,
+		Now:      console.Now, Note: a.Note, Message: console.ErrorLine,
 	}
 	if opt.server != nil {
 		a.autoscaleWithRestarts(ctx, c, queue, options)

@@ -52,7 +52,7 @@ ADAPTER is a program with three commands. The source repository has examples in 
 	}
 	opt.addFlags(cmd.Flags())
 	cmd.Flags().DurationVar(&limit, "time", 0, "time limit of each job, such as 12h (default three times the sweep's timeout)")
-	return a.WithJSON("one line per kind of job with --dry-run", cmd)
+	return a.WithJSONFlag("one line per kind of job with --dry-run", cmd)
 }
 
 func (a *commands) launchWithAdapter(ctx context.Context, name string, limit time.Duration, opt queueOptions) error {

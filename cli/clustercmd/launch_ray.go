@@ -55,7 +55,7 @@ http://127.0.0.1:8265). Ray's token is read from RAY_AUTH_TOKEN, the file in RAY
 	f.StringArrayVar(&opt.resources, "resource", nil, "request the custom Ray resource `NAME=AMOUNT` for each job; repeatable")
 	f.StringVar(&opt.runtimeEnv, "runtime-env", "", "Ray runtime environment of the jobs as `JSON`, with keys such as pip, conda and env_vars")
 	f.StringVar(&opt.binary, "binary", "", "`FILE` with the swath binary for nodes of another OS or architecture (default this binary)")
-	return a.WithJSON("one line per kind of job with --dry-run", cmd)
+	return a.WithJSONFlag("one line per kind of job with --dry-run", cmd)
 }
 
 func (a *commands) launchRay(ctx context.Context, opt rayOptions) (err error) {

@@ -39,13 +39,13 @@ in, a used-up or expired token is only a warning.`,
 			switch {
 			case home.IsSSH(strings.TrimSpace(args[0])):
 				return sshhosts.Login(cmd.Context(), a.App, args[0], overSSH)
-			case overSSH.Given(), !strings.ContainsAny(args[0], ":/"):
+			case overSSH.HasAnyFlag(), !strings.ContainsAny(args[0], ":/"):
 				return errors.New("expected HOST:PORT/TOKEN without SSH flags, or ssh://HOST\nhint: to log in over SSH, write ssh:// before the host")
 			case !strings.Contains(args[0], "/"):
 				return a.changeLoginAddress(cmd.Context(), strings.TrimSpace(args[0]))
 			}
-			addr, i, err := a.Config.JoinWith(cmd.Context(), args[0], sweeps.RoleUser, a.memberName(sweeps.RoleUser))
-			if errors.Is(err, sweeps.ErrUnknown) {
+			addr, i, err := a.Config.JoinWithToken(cmd.Context(), args[0], sweeps.RoleUser, a.memberName(sweeps.RoleUser))
+			if errors.Is(err, sweeps.ErrUnauthenticated) {
 				return a.fallBackToExistingLogin(cmd.Context(), addr, err)
 			}
 			if err != nil {
@@ -58,7 +58,7 @@ in, a used-up or expired token is only a warning.`,
 		},
 	}
 	overSSH.AddFlags(cmd.Flags())
-	return a.WithJSON("one object", cmd)
+	return a.WithJSONFlag("one object", cmd)
 }
 
 func (a *commands) saveLogin(addr, user string, role sweeps.Role) error {
@@ -79,7 +79,7 @@ func (a *commands) fallBackToExistingLogin(ctx context.Context, addr string, rej
 	if role := cl.Role(); role == sweeps.RoleWorker || !slices.Contains(sweeps.JoinRoles, role) {
 		return rejection
 	}
-	if answers, refusal := cl.Answers(ctx); !answers || refusal != nil {
+	if answers, refusal := cl.Ping(ctx); !answers || refusal != nil {
 		return rejection
 	}
 	a.Warn("the token is not valid (it may be used up or expired), so the existing login is kept")
@@ -93,7 +93,7 @@ func (a *commands) changeLoginAddress(ctx context.Context, addr string) error {
 		return err
 	}
 	defer cl.Close()
-	if answers, refusal := cl.Answers(ctx); !answers || refusal != nil {
+	if answers, refusal := cl.Ping(ctx); !answers || refusal != nil {
 		return cmp.Or(refusal, fmt.Errorf("%w: no coordinator responds at %s", sweeps.ErrUnavailable, addr))
 	}
 	if !cl.Member {
@@ -106,7 +106,7 @@ func (a *commands) changeLoginAddress(ctx context.Context, addr string) error {
 }
 
 func (a *commands) logoutCommand() *cobra.Command {
-	return a.WithJSON("one object", &cobra.Command{
+	return a.WithJSONFlag("one object", &cobra.Command{
 		Use:   "logout",
 		Short: "Stop using the coordinator of the last login",
 		Long: `Make commands use the swath home on this machine again. The coordinator and its sweeps keep running.
@@ -114,7 +114,7 @@ To return, log in with its address; that needs no new token.`,
 		Example: `  swath logout`,
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE: func(*cobra.Command, []string) error {
-			login := a.Config.Login()
+			login := a.Config.LoginAddress()
 			if login == "" {
 				return a.PrintResult(jsonObject{"coordinator": nil}, "not logged in")
 			}

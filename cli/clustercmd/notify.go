@@ -44,7 +44,7 @@ first trial fails.`,
 		},
 	}
 	config.AddChannelFlag(cmd.Flags())
-	return a.WithJSON("one line per channel", cmd)
+	return a.WithJSONFlag("one line per channel", cmd)
 }
 
 func (a *commands) sendTestNotification(ctx context.Context, name string, known []string) error {

@@ -24,7 +24,7 @@ func (a *commands) warnOfSharedCheckpoints(n int, advice string) {
 func (a *commands) warnOfUnrestoredCheckpoints(ctx context.Context, cl *home.Client, sweep string) {
 	list, err := cl.Checkpoints(ctx, sweep, "")
 	const hint = "hint: backups do not include shared storage; if you have a copy of that directory, put the files back"
-	sweep = command.Quoted(sweep)
+	sweep = command.ShellQuote(sweep)
 	switch {
 	case err != nil:
 		a.Warn("cannot check whether %s had checkpoints on shared storage, which backups do not include: %v", sweep, err)
@@ -50,7 +50,7 @@ func (a *commands) checkSharedCheckpoints(context.Context) checkResult {
 	case err != nil:
 		return checkWarning("mount it, unless this machine runs only the coordinator", "%s cannot be used: %v", dir, err)
 	}
-	free, err := store.Free()
+	free, err := store.FreeBytes()
 	if err != nil {
 		return checkWarning("make it writable for the users of all workers", "%s cannot be used: %v", dir, err)
 	}

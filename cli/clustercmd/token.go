@@ -92,7 +92,7 @@ func (a *commands) tokenCreateCommand() *cobra.Command {
 	f.DurationVar(&opt.expires, "expires", server.TokenLifetime, "lifetime of the token; clients that have joined keep their access")
 	f.IntVar(&opt.uses, "uses", 0, "number of workers or users that may join with it (default unlimited)")
 	f.StringVar(&opt.address, "address", "", "`HOST:PORT` at which the other machine reaches the coordinator (default detected)")
-	return a.WithJSON("one object", cmd)
+	return a.WithJSONFlag("one object", cmd)
 }
 
 // createToken creates a join token and prints the command that uses it.
@@ -102,7 +102,7 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 		return err
 	}
 	defer cl.Close()
-	t, secret, err := cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.Role(opt.role), Name: a.Config.Name, Uses: opt.uses}, opt.expires)
+	t, secret, err := cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.Role(opt.role), Name: a.Config.Name, MaxUses: opt.uses}, opt.expires)
 	if err != nil {
 		return err
 	}
@@ -112,7 +112,7 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 		return err
 	}
 	a.Note("for %s, until %s", a.describeTokenUses(t), t.Expires.Local().Format(time.DateTime))
-	if page := home.PageAddress(a.Config.Home); cl.Addr == home.Address(a.Config.Home) && t.Role != sweeps.RoleWorker && page != "" {
+	if page := home.DashboardAddress(a.Config.Home); cl.Addr == home.Address(a.Config.Home) && t.Role != sweeps.RoleWorker && page != "" {
 		where := ""
 		if strings.HasPrefix(page, "http:") {
 			where = " on this machine"
@@ -124,12 +124,12 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 
 func (a *commands) describeTokenUses(t sweeps.JoinToken) string {
 	switch {
-	case t.Uses == 1 && t.Role == sweeps.RoleWorker:
+	case t.MaxUses == 1 && t.Role == sweeps.RoleWorker:
 		return "one worker"
-	case t.Uses == 1:
+	case t.MaxUses == 1:
 		return "one user"
-	case t.Uses > 0:
-		return fmt.Sprintf("%d uses", t.Uses)
+	case t.MaxUses > 0:
+		return fmt.Sprintf("%d uses", t.MaxUses)
 	case t.Role == sweeps.RoleWorker:
 		return "any number of workers"
 	}
@@ -152,7 +152,7 @@ func (a *commands) tokenListCommand() *cobra.Command {
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listTokensAndMembers(cmd.Context()) },
 	}
-	return a.WithJSON("one line per token, user or worker", cmd)
+	return a.WithJSONFlag("one line per token, user or worker", cmd)
 }
 
 func (a *commands) listTokensAndMembers(ctx context.Context) error {
@@ -161,7 +161,7 @@ func (a *commands) listTokensAndMembers(ctx context.Context) error {
 		return err
 	}
 	defer cl.Close()
-	tokens, members, err := cl.Access(ctx)
+	tokens, members, err := cl.TokensAndMembers(ctx)
 	if err != nil {
 		return err
 	}
@@ -173,30 +173,30 @@ func (a *commands) listTokensAndMembers(ctx context.Context) error {
 	}
 	var rows [][]string
 	for _, t := range tokens {
-		state := fmt.Sprintf("token, used %d times", t.Used)
-		if t.Uses > 0 {
-			state = fmt.Sprintf("token, used %d of %d times", t.Used, t.Uses)
+		state := fmt.Sprintf("token, used %d times", t.UseCount)
+		if t.MaxUses > 0 {
+			state = fmt.Sprintf("token, used %d of %d times", t.UseCount, t.MaxUses)
 		}
 		if console.Now().After(t.Expires) {
 			state = "token, expired"
 		}
-		rows = append(rows, app.Cells(t.ID, t.Name, string(t.Role), state, t.Created.Local().Format(time.DateTime), t.Expires.Local().Format(time.DateTime)))
+		rows = append(rows, app.Cells(t.ID, t.Name, string(t.Role), state, t.CreatedAt.Local().Format(time.DateTime), t.Expires.Local().Format(time.DateTime)))
 	}
 	for _, m := range members {
 		state := "member"
 		switch {
-		case !m.Revoked.IsZero():
+		case !m.RevokedAt.IsZero():
 			state = "revoked"
 		case console.Now().After(m.Expires):
 			state = "expired"
 		}
-		rows = append(rows, app.Cells(m.ID, m.Name, string(m.Role), state, m.Joined.Local().Format(time.DateTime), m.Expires.Local().Format(time.DateTime)))
+		rows = append(rows, app.Cells(m.ID, m.Name, string(m.Role), state, m.JoinedAt.Local().Format(time.DateTime), m.Expires.Local().Format(time.DateTime)))
 	}
 	return a.PrintTable([]string{"ID", "NAME", "ROLE", "STATE", "SINCE", "UNTIL"}, rows)
 }
 
 func (a *commands) tokenRevokeCommand() *cobra.Command {
-	return a.WithJSON("one line per revoked token, user or worker", &cobra.Command{
+	return a.WithJSONFlag("one line per revoked token, user or worker", &cobra.Command{
 		Use:   "revoke TOKEN|NAME",
 		Short: "Revoke a token, a user or a worker immediately",
 		Long: `Revoke a token by its ID, or a user or worker by ID or name. Revoked clients are disconnected, and a
@@ -217,7 +217,7 @@ created. Revoking a token does not affect clients that have already joined with 
 			if err != nil {
 				return err
 			}
-			valid, _, err := cl.Access(cmd.Context())
+			valid, _, err := cl.TokensAndMembers(cmd.Context())
 			for _, t := range valid {
 				if slices.ContainsFunc(members, func(m sweeps.Member) bool { return m.Token == t.ID }) {
 					a.Warn("the revoked worker can join again with the token %s\nhint: revoke it with `swath token revoke %[1]s`", t.ID)

@@ -32,7 +32,7 @@ follows its value after a slash.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.printUserUsage(cmd.Context(), opt) },
 	}
 	cmd.Flags().StringVar(&opt.since, "since", "month", "`PERIOD` to total: today, month, all, a number of days such as 7d, or a start date such as 2026-12-01")
-	return a.WithJSON("one line per user", cmd)
+	return a.WithJSONFlag("one line per user", cmd)
 }
 
 func (a *commands) printUserUsage(ctx context.Context, opt usageOptions) error {
@@ -41,12 +41,12 @@ func (a *commands) printUserUsage(ctx context.Context, opt usageOptions) error {
 		return err
 	}
 	defer cl.Close()
-	users, err := cl.People(ctx, opt.since)
+	users, err := cl.UserUsage(ctx, opt.since)
 	if err != nil {
 		return err
 	}
 	if a.JSON {
-		return app.PrintJSONLines(a.App, users, apijson.FromPerson)
+		return app.PrintJSONLines(a.App, users, apijson.FromUserUsage)
 	}
 	if len(users) == 0 {
 		a.Note("no trials ran in this period")
@@ -54,7 +54,7 @@ func (a *commands) printUserUsage(ctx context.Context, opt usageOptions) error {
 	}
 	var rows [][]string
 	for _, x := range users {
-		hours := fmt.Sprintf("%.1f", x.PersonDay.GPUs.Hours())
+		hours := fmt.Sprintf("%.1f", x.DailyUsage.GPUs.Hours())
 		if x.Quota.GPUHours > 0 && (opt.since == "month" || opt.since == "") {
 			hours += fmt.Sprintf("/%.6g", x.Quota.GPUHours)
 		}

@@ -28,7 +28,7 @@ func (a *commands) workerCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "worker",
 		Short:       "Run trials on this machine for a coordinator",
-		Annotations: app.ServingAnnotation,
+		Annotations: app.LongLivedAnnotation,
 		Long: `Run a coordinator's trials, --slots at a time, until the worker is stopped. It prints one line when the
 coordinator has accepted it. If the connection is lost, trials keep running, their metrics are buffered
 on disk, and the worker reconnects. A worker that was killed adopts its trials when it is restarted with
@@ -55,7 +55,7 @@ while another program or worker needs it. Each trial sees only its assigned GPUs
 	cmd.Flags().String("name", "", "`NAME` of the worker (default the host name)")
 	cmd.Flags().Duration("time-left", 0, "time until this machine's allocation ends, such as 8h; longer trials are not started (default from Slurm, else unlimited)")
 	opt.addFlags(cmd.Flags())
-	return a.WithJSON("one object when the worker is ready", cmd)
+	return a.WithJSONFlag("one object when the worker is ready", cmd)
 }
 
 func (a *commands) runAgent(ctx context.Context) error {
@@ -66,7 +66,7 @@ func (a *commands) runAgent(ctx context.Context) error {
 			return err
 		}
 	}
-	if launch.Launched() {
+	if launch.IsLaunchedWorker() {
 		var end context.CancelFunc
 		ctx, end = a.cancelAtJobEnd(ctx)
 		defer end()
@@ -74,26 +74,26 @@ func (a *commands) runAgent(ctx context.Context) error {
 	addr := a.Config.Coordinator
 	if a.Config.Join != "" {
 		var err error
-		if addr, _, err = a.Config.JoinWith(ctx, a.Config.Join, sweeps.RoleWorker, a.memberName(sweeps.RoleWorker)); err != nil {
+		if addr, _, err = a.Config.JoinWithToken(ctx, a.Config.Join, sweeps.RoleWorker, a.memberName(sweeps.RoleWorker)); err != nil {
 			return err
 		}
 		a.Config.Token = true
-		if launch.Launched() { // other users may be able to read the job's token
+		if launch.IsLaunchedWorker() { // other users may be able to read the job's token
 			_ = a.Config.DiscardToken(ctx, a.Config.Join) // it is used up already, or the launcher revokes it
 		}
 	}
 	if addr == "" && home.InUse(a.Config.Home) {
 		var err error
-		if addr, err = home.Reach(a.Config.Home); err != nil {
+		if addr, err = home.ReachableAddress(a.Config.Home); err != nil {
 			return err
 		}
 	}
 	if addr == "" {
-		addr = a.Config.SSHLogin() // the error says how to join that coordinator
+		addr = a.Config.SSHLoginAddress() // the error says how to join that coordinator
 	}
 	if addr == "" {
 		var err error
-		if addr, err = a.Config.Default(); err != nil {
+		if addr, err = a.Config.CheckedDefaultAddress(); err != nil {
 			return err
 		}
 	}
@@ -105,8 +105,8 @@ func (a *commands) runAgent(ctx context.Context) error {
 	// The worker tries the first connection before anything else, so that a wrong address is reported as an error at
 	// once. Later it retries for as long as it takes. A worker that takes over trials of an earlier one also retries
 	// from the start, because the trainers wait for it.
-	answers, refusal := cl.Answers(ctx)
-	switch left := worker.LeftBehind(a.Config.Home); {
+	answers, refusal := cl.Ping(ctx)
+	switch left := worker.CountLeftoverAttempts(a.Config.Home); {
 	case refusal != nil:
 		return refusal
 	case answers:
@@ -127,13 +127,13 @@ func (a *commands) runAgent(ctx context.Context) error {
 		return err
 	}
 	m.Address = cmp.Or(a.Config.Address, server.TrialAddress(addr))
-	if gpus := m.DefaultGPUs(); gpus != "" {
+	if gpus := m.DefaultGPUNote(); gpus != "" {
 		a.Note("%s", gpus)
 	}
-	limits := a.host.Allocation(ctx)
-	limits.Idle = a.Config.IdleExit
+	limits := a.host.AllocationLimits(ctx)
+	limits.IdleExit = a.Config.IdleExit
 	// Two leases are long enough to show that another agent of this worker is alive.
-	limits.Refused = 2 * a.Config.Lease
+	limits.RefusalTimeout = 2 * a.Config.Lease
 	run := func() error {
 		agent, err := a.host.NewAgent(cl, m, a.Logger(a.Stderr, slog.LevelInfo), limits, func(id sweeps.WorkerID) {
 			launch.MarkReady()
@@ -178,8 +178,8 @@ func (a *commands) warnIfTrialsRunAsAdmin(ctx context.Context, addr string) {
 		return // the worker itself has connected
 	}
 	defer cl.Close()
-	_, members, err := cl.Access(ctx) // fails if this account is no admin
-	if err == nil && slices.ContainsFunc(members, func(m sweeps.Member) bool { return m.Role == sweeps.RoleUser && m.Revoked.IsZero() }) {
+	_, members, err := cl.TokensAndMembers(ctx) // fails if this account is no admin
+	if err == nil && slices.ContainsFunc(members, func(m sweeps.Member) bool { return m.Role == sweeps.RoleUser && m.RevokedAt.IsZero() }) {
 		a.Warn("trials run as your account, which is an admin of the coordinator, so anyone who can submit sweeps can become admin\nhint: start the worker as another account")
 	}
 }
@@ -187,7 +187,7 @@ func (a *commands) warnIfTrialsRunAsAdmin(ctx context.Context, addr string) {
 // keepCertificateRenewed keeps the worker's certificate from ending, for as long as the worker runs.
 func (a *commands) keepCertificateRenewed(ctx context.Context, cl *home.Client) {
 	for sleepUnlessDone(ctx, time.Hour) {
-		if err := cl.KeepMember(ctx); err != nil {
+		if err := cl.RenewCertificateIfDue(ctx); err != nil {
 			a.Logger(a.Stderr, slog.LevelInfo).Warn("cannot renew the certificate of this worker; retrying every hour", "err", err)
 		}
 	}

@@ -81,13 +81,13 @@ func (a *commands) runAgentWithHomeLease(ctx context.Context) error {
 	err := os.MkdirAll(dir, 0o700)
 	var lease *fileio.DirLease
 	if err == nil {
-		lease, err = fileio.Take(dir, nil)
+		lease, err = fileio.AcquireLease(dir, nil)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: the worker cannot use the directory %s: %w", sweeps.ErrStorage, a.Config.Home, err)
 	}
 	defer lease.Release()
-	if err := worker.Inherit(a.Config.Home); err != nil {
+	if err := worker.TakeOverHome(a.Config.Home); err != nil {
 		return err
 	}
 	ctx, stop := context.WithCancel(ctx)

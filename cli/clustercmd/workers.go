@@ -23,7 +23,7 @@ func (a *commands) workersCommand() *cobra.Command {
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listWorkers(cmd.Context()) },
 	}
-	return a.WithJSON("one line per worker", cmd)
+	return a.WithJSONFlag("one line per worker", cmd)
 }
 
 func (a *commands) listWorkers(ctx context.Context) error {
@@ -64,11 +64,11 @@ func (a *commands) listWorkers(ctx context.Context) error {
 	}
 	for _, x := range list {
 		if x.GPUNote != "" {
-			a.Say("%s: %s", x.Name, x.GPUNote)
+			a.PrintWrapped("%s: %s", x.Name, x.GPUNote)
 		}
 		for _, g := range x.GPUs {
 			if g.Busy != "" {
-				a.Say("%s: GPU %d is unavailable: %s", x.Name, g.Index, sweeps.MessageLines(g.Busy))
+				a.PrintWrapped("%s: GPU %d is unavailable: %s", x.Name, g.Index, sweeps.MessageLines(g.Busy))
 			}
 		}
 	}
@@ -107,7 +107,7 @@ several users. --undo also lifts the worker's exclusions, and returns its GPUs t
 		RunE: func(cmd *cobra.Command, args []string) error { return a.drainWorker(cmd.Context(), args, opt) },
 	}
 	cmd.Flags().BoolVar(&opt.undo, "undo", false, "resume scheduling trials on the worker and all its GPUs")
-	return a.WithJSON("one object", cmd)
+	return a.WithJSONFlag("one object", cmd)
 }
 
 // drainWorker stops giving trials to a worker, or resumes doing so.

@@ -53,7 +53,7 @@ type Config struct {
 	Channels map[string]notify.Channel // of a coordinator, for notifications, by name
 
 	Quotas           map[string]sweeps.Quota // of a coordinator, by user name
-	Doubts           []string                // about settings that are probably not meant as they are
+	Warnings         []string                // about settings that are probably not meant as they are
 	SharedPriorities bool                    // of a coordinator: see dispatch.Config
 
 	HTTP    string // HOST:PORT of the dashboard, or off; empty for the default
@@ -102,7 +102,7 @@ func AddGlobalFlags(f *pflag.FlagSet) {
 func AddServerFlags(f *pflag.FlagSet) {
 	f.Duration("lease", coordinator.DefaultDispatch().Lease, "time without a heartbeat after which a worker's trials are rescheduled")
 	AddChannelFlag(f)
-	AddSharedFlag(f)
+	AddSharedCheckpointsFlag(f)
 	f.StringArray("quota", nil, "set a quota as `USER=LIMITS`, such as anna=slots=16,gpus=2,gpu-hours=500; the name everybody sets the default; repeatable")
 	f.Bool("shared-priorities", false, "compare sweep priorities across users, not only within each user's sweeps")
 	f.String("checkpoint-quota", "", "maximum `SIZE` of all checkpoints, which only resume points may exceed, such as 20GiB (default 10% of the disk, at most 50GiB)")
@@ -119,7 +119,7 @@ func AddWorkerFlags(f *pflag.FlagSet) {
 	f.StringArray("label", nil, "add the label `NAME=VALUE`, which a sweep file can select with requires; repeatable")
 	f.Duration("grace", 10*time.Second, "time between SIGTERM and SIGKILL when a trial is stopped")
 	f.Duration("checkpoint-every", 10*time.Second, "minimum interval between uploads of a trial's checkpoint")
-	AddSharedFlag(f)
+	AddSharedCheckpointsFlag(f)
 	f.String("address", "", "`HOST` name or IP address at which other nodes of a multi-node trial reach this machine (default the address that connects to the coordinator)")
 	f.String("data-quota", "", "maximum `SIZE` of cached sweep data, such as 200GiB; the least recently used data is removed first (default 50% of the disk)")
 	f.String("workdir", "", "run trials in `DIR` if the submitter's directory does not exist on this machine (default the current directory)")
@@ -130,8 +130,8 @@ func AddChannelFlag(f *pflag.FlagSet) {
 	f.StringArray("channel", nil, "define a notification channel as `NAME=TARGET`, where TARGET is a webhook URL or a shell command; repeatable")
 }
 
-// AddSharedFlag adds --shared-checkpoints, which coordinators, workers and the commands that read checkpoints have.
-func AddSharedFlag(f *pflag.FlagSet) {
+// AddSharedCheckpointsFlag adds --shared-checkpoints, which coordinators, workers and the commands that read checkpoints have.
+func AddSharedCheckpointsFlag(f *pflag.FlagSet) {
 	f.String("shared-checkpoints", "", "keep checkpoints in `DIR` on storage that the workers share, instead of uploading them (default the coordinator's setting)")
 }
 
@@ -196,7 +196,7 @@ func Read(flags *pflag.FlagSet) (Config, error) {
 	if r.err != nil {
 		return Config{}, r.err
 	}
-	cfg.Doubts = r.warnings
+	cfg.Warnings = r.warnings
 	cfg.SlotsGiven = r.isSet("slots")
 	return cfg.withDefaults(flags)
 }
@@ -371,7 +371,7 @@ func (verbatimDecoder) Decoder(string) (viper.Decoder, error) { return verbatimD
 
 // Decode adds the file's settings to v. A mapping becomes a list of NAME=VALUE, for viper changes the case of keys.
 func (verbatimDecoder) Decode(source []byte, v map[string]any) error {
-	texts, err := spec.Texts(source)
+	texts, err := spec.ParseYAMLAsStrings(source)
 	for key, x := range texts {
 		if m, ok := x.(map[string]any); ok {
 			var list []any
@@ -392,7 +392,7 @@ func (verbatimDecoder) Decode(source []byte, v map[string]any) error {
 // IsConfigFile reports whether source contains only configuration keys. A name alone does not count, because sweep
 // files also have one.
 func IsConfigFile(source []byte) bool {
-	texts, err := spec.Texts(source)
+	texts, err := spec.ParseYAMLAsStrings(source)
 	delete(texts, "name")
 	for key := range texts {
 		if !slices.Contains(Keys, key) {
@@ -430,7 +430,7 @@ func readConfigFile(v *viper.Viper, flags *pflag.FlagSet) error {
 	}
 	if v.InConfig("method") || v.InConfig("parameters") {
 		if named {
-			return fmt.Errorf("--config %s is a sweep file, not a config file\nhint: run it with `swath run %s`", file, command.Quoted(file))
+			return fmt.Errorf("--config %s is a sweep file, not a config file\nhint: run it with `swath run %s`", file, command.ShellQuote(file))
 		}
 		return v.ReadConfig(strings.NewReader("")) // a sweep file may be named swath.yaml
 	}

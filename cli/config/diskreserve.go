@@ -35,8 +35,8 @@ func parseReserve(text string) (diskReserve, error) {
 	return diskReserve{bytes: n}, nil
 }
 
-// Of returns the reserve in bytes for a disk of the given size.
-func (r diskReserve) Of(total int64) int64 {
+// BytesFor returns the reserve in bytes for a disk of the given size.
+func (r diskReserve) BytesFor(total int64) int64 {
 	part := int64(r.percent / 100 * float64(total))
 	if r.usesSmaller {
 		return min(r.bytes, part)

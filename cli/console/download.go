@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Download shows the progress of a download: a bar on a terminal, lines in a log.
-type Download struct {
+// TransferProgress shows the progress of a download: a bar on a terminal, lines in a log.
+type TransferProgress struct {
 	out           io.Writer
 	name          string
 	isTerminal    bool
@@ -17,14 +17,14 @@ type Download struct {
 	drawn         bool
 }
 
-// NewDownload returns a progress display for the download of name, which writes to out.
-func NewDownload(out io.Writer, name string) *Download {
+// NewTransferProgress returns a progress display for the download of name, which writes to out.
+func NewTransferProgress(out io.Writer, name string) *TransferProgress {
 	_, live := TerminalWidth(out)
-	return &Download{out: out, name: name, isTerminal: live, startTime: Now(), Start: -1}
+	return &TransferProgress{out: out, name: name, isTerminal: live, startTime: Now(), Start: -1}
 }
 
 // Update reports that done of total bytes have arrived.
-func (d *Download) Update(done, total int64) {
+func (d *TransferProgress) Update(done, total int64) {
 	if d.Start < 0 {
 		d.Start = done
 	}
@@ -57,7 +57,7 @@ func (d *Download) Update(done, total int64) {
 }
 
 // End finishes the display.
-func (d *Download) End() {
+func (d *TransferProgress) End() {
 	if d.drawn {
 		fmt.Fprintln(d.out)
 	}

@@ -81,7 +81,7 @@ func TerminalWidth(w io.Writer) (width int, isTerminal bool) {
 // sequences are removed for a terminal only.
 func SanitizingWriter(w io.Writer) (width int, out io.Writer) {
 	if width, isTerminal := TerminalWidth(w); isTerminal {
-		return width, tabular.Harmless(w)
+		return width, tabular.NewSanitizer(w)
 	}
 	return 0, w
 }

@@ -15,11 +15,11 @@ import (
 
 // classPrefixes are the texts of the error classes, which are left out of messages to users.
 var classPrefixes = []error{
-	sweeps.ErrNotFound, sweeps.ErrConflict, sweeps.ErrInvalid, sweeps.ErrUnavailable, sweeps.ErrStorage, sweeps.ErrUnknown, sweeps.ErrForbidden,
+	sweeps.ErrNotFound, sweeps.ErrConflict, sweeps.ErrInvalid, sweeps.ErrUnavailable, sweeps.ErrStorage, sweeps.ErrUnauthenticated, sweeps.ErrForbidden,
 }
 
-// OneLine returns the message of an error in one line, without the text of its class.
-func OneLine(err error) string {
+// ErrorLine returns the message of an error in one line, without the text of its class.
+func ErrorLine(err error) string {
 	s := strings.Join(strings.FieldsFunc(err.Error(), func(r rune) bool { return r == '\n' || r == '\r' }), "; ")
 	for again := true; again; {
 		again = false
@@ -53,8 +53,8 @@ func Wrap(s string, width int) string {
 	return strings.Join(lines, "\n")
 }
 
-// Say prints prose and a newline. If w is a terminal, the lines are broken between words.
-func Say(w io.Writer, format string, args ...any) {
+// PrintWrapped prints prose and a newline. If w is a terminal, the lines are broken between words.
+func PrintWrapped(w io.Writer, format string, args ...any) {
 	width, _ := TerminalWidth(w)
 	fmt.Fprintln(w, Wrap(fmt.Sprintf(format, args...), width))
 }

@@ -19,23 +19,23 @@ func addressFile(dir string) string { return filepath.Join(dir, "coordinator.add
 // machineFile has the name of the coordinator's machine, because machines may share the home.
 func machineFile(dir string) string { return filepath.Join(dir, "coordinator.machine") }
 
-// Machine returns the host name of the machine on which the home's last coordinator ran. If that is this machine, it returns the
+// CoordinatorMachine returns the host name of the machine on which the home's last coordinator ran. If that is this machine, it returns the
 // current name, because a laptop's name changes with its network.
-func Machine(dir string) string {
+func CoordinatorMachine(dir string) string {
 	name := readLine(machineFile(dir))
-	if name == "" || name == fileio.Machine() {
+	if name == "" || name == fileio.MachineName() {
 		return name
 	}
-	if holder := fileio.LastHolder(dir); holder.Here() && holder.Machine == name {
-		return fileio.Machine()
+	if holder := fileio.LastHolder(dir); holder.IsLocal() && holder.Machine == name {
+		return fileio.MachineName()
 	}
 	return name
 }
 
-// Reach returns an address at which this machine reaches the home's coordinator; empty if none has run. The error says that
+// ReachableAddress returns an address at which this machine reaches the home's coordinator; empty if none has run. The error says that
 // the coordinator runs on another machine, and answers only there.
-func Reach(dir string) (string, error) {
-	addr, err := addressFromThisMachine(Address(dir), Machine(dir))
+func ReachableAddress(dir string) (string, error) {
+	addr, err := addressFromThisMachine(Address(dir), CoordinatorMachine(dir))
 	if err != nil {
 		return "", fmt.Errorf("%w: the coordinator of the home %s %w", sweeps.ErrUnavailable, dir, err)
 	}
@@ -44,7 +44,7 @@ func Reach(dir string) (string, error) {
 
 // addressFromThisMachine returns the address at which this machine reaches a coordinator on another one.
 func addressFromThisMachine(addr, machine string) (string, error) {
-	if machine == "" || machine == fileio.Machine() {
+	if machine == "" || machine == fileio.MachineName() {
 		return addr, nil
 	}
 	host, port, err := net.SplitHostPort(addr)
@@ -77,8 +77,8 @@ func dashboardAddressFile(dir string) string { return filepath.Join(dir, "page.a
 // peerDashboardAddressFile has the address at which the coordinator serves its dashboard to other machines that share the home.
 func peerDashboardAddressFile(dir string) string { return filepath.Join(dir, "page.peers") }
 
-// SavePeerPage records that address.
-func SavePeerPage(dir, addr string) error {
+// SavePeerDashboardAddress records that address.
+func SavePeerDashboardAddress(dir, addr string) error {
 	return writeLine(peerDashboardAddressFile(dir), addr, "write the dashboard's address for other machines")
 }
 
@@ -88,8 +88,8 @@ func loginFile(dir string) string { return filepath.Join(dir, "identities", "log
 // Address returns the address of the home's coordinator; empty if none has run, or if it ended in order.
 func Address(dir string) string { return readLine(addressFile(dir)) }
 
-// PageAddress returns the address of the home's dashboard; empty if none has run, or if it ended in order.
-func PageAddress(dir string) string { return readLine(dashboardAddressFile(dir)) }
+// DashboardAddress returns the address of the home's dashboard; empty if none has run, or if it ended in order.
+func DashboardAddress(dir string) string { return readLine(dashboardAddressFile(dir)) }
 
 // SaveLogin keeps the address at which commands look for a coordinator.
 func SaveLogin(dir, addr string) error {

@@ -16,7 +16,7 @@ func TestACoordinatorOnAnotherMachine(t *testing.T) {
 		{"gpu7", "0.0.0.0:7420", "gpu7:7420", ""},
 		{"gpu7", "[::]:7420", "gpu7:7420", ""},
 		{"gpu7", "10.0.0.7:7420", "10.0.0.7:7420", ""},
-		{fileio.Machine(), "127.0.0.1:7420", "127.0.0.1:7420", ""},
+		{fileio.MachineName(), "127.0.0.1:7420", "127.0.0.1:7420", ""},
 		{"", "127.0.0.1:7420", "127.0.0.1:7420", ""}, // of an earlier version
 		{"", "", "", ""},
 	} {
@@ -26,7 +26,7 @@ func TestACoordinatorOnAnotherMachine(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		got, err := Reach(dir)
+		got, err := ReachableAddress(dir)
 		if got != c.want || (err == nil) != (c.problem == "") || err != nil && !strings.Contains(err.Error(), c.problem) {
 			t.Errorf("%s on %q: %q, %v", c.addr, c.machine, got, err)
 		}
@@ -35,14 +35,14 @@ func TestACoordinatorOnAnotherMachine(t *testing.T) {
 
 func TestACoordinatorUnderAnEarlierHostName(t *testing.T) {
 	const name, addr = "earlier-name", "127.0.0.1:7420"
-	for boot, want := range map[string]string{fileio.Boot(): addr, "another boot": ""} {
+	for boot, want := range map[string]string{fileio.BootID(): addr, "another boot": ""} {
 		dir := t.TempDir()
 		err := errors.Join(writeLine(machineFile(dir), name, "write"), writeLine(addressFile(dir), addr, "write"),
 			fileio.ReplaceJSON(filepath.Join(dir, "claim-1"), fileio.Holder{Machine: name, Place: boot, PID: 1}))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := Reach(dir); got != want {
+		if got, err := ReachableAddress(dir); got != want {
 			t.Errorf("with the boot %q: got %q, %v; want %q", boot, got, err, want)
 		}
 	}

@@ -33,6 +33,6 @@ func advertisedAddress(dir, addr string) string {
 
 // IsOwnAddress reports whether addr is the recorded address of the home's coordinator, which may run on another machine.
 func IsOwnAddress(dir, addr string) bool {
-	reached, _ := Reach(dir) // empty if this machine cannot reach it
+	reached, _ := ReachableAddress(dir) // empty if this machine cannot reach it
 	return addr == Address(dir) || addr == reached
 }

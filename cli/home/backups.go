@@ -34,7 +34,7 @@ func (s *Server) backUpPeriodically(ctx context.Context, dir string, every time.
 	}
 	for {
 		began := time.Now()
-		w, err := backup.WriteTo(dir, s.writer, snapshot, began)
+		w, err := backup.WriteIncremental(dir, s.writer, snapshot, began)
 		replaced := (*backup.ReplacedError)(nil)
 		switch {
 		case ctx.Err() != nil:
@@ -43,15 +43,15 @@ func (s *Server) backUpPeriodically(ctx context.Context, dir string, every time.
 			s.takeoverErr <- replaced
 			return
 		case err != nil:
-			if s.Coordinator.BackedUp(ctx, dir, err) == 2 && s.notifier != nil { // the first may fail by chance
-				s.notifier.Announce("backup", fmt.Sprintf("the coordinator on %s cannot write its backups: %v", fileio.Machine(), err))
+			if s.Coordinator.RecordBackupResult(ctx, dir, err) == 2 && s.notifier != nil { // the first may fail by chance
+				s.notifier.Broadcast("backup", fmt.Sprintf("the coordinator on %s cannot write its backups: %v", fileio.MachineName(), err))
 			}
 			log.Error("cannot write the scheduled backup; will retry", "directory", dir, "in", every, "err", err)
 		default:
-			if s.Coordinator.BackedUp(ctx, dir, nil) > 1 && s.notifier != nil {
-				s.notifier.Announce("backup", fmt.Sprintf("the coordinator on %s is writing backups again", fileio.Machine()))
+			if s.Coordinator.RecordBackupResult(ctx, dir, nil) > 1 && s.notifier != nil {
+				s.notifier.Broadcast("backup", fmt.Sprintf("the coordinator on %s is writing backups again", fileio.MachineName()))
 			}
-			log.Info("backup written", "directory", dir, "home", bytesize.Format(w.Size), "new", bytesize.Format(w.Stored), "took", time.Since(began).Round(time.Millisecond))
+			log.Info("backup written", "directory", dir, "home", bytesize.Format(w.TotalBytes), "new", bytesize.Format(w.StoredBytes), "took", time.Since(began).Round(time.Millisecond))
 		}
 		select {
 		case <-ctx.Done():
@@ -61,8 +61,8 @@ func (s *Server) backUpPeriodically(ctx context.Context, dir string, every time.
 	}
 }
 
-// TakeOver is Restore for a coordinator that replaces another one, using its backup. It does nothing if the other one still responds.
-func TakeOver(dir, from string) (asOf time.Time, err error) {
+// TakeOverFromBackup is Restore for a coordinator that replaces another one, using its backup. It does nothing if the other one still responds.
+func TakeOverFromBackup(dir, from string) (asOf time.Time, err error) {
 	old := backup.WriterOf(from)
 	if addr, err := addressFromThisMachine(old.Address, old.Machine); err == nil && addr != "" {
 		if c, err := net.DialTimeout("tcp", addr, 2*time.Second); err == nil {
@@ -77,28 +77,28 @@ func TakeOver(dir, from string) (asOf time.Time, err error) {
 func generationOf(w backup.Writer) sweeps.Generation {
 	host, port, _ := net.SplitHostPort(w.Address) // it is one
 	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
-		return sweeps.Generation{Term: w.Restored, Where: net.JoinHostPort(w.Machine, port)}
+		return sweeps.Generation{Term: w.RestoredAt, Address: net.JoinHostPort(w.Machine, port)}
 	}
-	return sweeps.Generation{Term: w.Restored, Where: w.Address}
+	return sweeps.Generation{Term: w.RestoredAt, Address: w.Address}
 }
 
 // stepDownIfReplaced ends this coordinator if a worker knows a later one with the same records, and that one answers. Its certificate shows that it
 // has the same members.
 func (s *Server) stepDownIfReplaced(by sweeps.Generation) {
 	own, _, err := loadIdentity(s.dir, Address(s.dir), sweeps.RoleUser)
-	if err != nil || own == nil || s.Members == nil || by.Where == generationOf(s.writer).Where || wire.Whose(by.Where, []*wire.Identity{own}) < 0 {
+	if err != nil || own == nil || s.Authority == nil || by.Address == generationOf(s.writer).Address || wire.FindIdentityFor(by.Address, []*wire.Identity{own}) < 0 {
 		return // the worker is refused in any case
 	}
-	host, _, _ := net.SplitHostPort(by.Where) // it answered
+	host, _, _ := net.SplitHostPort(by.Address) // it answered
 	select {
-	case s.takeoverErr <- &backup.ReplacedError{By: backup.Writer{Machine: host, Address: by.Where}}:
+	case s.takeoverErr <- &backup.ReplacedError{By: backup.Writer{Machine: host, Address: by.Address}}:
 	default: // it is ending already
 	}
 }
 
 // claimBackupDirs records this coordinator in the backup directories. An error means that another coordinator has replaced it.
 func (s *Server) claimBackupDirs(o Options) error {
-	for _, dir := range []string{o.BackupTo, o.Restored} {
+	for _, dir := range []string{o.BackupTo, o.RestoreSource} {
 		err := s.writer.Claim(dir)
 		if replaced := (*backup.ReplacedError)(nil); errors.As(err, &replaced) {
 			return replaced

@@ -18,9 +18,9 @@ import (
 
 // Build identifies a swath binary. The zero value stands for the releases whose coordinators did not record theirs.
 type Build struct {
-	Version   string           `json:"version"`
-	Committed time.Time        `json:"committed,omitzero"` // only known to builds from a git checkout
-	Features  []sweeps.Feature `json:"features"`
+	Version    string           `json:"version"`
+	CommitTime time.Time        `json:"committed,omitzero"` // only known to builds from a git checkout
+	Features   []sweeps.Feature `json:"features"`
 }
 
 // ThisBuild describes this binary, which has the given version.
@@ -29,7 +29,7 @@ func ThisBuild(version string) Build {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
 			if s.Key == "vcs.time" {
-				b.Committed, _ = time.Parse(time.RFC3339, s.Value) // else it is unknown
+				b.CommitTime, _ = time.Parse(time.RFC3339, s.Value) // else it is unknown
 			}
 		}
 	}
@@ -48,15 +48,15 @@ func (b Build) String() string {
 // Compare returns a negative number if b is older than other, and a positive one if it is newer. The order may be unknown, for example
 // between a wheel and a build from a checkout.
 func (b Build) Compare(other Build) (order int, known bool) {
-	lacks, adds := len(sweeps.Missing(other.Features, b.Features)), len(sweeps.Missing(b.Features, other.Features))
+	lacks, adds := len(sweeps.MissingFeatures(other.Features, b.Features)), len(sweeps.MissingFeatures(b.Features, other.Features))
 	x, y := versionNumbers(b.Version), versionNumbers(other.Version)
 	switch {
 	case lacks+adds > 0: // features are never removed
 		return adds - lacks, lacks == 0 || adds == 0
 	case x != nil && y != nil:
 		return slices.Compare(x, y), true
-	case !b.Committed.IsZero() && !other.Committed.IsZero():
-		return b.Committed.Compare(other.Committed), true
+	case !b.CommitTime.IsZero() && !other.CommitTime.IsZero():
+		return b.CommitTime.Compare(other.CommitTime), true
 	}
 	return 0, b.Version == other.Version
 }
@@ -78,8 +78,8 @@ func versionNumbers(version string) (numbers []int) {
 	return numbers
 }
 
-// Start records how `swath coordinator` last started on a home, so that `swath up` can start it in the same way.
-type Start struct {
+// StartRecord records how `swath coordinator` last started on a home, so that `swath up` can start it in the same way.
+type StartRecord struct {
 	Build   Build               `json:"build"`
 	Binary  Binary              `json:"binary"`
 	Flags   map[string][]string `json:"flags"` // by name
@@ -90,9 +90,9 @@ type Start struct {
 
 // Binary identifies an executable file without reading it.
 type Binary struct {
-	Path     string `json:"path"`
-	Size     int64  `json:"size"`
-	Modified int64  `json:"modified"`
+	Path    string `json:"path"`
+	Size    int64  `json:"size"`
+	ModTime int64  `json:"modified"`
 }
 
 // BinaryAt returns the binary that is at a path now; the zero value if there is none.
@@ -104,34 +104,34 @@ func BinaryAt(path string) Binary {
 	return Binary{path, info.Size(), info.ModTime().Unix()}
 }
 
-// Exists reports whether the file is unchanged.
-func (b Binary) Exists() bool { return b.Path != "" && BinaryAt(b.Path) == b }
+// IsUnchanged reports whether the file is unchanged.
+func (b Binary) IsUnchanged() bool { return b.Path != "" && BinaryAt(b.Path) == b }
 
 func startFile(dir string) string { return filepath.Join(dir, "coordinator.start") }
 
 // LastStart returns the record of the home's last coordinator; the zero value if there is none.
-func LastStart(dir string) (s Start) {
+func LastStart(dir string) (s StartRecord) {
 	if fileio.ReadJSON(startFile(dir), &s) != nil {
-		return Start{}
+		return StartRecord{}
 	}
 	return s
 }
 
 // SaveStart writes the record. It is private, because the address of a notification channel may be a secret.
-func SaveStart(dir string, s Start) error {
+func SaveStart(dir string, s StartRecord) error {
 	text, err := json.Marshal(s)
 	if err != nil {
 		return err
 	}
-	return fileio.ReplaceSecretly(startFile(dir), text)
+	return fileio.ReplacePrivateDurably(startFile(dir), text)
 }
 
-// Running returns the record of the coordinator that is running on the home; the zero value if that has written none.
-func Running(dir string) Start {
+// CurrentStart returns the record of the coordinator that is running on the home; the zero value if that has written none.
+func CurrentStart(dir string) StartRecord {
 	if s := LastStart(dir); s.Address == Address(dir) {
 		return s
 	}
-	return Start{}
+	return StartRecord{}
 }
 
 // Launcher returns the scheduler whose jobs run the trials of a home, or "".

@@ -11,7 +11,7 @@ func TestOrderOfBuilds(t *testing.T) {
 	build := func(version string, day int64, more ...sweeps.Feature) Build {
 		b := Build{Version: version, Features: append(sweeps.Features(), more...)}
 		if day > 0 {
-			b.Committed = time.Unix(day*86400, 0)
+			b.CommitTime = time.Unix(day*86400, 0)
 		}
 		return b
 	}

@@ -23,9 +23,9 @@ type Client struct {
 	Addr    string // HOST:PORT or ssh://HOST; empty for the files of a home on this machine
 	Offline bool   // reads the home's files, because no coordinator runs there
 	Member  bool   // the coordinator answers members only
-	// Advertised is the address to give to other machines instead of Addr. It is set only for the home's own coordinator, and over SSH.
-	Advertised string
-	Link       *Link // nil unless the coordinator is reached through ssh
+	// AdvertisedAddr is the address to give to other machines instead of Addr. It is set only for the home's own coordinator, and over SSH.
+	AdvertisedAddr string
+	Link           *Link // nil unless the coordinator is reached through ssh
 
 	identity         *wire.Identity    // of a member
 	identityFile     string            // of the identity
@@ -71,7 +71,7 @@ func dial(addr string, opts ...grpc.DialOption) (*Client, error) {
 	if !isAddress(addr) {
 		return nil, fmt.Errorf("invalid coordinator address %q: expected HOST:PORT", addr)
 	}
-	c, err := wire.Dial(addr, append(opts, wire.By(UserName()))...)
+	c, err := wire.Dial(addr, append(opts, wire.WithUserName(UserName()))...)
 	if err != nil {
 		return nil, err
 	}
@@ -87,29 +87,29 @@ func isAddress(addr string) bool {
 	return err == nil
 }
 
-// Answers reports whether a coordinator answers. refusal is the error if it answers, but refuses the caller, or the caller cannot trust it.
-func (c *Client) Answers(ctx context.Context) (answers bool, refusal error) {
+// Ping reports whether a coordinator answers. refusal is the error if it answers, but refuses the caller, or the caller cannot trust it.
+func (c *Client) Ping(ctx context.Context) (answers bool, refusal error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // a busy machine takes its time; one without a coordinator refuses at once
 	defer cancel()
 	_, err := c.Workers(ctx)
-	if errors.Is(err, sweeps.ErrUnknown) || errors.Is(err, sweeps.ErrForbidden) || errors.Is(err, wire.ErrClock) {
+	if errors.Is(err, sweeps.ErrUnauthenticated) || errors.Is(err, sweeps.ErrForbidden) || errors.Is(err, wire.ErrClockSkew) {
 		return true, err
 	}
 	return err == nil, nil
 }
 
-// BetweenWorkers returns the configuration of connections to the coordinator's other workers; nil if they are not encrypted.
-func (c *Client) BetweenWorkers() *tls.Config {
+// PeerTLSConfig returns the configuration of connections to the coordinator's other workers; nil if they are not encrypted.
+func (c *Client) PeerTLSConfig() *tls.Config {
 	if c.identity == nil {
 		return nil
 	}
-	return c.identity.BetweenWorkers()
+	return c.identity.WorkerPeerTLS()
 }
 
-// KeepMember renews the member's certificate if it is due. An error does not matter yet, because the next call tries
+// RenewCertificateIfDue renews the member's certificate if it is due. An error does not matter yet, because the next call tries
 // again.
-func (c *Client) KeepMember(ctx context.Context) error {
-	if c.identity == nil || !c.identity.Due(time.Now()) {
+func (c *Client) RenewCertificateIfDue(ctx context.Context) error {
+	if c.identity == nil || !c.identity.NeedsRenewal(time.Now()) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, ShortWait)

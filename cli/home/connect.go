@@ -30,7 +30,7 @@ type Route struct {
 	Unattended  bool   // ssh must not prompt
 
 	Subject string                           // the sweep or trial that the command names; may be empty
-	Say     func(format string, args ...any) // tells the user which coordinator or home is meant; may be nil
+	Notef   func(format string, args ...any) // tells the user which coordinator or home is meant; may be nil
 	// OnConnect is called with each client that Connect returns. It may be nil.
 	OnConnect func(context.Context, *Client)
 }
@@ -43,7 +43,7 @@ const (
 	ToRead     Purpose = iota // if none runs, the home's files are read
 	ToReadHome                // like ToRead, and the home comes before the coordinator of a login with a token
 	ToChange                  // a coordinator must run
-	ToTidy                    // if none runs, a coordinator in this process changes the home's files, and starts no trials
+	ToMaintain                // if none runs, a coordinator in this process changes the home's files, and starts no trials
 	ToAdd                     // like ToMaintain, and the home is created if there is none
 	ToEnd                     // like ToMaintain, for a given sweep of the home, which may be ended
 	ToWork                    // if none runs, the home's files are read: this process may then run the given sweep itself
@@ -65,7 +65,7 @@ const (
 //
 // For ToEnd and ToWork, sweep is the sweep that the command works on.
 func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (c *Client, err error) {
-	if r.SSHLogin() != "" {
+	if r.SSHLoginAddress() != "" {
 		c, err = r.connectSSH(ctx, to, sweep)
 	} else {
 		c, err = r.connectWithRetry(ctx, func() (*Client, error) { return r.connect(ctx, to, sweep) })
@@ -97,7 +97,7 @@ func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client
 	if c, err := r.connectToLoginIfPreferred(ctx, to); c != nil || err != nil {
 		return c, err
 	}
-	if c, err := r.OnHome(ctx, to, sweep...); c != nil || err != nil {
+	if c, err := r.ConnectToHome(ctx, to, sweep...); c != nil || err != nil {
 		return c, err
 	}
 	if to == ToAdd && r.HomeFirst {
@@ -106,11 +106,11 @@ func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client
 	if r.Coordinator != "" && !IsSSH(r.Coordinator) {
 		return r.dialWithRetry(r.Coordinator)
 	}
-	login := r.TokenLogin()
+	login := r.TokenLoginAddress()
 	addr := login
 	if addr == "" {
 		var err error
-		if addr, err = r.Default(); err != nil && to == ToAdd {
+		if addr, err = r.CheckedDefaultAddress(); err != nil && to == ToAdd {
 			return openEmbedded(r.Home, true, nil)
 		} else if err != nil {
 			return nil, err
@@ -120,7 +120,7 @@ func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client
 	if err != nil {
 		return nil, err
 	}
-	if answers, _ := c.Answers(WithoutRetry(ctx)); !answers {
+	if answers, _ := c.Ping(WithoutRetry(ctx)); !answers {
 		c.Close()
 		if to == ToAdd {
 			return openEmbedded(r.Home, true, nil)
@@ -137,21 +137,21 @@ func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client
 // firstUserUID is the first number of a user's account. Lower ones belong to services, which are meant to be shared.
 const firstUserUID = 1000
 
-// Default returns the default address. The error says that the coordinator there belongs to another user: on a machine with
+// CheckedDefaultAddress returns the default address. The error says that the coordinator there belongs to another user: on a machine with
 // several users, nobody should run programs in another account by accident.
-func (r Route) Default() (string, error) {
-	account := access.Listening(DefaultAddress)
-	if !account.Known || account.Own() || account.ID < firstUserUID {
+func (r Route) CheckedDefaultAddress() (string, error) {
+	account := access.ListenerAccount(DefaultAddress)
+	if !account.Known || account.IsOwnOrRoot() || account.ID < firstUserUID {
 		return DefaultAddress, nil
 	}
 	return "", fmt.Errorf("%w: no coordinator is running on the home %s, and the one at %s belongs to %s\nhint: start your own with `swath coordinator --listen 127.0.0.1:0`, or use that one with --coordinator %s",
 		sweeps.ErrUnavailable, r.Home, DefaultAddress, account, DefaultAddress)
 }
 
-// OnHome returns a client of the coordinator that runs on the home. If none runs, it returns a client of the home's
+// ConnectToHome returns a client of the coordinator that runs on the home. If none runs, it returns a client of the home's
 // files, or nil if there are none or the purpose does not allow that. The lock on the files shows whether a coordinator
 // runs. The address file does not: a killed coordinator leaves it behind, and another program may use the port by now.
-func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client, error) {
+func (r Route) ConnectToHome(ctx context.Context, to Purpose, sweep ...string) (*Client, error) {
 	if !Exists(r.Home) {
 		return nil, nil
 	}
@@ -161,7 +161,7 @@ func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client
 	needsCoordinator := to == ToChange || to == ToRun
 	needsSweep := to == ToEnd || to == ToWork
 	for began := time.Now(); ; {
-		c, err := openEmbedded(r.Home, to == ToTidy || to == ToAdd || to == ToEnd, sweep)
+		c, err := openEmbedded(r.Home, to == ToMaintain || to == ToAdd || to == ToEnd, sweep)
 		switch {
 		case err == nil && needsCoordinator, err == nil && needsSweep && !c.hasSweeps(ctx, sweep):
 			c.Close()
@@ -176,13 +176,13 @@ func (r Route) OnHome(ctx context.Context, to Purpose, sweep ...string) (*Client
 			timeout += fileio.StaleAfter()
 		}
 		timedOut := time.Since(began) > timeout
-		addr, err := Reach(r.Home)
+		addr, err := ReachableAddress(r.Home)
 		if err != nil && (timedOut || held == nil || !held.MaybeDead) {
 			return nil, err
 		}
 		if addr != "" {
 			if c, err := r.dial(addr, sweeps.RoleUser); err == nil {
-				if answers, _ := c.Answers(ctx); answers {
+				if answers, _ := c.Ping(ctx); answers {
 					return c, nil
 				}
 				c.Close()
@@ -228,10 +228,10 @@ func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Cl
 		return nil, err
 	}
 	if i != nil {
-		opts = append(opts, wire.As(i))
+		opts = append(opts, wire.WithIdentity(i))
 	}
 	if role == sweeps.RoleWorker && !r.Proxy && !strings.HasPrefix(addr, "unix:") {
-		opts = append(opts, wire.Following(r.candidateAddresses(addr, i)))
+		opts = append(opts, wire.WithFailover(r.candidateAddresses(addr, i)))
 	}
 	c, err := dial(addr, opts...)
 	if err != nil {
@@ -240,9 +240,9 @@ func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Cl
 	c.Member = i != nil
 	c.identity, c.identityFile = i, file
 	if file == ownerIdentityFile(r.Home) || IsOwnAddress(r.Home, addr) {
-		c.Advertised = advertisedAddress(r.Home, addr)
+		c.AdvertisedAddr = advertisedAddress(r.Home, addr)
 	}
-	_ = c.KeepMember(context.Background()) // there is a month left to try again
+	_ = c.RenewCertificateIfDue(context.Background()) // there is a month left to try again
 	return c, nil
 }
 
@@ -254,18 +254,18 @@ func (r Route) candidateAddresses(addr string, i *wire.Identity) func() []string
 	wasAt := map[string]string{} // by home
 	homes := slices.DeleteFunc([]string{r.Home, launch.LauncherHome()}, func(dir string) bool { return dir == "" })
 	for _, dir := range homes {
-		wasAt[dir], _ = Reach(dir)
+		wasAt[dir], _ = ReachableAddress(dir)
 	}
 	return func() []string {
 		list := []string{addr}
 		for _, dir := range homes {
-			now, _ := Reach(dir) // empty if this machine cannot reach it
+			now, _ := ReachableAddress(dir) // empty if this machine cannot reach it
 			mayBeOurs := i != nil || wasAt[dir] == addr
 			if now != "" && mayBeOurs && !slices.Contains(list, now) {
 				list = append(list, now)
 			}
 		}
-		switch login := r.TokenLogin(); {
+		switch login := r.TokenLoginAddress(); {
 		case i == nil || login == "" || slices.Contains(list, login):
 		case r.Token && r.hasJoined(login, i.Fingerprint()):
 			list = slices.Insert(list, 0, login)

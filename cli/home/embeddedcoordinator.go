@@ -17,8 +17,8 @@ import (
 	"swath/sweeps"
 )
 
-// Read returns a client that reads the home's files. The error is sweeps.ErrConflict if another process works on them.
-func Read(dir string) (*Client, error) { return openEmbedded(dir, false, nil) }
+// OpenReadOnly returns a client that reads the home's files. The error is sweeps.ErrConflict if another process works on them.
+func OpenReadOnly(dir string) (*Client, error) { return openEmbedded(dir, false, nil) }
 
 // openEmbedded serves the home's files to this process alone, over the usual protocol in memory. Without write the files are
 // only read. With write a coordinator runs in this process, which leaves all sweeps alone except those in end. The
@@ -36,7 +36,7 @@ func openEmbedded(dir string, write bool, end []string) (*Client, error) {
 	}
 	c := newCoordinator(stores, "", coordinator.Config{
 		Dispatch: cfg, Log: log, Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(dir)),
-		Dormant: func(sw *sweeps.Sweep) bool {
+		IsDormant: func(sw *sweeps.Sweep) bool {
 			return !slices.Contains(end, sw.Name) && !slices.Contains(end, string(sw.ID))
 		},
 	})
@@ -53,7 +53,7 @@ func openEmbedded(dir string, write bool, end []string) (*Client, error) {
 		defer close(served)
 		_ = server.Serve(listener) // ends with Stop
 	}()
-	cl, err := wire.Dial("home", wire.By(UserName()), grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+	cl, err := wire.Dial("home", wire.WithUserName(UserName()), grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
 		return listener.DialContext(ctx)
 	}))
 	if err != nil {

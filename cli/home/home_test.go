@@ -20,7 +20,7 @@ import (
 // find returns who works on a home; nil for nobody.
 func find(t *testing.T, dir string, to home.Purpose, sweep ...string) *home.Client {
 	t.Helper()
-	c, err := home.Route{Home: dir}.OnHome(t.Context(), to, sweep...)
+	c, err := home.Route{Home: dir}.ConnectToHome(t.Context(), to, sweep...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +75,7 @@ func TestWhoWorksOnAHome(t *testing.T) {
 // Machines may share the home. Its owner is the coordinator's owner on each of them.
 func TestTheOwnerOnAnotherMachine(t *testing.T) {
 	dir := t.TempDir()
-	s, err := home.Serve(dir, home.Options{Listen: "0.0.0.0:0", Members: true, Lease: time.Minute, Log: slog.New(slog.DiscardHandler), ArtifactQuota: -1})
+	s, err := home.Serve(dir, home.Options{Listen: "0.0.0.0:0", MembersOnly: true, Lease: time.Minute, Log: slog.New(slog.DiscardHandler), ArtifactQuota: -1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestAnAddressLeftBehind(t *testing.T) {
 // Jobs of a cluster that share a machine begin at the same time, and share a home. It becomes one member.
 func TestWorkersOfAHomeJoinOnce(t *testing.T) {
 	dir, box := t.TempDir(), t.TempDir()
-	s, err := home.Serve(dir, home.Options{Listen: "127.0.0.1:0", Members: true, Lease: time.Minute, Log: slog.New(slog.DiscardHandler), ArtifactQuota: -1})
+	s, err := home.Serve(dir, home.Options{Listen: "127.0.0.1:0", MembersOnly: true, Lease: time.Minute, Log: slog.New(slog.DiscardHandler), ArtifactQuota: -1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,13 +150,13 @@ func TestWorkersOfAHomeJoinOnce(t *testing.T) {
 	var wg sync.WaitGroup
 	for i := range 8 {
 		wg.Go(func() {
-			if _, _, err := (home.Route{Home: box}).JoinWith(t.Context(), s.Addr+"/"+secret, sweeps.RoleWorker, strconv.Itoa(i)); err != nil {
+			if _, _, err := (home.Route{Home: box}).JoinWithToken(t.Context(), s.Addr+"/"+secret, sweeps.RoleWorker, strconv.Itoa(i)); err != nil {
 				t.Error(err)
 			}
 		})
 	}
 	wg.Wait()
-	_, members, err := cl.Access(t.Context())
+	_, members, err := cl.TokensAndMembers(t.Context())
 	members = slices.DeleteFunc(members, func(m sweeps.Member) bool { return m.Role != sweeps.RoleWorker })
 	if err != nil || len(members) != 1 {
 		t.Errorf("eight workers of a home are the members %+v, %v; want one", members, err)

@@ -21,7 +21,7 @@ import (
 // two files for each coordinator, named after its address: one for workers and one for users.
 
 func identityFile(dir, addr string, role sweeps.Role) string {
-	name := fileio.Name(addr)
+	name := fileio.SafeName(addr)
 	if role == sweeps.RoleWorker {
 		name += ".worker"
 	}
@@ -62,7 +62,7 @@ func loadIdentity(dir, addr string, role sweeps.Role) (*wire.Identity, string, e
 			return nil, "", fmt.Errorf("read this machine's certificate for the coordinator at %s: %w", addr, err)
 		}
 		i, err := wire.ParseIdentity(text)
-		if isGuess && (err != nil || wire.Whose(addr, []*wire.Identity{i}) < 0) {
+		if isGuess && (err != nil || wire.FindIdentityFor(addr, []*wire.Identity{i}) < 0) {
 			continue
 		}
 		if err != nil {
@@ -104,7 +104,7 @@ func identityForMovedCoordinator(dir, addr string, roles []sweeps.Role) (*wire.I
 		for i, m := range list {
 			identities[i] = m.Identity
 		}
-		if i := wire.Whose(addr, identities); i >= 0 {
+		if i := wire.FindIdentityFor(addr, identities); i >= 0 {
 			file := identityFile(dir, addr, role)
 			if err := saveIdentity(file, list[i].Identity); err != nil {
 				return nil, "", err
@@ -115,11 +115,11 @@ func identityForMovedCoordinator(dir, addr string, roles []sweeps.Role) (*wire.I
 	return nil, "", nil
 }
 
-// JoinWith makes the home a member of a coordinator, as a user or a worker, with the text HOST:PORT/TOKEN. A name in the
+// JoinWithToken makes the home a member of a coordinator, as a user or a worker, with the text HOST:PORT/TOKEN. A name in the
 // token has precedence over name. A worker that is already a member keeps its certificate. So a service needs the token
 // only at its first start, and can be restarted with the same command line. If the coordinator rejects the token, the
 // address is returned with the error.
-func (r Route) JoinWith(ctx context.Context, text string, role sweeps.Role, name string) (addr string, i *wire.Identity, err error) {
+func (r Route) JoinWithToken(ctx context.Context, text string, role sweeps.Role, name string) (addr string, i *wire.Identity, err error) {
 	addr, token, err := splitAddressAndToken(text)
 	if err != nil {
 		return "", nil, err
@@ -187,7 +187,7 @@ func saveIdentity(file string, i *wire.Identity) error {
 		err = os.MkdirAll(filepath.Dir(file), 0o700)
 	}
 	if err == nil {
-		err = fileio.ReplaceSecretly(file, text)
+		err = fileio.ReplacePrivateDurably(file, text)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: save this machine's certificate for the coordinator: %w", sweeps.ErrStorage, err)
@@ -195,17 +195,19 @@ func saveIdentity(file string, i *wire.Identity) error {
 	return nil
 }
 
-// Members opens the home's authority for a dashboard without a coordinator.
-func Members(dir string) (*access.Authority, error) { return access.Open(accessDir(dir), time.Now) }
+// OpenAuthority opens the home's authority for a dashboard without a coordinator.
+func OpenAuthority(dir string) (*access.Authority, error) {
+	return access.Open(accessDir(dir), time.Now)
+}
 
 // openAuthorityAsOwner opens the home's authority for a coordinator that other machines can reach, and makes the identity of
 // the home's own processes.
 func openAuthorityAsOwner(dir string) (*access.Authority, error) {
-	authority, err := Members(dir)
+	authority, err := OpenAuthority(dir)
 	if err != nil {
 		return nil, err
 	}
-	i, err := wire.MakeIdentity(authority.Owner)
+	i, err := wire.MakeIdentity(authority.IssueOwnerCertificate)
 	if err != nil {
 		return nil, err
 	}

@@ -20,11 +20,11 @@ const (
 	longWait  = 10 * time.Second
 )
 
-// Login returns the address of the coordinator of the last login; empty if there was none.
-func (r Route) Login() string {
+// LoginAddress returns the address of the coordinator of the last login; empty if there was none.
+func (r Route) LoginAddress() string {
 	login := readLine(loginFile(r.Home))
 	if IsSSH(login) {
-		if m, err := r.Remote(login); err == nil && m.Is(r.Home) {
+		if m, err := r.LoadRemote(login); err == nil && m.IsLocalHome(r.Home) {
 			return ""
 		}
 	}
@@ -33,12 +33,12 @@ func (r Route) Login() string {
 
 // IsFirstUse reports whether there is no coordinator, login or home that could have sweeps.
 func (r Route) IsFirstUse() bool {
-	return r.Coordinator == "" && r.Login() == "" && !Exists(r.Home)
+	return r.Coordinator == "" && r.LoginAddress() == "" && !Exists(r.Home)
 }
 
-// TokenLogin is LoginAddress, but is empty after a login over SSH.
-func (r Route) TokenLogin() string {
-	if login := r.Login(); !IsSSH(login) {
+// TokenLoginAddress is LoginAddress, but is empty after a login over SSH.
+func (r Route) TokenLoginAddress() string {
+	if login := r.LoginAddress(); !IsSSH(login) {
 		return login
 	}
 	return ""
@@ -52,23 +52,23 @@ func (r Route) Logout() error {
 	return nil
 }
 
-// Only returns the route to one place: the coordinator of the last login, or what the user named, or else the home.
-func (r Route) Only(atLogin bool) Route {
+// SingleTarget returns the route to one place: the coordinator of the last login, or what the user named, or else the home.
+func (r Route) SingleTarget(atLogin bool) Route {
 	if atLogin {
-		r.Coordinator, r.HomeFirst = r.Login(), false
+		r.Coordinator, r.HomeFirst = r.LoginAddress(), false
 	} else if r.Coordinator == "" {
 		r.HomeFirst = true
 	}
 	return r
 }
 
-// AtLogin returns a client of the coordinator of the last login, which has to answer within the time. It returns nil if there was no
+// ConnectToLogin returns a client of the coordinator of the last login, which has to answer within the time. It returns nil if there was no
 // login, or if the user named another place. The time does not limit a login over SSH.
-func (r Route) AtLogin(ctx context.Context, within time.Duration) (*Client, error) {
-	if r.SSHLogin() != "" {
+func (r Route) ConnectToLogin(ctx context.Context, within time.Duration) (*Client, error) {
+	if r.SSHLoginAddress() != "" {
 		return r.dialSSHLogin(ctx, ServiceAPI)
 	}
-	login := r.Login()
+	login := r.LoginAddress()
 	if login == "" || r.Coordinator != "" || r.HomeFirst {
 		return nil, nil
 	}
@@ -78,7 +78,7 @@ func (r Route) AtLogin(ctx context.Context, within time.Duration) (*Client, erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
-	answers, err := c.Answers(ctx)
+	answers, err := c.Ping(ctx)
 	if !answers {
 		err = loginNoResponseError(login)
 	}
@@ -96,11 +96,11 @@ func loginNoResponseError(login string) error {
 // connectToLoginIfPreferred returns a client of the coordinator of the last login if the command means that one, although there is a home. If both
 // have what the command names, the user is told which one is meant.
 func (r Route) connectToLoginIfPreferred(ctx context.Context, to Purpose) (*Client, error) {
-	login := r.Login()
+	login := r.LoginAddress()
 	if login == "" || r.Coordinator != "" || r.HomeFirst || to == ToReadHome || !Exists(r.Home) {
 		return nil, nil
 	}
-	local, err := r.OnHome(ctx, ToRead)
+	local, err := r.ConnectToHome(ctx, ToRead)
 	if local == nil || err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (r Route) connectToLoginIfPreferred(ctx context.Context, to Purpose) (*Clie
 	if needsLogin {
 		wait = longWait
 	}
-	remote, err := r.AtLogin(ctx, wait)
+	remote, err := r.ConnectToLogin(ctx, wait)
 	if needsLogin && err != nil {
 		return nil, err
 	}
@@ -159,8 +159,8 @@ func (c *Client) mayBeSameCoordinator(ctx context.Context, other *Client, id swe
 }
 
 func (r Route) printNote(format string, args ...any) {
-	if r.Say != nil {
-		r.Say(format, args...)
+	if r.Notef != nil {
+		r.Notef(format, args...)
 	}
 }
 

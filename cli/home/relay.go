@@ -43,7 +43,7 @@ type Greeting struct {
 
 // Greeting returns the part of a greeting that does not depend on a coordinator.
 func (r Route) Greeting() Greeting {
-	return Greeting{User: UserName(), Home: r.Home, Machine: fileio.Machine(), Boot: fileio.Boot()}
+	return Greeting{User: UserName(), Home: r.Home, Machine: fileio.MachineName(), Boot: fileio.BootID()}
 }
 
 // OpenAPI returns an authenticated connection for a relay to the home's coordinator, or nil if the greeting is Stopped. The greeting's
@@ -53,9 +53,9 @@ func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting
 	if service == ServiceAPIOrFiles && !r.justStopped() {
 		to = ToRead
 	}
-	c, err := r.OnHome(ctx, to)
+	c, err := r.ConnectToHome(ctx, to)
 	if c == nil && err == nil && service == ServiceAPIOrFiles {
-		c, err = r.OnHome(ctx, ToRead)
+		c, err = r.ConnectToHome(ctx, ToRead)
 	}
 	g.Stopped = c == nil
 	if g.Stopped {
@@ -68,11 +68,11 @@ func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting
 	}
 	g.Offline, g.Member = c.Offline, c.Member
 	if !c.Offline {
-		running := Running(r.Home)
-		g.Addresses = []string{cmp.Or(c.Advertised, c.Addr)}
+		running := CurrentStart(r.Home)
+		g.Addresses = []string{cmp.Or(c.AdvertisedAddr, c.Addr)}
 		g.Build = running.Build
 		g.ID = running.ID
-		if machine := Machine(r.Home); machine != "" && machine != g.Machine { // another login node
+		if machine := CoordinatorMachine(r.Home); machine != "" && machine != g.Machine { // another login node
 			g.Machine, g.Boot = machine, ""
 		}
 	}
@@ -81,13 +81,13 @@ func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting
 
 // OwnDashboard returns the address of the running coordinator's dashboard, and the TLS configuration with which its owner is let in.
 func OwnDashboard(dir string) (*url.URL, *tls.Config, error) {
-	page, err := url.Parse(PageAddress(dir))
+	page, err := url.Parse(DashboardAddress(dir))
 	if err != nil || page.Host == "" {
 		return nil, nil, fmt.Errorf("%w: the coordinator serves no dashboard\nhint: restart it with --http 127.0.0.1:7421", sweeps.ErrUnavailable)
 	}
-	_, elsewhere := addressFromThisMachine(page.Host, Machine(dir))
+	_, elsewhere := addressFromThisMachine(page.Host, CoordinatorMachine(dir))
 	if peers := readLine(peerDashboardAddressFile(dir)); elsewhere != nil && peers != "" {
-		if addr, err := addressFromThisMachine(peers, Machine(dir)); err == nil {
+		if addr, err := addressFromThisMachine(peers, CoordinatorMachine(dir)); err == nil {
 			page = &url.URL{Scheme: "https", Host: addr}
 		}
 	}
@@ -95,20 +95,20 @@ func OwnDashboard(dir string) (*url.URL, *tls.Config, error) {
 	switch {
 	case page.Scheme == "https" && owner != nil:
 		return page, owner.DashboardTLS(), nil
-	case page.Scheme == "http" && elsewhere == nil && (owner == nil || access.Listening(page.Host).Known):
+	case page.Scheme == "http" && elsewhere == nil && (owner == nil || access.ListenerAccount(page.Host).Known):
 		return page, nil, nil
 	}
 	return nil, nil, fmt.Errorf("%w: the dashboard on %s cannot authenticate this login\nhint: restart the coordinator with --listen 0.0.0.0:7420 --http 0.0.0.0:7421",
-		sweeps.ErrUnavailable, Machine(dir))
+		sweeps.ErrUnavailable, CoordinatorMachine(dir))
 }
 
 // IsDashboardElsewhere reports whether the home's dashboard accepts only connections from another machine.
 func IsDashboardElsewhere(dir string) bool {
-	page, err := url.Parse(PageAddress(dir))
+	page, err := url.Parse(DashboardAddress(dir))
 	if err != nil {
 		return false
 	}
-	_, err = addressFromThisMachine(page.Host, Machine(dir))
+	_, err = addressFromThisMachine(page.Host, CoordinatorMachine(dir))
 	return err != nil
 }
 

@@ -39,11 +39,13 @@ func (m Remote) Address() string { return SSHScheme + strings.TrimPrefix(m.Host,
 
 // SSH returns the way to the machine.
 func (m Remote) SSH() launch.SSH {
-	return launch.SSH{Host: m.Host, Options: m.Options, Home: m.RemoteHome, Sharing: launch.Shared}
+	return launch.SSH{Host: m.Host, Options: m.Options, Home: m.RemoteHome, SharingMode: launch.Shared}
 }
 
 // SSHArgs returns what the user types after ssh to reach the machine.
-func (m Remote) SSHArgs() string { return command.Quoted(append(slices.Clip(m.Options), m.Host)...) }
+func (m Remote) SSHArgs() string {
+	return command.ShellQuote(append(slices.Clip(m.Options), m.Host)...)
+}
 
 // Args returns the arguments of a command that uses the home on that machine.
 func (m Remote) Args(words ...string) []string {
@@ -53,15 +55,17 @@ func (m Remote) Args(words ...string) []string {
 	return words
 }
 
-// Is reports whether the record describes a home on this machine. Machines that share a home also share its logins.
-func (m Remote) Is(dir string) bool { return m.Machine == fileio.Machine() && m.Home == dir }
-
-func remoteFile(dir, addr string) string {
-	return filepath.Join(dir, "identities", fileio.Name(strings.TrimPrefix(addr, SSHScheme))+".ssh")
+// IsLocalHome reports whether the record describes a home on this machine. Machines that share a home also share its logins.
+func (m Remote) IsLocalHome(dir string) bool {
+	return m.Machine == fileio.MachineName() && m.Home == dir
 }
 
-// Remote returns the record of an ssh:// address.
-func (r Route) Remote(addr string) (m Remote, err error) {
+func remoteFile(dir, addr string) string {
+	return filepath.Join(dir, "identities", fileio.SafeName(strings.TrimPrefix(addr, SSHScheme))+".ssh")
+}
+
+// LoadRemote returns the record of an ssh:// address.
+func (r Route) LoadRemote(addr string) (m Remote, err error) {
 	const hint = "hint: log in with `swath login %[1]s`"
 	switch err = fileio.ReadJSON(remoteFile(r.Home, addr), &m); {
 	case errors.Is(err, fs.ErrNotExist):
@@ -85,11 +89,11 @@ func SaveSSHLogin(dir string, m Remote) error {
 	return SaveLogin(dir, m.Address())
 }
 
-// SSHLogin returns the ssh:// address that the command uses, or "": the one that the user named, or else that of the last login.
-func (r Route) SSHLogin() string {
+// SSHLoginAddress returns the ssh:// address that the command uses, or "": the one that the user named, or else that of the last login.
+func (r Route) SSHLoginAddress() string {
 	addr := r.Coordinator
 	if addr == "" {
-		addr = r.Login()
+		addr = r.LoginAddress()
 	}
 	if r.HomeFirst || !IsSSH(addr) {
 		return ""

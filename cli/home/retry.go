@@ -85,7 +85,7 @@ func (e noResponseError) Unwrap() error { return e.error }
 func (r Route) connectWithRetry(ctx context.Context, connect func() (*Client, error)) (c *Client, err error) {
 	r.Retry(ctx, func() bool {
 		c, err = connect()
-		return errors.As(err, new(noResponseError)) && (r.TokenLogin() != "" || r.MayRestart())
+		return errors.As(err, new(noResponseError)) && (r.TokenLoginAddress() != "" || r.MayRestart())
 	})
 	return c, err
 }

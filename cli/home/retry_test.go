@@ -32,7 +32,7 @@ func TestCommandsWaitForARestart(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			opt := Options{Listen: "127.0.0.1:0", Lease: time.Minute, Log: slog.New(slog.DiscardHandler), ArtifactQuota: -1}
-			opt.Everybody = true // outside Linux, the other home would need a key
+			opt.Insecure = true // outside Linux, the other home would need a key
 			s, err := Serve(dir, opt)
 			if err != nil {
 				t.Fatal(err)
@@ -55,7 +55,7 @@ func TestCommandsWaitForARestart(t *testing.T) {
 				t.Fatalf("without retries the error is %v", err)
 			}
 			restarts := 0
-			r.Say = func(string, ...any) { // the command has been waiting
+			r.Notef = func(string, ...any) { // the command has been waiting
 				restarts++
 				if s, err = Serve(dir, opt); err != nil {
 					t.Fatal(err)
@@ -122,7 +122,7 @@ func TestCommandsDoNotTakeOverDuringARestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.Say = func(string, ...any) { // the command has been waiting
+	r.Notef = func(string, ...any) { // the command has been waiting
 		if s, err = Serve(r.Home, opt); err != nil {
 			t.Fatal(err)
 		}
@@ -133,7 +133,7 @@ func TestCommandsDoNotTakeOverDuringARestart(t *testing.T) {
 		if err := s.Wait(signalled); err != nil {
 			t.Fatal(err)
 		}
-		c, err := r.OnHome(t.Context(), to, "s")
+		c, err := r.ConnectToHome(t.Context(), to, "s")
 		if err != nil || c == nil || c.Offline {
 			t.Fatalf("purpose %d: the client is %+v, and the error %v", to, c, err)
 		}

@@ -27,14 +27,14 @@ import (
 
 // Options say how a coordinator serves a home.
 type Options struct {
-	Listen    string        // HOST:PORT
-	Advertise string        // HOST:PORT at which other machines reach the coordinator; empty to detect it
-	Members   bool          // encrypts connections, and answers members only; else only the account of this process is answered
-	Everybody bool          // answers everybody who can reach the addresses
-	Dashboard Dashboard     // nil for none
-	Lease     time.Duration // how long a worker may be silent before its trials go to others
-	Log       *slog.Logger
-	Channels  map[string]notify.Channel // for notifications, by name
+	Listen      string        // HOST:PORT
+	Advertise   string        // HOST:PORT at which other machines reach the coordinator; empty to detect it
+	MembersOnly bool          // encrypts connections, and answers members only; else only the account of this process is answered
+	Insecure    bool          // answers everybody who can reach the addresses
+	Dashboard   Dashboard     // nil for none
+	Lease       time.Duration // how long a worker may be silent before its trials go to others
+	Log         *slog.Logger
+	Channels    map[string]notify.Channel // for notifications, by name
 
 	Dormant  func(*sweeps.Sweep) bool // selects the sweeps that a run's coordinator leaves alone; nil for a coordinator that stays
 	DiskFull func() string            // why nothing new should begin; empty if there is room
@@ -44,9 +44,9 @@ type Options struct {
 	Quotas           map[string]sweeps.Quota // quotas by user name
 	SharedPriorities bool                    // priorities apply across all users
 
-	BackupTo    string        // directory for regular backups; empty for none
-	BackupEvery time.Duration // how long after a backup the next one begins
-	Restored    string        // the backup with which the home began; empty for none
+	BackupTo      string        // directory for regular backups; empty for none
+	BackupEvery   time.Duration // how long after a backup the next one begins
+	RestoreSource string        // the backup with which the home began; empty for none
 
 	SharedCheckpoints string // the workers' shared checkpoint directory, which this machine need not have; empty for none
 
@@ -59,8 +59,8 @@ type Options struct {
 type Dashboard interface {
 	// Listen opens the port.
 	Listen() error
-	// HasMembers reports whether browsers may need a key.
-	HasMembers() bool
+	// RequiresAuthentication reports whether browsers may need a key.
+	RequiresAuthentication() bool
 	// Serve serves the pages of a coordinator, and returns their address. members is nil if there are none.
 	Serve(c *coordinator.Coordinator, members *access.Authority) (url string)
 	// Close ends the dashboard, also one that serves nothing yet.
@@ -71,7 +71,7 @@ type Dashboard interface {
 type Server struct {
 	Addr        string
 	Coordinator *coordinator.Coordinator
-	Members     *access.Authority // nil if there are none
+	Authority   *access.Authority // nil if there are none
 
 	notifier     *notify.Notifier // nil if there are no channels
 	dir          string
@@ -104,8 +104,8 @@ func Serve(dir string, o Options) (*Server, error) {
 		}
 		return nil, fmt.Errorf("cannot listen on %s: %w\nhint: choose another address with --listen HOST:PORT", o.Listen, err)
 	}
-	if !o.Members && !o.Everybody && !access.KnowsAccounts(listener) {
-		o.Members = true // whoever can read the owner's key is the owner
+	if !o.MembersOnly && !o.Insecure && !access.CanIdentifyAccounts(listener) {
+		o.MembersOnly = true // whoever can read the owner's key is the owner
 	}
 	unlisten := func() { _ = listener.Close() } // nobody was served
 	if o.Dashboard != nil {
@@ -143,12 +143,12 @@ func Serve(dir string, o Options) (*Server, error) {
 	}
 	mount, readsShared, sharedChanged := o.sharedMount(dir)
 	dispatch.ReadsShared = readsShared
-	writer := backup.Writer{Home: stores.Identity, Restored: stores.Restored, Machine: fileio.Machine(), Address: listener.Addr().String()}
+	writer := backup.Writer{Home: stores.Identity, RestoredAt: stores.RestoredAt, Machine: fileio.MachineName(), Address: listener.Addr().String()}
 	var s *Server
 	s = &Server{
-		Addr: listener.Addr().String(), Members: ofCalls, dir: dir, stores: stores,
+		Addr: listener.Addr().String(), Authority: ofCalls, dir: dir, stores: stores,
 		Coordinator: newCoordinator(stores, o.BackupTo, coordinator.Config{
-			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer), Replaced: func(by sweeps.Generation) { s.stepDownIfReplaced(by) }, Dormant: o.Dormant, DiskFull: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), Pace: coordinator.DefaultPace,
+			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer), OnReplaced: func(by sweeps.Generation) { s.stepDownIfReplaced(by) }, IsDormant: o.Dormant, DiskFullReason: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), MaxCommitDelay: coordinator.DefaultMaxCommitDelay,
 			Quota: o.checkpointQuota(stores.Blobs), ArtifactQuota: o.artifactQuota(stores.Blobs), LogQuota: o.logQuota(stores.Blobs),
 			DefaultArtifactQuota: o.ArtifactQuota < 0, SharedDir: o.SharedCheckpoints, SharedMount: mount, SharedChanged: sharedChanged,
 		}),
@@ -159,7 +159,7 @@ func Serve(dir string, o Options) (*Server, error) {
 		unlisten()
 		return nil, errors.Join(err, stores.Close())
 	}
-	s.grpc = api.NewServer(s.Coordinator, o.Log, api.Options{Access: ofCalls, Pages: ofPages, OwnAccount: !o.Everybody})
+	s.grpc = api.NewServer(s.Coordinator, o.Log, api.Options{Access: ofCalls, DashboardAccess: ofPages, OwnAccount: !o.Insecure})
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel
 	go func() { s.exitErrs <- s.Coordinator.Run(ctx) }()
@@ -172,7 +172,7 @@ func Serve(dir string, o Options) (*Server, error) {
 	}
 	if len(o.Channels) > 0 {
 		s.notifier = notify.New(o.Channels, o.Log)
-		s.notifier.Follow(s.Coordinator)
+		s.notifier.StartWatching(s.Coordinator)
 	}
 	var backing context.Context
 	backing, s.stopBackups = context.WithCancel(ctx)
@@ -181,7 +181,7 @@ func Serve(dir string, o Options) (*Server, error) {
 	}
 	go func() { s.exitErrs <- s.grpc.Serve(listener) }()
 	s.dashboard = o.Dashboard
-	err = writeLine(machineFile(dir), fileio.Machine(), "write the name of the coordinator's machine")
+	err = writeLine(machineFile(dir), fileio.MachineName(), "write the name of the coordinator's machine")
 	if err == nil && o.Advertise != "" {
 		err = writeLine(advertiseFile(dir), o.Advertise, "write the advertised address")
 	}
@@ -205,11 +205,11 @@ func Serve(dir string, o Options) (*Server, error) {
 // openAuthorities opens the home's authority for the callers and the dashboard; nil for those without members.
 func (o Options) openAuthorities(dir string) (ofCalls, ofPages *access.Authority, err error) {
 	switch {
-	case o.Members:
+	case o.MembersOnly:
 		ofCalls, err = openAuthorityAsOwner(dir)
 		ofPages = ofCalls
-	case o.Dashboard != nil && o.Dashboard.HasMembers():
-		ofPages, err = Members(dir)
+	case o.Dashboard != nil && o.Dashboard.RequiresAuthentication():
+		ofPages, err = OpenAuthority(dir)
 	}
 	return ofCalls, ofPages, err
 }
@@ -217,7 +217,7 @@ func (o Options) openAuthorities(dir string) (ofCalls, ofPages *access.Authority
 // checkpointQuota returns the space for checkpoints: the user's setting, or else a tenth of the disk, up to 50 GiB. A
 // twentieth of the disk, up to 1 GiB, always stays free, so that checkpoints never fill the disk of the store.
 func (o Options) checkpointQuota(blobs files.BlobStore) files.Quota {
-	_, disk := blobs.Space()
+	_, disk := blobs.DiskSpace()
 	return files.Quota{Total: cmp.Or(o.CheckpointQuota, min(disk/10, 50<<30)), Default: o.CheckpointQuota == 0, Reserve: min(disk/20, 1<<30)}
 }
 
@@ -227,19 +227,19 @@ func (o Options) artifactQuota(files files.BlobStore) int64 {
 	if o.ArtifactQuota >= 0 {
 		return cmp.Or(o.ArtifactQuota, -1)
 	}
-	_, disk := files.Space()
+	_, disk := files.DiskSpace()
 	return min(disk/20, 10<<30)
 }
 
 // logQuota returns the space for the output of trials: the user's setting, or else a quarter of the disk.
 func (o Options) logQuota(files files.BlobStore) int64 {
-	_, disk := files.Space()
+	_, disk := files.DiskSpace()
 	return cmp.Or(o.LogQuota, disk/4)
 }
 
 // Client returns a client of the coordinator, for its own process.
 func (s *Server) Client() (*Client, error) {
-	if s.Members == nil {
+	if s.Authority == nil {
 		return dial(s.Addr)
 	}
 	return Route{Home: s.dir}.Dial(s.Addr)
@@ -257,24 +257,24 @@ func (s *Server) Wait(ctx context.Context) error {
 			err = stopErr
 		}
 		return fmt.Errorf("the coordinator stopped unexpectedly: %w", err)
-	case <-s.Lost():
-		return errors.Join(s.LostError(), s.Stop())
+	case <-s.LeaseLost():
+		return errors.Join(s.LeaseLostError(), s.Stop())
 	case err := <-s.takeoverErr:
 		return errors.Join(err, s.Stop())
 	}
 }
 
-// Lost is closed when a process on another machine has taken the home, because this one was silent for too long.
-func (s *Server) Lost() <-chan struct{} { return s.stores.Lost() }
+// LeaseLost is closed when a process on another machine has taken the home, because this one was silent for too long.
+func (s *Server) LeaseLost() <-chan struct{} { return s.stores.Lost() }
 
-// LostError says who has the home after LeaseLost.
-func (s *Server) LostError() error {
+// LeaseLostError says who has the home after LeaseLost.
+func (s *Server) LeaseLostError() error {
 	err := fmt.Errorf("%w: this process sent no heartbeat for %s, so another process took over the home %s", sweeps.ErrConflict, fileio.LeaseTimeout(), s.dir)
-	return errors.Join(err, fileio.Held(s.dir))
+	return errors.Join(err, fileio.CheckNotHeld(s.dir))
 }
 
-// Leave ends what the next coordinator of the home cannot take over from a process that was killed: the dashboard, backups and pending notifications.
-func (s *Server) Leave() {
+// PrepareExit ends what the next coordinator of the home cannot take over from a process that was killed: the dashboard, backups and pending notifications.
+func (s *Server) PrepareExit() {
 	removeLine(addressFile(s.dir), s.Addr)
 	removeLine(runAddressFile(s.dir), s.Addr)
 	if s.dashboard != nil {
@@ -282,7 +282,7 @@ func (s *Server) Leave() {
 		removeLine(dashboardAddressFile(s.dir), s.dashboardURL)
 	}
 	select {
-	case <-s.Lost(): // the next coordinator has made its own
+	case <-s.LeaseLost(): // the next coordinator has made its own
 	default:
 		_ = os.Remove(ownerIdentityFile(s.dir))
 	}
@@ -295,7 +295,7 @@ func (s *Server) Leave() {
 
 // Stop ends the coordinator in order: the loop, the connections, the files.
 func (s *Server) Stop() error {
-	s.Leave()
+	s.PrepareExit()
 	s.cancel()
 	done := make(chan struct{})
 	go func() { s.grpc.GracefulStop(); close(done) }()

@@ -95,7 +95,7 @@ func stoppedError(m Remote, dir string) error {
 	if m.RemoteHome != "" {
 		place = append(place, "--remote-home", m.RemoteHome)
 	}
-	return fmt.Errorf("%w: %w on %s (home %s)\nhint: start it with `swath up --on %s`", sweeps.ErrUnavailable, ErrStopped, m.Host, dir, command.Quoted(place...))
+	return fmt.Errorf("%w: %w on %s (home %s)\nhint: start it with `swath up --on %s`", sweeps.ErrUnavailable, ErrStopped, m.Host, dir, command.ShellQuote(place...))
 }
 
 // Dial returns a connection to the relay. If it is too early for another login, it returns the error of the last one.
@@ -154,7 +154,7 @@ func (r Route) DialSSH(ctx context.Context, m Remote, service Service) (*Client,
 		return nil, err
 	}
 	g := link.Greeting()
-	c, err := wire.Dial(m.Address(), wire.By(g.User), grpc.WithAuthority("localhost"), grpc.WithIdleTimeout(0),
+	c, err := wire.Dial(m.Address(), wire.WithUserName(g.User), grpc.WithAuthority("localhost"), grpc.WithIdleTimeout(0),
 		// The link has the backoff, so gRPC only needs to poll it.
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{BaseDelay: time.Second, Multiplier: 1, MaxDelay: time.Second}, MinConnectTimeout: 3 * time.Minute,
@@ -166,14 +166,14 @@ func (r Route) DialSSH(ctx context.Context, m Remote, service Service) (*Client,
 	}
 	cl := &Client{Client: c, Addr: m.Address(), Offline: g.Offline, Member: g.Member, Link: link, closers: []func(){link.Close, func() { _ = c.Close() }}}
 	if len(g.Addresses) > 0 {
-		cl.Advertised = g.Addresses[0]
+		cl.AdvertisedAddr = g.Addresses[0]
 	}
 	return cl, nil
 }
 
 // dialSSHLogin returns a client of the coordinator at [Route.SSHLoginAddress].
 func (r Route) dialSSHLogin(ctx context.Context, service Service) (*Client, error) {
-	m, err := r.Remote(r.SSHLogin())
+	m, err := r.LoadRemote(r.SSHLoginAddress())
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +186,7 @@ func (r Route) WithLocalHint(err error) error {
 	if !errors.Is(err, sweeps.ErrUnavailable) || r.Coordinator != "" {
 		return err
 	}
-	return fmt.Errorf("%w\nhint: to use this machine instead, add --home %s", err, command.Quoted(r.Home))
+	return fmt.Errorf("%w\nhint: to use this machine instead, add --home %s", err, command.ShellQuote(r.Home))
 }
 
 // connectSSH is Connect after an SSH login. The home is used only for a sweep that the server is known not to have. It never stands in for
@@ -208,7 +208,7 @@ func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Cli
 			return nil, err
 		}
 		r.printNote("using %s in the home %s on this machine, because it is not at %s", r.Subject, r.Home, c.Addr)
-		return r.Only(false).connect(ctx, to, sweep)
+		return r.SingleTarget(false).connect(ctx, to, sweep)
 	}
 	if c.Offline && !reads {
 		c.Close()
@@ -216,9 +216,9 @@ func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Cli
 	}
 	switch mayMeanHome := r.Subject == "" && r.Coordinator == "" && Exists(r.Home); {
 	case inHome:
-		r.printNote("using %s at %s. For the one on this machine, add --home %s", r.Subject, c.Addr, command.Quoted(r.Home))
+		r.printNote("using %s at %s. For the one on this machine, add --home %s", r.Subject, c.Addr, command.ShellQuote(r.Home))
 	case mayMeanHome && to != ToReadHome: // those callers name the place themselves
-		r.printNote("using %s. For the sweeps on this machine, add --home %s", c.Addr, command.Quoted(r.Home))
+		r.printNote("using %s. For the sweeps on this machine, add --home %s", c.Addr, command.ShellQuote(r.Home))
 	}
 	return c, nil
 }
@@ -227,7 +227,7 @@ func (r Route) homeHasSubject(ctx context.Context) bool {
 	if r.Subject == "" {
 		return false
 	}
-	own, err := r.OnHome(ctx, ToRead)
+	own, err := r.ConnectToHome(ctx, ToRead)
 	if own == nil || err != nil {
 		return false
 	}

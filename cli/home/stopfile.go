@@ -64,9 +64,9 @@ func overwriteStopFile(dir, text string) error {
 // WithdrawStop takes back a request that the coordinator has not answered.
 func WithdrawStop(dir string, h fileio.Holder) error { return overwriteStopFile(dir, runningText(h)) }
 
-// StopElsewhere asks the coordinator that holds the home's lease to stop, and waits until it has released the lease. After an error, the
+// StopOnOtherMachine asks the coordinator that holds the home's lease to stop, and waits until it has released the lease. After an error, the
 // request still stands.
-func StopElsewhere(ctx context.Context, dir string, h fileio.Holder) error {
+func StopOnOtherMachine(ctx context.Context, dir string, h fileio.Holder) error {
 	const timeout = 45 * time.Second
 	if err := overwriteStopFile(dir, stoppingText(h)); err != nil {
 		return err

@@ -20,7 +20,7 @@ func TestACoordinatorThatDoesNotAnswerItsStopFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
-		if err := StopElsewhere(t.Context(), dir, holder); err == nil || !strings.Contains(err.Error(), "on the machine login2 does not answer") {
+		if err := StopOnOtherMachine(t.Context(), dir, holder); err == nil || !strings.Contains(err.Error(), "on the machine login2 does not answer") {
 			t.Errorf("the error is %v", err)
 		}
 	})

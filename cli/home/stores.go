@@ -33,7 +33,7 @@ type openOptions struct {
 func openStores(dir string, o openOptions) (*stores, error) {
 	opts := boltstore.Options{ReadOnly: o.readOnly, LockTimeout: o.lockTimeout}
 	if o.log != nil {
-		opts.Waits = func(h fileio.Holder) {
+		opts.OnWait = func(h fileio.Holder) {
 			o.log.Warn("the previous swath process did not shut down cleanly; waiting for its lock to expire", "machine", h.Machine, "for", fileio.LeaseTimeout())
 		}
 		opts.Reclaim = func(c boltstore.Compaction, err error) {
@@ -42,7 +42,7 @@ func openStores(dir string, o openOptions) (*stores, error) {
 				return
 			}
 			o.log.Info("compacted a database file", "file", c.File,
-				"before", bytesize.Format(c.Before), "after", bytesize.Format(c.After))
+				"before", bytesize.Format(c.SizeBefore), "after", bytesize.Format(c.SizeAfter))
 		}
 	}
 	return boltstore.Open(dir, opts)
@@ -56,19 +56,19 @@ func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordina
 	cfg.RecordedUnits = exec.RecordedUnits
 	cfg.SurveyOutput, cfg.QuoteOutput = exec.SurveyOutput, exec.QuoteOutput
 	cfg.References, cfg.WriteError = s.References, s.WriteError
-	cfg.Backup = func(w io.Writer) error { return backup.Write(w, s.Snapshot) }
-	cfg.Saved = func(from, sweep string) (files.Saved, error) {
+	cfg.Backup = func(w io.Writer) error { return backup.WriteArchive(w, s.Snapshot) }
+	cfg.FindInBackup = func(from, sweep string) (files.SweepBackup, error) {
 		return findSweepInBackup(s, cmp.Or(from, backups), sweep)
 	}
 	return coordinator.New(s.State, s.Metrics, s.Logs, cfg)
 }
 
 // findSweepInBackup finds a removed sweep in a backup. In a directory, it takes the latest backup that has the sweep.
-func findSweepInBackup(s *stores, from, sweep string) (files.Saved, error) {
+func findSweepInBackup(s *stores, from, sweep string) (files.SweepBackup, error) {
 	if from == "" {
 		return nil, fmt.Errorf("%w: this coordinator has no scheduled backups\nhint: specify the backup that contains the sweep", sweeps.ErrInvalid)
 	}
-	list, err := backup.Latest(from)
+	list, err := backup.ListNewestFirst(from)
 	if err != nil {
 		return nil, withMachineAndUser(err)
 	}
@@ -78,7 +78,7 @@ func findSweepInBackup(s *stores, from, sweep string) (files.Saved, error) {
 		if err != nil {
 			return nil, withMachineAndUser(err)
 		}
-		found, err := s.Saved(archive, sweep)
+		found, err := s.OpenArchivedSweep(archive, sweep)
 		switch {
 		case err == nil:
 			return found, nil
@@ -96,7 +96,7 @@ func findSweepInBackup(s *stores, from, sweep string) (files.Saved, error) {
 
 // withMachineAndUser adds the host name and the account to an error about a backup, because its path may come from a user on another machine.
 func withMachineAndUser(err error) error {
-	return fmt.Errorf("%w (on the machine %s, as the user %s)", err, fileio.Machine(), UserName())
+	return fmt.Errorf("%w (on the machine %s, as the user %s)", err, fileio.MachineName(), UserName())
 }
 
 // Exists reports whether anything was ever kept in the home.
@@ -112,14 +112,14 @@ func Restore(dir, from string) (asOf time.Time, err error) {
 	return boltstore.Restore(dir, r, UserName())
 }
 
-// SharedInBackup returns how many checkpoints on shared storage a backup refers to; 0 if it cannot be read.
-func SharedInBackup(path string) int {
+// CountSharedCheckpoints returns how many checkpoints on shared storage a backup refers to; 0 if it cannot be read.
+func CountSharedCheckpoints(path string) int {
 	r, err := backup.Open(path)
 	if err != nil {
 		return 0
 	}
 	defer func() { _ = r.Close() }() // it was only read
-	return boltstore.CountReferences(r)
+	return boltstore.CountSharedCheckpoints(r)
 }
 
 // Compact rewrites the home's files without their free space.
@@ -146,7 +146,7 @@ func InUseError(dir string) error {
 	if addr := Address(dir); addr != "" {
 		where = " at " + addr
 	}
-	if held := (*fileio.HeldError)(nil); errors.As(fileio.Held(dir), &held) && !held.Here() && held.Machine != fileio.Machine() {
+	if held := (*fileio.HeldError)(nil); errors.As(fileio.CheckNotHeld(dir), &held) && !held.IsLocal() && held.Machine != fileio.MachineName() {
 		where += " on the machine " + held.Machine
 		dead = fmt.Sprintf("\nhint: if that machine is down, try again after %s", fileio.LeaseTimeout())
 	}

@@ -22,8 +22,8 @@ func (a *Runner) PrintEdit(to io.Writer, differences []spec.Difference, effects 
 		}
 	}
 	for _, d := range differences {
-		line("-", d.Key, d.Before)
-		line("+", d.Key, d.After)
+		line("-", d.Key, d.OldValue)
+		line("+", d.Key, d.NewValue)
 	}
 	if len(effects) > 0 {
 		fmt.Fprintln(to, a.WithConnFlags(console.Sanitize(strings.Join(effects, "\n"))))
@@ -35,10 +35,10 @@ func (a *Runner) applyFileChanges(ctx context.Context, cl *home.Client, f *sweep
 	if len(t.change.Keys) == 0 {
 		return nil
 	}
-	if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
+	if err := cl.RequireFeatures(ctx, f.Spec.CoordinatorFeatures()); err != nil {
 		return err
 	}
-	_, effects, err := cl.Edit(ctx, string(t.ID), sweeps.Edit{Source: f.Source, File: f.Path, Of: t.version, Resumes: true})
+	_, effects, err := cl.Edit(ctx, string(t.ID), sweeps.Edit{Source: f.Source, File: f.Path, BaseVersion: t.version, Resumes: true})
 	if err != nil {
 		return err
 	}

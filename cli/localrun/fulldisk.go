@@ -32,13 +32,13 @@ func (a *Runner) watchDiskAndAllocation(ctx context.Context, s *home.Server, swe
 			select {
 			case <-watched.Done():
 				return
-			case <-s.Lost():
-				cancel(s.LostError())
+			case <-s.LeaseLost():
+				cancel(s.LeaseLostError())
 				return
 			case <-tick.C:
 			}
-			if why := agent.TooLate(); why != "" {
-				if sw, err := s.Coordinator.Record(sweep.ID); err == nil && sw.State == sweeps.SweepRunning {
+			if why := agent.TooLateReason(); why != "" {
+				if sw, err := s.Coordinator.SweepRecord(sweep.ID); err == nil && sw.State == sweeps.SweepRunning {
 					a.Warn("stopping, because %s\nhint: repeat the command to resume %s", why, sweep.Name)
 					cancel(ErrGaveUp)
 					return
@@ -47,7 +47,7 @@ func (a *Runner) watchDiskAndAllocation(ctx context.Context, s *home.Server, swe
 			problem, stuck := s.Coordinator.HealthProblem()
 			switch {
 			case problem != "" && reported == "":
-				a.Warn("waiting for free disk space: %s", console.OneLine(errors.New(problem)))
+				a.Warn("waiting for free disk space: %s", console.ErrorLine(errors.New(problem)))
 			case problem == "" && reported != "":
 				a.Note("disk space is available again; resuming")
 			}
@@ -61,7 +61,7 @@ func (a *Runner) watchDiskAndAllocation(ctx context.Context, s *home.Server, swe
 			}
 			if a.Config.DiskWait > 0 && time.Since(stuckSince) >= a.Config.DiskWait {
 				a.Warn("giving up after %s: %s\nhint: the results so far are saved; free some space, and repeat the command to resume %s",
-					a.Config.DiskWait, console.OneLine(errors.New(problem)), sweep.Name)
+					a.Config.DiskWait, console.ErrorLine(errors.New(problem)), sweep.Name)
 				cancel(ErrGaveUp)
 				return
 			}

@@ -89,7 +89,7 @@ var errHomeTaken = errors.New("another swath process took the home")
 // coordinator that is ending, it waits until it has ended.
 func (a *Runner) connectToRunningCoordinator(ctx context.Context, j *Job) (*home.Client, error) {
 	for until := time.Now().Add(time.Minute); ; {
-		cl, err := a.Config.OnHome(ctx, home.ToRun)
+		cl, err := a.Config.ConnectToHome(ctx, home.ToRun)
 		if j.target == nil || !errors.Is(err, sweeps.ErrUnavailable) || time.Now().After(until) {
 			return cl, err
 		}
@@ -103,7 +103,7 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 		if err != nil {
 			return err
 		}
-		if waits := (t.Resumed || home.Launcher(a.Config.Home) != "") && a.Config.Lasts(cl); !waits { // such a sweep comes before its first worker
+		if waits := (t.Resumed || home.Launcher(a.Config.Home) != "") && a.Config.IsLongLivedCoordinator(cl); !waits { // such a sweep comes before its first worker
 			if err := a.awaitWorker(ctx, cl); err != nil {
 				return err
 			}
@@ -125,7 +125,7 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 	}
 	endStandBy := func() {}
 	if _, err := a.machineFor(ctx, j); err == nil { // else the other process has to stay
-		if f, err := worker.StandBy(a.Config.Home, j.target.ID); err == nil {
+		if f, err := worker.OfferTakeover(a.Config.Home, j.target.ID); err == nil {
 			endStandBy = func() { _ = f.Close() } // nothing was written
 		}
 	}
@@ -159,7 +159,7 @@ func (a *Runner) machineFor(ctx context.Context, j *Job) (server.Machine, error)
 		return m, err
 	}
 	if !a.Config.SlotsGiven {
-		for _, needs := range j.File.Requests() {
+		for _, needs := range j.File.ResourceRequests() {
 			a.Config.Slots = max(a.Config.Slots, m.SlotsToFillGPUs(needs))
 		}
 	}
@@ -180,7 +180,7 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	if err != nil {
 		return err
 	}
-	if warning := m.UnfitWarning(j.File); warning != "" && j.WholeFile && a.listen == "" {
+	if warning := m.OversizedTrialsWarning(j.File); warning != "" && j.WholeFile && a.listen == "" {
 		a.Warn("%s", warning)
 	}
 	target, begun := j.target, j.target != nil
@@ -249,7 +249,7 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
 		rest := a.waitForOtherSweeps(ctx, cl, s, target.ID, agent)
 		if errors.Is(rest, errHandedOver) {
-			s.Leave()
+			s.PrepareExit()
 			return err // the end of the process frees the home, and leaves the trials running
 		}
 		err = errors.Join(err, rest)
@@ -266,7 +266,7 @@ func (a *Runner) chooseTargetOffline(ctx context.Context, j *Job) (Target, error
 	if !home.Exists(a.Config.Home) {
 		return j.Choose(ctx, nil)
 	}
-	cl, err := home.Read(a.Config.Home)
+	cl, err := home.OpenReadOnly(a.Config.Home)
 	if errors.Is(err, sweeps.ErrConflict) {
 		return Target{}, errHomeTaken
 	}
@@ -279,16 +279,16 @@ func (a *Runner) chooseTargetOffline(ctx context.Context, j *Job) (Target, error
 
 // followToEnd follows the job's sweep to its end.
 func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error {
-	name, lasts := j.target.Name, a.Config.Lasts(cl)
+	name, lasts := j.target.Name, a.Config.IsLongLivedCoordinator(cl)
 	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{
-		AsJSON: j.AsJSON, Strict: j.Strict, Page: j.dashboardURL, LeavePaused: true, WorkerReady: j.workerReady, Waits: cl.OverSSH(),
+		AsJSON: j.AsJSON, Strict: j.Strict, DashboardURL: j.dashboardURL, ExitOnPause: true, WorkerReady: j.workerReady, Reconnects: cl.OverSSH(),
 	})
 	switch {
 	case (err == nil || errors.Is(err, app.ErrTrialsFailed)) && !j.AsJSON:
 		return errors.Join(err, a.promptForObjective(ctx, cl, j.target.ID, j.File))
 	case errors.Is(context.Cause(ctx), ErrGaveUp), errors.Is(context.Cause(ctx), sweeps.ErrConflict): // the user is told why
 	case lasts && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err)):
-		a.Note("\ndetached; %s keeps running on the coordinator\nhint: follow it with `swath watch %s`, or end it with `swath cancel %[2]s`", name, sweeps.Quoted(name))
+		a.Note("\ndetached; %s keeps running on the coordinator\nhint: follow it with `swath watch %s`, or end it with `swath cancel %[2]s`", name, sweeps.QuoteIfNeeded(name))
 	case errors.Is(err, app.ErrInterrupted):
 		a.Note("\ninterrupted; the results so far are saved\nhint: repeat the command to resume %s", name)
 	case console.IsBrokenPipe(err):
@@ -301,7 +301,7 @@ func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error
 func otherActiveSweeps(ctx context.Context, cl *home.Client, s *home.Server, id sweeps.SweepID) (list []*sweeps.SweepStatus, err error) {
 	all, err := cl.Sweeps(ctx)
 	for _, sw := range all {
-		if sw.ID != id && !sw.State.Terminal() && !s.Coordinator.Dormant(sw.Sweep) {
+		if sw.ID != id && !sw.State.Terminal() && !s.Coordinator.IsDormant(sw.Sweep) {
 			list = append(list, sw)
 		}
 	}
@@ -319,7 +319,7 @@ func (a *Runner) waitForOtherSweeps(ctx context.Context, cl *home.Client, s *hom
 		if ctx.Err() != nil {
 			return app.ErrInterrupted
 		}
-		if len(list) == 1 && agent.HandsOver(list[0].ID) {
+		if len(list) == 1 && agent.CanHandOver(list[0].ID) {
 			a.Note("%s continues in the process that submitted it", list[0].Name)
 			return errHandedOver
 		}
@@ -348,16 +348,16 @@ func (a *Runner) reportUnfinishedSweeps(cl *home.Client, s *home.Server, id swee
 	defer cancel()
 	list, err := otherActiveSweeps(ctx, cl, s, id)
 	if err != nil {
-		a.Warn("cannot list the other sweeps of this process: %s\nhint: see `swath ls`", console.OneLine(err))
+		a.Warn("cannot list the other sweeps of this process: %s\nhint: see `swath ls`", console.ErrorLine(err))
 	}
 	for _, sw := range list {
 		a.Note("%s has not ended (%s trials ended)\nhint: resume it with `swath resume %s`", sw.Name, console.EndedOfTotal(sw), sw.Name)
 	}
 }
 
-// OnSweep applies request to a sweep through its coordinator. If no coordinator runs on the home, this process applies it,
+// ApplyAndRun applies request to a sweep through its coordinator. If no coordinator runs on the home, this process applies it,
 // and works on the sweep until it has ended.
-func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, request func(context.Context, *home.Client) (*sweeps.SweepStatus, error)) error {
+func (a *Runner) ApplyAndRun(ctx context.Context, sweep string, asJSON bool, request func(context.Context, *home.Client) (*sweeps.SweepStatus, error)) error {
 	cl, err := a.Config.Connect(ctx, home.ToWork, sweep)
 	if err != nil {
 		return err
@@ -368,9 +368,9 @@ func (a *Runner) OnSweep(ctx context.Context, sweep string, asJSON bool, request
 		return err
 	}
 	a.files.WarnOfEdits(cl, st)
-	a.files.NoteChanges(ctx, cl, st, "")
+	a.files.ReportFileChanges(ctx, cl, st, "")
 	if !cl.Offline {
-		if err := a.Share(ctx, cl, sweep); err != nil {
+		if err := a.SendFilesIfNeeded(ctx, cl, sweep); err != nil {
 			return err
 		}
 		_, err := request(ctx, cl)

@@ -22,7 +22,7 @@ import (
 // again, and the sweep file gets the entry.
 func (a *Runner) promptForObjective(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) error {
 	st, err := cl.Sweep(ctx, string(id))
-	if _, isTerminal := console.TerminalWidth(a.Stderr); err != nil || !st.MayBe.WithholdWinner() || st.MayBe[0].Name != "" || f.Spec.IsDerived(f.Spec.Objective.Name) || !isTerminal || !a.CanAsk() {
+	if _, isTerminal := console.TerminalWidth(a.Stderr); err != nil || !st.MayBe.WithholdWinner() || st.MayBe[0].Name != "" || f.Spec.IsDerived(f.Spec.Objective.Name) || !isTerminal || !a.CanPrompt() {
 		return err
 	}
 	a.Note("Press 1 to %d to choose now, or any other key to decide later", len(st.MayBe))
@@ -50,13 +50,13 @@ func (a *Runner) promptForObjective(ctx context.Context, cl *home.Client, id swe
 }
 
 // applyObjectiveChoice makes a reading the objective of a sweep, and writes it into the sweep file. A file that was changed, or that has metrics, stays.
-func (a *Runner) applyObjectiveChoice(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, choice sweeps.Reading, f *sweepfile.File) error {
+func (a *Runner) applyObjectiveChoice(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, choice sweeps.ObjectiveCandidate, f *sweepfile.File) error {
 	objective := f.Spec.Objective.Name
 	if _, err := cl.Reread(ctx, string(st.ID), []sweeps.MetricRule{choice.Rule(objective)}, true); err != nil {
 		return err
 	}
-	entry := choice.Entry(objective)
-	written, unchanged := f.AsWritten()
+	entry := choice.SweepFileEntry(objective)
+	written, unchanged := f.ReadOriginal()
 	edited := fmt.Appendf(bytes.TrimRight(written, "\n"), "\n%s\n", entry)
 	var err error
 	if _, parseErr := spec.Parse(edited, f.Path); parseErr == nil && len(f.Spec.Metrics) == 0 && unchanged {
@@ -66,7 +66,7 @@ func (a *Runner) applyObjectiveChoice(ctx context.Context, cl *home.Client, st *
 		a.Note("hint: add to the sweep file: %s", entry)
 	}
 	best := progress.BestTrialOf(ctx, cl, st.ID, f.Spec)
-	fmt.Fprintf(a.Stdout, "best trial: %s\n", best.Result())
+	fmt.Fprintf(a.Stdout, "best trial: %s\n", best.FormatResult())
 	fmt.Fprint(a.Stdout, analysis.FormatLines(a.progress.DescribeOutput(ctx, cl, st, f.Spec, nil)))
 	return err
 }

@@ -38,7 +38,7 @@ func (a *Runner) startCoordinator(log *slog.Logger, dormant func(*sweeps.Sweep) 
 	if err != nil || a.listen == "" {
 		return s, page, err
 	}
-	_, how, err := a.host.Invite(s)
+	_, how, err := a.host.CreateWorkerInvitation(s)
 	if err != nil {
 		return nil, nil, errors.Join(err, s.Stop())
 	}
@@ -48,7 +48,7 @@ func (a *Runner) startCoordinator(log *slog.Logger, dormant func(*sweeps.Sweep) 
 
 // SendsFiles reports whether a run of the file sends its code and data to a coordinator.
 func (a *Runner) SendsFiles(ctx context.Context, cl *home.Client, f *sweepfile.File) bool {
-	if f.Spec.FillsStudy() {
+	if f.Spec.IsOptunaStudy() {
 		return a.sendsObjective(ctx, cl)
 	}
 	return a.usesOtherMachines(ctx, cl)
@@ -57,7 +57,7 @@ func (a *Runner) SendsFiles(ctx context.Context, cl *home.Client, f *sweepfile.F
 // sendsObjective is SendsFiles for swath.optimize. An objective that is sent cannot read its study or wait for the callbacks, so it stays
 // if all workers use this home.
 func (a *Runner) sendsObjective(ctx context.Context, cl *home.Client) bool {
-	own, workers := worker.IDsOf(a.Config.Home), connectedWorkers(ctx, cl)
+	own, workers := worker.IDsInHome(a.Config.Home), connectedWorkers(ctx, cl)
 	allOwn := len(workers) > 0 && !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return !slices.Contains(own, w.ID) })
 	return cl.OverSSH() || (!allOwn && a.usesOtherMachines(ctx, cl))
 }
@@ -72,15 +72,15 @@ func (a *Runner) usesOtherMachines(ctx context.Context, cl *home.Client) bool {
 	if cl.Offline {
 		return false
 	}
-	if a.listen != "" || a.Config.Lasts(cl) || !server.IsLoopbackAddress(cl.Addr) {
+	if a.listen != "" || a.Config.IsLongLivedCoordinator(cl) || !server.IsLoopbackAddress(cl.Addr) {
 		return true
 	}
 	return len(connectedWorkers(ctx, cl)) > 1 // workers can join even a local run, through a tunnel
 }
 
-// Share sends the code and data of a sweep that began on this machine alone, if other machines may now take its trials. A failed
+// SendFilesIfNeeded sends the code and data of a sweep that began on this machine alone, if other machines may now take its trials. A failed
 // upload is only a warning, because workers that have the files can still run the sweep.
-func (a *Runner) Share(ctx context.Context, cl *home.Client, sweep string) error {
+func (a *Runner) SendFilesIfNeeded(ctx context.Context, cl *home.Client, sweep string) error {
 	st, err := cl.Sweep(ctx, sweep)
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (a *Runner) Share(ctx context.Context, cl *home.Client, sweep string) error
 		return app.ErrInterrupted
 	}
 	if err != nil {
-		a.Warn("cannot send the code and data of %s to other machines: %s", st.Name, console.OneLine(err))
+		a.Warn("cannot send the code and data of %s to other machines: %s", st.Name, console.ErrorLine(err))
 	}
 	return nil
 }
@@ -104,18 +104,18 @@ func (a *Runner) resendChangedFiles(ctx context.Context, cl *home.Client, f *swe
 	// The version of the code does not cover the files that setup reads, which the user may have corrected.
 	mayHaveFailed := st.Failed > 0 || len(f.Spec.Setup) > 0
 	repairs := (st.Finished == 0 && mayHaveFailed) || t.change.Has("setup")
-	if (f.Unsent(st.Sweep) || repairs) && a.SendsFiles(ctx, cl, f) {
+	if (f.HasUnsentFiles(st.Sweep) || repairs) && a.SendsFiles(ctx, cl, f) {
 		return a.files.Resend(ctx, cl, st, f)
 	}
-	return a.files.RenewCode(ctx, cl, st)
+	return a.files.RefreshSnapshot(ctx, cl, st)
 }
 
 // reportWhereSweepRuns says which other process runs a sweep, and which flags therefore have no effect.
 func (a *Runner) reportWhereSweepRuns(cl *home.Client, f *sweepfile.File, name string) {
 	switch {
 	case cl.OverSSH():
-		a.Note("%s runs on %s; --home %s selects this machine instead", name, cl.Addr, sweeps.Quoted(a.Config.Home))
-	case a.Config.Lasts(cl):
+		a.Note("%s runs on %s; --home %s selects this machine instead", name, cl.Addr, sweeps.QuoteIfNeeded(a.Config.Home))
+	case a.Config.IsLongLivedCoordinator(cl):
 		a.Note("a coordinator runs in this home directory, so %s runs on its workers", name)
 	default:
 		a.Note("another swath process uses this home directory, so %s shares its slots", name)
@@ -127,7 +127,7 @@ func (a *Runner) reportWhereSweepRuns(cl *home.Client, f *sweepfile.File, name s
 	if a.listen != "" {
 		a.Warn("--listen %s has no effect, because the coordinator already runs at %s\nhint: use a separate --home", a.listen, cl.Addr)
 	}
-	if cl.OverSSH() || a.Config.Lasts(cl) { // otherwise they apply when this process takes over
+	if cl.OverSSH() || a.Config.IsLongLivedCoordinator(cl) { // otherwise they apply when this process takes over
 		a.warnOfWorkerFlags(f)
 	}
 }
@@ -149,7 +149,7 @@ func (a *Runner) warnOfWorkerFlags(f *sweepfile.File) {
 		case flag.Name != "slots":
 			a.Warn("--%s has no effect, because the coordinator's workers have their own settings\n"+
 				"hint: pass it when you start the workers, or use a separate --home", flag.Name)
-		case f.Spec.MaxConcurrent == 0 || f.Spec.MaxConcurrent > a.Config.Slots:
+		case f.Spec.MaxConcurrentTrials == 0 || f.Spec.MaxConcurrentTrials > a.Config.Slots:
 			a.Warn("--slots %d has no effect, because the coordinator's workers have their own slots\n"+
 				"hint: to limit this sweep, set max_concurrent_trials in the sweep file", a.Config.Slots)
 		}
@@ -158,19 +158,19 @@ func (a *Runner) warnOfWorkerFlags(f *sweepfile.File) {
 
 // Location says where the trials of a new run would be. swath.optimize must know that before it saves its objective.
 type Location struct {
-	Away  bool   `json:"away"`  // other machines may run them
-	Login string `json:"login"` // the ssh://HOST of their coordinator; empty for the home's
+	MayRunRemotely bool   `json:"away"`  // other machines may run them
+	Login          string `json:"login"` // the ssh://HOST of their coordinator; empty for the home's
 }
 
-// Locate returns where the trials of a new run would be.
-func (a *Runner) Locate(ctx context.Context) (Location, error) {
-	if login := a.Config.SSHLogin(); login != "" {
-		return Location{Away: true, Login: login}, nil
+// LocateTrials returns where the trials of a new run would be.
+func (a *Runner) LocateTrials(ctx context.Context) (Location, error) {
+	if login := a.Config.SSHLoginAddress(); login != "" {
+		return Location{MayRunRemotely: true, Login: login}, nil
 	}
-	cl, err := a.Config.OnHome(ctx, home.ToRun)
+	cl, err := a.Config.ConnectToHome(ctx, home.ToRun)
 	if cl == nil || err != nil {
 		return Location{}, err
 	}
 	defer cl.Close()
-	return Location{Away: a.sendsObjective(ctx, cl)}, nil
+	return Location{MayRunRemotely: a.sendsObjective(ctx, cl)}, nil
 }

@@ -10,14 +10,14 @@ import (
 	"swath/sweeps"
 )
 
-// KeepLocal makes the command ignore an SSH login if this machine has an unfinished sweep of the file. Sweeps cannot move between homes,
+// PreferUnfinishedLocalSweep makes the command ignore an SSH login if this machine has an unfinished sweep of the file. Sweeps cannot move between homes,
 // and a new one would train the finished trials again.
-func (a *Runner) KeepLocal(ctx context.Context, req Request, f *sweepfile.File) error {
-	login := a.Config.SSHLogin()
+func (a *Runner) PreferUnfinishedLocalSweep(ctx context.Context, req Request, f *sweepfile.File) error {
+	login := a.Config.SSHLoginAddress()
 	if login == "" {
 		return nil
 	}
-	cl, err := a.Config.OnHome(ctx, home.ToRead)
+	cl, err := a.Config.ConnectToHome(ctx, home.ToRead)
 	if cl == nil || err != nil {
 		return err
 	}
@@ -35,13 +35,13 @@ func (a *Runner) KeepLocal(ctx context.Context, req Request, f *sweepfile.File) 
 		return nil
 	}
 	a.Note("%s began on this machine and has not ended, so it continues here\nhint: to start a new sweep on %s instead, add --name", t.Name, login)
-	a.Config.HomeFirst, a.ConnFlags = true, " --home "+sweeps.Quoted(a.Config.Home)
+	a.Config.HomeFirst, a.ConnFlags = true, " --home "+sweeps.QuoteIfNeeded(a.Config.Home)
 	return nil
 }
 
 // loginHasSweep reports whether the login's coordinator is known to have a sweep, which was then restored there from a backup.
 func (a *Runner) loginHasSweep(ctx context.Context, id sweeps.SweepID) bool {
-	cl, err := a.Config.AtLogin(ctx, home.ShortWait)
+	cl, err := a.Config.ConnectToLogin(ctx, home.ShortWait)
 	if cl == nil || err != nil {
 		return false
 	}
@@ -59,13 +59,13 @@ func (a *Runner) reportEndedLocalSweep(ctx context.Context, cl *home.Client, t T
 		return
 	}
 	a.Note("note: %s already ran on this machine, and the new sweep on %s does not use its results (see `swath results %[1]s --home %[3]s`)",
-		a.endedLocalSweep.Name, cl.Addr, sweeps.Quoted(a.Config.Home))
+		a.endedLocalSweep.Name, cl.Addr, sweeps.QuoteIfNeeded(a.Config.Home))
 }
 
 // RunAtLogin gives the job to the coordinator of the SSH login, and follows it. Unlike [Runner.RunJob], it never takes over.
 func (a *Runner) RunAtLogin(ctx context.Context, j *Job) error {
 	defer console.SurviveBrokenPipe()()
-	cl, err := a.Config.AtLogin(ctx, home.ShortWait)
+	cl, err := a.Config.ConnectToLogin(ctx, home.ShortWait)
 	if err != nil {
 		return err
 	}

@@ -16,10 +16,10 @@ import (
 
 // Request describes the sweep that the user asked to run.
 type Request struct {
-	Name  string
-	Named bool  // the name was given with --name
-	Set   bool  // --set overrides parameters of the file
-	Reuse *bool // nil for the sweep file's own setting
+	Name         string
+	HasName      bool  // the name was given with --name
+	HasOverrides bool  // --set overrides parameters of the file
+	Reuse        *bool // nil for the sweep file's own setting
 }
 
 // Target is the sweep that a run works on.
@@ -45,7 +45,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 	}
 	failed, more := st.Counts.Failed, st.Total-st.Counts.Ended()
 	if t.ended || st.State == sweeps.SweepPaused {
-		replaced, err := a.NoteReplaced(ctx, cl, st)
+		replaced, err := a.ReportReplacedTrials(ctx, cl, st)
 		if err != nil {
 			return err
 		}
@@ -78,7 +78,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 	if t.latestSweepName != "" && t.latestSweepName != t.Name {
 		a.Warn("in other commands, %s means the newer sweep %s\nhint: use the name %s for this one", f.Path, t.latestSweepName, t.Name)
 	}
-	a.files.NoteChanges(ctx, cl, st, "\nhint: if that affects training, start a new sweep with --name")
+	a.files.ReportFileChanges(ctx, cl, st, "\nhint: if that affects training, start a new sweep with --name")
 	if err := a.resendChangedFiles(ctx, cl, f, t, st); err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 		if _, _, err := cl.Rerun(ctx, string(t.ID), sweeps.Rerun{Failed: true}); err != nil {
 			return err
 		}
-		a.NoteRestartedClock(st)
+		a.ReportTimeLimitRestart(st)
 	} else if st.State.Terminal() {
 		return nil
 	}
@@ -144,7 +144,7 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 			why = candidate
 		}
 	}
-	if req.Named && taken[name] {
+	if req.HasName && taken[name] {
 		return Target{}, why, fmt.Errorf("%w: a sweep named %q already exists\nhint: choose another name with --name", sweeps.ErrExists, name)
 	}
 	t := Target{ID: sweepfile.NewSweepID(), Name: name}
@@ -156,7 +156,7 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 
 // matchesName reports whether a sweep has the requested name. Unless that was given with --name, it may have a numeric suffix.
 func (req Request) matchesName(name string) bool {
-	if req.Named {
+	if req.HasName {
 		return name == req.Name
 	}
 	return sweepfile.IsNumberedName(name, req.Name) || sweepfile.IsNumberedName(name, sweeps.ASCIIName(req.Name))
@@ -187,30 +187,30 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 	if !ended {
 		hints = fmt.Sprintf("\nhint: %s has not ended; resume it with `swath resume %[1]s`", sw.Name)
 	}
-	editMayBeTheFix := sw.Counts.Finished == 0 && t.change.Another != "" // a rerun would not use it
+	editMayBeTheFix := sw.Counts.Finished == 0 && t.change.NewSweepReason != "" // a rerun would not use it
 	if ended && sw.Counts.Failed > 0 && !editMayBeTheFix {
 		hints = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
 	}
-	changed := f.ChangedSince(ctx, cl, sw)
+	changed := f.DescribeChangeSince(ctx, cl, sw)
 	switch {
-	case t.change.Another != "":
+	case t.change.NewSweepReason != "":
 		if changed == "" && req.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuse() == nil {
 			hints = "\nhint: --reuse reuses the results of trials that both sweeps have" + hints
 		}
 		source := f.DisplayName()
-		if req.Set { // the file alone may have nothing to add
+		if req.HasOverrides { // the file alone may have nothing to add
 			source += " with --set"
-		} else if changed == "" && t.change.Impossible == nil && f.Path != "-" {
-			hints += fmt.Sprintf("\nhint: `swath edit %s %s` adds the new trials to %[1]s instead", sw.Name, command.Quoted(f.Path))
+		} else if changed == "" && t.change.Errors == nil && f.Path != "-" {
+			hints += fmt.Sprintf("\nhint: `swath edit %s %s` adds the new trials to %[1]s instead", sw.Name, command.ShellQuote(f.Path))
 		}
-		why = newSweepReason{text: fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.Another), hints: hints}
+		why = newSweepReason{text: fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.NewSweepReason), hints: hints}
 	case changed != "" && sw.Counts.Finished > 0:
 		why = newSweepReason{text: fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, changed), hints: hints, sameFile: true}
 	case before.OutOfTime(sw) && now.Spec.TimeLimit > 0 && now.Spec.TimeLimit <= before.TimeLimit:
 		why = newSweepReason{text: sw.Name + " has reached its time limit", hints: "\nhint: to continue it instead, raise `time_limit` or --time-limit", isFinal: true}
 	case sw.State == sweeps.SweepCancelled && !before.OutOfTime(sw):
 		why = newSweepReason{text: sw.Name + " was cancelled", hints: fmt.Sprintf("\nhint: resume it with `swath resume %s`", sw.Name), isFinal: true}
-	case ended && (sw.Counts.Failed == 0 || sw.Enough) && len(t.change.Keys) == 0:
+	case ended && (sw.Counts.Failed == 0 || sw.TargetReached) && len(t.change.Keys) == 0:
 		hint := ""
 		if f.Spec.Method != spec.Grid { // random configurations are the same in every sweep of the file
 			hint = "\nhint: raise `run_cap` to add trials, or change `seed` to sample other configurations"

@@ -38,11 +38,11 @@ func project(t *testing.T, source string) (*sweepfile.File, *sweeps.Sweep) {
 func TestRunResumesASweepOnlyIfItsResultsStillApply(t *testing.T) {
 	finished := func(failed int64) func(*sweeps.Sweep) {
 		return func(sw *sweeps.Sweep) {
-			sw.State, sw.Next, sw.Dispatched, sw.Counts = sweeps.SweepFinished, 2, 2, sweeps.Counts{Finished: 2 - failed, Failed: failed}
+			sw.State, sw.Next, sw.DispatchedTrials, sw.Counts = sweeps.SweepFinished, 2, 2, sweeps.Counts{Finished: 2 - failed, Failed: failed}
 		}
 	}
 	outOfTime := func(sw *sweeps.Sweep) {
-		sw.State, sw.Source, sw.Ran = sweeps.SweepCancelled, []byte(gridFile+"time_limit: 1h\n"), time.Hour
+		sw.State, sw.Source, sw.RunTime = sweeps.SweepCancelled, []byte(gridFile+"time_limit: 1h\n"), time.Hour
 	}
 	edited := func(results int64) func(*sweeps.Sweep) {
 		return func(sw *sweeps.Sweep) { sw.Code.Version, sw.Counts.Finished = sw.Code.Version+"0", results }
@@ -55,12 +55,12 @@ func TestRunResumesASweepOnlyIfItsResultsStillApply(t *testing.T) {
 		{"interrupted", gridFile, func(*sweeps.Sweep) {}, true},
 		{"complete", gridFile, finished(0), false},
 		{"with a failed trial", gridFile, finished(1), true},
-		{"with a failed trial, but at its target", gridFile, func(sw *sweeps.Sweep) { finished(1)(sw); sw.Enough = true }, false},
+		{"with a failed trial, but at its target", gridFile, func(sw *sweeps.Sweep) { finished(1)(sw); sw.TargetReached = true }, false},
 		{"cancelled", gridFile, func(sw *sweeps.Sweep) { sw.State, sw.Counts.Failed = sweeps.SweepCancelled, 1 }, false},
 		{"out of time", gridFile + "time_limit: 1h\n", outOfTime, false},
 		{"out of time, with a higher limit", gridFile + "time_limit: 2h\n", outOfTime, true},
 		{"out of time, without a limit", gridFile, outOfTime, true},
-		{"cancelled before its time limit", gridFile + "time_limit: 2h\n", func(sw *sweeps.Sweep) { outOfTime(sw); sw.Ran = time.Minute }, false},
+		{"cancelled before its time limit", gridFile + "time_limit: 2h\n", func(sw *sweeps.Sweep) { outOfTime(sw); sw.RunTime = time.Minute }, false},
 		{"a changed setting", gridFile + "retries: 3\n", func(*sweeps.Sweep) {}, true},
 		{"other values", strings.Replace(gridFile, "[1, 2]", "[3, 4]", 1), finished(1), false},
 		{"a script that was fixed before any result", gridFile, edited(0), true},
@@ -128,7 +128,7 @@ func TestRunFindsItsSweepOrAnUnusedName(t *testing.T) {
 			c.change(sw)
 			cl := homeWith(t, sw)
 			var stderr strings.Builder
-			got, err := NewRunner(app.New("test", nil, io.Discard, &stderr)).ChooseTarget(t.Context(), cl, Request{Name: "s", Named: c.named}, f)
+			got, err := NewRunner(app.New("test", nil, io.Discard, &stderr)).ChooseTarget(t.Context(), cl, Request{Name: "s", HasName: c.named}, f)
 			if got.Name != c.want || got.Resumed != c.resumed || (got.ID == sw.ID) != c.resumed || errors.Is(err, sweeps.ErrExists) != (c.want == "") {
 				t.Errorf("chose %+v, %v", got, err)
 			}
@@ -141,7 +141,7 @@ func TestRunFindsItsSweepOrAnUnusedName(t *testing.T) {
 
 func TestEditIsPrintedAsADiff(t *testing.T) {
 	var out strings.Builder
-	differences := []spec.Difference{{Key: "retries", Before: "1", After: "3"}, {Key: "timeout", After: "1h"}}
+	differences := []spec.Difference{{Key: "retries", OldValue: "1", NewValue: "3"}, {Key: "timeout", NewValue: "1h"}}
 	NewRunner(app.New("test", nil, io.Discard, io.Discard)).PrintEdit(&out, differences, []string{"an effect"})
 	if want := "- retries: 1\n+ retries: 3\n+ timeout: 1h\nan effect\n"; out.String() != want {
 		t.Errorf("printed %q, want %q", out.String(), want)

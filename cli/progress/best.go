@@ -35,8 +35,8 @@ type BestTrial struct {
 }
 
 func newBestTrial(file *spec.Spec) BestTrial {
-	l := BestTrial{varyingParams: results.Varying(file), objectives: results.ObjectivesOf(file), configurations: file.Configurations(), stale: true}
-	if file.Front() == nil {
+	l := BestTrial{varyingParams: results.SweptParams(file), objectives: results.ObjectivesOf(file), configurations: file.Configurations(), stale: true}
+	if file.ParetoObjectives() == nil {
 		l.Objective = file.Objective
 	}
 	return l
@@ -75,7 +75,7 @@ func (l *BestTrial) refresh(ctx context.Context, cl *home.Client, id sweeps.Swee
 	feasible := err == nil && len(found) == 1
 	if feasible {
 		best = found[0]
-	} else if len(l.objectives.Limits) > 0 {
+	} else if len(l.objectives.MetricConstraints) > 0 {
 		_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished" and breaks != ""`, "", 1, func(t *sweeps.Trial) bool {
 			best = t
 			return false
@@ -129,16 +129,16 @@ func (l *BestTrial) String() string {
 		return ""
 	}
 	if l.parametersHadNoEffect() {
-		return fmt.Sprintf("none, because all trials have the same %s, %s", l.Objective.Name, results.Short(l.Value, 4))
+		return fmt.Sprintf("none, because all trials have the same %s, %s", l.Objective.Name, results.FormatSignificant(l.Value, 4))
 	}
 	if !l.feasible {
-		return fmt.Sprintf("none, because no configuration meets the constraints; the nearest is trial %d, %s %s, %s", l.Trial.Index, l.Objective.Name, results.Short(l.Value, 4), l.row.Broken())
+		return fmt.Sprintf("none, because no configuration meets the constraints; the nearest is trial %d, %s %s, %s", l.Trial.Index, l.Objective.Name, results.FormatSignificant(l.Value, 4), l.row.ViolationsText())
 	}
-	return fmt.Sprintf("%s %s, trial %d", l.Objective.Name, results.Short(l.Value, 4), l.Trial.Index)
+	return fmt.Sprintf("%s %s, trial %d", l.Objective.Name, results.FormatSignificant(l.Value, 4), l.Trial.Index)
 }
 
-// Result returns the best trial in the form of the final report: its index, its parameters and its value.
-func (l *BestTrial) Result() string {
+// FormatResult returns the best trial in the form of the final report: its index, its parameters and its value.
+func (l *BestTrial) FormatResult() string {
 	if l.Trial == nil || l.parametersHadNoEffect() || !l.feasible {
 		return cmp.Or(l.String(), "none")
 	}
@@ -146,8 +146,8 @@ func (l *BestTrial) Result() string {
 	return fmt.Sprintf("%d%s, %s %s", l.Trial.Index, params, l.Objective.Name, results.FormatNumber(l.Value))
 }
 
-// Parameters formats the parameters of the best trial, preceded by a space.
-func (l *BestTrial) Parameters() string {
+// FormatParameters formats the parameters of the best trial, preceded by a space.
+func (l *BestTrial) FormatParameters() string {
 	if l.parametersHadNoEffect() {
 		return " the parameters had no effect"
 	}

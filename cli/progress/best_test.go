@@ -35,7 +35,7 @@ func TestBestTrial(t *testing.T) {
 			l.set(trial, true)
 		}
 	}
-	if got := l.String() + ":" + l.Parameters(); got != "accuracy 0.7, trial 2: heads=2" {
+	if got := l.String() + ":" + l.FormatParameters(); got != "accuracy 0.7, trial 2: heads=2" {
 		t.Errorf("%q leads", got)
 	}
 	same := newBestTrial(file)
@@ -47,7 +47,7 @@ func TestBestTrial(t *testing.T) {
 		same.addEndedTrial(trial)
 		same.set(trial, true)
 	}
-	if got := same.String() + ":" + same.Parameters(); got != "none, because all trials have the same accuracy, 0.5: the parameters had no effect" {
+	if got := same.String() + ":" + same.FormatParameters(); got != "none, because all trials have the same accuracy, 0.5: the parameters had no effect" {
 		t.Errorf("%q leads, though the trials do not differ", got)
 	}
 	var out bytes.Buffer

@@ -27,7 +27,7 @@ type TrialTimes struct {
 
 // add adds a trial that has ended.
 func (p *TrialTimes) add(t *sweeps.Trial) {
-	if t.State == sweeps.TrialFinished && !t.Reused() && t.Attempts() == 1 {
+	if t.State == sweeps.TrialFinished && !t.IsReused() && t.Attempts() == 1 {
 		p.Trials++
 		p.total += t.Duration(t.Ended)
 		p.addValueCounts(t)
@@ -50,8 +50,8 @@ func (p *TrialTimes) addValueCounts(t *sweeps.Trial) {
 	}
 }
 
-// MeanTrial returns the mean time of a trial; 0 if none has finished.
-func (p *TrialTimes) MeanTrial() time.Duration {
+// MeanDuration returns the mean time of a trial; 0 if none has finished.
+func (p *TrialTimes) MeanDuration() time.Duration {
 	if p.Trials == 0 {
 		return 0
 	}
@@ -91,7 +91,7 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 	if st.Total < 0 || st.State != sweeps.SweepRunning || st.AllWarnings.Has(sweeps.WarnSetAside) {
 		return ETA{}, false
 	}
-	finished := p.MeanTrial()
+	finished := p.MeanDuration()
 	known, sum := float64(p.Trials), p.total.Seconds()
 	var remaining, unknown []float64 // in seconds: what is left of running trials, and the age of those without known progress
 	unstarted := st.Total - st.Counts.Ended() - st.Begun
@@ -148,7 +148,7 @@ func (o ETA) String() string {
 
 // gpusPerTrial returns how many GPUs a trial uses on average. If the file does not mention GPUs, the number comes from a running trial.
 func gpusPerTrial(f *sweepfile.File, running []*sweeps.Trial) float64 {
-	if f.Spec.Needs().WantsGPU() {
+	if f.Spec.TrialResources().WantsGPU() {
 		return f.MeanGPUs()
 	}
 	for _, t := range running {
@@ -165,7 +165,7 @@ const maxEarlierTrials = 1000
 // EarlierTrialTimes returns the trial durations and the name of this file's last sweep in the home directory, if any.
 // Only comparable trials count: shorter training runs and other versions of the program are excluded.
 func (a *Follower) EarlierTrialTimes(ctx context.Context, f *sweepfile.File) (times TrialTimes, sweep string) {
-	cl, err := a.Config.OnHome(ctx, home.ToRead)
+	cl, err := a.Config.ConnectToHome(ctx, home.ToRead)
 	if err != nil || cl == nil {
 		return times, ""
 	}
@@ -175,12 +175,12 @@ func (a *Follower) EarlierTrialTimes(ctx context.Context, f *sweepfile.File) (ti
 		return times, ""
 	}
 	for _, sw := range all { // the latest first
-		if !sweepfile.IsNumberedName(sw.Name, f.Spec.Name) || !f.OwnsSweep(sw.Sweep) || f.ChangedSince(ctx, cl, sw.Sweep) != "" {
+		if !sweepfile.IsNumberedName(sw.Name, f.Spec.Name) || !f.OwnsSweep(sw.Sweep) || f.DescribeChangeSince(ctx, cl, sw.Sweep) != "" {
 			continue
 		}
 		asked := 0
 		err := cl.Trials(ctx, string(sw.ID), func(t *sweeps.Trial) bool {
-			if f.Spec.Like(t.Params) {
+			if f.Spec.CoversParams(t.Params) {
 				times.add(t)
 			}
 			asked++

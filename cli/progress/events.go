@@ -18,7 +18,7 @@ import (
 type event struct {
 	apijson.Event
 	*app.Message               // of a warning event
-	Waiting      []string      `json:"waiting,omitempty"`  // why no trial can start
+	WaitReasons  []string      `json:"waiting,omitempty"`  // why no trial can start
 	Warnings     []app.Message `json:"warnings,omitempty"` // in the last event: all warnings so far
 }
 
@@ -54,7 +54,7 @@ func (v *jsonView) update(p *sweeps.Progress) error {
 			v.pendingWarnings = append(v.pendingWarnings, m)
 		})
 	}
-	for _, t := range p.Ended {
+	for _, t := range p.EndedTrials {
 		v.printTrialEnd(sweep, t)
 	}
 	v.consumeEndedTrials(p)
@@ -90,9 +90,9 @@ func (v *jsonView) emitProgress(p *sweeps.Progress, interval time.Duration) erro
 		e.Best = &v.best.row
 	}
 	if o, ok := v.eta(p, at); ok {
-		e.Left = o.timeLeft.Seconds()
+		e.SecondsLeft = o.timeLeft.Seconds()
 	}
-	v.emit(event{Event: e, Waiting: v.waitReasons})
+	v.emit(event{Event: e, WaitReasons: v.waitReasons})
 	return v.err
 }
 
@@ -113,7 +113,7 @@ func (v *jsonView) catchUp(ctx context.Context, cl *home.Client, id sweeps.Sweep
 		return err
 	}
 	return cl.Trials(ctx, string(id), func(t *sweeps.Trial) bool {
-		if t.State.Terminal() && t.Ended.After(v.a.Began) {
+		if t.State.Terminal() && t.Ended.After(v.a.StartTime) {
 			v.printTrialEnd(apijson.FromSweep(st), t)
 		}
 		return v.err == nil
@@ -123,7 +123,7 @@ func (v *jsonView) catchUp(ctx context.Context, cl *home.Client, id sweeps.Sweep
 // refresh shows at intervals that the command is alive.
 func (v *jsonView) refresh(p *sweeps.Progress) error { return v.emitProgress(p, console.LogInterval) }
 
-func (v *jsonView) showWaitReasons(wait sweeps.Wait) {
+func (v *jsonView) showWaitReasons(wait sweeps.WaitReason) {
 	if len(wait.Sentences) == 0 {
 		return
 	}
@@ -141,7 +141,7 @@ func (v *jsonView) printResults(_ context.Context, _ *home.Client, end *sweepOut
 	best := end.ranking(v.f.Spec).Summary(end.rows)
 	sweep := apijson.FromSweep(&end.SweepStatus)
 	if end.summary != nil {
-		sweep.Answer = end.summary.Listed()
+		sweep.Answer = end.summary.TruncateForJSON()
 	}
 	v.emit(event{Event: apijson.Event{Event: "end", Sweep: sweep, Best: best.Best, Nearest: best.Nearest}, Warnings: v.allWarnings})
 	return v.err

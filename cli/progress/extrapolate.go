@@ -32,7 +32,7 @@ func (p *TrialTimes) extrapolate(t *sweeps.Trial, f *sweepfile.File, at time.Tim
 	}
 	chain, done := f.ChainOf(t), float64(t.Metrics[metric].Count)
 	interval := age / done
-	if curve := p.curves[t.Latest()]; curve.interval > 0 && curve.metric == metric {
+	if curve := p.curves[t.LatestAttempt()]; curve.interval > 0 && curve.metric == metric {
 		interval = curve.interval.Seconds()
 		sinceLast := min(age, at.Sub(curve.last).Seconds())
 		// The limits keep the estimate within one value of the truth if the trial stalls, or if its worker's clock differs.
@@ -41,18 +41,18 @@ func (p *TrialTimes) extrapolate(t *sweeps.Trial, f *sweepfile.File, at time.Tim
 		return extrapolation{}, false // its values include those of earlier training, but its age does not
 	}
 	whole := float64(all) * chain.Growth * interval
-	return extrapolation{secondsLeft: whole - done*interval, followers: chain.After, secondsPerTrial: whole / float64(chain.Before+1+chain.After)}, true
+	return extrapolation{secondsLeft: whole - done*interval, followers: chain.Successors, secondsPerTrial: whole / float64(chain.Predecessors+1+chain.Successors)}, true
 }
 
 func continuesTraining(t *sweeps.Trial, f *sweepfile.File) bool {
-	return t.BuildsOnParent() || f.ChainOf(t).Before > 0
+	return t.BuildsOnParent() || f.ChainOf(t).Predecessors > 0
 }
 
 // progressMetric returns a metric that measures a running trial's progress, and how many values it will have; 0 if there is none.
 func (p *TrialTimes) progressMetric(t *sweeps.Trial, f *sweepfile.File) (metric string, all int64) {
 	// The objective is preferred, because the number of values per step of other metrics may depend on the batch size.
 	metric = f.Spec.Objective.Name
-	all = f.ExpectedValues(t)
+	all = f.ExpectedValueCount(t)
 	if all > 0 && t.Metrics[metric].Count > 0 {
 		return metric, all
 	}
@@ -87,14 +87,14 @@ const (
 	maxTimedValues = 10_000 // per curve
 )
 
-// TimeCurves fetches the timestamps of the running trials' values. Errors are ignored, because the result is only used for an estimate.
-func (p *TrialTimes) TimeCurves(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *sweepfile.File, at time.Time) {
+// FetchCurveTimings fetches the timestamps of the running trials' values. Errors are ignored, because the result is only used for an estimate.
+func (p *TrialTimes) FetchCurveTimings(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *sweepfile.File, at time.Time) {
 	curves := map[sweeps.AttemptRef]curveTiming{}
 	for _, t := range st.Running {
 		if t.Duration(at) < timingInterval || len(curves) == maxTimedTrials {
 			continue
 		}
-		curve := p.curves[t.Latest()]
+		curve := p.curves[t.LatestAttempt()]
 		metric, all := p.progressMetric(t, f)
 		isStale := t.Metrics[metric].Count != curve.values && at.Sub(curve.fetchTime) >= timingInterval
 		if isStale && all > 0 && all <= maxTimedValues {
@@ -107,7 +107,7 @@ func (p *TrialTimes) TimeCurves(ctx context.Context, cl *home.Client, st *sweeps
 			})
 			curve = timingOf(t, metric, times, at)
 		}
-		curves[t.Latest()] = curve
+		curves[t.LatestAttempt()] = curve
 	}
 	p.curves = curves
 }

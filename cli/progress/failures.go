@@ -65,7 +65,7 @@ func (l *errorLog) newErrorLines(p *sweeps.Progress, at time.Time) (lines []stri
 		return nil
 	}
 	var rows []results.Row
-	for _, t := range p.Ended {
+	for _, t := range p.EndedTrials {
 		if t.State == sweeps.TrialFailed {
 			rows = append(rows, results.FromTrial(t, results.Objectives{}, at))
 			l.failedCount++

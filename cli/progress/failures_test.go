@@ -20,11 +20,11 @@ func TestEachErrorIsShownWhenItFirstHappens(t *testing.T) {
 		if got := log.newErrorLines(p, at); !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
-		p.Ended = nil
+		p.EndedTrials = nil
 	}
 	fail := func(index int64, message string) {
 		p.Counts.Failed++
-		p.Ended = append(p.Ended, &sweeps.Trial{
+		p.EndedTrials = append(p.EndedTrials, &sweeps.Trial{
 			TrialKey: sweeps.TrialKey{Index: index}, State: sweeps.TrialFailed, WorkerName: "gpu1", Outcome: sweeps.Outcome{Class: sweeps.ClassExit, Message: message},
 		})
 	}

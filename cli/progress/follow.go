@@ -18,16 +18,16 @@ import (
 
 // Options control how a sweep is followed.
 type Options struct {
-	AsJSON bool
-	Page   string // the address of the sweep's dashboard page, for the first JSON event
+	AsJSON       bool
+	DashboardURL string // the address of the sweep's dashboard page, for the first JSON event
 	// Strict makes it a failure if the sweep ends without any value of its objective.
 	Strict bool
-	// LeavePaused ends the command when the sweep is paused and none of its trials is running.
-	LeavePaused bool
-	// FailPaused makes such a pause a failure, even if no trial has failed.
-	FailPaused bool
-	// Waits makes the command wait for a coordinator that has stopped. It is for a coordinator in another process, which may be restarted.
-	Waits bool
+	// ExitOnPause ends the command when the sweep is paused and none of its trials is running.
+	ExitOnPause bool
+	// FailOnPause makes such a pause a failure, even if no trial has failed.
+	FailOnPause bool
+	// Reconnects makes the command wait for a coordinator that has stopped. It is for a coordinator in another process, which may be restarted.
+	Reconnects bool
 	// WorkerReady is closed when the worker of this process has connected; nil if there is none.
 	WorkerReady <-chan struct{}
 	// Deadline ends the command with [app.ErrTimeout] if the sweep has not ended by then. The zero value means no limit.
@@ -51,7 +51,7 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 	last, err := a.showProgress(waiting, cl, id, f, view, opt)
 	done := func() bool { return last != nil && (last.State.Terminal() || opt.exitsOnPause(last)) }
 	isDisconnected := func() bool { return errors.Is(err, sweeps.ErrUnavailable) || (err == nil && !done()) }
-	for opt.Waits && waiting.Err() == nil && isDisconnected() {
+	for opt.Reconnects && waiting.Err() == nil && isDisconnected() {
 		reconnected, lost := a.Reconnect(waiting, cl, id, cmp.Or(err, ErrStopped))
 		if lost != nil {
 			err = lost
@@ -98,8 +98,8 @@ func (a *Follower) readOutcome(ctx context.Context, cl *home.Client, last *sweep
 	}
 	end := &sweepOutcome{
 		Progress: last, data: results.NewDataset(results.Source{Name: last.Name, File: f.Spec, Batches: batches}, console.Now()),
-		summary: a.query.Conclude(ctx, cl, &last.SweepStatus, ""), lacksObjective: LacksObjective(ctx, cl, &last.SweepStatus, f.Spec),
-		commandStart: a.Began,
+		summary: a.query.Summarize(ctx, cl, &last.SweepStatus, ""), lacksObjective: LacksObjective(ctx, cl, &last.SweepStatus, f.Spec),
+		commandStart: a.StartTime,
 	}
 	end.rows, err = end.data.Rows()
 	return end, err
@@ -109,7 +109,7 @@ func (a *Follower) readOutcome(ctx context.Context, cl *home.Client, last *sweep
 func (e *sweepOutcome) isFailure(file *spec.Spec, opt Options) bool {
 	noResult := e.lacksObjective || (file.Objective.Name == "" && e.Counts.Finished == 0)
 	cancelledWithoutResult := noResult && e.State == sweeps.SweepCancelled
-	failsByPause := opt.FailPaused && e.State == sweeps.SweepPaused
+	failsByPause := opt.FailOnPause && e.State == sweeps.SweepPaused
 	return e.Counts.Failed > 0 || (e.lacksObjective && opt.Strict) || cancelledWithoutResult || failsByPause
 }
 
@@ -166,5 +166,5 @@ func (a *Follower) showProgress(
 }
 
 func (o Options) exitsOnPause(p *sweeps.Progress) bool {
-	return o.LeavePaused && p.State == sweeps.SweepPaused && p.Counts.Running == 0
+	return o.ExitOnPause && p.State == sweeps.SweepPaused && p.Counts.Running == 0
 }

@@ -31,7 +31,7 @@ func (v *liveView) update(p *sweeps.Progress) error {
 		lines = append(lines, "  paused: "+p.Reason)
 	}
 	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
-		lines = append(lines, "  best so far: "+best+":"+v.best.Parameters())
+		lines = append(lines, "  best so far: "+best+":"+v.best.FormatParameters())
 	}
 	var running []*sweeps.Trial
 	for _, t := range p.Running {
@@ -86,10 +86,10 @@ func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.T
 	params := max(1, len(names))
 	columns := tabular.Columns(make([]string, params+4), rows)
 	for i, n := range names {
-		columns[i].Whole = columns[i].Whole || Numeric(list, n)
+		columns[i].NeverShorten = columns[i].NeverShorten || IsNumericParam(list, n)
 	}
 	for i := params; i < len(columns); i++ {
-		columns[i].Whole, columns[i].Rank = true, i-params // the metric stays
+		columns[i].NeverShorten, columns[i].Rank = true, i-params // the metric stays
 	}
 	lines, _ := tabular.Lines(columns, width)
 	return lines
@@ -105,9 +105,9 @@ func ParamCell(t *sweeps.Trial, name string, list []*sweeps.Trial) string {
 	return sweeps.ParamText(name, v, column...)
 }
 
-// Numeric reports whether a parameter is a number in some trial. A table must omit such a column instead of shortening it, because the
+// IsNumericParam reports whether a parameter is a number in some trial. A table must omit such a column instead of shortening it, because the
 // last digits of a number mean nothing.
-func Numeric(list []*sweeps.Trial, name string) bool {
+func IsNumericParam(list []*sweeps.Trial, name string) bool {
 	return slices.ContainsFunc(list, func(t *sweeps.Trial) bool {
 		switch v, _ := t.Params.Get(name); v.(type) {
 		case float64, int64:
@@ -140,9 +140,9 @@ func longestCurveLength(t *sweeps.Trial) int64 {
 // the first metric.
 func formatLastValue(t *sweeps.Trial, file *spec.Spec) string {
 	var goals []string
-	for _, goal := range file.Front() {
+	for _, goal := range file.ParetoObjectives() {
 		if s, ok := t.Metrics[goal.Name]; ok {
-			goals = append(goals, goal.Name+" "+results.Short(s.Last, 4))
+			goals = append(goals, goal.Name+" "+results.FormatSignificant(s.Last, 4))
 		}
 	}
 	if len(goals) > 0 {
@@ -156,7 +156,7 @@ func formatLastValue(t *sweeps.Trial, file *spec.Spec) string {
 			break
 		}
 	}
-	return name + " " + results.Short(s.Last, 4)
+	return name + " " + results.FormatSignificant(s.Last, 4)
 }
 
 // progressBar is a progress bar of n cells.

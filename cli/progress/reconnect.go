@@ -24,14 +24,14 @@ func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep s
 		return a.reconnectSSH(ctx, previous, sweep)
 	}
 	ctx = home.WithoutRetry(ctx) // this loop retries
-	announced, login := false, previous.Addr != "" && previous.Addr == a.Config.Login()
+	announced, login := false, previous.Addr != "" && previous.Addr == a.Config.LoginAddress()
 	for end := console.Now().Add(reconnectTimeout); console.Now().Before(end); {
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-time.After(time.Second):
 		}
-		cl, err := a.Config.Only(login).Connect(ctx, home.ToRead)
+		cl, err := a.Config.SingleTarget(login).Connect(ctx, home.ToRead)
 		if err == nil {
 			var st *sweeps.SweepStatus
 			if st, err = cl.Sweep(ctx, sweep); err == nil && (!cl.Offline || st.State.Terminal()) {
@@ -41,7 +41,7 @@ func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep s
 				return cl, nil
 			}
 			cl.Close()
-			if errors.Is(err, sweeps.ErrNotFound) || errors.Is(err, sweeps.ErrUnknown) || errors.Is(err, sweeps.ErrForbidden) {
+			if errors.Is(err, sweeps.ErrNotFound) || errors.Is(err, sweeps.ErrUnauthenticated) || errors.Is(err, sweeps.ErrForbidden) {
 				return nil, err
 			}
 		}

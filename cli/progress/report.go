@@ -32,20 +32,20 @@ var unwrappedLine = lazyregexp.New(`^best trial|^  trial \d|file: `)
 func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweepOutcome) error {
 	file := r.f.Spec
 	width, onTerminal := console.TerminalWidth(r.a.Stdout)
-	opt := analysis.ReportOptions{MaxWidth: cmp.Or(width, pipeWidth), Answer: end.summary, MayBe: end.MayBe, Derived: file.IsDerived(file.Objective.Name)}
+	opt := analysis.ReportOptions{MaxWidth: cmp.Or(width, pipeWidth), Conclusion: end.summary, ObjectiveCandidates: end.MayBe, Derived: file.IsDerived(file.Objective.Name)}
 	opt.ErrorsSince = r.errors.since
-	opt.Logs = func(trial int64) string {
-		return r.a.WithConnFlags(fmt.Sprintf("`swath logs %s`", command.Quoted(fmt.Sprintf("%s/%d", end.Name, trial))))
+	opt.LogsCommand = func(trial int64) string {
+		return r.a.WithConnFlags(fmt.Sprintf("`swath logs %s`", command.ShellQuote(fmt.Sprintf("%s/%d", end.Name, trial))))
 	}
-	opt.Compare = r.a.WithConnFlags(fmt.Sprintf("`swath compare %s`", command.Quoted(end.Name)))
-	if end.Created.After(r.a.Began) && end.State.Terminal() { // an older sweep may have been idle for days
-		opt.Took = console.Duration(end.Sweep.Ended.Sub(end.Created))
+	opt.CompareCommand = r.a.WithConnFlags(fmt.Sprintf("`swath compare %s`", command.ShellQuote(end.Name)))
+	if end.Created.After(r.a.StartTime) && end.State.Terminal() { // an older sweep may have been idle for days
+		opt.Duration = console.Duration(end.Sweep.Ended.Sub(end.Created))
 	}
-	winners := end.ranking(file).Select("")
+	winners := end.ranking(file).SelectWinners("")
 	const fewParts = 4 // a longer comparison fills the screen
 	hasRoom := len(winners) <= 1 && (end.summary == nil || len(end.summary.Parts) <= fewParts)
 	if end.BestLine != nil && hasRoom {
-		opt.Output = append(opt.Output, analysis.Line{Label: "printed", Text: end.bestLineExcerpt(file.Objective.Name, width-len(tabular.Labeled("", "")))})
+		opt.Output = append(opt.Output, analysis.Line{Label: "printed", Text: end.bestLineExcerpt(file.Objective.Name, width-len(tabular.LabeledLine("", "")))})
 	}
 	opt.Output = append(opt.Output, r.a.DescribeOutput(ctx, cl, &end.SweepStatus, file, winners)...)
 	var text bytes.Buffer
@@ -59,8 +59,8 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	r.printUrgentAdvice(end.AllWarnings)
 	r.printNewWarnings(end.warnings(file))
 	r.a.suggestPreloadedImports(ctx, cl, end.Progress, r.f)
-	if end.Reused > 0 {
-		r.a.Note("%s reused the results of identical trials in other sweeps", console.TrialCount(end.Reused))
+	if end.ReusedTrials > 0 {
+		r.a.Note("%s reused the results of identical trials in other sweeps", console.TrialCount(end.ReusedTrials))
 	}
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnEarlier && len(file.WarmStart) > 0 }) {
 		r.a.Note("%s", w.Message())
@@ -85,7 +85,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 		r.a.Note("warning: %s", w.Message())
 	}
 	if step := end.nextStep(file); step != "" {
-		r.a.Note("%s", tabular.Labeled("next", step))
+		r.a.Note("%s", tabular.LabeledLine("next", step))
 	}
 	return nil
 }
@@ -129,11 +129,11 @@ func (e *sweepOutcome) ranking(file *spec.Spec) analysis.Ranking {
 }
 
 // suggestedRankingCheck returns the check that the ranking needs, or nil.
-func (e *sweepOutcome) suggestedRankingCheck(file *spec.Spec) *analysis.Check {
+func (e *sweepOutcome) suggestedRankingCheck(file *spec.Spec) *analysis.SeedCheck {
 	if e.State != sweeps.SweepFinished || e.MayBe.WithholdWinner() {
 		return nil
 	}
-	if plan, err := file.Plan(); err != nil || plan.Displaces(e.Next) {
+	if plan, err := file.Plan(); err != nil || plan.DisplacesPlannedTrial(e.Next) {
 		return nil // swath extend would refuse, because a part of the grid has not run
 	}
 	return e.ranking(file).SuggestCheck()
@@ -141,7 +141,7 @@ func (e *sweepOutcome) suggestedRankingCheck(file *spec.Spec) *analysis.Check {
 
 // allFailuresReplaced reports whether the search has replaced every failed trial, so that there is nothing to rerun.
 func (e *sweepOutcome) allFailuresReplaced(file *spec.Spec) bool {
-	if !file.Replaces() {
+	if !file.ReplacesTransientFailures() {
 		return false
 	}
 	trials := make([]*sweeps.Trial, len(e.rows))
@@ -150,20 +150,20 @@ func (e *sweepOutcome) allFailuresReplaced(file *spec.Spec) bool {
 			TrialKey: sweeps.TrialKey{Index: r.Index}, State: r.State, Params: r.Params, Outcome: sweeps.Outcome{Class: r.Class, Message: r.Error},
 		}
 	}
-	replaced := spec.Replaced(trials)
+	replaced := spec.ReplacedFailures(trials)
 	return !slices.ContainsFunc(e.rows, func(r results.Row) bool { return r.State == sweeps.TrialFailed && !replaced[r.Index] })
 }
 
 // resultWarnings returns the warnings that put the results in question, except those that follow from the user's own choices.
 func (e *sweepOutcome) resultWarnings() sweeps.Warnings {
-	return Warnings(&e.SweepStatus).AtLeast(sweeps.LevelResults).Without(sweeps.WarnContinued).Without(sweeps.WarnBetterEarlier)
+	return Warnings(&e.SweepStatus).AtLeast(sweeps.LevelResults).WithoutKind(sweeps.WarnContinued).WithoutKind(sweeps.WarnBetterEarlier)
 }
 
 // firstWarningFix returns the remedy for the first of resultWarnings, which matters more than adding trials; empty for none.
 func (e *sweepOutcome) firstWarningFix() string {
 	for _, w := range e.resultWarnings() {
 		if strings.Contains(w.Fix, "\n") {
-			return fmt.Sprintf("follow the hints of that warning, which `swath status %s` repeats", command.Quoted(e.Name))
+			return fmt.Sprintf("follow the hints of that warning, which `swath status %s` repeats", command.ShellQuote(e.Name))
 		} else if w.Fix != "" {
 			return w.Fix
 		}
@@ -173,14 +173,14 @@ func (e *sweepOutcome) firstWarningFix() string {
 
 // nextStep returns the most useful thing to do next; empty if there is none.
 func (e *sweepOutcome) nextStep(file *spec.Spec) string {
-	name := command.Quoted(e.Name)
-	runs := file.Trainer != spec.Imported
+	name := command.ShellQuote(e.Name)
+	runs := file.Trainer != spec.ImportedTrainer
 	failed := slices.ContainsFunc(e.rows, func(r results.Row) bool {
 		refused := r.Attempts == 0 && len(file.ComputedResources()) > 0 // a rerun would make the same request
 		return r.State == sweeps.TrialFailed && !refused
 	})
 	preempted := slices.ContainsFunc(e.rows, func(r results.Row) bool { return r.State == sweeps.TrialFailed && r.Class == sweeps.ClassPreempted })
-	canRunAgain := (e.File == "-" || sweepfile.PathOf(e.Sweep) != "") && file.Task().SavedFunction() == ""
+	canRunAgain := (e.File == "-" || sweepfile.PathOf(e.Sweep) != "") && file.Task().SavedFunctionDir() == ""
 	check := e.suggestedRankingCheck(file)
 	mostSucceeded := 2*e.Counts.Finished > int64(len(e.rows))
 	checkComesFirst := check != nil && mostSucceeded && len(results.Failures(e.rows, e.commandStart)) == 0
@@ -199,7 +199,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 		return ""
 	case check != nil:
 		return fmt.Sprintf("`swath extend %s --best %d --seeds %d` checks the ranking (%s)", name, check.Best, check.Seeds, console.TrialCount(int64(check.Trials)))
-	case file.Front() != nil && !e.lacksObjective:
+	case file.ParetoObjectives() != nil && !e.lacksObjective:
 		return fmt.Sprintf("list the whole front with `swath results %s --pareto`", name)
 	}
 	return fmt.Sprintf("explore the results with `swath ui %s`", name)

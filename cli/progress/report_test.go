@@ -20,7 +20,7 @@ func TestEachWarningIsPrintedOnce(t *testing.T) {
 	r := reporter{a: NewFollower(app.New("", nil, nil, &stderr)), f: testFile(t, "")}
 	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s"}}}
 	for _, trial := range []int64{0, 0, 1} {
-		p.AllWarnings = sweeps.Remark("it failed; hint: fix it").Warnings(trial)
+		p.AllWarnings = sweeps.RemarkHint("it failed; hint: fix it").Warnings(trial)
 		r.printNewMessages(p)
 	}
 	if want := "warning: trial 0: it failed\nhint: fix it\n"; stderr.String() != want {
@@ -43,8 +43,8 @@ func TestExitCodeOfAnOutcome(t *testing.T) {
 		{"no value, strict", sweeps.SweepFinished, sweeps.Counts{Finished: 2}, true, Options{Strict: true}, true},
 		{"cancelled with a result", sweeps.SweepCancelled, sweeps.Counts{Finished: 1}, false, Options{}, false},
 		{"cancelled without a result", sweeps.SweepCancelled, sweeps.Counts{}, true, Options{}, true},
-		{"a paused run", sweeps.SweepPaused, sweeps.Counts{}, false, Options{LeavePaused: true}, false},
-		{"a paused watch", sweeps.SweepPaused, sweeps.Counts{}, false, Options{LeavePaused: true, FailPaused: true}, true},
+		{"a paused run", sweeps.SweepPaused, sweeps.Counts{}, false, Options{ExitOnPause: true}, false},
+		{"a paused watch", sweeps.SweepPaused, sweeps.Counts{}, false, Options{ExitOnPause: true, FailOnPause: true}, true},
 	} {
 		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: c.state, Counts: c.counts}}}, lacksObjective: c.noValue}
 		if got := e.isFailure(testFile(t, "").Spec, c.opt); got != c.want {
@@ -105,9 +105,9 @@ func TestHeavyImports(t *testing.T) {
 func TestOnlyABlockedSweepSaysThatNoTrialCanStart(t *testing.T) {
 	var stderr bytes.Buffer
 	r := reporter{a: NewFollower(app.New("", nil, nil, &stderr))}
-	r.showWaitReasons(sweeps.Wait{Starting: true})
-	r.showWaitReasons(sweeps.Wait{Starting: true, Sentences: []string{"copying data"}})
-	r.showWaitReasons(sweeps.Wait{Sentences: []string{"no worker"}})
+	r.showWaitReasons(sweeps.WaitReason{Starting: true})
+	r.showWaitReasons(sweeps.WaitReason{Starting: true, Sentences: []string{"copying data"}})
+	r.showWaitReasons(sweeps.WaitReason{Sentences: []string{"no worker"}})
 	if want := "preparing the next trial:\n  copying data\nno trial can start:\n  no worker\n"; stderr.String() != want {
 		t.Errorf("printed %q, want %q", &stderr, want)
 	}

@@ -23,25 +23,25 @@ const (
 
 // explainWait returns the coordinator's explanation of the wait. It is empty while trials run, and between two requests. If nothing blocks the
 // sweep, it has only the preparations of workers.
-func (s *stallDetector) explainWait(ctx context.Context, cl *home.Client, p *sweeps.Progress) sweeps.Wait {
+func (s *stallDetector) explainWait(ctx context.Context, cl *home.Client, p *sweeps.Progress) sweeps.WaitReason {
 	at := console.Now()
 	switch {
 	case p.State != sweeps.SweepRunning || p.Begun > 0 || s.awaitsOwnWorker():
 		s.since, s.lastQueryTime = time.Time{}, time.Time{}
-		return sweeps.Wait{}
+		return sweeps.WaitReason{}
 	case s.since.IsZero():
 		s.since = at
 	}
 	if at.Sub(s.since) < stallThreshold || at.Sub(s.lastQueryTime) < stallInterval {
-		return sweeps.Wait{}
+		return sweeps.WaitReason{}
 	}
 	s.lastQueryTime = at
 	wait, err := cl.ExplainNext(ctx, string(p.ID))
 	if err != nil {
-		return sweeps.Wait{} // the answer only helps to understand the wait
+		return sweeps.WaitReason{} // the answer only helps to understand the wait
 	}
 	if wait.Starting {
-		wait.Sentences = wait.Preparing
+		wait.Sentences = wait.PreparationSentences
 	}
 	return wait
 }

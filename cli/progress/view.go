@@ -22,7 +22,7 @@ type view interface {
 	// refresh is called every second in which nothing changed.
 	refresh(p *sweeps.Progress) error
 	// showWaitReasons reports why no trial runs.
-	showWaitReasons(wait sweeps.Wait)
+	showWaitReasons(wait sweeps.WaitReason)
 	// reloadBestTrial looks up the best trial with the current version of the file: before the first update, and after an edit.
 	reloadBestTrial(ctx context.Context, cl *home.Client, id sweeps.SweepID)
 	// catchUp handles the trials that ended before the first update.
@@ -46,10 +46,10 @@ type sweepOutcome struct {
 func (a *Follower) newView(f *sweepfile.File, opt Options, times TrialTimes) view {
 	r := reporter{a: a, f: f, trialTimes: times}
 	if a.Command != "run" && a.Command != "watch" { // these report on the whole sweep, and the others add to it
-		r.errors.since = a.Began
+		r.errors.since = a.StartTime
 	}
 	if opt.AsJSON {
-		return &jsonView{reporter: r, dashboardURL: opt.Page, printedAttempt: map[int64]int{}}
+		return &jsonView{reporter: r, dashboardURL: opt.DashboardURL, printedAttempt: map[int64]int{}}
 	}
 	if out, is := a.Stderr.(*console.Output); is && console.CanRedraw(out) {
 		return &liveView{reporter: r, out: out}
@@ -79,13 +79,13 @@ type reporter struct {
 func (r *reporter) reloadBestTrial(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
 	r.best = BestTrialOf(ctx, cl, id, r.f.Spec)
 	r.refreshBest = func() { r.best.refresh(ctx, cl, id) }
-	r.fetchCurveTimings = func(st *sweeps.SweepStatus, at time.Time) { r.trialTimes.TimeCurves(ctx, cl, st, r.f, at) }
-	r.errors.query = func(where string) []results.Row { return queryFailedRows(ctx, cl, id, where, r.a.Began) }
+	r.fetchCurveTimings = func(st *sweeps.SweepStatus, at time.Time) { r.trialTimes.FetchCurveTimings(ctx, cl, st, r.f, at) }
+	r.errors.query = func(where string) []results.Row { return queryFailedRows(ctx, cl, id, where, r.a.StartTime) }
 }
 
 func (r *reporter) catchUp(context.Context, *home.Client, sweeps.SweepID) error { return nil } // reloadBestTrial has counted them
 
-func (r *reporter) showWaitReasons(wait sweeps.Wait) {
+func (r *reporter) showWaitReasons(wait sweeps.WaitReason) {
 	heading := "no trial can start"
 	if wait.Starting {
 		heading = "preparing the next trial"
@@ -113,11 +113,11 @@ func (r *reporter) eta(p *sweeps.Progress, at time.Time) (ETA, bool) {
 
 // consumeEndedTrials updates the trial times and the best trial with the trials that ended since the last message.
 func (r *reporter) consumeEndedTrials(p *sweeps.Progress) {
-	for _, t := range p.Ended {
+	for _, t := range p.EndedTrials {
 		r.trialTimes.add(t)
 		r.best.addEndedTrial(t)
 	}
-	p.Ended = nil // refresh may show the same message again
+	p.EndedTrials = nil // refresh may show the same message again
 }
 
 // progressLine formats a sweep's progress as one line.
@@ -160,7 +160,7 @@ func (v *logView) update(p *sweeps.Progress) error {
 	v.consumeEndedTrials(p)
 	at, before := console.Now(), v.state
 	v.state = p.State
-	if before == "" && p.Created.After(v.a.Began) {
+	if before == "" && p.Created.After(v.a.StartTime) {
 		v.lastPrintTime = at // the plan has just been printed
 	}
 	paused := p.State == sweeps.SweepPaused

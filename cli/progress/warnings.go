@@ -14,9 +14,9 @@ import (
 
 // Warnings returns the warnings that are printed while a sweep runs. Its summary lists the candidates of an ambiguous objective.
 func Warnings(st *sweeps.SweepStatus) sweeps.Warnings {
-	list := st.AllWarnings.AtLeast(sweeps.LevelWarning).Without(sweeps.WarnAmbiguous)
+	list := st.AllWarnings.AtLeast(sweeps.LevelWarning).WithoutKind(sweeps.WarnAmbiguous)
 	if st.State == sweeps.SweepRunning { // the next trial may be better
-		return list.Without(sweeps.WarnBetterEarlier).Without(sweeps.WarnContinued)
+		return list.WithoutKind(sweeps.WarnBetterEarlier).WithoutKind(sweeps.WarnContinued)
 	}
 	return list
 }
@@ -55,7 +55,7 @@ func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 func NoObjectiveWarning(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warning {
 	w := sweeps.NewWarning(sweeps.WarnNoObjective, fmt.Sprintf("the sweep ended without any value of its objective, %q", file.Objective.Name))
 	if st.Counts.Finished > 0 && st.AllWarnings.Hint().Text == "" && !st.MayBe.WithholdWinner() && !st.AllWarnings.Has(sweeps.WarnDerived) { // otherwise another warning has a better hint
-		w.Fix = fmt.Sprintf("compare metric.name with what the program prints: `swath logs %s`", command.Quoted(st.Name+"/0"))
+		w.Fix = fmt.Sprintf("compare metric.name with what the program prints: `swath logs %s`", command.ShellQuote(st.Name+"/0"))
 	}
 	return w
 }
@@ -88,7 +88,7 @@ func (r *reporter) printNewWarnings(list sweeps.Warnings) {
 	for _, w := range list {
 		if key := warningKey(w); !r.printedWarnings[key] {
 			r.printedWarnings[key] = true
-			r.a.Warning("", w)
+			r.a.PrintWarning("", w)
 		}
 	}
 }

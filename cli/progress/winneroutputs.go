@@ -40,7 +40,7 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 			prefix = w.Label + ": "
 		}
 		if found, err := cl.FindTrials(ctx, string(sw.ID)+selector); err == nil && len(found) == 1 {
-			name := command.Quoted(sw.Name + selector)
+			name := command.ShellQuote(sw.Name + selector)
 			model := DescribeModel(ctx, cl, sw, file, found[0], name)
 			add("model", prefix, model...)
 			add("files", prefix, a.describeArtifacts(ctx, cl, sw, file, found[0], name, model != nil)...)
@@ -48,7 +48,7 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 	}
 	if len(lines) == 0 || len(winners) > maxOutputs {
 		if checkpoints, _ := cl.Checkpoints(ctx, string(sw.ID), ""); len(checkpoints) > 0 {
-			add("models", "", "`swath checkpoints "+command.Quoted(sw.Name)+"`")
+			add("models", "", "`swath checkpoints "+command.ShellQuote(sw.Name)+"`")
 		}
 	}
 	return lines
@@ -62,15 +62,15 @@ func DescribeModel(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus,
 	}
 	trial := fmt.Sprintf("%s/%d", sw.ID, model.Index)
 	checkpoints, _ := cl.Checkpoints(ctx, "", trial)
-	unsent, _ := cl.Unsent(ctx, "", trial)
-	switch final := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete }); {
+	unsent, _ := cl.UnsentCheckpoints(ctx, "", trial)
+	switch final := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool { return u.Complete }); {
 	case final >= 0:
 		return []string{fmt.Sprintf("%s,  only in %s", console.ByteSize(unsent[final].Size), unsent[final].Location())}
 	case model.Outcome.Hint.Kind == sweeps.WarnOutput:
 		return []string{"its checkpoint was not uploaded; see the warning above"}
 	case len(checkpoints) == 0 && len(best.Checkpoints) > 0:
 		return []string{"its checkpoint has been deleted; `swath rerun " + name + "` trains it again"}
-	case len(checkpoints) == 0 && file.DiscardOutput:
+	case len(checkpoints) == 0 && file.DiscardFinalModel:
 		return []string{"its checkpoint was not kept, because the sweep file has `keep_best: 0`"}
 	case len(checkpoints) == 0:
 		return nil
@@ -103,10 +103,10 @@ func DescribeModel(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus,
 func (a *Follower) describeArtifacts(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, best *sweeps.Trial, name string, hasModel bool) []string {
 	artifacts, _ := cl.Artifacts(ctx, "", fmt.Sprintf("%s/%d", sw.ID, best.Index))
 	artifacts = slices.DeleteFunc(artifacts, wire.ListedArtifact.IsReplaced)
-	if command.CopiedSettings(file.Task().Command, best.Params).Path != "" && len(artifacts) == 1 {
+	if command.CopiedConfig(file.Task().Command, best.Params).Path != "" && len(artifacts) == 1 {
 		return nil // only swath's copy of the config file
 	}
-	isOnlyConfig := len(artifacts) == 1 && command.SettingsFormat(artifacts[0].Name)
+	isOnlyConfig := len(artifacts) == 1 && command.IsConfigFile(artifacts[0].Name)
 	if len(artifacts) == 0 || (hasModel && isOnlyConfig) {
 		return nil
 	}
@@ -120,8 +120,8 @@ func (a *Follower) describeArtifacts(ctx context.Context, cl *home.Client, sw *s
 	}
 	// A large file there may be a hard link to the stored one, so saving over it would change the only copy.
 	isLinked := func(x wire.ListedArtifact) bool { return x.Kept && x.Size >= sweeps.MinLinkedArtifact }
-	if dir := worker.ArtifactsUpTo(a.Config.Home, sw.Name, best.Latest()); dir != "" && !slices.ContainsFunc(artifacts, isLinked) {
-		where = command.Quoted(dir)
+	if dir := worker.ArtifactsDirIncluding(a.Config.Home, sw.Name, best.LatestAttempt()); dir != "" && !slices.ContainsFunc(artifacts, isLinked) {
+		where = command.ShellQuote(dir)
 	}
 	return []string{fmt.Sprintf("%s (%s)", where, console.ByteSize(size))}
 }
@@ -164,11 +164,11 @@ func ModelScore(file *spec.Spec, from *sweeps.MetricSource, k sweeps.Checkpoint)
 	when := "just before or after"
 	how := "printed"
 	switch {
-	case k.Pairing == sweeps.PairingReported, file.Trainer != "":
+	case k.ValuePairing == sweeps.PairingReported, file.Trainer != "":
 		return score, true
-	case k.Pairing == sweeps.PairingAfter:
+	case k.ValuePairing == sweeps.PairingAfter:
 		when = "after"
-	case k.Pairing == sweeps.PairingBefore:
+	case k.ValuePairing == sweeps.PairingBefore:
 		when = "before"
 	}
 	if from == nil || from.Line == "" || from.Metric != file.Objective.Name {
@@ -194,7 +194,7 @@ func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kep
 	if hasBest {
 		return note + fmt.Sprintf("`swath checkpoints get %s --best` fetches that model", name)
 	}
-	if file.Retention.Best > 0 {
+	if file.CheckpointRetention.Best > 0 {
 		return note + "That model is in the checkpoint only if the script keeps it, because " + MissedBestHint
 	}
 	return note + "That model is in the checkpoint only if the script keeps it; otherwise, set `checkpoints: {keep_best: 1}` and fetch it with --best"
@@ -204,7 +204,7 @@ func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kep
 func compareWithBestStep(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kept []wire.ListedCheckpoint) (isWorse, hasBest bool) {
 	o := file.Objective
 	value, _ := t.Metrics[o.Name].Best(o.Goal)
-	if t.Metrics[o.Name].Count == 0 || !file.Counting(o.Name).Best() || math.IsNaN(k.Value) || !o.Goal.Better(value, k.Value) {
+	if t.Metrics[o.Name].Count == 0 || !file.Aggregation(o.Name).UsesBestValue() || math.IsNaN(k.Value) || !o.Goal.Better(value, k.Value) {
 		return false, false
 	}
 	return true, slices.ContainsFunc(kept, func(other wire.ListedCheckpoint) bool { return other.Best && other.Value == value })

@@ -46,7 +46,7 @@ func newBatchWriter(w io.Writer, format results.Format, layout results.Layout, a
 		return b, nil
 	}
 	b.formatBatch = func(batch *columns.Batch, now time.Time, first bool) formattedBatch {
-		text, err := results.Lines(format, layout, aims, batch, now, first)
+		text, err := results.FormatBatch(format, layout, aims, batch, now, first)
 		return formattedBatch{text, err}
 	}
 	b.queue, b.done = make(chan chan formattedBatch, maxQueuedBatches), make(chan struct{})

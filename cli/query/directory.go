@@ -9,9 +9,9 @@ import (
 	"swath/sweeps"
 )
 
-// NoteOtherDirectory warns if the named sweep belongs to another directory while this directory has a sweep whose name
+// WarnIfFromOtherDirectory warns if the named sweep belongs to another directory while this directory has a sweep whose name
 // differs only in its number.
-func (a *Runner) NoteOtherDirectory(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) {
+func (a *Runner) WarnIfFromOtherDirectory(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) {
 	dir, err := os.Getwd()
 	if err != nil || st.WorkDir == "" || sweepfile.SameDirectory(st.WorkDir, dir) {
 		return

@@ -147,11 +147,11 @@ func (s *SweepSet) Question(q results.Question, show string) wire.Question {
 	return out
 }
 
-// HasAtMost reports whether a query returns no more than maxTrials trials. A limit of 0 means all trials.
-func (s *SweepSet) HasAtMost(limit, maxTrials int) bool {
+// ReturnsAtMost reports whether a query returns no more than maxTrials trials. A limit of 0 means all trials.
+func (s *SweepSet) ReturnsAtMost(limit, maxTrials int) bool {
 	begun := int64(0)
 	for _, st := range s.Sweeps {
-		begun += st.Dispatched
+		begun += st.DispatchedTrials
 	}
 	return (limit > 0 && limit <= maxTrials) || begun <= int64(maxTrials)
 }
@@ -161,7 +161,7 @@ func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Quest
 	question := w.sweeps.Question(q, w.requestedColumns())
 	question.AllMetrics, question.DifferentConfig = w.AllMetrics, w.DifferentConfig
 	names, hints, err := cl.QueryColumns(ctx, question, func(n sweeps.TrialNames, b *columns.Batch) error {
-		if err := w.initColumns(results.FieldsTold(n, results.ObjectivesOf(w.sweeps.Files...))); err != nil {
+		if err := w.initColumns(results.FieldsFromNames(n, results.ObjectivesOf(w.sweeps.Files...))); err != nil {
 			return err
 		}
 		return w.writeBatch(b, console.Now())
@@ -171,7 +171,7 @@ func (a *Runner) PrintRows(ctx context.Context, cl *home.Client, q results.Quest
 		return a.PrintRows(ctx, cl, q, w)
 	}
 	if err == nil {
-		err = w.initColumns(results.FieldsTold(names, results.ObjectivesOf(w.sweeps.Files...)))
+		err = w.initColumns(results.FieldsFromNames(names, results.ObjectivesOf(w.sweeps.Files...)))
 	}
 	if err != nil {
 		return err
@@ -184,19 +184,19 @@ func TrialsOf(ctx context.Context, cl *home.Client, id sweeps.SweepID) results.T
 	return func(fn func(*sweeps.Trial) bool) error { return cl.Trials(ctx, string(id), fn) }
 }
 
-// Ask runs a query on the trials of a sweep, and also returns the sweep's status. If x names a column, its values are
+// Query runs a query on the trials of a sweep, and also returns the sweep's status. If x names a column, its values are
 // added to the trials' parameters. If metric names a value such as loss.at(best), it is added to their metrics.
-func (a *Runner) Ask(ctx context.Context, cl *home.Client, sweep string, q results.Question, x, metric string) (*sweeps.SweepStatus, *results.Answer, error) {
+func (a *Runner) Query(ctx context.Context, cl *home.Client, sweep string, q results.Question, x, metric string) (*sweeps.SweepStatus, *results.Answer, error) {
 	st, err := cl.Sweep(ctx, sweep)
 	if err != nil {
 		return nil, nil, err
 	}
-	found, err := a.AskSweep(ctx, cl, st, q, x, metric)
+	found, err := a.QueryWithStatus(ctx, cl, st, q, x, metric)
 	return st, found, err
 }
 
-// AskSweep is [Runner.Query] for a caller that has the sweep's status, for which the coordinator would run all its checks again.
-func (a *Runner) AskSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, q results.Question, x, metric string) (*results.Answer, error) {
+// QueryWithStatus is [Runner.Query] for a caller that has the sweep's status, for which the coordinator would run all its checks again.
+func (a *Runner) QueryWithStatus(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, q results.Question, x, metric string) (*results.Answer, error) {
 	file, err := spec.Parse(st.Source, st.File)
 	if err != nil {
 		return nil, err
@@ -209,15 +209,15 @@ func (a *Runner) AskSweep(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 	}
 	set := SweepSet{[]*sweeps.SweepStatus{st}, []*spec.Spec{file}}
 	names, hints, err := cl.QueryColumns(ctx, set.Question(q, "*, code, "+show), func(n sweeps.TrialNames, b *columns.Batch) error {
-		list, err := results.ParseColumns("index, "+show, results.FieldsTold(n, objectives))
+		list, err := results.ParseColumns("index, "+show, results.FieldsFromNames(n, objectives))
 		if err != nil {
 			return err
 		}
 		return results.EachRow(objectives, b, at, func(c results.Cursor) bool {
 			row := c.Row()
 			for i, column := range list[1:] {
-				param, isParam := column.Param()
-				switch v := column.Plain(c); {
+				param, isParam := column.ParamName()
+				switch v := column.ParamValue(c); {
 				case v == nil, isParam && strings.HasSuffix(param, "."+x): // the row has it under its full name
 				case metric != "" && i == len(list)-2:
 					row.Metrics = maps.Clone(row.Metrics)
@@ -230,19 +230,19 @@ func (a *Runner) AskSweep(ctx context.Context, cl *home.Client, st *sweeps.Sweep
 			return true
 		})
 	})
-	found.Fields, found.Hints = results.FieldsTold(names, objectives), hints
+	found.Fields, found.Hints = results.FieldsFromNames(names, objectives), hints
 	return found, err
 }
 
-// AskAbout is like [Runner.Query] for a metric that a user has named: a listed one, an unlisted one, or a value such as loss.at(best).
+// QueryMetric is like [Runner.Query] for a metric that a user has named: a listed one, an unlisted one, or a value such as loss.at(best).
 // An unknown metric is no error; it is missing from the answer's fields.
-func (a *Runner) AskAbout(ctx context.Context, cl *home.Client, sweep string, q results.Question, x, metric string) (*sweeps.SweepStatus, *results.Answer, error) {
+func (a *Runner) QueryMetric(ctx context.Context, cl *home.Client, sweep string, q results.Question, x, metric string) (*sweeps.SweepStatus, *results.Answer, error) {
 	if results.IsView(metric) {
-		return a.Ask(ctx, cl, sweep, q, x, metric)
+		return a.Query(ctx, cl, sweep, q, x, metric)
 	}
-	st, found, err := a.Ask(ctx, cl, sweep, q, x, "")
+	st, found, err := a.Query(ctx, cl, sweep, q, x, "")
 	if err == nil && metric != "" && !sweeps.IsUsage(metric) && !slices.Contains(found.Fields.Metrics(), metric) {
-		more, err := a.AskSweep(ctx, cl, st, q, x, metric)
+		more, err := a.QueryWithStatus(ctx, cl, st, q, x, metric)
 		if err == nil {
 			return st, more, nil
 		}

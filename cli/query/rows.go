@@ -17,13 +17,13 @@ const MaxSparklines = 50
 // RowWriter prints trials as they arrive. Set Summary and Curve before the first row.
 type RowWriter struct {
 	*batchWriter
-	runner  *Runner
-	out     io.Writer
-	format  results.Format
-	columns string
-	Answer  *analysis.Conclusion // which orders the columns; nil for none
-	Curve   string               // the metric whose curve is drawn beside its value; empty for none
-	Keep    string               // columns that a default table must have, as in --columns
+	runner          *Runner
+	out             io.Writer
+	format          results.Format
+	columns         string
+	Summary         *analysis.Conclusion // which orders the columns; nil for none
+	Curve           string               // the metric whose curve is drawn beside its value; empty for none
+	RequiredColumns string               // columns that a default table must have, as in --columns
 	// AllMetrics and DifferentConfig are as in [wire.Question].
 	AllMetrics, DifferentConfig bool
 
@@ -45,17 +45,17 @@ func (w *RowWriter) initColumns(fields results.Fields) (err error) {
 	if w.layout.Columns, err = results.ColumnsFor(w.format, w.columns, fields, results.ObjectiveOf(w.sweeps.Files...)); err != nil {
 		return fmt.Errorf("--columns: %w", err)
 	}
-	if w.AllMetrics && w.columns == "" && !w.format.Exact() {
+	if w.AllMetrics && w.columns == "" && !w.format.IsMachineReadable() {
 		w.layout.Columns = results.WithAllMetrics(w.layout.Columns, fields)
 	}
-	if w.Answer != nil {
-		w.Answer.Arrange(w.layout.Columns)
+	if w.Summary != nil {
+		w.Summary.SortParamColumns(w.layout.Columns)
 	}
 	w.layout.Edits = fields.Edits()
 	if w.Curve != "" {
 		w.layout.Columns = results.WithCurve(w.layout.Columns, fields, w.Curve)
 	}
-	w.layout.Columns = results.Keeping(w.layout.Columns, fields, w.Keep)
+	w.layout.Columns = results.WithPinnedColumns(w.layout.Columns, fields, w.RequiredColumns)
 	for _, c := range w.layout.Columns {
 		w.hints = append(w.hints, c.Hint())
 	}
@@ -69,8 +69,8 @@ func (w *RowWriter) requestedColumns() string {
 	if w.Curve != "" {
 		show = "*, " + results.CurveName(w.Curve)
 	}
-	if w.Keep != "" {
-		show = cmp.Or(show, "*") + ", " + w.Keep
+	if w.RequiredColumns != "" {
+		show = cmp.Or(show, "*") + ", " + w.RequiredColumns
 	}
 	return show
 }

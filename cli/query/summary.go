@@ -15,37 +15,37 @@ import (
 // maxSummarizedTrials limits the size of sweeps that get a summary. More trials take seconds.
 const maxSummarizedTrials = 20_000
 
-// Conclude summarizes a sweep's trials so far, or those that match where. It returns nil if they cannot be read,
+// Summarize summarizes a sweep's trials so far, or those that match where. It returns nil if they cannot be read,
 // because the summary is optional for every caller.
-func (a *Runner) Conclude(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, where string) *analysis.Conclusion {
+func (a *Runner) Summarize(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, where string) *analysis.Conclusion {
 	file, err := spec.Parse(st.Source, st.File)
-	if err != nil || st.Dispatched > maxSummarizedTrials || st.MayBe.WithholdWinner() {
+	if err != nil || st.DispatchedTrials > maxSummarizedTrials || st.MayBe.WithholdWinner() {
 		return nil // another version wrote it, it is large, or its objective is ambiguous
 	}
 	ask := func(metric string) []results.Row {
-		found, err := a.AskSweep(ctx, cl, st, results.Question{Where: where}, "", metric)
+		found, err := a.QueryWithStatus(ctx, cl, st, results.Question{Where: where}, "", metric)
 		if err != nil {
 			return nil
 		}
 		return found.Rows
 	}
 	summary := analysis.Conclude(file, ask(""))
-	if early := summary.Early(); early != "" {
+	if early := summary.CommonStepColumn(); early != "" {
 		values := map[int64]float64{}
 		for _, r := range ask(early) {
 			if v, has := r.Metrics[early]; has {
 				values[r.Index] = v
 			}
 		}
-		summary.Compare(values)
+		summary.CompareAtCommonStep(values)
 	}
 	summary.Catalog, _ = cl.Catalog(ctx, st.ID) // the other metrics are optional too
-	_ = summary.AddOthers(SelectedValues(ctx, cl, st.ID))
+	_ = summary.AddOtherMetrics(SelectedStepReader(ctx, cl, st.ID))
 	return summary
 }
 
-// SelectedValues returns the reader that [analysis.Conclusion.AddOthers] needs.
-func SelectedValues(ctx context.Context, cl *home.Client, id sweeps.SweepID) func([]int64, func(int64, sweeps.Point)) error {
+// SelectedStepReader returns the reader that [analysis.Conclusion.AddOtherMetrics] needs.
+func SelectedStepReader(ctx context.Context, cl *home.Client, id sweeps.SweepID) func([]int64, func(int64, sweeps.Point)) error {
 	return func(trials []int64, visit func(int64, sweeps.Point)) error {
 		err := cl.Curves(ctx, string(id), sweeps.AtSelectedStep, trials, 0, func(piece wire.SeriesPiece) bool {
 			for _, p := range piece.Points {

@@ -86,18 +86,18 @@ func (a *commands) listArtifacts(ctx context.Context, name string) error {
 
 // jsonArtifact is an artifact for programs.
 type jsonArtifact struct {
-	Index  int64     `json:"index"`
-	Name   string    `json:"name"`
-	Epoch  *int64    `json:"epoch,omitempty"`
-	Step   *int64    `json:"step,omitempty"`
-	Bytes  int64     `json:"bytes"`
-	Saved  time.Time `json:"saved"`
-	Worker string    `json:"worker"`
-	Kept   bool      `json:"kept"`
+	Index   int64     `json:"index"`
+	Name    string    `json:"name"`
+	Epoch   *int64    `json:"epoch,omitempty"`
+	Step    *int64    `json:"step,omitempty"`
+	Bytes   int64     `json:"bytes"`
+	SavedAt time.Time `json:"saved"`
+	Worker  string    `json:"worker"`
+	Kept    bool      `json:"kept"`
 }
 
 func artifactJSON(x wire.ListedArtifact) jsonArtifact {
-	j := jsonArtifact{Index: x.Index, Name: x.Name, Bytes: x.Size, Saved: x.Saved.UTC(), Worker: x.Worker, Kept: x.Kept}
+	j := jsonArtifact{Index: x.Index, Name: x.Name, Bytes: x.Size, SavedAt: x.Saved.UTC(), Worker: x.Worker, Kept: x.Kept}
 	switch unit, n := x.Step(); unit {
 	case "epoch":
 		j.Epoch = &n
@@ -261,7 +261,7 @@ func (l *localArtifacts) sweepName(ctx context.Context, cl *home.Client, id swee
 
 // find returns the path of an artifact in the home, or "" if it is not there.
 func (l *localArtifacts) find(ctx context.Context, cl *home.Client, x sweeps.Artifact) string {
-	dir := worker.ArtifactsUpTo(l.home, l.sweepName(ctx, cl, x.Ref.Sweep), x.Ref)
+	dir := worker.ArtifactsDirIncluding(l.home, l.sweepName(ctx, cl, x.Ref.Sweep), x.Ref)
 	if dir == "" || !filepath.IsLocal(x.Name) {
 		return ""
 	}

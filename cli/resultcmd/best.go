@@ -68,8 +68,8 @@ type jsonBest struct {
 	Count  int                           `json:"count"`
 	Goals  map[string]analysis.NullFloat `json:"goals,omitempty"`
 	Trial  int64                         `json:"best_trial"`
-	// Fresh is the unbiased result of a settled winner. Mean, CI and Count are from the seeds that selected it.
-	Fresh *analysis.FreshResult `json:"fresh,omitempty"`
+	// FreshResult is the unbiased result of a settled winner. Mean, CI and Count are from the seeds that selected it.
+	FreshResult *analysis.FreshResult `json:"fresh,omitempty"`
 
 	configuration *analysis.Configuration
 	label         string // of the part
@@ -77,8 +77,8 @@ type jsonBest struct {
 
 // formatResult returns the result that the summary states, and a remark on the trials behind it.
 func (b *jsonBest) formatResult() (result, basis string) {
-	if f := b.Fresh; f != nil {
-		return analysis.MeanText(float64(f.Mean), float64(f.CI)), " (" + f.Basis() + ")"
+	if f := b.FreshResult; f != nil {
+		return analysis.MeanText(float64(f.Mean), float64(f.CI)), " (" + f.DescribeSample() + ")"
 	}
 	if b.Count > 1 {
 		basis = fmt.Sprintf(" (mean of %d trials)", b.Count)
@@ -95,7 +95,7 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 		return err
 	}
 	defer cl.Close()
-	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Sort: "index", Shortlist: true}, "", "")
+	st, found, err := a.query.Query(ctx, cl, sweep, results.Question{Sort: "index", Shortlist: true}, "", "")
 	if err != nil {
 		return err
 	}
@@ -115,14 +115,14 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 		a.Warn("sweep %s has not ended, so the winner may change", st.Name)
 	}
 	for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnNoModel }) {
-		a.Warning("", w)
+		a.PrintWarning("", w)
 	}
 	program := sweepfile.ProgramOf(ctx, cl, st, file)
 	for i, best := range list {
-		best.Params = program.Typed(best.Params)
-		if s := best.configuration; s.Count < len(s.Trials) && s.Lost() != "" {
+		best.Params = program.CoerceParams(best.Params)
+		if s := best.configuration; s.Count < len(s.Trials) && s.MissingTrialsText() != "" {
 			a.Warn("the mean of trial %d's configuration has only %s trials (%s), so it may be too good\nhint: `swath status %s` has the details",
-				best.Trial, s.Of(), s.Lost(), command.Quoted(st.Name))
+				best.Trial, s.TrialCountText(), s.MissingTrialsText(), command.ShellQuote(st.Name))
 		}
 		if err := a.printConfiguration(best, opt.format, i > 0); err != nil {
 			return err
@@ -139,26 +139,26 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 		return nil, fmt.Errorf("%w: sweep %q has no objective\nhint: set `metric` in the sweep file", sweeps.ErrNotFound, st.Name)
 	case st.MayBe.WithholdWinner():
 		return nil, fmt.Errorf("%w: sweep %q has no winner, because its objective is ambiguous\nhint: `swath status %s` lists the candidates",
-			sweeps.ErrNotFound, st.Name, command.Quoted(st.Name))
+			sweeps.ErrNotFound, st.Name, command.ShellQuote(st.Name))
 	}
 	var others []string
 	for _, w := range ranking.Winners() {
 		if w.Configuration != nil && w.Feasible {
-			others = append(others, "--for "+command.Quoted(strings.TrimPrefix(w.Selector(), ":")))
+			others = append(others, "--for "+command.ShellQuote(strings.TrimPrefix(w.Selector(), ":")))
 		}
 	}
-	for _, w := range ranking.Select(selector) {
+	for _, w := range ranking.SelectWinners(selector) {
 		if w.Configuration == nil || !w.Feasible {
 			continue
 		}
 		settings := []*analysis.Configuration{w.Configuration}
-		if file.Front() != nil {
+		if file.ParetoObjectives() != nil {
 			settings = w.Front
 		}
 		for _, s := range settings {
-			best := jsonBest{st.Name, w.For, s.Params, goals[0].Name, s.Mean, s.CI, s.Count, s.Goals, *s.BestTrial, nil, s, w.Label}
+			best := jsonBest{st.Name, w.PartName, s.Params, goals[0].Name, s.Mean, s.CI, s.Count, s.Goals, *s.BestTrial, nil, s, w.Label}
 			if s == w.Configuration {
-				best.Fresh = w.Fresh
+				best.FreshResult = w.FreshResult
 			}
 			list = append(list, best)
 		}
@@ -166,13 +166,13 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 	switch {
 	case len(list) > 0:
 		return list, nil
-	case len(others) > 0 && ranking.Winner().For == "":
+	case len(others) > 0 && ranking.Winner().PartName == "":
 		return nil, fmt.Errorf("%w: sweep %q has only one ranking\nhint: remove --for", sweeps.ErrInvalid, st.Name)
 	case len(others) > 0:
 		return nil, fmt.Errorf("%w: sweep %q has no winner for %q\nhint: use %s", sweeps.ErrNotFound, st.Name, selector, strings.Join(others[:min(len(others), 8)], " or "))
 	}
 	return nil, fmt.Errorf("%w: sweep %q has no winner, because no feasible configuration has a result\nhint: `swath results %s` lists the trials",
-		sweeps.ErrNotFound, st.Name, command.Quoted(st.Name))
+		sweeps.ErrNotFound, st.Name, command.ShellQuote(st.Name))
 }
 
 func (a *commands) printConfiguration(best jsonBest, format string, follows bool) error {

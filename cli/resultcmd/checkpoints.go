@@ -54,7 +54,7 @@ func (a *commands) listCheckpoints(ctx context.Context, sweep string, onlyUnsent
 	if !onlyUnsent && slices.ContainsFunc(list, func(k wire.ListedCheckpoint) bool { return k.Missing }) {
 		a.Warn("checkpoints of %s are missing from the shared directory\nhint: %s", sweep, missingHint)
 	}
-	unsent, err := cl.Unsent(ctx, sweep, "")
+	unsent, err := cl.UnsentCheckpoints(ctx, sweep, "")
 	switch {
 	case err != nil:
 		return err
@@ -85,12 +85,12 @@ func (a *commands) listCheckpoints(ctx context.Context, sweep string, onlyUnsent
 const missingHint = "put the files back from a copy of that directory, or rerun the trials; check whether the cluster purges old files there"
 
 // printUnsentCheckpoints prints the checkpoints that are only on workers. A path is never shortened, so this is no table.
-func (a *commands) printUnsentCheckpoints(list []sweeps.Unsent) error {
+func (a *commands) printUnsentCheckpoints(list []sweeps.UnsentCheckpoint) error {
 	fmt.Fprintln(a.Stdout, "only on workers:")
 	for _, u := range list {
-		a.Say("  trial %d (%s): %s", u.Ref.Index, console.ByteSize(u.Size), tabular.Clean(u.Describe()))
+		a.PrintWrapped("  trial %d (%s): %s", u.Ref.Index, console.ByteSize(u.Size), tabular.Clean(u.Describe()))
 	}
-	if slices.ContainsFunc(list, func(u sweeps.Unsent) bool { return u.Temporary }) {
+	if slices.ContainsFunc(list, func(u sweeps.UnsentCheckpoint) bool { return u.Temporary }) {
 		a.Warn("a job's temporary disk may be erased when the job ends\nhint: copy the directories that you need")
 	}
 	return nil
@@ -110,7 +110,7 @@ type jsonUnsent struct {
 	Reason    string `json:"reason,omitempty"`
 }
 
-func unsentJSON(u sweeps.Unsent) jsonUnsent {
+func unsentJSON(u sweeps.UnsentCheckpoint) jsonUnsent {
 	return jsonUnsent{
 		Index: u.Ref.Index, Trial: string(u.Trial), Attempt: u.Ref.Attempt, Step: u.Step, Bytes: u.Size, Worker: u.WorkerName, Path: u.Path,
 		Complete: u.Complete, Temporary: u.Temporary, Reason: u.Reason,
@@ -123,7 +123,7 @@ func (a *commands) printCheckpoints(list []wire.ListedCheckpoint) error {
 		step, value := fmt.Sprint(k.Step), "-"
 		if !math.IsNaN(k.Value) {
 			value = fmt.Sprintf("%.6g", k.Value)
-		} else if k.Unclear { // its step is only that of the last value before the upload
+		} else if k.ValueAmbiguous { // its step is only that of the last value before the upload
 			step, value = "-", "unclear"
 		}
 		kept := retentionLabel(k)
@@ -132,7 +132,7 @@ func (a *commands) printCheckpoints(list []wire.ListedCheckpoint) error {
 		} else if k.Copy != nil {
 			kept += " (shared storage)"
 		}
-		rows = append(rows, app.Cells(k.Index, k.Attempt, step, value, console.ByteSize(k.Size), k.Saved.Local().Format(time.DateTime), kept))
+		rows = append(rows, app.Cells(k.Index, k.Attempt, step, value, console.ByteSize(k.Size), k.SavedAt.Local().Format(time.DateTime), kept))
 	}
 	return a.PrintTable([]string{"TRIAL", "ATTEMPT", "STEP", "OBJECTIVE", "SIZE", "SAVED", "KEPT AS"}, rows)
 }
@@ -157,7 +157,7 @@ type jsonCheckpoint struct {
 	Unclear   bool      `json:"unclear,omitempty"` // it is unclear which value of the objective belongs to it
 	Bytes     int64     `json:"bytes"`
 	SHA256    string    `json:"sha256"`
-	Saved     time.Time `json:"saved"`
+	SavedAt   time.Time `json:"saved"`
 	Last      bool      `json:"last"`
 	Best      bool      `json:"best"`
 	Shared    bool      `json:"shared,omitempty"`  // it is on shared storage
@@ -167,7 +167,7 @@ type jsonCheckpoint struct {
 func checkpointJSON(k wire.ListedCheckpoint) jsonCheckpoint {
 	j := jsonCheckpoint{
 		Index: k.Index, Trial: string(k.Trial), Attempt: k.Attempt, Step: k.Step, Bytes: k.Size, SHA256: k.Digest,
-		Saved: k.Saved.UTC(), Last: k.Last, Best: k.Best, Shared: k.Copy != nil, Missing: k.Missing, Unclear: k.Unclear,
+		SavedAt: k.SavedAt.UTC(), Last: k.Last, Best: k.Best, Shared: k.Copy != nil, Missing: k.Missing, Unclear: k.ValueAmbiguous,
 	}
 	if v := k.Value; !math.IsNaN(v) && !math.IsInf(v, 0) {
 		j.Objective = &v

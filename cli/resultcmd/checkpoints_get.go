@@ -67,7 +67,7 @@ machine, and otherwise says where it is.`,
 		},
 	}
 	cmd.Flags().StringVar(&opt.out, "out", "", "output `directory`, which must be empty or new")
-	config.AddSharedFlag(cmd.Flags())
+	config.AddSharedCheckpointsFlag(cmd.Flags())
 	cmd.Flags().Lookup("shared-checkpoints").Usage = "read a checkpoint on shared storage from `DIR` on this machine, instead of through the coordinator"
 	a.AddJSONFlag(cmd.Flags(), "print the checkpoint and its path as a JSON object")
 	cmd.Flags().BoolVar(&opt.best, "best", false, "download the checkpoint with the best objective value instead of the last one, if the sweep keeps it")
@@ -87,7 +87,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		return err
 	}
 	_, index, _ := strings.Cut(trial, "/")
-	selector, isBest := sweeps.CutBest(index)
+	selector, isBest := sweeps.ParseBestTrialName(index)
 	a.printResultWarnings(st, "")
 	if isBest || opt.anySeed {
 		if t, err = progress.FindModel(ctx, a.App, cl, t); err != nil {
@@ -99,11 +99,13 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if err != nil {
 		return err
 	}
-	unsent, err := cl.Unsent(ctx, "", key)
+	unsent, err := cl.UnsentCheckpoints(ctx, "", key)
 	if err != nil {
 		return err
 	}
-	newer := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete && t.IsNewest(u.Ref.Attempt, u.Step) })
+	newer := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool {
+		return u.Complete && t.HasNoNewerCheckpoint(u.Ref.Attempt, u.Step)
+	})
 	if newer >= 0 && !opt.stored && (!opt.best || len(list) == 0) {
 		return a.copyUnsentCheckpoint(ctx, t, unsent[newer], len(list) > 0, opt.out)
 	}
@@ -115,11 +117,11 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if isBest && selector == "" && file.GridSize(spec.Separate) != 1 {
 		a.Warn("each value of a separate parameter has its own winner, and this is the one with the best value\nhint: choose one with %s/best:NAME=VALUE", st.Name)
 	}
-	if found == nil && len(list) > 0 && file.Retention.Best > 0 && list[0].Unclear {
+	if found == nil && len(list) > 0 && file.CheckpointRetention.Best > 0 && list[0].ValueAmbiguous {
 		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: no checkpoint of trial %s is known to be its best, because %s\n"+
 			"hint: without --best, the command fetches the trial's last checkpoint\nhint: %s", sweeps.ErrNotFound, trial, unclearScoreReason(file), unclearScoreHint)}
 	}
-	if found == nil && len(list) > 0 && file.Retention.Best > 0 {
+	if found == nil && len(list) > 0 && file.CheckpointRetention.Best > 0 {
 		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: the checkpoint of the best step of trial %s is not kept\nhint: %s", sweeps.ErrNotFound, trial, progress.MissedBestHint)}
 	}
 	if found == nil {
@@ -137,14 +139,14 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		score = ", " + score + ","
 	}
 	step := " of " + progress.CheckpointStep(file, found.Step)
-	if found.Unclear || (found.Step == 0 && score == "") { // the step is that of the objective, so it is unknown without one
+	if found.ValueAmbiguous || (found.Step == 0 && score == "") { // the step is that of the objective, so it is unknown without one
 		step = ""
 	}
 	a.Note("checkpoint%s of trial %s/%d%s is in %s", step, st.Name, t.Index, score, opt.out)
 	switch {
 	case opt.best:
 		if warning := missedBestStepWarning(file, t, found.Checkpoint); warning != "" {
-			if list[0].Unclear {
+			if list[0].ValueAmbiguous {
 				warning += "\nhint: " + unclearScoreHint
 			}
 			a.Warn("%s", warning)
@@ -155,10 +157,10 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 		a.Warn("this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
 	case t.State != sweeps.TrialFinished:
 		a.Warn("this is not a final model, because trial %d is %s", t.Index, t.State)
-	case found.Unclear:
+	case found.ValueAmbiguous:
 		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
 	default:
-		if note := progress.BestStepNote(file, t, *found, list, command.Quoted(trial)); note != "" {
+		if note := progress.BestStepNote(file, t, *found, list, command.ShellQuote(trial)); note != "" {
 			a.Note("%s", note)
 		}
 	}
@@ -184,7 +186,7 @@ func chooseCheckpoint(file *spec.Spec, t *sweeps.Trial, list []wire.ListedCheckp
 		return &list[i]
 	}
 	// A model that was saved before its score was reported has no value until its trial ends.
-	if value, _ := t.Metrics[file.Objective.Name].Best(file.Objective.Goal); file.Retention.Best > 0 && list[0].Value == value {
+	if value, _ := t.Metrics[file.Objective.Name].Best(file.Objective.Goal); file.CheckpointRetention.Best > 0 && list[0].Value == value {
 		return &list[0]
 	}
 	return nil
@@ -222,7 +224,7 @@ func (a *commands) extractCheckpoint(ctx context.Context, cl *home.Client, k wir
 }
 
 // copyUnsentCheckpoint fetches a checkpoint that is only on a worker, which works if the worker's home directory is on this machine.
-func (a *commands) copyUnsentCheckpoint(ctx context.Context, t *sweeps.Trial, u sweeps.Unsent, hasEarlier bool, out string) error {
+func (a *commands) copyUnsentCheckpoint(ctx context.Context, t *sweeps.Trial, u sweeps.UnsentCheckpoint, hasEarlier bool, out string) error {
 	if !upload.HasUnsent(u) {
 		hint := "copy the directory from that machine, or wait until the worker has uploaded it"
 		if hasEarlier {
@@ -242,7 +244,7 @@ func (a *commands) copyUnsentCheckpoint(ctx context.Context, t *sweeps.Trial, u 
 	k.Attempt = u.Ref.Attempt
 	k.Step = u.Step
 	k.Size = u.Size
-	k.Saved = t.Ended
+	k.SavedAt = t.Ended
 	k.Value = math.NaN()
 	return a.printIfJSON(fetchedCheckpoint{checkpointJSON(k), out})
 }
@@ -267,8 +269,8 @@ func missedBestStepWarning(file *spec.Spec, t *sweeps.Trial, k sweeps.Checkpoint
 }
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
-func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.Unsent, artifacts []wire.ListedArtifact, hasLast bool) error {
-	trial := command.Quoted(fmt.Sprintf("%s/%d", sweep, t.Index))
+func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.UnsentCheckpoint, artifacts []wire.ListedArtifact, hasLast bool) error {
+	trial := command.ShellQuote(fmt.Sprintf("%s/%d", sweep, t.Index))
 	wasDeleted := t.ResumePoint() >= 0
 	kind := kindNoCheckpoint
 	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}, or at a path under outputs; `swath artifacts get` fetches ${artifacts}"
@@ -284,7 +286,7 @@ func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.Unsent
 			fmt.Sprintf("`swath rerun %s` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs", trial)
 	case slices.ContainsFunc(artifacts, wire.ListedArtifact.IsReplacedModel):
 		hint = fmt.Sprintf("a rerun has moved the earlier model to replaced/ among the artifacts; `swath artifacts get %s --out DIR` fetches it", trial)
-	case t.Reused():
+	case t.IsReused():
 		hint = fmt.Sprintf("the result is reused from sweep %s, which has no model of it; `swath rerun %s` trains the trial again", t.ReusedFrom.SweepName, trial)
 	}
 	return &app.KindError{Kind: kind, Err: fmt.Errorf("%w: no such checkpoint of trial %s is kept\nhint: %s", sweeps.ErrNotFound, name, hint)}

@@ -147,16 +147,16 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	if len(set.Sweeps) < 2 {
 		return c, fmt.Errorf("cannot compare %s with itself\nhint: specify two different sweeps", set)
 	}
-	spreads := make([]map[string]*results.Spread, len(set.Sweeps))
+	spreads := make([]map[string]*results.ParamValues, len(set.Sweeps))
 	params, trials := map[string]bool{}, make([]int, len(set.Sweeps))
 	for i, st := range set.Sweeps {
 		a.printResultWarnings(st, st.Name+": ")
-		c.Names, spreads[i] = append(c.Names, st.Name), map[string]*results.Spread{}
+		c.Names, spreads[i] = append(c.Names, st.Name), map[string]*results.ParamValues{}
 		one := &query.SweepSet{Sweeps: set.Sweeps[i : i+1], Files: set.Files[i : i+1]}
 		// Trials that extend has added may have parameters that the file lacks.
 		_, _, err := cl.QueryColumns(ctx, one.Question(results.Question{Sort: "index"}, "*"), func(_ sweeps.TrialNames, b *columns.Batch) error {
 			trials[i] += b.Rows()
-			return results.AddSpreads(spreads[i], b)
+			return results.CollectParamValues(spreads[i], b)
 		})
 		if err != nil {
 			return c, err
@@ -175,7 +175,7 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	// A parameter that is constant within each sweep is part of the change between them. The trials of a pair agree in all others.
 	var shared, seeds []string
 	for _, name := range slices.Sorted(maps.Keys(params)) {
-		addRow("parameter", name, func(i int) any { return spreads[i][name].Value() })
+		addRow("parameter", name, func(i int) any { return spreads[i][name].Summary() })
 		varies := false
 		for i := range spreads {
 			varies = varies || spreads[i][name].Varies(trials[i])
@@ -190,7 +190,7 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	}
 	addRow("run", "method", func(i int) any { return string(set.Files[i].Method) })
 	addRow("run", "code", func(i int) any {
-		if codes := set.Sweeps[i].Codes; len(codes) > 0 {
+		if codes := set.Sweeps[i].CodeVersions; len(codes) > 0 {
 			return strings.Join(codes, ", ")
 		}
 		return nil
@@ -247,9 +247,9 @@ func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, set *que
 	if len(agg) == 0 {
 		return nil
 	}
-	a.query.PrintHints([]string{results.DifferentLimits(set.Files...)})
+	a.query.PrintHints([]string{results.ConstraintMismatchNote(set.Files...)})
 	q := results.Question{GroupBy: "sweep", Agg: strings.Join(agg, ",")}
-	if len(results.ObjectivesOf(set.Files...).Limits) > 0 { // only trials that keep them can be the best
+	if len(results.ObjectivesOf(set.Files...).MetricConstraints) > 0 { // only trials that keep them can be the best
 		q.Where = `breaks == ""`
 	}
 	groups, _, err := cl.QueryGroups(ctx, set.Question(q, ""))

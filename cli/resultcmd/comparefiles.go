@@ -23,7 +23,7 @@ import (
 func (a *commands) changedFiles(ctx context.Context, cl *home.Client, set *query.SweepSet) (changes []analysis.Change, err error) {
 	first := set.Sweeps[0]
 	for i, st := range set.Sweeps[1:] {
-		if set.Files[0].Trainer == spec.Imported || set.Files[i+1].Trainer == spec.Imported {
+		if set.Files[0].Trainer == spec.ImportedTrainer || set.Files[i+1].Trainer == spec.ImportedTrainer {
 			continue // nobody wrote such a file
 		}
 		code, err := a.changedCode(ctx, cl, first, st)
@@ -31,8 +31,8 @@ func (a *commands) changedFiles(ctx context.Context, cl *home.Client, set *query
 			return nil, err
 		}
 		changes = append(changes, code...)
-		before, _ := spec.WithoutKeys(first.Source)
-		after, _ := spec.WithoutKeys(st.Source)
+		before, _ := spec.RedactSecrets(first.Source)
+		after, _ := spec.RedactSecrets(st.Source)
 		name := filepath.Base(st.File)
 		if text := unifiedDiff(first.Name+"/"+filepath.Base(first.File), string(before), st.Name+"/"+name, string(after)); text != "" {
 			changes = append(changes, analysis.Change{Kind: "sweep_file", Sweep: st.Name, Path: name, Diff: text})
@@ -43,7 +43,7 @@ func (a *commands) changedFiles(ctx context.Context, cl *home.Client, set *query
 
 // changedCode returns the files that differ between the stored source texts of two sweeps. It says so if those do not tell the whole difference.
 func (a *commands) changedCode(ctx context.Context, cl *home.Client, from, to *sweeps.SweepStatus) (changes []analysis.Change, err error) {
-	versions := slices.Concat([]string{from.Code.Version, to.Code.Version}, from.Codes, to.Codes)
+	versions := slices.Concat([]string{from.Code.Version, to.Code.Version}, from.CodeVersions, to.CodeVersions)
 	versionsDiffer := from.Code.Version != "" && to.Code.Version != "" && slices.ContainsFunc(versions, func(v string) bool { return !sweeps.SameCode(v, versions[0]) })
 	var texts [2]sweeps.SourceText
 	for i, st := range []*sweeps.SweepStatus{from, to} {
@@ -59,7 +59,7 @@ func (a *commands) changedCode(ctx context.Context, cl *home.Client, from, to *s
 		case text.IsZero():
 			a.Note("note: the code differs, but %s has no stored source text", st.Name)
 			return nil, nil
-		case text.ID == "" && slices.ContainsFunc(st.Codes, func(v string) bool { return !sweeps.SameCode(v, text.Version) }):
+		case text.ID == "" && slices.ContainsFunc(st.CodeVersions, func(v string) bool { return !sweeps.SameCode(v, text.Version) }):
 			a.Note("note: only version %s of the code of %s is stored, and some of its trials ran another", text.Version, st.Name)
 		}
 		texts[i] = sweepfile.WithoutSecrets(text, st.WorkDir)
@@ -84,7 +84,7 @@ func (a *commands) changedCode(ctx context.Context, cl *home.Client, from, to *s
 // bestTrialSourceText returns the files that a sweep's best trial ran, which may have been edited after the submission, or else the submitted ones.
 func bestTrialSourceText(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) (sweeps.SourceText, error) {
 	if best, err := cl.FindTrials(ctx, string(st.ID)+"/best"); err == nil && len(best) == 1 {
-		if text, _, err := cl.AttemptText(ctx, best[0].Latest()); err == nil && !text.IsZero() {
+		if text, _, err := cl.AttemptText(ctx, best[0].LatestAttempt()); err == nil && !text.IsZero() {
 			return text, nil
 		}
 	}

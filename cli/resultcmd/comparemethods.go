@@ -34,7 +34,7 @@ type methodsJSON struct {
 
 // summarize returns a sweep with its file, and the summary of the trials that match a filter.
 func (a *commands) summarize(ctx context.Context, cl *home.Client, sweep, where string) (*sweeps.SweepStatus, *spec.Spec, *analysis.Conclusion, error) {
-	st, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where, Sort: "index"}, "", "")
+	st, found, err := a.query.Query(ctx, cl, sweep, results.Question{Where: where, Sort: "index"}, "", "")
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -71,7 +71,7 @@ func (a *commands) compareMethods(ctx context.Context, sweep string, opt methods
 		return a.PrintJSON(methodsJSON{st.Name, summary.Metric, summary.Headline(), append([]string{}, summary.Notes...), summary.Table})
 	}
 	if format == results.Markdown || format == results.LaTeX {
-		summary = summary.Labelled(file.Labels)
+		summary = summary.WithLabels(file.Labels)
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	if err := summary.Table.Write(out, format, opt.long, width); err != nil {
@@ -103,12 +103,12 @@ func checkComparable(st *sweeps.SweepStatus, file *spec.Spec, summary *analysis.
 		return fmt.Errorf("%w: a comparison needs one objective, and sweep %q has %d", sweeps.ErrInvalid, st.Name, len(file.Objectives()))
 	case file.GridSize(spec.Compared) == 1 && file.GridSize(spec.Separate) == 1:
 		err := fmt.Errorf("%w: sweep %q has no parameter with role: compare, and no second sweep is named", sweeps.ErrInvalid, st.Name)
-		listed := slices.DeleteFunc(file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Size < 2 || !slices.Contains(summary.Names, p.Name) })
+		listed := slices.DeleteFunc(file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Size < 2 || !slices.Contains(summary.VaryingParams, p.Name) })
 		if len(listed) == 0 {
 			return err
 		}
 		example := slices.MinFunc(listed, func(a, b spec.ParameterInfo) int { return cmp.Compare(a.Size, b.Size) })
-		return fmt.Errorf("%w\nhint: give a parameter the role, as in `swath edit %s --role %s --yes`", err, command.Quoted(st.Name), command.Quoted(example.Name+"=compare"))
+		return fmt.Errorf("%w\nhint: give a parameter the role, as in `swath edit %s --role %s --yes`", err, command.ShellQuote(st.Name), command.ShellQuote(example.Name+"=compare"))
 	}
 	return fmt.Errorf("%w: sweep %q has no results of two values to compare", sweeps.ErrNotFound, st.Name)
 }

@@ -51,11 +51,11 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 		}
 		// Compatibility: needed for releases up to 59b84696.
 		summary.Catalog, _ = cl.Catalog(ctx, st.ID) // an older coordinator has none
-		if err := summary.AddOthers(query.SelectedValues(ctx, cl, st.ID)); err != nil {
+		if err := summary.AddOtherMetrics(query.SelectedStepReader(ctx, cl, st.ID)); err != nil {
 			return err
 		}
 		if !a.JSON && (format == results.Markdown || format == results.LaTeX) {
-			summary = summary.Labelled(file.Labels)
+			summary = summary.WithLabels(file.Labels)
 		}
 		for _, note := range summary.Notes {
 			notes = append(notes, prefix+note)
@@ -64,7 +64,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 		sweepNames = append(sweepNames, st.Name)
 		goal = cmp.Or(results.GoalsOf(file)[opt.metric], goal)
 	}
-	table := analysis.TableOf(opt.metric, goal, sweepNames, summaries)
+	table := analysis.WinnersTable(opt.metric, goal, sweepNames, summaries)
 	if first := summaries[0]; first.Table != nil && first.Metric == opt.metric { // its intervals allow for the selection
 		table = first.Table
 	}
@@ -86,7 +86,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 
 func noValueError(metric string, summary *analysis.Conclusion) error {
 	hint := "the script must report it once, or at the same steps as the objective"
-	if known := summary.OtherNames(); len(known) > 0 {
+	if known := summary.OtherMetricNames(); len(known) > 0 {
 		hint = "use one of " + tabular.Clean(plural.List(known)) + "; a curve must have the same steps as the objective"
 	}
 	return fmt.Errorf("%w: no winner has a value of %q at the selected step\nhint: %s", sweeps.ErrNotFound, metric, hint)
@@ -114,9 +114,9 @@ func (a *commands) checkAllMetricsFlag(ctx context.Context, cl *home.Client, lis
 
 // reportOmittedMetrics names the metrics that --all-metrics would add, and reports whether there are any.
 func (a *commands) reportOmittedMetrics(catalog sweeps.MetricCatalog) bool {
-	names := catalog.Omitted()
+	names := catalog.UnlistedMetrics()
 	if len(names) > 0 {
-		a.Note("note: --all-metrics adds %s", tabular.Clean(plural.Few(names, 4)))
+		a.Note("note: --all-metrics adds %s", tabular.Clean(plural.JoinAtMost(names, 4)))
 	}
 	return len(names) > 0
 }

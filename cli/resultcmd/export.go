@@ -89,22 +89,22 @@ func checkExportPath(sweep string, opt exportOptions) error {
 	if kind == opt.format || fileio.IsDir(opt.out) {
 		return nil
 	}
-	sweep, out, stem := command.Quoted(sweep), command.Quoted(opt.out), strings.TrimSuffix(opt.out, ext)
+	sweep, out, stem := command.ShellQuote(sweep), command.ShellQuote(opt.out), strings.TrimSuffix(opt.out, ext)
 	var hint string
 	switch kind {
 	case "csv", "parquet":
 		return fmt.Errorf("--format %s does not match the extension of %s\nhint: run `swath export %s -o %s`", opt.format, opt.out, sweep, out)
 	case "xlsx", "xls", "xlsm", "ods", "numbers", "tsv", "txt":
-		hint = fmt.Sprintf("spreadsheets open CSV files: `swath export %s -o %s`", sweep, command.Quoted(stem+".csv"))
+		hint = fmt.Sprintf("spreadsheets open CSV files: `swath export %s -o %s`", sweep, command.ShellQuote(stem+".csv"))
 	case "json", "jsonl", "ndjson", "md", "tex":
 		format := cmp.Or(map[string]string{"ndjson": "jsonl", "md": "markdown", "tex": "latex"}[kind], kind)
 		hint = fmt.Sprintf("run `swath results %s --format %s > %s`", sweep, format, out)
 	case "html", "htm", "pdf", "docx":
-		hint = fmt.Sprintf("for a report, run `swath report %s -o %s`", sweep, command.Quoted(stem+".html"))
+		hint = fmt.Sprintf("for a report, run `swath report %s -o %s`", sweep, command.ShellQuote(stem+".html"))
 	case "png", "svg":
 		hint = fmt.Sprintf("for a figure, run `swath plot %s -o %s`", sweep, out)
 	case "zip", "tar", "gz", "tgz", "db", "sqlite", "pkl", "pickle", "feather", "arrow", "h5", "hdf5", "npz", "pq", "yaml", "yml", "xml":
-		hint = fmt.Sprintf("data tools read Parquet files: `swath export %s -o %s`", sweep, command.Quoted(stem+".parquet"))
+		hint = fmt.Sprintf("data tools read Parquet files: `swath export %s -o %s`", sweep, command.ShellQuote(stem+".parquet"))
 	default:
 		return nil
 	}
@@ -167,7 +167,7 @@ func (a *commands) exportToMLflow(ctx context.Context, s *export.Source, address
 	server := export.MLflow{
 		URL: address, User: os.Getenv("MLFLOW_TRACKING_USERNAME"), Password: os.Getenv("MLFLOW_TRACKING_PASSWORD"), Token: os.Getenv("MLFLOW_TRACKING_TOKEN"),
 		Progress: a.throttle(func(n export.Count) {
-			a.Note("%s of %s trials", console.Thousands(n.Trials), console.Thousands(s.Dispatched))
+			a.Note("%s of %s trials", console.Thousands(n.Trials), console.Thousands(s.DispatchedTrials))
 		}),
 	}
 	n, err := server.Export(ctx, s)
@@ -223,7 +223,7 @@ func (a *commands) exportSource(ctx context.Context, cl *home.Client, sweep stri
 		return nil, err
 	}
 	return &export.Source{
-		SweepStatus: st, Spec: file, Marks: marks, Now: console.Now(),
+		SweepStatus: st, Spec: file, Annotations: marks, Now: console.Now(),
 		Trials: func(fn func(*sweeps.Trial) bool) error { return cl.ExportTrials(ctx, st.ID, allMetrics, fn) },
 		Series: func(fn func(int64, []sweeps.Point) bool) error {
 			return cl.ExportSeries(ctx, st.ID, allMetrics, func(p wire.SeriesPiece) bool { return fn(p.Index, p.Points) })

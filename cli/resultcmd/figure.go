@@ -43,7 +43,7 @@ type figureStyle struct {
 
 // outputFigure draws a figure on the terminal, or into the file that the user named.
 func (a *commands) outputFigure(sweep string, f figures.Figure, d figures.Data, opt plotOptions, style figureStyle) error {
-	f, ok := f.Named(opt.xlabel, opt.ylabel)
+	f, ok := f.WithAxisLabels(opt.xlabel, opt.ylabel)
 	if !ok {
 		return fmt.Errorf("the %s figure has no axes to label\nhint: remove --xlabel and --ylabel", opt.kind)
 	}
@@ -57,7 +57,7 @@ func (a *commands) outputFigure(sweep string, f figures.Figure, d figures.Data, 
 		return err
 	case !hasContent && opt.kind == "images":
 		return fmt.Errorf("%s was not written, because these trials have no images\nhint: list their files with `swath artifacts %s`", opt.out, sweep)
-	case !hasContent && opt.kind == "importance" && len(d.Varying()) == 0:
+	case !hasContent && opt.kind == "importance" && len(d.VaryingParams()) == 0:
 		return errNothingVaries(sweep, "")
 	case !hasContent && opt.kind == "importance":
 		return fmt.Errorf("%s was not written, because too few trials of %s have a value of %s yet to be compared", opt.out, sweep, d.Metric)
@@ -79,10 +79,10 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 		by[i] = sweeps.FullName(by[i], params)
 	}
 	opt.x, opt.y = sweeps.FullName(opt.x, params), sweeps.FullName(opt.y, params)
-	if err := d.Check(slices.DeleteFunc(append([]string{opt.x, opt.y}, by...), func(s string) bool { return s == "" })...); err != nil {
+	if err := d.CheckParams(slices.DeleteFunc(append([]string{opt.x, opt.y}, by...), func(s string) bool { return s == "" })...); err != nil {
 		return figures.Figure{}, err
 	}
-	ranked := slices.DeleteFunc(d.Ranked(), func(name string) bool { return name == opt.x || name == opt.y })
+	ranked := slices.DeleteFunc(d.ParamsByImportance(), func(name string) bool { return name == opt.x || name == opt.y })
 	next := func(chosen string) string {
 		if chosen == "" && len(ranked) > 0 {
 			chosen, ranked = ranked[0], ranked[1:]
@@ -90,8 +90,8 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 		return chosen
 	}
 	scatter := func() (figures.Figure, error) {
-		if len(ranked) == 2 && len(by) == 0 && d.Colors(ranked[0]) { // the figure shows both, and names suit colors better than an axis
-			slices.SortStableFunc(ranked, func(a, b string) int { return cmp.Compare(d.Named(a), d.Named(b)) })
+		if len(ranked) == 2 && len(by) == 0 && d.CanColorBy(ranked[0]) { // the figure shows both, and names suit colors better than an axis
+			slices.SortStableFunc(ranked, func(a, b string) int { return cmp.Compare(d.NonNumericValueCount(a), d.NonNumericValueCount(b)) })
 		}
 		x := next(opt.x)
 		if x == "" {
@@ -113,21 +113,21 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 		}
 		return d.HeatMap(x, y), nil
 	case "configurations":
-		if len(by) == 0 && len(d.Varying()) == 0 {
+		if len(by) == 0 && len(d.VaryingParams()) == 0 {
 			return figures.Figure{}, errNothingVaries(st.Name, "")
 		}
-		return d.Settings(by), nil
+		return d.ConfigurationMeans(by), nil
 	case "sensitivity", "tuning":
 		return methodFigure(st.Name, d, opt)
 	case "front":
-		return d.Front()
+		return d.ParetoFront()
 	case "histogram":
 		return d.Histogram(), nil
 	case "parallel":
-		if len(d.Varying()) == 0 {
+		if len(d.VaryingParams()) == 0 {
 			return figures.Figure{}, fmt.Errorf("%w: a parallel plot needs a parameter that differs between the trials of sweep %q", sweeps.ErrInvalid, st.Name)
 		}
-		return d.Parallel(), nil
+		return d.ParallelCoordinates(), nil
 	case "importance":
 		return d.Importance(), nil
 	case "images":

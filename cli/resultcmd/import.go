@@ -80,7 +80,7 @@ func (a *commands) importRuns(ctx context.Context, path string, opt importOption
 		a.Warn("%s: %s", path, note)
 	}
 	for _, w := range found.Warnings {
-		a.Warning("", w)
+		a.PrintWarning("", w)
 	}
 	if opt.dryRun {
 		a.Note("%s", describeImport(found))
@@ -92,7 +92,7 @@ func (a *commands) importRuns(ctx context.Context, path string, opt importOption
 	}
 	defer cl.Close()
 	found.ID = sweepfile.NewSweepID()
-	st, err := cl.Import(ctx, found.Imported)
+	st, err := cl.Import(ctx, found.ImportedSweep)
 	if err != nil {
 		return err
 	}
@@ -106,17 +106,17 @@ func (a *commands) importRuns(ctx context.Context, path string, opt importOption
 
 // importResult is the output of `import --json`.
 type importResult struct {
-	Sweep      string      `json:"sweep"`
-	Trials     int         `json:"trials"`
-	Parameters []string    `json:"parameters"`
-	Metrics    []string    `json:"metrics"`
-	Objective  string      `json:"objective,omitempty"`
-	Goal       sweeps.Goal `json:"goal,omitempty"`
-	Ignored    []string    `json:"ignored,omitempty"` // columns
+	Sweep          string      `json:"sweep"`
+	Trials         int         `json:"trials"`
+	Parameters     []string    `json:"parameters"`
+	Metrics        []string    `json:"metrics"`
+	Objective      string      `json:"objective,omitempty"`
+	Goal           sweeps.Goal `json:"goal,omitempty"`
+	IgnoredColumns []string    `json:"ignored,omitempty"` // columns
 }
 
-func newImportResult(name string, f *importer.Found) importResult {
-	r := importResult{Sweep: name, Trials: len(f.Trials), Parameters: f.Params, Metrics: f.Metrics, Ignored: f.Left}
+func newImportResult(name string, f *importer.Sweep) importResult {
+	r := importResult{Sweep: name, Trials: len(f.Trials), Parameters: f.Params, Metrics: f.Metrics, IgnoredColumns: f.OmittedColumns}
 	if f.Objective.Name != "" {
 		r.Objective, r.Goal = f.Objective.Name, f.Objective.Goal
 	}
@@ -127,7 +127,7 @@ func newImportResult(name string, f *importer.Found) importResult {
 const maxListedColumns = 12
 
 // describeImport describes what was found in a file.
-func describeImport(f *importer.Found) string {
+func describeImport(f *importer.Sweep) string {
 	counts := map[string]int{}
 	for _, t := range f.Trials {
 		state := string(t.State)
@@ -150,7 +150,7 @@ func describeImport(f *importer.Found) string {
 	for _, l := range []struct {
 		what  string
 		names []string
-	}{{"parameters", f.Params}, {"metrics", f.Metrics}, {"objective", []string{objective}}, {"ignored", f.Left}} {
+	}{{"parameters", f.Params}, {"metrics", f.Metrics}, {"objective", []string{objective}}, {"ignored", f.OmittedColumns}} {
 		if more := len(l.names) - maxListedColumns; more > 1 {
 			l.names = append(slices.Clone(l.names[:maxListedColumns]), fmt.Sprintf("and %d more", more))
 		}

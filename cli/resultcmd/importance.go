@@ -66,7 +66,7 @@ func (a *commands) printImportance(ctx context.Context, sweep string, opt import
 		return err
 	}
 	defer cl.Close()
-	st, found, err := a.query.AskAbout(ctx, cl, sweep, results.Question{Where: opt.where, Sort: "index"}, "", opt.metric)
+	st, found, err := a.query.QueryMetric(ctx, cl, sweep, results.Question{Where: opt.where, Sort: "index"}, "", opt.metric)
 	if err != nil {
 		return err
 	}
@@ -91,10 +91,10 @@ func (a *commands) printImportance(ctx context.Context, sweep string, opt import
 	a.query.PrintHints(found.Hints)
 	width, out := console.SanitizingWriter(a.Stdout)
 	list := analysis.ImportancesFor(metric, file, found.Rows)
-	unit, shares := analysis.Noun(list.Unit), list.Parameters
+	unit, shares := analysis.UnitNoun(list.Unit), list.Parameters
 	empty := fmt.Sprintf("no parameter varies in the %d %ss of %s that have a value of %s", list.Trials, unit, st.Name, metric)
 	switch {
-	case list.Trials < analysis.FewestCompared:
+	case list.Trials < analysis.MinImportanceTrials:
 		empty = fmt.Sprintf("too few %ss of %s have a value of %s yet to be compared: %d", unit, st.Name, metric, list.Trials)
 	case opt.pairs && len(shares) > 0:
 		shares, empty = list.Parts, fmt.Sprintf("the parameters have no measurable effect on %s in %d %ss", metric, list.Trials, unit)
@@ -113,12 +113,12 @@ func (a *commands) printImportance(ctx context.Context, sweep string, opt import
 	}
 	var answer *analysis.Conclusion
 	if slices.Index(objectives, metric) == 0 {
-		answer = a.query.Conclude(ctx, cl, st, opt.where)
+		answer = a.query.Summarize(ctx, cl, st, opt.where)
 	} else {
 		answer = analysis.ConcludeFor(metric, file, found.Rows)
 	}
 	if answer != nil {
-		for _, effect := range answer.Told() {
+		for _, effect := range answer.EffectSentences() {
 			a.Note("%s", tabular.Clean(effect))
 		}
 	}

@@ -50,8 +50,8 @@ func (a *commands) printRows(formatName string, write func() error) error {
 // printResultWarnings prints the warnings that affect the results of a sweep. Every command that ranks or compares trials calls it, or
 // printQueryWarnings.
 func (a *commands) printResultWarnings(st *sweeps.SweepStatus, prefix string) {
-	for _, w := range st.AllWarnings.BesideResults() {
-		a.Warning(prefix, w)
+	for _, w := range st.AllWarnings.ShownWithResults() {
+		a.PrintWarning(prefix, w)
 	}
 }
 
@@ -60,19 +60,19 @@ func (a *commands) printQueryWarnings(ctx context.Context, cl *home.Client, set 
 	for i, st := range set.Sweeps {
 		file := set.Files[i]
 		prefix := ""
-		list := st.AllWarnings.BesideResults()
+		list := st.AllWarnings.ShownWithResults()
 		switch {
 		case len(set.Sweeps) > 1:
 			prefix = st.Name + ": "
 		case st.MayBe.WithholdWinner() && !a.JSON:
-			list = list.Without(sweeps.WarnAmbiguous)
-			a.Note("%s", analysis.InDoubt(st.Name, file.Objective.Name, file.IsDerived(file.Objective.Name), st.MayBe))
+			list = list.WithoutKind(sweeps.WarnAmbiguous)
+			a.Note("%s", analysis.AmbiguityText(st.Name, file.Objective.Name, file.IsDerived(file.Objective.Name), st.MayBe))
 		}
 		if progress.LacksObjective(ctx, cl, st, file) {
 			list.Add(progress.NoObjectiveWarning(st, file))
 		}
 		for _, w := range list {
-			a.Warning(prefix, w)
+			a.PrintWarning(prefix, w)
 		}
 	}
 }

@@ -138,13 +138,13 @@ func (a *commands) plotSweep(ctx context.Context, cl *home.Client, sweep string,
 	if simple && opt.x == "" && hasOneValuePerTrial(f, d.Rows) { // all trials against a parameter say more than a few points at the same step
 		return a.plotSweep(ctx, cl, sweep, opt, style, false)
 	}
-	return a.outputFigure(st.Name, f.Labelled(d.File.Labels), d, opt, style)
+	return a.outputFigure(st.Name, f.WithLabels(d.File.Labels), d, opt, style)
 }
 
 // figureData returns the trials that a question finds, for figures.
 func (a *commands) figureData(ctx context.Context, cl *home.Client, sweep string, q results.Question, opt plotOptions, style figureStyle) (*sweeps.SweepStatus, figures.Data, error) {
 	d := figures.Data{Spread: style.spread, Page: style.page}
-	st, found, err := a.query.AskAbout(ctx, cl, sweep, q, opt.x, opt.metric)
+	st, found, err := a.query.QueryMetric(ctx, cl, sweep, q, opt.x, opt.metric)
 	if err != nil {
 		if wrong, is := strings.CutPrefix(err.Error(), "--columns: "); is {
 			flag := "--x"
@@ -162,9 +162,9 @@ func (a *commands) figureData(ctx context.Context, cl *home.Client, sweep string
 	}
 	a.printResultWarnings(st, st.Name+": ")
 	d.Rows = found.Rows
-	d.Metric = cmp.Or(opt.metric, results.Metric(found.Objective, found.Rows))
-	d.Answer = analysis.Conclude(d.File, found.Rows)
-	return st, d.Cached(), nil
+	d.Metric = cmp.Or(opt.metric, results.DefaultMetric(found.Objective, found.Rows))
+	d.Conclusion = analysis.Conclude(d.File, found.Rows)
+	return st, d.WithCache(), nil
 }
 
 // plotCombined draws several metrics, or several sweeps, in one figure.
@@ -187,7 +187,7 @@ func (a *commands) plotCombined(ctx context.Context, cl *home.Client, names []st
 		if part.Figure, err = a.buildFigure(ctx, cl, st, d, opt); err != nil {
 			return err
 		}
-		part.Figure = part.Labelled(d.File.Labels)
+		part.Figure = part.WithLabels(d.File.Labels)
 		part.Name, _ = d.File.Labels.Of(d.Metric)
 		if len(names) > 1 {
 			part.Name, part.Caption = st.Name, st.Name+": "+part.Caption
@@ -197,23 +197,23 @@ func (a *commands) plotCombined(ctx context.Context, cl *home.Client, names []st
 		}
 		parts, all = append(parts, part), d
 	}
-	return a.outputFigure(strings.Join(names, ", "), figures.Together(parts), all, opt, style)
+	return a.outputFigure(strings.Join(names, ", "), figures.Overlay(parts), all, opt, style)
 }
 
 // hasOneValuePerTrial reports whether each trial has only one value of the metric, so that a curve shows nothing. At least one
 // trial must have finished, because running trials may report more.
 func hasOneValuePerTrial(f figures.Figure, trials []results.Row) bool {
 	curves, is := f.Drawing.(plot.Figure)
-	return is && !curves.Curved() && slices.ContainsFunc(trials, func(r results.Row) bool { return r.State == sweeps.TrialFinished })
+	return is && !curves.HasCurve() && slices.ContainsFunc(trials, func(r results.Row) bool { return r.State == sweeps.TrialFinished })
 }
 
 // perTrialFigure has a curve for each trial, or a dot if the user named a column to draw the metric against.
 func (a *commands) perTrialFigure(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (f figures.Figure, err error) {
 	if opt.x == "" {
-		f.Drawing, err = d.Trials(a.curveReader(ctx, cl, st, d.Metric))
+		f.Drawing, err = d.TrialCurves(a.curveReader(ctx, cl, st, d.Metric))
 		return f, err
 	}
-	dots, lacking := d.Dots(opt.x)
+	dots, lacking := d.TrialScatter(opt.x)
 	if lacking > 0 {
 		a.Note("note: %d of %d trials are not drawn, because they have no %s or no finite %s", lacking, len(d.Rows), opt.x, d.Metric)
 	}
@@ -235,7 +235,7 @@ func (a *commands) drawOnTerminal(sweep string, drawing plot.Drawing, metric str
 		_, err := fmt.Fprintln(a.Stdout, strings.Join(lines, "\n"))
 		return err
 	case opt.kind == "importance":
-		a.Say("too few trials of %s have a value of %s yet to be compared", sweep, metric)
+		a.PrintWrapped("too few trials of %s have a value of %s yet to be compared", sweep, metric)
 		return nil
 	default:
 		return a.reportNothingToDraw(sweep, "no value of "+metric)
@@ -246,7 +246,7 @@ func (a *commands) reportNothingToDraw(sweep, why string) error {
 	if a.JSON {
 		return fmt.Errorf("%w: %s of %s was recorded yet, or no trial matches", sweeps.ErrNotFound, why, sweep)
 	}
-	a.Say("%s of %s was recorded yet, or no trial matches", tabular.Clean(why), sweep)
+	a.PrintWrapped("%s of %s was recorded yet, or no trial matches", tabular.Clean(why), sweep)
 	return nil
 }
 
@@ -256,5 +256,5 @@ func (a *commands) canvasSize() plot.Size {
 	if !is {
 		return plot.Size{Width: 80, Height: 24}
 	}
-	return plot.Size{Width: width - 1, Height: min(height-2, 30), Colour: console.CanRedraw(a.Stdout) && os.Getenv("NO_COLOR") == ""}
+	return plot.Size{Width: width - 1, Height: min(height-2, 30), Color: console.CanRedraw(a.Stdout) && os.Getenv("NO_COLOR") == ""}
 }

@@ -61,7 +61,7 @@ func (a *commands) replayEarlyStopping(ctx context.Context, sweep string, opt re
 		return fmt.Errorf("sweep %s has no objective to compare trials by\nhint: set `metric` in the sweep file", st.Name)
 	}
 	a.printResultWarnings(st, "")
-	rule := file.EarlyStop
+	rule := file.EarlyTerminate
 	if opt.rule != "" {
 		if rule, err = a.readEarlyStopRule(opt.rule, file.Objective); err != nil {
 			return err
@@ -75,7 +75,7 @@ func (a *commands) replayEarlyStopping(ctx context.Context, sweep string, opt re
 		return err
 	}
 	for _, role := range file.Roles() {
-		if text := spec.MixedProblems(rule, role); text != "" {
+		if text := spec.MixedProblemsWarning(rule, role); text != "" {
 			a.Warn("%s", strings.Replace(text, "; hint: ", "\nhint: ", 1))
 		}
 	}
@@ -101,13 +101,13 @@ func (a *commands) readEarlyStopRule(text string, o sweeps.Objective) (spec.Earl
 }
 
 // fetchTrialsWithCurves returns the trials of a sweep, with the points that a pruner needs.
-func fetchTrialsWithCurves(ctx context.Context, cl *home.Client, sweep string, file *spec.Spec) (list []analysis.Reported, err error) {
+func fetchTrialsWithCurves(ctx context.Context, cl *home.Client, sweep string, file *spec.Spec) (list []analysis.TrialCurve, err error) {
 	at := map[int64]int{}
 	err = cl.Trials(ctx, sweep, func(t *sweeps.Trial) bool {
-		if !t.Reused() {
+		if !t.IsReused() {
 			at[t.Index] = len(list)
 		}
-		list = append(list, analysis.Reported{Trial: t}) // a reused trial cannot be stopped, but it can win
+		list = append(list, analysis.TrialCurve{Trial: t}) // a reused trial cannot be stopped, but it can win
 		return true
 	})
 	if err != nil {
@@ -119,13 +119,13 @@ func fetchTrialsWithCurves(ctx context.Context, cl *home.Client, sweep string, f
 		}
 		return true
 	})
-	for _, metric := range file.Criteria().Metrics() {
+	for _, metric := range file.PrunerCriteria().Metrics() {
 		if err != nil {
 			break
 		}
 		err = cl.Series(ctx, sweep, metric, "", func(p wire.SeriesPiece) bool {
 			if i, known := at[p.Index]; known {
-				list[i].Others = append(list[i].Others, p.Points...)
+				list[i].OtherPoints = append(list[i].OtherPoints, p.Points...)
 			}
 			return true
 		})
@@ -138,35 +138,35 @@ func fetchTrialsWithCurves(ctx context.Context, cl *home.Client, sweep string, f
 
 func (a *commands) printReplay(sweep string, o sweeps.Objective, r analysis.Replay) error {
 	if r.Trials == 0 {
-		a.Say("no trial of %s has reported %s", sweep, o.Name)
+		a.PrintWrapped("no trial of %s has reported %s", sweep, o.Name)
 		return nil
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
-	if len(r.Stopped) > 0 {
+	if len(r.Stops) > 0 {
 		if err := analysis.WriteReplay(out, o.Name, r, results.Layout{MaxWidth: width}); err != nil {
 			return err
 		}
 		fmt.Fprintln(a.Stdout)
 	}
 	length := func(seconds float64) string { return console.Duration(time.Duration(seconds * float64(time.Second))) }
-	a.Say("%d of %d trials would have been stopped: %s of %s saved", len(r.Stopped), r.Trials, length(r.Saved), length(r.Seconds))
+	a.PrintWrapped("%d of %d trials would have been stopped: %s of %s saved", len(r.Stops), r.Trials, length(r.SavedSeconds), length(r.Seconds))
 	if r.Best == nil {
-		a.Say("there is no best trial, because none satisfies the metric constraints")
+		a.PrintWrapped("there is no best trial, because none satisfies the metric constraints")
 		return nil
 	}
 	best := fmt.Sprintf("the best trial, %d (%s %.6g)", r.Best.Index, o.Name, r.Best.Value)
 	switch {
-	case r.BestStopped && r.Left.Index == r.Best.Index:
-		a.Say("%s, would have been stopped with %.6g, and would still be the best", best, r.Left.Value)
+	case r.BestStopped && r.BestWithRule.Index == r.Best.Index:
+		a.PrintWrapped("%s, would have been stopped with %.6g, and would still be the best", best, r.BestWithRule.Value)
 	case r.BestStopped:
-		a.Say("%s, would have been stopped: the best trial would be %d with %.6g", best, r.Left.Index, r.Left.Value)
-	case r.Left.Index != r.Best.Index:
-		a.Say("%s, would have run to its end, but other trials would not: the best trial would be %d with %.6g", best, r.Left.Index, r.Left.Value)
+		a.PrintWrapped("%s, would have been stopped: the best trial would be %d with %.6g", best, r.BestWithRule.Index, r.BestWithRule.Value)
+	case r.BestWithRule.Index != r.Best.Index:
+		a.PrintWrapped("%s, would have run to its end, but other trials would not: the best trial would be %d with %.6g", best, r.BestWithRule.Index, r.BestWithRule.Value)
 	default:
-		a.Say("%s, would have run to its end", best)
+		a.PrintWrapped("%s, would have run to its end", best)
 	}
-	if r.Cut > 0 {
-		a.Note("note: %d trials were stopped early when they ran, so their final values are unknown", r.Cut)
+	if r.AlreadyStopped > 0 {
+		a.Note("note: %d trials were stopped early when they ran, so their final values are unknown", r.AlreadyStopped)
 	}
 	return nil
 }

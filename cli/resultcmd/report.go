@@ -93,7 +93,7 @@ func (a *commands) writeReport(ctx context.Context, names []string, opt reportOp
 			}
 		}
 		if opt.where == "" {
-			s.Claims = claims.Of(claimed)
+			s.Claims = claims.FromSweepFile(claimed)
 		} else { // the filter may exclude values on purpose
 			s.Claims = claimed.Claims
 		}
@@ -122,7 +122,7 @@ func (a *commands) writeReport(ctx context.Context, names []string, opt reportOp
 
 // collectReportData collects the data of a sweep for a report.
 func (a *commands) collectReportData(ctx context.Context, cl *home.Client, name, where string, images []string) (s report.Sweep, err error) {
-	st, found, err := a.query.Ask(ctx, cl, name, results.Question{Where: where, Sort: "index"}, "", "")
+	st, found, err := a.query.Query(ctx, cl, name, results.Question{Where: where, Sort: "index"}, "", "")
 	if err != nil {
 		return s, err
 	}
@@ -138,13 +138,13 @@ func (a *commands) collectReportData(ctx context.Context, cl *home.Client, name,
 	if s.Files, err = matchingArtifacts(ctx, cl, st, found.Rows, images); err != nil {
 		return s, err
 	}
-	s.Records, s.Selected = trialRecordReader(ctx, cl, st), query.SelectedValues(ctx, cl, st.ID)
+	s.Records, s.ReadSelectedStep = trialRecordReader(ctx, cl, st), query.SelectedStepReader(ctx, cl, st.ID)
 	// Compatibility: needed for releases up to 59b84696.
 	s.Catalog, _ = cl.Catalog(ctx, st.ID) // an older coordinator has none
 	if best, err := cl.FindTrials(ctx, string(st.ID)+"/"+sweeps.BestTrial); err == nil && where == "" {
-		s.Model = progress.DescribeModel(ctx, cl, st, file, best[0], command.Quoted(st.Name+"/"+sweeps.BestTrial))
+		s.Model = progress.DescribeModel(ctx, cl, st, file, best[0], command.ShellQuote(st.Name+"/"+sweeps.BestTrial))
 	}
-	s.Used = func(trials []int64) ([]sweeps.ResourceUsage, error) {
+	s.ResourceUsage = func(trials []int64) ([]sweeps.ResourceUsage, error) {
 		points := map[int64][]sweeps.Point{}
 		err := cl.Curves(ctx, string(st.ID), sweeps.UsagePrefix, trials, 0, func(p wire.SeriesPiece) bool {
 			points[p.Index] = append(points[p.Index], p.Points...)
@@ -155,7 +155,7 @@ func (a *commands) collectReportData(ctx context.Context, cl *home.Client, name,
 		}
 		var used []sweeps.ResourceUsage
 		for _, list := range points {
-			used = append(used, sweeps.UsedBy(list))
+			used = append(used, sweeps.SummarizeUsage(list))
 		}
 		return used, err
 	}
@@ -179,7 +179,7 @@ func (a *commands) addClaimedMetrics(ctx context.Context, cl *home.Client, s *re
 			if slices.ContainsFunc(s.Rows, func(r results.Row) bool { _, has := r.Metrics[m.Metric]; return has }) {
 				continue
 			}
-			found, err := a.query.AskSweep(ctx, cl, s.SweepStatus, results.Question{Where: s.Where, Sort: "index"}, "", m.Metric)
+			found, err := a.query.QueryWithStatus(ctx, cl, s.SweepStatus, results.Question{Where: s.Where, Sort: "index"}, "", m.Metric)
 			if errors.Is(err, sweeps.ErrInvalid) {
 				continue // no trial has it, which the verdict says
 			}

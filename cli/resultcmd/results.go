@@ -95,11 +95,11 @@ func (opt *resultsOptions) question() (q results.Question, err error) {
 		}
 	}
 	switch {
-	case q.Grouped() && opt.columns != "":
+	case q.IsGrouped() && opt.columns != "":
 		return q, fmt.Errorf("--columns does not apply to groups\nhint: select their columns with --group-by and --agg")
-	case q.Grouped() && opt.allMetrics:
+	case q.IsGrouped() && opt.allMetrics:
 		return q, fmt.Errorf("--all-metrics does not apply to groups\nhint: name the metrics in --agg")
-	case q.Grouped() && opt.pareto != "":
+	case q.IsGrouped() && opt.pareto != "":
 		return q, fmt.Errorf("--pareto selects trials, not groups\nhint: remove --group-by, --agg and --pivot")
 	}
 	return q, nil
@@ -124,7 +124,7 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 		return err
 	}
 	if len(set.Sweeps) == 1 {
-		a.query.NoteOtherDirectory(ctx, cl, set.Sweeps[0])
+		a.query.WarnIfFromOtherDirectory(ctx, cl, set.Sweeps[0])
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	a.printQueryWarnings(ctx, cl, set)
@@ -138,7 +138,7 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 	case opt.pareto != "":
 		layout.Empty = fmt.Sprintf("no trial of %s has all the numbers that --pareto compares", set)
 	}
-	if q.Grouped() {
+	if q.IsGrouped() {
 		groups, err := a.queryGroups(ctx, cl, set, q, format, opt)
 		if err != nil {
 			return err
@@ -148,18 +148,18 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 	w := a.query.NewRowWriter(out, set, format, opt.columns, layout)
 	w.AllMetrics = opt.allMetrics
 	if format == results.Table && opt.columns == "" && opt.sweeps != "" {
-		w.Keep, w.DifferentConfig = results.SortColumns(opt.sort), true
+		w.RequiredColumns, w.DifferentConfig = results.SortColumns(opt.sort), true
 	}
-	if width > 0 && format == results.Table && opt.columns == "" && set.HasAtMost(opt.limit, query.MaxSparklines) {
+	if width > 0 && format == results.Table && opt.columns == "" && set.ReturnsAtMost(opt.limit, query.MaxSparklines) {
 		w.Curve = set.Objective()
 	}
 	if width > 0 && format == results.Table && len(set.Sweeps) == 1 && opt.columns == "" { // a terminal
-		w.Answer = a.query.Conclude(ctx, cl, set.Sweeps[0], "")
+		w.Summary = a.query.Summarize(ctx, cl, set.Sweeps[0], "")
 	}
 	switch {
-	case w.Answer != nil && w.Answer.Catalog != nil: // the summary has fetched it, so the coordinator supports --all-metrics
+	case w.Summary != nil && w.Summary.Catalog != nil: // the summary has fetched it, so the coordinator supports --all-metrics
 		if !opt.allMetrics {
-			a.reportOmittedMetrics(w.Answer.Catalog)
+			a.reportOmittedMetrics(w.Summary.Catalog)
 		}
 	case opt.columns == "" || opt.allMetrics:
 		if err := a.checkAllMetricsFlag(ctx, cl, set.Sweeps, opt.allMetrics); err != nil {
@@ -169,8 +169,8 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 	if err := a.query.PrintRows(ctx, cl, q, w); err != nil || w.Curve == "" || opt.where != "" || opt.pareto != "" {
 		return err
 	}
-	if w.Answer != nil && w.Answer.Answer != "" {
-		a.Note("%s", tabular.Clean(w.Answer.Answer))
+	if w.Summary != nil && w.Summary.Answer != "" {
+		a.Note("%s", tabular.Clean(w.Summary.Answer))
 	}
 	return nil
 }
@@ -195,11 +195,11 @@ func (a *commands) queryGroups(ctx context.Context, cl *home.Client, set *query.
 		cells = "the cells are " + groups.Aggregates[0]
 	}
 	chosen := opt.agg != ""
-	complete := !format.Exact() && !(chosen && format == results.Table)
+	complete := !format.IsMachineReadable() && !(chosen && format == results.Table)
 	if len(set.Sweeps) == 1 && (complete || strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")) {
-		if answer := a.query.Conclude(ctx, cl, set.Sweeps[0], opt.where); answer != nil {
+		if answer := a.query.Summarize(ctx, cl, set.Sweeps[0], opt.where); answer != nil {
 			var note string
-			groups, note = answer.Groups(groups, analysis.GroupOptions{Chosen: chosen, Sorted: q.Sort != "", Display: complete})
+			groups, note = answer.AdjustGroups(groups, analysis.GroupOptions{HasUserAggregates: chosen, HasUserOrder: q.Sort != "", Display: complete})
 			hints = append(hints, note)
 		}
 	}

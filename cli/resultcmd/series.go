@@ -108,7 +108,7 @@ func explainEmptySeries(ctx context.Context, cl *home.Client, sweep, metric, tri
 	}
 	isUnfinished, last := !st.State.Terminal() && trial == "", int64(-1)
 	visit := func(t *sweeps.Trial) bool {
-		if _, isBest := sweeps.CutBest(trial); trial == "" || isBest || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
+		if _, isBest := sweeps.ParseBestTrialName(trial); trial == "" || isBest || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
 			last = t.Index
 			isUnfinished = isUnfinished || !t.State.Terminal()
 		}

@@ -73,23 +73,23 @@ func (a *commands) openDashboard(ctx context.Context, path string, opt uiOptions
 		}
 	}
 	remote, err := a.remoteDashboard(ctx)
-	switch login := a.Config.TokenLogin(); {
+	switch login := a.Config.TokenLoginAddress(); {
 	case err != nil:
 		return err
 	case remote != nil && a.Config.HTTP == server.NoDashboard:
 		return errNoDashboard
 	case remote != nil:
-		return a.host.ServeRemote(ctx, *remote, show)
+		return a.host.ProxyRemoteDashboard(ctx, *remote, show)
 	case login != "" && !a.Config.HomeFirst && login != home.Address(a.Config.Home):
 		a.Note("using the home %s. The coordinator of the last login, %s, serves its own dashboard", a.Config.Home, login)
 	}
 	if home.InUse(a.Config.Home) {
-		base := home.PageAddress(a.Config.Home)
+		base := home.DashboardAddress(a.Config.Home)
 		if base == "" {
 			return fmt.Errorf("%w: the swath process that uses %s serves no dashboard\nhint: restart it without --http off", sweeps.ErrUnavailable, a.Config.Home)
 		}
 		if a.Config.HTTPURL == "" && home.IsDashboardElsewhere(a.Config.Home) {
-			return a.host.ServePeer(ctx, show)
+			return a.host.ProxyPeerDashboard(ctx, show)
 		}
 		if a.Config.HTTPURL != "" {
 			base = strings.TrimSuffix(a.Config.HTTPURL, "/")
@@ -106,14 +106,14 @@ func (a *commands) openDashboard(ctx context.Context, path string, opt uiOptions
 	if a.Config.HTTP == server.NoDashboard {
 		return errNoDashboard
 	}
-	return a.host.ServeRecords(ctx, opt.configFile, show)
+	return a.host.ServeOfflineDashboard(ctx, opt.configFile, show)
 }
 
 var errNoDashboard = errors.New("swath ui cannot serve the dashboard with --http off\nhint: add --http 127.0.0.1:7421")
 
 // remoteDashboard returns the home of the SSH login, or nil if there is none or the command names a sweep of this machine.
 func (a *commands) remoteDashboard(ctx context.Context) (*home.Remote, error) {
-	login := a.Config.SSHLogin()
+	login := a.Config.SSHLoginAddress()
 	if login == "" {
 		return nil, nil
 	}
@@ -127,7 +127,7 @@ func (a *commands) remoteDashboard(ctx context.Context) (*home.Remote, error) {
 			return nil, nil
 		}
 	}
-	m, err := a.Config.Remote(login)
+	m, err := a.Config.LoadRemote(login)
 	return &m, err
 }
 

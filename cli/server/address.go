@@ -53,7 +53,9 @@ func TrialAddress(coordinator string) string {
 }
 
 // PublicAddress returns the address of a client's coordinator for tokens, jobs and other machines.
-func PublicAddress(cl *home.Client) string { return cmp.Or(cl.Advertised, ReachableAddress(cl.Addr)) }
+func PublicAddress(cl *home.Client) string {
+	return cmp.Or(cl.AdvertisedAddr, ReachableAddress(cl.Addr))
+}
 
 // ReachableAddress returns the address at which other machines most likely reach a listener.
 func ReachableAddress(listener string) string { return reachableAddresses(listener)[0] }

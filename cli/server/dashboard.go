@@ -48,7 +48,7 @@ type Dashboard struct {
 	proxyURL  string            // as in --http-url
 	listener  net.Listener      // since Listen
 	publicURL *url.URL          // since Listen; nil without a reverse proxy
-	idleHome  web.Idle          // nil if a coordinator runs in this process
+	idleHome  web.IdleHome      // nil if a coordinator runs in this process
 	url       string            // since buildServers, like the fields below
 	authority *access.Authority // nil if there are none
 	server    *web.Server
@@ -108,8 +108,10 @@ func (p *Dashboard) parseProxyURL(host string) error {
 	return nil
 }
 
-// HasMembers reports whether other machines can reach the dashboard, directly or through a reverse proxy. Their browsers need a key.
-func (p *Dashboard) HasMembers() bool { return p.usesTLS() || (p.proxyURL != "" && !p.Insecure) }
+// RequiresAuthentication reports whether other machines can reach the dashboard, directly or through a reverse proxy. Their browsers need a key.
+func (p *Dashboard) RequiresAuthentication() bool {
+	return p.usesTLS() || (p.proxyURL != "" && !p.Insecure)
+}
 
 // usesTLS reports whether the dashboard uses TLS. It leaves that to a reverse proxy, because proxies would not trust its certificate.
 func (p *Dashboard) usesTLS() bool {
@@ -142,7 +144,7 @@ func (p *Dashboard) serveLoginNodes(c *coordinator.Coordinator, members *access.
 	}
 	peers.serve(c, members)
 	p.peers = peers
-	return home.SavePeerPage(p.Config.Home, peers.listener.Addr().String())
+	return home.SavePeerDashboardAddress(p.Config.Home, peers.listener.Addr().String())
 }
 
 // buildServers makes the servers of the dashboard. open returns the coordinator to ask, and a function that releases it.
@@ -155,21 +157,21 @@ func (p *Dashboard) buildServers(members *access.Authority, open func(context.Co
 	}
 	p.authority, p.url = members, "http://"+at
 	p.server = web.New(web.Options{
-		Open: open, Idle: p.idleHome, Public: p.publicURL, Prepare: prepareSubmission, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
+		Open: open, IdleHome: p.idleHome, Public: p.publicURL, Prepare: prepareSubmission, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
 		OwnAccount: !p.usesTLS() && !p.Insecure,
 	})
-	p.http = p.server.HTTP()
+	p.http = p.server.HTTPServer()
 	if p.usesTLS() {
 		at = ReachableAddress(at)
 		p.url = "https://" + at
 		name, _, _ := net.SplitHostPort(at)
-		p.http.TLSConfig = members.PageTLS(append(hosts, name, "localhost", "127.0.0.1"))
+		p.http.TLSConfig = members.DashboardTLS(append(hosts, name, "localhost", "127.0.0.1"))
 	}
 }
 
 // start answers requests, encrypted if other machines can send them.
 func (p *Dashboard) start() {
-	p.http.Handler = web.UnderPrefix(p.publicURL, p.http.Handler)
+	p.http.Handler = web.StripPublicPrefix(p.publicURL, p.http.Handler)
 	serve := p.http.Serve
 	if p.usesTLS() {
 		serve = func(l net.Listener) error { return p.http.ServeTLS(l, "", "") }
@@ -216,7 +218,7 @@ func (p *Dashboard) baseURL() string {
 // the account.
 func (p *Dashboard) createKeyFragment() (string, error) {
 	switch {
-	case p.authority == nil || (!p.HasMembers() && access.KnowsAccounts(p.listener)):
+	case p.authority == nil || (!p.RequiresAuthentication() && access.CanIdentifyAccounts(p.listener)):
 		return "", nil
 	case !p.PrintsTokens():
 		return keyWithheld, nil
@@ -238,7 +240,7 @@ func (p *Dashboard) Close() {
 		_ = p.listener.Close() // nobody was served
 		return
 	}
-	p.server.Finish()
+	p.server.DrainOpenPages()
 	p.server.Close()
 	_ = p.http.Close() // nothing is lost with an answer that was not read
 }
@@ -250,10 +252,10 @@ func prepareSubmission(sub *sweeps.Submission) (notes []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(s.Refused) > 0 {
-		return nil, s.Refused
+	if len(s.SubmitErrors) > 0 {
+		return nil, s.SubmitErrors
 	}
-	if s.Snapshot {
+	if s.CodeSnapshot {
 		return nil, s.ErrorAt("code", "code: snapshot: the dashboard cannot copy the script's directory\nhint: use `swath submit FILE`")
 	}
 	f := &sweepfile.File{Path: sub.File, Source: sub.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: sub.WorkDir}
@@ -264,7 +266,7 @@ func prepareSubmission(sub *sweeps.Submission) (notes []string, err error) {
 	if _, err := f.ScanData(); err != nil {
 		return nil, err
 	}
-	hasLocalProgram := s.Trainer == "" && f.Program().Local()
+	hasLocalProgram := s.Trainer == "" && f.Program().IsRelocatable()
 	if hasLocalProgram || len(s.Data) > 0 {
 		notes = append(notes, fmt.Sprintf("Only machines that have the directory %s can run the sweep. Unlike `swath submit`, the dashboard does not copy it.", sub.WorkDir))
 	}

@@ -20,7 +20,7 @@ const keyWithheld = " (`swath ui` prints the address with a key)"
 // needsKey reports whether the dashboard at an address cannot recognize the user by the account, as on macOS and Windows.
 func needsKey(a *app.App, base string) bool {
 	addr, isPlain := strings.CutPrefix(base, "http://")
-	return !isPlain || a.Config.HTTPURL != "" || !access.Listening(addr).Known
+	return !isPlain || a.Config.HTTPURL != "" || !access.ListenerAccount(addr).Known
 }
 
 // DashboardKey returns the end of a link to the dashboard at an address: a token for one browser, or "" if it needs none.
@@ -28,12 +28,12 @@ func DashboardKey(ctx context.Context, a *app.App, base string) (string, error) 
 	if !needsKey(a, base) {
 		return "", nil
 	}
-	cl, err := a.Config.Only(false).Connect(ctx, home.ToChange)
+	cl, err := a.Config.SingleTarget(false).Connect(ctx, home.ToChange)
 	if err != nil {
 		return "", err
 	}
 	defer cl.Close()
-	_, secret, err := cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleAdmin, Name: home.UserName(), Uses: 1}, 10*time.Minute)
+	_, secret, err := cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleAdmin, Name: home.UserName(), MaxUses: 1}, 10*time.Minute)
 	if err != nil {
 		return "", fmt.Errorf("create a token for the dashboard: %w", err)
 	}

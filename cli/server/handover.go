@@ -36,7 +36,7 @@ func (a *Host) CollectHandovers(ctx context.Context, s *home.Server, log *slog.L
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for seen := map[string]bool{}; ctx.Err() == nil; {
-			for _, dir := range worker.Handovers(root) {
+			for _, dir := range worker.HandoverDirs(root) {
 				if seen[dir] {
 					continue
 				}
@@ -65,8 +65,8 @@ func (a *Host) collectHandover(ctx context.Context, s *home.Server, root, dir st
 		return err
 	}
 	defer cl.Close()
-	return worker.Collect(ctx, worker.Config{
-		Home: root, Log: log, Version: a.Version, ReadTask: spec.ReadTask, Transfer: cl, Gatherer: cl, Shared: cl,
+	return worker.CollectHandover(ctx, worker.Config{
+		Home: root, Log: log, Version: a.Version, ReadTask: spec.ReadTask, Transfer: cl, ArtifactTransfer: cl, SharedTransfer: cl,
 		Dial: func(ctx context.Context) (worker.Session, error) { return cl.Session(ctx) },
 	}, dir)
 }

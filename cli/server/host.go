@@ -10,7 +10,7 @@ type Host struct {
 	ServesLoginNodes bool
 	HideTokens       bool   // print no tokens, because others can read the output
 	Advertise        string // the address of --advertise; empty for none
-	Restored         string // the backup of --restore; empty for none
+	RestoreSource    string // the backup of --restore; empty for none
 	Standalone       bool   // see home.Options
 	inRun            bool   // the worker is in its coordinator's process
 

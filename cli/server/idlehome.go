@@ -12,7 +12,7 @@ import (
 	"swath/sweeps"
 )
 
-// idleHome is the [web.Idle] of `swath ui`. It runs a sweep with `swath resume`, in a child process that has the home only for so long.
+// idleHome is the [web.IdleHome] of `swath ui`. It runs a sweep with `swath resume`, in a child process that has the home only for so long.
 type idleHome struct {
 	*home.Records
 	host       *Host
@@ -21,7 +21,7 @@ type idleHome struct {
 	runs       sync.WaitGroup
 }
 
-// Run implements [web.Idle].
+// Run implements [web.IdleHome].
 func (h *idleHome) Run(ctx context.Context, id sweeps.SweepID) {
 	ended := make(chan struct{})
 	h.runs.Go(func() {
@@ -30,7 +30,7 @@ func (h *idleHome) Run(ctx context.Context, id sweeps.SweepID) {
 			h.host.Warn("cannot run the trials that the dashboard added to sweep %s: %v", id, err)
 		}
 	})
-	for home.PageAddress(h.host.Config.Home) == "" {
+	for home.DashboardAddress(h.host.Config.Home) == "" {
 		select {
 		case <-ended:
 			return

@@ -9,16 +9,16 @@ import (
 	"swath/sweeps"
 )
 
-// Invite returns a token with which workers join a coordinator, and a sentence that says how. Both are empty if the coordinator needs no
+// CreateWorkerInvitation returns a token with which workers join a coordinator, and a sentence that says how. Both are empty if the coordinator needs no
 // token. The token is also empty if it must not be printed.
-func (a *Host) Invite(s *home.Server) (token, how string, err error) {
+func (a *Host) CreateWorkerInvitation(s *home.Server) (token, how string, err error) {
 	switch {
-	case s.Members == nil:
+	case s.Authority == nil:
 		return "", "", nil
 	case !a.PrintsTokens():
 		return "", "other machines join with the command that `swath token create` prints", nil
 	}
-	t, secret, err := s.Members.CreateToken(sweeps.JoinToken{Role: sweeps.RoleWorker}, TokenLifetime)
+	t, secret, err := s.Authority.CreateToken(sweeps.JoinToken{Role: sweeps.RoleWorker}, TokenLifetime)
 	if err != nil {
 		return "", "", err
 	}

@@ -45,7 +45,7 @@ func (a *Host) ThisMachine(ctx context.Context) (Machine, error) {
 	if trainer.LacksBF16() == nil {
 		m.labels[sweeps.LabelBF16] = "amx"
 	}
-	set.Share(m.total.Memory)
+	set.SetUnifiedMemory(m.total.Memory)
 	if !a.Config.SlotsGiven {
 		a.Config.Slots = max(config.SlotsForCPUs(m.total.CPUs), len(set.Devices)) // no GPU is idle for want of a slot
 		m.ownGPU = len(set.Devices) > 0
@@ -55,14 +55,14 @@ func (a *Host) ThisMachine(ctx context.Context) (Machine, error) {
 }
 
 func (a *Host) findGPUs(ctx context.Context) (gpu.Set, error) {
-	if launch.Launched() {
+	if launch.IsLaunchedWorker() {
 		return gpu.FindForJob(ctx, a.Config.GPUs, launch.GPUsAssigned(), os.LookupEnv)
 	}
 	return gpu.Find(ctx, a.Config.GPUs, os.LookupEnv)
 }
 
-// DefaultGPUs describes which GPUs a trial sees if its file does not mention GPUs; empty if the machine has none.
-func (m Machine) DefaultGPUs() string {
+// DefaultGPUNote describes which GPUs a trial sees if its file does not mention GPUs; empty if the machine has none.
+func (m Machine) DefaultGPUNote() string {
 	n := len(m.GPUs.Devices)
 	switch {
 	case n == 0 && m.GPUs.Unknown:
@@ -80,10 +80,10 @@ func (m Machine) DefaultGPUs() string {
 
 // GPUNote describes which GPUs the trials of a sweep see, unless the sweep file specifies them.
 func (m Machine) GPUNote(f *sweepfile.File) string {
-	if needs := f.Spec.Needs(); needs.WantsGPU() || needs.NoGPU {
+	if needs := f.Spec.TrialResources(); needs.WantsGPU() || needs.NoGPU {
 		return f.IdleGPUsNote(len(m.GPUs.Devices))
 	}
-	return m.DefaultGPUs()
+	return m.DefaultGPUNote()
 }
 
 // SlotsToFillGPUs returns how many slots it takes to use every GPU with trials that need these resources. The number of cores
@@ -94,7 +94,7 @@ func (m Machine) SlotsToFillGPUs(needs sweeps.Resources) int {
 	}
 	parts := 0
 	for _, d := range m.GPUs.Devices {
-		if share := needs.ShareOf(d.GPU); share.In(d.GPU, sweeps.GPUShare{}, needs) {
+		if share := needs.ShareOf(d.GPU); share.FitsOn(d.GPU, sweeps.GPUShare{}, needs) {
 			parts += sweeps.WholeGPU / share.Part
 		}
 	}
@@ -125,14 +125,14 @@ func (m Machine) CheckFits(f *sweepfile.File, slots int) error {
 		}
 	}
 	unfit := m.oversizedRequests(f)
-	if len(unfit) < len(f.Requests()) {
+	if len(unfit) < len(f.ResourceRequests()) {
 		return nil
 	}
 	return fmt.Errorf("%w: %s: a trial needs %s", sweeps.ErrInvalid, file, m.describeShortage(unfit[0], runtime.GOOS))
 }
 
-// UnfitWarning returns a warning if some trials of the sweep are too large for this machine, or else "".
-func (m Machine) UnfitWarning(f *sweepfile.File) string {
+// OversizedTrialsWarning returns a warning if some trials of the sweep are too large for this machine, or else "".
+func (m Machine) OversizedTrialsWarning(f *sweepfile.File) string {
 	unfit := m.oversizedRequests(f)
 	if len(unfit) == 0 {
 		return ""
@@ -143,8 +143,8 @@ func (m Machine) UnfitWarning(f *sweepfile.File) string {
 // oversizedRequests returns the requests of the sweep that this machine cannot satisfy.
 func (m Machine) oversizedRequests(f *sweepfile.File) (list []sweeps.Resources) {
 	w := m.asWorker(1)
-	for _, needs := range f.Requests() {
-		if asked, _ := w.Lacks(needs); asked != "" {
+	for _, needs := range f.ResourceRequests() {
+		if asked, _ := w.MissingResources(needs); asked != "" {
 			list = append(list, needs)
 		}
 	}
@@ -156,7 +156,7 @@ const submitHint = "or submit the sweep to a coordinator whose workers have it"
 
 // describeShortage says what the machine lacks for a request, with a hint.
 func (m Machine) describeShortage(needs sweeps.Resources, goos string) string {
-	asked, has := m.asWorker(1).Lacks(needs)
+	asked, has := m.asWorker(1).MissingResources(needs)
 	remedy := "request less in `resources`"
 	switch {
 	case !m.total.Fits(sweeps.Resources{CPUs: needs.CPUs}):

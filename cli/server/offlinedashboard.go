@@ -16,9 +16,9 @@ import (
 	"swath/coordinator/web"
 )
 
-// ServeRecords serves the dashboard of a home directory without a coordinator until ctx is done. It calls show with the
+// ServeOfflineDashboard serves the dashboard of a home directory without a coordinator until ctx is done. It calls show with the
 // address and the token. configFile is the value of --config.
-func (a *Host) ServeRecords(ctx context.Context, configFile string, show func(url, key string)) error {
+func (a *Host) ServeOfflineDashboard(ctx context.Context, configFile string, show func(url, key string)) error {
 	p := a.newDashboard(a.Logger(a.Stderr, slog.LevelWarn))
 	if p.usesTLS() {
 		return fmt.Errorf("--http %s: swath ui serves only this machine\nhint: "+
@@ -31,9 +31,9 @@ func (a *Host) ServeRecords(ctx context.Context, configFile string, show func(ur
 	}
 	defer p.Close()
 	var members *access.Authority
-	if p.HasMembers() || !access.KnowsAccounts(p.listener) {
+	if p.RequiresAuthentication() || !access.CanIdentifyAccounts(p.listener) {
 		var err error
-		if members, err = home.Members(a.Config.Home); err != nil {
+		if members, err = home.OpenAuthority(a.Config.Home); err != nil {
 			return err
 		}
 	}
@@ -59,8 +59,8 @@ func (a *Host) ServeRecords(ctx context.Context, configFile string, show func(ur
 // this user's, so those of others are not forwarded.
 func forwardIfCoordinatorRuns(dir string, records *web.Server) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		base := home.PageAddress(dir)
-		if base == "" || !records.Trusts(r) {
+		base := home.DashboardAddress(dir)
+		if base == "" || !records.IsAdminRequest(r) {
 			records.ServeHTTP(w, r)
 			return
 		}

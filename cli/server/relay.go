@@ -31,13 +31,13 @@ func (a *Host) Relay(ctx context.Context, service home.Service) error {
 		return err
 	}
 	if g.Stopped {
-		return launch.Greet(a.Stdout, g)
+		return launch.WriteGreeting(a.Stdout, g)
 	}
 	defer func() { _ = conn.Close() }() // the client sees the end of the stream
 	if len(g.Addresses) > 0 {
 		g.Addresses = reachableAddresses(g.Addresses[0])
 	}
-	if err := launch.Greet(a.Stdout, g); err != nil {
+	if err := launch.WriteGreeting(a.Stdout, g); err != nil {
 		return err
 	}
 	go func() { defer done(); _, _ = io.Copy(conn, a.Stdin) }()
@@ -58,7 +58,7 @@ func (a *Host) relayDashboard(ctx context.Context) error {
 	dir, g := a.Config.Home, a.Config.Greeting()
 	g.Stopped = !home.Exists(dir)
 	if g.Stopped {
-		return launch.Greet(a.Stdout, g)
+		return launch.WriteGreeting(a.Stdout, g)
 	}
 	if home.InUse(dir) {
 		if _, _, err := home.OwnDashboard(dir); err != nil {
@@ -69,12 +69,12 @@ func (a *Host) relayDashboard(ctx context.Context) error {
 	defer records.Close()
 	stored := web.New(web.Options{Open: records.Open, Prepare: prepareSubmission, Home: dir, WorkDir: a.Config.WorkDir, Version: a.Version})
 	defer stored.Close()
-	if err := launch.Greet(a.Stdout, g); err != nil {
+	if err := launch.WriteGreeting(a.Stdout, g); err != nil {
 		return err
 	}
 	ctx, done := context.WithCancel(ctx)
 	defer done()
-	server := stored.HTTP()
+	server := stored.HTTPServer()
 	server.Protocols, server.ConnContext = plainHTTP2(), nil // ssh has authenticated the caller
 	server.ReadHeaderTimeout = 0                             // the user may open the address much later
 	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -93,7 +93,7 @@ func (a *Host) relayDashboard(ctx context.Context) error {
 func forwardToOwnDashboard(dir string, w http.ResponseWriter, r *http.Request) {
 	to, config, err := home.OwnDashboard(dir) // a restart may change both
 	if err != nil {
-		web.Unavailable(w, r, err)
+		web.WriteUnavailable(w, r, err)
 		return
 	}
 	newReverseProxy(to, &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}).ServeHTTP(w, r)
@@ -126,7 +126,7 @@ func newReverseProxy(to *url.URL, transport http.RoundTripper) *httputil.Reverse
 		Rewrite:       func(p *httputil.ProxyRequest) { p.SetURL(to); p.Out.Host = p.In.Host },
 		Transport:     transport,
 		FlushInterval: -1, // events are sent as they come
-		ErrorHandler:  web.Unavailable,
+		ErrorHandler:  web.WriteUnavailable,
 		ErrorLog:      slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug), // the page reports a lost connection
 	}
 }
@@ -137,7 +137,7 @@ func (a *Host) listenLocally() (*Dashboard, error) {
 	if a.Config.HTTPURL != "" {
 		return nil, fmt.Errorf("%w: --http-url does not apply to the dashboard of another machine\nhint: start the coordinator with it instead", sweeps.ErrInvalid)
 	}
-	if p.HasMembers() {
+	if p.RequiresAuthentication() {
 		return nil, fmt.Errorf("%w: --http %s: swath ui serves only this machine\nhint: use a loopback address, such as %s",
 			sweeps.ErrInvalid, a.Config.HTTP, DefaultDashboardAddress)
 	}
@@ -156,8 +156,8 @@ func (p *Dashboard) serveProxy(ctx context.Context, place string, proxy http.Han
 	<-ctx.Done()
 }
 
-// ServePeer serves the dashboard of the home's coordinator, which runs on another machine, on a local port until ctx is done.
-func (a *Host) ServePeer(ctx context.Context, show func(url, key string)) error {
+// ProxyPeerDashboard serves the dashboard of the home's coordinator, which runs on another machine, on a local port until ctx is done.
+func (a *Host) ProxyPeerDashboard(ctx context.Context, show func(url, key string)) error {
 	dir := a.Config.Home
 	if _, _, err := home.OwnDashboard(dir); err != nil {
 		return err
@@ -167,15 +167,15 @@ func (a *Host) ServePeer(ctx context.Context, show func(url, key string)) error 
 		return err
 	}
 	defer p.Close()
-	p.serveProxy(ctx, home.Machine(dir), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	p.serveProxy(ctx, home.CoordinatorMachine(dir), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.Header.Set(web.AtRootHeader, "true")
 		forwardToOwnDashboard(dir, w, r)
 	}), show)
 	return nil
 }
 
-// ServeRemote serves the dashboard of a remote home on a local port, until ctx is done or a login is rejected.
-func (a *Host) ServeRemote(ctx context.Context, m home.Remote, show func(url, key string)) error {
+// ProxyRemoteDashboard serves the dashboard of a remote home on a local port, until ctx is done or a login is rejected.
+func (a *Host) ProxyRemoteDashboard(ctx context.Context, m home.Remote, show func(url, key string)) error {
 	p, err := a.listenLocally()
 	if err != nil {
 		return err

@@ -37,7 +37,7 @@ func (a *Host) makeHomePrivate() {
 	if dir, _ := os.Getwd(); dir == a.Config.Home {
 		return
 	}
-	wasOpen, err := fileio.ClosePrivate(a.Config.Home)
+	wasOpen, err := fileio.RestrictToOwner(a.Config.Home)
 	switch {
 	case wasOpen && err == nil:
 		a.Note("other local users could read the home %[1]s, so it is now private (to undo this permanently, run `chmod 755 %[1]s`)", a.Config.Home)
@@ -51,8 +51,8 @@ func (a *Host) makeHomePrivate() {
 func (a *Host) Serve(listen string, members bool, log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *Dashboard, error) {
 	app.GCBallast()
 	o := home.Options{
-		Listen: listen, Advertise: a.Advertise, Members: members, Everybody: a.Insecure, Lease: a.Config.Lease, Log: log, Dormant: dormant, DiskFull: a.DiskReserveCheck(),
-		BackupTo: a.Config.BackupTo, BackupEvery: a.Config.BackupEvery, Restored: a.Restored, Standalone: a.Standalone,
+		Listen: listen, Advertise: a.Advertise, MembersOnly: members, Insecure: a.Insecure, Lease: a.Config.Lease, Log: log, Dormant: dormant, DiskFull: a.DiskReserveCheck(),
+		BackupTo: a.Config.BackupTo, BackupEvery: a.Config.BackupEvery, RestoreSource: a.RestoreSource, Standalone: a.Standalone,
 		Channels: a.Config.Channels, Quotas: a.Config.Quotas, SharedPriorities: a.Config.SharedPriorities, CheckpointQuota: a.Config.CheckpointQuota,
 		ArtifactQuota: a.Config.ArtifactQuota, LogQuota: a.Config.LogQuota, SharedCheckpoints: a.Config.SharedCheckpoints,
 	}

@@ -24,7 +24,7 @@ func (a *Host) StartWorker(ctx context.Context, s *home.Server, m Machine, log *
 		return nil, nil, err
 	}
 	a.inRun = true
-	agent, err = a.NewAgent(cl, m, log, a.Allocation(ctx), ready)
+	agent, err = a.NewAgent(cl, m, log, a.AllocationLimits(ctx), ready)
 	if err != nil {
 		cl.Close()
 		return nil, nil, err
@@ -46,8 +46,8 @@ func (a *Host) StartWorker(ctx context.Context, s *home.Server, m Machine, log *
 
 // WorkerLimits specify when a worker exits automatically. Zero means never.
 type WorkerLimits struct {
-	Refused          time.Duration // after being refused for so long, because another agent runs as this worker
-	Idle             time.Duration // after so long without a trial
+	RefusalTimeout   time.Duration // after being refused for so long, because another agent runs as this worker
+	IdleExit         time.Duration // after so long without a trial
 	allocationEnd    time.Time     // when the machine is taken away: no trial begins that takes longer
 	allocationLength time.Duration // how long the machine is there in all
 }
@@ -60,28 +60,28 @@ func (a *Host) NewAgent(cl *home.Client, m Machine, log *slog.Logger, limits Wor
 	}
 	defer a.makeHomePrivate()
 	return worker.New(worker.Config{
-		Home: a.Config.Home, Name: a.Config.Name, Slots: a.Config.Slots, Resources: m.total, Processor: capacity.Processor(), GPUs: m.GPUs, Labels: m.labels, OwnGPU: m.ownGPU,
-		Address: m.Address, WorkDir: a.Config.WorkDir, WorkDirChosen: a.Config.WorkDirChosen, DataDir: a.Config.Data, DataQuota: a.Config.DataQuota, Lacks: sweepfile.MissingDataset(a.Config.Data),
-		Temporary: launch.IsJobScratch(a.Config.Home, os.Getenv), Launched: launch.Launched(), InRun: a.inRun, CoordinatorID: a.CoordinatorID,
+		Home: a.Config.Home, Name: a.Config.Name, Slots: a.Config.Slots, Resources: m.total, CPUModel: capacity.CPUModel(), GPUs: m.GPUs, Labels: m.labels, OwnGPU: m.ownGPU,
+		Address: m.Address, WorkDir: a.Config.WorkDir, WorkDirChosen: a.Config.WorkDirChosen, DataDir: a.Config.Data, DataQuota: a.Config.DataQuota, MissingDataset: sweepfile.MissingDatasetFinder(a.Config.Data),
+		Temporary: launch.IsJobScratch(a.Config.Home, os.Getenv), InJob: launch.IsLaunchedWorker(), InRun: a.inRun, CoordinatorID: a.CoordinatorID,
 		SharedHome: sharedHomeResolver(),
-		Binary:     binary, Grace: a.Config.Grace, LowDisk: a.DiskReserveCheck(), DiskFull: a.DiskFull,
-		Dial:     func(ctx context.Context) (worker.Session, error) { return cl.Session(ctx) },
-		Log:      log,
-		OnReady:  ready,
-		GiveUp:   limits.Refused,
-		IdleExit: limits.Idle,
-		Until:    limits.allocationEnd,
-		Lent:     limits.allocationLength,
+		Binary:     binary, Grace: a.Config.Grace, LowDisk: a.DiskReserveCheck(), DiskFull: a.IsDiskFull,
+		Dial:             func(ctx context.Context) (worker.Session, error) { return cl.Session(ctx) },
+		Log:              log,
+		OnReady:          ready,
+		ConflictTimeout:  limits.RefusalTimeout,
+		IdleExit:         limits.IdleExit,
+		AllocationEnd:    limits.allocationEnd,
+		AllocationLength: limits.allocationLength,
 
-		Locator: cl, BetweenWorkers: cl.BetweenWorkers(),
-		Transfer: cl, CheckpointEvery: a.Config.CheckpointEvery, Gatherer: cl,
-		Shared: cl, SharedDir: a.Config.SharedCheckpoints,
+		Locator: cl, PeerTLS: cl.PeerTLSConfig(),
+		Transfer: cl, CheckpointEvery: a.Config.CheckpointEvery, ArtifactTransfer: cl,
+		SharedTransfer: cl, SharedDir: a.Config.SharedCheckpoints,
 		Version: a.Version, ReadTask: spec.ReadTask,
 	})
 }
 
-// Allocation returns the time limits of this machine, as set by the user or by Slurm.
-func (a *Host) Allocation(ctx context.Context) WorkerLimits {
+// AllocationLimits returns the time limits of this machine, as set by the user or by Slurm.
+func (a *Host) AllocationLimits(ctx context.Context) WorkerLimits {
 	if a.Config.TimeLeft > 0 {
 		return WorkerLimits{allocationEnd: console.Now().Add(a.Config.TimeLeft)}
 	}

@@ -13,7 +13,7 @@ import (
 // This file chooses the address of a coordinator.
 
 // withFreePort is withAddress, but gives up a port that swath itself had chosen if someone has taken it while the coordinator was down.
-func (a *commands) withFreePort(r coordinatorRequest, last, next home.Start, process coordinatorProcess) (_ home.Start, problem string) {
+func (a *commands) withFreePort(r coordinatorRequest, last, next home.StartRecord, process coordinatorProcess) (_ home.StartRecord, problem string) {
 	record := filepath.Join(a.upDir(), "automatic-address")
 	automatic, _ := os.ReadFile(record) // there is none if the user has named the port
 	listen := flagValues(next.Flags).value("listen")
@@ -40,7 +40,7 @@ func (a *commands) withFreePort(r coordinatorRequest, last, next home.Start, pro
 }
 
 // withAddress chooses where the next coordinator listens. A port that workers dial stays the same.
-func (a *commands) withAddress(last, next home.Start, server, running bool) home.Start {
+func (a *commands) withAddress(last, next home.StartRecord, server, running bool) home.StartRecord {
 	flags := flagValues(next.Flags)
 	addr := cmp.Or(flags.value("listen"), a.Config.Listen, "127.0.0.1:0")
 	wasOpen := flagValues(last.Flags).servesOtherMachines(last.Address)

@@ -59,8 +59,8 @@ func saveBootScript(b launch.Background, request any, words ...string) error {
 		}
 	}
 	if err == nil {
-		script := fmt.Sprintf(processBootScript, command.Quoted(os.Getenv("SHELL")), command.Quoted(string(text)), quoteArgs(words))
-		err = fileio.ReplaceSecretly(one, []byte(script))
+		script := fmt.Sprintf(processBootScript, command.ShellQuote(os.Getenv("SHELL")), command.ShellQuote(string(text)), quoteArgs(words))
+		err = fileio.ReplacePrivateDurably(one, []byte(script))
 	}
 	if err != nil {
 		return fmt.Errorf("write the script for reboots: %w", err)

@@ -39,13 +39,13 @@ const (
 
 // coordinatorReply is the outcome of a coordinatorRequest.
 type coordinatorReply struct {
-	Change   string   `json:"change,omitempty"`
-	Program  string   `json:"program,omitempty"` // the binary that it runs, if swath up has started it
-	Flags    string   `json:"flags,omitempty"`   // for display
-	Problems []string `json:"problems,omitempty"`
-	Launches bool     `json:"launches,omitempty"` // it has a launcher
-	Canceled int      `json:"canceled,omitempty"` // the number of the launcher's jobs
-	Python   string   `json:"python,omitempty"`   // that the jobs find, if it has just been read
+	Change       string   `json:"change,omitempty"`
+	Program      string   `json:"program,omitempty"` // the binary that it runs, if swath up has started it
+	Flags        string   `json:"flags,omitempty"`   // for display
+	Problems     []string `json:"problems,omitempty"`
+	Launches     bool     `json:"launches,omitempty"` // it has a launcher
+	CanceledJobs int      `json:"canceled,omitempty"` // the number of the launcher's jobs
+	Python       string   `json:"python,omitempty"`   // that the jobs find, if it has just been read
 }
 
 // backgroundCoordinator is the coordinator that up starts if none runs.
@@ -72,7 +72,7 @@ func (a *commands) coordinatorCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return launch.Greet(a.Stdout, reply)
+			return launch.WriteGreeting(a.Stdout, reply)
 		},
 	}
 }
@@ -122,9 +122,9 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	}
 	running := process.isRunning
 	last := home.LastStart(dir)
-	next := home.Start{Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: flagValues(last.Flags).withOverrides(r.Flags.withAbsolutePaths())}
+	next := home.StartRecord{Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: flagValues(last.Flags).withOverrides(r.Flags.withAbsolutePaths())}
 	if !running {
-		switch other, err := a.Config.OnHome(ctx, home.ToChange); { // after a crash, this waits for the home's lock to expire
+		switch other, err := a.Config.ConnectToHome(ctx, home.ToChange); { // after a crash, this waits for the home's lock to expire
 		case err != nil:
 			return reply, err
 		case other != nil:
@@ -132,13 +132,13 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 			return coordinatorReply{Problems: a.unmanagedProblems(last, next), Launches: flagValues(last.Flags).hasLauncher()}, nil
 		}
 	}
-	if file := flagValues(next.Flags).value("config"); file != "" && fileio.Existing(file) != file {
+	if file := flagValues(next.Flags).value("config"); file != "" && fileio.NearestExistingDir(file) != file {
 		delete(next.Flags, "config") // swath up has no flag that would remove it
 		reply.Problems = append(reply.Problems, "the coordinator's config file "+file+" no longer exists")
 	}
 	// Compatibility: needed for releases up to ea8ae682.
 	if running && last.Address != home.Address(dir) { // it is a release that writes no record
-		last = home.Start{Flags: last.Flags, Address: home.Address(dir)}
+		last = home.StartRecord{Flags: last.Flags, Address: home.Address(dir)}
 	}
 	next, problem := withoutDowngrade(last, next, running)
 	if problem != "" {
@@ -165,7 +165,7 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	default:
 		return reply, nil
 	}
-	if running && !next.Binary.Exists() {
+	if running && !next.Binary.IsUnchanged() {
 		return reply, fmt.Errorf("cannot restart the coordinator with other flags, because its binary has been replaced: %s", problem)
 	}
 	if process.remoteHolder != nil { // it moves here, where its port may be taken
@@ -200,9 +200,9 @@ func (a *commands) unmanagedCause() string {
 }
 
 // unmanagedProblems says what swath up cannot do to a coordinator that it has not started.
-func (a *commands) unmanagedProblems(last, next home.Start) (problems []string) {
+func (a *commands) unmanagedProblems(last, next home.StartRecord) (problems []string) {
 	cause := a.unmanagedCause() + "; running trials continue"
-	build := home.Running(a.Config.Home).Build
+	build := home.CurrentStart(a.Config.Home).Build
 	if order, known := build.Compare(next.Build); known && order < 0 && !home.ServedByRun(a.Config.Home) {
 		problems = append(problems, fmt.Sprintf("the coordinator runs %s, and is not upgraded, because %s", build, cause))
 	}
@@ -213,9 +213,9 @@ func (a *commands) unmanagedProblems(last, next home.Start) (problems []string) 
 }
 
 // withoutDowngrade returns next with the binary of the last coordinator if that is newer, or is running and may be newer.
-func withoutDowngrade(last, next home.Start, running bool) (_ home.Start, problem string) {
+func withoutDowngrade(last, next home.StartRecord, running bool) (_ home.StartRecord, problem string) {
 	switch order, known := last.Build.Compare(next.Build); {
-	case known && order > 0 && (running || last.Binary.Exists()):
+	case known && order > 0 && (running || last.Binary.IsUnchanged()):
 		problem = fmt.Sprintf("the coordinator keeps %s, which is newer than your %s\nhint: upgrade your swath", last.Build, next.Build)
 	case !known && running:
 		problem = fmt.Sprintf("the coordinator keeps %s, which may be newer than your %s\nhint: to replace it anyway, run `swath down` first", last.Build, next.Build)
@@ -227,7 +227,7 @@ func withoutDowngrade(last, next home.Start, running bool) (_ home.Start, proble
 }
 
 // replaceCoordinator stops the running coordinator and starts the next. If that fails, it starts the previous one again.
-func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorProcess, last, next home.Start, login []string) error {
+func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorProcess, last, next home.StartRecord, login []string) error {
 	ctx = context.WithoutCancel(ctx) // an interruption must not leave the home without a coordinator
 	if err := process.stop(ctx); err != nil {
 		if process.remoteHolder != nil { // it must not stop at some later time, when nobody restarts it
@@ -240,7 +240,7 @@ func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorPr
 	if err == nil {
 		return nil
 	}
-	if !last.Binary.Exists() {
+	if !last.Binary.IsUnchanged() {
 		last.Binary = next.Binary
 	}
 	if a.startCoordinator(ctx, last, login) == nil {
@@ -250,7 +250,7 @@ func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorPr
 }
 
 // startCoordinator starts a coordinator with the variables of a login, or else with those of this process.
-func (a *commands) startCoordinator(ctx context.Context, s home.Start, login []string) (err error) {
+func (a *commands) startCoordinator(ctx context.Context, s home.StartRecord, login []string) (err error) {
 	b := a.backgroundCoordinator()
 	if fileio.Exists(s.Dir) {
 		b.WorkDir = s.Dir
@@ -271,7 +271,7 @@ func (a *commands) startCoordinator(ctx context.Context, s home.Start, login []s
 // reportCoordinatorChange reports what has happened to the coordinator at an address.
 func (a *commands) reportCoordinatorChange(reply coordinatorReply, addr, dir string) {
 	trials := "; running trials continue"
-	if reply.Canceled > 0 { // reportCanceledJobs says what happens to them
+	if reply.CanceledJobs > 0 { // reportCanceledJobs says what happens to them
 		trials = ""
 	}
 	switch reply.Change {

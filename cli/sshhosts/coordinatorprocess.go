@@ -24,7 +24,7 @@ type coordinatorProcess struct {
 // findCoordinator asks the home's lease about other machines, because each of them may have its own locks.
 func (a *commands) findCoordinator() (c coordinatorProcess, err error) {
 	c = coordinatorProcess{background: a.backgroundCoordinator(), home: a.Config.Home}
-	if p, isElsewhere := c.background.Elsewhere(); isElsewhere {
+	if p, isElsewhere := c.background.RemoteProcess(); isElsewhere {
 		isHolder := func(h fileio.Holder) bool { return h.PID == p.PID && h.Place == p.Boot }
 		if !isHolder(fileio.LastHolder(c.home)) {
 			return c, nil
@@ -34,7 +34,7 @@ func (a *commands) findCoordinator() (c coordinatorProcess, err error) {
 		}
 		return c, nil
 	}
-	_, c.isRunning, err = c.background.Running()
+	_, c.isRunning, err = c.background.RunningProcess()
 	if elsewhere := (*launch.ElsewhereError)(nil); err == nil || errors.As(err, &elsewhere) {
 		return c, nil
 	}
@@ -71,7 +71,7 @@ func (c coordinatorProcess) checkRestart(addr string) error {
 func (c coordinatorProcess) stop(ctx context.Context) (err error) {
 	switch {
 	case c.remoteHolder != nil:
-		err = home.StopElsewhere(ctx, c.home, *c.remoteHolder)
+		err = home.StopOnOtherMachine(ctx, c.home, *c.remoteHolder)
 	case c.isRunning:
 		_, err = c.background.Stop(ctx, syscall.SIGTERM)
 	}

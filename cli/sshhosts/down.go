@@ -48,7 +48,7 @@ still have their ssh options, remote home, idle exit and shared checkpoints, unl
 	}
 	cmd.Flags().BoolVar(&opt.forget, "forget", false, "remove hosts from the list even if they are unreachable, and discard their settings")
 	opt.ssh.addFlags(cmd.Flags())
-	return a.WithJSON("one line per host, and one for the coordinator", cmd)
+	return a.WithJSONFlag("one line per host, and one for the coordinator", cmd)
 }
 
 func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) error {
@@ -129,7 +129,7 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 		request := coordinatorRequest{Stop: true, UnlessLaunches: !all}
 		if server != nil {
 			err = a.stopServerCoordinator(ctx, *server, request, opt.forget && all)
-		} else if wasDown := len(list) == 0 && len(names) == 0; wasDown && opt.forget && home.IsSSH(a.Config.Login()) {
+		} else if wasDown := len(list) == 0 && len(names) == 0; wasDown && opt.forget && home.IsSSH(a.Config.LoginAddress()) {
 			err = a.forgetLogin()
 		}
 		if err != nil {
@@ -139,7 +139,7 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 		a.reportCanceledJobs(reply)
 		if reply.Change == coordinatorStopped {
 			err = errors.Join(err, a.PrintResult(jsonObject{"coordinator": "stopped"}, "coordinator: stopped; its sweeps resume at the next %s", reply.restartCommand()))
-		} else if len(list) == 0 && server == nil && err == nil && reply.Canceled == 0 {
+		} else if len(list) == 0 && server == nil && err == nil && reply.CanceledJobs == 0 {
 			a.Note("nothing that swath up started is running")
 		}
 		return err
@@ -161,7 +161,7 @@ func (a *commands) unknownHostError(name string, list []hostRecord) error {
 
 // stopHost stops the worker of a host, and removes the host from the list.
 func (a *commands) stopHost(ctx context.Context, h hostRecord, forget bool) (reached bool, err error) {
-	name, err := home.Name(a.homeNameFile())
+	name, err := home.LoadOrCreateName(a.homeNameFile())
 	if err != nil {
 		return false, err
 	}
@@ -187,7 +187,7 @@ func (a *commands) stopHost(ctx context.Context, h hostRecord, forget bool) (rea
 	} else {
 		err = os.Rename(a.hostFile(h.Host), a.stoppedHostFile(h.Host))
 	}
-	return reached, errors.Join(err, a.tunnelProcess(h.Host).Forget())
+	return reached, errors.Join(err, a.tunnelProcess(h.Host).RemoveFiles())
 }
 
 // discardHost removes a record of a host, and says where its files are.

@@ -31,11 +31,11 @@ func loginReportFile(b launch.Background) string { return filepath.Join(b.Dir, "
 
 // readLoginEnv returns the variables of an interactive login, or else of a plain one.
 func readLoginEnv(ctx context.Context, stopCommand string) (env []string, report loginReport) {
-	env, err := environ.Login(ctx, os.Environ(), true)
+	env, err := environ.LoginShellVariables(ctx, os.Environ(), true)
 	if err != nil {
 		report.Problems = append(report.Problems, fmt.Sprintf("trials do not get the variables of an interactive shell: %s\n"+
 			"hint: activate your environment in ~/.profile on that host, or under setup in the sweep file", err))
-		if env, err = environ.Login(ctx, os.Environ(), false); err != nil {
+		if env, err = environ.LoginShellVariables(ctx, os.Environ(), false); err != nil {
 			env = os.Environ()
 		}
 	}
@@ -98,14 +98,14 @@ func startWithLoginEnv(ctx context.Context, b launch.Background, words, login, a
 	var restore strings.Builder
 	for _, entry := range login {
 		if name, value, _ := strings.Cut(entry, "="); shellName().MatchString(name) {
-			fmt.Fprintf(&restore, "[ \"${%[1]s-}\" = %[2]s ] || ! (%[1]s=) 2>/dev/null || export %[1]s=%[2]s\n", name, command.Quoted(value))
+			fmt.Fprintf(&restore, "[ \"${%[1]s-}\" = %[2]s ] || ! (%[1]s=) 2>/dev/null || export %[1]s=%[2]s\n", name, command.ShellQuote(value))
 		}
 	}
 	file := filepath.Join(b.Dir, "login.sh")
-	if err := errors.Join(os.MkdirAll(b.Dir, 0o700), fileio.ReplaceSecretly(file, []byte(restore.String()))); err != nil {
+	if err := errors.Join(os.MkdirAll(b.Dir, 0o700), fileio.ReplacePrivateDurably(file, []byte(restore.String()))); err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.Remove(file) }() // only this user can read it
 	// The echo ends a line that the start-up files may have left incomplete.
-	return b.Start(ctx, append([]string{shell, "-l", "-c", "echo; . " + command.Quoted(file) + `; exec "$0" "$@"`}, words...), env)
+	return b.Start(ctx, append([]string{shell, "-l", "-c", "echo; . " + command.ShellQuote(file) + `; exec "$0" "$@"`}, words...), env)
 }

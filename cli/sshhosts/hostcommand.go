@@ -42,16 +42,16 @@ type workerRequest struct {
 	Server        *home.Greeting `json:"server,omitempty"`         // set if the coordinator is that of --on
 
 	// Owner identifies this machine in a remote home, and ListedOwners all machines that may use it.
-	Owner  string   `json:"owner,omitempty"`
-	Listed []string `json:"listed,omitempty"`
+	Owner        string   `json:"owner,omitempty"`
+	ListedOwners []string `json:"listed,omitempty"`
 }
 
 // workerReply describes the worker that is running, or that has exited.
 type workerReply struct {
-	Worker  string    `json:"worker,omitempty"`
-	Slots   int       `json:"slots,omitempty"`
-	Exited  *IdleExit `json:"exited,omitempty"`
-	Running bool      `json:"running,omitempty"` // only for --status
+	Worker   string    `json:"worker,omitempty"`
+	Slots    int       `json:"slots,omitempty"`
+	IdleExit *IdleExit `json:"exited,omitempty"`
+	Running  bool      `json:"running,omitempty"` // only for --status
 	loginReport
 
 	Coordinator string `json:"coordinator,omitempty"` // the address that the worker uses
@@ -65,7 +65,7 @@ const plainTextReply = "worker %s ready: %d slots for the coordinator"
 // parseWorkerReply finds the reply in the output of a host, where a shell's start-up files may have printed lines, too.
 func parseWorkerReply(out string) (reply workerReply, released bool, err error) {
 	for _, line := range slices.Backward(strings.Split(out, "\n")) {
-		if json.Unmarshal([]byte(line), &reply) == nil && (reply.Worker != "" || reply.Exited != nil) {
+		if json.Unmarshal([]byte(line), &reply) == nil && (reply.Worker != "" || reply.IdleExit != nil) {
 			return reply, false, nil
 		}
 		if _, err := fmt.Sscanf(line, plainTextReply, &reply.Worker, &reply.Slots); err == nil {
@@ -135,7 +135,7 @@ func (a *commands) handleWorkerRequest(ctx context.Context, remoteHome string, s
 		return app.ExitCode(ended.Code)
 	}
 	if err == nil && r.Key == "" {
-		_, err = fileio.Own(filepath.Join(b.Dir, machineFile))
+		_, err = fileio.ClaimOwnership(filepath.Join(b.Dir, machineFile))
 	}
 	if err == nil && r.Server != nil {
 		reply.OnServer = isThisMachine(*r.Server)
@@ -169,7 +169,7 @@ func (r workerRequest) repeatAtBoot(b launch.Background, remoteHome string) erro
 
 // printLocalWorkerStatus prints whether the worker is running, or has exited because it was idle.
 func (a *commands) printLocalWorkerStatus(b launch.Background, remoteHome string, r workerRequest) error {
-	_, running, err := b.Running()
+	_, running, err := b.RunningProcess()
 	if err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (a *commands) printLocalWorkerStatus(b launch.Background, remoteHome string
 	}
 	var exit IdleExit
 	if fileio.ReadJSON(filepath.Join(home, idleExitFile), &exit) == nil {
-		reply.Exited = &exit
+		reply.IdleExit = &exit
 	}
 	fmt.Fprintln(a.Stdout) // a shell's start-up files may have left a line incomplete
 	return a.PrintJSON(reply)
@@ -221,13 +221,13 @@ func ensureLocalWorker(ctx context.Context, b launch.Background, place workerLay
 	var exit IdleExit
 	exited := fileio.ReadJSON(exitFile, &exit) == nil
 	if exited && r.Repair {
-		return workerReply{Exited: &exit}, nil
+		return workerReply{IdleExit: &exit}, nil
 	}
-	p, running, err := b.Running()
+	p, running, err := b.RunningProcess()
 	if err != nil {
 		return reply, fmt.Errorf("check for a running worker: %w", err)
 	}
-	if event := b.Ready(); running && !exited && !r.Replace && event != nil && slices.Equal(p.Command, command) {
+	if event := b.ReadyEvent(); running && !exited && !r.Replace && event != nil && slices.Equal(p.Command, command) {
 		_ = fileio.ReadJSON(loginReportFile(b), &reply.loginReport) // the worker runs without it too
 		err = json.Unmarshal(event, &reply)
 		return reply, err
@@ -253,7 +253,7 @@ func ensureLocalWorker(ctx context.Context, b launch.Background, place workerLay
 	if r.Join != "" {
 		env = append(env, "SWATH_JOIN="+r.Join)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, fmt.Errorf("the coordinator has not accepted it within %s\nhint: see %s on that host", startTimeout, b.Log()))
+	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, fmt.Errorf("the coordinator has not accepted it within %s\nhint: see %s on that host", startTimeout, b.LogPath()))
 	defer cancel()
 	event, err := startWithLoginEnv(ctx, b, command, login, env)
 	if err != nil {
@@ -271,7 +271,7 @@ func localWorkerProcess(dir, key string) (launch.Background, error) {
 	}
 	// Compatibility: needed for releases up to 91d8aa0.
 	earlier := launch.Background{Dir: dir, Name: "worker"}
-	_, ok, err := earlier.Running()
+	_, ok, err := earlier.RunningProcess()
 	if elsewhere := (*launch.ElsewhereError)(nil); err != nil && !errors.As(err, &elsewhere) {
 		return earlier, err
 	}
@@ -284,8 +284,8 @@ func localWorkerProcess(dir, key string) (launch.Background, error) {
 			return launch.Background{Dir: filepath.Dir(file), Name: "worker"}, nil
 		}
 	}
-	return launch.Background{Dir: filepath.Join(dir, "on", fileio.Machine()), Name: "worker"}, nil
+	return launch.Background{Dir: filepath.Join(dir, "on", fileio.MachineName()), Name: "worker"}, nil
 }
 
-// machineFile is the owner file in a worker's directory that is named after a host name: see fileio.Own.
+// machineFile is the owner file in a worker's directory that is named after a host name: see fileio.ClaimOwnership.
 const machineFile = "machine"

@@ -36,8 +36,8 @@ type hostRecord struct {
 	SSH        []string `json:"ssh,omitempty"`         // additional arguments of ssh
 	RemoteHome string   `json:"remote_home,omitempty"` // empty for ~/.swath
 	// Key identifies the machine in a home directory that machines share. If it is empty, the machine's host name does.
-	Key    string    `json:"key,omitempty"`
-	Exited *IdleExit `json:"exited,omitempty"` // set once the worker is known to have exited because it was idle
+	Key      string    `json:"key,omitempty"`
+	IdleExit *IdleExit `json:"exited,omitempty"` // set once the worker is known to have exited because it was idle
 
 	ForServer bool `json:"for_server,omitempty"` // its coordinator is that of --on
 }
@@ -45,7 +45,7 @@ type hostRecord struct {
 func (h hostRecord) ssh() launch.SSH {
 	ssh := launch.SSH{Host: h.Host, Options: h.SSH, Home: h.RemoteHome}
 	if h.ForServer {
-		ssh.Sharing = launch.Shared
+		ssh.SharingMode = launch.Shared
 	}
 	return ssh
 }
@@ -71,16 +71,16 @@ const throughSSH = "ssh"
 func (a *commands) upDir() string { return filepath.Join(a.Config.Home, "up") }
 
 func (a *commands) hostFile(host string) string {
-	return filepath.Join(a.upDir(), fileio.Name(host)+".host")
+	return filepath.Join(a.upDir(), fileio.SafeName(host)+".host")
 }
 
 func (a *commands) tunnelProcess(host string) launch.Background {
-	return launch.Background{Dir: a.upDir(), Name: fileio.Name(host) + ".link"}
+	return launch.Background{Dir: a.upDir(), Name: fileio.SafeName(host) + ".link"}
 }
 
 // stoppedHostFile has the record of a host that swath down has removed from the list, for the next swath up HOST.
 func (a *commands) stoppedHostFile(host string) string {
-	return filepath.Join(a.upDir(), fileio.Name(host)+".stopped")
+	return filepath.Join(a.upDir(), fileio.SafeName(host)+".stopped")
 }
 
 func (a *commands) listedHosts() ([]hostRecord, error) { return a.readHosts("*.host") }
@@ -137,20 +137,20 @@ func (a *commands) reportHostError(h hostRecord, what string, err error) {
 	if mistake := h.sshFailureHint(); mistake != "" && errors.Is(err, launch.ErrUnreachable) {
 		hint = "\nhint: " + mistake
 	}
-	a.Note("error: %s: %s: %s%s", host, what, console.OneLine(err), hint)
+	a.Note("error: %s: %s: %s%s", host, what, console.ErrorLine(err), hint)
 	if a.JSON {
-		_ = a.PrintJSON(jsonObject{"host": host, "state": "failed", "problem": console.OneLine(err)}) // standard error has the message
+		_ = a.PrintJSON(jsonObject{"host": host, "state": "failed", "problem": console.ErrorLine(err)}) // standard error has the message
 	}
 }
 
 // hostStatus is the output of up --status about a machine.
 type hostStatus struct {
 	hostRecord
-	State   string `json:"state"`
-	Running int    `json:"running"`
-	Slots   int    `json:"slots"`
-	GPUs    string `json:"gpus,omitempty"`
-	Problem string `json:"problem,omitempty"`
+	State         string `json:"state"`
+	RunningTrials int    `json:"running"`
+	Slots         int    `json:"slots"`
+	GPUs          string `json:"gpus,omitempty"`
+	Problem       string `json:"problem,omitempty"`
 }
 
 func (a *commands) printHostStatuses(ctx context.Context, names []string) error {
@@ -187,7 +187,7 @@ func (a *commands) printHostStatuses(ctx context.Context, names []string) error 
 	}
 	var rows [][]string
 	for _, s := range statuses {
-		rows = append(rows, app.Cells(s.Host, s.Worker, s.State, s.Running, s.Slots, s.GPUs, s.Through, s.Problem))
+		rows = append(rows, app.Cells(s.Host, s.Worker, s.State, s.RunningTrials, s.Slots, s.GPUs, s.Through, s.Problem))
 	}
 	return a.PrintTable([]string{"HOST", "WORKER", "STATE", "RUNNING", "SLOTS", "GPUS", "THROUGH", "PROBLEM"}, rows)
 }
@@ -197,23 +197,23 @@ func (a *commands) hostStatus(ctx context.Context, h hostRecord, workers []sweep
 	for _, w := range workers {
 		if string(w.ID) == h.Worker {
 			s.State = apijson.FromWorker(w).State
-			s.Running = w.Running
+			s.RunningTrials = w.Running
 			s.Slots = w.Slots
 			s.GPUs = console.GPUSummary(w.GPUs)
 		}
 	}
-	_, linked, tunnelErr := a.tunnelProcess(h.Host).Running()
+	_, linked, tunnelErr := a.tunnelProcess(h.Host).RunningProcess()
 	switch {
 	case errors.Is(connectErr, launch.ErrUnreachable):
 		s.State, s.Problem = "unknown", "no SSH connection to the coordinator's host"
 	case connectErr != nil:
 		s.Problem = "no coordinator is running; `swath up` starts it"
-	case h.Exited != nil || (s.State == "away" && exitsWhenIdle(h.Args)):
+	case h.IdleExit != nil || (s.State == "away" && exitsWhenIdle(h.Args)):
 		reply, err := a.queryWorkerStatus(ctx, h)
-		if reply.Exited != nil {
-			s.Exited = reply.Exited
+		if reply.IdleExit != nil {
+			s.IdleExit = reply.IdleExit
 		}
-		s.Problem = describeAbsence(s.Exited, reply.Running, err)
+		s.Problem = describeAbsence(s.IdleExit, reply.Running, err)
 	case tunnelErr != nil:
 		s.Problem = "SSH connection: " + tunnelErr.Error()
 	case h.Through == throughSSH && !linked:
@@ -231,7 +231,7 @@ const statusTimeout = 8 * time.Second
 func (a *commands) queryWorkerStatus(ctx context.Context, h hostRecord) (reply workerReply, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, statusTimeout, launch.ErrUnreachable)
 	defer cancel()
-	name, err := home.Name(a.homeNameFile())
+	name, err := home.LoadOrCreateName(a.homeNameFile())
 	if err != nil {
 		return reply, err
 	}
@@ -260,7 +260,7 @@ func describeAbsence(exit *IdleExit, running bool, err error) string {
 	case unreachable:
 		return "the machine is unreachable: it stopped itself, was preempted or lost its network; check at the provider"
 	case err != nil && !errors.Is(err, launch.ErrNoProgram):
-		return "the worker does not respond, and the machine may still be billed (" + console.OneLine(err) + ")"
+		return "the worker does not respond, and the machine may still be billed (" + console.ErrorLine(err) + ")"
 	case running:
 		return "the worker is running, but is not connected; `swath up` reconnects"
 	}

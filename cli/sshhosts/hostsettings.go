@@ -67,7 +67,7 @@ func quoteArgs(args []string) string {
 	for i, arg := range args {
 		words[i] = arg
 		if !strings.HasPrefix(arg, "--") {
-			words[i] = command.Quoted(arg)
+			words[i] = command.ShellQuote(arg)
 		}
 	}
 	return strings.Join(words, " ")

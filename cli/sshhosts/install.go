@@ -42,7 +42,7 @@ func (a *commands) installBinary(ctx context.Context, ssh launch.SSH, program, b
 			return p, m, fmt.Errorf("%w\nhint: %s", err, launch.BuildHint(m.System))
 		}
 	}
-	if err := ssh.CheckHome(m, p); err != nil || m.Has {
+	if err := ssh.CheckHome(m, p); err != nil || m.HasBinary {
 		return p, m, err
 	}
 	if ssh.Home != "" && m.OnRootDisk {

@@ -134,7 +134,7 @@ func (a *commands) suspendLauncher(ctx context.Context, r coordinatorRequest, re
 		adoptLoginEnv(ctx)
 	}
 	var err error
-	if reply.Canceled, err = a.cancelJobs(ctx); err != nil {
+	if reply.CanceledJobs, err = a.cancelJobs(ctx); err != nil {
 		reply.Problems = append(reply.Problems, fmt.Sprintf("cannot cancel the Slurm jobs, so they finish their trials: %v", err))
 	}
 	return func() { LauncherStopping.Set(a.Config.Home, false) }
@@ -143,7 +143,7 @@ func (a *commands) suspendLauncher(ctx context.Context, r coordinatorRequest, re
 // cancelJobs cancels the launcher's jobs, and waits while their trials upload their checkpoints. It returns how many there were.
 func (a *commands) cancelJobs(ctx context.Context) (int, error) {
 	const timeout = 3 * time.Minute // Slurm kills a job after KillWait, but may list it for much longer
-	name, err := home.Name(filepath.Join(a.Config.Home, slurm, "name"))
+	name, err := home.LoadOrCreateName(filepath.Join(a.Config.Home, slurm, "name"))
 	if err != nil {
 		return 0, err
 	}
@@ -164,8 +164,8 @@ func (a *commands) cancelJobs(ctx context.Context) (int, error) {
 
 // reportCanceledJobs reports the canceled jobs of a reply, and its problems.
 func (a *commands) reportCanceledJobs(reply coordinatorReply) {
-	if reply.Canceled > 0 {
-		a.Note("cancelled %s; any trials in them are requeued", plural.Count(reply.Canceled, "Slurm job"))
+	if reply.CanceledJobs > 0 {
+		a.Note("cancelled %s; any trials in them are requeued", plural.Count(reply.CanceledJobs, "Slurm job"))
 	}
 	for _, problem := range reply.Problems {
 		a.Warn("%s", problem)

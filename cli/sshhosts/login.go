@@ -36,8 +36,8 @@ func (opt *LoginOptions) AddFlags(f *pflag.FlagSet) {
 	addBinaryFlag(f, &opt.binary)
 }
 
-// Given reports whether any of the flags was passed.
-func (opt *LoginOptions) Given() bool {
+// HasAnyFlag reports whether any of the flags was passed.
+func (opt *LoginOptions) HasAnyFlag() bool {
 	return opt.binary != "" || opt.remoteHome != "" || len(opt.ssh.options) > 0
 }
 
@@ -72,7 +72,7 @@ func Login(ctx context.Context, invocation *app.App, addr string, opt LoginOptio
 		return err
 	}
 	if cl.Offline {
-		a.Note("note: commands can only read the stored sweeps, because %s", console.OneLine(cl.StoppedError()))
+		a.Note("note: commands can only read the stored sweeps, because %s", console.ErrorLine(cl.StoppedError()))
 	}
 	a.reportNewLogin(m)
 	return a.PrintResult(jsonObject{"user": g.User, "role": sweeps.RoleOwner, "coordinator": cl.Addr, "home": g.Home},
@@ -125,7 +125,7 @@ func cleanRemoteHome(dir string) (string, error) {
 // remoteOf describes the home on a host. Settings that the host does not specify are those of the last login to it.
 func (a *commands) remoteOf(h hostRecord) home.Remote {
 	m := home.Remote{Host: h.Host, Options: h.SSH, RemoteHome: h.RemoteHome}
-	if last, err := a.Config.Remote(m.Address()); err == nil {
+	if last, err := a.Config.LoadRemote(m.Address()); err == nil {
 		m.RemoteHome = cmp.Or(m.RemoteHome, last.RemoteHome)
 		if m.Options == nil {
 			m.Options = last.Options

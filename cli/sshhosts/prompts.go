@@ -14,7 +14,7 @@ type passwordPromptLock struct {
 
 // acquire returns when a host may be contacted. The caller calls done after its last ssh command.
 func (p *passwordPromptLock) acquire(ctx context.Context, h hostRecord) (done func()) {
-	if p.hosts < 2 || !hasTerminal() || !h.ssh().Prompts(ctx) {
+	if p.hosts < 2 || !hasTerminal() || !h.ssh().NeedsPrompt(ctx) {
 		return func() {}
 	}
 	p.mu.Lock()

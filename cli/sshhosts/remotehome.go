@@ -29,7 +29,7 @@ const ownerPrefix = "owner-"
 
 // prepareWorkerOnVolume prepares the directory of this machine's worker in a remote home.
 func prepareWorkerOnVolume(root string, r workerRequest) (workerLayout, error) {
-	home, err := claimWorkerHome(filepath.Join(root, "up", filepath.Base(r.Name)), filepath.Base(r.Owner), r.Listed)
+	home, err := claimWorkerHome(filepath.Join(root, "up", filepath.Base(r.Name)), filepath.Base(r.Owner), r.ListedOwners)
 	tmp, work := filepath.Join(home, "tmp"), filepath.Join(home, "work")
 	if err == nil {
 		err = errors.Join(os.MkdirAll(tmp, 0o700), os.MkdirAll(work, 0o700))
@@ -82,7 +82,7 @@ func claimWorkerHome(dir, owner string, listed []string) (string, error) {
 	}
 	for _, mark := range abandoned {
 		home := filepath.Dir(mark)
-		if fileio.Held(filepath.Join(home, LeaseDir)) == nil && os.Rename(mark, filepath.Join(home, ownerPrefix+owner)) == nil {
+		if fileio.CheckNotHeld(filepath.Join(home, LeaseDir)) == nil && os.Rename(mark, filepath.Join(home, ownerPrefix+owner)) == nil {
 			return home, nil
 		}
 	}

@@ -48,7 +48,7 @@ func (a *commands) ensureRepairProcess(ctx context.Context, program string) erro
 	if a.Config.Coordinator != "" {
 		command = append(command, "--coordinator", a.Config.Coordinator)
 	}
-	return a.repairProcess().Keep(ctx, command)
+	return a.repairProcess().EnsureRunning(ctx, command)
 }
 
 // restartLostWorkers periodically checks which workers are disconnected, and restarts them. A worker may need a while to reconnect on its own, so it
@@ -63,7 +63,7 @@ func (a *commands) restartLostWorkers(ctx context.Context, opt repairOptions) er
 	if err != nil {
 		return fmt.Errorf("find the swath binary: %w", err)
 	}
-	name, err := home.Name(a.homeNameFile())
+	name, err := home.LoadOrCreateName(a.homeNameFile())
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (a *commands) restartLostWorkers(ctx context.Context, opt repairOptions) er
 		}
 		pause = opt.every
 		for _, h := range list {
-			if h.Exited != nil || !a.isWorkerLost(ctx, cl, h) {
+			if h.IdleExit != nil || !a.isWorkerLost(ctx, cl, h) {
 				delete(away, h.Host)
 				continue
 			}
@@ -111,11 +111,11 @@ func (a *commands) restartLostWorkers(ctx context.Context, opt repairOptions) er
 				s, began := &upSession{a, cl, name, program, list, false}, time.Now()
 				if w, err := s.startWorker(ctx, h, true); errors.Is(err, launch.ErrRejected) && h.ForServer {
 					p = absence{0, math.MaxInt}
-					log.Warn("cannot restart a lost worker, and will not repeat the login", "host", h.Host, "err", console.OneLine(err))
+					log.Warn("cannot restart a lost worker, and will not repeat the login", "host", h.Host, "err", console.ErrorLine(err))
 				} else if err != nil {
 					p = absence{0, min(2*p.wait+1, 20)}
-					log.Warn("cannot restart a lost worker", "host", h.Host, "err", console.OneLine(err))
-				} else if w.Exited != nil {
+					log.Warn("cannot restart a lost worker", "host", h.Host, "err", console.ErrorLine(err))
+				} else if w.IdleExit != nil {
 					log.Info("a worker has exited because it was idle", "host", h.Host)
 				} else {
 					p = absence{}

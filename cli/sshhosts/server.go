@@ -44,7 +44,7 @@ func (a *commands) connect(ctx context.Context) (*home.Client, error) {
 		return a.Config.DialSSH(ctx, *m, home.ServiceAPI)
 	}
 	route := a.Config.Route
-	if route.SSHLogin() != "" { // the hosts were started before that login
+	if route.SSHLoginAddress() != "" { // the hosts were started before that login
 		route.HomeFirst = true
 	}
 	return route.Connect(ctx, home.ToChange)
@@ -61,7 +61,7 @@ func (a *commands) chooseServer(opt upOptions, named, known []hostRecord) (*home
 		return nil, fmt.Errorf("the hosts cannot use both the coordinator of --on and the one at %s\nhint: omit --coordinator, and remove it from the environment and the config file", other)
 	}
 	if opt.on == "" {
-		login := a.Config.SSHLogin()
+		login := a.Config.SSHLoginAddress()
 		switch {
 		case current != nil, login == "":
 			return current, nil
@@ -69,14 +69,14 @@ func (a *commands) chooseServer(opt upOptions, named, known []hostRecord) (*home
 			a.Note("note: the hosts do not work for %s, which your other commands use\nhint: to move them there, add --on %[1]s", login)
 			return nil, nil
 		}
-		m, err := a.Config.Remote(login)
+		m, err := a.Config.LoadRemote(login)
 		return &m, err
 	}
 	h, err := serverHost(opt.on, slices.Concat(named, known))
 	if err != nil {
 		return nil, err
 	}
-	if _, err := a.Config.Remote(home.Remote{Host: h.Host}.Address()); err == nil || opt.remoteHome != "" {
+	if _, err := a.Config.LoadRemote(home.Remote{Host: h.Host}.Address()); err == nil || opt.remoteHome != "" {
 		h.RemoteHome = opt.remoteHome // the sweeps stay where they are, even if the host's worker has moved
 	}
 	m := a.remoteOf(h)
@@ -138,7 +138,7 @@ func (a *commands) ensureServerCoordinator(ctx context.Context, m home.Remote, o
 		return nil, reply, err
 	}
 	ssh := m.SSH()
-	ssh.Sharing = launch.Dedicated // a connection that stays open would hide what happens at logout
+	ssh.SharingMode = launch.Dedicated // a connection that stays open would hide what happens at logout
 	request := coordinatorRequest{Server: true, Flags: opt.coordinatorFlags}
 	if err := ssh.Call(ctx, m.Program, request, &reply, m.Args("launch", "coordinator")...); err != nil {
 		return nil, reply, fmt.Errorf("%s: %w", m.Host, err)
@@ -178,7 +178,7 @@ func (a *commands) recordServer(m home.Remote, g home.Greeting) error {
 	if err := fileio.ReplaceJSON(a.serverFile(), m); err != nil {
 		return fmt.Errorf("%w: record the coordinator's host: %w", sweeps.ErrStorage, err)
 	}
-	if a.Config.Login() != m.Address() && !m.Is(a.Config.Home) {
+	if a.Config.LoginAddress() != m.Address() && !m.IsLocalHome(a.Config.Home) {
 		a.reportNewLogin(m)
 	}
 	return home.SaveSSHLogin(a.Config.Home, m)
@@ -187,14 +187,14 @@ func (a *commands) recordServer(m home.Remote, g home.Greeting) error {
 // retireLocalCoordinator stops the local coordinator once all of its workers have moved to the server, and names the sweeps that stay behind.
 func (a *commands) retireLocalCoordinator(ctx context.Context, g home.Greeting) error {
 	hosts, err := a.listedHosts()
-	sharesHome := g.Home == a.Config.Home && g.Machine == home.Machine(a.Config.Home)
+	sharesHome := g.Home == a.Config.Home && g.Machine == home.CoordinatorMachine(a.Config.Home)
 	if err != nil || sharesHome || slices.ContainsFunc(hosts, func(h hostRecord) bool { return !h.ForServer }) {
 		return err
 	}
 	if _, err := a.stopCoordinator(ctx, coordinatorRequest{}); err != nil {
 		return fmt.Errorf("stop the coordinator on this machine: %w", err)
 	}
-	own, err := a.Config.OnHome(ctx, home.ToRead)
+	own, err := a.Config.ConnectToHome(ctx, home.ToRead)
 	if own == nil {
 		return err
 	}
@@ -203,7 +203,7 @@ func (a *commands) retireLocalCoordinator(ctx context.Context, g home.Greeting) 
 	for _, sw := range all {
 		if own.Offline && !sw.State.Terminal() {
 			a.Note("note: %s is unfinished (%s trials ended), and stays on this machine\nhint: finish it here with `swath resume %s --home %s`",
-				sw.Name, console.EndedOfTotal(sw), command.Quoted(sw.Name), command.Quoted(a.Config.Home))
+				sw.Name, console.EndedOfTotal(sw), command.ShellQuote(sw.Name), command.ShellQuote(a.Config.Home))
 		}
 	}
 	return err
@@ -232,7 +232,7 @@ func (a *commands) stopServerCoordinator(ctx context.Context, m home.Remote, req
 	default:
 		a.Note("no coordinator that swath up started is running on %s", m.Host)
 	}
-	if forget && a.Config.Login() == m.Address() {
+	if forget && a.Config.LoginAddress() == m.Address() {
 		err = errors.Join(err, a.forgetLogin())
 	}
 	return errors.Join(err, os.Remove(a.serverFile()))
@@ -240,6 +240,6 @@ func (a *commands) stopServerCoordinator(ctx context.Context, m home.Remote, req
 
 // forgetLogin ends a login over SSH.
 func (a *commands) forgetLogin() error {
-	a.Note("commands now use this machine\nhint: to read the server's sweeps again, run `swath login %s`", a.Config.Login())
+	a.Note("commands now use this machine\nhint: to read the server's sweeps again, run `swath login %s`", a.Config.LoginAddress())
 	return a.Config.Logout()
 }

@@ -38,7 +38,7 @@ func (r workerRequest) withReachableServer(ctx context.Context) (workerRequest, 
 }
 
 func isThisMachine(g home.Greeting) bool {
-	return g.Machine == fileio.Machine() && (g.Boot == "" || g.Boot == fileio.Boot())
+	return g.Machine == fileio.MachineName() && (g.Boot == "" || g.Boot == fileio.BootID())
 }
 
 // firstReachable returns the first of the addresses that accepts a connection, or "". It tries them concurrently.

@@ -100,7 +100,7 @@ swath down HOST --forget. With HOST, all other worker flags return to their defa
 	addBinaryFlag(cmd.Flags(), &opt.binary)
 	cmd.Flags().StringVar(&opt.on, "on", "", "run the coordinator on the SSH `HOST`, so that sweeps continue while this machine is off")
 	cmd.Flags().AddFlagSet(coordinatorFlagSet())
-	return a.WithJSON("one line per host", cmd)
+	return a.WithJSONFlag("one line per host", cmd)
 }
 
 // runUp starts workers on the hosts in args, or on the recorded hosts, or prints their status.
@@ -222,9 +222,9 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 	}
 	defer cl.Close()
 	if coordinator.Change == coordinatorStarted {
-		server.NewHost(a.App).NoteResumed(ctx, cl)
+		server.NewHost(a.App).ReportResumedSweeps(ctx, cl)
 	}
-	name, err := home.Name(a.homeNameFile())
+	name, err := home.LoadOrCreateName(a.homeNameFile())
 	if err != nil {
 		return err
 	}
@@ -336,9 +336,9 @@ func (a *commands) ensureLocalCoordinator(ctx context.Context, flags flagValues)
 		return nil, reply, err
 	}
 	a.reportCoordinatorChange(reply, home.Address(a.Config.Home), a.Config.Home)
-	if url := home.PageAddress(a.Config.Home); url != "" && reply.Change != "" {
+	if url := home.DashboardAddress(a.Config.Home); url != "" && reply.Change != "" {
 		a.Note("dashboard: %s", server.DashboardLink(ctx, a.App, url))
 	}
-	cl, err = a.Config.Only(false).Connect(ctx, home.ToChange)
+	cl, err = a.Config.SingleTarget(false).Connect(ctx, home.ToChange)
 	return cl, reply, err
 }

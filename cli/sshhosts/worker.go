@@ -45,7 +45,7 @@ func (s *upSession) startWorker(ctx context.Context, h hostRecord, repair bool) 
 	}
 	r := workerRequest{Name: s.name, Key: h.Key, Worker: append([]string{"--name", h.Host}, h.Args...), Repair: repair, JSON: true, Move: moves, Replace: s.replace}
 	for _, other := range s.hosts {
-		r.Listed = append(r.Listed, other.ownerID())
+		r.ListedOwners = append(r.ListedOwners, other.ownerID())
 	}
 	r.Owner = h.ownerID()
 	r.CoordinatorID = s.coordinatorID()
@@ -77,13 +77,13 @@ func (s *upSession) startWorker(ctx context.Context, h hostRecord, repair bool) 
 	for _, warning := range w.Problems {
 		s.Warn("%s: %s", h.Host, warning)
 	}
-	if w.through != throughSSH || w.Exited != nil {
+	if w.through != throughSSH || w.IdleExit != nil {
 		if _, err := s.tunnelProcess(h.Host).Stop(ctx, syscall.SIGTERM); err != nil {
 			return w, err
 		}
 	}
 	h.Worker = cmp.Or(w.Worker, h.Worker)
-	h.Exited = w.Exited
+	h.IdleExit = w.IdleExit
 	h.Through = w.through
 	h.Program = h.ssh().Path(p)
 	return w, s.saveHost(h)
@@ -95,7 +95,7 @@ func (s *upSession) coordinatorID() string {
 	case s.cl.OverSSH():
 		return s.cl.Link.Greeting().ID
 	case s.cl.Addr == home.Address(s.Config.Home):
-		return home.Running(s.Config.Home).ID
+		return home.CurrentStart(s.Config.Home).ID
 	}
 	return ""
 }
@@ -117,7 +117,7 @@ func socketName(home, host string) string {
 func (s *upSession) sendWorkerRequest(ctx context.Context, h hostRecord, p launch.Program, r workerRequest, addr string) (workerReply, error) {
 	r.Coordinator = addr
 	if s.cl.Member {
-		_, secret, err := s.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, Name: h.Host, Uses: 1}, 10*time.Minute)
+		_, secret, err := s.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, Name: h.Host, MaxUses: 1}, 10*time.Minute)
 		if err != nil {
 			return workerReply{}, err
 		}
@@ -152,5 +152,5 @@ func (s *upSession) ensureReverseTunnel(ctx context.Context, h hostRecord, socke
 	for _, option := range h.SSH {
 		command = append(command, "--ssh-arg="+option)
 	}
-	return s.tunnelProcess(h.Host).Keep(ctx, command)
+	return s.tunnelProcess(h.Host).EnsureRunning(ctx, command)
 }

@@ -66,7 +66,7 @@ func (a *commands) printAuditLog(ctx context.Context, sweep string, opt logOptio
 	}
 	var rows [][]string
 	for _, x := range entries {
-		rows = append(rows, app.Cells(x.At.Local().Format(time.DateTime), cmp.Or(x.By, "-"), x.Verb, x.Of, x.Detail))
+		rows = append(rows, app.Cells(x.At.Local().Format(time.DateTime), cmp.Or(x.By, "-"), x.Command, x.Target, x.Detail))
 	}
 	return a.PrintTable([]string{"TIME", "USER", "ACTION", "TARGET", "DETAILS"}, rows)
 }
@@ -74,12 +74,12 @@ func (a *commands) printAuditLog(ctx context.Context, sweep string, opt logOptio
 // describeLastAction describes the latest audit log entry of a sweep; empty if there is none.
 func describeLastAction(ctx context.Context, cl *home.Client, id sweeps.SweepID) string {
 	entries, err := cl.AuditLog(ctx, string(id), 1)
-	if err != nil || len(entries) == 0 || entries[0].Verb == "submit" { // status shows who submitted the sweep, and when
+	if err != nil || len(entries) == 0 || entries[0].Command == "submit" { // status shows who submitted the sweep, and when
 		return ""
 	}
 	x := entries[0]
-	text := fmt.Sprintf("%s by %s, %s", x.Verb, cmp.Or(x.By, "an unknown user"), x.At.Local().Format(time.DateTime))
-	if x.Detail != "" && x.Verb != "extend" { // one extend command may have an entry for each new trial
+	text := fmt.Sprintf("%s by %s, %s", x.Command, cmp.Or(x.By, "an unknown user"), x.At.Local().Format(time.DateTime))
+	if x.Detail != "" && x.Command != "extend" { // one extend command may have an entry for each new trial
 		text += " (" + x.Detail + ")"
 	}
 	return text

@@ -78,7 +78,7 @@ func (a *commands) cancelInterrupted(ctx context.Context, cl *home.Client, names
 		return nil
 	}
 	cl.Close()
-	ending, err := a.Config.Only(false).Connect(ctx, home.ToTidy, names...)
+	ending, err := a.Config.SingleTarget(false).Connect(ctx, home.ToMaintain, names...)
 	if err != nil {
 		return err
 	}

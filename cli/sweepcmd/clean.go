@@ -19,7 +19,7 @@ import (
 )
 
 func (a *commands) cleanCommand() *cobra.Command {
-	var what sweeps.Clean
+	var what sweeps.CleanRequest
 	cmd := &cobra.Command{
 		Use:   "clean SWEEP... --checkpoints | --artifacts",
 		Short: "Free disk space: delete checkpoints or artifacts, and keep the results",
@@ -55,8 +55,8 @@ type jsonCleaned struct {
 	DryRun      bool           `json:"dry_run"`
 }
 
-func (a *commands) clean(ctx context.Context, names []string, what sweeps.Clean) error {
-	cl, err := a.Config.Connect(ctx, home.ToTidy)
+func (a *commands) clean(ctx context.Context, names []string, what sweeps.CleanRequest) error {
+	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
 	}
@@ -77,7 +77,7 @@ func (a *commands) clean(ctx context.Context, names []string, what sweeps.Clean)
 		if err != nil {
 			return err
 		}
-		parts = append(parts, fmt.Sprintf("%s of %s%s", describeCleaned(what, size), st.Name, app.OtherOwner(cl, st)))
+		parts = append(parts, fmt.Sprintf("%s of %s%s", describeCleaned(what, size), st.Name, app.OtherOwnerSuffix(cl, st)))
 		if !st.State.Terminal() {
 			a.Warn("%s is interrupted; cleaning cancels it, and includes the files of its unfinished trials", st.Name)
 		}
@@ -103,7 +103,7 @@ func (a *commands) clean(ctx context.Context, names []string, what sweeps.Clean)
 	return nil
 }
 
-func (a *commands) cleanSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, what sweeps.Clean) error {
+func (a *commands) cleanSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, what sweeps.CleanRequest) error {
 	size, err := cl.Clean(ctx, string(st.ID), what)
 	if err != nil {
 		return err
@@ -115,20 +115,20 @@ func (a *commands) cleanSweep(ctx context.Context, cl *home.Client, st *sweeps.S
 			return fmt.Errorf("delete the workers' copies of the files of %s in %s: %w", st.Name, a.Config.Home, err)
 		}
 	}
-	if size.Unsent > 0 && !what.DryRun {
-		a.Note("%s of these checkpoints were only on workers; a worker that is offline deletes them when it next connects", console.ByteSize(size.Unsent))
+	if size.UnsentBytes > 0 && !what.DryRun {
+		a.Note("%s of these checkpoints were only on workers; a worker that is offline deletes them when it next connects", console.ByteSize(size.UnsentBytes))
 	}
 	if a.JSON {
-		return a.PrintJSON(jsonCleaned{st.ID, st.Name, size.Checkpoints + size.Unsent, size.Artifacts, what.DryRun})
+		return a.PrintJSON(jsonCleaned{st.ID, st.Name, size.Checkpoints + size.UnsentBytes, size.Artifacts, what.DryRun})
 	}
 	fmt.Fprintf(a.Stdout, "%s: %s %s\n", st.Name, action, describeCleaned(what, size))
 	return nil
 }
 
-func describeCleaned(what sweeps.Clean, size sweeps.Cleaned) string {
+func describeCleaned(what sweeps.CleanRequest, size sweeps.CleanResult) string {
 	var parts []string
 	if what.Checkpoints {
-		parts = append(parts, fmt.Sprintf("the checkpoints (%s)", console.ByteSize(size.Checkpoints+size.Unsent)))
+		parts = append(parts, fmt.Sprintf("the checkpoints (%s)", console.ByteSize(size.Checkpoints+size.UnsentBytes)))
 	}
 	if what.Artifacts {
 		parts = append(parts, fmt.Sprintf("the artifacts (%s)", console.ByteSize(size.Artifacts)))
@@ -138,7 +138,7 @@ func describeCleaned(what sweeps.Clean, size sweeps.Cleaned) string {
 
 // deleteLocalWorkerFiles deletes the files of a sweep that the workers of this home directory have kept. They would do so themselves, but after
 // `swath run` none is running.
-func (a *commands) deleteLocalWorkerFiles(id sweeps.SweepID, what sweeps.Clean) (err error) {
+func (a *commands) deleteLocalWorkerFiles(id sweeps.SweepID, what sweeps.CleanRequest) (err error) {
 	if what.Checkpoints {
 		err = upload.RemoveCheckpoints(a.Config.Home, id)
 	}

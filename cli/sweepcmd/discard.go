@@ -30,7 +30,7 @@ and output are kept, so --undo can restore it; swath rerun runs it again.
 TRIAL is SWEEP/INDEX, SWEEP/best or a trial ID. All trials must belong to the same sweep.`,
 		Example: `  swath discard vit-heads/3
   swath discard vit-heads/3 --undo`,
-		Args: app.SomeArgs("at least one trial"),
+		Args: app.AtLeastOneArg("at least one trial"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.discard(cmd.Context(), args, opt) },
 	}
 	a.AddYesFlag(cmd.Flags())
@@ -48,7 +48,7 @@ func (a *commands) discard(ctx context.Context, args []string, opt discardOption
 	if len(indices) == 0 {
 		return fmt.Errorf("%q is a sweep, not a trial\nhint: add the trial's index, as in %[1]s/0; to delete the whole sweep, run `swath rm %[1]s`", sweep)
 	}
-	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (a *commands) discard(ctx context.Context, args []string, opt discardOption
 		a.Note("results of %s were %s", console.TrialCount(had), before)
 	}
 	for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnNoModel }) {
-		a.Warning("", w)
+		a.PrintWarning("", w)
 	}
 	if !opt.undo && n > 0 {
 		var names []string // by index, because SWEEP/best now means another trial

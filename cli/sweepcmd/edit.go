@@ -89,7 +89,7 @@ The version column of swath results, and swath explain, show which version of th
 
 // changeNameOrOwner gives a sweep another name or another owner.
 func (a *commands) changeNameOrOwner(ctx context.Context, sweep string, e sweeps.Edit) error {
-	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 			return err
 		}
 	}
-	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToTidy, sweep)
+	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToMaintain, sweep)
 	if err != nil {
 		return err
 	}
@@ -128,11 +128,11 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 		return a.printResult(newEditResult(st, nil, nil), "%s is equivalent to the current file of %s: nothing to change", f.DisplayName(), st.Name)
 	}
 	if parseErr == nil { // here its errors can quote the file
-		if c := spec.Compare(st.Sweep, before.Spec, f.Spec); len(c.Impossible) > 0 {
-			return c.Impossible
+		if c := spec.Compare(st.Sweep, before.Spec, f.Spec); len(c.Errors) > 0 {
+			return c.Errors
 		}
 	}
-	if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
+	if err := cl.RequireFeatures(ctx, f.Spec.CoordinatorFeatures()); err != nil {
 		return err
 	}
 	return a.applyEdit(ctx, cl, st, sweeps.Edit{Source: f.Source, File: f.Path}, differences)
@@ -140,7 +140,7 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 
 // editRoles states roles in the sweep's own file.
 func (a *commands) editRoles(ctx context.Context, sweep string, roles []string) error {
-	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToTidy, sweep)
+	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToMaintain, sweep)
 	if err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func (a *commands) editRoles(ctx context.Context, sweep string, roles []string) 
 
 // applyEdit shows the effects of an edit, asks for confirmation, and applies it.
 func (a *commands) applyEdit(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, e sweeps.Edit, differences []spec.Difference) error {
-	e.Of, e.Preview = len(st.Versions)+1, true
+	e.BaseVersion, e.Preview = len(st.Versions)+1, true
 	_, effects, err := cl.Edit(ctx, string(st.ID), e)
 	if err != nil {
 		return err
@@ -169,7 +169,7 @@ func (a *commands) applyEdit(ctx context.Context, cl *home.Client, st *sweeps.Sw
 	}
 	a.local.PrintEdit(preview, differences, effects)
 	if !a.Yes {
-		if err := a.Confirm(fmt.Sprintf("apply these changes to %s%s?", st.Name, app.OtherOwner(cl, st)), "nothing was changed"); err != nil {
+		if err := a.Confirm(fmt.Sprintf("apply these changes to %s%s?", st.Name, app.OtherOwnerSuffix(cl, st)), "nothing was changed"); err != nil {
 			return err
 		}
 	}
@@ -178,7 +178,7 @@ func (a *commands) applyEdit(ctx context.Context, cl *home.Client, st *sweeps.Sw
 		return err
 	}
 	if !st.State.Terminal() {
-		if err := a.local.Share(ctx, cl, string(st.ID)); err != nil {
+		if err := a.local.SendFilesIfNeeded(ctx, cl, string(st.ID)); err != nil {
 			return err
 		}
 	}
@@ -206,15 +206,15 @@ type editResult struct {
 
 // editChange has the values of a key as YAML. A value is empty if that version of the file does not have the key.
 type editChange struct {
-	Key    string `json:"key"`
-	Before string `json:"before"`
-	After  string `json:"after"`
+	Key      string `json:"key"`
+	OldValue string `json:"before"`
+	NewValue string `json:"after"`
 }
 
 func newEditResult(st *sweeps.SweepStatus, differences []spec.Difference, effects []string) editResult {
 	r := editResult{apijson.FromSweep(st), []editChange{}, append([]string{}, effects...)}
 	for _, d := range differences {
-		r.Changes = append(r.Changes, editChange{d.Key, d.Before, d.After})
+		r.Changes = append(r.Changes, editChange{d.Key, d.OldValue, d.NewValue})
 	}
 	return r
 }

@@ -69,13 +69,13 @@ func (a *commands) explain(ctx context.Context, trial string) error {
 	if found, err := cl.FindTrials(ctx, trial); err == nil && len(found) == 1 { // a trial that has not started has no record
 		t := found[0]
 		if !a.JSON && !strings.HasSuffix(trial, fmt.Sprintf("/%d", t.Index)) {
-			a.Say("%s is trial %d", tabular.Clean(trial), t.Index)
+			a.PrintWrapped("%s is trial %d", tabular.Clean(trial), t.Index)
 		}
 		if standing := a.describeTrialRank(ctx, cl, t); standing != "" {
 			e.Lines = append(e.Lines, standing)
 		}
 		if a.JSON {
-			_, rows, err := a.query.Ask(ctx, cl, string(t.Sweep), results.Question{Where: fmt.Sprintf("index == %d", t.Index)}, "", "")
+			_, rows, err := a.query.Query(ctx, cl, string(t.Sweep), results.Question{Where: fmt.Sprintf("index == %d", t.Index)}, "", "")
 			if err != nil {
 				return err
 			}
@@ -89,7 +89,7 @@ func (a *commands) explain(ctx context.Context, trial string) error {
 		return a.PrintJSON(e)
 	}
 	for _, line := range e.Lines {
-		a.Say("%s", sweeps.MessageLines(tabular.Clean(line)))
+		a.PrintWrapped("%s", sweeps.MessageLines(tabular.Clean(line)))
 	}
 	return nil
 }
@@ -103,8 +103,8 @@ func (a *commands) describeTrialRank(ctx context.Context, cl *home.Client, t *sw
 	if err != nil {
 		return ""
 	}
-	if summary := a.query.Conclude(ctx, cl, st, ""); summary != nil {
-		return summary.Standing(t.Index)
+	if summary := a.query.Summarize(ctx, cl, st, ""); summary != nil {
+		return summary.DescribeStanding(t.Index)
 	}
 	return ""
 }

@@ -31,11 +31,11 @@ type codeOptions struct {
 
 // restoredCode is the output of `explain --code --json`. Its lists have paths relative to the working directory.
 type restoredCode struct {
-	Path    string   `json:"path"` // that working directory
-	Files   []string `json:"files"`
-	Missing []string `json:"missing"`
-	Changed []string `json:"changed"` // those of MissingFiles that the project no longer has as they were
-	Command string   `json:"command"`
+	Path         string   `json:"path"` // that working directory
+	Files        []string `json:"files"`
+	MissingFiles []string `json:"missing"`
+	ChangedFiles []string `json:"changed"` // those of MissingFiles that the project no longer has as they were
+	Command      string   `json:"command"`
 }
 
 // trialDir holds the artifacts and checkpoints of a repeated trial, in the restored directory.
@@ -51,7 +51,7 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 	if err != nil {
 		return err
 	}
-	ref := t.Latest()
+	ref := t.LatestAttempt()
 	ref.Attempt = cmp.Or(opt.attempt, ref.Attempt)
 	text, run, err := cl.AttemptText(ctx, ref)
 	if err != nil {
@@ -66,8 +66,8 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 		return err
 	}
 	task := f.Spec.Task()
-	if text.IsZero() || task.Trainer != "" || task.SavedFunction() != "" {
-		return fmt.Errorf("%w: the code of trial %s is not stored\nhint: `swath explain %s` shows its command and git commit", sweeps.ErrNotFound, trial, command.Quoted(trial))
+	if text.IsZero() || task.Trainer != "" || task.SavedFunctionDir() != "" {
+		return fmt.Errorf("%w: the code of trial %s is not stored\nhint: `swath explain %s` shows its command and git commit", sweeps.ErrNotFound, trial, command.ShellQuote(trial))
 	}
 	root, err := filepath.Abs(opt.dir)
 	if err != nil {
@@ -81,7 +81,7 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 		return fmt.Errorf("write the code to %s: %w", opt.dir, err)
 	}
 	if err := writeConfigFiles(root, text.Dir, task, st, t); err != nil {
-		a.Warn("the trial's parameters are not in the restored config: %s\nhint: `swath artifacts get %s --out DIR` fetches the edited copy", err, command.Quoted(trial))
+		a.Warn("the trial's parameters are not in the restored config: %s\nhint: `swath artifacts get %s --out DIR` fetches the edited copy", err, command.ShellQuote(trial))
 	}
 	out.Command = explain.CommandIn(filepath.ToSlash(filepath.Join(root, trialDir)), st.Sweep, t, withRestoredPaths(run, root, out, text))
 	a.Note("wrote %s of trial %s/%d to %s", plural.Count(len(out.Files), "file"), st.Name, ref.Index, opt.dir)
@@ -95,12 +95,12 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 }
 
 func (a *commands) reportUnrestoredFiles(out restoredCode, text sweeps.SourceText, run *sweeps.Provenance, project string) {
-	if len(out.Missing) > 0 {
-		a.Note("not stored: %s", plural.List(out.Missing))
+	if len(out.MissingFiles) > 0 {
+		a.Note("not stored: %s", plural.List(out.MissingFiles))
 	}
 	a.Note("if the script needs datasets or ignored files, link them from %s; swath cannot tell whether unlisted ones have changed", project)
-	if len(out.Changed) > 0 {
-		a.Warn("these files are not stored, and the project no longer has them as they were: %s", plural.List(out.Changed))
+	if len(out.ChangedFiles) > 0 {
+		a.Warn("these files are not stored, and the project no longer has them as they were: %s", plural.List(out.ChangedFiles))
 	}
 	switch {
 	// Compatibility: needed for releases up to 59b84696.
@@ -115,14 +115,14 @@ func (a *commands) reportUnrestoredFiles(out restoredCode, text sweeps.SourceTex
 
 // writeCode writes the stored files below root, and compares the others with the project, if this machine has it.
 func writeCode(root string, text sweeps.SourceText, project string, outputs sweeps.Outputs) (out restoredCode, err error) {
-	out = restoredCode{Path: filepath.Join(root, text.Dir), Files: []string{}, Missing: []string{}, Changed: []string{}}
+	out = restoredCode{Path: filepath.Join(root, text.Dir), Files: []string{}, MissingFiles: []string{}, ChangedFiles: []string{}}
 	_, noProject := os.Stat(project)
 	for _, f := range text.Files {
 		// Compatibility: needed for releases up to 59b84696.
 		if f.Omitted || chunk.Digest([]byte(f.Text)) != f.Digest { // released versions stored only valid UTF-8
-			out.Missing = append(out.Missing, f.Path)
+			out.MissingFiles = append(out.MissingFiles, f.Path)
 			if noProject == nil && hasChanged(filepath.Join(project, f.Path), f) {
-				out.Changed = append(out.Changed, f.Path)
+				out.ChangedFiles = append(out.ChangedFiles, f.Path)
 			}
 			continue
 		}
@@ -173,9 +173,9 @@ func writeBelow(dir, name string, content []byte, mode fs.FileMode) error {
 func writeConfigFiles(root, work string, task *sweeps.Task, st *sweeps.SweepStatus, t *sweeps.Trial) error {
 	dir, names := filepath.Join(root, work), command.NamesOf(t.ID, t.Index, st.Name)
 	names["artifacts"], names["checkpoints"] = filepath.Join(root, trialDir, "artifacts"), filepath.Join(root, trialDir, "checkpoint")
-	values := code.Values(dir, task)
-	task, given := values.Resume(task, sweeps.WithSeedName(t.Params, st.Code.SeedName), command.NoCheckpoint)
-	d, err := code.Deliver(dir, task, st.Code.Config, values, given, names.Params(given))
+	values := code.MacroValues(dir, task)
+	task, given := values.ResolveResume(task, sweeps.WithSeedName(t.Params, st.Code.SeedName), command.NoCheckpoint)
+	d, err := code.Deliver(dir, task, st.Code.Config, values, given, names.ExpandParams(given))
 	for _, f := range d.Files {
 		name := path.Join(trialDir, "artifacts", f.Artifact)
 		if f.InPlace {

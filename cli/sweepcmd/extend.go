@@ -50,7 +50,7 @@ func (a *commands) extendCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "extend (SWEEP --best N | SWEEP/INDEX...) (NAME=VALUE... | --seeds N) | extend SWEEP --settle",
 		Short:       "Continue training completed trials, or add seeds",
-		Annotations: app.ServingAnnotation,
+		Annotations: app.LongLivedAnnotation,
 		Long: `Extend continues training completed trials with changed parameters, such as more epochs. Each one gets a
 new trial, which resumes from its last checkpoint, or starts from the beginning if none was kept. By default, the
 winner and its contenders keep one. To keep more, set checkpoints: {keep_best: 3} before the sweep runs.
@@ -72,7 +72,7 @@ resources, disk and dashboard apply only then.`,
   swath extend vit-heads/4 vit-heads/9 epochs=100 lr=1e-4 --resume
   swath extend vit-heads --best 3 --seeds 5
   swath extend vit-heads --settle --within 0.005`,
-		Args: app.SomeArgs("a sweep or trials"),
+		Args: app.AtLeastOneArg("a sweep or trials"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			changed := cmd.Flags().Changed
 			switch {
@@ -111,11 +111,11 @@ resources, disk and dashboard apply only then.`,
 
 // extendEvent is the line that `swath extend --json` prints when the coordinator has accepted the request.
 type extendEvent struct {
-	Event string            `json:"event"`
-	Sweep string            `json:"sweep"`
-	ID    sweeps.SweepID    `json:"id"`
-	State sweeps.SweepState `json:"state"`
-	Added int64             `json:"added"` // with --settle, the trials of the first round
+	Event       string            `json:"event"`
+	Sweep       string            `json:"sweep"`
+	ID          sweeps.SweepID    `json:"id"`
+	State       sweeps.SweepState `json:"state"`
+	AddedTrials int64             `json:"added"` // with --settle, the trials of the first round
 }
 
 // extendSweep runs a request that adds trials to a sweep. The request writes its messages to out.
@@ -126,7 +126,7 @@ func (a *commands) extendSweep(ctx context.Context, sweep string,
 	if a.JSON {
 		out = a.Stderr
 	}
-	return a.local.OnSweep(ctx, sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
+	return a.local.ApplyAndRun(ctx, sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
 		before, err := cl.Sweep(ctx, sweep)
 		if err != nil {
 			return nil, err
@@ -135,7 +135,7 @@ func (a *commands) extendSweep(ctx context.Context, sweep string,
 		if err != nil || !a.JSON {
 			return st, err
 		}
-		return st, a.PrintJSON(extendEvent{"extend", st.Name, st.ID, st.State, st.Dispatched - before.Dispatched})
+		return st, a.PrintJSON(extendEvent{"extend", st.Name, st.ID, st.State, st.DispatchedTrials - before.DispatchedTrials})
 	})
 }
 
@@ -161,19 +161,19 @@ func (a *commands) addSeedsUntilSettled(ctx context.Context, args []string, opt 
 		case f.Spec.Settle == nil: // a released coordinator ignores the request
 			return nil, errors.New("the coordinator does not support --settle\nhint: upgrade it")
 		case st.State.Terminal():
-			console.Say(out, "%s gets no more seeds; `swath results %[1]s` has its summary", st.Name)
+			console.PrintWrapped(out, "%s gets no more seeds; `swath results %[1]s` has its summary", st.Name)
 		case st.State == sweeps.SweepPaused:
-			console.Say(out, "%s is paused, and settles after `swath resume %[1]s`", st.Name)
+			console.PrintWrapped(out, "%s is paused, and settles after `swath resume %[1]s`", st.Name)
 		default:
 			maxTrials := analysis.MaxSettleTrials(f.Spec, f.Count.Trials)
 			if before.State.Terminal() {
-				_, found, err := a.query.Ask(ctx, cl, string(st.ID), results.Question{}, "", "")
+				_, found, err := a.query.Query(ctx, cl, string(st.ID), results.Question{}, "", "")
 				if err != nil {
 					return nil, err
 				}
 				maxTrials = analysis.Rank(f.Spec, found.Rows).MaxSettleTrials()
 			}
-			console.Say(out, "%s adds seeds until its best configuration is settled, at most %d for each configuration and %s in all; --max-seeds lowers that",
+			console.PrintWrapped(out, "%s adds seeds until its best configuration is settled, at most %d for each configuration and %s in all; --max-seeds lowers that",
 				st.Name, f.Spec.Settle.MaxSeeds, console.TrialCount(maxTrials))
 		}
 		return st, nil
@@ -222,7 +222,7 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 		for i := range changes {
 			changes[i] = f.WithParameterName(changes[i])
 			name, _, _ := strings.Cut(changes[i], "=")
-			if f.Takes(name) {
+			if f.AcceptsParameter(name) {
 				options = append(options, name)
 			}
 		}
@@ -244,12 +244,12 @@ func printAddedTrials(w io.Writer, st *sweeps.SweepStatus, effects []string) {
 		if i >= maxListed && seen[kind] {
 			omitted++
 		} else {
-			console.Say(w, "new trial %s/%d: %s", st.Name, st.Next-int64(len(effects)-i), effect)
+			console.PrintWrapped(w, "new trial %s/%d: %s", st.Name, st.Next-int64(len(effects)-i), effect)
 		}
 		seen[kind] = true
 	}
 	if omitted > 0 {
-		console.Say(w, "... and %s", plural.Count(omitted, "more new trial"))
+		console.PrintWrapped(w, "... and %s", plural.Count(omitted, "more new trial"))
 	}
 }
 
@@ -262,7 +262,7 @@ func addSeeds(ctx context.Context, cl *home.Client, out io.Writer, id sweeps.Swe
 	if len(effects) == 1 {
 		printAddedTrials(out, st, effects)
 	} else {
-		console.Say(out, "new trials %s/%d to %d: they repeat the selected configurations until each has %d seeds",
+		console.PrintWrapped(out, "new trials %s/%d to %d: they repeat the selected configurations until each has %d seeds",
 			st.Name, st.Next-int64(len(effects)), st.Next-1, total)
 	}
 	return st, nil
@@ -271,7 +271,7 @@ func addSeeds(ctx context.Context, cl *home.Client, out io.Writer, id sweeps.Swe
 // bestTrialIndices returns the trials of the best configurations among the trials that match where. Each value of a separate parameter has
 // its own best configurations.
 func (a *commands) bestTrialIndices(ctx context.Context, cl *home.Client, file *spec.Spec, sweep, where string, count int) (indices []int64, err error) {
-	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where}, "", "")
+	_, found, err := a.query.Query(ctx, cl, sweep, results.Question{Where: where}, "", "")
 	if err != nil {
 		return nil, err
 	}
@@ -279,7 +279,7 @@ func (a *commands) bestTrialIndices(ctx context.Context, cl *home.Client, file *
 	if len(goals) == 0 {
 		return nil, fmt.Errorf("--best needs an objective, and sweep %q has none\nhint: name the trials, as in %[1]s/0", sweep)
 	}
-	indices = analysis.Rank(file, found.Rows).Top(count)
+	indices = analysis.Rank(file, found.Rows).TopTrials(count)
 	if len(indices) == 0 {
 		return nil, fmt.Errorf("no trial of sweep %q has finished with a value of %q in a feasible configuration", sweep, goals[0].Name)
 	}

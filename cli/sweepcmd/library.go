@@ -63,8 +63,8 @@ func (a *commands) listLibrary() error {
 			return err
 		}
 		data, _ := first.Params["dataset"].(string)
-		rows = append(rows, app.Cells(s.Name, plan.Count().Trials, s.Takes, data, s.Question))
-		list = append(list, librarySweep{s.Name, plan.Count().Trials, s.Takes, data, s.Question})
+		rows = append(rows, app.Cells(s.Name, plan.Count().Trials, s.RunTime, data, s.Question))
+		list = append(list, librarySweep{s.Name, plan.Count().Trials, s.RunTime, data, s.Question})
 	}
 	if a.JSON {
 		return app.PrintJSONLines(a.App, list, func(s librarySweep) librarySweep { return s })

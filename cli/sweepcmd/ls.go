@@ -102,7 +102,7 @@ func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 		return err
 	}
 	defer cl.Close()
-	list, err := cl.SweepsOnDisk(ctx)
+	list, err := cl.SweepsWithDiskUsage(ctx)
 	if err != nil {
 		return err
 	}
@@ -180,10 +180,10 @@ func (a *commands) bestValue(ctx context.Context, cl *home.Client, listed *liste
 	if file == nil || st.Counts.Finished == 0 {
 		return "-"
 	}
-	if st.MayBe.WithholdWinner() || file.Front() != nil { // it has no single winner
+	if st.MayBe.WithholdWinner() || file.ParetoObjectives() != nil { // it has no single winner
 		return "-"
 	}
-	found, err := a.query.AskSweep(ctx, cl, st, results.Question{Sort: "index", Shortlist: true}, "", "")
+	found, err := a.query.QueryWithStatus(ctx, cl, st, results.Question{Sort: "index", Shortlist: true}, "", "")
 	if err != nil {
 		return "-"
 	}
@@ -194,7 +194,7 @@ func (a *commands) bestValue(ctx context.Context, cl *home.Client, listed *liste
 	case !winner.Feasible:
 		return "infeasible"
 	}
-	return file.Objective.Name + " " + results.Short(winner.Value(), 4)
+	return file.Objective.Name + " " + results.FormatSignificant(winner.Value(), 4)
 }
 
 // markIfInterrupted marks a running sweep as interrupted if no process works on it.

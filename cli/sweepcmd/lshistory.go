@@ -45,24 +45,24 @@ func readHistory(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus
 }
 
 // submission returns the sweep's record and file; neither if they cannot be read.
-func (s *listedSweep) submission() spec.Submitted {
+func (s *listedSweep) submission() spec.SubmittedSweep {
 	st, file := s.file()
 	if file == nil {
-		return spec.Submitted{}
+		return spec.SubmittedSweep{}
 	}
-	return spec.Submitted{Sweep: st.Sweep, Spec: file}
+	return spec.SubmittedSweep{Sweep: st.Sweep, Spec: file}
 }
 
 // describeVariedParams returns the first few hyperparameters, or their number if the terminal is too narrow for the names.
 func (s *listedSweep) describeVariedParams(width int) string {
 	_, file := s.file()
-	if file == nil || len(file.Varied()) == 0 {
+	if file == nil || len(file.VariedParameters()) == 0 {
 		return "-"
 	}
-	if text := plural.Few(file.Varied(), 4); width == 0 || len(text) <= width/4 {
+	if text := plural.JoinAtMost(file.VariedParameters(), 4); width == 0 || len(text) <= width/4 {
 		return text
 	}
-	return plural.Count(len(file.Varied()), "parameter")
+	return plural.Count(len(file.VariedParameters()), "parameter")
 }
 
 // describeChanges returns the first few differences from the previous sweep. A narrow terminal gets fewer, so that their names stay whole.
@@ -78,8 +78,8 @@ func (s *listedSweep) describeChanges(width int) string {
 		before.Text, after.Text = s.previous.text(), s.text()
 	}
 	names := after.ChangedSince(before)
-	if text := plural.Few(names, 3); width == 0 || len(text) <= width/4 {
+	if text := plural.JoinAtMost(names, 3); width == 0 || len(text) <= width/4 {
 		return text
 	}
-	return plural.Few(names, 2)
+	return plural.JoinAtMost(names, 2)
 }

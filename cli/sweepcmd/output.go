@@ -25,9 +25,9 @@ func (a *commands) printState(st *sweeps.SweepStatus) error {
 
 // changedTrials is the JSON output of a command that acts on trials.
 type changedTrials struct {
-	Sweep   string  `json:"sweep"`
-	Trials  []int64 `json:"trials"`  // the indices that were selected
-	Changed int64   `json:"changed"` // how many of them the command changed
+	Sweep        string  `json:"sweep"`
+	Trials       []int64 `json:"trials"`  // the indices that were selected
+	ChangedCount int64   `json:"changed"` // how many of them the command changed
 }
 
 // sweepEvent is the first JSON line of a command that may then run the sweep and print its events.

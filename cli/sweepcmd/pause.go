@@ -50,7 +50,7 @@ func (a *commands) resumeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "resume SWEEP...",
 		Short:       "Resume a paused, interrupted or cancelled sweep",
-		Annotations: app.ServingAnnotation,
+		Annotations: app.LongLivedAnnotation,
 		Long: `Resume a sweep that was interrupted, cancelled or paused, including one that was paused automatically after repeated
 failures. Stopped trials run again, and the remaining trials start. A sweep that was cancelled, or that reached its
 time limit, gets the whole limit again.
@@ -62,7 +62,7 @@ and the dashboard apply only in that case.`,
 		Args: app.SweepArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.query.ForEachSweep(cmd.Context(), args, func(s sweeps.SweepState) bool { return s == sweeps.SweepPaused }, func(sweep string) error {
-				return a.local.OnSweep(cmd.Context(), sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
+				return a.local.ApplyAndRun(cmd.Context(), sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
 					return a.resume(ctx, cl, sweep)
 				})
 			})
@@ -80,7 +80,7 @@ func (a *commands) resume(ctx context.Context, cl *home.Client, sweep string) (*
 		return nil, err
 	}
 	if st.Closed { // by a cancel
-		rerun := sweeps.Rerun{Unbegun: true}
+		rerun := sweeps.Rerun{Unstarted: true}
 		err := cl.Trials(ctx, sweep, func(t *sweeps.Trial) bool {
 			if t.State == sweeps.TrialCancelled {
 				rerun.Indices = append(rerun.Indices, t.Index)
@@ -95,7 +95,7 @@ func (a *commands) resume(ctx context.Context, cl *home.Client, sweep string) (*
 			return nil, err
 		}
 		if len(rerun.Indices) > 0 || !st.State.Terminal() {
-			a.local.NoteRestartedClock(before)
+			a.local.ReportTimeLimitRestart(before)
 		}
 	} else if st, err = cl.Resume(ctx, sweep); err != nil {
 		return nil, err

@@ -79,7 +79,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 	if err != nil {
 		return err
 	}
-	for _, e := range f.Spec.Refused {
+	for _, e := range f.Spec.SubmitErrors {
 		a.Note("%s: warning: %s", a.ErrorPosition(e), e.Message)
 	}
 	if err := f.CheckReuse(reuse); err != nil {
@@ -88,7 +88,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 	if !opt.hasLimit {
 		opt.limit = math.MaxInt64
 		if !opt.asJSON {
-			opt.limit = min(50, f.Plan.Known())
+			opt.limit = min(50, f.Plan.TrialsKnownInAdvance())
 		} else if !f.Count.Bounded {
 			return fmt.Errorf("%s has no run_cap, so its trials cannot all be listed\nhint: add --limit 50", file)
 		}
@@ -121,9 +121,9 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 // printPlanNotes prints the estimated duration, and notes on the GPUs, the data, the command and the outputs.
 func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt planOptions) {
 	if each := cmp.Or(opt.trialTime, f.Spec.TrainTime); each > 0 {
-		a.Note("%s", f.Budget(each, a.Config.Slots))
-	} else if times, sweep := a.progress.EarlierTrialTimes(ctx, f); times.MeanTrial() > 0 {
-		a.Note("%s, if the others are like the %s of %s", f.Budget(times.MeanTrial(), a.Config.Slots), console.TrialCount(times.Trials), sweep)
+		a.Note("%s", f.DescribeCost(each, a.Config.Slots))
+	} else if times, sweep := a.progress.EarlierTrialTimes(ctx, f); times.MeanDuration() > 0 {
+		a.Note("%s, if the others are like the %s of %s", f.DescribeCost(times.MeanDuration(), a.Config.Slots), console.TrialCount(times.Trials), sweep)
 	}
 	if m, err := a.host.ThisMachine(ctx); err == nil {
 		if idle := f.IdleGPUsNote(len(m.GPUs.Devices)); idle != "" {
@@ -168,7 +168,7 @@ func (a *commands) printPlan(ctx context.Context, f *sweepfile.File, opt planOpt
 			continue
 		}
 		var argv []string
-		if len(f.Spec.Refused) == 0 {
+		if len(f.Spec.SubmitErrors) == 0 {
 			if argv, err = f.Argv(p); err != nil {
 				return errors.Join(err, out.Flush())
 			}
@@ -213,7 +213,7 @@ func largeGridAdvice(f *sweepfile.File) string {
 // reportUnlistedTrials describes the trials that were not listed.
 func (a *commands) reportUnlistedTrials(f *sweepfile.File, listed int64) {
 	more := f.Count.Trials - listed
-	known := f.Plan.Known()
+	known := f.Plan.TrialsKnownInAdvance()
 	switch {
 	case f.Spec.DefineByRun:
 		a.Note("the trials define their parameters while they run, so their values are not known in advance")

@@ -70,7 +70,7 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 			if err != nil {
 				return err
 			}
-			rules, replace = append(rules, file.ReadRules()...), false
+			rules, replace = append(rules, file.OutputRules()...), false
 			continue
 		}
 		words := []string{m}
@@ -85,7 +85,7 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 			rules = append(rules, rule)
 		}
 	}
-	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 		return err
 	}
 	for _, w := range done.Sweep.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnDoubt }) {
-		a.Warning("", w)
+		a.PrintWarning("", w)
 	}
 	if a.JSON {
 		return a.PrintJSON(struct {
@@ -104,20 +104,20 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 			Changed map[string]int64 `json:"changed"`
 			Without int64            `json:"without"`
 			Reused  int64            `json:"reused,omitempty"`
-		}{done.Sweep.Name, done.Trials, done.Changed, done.Without, done.Reused})
+		}{done.Sweep.Name, done.Trials, done.ChangedTrials, done.WithoutObjective, done.ReusedTrials})
 	}
 	fmt.Fprintf(a.Stdout, "%s: read the output of %s again\n", done.Sweep.Name, console.TrialCount(done.Trials))
-	for _, name := range slices.Sorted(maps.Keys(done.Changed)) {
-		fmt.Fprintf(a.Stdout, "%s: the values changed in %s\n", name, console.TrialCount(done.Changed[name]))
+	for _, name := range slices.Sorted(maps.Keys(done.ChangedTrials)) {
+		fmt.Fprintf(a.Stdout, "%s: the values changed in %s\n", name, console.TrialCount(done.ChangedTrials[name]))
 	}
-	if len(done.Changed) == 0 {
+	if len(done.ChangedTrials) == 0 {
 		fmt.Fprintln(a.Stdout, "nothing changed")
 	}
-	if done.Without > 0 {
-		fmt.Fprintf(a.Stdout, "%s finished without a value of the objective; `swath explain` shows why\n", console.TrialCount(done.Without))
+	if done.WithoutObjective > 0 {
+		fmt.Fprintf(a.Stdout, "%s finished without a value of the objective; `swath explain` shows why\n", console.TrialCount(done.WithoutObjective))
 	}
-	if done.Reused > 0 {
-		fmt.Fprintf(a.Stdout, "%s reused a result of another sweep; run `swath reread` on that sweep\n", console.TrialCount(done.Reused))
+	if done.ReusedTrials > 0 {
+		fmt.Fprintf(a.Stdout, "%s reused a result of another sweep; run `swath reread` on that sweep\n", console.TrialCount(done.ReusedTrials))
 	}
 	return nil
 }

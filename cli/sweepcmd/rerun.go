@@ -31,7 +31,7 @@ func (a *commands) rerunCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "rerun SWEEP (--failed | --where EXPR) | rerun SWEEP/INDEX...",
 		Short:       "Run failed or selected trials again",
-		Annotations: app.ServingAnnotation,
+		Annotations: app.LongLivedAnnotation,
 		Long: `Run trials again, with their full number of retries. --failed selects the failed trials, and --where selects the matching
 trials that failed or were cancelled. In a cancelled sweep, trials that never started count as cancelled. A trial given as
 SWEEP/INDEX or SWEEP/FIRST-LAST runs again even if it finished, and its old model and artifacts are kept under replaced/
@@ -44,7 +44,7 @@ and the dashboard apply only in that case.`,
 		Example: `  swath rerun quickstart --failed
   swath rerun quickstart --where 'class == "oom" and embed_dim == 64'
   swath rerun quickstart/3 quickstart/7`,
-		Args: app.SomeArgs("a sweep or trials"),
+		Args: app.AtLeastOneArg("a sweep or trials"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.rerunTrials(cmd.Context(), args, opt) },
 	}
 	cmd.Flags().BoolVar(&opt.failed, "failed", false, "rerun the failed trials")
@@ -65,7 +65,7 @@ func (a *commands) rerunTrials(ctx context.Context, args []string, opt rerunOpti
 	case len(indices) > 0 && (opt.failed || opt.where != ""), len(indices) == 0 && opt.failed == (opt.where != ""):
 		return errors.New("rerun needs exactly one selection of trials\nhint: pass either --failed or --where EXPR, or list trials as SWEEP/INDEX")
 	}
-	return a.local.OnSweep(ctx, sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
+	return a.local.ApplyAndRun(ctx, sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
 		return a.rerun(ctx, cl, sweep, opt.where, sweeps.Rerun{Failed: opt.failed, Indices: indices, Finished: len(indices) > 0, Fresh: opt.fresh})
 	})
 }
@@ -87,7 +87,7 @@ func (a *commands) resolveTrials(ctx context.Context, commandName string, args [
 			continue
 		}
 		n, err := strconv.ParseInt(index, 10, 64)
-		_, isBest := sweeps.CutBest(index)
+		_, isBest := sweeps.ParseBestTrialName(index)
 		isMalformed := err != nil && !isBest
 		isOfOtherSweep := i > 0 && name != sweep
 		if isMalformed || n < 0 || isOfOtherSweep {
@@ -177,9 +177,9 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 		if which.Indices, err = a.matchingTrialIndices(ctx, cl, sweep, where, mayRerun); err != nil {
 			return nil, err
 		}
-		which.Unbegun = before.Closed && matchesUnstartedTrials(before, where)
+		which.Unstarted = before.Closed && matchesUnstartedTrials(before, where)
 	}
-	if err := a.files.RenewCode(ctx, cl, before); err != nil {
+	if err := a.files.RefreshSnapshot(ctx, cl, before); err != nil {
 		return nil, err
 	}
 	resuming, err := resumingTrials(ctx, cl, before, which)
@@ -187,7 +187,7 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 		return nil, err
 	}
 	if which.Failed {
-		if _, err := a.local.NoteReplaced(ctx, cl, before); err != nil {
+		if _, err := a.local.ReportReplacedTrials(ctx, cl, before); err != nil {
 			return nil, err
 		}
 	}
@@ -197,16 +197,16 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 		return nil, err
 	}
 	if n > 0 || !st.State.Terminal() {
-		a.local.NoteRestartedClock(before)
+		a.local.ReportTimeLimitRestart(before)
 	}
 	rest := ""
-	if which.Unbegun {
+	if which.Unstarted {
 		rest = ", and the trials that never started will start"
 	}
 	err = a.printResult(sweepEvent{"rerun", apijson.FromSweep(st), n}, "%s of %s will run again%s", console.TrialCount(n), st.Name, rest)
 	a.printReplacedFiles(st, keptBefore, replacedDirs(ctx, cl, before, which))
 	a.printResumePoints(before, resuming)
-	if before.Closed && !which.Unbegun && len(unstartedTrials(before, 1)) > 0 {
+	if before.Closed && !which.Unstarted && len(unstartedTrials(before, 1)) > 0 {
 		a.Note("%s also has trials that never started\nhint: to start them, run `swath resume %s`", st.Name, st.Name)
 	}
 	return st, err
@@ -214,7 +214,7 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 
 // matchingTrialIndices returns the indices of the trials that match an expression, and for which include is true.
 func (a *commands) matchingTrialIndices(ctx context.Context, cl *home.Client, sweep, where string, include func(results.Row) bool) ([]int64, error) {
-	_, found, err := a.query.Ask(ctx, cl, sweep, results.Question{Where: where}, "", "")
+	_, found, err := a.query.Query(ctx, cl, sweep, results.Question{Where: where}, "", "")
 	if err != nil {
 		return nil, err
 	}
@@ -239,7 +239,7 @@ func unstartedTrials(st *sweeps.SweepStatus, maxTrials int) (list []*sweeps.Tria
 		return nil
 	}
 	if limit := f.Plan.RunCap(); limit > 0 {
-		maxTrials = int(min(int64(maxTrials), limit-st.Dispatched))
+		maxTrials = int(min(int64(maxTrials), limit-st.DispatchedTrials))
 	}
 	for i, looked := f.Plan.Skip(st.Next), 0; i < f.Plan.Size() && len(list) < maxTrials && looked < 100*maxTrials; i, looked = f.Plan.Skip(i+1), looked+1 {
 		if p, err := f.Plan.At(i); err == nil {

@@ -16,7 +16,7 @@ import (
 
 // resumingTrials returns the trials that a rerun selects and that will resume from a checkpoint of their own.
 func resumingTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, which sweeps.Rerun) ([]*sweeps.Trial, error) {
-	if f, err := sweepfile.ParseRecorded(st); which.Fresh || (err == nil && f.Spec.StartsOver) {
+	if f, err := sweepfile.ParseRecorded(st); which.Fresh || (err == nil && f.Spec.ResumeDisabled) {
 		return nil, nil
 	}
 	kept, err := cl.Checkpoints(ctx, string(st.ID), "")
@@ -30,7 +30,7 @@ func resumingTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 	var resuming []*sweeps.Trial
 	err = cl.Trials(ctx, string(st.ID), func(t *sweeps.Trial) bool {
 		i := t.ResumePoint()
-		if i < 0 || !stored[t.Checkpoints[i].Digest] || t.Checkpoints[i].Attempt == 0 || !t.State.Terminal() || t.Outcome.Class.Finishes() {
+		if i < 0 || !stored[t.Checkpoints[i].Digest] || t.Checkpoints[i].Attempt == 0 || !t.State.Terminal() || t.Outcome.Class.FinishesTrial() {
 			return true
 		}
 		isSelectedAsFailed := which.Failed && t.State == sweeps.TrialFailed
@@ -54,7 +54,7 @@ func (a *commands) printResumePoints(st *sweeps.SweepStatus, resuming []*sweeps.
 		if c := t.Checkpoints[t.ResumePoint()]; i < maxListed {
 			a.Note("trial %d resumes from checkpoint %d of attempt %d", t.Index, c.Step, c.Attempt)
 		}
-		if code != "" && t.Code() != "" && !sweeps.SameCode(code, t.Code()) {
+		if code != "" && t.CodeVersion() != "" && !sweeps.SameCode(code, t.CodeVersion()) {
 			outdated = append(outdated, t)
 		}
 	}
@@ -91,5 +91,5 @@ func (a *commands) printReplacedFiles(st *sweeps.SweepStatus, before, now map[in
 	}
 	first := slices.Min(slices.Collect(maps.Keys(now)))
 	a.Note("the old files of %s are kept: `swath artifacts get %s --out DIR` fetches them into DIR/%s",
-		console.TrialCount(int64(len(now))), command.Quoted(fmt.Sprintf("%s/%d", st.Name, first)), now[first])
+		console.TrialCount(int64(len(now))), command.ShellQuote(fmt.Sprintf("%s/%d", st.Name, first)), now[first])
 }

@@ -44,7 +44,7 @@ swath compact. To keep the results, use swath clean.`,
 }
 
 func (a *commands) remove(ctx context.Context, names []string) error {
-	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
 	}
@@ -62,7 +62,7 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 	}
 	for _, st := range list {
 		ids = append(ids, st.ID)
-		what = append(what, fmt.Sprintf("%s%s (%s trials, created %s)", st.Name, app.OtherOwner(cl, st), console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
+		what = append(what, fmt.Sprintf("%s%s (%s trials, created %s)", st.Name, app.OtherOwnerSuffix(cl, st), console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
 	}
 	if !a.Yes {
 		if err := a.Confirm("remove "+strings.Join(what, ", ")+" permanently?", "nothing was removed"); err != nil {
@@ -77,7 +77,7 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 		if err != nil {
 			return err
 		}
-		if err := a.deleteLocalWorkerFiles(id, sweeps.Clean{Checkpoints: true, Artifacts: true}); err != nil {
+		if err := a.deleteLocalWorkerFiles(id, sweeps.CleanRequest{Checkpoints: true, Artifacts: true}); err != nil {
 			return fmt.Errorf("%s is removed, but not the workers' copies of its files in %s: %w", st.Name, a.Config.Home, err)
 		}
 		if a.JSON {
@@ -86,7 +86,7 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 			}
 			continue
 		}
-		fmt.Fprintf(a.Stdout, "%s is removed, with %s\n", st.Name, console.TrialCount(st.Dispatched))
+		fmt.Fprintf(a.Stdout, "%s is removed, with %s\n", st.Name, console.TrialCount(st.DispatchedTrials))
 	}
 	if err := a.removeSavedFunctions(ctx, cl, list); err != nil {
 		return fmt.Errorf("the sweeps are removed, but not the functions that Python saved for them: %w", err)

@@ -32,7 +32,7 @@ func (a *commands) runCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:         "run FILE",
 		Short:       "Run a sweep from a sweep file or a training script",
-		Annotations: app.ServingAnnotation,
+		Annotations: app.LongLivedAnnotation,
 		Long: `Run a sweep, show its progress, and print the results. Given a training script
 instead of a sweep file, propose a sweep file for its options, and run it if you agree.
 
@@ -65,7 +65,7 @@ login over SSH, where --home selects this machine.`,
 				return errors.New("--from needs a trial, such as SWEEP/best")
 			}
 			if opt.locate {
-				where, err := a.local.Locate(cmd.Context())
+				where, err := a.local.LocateTrials(cmd.Context())
 				if err != nil {
 					return err
 				}
@@ -122,8 +122,8 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 			return err
 		}
 	}
-	request := localrun.Request{Name: name, Named: opt.hasName, Set: opt.hasSet, Reuse: reuse}
-	if err := a.local.KeepLocal(ctx, request, f); err != nil {
+	request := localrun.Request{Name: name, HasName: opt.hasName, HasOverrides: opt.hasSet, Reuse: reuse}
+	if err := a.local.PreferUnfinishedLocalSweep(ctx, request, f); err != nil {
 		return err
 	}
 	job := &localrun.Job{
@@ -135,7 +135,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 			return true, a.beginRun(ctx, cl, f, t, gpus, reuse)
 		},
 	}
-	if a.Config.SSHLogin() != "" {
+	if a.Config.SSHLoginAddress() != "" {
 		return a.local.RunAtLogin(ctx, job)
 	}
 	if !opt.noCheck {
@@ -154,18 +154,18 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 		}
 	} else {
 		away := a.local.SendsFiles(ctx, cl, f)
-		st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: target.ID, Name: target.Name, Reuse: reuse, Away: away})
+		st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: target.ID, Name: target.Name, Reuse: reuse, MayRunRemotely: away})
 		if err != nil {
 			return err
 		}
 		if away {
-			a.files.NoteSent(st)
+			a.files.ReportCodeSent(st)
 		}
 		a.warnOfMissingChannels(ctx, cl, f, target.ID)
 	}
 	if !a.JSON {
 		plan, slots := f.Summary(target.Name), target.Slots
-		if limit := f.Spec.MaxConcurrent; limit > 0 {
+		if limit := f.Spec.MaxConcurrentTrials; limit > 0 {
 			slots = min(slots, limit)
 		}
 		if slots > 0 && f.Count.Trials != 1 {

@@ -27,12 +27,12 @@ func (a *commands) chooseSeedDestination(ctx context.Context, cl *home.Client, s
 	case isChosen:
 	case st.Code.SeedName != "":
 		name = st.Code.SeedName
-	case len(names) == 0, hasSeeds, len(names) == 1 && found.Reached != "":
+	case len(names) == 0, hasSeeds, len(names) == 1 && found.SuffixMatch != "":
 		a.reportSeedDestination(found)
 		return found.Default, nil
 	case len(names) == 1:
 		name = names[0]
-	case !a.CanAsk():
+	case !a.CanPrompt():
 		return "", fmt.Errorf("the script has several seeds: %s\nhint: choose one, as in --seed-name %s", strings.Join(names, ", "), names[0])
 	default:
 		if name, err = a.Prompt(fmt.Sprintf("The script has several seeds: %s. Which one should vary?", strings.Join(names, ", "))); err != nil {
@@ -62,8 +62,8 @@ func (a *commands) chooseSeedDestination(ctx context.Context, cl *home.Client, s
 // reportSeedDestination says what the parameter seed does under its own name, unless it is simply the script's seed.
 func (a *commands) reportSeedDestination(found sweepfile.SeedSearch) {
 	switch {
-	case found.Reached != "":
-		a.Note("seed sets %s", found.Reached)
+	case found.SuffixMatch != "":
+		a.Note("seed sets %s", found.SuffixMatch)
 	case found.IsLost:
 		a.Note("note: %s", sweepfile.LostSeedNote)
 	case len(found.Candidates) > 0:

@@ -33,10 +33,10 @@ import (
 // statusJSON is the output of `swath status --json` and `swath submit --json`.
 type statusJSON struct {
 	apijson.Sweep
-	Waiting  []string      `json:"waiting,omitempty"` // why no trial can start
-	Errors   []string      `json:"errors,omitempty"`  // of the failed trials, each kind once
-	Warnings []app.Message `json:"warnings,omitempty"`
-	Notes    []string      `json:"notes,omitempty"` // all remarks of the text form, such as on silent workers or backups
+	WaitReasons []string      `json:"waiting,omitempty"` // why no trial can start
+	Errors      []string      `json:"errors,omitempty"`  // of the failed trials, each kind once
+	Warnings    []app.Message `json:"warnings,omitempty"`
+	Notes       []string      `json:"notes,omitempty"` // all remarks of the text form, such as on silent workers or backups
 }
 
 func (a *commands) statusCommand() *cobra.Command {
@@ -65,7 +65,7 @@ func (a *commands) printSource(ctx context.Context, sweep string) error {
 		return err
 	}
 	defer cl.Close()
-	source, _ := spec.WithoutKeys(st.Source)
+	source, _ := spec.RedactSecrets(st.Source)
 	_, err = a.Stdout.Write(source)
 	return err
 }
@@ -75,12 +75,12 @@ func (a *commands) explainIdleSweep(ctx context.Context, cl *home.Client, st *sw
 	switch {
 	case st.State.Terminal():
 	case cl.Offline && cl.OverSSH():
-		return []string{console.OneLine(cl.StoppedError())}, nil
+		return []string{console.ErrorLine(cl.StoppedError())}, nil
 	case cl.Offline && home.Launcher(a.Config.Home) != "":
 		return []string{"no coordinator runs in this swath home; `swath up` starts it, collects the results of its jobs, and resumes the sweep"}, nil
 	case cl.Offline:
 		return []string{fmt.Sprintf("no coordinator runs in this swath home; resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
-			command.Quoted(st.Name))}, nil
+			command.ShellQuote(st.Name))}, nil
 	case st.Counts.Running == 0:
 		return cl.Explain(ctx, string(st.ID)+"/next")
 	}
@@ -100,7 +100,7 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 		return err
 	}
 	defer cl.Close()
-	summary := a.query.Conclude(ctx, cl, st, "")
+	summary := a.query.Summarize(ctx, cl, st, "")
 	why, err := a.explainIdleSweep(ctx, cl, st)
 	if err != nil {
 		return err
@@ -111,18 +111,18 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 		w := progress.NoObjectiveWarning(st, file)
 		warnings.Add(w)
 		if !a.JSON { // the other warnings are rows of the status
-			defer a.Warning("", w)
+			defer a.PrintWarning("", w)
 		}
 	}
 	if a.JSON {
-		status := statusJSON{Sweep: apijson.FromSweep(st), Waiting: a.withConnFlags(why), Notes: a.withConnFlags(st.AllWarnings.Notes())}
+		status := statusJSON{Sweep: apijson.FromSweep(st), WaitReasons: a.withConnFlags(why), Notes: a.withConnFlags(st.AllWarnings.Notes())}
 		status.Errors = progress.FailureLines(ctx, cl, st)
 		status.Interrupted = cl.Offline && !st.State.Terminal()
 		if parseErr == nil {
 			status.Objective = file.Objective.Name
 		}
 		if summary != nil {
-			status.Answer = summary.Listed()
+			status.Answer = summary.TruncateForJSON()
 		}
 		for _, w := range warnings {
 			status.Warnings = append(status.Warnings, a.WarningMessage(w))
@@ -158,11 +158,11 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 func describeTimeLeft(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) (left string) {
 	if f, err := sweepfile.ParseRecorded(st); err == nil && !cl.Offline { // else another version wrote it
 		times := progress.TrialTimesOf(ctx, cl, st.ID)
-		times.TimeCurves(ctx, cl, st, f, console.Now())
+		times.FetchCurveTimings(ctx, cl, st, f, console.Now())
 		if o, ok := times.ETA(st, f, console.Now()); ok {
 			left = o.String()
 		} else if st.Total < 0 && st.State == sweeps.SweepRunning && times.Trials > 0 {
-			left = fmt.Sprintf("unlimited, because run_cap is not set; a trial takes %s", console.FineDuration(times.MeanTrial()))
+			left = fmt.Sprintf("unlimited, because run_cap is not set; a trial takes %s", console.FineDuration(times.MeanDuration()))
 		}
 	}
 	return left
@@ -170,7 +170,7 @@ func describeTimeLeft(ctx context.Context, cl *home.Client, st *sweeps.SweepStat
 
 // describeConstraintViolations describes how many trials violate metric constraints.
 func describeConstraintViolations(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, file *spec.Spec) string {
-	if len(file.Limits) == 0 {
+	if len(file.MetricConstraints) == 0 {
 		return ""
 	}
 	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `state == "finished" and breaks != ""`, GroupBy: "breaks", Agg: "count()"}
@@ -180,10 +180,10 @@ func describeConstraintViolations(ctx context.Context, cl *home.Client, st *swee
 	}
 	d := results.Summary{Counts: st.Counts}
 	for _, g := range groups.Groups {
-		d.Over += int64(g.Aggregates[0])
-		d.Broken = append(d.Broken, results.Broken{Limit: sweeps.FormatValue(g.By["breaks"]), Trials: int64(g.Aggregates[0])})
+		d.InfeasibleCount += int64(g.Aggregates[0])
+		d.Violations = append(d.Violations, results.ViolationCount{Constraint: sweeps.FormatValue(g.By["breaks"]), Trials: int64(g.Aggregates[0])})
 	}
-	return d.Limited()
+	return d.ViolationsSentence()
 }
 
 // printStatus prints the status of a sweep. timeLeft is an estimate, and violations counts the trials that violate metric
@@ -218,28 +218,28 @@ func (a *commands) printStatus(
 	}
 	row("state", "%s", state)
 	stopped := ""
-	if summary != nil && summary.Stopped > 0 {
-		stopped = fmt.Sprintf(" (%d stopped early)", summary.Stopped)
+	if summary != nil && summary.StoppedEarly > 0 {
+		stopped = fmt.Sprintf(" (%d stopped early)", summary.StoppedEarly)
 	}
 	row("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d to retry",
 		console.EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, st.Begun, st.Counts.Retrying)
 	rows("failed", failures)
-	if st.Reused > 0 {
-		row("reused", "%s reused the result of an identical trial of another sweep", console.TrialCount(st.Reused))
+	if st.ReusedTrials > 0 {
+		row("reused", "%s reused the result of an identical trial of another sweep", console.TrialCount(st.ReusedTrials))
 	}
-	if st.Excluded > 0 {
+	if st.ExcludedTrials > 0 {
 		by := "by constraints or when"
 		if len(st.Versions) > 0 {
 			by = "by constraints or when, or because they had started before an edit"
 		}
-		row("excluded", "%d configurations, %s", st.Excluded, by)
+		row("excluded", "%d configurations, %s", st.ExcludedTrials, by)
 	}
 	row("created", "%s", st.Created.Local().Format(time.DateTime))
 	if st.By != "" {
 		row("submitted by", "%s", st.By)
 	}
 	if n := len(st.Versions); n > 0 {
-		row("edited", "%s: version %d of the file applies", st.Versions[n-1].Until.Local().Format(time.DateTime), n+1)
+		row("edited", "%s: version %d of the file applies", st.Versions[n-1].EditedAt.Local().Format(time.DateTime), n+1)
 	}
 	if !st.Ended.IsZero() {
 		row("ended", "%s, after %s", st.Ended.Local().Format(time.DateTime), console.Duration(st.Ended.Sub(st.Created)))
@@ -250,12 +250,12 @@ func (a *commands) printStatus(
 	if timeLeft != "" {
 		row("time", "%s", timeLeft)
 	}
-	hasSeveralWinners := summary != nil && (len(summary.Tradeoffs) > 0 || summary.Parts != nil)
+	hasSeveralWinners := summary != nil && (len(summary.ParetoFront) > 0 || summary.Parts != nil)
 	if best.Trial != nil && !st.MayBe.WithholdWinner() && !hasSeveralWinners {
-		row("best", "%s:%s", best, best.Parameters())
+		row("best", "%s:%s", best, best.FormatParameters())
 	}
 	if summary != nil && summary.Answer != "" {
-		row("summary", "%s", summary.Lead())
+		row("summary", "%s", summary.LeadSentence())
 		if summary.Table != nil {
 			rows("", summary.Table.Lines(width))
 		}
@@ -263,9 +263,9 @@ func (a *commands) printStatus(
 			row(line.Label, "%s", line.Text)
 		}
 		rows("note", summary.MinorNotes())
-		rows("scores", summary.OtherLines())
+		rows("scores", summary.OtherMetricLines())
 		rows("effects", summary.MainEffects())
-		if settings := summary.Settings(); settings != "" {
+		if settings := summary.PrintedSettings(); settings != "" {
 			row("settings", "%s", settings)
 		}
 	}
@@ -290,7 +290,7 @@ func (a *commands) printStatus(
 	}
 	row("workers", "%d, with %s", len(workers), plural.Count(slots, "slot"))
 	notes := st.AllWarnings.Notes()
-	for _, remark := range st.AllWarnings.Without(sweeps.WarnAmbiguous) {
+	for _, remark := range st.AllWarnings.WithoutKind(sweeps.WarnAmbiguous) {
 		if remark.Kind.Level() >= sweeps.LevelWarning {
 			row("warning", "%s", remark)
 		} else {
@@ -310,8 +310,8 @@ func (a *commands) printStatus(
 func (a *commands) printRunningTrials(st *sweeps.SweepStatus, sparks map[int64]string) error {
 	metrics, names := []string{""}, []string(nil)
 	if file, err := spec.Parse(st.Source, st.File); err == nil { // else another version wrote it
-		metrics, names = []string{file.Objective.Name}, results.Varying(file)
-		for i, goal := range file.Front() {
+		metrics, names = []string{file.Objective.Name}, results.SweptParams(file)
+		for i, goal := range file.ParetoObjectives() {
 			metrics = append(metrics[:i], goal.Name)
 		}
 	}
@@ -335,7 +335,7 @@ func (a *commands) printRunningTrials(st *sweeps.SweepStatus, sparks map[int64]s
 		for _, metric := range metrics {
 			value := "-"
 			if s, ok := t.Metrics[metric]; ok {
-				value = results.Short(s.Last, 4)
+				value = results.FormatSignificant(s.Last, 4)
 			}
 			row = append(row, value)
 		}
@@ -359,7 +359,7 @@ func (a *commands) printRunningTrials(st *sweeps.SweepStatus, sparks map[int64]s
 	table[1].Rank, table[2].Rank = 3, 2 // the attempt and the worker are omitted before the parameters
 	for i, name := range names {
 		c := &table[firstParam+i]
-		c.Whole = c.Whole || progress.Numeric(st.Running, name)
+		c.NeverShorten = c.NeverShorten || progress.IsNumericParam(st.Running, name)
 	}
 	width, _ := console.TerminalWidth(a.Stdout)
 	return tabular.Write(a.Stdout, table, width)
@@ -376,7 +376,7 @@ func (a *commands) sparklines(ctx context.Context, cl *home.Client, st *sweeps.S
 	name := results.CurveName(file.Objective.Name)
 	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `state == "running"`, Sort: "index", Show: "index, " + name, Limit: query.MaxSparklines}
 	_, _, _ = cl.QueryColumns(ctx, q, func(n sweeps.TrialNames, b *columns.Batch) error {
-		column, err := results.ParseColumns(name, results.FieldsTold(n, results.Objectives{}))
+		column, err := results.ParseColumns(name, results.FieldsFromNames(n, results.Objectives{}))
 		if err != nil {
 			return err
 		}

@@ -54,7 +54,7 @@ func (a *commands) warnOfMissingChannels(ctx context.Context, cl *home.Client, f
 	}
 	for _, w := range st.AllWarnings {
 		if w.Kind == sweeps.WarnNoChannel || w.Kind == sweeps.WarnOther {
-			a.Warning("", w)
+			a.PrintWarning("", w)
 		}
 	}
 }
@@ -88,10 +88,10 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 		return err
 	}
 	defer cl.Close()
-	st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: sweepfile.NewSweepID(), Name: name, Reuse: reuse, Away: true})
+	st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: sweepfile.NewSweepID(), Name: name, Reuse: reuse, MayRunRemotely: true})
 	if err != nil {
 		if errors.Is(err, sweeps.ErrExists) {
-			return fmt.Errorf("%w: %s: %s", sweeps.ErrExists, f.DisplayName(), console.OneLine(err))
+			return fmt.Errorf("%w: %s: %s", sweeps.ErrExists, f.DisplayName(), console.ErrorLine(err))
 		}
 		return err
 	}
@@ -114,7 +114,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 	status.Objective = f.Spec.Objective.Name
 	if now, err := cl.Sweep(ctx, string(st.ID)); err == nil { // the sweep is accepted, so errors no longer matter
 		why, _ := a.explainIdleSweep(ctx, cl, now)
-		status.Waiting = a.withConnFlags(why)
+		status.WaitReasons = a.withConnFlags(why)
 	}
 	return a.PrintJSON(status)
 }

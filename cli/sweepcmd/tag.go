@@ -73,7 +73,7 @@ func (a *commands) tag(ctx context.Context, args []string, opt tagOptions) error
 	if err != nil {
 		return err
 	}
-	cl, err := a.Config.Connect(ctx, home.ToTidy)
+	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func (a *commands) runTrainer(ctx context.Context, t builtin.Trainer) error {
 		return err
 	}
 	err = t.Run(ctx, session)
-	if errors.Is(err, context.Canceled) && !errors.As(err, new(trainer.Interrupted)) {
+	if errors.Is(err, context.Canceled) && !errors.As(err, new(trainer.InterruptedError)) {
 		err = errors.New("interrupted before training started")
 	}
 	if err != nil {

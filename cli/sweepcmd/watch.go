@@ -62,9 +62,9 @@ func (a *commands) watch(ctx context.Context, sweep string, opt watchOptions) er
 	if err != nil {
 		return err
 	}
-	follow := progress.Options{AsJSON: a.JSON, Waits: true, Strict: opt.strict, LeavePaused: opt.exitOnPause, FailPaused: opt.exitOnPause}
+	follow := progress.Options{AsJSON: a.JSON, Reconnects: true, Strict: opt.strict, ExitOnPause: opt.exitOnPause, FailOnPause: opt.exitOnPause}
 	if opt.timeout > 0 && !st.State.Terminal() { // however short the limit, the results of an ended sweep are printed
-		follow.Deadline = a.Began.Add(opt.timeout)
+		follow.Deadline = a.StartTime.Add(opt.timeout)
 	}
 	err = a.progress.Follow(ctx, cl, string(st.ID), f, follow)
 	if errors.Is(err, app.ErrTimeout) {
@@ -81,7 +81,7 @@ func (a *commands) connectWithin(ctx context.Context, sweep string, timeout time
 	if timeout == 0 {
 		return a.connectToWatch(ctx, sweep)
 	}
-	ctx, cancel := context.WithTimeout(home.RetryUntil(ctx, a.Began.Add(timeout)), max(timeout, minConnectTime))
+	ctx, cancel := context.WithTimeout(home.RetryUntil(ctx, a.StartTime.Add(timeout)), max(timeout, minConnectTime))
 	defer cancel()
 	cl, st, err := a.connectToWatch(ctx, sweep)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -106,7 +106,7 @@ func (a *commands) connectToWatch(ctx context.Context, sweep string) (cl *home.C
 		}
 		err = fmt.Errorf("%w: sweep %q has not ended, and no coordinator runs in %s\n"+
 			"hint: resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
-			sweeps.ErrUnavailable, st.Name, a.Config.Home, command.Quoted(st.Name))
+			sweeps.ErrUnavailable, st.Name, a.Config.Home, command.ShellQuote(st.Name))
 		return a.Config.MayRestart()
 	})
 	return cl, st, err
@@ -123,5 +123,5 @@ func (a *commands) timeoutError(ctx context.Context, cl *home.Client, st *sweeps
 			state += "; " + strings.Join(why, "; ")
 		}
 	}
-	return fmt.Errorf("%w after %s: sweep %q %s\nhint: to keep waiting, run `swath watch %s`", app.ErrTimeout, timeout, st.Name, state, command.Quoted(st.Name))
+	return fmt.Errorf("%w after %s: sweep %q %s\nhint: to keep waiting, run `swath watch %s`", app.ErrTimeout, timeout, st.Name, state, command.ShellQuote(st.Name))
 }

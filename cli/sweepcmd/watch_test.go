@@ -19,7 +19,7 @@ func TestWatchDoesNotRetryAfterItsTimeout(t *testing.T) {
 	}
 	a := &commands{App: app.New("", nil, io.Discard, io.Discard)}
 	a.Config.Home, a.Config.Coordinator = t.TempDir(), l.Addr().String()
-	a.Config.Say = func(format string, _ ...any) { t.Errorf("watch keeps trying to connect: %s", format) }
+	a.Config.Notef = func(format string, _ ...any) { t.Errorf("watch keeps trying to connect: %s", format) }
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}

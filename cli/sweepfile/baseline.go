@@ -14,7 +14,7 @@ import (
 // withDefaults returns a sweep file whose baseline has the defaults that can be read from the script, and which requests
 // the GPU that its device needs.
 func withDefaults(source []byte, file string) []byte {
-	return spec.WithDefaults(spec.WithTrainerGPU(source, file), file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s) })
+	return spec.WithBaselineDefaults(spec.WithTrainerGPU(source, file), file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s) })
 }
 
 // scriptDefaults returns the default values that the source of a sweep's script declares, by parameter, as YAML.
@@ -25,7 +25,7 @@ func scriptDefaults(file string, s *spec.Spec) map[string]string {
 	}
 	f := &File{Path: file, Spec: s, WorkDir: cwd}
 	f.chooseWorkDir()
-	program := code.Values(f.WorkDir, s.Task()).Program
+	program := code.MacroValues(f.WorkDir, s.Task()).Program
 	if program == nil {
 		return nil
 	}
@@ -40,21 +40,21 @@ func scriptDefaults(file string, s *spec.Spec) map[string]string {
 		return nil // the command may name a config file with other defaults
 	}
 	defaults := map[string]string{}
-	offered, config := program.Offers(nil, read)
+	offered, config := program.TunableOptions(nil, read)
 	params := sweeps.Params{}
 	for _, p := range s.Space.Parameters() {
 		params[p.Name] = int64(0)
 	}
 	delivery, _ := f.planDelivery(params) // Read reports the error
-	var keys []command.Declared
+	var keys []command.Declaration
 	for _, edited := range delivery.Files {
 		keys = append(keys, command.ConfigKeys(edited.Path, read)...)
 		if config != "" { // the script may not read its default
-			offered = program.Declared()
+			offered = program.Declarations()
 		}
 	}
-	for _, o := range slices.Concat(keys, offered, program.Configured(s.Program, fixed, read)) {
-		defaults[o.Parameter] = cmp.Or(o.Value(), defaults[o.Parameter])
+	for _, o := range slices.Concat(keys, offered, program.FrameworkOptions(s.Program, fixed, read)) {
+		defaults[o.Parameter] = cmp.Or(o.DefaultYAML(), defaults[o.Parameter])
 	}
 	return defaults
 }

@@ -28,7 +28,7 @@ func (f *File) CheckTrainer() error {
 	if !ok {
 		return f.Spec.ErrorAt("trainer", "trainer %q does not exist\nhint: the built-in trainers are %s", f.Spec.Trainer, strings.Join(builtin.Names(), ", "))
 	}
-	objective := metricCheck{trainer: t, name: f.Spec.ReadObjective(), isReported: map[string]bool{}}
+	objective := metricCheck{trainer: t, name: f.Spec.WorkerObjective(), isReported: map[string]bool{}}
 	var refused rejectedTrials
 	i := f.Plan.Skip(0)
 	for n := 0; i < f.Plan.Size() && n < maxCheckedTrials; i, n = f.Plan.Skip(i+1), n+1 {
@@ -44,12 +44,12 @@ func (f *File) CheckTrainer() error {
 		}
 		if err == nil && f.Spec.Continue != "" {
 			if err := checkContinue(t, f.Spec.Continue, p.Params); err != nil {
-				return f.Spec.ErrorAt("continue", "continue: %s, or remove `continue` (in trial %d)", console.OneLine(err), i)
+				return f.Spec.ErrorAt("continue", "continue: %s, or remove `continue` (in trial %d)", console.ErrorLine(err), i)
 			}
 		}
 		if b := f.Spec.Budget; err == nil && b != nil && b.Resume {
 			if err := checkContinue(t, b.Parameter, p.Params); err != nil {
-				return f.Spec.ErrorAt("budget", "budget: %s, or start each training run from scratch with budget: {parameter: %s, resume: false}", console.OneLine(err), b.Parameter)
+				return f.Spec.ErrorAt("budget", "budget: %s, or start each training run from scratch with budget: {parameter: %s, resume: false}", console.ErrorLine(err), b.Parameter)
 			}
 			if err := f.checkAdjustableParams(t); err != nil {
 				return err
@@ -62,7 +62,7 @@ func (f *File) CheckTrainer() error {
 	}
 	var mistakes spec.FileErrors
 	if err := objective.check(i >= f.Plan.Size() && refused.count == 0); err != nil {
-		mistakes = append(mistakes, f.Spec.ErrorAt("metric.name", "metric: %s", console.OneLine(err)))
+		mistakes = append(mistakes, f.Spec.ErrorAt("metric.name", "metric: %s", console.ErrorLine(err)))
 	}
 	return inFileOrder(append(mistakes, f.rejectionErrors(refused)...))
 }
@@ -127,7 +127,7 @@ func (c *metricCheck) add(params map[string]any) error {
 	if c.name == "" || c.found {
 		return nil
 	}
-	names, err := c.trainer.Reports(params)
+	names, err := c.trainer.MetricNames(params)
 	for _, n := range names {
 		if !c.isReported[n] {
 			c.isReported[n], c.metrics = true, append(c.metrics, n)
@@ -155,7 +155,7 @@ func checkContinue(t trainer.Trainer, param string, params map[string]any) error
 
 // checkAdjustableParams returns an error if the sweep changes a parameter during a training run that must stay fixed.
 func (f *File) checkAdjustableParams(t trainer.Trainer) error {
-	if !f.Spec.Adjusts() {
+	if !f.Spec.AdjustsParameters() {
 		return nil
 	}
 	var adjustable []string
@@ -191,7 +191,7 @@ func (f *File) withParameterPositions(err error, which string) spec.FileErrors {
 	}
 	out := make(spec.FileErrors, len(list))
 	for i, e := range list {
-		text := console.OneLine(e)
+		text := console.ErrorLine(e)
 		name, _, _ := strings.Cut(text, ":")
 		problem, _, _ := strings.Cut(text, "; hint: ")
 		out[i] = f.Spec.ErrorAt(name, "%s (%s)%s", problem, which, text[len(problem):])
@@ -217,7 +217,7 @@ func (f *File) CheckData(ctx context.Context, dir string, note func(format strin
 		if !ok {
 			var err error
 			if set, err = data.Find(ctx, name, dir); err != nil {
-				return f.Spec.ErrorAt("dataset", "%s", console.OneLine(err))
+				return f.Spec.ErrorAt("dataset", "%s", console.ErrorLine(err))
 			}
 			for _, n := range set.Notes {
 				note("warning: dataset %s: %s", name, n)
@@ -245,9 +245,9 @@ func datasetOf(t builtin.Trainer, p sweeps.Params) string {
 	return ""
 }
 
-// MissingDataset returns the function that tells a worker which dataset is missing for a trial; see [worker.Config]. It
+// MissingDatasetFinder returns the function that tells a worker which dataset is missing for a trial; see [worker.Config]. It
 // caches the datasets that it found.
-func MissingDataset(dir string) func(trainer string, p sweeps.Params) (string, error) {
+func MissingDatasetFinder(dir string) func(trainer string, p sweeps.Params) (string, error) {
 	var found sync.Map
 	return func(trainer string, p sweeps.Params) (string, error) {
 		t, ok := builtin.Lookup(trainer)

@@ -22,9 +22,9 @@ func SecondsToDuration(s float64) time.Duration {
 	return time.Duration(s * float64(time.Second))
 }
 
-// Budget describes the cost of the sweep for a given trial duration and number of slots.
-func (f *File) Budget(trial time.Duration, slots int) string {
-	if limit := f.Spec.MaxConcurrent; limit > 0 {
+// DescribeCost describes the cost of the sweep for a given trial duration and number of slots.
+func (f *File) DescribeCost(trial time.Duration, slots int) string {
+	if limit := f.Spec.MaxConcurrentTrials; limit > 0 {
 		slots = min(slots, limit)
 	}
 	each := trial.Seconds()
@@ -84,12 +84,12 @@ func (f *File) numericDefault(name string) any {
 	if t, ok := builtin.Lookup(f.Spec.Trainer); ok {
 		for _, p := range t.Params {
 			if p.Name == name {
-				return sweeps.Whole(p.Default)
+				return sweeps.IntIfIntegral(p.Default)
 			}
 		}
 		return nil
 	}
-	text, _ := code.Values(f.WorkDir, f.Spec.Task()).Program.Takes(name)
+	text, _ := code.MacroValues(f.WorkDir, f.Spec.Task()).Program.OptionDefault(name)
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil {
 		return nil
@@ -97,8 +97,8 @@ func (f *File) numericDefault(name string) any {
 	return n
 }
 
-// ExpectedValues returns how many values of the objective a running trial will report, if it reports one per epoch, and otherwise 0.
-func (f *File) ExpectedValues(t *sweeps.Trial) int64 {
+// ExpectedValueCount returns how many values of the objective a running trial will report, if it reports one per epoch, and otherwise 0.
+func (f *File) ExpectedValueCount(t *sweeps.Trial) int64 {
 	s, all := t.Metrics[f.Spec.Objective.Name], int64(math.Ceil(f.epochs(t.Params)))
 	isPerEpoch := s.Count > 2 && (s.LastStep == s.Count || s.LastStep == s.Count-1) // a program may print more often than once an epoch
 	if s.Count > all || (f.Spec.Trainer == "" && !isPerEpoch) {
@@ -109,8 +109,8 @@ func (f *File) ExpectedValues(t *sweeps.Trial) int64 {
 
 // Chain describes the trials that continue each other, as seen from one of them.
 type Chain struct {
-	Before, After int64   // the numbers of earlier and later trials
-	Growth        float64 // the length of the last trial's training, divided by that of this one
+	Predecessors, Successors int64   // the numbers of earlier and later trials
+	Growth                   float64 // the length of the last trial's training, divided by that of this one
 }
 
 // ChainOf returns the chain of a trial. Without the key continue, it has only that trial.
@@ -120,11 +120,11 @@ func (f *File) ChainOf(t *sweeps.Trial) Chain {
 		return chain
 	}
 	for i, ok := f.Plan.ChainPrev(t.Index); ok; i, ok = f.Plan.ChainPrev(i) {
-		chain.Before++
+		chain.Predecessors++
 	}
 	last := t.Index
 	for i, ok := f.Plan.ChainNext(last); ok; i, ok = f.Plan.ChainNext(i) {
-		chain.After, last = chain.After+1, i
+		chain.Successors, last = chain.Successors+1, i
 	}
 	length := func(p sweeps.Params) float64 {
 		v, _ := p.Get(f.Spec.Continue)

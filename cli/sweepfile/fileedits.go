@@ -43,7 +43,7 @@ func (a *Loader) WarnOfEdits(cl *home.Client, st *sweeps.SweepStatus) {
 		path, _ = filepath.Rel(cwd, path) // it is below cwd
 	}
 	a.Warn("%s keeps its submitted settings, so your edits to %s (%s) do not apply\nhint: to use them, run `swath run %s`",
-		st.Name, path, strings.Join(keys, ", "), command.Quoted(path))
+		st.Name, path, strings.Join(keys, ", "), command.ShellQuote(path))
 }
 
 // editedKeys returns the keys in which an edited file differs from its sweep.
@@ -55,10 +55,10 @@ func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
 	if err != nil || isProgram(path, source) {
 		return nil
 	}
-	if source, _, err = spec.Expand(source, path, includeResolver(path).list, includeResolver(path).read); err != nil {
+	if source, _, err = spec.InlineExternalValues(source, path, includeResolver(path).list, includeResolver(path).read); err != nil {
 		return nil
 	}
-	source = spec.WithUsualGoal(withDefaults(source, path))
+	source = spec.WithInferredGoal(withDefaults(source, path))
 	if slices.ContainsFunc(sw.Versions, func(v sweeps.Version) bool { return len(spec.Differences(v.Source, source)) == 0 }) {
 		return nil // the sweep has changed, as by swath extend
 	}

@@ -18,16 +18,16 @@ func (a *Loader) LoadFinalModel(ctx context.Context, file, trial string, opt Opt
 	if err != nil {
 		return nil, err
 	}
-	for _, w := range search.AllWarnings.BesideResults() {
-		a.Warning(search.Name+": ", w)
+	for _, w := range search.AllWarnings.ShownWithResults() {
+		a.PrintWarning(search.Name+": ", w)
 	}
 	if !search.State.Terminal() {
 		a.Warn("sweep %s has not ended, so the winner may change", search.Name)
 	}
-	if s, err := spec.Parse(search.Source, search.File); err == nil && s.Adjusts() {
+	if s, err := spec.Parse(search.Source, search.File); err == nil && s.AdjustsParameters() {
 		a.Warn("population-based training changed the parameters along the way, but this run has only their last values")
 	}
-	a.NoteChanges(ctx, cl, search, "; the final model uses the current files")
+	a.ReportFileChanges(ctx, cl, search, "; the final model uses the current files")
 	opt.sourceTrial = t
 	opt.seed = &Seed{search.Code.SeedName, search.Code.Seed}
 	f, err := a.Load(file, opt)

@@ -10,7 +10,7 @@ import (
 // A sweep that began when swath minimized every metric without a goal keeps doing so. New sweeps take the goal from the metric's name.
 func TestBegunSweepsKeepTheirGoal(t *testing.T) {
 	const written = "method: grid\nmetric: {name: val_accuracy}\nprogram: t.py\nparameters: {x: {value: 1}}\n"
-	directed := spec.WithUsualGoal([]byte(written))
+	directed := spec.WithInferredGoal([]byte(written))
 	for source, want := range map[string]sweeps.Goal{written: sweeps.Minimize, string(directed): sweeps.Maximize} {
 		begun, err := spec.Parse([]byte(source), "s.yaml")
 		if err != nil {

@@ -35,21 +35,21 @@ func (f *File) OwnsSweep(sw *sweeps.Sweep) bool {
 // hasProgramOf reports whether a sweep was submitted with this version of the program, or has run it.
 func (f *File) hasProgramOf(sw *sweeps.Sweep) bool {
 	now := f.codeVersion()
-	return sweeps.SameCode(now, sw.Code.Version) || slices.Contains(sw.Codes, now)
+	return sweeps.SameCode(now, sw.Code.Version) || slices.Contains(sw.CodeVersions, now)
 }
 
-// ChangedSince describes what has changed since the sweep's trials ran: the program or the data. It returns "" if
+// DescribeChangeSince describes what has changed since the sweep's trials ran: the program or the data. It returns "" if
 // nothing has changed, or if an earlier release did not record it. It asks for the same comparison as [Loader.ReportFileChanges].
 // cl may be nil.
-func (f *File) ChangedSince(ctx context.Context, cl *home.Client, sw *sweeps.Sweep) string {
+func (f *File) DescribeChangeSince(ctx context.Context, cl *home.Client, sw *sweeps.Sweep) string {
 	// Without records of its attempts, as from an older release, a sweep can only be compared as it was submitted.
 	hasOtherCode, mayHaveOtherData := !f.hasProgramOf(sw), true
-	if cl != nil && sw.Finished > sw.Reused {
+	if cl != nil && sw.Finished > sw.ReusedTrials {
 		// Compatibility: needed for releases up to 59b84696.
 		record, _ := cl.SourceText(ctx, sw.ID) // an older coordinator has none
 		if differences, err := cl.CompareCode(ctx, sw.ID, f.sourceText()); err == nil && record.ID != "" {
 			// A sweep that already runs the edited program resumes, and its results name the old trials.
-			hasOtherCode = differences.Has(sweeps.WarnCodeChanged) && !slices.Contains(sw.Codes, f.codeVersion())
+			hasOtherCode = differences.Has(sweeps.WarnCodeChanged) && !slices.Contains(sw.CodeVersions, f.codeVersion())
 			mayHaveOtherData = differences.Has(sweeps.WarnDataChanged)
 		}
 	}

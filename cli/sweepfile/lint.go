@@ -45,45 +45,45 @@ func (f *File) lintParameters() (all []lintWarning) {
 		}
 	}
 	names := slices.Sorted(maps.Keys(values))
-	program := code.Values(f.WorkDir, task).Program
+	program := code.MacroValues(f.WorkDir, task).Program
 	programName := cmp.Or(f.Spec.Program, "the program")
 	warn := func(severe bool, name, format string, args ...any) {
 		all = append(all, lintWarning{FileError: f.Spec.ErrorAt(name, format, args...), isSevere: severe})
 	}
 	all = append(f.lintJoinedOptions(task, program), f.lintLiteralReferences(task, program, values)...)
-	if program.Multirun(task, code.Script(task), params, code.Reader(f.WorkDir)) {
+	if program.IsHydraMultirun(task, code.Script(task), params, code.Reader(f.WorkDir)) {
 		warn(true, "parameters", "%s", sweeps.MessageLines(command.MultirunWarning))
 	}
 	d, err := f.planDelivery(params)
 	err = cmp.Or(f.deliveryError(), err)
 	if err != nil {
-		warn(errors.Is(err, sweeps.ErrInvalid) || len(task.Settings) > 0, "command", "%s", console.OneLine(err))
+		warn(errors.Is(err, sweeps.ErrInvalid) || len(task.Settings) > 0, "command", "%s", console.ErrorLine(err))
 		return all
 	}
-	mustArrive := slices.DeleteFunc(slices.Clone(d.Rest), func(name string) bool { return slices.Contains(task.Inputs, name) })
+	mustArrive := slices.DeleteFunc(slices.Clone(d.NotInFiles), func(name string) bool { return slices.Contains(task.Inputs, name) })
 	inConfig := func(names ...string) string { return code.SettingsHint(f.WorkDir, task, params, names) }
 	if unknown := f.lintUnknownParameters(program, params, mustArrive); unknown != nil {
 		return append(all, unknown...)
 	}
-	if unread, advice := program.Unread(mustArrive); unread != nil && command.PassesEach(task) {
+	if unread, advice := program.UnreadParams(mustArrive); unread != nil && command.PassesParamsAsArguments(task) {
 		warn(f.variesAny(unread), unread[0], "%s seems not to read %s\nhint: %s", programName, strings.Join(unread, ", "), cmp.Or(inConfig(unread...), advice))
 		return all
 	}
-	if unpassed, advice := f.unpassedParameters(task, params, d.Rest); unpassed != nil {
+	if unpassed, advice := f.unpassedParameters(task, params, d.NotInFiles); unpassed != nil {
 		warn(true, unpassed[0], "the command passes %s to no program, so trials differ only by chance\nhint: %s", strings.Join(unpassed, ", "), cmp.Or(inConfig(unpassed...), advice))
 		return all
 	}
-	if file := command.CopiedSettings(task.Command, params); file.Path != "" {
-		for _, name := range d.Lost(task) {
+	if file := command.CopiedConfig(task.Command, params); file.Path != "" {
+		for _, name := range d.UndeliveredParams(task) {
 			warn(true, name, "%s has no key %s", file.Path, name)
 		}
 		return all
 	}
 	lacking := parametersWithoutOption(program, task, params, mustArrive)
 	for _, name := range lacking {
-		warn(true, name, "%s has no option for %s\nhint: %s", programName, name, cmp.Or(inConfig(name), program.Instead(name)))
+		warn(true, name, "%s has no option for %s\nhint: %s", programName, name, cmp.Or(inConfig(name), program.UnknownOptionHint(name)))
 	}
-	if needed := program.Needs(task.Command, names); needed != nil && command.Passes(task) {
+	if needed := program.MissingRequiredOptions(task.Command, names); needed != nil && command.PassesAllParams(task) {
 		warn(true, "parameters", "%s does not run without %s\nhint: add it to `parameters`", programName, strings.Join(needed, ", "))
 	}
 	for _, name := range names {
@@ -92,7 +92,7 @@ func (f *File) lintParameters() (all []lintWarning) {
 			if v == nil && program.OmitsNull(name) && !isNamed {
 				continue
 			}
-			if takes := program.Refuses(name, v); takes != "" && !slices.Contains(lacking, name) {
+			if takes := program.ExpectedIfInvalid(name, v); takes != "" && !slices.Contains(lacking, name) {
 				how := ""
 				if _, drawn := v.(float64); drawn && takes == "integers" {
 					how = "\nhint: list integers, or use a distribution that draws them, such as int_uniform or q_log_uniform_values"
@@ -100,7 +100,7 @@ func (f *File) lintParameters() (all []lintWarning) {
 				warn(true, name, "%s of %s takes %s, not %s%s", name, programName, takes, sweeps.FormatValue(v), how)
 				break
 			}
-			if v == nil && program.MisreadsNull(name) && (isNamed || command.Passes(task)) {
+			if v == nil && program.MisreadsNull(name) && (isNamed || command.PassesAllParams(task)) {
 				warn(false, name, "%s gets null for %s as the string \"None\"\n"+
 					"hint: convert the string in the script, or make None the option's default and pass it with ${args}", programName, name)
 				break
@@ -113,20 +113,20 @@ func (f *File) lintParameters() (all []lintWarning) {
 // lintResumeOption warns if a program saves into its checkpoint directory, but does not get the option without which it starts over.
 func (f *File) lintResumeOption() []lintWarning {
 	task := f.Spec.Task()
-	if task.Trainer != "" || task.StartsOver {
+	if task.Trainer != "" || task.ResumeDisabled {
 		return nil
 	}
 	first, err := f.firstTrial()
-	if err != nil || command.Resumes(task, first.Params) {
+	if err != nil || command.UsesResumeMacro(task, first.Params) {
 		return nil
 	}
 	passed := strings.Join(task.Command, " ") + string(first.Params.JSON())
 	if !strings.Contains(passed, "${checkpoints}") {
 		return nil
 	}
-	program := code.Values(f.WorkDir, task).Program
-	options := append(program.Declared(), program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))...)
-	i := slices.IndexFunc(options, command.Declared.Resumes)
+	program := code.MacroValues(f.WorkDir, task).Program
+	options := append(program.Declarations(), program.FrameworkOptions(code.Script(task), nil, code.Reader(f.WorkDir))...)
+	i := slices.IndexFunc(options, command.Declaration.IsResumeOption)
 	if i < 0 {
 		return nil
 	}
@@ -146,7 +146,7 @@ func (f *File) lintResumeOption() []lintWarning {
 
 // lintBudget recommends stating whether promoted trials resume, because only the user knows the script's schedule.
 func (f *File) lintBudget() []lintWarning {
-	if b := f.Spec.Budget; b == nil || !b.Resume || f.Spec.Continuable() {
+	if b := f.Spec.Budget; b == nil || !b.Resume || f.Spec.TrustsContinuation() {
 		return nil
 	}
 	return []lintWarning{{
@@ -157,37 +157,39 @@ func (f *File) lintBudget() []lintWarning {
 
 // variesAny reports whether the sweep varies one of the parameters.
 func (f *File) variesAny(names []string) bool {
-	varied := results.Varying(f.Spec)
+	varied := results.SweptParams(f.Spec)
 	return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(varied, name) })
 }
 
 // parametersWithoutOption returns the parameters for which the program has no option.
 func parametersWithoutOption(program *command.Program, task *sweeps.Task, params sweeps.Params, names []string) []string {
-	lacking := program.Lacks(names)
-	if !command.Passes(task) || len(lacking) == 0 || slices.Contains(task.Command, "${args_no_hyphens}") { // lr=0.1 is no option
+	lacking := program.ParamsWithoutOption(names)
+	if !command.PassesAllParams(task) || len(lacking) == 0 || slices.Contains(task.Command, "${args_no_hyphens}") { // lr=0.1 is no option
 		return nil
 	}
-	return slices.DeleteFunc(lacking, func(name string) bool { return !slices.Contains(command.Rest(task.Command, params), name) })
+	return slices.DeleteFunc(lacking, func(name string) bool {
+		return !slices.Contains(command.UnreferencedParams(task.Command, params), name)
+	})
 }
 
 // unpassedParameters returns the parameters that the sweep varies, but that the command neither names nor passes together with all others, and says
 // what to do. Programs that ask swath or W&B for the parameters get them anyway.
 func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsideFiles []string) (names []string, advice string) {
-	if command.Passes(task) || command.CopiedSettings(task.Command, params).Path != "" {
+	if command.PassesAllParams(task) || command.CopiedConfig(task.Command, params).Path != "" {
 		return nil, ""
 	}
-	read := code.Values(f.WorkDir, task).Variables(task.Command, params)
+	read := code.MacroValues(f.WorkDir, task).ParamEnvVars(task.Command, params)
 	isPassed := func(name string) bool {
 		group, _, _ := strings.Cut(name, ".")
 		isRead := func(v string) bool { return strings.HasPrefix(strings.ToLower(v), strings.ToLower(name)+"=") }
 		isInFile := len(task.Settings) > 0 && !slices.Contains(outsideFiles, name) && !slices.Contains(outsideFiles, group)
-		return isInFile || name == sweeps.SeedParam || command.Mentions(task.Command, name) || command.Mentions(task.Command, group) || slices.ContainsFunc(read, isRead)
+		return isInFile || name == sweeps.SeedParam || command.PassesParam(task.Command, name) || command.PassesParam(task.Command, group) || slices.ContainsFunc(read, isRead)
 	}
 	isInput := func(name string) bool {
 		group, _, _ := strings.Cut(name, ".")
 		return slices.Contains(task.Inputs, name) || slices.Contains(task.Inputs, group)
 	}
-	names = slices.DeleteFunc(results.Varying(f.Spec), isPassed)
+	names = slices.DeleteFunc(results.SweptParams(f.Spec), isPassed)
 	if slices.ContainsFunc(names, isInput) { // then what is computed from them must be passed
 		for _, p := range f.Spec.Space.Parameters() {
 			if p.Distribution == spec.Derived && !isPassed(p.Name) {
@@ -201,11 +203,11 @@ func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsi
 	}
 	advice = "add ${args} to the command, or ${" + names[0] + "} where the value belongs"
 	text := f.Program().Text()
-	if command.Binary([]byte(text)) { // it may ask for them
+	if command.IsBinary([]byte(text)) { // it may ask for them
 		return nil, ""
 	}
 	for i, item := range task.Command {
-		if !command.IsScript(task.Command, i) {
+		if !command.IsShellScript(task.Command, i) {
 			continue
 		}
 		advice = "write $" + names[0] + " in the script where the value belongs"
@@ -215,7 +217,7 @@ func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsi
 			if filepath.Ext(word) != ".py" {
 				continue
 			}
-			if _, how := code.Values(f.WorkDir, &sweeps.Task{Program: word}).Program.Unread(names); how != "" {
+			if _, how := code.MacroValues(f.WorkDir, &sweeps.Task{Program: word}).Program.UnreadParams(names); how != "" {
 				advice = "in " + word + ", " + how
 				break
 			}
@@ -227,15 +229,15 @@ func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsi
 	return names, advice
 }
 
-// Takes reports whether the program has an option or a key in its config files by this name, whether or not the sweep file has it.
-func (f *File) Takes(name string) bool {
+// AcceptsParameter reports whether the program has an option or a key in its config files by this name, whether or not the sweep file has it.
+func (f *File) AcceptsParameter(name string) bool {
 	if _, has := f.ParameterDefault(name); has || f.Spec.Trainer != "" {
 		return has
 	}
 	task := f.Spec.Task()
 	delivery, _ := f.planDelivery(sweeps.Params{name: int64(0)}) // after an error, the name remains
-	options := code.Values(f.WorkDir, task).Program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))
-	return len(delivery.Rest) == 0 || slices.ContainsFunc(options, func(d command.Declared) bool { return d.Parameter == name })
+	options := code.MacroValues(f.WorkDir, task).Program.FrameworkOptions(code.Script(task), nil, code.Reader(f.WorkDir))
+	return len(delivery.NotInFiles) == 0 || slices.ContainsFunc(options, func(d command.Declaration) bool { return d.Parameter == name })
 }
 
 // ParameterDefault returns the default value of a parameter, and whether the program takes it, whether or not the file has it.
@@ -247,5 +249,5 @@ func (f *File) ParameterDefault(name string) (value string, has bool) {
 		}
 		return fmt.Sprint(trainer.Params[i].Default), true
 	}
-	return code.Values(f.WorkDir, f.Spec.Task()).Program.Takes(name)
+	return code.MacroValues(f.WorkDir, f.Spec.Task()).Program.OptionDefault(name)
 }

@@ -21,14 +21,14 @@ func (a *Loader) hasGPUs() bool {
 // lintGPUs compares what the command and the program say about GPUs with the sweep's resources. hasGPUs is slow, and is called only if
 // there is a finding.
 func (f *File) lintGPUs(hasGPUs func() bool) (all []lintWarning) {
-	needs, task := f.Spec.Needs(), f.Spec.Task()
+	needs, task := f.Spec.TrialResources(), f.Spec.Task()
 	if task.Trainer != "" || needs.NoGPU {
 		return nil
 	}
 	if m := f.lintProcessCount(hasGPUs); m.FileError != nil {
 		all = append(all, m)
 	}
-	s := command.SelectsGPUs(task.Command, f.Program().Sources())
+	s := command.FindGPUSelection(task.Command, f.Program().Sources())
 	// Without resources, hiding all GPUs or choosing one by slot is deliberate.
 	deliberate := s.Value == "" || s.Value == "-1" || strings.Contains(strings.ToLower(s.Value), "slot")
 	if s.Variable != "" && (needs.WantsGPU() || (!deliberate && hasGPUs())) {
@@ -43,13 +43,13 @@ func (f *File) lintGPUs(hasGPUs func() bool) (all []lintWarning) {
 // lintProcessCount compares the number of processes that a launcher starts with the number of GPUs of a trial.
 func (f *File) lintProcessCount(hasGPUs func() bool) lintWarning {
 	for _, planned := range f.firstPlanned(maxLintedTrials) { // the number may be a parameter
-		needs, err := f.Spec.NeedsOf(planned.Params)
+		needs, err := f.Spec.ResourcesOf(planned.Params)
 		if err != nil {
 			continue
 		}
 		gpus := max(1, int(math.Ceil(needs.GPUs)))
 		argv, _ := f.Argv(planned) // Check reports the error
-		launch := command.Launched(argv)
+		launch := command.FindLauncher(argv)
 		processes := launch.Processes
 		if launch.Total && needs.Machines > 1 {
 			processes = (processes + needs.Machines - 1) / needs.Machines

@@ -21,7 +21,7 @@ func (f *File) lintSharedOutputs() (all []lintWarning) {
 		trials = append(trials, p.Params)
 	}
 	read := func(file string) ([]byte, error) { return os.ReadFile(f.projectPath(file)) }
-	for _, o := range command.SharedOutputs(task, code.Values(f.WorkDir, task).Program, trials, read) {
+	for _, o := range command.SharedOutputs(task, code.MacroValues(f.WorkDir, task).Program, trials, read) {
 		if f.Spec.Outputs.Covers(filepath.ToSlash(filepath.Clean(o.Path))) {
 			continue
 		}

@@ -23,13 +23,13 @@ var (
 func (f *File) lintJoinedOptions(task *sweeps.Task, program *command.Program) (all []lintWarning) {
 	for i, item := range task.Command {
 		m := severalOptions().FindStringSubmatch(item)
-		if m == nil || i == 0 || command.IsScript(task.Command, i) {
+		if m == nil || i == 0 || command.IsShellScript(task.Command, i) {
 			continue
 		}
 		// The item may be a value that the program passes on, as in --flags "-O2 -g".
-		_, isOwn := program.Takes(m[1])
+		_, isOwn := program.OptionDefault(m[1])
 		followsOption := strings.HasPrefix(task.Command[i-1], "-") && !strings.Contains(task.Command[i-1], "=")
-		if !isOwn && (followsOption || len(program.Lacks(m[1:])) > 0) {
+		if !isOwn && (followsOption || len(program.ParamsWithoutOption(m[1:])) > 0) {
 			continue
 		}
 		all = append(all, lintWarning{
@@ -46,7 +46,7 @@ func (f *File) lintLiteralReferences(task *sweeps.Task, program *command.Program
 		for _, m := range reference().FindAllStringSubmatch(text, -1) {
 			group, _, _ := strings.Cut(m[2], ".")
 			isParameter := values[m[2]] != nil || values[group] != nil
-			isMacro := m[2] == "resume" || slices.Contains(command.Macros(), m[2])
+			isMacro := m[2] == "resume" || slices.Contains(command.MacroNames(), m[2])
 			if m[1] == "$" && isParameter && !isMacro {
 				return m[2]
 			}

@@ -80,8 +80,8 @@ func (opt *Options) AddFlags(f *pflag.FlagSet) {
 // OneFileArg returns an error unless there is exactly one argument, the sweep file.
 func OneFileArg(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
-		if len(args) > 1 && command.Script(arg, nil) && fileio.IsFile(arg) { // as in python train.py
-			return fmt.Errorf("%s takes one file, without an interpreter or arguments\nhint: run `%[1]s %s`", cmd.CommandPath(), command.Quoted(arg))
+		if len(args) > 1 && command.IsSourceFile(arg, nil) && fileio.IsFile(arg) { // as in python train.py
+			return fmt.Errorf("%s takes one file, without an interpreter or arguments\nhint: run `%[1]s %s`", cmd.CommandPath(), command.ShellQuote(arg))
 		}
 	}
 	return app.ExactArgs(1, "one sweep file")(cmd, args)
@@ -90,8 +90,8 @@ func OneFileArg(cmd *cobra.Command, args []string) error {
 // Load reads a sweep file that is to be run.
 func (a *Loader) Load(file string, opt Options) (*File, error) {
 	f, err := a.Read(file, opt)
-	if err == nil && len(f.Spec.Refused) > 0 {
-		return nil, f.Spec.Refused
+	if err == nil && len(f.Spec.SubmitErrors) > 0 {
+		return nil, f.Spec.SubmitErrors
 	}
 	return f, err
 }
@@ -109,7 +109,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		}
 	}
 	a.LastFile = app.SweepSource{Lines: spec.Lines(source), Call: opt.call}
-	source, warnings, err := spec.Expand(source, file, includeResolver(file).list, includeResolver(file).read)
+	source, warnings, err := spec.InlineExternalValues(source, file, includeResolver(file).list, includeResolver(file).read)
 	if err != nil {
 		return nil, err
 	}
@@ -138,9 +138,9 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	source = withDefaults(source, file)
 	written := source
-	source = spec.WithUsualGoal(source)
+	source = spec.WithInferredGoal(source)
 	s, plan, err := spec.Read(source, file)
-	if err == nil && len(s.Refused) > 0 {
+	if err == nil && len(s.SubmitErrors) > 0 {
 		if program := wandbJobProgram(s.Job); program != "" {
 			a.Note("the job runs %s; to run another file, pass --program", program)
 			source = spec.WithProgram(source, program)
@@ -158,7 +158,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		}
 	}
 	if err == nil {
-		if w := plan.Repeats(); w != nil {
+		if w := plan.DuplicateDrawsWarning(); w != nil {
 			warnings = append(warnings, w)
 		}
 	}
@@ -167,7 +167,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	for _, w := range warnings {
 		if !slices.Contains(opt.mutedWarnings, w.Kind) {
-			a.FileWarning(w)
+			a.PrintFileWarning(w)
 		}
 	}
 	if err != nil {
@@ -176,14 +176,14 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		}
 		return nil, err
 	}
-	if _, err := plan.Requests(); err != nil {
+	if _, err := plan.ResourceRequests(); err != nil {
 		return nil, err
 	}
 	cwd, err := os.Getwd()
 	if err != nil {
 		return nil, fmt.Errorf("working directory: %w", err)
 	}
-	f := &File{Path: file, Call: opt.call, Source: source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: cwd, ObjectiveOpen: spec.LeavesObjective(source)}
+	f := &File{Path: file, Call: opt.call, Source: source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: cwd, ObjectiveOpen: spec.HasEmptyMetricKey(source)}
 	if !bytes.Equal(source, written) && s.Objective.Goal == sweeps.Maximize {
 		f.sourceWithoutGoal = written
 	}
@@ -328,7 +328,7 @@ func (f *File) checkProgram() error {
 		return err
 	}
 	if err := f.deliveryError(); err != nil && (len(f.Spec.Settings) > 0 || errors.Is(err, code.ErrMissingKey)) {
-		return f.Spec.ErrorAt("settings", "%s", console.OneLine(err))
+		return f.Spec.ErrorAt("settings", "%s", console.ErrorLine(err))
 	}
 	argv, err := f.Argv(planned)
 	if err != nil {
@@ -354,20 +354,20 @@ func isOnPath(name string) bool {
 }
 
 // Argv returns the command line of a trial on this machine. It is empty for a built-in trainer.
-func (f *File) Argv(p sweeps.Planned) ([]string, error) {
-	values := code.Values(f.WorkDir, f.Spec.Task())
+func (f *File) Argv(p sweeps.PlannedTrial) ([]string, error) {
+	values := code.MacroValues(f.WorkDir, f.Spec.Task())
 	values.ParamsFile, values.Names = "params.json", command.NamesOf(p.ID, p.Index, f.Spec.Name)
 	d, _ := f.planDelivery(p.Params) // Read has warned, and the workers may have other files
-	values.Rejected = code.NoHydraKeys(f.WorkDir, f.Spec.Task(), values.Program, d.Params)
+	values.RejectedParams = code.NoHydraKeys(f.WorkDir, f.Spec.Task(), values.Program, d.Params)
 	argv, err := command.Line(d.Apply(f.Spec.Task()), d.Params, values)
 	if err != nil {
-		return nil, f.Spec.ErrorAt("command", "%s, in trial %d", console.OneLine(err), p.Index)
+		return nil, f.Spec.ErrorAt("command", "%s, in trial %d", console.ErrorLine(err), p.Index)
 	}
 	return argv, nil
 }
 
 // firstTrial is the first trial that no constraint excludes.
-func (f *File) firstTrial() (sweeps.Planned, error) {
+func (f *File) firstTrial() (sweeps.PlannedTrial, error) {
 	for i := f.Plan.Skip(0); i < f.Plan.Size(); i = f.Plan.Skip(i + 1) {
 		p, err := f.Plan.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
@@ -375,12 +375,12 @@ func (f *File) firstTrial() (sweeps.Planned, error) {
 		}
 		return p, err
 	}
-	return sweeps.Planned{}, f.Spec.ErrorAt("constraints", "the constraints exclude all trials\nhint: loosen or remove one of them")
+	return sweeps.PlannedTrial{}, f.Spec.ErrorAt("constraints", "the constraints exclude all trials\nhint: loosen or remove one of them")
 }
 
 // firstPlanned yields the first n points of the plan with their indices, except those that are excluded or invalid.
-func (f *File) firstPlanned(n int) iter.Seq2[int64, sweeps.Planned] {
-	return func(yield func(int64, sweeps.Planned) bool) {
+func (f *File) firstPlanned(n int) iter.Seq2[int64, sweeps.PlannedTrial] {
+	return func(yield func(int64, sweeps.PlannedTrial) bool) {
 		for i, seen := f.Plan.Skip(0), 0; i < f.Plan.Size() && seen < n; i, seen = f.Plan.Skip(i+1), seen+1 {
 			if p, err := f.Plan.At(i); err == nil && !yield(i, p) {
 				return

@@ -28,7 +28,7 @@ func (f *File) checkView() error {
 
 // lintUnrestoredOutputs warns if the file passes a checkpoint to its script, but no checkpoint is ever restored.
 func (f *File) lintUnrestoredOutputs() []lintWarning {
-	if first, err := f.firstTrial(); err != nil || !f.Spec.StartsOver || !command.Resumes(f.Spec.Task(), first.Params) {
+	if first, err := f.firstTrial(); err != nil || !f.Spec.ResumeDisabled || !command.UsesResumeMacro(f.Spec.Task(), first.Params) {
 		return nil
 	}
 	return []lintWarning{{
@@ -43,7 +43,7 @@ func (f *File) hiddenFilesNote() string {
 	if len(f.Spec.Outputs) == 0 {
 		return ""
 	}
-	files, more := view.Hidden(f.WorkDir, f.Spec.Outputs)
+	files, more := view.HiddenFiles(f.WorkDir, f.Spec.Outputs)
 	files = slices.DeleteFunc(files, func(file string) bool { return slices.Contains(f.Spec.Settings, file) })
 	list := strings.Join(files[:min(len(files), maxListed)], ", ")
 	switch {
@@ -64,7 +64,7 @@ func (f *File) OutputsNote(home string) string {
 		return ""
 	}
 	interrupted := "an interrupted trial gets them back"
-	if s.StartsOver {
+	if s.ResumeDisabled {
 		interrupted = "an interrupted trial starts over"
 	}
 	note := fmt.Sprintf("outputs: each trial has its own %s, stored as its checkpoint; %s", strings.Join(s.Outputs, ", "), interrupted)
@@ -74,9 +74,9 @@ func (f *File) OutputsNote(home string) string {
 		}
 	}
 	switch {
-	case s.Retention.Last > 0:
+	case s.CheckpointRetention.Last > 0:
 		return note
-	case s.DiscardOutput:
+	case s.DiscardFinalModel:
 		note += "\nno finished trial keeps its outputs"
 	default:
 		note += "\nonly the winner and its contenders keep their outputs"

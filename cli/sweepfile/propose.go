@@ -27,11 +27,11 @@ import (
 
 // isProgram reports whether somebody named a program where a sweep file belongs.
 func isProgram(file string, text []byte) bool {
-	if command.Binary(text) || filepath.Ext(file) == ".py" || filepath.Ext(file) == ".ipynb" {
+	if command.IsBinary(text) || filepath.Ext(file) == ".py" || filepath.Ext(file) == ".ipynb" {
 		return true
 	}
-	_, err := spec.Texts(text)
-	return err != nil && command.Script(file, text)
+	_, err := spec.ParseYAMLAsStrings(text)
+	return err != nil && command.IsSourceFile(file, text)
 }
 
 // proposeSweepFile prints a sweep file for a program. If it is to run, and the user agrees, the file is written, and its name returned. What the program
@@ -41,23 +41,23 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 	if err != nil {
 		return "", nil, fmt.Errorf("working directory: %w", err)
 	}
-	script := code.Values(dir, &sweeps.Task{Program: program}).Program
+	script := code.MacroValues(dir, &sweeps.Task{Program: program}).Program
 	draft := spec.Draft{
-		Program: filepath.ToSlash(program), Given: set, Result: script.Nameless(),
-		Trains: script.Trains(), Modules: code.Elsewhere(dir, program), Saved: savedPaths(dir, program),
+		Program: filepath.ToSlash(program), Assignments: set, Result: script.UnnamedMetric(),
+		Subcommand: script.TrainSubcommand(), ModuleDir: code.UnreachableModuleDir(dir, program), SavedPaths: savedPaths(dir, program),
 	}
 	named := code.ConfigCandidates(dir, &sweeps.Task{Command: append([]string{program}, set...)}, nil, false)
-	draft.Options, draft.Config = script.Offers(named, os.ReadFile)
-	if slices.ContainsFunc(set, command.SettingsFormat) && !strings.Contains(strings.Join(set, " "), draft.Config) {
+	draft.Options, draft.Config = script.TunableOptions(named, os.ReadFile)
+	if slices.ContainsFunc(set, command.IsConfigFile) && !strings.Contains(strings.Join(set, " "), draft.Config) {
 		draft.Config = "" // the user has chosen another file
 	}
-	draft.Options = append(draft.Options, script.Configured(draft.Program, set, os.ReadFile)...)
-	canPrompt := a.Command == "run" && a.CanAsk()
+	draft.Options = append(draft.Options, script.FrameworkOptions(draft.Program, set, os.ReadFile)...)
+	canPrompt := a.Command == "run" && a.CanPrompt()
 	if a.Command == "run" {
-		draft.Given = slices.Concat(a.cpuFallbackAssignments(draft.Options), outputDirAssignments(draft.Options), trainingSwitchAssignments(draft.Options), set)
+		draft.Assignments = slices.Concat(a.cpuFallbackAssignments(draft.Options), outputDirAssignments(draft.Options), trainingSwitchAssignments(draft.Options), set)
 	}
-	source, missing := draft.Propose()
-	for canPrompt && len(missing) > 0 && missing[0] != spec.Unvaried {
+	source, missing := draft.SweepFile()
+	for canPrompt && len(missing) > 0 && missing[0] != spec.NothingToVary {
 		value, err := a.Prompt(fmt.Sprintf("%s needs a value for %s:", program, missing[0]))
 		if err != nil {
 			return "", nil, err
@@ -65,10 +65,10 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 		if value == "" {
 			break
 		}
-		draft.Given = append(draft.Given, missing[0]+"="+value)
-		source, missing = draft.Propose()
+		draft.Assignments = append(draft.Assignments, missing[0]+"="+value)
+		source, missing = draft.SweepFile()
 	}
-	if unknown := script.Imported(); len(unknown) > 0 && slices.Contains(missing, spec.Unvaried) {
+	if unknown := script.ImportedClasses(); len(unknown) > 0 && slices.Contains(missing, spec.NothingToVary) {
 		a.Warn("%s takes options from %s, which no installed package defines\nhint: activate the program's environment, and repeat the command",
 			program, strings.Join(unknown, ", "))
 	}
@@ -96,7 +96,7 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 			fill = fmt.Sprintf(", let the program read the parameters (%s)", change.advice)
 		}
 		return "", nil, fmt.Errorf("%w: %s is a program, not a sweep file\nhint: save the proposed sweep file as %s%s, and start the sweep with `swath run %s`",
-			sweeps.ErrInvalid, program, file, fill, command.Quoted(file))
+			sweeps.ErrInvalid, program, file, fill, command.ShellQuote(file))
 	}
 	question := fmt.Sprintf("write this to %s, and start the sweep?", file)
 	if change.diffLines != nil {
@@ -122,9 +122,9 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 func savedPaths(dir, program string) []command.SavedPath {
 	paths := command.SavedPaths(code.Open(dir, []string{program}).Text())
 	for i, saved := range paths {
-		entries, _, _ := code.List(filepath.Join(dir, saved.Pattern), 10) // it may be a file
+		entries, _, _ := code.ListDir(filepath.Join(dir, saved.Pattern), 10) // it may be a file
 		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), ".") }) {
-			paths[i].Doubt = "unless it has inputs; without this line, trials may overwrite your files there"
+			paths[i].Caveat = "unless it has inputs; without this line, trials may overwrite your files there"
 		}
 	}
 	return paths
@@ -140,9 +140,9 @@ func unusedFileName(name, ext string) string {
 }
 
 // cpuFallbackAssignments returns the values with which a program trains on the CPU, if it would use a GPU, and this machine has none.
-func (a *Loader) cpuFallbackAssignments(options []command.Declared) (given []string) {
+func (a *Loader) cpuFallbackAssignments(options []command.Declaration) (given []string) {
 	for _, o := range options {
-		if value := o.OnProcessor(); value != "" {
+		if value := o.CPUValue(); value != "" {
 			given = append(given, o.Parameter+"="+value)
 		}
 	}
@@ -157,13 +157,13 @@ func (a *Loader) cpuFallbackAssignments(options []command.Declared) (given []str
 
 // outputDirAssignments returns the values with which each trial writes into its own directory: trials that run at the same time would overwrite each other's
 // files. A program that can resume writes into its checkpoint directory. It is not told to resume, because some scripts then train longer.
-func outputDirAssignments(options []command.Declared) (given []string) {
+func outputDirAssignments(options []command.Declaration) (given []string) {
 	dir := "${artifacts}"
-	if slices.ContainsFunc(options, command.Declared.Resumes) {
+	if slices.ContainsFunc(options, command.Declaration.IsResumeOption) {
 		dir = "${checkpoints}"
 	}
 	for _, o := range options {
-		file := o.Output()
+		file := o.DefaultOutputPath()
 		if fileio.IsDir(file) { // the program may not make it
 			given = append(given, o.Parameter+"="+dir)
 		} else if file != "" {
@@ -174,9 +174,9 @@ func outputDirAssignments(options []command.Declared) (given []string) {
 }
 
 // trainingSwitchAssignments returns the values for the switches without which a program does nothing.
-func trainingSwitchAssignments(options []command.Declared) (given []string) {
+func trainingSwitchAssignments(options []command.Declaration) (given []string) {
 	for _, o := range options {
-		if o.Begins() {
+		if o.EnablesTraining() {
 			given = append(given, o.Parameter+"=true")
 		}
 	}
@@ -200,18 +200,18 @@ func planProgramEdit(program string, script *command.Program, proposed *File) pr
 		names, params[p.Name] = append(names, p.Name), int64(1)
 	}
 	delivery, _ := proposed.planDelivery(params) // Read reports the error
-	names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(delivery.Rest, name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(delivery.NotInFiles, name) })
 	c := programEdit{program: program, backupPath: unusedFileName(program, ".orig")}
-	c.unreadParams, c.advice = script.Unread(names)
+	c.unreadParams, c.advice = script.UnreadParams(names)
 	if c.advice == "" {
-		c.unreadParams = script.Lacks(names)
+		c.unreadParams = script.ParamsWithoutOption(names)
 		if len(c.unreadParams) > 0 {
-			c.advice = script.Add(c.unreadParams)
+			c.advice = script.HintToAddOptions(c.unreadParams)
 		}
 	}
 	if text, err := os.ReadFile(program); err == nil && c.advice != "" {
 		c.oldText = string(text)
-		c.newText, c.diffLines = script.Edit(c.oldText, c.unreadParams)
+		c.newText, c.diffLines = script.ParameterizeSource(c.oldText, c.unreadParams)
 	}
 	return c
 }
@@ -245,8 +245,8 @@ func (c programEdit) apply() error {
 	return nil
 }
 
-// AsWritten returns the text of the sweep file, and reports whether it still gives the sweep that was read.
-func (f *File) AsWritten() (text []byte, unchanged bool) {
+// ReadOriginal returns the text of the sweep file, and reports whether it still gives the sweep that was read.
+func (f *File) ReadOriginal() (text []byte, unchanged bool) {
 	text, err := os.ReadFile(f.Path)
 	return text, err == nil && bytes.Equal(withDefaults(text, f.Path), f.Source)
 }
@@ -256,7 +256,7 @@ func (f *File) AsWritten() (text []byte, unchanged bool) {
 func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, p *sweeps.Progress) bool {
 	var printed []string
 	finished := false
-	for _, t := range p.Ended {
+	for _, t := range p.EndedTrials {
 		if t.State == sweeps.TrialFinished {
 			finished, printed = true, slices.Sorted(maps.Keys(t.Metrics))
 		}
@@ -277,7 +277,7 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 	o := sweeps.LikelyObjective(printed)
 	if o.Name == "" {
 		example := "NAME"
-		if i := slices.IndexFunc(printed, func(name string) bool { return sweeps.EvidenceOfMetric(name) != sweeps.NamesSetting }); i >= 0 {
+		if i := slices.IndexFunc(printed, func(name string) bool { return sweeps.ClassifyName(name) != sweeps.NamesSetting }); i >= 0 {
 			example = printed[i]
 		}
 		a.Warn("cannot tell the objective: %s prints %s\nhint: choose one with `metric: {name: %s, goal: maximize}` in %s. If it is none of them, "+nameless,
@@ -285,7 +285,7 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 		return false
 	}
 	edited := spec.WithObjective(f.Source, o)
-	written, unchanged := f.AsWritten()
+	written, unchanged := f.ReadOriginal()
 	if !unchanged {
 		a.Note("the objective may be %s\nhint: if so, write `metric: {name: %[1]s, goal: %s}` in %s, and repeat the command", o.Name, o.Goal, f.Path)
 		return false // the user has changed the file, or the command line does
@@ -295,11 +295,11 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 		err = fileio.Replace(f.Path, spec.WithObjective(written, o))
 	}
 	if err != nil {
-		a.Warn("cannot make %s the objective: %s", o.Name, console.OneLine(err))
+		a.Warn("cannot make %s the objective: %s", o.Name, console.ErrorLine(err))
 		return false
 	}
 	a.Note("the objective is to %s %s, chosen from what %s prints (%s). To use another one, change `metric` in %s, and repeat `swath run %s`", o.Goal, o.Name, program,
-		plural.List(printed), f.Path, command.Quoted(f.Path))
+		plural.List(printed), f.Path, command.ShellQuote(f.Path))
 	current, err := ParseRecorded(st)
 	if err != nil {
 		return false

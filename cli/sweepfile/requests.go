@@ -7,10 +7,10 @@ import (
 	"swath/sweeps"
 )
 
-// Requests returns the resource requests of the sweep's trials, or of a sample of them. Constant resources give one request.
-func (f *File) Requests() []sweeps.Resources {
+// ResourceRequests returns the resource requests of the sweep's trials, or of a sample of them. Constant resources give one request.
+func (f *File) ResourceRequests() []sweeps.Resources {
 	if len(f.Spec.ComputedResources()) > 0 {
-		if list, _ := f.Plan.Requests(); len(list) > 0 { // Read has reported the error
+		if list, _ := f.Plan.ResourceRequests(); len(list) > 0 { // Read has reported the error
 			return list
 		}
 	}
@@ -19,7 +19,7 @@ func (f *File) Requests() []sweeps.Resources {
 
 // MeanGPUs returns how many GPUs a trial requests on average. It is 0 if the file has only gpu_memory.
 func (f *File) MeanGPUs() float64 {
-	requests, sum := f.Requests(), 0.0
+	requests, sum := f.ResourceRequests(), 0.0
 	for _, r := range requests {
 		sum += r.GPUs
 	}
@@ -36,9 +36,9 @@ type PlannedRequest struct {
 }
 
 // RequestOf returns the request of a trial, or nil if the sweep's resources are constant.
-func (f *File) RequestOf(p sweeps.Planned) (request *PlannedRequest, err error) {
+func (f *File) RequestOf(p sweeps.PlannedTrial) (request *PlannedRequest, err error) {
 	if len(f.Spec.ComputedResources()) > 0 {
-		r, err := f.Spec.NeedsOf(p.Params)
+		r, err := f.Spec.ResourcesOf(p.Params)
 		if err != nil {
 			return nil, f.Spec.ErrorAt("resources", "%v", err)
 		}

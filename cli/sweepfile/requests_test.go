@@ -29,7 +29,7 @@ func TestChecksUseTheRequestOfEachTrial(t *testing.T) {
 		t.Errorf("the note is %q", note)
 	}
 	f.Spec.Resources.Machines = 0
-	if budget := f.Budget(time.Hour, 1); !strings.Contains(budget, "5.0 GPU hours") {
+	if budget := f.DescribeCost(time.Hour, 1); !strings.Contains(budget, "5.0 GPU hours") {
 		t.Errorf("the budget is %q", budget)
 	}
 }

@@ -12,8 +12,8 @@ import (
 
 // This file sends the code and data of a sweep that was submitted earlier.
 
-// Unsent reports whether this machine has code or data of the file's sweep that other machines cannot get from the coordinator.
-func (f *File) Unsent(sw *sweeps.Sweep) bool {
+// HasUnsentFiles reports whether this machine has code or data of the file's sweep that other machines cannot get from the coordinator.
+func (f *File) HasUnsentFiles(sw *sweeps.Sweep) bool {
 	return fileio.Exists(f.WorkDir) && ((sw.Code.Digest == "" && f.canSnapshot()) || hasUnsentData(sw))
 }
 
@@ -23,10 +23,10 @@ func hasUnsentData(sw *sweeps.Sweep) bool {
 
 // SendUnsent uploads the code and data of a sweep that the user began on this machine alone.
 func (a *Loader) SendUnsent(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *File) error {
-	if !a.isOwnSweep(cl, st, f) || !f.Unsent(st.Sweep) {
+	if !a.isOwnSweep(cl, st, f) || !f.HasUnsentFiles(st.Sweep) {
 		return nil
 	}
-	if f.Spec.FillsStudy() { // its trials need tickets from the study
+	if f.Spec.IsOptunaStudy() { // its trials need tickets from the study
 		a.Warn("other machines cannot run %s yet\nhint: repeat the call of swath.optimize", st.Name)
 		return nil
 	}
@@ -45,11 +45,11 @@ func isSubmittedByUser(cl *home.Client, st *sweeps.SweepStatus) bool {
 	return st.By == "" || st.By == cl.User() || st.By == home.UserName()
 }
 
-// RenewCode sends the directory again if the sweep has a snapshot and any file has changed, so that new trials run the fix. Without a
+// RefreshSnapshot sends the directory again if the sweep has a snapshot and any file has changed, so that new trials run the fix. Without a
 // snapshot, they run what is in the directory anyway.
-func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
+func (a *Loader) RefreshSnapshot(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) error {
 	f, err := ParseRecorded(st)
-	if err != nil || st.Code.Digest == "" || f.Spec.Snapshot || f.savedFunctionDir() != "" || !fileio.Exists(f.WorkDir) {
+	if err != nil || st.Code.Digest == "" || f.Spec.CodeSnapshot || f.savedFunctionDir() != "" || !fileio.Exists(f.WorkDir) {
 		return nil //nolint:nilerr // the coordinator says why it cannot read the file
 	}
 	if !isSubmittedByUser(cl, st) && sweeps.SameCode(f.codeVersion(), st.Code.Version) {
@@ -61,14 +61,14 @@ func (a *Loader) RenewCode(ctx context.Context, cl *home.Client, st *sweeps.Swee
 // Resend gives a sweep a snapshot of the file's code as it is now, unless the file pins the code. It also uploads the data, unless that
 // was done before.
 func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *File) (err error) {
-	e := sweeps.Edit{Source: st.Source, File: st.File, Of: len(st.Versions) + 1, Resumes: true}
-	unsent := f.Unsent(st.Sweep)
+	e := sweeps.Edit{Source: st.Source, File: st.File, BaseVersion: len(st.Versions) + 1, Resumes: true}
+	unsent := f.HasUnsentFiles(st.Sweep)
 	if hasUnsentData(st.Sweep) || (unsent && f.savedFunctionDir() != "") {
 		if e.Data, err = a.sendData(ctx, cl, st.ID, f, true); err != nil {
 			return err
 		}
 	}
-	if !f.Spec.Snapshot && f.canSnapshot() {
+	if !f.Spec.CodeSnapshot && f.canSnapshot() {
 		e.Code, err = a.sendCode(ctx, cl, st.ID, f, true)
 		if st.Code.Digest != "" && !fileio.Exists(f.WorkDir) { // it was moved meanwhile, so the sweep's snapshot is the only complete one
 			e.Code, err = sweeps.Code{}, nil
@@ -104,13 +104,13 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	case ignored:
 		a.Warn("other machines cannot get the data of %s, because the coordinator is older than this swath\nhint: upgrade the coordinator", st.Name)
 	case unsent:
-		a.NoteSent(now)
+		a.ReportCodeSent(now)
 	}
 	return nil
 }
 
-// NoteSent says how trials that run from a snapshot differ from those of a local run.
-func (a *Loader) NoteSent(st *sweeps.SweepStatus) {
+// ReportCodeSent says how trials that run from a snapshot differ from those of a local run.
+func (a *Loader) ReportCodeSent(st *sweeps.SweepStatus) {
 	if st.Code.Digest != "" {
 		a.Note("workers get the code of %s as it is now; your environment variables are not sent, so set those that trials need under `env`", st.Name)
 	}

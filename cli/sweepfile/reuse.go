@@ -105,7 +105,7 @@ func (a *Loader) PlanReuse(ctx context.Context, f *File) error {
 		return nil
 	}
 	if errors.Is(err, sweeps.ErrUnavailable) {
-		a.Note("reuse: %s", console.OneLine(err))
+		a.Note("reuse: %s", console.ErrorLine(err))
 		return nil
 	}
 	if err != nil {

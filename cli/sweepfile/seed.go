@@ -23,8 +23,8 @@ type Seed struct{ Name, Default string }
 type SeedSearch struct {
 	// Candidates are the program's seeds, unless the parameter is an option or a key of exactly its name.
 	Candidates []Seed
-	// Reached is the candidate that the parameter sets as its unique suffix, such as data.seed; mostly empty.
-	Reached string
+	// SuffixMatch is the candidate that the parameter sets as its unique suffix, such as data.seed; mostly empty.
+	SuffixMatch string
 	// IsLost says that the parameter reaches nothing, and that there is no candidate.
 	IsLost bool
 	// Default is the value that the parameter replaces, if it reaches the program.
@@ -49,11 +49,11 @@ func (f *File) FindSeed() (found SeedSearch) {
 	first, err := f.firstTrial()
 	hasOwnSeed := slices.ContainsFunc(f.Spec.Space.Parameters(), func(p spec.ParameterInfo) bool { return spec.IsSeed(p.Name, nil) })
 	isNamed := strings.Contains(strings.Join(task.Command, " "), "${seed") || strings.Contains(strings.Join(task.Command, " "), "$seed")
-	passesJSON := command.Passes(task) && !command.PassesEach(task)
+	passesJSON := command.PassesAllParams(task) && !command.PassesParamsAsArguments(task)
 	if err != nil || task.Trainer != "" || f.savedFunctionDir() != "" || f.Spec.DefineByRun || hasOwnSeed || isNamed || passesJSON {
 		return found
 	}
-	values, source := code.Values(f.WorkDir, task), f.Program().Text()
+	values, source := code.MacroValues(f.WorkDir, task), f.Program().Text()
 	program, params := values.Program, first.Params.Without(sweeps.SeedParam)
 	if mayAskForSeed(source) && !program.HasOption(sweeps.SeedParam) {
 		return found
@@ -69,22 +69,22 @@ func (f *File) FindSeed() (found SeedSearch) {
 	}
 	seeded := withParameter(params, sweeps.SeedParam)
 	delivery, err := f.planDeliveryAsNamed(seeded)
-	isVariable := len(values.Variables(task.Command, sweeps.Params{sweeps.SeedParam: int64(0)})) > 0
+	isVariable := len(values.ParamEnvVars(task.Command, sweeps.Params{sweeps.SeedParam: int64(0)})) > 0
 	if isVariable || program.OptionFor(task, sweeps.SeedParam) != "" || slices.Contains(found.Names(), sweeps.SeedParam) {
 		return SeedSearch{Default: found.Default}
 	}
 	for _, d := range delivery.Destinations(task, program) {
 		i := slices.IndexFunc(keys, func(s Seed) bool { return s.Name == d.Key })
 		if err == nil && d.Parameter == sweeps.SeedParam && i >= 0 {
-			found.Reached, found.Default = d.Key, keys[i].Default
+			found.SuffixMatch, found.Default = d.Key, keys[i].Default
 			return found
 		}
 	}
-	if err == nil && command.Passes(task) && program.IsIncomplete() { // it may have the option
+	if err == nil && command.PassesAllParams(task) && program.IsIncomplete() { // it may have the option
 		return SeedSearch{Default: found.Default}
 	}
-	usesOnlyConfigFiles := !command.Passes(task) && len(task.Settings) > 0
-	isKnown := program.IsKnown() || usesOnlyConfigFiles
+	usesOnlyConfigFiles := !command.PassesAllParams(task) && len(task.Settings) > 0
+	isKnown := program.IsFullyKnown() || usesOnlyConfigFiles
 	found.IsLost = found.Candidates == nil && isKnown
 	return found
 }
@@ -103,14 +103,14 @@ var readsSeed = lazyregexp.New(`SWATH_SEED|["']seed["']|\.seed\b[^(]|params\([^(
 // seedOptions returns the seeds among the options that the command could set.
 func (f *File) seedOptions(program *command.Program) (seeds []Seed) {
 	task := f.Spec.Task()
-	if !command.Passes(task) {
+	if !command.PassesAllParams(task) {
 		return nil
 	}
-	for _, o := range append(program.Declared(), program.Configured(code.Script(task), nil, code.Reader(f.WorkDir))...) {
+	for _, o := range append(program.Declarations(), program.FrameworkOptions(code.Script(task), nil, code.Reader(f.WorkDir))...) {
 		if o.Switch != nil || o.Type == "bool" || !spec.IsSeed(o.Parameter, nil) {
 			continue
 		}
-		if value, isFixed := program.ValueWithout(task, o.Option); !isFixed {
+		if value, isFixed := program.ValueWithoutParam(task, o.Option); !isFixed {
 			seeds = append(seeds, Seed{o.Parameter, value})
 		}
 	}
@@ -133,7 +133,7 @@ func (f *File) seedKeys(program *command.Program, params sweeps.Params) (seeds [
 			if !spec.IsSeed(key, config.Values[key]) {
 				continue
 			}
-			if delivery, err := f.planDeliveryAsNamed(withParameter(params, key)); err == nil && !slices.Contains(delivery.Rest, key) {
+			if delivery, err := f.planDeliveryAsNamed(withParameter(params, key)); err == nil && !slices.Contains(delivery.NotInFiles, key) {
 				seeds = append(seeds, Seed{key, sweeps.FormatValue(cmp.Or(config.Values[key], any("")))})
 			}
 		}
@@ -146,7 +146,7 @@ func (f *File) newSeed() Seed {
 	if f.seed == nil {
 		found := f.FindSeed()
 		f.seed = &Seed{Default: found.Default}
-		if len(found.Candidates) == 1 && found.Reached == "" {
+		if len(found.Candidates) == 1 && found.SuffixMatch == "" {
 			f.seed = &found.Candidates[0]
 		}
 	}
@@ -187,11 +187,11 @@ func (f *File) lintSeeds() []lintWarning {
 		return nil
 	}
 	found := f.FindSeed()
-	names, effect := found.Names(), "sets only "+found.Reached
+	names, effect := found.Names(), "sets only "+found.SuffixMatch
 	if len(names) < 2 {
 		return nil
 	}
-	if found.Reached == "" {
+	if found.SuffixMatch == "" {
 		effect = "does not know which one to set"
 	}
 	hint := fmt.Sprintf("list the seeds under `parameters`, as in %s: {values: [0, 1, 2]}", names[0])

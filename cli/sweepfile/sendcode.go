@@ -35,12 +35,12 @@ func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 	c.EnvTime = code.EnvironTime(c.Env)
 	if c.Env != "" {
 		c.Host, _ = os.Hostname() // without the host's name, workers compare the time
-		c.EnvInHome = code.InHome(c.Env)
+		c.EnvInHome = code.RelativeToHome(c.Env)
 	}
-	if !f.Spec.Snapshot && !(mayRunRemotely && f.canSnapshot()) {
+	if !f.Spec.CodeSnapshot && !(mayRunRemotely && f.canSnapshot()) {
 		return c, nil
 	}
-	if word := program.Fixed(); f.Spec.Snapshot && word != "" {
+	if word := program.AbsolutelyNamedFile(); f.Spec.CodeSnapshot && word != "" {
 		return c, f.Spec.ErrorAt("code", "code: snapshot: the command names %s by an absolute path, which does not exist in a copy\n"+
 			"hint: use a path relative to the directory in which you run swath", word)
 	}
@@ -51,13 +51,13 @@ func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 	case ctx.Err() != nil, errors.Is(err, sweeps.ErrUnavailable):
 		return c, err
 	case f.savedFunctionDir() != "":
-		a.Warn("other machines cannot run the sweep, because its function was not copied: %s", console.OneLine(err))
+		a.Warn("other machines cannot run the sweep, because its function was not copied: %s", console.ErrorLine(err))
 		return c, nil
-	case f.Spec.Snapshot:
-		return c, f.Spec.ErrorAt("code", "code: snapshot: %s", console.OneLine(err))
+	case f.Spec.CodeSnapshot:
+		return c, f.Spec.ErrorAt("code", "code: snapshot: %s", console.ErrorLine(err))
 	}
-	c.Missing = console.OneLine(err)
-	a.Warn("machines that do not have the directory %s cannot run the sweep, because it was not copied: %s", f.WorkDir, c.Missing)
+	c.NoSnapshotReason = console.ErrorLine(err)
+	a.Warn("machines that do not have the directory %s cannot run the sweep, because it was not copied: %s", f.WorkDir, c.NoSnapshotReason)
 	return c, nil
 }
 
@@ -74,7 +74,7 @@ func (f *File) codeVersion() string {
 	if f.Spec.Trainer != "" {
 		return ""
 	}
-	return strings.TrimSpace(f.Program().Version().Digest + code.Named(f.WorkDir, f.inputValues(), ""))
+	return strings.TrimSpace(f.Program().Version().Digest + code.NamedFilesVersion(f.WorkDir, f.inputValues(), ""))
 }
 
 // inputValues returns the values that may name files which belong to the version of the program.
@@ -85,13 +85,13 @@ func (f *File) inputValues() []any {
 			names = append(names, p.Name)
 		}
 	}
-	return code.WithConfigFiles(f.WorkDir, f.Spec.Task(), names, f.Spec.Space.Inputs())
+	return code.WithConfigFiles(f.WorkDir, f.Spec.Task(), names, f.Spec.Space.PossibleInputFiles())
 }
 
 // CurrentCode returns the version of the program that the next attempts of a sweep run; empty if it is not known.
 func CurrentCode(st *sweeps.SweepStatus) string {
 	f, err := ParseRecorded(st)
-	if err != nil || f.Spec.Snapshot || !fileio.Exists(f.WorkDir) {
+	if err != nil || f.Spec.CodeSnapshot || !fileio.Exists(f.WorkDir) {
 		return st.Code.Version
 	}
 	return f.codeVersion()
@@ -112,7 +112,7 @@ func (f *File) canSnapshot() bool {
 	if dir := f.savedFunctionDir(); dir != "" {
 		return fileio.Exists(dir)
 	}
-	return f.Spec.Trainer == "" && f.Program().Local()
+	return f.Spec.Trainer == "" && f.Program().IsRelocatable()
 }
 
 // snapshotTree chooses the files of the program's copy. They do not include the data.
@@ -133,8 +133,8 @@ func (a *Loader) uploadSnapshot(ctx context.Context, cl *home.Client, id sweeps.
 	if err != nil {
 		return err
 	}
-	if len(tree.Left) > 0 {
-		a.Note("the copy of %s for other machines leaves out data and checkpoints: %s", tree.Root, code.Largest(tree.Left))
+	if len(tree.OmittedFiles) > 0 {
+		a.Note("the copy of %s for other machines leaves out data and checkpoints: %s", tree.Root, code.DescribeLargest(tree.OmittedFiles))
 	}
 	tmp, err := os.MkdirTemp("", "swath-code-")
 	if err != nil {
@@ -159,7 +159,7 @@ func (a *Loader) uploadSnapshot(ctx context.Context, cl *home.Client, id sweeps.
 	f.uploadedTree = tree
 	c.Digest = info.Digest
 	c.Size = info.Size
-	c.Pieces = d.Digest
+	c.ManifestDigest = d.Digest
 	c.Dir = tree.Dir
 	c.Commit = now.Commit
 	c.Dirty = now.Dirty

@@ -26,11 +26,11 @@ import (
 // DataDir is a local file or directory that a sweep file names as data.
 type DataDir struct {
 	sweeps.Data
-	*chunk.Folder
+	*chunk.Directory
 }
 
-func newDataDir(path string, listing *chunk.Folder) DataDir {
-	return DataDir{sweeps.Data{Path: path, File: listing.File, Stamp: listing.Fingerprint(), Size: listing.Size(), Files: listing.Files()}, listing}
+func newDataDir(path string, listing *chunk.Directory) DataDir {
+	return DataDir{sweeps.Data{Path: path, File: listing.File, Stamp: listing.Fingerprint(), Size: listing.Size(), Files: listing.FileCount()}, listing}
 }
 
 // ScanData lists the data that the file names, without reading its contents.
@@ -53,7 +53,7 @@ func (f *File) ScanData() (list []DataDir, err error) {
 		}
 		listing, err := chunk.Scan(filepath.Join(f.WorkDir, clean))
 		if err != nil {
-			return nil, f.Spec.ErrorAt("data", "data %s: %s", name, console.OneLine(err))
+			return nil, f.Spec.ErrorAt("data", "data %s: %s", name, console.ErrorLine(err))
 		}
 		list = append(list, newDataDir(clean, listing))
 	}
@@ -88,7 +88,7 @@ func (a *Loader) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepI
 			continue
 		}
 		source := d.Root
-		if f.Spec.Snapshot { // the data may change from now on
+		if f.Spec.CodeSnapshot { // the data may change from now on
 			source = ""
 		}
 		err := a.uploadDirectory(ctx, cl, id, &d, source, a.Note)
@@ -108,7 +108,7 @@ func (a *Loader) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepI
 // unless that is empty.
 func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps.SweepID, d *DataDir, source string, note func(string, ...any)) error {
 	read := a.startProgressMeter("reading "+d.Path, d.Data.Size)
-	m, err := d.Describe(ctx, chunk.Known(filepath.Join(a.Config.Home, "code"), d.Root), read.add)
+	m, err := d.BuildManifest(ctx, chunk.DigestCachePath(filepath.Join(a.Config.Home, "code"), d.Root), read.add)
 	read.end()
 	if err != nil {
 		return err
@@ -132,10 +132,10 @@ func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps
 			return err
 		})
 		// Compatibility: needed for releases up to 72a3007f.
-		if err == nil && d.Parts != nil && !found.Programs {
+		if err == nil && d.Parts != nil && !found.AcceptsChunkedCode {
 			err = fmt.Errorf("%w: the coordinator is older than this swath\nhint: upgrade the coordinator", errors.ErrUnsupported)
 		}
-		if err == nil && !found.Known {
+		if err == nil && !found.HasManifest {
 			if err = send(d.Digest, text, func(int64) {}); err == nil {
 				continue
 			}
@@ -148,7 +148,7 @@ func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps
 			return nil
 		}
 		d.Source = ""
-		missing, size := found.Missing, int64(0)
+		missing, size := found.MissingChunks, int64(0)
 		for _, i := range missing {
 			size += m.Pieces[i].Size
 		}
@@ -163,9 +163,9 @@ func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps
 			announced = true
 		}
 		sent := a.startProgressMeter(d.Path, size)
-		err = chunk.Each(ctx, len(missing), func(i int, buf []byte) error {
+		err = chunk.ForEachParallel(ctx, len(missing), func(i int, buf []byte) error {
 			n := int(missing[i])
-			data, err := m.Read(d.Root, n, buf)
+			data, err := m.ReadPiece(d.Root, n, buf)
 			if err != nil {
 				return err
 			}
@@ -219,7 +219,7 @@ func (a *Loader) startProgressMeter(name string, total int64) *progressMeter {
 	m := &progressMeter{total: total, stop: make(chan struct{}), stopDone: make(chan struct{})}
 	go func() {
 		defer close(m.stopDone)
-		shown := console.NewDownload(a.Stderr, name)
+		shown := console.NewTransferProgress(a.Stderr, name)
 		shown.Start = 0
 		defer shown.End()
 		tick := time.NewTicker(time.Second)

@@ -18,7 +18,7 @@ import (
 )
 
 // savedFunctionDir returns the directory of the saved Python function that the sweep runs; empty for none.
-func (f *File) savedFunctionDir() string { return f.Spec.Task().SavedFunction() }
+func (f *File) savedFunctionDir() string { return f.Spec.Task().SavedFunctionDir() }
 
 // equipScript is a Python program that adds what other machines need to a saved function. The caller may have found swath only
 // through its own path. That comes last, because swath may have been upgraded since.

@@ -29,7 +29,7 @@ func (f *File) planDeliveryAsNamed(params sweeps.Params) (*code.Delivery, error)
 	if f.isRecorded {
 		rule = f.Spec.Config
 	}
-	return code.Deliver(f.WorkDir, task, rule, code.Values(f.WorkDir, task), params, params)
+	return code.Deliver(f.WorkDir, task, rule, code.MacroValues(f.WorkDir, task), params, params)
 }
 
 // representativeParams returns the parameters of one trial for each set of names and kinds of values, because those decide which keys are set.
@@ -40,7 +40,7 @@ func (f *File) representativeParams() (list []sweeps.Params) {
 		return nil
 	}
 	task := f.Spec.Task()
-	if len(code.Values(f.WorkDir, task).Program.EditableConfigs(task, first.Params)) == 0 {
+	if len(code.MacroValues(f.WorkDir, task).Program.EditableConfigs(task, first.Params)) == 0 {
 		return []sweeps.Params{first.Params}
 	}
 	seen := map[string]bool{}
@@ -52,7 +52,7 @@ func (f *File) representativeParams() (list []sweeps.Params) {
 		for _, leaf := range p.Params.Leaves() {
 			shape.WriteString(leaf.Path + "\n")
 			_, isList := leaf.Value.([]any)
-			if text, _ := leaf.Value.(string); isList || command.SettingsFormat(text) {
+			if text, _ := leaf.Value.(string); isList || command.IsConfigFile(text) {
 				shape.WriteString(sweeps.FormatValue(leaf.Value))
 			}
 		}
@@ -102,7 +102,7 @@ func (f *File) legacyDefaultConfig() string {
 	if err != nil {
 		return ""
 	}
-	return code.WrongDefault(f.WorkDir, f.Spec.Task(), first.Params)
+	return code.WrongDefaultConfig(f.WorkDir, f.Spec.Task(), first.Params)
 }
 
 // lintUnknownParameters reports those of the parameters outside the files of settings that are no options either.
@@ -118,7 +118,7 @@ func (f *File) lintUnknownParameters(program *command.Program, params sweeps.Par
 		}
 	}
 	for _, name := range names {
-		if program.HasOption(name) || name == sweeps.SeedParam || !slices.Contains(command.Rest(task.Command, params), name) {
+		if program.HasOption(name) || name == sweeps.SeedParam || !slices.Contains(command.UnreferencedParams(task.Command, params), name) {
 			continue
 		}
 		hint := "use a key's name, as in lr or optimizer.lr, or add the key to the file"
@@ -138,7 +138,7 @@ func (f *File) lintConfigOutsideView() (all []lintWarning) {
 	if len(f.Spec.Settings) == 0 {
 		return nil
 	}
-	installed := code.Elsewhere(f.WorkDir, code.Script(f.Spec.Task()))
+	installed := code.UnreachableModuleDir(f.WorkDir, code.Script(f.Spec.Task()))
 	for _, file := range f.Spec.Settings {
 		for i, source := range f.Program().Sources() {
 			has := func(text string) bool { return strings.Contains(string(source.Text), text) }
@@ -166,17 +166,17 @@ func (f *File) lintUnlistedConfig() (all []lintWarning) {
 		return nil
 	}
 	task, source := f.Spec.Task(), f.Program().Text()
-	program := code.Values(f.WorkDir, task).Program
-	names := slices.DeleteFunc(results.Varying(f.Spec), program.HasOption)
+	program := code.MacroValues(f.WorkDir, task).Program
+	names := slices.DeleteFunc(results.SweptParams(f.Spec), program.HasOption)
 	for _, file := range code.ConfigCandidates(f.WorkDir, task, nil, false) {
-		isDefault := slices.ContainsFunc(program.Declared(), func(o command.Declared) bool { return strings.Contains(o.Default, file) })
+		isDefault := slices.ContainsFunc(program.Declarations(), func(o command.Declaration) bool { return strings.Contains(o.Default, file) })
 		isLiteral := strings.Contains(source, `"`+file+`"`) || strings.Contains(source, "'"+file+"'")
 		isArgument := slices.ContainsFunc(command.Words(task.Command), func(word string) bool { return word == file || strings.HasSuffix(word, "="+file) })
 		if isRead := isArgument || (isLiteral && !isDefault); !isRead || slices.Contains(task.Settings, file) {
 			continue
 		}
 		text, _ := code.Reader(f.WorkDir)(file) // an unreadable file has no keys
-		if keys := slices.Sorted(maps.Keys(command.SettingsFile{Path: file, Keys: names}.Find(text))); len(keys) > 0 {
+		if keys := slices.Sorted(maps.Keys(command.ConfigFile{Path: file, Keys: names}.MatchingKeys(text))); len(keys) > 0 {
 			problem := f.Spec.ErrorAt("settings", "the script may take %s from %s, which is not listed", strings.Join(keys, ", "), file)
 			all = append(all, lintWarning{FileError: problem, hint: code.SettingsLine(task, file)})
 		}
@@ -187,14 +187,14 @@ func (f *File) lintUnlistedConfig() (all []lintWarning) {
 // CommandNote shows the command of the first trial, and the options and config keys that the parameters set.
 func (f *File) CommandNote() string {
 	first, err := f.firstTrial()
-	if err != nil || f.Spec.Trainer != "" || f.savedFunctionDir() != "" || len(f.Spec.Refused) > 0 {
+	if err != nil || f.Spec.Trainer != "" || f.savedFunctionDir() != "" || len(f.Spec.SubmitErrors) > 0 {
 		return ""
 	}
 	argv, err := f.Argv(first)
 	if err != nil || strings.Contains(strings.Join(f.Spec.Command, " "), "${envvar:") { // a variable may be a secret
 		return ""
 	}
-	note := fmt.Sprintf("trial %d runs: %s", first.Index, strings.TrimPrefix(command.Quoted(argv...), "/usr/bin/env "))
+	note := fmt.Sprintf("trial %d runs: %s", first.Index, strings.TrimPrefix(command.ShellQuote(argv...), "/usr/bin/env "))
 	var files []string
 	byFile := map[string][]string{}
 	for _, d := range f.parameterDestinations() {
@@ -216,8 +216,8 @@ func (f *File) CommandNote() string {
 	return note
 }
 
-// RenamedNote lists the parameters that set an option or a key of another name; empty if there are none.
-func (f *File) RenamedNote() string {
+// RenamedParametersNote lists the parameters that set an option or a key of another name; empty if there are none.
+func (f *File) RenamedParametersNote() string {
 	var lines []string
 	for _, d := range f.parameterDestinations() {
 		if d.IsRenamed() {
@@ -233,7 +233,7 @@ func (f *File) parameterDestinations() (all []code.Destination) {
 	for _, params := range f.representativeParams() {
 		delivery, _ := f.planDelivery(params) // Read has warned
 		_, hasSeed := params[sweeps.SeedParam]
-		for _, d := range delivery.Destinations(task, code.Values(f.WorkDir, task).Program) {
+		for _, d := range delivery.Destinations(task, code.MacroValues(f.WorkDir, task).Program) {
 			if hasSeed && d.Parameter == f.SeedName() {
 				d.Parameter = sweeps.SeedParam
 			}
@@ -268,12 +268,12 @@ func (f *File) WithParameterName(assignment string) string {
 
 // isShortName reports whether a parameter named short sets the config key full.
 func (f *File) isShortName(short, full string) bool {
-	if !strings.HasSuffix(full, "."+short) || code.Values(f.WorkDir, f.Spec.Task()).Program.HasOption(short) {
+	if !strings.HasSuffix(full, "."+short) || code.MacroValues(f.WorkDir, f.Spec.Task()).Program.HasOption(short) {
 		return false
 	}
 	isInFile := func(params sweeps.Params) bool {
 		d, err := f.planDeliveryAsNamed(params)
-		return err == nil && !slices.Contains(d.Rest, short)
+		return err == nil && !slices.Contains(d.NotInFiles, short)
 	}
 	return isInFile(sweeps.Params{short: int64(0)}) && !isInFile(sweeps.Params{short: int64(0), full: int64(0)})
 }

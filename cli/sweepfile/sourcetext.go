@@ -21,10 +21,10 @@ func (f *File) sourceText() (text sweeps.SourceText) {
 	}
 	switch {
 	case f.savedFunctionDir() != "": // its modules are in the saved function
-		text = code.Open(f.savedFunctionDir(), code.CommandWords(f.WorkDir, &task)).Record(code.Recording{Task: &task})
+		text = code.Open(f.savedFunctionDir(), code.CommandWords(f.WorkDir, &task)).Record(code.RecordOptions{Task: &task})
 		text.Files = slices.DeleteFunc(text.Files, func(file sweeps.SourceFile) bool { return !file.InVersion() })
 	case f.Spec.Trainer == "":
-		text = f.Program().Record(code.Recording{Task: &task, Values: f.inputValues(), Sent: f.uploadedTree})
+		text = f.Program().Record(code.RecordOptions{Task: &task, Values: f.inputValues(), Snapshot: f.uploadedTree})
 	}
 	for _, d := range data {
 		text.Files = append(text.Files, sweeps.SourceFile{Path: d.Path, Digest: d.Data.Stamp, Role: sweeps.FileOfData, Omitted: true})
@@ -33,12 +33,12 @@ func (f *File) sourceText() (text sweeps.SourceText) {
 		return sweeps.SourceText{}
 	}
 	text.Version = f.codeVersion()
-	text.Identify()
+	text.ComputeID()
 	return text
 }
 
-// NoteChanges says which results of a sweep came from other files than its directory has now, before more trials run. hint may be empty.
-func (a *Loader) NoteChanges(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, hint string) {
+// ReportFileChanges says which results of a sweep came from other files than its directory has now, before more trials run. hint may be empty.
+func (a *Loader) ReportFileChanges(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, hint string) {
 	f, err := ParseRecorded(st)
 	if err != nil || st.Finished == 0 || !fileio.Exists(f.WorkDir) || !isSubmittedByUser(cl, st) {
 		return
@@ -50,7 +50,7 @@ func (a *Loader) NoteChanges(ctx context.Context, cl *home.Client, st *sweeps.Sw
 			a.Warn("%s, so those results are not comparable with new ones", w.Problem)
 		case isData:
 			a.Note("note: %s, but trials still get the data that was sent\nhint: to use the new data, run the sweep file again", w.Problem)
-		case f.Spec.Snapshot:
+		case f.Spec.CodeSnapshot:
 		case st.Code.Digest != "" && hint == "":
 			a.Note("note: %s; other machines get edits only through run and rerun", w.Problem)
 		default:
@@ -66,10 +66,10 @@ func ProgramOf(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, fil
 		return &command.Program{}
 	}
 	if isSubmittedByUser(cl, st) && fileio.Exists(st.WorkDir) {
-		return code.Values(st.WorkDir, file.Task()).Program
+		return code.MacroValues(st.WorkDir, file.Task()).Program
 	}
 	text, _ := cl.SourceText(ctx, st.ID) // a viewer may not read it, and an older coordinator has none
-	return command.ProgramIn(text)
+	return command.ReadStoredProgram(text)
 }
 
 // WithoutSecrets omits the text that a released version has stored although it may be secret, judged by the project as it is today.

@@ -10,38 +10,38 @@ import (
 
 // Submission is what a command adds to a sweep file.
 type Submission struct {
-	ID    sweeps.SweepID
-	Name  string // empty for the file's
-	Reuse *bool  // nil for the file's setting
-	Away  bool   // other machines may run trials, so they need the code and the data
+	ID             sweeps.SweepID
+	Name           string // empty for the file's
+	Reuse          *bool  // nil for the file's setting
+	MayRunRemotely bool   // other machines may run trials, so they need the code and the data
 }
 
 // Submit uploads what the trials of a new sweep need, and submits the sweep.
 func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submission) (*sweeps.SweepStatus, error) {
-	if err := cl.Require(ctx, f.Spec.CoordinatorFeatures()); err != nil {
+	if err := cl.RequireFeatures(ctx, f.Spec.CoordinatorFeatures()); err != nil {
 		return nil, err
 	}
-	data, err := a.sendData(ctx, cl, s.ID, f, s.Away)
+	data, err := a.sendData(ctx, cl, s.ID, f, s.MayRunRemotely)
 	if err != nil {
 		return nil, err
 	}
-	code, err := a.sendCode(ctx, cl, s.ID, f, s.Away)
+	code, err := a.sendCode(ctx, cl, s.ID, f, s.MayRunRemotely)
 	if err != nil {
 		return nil, err
 	}
 	code.Config, code.SeedName = f.configRule(), f.SeedName()
 	renamesSeeds := code.SeedName != "" && f.seedAddingKey() != ""
 	if renamesSeeds || code.Config == sweeps.ConfigExactOnly {
-		if err := cl.Require(ctx, []sweeps.Feature{sweeps.FeatureDestinations}); err != nil {
+		if err := cl.RequireFeatures(ctx, []sweeps.Feature{sweeps.FeatureDestinations}); err != nil {
 			return nil, err
 		}
 	}
-	if note := f.RenamedNote(); note != "" {
+	if note := f.RenamedParametersNote(); note != "" {
 		a.Note("%s", note)
 	}
 	// Compatibility: needed for releases up to 59b84696.
 	if wrong := f.legacyDefaultConfig(); wrong != "" {
-		if err := cl.Require(ctx, []sweeps.Feature{sweeps.FeatureSettings}); errors.Is(err, sweeps.ErrConflict) {
+		if err := cl.RequireFeatures(ctx, []sweeps.Feature{sweeps.FeatureSettings}); errors.Is(err, sweeps.ErrConflict) {
 			return nil, f.Spec.ErrorAt("command", "the coordinator is older than this swath, and would train with %s instead of the config file in the command\n"+
 				"hint: upgrade the coordinator, or write ${settings:FILE} in place of the file", wrong)
 		} else if err != nil {

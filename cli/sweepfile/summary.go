@@ -41,10 +41,10 @@ func (f *File) IdleClusterGPUsNote(ctx context.Context, cl *home.Client) string 
 
 // MultiNodeNote describes whether the workers can run a multi-node trial of the sweep.
 func (f *File) MultiNodeNote(workers []sweeps.WorkerStatus) string {
-	needs, qualified := f.Spec.Needs(), 0
+	needs, qualified := f.Spec.TrialResources(), 0
 	for _, w := range workers {
-		tooSmall := slices.ContainsFunc(f.Requests(), func(r sweeps.Resources) bool {
-			lacks, _ := w.Lacks(r)
+		tooSmall := slices.ContainsFunc(f.ResourceRequests(), func(r sweeps.Resources) bool {
+			lacks, _ := w.MissingResources(r)
 			return lacks != ""
 		})
 		meets := true
@@ -56,7 +56,7 @@ func (f *File) MultiNodeNote(workers []sweeps.WorkerStatus) string {
 		}
 	}
 	text := fmt.Sprintf("each trial runs on %d machines", needs.Machines)
-	if each := f.Spec.DescribeNeeds(); each != "" {
+	if each := f.Spec.DescribeResources(); each != "" {
 		text += fmt.Sprintf(", with %s on each", each)
 	}
 	switch {
@@ -83,11 +83,11 @@ type PlannedTrial struct {
 
 // Trials yields the first trials of the plan, at most limit and at most its run cap. It stops when ctx is done, because
 // any number of excluded points may lie between two trials.
-func (f *File) Trials(ctx context.Context, limit int64) func(func(sweeps.Planned, error) bool) {
+func (f *File) Trials(ctx context.Context, limit int64) func(func(sweeps.PlannedTrial, error) bool) {
 	if c := f.Plan.RunCap(); c > 0 {
 		limit = min(limit, c)
 	}
-	return func(yield func(sweeps.Planned, error) bool) {
+	return func(yield func(sweeps.PlannedTrial, error) bool) {
 		n := int64(0)
 		for i := f.Plan.Skip(0); i < f.Plan.Size() && n < limit; i = f.Plan.Skip(i + 1) {
 			p, err := f.Plan.At(i)
@@ -98,7 +98,7 @@ func (f *File) Trials(ctx context.Context, limit int64) func(func(sweeps.Planned
 				continue
 			}
 			if err != nil && ctx.Err() == nil {
-				err = f.Spec.ErrorAt("parameters", "%s", console.OneLine(err))
+				err = f.Spec.ErrorAt("parameters", "%s", console.ErrorLine(err))
 			}
 			n++
 			if !yield(p, err) || err != nil {
@@ -145,17 +145,17 @@ func (f *File) Summary(name string) string {
 	if f.Spec.Repeat > 1 {
 		fmt.Fprintf(&b, ", each with %d seeds", f.Spec.Repeat)
 	}
-	if by := f.exclusionCause(); by != "" && f.Count.Excluded > 0 {
+	if by := f.exclusionCause(); by != "" && f.Count.ExcludedTrials > 0 {
 		points := "configurations"
-		if f.Count.Excluded == 1 {
+		if f.Count.ExcludedTrials == 1 {
 			points = "configuration"
 		}
-		fmt.Fprintf(&b, "; %s%s %s excluded by %s", about, console.Thousands(f.Count.Excluded), points, by)
+		fmt.Fprintf(&b, "; %s%s %s excluded by %s", about, console.Thousands(f.Count.ExcludedTrials), points, by)
 	}
-	if f.Spec.Settle != nil && f.Spec.Trainer != spec.Imported {
+	if f.Spec.Settle != nil && f.Spec.Trainer != spec.ImportedTrainer {
 		fmt.Fprintf(&b, "; settling adds at most %s", console.TrialCount(analysis.MaxSettleTrials(f.Spec, f.Count.Trials)))
 	}
-	goals := f.Spec.Front()
+	goals := f.Spec.ParetoObjectives()
 	if o := f.Spec.Objective; goals == nil && o.Name != "" {
 		goals = append(goals, o)
 	}
@@ -165,12 +165,12 @@ func (f *File) Summary(name string) string {
 			b.WriteString(", inferred from its name (to change that, set `goal: minimize`)")
 		}
 	}
-	if len(f.Spec.Limits) > 0 {
+	if len(f.Spec.MetricConstraints) > 0 {
 		best := "the best trial must satisfy"
 		if len(goals) > 1 {
 			best = "the best trials must satisfy"
 		}
-		fmt.Fprintf(&b, "; %s %s", best, f.Spec.Limits)
+		fmt.Fprintf(&b, "; %s %s", best, f.Spec.MetricConstraints)
 	}
 	return b.String()
 }

@@ -73,45 +73,45 @@ func refused(t *testing.T, err, class error, phrase string) {
 
 func TestOnlySingleUseTokensAreDiscarded(t *testing.T) {
 	a := open(t, t.TempDir(), &clock{time.Now()})
-	_, single := create(t, a, sweeps.JoinToken{Role: sweeps.RoleWorker, Uses: 1})
+	_, single := create(t, a, sweeps.JoinToken{Role: sweeps.RoleWorker, MaxUses: 1})
 	_, shared := create(t, a, sweeps.JoinToken{Role: sweeps.RoleWorker})
 	for _, secret := range []string{single, shared} {
-		if err := a.Discard(secret); err != nil {
+		if err := a.DiscardToken(secret); err != nil {
 			t.Fatal(err)
 		}
 	}
 	_, err := a.Join(single, "anna", request(t))
-	refused(t, err, sweeps.ErrUnknown, "revoked")
+	refused(t, err, sweeps.ErrUnauthenticated, "revoked")
 	join(t, a, shared, "ben")
 }
 
 func TestTokens(t *testing.T) {
 	dir, c := t.TempDir(), &clock{time.Now()}
 	a := open(t, dir, c)
-	twice, secret := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser, Uses: 2})
+	twice, secret := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser, MaxUses: 2})
 	join(t, a, secret, "anna")
 	a = open(t, dir, c) // uses are counted across restarts
 	join(t, a, secret, "ben")
 	_, err := a.Join(secret, "cleo", request(t))
-	refused(t, err, sweeps.ErrUnknown, "used up")
+	refused(t, err, sweeps.ErrUnauthenticated, "used up")
 
 	_, other := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})
 	_, err = a.Join("x"+other, "anna", request(t))
-	refused(t, err, sweeps.ErrUnknown, "no such token")
+	refused(t, err, sweeps.ErrUnauthenticated, "no such token")
 	_, err = a.Join(other, " ", request(t))
 	refused(t, err, sweeps.ErrInvalid, "name")
 	_, err = a.Join(other, "anna", []byte("no request"))
 	refused(t, err, sweeps.ErrInvalid, "request")
 	c.Time = c.Add(2 * time.Hour)
 	_, err = a.Join(other, "anna", request(t))
-	refused(t, err, sweeps.ErrUnknown, "expired on")
+	refused(t, err, sweeps.ErrUnauthenticated, "expired on")
 
 	if tokens, _ := open(t, dir, c).List(); len(tokens) != 0 {
 		t.Errorf("tokens that ended are kept: %v", tokens)
 	}
 	_, _, err = a.Revoke(twice.ID + "0")
 	refused(t, err, sweeps.ErrNotFound, "token ls")
-	for _, bad := range []sweeps.JoinToken{{Role: "root"}, {Role: sweeps.RoleOwner}, {Role: sweeps.RoleUser, Uses: -1}} {
+	for _, bad := range []sweeps.JoinToken{{Role: "root"}, {Role: sweeps.RoleOwner}, {Role: sweeps.RoleUser, MaxUses: -1}} {
 		if _, _, err := a.CreateToken(bad, time.Hour); !errors.Is(err, sweeps.ErrInvalid) {
 			t.Errorf("%+v: %v", bad, err)
 		}
@@ -123,7 +123,7 @@ func TestMembers(t *testing.T) {
 	a := open(t, dir, c)
 	_, secret := create(t, a, sweeps.JoinToken{Role: sweeps.RoleViewer, Name: "the lab"})
 	cert := join(t, a, secret, "anna")
-	who, err := a.Caller([]*x509.Certificate{cert})
+	who, err := a.AuthenticateCertificate([]*x509.Certificate{cert})
 	if err != nil || who.Name != "the lab" || who.Role != sweeps.RoleViewer {
 		t.Fatalf("the caller is %+v, %v", who, err)
 	}
@@ -133,7 +133,7 @@ func TestMembers(t *testing.T) {
 		t.Fatal(err)
 	}
 	a = open(t, dir, c)
-	if again, err := a.Caller([]*x509.Certificate{cert}); err != nil || again.ID != who.ID || again.Role != who.Role {
+	if again, err := a.AuthenticateCertificate([]*x509.Certificate{cert}); err != nil || again.ID != who.ID || again.Role != who.Role {
 		t.Errorf("after a restore the caller is %+v, %v", again, err)
 	}
 
@@ -147,9 +147,9 @@ func TestMembers(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Time = c.Add(20 * 24 * time.Hour)
-	_, err = a.Caller([]*x509.Certificate{cert})
-	refused(t, err, sweeps.ErrUnknown, "expired on")
-	if _, err := a.Caller([]*x509.Certificate{renewed}); err != nil {
+	_, err = a.AuthenticateCertificate([]*x509.Certificate{cert})
+	refused(t, err, sweeps.ErrUnauthenticated, "expired on")
+	if _, err := a.AuthenticateCertificate([]*x509.Certificate{renewed}); err != nil {
 		t.Errorf("the renewed certificate: %v", err)
 	}
 
@@ -157,12 +157,12 @@ func TestMembers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, a := range []*Authority{a, open(t, dir, c)} {
-		_, err = a.Caller([]*x509.Certificate{renewed})
-		refused(t, err, sweeps.ErrUnknown, "revoked")
-		refused(t, a.Check(who), sweeps.ErrUnknown, "revoked")
+		_, err = a.AuthenticateCertificate([]*x509.Certificate{renewed})
+		refused(t, err, sweeps.ErrUnauthenticated, "revoked")
+		refused(t, a.CheckMembership(who), sweeps.ErrUnauthenticated, "revoked")
 	}
-	_, err = open(t, t.TempDir(), c).Caller([]*x509.Certificate{renewed})
-	refused(t, err, sweeps.ErrUnknown, "another coordinator")
+	_, err = open(t, t.TempDir(), c).AuthenticateCertificate([]*x509.Certificate{renewed})
+	refused(t, err, sweeps.ErrUnauthenticated, "another coordinator")
 }
 
 func TestSpeakFor(t *testing.T) {
@@ -171,18 +171,18 @@ func TestSpeakFor(t *testing.T) {
 	_, secret := create(t, a, sweeps.JoinToken{Role: sweeps.RoleWorker})
 	member := func() string { return join(t, a, secret, "box").Subject.SerialNumber }
 	first, second := member(), member()
-	if err := a.SpeakFor(first, "w1"); err != nil {
+	if err := a.AuthorizeWorker(first, "w1"); err != nil {
 		t.Fatal(err)
 	}
 	a = open(t, dir, c)
-	refused(t, a.SpeakFor(second, "w1"), sweeps.ErrForbidden, "revoke "+first)
-	if err := errors.Join(a.SpeakFor(first, "w1"), a.SpeakFor(second, "w2")); err != nil {
+	refused(t, a.AuthorizeWorker(second, "w1"), sweeps.ErrForbidden, "revoke "+first)
+	if err := errors.Join(a.AuthorizeWorker(first, "w1"), a.AuthorizeWorker(second, "w2")); err != nil {
 		t.Error(err)
 	}
 	if _, _, err := a.Revoke(first); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.SpeakFor(second, "w1"); err != nil {
+	if err := a.AuthorizeWorker(second, "w1"); err != nil {
 		t.Errorf("the worker of a revoked member belongs to nobody, and yet: %v", err)
 	}
 }
@@ -209,13 +209,13 @@ func TestRevokedUsersCannotRejoin(t *testing.T) {
 	_, machines := create(t, a, sweeps.JoinToken{Role: sweeps.RoleWorker})
 	_, others := create(t, a, sweeps.JoinToken{Role: sweeps.RoleUser})
 	carl := join(t, a, came, "carl").Subject.SerialNumber
-	_, made := create(t, a, sweeps.JoinToken{Role: sweeps.RoleWorker, By: carl})
+	_, made := create(t, a, sweeps.JoinToken{Role: sweeps.RoleWorker, CreatedBy: carl})
 	join(t, a, machines, "box")
-	anna, _, err := a.Visit(came, "anna")
+	anna, _, err := a.LogInBrowser(came, "anna")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := a.Leave(anna.ID); err != nil {
+	if err := a.EndMembership(anna.ID); err != nil {
 		t.Fatal(err)
 	}
 	again := join(t, a, came, "anna") // who leaves may come back
@@ -226,11 +226,11 @@ func TestRevokedUsersCannotRejoin(t *testing.T) {
 	}
 	for _, secret := range []string{came, unused, made} {
 		_, err := a.Join(secret, "carl", request(t))
-		refused(t, err, sweeps.ErrUnknown, "revoked")
+		refused(t, err, sweeps.ErrUnauthenticated, "revoked")
 	}
 	join(t, a, machines, "box2")
 	join(t, a, others, "ben")
-	if _, err := a.Caller([]*x509.Certificate{again}); err != nil {
+	if _, err := a.AuthenticateCertificate([]*x509.Certificate{again}); err != nil {
 		t.Errorf("another person who joined with the token: %v", err)
 	}
 }
@@ -244,7 +244,7 @@ func TestBrowsersAreDifferentUsers(t *testing.T) {
 	for _, x := range []struct{ secret, says, is string }{
 		{shared, "browser", "browser"}, {shared, "browser", "browser-2"}, {shared, "browser", "browser-3"}, {shared, "ben", "ben-2"}, {bens, "browser", "ben"},
 	} {
-		if m, _, err := a.Visit(x.secret, x.says); err != nil || m.Name != x.is {
+		if m, _, err := a.LogInBrowser(x.secret, x.says); err != nil || m.Name != x.is {
 			t.Errorf("a browser that says %s is %s, not %s (%v)", x.says, m.Name, x.is, err)
 		}
 	}
@@ -260,6 +260,6 @@ func TestRevocationsOutliveAWrongClock(t *testing.T) {
 		t.Fatal(err)
 	}
 	open(t, dir, &clock{c.Add(300 * 24 * time.Hour)})
-	_, err := open(t, dir, c).Caller([]*x509.Certificate{cert})
-	refused(t, err, sweeps.ErrUnknown, "revoked")
+	_, err := open(t, dir, c).AuthenticateCertificate([]*x509.Certificate{cert})
+	refused(t, err, sweeps.ErrUnauthenticated, "revoked")
 }

@@ -20,8 +20,8 @@ type Account struct {
 
 func processAccount() Account { return Account{os.Geteuid(), true} }
 
-// Own reports whether the account is that of this process, or root.
-func (a Account) Own() bool { return a.Known && (a == processAccount() || a.ID == 0) }
+// IsOwnOrRoot reports whether the account is that of this process, or root.
+func (a Account) IsOwnOrRoot() bool { return a.Known && (a == processAccount() || a.ID == 0) }
 
 // Name is the system's name of the account; empty if there is none.
 func (a Account) Name() string {
@@ -33,14 +33,16 @@ func (a Account) Name() string {
 
 func (a Account) String() string { return cmp.Or(a.Name(), "the user with ID "+strconv.Itoa(a.ID)) }
 
-// Refusal returns an error that names the coordinator's owner, unless the account is that owner or root.
-func (a Account) Refusal() error {
-	if a.Own() {
+// CheckOwnOrRoot returns an error that names the coordinator's owner, unless the account is that owner or root.
+func (a Account) CheckOwnOrRoot() error {
+	if a.IsOwnOrRoot() {
 		return nil
 	}
 	return fmt.Errorf("%w: this coordinator belongs to %s, and rejects other local users\nhint: its owner can enable authentication with `swath coordinator --listen 0.0.0.0:7420`, "+
 		"or accept all users with --insecure", sweeps.ErrForbidden, processAccount())
 }
 
-// KnowsAccounts reports whether the system tells whose connections a listener gets.
-func KnowsAccounts(l net.Listener) bool { return Listening(l.Addr().String()) == processAccount() }
+// CanIdentifyAccounts reports whether the system tells whose connections a listener gets.
+func CanIdentifyAccounts(l net.Listener) bool {
+	return ListenerAccount(l.Addr().String()) == processAccount()
+}

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Behind returns the account whose program is at the other end of a connection.
-func Behind(c net.Conn) Account {
+// PeerAccount returns the account whose program is at the other end of a connection.
+func PeerAccount(c net.Conn) Account {
 	local, _ := c.LocalAddr().(*net.TCPAddr)
 	remote, _ := c.RemoteAddr().(*net.TCPAddr)
 	if local == nil || remote == nil {
@@ -24,8 +24,8 @@ func Behind(c net.Conn) Account {
 	return socketOwner(remote.AddrPort(), local.AddrPort())
 }
 
-// Listening returns the account whose program listens at an address of this machine.
-func Listening(addr string) Account {
+// ListenerAccount returns the account whose program listens at an address of this machine.
+func ListenerAccount(addr string) Account {
 	at, err := net.ResolveTCPAddr("tcp", addr)
 	if err != nil {
 		return Account{}

@@ -59,8 +59,8 @@ func connect(t *testing.T, network string, l net.Listener) (client *net.TCPConn,
 // behind returns the account behind a connection. The kernel's tables say the same as its answer.
 func behind(t *testing.T, server net.Conn) Account {
 	t.Helper()
-	a, b := Behind(server), socketOwnerFromProc(server.RemoteAddr().(*net.TCPAddr).AddrPort(), server.LocalAddr().(*net.TCPAddr).AddrPort())
-	if a.Own() != b.Own() || a.Known && a != b {
+	a, b := PeerAccount(server), socketOwnerFromProc(server.RemoteAddr().(*net.TCPAddr).AddrPort(), server.LocalAddr().(*net.TCPAddr).AddrPort())
+	if a.IsOwnOrRoot() != b.IsOwnOrRoot() || a.Known && a != b {
 		t.Errorf("the kernel answers %+v, and its tables say %+v", a, b)
 	}
 	return a
@@ -69,12 +69,12 @@ func behind(t *testing.T, server net.Conn) Account {
 func TestTheAccountBehindAConnection(t *testing.T) {
 	for _, at := range []string{"127.0.0.1:0", "127.0.0.7:0", "[::1]:0"} {
 		l := listen(t, "tcp", at)
-		if !KnowsAccounts(l) {
+		if !CanIdentifyAccounts(l) {
 			t.Skip("this system does not tell the accounts of connections")
 		}
 		client, server := connect(t, "tcp", l)
-		if a := behind(t, server); a != processAccount() || a.Refusal() != nil {
-			t.Errorf("%s: my own connection has %+v, %v", at, a, a.Refusal())
+		if a := behind(t, server); a != processAccount() || a.CheckOwnOrRoot() != nil {
+			t.Errorf("%s: my own connection has %+v, %v", at, a, a.CheckOwnOrRoot())
 		}
 		if err := client.CloseWrite(); err != nil { // as some programs do once they have asked
 			t.Fatal(err)
@@ -102,7 +102,7 @@ func TestAnAddressOfBothKinds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = server.Close() }()
-	if a := behind(t, server); KnowsAccounts(l) && a != processAccount() {
+	if a := behind(t, server); CanIdentifyAccounts(l) && a != processAccount() {
 		t.Errorf("the connection has %+v", a)
 	}
 }
@@ -116,7 +116,7 @@ func TestAnotherAccountIsRefused(t *testing.T) {
 	if a != (Account{54321, true}) || a.String() != "the user with ID 54321" {
 		t.Errorf("the connection belongs to %+v, %s", a, a)
 	}
-	if err := a.Refusal(); !errors.Is(err, sweeps.ErrForbidden) || !strings.Contains(err.Error(), "belongs to "+processAccount().String()) {
+	if err := a.CheckOwnOrRoot(); !errors.Is(err, sweeps.ErrForbidden) || !strings.Contains(err.Error(), "belongs to "+processAccount().String()) {
 		t.Errorf("the other account is told %v", err)
 	}
 
@@ -129,7 +129,7 @@ func TestAnotherAccountIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = conn.Close() }()
-	if a := behind(t, server); a.Own() {
+	if a := behind(t, server); a.IsOwnOrRoot() {
 		t.Errorf("the connection belongs to %+v, as another one from the same port does", a)
 	}
 
@@ -137,19 +137,19 @@ func TestAnotherAccountIsRefused(t *testing.T) {
 	if err := client.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if a := behind(t, server); a.Own() {
+	if a := behind(t, server); a.IsOwnOrRoot() {
 		t.Errorf("the closed connection belongs to %+v", a)
 	}
 }
 
 func TestWhoListens(t *testing.T) {
 	mine := listen(t, "tcp", "127.0.0.1:0")
-	if a := Listening(mine.Addr().String()); KnowsAccounts(mine) && a != processAccount() {
+	if a := ListenerAccount(mine.Addr().String()); CanIdentifyAccounts(mine) && a != processAccount() {
 		t.Errorf("my own port belongs to %+v", a)
 	}
 	var theirs net.Listener
 	as(t, 54321, func() { theirs = listen(t, "tcp", "127.0.0.1:0") })
-	if a := Listening(theirs.Addr().String()); a != (Account{54321, true}) {
+	if a := ListenerAccount(theirs.Addr().String()); a != (Account{54321, true}) {
 		t.Errorf("another account's port belongs to %+v", a)
 	}
 }
@@ -167,7 +167,7 @@ func (c addressed) RemoteAddr() net.Addr { return c.remote }
 func TestConnectionWithoutTwoTCPAddressesHasNoAccount(t *testing.T) {
 	tcp, other := listen(t, "tcp", "[::1]:0").Addr(), &net.UnixAddr{Net: "unix"}
 	for _, c := range []addressed{{local: other, remote: other}, {local: tcp, remote: other}, {local: other, remote: tcp}} {
-		if a := Behind(c); a != (Account{}) {
+		if a := PeerAccount(c); a != (Account{}) {
 			t.Errorf("a connection from %q to %q belongs to %+v", c.remote, c.local, a)
 		}
 	}

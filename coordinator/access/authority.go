@@ -66,7 +66,7 @@ func Open(dir string, now func() time.Time) (*Authority, error) {
 	}
 	for id, m := range a.members.byID {
 		for _, worker := range m.Workers {
-			if m.Revoked.IsZero() {
+			if m.RevokedAt.IsZero() {
 				a.memberByWorker[worker] = id
 			}
 		}
@@ -83,7 +83,7 @@ func (a *Authority) loadOrCreateKey(file string) error {
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if text, err = newAuthorityPEM(a.now()); err == nil {
-			err = fileio.ReplaceSecretly(file, text)
+			err = fileio.ReplacePrivateDurably(file, text)
 		}
 	}
 	if err != nil {
@@ -143,8 +143,8 @@ func (a *Authority) sign(c *x509.Certificate, public any, life time.Duration) ([
 	return x509.CreateCertificate(rand.Reader, c, a.cert, public, a.key)
 }
 
-// TLS is the coordinator's server configuration. It requests a client certificate, which [Authority.Caller] verifies.
-func (a *Authority) TLS() *tls.Config {
+// ServerTLS is the coordinator's server configuration. It requests a client certificate, which [Authority.AuthenticateCertificate] verifies.
+func (a *Authority) ServerTLS() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		ClientAuth: tls.RequestClientCert,

@@ -18,9 +18,9 @@ import (
 // Browsers do not create certificates automatically. A user who opens the dashboard with a token becomes a member
 // without a certificate. The browser keeps a secret instead.
 
-// Visit grants membership to a user who opens the dashboard with a token's secret. It returns the string that the
+// LogInBrowser grants membership to a user who opens the dashboard with a token's secret. It returns the string that the
 // browser sends from then on. Only a digest of that string is stored.
-func (a *Authority) Visit(secret, name string) (sweeps.Member, string, error) {
+func (a *Authority) LogInBrowser(secret, name string) (sweeps.Member, string, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	t, err := a.findValidToken(secret)
@@ -42,7 +42,7 @@ func (a *Authority) Visit(secret, name string) (sweeps.Member, string, error) {
 	}
 	var key [20]byte
 	_, _ = rand.Read(key[:]) // it never fails: it ends the program itself
-	text := sweeps.Letters(key[:])
+	text := sweeps.EncodeBase32(key[:])
 	m.Browser = digest(text)
 	m.Expires = a.now().Add(certificateLifetime).UTC().Truncate(time.Second)
 	return m.Member, m.ID + "." + text, a.members.put(m.ID, &m)
@@ -62,14 +62,14 @@ func (a *Authority) unusedName(name string) string {
 	return free
 }
 
-// Visitor returns the member whose browser sent this text.
-func (a *Authority) Visitor(cookie string) (sweeps.Member, error) {
+// AuthenticateCookie returns the member whose browser sent this text.
+func (a *Authority) AuthenticateCookie(cookie string) (sweeps.Member, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	id, key, _ := strings.Cut(cookie, ".")
 	m := a.members.byID[id]
 	if m == nil || m.Browser == "" || subtle.ConstantTimeCompare([]byte(m.Browser), []byte(digest(key))) != 1 {
-		return sweeps.Member{}, fmt.Errorf("%w: the dashboard requires authentication\nhint: open the address that `swath ui` prints on the coordinator's machine", sweeps.ErrUnknown)
+		return sweeps.Member{}, fmt.Errorf("%w: the dashboard requires authentication\nhint: open the address that `swath ui` prints on the coordinator's machine", sweeps.ErrUnauthenticated)
 	}
 	return m.Member, a.checkNotRevokedOrExpired(m)
 }
@@ -79,10 +79,10 @@ func digest(secret string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// PageTLS is the server configuration of the dashboard. Browsers know the coordinator by the names and addresses of its
+// DashboardTLS is the server configuration of the dashboard. Browsers know the coordinator by the names and addresses of its
 // machine. Programs may authenticate with the certificate of a member.
-func (a *Authority) PageTLS(hosts []string) *tls.Config {
-	c := a.TLS()
+func (a *Authority) DashboardTLS(hosts []string) *tls.Config {
+	c := a.ServerTLS()
 	c.ClientCAs = x509.NewCertPool()
 	c.ClientCAs.AddCert(a.cert) // so that browsers do not offer certificates of other authorities
 	c.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) {

@@ -54,19 +54,19 @@ func (a *Authority) newMember(t token, name string) (member, error) {
 	}
 	var id [8]byte
 	_, _ = rand.Read(id[:]) // it never fails: it ends the program itself
-	return member{Member: sweeps.Member{ID: "m-" + hex.EncodeToString(id[:]), Name: name, Role: t.Role, Joined: a.now().UTC().Truncate(time.Second), Token: t.ID}}, nil
+	return member{Member: sweeps.Member{ID: "m-" + hex.EncodeToString(id[:]), Name: name, Role: t.Role, JoinedAt: a.now().UTC().Truncate(time.Second), Token: t.ID}}, nil
 }
 
-// Owner creates the member for the processes with access to the home, which may do everything. It also returns the
+// IssueOwnerCertificate creates the member for the processes with access to the home, which may do everything. It also returns the
 // authority's certificate.
-func (a *Authority) Owner(request []byte) (certificate, authority []byte, err error) {
+func (a *Authority) IssueOwnerCertificate(request []byte) (certificate, authority []byte, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	csr, err := parseCertificateRequest(request)
 	if err != nil {
 		return nil, nil, err
 	}
-	certificate, err = a.issueCertificate(member{Member: sweeps.Member{ID: "owner", Name: "owner", Role: sweeps.RoleOwner, Joined: a.now().UTC().Truncate(time.Second)}}, csr, authorityLifetime/2)
+	certificate, err = a.issueCertificate(member{Member: sweeps.Member{ID: "owner", Name: "owner", Role: sweeps.RoleOwner, JoinedAt: a.now().UTC().Truncate(time.Second)}}, csr, authorityLifetime/2)
 	return certificate, a.cert.Raw, err
 }
 
@@ -111,11 +111,11 @@ func (a *Authority) issueCertificate(m member, csr *x509.CertificateRequest, lif
 	return cert, a.members.put(m.ID, &m)
 }
 
-// Caller returns the member whose certificates were presented on a new connection. The error says why they are not
+// AuthenticateCertificate returns the member whose certificates were presented on a new connection. The error says why they are not
 // accepted.
-func (a *Authority) Caller(chain []*x509.Certificate) (sweeps.Member, error) {
+func (a *Authority) AuthenticateCertificate(chain []*x509.Certificate) (sweeps.Member, error) {
 	if len(chain) == 0 {
-		return sweeps.Member{}, fmt.Errorf("%w: the coordinator requires authentication\nhint: %s", sweeps.ErrUnknown, rejoinHint)
+		return sweeps.Member{}, fmt.Errorf("%w: the coordinator requires authentication\nhint: %s", sweeps.ErrUnauthenticated, rejoinHint)
 	}
 	cert := chain[0]
 	name := cert.Subject.CommonName
@@ -127,7 +127,7 @@ func (a *Authority) Caller(chain []*x509.Certificate) (sweeps.Member, error) {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return sweeps.Member{}, expiredCertificateError(name, cert.NotAfter)
 	case err != nil:
-		return sweeps.Member{}, fmt.Errorf("%w: the certificate of %s is from another coordinator\nhint: %s", sweeps.ErrUnknown, name, rejoinHint)
+		return sweeps.Member{}, fmt.Errorf("%w: the certificate of %s is from another coordinator\nhint: %s", sweeps.ErrUnauthenticated, name, rejoinHint)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -138,15 +138,15 @@ func (a *Authority) Caller(chain []*x509.Certificate) (sweeps.Member, error) {
 			return sweeps.Member{}, err
 		}
 	}
-	if !m.Revoked.IsZero() {
+	if !m.RevokedAt.IsZero() {
 		return sweeps.Member{}, a.checkNotRevokedOrExpired(m)
 	}
 	return m.Member, nil
 }
 
-// Attach registers a connection of a member, which Revoke closes. The caller calls detach once the connection is
+// RegisterConnection registers a connection of a member, which Revoke closes. The caller calls detach once the connection is
 // closed.
-func (a *Authority) Attach(id string, conn io.Closer) (detach func()) {
+func (a *Authority) RegisterConnection(id string, conn io.Closer) (detach func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.conns[id] == nil {
@@ -167,9 +167,9 @@ func (a *Authority) Attach(id string, conn io.Closer) (detach func()) {
 func (a *Authority) restoreMember(cert *x509.Certificate) (*member, error) {
 	s := cert.Subject
 	if !isValidMemberID(s.SerialNumber) || len(s.OrganizationalUnit) != 1 {
-		return nil, fmt.Errorf("%w: the certificate of %q does not identify a client", sweeps.ErrUnknown, s.CommonName)
+		return nil, fmt.Errorf("%w: the certificate of %q does not identify a client", sweeps.ErrUnauthenticated, s.CommonName)
 	}
-	m := &member{Member: sweeps.Member{ID: s.SerialNumber, Name: s.CommonName, Role: sweeps.Role(s.OrganizationalUnit[0]), Joined: cert.NotBefore.Add(clockSkew), Expires: cert.NotAfter}}
+	m := &member{Member: sweeps.Member{ID: s.SerialNumber, Name: s.CommonName, Role: sweeps.Role(s.OrganizationalUnit[0]), JoinedAt: cert.NotBefore.Add(clockSkew), Expires: cert.NotAfter}}
 	return m, a.members.put(m.ID, m)
 }
 
@@ -179,14 +179,14 @@ func isValidMemberID(id string) bool {
 	return id == "owner" || (ok && err == nil && rest != "")
 }
 
-// SpeakFor returns an error if the member may not act for a worker. The first member that acts for a worker is the only
+// AuthorizeWorker returns an error if the member may not act for a worker. The first member that acts for a worker is the only
 // one that may.
-func (a *Authority) SpeakFor(id string, worker sweeps.WorkerID) error {
+func (a *Authority) AuthorizeWorker(id string, worker sweeps.WorkerID) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	m := a.members.byID[id]
 	if m == nil {
-		return fmt.Errorf("%w: %s", sweeps.ErrUnknown, id)
+		return fmt.Errorf("%w: %s", sweeps.ErrUnauthenticated, id)
 	}
 	if m.Role == sweeps.RoleOwner || a.memberByWorker[worker] == id {
 		return nil
@@ -201,22 +201,22 @@ func (a *Authority) SpeakFor(id string, worker sweeps.WorkerID) error {
 	return a.members.put(id, &changed)
 }
 
-// Check returns an error if a caller with an open connection is no longer a member.
-func (a *Authority) Check(c sweeps.Member) error {
+// CheckMembership returns an error if a caller with an open connection is no longer a member.
+func (a *Authority) CheckMembership(c sweeps.Member) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if m := a.members.byID[c.ID]; m != nil {
 		return a.checkNotRevokedOrExpired(m)
 	}
-	return fmt.Errorf("%w: %s: %s", sweeps.ErrUnknown, c.Name, rejoinHint)
+	return fmt.Errorf("%w: %s: %s", sweeps.ErrUnauthenticated, c.Name, rejoinHint)
 }
 
 const rejoinHint = "run `swath token create` on the coordinator's machine, then run the printed command here"
 
 // checkNotRevokedOrExpired says why the record of a member no longer gives access; nil if it does.
 func (a *Authority) checkNotRevokedOrExpired(m *member) error {
-	if !m.Revoked.IsZero() {
-		return fmt.Errorf("%w: the access of %s was revoked on %s", sweeps.ErrUnknown, m.Name, m.Revoked.Format(time.DateTime+" MST"))
+	if !m.RevokedAt.IsZero() {
+		return fmt.Errorf("%w: the access of %s was revoked on %s", sweeps.ErrUnauthenticated, m.Name, m.RevokedAt.Format(time.DateTime+" MST"))
 	}
 	if a.now().After(m.Expires) {
 		return expiredCertificateError(m.Name, m.Expires)
@@ -225,7 +225,7 @@ func (a *Authority) checkNotRevokedOrExpired(m *member) error {
 }
 
 func expiredCertificateError(name string, end time.Time) error {
-	return fmt.Errorf("%w: the certificate of %s expired on %s\nhint: %s", sweeps.ErrUnknown, name, end.UTC().Format(time.DateTime+" MST"), rejoinHint)
+	return fmt.Errorf("%w: the certificate of %s expired on %s\nhint: %s", sweeps.ErrUnauthenticated, name, end.UTC().Format(time.DateTime+" MST"), rejoinHint)
 }
 
 // Revoke revokes a token by its id, or members by id or name. Their connections are closed immediately. Revoking a user also revokes
@@ -235,7 +235,7 @@ func (a *Authority) Revoke(name string) (tokens []sweeps.JoinToken, members []sw
 	defer a.mu.Unlock()
 	for _, m := range a.members.byID {
 		isNamed := m.ID == name || m.Name == name
-		if !isNamed || !m.Revoked.IsZero() || m.Role == sweeps.RoleOwner {
+		if !isNamed || !m.RevokedAt.IsZero() || m.Role == sweeps.RoleOwner {
 			continue
 		}
 		if err := a.revokeMember(m); err != nil {
@@ -246,7 +246,7 @@ func (a *Authority) Revoke(name string) (tokens []sweeps.JoinToken, members []sw
 	for id, t := range a.tokens.byID {
 		isHeldBy := func(m sweeps.Member) bool {
 			userJoinedWithIt := m.Role != sweeps.RoleWorker && m.Token == id
-			return userJoinedWithIt || m.ID == t.By
+			return userJoinedWithIt || m.ID == t.CreatedBy
 		}
 		if t.ID != name && t.Name != name && !slices.ContainsFunc(members, isHeldBy) {
 			continue
@@ -262,11 +262,11 @@ func (a *Authority) Revoke(name string) (tokens []sweeps.JoinToken, members []sw
 	return tokens, members, nil
 }
 
-// Leave ends the access of a member that asks for it. The token that the member joined with stays valid.
-func (a *Authority) Leave(id string) error {
+// EndMembership ends the access of a member that asks for it. The token that the member joined with stays valid.
+func (a *Authority) EndMembership(id string) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if m := a.members.byID[id]; m != nil && m.Revoked.IsZero() && m.Role != sweeps.RoleOwner {
+	if m := a.members.byID[id]; m != nil && m.RevokedAt.IsZero() && m.Role != sweeps.RoleOwner {
 		return a.revokeMember(m)
 	}
 	return nil
@@ -275,7 +275,7 @@ func (a *Authority) Leave(id string) error {
 // revokeMember revokes a member and closes its connections.
 func (a *Authority) revokeMember(m *member) error {
 	changed := *m
-	changed.Revoked = a.now().UTC().Truncate(time.Second)
+	changed.RevokedAt = a.now().UTC().Truncate(time.Second)
 	if err := a.members.put(m.ID, &changed); err != nil {
 		return err
 	}
@@ -296,7 +296,7 @@ func (a *Authority) removeExpired() error {
 		}
 	}
 	for id, m := range a.members.byID {
-		if a.now().After(m.Expires) && (m.Revoked.IsZero() || m.Browser != "") {
+		if a.now().After(m.Expires) && (m.RevokedAt.IsZero() || m.Browser != "") {
 			if err := a.members.remove(id); err != nil {
 				return err
 			}

@@ -51,7 +51,7 @@ func (r recordDir[T]) put(id string, rec *T) error {
 		return err
 	}
 	file := filepath.Join(r.dir, id+".json")
-	if err := fileio.ReplaceSecretly(file, append(text, '\n')); err != nil {
+	if err := fileio.ReplacePrivateDurably(file, append(text, '\n')); err != nil {
 		return storageError("write", file, err)
 	}
 	r.byID[id] = rec

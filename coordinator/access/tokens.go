@@ -28,16 +28,16 @@ func (a *Authority) CreateToken(t sweeps.JoinToken, life time.Duration) (sweeps.
 		return t, "", fmt.Errorf("%w: unknown role %q: expected worker, viewer, user or admin", sweeps.ErrInvalid, t.Role)
 	case life <= 0:
 		return t, "", fmt.Errorf("%w: the lifetime of a token must be more than 0, not %v", sweeps.ErrInvalid, life)
-	case t.Uses < 0:
-		return t, "", fmt.Errorf("%w: the number of uses must be 0 (unlimited) or more, not %d", sweeps.ErrInvalid, t.Uses)
+	case t.MaxUses < 0:
+		return t, "", fmt.Errorf("%w: the number of uses must be 0 (unlimited) or more, not %d", sweeps.ErrInvalid, t.MaxUses)
 	}
 	var secret [20]byte
 	_, _ = rand.Read(secret[:]) // it never fails: it ends the program itself
-	text := sweeps.Letters(secret[:])
+	text := sweeps.EncodeBase32(secret[:])
 	sum := sha256.Sum256([]byte(text))
-	t.ID, t.Used = "t-"+hex.EncodeToString(sum[:4]), 0
-	t.Created = a.now().UTC().Truncate(time.Second)
-	t.Expires = t.Created.Add(life)
+	t.ID, t.UseCount = "t-"+hex.EncodeToString(sum[:4]), 0
+	t.CreatedAt = a.now().UTC().Truncate(time.Second)
+	t.Expires = t.CreatedAt.Add(life)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err := a.tokens.put(t.ID, &token{t, hex.EncodeToString(sum[:])}); err != nil {
@@ -58,22 +58,22 @@ func (a *Authority) findValidToken(secret string) (token, error) {
 	const remedy = "for a new token, run `swath token create` on the coordinator's machine"
 	switch {
 	case t.ID == "":
-		return t, fmt.Errorf("%w: the coordinator has no such token, or it was revoked\nhint: %s", sweeps.ErrUnknown, remedy)
+		return t, fmt.Errorf("%w: the coordinator has no such token, or it was revoked\nhint: %s", sweeps.ErrUnauthenticated, remedy)
 	case !a.now().Before(t.Expires):
-		return t, fmt.Errorf("%w: the token %s expired on %s\nhint: %s", sweeps.ErrUnknown, t.ID, t.Expires.Format(time.DateTime+" MST"), remedy)
-	case t.Uses > 0 && t.Used >= t.Uses:
-		return t, fmt.Errorf("%w: the token %s is used up (its limit was %d)\nhint: %s", sweeps.ErrUnknown, t.ID, t.Uses, remedy)
+		return t, fmt.Errorf("%w: the token %s expired on %s\nhint: %s", sweeps.ErrUnauthenticated, t.ID, t.Expires.Format(time.DateTime+" MST"), remedy)
+	case t.MaxUses > 0 && t.UseCount >= t.MaxUses:
+		return t, fmt.Errorf("%w: the token %s is used up (its limit was %d)\nhint: %s", sweeps.ErrUnauthenticated, t.ID, t.MaxUses, remedy)
 	}
 	return t, nil
 }
 
-// Discard removes a single-use token that its holder does not need. The secret is enough, because its holder could also use it up.
+// DiscardToken removes a single-use token that its holder does not need. The secret is enough, because its holder could also use it up.
 // Other tokens stay, because others need them.
-func (a *Authority) Discard(secret string) error {
+func (a *Authority) DiscardToken(secret string) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	t, err := a.findValidToken(secret)
-	if err != nil || t.Uses != 1 {
+	if err != nil || t.MaxUses != 1 {
 		return err
 	}
 	return a.tokens.remove(t.ID)
@@ -81,7 +81,7 @@ func (a *Authority) Discard(secret string) error {
 
 // countTokenUse counts a use of the token.
 func (a *Authority) countTokenUse(t token) error {
-	t.Used++
+	t.UseCount++
 	return a.tokens.put(t.ID, &t)
 }
 
@@ -97,7 +97,9 @@ func (a *Authority) List() ([]sweeps.JoinToken, []sweeps.Member) {
 	for _, m := range a.members.byID {
 		members = append(members, m.Member)
 	}
-	slices.SortFunc(tokens, func(x, y sweeps.JoinToken) int { return cmp.Or(x.Created.Compare(y.Created), cmp.Compare(x.ID, y.ID)) })
-	slices.SortFunc(members, func(x, y sweeps.Member) int { return cmp.Or(x.Joined.Compare(y.Joined), cmp.Compare(x.ID, y.ID)) })
+	slices.SortFunc(tokens, func(x, y sweeps.JoinToken) int {
+		return cmp.Or(x.CreatedAt.Compare(y.CreatedAt), cmp.Compare(x.ID, y.ID))
+	})
+	slices.SortFunc(members, func(x, y sweeps.Member) int { return cmp.Or(x.JoinedAt.Compare(y.JoinedAt), cmp.Compare(x.ID, y.ID)) })
 	return tokens, members
 }

@@ -35,7 +35,7 @@ func (s *accessService) Join(_ context.Context, r *pb.JoinRequest) (*pb.JoinResp
 		return nil, err
 	}
 	if r.GetDiscard() {
-		return &pb.JoinResponse{}, a.Discard(r.GetSecret())
+		return &pb.JoinResponse{}, a.DiscardToken(r.GetSecret())
 	}
 	cert, err := a.Join(r.GetSecret(), r.GetName(), r.GetRequest())
 	return &pb.JoinResponse{Certificate: cert}, err
@@ -58,9 +58,9 @@ func (s *accessService) CreateToken(ctx context.Context, r *pb.CreateTokenReques
 	if r.GetSeconds() > int64(math.MaxInt64/time.Second) || r.GetUses() > math.MaxInt32 {
 		return nil, fmt.Errorf("%w: the token's lifetime (%d seconds) or number of uses (%d) is too large", sweeps.ErrInvalid, r.GetSeconds(), r.GetUses())
 	}
-	t, secret, err := a.CreateToken(sweeps.JoinToken{Role: sweeps.Role(r.GetRole()), Name: r.GetName(), Uses: int(r.GetUses()), By: callerOf(ctx).ID}, time.Duration(r.GetSeconds())*time.Second)
+	t, secret, err := a.CreateToken(sweeps.JoinToken{Role: sweeps.Role(r.GetRole()), Name: r.GetName(), MaxUses: int(r.GetUses()), CreatedBy: callerOf(ctx).ID}, time.Duration(r.GetSeconds())*time.Second)
 	if err == nil {
-		err = s.c.Note(ctx, "token create", cmp.Or(t.Name, t.ID), "role "+string(t.Role))
+		err = s.c.RecordAuditEntry(ctx, "token create", cmp.Or(t.Name, t.ID), "role "+string(t.Role))
 	}
 	return &pb.CreateTokenResponse{Token: wire.JoinTokenToProto(t), Secret: secret}, err
 }
@@ -71,7 +71,7 @@ func (s *accessService) ListAccess(context.Context, *pb.ListAccessRequest) (*pb.
 		return nil, err
 	}
 	tokens, members := a.List()
-	return &pb.ListAccessResponse{Tokens: wire.Each(tokens, wire.JoinTokenToProto), Members: wire.Each(members, wire.MemberToProto)}, nil
+	return &pb.ListAccessResponse{Tokens: wire.ConvertAll(tokens, wire.JoinTokenToProto), Members: wire.ConvertAll(members, wire.MemberToProto)}, nil
 }
 
 func (s *accessService) Revoke(ctx context.Context, r *pb.RevokeRequest) (*pb.RevokeResponse, error) {
@@ -81,7 +81,7 @@ func (s *accessService) Revoke(ctx context.Context, r *pb.RevokeRequest) (*pb.Re
 	}
 	tokens, members, err := a.Revoke(r.GetName())
 	if err == nil {
-		err = s.c.Note(ctx, "token revoke", r.GetName(), "")
+		err = s.c.RecordAuditEntry(ctx, "token revoke", r.GetName(), "")
 	}
-	return &pb.RevokeResponse{Tokens: wire.Each(tokens, wire.JoinTokenToProto), Members: wire.Each(members, wire.MemberToProto)}, err
+	return &pb.RevokeResponse{Tokens: wire.ConvertAll(tokens, wire.JoinTokenToProto), Members: wire.ConvertAll(members, wire.MemberToProto)}, err
 }

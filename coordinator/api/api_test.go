@@ -60,7 +60,7 @@ func serve(t *testing.T, store coordinator.Store) (addr string, client *wire.Cli
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = client.Close() }) // nothing is in flight any more
-	testutil.Until(t, "the coordinator to run", c.Running)
+	testutil.WaitUntil(t, "the coordinator to run", c.IsRunning)
 	return listener.Addr().String(), client
 }
 
@@ -197,7 +197,7 @@ func TestLifeOfASweepOverTheWire(t *testing.T) {
 	}
 	ends := map[int64]int{}
 	for _, p := range progress {
-		for _, trial := range p.Ended {
+		for _, trial := range p.EndedTrials {
 			ends[trial.Index]++
 		}
 	}
@@ -244,19 +244,19 @@ func TestLifeOfASweepOverTheWire(t *testing.T) {
 	}
 	w.say(wire.Exited{Ref: sweeps.AttemptRef{TrialKey: ref.TrialKey, Attempt: 2}, Outcome: sweeps.Outcome{Class: sweeps.ClassCancelled}})
 	hear[wire.Forget](w)
-	testutil.Until(t, "the sweep to be cancelled", func() bool {
+	testutil.WaitUntil(t, "the sweep to be cancelled", func() bool {
 		st, err := client.Sweep(ctx, "s")
 		return err == nil && st.State == sweeps.SweepCancelled
 	})
 	w.say(wire.Leaving{})
-	testutil.Until(t, "the worker to leave", func() bool {
+	testutil.WaitUntil(t, "the worker to leave", func() bool {
 		list, err := client.Workers(ctx)
 		return err == nil && len(list) == 1 && list[0].Leaving
 	})
 	if err := w.CloseSend(); err != nil {
 		t.Error(err)
 	}
-	testutil.Until(t, "the worker to be gone", func() bool {
+	testutil.WaitUntil(t, "the worker to be gone", func() bool {
 		list, err := client.Workers(ctx)
 		return err == nil && len(list) == 0
 	})
@@ -267,7 +267,7 @@ func TestClassesOfErrors(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	full := false
-	store := &storetest.Fault{Store: storetest.NewMem(), Decide: func(dispatch.Changes) storetest.Verdict {
+	store := &storetest.FaultStore{Store: storetest.NewMem(), Decide: func(dispatch.Changes) storetest.FaultMode {
 		if full {
 			return storetest.FailBefore
 		}

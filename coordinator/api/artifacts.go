@@ -23,7 +23,7 @@ type artifactService struct {
 }
 
 func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.UploadArtifactsRequest, pb.UploadArtifactsResponse]) error {
-	limit := &pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Limit{Limit: s.c.Files.Artifacts.Limit()}, TakesOffers: true}
+	limit := &pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Limit{Limit: s.c.Files.Artifacts.MaxFileSize()}, TakesOffers: true}
 	if err := stream.Send(limit); err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.Upl
 		case m.GetRemoved():
 			err = s.c.Files.Artifacts.Forget(worker, a)
 		default:
-			err = s.c.Files.Artifacts.Keep(worker, a, content, a == accepted)
+			err = s.c.Files.Artifacts.Put(worker, a, content, a == accepted)
 		}
 		if err != nil {
 			return err
@@ -55,7 +55,7 @@ func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.Upl
 	if !errors.Is(err, io.EOF) {
 		return err
 	}
-	s.c.Files.Artifacts.Trim()
+	s.c.Files.Artifacts.EnforceQuota()
 	return stream.Send(&pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Recorded{Recorded: true}})
 }
 
@@ -63,8 +63,8 @@ func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.Upl
 func (s *artifactService) answerOffer(
 	stream grpc.BidiStreamingServer[pb.UploadArtifactsRequest, pb.UploadArtifactsResponse], worker sweeps.WorkerID, a sweeps.Artifact, offer *pb.ArtifactOffer,
 ) (sweeps.Artifact, error) {
-	wanted, err := s.c.Files.Artifacts.Offer(worker, a, files.ArtifactOffer{
-		Path: offer.GetPath(), Modified: offer.GetModified().AsTime(), LinkOnly: offer.GetLinkOnly(),
+	wanted, err := s.c.Files.Artifacts.HandleOffer(worker, a, files.ArtifactOffer{
+		Path: offer.GetPath(), ModTime: offer.GetModified().AsTime(), LinkOnly: offer.GetLinkOnly(),
 	})
 	if err != nil {
 		return sweeps.Artifact{}, err

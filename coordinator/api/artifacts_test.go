@@ -105,7 +105,7 @@ func serveCoordinator(t *testing.T, c *coordinator.Coordinator) *wire.Client {
 		server.Stop()
 		<-served // says that the server was stopped
 	})
-	testutil.Until(t, "the coordinator to run", c.Running)
+	testutil.WaitUntil(t, "the coordinator to run", c.IsRunning)
 	return client
 }
 

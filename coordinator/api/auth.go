@@ -17,12 +17,12 @@ type Roles uint8
 
 // The roles of callers.
 const (
-	Viewer   Roles = 1 << iota // reads sweeps, results and logs
-	User                       // does that, submits sweeps, and changes them
-	Admin                      // does all of that, and decides about workers
-	Worker                     // runs trials: what it is given, and what it reports
-	Stranger                   // has no certificate yet
-	Anyone                     // needs neither a certificate nor TLS, like a Kubernetes probe
+	Viewer     Roles = 1 << iota // reads sweeps, results and logs
+	User                         // does that, submits sweeps, and changes them
+	Admin                        // does all of that, and decides about workers
+	Worker                       // runs trials: what it is given, and what it reports
+	Unenrolled                   // has no certificate yet
+	Anyone                       // needs neither a certificate nor TLS, like a Kubernetes probe
 )
 
 const (
@@ -86,7 +86,7 @@ var allowedRoles = map[string]Roles{
 	pb.ArtifactService_ListArtifacts_FullMethodName:   readers,
 	pb.ArtifactService_ReadArtifact_FullMethodName:    readers,
 
-	pb.AccessService_Join_FullMethodName:        Stranger | readers | Worker,
+	pb.AccessService_Join_FullMethodName:        Unenrolled | readers | Worker,
 	pb.AccessService_Renew_FullMethodName:       readers | Worker,
 	pb.AccessService_CreateToken_FullMethodName: Admin,
 	pb.AccessService_ListAccess_FullMethodName:  Admin,
@@ -139,11 +139,11 @@ func (o Options) authorizeCall(ctx context.Context, method string) error {
 	case o.Access == nil:
 		return nil
 	}
-	if who.encrypted && allowed&Stranger != 0 {
+	if who.encrypted && allowed&Unenrolled != 0 {
 		return nil
 	}
 	if who.err == nil {
-		who.err = o.Access.Check(who.Member)
+		who.err = o.Access.CheckMembership(who.Member)
 	}
 	if who.err == nil && rolesOf(who.Role)&allowed == 0 {
 		who.err = fmt.Errorf("%w: %s joined as %s, which may not call %s\nhint: join with a token for another role",
@@ -160,5 +160,5 @@ func (o Options) authorizeWorker(ctx context.Context, worker sweeps.WorkerID) er
 	if o.Access == nil {
 		return nil
 	}
-	return o.Access.SpeakFor(callerOf(ctx).ID, worker)
+	return o.Access.AuthorizeWorker(callerOf(ctx).ID, worker)
 }

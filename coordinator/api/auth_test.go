@@ -101,7 +101,7 @@ func TestClocksDiffer(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = c.Close() }() // nothing is in flight any more
-	if _, err := c.Workers(t.Context()); !errors.Is(err, wire.ErrClock) || !errors.Is(err, sweeps.ErrUnavailable) || !strings.Contains(err.Error(), "on this machine (current time ") {
+	if _, err := c.Workers(t.Context()); !errors.Is(err, wire.ErrClockSkew) || !errors.Is(err, sweeps.ErrUnavailable) || !strings.Contains(err.Error(), "on this machine (current time ") {
 		t.Errorf("the error is %v", err)
 	}
 }
@@ -123,11 +123,11 @@ func TestEveryMethodRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, _, err = old.Owner(request)
+	_, _, err = old.IssueOwnerCertificate(request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, ca, err := old.Owner(request)
+	_, ca, err := old.IssueOwnerCertificate(request)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,14 +154,14 @@ func TestEveryMethodRefuses(t *testing.T) {
 		phrase string
 	}{
 		"not encrypted":       {append(plain, grpc.WithTransportCredentials(insecure.NewCredentials())), 0, codes.Unauthenticated, "swath token create"},
-		"without":             {append(plain, withoutCertificate(ca)), Stranger, codes.Unauthenticated, "swath token create"},
-		"expired":             {append(plain, wire.As(expired)), Stranger, codes.Unauthenticated, "expired on"},
-		"revoked":             {append(plain, wire.As(revoked)), Stranger, codes.Unauthenticated, "revoked"},
-		"another authority's": {append(plain, presenting(foreign, ca)), Stranger, codes.Unauthenticated, "from another coordinator"},
-		"a viewer":            {append(plain, wire.As(joined(t, addr, a, sweeps.RoleViewer))), Stranger | Viewer, codes.PermissionDenied, "joined as viewer"},
-		"a user":              {append(plain, wire.As(joined(t, addr, a, sweeps.RoleUser))), Stranger | User, codes.PermissionDenied, "joined as user"},
-		"an admin":            {append(plain, wire.As(joined(t, addr, a, sweeps.RoleAdmin))), Stranger | Admin, codes.PermissionDenied, "joined as admin"},
-		"a worker":            {append(plain, wire.As(joined(t, addr, a, sweeps.RoleWorker))), Stranger | Worker, codes.PermissionDenied, "joined as worker"},
+		"without":             {append(plain, withoutCertificate(ca)), Unenrolled, codes.Unauthenticated, "swath token create"},
+		"expired":             {append(plain, wire.WithIdentity(expired)), Unenrolled, codes.Unauthenticated, "expired on"},
+		"revoked":             {append(plain, wire.WithIdentity(revoked)), Unenrolled, codes.Unauthenticated, "revoked"},
+		"another authority's": {append(plain, presenting(foreign, ca)), Unenrolled, codes.Unauthenticated, "from another coordinator"},
+		"a viewer":            {append(plain, wire.WithIdentity(joined(t, addr, a, sweeps.RoleViewer))), Unenrolled | Viewer, codes.PermissionDenied, "joined as viewer"},
+		"a user":              {append(plain, wire.WithIdentity(joined(t, addr, a, sweeps.RoleUser))), Unenrolled | User, codes.PermissionDenied, "joined as user"},
+		"an admin":            {append(plain, wire.WithIdentity(joined(t, addr, a, sweeps.RoleAdmin))), Unenrolled | Admin, codes.PermissionDenied, "joined as admin"},
+		"a worker":            {append(plain, wire.WithIdentity(joined(t, addr, a, sweeps.RoleWorker))), Unenrolled | Worker, codes.PermissionDenied, "joined as worker"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			conn, err := grpc.NewClient("passthrough:///"+addr, append(try.opts, grpc.WithNoProxy())...)
@@ -241,7 +241,7 @@ func TestWorkersSpeakForThemselves(t *testing.T) {
 	a := authority(t, t.TempDir(), time.Now)
 	_, addr := served(t, Options{Access: a})
 	session := func(i *wire.Identity, id sweeps.WorkerID) (*wire.Session, error) {
-		c, err := wire.Dial(addr, wire.As(i))
+		c, err := wire.Dial(addr, wire.WithIdentity(i))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -271,7 +271,7 @@ func TestWorkersSpeakForThemselves(t *testing.T) {
 	if _, err := open.Recv(); err == nil {
 		t.Error("the session of a revoked worker goes on")
 	}
-	if _, err := session(first, "w1"); !errors.Is(err, sweeps.ErrUnknown) {
+	if _, err := session(first, "w1"); !errors.Is(err, sweeps.ErrUnauthenticated) {
 		t.Errorf("a revoked worker connects again: %v", err)
 	}
 }

@@ -64,7 +64,7 @@ func benchDispatch(b *testing.B, noSync bool) {
 		b.Fatal(err)
 	}
 	go noopWorker(b, session, 256)
-	for !c.Running() {
+	for !c.IsRunning() {
 		time.Sleep(time.Millisecond)
 	}
 	b.ResetTimer()

@@ -48,15 +48,15 @@ func (s *checkpointService) receiveCheckpoint(stream grpc.BidiStreamingServer[pb
 	if err := s.authorizeWorker(stream.Context(), worker); err != nil {
 		return err
 	}
-	u, err := s.c.Files.Share(worker, wire.RefFromProto(begin.GetRef()), wire.CheckpointFromProto(begin.GetCheckpoint()), begin.GetSharedStore())
+	u, err := s.c.Files.BeginSharedUpload(worker, wire.RefFromProto(begin.GetRef()), wire.CheckpointFromProto(begin.GetCheckpoint()), begin.GetSharedStore())
 	if err != nil {
 		return err
 	}
 	defer u.Close()
-	offset := u.Have()
+	offset := u.ReceivedBytes()
 	answer := &pb.UploadCheckpointResponse{Message: &pb.UploadCheckpointResponse_Have{Have: offset}}
-	if u.Copy() != nil {
-		answer.Message = &pb.UploadCheckpointResponse_Shared{Shared: wire.SharedCopyToProto(u.Copy())}
+	if u.SharedCopy() != nil {
+		answer.Message = &pb.UploadCheckpointResponse_Shared{Shared: wire.SharedCopyToProto(u.SharedCopy())}
 	}
 	if err := stream.Send(answer); err != nil {
 		return err
@@ -127,13 +127,13 @@ func (s *checkpointService) ListCheckpoints(_ context.Context, r *pb.ListCheckpo
 	if err != nil {
 		return nil, err
 	}
-	unsent, err := s.c.Unsent(r.GetSweep(), r.GetTrial())
+	unsent, err := s.c.UnsentCheckpoints(r.GetSweep(), r.GetTrial())
 	if err != nil {
 		return nil, err
 	}
-	return &pb.ListCheckpointsResponse{Unsent: wire.Each(unsent, wire.UnsentToProto), Checkpoints: wire.Each(list, func(k files.ListedCheckpoint) *pb.ListedCheckpoint {
+	return &pb.ListCheckpointsResponse{Unsent: wire.ConvertAll(unsent, wire.UnsentToProto), Checkpoints: wire.ConvertAll(list, func(k files.ListedCheckpoint) *pb.ListedCheckpoint {
 		return &pb.ListedCheckpoint{
-			Checkpoint: wire.KeptToProto(k.KeptCheckpoint), TrialId: string(k.Trial), Last: k.Last, Best: k.Best,
+			Checkpoint: wire.KeptCheckpointToProto(k.KeptCheckpoint), TrialId: string(k.Trial), Last: k.Last, Best: k.Best,
 			Shared: wire.SharedCopyToProto(k.Copy), Missing: k.Missing, Unseen: k.Unseen,
 		}
 	})}, nil
@@ -144,7 +144,7 @@ func (s *checkpointService) ReportFiles(ctx context.Context, r *pb.ReportFilesRe
 	if err := s.authorizeWorker(ctx, report.Worker); err != nil {
 		return nil, err
 	}
-	orders, err := s.c.Files.Report(report)
+	orders, err := s.c.Files.HandleFileReport(report)
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (s *checkpointService) ReportSharedStorage(ctx context.Context, r *pb.Repor
 	if err := s.authorizeWorker(ctx, worker); err != nil {
 		return nil, err
 	}
-	orders, err := s.c.Files.Shared.Report(worker, wire.SharedReportFromProto(r))
+	orders, err := s.c.Files.SharedStorage.HandleReport(worker, wire.SharedReportFromProto(r))
 	if err != nil {
 		return nil, err
 	}
@@ -168,6 +168,6 @@ func (s *checkpointService) SupplyChunk(ctx context.Context, r *pb.SupplyChunkRe
 	if err := s.authorizeWorker(ctx, worker); err != nil {
 		return nil, err
 	}
-	s.c.Files.Shared.SupplyChunk(worker, sharedstore.Chunk{ID: r.GetId(), Data: r.GetData(), Missing: r.GetMissing(), Problem: r.GetProblem()})
+	s.c.Files.SharedStorage.SupplyChunk(worker, sharedstore.Chunk{ID: r.GetId(), Data: r.GetData(), Missing: r.GetMissing(), Problem: r.GetProblem()})
 	return &pb.SupplyChunkResponse{}, nil
 }

@@ -41,12 +41,12 @@ func (s *codeService) FindData(_ context.Context, r *pb.FindDataRequest) (*pb.Fi
 		return nil, fmt.Errorf("%w: a data request must specify the sweep that needs it", sweeps.ErrInvalid)
 	}
 	found, err := s.c.Files.FindData(sweeps.SweepID(r.GetSweepId()), sweeps.Data{Digest: r.GetDigest(), Source: r.GetSource(), Stamp: r.GetStamp()})
-	return &pb.FindDataResponse{Known: found.Known, Missing: found.Missing, HasSource: found.HasSource, Programs: true}, err
+	return &pb.FindDataResponse{Known: found.HasManifest, Missing: found.MissingChunks, HasSource: found.HasSource, Programs: true}, err
 }
 
 func (s *codeService) GetSourceText(_ context.Context, r *pb.GetSourceTextRequest) (*pb.GetSourceTextResponse, error) {
 	if r.GetAttempt() != nil {
-		text, run, err := s.c.AttemptText(wire.RefFromProto(r.GetAttempt()))
+		text, run, err := s.c.AttemptSourceText(wire.RefFromProto(r.GetAttempt()))
 		return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text), Run: wire.RunToProto(run)}, err
 	}
 	text, err := s.c.SourceText(r.GetSweep())
@@ -67,12 +67,12 @@ func (s *codeService) receiveCode(stream grpc.BidiStreamingServer[pb.UploadCodeR
 	if begin.GetSweepId() == "" {
 		return fmt.Errorf("%w: the first message of an upload must specify the sweep and describe the directory", sweeps.ErrInvalid)
 	}
-	u, err := s.c.Files.UploadData(stream.Context(), sweeps.SweepID(begin.GetSweepId()), begin.GetCode().GetDigest(), begin.GetCode().GetSize())
+	u, err := s.c.Files.BeginDataUpload(stream.Context(), sweeps.SweepID(begin.GetSweepId()), begin.GetCode().GetDigest(), begin.GetCode().GetSize())
 	if err != nil {
 		return err
 	}
 	defer u.Close()
-	offset := u.Have()
+	offset := u.ReceivedBytes()
 	if err := stream.Send(&pb.UploadCodeResponse{Message: &pb.UploadCodeResponse_Have{Have: offset}}); err != nil {
 		return err
 	}

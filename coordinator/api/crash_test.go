@@ -225,7 +225,7 @@ func (w *world) finish() {
 		w.t.Fatal(err)
 	}
 	defer func() { _ = client.Close() }() // nothing is in flight any more
-	testutil.Until(w.t, "all trials to finish", func() bool {
+	testutil.WaitUntil(w.t, "all trials to finish", func() bool {
 		list, err := client.Sweeps(ctx)
 		if err != nil || len(list) < w.book.submitted() {
 			return false
@@ -233,7 +233,7 @@ func (w *world) finish() {
 		return !slices.ContainsFunc(list, func(s *sweeps.SweepStatus) bool { return s.State != sweeps.SweepFinished })
 	})
 	// The workers hear of it a moment after the store does.
-	testutil.Until(w.t, "all ends to be acknowledged", func() bool { return int(w.book.tally().ends) == w.book.started() })
+	testutil.WaitUntil(w.t, "all ends to be acknowledged", func() bool { return int(w.book.tally().ends) == w.book.started() })
 	cancel()
 	wg.Wait()
 	v.kill()

@@ -23,7 +23,7 @@ type memberCredentials struct {
 }
 
 func newMemberCredentials(a *access.Authority) memberCredentials {
-	return memberCredentials{credentials.NewTLS(a.TLS()), a}
+	return memberCredentials{credentials.NewTLS(a.ServerTLS()), a}
 }
 
 // caller is the member behind a connection, or the error why the connection has none.
@@ -48,7 +48,7 @@ func (s memberCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.
 	}
 	conn := net.Conn(&peekedConn{Conn: raw, first: first[:]})
 	if first[0] != tlsHandshakeByte {
-		_, err := s.access.Caller(nil)
+		_, err := s.access.AuthenticateCertificate(nil)
 		return conn, caller{err: fmt.Errorf("%w (this connection is not encrypted)", err)}, nil
 	}
 	conn, info, err := s.TransportCredentials.ServerHandshake(conn)
@@ -60,12 +60,12 @@ func (s memberCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.
 		return nil, nil, fmt.Errorf("unexpected transport %s", info.AuthType())
 	}
 	who := caller{CommonAuthInfo: tls.CommonAuthInfo, encrypted: true}
-	who.Member, who.err = s.access.Caller(tls.State.PeerCertificates)
+	who.Member, who.err = s.access.AuthenticateCertificate(tls.State.PeerCertificates)
 	if who.err != nil {
 		return conn, who, nil //nolint:nilerr // each call gets the reason; a closed connection would tell nothing
 	}
 	attached := &memberConn{Conn: conn}
-	attached.detach = s.access.Attach(who.ID, attached)
+	attached.detach = s.access.RegisterConnection(who.ID, attached)
 	return attached, who, nil
 }
 
@@ -82,7 +82,7 @@ type accountCredentials struct {
 
 // ServerHandshake finds whose program has connected.
 func (accountCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return raw, caller{Member: sweeps.Member{Role: sweeps.RoleOwner}, err: access.Behind(raw).Refusal()}, nil
+	return raw, caller{Member: sweeps.Member{Role: sweeps.RoleOwner}, err: access.PeerAccount(raw).CheckOwnOrRoot()}, nil
 }
 
 // Clone is part of gRPC's interface.
@@ -126,9 +126,9 @@ func callerMemberName(ctx context.Context) string {
 // withCallingUser identifies the calling user, for the records. A non-member supplies its own name.
 func withCallingUser(ctx context.Context) context.Context {
 	if wire.WantsToConfirm(ctx) {
-		ctx = coordinator.OnlyOwn(ctx)
+		ctx = coordinator.WithOnlyOwnSweeps(ctx)
 	}
-	return coordinator.As(ctx, cmp.Or(callerMemberName(ctx), wire.UserOf(ctx)))
+	return coordinator.WithUser(ctx, cmp.Or(callerMemberName(ctx), wire.UserOf(ctx)))
 }
 
 // callerOf returns the caller of a method. On a coordinator without members, it returns a caller with an error.
@@ -138,5 +138,5 @@ func callerOf(ctx context.Context) caller {
 			return who
 		}
 	}
-	return caller{err: fmt.Errorf("%w: the connection has no caller", sweeps.ErrUnknown)}
+	return caller{err: fmt.Errorf("%w: the connection has no caller", sweeps.ErrUnauthenticated)}
 }

@@ -40,12 +40,12 @@ func (s *sweepService) queryWithExtraColumns(ctx context.Context, r *pb.QueryTri
 	data := results.JointDataset(sources, time.Now())
 	isAskedFor := extras.AllMetrics || extras.Config != nil
 	isJoint := len(sources) > 1 // a name may be known in only some of the sweeps
-	if isAskedFor || isJoint || !q.Compiles(data, r.GetShow()) || slices.ContainsFunc(words, data.Fields.Yields) {
+	if isAskedFor || isJoint || !q.IsValidFor(data, r.GetShow()) || slices.ContainsFunc(words, data.Fields.IsShadowable) {
 		if data, err = s.addExtraColumns(data, sources, records, extras); err != nil {
 			return nil, err
 		}
-		unknown := slices.DeleteFunc(slices.Clone(words), data.Fields.Knows)
-		if mayReadConfig && len(unknown) > 0 && !q.Compiles(data, r.GetShow()) {
+		unknown := slices.DeleteFunc(slices.Clone(words), data.Fields.HasColumn)
+		if mayReadConfig && len(unknown) > 0 && !q.IsValidFor(data, r.GetShow()) {
 			for _, word := range unknown {
 				extras.Config = append(extras.Config, strings.TrimPrefix(word, sweeps.ConfigPrefix))
 			}
@@ -76,7 +76,7 @@ func selectTrials(r *pb.QueryTrialsRequest, q results.Question, data *results.Da
 	if err == nil {
 		answer, err = data.Select(q)
 	}
-	if err == nil && r.GetShow() != "" && r.GetByColumn() && !q.Grouped() {
+	if err == nil && r.GetShow() != "" && r.GetByColumn() && !q.IsGrouped() {
 		_, err = results.ParseColumns(r.GetShow(), answer.Fields)
 	}
 	return answer, err
@@ -87,8 +87,8 @@ func (s *sweepService) addUnlistedMetricsHint(err error, sw *sweeps.Sweep) error
 	if !strings.Contains(err.Error(), "(known: ") {
 		return err
 	}
-	if catalog, _ := s.c.Catalog(sw); catalog.Omitted() != nil { // the first error matters more
-		return fmt.Errorf("%w\nhint: the script also prints %s", err, plural.List(catalog.Omitted()))
+	if catalog, _ := s.c.MetricCatalog(sw); catalog.UnlistedMetrics() != nil { // the first error matters more
+		return fmt.Errorf("%w\nhint: the script also prints %s", err, plural.List(catalog.UnlistedMetrics()))
 	}
 	return err
 }
@@ -105,7 +105,7 @@ func (s *sweepService) unsweptParameterHints(words, params []string, sources []r
 			if datasets[i] == nil {
 				datasets[i] = results.NewDataset(sources[i], time.Now())
 			}
-			if datasets[i].Fields.Knows(fmt.Sprintf("params[%q]", name)) {
+			if datasets[i].Fields.HasColumn(fmt.Sprintf("params[%q]", name)) {
 				continue
 			}
 			if inConfig, _ := s.c.ColumnsWith(sw, coordinator.Extras{Config: []string{name}}); inConfig != nil { // it is only a hint
@@ -136,12 +136,12 @@ func (s *sweepService) addExtraColumns(data *results.Dataset, sources []results.
 }
 
 func (s *sweepService) ListMetrics(_ context.Context, r *pb.ListMetricsRequest) (*pb.ListMetricsResponse, error) {
-	sw, err := s.c.Record(sweeps.SweepID(r.GetSweep()))
+	sw, err := s.c.SweepRecord(sweeps.SweepID(r.GetSweep()))
 	if err != nil {
 		return nil, err
 	}
-	catalog, err := s.c.Catalog(sw)
-	return &pb.ListMetricsResponse{Metrics: wire.Each(catalog, wire.MetricInfoToProto)}, err
+	catalog, err := s.c.MetricCatalog(sw)
+	return &pb.ListMetricsResponse{Metrics: wire.ConvertAll(catalog, wire.MetricInfoToProto)}, err
 }
 
 // eachTrial visits the trials that a request lists.
@@ -149,7 +149,7 @@ func (s *sweepService) eachTrial(r *pb.ListTrialsRequest, fn func(*sweeps.Trial)
 	if !r.GetAllMetrics() {
 		return s.c.Trials(r.GetSweep(), fn)
 	}
-	sw, err := s.c.Record(sweeps.SweepID(r.GetSweep()))
+	sw, err := s.c.SweepRecord(sweeps.SweepID(r.GetSweep()))
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ type importService struct {
 }
 
 func (s *importService) ImportSweep(stream grpc.ClientStreamingServer[pb.ImportSweepRequest, pb.ImportSweepResponse]) error {
-	var in sweeps.Imported
+	var in sweeps.ImportedSweep
 	for first := true; ; first = false {
 		m, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
@@ -32,14 +32,14 @@ func (s *importService) ImportSweep(stream grpc.ClientStreamingServer[pb.ImportS
 			in = wire.ImportFromProto(m)
 		}
 		if n := len(in.Trials); n > 0 {
-			in.Trials[n-1].Points = append(in.Trials[n-1].Points, wire.Each(m.GetPoints(), wire.PointFromProto)...)
+			in.Trials[n-1].Points = append(in.Trials[n-1].Points, wire.ConvertAll(m.GetPoints(), wire.PointFromProto)...)
 		}
-		trials, err := wire.ImportedFromProto(m.GetTrials())
+		trials, err := wire.ImportedTrialsFromProto(m.GetTrials())
 		if err != nil {
 			return err
 		}
 		in.Trials = append(in.Trials, trials...)
-		if err := coordinator.CheckImported(max(m.GetTrialCount(), int64(len(in.Trials)))); err != nil { // before more of them fill the memory
+		if err := coordinator.CheckImportSize(max(m.GetTrialCount(), int64(len(in.Trials)))); err != nil { // before more of them fill the memory
 			return err
 		}
 	}

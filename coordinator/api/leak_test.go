@@ -90,7 +90,7 @@ func useCoordinator(t *testing.T, home string) {
 	}
 	server := api.NewServer(c, log, api.Options{})
 	go func() { ended <- server.Serve(listener) }()
-	testutil.Until(t, "the coordinator to run", c.Running)
+	testutil.WaitUntil(t, "the coordinator to run", c.IsRunning)
 	client, err := wire.Dial(listener.Addr().String())
 	if err != nil {
 		t.Fatal(err)

@@ -23,24 +23,24 @@ func (s *sweepService) QueryTrials(r *pb.QueryTrialsRequest, stream queryStream)
 		return err
 	}
 	q := results.Question{
-		Where: r.GetWhere(), Sort: r.GetSort(), Limit: wire.MaxAnswer, GroupBy: r.GetGroupBy(), Agg: r.GetAgg(), Pareto: r.GetPareto(),
+		Where: r.GetWhere(), Sort: r.GetSort(), Limit: wire.MaxQueryTrials, GroupBy: r.GetGroupBy(), Agg: r.GetAgg(), Pareto: r.GetPareto(),
 		Shortlist: r.GetShortlist(),
 	}
-	byColumn := r.GetByColumn() && !q.Grouped()
-	isBelowMax := r.GetLimit() > 0 && r.GetLimit() < wire.MaxAnswer
-	if isBelowMax || q.Grouped() || byColumn {
+	byColumn := r.GetByColumn() && !q.IsGrouped()
+	isBelowMax := r.GetLimit() > 0 && r.GetLimit() < wire.MaxQueryTrials
+	if isBelowMax || q.IsGrouped() || byColumn {
 		q.Limit = int(r.GetLimit())
 	}
-	if len(records) > 1 && !q.Grouped() && !byColumn {
+	if len(records) > 1 && !q.IsGrouped() && !byColumn {
 		return fmt.Errorf("%w: a query over several sweeps requires the columnar format", sweeps.ErrInvalid)
 	}
 	answer, err := s.queryWithExtraColumns(stream.Context(), r, q, sources, records)
 	if err != nil {
 		return err
 	}
-	first := &pb.QueryTrialsResponse{Names: wire.NamesToProto(answer.Fields.Tell()), Hints: answer.Hints}
+	first := &pb.QueryTrialsResponse{Names: wire.NamesToProto(answer.Fields.TrialNames()), Hints: answer.Hints}
 	switch {
-	case q.Grouped():
+	case q.IsGrouped():
 		return sendGroups(first, answer.Groups, stream)
 	case byColumn:
 		return sendColumns(first, answer, r.GetShow(), stream)
@@ -56,7 +56,7 @@ func (s *sweepService) loadQuerySources(r *pb.QueryTrialsRequest) (list []result
 		names = []string{r.GetSweep()}
 	}
 	for _, name := range names {
-		sw, err := s.c.Record(sweeps.SweepID(name))
+		sw, err := s.c.SweepRecord(sweeps.SweepID(name))
 		if err != nil {
 			return nil, nil, err
 		}
@@ -74,7 +74,7 @@ func (s *sweepService) loadQuerySources(r *pb.QueryTrialsRequest) (list []result
 		}
 		records = append(records, sw)
 		list = append(list, results.Source{
-			Name: sw.Name, File: file, Batches: batches, Edits: sw.Edits(), Marks: annotations,
+			Name: sw.Name, File: file, Batches: batches, Edits: sw.EditIndices(), Annotations: annotations,
 			Points: func(index int64, metric string, fn func(sweeps.Point) bool) error {
 				return s.c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, metric, fn)
 			},
@@ -120,7 +120,7 @@ func (s *sweepService) sendRecords(m *pb.QueryTrialsResponse, answer *results.Se
 		if err != nil {
 			return err
 		}
-		m.Trials = wire.Each(trials, wire.TrialToProto)
+		m.Trials = wire.ConvertAll(trials, wire.TrialToProto)
 		if err := stream.Send(m); err != nil {
 			return err
 		}
@@ -139,9 +139,9 @@ func sendHeaderIfUnsent(m *pb.QueryTrialsResponse, stream queryStream) error {
 
 func (s *sweepService) FindTrials(_ context.Context, r *pb.FindTrialsRequest) (*pb.FindTrialsResponse, error) {
 	m := &pb.FindTrialsResponse{}
-	find := s.c.Inspect
+	find := s.c.TrialWithSummaries
 	if r.GetAnySeed() {
-		find = s.c.FindModel
+		find = s.c.FindTrialWithModel
 	}
 	for _, name := range r.GetTrials() {
 		t, err := find(name)
@@ -149,7 +149,7 @@ func (s *sweepService) FindTrials(_ context.Context, r *pb.FindTrialsRequest) (*
 			return nil, err
 		}
 		p := wire.TrialToProto(t)
-		p.Run, p.Past = wire.RunToProto(t.Run), wire.Each(t.Past, wire.PastToProto)
+		p.Run, p.Past = wire.RunToProto(t.Run), wire.ConvertAll(t.Past, wire.PastAttemptToProto)
 		m.Trials = append(m.Trials, p)
 	}
 	return m, nil

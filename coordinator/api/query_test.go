@@ -52,7 +52,7 @@ func TestQueryTrials(t *testing.T) {
 		if err != nil || !slices.Equal(got, c.want) {
 			t.Errorf("%+v: trials %v, %v", c, got, err)
 		}
-		if !slices.Equal(names.Varying, []string{"x"}) || !slices.Equal(names.Metrics, []string{"loss"}) {
+		if !slices.Equal(names.VaryingParams, []string{"x"}) || !slices.Equal(names.Metrics, []string{"loss"}) {
 			t.Errorf("%+v: names %+v", c, names)
 		}
 	}

@@ -20,7 +20,7 @@ func TestClientsSendTheDialedName(t *testing.T) {
 	member := joined(t, direct, a, sweeps.RoleUser)
 
 	names := make(chan string, 100)
-	config := a.TLS()
+	config := a.ServerTLS()
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		names <- hello.ServerName
 		return nil, nil
@@ -56,11 +56,11 @@ func TestClientsSendTheDialedName(t *testing.T) {
 	}
 	call(named)
 	want("a call", "localhost")
-	call(direct, wire.Following(func() []string { return []string{named} }))
+	call(direct, wire.WithFailover(func() []string { return []string{named} }))
 	want("a worker that follows its coordinator", "localhost")
 	_, _ = wire.Join(t.Context(), named, "secret."+member.Fingerprint(), "anna") // only the handshake matters
 	want("a login", "localhost")
-	if got := wire.Whose(named, []*wire.Identity{member}); got != 0 {
+	if got := wire.FindIdentityFor(named, []*wire.Identity{member}); got != 0 {
 		t.Errorf("the coordinator was not recognized under its host name: %d", got)
 	}
 	want("a search for the coordinator's identity", "localhost")

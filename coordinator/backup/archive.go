@@ -14,8 +14,8 @@ import (
 // Snapshot calls add for each file of a home, as they were at one moment, in the order in which they belong into an archive.
 type Snapshot func(add func(name string, f *os.File) error) error
 
-// Write writes an archive.
-func Write(w io.Writer, files Snapshot) error {
+// WriteArchive writes an archive.
+func WriteArchive(w io.Writer, files Snapshot) error {
 	out := tar.NewWriter(w)
 	err := files(func(name string, f *os.File) error {
 		h, _, err := writeTarHeader(out, name, f)

@@ -87,8 +87,8 @@ func TestOnlyChangesTravel(t *testing.T) {
 	h.write("empty", nil)
 	h.write("state.db", database)
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
-	first, err := WriteTo(dir, Writer{Home: "h"}, h.snapshot, now)
-	if err != nil || first.Stored < first.Size {
+	first, err := WriteIncremental(dir, Writer{Home: "h"}, h.snapshot, now)
+	if err != nil || first.StoredBytes < first.TotalBytes {
 		t.Fatalf("%+v, %v", first, err)
 	}
 	h.same(dir)
@@ -98,13 +98,13 @@ func TestOnlyChangesTravel(t *testing.T) {
 		h.write("a.log", log)
 		copy(database[i*8<<20:], content(4096))
 		h.write("state.db", database)
-		w, err := WriteTo(dir, Writer{Home: "h"}, h.snapshot, now)
-		if err != nil || w.Stored > 5*maxChunk || w.Stored == 0 {
+		w, err := WriteIncremental(dir, Writer{Home: "h"}, h.snapshot, now)
+		if err != nil || w.StoredBytes > 5*maxChunk || w.StoredBytes == 0 {
 			t.Fatalf("after small changes: %+v, %v", w, err)
 		}
 		h.same(dir)
 	}
-	if err := Write(&bytes.Buffer{}, h.snapshot); err != nil {
+	if err := WriteArchive(&bytes.Buffer{}, h.snapshot); err != nil {
 		t.Error(err)
 	}
 
@@ -132,7 +132,7 @@ func TestOldBackupsGo(t *testing.T) {
 	now := time.Date(2026, 1, 1, 0, 30, 0, 0, time.UTC)
 	for i := range 12 * 4 {
 		h.write("state.db", []byte{byte(i), byte(i >> 8)})
-		if _, err := WriteTo(dir, Writer{Home: "h"}, h.snapshot, now.Add(time.Duration(i)*6*time.Hour)); err != nil {
+		if _, err := WriteIncremental(dir, Writer{Home: "h"}, h.snapshot, now.Add(time.Duration(i)*6*time.Hour)); err != nil {
 			t.Fatal(err)
 		}
 	}

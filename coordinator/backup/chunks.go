@@ -71,7 +71,7 @@ func (c *chunker) flushChunk() error {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return err
 		}
-		if err := fileio.ReplaceSecretly(path, c.chunk); err != nil {
+		if err := fileio.ReplacePrivateDurably(path, c.chunk); err != nil {
 			return err
 		}
 		c.storedBytes += int64(len(c.chunk))

@@ -40,12 +40,12 @@ type manifest struct {
 	largeFiles map[string]largeFile // by name
 }
 
-// Written says what a backup cost.
-type Written struct{ Stored, Size int64 }
+// Stats says what a backup cost.
+type Stats struct{ StoredBytes, TotalBytes int64 }
 
-// WriteTo adds a backup to a directory. The error is a ReplacedError if the directory has the backups of a coordinator that replaced this
+// WriteIncremental adds a backup to a directory. The error is a ReplacedError if the directory has the backups of a coordinator that replaced this
 // one.
-func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written, err error) {
+func WriteIncremental(dir string, by Writer, snapshot Snapshot, now time.Time) (w Stats, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("%w: back up into %s: %w", sweeps.ErrStorage, dir, err)
@@ -82,10 +82,10 @@ func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written
 			if err == nil {
 				_, err = io.CopyN(out, f, h.Size)
 			}
-			w.Size += h.Size
+			w.TotalBytes += h.Size
 			return err
 		}
-		w.Size += h.Size
+		w.TotalBytes += h.Size
 		return builder.addLargeFile(out, h, modified, f, before.largeFiles[h.Name])
 	})
 	if err == nil {
@@ -95,9 +95,9 @@ func WriteTo(dir string, by Writer, snapshot Snapshot, now time.Time) (w Written
 		return w, err
 	}
 	builder.listNewChunks()
-	w.Stored = c.storedBytes
+	w.StoredBytes = c.storedBytes
 	name := now.UTC().Format(manifestNameLayout)
-	if err := fileio.ReplaceSecretly(filepath.Join(dir, name), builder.text.Bytes()); err != nil {
+	if err := fileio.ReplacePrivateDurably(filepath.Join(dir, name), builder.text.Bytes()); err != nil {
 		return w, err
 	}
 	return w, pruneOldBackups(dir, append(names, name), now)

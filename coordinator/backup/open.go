@@ -14,8 +14,8 @@ import (
 	"swath/sweeps"
 )
 
-// Latest returns the backups at a path, for [Open], the latest first: a directory has several.
-func Latest(path string) ([]string, error) {
+// ListNewestFirst returns the backups at a path, for [Open], the latest first: a directory has several.
+func ListNewestFirst(path string) ([]string, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, readError(path, err)
@@ -47,7 +47,7 @@ func readError(path string, err error) error {
 
 // Open opens an archive: a tar file, a directory for its latest backup, or one of the manifests in a directory.
 func Open(path string) (io.ReadSeekCloser, error) {
-	list, err := Latest(path)
+	list, err := ListNewestFirst(path)
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ func smallBackup(t *testing.T, by Writer) (home, string) {
 	t.Helper()
 	h, dir := home{t, t.TempDir()}, t.TempDir()
 	h.write("state.db", []byte("records"))
-	if _, err := WriteTo(dir, by, h.snapshot, firstBackup); err != nil {
+	if _, err := WriteIncremental(dir, by, h.snapshot, firstBackup); err != nil {
 		t.Fatal(err)
 	}
 	return h, dir
@@ -29,7 +29,7 @@ func smallBackup(t *testing.T, by Writer) (home, string) {
 func TestArchiveAndDirectoryHaveTheSameContent(t *testing.T) {
 	h, dir := smallBackup(t, Writer{})
 	var archive bytes.Buffer
-	if err := Write(&archive, h.snapshot); err != nil {
+	if err := WriteArchive(&archive, h.snapshot); err != nil {
 		t.Fatal(err)
 	}
 	out := home{t, t.TempDir()}
@@ -79,7 +79,7 @@ func TestDamagedBackupIsNotRestored(t *testing.T) {
 func TestFailedBackupLeavesTheLastOneIntact(t *testing.T) {
 	h, dir := smallBackup(t, Writer{})
 	failing := func(func(string, *os.File) error) error { return io.ErrUnexpectedEOF }
-	if _, err := WriteTo(dir, Writer{}, failing, firstBackup.Add(time.Hour)); !errors.Is(err, sweeps.ErrStorage) {
+	if _, err := WriteIncremental(dir, Writer{}, failing, firstBackup.Add(time.Hour)); !errors.Is(err, sweeps.ErrStorage) {
 		t.Errorf("got %v, want a storage error", err)
 	}
 	h.same(dir)
@@ -87,8 +87,8 @@ func TestFailedBackupLeavesTheLastOneIntact(t *testing.T) {
 
 func TestOnlyOneBackupIsWrittenAtATime(t *testing.T) {
 	h, dir := smallBackup(t, Writer{})
-	_, err := WriteTo(dir, Writer{}, func(add func(string, *os.File) error) error {
-		if _, err := WriteTo(dir, Writer{}, h.snapshot, firstBackup.Add(2*time.Hour)); err == nil {
+	_, err := WriteIncremental(dir, Writer{}, func(add func(string, *os.File) error) error {
+		if _, err := WriteIncremental(dir, Writer{}, h.snapshot, firstBackup.Add(2*time.Hour)); err == nil {
 			t.Error("a concurrent backup was written")
 		}
 		return h.snapshot(add)
@@ -99,16 +99,16 @@ func TestOnlyOneBackupIsWrittenAtATime(t *testing.T) {
 }
 
 func TestReplacedCoordinatorWritesNoBackup(t *testing.T) {
-	original, restored := Writer{Home: "h", Machine: "old"}, Writer{Home: "h", Restored: 1, Machine: "new"}
+	original, restored := Writer{Home: "h", Machine: "old"}, Writer{Home: "h", RestoredAt: 1, Machine: "new"}
 	h, dir := smallBackup(t, original)
 	if err := restored.Claim(dir); err != nil {
 		t.Fatal(err)
 	}
-	_, err := WriteTo(dir, original, h.snapshot, firstBackup.Add(time.Hour))
+	_, err := WriteIncremental(dir, original, h.snapshot, firstBackup.Add(time.Hour))
 	if replaced := (*ReplacedError)(nil); !errors.As(err, &replaced) || replaced.By != restored {
 		t.Errorf("got %v, want it to name the replacement", err)
 	}
-	if list, err := Latest(dir); err != nil || len(list) != 1 || WriterOf(dir) != restored {
+	if list, err := ListNewestFirst(dir); err != nil || len(list) != 1 || WriterOf(dir) != restored {
 		t.Errorf("the backups are %v (%v), by %+v", list, err, WriterOf(dir))
 	}
 	if err := original.Claim(filepath.Join(dir, "not mounted yet")); err != nil {

@@ -13,10 +13,10 @@ import (
 
 // Writer is a coordinator whose records a directory holds. The directory records it, so that a coordinator that was replaced notices that.
 type Writer struct {
-	Home     string `json:"home"`     // the identity of its records
-	Restored int64  `json:"restored"` // when they were restored from a backup, in ms since 1970; 0 if never
-	Machine  string `json:"machine"`
-	Address  string `json:"address"`
+	Home       string `json:"home"`     // the identity of its records
+	RestoredAt int64  `json:"restored"` // when they were restored from a backup, in ms since 1970; 0 if never
+	Machine    string `json:"machine"`
+	Address    string `json:"address"`
 }
 
 // ReplacedError says that the records were restored elsewhere, and another coordinator now serves them.
@@ -58,7 +58,7 @@ func (w Writer) Claim(dir string) error {
 		return err
 	}
 	switch {
-	case current.Home == w.Home && current.Restored > w.Restored:
+	case current.Home == w.Home && current.RestoredAt > w.RestoredAt:
 		return &ReplacedError{current}
 	case current == w:
 		return nil

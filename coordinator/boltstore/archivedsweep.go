@@ -21,7 +21,7 @@ import (
 	"swath/sweeps"
 )
 
-// archivedSweep is the files.Saved in an archive that Snapshot filled. Its databases are read from copies in the home.
+// archivedSweep is the files.SweepBackup in an archive that Snapshot filled. Its databases are read from copies in the home.
 type archivedSweep struct {
 	home           *Stores
 	archive        io.ReadSeekCloser
@@ -39,9 +39,9 @@ type archiveEntry struct {
 // restoreTempDir is the directory of a home for the databases of a backup from which a sweep is restored.
 const restoreTempDir = "restoring"
 
-// Saved finds a removed sweep in a backup. The error wraps sweeps.ErrNotFound if the backup lacks the sweep, and sweeps.ErrExists if the home
+// OpenArchivedSweep finds a removed sweep in a backup. The error wraps sweeps.ErrNotFound if the backup lacks the sweep, and sweeps.ErrExists if the home
 // still has it. Only one sweep at a time may be restored. The archive is closed with the result, or after an error.
-func (s *Stores) Saved(archive io.ReadSeekCloser, nameOrID string) (_ *archivedSweep, err error) {
+func (s *Stores) OpenArchivedSweep(archive io.ReadSeekCloser, nameOrID string) (_ *archivedSweep, err error) {
 	v := &archivedSweep{home: s, archive: archive, files: map[string]archiveEntry{}}
 	defer func() {
 		if err != nil {
@@ -121,13 +121,13 @@ func (v *archivedSweep) openDatabase(l layout) (*boltFile, error) {
 	return openFile(dir, l, Options{NoSync: true, LockTimeout: defaultLockTimeout})
 }
 
-// Sweep implements files.Saved.
+// Sweep implements files.SweepBackup.
 func (v *archivedSweep) Sweep() *sweeps.Sweep { return v.sweep }
 
-// At implements files.Saved.
-func (v *archivedSweep) At() time.Time { return v.files[stateLayout.name].modTime }
+// CreatedAt implements files.SweepBackup.
+func (v *archivedSweep) CreatedAt() time.Time { return v.files[stateLayout.name].modTime }
 
-// Close implements files.Saved.
+// Close implements files.SweepBackup.
 func (v *archivedSweep) Close() {
 	for _, f := range []*boltFile{v.state, v.metrics} {
 		if f != nil {
@@ -138,9 +138,9 @@ func (v *archivedSweep) Close() {
 	_ = os.RemoveAll(filepath.Join(filepath.Dir(v.home.files[0].path), restoreTempDir)) // the next restore tries again
 }
 
-// Copy implements files.Saved. The sweep counts as removed until it has a record: if this process dies before, the next one frees
+// RestoreTrials implements files.SweepBackup. The sweep counts as removed until it has a record: if this process dies before, the next one frees
 // the space.
-func (v *archivedSweep) Copy(change func(*sweeps.Trial)) (err error) {
+func (v *archivedSweep) RestoreTrials(change func(*sweeps.Trial)) (err error) {
 	id := v.sweep.ID
 	state := v.home.State.(*stateStore)
 	home := filepath.Dir(v.home.files[0].path)
@@ -338,8 +338,8 @@ func copyRenumberedRows(from *boltFile, update func(func(*bbolt.Tx) error) error
 	return nil
 }
 
-// Blob implements files.Saved.
-func (v *archivedSweep) Blob(digest string) (size int64, err error) {
+// RestoreBlob implements files.SweepBackup.
+func (v *archivedSweep) RestoreBlob(digest string) (size int64, err error) {
 	blobs := v.home.Blobs.(*blobStore)
 	path, err := blobs.path(digest)
 	if err != nil {
@@ -355,7 +355,7 @@ func (v *archivedSweep) Blob(digest string) (size int64, err error) {
 	return e.size, blobs.Complete(digest)
 }
 
-// Reference implements files.Saved.
+// Reference implements files.SweepBackup.
 func (v *archivedSweep) Reference(digest string) (at sharedstore.Copy, err error) {
 	name := referenceDir + "/" + digest
 	if _, has := v.files[name]; !has {

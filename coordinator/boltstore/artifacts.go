@@ -50,11 +50,11 @@ type artifactLine struct {
 	Name    string `json:"name"`
 	Attempt int    `json:"attempt"`
 	Size    int64  `json:"size"`
-	Saved   int64  `json:"saved"` // in milliseconds since 1970
+	SavedAt int64  `json:"saved"` // in milliseconds since 1970
 	Worker  string `json:"worker,omitempty"`
 	Kept    bool   `json:"kept"`
 	Linked  bool   `json:"linked,omitempty"` // the content is in the file with linkSuffix, if that exists; Kept is false
-	Gone    bool   `json:"gone,omitempty"`   // the artifact was deleted
+	Deleted bool   `json:"gone,omitempty"`   // the artifact was deleted
 }
 
 func (s *artifactStore) sweepDir(id sweeps.SweepID) (string, error) {
@@ -151,7 +151,7 @@ func (s *artifactStore) Forget(a sweeps.Artifact) error {
 	}
 	a.Kept = false
 	line := newArtifactLine(a)
-	line.Gone = true
+	line.Deleted = true
 	return s.commitArtifact(a, path, "", line)
 }
 
@@ -213,7 +213,7 @@ func removePartFile(part string) error {
 }
 
 func newArtifactLine(a sweeps.Artifact) artifactLine {
-	return artifactLine{Index: a.Ref.Index, Name: a.Name, Attempt: a.Ref.Attempt, Size: a.Size, Saved: a.Saved.UnixMilli(), Worker: a.Worker, Kept: a.Kept}
+	return artifactLine{Index: a.Ref.Index, Name: a.Name, Attempt: a.Ref.Attempt, Size: a.Size, SavedAt: a.Saved.UnixMilli(), Worker: a.Worker, Kept: a.Kept}
 }
 
 // appendToList adds a line to the list of a sweep. The caller holds mu.
@@ -271,14 +271,14 @@ func (s *artifactStore) readList(id sweeps.SweepID, withLinks bool) ([]sweeps.Ar
 		}
 		a := sweeps.Artifact{
 			Ref:  sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: id, Index: l.Index}, Attempt: l.Attempt},
-			Name: l.Name, Size: l.Size, Saved: time.UnixMilli(l.Saved), Worker: l.Worker, Kept: l.Kept,
+			Name: l.Name, Size: l.Size, Saved: time.UnixMilli(l.SavedAt), Worker: l.Worker, Kept: l.Kept,
 		}
 		if l.Linked && withLinks {
 			content, _ := s.contentPath(a.Ref.TrialKey, a.Name) // the id was checked above
 			_, err := os.Stat(content + linkSuffix)
 			a.Kept = err == nil // a restored home has no links
 		}
-		if l.Gone {
+		if l.Deleted {
 			a.Name = ""
 		}
 		k := key{l.Index, l.Name}
@@ -353,8 +353,8 @@ func (s *artifactStore) forEachArtifact(fn func(sweeps.Artifact)) error {
 	return nil
 }
 
-// Copies implements files.ArtifactStore.
-func (s *artifactStore) Copies() (kept []sweeps.Artifact, err error) {
+// ListCopies implements files.ArtifactStore.
+func (s *artifactStore) ListCopies() (kept []sweeps.Artifact, err error) {
 	err = s.forEachArtifact(func(a sweeps.Artifact) {
 		if a.Kept {
 			kept = append(kept, a)

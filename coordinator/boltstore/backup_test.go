@@ -31,7 +31,7 @@ func archiveOfHome(t *testing.T, files ...string) []byte {
 		}
 	}
 	var archive bytes.Buffer
-	if err := backup.Write(&archive, s.Snapshot); err != nil {
+	if err := backup.WriteArchive(&archive, s.Snapshot); err != nil {
 		t.Fatal(err)
 	}
 	return archive.Bytes()
@@ -127,12 +127,12 @@ func TestCheckpointThatABackupLacksIsNotFound(t *testing.T) {
 		io.ReadSeeker
 		io.Closer
 	}{bytes.NewReader(archiveOfHome(t)), io.NopCloser(nil)}
-	from, err := openHome(t, t.TempDir(), quick).Saved(archive, "first")
+	from, err := openHome(t, t.TempDir(), quick).OpenArchivedSweep(archive, "first")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer from.Close()
-	if _, err := from.Blob(strings.Repeat("a", 64)); !errors.Is(err, sweeps.ErrNotFound) {
+	if _, err := from.RestoreBlob(strings.Repeat("a", 64)); !errors.Is(err, sweeps.ErrNotFound) {
 		t.Errorf("got %v, want %v", err, sweeps.ErrNotFound)
 	}
 }

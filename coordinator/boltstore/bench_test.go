@@ -127,7 +127,7 @@ func BenchmarkColumns(b *testing.B) {
 	const trials, page = 100_000, 5000
 	s := openBench(b, true)
 	r := rand.New(rand.NewPCG(1, 2))
-	sw := &sweeps.Sweep{ID: "01hzy3xk5v8m2q", Name: "bench", State: sweeps.SweepFinished, Dispatched: trials}
+	sw := &sweeps.Sweep{ID: "01hzy3xk5v8m2q", Name: "bench", State: sweeps.SweepFinished, DispatchedTrials: trials}
 	for i := int64(0); i < trials; i += page {
 		c := dispatch.Changes{Sweeps: []*sweeps.Sweep{sw}}
 		for index := i; index < i+page; index++ {

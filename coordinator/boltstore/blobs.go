@@ -40,8 +40,8 @@ func (c *blobStore) path(digest string) (string, error) {
 	return filepath.Join(c.root, digest), nil
 }
 
-// Have implements files.BlobStore.
-func (c *blobStore) Have(digest string) (size int64, complete bool, err error) {
+// Stat implements files.BlobStore.
+func (c *blobStore) Stat(digest string) (size int64, complete bool, err error) {
 	path, err := c.path(digest)
 	if err != nil {
 		return 0, false, err
@@ -224,12 +224,12 @@ func (c *blobStore) List() (map[string]int64, error) {
 	return sizes, nil
 }
 
-// Space implements files.BlobStore.
-func (c *blobStore) Space() (free, total int64) {
+// DiskSpace implements files.BlobStore.
+func (c *blobStore) DiskSpace() (free, total int64) {
 	dir := c.root
 	if _, err := os.Stat(dir); err != nil {
 		dir = filepath.Dir(dir)
 	}
-	free, total, _ = fileio.Space(dir)
+	free, total, _ = fileio.DiskSpace(dir)
 	return free, total
 }

@@ -96,7 +96,7 @@ func (s *stateStore) splitIntoRanges(id sweeps.SweepID) (parts []trialRange, err
 		if err != nil {
 			return err
 		}
-		rows = sw.Dispatched
+		rows = sw.DispatchedTrials
 		first, end = trialIndexBounds(tx, number)
 		return nil
 	})
@@ -249,7 +249,7 @@ func (s *batchScanner) addRunningSummaries() error {
 			return err
 		}
 		for name, summary := range m {
-			s.builder.MetricAt(r.row, name, &summary)
+			s.builder.SetMetricAt(r.row, name, &summary)
 		}
 	}
 	return nil
@@ -266,9 +266,9 @@ func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, 
 	id, c := c.sizedBytes()
 	state, c := c.sizedBytes()
 	params, c := c.sizedBytes()
-	b.Row(index, id)
+	b.BeginRow(index, id)
 	s.lastIndex = index
-	if err := b.ParamsJSON(params); err != nil {
+	if err := b.SetParamsJSON(params); err != nil {
 		return err
 	}
 	attempt, c := c.varint()
@@ -300,7 +300,7 @@ func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, 
 		metric, c = c.sizedBytes()
 		c = c.summary(&s.summary)
 		if !isRunning { // a running trial's record has the summaries of an earlier attempt
-			b.Metric(metric, &s.summary)
+			b.SetMetric(metric, &s.summary)
 		}
 	}
 	if c == nil {
@@ -352,22 +352,22 @@ func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, 
 		if version == 5 || d.bool() {
 			d.varint() // Lineage.First
 			if parent := d.varint(); parent != index {
-				b.Parent(parent)
+				b.SetParent(parent)
 			}
 		}
 	}
 	if version >= 9 {
 		skipToOrigin(d, checkpoints)
-		b.Origin(sweeps.OriginKind(d.sizedBytes()))
+		b.SetOrigin(sweeps.OriginKind(d.sizedBytes()))
 	} else {
-		b.Origin(parseLegacyOrigin(string(why)).Kind)
+		b.SetOrigin(parseLegacyOrigin(string(why)).Kind)
 	}
 	code := ""
 	if hasRun {
 		code = s.code
-		b.GPU(s.gpu)
+		b.SetGPU(s.gpu)
 	}
-	b.Fields(state, worker, class, message, []byte(code), reused, attempt-returned, started, end)
+	b.SetFields(state, worker, class, message, []byte(code), reused, attempt-returned, started, end)
 	return d.err
 }
 

@@ -73,7 +73,7 @@ func TestColumnsFile(t *testing.T) {
 
 	s := open(Options{NoSync: true})
 	c := finishedTrials(0, 100, sweeps.TrialFinished)
-	c.Sweeps = []*sweeps.Sweep{{ID: "s", Name: "s", Dispatched: 100}}
+	c.Sweeps = []*sweeps.Sweep{{ID: "s", Name: "s", DispatchedTrials: 100}}
 	if err := s.State.Commit(c); err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func TestColumnsAfterCrash(t *testing.T) {
 	dir := t.TempDir()
 	small := Options{NoSync: true, batchRows: 10}
 	s := openHome(t, dir, small)
-	if err := s.State.Commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: "s", Name: "s", Dispatched: 1000}}}); err != nil {
+	if err := s.State.Commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: "s", Name: "s", DispatchedTrials: 1000}}}); err != nil {
 		t.Fatal(err)
 	}
 	believed := 0
@@ -217,7 +217,7 @@ func TestColumnsAreMadeBesideCommits(t *testing.T) {
 	s := openHome(t, dir, Options{NoSync: true, batchRows: 10})
 	c := finishedTrials(0, 45, sweeps.TrialFinished)
 	c.Trials[12].State = sweeps.TrialRunning
-	c.Sweeps = []*sweeps.Sweep{{ID: "s", Name: "s", Dispatched: 45}}
+	c.Sweeps = []*sweeps.Sweep{{ID: "s", Name: "s", DispatchedTrials: 45}}
 	if err := s.State.Commit(c); err != nil {
 		t.Fatal(err)
 	}
@@ -236,7 +236,7 @@ func TestColumnsAreMadeOnce(t *testing.T) {
 	s := openHome(t, t.TempDir(), Options{NoSync: true, batchRows: 10})
 	s.cacheBuilder.stop()
 	c := finishedTrials(0, 45, sweeps.TrialFinished)
-	c.Sweeps = []*sweeps.Sweep{{ID: "s", Name: "s", Dispatched: 45}}
+	c.Sweeps = []*sweeps.Sweep{{ID: "s", Name: "s", DispatchedTrials: 45}}
 	if err := s.State.Commit(c); err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 
 // Commit implements coordinator.Store.
 func (s *stateStore) Commit(c dispatch.Changes) error {
-	if c.Empty() {
+	if c.IsEmpty() {
 		return nil
 	}
 	rows, err := encodeTrials(c.Trials)
@@ -30,7 +30,7 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 		}
 	}()
 	return s.update(func(tx *bbolt.Tx) error {
-		for _, id := range c.Returned {
+		for _, id := range c.RestoredSweeps {
 			if err := undoSweepRemoval(tx, id); err != nil {
 				return fmt.Errorf("restore sweep %s: %w", id, err)
 			}
@@ -44,14 +44,14 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 		if err != nil {
 			return err
 		}
-		if err := s.replaceTrialMetrics(tx, c.Remeasured, &changed); err != nil {
+		if err := s.replaceTrialMetrics(tx, c.TrialUpdates, &changed); err != nil {
 			return err
 		}
 		s.columns.recordChangedRows(tx, changed)
-		if err := putCordoned(tx, c.Cordoned); err != nil {
+		if err := putCordoned(tx, c.Cordons); err != nil {
 			return err
 		}
-		if err := addUserUsage(tx, c.Used); err != nil {
+		if err := addUserUsage(tx, c.Usage); err != nil {
 			return err
 		}
 		if err := putAuditEntries(tx, c.Audit); err != nil {
@@ -60,7 +60,7 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 		if err := putAnnotations(tx, c.Annotations); err != nil {
 			return fmt.Errorf("record tags: %w", err)
 		}
-		for _, id := range c.Removed {
+		for _, id := range c.RemovedSweeps {
 			if err := s.removeSweep(tx, id); err != nil {
 				return fmt.Errorf("remove sweep %s: %w", id, err)
 			}
@@ -261,7 +261,7 @@ func putTrials(tx *bbolt.Tx, rows []encodedTrial) (changed []rowID, err error) {
 }
 
 // replaceTrialMetrics replaces metrics in the records of trials.
-func (s *stateStore) replaceTrialMetrics(tx *bbolt.Tx, list []dispatch.Remeasured, changed *[]rowID) error {
+func (s *stateStore) replaceTrialMetrics(tx *bbolt.Tx, list []dispatch.TrialUpdate, changed *[]rowID) error {
 	trials := tx.Bucket(trialsBucket)
 	for _, m := range list {
 		number := sweepNumberOf(tx.Bucket(sweepIDsBucket), m.Ref.Sweep)

@@ -26,8 +26,8 @@ import (
 
 // Compaction is what compacting did to a file.
 type Compaction struct {
-	File          string // its name
-	Before, After int64  // bytes
+	File                  string // its name
+	SizeBefore, SizeAfter int64  // bytes
 }
 
 // compactTxBytes is how many bytes are copied in a transaction.
@@ -61,7 +61,7 @@ func (f *boltFile) compactIfMostlyFree(dir string, l layout, opts Options) (*bol
 	if free < minReclaimBytes || free < size/2 {
 		return f, nil
 	}
-	if room, _, known := fileio.Space(dir); known && room-spareDiskBytes < size-free {
+	if room, _, known := fileio.DiskSpace(dir); known && room-spareDiskBytes < size-free {
 		opts.Reclaim(Compaction{File: l.name}, fmt.Errorf("%w: %s of %s are free, but it is not compacted: a copy would leave less than %s free on that disk",
 			sweeps.ErrStorage, bytesize.Format(free), f.path, bytesize.Format(spareDiskBytes)))
 		return f, nil
@@ -105,7 +105,7 @@ func removeCompactCopy(path string) error {
 // closed afterwards, even after an error.
 func (f *boltFile) compact() (c Compaction, err error) {
 	c.File = filepath.Base(f.path)
-	if c.Before, err = fileSize(f.path); err != nil {
+	if c.SizeBefore, err = fileSize(f.path); err != nil {
 		return c, err
 	}
 	defer func() {
@@ -116,7 +116,7 @@ func (f *boltFile) compact() (c Compaction, err error) {
 	if err := f.writeCompactCopy(compactCopyPath(f.path)); err != nil {
 		return c, err
 	}
-	if c.After, err = fileSize(compactCopyPath(f.path)); err != nil {
+	if c.SizeAfter, err = fileSize(compactCopyPath(f.path)); err != nil {
 		return c, err
 	}
 	if runtime.GOOS == "windows" { // it cannot replace an open file, so the rename fails if another process opens it first

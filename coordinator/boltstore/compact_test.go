@@ -78,7 +78,7 @@ func TestReclaim(t *testing.T) {
 		t.Fatal(err)
 	}
 	done, errs := reclaimed(t, dir)
-	if err := errors.Join(errs...); err != nil || len(done) != 1 || done[0].File != metricsLayout.name || done[0].Before < 70<<20 || done[0].After > 1<<20 {
+	if err := errors.Join(errs...); err != nil || len(done) != 1 || done[0].File != metricsLayout.name || done[0].SizeBefore < 70<<20 || done[0].SizeAfter > 1<<20 {
 		t.Errorf("compacted were %v, error %v", done, err)
 	}
 	if size, err := fileSize(path); err != nil || size > 1<<20 {

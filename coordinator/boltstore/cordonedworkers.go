@@ -11,11 +11,11 @@ import (
 )
 
 // putCordoned stores the workers that were cordoned, and deletes those that are no longer cordoned.
-func putCordoned(tx *bbolt.Tx, list []dispatch.Cordoned) error {
+func putCordoned(tx *bbolt.Tx, list []dispatch.Cordon) error {
 	bucket := tx.Bucket(cordonedBucket)
 	for _, a := range list {
 		var err error
-		if a.Why == "" {
+		if a.Reason == "" {
 			err = bucket.Delete([]byte(a.Worker))
 		} else {
 			var record []byte
@@ -30,8 +30,8 @@ func putCordoned(tx *bbolt.Tx, list []dispatch.Cordoned) error {
 	return nil
 }
 
-// Cordoned implements coordinator.Store.
-func (s *stateStore) Cordoned() (list []dispatch.Cordoned, err error) {
+// CordonedWorkers implements coordinator.Store.
+func (s *stateStore) CordonedWorkers() (list []dispatch.Cordon, err error) {
 	err = s.f.view(func(tx *bbolt.Tx) error {
 		list = nil
 		cordoned := tx.Bucket(cordonedBucket)
@@ -39,7 +39,7 @@ func (s *stateStore) Cordoned() (list []dispatch.Cordoned, err error) {
 			return nil
 		}
 		return cordoned.ForEach(func(k, v []byte) error {
-			a := dispatch.Cordoned{Worker: sweeps.WorkerID(k)}
+			a := dispatch.Cordon{Worker: sweeps.WorkerID(k)}
 			if err := json.Unmarshal(v, &a); err != nil {
 				return newDamagedError(s.f.path, fmt.Sprintf("the record of cordoned worker %s: %v", k, err))
 			}

@@ -17,11 +17,11 @@ import (
 // systems do not share locks between machines.
 func acquireLease(dir string, opts Options) (lease *fileio.DirLease, err error) {
 	if opts.ReadOnly || opts.LockTimeout < defaultLockTimeout {
-		err = fileio.Held(dir)
+		err = fileio.CheckNotHeld(dir)
 	}
 	held := (*fileio.HeldError)(nil)
 	for began := time.Now(); err == nil && lease == nil && !opts.ReadOnly; {
-		lease, err = fileio.Take(dir, opts.Waits)
+		lease, err = fileio.AcquireLease(dir, opts.OnWait)
 		if errors.As(err, &held) && time.Since(began) < opts.LockTimeout { // a command may change the home for a moment
 			time.Sleep(10 * time.Millisecond)
 			err = nil

@@ -101,8 +101,8 @@ func (l *logStore) removeMiddleOfLog(dir, path string) (freed int64, err error) 
 	return left, nil
 }
 
-// Shortened implements coordinator.LogStore.
-func (l *logStore) Shortened(id sweeps.SweepID) bool {
+// IsShortened implements coordinator.LogStore.
+func (l *logStore) IsShortened(id sweeps.SweepID) bool {
 	dir, err := l.sweepDir(id)
 	if err == nil {
 		_, err = os.Stat(filepath.Join(dir, shortenedMarker))

@@ -184,8 +184,8 @@ func (l *logStore) Read(ref sweeps.AttemptRef, stream string, offset int64, limi
 	return data[:got], nil
 }
 
-// Written implements coordinator.LogStore.
-func (l *logStore) Written(ref sweeps.AttemptRef, stream string) (size int64, at time.Time, err error) {
+// Stat implements coordinator.LogStore.
+func (l *logStore) Stat(ref sweeps.AttemptRef, stream string) (size int64, at time.Time, err error) {
 	path, err := l.path(ref, stream)
 	if err != nil {
 		return 0, time.Time{}, err

@@ -112,7 +112,7 @@ func selectNewPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work m
 	for i, b := range batches {
 		number := sweepNumberOf(numbers, b.Ref.Sweep)
 		if number == 0 {
-			leavesGap := b.First != 0 && b.First != curves.Behind
+			leavesGap := b.First != 0 && b.First != curves.AfterRecorded
 			if leavesGap || len(b.Points) == 0 {
 				continue
 			}
@@ -132,7 +132,7 @@ func selectNewPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work m
 				}
 			}
 		}
-		if b.First == curves.Behind {
+		if b.First == curves.AfterRecorded {
 			b.First = a.next
 		}
 		if end := b.First + int64(len(b.Points)); b.First >= 0 && b.First <= a.next && end > a.next {

@@ -25,8 +25,8 @@ type Options struct {
 	// LockTimeout is how long to wait for another process to release the home;
 	// 300 ms if zero.
 	LockTimeout time.Duration
-	// Waits is called if Open has to watch for a while whether the last process on the home lives; may be nil.
-	Waits func(fileio.Holder)
+	// OnWait is called if Open has to watch for a while whether the last process on the home lives; may be nil.
+	OnWait func(fileio.Holder)
 	// Reclaim, unless nil, makes Open compact a file of which much is free (compact.go), and
 	// receives the result. After an error the file is unchanged and is used as it is.
 	Reclaim func(Compaction, error)
@@ -50,8 +50,8 @@ type Stores struct {
 	// Identity is the unique name of the home. It is empty if an earlier version made the
 	// home and it is opened read-only.
 	Identity string
-	// Restored is when the home was last restored from a backup, in ms since 1970; 0 if never.
-	Restored int64
+	// RestoredAt is when the home was last restored from a backup, in ms since 1970; 0 if never.
+	RestoredAt int64
 
 	lease        *fileio.DirLease // nil if the home is opened read-only
 	files        []*boltFile
@@ -94,7 +94,7 @@ func Open(dir string, opts Options) (*Stores, error) {
 		return nil, errors.Join(err, s.Close())
 	}
 	s.Identity = id
-	if s.Restored, err = s.files[0].lastRestoreTime(); err != nil {
+	if s.RestoredAt, err = s.files[0].lastRestoreTime(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	resident := &residentLimiter{files: s.files, limit: maxResident}
@@ -104,7 +104,7 @@ func Open(dir string, opts Options) (*Stores, error) {
 	s.Metrics = &metricStore{s.files[1]}
 	s.columns = openColumnCache(dir, s.files[0], id, opts)
 	state := &stateStore{f: s.files[0], columns: s.columns}
-	state.runs.Most = 4096
+	state.runs.MaxEntries = 4096
 	s.cacheBuilder = newCacheBuilder(state, s.Metrics.Summaries)
 	state.cacheBuilder = s.cacheBuilder
 	s.State = state
@@ -133,7 +133,7 @@ func (s *Stores) Close() error {
 		errs = append(errs, f.close())
 	}
 	if len(s.files) == 0 {
-		s.lease.Withdraw()
+		s.lease.ReleaseAndRemove()
 	}
 	s.lease.Release()
 	return errors.Join(errs...)

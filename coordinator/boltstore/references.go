@@ -40,7 +40,7 @@ func (r *referenceStore) write(path string, content func() ([]byte, error)) (err
 	if r.files.readOnly {
 		return storageError("write", path, syscall.EROFS)
 	}
-	if !r.Used() {
+	if !r.WasUsed() {
 		parent := filepath.Dir(r.files.root)
 		err = errors.Join(os.MkdirAll(r.files.root, 0o755), fileio.SyncDir(parent), fileio.SyncDir(filepath.Dir(parent)))
 	}
@@ -95,14 +95,14 @@ func (r *referenceStore) List() (map[string]sharedstore.Copy, error) {
 	return all, err
 }
 
-// Used implements files.ReferenceStore.
-func (r *referenceStore) Used() bool {
+// WasUsed implements files.ReferenceStore.
+func (r *referenceStore) WasUsed() bool {
 	_, err := os.Stat(r.files.root)
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// CountReferences returns how many checkpoints on shared storage a backup refers to. It skips the contents if r can seek.
-func CountReferences(backup io.Reader) (n int) {
+// CountSharedCheckpoints returns how many checkpoints on shared storage a backup refers to. It skips the contents if r can seek.
+func CountSharedCheckpoints(backup io.Reader) (n int) {
 	for in := tar.NewReader(backup); ; {
 		h, err := in.Next()
 		if err != nil || !strings.HasPrefix(h.Name, "checkpoints/") { // they come first

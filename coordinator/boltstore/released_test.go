@@ -32,7 +32,7 @@ func TestReleasedHomes(t *testing.T) {
 			ids, live := map[string]sweeps.SweepID{}, map[string][]int64{}
 			for _, sw := range all {
 				ids[sw.Name] = sw.ID
-				err := s.State.Live(sw.ID, func(tr *sweeps.Trial) bool { live[sw.Name] = append(live[sw.Name], tr.Index); return true })
+				err := s.State.ActiveTrials(sw.ID, func(tr *sweeps.Trial) bool { live[sw.Name] = append(live[sw.Name], tr.Index); return true })
 				if err != nil {
 					t.Errorf("%s: %v", sw.Name, err)
 				}
@@ -41,7 +41,7 @@ func TestReleasedHomes(t *testing.T) {
 				t.Errorf("the trials that have not ended are %v", live)
 			}
 			kept := map[sweeps.SweepID]int{}
-			err = s.State.Checkpointed(func(tr *sweeps.Trial) bool {
+			err = s.State.TrialsWithCheckpoints(func(tr *sweeps.Trial) bool {
 				if tr.State == sweeps.TrialFinished && tr.Sweep != ids["resumed"] {
 					return true // its record may name a checkpoint that was removed because another trial is better
 				}
@@ -50,7 +50,7 @@ func TestReleasedHomes(t *testing.T) {
 					return true // the home has only a reference, which test/smoke resolves
 				}
 				for _, c := range tr.Checkpoints {
-					if _, complete, err := s.Blobs.Have(c.Digest); err != nil || !complete {
+					if _, complete, err := s.Blobs.Stat(c.Digest); err != nil || !complete {
 						t.Errorf("checkpoint %s of %s/%d is not there, error %v", c.Digest, tr.Sweep, tr.Index, err)
 					}
 				}
@@ -62,10 +62,10 @@ func TestReleasedHomes(t *testing.T) {
 			if _, ok := ids["tentative"]; ok { // since release 1d76eb96
 				checkNewerFields(t, s.State, all)
 			}
-			if by, err := s.State.Reusers(ids["finished"]); err != nil || !slices.Equal(by, []sweeps.SweepID{ids["reused"]}) {
+			if by, err := s.State.ReusingSweeps(ids["finished"]); err != nil || !slices.Equal(by, []sweeps.SweepID{ids["reused"]}) {
 				t.Errorf("results were reused by %v, error %v", by, err)
 			}
-			if cordoned, err := s.State.Cordoned(); err != nil || len(cordoned) != 1 {
+			if cordoned, err := s.State.CordonedWorkers(); err != nil || len(cordoned) != 1 {
 				t.Errorf("cordoned are %v, error %v", cordoned, err)
 			}
 		})
@@ -90,7 +90,7 @@ func checkNewerFields(t *testing.T, store coordinator.Store, all []*sweeps.Sweep
 				t.Errorf("the suggestions are %q, want one of width", first.Suggested)
 			}
 		case "replaced":
-			if len(first.Checkpoints) != 1 || first.Checkpoints[0].Pairing != sweeps.PairingReported {
+			if len(first.Checkpoints) != 1 || first.Checkpoints[0].ValuePairing != sweeps.PairingReported {
 				t.Errorf("the checkpoints are %+v, want one that was reported with its value", first.Checkpoints)
 			}
 		case "resumed":

@@ -74,8 +74,8 @@ func isSweepRemoved(tx *bbolt.Tx, number uint32) bool {
 	return tx.Bucket(sweepsBucket).Get(binary.BigEndian.AppendUint32(nil, number)) == nil
 }
 
-// Removed implements coordinator.Store.
-func (s *stateStore) Removed() ([]sweeps.SweepID, error) {
+// RemovedSweeps implements coordinator.Store.
+func (s *stateStore) RemovedSweeps() ([]sweeps.SweepID, error) {
 	var list []sweeps.SweepID
 	err := s.f.view(func(tx *bbolt.Tx) error {
 		list = nil

@@ -20,7 +20,7 @@ func TestPurgeAfterACrash(t *testing.T) {
 	dir := t.TempDir()
 	seed(t, dir)
 	s := openHome(t, dir, quick)
-	if err := errors.Join(s.State.Purge("s1"), s.State.Commit(dispatch.Changes{Removed: []sweeps.SweepID{"s1"}}), s.Close()); err != nil {
+	if err := errors.Join(s.State.Purge("s1"), s.State.Commit(dispatch.Changes{RemovedSweeps: []sweeps.SweepID{"s1"}}), s.Close()); err != nil {
 		t.Fatal(err)
 	}
 	purgedAfterACrash(t, dir)
@@ -45,16 +45,16 @@ func TestCrashWhileASweepComesBack(t *testing.T) {
 		_, e := io.Copy(out, f)
 		return errors.Join(err, e)
 	})
-	err = errors.Join(err, out.Close(), s.State.Commit(dispatch.Changes{Removed: []sweeps.SweepID{"s1"}}), s.State.Purge("s1"), s.Metrics.Remove("s1"), s.Logs.Remove("s1"))
+	err = errors.Join(err, out.Close(), s.State.Commit(dispatch.Changes{RemovedSweeps: []sweeps.SweepID{"s1"}}), s.State.Purge("s1"), s.Metrics.Remove("s1"), s.Logs.Remove("s1"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := s.Saved(archive, "s1")
+	v, err := s.OpenArchivedSweep(archive, "s1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	trials := 0
-	err = v.Copy(func(*sweeps.Trial) { trials++ })
+	err = v.RestoreTrials(func(*sweeps.Trial) { trials++ })
 	if v.Close(); err != nil || trials == 0 {
 		t.Fatalf("%d trials came back, error %v", trials, err)
 	}
@@ -71,7 +71,7 @@ func TestCrashWhileASweepComesBack(t *testing.T) {
 func purgedAfterACrash(t *testing.T, dir string) {
 	t.Helper()
 	s := openHome(t, dir, quick)
-	left, err := s.State.Removed()
+	left, err := s.State.RemovedSweeps()
 	if err != nil || len(left) != 1 || left[0] != "s1" {
 		t.Fatalf("to be purged: %v, error %v", left, err)
 	}

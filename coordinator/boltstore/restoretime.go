@@ -41,7 +41,7 @@ func markRestored(path, by string, backup time.Time) error {
 			if err := tx.Bucket(metaBucket).Put(restoredKey, binary.BigEndian.AppendUint64(nil, uint64(at))); err != nil {
 				return err
 			}
-			return putAuditEntries(tx, []sweeps.AuditEntry{{At: now, By: by, Verb: "restore", Detail: fmt.Sprintf(
+			return putAuditEntries(tx, []sweeps.AuditEntry{{At: now, By: by, Command: "restore", Detail: fmt.Sprintf(
 				"from the backup of %s; submissions and changes of the following %s are missing", backup.Local().Format(time.DateTime), gap)}})
 		})
 	}

@@ -12,10 +12,10 @@ import (
 	"swath/sweeps"
 )
 
-// Finished implements coordinator.Store. It merges two lists that are sorted by sweep, latest
+// FindFinishedTrials implements coordinator.Store. It merges two lists that are sorted by sweep, latest
 // first: the entries of a trial id in the index, and the wanted sweeps. The list that is behind
 // skips to where the other is. So the cost is that of the shorter list.
-func (s *stateStore) Finished(ids []sweeps.TrialID, of map[sweeps.SweepID]bool) ([]*sweeps.Trial, error) {
+func (s *stateStore) FindFinishedTrials(ids []sweeps.TrialID, of map[sweeps.SweepID]bool) ([]*sweeps.Trial, error) {
 	out := make([]*sweeps.Trial, len(ids))
 	// The ids are looked up in order, which is also the order of the index's pages.
 	order := make([]int, len(ids))
@@ -118,8 +118,8 @@ func (s *stateStore) findFinishedTrial(tx *bbolt.Tx, c *bbolt.Cursor, id sweeps.
 	return nil, nil
 }
 
-// Reusers implements coordinator.Store.
-func (s *stateStore) Reusers(id sweeps.SweepID) ([]sweeps.SweepID, error) {
+// ReusingSweeps implements coordinator.Store.
+func (s *stateStore) ReusingSweeps(id sweeps.SweepID) ([]sweeps.SweepID, error) {
 	var list []sweeps.SweepID
 	err := s.f.view(func(tx *bbolt.Tx) error {
 		list = nil

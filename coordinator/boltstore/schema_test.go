@@ -78,33 +78,33 @@ func TestOldSchemas(t *testing.T) {
 		readOld(t, dir, schema)
 
 		s = openHome(t, dir, quick)
-		found, err := s.State.Finished([]sweeps.TrialID{"abc"}, map[sweeps.SweepID]bool{"s1": true})
+		found, err := s.State.FindFinishedTrials([]sweeps.TrialID{"abc"}, map[sweeps.SweepID]bool{"s1": true})
 		if err != nil || len(found) != 1 || found[0] == nil {
 			t.Fatalf("schema %d: found %+v, error %v", schema, found, err)
 		}
 		old := found[0]
-		if old.Metrics["loss"].Last != 2 || old.Reused() || old.Continued || len(old.Checkpoints) != 0 {
+		if old.Metrics["loss"].Last != 2 || old.IsReused() || old.Continued || len(old.Checkpoints) != 0 {
 			t.Errorf("schema %d: found %+v", schema, old)
 		}
-		if reusers, err := s.State.Reusers("s1"); err != nil || len(reusers) != 0 {
+		if reusers, err := s.State.ReusingSweeps("s1"); err != nil || len(reusers) != 0 {
 			t.Errorf("schema %d: reused by %v, error %v", schema, reusers, err)
 		}
-		if cordoned, err := s.State.Cordoned(); err != nil || len(cordoned) != 0 {
+		if cordoned, err := s.State.CordonedWorkers(); err != nil || len(cordoned) != 0 {
 			t.Errorf("schema %d: cordoned are %v, error %v", schema, cordoned, err)
 		}
 		old.Checkpoints = []sweeps.Checkpoint{{Attempt: 1, Step: 5, Digest: "d"}}
 		taken := *old
 		taken.Index, taken.Checkpoints = old.Index+1, nil
-		taken.ReusedFrom = sweeps.Origin{AttemptRef: old.Latest(), SweepName: "first"}
+		taken.ReusedFrom = sweeps.Origin{AttemptRef: old.LatestAttempt(), SweepName: "first"}
 		if err := s.State.Commit(dispatch.Changes{Trials: []*sweeps.Trial{old, &taken}}); err != nil {
 			t.Fatal(err)
 		}
 		n := 0
-		err = s.State.Checkpointed(func(tr *sweeps.Trial) bool { n += len(tr.Checkpoints); return true })
+		err = s.State.TrialsWithCheckpoints(func(tr *sweeps.Trial) bool { n += len(tr.Checkpoints); return true })
 		if n != 1 || err != nil {
 			t.Errorf("schema %d: %d checkpoints, %v", schema, n, err)
 		}
-		if reusers, err := s.State.Reusers("s1"); err != nil || len(reusers) != 1 {
+		if reusers, err := s.State.ReusingSweeps("s1"); err != nil || len(reusers) != 1 {
 			t.Errorf("schema %d: reused by %v, error %v", schema, reusers, err)
 		}
 	}
@@ -173,13 +173,13 @@ func readOld(t *testing.T, dir string, schema uint32) {
 		n := 0
 		err = errors.Join(
 			s.State.Trials("s1", 0, func(*sweeps.Trial) bool { n++; return true }),
-			s.State.Checkpointed(func(*sweeps.Trial) bool { return true }))
+			s.State.TrialsWithCheckpoints(func(*sweeps.Trial) bool { return true }))
 		if err != nil || n != 1 {
 			t.Errorf("schema %d: %d trials, error %v", schema, n, err)
 		}
-		_, err1 := s.State.Reusers("s1")
-		_, err2 := s.State.Removed()
-		_, err3 := s.State.Cordoned()
+		_, err1 := s.State.ReusingSweeps("s1")
+		_, err2 := s.State.RemovedSweeps()
+		_, err3 := s.State.CordonedWorkers()
 		_, err4 := s.State.Columns("s1", s.Metrics.Summaries)
 		if err := errors.Join(err1, err2, err3, err4); err != nil {
 			t.Errorf("schema %d: %v", schema, err)

@@ -112,7 +112,7 @@ func TestShorten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if s.Logs.Shortened("s1") {
+	if s.Logs.IsShortened("s1") {
 		t.Error("it was not shortened yet")
 	}
 	before, err := s.Logs.Size(t.Context())
@@ -121,7 +121,7 @@ func TestShorten(t *testing.T) {
 			t.Fatalf("freed %d bytes, %v, want %d", freed, errors.Join(err, e), want)
 		}
 	}
-	if after, err := s.Logs.Size(t.Context()); err != nil || after > before-900_000 || !s.Logs.Shortened("s1") {
+	if after, err := s.Logs.Size(t.Context()); err != nil || after > before-900_000 || !s.Logs.IsShortened("s1") {
 		t.Errorf("%d bytes of %d are left, %v", after, before, err)
 	}
 	got, err := s.Logs.Read(attemptOf(0, 1), "stdout", 0, 1<<21)

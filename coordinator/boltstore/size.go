@@ -6,9 +6,9 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// Sizes returns the size of each of the home's files up to its last page in use, by name.
+// DatabaseSizes returns the size of each of the home's files up to its last page in use, by name.
 // Free pages before that page count; space that the file has reserved behind it does not.
-func (s *Stores) Sizes() (map[string]int64, error) {
+func (s *Stores) DatabaseSizes() (map[string]int64, error) {
 	sizes := map[string]int64{}
 	for _, f := range s.files {
 		err := f.view(func(tx *bbolt.Tx) error {

@@ -10,7 +10,7 @@ import (
 
 func TestSizes(t *testing.T) {
 	s := openHome(t, filepath.Join(t.TempDir(), "home"), Options{NoSync: true})
-	before, err := s.Sizes()
+	before, err := s.DatabaseSizes()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -21,7 +21,7 @@ func TestSizes(t *testing.T) {
 	if err := s.State.Commit(c); err != nil {
 		t.Fatal(err)
 	}
-	after, err := s.Sizes()
+	after, err := s.DatabaseSizes()
 	if err != nil {
 		t.Fatal(err)
 	}

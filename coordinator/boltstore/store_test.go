@@ -74,7 +74,7 @@ func TestFaultyState(t *testing.T) {
 	testutil.E2E(t)
 	storetest.TestStore(t, func(t *testing.T, dir string) coordinator.Store {
 		s := openHome(t, dir, Options{NoSync: true})
-		return &storetest.Fault{Store: homeState{s.State, s}}
+		return &storetest.FaultStore{Store: homeState{s.State, s}}
 	})
 }
 

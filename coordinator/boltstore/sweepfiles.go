@@ -47,7 +47,7 @@ func (s *stateStore) SweepFiles() (list []sweeps.SweepFiles, err error) {
 	return list, err
 }
 
-// BestEpochs implements files.Saved.
+// BestEpochs implements files.SweepBackup.
 func (v *archivedSweep) BestEpochs() ([]sweeps.KeptCheckpoint, error) {
 	list, err := (&stateStore{f: v.state}).SweepFiles()
 	if err != nil {

@@ -34,8 +34,8 @@ func (c *Curves) ViewOf(id sweeps.SweepID) (View, error) {
 // View returns the view of a sweep with a given file.
 func (c *Curves) View(file *spec.Spec) View { return View{c: c, file: file} }
 
-// Settled returns the view without the derived values that a running attempt could still change.
-func (c *Curves) Settled(file *spec.Spec) View { return View{c: c, file: file, onlyStable: true} }
+// StableView returns the view without the derived values that a running attempt could still change.
+func (c *Curves) StableView(file *spec.Spec) View { return View{c: c, file: file, onlyStable: true} }
 
 // File returns the file of the view's sweep; nil if it cannot be read.
 func (v View) File() *spec.Spec { return v.file }
@@ -66,8 +66,8 @@ func (v View) newDeriver(ref sweeps.AttemptRef) (*spec.Deriver, error) {
 		d.Params = rows[0].Params
 	}
 	if !v.onlyStable {
-		d.Count = func(metric string, series []sweeps.Point) (float64, error) {
-			rule, summary := v.file.Counting(metric), summarize(series)
+		d.Aggregate = func(metric string, series []sweeps.Point) (float64, error) {
+			rule, summary := v.file.Aggregation(metric), summarize(series)
 			if rule.Last == sweeps.AllValues && v.c.printsMean(v.file, ref, metric, summary) {
 				return summary.Last, nil
 			}
@@ -148,9 +148,9 @@ func (v View) addDerived(ref sweeps.AttemptRef, metrics map[string]sweeps.Summar
 	return nil
 }
 
-// ValueAt returns the objective's value at a checkpoint. If the objective is derived, the worker has sent the value of its first input.
+// ObjectiveAtCheckpoint returns the objective's value at a checkpoint. If the objective is derived, the worker has sent the value of its first input.
 // The points may arrive after the checkpoint, so a sweep that ranks checkpoints waits briefly for them.
-func (c *Curves) ValueAt(ctx context.Context, ref sweeps.AttemptRef, ckpt sweeps.Checkpoint) float64 {
+func (c *Curves) ObjectiveAtCheckpoint(ctx context.Context, ref sweeps.AttemptRef, ckpt sweeps.Checkpoint) float64 {
 	v, err := c.ViewOf(ref.Sweep)
 	if err != nil {
 		return math.NaN()
@@ -163,7 +163,7 @@ func (c *Curves) ValueAt(ctx context.Context, ref sweeps.AttemptRef, ckpt sweeps
 		if known {
 			return value
 		}
-		if err != nil || v.file.Retention.Best == 0 || ctx.Err() != nil {
+		if err != nil || v.file.CheckpointRetention.Best == 0 || ctx.Err() != nil {
 			break
 		}
 		time.Sleep(25 * time.Millisecond)
@@ -177,7 +177,7 @@ func (v View) derivedObjectiveAt(ref sweeps.AttemptRef, ckpt sweeps.Checkpoint) 
 	if err != nil {
 		return 0, false, err
 	}
-	input, err := d.Derive(v.file.ReadObjective())
+	input, err := d.Derive(v.file.WorkerObjective())
 	if err != nil {
 		return 0, false, err
 	}
@@ -190,7 +190,7 @@ func (v View) derivedObjectiveAt(ref sweeps.AttemptRef, ckpt sweeps.Checkpoint) 
 	if saved == nil {
 		return 0, false, nil
 	}
-	d.Count = func(_ string, series []sweeps.Point) (float64, error) { return series[len(series)-1].Value, nil } // no mean describes one model
+	d.Aggregate = func(_ string, series []sweeps.Point) (float64, error) { return series[len(series)-1].Value, nil } // no mean describes one model
 	objective, err := d.Derive(v.file.Objective.Name)
 	for _, p := range objective.Points {
 		if p.Progress() == saved.Progress() {
@@ -207,14 +207,14 @@ func (c *Curves) dropObjectiveAdvice(id sweeps.SweepID, out *sweeps.Outcome, met
 		return nil
 	}
 	file, err := c.currentSpec(id)
-	if file == nil || !file.IsDerived(file.Objective.Name) || metrics[file.ReadObjective()].Count > 0 {
+	if file == nil || !file.IsDerived(file.Objective.Name) || metrics[file.WorkerObjective()].Count > 0 {
 		return err
 	}
 	if out.Hint.Kind == sweeps.WarnPattern {
 		out.Hint = sweeps.Hint{}
 	}
 	if out.Resumption != nil {
-		out.Resumption.Warnings = out.Resumption.Warnings.Without(sweeps.WarnPattern)
+		out.Resumption.Warnings = out.Resumption.Warnings.WithoutKind(sweeps.WarnPattern)
 	}
 	return nil
 }

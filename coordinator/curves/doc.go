@@ -16,10 +16,10 @@
 //
 // The package writes series, but no records. It reaches the event loop only through [Hooks].
 //
-// Series change only when an attempt ends ([Curves.Finish], [Curves.StoreUnlisted]) or a user asks for it ([Curves.Reread], [Curves.Recount]).
+// Series change only when an attempt ends ([Curves.FinishAttempt], [Curves.StoreUnlistedMetrics]) or a user asks for it ([Curves.Reread], [Curves.RecomputeResults]).
 // Queries write none, so a read-only command leaves a released home unchanged.
 //
-// The checks that a query runs unasked, [Curves.CheckWinner], [Curves.Source] and [Curves.CatalogOf], read only marks and excerpts, so their
+// The checks that a query runs unasked, [Curves.CheckWinner], [Curves.MetricSource] and [Curves.CatalogOf], read only marks and excerpts, so their
 // cost does not depend on the size of the logs. An excerpt proves nothing about its gap: if that could change the winner, a warning says
 // that it was not checked. Whole logs are read only for the values that a user asks for.
 package curves

@@ -55,7 +55,7 @@ func (c *Curves) readExcerpt(ref sweeps.AttemptRef, limit int64) (*recordedOutpu
 			o.gaps[i] = gap{offset: int64(len(head)), size: sizes[i] - int64(len(head)+len(tail))}
 		}
 		o.text[i] = slices.Concat(head, tail)
-		o.omissions[i] = sweeps.JoinShortened(o.text[i])
+		o.omissions[i] = sweeps.BlankTruncationNotes(o.text[i])
 	}
 	return &o, nil
 }
@@ -87,7 +87,7 @@ func (r *excerptReader) read(ref sweeps.AttemptRef, limit int64) (*recordedOutpu
 func (v View) surveyExcerpt(id sweeps.SweepID, rules []sweeps.MetricRule, o *recordedOutput, step int64) ([]sweeps.PrintedCurve, error) {
 	units := map[string]string{}
 	if sw, err := v.c.store.Sweep(string(id)); err == nil && sw.Unit != "" {
-		units[v.file.ReadObjective()] = sw.Unit
+		units[v.file.WorkerObjective()] = sw.Unit
 	}
 	return v.c.surveyOutput(rules, o, step, units)
 }

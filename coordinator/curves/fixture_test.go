@@ -72,20 +72,20 @@ func (f *fixture) rank(sw *sweeps.Sweep, file *spec.Spec, include ...int64) (ana
 // record adds a trial that has printed some output, with the series that a worker with or without final values reads from it.
 func (f *fixture) record(output string, finalValues bool) *sweeps.Trial {
 	f.Helper()
-	index := f.sweep.Dispatched
+	index := f.sweep.DispatchedTrials
 	trial := &sweeps.Trial{
 		TrialKey: sweeps.TrialKey{Sweep: "s", Index: index}, ID: sweeps.TrialID(fmt.Sprint("t", index)), Attempt: 1,
 		State: sweeps.TrialFinished, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Params: sweeps.Params{"x": float64(index) / 100},
 	}
-	_, err := f.logs.Append(trial.Latest(), "stdout", 0, []byte(output))
+	_, err := f.logs.Append(trial.LatestAttempt(), "stdout", 0, []byte(output))
 	f.must(err)
-	points, _, _, err := exec.ReadOutput(sweeps.WithFinalValues(f.file.ReadRules(), finalValues), strings.NewReader(output), strings.NewReader(""))
+	points, _, _, err := exec.ReadOutput(sweeps.WithFinalValues(f.file.OutputRules(), finalValues), strings.NewReader(output), strings.NewReader(""))
 	f.must(err)
-	_, err = f.metrics.Append([]curves.Batch{{Ref: trial.Latest(), Points: points}})
+	_, err = f.metrics.Append([]curves.Batch{{Ref: trial.LatestAttempt(), Points: points}})
 	f.must(err)
-	trial.Metrics, err = f.metrics.Summaries(trial.Latest())
+	trial.Metrics, err = f.metrics.Summaries(trial.LatestAttempt())
 	f.must(err)
-	f.sweep.Dispatched++
+	f.sweep.DispatchedTrials++
 	f.sweep.Counts.Finished++
 	f.must(f.store.Commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{f.sweep}, Trials: []*sweeps.Trial{trial}}))
 	f.ForgetWinner("s")
@@ -96,7 +96,7 @@ func (f *fixture) record(output string, finalValues bool) *sweeps.Trial {
 func (f *fixture) finish(output string) *sweeps.Trial {
 	f.Helper()
 	trial := f.record(output, f.file.ReadsFinalValues())
-	_, err := f.StoreUnlisted(trial.Latest(), trial.Metrics)
+	_, err := f.StoreUnlistedMetrics(trial.LatestAttempt(), trial.Metrics)
 	f.must(err)
 	return trial
 }

@@ -16,14 +16,14 @@ const maxFinalValues = 3
 // Compatibility: needed for releases up to 59b84696.
 func (w *winnerCheck) oldReadingWarnings() (sweeps.Warnings, error) {
 	objective := w.file.Objective.Name
-	if !w.file.Counting(objective).Best() {
+	if !w.file.Aggregation(objective).UsesBestValue() {
 		return nil, nil
 	}
 	own, err := w.winnerReading()
 	if err != nil || (own.series == nil && own.isChecked) {
 		return nil, err
 	}
-	fix := fmt.Sprintf("`swath reread %s` ranks by the curve without final test scores", command.Quoted(w.sweep.Name))
+	fix := fmt.Sprintf("`swath reread %s` ranks by the curve without final test scores", command.ShellQuote(w.sweep.Name))
 	if !own.isChecked {
 		if other, err := w.alternativeWinner(w.withoutLastValue); other == nil {
 			return nil, err
@@ -68,7 +68,7 @@ type objectiveReading struct {
 // recordedCurve returns the recorded series of a trial's objective, and how many values follow its result.
 func (w *winnerCheck) recordedCurve(t *sweeps.Trial) (series []sweeps.Point, later int, err error) {
 	objective := w.file.Objective
-	series, err = w.c.recordedSeries(t.Latest(), objective.Name)
+	series, err = w.c.recordedSeries(t.LatestAttempt(), objective.Name)
 	result, _ := t.Metrics[objective.Name].Best(objective.Goal)
 	return series, len(series) - 1 - slices.IndexFunc(series, func(p sweeps.Point) bool { return p.Value == result }), err
 }
@@ -83,7 +83,7 @@ func (w *winnerCheck) winnerReading() (objectiveReading, error) {
 	if err != nil || found.isChecked {
 		return found, err
 	}
-	survey, err := w.surveyOnce(w.best.Latest())
+	survey, err := w.surveyOnce(w.best.LatestAttempt())
 	if err != nil {
 		return found, err
 	}
@@ -110,7 +110,7 @@ func (w *winnerCheck) rivalReading(t *sweeps.Trial) (objectiveReading, error) {
 }
 
 func (w *winnerCheck) parsedReading(t *sweeps.Trial, recorded []sweeps.Point) (objectiveReading, error) {
-	o, err := w.parser.read(t.Latest(), parsedExcerpt)
+	o, err := w.parser.read(t.LatestAttempt(), parsedExcerpt)
 	if err != nil {
 		return objectiveReading{}, err
 	}
@@ -132,7 +132,7 @@ func (w *winnerCheck) compareSeries(t *sweeps.Trial, recorded []sweeps.Point, o 
 	if err != nil {
 		return objectiveReading{}, err
 	}
-	corrected, _, err := w.c.correctedSeries(t.Latest(), old, current)
+	corrected, _, err := w.c.correctedSeries(t.LatestAttempt(), old, current)
 	found := objectiveReading{series: corrected[objective], isChecked: true}
 	if o.isTruncated() && !showsEndOfCurve(old.series[objective], recorded, old.forms[objective].Counted, found.series != nil) {
 		return objectiveReading{}, err

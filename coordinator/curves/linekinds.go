@@ -15,13 +15,13 @@ func (c *Curves) CountedLines(id sweeps.SweepID) (sweeps.CountedLines, error) {
 	if err != nil {
 		return sweeps.CountedLines{}, ignoreNotFound(err)
 	}
-	return c.countedLines.Of(id, func() sweeps.CountedLines { return sw.CountedLines }), nil // a commit may have come first
+	return c.countedLines.GetOrCompute(id, func() sweeps.CountedLines { return sw.CountedLines }), nil // a commit may have come first
 }
 
 // dropUncountedResult takes the result from an attempt whose values do not count: it was stopped before its first validation, or it has only
 // printed an objective that its sweep reports. The dispatcher warns about a whole run of the second kind.
 func (c *Curves) dropUncountedResult(ref sweeps.AttemptRef, out *sweeps.Outcome) error {
-	if out.Source == nil || !out.Source.Kind.IsPrinted() || !out.Class.Finishes() {
+	if out.Source == nil || !out.Source.Kind.IsPrinted() || !out.Class.FinishesTrial() {
 		return nil
 	}
 	counted, err := c.CountedLines(ref.Sweep)

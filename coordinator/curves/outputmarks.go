@@ -66,7 +66,7 @@ func (c *Curves) storeMarks(ref sweeps.AttemptRef, m outputMarks, unlisted curve
 		}
 		points = append(points, parsed)
 	}
-	_, err := c.metrics.Append([]Batch{{Ref: unlistedRef(ref), First: Behind, Points: points}})
+	_, err := c.metrics.Append([]Batch{{Ref: unlistedRef(ref), First: AfterRecorded, Points: points}})
 	return err
 }
 

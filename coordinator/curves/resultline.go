@@ -68,14 +68,14 @@ func findValueLine(found []sweeps.PrintedCurve, value float64, step int64) lineP
 // hasPrintedResult reports whether the result of a sweep's trials is a single printed value.
 func (v View) hasPrintedResult(sw *sweeps.Sweep) bool {
 	name := v.file.Objective.Name
-	from := v.c.Source(&sweeps.SweepStatus{Sweep: sw})
+	from := v.c.MetricSource(&sweeps.SweepStatus{Sweep: sw})
 	hasLines := sw.Unit != "" && sw.Logger == "" // an excerpt may lack the line, but only a printed objective has a unit
 	if from != nil {
 		hasLines = from.Line != "" && from.Logger == ""
 	}
 	isPrinted := hasLines && !sw.CountedLines.Reported && v.file.Trainer == ""
-	counting := v.file.Counting(name)
-	return isPrinted && v.c.cfg.SurveyOutput != nil && !v.file.IsDerived(name) && (counting.Best() || counting.Last == 1)
+	counting := v.file.Aggregation(name)
+	return isPrinted && v.c.cfg.SurveyOutput != nil && !v.file.IsDerived(name) && (counting.UsesBestValue() || counting.Last == 1)
 }
 
 // surveyFunc finds the metrics in an attempt's output, or in an excerpt of it. Long curves keep their values at a step.
@@ -88,8 +88,8 @@ func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, around int, sur
 	value, step := t.Metrics[objective.Name].Best(objective.Goal)
 	var printer sweeps.AttemptRef
 	place := linePosition(-1)
-	for ref, err := range v.c.lineage(t.Latest()) {
-		if err != nil || v.c.logs.Shortened(ref.Sweep) {
+	for ref, err := range v.c.lineage(t.LatestAttempt()) {
+		if err != nil || v.c.logs.IsShortened(ref.Sweep) {
 			return nil, 0, err
 		}
 		found, err := v.c.locateValue(ref, value, step, survey)
@@ -100,7 +100,7 @@ func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, around int, sur
 			continue
 		}
 		printer, place = ref, found
-		if !v.file.Counting(objective.Name).Best() { // of equal values the first is the best, so an earlier attempt may still have it
+		if !v.file.Aggregation(objective.Name).UsesBestValue() { // of equal values the first is the best, so an earlier attempt may still have it
 			break
 		}
 	}
@@ -113,7 +113,7 @@ func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, around int, sur
 	if err != nil || int64(len(text)) <= place/2-from {
 		return nil, 0, err
 	}
-	sweeps.JoinShortened(text)
+	sweeps.BlankTruncationNotes(text)
 	lines, own = v.c.cfg.QuoteOutput(string(text), int(place/2-from), around, value, sw.Unit)
 	return lines, own, nil
 }

@@ -37,7 +37,7 @@ func (c *Curves) applyResultRule(id sweeps.SweepID, ref sweeps.AttemptRef, metri
 		return err
 	}
 	return rule.Apply(metrics, func(name string) (points []sweeps.Point, err error) {
-		if rule.Countings[name].Last == sweeps.AllValues && c.printsMean(file, ref, name, metrics[name]) {
+		if rule.Aggregations[name].Last == sweeps.AllValues && c.printsMean(file, ref, name, metrics[name]) {
 			return nil, nil
 		}
 		if err := view.Read(ref, name, func(p sweeps.Point) bool { points = append(points, p); return true }); err != nil {
@@ -47,8 +47,8 @@ func (c *Curves) applyResultRule(id sweeps.SweepID, ref sweeps.AttemptRef, metri
 	})
 }
 
-// RecountReused gives a trial of another sweep the result that it has by the rule of the sweep that reuses it.
-func (c *Curves) RecountReused(id sweeps.SweepID, t *sweeps.Trial) error {
+// RecomputeReusedResult gives a trial of another sweep the result that it has by the rule of the sweep that reuses it.
+func (c *Curves) RecomputeReusedResult(id sweeps.SweepID, t *sweeps.Trial) error {
 	own, err := c.currentSpec(id)
 	if own == nil {
 		return err
@@ -63,7 +63,7 @@ func (c *Curves) RecountReused(id sweeps.SweepID, t *sweeps.Trial) error {
 
 // ResultsIn returns the results that a trial of a sweep with the file other has in the sweep id, whose file is own.
 func (c *Curves) ResultsIn(id sweeps.SweepID, own, other *spec.Spec, t *sweeps.Trial) (map[string]sweeps.Summary, error) {
-	metrics, err := c.FinalSummaries(id, t.Latest())
+	metrics, err := c.FinalSummaries(id, t.LatestAttempt())
 	if err != nil || len(metrics) > 0 {
 		return metrics, err
 	}
@@ -81,14 +81,14 @@ func (c *Curves) printsMean(file *spec.Spec, ref sweeps.AttemptRef, metric strin
 	if c.cfg.ReadOutput == nil || file.IsDerived(metric) {
 		return false
 	}
-	found, err := c.parseTrainingOutput(ref, file.ReadRules())
+	found, err := c.parseTrainingOutput(ref, file.OutputRules())
 	points := found.series[metric]
 	return err == nil && len(points) > 0 && points[len(points)-1].Value == recorded.Last
 }
 
-// Recount computes the results of a sweep's ended trials again, after an edit changed which values count. unconverted are the metrics that
+// RecomputeResults computes the results of a sweep's ended trials again, after an edit changed which values count. unconverted are the metrics that
 // the edit made decisive, so trials may have them in different units. The caller keeps them from being rerun.
-func (c *Curves) Recount(ctx context.Context, id sweeps.SweepID, file *spec.Spec, unconverted []string) error {
+func (c *Curves) RecomputeResults(ctx context.Context, id sweeps.SweepID, file *spec.Spec, unconverted []string) error {
 	sw, err := c.store.Sweep(string(id))
 	if err != nil {
 		return err
@@ -100,23 +100,23 @@ func (c *Curves) Recount(ctx context.Context, id sweeps.SweepID, file *spec.Spec
 		if !t.State.Terminal() || len(t.Metrics) == 0 {
 			return true
 		}
-		if !t.Reused() {
-			_, _, failed = c.convertUnits(t.Latest(), file, unconverted, nil, t.Ended)
+		if !t.IsReused() {
+			_, _, failed = c.convertUnits(t.LatestAttempt(), file, unconverted, nil, t.Ended)
 			if failed != nil {
 				return false
 			}
 		}
 		var metrics map[string]sweeps.Summary
-		metrics, failed = c.FinalSummaries(id, t.Latest())
+		metrics, failed = c.FinalSummaries(id, t.LatestAttempt())
 		if len(metrics) > 0 && failed == nil && !maps.EqualFunc(metrics, t.Metrics, sameSummary) {
-			change.Of = append(change.Of, dispatch.Remeasured{Ref: sweeps.AttemptRef{TrialKey: t.TrialKey, Attempt: t.Attempt}, Metrics: metrics})
+			change.Updates = append(change.Updates, dispatch.TrialUpdate{Ref: sweeps.AttemptRef{TrialKey: t.TrialKey, Attempt: t.Attempt}, Metrics: metrics})
 		}
-		if failed == nil && len(change.Of) == batch {
-			failed, change.Of = c.hooks.Remeasure(ctx, id, change), nil
+		if failed == nil && len(change.Updates) == batch {
+			failed, change.Updates = c.hooks.Remeasure(ctx, id, change), nil
 		}
 		return failed == nil
 	})
-	if err := errors.Join(err, failed); err != nil || len(change.Of) == 0 {
+	if err := errors.Join(err, failed); err != nil || len(change.Updates) == 0 {
 		return err
 	}
 	return c.hooks.Remeasure(ctx, id, change)

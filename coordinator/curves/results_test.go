@@ -14,14 +14,14 @@ func TestTheFinalValueOfAReleasedWorkerIsNoResult(t *testing.T) {
 	if recorded := trial.Metrics["acc"]; recorded.Count != 4 {
 		t.Fatalf("the released worker has recorded %+v", recorded)
 	}
-	metrics, err := f.Finish(trial.Latest(), &trial.Outcome, false)
+	metrics, err := f.FinishAttempt(trial.LatestAttempt(), &trial.Outcome, false)
 	f.must(err)
 	if acc := metrics["acc"]; acc.Count != 3 || acc.Max != 0.3 {
 		t.Errorf("the result is %+v, want 0.3 of three values", acc)
 	}
 
 	trial.Metrics = metrics
-	_, err = f.StoreUnlisted(trial.Latest(), metrics)
+	_, err = f.StoreUnlistedMetrics(trial.LatestAttempt(), metrics)
 	f.must(err)
 	unlisted, err := f.View(f.file).UnlistedSummaries(trial)
 	if err != nil || len(unlisted) != 1 || unlisted["final_acc"].Last != 0.9 {

@@ -63,8 +63,8 @@ func (v View) selectedStep(metrics map[string]sweeps.Summary) int64 {
 	return step
 }
 
-// StoreUnlisted records the unlisted metrics and the marks of an attempt that has ended with these results. It returns the names of the metrics.
-func (c *Curves) StoreUnlisted(ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) (names []string, err error) {
+// StoreUnlistedMetrics records the unlisted metrics and the marks of an attempt that has ended with these results. It returns the names of the metrics.
+func (c *Curves) StoreUnlistedMetrics(ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) (names []string, err error) {
 	size := c.outputSize(ref)
 	if size == 0 {
 		return nil, nil
@@ -109,9 +109,9 @@ func (s curveSet) replacementPoints() (points []sweeps.Point) {
 
 // storedUnlisted returns the summaries of a trial's stored unlisted metrics; nil if its output has to be parsed.
 func (v View) storedUnlisted(t *sweeps.Trial) (map[string]sweeps.Summary, error) {
-	m, stored, err := v.c.readMarks(t.Latest())
+	m, stored, err := v.c.readMarks(t.LatestAttempt())
 	lacksSelectedStep := m.isThinned && m.selectedStep != v.selectedStep(t.Metrics)
-	if !m.isParsed || (lacksSelectedStep && !v.c.logs.Shortened(t.Latest().Sweep)) {
+	if !m.isParsed || (lacksSelectedStep && !v.c.logs.IsShortened(t.LatestAttempt().Sweep)) {
 		return nil, err
 	}
 	return stored, nil
@@ -119,11 +119,11 @@ func (v View) storedUnlisted(t *sweeps.Trial) (map[string]sweeps.Summary, error)
 
 // outputStateOf returns the state of a trial's output. That of a running trial changes only when the output has grown by 1%.
 func (v View) outputStateOf(t *sweeps.Trial) outputState {
-	size := v.c.outputSize(t.Latest())
+	size := v.c.outputSize(t.LatestAttempt())
 	if t.State == sweeps.TrialRunning && size > 0 {
-		return outputState{t.Latest(), -1 - int64(100*math.Log(float64(size))), 0}
+		return outputState{t.LatestAttempt(), -1 - int64(100*math.Log(float64(size))), 0}
 	}
-	return outputState{t.Latest(), size, v.selectedStep(t.Metrics)}
+	return outputState{t.LatestAttempt(), size, v.selectedStep(t.Metrics)}
 }
 
 func (v View) cachedUnlisted(at outputState) (curves curveSet, err error) {
@@ -138,7 +138,7 @@ func (v View) cachedUnlisted(at outputState) (curves curveSet, err error) {
 
 // UnlistedSummaries returns the summaries of a trial's unlisted metrics. A discarded trial has none. The caller may change the map.
 func (v View) UnlistedSummaries(t *sweeps.Trial) (map[string]sweeps.Summary, error) {
-	if !v.HasUnlisted() || t.Discarded() {
+	if !v.HasUnlisted() || t.IsDiscarded() {
 		return nil, nil
 	}
 	all, err := v.storedUnlisted(t)
@@ -174,7 +174,7 @@ func (v View) readUnlisted(t *sweeps.Trial, metric string, fn func(sweeps.Point)
 		return err
 	}
 	if stored != nil {
-		return v.c.metrics.Read(unlistedRef(t.Latest()), metric, fn)
+		return v.c.metrics.Read(unlistedRef(t.LatestAttempt()), metric, fn)
 	}
 	curves, err := v.cachedUnlisted(v.outputStateOf(t))
 	slices.Values(curves[metric])(fn)
@@ -249,7 +249,7 @@ func (v View) unlistedFromSurvey(found []sweeps.PrintedCurve, ref sweeps.Attempt
 	if !has {
 		return own, err
 	}
-	objective := v.file.ReadObjective()
+	objective := v.file.WorkerObjective()
 	printed := curveOf(found, objective).Points
 	if last := recorded[objective]; len(printed) == 1 && last.Count > 1 && printed[0].Value != last.Last && v.isObjectivePrinted(ref.Sweep) {
 		// The attempt has resumed after its last epoch, so its own output has no curve before the final value.
@@ -296,7 +296,7 @@ func (v View) selectUnlistedMetrics(found []sweeps.PrintedCurve, params sweeps.P
 	})
 	if len(found) > sweeps.MaxUnlisted {
 		slices.SortStableFunc(found, func(a, b sweeps.PrintedCurve) int {
-			return cmp.Compare(sweeps.Relevance(b.Metric), sweeps.Relevance(a.Metric))
+			return cmp.Compare(sweeps.MetricRelevance(b.Metric), sweeps.MetricRelevance(a.Metric))
 		})
 		found = found[:sweeps.MaxUnlisted]
 	}

@@ -16,15 +16,15 @@ import (
 // objectiveAmbiguity caches which numbers in the output of a sweep's first trials could be its objective.
 type objectiveAmbiguity struct {
 	trials     int64 // the number of finished trials when the output was read
-	candidates []sweeps.Reading
+	candidates []sweeps.ObjectiveCandidate
 }
 
-// Candidates returns the printed numbers that could be a sweep's objective, if the choice among them changes the best
+// ObjectiveCandidates returns the printed numbers that could be a sweep's objective, if the choice among them changes the best
 // trial. The objective is not ambiguous if the program reports it or if a rule specifies where it is printed. While the sweep
 // runs, the output is read again whenever the number of finished trials has quadrupled. The candidates of a derived objective are those
 // of its first ambiguous input.
-func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.Readings {
-	if file.IsDerived(file.Objective.Name) && file.Front() == nil {
+func (c *Checks) ObjectiveCandidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.ObjectiveCandidates {
+	if file.IsDerived(file.Objective.Name) && file.ParetoObjectives() == nil {
 		return c.checkInputs(sw, file).candidates
 	}
 	if sw.CountedLines.Reported {
@@ -35,16 +35,16 @@ func (c *Checks) Candidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.Readings {
 	if isRecent(sw, known.trials) {
 		return known.candidates
 	}
-	if file.Trainer != "" || file.Objective.Name == "" || file.Front() != nil || !mayBePrinted(sw.MetricSource) {
+	if file.Trainer != "" || file.Objective.Name == "" || file.ParetoObjectives() != nil || !mayBePrinted(sw.MetricSource) {
 		return nil
 	}
 	metric := file.Objective
 	if slices.ContainsFunc(append(file.MetricRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
-		return (r.Name == metric.Name || r.Name == "") && r.IsChosen()
+		return (r.Name == metric.Name || r.Name == "") && r.IsExplicit()
 	}) {
 		return nil
 	}
-	trials, err := c.firstOutputs(sw, file, metric, len(file.Limits) > 0 || len(file.Objectives()) > 1, map[int64]objective.Trial{})
+	trials, err := c.firstOutputs(sw, file, metric, len(file.MetricConstraints) > 0 || len(file.Objectives()) > 1, map[int64]objective.Trial{})
 	if err != nil { // the rest of the status does not depend on it
 		c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
@@ -73,7 +73,7 @@ func (c *Checks) IsAmbiguous(sw *sweeps.Sweep, file *spec.Spec) bool {
 		c.ambiguities.Forget(sw.ID)
 		c.inputs.Forget(sw.ID)
 	}
-	return len(c.Candidates(sw, file)) > 0
+	return len(c.ObjectiveCandidates(sw, file)) > 0
 }
 
 // MaxComparedOutputs is how many trials are read. The readings of so many trials differ if those of all trials do.
@@ -108,16 +108,16 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.O
 		}
 		recorded, summaries := math.NaN(), t.Metrics
 		if selectsStep { // the readings are best values of whole curves, and the record has that of one step
-			if summaries, err = c.Metrics.Summaries(t.Latest()); err != nil {
+			if summaries, err = c.Metrics.Summaries(t.LatestAttempt()); err != nil {
 				return nil, err
 			}
 		}
 		if values, has := summaries[metric.Name]; has {
 			recorded, _ = values.Best(metric.Goal)
 		}
-		trial.Index, trial.Recorded = t.Index, recorded
+		trial.Index, trial.RecordedValue = t.Index, recorded
 		trial.Legacy = isLegacy
-		if trial.Restarts, err = c.curveRestarts(t.Latest(), metric.Name); err != nil {
+		if trial.Restarts, err = c.curveRestarts(t.LatestAttempt(), metric.Name); err != nil {
 			return nil, err
 		}
 		trials = append(trials, trial)
@@ -197,7 +197,7 @@ func (c *Checks) outputOf(t *sweeps.Trial, file *spec.Spec) (objective.Trial, er
 	var streams []outputStream
 	for _, ref := range attempts[max(0, len(attempts)-MaxComparedOutputs):] {
 		for _, name := range []string{"stdout", "stderr"} {
-			size, _, _ := c.Logs.Written(ref, name) // output that cannot be read has no numbers
+			size, _, _ := c.Logs.Stat(ref, name) // output that cannot be read has no numbers
 			if size > 0 {
 				streams = append(streams, outputStream{ref, name, size})
 			}
@@ -213,12 +213,12 @@ func (c *Checks) outputOf(t *sweeps.Trial, file *spec.Spec) (objective.Trial, er
 
 // trainingAttempts returns the attempts that may have printed a trial's curve, the earliest first.
 func (c *Checks) trainingAttempts(t *sweeps.Trial, file *spec.Spec) ([]sweeps.AttemptRef, error) {
-	latest := t.Latest()
-	mayHaveParent := t.Reused() || t.Lineage != nil || t.Origin.Kind != "" || file.Continue != ""
+	latest := t.LatestAttempt()
+	mayHaveParent := t.IsReused() || t.Lineage != nil || t.Origin.Kind != "" || file.Continue != ""
 	if t.Attempt == 1 && !mayHaveParent { // the usual case, for which TrainingAttempts would read the records again
 		return []sweeps.AttemptRef{latest}, nil
 	}
-	attempts, err := c.Training(latest)
+	attempts, err := c.TrainingAttempts(latest)
 	if len(t.Checkpoints) == 0 { // its retries started over
 		attempts = slices.DeleteFunc(attempts, func(ref sweeps.AttemptRef) bool { return ref.TrialKey == latest.TrialKey && ref != latest })
 	}

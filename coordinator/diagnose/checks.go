@@ -30,7 +30,7 @@ type Metrics interface {
 // Logs reads the output of attempts.
 type Logs interface {
 	Read(ref sweeps.AttemptRef, stream string, offset int64, limit int) ([]byte, error)
-	Written(ref sweeps.AttemptRef, stream string) (size int64, at time.Time, err error)
+	Stat(ref sweeps.AttemptRef, stream string) (size int64, at time.Time, err error)
 }
 
 // Sources are what the checks read.
@@ -38,16 +38,16 @@ type Sources struct {
 	Store   Trials
 	Metrics Metrics
 	Logs    Logs
-	// Earlier returns the sweeps of a sweep's warm_start.
-	Earlier func(*sweeps.Sweep, *spec.Spec) ([]spec.Source, error)
-	// Training returns an attempt and those that it may have resumed or continued, the earliest first.
-	Training func(sweeps.AttemptRef) ([]sweeps.AttemptRef, error)
-	// Judged reads the values of an attempt's objective that early stopping sees.
-	Judged func(file *spec.Spec, ref sweeps.AttemptRef, fn func(sweeps.Point) bool) error
-	// Usage reads the resource usage of an attempt.
-	Usage func(ref sweeps.AttemptRef, fn func(sweeps.Point) bool) error
-	Now   func() time.Time
-	Log   *slog.Logger
+	// WarmStartSources returns the sweeps of a sweep's warm_start.
+	WarmStartSources func(*sweeps.Sweep, *spec.Spec) ([]spec.WarmStartSource, error)
+	// TrainingAttempts returns an attempt and those that it may have resumed or continued, the earliest first.
+	TrainingAttempts func(sweeps.AttemptRef) ([]sweeps.AttemptRef, error)
+	// ReadPrunerValues reads the values of an attempt's objective that early stopping sees.
+	ReadPrunerValues func(file *spec.Spec, ref sweeps.AttemptRef, fn func(sweeps.Point) bool) error
+	// ReadUsage reads the resource usage of an attempt.
+	ReadUsage func(ref sweeps.AttemptRef, fn func(sweeps.Point) bool) error
+	Now       func() time.Time
+	Log       *slog.Logger
 }
 
 // Checks runs the checks. It is safe for concurrent use.
@@ -63,7 +63,7 @@ type Checks struct {
 // New returns the checks of a coordinator.
 func New(s Sources) *Checks {
 	c := &Checks{Sources: s}
-	c.reports.Most = 25_600 // 100 running trials of as many sweeps as the other caches have
+	c.reports.MaxEntries = 25_600 // 100 running trials of as many sweeps as the other caches have
 	return c
 }
 

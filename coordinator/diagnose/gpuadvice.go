@@ -25,8 +25,8 @@ func (c *Checks) GPUAdvice(sw *sweeps.Sweep) []string {
 		return known.list
 	}
 	indices := make([]int64, 0, sampleSize)
-	for i := range min(sampleSize, sw.Dispatched) {
-		indices = append(indices, i*sw.Dispatched/min(sampleSize, sw.Dispatched))
+	for i := range min(sampleSize, sw.DispatchedTrials) {
+		indices = append(indices, i*sw.DispatchedTrials/min(sampleSize, sw.DispatchedTrials))
 	}
 	known = cachedGPUAdvice{endedTrials: sw.Counts.Ended(), at: now}
 	var used []sweeps.ResourceUsage
@@ -36,13 +36,13 @@ func (c *Checks) GPUAdvice(sw *sweeps.Sweep) []string {
 			continue
 		}
 		var points []sweeps.Point
-		err = errors.Join(err, c.Usage(t.Latest(), func(p sweeps.Point) bool { points = append(points, p); return true }))
-		used = append(used, sweeps.UsedBy(points))
+		err = errors.Join(err, c.ReadUsage(t.LatestAttempt(), func(p sweeps.Point) bool { points = append(points, p); return true }))
+		used = append(used, sweeps.SummarizeUsage(points))
 	}
 	if err != nil {
 		c.Log.Warn("cannot compute the resource usage of a sweep's trials", "sweep", sw.Name, "err", err)
 	}
-	known.list = sweeps.Advise(used)
+	known.list = sweeps.GPUUsageAdvice(used)
 	c.advice.Put(sw.ID, known)
 	return known.list
 }

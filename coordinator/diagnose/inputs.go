@@ -15,12 +15,12 @@ import (
 type inputAmbiguity struct {
 	trials     int64 // the number of finished trials when the output was read
 	warnings   sweeps.Warnings
-	candidates []sweeps.Reading // of the first ambiguous input
+	candidates []sweeps.ObjectiveCandidate // of the first ambiguous input
 }
 
-// AmbiguousInputs warns about each input of a derived objective that is read from printed output by its name alone, if another number
-// could be meant. [Checks.Candidates] then reports the objective as ambiguous.
-func (c *Checks) AmbiguousInputs(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
+// AmbiguousInputWarnings warns about each input of a derived objective that is read from printed output by its name alone, if another number
+// could be meant. [Checks.ObjectiveCandidates] then reports the objective as ambiguous.
+func (c *Checks) AmbiguousInputWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
 	return c.checkInputs(sw, file).warnings
 }
 
@@ -34,12 +34,12 @@ func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 	}
 	known = inputAmbiguity{trials: sw.Counts.Finished}
 	texts := map[int64]objective.Trial{}
-	for _, name := range file.Inputs(file.Objective.Name) {
+	for _, name := range file.MetricInputs(file.Objective.Name) {
 		if name == sw.MetricSource.Metric && !mayBePrinted(sw.MetricSource) {
 			continue
 		}
-		if slices.ContainsFunc(append(file.ReadRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
-			return r.Name == name && r.IsChosen()
+		if slices.ContainsFunc(append(file.OutputRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
+			return r.Name == name && r.IsExplicit()
 		}) {
 			continue
 		}
@@ -61,9 +61,11 @@ func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 }
 
 // inputWarning describes the candidates for an input, if there is one besides the recorded one.
-func inputWarning(name string, readings []sweeps.Reading) (w sweeps.Warning, ambiguous bool) {
-	recorded := slices.IndexFunc(readings, func(r sweeps.Reading) bool { return r.Recorded && r.Read+r.Name != "" })
-	other := slices.IndexFunc(readings, func(r sweeps.Reading) bool { return !r.Recorded && r.Read+r.Name != "" && !r.Last && !r.Mean })
+func inputWarning(name string, readings []sweeps.ObjectiveCandidate) (w sweeps.Warning, ambiguous bool) {
+	recorded := slices.IndexFunc(readings, func(r sweeps.ObjectiveCandidate) bool { return r.Recorded && r.Read+r.Name != "" })
+	other := slices.IndexFunc(readings, func(r sweeps.ObjectiveCandidate) bool {
+		return !r.Recorded && r.Read+r.Name != "" && !r.Last && !r.Mean
+	})
 	if recorded < 0 || other < 0 {
 		return w, false
 	}
@@ -71,7 +73,7 @@ func inputWarning(name string, readings []sweeps.Reading) (w sweeps.Warning, amb
 	w = sweeps.Warning{
 		Kind: sweeps.WarnDerived, Trial: sweeps.WholeSweep,
 		Problem: fmt.Sprintf("the input %q of the objective is ambiguous: it is read from %q, but could be the number in %q", name, a.Read+a.Name, b.Read+b.Name),
-		Fix:     "say which is meant, as in " + a.Entry(name),
+		Fix:     "say which is meant, as in " + a.SweepFileEntry(name),
 	}
 	if a.Name != "" {
 		var names []string

@@ -18,17 +18,17 @@ type searchWarnings struct {
 	earlyTerminate []sweeps.Warning
 }
 
-// Search returns the warnings about a sweep's early_terminate and warm_start.
-func (c *Checks) Search(sw *sweeps.Sweep, file *spec.Spec, plan *spec.Plan) sweeps.Warnings {
-	if file.EarlyStop == nil && len(file.WarmStart) == 0 {
+// SearchWarnings returns the warnings about a sweep's early_terminate and warm_start.
+func (c *Checks) SearchWarnings(sw *sweeps.Sweep, file *spec.Spec, plan *spec.Plan) sweeps.Warnings {
+	if file.EarlyTerminate == nil && len(file.WarmStart) == 0 {
 		return nil
 	}
 	var err error
 	known, cached := c.searchWarnings.Get(sw.ID)
-	if !cached && file.Method.Searches() {
+	if !cached && file.Method.IsAdaptive() {
 		known.warmStart, err = c.warmStartWarnings(sw, file, plan)
 	}
-	if err == nil && file.EarlyStop != nil && known.finishedTrials != sw.Counts.Finished {
+	if err == nil && file.EarlyTerminate != nil && known.finishedTrials != sw.Counts.Finished {
 		known.finishedTrials = sw.Counts.Finished
 		known.earlyTerminate, err = c.stoppingWarnings(sw, file)
 	}
@@ -42,16 +42,16 @@ func (c *Checks) Search(sw *sweeps.Sweep, file *spec.Spec, plan *spec.Plan) swee
 
 // warmStartWarnings warns of each sweep of warm_start whose results the search mostly cannot use.
 func (c *Checks) warmStartWarnings(sw *sweeps.Sweep, file *spec.Spec, plan *spec.Plan) (list []sweeps.Warning, err error) {
-	sources, err := c.Earlier(sw, file)
+	sources, err := c.WarmStartSources(sw, file)
 	if err != nil {
 		return nil, err
 	}
 	for _, source := range sources {
-		if h := plan.History(source.Trials); h.Lost() {
+		if h := plan.HistoryCoverage(source.Trials); h.IsMostlyUnusable() {
 			list = append(list, sweeps.Warning{
 				Kind: sweeps.WarnColdStart, Trial: sweeps.WholeSweep,
 				Problem: fmt.Sprintf("the search starts without most of its warm_start: %d of the %d finished trials of %q can be used, because %s",
-					h.Usable, h.Finished, source.Name, h.Why),
+					h.UsableTrials, h.FinishedTrials, source.Name, h.Reason),
 				Fix: "use the metric and the parameters of that sweep, or add its best configuration to `include`",
 			})
 		}
@@ -80,11 +80,11 @@ func (c *Checks) stoppingWarnings(sw *sweeps.Sweep, file *spec.Spec) ([]sweeps.W
 	var curves []sampledCurve
 	for _, index := range slices.Sorted(maps.Keys(found)) {
 		curve := sampledCurve{trial: found[index]}
-		err := c.Judged(file, curve.trial.Latest(), func(p sweeps.Point) bool {
-			if n := len(curve.points); !p.Partial && !p.Result && (n == 0 || !search.Repeats(p, curve.points[n-1])) {
+		err := c.ReadPrunerValues(file, curve.trial.LatestAttempt(), func(p sweeps.Point) bool {
+			if n := len(curve.points); !p.Partial && !p.Result && (n == 0 || !search.IsRepeatedPoint(p, curve.points[n-1])) {
 				curve.points = append(curve.points, p)
 			}
-			return len(curve.points) <= file.EarlyStop.Needs()
+			return len(curve.points) <= file.EarlyTerminate.MinValues()
 		})
 		if err != nil {
 			return nil, err
@@ -102,7 +102,7 @@ type sampledCurve struct {
 
 // tooFewValuesWarnings warns if no trial has any training left when the rule can first judge it.
 func tooFewValuesWarnings(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
-	needs := file.EarlyStop.Needs()
+	needs := file.EarlyTerminate.MinValues()
 	if len(curves) == 0 || slices.ContainsFunc(curves, func(c sampledCurve) bool { return len(c.points) > needs || !c.trial.Outcome.OK() }) {
 		return nil
 	}
@@ -122,13 +122,13 @@ func tooFewValuesWarnings(file *spec.Spec, curves []sampledCurve) []sweeps.Warni
 
 // unevenStepsWarnings warns if W&B's rule, which counts values, compares values of different steps.
 func unevenStepsWarnings(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
-	if rule, is := file.EarlyStop.(search.Hyperband); !is || rule.ASHA {
+	if rule, is := file.EarlyTerminate.(search.Hyperband); !is || rule.ASHA {
 		return nil
 	}
-	n := file.EarlyStop.Needs()
+	n := file.EarlyTerminate.MinValues()
 	curves = slices.DeleteFunc(slices.Clone(curves), func(c sampledCurve) bool { return len(c.points) < n })
 	perEpoch := func(c sampledCurve) bool {
-		return c.trial.Outcome.OK() && search.OnePerEpoch(search.Lengths(c.trial.Params), c.trial.Metrics[file.Objective.Name].Count)
+		return c.trial.Outcome.OK() && search.ReportsOncePerEpoch(search.LengthParameters(c.trial.Params), c.trial.Metrics[file.Objective.Name].Count)
 	}
 	if len(curves) < 2 || slices.ContainsFunc(curves, perEpoch) {
 		return nil

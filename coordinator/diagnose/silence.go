@@ -34,7 +34,7 @@ func (c *Checks) lastReportTime(t *sweeps.Trial, now time.Time) (time.Time, erro
 	for _, s := range t.Metrics {
 		points += s.Count
 	}
-	r, known := c.reports.Get(t.Latest())
+	r, known := c.reports.Get(t.LatestAttempt())
 	switch {
 	case points == 0:
 		return time.Time{}, nil
@@ -44,7 +44,7 @@ func (c *Checks) lastReportTime(t *sweeps.Trial, now time.Time) (time.Time, erro
 		return now, nil
 	}
 	r = lastReport{points: points, checkedAt: now}
-	err := c.Metrics.Read(t.Latest(), "", func(p sweeps.Point) bool {
+	err := c.Metrics.Read(t.LatestAttempt(), "", func(p sweeps.Point) bool {
 		if p.Time.After(r.at) {
 			r.at = p.Time
 		}
@@ -53,7 +53,7 @@ func (c *Checks) lastReportTime(t *sweeps.Trial, now time.Time) (time.Time, erro
 	if err != nil {
 		return time.Time{}, fmt.Errorf("read the metrics of trial %s: %w", t.ID, err)
 	}
-	c.reports.Put(t.Latest(), r)
+	c.reports.Put(t.LatestAttempt(), r)
 	return r.at, nil
 }
 
@@ -66,7 +66,7 @@ type lastOutput struct {
 
 func (c *Checks) lastOutput(t *sweeps.Trial) (last lastOutput, err error) {
 	for _, stream := range []string{"stdout", "stderr"} {
-		size, at, err := c.Logs.Written(t.Latest(), stream)
+		size, at, err := c.Logs.Stat(t.LatestAttempt(), stream)
 		if err != nil {
 			return last, fmt.Errorf("inspect the output of trial %s: %w", t.ID, err)
 		}
@@ -83,7 +83,7 @@ func (c *Checks) readLastLine(t *sweeps.Trial, last lastOutput) (string, error) 
 		return "", nil
 	}
 	const maxBytes = 4 << 10
-	end, err := c.Logs.Read(t.Latest(), last.stream, max(0, last.size-maxBytes), maxBytes)
+	end, err := c.Logs.Read(t.LatestAttempt(), last.stream, max(0, last.size-maxBytes), maxBytes)
 	if err != nil {
 		return "", fmt.Errorf("read the output of trial %s: %w", t.ID, err)
 	}
@@ -97,7 +97,7 @@ func (c *Checks) ExplainOutput(t *sweeps.Trial) (string, error) {
 		return "", err
 	}
 	line, err := c.readLastLine(t, output)
-	return explain.Output(t, c.Now(), output.at, line), err
+	return explain.LastOutput(t, c.Now(), output.at, line), err
 }
 
 // describeSilence returns a remark on a running trial that may hang; empty for any other.
@@ -130,8 +130,8 @@ func (c *Checks) describeSilence(sw *sweeps.Sweep, t *sweeps.Trial) (string, err
 	return explain.Silence(sw, t, now.Sub(last), line), err
 }
 
-// Silent describes some of the running trials that may hang.
-func (c *Checks) Silent(sw *sweeps.Sweep, running []*sweeps.Trial) (remarks []string) {
+// DescribeSilentTrials describes some of the running trials that may hang.
+func (c *Checks) DescribeSilentTrials(sw *sweeps.Sweep, running []*sweeps.Trial) (remarks []string) {
 	const maxRemarks = 3
 	for _, t := range running {
 		remark, err := c.describeSilence(sw, t)

@@ -39,9 +39,9 @@ func TestTimesOfAnAttempt(t *testing.T) {
 			s.TakeChanges()
 			ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s"}, Attempt: 1}
 			if c.startedAgo >= 0 {
-				step(given, Started{Worker: "w", Ref: ref, Ago: c.startedAgo})
+				step(given, AttemptStarted{Worker: "w", Ref: ref, Ago: c.startedAgo})
 			}
-			step(given.Add(5*hour), Exited{Worker: "w", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Ran: c.ran, Ago: c.ago})
+			step(given.Add(5*hour), AttemptExited{Worker: "w", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Ran: c.ran, Ago: c.ago})
 			changes := s.TakeChanges()
 			if len(changes.Trials) != 1 {
 				t.Fatalf("%d trials changed", len(changes.Trials))
@@ -62,7 +62,7 @@ func TestLateStartReportDoesNotShortenAttempt(t *testing.T) {
 	worker := sweeps.Worker{ID: "w", Name: "w", Slots: 1}
 	ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s"}, Attempt: 1}
 	for name, report := range map[string]Event{
-		"delayed": Started{Worker: "w", Ref: ref},
+		"delayed": AttemptStarted{Worker: "w", Ref: ref},
 		"lost":    Hello{Worker: worker, Session: 2, Attempts: []sweeps.AttemptRef{ref}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestLateStartReportDoesNotShortenAttempt(t *testing.T) {
 			s.Assign(assigned)
 			step(4*hour, report)
 			s.TakeChanges()
-			step(5*hour, Exited{Worker: "w", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Ran: 2 * hour, Ago: 2 * hour})
+			step(5*hour, AttemptExited{Worker: "w", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Ran: 2 * hour, Ago: 2 * hour})
 			got := s.TakeChanges().Trials[0]
 			if start, end := got.Started.Sub(assigned), got.Ended.Sub(assigned); start != hour || end != 3*hour {
 				t.Errorf("the attempt ran from %s to %s, want from 1h to 3h", start, end)

@@ -39,7 +39,7 @@ func away(t *testing.T, leases int) {
 		if start.Worker == "away" {
 			away = start.Ref
 		}
-		step(Started{Worker: start.Worker, Ref: start.Ref})
+		step(AttemptStarted{Worker: start.Worker, Ref: start.Ref})
 	}
 	for second := range leases * int(DefaultConfig().Lease/time.Second) {
 		now = now.Add(time.Second)
@@ -57,7 +57,7 @@ func away(t *testing.T, leases int) {
 	if sub.Sweep.Counts.Retrying != 1 {
 		t.Fatalf("the trial of the silent worker is not lost: %+v", sub.Sweep.Counts)
 	}
-	step(hello("away", 3, away), Exited{Worker: "away", Ref: away, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
+	step(hello("away", 3, away), AttemptExited{Worker: "away", Ref: away, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
 	if c := sub.Sweep.Counts; c.Finished != 1 || c.Retrying != 0 {
 		t.Errorf("the result does not count: %+v", c)
 	}

@@ -67,7 +67,7 @@ func (s *bench) started() int {
 
 // fill hands out all that the workers take.
 func (s *bench) fill() {
-	for more := true; more; more = s.Again() {
+	for more := true; more; more = s.HasMoreWork() {
 		s.step(Tick{})
 		s.Assign(s.now)
 		s.started()
@@ -80,7 +80,7 @@ func (s *bench) ends(out sweeps.Outcome) {
 	for s.b.Loop() {
 		first := s.running[0]
 		s.running = s.running[1:]
-		s.step(Exited{Worker: first.Worker, Ref: first.Ref, Outcome: out})
+		s.step(AttemptExited{Worker: first.Worker, Ref: first.Ref, Outcome: out})
 		s.Assign(s.now)
 		s.started()
 	}
@@ -97,7 +97,7 @@ func BenchmarkConnect(b *testing.B) {
 		s := newBench(b)
 		s.submit("s", Policy{})
 		s.connect(10_000, nil)
-		for more := true; more; more = s.Again() {
+		for more := true; more; more = s.HasMoreWork() {
 			s.step(Tick{})
 			b.StartTimer()
 			s.Assign(s.now)
@@ -125,7 +125,7 @@ func BenchmarkAssign(b *testing.B) {
 	const workers = 10_000
 	b.Run("half of them idle, without the GPU that is asked for", func(b *testing.B) {
 		s := newBench(b)
-		s.submit("s", Policy{Needs: sweeps.Resources{GPUs: 1}})
+		s.submit("s", Policy{Resources: sweeps.Resources{GPUs: 1}})
 		s.connect(workers, func(i int, w *sweeps.Worker) {
 			if i%2 == 0 {
 				w.GPUs = []sweeps.GPU{{ID: "GPU-0", Memory: 80 << 30}}
@@ -149,11 +149,11 @@ func BenchmarkAssign(b *testing.B) {
 	})
 	b.Run("20 sweeps of different priorities that fit nowhere", func(b *testing.B) {
 		s := newBench(b)
-		s.submit("small", Policy{Needs: sweeps.Resources{CPUs: 1}})
+		s.submit("small", Policy{Resources: sweeps.Resources{CPUs: 1}})
 		s.connect(workers, func(_ int, w *sweeps.Worker) { w.Slots = 2 })
 		s.fill()
 		for i := range 20 {
-			s.submit(sweeps.SweepID(fmt.Sprint("large", i)), Policy{Needs: sweeps.Resources{CPUs: 1.5 + float64(i)/100}, Priority: 1 + i})
+			s.submit(sweeps.SweepID(fmt.Sprint("large", i)), Policy{Resources: sweeps.Resources{CPUs: 1.5 + float64(i)/100}, Priority: 1 + i})
 		}
 		s.ends(benchOK)
 	})
@@ -172,7 +172,7 @@ func BenchmarkRerun(b *testing.B) {
 		var failed []*sweeps.Trial
 		for _, r := range s.running {
 			failed = append(failed, s.sweeps["s"].running[r.Ref.Index])
-			s.step(Exited{Worker: r.Worker, Ref: r.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1}})
+			s.step(AttemptExited{Worker: r.Worker, Ref: r.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1}})
 		}
 		s.submit("t", Policy{})
 		e := Rerun{Trials: failed}
@@ -183,8 +183,8 @@ func BenchmarkRerun(b *testing.B) {
 	b.ReportMetric(b.Elapsed().Seconds()*1e3/float64(b.N), "ms/rerun")
 }
 
-// BenchmarkPeople measures what the end of one trial costs while 50 users compete for thousands of workers.
-func BenchmarkPeople(b *testing.B) {
+// BenchmarkFairShare measures what the end of one trial costs while 50 users compete for thousands of workers.
+func BenchmarkFairShare(b *testing.B) {
 	s := newBench(b)
 	for i := range 50 {
 		id := sweeps.SweepID(fmt.Sprint("s", i))

@@ -49,7 +49,7 @@ func (s *State) continueChain(now time.Time, sw *sweep, t *sweeps.Trial) {
 }
 
 // failUnstarted records a trial that cannot be computed: it fails without an attempt.
-func (s *State) failUnstarted(now time.Time, sw *sweep, i int64, p sweeps.Planned, err error) *sweeps.Trial {
+func (s *State) failUnstarted(now time.Time, sw *sweep, i int64, p sweeps.PlannedTrial, err error) *sweeps.Trial {
 	t := &sweeps.Trial{
 		TrialKey: sweeps.TrialKey{Sweep: sw.ID, Index: i},
 		ID:       p.ID, Params: p.Params, Ended: now,
@@ -63,7 +63,7 @@ func (s *State) failUnstarted(now time.Time, sw *sweep, i int64, p sweeps.Planne
 // countDispatched counts a trial that gets its record without the cursor. The run cap may then exclude the
 // trial at the cursor.
 func (sw *sweep) countDispatched() {
-	sw.Dispatched++
+	sw.DispatchedTrials++
 	if sw.reachedRunCap() {
 		sw.head = nil
 	}
@@ -71,7 +71,7 @@ func (sw *sweep) countDispatched() {
 
 // reachedRunCap reports whether the sweep has assigned all the trials that it may.
 func (sw *sweep) reachedRunCap() bool {
-	return sw.policy.RunCap > 0 && sw.Dispatched >= sw.policy.RunCap
+	return sw.policy.RunCap > 0 && sw.DispatchedTrials >= sw.policy.RunCap
 }
 
 // hasActiveTrial reports whether the trial is in memory, running or waiting.

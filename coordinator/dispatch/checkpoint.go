@@ -12,20 +12,20 @@ import (
 
 // onCheckpointed records a checkpoint of a running trial. Later attempts resume only
 // from recorded checkpoints. A checkpoint of a superseded attempt is refused.
-func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
+func (s *State) onCheckpointed(now time.Time, e CheckpointSaved) error {
 	sw, t := s.findRunningAttempt(e.Worker, e.Ref)
 	if t == nil || t.Worker != e.Worker {
 		return fmt.Errorf("%w: a checkpoint of %s", sweeps.ErrFenced, e.Ref)
 	}
 	c := e.Checkpoint
 	c.Attempt = e.Ref.Attempt
-	c.Saved = now
+	c.SavedAt = now
 	c.Failed = false
 	c.Final = false
 	if i := t.ResumePoint(); i >= 0 {
 		last := t.Checkpoints[i]
 		// A script may evaluate for so long that the score follows the upload.
-		becameUnclear := c.Unclear && !last.Unclear
+		becameUnclear := c.ValueAmbiguous && !last.ValueAmbiguous
 		addsScore := last.Attempt == c.Attempt && math.IsNaN(last.Value) && (!math.IsNaN(c.Value) || becameUnclear)
 		isRepeated := last.Digest == c.Digest && !addsScore // it may also be the one that the attempt began with
 		isLate := last.Attempt == c.Attempt && last.Step > c.Step
@@ -41,7 +41,7 @@ func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
 	t.Checkpoints = slices.Insert(t.Checkpoints, 0, c)
 	sw.trimCheckpoints(t)
 	s.dirtyTrials[t.TrialKey] = t
-	if !e.Barred && !t.Assigned.Before(sw.policy.Measured) {
+	if !e.CannotBeBest && !t.Assigned.Before(sw.policy.ObjectiveSetAt) {
 		addToBestCheckpoints(sw.Sweep, sw.policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})
 	}
 	s.markDirty(sw)
@@ -52,11 +52,11 @@ func (s *State) onCheckpointed(now time.Time, e Checkpointed) error {
 // with ErrFenced, if the trial has a newer checkpoint, or has started over.
 type LateCheckpoint struct {
 	// Sweep and Trial are the store's records, for a sweep or trial that has ended and is no longer in memory.
-	Sweep      *sweeps.Sweep // ownership passes to the dispatcher
-	Trial      *sweeps.Trial
-	Policy     Policy
-	Checkpoint sweeps.Checkpoint // without Saved
-	Barred     bool              // as in CheckpointSaved
+	Sweep        *sweeps.Sweep // ownership passes to the dispatcher
+	Trial        *sweeps.Trial
+	Policy       Policy
+	Checkpoint   sweeps.Checkpoint // without Saved
+	CannotBeBest bool              // as in CheckpointSaved
 }
 
 func (LateCheckpoint) event() {}
@@ -67,7 +67,7 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 		return err
 	}
 	t, c := e.Trial, e.Checkpoint
-	c.Saved = now
+	c.SavedAt = now
 	c.Failed = false
 	c.Final = false
 	var live *sweeps.Trial
@@ -80,7 +80,7 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 	case !t.State.Terminal():
 		return fmt.Errorf("%w: trial %d ended while its checkpoint was uploaded", sweeps.ErrConflict, t.Index)
 	}
-	if c.Attempt > t.Attempt || c.Attempt <= t.FreshAfter || !t.IsNewest(c.Attempt, c.Step) {
+	if c.Attempt > t.Attempt || c.Attempt <= t.FreshAfter || !t.HasNoNewerCheckpoint(c.Attempt, c.Step) {
 		return fmt.Errorf("%w: a checkpoint of attempt %d of trial %s", sweeps.ErrFenced, c.Attempt, t.TrialKey)
 	}
 	list := slices.DeleteFunc(usableCheckpoints(t.Checkpoints), func(old sweeps.Checkpoint) bool { return old.Digest == c.Digest })
@@ -97,13 +97,13 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 		sw.trimCheckpoints(t)
 		s.dirtyTrials[t.TrialKey] = t
 	} else {
-		keep := max(e.Policy.Retention.Last, minCheckpoints)
+		keep := max(e.Policy.CheckpointRetention.Last, minCheckpoints)
 		if t.State == sweeps.TrialFinished {
-			keep = max(e.Policy.Retention.Last, 1)
+			keep = max(e.Policy.CheckpointRetention.Last, 1)
 		}
-		s.trialUpdates = append(s.trialUpdates, Remeasured{Ref: latestAttemptRef(t), Checkpoints: list[:min(len(list), keep)]})
+		s.trialUpdates = append(s.trialUpdates, TrialUpdate{Ref: latestAttemptRef(t), Checkpoints: list[:min(len(list), keep)]})
 	}
-	if !e.Barred && !t.Discarded() && !t.Assigned.Before(e.Policy.Measured) {
+	if !e.CannotBeBest && !t.IsDiscarded() && !t.Assigned.Before(e.Policy.ObjectiveSetAt) {
 		addToBestCheckpoints(record, e.Policy, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: c})
 	}
 	record.Warnings.Remove(t.Index, func(k sweeps.WarningKind) bool { return k == sweeps.WarnOutput })
@@ -113,7 +113,7 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 
 // addToBestCheckpoints puts a checkpoint among the sweep's best, if it belongs there.
 func addToBestCheckpoints(sw *sweeps.Sweep, p Policy, c sweeps.KeptCheckpoint) {
-	if p.Retention.Best == 0 || math.IsNaN(c.Value) || math.IsInf(c.Value, 0) {
+	if p.CheckpointRetention.Best == 0 || math.IsNaN(c.Value) || math.IsInf(c.Value, 0) {
 		return
 	}
 	better := func(a, b float64) bool { // of equal ones the earlier is kept
@@ -134,7 +134,7 @@ func addToBestCheckpoints(sw *sweeps.Sweep, p Policy, c sweeps.KeptCheckpoint) {
 		at = len(best)
 	}
 	best = slices.Insert(best, at, c)
-	sw.Best = best[:min(len(best), p.Retention.Best)]
+	sw.Best = best[:min(len(best), p.CheckpointRetention.Best)]
 }
 
 // removeFromBestCheckpoints removes a trial's checkpoint from the sweep's best.
@@ -145,7 +145,7 @@ func removeFromBestCheckpoints(sw *sweeps.Sweep, index int64) {
 // trimCheckpoints drops the checkpoints of an unfinished trial that the sweep does not keep and that no attempt may fall back to.
 // It reports whether there were any.
 func (sw *sweep) trimCheckpoints(t *sweeps.Trial) bool {
-	keep := max(sw.policy.Retention.Last, minCheckpoints)
+	keep := max(sw.policy.CheckpointRetention.Last, minCheckpoints)
 	if len(t.Checkpoints) <= keep {
 		return false
 	}
@@ -163,7 +163,7 @@ func (s *State) applyCheckpointRetention(sw *sweep, t *sweeps.Trial) {
 	if !t.State.Terminal() {
 		return
 	}
-	keep := sw.policy.Retention.Last
+	keep := sw.policy.CheckpointRetention.Last
 	if (sw.policy.Promotes || sw.policy.KeepsOutput) && t.State == sweeps.TrialFinished {
 		keep = max(keep, 1) // another trial may continue from it, or it may be the sweep's result
 	}

@@ -24,7 +24,7 @@ func usableCheckpoints(list []sweeps.Checkpoint) []sweeps.Checkpoint {
 
 // withholdCheckpoints makes a trial's next attempt start over, if the sweep restores nothing. The files stay until that attempt has saved.
 func (p *Policy) withholdCheckpoints(t *sweeps.Trial) {
-	if p.StartsOver {
+	if p.ResumeDisabled {
 		skipOwnCheckpoints(t)
 		t.Trained = 0
 	}
@@ -56,7 +56,7 @@ func (s *State) recordResumeResult(sw *sweep, t *sweeps.Trial, out sweeps.Outcom
 	if len(t.Checkpoints) == 0 {
 		return false
 	}
-	if out.Class.Finishes() {
+	if out.Class.FinishesTrial() {
 		t.Checkpoints = usableCheckpoints(t.Checkpoints)
 		return false
 	}
@@ -68,7 +68,7 @@ func (s *State) recordResumeResult(sw *sweep, t *sweeps.Trial, out sweeps.Outcom
 	next := describeFallback(t.Checkpoints, from)
 	if next == "" {
 		for i, c := range t.Checkpoints {
-			t.Checkpoints[i].Failed = t.IsRetired(c.Attempt) // see retireOwnCheckpoints
+			t.Checkpoints[i].Failed = t.StartedOverSince(c.Attempt) // see retireOwnCheckpoints
 		}
 		s.withdrawWarning(sw, t, sweeps.WarnFallback)
 		return false
@@ -104,11 +104,11 @@ func describeFallback(list []sweeps.Checkpoint, from int) string {
 func (s *State) warnIfCheckpointCodeDiffers(sw *sweep, t *sweeps.Trial) {
 	// A short attempt may upload a checkpoint before it reports its code.
 	from := slices.IndexFunc(t.Checkpoints, func(c sweeps.Checkpoint) bool { return !c.Failed && c.Attempt < t.Attempt })
-	if from < 0 || t.Code() == "" {
+	if from < 0 || t.CodeVersion() == "" {
 		return
 	}
 	i := slices.IndexFunc(t.Past, func(a sweeps.PastAttempt) bool { return a.Attempt == t.Checkpoints[from].Attempt })
-	if i < 0 || t.Past[i].Run == nil || t.Past[i].Run.Code == "" || sweeps.SameCode(t.Past[i].Run.Code, t.Code()) {
+	if i < 0 || t.Past[i].Run == nil || t.Past[i].Run.Code == "" || sweeps.SameCode(t.Past[i].Run.Code, t.CodeVersion()) {
 		return
 	}
 	s.warn(sw, t, sweeps.Warning{

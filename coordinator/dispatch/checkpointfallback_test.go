@@ -49,17 +49,17 @@ func playAttempts(t *testing.T, attempts string) string {
 			from = trial.Checkpoints[i].Digest
 		}
 		said = append(said, from)
-		step(Started{Worker: "w", Ref: ref, Run: &sweeps.Provenance{ID: code, Code: code}})
+		step(AttemptStarted{Worker: "w", Ref: ref, Run: &sweeps.Provenance{ID: code, Code: code}})
 		words := strings.Fields(attempt)
 		for i, word := range words[:len(words)-1] {
 			digest, tentative := strings.CutSuffix(word, "?")
-			step(Checkpointed{Worker: "w", Ref: ref, Checkpoint: sweeps.Checkpoint{Step: int64(i), Digest: digest, Tentative: tentative}})
+			step(CheckpointSaved{Worker: "w", Ref: ref, Checkpoint: sweeps.Checkpoint{Step: int64(i), Digest: digest, Tentative: tentative}})
 		}
 		out := sweeps.Outcome{Class: sweeps.Class(words[len(words)-1])}
 		if out.Class == "stalled" {
 			out = sweeps.Outcome{Class: sweeps.ClassExit, Resumption: &sweeps.Resumption{Stalled: true}}
 		}
-		step(Exited{Worker: "w", Ref: ref, Outcome: out})
+		step(AttemptExited{Worker: "w", Ref: ref, Outcome: out})
 	}
 	said = append(said, fmt.Sprintf("| %s |", trial.State))
 	for _, c := range trial.Checkpoints {

@@ -38,7 +38,7 @@ func checkStartedOver(t *sweeps.Trial, out sweeps.Outcome) sweeps.Outcome {
 	}
 	markStartedOver(t)
 	resumption := *r
-	resumption.Warnings = r.Warnings.Without(sweeps.WarnNotContinued)
+	resumption.Warnings = r.Warnings.WithoutKind(sweeps.WarnNotContinued)
 	out.Resumption = &resumption
 	return out
 }

@@ -18,9 +18,9 @@ const maxSetAside = 256
 // mayBlockLaterTrials reports whether a trial may hold up the others until it starts. It also may while no trial of the sweep could run.
 func (s *State) mayBlockLaterTrials(sw *sweep, t *sweeps.Trial) bool {
 	if s.exceedsQuota(sw, sw.requestedResources(t)) {
-		return s.exceedsQuota(sw, sw.policy.Needs)
+		return s.exceedsQuota(sw, sw.policy.Resources)
 	}
-	return s.fitsAnyWorker(sw, t) || s.indexedRequest(sw, sw.policy.Needs).suitableWorkers.firstMatch(func(w *worker) bool { return !sw.excludes(w) }) == nil
+	return s.fitsAnyWorker(sw, t) || s.indexedRequest(sw, sw.policy.Resources).suitableWorkers.firstMatch(func(w *worker) bool { return !sw.excludes(w) }) == nil
 }
 
 // fitsAnyWorker reports whether a worker could run a trial once its other trials have ended.
@@ -87,7 +87,7 @@ func (s *State) requeueSetAsideTrials(sw *sweep) {
 func (s *State) describeMissingResources(sw *sweep, t *sweeps.Trial) string {
 	workers := slices.DeleteFunc(slices.Clone(s.sortedWorkers), func(w *worker) bool { return !w.acceptsTrials() || !w.suits(sw.base) })
 	needs := sw.requestedResources(t)
-	asked, has := largestWorker(needs, workers).Lacks(needs)
+	asked, has := largestWorker(needs, workers).MissingResources(needs)
 	switch {
 	case asked == "" || len(workers) == 0:
 		return ""

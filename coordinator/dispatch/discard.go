@@ -5,9 +5,9 @@ import "swath/sweeps"
 // Discard takes the results of finished trials out of their sweep: the trials are then cancelled and have no metrics. So
 // nothing that compares trials or learns from them needs to know of it. With Undo the results come back.
 type Discard struct {
-	Sweep *sweeps.Sweep // as in Remeasure
-	Undo  bool
-	Of    []Remeasured
+	Sweep   *sweeps.Sweep // as in Remeasure
+	Undo    bool
+	Updates []TrialUpdate
 	// With Undo, Best has the best checkpoints of the trials, which compete again under Policy.
 	Best   []sweeps.KeptCheckpoint
 	Policy Policy
@@ -24,7 +24,7 @@ func (s *State) onDiscard(e Discard) error {
 	if e.Undo {
 		from, to = to, from
 	}
-	for _, m := range e.Of {
+	for _, m := range e.Updates {
 		m.State = to
 		record.Counts.Add(from, 1, -1)
 		record.Counts.Add(to, 1, 1)

@@ -37,7 +37,7 @@
 //
 // GPUs are assigned here, device by device, and [Start] lists them. A trial that needs a GPU is therefore not prefetched, and a
 // fractional share never spans devices. Assignments are kept only in memory: a worker reports them when it connects. It also
-// reports which devices other users have left free ([Offer]), and returns a trial whose device was taken after the assignment.
+// reports which devices other users have left free ([GPUOffer]), and returns a trial whose device was taken after the assignment.
 //
 // If the requests of a sweep's trials differ, they start in order (requests.go), and those that fit no worker are set aside (deferredtrials.go).
 // A GPU on which trials fail that finish on another one is taken out of service (gpuhealth.go, gpufaults.go).

@@ -66,7 +66,7 @@ var environmentErrors = lazyregexp.New(`ModuleNotFoundError|ImportError|command 
 // retryOnOtherWorkers is called before a sweep ends, and reports whether it has trials again. A short sweep ends before a streak can prove
 // anything. So a worker that has finished none of its trials is excluded on less evidence, which at worst costs another attempt.
 func (s *State) retryOnOtherWorkers(now time.Time, sw *sweep) bool {
-	if len(sw.streaks) == 0 || !s.isDispatching(sw) || sw.Closed || sw.Enough {
+	if len(sw.streaks) == 0 || !s.isDispatching(sw) || sw.Closed || sw.TargetReached {
 		return false
 	}
 	// If nothing has finished, the sweep is probably at fault, so it tries other workers only once.

@@ -121,7 +121,7 @@ func TestAWorkerWithoutTheFilesWaitsUntilTheyAreSent(t *testing.T) {
 	for range 20 {
 		f.turn()
 		for _, a := range bare.running {
-			f.step(Exited{Worker: bare.id, Ref: a.ref, Outcome: a.out})
+			f.step(AttemptExited{Worker: bare.id, Ref: a.ref, Outcome: a.out})
 		}
 		bare.running = nil
 	}
@@ -130,7 +130,7 @@ func TestAWorkerWithoutTheFilesWaitsUntilTheyAreSent(t *testing.T) {
 		t.Fatalf("after %d refusals, the explanation is %q", refusals, why)
 	}
 	sent = true
-	f.step(Edit{Sweep: f.records["s"].Clone(), Code: sweeps.Code{Digest: "copy"}, Follow: func(int64, int64) Plan { return sub.Plan }})
+	f.step(Edit{Sweep: f.records["s"].Clone(), Code: sweeps.Code{Digest: "copy"}, NewPlan: func(int64, int64) Plan { return sub.Plan }})
 	if f.run(); f.records["s"].Finished != 6 {
 		t.Fatalf("after the edit: %+v", f.records["s"])
 	}

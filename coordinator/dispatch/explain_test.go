@@ -59,8 +59,8 @@ func TestExplainsATrialWithoutAttempts(t *testing.T) {
 		sub.Plan = storyPlan{n: 2, chain: c.chain, broken: []int64{1}}
 		stepAssign(t, s, now, sub)
 		stepAssign(t, s, now, Hello{Worker: sweeps.Worker{ID: "a", Name: "a", Slots: 1}, Session: 1})
-		stepAssign(t, s, now, Exited{Worker: "a", Ref: sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s"}, Attempt: 1}, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
-		stepAssign(t, s, now, Disconnected{Worker: "a", Session: 1})
+		stepAssign(t, s, now, AttemptExited{Worker: "a", Ref: sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s"}, Attempt: 1}, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
+		stepAssign(t, s, now, WorkerDisconnected{Worker: "a", Session: 1})
 		failed := s.TakeChanges().Trials[1]
 		if failed.State != sweeps.TrialFailed {
 			t.Fatalf("trial 1 is %s, want a trial that cannot be computed", failed.State)
@@ -86,7 +86,7 @@ func TestExplainsWhatIsNotFree(t *testing.T) {
 		{sweeps.Resources{Memory: 5 * gib, GPUMemory: 1 * gib}, "it waits for memory 5 GiB to be free on"},
 		{sweeps.Resources{CPUs: 1, GPUMemory: 20 * gib}, "it waits for gpu_memory 20 GiB to be free on"},
 	} {
-		s, now := gpuCluster(t, Policy{Needs: c.needs}, w)
+		s, now := gpuCluster(t, Policy{Resources: c.needs}, w)
 		if given := startsOf(s); len(given) != 1 {
 			t.Fatalf("%v: %d trials were handed out, want 1", c.needs, len(given))
 		}
@@ -98,8 +98,8 @@ func TestExplainsWhatIsNotFree(t *testing.T) {
 	away := w
 	away.ID, away.Name = "b", "away"
 	tiny := sweeps.Worker{ID: "c", Name: "tiny", Slots: 1, Total: sweeps.Resources{CPUs: 1}}
-	s, now := gpuCluster(t, Policy{Needs: sweeps.Resources{CPUs: 2}}, tiny)
-	if err := s.Step(now, Hello{Worker: away, Session: 1, Refusing: "its disk is full"}); err != nil {
+	s, now := gpuCluster(t, Policy{Resources: sweeps.Resources{CPUs: 2}}, tiny)
+	if err := s.Step(now, Hello{Worker: away, Session: 1, UnschedulableReason: "its disk is full"}); err != nil {
 		t.Fatal(err)
 	}
 	why := strings.Join(s.Explain(now, sweeps.TrialKey{Sweep: "s"}), "\n")
@@ -124,7 +124,7 @@ func TestExplainsTheNextTrial(t *testing.T) {
 	explains("no worker is connected; hint: start one with `swath worker`, or over SSH with swath up HOST")
 	step(Hello{Worker: sweeps.Worker{ID: "a", Name: "a", Slots: 2}, Session: 1})
 	ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s", Index: 1}, Attempt: 1}
-	step(Exited{Worker: "a", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1"}})
+	step(AttemptExited{Worker: "a", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1"}})
 	step(Pause{Sweep: "s"})
 	explains("trial 1: attempt 1 ended: exit code 1\nits next attempt starts after a backoff of 1s\nthe sweep is paused: by a user")
 }

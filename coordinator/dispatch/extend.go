@@ -10,7 +10,7 @@ import (
 // the cursor, so a trial that was planned for the cursor is planned again.
 func (sw *sweep) addExtraTrials(s *State, further []*sweeps.Trial, how sweeps.Continuation) {
 	sw.resetLookahead()
-	sw.Enough = false // the user wants these trials all the same
+	sw.TargetReached = false // the user wants these trials all the same
 	for _, t := range further {
 		t.TrialKey = sweeps.TrialKey{Sweep: sw.ID, Index: sw.Next}
 		if how == sweeps.ContinueByDefault && t.BuildsOnParent() {

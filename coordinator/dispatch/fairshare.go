@@ -39,7 +39,7 @@ func (s *State) countUserShares() userShares {
 func (p userShares) add(sw *sweep, slots int) {
 	h := p[sw.By]
 	h.slots += slots
-	if !sw.policy.Needs.NoGPU {
+	if !sw.policy.Resources.NoGPU {
 		h.gpus += slots
 	}
 	p[sw.By] = h
@@ -47,7 +47,7 @@ func (p userShares) add(sw *sweep, slots int) {
 
 // slotsHeldByOwner returns how much the sweep's user has of what the sweep's next trial takes. That matters only while users compete.
 func (s *State) slotsHeldByOwner(sw *sweep) int {
-	if s.usersCompete && !sw.policy.Needs.NoGPU {
+	if s.usersCompete && !sw.policy.Resources.NoGPU {
 		return s.userShares[sw.By].gpus
 	}
 	return s.userShares[sw.By].slots

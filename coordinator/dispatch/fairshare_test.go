@@ -123,9 +123,9 @@ func TestUnnamedSweepsDoNotCompeteWithOneUser(t *testing.T) {
 func TestSmallTrialsOfOthersDoNotStarveALargeOne(t *testing.T) {
 	t.Parallel()
 	f := newFloor(t, computer(4, 4, 4, 4), computer(4, 4, 4, 4))
-	f.step(of("anna", "small", 1000, Policy{Needs: sweeps.Resources{GPUs: 1}}))
+	f.step(of("anna", "small", 1000, Policy{Resources: sweeps.Resources{GPUs: 1}}))
 	f.turn()
-	f.step(of("ben", "large", 2, Policy{Needs: sweeps.Resources{GPUs: 3}}))
+	f.step(of("ben", "large", 2, Policy{Resources: sweeps.Resources{GPUs: 3}}))
 	if others := f.ends("large", 1); others > 6 {
 		t.Errorf("%d small trials began before the large one", others)
 	}
@@ -135,8 +135,8 @@ func TestSmallTrialsOfOthersDoNotStarveALargeOne(t *testing.T) {
 // there, and small ones get theirs after them.
 func TestLargeTrialsGetTheirTurn(t *testing.T) {
 	t.Parallel()
-	small, pair := Policy{Needs: sweeps.Resources{CPUs: 1}}, Policy{Needs: sweeps.Resources{CPUs: 1, Machines: 2}}
-	gpu, gpus := Policy{Needs: sweeps.Resources{GPUs: 1}}, Policy{Needs: sweeps.Resources{GPUs: 8}}
+	small, pair := Policy{Resources: sweeps.Resources{CPUs: 1}}, Policy{Resources: sweeps.Resources{CPUs: 1, Machines: 2}}
+	gpu, gpus := Policy{Resources: sweeps.Resources{GPUs: 1}}, Policy{Resources: sweeps.Resources{GPUs: 8}}
 	for name, c := range map[string]struct {
 		workers []sweeps.Worker
 		others  []string // have a sweep with small trials each
@@ -234,10 +234,10 @@ func TestTrialsWithoutGPUsCostNoGPUs(t *testing.T) {
 		w := computer(16, 32, 64, 4)
 		w.OwnGPU = true
 		f := newFloor(t, w)
-		f.step(of("ben", "processor", 12, Policy{Needs: sweeps.Resources{NoGPU: true}}))
+		f.step(of("ben", "processor", 12, Policy{Resources: sweeps.Resources{NoGPU: true}}))
 		f.turn()
-		f.step(of("cleo", "c", 100, Policy{Needs: needs}))
-		f.step(of("ben", "b", 100, Policy{Needs: needs}))
+		f.step(of("cleo", "c", 100, Policy{Resources: needs}))
+		f.step(of("ben", "b", 100, Policy{Resources: needs}))
 		f.turn()
 		if n := f.slots(); n["ben"] != 12+2 || n["cleo"] != 2 {
 			t.Errorf("%s: ben has %d trials, 12 of them without a GPU, and cleo has %d; want 2 GPUs for each", name, n["ben"], n["cleo"])

@@ -82,7 +82,7 @@ func (s *State) inheritGPUFaults(w *worker) {
 		}
 		for _, sw := range s.sweepOrder {
 			applies := f.Scope == sweeps.FaultForEveryone || f.User == sw.By
-			if applies && !sw.policy.Dormant && w.effectiveNeeds(sw.policy.Needs).WantsGPU() {
+			if applies && !sw.policy.Dormant && w.effectiveNeeds(sw.policy.Resources).WantsGPU() {
 				s.addFault(sw, f)
 			}
 		}

@@ -203,7 +203,7 @@ func (sw *sweep) addGPUFailure(w *worker, id string, t *sweeps.Trial) *gpuStreak
 // hasHealthyGPUs reports whether a worker has enough GPUs for a request on which the sweep's latest attempt did not fail.
 func (sw *sweep) hasHealthyGPUs(w *worker, needs sweeps.Resources) bool {
 	healthy := slices.DeleteFunc(w.usableGPUs(sw.avoidedGPUs), func(g sweeps.GPU) bool { return g.Busy != "" || sw.gpus.streakOf(w.device(g.ID)) != nil })
-	return needs.CountIn(healthy) >= needs.GPUCount()
+	return needs.CountSuitableGPUs(healthy) >= needs.GPUCount()
 }
 
 // failsOnSomeGPUs reports whether the sweep's trials fail on some of a worker's GPUs, but not on the others.
@@ -269,7 +269,7 @@ func (s *State) endGPUExperiments(now time.Time, sw *sweep) {
 // evidence, because no more will come.
 func (s *State) retryOnOtherGPUs(now time.Time, sw *sweep) bool {
 	h := &sw.gpus
-	if len(h.streaks) == 0 || !s.isDispatching(sw) || sw.Enough {
+	if len(h.streaks) == 0 || !s.isDispatching(sw) || sw.TargetReached {
 		return false
 	}
 	s.endGPUExperiments(now, sw)

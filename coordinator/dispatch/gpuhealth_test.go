@@ -57,12 +57,12 @@ func TestBrokenGPUsCostNoTrial(t *testing.T) {
 		{"three of four", 40, Policy{}, 1, []string{"a0", "a1", "a3"}, 0},
 		{"two break later", 60, Policy{}, 1, []string{"a0", "a1"}, 3 * time.Minute},
 		{"short sweep", 5, Policy{}, 1, []string{"a2"}, 0},
-		{"one trial at a time", 12, Policy{MaxConcurrent: 1}, 1, []string{"a0"}, 0},
+		{"one trial at a time", 12, Policy{MaxConcurrentTrials: 1}, 1, []string{"a0"}, 0},
 		{"with retries", 40, Policy{Retries: 2}, 1, []string{"a2"}, 0},
 		{"with max_failures", 40, Policy{MaxFailures: 3}, 1, []string{"a2"}, 0},
-		{"shared", 200, Policy{Needs: gpuMemory(3)[0]}, 1, []string{"a2"}, 0},
+		{"shared", 200, Policy{Resources: gpuMemory(3)[0]}, 1, []string{"a2"}, 0},
 		{"several sizes", 60, requesting(gpuMemory(4, 10, 35)...), 1, []string{"a2"}, 0},
-		{"pairs", 20, Policy{Needs: sweeps.Resources{GPUs: 2}}, 1, []string{"a2", "a3"}, 0},
+		{"pairs", 20, Policy{Resources: sweeps.Resources{GPUs: 2}}, 1, []string{"a2", "a3"}, 0},
 	} {
 		for _, message := range []string{eccError, "Bus error"} {
 			t.Run(c.name+"/"+message[:3], func(t *testing.T) {

@@ -122,7 +122,7 @@ func startsOf(s *State) (list []Start) {
 
 func TestDevicesAreToldAndWithdrawn(t *testing.T) {
 	w := sweeps.Worker{ID: "w", Name: "host", Slots: 4, Prefetch: 4, GPUs: twoSizes().GPUs[:2]}
-	s, now := gpuCluster(t, Policy{Needs: sweeps.Resources{GPUs: 1}}, w)
+	s, now := gpuCluster(t, Policy{Resources: sweeps.Resources{GPUs: 1}}, w)
 	given := startsOf(s)
 	if len(given) != 2 || given[0].GPUs[0].GPU == given[1].GPUs[0].GPU {
 		t.Fatalf("two devices, of which %v were given", given)
@@ -132,8 +132,8 @@ func TestDevicesAreToldAndWithdrawn(t *testing.T) {
 		busy[i].Busy = "used by pid 4242 (python)"
 	}
 	for _, ev := range []Event{
-		Offer{Worker: "w", Session: 1, GPUs: busy},
-		Exited{Worker: "w", Ref: given[0].Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}},
+		GPUOffer{Worker: "w", Session: 1, GPUs: busy},
+		AttemptExited{Worker: "w", Ref: given[0].Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}},
 	} {
 		if err := s.Step(now, ev); err != nil {
 			t.Fatal(err)
@@ -147,7 +147,7 @@ func TestDevicesAreToldAndWithdrawn(t *testing.T) {
 	if !strings.Contains(why, "GPU 0 of worker host is unavailable: used by pid 4242 (python)") {
 		t.Errorf("explain says\n%s", why)
 	}
-	if err := s.Step(now, Offer{Worker: "w", Session: 1, GPUs: w.GPUs}); err != nil {
+	if err := s.Step(now, GPUOffer{Worker: "w", Session: 1, GPUs: w.GPUs}); err != nil {
 		t.Fatal(err)
 	}
 	s.Assign(now)
@@ -172,7 +172,7 @@ func TestAGPUForEachThatDoesNotMentionThem(t *testing.T) {
 	if !strings.Contains(why, "waits for gpus 1 to be free") {
 		t.Errorf("explain says\n%s", why)
 	}
-	if none, _ := gpuCluster(t, Policy{Needs: sweeps.Resources{NoGPU: true}}, w); len(startsOf(none)) != 5 {
+	if none, _ := gpuCluster(t, Policy{Resources: sweeps.Resources{NoGPU: true}}, w); len(startsOf(none)) != 5 {
 		t.Error("those that need no GPU do not take all slots, and queue")
 	}
 	used := w
@@ -200,9 +200,9 @@ func TestMemoryOfADeviceOfItsOwn(t *testing.T) {
 		device, alone, charged bool
 	}{{1, true, false, true}, {1, false, true, false}, {0.5, false, true, false}, {0.5, true, false, false}} {
 		w := sweeps.Worker{ID: "w", Name: "host", Slots: 4, GPUs: twoSizes().GPUs[:1]}
-		s, now := gpuCluster(t, Policy{Needs: sweeps.Resources{GPUs: c.gpus}, Retries: 1}, w)
+		s, now := gpuCluster(t, Policy{Resources: sweeps.Resources{GPUs: c.gpus}, Retries: 1}, w)
 		first := startsOf(s)[0]
-		if err := s.Step(now, Exited{Worker: "w", Ref: first.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 1, Device: c.device}}); err != nil {
+		if err := s.Step(now, AttemptExited{Worker: "w", Ref: first.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 1, Device: c.device}}); err != nil {
 			t.Fatal(err)
 		}
 		again := s.sweeps["s"].waiting.find(first.Ref.Index)
@@ -226,7 +226,7 @@ func TestDevicesOfWhichAProcessCanUseOne(t *testing.T) {
 	if shares, ok := w.chooseGPUs(sweeps.Resources{GPUs: 4}); ok {
 		t.Errorf("four devices, of which a process sees three: %v", shares)
 	}
-	if asked, has := w.Lacks(sweeps.Resources{GPUs: 4}); asked != "gpus 4" || has != "3 that one process can use together" {
+	if asked, has := w.MissingResources(sweeps.Resources{GPUs: 4}); asked != "gpus 4" || has != "3 that one process can use together" {
 		t.Errorf("asks for %q, has %q", asked, has)
 	}
 	w.GPUs[2].Alone = true
@@ -244,7 +244,7 @@ func TestDevicesOfWhichAProcessCanUseOne(t *testing.T) {
 // TestDevicesAfterARestart: a coordinator that comes back learns from the workers what
 // their trials have.
 func TestDevicesAfterARestart(t *testing.T) {
-	pol := Policy{Needs: sweeps.Resources{GPUs: 0.5}}
+	pol := Policy{Resources: sweeps.Resources{GPUs: 0.5}}
 	w := sweeps.Worker{ID: "w", Name: "host", Slots: 4, GPUs: twoSizes().GPUs[:2]}
 	old, now := gpuCluster(t, pol, w)
 	given := startsOf(old)
@@ -284,12 +284,12 @@ func TestExplainsWhatDoesNotFit(t *testing.T) {
 		pol  Policy
 		want string
 	}{
-		{Policy{Needs: sweeps.Resources{GPUs: 2}}, "it requests gpus 2, but the largest worker has 1"},
-		{Policy{Needs: sweeps.Resources{GPUMemory: 40 * gib}}, "it requests gpu_memory 40 GiB, but the largest worker has 24 GiB on a GPU"},
-		{Policy{Needs: sweeps.Resources{CPUs: 32}}, "it requests cpus 32, but the largest worker has 16"},
-		{Policy{Needs: sweeps.Resources{Memory: 16 * gib}}, "it requests memory 16 GiB, but the largest worker has 8 GiB"},
-		{Policy{Needs: sweeps.Resources{CPUs: 8, GPUs: 1}}, "no single worker has everything that it requests: cpus 8, gpus 1"},
-		{Policy{Needs: sweeps.Resources{GPUs: 3}}, "worker none: nvidia-smi: no driver"},
+		{Policy{Resources: sweeps.Resources{GPUs: 2}}, "it requests gpus 2, but the largest worker has 1"},
+		{Policy{Resources: sweeps.Resources{GPUMemory: 40 * gib}}, "it requests gpu_memory 40 GiB, but the largest worker has 24 GiB on a GPU"},
+		{Policy{Resources: sweeps.Resources{CPUs: 32}}, "it requests cpus 32, but the largest worker has 16"},
+		{Policy{Resources: sweeps.Resources{Memory: 16 * gib}}, "it requests memory 16 GiB, but the largest worker has 8 GiB"},
+		{Policy{Resources: sweeps.Resources{CPUs: 8, GPUs: 1}}, "no single worker has everything that it requests: cpus 8, gpus 1"},
+		{Policy{Resources: sweeps.Resources{GPUs: 3}}, "worker none: nvidia-smi: no driver"},
 		{Policy{Requires: inTheAttic}, `no worker meets requires: labels.zone == "attic" (labels seen: gpu=rtx4090, kind=none, zone=lab)`},
 		{Policy{Requires: slices.Concat(requires(`labels.zone == "lab"`), requires(`labels.kind == "none"`))}, `no single worker has everything that it requests: labels.zone == "lab", labels.kind == "none"`},
 		{Policy{Requires: toComputeInBF16()}, "no worker meets requires: a CPU with AMX, for precision: bf16 (train with precision: float32)"},
@@ -346,19 +346,19 @@ func TestWorkersOfOneMachineShareItsGPUs(t *testing.T) {
 	second.ID, second.Name = "w2", "second"
 	elsewhere := first
 	elsewhere.ID, elsewhere.Name, elsewhere.Agent.Host = "w3", "elsewhere", "other box"
-	s, now := gpuCluster(t, Policy{Needs: sweeps.Resources{GPUs: 1}}, first, second, elsewhere)
+	s, now := gpuCluster(t, Policy{Resources: sweeps.Resources{GPUs: 1}}, first, second, elsewhere)
 	given := startsOf(s)
 	if len(given) != 2 || given[0].Worker == given[1].Worker || given[0].Worker == "w2" || given[1].Worker == "w2" {
 		t.Fatalf("two GPUs on two machines, and given were %+v", given)
 	}
-	if err := s.Step(now, Leaving{Worker: "w1", Session: 1}); err != nil {
+	if err := s.Step(now, WorkerLeaving{Worker: "w1", Session: 1}); err != nil {
 		t.Fatal(err)
 	}
 	for _, start := range given {
 		if start.Worker != "w1" {
 			continue
 		}
-		if err := s.Step(now, Exited{Worker: "w1", Ref: start.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}}); err != nil {
+		if err := s.Step(now, AttemptExited{Worker: "w1", Ref: start.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -389,7 +389,7 @@ func TestATrialThatOutgrowsItsGPUGetsALargerOne(t *testing.T) {
 			break
 		}
 		places = append(places, given[0].GPUs[0].GPU)
-		if err := s.Step(now, Exited{Worker: given[0].Worker, Ref: given[0].Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 1, Device: true}}); err != nil {
+		if err := s.Step(now, AttemptExited{Worker: given[0].Worker, Ref: given[0].Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 1, Device: true}}); err != nil {
 			t.Fatal(err)
 		}
 		if len(places) == 1 {
@@ -418,7 +418,7 @@ func TestATrialThatOutgrowsItsMachine(t *testing.T) {
 	given := startsOf(s)
 	for _, start := range given {
 		if start.Worker == "a" {
-			if err := s.Step(now, Exited{Worker: "a", Ref: start.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 1}}); err != nil {
+			if err := s.Step(now, AttemptExited{Worker: "a", Ref: start.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 1}}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -427,7 +427,7 @@ func TestATrialThatOutgrowsItsMachine(t *testing.T) {
 	if next := startsOf(s); len(next) != 1 || next[0].Ref.Attempt != 1 {
 		t.Fatalf("the small worker goes on with another trial, and got %+v", next)
 	}
-	if err := s.Step(now, Exited{Worker: "b", Ref: given[1].Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}}); err != nil {
+	if err := s.Step(now, AttemptExited{Worker: "b", Ref: given[1].Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}}); err != nil {
 		t.Fatal(err)
 	}
 	s.Assign(now)
@@ -457,7 +457,7 @@ func TestRetriesWaitForMoreMemory(t *testing.T) {
 		return startsOf(s)
 	}
 	oom := func(start Start) Event {
-		return Exited{Worker: start.Worker, Ref: start.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 1}}
+		return AttemptExited{Worker: start.Worker, Ref: start.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 1}}
 	}
 	given := step(oom(startsOf(s)[0]))
 	for range 4 { // it is due, and the small worker is idle
@@ -472,7 +472,7 @@ func TestRetriesWaitForMoreMemory(t *testing.T) {
 		t.Fatalf("the larger worker came, and given were %+v", given)
 	}
 	// Nothing larger comes: after a while, the trial is tried where it can be.
-	given = step(oom(given[0]), Leaving{Worker: "b", Session: 2})
+	given = step(oom(given[0]), WorkerLeaving{Worker: "b", Session: 2})
 	now = now.Add(DefaultConfig().BackoffMax)
 	if given = append(given, step(Heartbeat{Worker: "a", Session: 1}, Tick{})...); len(given) != 1 || given[0].Worker != "a" {
 		t.Errorf("no larger worker came, and given were %+v", given)
@@ -482,7 +482,7 @@ func TestRetriesWaitForMoreMemory(t *testing.T) {
 // TestTrialsOnTheCPUKeepNoGPUIdle: they take all slots, and a trial that gets a GPU of its own begins beside them.
 func TestTrialsOnTheCPUKeepNoGPUIdle(t *testing.T) {
 	w := sweeps.Worker{ID: "w", Name: "host", Slots: 2, Prefetch: 2, OwnGPU: true, GPUs: twoSizes().GPUs[:2]}
-	s, now := gpuCluster(t, Policy{Needs: sweeps.Resources{NoGPU: true}}, w)
+	s, now := gpuCluster(t, Policy{Resources: sweeps.Resources{NoGPU: true}}, w)
 	if given := startsOf(s); len(given) != 4 {
 		t.Fatalf("two slots and a queue of two, and given were %+v", given)
 	}
@@ -505,7 +505,7 @@ func TestTrialsWithGPUsArePacked(t *testing.T) {
 		needs sweeps.Resources
 		on    int // how many workers three trials are on
 	}{{sweeps.Resources{GPUs: 1}, 1}, {sweeps.Resources{NoGPU: true}, 3}} {
-		s, now := gpuCluster(t, Policy{Needs: c.needs, RunCap: 3}, withGPUs("a", 4), withGPUs("b", 4), withGPUs("c", 4))
+		s, now := gpuCluster(t, Policy{Resources: c.needs, RunCap: 3}, withGPUs("a", 4), withGPUs("b", 4), withGPUs("c", 4))
 		on := map[sweeps.WorkerID]bool{}
 		for _, start := range startsOf(s) {
 			on[start.Worker] = true
@@ -513,7 +513,7 @@ func TestTrialsWithGPUsArePacked(t *testing.T) {
 		if len(on) != c.on {
 			t.Errorf("trials that ask for %v run on %d workers", c.needs, len(on))
 		}
-		stepAssign(t, s, now, submission("large", 1, Policy{Needs: sweeps.Resources{GPUs: 4}}))
+		stepAssign(t, s, now, submission("large", 1, Policy{Resources: sweeps.Resources{GPUs: 4}}))
 		if given := startsOf(s); len(given) != 1 {
 			t.Errorf("%d trials with four GPUs began beside trials that ask for %v", len(given), c.needs)
 		}
@@ -534,7 +534,7 @@ func TestAMachineWhoseDriverFails(t *testing.T) {
 		{sweeps.Resources{NoGPU: true}, []sweeps.Worker{bad, good}, 5},
 		{sweeps.Resources{}, []sweeps.Worker{bad}, 4},
 	} {
-		s, now := gpuCluster(t, Policy{Needs: c.needs, RunCap: 9, Unqueued: true}, c.workers...)
+		s, now := gpuCluster(t, Policy{Resources: c.needs, RunCap: 9, NoPrefetch: true}, c.workers...)
 		if given := startsOf(s); len(given) != c.begun {
 			t.Errorf("%d trials that ask for %v began on %d workers, want %d", len(given), c.needs, len(c.workers), c.begun)
 		}
@@ -550,7 +550,7 @@ func TestNothingWaitsForAWorkerThatCannotCome(t *testing.T) {
 	s, now := gpuCluster(t, Policy{RunCap: 1, Retries: 1}, sweeps.Worker{ID: "a", Name: "only", Slots: 1, Total: sweeps.Resources{Memory: 8 * gib}})
 	s.cfg.Patience = 0
 	first := startsOf(s)[0]
-	if err := s.Step(now, Exited{Worker: "a", Ref: first.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 1}}); err != nil {
+	if err := s.Step(now, AttemptExited{Worker: "a", Ref: first.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 1}}); err != nil {
 		t.Fatal(err)
 	}
 	now = now.Add(s.cfg.Backoff)

@@ -11,8 +11,8 @@ import (
 type Import struct {
 	Sweep  *sweeps.Sweep
 	Trials []*sweeps.Trial
-	// Returns says that the sweep was removed and comes back from a backup. The store has its trials already.
-	Returns bool
+	// IsRestore says that the sweep was removed and comes back from a backup. The store has its trials already.
+	IsRestore bool
 }
 
 func (Import) event() {}
@@ -21,7 +21,7 @@ func (s *State) onImport(now time.Time, e Import) error {
 	if known, err := s.checkNewSweep(e.Sweep); known || err != nil {
 		return err
 	}
-	if e.Returns {
+	if e.IsRestore {
 		s.restoredSweeps = append(s.restoredSweeps, e.Sweep.ID)
 	} else {
 		e.Sweep.Created, e.Sweep.Ended = now, now

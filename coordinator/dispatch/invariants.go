@@ -104,10 +104,10 @@ func (s *State) checkIndex(bad func(string, ...any)) {
 			asking[r]++
 		}
 		r, p := sw.request, &sw.policy
-		followsPolicy := r.priority == p.Priority && r.noPrefetch == (p.Unqueued || p.NeedsOf != nil) && len(r.requires) == len(p.Requires)
+		followsPolicy := r.priority == p.Priority && r.noPrefetch == (p.NoPrefetch || p.ResourcesOf != nil) && len(r.requires) == len(p.Requires)
 		isListed := r == sw.base || slices.Contains(sw.recentRequests, r)
-		if sw.base.needs != p.Needs || !followsPolicy || !isListed || !slices.Equal(r.avoidedGPUs, sw.avoidedGPUs) {
-			bad("I10: sweep %s asks for %v, and is listed among those that ask for %v", id, p.Needs, r.needs)
+		if sw.base.needs != p.Resources || !followsPolicy || !isListed || !slices.Equal(r.avoidedGPUs, sw.avoidedGPUs) {
+			bad("I10: sweep %s asks for %v, and is listed among those that ask for %v", id, p.Resources, r.needs)
 		}
 	}
 	for _, w := range s.workers {
@@ -152,7 +152,7 @@ func (w *worker) needsNoLease(s *State) bool {
 func (s *State) wasAssignedBeforeEdit(key sweeps.TrialKey) bool {
 	sw := s.sweeps[key.Sweep]
 	n := len(sw.Versions)
-	return n > 0 && !sw.running[key.Index].Assigned.After(sw.Versions[n-1].Until)
+	return n > 0 && !sw.running[key.Index].Assigned.After(sw.Versions[n-1].EditedAt)
 }
 
 // checkGPUs verifies which GPUs the trials on a worker have.
@@ -167,7 +167,7 @@ func (w *worker) checkGPUs(s *State, bad func(string, ...any)) {
 		}
 	}
 	for key, t := range w.running {
-		if w.connected && t.RunsOn(w.ID) && !s.wasAssignedBeforeEdit(key) && w.gpuShares[key] == nil && s.sweeps[key.Sweep].policy.Needs.WantsGPU() {
+		if w.connected && t.RunsOn(w.ID) && !s.wasAssignedBeforeEdit(key) && w.gpuShares[key] == nil && s.sweeps[key.Sweep].policy.Resources.WantsGPU() {
 			bad("I11: %s has no device of worker %s", key, w.ID)
 		}
 	}
@@ -202,7 +202,7 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 	if occupied != sw.occupiedSlots || len(sw.byTrial) > len(sw.running) {
 		bad("I10: the trials of sweep %s occupy %d slots, counted were %d, with %d requests of their own", id, occupied, sw.occupiedSlots, len(sw.byTrial))
 	}
-	if sw.Enough && sw.waiting.len() > 0 {
+	if sw.TargetReached && sw.waiting.len() > 0 {
 		bad("I16: sweep %s has found enough, and %d trials wait", id, sw.waiting.len())
 	}
 	for i, t := range sw.running {
@@ -213,7 +213,7 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 	if len(sw.trialsWithSlot) > len(sw.running) {
 		bad("I10: of sweep %s, %d trials count as trials with a slot, and %d run", id, len(sw.trialsWithSlot), len(sw.running))
 	}
-	for _, i := range sw.Stopping {
+	for _, i := range sw.StoppingTrials {
 		if sw.running[i] == nil {
 			bad("I10: trial %d of sweep %s is to be stopped, and does not run", i, id)
 		}
@@ -240,7 +240,7 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 func checkCheckpoints(id sweeps.SweepID, sw *sweep, bad func(string, ...any)) {
 	for _, list := range [][]*sweeps.Trial{slices.Collect(maps.Values(sw.running)), sw.waiting.all()} {
 		for _, t := range list {
-			if n := len(t.Checkpoints); n > max(sw.policy.Retention.Last, minCheckpoints)+1 {
+			if n := len(t.Checkpoints); n > max(sw.policy.CheckpointRetention.Last, minCheckpoints)+1 {
 				bad("I12: %s has %d checkpoints", t.TrialKey, n)
 			}
 			for _, c := range t.Checkpoints {
@@ -261,7 +261,7 @@ func checkCheckpoints(id sweeps.SweepID, sw *sweep, bad func(string, ...any)) {
 	seen := map[int64]bool{}
 	for i, c := range sw.Best {
 		isOutOfOrder := i > 0 && c.Value != sw.Best[i-1].Value && (c.Value > sw.Best[i-1].Value) != (sw.policy.Goal != sweeps.Maximize)
-		if seen[c.Index] || len(sw.Best) > sw.policy.Retention.Best || isOutOfOrder {
+		if seen[c.Index] || len(sw.Best) > sw.policy.CheckpointRetention.Best || isOutOfOrder {
 			bad("I12: the best checkpoints of sweep %s are %v", id, sw.Best)
 		}
 		seen[c.Index] = true
@@ -280,17 +280,17 @@ func checkCounts(id sweeps.SweepID, sw *sweep, bad func(string, ...any)) {
 	if c := sw.Counts; waiting.Retrying != c.Retrying || waiting.Unstarted != c.Unstarted {
 		bad("I5: sweep %s counts %d retrying trials and %d unstarted ones, there are %d and %d", id, c.Retrying, c.Unstarted, waiting.Retrying, waiting.Unstarted)
 	}
-	if got := sw.Counts.Ended() + sw.Counts.Running + sw.Counts.Pending(); got != sw.Dispatched {
-		bad("I5: sweep %s dispatched %d trials, its counts add up to %d", id, sw.Dispatched, got)
+	if got := sw.Counts.Ended() + sw.Counts.Running + sw.Counts.Pending(); got != sw.DispatchedTrials {
+		bad("I5: sweep %s dispatched %d trials, its counts add up to %d", id, sw.DispatchedTrials, got)
 	}
-	if sw.Reused < 0 || sw.Reused > sw.Counts.Finished {
-		bad("I5: sweep %s reused %d results, and %d of its trials have finished", id, sw.Reused, sw.Counts.Finished)
+	if sw.ReusedTrials < 0 || sw.ReusedTrials > sw.Counts.Finished {
+		bad("I5: sweep %s reused %d results, and %d of its trials have finished", id, sw.ReusedTrials, sw.Counts.Finished)
 	}
-	if !sw.policy.Chained && sw.Dispatched+sw.Excluded != sw.Next {
-		bad("I5: sweep %s dispatched %d and excluded %d of %d indices", id, sw.Dispatched, sw.Excluded, sw.Next)
+	if !sw.policy.Chained && sw.DispatchedTrials+sw.ExcludedTrials != sw.Next {
+		bad("I5: sweep %s dispatched %d and excluded %d of %d indices", id, sw.DispatchedTrials, sw.ExcludedTrials, sw.Next)
 	}
 	if sw.reachedRunCap() && sw.head != nil { // a user may have added trials to those of the file
-		bad("I5: sweep %s dispatched %d trials, and is about to hand out one over its cap", id, sw.Dispatched)
+		bad("I5: sweep %s dispatched %d trials, and is about to hand out one over its cap", id, sw.DispatchedTrials)
 	}
 	if sw.State.Terminal() {
 		bad("I7: sweep %s is %s and still in memory", id, sw.State)
@@ -301,12 +301,12 @@ func checkCounts(id sweeps.SweepID, sw *sweep, bad func(string, ...any)) {
 func (s *State) checkMachines(sw *sweep, t *sweeps.Trial, bad func(string, ...any)) {
 	n := len(t.Machines)
 	if n == 0 {
-		if asked := sw.policy.Needs.Machines; asked > 1 && !s.wasAssignedBeforeEdit(t.TrialKey) {
+		if asked := sw.policy.Resources.Machines; asked > 1 && !s.wasAssignedBeforeEdit(t.TrialKey) {
 			bad("I17: %s runs on one machine and asked for %d", t.TrialKey, asked)
 		}
 		return
 	}
-	if asked := sw.policy.Needs.Machines; n != asked && !s.wasAssignedBeforeEdit(t.TrialKey) && sw.policy.Unread == "" {
+	if asked := sw.policy.Resources.Machines; n != asked && !s.wasAssignedBeforeEdit(t.TrialKey) && sw.policy.UnreadableReason == "" {
 		bad("I17: %s runs on %d machines and asked for %d", t.TrialKey, n, asked)
 	}
 	if t.Machines[0].Worker != t.Worker {

@@ -19,7 +19,7 @@ func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome) sweep
 	}
 	progressed := 0 // the last attempt that saved a checkpoint from which the script resumes
 	ignoredCheckpoint := out.Resumption != nil && out.Resumption.Warnings.Has(sweeps.WarnRestarted)
-	if len(t.Checkpoints) > 0 && !p.StartsOver && !ignoredCheckpoint {
+	if len(t.Checkpoints) > 0 && !p.ResumeDisabled && !ignoredCheckpoint {
 		progressed = t.Checkpoints[0].Attempt
 	}
 	out.Outlasted = false

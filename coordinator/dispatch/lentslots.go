@@ -13,7 +13,7 @@ import (
 // A GPU is not lent, because Start names the trial's GPUs: the trial would need other ones when its data is there. Instead only one trial
 // of a sweep waits with a GPU on a worker. The other trials are recalled, and their GPUs go to other sweeps until the data is there.
 
-func (s *State) onPreparing(e Preparing) {
+func (s *State) onPreparing(e AttemptPreparing) {
 	sw, t := s.findRunningAttempt(e.Worker, e.Ref)
 	if t == nil {
 		return // the trial has ended, or went elsewhere

@@ -33,7 +33,7 @@ func TestTrialsFillInForThoseThatWait(t *testing.T) {
 		step(Hello{Worker: sweeps.Worker{ID: "w", Name: "w", Slots: 1, Prefetch: 1}, Session: 1})
 		held := step(slow)
 		for _, start := range held {
-			if more := step(Preparing{Worker: "w", Ref: start.Ref, Waits: true}); len(more) > 0 {
+			if more := step(AttemptPreparing{Worker: "w", Ref: start.Ref, Waits: true}); len(more) > 0 {
 				t.Errorf("%s: %v would wait for the same data", by, more)
 			}
 		}
@@ -41,14 +41,14 @@ func TestTrialsFillInForThoseThatWait(t *testing.T) {
 		if len(got) != 1 || got[0].Ref.Sweep != "quick" {
 			t.Fatalf("%s: the slot that is yielded gets %v", by, got)
 		}
-		ended := []Event{Started{Worker: "w", Ref: got[0].Ref}, Exited{Worker: "w", Ref: got[0].Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}}}
+		ended := []Event{AttemptStarted{Worker: "w", Ref: got[0].Ref}, AttemptExited{Worker: "w", Ref: got[0].Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}}}
 		if got = step(ended...); len(got) != 1 || got[0].Ref.Sweep != "quick" {
 			t.Fatalf("%s: then it gets %v", by, got)
 		}
 		for i, start := range held {
-			var there Event = Preparing{Worker: "w", Ref: start.Ref}
+			var there Event = AttemptPreparing{Worker: "w", Ref: start.Ref}
 			if i == 0 {
-				there = Started{Worker: "w", Ref: start.Ref}
+				there = AttemptStarted{Worker: "w", Ref: start.Ref}
 			}
 			if more := step(there); len(more) > 0 {
 				t.Errorf("%s: the data is there, and the worker gets %v", by, more)
@@ -92,15 +92,15 @@ func lostItsSlot(t *testing.T, said bool) {
 	step(submission("x", 2, Policy{}))
 	first, second := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "x", Index: 0}, Attempt: 1}, sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "x", Index: 1}, Attempt: 1}
 	if said { // a worker that waited only for a moment does not say so
-		step(Preparing{Worker: "a", Ref: first, Waits: true}, Preparing{Worker: "a", Ref: second, Waits: true})
-		step(Preparing{Worker: "a", Ref: second}, Preparing{Worker: "a", Ref: first})
+		step(AttemptPreparing{Worker: "a", Ref: first, Waits: true}, AttemptPreparing{Worker: "a", Ref: second, Waits: true})
+		step(AttemptPreparing{Worker: "a", Ref: second}, AttemptPreparing{Worker: "a", Ref: first})
 	}
-	step(Started{Worker: "a", Ref: second})
+	step(AttemptStarted{Worker: "a", Ref: second})
 	got := step(Hello{Worker: sweeps.Worker{ID: "b", Name: "b", Slots: 1, Prefetch: 1}, Session: 1})
 	if want := (Recall{Worker: "a", Ref: first}); !slices.Contains(got, Effect(want)) {
 		t.Fatalf("worker b is idle, and the first trial waits on worker a: %v", got)
 	}
-	if got := step(Returned{Worker: "a", Ref: first}); !slices.ContainsFunc(got, func(e Effect) bool { start, is := e.(Start); return is && start.Worker == "b" }) {
+	if got := step(AttemptReturned{Worker: "a", Ref: first}); !slices.ContainsFunc(got, func(e Effect) bool { start, is := e.(Start); return is && start.Worker == "b" }) {
 		t.Errorf("the trial was given back, and worker b gets %v", got)
 	}
 }
@@ -109,14 +109,14 @@ func lostItsSlot(t *testing.T, said bool) {
 func TestOneTrialWaitsForItsDataWithAGPU(t *testing.T) {
 	t.Parallel()
 	f := newFloor(t, computer(4, 4, 8, 4))
-	gpu := Policy{Needs: sweeps.Resources{GPUs: 1}}
+	gpu := Policy{Resources: sweeps.Resources{GPUs: 1}}
 	f.step(submission("slow", 8, gpu))
 	f.assign()
 	held := f.mail
 	f.mail = nil
 	f.step(submission("quick", 8, gpu))
 	for _, e := range held {
-		f.step(Preparing{Worker: e.To(), Ref: e.(Start).Ref, Waits: true})
+		f.step(AttemptPreparing{Worker: e.To(), Ref: e.(Start).Ref, Waits: true})
 	}
 	got := map[sweeps.SweepID]int{}
 	for f.assign(); len(f.mail) > 0; f.assign() {
@@ -125,7 +125,7 @@ func TestOneTrialWaitsForItsDataWithAGPU(t *testing.T) {
 		for _, e := range mail {
 			switch e := e.(type) {
 			case Recall:
-				f.step(Returned(e))
+				f.step(AttemptReturned(e))
 			case Start:
 				got[e.Ref.Sweep]++
 			}
@@ -134,7 +134,7 @@ func TestOneTrialWaitsForItsDataWithAGPU(t *testing.T) {
 	if len(held) != 4 || got["quick"] != 3 || got["slow"] != 0 {
 		t.Errorf("%d trials were to wait for their data, and then began %v", len(held), got)
 	}
-	f.step(Started{Worker: held[0].To(), Ref: held[0].(Start).Ref}) // its data is there
+	f.step(AttemptStarted{Worker: held[0].To(), Ref: held[0].(Start).Ref}) // its data is there
 	if why := strings.Join(f.Explain(f.now, sweeps.TrialKey{Sweep: "slow", Index: 1}), "; "); strings.Contains(why, "is ready to start") {
 		t.Errorf("the next trial waits because %s", why)
 	}

@@ -12,18 +12,18 @@ func (LinesSeen) event() {}
 
 func (s *State) onLinesSeen(e LinesSeen) {
 	if sw := s.sweeps[e.Sweep]; sw != nil {
-		s.setCountedLines(sw, sw.CountedLines.Learn(e.Kind))
+		s.setCountedLines(sw, sw.CountedLines.UpdatedBy(e.Kind))
 	}
 }
 
 // recordLineKind takes account of the kind of values with which an attempt has ended.
 func (s *State) recordLineKind(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) {
-	if !out.Class.Finishes() {
+	if !out.Class.FinishesTrial() {
 		return
 	}
 	kind, counted := out.Source.Kind, sw.CountedLines
 	if out.OK() && counted.Excludes(kind) { // a whole run has printed nothing better, for example because the script was edited
-		counted.Above = 0
+		counted.AboveRank = 0
 	}
 	if sw.PrintedResults.Add(t.Index, kind) {
 		s.markDirty(sw)

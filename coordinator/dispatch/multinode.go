@@ -16,7 +16,7 @@ import (
 //   - The first machine is the trial's worker: its start, points and checkpoints are the trial's.
 //   - When the attempt ends on a machine, the record of that is committed, and the worker forgets the attempt. If it was the
 //     first machine, or if the attempt failed there, the other machines are told to stop.
-//   - When the attempt has ended on the last machine, it has ended: see [sweeps.Trial.Joint].
+//   - When the attempt has ended on the last machine, it has ended: see [sweeps.Trial.CombinedOutcome].
 //
 // A worker that was silent for longer than its lease, or comes back without the attempt, has lost it. So a crash between any two
 // steps leaves an attempt that ends on all machines, and is followed by another one. If all its workers fall silent together, they
@@ -31,7 +31,7 @@ func machinesOf(t *sweeps.Trial) []sweeps.Machine {
 }
 
 // machinesPerTrial is on how many machines a trial of the sweep runs.
-func (sw *sweep) machinesPerTrial() int { return max(1, sw.policy.Needs.Machines) }
+func (sw *sweep) machinesPerTrial() int { return max(1, sw.policy.Resources.Machines) }
 
 // isDistinctFrom reports whether the worker may be another machine for an attempt that is on these workers. Workers with the same
 // GPUs may not.
@@ -102,7 +102,7 @@ func (s *State) endAttemptOnWorker(now, ended time.Time, sw *sweep, w *worker, t
 		return
 	}
 	stopped := mustStopAllMachines(t)
-	rank := t.Machine(w.ID)
+	rank := t.MachineIndex(w.ID)
 	s.recordMetricSource(sw, t, out, metrics)
 	s.recordWarnings(sw, t, out)
 	s.dropUnusableCheckpoint(sw, t, out)
@@ -114,7 +114,7 @@ func (s *State) endAttemptOnWorker(now, ended time.Time, sw *sweep, w *worker, t
 	}
 	s.dirtyTrials[t.TrialKey] = t
 	if !slices.ContainsFunc(t.Machines, func(m sweeps.Machine) bool { return m.Ended.IsZero() }) {
-		s.endAttempt(now, t.Machines[0].Ended, sw, t, t.Joint(), t.Metrics)
+		s.endAttempt(now, t.Machines[0].Ended, sw, t, t.CombinedOutcome(), t.Metrics)
 		return
 	}
 	if !stopped && mustStopAllMachines(t) {
@@ -132,7 +132,7 @@ func mustStopAllMachines(t *sweeps.Trial) bool {
 func hasFailed(m sweeps.Machine) bool { return !m.Ended.IsZero() && !m.Outcome.OK() }
 
 // stopMachine tells a worker to end its part of an attempt, unless it has ended. The worker reports it as cancelled, which
-// [sweeps.Trial.Joint] takes for a consequence.
+// [sweeps.Trial.CombinedOutcome] takes for a consequence.
 func (s *State) stopMachine(t *sweeps.Trial, m sweeps.Machine) {
 	if !m.Ended.IsZero() {
 		return
@@ -174,7 +174,7 @@ func (s *State) reconcileMultiNodeAttempt(now time.Time, sw *sweep, w *worker, t
 		}
 		switch {
 		case mustStopAllMachines(t):
-			s.stopMachine(t, t.Machines[t.Machine(w.ID)])
+			s.stopMachine(t, t.Machines[t.MachineIndex(w.ID)])
 		case first && sw.State == sweeps.SweepCancelling:
 			s.send(Stop{Worker: w.ID, Ref: latestAttemptRef(t)})
 		case first && sw.isStopRequested(t):

@@ -125,7 +125,7 @@ func (s *State) markLostOnAllMachines(now time.Time, sw *sweep, t *sweeps.Trial)
 	for i, m := range t.Machines {
 		t.Machines[i].Ended, t.Machines[i].Outcome = now, expiredOutcome(sw, m.Name)
 	}
-	s.endAttempt(now, now, sw, t, t.Joint(), nil)
+	s.endAttempt(now, now, sw, t, t.CombinedOutcome(), nil)
 }
 
 // reinstateAttempts gives the attempts that are presumed lost back to their absent workers. The returning worker lists the attempts
@@ -152,8 +152,8 @@ func (s *State) reinstateAttempts(now time.Time, returning sweeps.WorkerID) {
 	}
 }
 
-// MayReturn reports whether a trial's latest attempt is only presumed lost, so that its worker may still get it back.
-func MayReturn(t *sweeps.Trial) bool { return t.State == sweeps.TrialPending && isPresumedLost(t) }
+// MayBeRegained reports whether a trial's latest attempt is only presumed lost, so that its worker may still get it back.
+func MayBeRegained(t *sweeps.Trial) bool { return t.State == sweeps.TrialPending && isPresumedLost(t) }
 
 // lostWithAbsentWorkers reports whether a pending trial is presumed lost, and none of its workers has been back since.
 func (s *State) lostWithAbsentWorkers(t *sweeps.Trial) bool {

@@ -20,7 +20,7 @@ func TestRepeatedOutagesLeaveNoTrace(t *testing.T) {
 		}
 	}
 	want := 2 * s.now.Sub(s.begin)
-	if got := s.slotTime + s.state.Using(s.now, time.Time{})[""].Slots; got != want {
+	if got := s.slotTime + s.state.CurrentUsage(s.now, time.Time{})[""].Slots; got != want {
 		t.Errorf("the running trials have used %s, want %s", got, want)
 	}
 	s.play("exited a s/0#1 ok\nexited b s/1#1 ok")

@@ -128,7 +128,7 @@ func (s *State) raiseMemoryFloor(sw *sweep, w *worker, t *sweeps.Trial, out swee
 func (s *State) anyWorkerSatisfies(sw *sweep, needs sweeps.Resources) bool {
 	r := &request{needs: needs, requires: sw.policy.Requires}
 	for _, w := range s.sortedWorkers {
-		if w.acceptsTrials() && r.computeFit(w).suits && needs.CountIn(w.usableGPUs(sw.avoidedGPUs)) >= needs.GPUCount() {
+		if w.acceptsTrials() && r.computeFit(w).suits && needs.CountSuitableGPUs(w.usableGPUs(sw.avoidedGPUs)) >= needs.GPUCount() {
 			return true
 		}
 	}

@@ -22,12 +22,12 @@ func TestPreemptionsInARowAreBounded(t *testing.T) {
 		var last *sweeps.Trial
 		for n := 1; n <= 3*cfg.MaxPreemptions; n++ {
 			ref := sweeps.AttemptRef{TrialKey: key, Attempt: n}
-			step(Started{Worker: "w", Ref: ref})
+			step(AttemptStarted{Worker: "w", Ref: ref})
 			if saves && n%cfg.MaxPreemptions == 0 {
-				step(Checkpointed{Worker: "w", Ref: ref, Checkpoint: sweeps.Checkpoint{Step: int64(n), Digest: fmt.Sprint(n)}})
+				step(CheckpointSaved{Worker: "w", Ref: ref, Checkpoint: sweeps.Checkpoint{Step: int64(n), Digest: fmt.Sprint(n)}})
 			}
 			s.TakeChanges()
-			step(Exited{Worker: "w", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassPreempted, Message: "the worker was shut down"}})
+			step(AttemptExited{Worker: "w", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassPreempted, Message: "the worker was shut down"}})
 			for _, tr := range s.TakeChanges().Trials {
 				c := *tr
 				last = &c

@@ -255,7 +255,7 @@ func (s *State) recallSweep(sw *sweep) {
 	}
 }
 
-func (s *State) onReturned(now time.Time, e Returned) {
+func (s *State) onReturned(now time.Time, e AttemptReturned) {
 	sw, t := s.findRunningAttempt(e.Worker, e.Ref)
 	if t == nil {
 		return // a repeated report, or the trial went elsewhere already

@@ -77,7 +77,7 @@ func (f *floor) turn() {
 				w := f.worker(e.Worker)
 				if i := slices.Index(w.waiting, e.Ref); i >= 0 {
 					w.waiting = slices.Delete(w.waiting, i, i+1)
-					f.step(Returned(e))
+					f.step(AttemptReturned(e))
 				}
 			}
 		}
@@ -102,7 +102,7 @@ func (f *floor) begin(w *floorWorker) {
 		}) {
 			f.jumped = append(f.jumped, next.Sweep)
 		}
-		f.step(Started{Worker: w.ID, Ref: next})
+		f.step(AttemptStarted{Worker: w.ID, Ref: next})
 	}
 }
 
@@ -112,7 +112,7 @@ func (f *floor) end(w *floorWorker, class sweeps.Class) {
 	ref := w.running[0]
 	w.running = w.running[1:]
 	f.begin(w)
-	f.step(Exited{Worker: w.ID, Ref: ref, Outcome: sweeps.Outcome{Class: class}})
+	f.step(AttemptExited{Worker: w.ID, Ref: ref, Outcome: sweeps.Outcome{Class: class}})
 }
 
 // ends lets trials end, one on each worker in turn, until all of the sweep have begun, and returns
@@ -179,9 +179,9 @@ func TestPriorityGoesBeforeWhatIsQueued(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			for high, lower := range map[int]int{10: 0, 0: -3} {
 				f := newFloor(t, c.workers...)
-				f.step(submission("low", c.low, Policy{Needs: c.lowNeeds, Priority: lower}))
+				f.step(submission("low", c.low, Policy{Resources: c.lowNeeds, Priority: lower}))
 				f.turn()
-				f.step(submission("high", c.high, Policy{Needs: c.highNeeds, Priority: high}))
+				f.step(submission("high", c.high, Policy{Resources: c.highNeeds, Priority: high}))
 				others := f.ends("high", int(c.high))
 				if len(c.workers) > 1 {
 					others = len(f.jumped) // the last are to begin on some workers, and the others continue
@@ -193,10 +193,10 @@ func TestPriorityGoesBeforeWhatIsQueued(t *testing.T) {
 			}
 			for name, priority := range map[string]int{"equal": 0, "lower": -1} {
 				f := newFloor(t, c.workers...)
-				f.step(submission("first", c.low, Policy{Needs: c.lowNeeds}))
+				f.step(submission("first", c.low, Policy{Resources: c.lowNeeds}))
 				f.turn()
 				before := f.recalls
-				f.step(submission("second", c.high, Policy{Needs: c.highNeeds, Priority: priority}))
+				f.step(submission("second", c.high, Policy{Resources: c.highNeeds, Priority: priority}))
 				f.turn()
 				if f.recalls > before {
 					t.Errorf("for a sweep of %s priority, %d trials were recalled", name, f.recalls-before)

@@ -33,7 +33,7 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 	case r.Warnings.Has(sweeps.WarnNotContinued) && (out.OK() || out.Class.Retryable()):
 		verdict, problem = sweeps.ResumeIgnored, "counted its steps from the beginning instead of continuing the trial that was promoted"
 		resumption := *r
-		resumption.Warnings = r.Warnings.Without(sweeps.WarnNotContinued).Without(sweeps.WarnRestarted).Without(sweeps.WarnMoved)
+		resumption.Warnings = r.Warnings.WithoutKind(sweeps.WarnNotContinued).WithoutKind(sweeps.WarnRestarted).WithoutKind(sweeps.WarnMoved)
 		out.Resumption = &resumption
 		if out.OK() {
 			out.Class, out.Message = sweeps.ClassExit, problem

@@ -53,11 +53,11 @@ func TestVoidPromotionRunsFromTheBeginning(t *testing.T) {
 				from = trial.Checkpoints[i].Digest
 			}
 			said = append(said, from)
-			step(Started{Worker: "w", Ref: ref})
+			step(AttemptStarted{Worker: "w", Ref: ref})
 			if attempt == "ignored" {
-				step(Checkpointed{Worker: "w", Ref: ref, Checkpoint: sweeps.Checkpoint{Digest: "own"}})
+				step(CheckpointSaved{Worker: "w", Ref: ref, Checkpoint: sweeps.Checkpoint{Digest: "own"}})
 			}
-			step(Exited{Worker: "w", Ref: ref, Outcome: outcomes[attempt]})
+			step(AttemptExited{Worker: "w", Ref: ref, Outcome: outcomes[attempt]})
 		}
 		said = append(said, fmt.Sprint(trial.State, " ", trial.Lineage.Resume))
 		for _, w := range sweep.Warnings {

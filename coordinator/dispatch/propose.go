@@ -36,7 +36,7 @@ func (s *State) takeOrRequestProposal(sw *sweep) (candidate, bool) {
 // waitsForResults reports whether the next proposal had better wait for the result of a running trial:
 // no slot is free, and no other sweep would take the slot that falls free next.
 func (s *State) waitsForResults(sw *sweep) bool {
-	if sw.policy.NeedsOf != nil && sw.Largest.IsZero() && len(sw.running) == 0 {
+	if sw.policy.ResourcesOf != nil && sw.LargestRequest.IsZero() && len(sw.running) == 0 {
 		return false // a launcher needs a request to size the first worker
 	}
 	return len(s.sweepOrder) == 1 && s.smallestRequest(sw).freeWorkers.firstMatch(func(w *worker) bool { return s.mayAssignTo(w, sw) }) == nil
@@ -56,7 +56,7 @@ func (sw *sweep) proposesAhead(running int) bool {
 func (s *State) invalidateProposal(sw *sweep) {
 	sw.roundQuestion = 0
 	if sw.policy.Searches {
-		if sw.head != nil && sw.policy.NeedsOf != nil {
+		if sw.head != nil && sw.policy.ResourcesOf != nil {
 			s.makeHeadPending(sw)
 		}
 		sw.proposal, sw.head = proposal{}, nil
@@ -75,7 +75,7 @@ func (sw *sweep) allowExtraPromotions(t *sweeps.Trial) {
 // exhaustedReason says why a search has ended before its budget was used.
 const exhaustedReason = "the search space is exhausted: every configuration has been tried"
 
-func (s *State) onProposed(now time.Time, e Proposed) {
+func (s *State) onProposed(now time.Time, e TrialProposed) {
 	sw := s.sweeps[e.Sweep]
 	if sw == nil || sw.proposal.question != e.Question || e.Index != sw.Next {
 		return // the sweep has ended, or another question was asked since, perhaps after the state was loaded again

@@ -112,7 +112,7 @@ func (s *State) blameWorker(now time.Time, sw *sweep, w *worker, lastError strin
 // refundRetry undoes the charge of a failure that was the worker's fault, and gives the trial
 // another attempt if the failure was its last.
 func (s *State) refundRetry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
-	if t.Worker != w.ID || t.Ended.IsZero() || s.sweeps[sw.ID] != sw || sw.State == sweeps.SweepCancelling || sw.Enough {
+	if t.Worker != w.ID || t.Ended.IsZero() || s.sweeps[sw.ID] != sw || sw.State == sweeps.SweepCancelling || sw.TargetReached {
 		return // it runs elsewhere by now, or nobody waits for it
 	}
 	switch t.State {
@@ -123,7 +123,7 @@ func (s *State) refundRetry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial
 	default:
 		return
 	}
-	if t.Outcome.Class.Charged() && t.Charged > 0 {
+	if t.Outcome.Class.UsesRetry() && t.Charged > 0 {
 		t.Charged--
 	}
 	t.Losses = 0
@@ -176,9 +176,9 @@ func (s *State) onAdmit(e Admit) error {
 
 // RestoreCordons restores the workers that an earlier coordinator had cordoned. It must be
 // called before any event.
-func (s *State) RestoreCordons(list []Cordoned) {
+func (s *State) RestoreCordons(list []Cordon) {
 	for _, a := range list {
 		w := s.addWorker(a.Worker, a.Name)
-		w.cordonReason, w.blamed = a.Why, a.Blamed
+		w.cordonReason, w.blamed = a.Reason, a.Blamed
 	}
 }

@@ -79,7 +79,7 @@ func (f *fleet) run(subs ...Submit) *fleet {
 				if a.ends.After(f.now) {
 					return false
 				}
-				f.step(Exited{Worker: m.id, Ref: a.ref, Outcome: a.out})
+				f.step(AttemptExited{Worker: m.id, Ref: a.ref, Outcome: a.out})
 				return true
 			})
 		}
@@ -104,14 +104,14 @@ func (f *fleet) turn() {
 		d, out := m.run(start.Ref.TrialKey)
 		m.running = append(m.running, attempt{start.Ref, f.now.Add(d), out})
 		if out.Class != sweeps.ClassLost {
-			f.step(Started{Worker: m.id, Ref: start.Ref})
+			f.step(AttemptStarted{Worker: m.id, Ref: start.Ref})
 		}
 	}
 	changes := f.state.TakeChanges()
 	for _, t := range changes.Trials {
 		f.rows[t.TrialKey] = *t
 	}
-	for _, a := range changes.Cordoned {
+	for _, a := range changes.Cordons {
 		f.blamed = append(f.blamed, a.Worker)
 		f.cordoned++
 	}
@@ -257,7 +257,7 @@ func TestStreaksAreBounded(t *testing.T) {
 		f.turn()
 		m := f.machines[0]
 		for _, a := range m.running {
-			f.step(Exited{Worker: m.id, Ref: a.ref, Outcome: a.out})
+			f.step(AttemptExited{Worker: m.id, Ref: a.ref, Outcome: a.out})
 		}
 		m.running = nil
 	}
@@ -265,7 +265,7 @@ func TestStreaksAreBounded(t *testing.T) {
 	if len(st.trials) != maxStreakTrials || st.length < 900-4 {
 		t.Errorf("of %d failures in a row, %d are kept", st.length, len(st.trials))
 	}
-	f.step(Disconnected{"w", 1})
+	f.step(WorkerDisconnected{"w", 1})
 	if n := len(f.state.sweeps["s"].streaks); n != 0 {
 		t.Errorf("%d streaks are kept of workers that are gone", n)
 	}

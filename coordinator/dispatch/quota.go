@@ -13,7 +13,7 @@ import (
 
 // usageLedger holds per-user usage. Changes carries it to the store, a day at a time.
 type usageLedger struct {
-	unsavedUsage map[userDay]*sweeps.PersonDay // since the last TakeChanges
+	unsavedUsage map[userDay]*sweeps.DailyUsage // since the last TakeChanges
 	today        day
 	month        string                   // such as 2026-12
 	gpuTime      map[string]time.Duration // GPU time of the trials that ended in the month, by user
@@ -44,7 +44,7 @@ func dayOf(t time.Time) day {
 func (d day) contains(t time.Time) bool { return !t.Before(d.begins) && t.Before(d.ends) }
 
 // RestoreUsage tells the dispatcher how many GPU hours each user had used before the coordinator started.
-func (s *State) RestoreUsage(now time.Time, list []sweeps.PersonDay) {
+func (s *State) RestoreUsage(now time.Time, list []sweeps.DailyUsage) {
 	s.ledger.advanceDay(now)
 	for _, u := range list {
 		s.ledger.addGPUTime(u.Day, u.By, u.GPUs)
@@ -82,13 +82,13 @@ func (s *State) recordUsage(now time.Time, sw *sweep, t *sweeps.Trial, slots int
 		return
 	}
 	l.advanceDay(now)
-	on := func(d day) *sweeps.PersonDay {
+	on := func(d day) *sweeps.DailyUsage {
 		key := userDay{d.name, sw.By}
 		if l.unsavedUsage == nil {
-			l.unsavedUsage = map[userDay]*sweeps.PersonDay{}
+			l.unsavedUsage = map[userDay]*sweeps.DailyUsage{}
 		}
 		if l.unsavedUsage[key] == nil {
-			l.unsavedUsage[key] = &sweeps.PersonDay{By: sw.By, Day: d.name}
+			l.unsavedUsage[key] = &sweeps.DailyUsage{By: sw.By, Day: d.name}
 		}
 		return l.unsavedUsage[key]
 	}
@@ -117,7 +117,7 @@ func (s *State) recordUsage(now time.Time, sw *sweep, t *sweeps.Trial, slots int
 func scaleDuration(d time.Duration, by float64) time.Duration { return time.Duration(float64(d) * by) }
 
 // takeUsage returns what was used since the last call.
-func (s *State) takeUsage() (list []sweeps.PersonDay) {
+func (s *State) takeUsage() (list []sweeps.DailyUsage) {
 	for _, key := range slices.SortedFunc(maps.Keys(s.ledger.unsavedUsage), func(a, b userDay) int {
 		return cmp.Or(cmp.Compare(a.day, b.day), cmp.Compare(a.user, b.user))
 	}) {
@@ -135,12 +135,12 @@ func (s *State) countGPUsOf(t *sweeps.Trial) (n float64) {
 	return n
 }
 
-// Using returns what the running trials of each user have now, and used since an instant.
-func (s *State) Using(now, since time.Time) map[string]*sweeps.PersonUsage {
-	using := map[string]*sweeps.PersonUsage{}
+// CurrentUsage returns what the running trials of each user have now, and used since an instant.
+func (s *State) CurrentUsage(now, since time.Time) map[string]*sweeps.UserUsage {
+	using := map[string]*sweeps.UserUsage{}
 	for _, sw := range s.sweepOrder {
 		if using[sw.By] == nil {
-			using[sw.By] = &sweeps.PersonUsage{PersonDay: sweeps.PersonDay{By: sw.By}}
+			using[sw.By] = &sweeps.UserUsage{DailyUsage: sweeps.DailyUsage{By: sw.By}}
 		}
 		u := using[sw.By]
 		for _, t := range sw.running {
@@ -164,7 +164,7 @@ func (c Config) QuotaOf(by string) sweeps.Quota {
 	if l, own := c.Quotas[by]; own {
 		return l
 	}
-	return c.Quotas[sweeps.Everybody]
+	return c.Quotas[sweeps.AllUsers]
 }
 
 // updateGPUUsage computes the usage of users with quotas. It looks at their running trials only if there are limits on GPUs.
@@ -174,7 +174,7 @@ func (s *State) updateGPUUsage(now time.Time) {
 		if l.GPUs > 0 || l.GPUHours > 0 {
 			s.ledger.advanceDay(now)
 			begun, _ := time.ParseInLocation("2006-01", s.ledger.month, now.Location())
-			s.gpuUsage = s.Using(now, begun)
+			s.gpuUsage = s.CurrentUsage(now, begun)
 			return
 		}
 	}
@@ -211,7 +211,7 @@ func (s *State) quotaViolation(sw *sweep) (why string, isTemporary bool) {
 	if wants == 0 || (quota.GPUs == 0 && quota.GPUHours == 0) {
 		return "", false
 	}
-	var has sweeps.PersonUsage
+	var has sweeps.UserUsage
 	if u := s.gpuUsage[sw.By]; u != nil {
 		has = *u
 	}
@@ -246,8 +246,8 @@ func (sw *sweep) gpusPerTrial(needs sweeps.Resources) float64 {
 	return needs.GPUs * float64(sw.machinesPerTrial())
 }
 
-// Limited reports which quota each user has reached, if any.
-func (s *State) Limited() map[sweeps.SweepID]string {
+// QuotaReasons reports which quota each user has reached, if any.
+func (s *State) QuotaReasons() map[sweeps.SweepID]string {
 	if len(s.cfg.Quotas) == 0 {
 		return nil
 	}

@@ -26,8 +26,8 @@ func (s *sim) checkQuotas(begun []Effect) {
 
 func TestQuotas(t *testing.T) {
 	t.Parallel()
-	gpu := Policy{Needs: sweeps.Resources{GPUs: 1}}
-	half := Policy{Needs: sweeps.Resources{GPUs: 0.5}}
+	gpu := Policy{Resources: sweeps.Resources{GPUs: 1}}
+	half := Policy{Resources: sweeps.Resources{GPUs: 0.5}}
 	for _, c := range []struct {
 		name  string
 		quota sweeps.Quota
@@ -42,7 +42,7 @@ func TestQuotas(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := newFloor(t, computer(4, 2, 8, 4))
-			f.cfg.Quotas = map[string]sweeps.Quota{sweeps.Everybody: {Slots: 1}, "anna": c.quota}
+			f.cfg.Quotas = map[string]sweeps.Quota{sweeps.AllUsers: {Slots: 1}, "anna": c.quota}
 			f.step(of("anna", "a", 100, c.pol))
 			f.turn()
 			if n := f.slots()["anna"]; n != c.want {
@@ -51,7 +51,7 @@ func TestQuotas(t *testing.T) {
 			if why := f.ExplainNext(f.now, "a"); c.why != "" && !slices.Contains(why, c.why) {
 				t.Errorf("it says %q, want %q", why, c.why)
 			}
-			if limits := f.Limited(); limits["a"] != c.why {
+			if limits := f.QuotaReasons(); limits["a"] != c.why {
 				t.Errorf("the limits are %q", limits)
 			}
 			f.step(of("ben", "b", 100, Policy{}))
@@ -85,13 +85,13 @@ func TestQuotaGoesByPriority(t *testing.T) {
 	t.Parallel()
 	f := newFloor(t, computer(8, 0, 8, 8))
 	f.cfg.Quotas = map[string]sweeps.Quota{"anna": {Slots: 4}}
-	f.step(of("anna", "small", 1000, Policy{Needs: sweeps.Resources{GPUs: 1}}))
+	f.step(of("anna", "small", 1000, Policy{Resources: sweeps.Resources{GPUs: 1}}))
 	f.turn()
-	f.step(of("anna", "large", 1, Policy{Needs: sweeps.Resources{GPUs: 3}, Priority: 1}))
+	f.step(of("anna", "large", 1, Policy{Resources: sweeps.Resources{GPUs: 3}, Priority: 1}))
 	if others := f.ends("large", 1); others > 0 {
 		t.Errorf("%d small trials began before the large one", others)
 	}
-	f.step(of("anna", "too large", 1, Policy{Needs: sweeps.Resources{GPUs: 5}, Priority: 2}))
+	f.step(of("anna", "too large", 1, Policy{Resources: sweeps.Resources{GPUs: 5}, Priority: 2}))
 	f.ends("small", 10) // which is not kept from the slots by a trial that never fits
 }
 
@@ -101,21 +101,21 @@ func TestGPUHours(t *testing.T) {
 	f := newFloor(t, computer(4, 0, 8, 2))
 	f.now = time.Date(2026, 12, 30, 22, 0, 0, 0, time.UTC)
 	f.cfg.Quotas = map[string]sweeps.Quota{"anna": {GPUHours: 10}}
-	f.RestoreUsage(f.now, []sweeps.PersonDay{{By: "anna", Day: "2026-11-30", GPUs: 100 * time.Hour}, {By: "anna", Day: "2026-12-01", GPUs: 3 * time.Hour}})
-	f.step(of("anna", "a", 100, Policy{Needs: sweeps.Resources{GPUs: 1}}))
+	f.RestoreUsage(f.now, []sweeps.DailyUsage{{By: "anna", Day: "2026-11-30", GPUs: 100 * time.Hour}, {By: "anna", Day: "2026-12-01", GPUs: 3 * time.Hour}})
+	f.step(of("anna", "a", 100, Policy{Resources: sweeps.Resources{GPUs: 1}}))
 	f.turn()
 	f.TakeChanges()
 	f.now = f.now.Add(4 * time.Hour) // 2 GPUs: 8 hours and the 3 of before
 	f.end(f.workers[0], sweeps.ClassOK)
 	f.turn()
-	if n := f.slots()["anna"]; n != 1 || !strings.Contains(f.Limited()["a"], "11.0 GPU hours this month, and the quota is 10") {
-		t.Errorf("anna has %d trials, and waits for %q", n, f.Limited()["a"])
+	if n := f.slots()["anna"]; n != 1 || !strings.Contains(f.QuotaReasons()["a"], "11.0 GPU hours this month, and the quota is 10") {
+		t.Errorf("anna has %d trials, and waits for %q", n, f.QuotaReasons()["a"])
 	}
-	want := []sweeps.PersonDay{
+	want := []sweeps.DailyUsage{
 		{By: "anna", Day: "2026-12-30", Slots: 2 * time.Hour, GPUs: 2 * time.Hour},
 		{By: "anna", Day: "2026-12-31", Slots: 2 * time.Hour, GPUs: 2 * time.Hour, Trials: 1},
 	}
-	if used := f.TakeChanges().Used; !slices.Equal(used, want) {
+	if used := f.TakeChanges().Usage; !slices.Equal(used, want) {
 		t.Errorf("recorded is %+v, want %+v", used, want)
 	}
 	f.now = time.Date(2027, 1, 1, 0, 0, 1, 0, time.UTC)

@@ -8,11 +8,11 @@ import (
 )
 
 func TestRemeasuringChangesOnlyTheAttemptThatWasMeasured(t *testing.T) {
-	metrics := Remeasured{Ref: sweeps.AttemptRef{Attempt: 1}, Metrics: map[string]sweeps.Summary{"loss": {Last: 2}}}
-	late := Remeasured{Ref: metrics.Ref, Checkpoints: []sweeps.Checkpoint{{Step: 9}}}
+	metrics := TrialUpdate{Ref: sweeps.AttemptRef{Attempt: 1}, Metrics: map[string]sweeps.Summary{"loss": {Last: 2}}}
+	late := TrialUpdate{Ref: metrics.Ref, Checkpoints: []sweeps.Checkpoint{{Step: 9}}}
 	for _, c := range []struct {
 		name        string
-		change      Remeasured
+		change      TrialUpdate
 		state       sweeps.TrialState
 		attempt     int
 		loss        float64

@@ -22,20 +22,20 @@ func TestRemoveRaces(t *testing.T) {
 		}
 	}
 	old := Submit{Sweep: &sweeps.Sweep{ID: "s", Name: "s", State: sweeps.SweepFinished}, Plan: storyPlan{n: 1}}
-	s.Name("s", "s")
+	s.RegisterName("s", "s")
 	origin := &sweeps.Trial{TrialKey: sweeps.TrialKey{Sweep: "s"}, ID: "0000000000000000", State: sweeps.TrialFinished, Attempt: 1}
-	origin.ReusedFrom = sweeps.Origin{AttemptRef: origin.Latest(), SweepName: "s"}
+	origin.ReusedFrom = sweeps.Origin{AttemptRef: origin.LatestAttempt(), SweepName: "s"}
 	step(nil, Submit{Sweep: &sweeps.Sweep{ID: "t", Name: "t", Reuse: true}, Plan: storyPlan{n: 1}})
 	s.TakeChanges()
 
 	// The store does not know yet that t takes a result over.
-	step(nil, Found{Sweep: "t", Origins: []*sweeps.Trial{origin}})
+	step(nil, LookupResult{Sweep: "t", Origins: []*sweeps.Trial{origin}})
 	step(sweeps.ErrConflict, Remove{"s"})
-	if c := s.TakeChanges(); len(c.Removed) != 0 || len(c.Trials) != 1 {
+	if c := s.TakeChanges(); len(c.RemovedSweeps) != 0 || len(c.Trials) != 1 {
 		t.Errorf("changes %+v", c)
 	}
 	step(nil, Remove{"s"}) // that it is used is the store's to say now
-	if c := s.TakeChanges(); len(c.Removed) != 1 || c.Empty() {
+	if c := s.TakeChanges(); len(c.RemovedSweeps) != 1 || c.IsEmpty() {
 		t.Errorf("changes %+v", c)
 	}
 	// Whoever read the rows before it was removed does not bring it back.
@@ -43,7 +43,7 @@ func TestRemoveRaces(t *testing.T) {
 	step(sweeps.ErrNotFound, Rerun{Submit: old, Trials: []*sweeps.Trial{failed}})
 	step(sweeps.ErrNotFound, Remove{"s"})
 	step(sweeps.ErrNotFound, Cancel{"s"})
-	if c := s.TakeChanges(); !c.Empty() {
+	if c := s.TakeChanges(); !c.IsEmpty() {
 		t.Errorf("changes %+v", c)
 	}
 }

@@ -17,7 +17,7 @@ import (
 // requests has what the trials of a sweep ask of a worker.
 type requests struct {
 	request *request // of the next trial
-	base    *request // of [Policy.Needs]
+	base    *request // of [Policy.Resources]
 	// recentRequests are the sweep's other requests in the index, the latest first. Adding one to the index visits every worker.
 	recentRequests []*request
 	// byTrial has the requests of the running trials that differ from base, by index. They are not in the index, because a continuous
@@ -35,7 +35,7 @@ const maxRecentRequests = 6
 
 // hasVaryingRequests reports whether the sweep's trials may differ in their requests.
 func (sw *sweep) hasVaryingRequests() bool {
-	return sw.policy.NeedsOf != nil || len(sw.waiting.wholeGPU) > 0
+	return sw.policy.ResourcesOf != nil || len(sw.waiting.wholeGPU) > 0
 }
 
 // nextIndex returns the index of the next trial, if requests vary and that trial is known.
@@ -46,14 +46,14 @@ func (sw *sweep) nextIndex() (index int64, known bool) {
 	return sw.Next, sw.headIsNext
 }
 
-// declaredResources returns what the sweep file requests for some parameters. With an error, it returns [Policy.Needs].
+// declaredResources returns what the sweep file requests for some parameters. With an error, it returns [Policy.Resources].
 func (p *Policy) declaredResources(params sweeps.Params) (sweeps.Resources, error) {
-	if p.NeedsOf == nil {
-		return p.Needs, nil
+	if p.ResourcesOf == nil {
+		return p.Resources, nil
 	}
-	needs, err := p.NeedsOf(params)
+	needs, err := p.ResourcesOf(params)
 	if err != nil {
-		return p.Needs, err
+		return p.Resources, err
 	}
 	return needs, nil
 }
@@ -111,7 +111,7 @@ func (s *State) indexedRequest(sw *sweep, needs sweeps.Resources) *request {
 	i := slices.IndexFunc(sw.recentRequests, func(r *request) bool { return r.needs == needs && slices.Equal(r.avoidedGPUs, sw.avoidedGPUs) })
 	if i < 0 {
 		p := sw.policy
-		p.Needs = needs
+		p.Resources = needs
 		i, sw.recentRequests = len(sw.recentRequests), append(sw.recentRequests, s.index.acquire(p, sw.avoidedGPUs, s.sortedWorkers))
 	}
 	r := sw.recentRequests[i]
@@ -134,7 +134,7 @@ func (s *State) smallestRequest(sw *sweep) *request {
 			return r
 		}
 	}
-	return s.indexedRequest(sw, sw.policy.Needs)
+	return s.indexedRequest(sw, sw.policy.Resources)
 }
 
 // updateNextRequest makes the request of the sweep's next trial the sweep's request.
@@ -183,8 +183,8 @@ func (s *State) findNextTrial(now time.Time, sw *sweep) bool {
 }
 
 func (s *State) updateLargestRequest(sw *sweep, needs sweeps.Resources) {
-	if largest := needs.Max(sw.Largest); sw.policy.NeedsOf != nil && largest != sw.Largest {
-		sw.Largest = largest
+	if largest := needs.Max(sw.LargestRequest); sw.policy.ResourcesOf != nil && largest != sw.LargestRequest {
+		sw.LargestRequest = largest
 		s.markDirty(sw)
 	}
 }

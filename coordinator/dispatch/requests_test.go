@@ -80,14 +80,14 @@ func (l *gpuLab) do(first Event) {
 			case Start:
 				d, out := l.script(e)
 				l.starts, l.running = append(l.starts, e), append(l.running, labAttempt{e, l.now.Add(d), out})
-				events = append(events, Started{Worker: e.Worker, Ref: e.Ref})
+				events = append(events, AttemptStarted{Worker: e.Worker, Ref: e.Ref})
 			case Propose:
 				params := l.propose()
 				l.proposed = append(l.proposed, params)
-				events = append(events, Proposed{Sweep: e.Sweep, Index: e.Index, Question: e.Question, Trial: sweeps.Planned{Index: e.Index, Params: params}})
+				events = append(events, TrialProposed{Sweep: e.Sweep, Index: e.Index, Question: e.Question, Trial: sweeps.PlannedTrial{Index: e.Index, Params: params}})
 			}
 		}
-		if len(events) == 1 && l.state.Again() {
+		if len(events) == 1 && l.state.HasMoreWork() {
 			events = append(events, Tick{})
 		}
 	}
@@ -107,7 +107,7 @@ func (l *gpuLab) commit(ev Event) []Effect {
 	for _, t := range changes.Trials {
 		l.trials[t.TrialKey] = new(*t)
 	}
-	for _, u := range changes.Used {
+	for _, u := range changes.Usage {
 		l.slotTime += u.Slots
 	}
 	return l.state.TakeEffects()
@@ -124,7 +124,7 @@ func (l *gpuLab) runFor(d time.Duration) *gpuLab {
 			break
 		}
 		l.now, l.running = a.ends, l.running[1:]
-		l.do(Exited{Worker: a.Worker, Ref: a.Ref, Outcome: a.out})
+		l.do(AttemptExited{Worker: a.Worker, Ref: a.Ref, Outcome: a.out})
 	}
 	return l
 }
@@ -148,7 +148,7 @@ func requesting(list ...sweeps.Resources) Policy {
 	for _, r := range list {
 		least = least.Min(r)
 	}
-	return Policy{Needs: least, NeedsOf: func(p sweeps.Params) (sweeps.Resources, error) { return list[int(p["x"].(int64))%len(list)], nil }}
+	return Policy{Resources: least, ResourcesOf: func(p sweeps.Params) (sweeps.Resources, error) { return list[int(p["x"].(int64))%len(list)], nil }}
 }
 
 func gpuMemory(sizes ...int64) (list []sweeps.Resources) {
@@ -176,7 +176,7 @@ func TestPackingByRequest(t *testing.T) {
 			}
 			policy := requesting(gpuMemory(sizes...)...)
 			if c.order == "maximum request" {
-				policy = Policy{Needs: sweeps.Resources{GPUMemory: 35 * gib}}
+				policy = Policy{Resources: sweeps.Resources{GPUMemory: 35 * gib}}
 			}
 			l := newGPULab(t).server("a", 40, 40, 40, 40)
 			l.script = func(s Start) (time.Duration, sweeps.Outcome) { return aboutAMinute(seed, s.Ref.Index), succeeded }
@@ -199,12 +199,12 @@ func TestPackingByRequest(t *testing.T) {
 func TestLargeRequestsAreNotStarved(t *testing.T) {
 	t.Parallel()
 	for _, small := range []sweeps.Resources{{GPUMemory: 10 * gib}, {GPUs: 0.25}, {GPUs: 0.25, GPUMemory: 9 * gib}} {
-		for _, large := range []Policy{{Needs: gpuMemory(35)[0]}, {Needs: sweeps.Resources{GPUs: 0.25, GPUMemory: 35 * gib}}, requesting(gpuMemory(4, 35)...)} {
+		for _, large := range []Policy{{Resources: gpuMemory(35)[0]}, {Resources: sweeps.Resources{GPUs: 0.25, GPUMemory: 35 * gib}}, requesting(gpuMemory(4, 35)...)} {
 			for _, by := range []string{"anna", "ben"} {
-				l := newGPULab(t).server("a", 40, 40, 40, 40).submit("small", "anna", 400, Policy{Needs: small}).runFor(3 * time.Minute)
+				l := newGPULab(t).server("a", 40, 40, 40, 40).submit("small", "anna", 400, Policy{Resources: small}).runFor(3 * time.Minute)
 				l.submit("large", by, 2, large).runFor(4 * time.Minute)
 				if n := l.sweeps["large"].Finished; n != 2 {
-					t.Errorf("beside trials of %v, %d trials of %v by %s have finished", small, n, large.Needs, by)
+					t.Errorf("beside trials of %v, %d trials of %v by %s have finished", small, n, large.Resources, by)
 				}
 			}
 		}
@@ -232,7 +232,7 @@ func TestRetryAfterSharingTakesOneGPU(t *testing.T) {
 		}
 		return 5 * time.Minute, succeeded
 	}
-	l.submit("s", "", 100, Policy{Needs: gpuMemory(10)[0]}).runFor(2 * time.Minute)
+	l.submit("s", "", 100, Policy{Resources: gpuMemory(10)[0]}).runFor(2 * time.Minute)
 	if retry := l.trials[sweeps.TrialKey{Sweep: "s", Index: 5}]; retry.Attempt != 2 || retry.Charged != 0 || len(l.running) != 1+12 {
 		t.Errorf("%d trials run, and the retry is %+v", len(l.running), retry)
 	}
@@ -245,8 +245,8 @@ func TestSearchKeepsProposalsThatWaitForRoom(t *testing.T) {
 	l.propose = func() sweeps.Params { return sweeps.Params{"x": rng.Int64N(3)} }
 	policy := requesting(gpuMemory(4, 10, 35)...)
 	policy.Searches = true
-	if l.submit("s", "", 90, policy); len(l.proposed) != 1 || l.sweeps["s"].Largest.IsZero() {
-		t.Fatalf("without workers, launchers see %v after %d proposals", l.sweeps["s"].Largest, len(l.proposed))
+	if l.submit("s", "", 90, policy); len(l.proposed) != 1 || l.sweeps["s"].LargestRequest.IsZero() {
+		t.Fatalf("without workers, launchers see %v after %d proposals", l.sweeps["s"].LargestRequest, len(l.proposed))
 	}
 	l.server("a", 40, 40).run().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 90})
 	for i, s := range l.starts {
@@ -254,7 +254,7 @@ func TestSearchKeepsProposalsThatWaitForRoom(t *testing.T) {
 			t.Fatalf("trial %d ran %v, but proposal %[1]d was %[3]v", i, s.Params, l.proposed[i])
 		}
 	}
-	if got := l.sweeps["s"].Largest; got != gpuMemory(35)[0] {
+	if got := l.sweeps["s"].LargestRequest; got != gpuMemory(35)[0] {
 		t.Errorf("the largest request is %v", got)
 	}
 }
@@ -277,7 +277,7 @@ func TestTrialsThatFitNoWorker(t *testing.T) {
 	})
 	t.Run("run after an edit", func(t *testing.T) {
 		l := newGPULab(t).server("a", 40).submit("s", "", 6, policy).run()
-		l.do(Edit{Sweep: l.sweeps["s"], Policy: Policy{Needs: gpuMemory(20)[0]}, Follow: func(int64, int64) Plan { return l.subs["s"].Plan }})
+		l.do(Edit{Sweep: l.sweeps["s"], Policy: Policy{Resources: gpuMemory(20)[0]}, NewPlan: func(int64, int64) Plan { return l.subs["s"].Plan }})
 		l.run().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 6})
 	})
 	t.Run("stop the cursor", func(t *testing.T) {
@@ -308,7 +308,7 @@ func TestQuotasCountEachRequest(t *testing.T) {
 	l := newGPULab(t, func(c *Config) { c.Quotas = map[string]sweeps.Quota{"anna": {GPUs: 3}} }).server("a", 40, 40, 40, 40, 40, 40)
 	l.script = func(Start) (time.Duration, sweeps.Outcome) { return time.Minute, succeeded }
 	l.submit("s", "anna", 6, requesting(sweeps.Resources{GPUs: 2}, sweeps.Resources{GPUs: 4}, sweeps.Resources{GPUs: 1}))
-	if u := l.state.Using(l.now, l.now)["anna"]; u.SlotsNow != 3 || u.GPUsNow != 3 || len(l.running) != 2 {
+	if u := l.state.CurrentUsage(l.now, l.now)["anna"]; u.SlotsNow != 3 || u.GPUsNow != 3 || len(l.running) != 2 {
 		t.Errorf("%d trials use %+v", len(l.running), u)
 	}
 	if why := l.state.Explain(l.now, sweeps.TrialKey{Sweep: "s", Index: 5}); !strings.HasPrefix(why[1], "trial 3 is next: anna has 3 GPUs") {

@@ -238,8 +238,8 @@ func (s *State) recallLowerPriorities(w *worker, priority int) {
 
 // maxStartableTrials is how many trials of a sweep that is ready could begin now, at most.
 func (sw *sweep) maxStartableTrials(now time.Time) (n int) {
-	if sw.policy.MaxConcurrent > 0 {
-		defer func() { n = min(n, sw.policy.MaxConcurrent-len(sw.running)) }()
+	if sw.policy.MaxConcurrentTrials > 0 {
+		defer func() { n = min(n, sw.policy.MaxConcurrentTrials-len(sw.running)) }()
 	}
 	if sw.waiting.sharedQueue.hasDueTrial(now) {
 		n = len(sw.waiting.sharedQueue)
@@ -252,7 +252,7 @@ func (sw *sweep) maxStartableTrials(now time.Time) (n int) {
 	}
 	rest := min(max(sw.plan.Size()-sw.Next, 1), math.MaxInt32) // in overtime, trials lie beyond the plan's size
 	if sw.policy.RunCap > 0 {
-		rest = min(rest, sw.policy.RunCap-sw.Dispatched)
+		rest = min(rest, sw.policy.RunCap-sw.DispatchedTrials)
 	}
 	return n + int(rest)
 }

@@ -37,22 +37,22 @@ func TestATrialThatWantsToBeAloneIsServed(t *testing.T) {
 					}
 					running = append(running, e)
 				case Recall: // the worker gives back what it has not started
-					step(Returned(e))
+					step(AttemptReturned(e))
 				}
 			}
 			return false
 		}
 		begun()
 		big = running[0].Ref
-		step(Exited{Worker: running[0].Worker, Ref: big, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM}})
+		step(AttemptExited{Worker: running[0].Worker, Ref: big, Outcome: sweeps.Outcome{Class: sweeps.ClassOOM}})
 		ends := 0
 		for ; !begun() && ends < 20; ends++ {
 			for len(running) > 0 {
 				r := running[0]
 				running = running[1:]
-				if s.Live(r.Worker, r.Ref) && !s.workers[r.Worker].isQueued(s.workers[r.Worker].running[r.Ref.TrialKey]) {
+				if s.IsCurrentAttempt(r.Worker, r.Ref) && !s.workers[r.Worker].isQueued(s.workers[r.Worker].running[r.Ref.TrialKey]) {
 					now = now.Add(time.Second)
-					step(Exited{Worker: r.Worker, Ref: r.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
+					step(AttemptExited{Worker: r.Worker, Ref: r.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
 					break
 				}
 			}

@@ -27,7 +27,7 @@ func TestLargeTrialsAreServed(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for priority := range 2 {
-				after, why := servedAfter(t, c.workers, Policy{Needs: c.small}, Policy{Needs: c.large, Priority: priority})
+				after, why := servedAfter(t, c.workers, Policy{Resources: c.small}, Policy{Resources: c.large, Priority: priority})
 				if after < 0 || !strings.Contains(why, "is reserved for it") {
 					t.Errorf("at priority %d, it was begun after %d ends; before that: %s", priority, after, why)
 				}
@@ -73,7 +73,7 @@ func servedAfter(t *testing.T, workers []sweeps.Worker, small, large Policy) (af
 				}
 				running = append(running, e)
 			case Recall: // the worker gives back what it has not started
-				step(Returned(e))
+				step(AttemptReturned(e))
 			}
 		}
 		why = strings.Join(s.Explain(now, sweeps.TrialKey{Sweep: "large"}), "; ")
@@ -81,14 +81,14 @@ func servedAfter(t *testing.T, workers []sweeps.Worker, small, large Policy) (af
 		var live []Start
 		for _, r := range running {
 			w := s.workers[r.Worker]
-			if s.Live(r.Worker, r.Ref) && !w.isQueued(w.running[r.Ref.TrialKey]) {
+			if s.IsCurrentAttempt(r.Worker, r.Ref) && !w.isQueued(w.running[r.Ref.TrialKey]) {
 				live = append(live, r)
 			}
 		}
 		if len(live) > 0 {
 			r := live[rng.IntN(len(live))]
 			now = now.Add(time.Second)
-			step(Exited{Worker: r.Worker, Ref: r.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
+			step(AttemptExited{Worker: r.Worker, Ref: r.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
 		}
 		assign()
 	}
@@ -98,7 +98,7 @@ func servedAfter(t *testing.T, workers []sweeps.Worker, small, large Policy) (af
 // A multi-node trial is scheduled alongside small trials of the same priority, which never leave two machines with room on their own.
 func TestTrialsOnSeveralMachinesAreServed(t *testing.T) {
 	workers := []sweeps.Worker{{ID: "a", Name: "a", Slots: 2, Prefetch: 2, Address: "10.0.0.1"}, {ID: "b", Name: "b", Slots: 2, Prefetch: 2, Address: "10.0.0.2"}}
-	if after, why := servedAfter(t, workers, Policy{}, Policy{Needs: sweeps.Resources{Machines: 2}}); after < 0 {
+	if after, why := servedAfter(t, workers, Policy{}, Policy{Resources: sweeps.Resources{Machines: 2}}); after < 0 {
 		t.Errorf("it was never begun: %s", why)
 	}
 }
@@ -111,7 +111,7 @@ func TestGPUsThatWorkersShareAreReserved(t *testing.T) {
 		w.ID, w.Name, w.Agent = sweeps.WorkerID(name), name, sweeps.Agent{Host: "box", Place: name}
 		workers = append(workers, w)
 	}
-	if after, why := servedAfter(t, workers, Policy{Needs: sweeps.Resources{GPUs: 1}}, Policy{Needs: sweeps.Resources{GPUs: 2}, Priority: 1}); after < 0 || after > 4 {
+	if after, why := servedAfter(t, workers, Policy{Resources: sweeps.Resources{GPUs: 1}}, Policy{Resources: sweeps.Resources{GPUs: 2}, Priority: 1}); after < 0 || after > 4 {
 		t.Errorf("it was begun after %d ends: %s", after, why)
 	}
 }
@@ -126,19 +126,19 @@ func TestFreeSlotBesideAReservation(t *testing.T) {
 	gpus, cpu := withGPUs("gpus", 2), sweeps.Resources{NoGPU: true}
 	gpus.Slots, gpus.OwnGPU = 1, true
 	step(Hello{Worker: gpus, Session: 1})
-	step(submission("one-gpu", 1, Policy{Needs: sweeps.Resources{GPUs: 1}}))
-	step(submission("filler", 1, Policy{Needs: cpu}))
+	step(submission("one-gpu", 1, Policy{Resources: sweeps.Resources{GPUs: 1}}))
+	step(submission("filler", 1, Policy{Resources: cpu}))
 	step(Hello{Worker: sweeps.Worker{ID: "cpus", Name: "cpus", Slots: 1, Prefetch: 1}, Session: 2})
-	step(submission("middle", 2, Policy{Needs: cpu, Priority: 1}))
-	step(submission("two-gpus", 1, Policy{Needs: sweeps.Resources{GPUs: 2}, Priority: 2}))
-	step(submission("low", 1, Policy{Needs: cpu}))
+	step(submission("middle", 2, Policy{Resources: cpu, Priority: 1}))
+	step(submission("two-gpus", 1, Policy{Resources: sweeps.Resources{GPUs: 2}, Priority: 2}))
+	step(submission("low", 1, Policy{Resources: cpu}))
 
 	recall := Recall{Worker: "cpus", Ref: first("middle", 1)}
-	got := step(Exited{Worker: "gpus", Ref: first("filler", 0), Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
+	got := step(AttemptExited{Worker: "gpus", Ref: first("filler", 0), Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
 	if want := []Effect{Forget{"gpus", first("filler", 0)}, recall}; !reflect.DeepEqual(got, want) {
 		t.Fatalf("when the slot becomes free: got %+v, want %+v", got, want)
 	}
-	got = step(Returned(recall))
+	got = step(AttemptReturned(recall))
 	if !slices.ContainsFunc(got, func(e Effect) bool {
 		start, is := e.(Start)
 		return is && start.Worker == "gpus" && start.Ref.TrialKey == recall.Ref.TrialKey
@@ -173,13 +173,13 @@ func TestRoomIsReservedOnlyUpToMaxConcurrent(t *testing.T) {
 		for i, id := range workers {
 			step(Hello{Worker: sweeps.Worker{ID: id, Name: string(id), Slots: 2, Total: sweeps.Resources{CPUs: 2}}, Session: uint64(i + 1)})
 		}
-		step(submission("small", 40, Policy{Needs: sweeps.Resources{CPUs: 1}}))
+		step(submission("small", 40, Policy{Resources: sweeps.Resources{CPUs: 1}}))
 		s.Assign(now)
 		running := startsOf(s)
-		step(submission("large", 10, Policy{Needs: sweeps.Resources{CPUs: 2}, Priority: 1, MaxConcurrent: limit}))
+		step(submission("large", 10, Policy{Resources: sweeps.Resources{CPUs: 2}, Priority: 1, MaxConcurrentTrials: limit}))
 		for _, id := range workers { // half of each worker becomes free
 			r := running[slices.IndexFunc(running, func(r Start) bool { return r.Worker == id })]
-			step(Exited{Worker: id, Ref: r.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
+			step(AttemptExited{Worker: id, Ref: r.Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}})
 		}
 		s.Assign(now)
 		if err := s.Check(); err != nil {

@@ -90,7 +90,7 @@ func needsNewRestoreFeatures(t *sweeps.Trial) bool {
 // Compatibility: needed for releases up to 1d76eb96.
 func (s *State) explainOldWorkers(c sweeps.Checkpoint) string {
 	switch {
-	case !slices.ContainsFunc(s.sortedWorkers, func(w *worker) bool { return w.connected && !w.Restores(c, s.cfg.ReadsShared) }):
+	case !slices.ContainsFunc(s.sortedWorkers, func(w *worker) bool { return w.connected && !w.CanRestore(c, s.cfg.ReadsShared) }):
 		return ""
 	case c.Links:
 		return "that checkpoint has symbolic links, which some of the workers are too old to restore; hint: upgrade them"
@@ -100,7 +100,7 @@ func (s *State) explainOldWorkers(c sweeps.Checkpoint) string {
 
 // supportsCheckpoint reports whether a worker's version can restore a trial's checkpoint.
 func (s *State) supportsCheckpoint(t *sweeps.Trial, w *worker) bool {
-	return !needsNewRestoreFeatures(t) || w.Restores(t.Checkpoints[t.ResumePoint()], s.cfg.ReadsShared)
+	return !needsNewRestoreFeatures(t) || w.CanRestore(t.Checkpoints[t.ResumePoint()], s.cfg.ReadsShared)
 }
 
 // mayRestoreOn reports whether a waiting trial's checkpoint allows it to start on a worker. A worker that failed to restore it gets
@@ -121,7 +121,7 @@ func (s *State) hasNewTrialFor(sw *sweep, w *worker) bool {
 	if sw.hasVaryingRequests() && !sw.headIsNext {
 		return false
 	}
-	return sw.head != nil && (sw.head.Checkpoint == nil || w.Restores(*sw.head.Checkpoint, s.cfg.ReadsShared))
+	return sw.head != nil && (sw.head.Checkpoint == nil || w.CanRestore(*sw.head.Checkpoint, s.cfg.ReadsShared))
 }
 
 // SharedMounted says that a worker has begun to see a shared checkpoint directory.

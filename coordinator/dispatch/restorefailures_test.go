@@ -14,7 +14,7 @@ func TestRestoreCountsUnstartedTrials(t *testing.T) {
 	row := func(i int64, attempt int) *sweeps.Trial {
 		return &sweeps.Trial{TrialKey: sweeps.TrialKey{Sweep: "s", Index: i}, State: sweeps.TrialPending, Attempt: attempt}
 	}
-	sw := &sweeps.Sweep{ID: "s", Name: "s", State: sweeps.SweepRunning, Next: 3, Dispatched: 3, Counts: sweeps.Counts{Retrying: 3}}
+	sw := &sweeps.Sweep{ID: "s", Name: "s", State: sweeps.SweepRunning, Next: 3, DispatchedTrials: 3, Counts: sweeps.Counts{Retrying: 3}}
 	s.Restore(now, Submit{Sweep: sw, Plan: storyPlan{n: 3}}, []*sweeps.Trial{row(0, 1), row(1, 0), row(2, 0)})
 	if err := s.Check(); err != nil {
 		t.Error(err)

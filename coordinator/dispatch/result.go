@@ -16,7 +16,7 @@ func (p *Policy) startParams(t *sweeps.Trial) sweeps.Params {
 }
 
 // takeSuggestions moves what an attempt suggested from its outcome to its trial. Of several machines, only the first one counts.
-func (p *Policy) takeSuggestions(t *sweeps.Trial, e *Exited) {
+func (p *Policy) takeSuggestions(t *sweeps.Trial, e *AttemptExited) {
 	if p.DefineByRun && t.Worker == e.Worker && (e.Outcome.Suggested != "" || e.Outcome.OK()) {
 		t.Suggested = e.Outcome.Suggested
 	}
@@ -28,7 +28,7 @@ func (p *Policy) takeSuggestions(t *sweeps.Trial, e *Exited) {
 func (s *State) finalizeTrialRecord(sw *sweep, t *sweeps.Trial) {
 	p := &sw.policy
 	if p.DefineByRun {
-		t.ApplySuggestions(p.Declared)
+		t.ApplySuggestions(p.DeclaredParams)
 	}
 	objective, has := t.Metrics[p.Objective]
 	if !has || t.State != sweeps.TrialFinished {
@@ -42,11 +42,11 @@ func (s *State) finalizeTrialRecord(sw *sweep, t *sweeps.Trial) {
 		return
 	}
 	// A script that saves its model and then reports its score leaves a checkpoint without a value.
-	if len(t.Checkpoints) > 0 && t.Checkpoints[0].Attempt == t.Attempt && math.IsNaN(t.Checkpoints[0].Value) && !t.Checkpoints[0].Unclear &&
-		!t.Assigned.Before(p.Measured) {
+	if len(t.Checkpoints) > 0 && t.Checkpoints[0].Attempt == t.Attempt && math.IsNaN(t.Checkpoints[0].Value) && !t.Checkpoints[0].ValueAmbiguous &&
+		!t.Assigned.Before(p.ObjectiveSetAt) {
 		t.Checkpoints = slices.Clone(t.Checkpoints)
 		t.Checkpoints[0].Value = objective.Last
-		if p.Limits.Violation(t.LastValue) == 0 {
+		if p.MetricConstraints.Violation(t.LastValue) == 0 {
 			addToBestCheckpoints(sw.Sweep, *p, sweeps.KeptCheckpoint{Index: t.Index, Checkpoint: t.Checkpoints[0]})
 			s.markDirty(sw)
 		}

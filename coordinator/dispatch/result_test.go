@@ -25,14 +25,14 @@ func lossOf(v float64) map[string]sweeps.Summary {
 
 func TestSuggestionsReplaceTheProposalWhenTheTrialEnds(t *testing.T) {
 	s := storyWith(t, map[string]string{"trials": "1", "search": "1", "retries": "1"}, func(p *Policy) {
-		p.DefineByRun, p.Declared, p.Objective = true, []string{"fold"}, "loss"
+		p.DefineByRun, p.DeclaredParams, p.Objective = true, []string{"fold"}, "loss"
 	})
 	s.event("hello w slots=1")
 	proposed := sweeps.Params{"fold": int64(1), "x": 9.0, "unused": true}
-	s.step(Proposed{Sweep: "s", Question: s.state.lastQuestion, Trial: sweeps.Planned{ID: "a", Params: proposed}})
+	s.step(TrialProposed{Sweep: "s", Question: s.state.lastQuestion, Trial: sweeps.PlannedTrial{ID: "a", Params: proposed}})
 	end := func(attempt string, class sweeps.Class) *sweeps.Trial {
 		out := sweeps.Outcome{Class: class, Suggested: `{"name":"x","value":1.0,"min":0,"max":1,"proposed":9.0}` + "\n"}
-		s.step(Exited{Worker: "w", Ref: s.ref(attempt), Outcome: out, Metrics: lossOf(2)})
+		s.step(AttemptExited{Worker: "w", Ref: s.ref(attempt), Outcome: out, Metrics: lossOf(2)})
 		return s.rows("s")[0]
 	}
 	if got := end("s/0#1", sweeps.ClassExit).Params; string(got.JSON()) != string(proposed.JSON()) {
@@ -51,11 +51,11 @@ func TestSuggestionsReplaceTheProposalWhenTheTrialEnds(t *testing.T) {
 }
 
 func TestLastCheckpointGetsALaterResult(t *testing.T) {
-	s := storyWith(t, map[string]string{"trials": "2"}, func(p *Policy) { p.Objective, p.Retention.Best = "loss", 2 })
+	s := storyWith(t, map[string]string{"trials": "2"}, func(p *Policy) { p.Objective, p.CheckpointRetention.Best = "loss", 2 })
 	s.event("hello w slots=1")
 	for i, attempt := range []string{"s/0#1", "s/1#1"} {
-		s.step(Checkpointed{Worker: "w", Ref: s.ref(attempt), Checkpoint: sweeps.Checkpoint{Digest: attempt, Value: math.NaN()}})
-		s.step(Exited{Worker: "w", Ref: s.ref(attempt), Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Metrics: lossOf(float64(2 - i))})
+		s.step(CheckpointSaved{Worker: "w", Ref: s.ref(attempt), Checkpoint: sweeps.Checkpoint{Digest: attempt, Value: math.NaN()}})
+		s.step(AttemptExited{Worker: "w", Ref: s.ref(attempt), Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Metrics: lossOf(float64(2 - i))})
 	}
 	if best := s.sweeps["s"].Best; len(best) != 2 || best[0].Index != 1 || best[0].Value != 1 {
 		t.Errorf("the best checkpoints are %+v", best)

@@ -23,7 +23,7 @@ func TestFreeAttemptsAreLimited(t *testing.T) {
 	} {
 		l := newGPULab(t).server("a", 40)
 		l.script = func(Start) (time.Duration, sweeps.Outcome) { return time.Minute, c.out }
-		l.submit("s", "anna", 1, Policy{Needs: sweeps.Resources{GPUs: c.gpus}}).run().want("s", sweeps.SweepFinished, sweeps.Counts{Failed: 1})
+		l.submit("s", "anna", 1, Policy{Resources: sweeps.Resources{GPUs: c.gpus}}).run().want("s", sweeps.SweepFinished, sweeps.Counts{Failed: 1})
 		if len(l.starts) != c.attempts || !strings.Contains(l.warnings("s"), c.warning) {
 			t.Errorf("%s: %d attempts, want %d; warnings: %s", name, len(l.starts), c.attempts, l.warnings("s"))
 		}
@@ -35,7 +35,7 @@ func TestATrialThatResumesMayOutlastManyJobs(t *testing.T) {
 	wasted := sweeps.PastAttempt{Attempt: 1, Outcome: sweeps.Outcome{Class: sweeps.ClassPreempted, Hint: sweeps.Hint{Kind: sweeps.WarnTimeLimit}}}
 	trial := &sweeps.Trial{Attempt: 2, Past: []sweeps.PastAttempt{wasted}, Checkpoints: []sweeps.Checkpoint{{Attempt: 2}}}
 	for _, startsOver := range []bool{false, true} {
-		p := Policy{StartsOver: startsOver}
+		p := Policy{ResumeDisabled: startsOver}
 		if out := p.markWastedAllocation(trial, sweeps.Outcome{Class: sweeps.ClassPreempted, Outlasted: true}); out.Outlasted != startsOver {
 			t.Errorf("starts over: %v; outcome: %+v", startsOver, out)
 		}
@@ -45,8 +45,8 @@ func TestATrialThatResumesMayOutlastManyJobs(t *testing.T) {
 func TestOnlyDeclaredMemoryFitsBesideAnIdleProgram(t *testing.T) {
 	t.Parallel()
 	l := newGPULab(t).server("a", 40)
-	l.do(Offer{Worker: "a", Session: l.session, GPUs: []sweeps.GPU{{ID: "a0", Memory: 40 * gib, Busy: "used by pid 7", Left: 25 * gib}}})
-	l.submit("whole", "anna", 1, Policy{}).submit("s", "anna", 3, Policy{Needs: gpuMemory(10)[0]})
+	l.do(GPUOffer{Worker: "a", Session: l.session, GPUs: []sweeps.GPU{{ID: "a0", Memory: 40 * gib, Busy: "used by pid 7", Left: 25 * gib}}})
+	l.submit("whole", "anna", 1, Policy{}).submit("s", "anna", 3, Policy{Resources: gpuMemory(10)[0]})
 	if len(l.running) != 2 {
 		t.Errorf("%d trials are running, want 2", len(l.running))
 	}

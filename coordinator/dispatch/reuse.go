@@ -3,7 +3,7 @@ package dispatch
 import "swath/sweeps"
 
 // reuseResult records the trial at the cursor as finished, with the result of another.
-func (s *State) reuseResult(sw *sweep, p sweeps.Planned, origin *sweeps.Trial) *sweeps.Trial {
+func (s *State) reuseResult(sw *sweep, p sweeps.PlannedTrial, origin *sweeps.Trial) *sweeps.Trial {
 	t := &sweeps.Trial{
 		TrialKey: sweeps.TrialKey{Sweep: sw.ID, Index: p.Index}, ID: p.ID, Params: p.Params,
 		Worker: origin.Worker, WorkerName: origin.WorkerName,
@@ -11,13 +11,13 @@ func (s *State) reuseResult(sw *sweep, p sweeps.Planned, origin *sweeps.Trial) *
 		Outcome: origin.Outcome, Metrics: origin.Metrics, ReusedFrom: origin.ReusedFrom, Run: origin.Run,
 	}
 	sw.Next++
-	sw.Dispatched++
-	sw.Reused++
-	sw.NoteFiles(t.Run)
+	sw.DispatchedTrials++
+	sw.ReusedTrials++
+	sw.RecordFileChanges(t.Run)
 	s.setTrialState(sw, t, sweeps.TrialFinished)
 	return t
 }
 
 // countFinishedWithoutReuse is how many of the sweep's trials finished by running. Reused results say
 // nothing about the present workers.
-func (sw *sweep) countFinishedWithoutReuse() int64 { return sw.Counts.Finished - sw.Reused }
+func (sw *sweep) countFinishedWithoutReuse() int64 { return sw.Counts.Finished - sw.ReusedTrials }

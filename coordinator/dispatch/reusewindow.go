@@ -18,7 +18,7 @@ type reuseWindow struct {
 
 // candidate is the computed trial at an index of the plan.
 type candidate struct {
-	trial  sweeps.Planned
+	trial  sweeps.PlannedTrial
 	err    error         // as of Plan.At
 	origin *sweeps.Trial // an equal trial that finished; nil for none
 }
@@ -65,7 +65,7 @@ func (s *State) fillReuseWindow(sw *sweep) {
 	}
 }
 
-func (s *State) onFound(now time.Time, e Found) {
+func (s *State) onFound(now time.Time, e LookupResult) {
 	sw := s.sweeps[e.Sweep]
 	if sw == nil || !sw.window.awaitsLookup || e.First != sw.Next || len(e.Origins) != len(sw.window.trials) {
 		return // nobody asked, or the sweep has ended

@@ -12,7 +12,7 @@ import (
 func TestOnlyAClearCheckpointGetsAScoreLater(t *testing.T) {
 	missing := sweeps.Checkpoint{Digest: "a", Value: math.NaN()}
 	unclear, scored := missing, missing
-	unclear.Unclear, scored.Value = true, 1
+	unclear.ValueAmbiguous, scored.Value = true, 1
 	for _, c := range []struct {
 		uploads []sweeps.Checkpoint
 		want    string
@@ -33,13 +33,13 @@ func TestOnlyAClearCheckpointGetsAScoreLater(t *testing.T) {
 			}
 		}
 		step(Hello{Worker: sweeps.Worker{ID: "w", Name: "w", Slots: 1}, Session: 1})
-		step(submission("s", 1, Policy{Objective: "loss", KeepsOutput: true, Retention: sweeps.Retention{Last: 2, Best: 1}}))
+		step(submission("s", 1, Policy{Objective: "loss", KeepsOutput: true, CheckpointRetention: sweeps.Retention{Last: 2, Best: 1}}))
 		ref := latestAttemptRef(&trial)
-		step(Started{Worker: "w", Ref: ref})
+		step(AttemptStarted{Worker: "w", Ref: ref})
 		for _, k := range c.uploads {
-			step(Checkpointed{Worker: "w", Ref: ref, Checkpoint: k})
+			step(CheckpointSaved{Worker: "w", Ref: ref, Checkpoint: k})
 		}
-		step(Exited{Worker: "w", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Metrics: map[string]sweeps.Summary{"loss": {Count: 2, Last: 4}}})
+		step(AttemptExited{Worker: "w", Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Metrics: map[string]sweeps.Summary{"loss": {Count: 2, Last: 4}}})
 		if len(trial.Checkpoints) != 1 || fmt.Sprint(trial.Checkpoints[0].Value) != c.want {
 			t.Errorf("after %+v, the trial keeps %+v; want one checkpoint with %s", c.uploads, trial.Checkpoints, c.want)
 		}

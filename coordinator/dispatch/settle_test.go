@@ -37,7 +37,7 @@ func TestSweepWaitsForItsRounds(t *testing.T) {
 		}
 	}
 	exit := func() Event {
-		return Exited{Worker: "w", Ref: started[len(started)-1].Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}}
+		return AttemptExited{Worker: "w", Ref: started[len(started)-1].Ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}}
 	}
 	round := func(trials ...*sweeps.Trial) Round {
 		return Round{Sweep: "s", Question: question.Question, Trials: trials}
@@ -56,7 +56,7 @@ func TestSweepWaitsForItsRounds(t *testing.T) {
 	step(sweeps.SweepRunning, true, exit())
 	step(sweeps.SweepFinished, false, round())
 
-	step(sweeps.SweepRunning, false, Rerun{Submit: sub, Further: []*sweeps.Trial{{ID: "more"}}})
+	step(sweeps.SweepRunning, false, Rerun{Submit: sub, NewTrials: []*sweeps.Trial{{ID: "more"}}})
 	step(sweeps.SweepRunning, true, exit())
 	step(sweeps.SweepCancelled, false, Cancel{Sweep: "s"}, round(&sweeps.Trial{ID: "late"}))
 	if sub.Sweep.Counts.Finished != 3 || sub.Sweep.Next != 3 {

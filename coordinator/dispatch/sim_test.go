@@ -162,7 +162,7 @@ func newSim(seed uint64, trace func(string, ...any)) *sim {
 	s.cfg.SharedPriorities = s.rng.IntN(4) == 0
 	s.users = []string{"", "anna", "ben"}[:1+s.rng.IntN(3)]
 	if s.rng.IntN(4) == 0 { // no less than the largest trial needs
-		s.cfg.Quotas = map[string]sweeps.Quota{sweeps.Everybody: {Slots: 20 + s.rng.IntN(10), GPUs: float64(20 + s.rng.IntN(10))}, "ben": {Slots: 10 + s.rng.IntN(2)}}
+		s.cfg.Quotas = map[string]sweeps.Quota{sweeps.AllUsers: {Slots: 20 + s.rng.IntN(10), GPUs: float64(20 + s.rng.IntN(10))}, "ben": {Slots: 10 + s.rng.IntN(2)}}
 	}
 	s.logf("%+v", s.cfg)
 	s.state = New(s.cfg)
@@ -217,11 +217,11 @@ func (p simPlan) Size() int64 { return p.n }
 
 func (p simPlan) excluded(i int64) bool { return p.excludeEvery > 0 && i%p.excludeEvery == 1 }
 
-func (p simPlan) At(i int64) (sweeps.Planned, error) {
+func (p simPlan) At(i int64) (sweeps.PlannedTrial, error) {
 	if p.excluded(i) {
-		return sweeps.Planned{}, errSimExcluded
+		return sweeps.PlannedTrial{}, errSimExcluded
 	}
-	planned := sweeps.Planned{Index: i, ID: simIDs[i]}
+	planned := sweeps.PlannedTrial{Index: i, ID: simIDs[i]}
 	if p.numbered {
 		planned.Params = sweeps.Params{"i": i}
 	}
@@ -256,19 +256,19 @@ func (s *sim) submit(id sweeps.SweepID) {
 	if s.rng.IntN(3) == 0 {
 		pol.RunCap = 1 + s.rng.Int64N(30)
 	}
-	pol.Unqueued = s.rng.IntN(6) == 0
-	if pol.Unqueued {
+	pol.NoPrefetch = s.rng.IntN(6) == 0
+	if pol.NoPrefetch {
 		pol.Target = &simTarget
 	}
 	if s.rng.IntN(4) == 0 {
-		pol.MaxConcurrent = 1 + s.rng.IntN(5)
+		pol.MaxConcurrentTrials = 1 + s.rng.IntN(5)
 	}
 	if s.rng.IntN(2) == 0 {
-		pol.Needs = []sweeps.Resources{
+		pol.Resources = []sweeps.Resources{
 			{}, {GPUs: 0.5}, {GPUs: 1}, {GPUs: 2}, {GPUs: 0.3, GPUMemory: 20 * gib}, {GPUs: 1, GPUMemory: 30 * gib},
 			{GPUMemory: 11 * gib}, {GPUMemory: 24 * gib}, {NoGPU: true},
 		}[s.rng.IntN(9)]
-		pol.Needs.CPUs = float64(s.rng.IntN(4))
+		pol.Resources.CPUs = float64(s.rng.IntN(4))
 	}
 	if s.rng.IntN(4) == 0 {
 		pol.Requires = inTheLab
@@ -281,14 +281,14 @@ func (s *sim) submit(id sweeps.SweepID) {
 		}
 	}
 	if len(large) > 1 && s.rng.IntN(3) == 0 {
-		pol.Needs.Machines = 2 + s.rng.IntN(len(large)-1)
+		pol.Resources.Machines = 2 + s.rng.IntN(len(large)-1)
 	}
 	p.chain, p.stride = 1, 1
 	if s.rng.IntN(2) == 0 {
 		p.chain, p.stride = 2+s.rng.Int64N(3), 1+s.rng.Int64N(12)
 		pol.Chained = true
 	}
-	pol.Retention = sweeps.Retention{Last: s.rng.IntN(3), Best: s.rng.IntN(3)}
+	pol.CheckpointRetention = sweeps.Retention{Last: s.rng.IntN(3), Best: s.rng.IntN(3)}
 	pol.Goal = []sweeps.Goal{sweeps.Minimize, sweeps.Maximize}[s.rng.IntN(2)]
 	if pol.Searches = !pol.Chained && s.rng.IntN(3) == 0; pol.Searches {
 		p.excludeEvery = 0 // no search proposes what is excluded
@@ -318,7 +318,7 @@ func (s *sim) step() {
 	}
 	// As in the coordinator's loop, a Tick comes when one is due, and not otherwise.
 	var events []Event
-	if wake := s.state.NextWake(); s.state.Again() || (!wake.IsZero() && !wake.After(s.now)) {
+	if wake := s.state.NextWake(); s.state.HasMoreWork() || (!wake.IsZero() && !wake.After(s.now)) {
 		events = append(events, Tick{})
 	}
 	for _, l := range s.due() {
@@ -403,7 +403,7 @@ func (s *sim) turn(events ...Event) ([]Effect, bool) {
 		s.restart()
 		return nil, false
 	}
-	if !changes.Empty() {
+	if !changes.IsEmpty() {
 		s.checkMemory()
 	}
 	for _, e := range effects {
@@ -433,7 +433,7 @@ func (s *sim) comes(ev Event) bool {
 		return !s.dormant[e.Sweep]
 	case Rerun:
 		return !s.dormant[e.Submit.Sweep.ID]
-	case Found:
+	case LookupResult:
 		for i, t := range e.Origins {
 			if t != nil && s.disk.removed[t.ReusedFrom.Sweep] {
 				e.Origins[i] = nil
@@ -448,7 +448,7 @@ func describeEvent(ev Event) string {
 	switch e := ev.(type) {
 	case Submit:
 		return fmt.Sprintf("Submit %s: %+v, %+v", e.Sweep.ID, e.Plan, e.Policy)
-	case Found:
+	case LookupResult:
 		text := fmt.Sprintf("Found %s from %d on:", e.Sweep, e.First)
 		for _, t := range e.Origins {
 			if t != nil {
@@ -456,7 +456,7 @@ func describeEvent(ev Event) string {
 			}
 		}
 		return text
-	case Proposed:
+	case TrialProposed:
 		from := ""
 		if l, c := e.Trial.Lineage, e.Trial.Checkpoint; l != nil {
 			from = fmt.Sprintf(", from %+v at %+v", *l, c != nil)
@@ -465,7 +465,7 @@ func describeEvent(ev Event) string {
 	case Rerun:
 		return fmt.Sprintf("Rerun %s, %d trials", e.Submit.Sweep.ID, len(e.Trials))
 	case Edit:
-		return fmt.Sprintf("Edit %s, anew %t, %+v", e.Sweep.ID, e.Anew, e.Policy)
+		return fmt.Sprintf("Edit %s, anew %t, %+v", e.Sweep.ID, e.Replans, e.Policy)
 	}
 	return fmt.Sprintf("%T%+v", ev, ev)
 }
@@ -478,7 +478,7 @@ func (s *sim) restart() {
 	s.state.RestoreCordons(slices.Collect(maps.Values(s.disk.cordoned)))
 	for _, id := range slices.Sorted(maps.Keys(s.disk.sweeps)) {
 		rec := *s.disk.sweeps[id]
-		s.state.Name(id, rec.Name)
+		s.state.RegisterName(id, rec.Name)
 		if rec.State.Terminal() {
 			continue
 		}
@@ -513,7 +513,7 @@ func (s *sim) propose(q Propose) {
 	if want := s.disk.sweeps[q.Sweep]; want == nil || want.Next < q.Index {
 		s.failf("trial %d of %s is asked for before those ahead of it are on the disk", q.Index, q.Sweep)
 	}
-	p := Proposed{Sweep: q.Sweep, Index: q.Index, Question: q.Question}
+	p := TrialProposed{Sweep: q.Sweep, Index: q.Index, Question: q.Question}
 	if p.Trial, p.Err = s.plans[q.Sweep].At(q.Index); s.rng.IntN(60) == 0 || q.Index >= s.plans[q.Sweep].Size() {
 		p.Err = fmt.Errorf("%w: all were tried", sweeps.ErrExcluded)
 	}
@@ -524,9 +524,9 @@ func (s *sim) propose(q Propose) {
 }
 
 // promote has a proposed trial continue from one that has finished, or says that nobody knows before another ends.
-func (s *sim) promote(p *Proposed) {
+func (s *sim) promote(p *TrialProposed) {
 	if s.disk.alive[p.Sweep] > 0 && s.rng.IntN(3) == 0 {
-		p.Trial, p.Err = sweeps.Planned{}, fmt.Errorf("%w: the best is not known", sweeps.ErrNotYet)
+		p.Trial, p.Err = sweeps.PlannedTrial{}, fmt.Errorf("%w: the best is not known", sweeps.ErrNotYet)
 		return
 	}
 	finished := slices.DeleteFunc(s.disk.rows(p.Sweep), func(t *sweeps.Trial) bool { return t.State != sweeps.TrialFinished })
@@ -544,7 +544,7 @@ func (s *sim) promote(p *Proposed) {
 
 // answer looks on the disk for results to reuse, and says so late.
 func (s *sim) answer(q Lookup) {
-	f := Found{Sweep: q.Sweep, First: q.First, Origins: make([]*sweeps.Trial, len(q.IDs))}
+	f := LookupResult{Sweep: q.Sweep, First: q.First, Origins: make([]*sweeps.Trial, len(q.IDs))}
 	for i, id := range q.IDs {
 		for _, other := range slices.Sorted(maps.Keys(s.disk.sweeps)) {
 			t := s.disk.trials[sweeps.TrialKey{Sweep: other, Index: q.First + int64(i)}]
@@ -552,7 +552,7 @@ func (s *sim) answer(q Lookup) {
 				continue
 			}
 			clone := *t
-			if !t.Reused() {
+			if !t.IsReused() {
 				clone.ReusedFrom = sweeps.Origin{AttemptRef: latestAttemptRef(t), SweepName: "name-" + string(other)}
 			}
 			if clone.ReusedFrom.Sweep != q.Sweep {

@@ -20,8 +20,8 @@ type onWorker struct {
 
 // witnessEnd takes note of an end that a worker reports, and that is the live attempt's.
 func (s *sim) witnessEnd(ev Event) {
-	e, is := ev.(Exited)
-	if !is || !s.state.Live(e.Worker, e.Ref) {
+	e, is := ev.(AttemptExited)
+	if !is || !s.state.IsCurrentAttempt(e.Worker, e.Ref) {
 		return
 	}
 	at := onWorker{e.Ref.Sweep, e.Worker}

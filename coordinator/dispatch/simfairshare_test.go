@@ -26,7 +26,9 @@ func (s *sim) slotsWith(by string, slots map[sweeps.SweepID]int, counts func(*sw
 // share the slots, whatever the priorities.
 func (s *sim) isBefore(a, b *sweep, running, slots map[sweeps.SweepID]int, shares bool) bool {
 	has := func(of *sweep) int { // for a trial that may take a GPU, only such trials count
-		return s.slotsWith(of.By, slots, func(sw *sweep) bool { return !s.state.usersCompete || of.policy.Needs.NoGPU || !sw.policy.Needs.NoGPU })
+		return s.slotsWith(of.By, slots, func(sw *sweep) bool {
+			return !s.state.usersCompete || of.policy.Resources.NoGPU || !sw.policy.Resources.NoGPU
+		})
 	}
 	switch mine, others := has(a), has(b); {
 	case a.By != b.By && shares:

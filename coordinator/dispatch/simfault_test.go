@@ -19,7 +19,7 @@ func (s *sim) fault() {
 		w.stalled = s.now.Add(time.Duration(s.rng.IntN(30_000)) * time.Millisecond)
 	case 2: // the connection breaks and the coordinator notices
 		if w.connected {
-			s.post(w, Disconnected{w.ID, w.session})
+			s.post(w, WorkerDisconnected{w.ID, w.session})
 			w.connected = false
 		}
 	case 3: // the connection breaks and the coordinator does not notice
@@ -29,8 +29,8 @@ func (s *sim) fault() {
 	case 5:
 		s.lie(w)
 	case 6: // the agent ends in order; what it could not give back yet it reports later
-		s.post(w, Leaving{w.ID, w.session})
-		s.post(w, Disconnected{w.ID, w.session})
+		s.post(w, WorkerLeaving{w.ID, w.session})
+		s.post(w, WorkerDisconnected{w.ID, w.session})
 		w.connected = false
 	case 7:
 		if s.rng.IntN(4) == 0 {
@@ -71,7 +71,7 @@ func (s *sim) fault() {
 			e := OnTarget{Reached: s.rng.IntN(4) > 0}
 			for _, t := range s.disk.rows(id) {
 				if t.State == sweeps.TrialRunning && t.Index >= e.Ref.Index {
-					e.Ref = t.Latest()
+					e.Ref = t.LatestAttempt()
 				}
 			}
 			return e
@@ -157,8 +157,8 @@ func (s *sim) lie(w *simWorker) {
 	if t.Attempt == ref.Attempt && isOn(t, w.ID) {
 		return // that would be no lie
 	}
-	lie := Exited{Worker: w.ID, Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Ran: s.age(), Ago: s.age()}
-	s.post(w, []Event{lie, lie, Started{Worker: w.ID, Ref: ref, Ago: s.age()}, Returned{w.ID, ref}}[s.rng.IntN(4)])
+	lie := AttemptExited{Worker: w.ID, Ref: ref, Outcome: sweeps.Outcome{Class: sweeps.ClassOK}, Ran: s.age(), Ago: s.age()}
+	s.post(w, []Event{lie, lie, AttemptStarted{Worker: w.ID, Ref: ref, Ago: s.age()}, AttemptReturned{w.ID, ref}}[s.rng.IntN(4)])
 }
 
 // command is a user's word on a sweep, which comes at once or is on its way for a while.
@@ -186,10 +186,10 @@ func (s *sim) rerun(id sweeps.SweepID) { s.turn(s.rerunOf(id)) }
 // rerunOf is the event of a user who reruns what failed or was cancelled.
 func (s *sim) rerunOf(id sweeps.SweepID) Rerun {
 	rec := *s.disk.sweeps[id]
-	e := Rerun{Submit: s.subs[id], Unbegun: s.rng.IntN(2) == 0}
+	e := Rerun{Submit: s.subs[id], IncludesUnstarted: s.rng.IntN(2) == 0}
 	e.Submit.Sweep = &rec
 	if s.rng.IntN(3) == 0 {
-		e.Further = s.extensions(id)
+		e.NewTrials = s.extensions(id)
 	}
 	for _, t := range s.disk.rows(id) {
 		if t.State == sweeps.TrialFailed || t.State == sweeps.TrialCancelled {
@@ -197,7 +197,7 @@ func (s *sim) rerunOf(id sweeps.SweepID) Rerun {
 			e.Trials = append(e.Trials, &clone)
 		} else if t.State.Terminal() && !t.Continued && e.Policy.Chained {
 			clone := *t
-			e.Ended = append(e.Ended, &clone)
+			e.EndedTrials = append(e.EndedTrials, &clone)
 		}
 	}
 	return e
@@ -208,7 +208,7 @@ func (s *sim) extend() {
 	for _, id := range slices.Sorted(maps.Keys(s.disk.sweeps)) {
 		if further := s.extensions(id); len(further) > 0 {
 			rec := *s.disk.sweeps[id]
-			e := Rerun{Submit: s.subs[id], Further: further}
+			e := Rerun{Submit: s.subs[id], NewTrials: further}
 			e.Submit.Sweep = &rec
 			s.turn(e)
 			return
@@ -236,18 +236,18 @@ func (s *sim) edit() {
 	id := ids[s.rng.IntN(len(ids))]
 	sub, rec := s.subs[id], *s.disk.sweeps[id]
 	sub.Policy.Priority = s.rng.IntN(3) - 1
-	sub.Policy.Retention = sweeps.Retention{Last: s.rng.IntN(3), Best: s.rng.IntN(3)}
+	sub.Policy.CheckpointRetention = sweeps.Retention{Last: s.rng.IntN(3), Best: s.rng.IntN(3)}
 	switch s.rng.IntN(4) {
 	case 0:
 		sub.Policy.Requires = nil
 	case 1:
-		sub.Policy.Needs = sweeps.Resources{CPUs: float64(s.rng.IntN(4))}
-		sub.Policy.NeedsOf, sub.Policy.NeedsSource = nil, ""
+		sub.Policy.Resources = sweeps.Resources{CPUs: float64(s.rng.IntN(4))}
+		sub.Policy.ResourcesOf, sub.Policy.ResourcesSource = nil, ""
 	}
 	if s.rng.IntN(4) == 0 {
 		sub.Policy.Goal = []sweeps.Goal{sweeps.Minimize, sweeps.Maximize}[s.rng.IntN(2)]
 	}
-	e := Edit{Sweep: &rec, Source: rec.Source, Policy: sub.Policy, Reuse: rec.Reuse, Renamed: s.rng.IntN(8) == 0, Anew: !sub.Policy.Chained && s.rng.IntN(2) == 0, Follow: func(int64, int64) Plan { return s.plans[id] }}
+	e := Edit{Sweep: &rec, Source: rec.Source, Policy: sub.Policy, Reuse: rec.Reuse, ObjectiveChanged: s.rng.IntN(8) == 0, Replans: !sub.Policy.Chained && s.rng.IntN(2) == 0, NewPlan: func(int64, int64) Plan { return s.plans[id] }}
 	if rec.State.Terminal() { // it continues, if it has trials again
 		delete(s.dormant, id)
 	}
@@ -257,7 +257,7 @@ func (s *sim) edit() {
 		return
 	}
 	for _, t := range s.disk.rows(id) {
-		if t.State == sweeps.TrialRunning && (s.subs[id].Policy.Needs != sub.Policy.Needs || s.subs[id].Policy.NeedsSource != sub.Policy.NeedsSource) {
+		if t.State == sweeps.TrialRunning && (s.subs[id].Policy.Resources != sub.Policy.Resources || s.subs[id].Policy.ResourcesSource != sub.Policy.ResourcesSource) {
 			for _, m := range machinesOf(t) {
 				s.sim(m.Worker).resized = true
 			} // for its trials, which ask for more or less than when they were handed out

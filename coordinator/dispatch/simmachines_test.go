@@ -15,7 +15,7 @@ func (s *sim) checkAllOrNone(begun []Effect) {
 		}
 	}
 	for ref, list := range given {
-		asked := max(1, s.state.sweeps[ref.Sweep].policy.Needs.Machines)
+		asked := max(1, s.state.sweeps[ref.Sweep].policy.Resources.Machines)
 		if len(list) != asked {
 			s.failf("%v is given to %d workers, and asks for %d", ref, len(list), asked)
 		}

@@ -47,7 +47,7 @@ func (s *sim) goOffline() time.Time {
 	s.mail = slices.DeleteFunc(s.mail, func(l letter) bool { return l.session != 0 })
 	for _, w := range s.workers {
 		if w.connected && s.rng.IntN(2) == 0 {
-			s.post(w, Disconnected{w.ID, w.session})
+			s.post(w, WorkerDisconnected{w.ID, w.session})
 		}
 		w.connected, w.stalled = false, end.Add(s.upTo(s.cfg.Lease))
 	}

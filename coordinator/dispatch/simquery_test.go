@@ -15,28 +15,28 @@ import (
 func (s *sim) query() {
 	state := s.state
 	state.Workers()
-	state.Using(s.now, s.now.Add(-time.Hour))
-	state.Limited()
-	state.Halted()
-	state.Idle()
-	begun := state.Begun()
+	state.CurrentUsage(s.now, s.now.Add(-time.Hour))
+	state.QuotaReasons()
+	state.HaltReason()
+	state.IsIdle()
+	begun := state.StartedTrialCounts()
 	for _, id := range slices.Sorted(maps.Keys(s.subs)) {
-		state.Ran(s.now, id)
+		state.RunTime(s.now, id)
 		next, sw := state.ExplainNext(s.now, id), state.sweeps[id]
 		if sw == nil {
-			if len(next) > 0 || state.OnWorkers(id) > 0 || state.Starting(id) {
-				s.failf("sweep %s has ended, but has %d trials on workers and waits: %q", id, state.OnWorkers(id), next)
+			if len(next) > 0 || state.CountTrialsOnWorkers(id) > 0 || state.IsStarting(id) {
+				s.failf("sweep %s has ended, but has %d trials on workers and waits: %q", id, state.CountTrialsOnWorkers(id), next)
 			}
 			continue
 		}
-		if state.Starting(id) && sw.State != sweeps.SweepRunning {
+		if state.IsStarting(id) && sw.State != sweeps.SweepRunning {
 			s.failf("sweep %s is %v, but is starting trials", id, sw.State)
 		}
 		if len(next) == 0 {
 			s.failf("nothing explains what sweep %s waits for", id)
 		}
-		if n := len(sw.running); state.OnWorkers(id) > n || begun[id] > int64(n) {
-			s.failf("sweep %s has %d running trials, but %d on workers and %d begun", id, n, state.OnWorkers(id), begun[id])
+		if n := len(sw.running); state.CountTrialsOnWorkers(id) > n || begun[id] > int64(n) {
+			s.failf("sweep %s has %d running trials, but %d on workers and %d begun", id, n, state.CountTrialsOnWorkers(id), begun[id])
 		}
 		// Explanations are slow to format, so each step asks for one index in turn, and for the newest trial.
 		for _, index := range []int64{int64(s.steps) % (max(sw.Next, sw.plan.Size()) + 2), max(sw.Next-1, 0)} {
@@ -46,7 +46,7 @@ func (s *sim) query() {
 				s.failf("trial %v has not ended, and its explanation is %q", key, why)
 			}
 			if t := sw.running[index]; t != nil {
-				state.Live(t.Worker, latestAttemptRef(t))
+				state.IsCurrentAttempt(t.Worker, latestAttemptRef(t))
 			}
 		}
 	}

@@ -21,7 +21,7 @@ func (s *sim) varyRequests(p *simPlan, pol *Policy) {
 	if s.extra.IntN(4) > 0 {
 		return
 	}
-	sizes, machines := simRequests[s.extra.IntN(len(simRequests))], pol.Needs.Machines
+	sizes, machines := simRequests[s.extra.IntN(len(simRequests))], pol.Resources.Machines
 	of := make([]sweeps.Resources, len(simIDs))
 	for i := range of {
 		of[i] = sizes[s.extra.IntN(len(sizes)-1)]
@@ -31,9 +31,9 @@ func (s *sim) varyRequests(p *simPlan, pol *Policy) {
 		of[i].Machines = machines
 	}
 	p.numbered = true
-	pol.Needs, pol.NeedsSource = sizes[0], "by index"
-	pol.Needs.Machines = machines
-	pol.NeedsOf = func(params sweeps.Params) (sweeps.Resources, error) {
+	pol.Resources, pol.ResourcesSource = sizes[0], "by index"
+	pol.Resources.Machines = machines
+	pol.ResourcesOf = func(params sweeps.Params) (sweeps.Resources, error) {
 		i, _ := params["i"].(int64) // an extended trial has none
 		if i == 13 {
 			return sweeps.Resources{}, errSimBroken
@@ -56,7 +56,7 @@ func (s *sim) stopOversized() {
 		stop := StopTrials{Sweep: sw.ID}
 		for _, t := range sw.waiting.setAsideQueue {
 			needs, _ := sw.policy.declaredResources(t.Params)
-			if slices.ContainsFunc(simRequests, func(sizes []sweeps.Resources) bool { return needs.One() == sizes[len(sizes)-1] }) {
+			if slices.ContainsFunc(simRequests, func(sizes []sweeps.Resources) bool { return needs.PerMachine() == sizes[len(sizes)-1] }) {
 				stop.Indices = append(stop.Indices, t.Index)
 			}
 		}
@@ -87,7 +87,7 @@ func (s *sim) checkRequests(begun []Effect) {
 				s.failf("%v gets %s of %s, which is %s", start.Ref, share.GPU, w.ID, why)
 			}
 		}
-		if sw.policy.NeedsOf == nil {
+		if sw.policy.ResourcesOf == nil {
 			continue
 		}
 		isNew := s.disk.trials[t.TrialKey] == nil && !sw.policy.Chained

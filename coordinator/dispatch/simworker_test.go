@@ -101,10 +101,10 @@ func (s *sim) offer(w *simWorker, used func() bool) {
 	}
 	if w.connected {
 		s.mail = slices.DeleteFunc(s.mail, func(l letter) bool {
-			older, is := l.event.(Offer)
+			older, is := l.event.(GPUOffer)
 			return is && older.Worker == w.ID && older.Session == w.session
 		})
-		s.post(w, Offer{Worker: w.ID, Session: w.session, GPUs: w.GPUs})
+		s.post(w, GPUOffer{Worker: w.ID, Session: w.session, GPUs: w.GPUs})
 	}
 }
 
@@ -212,7 +212,7 @@ func (s *sim) receive(l letter) {
 		}
 		for _, share := range e.GPUs {
 			if slices.ContainsFunc(w.GPUs, func(g sweeps.GPU) bool { return g.ID == share.GPU && g.Busy != "" }) {
-				s.post(w, Returned{w.ID, e.Ref}) // somebody came to use it meanwhile
+				s.post(w, AttemptReturned{w.ID, e.Ref}) // somebody came to use it meanwhile
 				return
 			}
 		}
@@ -226,7 +226,7 @@ func (s *sim) receive(l letter) {
 			a.outcome.Message = gpuIsFull
 		}
 		if a.rank = e.Group.Rank; e.Group.Machines > 1 && a.rank == 0 && s.rng.IntN(20) == 0 {
-			s.post(w, Returned{w.ID, e.Ref}) // another program uses the port
+			s.post(w, AttemptReturned{w.ID, e.Ref}) // another program uses the port
 			return
 		}
 		if e.From.Digest != "" {
@@ -234,14 +234,14 @@ func (s *sim) receive(l letter) {
 		}
 		if s.rng.IntN(12) == 0 {
 			a.data = s.now.Add(time.Duration(s.rng.IntN(10_000)) * time.Millisecond)
-			s.post(w, Preparing{w.ID, e.Ref, true})
+			s.post(w, AttemptPreparing{w.ID, e.Ref, true})
 		}
 		w.held[e.Ref] = a
 		s.startQueued(w)
 	case Recall:
 		if a := w.held[e.Ref]; a != nil && a.ends.IsZero() && !a.ended {
 			delete(w.held, e.Ref)
-			s.post(w, Returned{w.ID, e.Ref})
+			s.post(w, AttemptReturned{w.ID, e.Ref})
 		}
 	case Stop:
 		if a := w.held[e.Ref]; a != nil && !a.ended && e.Wait > 0 && !a.ends.IsZero() && s.rng.IntN(2) == 0 {
@@ -293,7 +293,7 @@ func (s *sim) startQueued(w *simWorker) {
 			first.ends = s.now
 			continue
 		}
-		s.post(w, Started{Worker: w.ID, Ref: next, Ago: s.age()})
+		s.post(w, AttemptStarted{Worker: w.ID, Ref: next, Ago: s.age()})
 	}
 }
 
@@ -352,7 +352,7 @@ func (s *sim) live(w *simWorker) {
 		}
 		if !a.ended && !a.ends.IsZero() && s.rng.IntN(10) == 0 {
 			a.done += 1 + s.rng.Int64N(5)
-			s.post(w, Checkpointed{w.ID, ref, sweeps.Checkpoint{
+			s.post(w, CheckpointSaved{w.ID, ref, sweeps.Checkpoint{
 				Step: a.done, Digest: fmt.Sprintf("%v at %d", ref, a.done), Value: float64(s.rng.IntN(10)), Tentative: a.done%3 > 0,
 			}, false})
 		}
@@ -362,7 +362,7 @@ func (s *sim) live(w *simWorker) {
 			if a.ends.IsZero() {
 				ran = 0
 			}
-			s.post(w, Exited{
+			s.post(w, AttemptExited{
 				Worker: w.ID, Ref: ref, Outcome: a.outcome, Metrics: map[string]sweeps.Summary{"attempt": {Count: 1, Last: float64(ref.Attempt)}},
 				Ran: ran, Ago: s.age(),
 			})
@@ -379,7 +379,7 @@ func (s *sim) connect(w *simWorker) {
 	}
 	w.session, w.connected = s.session, true
 	w.nextBeat = s.now.Add(2 * time.Second)
-	h := Hello{Worker: w.Worker, Session: w.session, Attempts: sortedRefs(w.held), Refusing: w.hold, GPUs: map[sweeps.AttemptRef][]sweeps.GPUShare{}}
+	h := Hello{Worker: w.Worker, Session: w.session, Attempts: sortedRefs(w.held), UnschedulableReason: w.hold, GPUs: map[sweeps.AttemptRef][]sweeps.GPUShare{}}
 	for ref, a := range w.held {
 		if len(a.gpus) > 0 {
 			h.GPUs[ref] = a.gpus
@@ -391,7 +391,7 @@ func (s *sim) connect(w *simWorker) {
 	for _, ref := range h.Attempts {
 		t := s.disk.trials[ref.TrialKey]
 		lost[ref] = shared && t != nil && t.State == sweeps.TrialPending && t.Attempt == ref.Attempt && t.Worker == w.ID && len(t.Machines) == 0 &&
-			t.Outcome.Class == sweeps.ClassLost && !s.witness.ends[reported{ref, w.ID, sweeps.ClassLost}] && !t.Alone && !s.subs[ref.Sweep].Policy.Needs.WantsGPU() &&
+			t.Outcome.Class == sweeps.ClassLost && !s.witness.ends[reported{ref, w.ID, sweeps.ClassLost}] && !t.Alone && !s.subs[ref.Sweep].Policy.Resources.WantsGPU() &&
 			!s.witness.revoked[ref] && len(w.held[ref].gpus) < 2 // it may have begun before the sweep asked for none
 	}
 	var needs sweeps.Resources

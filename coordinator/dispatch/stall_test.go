@@ -23,7 +23,7 @@ func TestMomentaryLeaseEnds(t *testing.T) {
 		now = now.Add(5 * time.Millisecond)
 		_ = s.Step(now, Tick{})
 	}
-	if !s.Idle() {
+	if !s.IsIdle() {
 		t.Error("the worker holds the trial after 15 ms without a word")
 	}
 }

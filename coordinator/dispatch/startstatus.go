@@ -2,9 +2,9 @@ package dispatch
 
 import "swath/sweeps"
 
-// Starting reports whether nothing blocks a sweep: one of its trials has a slot on a connected worker, or the coordinator is choosing
+// IsStarting reports whether nothing blocks a sweep: one of its trials has a slot on a connected worker, or the coordinator is choosing
 // its next trials. The sweep may still have no process, for example while a worker preloads imports.
-func (s *State) Starting(id sweeps.SweepID) bool {
+func (s *State) IsStarting(id sweeps.SweepID) bool {
 	sw := s.sweeps[id]
 	if sw == nil || sw.State != sweeps.SweepRunning {
 		return false

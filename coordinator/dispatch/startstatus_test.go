@@ -12,7 +12,7 @@ func TestStarting(t *testing.T) {
 	s, now := New(DefaultConfig()), time.Unix(1_700_000_000, 0)
 	check := func(ev Event, id sweeps.SweepID, want bool) {
 		t.Helper()
-		if stepAssign(t, s, now, ev); s.Starting(id) != want {
+		if stepAssign(t, s, now, ev); s.IsStarting(id) != want {
 			t.Errorf("after %T, sweep %s is starting: %t", ev, id, !want)
 		}
 	}

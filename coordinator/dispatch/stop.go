@@ -27,7 +27,7 @@ func (s *State) onStopTrials(now time.Time, e StopTrials) error {
 	}
 	for _, i := range e.Indices {
 		if t := sw.running[i]; t != nil && !sw.isStopRequested(t) {
-			sw.Stopping = append(slices.Clone(sw.Stopping), i)
+			sw.StoppingTrials = append(slices.Clone(sw.StoppingTrials), i)
 			s.markDirty(sw)
 			s.sendStop(t)
 		}
@@ -46,7 +46,9 @@ func (s *State) onStopTrials(now time.Time, e StopTrials) error {
 
 // isStopRequested reports whether a user asked to stop a running trial. The request is in the sweep's record, because the
 // worker may be away, or the coordinator may end before it has told the worker.
-func (sw *sweep) isStopRequested(t *sweeps.Trial) bool { return slices.Contains(sw.Stopping, t.Index) }
+func (sw *sweep) isStopRequested(t *sweeps.Trial) bool {
+	return slices.Contains(sw.StoppingTrials, t.Index)
+}
 
 // sendStop tells the worker to end a trial that a user stopped. Without any training there is no result to keep.
 func (s *State) sendStop(t *sweeps.Trial) {
@@ -61,7 +63,7 @@ func (s *State) sendStop(t *sweeps.Trial) {
 func (sw *sweep) takeStopRequest(t *sweeps.Trial) bool {
 	is := sw.isStopRequested(t)
 	if is {
-		sw.Stopping = slices.DeleteFunc(slices.Clone(sw.Stopping), func(i int64) bool { return i == t.Index })
+		sw.StoppingTrials = slices.DeleteFunc(slices.Clone(sw.StoppingTrials), func(i int64) bool { return i == t.Index })
 	}
 	return is
 }

@@ -23,7 +23,7 @@ const runTimeSaveInterval = 10 * time.Second
 // updateRunTime adds the time since the last call to the sweep's Ran, if a trial of it had a slot.
 func (sw *sweep) updateRunTime(now time.Time) {
 	if len(sw.trialsWithSlot) > 0 && !sw.policy.Dormant {
-		sw.Ran += max(0, now.Sub(sw.countedUntil))
+		sw.RunTime += max(0, now.Sub(sw.countedUntil))
 	}
 	sw.countedUntil = now
 }
@@ -59,14 +59,14 @@ func (s *State) saveRunTimeIfDue(now time.Time, sw *sweep) {
 	}
 }
 
-// Ran is how long trials of a sweep have run, as its time limit counts; 0 for a sweep that has ended.
-func (s *State) Ran(now time.Time, id sweeps.SweepID) time.Duration {
+// RunTime is how long trials of a sweep have run, as its time limit counts; 0 for a sweep that has ended.
+func (s *State) RunTime(now time.Time, id sweeps.SweepID) time.Duration {
 	sw := s.sweeps[id]
 	if sw == nil {
 		return 0
 	}
 	sw.updateRunTime(now)
-	return sw.Ran
+	return sw.RunTime
 }
 
 // enforceTimeLimit cancels the sweep if its time is up.
@@ -82,7 +82,7 @@ func (sw *sweep) deadline() time.Time {
 	if sw.policy.TimeLimit <= 0 || sw.policy.Dormant || sw.State == sweeps.SweepCancelling {
 		return time.Time{}
 	}
-	left := sw.policy.TimeLimit - sw.Ran
+	left := sw.policy.TimeLimit - sw.RunTime
 	if left > 0 && len(sw.trialsWithSlot) == 0 {
 		return time.Time{}
 	}

@@ -56,7 +56,7 @@ func (s *State) onTargetReached(now time.Time, e TargetReached) {
 	if sw == nil || sw.Closed {
 		return
 	}
-	s.closeSweep(now, sw, e.Why)
+	s.closeSweep(now, sw, e.Reason)
 	s.endIfDone(now, sw)
 }
 
@@ -64,7 +64,7 @@ func (s *State) onTargetReached(now time.Time, e TargetReached) {
 // have not started are recalled and then cancelled.
 func (s *State) closeSweep(now time.Time, sw *sweep, why string) {
 	sw.closeCursor()
-	sw.Enough, sw.Reason = true, why
+	sw.TargetReached, sw.Reason = true, why
 	s.markDirty(sw)
 	for _, t := range sw.waiting.all() {
 		s.setTrialState(sw, t, sweeps.TrialCancelled)
@@ -84,7 +84,7 @@ func (s *State) reopen(now time.Time, sw *sweep, closeReason string) {
 	if sw.Closed && sw.State == sweeps.SweepRunning {
 		sw.Reason = "" // the reason was that it had found enough
 	}
-	sw.Closed, sw.Enough = false, false
+	sw.Closed, sw.TargetReached = false, false
 	if closeReason != "" {
 		s.closeSweep(now, sw, closeReason)
 	}

@@ -82,14 +82,14 @@ type story struct {
 	// The disk: what was committed.
 	sweeps   map[sweeps.SweepID]*sweeps.Sweep
 	trials   map[sweeps.TrialKey]*sweeps.Trial
-	cordoned map[sweeps.WorkerID]Cordoned
+	cordoned map[sweeps.WorkerID]Cordon
 	slotTime time.Duration // of all users
 }
 
 func newStory(t *testing.T) *story {
 	s := &story{
 		t: t, begin: time.Unix(1_700_000_000, 0), of: map[sweeps.WorkerID]uint64{}, subs: map[sweeps.SweepID]Submit{},
-		sweeps: map[sweeps.SweepID]*sweeps.Sweep{}, trials: map[sweeps.TrialKey]*sweeps.Trial{}, cordoned: map[sweeps.WorkerID]Cordoned{},
+		sweeps: map[sweeps.SweepID]*sweeps.Sweep{}, trials: map[sweeps.TrialKey]*sweeps.Trial{}, cordoned: map[sweeps.WorkerID]Cordon{},
 	}
 	s.cfg = DefaultConfig()
 	s.cfg.Host = "host-coordinator"
@@ -148,9 +148,9 @@ func (s *story) event(line string) string {
 	case "propose":
 		ev = s.proposed(sweeps.SweepID(arg(0)), map[string]error{"none": sweeps.ErrExcluded, "wait": sweeps.ErrNotYet}[strings.Join(plain[1:], "")])
 	case "enough":
-		ev = TargetReached{Sweep: sweeps.SweepID(arg(0)), Why: strings.Join(plain[1:], " ")}
+		ev = TargetReached{Sweep: sweeps.SweepID(arg(0)), Reason: strings.Join(plain[1:], " ")}
 	case "early":
-		ev = EndEarly{Ref: s.ref(arg(0)), Why: strings.Join(plain[1:], " ")}
+		ev = EndEarly{Ref: s.ref(arg(0)), Reason: strings.Join(plain[1:], " ")}
 	case "stop":
 		stop := StopTrials{Sweep: sweeps.SweepID(arg(0))}
 		for _, i := range plain[1:] {
@@ -174,23 +174,23 @@ func (s *story) event(line string) string {
 	case "alive":
 		ev = Heartbeat{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args)}
 	case "gone":
-		ev = Disconnected{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args)}
+		ev = WorkerDisconnected{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args)}
 	case "hold":
 		ev = Unschedulable{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args), strings.Join(plain[1:], " ")}
 	case "halt":
 		ev = Halt{strings.Join(plain, " ")}
 	case "leaving":
-		ev = Leaving{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args)}
+		ev = WorkerLeaving{sweeps.WorkerID(arg(0)), s.sessionOf(arg(0), args)}
 	case "cordon":
 		ev = Admit{sweeps.WorkerID(arg(0)), false}
 	case "admit":
 		ev = Admit{sweeps.WorkerID(arg(0)), true}
 	case "started":
-		ev = Started{Worker: sweeps.WorkerID(arg(0)), Ref: s.ref(arg(1))}
+		ev = AttemptStarted{Worker: sweeps.WorkerID(arg(0)), Ref: s.ref(arg(1))}
 	case "returned":
-		ev = Returned{sweeps.WorkerID(arg(0)), s.ref(arg(1))}
+		ev = AttemptReturned{sweeps.WorkerID(arg(0)), s.ref(arg(1))}
 	case "checkpoint":
-		ev = Checkpointed{sweeps.WorkerID(arg(0)), s.ref(arg(1)), sweeps.Checkpoint{
+		ev = CheckpointSaved{sweeps.WorkerID(arg(0)), s.ref(arg(1)), sweeps.Checkpoint{
 			Step: s.number(args["step"]), Digest: arg(1) + "@" + args["step"], Value: float64(s.number(args["value"])),
 		}, false}
 	case "exited":
@@ -198,7 +198,7 @@ func (s *story) event(line string) string {
 		if err != nil {
 			s.t.Fatalf("%q: %v", line, err)
 		}
-		ev = Exited{Worker: sweeps.WorkerID(arg(0)), Ref: s.ref(arg(1)), Outcome: sweeps.Outcome{Class: class, Message: strings.Join(plain[3:], " ")}, Ran: time.Duration(s.number(args["ran"])) * time.Second}
+		ev = AttemptExited{Worker: sweeps.WorkerID(arg(0)), Ref: s.ref(arg(1)), Outcome: sweeps.Outcome{Class: class, Message: strings.Join(plain[3:], " ")}, Ran: time.Duration(s.number(args["ran"])) * time.Second}
 	case "wait":
 		d, err := time.ParseDuration(arg(0))
 		if err != nil {
@@ -261,18 +261,18 @@ func (s *story) step(ev Event) string {
 		s.trials[t.TrialKey] = &clone
 		fmt.Fprintf(&out, "trial %s %s\n", t.TrialKey, s.describe(t))
 	}
-	for _, a := range changes.Cordoned {
-		if s.cordoned[a.Worker] = a; a.Why == "" {
+	for _, a := range changes.Cordons {
+		if s.cordoned[a.Worker] = a; a.Reason == "" {
 			delete(s.cordoned, a.Worker)
 			fmt.Fprintf(&out, "worker %s takes trials again\n", a.Worker)
 			continue
 		}
-		fmt.Fprintf(&out, "worker %s is cordoned: %s\n", a.Worker, a.Why)
+		fmt.Fprintf(&out, "worker %s is cordoned: %s\n", a.Worker, a.Reason)
 	}
-	for _, u := range changes.Used {
+	for _, u := range changes.Usage {
 		s.slotTime += u.Slots
 	}
-	for _, id := range changes.Removed {
+	for _, id := range changes.RemovedSweeps {
 		delete(s.sweeps, id)
 		maps.DeleteFunc(s.trials, func(key sweeps.TrialKey, _ *sweeps.Trial) bool { return key.Sweep == id })
 		fmt.Fprintf(&out, "sweep %s is gone\n", id)
@@ -296,7 +296,7 @@ func describeSweep(sw *sweeps.Sweep) string {
 	for _, n := range []struct {
 		n    int64
 		what string
-	}{{c.Retrying, "waiting again"}, {c.Unstarted, "waiting unstarted"}, {c.Finished, "finished"}, {c.Failed, "failed"}, {c.Cancelled, "cancelled"}, {sw.Excluded, "excluded"}} {
+	}{{c.Retrying, "waiting again"}, {c.Unstarted, "waiting unstarted"}, {c.Finished, "finished"}, {c.Failed, "failed"}, {c.Cancelled, "cancelled"}, {sw.ExcludedTrials, "excluded"}} {
 		if n.n > 0 {
 			text += fmt.Sprintf(", %d %s", n.n, n.what)
 		}
@@ -329,7 +329,7 @@ func (s *story) describe(t *sweeps.Trial) string {
 		return text + ", to go on" + savedSteps(t)
 	}
 	text += fmt.Sprintf(" after attempt %d: %s", t.Attempt, t.Outcome.Class)
-	if t.Reused() {
+	if t.IsReused() {
 		text += ", as " + t.ReusedFrom.String()
 	}
 	if t.Outcome.Message != "" {
@@ -401,8 +401,8 @@ func (p storyPlan) ChainNext(i int64) (int64, bool) {
 	return i + 1, (i+1)%p.chain > 0 && i+1 < p.n
 }
 
-func (p storyPlan) At(i int64) (sweeps.Planned, error) {
-	planned := sweeps.Planned{Index: i, ID: sweeps.TrialID(fmt.Sprintf("%016x", i)), Params: sweeps.Params{"x": i}}
+func (p storyPlan) At(i int64) (sweeps.PlannedTrial, error) {
+	planned := sweeps.PlannedTrial{Index: i, ID: sweeps.TrialID(fmt.Sprintf("%016x", i)), Params: sweeps.Params{"x": i}}
 	switch {
 	case slices.Contains(p.excluded, i):
 		return planned, fmt.Errorf("%w by a constraint", sweeps.ErrExcluded)
@@ -424,7 +424,7 @@ func (s *story) submission(id sweeps.SweepID, args map[string]string) Event {
 	sub := Submit{
 		Sweep: &sweeps.Sweep{ID: id, Name: name, Reuse: args["reuse"] != ""},
 		Plan:  storyPlan{n: s.number(args["trials"]), excluded: s.numbers(args["excluded"]), broken: s.numbers(args["broken"]), chain: s.number(args["chain"])},
-		Policy: Policy{Searches: args["search"] != "", Chained: args["chain"] != "", Retention: sweeps.Retention{Last: int(s.number(args["keep"]))}, After: strings.Fields(args["after"]), RetryOn: retryOn, RunCap: s.number(args["cap"]), MaxConcurrent: int(s.number(args["most"])), Retries: int(s.number(args["retries"])), Needs: sweeps.Resources{CPUs: float64(s.number(args["cpus"])), Machines: int(s.number(args["machines"]))},
+		Policy: Policy{Searches: args["search"] != "", Chained: args["chain"] != "", CheckpointRetention: sweeps.Retention{Last: int(s.number(args["keep"]))}, After: strings.Fields(args["after"]), RetryOn: retryOn, RunCap: s.number(args["cap"]), MaxConcurrentTrials: int(s.number(args["most"])), Retries: int(s.number(args["retries"])), Resources: sweeps.Resources{CPUs: float64(s.number(args["cpus"])), Machines: int(s.number(args["machines"]))},
 			RetryDelay: time.Duration(s.number(args["delay"])) * time.Second,
 			Priority:   int(s.number(args["priority"])), TimeLimit: time.Duration(s.number(args["limit"])) * time.Second, TrainTime: time.Duration(s.number(args["train"])) * time.Second},
 	}
@@ -436,7 +436,7 @@ func (s *story) submission(id sweeps.SweepID, args map[string]string) Event {
 
 // proposed is the answer to the last question of a sweep: the next trial, or why there is none.
 func (s *story) proposed(id sweeps.SweepID, none error) Event {
-	ev := Proposed{Sweep: id, Question: s.state.lastQuestion}
+	ev := TrialProposed{Sweep: id, Question: s.state.lastQuestion}
 	if sw := s.state.sweeps[id]; sw != nil {
 		ev.Index = sw.Next
 	}
@@ -447,7 +447,7 @@ func (s *story) proposed(id sweeps.SweepID, none error) Event {
 
 // found is the answer to a lookup: rows on the disk.
 func (s *story) found(id sweeps.SweepID, first int64, origins []string) Event {
-	ev := Found{Sweep: id, First: first}
+	ev := LookupResult{Sweep: id, First: first}
 	for _, text := range origins {
 		var t *sweeps.Trial
 		if text != "-" {
@@ -465,13 +465,13 @@ func (s *story) found(id sweeps.SweepID, first int64, origins []string) Event {
 func (s *story) rerun(id sweeps.SweepID, args map[string]string) Event {
 	sub := s.subs[id]
 	sub.Sweep = s.sweeps[id].Clone()
-	ev := Rerun{Submit: sub, Unbegun: args["unbegun"] != ""}
+	ev := Rerun{Submit: sub, IncludesUnstarted: args["unbegun"] != ""}
 	for _, t := range s.rows(id) {
 		switch {
 		case t.State == sweeps.TrialFailed, t.State == sweeps.TrialCancelled, args["finished"] == fmt.Sprint(t.Index):
 			ev.Trials = append(ev.Trials, t)
 		case sub.Policy.Chained && t.State.Terminal() && !t.Continued:
-			ev.Ended = append(ev.Ended, t)
+			ev.EndedTrials = append(ev.EndedTrials, t)
 		}
 	}
 	return ev
@@ -512,7 +512,7 @@ func (s *story) load(dormant sweeps.SweepID) {
 	s.state.RestoreCordons(slices.Collect(maps.Values(s.cordoned)))
 	for _, id := range slices.Sorted(maps.Keys(s.sweeps)) {
 		sw := s.sweeps[id]
-		s.state.Name(id, sw.Name)
+		s.state.RegisterName(id, sw.Name)
 		if sw.State.Terminal() {
 			continue
 		}

@@ -19,11 +19,11 @@ func (s *State) onHalt(now time.Time, e Halt) {
 	}
 }
 
-// Halted says why no trials are assigned; empty if they are.
-func (s *State) Halted() string { return s.haltReason }
+// HaltReason says why no trials are assigned; empty if they are.
+func (s *State) HaltReason() string { return s.haltReason }
 
-// Idle reports whether no worker holds a trial.
-func (s *State) Idle() bool {
+// IsIdle reports whether no worker holds a trial.
+func (s *State) IsIdle() bool {
 	for _, w := range s.workers {
 		if len(w.running) > 0 {
 			return false

@@ -26,7 +26,7 @@ func (s *State) warn(sw *sweep, t *sweeps.Trial, w sweeps.Warning) {
 
 // clearWarnings withdraws the warnings of a trial that a remedy clears.
 func (s *State) clearWarnings(sw *sweep, t *sweeps.Trial, by sweeps.Remedy) {
-	if sw.Clear(t.Index, by) {
+	if sw.ClearWarnings(t.Index, by) {
 		s.markDirty(sw)
 	}
 }

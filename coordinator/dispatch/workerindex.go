@@ -38,15 +38,15 @@ type request struct {
 
 // acquire returns the request of a policy, and counts one more sweep that uses it.
 func (x *workerIndex) acquire(pol Policy, avoided []sweeps.Device, workers []*worker) *request {
-	unqueued := pol.Unqueued || pol.NeedsOf != nil
+	unqueued := pol.NoPrefetch || pol.ResourcesOf != nil
 	sameText := func(a, b sweeps.Requirement) bool { return a.String() == b.String() }
 	i := slices.IndexFunc(x.requests, func(r *request) bool {
-		return r.needs == pol.Needs && r.priority == pol.Priority && r.noPrefetch == unqueued &&
+		return r.needs == pol.Resources && r.priority == pol.Priority && r.noPrefetch == unqueued &&
 			slices.EqualFunc(r.requires, pol.Requires, sameText) && slices.Equal(r.avoidedGPUs, avoided)
 	})
 	if i < 0 {
 		i = len(x.requests)
-		r := &request{needs: pol.Needs, requires: pol.Requires, avoidedGPUs: avoided, priority: pol.Priority, noPrefetch: unqueued, fits: map[*worker]workerFit{}}
+		r := &request{needs: pol.Resources, requires: pol.Requires, avoidedGPUs: avoided, priority: pol.Priority, noPrefetch: unqueued, fits: map[*worker]workerFit{}}
 		x.requests = append(x.requests, r)
 		for _, w := range workers {
 			r.update(w)

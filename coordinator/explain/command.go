@@ -49,7 +49,7 @@ func EditedSettings(sw *sweeps.Sweep, t *sweeps.Trial, files []string) []string 
 
 // trialArgument names a trial on a command line.
 func trialArgument(sw *sweeps.Sweep, t *sweeps.Trial) string {
-	return command.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index))
+	return command.ShellQuote(fmt.Sprintf("%s/%d", sw.Name, t.Index))
 }
 
 // reproductionCommands returns the shell commands that repeat an attempt on its worker. Paths in base replace the attempt's own files, so that
@@ -58,29 +58,29 @@ func reproductionCommands(base string, sw *sweeps.Sweep, t *sweeps.Trial, r *swe
 	names, params := command.NamesOf(t.ID, t.Index, sw.Name), base+"/params.json"
 	names["slot"], names["artifacts"], names["checkpoints"] = "0", base+"/artifacts", base+"/checkpoint"
 	renamed := sweeps.WithSeedName(t.Params, sw.Code.SeedName)
-	argv, err := command.Expand(r.Command, renamed, command.Values{ParamsFile: params, Names: names})
+	argv, err := command.ExpandRecorded(r.Command, renamed, command.Values{ParamsFile: params, Names: names})
 	if err != nil {
 		argv = r.Command // macros that cannot be expanded are shown as they are
 	}
-	_, given := command.Values{}.Resume(&sweeps.Task{}, sweeps.WithSeed(renamed, sw.Code.SeedName), command.NoCheckpoint)
-	values := string(names.Params(given).JSON())
+	_, given := command.Values{}.ResolveResume(&sweeps.Task{}, sweeps.WithSeed(renamed, sw.Code.SeedName), command.NoCheckpoint)
+	values := string(names.ExpandParams(given).JSON())
 	if strings.Contains(strings.Join(argv, " ")+values, names["artifacts"]) {
 		artifacts = names["artifacts"]
 	}
 
 	words := []string{"env"}
 	for _, entry := range slices.Concat(protocolEnv(t, r, base), workerEnv(r)) {
-		words = append(words, command.Assignment(entry, names))
+		words = append(words, command.ShellAssignment(entry, names))
 	}
 	if setsVariables := len(argv) > 1 && argv[0] == "env" && !strings.HasPrefix(argv[1], "-"); setsVariables {
 		argv = argv[1:]
 	}
 	if r.Dir != "" {
-		steps = append(steps, "cd "+command.Quoted(r.Dir))
+		steps = append(steps, "cd "+command.ShellQuote(r.Dir))
 	}
 	return append(steps,
-		"mkdir -p "+command.Quoted(names["artifacts"], names["checkpoints"]),
-		`printf '%s\n' `+command.Quoted(values)+" >"+command.Quoted(params), // echo interprets backslashes in some shells
+		"mkdir -p "+command.ShellQuote(names["artifacts"], names["checkpoints"]),
+		`printf '%s\n' `+command.ShellQuote(values)+" >"+command.ShellQuote(params), // echo interprets backslashes in some shells
 		strings.Join(words, " ")+" "+command.ShellLine(argv),
 	), artifacts
 }
@@ -100,7 +100,7 @@ func protocolEnv(t *sweeps.Trial, r *sweeps.Provenance, base string) []string {
 	if !slices.Contains(r.Command, "SWATH_OPTIMIZE=1") { // with the sweep's name, the trial would report to the caller's Optuna study
 		env = append(env, "SWATH_SWEEP=${sweep}")
 	}
-	if seed, has := sweeps.Whole(t.Params["seed"]).(int64); has {
+	if seed, has := sweeps.IntIfIntegral(t.Params["seed"]).(int64); has {
 		env = append(env, fmt.Sprintf("SWATH_SEED=%d", seed))
 	}
 	return env

@@ -19,7 +19,7 @@ func TestEndSaysHowATrialEnded(t *testing.T) {
 		"stopped early":                           {State: sweeps.TrialFinished, Attempt: 1, Outcome: sweeps.Outcome{Class: sweeps.ClassStopped}},
 		"its result is that of first/4":           {State: sweeps.TrialFinished, ReusedFrom: origin},
 	} {
-		if got := End(&trial); !strings.Contains(got, want) {
+		if got := TrialEnd(&trial); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -30,7 +30,7 @@ func TestHistoryListsAttemptsLatestFirst(t *testing.T) {
 	sw := &sweeps.Sweep{ID: "id", Name: "s", WorkDir: "/project"}
 	run := &sweeps.Provenance{
 		ID: "r", Command: []string{"train", "${args}"}, Program: "/bin/train", Dir: "/copy", Host: "h",
-		Commit: "0123456789abcdef", Dirty: true, Processor: "Xeon", Cores: 2, GPUs: []string{"A100"}, Warm: "torch",
+		Commit: "0123456789abcdef", Dirty: true, CPUModel: "Xeon", Cores: 2, GPUs: []string{"A100"}, Warm: "torch",
 	}
 	trial := &sweeps.Trial{Params: sweeps.Params{"lr": 0.5}, Attempt: 4, WorkerName: "b", Started: start, Run: run, Past: []sweeps.PastAttempt{
 		{Attempt: 2, WorkerName: "a", Ended: start, Outcome: sweeps.Outcome{Class: sweeps.ClassLost}},
@@ -47,13 +47,13 @@ attempt 3 on worker a, ran for 1.5s, ended 2026-01-02 03:00:00 UTC: exit: code 1
   ran the same
 attempt 2 on worker a, never started, ended 2026-01-02 03:00:00 UTC: lost
 attempts before 2 were returned before they started, or are no longer recorded`
-	if got := strings.Join(History(sw, trial, start.Add(time.Minute+time.Millisecond), false), "\n"); got != want {
+	if got := strings.Join(AttemptHistory(sw, trial, start.Add(time.Minute+time.Millisecond), false), "\n"); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	if got := History(sw, &sweeps.Trial{}, start, false); got != nil {
+	if got := AttemptHistory(sw, &sweeps.Trial{}, start, false); got != nil {
 		t.Errorf("without an attempt: %q", got)
 	}
-	if got := History(sw, &sweeps.Trial{Attempt: 1}, start, true); !strings.Contains(got[0], "queued for a slot, or for the sweep's setup") {
+	if got := AttemptHistory(sw, &sweeps.Trial{Attempt: 1}, start, true); !strings.Contains(got[0], "queued for a slot, or for the sweep's setup") {
 		t.Errorf("a queued attempt: %q", got)
 	}
 }
@@ -74,7 +74,7 @@ env SWATH_PARAMS=/tmp/id-0/params.json SWATH_ARTIFACT_DIR=/tmp/id-0/artifacts SW
 		if got := Command(sw, trial); got != "cd '/my project'\n"+want {
 			t.Errorf("%s: got\n%s\nwant\n%s", arg, got, want)
 		}
-		if got := strings.Join(History(sw, trial, time.Time{}, false), "\n"); strings.Contains(got, "swath explain s/0 --code") != (arg == "${artifacts}") {
+		if got := strings.Join(AttemptHistory(sw, trial, time.Time{}, false), "\n"); strings.Contains(got, "swath explain s/0 --code") != (arg == "${artifacts}") {
 			t.Errorf("%s: the history is\n%s", arg, got)
 		}
 	}

@@ -10,10 +10,10 @@ import (
 	"swath/sweeps"
 )
 
-// History describes a trial's attempts, the latest first: where each ran, for how long, how it ended, and what it ran. setup says that the
+// AttemptHistory describes a trial's attempts, the latest first: where each ran, for how long, how it ended, and what it ran. setup says that the
 // sweep has setup commands, for which the first trials of a worker wait.
-func History(sw *sweeps.Sweep, t *sweeps.Trial, now time.Time, setup bool) (lines []string) {
-	if t.Reused() || t.Attempt == 0 {
+func AttemptHistory(sw *sweeps.Sweep, t *sweeps.Trial, now time.Time, setup bool) (lines []string) {
+	if t.IsReused() || t.Attempt == 0 {
 		return nil
 	}
 	lastRunID := "" // the ID of the run that was described last
@@ -92,8 +92,8 @@ func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string 
 	if changed := changedFiles(r.Files); len(changed) > 0 {
 		lines = append(lines, "  changed since the submission: "+plural.List(changed))
 	}
-	if r.Processor != "" {
-		lines = append(lines, fmt.Sprintf("  CPU: %s, %g cores", r.Processor, r.Cores))
+	if r.CPUModel != "" {
+		lines = append(lines, fmt.Sprintf("  CPU: %s, %g cores", r.CPUModel, r.Cores))
 	}
 	if len(r.GPUs) > 0 {
 		lines = append(lines, "  GPUs: "+strings.Join(r.GPUs, ", "))
@@ -107,7 +107,7 @@ func runLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []string 
 func changedFiles(files *sweeps.RunFiles) (names []string) {
 	if files != nil {
 		for _, c := range files.Changes {
-			if c.After != c.Digest {
+			if c.DigestAfter != c.Digest {
 				names = append(names, c.Path)
 			}
 		}

@@ -21,21 +21,21 @@ func describeWorker(worker string) string {
 	return " on worker " + worker
 }
 
-// End says how a trial ended.
-func End(t *sweeps.Trial) string {
+// TrialEnd says how a trial ended.
+func TrialEnd(t *sweeps.Trial) string {
 	place := describeWorker(t.WorkerName)
 	if t.Attempt > 1 {
 		place += fmt.Sprintf(" (attempt %d)", t.Attempt)
 	}
 	s := fmt.Sprintf("it %s%s", t.State, place)
-	if t.Reused() {
+	if t.IsReused() {
 		return fmt.Sprintf("it was not run: its result is that of %s/%d, which finished on worker %s (reuse)",
 			t.ReusedFrom.SweepName, t.ReusedFrom.Index, t.WorkerName)
 	}
 	if t.Attempt == 0 {
 		s = fmt.Sprintf("it %s without an attempt", t.State)
 	}
-	if t.Discarded() {
+	if t.IsDiscarded() {
 		return "it finished" + place + ", and its result was discarded"
 	}
 	if t.State == sweeps.TrialCancelled {
@@ -53,10 +53,10 @@ func End(t *sweeps.Trial) string {
 	return s
 }
 
-// Version says which version of the sweep's file made a trial, if there are several, and what that version
+// SweepFileVersion says which version of the sweep's file made a trial, if there are several, and what that version
 // changed.
-func Version(sw *sweeps.Sweep, index int64) []string {
-	n := int(sweeps.VersionAt(index, sw.Edits()))
+func SweepFileVersion(sw *sweeps.Sweep, index int64) []string {
+	n := int(sweeps.VersionAt(index, sw.EditIndices()))
 	if len(sw.Versions) == 0 {
 		return nil
 	}
@@ -69,13 +69,13 @@ func Version(sw *sweeps.Sweep, index int64) []string {
 		now = sw.Versions[n-1].Source
 	}
 	for _, d := range spec.Differences(sw.Versions[n-2].Source, now) {
-		lines = append(lines, fmt.Sprintf("  %s: %s (was %s)", d.Key, cmp.Or(d.After, "none"), cmp.Or(d.Before, "none")))
+		lines = append(lines, fmt.Sprintf("  %s: %s (was %s)", d.Key, cmp.Or(d.NewValue, "none"), cmp.Or(d.OldValue, "none")))
 	}
 	return lines
 }
 
-// Output says when a trial that runs last printed something; at is zero if it has printed nothing.
-func Output(t *sweeps.Trial, now, at time.Time, line string) string {
+// LastOutput says when a trial that runs last printed something; at is zero if it has printed nothing.
+func LastOutput(t *sweeps.Trial, now, at time.Time, line string) string {
 	if at.IsZero() {
 		return fmt.Sprintf("it has printed nothing since it started %s ago", formatDuration(now.Sub(t.Started)))
 	}

@@ -14,10 +14,10 @@ import (
 
 // A rerun loses nothing: the model and the artifacts of a result are first copied to its [sweeps.ReplacedDir], which no quota evicts.
 
-// KeepResult makes these copies for a trial. artifacts are those of its sweep.
-func (fs *Files) KeepResult(t *sweeps.Trial, artifacts []sweeps.Artifact) error {
+// PreserveResultFiles makes these copies for a trial. artifacts are those of its sweep.
+func (fs *Files) PreserveResultFiles(t *sweeps.Trial, artifacts []sweeps.Artifact) error {
 	for _, a := range artifacts {
-		if a.Ref.Index == t.Index && !a.IsReplaced() && !t.IsRetired(a.Ref.Attempt) {
+		if a.Ref.Index == t.Index && !a.IsReplaced() && !t.StartedOverSince(a.Ref.Attempt) {
 			if err := fs.Artifacts.copyTo(a, sweeps.ReplacedDir(t.Attempt)); err != nil {
 				return err
 			}
@@ -29,8 +29,8 @@ func (fs *Files) KeepResult(t *sweeps.Trial, artifacts []sweeps.Artifact) error 
 		if i > 0 {
 			name = fmt.Sprintf("checkpoint-%d", k.Step)
 		}
-		if k.Attempt > t.Replaced() {
-			err = errors.Join(err, fs.unpackAsArtifacts(k.Digest, sweeps.Artifact{Ref: t.Latest(), Name: sweeps.ReplacedDir(t.Attempt) + name, Saved: k.Saved, Worker: t.WorkerName}))
+		if k.Attempt > t.LastReplacedAttempt() {
+			err = errors.Join(err, fs.unpackAsArtifacts(k.Digest, sweeps.Artifact{Ref: t.LatestAttempt(), Name: sweeps.ReplacedDir(t.Attempt) + name, Saved: k.SavedAt, Worker: t.WorkerName}))
 		}
 	}
 	return err

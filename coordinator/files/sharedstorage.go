@@ -20,7 +20,7 @@ import (
 // The coordinator may not see the directory that workers share. So workers report what they see there, the coordinator says which files
 // are garbage, and whoever has the directory deletes them. Each report has the whole listing, so leftovers of crashes need no records.
 
-// RequestSharedReport is the entry of a session's outbox that asks the worker to call [SharedStorage.Report].
+// RequestSharedReport is the entry of a session's outbox that asks the worker to call [SharedStorage.HandleReport].
 type RequestSharedReport struct{}
 
 // collectInterval is how often the deletion of garbage is requested until a listing shows none.
@@ -73,17 +73,17 @@ func (sh *SharedStorage) workersWithStore(store string) []sharedDirWorker {
 	return list
 }
 
-// Report records a worker's view of its shared directory, and returns what it should do there.
-func (sh *SharedStorage) Report(worker sweeps.WorkerID, r sharedstore.Report) (sharedstore.Orders, error) {
+// HandleReport records a worker's view of its shared directory, and returns what it should do there.
+func (sh *SharedStorage) HandleReport(worker sweeps.WorkerID, r sharedstore.Report) (sharedstore.Orders, error) {
 	orders := sharedstore.Orders{Dir: sh.cfg.SharedDir}
 	if !sh.isRunning() || sh.blobs.store == nil || sh.blobs.references == nil {
 		return orders, ErrNotRunning
 	}
 	if r.Store != "" {
-		orders.Garbage = sh.names.markGarbage(r.Store, r.Listed, r.Files)
+		orders.Garbage = sh.names.markGarbage(r.Store, r.ListedNamespace, r.Files)
 	}
 	orders.Namespace = sh.names.namespace()
-	if orders.Namespace != r.Listed {
+	if orders.Namespace != r.ListedNamespace {
 		orders.Garbage = nil // the worker would look for it in the new namespace
 	}
 	s := sh.sessions.Current(worker)
@@ -94,7 +94,7 @@ func (sh *SharedStorage) Report(worker sweeps.WorkerID, r sharedstore.Report) (s
 	var changed bool
 	orders.MayCreate, changed = sh.recordReport(s, r, r.Unmarked && sh.knowsStore())
 	if changed {
-		sh.watchers.TouchAll()
+		sh.watchers.NotifyAll()
 	}
 	if changed && r.Store != "" {
 		sh.onMounted()
@@ -108,7 +108,7 @@ func (sh *SharedStorage) knowsStore() bool {
 	if err == nil || errors.Is(err, sharedstore.ErrHung) {
 		return true
 	}
-	return !sh.cfg.SharedChanged && sh.blobs.references.Used()
+	return !sh.cfg.SharedChanged && sh.blobs.references.WasUsed()
 }
 
 // recordReport records a report. Only the first store is created unasked, and by only one worker: any other directory without a store is
@@ -214,14 +214,14 @@ func (sh *SharedStorage) Warnings() (list sweeps.Warnings) {
 		problem += fmt.Sprintf(" (and similarly %s)", plural.Count(len(faulty)-1, "other worker"))
 	}
 	if w.Unmarked {
-		fix = fmt.Sprintf("mount the directory; if it is mounted and new, confirm that by creating the directory %s", command.Quoted(path.Join(w.Dir, sharedstore.RootName)))
+		fix = fmt.Sprintf("mount the directory; if it is mounted and new, confirm that by creating the directory %s", command.ShellQuote(path.Join(w.Dir, sharedstore.RootName)))
 	}
 	add(problem, fix)
 	return list
 }
 
-// Problem says why the coordinator cannot read its shared directory; empty if it can, or if no worker has used it yet.
-func (sh *SharedStorage) Problem() string {
+// MountProblem says why the coordinator cannot read its shared directory; empty if it can, or if no worker has used it yet.
+func (sh *SharedStorage) MountProblem() string {
 	if sh.cfg.SharedMount == "" {
 		return ""
 	}
@@ -233,8 +233,8 @@ func (sh *SharedStorage) Problem() string {
 	return fmt.Sprintf("cannot read its shared checkpoint directory %s (%v)", sh.cfg.SharedMount, err)
 }
 
-// LookForCopies sets Missing and Unseen. It lists each namespace once, because a network file system is slow with single files.
-func (sh *SharedStorage) LookForCopies(list []ListedCheckpoint) {
+// MarkMissingCopies sets Missing and Unseen. It lists each namespace once, because a network file system is slow with single files.
+func (sh *SharedStorage) MarkMissingCopies(list []ListedCheckpoint) {
 	open := sync.OnceValues(func() (*sharedstore.Store, error) { return sharedstore.Open(sh.cfg.SharedMount) })
 	listings := map[sharedstore.Namespace]map[sharedstore.File]bool{}
 	for i, k := range list {

@@ -13,28 +13,28 @@ import (
 // disposition.go. The reports are stored, so that users can find the files while the worker is offline. If a later upload succeeds,
 // the checkpoint joins the trial's record like any other.
 
-// RequestFileReport is the entry of a session's outbox that asks the worker to call [Files.Report].
+// RequestFileReport is the entry of a session's outbox that asks the worker to call [Files.HandleFileReport].
 type RequestFileReport struct{}
 
-// Report records which checkpoints exist only on a worker, and returns what the worker should do with its files.
-func (fs *Files) Report(r sweeps.FileReport) (sweeps.FileOrders, error) {
-	orders := sweeps.FileOrders{Artifacts: map[sweeps.SweepID]time.Duration{}, Until: r.Since}
-	if !fs.hooks.Running() {
+// HandleFileReport records which checkpoints exist only on a worker, and returns what the worker should do with its files.
+func (fs *Files) HandleFileReport(r sweeps.FileReport) (sweeps.FileOrders, error) {
+	orders := sweeps.FileOrders{Artifacts: map[sweeps.SweepID]time.Duration{}, LastDeletion: r.Since}
+	if !fs.hooks.IsRunning() {
 		return orders, ErrNotRunning
 	}
-	reported := map[sweeps.SweepID][]sweeps.Unsent{}
+	reported := map[sweeps.SweepID][]sweeps.UnsentCheckpoint{}
 	err := fs.Records.each(func(f sweeps.SweepFiles) {
-		if slices.ContainsFunc(f.Unsent, func(u sweeps.Unsent) bool { return u.Worker == r.Worker }) {
+		if slices.ContainsFunc(f.UnsentCheckpoints, func(u sweeps.UnsentCheckpoint) bool { return u.Worker == r.Worker }) {
 			reported[f.Sweep] = nil
 		}
 		if f.ArtifactsFreed.After(r.Since) {
-			orders.Artifacts[f.Sweep], orders.Until = fs.cfg.Now().Sub(f.ArtifactsFreed), maxTime(orders.Until, f.ArtifactsFreed)
+			orders.Artifacts[f.Sweep], orders.LastDeletion = fs.cfg.Now().Sub(f.ArtifactsFreed), maxTime(orders.LastDeletion, f.ArtifactsFreed)
 		}
 	})
 	if err != nil {
 		return orders, err
 	}
-	for _, u := range r.Unsent {
+	for _, u := range r.UnsentCheckpoints {
 		u.Worker = r.Worker
 		reported[u.Ref.Sweep] = append(reported[u.Ref.Sweep], u)
 	}
@@ -50,10 +50,10 @@ func (fs *Files) Report(r sweeps.FileReport) (sweeps.FileOrders, error) {
 			}
 		}
 	}
-	for _, u := range r.Unsent {
-		orders.Unsent = append(orders.Unsent, cmp.Or(dispositions[u.Path], sweeps.DispositionKeep))
+	for _, u := range r.UnsentCheckpoints {
+		orders.Dispositions = append(orders.Dispositions, cmp.Or(dispositions[u.Path], sweeps.DispositionKeep))
 	}
-	for _, id := range r.Cached {
+	for _, id := range r.CachedSweeps {
 		sw, err := fs.store.Sweep(string(id))
 		if isNotFound(err) || (err == nil && sw.State.Terminal()) {
 			orders.Uncache = append(orders.Uncache, id)
@@ -63,7 +63,7 @@ func (fs *Files) Report(r sweeps.FileReport) (sweeps.FileOrders, error) {
 }
 
 // recordUnsent replaces a worker's unsent checkpoints of a sweep, and returns those of all workers with their dispositions.
-func (fs *Files) recordUnsent(id sweeps.SweepID, worker sweeps.WorkerID, list []sweeps.Unsent) ([]judgedUnsent, error) {
+func (fs *Files) recordUnsent(id sweeps.SweepID, worker sweeps.WorkerID, list []sweeps.UnsentCheckpoint) ([]judgedUnsent, error) {
 	sw, err := fs.store.Sweep(string(id))
 	if isNotFound(err) {
 		// A sweep may also be unknown because it belongs to another coordinator, or because this one was restored from an older backup.
@@ -73,7 +73,7 @@ func (fs *Files) recordUnsent(id sweeps.SweepID, worker sweeps.WorkerID, list []
 		}
 		var judged []judgedUnsent
 		for _, u := range list {
-			judged = append(judged, judgedUnsent{Unsent: u, disposition: sweeps.DispositionDelete})
+			judged = append(judged, judgedUnsent{UnsentCheckpoint: u, disposition: sweeps.DispositionDelete})
 		}
 		return judged, nil
 	}
@@ -81,11 +81,11 @@ func (fs *Files) recordUnsent(id sweeps.SweepID, worker sweeps.WorkerID, list []
 		return nil, err
 	}
 	changed, err := fs.Records.Update(id, func(f *sweeps.SweepFiles) {
-		if len(f.Unsent) == 0 {
+		if len(f.UnsentCheckpoints) == 0 {
 			f.RankingVersion = rankingVersion
 		}
-		f.Unsent = append(slices.DeleteFunc(f.Unsent, func(u sweeps.Unsent) bool { return u.Worker == worker }), list...)
-		slices.SortFunc(f.Unsent, func(a, b sweeps.Unsent) int {
+		f.UnsentCheckpoints = append(slices.DeleteFunc(f.UnsentCheckpoints, func(u sweeps.UnsentCheckpoint) bool { return u.Worker == worker }), list...)
+		slices.SortFunc(f.UnsentCheckpoints, func(a, b sweeps.UnsentCheckpoint) int {
 			return cmp.Or(cmp.Compare(a.Ref.Index, b.Ref.Index), cmp.Compare(b.Ref.Attempt, a.Ref.Attempt), cmp.Compare(a.Worker, b.Worker))
 		})
 	})
@@ -95,25 +95,25 @@ func (fs *Files) recordUnsent(id sweeps.SweepID, worker sweeps.WorkerID, list []
 	if changed {
 		fs.blobs.requestRanking(id)
 		fs.wakeCollector()
-		fs.watchers.Touch(id)
+		fs.watchers.Notify(id)
 	}
 	return fs.judgeUnsent(sw)
 }
 
-// Unsent lists the checkpoints of a sweep that are only on workers and still wanted, by index, the latest first.
-func (fs *Files) Unsent(sw *sweeps.Sweep) (list []sweeps.Unsent, err error) {
+// UnsentCheckpoints lists the checkpoints of a sweep that are only on workers and still wanted, by index, the latest first.
+func (fs *Files) UnsentCheckpoints(sw *sweeps.Sweep) (list []sweeps.UnsentCheckpoint, err error) {
 	judged, err := fs.judgeUnsent(sw)
 	for _, j := range judged {
 		isWanted := j.disposition != sweeps.DispositionDelete && !j.Running
 		if isWanted {
-			list = append(list, j.Unsent)
+			list = append(list, j.UnsentCheckpoint)
 		}
 	}
 	return list, err
 }
 
-// WantsLate reports whether the coordinator wants a checkpoint of an attempt that has ended, and whether it is the trial's final one.
-func (fs *Files) WantsLate(worker sweeps.WorkerID, ref sweeps.AttemptRef) (wanted, final bool) {
+// WantsLateCheckpoint reports whether the coordinator wants a checkpoint of an attempt that has ended, and whether it is the trial's final one.
+func (fs *Files) WantsLateCheckpoint(worker sweeps.WorkerID, ref sweeps.AttemptRef) (wanted, final bool) {
 	sw, err := fs.store.Sweep(string(ref.Sweep))
 	if err != nil {
 		return false, false
@@ -126,8 +126,8 @@ func (fs *Files) WantsLate(worker sweeps.WorkerID, ref sweeps.AttemptRef) (wante
 	return true, judged[i].trial.State == sweeps.TrialFinished
 }
 
-// LateCommitted takes over a checkpoint that was unsent, now that its trial's record refers to it.
-func (fs *Files) LateCommitted(worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt sweeps.Checkpoint, trialEnded, mayBeBest bool) error {
+// OnLateCheckpointCommit takes over a checkpoint that was unsent, now that its trial's record refers to it.
+func (fs *Files) OnLateCheckpointCommit(worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt sweeps.Checkpoint, trialEnded, mayBeBest bool) error {
 	if trialEnded { // the commit had no record of the trial, from which the index would learn of the checkpoint
 		_, t, err := ReadRecords(fs.store, ref.TrialKey)
 		if err != nil {
@@ -140,15 +140,15 @@ func (fs *Files) LateCommitted(worker sweeps.WorkerID, ref sweeps.AttemptRef, ck
 		}
 	}
 	if mayBeBest {
-		if err := fs.NoteBestEpoch(ref, ckpt); err != nil {
+		if err := fs.RecordBestEpoch(ref, ckpt); err != nil {
 			return err
 		}
 	}
 	// The worker deletes its copy when the upload is acknowledged. Its next report says the same, but it may exit before that.
 	_, _ = fs.Records.Update(ref.Sweep, func(f *sweeps.SweepFiles) {
-		f.Unsent = slices.DeleteFunc(f.Unsent, func(u sweeps.Unsent) bool { return u.Worker == worker && u.Ref == ref })
+		f.UnsentCheckpoints = slices.DeleteFunc(f.UnsentCheckpoints, func(u sweeps.UnsentCheckpoint) bool { return u.Worker == worker && u.Ref == ref })
 	})
 	fs.blobs.requestRanking(ref.Sweep)
-	fs.watchers.Touch(ref.Sweep)
+	fs.watchers.Notify(ref.Sweep)
 	return nil
 }

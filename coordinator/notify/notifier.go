@@ -39,14 +39,14 @@ func New(channels map[string]Channel, log *slog.Logger) *Notifier {
 	return &Notifier{channels: channels, log: log, watchedSweeps: map[sweeps.SweepID]bool{}, notifiedEnds: map[sweeps.SweepID]time.Time{}}
 }
 
-// Follow starts watching the coordinator's sweeps.
-func (n *Notifier) Follow(c *coordinator.Coordinator) {
+// StartWatching starts watching the coordinator's sweeps.
+func (n *Notifier) StartWatching(c *coordinator.Coordinator) {
 	var ctx context.Context
 	ctx, n.stopWatching = context.WithCancel(context.Background())
 	n.sendCtx, n.stopSending = context.WithCancel(context.Background())
 	n.coordinator = c
 	n.sweeps.Go(func() {
-		c.Follow(ctx, func(sw *sweeps.Sweep) {
+		c.WatchAllSweeps(ctx, func(sw *sweeps.Sweep) {
 			n.mu.Lock()
 			defer n.mu.Unlock()
 			if !n.watchedSweeps[sw.ID] && bytes.Contains(sw.Source, []byte("notify")) {
@@ -80,7 +80,7 @@ func (n *Notifier) watchSweep(ctx context.Context, before *sweeps.Sweep) {
 			last = p.Sweep
 			return nil
 		})
-		now, recordErr := n.coordinator.Record(before.ID)
+		now, recordErr := n.coordinator.SweepRecord(before.ID)
 		if recordErr != nil { // the sweep was removed
 			now = last
 		}
@@ -161,7 +161,7 @@ func (n *Notifier) notifyNewBest(sw *sweeps.Sweep, best *bestTrial) {
 		best.trial = now.Index
 		n.sendInBackground(file.Notify, Message{
 			Event: "better", Sweep: sw.Name, State: string(sw.State), By: sw.By,
-			Text: fmt.Sprintf("sweep %s has a new best trial\n%s", sw.Name, analysis.Brief(data, rows)) + n.warningLines(sw),
+			Text: fmt.Sprintf("sweep %s has a new best trial\n%s", sw.Name, analysis.NotificationText(data, rows)) + n.warningLines(sw),
 		})
 	}
 }
@@ -201,7 +201,7 @@ func (n *Notifier) endMessage(sw *sweeps.Sweep, file *spec.Spec) string {
 	if err != nil {
 		return text + fmt.Sprintf("\nits results cannot be read: %v", err)
 	}
-	return text + "\n" + analysis.Brief(data, rows) + n.warningLines(sw)
+	return text + "\n" + analysis.NotificationText(data, rows) + n.warningLines(sw)
 }
 
 // warningLines returns a line for each warning that affects the results of a sweep.
@@ -210,14 +210,14 @@ func (n *Notifier) warningLines(sw *sweeps.Sweep) (text string) {
 	if st, err := n.coordinator.Sweep(string(sw.ID)); err == nil { // otherwise it was just removed
 		list = st.AllWarnings
 	}
-	for _, w := range list.BesideResults() {
+	for _, w := range list.ShownWithResults() {
 		text += "\n" + w.Label() + ": " + w.Message()
 	}
 	return text
 }
 
-// Announce sends a message about the coordinator itself to all channels.
-func (n *Notifier) Announce(event, text string) {
+// Broadcast sends a message about the coordinator itself to all channels.
+func (n *Notifier) Broadcast(event, text string) {
 	n.sendInBackground(slices.Sorted(maps.Keys(n.channels)), Message{Event: event, Text: text})
 }
 

@@ -37,7 +37,7 @@ func TestABetterTrialIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	notifications := New(map[string]Channel{"mail": channel}, slog.New(slog.DiscardHandler))
-	notifications.Follow(c)
+	notifications.StartWatching(c)
 
 	source := "method: grid\nmetric: {name: loss}\nnotify: mail\nparameters: {x: {values: [1, 2, 3, 4]}}\ncommand: [train]\n"
 	if _, err := c.Submit(t.Context(), sweeps.Submission{ID: "s0000000000000001", Source: []byte(source), File: "a.yaml", Name: "a"}); err != nil {
@@ -51,7 +51,7 @@ func TestABetterTrialIsTold(t *testing.T) {
 	hear := func(what func(any) bool) {
 		t.Helper()
 		for {
-			messages, err := s.Next(t.Context())
+			messages, err := s.NextMessages(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -67,11 +67,11 @@ func TestABetterTrialIsTold(t *testing.T) {
 	for i, loss := range []float64{3, 2, 5} { // of the trials in order; the last one is not better
 		ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s0000000000000001", Index: int64(i)}, Attempt: 1}
 		hear(func(m any) bool { start, is := m.(dispatch.Start); return is && start.Ref == ref })
-		if err := s.Points(t.Context(), ref, 0, []sweeps.Point{{Metric: "loss", Value: loss, Time: time.Now()}}); err != nil {
+		if err := s.RecordPoints(t.Context(), ref, 0, []sweeps.Point{{Metric: "loss", Value: loss, Time: time.Now()}}); err != nil {
 			t.Fatal(err)
 		}
 		hear(func(m any) bool { _, is := m.(coordinator.PointsAck); return is }) // as a worker does
-		if err := s.Exited(ref, sweeps.Outcome{Class: sweeps.ClassOK}, time.Second, 0, nil); err != nil {
+		if err := s.OnExited(ref, sweeps.Outcome{Class: sweeps.ClassOK}, time.Second, 0, nil); err != nil {
 			t.Fatal(err)
 		}
 		for end := time.Now().Add(20 * time.Second); heard() < min(i+1, 2) && time.Now().Before(end); {

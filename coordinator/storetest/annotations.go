@@ -37,7 +37,7 @@ func testAnnotations(t *testing.T, s coordinator.Store) {
 	expect("a", map[int64]sweeps.Annotation{3: {Tags: []string{"keep"}, Note: text}, 300: {Tags: []string{"keep"}}})
 	annotate(sweeps.AnnotationChange{Sweep: "a", Indices: []int64{3, 300}, Remove: []string{"keep"}, Note: &none})
 	expect("a", nil)
-	commit(dispatch.Changes{Removed: []sweeps.SweepID{"b"}})
+	commit(dispatch.Changes{RemovedSweeps: []sweeps.SweepID{"b"}})
 	expect("b", nil)
 	if err := s.Purge("b"); err != nil {
 		t.Fatal(err)

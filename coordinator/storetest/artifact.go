@@ -106,7 +106,7 @@ func TestArtifactStore(t *testing.T, open func(t *testing.T, home string) files.
 	expectSize(13)
 
 	// The oldest comes first.
-	copies, err := s.Copies()
+	copies, err := s.ListCopies()
 	if err != nil || len(copies) != 3 || copies[0].Name != strange.Name {
 		t.Fatalf("copies: %v, %v", copies, err)
 	}

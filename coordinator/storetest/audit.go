@@ -15,7 +15,7 @@ func testAuditLog(t *testing.T, s coordinator.Store) {
 	if list, err := s.AuditLog(all, 0); err != nil || len(list) > 0 {
 		t.Fatalf("at first: %v, %v", list, err)
 	}
-	first := sweeps.AuditEntry{At: baseTime, By: "anna", Verb: "pause", Sweep: "s1", Of: "lr", Detail: "d"}
+	first := sweeps.AuditEntry{At: baseTime, By: "anna", Command: "pause", Sweep: "s1", Target: "lr", Detail: "d"}
 	commit := func(list ...sweeps.AuditEntry) {
 		t.Helper()
 		if err := s.Commit(dispatch.Changes{Audit: list}); err != nil {
@@ -23,12 +23,12 @@ func testAuditLog(t *testing.T, s coordinator.Store) {
 		}
 	}
 	commit(first)
-	if list, err := s.AuditLog(all, 0); err != nil || len(list) != 1 || !list[0].At.Equal(baseTime) || list[0].By+list[0].Verb+string(list[0].Sweep)+list[0].Of+list[0].Detail != "annapauses1lrd" {
+	if list, err := s.AuditLog(all, 0); err != nil || len(list) != 1 || !list[0].At.Equal(baseTime) || list[0].By+list[0].Command+string(list[0].Sweep)+list[0].Target+list[0].Detail != "annapauses1lrd" {
 		t.Errorf("recorded is %+v, %v", list, err)
 	}
 	many := make([]sweeps.AuditEntry, coordinator.MaxAuditEntries)
 	for i := range many {
-		many[i] = sweeps.AuditEntry{At: baseTime, Verb: "cancel", Sweep: sweeps.SweepID(fmt.Sprint("s", i%2)), Detail: fmt.Sprint(i)}
+		many[i] = sweeps.AuditEntry{At: baseTime, Command: "cancel", Sweep: sweeps.SweepID(fmt.Sprint("s", i%2)), Detail: fmt.Sprint(i)}
 	}
 	commit(many...)
 	list, err := s.AuditLog(all, 0)

@@ -23,7 +23,7 @@ func TestBlobStore(t *testing.T, open func(t *testing.T, home string) files.Blob
 
 	expectStored := func(want int64, complete bool) {
 		t.Helper()
-		size, isComplete, err := s.Have(digest)
+		size, isComplete, err := s.Stat(digest)
 		if size != want || isComplete != complete || err != nil {
 			t.Errorf("have %d, %v, %v, want %d, %v", size, isComplete, err, want, complete)
 		}
@@ -97,8 +97,8 @@ type MemBlobs struct {
 
 var _ files.BlobStore = (*MemBlobs)(nil)
 
-// Have implements files.BlobStore.
-func (m *MemBlobs) Have(digest string) (int64, bool, error) {
+// Stat implements files.BlobStore.
+func (m *MemBlobs) Stat(digest string) (int64, bool, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if f, ok := m.files[digest]; ok {
@@ -172,5 +172,5 @@ func (m *MemBlobs) List() (map[string]int64, error) {
 	return sizes, nil
 }
 
-// Space implements files.BlobStore.
-func (m *MemBlobs) Space() (free, total int64) { return m.Free, m.Total }
+// DiskSpace implements files.BlobStore.
+func (m *MemBlobs) DiskSpace() (free, total int64) { return m.Free, m.Total }

@@ -13,7 +13,7 @@ func cloneSweep(s *sweeps.Sweep) *sweeps.Sweep {
 	c.Source = slices.Clone(s.Source)
 	c.Best = slices.Clone(s.Best)
 	c.Warnings = slices.Clone(s.Warnings)
-	c.Codes = slices.Clone(s.Codes)
+	c.CodeVersions = slices.Clone(s.CodeVersions)
 	c.Versions = slices.Clone(s.Versions)
 	for i := range c.Versions {
 		c.Versions[i].Source = slices.Clone(c.Versions[i].Source)

@@ -45,7 +45,7 @@ func testColumns(t *testing.T, s coordinator.Store) {
 		}
 		err = s.Trials("s1", 0, func(tr *sweeps.Trial) bool {
 			if tr.State == sweeps.TrialRunning {
-				tr.Metrics, _ = soFar(tr.Latest())
+				tr.Metrics, _ = soFar(tr.LatestAttempt())
 			}
 			want = append(want, expectedCells(tr))
 			return true
@@ -105,7 +105,7 @@ func randomTrial(r *rand.Rand, key sweeps.TrialKey) *sweeps.Trial {
 		tr.Trained = time.Duration(1 + r.Int64N(1e12))
 	}
 	if key.Index%4 == 1 { // the newest version of the record
-		tr.Checkpoints = []sweeps.Checkpoint{{Attempt: 1, Digest: "d", Pairing: sweeps.PairingAfter}}
+		tr.Checkpoints = []sweeps.Checkpoint{{Attempt: 1, Digest: "d", ValuePairing: sweeps.PairingAfter}}
 		tr.Pruning, tr.Origin.Kind = sweeps.Pruning{Stop: "it fell behind", Values: 3}, sweeps.OriginRepeated
 	}
 	for _, name := range []string{"loss", "val/acc"} {
@@ -140,7 +140,7 @@ func expectedCells(t *sweeps.Trial) map[string]any {
 	put(columns.Field, columns.Attempts, int64(t.Attempts()))
 	for name, text := range map[string]string{
 		columns.State: string(t.State), columns.Worker: worker, columns.Class: string(t.Outcome.Class), columns.Error: message,
-		columns.Code: t.Code(), columns.GPU: t.Run.Devices(), columns.ReusedFrom: t.ReusedFrom.String(), columns.Origin: t.Origin.Kind.Text(),
+		columns.Code: t.CodeVersion(), columns.GPU: t.Run.Devices(), columns.ReusedFrom: t.ReusedFrom.String(), columns.Origin: t.Origin.Kind.Text(),
 	} {
 		if text != "" {
 			put(columns.Field, name, text)

@@ -11,9 +11,9 @@ import (
 
 // testCordonedWorkers verifies that a cordoned worker stays cordoned until it is admitted again.
 func testCordonedWorkers(t *testing.T, s coordinator.Store) {
-	expect := func(when string, want ...dispatch.Cordoned) {
+	expect := func(when string, want ...dispatch.Cordon) {
 		t.Helper()
-		got, err := s.Cordoned()
+		got, err := s.CordonedWorkers()
 		if err != nil {
 			t.Fatalf("cordoned: %v", err)
 		}
@@ -21,20 +21,20 @@ func testCordonedWorkers(t *testing.T, s coordinator.Store) {
 			t.Errorf("%s (-want +got):\n%s", when, d)
 		}
 	}
-	set := func(list ...dispatch.Cordoned) {
+	set := func(list ...dispatch.Cordon) {
 		t.Helper()
-		if err := s.Commit(dispatch.Changes{Cordoned: list}); err != nil {
+		if err := s.Commit(dispatch.Changes{Cordons: list}); err != nil {
 			t.Fatalf("commit: %v", err)
 		}
 	}
 	expect("at first")
-	a := dispatch.Cordoned{Worker: "a", Name: "box", Why: "drained by a user"}
-	b := dispatch.Cordoned{Worker: "b", Name: "box", Why: "5 trials in a row failed on it", Blamed: true}
+	a := dispatch.Cordon{Worker: "a", Name: "box", Reason: "drained by a user"}
+	b := dispatch.Cordon{Worker: "b", Name: "box", Reason: "5 trials in a row failed on it", Blamed: true}
 	set(b, a)
 	expect("both", a, b)
-	b.Why = "drained by a user"
+	b.Reason = "drained by a user"
 	set(b)
 	expect("for another reason", a, b)
-	set(dispatch.Cordoned{Worker: "a"}, dispatch.Cordoned{Worker: "never seen"})
+	set(dispatch.Cordon{Worker: "a"}, dispatch.Cordon{Worker: "never seen"})
 	expect("one", b)
 }

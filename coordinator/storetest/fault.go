@@ -9,14 +9,14 @@ import (
 	"swath/sweeps"
 )
 
-// Verdict decides the result of a write.
-type Verdict int
+// FaultMode decides the result of a write.
+type FaultMode int
 
 // The modes. Every failure returns the same error, which wraps sweeps.ErrStorage, so that the caller cannot tell the
 // failures apart.
 const (
 	// Pass lets the write through.
-	Pass Verdict = iota
+	Pass FaultMode = iota
 	// FailBefore fails without writing.
 	FailBefore
 	// FailHalf writes the first half of an append to a log and then fails, like a disk that fills up. A commit cannot
@@ -30,7 +30,7 @@ const (
 var errInjected = fmt.Errorf("%w: injected failure", sweeps.ErrStorage)
 
 // applyToWrite calls the function write or fails, as the mode says.
-func (v Verdict) applyToWrite(write func() error) error {
+func (v FaultMode) applyToWrite(write func() error) error {
 	if v == FailBefore || v == FailHalf {
 		return errInjected
 	}
@@ -43,17 +43,17 @@ func (v Verdict) applyToWrite(write func() error) error {
 	return nil
 }
 
-// Fault is a store whose commits fail as Decide says.
-type Fault struct {
+// FaultStore is a store whose commits fail as Decide says.
+type FaultStore struct {
 	coordinator.Store
 	// Decide is called for every commit, on the goroutine that commits. A nil Decide lets all commits through.
-	Decide func(dispatch.Changes) Verdict
+	Decide func(dispatch.Changes) FaultMode
 	// Unreadable makes every read of a single sweep fail.
 	Unreadable bool
 }
 
 // Sweep implements coordinator.Store.
-func (f *Fault) Sweep(nameOrID string) (*sweeps.Sweep, error) {
+func (f *FaultStore) Sweep(nameOrID string) (*sweeps.Sweep, error) {
 	if f.Unreadable {
 		return nil, errInjected
 	}
@@ -61,7 +61,7 @@ func (f *Fault) Sweep(nameOrID string) (*sweeps.Sweep, error) {
 }
 
 // Commit implements coordinator.Store.
-func (f *Fault) Commit(c dispatch.Changes) error {
+func (f *FaultStore) Commit(c dispatch.Changes) error {
 	verdict := Pass
 	if f.Decide != nil {
 		verdict = f.Decide(c)
@@ -73,7 +73,7 @@ func (f *Fault) Commit(c dispatch.Changes) error {
 type FaultMetrics struct {
 	coordinator.MetricStore
 	// Decide is as in Fault.
-	Decide func([]curves.Batch) Verdict
+	Decide func([]curves.Batch) FaultMode
 }
 
 // Append implements coordinator.MetricStore.
@@ -96,7 +96,7 @@ func (f *FaultMetrics) Append(batches []curves.Batch) (next []int64, err error) 
 type FaultLogs struct {
 	coordinator.LogStore
 	// Decide is as in Fault.
-	Decide func(ref sweeps.AttemptRef, stream string) Verdict
+	Decide func(ref sweeps.AttemptRef, stream string) FaultMode
 }
 
 // Append implements coordinator.LogStore.

@@ -140,12 +140,12 @@ func testLogConcurrent(t *testing.T, l coordinator.LogStore) {
 }
 
 func testLogSizeAndTime(t *testing.T, l coordinator.LogStore) {
-	if size, at, err := l.Written(attemptOne, "stdout"); size != 0 || !at.IsZero() || err != nil {
+	if size, at, err := l.Stat(attemptOne, "stdout"); size != 0 || !at.IsZero() || err != nil {
 		t.Errorf("nothing was written, yet there are %d bytes of %v, %v", size, at, err)
 	}
 	before := time.Now().Add(-time.Second) // file times are coarse
 	appendLog(t, l, 4, attemptOne, "stdout", 0, "abcd")
-	size, at, err := l.Written(attemptOne, "stdout")
+	size, at, err := l.Stat(attemptOne, "stdout")
 	if size != 4 || at.Before(before) || at.After(time.Now().Add(time.Second)) || err != nil {
 		t.Errorf("after an append there are %d bytes of %v, %v", size, at, err)
 	}

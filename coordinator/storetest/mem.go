@@ -21,9 +21,9 @@ type Mem struct {
 	sweeps map[sweeps.SweepID]*memSweep
 	// removedSweeps are the removed sweeps that were not purged yet. Their rows are already gone.
 	removedSweeps   map[sweeps.SweepID]bool
-	cordonedWorkers map[sweeps.WorkerID]dispatch.Cordoned
+	cordonedWorkers map[sweeps.WorkerID]dispatch.Cordon
 	files           []sweeps.SweepFiles // by sweep ID
-	userUsage       []sweeps.PersonDay
+	userUsage       []sweeps.DailyUsage
 	audit           []sweeps.AuditEntry
 }
 
@@ -41,7 +41,7 @@ type memSweep struct {
 
 // NewMem returns an empty store.
 func NewMem() *Mem {
-	return &Mem{sweeps: map[sweeps.SweepID]*memSweep{}, removedSweeps: map[sweeps.SweepID]bool{}, cordonedWorkers: map[sweeps.WorkerID]dispatch.Cordoned{}}
+	return &Mem{sweeps: map[sweeps.SweepID]*memSweep{}, removedSweeps: map[sweeps.SweepID]bool{}, cordonedWorkers: map[sweeps.WorkerID]dispatch.Cordon{}}
 }
 
 // Commit implements coordinator.Store.
@@ -62,7 +62,7 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 	for _, t := range c.Trials {
 		m.sweeps[t.Sweep].put(cloneTrial(t))
 	}
-	for _, r := range c.Remeasured {
+	for _, r := range c.TrialUpdates {
 		sw := m.sweeps[r.Ref.Sweep]
 		if sw == nil || sw.rows[r.Ref.Index] == nil {
 			continue
@@ -71,20 +71,20 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 			sw.put(t)
 		}
 	}
-	for _, a := range c.Cordoned {
+	for _, a := range c.Cordons {
 		m.cordonedWorkers[a.Worker] = a
-		if a.Why == "" {
+		if a.Reason == "" {
 			delete(m.cordonedWorkers, a.Worker)
 		}
 	}
 	m.audit = append(m.audit, c.Audit...)
 	m.audit = m.audit[max(0, len(m.audit)-coordinator.MaxAuditEntries):]
-	for _, u := range c.Used {
+	for _, u := range c.Usage {
 		i, found := slices.BinarySearchFunc(m.userUsage, u, compareDays)
 		if !found {
-			m.userUsage = slices.Insert(m.userUsage, i, sweeps.PersonDay{By: u.By, Day: u.Day})
+			m.userUsage = slices.Insert(m.userUsage, i, sweeps.DailyUsage{By: u.By, Day: u.Day})
 		}
-		m.userUsage[i] = sweeps.PersonDay{By: u.By, Day: u.Day, Trials: m.userUsage[i].Trials + u.Trials, Slots: m.userUsage[i].Slots + u.Slots, GPUs: m.userUsage[i].GPUs + u.GPUs}
+		m.userUsage[i] = sweeps.DailyUsage{By: u.By, Day: u.Day, Trials: m.userUsage[i].Trials + u.Trials, Slots: m.userUsage[i].Slots + u.Slots, GPUs: m.userUsage[i].GPUs + u.GPUs}
 	}
 	for _, change := range c.Annotations {
 		s := m.sweeps[change.Sweep]
@@ -101,7 +101,7 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 			}
 		}
 	}
-	for _, id := range c.Removed {
+	for _, id := range c.RemovedSweeps {
 		if m.sweeps[id] != nil {
 			m.removedSweeps[id] = true
 			delete(m.sweeps, id)
@@ -143,7 +143,7 @@ func (s *memSweep) put(t *sweeps.Trial) {
 	}
 }
 
-func compareDays(a, b sweeps.PersonDay) int {
+func compareDays(a, b sweeps.DailyUsage) int {
 	return cmp.Or(cmp.Compare(a.Day, b.Day), cmp.Compare(a.By, b.By))
 }
 
@@ -169,20 +169,20 @@ func (m *Mem) Annotations(id sweeps.SweepID) (map[int64]sweeps.Annotation, error
 	return nil, nil
 }
 
-// People returns per-user usage; it implements coordinator.Store.
-func (m *Mem) People(from string) ([]sweeps.PersonDay, error) {
+// DailyUsage returns per-user usage; it implements coordinator.Store.
+func (m *Mem) DailyUsage(from string) ([]sweeps.DailyUsage, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	i, _ := slices.BinarySearchFunc(m.userUsage, sweeps.PersonDay{Day: from}, compareDays)
+	i, _ := slices.BinarySearchFunc(m.userUsage, sweeps.DailyUsage{Day: from}, compareDays)
 	return slices.Clone(m.userUsage[i:]), nil
 }
 
-// Cordoned implements coordinator.Store.
-func (m *Mem) Cordoned() ([]dispatch.Cordoned, error) {
+// CordonedWorkers implements coordinator.Store.
+func (m *Mem) CordonedWorkers() ([]dispatch.Cordon, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	list := slices.Collect(maps.Values(m.cordonedWorkers))
-	slices.SortFunc(list, func(a, b dispatch.Cordoned) int { return cmp.Compare(a.Worker, b.Worker) })
+	slices.SortFunc(list, func(a, b dispatch.Cordon) int { return cmp.Compare(a.Worker, b.Worker) })
 	return list, nil
 }
 
@@ -248,7 +248,7 @@ func (m *Mem) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef) (map[
 	}
 	readErr := m.Trials(id, 0, func(t *sweeps.Trial) bool {
 		if t.State == sweeps.TrialRunning {
-			t.Metrics, err = summaries(t.Latest())
+			t.Metrics, err = summaries(t.LatestAttempt())
 		}
 		if b.Add(t); b.Rows() == batchRows {
 			flush()
@@ -272,8 +272,8 @@ func (m *Mem) Rows(id sweeps.SweepID, indices []int64) ([]*sweeps.Trial, error) 
 	return out, nil
 }
 
-// Live implements coordinator.Store.
-func (m *Mem) Live(id sweeps.SweepID, fn func(*sweeps.Trial) bool) error {
+// ActiveTrials implements coordinator.Store.
+func (m *Mem) ActiveTrials(id sweeps.SweepID, fn func(*sweeps.Trial) bool) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	s := m.sweeps[id]
@@ -292,8 +292,8 @@ func (s *memSweep) forEachTrial(order []int64, fn func(*sweeps.Trial) bool) {
 	}
 }
 
-// Checkpointed implements coordinator.Store. It looks at every row.
-func (m *Mem) Checkpointed(fn func(*sweeps.Trial) bool) error {
+// TrialsWithCheckpoints implements coordinator.Store. It looks at every row.
+func (m *Mem) TrialsWithCheckpoints(fn func(*sweeps.Trial) bool) error {
 	list, err := m.Sweeps()
 	if err != nil {
 		return err
@@ -335,8 +335,8 @@ func (m *Mem) FindTrial(prefix string, limit int) ([]*sweeps.Trial, error) {
 	return hits, nil
 }
 
-// Finished implements coordinator.Store. It looks at every row.
-func (m *Mem) Finished(ids []sweeps.TrialID, of map[sweeps.SweepID]bool) ([]*sweeps.Trial, error) {
+// FindFinishedTrials implements coordinator.Store. It looks at every row.
+func (m *Mem) FindFinishedTrials(ids []sweeps.TrialID, of map[sweeps.SweepID]bool) ([]*sweeps.Trial, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	best := map[sweeps.TrialID]*sweeps.Trial{}
@@ -360,8 +360,8 @@ func (m *Mem) Finished(ids []sweeps.TrialID, of map[sweeps.SweepID]bool) ([]*swe
 	return out, nil
 }
 
-// Reusers implements coordinator.Store.
-func (m *Mem) Reusers(id sweeps.SweepID) ([]sweeps.SweepID, error) {
+// ReusingSweeps implements coordinator.Store.
+func (m *Mem) ReusingSweeps(id sweeps.SweepID) ([]sweeps.SweepID, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	var list []sweeps.SweepID
@@ -376,8 +376,8 @@ func (m *Mem) Reusers(id sweeps.SweepID) ([]sweeps.SweepID, error) {
 	return list, nil
 }
 
-// Removed implements coordinator.Store.
-func (m *Mem) Removed() ([]sweeps.SweepID, error) {
+// RemovedSweeps implements coordinator.Store.
+func (m *Mem) RemovedSweeps() ([]sweeps.SweepID, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return slices.Collect(maps.Keys(m.removedSweeps)), nil

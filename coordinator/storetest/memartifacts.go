@@ -104,8 +104,8 @@ func (m *MemArtifacts) Forget(a sweeps.Artifact) error {
 	return nil
 }
 
-// Copies implements files.ArtifactStore.
-func (m *MemArtifacts) Copies() (list []sweeps.Artifact, err error) {
+// ListCopies implements files.ArtifactStore.
+func (m *MemArtifacts) ListCopies() (list []sweeps.Artifact, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, c := range slices.SortedFunc(maps.Values(m.files), func(a, b *memContent) int { return a.order - b.order }) {

@@ -55,8 +55,8 @@ func (m *MemLogs) Size(context.Context) (size int64, err error) {
 // Shorten implements coordinator.LogStore: memory is short-lived, so all stays.
 func (m *MemLogs) Shorten(sweeps.SweepID, func(int64) bool) (int64, error) { return 0, nil }
 
-// Shortened implements coordinator.LogStore.
-func (m *MemLogs) Shortened(sweeps.SweepID) bool { return false }
+// IsShortened implements coordinator.LogStore.
+func (m *MemLogs) IsShortened(sweeps.SweepID) bool { return false }
 
 // Remove implements coordinator.LogStore.
 func (m *MemLogs) Remove(id sweeps.SweepID) error {
@@ -81,8 +81,8 @@ func (m *MemLogs) Read(ref sweeps.AttemptRef, stream string, offset int64, limit
 	return slices.Clone(data[:min(limit, len(data))]), nil
 }
 
-// Written implements coordinator.LogStore.
-func (m *MemLogs) Written(ref sweeps.AttemptRef, stream string) (int64, time.Time, error) {
+// Stat implements coordinator.LogStore.
+func (m *MemLogs) Stat(ref sweeps.AttemptRef, stream string) (int64, time.Time, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	key := memStream{ref, stream}

@@ -36,7 +36,7 @@ func (m *MemMetrics) Append(batches []curves.Batch) ([]int64, error) {
 	next := make([]int64, len(batches))
 	for i, b := range batches {
 		have := int64(len(m.points[b.Ref]))
-		if b.First == curves.Behind {
+		if b.First == curves.AfterRecorded {
 			b.First = have
 		}
 		if b.First >= 0 && b.First <= have && b.First+int64(len(b.Points)) > have {

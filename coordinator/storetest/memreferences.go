@@ -60,5 +60,5 @@ func (m *MemReferences) SaveLedger(l sharedstore.Ledger) error {
 	return nil
 }
 
-// Used implements files.ReferenceStore.
-func (m *MemReferences) Used() bool { return m.used.Load() }
+// WasUsed implements files.ReferenceStore.
+func (m *MemReferences) WasUsed() bool { return m.used.Load() }

@@ -250,9 +250,9 @@ func testGapIsRefused(t *testing.T, s coordinator.MetricStore) {
 
 func testUnnumberedPointsComeLast(t *testing.T, s coordinator.MetricStore) {
 	points := makeSeries("loss", 0, 10)
-	appendPoints(t, s, 2, attemptOne, curves.Behind, points[:2])
+	appendPoints(t, s, 2, attemptOne, curves.AfterRecorded, points[:2])
 	appendPoints(t, s, 5, attemptOne, 0, points[:5])
-	appendPoints(t, s, 10, attemptOne, curves.Behind, points[5:])
+	appendPoints(t, s, 10, attemptOne, curves.AfterRecorded, points[5:])
 	verifyAttempt(t, s, attemptOne, points)
 }
 

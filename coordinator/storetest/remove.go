@@ -33,12 +33,12 @@ func testRemovedSweepIsGone(t *testing.T, s coordinator.Store) {
 			t.Fatal(err)
 		}
 	}
-	remove(dispatch.Changes{Trials: []*sweeps.Trial{reuser}, Removed: []sweeps.SweepID{"b"}})
-	reusers, err := s.Reusers("a")
+	remove(dispatch.Changes{Trials: []*sweeps.Trial{reuser}, RemovedSweeps: []sweeps.SweepID{"b"}})
+	reusers, err := s.ReusingSweeps("a")
 	if err != nil || len(reusers) != 0 {
 		t.Errorf("reusers of a: %v, error %v", reusers, err)
 	}
-	remove(dispatch.Changes{Removed: []sweeps.SweepID{"a", "nobody"}})
+	remove(dispatch.Changes{RemovedSweeps: []sweeps.SweepID{"a", "nobody"}})
 
 	expectGone := func(when string) {
 		t.Helper()
@@ -56,19 +56,19 @@ func testRemovedSweepIsGone(t *testing.T, s coordinator.Store) {
 		if err := s.Trials("a", 0, count); err != nil || n != 0 {
 			t.Errorf("%s: %d trials, error %v", when, n, err)
 		}
-		if err := s.Checkpointed(count); err != nil || n != 0 {
+		if err := s.TrialsWithCheckpoints(count); err != nil || n != 0 {
 			t.Errorf("%s: %d trials with checkpoints, error %v", when, n, err)
 		}
 		if found, err := s.FindTrial("0000", 10); err != nil || len(found) != 0 {
 			t.Errorf("%s: found %v, error %v", when, found, err)
 		}
-		found, err := s.Finished([]sweeps.TrialID{"0000000000000003"}, map[sweeps.SweepID]bool{"a": true, "b": true})
+		found, err := s.FindFinishedTrials([]sweeps.TrialID{"0000000000000003"}, map[sweeps.SweepID]bool{"a": true, "b": true})
 		if err != nil || found[0] != nil {
 			t.Errorf("%s: finished %v, error %v", when, found, err)
 		}
 	}
 	expectGone("before the purge")
-	left, err := s.Removed()
+	left, err := s.RemovedSweeps()
 	if err != nil || len(left) != 2 {
 		t.Errorf("to be purged: %v, error %v", left, err)
 	}
@@ -78,7 +78,7 @@ func testRemovedSweepIsGone(t *testing.T, s coordinator.Store) {
 		}
 	}
 	expectGone("after the purge")
-	if left, err := s.Removed(); err != nil || len(left) != 0 {
+	if left, err := s.RemovedSweeps(); err != nil || len(left) != 0 {
 		t.Errorf("still to be purged: %v, error %v", left, err)
 	}
 	// The name is free again, and a new sweep with the name is found.
@@ -91,7 +91,7 @@ func testRemovedSweepIsGone(t *testing.T, s coordinator.Store) {
 	// If another sweep takes the name in the commit that removes the first, it keeps the name.
 	other := newSweep("d", 3)
 	other.Name = a.Name
-	remove(dispatch.Changes{Sweeps: []*sweeps.Sweep{other}, Removed: []sweeps.SweepID{"c"}})
+	remove(dispatch.Changes{Sweeps: []*sweeps.Sweep{other}, RemovedSweeps: []sweeps.SweepID{"c"}})
 	if sw, err := s.Sweep(a.Name); err != nil || sw.ID != "d" {
 		t.Errorf("by name: %v, error %v", sw, err)
 	}

@@ -37,7 +37,7 @@ func testFindFinishedTrials(t *testing.T, s coordinator.Store) {
 		{nil, []sweeps.TrialID{"1111"}, "- "},
 		{all, nil, ""},
 	} {
-		found, err := s.Finished(test.ids, test.of)
+		found, err := s.FindFinishedTrials(test.ids, test.of)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,14 +54,14 @@ func testFindFinishedTrials(t *testing.T, s coordinator.Store) {
 		}
 		assertEqual(t, fmt.Sprintf("finished %v of %v", test.ids, test.of), got, test.want)
 	}
-	found, err := s.Finished([]sweeps.TrialID{"33"}, all)
+	found, err := s.FindFinishedTrials([]sweeps.TrialID{"33"}, all)
 	if err != nil {
 		t.Fatal(err)
 	}
 	assertEqual(t, "the row", found, readTrials(t, s, "a", 2))
 	// The trial is found once it has finished. The other trial is still found.
 	commit(t, s, trial("c", 11, "4444", done))
-	found, err = s.Finished([]sweeps.TrialID{"4444", "33"}, all)
+	found, err = s.FindFinishedTrials([]sweeps.TrialID{"4444", "33"}, all)
 	if err != nil || found[0] == nil || found[0].Index != 11 || found[1] == nil {
 		t.Errorf("found %v, %v", found, err)
 	}
@@ -95,7 +95,7 @@ func testFinishedMatchesFullScan(t *testing.T, s coordinator.Store) {
 		for id := range model {
 			of[id] = r.IntN(3) == 0
 		}
-		found, err := s.Finished(ids, of)
+		found, err := s.FindFinishedTrials(ids, of)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -123,7 +123,7 @@ func testReusers(t *testing.T, s coordinator.Store) {
 	commit(t, s, from(newTrial("b", 0, sweeps.TrialFinished), "a", 0), from(newTrial("b", 1, sweeps.TrialFinished), "a", 1))
 	commit(t, s, from(newTrial("c", 0, sweeps.TrialFinished), "a", 0), newTrial("c", 1, sweeps.TrialFinished))
 	for id, want := range map[sweeps.SweepID][]sweeps.SweepID{"a": {"b", "c"}, "b": nil, "c": nil, "nobody": nil, "": nil} {
-		got, err := s.Reusers(id)
+		got, err := s.ReusingSweeps(id)
 		if err != nil {
 			t.Fatal(err)
 		}

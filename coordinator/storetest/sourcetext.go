@@ -47,7 +47,7 @@ func testSourceText(t *testing.T, s coordinator.Store) {
 		s.Commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: "a", Name: "a", State: sweeps.SweepFinished}, {ID: "b", Name: "b", State: sweeps.SweepFinished}}}),
 		s.PutSourceText("a", a), s.PutSourceText("b", a), s.PutSourceText("b", b), s.PutSourceText("unknown", a),
 		s.PutSourceText("a", edited), s.PutSourceText("b", edited),
-		s.Commit(dispatch.Changes{Removed: []sweeps.SweepID{"a"}}), s.Purge("a"))
+		s.Commit(dispatch.Changes{RemovedSweeps: []sweeps.SweepID{"a"}}), s.Purge("a"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -93,7 +93,7 @@ func newSweep(id sweeps.SweepID, after time.Duration) *sweeps.Sweep {
 	return &sweeps.Sweep{
 		Data: []sweeps.Data{{Path: "faces", Digest: "d", Stamp: "s", File: "f", Source: "/srv", Size: 1 << 40, Files: 7}},
 		ID:   id, Name: "name of " + string(id), Source: []byte("method: grid\n"), State: sweeps.SweepRunning,
-		Created: baseTime.Add(after), Ran: after,
+		Created: baseTime.Add(after), RunTime: after,
 	}
 }
 
@@ -119,7 +119,7 @@ func readTrials(t *testing.T, s coordinator.Store, id sweeps.SweepID, from int64
 func readLiveTrials(t *testing.T, s coordinator.Store, id sweeps.SweepID) []*sweeps.Trial {
 	t.Helper()
 	var list []*sweeps.Trial
-	if err := s.Live(id, func(r *sweeps.Trial) bool { list = append(list, r); return true }); err != nil {
+	if err := s.ActiveTrials(id, func(r *sweeps.Trial) bool { list = append(list, r); return true }); err != nil {
 		t.Fatalf("live trials of %s: %v", id, err)
 	}
 	return list
@@ -342,7 +342,7 @@ func testLiveTrials(t *testing.T, s coordinator.Store) {
 	commit(t, s, again, newTrial("s1", 0, sweeps.TrialCancelled))
 	assertEqual(t, "live trials", readLiveTrials(t, s, "s1"), []*sweeps.Trial{want[1], again})
 	seen := 0
-	if err := s.Live("s1", func(*sweeps.Trial) bool { seen++; return false }); err != nil {
+	if err := s.ActiveTrials("s1", func(*sweeps.Trial) bool { seen++; return false }); err != nil {
 		t.Fatal(err)
 	}
 	assertEqual(t, "rows before the stop", seen, 1)
@@ -371,7 +371,7 @@ func testLiveMatchesFullScan(t *testing.T, s coordinator.Store) {
 func testCheckpointed(t *testing.T, s coordinator.Store) {
 	list := func() (keys []string) {
 		t.Helper()
-		err := s.Checkpointed(func(tr *sweeps.Trial) bool {
+		err := s.TrialsWithCheckpoints(func(tr *sweeps.Trial) bool {
 			keys = append(keys, fmt.Sprintf("%s:%d", tr.TrialKey, len(tr.Checkpoints)))
 			return true
 		})
@@ -394,7 +394,7 @@ func testCheckpointed(t *testing.T, s coordinator.Store) {
 	commit(t, s, with("a", 3, sweeps.TrialFinished, 0), with("a", 2, sweeps.TrialRunning, 3))
 	assertEqual(t, "rows with checkpoints", list(), []string{"a/1:2", "a/2:3", "b/0:1"})
 	seen := 0
-	if err := s.Checkpointed(func(*sweeps.Trial) bool { seen++; return false }); err != nil {
+	if err := s.TrialsWithCheckpoints(func(*sweeps.Trial) bool { seen++; return false }); err != nil {
 		t.Fatal(err)
 	}
 	assertEqual(t, "rows before the stop", seen, 1)
@@ -436,17 +436,17 @@ func testFindTrialByPrefix(t *testing.T, s coordinator.Store) {
 
 func testReplacedMetrics(t *testing.T, s coordinator.Store) {
 	ended, running := newTrial("s1", 0, sweeps.TrialFinished), newTrial("s1", 1, sweeps.TrialRunning)
-	ended.Outcome.Hint = sweeps.Remark("no loss")
+	ended.Outcome.Hint = sweeps.RemarkHint("no loss")
 	commit(t, s, newSweep("s1", 0), ended, running)
 	metrics := map[string]sweeps.Summary{"loss": {Count: 1, Last: 2}}
-	old := ended.Latest()
+	old := ended.LatestAttempt()
 	old.Attempt--
-	err := s.Commit(dispatch.Changes{Remeasured: []dispatch.Remeasured{
-		{Ref: ended.Latest(), Metrics: metrics, Found: true},
+	err := s.Commit(dispatch.Changes{TrialUpdates: []dispatch.TrialUpdate{
+		{Ref: ended.LatestAttempt(), Metrics: metrics, HasObjective: true},
 		{Ref: old, Metrics: map[string]sweeps.Summary{}},
-		{Ref: running.Latest(), Metrics: metrics},
-		{Ref: newTrial("s1", 7, sweeps.TrialFinished).Latest(), Metrics: metrics},
-		{Ref: newTrial("unknown", 0, sweeps.TrialFinished).Latest(), Metrics: metrics},
+		{Ref: running.LatestAttempt(), Metrics: metrics},
+		{Ref: newTrial("s1", 7, sweeps.TrialFinished).LatestAttempt(), Metrics: metrics},
+		{Ref: newTrial("unknown", 0, sweeps.TrialFinished).LatestAttempt(), Metrics: metrics},
 	}})
 	if err != nil {
 		t.Fatal(err)

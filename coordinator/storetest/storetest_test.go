@@ -40,7 +40,7 @@ func TestMemLogs(t *testing.T) {
 
 func TestFaultThatPassesIsAStore(t *testing.T) {
 	testutil.E2E(t)
-	storetest.TestStore(t, byHome(func() coordinator.Store { return &storetest.Fault{Store: storetest.NewMem()} }))
+	storetest.TestStore(t, byHome(func() coordinator.Store { return &storetest.FaultStore{Store: storetest.NewMem()} }))
 }
 
 func TestFaultsThatPassAreStores(t *testing.T) {
@@ -53,10 +53,10 @@ func TestFaultsThatPassAreStores(t *testing.T) {
 
 func TestFaultMetricsAndLogs(t *testing.T) {
 	verdict := storetest.Pass
-	points := &storetest.FaultMetrics{MetricStore: &storetest.MemMetrics{}, Decide: func([]curves.Batch) storetest.Verdict { return verdict }}
-	logs := &storetest.FaultLogs{LogStore: &storetest.MemLogs{}, Decide: func(sweeps.AttemptRef, string) storetest.Verdict { return verdict }}
+	points := &storetest.FaultMetrics{MetricStore: &storetest.MemMetrics{}, Decide: func([]curves.Batch) storetest.FaultMode { return verdict }}
+	logs := &storetest.FaultLogs{LogStore: &storetest.MemLogs{}, Decide: func(sweeps.AttemptRef, string) storetest.FaultMode { return verdict }}
 	for i, test := range []struct {
-		verdict storetest.Verdict
+		verdict storetest.FaultMode
 		points  int64
 		log     string
 	}{
@@ -85,13 +85,13 @@ func TestFaultMetricsAndLogs(t *testing.T) {
 
 func TestFault(t *testing.T) {
 	verdict := storetest.Pass
-	f := &storetest.Fault{Store: storetest.NewMem(), Decide: func(dispatch.Changes) storetest.Verdict { return verdict }}
+	f := &storetest.FaultStore{Store: storetest.NewMem(), Decide: func(dispatch.Changes) storetest.FaultMode { return verdict }}
 	commit := func(name string) error {
 		return f.Commit(dispatch.Changes{Sweeps: []*sweeps.Sweep{{ID: sweeps.SweepID(name), Name: name}}})
 	}
 	for _, test := range []struct {
 		name     string
-		verdict  storetest.Verdict
+		verdict  storetest.FaultMode
 		fails    bool
 		recorded bool
 	}{

@@ -36,12 +36,12 @@ func testSweepFiles(t *testing.T, s coordinator.Store) {
 	a := sweeps.SweepFiles{Sweep: "a", CheckpointsFreed: when, ArtifactsFreed: when.Add(time.Hour)}
 	b := sweeps.SweepFiles{
 		Sweep: "b",
-		Unsent: []sweeps.Unsent{{
+		UnsentCheckpoints: []sweeps.UnsentCheckpoint{{
 			Ref:   sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "b", Index: 3}, Attempt: 2},
 			Trial: "t", Worker: "w", WorkerName: "gpu1", Path: "/data/模型", Temporary: true, Running: true, Complete: true,
 			Step: 7, Value: new(0.5), Size: 1 << 40, Reason: "the disk is full",
 		}},
-		Evicted: []sweeps.Eviction{{Index: 1, Digest: "d", Reason: "the quota"}},
+		Evictions: []sweeps.Eviction{{Index: 1, Digest: "d", Reason: "the quota"}},
 	}
 	for _, f := range []sweeps.SweepFiles{{Sweep: "b", ArtifactsFreed: when}, b, a} {
 		if err := s.PutSweepFiles(f); err != nil {

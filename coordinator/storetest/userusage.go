@@ -12,21 +12,21 @@ import (
 
 // testUserUsage verifies that per-user usage accumulates, by day.
 func testUserUsage(t *testing.T, s coordinator.Store) {
-	addUsage := func(list ...sweeps.PersonDay) {
+	addUsage := func(list ...sweeps.DailyUsage) {
 		t.Helper()
-		if err := s.Commit(dispatch.Changes{Used: list}); err != nil {
+		if err := s.Commit(dispatch.Changes{Usage: list}); err != nil {
 			t.Fatalf("commit: %v", err)
 		}
 	}
-	expect := func(from string, want ...sweeps.PersonDay) {
+	expect := func(from string, want ...sweeps.DailyUsage) {
 		t.Helper()
-		if got, err := s.People(from); err != nil || !slices.Equal(got, want) {
+		if got, err := s.DailyUsage(from); err != nil || !slices.Equal(got, want) {
 			t.Errorf("from %q on: %+v, %v, want %+v", from, got, err, want)
 		}
 	}
 	expect("")
-	anna := sweeps.PersonDay{By: "anna", Day: "2026-12-20", Trials: 2, Slots: time.Hour, GPUs: time.Minute}
-	nobody := sweeps.PersonDay{Day: "2026-12-21", Slots: 1}
+	anna := sweeps.DailyUsage{By: "anna", Day: "2026-12-20", Trials: 2, Slots: time.Hour, GPUs: time.Minute}
+	nobody := sweeps.DailyUsage{Day: "2026-12-21", Slots: 1}
 	addUsage(nobody, anna)
 	expect("", anna, nobody)
 	addUsage(anna)

@@ -18,16 +18,16 @@ import (
 
 // artifact is a file that a trial left.
 type artifact struct {
-	Index  int64     `json:"index"` // of the trial
-	Name   string    `json:"name"`
-	Series string    `json:"series"`         // the name with a * for the epoch or step
-	Unit   string    `json:"unit,omitempty"` // epoch or step, if the name has one
-	Step   int64     `json:"step"`
-	Image  bool      `json:"image"` // whether a browser can show the file as an image
-	Size   int64     `json:"size"`
-	Saved  time.Time `json:"saved"`
-	Worker string    `json:"worker"`
-	Kept   bool      `json:"kept"` // whether the coordinator has the content; otherwise only the worker has it
+	Index   int64     `json:"index"` // of the trial
+	Name    string    `json:"name"`
+	Series  string    `json:"series"`         // the name with a * for the epoch or step
+	Unit    string    `json:"unit,omitempty"` // epoch or step, if the name has one
+	Step    int64     `json:"step"`
+	Image   bool      `json:"image"` // whether a browser can show the file as an image
+	Size    int64     `json:"size"`
+	SavedAt time.Time `json:"saved"`
+	Worker  string    `json:"worker"`
+	Kept    bool      `json:"kept"` // whether the coordinator has the content; otherwise only the worker has it
 }
 
 // inlineContentTypes maps the file types that a browser may display to their content types. Files of all other types are downloaded.
@@ -71,7 +71,7 @@ func (s *Server) serveArtifact(w http.ResponseWriter, r *http.Request, c *coordi
 		return err
 	}
 	name := r.PathValue("name")
-	if t.Latest().Attempt > 1 { // a file from before a rerun may still be stored under this name
+	if t.LatestAttempt().Attempt > 1 { // a file from before a rerun may still be stored under this name
 		list, err := c.Files.Artifacts.OfTrial(t)
 		if !slices.ContainsFunc(list, func(a files.ListedArtifact) bool { return a.Name == name }) {
 			return cmp.Or(err, fmt.Errorf("%w: trial %d has no artifact %q", sweeps.ErrNotFound, t.Index, name))

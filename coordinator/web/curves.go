@@ -16,9 +16,9 @@ type curvesHeader struct {
 }
 
 type curveHeader struct {
-	Index  int64 `json:"index"`
-	Points int   `json:"points"`
-	All    int64 `json:"all"` // how many points were recorded, before the curve was thinned
+	Index          int64 `json:"index"`
+	Points         int   `json:"points"`
+	RecordedPoints int64 `json:"all"` // how many points were recorded, before the curve was thinned
 }
 
 // maxCurves bounds the curves of an answer: more cannot be told apart in a figure.
@@ -37,7 +37,7 @@ func (s *Server) serveCurves(w http.ResponseWriter, r *http.Request, c *coordina
 	if err != nil {
 		return err
 	}
-	sw, err := c.Record(sweeps.SweepID(r.PathValue("sweep")))
+	sw, err := c.SweepRecord(sweeps.SweepID(r.PathValue("sweep")))
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func (s *Server) serveCurves(w http.ResponseWriter, r *http.Request, c *coordina
 	}
 	header := curvesHeader{Curves: []curveHeader{}}
 	var steps, values, times []float64
-	err = c.Curves(sw.ID, r.FormValue("metric"), indices, points, func(t *sweeps.Trial, curve []sweeps.Point) bool {
+	err = c.SeriesAt(sw.ID, r.FormValue("metric"), indices, points, func(t *sweeps.Trial, curve []sweeps.Point) bool {
 		begun := curveStartTime(t, curve)
 		for _, p := range curve {
 			steps = append(steps, float64(p.Step))

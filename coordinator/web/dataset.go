@@ -40,7 +40,7 @@ type cachedAnswer struct {
 // memoize returns the cached answer to a question about the trials, or computes it. So ten open pages cost little more
 // than one.
 func memoize[T any](d *dataset, key string, compute func() (T, error)) (T, error) {
-	x := d.answers.Of(key, func() *cachedAnswer { return &cachedAnswer{} })
+	x := d.answers.GetOrCompute(key, func() *cachedAnswer { return &cachedAnswer{} })
 	x.once.Do(func() {
 		w := startStopwatch()
 		x.value, x.err = compute()
@@ -106,7 +106,7 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 	if names := strings.Split(name, ","); len(names) > 1 {
 		return d.getCombined(c, names)
 	}
-	sw, err := c.Record(sweeps.SweepID(name))
+	sw, err := c.SweepRecord(sweeps.SweepID(name))
 	if err != nil {
 		return nil, err
 	}
@@ -129,12 +129,12 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 	if err != nil {
 		return nil, err
 	}
-	catalog, err := c.Catalog(sw)
+	catalog, err := c.MetricCatalog(sw)
 	if err != nil {
 		return nil, err
 	}
 	source := results.Source{
-		Name: sw.Name, File: file, Batches: batches, Edits: sw.Edits(), Marks: annotations, Catalog: catalog,
+		Name: sw.Name, File: file, Batches: batches, Edits: sw.EditIndices(), Annotations: annotations, Catalog: catalog,
 		Points: func(index int64, metric string, fn func(sweeps.Point) bool) error {
 			return c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, metric, fn)
 		},

@@ -29,7 +29,7 @@ func stepsAreEpochs(ctx context.Context, c *coordinator.Coordinator, id sweeps.S
 	// A line without a step belongs to the epoch that an earlier line has announced.
 	const maxBytes = 64 << 10
 	found, read := false, 0
-	_ = c.Log(ctx, fmt.Sprintf("%s/%d", id, from.Trial), 0, 0, false, func(_ int, _ string, data []byte) bool { // without output, steps keep their name
+	_ = c.ReadLog(ctx, fmt.Sprintf("%s/%d", id, from.Trial), 0, 0, false, func(_ int, _ string, data []byte) bool { // without output, steps keep their name
 		found, read = numberedEpoch().Match(data), read+len(data)
 		return !found && read < maxBytes
 	})

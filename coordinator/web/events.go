@@ -51,7 +51,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordina
 	case name == "":
 		feed = s.feeds.subscribe(r.Context(), "", func(ctx context.Context, publish func([]byte)) { s.publishHomeUpdates(ctx, c, publish) })
 	default:
-		sw, err := c.Record(sweeps.SweepID(name))
+		sw, err := c.SweepRecord(sweeps.SweepID(name))
 		if err != nil {
 			return err
 		}
@@ -90,7 +90,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordina
 		defer cancel()
 		wg.Go(func() { s.runRecoveringPanics("the log stream", func() { followLog(ctx, c, trial, n, out) }) })
 	}
-	if !c.Running() {
+	if !c.IsRunning() {
 		return nil // nothing changes without a coordinator: the tab polls /api/alive until one runs
 	}
 	for {
@@ -127,7 +127,7 @@ type logEvent struct {
 }
 
 func followLog(ctx context.Context, c *coordinator.Coordinator, trial string, attempt int, out *eventStream) {
-	err := c.Log(ctx, trial, attempt, 0, true, func(attempt int, name string, data []byte) bool {
+	err := c.ReadLog(ctx, trial, attempt, 0, true, func(attempt int, name string, data []byte) bool {
 		b, err := json.Marshal(logEvent{attempt, name, strings.ToValidUTF8(string(data), "\uFFFD")})
 		return err == nil && out.send("log", b) == nil
 	})
@@ -259,16 +259,16 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // progressEvent is the message about a sweep that has changed.
 type progressEvent struct {
-	Sweep   sweepSummary  `json:"sweep"`
-	Running []results.Row `json:"running"` // at most 100
-	Ended   []results.Row `json:"ended"`   // since the last message; null if there were more than maxEndedPerEvent, or some may be missing
-	// More has what the rows leave out, by the trial's index; null if EndedTrials is.
-	More     map[int64]attemptStatus `json:"more"`
-	Notes    []string                `json:"notes"`
-	Warnings []apijson.Warning       `json:"warnings"`
-	Workers  int                     `json:"workers"`
-	Slots    int                     `json:"slots"`
-	Rest     int64                   `json:"rest"` // for so many milliseconds the page should send no requests on its own
+	Sweep         sweepSummary  `json:"sweep"`
+	RunningTrials []results.Row `json:"running"` // at most 100
+	EndedTrials   []results.Row `json:"ended"`   // since the last message; null if there were more than maxEndedPerEvent, or some may be missing
+	// Attempts has what the rows leave out, by the trial's index; null if EndedTrials is.
+	Attempts       map[int64]attemptStatus `json:"more"`
+	Notes          []string                `json:"notes"`
+	Warnings       []apijson.Warning       `json:"warnings"`
+	Workers        int                     `json:"workers"`
+	Slots          int                     `json:"slots"`
+	CooldownMillis int64                   `json:"rest"` // for so many milliseconds the page should send no requests on its own
 }
 
 // maxEndedPerEvent bounds the ended trials in a message. A tab that lacks trials requests all columns again.
@@ -285,22 +285,22 @@ func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordi
 		var last *sweeps.Sweep
 		err := c.Watch(ctx, string(sw.ID), func(p *sweeps.Progress) error {
 			now := time.Now()
-			m := progressEvent{Sweep: summaryOf(&p.SweepStatus), Running: rowsOf(p.Running, objectives, now), Workers: p.Workers, Slots: p.Slots}
+			m := progressEvent{Sweep: summaryOf(&p.SweepStatus), RunningTrials: rowsOf(p.Running, objectives, now), Workers: p.Workers, Slots: p.Slots}
 			m.Notes, m.Warnings = append([]string{}, p.AllWarnings.Notes()...), apijson.FromWarnings(p.AllWarnings)
-			if len(p.Ended) <= maxEndedPerEvent && !missed {
+			if len(p.EndedTrials) <= maxEndedPerEvent && !missed {
 				var ended []*sweeps.Trial
-				for _, t := range p.Ended { // the output of running trials would have to be parsed for every message
+				for _, t := range p.EndedTrials { // the output of running trials would have to be parsed for every message
 					t, err := c.WithAllMetrics(p.Sweep, t)
 					if err != nil {
 						return err
 					}
 					ended = append(ended, t)
 				}
-				m.Ended = rowsOf(ended, objectives, now)
-				m.More = attemptStatuses(slices.Concat(p.Running, p.Ended), objective)
+				m.EndedTrials = rowsOf(ended, objectives, now)
+				m.Attempts = attemptStatuses(slices.Concat(p.Running, p.EndedTrials), objective)
 			}
 			if !p.State.Terminal() {
-				m.Rest = s.throttle.remainingCooldown().Milliseconds()
+				m.CooldownMillis = s.throttle.remainingCooldown().Milliseconds()
 			}
 			missed, last = false, p.Sweep
 			b, err := json.Marshal(m)
@@ -308,7 +308,7 @@ func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordi
 				return err
 			}
 			publish(b)
-			if len(p.Ended) > maxEndedPerEvent { // trials end faster than tabs can follow: the counts are enough, once a second
+			if len(p.EndedTrials) > maxEndedPerEvent { // trials end faster than tabs can follow: the counts are enough, once a second
 				sleep(ctx, homeInterval)
 			}
 			return nil
@@ -321,7 +321,7 @@ func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordi
 			if !sleep(ctx, homeInterval) {
 				return
 			}
-			if now, err = c.Record(sw.ID); err != nil {
+			if now, err = c.SweepRecord(sw.ID); err != nil {
 				return
 			}
 		}

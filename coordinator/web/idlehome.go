@@ -11,8 +11,8 @@ import (
 	"swath/sweeps"
 )
 
-// Idle lets a dashboard change a home on which no coordinator is running.
-type Idle interface {
+// IdleHome lets a dashboard change a home on which no coordinator is running.
+type IdleHome interface {
 	// OpenToChange returns a coordinator that records changes and starts no trials, and a function that releases it.
 	OpenToChange(context.Context) (*coordinator.Coordinator, func(), error)
 	// Run starts the waiting trials of one sweep. It returns once the coordinator that runs them serves its dashboard.
@@ -30,21 +30,21 @@ var startingActions = []string{"repeat", "settle", "rerun", "resume"}
 // openCoordinator returns the coordinator that answers a request, and a function that releases it. done says whether the request succeeded.
 func (s *Server) openCoordinator(r *http.Request) (c *coordinator.Coordinator, release func(done bool), err error) {
 	open, starts := s.opt.Open, false
-	if s.opt.Idle != nil {
+	if s.opt.IdleHome != nil {
 		starts = r.PathValue("sweep") != "" && slices.Contains(startingActions, r.PathValue("action"))
 		if starts || r.Pattern == removeRoute || r.Pattern == tagRoute {
-			open = s.opt.Idle.OpenToChange
+			open = s.opt.IdleHome.OpenToChange
 		}
 	}
 	c, free, err := open(r.Context())
 	return c, func(done bool) {
 		var sw *sweeps.Sweep
 		if done && starts {
-			sw, _ = c.Record(sweeps.SweepID(r.PathValue("sweep"))) // without it, the page shows the sweep as interrupted
+			sw, _ = c.SweepRecord(sweeps.SweepID(r.PathValue("sweep"))) // without it, the page shows the sweep as interrupted
 		}
 		free()
 		if sw != nil && sw.State == sweeps.SweepRunning {
-			s.opt.Idle.Run(r.Context(), sw.ID)
+			s.opt.IdleHome.Run(r.Context(), sw.ID)
 		}
 	}, err
 }

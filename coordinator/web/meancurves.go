@@ -15,9 +15,9 @@ import (
 // meansHeader lists mean curves and their lengths. Four columns follow: the steps of all means, their values, and the lower and the upper ends of
 // their bands.
 type meansHeader struct {
-	Means []meanHeader `json:"means"`
-	Of    int          `json:"of"`   // the trials that match; of many, some are chosen at random
-	Left  int          `json:"left"` // finished trials that count in no mean
+	Means          []meanHeader `json:"means"`
+	MatchingTrials int          `json:"of"`   // the trials that match; of many, some are chosen at random
+	OmittedTrials  int          `json:"left"` // finished trials that count in no mean
 }
 
 type meanHeader struct {
@@ -51,11 +51,11 @@ func (s *Server) serveMeanCurves(w http.ResponseWriter, r *http.Request, c *coor
 	if r.FormValue("middle") == "median" {
 		spread = figures.Quartiles
 	}
-	header := meansHeader{Means: []meanHeader{}, Of: matching}
+	header := meansHeader{Means: []meanHeader{}, MatchingTrials: matching}
 	var steps, values, low, high []float64
 	for _, group := range (figures.Data{File: d.file, Rows: rows}).Groups(r.Form["by"]) {
 		m := spread.Mean(d.file.Configurations(), group, points)
-		header.Left += m.Left
+		header.OmittedTrials += m.OmittedTrials
 		if m.Trials == 0 {
 			continue
 		}
@@ -96,7 +96,7 @@ func readRequestedCurves(r *http.Request, c *coordinator.Coordinator, d *dataset
 				row.Params["sweep"] = row.Sweep
 			}
 		}
-		err := c.Curves(part.sweep.ID, metric, indices, meanPoints, func(t *sweeps.Trial, curve []sweeps.Point) bool {
+		err := c.SeriesAt(part.sweep.ID, metric, indices, meanPoints, func(t *sweeps.Trial, curve []sweeps.Point) bool {
 			list, begun := make([]plot.Point, len(curve)), curveStartTime(t, curve)
 			for i, p := range curve {
 				list[i] = (plot.Point{X: float64(p.Step), Y: p.Value})

@@ -41,18 +41,18 @@ func (s *Server) authenticate(r *http.Request) (sweeps.Member, error) {
 		account = lookUpAccount()
 	}
 	switch {
-	case s.opt.OwnAccount && account.Own(), !s.opt.OwnAccount && s.opt.Access == nil:
+	case s.opt.OwnAccount && account.IsOwnOrRoot(), !s.opt.OwnAccount && s.opt.Access == nil:
 		return sweeps.Member{Role: sweeps.RoleOwner, Name: account.Name()}, nil
 	case s.opt.Access == nil:
-		return sweeps.Member{}, account.Refusal()
+		return sweeps.Member{}, account.CheckOwnOrRoot()
 	case r.TLS != nil && len(r.TLS.PeerCertificates) > 0:
-		return s.opt.Access.Caller(r.TLS.PeerCertificates)
+		return s.opt.Access.AuthenticateCertificate(r.TLS.PeerCertificates)
 	}
 	cookie := ""
 	if c, err := r.Cookie(s.cookieName); err == nil {
 		cookie = c.Value
 	}
-	return s.opt.Access.Visitor(cookie)
+	return s.opt.Access.AuthenticateCookie(cookie)
 }
 
 // bypassesProxy reports whether a request comes from this machine, and not through the reverse proxy. The proxy's account says nothing about its user.
@@ -63,8 +63,8 @@ func (s *Server) bypassesProxy(r *http.Request) bool {
 	return !s.isPublicHost(r.Host) && net.ParseIP(hostName(r.RemoteAddr)).IsLoopback()
 }
 
-// Trusts reports whether a request may be passed on with the rights of this process's account.
-func (s *Server) Trusts(r *http.Request) bool {
+// IsAdminRequest reports whether a request may be passed on with the rights of this process's account.
+func (s *Server) IsAdminRequest(r *http.Request) bool {
 	m, err := s.authenticate(r)
 	return err == nil && s.acceptsHost(r.Host) && slices.Index(roleOrder, m.Role) >= slices.Index(roleOrder, sweeps.RoleAdmin)
 }
@@ -102,10 +102,10 @@ func (s *Server) requireRole(minRole sweeps.Role, next http.Handler) http.Handle
 		}
 		w.Header().Set(roleHeader, string(m.Role))
 		w.Header().Set(userHeader, url.PathEscape(m.Name))
-		ctx, cancel := context.WithCancel(context.WithValue(coordinator.As(r.Context(), m.Name), callerKey{}, m))
+		ctx, cancel := context.WithCancel(context.WithValue(coordinator.WithUser(r.Context(), m.Name), callerKey{}, m))
 		defer cancel()
 		if s.opt.Access != nil {
-			defer s.opt.Access.Attach(m.ID, &requestCanceler{cancel})()
+			defer s.opt.Access.RegisterConnection(m.ID, &requestCanceler{cancel})()
 		}
 		next.ServeHTTP(w, r.WithContext(ctx))
 	})
@@ -146,7 +146,7 @@ func (s *Server) handleLogin(w http.ResponseWriter, r *http.Request) {
 	var m sweeps.Member
 	var secret string
 	if err == nil {
-		m, secret, err = s.opt.Access.Visit(in.Key, in.Name)
+		m, secret, err = s.opt.Access.LogInBrowser(in.Key, in.Name)
 	}
 	if err != nil {
 		writeError(w, httpStatusOf(err), messageWithoutClass(err))
@@ -160,7 +160,7 @@ func (s *Server) handleLogin(w http.ResponseWriter, r *http.Request) {
 func (s *Server) handleLogout(w http.ResponseWriter, r *http.Request, _ *coordinator.Coordinator) error {
 	m := callerOf(r)
 	if s.opt.Access != nil {
-		if err := s.opt.Access.Leave(m.ID); err != nil {
+		if err := s.opt.Access.EndMembership(m.ID); err != nil {
 			return err
 		}
 	}

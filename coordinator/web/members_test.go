@@ -30,8 +30,8 @@ func TestMembers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := pages.HTTP()
-	server.TLSConfig = members.PageTLS([]string{"127.0.0.1"})
+	server := pages.HTTPServer()
+	server.TLSConfig = members.DashboardTLS([]string{"127.0.0.1"})
 	go func() { _ = server.ServeTLS(l, "", "") }() // it ends with the test
 	t.Cleanup(func() {
 		pages.Close()
@@ -67,7 +67,7 @@ func TestMembers(t *testing.T) {
 	}
 	login := func(role sweeps.Role, name string) string {
 		t.Helper()
-		_, secret, err := members.CreateToken(sweeps.JoinToken{Role: role, Name: name, Uses: 1}, time.Hour)
+		_, secret, err := members.CreateToken(sweeps.JoinToken{Role: role, Name: name, MaxUses: 1}, time.Hour)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -50,7 +50,7 @@ func (s *Server) servePrometheusMetrics(w http.ResponseWriter, r *http.Request, 
 	e.writeSample("swath_slots_busy", float64(busy))
 	e.writeGaugeHeader("swath_gpus", "GPUs of the connected workers.")
 	e.writeSample("swath_gpus", float64(gpus))
-	users, err := c.People(r.Context(), "today")
+	users, err := c.UsageByUser(r.Context(), "today")
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (s *Server) servePrometheusMetrics(w http.ResponseWriter, r *http.Request, 
 		e.writeGaugeHeader("swath_backup_timestamp_seconds", "When the latest regular backup was written.")
 		e.writeSample("swath_backup_timestamp_seconds", float64(last.Unix()))
 	}
-	if free, total := c.Disk(); total > 0 {
+	if free, total := c.DiskSpace(); total > 0 {
 		e.writeGaugeHeader("swath_disk_free_bytes", "Free space on the disk of the coordinator's home.")
 		e.writeSample("swath_disk_free_bytes", float64(free))
 	}

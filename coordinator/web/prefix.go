@@ -11,8 +11,8 @@ import (
 // A reverse proxy, as in JupyterHub or Open OnDemand, may show the dashboard under a URL prefix. The page names its files by relative
 // addresses, and its script takes the prefix from its own address. So only a proxy that passes the prefix on needs [StripPublicPrefix].
 
-// UnderPrefix removes the path of the dashboard's public address from the requests that have it. public may be nil.
-func UnderPrefix(public *url.URL, next http.Handler) http.Handler {
+// StripPublicPrefix removes the path of the dashboard's public address from the requests that have it. public may be nil.
+func StripPublicPrefix(public *url.URL, next http.Handler) http.Handler {
 	prefix := pathPrefix(public)
 	if prefix == "" {
 		return next

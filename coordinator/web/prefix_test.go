@@ -24,8 +24,8 @@ func TestUnderAPrefix(t *testing.T) {
 	opt.Access, opt.OwnAccount, opt.Public = members, true, &url.URL{Scheme: "https", Host: "hub.example", Path: "/user/anna"}
 	pages := web.New(opt)
 	server := httptest.NewUnstartedServer(nil)
-	server.Config = pages.HTTP()
-	server.Config.Handler = web.UnderPrefix(opt.Public, pages)
+	server.Config = pages.HTTPServer()
+	server.Config.Handler = web.StripPublicPrefix(opt.Public, pages)
 	server.Start()
 	t.Cleanup(server.Close)
 
@@ -64,7 +64,7 @@ func TestUnderAPrefix(t *testing.T) {
 	// `swath ui` passes trusted requests on as its own account, so a viewer's must not be among them.
 	for cookie, want := range map[string]bool{"": false, viewer: false, admin: true} {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://hub.example/api/home", nil)
-		if r.Header.Set("Cookie", cookie); pages.Trusts(r) != want {
+		if r.Header.Set("Cookie", cookie); pages.IsAdminRequest(r) != want {
 			t.Errorf("with the cookie %q, trusted is %v", cookie, !want)
 		}
 	}

@@ -47,7 +47,7 @@ func RequireKey(key, addr string, next http.Handler) http.Handler {
 	})
 }
 
-// Unavailable responds to a request that a proxy could not pass on.
-func Unavailable(w http.ResponseWriter, _ *http.Request, err error) {
+// WriteUnavailable responds to a request that a proxy could not pass on.
+func WriteUnavailable(w http.ResponseWriter, _ *http.Request, err error) {
 	writeError(w, http.StatusServiceUnavailable, messageWithoutClass(err))
 }

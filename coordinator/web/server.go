@@ -30,8 +30,8 @@ var static embed.FS
 type Options struct {
 	// Open returns the coordinator to ask, and a function that releases it.
 	Open func(context.Context) (*coordinator.Coordinator, func(), error)
-	// Idle is nil, unless Open returns a coordinator that only reads, and the dashboard may change the home.
-	Idle Idle
+	// IdleHome is nil, unless Open returns a coordinator that only reads, and the dashboard may change the home.
+	IdleHome IdleHome
 	// Prepare checks and completes a submission, as `swath submit` does before it sends one. It returns notes for the
 	// submitter.
 	Prepare func(*sweeps.Submission) (notes []string, err error)
@@ -243,7 +243,7 @@ var errorStatusCodes = []struct {
 	{sweeps.ErrConflict, http.StatusConflict},
 	{sweeps.ErrUnavailable, http.StatusServiceUnavailable},
 	{sweeps.ErrStorage, http.StatusInsufficientStorage},
-	{sweeps.ErrUnknown, http.StatusUnauthorized},
+	{sweeps.ErrUnauthenticated, http.StatusUnauthorized},
 	{sweeps.ErrForbidden, http.StatusForbidden},
 }
 
@@ -290,12 +290,12 @@ func writeJSON(w http.ResponseWriter, v any) error {
 	return nil
 }
 
-// HTTP returns a server for a listener.
-func (s *Server) HTTP() *http.Server {
+// HTTPServer returns a server for a listener.
+func (s *Server) HTTPServer() *http.Server {
 	return &http.Server{
 		Handler: s, ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(s.opt.Log.Handler(), slog.LevelDebug),
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
-			return context.WithValue(ctx, accountKey{}, sync.OnceValue(func() access.Account { return access.Behind(c) }))
+			return context.WithValue(ctx, accountKey{}, sync.OnceValue(func() access.Account { return access.PeerAccount(c) }))
 		},
 	}
 }

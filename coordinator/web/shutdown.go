@@ -34,8 +34,8 @@ func (f *shutdownState) addOpenPages(change int) int {
 	return f.pages
 }
 
-// Finish tells the open pages that the server is ending, and waits until they have the final state. Without a page, it returns at once.
-func (s *Server) Finish() {
+// DrainOpenPages tells the open pages that the server is ending, and waits until they have the final state. Without a page, it returns at once.
+func (s *Server) DrainOpenPages() {
 	s.shutdown.once.Do(func() {
 		s.datasets.clear() // those of interrupted sweeps may be out of date
 		close(s.shutdown.signal)

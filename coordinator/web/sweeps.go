@@ -26,13 +26,13 @@ type homePage struct {
 // sweepSummary is a sweep in a list.
 type sweepSummary struct {
 	apijson.Sweep
-	Waiting int64    `json:"waiting"`       // trials that wait for another attempt
-	Why     string   `json:"why,omitempty"` // why no trial runs although the sweep has not ended; on the home page only
-	Metric  string   `json:"metric,omitempty"`
-	Goal    string   `json:"goal,omitempty"`
-	Labels  labels   `json:"labels,omitempty"`
-	WorkDir string   `json:"work_dir"`         // the project
-	Varied  []string `json:"varied,omitempty"` // the hyperparameters
+	WaitingTrials    int64    `json:"waiting"`       // trials that wait for another attempt
+	WaitReason       string   `json:"why,omitempty"` // why no trial runs although the sweep has not ended; on the home page only
+	Metric           string   `json:"metric,omitempty"`
+	Goal             string   `json:"goal,omitempty"`
+	Labels           labels   `json:"labels,omitempty"`
+	WorkDir          string   `json:"work_dir"`         // the project
+	VariedParameters []string `json:"varied,omitempty"` // the hyperparameters
 	// OutOfTime says that the sweep is cancelled because it used up its time limit, which is no failure.
 	OutOfTime bool `json:"out_of_time,omitempty"`
 }
@@ -55,12 +55,12 @@ func labelsOf(file *spec.Spec) labels {
 }
 
 func summaryOf(st *sweeps.SweepStatus) sweepSummary {
-	s := sweepSummary{Sweep: apijson.FromSweep(st), Waiting: st.Counts.Pending(), WorkDir: st.WorkDir}
+	s := sweepSummary{Sweep: apijson.FromSweep(st), WaitingTrials: st.Counts.Pending(), WorkDir: st.WorkDir}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		s.Metric = file.Objective.Name
 		s.Goal = string(file.Objective.Goal)
 		s.Labels = labelsOf(file)
-		s.OutOfTime, s.Varied = file.OutOfTime(st.Sweep), file.Varied()
+		s.OutOfTime, s.VariedParameters = file.OutOfTime(st.Sweep), file.VariedParameters()
 	}
 	return s
 }
@@ -70,12 +70,12 @@ func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (
 	if err != nil {
 		return nil, err
 	}
-	h := &homePage{Home: s.opt.Home, Version: s.opt.Version, WorkDir: s.opt.WorkDir, Running: c.Running(), Sweeps: []sweepSummary{}}
+	h := &homePage{Home: s.opt.Home, Version: s.opt.Version, WorkDir: s.opt.WorkDir, Running: c.IsRunning(), Sweeps: []sweepSummary{}}
 	for _, st := range list {
 		one := summaryOf(st)
 		if h.Running && !st.State.Terminal() && st.Counts.Running == 0 {
 			if why, err := c.Explain(ctx, string(st.ID)+"/next"); err == nil && len(why) > 0 {
-				one.Why = why[0]
+				one.WaitReason = why[0]
 			}
 		}
 		h.Sweeps = append(h.Sweeps, one)
@@ -110,7 +110,7 @@ type serverStatus struct {
 }
 
 func (s *Server) currentStatus(c *coordinator.Coordinator) (a serverStatus, err error) {
-	a = serverStatus{Running: c.Running(), Version: s.opt.Version, Editable: s.opt.Idle != nil}
+	a = serverStatus{Running: c.IsRunning(), Version: s.opt.Version, Editable: s.opt.IdleHome != nil}
 	if !a.Running {
 		a.Revision, err = progressFingerprint(c)
 	}
@@ -151,13 +151,13 @@ type sweepDetails struct {
 	Method      string                 `json:"method"`
 	File        string                 `json:"file"`
 	Source      string                 `json:"source"`  // the sweep file, without keys in env
-	Edition     int                    `json:"edition"` // the version of the file, from 1
+	FileVersion int                    `json:"edition"` // the version of the file, from 1
 	Parameters  []parameter            `json:"parameters"`
 	Goals       map[string]sweeps.Goal `json:"goals"`    // of the metrics that have one
-	InDoubt     bool                   `json:"in_doubt"` // whether another printed number may be the objective, with another best trial
+	IsAmbiguous bool                   `json:"in_doubt"` // whether another printed number may be the objective, with another best trial
 	Notes       []string               `json:"notes"`
 	Warnings    []apijson.Warning      `json:"warnings"`
-	Next        []string               `json:"next"`  // why the next trial waits; empty for a sweep that has ended
+	WaitReasons []string               `json:"next"`  // why the next trial waits; empty for a sweep that has ended
 	Alive       bool                   `json:"alive"` // whether a coordinator runs
 	// CanSettle says whether the action settle applies to the sweep's file.
 	CanSettle bool `json:"can_settle"`
@@ -207,11 +207,11 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 	if err != nil {
 		return err
 	}
-	source, _ := spec.WithoutKeys(st.Source)
+	source, _ := spec.RedactSecrets(st.Source)
 	d := sweepDetails{
-		sweepSummary: summaryOf(st), File: st.File, Source: string(source), Edition: len(st.Versions) + 1,
+		sweepSummary: summaryOf(st), File: st.File, Source: string(source), FileVersion: len(st.Versions) + 1,
 		Notes: append([]string{}, st.AllWarnings.Notes()...), Warnings: apijson.FromWarnings(st.AllWarnings),
-		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, InDoubt: len(st.MayBe) > 0, Next: []string{}, Alive: c.Running(),
+		Parameters: []parameter{}, Goals: map[string]sweeps.Goal{}, IsAmbiguous: len(st.MayBe) > 0, WaitReasons: []string{}, Alive: c.IsRunning(),
 	}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		tried, err := c.TriedParameters(st.Sweep, file)
@@ -227,7 +227,7 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		d.Epochs = stepsAreEpochs(r.Context(), c, st.ID, file, st.ReadFrom)
 	}
 	if !st.State.Terminal() {
-		if d.Next, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {
+		if d.WaitReasons, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {
 			return err
 		}
 	}
@@ -236,10 +236,10 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 
 // serveSweepDifferences names what differs from an earlier sweep, as `swath ls` does. It reads the source text, which viewers may not see.
 func (s *Server) serveSweepDifferences(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) (err error) {
-	var pair [2]spec.Submitted
+	var pair [2]spec.SubmittedSweep
 	for i, name := range []string{r.PathValue("sweep"), cmp.Or(r.FormValue("since"), r.PathValue("sweep"))} {
 		x := &pair[i]
-		if x.Sweep, err = c.Record(sweeps.SweepID(name)); err != nil {
+		if x.Sweep, err = c.SweepRecord(sweeps.SweepID(name)); err != nil {
 			return err
 		}
 		if x.Spec, err = spec.Parse(x.Sweep.Source, x.Sweep.File); err != nil {

@@ -79,7 +79,7 @@ func (s *Server) serveColumns(w http.ResponseWriter, r *http.Request, c *coordin
 	if err != nil {
 		return err
 	}
-	t := columnsHeader{Rows: d.Trials(), Names: d.Fields.Names(), Metrics: d.source.Catalog}
+	t := columnsHeader{Rows: d.TotalTrials(), Names: d.Fields.Names(), Metrics: d.source.Catalog}
 	for _, part := range d.parts {
 		t.Metrics = append(t.Metrics, part.source.Catalog...)
 	}
@@ -88,7 +88,7 @@ func (s *Server) serveColumns(w http.ResponseWriter, r *http.Request, c *coordin
 		if err != nil {
 			return err
 		}
-		one, err := memoize(d, fmt.Sprint("step ", step), func() (results.Data, error) { return d.At(int64(step)) })
+		one, err := memoize(d, fmt.Sprint("step ", step), func() (results.Data, error) { return d.ObjectiveAtStep(int64(step)) })
 		if err != nil {
 			return err
 		}
@@ -116,7 +116,7 @@ func (s *Server) serveMatchingIndices(w http.ResponseWriter, r *http.Request, c 
 	if err != nil {
 		return err
 	}
-	found, sweepNames, err := d.Matching(r.FormValue("where"))
+	found, sweepNames, err := d.MatchingTrials(r.FormValue("where"))
 	if err != nil {
 		return err
 	}
@@ -145,11 +145,11 @@ type seedGroups struct {
 }
 
 type seedGroup struct {
-	Values sweeps.Params      `json:"values"`
-	Trials int                `json:"trials"`
-	Mean   analysis.NullFloat `json:"mean"` // of the best values of the objective
-	CI     analysis.NullFloat `json:"ci"`   // half the width of the 95 % confidence interval of the mean
-	Over   int                `json:"over"` // trials that violate a metric constraint
+	Values           sweeps.Params      `json:"values"`
+	Trials           int                `json:"trials"`
+	Mean             analysis.NullFloat `json:"mean"` // of the best values of the objective
+	CI               analysis.NullFloat `json:"ci"`   // half the width of the 95 % confidence interval of the mean
+	InfeasibleTrials int                `json:"over"` // trials that violate a metric constraint
 }
 
 // serveSeedGroups answers as `swath results --group-by` does with all parameters that vary but the seed.
@@ -164,10 +164,10 @@ func (s *Server) serveSeedGroups(w http.ResponseWriter, r *http.Request, c *coor
 	}
 	for _, s := range found.Configurations[:min(len(found.Configurations), maxGroups)] {
 		values := sweeps.Params{}
-		for _, name := range found.Names {
+		for _, name := range found.VaryingParams {
 			values[name], _ = s.Params.Get(name)
 		}
-		out.Groups = append(out.Groups, seedGroup{Values: values, Trials: s.Count, Mean: s.Mean, CI: s.CI, Over: s.Over})
+		out.Groups = append(out.Groups, seedGroup{Values: values, Trials: s.Count, Mean: s.Mean, CI: s.CI, InfeasibleTrials: s.InfeasibleTrials})
 	}
 	return writeJSON(w, out)
 }
@@ -189,12 +189,12 @@ func (s *Server) analyzeSweep(r *http.Request, c *coordinator.Coordinator) (*ana
 			found.MaxSettleTrials = found.Ranking().MaxSettleTrials()
 		}
 		if labelled {
-			found = found.Labelled(d.file.Labels)
+			found = found.WithLabels(d.file.Labels)
 		}
-		listed := found.Listed()
-		for i, part := range listed.Each() {
-			whole := found.Each()[i]
-			part.Tradeoffs = whole.Tradeoffs // the scatter plot draws the whole front
+		listed := found.TruncateForJSON()
+		for i, part := range listed.PartsOrSelf() {
+			whole := found.PartsOrSelf()[i]
+			part.ParetoFront = whole.ParetoFront // the scatter plot draws the whole front
 			part.CardLines, part.CardNotes = whole.Lines(), part.MainNotes()
 		}
 		return listed, nil
@@ -215,16 +215,16 @@ const maxGroups = 20
 
 // importances divides the variance of the objective among the parameters; see [analysis.Importances].
 type importances struct {
-	Trials int    `json:"trials"` // how many trials or settings were compared
-	Unit   string `json:"unit"`   // "trial" or "setting"
-	Of     int    `json:"of"`     // how many trials there are
+	Trials      int    `json:"trials"` // how many trials or settings were compared
+	Unit        string `json:"unit"`   // "trial" or "setting"
+	TotalTrials int    `json:"of"`     // how many trials there are
 	// Compatibility: needed for releases up to 1d76eb96.
-	Best       int          `json:"best"` // released, but the estimate no longer depends on it
-	Penalized  int          `json:"penalized"`
-	Explained  float64      `json:"explained"`
-	Note       string       `json:"note"`
-	Parameters []importance `json:"parameters"`
-	Parts      []importance `json:"parts"`
+	Best              int          `json:"best"` // released, but the estimate no longer depends on it
+	PenalizedTrials   int          `json:"penalized"`
+	ExplainedVariance float64      `json:"explained"`
+	Note              string       `json:"note"`
+	Parameters        []importance `json:"parameters"`
+	Parts             []importance `json:"parts"`
 }
 
 type importance struct {
@@ -254,8 +254,8 @@ func (s *Server) serveImportance(w http.ResponseWriter, r *http.Request, c *coor
 	out, err := memoize(d, "importance "+where, func() (importances, error) {
 		found, of, err := analysis.SampledImportances(d.Dataset, d.file, where, maxImportanceTrials)
 		return importances{
-			Trials: found.Trials, Unit: found.Unit, Of: of, Best: max(found.Trials/10, min(found.Trials/3, 10)),
-			Penalized: found.Penalized, Explained: found.Explained, Note: found.Describe(d.file.Objective.Name),
+			Trials: found.Trials, Unit: found.Unit, TotalTrials: of, Best: max(found.Trials/10, min(found.Trials/3, 10)),
+			PenalizedTrials: found.DivergedCount, ExplainedVariance: found.ExplainedShare, Note: found.Describe(d.file.Objective.Name),
 			Parameters: importancesOf(found.Parameters), Parts: importancesOf(found.Parts),
 		}, err
 	})
@@ -267,13 +267,13 @@ func (s *Server) serveImportance(w http.ResponseWriter, r *http.Request, c *coor
 
 // trialDetails are the data of a trial.
 type trialDetails struct {
-	Trial     *results.Row `json:"trial"` // null if it was never started
-	Class     sweeps.Class `json:"class,omitempty"`
-	Error     string       `json:"error,omitempty"`
-	Explained []string     `json:"explained"` // as by `swath explain`
-	Command   string       `json:"command,omitempty"`
-	Attempts  []attempt    `json:"attempts"` // the latest first
-	Metrics   []metric     `json:"metrics"`
+	Trial       *results.Row `json:"trial"` // null if it was never started
+	Class       sweeps.Class `json:"class,omitempty"`
+	Error       string       `json:"error,omitempty"`
+	Explanation []string     `json:"explained"` // as by `swath explain`
+	Command     string       `json:"command,omitempty"`
+	Attempts    []attempt    `json:"attempts"` // the latest first
+	Metrics     []metric     `json:"metrics"`
 	// AtBest has the other metrics at the step where the objective was best, if that was not the last step.
 	AtBest      map[string]results.Number `json:"at_best,omitempty"`
 	Machine     []usageSeries             `json:"machine"`
@@ -284,18 +284,18 @@ type trialDetails struct {
 
 // usageSeries is a series of what the trial used of its machine.
 type usageSeries struct {
-	Name  string `json:"name"`
-	Unit  string `json:"unit"`
-	About string `json:"about"`
+	Name        string `json:"name"`
+	Unit        string `json:"unit"`
+	Description string `json:"about"`
 }
 
 type attempt struct {
-	Attempt int          `json:"attempt"`
-	Worker  string       `json:"worker"`
-	Started *time.Time   `json:"started,omitempty"`
-	Ended   *time.Time   `json:"ended,omitempty"`
-	Class   sweeps.Class `json:"class,omitempty"`
-	Message string       `json:"message,omitempty"`
+	Attempt   int          `json:"attempt"`
+	Worker    string       `json:"worker"`
+	StartedAt *time.Time   `json:"started,omitempty"`
+	EndedAt   *time.Time   `json:"ended,omitempty"`
+	Class     sweeps.Class `json:"class,omitempty"`
+	Message   string       `json:"message,omitempty"`
 }
 
 type metric struct {
@@ -306,19 +306,19 @@ type metric struct {
 }
 
 type checkpoint struct {
-	Step  int64     `json:"step"`
-	Size  int64     `json:"size"`
-	Saved time.Time `json:"saved"`
+	Step    int64     `json:"step"`
+	Size    int64     `json:"size"`
+	SavedAt time.Time `json:"saved"`
 }
 
 func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	out := trialDetails{Attempts: []attempt{}, Metrics: []metric{}, Machine: []usageSeries{}, Checkpoints: []checkpoint{}}
 	name := r.PathValue("sweep") + "/" + r.PathValue("index")
 	var err error
-	if out.Explained, err = c.Explain(r.Context(), name); err != nil {
+	if out.Explanation, err = c.Explain(r.Context(), name); err != nil {
 		return err
 	}
-	t, err := c.Inspect(name)
+	t, err := c.TrialWithSummaries(name)
 	if errors.Is(err, sweeps.ErrNotFound) {
 		return writeJSON(w, out)
 	}
@@ -340,7 +340,7 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	out.Error = row.Error
 	out.Labels = labelsOf(d.file)
 	out.Epochs = stepsAreEpochs(r.Context(), c, t.Sweep, d.file, &d.sweep.MetricSource)
-	if out.Command, err = c.Command(t); err != nil {
+	if out.Command, err = c.TrialCommand(t); err != nil {
 		return err
 	}
 	latest := sweeps.PastAttempt{Attempt: t.Attempt, WorkerName: t.WorkerName, Started: t.Started, Ended: t.Ended, Outcome: t.Outcome}
@@ -364,18 +364,18 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	if out.AtBest, err = metricsAtBestStep(c, t, row, d.file.Objective.Name); err != nil {
 		return err
 	}
-	recorded, err := c.UsageOf(t)
+	recorded, err := c.ResourceUsageOf(t)
 	if err != nil {
 		return err
 	}
-	for _, u := range sweeps.Usage {
+	for _, u := range sweeps.UsageSeries {
 		if recorded[u.Name].Max > 0 && u.Name != sweeps.UsageGPUs && u.Name != sweeps.UsageGPUSize { // these two do not change
-			out.Machine = append(out.Machine, usageSeries{u.Name, u.Unit, u.About})
+			out.Machine = append(out.Machine, usageSeries{u.Name, u.Unit, u.Description})
 		}
 	}
 	for _, k := range t.Checkpoints {
-		if c.Files.Kept(k.Digest) && !t.IsRetired(k.Attempt) {
-			out.Checkpoints = append(out.Checkpoints, checkpoint{k.Step, k.Size, k.Saved})
+		if c.Files.IsStored(k.Digest) && !t.StartedOverSince(k.Attempt) {
+			out.Checkpoints = append(out.Checkpoints, checkpoint{k.Step, k.Size, k.SavedAt})
 		}
 	}
 	return writeJSON(w, out)
@@ -415,7 +415,7 @@ func (s *Server) serveLog(w http.ResponseWriter, r *http.Request, c *coordinator
 		return err
 	}
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	return c.Log(r.Context(), r.PathValue("sweep")+"/"+r.PathValue("index"), n, 0, false, func(_ int, _ string, data []byte) bool {
+	return c.ReadLog(r.Context(), r.PathValue("sweep")+"/"+r.PathValue("index"), n, 0, false, func(_ int, _ string, data []byte) bool {
 		_, err := w.Write(data)
 		return err == nil
 	})

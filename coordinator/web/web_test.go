@@ -64,7 +64,7 @@ func sixTrials(t *testing.T) *coordinator.Coordinator {
 	begun := time.Now().Add(-time.Hour)
 	changes := dispatch.Changes{Sweeps: []*sweeps.Sweep{{
 		ID: "s1", Name: "shapes", Source: []byte(file), File: "shapes.yaml", State: sweeps.SweepCancelled, Created: begun, Ended: begun.Add(time.Minute),
-		Next: 5, Dispatched: 5, Closed: true, Counts: sweeps.Counts{Finished: 4, Failed: 1},
+		Next: 5, DispatchedTrials: 5, Closed: true, Counts: sweeps.Counts{Finished: 4, Failed: 1},
 	}}}
 	for i := range 5 {
 		trial := &sweeps.Trial{
@@ -94,13 +94,13 @@ func sixTrials(t *testing.T) *coordinator.Coordinator {
 			trial.Metrics["loss"] = trial.Metrics["loss"].Add(p)
 		}
 		changes.Trials = append(changes.Trials, trial)
-		machine := trial.Latest()
+		machine := trial.LatestAttempt()
 		machine.Sweep += "/" + sweeps.UsagePrefix
 		used := []sweeps.Point{{Metric: sweeps.UsageCPU, Value: 1.5}, {Metric: sweeps.UsageNetwork}, {Metric: sweeps.UsageGPUs, Value: 1}}
-		if _, err := metrics.Append([]curves.Batch{{Ref: trial.Latest(), Points: points}, {Ref: machine, Points: used}}); err != nil {
+		if _, err := metrics.Append([]curves.Batch{{Ref: trial.LatestAttempt(), Points: points}, {Ref: machine, Points: used}}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := logs.Append(trial.Latest(), "stdout", 0, []byte("hello\n")); err != nil {
+		if _, err := logs.Append(trial.LatestAttempt(), "stdout", 0, []byte("hello\n")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -371,7 +371,7 @@ func TestOtherSitesAreRefused(t *testing.T) {
 			t.Errorf("%s: %d %s", x.what, status, body)
 		}
 	}
-	if _, err := c.Record("shapes"); err != nil {
+	if _, err := c.SweepRecord("shapes"); err != nil {
 		t.Error(err)
 	}
 	if status, body := call(t, server, http.MethodGet, "/api/home", "", func(r *http.Request) { r.Host = "rebound.example" }); status != http.StatusMisdirectedRequest {
@@ -400,7 +400,7 @@ func TestBehindAProxy(t *testing.T) {
 	if status, body := call(t, server, http.MethodDelete, "/api/sweeps/shapes", "", page); status != http.StatusOK {
 		t.Errorf("the page behind a proxy: %d %s", status, body)
 	}
-	if _, err := c.Record("shapes"); err == nil {
+	if _, err := c.SweepRecord("shapes"); err == nil {
 		t.Error("the sweep is still there")
 	}
 	answer, err := http.Get(server.URL + "/api/events") //nolint:noctx // of this test's own server
@@ -664,7 +664,7 @@ func TestKeysAreNotShown(t *testing.T) {
 	if said := post("/api/sweeps/second/edit", map[string]any{"source": shown.Source + "priority: 7\n"}); strings.Contains(said, "env") {
 		t.Errorf("the edit is %s", said)
 	}
-	if sw, err := c.Record("second"); err != nil || string(sw.Source) != whole+"priority: 7\n" {
+	if sw, err := c.SweepRecord("second"); err != nil || string(sw.Source) != whole+"priority: 7\n" {
 		t.Errorf("%v: the file is\n%s", err, sw.Source)
 	}
 }

@@ -21,8 +21,8 @@ type winner struct {
 	Count    int                `json:"count"` // 0 if no trial has finished; Mean is then the value that Trial has reached
 	Feasible bool               `json:"feasible"`
 	YAML     string             `json:"yaml"`
-	// Fresh is the unbiased result of a settled winner, which pages show instead of Mean.
-	Fresh *analysis.FreshResult `json:"fresh,omitempty"`
+	// FreshResult is the unbiased result of a settled winner, which pages show instead of Mean.
+	FreshResult *analysis.FreshResult `json:"fresh,omitempty"`
 }
 
 // serveWinners lists the winners of a sweep, beginning with the one that SWEEP/best names. Unlike the summary, it is cheap for a large sweep.
@@ -62,7 +62,7 @@ func (d *dataset) winners(where string) ([]winner, error) {
 	}
 	list, overall := []winner{}, ranking.Winner()
 	for _, w := range ranking.Winners() {
-		out := winner{For: w.For, Trial: w.Trial.Index, Mean: analysis.NullFloat(w.Trial.Best[d.file.Objectives()[0].Name]), Feasible: w.Feasible, Fresh: w.Fresh}
+		out := winner{For: w.PartName, Trial: w.Trial.Index, Mean: analysis.NullFloat(w.Trial.Best[d.file.Objectives()[0].Name]), Feasible: w.Feasible, FreshResult: w.FreshResult}
 		params := w.Trial.Params
 		if w.Configuration != nil {
 			out.Mean = w.Configuration.Mean
@@ -100,14 +100,14 @@ type modelInfo struct {
 // findModel returns the checkpoint that `swath checkpoints get --stored` would fetch for the trial of a request.
 func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err error) {
 	find := c.FindTrial
-	if _, isBest := sweeps.CutBest(r.PathValue("index")); isBest || r.URL.Query().Get("any_seed") == "true" {
-		find = c.FindModel
+	if _, isBest := sweeps.ParseBestTrialName(r.PathValue("index")); isBest || r.URL.Query().Get("any_seed") == "true" {
+		find = c.FindTrialWithModel
 	}
 	t, err := find(r.PathValue("sweep") + "/" + r.PathValue("index"))
 	if err != nil {
 		return m, err
 	}
-	sw, err := c.Record(t.Sweep)
+	sw, err := c.SweepRecord(t.Sweep)
 	if err != nil {
 		return m, err
 	}
@@ -116,7 +116,7 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err er
 	if err != nil {
 		return m, err
 	}
-	unsent, err := c.Unsent("", key)
+	unsent, err := c.UnsentCheckpoints("", key)
 	if err != nil {
 		return m, err
 	}
@@ -130,8 +130,10 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err er
 		m.digest = k.Digest
 		m.Kept, missing = !k.Missing, k.Missing
 	}
-	rerun := "swath rerun " + command.Quoted(fmt.Sprintf("%s/%d", sw.Name, t.Index))
-	switch newer := slices.IndexFunc(unsent, func(u sweeps.Unsent) bool { return u.Complete && t.IsNewest(u.Ref.Attempt, u.Step) }); {
+	rerun := "swath rerun " + command.ShellQuote(fmt.Sprintf("%s/%d", sw.Name, t.Index))
+	switch newer := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool {
+		return u.Complete && t.HasNoNewerCheckpoint(u.Ref.Attempt, u.Step)
+	}); {
 	case newer >= 0:
 		m.Note = "the last checkpoint is not uploaded: " + unsent[newer].Describe()
 	case t.Outcome.Hint.Kind == sweeps.WarnOutput:

@@ -50,7 +50,7 @@ func describe(t *testing.T, dir string) *Manifest {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := f.Describe(t.Context(), filepath.Join(t.TempDir(), "known"), nothing)
+	m, err := f.BuildManifest(t.Context(), filepath.Join(t.TempDir(), "known"), nothing)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func travel(t *testing.T, m *Manifest, from, to string) (taken int) {
 	err = read.Write(t.Context(), to, func(_ context.Context, p Piece) ([]byte, error) {
 		got <- p.Digest
 		i := slices.Index(m.Pieces, p)
-		return m.Read(from, i, nil)
+		return m.ReadPiece(from, i, nil)
 	}, func(int) {})
 	if err != nil {
 		t.Fatal(err)
@@ -147,7 +147,7 @@ func TestACopyIsCompletedAndRepaired(t *testing.T) {
 			time.Sleep(100 * time.Millisecond) // the other piece arrives
 			return nil, cut
 		}
-		return m.Read(from, 0, nil)
+		return m.ReadPiece(from, 0, nil)
 	}, func(int) {})
 	if !errors.Is(err, cut) {
 		t.Fatal(err)
@@ -168,7 +168,7 @@ func TestACopyIsCompletedAndRepaired(t *testing.T) {
 	damage(os.WriteFile(filepath.Join(to, "b", "c"), []byte("overwritten"), 0o644))
 	damage(os.WriteFile(filepath.Join(to, "b", "more"), []byte("of a trial"), 0o644))
 	stamp := func() string {
-		f, err := m.On(to)
+		f, err := m.StatIn(to)
 		if err != nil {
 			return err.Error()
 		}
@@ -205,7 +205,7 @@ func TestAChangeCostsItsPiece(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		m, err := f.Describe(t.Context(), known, nothing)
+		m, err := f.BuildManifest(t.Context(), known, nothing)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -266,7 +266,7 @@ func TestOddDirectories(t *testing.T) {
 	}
 	one := lay(t, map[string]string{"table.csv": "1,2\n", "other": "x"})
 	f, err := Scan(filepath.Join(one, "table.csv"))
-	if err != nil || f.File != "table.csv" || len(f.Entries) != 1 || f.Size() != 4 || f.Files() != 1 {
+	if err != nil || f.File != "table.csv" || len(f.Entries) != 1 || f.Size() != 4 || f.FileCount() != 1 {
 		t.Errorf("a single file is %+v, %v", f, err)
 	}
 	loop := lay(t, map[string]string{"in/x": "1", "in/back": "->DIR"})
@@ -320,7 +320,7 @@ func TestADirectoryThatChangesIsAnError(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "b"), []byte("longer"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.Describe(t.Context(), filepath.Join(t.TempDir(), "known"), nothing); !errors.Is(err, ErrChanged) || !strings.Contains(err.Error(), filepath.Join(filepath.Base(dir), "b")) {
+	if _, err := f.BuildManifest(t.Context(), filepath.Join(t.TempDir(), "known"), nothing); !errors.Is(err, ErrChanged) || !strings.Contains(err.Error(), filepath.Join(filepath.Base(dir), "b")) {
 		t.Errorf("the error is %v", err)
 	}
 }

@@ -21,8 +21,8 @@ import (
 	"swath/internal/fileio"
 )
 
-// Folder is a data directory on this machine, as it was when it was listed.
-type Folder struct {
+// Directory is a data directory on this machine, as it was when it was listed.
+type Directory struct {
 	Root    string // the directory that the paths of Entries are relative to
 	Entries []Entry
 	// File is the name of the one file, if the data is a single file and not a directory. Root is the directory that has it.
@@ -37,7 +37,7 @@ var ErrChanged = errors.New("it changed while it was being read")
 
 // Scan lists a directory or a single file. It reads only names, sizes and modification times. A symbolic link that points outside
 // the directory is followed, because other machines do not have its target.
-func Scan(name string) (*Folder, error) {
+func Scan(name string) (*Directory, error) {
 	root, err := filepath.EvalSymlinks(name)
 	if err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func Scan(name string) (*Folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &Folder{Root: root}
+	f := &Directory{Root: root}
 	if !st.IsDir() {
 		f.Root, f.File = filepath.Dir(root), filepath.Base(root)
 		return f, f.addEntry(root, f.File, st, nil)
@@ -54,10 +54,10 @@ func Scan(name string) (*Folder, error) {
 	return f, f.addChildren(root, "", []fs.FileInfo{st})
 }
 
-// On returns what the manifest describes, as it is in the directory root now. Other files there do not count. An error means that
+// StatIn returns what the manifest describes, as it is in the directory root now. Other files there do not count. An error means that
 // something is missing.
-func (m *Manifest) On(root string) (*Folder, error) {
-	f := &Folder{Root: root, Entries: slices.Clone(m.Entries)}
+func (m *Manifest) StatIn(root string) (*Directory, error) {
+	f := &Directory{Root: root, Entries: slices.Clone(m.Entries)}
 	for i := range f.Entries {
 		e := &f.Entries[i]
 		stat := os.Lstat
@@ -79,7 +79,7 @@ func (m *Manifest) On(root string) (*Folder, error) {
 
 // addChildren adds what is in the directory dir, whose path in the data is name. above are the directories that it is in, as far as links
 // can lead back to them.
-func (f *Folder) addChildren(dir, name string, above []fs.FileInfo) error {
+func (f *Directory) addChildren(dir, name string, above []fs.FileInfo) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ func (f *Folder) addChildren(dir, name string, above []fs.FileInfo) error {
 	return nil
 }
 
-func (f *Folder) addEntry(file, name string, info fs.FileInfo, above []fs.FileInfo) error {
+func (f *Directory) addEntry(file, name string, info fs.FileInfo, above []fs.FileInfo) error {
 	e := Entry{Path: name}
 	switch mode := info.Mode(); {
 	case mode.IsRegular():
@@ -122,7 +122,7 @@ func (f *Folder) addEntry(file, name string, info fs.FileInfo, above []fs.FileIn
 }
 
 // addSymlink adds a link, or what it leads to.
-func (f *Folder) addSymlink(file string, e Entry, above []fs.FileInfo) error {
+func (f *Directory) addSymlink(file string, e Entry, above []fs.FileInfo) error {
 	to, err := filepath.EvalSymlinks(file)
 	missing := errors.Is(err, fs.ErrNotExist)
 	if missing {
@@ -156,14 +156,14 @@ func (f *Folder) addSymlink(file string, e Entry, above []fs.FileInfo) error {
 }
 
 // Size is how many bytes the files have together.
-func (f *Folder) Size() int64 { return (&Manifest{Entries: f.Entries}).Size() }
+func (f *Directory) Size() int64 { return (&Manifest{Entries: f.Entries}).Size() }
 
-// Files is how many files there are.
-func (f *Folder) Files() int64 { return (&Manifest{Entries: f.Entries}).Files() }
+// FileCount is how many files there are.
+func (f *Directory) FileCount() int64 { return (&Manifest{Entries: f.Entries}).FileCount() }
 
 // Fingerprint is a digest of names, sizes and modification times. A directory with the same fingerprint is either the same
 // directory, as on a shared file system, or a copy that preserved the times.
-func (f *Folder) Fingerprint() string {
+func (f *Directory) Fingerprint() string {
 	h := sha256.New()
 	for i, e := range f.Entries {
 		changed := int64(0)
@@ -175,8 +175,8 @@ func (f *Folder) Fingerprint() string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// Keeps reports whether the directory still has all files of an earlier scan, unchanged.
-func (f *Folder) Keeps(earlier *Folder) bool {
+// HasAllFilesOf reports whether the directory still has all files of an earlier scan, unchanged.
+func (f *Directory) HasAllFilesOf(earlier *Directory) bool {
 	now := make(map[string]fs.FileInfo, len(f.Entries))
 	for i, e := range f.Entries {
 		now[e.Path+"\x00"+e.To] = f.infos[i]
@@ -193,9 +193,9 @@ func (f *Folder) Keeps(earlier *Folder) bool {
 	return true
 }
 
-// Describe reads the directory and returns its manifest. cacheFile is a file that keeps the digests: the pieces whose files have not
+// BuildManifest reads the directory and returns its manifest. cacheFile is a file that keeps the digests: the pieces whose files have not
 // changed since the last call are not read again. onProgress is called with the bytes that were read, or need not be.
-func (f *Folder) Describe(ctx context.Context, cacheFile string, onProgress func(bytes int64)) (*Manifest, error) {
+func (f *Directory) BuildManifest(ctx context.Context, cacheFile string, onProgress func(bytes int64)) (*Manifest, error) {
 	m := &Manifest{Entries: f.Entries, Pieces: cutPieces(f.Entries, meanPiece)}
 	if f.Parts != nil {
 		m.Pieces = cutPieces(f.Parts, meanArchivePiece)
@@ -206,7 +206,7 @@ func (f *Folder) Describe(ctx context.Context, cacheFile string, onProgress func
 	before, now := map[string]string{}, map[string]string{}
 	_ = fileio.ReadJSON(cacheFile, &before) // without it everything is read
 	var mu sync.Mutex
-	err := Each(ctx, len(m.Pieces), func(i int, buf []byte) error {
+	err := ForEachParallel(ctx, len(m.Pieces), func(i int, buf []byte) error {
 		p := &m.Pieces[i]
 		spans := m.spans(i)
 		key, settled := f.pieceCacheKey(m, i, time.Now())
@@ -239,12 +239,12 @@ func (f *Folder) Describe(ctx context.Context, cacheFile string, onProgress func
 	return m, nil
 }
 
-// KnownFiles matches the names that [Known] gives.
-const KnownFiles = "known-*.json"
+// DigestCacheGlob matches the names that [DigestCachePath] gives.
+const DigestCacheGlob = "known-*.json"
 
-// Known returns the name of the file, in the directory dir, that keeps the digests of the directory root for BuildManifest.
-func Known(dir, root string) string {
-	return filepath.Join(dir, strings.Replace(KnownFiles, "*", Digest([]byte(root))[:16], 1))
+// DigestCachePath returns the name of the file, in the directory dir, that keeps the digests of the directory root for BuildManifest.
+func DigestCachePath(dir, root string) string {
+	return filepath.Join(dir, strings.Replace(DigestCacheGlob, "*", Digest([]byte(root))[:16], 1))
 }
 
 // timestampResolution is longer than the resolution of times on any file system. A file that changed within it may change again and keep its
@@ -253,7 +253,7 @@ const timestampResolution = 2 * time.Second
 
 // pieceCacheKey identifies the content of a piece by what the system says of its files. settled is false if they changed so recently
 // that a further change might not show.
-func (f *Folder) pieceCacheKey(m *Manifest, piece int, now time.Time) (key string, settled bool) {
+func (f *Directory) pieceCacheKey(m *Manifest, piece int, now time.Time) (key string, settled bool) {
 	h, settled := sha256.New(), true
 	for _, s := range m.spans(piece) {
 		info := f.infos[s.index]
@@ -275,7 +275,7 @@ type identity struct {
 }
 
 // checkUnchanged returns an error if a file of the piece is not as it was listed.
-func (f *Folder) checkUnchanged(m *Manifest, piece int) error {
+func (f *Directory) checkUnchanged(m *Manifest, piece int) error {
 	for _, s := range m.spans(piece) {
 		file, listed := filepath.Join(f.Root, filepath.FromSlash(s.Path)), f.infos[s.index]
 		now, err := os.Stat(file)
@@ -286,9 +286,9 @@ func (f *Folder) checkUnchanged(m *Manifest, piece int) error {
 	return nil
 }
 
-// Read returns a piece of the manifest's content from the files in root, in buf if that is large enough. The error wraps
+// ReadPiece returns a piece of the manifest's content from the files in root, in buf if that is large enough. The error wraps
 // [ErrChanged] if the files have another content.
-func (m *Manifest) Read(root string, piece int, buf []byte) ([]byte, error) {
+func (m *Manifest) ReadPiece(root string, piece int, buf []byte) ([]byte, error) {
 	data, err := readSpans(root, m.spans(piece), buf)
 	if err == nil && Digest(data) != m.Pieces[piece].Digest {
 		err = fmt.Errorf("%s: %w", filepath.Join(root, filepath.FromSlash(m.spans(piece)[0].Path)), ErrChanged)
@@ -325,8 +325,8 @@ func readSpans(root string, spans []span, buf []byte) ([]byte, error) {
 	return data, nil
 }
 
-// Each calls do for the numbers below n, several at a time, until one fails. Each caller has a buffer of its own.
-func Each(ctx context.Context, n int, do func(i int, buf []byte) error) error {
+// ForEachParallel calls do for the numbers below n, several at a time, until one fails. Each caller has a buffer of its own.
+func ForEachParallel(ctx context.Context, n int, do func(i int, buf []byte) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var next atomic.Int64

@@ -6,7 +6,7 @@
 //     same content have the same manifest, regardless of their location and modification times.
 //   - A [Piece] is one chunk of a few MB, cut from the concatenated contents of all files and named by its SHA-256. Thousands of
 //     small files are therefore sent together, and a large file is sent in parts.
-//   - A [Folder.Fingerprint] shows whether two directories are the same or copies of each other, without reading their files.
+//   - A [Directory.Fingerprint] shows whether two directories are the same or copies of each other, without reading their files.
 //
 // # Rules
 //

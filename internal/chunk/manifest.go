@@ -60,8 +60,8 @@ func (m *Manifest) Size() (n int64) {
 	return n
 }
 
-// Files is how many files there are.
-func (m *Manifest) Files() (n int64) {
+// FileCount is how many files there are.
+func (m *Manifest) FileCount() (n int64) {
 	for _, e := range m.Entries {
 		if e.isFile() {
 			n++

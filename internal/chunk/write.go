@@ -45,10 +45,10 @@ func (m *Manifest) Write(ctx context.Context, dir string, get func(context.Conte
 		}
 	}
 	order := rand.Perm(len(m.Pieces))
-	err = Each(ctx, len(m.Pieces), func(i int, buf []byte) error {
+	err = ForEachParallel(ctx, len(m.Pieces), func(i int, buf []byte) error {
 		i = order[i]
 		p := m.Pieces[i]
-		if _, err := m.Read(dir, i, buf); err != nil {
+		if _, err := m.ReadPiece(dir, i, buf); err != nil {
 			data, err := get(ctx, p)
 			if err != nil {
 				return err

@@ -64,8 +64,8 @@ func ReadFile(file string) ([]string, error) {
 	return Without(strings.Split(string(text), "\x00"), "", "_", "PWD", "OLDPWD", "SHLVL", "PS1", "SHELLOPTS", "BASHOPTS"), err
 }
 
-// Resolve returns the entries without the variables that are unset in the end, as os/exec needs them.
-func Resolve(env []string) []string {
+// DropUnset returns the entries without the variables that are unset in the end, as os/exec needs them.
+func DropUnset(env []string) []string {
 	return slices.DeleteFunc(slices.Clone(env), func(entry string) bool {
 		_, set := Lookup(env, Name(entry))
 		return !set || Name(entry) == entry

@@ -19,8 +19,8 @@ const FromLogin = "SWATH_FROM_LOGIN"
 // loginTimeout is long enough for Conda's initialization on a network file system.
 const loginTimeout = 20 * time.Second
 
-// Login returns the variables of a login shell that starts with env. Most ~/.bashrc files return early unless it is interactive.
-func Login(ctx context.Context, env []string, interactive bool) ([]string, error) {
+// LoginShellVariables returns the variables of a login shell that starts with env. Most ~/.bashrc files return early unless it is interactive.
+func LoginShellVariables(ctx context.Context, env []string, interactive bool) ([]string, error) {
 	dir, err := os.MkdirTemp("", "swath-login-")
 	if err != nil {
 		return nil, err

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// ReadAt returns when a file was last read, as far as the system notes that; else the zero time.
-func ReadAt(info fs.FileInfo) time.Time {
+// AccessTime returns when a file was last read, as far as the system notes that; else the zero time.
+func AccessTime(info fs.FileInfo) time.Time {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		return time.Unix(st.Atim.Unix())
 	}

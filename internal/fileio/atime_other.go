@@ -7,5 +7,5 @@ import (
 	"time"
 )
 
-// ReadAt returns the zero time: only Linux is asked when a file was last read.
-func ReadAt(fs.FileInfo) time.Time { return time.Time{} }
+// AccessTime returns the zero time: only Linux is asked when a file was last read.
+func AccessTime(fs.FileInfo) time.Time { return time.Time{} }

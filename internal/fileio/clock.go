@@ -14,9 +14,9 @@ type Clocks struct {
 	measuredAt time.Time
 }
 
-// Ahead returns how far the clock that dates the files in dir is ahead of this machine's. To find out, it creates and removes a file
+// Offset returns how far the clock that dates the files in dir is ahead of this machine's. To find out, it creates and removes a file
 // there, at most once a minute for each file system. It returns 0 if it cannot.
-func (c *Clocks) Ahead(dir string) time.Duration {
+func (c *Clocks) Offset(dir string) time.Duration {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return 0

@@ -19,7 +19,7 @@ func TestClockOffset(t *testing.T) {
 func TestMeasuringAClockLeavesNoFile(t *testing.T) {
 	var c Clocks
 	dir := t.TempDir()
-	c.Ahead(dir)
+	c.Offset(dir)
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 0 || len(c.offsets) != 1 {
 		t.Errorf("left %v (%v), measured %v", left, err, c.offsets)
 	}

@@ -29,7 +29,7 @@ func copyEntry(root, from, to string) error {
 	if err != nil {
 		return err
 	}
-	return os.Chtimes(to, ReadAt(info), info.ModTime())
+	return os.Chtimes(to, AccessTime(info), info.ModTime())
 }
 
 func copyLink(root, from, to string) error {

@@ -81,15 +81,15 @@ var releasedTime = time.Unix(0, 0)
 var processStart = strconv.FormatInt(time.Now().UnixNano(), 36)
 
 func thisProcess() Holder {
-	return Holder{Machine: Machine(), Place: Boot(), PID: os.Getpid(), Process: processStart}
+	return Holder{Machine: MachineName(), Place: BootID(), PID: os.Getpid(), Process: processStart}
 }
 
-// Here reports whether the process was started on this machine since its boot, under any host name.
-func (h Holder) Here() bool { return h.Place != "" && h.Place == Boot() }
+// IsLocal reports whether the process was started on this machine since its boot, under any host name.
+func (h Holder) IsLocal() bool { return h.Place != "" && h.Place == BootID() }
 
 // hasExited reports whether the process has certainly ended. Only a process of the same system can tell.
 func (h Holder) hasExited() bool {
-	if !h.Here() || h.Process == processStart {
+	if !h.IsLocal() || h.Process == processStart {
 		return false
 	}
 	if runtime.GOOS == "windows" { // it has no signal 0, and clones may have the same boot ID, so only hasLostLock can tell
@@ -128,7 +128,7 @@ func (h Holder) hasLostLock(path string, device, node uint64) bool {
 }
 
 // lockExclusively locks a file, and reports whether the lock keeps others out. Some file systems grant every lock.
-func lockExclusively(f *os.File) bool { return TryLock(f) == nil && Locked(f.Name()) }
+func lockExclusively(f *os.File) bool { return TryLock(f) == nil && IsLocked(f.Name()) }
 
 // leaseNumbers returns the numbers of the lease files in a directory, in ascending order.
 func leaseNumbers(dir string) (list []int) {
@@ -172,9 +172,9 @@ func readLease(path string) (h Holder, renewed time.Time, err error) {
 // LeaseTimeout returns how long AcquireLease waits for a heartbeat before it takes over a lease.
 func LeaseTimeout() time.Duration { return timeoutBeats * heartbeat }
 
-// Held returns a HeldError if another process appears to hold the lease. It compares the clocks of different machines, so only
+// CheckNotHeld returns a HeldError if another process appears to hold the lease. It compares the clocks of different machines, so only
 // readers may rely on the answer.
-func Held(dir string) error {
+func CheckNotHeld(dir string) error {
 	list := leaseNumbers(dir)
 	if len(list) == 0 {
 		return nil
@@ -184,7 +184,7 @@ func Held(dir string) error {
 	if err != nil || renewed.IsZero() || h.copied || time.Since(renewed).Abs() > staleBeats*heartbeat {
 		return err
 	}
-	return &HeldError{h, !Locked(path)}
+	return &HeldError{h, !IsLocked(path)}
 }
 
 // LastHolder returns the process that holds the lease, or that ended without releasing it. Otherwise, it returns the zero value.
@@ -205,7 +205,7 @@ func LiveHolder(dir string) (h Holder, isAlive bool) {
 	path := leaseFile(dir, list[len(list)-1])
 	h, first, _ := readLease(path) // an unreadable lease has no heartbeat
 	for began, last := time.Now(), first; !last.IsZero() && time.Since(began) < StaleAfter(); time.Sleep(heartbeat / 10) {
-		if Locked(path) || !last.Equal(first) {
+		if IsLocked(path) || !last.Equal(first) {
 			return h, true
 		}
 		_, last, _ = readLease(path)
@@ -213,9 +213,9 @@ func LiveHolder(dir string) (h Holder, isAlive bool) {
 	return h, false
 }
 
-// Take acquires the lease of a directory until Release. If the previous holder may still be alive, it calls onWait, unless it
+// AcquireLease acquires the lease of a directory until Release. If the previous holder may still be alive, it calls onWait, unless it
 // is nil, and then waits up to LeaseTimeout for a heartbeat.
-func Take(dir string, onWait func(Holder)) (*DirLease, error) {
+func AcquireLease(dir string, onWait func(Holder)) (*DirLease, error) {
 	last := 0
 	if list := leaseNumbers(dir); len(list) > 0 {
 		last = list[len(list)-1]
@@ -226,7 +226,7 @@ func Take(dir string, onWait func(Holder)) (*DirLease, error) {
 		return nil, err
 	}
 	if !renewed.IsZero() {
-		if Locked(leaseFile(dir, last)) {
+		if IsLocked(leaseFile(dir, last)) {
 			return nil, &HeldError{Holder: h}
 		}
 		if onWait != nil {
@@ -240,14 +240,14 @@ func Take(dir string, onWait func(Holder)) (*DirLease, error) {
 				return nil, err
 			}
 			if next.IsZero() {
-				return Take(dir, nil) // it has ended, or another process was faster
+				return AcquireLease(dir, nil) // it has ended, or another process was faster
 			}
 			if !next.Equal(renewed) {
 				return nil, &HeldError{Holder: now}
 			}
 		}
 		// A machine of the same name that has rebooted since cannot continue.
-		rebooted := h.Machine == Machine() && h.Place != "" && Boot() != "" && !h.Here()
+		rebooted := h.Machine == MachineName() && h.Place != "" && BootID() != "" && !h.IsLocal()
 		l.Forced = !rebooted
 	}
 	f, err := os.OpenFile(l.path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
@@ -280,8 +280,8 @@ func Take(dir string, onWait func(Holder)) (*DirLease, error) {
 	return l, nil
 }
 
-// Locked reports whether a process holds the lock of a file. Network file systems only lock a file that is open for writing.
-func Locked(path string) bool {
+// IsLocked reports whether a process holds the lock of a file. Network file systems only lock a file that is open for writing.
+func IsLocked(path string) bool {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return false
@@ -345,8 +345,8 @@ func (l *DirLease) Release() {
 	Unlock(l.file)
 }
 
-// Withdraw releases the lease and removes its file. Use it for a directory in which nothing was stored.
-func (l *DirLease) Withdraw() {
+// ReleaseAndRemove releases the lease and removes its file. Use it for a directory in which nothing was stored.
+func (l *DirLease) ReleaseAndRemove() {
 	if l != nil {
 		l.Release()
 		_ = os.Remove(l.path) // an old lease file does no harm

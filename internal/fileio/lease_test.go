@@ -42,7 +42,7 @@ func TestClaimIsForOneProcess(t *testing.T) {
 		var all sync.WaitGroup
 		for range 8 {
 			all.Go(func() {
-				c, err := Take(dir, nil)
+				c, err := AcquireLease(dir, nil)
 				if err != nil {
 					isHeld(t, err)
 				} else if !won.CompareAndSwap(nil, c) {
@@ -51,14 +51,14 @@ func TestClaimIsForOneProcess(t *testing.T) {
 			})
 		}
 		all.Wait()
-		isHeld(t, Held(dir))
+		isHeld(t, CheckNotHeld(dir))
 		c := won.Load()
 		if err := c.Check(); err != nil || c.Forced {
 			t.Errorf("the winner has lost (%v), or used force (%t)", err, c.Forced)
 		}
 		c.Release()
 		c.Release()
-		if err := Held(dir); err != nil {
+		if err := CheckNotHeld(dir); err != nil {
 			t.Errorf("after the end: %v", err)
 		}
 	}
@@ -76,10 +76,10 @@ func TestClaimOfADeadProcess(t *testing.T) {
 	if err := ReplaceJSON(leaseFile(dir, 7), h); err != nil {
 		t.Fatal(err)
 	}
-	if err := Held(dir); err != nil {
+	if err := CheckNotHeld(dir); err != nil {
 		t.Error(err)
 	}
-	c, err := Take(dir, func(Holder) { t.Error("it waits") })
+	c, err := AcquireLease(dir, func(Holder) { t.Error("it waits") })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +106,7 @@ func TestLeaseOfAnotherContainer(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			first, err := Take(dir, nil)
+			first, err := AcquireLease(dir, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -128,7 +128,7 @@ func TestLeaseOfAnotherContainer(t *testing.T) {
 				t.Fatalf("the last heartbeat is %v, %v; want a free lease: %t", renewed, err, c.free)
 			}
 			if c.free {
-				next, err := Take(dir, func(Holder) { t.Error("it waits") })
+				next, err := AcquireLease(dir, func(Holder) { t.Error("it waits") })
 				if err != nil || next.Forced {
 					t.Fatalf("got %+v, %v", next, err)
 				}
@@ -153,12 +153,12 @@ func TestClaimOfAnotherMachine(t *testing.T) {
 			_ = os.Chtimes(leaseFile(dir, 1), sign, sign)
 		}
 	}()
-	_, err := Take(dir, nil)
+	_, err := AcquireLease(dir, nil)
 	isHeld(t, err)
 	<-alive
 
 	waited := false
-	c, err := Take(dir, func(h Holder) { waited = h.Machine == "gpu7" })
+	c, err := AcquireLease(dir, func(h Holder) { waited = h.Machine == "gpu7" })
 	if err != nil || !waited || !c.Forced {
 		t.Fatalf("the folder of a silent machine: %v, waited %t", err, waited)
 	}

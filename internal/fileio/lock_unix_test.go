@@ -22,10 +22,10 @@ func TestUnlockWithSharedDescriptor(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer syscall.Close(shared)
-	if !Locked(f.Name()) {
+	if !IsLocked(f.Name()) {
 		t.Error("the file is not locked")
 	}
-	if Unlock(f); Locked(f.Name()) {
+	if Unlock(f); IsLocked(f.Name()) {
 		t.Error("the file is still locked")
 	}
 }

@@ -14,7 +14,7 @@ func readBoot() string {
 	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("%s/%s/%d", id, Machine(), bootCount())
+	return fmt.Sprintf("%s/%s/%d", id, MachineName(), bootCount())
 }
 
 // bootCount is 0 if the system does not count. That is safe, because only a file lock proves that a process of this boot is alive.

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Name returns the name of a file for a machine or an address.
-func Name(of string) string {
+// SafeName returns the name of a file for a machine or an address.
+func SafeName(of string) string {
 	return strings.Map(func(c rune) rune {
 		if strings.ContainsRune(`:/\[]%`, c) {
 			return '_'
@@ -15,8 +15,8 @@ func Name(of string) string {
 	}, of)
 }
 
-// Existing returns the directory, or its closest parent that exists.
-func Existing(dir string) string {
+// NearestExistingDir returns the directory, or its closest parent that exists.
+func NearestExistingDir(dir string) string {
 	for !Exists(dir) && filepath.Dir(dir) != dir {
 		dir = filepath.Dir(dir)
 	}

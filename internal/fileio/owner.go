@@ -20,7 +20,7 @@ type identity struct {
 func identityFile(ownerFile string) string { return ownerFile + ".json" }
 
 func identityAt(ownerFile string) identity {
-	return identity{Name: Machine(), Boot: Boot() + hostNamespace(), ID: machineID(filepath.Dir(ownerFile))}
+	return identity{Name: MachineName(), Boot: BootID() + hostNamespace(), ID: machineID(filepath.Dir(ownerFile))}
 }
 
 // OwnedHere reports whether an owner file names this machine, by its current name or an earlier one.
@@ -29,8 +29,8 @@ func OwnedHere(file string) bool {
 	return err == nil && identityAt(file).matches(readIdentity(file, string(owner)))
 }
 
-// Own makes an owner file name this machine, unless it names another one. It reports whether this machine is the owner.
-func Own(file string) (bool, error) { return identityAt(file).claimOwnership(file) }
+// ClaimOwnership makes an owner file name this machine, unless it names another one. It reports whether this machine is the owner.
+func ClaimOwnership(file string) (bool, error) { return identityAt(file).claimOwnership(file) }
 
 // Disown removes an owner file, so that any machine may own the directory.
 func Disown(file string) error {

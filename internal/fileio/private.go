@@ -21,13 +21,13 @@ func MakePrivate(dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	_, err := ClosePrivate(dir)
+	_, err := RestrictToOwner(dir)
 	return err
 }
 
-// ClosePrivate closes a directory to other accounts, if it has the mode that directories get by default. It does so once, and leaves every
+// RestrictToOwner closes a directory to other accounts, if it has the mode that directories get by default. It does so once, and leaves every
 // other mode. It reports whether others could read what is in the directory.
-func ClosePrivate(dir string) (wasOpen bool, err error) {
+func RestrictToOwner(dir string) (wasOpen bool, err error) {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return false, err

@@ -27,7 +27,7 @@ func TestPrivateDirectories(t *testing.T) {
 	}
 	closes := func(dir string, want bool) {
 		t.Helper()
-		if wasOpen, err := ClosePrivate(dir); err != nil || wasOpen != want {
+		if wasOpen, err := RestrictToOwner(dir); err != nil || wasOpen != want {
 			t.Errorf("%s: others could read it: %v, error %v", dir, wasOpen, err)
 		}
 	}

@@ -45,8 +45,8 @@ func ReplaceDurably(path string, data []byte) error {
 	return replaceDurably(path, data, 0o644)
 }
 
-// ReplaceSecretly is ReplaceDurably of a file that only its owner can read.
-func ReplaceSecretly(path string, data []byte) error { return replaceDurably(path, data, 0o600) }
+// ReplacePrivateDurably is ReplaceDurably of a file that only its owner can read.
+func ReplacePrivateDurably(path string, data []byte) error { return replaceDurably(path, data, 0o600) }
 
 func replaceDurably(path string, data []byte, mode fs.FileMode) error {
 	if err := replace(path, data, mode, true); err != nil {

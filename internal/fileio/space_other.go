@@ -2,5 +2,5 @@
 
 package fileio
 
-// Space is not known here: a disk shows that it is full when something fails to be written.
-func Space(string) (free, total int64, known bool) { return 0, 0, false }
+// DiskSpace is not known here: a disk shows that it is full when something fails to be written.
+func DiskSpace(string) (free, total int64, known bool) { return 0, 0, false }

@@ -12,15 +12,15 @@ func TestSpace(t *testing.T) {
 		t.Skip("not known on this system")
 	}
 	dir := t.TempDir()
-	free, total, known := Space(dir)
+	free, total, known := DiskSpace(dir)
 	if !known || free < 0 || total <= 0 || free > total {
 		t.Errorf("%d of %d bytes are free, known %v", free, total, known)
 	}
-	if _, _, known := Space(filepath.Join(dir, "missing")); known {
+	if _, _, known := DiskSpace(filepath.Join(dir, "missing")); known {
 		t.Error("a folder that is not there has room")
 	}
 	if _, err := os.Stat("/proc/self"); err == nil {
-		if free, total, known := Space("/proc"); known {
+		if free, total, known := DiskSpace("/proc"); known {
 			t.Errorf("/proc has %d of %d bytes free", free, total)
 		}
 	}

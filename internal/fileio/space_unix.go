@@ -4,10 +4,10 @@ package fileio
 
 import "syscall"
 
-// Space returns how many bytes a user may still write to the disk that holds a directory, and
+// DiskSpace returns how many bytes a user may still write to the disk that holds a directory, and
 // the size of the disk. known is false if the directory does not exist, if the disk is
 // read-only, or if there is no disk, as for /proc.
-func Space(dir string) (free, total int64, known bool) {
+func DiskSpace(dir string) (free, total int64, known bool) {
 	var s syscall.Statfs_t
 	const readOnly = 1 // of the flags, on either system
 	if err := syscall.Statfs(dir, &s); err != nil || s.Blocks == 0 || uint64(s.Flags)&readOnly != 0 {

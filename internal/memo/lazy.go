@@ -10,7 +10,7 @@ type Lazy[K comparable, V any] struct {
 
 // Load returns the value of a key, and computes it if there is none. An error is not remembered.
 func (m *Lazy[K, V]) Load(key K, compute func() (V, error)) (V, error) {
-	v, err := m.Of(key, func() func() (V, error) { return sync.OnceValues(compute) })()
+	v, err := m.GetOrCompute(key, func() func() (V, error) { return sync.OnceValues(compute) })()
 	if err != nil {
 		m.Forget(key)
 	}

@@ -10,7 +10,7 @@ import (
 // Cache remembers values that can be found or made again. When it is full, it begins anew. The zero Cache is ready for use, by several
 // goroutines.
 type Cache[K comparable, V any] struct {
-	Most int // how many values it has at most; 0 is 256
+	MaxEntries int // how many values it has at most; 0 is 256
 
 	mu sync.Mutex
 	m  map[K]V
@@ -24,8 +24,8 @@ func (m *Cache[K, V]) Get(key K) (v V, has bool) {
 	return v, has
 }
 
-// Of returns the value of a key. If there is none, it remembers what first returns.
-func (m *Cache[K, V]) Of(key K, first func() V) V {
+// GetOrCompute returns the value of a key. If there is none, it remembers what first returns.
+func (m *Cache[K, V]) GetOrCompute(key K, first func() V) V {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	v, has := m.m[key]
@@ -45,7 +45,7 @@ func (m *Cache[K, V]) Put(key K, v V) {
 
 func (m *Cache[K, V]) put(key K, v V) {
 	_, has := m.m[key]
-	overflows := !has && len(m.m) >= cmp.Or(m.Most, 256)
+	overflows := !has && len(m.m) >= cmp.Or(m.MaxEntries, 256)
 	if m.m == nil || overflows {
 		m.m = map[K]V{}
 	}

@@ -8,7 +8,7 @@ import (
 
 // A memo that is full begins anew, and so never has more values than it may.
 func TestMemoIsBounded(t *testing.T) {
-	m := memo.Cache[int, int]{Most: 3}
+	m := memo.Cache[int, int]{MaxEntries: 3}
 	for i := range 3 {
 		m.Put(i, i)
 	}
@@ -16,10 +16,10 @@ func TestMemoIsBounded(t *testing.T) {
 	if v, has := m.Get(2); !has || v != 7 {
 		t.Errorf("the value is %d, %t", v, has)
 	}
-	if v := m.Of(0, func() int { return 9 }); v != 0 {
+	if v := m.GetOrCompute(0, func() int { return 9 }); v != 0 {
 		t.Errorf("a known value was made again: %d", v)
 	}
-	if v := m.Of(5, func() int { return 9 }); v != 9 {
+	if v := m.GetOrCompute(5, func() int { return 9 }); v != 9 {
 		t.Errorf("the first value is %d", v)
 	}
 	if _, has := m.Get(1); has {

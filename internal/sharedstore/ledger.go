@@ -11,13 +11,13 @@ import (
 type Ledger struct {
 	Term  int64             `json:"term"`  // of the namespace
 	Drawn map[uint32]uint32 `json:"drawn"` // how many numbers each process has drawn
-	// Deleted has the numbers of the files that are known to have been deleted, as sorted ranges with both ends included.
-	Deleted [][2]uint64 `json:"deleted,omitempty"`
+	// DeletedRanges has the numbers of the files that are known to have been deleted, as sorted ranges with both ends included.
+	DeletedRanges [][2]uint64 `json:"deleted,omitempty"`
 }
 
-// Draw returns a new serial number, and the ledger that must be saved before the number is used.
-func (l Ledger) Draw(process uint32) (uint64, Ledger) {
-	next := Ledger{Term: l.Term, Drawn: map[uint32]uint32{}, Deleted: l.Deleted}
+// NextSerial returns a new serial number, and the ledger that must be saved before the number is used.
+func (l Ledger) NextSerial(process uint32) (uint64, Ledger) {
+	next := Ledger{Term: l.Term, Drawn: map[uint32]uint32{}, DeletedRanges: l.DeletedRanges}
 	maps.Copy(next.Drawn, l.Drawn)
 	next.Drawn[process]++
 	return uint64(process)<<32 | uint64(next.Drawn[process]), next
@@ -37,23 +37,23 @@ func (l Ledger) WasDeleted(f File) bool {
 
 // find returns the element of DeletedRanges that has a number, or where it would be inserted.
 func (l Ledger) find(serial uint64) (int, bool) {
-	i, _ := slices.BinarySearchFunc(l.Deleted, serial, func(r [2]uint64, n uint64) int { return cmp.Compare(r[1], n) })
-	return i, i < len(l.Deleted) && l.Deleted[i][0] <= serial
+	i, _ := slices.BinarySearchFunc(l.DeletedRanges, serial, func(r [2]uint64, n uint64) int { return cmp.Compare(r[1], n) })
+	return i, i < len(l.DeletedRanges) && l.DeletedRanges[i][0] <= serial
 }
 
 // WithDeleted returns a ledger in which the files count as deleted.
 func (l Ledger) WithDeleted(files []File) Ledger {
-	all := slices.Clone(l.Deleted)
+	all := slices.Clone(l.DeletedRanges)
 	for _, f := range files {
 		all = append(all, [2]uint64{f.Serial, f.Serial})
 	}
 	slices.SortFunc(all, func(a, b [2]uint64) int { return cmp.Compare(a[0], b[0]) })
-	l.Deleted = nil
+	l.DeletedRanges = nil
 	for _, r := range all {
-		if last := len(l.Deleted) - 1; last >= 0 && r[0] <= l.Deleted[last][1]+1 {
-			l.Deleted[last][1] = max(l.Deleted[last][1], r[1])
+		if last := len(l.DeletedRanges) - 1; last >= 0 && r[0] <= l.DeletedRanges[last][1]+1 {
+			l.DeletedRanges[last][1] = max(l.DeletedRanges[last][1], r[1])
 		} else {
-			l.Deleted = append(l.Deleted, r)
+			l.DeletedRanges = append(l.DeletedRanges, r)
 		}
 	}
 	return l
@@ -65,7 +65,7 @@ func (l Ledger) WithoutDeleted(f File) Ledger {
 	if !found {
 		return l
 	}
-	rest := [][2]uint64{{l.Deleted[i][0], f.Serial - 1}, {f.Serial + 1, l.Deleted[i][1]}}
-	l.Deleted = slices.Concat(l.Deleted[:i], slices.DeleteFunc(rest, func(r [2]uint64) bool { return r[0] > r[1] }), l.Deleted[i+1:])
+	rest := [][2]uint64{{l.DeletedRanges[i][0], f.Serial - 1}, {f.Serial + 1, l.DeletedRanges[i][1]}}
+	l.DeletedRanges = slices.Concat(l.DeletedRanges[:i], slices.DeleteFunc(rest, func(r [2]uint64) bool { return r[0] > r[1] }), l.DeletedRanges[i+1:])
 	return l
 }

@@ -40,12 +40,12 @@ type Copy struct {
 
 // Report is a worker's view of its shared directory.
 type Report struct {
-	Dir      string // only for messages; empty if the worker has no such directory
-	Store    string // empty if Dir has no store that the worker can read
-	Unmarked bool   // Dir exists, but has no store
-	Problem  string // why the worker cannot write there; empty if it can
-	Listed   Namespace
-	Files    []File // of ListedNamespace
+	Dir             string // only for messages; empty if the worker has no such directory
+	Store           string // empty if Dir has no store that the worker can read
+	Unmarked        bool   // Dir exists, but has no store
+	Problem         string // why the worker cannot write there; empty if it can
+	ListedNamespace Namespace
+	Files           []File // of ListedNamespace
 }
 
 // Orders is the coordinator's response to a [Report].

@@ -56,7 +56,7 @@ func (s *Store) prepare(n Namespace, size int64) error {
 	if err := checkWritable(dir); err != nil {
 		return err
 	}
-	if free, total, _ := fileio.Space(dir); total > 0 && free < size { // mounted buckets may report no size
+	if free, total, _ := fileio.DiskSpace(dir); total > 0 && free < size { // mounted buckets may report no size
 		return fmt.Errorf("it has no room for a checkpoint of %s", bytesize.Format(size))
 	}
 	return nil

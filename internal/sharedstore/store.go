@@ -84,21 +84,21 @@ func Writable(dir string) bool {
 	return is
 }
 
-// Free returns the free bytes of a store, or an error if this process cannot write to it.
-func (s *Store) Free() (int64, error) {
+// FreeBytes returns the free bytes of a store, or an error if this process cannot write to it.
+func (s *Store) FreeBytes() (int64, error) {
 	return callWithTimeout(s.dir, nameTimeout, func() (int64, error) {
 		if !fileio.Writable(s.path()) {
 			return 0, errNotWritable
 		}
-		free, _, _ := fileio.Space(s.dir)
+		free, _, _ := fileio.DiskSpace(s.dir)
 		return free, nil
 	})
 }
 
 var errNotWritable = errors.New("it is not writable")
 
-// Invites reports whether an administrator has created the root of a store in dir, and so confirmed that dir is the shared directory.
-func Invites(dir string) bool { return isDir(dir, filepath.Join(dir, RootName)) }
+// HasStoreRoot reports whether an administrator has created the root of a store in dir, and so confirmed that dir is the shared directory.
+func HasStoreRoot(dir string) bool { return isDir(dir, filepath.Join(dir, RootName)) }
 
 // Create creates a store in an existing directory, unless it has one.
 func Create(dir string) (*Store, error) {

@@ -18,9 +18,9 @@ var update = flag.Bool("update", false, "rewrite the golden files in testdata")
 // and busy CPUs, a training run takes minutes.
 const Patience = 4 * time.Minute
 
-// Until waits until ok returns true, and fails the test after [Patience]. It polls less often as time passes, because some
+// WaitUntil waits until ok returns true, and fails the test after [Patience]. It polls less often as time passes, because some
 // conditions run a whole command.
-func Until(t testing.TB, what string, ok func() bool) {
+func WaitUntil(t testing.TB, what string, ok func() bool) {
 	t.Helper()
 	end := time.Now().Add(Patience)
 	for pause := 2 * time.Millisecond; !ok(); pause = min(pause+time.Millisecond, 20*time.Millisecond) {

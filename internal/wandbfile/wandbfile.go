@@ -19,13 +19,13 @@ type Record struct {
 	Kind  Kind
 	Items []Item
 	// Name and StartTime are the run's, in a record of the kind Run; Name is also a metric's.
-	Name    string
-	Started time.Time
-	Code    int // the run's exit code, in a record of the kind Exit
-	// Steps is, in a record of the kind Metric, the metric whose values are the steps of the metric Name; empty for
+	Name      string
+	StartTime time.Time
+	Code      int // the run's exit code, in a record of the kind Exit
+	// StepMetric is, in a record of the kind Metric, the metric whose values are the steps of the metric Name; empty for
 	// none. If Name ends with *, it stands for all metrics that begin so.
-	Steps string
-	End   int64 // the offset in the file after the record
+	StepMetric string
+	End        int64 // the offset in the file after the record
 }
 
 // Kind is the kind of a record.
@@ -62,11 +62,11 @@ const (
 	lastOfRecord
 )
 
-// Each calls fn with the records up to the first that is not whole: the run may have been killed.
-func Each(r io.Reader, fn func(Record) error) error { return EachFrom(r, 0, fn) }
+// ForEachRecord calls fn with the records up to the first that is not whole: the run may have been killed.
+func ForEachRecord(r io.Reader, fn func(Record) error) error { return ForEachRecordFrom(r, 0, fn) }
 
-// EachFrom is [Each] for a reader that is at an offset of the file: 0, or the End of a record.
-func EachFrom(r io.Reader, at int64, fn func(Record) error) error {
+// ForEachRecordFrom is [ForEachRecord] for a reader that is at an offset of the file: 0, or the End of a record.
+func ForEachRecordFrom(r io.Reader, at int64, fn func(Record) error) error {
 	b := bufio.NewReaderSize(r, blockSize)
 	head := make([]byte, chunkHeader)
 	if at == 0 {
@@ -131,7 +131,7 @@ func parseRecord(message []byte) (r Record) {
 				case 1, 2: // a name, or a pattern
 					r.Name = string(value)
 				case 4:
-					r.Steps = string(value)
+					r.StepMetric = string(value)
 				}
 			})
 		case Run:
@@ -149,7 +149,7 @@ func parseRecord(message []byte) (r Record) {
 							at[field] = int64(n)
 						}
 					})
-					r.Started = time.Unix(at[1], at[2])
+					r.StartTime = time.Unix(at[1], at[2])
 				}
 			})
 		case Exit:

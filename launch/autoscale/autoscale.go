@@ -53,14 +53,14 @@ type Options struct {
 
 // state is what the autoscaler remembers between passes. With --once it is kept in a file.
 type state struct {
-	Jobs     map[string]*jobState `json:"jobs"`               // by id
-	RanOut   []string             `json:"ran_out"`            // the latest jobs that the scheduler killed for lack of memory
-	Killed   map[string]string    `json:"killed,omitempty"`   // the sweeps of those jobs, by id, while their workers still hold trials
-	Failed   int                  `json:"failed"`             // consecutive jobs that ran no trial
-	Failures map[string]string    `json:"failures,omitempty"` // the latest such failure, by sweep
-	Template string               `json:"template,omitempty"` // of the jobs that failed
-	NoGPU    []string             `json:"no_gpu,omitempty"`   // sweeps about whose lack of GPUs the user was warned
-	Probes   map[string]probe     `json:"probes,omitempty"`   // by sweep; see probe.go
+	Jobs          map[string]*jobState `json:"jobs"`               // by id
+	OOMJobs       []string             `json:"ran_out"`            // the latest jobs that the scheduler killed for lack of memory
+	KilledSweeps  map[string]string    `json:"killed,omitempty"`   // the sweeps of those jobs, by id, while their workers still hold trials
+	FailureStreak int                  `json:"failed"`             // consecutive jobs that ran no trial
+	Failures      map[string]string    `json:"failures,omitempty"` // the latest such failure, by sweep
+	Template      string               `json:"template,omitempty"` // of the jobs that failed
+	NoGPU         []string             `json:"no_gpu,omitempty"`   // sweeps about whose lack of GPUs the user was warned
+	Probes        map[string]probe     `json:"probes,omitempty"`   // by sweep; see probe.go
 }
 
 // Autoscaler keeps as many jobs in a scheduler's queue as waiting trials need.
@@ -87,7 +87,7 @@ const (
 
 // New returns an autoscaler for the sweeps of a coordinator.
 func New(cl Coordinator, queue launch.Queue, options Options) *Autoscaler {
-	return &Autoscaler{client: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, Killed: map[string]string{}, Failures: map[string]string{}, Probes: map[string]probe{}}}
+	return &Autoscaler{client: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, KilledSweeps: map[string]string{}, Failures: map[string]string{}, Probes: map[string]probe{}}}
 }
 
 // Run reconciles the queue with the waiting trials until ctx is done. It returns an error if several jobs in a row fail.
@@ -98,8 +98,8 @@ func (k *Autoscaler) Run(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 			continue
-		case k.Failed >= maxFailed:
-			err = fmt.Errorf("%d jobs in a row ran no trial; the last error: %w", k.Failed, err)
+		case k.FailureStreak >= maxFailed:
+			err = fmt.Errorf("%d jobs in a row ran no trial; the last error: %w", k.FailureStreak, err)
 			ended := "has exited"
 			if k.options.InCoordinator {
 				ended = "has paused for half an hour, or until the next sweep or swath up"
@@ -113,7 +113,7 @@ func (k *Autoscaler) Run(ctx context.Context) error {
 			k.printOnce("%s", k.options.Message(err))
 			wait = min(2*wait, maxInterval)
 		default:
-			wait = min(interval<<k.Failed, maxInterval)
+			wait = min(interval<<k.FailureStreak, maxInterval)
 		}
 		k.sendReport(ctx, status, reportLife)
 		select {
@@ -141,11 +141,11 @@ func (k *Autoscaler) isIdle(ctx context.Context) bool {
 		return false
 	}
 	for id, job := range k.Jobs {
-		if !job.Met || !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return w.Connected && isWorkerOfJob(w, id) }) {
+		if !job.WasConnected || !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return w.Connected && isWorkerOfJob(w, id) }) {
 			return false
 		}
 	}
-	demands, unmet, err := Demands(ctx, k.client, k.queue, k.options.Slots, k.options.Labels, k.RanOut)
+	demands, unmet, err := Demands(ctx, k.client, k.queue, k.options.Slots, k.options.Labels, k.OOMJobs)
 	return err == nil && len(demands)+len(unmet) == 0
 }
 
@@ -158,11 +158,11 @@ func (k *Autoscaler) RunOnce(ctx context.Context, file string) error {
 		job.Token = ""
 	}
 	if k.Template != "" && k.Template != k.queue.Template() {
-		k.Failed = 0 // the user may have corrected the cause
+		k.FailureStreak = 0 // the user may have corrected the cause
 		clear(k.Failures)
 	}
 	k.Template = k.queue.Template()
-	if k.Failed >= maxFailed {
+	if k.FailureStreak >= maxFailed {
 		k.options.Limit = 1 // enough to find out whether jobs work again
 	}
 	status, err := k.reconcile(ctx)
@@ -195,14 +195,14 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 		}
 		return nil, err
 	}
-	var jobs []launch.Observed
+	var jobs []launch.ObservedJob
 	var failure error
 	if listErr == nil {
 		jobs = k.observeJobs(listed, workers)
 		failure = k.reapEndedJobs(ctx, listed, workers) // before Demands, which needs the jobs that ran out of memory
 		defer k.revokeUnneededTokens(ctx, tokens)       // after jobs were canceled
 	}
-	demands, unmet, err := Demands(ctx, k.client, k.queue, k.options.Slots, k.options.Labels, k.RanOut)
+	demands, unmet, err := Demands(ctx, k.client, k.queue, k.options.Slots, k.options.Labels, k.OOMJobs)
 	if err != nil {
 		return nil, errors.Join(failure, err)
 	}
@@ -219,11 +219,11 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 
 	plan := launch.Policy{Template: k.queue.Template(), Slots: k.options.Slots, Limit: k.options.Limit}.Decide(demands, jobs)
 	// Until a killed worker's lease has expired, its trials do not count as out of memory, and would get another job that is too small.
-	maps.DeleteFunc(k.Killed, func(id, _ string) bool {
+	maps.DeleteFunc(k.KilledSweeps, func(id, _ string) bool {
 		return !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return strings.HasSuffix(w.Name, "-"+id) })
 	})
-	for _, sweep := range k.Killed {
-		plan.Submit = slices.DeleteFunc(plan.Submit, func(d launch.Demand) bool { return d.Sweep == sweep && !d.More })
+	for _, sweep := range k.KilledSweeps {
+		plan.Submit = slices.DeleteFunc(plan.Submit, func(d launch.Demand) bool { return d.Sweep == sweep && !d.HasMoreMemory })
 	}
 	plan.Submit = k.limitProbes(ctx, demands, plan.Submit)
 	k.keepConnectedJobs(ctx, plan.Cancel)
@@ -268,7 +268,7 @@ func (k *Autoscaler) keepConnectedJobs(ctx context.Context, causes map[string]la
 }
 
 // cancel cancels jobs, and returns the remaining ones. The error is the last failure of a job that was canceled for lack of a worker.
-func (k *Autoscaler) cancel(ctx context.Context, jobs []launch.Observed, causes map[string]launch.Cause) (left []launch.Observed, failure error) {
+func (k *Autoscaler) cancel(ctx context.Context, jobs []launch.ObservedJob, causes map[string]launch.Cause) (left []launch.ObservedJob, failure error) {
 	for _, j := range jobs {
 		cause, obsolete := causes[j.ID]
 		if !obsolete {
@@ -299,7 +299,7 @@ func (k *Autoscaler) cancel(ctx context.Context, jobs []launch.Observed, causes 
 
 // submit submits jobs and appends them to the list. It records in refused why the scheduler rejected a need, and returns the last such
 // error.
-func (k *Autoscaler) submit(ctx context.Context, jobs []launch.Observed, missing []launch.Demand, refused map[launch.Need]error) (_ []launch.Observed, last error) {
+func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, missing []launch.Demand, refused map[launch.Need]error) (_ []launch.ObservedJob, last error) {
 	for _, d := range missing {
 		if refused[d.Need] != nil || len(jobs) >= k.options.Limit { // the plan assumes that all cancellations succeed
 			continue
@@ -316,7 +316,7 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.Observed, missing
 		}
 		k.Jobs[id] = &jobState{Sweep: d.Sweep}
 		k.recordToken(token.ID, id)
-		jobs = append(jobs, launch.Observed{Job: launch.Job{ID: id, Need: d.Need, State: launch.Waiting}})
+		jobs = append(jobs, launch.ObservedJob{Job: launch.Job{ID: id, Need: d.Need, State: launch.Waiting}})
 		if k.options.Note("job %s is queued for %s", id, d.Sweep); d.Note != "" {
 			k.printOnce("%s: %s", d.Sweep, d.Note)
 		}

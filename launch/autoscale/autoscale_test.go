@@ -80,7 +80,7 @@ func (c *cluster) Jobs(context.Context) ([]launch.Job, error) {
 
 func (c *cluster) Template() string                                      { return c.template }
 func (c *cluster) Describe(context.Context, launch.Need) (string, error) { return "", nil }
-func (c *cluster) Largest(context.Context) int64                         { return 0 }
+func (c *cluster) MaxNodeMemory(context.Context) int64                   { return 0 }
 
 func (c *cluster) Result(context.Context, string) launch.Result {
 	return launch.Result{Failed: true, Forgotten: c.forgets, Connected: c.connected, OutOfMemory: c.killed, Message: "no such executable"}
@@ -333,13 +333,13 @@ func TestGraceOfAJob(t *testing.T) {
 func TestJobsGrowWithTheLargestRequest(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 4, "resources: {cpus: 3, gpus: {expr: x}, memory: {expr: x * GiB}}")
-	c.sweep.Largest = sweeps.Resources{CPUs: 3, GPUs: 1, Memory: 1 << 30}
+	c.sweep.LargestRequest = sweeps.Resources{CPUs: 3, GPUs: 1, Memory: 1 << 30}
 	c.pass("1 2", "2 test jobs are waiting")
 
 	// The busy job stays, and the waiting one is replaced.
 	c.jobs[0].State, c.sweep.Begun = launch.Running, 1
 	c.workers = []sweeps.WorkerStatus{{Worker: sweeps.Worker{Name: "test-1"}, Connected: true, Running: 1}}
-	c.sweep.Largest = sweeps.Resources{CPUs: 3, GPUs: 2, Memory: 2 << 30}
+	c.sweep.LargestRequest = sweeps.Resources{CPUs: 3, GPUs: 2, Memory: 2 << 30}
 	c.pass("1 3", "1 test job is waiting")
 	for i, want := range []launch.Need{{CPUs: 3, GPUs: 1, Memory: 1 << 30}, {CPUs: 3, GPUs: 2, Memory: 2 << 30}} {
 		if got := c.jobs[i].Need; got != want {

@@ -48,7 +48,7 @@ func Demands(
 		if full.Total < 0 {
 			left = math.MaxInt32
 		}
-		if limit := int64(s.MaxConcurrent); limit > 0 {
+		if limit := int64(s.MaxConcurrentTrials); limit > 0 {
 			left = min(left, limit-full.Begun)
 		}
 		if machines := int64(s.Resources.Machines); machines > 1 && left > 0 {
@@ -57,22 +57,22 @@ func Demands(
 		if left <= 0 {
 			continue
 		}
-		if never := s.NeverMet(labels); never != "" {
+		if never := s.UnsatisfiableRequirement(labels); never != "" {
 			unmet[full.Name] = fmt.Sprintf("%s gets no jobs, because it requires %s\nhint: label the workers with --label NAME=VALUE", full.Name, never)
 			continue
 		}
-		d := launch.Demand{Need: needOf(s, full.Largest, slots), Waiting: left, Sweep: full.Name, MayUseGPU: !s.Needs().WantsGPU() && !s.Needs().NoGPU}
+		d := launch.Demand{Need: needOf(s, full.LargestRequest, slots), WaitingTrials: left, Sweep: full.Name, MayUseGPU: !s.TrialResources().WantsGPU() && !s.TrialResources().NoGPU}
 		if full.Counts.Retrying > 0 {
 			larger, err := demandsAfterOOM(ctx, cl, queue, d, oomJobs)
 			if err != nil {
 				return nil, nil, err
 			}
 			for _, l := range larger {
-				d.Waiting -= l.Waiting
+				d.WaitingTrials -= l.WaitingTrials
 			}
 			list = append(list, larger...)
 		}
-		if d.Waiting > 0 {
+		if d.WaitingTrials > 0 {
 			list = append(list, d)
 		}
 	}
@@ -82,28 +82,28 @@ func Demands(
 // demandsAfterOOM returns the part of a sweep's demand that needs more memory: its trials that wait for another attempt since they ran out of it.
 // oomJobs are jobs that the cluster ended for lack of memory, with the worker. Their trials count as lost.
 func demandsAfterOOM(ctx context.Context, cl Coordinator, queue launch.Queue, all launch.Demand, oomJobs []string) (list []launch.Demand, err error) {
-	largest := sync.OnceValue(func() int64 { return queue.Largest(ctx) })
-	left := all.Waiting
+	largest := sync.OnceValue(func() int64 { return queue.MaxNodeMemory(ctx) })
+	left := all.WaitingTrials
 	_, _, err = cl.QueryTrials(ctx, all.Sweep, `state == "pending" && class in ["oom", "lost"]`, "", 0, func(t *sweeps.Trial) bool {
 		inJob := func(id string) bool { return strings.HasSuffix(t.WorkerName, "-"+id) }
 		isLostOtherwise := t.Outcome.Class == sweeps.ClassLost && !slices.ContainsFunc(oomJobs, inJob)
-		if exec.OfGPU(t.Outcome.Message) || isLostOtherwise {
+		if exec.IsGPUMemoryError(t.Outcome.Message) || isLostOtherwise {
 			return true
 		}
-		need := all.Outgrown(t.WorkerName, largest())
+		need := all.WithMoreMemory(t.WorkerName, largest())
 		i := slices.IndexFunc(list, func(d launch.Demand) bool { return d.Need == need })
 		if i < 0 {
 			note := "its job requests " + bytesize.Format(need.Memory)
 			switch {
 			case need.Memory == 0:
 				note = "specify how much it needs in the sweep file, as in resources: {memory: 16GiB}"
-			case !need.More:
+			case !need.HasMoreMemory:
 				note = "no machine has more"
 			}
 			note = "a trial ran out of memory: " + note
 			i, list = len(list), append(list, launch.Demand{Need: need, Sweep: all.Sweep, Note: note})
 		}
-		list[i].Waiting++
+		list[i].WaitingTrials++
 		left--
 		return left > 0
 	})
@@ -127,8 +127,8 @@ func gpusFor(r sweeps.Resources, slots int) int {
 // needOf returns the resources of a job whose worker runs slots trials at a time. The job's time limit is enough for
 // three trials in a row that use up their time. If requests depend on parameters, the job fits the largest so far.
 func needOf(s *spec.Spec, largest sweeps.Resources, slots int) launch.Need {
-	r := s.Needs().Max(largest)
-	least := s.Least()
+	r := s.TrialResources().Max(largest)
+	least := s.MinWorkerResources()
 	n := float64(slots)
 	// In whole MiB and minutes, as clusters count.
 	return launch.Need{

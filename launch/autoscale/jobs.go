@@ -15,17 +15,17 @@ import (
 
 // jobState is the history of a job.
 type jobState struct {
-	Met         bool      `json:"met,omitempty"`         // its worker has been connected
-	Busy        bool      `json:"busy,omitempty"`        // its worker has had a trial
-	Sweep       string    `json:"sweep,omitempty"`       // for which it was submitted; empty if another process did that
-	Token       string    `json:"token,omitempty"`       // only in the files of earlier versions; see tokens.go
-	Canceled    bool      `json:"canceled,omitempty"`    // the scheduler may list it for a while longer
-	AbsentSince time.Time `json:"absent_since,omitzero"` // when it was first seen running without its worker
-	foreign     bool
+	WasConnected bool      `json:"met,omitempty"`         // its worker has been connected
+	Busy         bool      `json:"busy,omitempty"`        // its worker has had a trial
+	Sweep        string    `json:"sweep,omitempty"`       // for which it was submitted; empty if another process did that
+	Token        string    `json:"token,omitempty"`       // only in the files of earlier versions; see tokens.go
+	Canceled     bool      `json:"canceled,omitempty"`    // the scheduler may list it for a while longer
+	AbsentSince  time.Time `json:"absent_since,omitzero"` // when it was first seen running without its worker
+	foreign      bool
 }
 
 // observeJobs matches the queue's jobs with the coordinator's workers, and updates the jobs' histories.
-func (k *Autoscaler) observeJobs(listed []launch.Job, workers []sweeps.WorkerStatus) (jobs []launch.Observed) {
+func (k *Autoscaler) observeJobs(listed []launch.Job, workers []sweeps.WorkerStatus) (jobs []launch.ObservedJob) {
 	now := k.options.Now()
 	for _, j := range listed {
 		job := k.Jobs[j.ID]
@@ -38,13 +38,13 @@ func (k *Autoscaler) observeJobs(listed []launch.Job, workers []sweeps.WorkerSta
 		if job.Canceled {
 			continue
 		}
-		o := launch.Observed{Job: j, Foreign: job.foreign}
+		o := launch.ObservedJob{Job: j, Foreign: job.foreign}
 		for _, w := range workers {
 			if isWorkerOfJob(w, j.ID) {
 				o.Present, o.Busy = true, o.Busy || w.Running > 0
 			}
 		}
-		job.Met = job.Met || o.Present
+		job.WasConnected = job.WasConnected || o.Present
 		if o.Busy {
 			k.markBusy(job)
 		}
@@ -54,9 +54,9 @@ func (k *Autoscaler) observeJobs(listed []launch.Job, workers []sweeps.WorkerSta
 		case job.AbsentSince.IsZero():
 			job.AbsentSince = now
 		default:
-			o.Absent = now.Sub(job.AbsentSince)
+			o.AbsentFor = now.Sub(job.AbsentSince)
 		}
-		o.Met = job.Met
+		o.WasPresent = job.WasConnected
 		jobs = append(jobs, o)
 	}
 	k.lastListTime = now
@@ -73,9 +73,9 @@ func (k *Autoscaler) markBusy(job *jobState) {
 	if !job.Busy {
 		delete(k.Failures, job.Sweep)
 	}
-	job.Met = true
+	job.WasConnected = true
 	job.Busy = true
-	k.Failed = 0
+	k.FailureStreak = 0
 }
 
 // reapEndedJobs forgets the jobs that the queue no longer lists, and returns the last failure among them.
@@ -111,16 +111,16 @@ func (k *Autoscaler) recordJobEnd(ctx context.Context, id string, job *jobState,
 	if job.Busy || k.hadTrial(ctx, id, job.Sweep) {
 		k.markBusy(job)
 	}
-	job.Met = job.Met || result.Connected
+	job.WasConnected = job.WasConnected || result.Connected
 	if result.OutOfMemory {
-		k.RanOut, k.Killed[id] = appendRecent(k.RanOut, id), job.Sweep
+		k.OOMJobs, k.KilledSweeps[id] = appendRecent(k.OOMJobs, id), job.Sweep
 	}
 	switch {
-	case job.Met && result.Failed && !result.Forgotten:
+	case job.WasConnected && result.Failed && !result.Forgotten:
 		k.options.Note("job %s has failed%s", id, reasonSuffix(result.Message))
-	case job.Met && !job.Busy && k.hasOnlyWaitingTrials(ctx, job.Sweep): // its replacement would be of no use either
+	case job.WasConnected && !job.Busy && k.hasOnlyWaitingTrials(ctx, job.Sweep): // its replacement would be of no use either
 		err = fmt.Errorf("the worker of job %s got no trial of %s\nhint: `swath explain %[2]s/0` shows why; to request another machine, pass options after --, as in -- --gres=gpu:h100:1", id, job.Sweep)
-	case job.Met || !result.Failed:
+	case job.WasConnected || !result.Failed:
 		k.options.Note("job %s has ended%s", id, reasonSuffix(result.Remark))
 	case result.Message == "":
 		err = fmt.Errorf("job %s ended before its worker was ready, and left no output", id)
@@ -128,7 +128,7 @@ func (k *Autoscaler) recordJobEnd(ctx context.Context, id string, job *jobState,
 		err = fmt.Errorf("job %s ended before its worker was ready: %s", id, result.Message)
 	}
 	if err != nil {
-		k.Failed++
+		k.FailureStreak++
 		k.Failures[job.Sweep] = k.options.Message(err)
 	}
 	return err

@@ -32,7 +32,7 @@ func (k *Autoscaler) limitProbes(ctx context.Context, demands, submit []launch.D
 		if _, known := stalled[d.Sweep]; !known {
 			st := k.statusIfStalled(ctx, d.Sweep)
 			stalled[d.Sweep] = st != nil && !slices.ContainsFunc(demands, func(all launch.Demand) bool { // new trials need no checkpoint
-				return all.Sweep == d.Sweep && all.Waiting > st.Counts.Retrying
+				return all.Sweep == d.Sweep && all.WaitingTrials > st.Counts.Retrying
 			})
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // demandStatus explains why the trials of a demand have no worker yet. refused is the scheduler's answer to a job for them, if it was an error.
-func (k *Autoscaler) demandStatus(d launch.Demand, jobs []launch.Observed, refused error) sweeps.LaunchStatus {
+func (k *Autoscaler) demandStatus(d launch.Demand, jobs []launch.ObservedJob, refused error) sweeps.LaunchStatus {
 	count, reason := map[launch.State]int{}, map[launch.State]string{}
 	for _, j := range jobs {
 		if j.Need != d.Need || j.Present {
@@ -68,7 +68,7 @@ func (k *Autoscaler) sendReport(ctx context.Context, status map[string]sweeps.La
 			status[sweep] = s
 		}
 	}
-	err := k.client.ReportLauncher(ctx, sweeps.LauncherReport{Launcher: k.options.Kind + "-" + k.options.Name, Sweeps: status, Life: life})
+	err := k.client.ReportLauncher(ctx, sweeps.LauncherReport{Launcher: k.options.Kind + "-" + k.options.Name, Sweeps: status, TTL: life})
 	// Launching works without reports, and other errors also occur in the next pass.
 	// Compatibility: needed for releases up to 6eb4e9f4.
 	if errors.Is(err, errors.ErrUnsupported) && len(status) > 0 {

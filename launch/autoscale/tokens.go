@@ -42,7 +42,7 @@ func (k *Autoscaler) recordedTokens() map[string]string {
 // revokeUnneededTokens revokes the tokens that their jobs no longer need.
 func (k *Autoscaler) revokeUnneededTokens(ctx context.Context, jobs map[string]string) {
 	for token, id := range jobs {
-		if job := k.Jobs[id]; (job == nil || job.Met || job.Canceled) && k.revokeToken(ctx, token) {
+		if job := k.Jobs[id]; (job == nil || job.WasConnected || job.Canceled) && k.revokeToken(ctx, token) {
 			_ = os.Remove(filepath.Join(k.options.TokenDir, token)) // the next pass tries again
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // CreateToken makes a token for the role, and returns the only copy of its secret.
 func (c *Client) CreateToken(ctx context.Context, t sweeps.JoinToken, life time.Duration) (sweeps.JoinToken, string, error) {
 	r, err := c.access.CreateToken(ctx, &pb.CreateTokenRequest{
-		Role: string(t.Role), Name: t.Name, Seconds: int64(life / time.Second), Uses: int64(t.Uses),
+		Role: string(t.Role), Name: t.Name, Seconds: int64(life / time.Second), Uses: int64(t.MaxUses),
 	})
 	if err != nil {
 		return t, "", c.translateError(err)
@@ -19,13 +19,13 @@ func (c *Client) CreateToken(ctx context.Context, t sweeps.JoinToken, life time.
 	return joinTokenFromProto(r.GetToken()), r.GetSecret(), nil
 }
 
-// Access lists tokens and members.
-func (c *Client) Access(ctx context.Context) ([]sweeps.JoinToken, []sweeps.Member, error) {
+// TokensAndMembers lists tokens and members.
+func (c *Client) TokensAndMembers(ctx context.Context) ([]sweeps.JoinToken, []sweeps.Member, error) {
 	r, err := c.access.ListAccess(ctx, &pb.ListAccessRequest{})
 	if err != nil {
 		return nil, nil, c.translateError(err)
 	}
-	return Each(r.GetTokens(), joinTokenFromProto), Each(r.GetMembers(), memberFromProto), nil
+	return ConvertAll(r.GetTokens(), joinTokenFromProto), ConvertAll(r.GetMembers(), memberFromProto), nil
 }
 
 // Revoke revokes tokens and members, by id or name, and returns them.
@@ -34,11 +34,11 @@ func (c *Client) Revoke(ctx context.Context, name string) ([]sweeps.JoinToken, [
 	if err != nil {
 		return nil, nil, c.translateError(err)
 	}
-	return Each(r.GetTokens(), joinTokenFromProto), Each(r.GetMembers(), memberFromProto), nil
+	return ConvertAll(r.GetTokens(), joinTokenFromProto), ConvertAll(r.GetMembers(), memberFromProto), nil
 }
 
-// Each converts every element of a list. An empty list becomes nil.
-func Each[A, B any](list []A, convert func(A) B) []B {
+// ConvertAll converts every element of a list. An empty list becomes nil.
+func ConvertAll[A, B any](list []A, convert func(A) B) []B {
 	if len(list) == 0 {
 		return nil
 	}
@@ -52,28 +52,28 @@ func Each[A, B any](list []A, convert func(A) B) []B {
 // JoinTokenToProto converts a token's record.
 func JoinTokenToProto(t sweeps.JoinToken) *pb.JoinToken {
 	return &pb.JoinToken{
-		Id: t.ID, Role: string(t.Role), Name: t.Name, Created: timeToProto(t.Created), Expires: timeToProto(t.Expires), Uses: int64(t.Uses), Used: int64(t.Used), By: t.By,
+		Id: t.ID, Role: string(t.Role), Name: t.Name, Created: timeToProto(t.CreatedAt), Expires: timeToProto(t.Expires), Uses: int64(t.MaxUses), Used: int64(t.UseCount), By: t.CreatedBy,
 	}
 }
 
 func joinTokenFromProto(p *pb.JoinToken) sweeps.JoinToken {
 	return sweeps.JoinToken{
-		ID: p.GetId(), Role: sweeps.Role(p.GetRole()), Name: p.GetName(), Created: timeFromProto(p.GetCreated()), Expires: timeFromProto(p.GetExpires()),
-		Uses: int(p.GetUses()), Used: int(p.GetUsed()), By: p.GetBy(),
+		ID: p.GetId(), Role: sweeps.Role(p.GetRole()), Name: p.GetName(), CreatedAt: timeFromProto(p.GetCreated()), Expires: timeFromProto(p.GetExpires()),
+		MaxUses: int(p.GetUses()), UseCount: int(p.GetUsed()), CreatedBy: p.GetBy(),
 	}
 }
 
 // MemberToProto converts a member's record.
 func MemberToProto(m sweeps.Member) *pb.Member {
 	return &pb.Member{
-		Id: m.ID, Name: m.Name, Role: string(m.Role), Joined: timeToProto(m.Joined), Expires: timeToProto(m.Expires), Revoked: timeToProto(m.Revoked),
-		Workers: Each(m.Workers, func(w sweeps.WorkerID) string { return string(w) }), Token: m.Token,
+		Id: m.ID, Name: m.Name, Role: string(m.Role), Joined: timeToProto(m.JoinedAt), Expires: timeToProto(m.Expires), Revoked: timeToProto(m.RevokedAt),
+		Workers: ConvertAll(m.Workers, func(w sweeps.WorkerID) string { return string(w) }), Token: m.Token,
 	}
 }
 
 func memberFromProto(p *pb.Member) sweeps.Member {
 	return sweeps.Member{
-		ID: p.GetId(), Name: p.GetName(), Role: sweeps.Role(p.GetRole()), Joined: timeFromProto(p.GetJoined()), Expires: timeFromProto(p.GetExpires()), Revoked: timeFromProto(p.GetRevoked()),
-		Workers: Each(p.GetWorkers(), func(w string) sweeps.WorkerID { return sweeps.WorkerID(w) }), Token: p.GetToken(),
+		ID: p.GetId(), Name: p.GetName(), Role: sweeps.Role(p.GetRole()), JoinedAt: timeFromProto(p.GetJoined()), Expires: timeFromProto(p.GetExpires()), RevokedAt: timeFromProto(p.GetRevoked()),
+		Workers: ConvertAll(p.GetWorkers(), func(w string) sweeps.WorkerID { return sweeps.WorkerID(w) }), Token: p.GetToken(),
 	}
 }

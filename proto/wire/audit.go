@@ -13,12 +13,12 @@ import (
 
 // AuditEntryToProto converts an audit log entry.
 func AuditEntryToProto(a sweeps.AuditEntry) *pb.Act {
-	return &pb.Act{At: timestamppb.New(a.At), By: a.By, Verb: a.Verb, Sweep: string(a.Sweep), Of: a.Of, Detail: a.Detail}
+	return &pb.Act{At: timestamppb.New(a.At), By: a.By, Verb: a.Command, Sweep: string(a.Sweep), Of: a.Target, Detail: a.Detail}
 }
 
 // AuditEntryFromProto is the inverse of AuditEntryToProto.
 func AuditEntryFromProto(p *pb.Act) sweeps.AuditEntry {
-	return sweeps.AuditEntry{At: p.GetAt().AsTime(), By: p.GetBy(), Verb: p.GetVerb(), Sweep: sweeps.SweepID(p.GetSweep()), Of: p.GetOf(), Detail: p.GetDetail()}
+	return sweeps.AuditEntry{At: p.GetAt().AsTime(), By: p.GetBy(), Command: p.GetVerb(), Sweep: sweeps.SweepID(p.GetSweep()), Target: p.GetOf(), Detail: p.GetDetail()}
 }
 
 // AuditLog returns the audit log of a sweep, or the whole log if the name is empty, newest first.
@@ -27,7 +27,7 @@ func (c *Client) AuditLog(ctx context.Context, nameOrID string, limit int) ([]sw
 	if err != nil {
 		return nil, c.translateError(err)
 	}
-	return Each(r.GetActs(), AuditEntryFromProto), nil
+	return ConvertAll(r.GetActs(), AuditEntryFromProto), nil
 }
 
 // userKey is the metadata in which a client names its user. The suffix lets the name have letters of any script.
@@ -36,8 +36,10 @@ const userKey = "swath-user-bin"
 // userCredentials is the name of a client's user.
 type userCredentials string
 
-// By is an option of [Dial]: the client names its user. A coordinator believes it only of callers who are no members.
-func By(name string) grpc.DialOption { return grpc.WithPerRPCCredentials(userCredentials(name)) }
+// WithUserName is an option of [Dial]: the client names its user. A coordinator believes it only of callers who are no members.
+func WithUserName(name string) grpc.DialOption {
+	return grpc.WithPerRPCCredentials(userCredentials(name))
+}
 
 // GetRequestMetadata implements credentials.PerRPCCredentials.
 func (u userCredentials) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {

@@ -18,7 +18,7 @@ func (c *Client) Catalog(ctx context.Context, id sweeps.SweepID) (sweeps.MetricC
 	if err != nil {
 		return nil, c.translateError(err)
 	}
-	return Each(r.GetMetrics(), func(m *pb.MetricInfo) sweeps.MetricInfo {
+	return ConvertAll(r.GetMetrics(), func(m *pb.MetricInfo) sweeps.MetricInfo {
 		return sweeps.MetricInfo{Name: m.GetName(), Kind: sweeps.MetricKind(m.GetKind()), Unlisted: m.GetUnlisted(), OnTest: m.GetOnTest()}
 	}), nil
 }

@@ -15,8 +15,8 @@ import (
 
 func checkpointToProto(c sweeps.Checkpoint) *pb.Checkpoint {
 	return &pb.Checkpoint{
-		Attempt: int32(c.Attempt), Step: c.Step, Digest: c.Digest, Size: c.Size, Value: c.Value, Saved: timeToProto(c.Saved),
-		Tentative: c.Tentative, Failed: c.Failed, Links: c.Links, Final: c.Final, Shared: c.Shared, Unclear: c.Unclear, Pairing: uint32(c.Pairing),
+		Attempt: int32(c.Attempt), Step: c.Step, Digest: c.Digest, Size: c.Size, Value: c.Value, Saved: timeToProto(c.SavedAt),
+		Tentative: c.Tentative, Failed: c.Failed, Links: c.Links, Final: c.Final, Shared: c.Shared, Unclear: c.ValueAmbiguous, Pairing: uint32(c.ValuePairing),
 	}
 }
 
@@ -24,13 +24,13 @@ func checkpointToProto(c sweeps.Checkpoint) *pb.Checkpoint {
 func CheckpointFromProto(p *pb.Checkpoint) sweeps.Checkpoint {
 	return sweeps.Checkpoint{
 		Attempt: int(p.GetAttempt()), Step: p.GetStep(), Digest: p.GetDigest(), Size: p.GetSize(),
-		Value: p.GetValue(), Saved: timeFromProto(p.GetSaved()), Tentative: p.GetTentative(), Failed: p.GetFailed(), Links: p.GetLinks(), Final: p.GetFinal(),
-		Shared: p.GetShared(), Unclear: p.GetUnclear(), Pairing: sweeps.Pairing(p.GetPairing()),
+		Value: p.GetValue(), SavedAt: timeFromProto(p.GetSaved()), Tentative: p.GetTentative(), Failed: p.GetFailed(), Links: p.GetLinks(), Final: p.GetFinal(),
+		Shared: p.GetShared(), ValueAmbiguous: p.GetUnclear(), ValuePairing: sweeps.ValuePairing(p.GetPairing()),
 	}
 }
 
-// KeptToProto converts a checkpoint with its trial's index.
-func KeptToProto(k sweeps.KeptCheckpoint) *pb.KeptCheckpoint {
+// KeptCheckpointToProto converts a checkpoint with its trial's index.
+func KeptCheckpointToProto(k sweeps.KeptCheckpoint) *pb.KeptCheckpoint {
 	return &pb.KeptCheckpoint{Index: k.Index, Checkpoint: checkpointToProto(k.Checkpoint)}
 }
 
@@ -54,7 +54,7 @@ func (c *Client) Checkpoints(ctx context.Context, sweep, trial string) ([]Listed
 	if err != nil {
 		return nil, c.translateError(err)
 	}
-	return Each(r.GetCheckpoints(), func(p *pb.ListedCheckpoint) ListedCheckpoint {
+	return ConvertAll(r.GetCheckpoints(), func(p *pb.ListedCheckpoint) ListedCheckpoint {
 		return ListedCheckpoint{
 			keptCheckpointFromProto(p.GetCheckpoint()), sweeps.TrialID(p.GetTrialId()), p.GetLast(), p.GetBest(), sharedCopyFromProto(p.GetShared()), p.GetMissing(), p.GetUnseen(),
 		}

@@ -16,9 +16,9 @@ const confirmKey = "swath-confirm"
 
 type confirmerKey struct{}
 
-// Confirming returns a context for the calls of a user. Before a call changes the sweep of another user, confirm gets an
+// WithConfirmation returns a context for the calls of a user. Before a call changes the sweep of another user, confirm gets an
 // error that names the sweep and the user. Nothing is changed if confirm returns an error.
-func Confirming(ctx context.Context, confirm func(error) error) context.Context {
+func WithConfirmation(ctx context.Context, confirm func(error) error) context.Context {
 	return context.WithValue(ctx, confirmerKey{}, confirm)
 }
 

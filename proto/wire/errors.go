@@ -26,7 +26,7 @@ var errorCodes = []struct {
 	{sweeps.ErrUnavailable, codes.Unavailable},
 	{sweeps.ErrFenced, codes.Aborted},
 	{sweeps.ErrStorage, codes.ResourceExhausted},
-	{sweeps.ErrUnknown, codes.Unauthenticated},
+	{sweeps.ErrUnauthenticated, codes.Unauthenticated},
 	{sweeps.ErrNotOwner, codes.OutOfRange}, // only to callers with confirmKey
 	{sweeps.ErrForbidden, codes.PermissionDenied},
 	{context.Canceled, codes.Canceled},

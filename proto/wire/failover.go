@@ -9,9 +9,9 @@ import (
 	"google.golang.org/grpc"
 )
 
-// Following is an option of [Dial]: a connection goes to the first of these addresses where a program listens. If that is not the right
+// WithFailover is an option of [Dial]: a connection goes to the first of these addresses where a program listens. If that is not the right
 // coordinator, as its certificate shows, the next connection begins with the next address.
-func Following(addresses func() []string) grpc.DialOption {
+func WithFailover(addresses func() []string) grpc.DialOption {
 	var tries atomic.Int64
 	return grpc.WithContextDialer(func(ctx context.Context, target string) (conn net.Conn, err error) {
 		list := addresses()

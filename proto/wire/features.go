@@ -41,7 +41,7 @@ func workerFeatures(w workerMessage, takesTasks bool) []sweeps.Feature {
 		release = sweeps.Releasee46d3f4
 	}
 	if !w.GetData() {
-		return sweeps.Missing(release.Features(), []sweeps.Feature{sweeps.FeatureData})
+		return sweeps.MissingFeatures(release.Features(), []sweeps.Feature{sweeps.FeatureData})
 	}
 	return release.Features()
 }
@@ -56,9 +56,9 @@ var methodAddedByRelease = map[sweeps.Release]string{
 	sweeps.Releasefd32974: "QueryTrials",
 }
 
-// Require returns an error if the coordinator lacks one of the features. An older coordinator would accept the sweep file, and ignore the
+// RequireFeatures returns an error if the coordinator lacks one of the features. An older coordinator would accept the sweep file, and ignore the
 // keys that it does not know.
-func (c *Client) Require(ctx context.Context, need []sweeps.Feature) error {
+func (c *Client) RequireFeatures(ctx context.Context, need []sweeps.Feature) error {
 	if len(need) == 0 {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (c *Client) Require(ctx context.Context, need []sweeps.Feature) error {
 	if err != nil {
 		return c.translateError(err)
 	}
-	if missing := sweeps.Missing(need, have); len(missing) > 0 {
+	if missing := sweeps.MissingFeatures(need, have); len(missing) > 0 {
 		return fmt.Errorf("%w: the coordinator at %s runs an older version of swath, which does not support %s\nhint: update swath on the coordinator, or change the sweep file",
 			sweeps.ErrConflict, c.addr, sweeps.JoinFeatures(missing))
 	}

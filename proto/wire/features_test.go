@@ -64,7 +64,7 @@ func TestFeaturesOfReleases(t *testing.T) {
 			}
 			hello.Version = "devel"
 			got := workerFeatures(hello, has("Hello.tasks"))
-			if len(sweeps.Missing(want.Features(), got)) > 0 || slices.Contains(got, "${resume}") != strings.HasPrefix(commit, "1d76") {
+			if len(sweeps.MissingFeatures(want.Features(), got)) > 0 || slices.Contains(got, "${resume}") != strings.HasPrefix(commit, "1d76") {
 				t.Errorf("without a commit in its version, its worker has %v", got)
 			}
 		})

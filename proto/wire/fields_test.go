@@ -81,9 +81,9 @@ func TestEveryFieldOfRecords(t *testing.T) {
 			return sweeps.Sweep{}, err
 		}
 		return *got, nil
-	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "Enough", "MetricSource", "CountedLines", "PrintedResults", "Reread", "Yielding", "Stopping", "ContinuedByDefault", "FilesVary"),
+	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "TargetReached", "MetricSource", "CountedLines", "PrintedResults", "Reread", "Yielding", "StoppingTrials", "ContinuedByDefault", "FilesVary"),
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "Warnings", "Exclusions", "GPUFaults", "SetAside"), // they are sent as sentences
-		cmpopts.IgnoreFields(sweeps.Code{}, "Pieces", "Missing", "Size", "Dir", "Env", "Host", "EnvTime", "EnvInHome", "Commit", "Dirty", "Seed", "Sources"))
+		cmpopts.IgnoreFields(sweeps.Code{}, "ManifestDigest", "NoSnapshotReason", "Size", "Dir", "Env", "Host", "EnvTime", "EnvInHome", "Commit", "Dirty", "Seed", "Sources"))
 	everyField(t, func(tr *sweeps.Trial) (sweeps.Trial, error) {
 		tr.State, tr.Outcome.Class = sweeps.TrialFailed, sweeps.ClassExit
 		tr.Run = &sweeps.Provenance{Code: tr.Run.Code} // only the version of the code is sent

@@ -133,14 +133,14 @@ func roleOf(leaf *x509.Certificate) sweeps.Role {
 // Expires is when the certificate expires.
 func (i *Identity) Expires() time.Time { return i.certificate().Leaf.NotAfter }
 
-// Due reports whether the certificate should be renewed: it is in the last third of its life. An owner's is never due.
-func (i *Identity) Due(now time.Time) bool {
+// NeedsRenewal reports whether the certificate should be renewed: it is in the last third of its life. An owner's is never due.
+func (i *Identity) NeedsRenewal(now time.Time) bool {
 	leaf := i.certificate().Leaf
 	return i.Role() != sweeps.RoleOwner && now.After(leaf.NotAfter.Add(-leaf.NotAfter.Sub(leaf.NotBefore)/3))
 }
 
-// As is an option of [Dial]: the connection is encrypted, and the caller authenticates as the member.
-func As(i *Identity) grpc.DialOption { return withTLS(i.TLS()) }
+// WithIdentity is an option of [Dial]: the connection is encrypted, and the caller authenticates as the member.
+func WithIdentity(i *Identity) grpc.DialOption { return withTLS(i.TLS()) }
 
 // TLS returns the configuration of a connection to the coordinator that authenticates as the member.
 func (i *Identity) TLS() *tls.Config {
@@ -156,9 +156,9 @@ func (i *Identity) DashboardTLS() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots, ServerName: "localhost", Certificates: []tls.Certificate{*i.certificate()}}
 }
 
-// BetweenWorkers returns the configuration of connections between workers, for both sides. Each side shows its certificate, and
+// WorkerPeerTLS returns the configuration of connections between workers, for both sides. Each side shows its certificate, and
 // must be a worker of the same coordinator.
-func (i *Identity) BetweenWorkers() *tls.Config {
+func (i *Identity) WorkerPeerTLS() *tls.Config {
 	roots := x509.NewCertPool()
 	roots.AddCert(i.authority)
 	return &tls.Config{
@@ -182,8 +182,8 @@ func (i *Identity) BetweenWorkers() *tls.Config {
 	}
 }
 
-// Whose returns the index of the identity whose coordinator answers at an address; -1 if there is none.
-func Whose(addr string, identities []*Identity) int {
+// FindIdentityFor returns the index of the identity whose coordinator answers at an address; -1 if there is none.
+func FindIdentityFor(addr string, identities []*Identity) int {
 	if len(identities) == 0 {
 		return -1
 	}
@@ -204,7 +204,7 @@ func Whose(addr string, identities []*Identity) int {
 // DialAs is [Dial] as a member. A nil identity is for a coordinator without members.
 func DialAs(i *Identity, addr string, opts ...grpc.DialOption) (*Client, error) {
 	if i != nil {
-		opts = append(opts, As(i))
+		opts = append(opts, WithIdentity(i))
 	}
 	return Dial(addr, opts...)
 }

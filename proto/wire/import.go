@@ -20,7 +20,7 @@ const (
 )
 
 // Import records a sweep that another tool ran.
-func (c *Client) Import(ctx context.Context, in sweeps.Imported) (*sweeps.SweepStatus, error) {
+func (c *Client) Import(ctx context.Context, in sweeps.ImportedSweep) (*sweeps.SweepStatus, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := pb.NewImportServiceClient(c.conn).ImportSweep(ctx)
@@ -40,12 +40,12 @@ func (c *Client) Import(ctx context.Context, in sweeps.Imported) (*sweeps.SweepS
 }
 
 // importMessages splits a sweep into messages of limited size. The points of a trial may need several messages.
-func importMessages(in sweeps.Imported) iter.Seq[*pb.ImportSweepRequest] {
+func importMessages(in sweeps.ImportedSweep) iter.Seq[*pb.ImportSweepRequest] {
 	return func(yield func(*pb.ImportSweepRequest) bool) {
 		m := &pb.ImportSweepRequest{Id: string(in.ID), Name: in.Name, Source: in.Source, File: in.File, TrialCount: int64(len(in.Trials))}
 		points := 0
 		size := 0
-		m.Warnings = Each(in.Warnings, warningToProto)
+		m.Warnings = ConvertAll(in.Warnings, warningToProto)
 		next := func() bool {
 			full := m
 			m = &pb.ImportSweepRequest{}
@@ -64,14 +64,14 @@ func importMessages(in sweeps.Imported) iter.Seq[*pb.ImportSweepRequest] {
 			first := min(len(t.Points), maxImportPoints-points)
 			m.Trials = append(m.Trials, &pb.ImportedTrial{
 				ParamsJson: params, State: string(t.State), Stopped: t.Stopped, Error: t.Error, Attempts: int32(t.Attempts), Origin: string(t.Origin),
-				Started: timeToProto(t.Started), Ended: timeToProto(t.Ended), Points: Each(t.Points[:first], PointToProto),
+				Started: timeToProto(t.Started), Ended: timeToProto(t.Ended), Points: ConvertAll(t.Points[:first], PointToProto),
 			})
 			points += first
 			for more := range slices.Chunk(t.Points[first:], maxImportPoints) {
 				if !next() {
 					return
 				}
-				m.Points, points = Each(more, PointToProto), len(more)
+				m.Points, points = ConvertAll(more, PointToProto), len(more)
 			}
 		}
 		next()
@@ -79,14 +79,14 @@ func importMessages(in sweeps.Imported) iter.Seq[*pb.ImportSweepRequest] {
 }
 
 // ImportFromProto converts the first message of an import, without its trials.
-func ImportFromProto(m *pb.ImportSweepRequest) sweeps.Imported {
-	return sweeps.Imported{
-		ID: sweeps.SweepID(m.GetId()), Name: m.GetName(), Source: m.GetSource(), File: m.GetFile(), Warnings: Each(m.GetWarnings(), warningFromProto),
+func ImportFromProto(m *pb.ImportSweepRequest) sweeps.ImportedSweep {
+	return sweeps.ImportedSweep{
+		ID: sweeps.SweepID(m.GetId()), Name: m.GetName(), Source: m.GetSource(), File: m.GetFile(), Warnings: ConvertAll(m.GetWarnings(), warningFromProto),
 	}
 }
 
-// ImportedFromProto converts the trials of an imported sweep.
-func ImportedFromProto(trials []*pb.ImportedTrial) ([]sweeps.ImportedTrial, error) {
+// ImportedTrialsFromProto converts the trials of an imported sweep.
+func ImportedTrialsFromProto(trials []*pb.ImportedTrial) ([]sweeps.ImportedTrial, error) {
 	out := make([]sweeps.ImportedTrial, len(trials))
 	for i, t := range trials {
 		params, err := sweeps.ParamsFromJSON(t.GetParamsJson())
@@ -99,7 +99,7 @@ func ImportedFromProto(trials []*pb.ImportedTrial) ([]sweeps.ImportedTrial, erro
 		}
 		out[i] = sweeps.ImportedTrial{
 			Params: params, State: state, Stopped: t.GetStopped(), Error: t.GetError(), Attempts: int(t.GetAttempts()), Origin: sweeps.OriginKind(t.GetOrigin()),
-			Started: timeFromProto(t.GetStarted()), Ended: timeFromProto(t.GetEnded()), Points: Each(t.GetPoints(), PointFromProto),
+			Started: timeFromProto(t.GetStarted()), Ended: timeFromProto(t.GetEnded()), Points: ConvertAll(t.GetPoints(), PointFromProto),
 		}
 	}
 	return out, nil

@@ -13,7 +13,7 @@ import (
 // Trials with long texts are divided into messages that gRPC takes, and none is lost.
 func TestImportOfLongTexts(t *testing.T) {
 	testutil.E2E(t)
-	in := sweeps.Imported{Trials: make([]sweeps.ImportedTrial, 40)}
+	in := sweeps.ImportedSweep{Trials: make([]sweeps.ImportedTrial, 40)}
 	for i := range in.Trials {
 		in.Trials[i].State = sweeps.TrialFinished
 		in.Trials[i].Params = sweeps.Params{"prompt": strings.Repeat("a", 2<<20), "i": int64(i)}
@@ -23,7 +23,7 @@ func TestImportOfLongTexts(t *testing.T) {
 		if size := proto.Size(m); size > MaxMessage/4 {
 			t.Errorf("a message has %d bytes", size)
 		}
-		trials, err := ImportedFromProto(m.GetTrials())
+		trials, err := ImportedTrialsFromProto(m.GetTrials())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -54,26 +54,26 @@ func chunkRequestFromProto(p *pb.RequestChunk) (CoordinatorMessage, error) {
 func SharedReportFromProto(p *pb.ReportSharedStorageRequest) sharedstore.Report {
 	return sharedstore.Report{
 		Dir: p.GetDir(), Store: p.GetStore(), Unmarked: p.GetUnmarked(), Problem: p.GetProblem(),
-		Listed: namespaceFromProto(p.GetListed()), Files: Each(p.GetFiles(), sharedFileFromProto),
+		ListedNamespace: namespaceFromProto(p.GetListed()), Files: ConvertAll(p.GetFiles(), sharedFileFromProto),
 	}
 }
 
 // SharedOrdersToProto converts the response to a worker's view of its shared directory.
 func SharedOrdersToProto(o sharedstore.Orders) *pb.ReportSharedStorageResponse {
-	return &pb.ReportSharedStorageResponse{Namespace: namespaceToProto(o.Namespace), Dir: o.Dir, MayCreate: o.MayCreate, Garbage: Each(o.Garbage, sharedFileToProto)}
+	return &pb.ReportSharedStorageResponse{Namespace: namespaceToProto(o.Namespace), Dir: o.Dir, MayCreate: o.MayCreate, Garbage: ConvertAll(o.Garbage, sharedFileToProto)}
 }
 
-// ReportShared reports a worker's view of its shared directory, and returns what it should do there.
-func (c *Client) ReportShared(ctx context.Context, worker sweeps.WorkerID, r sharedstore.Report) (sharedstore.Orders, error) {
+// ReportSharedStorage reports a worker's view of its shared directory, and returns what it should do there.
+func (c *Client) ReportSharedStorage(ctx context.Context, worker sweeps.WorkerID, r sharedstore.Report) (sharedstore.Orders, error) {
 	p, err := c.checkpoints.ReportSharedStorage(ctx, &pb.ReportSharedStorageRequest{
 		WorkerId: string(worker), Dir: r.Dir, Store: r.Store, Unmarked: r.Unmarked, Problem: r.Problem,
-		Listed: namespaceToProto(r.Listed), Files: Each(r.Files, sharedFileToProto),
+		Listed: namespaceToProto(r.ListedNamespace), Files: ConvertAll(r.Files, sharedFileToProto),
 	})
 	if err != nil {
 		return sharedstore.Orders{}, c.translateError(err)
 	}
 	return sharedstore.Orders{
-		Namespace: namespaceFromProto(p.GetNamespace()), Dir: p.GetDir(), MayCreate: p.GetMayCreate(), Garbage: Each(p.GetGarbage(), sharedFileFromProto),
+		Namespace: namespaceFromProto(p.GetNamespace()), Dir: p.GetDir(), MayCreate: p.GetMayCreate(), Garbage: ConvertAll(p.GetGarbage(), sharedFileFromProto),
 	}, nil
 }
 
@@ -125,8 +125,8 @@ func (c *Client) ShareCheckpoint(ctx context.Context, worker sweeps.WorkerID, re
 	return answer.GetRefused(), nil
 }
 
-// SharedProblem returns why the coordinator cannot read its shared checkpoint directory; empty if it can, or has none.
-func (c *Client) SharedProblem(ctx context.Context) (string, error) {
+// SharedStorageProblem returns why the coordinator cannot read its shared checkpoint directory; empty if it can, or has none.
+func (c *Client) SharedStorageProblem(ctx context.Context) (string, error) {
 	r, err := c.sweeps.ListWorkers(ctx, &pb.ListWorkersRequest{CheckShared: true})
 	return r.GetSharedProblem(), c.translateError(err)
 }

@@ -39,7 +39,7 @@ func SourceTextToProto(s sweeps.SourceText) *pb.SourceText {
 
 // SourceTextFromProto is the inverse of SourceTextToProto.
 func SourceTextFromProto(p *pb.SourceText) sweeps.SourceText {
-	files := Each(slices.Concat(p.GetFiles(), p.GetMoreFiles()), func(f *pb.SourceFile) sweeps.SourceFile {
+	files := ConvertAll(slices.Concat(p.GetFiles(), p.GetMoreFiles()), func(f *pb.SourceFile) sweeps.SourceFile {
 		return sweeps.SourceFile{
 			Path: f.GetPath(), Digest: f.GetDigest(), Omitted: f.GetOmitted(), Text: cmp.Or(string(f.GetRaw()), f.GetText()),
 			Role: sweeps.FileRole(f.GetRole()), Tracked: f.GetTracked(), Executable: f.GetExecutable(), Stamp: f.GetStamp(),
@@ -66,8 +66,8 @@ func runFilesToProto(f *sweeps.RunFiles) *pb.RunFiles {
 	if f == nil {
 		return nil
 	}
-	changes := Each(f.Changes, func(c sweeps.FileChange) *pb.FileChange {
-		return &pb.FileChange{Path: c.Path, Digest: c.Digest, After: c.After, Grown: c.Grown}
+	changes := ConvertAll(f.Changes, func(c sweeps.FileChange) *pb.FileChange {
+		return &pb.FileChange{Path: c.Path, Digest: c.Digest, After: c.DigestAfter, Grown: c.GrownDigest}
 	})
 	return &pb.RunFiles{Sources: f.Sources, Changes: changes, Texts: f.Texts, InSnapshot: f.InSnapshot, Mismatch: f.Mismatch, WritesUnknown: f.WritesUnknown}
 }
@@ -76,8 +76,8 @@ func runFilesFromProto(p *pb.RunFiles) *sweeps.RunFiles {
 	if p == nil {
 		return nil
 	}
-	changes := Each(p.Changes, func(c *pb.FileChange) sweeps.FileChange {
-		return sweeps.FileChange{Path: c.GetPath(), Digest: c.GetDigest(), After: c.GetAfter(), Grown: c.GetGrown()}
+	changes := ConvertAll(p.Changes, func(c *pb.FileChange) sweeps.FileChange {
+		return sweeps.FileChange{Path: c.GetPath(), Digest: c.GetDigest(), DigestAfter: c.GetAfter(), GrownDigest: c.GetGrown()}
 	})
 	return &sweeps.RunFiles{Sources: p.Sources, Changes: changes, Texts: p.Texts, InSnapshot: p.InSnapshot, Mismatch: p.Mismatch, WritesUnknown: p.WritesUnknown}
 }
@@ -110,10 +110,10 @@ func (c *Client) CompareCode(ctx context.Context, id sweeps.SweepID, project swe
 	if err != nil {
 		return nil, c.translateError(err)
 	}
-	return Each(r.GetDifferences(), warningFromProto), nil
+	return ConvertAll(r.GetDifferences(), warningFromProto), nil
 }
 
 // DifferencesToProto converts the answer of CompareCode.
 func DifferencesToProto(list sweeps.Warnings) *pb.CompareCodeResponse {
-	return &pb.CompareCodeResponse{Differences: Each(list, warningToProto)}
+	return &pb.CompareCodeResponse{Differences: ConvertAll(list, warningToProto)}
 }

@@ -9,8 +9,8 @@ import (
 	"swath/sweeps"
 )
 
-// PersonToProto converts what a user uses.
-func PersonToProto(u sweeps.PersonUsage) *pb.PersonUsage {
+// UserUsageToProto converts what a user uses.
+func UserUsageToProto(u sweeps.UserUsage) *pb.PersonUsage {
 	return &pb.PersonUsage{
 		Name: u.By, Slots: int64(u.SlotsNow), Gpus: u.GPUsNow, FirstDay: u.Day, Trials: u.Trials,
 		SlotTime: durationpb.New(u.Slots), GpuTime: durationpb.New(u.GPUs),
@@ -18,21 +18,21 @@ func PersonToProto(u sweeps.PersonUsage) *pb.PersonUsage {
 	}
 }
 
-// PersonFromProto is the inverse of UserUsageToProto.
-func PersonFromProto(p *pb.PersonUsage) sweeps.PersonUsage {
+// UserUsageFromProto is the inverse of UserUsageToProto.
+func UserUsageFromProto(p *pb.PersonUsage) sweeps.UserUsage {
 	q := p.GetQuota()
-	return sweeps.PersonUsage{
-		PersonDay: sweeps.PersonDay{By: p.GetName(), Day: p.GetFirstDay(), Trials: p.GetTrials(), Slots: p.GetSlotTime().AsDuration(), GPUs: p.GetGpuTime().AsDuration()},
-		SlotsNow:  int(p.GetSlots()), GPUsNow: p.GetGpus(),
+	return sweeps.UserUsage{
+		DailyUsage: sweeps.DailyUsage{By: p.GetName(), Day: p.GetFirstDay(), Trials: p.GetTrials(), Slots: p.GetSlotTime().AsDuration(), GPUs: p.GetGpuTime().AsDuration()},
+		SlotsNow:   int(p.GetSlots()), GPUsNow: p.GetGpus(),
 		Quota: sweeps.Quota{Slots: int(q.GetSlots()), GPUs: q.GetGpus(), GPUHours: q.GetGpuHours()},
 	}
 }
 
-// People returns what each user uses, and used in a span of days; see sweeps.FirstDay.
-func (c *Client) People(ctx context.Context, span string) ([]sweeps.PersonUsage, error) {
+// UserUsage returns what each user uses, and used in a span of days; see sweeps.FirstDay.
+func (c *Client) UserUsage(ctx context.Context, span string) ([]sweeps.UserUsage, error) {
 	r, err := c.sweeps.ListPeople(ctx, &pb.ListPeopleRequest{Span: span})
 	if err != nil {
 		return nil, c.translateError(err)
 	}
-	return Each(r.GetPeople(), PersonFromProto), nil
+	return ConvertAll(r.GetPeople(), UserUsageFromProto), nil
 }

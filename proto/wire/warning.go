@@ -22,11 +22,11 @@ func warningFromProto(p *pb.Warning) sweeps.Warning {
 // legacyWarningsToProto converts the warnings that released versions can show, and newerWarningsToProto the others.
 // Compatibility: needed for releases up to 1d76eb96.
 func legacyWarningsToProto(list sweeps.Warnings) []*pb.Warning {
-	return Each(list.Where(sweeps.WarningKind.IsPredicate), warningToProto)
+	return ConvertAll(list.Where(sweeps.WarningKind.IsPredicate), warningToProto)
 }
 
 func newerWarningsToProto(list sweeps.Warnings) []*pb.Warning {
-	return Each(list.Where(func(k sweeps.WarningKind) bool { return !k.IsPredicate() }), warningToProto)
+	return ConvertAll(list.Where(func(k sweeps.WarningKind) bool { return !k.IsPredicate() }), warningToProto)
 }
 
 // AddWarnings adds the warnings of a status to its sweep, also in the form that released clients read.
@@ -35,13 +35,13 @@ func AddWarnings(p *pb.Sweep, list sweeps.Warnings) {
 	if len(list) > 0 {
 		p.Warnings = legacyWarningsToProto(list)
 	}
-	p.AllWarnings = &pb.WarningList{Warnings: Each(list, warningToProto)}
+	p.AllWarnings = &pb.WarningList{Warnings: ConvertAll(list, warningToProto)}
 }
 
 // allWarningsFromProto returns the warnings of a status. A released coordinator sends only some of them with a kind, and the others as notes.
 func allWarningsFromProto(p *pb.Sweep, sw *sweeps.Sweep, notes []string) sweeps.Warnings {
 	if p.GetAllWarnings() != nil {
-		return Each(p.GetAllWarnings().GetWarnings(), warningFromProto)
+		return ConvertAll(p.GetAllWarnings().GetWarnings(), warningFromProto)
 	}
 	// Compatibility: needed for releases up to 1d76eb96.
 	list := sw.RecordedWarnings()

@@ -58,11 +58,11 @@ func TestTrialRoundTrip(t *testing.T) {
 }
 
 func TestUserUsageRoundTrip(t *testing.T) {
-	want := sweeps.PersonUsage{
-		PersonDay: sweeps.PersonDay{By: "anna", Day: "2026-12-01", Trials: 3, Slots: time.Hour, GPUs: time.Minute},
-		SlotsNow:  4, GPUsNow: 1.5, Quota: sweeps.Quota{Slots: 16, GPUs: 2.5, GPUHours: 500},
+	want := sweeps.UserUsage{
+		DailyUsage: sweeps.DailyUsage{By: "anna", Day: "2026-12-01", Trials: 3, Slots: time.Hour, GPUs: time.Minute},
+		SlotsNow:   4, GPUsNow: 1.5, Quota: sweeps.Quota{Slots: 16, GPUs: 2.5, GPUHours: 500},
 	}
-	if got := PersonFromProto(overTheWire(t, PersonToProto(want), &pb.PersonUsage{})); got != want {
+	if got := UserUsageFromProto(overTheWire(t, UserUsageToProto(want), &pb.PersonUsage{})); got != want {
 		t.Errorf("sent %+v, received %+v", want, got)
 	}
 }
@@ -70,7 +70,7 @@ func TestUserUsageRoundTrip(t *testing.T) {
 func TestSweepRoundTrip(t *testing.T) {
 	want := &sweeps.Sweep{
 		ID: "s1", Name: "name", Source: []byte("method: grid\n"), File: "a.yaml", WorkDir: "/w",
-		State: sweeps.SweepCancelling, Created: at, Ended: at.Add(time.Hour), Next: 9, Dispatched: 8, Excluded: 1,
+		State: sweeps.SweepCancelling, Created: at, Ended: at.Add(time.Hour), Next: 9, DispatchedTrials: 8, ExcludedTrials: 1,
 		Reason: "by a user", Closed: true,
 		Counts: sweeps.Counts{Running: 1, Finished: 2, Failed: 3, Cancelled: 4, Retrying: 5, Unstarted: 6},
 	}
@@ -122,9 +122,9 @@ func TestOutcomeOfReleasedWorkers(t *testing.T) {
 func TestMessagesRoundTrip(t *testing.T) {
 	run := &sweeps.Provenance{
 		ID: "r", Command: []string{"python", "a b.py", "${args}"}, Program: "/usr/bin/python3", Dir: "/w", Code: "c", Commit: "d", Dirty: true, Host: "h",
-		Processor: "p", Cores: 1.5, GPUs: []string{"g"}, Env: []string{"A=b"},
+		CPUModel: "p", Cores: 1.5, GPUs: []string{"g"}, Env: []string{"A=b"},
 	}
-	code := sweeps.Code{Digest: "d", Size: 5, Dir: "exp", Env: "/venv", Commit: "c", Dirty: true, Missing: "m", Host: "h", EnvTime: time.Unix(6, 7).UTC(), Seed: "3", Pieces: "p"}
+	code := sweeps.Code{Digest: "d", Size: 5, Dir: "exp", Env: "/venv", Commit: "c", Dirty: true, NoSnapshotReason: "m", Host: "h", EnvTime: time.Unix(6, 7).UTC(), Seed: "3", ManifestDigest: "p"}
 	source := &sweeps.MetricSource{Metric: "loss", Trial: 3, Line: "loss: 1", Values: 2, Others: []string{"acc"}}
 	printed := *source
 	printed.Unit, printed.Subject = "ms", "loss"
@@ -133,14 +133,14 @@ func TestMessagesRoundTrip(t *testing.T) {
 			Worker: sweeps.Worker{ID: "w", Name: "n", Address: "10.0.0.1", Slots: 4, Prefetch: 2, Burst: 9, Total: sweeps.Resources{CPUs: 2.5, GPUs: 1, GPUMemory: 3, Memory: 1 << 40},
 				GPUs: gpus, GPUNote: "the driver sleeps", GPUsUnknown: true, OwnGPU: true, Labels: map[string]string{"zone": "lab", "os": "linux"}, Features: sweeps.Features(), Version: "v",
 				Agent: sweeps.Agent{Place: "boot/1", File: "/d/id", Host: "h", PID: 7}},
-			Attempts: []sweeps.AttemptRef{ref}, Home: "home", Known: sweeps.Generation{Term: 4, Where: "gpu2:7420"},
+			Attempts: []sweeps.AttemptRef{ref}, Home: "home", KnownGeneration: sweeps.Generation{Term: 4, Address: "gpu2:7420"},
 			GPUs: map[sweeps.AttemptRef][]sweeps.GPUShare{ref: {{GPU: "GPU-a", Part: 500_000, Memory: 5 << 30}}},
 		},
 		Offer{GPUs: gpus, Note: "n"}, Offer{},
 		Heartbeat{}, Heartbeat{[]Usage{{ref, []sweeps.Point{{Metric: sweeps.UsageCPU, Step: 5, Value: 1.5, Time: time.Unix(1, 0).UTC(), Anew: true}}}}}, Started{ref, time.Second, nil}, Started{ref, 0, run}, Started{ref, 0, &sweeps.Provenance{ID: "r"}},
 		Points{ref, 5, []sweeps.Point{{Metric: "loss", Step: -1, Value: math.Inf(1), Time: at}, {Metric: "x", Step: 1 << 40, Value: 0.1}}, source, sweeps.LineKind{Metric: "loss", Rank: 3, Replaced: 2, Logged: true, Reported: true}, "advice", new(true)},
 		LogChunk{ref, Stderr, 99, []byte("a\x00b")}, LogChunk{ref, Stdout, 0, []byte("x")},
-		Exited{ref, sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 137, Message: "m", Hint: sweeps.Remark("h"), Source: &printed}, time.Hour, time.Minute, run}, Leaving{}, Refuse{"its disk is full"}, Refuse{}, Returned{ref}, Preparing{ref, "its data"},
+		Exited{ref, sweeps.Outcome{Class: sweeps.ClassOOM, ExitCode: 137, Message: "m", Hint: sweeps.RemarkHint("h"), Source: &printed}, time.Hour, time.Minute, run}, Leaving{}, Refuse{"its disk is full"}, Refuse{}, Returned{ref}, Preparing{ref, "its data"},
 	}
 	for _, want := range fromWorker {
 		got, err := WorkerMessageFromProto(overTheWire(t, WorkerMessageToProto(want), &pb.SessionRequest{}))
@@ -153,17 +153,17 @@ func TestMessagesRoundTrip(t *testing.T) {
 	}
 	shared := sharedstore.Copy{Store: "nfs", Namespace: sharedstore.Namespace{Home: "home", Term: 5}, File: sharedstore.File{Digest: "d", Serial: 6}, Size: 3}
 	toWorker := []CoordinatorMessage{
-		Welcome{time.Second, time.Minute, "home", sweeps.Generation{Term: 5, Where: "gpu1:7420"}}, Stop{Ref: ref}, Stop{ref, sweeps.ClassStopped, "hopeless", time.Second}, Forget{ref}, Recall{ref}, RequestFileReport{}, RequestSharedReport{}, RequestChunk{ID: 1, Copy: shared, Offset: 2}, PointsAck{ref, 12}, LogAck{ref, Stdout, 13},
+		Welcome{time.Second, time.Minute, "home", sweeps.Generation{Term: 5, Address: "gpu1:7420"}}, Stop{Ref: ref}, Stop{ref, sweeps.ClassStopped, "hopeless", time.Second}, Forget{ref}, Recall{ref}, RequestFileReport{}, RequestSharedReport{}, RequestChunk{ID: 1, Copy: shared, Offset: 2}, PointsAck{ref, 12}, LogAck{ref, Stdout, 13},
 		Start{ref, "id", sweeps.Params{"a": int64(1), "b": "c"}, 0, &sweeps.Sweep{ID: "s1", Name: "sweep", Source: []byte("src"), File: "f.yaml", WorkDir: "/dir", Code: code},
 			[]sweeps.GPUShare{{GPU: "GPU-a", Part: 1_000_000, Memory: 80 << 30}}, nil, nil, time.Hour, nil, true, 3, 3, true, time.Minute},
-		Start{ref, "id", sweeps.Params{}, 7, nil, nil, &sweeps.Rendezvous{Rank: 1, Machines: 2, Address: "10.0.0.1", Port: 21000}, &sweeps.Checkpoint{Attempt: 1, Step: 2, Digest: "d", Size: 3, Value: 0.5, Saved: time.Unix(4, 5).UTC(), Links: true, Shared: true, Final: true}, 0, &shared, false, 0, 0, false, 0},
+		Start{ref, "id", sweeps.Params{}, 7, nil, nil, &sweeps.Rendezvous{Rank: 1, Machines: 2, Address: "10.0.0.1", Port: 21000}, &sweeps.Checkpoint{Attempt: 1, Step: 2, Digest: "d", Size: 3, Value: 0.5, SavedAt: time.Unix(4, 5).UTC(), Links: true, Shared: true, Final: true}, 0, &shared, false, 0, 0, false, 0},
 		Task{7, sweeps.Task{
 			Sweep: "sweep", Trainer: "vit", Program: "train.py", Command: []string{"python", "${program}", "${args}"}, Env: map[string]string{"A": "${trial}"},
-			WorkDir: "/dir", Code: code, Snapshot: true, Setup: []string{"pip install x"},
-			Data:  []sweeps.Data{{Path: "../faces", Digest: "d", Stamp: "s", File: "f", Source: "/srv", Size: 5, Files: 6}},
-			Needs: sweeps.Resources{CPUs: 0.5, GPUs: 2, GPUMemory: 3, NoGPU: true, Memory: 4, Machines: 2}, ShowsGPUs: true, Timeout: time.Hour, Priority: -3,
+			WorkDir: "/dir", Code: code, CodeSnapshot: true, Setup: []string{"pip install x"},
+			Data:      []sweeps.Data{{Path: "../faces", Digest: "d", Stamp: "s", File: "f", Source: "/srv", Size: 5, Files: 6}},
+			Resources: sweeps.Resources{CPUs: 0.5, GPUs: 2, GPUMemory: 3, NoGPU: true, Memory: 4, Machines: 2}, SetsVisibleGPUs: true, Timeout: time.Hour, Priority: -3,
 			Metrics: []sweeps.MetricRule{{Name: "loss", Pattern: "loss (.*)"}, {Name: "acc"}}, Objective: "loss",
-			Retention: sweeps.Retention{Last: 1, Best: 2}, Continued: true, Adjusted: true, Inputs: []string{"depth"},
+			CheckpointRetention: sweeps.Retention{Last: 1, Best: 2}, ContinuesTrials: true, AdjustsParameters: true, Inputs: []string{"depth"},
 		}},
 	}
 	for _, want := range toWorker {

@@ -77,9 +77,9 @@ func (c *Conclusion) convergedRange(name string, tried []*Configuration) (label 
 // looksAdaptive reports whether imported runs, whose search method is unknown, clearly settle on some value.
 func (c *Conclusion) looksAdaptive(factors []*Factor, tried []*Configuration) bool {
 	const decisive = 8
-	return c.file.Trainer == spec.Imported && slices.ContainsFunc(factors, func(f *Factor) bool {
+	return c.file.Trainer == spec.ImportedTrainer && slices.ContainsFunc(factors, func(f *Factor) bool {
 		_, _, evidence := c.convergedRange(f.Name, tried)
-		return !f.Paired() && evidence > decisive
+		return !f.IsPaired() && evidence > decisive
 	})
 }
 
@@ -115,7 +115,7 @@ func (c *Conclusion) isLogScaled(name string, low, high float64) bool {
 	}
 	return slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool {
 		isWideList := p.Distribution == spec.Categorical && high >= 10*low
-		isWideImport := c.file.Trainer == spec.Imported && spansTwoDecades
+		isWideImport := c.file.Trainer == spec.ImportedTrainer && spansTwoDecades
 		return p.Name == name && (strings.Contains(string(p.Distribution), "log") || isWideList || isWideImport)
 	})
 }

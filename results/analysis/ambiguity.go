@@ -9,8 +9,8 @@ import (
 	"swath/sweeps"
 )
 
-// InDoubt lists the printed numbers that could be the objective, and explains how to choose one. It is empty unless they withhold the winner.
-func InDoubt(sweep, objective string, derived bool, candidates sweeps.Readings) string {
+// AmbiguityText lists the printed numbers that could be the objective, and explains how to choose one. It is empty unless they withhold the winner.
+func AmbiguityText(sweep, objective string, derived bool, candidates sweeps.ObjectiveCandidates) string {
 	if !candidates.WithholdWinner() {
 		return ""
 	}
@@ -29,7 +29,7 @@ func InDoubt(sweep, objective string, derived bool, candidates sweeps.Readings) 
 			read = fmt.Sprintf("%q", r.Read)
 		}
 		if r.Name != "" {
-			read = sweeps.Quoted(r.Name)
+			read = sweeps.QuoteIfNeeded(r.Name)
 		}
 		if r.Last {
 			read += ", the last value"
@@ -41,7 +41,7 @@ func InDoubt(sweep, objective string, derived bool, candidates sweeps.Readings) 
 			read += ", recorded"
 		}
 		if r.Name == "" {
-			fmt.Fprintf(&entries, "To choose number %d, add to the sweep file: %s\n", i+1, tabular.Clean(r.Entry(objective)))
+			fmt.Fprintf(&entries, "To choose number %d, add to the sweep file: %s\n", i+1, tabular.Clean(r.SweepFileEntry(objective)))
 		}
 		fmt.Fprintf(&b, "  %d  %-13s  %-10s  %s\n", i+1, best, results.FormatNumber(r.Value), tabular.Clean(read))
 	}
@@ -50,6 +50,6 @@ func InDoubt(sweep, objective string, derived bool, candidates sweeps.Readings) 
 		return b.String()
 	}
 	b.WriteString(entries.String())
-	fmt.Fprintf(&b, "Then parse the recorded output again with `swath reread %s --metrics FILE`\nhint: %s\n", sweep, tabular.Clean(sweeps.ReportRemedy(objective)))
+	fmt.Fprintf(&b, "Then parse the recorded output again with `swath reread %s --metrics FILE`\nhint: %s\n", sweep, tabular.Clean(sweeps.ReportFileHint(objective)))
 	return b.String()
 }

@@ -34,7 +34,7 @@ func (c *Conclusion) findBaseline() *Baseline {
 		return nil
 	}
 	found.Baseline = true
-	return &Baseline{Trials: found.Trials, Mean: found.Mean, Gain: found.Behind, GainCI: found.BehindCI, configuration: found}
+	return &Baseline{Trials: found.Trials, Mean: found.Mean, Gain: found.Gap, GainCI: found.GapCI, configuration: found}
 }
 
 // compareBaseline completes the comparison, once the configurations have been compared with the best one.
@@ -43,7 +43,7 @@ func (c *Conclusion) compareBaseline() {
 	if b == nil || b.configuration.Count == 0 {
 		return
 	}
-	b.Gain, b.GainCI = b.configuration.Behind, b.configuration.BehindCI
+	b.Gain, b.GainCI = b.configuration.Gap, b.configuration.GapCI
 	if b.configuration.isLeader {
 		b.Gain = 0
 	}
@@ -51,7 +51,7 @@ func (c *Conclusion) compareBaseline() {
 
 // usesDefaults reports whether a configuration is a baseline for which the script chose a value that swath does not know.
 func (c *Conclusion) usesDefaults(s *Configuration) bool {
-	return c.file.IsBaseline(s.Params) && slices.ContainsFunc(c.Names, func(name string) bool {
+	return c.file.IsBaseline(s.Params) && slices.ContainsFunc(c.VaryingParams, func(name string) bool {
 		_, has := s.Params.Get(name)
 		return !has && c.file.Baseline.Omits(name)
 	})
@@ -60,7 +60,7 @@ func (c *Conclusion) usesDefaults(s *Configuration) bool {
 // baselineSentences says how the best configuration compares with the baseline.
 func (c *Conclusion) baselineSentences() []string {
 	b := c.Baseline
-	if b == nil || c.Goal == "" || len(c.Tradeoffs) > 0 || len(c.feasible) == 0 || len(c.Configurations) < 2 {
+	if b == nil || c.Goal == "" || len(c.ParetoFront) > 0 || len(c.feasible) == 0 || len(c.Configurations) < 2 {
 		return nil
 	}
 	s := b.configuration
@@ -69,15 +69,15 @@ func (c *Conclusion) baselineSentences() []string {
 	gain := PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI))
 	var sentence string
 	switch {
-	case s.Count == 0 && s.Lost() == "":
+	case s.Count == 0 && s.MissingTrialsText() == "":
 		sentence = fmt.Sprintf("The baseline (trial %d) has no result yet.", s.Trials[0])
 	case s.Count == 0:
-		sentence = fmt.Sprintf("The baseline (trial %d) has no result: %s.", s.Trials[0], s.Lost())
-	case s.Over > 0:
+		sentence = fmt.Sprintf("The baseline (trial %d) has no result: %s.", s.Trials[0], s.MissingTrialsText())
+	case s.InfeasibleTrials > 0:
 		sentence = fmt.Sprintf("A metric constraint excludes %s.", name)
 	case !(b.Gain > 0):
 		sentence = fmt.Sprintf("No configuration beat %s.", name)
-	case s.Rival && isFinite(float64(b.GainCI)):
+	case s.IsContender && isFinite(float64(b.GainCI)):
 		sentence = fmt.Sprintf("The best configuration is %s better than %s, which is not statistically significant.", gain, name)
 	default:
 		sentence = fmt.Sprintf("The best configuration is %s better than %s.", gain, name)

@@ -46,7 +46,7 @@ func basisOf(trials []trialCost, name string) []basisFunction {
 			numeric[i], numbers[i] = 1, x
 			continue
 		}
-		key := string(sweeps.AppendPoint(nil, v))
+		key := string(sweeps.AppendNormalizedJSON(nil, v))
 		if _, known := place[key]; !known {
 			place[key], categories = len(categories), append(categories, nil)
 		}

@@ -94,7 +94,7 @@ func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]swee
 	each("run", "worker", func(t *sweeps.Trial) any {
 		return textOrNil(results.FromTrial(t, results.Objectives{}, t.Ended).Worker)
 	})
-	each("outcome", "state", func(t *sweeps.Trial) any { return string(t.State.Shown(t.Started)) })
+	each("outcome", "state", func(t *sweeps.Trial) any { return string(t.State.DisplayState(t.Started)) })
 	each("outcome", "error", func(t *sweeps.Trial) any { return textOrNil(results.FromTrial(t, results.Objectives{}, t.Ended).Error) })
 	each("outcome", "duration_s", func(t *sweeps.Trial) any {
 		if t.Ended.IsZero() {
@@ -135,7 +135,7 @@ var provenanceProperties = []struct {
 	{"program", func(r *sweeps.Provenance) string { return r.Program }},
 	{"folder", func(r *sweeps.Provenance) string { return r.Dir }},
 	{"host", func(r *sweeps.Provenance) string { return r.Host }},
-	{"processor", func(r *sweeps.Provenance) string { return r.Processor }},
+	{"processor", func(r *sweeps.Provenance) string { return r.CPUModel }},
 	{"gpus", func(r *sweeps.Provenance) string { return strings.Join(r.GPUs, ", ") }},
 }
 
@@ -202,7 +202,7 @@ func PairsOf(metric string, names, shared, seeds []string, t sweeps.TrialGroups)
 	if len(differences) == 0 {
 		return nil
 	}
-	difference, _, half := results.Interval(differences)
+	difference, _, half := results.MeanWithInterval(differences)
 	return &Pairs{Metric: metric, Shared: shared, Count: len(differences), Difference: difference, CI: half}
 }
 
@@ -287,8 +287,8 @@ func (c *Comparison) AppendJSON(b []byte) []byte {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = sweeps.AppendText(append(b, `{"kind":`...), d.Kind)
-		b = sweeps.AppendText(append(b, `,"name":`...), d.Name)
+		b = sweeps.AppendJSONString(append(b, `{"kind":`...), d.Kind)
+		b = sweeps.AppendJSONString(append(b, `,"name":`...), d.Name)
 		b = append(results.AppendJSON(append(b, `,"values":`...), d.Values), '}')
 	}
 	b = append(b, `],"same":`...)

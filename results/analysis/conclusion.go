@@ -25,48 +25,48 @@ type Conclusion struct {
 	// result come last. With separate parameters, it has the configurations of each part in turn.
 	Configurations []*Configuration `json:"settings"`
 	Count          int              `json:"count"` // of all configurations, including those that are not listed
-	// Tradeoffs is the Pareto front of a multi-objective sweep.
-	Tradeoffs []*Configuration `json:"tradeoffs,omitempty"`
-	Effects   []Effect         `json:"effects"`
-	Unclear   []string         `json:"unclear,omitempty"` // the parameters about which the trials show nothing
-	Trials    int              `json:"trials"`
-	Stopped   int              `json:"stopped"` // trials that were stopped early
-	// Saved is what early stopping saved. EarlyRankWarning warns that early ranks do not predict final ranks.
-	Saved      *Saving `json:"saved,omitempty"`
-	Misleading string  `json:"misleading,omitempty"`
+	// ParetoFront is the Pareto front of a multi-objective sweep.
+	ParetoFront   []*Configuration `json:"tradeoffs,omitempty"`
+	Effects       []Effect         `json:"effects"`
+	UnclearParams []string         `json:"unclear,omitempty"` // the parameters about which the trials show nothing
+	Trials        int              `json:"trials"`
+	StoppedEarly  int              `json:"stopped"` // trials that were stopped early
+	// Savings is what early stopping saved. EarlyRankWarning warns that early ranks do not predict final ranks.
+	Savings          *ComputeSavings `json:"saved,omitempty"`
+	EarlyRankWarning string          `json:"misleading,omitempty"`
 	// Baseline is nil if no trial has run one. With separate parameters, each part has its own.
 	Baseline *Baseline `json:"baseline,omitempty"`
-	// Others are the winner's other metrics, the most relevant first; see [Conclusion.AddOthers]. With parts, each has its own.
-	Others []OtherMetric `json:"others,omitempty"`
-	// Short is true if all trials with a result were stopped early. Only then do their values count.
-	Short bool `json:"short,omitempty"`
+	// OtherMetrics are the winner's other metrics, the most relevant first; see [Conclusion.AddOtherMetrics]. With parts, each has its own.
+	OtherMetrics []OtherMetric `json:"others,omitempty"`
+	// AllStoppedEarly is true if all trials with a result were stopped early. Only then do their values count.
+	AllStoppedEarly bool `json:"short,omitempty"`
 	// Adaptive is true if a search chose the configurations from earlier results.
 	Adaptive bool `json:"adaptive,omitempty"`
 	// IdenticalSeeds is true if all seeds gave the same result. The intervals then reflect only rounding.
 	IdenticalSeeds bool `json:"identical_seeds,omitempty"`
-	// Moving warns that training has not converged, so that the ranking may change; empty if the curves were not read, or are flat.
-	Moving string `json:"moving,omitempty"`
+	// ConvergenceWarning warns that training has not converged, so that the ranking may change; empty if the curves were not read, or are flat.
+	ConvergenceWarning string `json:"moving,omitempty"`
 	// Settle is nil unless the sweep has added seeds to settle its best configuration.
 	Settle *Settlement `json:"settle,omitempty"`
 	// Check and MaxSettleTrials describe the dashboard's buttons. CardLines are the [Conclusion.Lines], and CardNotes the
 	// [Conclusion.MainNotes]. Only the dashboard's server sets them.
-	CardLines       []Line   `json:"lines,omitempty"`
-	CardNotes       []string `json:"card_notes,omitempty"`
-	Check           *Check   `json:"check,omitempty"`
-	MaxSettleTrials int64    `json:"max_settle_trials,omitempty"`
-	// Names are the parameters in which configurations differ, and AveragedParams those that are averaged over, other than the seed.
-	Names    []string `json:"names"`
-	Averaged []string `json:"averaged,omitempty"`
+	CardLines       []Line     `json:"lines,omitempty"`
+	CardNotes       []string   `json:"card_notes,omitempty"`
+	Check           *SeedCheck `json:"check,omitempty"`
+	MaxSettleTrials int64      `json:"max_settle_trials,omitempty"`
+	// VaryingParams are the parameters in which configurations differ, and AveragedParams those that are averaged over, other than the seed.
+	VaryingParams  []string `json:"names"`
+	AveragedParams []string `json:"averaged,omitempty"`
 	// Parts has a summary for each value of the separate parameters, such as each dataset. In a part, Label names the value,
 	// "dataset=mnist", and PartName has the released form, "dataset mnist".
-	Parts []*Conclusion `json:"parts,omitempty"`
-	For   string        `json:"for,omitempty"`
-	Label string        `json:"label,omitempty"`
+	Parts    []*Conclusion `json:"parts,omitempty"`
+	PartName string        `json:"for,omitempty"`
+	Label    string        `json:"label,omitempty"`
 	// Table has the best configuration of each part, and the differences between compared values. It is nil without parts, without a
 	// goal, and with several objectives.
 	Table *PartsTable        `json:"table,omitempty"`
 	Goals []sweeps.Objective `json:"-"` // the objectives, if there are several
-	// Catalog tells scores from settings. Set it before [Conclusion.AddOthers]; without it, all numbers count as scores.
+	// Catalog tells scores from settings. Set it before [Conclusion.AddOtherMetrics]; without it, all numbers count as scores.
 	Catalog sweeps.MetricCatalog `json:"-"`
 
 	ranking             partRanking // what the summary describes, in the units of the trials
@@ -112,7 +112,7 @@ func ConcludeDataset(d *results.Dataset, where string) (*Conclusion, error) {
 		return c, nil
 	}
 	c.Catalog = d.Source().Catalog
-	err = c.AddOthers(func(trials []int64, visit func(int64, sweeps.Point)) error {
+	err = c.AddOtherMetrics(func(trials []int64, visit func(int64, sweeps.Point)) error {
 		for _, index := range trials {
 			if err := d.Source().Points(index, sweeps.AtSelectedStep, func(p sweeps.Point) bool { visit(index, p); return true }); err != nil {
 				return err
@@ -120,7 +120,7 @@ func ConcludeDataset(d *results.Dataset, where string) (*Conclusion, error) {
 		}
 		return nil
 	})
-	early := c.Early()
+	early := c.CommonStepColumn()
 	if err != nil || early == "" {
 		return c, err
 	}
@@ -128,7 +128,7 @@ func ConcludeDataset(d *results.Dataset, where string) (*Conclusion, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.Compare(values)
+	c.CompareAtCommonStep(values)
 	return c, nil
 }
 
@@ -144,14 +144,14 @@ func ConcludeFor(metric string, file *spec.Spec, rows []results.Row, tuned ...st
 func newConclusion(p *partRanking, n namer) *Conclusion {
 	file := p.file
 	c := &Conclusion{
-		Metric: p.metric, Goal: p.goal, Goals: p.objectives, Averaged: p.averagedParams, Adaptive: file.Method.Searches(),
-		Configurations: append([]*Configuration{}, p.configurations...), Tradeoffs: p.front, Names: []string{}, Effects: []Effect{},
-		Trials: len(p.rows), Stopped: p.stoppedCount, Short: p.allStopped, IdenticalSeeds: p.noise.hasIdenticalSeeds(),
+		Metric: p.metric, Goal: p.goal, Goals: p.objectives, AveragedParams: p.averagedParams, Adaptive: file.Method.IsAdaptive(),
+		Configurations: append([]*Configuration{}, p.configurations...), ParetoFront: p.front, VaryingParams: []string{}, Effects: []Effect{},
+		Trials: len(p.rows), StoppedEarly: p.stoppedCount, AllStoppedEarly: p.allStopped, IdenticalSeeds: p.noise.hasIdenticalSeeds(),
 		ranking: *p, namer: n, file: file, rows: p.rows, roles: p.roles, feasible: p.feasible, bestDiffersFromLast: p.bestDiffersFromLast,
-		constraints: file.Limits.String(), isGrid: file.Method == spec.Grid,
+		constraints: file.MetricConstraints.String(), isGrid: file.Method == spec.Grid,
 	}
 	if c.Goal != "" {
-		c.Rule = RuleOf(file, c.Metric)
+		c.Rule = ResultRuleName(file, c.Metric)
 	}
 	c.unseeded = !slices.ContainsFunc(c.rows, func(r results.Row) bool { _, has := r.Params[results.SeedParam]; return has })
 	return c
@@ -159,7 +159,7 @@ func newConclusion(p *partRanking, n namer) *Conclusion {
 
 // conclude adds the names, the effects and the text to a new summary.
 func (c *Conclusion) conclude() {
-	c.Saved = c.estimateSavings()
+	c.Savings = c.estimateSavings()
 	if c.ranking.parts != nil {
 		c.concludeParts()
 		return
@@ -169,7 +169,7 @@ func (c *Conclusion) conclude() {
 	if adoptedRace {
 		c.Configurations = c.ranking.beforeRace
 	}
-	c.Names, c.Count = append(c.Names, c.findVaryingParams()...), len(c.Configurations)
+	c.VaryingParams, c.Count = append(c.VaryingParams, c.findVaryingParams()...), len(c.Configurations)
 	c.nameListedConfigurations()
 	c.Baseline = c.findBaseline()
 	valued := withResult(c.Configurations)
@@ -177,7 +177,7 @@ func (c *Conclusion) conclude() {
 		return
 	}
 	if c.Goal != "" {
-		isPopulation := c.file.Adjusts() // the values of the last round do not explain a member's result
+		isPopulation := c.file.AdjustsParameters() // the values of the last round do not explain a member's result
 		c.checkBudgetRanks()
 		if !isPopulation {
 			c.estimateEffects(valued[0])
@@ -206,14 +206,14 @@ func (c *Conclusion) nameListedConfigurations() {
 // Ranking returns the ranking that the summary describes.
 func (c *Conclusion) Ranking() Ranking { return Ranking{&c.ranking} }
 
-// Unpromoted reports whether a multi-fidelity search gave the trial a smaller budget than its best trials. Its value is in no mean.
-func (c *Conclusion) Unpromoted(r *results.Row) bool { return c.ranking.isUnpromoted(r) }
+// IsUnpromoted reports whether a multi-fidelity search gave the trial a smaller budget than its best trials. Its value is in no mean.
+func (c *Conclusion) IsUnpromoted(r *results.Row) bool { return c.ranking.isUnpromoted(r) }
 
-// Separate returns the parameters whose values each have their own ranking: the separate and the compared ones.
-func (c *Conclusion) Separate() []string { return c.roles.partNames() }
+// PartParams returns the parameters whose values each have their own ranking: the separate and the compared ones.
+func (c *Conclusion) PartParams() []string { return c.roles.partNames() }
 
-// Compared returns the parameters whose values are compared after each was tuned.
-func (c *Conclusion) Compared() []string { return c.roles.comparedNames() }
+// ComparedParams returns the parameters whose values are compared after each was tuned.
+func (c *Conclusion) ComparedParams() []string { return c.roles.comparedNames() }
 
 // maxListed limits the configurations in JSON output.
 const maxListed = 100
@@ -221,37 +221,37 @@ const maxListed = 100
 // maxCurves limits the number of curves that are read to compare trials at a common step.
 const maxCurves = 4000
 
-// Early returns the value by which all trials can be compared if some were stopped early: acc.at(3), for the last step that all reached.
+// CommonStepColumn returns the value by which all trials can be compared if some were stopped early: acc.at(3), for the last step that all reached.
 // It is empty if there is none, if nothing needs it, or if so many curves would take long to read.
-func (c *Conclusion) Early() string {
-	searchesWithoutPruner := c.Adaptive && c.file.EarlyStop == nil
+func (c *Conclusion) CommonStepColumn() string {
+	searchesWithoutPruner := c.Adaptive && c.file.EarlyTerminate == nil
 	if c.ranking.commonStep == 0 || c.Goal == "" || searchesWithoutPruner || c.Trials > maxCurves {
 		return ""
 	}
 	return fmt.Sprintf("%s.at(%d)", c.Metric, c.ranking.commonStep)
 }
 
-// Common returns the last step that all trials reached, if some were stopped early.
-func (c *Conclusion) Common() int64 { return c.ranking.commonStep }
+// CommonStep returns the last step that all trials reached, if some were stopped early.
+func (c *Conclusion) CommonStep() int64 { return c.ranking.commonStep }
 
-// Compare estimates the effects again, from the values of [Conclusion.Early] by trial. The complete trials alone would not show why
+// CompareAtCommonStep estimates the effects again, from the values of [Conclusion.CommonStepColumn] by trial. The complete trials alone would not show why
 // the others were stopped. It also checks whether these values predict the final ranks.
-func (c *Conclusion) Compare(values map[int64]float64) {
+func (c *Conclusion) CompareAtCommonStep(values map[int64]float64) {
 	c.checkStoppedRanks(values)
 	if c.Adaptive {
 		return
 	}
-	for _, part := range c.Each() {
+	for _, part := range c.PartsOrSelf() {
 		atStep := part.ranking.rerankAtStep(values)
 		if atStep.noise == nil {
 			continue
 		}
 		early := &Conclusion{
-			Metric: c.Metric, Goal: c.Goal, Names: part.Names, Configurations: atStep.configurations, Short: true,
+			Metric: c.Metric, Goal: c.Goal, VaryingParams: part.VaryingParams, Configurations: atStep.configurations, AllStoppedEarly: true,
 			ranking: *atStep, namer: c.namer, file: c.file, roles: part.roles, isGrid: c.isGrid, bestDiffersFromLast: atStep.bestDiffersFromLast,
 		}
 		early.estimateEffects(part.Configurations[0])
-		part.Effects, part.Unclear = append([]Effect{}, early.Effects...), early.Unclear
+		part.Effects, part.UnclearParams = append([]Effect{}, early.Effects...), early.UnclearParams
 		for i := range part.Effects {
 			if e := &part.Effects[i]; e.Sentence != "" {
 				e.Step = c.ranking.commonStep
@@ -262,10 +262,10 @@ func (c *Conclusion) Compare(values map[int64]float64) {
 	c.collectEffects()
 }
 
-// Listed returns the summary with only the best configurations, for JSON output. Its ranking is empty.
-func (c *Conclusion) Listed() *Conclusion {
+// TruncateForJSON returns the summary with only the best configurations, for JSON output. Its ranking is empty.
+func (c *Conclusion) TruncateForJSON() *Conclusion {
 	short := *c
-	short.Configurations, short.Tradeoffs = c.Configurations[:min(len(c.Configurations), maxListed)], c.Tradeoffs[:min(len(c.Tradeoffs), maxListed)]
+	short.Configurations, short.ParetoFront = c.Configurations[:min(len(c.Configurations), maxListed)], c.ParetoFront[:min(len(c.ParetoFront), maxListed)]
 	short.feasible = nil
 	short.rows = nil
 	short.Parts = nil
@@ -277,7 +277,7 @@ func (c *Conclusion) Listed() *Conclusion {
 	p.front = nil
 	p.beforeRace = nil
 	for _, part := range c.Parts[:min(len(c.Parts), maxListed)] {
-		short.Parts = append(short.Parts, part.Listed())
+		short.Parts = append(short.Parts, part.TruncateForJSON())
 	}
 	return &short
 }

@@ -64,15 +64,15 @@ func TestConclusionOfAGrid(t *testing.T) {
 	corrected := func(among int) float64 { return results.CriticalT(32, among) / results.CriticalT(32, 1) }
 	expect(t, "its interval", best.CI, 0.005920798180709509*corrected(5))
 	expect(t, "the interval of another mean", c.Configurations[1].CI, 0.005920798180709509)
-	expect(t, "the interval of a difference", c.Configurations[1].BehindCI, 0.013038473033857816)
-	if rivals := count(c.Configurations, func(s *Configuration) bool { return s.Rival }); rivals != 4 {
+	expect(t, "the interval of a difference", c.Configurations[1].GapCI, 0.013038473033857816)
+	if rivals := count(c.Configurations, func(s *Configuration) bool { return s.IsContender }); rivals != 4 {
 		t.Errorf("%d settings may be as good, want 4", rivals)
 	}
 	expect(t, "the effect of lr", c.Effects[0].Difference, 0.06380750000000007)
 	expect(t, "its interval", c.Effects[0].CI, 0.004186636543616667*corrected(12))
 	expect(t, "the effect of augmentation", c.Effects[1].Difference, 0.024405000000000038)
 	want := []string{"lr: 0.1 is 0.064 ± 0.006 better than 0.01", "augmentation: randaugment is 0.024 ± 0.006 better than none"}
-	if got := c.Told(); !slices.Equal(got, want) {
+	if got := c.EffectSentences(); !slices.Equal(got, want) {
 		t.Errorf("the effects are %q", got)
 	}
 	if want := "The best configuration is augmentation=randaugment, lr=0.1, with the highest acc 0.8995 ± 0.0080 (mean of 3 trials, 95% confidence interval). " +
@@ -106,7 +106,7 @@ func TestExtraSeedsMoveNoMean(t *testing.T) {
 	}
 	c := conclusionOf(t, "method: grid\n", rows)
 	want := []string{"width: 64 is 40 better than 8", "lr: all values gave the same acc"}
-	if got := c.Told(); !slices.Equal(got, want) {
+	if got := c.EffectSentences(); !slices.Equal(got, want) {
 		t.Errorf("the effects are %q", got)
 	}
 	for _, l := range c.Effects[1].Levels {
@@ -119,11 +119,11 @@ func TestRoundedNumbersAreNotCertain(t *testing.T) {
 	c := conclusionOf(t, "method: grid\n", []results.Row{
 		finishedRow(0.7, "a", int64(1), "b", int64(1)), finishedRow(0.8, "a", int64(2), "b", int64(1)), finishedRow(0.7, "a", int64(1), "b", int64(2)), finishedRow(0.8, "a", int64(2), "b", int64(2)),
 	})
-	if got := c.Told(); !slices.Equal(got, []string{"b: all values gave the same acc", "too few trials to tell: a"}) {
+	if got := c.EffectSentences(); !slices.Equal(got, []string{"b: all values gave the same acc", "too few trials to tell: a"}) {
 		t.Errorf("the effects are %q", got)
 	}
 	c = conclusionOf(t, "method: grid\n", []results.Row{finishedRow(0.8, "a", int64(1), "seed", int64(1)), finishedRow(0.8, "a", int64(1), "seed", int64(2)), finishedRow(0.7, "a", int64(2))})
-	if !c.Configurations[1].Rival {
+	if !c.Configurations[1].IsContender {
 		t.Errorf("two equal seeds decide: %s", c.Answer)
 	}
 }
@@ -140,7 +140,7 @@ func TestEffectsOfMixedValues(t *testing.T) {
 		}
 		rows = append(rows, r)
 	}
-	got := conclusionOf(t, "method: random\nrun_cap: 60\n", rows).Told()
+	got := conclusionOf(t, "method: random\nrun_cap: 60\n", rows).EffectSentences()
 	if len(got) != 2 || !regexp.MustCompile(`^momentum: [0-9.]+ to [0-9.]+ is 0\.\d+ ± 0\.\d+ better than null \(across \d+ configurations\)$`).MatchString(got[0]) || got[1] != "too few trials to tell: name" {
 		t.Errorf("the effects are %q", got)
 	}
@@ -154,9 +154,9 @@ func TestOneMoreSeedKeepsTheEffects(t *testing.T) {
 			rows = append(rows, r)
 		}
 	}
-	before := conclusionOf(t, "method: grid\n", rows).Told()
+	before := conclusionOf(t, "method: grid\n", rows).EffectSentences()
 	rows = append(rows, gridRows()[34])
-	after := conclusionOf(t, "method: grid\n", rows).Told()
+	after := conclusionOf(t, "method: grid\n", rows).EffectSentences()
 	if len(before) != 2 || !strings.HasPrefix(before[0], "lr: 0.1 is ") || !strings.HasPrefix(after[0], "lr: 0.1 is ") {
 		t.Errorf("before: %q, after: %q", before, after)
 	}
@@ -198,7 +198,7 @@ func TestStanding(t *testing.T) {
 		0:  "augmentation=none, lr=0.01 reaches acc 0.8128 ± 0.0059 (mean of 3 trials, 95% confidence interval), 0.087 ± 0.013 worse than the best configuration, augmentation=randaugment, lr=0.1",
 		99: "",
 	} {
-		if got := c.Standing(index); got != want {
+		if got := c.DescribeStanding(index); got != want {
 			t.Errorf("trial %d: %q", index, got)
 		}
 	}
@@ -228,7 +228,7 @@ func TestEqualConfigurationsAreSeldomCalledWorse(t *testing.T) {
 				rows = append(rows, finishedRow(random.NormFloat64(), "x", x, "seed", seed))
 			}
 		}
-		if c := conclusionOf(t, "method: grid\n", rows); c.Effects[0].Sentence != "" || slices.ContainsFunc(c.Configurations[1:], func(s *Configuration) bool { return !s.Rival }) {
+		if c := conclusionOf(t, "method: grid\n", rows); c.Effects[0].Sentence != "" || slices.ContainsFunc(c.Configurations[1:], func(s *Configuration) bool { return !s.IsContender }) {
 			wrong++
 		}
 	}
@@ -249,8 +249,8 @@ func TestWhereASearchSettled(t *testing.T) {
 		rows = append(rows, finishedRow(0.8+gain+0.01*random.NormFloat64(), "optimizer", optimizer, "dropout", random.Float64()))
 	}
 	c := conclusionOf(t, "method: bayes\nrun_cap: 200\n", rows)
-	if e := c.Effects[1]; e.Better != "" || e.SettledOn != "sgd" || e.Settled != 49 || len(c.Told()) > 0 {
-		t.Errorf("the effect is %+v, and the sentences are %q", e, c.Told())
+	if e := c.Effects[1]; e.Better != "" || e.SettledOn != "sgd" || e.SettledFromTrial != 49 || len(c.EffectSentences()) > 0 {
+		t.Errorf("the effect is %+v, and the sentences are %q", e, c.EffectSentences())
 	}
 }
 
@@ -263,7 +263,7 @@ func TestEffectsNameViolatedConstraints(t *testing.T) {
 		r.Violation = float64(wide)
 		rows = append(rows, r)
 	}
-	told := conclusionOf(t, "method: grid\nconstraints: [metrics.latency < 5]\n", rows).Told()[0]
+	told := conclusionOf(t, "method: grid\nconstraints: [metrics.latency < 5]\n", rows).EffectSentences()[0]
 	if contains(t, told, "width: 64 is", "; with 64, the constraint latency < 5 is violated in 2 of 2 configurations"); strings.Contains(told, "interact") {
 		t.Errorf("the effect is %q", told)
 	}
@@ -276,29 +276,29 @@ func TestEffectsOfStoppedTrials(t *testing.T) {
 	values := map[int64]float64{}
 	for i := range int64(20) {
 		r := finishedRow(0.9+0.002*random.NormFloat64(), "optimizer", "sgd", "lr", random.Float64())
-		r.Reached, values[i] = 20, 0.5+0.01*random.NormFloat64()
+		r.LastStep, values[i] = 20, 0.5+0.01*random.NormFloat64()
 		if i%2 == 0 {
-			r.Params["optimizer"], r.Class, r.Reached = "adam", sweeps.ClassStopped, 3
+			r.Params["optimizer"], r.Class, r.LastStep = "adam", sweeps.ClassStopped, 3
 			values[i] -= 0.1
 			r.Best["acc"], r.Metrics["acc"] = values[i], values[i]
 		}
 		rows = append(rows, r)
 	}
 	c := conclusionOf(t, "method: random\nrun_cap: 20\n", rows)
-	if got := c.Told(); !slices.Equal(got, []string{"too few trials to tell: lr, optimizer"}) || c.Early() != "acc.at(3)" {
-		t.Errorf("the whole trainings say %q; all can be compared by %s", got, c.Early())
+	if got := c.EffectSentences(); !slices.Equal(got, []string{"too few trials to tell: lr, optimizer"}) || c.CommonStepColumn() != "acc.at(3)" {
+		t.Errorf("the whole trainings say %q; all can be compared by %s", got, c.CommonStepColumn())
 	}
-	c.Compare(values)
-	if got := c.Told(); len(got) != 2 || !regexp.MustCompile(`^optimizer: sgd is 0\.\d+ ± 0\.\d+ better than adam \(across 20 configurations\) at step 3, which shows only early progress$`).MatchString(got[0]) {
+	c.CompareAtCommonStep(values)
+	if got := c.EffectSentences(); len(got) != 2 || !regexp.MustCompile(`^optimizer: sgd is 0\.\d+ ± 0\.\d+ better than adam \(across 20 configurations\) at step 3, which shows only early progress$`).MatchString(got[0]) {
 		t.Errorf("the effects at the same step are %q", got)
 	}
-	if best := c.Configurations[0]; best.Params["optimizer"] != "sgd" || c.Stopped != 10 {
-		t.Errorf("the best setting is %s, and %d trials were stopped early", best.Name, c.Stopped)
+	if best := c.Configurations[0]; best.Params["optimizer"] != "sgd" || c.StoppedEarly != 10 {
+		t.Errorf("the best setting is %s, and %d trials were stopped early", best.Name, c.StoppedEarly)
 	}
 }
 
 func TestIntervalsAreNeverZero(t *testing.T) {
-	if got := Means([]*Configuration{{Mean: 0.869, CI: 0.0002}, {Mean: 0.9, CI: 0.017}, {Mean: 0.8, CI: NullFloat(math.NaN())}}); !slices.Equal(got, []string{"0.869 ± < 0.001", "0.900 ± 0.017", "0.800"}) {
+	if got := FormatMeans([]*Configuration{{Mean: 0.869, CI: 0.0002}, {Mean: 0.9, CI: 0.017}, {Mean: 0.8, CI: NullFloat(math.NaN())}}); !slices.Equal(got, []string{"0.869 ± < 0.001", "0.900 ± 0.017", "0.800"}) {
 		t.Errorf("the means are %q", got)
 	}
 	for want, number := range map[string][2]float64{"0.065 ± 0.003": {0.0649, 0.0031}, "0.901 ± 0.017": {0.9012, 0.0171}, "35 ± 12": {35.2, 12}, "0.5": {0.5, 0}, "5": {5, 1e-14}, "0.10 ± 0.10": {0.1, 0.0996}} {
@@ -325,7 +325,7 @@ func TestLabelledConclusion(t *testing.T) {
 		t.Fatal(err)
 	}
 	plain, mean := c.Answer, c.Configurations[0].Mean
-	l := c.Labelled(file.Labels)
+	l := c.WithLabels(file.Labels)
 	if c.Answer != plain || c.Configurations[0].Mean != mean || strings.Contains(plain, "Accuracy") {
 		t.Errorf("the answer has changed: %s", c.Answer)
 	}

@@ -21,27 +21,27 @@ type Configuration struct {
 	// BestTrial is the index of the trial with the best result among them; nil if none has a result.
 	BestTrial *int64 `json:"best_trial,omitempty"`
 	// Count is the number of trials in the mean. The others are running, were stopped early, diverged or failed.
-	Count    int `json:"count"`
-	Stopped  int `json:"stopped,omitempty"`
-	Diverged int `json:"diverged,omitempty"`
-	Failed   int `json:"failed,omitempty"`
-	// Missing counts transient failures, such as rate limits. They say nothing about the configuration, so they are not in Failed.
-	Missing int `json:"missing,omitempty"`
+	Count        int `json:"count"`
+	StoppedEarly int `json:"stopped,omitempty"`
+	Diverged     int `json:"diverged,omitempty"`
+	Failed       int `json:"failed,omitempty"`
+	// TransientFailures counts transient failures, such as rate limits. They say nothing about the configuration, so they are not in Failed.
+	TransientFailures int `json:"missing,omitempty"`
 	// Redundant counts the trials that another one with identical parameters stands for. They are in no other count.
 	Redundant int `json:"redundant,omitempty"`
 	// Mean is the mean over seeds, and CI half of its 95% confidence interval. The leader's interval allows for its selection.
 	// There is no interval if some seeds diverged or were stopped early, because the mean of the others is biased.
 	Mean NullFloat `json:"mean"`
 	CI   NullFloat `json:"ci"`
-	// Behind is the gap to the leader, and GapCI half of its interval, corrected for the number of configurations. Both are NaN for
+	// Gap is the gap to the leader, and GapCI half of its interval, corrected for the number of configurations. Both are NaN for
 	// the leader. Rival is true if the gap is not significant. With separate parameters, each of their values has its own leader.
-	Behind   NullFloat `json:"behind"`
-	BehindCI NullFloat `json:"behind_ci"`
-	Rival    bool      `json:"rival"`
-	// Undecided marks a contender that is far behind, and too noisy for that to be significant. It is not evidence of a tie.
-	Undecided bool `json:"undecided,omitempty"`
-	Over      int  `json:"over,omitempty"` // trials that violate a metric constraint
-	Baseline  bool `json:"baseline,omitempty"`
+	Gap         NullFloat `json:"behind"`
+	GapCI       NullFloat `json:"behind_ci"`
+	IsContender bool      `json:"rival"`
+	// IsDistantContender marks a contender that is far behind, and too noisy for that to be significant. It is not evidence of a tie.
+	IsDistantContender bool `json:"undecided,omitempty"`
+	InfeasibleTrials   int  `json:"over,omitempty"` // trials that violate a metric constraint
+	Baseline           bool `json:"baseline,omitempty"`
 	// Unchecked marks a configuration that stays behind the checked leaders, whatever its mean; see seedcheck.go.
 	Unchecked bool `json:"unchecked,omitempty"`
 	// Goals has the mean of each objective of a multi-objective sweep.
@@ -75,22 +75,22 @@ func (s *Configuration) distinctTrialCount() int { return len(s.Trials) - s.Redu
 
 // hasOnlyStoppedTrials reports whether the mean is that of trials that were stopped early.
 func (s *Configuration) hasOnlyStoppedTrials() bool {
-	return !s.hasSurvivorBias && s.Stopped >= max(s.Count, 1)
+	return !s.hasSurvivorBias && s.StoppedEarly >= max(s.Count, 1)
 }
 
 // isPruned reports whether early stopping has eliminated the configuration.
-func (s *Configuration) isPruned() bool { return s.Count == 0 && s.Stopped > 0 }
+func (s *Configuration) isPruned() bool { return s.Count == 0 && s.StoppedEarly > 0 }
 
 // competesWith reports whether only the means decide between a configuration and a better-ranked one.
 func (s *Configuration) competesWith(leader *Configuration) bool {
-	return s.Count > 0 && s.Over == 0 && s.hasSurvivorBias == leader.hasSurvivorBias
+	return s.Count > 0 && s.InfeasibleTrials == 0 && s.hasSurvivorBias == leader.hasSurvivorBias
 }
 
 // leadsBySurvivorBias reports whether the mean is better than the winner's, but omits stopped or diverged seeds.
-func (s *Configuration) leadsBySurvivorBias() bool { return s.hasSurvivorBias && s.Behind < 0 }
+func (s *Configuration) leadsBySurvivorBias() bool { return s.hasSurvivorBias && s.Gap < 0 }
 
-// Leading reports whether the configuration is the best, or not significantly worse. That includes undecided ones.
-func (s *Configuration) Leading() bool { return s.isLeader || s.Rival }
+// IsBestOrContender reports whether the configuration is the best, or not significantly worse. That includes undecided ones.
+func (s *Configuration) IsBestOrContender() bool { return s.isLeader || s.IsContender }
 
 // NullFloat is a float that is NaN if it is unknown, and then encodes as null in JSON.
 type NullFloat float64
@@ -141,17 +141,17 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 		case r.Completion(p.metric) == sweeps.CompletionDiverged:
 			s.Diverged, s.hasSurvivorBias = s.Diverged+1, true
 		case transient(r):
-			s.Missing++
+			s.TransientFailures++
 		case r.State == sweeps.TrialFailed:
 			s.Failed++
 			s.failure = r.Error
-		case r.Stopped() && !p.allStopped:
-			s.Stopped++
+		case r.IsStoppedEarly() && !p.allStopped:
+			s.StoppedEarly++
 			s.hasSurvivorBias = true
 			stopped[s] = append(stopped[s], r)
 		default:
-			if r.Stopped() {
-				s.Stopped++
+			if r.IsStoppedEarly() {
+				s.StoppedEarly++
 			}
 			p.addTrial(s, r, seeds)
 		}
@@ -164,7 +164,7 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 		}
 	}
 	for _, s := range p.stoppedButLeading(list, stopped) {
-		s.hasSurvivorBias, p.rankedStoppedCount = s.Diverged > 0, p.rankedStoppedCount+s.Stopped
+		s.hasSurvivorBias, p.rankedStoppedCount = s.Diverged > 0, p.rankedStoppedCount+s.StoppedEarly
 		for _, r := range stopped[s] {
 			p.addTrial(s, r, seeds)
 		}
@@ -223,7 +223,7 @@ func (p *partRanking) addTrial(s *Configuration, r *results.Row, seeds map[strin
 
 // addViolation counts a trial that makes the configuration infeasible.
 func (s *Configuration) addViolation(r *results.Row) {
-	s.Over, s.violation = s.Over+1, max(s.violation, r.Violation)
+	s.InfeasibleTrials, s.violation = s.InfeasibleTrials+1, max(s.violation, r.Violation)
 }
 
 // lastValue returns the last value of a trial with the given result.
@@ -242,7 +242,7 @@ func (p *partRanking) stoppedButLeading(list []*Configuration, stopped map[*Conf
 	if goals == nil {
 		goals = []sweeps.Objective{{Name: p.metric, Goal: p.goal}}
 	}
-	hasStatedRule := func(o sweeps.Objective) bool { return !p.file.Counting(o.Name).Best() }
+	hasStatedRule := func(o sweeps.Objective) bool { return !p.file.Aggregation(o.Name).UsesBestValue() }
 	if len(stopped) == 0 || p.goal == "" || slices.ContainsFunc(goals, hasStatedRule) {
 		return nil
 	}
@@ -255,7 +255,7 @@ func (p *partRanking) stoppedButLeading(list []*Configuration, stopped map[*Conf
 			}
 			values = slices.Clone(values)
 			for _, r := range more {
-				v, ok := r.Contends(o.Name)
+				v, ok := r.FeasibleResult(o.Name)
 				if !ok || p.isUnpromoted(r) {
 					v = math.NaN()
 				}
@@ -272,7 +272,7 @@ func (p *partRanking) stoppedButLeading(list []*Configuration, stopped map[*Conf
 	var complete, survivors [][]float64
 	for _, s := range list {
 		switch {
-		case s.Count == 0 || s.Over > 0:
+		case s.Count == 0 || s.InfeasibleTrials > 0:
 		case s.hasSurvivorBias:
 			survivors = append(survivors, costs(s, nil))
 		default:
@@ -282,9 +282,9 @@ func (p *partRanking) stoppedButLeading(list []*Configuration, stopped map[*Conf
 	if complete == nil {
 		complete = survivors
 	}
-	front := slices.Concat(sweeps.Fronts(complete, 1)...)
+	front := slices.Concat(sweeps.ParetoFronts(complete, 1)...)
 	for _, s := range list {
-		if stopped[s] == nil || s.Over > 0 {
+		if stopped[s] == nil || s.InfeasibleTrials > 0 {
 			continue
 		}
 		own := costs(s, stopped[s])
@@ -300,18 +300,18 @@ func (p *partRanking) stoppedButLeading(list []*Configuration, stopped map[*Conf
 func (s *Configuration) computeMeans() {
 	slices.Sort(s.Trials) // rows may be in any order
 	s.orderTrials()
-	mean, _, _ := results.Interval(s.values)
+	mean, _, _ := results.MeanWithInterval(s.values)
 	s.Mean = NullFloat(mean)
 	s.CI = NullFloat(math.NaN())
-	s.Behind = NullFloat(math.NaN())
-	s.BehindCI = NullFloat(math.NaN())
+	s.Gap = NullFloat(math.NaN())
+	s.GapCI = NullFloat(math.NaN())
 	s.lastMean /= float64(len(s.values))
 	s.Time /= time.Duration(max(s.Count, 1))
 	for name, values := range s.goals {
 		if s.Goals == nil {
 			s.Goals = map[string]NullFloat{}
 		}
-		mean, _, _ := results.Interval(values)
+		mean, _, _ := results.MeanWithInterval(values)
 		s.Goals[name] = NullFloat(mean)
 	}
 }
@@ -347,8 +347,8 @@ func (p *partRanking) addOtherTrials() {
 		}
 		s.OtherTrials = append(s.OtherTrials, r.Index)
 		slices.Sort(s.OtherTrials)
-		v, contends := r.Contends(p.metric)
-		isCompleteSeed := contends && !r.Stopped() && p.roles.budgetParams == nil
+		v, contends := r.FeasibleResult(p.metric)
+		isCompleteSeed := contends && !r.IsStoppedEarly() && p.roles.budgetParams == nil
 		if isCompleteSeed && s.Count > 0 && !slices.Contains(s.rankedIndices(), r.Index) {
 			s.rankedTrials = append(s.rankedTrials, rankedTrial{r.Index, p.goal.Cost(v), p.goal.Cost(p.lastValue(r, v))})
 			s.orderTrials()
@@ -397,16 +397,16 @@ func (p *partRanking) compareMeans(a, b *Configuration) int {
 // equal configuration is. pruned is the number of further configurations that early stopping eliminated.
 func compareWithLeader(list []*Configuration, goal sweeps.Goal, comparisons, pruned int) {
 	leader, candidates := list[0], 1+pruned
-	leader.isLeader, leader.Rival = true, false
-	leader.Behind, leader.BehindCI = NullFloat(math.NaN()), NullFloat(math.NaN())
+	leader.isLeader, leader.IsContender = true, false
+	leader.Gap, leader.GapCI = NullFloat(math.NaN()), NullFloat(math.NaN())
 	for _, s := range list[1:] {
-		s.Behind = NullFloat(goal.Cost(float64(s.Mean)) - goal.Cost(float64(leader.Mean)))
+		s.Gap = NullFloat(goal.Cost(float64(s.Mean)) - goal.Cost(float64(leader.Mean)))
 		// A mean of survivors is too good. It can show that a configuration is worse, but not that it is better.
 		if !leader.hasSurvivorBias {
-			s.BehindCI = NullFloat(meanDifference(s, leader).Half(comparisons))
+			s.GapCI = NullFloat(meanDifference(s, leader).HalfWidth(comparisons))
 		}
-		s.Rival = !(s.Behind > s.BehindCI)
-		if s.Rival {
+		s.IsContender = !(s.Gap > s.GapCI)
+		if s.IsContender {
 			candidates++
 		}
 		s.CI = s.intervalHalfWidth(1)
@@ -420,14 +420,14 @@ func compareWithLeader(list []*Configuration, goal sweeps.Goal, comparisons, pru
 // worse even with twice the standard error of the leader.
 func markUndecided(list []*Configuration, comparisons int) {
 	leader := list[0]
-	far := math.Hypot(1, 2) * weightedSum(term{leader, 1}).Half(comparisons)
+	far := math.Hypot(1, 2) * weightedSum(term{leader, 1}).HalfWidth(comparisons)
 	for _, s := range list[1:] {
-		if !s.Rival && s.Over == 0 {
-			far = min(far, float64(s.Behind))
+		if !s.IsContender && s.InfeasibleTrials == 0 {
+			far = min(far, float64(s.Gap))
 		}
 	}
 	for _, s := range list[1:] {
-		s.Undecided = s.Rival && isFinite(float64(s.BehindCI)) && float64(s.Behind) > far
+		s.IsDistantContender = s.IsContender && isFinite(float64(s.GapCI)) && float64(s.Gap) > far
 	}
 }
 
@@ -439,7 +439,7 @@ func (s *Configuration) intervalHalfWidth(among int) NullFloat {
 	case s.noise.hasIdenticalSeeds() || (len(s.members) > 0 && s.members[0].noise.hasIdenticalSeeds()):
 		return 0
 	}
-	return NullFloat(weightedSum(term{s, 1}).Half(among))
+	return NullFloat(weightedSum(term{s, 1}).HalfWidth(among))
 }
 
 // withResult returns the configurations that have a mean.

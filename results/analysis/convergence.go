@@ -12,18 +12,18 @@ import (
 // maxConvergenceChecks limits the number of configurations whose curves are examined.
 const maxConvergenceChecks = 20
 
-// Deciding returns the configurations whose curves decide which one is the best.
-func (c *Conclusion) Deciding() []*Configuration {
-	if c.Goal == "" || len(c.Tradeoffs) > 0 || c.Parts != nil {
+// ConvergenceCandidates returns the configurations whose curves decide which one is the best.
+func (c *Conclusion) ConvergenceCandidates() []*Configuration {
+	if c.Goal == "" || len(c.ParetoFront) > 0 || c.Parts != nil {
 		return nil
 	}
 	return c.feasible[:min(len(c.feasible), maxConvergenceChecks)]
 }
 
 // CheckConvergence adds a warning to the conclusion if a configuration would overtake the best one after training for twice as long.
-// curves has the objective's values by trial index, for the configurations of [Conclusion.Deciding].
+// curves has the objective's values by trial index, for the configurations of [Conclusion.ConvergenceCandidates].
 func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
-	list := c.Deciding()
+	list := c.ConvergenceCandidates()
 	if len(list) < 2 {
 		return
 	}
@@ -38,12 +38,12 @@ func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 				gains = append(gains, extrapolateImprovement(costs))
 			}
 		}
-		mean, _, _ := results.Interval(gains)
+		mean, _, _ := results.MeanWithInterval(gains)
 		return mean
 	}
 	best := remainingGain(list[0])
 	for _, s := range list[1:] {
-		if remainingGain(s)-best > math.Abs(float64(s.Behind)) && !c.wasTrainedLonger(s) {
+		if remainingGain(s)-best > math.Abs(float64(s.Gap)) && !c.wasTrainedLonger(s) {
 			c.mayOvertake = append(c.mayOvertake, s)
 		}
 	}
@@ -54,7 +54,7 @@ func (c *Conclusion) CheckConvergence(curves map[int64][]float64) {
 func (c *Conclusion) wasTrainedLonger(s *Configuration) bool {
 	return slices.ContainsFunc(c.feasible, func(other *Configuration) bool {
 		longer := false
-		for _, name := range c.Names {
+		for _, name := range c.VaryingParams {
 			own, _ := s.Params.Get(name)
 			its, _ := other.Params.Get(name)
 			switch order := results.CompareValues(its, own); {
@@ -70,7 +70,7 @@ func (c *Conclusion) wasTrainedLonger(s *Configuration) bool {
 
 // isTrainingLength reports whether a parameter sets how long a configuration trains.
 func (c *Conclusion) isTrainingLength(name string, s *Configuration) bool {
-	return name == c.file.Continue || search.Lengths(s.Params)[name] > 0
+	return name == c.file.Continue || search.LengthParameters(s.Params)[name] > 0
 }
 
 // convergenceWarning says that the ranking may change. It is empty if no configuration may overtake the best one.
@@ -105,7 +105,7 @@ func extrapolateImprovement(costs []float64) float64 {
 	var means [len(tail)]float64
 	noise := 0.0
 	for i, part := range tail {
-		mean, sd, _ := results.Interval(part)
+		mean, sd, _ := results.MeanWithInterval(part)
 		means[i] = mean
 		if i > 0 && len(part) > 1 {
 			noise += sd * sd / float64(len(part))

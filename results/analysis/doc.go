@@ -7,15 +7,15 @@
 // # Entry points
 //
 //   - [Rank] and [RankDataset] return the [Ranking]: the winner, the Pareto front, and which models can still win.
-//   - [Conclude] and [ConcludeDataset] describe that ranking, and estimate the [Effect] of each parameter. [Conclusion.By] regroups the
+//   - [Conclude] and [ConcludeDataset] describe that ranking, and estimate the [Effect] of each parameter. [Conclusion.GroupBy] regroups the
 //     configurations, [Conclusion.Factor] compares the values of a parameter for claims, and [Conclusion.CheckConvergence] warns if longer
 //     training could change the ranking.
 //   - [ImportancesOf] divides the objective's variance among parameters and their pairs, with intervals.
 //   - [PartsTable] has the winner of each dataset or method, and the differences between methods that were tuned separately.
-//   - [Conclusion.AddOthers] adds the winners' other metrics, and [TableOf] compares the winners by one of them.
+//   - [Conclusion.AddOtherMetrics] adds the winners' other metrics, and [WinnersTable] compares the winners by one of them.
 //   - [CompareTrials] lists the differences between trials. [PairsOf] compares two sweeps on the configurations that they share.
 //   - [ReplayStops] shows what an early-stopping rule would have done to recorded curves.
-//   - [Report] prints the summary at the end of a sweep, and [Brief] is its short form for notifications.
+//   - [Report] prints the summary at the end of a sweep, and [NotificationText] is its short form for notifications.
 //
 // # Ranking and summary
 //

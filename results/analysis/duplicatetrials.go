@@ -40,7 +40,7 @@ func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string, tra
 			switch {
 			case transient(r):
 				found[r] = true
-			case !ok || r.Stopped():
+			case !ok || r.IsStoppedEarly():
 			case first == nil:
 				first, result = r, v
 			default:
@@ -69,7 +69,7 @@ func (p *partRanking) copiedFolds(rows []results.Row, keys []string) (copies []*
 		return nil
 	}
 	for _, seeds := range p.identicalTrials(rows, keys, p.roles.foldAndBudgetParams()) {
-		seeds = slices.DeleteFunc(seeds, func(r *results.Row) bool { _, ok := p.resultOf(r); return !ok || r.Stopped() })
+		seeds = slices.DeleteFunc(seeds, func(r *results.Row) bool { _, ok := p.resultOf(r); return !ok || r.IsStoppedEarly() })
 		for i, r := range seeds {
 			if !maps.Equal(r.Best, seeds[0].Best) || r.Metrics[p.metric] != seeds[0].Metrics[p.metric] || r.Violation != seeds[0].Violation {
 				return nil
@@ -84,7 +84,7 @@ func (p *partRanking) copiedFolds(rows []results.Row, keys []string) (copies []*
 
 // identicalTrials returns the groups of two or more trials of a configuration that agree in the other parameters, each in order of index.
 func (p *partRanking) identicalTrials(rows []results.Row, keys, others []string) map[int][]*results.Row {
-	if p.file.Adjusts() { // the result of a member of a population depends on its whole history
+	if p.file.AdjustsParameters() { // the result of a member of a population depends on its whole history
 		return nil
 	}
 	first, groups := make(map[[2]string]int, len(rows)), map[int][]*results.Row{}

@@ -35,7 +35,7 @@ func TestIdenticalTrialsAndTransientFailuresAreNotSeeds(t *testing.T) {
 		if found.hasRepeatedTrials() != (c.table != "") || c.table != "" && found.averagedOverLabel() != c.table {
 			t.Errorf("%s: the means are over %q: %t", name, found.averagedOverLabel(), found.hasRepeatedTrials())
 		}
-		if got, want := len(found.Ranking().Order()), count(c.rows, func(r results.Row) bool { return r.State == sweeps.TrialFinished }); got != want {
+		if got, want := len(found.Ranking().TrialOrder()), count(c.rows, func(r results.Row) bool { return r.State == sweeps.TrialFinished }); got != want {
 			t.Errorf("%s: %d of %d finished trials are ranked", name, got, want)
 		}
 	}

@@ -13,9 +13,9 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Saving estimates the compute that early stopping or successive halving saved, compared with training the same configurations
+// ComputeSavings estimates the compute that early stopping or successive halving saved, compared with training the same configurations
 // to the end.
-type Saving struct {
+type ComputeSavings struct {
 	Share   float64 `json:"share"` // of the steps or epochs, from 0 to 1
 	Seconds float64 `json:"seconds"`
 }
@@ -26,7 +26,7 @@ func (c *Conclusion) usesSuccessiveHalving() bool {
 }
 
 // estimateSavings returns nil if nothing was saved, or if no trial shows how long a full training is.
-func (c *Conclusion) estimateSavings() *Saving {
+func (c *Conclusion) estimateSavings() *ComputeSavings {
 	var spent, full float64 // in steps or units of the budget
 	var elapsed time.Duration
 	finished := slices.DeleteFunc(slices.Clone(c.rows), func(r results.Row) bool { return r.State != sweeps.TrialFinished })
@@ -36,13 +36,13 @@ func (c *Conclusion) estimateSavings() *Saving {
 			spent += c.roles.budget(&finished[i])
 		}
 		full = c.ranking.budget * float64(len(c.roles.dropSupersededTrials(finished)))
-	case c.file.EarlyStop != nil && c.Stopped > 0:
+	case c.file.EarlyTerminate != nil && c.StoppedEarly > 0:
 		// Of the complete trials, per unit of their length parameter. After an edit or an extension, only some trials may have one.
 		steps := map[string][]float64{}
 		for i := range finished {
-			if r := &finished[i]; !r.Stopped() && r.Reached > 0 {
+			if r := &finished[i]; !r.IsStoppedEarly() && r.LastStep > 0 {
 				name, length := trainingLength(r)
-				steps[name] = append(steps[name], float64(r.Reached)/length)
+				steps[name] = append(steps[name], float64(r.LastStep)/length)
 			}
 		}
 		typical := map[string]float64{}
@@ -51,9 +51,9 @@ func (c *Conclusion) estimateSavings() *Saving {
 		}
 		for i := range finished {
 			r := &finished[i]
-			reached := float64(max(r.Reached, 1))
+			reached := float64(max(r.LastStep, 1))
 			spent += reached
-			if r.Stopped() {
+			if r.IsStoppedEarly() {
 				name, length := trainingLength(r)
 				reached = max(reached, typical[name]*length)
 			}
@@ -66,18 +66,18 @@ func (c *Conclusion) estimateSavings() *Saving {
 	// The time per step comes from the longest trials, of which startup is the smallest part.
 	units := 0.0
 	for i := range finished {
-		if r := &finished[i]; c.usesSuccessiveHalving() && !c.Unpromoted(r) {
+		if r := &finished[i]; c.usesSuccessiveHalving() && !c.IsUnpromoted(r) {
 			elapsed, units = elapsed+r.Duration, units+c.ranking.budget
-		} else if !c.usesSuccessiveHalving() && !r.Stopped() {
-			elapsed, units = elapsed+r.Duration, units+float64(r.Reached)
+		} else if !c.usesSuccessiveHalving() && !r.IsStoppedEarly() {
+			elapsed, units = elapsed+r.Duration, units+float64(r.LastStep)
 		}
 	}
-	return &Saving{Share: 1 - spent/full, Seconds: elapsed.Seconds() / max(units, 1) * (full - spent)}
+	return &ComputeSavings{Share: 1 - spent/full, Seconds: elapsed.Seconds() / max(units, 1) * (full - spent)}
 }
 
 // trainingLength returns a trial's length parameter, such as epochs, and its value; no name and 1 if it has none or several.
 func trainingLength(r *results.Row) (name string, length float64) {
-	if lengths := search.Lengths(r.Params); len(lengths) == 1 {
+	if lengths := search.LengthParameters(r.Params); len(lengths) == 1 {
 		for name, n := range lengths {
 			return name, float64(max(n, 1))
 		}
@@ -87,7 +87,7 @@ func trainingLength(r *results.Row) (name string, length float64) {
 
 // savingSentences says what early stopping saved.
 func (c *Conclusion) savingSentences() []string {
-	s := c.Saved
+	s := c.Savings
 	if s == nil || s.Share < 0.01 {
 		return nil
 	}
@@ -112,18 +112,18 @@ type earlyAndFinalCost struct {
 
 // checkStoppedRanks compares the values by trial at the first step where a trial was stopped with the final results.
 func (c *Conclusion) checkStoppedRanks(values map[int64]float64) {
-	switch c.file.EarlyStop.(type) {
+	switch c.file.EarlyTerminate.(type) {
 	case search.Hyperband, search.Median:
 	default:
 		return // the other rules do not compare trials
 	}
 	fix := "set `guard: true` or a larger `min_iter` in `early_terminate`"
-	if spec.HasGuard(c.file.EarlyStop) {
+	if spec.HasGuard(c.file.EarlyTerminate) {
 		fix = "the guard limits this risk, and a larger `min_iter` reduces it further"
 	}
 	for _, part := range append(slices.Clip(c.Parts), c) {
 		if part.Parts == nil {
-			part.Misleading = earlyRankWarning(part.earlyRanks(values), fmt.Sprint("step ", c.ranking.commonStep), fix)
+			part.EarlyRankWarning = earlyRankWarning(part.earlyRanks(values), fmt.Sprint("step ", c.ranking.commonStep), fix)
 		}
 		if part.leadSentence != "" {
 			part.composeText()
@@ -140,7 +140,7 @@ func (c *Conclusion) earlyRanks(values map[int64]float64) (list []earlyAndFinalC
 				r.early, n = r.early+c.Goal.Cost(v), n+1
 			}
 		}
-		if s.Count > 0 && !c.Short {
+		if s.Count > 0 && !c.AllStoppedEarly {
 			r.final = c.Goal.Cost(float64(s.Mean))
 		}
 		r.early /= n
@@ -177,7 +177,7 @@ func (c *Conclusion) checkBudgetRanks() {
 	if c.file.Method == spec.ASHA && !c.file.Budget.Guard {
 		fix = "set `guard: true` in `budget`, or " + fix
 	}
-	c.Misleading = earlyRankWarning(list, c.namer.displayName(c.roles.budgetParams[0])+" "+results.FormatNumber(smallest), fix)
+	c.EarlyRankWarning = earlyRankWarning(list, c.namer.displayName(c.roles.budgetParams[0])+" "+results.FormatNumber(smallest), fix)
 }
 
 // earlyRankWarning returns a warning if early ranks do not predict final ranks: the winner was in the worse half early on, or the
@@ -201,11 +201,11 @@ func earlyRankWarning(list []earlyAndFinalCost, when, fix string) string {
 		return ""
 	}
 	wasInBetterHalf := 2*ahead < len(list)
-	if wasInBetterHalf && search.Concordance(early) > -chance {
+	if wasInBetterHalf && search.KendallTau(early) > -chance {
 		return ""
 	}
 	return fmt.Sprintf("Early ranks do not predict final ranks: trial %d ranked %d of %d at %s, but is the best at the end. Better configurations may have been stopped; %s.",
 		winner.trial, ahead+1, len(list), when, fix)
 }
 
-func (c *Conclusion) earlyRankNote() string { return c.Misleading }
+func (c *Conclusion) earlyRankNote() string { return c.EarlyRankWarning }

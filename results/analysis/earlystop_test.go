@@ -25,7 +25,7 @@ func stoppingFile(t *testing.T, keys string) *spec.Spec {
 func addTrial(rows []results.Row, params sweeps.Params, acc float64, steps int64, class sweeps.Class) []results.Row {
 	values := map[string]float64{"acc": acc}
 	return append(rows, results.Row{
-		Index: int64(len(rows)), State: sweeps.TrialFinished, Class: class, Params: params, Metrics: values, Best: values, Reached: steps,
+		Index: int64(len(rows)), State: sweeps.TrialFinished, Class: class, Params: params, Metrics: values, Best: values, LastStep: steps,
 		Duration: time.Duration(steps) * time.Minute,
 	})
 }
@@ -72,15 +72,15 @@ func TestSummaryOfEarlyStopping(t *testing.T) {
 		file := stoppingFile(t, "method: "+method+"\nparameters: {lr: {min: 0.0, max: 1.0}}\nearly_terminate: {type: asha, min_iter: 2}")
 		for early, warns := range map[float64]bool{0.1: true, 0.45: false, 0.6: false} {
 			c := Conclude(file, rows)
-			if c.Early() != "acc.at(2)" {
-				t.Fatalf("%s: the early values are %q", method, c.Early())
+			if c.CommonStepColumn() != "acc.at(2)" {
+				t.Fatalf("%s: the early values are %q", method, c.CommonStepColumn())
 			}
-			c.Compare(map[int64]float64{0: early, 1: 0.5, 2: 0.4, 3: 0.4, 4: 0.4, 5: 0.4})
-			if strings.Contains(c.Answer, "trial 0 ranked 6 of 6 at step 2, but is the best at the end") != warns || (c.Misleading != "") != warns {
+			c.CompareAtCommonStep(map[int64]float64{0: early, 1: 0.5, 2: 0.4, 3: 0.4, 4: 0.4, 5: 0.4})
+			if strings.Contains(c.Answer, "trial 0 ranked 6 of 6 at step 2, but is the best at the end") != warns || (c.EarlyRankWarning != "") != warns {
 				t.Errorf("%s, with %v at step 2: %s", method, early, c.Answer)
 			}
-			if math.Abs(c.Saved.Share-32.0/60) > 1e-9 || !strings.Contains(c.Answer, "Early stopping saved about 53% of the training (32 minutes of trial time).") {
-				t.Errorf("%s: %+v in %q", method, c.Saved, c.Answer)
+			if math.Abs(c.Savings.Share-32.0/60) > 1e-9 || !strings.Contains(c.Answer, "Early stopping saved about 53% of the training (32 minutes of trial time).") {
+				t.Errorf("%s: %+v in %q", method, c.Savings, c.Answer)
 			}
 		}
 	}
@@ -105,11 +105,11 @@ func TestSummaryOfSuccessiveHalving(t *testing.T) {
 func TestSavingIfOnlySomeTrialsHaveALength(t *testing.T) {
 	rows := []results.Row{finishedRow(0.8, "x", int64(1)), finishedRow(0.1, "x", int64(2)), finishedRow(0.9, "x", int64(1), "epochs", int64(12)), finishedRow(0.1, "x", int64(3), "epochs", int64(12))}
 	for i, reached := range []int64{6, 3, 12, 1} {
-		if rows[i].Reached = reached; i%2 == 1 {
+		if rows[i].LastStep = reached; i%2 == 1 {
 			rows[i].Class = sweeps.ClassStopped
 		}
 	}
-	saved := conclusionOf(t, "method: grid\nearly_terminate: {type: median}\n", rows).Saved
+	saved := conclusionOf(t, "method: grid\nearly_terminate: {type: median}\n", rows).Savings
 	if want := 14.0 / 36; saved == nil || math.Abs(saved.Share-want) > 1e-9 {
 		t.Errorf("saved %+v, want a share of %g", saved, want)
 	}

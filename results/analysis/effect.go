@@ -27,13 +27,13 @@ type Effect struct {
 	Interacts bool `json:"interacts,omitempty"`
 	// SettledOn is the value or range on which an adaptive search settled, and SettledFromTrial the trial from which it rarely tried others.
 	// They are no evidence of an effect, so no sentence states them.
-	SettledOn string `json:"settled_on,omitempty"`
-	Settled   int64  `json:"settled,omitempty"`
+	SettledOn        string `json:"settled_on,omitempty"`
+	SettledFromTrial int64  `json:"settled,omitempty"`
 	// Step is set if all trials were compared at this step, because some were stopped early.
 	Step int64 `json:"step,omitempty"`
-	// For is set if the effect is for one value of the separate parameters: "dataset mnist".
-	For    string  `json:"for,omitempty"`
-	Levels []Level `json:"levels"`
+	// PartName is set if the effect is for one value of the separate parameters: "dataset mnist".
+	PartName string  `json:"for,omitempty"`
+	Levels   []Level `json:"levels"`
 
 	allLevelsEqual   bool   // all levels gave the same result
 	winnerLevel      string // the level of the best configuration, if it contradicts the average
@@ -71,7 +71,7 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 	list := slices.DeleteFunc(slices.Clone(tried), func(s *Configuration) bool { return s.Count == 0 || s.hasSurvivorBias || c.usesDefaults(s) })
 	var factors []*Factor
 	comparisons := 0
-	for _, name := range slices.Sorted(slices.Values(c.Names)) {
+	for _, name := range slices.Sorted(slices.Values(c.VaryingParams)) {
 		f := c.newFactor(name, list, false)
 		factors, comparisons = append(factors, f), comparisons+len(f.Labels)*(len(f.Labels)-1)/2
 	}
@@ -88,13 +88,13 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 			e.Levels = append(e.Levels, level)
 		}
 		if c.Adaptive {
-			e.SettledOn, e.Settled, _ = c.convergedRange(f.Name, tried)
+			e.SettledOn, e.SettledFromTrial, _ = c.convergedRange(f.Name, tried)
 		} else {
 			c.estimateEffect(&e, f, comparisons, winner)
 		}
 		e.Sentence = c.effectSentence(&e)
 		if e.Sentence == "" {
-			c.Unclear = append(c.Unclear, f.Name)
+			c.UnclearParams = append(c.UnclearParams, f.Name)
 		}
 		if e.Sentence != "" || e.SettledOn != "" || len(f.Labels) > 1 {
 			c.Effects = append(c.Effects, e)
@@ -130,7 +130,7 @@ func (c *Conclusion) estimateEffect(e *Effect, f *Factor, comparisons int, winne
 	}
 	orderReverses := func(a, b int) bool { return loses(a, b, comparisons) && loses(b, a, 1) }
 	if better < 0 {
-		e.allLevelsEqual = f.Paired() && !slices.ContainsFunc(f.pairs, func(row []*Configuration) bool {
+		e.allLevelsEqual = f.IsPaired() && !slices.ContainsFunc(f.pairs, func(row []*Configuration) bool {
 			row = slices.DeleteFunc(slices.Clone(row), func(s *Configuration) bool { return s == nil })
 			return slices.ContainsFunc(row, func(s *Configuration) bool { return s.Mean != row[0].Mean })
 		})
@@ -142,17 +142,17 @@ func (c *Conclusion) estimateEffect(e *Effect, f *Factor, comparisons int, winne
 		return
 	}
 	e.Better, e.Worse = f.Labels[better], f.Labels[worse]
-	e.Difference, e.CI = NullFloat(math.Abs(largest.Value)), NullFloat(largest.Half(comparisons))
+	e.Difference, e.CI = NullFloat(math.Abs(largest.Value)), NullFloat(largest.HalfWidth(comparisons))
 	e.Pairs, e.Interacts = len(f.Pairs(better, worse)), loses(better, worse, 1)
 	e.onlyInBestValues = largest.isOnlyInBestValues()
-	e.infeasibleCount, e.configurationCount = count(f.levels[better], func(s *Configuration) bool { return s.Over > 0 }), len(f.levels[better])
+	e.infeasibleCount, e.configurationCount = count(f.levels[better], func(s *Configuration) bool { return s.InfeasibleTrials > 0 }), len(f.levels[better])
 	if largest.Unit != "trial" {
 		e.basis = fmt.Sprintf("%d %ss", largest.N, largest.Unit)
 	}
 	v, _ := winner.Params.Get(f.Name)
-	if level := f.Level(v); level >= 0 && level != better && winner.Over == 0 {
-		tuned, candidates := f.Tuned(level, better)
-		ahead := tuned.B.Over == 0 && c.Goal.Cost(tuned.Value) < 0 && tuned.isSignificant(candidates)
+	if level := f.Level(v); level >= 0 && level != better && winner.InfeasibleTrials == 0 {
+		tuned, candidates := f.DifferenceOfBest(level, better)
+		ahead := tuned.B.InfeasibleTrials == 0 && c.Goal.Cost(tuned.Value) < 0 && tuned.isSignificant(candidates)
 		e.Interacts = e.Interacts || ahead
 		if ahead || (level == worse && e.infeasibleCount == 0) {
 			e.winnerLevel = labelOf(v)
@@ -163,7 +163,7 @@ func (c *Conclusion) estimateEffect(e *Effect, f *Factor, comparisons int, winne
 // effectSentence returns the sentence for an effect, or "" if the trials show nothing.
 func (c *Conclusion) effectSentence(e *Effect) string {
 	sentence, better := c.namer.displayName(e.Parameter), "better"
-	if e.For != "" {
+	if e.PartName != "" {
 		sentence += " for " + c.Label
 	}
 	if len(c.Goals) > 0 { // what is better for one objective may be worse for another
@@ -204,15 +204,15 @@ func (c *Conclusion) effectSentence(e *Effect) string {
 	return sentence
 }
 
-// Told returns the sentences about effects, and one for the parameters about which the trials show nothing.
-func (c *Conclusion) Told() (sentences []string) {
+// EffectSentences returns the sentences about effects, and one for the parameters about which the trials show nothing.
+func (c *Conclusion) EffectSentences() (sentences []string) {
 	for _, e := range c.Effects {
 		if e.Sentence != "" {
 			sentences = append(sentences, e.Sentence)
 		}
 	}
-	if len(c.Unclear) > 0 && !c.Adaptive {
-		sentences = append(sentences, "too few trials to tell: "+c.namer.labels.Each(strings.Join(c.Unclear, ", ")))
+	if len(c.UnclearParams) > 0 && !c.Adaptive {
+		sentences = append(sentences, "too few trials to tell: "+c.namer.labels.OfList(strings.Join(c.UnclearParams, ", ")))
 	}
 	return sentences
 }

@@ -18,9 +18,9 @@ type Estimate struct {
 	lastValue          float64 // Value, computed from the last values of the trials instead of their best values
 }
 
-// Half returns half the width of the 95% confidence interval, or NaN if the error is unknown. If the estimate is one of several, or was
+// HalfWidth returns half the width of the 95% confidence interval, or NaN if the error is unknown. If the estimate is one of several, or was
 // selected from several, the Bonferroni correction for that many intervals applies.
-func (e Estimate) Half(intervals int) float64 {
+func (e Estimate) HalfWidth(intervals int) float64 {
 	if !(e.freedom > 0) {
 		return math.NaN()
 	}
@@ -30,7 +30,9 @@ func (e Estimate) Half(intervals int) float64 {
 }
 
 // isSignificant reports whether the interval excludes zero.
-func (e Estimate) isSignificant(intervals int) bool { return math.Abs(e.Value) > e.Half(intervals) }
+func (e Estimate) isSignificant(intervals int) bool {
+	return math.Abs(e.Value) > e.HalfWidth(intervals)
+}
 
 // isOnlyInBestValues reports whether less than half of a difference remains if the last values of the trials count instead of their best values.
 func (e Estimate) isOnlyInBestValues() bool { return e.lastValue/e.Value < 0.5 }
@@ -40,7 +42,7 @@ func MeanOf(sample []float64, unit string) Estimate { return sampleMean(sample, 
 
 // sampleMean is [MeanOf] with a lower bound on the variance of an observation.
 func sampleMean(sample []float64, unit string, floor float64) Estimate {
-	mean, sd, _ := results.Interval(sample)
+	mean, sd, _ := results.MeanWithInterval(sample)
 	n := float64(len(sample))
 	return Estimate{Value: mean, N: len(sample), Unit: unit, variance: math.Max(sd*sd, floor) / n, freedom: math.Max(n-1, 0)}
 }

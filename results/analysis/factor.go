@@ -74,15 +74,15 @@ func (f *Factor) Level(v any) int {
 	return i
 }
 
-// Paired reports whether the levels are compared on configurations that agree in all other parameters.
-func (f *Factor) Paired() bool { return f.pairs != nil }
+// IsPaired reports whether the levels are compared on configurations that agree in all other parameters.
+func (f *Factor) IsPaired() bool { return f.pairs != nil }
 
 // independentParams returns the varying parameters without the derived ones. If some configurations differ only in those, they are not derived
 // in this sweep, and it returns all.
 func (c *Conclusion) independentParams(list []*Configuration, derived []string) []string {
-	names := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return slices.Contains(derived, name) })
-	if len(names) < len(c.Names) && len(groupBy(list, func(s *Configuration) string { return pointKey(s.Params, names...) })) < len(list) {
-		return c.Names
+	names := slices.DeleteFunc(slices.Clone(c.VaryingParams), func(name string) bool { return slices.Contains(derived, name) })
+	if len(names) < len(c.VaryingParams) && len(groupBy(list, func(s *Configuration) string { return pointKey(s.Params, names...) })) < len(list) {
+		return c.VaryingParams
 	}
 	return names
 }
@@ -196,9 +196,9 @@ func (f *Factor) Pairs(a, b int) (list []Pair) {
 	return list
 }
 
-// Tuned returns the difference between levels a and b if the other parameters are tuned for each. candidates is the number of
+// DifferenceOfBest returns the difference between levels a and b if the other parameters are tuned for each. candidates is the number of
 // configurations from which the two were selected.
-func (f *Factor) Tuned(a, b int) (p Pair, candidates int) {
+func (f *Factor) DifferenceOfBest(a, b int) (p Pair, candidates int) {
 	x, y := f.bestAtLevel(a), f.bestAtLevel(b)
 	return Pair{meanDifference(x, y), x, y}, len(f.levels[a]) + len(f.levels[b]) - 1
 }

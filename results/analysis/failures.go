@@ -51,7 +51,7 @@ func (c *Conclusion) failurePattern(failed, finished []*Configuration, level flo
 	// Random failures hit each set of k of the n configurations equally often. A parameter selects at most n/k such sets by a value, and
 	// two by a threshold. Each further condition multiplies their number by about k times the number of parameters.
 	k, n := float64(len(failed)), float64(len(failed)+len(finished))
-	parameters := float64(len(c.Names))
+	parameters := float64(len(c.VaryingParams))
 	chance := parameters * (n/k + 2) / math.Exp(combin.LogGeneralizedBinomial(n, k))
 	if k == 0 || chance > level {
 		return ""
@@ -89,7 +89,7 @@ type paramCondition struct {
 
 // sharedConditions returns the narrowest conditions that all configurations meet.
 func (c *Conclusion) sharedConditions(list []*Configuration) (values, thresholds []paramCondition) {
-	for _, name := range c.Names {
+	for _, name := range c.VaryingParams {
 		value := func(s *Configuration) any { v, _ := s.Params.Get(name); return v }
 		compare := func(a, b *Configuration) int { return results.CompareValues(value(a), value(b)) }
 		condition := func(operator string, limit *Configuration, orders ...int) paramCondition {

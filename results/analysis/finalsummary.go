@@ -19,22 +19,22 @@ import (
 type ReportOptions struct {
 	// MaxWidth limits the width of the tables; 0 for no limit.
 	MaxWidth int
-	// MayBe are the numbers that may be the objective, if the best trial depends on that: see [sweeps.SweepStatus].
-	MayBe sweeps.Readings
+	// ObjectiveCandidates are the numbers that may be the objective, if the best trial depends on that: see [sweeps.SweepStatus].
+	ObjectiveCandidates sweeps.ObjectiveCandidates
 	// Derived says that the objective is a derived metric, so that ObjectiveCandidates is about one of its inputs.
 	Derived bool
-	// Answer is the summary of the trials. If it is nil, Report computes it.
-	Answer *Conclusion
+	// Conclusion is the summary of the trials. If it is nil, Report computes it.
+	Conclusion *Conclusion
 	// Output says where the best trial's result and output are.
 	Output []Line
-	// Took is the sweep's formatted duration; empty to omit it.
-	Took string
+	// Duration is the sweep's formatted duration; empty to omit it.
+	Duration string
 	// ErrorsSince omits the errors of trials that failed earlier. They are still counted.
 	ErrorsSince time.Time
-	// Logs returns the command that prints a trial's output; it may be nil.
-	Logs func(trial int64) string
-	// Compare is the command that prints the whole table of parts; it may be empty.
-	Compare string
+	// LogsCommand returns the command that prints a trial's output; it may be nil.
+	LogsCommand func(trial int64) string
+	// CompareCommand is the command that prints the whole table of parts; it may be empty.
+	CompareCommand string
 }
 
 // maxRows limits the rows of a report's table.
@@ -47,8 +47,8 @@ const maxRows = 5
 // rows are the dataset's trials, as [results.Dataset.Rows] returns them.
 func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptions) error {
 	source := d.Source()
-	name, goals := source.Name, source.File.Front()
-	conclusion := opt.Answer
+	name, goals := source.Name, source.File.ParetoObjectives()
+	conclusion := opt.Conclusion
 	if conclusion == nil {
 		var err error
 		if conclusion, err = ConcludeDataset(d, ""); err != nil {
@@ -58,27 +58,27 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 	summary := conclusion.Ranking().Summary(rows)
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s: %s", tabular.Clean(name), summary.Sentence())
-	if opt.Took != "" {
-		b.WriteString(" in " + opt.Took)
+	if opt.Duration != "" {
+		b.WriteString(" in " + opt.Duration)
 	}
 	b.WriteString("\n\n")
 	if err := conclusion.reportTable(&b, d, opt); err != nil {
 		return err
 	}
 	hasParameters := !tabular.IsAbridged(b.String())
-	results.WriteFailures(&b, rows, opt.ErrorsSince, opt.Logs)
-	if over := summary.Limited(); over != "" {
+	results.WriteFailures(&b, rows, opt.ErrorsSince, opt.LogsCommand)
+	if over := summary.ViolationsSentence(); over != "" {
 		fmt.Fprintf(&b, "\n%s\n", tabular.Clean(over))
 	}
 	var lines, notes []Line
 	switch {
 	case len(goals) > 0:
 		notes = conclusion.reportFront(&b, summary, goals)
-	case !opt.MayBe.WithholdWinner() || summary.Alike:
+	case !opt.ObjectiveCandidates.WithholdWinner() || summary.HasIdenticalResults:
 		lines, notes = conclusion.reportResult(&b, d, rows, summary, hasParameters)
 		fallthrough
 	default:
-		b.WriteString(InDoubt(name, d.Objective.Name, opt.Derived, opt.MayBe))
+		b.WriteString(AmbiguityText(name, d.Objective.Name, opt.Derived, opt.ObjectiveCandidates))
 	}
 	b.WriteString(FormatLines(slices.Concat(lines, opt.Output, notes)))
 	if _, err := w.Write(b.Bytes()); err != nil {
@@ -91,11 +91,11 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, opt ReportOptions) error {
 	ranking := c.Ranking()
 	switch {
-	case opt.MayBe.WithholdWinner() || len(ranking.parts()) == 0:
+	case opt.ObjectiveCandidates.WithholdWinner() || len(ranking.parts()) == 0:
 	case c.Table != nil:
-		fmt.Fprintln(b, strings.Join(c.Table.briefLines(opt.MaxWidth, opt.Compare), "\n"))
+		fmt.Fprintln(b, strings.Join(c.Table.briefLines(opt.MaxWidth, opt.CompareCommand), "\n"))
 		return nil
-	case len(c.Tradeoffs) > 0 && (c.hasRepeatedTrials() || c.Parts != nil):
+	case len(c.ParetoFront) > 0 && (c.hasRepeatedTrials() || c.Parts != nil):
 		return c.WriteConfigurations(b, d, opt.MaxWidth)
 	case c.Goals == nil && c.hasRepeatedTrials() && len(c.feasible) > 0:
 		err := c.WriteConfigurations(b, d, opt.MaxWidth)
@@ -105,10 +105,10 @@ func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, opt Report
 		return err
 	}
 	ranked := ranking.FrontTrials()
-	if c.file.Front() == nil {
-		ranked = ranking.Order()
+	if c.file.ParetoObjectives() == nil {
+		ranked = ranking.TrialOrder()
 	}
-	return d.WriteLeaderboard(b, ranked, maxRows, opt.MaxWidth, c.Catalog, c.Arrange)
+	return d.WriteLeaderboard(b, ranked, maxRows, opt.MaxWidth, c.Catalog, c.SortParamColumns)
 }
 
 // hasRepeatedTrials reports whether a configuration has several trials.
@@ -118,22 +118,22 @@ func (c *Conclusion) hasRepeatedTrials() bool {
 
 // averagedOverLabel names what the means are over: "seeds", or other averaged parameters such as "fold".
 func (c *Conclusion) averagedOverLabel() string {
-	if c.unseeded && c.Averaged == nil {
+	if c.unseeded && c.AveragedParams == nil {
 		return "repeated trials"
 	}
-	return cmp.Or(tabular.Clean(strings.Join(c.Averaged, ", ")), "seeds")
+	return cmp.Or(tabular.Clean(strings.Join(c.AveragedParams, ", ")), "seeds")
 }
 
 // shortlist returns the few configurations that a summary lists, and the number of all: those of the Pareto front, or else the best ones.
 func (c *Conclusion) shortlist() (list []*Configuration, total int) {
-	if len(c.Tradeoffs) == 0 {
+	if len(c.ParetoFront) == 0 {
 		return c.Configurations[:min(len(c.Configurations), maxRows)], len(c.Configurations)
 	}
-	parts := c.Each()
+	parts := c.PartsOrSelf()
 	for _, part := range parts[:min(len(parts), maxRows)] {
-		list = append(list, results.EvenlySpaced(part.Tradeoffs, max(maxRows/len(parts), 1))...)
+		list = append(list, results.EvenlySpaced(part.ParetoFront, max(maxRows/len(parts), 1))...)
 	}
-	return list, len(c.Tradeoffs)
+	return list, len(c.ParetoFront)
 }
 
 // WriteConfigurations prints a table of the leading configurations, each with its best trial and its means. d has the names that a
@@ -164,7 +164,7 @@ func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWid
 		if c.bestDiffersFromLast {
 			mean = "best " // the interval shows that it is a mean
 		}
-		means := Means(list)
+		means := FormatMeans(list)
 		add(results.Heading{Name: mean + c.Metric + interval, Verbatim: true}, func(i int, s *Configuration) any {
 			if s.Count == 0 {
 				return nil
@@ -173,30 +173,30 @@ func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWid
 		})
 	}
 	for _, name := range c.ConstrainedMetrics() {
-		add(results.Heading{Name: name, Metric: true}, func(_ int, s *Configuration) any { return c.LastMean(s, name, 1) })
+		add(results.Heading{Name: name, Metric: true}, func(_ int, s *Configuration) any { return c.MeanOfLastValues(s, name, 1) })
 	}
 	if c.hasRepeatedTrials() {
 		count := "seeds"
-		if c.Averaged != nil || c.unseeded {
+		if c.AveragedParams != nil || c.unseeded {
 			count = "trials"
 		}
-		add(results.Heading{Name: count, Verbatim: true}, func(_ int, s *Configuration) any { return s.Of() })
+		add(results.Heading{Name: count, Verbatim: true}, func(_ int, s *Configuration) any { return s.TrialCountText() })
 	}
 	for _, name := range c.ParameterOrder() {
 		h := results.Heading{Name: name, Rank: 1}
 		if d != nil {
 			h.Name = d.ShortName(name, c.Catalog)
 		}
-		if slices.Contains(c.Separate(), name) {
+		if slices.Contains(c.PartParams(), name) {
 			h.Rank = 0
 		}
 		add(h, func(_ int, s *Configuration) any { v, _ := s.Params.Get(name); return v })
 	}
-	if slices.ContainsFunc(list, func(s *Configuration) bool { return s.Over > 0 }) {
-		add(results.Heading{Name: "infeasible"}, func(_ int, s *Configuration) any { return s.Over })
+	if slices.ContainsFunc(list, func(s *Configuration) bool { return s.InfeasibleTrials > 0 }) {
+		add(results.Heading{Name: "infeasible"}, func(_ int, s *Configuration) any { return s.InfeasibleTrials })
 	}
-	if slices.ContainsFunc(list, func(s *Configuration) bool { return s.Count == 0 && s.Lost() != "" }) {
-		add(results.Heading{Name: "no result", Rank: 1}, func(_ int, s *Configuration) any { return s.Lost() })
+	if slices.ContainsFunc(list, func(s *Configuration) bool { return s.Count == 0 && s.MissingTrialsText() != "" }) {
+		add(results.Heading{Name: "no result", Rank: 1}, func(_ int, s *Configuration) any { return s.MissingTrialsText() })
 	}
 	err := results.WriteTable(w, results.Table, headings, rows, results.Layout{MaxWidth: maxWidth, Brief: true})
 	if more := total - len(list); more > 0 {
@@ -213,7 +213,7 @@ func (c *Conclusion) reportFront(b *bytes.Buffer, summary results.Summary, goals
 	}
 	all, size := strings.Join(names, ", "), len(c.Ranking().Front())
 	switch {
-	case size == 0 && summary.Over > 0:
+	case size == 0 && summary.InfeasibleCount > 0:
 		fmt.Fprintf(b, "\nno trial reported all of %s and meets the metric constraints\n", all)
 		return nil
 	case size == 0:
@@ -226,7 +226,7 @@ func (c *Conclusion) reportFront(b *bytes.Buffer, summary results.Summary, goals
 		fmt.Fprintf(b, "\nthe Pareto front of %s, %s: no other trial is better in one of these metrics without being worse in another\n", all, plural.Count(size, "trial"))
 	}
 	if c.Parts != nil {
-		fmt.Fprintf(b, "Each value of %s has its own front.\n", tabular.Clean(strings.Join(c.Separate(), ", ")))
+		fmt.Fprintf(b, "Each value of %s has its own front.\n", tabular.Clean(strings.Join(c.PartParams(), ", ")))
 	}
 	return c.noteLines(c.rankingRuleSentences())
 }

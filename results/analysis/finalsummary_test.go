@@ -198,8 +198,8 @@ func TestMeansOverSeeds(t *testing.T) {
 		mean, ci float64 // the interval is t(0.9875, 3) × sqrt(0.025/3/3); a mean without a diverged seed has none
 	}{{"heads 2", "3", 0.6, 0.2201227140125175}, {"heads 4", "2 of 3", 0.85, math.NaN()}} {
 		s := found[i]
-		if s.Name != want.name || s.Of() != want.of {
-			t.Errorf("setting %d is %s with %s trials, want %s with %s", i, s.Name, s.Of(), want.name, want.of)
+		if s.Name != want.name || s.TrialCountText() != want.of {
+			t.Errorf("setting %d is %s with %s trials, want %s with %s", i, s.Name, s.TrialCountText(), want.name, want.of)
 		}
 		expect(t, "the mean", s.Mean, want.mean)
 		expect(t, "its interval", s.CI, want.ci)

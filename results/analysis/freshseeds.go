@@ -11,9 +11,9 @@ import (
 type FreshResult struct {
 	Mean NullFloat `json:"mean"`
 	// CI is half of the 95% confidence interval. It is unknown if a fresh seed diverged, because the mean of the others is biased.
-	CI    NullFloat `json:"ci"`
-	Seeds int       `json:"seeds"`          // in the mean
-	Lost  int       `json:"lost,omitempty"` // fresh seeds that diverged or failed
+	CI        NullFloat `json:"ci"`
+	Seeds     int       `json:"seeds"`          // in the mean
+	LostSeeds int       `json:"lost,omitempty"` // fresh seeds that diverged or failed
 }
 
 // freshSeedRuns returns the fresh seeds of the winner once settling has ended, if at least one has a result.
@@ -45,7 +45,7 @@ func (p *partRanking) freshResult() *FreshResult {
 		pooled := (e.freedom*own + others.freedom*others.variance*float64(others.N)) / (e.freedom + others.freedom)
 		e.variance, e.freedom = max(own, pooled)/float64(e.N), e.freedom+others.freedom
 	}
-	out := &FreshResult{Mean: NullFloat(e.Value), CI: NullFloat(e.Half(1)), Seeds: e.N, Lost: count(runs, (*seedRun).endedWithoutResult)}
+	out := &FreshResult{Mean: NullFloat(e.Value), CI: NullFloat(e.HalfWidth(1)), Seeds: e.N, LostSeeds: count(runs, (*seedRun).endedWithoutResult)}
 	if slices.ContainsFunc(runs, func(s *seedRun) bool { return s.diverged }) {
 		out.CI = NullFloat(math.NaN())
 	}

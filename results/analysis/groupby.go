@@ -12,10 +12,10 @@ import (
 	"swath/sweeps"
 )
 
-// By returns the summary for groups of configurations that share the values of the named parameters. Each configuration counts once.
+// GroupBy returns the summary for groups of configurations that share the values of the named parameters. Each configuration counts once.
 // If possible, groups are compared only on the combinations of the other parameters that all of them have.
-// By returns nil if a name is the seed, or is not a parameter.
-func (c *Conclusion) By(names []string) *Conclusion {
+// GroupBy returns nil if a name is the seed, or is not a parameter.
+func (c *Conclusion) GroupBy(names []string) *Conclusion {
 	if slices.ContainsFunc(names, func(name string) bool {
 		return c.roles.isNotSeed(name) && (slices.Contains(c.roles.average, name) || slices.Contains(c.roles.budgetParams, name))
 	}) {
@@ -27,11 +27,11 @@ func (c *Conclusion) By(names []string) *Conclusion {
 		return nil
 	}
 	g := *c
-	g.Names = names
+	g.VaryingParams = names
 	g.Configurations = nil
 	g.Parts = nil
 	members := groupBy(c.Configurations, func(s *Configuration) string { return pointKey(s.Params, names...) })
-	others := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return slices.Contains(names, name) })
+	others := slices.DeleteFunc(slices.Clone(c.VaryingParams), func(name string) bool { return slices.Contains(names, name) })
 	counts, paired := g.matchGroups(members, others)
 	single, repeated := true, false
 	for _, list := range members {
@@ -90,7 +90,7 @@ func (c *Conclusion) compareGroups(groups []*Configuration, names, others []stri
 		}
 		compareWithLeader(list, c.Goal, comparisons, 0)
 		if c.bestDiffersFromLast && !onlyAtBest {
-			onlyAtBest = slices.ContainsFunc(list[1:], func(s *Configuration) bool { return !s.Rival && meanDifference(s, list[0]).isOnlyInBestValues() })
+			onlyAtBest = slices.ContainsFunc(list[1:], func(s *Configuration) bool { return !s.IsContender && meanDifference(s, list[0]).isOnlyInBestValues() })
 		}
 	}
 	return onlyAtBest
@@ -128,17 +128,17 @@ func (c *Conclusion) matchGroups(groups [][]*Configuration, others []string) (co
 	return all, false
 }
 
-// Matched reports whether the groups of [Conclusion.By] omit configurations that not all of them have.
-func (c *Conclusion) Matched() bool { return c.omitsUnmatched }
+// OmitsUnmatched reports whether the groups of [Conclusion.GroupBy] omit configurations that not all of them have.
+func (c *Conclusion) OmitsUnmatched() bool { return c.omitsUnmatched }
 
 // addMember adds a configuration to a group. counts is true if it is part of the group's mean.
 func (s *Configuration) addMember(part *Configuration, counts bool) {
 	s.Trials = append(s.Trials, part.Trials...)
-	s.Missing, s.Redundant = s.Missing+part.Missing, s.Redundant+part.Redundant
-	s.Stopped = s.Stopped + part.Stopped
+	s.TransientFailures, s.Redundant = s.TransientFailures+part.TransientFailures, s.Redundant+part.Redundant
+	s.StoppedEarly = s.StoppedEarly + part.StoppedEarly
 	s.Diverged = s.Diverged + part.Diverged
 	s.Failed = s.Failed + part.Failed
-	s.Over = s.Over + part.Over
+	s.InfeasibleTrials = s.InfeasibleTrials + part.InfeasibleTrials
 	if !counts {
 		return
 	}
@@ -155,21 +155,21 @@ func (s *Configuration) addMember(part *Configuration, counts bool) {
 
 // GroupOptions describes a table of groups.
 type GroupOptions struct {
-	Chosen  bool // the user chose the aggregates, so they remain plain statistics of all trials
-	Sorted  bool // the user chose the order
-	Display bool // add the intervals and the marks of leading groups for display
+	HasUserAggregates bool // the user chose the aggregates, so they remain plain statistics of all trials
+	HasUserOrder      bool // the user chose the order
+	Display           bool // add the intervals and the marks of leading groups for display
 }
 
-// Groups gives a table of groups the means and intervals of the summary, in place of those that each group has on its own.
+// AdjustGroups gives a table of groups the means and intervals of the summary, in place of those that each group has on its own.
 // note explains what the groups were compared on; it is empty if all have the same configurations.
-func (c *Conclusion) Groups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.TrialGroups, note string) {
-	groups := c.By(t.By)
+func (c *Conclusion) AdjustGroups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.TrialGroups, note string) {
+	groups := c.GroupBy(t.By)
 	if groups == nil || c.Goal == "" {
 		return t, ""
 	}
 	notes := []string{groups.groupingNote}
 	switch {
-	case opt.Chosen && (groups.omitsUnmatched || groups.ranking.budget > 0):
+	case opt.HasUserAggregates && (groups.omitsUnmatched || groups.ranking.budget > 0):
 		return t, "the groups have different configurations or budgets, so these aggregates are not directly comparable; omit --agg to compare them"
 	case groups.ranking.budget > 0:
 		notes = append(notes, fmt.Sprintf("only the trials that reached %s count", sweeps.ParamText(groups.roles.budgetParams[0], groups.ranking.budget)))
@@ -197,8 +197,8 @@ func (c *Conclusion) Groups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.
 		}
 		set("ci", float64(s.CI))
 		// The query's mean differs if it includes unmatched configurations or shorter budgets, or lacks the adjustment for missing seeds.
-		if at, mean := column("mean"), float64(s.Mean); at >= 0 && !opt.Chosen && isFinite(cells[at]) && !(math.Abs(cells[at]-mean) <= 1e-9*math.Abs(mean)) {
-			_, sd, _ := results.Interval(s.values)
+		if at, mean := column("mean"), float64(s.Mean); at >= 0 && !opt.HasUserAggregates && isFinite(cells[at]) && !(math.Abs(cells[at]-mean) <= 1e-9*math.Abs(mean)) {
+			_, sd, _ := results.MeanWithInterval(s.values)
 			set("mean", mean)
 			set("sd", sd)
 			set("count", float64(s.Count))
@@ -206,7 +206,7 @@ func (c *Conclusion) Groups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.
 		}
 		t.Groups[i].Aggregates = cells
 	}
-	if changed && !opt.Sorted {
+	if changed && !opt.HasUserOrder {
 		cost := func(g sweeps.TrialGroup) float64 {
 			if v := c.Goal.Cost(g.Aggregates[column("mean")]); isFinite(v) {
 				return v
@@ -216,7 +216,7 @@ func (c *Conclusion) Groups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.
 		slices.SortStableFunc(t.Groups, func(a, b sweeps.TrialGroup) int { return cmp.Compare(cost(a), cost(b)) })
 	}
 	if opt.Display && slices.ContainsFunc(groups.Configurations, func(s *Configuration) bool { return s.CI > 0 }) {
-		t = c.groupsForDisplay(t, of, opt.Chosen)
+		t = c.groupsForDisplay(t, of, opt.HasUserAggregates)
 	}
 	return t, note
 }
@@ -240,7 +240,7 @@ func (c *Conclusion) groupsForDisplay(t sweeps.TrialGroups, of func(sweeps.Trial
 		recorded := func(g sweeps.TrialGroup, _ *Configuration) float64 { return g.Aggregates[at] }
 		if function == "mean" && slices.Contains([]string{c.Metric, results.MetricName(c.Metric), results.BestName(c.Metric)}, strings.TrimSuffix(field, ")")) {
 			add(results.LeadingPrefix+field, func(_ sweeps.TrialGroup, s *Configuration) float64 {
-				if s.Leading() && !s.Undecided {
+				if s.IsBestOrContender() && !s.IsDistantContender {
 					return 1
 				}
 				return 0

@@ -29,23 +29,23 @@ func TestGroupsForPapers(t *testing.T) {
 	// The deviation between seeds is 1 with 6 degrees of freedom.
 	half := 2.446912 / math.Sqrt(3)
 	best := 2.968687 / math.Sqrt(3) // the best group was selected from two
-	if s := answer.By([]string{"width"}).Configurations[0]; s.Params["width"] != int64(16) || math.Abs(float64(s.CI)-best) > 1e-6 {
+	if s := answer.GroupBy([]string{"width"}).Configurations[0]; s.Params["width"] != int64(16) || math.Abs(float64(s.CI)-best) > 1e-6 {
 		t.Errorf("the best group is %+v, want width 16 ± %v", s, best)
 	}
 	// All widths with adam are one group. In a grid, only the seeds are chance.
-	if s := answer.By([]string{"opt"}).Configurations[0]; s.Count != 9 || s.Mean != 18 || math.Abs(float64(s.CI)-half/math.Sqrt(3)) > 1e-6 {
+	if s := answer.GroupBy([]string{"opt"}).Configurations[0]; s.Count != 9 || s.Mean != 18 || math.Abs(float64(s.CI)-half/math.Sqrt(3)) > 1e-6 {
 		t.Errorf("the group of all is %+v, want 18 ± %v", s, half/math.Sqrt(3))
 	}
-	if answer.By([]string{"state"}) != nil {
+	if answer.GroupBy([]string{"state"}) != nil {
 		t.Error("there are groups by a name that is no parameter")
 	}
 	// Formats for programs have the same intervals.
-	exact, _ := answer.Groups(a.Groups, GroupOptions{})
+	exact, _ := answer.AdjustGroups(a.Groups, GroupOptions{})
 	at := slices.Index(exact.Aggregates, "ci(best.acc)")
 	if got := exact.Groups[0].Aggregates[at]; math.Abs(got-best) > 1e-6 || a.Groups.Groups[0].Aggregates[at] == got {
 		t.Errorf("the interval for programs is ± %v, want ± %v, and the groups that were given stay", got, best)
 	}
-	shown, _ := answer.Groups(a.Groups, GroupOptions{Display: true})
+	shown, _ := answer.AdjustGroups(a.Groups, GroupOptions{Display: true})
 	pivot, err := results.Pivot(shown, "opt", results.Table)
 	if err != nil {
 		t.Fatal(err)
@@ -87,7 +87,7 @@ func TestTwoSeedsShareTheirNoise(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if found.Arrange(columns); columns[0].Name() != "width" || columns[1].Name() != "acc" || columns[2].Name() != "seed" {
+	if found.SortParamColumns(columns); columns[0].Name() != "width" || columns[1].Name() != "acc" || columns[2].Name() != "seed" {
 		t.Errorf("the parameter with an effect comes first, and metrics stay: %s, %s, %s", columns[0].Name(), columns[1].Name(), columns[2].Name())
 	}
 }

@@ -20,17 +20,17 @@ import (
 type Importances struct {
 	Trials int    // how many trials or configurations were compared
 	Unit   string // "trial", or "setting" for the mean of trials that differ only in averaged parameters
-	// Penalized counts those that diverged. They count as worse than all others.
-	Penalized int
-	// Short counts the compared trials that were stopped early or not promoted, and CompleteFilter is a filter that selects the others.
-	Short    int
-	Complete string
-	// Extreme has the indices of the trials whose results are far worse than the rest, and so have much of the variance.
-	Extreme []int64
-	// Explained is the share of the variance that the parameters explain together. The rest is noise, or due to three or more parameters.
-	Explained float64
+	// DivergedCount counts those that diverged. They count as worse than all others.
+	DivergedCount int
+	// ShortCount counts the compared trials that were stopped early or not promoted, and CompleteFilter is a filter that selects the others.
+	ShortCount     int
+	CompleteFilter string
+	// Outliers has the indices of the trials whose results are far worse than the rest, and so have much of the variance.
+	Outliers []int64
+	// ExplainedShare is the share of the variance that the parameters explain together. The rest is noise, or due to three or more parameters.
+	ExplainedShare float64
 	// Parameters has each parameter that varies, the most important first. The share of an interaction is divided equally between its two
-	// parameters, so the shares add up to ExplainedShare. It is empty if there are fewer than [FewestCompared] trials.
+	// parameters, so the shares add up to ExplainedShare. It is empty if there are fewer than [MinImportanceTrials] trials.
 	Parameters []Importance
 	// Parts divides ExplainedShare among single parameters and pairs, the largest first. It omits shares below 1%.
 	Parts []Importance
@@ -44,32 +44,32 @@ type Importance struct {
 	Share, Low, High float64
 }
 
-// FewestCompared is the number of trials that importances need.
-const FewestCompared = 3
+// MinImportanceTrials is the number of trials that importances need.
+const MinImportanceTrials = 3
 
 // maxModeled limits the trials to which the model is fitted. A random sample of this size gives shares to about ±0.02.
 const maxModeled = 2000
 
-// Noun returns the word for a unit in text. The JSON API calls a configuration "setting".
-func Noun(unit string) string { return strings.Replace(unit, "setting", "configuration", 1) }
+// UnitNoun returns the word for a unit in text. The JSON API calls a configuration "setting".
+func UnitNoun(unit string) string { return strings.Replace(unit, "setting", "configuration", 1) }
 
 // Describe says what the shares are, for a note or a caption.
 func (l Importances) Describe(metric string) string {
 	text := fmt.Sprintf("share of the variance of %s over %s, with its 95%% interval; %.0f%% is unexplained",
-		metric, plural.Count(l.Trials, Noun(l.Unit)), 100*(1-l.Explained))
+		metric, plural.Count(l.Trials, UnitNoun(l.Unit)), 100*(1-l.ExplainedShare))
 	if l.Trials > maxModeled {
 		text += fmt.Sprintf("; estimated from a random sample of %d", maxModeled)
 	}
-	if l.Penalized > 0 {
-		text += fmt.Sprintf("; divergence counts as the worst result (%s)", plural.Count(l.Penalized, Noun(l.Unit)))
+	if l.DivergedCount > 0 {
+		text += fmt.Sprintf("; divergence counts as the worst result (%s)", plural.Count(l.DivergedCount, UnitNoun(l.Unit)))
 	}
-	if l.Short > 0 {
+	if l.ShortCount > 0 {
 		text += fmt.Sprintf("; includes %s that stopped early, so the shares also reflect early speed (the filter `%s` selects the complete ones)",
-			plural.Count(l.Short, "trial"), l.Complete)
+			plural.Count(l.ShortCount, "trial"), l.CompleteFilter)
 	}
 	const maxIndices = 5
-	if n := len(l.Extreme); n > 0 {
-		list := strings.ReplaceAll(fmt.Sprint(l.Extreme[:min(n, maxIndices)]), " ", ", ")
+	if n := len(l.Outliers); n > 0 {
+		list := strings.ReplaceAll(fmt.Sprint(l.Outliers[:min(n, maxIndices)]), " ", ", ")
 		text += fmt.Sprintf("; includes %s, which may hide other effects", plural.Count(n, "extreme result"))
 		if n <= maxIndices && l.Unit == "trial" {
 			text += fmt.Sprintf(" (the filter `index not in %s` selects the rest)", list)
@@ -129,8 +129,8 @@ func ImportancesOf(file *spec.Spec, rows []results.Row) Importances {
 // excluded, because no value is the worst.
 func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importances {
 	trials, names, unit := importanceSample(metric, file, rows)
-	out := Importances{Trials: len(trials), Unit: unit, Penalized: count(trials, func(t trialCost) bool { return math.IsInf(t.cost, 0) })}
-	if len(trials) < FewestCompared || len(names) == 0 {
+	out := Importances{Trials: len(trials), Unit: unit, DivergedCount: count(trials, func(t trialCost) bool { return math.IsInf(t.cost, 0) })}
+	if len(trials) < MinImportanceTrials || len(names) == 0 {
 		return out
 	}
 	random := rand.New(rand.NewPCG(1, 1))
@@ -142,13 +142,13 @@ func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importan
 	// Each dataset has its own scale. Separate parameters are in the model, because the best values may depend on them, but get no share.
 	roles := rolesOf(file, rows)
 	separate := roles.separate
-	out.Short, out.Complete = countShortTrials(metric, roles, rows)
+	out.ShortCount, out.CompleteFilter = countShortTrials(metric, roles, rows)
 	parts := groupBy(trials, func(t trialCost) string { return pointKey(t.row.Params, separate...) })
 	var y []float64
 	for _, part := range parts {
-		y, out.Extreme = append(y, standardizeCosts(part)...), append(out.Extreme, outlierTrials(part)...)
+		y, out.Outliers = append(y, standardizeCosts(part)...), append(out.Outliers, outlierTrials(part)...)
 	}
-	slices.Sort(out.Extreme)
+	slices.Sort(out.Outliers)
 	trials = slices.Concat(parts...)
 	var shapes [][]basisFunction
 	for _, name := range slices.Concat(names, separate) {
@@ -183,7 +183,7 @@ func (l *Importances) summarizeShares(names []string, components []*component, d
 				sums[j] += weight(c) * draws[j][i]
 			}
 		}
-		mean, _, _ := results.Interval(sums)
+		mean, _, _ := results.MeanWithInterval(sums)
 		round := func(share float64) float64 { return math.Round(1000*share) / 1000 }
 		return Importance{name, round(mean), round(min(mean, results.Quantile(sums, 0.025))), round(max(mean, results.Quantile(sums, 0.975)))}
 	}
@@ -216,7 +216,7 @@ func (l *Importances) summarizeShares(names []string, components []*component, d
 			part(names[pair.a]+" × "+names[pair.b], func(c *component) bool { return c == pair })
 		}
 	}
-	l.Explained = estimate("", func(*component) float64 { return 1 }).Share
+	l.ExplainedShare = estimate("", func(*component) float64 { return 1 }).Share
 	for _, list := range [][]Importance{l.Parameters, l.Parts} {
 		slices.SortStableFunc(list, func(a, b Importance) int { return cmp.Compare(b.Share, a.Share) })
 	}
@@ -258,7 +258,7 @@ func standardizeCosts(trials []trialCost) []float64 {
 			y[i] = (min(max(v, low), high)/2 - low/2) / (high/2 - low/2)
 		}
 	}
-	mean, sd, _ := results.Interval(y)
+	mean, sd, _ := results.MeanWithInterval(y)
 	for i := range y {
 		y[i] -= mean
 		if sd > 0 {

@@ -103,7 +103,7 @@ func TestImportances(t *testing.T) {
 }
 
 func TestFewTrialsGiveWideIntervals(t *testing.T) {
-	file, rows := surface(t, FewestCompared, func(p sweeps.Params) float64 { return at(p, "x") })
+	file, rows := surface(t, MinImportanceTrials, func(p sweeps.Params) float64 { return at(p, "x") })
 	if x := byName(ImportancesOf(file, rows).Parameters)["x"]; x.Share == 0 || x.Low > 0 || x.High < 0.5 {
 		t.Errorf("the importance is %v", x)
 	}
@@ -143,8 +143,8 @@ func TestEachMetricHasItsOwnImportancesDespiteAConstraint(t *testing.T) {
 	wantShares(t, ImportancesOf(file, rows).Parameters, map[string]float64{"x": 1})
 	rows[0].State, rows[0].Class = sweeps.TrialFailed, sweeps.ClassDiverged
 	list := ImportancesFor("memory", file, rows)
-	if wantShares(t, list.Parameters, map[string]float64{"y": 1}); list.Trials != 99 || list.Penalized > 0 {
-		t.Errorf("a metric without a goal compares %d trials, and penalizes %d", list.Trials, list.Penalized)
+	if wantShares(t, list.Parameters, map[string]float64{"y": 1}); list.Trials != 99 || list.DivergedCount > 0 {
+		t.Errorf("a metric without a goal compares %d trials, and penalizes %d", list.Trials, list.DivergedCount)
 	}
 }
 
@@ -198,7 +198,7 @@ func TestSeedsOfASearchCountOnce(t *testing.T) {
 
 func TestImportanceNamesStoppedAndExtremeTrials(t *testing.T) {
 	file, rows := surface(t, 40, func(p sweeps.Params) float64 { return p["x"].(float64) })
-	if found := ImportancesOf(file, rows); found.Short != 0 || found.Extreme != nil {
+	if found := ImportancesOf(file, rows); found.ShortCount != 0 || found.Outliers != nil {
 		t.Errorf("a false remark: %s", found.Describe("loss"))
 	}
 	rows[3].Best["loss"], rows[17].Best["loss"] = 30, 50

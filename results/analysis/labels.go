@@ -4,9 +4,9 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Labelled returns the summary with the labels and units of the sweep file in its sentences and numbers. Fields that name a parameter
+// WithLabels returns the summary with the labels and units of the sweep file in its sentences and numbers. Fields that name a parameter
 // or a metric keep the name.
-func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
+func (c *Conclusion) WithLabels(labels spec.Labels) *Conclusion {
 	if len(labels) == 0 || c.leadSentence == "" {
 		return c
 	}
@@ -15,7 +15,7 @@ func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 	if c.Parts != nil {
 		out.Parts = nil
 		for _, part := range c.Parts {
-			out.Parts = append(out.Parts, part.Labelled(labels))
+			out.Parts = append(out.Parts, part.WithLabels(labels))
 		}
 		out.joinParts()
 		return &out
@@ -27,12 +27,12 @@ func (c *Conclusion) Labelled(labels spec.Labels) *Conclusion {
 		}
 	}
 	copies := map[*Configuration]*Configuration{}
-	for _, list := range []*[]*Configuration{&out.Configurations, &out.Tradeoffs, &out.feasible, &out.mayOvertake} {
+	for _, list := range []*[]*Configuration{&out.Configurations, &out.ParetoFront, &out.feasible, &out.mayOvertake} {
 		all := make([]*Configuration, len(*list))
 		for i, s := range *list {
 			if copies[s] == nil {
 				scaled := *s
-				rescale(c.Metric, &scaled.Mean, &scaled.CI, &scaled.Behind, &scaled.BehindCI)
+				rescale(c.Metric, &scaled.Mean, &scaled.CI, &scaled.Gap, &scaled.GapCI)
 				scaled.Goals = map[string]NullFloat{}
 				for name, v := range s.Goals {
 					rescale(name, &v)

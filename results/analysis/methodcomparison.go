@@ -65,13 +65,13 @@ func setTunedResults(parts []*Conclusion) {
 	for _, part := range parts {
 		t := &part.tunedResult
 		*t = tunedResult{mean: math.NaN(), halfWidth: math.NaN(), difference: math.NaN(), differenceHalfWidth: math.NaN()}
-		t.configurations = count(part.Tried(), func(tried Tried) bool { return tried.feasible })
+		t.configurations = count(part.TriedConfigurations(), func(tried TriedConfiguration) bool { return tried.feasible })
 		if len(part.Configurations) == 0 || part.Configurations[0].Count == 0 {
 			continue
 		}
 		t.configuration = part.Configurations[0]
 		t.mean, t.halfWidth = float64(t.configuration.Mean), float64(t.configuration.CI)
-		if t.configuration.Over > 0 {
+		if t.configuration.InfeasibleTrials > 0 {
 			t.verdict = PartInfeasible
 		}
 		runs := part.ranking.freshSeedRuns()
@@ -101,15 +101,15 @@ func (c *Conclusion) winnerCandidateCount() int {
 	if c.tunedResult.freshSeeds != nil {
 		return 1
 	}
-	return 1 + count(c.Configurations, func(s *Configuration) bool { return s.Rival || s.isPruned() })
+	return 1 + count(c.Configurations, func(s *Configuration) bool { return s.IsContender || s.isPruned() })
 }
 
 // isWinnerStoppedEarly reports whether a part's tuned result includes trials that were stopped for being behind others, so that it is only
 // a bound. Under the plateau rule, stopping is how training ends.
 func (c *Conclusion) isWinnerStoppedEarly() bool {
-	_, plateau := c.file.EarlyStop.(search.Plateau)
+	_, plateau := c.file.EarlyTerminate.(search.Plateau)
 	s := c.tunedResult.configuration
-	return s != nil && c.tunedResult.freshSeeds == nil && s.Stopped > 0 && !s.hasSurvivorBias && !plateau
+	return s != nil && c.tunedResult.freshSeeds == nil && s.StoppedEarly > 0 && !s.hasSurvivorBias && !plateau
 }
 
 // weightedPart is the tuned result of a part in a weighted sum.
@@ -141,29 +141,29 @@ func tunedSum(parts ...weightedPart) Estimate {
 	}
 	if e.freedom > 0 && selections > 1 && e.variance > 0 {
 		own := Estimate{variance: 1, freedom: e.freedom}
-		e.variance *= math.Pow(own.Half(selections)/own.Half(1), 2)
+		e.variance *= math.Pow(own.HalfWidth(selections)/own.HalfWidth(1), 2)
 	}
 	return e
 }
 
-// TunedComparisons returns the number of comparisons for which a difference between tuned values is corrected. Any of the values could
+// PairCount returns the number of comparisons for which a difference between tuned values is corrected. Any of the values could
 // have been the best, so the intervals must hold for all pairs.
-func TunedComparisons(values int) int { return values * (values - 1) / 2 }
+func PairCount(values int) int { return values * (values - 1) / 2 }
 
 // compareParts measures the winners of all parts, and compares those of each problem with the best one.
 func (c *Conclusion) compareParts() {
 	for _, parts := range c.partsByProblem() {
 		setTunedResults(parts)
 		feasible := slices.DeleteFunc(slices.Clone(parts), func(p *Conclusion) bool {
-			return p.tunedResult.configuration == nil || p.tunedResult.configuration.Over > 0
+			return p.tunedResult.configuration == nil || p.tunedResult.configuration.InfeasibleTrials > 0
 		})
-		if c.Compared() != nil && len(feasible) > 0 {
+		if c.ComparedParams() != nil && len(feasible) > 0 {
 			best := feasible[0]
 			best.tunedResult.verdict = PartBest
 			for _, part := range feasible[1:] {
 				e, t := tunedSum(weightedPart{part, 1}, weightedPart{best, -1}), &part.tunedResult
 				t.difference = e.Value
-				t.differenceHalfWidth = e.Half(TunedComparisons(len(feasible)))
+				t.differenceHalfWidth = e.HalfWidth(PairCount(len(feasible)))
 				t.verdict = PartUndecided
 				if math.Abs(t.difference) > t.differenceHalfWidth {
 					t.verdict = PartWorse
@@ -216,17 +216,17 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 		add(CaveatUnequal, "%s=%s vs. %s", c.roles.budgetParams[0], results.FormatNumber(c.ranking.budget), results.FormatNumber(longest))
 	}
 	// The last quarter of the search gained more than the value is behind, so another quarter might close the gap.
-	if curve := c.TuningCurve(); !c.isGrid && c.file.Trainer != spec.Imported && len(curve) >= 4 &&
+	if curve := c.TuningCurve(); !c.isGrid && c.file.Trainer != spec.ImportedTrainer && len(curve) >= 4 &&
 		math.Abs(curve[len(curve)-1]-curve[len(curve)*3/4-1]) > math.Abs(c.tunedResult.difference) {
 		add(CaveatImproving, "still improving")
 	}
 	failed := count(c.rows, func(r results.Row) bool { // tuning rules out the configurations that diverge
 		return r.State == sweeps.TrialFailed && r.Completion(c.Metric) != sweeps.CompletionDiverged
 	})
-	if failed > 0 && (c.Compared() != nil || c.ranking.race != nil) {
+	if failed > 0 && (c.ComparedParams() != nil || c.ranking.race != nil) {
 		add(CaveatMissing, "%s failed", plural.Count(failed, "trial"))
 	}
-	if c.Compared() != nil && c.isWinnerStoppedEarly() {
+	if c.ComparedParams() != nil && c.isWinnerStoppedEarly() {
 		add(CaveatMissing, "winner stopped early")
 	}
 	if fresh := c.ranking.freshResult(); fresh != nil && fresh.Seeds < freshSeeds {
@@ -238,12 +238,12 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 // trialsByConfiguration returns the trials of each configuration that has a valid result, in the order in which the method chose them. The trials
 // that settling added are left out.
 func (c *Conclusion) trialsByConfiguration() [][]*results.Row {
-	phaseOf := c.file.Phases()
+	phaseOf := c.file.PhaseClassifier()
 	var valid []*results.Row
 	for i := range c.rows {
 		r := &c.rows[i]
 		_, hasResult := c.ranking.resultOf(r)
-		isPruned := r.Stopped() && !r.Diverged(c.Metric)
+		isPruned := r.IsStoppedEarly() && !r.HasDiverged(c.Metric)
 		if (hasResult || isPruned) && phaseOf(r.Origin, r.Params) == spec.Planned {
 			valid = append(valid, r)
 		}
@@ -252,22 +252,22 @@ func (c *Conclusion) trialsByConfiguration() [][]*results.Row {
 	return groupBy(valid, func(r *results.Row) string { return c.roles.configurationKey(r.Params) })
 }
 
-// Tried is a configuration that a search chose, with the mean of its planned trials.
-type Tried struct {
+// TriedConfiguration is a configuration that a search chose, with the mean of its planned trials.
+type TriedConfiguration struct {
 	Params sweeps.Params
 	Mean   float64 // NaN if it is infeasible, or was not trained to the end
 
 	feasible bool
 }
 
-// Tried returns the configurations of a part that have a valid result, in the order in which they were chosen.
-func (c *Conclusion) Tried() (list []Tried) {
+// TriedConfigurations returns the configurations of a part that have a valid result, in the order in which they were chosen.
+func (c *Conclusion) TriedConfigurations() (list []TriedConfiguration) {
 	tried := c.trialsByConfiguration()
 	allEvidence := feasibilityOf(slices.Concat(tried...), c.Metric)
 	for _, rows := range tried {
 		var values []float64
 		for _, r := range rows {
-			if v, ok := c.ranking.resultOf(r); ok && (!r.Stopped() || c.Short) && !c.Unpromoted(r) {
+			if v, ok := c.ranking.resultOf(r); ok && (!r.IsStoppedEarly() || c.AllStoppedEarly) && !c.IsUnpromoted(r) {
 				values = append(values, v)
 			}
 		}
@@ -275,7 +275,7 @@ func (c *Conclusion) Tried() (list []Tried) {
 		if values == nil { // only other configurations can show that training would have satisfied a constraint
 			evidence = allEvidence
 		}
-		t := Tried{Params: rows[0].Params, Mean: math.NaN(), feasible: !anyViolates(evidence, rows, c.Metric)}
+		t := TriedConfiguration{Params: rows[0].Params, Mean: math.NaN(), feasible: !anyViolates(evidence, rows, c.Metric)}
 		if values != nil && t.feasible {
 			t.Mean = MeanOf(values, "").Value
 		}
@@ -284,10 +284,10 @@ func (c *Conclusion) Tried() (list []Tried) {
 	return list
 }
 
-// TuningCurve returns the best mean after each configuration of [Conclusion.Tried]; NaN before the first one that counts.
+// TuningCurve returns the best mean after each configuration of [Conclusion.TriedConfigurations]; NaN before the first one that counts.
 func (c *Conclusion) TuningCurve() (curve []float64) {
 	best := math.NaN()
-	for _, t := range c.Tried() {
+	for _, t := range c.TriedConfigurations() {
 		if math.IsNaN(best) || c.Goal.Better(t.Mean, best) {
 			best = t.Mean
 		}
@@ -299,7 +299,7 @@ func (c *Conclusion) TuningCurve() (curve []float64) {
 // The notes on what makes a comparison unfair.
 
 func (c *Conclusion) partEdgesNote() string {
-	if c.Compared() == nil {
+	if c.ComparedParams() == nil {
 		return c.caveatNote(CaveatEdge, "Consider a wider range, because a best value is at its edge")
 	}
 	return c.caveatNote(CaveatEdge, "The comparison may be unfair, because a best value is at the edge of its range")

@@ -59,7 +59,7 @@ Best single results, which are optimistic. Best of 4 configurations each.
 
 	ranking := Rank(file, rows)
 	for selector, want := range map[string]int64{"": 5, "adam": 1, "opt=sgd": 11} {
-		if found := ranking.Select(selector); len(found) != 1 || found[0].Trial.Index != want {
+		if found := ranking.SelectWinners(selector); len(found) != 1 || found[0].Trial.Index != want {
 			t.Errorf("%q selects %v, want trial %d", selector, found, want)
 		}
 	}
@@ -78,7 +78,7 @@ func TestMethodsByDatasets(t *testing.T) {
 	contains(t, tableText(t, c, results.Markdown, 0), "| lion | **0.9300** |     0.8300 |")
 	contains(t, tableText(t, c, results.LaTeX, 0), `opt & a\_1 & b \\`, `lion & $\mathbf{0.9300}$ & $0.8300$ \\`, `$0.8700$\textsuperscript{\dag{}}`)
 	contains(t, tableText(t, c, results.CSV, 0), "dataset,opt,mean,ci,fresh,difference,", "\nb,adam,0.9,,false,,,best,13,4,lr=2,")
-	if found := c.Ranking().Select("dataset=b"); len(found) != 1 || found[0].Trial.Index != 13 {
+	if found := c.Ranking().SelectWinners("dataset=b"); len(found) != 1 || found[0].Trial.Index != 13 {
 		t.Errorf("the winners for dataset b are %v", found)
 	}
 }
@@ -98,9 +98,9 @@ func TestFreshSeedsDecideAComparison(t *testing.T) {
 		t.Errorf("the rows are %+v", c.Table.Rows)
 	}
 	if w := Rank(s.file, s.rows).Winner(); w.Trial.Index != *first.BestTrial {
-		t.Errorf("the winner is %s", w.For)
+		t.Errorf("the winner is %s", w.PartName)
 	}
-	scaled := c.Labelled(s.file.Labels).Table.Rows[1]
+	scaled := c.WithLabels(s.file.Labels).Table.Rows[1]
 	expect(t, "the labelled interval", scaled.DifferenceCI, 100*float64(second.DifferenceCI))
 }
 
@@ -122,12 +122,12 @@ func TestANoisyConfigurationFarBehindIsUndecided(t *testing.T) {
 	}
 	c := conclusionOf(t, "method: grid\n", rows)
 	for _, s := range c.Configurations {
-		if s.Undecided != (s.Label == "x=3") {
-			t.Errorf("%s is undecided: %t", s.Name, s.Undecided)
+		if s.IsDistantContender != (s.Label == "x=3") {
+			t.Errorf("%s is undecided: %t", s.Name, s.IsDistantContender)
 		}
 	}
 	contains(t, c.Answer, "Far behind, but too noisy to rule out: 1 of them.")
-	if noisy := c.Configurations[slices.IndexFunc(c.Configurations, func(s *Configuration) bool { return s.Label == "x=3" })]; !noisy.Rival {
+	if noisy := c.Configurations[slices.IndexFunc(c.Configurations, func(s *Configuration) bool { return s.Label == "x=3" })]; !noisy.IsContender {
 		t.Error("an undecided configuration is still a rival")
 	}
 }
@@ -163,12 +163,12 @@ func TestAValueThatViolatesAConstraintIsNoContender(t *testing.T) {
 	c := Conclude(file, rows)
 	for _, r := range c.Table.Rows {
 		if want := map[string]int{"adam": 4, "sgd": 3}[r.Method]; r.Configurations != want {
-			t.Errorf("%s has %d configurations, want %d", r.For, r.Configurations, want)
+			t.Errorf("%s has %d configurations, want %d", r.PartName, r.Configurations, want)
 		}
 	}
 	contains(t, tableText(t, c, results.CSV, 0), ",infeasible,", ",violates a constraint\n")
 	contains(t, tableText(t, c, results.Table, 0), "- no result that meets the metric constraints")
-	contains(t, tableText(t, c.Labelled(file.Labels), results.LaTeX, 0), `opt & a\_1 (\%) & b (\%) \\`)
+	contains(t, tableText(t, c.WithLabels(file.Labels), results.LaTeX, 0), `opt & a\_1 (\%) & b (\%) \\`)
 }
 
 const settledMethods = "method: grid\nrepeat: 3\nsettle: {within: 0.5}\nparameters: {m: {values: [0, 1], role: compare}, x: {values: [0, 9]}}"
@@ -192,7 +192,7 @@ func TestFreshSeedsThatAgreeByChanceKeepTheKnownNoise(t *testing.T) {
 		return loss + 0.1*(seed-1)
 	})
 	c := Conclude(s.file, s.rows)
-	row, settled, fresh := c.Table.Rows[0], c.Parts[0].Settle, Rank(s.file, s.rows).Winner().Fresh
+	row, settled, fresh := c.Table.Rows[0], c.Parts[0].Settle, Rank(s.file, s.rows).Winner().FreshResult
 	// The squares of both groups of seeds sum to 0.02, with 4 degrees of freedom.
 	if want := 2.7764 * math.Sqrt(0.02/4/3); math.Abs(float64(row.Mean)-1.05) > 1e-9 || !(math.Abs(float64(row.CI)-want) < 1e-4) {
 		t.Errorf("the tuned result is %v ± %v, want 1.05 ± %v", row.Mean, row.CI, want)

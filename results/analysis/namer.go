@@ -49,7 +49,7 @@ func (n namer) formatParams(params sweeps.Params, names []string, ranked []*Conf
 
 // usesScriptDefault reports whether a trial ran with the script's default of a parameter, which only `swath extend` has set for other trials.
 func (n namer) usesScriptDefault(params sweeps.Params, name string) bool {
-	if _, has := params.Get(name); has || n.file.DefineByRun || n.file.Trainer == spec.Imported {
+	if _, has := params.Get(name); has || n.file.DefineByRun || n.file.Trainer == spec.ImportedTrainer {
 		return false
 	}
 	return !slices.ContainsFunc(n.file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Name == name })

@@ -32,7 +32,7 @@ func fitNoise(list []*Configuration, seeds int) *noiseModel {
 		s.noise = n
 		s.squares = 0
 		s.freedom = float64(len(s.values) - 1)
-		if _, sd, _ := results.Interval(s.values); s.freedom > 0 {
+		if _, sd, _ := results.MeanWithInterval(s.values); s.freedom > 0 {
 			s.squares = sd * sd * s.freedom
 		}
 		squares, n.freedom = squares+s.squares, n.freedom+s.freedom
@@ -156,7 +156,7 @@ func (n *noiseModel) fitSeedShifts(list []*Configuration, seeds int) {
 	if !(f > 1) || !isFinite(f) || (distuv.F{D1: float64(seeds - 1), D2: freedom}).Survival(f) > significanceLevel {
 		return
 	}
-	b := &seedShifts{halfWidth: MeanOf(shifts.RawVector().Data, "").Half(1)}
+	b := &seedShifts{halfWidth: MeanOf(shifts.RawVector().Data, "").HalfWidth(1)}
 	if !balanced {
 		b.covariance = &mat.SymDense{}
 		if factors.InverseTo(b.covariance) != nil {

@@ -36,7 +36,7 @@ func (c *Conclusion) inferredRolesNote() string {
 			names, actions = append(names, p.Name), append(actions, action+c.namer.displayName(p.Name))
 		}
 	}
-	if names == nil || c.For != "" {
+	if names == nil || c.PartName != "" {
 		return ""
 	}
 	return fmt.Sprintf("Results are %s (inferred from the name; to override, set `role: tune` on %s).", strings.Join(actions, " and "), strings.Join(names, " or "))
@@ -44,11 +44,11 @@ func (c *Conclusion) inferredRolesNote() string {
 
 // seedShiftsNote explains why a configuration is significantly worse although its mean is inside the leader's interval.
 func (c *Conclusion) seedShiftsNote() string {
-	if c.For != "" {
+	if c.PartName != "" {
 		return ""
 	}
-	for _, part := range c.Each() {
-		if part.ranking.noise != nil && part.ranking.noise.seedShifts != nil && slices.ContainsFunc(part.feasible, func(s *Configuration) bool { return !s.Rival && s.Behind < part.feasible[0].CI }) {
+	for _, part := range c.PartsOrSelf() {
+		if part.ranking.noise != nil && part.ranking.noise.seedShifts != nil && slices.ContainsFunc(part.feasible, func(s *Configuration) bool { return !s.IsContender && s.Gap < part.feasible[0].CI }) {
 			return fmt.Sprintf("The intervals include the variation between %s, which cancels in comparisons.", c.repetitionsNoun())
 		}
 	}
@@ -64,7 +64,7 @@ func (c *Conclusion) unevenFoldsNote() string {
 		return fmt.Sprintf("Means are adjusted for the %s that some configurations did not run.", c.repetitionsNoun())
 	}
 	first := slices.Sorted(slices.Values(c.feasible[0].seeds))
-	if len(c.Averaged) == 0 || !slices.ContainsFunc(c.feasible, func(s *Configuration) bool { return !slices.Equal(slices.Sorted(slices.Values(s.seeds)), first) }) {
+	if len(c.AveragedParams) == 0 || !slices.ContainsFunc(c.feasible, func(s *Configuration) bool { return !slices.Equal(slices.Sorted(slices.Values(s.seeds)), first) }) {
 		return ""
 	}
 	return fmt.Sprintf("The configurations ran with different %s, which may affect the ranking.", c.repetitionsNoun())
@@ -72,10 +72,10 @@ func (c *Conclusion) unevenFoldsNote() string {
 
 // repetitionsNoun names what the means are over.
 func (c *Conclusion) repetitionsNoun() string {
-	if len(c.Averaged) == 0 {
+	if len(c.AveragedParams) == 0 {
 		return "seeds"
 	}
-	return c.namer.labels.Each(strings.Join(c.Averaged, ", ")) + " values"
+	return c.namer.labels.OfList(strings.Join(c.AveragedParams, ", ")) + " values"
 }
 
 func (c *Conclusion) identicalSeedsNote() string {
@@ -98,7 +98,7 @@ func (c *Conclusion) repeatedSeedNote() string {
 	withoutSeed := func(r *results.Row) string {
 		return c.roles.configurationKey(r.Params) + pointKey(r.Params, c.roles.foldAndBudgetParams()...)
 	}
-	complete := func(r *results.Row) bool { _, ok := c.ranking.resultOf(r); return ok && !r.Stopped() }
+	complete := func(r *results.Row) bool { _, ok := c.ranking.resultOf(r); return ok && !r.IsStoppedEarly() }
 	originals := map[string]*results.Row{}
 	for i := range c.rows {
 		if r := &c.rows[i]; complete(r) && unseeded(*r) {
@@ -133,7 +133,7 @@ func (c *Conclusion) repeatedSeedNote() string {
 
 // prunedSeedsNote warns if early stopping judged the seeds of a configuration one by one.
 func (c *Conclusion) prunedSeedsNote() string {
-	if c.Short || !slices.ContainsFunc(c.feasible, func(s *Configuration) bool { return s.Stopped > 0 && s.hasSurvivorBias }) {
+	if c.AllStoppedEarly || !slices.ContainsFunc(c.feasible, func(s *Configuration) bool { return s.StoppedEarly > 0 && s.hasSurvivorBias }) {
 		return ""
 	}
 	return "Early stopping kept only the better seeds, so the means are optimistic."
@@ -142,16 +142,16 @@ func (c *Conclusion) prunedSeedsNote() string {
 // survivorBiasNote explains why a configuration with a better mean is not the winner.
 func (c *Conclusion) survivorBiasNote() string {
 	at := slices.IndexFunc(c.feasible, (*Configuration).leadsBySurvivorBias)
-	if at < 0 || len(c.Tradeoffs) > 0 {
+	if at < 0 || len(c.ParetoFront) > 0 {
 		return ""
 	}
 	s := c.feasible[at]
-	return fmt.Sprintf("The mean of %s is better, but cannot win, because it has only %s trials (%s).", c.configurationLabel(s), s.Of(), s.Lost())
+	return fmt.Sprintf("The mean of %s is better, but cannot win, because it has only %s trials (%s).", c.configurationLabel(s), s.TrialCountText(), s.MissingTrialsText())
 }
 
 // singleExtensionNote warns if the winner is one extended trial among means. SWEEP/best is the luckiest seed, on the easiest fold.
 func (c *Conclusion) singleExtensionNote() string {
-	if len(c.feasible) < 2 || c.feasible[0].Count > 1 || c.feasible[1].Count < 2 || len(c.Tradeoffs) > 0 {
+	if len(c.feasible) < 2 || c.feasible[0].Count > 1 || c.feasible[1].Count < 2 || len(c.ParetoFront) > 0 {
 		return ""
 	}
 	if r := rowAt(c.rows, c.feasible[0].Trials[0]); r == nil || !r.Origin.Extends() {
@@ -162,14 +162,14 @@ func (c *Conclusion) singleExtensionNote() string {
 
 // findBestFailedTrial returns the failed trial with the best value, if that value beats the leader. A script may crash after its last epoch.
 func (c *Conclusion) findBestFailedTrial(rows []results.Row) (found *results.Row) {
-	if len(c.feasible) == 0 || len(c.Tradeoffs) > 0 {
+	if len(c.feasible) == 0 || len(c.ParetoFront) > 0 {
 		return nil
 	}
 	leader := c.feasible[0]
 	best := float64(leader.Mean)
 	for i := range rows {
 		r := &rows[i]
-		if r.State == sweeps.TrialFailed && r.Class != sweeps.ClassDiverged && r.Qualifies(c.Metric) && c.Goal.Better(r.Best[c.Metric], best) &&
+		if r.State == sweeps.TrialFailed && r.Class != sweeps.ClassDiverged && r.HasFeasibleValue(c.Metric) && c.Goal.Better(r.Best[c.Metric], best) &&
 			!slices.Contains(leader.Trials, r.Index) {
 			row := *r // a copy does not keep all rows in memory
 			found, best = &row, r.Best[c.Metric]
@@ -192,7 +192,7 @@ const byLastValue = "last value instead of best value"
 // lastValueWinnerNote warns if the last values of the trials give another winner than their best values. A noisy curve has a better best value
 // than a smooth curve at the same level.
 func (c *Conclusion) lastValueWinnerNote() string {
-	if !c.bestDiffersFromLast || c.Goal == "" || len(c.feasible) < 2 || len(c.Tradeoffs) > 0 {
+	if !c.bestDiffersFromLast || c.Goal == "" || len(c.feasible) < 2 || len(c.ParetoFront) > 0 {
 		return ""
 	}
 	// The last value of a stopped trial is from the middle of its training.
@@ -208,5 +208,5 @@ func (c *Conclusion) lastValueWinnerNote() string {
 		return ""
 	}
 	return fmt.Sprintf("By "+byLastValue+", %s wins (%s vs. %s). To rank by it, set `metrics: [{name: %s, last: 1}]`.",
-		c.configurationLabel(winner), ahead, behind, sweeps.Quoted(c.Metric))
+		c.configurationLabel(winner), ahead, behind, sweeps.QuoteIfNeeded(c.Metric))
 }

@@ -59,8 +59,8 @@ func TestNotes(t *testing.T) {
 		if got := strings.Join(found.Notes, " "); got != c.note || !strings.HasSuffix(found.Answer, c.note) {
 			t.Errorf("%s: the notes are %q, and the summary is %q", name, got, found.Answer)
 		}
-		if found.IdenticalSeeds && strings.Contains(found.Answer+strings.Join(found.Told(), ""), "±") {
-			t.Errorf("%s: identical seeds give an interval: %s %q", name, found.Answer, found.Told())
+		if found.IdenticalSeeds && strings.Contains(found.Answer+strings.Join(found.EffectSentences(), ""), "±") {
+			t.Errorf("%s: identical seeds give an interval: %s %q", name, found.Answer, found.EffectSentences())
 		}
 	}
 }
@@ -151,12 +151,12 @@ func TestSeedsAreBlocks(t *testing.T) {
 	c := conclusionOf(t, "method: grid\n", rows)
 	contains(t, c.Answer, "All other configurations are significantly worse. The intervals include the variation between seeds, which cancels in comparisons.")
 	worse := c.Configurations[1]
-	expect(t, "the interval of the gap", worse.BehindCI, 2.776445105*0.0004*math.Sqrt(2.5/5))
+	expect(t, "the interval of the gap", worse.GapCI, 2.776445105*0.0004*math.Sqrt(2.5/5))
 	// More seeds for only one configuration add no pair, so the gap and its interval stay.
 	rows = append(rows, finishedRow(0.5, "x", int64(1), "seed", int64(5)), finishedRow(0.6, "x", int64(1), "seed", int64(6)))
 	again := conclusionOf(t, "method: grid\n", rows).Configurations[1]
-	expect(t, "the gap with unpaired seeds", again.Behind, 0.02)
-	expect(t, "its interval", again.BehindCI, float64(worse.BehindCI))
+	expect(t, "the gap with unpaired seeds", again.Gap, 0.02)
+	expect(t, "its interval", again.GapCI, float64(worse.GapCI))
 }
 
 func TestUnstableConfigurationHidesNoWinner(t *testing.T) {
@@ -164,7 +164,7 @@ func TestUnstableConfigurationHidesNoWinner(t *testing.T) {
 	for seed, acc := range []float64{0.1512, 0.5533, 0.8471} {
 		rows = append(rows, finishedRow(acc, "x", int64(3), "seed", int64(seed)))
 	}
-	if c := conclusionOf(t, "method: grid\n", rows); c.Configurations[1].Rival || c.Configurations[0].CI > 0.02 {
+	if c := conclusionOf(t, "method: grid\n", rows); c.Configurations[1].IsContender || c.Configurations[0].CI > 0.02 {
 		t.Errorf("the summary is %q", c.Answer)
 	}
 }
@@ -183,13 +183,13 @@ func TestGroupsAreComparedOnSharedCombinations(t *testing.T) {
 		}
 		return s.Groups
 	}
-	table, note := Conclude(file, rows).Groups(ask(""), GroupOptions{})
+	table, note := Conclude(file, rows).AdjustGroups(ask(""), GroupOptions{})
 	contains(t, note, "only 2 of 3 combinations of width have a result in all groups, and the groups are compared on these")
 	first, second := table.Groups[0].Aggregates, table.Groups[1].Aggregates // count, mean, sd, ci
 	if first[0] != 6 || second[0] != 6 || first[1] < second[1] || first[1]-second[1] > 0.003 {
 		t.Errorf("the groups are %+v", table)
 	}
-	table, note = Conclude(file, rows).Groups(ask("mean(best.acc)"), GroupOptions{Chosen: true})
+	table, note = Conclude(file, rows).AdjustGroups(ask("mean(best.acc)"), GroupOptions{HasUserAggregates: true})
 	if contains(t, note, "not directly comparable"); table.Groups[0].Aggregates[0] < 0.79 {
 		t.Errorf("a chosen aggregate was changed: %+v", table)
 	}
@@ -205,7 +205,7 @@ func TestOneSeedNeedsNoStatistics(t *testing.T) {
 	}
 	file := sweepFileFor(t, "method: grid\nparameters: {x: {value: 1}}\n", rows)
 	contains(t, reportText(t, file, rows, ReportOptions{}), ", one seed)")
-	contains(t, Conclude(file, rows).Told()[0], "better than 0.01 (across 4 pairs)")
+	contains(t, Conclude(file, rows).EffectSentences()[0], "better than 0.01 (across 4 pairs)")
 }
 
 func TestMoreEpochsAreNotAdvisedForAModelThatOverfits(t *testing.T) {

@@ -8,20 +8,20 @@ import (
 	"swath/results"
 )
 
-// Brief returns the text of a notification about a sweep: the number of trials in each state, and the best trial with its
+// NotificationText returns the text of a notification about a sweep: the number of trials in each state, and the best trial with its
 // parameters, as [Report] prints them. rows are the dataset's trials, as [results.Dataset.Rows] returns them.
-func Brief(d *results.Dataset, rows []results.Row) string {
+func NotificationText(d *results.Dataset, rows []results.Row) string {
 	file := d.Source().File
 	conclusion := Conclude(file, rows)
 	summary := conclusion.Ranking().Summary(rows)
 	b := bytes.NewBufferString(summary.Sentence() + "\n")
-	if len(file.Front()) == 0 {
+	if len(file.ParetoObjectives()) == 0 {
 		if conclusion.Table != nil {
 			b.WriteString(strings.Join(conclusion.Table.Lines(0), "\n") + "\n")
 		}
 		lines, notes := conclusion.reportResult(b, d, rows, summary, false)
 		b.WriteString(FormatLines(slices.Concat(lines, notes)))
-	} else if len(conclusion.Tradeoffs) > 0 {
+	} else if len(conclusion.ParetoFront) > 0 {
 		b.WriteString(conclusion.Headline())
 	}
 	return strings.TrimSpace(strings.ReplaceAll(b.String(), "\n\n", "\n"))

@@ -18,15 +18,15 @@ import (
 
 // OtherMetric is a winner's mean of a metric other than the objective, at the steps at which its trials have their results.
 type OtherMetric struct {
-	Metric string            `json:"metric"`
-	Label  string            `json:"label"`
-	Mean   NullFloat         `json:"mean"`
-	CI     NullFloat         `json:"ci"`    // half of the 95% confidence interval; unknown if seeds diverged or were stopped early
-	Count  int               `json:"count"` // the trials that have a finite value
-	Of     int               `json:"of"`    // the trials behind the winner's result
-	Text   string            `json:"text"`  // the mean and its interval
-	Kind   sweeps.MetricKind `json:"kind,omitempty"`
-	OnTest bool              `json:"-"`
+	Metric      string            `json:"metric"`
+	Label       string            `json:"label"`
+	Mean        NullFloat         `json:"mean"`
+	CI          NullFloat         `json:"ci"`    // half of the 95% confidence interval; unknown if seeds diverged or were stopped early
+	Count       int               `json:"count"` // the trials that have a finite value
+	TotalTrials int               `json:"of"`    // the trials behind the winner's result
+	Text        string            `json:"text"`  // the mean and its interval
+	Kind        sweeps.MetricKind `json:"kind,omitempty"`
+	OnTest      bool              `json:"-"`
 }
 
 // winnerMetrics has the metrics of a winner's trials.
@@ -38,13 +38,13 @@ type winnerMetrics struct {
 // maxOtherMetrics limits the other metrics in a line or a table.
 const maxOtherMetrics = 5
 
-// AddOthers gives each winner its other metrics. read visits the points of [sweeps.AtSelectedStep] of some trials.
-func (c *Conclusion) AddOthers(read func(trials []int64, visit func(trial int64, p sweeps.Point)) error) error {
+// AddOtherMetrics gives each winner its other metrics. read visits the points of [sweeps.AtSelectedStep] of some trials.
+func (c *Conclusion) AddOtherMetrics(read func(trials []int64, visit func(trial int64, p sweeps.Point)) error) error {
 	if !c.hasSingleObjective() {
 		return nil
 	}
 	values := map[int64]map[string]float64{}
-	for _, part := range c.Each() {
+	for _, part := range c.PartsOrSelf() {
 		var trials []int64
 		trials, part.winnerMetrics.hasSurvivorBias = part.winnerTrials()
 		part.winnerMetrics.trials, part.Catalog = nil, c.Catalog
@@ -64,10 +64,10 @@ func (c *Conclusion) AddOthers(read func(trials []int64, visit func(trial int64,
 	if err != nil {
 		return err
 	}
-	for i, part := range c.Each() {
+	for i, part := range c.PartsOrSelf() {
 		part.setOtherMetrics()
 		if c.Table != nil {
-			c.Table.Rows[i].Others = part.Others
+			c.Table.Rows[i].OtherMetrics = part.OtherMetrics
 		}
 	}
 	return nil
@@ -75,7 +75,7 @@ func (c *Conclusion) AddOthers(read func(trials []int64, visit func(trial int64,
 
 // winnerTrials returns the trials behind the stated result of a part's winner, and whether seeds that did badly are missing.
 func (c *Conclusion) winnerTrials() (trials []int64, survivors bool) {
-	if len(c.Configurations) == 0 || c.Configurations[0].Over > 0 {
+	if len(c.Configurations) == 0 || c.Configurations[0].InfeasibleTrials > 0 {
 		return nil, false
 	}
 	runs := c.ranking.freshSeedRuns()
@@ -111,7 +111,7 @@ func (c *Conclusion) winnerMeanOf(metric string) Estimate {
 
 // ConstrainedMetrics returns the metrics that have a constraint, except for objectives.
 func (c *Conclusion) ConstrainedMetrics() (names []string) {
-	for _, limit := range c.file.Limits {
+	for _, limit := range c.file.MetricConstraints {
 		name := limit.Metric
 		isGoal := slices.ContainsFunc(c.Goals, func(o sweeps.Objective) bool { return o.Name == name })
 		if name != c.Metric && !isGoal && !slices.Contains(names, name) {
@@ -121,9 +121,9 @@ func (c *Conclusion) ConstrainedMetrics() (names []string) {
 	return names
 }
 
-// LastMean returns a table cell with a configuration's mean of a metric, times factor; nil if it has none. It averages last values,
+// MeanOfLastValues returns a table cell with a configuration's mean of a metric, times factor; nil if it has none. It averages last values,
 // because constraints apply to those.
-func (c *Conclusion) LastMean(s *Configuration, metric string, factor float64) any {
+func (c *Conclusion) MeanOfLastValues(s *Configuration, metric string, factor float64) any {
 	var sample []float64
 	for i := range c.rows {
 		if v, has := c.rows[i].Metrics[metric]; has && slices.Contains(s.trialsInMean, c.rows[i].Index) {
@@ -150,29 +150,29 @@ func (c *Conclusion) setOtherMetrics() {
 			}
 		}
 	}
-	c.Others = nil
-	for _, name := range slices.Concat(sweeps.ByRelevance(measured), sweeps.ByRelevance(rest)) {
+	c.OtherMetrics = nil
+	for _, name := range slices.Concat(sweeps.SortedByRelevance(measured), sweeps.SortedByRelevance(rest)) {
 		e := c.winnerMeanOf(name)
-		o := OtherMetric{Metric: name, Label: c.namer.displayName(name), Mean: NullFloat(e.Value), CI: NullFloat(e.Half(1)), Count: e.N, Of: len(c.winnerMetrics.trials)}
+		o := OtherMetric{Metric: name, Label: c.namer.displayName(name), Mean: NullFloat(e.Value), CI: NullFloat(e.HalfWidth(1)), Count: e.N, TotalTrials: len(c.winnerMetrics.trials)}
 		o.Kind, o.OnTest = c.Catalog.Kind(name), c.Catalog.Info(name).OnTest || sweeps.IsTestScore(name)
-		o.Text = MeanText(e.Value, e.Half(1))
-		if o.Count < o.Of {
-			o.Text += fmt.Sprintf(" (%d of %d trials)", o.Count, o.Of)
+		o.Text = MeanText(e.Value, e.HalfWidth(1))
+		if o.Count < o.TotalTrials {
+			o.Text += fmt.Sprintf(" (%d of %d trials)", o.Count, o.TotalTrials)
 		}
-		c.Others = append(c.Others, o)
+		c.OtherMetrics = append(c.OtherMetrics, o)
 	}
 }
 
-// OtherNames returns the other measured metrics that a winner has, the most relevant first.
-func (c *Conclusion) OtherNames() (names []string) {
-	for _, part := range c.Each() {
-		for _, o := range part.Others {
+// OtherMetricNames returns the other measured metrics that a winner has, the most relevant first.
+func (c *Conclusion) OtherMetricNames() (names []string) {
+	for _, part := range c.PartsOrSelf() {
+		for _, o := range part.OtherMetrics {
 			if o.isMeasured() {
 				names = append(names, o.Metric)
 			}
 		}
 	}
-	return sweeps.ByRelevance(names)
+	return sweeps.SortedByRelevance(names)
 }
 
 func (o OtherMetric) isMeasured() bool  { return o.Kind.IsMeasured() }
@@ -180,18 +180,18 @@ func (o OtherMetric) isTestScore() bool { return o.isMeasured() && o.OnTest }
 
 // isFinalScore reports whether the metric was measured once, and is neither a test score nor a speed.
 func (o OtherMetric) isFinalScore() bool {
-	isSpeed := sweeps.IsSpeed(o.Metric) || strings.Contains(strings.ToLower(o.Metric), "latency") // elsewhere, latency ranks as a goal
+	isSpeed := sweeps.IsSpeedMetric(o.Metric) || strings.Contains(strings.ToLower(o.Metric), "latency") // elsewhere, latency ranks as a goal
 	return o.Kind == sweeps.MetricScore && !o.OnTest && !isSpeed && !sweeps.LooksLikeSetting(o.Metric, float64(o.Mean))
 }
 
 // isOtherScore reports whether the metric is worth a place beside the objective.
 func (o OtherMetric) isOtherScore() bool {
-	return o.isMeasured() && !o.isTestScore() && sweeps.Relevance(o.Metric) > 0
+	return o.isMeasured() && !o.isTestScore() && sweeps.MetricRelevance(o.Metric) > 0
 }
 
 // formatOtherMetrics formats some of the other metrics as "name value".
 func (c *Conclusion) formatOtherMetrics(wanted func(OtherMetric) bool) (texts []string) {
-	for _, o := range c.Others {
+	for _, o := range c.OtherMetrics {
 		if wanted(o) {
 			texts = append(texts, o.Label+" "+o.Text)
 		}
@@ -199,16 +199,16 @@ func (c *Conclusion) formatOtherMetrics(wanted func(OtherMetric) bool) (texts []
 	return texts
 }
 
-// Settings returns the numbers that a winner printed before training; empty for none.
-func (c *Conclusion) Settings() string {
-	return plural.Few(c.formatOtherMetrics(func(o OtherMetric) bool { return o.Kind == sweeps.MetricSetting }), 2*maxOtherMetrics)
+// PrintedSettings returns the numbers that a winner printed before training; empty for none.
+func (c *Conclusion) PrintedSettings() string {
+	return plural.JoinAtMost(c.formatOtherMetrics(func(o OtherMetric) bool { return o.Kind == sweeps.MetricSetting }), 2*maxOtherMetrics)
 }
 
-// OtherLines returns a line with the most relevant other metrics for each winner. Of many winners, only the first gets one, so that the
+// OtherMetricLines returns a line with the most relevant other metrics for each winner. Of many winners, only the first gets one, so that the
 // summary fits on a screen.
-func (c *Conclusion) OtherLines() (lines []string) {
+func (c *Conclusion) OtherMetricLines() (lines []string) {
 	const maxWinners = 3
-	winners := c.Each()
+	winners := c.PartsOrSelf()
 	if len(winners) > maxWinners {
 		winners = winners[:1]
 	}
@@ -222,16 +222,16 @@ func (c *Conclusion) OtherLines() (lines []string) {
 			head += ", mean over " + part.averagedOverLabel()
 		}
 		if each != nil {
-			lines = append(lines, tabular.Clean(head+": "+plural.Few(each, maxOtherMetrics+1)))
+			lines = append(lines, tabular.Clean(head+": "+plural.JoinAtMost(each, maxOtherMetrics+1)))
 		}
 	}
 	return lines
 }
 
-// OtherCells returns a table with a row for each winner and a column for each of the most relevant other metrics, and its caption. It has
+// OtherMetricTable returns a table with a row for each winner and a column for each of the most relevant other metrics, and its caption. It has
 // no rows if there are no other metrics.
-func (c *Conclusion) OtherCells() (head []string, rows [][]string, caption string) {
-	names := c.OtherNames()
+func (c *Conclusion) OtherMetricTable() (head []string, rows [][]string, caption string) {
+	names := c.OtherMetricNames()
 	names = names[:min(len(names), 2*maxOtherMetrics)]
 	if len(names) == 0 {
 		return nil, nil, ""
@@ -240,21 +240,21 @@ func (c *Conclusion) OtherCells() (head []string, rows [][]string, caption strin
 	for _, name := range names {
 		head = append(head, c.namer.displayName(name))
 	}
-	for _, part := range c.Each() {
-		if len(part.Others) == 0 {
+	for _, part := range c.PartsOrSelf() {
+		if len(part.OtherMetrics) == 0 {
 			continue
 		}
 		row := []string{cmp.Or(part.Label, part.configurationLabel(part.Configurations[0]))}
 		for _, name := range names {
 			cell := emptyCell
-			if i := slices.IndexFunc(part.Others, func(o OtherMetric) bool { return o.Metric == name }); i >= 0 {
-				cell = part.Others[i].Text
+			if i := slices.IndexFunc(part.OtherMetrics, func(o OtherMetric) bool { return o.Metric == name }); i >= 0 {
+				cell = part.OtherMetrics[i].Text
 			}
 			row = append(row, cell)
 		}
 		rows = append(rows, row)
 	}
-	return head, rows, otherMetricsCaption(c.Each(), "other metrics")
+	return head, rows, otherMetricsCaption(c.PartsOrSelf(), "other metrics")
 }
 
 // otherMetricsCaption says what the other metrics of some winners are.
@@ -274,26 +274,26 @@ func otherMetricsCaption(winners []*Conclusion, what string) string {
 	return text
 }
 
-// TableOf returns a table like that of the parts, with the winners' values of a metric. goal is empty if the metric has none. The
+// WinnersTable returns a table like that of the parts, with the winners' values of a metric. goal is empty if the metric has none. The
 // summaries must have their other metrics. If there is one summary with parts, the rows are its parts. Otherwise each summary is a row, which
 // has the name of its sweep. It returns nil if no winner has a value.
-func TableOf(metric string, goal sweeps.Goal, names []string, summaries []*Conclusion) *PartsTable {
+func WinnersTable(metric string, goal sweeps.Goal, names []string, summaries []*Conclusion) *PartsTable {
 	first, winners := summaries[0], summaries
-	t := PartsTable{Compared: []string{"sweep"}, Separate: []string{}, labels: first.namer.labels}
+	t := PartsTable{ComparedParams: []string{"sweep"}, SeparateParams: []string{}, labels: first.namer.labels}
 	if first.Table != nil {
 		t, winners = *first.Table, first.Parts
 		t.Rows = slices.Clone(t.Rows)
 	} else {
 		for i, c := range summaries {
-			row := PartRow{For: "sweep " + names[i], Label: "sweep=" + names[i], Method: names[i], Values: sweeps.Params{"sweep": names[i]}, Others: c.Others}
+			row := PartRow{PartName: "sweep " + names[i], Label: "sweep=" + names[i], Method: names[i], Values: sweeps.Params{"sweep": names[i]}, OtherMetrics: c.OtherMetrics}
 			if len(c.winnerMetrics.trials) > 0 {
 				s := c.Configurations[0]
 				row.Configuration = c.configurationLabel(s)
 				row.Params = s.Params
 				row.BestTrial = s.BestTrial
-				row.tunedParams = c.Names
+				row.tunedParams = c.VaryingParams
 				row.Fresh = c.ranking.freshSeedRuns() != nil
-				row.Configurations = count(c.Tried(), func(tried Tried) bool { return tried.feasible })
+				row.Configurations = count(c.TriedConfigurations(), func(tried TriedConfiguration) bool { return tried.feasible })
 			}
 			t.Rows = append(t.Rows, row)
 		}
@@ -322,19 +322,19 @@ func TableOf(metric string, goal sweeps.Goal, names []string, summaries []*Concl
 		case e.N < of:
 			r.Notes = []string{fmt.Sprintf("only %d of %d trials", e.N, of)}
 		}
-		if lost := w.Configurations[0].Lost(); lost != "" {
+		if lost := w.Configurations[0].MissingTrialsText(); lost != "" {
 			r.Notes = append(r.Notes, lost)
 		}
 		r.Mean = NullFloat(e.Value)
-		r.CI = NullFloat(e.Half(1))
+		r.CI = NullFloat(e.HalfWidth(1))
 		r.Verdict = ""
 		measured = append(measured, measuredRow{r, e})
 	}
 	if measured == nil {
 		return nil
 	}
-	if len(t.Compared) > 0 {
-		for _, rows := range groupBy(measured, func(r measuredRow) string { return pointKey(r.Values, t.Separate...) }) {
+	if len(t.ComparedParams) > 0 {
+		for _, rows := range groupBy(measured, func(r measuredRow) string { return pointKey(r.Values, t.SeparateParams...) }) {
 			compareRows(rows, goal)
 		}
 	}
@@ -363,12 +363,12 @@ func compareRows(rows []measuredRow, goal sweeps.Goal) {
 			continue
 		}
 		e := r.estimate.plus(minus)
-		r.Difference, r.DifferenceCI = NullFloat(e.Value), NullFloat(e.Half(TunedComparisons(len(rows))))
+		r.Difference, r.DifferenceCI = NullFloat(e.Value), NullFloat(e.HalfWidth(PairCount(len(rows))))
 		switch {
 		case goal == "":
 		case e.Value == 0:
 			r.Verdict = PartBest
-		case e.isSignificant(TunedComparisons(len(rows))):
+		case e.isSignificant(PairCount(len(rows))):
 			r.Verdict = PartWorse
 		default:
 			r.Verdict = PartUndecided

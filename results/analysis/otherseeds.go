@@ -16,21 +16,21 @@ func (r Ranking) OtherSeeds(index int64) (indices []int64) {
 		return nil
 	}
 	configurations, seeds := p.file.Configurations(), p.file.SeedParameters()
-	foldAndLength := slices.DeleteFunc(slices.Concat(configurations.Averaged, configurations.Budget), func(name string) bool {
+	foldAndLength := slices.DeleteFunc(slices.Concat(configurations.AveragedParams, configurations.BudgetParams), func(name string) bool {
 		return slices.Contains(seeds, name) || slices.Contains(seeds, p.file.RoleOf(name).Follows)
 	})
 	key := func(row *results.Row) [2]string {
 		return [2]string{configurations.Key(row.Params), pointKey(row.Params, foldAndLength...)}
 	}
-	wanted, counted := key(trial), r.Order()
+	wanted, counted := key(trial), r.TrialOrder()
 	costs := map[int64]float64{}
 	for i := range p.rows {
 		row := &p.rows[i]
-		value, contends := row.Contends(p.metric)
+		value, contends := row.FeasibleResult(p.metric)
 		if !contends || row == trial || key(row) != wanted {
 			continue
 		}
-		if !row.Stopped() || slices.Contains(counted, row.Index) {
+		if !row.IsStoppedEarly() || slices.Contains(counted, row.Index) {
 			costs[row.Index] = p.goal.Cost(value)
 			indices = append(indices, row.Index)
 		}

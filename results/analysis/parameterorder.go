@@ -20,8 +20,8 @@ func (l Importances) Sort(names []string) {
 // a row means nothing without them. The others follow by importance.
 func (c *Conclusion) ParameterOrder() []string {
 	var separate, tuned []string
-	for _, name := range c.Names {
-		if slices.Contains(c.Separate(), name) {
+	for _, name := range c.VaryingParams {
+		if slices.Contains(c.PartParams(), name) {
 			separate = append(separate, name)
 		} else {
 			tuned = append(tuned, name)
@@ -33,22 +33,22 @@ func (c *Conclusion) ParameterOrder() []string {
 	return append(separate, tuned...)
 }
 
-// Arrange puts the parameter columns in [Conclusion.ParameterOrder]. Other parameters, such as the seed, follow.
-func (c *Conclusion) Arrange(columns []results.Column) {
+// SortParamColumns puts the parameter columns in [Conclusion.ParameterOrder]. Other parameters, such as the seed, follow.
+func (c *Conclusion) SortParamColumns(columns []results.Column) {
 	place := map[string]int{}
 	for i, name := range c.ParameterOrder() {
-		place[name] = i - len(c.Names)
+		place[name] = i - len(c.VaryingParams)
 	}
 	var at []int
 	var params []results.Column
 	for i, column := range columns {
-		if _, ok := column.Param(); ok {
+		if _, ok := column.ParamName(); ok {
 			at, params = append(at, i), append(params, column)
 		}
 	}
 	slices.SortStableFunc(params, func(a, b results.Column) int {
-		x, _ := a.Param()
-		y, _ := b.Param()
+		x, _ := a.ParamName()
+		y, _ := b.ParamName()
 		return cmp.Compare(place[x], place[y])
 	})
 	for i, column := range params {

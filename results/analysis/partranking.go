@@ -56,7 +56,7 @@ func rank(metric string, file *spec.Spec, rows []results.Row, r roles) *partRank
 	if len(valued) == 0 {
 		return p
 	}
-	p.feasible = slices.DeleteFunc(slices.Clone(valued), func(s *Configuration) bool { return s.Over > 0 })
+	p.feasible = slices.DeleteFunc(slices.Clone(valued), func(s *Configuration) bool { return s.InfeasibleTrials > 0 })
 	if p.goal != "" {
 		compareWithLeader(valued, p.goal, len(valued)-1, count(p.configurations, (*Configuration).isPruned))
 		p.findFront()
@@ -107,11 +107,11 @@ func (p *partRanking) countTrials() {
 		r := &p.rows[i]
 		_, ok := p.resultOf(r)
 		switch {
-		case r.Stopped():
+		case r.IsStoppedEarly():
 			p.stoppedCount++
-			isShortest := p.commonStep == 0 || r.Reached < p.commonStep
+			isShortest := p.commonStep == 0 || r.LastStep < p.commonStep
 			if ok && isShortest {
-				p.commonStep = r.Reached
+				p.commonStep = r.LastStep
 			}
 		case ok:
 			complete, p.budget = true, max(p.budget, p.roles.budget(r))
@@ -151,9 +151,9 @@ func (p *partRanking) findFront() {
 	}
 	// A mean of surviving seeds may be on the front, but cannot remove a complete configuration from it. Those are ranked first.
 	complete := count(p.feasible, func(s *Configuration) bool { return !s.hasSurvivorBias })
-	front := slices.Concat(sweeps.Fronts(costs, 1)...)
+	front := slices.Concat(sweeps.ParetoFronts(costs, 1)...)
 	if complete < len(costs) {
-		front = append(slices.Concat(sweeps.Fronts(costs[:complete], 1)...), slices.DeleteFunc(front, func(i int) bool { return i < complete })...)
+		front = append(slices.Concat(sweeps.ParetoFronts(costs[:complete], 1)...), slices.DeleteFunc(front, func(i int) bool { return i < complete })...)
 		slices.SortStableFunc(front, func(a, b int) int { return cmp.Compare(costs[a][0], costs[b][0]) })
 	}
 	for _, i := range front {

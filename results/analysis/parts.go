@@ -9,8 +9,8 @@ import (
 	"swath/results"
 )
 
-// Each returns the summary for each value of the separate parameters, or c itself if there are none.
-func (c *Conclusion) Each() []*Conclusion {
+// PartsOrSelf returns the summary for each value of the separate parameters, or c itself if there are none.
+func (c *Conclusion) PartsOrSelf() []*Conclusion {
 	if c.Parts != nil {
 		return c.Parts
 	}
@@ -24,7 +24,7 @@ func (c *Conclusion) Rows() []results.Row { return c.rows }
 func (c *Conclusion) concludeParts() {
 	for _, ranking := range c.ranking.parts {
 		part := newConclusion(ranking, c.namer)
-		part.Label, part.For = c.namer.partName(part.rows[0].Params, c.roles)
+		part.Label, part.PartName = c.namer.partName(part.rows[0].Params, c.roles)
 		part.conclude()
 		c.Parts = append(c.Parts, part)
 	}
@@ -37,19 +37,19 @@ func (c *Conclusion) concludeParts() {
 // joinParts collects the results of the parts.
 func (c *Conclusion) joinParts() {
 	c.Configurations = nil
-	c.Tradeoffs = nil
+	c.ParetoFront = nil
 	c.feasible = nil
 	for _, part := range c.Parts {
 		for _, s := range part.Configurations {
 			copied := *s // the copy's name includes the separate parameters
 			c.Configurations = append(c.Configurations, &copied)
-			if slices.Contains(part.Tradeoffs, s) {
-				c.Tradeoffs = append(c.Tradeoffs, &copied)
+			if slices.Contains(part.ParetoFront, s) {
+				c.ParetoFront = append(c.ParetoFront, &copied)
 			}
 		}
 		c.bestDiffersFromLast, c.Adaptive = c.bestDiffersFromLast || part.bestDiffersFromLast, c.Adaptive || part.Adaptive
 	}
-	c.Names, c.Count = append([]string{}, c.findVaryingParams()...), len(c.Configurations)
+	c.VaryingParams, c.Count = append([]string{}, c.findVaryingParams()...), len(c.Configurations)
 	c.nameListedConfigurations()
 	c.collectEffects()
 	if len(withResult(c.Configurations)) > 0 {
@@ -63,20 +63,20 @@ func (c *Conclusion) collectEffects() {
 	if c.Parts == nil {
 		return
 	}
-	c.Effects, c.Unclear = []Effect{}, nil
+	c.Effects, c.UnclearParams = []Effect{}, nil
 	for _, part := range c.Parts[:min(len(c.Parts), maxParts)] {
 		for _, e := range part.Effects {
-			e.For = part.For
+			e.PartName = part.PartName
 			e.Sentence = part.effectSentence(&e)
 			c.Effects = append(c.Effects, e)
 		}
-		for _, name := range part.Unclear {
-			if !slices.Contains(c.Unclear, name) {
-				c.Unclear = append(c.Unclear, name)
+		for _, name := range part.UnclearParams {
+			if !slices.Contains(c.UnclearParams, name) {
+				c.UnclearParams = append(c.UnclearParams, name)
 			}
 		}
 	}
-	c.Unclear = slices.DeleteFunc(c.Unclear, func(name string) bool {
+	c.UnclearParams = slices.DeleteFunc(c.UnclearParams, func(name string) bool {
 		return slices.ContainsFunc(c.Effects, func(e Effect) bool { return e.Parameter == name && e.Sentence != "" })
 	})
 }
@@ -102,7 +102,7 @@ func (c *Conclusion) partSentences() (sentences []string) {
 		}
 	}
 	if more := len(c.Parts) - maxParts; more > 0 {
-		sentences = append(sentences, fmt.Sprintf("%d more values of %s are not shown.", more, strings.Join(c.Separate(), ", ")))
+		sentences = append(sentences, fmt.Sprintf("%d more values of %s are not shown.", more, strings.Join(c.PartParams(), ", ")))
 	}
 	if single {
 		sentences = append(sentences, oneSeedSentence)
@@ -159,7 +159,7 @@ func joinFirstFew(items []string) string {
 // MainEffects returns the sentences about effects, unless there are parts and so many sentences that they would bury the table.
 func (c *Conclusion) MainEffects() []string {
 	const maxSentences = 4
-	if sentences := c.Told(); c.Table == nil || (len(sentences) <= maxSentences && c.Compared() == nil) {
+	if sentences := c.EffectSentences(); c.Table == nil || (len(sentences) <= maxSentences && c.ComparedParams() == nil) {
 		return sentences
 	}
 	return nil

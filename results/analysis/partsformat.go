@@ -73,26 +73,26 @@ func (t *PartsTable) columns(bold, matrix bool) []results.TextColumn {
 		means = append(means, formatRowMeans(rows)...)
 		differences = append(differences, formatColumn(rows, results.FormatDifferences, func(r PartRow) (NullFloat, NullFloat) { return r.Difference, r.DifferenceCI })...)
 	}
-	add(tabular.Column{Head: t.displayNames(t.Separate)}, func(_ int, r *PartRow) string { return r.Problem })
-	add(tabular.Column{Head: t.displayNames(t.Compared)}, func(_ int, r *PartRow) string { return r.Method })
+	add(tabular.Column{Head: t.displayNames(t.SeparateParams)}, func(_ int, r *PartRow) string { return r.Problem })
+	add(tabular.Column{Head: t.displayNames(t.ComparedParams)}, func(_ int, r *PartRow) string { return r.Method })
 	head := "tuned " + t.metric
 	if t.isOtherMetric {
 		head = t.metric
 	}
-	add(tabular.Column{Head: head, Right: true, Whole: true}, func(i int, _ *PartRow) string { return means[i] })
+	add(tabular.Column{Head: head, Right: true, NeverShorten: true}, func(i int, _ *PartRow) string { return means[i] })
 	for _, r := range t.Rows {
 		last := &columns[len(columns)-1]
 		last.Bold = append(last.Bold, r.isBestOrContender())
 	}
-	add(tabular.Column{Head: "difference", Right: true, Whole: true}, func(i int, _ *PartRow) string { return differences[i] })
+	add(tabular.Column{Head: "difference", Right: true, NeverShorten: true}, func(i int, _ *PartRow) string { return differences[i] })
 	add(tabular.Column{Head: "configuration", Rank: 1}, func(_ int, r *PartRow) string { return r.Configuration })
-	add(tabular.Column{Head: "trial", Right: true, Whole: true, Rank: 3}, func(_ int, r *PartRow) string {
+	add(tabular.Column{Head: "trial", Right: true, NeverShorten: true, Rank: 3}, func(_ int, r *PartRow) string {
 		if r.BestTrial == nil {
 			return ""
 		}
 		return strconv.FormatInt(*r.BestTrial, 10)
 	})
-	add(tabular.Column{Head: "tried", Right: true, Whole: true, Rank: 2}, func(_ int, r *PartRow) string { return strconv.Itoa(r.Configurations) })
+	add(tabular.Column{Head: "tried", Right: true, NeverShorten: true, Rank: 2}, func(_ int, r *PartRow) string { return strconv.Itoa(r.Configurations) })
 	add(tabular.Column{Head: notesHead}, func(_ int, r *PartRow) string {
 		var notes []string
 		for _, c := range r.Caveats {
@@ -104,25 +104,25 @@ func (t *PartsTable) columns(bold, matrix bool) []results.TextColumn {
 }
 
 func (t *PartsTable) displayNames(names []string) string {
-	return t.labels.Each(strings.Join(names, ", "))
+	return t.labels.OfList(strings.Join(names, ", "))
 }
 
 // rowsByProblem groups the rows by their values of the separate parameters.
 func (t *PartsTable) rowsByProblem() [][]PartRow {
-	return groupBy(t.Rows, func(r PartRow) string { return pointKey(r.Values, t.Separate...) })
+	return groupBy(t.Rows, func(r PartRow) string { return pointKey(r.Values, t.SeparateParams...) })
 }
 
 // matrixColumns has a row for each method, and a column for each problem.
 func (t *PartsTable) matrixColumns(bold bool) []results.TextColumn {
-	key := func(r PartRow) string { return pointKey(r.Values, t.Compared...) }
+	key := func(r PartRow) string { return pointKey(r.Values, t.ComparedParams...) }
 	methods := groupBy(t.Rows, key)
-	slices.SortFunc(methods, func(a, b []PartRow) int { return compareParams(a[0].Values, b[0].Values, t.Compared) })
-	columns := []results.TextColumn{{Column: tabular.Column{Head: tabular.Clean(t.displayNames(t.Compared))}}}
+	slices.SortFunc(methods, func(a, b []PartRow) int { return compareParams(a[0].Values, b[0].Values, t.ComparedParams) })
+	columns := []results.TextColumn{{Column: tabular.Column{Head: tabular.Clean(t.displayNames(t.ComparedParams))}}}
 	for _, rows := range methods {
 		columns[0].Cells = append(columns[0].Cells, rows[0].Method)
 	}
 	for _, rows := range t.rowsByProblem() {
-		column, means := results.TextColumn{Column: tabular.Column{Head: rows[0].Problem, Right: true, Whole: true}}, formatRowMeans(rows)
+		column, means := results.TextColumn{Column: tabular.Column{Head: rows[0].Problem, Right: true, NeverShorten: true}}, formatRowMeans(rows)
 		if t.unit != "" {
 			column.Head += " (" + tabular.Clean(t.unit) + ")"
 		}
@@ -152,7 +152,7 @@ func (t *PartsTable) legend(columns []results.TextColumn, bold bool) []string {
 		used += strings.Join(c.Marks, "")
 	}
 	var each []string
-	if bold && len(t.Compared) > 0 {
+	if bold && len(t.ComparedParams) > 0 {
 		each = append(each, "bold: best, or not significantly worse")
 		if !slices.ContainsFunc(t.Rows, func(r PartRow) bool { return isFinite(float64(r.DifferenceCI)) }) {
 			each[0] = "bold: best"
@@ -183,9 +183,9 @@ func (t *PartsTable) Lines(width int) []string { return t.lines(width, t.isMatri
 // briefLines is like [PartsTable.Lines] for the end of a sweep. It has only the leading rows, and names a command for the rest. It has no
 // notes about caveats, because the summary's notes follow it.
 func (t *PartsTable) briefLines(width int, command string) []string {
-	line := func(r PartRow) string { return pointKey(r.Values, t.Separate...) }
-	if len(t.Compared) > 0 {
-		line = func(r PartRow) string { return pointKey(r.Values, t.Compared...) }
+	line := func(r PartRow) string { return pointKey(r.Values, t.SeparateParams...) }
+	if len(t.ComparedParams) > 0 {
+		line = func(r PartRow) string { return pointKey(r.Values, t.ComparedParams...) }
 	}
 	var order []string // the winners of all problems come first
 	for place, problems := 0, t.rowsByProblem(); len(problems) > 0; place++ {
@@ -215,7 +215,7 @@ func (t *PartsTable) lines(width int, matrix bool, rest ...string) (lines []stri
 	all := t.columns(false, matrix)
 	columns := make([]tabular.Column, len(all))
 	for i, c := range all {
-		columns[i] = c.Plain()
+		columns[i] = c.ForTerminal()
 	}
 	var notes []string
 	if last := len(columns) - 1; !matrix && width > 0 && columns[last].Head == notesHead && tabular.Width(widestLine(columns[0], columns[1:])) > width {
@@ -255,7 +255,7 @@ func (t *PartsTable) Cells() (head []string, right []bool, rows [][]string, lege
 	rows = make([][]string, len(columns[0].Cells))
 	for _, c := range columns {
 		head, right = append(head, c.Head), append(right, c.Right)
-		for i, cell := range c.Plain().Cells {
+		for i, cell := range c.ForTerminal().Cells {
 			rows[i] = append(rows[i], strings.TrimSpace(cell))
 		}
 	}
@@ -267,7 +267,7 @@ func (t *PartsTable) Cells() (head []string, right []bool, rows [][]string, lege
 func (t *PartsTable) Write(w io.Writer, format results.Format, long bool, width int) error {
 	matrix := t.isMatrix() && !long
 	switch {
-	case format.Exact():
+	case format.IsMachineReadable():
 		return t.writeMachineReadable(w, format)
 	case format == results.Table:
 		_, err := fmt.Fprintln(w, strings.Join(t.lines(width, matrix), "\n"))
@@ -278,7 +278,7 @@ func (t *PartsTable) Write(w io.Writer, format results.Format, long bool, width 
 }
 
 func (t *PartsTable) writeMachineReadable(w io.Writer, format results.Format) error {
-	names := slices.Concat(t.Separate, t.Compared)
+	names := slices.Concat(t.SeparateParams, t.ComparedParams)
 	own := []string{"mean", "ci", "fresh", "difference", "difference_ci", "verdict", "best_trial", "configurations", "configuration", "caveats", "notes"}
 	var headings []results.Heading
 	for i, name := range slices.Concat(names, own) {

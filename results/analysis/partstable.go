@@ -15,8 +15,8 @@ import (
 
 // PartsTable has a row for each combination of the values of the separate and compared parameters.
 type PartsTable struct {
-	Compared []string `json:"compared"` // the parameters with role: compare; empty if the parts are not compared
-	Separate []string `json:"separate"` // the parameters with role: separate
+	ComparedParams []string `json:"compared"` // the parameters with role: compare; empty if the parts are not compared
+	SeparateParams []string `json:"separate"` // the parameters with role: separate
 	// Rows are ordered by the values of the separate parameters. The rows of one problem follow each other, the best first.
 	Rows    []PartRow `json:"rows"`
 	Caption string    `json:"caption"` // says what the numbers are
@@ -39,7 +39,7 @@ const (
 
 // PartRow is the best configuration of a part.
 type PartRow struct {
-	For      string        `json:"for"`      // as in the part: "optimizer lion, dataset mnist"
+	PartName string        `json:"for"`      // as in the part: "optimizer lion, dataset mnist"
 	Label    string        `json:"label"`    // as in the part: "optimizer=lion, dataset=mnist"
 	Method   string        `json:"method"`   // the values of the compared parameters: "lion"
 	Problem  string        `json:"problem"`  // the values of the separate parameters: "mnist"
@@ -60,7 +60,7 @@ type PartRow struct {
 	Configurations int           `json:"configurations"` // how many have a valid, feasible result
 	Caveats        []Caveat      `json:"caveats,omitempty"`
 	Notes          []string      `json:"notes,omitempty"`  // short remarks on the ranking within the part
-	Others         []OtherMetric `json:"others,omitempty"` // as in the part
+	OtherMetrics   []OtherMetric `json:"others,omitempty"` // as in the part
 
 	tunedParams []string // the parameters in Configuration
 }
@@ -84,22 +84,22 @@ func (c *Conclusion) buildPartsTable() *PartsTable {
 		return nil
 	}
 	metric, factor := c.namer.labels.Of(c.Metric)
-	t := &PartsTable{Compared: append([]string{}, c.Compared()...), Separate: append([]string{}, c.roles.namesWithRole(spec.Separate)...), metric: metric, labels: c.namer.labels}
+	t := &PartsTable{ComparedParams: append([]string{}, c.ComparedParams()...), SeparateParams: append([]string{}, c.roles.namesWithRole(spec.Separate)...), metric: metric, labels: c.namer.labels}
 	t.unit = c.namer.labels[c.Metric].Unit
-	methods, problems := c.partLabels(t.Compared), c.partLabels(t.Separate)
+	methods, problems := c.partLabels(t.ComparedParams), c.partLabels(t.SeparateParams)
 	for i, part := range c.Parts {
 		w, found := part.ranking.winner(), part.tunedResult
 		row := PartRow{
-			For: part.For, Label: part.Label, Method: methods[i], Problem: problems[i], Values: w.Separate, Selector: w.Selector(),
+			PartName: part.PartName, Label: part.Label, Method: methods[i], Problem: problems[i], Values: w.Separate, Selector: w.Selector(),
 			Mean: NullFloat(factor * found.mean), CI: NullFloat(factor * found.halfWidth), Fresh: found.freshSeeds != nil,
 			Difference: NullFloat(factor * found.difference), DifferenceCI: NullFloat(factor * found.differenceHalfWidth), Verdict: found.verdict,
-			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(), Others: part.Others,
+			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(), OtherMetrics: part.OtherMetrics,
 		}
 		if s := found.configuration; s != nil {
 			row.Configuration = part.configurationLabel(s)
 			row.Params = s.Params
 			row.BestTrial = s.BestTrial
-			row.tunedParams = part.Names
+			row.tunedParams = part.VaryingParams
 		}
 		t.Rows = append(t.Rows, row)
 	}
@@ -135,15 +135,15 @@ func (c *Conclusion) rowNotes() (notes []string) {
 	if s == nil {
 		return []string{"no result"}
 	}
-	add(s.Over > 0, "violates a constraint")
-	add(s.Lost() != "", "%s", s.Lost())
+	add(s.InfeasibleTrials > 0, "violates a constraint")
+	add(s.MissingTrialsText() != "", "%s", s.MissingTrialsText())
 	add(fresh != nil && fresh.hasSurvivorBias, "a fresh seed diverged")
 	add(c.Settle != nil && !c.Settle.Settled, "not settled")
 	tied := count(c.feasible, func(o *Configuration) bool { return o.Mean == c.feasible[0].Mean }) - 1
-	contenders := count(c.feasible, func(o *Configuration) bool { return o.Rival && isFinite(float64(o.BehindCI)) })
+	contenders := count(c.feasible, func(o *Configuration) bool { return o.IsContender && isFinite(float64(o.GapCI)) })
 	add(tied > 0, "tied with %d", tied)
 	add(tied <= 0 && contenders > 0 && !c.ranking.isRankedByRace() && !c.IdenticalSeeds, "%s", plural.Count(contenders, "contender"))
-	if b := c.Baseline; b != nil && b.configuration.Count > 0 && b.configuration.Over == 0 {
+	if b := c.Baseline; b != nil && b.configuration.Count > 0 && b.configuration.InfeasibleTrials == 0 {
 		_, factor := c.namer.labels.Of(c.Metric)
 		add(b.Gain > 0, "%s better than the baseline", PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)))
 		add(!(b.Gain > 0), "none beat the baseline")
@@ -159,7 +159,7 @@ func (c *Conclusion) tableCaption(t *PartsTable) string {
 	for i, r := range t.Rows {
 		tried[i] = r.Configurations
 	}
-	if len(t.Compared) == 0 || len(tried) == 0 || slices.Max(tried) < 2 {
+	if len(t.ComparedParams) == 0 || len(tried) == 0 || slices.Max(tried) < 2 {
 		return c.meansCaption(t)
 	}
 	number := fmt.Sprint(slices.Max(tried))
@@ -198,31 +198,31 @@ func (c *Conclusion) tableSentences() (sentences []string) {
 		switch best := rows[0]; {
 		case best.Verdict == PartBest:
 			winners = append(winners, strings.Join(c.leadingMethods(rows), " or ")+" for "+best.Problem)
-		case len(t.Compared) == 0 && best.Configuration != "" && c.constraints == "":
+		case len(t.ComparedParams) == 0 && best.Configuration != "" && c.constraints == "":
 			winners = append(winners, best.Configuration+" for "+best.Label)
 		}
 	}
-	compared, separate := c.namer.labels.Each(strings.Join(t.Compared, ", ")), c.namer.labels.Each(strings.Join(t.Separate, ", "))
+	compared, separate := c.namer.labels.OfList(strings.Join(t.ComparedParams, ", ")), c.namer.labels.OfList(strings.Join(t.SeparateParams, ", "))
 	list := strings.Join(winners, "; ")
 	switch best := t.Rows[0]; {
-	case len(t.Compared) > 0 && len(winners) == 0:
+	case len(t.ComparedParams) > 0 && len(winners) == 0:
 		return []string{"No configuration meets the metric constraints."}
-	case len(t.Separate) == 0 && t.Rows[1].Difference == 0:
+	case len(t.SeparateParams) == 0 && t.Rows[1].Difference == 0:
 		sentences = append(sentences, fmt.Sprintf("After tuning, %s and %s have the same %s.", best.Label, t.Rows[1].Label, t.metric))
-	case len(t.Separate) == 0 && len(c.leadingMethods(t.Rows)) > 1:
+	case len(t.SeparateParams) == 0 && len(c.leadingMethods(t.Rows)) > 1:
 		sentences = append(sentences, fmt.Sprintf("After tuning, there is no clear winner. The best configuration found has %s, with %s %s.",
 			best.Label, t.metric, MeanText(float64(best.Mean), float64(best.CI))))
-	case len(t.Separate) == 0:
+	case len(t.SeparateParams) == 0:
 		sentences = append(sentences, fmt.Sprintf("After tuning, the best configuration found has %s, with %s %s.", best.Label, t.metric, MeanText(float64(best.Mean), float64(best.CI))))
 	case list == "" || len(list) > maxSentenceLength:
 		sentences = append(sentences, fmt.Sprintf("Each value of %s has its own best configuration.", separate))
-	case len(t.Compared) > 0:
+	case len(t.ComparedParams) > 0:
 		sentences = append(sentences, fmt.Sprintf("After tuning, the best configurations found have %s %s.", compared, list))
 	default:
 		sentences = append(sentences, fmt.Sprintf("The best configuration is %s.", list))
 	}
 	sentences = append(sentences, c.significanceSentences()...)
-	if slices.ContainsFunc(c.Parts, func(p *Conclusion) bool { return p.Settle != nil && p.Settle.Settled }) && len(t.Compared) == 0 {
+	if slices.ContainsFunc(c.Parts, func(p *Conclusion) bool { return p.Settle != nil && p.Settle.Settled }) && len(t.ComparedParams) == 0 {
 		sentences = append(sentences, "Settling assumes similar noise in all configurations, and no rare bad runs that the seeds missed.")
 	}
 	return sentences
@@ -277,7 +277,7 @@ func (t *PartsTable) hasInfeasible() bool {
 }
 
 // isMatrix reports whether the table is shown with methods as rows and problems as columns.
-func (t *PartsTable) isMatrix() bool { return len(t.Compared) > 0 && len(t.Separate) > 0 }
+func (t *PartsTable) isMatrix() bool { return len(t.ComparedParams) > 0 && len(t.SeparateParams) > 0 }
 
 // formatRowMeans formats the means of some rows alike.
 func formatRowMeans(rows []PartRow) []string {

@@ -15,7 +15,7 @@ const memberParam = "\x00member"
 
 // rankCandidates returns what the sweep ranks: its configurations, or the members of its population.
 func (p *partRanking) rankCandidates(rows []results.Row) []*Configuration {
-	if !p.file.Adjusts() {
+	if !p.file.AdjustsParameters() {
 		return p.rankConfigurations(rows)
 	}
 	rows = slices.Clone(rows)

@@ -15,7 +15,7 @@ func (p *partRanking) findRace(rows []results.Row) []results.Row {
 		return rows
 	}
 	seeds := p.file.SeedParameters()
-	phaseOf := p.file.Phases()
+	phaseOf := p.file.PhaseClassifier()
 	kept := slices.DeleteFunc(slices.Clone(rows), func(row results.Row) bool {
 		phase := phaseOf(row.Origin, row.Params)
 		return phase == spec.Fresh || (phase == spec.Race && p.file.SettlesFinalists())
@@ -66,14 +66,14 @@ func (p *partRanking) adoptRace() {
 		compareWithLeader(p.feasible[:1], p.goal, 0, 0)
 	}
 	for _, s := range uncompared {
-		s.Behind = NullFloat(p.goal.Cost(float64(s.Mean)) - p.goal.Cost(float64(p.feasible[0].Mean)))
-		s.BehindCI = NullFloat(math.NaN())
-		s.Rival = false
+		s.Gap = NullFloat(p.goal.Cost(float64(s.Mean)) - p.goal.Cost(float64(p.feasible[0].Mean)))
+		s.GapCI = NullFloat(math.NaN())
+		s.IsContender = false
 		s.isLeader = false
 	}
 	p.configurations = slices.Concat(p.feasible, rest)
 	for _, s := range p.configurations { // those outside the race are not compared
-		s.Undecided = s.Undecided && s.Rival
+		s.IsDistantContender = s.IsDistantContender && s.IsContender
 	}
 }
 

@@ -19,7 +19,7 @@ type rangeEdge struct {
 // findRangeEdges returns the parameters for which the results still improve at an end of the range. Those of a search are in
 // order of importance.
 func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
-	if len(c.feasible) == 0 || len(c.feasible)+count(c.Configurations, (*Configuration).isPruned) < 3 || len(c.Tradeoffs) > 0 {
+	if len(c.feasible) == 0 || len(c.feasible)+count(c.Configurations, (*Configuration).isPruned) < 3 || len(c.ParetoFront) > 0 {
 		return nil
 	}
 	tried := sampleInTrialOrder(c.Configurations)
@@ -41,7 +41,7 @@ func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
 			end, distance = "lower", position
 		}
 		// Zero is a natural bound, as for dropout. With seeds, an effect must be significant to matter.
-		isInsignificant := !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.Unclear, name)
+		isInsignificant := !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.UnclearParams, name)
 		if !(distance(best) <= 0.4) || x == 0 || isInsignificant {
 			continue
 		}
@@ -64,10 +64,10 @@ func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
 
 // influentialParams returns the parameters whose ranges are worth checking, and the model that selected them, if one was needed.
 func (c *Conclusion) influentialParams() (names []string, model Importances) {
-	names = c.Names
+	names = c.VaryingParams
 	// A search varies all parameters at once, so only a model tells which of them made the leaders good.
 	const minModeled, minShare = 12, 0.03
-	if !c.isGrid && c.Compared() == nil && len(c.feasible) >= minModeled {
+	if !c.isGrid && c.ComparedParams() == nil && len(c.feasible) >= minModeled {
 		model, names = ImportancesFor(c.Metric, c.file, c.rows), nil
 		for _, p := range model.Parameters {
 			isLikely := c.Adaptive && p.Share >= 0.1 // a narrowed parameter has a wide interval
@@ -110,7 +110,7 @@ func (c *Conclusion) improvesTowardEdge(name string, distance func(any) float64,
 	previous := c.feasible[0]
 	enough := 3
 	near := 0.25
-	if c.Compared() != nil { // a missed edge makes a comparison unfair, and each value has few trials
+	if c.ComparedParams() != nil { // a missed edge makes a comparison unfair, and each value has few trials
 		enough, near = 2, max(near, all[len(all)/3])
 	}
 	// further returns the distance of a configuration's value, unless a better configuration has that value.

@@ -31,7 +31,7 @@ func rankedMetric(file *spec.Spec, rows []results.Row) string {
 	if goals := file.Objectives(); len(goals) > 0 {
 		first = goals[0]
 	}
-	return results.Metric(first, rows)
+	return results.DefaultMetric(first, rows)
 }
 
 // parts returns the ranking of each part; none if the sweep has no objective with a value.
@@ -59,8 +59,8 @@ func (s *Configuration) rankedIndices() []int64 {
 	return indices
 }
 
-// Order returns the trials that count, by the rank of their configurations and then by their own results. The parts take turns.
-func (r Ranking) Order() (indices []int64) {
+// TrialOrder returns the trials that count, by the rank of their configurations and then by their own results. The parts take turns.
+func (r Ranking) TrialOrder() (indices []int64) {
 	parts := slices.Clone(r.parts())
 	for place := 0; len(parts) > 0; place++ {
 		parts = slices.DeleteFunc(parts, func(p *partRanking) bool { return place >= len(p.configurations) })
@@ -109,9 +109,9 @@ func WithFront(q results.Question, d *results.Dataset) (results.Question, error)
 	return q, err
 }
 
-// Top returns the trials of the n best feasible configurations of each part. If fewer than n count, such as in a multi-fidelity search,
+// TopTrials returns the trials of the n best feasible configurations of each part. If fewer than n count, such as in a multi-fidelity search,
 // the best of the others follow.
-func (r Ranking) Top(n int) (indices []int64) {
+func (r Ranking) TopTrials(n int) (indices []int64) {
 	for _, part := range r.parts() {
 		for left := n; left > 0 && len(part.feasible) > 0; {
 			taken := map[string]bool{}
@@ -147,7 +147,7 @@ func (r Ranking) configurationsAtTarget() (reached []*Configuration) {
 	if plannedParts := max(file.GridSize(spec.Separate)*file.GridSize(spec.Compared), 1); int64(len(parts)) < plannedParts {
 		return nil
 	}
-	planned := int(file.PlannedTrials())
+	planned := int(file.TrialsPerConfiguration())
 	for _, part := range parts {
 		at := slices.IndexFunc(part.feasible, func(s *Configuration) bool {
 			complete := s.Count >= planned && s.Diverged == 0

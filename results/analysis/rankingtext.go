@@ -30,21 +30,21 @@ func (r Ranking) withPartNames(winners ...Winner) []Winner {
 	n := newNamer(r.root.file, r.root.rows)
 	for i := range winners {
 		if w := &winners[i]; w.Trial != nil {
-			w.Label, w.For = n.partName(w.partParams, r.root.roles)
+			w.Label, w.PartName = n.partName(w.partParams, r.root.roles)
 		}
 	}
 	return winners
 }
 
-// Select returns the winners that a selector names, or all for an empty one. Of winners that differ only in compared parameters, it
+// SelectWinners returns the winners that a selector names, or all for an empty one. Of winners that differ only in compared parameters, it
 // returns the best.
-func (r Ranking) Select(selector string) (list []Winner) {
+func (r Ranking) SelectWinners(selector string) (list []Winner) {
 	seen := map[string]bool{}
 	for _, w := range r.Winners() {
 		if selector != "" && !w.Matches(selector, r.root.file) {
 			continue
 		}
-		if !seen[w.problemKey] || r.root.file.Front() != nil { // orderParts has put the best first
+		if !seen[w.problemKey] || r.root.file.ParetoObjectives() != nil { // orderParts has put the best first
 			seen[w.problemKey], list = true, append(list, w)
 		}
 	}
@@ -78,7 +78,7 @@ func (w Winner) Matches(selector string, file *spec.Spec) bool {
 			v, isNumber := results.AsNumber(l.Value)
 			hasName := !named || l.Path == name
 			isSameNumber := isNumber && err == nil && v == number
-			return hasName && file.RoleOf(l.Path).Role.Splits() && (isSameNumber || sweeps.FormatValue(l.Value) == text)
+			return hasName && file.RoleOf(l.Path).Role.SplitsSearch() && (isSameNumber || sweeps.FormatValue(l.Value) == text)
 		}) {
 			return false
 		}

@@ -12,27 +12,27 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Reported is a trial with its points of the objective.
-type Reported struct {
-	Trial  *sweeps.Trial
-	Points []sweeps.Point
-	Others []sweeps.Point // of the metrics of [spec.Spec.Criteria]
+// TrialCurve is a trial with its points of the objective.
+type TrialCurve struct {
+	Trial       *sweeps.Trial
+	Points      []sweeps.Point
+	OtherPoints []sweeps.Point // of the metrics of [spec.Spec.PrunerCriteria]
 }
 
 // Replay shows what an early-stopping rule would have done to trials that ran without it.
 type Replay struct {
-	Trials  int            `json:"trials"`  // that reported the objective
-	Stopped []ReplayedStop `json:"stopped"` // by index
+	Trials int            `json:"trials"`  // that reported the objective
+	Stops  []ReplayedStop `json:"stopped"` // by index
 	// Seconds is the total running time of the trials, and SavedSeconds is how much of it the rule would have saved.
-	Seconds float64 `json:"seconds"`
-	Saved   float64 `json:"saved_seconds"`
+	Seconds      float64 `json:"seconds"`
+	SavedSeconds float64 `json:"saved_seconds"`
 	// Best is the sweep's best trial, and BestWithRule the best trial if the rule had applied. With separate parameters, they are of a part whose
 	// winner the rule affects, if there is one.
-	Best        *Scored `json:"best,omitempty"`
-	BestStopped bool    `json:"best_stopped"`
-	Left        *Scored `json:"best_left,omitempty"`
-	// Cut is how many trials had been stopped early when they ran: their later values are unknown.
-	Cut int `json:"cut"`
+	Best         *Scored `json:"best,omitempty"`
+	BestStopped  bool    `json:"best_stopped"`
+	BestWithRule *Scored `json:"best_left,omitempty"`
+	// AlreadyStopped is how many trials had been stopped early when they ran: their later values are unknown.
+	AlreadyStopped int `json:"cut"`
 }
 
 // Scored is a trial with its best value of the objective.
@@ -44,24 +44,24 @@ type Scored struct {
 
 // ReplayedStop is a trial that the rule would have stopped.
 type ReplayedStop struct {
-	Scored         // with the best value of the whole trial
-	Values int     `json:"values"` // reported until the rule would have stopped it
-	Step   int64   `json:"step"`   // of the last of these values
-	Saved  float64 `json:"saved_seconds"`
-	Why    string  `json:"why"`
+	Scored               // with the best value of the whole trial
+	Values       int     `json:"values"` // reported until the rule would have stopped it
+	Step         int64   `json:"step"`   // of the last of these values
+	SavedSeconds float64 `json:"saved_seconds"`
+	Reason       string  `json:"why"`
 }
 
 // ReplayStops applies a rule to recorded curves, in the order in which their points were reported. It cannot
 // know which other trials would have started in the time that is saved.
-func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay {
+func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []TrialCurve) Replay {
 	type report struct {
 		curve, value int  // value is the number of the objective's point; -1 for another metric
 		ends         bool // it is no point, but the end of the trial
 		sweeps.Point
 	}
 	var reports []report
-	r := Replay{Stopped: []ReplayedStop{}}
-	o, pruner := file.Objective, search.NewPruners(rule, file.Criteria())
+	r := Replay{Stops: []ReplayedStop{}}
+	o, pruner := file.Objective, search.NewPruners(rule, file.PrunerCriteria())
 	for i, c := range curves {
 		n := 0
 		for _, p := range c.Points {
@@ -72,14 +72,14 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 		if n == 0 {
 			continue
 		}
-		for _, p := range c.Others { // before the objective's values of the same time, as in a running sweep
+		for _, p := range c.OtherPoints { // before the objective's values of the same time, as in a running sweep
 			reports = append(reports, report{i, -1, false, p})
 		}
 		reports = append(reports, report{i, n, true, sweeps.Point{Time: c.endTime()}})
 		r.Trials++
 		r.Seconds += c.endTime().Sub(c.startTime()).Seconds()
 		if c.Trial.Outcome.Class == sweeps.ClassStopped {
-			r.Cut++
+			r.AlreadyStopped++
 		}
 	}
 	slices.SortStableFunc(reports, func(a, b report) int {
@@ -95,11 +95,11 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 		}
 		if !begun[p.curve] {
 			begun[p.curve] = true
-			pruner.Begin(t.Index, file.Entrant(t.Index, t.Params, t.Origin.Kind))
+			pruner.Begin(t.Index, file.PrunerTrialInfo(t.Index, t.Params, t.Origin.Kind))
 		}
 		if p.value < 0 {
 			if !stopped[p.curve] {
-				pruner.Note(t.Index, p.Point)
+				pruner.ReportSecondary(t.Index, p.Point)
 			}
 			continue
 		}
@@ -115,24 +115,24 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []Reported) Replay
 		pruner.End(t.Index, false)
 		saved := max(curves[p.curve].endTime().Sub(p.Time).Seconds(), 0)
 		stopped[p.curve], cut[t.Index] = true, reported
-		r.Saved += saved
-		r.Stopped = append(r.Stopped, ReplayedStop{Scored: Scored{Index: t.Index}, Values: pruner.Reported(t.Index), Step: p.Step, Saved: saved, Why: v.Why(o.Goal)})
+		r.SavedSeconds += saved
+		r.Stops = append(r.Stops, ReplayedStop{Scored: Scored{Index: t.Index}, Values: pruner.ValueCount(t.Index), Step: p.Step, SavedSeconds: saved, Reason: v.Reason(o.Goal)})
 	}
-	slices.SortFunc(r.Stopped, func(a, b ReplayedStop) int { return cmp.Compare(a.Index, b.Index) })
+	slices.SortFunc(r.Stops, func(a, b ReplayedStop) int { return cmp.Compare(a.Index, b.Index) })
 	r.findBestTrials(file, curves, cut)
 	return r
 }
 
 // startTime and end return when the trial ran, as far as it is known. Its first points may be older: they belong to
 // the trial that it continues.
-func (c Reported) startTime() time.Time {
+func (c TrialCurve) startTime() time.Time {
 	if c.Trial.Started.IsZero() {
 		return c.Points[0].Time
 	}
 	return c.Trial.Started
 }
 
-func (c Reported) endTime() time.Time {
+func (c TrialCurve) endTime() time.Time {
 	if last := c.Points[len(c.Points)-1].Time; last.After(c.Trial.Ended) {
 		return last
 	}
@@ -154,9 +154,9 @@ func WriteReplay(w io.Writer, objective string, r Replay, layout results.Layout)
 		{Name: "trial"}, {Name: "values"}, {Name: "step"}, {Name: "best." + objective, Metric: true},
 		{Name: "saved"}, {Name: "why", Long: true},
 	}
-	rows := make([][]any, len(r.Stopped))
-	for i, s := range r.Stopped {
-		rows[i] = []any{s.Index, s.Values, s.Step, s.Value, formatSeconds(s.Saved), s.Why}
+	rows := make([][]any, len(r.Stops))
+	for i, s := range r.Stops {
+		rows[i] = []any{s.Index, s.Values, s.Step, s.Value, formatSeconds(s.SavedSeconds), s.Reason}
 	}
 	layout.Empty = cmp.Or(layout.Empty, "the rule would have stopped no trial")
 	return results.WriteTable(w, results.Table, headings, rows, layout)

@@ -13,9 +13,9 @@ import (
 
 // Each dataset has a good, a better and a bad trial, and every loss of the hard dataset is above those of the easy one.
 func TestReplayComparesWithinSeparateValues(t *testing.T) {
-	var trials []Reported
+	var trials []TrialCurve
 	for i, loss := range []float64{2, 1, 3, 12, 11, 13} {
-		r := Reported{Trial: &sweeps.Trial{
+		r := TrialCurve{Trial: &sweeps.Trial{
 			TrialKey: sweeps.TrialKey{Index: int64(i)}, Params: sweeps.Params{"dataset": []string{"easy", "hard"}[i/3], "x": int64(i % 3)},
 			Ended: time.Unix(100, 0),
 		}}
@@ -42,7 +42,7 @@ func TestReplayComparesWithinSeparateValues(t *testing.T) {
 			t.Fatal(err)
 		}
 		var stopped []int64
-		for _, s := range ReplayStops(file.EarlyStop, file, trials).Stopped {
+		for _, s := range ReplayStops(file.EarlyTerminate, file, trials).Stops {
 			stopped = append(stopped, s.Index)
 		}
 		if !slices.Equal(stopped, c.stopped) {
@@ -61,12 +61,12 @@ func TestReplayComparesOnlyWithRivals(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var trials []Reported
+	var trials []TrialCurve
 	for i, size := range []float64{64, 32, 8, 9} { // each has a worse loss than the one before
 		start := 10 * int64(i)
-		r := Reported{
-			Trial:  &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: int64(i)}, Params: sweeps.Params{"x": int64(i)}},
-			Others: []sweeps.Point{{Metric: "size", Value: size, Time: time.Unix(start, 0)}},
+		r := TrialCurve{
+			Trial:       &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: int64(i)}, Params: sweeps.Params{"x": int64(i)}},
+			OtherPoints: []sweeps.Point{{Metric: "size", Value: size, Time: time.Unix(start, 0)}},
 		}
 		for step := range int64(3) {
 			r.Points = append(r.Points, sweeps.Point{Metric: "loss", Step: step, Value: float64(i), Time: time.Unix(start+step, 0)})
@@ -74,7 +74,7 @@ func TestReplayComparesOnlyWithRivals(t *testing.T) {
 		trials = append(trials, r)
 	}
 	var stopped []int64
-	for _, s := range ReplayStops(file.EarlyStop, file, trials).Stopped {
+	for _, s := range ReplayStops(file.EarlyTerminate, file, trials).Stops {
 		stopped = append(stopped, s.Index)
 	}
 	if !slices.Equal(stopped, []int64{1, 3}) {

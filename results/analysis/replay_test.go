@@ -16,9 +16,9 @@ import (
 func TestReplayStops(t *testing.T) {
 	began := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	objective := sweeps.Objective{Name: "acc", Goal: sweeps.Maximize}
-	var trials []Reported
+	var trials []TrialCurve
 	for i, values := range [][]float64{{0.5, 0.6, 0.6}, {0.4, 0.5, math.NaN()}, {0.1, 0.2, 0.9}} {
-		r := Reported{Trial: &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: int64(i)}, ID: "id", Started: began, Ended: began.Add(4 * time.Minute)}}
+		r := TrialCurve{Trial: &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: int64(i)}, ID: "id", Started: began, Ended: began.Add(4 * time.Minute)}}
 		for step, v := range values {
 			at := began.Add(time.Duration(step+1)*time.Minute + time.Duration(i)*time.Second)
 			r.Points = append(r.Points, sweeps.Point{Metric: "acc", Step: int64(step), Value: v, Time: at}, sweeps.Point{Metric: "acc", Step: int64(step), Value: 0.99, Time: at, Partial: true})
@@ -43,13 +43,13 @@ func TestReplayStops(t *testing.T) {
 		return r
 	}
 	r := replay("{type: threshold, value: 0.3, min_iter: 2}")
-	if len(r.Stopped) != 1 || r.Stopped[0].Index != 2 || r.Stopped[0].Values != 2 || r.Stopped[0].Step != 1 || r.Stopped[0].Value != 0.9 || r.Saved != 118 || r.Seconds != 720 {
+	if len(r.Stops) != 1 || r.Stops[0].Index != 2 || r.Stops[0].Values != 2 || r.Stops[0].Step != 1 || r.Stops[0].Value != 0.9 || r.SavedSeconds != 118 || r.Seconds != 720 {
 		t.Errorf("threshold: %+v", r)
 	}
-	if !r.BestStopped || r.Best.Index != 2 || r.Left.Index != 0 || r.Left.Value != 0.6 || !strings.Contains(r.Stopped[0].Why, ", 0.2 is worse than the threshold of 0.3") {
-		t.Errorf("threshold: the best is %+v, and %+v is left: %+v", r.Best, r.Left, r.Stopped)
+	if !r.BestStopped || r.Best.Index != 2 || r.BestWithRule.Index != 0 || r.BestWithRule.Value != 0.6 || !strings.Contains(r.Stops[0].Reason, ", 0.2 is worse than the threshold of 0.3") {
+		t.Errorf("threshold: the best is %+v, and %+v is left: %+v", r.Best, r.BestWithRule, r.Stops)
 	}
-	if r := replay("early_terminate: {type: plateau, patience: 5}"); len(r.Stopped) != 0 || r.BestStopped || r.Left.Value != 0.9 || r.Saved != 0 {
+	if r := replay("early_terminate: {type: plateau, patience: 5}"); len(r.Stops) != 0 || r.BestStopped || r.BestWithRule.Value != 0.9 || r.SavedSeconds != 0 {
 		t.Errorf("plateau: %+v", r)
 	}
 	if r := ReplayStops(search.Plateau{Patience: 1}, &spec.Spec{Space: &spec.Space{}, Objective: objective}, nil); r.Best != nil || r.Trials != 0 {
@@ -60,10 +60,10 @@ func TestReplayStops(t *testing.T) {
 // As in a running sweep, a rule stops no trial at the end of its training, or for its result.
 func TestReplaySparesCompleteTrials(t *testing.T) {
 	began := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	var trials []Reported
+	var trials []TrialCurve
 	for i, values := range [][]float64{{1, 9}, {1, 1, 1}, {1, 1, 9}, {1, 1, 9, 9, 1}, {9}} {
 		at := began.Add(time.Duration(i) * time.Hour)
-		r := Reported{Trial: &sweeps.Trial{
+		r := TrialCurve{Trial: &sweeps.Trial{
 			TrialKey: sweeps.TrialKey{Index: int64(i)}, Started: at, Ended: at.Add(time.Minute), Outcome: sweeps.Outcome{Class: sweeps.ClassOK},
 		}}
 		for step, v := range values {
@@ -74,7 +74,7 @@ func TestReplaySparesCompleteTrials(t *testing.T) {
 	trials[0].Trial.Params = sweeps.Params{"epochs": int64(2)}
 	trials[4].Points[0].Result = true
 	r := ReplayStops(search.Threshold{Limit: 5}, &spec.Spec{Space: &spec.Space{}, Objective: sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}}, trials)
-	if len(r.Stopped) != 1 || r.Stopped[0].Index != 3 || r.Stopped[0].Values != 4 {
-		t.Errorf("stopped %+v, want only trial 3, at its fourth value", r.Stopped)
+	if len(r.Stops) != 1 || r.Stops[0].Index != 3 || r.Stops[0].Values != 4 {
+		t.Errorf("stopped %+v, want only trial 3, at its fourth value", r.Stops)
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // findBestTrials ranks the trials as they ran, and as they would have ended. cut has the last point of each trial that the rule stops.
-func (r *Replay) findBestTrials(file *spec.Spec, curves []Reported, cut map[int64]sweeps.Point) {
+func (r *Replay) findBestTrials(file *spec.Spec, curves []TrialCurve, cut map[int64]sweeps.Point) {
 	metric, objectives := file.Objective.Name, results.ObjectivesOf(file)
 	var ran, left []results.Row
 	for _, c := range curves {
@@ -24,8 +24,8 @@ func (r *Replay) findBestTrials(file *spec.Spec, curves []Reported, cut map[int6
 	scored := func(row *results.Row) *Scored {
 		return &Scored{Index: row.Index, Trial: row.Trial, Value: row.Best[metric]}
 	}
-	for i := range r.Stopped {
-		s := &r.Stopped[i]
+	for i := range r.Stops {
+		s := &r.Stops[i]
 		s.Scored = *scored(rowAt(ran, s.Index))
 		if !isFinite(s.Value) { // it has no result, and JSON has no NaN
 			s.Value = cut[s.Index].Value
@@ -41,16 +41,16 @@ func (r *Replay) findBestTrials(file *spec.Spec, curves []Reported, cut map[int6
 		return
 	}
 	r.Best, r.BestStopped = scored(winner.Trial), isStopped(winner)
-	r.Left = r.Best
+	r.BestWithRule = r.Best
 	for _, w := range Rank(file, left).Winners() {
-		if w.For == winner.For {
-			r.Left = scored(w.Trial)
+		if w.PartName == winner.PartName {
+			r.BestWithRule = scored(w.Trial)
 		}
 	}
 }
 
 // trialStoppedAt returns the record that the trial would have if it had been stopped at a point of the objective.
-func (c Reported) trialStoppedAt(file *spec.Spec, last sweeps.Point) *sweeps.Trial {
+func (c TrialCurve) trialStoppedAt(file *spec.Spec, last sweeps.Point) *sweeps.Trial {
 	t, metric := *c.Trial, file.Objective.Name
 	at := slices.IndexFunc(c.Points, func(p sweeps.Point) bool { return p.Step == last.Step && p.Time.Equal(last.Time) && !p.Partial })
 	points := c.Points[:at+1]
@@ -64,6 +64,6 @@ func (c Reported) trialStoppedAt(file *spec.Spec, last sweeps.Point) *sweeps.Tri
 	t.Outcome = sweeps.Outcome{Class: sweeps.ClassStopped}
 	t.Metrics = map[string]sweeps.Summary{}
 	maps.Copy(t.Metrics, c.Trial.Metrics)
-	t.Metrics[metric] = file.Counting(metric).Apply(summary, points)
+	t.Metrics[metric] = file.Aggregation(metric).Apply(summary, points)
 	return &t
 }

@@ -27,11 +27,11 @@ func TestASettledWinnerHasOneValue(t *testing.T) {
 			return numberOf(p, "x") + 0.01*math.Sin(numberOf(p, "seed")*(3+numberOf(p, "x")))
 		})
 		c := Conclude(s.file, s.rows)
-		fresh := c.Ranking().Winner().Fresh
+		fresh := c.Ranking().Winner().FreshResult
 		value := "loss " + MeanText(float64(fresh.Mean), float64(fresh.CI))
 		wantTexts(t, c.Answer, "with "+value+" (mean of 3 fresh seeds)", seeds)
 		for _, trial := range []int64{*c.Configurations[0].BestTrial, int64(len(s.rows) - 1)} {
-			wantTexts(t, c.Standing(trial), value+" (mean of 3 fresh seeds)")
+			wantTexts(t, c.DescribeStanding(trial), value+" (mean of 3 fresh seeds)")
 		}
 		var b strings.Builder
 		if err := reportOf(&b, s.file, s.rows, ReportOptions{}); err != nil {
@@ -61,9 +61,9 @@ func TestSentencesNameValuesAsTheFileDoes(t *testing.T) {
 		run(func(p sweeps.Params) float64 {
 			return numberOf(p, "lr") + 0.001*math.Sin(99*numberOf(p, "lr")*numberOf(p, "seed"))
 		})
-	wantTexts(t, strings.Join(Conclude(s.file, s.rows).Told(), "\n"), "lr: 0.00123456789 is ")
-	s.add(sweeps.Planned{Index: 6, Params: sweeps.Params{"lr": 0.1, "seed": int64(0), "epochs": int64(8)}}, nil)
-	if got := Conclude(s.file, s.rows).Standing(0); !strings.HasPrefix(got, "lr=0.00123456789 reaches") {
+	wantTexts(t, strings.Join(Conclude(s.file, s.rows).EffectSentences(), "\n"), "lr: 0.00123456789 is ")
+	s.add(sweeps.PlannedTrial{Index: 6, Params: sweeps.Params{"lr": 0.1, "seed": int64(0), "epochs": int64(8)}}, nil)
+	if got := Conclude(s.file, s.rows).DescribeStanding(0); !strings.HasPrefix(got, "lr=0.00123456789 reaches") {
 		t.Errorf("a trial with the default of an extended parameter: %s", got)
 	}
 }

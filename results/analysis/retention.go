@@ -128,14 +128,14 @@ func (p *partRanking) modelsToKeep(stored map[int64]Verdict) map[int64]Verdict {
 		keep(s.rankedTrials, Undecided)
 	}
 	for _, s := range incomplete {
-		if meetsConstraints := s.Over == 0; meetsConstraints {
+		if meetsConstraints := s.InfeasibleTrials == 0; meetsConstraints {
 			keep(s.rankedTrials, Undecided)
 		}
 	}
 	seedsCanChangeWinner := hasOneObjective && !complete.noise.hasIdenticalSeeds() && p.canAddSeeds()
 	if seedsCanChangeWinner {
 		for _, s := range complete.feasible {
-			if s.Rival {
+			if s.IsContender {
 				keep(s.rankedTrials, Undecided)
 			}
 		}
@@ -161,11 +161,11 @@ func (p *partRanking) bestExtension() *Configuration {
 func (p *partRanking) splitByCompleteness() (incomplete []*Configuration, complete *partRanking) {
 	open := map[int64]bool{} // a failed or cancelled trial may be rerun
 	for i := range p.rows {
-		if r := &p.rows[i]; r.State != sweeps.TrialFinished && !r.Discarded() {
+		if r := &p.rows[i]; r.State != sweeps.TrialFinished && !r.IsDiscarded() {
 			open[r.Index] = true
 		}
 	}
-	planned, keys := int(p.file.PlannedTrials()), map[string]bool{}
+	planned, keys := int(p.file.TrialsPerConfiguration()), map[string]bool{}
 	onlyAddedSeedsCount := p.race != nil && p.file.SettlesFinalists()
 	for _, s := range withResult(p.configurations) {
 		trials := slices.Concat(s.Trials, s.OtherTrials)

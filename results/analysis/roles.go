@@ -26,7 +26,7 @@ func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
 	names := []string{results.SeedParam}
 	r.configurations = file.Configurations(tuned...)
 	r.seeds = append(file.SeedParameters(), results.SeedParam)
-	r.budgetParams = r.configurations.Budget
+	r.budgetParams = r.configurations.BudgetParams
 	for _, p := range file.Space.Parameters() {
 		if p.Name != results.SeedParam {
 			names = append(names, p.Name)
@@ -70,7 +70,7 @@ func pointKey(params sweeps.Params, names ...string) string {
 	var key []byte
 	for _, name := range names {
 		v, _ := params.Get(name)
-		key = append(sweeps.AppendPoint(key, v), ',')
+		key = append(sweeps.AppendNormalizedJSON(key, v), ',')
 	}
 	return string(key)
 }

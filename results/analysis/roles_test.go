@@ -82,7 +82,7 @@ func TestAveragedParameters(t *testing.T) {
 func TestGroupsByAnAveragedParameter(t *testing.T) {
 	rows := foldRows(func(v int64) []any { return []any{"fold", v} })
 	file := sweepFileFor(t, "method: grid\nparameters: {lr: {values: [0.1, 0.3]}, fold: {values: [0, 1, 2, 3, 4]}}\n", rows)
-	best := Conclude(file, rows).By([]string{"fold"}).Configurations[0]
+	best := Conclude(file, rows).GroupBy([]string{"fold"}).Configurations[0]
 	expect(t, "the mean of the easiest fold", best.Mean, 0.855)
 	if list := ImportancesOf(file, rows); list.Trials != 2 {
 		t.Errorf("importances compare %+v, want two configurations", list)
@@ -99,7 +99,7 @@ func TestMissingFoldIsAdjustedFor(t *testing.T) {
 	}
 	rows[8].State, rows[8].Class, rows[8].Best, rows[8].Metrics = sweeps.TrialFailed, sweeps.ClassExit, nil, nil
 	c := Conclude(sweepFileFor(t, "method: grid\nparameters: {x: {values: [0, 1, 2]}, fold: {values: [0, 1, 2, 3]}}\n", rows), rows)
-	if last := c.Configurations[2]; last.Name != "x 2" || last.Rival || math.Abs(float64(last.Behind)-0.02) > 0.001 {
+	if last := c.Configurations[2]; last.Name != "x 2" || last.IsContender || math.Abs(float64(last.Gap)-0.02) > 0.001 {
 		t.Errorf("the last configuration is %+v, want x 2 behind by 0.02", last)
 	}
 	contains(t, c.Answer, "The best configuration is x=0", "Means are adjusted for the fold values")
@@ -120,16 +120,16 @@ func TestSeparateParameters(t *testing.T) {
 	file := sweepFileFor(t, "method: grid\nrepeat: 3\nlabels: {acc: {text: Accuracy, factor: 100}}\nparameters: {lr: {values: [0.1, 0.3]}, dataset: {values: [mnist, cifar]}}\n", rows)
 	c := Conclude(file, rows)
 	contains(t, c.Answer, "The best configuration is lr=0.3 for dataset=cifar; lr=0.1 for dataset=mnist.", "kept separate for each dataset (inferred")
-	contains(t, strings.Join(c.Labelled(file.Labels).Table.Lines(0), "\n"), "tuned Accuracy", "\ncifar      5")
-	contains(t, strings.Join(c.Told(), "\n"), "lr for dataset=cifar: 0.3 is 0.02", "lr for dataset=mnist: 0.1 is 0.02")
-	contains(t, c.Standing(0), "for dataset=mnist, lr=0.1 reaches", "the best of all")
+	contains(t, strings.Join(c.WithLabels(file.Labels).Table.Lines(0), "\n"), "tuned Accuracy", "\ncifar      5")
+	contains(t, strings.Join(c.EffectSentences(), "\n"), "lr for dataset=cifar: 0.3 is 0.02", "lr for dataset=mnist: 0.1 is 0.02")
+	contains(t, c.DescribeStanding(0), "for dataset=mnist, lr=0.1 reaches", "the best of all")
 	contains(t, reportText(t, file, rows, ReportOptions{}), "\nbest trial for dataset=cifar: ", "\nbest trial for dataset=mnist: ")
 	if slices.ContainsFunc(c.Effects, func(e Effect) bool { return e.Parameter == "dataset" }) || c.Count != 4 {
-		t.Errorf("there are %d configurations with the effects %q", c.Count, c.Told())
+		t.Errorf("there are %d configurations with the effects %q", c.Count, c.EffectSentences())
 	}
-	for _, group := range c.By([]string{"dataset", "lr"}).Configurations {
-		if want := (group.Params["dataset"] == "mnist") == (group.Params["lr"] == 0.1); group.Leading() != want {
-			t.Errorf("%v leads: %t", group.Params, group.Leading())
+	for _, group := range c.GroupBy([]string{"dataset", "lr"}).Configurations {
+		if want := (group.Params["dataset"] == "mnist") == (group.Params["lr"] == 0.1); group.IsBestOrContender() != want {
+			t.Errorf("%v leads: %t", group.Params, group.IsBestOrContender())
 		}
 	}
 	if list := ImportancesOf(file, rows); slices.ContainsFunc(list.Parameters, func(p Importance) bool { return p.Parameter == "dataset" }) {
@@ -149,18 +149,18 @@ func TestBudgetIsProgress(t *testing.T) {
 	}
 	file := sweepFileFor(t, "method: asha\nbudget: epochs\nrun_cap: 40\nparameters: {lr: {min: 0.0, max: 1.0}, batch: {values: [32, 64, 128]}, epochs: {min: 1, max: 9}}\n", rows)
 	c := Conclude(file, rows)
-	if best := c.Configurations[0]; c.Count != 27 || len(c.feasible) != 3 || slices.Contains(c.Names, "epochs") || rows[best.Trials[0]].Params["epochs"] != int64(9) {
-		t.Errorf("%d of %d configurations are ranked by %q, and the best is %+v", len(c.feasible), c.Count, c.Names, best)
+	if best := c.Configurations[0]; c.Count != 27 || len(c.feasible) != 3 || slices.Contains(c.VaryingParams, "epochs") || rows[best.Trials[0]].Params["epochs"] != int64(9) {
+		t.Errorf("%d of %d configurations are ranked by %q, and the best is %+v", len(c.feasible), c.Count, c.VaryingParams, best)
 	}
 	contains(t, c.Answer, "Only configurations that reached epochs=9 are ranked.")
-	if told := strings.Join(c.Told(), "\n"); strings.Contains(told, "better") {
+	if told := strings.Join(c.EffectSentences(), "\n"); strings.Contains(told, "better") {
 		t.Errorf("the effects are %q", told)
 	}
 	table, err := datasetFor(file, rows).Select(results.Question{GroupBy: "batch"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	groups, note := c.Groups(table.Groups, GroupOptions{})
+	groups, note := c.AdjustGroups(table.Groups, GroupOptions{})
 	if contains(t, note, "only the trials that reached epochs=9 count"); groups.Groups[0].Aggregates[0] != 3 {
 		t.Errorf("the groups are %+v, want three trials in the first", groups)
 	}

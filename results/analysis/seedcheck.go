@@ -24,8 +24,8 @@ const (
 	maxChallengers = 30
 )
 
-// Check is the suggested check of a ranking: `swath extend SWEEP --best Best --seeds Seeds`.
-type Check struct {
+// SeedCheck is the suggested check of a ranking: `swath extend SWEEP --best Best --seeds Seeds`.
+type SeedCheck struct {
 	Best    int     `json:"best"`
 	Seeds   int     `json:"seeds"`
 	Trials  int     `json:"trials"`  // how many it adds
@@ -33,18 +33,18 @@ type Check struct {
 }
 
 // SuggestCheck returns the check that all views suggest, or nil if no winner rests on a single seed, or if seeds cannot help.
-func (r Ranking) SuggestCheck() *Check {
+func (r Ranking) SuggestCheck() *SeedCheck {
 	file := r.root.file
-	canCheck := r.root.canAddSeeds() && file.Front() == nil && file.Settle == nil
+	canCheck := r.root.canAddSeeds() && file.ParetoObjectives() == nil && file.Settle == nil
 	if !canCheck || !slices.ContainsFunc(r.parts(), (*partRanking).needsCheck) {
 		return nil
 	}
-	check := &Check{Seeds: checkSeeds}
+	check := &SeedCheck{Seeds: checkSeeds}
 	for _, part := range r.parts() {
 		check.Best = max(check.Best, min(part.candidateCount(), checkBest))
 	}
-	check.Indices = r.Top(check.Best)
-	added, err := AddSeeds(file, r.root.rows, sweeps.MoreSeeds{Indices: check.Indices, Total: checkSeeds})
+	check.Indices = r.TopTrials(check.Best)
+	added, err := AddSeeds(file, r.root.rows, sweeps.SeedRequest{Indices: check.Indices, Total: checkSeeds})
 	if err != nil || len(added) == 0 {
 		return nil
 	}
@@ -96,7 +96,7 @@ func (p *partRanking) recordsBeforeCheck(list []*Configuration, rows []results.R
 		case r.Origin == sweeps.OriginRepeated:
 			record.checked = true
 			record.firstAdded = min(record.firstAdded, r.Index)
-			if hasResult && !r.Stopped() {
+			if hasResult && !r.IsStoppedEarly() {
 				record.addedTrials = append(record.addedTrials, r)
 			}
 		case hasResult:
@@ -138,7 +138,7 @@ func findLeaders(records []*checkRecord) (leaders, behind []*checkRecord) {
 // applyCheck moves the checked leaders of an ordered list ahead of the unchecked configurations that were behind them.
 func (p *partRanking) applyCheck(list []*Configuration, rows []results.Row, owners []*Configuration) {
 	isAdded := func(r results.Row) bool { return r.Origin == sweeps.OriginRepeated }
-	ranksOneFinalResult := p.goal != "" && p.valuesAtStep == nil && p.file.Front() == nil
+	ranksOneFinalResult := p.goal != "" && p.valuesAtStep == nil && p.file.ParetoObjectives() == nil
 	if !ranksOneFinalResult || !slices.ContainsFunc(rows, isAdded) {
 		return
 	}
@@ -204,5 +204,5 @@ func (p *partRanking) beatsAddedSeeds(unchecked *checkRecord, added *Configurati
 	if b := added.noise.seedShifts; b != nil { // the two ran with different seeds, so their shifts do not cancel
 		lead.seedShiftHalfWidth = b.halfWidth
 	}
-	return lead.Value > lead.Half(among)
+	return lead.Value > lead.HalfWidth(among)
 }

@@ -22,7 +22,7 @@ var (
 
 func (s *settlingSweep) addSeeds(total int, indices ...int64) int {
 	s.t.Helper()
-	list, err := AddSeeds(s.file, s.rows, sweeps.MoreSeeds{Indices: indices, Total: total})
+	list, err := AddSeeds(s.file, s.rows, sweeps.SeedRequest{Indices: indices, Total: total})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func TestAddSeeds(t *testing.T) {
 			t.Errorf("%s would continue from another run's checkpoint", change)
 		}
 	}
-	if _, err := AddSeeds(s.file, s.rows, sweeps.MoreSeeds{Indices: []int64{0}, Total: 1e8}); !errors.Is(err, sweeps.ErrInvalid) {
+	if _, err := AddSeeds(s.file, s.rows, sweeps.SeedRequest{Indices: []int64{0}, Total: 1e8}); !errors.Is(err, sweeps.ErrInvalid) {
 		t.Errorf("an absurd number gives %v", err)
 	}
 
@@ -176,10 +176,10 @@ func TestTrainingASettledWinnerLonger(t *testing.T) {
 		}
 		s.extend(last-1, "epochs=20") // it inherits a fresh seed
 		c := Conclude(s.file, s.rows)
-		if w := c.Ranking().Winner(); w.Trial.Index != last || w.Fresh != nil || c.Ranking().JudgeModels([]int64{last - 1, last})[last] != Leads {
+		if w := c.Ranking().Winner(); w.Trial.Index != last || w.FreshResult != nil || c.Ranking().JudgeModels([]int64{last - 1, last})[last] != Leads {
 			t.Errorf("%s: trial %d wins, and not the longer one: %s", method, w.Trial.Index, c.Answer)
 		}
-		if next := NextRound(s.file, s.rows); next != nil {
+		if next := NextSettleRound(s.file, s.rows); next != nil {
 			t.Errorf("%s: one longer trial starts %d more", method, len(next))
 		}
 		listed := 0
@@ -212,7 +212,7 @@ func checkRegret(t *testing.T, tasks []checkTask) (checked, byMean float64) {
 		for range *checkSearches {
 			losses := task(rng)
 			s := sweep.run(func(p sweeps.Params) float64 { return losses[int(numberOf(p, "x"))][int(numberOf(p, "seed"))] })
-			s.addSeeds(checkSeeds, Rank(s.file, s.rows).Top(checkBest)...)
+			s.addSeeds(checkSeeds, Rank(s.file, s.rows).TopTrials(checkBest)...)
 			ranked := Rank(s.file, s.rows).root.configurations
 			best, bestMean := losses[0], ranked[0]
 			for i, seeds := range losses {
@@ -295,7 +295,7 @@ func recordedTasks(t *testing.T, path string) (tasks []checkTask) {
 func TestShortlistHasTheCheckedLeaders(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	s := newSettlingSweep(t, "method: grid\nparameters: {x: {min: 0, max: 2999}}").run(func(sweeps.Params) float64 { return rng.Float64() })
-	s.addSeeds(5, Rank(s.file, s.rows).Top(3)...) // their means fall behind hundreds of single results
+	s.addSeeds(5, Rank(s.file, s.rows).TopTrials(3)...) // their means fall behind hundreds of single results
 	short, err := RankDataset(datasetFor(s.file, s.rows))
 	if w := short.Winner(); err != nil || w.Configuration.Count != 5 || w.Trial.Index != Rank(s.file, s.rows).Winner().Trial.Index {
 		t.Errorf("the winner of the shortlist is %+v, %v", w.Configuration, err)
@@ -313,7 +313,7 @@ func TestAnExtensionOfAllSeedsIsComparedOnThem(t *testing.T) {
 				return loss
 			})
 		before := int64(len(s.rows))
-		for _, index := range Rank(s.file, s.rows).Top(1) {
+		for _, index := range Rank(s.file, s.rows).TopTrials(1) {
 			s.extend(index, "epochs=2")
 		}
 		var stored []int64

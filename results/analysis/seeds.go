@@ -18,7 +18,7 @@ import (
 const maxAddedTrials = 100_000
 
 // AddSeeds returns the trials that a user's request adds. The configurations take turns, so that they can be compared early.
-func AddSeeds(file *spec.Spec, rows []results.Row, request sweeps.MoreSeeds) (list []spec.Repetition, err error) {
+func AddSeeds(file *spec.Spec, rows []results.Row, request sweeps.SeedRequest) (list []spec.Repetition, err error) {
 	if n := cmp.Or(request.Total, request.Additional); n < 1 || n > spec.SeedLimit {
 		return nil, fmt.Errorf("%w: the number of seeds must be from 1 to %d, not %d", sweeps.ErrInvalid, spec.SeedLimit, n)
 	}
@@ -46,7 +46,7 @@ type seedTable struct {
 	file        *spec.Spec
 	roles       roles
 	seedNames   []string     // the parameters that a repetition changes
-	defaultSeed string       // see [sweeps.MoreSeeds]
+	defaultSeed string       // see [sweeps.SeedRequest]
 	candidates  []*candidate // in the order of their first trials
 	folds       []fold       // of all configurations
 }
@@ -100,7 +100,7 @@ func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map
 		}
 	}
 	slices.SortFunc(sorted, func(a, b *results.Row) int { return cmp.Compare(a.Index, b.Index) })
-	candidates, phaseOf := map[string]*candidate{}, file.Phases()
+	candidates, phaseOf := map[string]*candidate{}, file.PhaseClassifier()
 	for _, row := range sorted {
 		f := fold{pointKey(row.Params, keyNames...), map[string]any{}}
 		for _, name := range foldNames {
@@ -143,7 +143,7 @@ func (e *candidate) addTrial(row *results.Row, seed string, phase spec.Phase, me
 	}
 	s := e.seeds[at]
 	v, ok := row.Result(metric)
-	if !ok || row.Stopped() {
+	if !ok || row.IsStoppedEarly() {
 		v = math.NaN()
 	}
 	s.rows = append(s.rows, row)
@@ -171,7 +171,7 @@ func (t *seedTable) planSeeds(e *candidate, phase spec.Phase, n int) (list []spe
 	used := map[string]bool{}
 	for _, run := range e.seeds {
 		if v, has := run.rows[0].Params.Get(t.seedNames[0]); has {
-			used[sweeps.FormatValue(sweeps.Whole(v))] = true
+			used[sweeps.FormatValue(sweeps.IntIfIntegral(v))] = true
 		} else {
 			used[cmp.Or(t.defaultSeed, "0")] = true
 		}
@@ -185,7 +185,7 @@ func (t *seedTable) planSeeds(e *candidate, phase spec.Phase, n int) (list []spe
 			continue
 		}
 		for _, f := range folds {
-			list = append(list, spec.Repetition{Of: e.firstTrial.Index, Params: e.firstTrial.Params, Values: f.values, Phase: phase, Seed: seed})
+			list = append(list, spec.Repetition{Parent: e.firstTrial.Index, Params: e.firstTrial.Params, Values: f.values, Phase: phase, Seed: seed})
 		}
 		n--
 	}

@@ -23,9 +23,9 @@ func (c *Conclusion) composeText() {
 	c.Notes = c.collectNotes()
 	own := slices.Clone(c.Notes)
 	c.Notes = append(c.Notes, c.partNotes()...)
-	c.Moving = c.convergenceWarning()
-	if c.Moving != "" {
-		c.Notes, own = append(c.Notes, c.Moving), append(own, c.Moving)
+	c.ConvergenceWarning = c.convergenceWarning()
+	if c.ConvergenceWarning != "" {
+		c.Notes, own = append(c.Notes, c.ConvergenceWarning), append(own, c.ConvergenceWarning)
 	}
 	if len(c.Parts) > 0 {
 		c.OwnNotes = own
@@ -38,21 +38,21 @@ func (c *Conclusion) Headline() string {
 	return strings.Join(append([]string{c.leadSentence}, c.remarks...), " ")
 }
 
-// Lead returns the first sentence of the headline, without the configurations that a table shows better.
-func (c *Conclusion) Lead() string { return cmp.Or(c.shortLead, c.leadSentence) }
+// LeadSentence returns the first sentence of the headline, without the configurations that a table shows better.
+func (c *Conclusion) LeadSentence() string { return cmp.Or(c.shortLead, c.leadSentence) }
 
 // bestValue is the default of [Conclusion.Rule].
 const bestValue = "best value"
 
-// RuleOf names the value of a curve that counts for a metric with a goal.
-func RuleOf(file *spec.Spec, metric string) string { return file.Counting(metric).String() }
+// ResultRuleName names the value of a curve that counts for a metric with a goal.
+func ResultRuleName(file *spec.Spec, metric string) string { return file.Aggregation(metric).String() }
 
 // configurationLabel lists a configuration's values of the parameters that vary.
 func (c *Conclusion) configurationLabel(s *Configuration) string {
 	if c.usesDefaults(s) {
 		return "the baseline"
 	}
-	return c.namer.formatParams(s.Params, c.Names, c.Configurations)
+	return c.namer.formatParams(s.Params, c.VaryingParams, c.Configurations)
 }
 
 // setNames sets a configuration's label and its released name.
@@ -60,7 +60,7 @@ func (c *Conclusion) setNames(s *Configuration) {
 	s.Label = c.configurationLabel(s)
 	s.Name = s.Label
 	if !c.usesDefaults(s) {
-		s.Name = c.namer.jsonName(s.Params, c.Names)
+		s.Name = c.namer.jsonName(s.Params, c.VaryingParams)
 	}
 }
 
@@ -86,16 +86,16 @@ func (c *Conclusion) mainSentences() (sentences []string) {
 		sentences = c.tableSentences()
 	case c.Parts != nil:
 		sentences = c.partSentences()
-	case len(c.Names) == 0:
+	case len(c.VaryingParams) == 0:
 		add("The trials reach %s.", reached)
 	case len(c.feasible) == 0:
 		add("No configuration meets the metric constraints. The closest is %s, with %s.", best.Label, reached)
-	case len(c.Tradeoffs) > 0:
+	case len(c.ParetoFront) > 0:
 		add("%s", c.paretoFrontSentence())
-		c.shortLead = "Pareto front: " + plural.Count(len(c.Tradeoffs), "configuration") + "."
+		c.shortLead = "Pareto front: " + plural.Count(len(c.ParetoFront), "configuration") + "."
 	case allTied(c.feasible):
 		add("No configuration is best: all %d have the same %s, %s.", len(c.feasible), metric, results.FormatNumber(float64(best.Mean)))
-	case c.file.Adjusts():
+	case c.file.AdjustsParameters():
 		sentences = c.populationSentences(extreme)
 	default:
 		subject := "The best configuration"
@@ -110,7 +110,7 @@ func (c *Conclusion) mainSentences() (sentences []string) {
 	if c.Settle != nil {
 		sentences = append(sentences, c.Settle.Text)
 	}
-	if c.For != "" { // the rest is said once for all parts
+	if c.PartName != "" { // the rest is said once for all parts
 		return sentences
 	}
 	if seeds := c.rankedSeedsSentence(); seeds != "" {
@@ -125,10 +125,10 @@ func (c *Conclusion) rankingRuleSentences() (sentences []string) {
 	if c.Goal != "" && (c.bestDiffersFromLast || c.Rule != bestValue) {
 		add("%s", c.ruleSentence())
 	}
-	if c.ranking.budget > 0 && slices.ContainsFunc(c.rows, func(r results.Row) bool { return c.Unpromoted(&r) }) {
+	if c.ranking.budget > 0 && slices.ContainsFunc(c.rows, func(r results.Row) bool { return c.IsUnpromoted(&r) }) {
 		add("Only configurations that reached %s are ranked.", sweeps.ParamText(c.namer.displayName(c.roles.budgetParams[0]), c.ranking.budget))
 	}
-	if c.Short {
+	if c.AllStoppedEarly {
 		add("All trials were stopped early, so their values are from shorter training runs.")
 	} else if excluded := c.excludedSentence(); excluded != "" {
 		add("%s", excluded)
@@ -143,14 +143,14 @@ func (c *Conclusion) rankingRuleSentences() (sentences []string) {
 
 // rankedStoppedCount counts the trials that are ranked although they were stopped early.
 func (c *Conclusion) rankedStoppedCount() (ahead int) {
-	for _, part := range c.Each() {
+	for _, part := range c.PartsOrSelf() {
 		ahead += part.ranking.rankedStoppedCount
 	}
 	return ahead
 }
 
 func (c *Conclusion) excludedSentence() string {
-	switch excluded := c.Stopped - c.rankedStoppedCount(); {
+	switch excluded := c.StoppedEarly - c.rankedStoppedCount(); {
 	case excluded == 1:
 		return fmt.Sprintf("1 of %d trials was stopped early and is excluded.", c.Trials)
 	case excluded > 1:
@@ -175,7 +175,7 @@ const survivorBiasSentence = "The leading mean has only the seeds that survived,
 
 // firstWithBetterMean returns the first feasible configuration that has a better mean than the winner, or nil.
 func (c *Conclusion) firstWithBetterMean() *Configuration {
-	if at := slices.IndexFunc(c.feasible, func(s *Configuration) bool { return s.Behind < 0 }); at >= 0 {
+	if at := slices.IndexFunc(c.feasible, func(s *Configuration) bool { return s.Gap < 0 }); at >= 0 {
 		return c.feasible[at]
 	}
 	return nil
@@ -198,7 +198,7 @@ func (c *Conclusion) contenderSentences() (sentences []string) {
 	others := slices.DeleteFunc(slices.Clone(c.feasible[1:]), (*Configuration).leadsBySurvivorBias) // a note is about those
 	var contenders []string
 	for _, s := range others {
-		if s.Rival {
+		if s.IsContender {
 			contenders = append(contenders, fmt.Sprint(*s.BestTrial))
 		}
 	}
@@ -212,7 +212,7 @@ func (c *Conclusion) contenderSentences() (sentences []string) {
 	case len(contenders) == 1:
 		sentences = append(sentences, "1 contender is not significantly worse: see trial "+contenders[0]+".")
 	case len(contenders) > 1:
-		sentences = append(sentences, fmt.Sprintf("%d contenders are not significantly worse: see trials %s.", len(contenders), plural.Few(contenders, maxRows)))
+		sentences = append(sentences, fmt.Sprintf("%d contenders are not significantly worse: see trials %s.", len(contenders), plural.JoinAtMost(contenders, maxRows)))
 	case len(others) == len(c.Configurations)-1:
 		return append(sentences, "All other configurations are significantly worse.")
 	case len(others) < len(c.feasible)-1:
@@ -220,7 +220,7 @@ func (c *Conclusion) contenderSentences() (sentences []string) {
 	default:
 		return append(sentences, "All other configurations with a result are significantly worse.")
 	}
-	if distant := count(others, func(s *Configuration) bool { return s.Undecided }); distant > 0 {
+	if distant := count(others, func(s *Configuration) bool { return s.IsDistantContender }); distant > 0 {
 		if len(contenders) == 1 {
 			return append(sentences, "It is far behind, but too noisy to rule out.")
 		}
@@ -234,7 +234,7 @@ func (c *Conclusion) contenderSentences() (sentences []string) {
 func (c *Conclusion) infeasibleSentences(winner *Configuration) []string {
 	var trials []string
 	for _, s := range c.Configurations {
-		if s.Over == 0 || s.Over >= s.Count {
+		if s.InfeasibleTrials == 0 || s.InfeasibleTrials >= s.Count {
 			continue
 		}
 		hasBetterTrial := s.rankedTrials[0].cost < winner.rankedTrials[0].cost
@@ -245,20 +245,20 @@ func (c *Conclusion) infeasibleSentences(winner *Configuration) []string {
 	if trials == nil {
 		return nil
 	}
-	return []string{"Excluded despite a better result, because a seed of the configuration violates the constraint: " + plural.Few(trials, maxRows) + "."}
+	return []string{"Excluded despite a better result, because a seed of the configuration violates the constraint: " + plural.JoinAtMost(trials, maxRows) + "."}
 }
 
-// Standing compares the configuration of a trial with the best one. It is empty if the configuration has no result.
-func (c *Conclusion) Standing(index int64) string {
+// DescribeStanding compares the configuration of a trial with the best one. It is empty if the configuration has no result.
+func (c *Conclusion) DescribeStanding(index int64) string {
 	for _, part := range c.Parts {
-		if text := part.Standing(index); text != "" {
+		if text := part.DescribeStanding(index); text != "" {
 			return "for " + part.Label + ", " + text
 		}
 	}
 	at := slices.IndexFunc(c.Configurations, func(s *Configuration) bool {
 		return slices.Contains(s.Trials, index) || (c.ranking.isRankedByRace() && slices.Contains(s.OtherTrials, index))
 	})
-	if at < 0 || c.Configurations[at].Count == 0 || c.Goal == "" || len(c.Names) == 0 || len(c.Tradeoffs) > 0 || c.Parts != nil {
+	if at < 0 || c.Configurations[at].Count == 0 || c.Goal == "" || len(c.VaryingParams) == 0 || len(c.ParetoFront) > 0 || c.Parts != nil {
 		return ""
 	}
 	s, best := c.Configurations[at], c.Configurations[0]
@@ -267,61 +267,61 @@ func (c *Conclusion) Standing(index int64) string {
 	switch {
 	case s == best:
 		return text + ", the best of all configurations"
-	case s.Over > 0:
+	case s.InfeasibleTrials > 0:
 		return text + ", and violates a metric constraint"
 	case s.leadsBySurvivorBias():
 		return text + ", but follows " + best.Label + ", because this mean omits its bad seeds"
-	case s.Behind < 0:
+	case s.Gap < 0:
 		return text + ", but follows " + best.Label + ", which was checked with more seeds"
-	case !isFinite(float64(s.BehindCI)) || c.IdenticalSeeds:
-		return text + fmt.Sprintf(", %s behind %s, which may be noise", results.FormatNumber(float64(s.Behind)), best.Label)
-	case s.Undecided:
-		return text + fmt.Sprintf(", %s behind %s, but still a contender because of noise", PlusMinus(float64(s.Behind), float64(s.BehindCI)), best.Label)
-	case s.Rival:
+	case !isFinite(float64(s.GapCI)) || c.IdenticalSeeds:
+		return text + fmt.Sprintf(", %s behind %s, which may be noise", results.FormatNumber(float64(s.Gap)), best.Label)
+	case s.IsDistantContender:
+		return text + fmt.Sprintf(", %s behind %s, but still a contender because of noise", PlusMinus(float64(s.Gap), float64(s.GapCI)), best.Label)
+	case s.IsContender:
 		return text + fmt.Sprintf(", not significantly worse than the best configuration, %s", best.Label)
 	default:
-		return text + fmt.Sprintf(", %s worse than the best configuration, %s", PlusMinus(float64(s.Behind), float64(s.BehindCI)), best.Label)
+		return text + fmt.Sprintf(", %s worse than the best configuration, %s", PlusMinus(float64(s.Gap), float64(s.GapCI)), best.Label)
 	}
 }
 
 // formatMean formats the mean, with its interval if that is known.
 func (s *Configuration) formatMean() string {
 	if s.CI > 0 {
-		return Means([]*Configuration{s})[0]
+		return FormatMeans([]*Configuration{s})[0]
 	}
 	return results.FormatNumber(float64(s.Mean))
 }
 
 // describeSample describes the trials in the mean.
 func (s *Configuration) describeSample() string {
-	text := "mean of " + s.Of() + " trials"
+	text := "mean of " + s.TrialCountText() + " trials"
 	if s.distinctTrialCount() == 1 {
 		text = "one trial"
 	}
 	if s.CI > 0 {
 		text += ", 95% confidence interval"
 	}
-	if lost := s.Lost(); lost != "" {
+	if lost := s.MissingTrialsText(); lost != "" {
 		text += "; " + lost
 	}
 	return text
 }
 
-// Of returns how many of the configuration's trials are in the mean: "3", or "2 of 4".
-func (s *Configuration) Of() string {
+// TrialCountText returns how many of the configuration's trials are in the mean: "3", or "2 of 4".
+func (s *Configuration) TrialCountText() string {
 	if s.Count < s.distinctTrialCount() {
 		return fmt.Sprintf("%d of %d", s.Count, s.distinctTrialCount())
 	}
 	return strconv.Itoa(s.Count)
 }
 
-// Lost returns why trials are missing from the mean: "1 diverged, 1 stopped early". It is empty if none is.
-func (s *Configuration) Lost() string {
+// MissingTrialsText returns why trials are missing from the mean: "1 diverged, 1 stopped early". It is empty if none is.
+func (s *Configuration) MissingTrialsText() string {
 	var reasons []string
 	for _, c := range []struct {
 		n    int
 		what string
-	}{{s.Diverged, "diverged"}, {s.Failed, "failed"}, {s.Missing, "missing after a transient error"}, {s.Stopped, "stopped early"}} {
+	}{{s.Diverged, "diverged"}, {s.Failed, "failed"}, {s.TransientFailures, "missing after a transient error"}, {s.StoppedEarly, "stopped early"}} {
 		if c.n > 0 {
 			reasons = append(reasons, fmt.Sprintf("%d %s", c.n, c.what))
 		}
@@ -338,23 +338,23 @@ func (c *Conclusion) paretoFrontSentence() string {
 	for _, goal := range c.Goals {
 		goals = append(goals, c.namer.displayName(goal.Name))
 	}
-	n := min(len(c.Tradeoffs), maxFrontInSentence)
-	for _, s := range results.EvenlySpaced(c.Tradeoffs, n) {
+	n := min(len(c.ParetoFront), maxFrontInSentence)
+	for _, s := range results.EvenlySpaced(c.ParetoFront, n) {
 		var values []string
 		for j, goal := range c.Goals {
 			values = append(values, goals[j]+" "+results.FormatNumber(float64(s.Goals[goal.Name])))
 		}
-		if lost := s.Lost(); lost != "" {
+		if lost := s.MissingTrialsText(); lost != "" {
 			values = append(values, lost)
 		}
 		each = append(each, fmt.Sprintf("%s (%s)", c.configurationLabel(s), strings.Join(values, ", ")))
 	}
-	if len(c.Tradeoffs) == 1 {
+	if len(c.ParetoFront) == 1 {
 		return fmt.Sprintf("The best configuration in %s is %s.", strings.Join(goals, " and "), each[0])
 	}
 	some := ""
-	if n < len(c.Tradeoffs) {
-		some = fmt.Sprintf(", %d of %d", n, len(c.Tradeoffs))
+	if n < len(c.ParetoFront) {
+		some = fmt.Sprintf(", %d of %d", n, len(c.ParetoFront))
 	}
 	return fmt.Sprintf("Pareto front of %s%s: %s.", strings.Join(goals, " and "), some, strings.Join(each, "; "))
 }
@@ -381,8 +381,8 @@ func MeanText(v, half float64) string {
 	return results.FormatMeans([]float64{v}, []float64{half})[0]
 }
 
-// Means formats the means of a column of configurations alike, with their intervals.
-func Means(list []*Configuration) []string {
+// FormatMeans formats the means of a column of configurations alike, with their intervals.
+func FormatMeans(list []*Configuration) []string {
 	means, uncertainties := make([]float64, len(list)), make([]float64, len(list))
 	for i, s := range list {
 		means[i], uncertainties[i] = float64(s.Mean), float64(s.CI)

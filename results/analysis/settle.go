@@ -50,9 +50,9 @@ const (
 	seedsHaveNoEffect
 )
 
-// NextRound returns the trials that a sweep with the key settle needs next, once all of its trials have ended. If there are none, the
+// NextSettleRound returns the trials that a sweep with the key settle needs next, once all of its trials have ended. If there are none, the
 // sweep is over.
-func NextRound(file *spec.Spec, rows []results.Row) (next []spec.Repetition) {
+func NextSettleRound(file *spec.Spec, rows []results.Row) (next []spec.Repetition) {
 	if file.Settle == nil || file.Objective.Name == "" {
 		return nil
 	}
@@ -133,7 +133,7 @@ func (r *race) rankAndPlanRound() {
 	r.tolerance = r.computeTolerance()
 	var racing []*candidate
 	for i, e := range r.standings[1:] {
-		mayLead := float64(e.configuration.BehindCI - e.configuration.Behind)
+		mayLead := float64(e.configuration.GapCI - e.configuration.Gap)
 		if mayLead <= r.tolerance {
 			continue
 		}
@@ -263,7 +263,7 @@ func (r *race) rank(candidates []*candidate, phases ...spec.Phase) (ranked []*ca
 func (e *candidate) trialsWithResult(o sweeps.Objective) (list []rankedTrial) {
 	for _, run := range e.seeds {
 		for _, row := range run.rows {
-			if v, ok := row.Contends(o.Name); ok && !row.Stopped() {
+			if v, ok := row.FeasibleResult(o.Name); ok && !row.IsStoppedEarly() {
 				list = append(list, rankedTrial{row.Index, o.Goal.Cost(v), o.Goal.Cost(row.Metrics[o.Name])})
 			}
 		}
@@ -308,7 +308,7 @@ func (r *race) computeTolerance() float64 {
 	}
 	var deviations []float64
 	for _, e := range r.standings {
-		if _, sd, _ := results.Interval(seedMeans(e.seedsIn(r.decidingPhases()...))); sd > 0 && len(deviations) < maxFinalists {
+		if _, sd, _ := results.MeanWithInterval(seedMeans(e.seedsIn(r.decidingPhases()...))); sd > 0 && len(deviations) < maxFinalists {
 			deviations = append(deviations, sd)
 		}
 	}

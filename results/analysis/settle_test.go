@@ -35,7 +35,7 @@ func newSettlingSweep(t *testing.T, source string) settlingSweep {
 	return settlingSweep{t: t, file: file, plan: plan}
 }
 
-func (s *settlingSweep) add(p sweeps.Planned, err error) {
+func (s *settlingSweep) add(p sweeps.PlannedTrial, err error) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func (s settlingSweep) run(result func(sweeps.Params) float64) *settlingSweep {
 	for i := range s.plan.Size() {
 		s.add(s.plan.At(i))
 	}
-	for next := NextRound(s.file, s.rows); len(next) > 0; next = NextRound(s.file, s.rows) {
+	for next := NextSettleRound(s.file, s.rows); len(next) > 0; next = NextSettleRound(s.file, s.rows) {
 		if len(s.rows) > 5000 {
 			s.t.Fatal("settling does not end")
 		}
@@ -253,7 +253,7 @@ func TestSettleErrorRate(t *testing.T) {
 				fixed := newSettlingSweep(t, fmt.Sprint(grid, "repeat: ", seeds))
 				for range sweeps {
 					others := Conclude(fixed.file, fixed.run(result).rows).Configurations[1:]
-					rate += oneIf(!slices.ContainsFunc(others, func(s *Configuration) bool { return !(s.BehindCI-s.Behind <= 1) })) / float64(sweeps)
+					rate += oneIf(!slices.ContainsFunc(others, func(s *Configuration) bool { return !(s.GapCI-s.Gap <= 1) })) / float64(sweeps)
 				}
 				return rate
 			}

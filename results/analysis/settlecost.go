@@ -18,7 +18,7 @@ func MaxSettleTrials(file *spec.Spec, trials int64) int64 {
 	}
 	configurations := int64(maxFinalists + 1)
 	if trials >= 0 {
-		each := parts * file.PlannedTrials()
+		each := parts * file.TrialsPerConfiguration()
 		configurations = (trials + each - 1) / each
 	}
 	return parts * folds * maxSettleSeeds(file, configurations)

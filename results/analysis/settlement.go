@@ -109,8 +109,8 @@ func (c *Conclusion) addFreshResult(out *Settlement) {
 	out.Value, out.CI = found.Mean, found.CI
 	out.Text += fmt.Sprintf(" The unbiased %s, from %s, is %s", c.namer.displayName(c.Metric), plural.Count(found.Seeds, "fresh seed"),
 		MeanText(factor*float64(found.Mean), factor*float64(found.CI)))
-	if found.Lost > 0 {
-		out.Text += fmt.Sprintf("; it may be too good, because %d more diverged or failed", found.Lost)
+	if found.LostSeeds > 0 {
+		out.Text += fmt.Sprintf("; it may be too good, because %d more diverged or failed", found.LostSeeds)
 	}
 	out.Text += "."
 }
@@ -122,14 +122,14 @@ func (c *Conclusion) describeResult(s *Configuration) (result, basis string) {
 		return s.formatMean(), s.describeSample()
 	}
 	_, factor := c.namer.labels.Of(c.Metric)
-	return MeanText(factor*float64(fresh.Mean), factor*float64(fresh.CI)), fresh.Basis()
+	return MeanText(factor*float64(fresh.Mean), factor*float64(fresh.CI)), fresh.DescribeSample()
 }
 
-// Basis describes the seeds in the mean.
-func (f *FreshResult) Basis() string {
+// DescribeSample describes the seeds in the mean.
+func (f *FreshResult) DescribeSample() string {
 	basis := "mean of " + plural.Count(f.Seeds, "fresh seed")
-	if f.Lost > 0 {
-		basis += fmt.Sprintf("; %d more diverged or failed", f.Lost)
+	if f.LostSeeds > 0 {
+		basis += fmt.Sprintf("; %d more diverged or failed", f.LostSeeds)
 	}
 	return basis
 }

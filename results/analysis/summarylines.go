@@ -29,7 +29,7 @@ func FormatLines(lines []Line) string {
 		if i > 0 && l.Label == lines[i-1].Label {
 			l.Label = ""
 		}
-		b.WriteString(tabular.Labeled(tabular.Clean(l.Label), tabular.Clean(l.Text)) + "\n")
+		b.WriteString(tabular.LabeledLine(tabular.Clean(l.Label), tabular.Clean(l.Text)) + "\n")
 	}
 	return b.String()
 }
@@ -81,17 +81,17 @@ func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []re
 // whyNoWinner returns the text that replaces the best trial; empty if there is one, or one that comes closest.
 func (c *Conclusion) whyNoWinner(objective string, summary results.Summary) string {
 	switch r, name := cmp.Or(summary.Best, summary.Nearest), tabular.Clean(objective); {
-	case r == nil && summary.Over+summary.Unchecked > 0:
+	case r == nil && summary.InfeasibleCount+summary.Unchecked > 0:
 		return "no trial is the best: none meets the metric constraints"
 	case r == nil && summary.Diverged > 0:
 		return fmt.Sprintf("no trial is the best: all that reported %s have diverged", name)
 	case r == nil:
 		return "no trial reported " + name
-	case summary.Alike:
+	case summary.HasIdenticalResults:
 		return fmt.Sprintf("no trial is the best: all %d have the same %s to the last digit, %s at step %d.\n"+
 			"Either the metric is saturated, or the parameters had no effect. Check that the script reads them.",
 			summary.Counts.Finished, name, results.FormatNumber(r.Best[objective]), r.BestStep[objective])
-	case len(c.Tradeoffs) > 0:
+	case len(c.ParetoFront) > 0:
 		return tabular.Clean(c.Answer)
 	}
 	return ""
@@ -104,7 +104,7 @@ func (c *Conclusion) bestLabel(summary results.Summary) string {
 		return "no trial has finished. The best so far"
 	case summary.Best != nil:
 		return "best trial"
-	case summary.Over+summary.Unchecked < summary.Counts.Finished && c.hasRepeatedTrials():
+	case summary.InfeasibleCount+summary.Unchecked < summary.Counts.Finished && c.hasRepeatedTrials():
 		return "no configuration meets the metric constraints in all of its trials. The closest"
 	}
 	return "no trial meets the metric constraints. The closest"
@@ -118,7 +118,7 @@ func (c *Conclusion) bestLines(objective string, summary results.Summary, names 
 		label += " for " + problem
 	}
 	facts := []string{fmt.Sprintf("%s %s at step %d", objective, results.FormatNumber(r.Best[objective]), r.BestStep[objective])}
-	parameters, isPart := r.Params.Text(names), c.For != ""
+	parameters, isPart := r.Params.Text(names), c.PartName != ""
 	if isPart && parameters != "" { // each part gets one line
 		facts = append(facts, parameters)
 	} else if trials, _ := c.winnerTrials(); slices.Equal(trials, []int64{r.Index}) {
@@ -128,11 +128,11 @@ func (c *Conclusion) bestLines(objective string, summary results.Summary, names 
 	switch {
 	case r.State != sweeps.TrialFinished:
 		facts = append(facts, string(r.State))
-	case r.Stopped():
+	case r.IsStoppedEarly():
 		facts = append(facts, "stopped early")
 	}
-	if len(r.Breaks) > 0 {
-		facts = append(facts, r.Broken())
+	if len(r.ViolatedConstraints) > 0 {
+		facts = append(facts, r.ViolationsText())
 	}
 	if slices.Contains(c.remarks, oneSeedSentence) && !isPart {
 		facts = append(facts, "one seed")
@@ -156,12 +156,12 @@ func (c *Conclusion) ScoreLines(above string) []Line {
 
 // metricLines returns a line with some metrics for each winner. Of many winners, only the first gets one.
 func (c *Conclusion) metricLines(label string, wanted func(OtherMetric) bool) (lines []Line) {
-	winners := c.Each()
+	winners := c.PartsOrSelf()
 	if len(winners) > maxBestTrials {
 		winners = winners[:1]
 	}
 	for _, part := range winners {
-		text := plural.Few(part.formatOtherMetrics(wanted), maxScores+1)
+		text := plural.JoinAtMost(part.formatOtherMetrics(wanted), maxScores+1)
 		if text == "" {
 			continue
 		}
@@ -180,15 +180,15 @@ func (c *Conclusion) metricLines(label string, wanted func(OtherMetric) bool) (l
 func trialNotes(objective string, summary results.Summary) (notes []Line) {
 	note := func(format string, args ...any) { notes = append(notes, Line{"note", fmt.Sprintf(format, args...)}) }
 	r := cmp.Or(summary.Best, summary.Nearest)
-	if lost := summary.Lost; lost != nil {
+	if lost := summary.BestDiverged; lost != nil {
 		note("Trial %d reached %s, but diverged later.", lost.Index, results.FormatNumber(lost.Best[objective]))
 	}
-	if tied := summary.Tied; tied != nil {
+	if tied := summary.TiedTrial; tied != nil {
 		note("Trial %d has the same best value, and a better last value: %s, not %s.",
 			tied.Index, results.FormatNumber(tied.Metrics[objective]), results.FormatNumber(r.Metrics[objective]))
 	}
-	if summary.Worsened {
-		note("All trials had their best %s at step 0. If that was before training, set `metrics: [{name: %s, last: true}]`.", objective, sweeps.Quoted(objective))
+	if summary.AllBestAtStepZero {
+		note("All trials had their best %s at step 0. If that was before training, set `metrics: [{name: %s, last: true}]`.", objective, sweeps.QuoteIfNeeded(objective))
 	}
 	return notes
 }
@@ -210,7 +210,7 @@ func (c *Conclusion) noteLines(remarks []string) (lines []Line) {
 	return lines
 }
 
-// Lines returns the labeled lines that follow the [Conclusion.Lead] in status, the report and the dashboard.
+// Lines returns the labeled lines that follow the [Conclusion.LeadSentence] in status, the report and the dashboard.
 func (c *Conclusion) Lines() (lines []Line) {
 	general := c.rankingRuleSentences()
 	for _, text := range c.remarks {

@@ -17,7 +17,7 @@ func TestLinesHaveNoConfigurations(t *testing.T) {
 	rows := []results.Row{finishedRow(0.5, "x", int64(2)), finishedRow(0.75, "x", int64(1))}
 	rows[0].Index, rows[1].Index = 0, 1
 	c := Conclude(file, rows)
-	contains(t, c.Lead(), "The best configuration has acc 0.75 (one trial).")
+	contains(t, c.LeadSentence(), "The best configuration has acc 0.75 (one trial).")
 	want := []Line{{"baseline", "The best configuration is 0.25 better than the baseline (trial 0, acc 0.5)."}, {"ranking", oneSeedSentence}}
 	if got := c.Lines(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

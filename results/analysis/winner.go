@@ -13,7 +13,7 @@ import (
 // Winner is the best configuration of a sweep, or of one value of its separate parameters.
 type Winner struct {
 	Label    string        // names the value, such as "dataset=mnist"; empty if the sweep has one ranking
-	For      string        // the same in the released form of JSON output: "dataset mnist"
+	PartName string        // the same in the released form of JSON output: "dataset mnist"
 	Separate sweeps.Params // the values of the separate parameters, by dotted name
 	// Configuration is nil as long as no trial has finished with a result. Trial is then the best of the unfinished ones.
 	Configuration *Configuration
@@ -21,8 +21,8 @@ type Winner struct {
 	Front         []*Configuration // the Pareto front, if the sweep has several objectives
 	// Feasible is false if no configuration satisfies the metric constraints. This one is then the closest.
 	Feasible bool
-	// Fresh is nil until settling has measured the winner. The mean of Configuration is from the seeds that selected it.
-	Fresh *FreshResult
+	// FreshResult is nil until settling has measured the winner. The mean of Configuration is from the seeds that selected it.
+	FreshResult *FreshResult
 
 	partParams sweeps.Params // of the first trial of the part
 	problemKey string        // identifies the values of the separate parameters, without the compared ones
@@ -31,8 +31,8 @@ type Winner struct {
 
 // Value returns the result that all views state for the winner, which must have a Configuration.
 func (w Winner) Value() float64 {
-	if w.Fresh != nil {
-		return float64(w.Fresh.Mean)
+	if w.FreshResult != nil {
+		return float64(w.FreshResult.Mean)
 	}
 	return float64(w.Configuration.Mean)
 }
@@ -69,8 +69,8 @@ func (p *partRanking) winner() (w Winner) {
 		s := p.configurations[0]
 		w.Configuration = s
 		w.Trial = rowAt(p.rows, *s.BestTrial)
-		w.Feasible = s.Over == 0
-		w.Fresh = p.freshResult()
+		w.Feasible = s.InfeasibleTrials == 0
+		w.FreshResult = p.freshResult()
 		mean, biased := float64(s.Mean), 0.0
 		if p.roles.comparedNames() != nil {
 			mean = p.tunedMean()
@@ -88,7 +88,7 @@ func (p *partRanking) winner() (w Winner) {
 	for i := range p.rows {
 		r := &p.rows[i]
 		v, has := r.Best[p.metric]
-		if !has || !isFinite(v) || r.Diverged(p.metric) {
+		if !has || !isFinite(v) || r.HasDiverged(p.metric) {
 			continue
 		}
 		if w.Trial == nil || isBetter(r, w.Trial) {
@@ -123,15 +123,15 @@ func (w Winner) summary(rows []results.Row, file *spec.Spec) results.Summary {
 	case !math.IsInf(w.Trial.Violation, 1):
 		nearest = rowAt(rows, w.Trial.Index)
 	}
-	s := results.Summarise(rows, objective, file.Configurations(), best, nearest)
+	s := results.Summarize(rows, objective, file.Configurations(), best, nearest)
 	if w.Configuration != nil && w.Configuration.Count > 1 { // the means decide, so single trials do not tie
-		s.Tied = nil
+		s.TiedTrial = nil
 	}
 	return s
 }
 
-// Leads reports whether the configuration of a trial is the winner, or ties with it.
-func (r Ranking) Leads(trial int64) bool {
+// IsWinningTrial reports whether the configuration of a trial is the winner, or ties with it.
+func (r Ranking) IsWinningTrial(trial int64) bool {
 	winner := r.winner().Configuration
 	isOwn := func(c *Configuration) bool {
 		return slices.Contains(c.Trials, trial) || slices.Contains(c.OtherTrials, trial)

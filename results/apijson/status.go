@@ -35,13 +35,13 @@ type Sweep struct {
 	BestLine *sweeps.BestLine `json:"best_line,omitempty"`
 	// Answer is the sweep's summary: for `status`, and at the end of a run.
 	Answer *analysis.Conclusion `json:"answer,omitempty"`
-	// InDoubt says that the best trial depends on which printed number the objective is, and ObjectiveCandidates has these numbers, the likeliest first.
-	InDoubt bool      `json:"in_doubt,omitempty"`
-	MayBe   []Reading `json:"may_be,omitempty"`
+	// IsAmbiguous says that the best trial depends on which printed number the objective is, and ObjectiveCandidates has these numbers, the likeliest first.
+	IsAmbiguous         bool                 `json:"in_doubt,omitempty"`
+	ObjectiveCandidates []ObjectiveCandidate `json:"may_be,omitempty"`
 }
 
-// Reading is a printed number that may be the objective.
-type Reading struct {
+// ObjectiveCandidate is a printed number that may be the objective.
+type ObjectiveCandidate struct {
 	Trial    *int64         `json:"trial"` // the best one, if this is the objective; null if all have the same value
 	Value    results.Number `json:"value"`
 	Name     string         `json:"name,omitempty"` // the full name of a value in a table or a document
@@ -59,9 +59,9 @@ type ReadFrom struct {
 	Index  int64  `json:"index"` // the trial's
 	Line   string `json:"line"`  // of the first value; empty if the program reported or logged the values
 	Values int64  `json:"values"`
-	// Others are further metrics that the trial prints, and that are not recorded.
-	Others []string `json:"others,omitempty"`
-	Logger string   `json:"logger,omitempty"` // what brought the values if the line is empty, such as TensorBoard
+	// OtherMetrics are further metrics that the trial prints, and that are not recorded.
+	OtherMetrics []string `json:"others,omitempty"`
+	Logger       string   `json:"logger,omitempty"` // what brought the values if the line is empty, such as TensorBoard
 }
 
 // FromSweep converts a sweep's status to its JSON form.
@@ -69,7 +69,7 @@ func FromSweep(s *sweeps.SweepStatus) Sweep {
 	j := Sweep{
 		Name: s.Name, ID: s.ID, State: s.State, Total: s.Total,
 		Finished: s.Counts.Finished, Failed: s.Counts.Failed, Cancelled: s.Counts.Cancelled,
-		Reused: s.Reused, Running: s.Begun, Excluded: s.Excluded, Reason: s.Reason, By: s.By, Created: s.Created,
+		Reused: s.ReusedTrials, Running: s.Begun, Excluded: s.ExcludedTrials, Reason: s.Reason, By: s.By, Created: s.Created,
 	}
 	if !s.Ended.IsZero() {
 		j.Ended = &s.Ended
@@ -77,13 +77,13 @@ func FromSweep(s *sweeps.SweepStatus) Sweep {
 	if from := s.ReadFrom; from != nil {
 		j.ReadFrom = &ReadFrom{from.Metric, from.Trial, from.Line, from.Values, from.Others, from.Logger}
 	}
-	j.InDoubt, j.BestLine = len(s.MayBe) > 0, s.BestLine
+	j.IsAmbiguous, j.BestLine = len(s.MayBe) > 0, s.BestLine
 	for _, r := range s.MayBe {
-		one := Reading{Value: results.Number(r.Value), Name: r.Name, Read: r.Read, Last: r.Last, Mean: r.Mean, Chance: results.Number(r.Chance), Recorded: r.Recorded, Curve: r.Curve}
+		one := ObjectiveCandidate{Value: results.Number(r.Value), Name: r.Name, Read: r.Read, Last: r.Last, Mean: r.Mean, Chance: results.Number(r.Chance), Recorded: r.Recorded, Curve: r.Curve}
 		if r.Trial >= 0 {
 			one.Trial = &r.Trial
 		}
-		j.MayBe = append(j.MayBe, one)
+		j.ObjectiveCandidates = append(j.ObjectiveCandidates, one)
 	}
 	return j
 }
@@ -92,15 +92,15 @@ func FromSweep(s *sweeps.SweepStatus) Sweep {
 type Event struct {
 	Event string `json:"event"` // sweep, progress, trial, end
 	Sweep
-	Workers int          `json:"workers,omitempty"`
-	Slots   int          `json:"slots,omitempty"`
-	Trial   *results.Row `json:"trial,omitempty"`
-	Class   sweeps.Class `json:"class,omitempty"` // of a trial: how it ended
-	Error   string       `json:"error,omitempty"`
-	Best    *results.Row `json:"best,omitempty"`
-	Nearest *results.Row `json:"nearest,omitempty"` // the trial that violates the metric constraints least, if none satisfies them
-	Left    float64      `json:"left_s,omitempty"`  // about how many seconds the sweep still takes, if that can be told
-	Page    string       `json:"page,omitempty"`    // the address of the sweep's page, in the first event
+	Workers     int          `json:"workers,omitempty"`
+	Slots       int          `json:"slots,omitempty"`
+	Trial       *results.Row `json:"trial,omitempty"`
+	Class       sweeps.Class `json:"class,omitempty"` // of a trial: how it ended
+	Error       string       `json:"error,omitempty"`
+	Best        *results.Row `json:"best,omitempty"`
+	Nearest     *results.Row `json:"nearest,omitempty"` // the trial that violates the metric constraints least, if none satisfies them
+	SecondsLeft float64      `json:"left_s,omitempty"`  // about how many seconds the sweep still takes, if that can be told
+	Page        string       `json:"page,omitempty"`    // the address of the sweep's page, in the first event
 }
 
 // Worker is the status of a worker.

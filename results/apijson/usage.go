@@ -2,8 +2,8 @@ package apijson
 
 import "swath/sweeps"
 
-// Person is a user's resource usage and quota.
-type Person struct {
+// UserUsage is a user's resource usage and quota.
+type UserUsage struct {
 	Name      string  `json:"name"`
 	Slots     int     `json:"slots"` // of running trials
 	GPUs      float64 `json:"gpus"`  // of running trials
@@ -21,10 +21,10 @@ type Quota struct {
 	GPUHours float64 `json:"gpu_hours,omitempty"` // in a month
 }
 
-// FromPerson converts a user's usage to its JSON form.
-func FromPerson(u sweeps.PersonUsage) Person {
-	return Person{
-		Name: u.By, Slots: u.SlotsNow, GPUs: u.GPUsNow, FirstDay: u.Day, Trials: u.Trials, SlotHours: u.Slots.Hours(), GPUHours: u.PersonDay.GPUs.Hours(),
+// FromUserUsage converts a user's usage to its JSON form.
+func FromUserUsage(u sweeps.UserUsage) UserUsage {
+	return UserUsage{
+		Name: u.By, Slots: u.SlotsNow, GPUs: u.GPUsNow, FirstDay: u.Day, Trials: u.Trials, SlotHours: u.Slots.Hours(), GPUHours: u.DailyUsage.GPUs.Hours(),
 		Limits: Quota(u.Quota),
 	}
 }

@@ -42,7 +42,7 @@ func searchNotes(t *testing.T, method string, r *rand.Rand, loss func(search.Poi
 		if math.IsNaN(value) {
 			row = results.Row{Index: row.Index, Params: params, State: sweeps.TrialFailed, Class: sweeps.ClassExit}
 		}
-		history.Finished = append(history.Finished, search.Result{Point: x, Value: value})
+		history.Results = append(history.Results, search.Result{Point: x, Value: value})
 		rows = append(rows, row)
 	}
 	return strings.Join(analysis.Conclude(parse(t, text), rows).Notes, " ")

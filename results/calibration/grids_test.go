@@ -112,8 +112,8 @@ func TestGrids(t *testing.T) {
 			for range *sweepCount {
 				rows, early := w.run(file, r)
 				c := analysis.Conclude(file, rows)
-				if c.Early() != "" {
-					c.Compare(early)
+				if c.CommonStepColumn() != "" {
+					c.CompareAtCommonStep(early)
 				}
 				w.scoreRanking(c, points, score)
 				w.scoreEffects(c, points, score)
@@ -148,20 +148,20 @@ func (w *world) scoreRanking(c *analysis.Conclusion, points [][]int, score tally
 			continue
 		}
 		score.covers(meansCovered, s.Mean, s.CI, w.value(x))
-		score.covers(gapsCovered, s.Behind, s.BehindCI, truth-w.value(x))
-		kept = kept || s.Rival && slices.Equal(x, top)
-		wrong = wrong || !s.Rival && truth-w.value(x) < tiny
+		score.covers(gapsCovered, s.Gap, s.GapCI, truth-w.value(x))
+		kept = kept || s.IsContender && slices.Equal(x, top)
+		wrong = wrong || !s.IsContender && truth-w.value(x) < tiny
 		if w.value(top)-w.value(x) >= 3*sigma-tiny {
-			score.count(powerWorse, !s.Rival)
+			score.count(powerWorse, !s.IsContender)
 		}
 	}
 	score.count(bestKept, kept)
 	score.count(falseWorse, wrong)
 	if len(w.levels) > 1 {
-		groups := c.By([]string{"a"}).Configurations
+		groups := c.GroupBy([]string{"a"}).Configurations
 		level := func(s *analysis.Configuration) int { return int(s.Params["a"].(int64)) }
 		score.count(falseGroup, slices.ContainsFunc(groups[1:], func(s *analysis.Configuration) bool {
-			return s.Count > 0 && !s.Rival && w.difference(points, 0, level(groups[0]), level(s)) < tiny
+			return s.Count > 0 && !s.IsContender && w.difference(points, 0, level(groups[0]), level(s)) < tiny
 		}))
 	}
 }

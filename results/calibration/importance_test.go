@@ -82,7 +82,7 @@ func TestImportance(t *testing.T) {
 						if r.Float64() < l.crashes {
 							loss = crashed
 						}
-						history.Finished, rows = append(history.Finished, search.Result{Point: x, Value: loss}), append(rows, finished(len(rows), params, loss, loss))
+						history.Results, rows = append(history.Results, search.Result{Point: x, Value: loss}), append(rows, finished(len(rows), params, loss, loss))
 						if score := scores[len(rows)]; score != nil {
 							l.score(analysis.ImportancesOf(file, rows), history, score)
 						}
@@ -101,16 +101,16 @@ func TestImportance(t *testing.T) {
 func (l landscape) score(found analysis.Importances, history search.History, score tally) {
 	var dominant, minor []float64
 	noise := 0.0
-	for _, trial := range history.Finished {
+	for _, trial := range history.Results {
 		if trial.Value == crashed {
-			noise += math.Pow(crashed-l.effect(trial.Point[l.dominant]), 2) / float64(len(history.Finished))
+			noise += math.Pow(crashed-l.effect(trial.Point[l.dominant]), 2) / float64(len(history.Results))
 		}
 		x := trial.Point[l.dominant]
 		dominant, minor = append(dominant, l.effect(x)), append(minor, l.minor(trial.Point))
-		noise += l.noise(x) * l.noise(x) / float64(len(history.Finished))
+		noise += l.noise(x) * l.noise(x) / float64(len(history.Results))
 	}
-	_, large, _ := results.Interval(dominant)
-	_, small, _ := results.Interval(minor)
+	_, large, _ := results.MeanWithInterval(dominant)
+	_, small, _ := results.MeanWithInterval(minor)
 	truth := large * large / (large*large + small*small + noise)
 	wrong := false
 	for place, p := range found.Parameters {

@@ -62,7 +62,7 @@ func (m *methods) run(t *testing.T, seed int, r *rand.Rand) *analysis.Conclusion
 	}
 	var rows []results.Row
 	shifts := map[any]float64{}
-	add := func(p sweeps.Planned, err error) {
+	add := func(p sweeps.PlannedTrial, err error) {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -84,7 +84,7 @@ func (m *methods) run(t *testing.T, seed int, r *rand.Rand) *analysis.Conclusion
 	for i := range plan.Size() {
 		add(plan.At(i))
 	}
-	for next := analysis.NextRound(file, rows); len(next) > 0; next = analysis.NextRound(file, rows) {
+	for next := analysis.NextSettleRound(file, rows); len(next) > 0; next = analysis.NextSettleRound(file, rows) {
 		for _, repetition := range next {
 			add(plan.Repeat(int64(len(rows)), repetition))
 		}

@@ -50,7 +50,7 @@ func TestSearches(t *testing.T) {
 						params[d.Name] = x[k]
 					}
 					loss := bowl(x) + sigma*r.NormFloat64()
-					history.Finished, rows = append(history.Finished, search.Result{Point: x, Value: loss}), append(rows, finished(i, params, loss, loss))
+					history.Results, rows = append(history.Results, search.Result{Point: x, Value: loss}), append(rows, finished(i, params, loss, loss))
 				}
 				wrong := false
 				for _, e := range analysis.Conclude(file, rows).Effects {

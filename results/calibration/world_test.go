@@ -104,10 +104,10 @@ func (w *world) trial(index int, x []int, seed int, shift float64, r *rand.Rand)
 		}
 		row = finished(index, params, slices.Max(curve), curve[len(curve)-1])
 		if w.window > 0 {
-			mean, _, _ := results.Interval(curve[len(curve)-w.window:])
+			mean, _, _ := results.MeanWithInterval(curve[len(curve)-w.window:])
 			row = finished(index, params, mean, mean)
 		}
-		row.Reached = int64(len(curve))
+		row.LastStep = int64(len(curve))
 		return row, curve
 	}
 	noise := r.NormFloat64()
@@ -143,7 +143,7 @@ func (w *world) run(file *spec.Spec, r *rand.Rand) (rows []results.Row, early ma
 				v := curve[w.stopAt-1]
 				if len(seen) >= w.repeat && v < results.Quantile(seen, 0.5) {
 					row = finished(len(rows), row.Params, v, v)
-					row.Class, row.Reached = sweeps.ClassStopped, int64(w.stopAt)
+					row.Class, row.LastStep = sweeps.ClassStopped, int64(w.stopAt)
 				}
 				early[row.Index], seen = v, append(seen, v)
 			}

@@ -38,15 +38,15 @@ func Parse(source []byte, name string, sweep *spec.Spec, rows []results.Row) (*s
 	switch {
 	case err != nil:
 		return nil, err
-	case len(file.Refused) > 0:
-		return nil, file.Refused
+	case len(file.SubmitErrors) > 0:
+		return nil, file.SubmitErrors
 	case !alone:
 		return file, nil
 	}
 	own := *sweep
 	own.Claims = file.Claims
 	for i := range own.Claims {
-		own.Claims[i].Derived = derived
+		own.Claims[i].DerivedParams = derived
 	}
 	return &own, nil
 }

@@ -106,7 +106,7 @@ func TestAFileOfOnlyClaimsUsesTheParametersOfTheSweep(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if list := claims.Of(file); len(list) != 1 || list[0].Text != "a" || len(list[0].Cases) != 3 || len(list[0].Derived) != 1 || sweep.Claims[0].Text != "own" {
+	if list := claims.FromSweepFile(file); len(list) != 1 || list[0].Text != "a" || len(list[0].Cases) != 3 || len(list[0].DerivedParams) != 1 || sweep.Claims[0].Text != "own" {
 		t.Errorf("the claims are %+v, and those of the sweep %+v", list, sweep.Claims)
 	}
 	_, err = claims.Parse([]byte("claims:\n- {claim: a, best: {mm: 1}}\n"), "c.yaml", sweep, nil)

@@ -19,13 +19,13 @@ const diverged = "diverged"
 func (j *judge) missingReason(r *results.Row) string {
 	_, has := r.Metrics[j.metric]
 	switch {
-	case r.Discarded():
+	case r.IsDiscarded():
 		return ""
 	case r.Completion(j.metric) == sweeps.CompletionDiverged:
 		return diverged
 	case r.State == sweeps.TrialFailed:
 		return "failed"
-	case r.Stopped():
+	case r.IsStoppedEarly():
 		return "stopped early"
 	case r.State == sweeps.TrialCancelled:
 		return "cancelled"
@@ -44,7 +44,7 @@ func (j *judge) undecidedIfMissing(v Verdict, matters func(value any, diverged b
 	for i := range j.rows {
 		r := &j.rows[i]
 		value, _ := r.Params.Get(j.claim.Parameter)
-		if j.tunedFactor != nil && (r.Stopped() || j.missingReason(r) == diverged) {
+		if j.tunedFactor != nil && (r.IsStoppedEarly() || j.missingReason(r) == diverged) {
 			continue // tuning rules out bad configurations
 		}
 		if why := j.missingReason(r); why != "" && matters(value, why == diverged) {

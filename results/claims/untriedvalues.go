@@ -14,9 +14,9 @@ import (
 // maxPoints limits the grid points that FromSweepFile visits, because a grid with a run_cap may have billions.
 const maxPoints = 100_000
 
-// Of returns the claims of a sweep file, each with the cases of the file's grid that it covers. A sweep may have no trial for some of
+// FromSweepFile returns the claims of a sweep file, each with the cases of the file's grid that it covers. A sweep may have no trial for some of
 // them: run_cap or target may have ended it, or it may come from another file.
-func Of(file *spec.Spec) []spec.Claim {
+func FromSweepFile(file *spec.Spec) []spec.Claim {
 	list := slices.Clone(file.Claims)
 	if len(list) == 0 || file.Method != spec.Grid {
 		return list
@@ -28,7 +28,7 @@ func Of(file *spec.Spec) []spec.Claim {
 	for _, p := range file.Space.Parameters() {
 		role := file.RoleOf(p.Name)
 		for i := range list {
-			if p.Size > 1 && role.Role.Splits() && role.Follows == "" && p.Name != list[i].Parameter {
+			if p.Size > 1 && role.Role.SplitsSearch() && role.Follows == "" && p.Name != list[i].Parameter {
 				list[i].Separate = append(list[i].Separate, p.Name)
 			}
 		}
@@ -78,7 +78,7 @@ func caseOf(claim spec.Claim, params sweeps.Params) gridCase {
 }
 
 // valueText formats a parameter's value so that 4 and 4.0 are equal.
-func valueText(v any) string { return sweeps.FormatValue(sweeps.Whole(v)) }
+func valueText(v any) string { return sweeps.FormatValue(sweeps.IntIfIntegral(v)) }
 
 // untriedValues holds the values that a claim covers but no trial has, by part of the sweep.
 type untriedValues map[string][]any
@@ -92,7 +92,7 @@ func findUntried(claim spec.Claim, rows []results.Row) untriedValues {
 	for _, point := range claim.Cases {
 		if c := caseOf(claim, point); !tried[c] {
 			v, _ := point.Get(claim.Parameter)
-			u[c.part] = append(u[c.part], sweeps.Whole(v))
+			u[c.part] = append(u[c.part], sweeps.IntIfIntegral(v))
 		}
 	}
 	return u

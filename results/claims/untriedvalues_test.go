@@ -42,7 +42,7 @@ func TestValuesWithoutTrials(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f := claims.Judge(file, claims.Of(file), rows)[0]
+		f := claims.Judge(file, claims.FromSweepFile(file), rows)[0]
 		_, untried, _ := strings.Cut(strings.Join(f.Measured, " "), "that no trial has: ")
 		if f.Verdict != c.want || strings.TrimSuffix(untried, ".") != c.untried {
 			t.Errorf("%s\nis %s: %s\nwant %s, with the untried values %q", source, f.Verdict, f.Measured, c.want, c.untried)
@@ -77,7 +77,7 @@ func TestValuesWithoutTrialsOnOneDataset(t *testing.T) {
 			m := map[string]float64{"accuracy": float64(x)}
 			rows = append(rows, results.Row{Index: int64(i), State: sweeps.TrialFinished, Params: sweeps.Params{"dataset": trial[:1], "x": x}, Metrics: m, Best: m})
 		}
-		f := claims.Judge(file, claims.Of(file), rows)[0]
+		f := claims.Judge(file, claims.FromSweepFile(file), rows)[0]
 		if _, said, _ := strings.Cut(strings.Join(f.Measured, " "), "The claim also covers "); f.Verdict != c.want || said != c.said {
 			t.Errorf("with the trials %s, %s is %s: %s\nwant %s: %s", c.trials, c.claim, f.Verdict, f.Measured, c.want, c.said)
 		}

@@ -64,7 +64,7 @@ func (m *MLflow) Export(ctx context.Context, s *Source) (n Count, err error) {
 	}
 	err = s.forEachTrialWithPoints(func(t *sweeps.Trial, at results.Cursor, points pointSeq) error {
 		old, exported := existing[strconv.FormatInt(t.Index, 10)]
-		if !exported || !old.ended || old.attempt != t.Latest().String() {
+		if !exported || !old.ended || old.attempt != t.LatestAttempt().String() {
 			if exported {
 				if err := m.call(ctx, "runs/delete", object{"run_id": old.id}, nil); err != nil {
 					return err
@@ -75,7 +75,7 @@ func (m *MLflow) Export(ctx context.Context, s *Source) (n Count, err error) {
 				return fmt.Errorf("trial %d: %w", t.Index, err)
 			}
 			n.Points += written
-		} else if annotation := s.Marks[t.Index]; !annotation.Empty() { // users may have annotated it since the run completed
+		} else if annotation := s.Annotations[t.Index]; !annotation.Empty() { // users may have annotated it since the run completed
 			for _, x := range annotationTags(annotation) {
 				if err := m.call(ctx, "runs/set-tag", object{"run_id": old.id, "key": x["key"], "value": x["value"]}, nil); err != nil {
 					return err
@@ -177,8 +177,8 @@ func (e *mlflowExport) exportTrial(ctx context.Context, t *sweeps.Trial, at resu
 	}
 	err = e.call(ctx, "runs/create", object{
 		"experiment_id": e.experiment, "run_name": fmt.Sprintf("%s/%d", e.sweep.Name, t.Index), "start_time": millis(t.Started),
-		"tags": append(annotationTags(e.sweep.Marks[t.Index]), tag(tagSweep, string(e.sweep.ID)), tag(tagTrial, strconv.FormatInt(t.Index, 10)),
-			tag(tagAttempt, t.Latest().String()), tag("mlflow.source.name", e.sweep.File)),
+		"tags": append(annotationTags(e.sweep.Annotations[t.Index]), tag(tagSweep, string(e.sweep.ID)), tag(tagTrial, strconv.FormatInt(t.Index, 10)),
+			tag(tagAttempt, t.LatestAttempt().String()), tag("mlflow.source.name", e.sweep.File)),
 	}, &made)
 	if err != nil {
 		return 0, err

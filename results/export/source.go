@@ -14,9 +14,9 @@ import (
 // Source is the sweep to export, with functions that read its trials and points.
 type Source struct {
 	*sweeps.SweepStatus
-	Spec  *spec.Spec                  // its file
-	Marks map[int64]sweeps.Annotation // user annotations of trials, by index
-	Now   time.Time                   // bounds the duration of trials that still run
+	Spec        *spec.Spec                  // its file
+	Annotations map[int64]sweeps.Annotation // user annotations of trials, by index
+	Now         time.Time                   // bounds the duration of trials that still run
 	// Trials visits the trials in order of index. It may be called several times.
 	Trials results.Trials
 	// Series visits the points of all trials in order of index, and metric by metric in each trial, until fn
@@ -26,13 +26,13 @@ type Source struct {
 
 // ResultWarnings returns the warnings that affect the exported results. That another sweep has a better result does not.
 func (s *Source) ResultWarnings() sweeps.Warnings {
-	return s.AllWarnings.AtLeast(sweeps.LevelResults).Without(sweeps.WarnBetterEarlier)
+	return s.AllWarnings.AtLeast(sweeps.LevelResults).WithoutKind(sweeps.WarnBetterEarlier)
 }
 
 // forEachTrial visits the trials, each with its record and with a cursor for columns, and stops at an error of fn.
 func (s *Source) forEachTrial(fn func(t *sweeps.Trial, at results.Cursor) error) error {
 	return s.Trials.Batches(func(b *columns.Batch, records []*sweeps.Trial) (err error) {
-		readErr := results.EachRowOf(&results.Source{Name: s.Name, Marks: s.Marks}, results.ObjectivesOf(s.Spec), b, s.Now, func(at results.Cursor) bool {
+		readErr := results.EachRowOf(&results.Source{Name: s.Name, Annotations: s.Annotations}, results.ObjectivesOf(s.Spec), b, s.Now, func(at results.Cursor) bool {
 			err = fn(records[0], at)
 			records = records[1:]
 			return err == nil
@@ -50,8 +50,8 @@ func (s *Source) fields() (results.Fields, error) {
 	for _, o := range s.Spec.Objectives() { // an import takes the columns before the first objective for parameters
 		fields.AddObjective(o)
 	}
-	if len(s.Marks) > 0 {
-		fields.AddMarks()
+	if len(s.Annotations) > 0 {
+		fields.AddAnnotations()
 	}
 	return fields, s.Trials.Batches(func(b *columns.Batch, _ []*sweeps.Trial) error {
 		fields.Observe(b, results.ObjectivesOf(s.Spec))

@@ -118,7 +118,7 @@ func TestMLflowServer(t *testing.T) {
 	export("again, while a trial runs", 2)
 	trials[0].State = sweeps.TrialFinished
 	export("at its end", 2)
-	s.Marks = map[int64]sweeps.Annotation{1: {Tags: []string{"paper", "star"}, Note: "no points"}, 2: {Tags: []string{"late"}}}
+	s.Annotations = map[int64]sweeps.Annotation{1: {Tags: []string{"paper", "star"}, Note: "no points"}, 2: {Tags: []string{"late"}}}
 	export("again", 0)
 	trials[2].State, trials[2].Attempt = sweeps.TrialFinished, 2
 	export("after a rerun", 2)

@@ -44,7 +44,7 @@ func (d Data) addBaseline(f *plot.Figure) bool {
 	if values == nil || !(left < right) {
 		return false
 	}
-	mean, _, _ := results.Interval(values)
+	mean, _, _ := results.MeanWithInterval(values)
 	f.Series = append(f.Series, plot.Series{Label: "baseline", Line: true, Style: 1, Reference: true, Points: []plot.Point{{X: left, Y: mean}, {X: right, Y: mean}}})
 	return true
 }

@@ -18,9 +18,9 @@ type cache struct {
 	bestFirst   map[string][]trialGroup
 }
 
-// Cached returns data whose figures share intermediate results, which makes a series of figures of a large sweep much faster. File, Conclusion
+// WithCache returns data whose figures share intermediate results, which makes a series of figures of a large sweep much faster. File, Conclusion
 // and the content of Rows must not change afterwards. It is not safe for concurrent use.
-func (d Data) Cached() Data {
+func (d Data) WithCache() Data {
 	d.cache = &cache{
 		rows: d.Rows, goals: results.GoalsOf(d.File), importances: map[string]analysis.Importances{}, distinct: map[string][]any{},
 		groups: map[string][]trialGroup{}, bestFirst: map[string][]trialGroup{},

@@ -36,7 +36,7 @@ func TestFiguresAreIndependent(t *testing.T) {
 			}
 			return loss
 		})
-		d.Answer = analysis.Conclude(d.File, d.Rows)
+		d.Conclusion = analysis.Conclude(d.File, d.Rows)
 		return d
 	}
 	curves := func(d figures.Data) figures.Figure {
@@ -46,10 +46,10 @@ func TestFiguresAreIndependent(t *testing.T) {
 		}
 		return f
 	}
-	shared := fresh().Cached()
+	shared := fresh().WithCache()
 	for range 2 {
 		for i, draw := range []func(figures.Data) figures.Figure{
-			figures.Data.Parallel, curves, figures.Data.Importance,
+			figures.Data.ParallelCoordinates, curves, figures.Data.Importance,
 			func(d figures.Data) figures.Figure { return d.Scatter("a", "b") },
 			func(d figures.Data) figures.Figure { return d.HeatMap("a", "b") },
 			func(d figures.Data) figures.Figure { d.Rows = d.Rows[:100]; return d.Scatter("a", "b") },
@@ -59,7 +59,7 @@ func TestFiguresAreIndependent(t *testing.T) {
 			}
 		}
 	}
-	if diff := cmp.Diff(names, shared.Answer.Names); diff != "" {
+	if diff := cmp.Diff(names, shared.Conclusion.VaryingParams); diff != "" {
 		t.Errorf("the parameters of the summary (-want +got):\n%s", diff)
 	}
 }
@@ -67,7 +67,7 @@ func TestFiguresAreIndependent(t *testing.T) {
 func TestSampledCurves(t *testing.T) {
 	d := data(t, grid, lossOf) // 9 trials for each opt
 	for most, want := range map[int]int{4: 8, 9: 18, 0: 18} {
-		d.MostPerCurve = most
+		d.MaxTrialsPerCurve = most
 		read := 0
 		f, err := d.Curves([]string{"opt"}, func(trials []*results.Row) (map[int64][]plot.Point, error) {
 			read += len(trials)

@@ -14,12 +14,12 @@ import (
 
 const maxConfigurations = 15 // configurations in a figure
 
-// Settings shows the mean of the metric in each configuration with its interval, the best at the top. With by, each combination of the values of these
+// ConfigurationMeans shows the mean of the metric in each configuration with its interval, the best at the top. With by, each combination of the values of these
 // parameters is a configuration.
-func (d Data) Settings(by []string) Figure {
+func (d Data) ConfigurationMeans(by []string) Figure {
 	hasIndex := false // many values do not fit in a label, so it begins with a trial that has them
 	if len(by) == 0 {
-		by = d.Ranked()
+		by = d.ParamsByImportance()
 		hasIndex = len(by) > maxLegendParams
 	}
 	list := slices.DeleteFunc(d.groupMeans(by...), func(s *analysis.Configuration) bool { return s.Count == 0 })
@@ -43,9 +43,9 @@ func (d Data) Settings(by []string) Figure {
 		f.Y.Names = append(f.Y.Names, label)
 		mean, half := float64(s.Mean), float64(s.CI)
 		dots := &others
-		if s.Undecided {
+		if s.IsDistantContender {
 			dots = &undecided
-		} else if s.Leading() {
+		} else if s.IsBestOrContender() {
 			dots = &equal
 		}
 		dots.Points = append(dots.Points, plot.Point{X: mean, Y: at})
@@ -76,9 +76,9 @@ func (d Data) Settings(by []string) Figure {
 	return Figure{f, caption + d.divergedCaption() + d.stoppedCaption() + d.meansCaption(by...) + "."}
 }
 
-// Front shows the configurations by two metrics with a goal. A line joins the best trade-offs, in steps: between two of them, nobody has measured more
+// ParetoFront shows the configurations by two metrics with a goal. A line joins the best trade-offs, in steps: between two of them, nobody has measured more
 // than the worse one.
-func (d Data) Front() (Figure, error) {
+func (d Data) ParetoFront() (Figure, error) {
 	answer := d.conclusion()
 	if len(answer.Goals) < 2 {
 		return Figure{}, fmt.Errorf("%w: a Pareto front needs two metrics with a goal in the sweep file", sweeps.ErrInvalid)
@@ -94,14 +94,14 @@ func (d Data) Front() (Figure, error) {
 	infeasible := plot.Series{Label: "violates a constraint", Hue: 3, Style: 2}
 	for _, s := range answer.Configurations {
 		switch {
-		case slices.Contains(answer.Tradeoffs, s) || s.Count == 0:
-		case s.Over > 0:
+		case slices.Contains(answer.ParetoFront, s) || s.Count == 0:
+		case s.InfeasibleTrials > 0:
 			infeasible.Points = append(infeasible.Points, point(s))
 		default:
 			dots.Points = append(dots.Points, point(s))
 		}
 	}
-	for _, s := range answer.Tradeoffs {
+	for _, s := range answer.ParetoFront {
 		front.Points = append(front.Points, point(s))
 	}
 	slices.SortFunc(front.Points, func(a, b plot.Point) int { return cmp.Compare(x.Goal.Cost(a.X), x.Goal.Cost(b.X)) })
@@ -126,8 +126,8 @@ type Part struct {
 	Figure
 }
 
-// Together puts charts on the same axes. Each part has its own kind of line, and a configuration has the same color in all of them.
-func Together(parts []Part) Figure {
+// Overlay puts charts on the same axes. Each part has its own kind of line, and a configuration has the same color in all of them.
+func Overlay(parts []Part) Figure {
 	var out plot.Figure
 	hues := map[string]int{}
 	var captions, labels []string
@@ -142,7 +142,7 @@ func Together(parts []Part) Figure {
 		if !slices.Contains(labels, f.Y.Label) {
 			labels = append(labels, f.Y.Label)
 		}
-		f.Series = slices.DeleteFunc(slices.Clone(f.Series), func(s plot.Series) bool { return s.Behind })
+		f.Series = slices.DeleteFunc(slices.Clone(f.Series), func(s plot.Series) bool { return s.Background })
 		lines := map[int]string{} // the labels, by the hue within the part
 		for j, s := range f.Series {
 			lines[cmp.Or(s.Hue, j+1)] += s.Label

@@ -17,15 +17,15 @@ import (
 
 // Data has the trials of a sweep, and the metric to show.
 type Data struct {
-	File   *spec.Spec
-	Rows   []results.Row
-	Metric string
-	Spread Spread               // how the variation between seeds is shown
-	Page   plot.Page            // the page for the figures; by default a column of a paper
-	Parts  int                  // of how many parts the figure will be one; then it has fewer curves
-	Answer *analysis.Conclusion // of all rows; computed where it is needed if it is nil
-	// MostPerCurve limits the trials whose series are read for one mean curve; 0 means no limit.
-	MostPerCurve int
+	File       *spec.Spec
+	Rows       []results.Row
+	Metric     string
+	Spread     Spread               // how the variation between seeds is shown
+	Page       plot.Page            // the page for the figures; by default a column of a paper
+	Parts      int                  // of how many parts the figure will be one; then it has fewer curves
+	Conclusion *analysis.Conclusion // of all rows; computed where it is needed if it is nil
+	// MaxTrialsPerCurve limits the trials whose series are read for one mean curve; 0 means no limit.
+	MaxTrialsPerCurve int
 
 	cache *cache // see WithCache
 }
@@ -80,7 +80,7 @@ func (s Spread) centerName() string {
 
 // centerAndBand returns the mean of the numbers, or the median, and the span around it; ok is false for fewer than two numbers.
 func (s Spread) centerAndBand(numbers []float64) (mean, low, high float64, ok bool) {
-	mean, sd, half := results.Interval(numbers)
+	mean, sd, half := results.MeanWithInterval(numbers)
 	switch {
 	case len(numbers) < 2:
 		return mean, mean, mean, false
@@ -110,12 +110,12 @@ func (d Data) isMaximized() bool {
 // resultOf is the trial's value of the metric. ok is false for a trial that did not finish, diverged, or has no finite value.
 func (d Data) resultOf(r *results.Row) (v float64, ok bool) {
 	v, ok = d.reportedValue(r)
-	return v, ok && r.State == sweeps.TrialFinished && !r.Diverged(d.Metric)
+	return v, ok && r.State == sweeps.TrialFinished && !r.HasDiverged(d.Metric)
 }
 
 // isStoppedEarly reports whether the trial was stopped early, so that its value is not that of a whole training.
 func (d Data) isStoppedEarly(r *results.Row) bool {
-	return r.Stopped() && !r.Diverged(d.Metric)
+	return r.IsStoppedEarly() && !r.HasDiverged(d.Metric)
 }
 
 // divergedCaption says how many trials a figure leaves out because they diverged.
@@ -124,7 +124,7 @@ func (d Data) divergedCaption() string {
 }
 
 func (d Data) hasDiverged(r *results.Row) bool {
-	return r.State == sweeps.TrialFinished && r.Diverged(d.Metric)
+	return r.State == sweeps.TrialFinished && r.HasDiverged(d.Metric)
 }
 
 // stoppedCaption says how many trials a figure leaves out because they were stopped early.
@@ -150,7 +150,7 @@ func (d Data) countCaption(format string, matches func(*results.Row) bool) strin
 // a goal, else the last. ok is false if there is no finite value.
 func (d Data) reportedValue(r *results.Row) (v float64, ok bool) {
 	v, ok = r.Best[d.Metric]
-	if d.goal() == "" || (r.Stopped() && math.IsNaN(v)) { // a pruned trial of a define-by-run sweep has no best value
+	if d.goal() == "" || (r.IsStoppedEarly() && math.IsNaN(v)) { // a pruned trial of a define-by-run sweep has no best value
 		v, ok = r.Metrics[d.Metric]
 	}
 	return v, ok && isFinite(v)
@@ -158,28 +158,28 @@ func (d Data) reportedValue(r *results.Row) (v float64, ok bool) {
 
 func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
-// Apart returns the parameters by which Curves should group trials, so that readers can distinguish the curves. In a grid of many
+// CurveGroupParams returns the parameters by which Curves should group trials, so that readers can distinguish the curves. In a grid of many
 // configurations, it is the most important parameter. Otherwise it is none, which gives a curve for each configuration: a mean over
 // a searched range describes no training run, and depends on where the search happened to look.
-func (d Data) Apart() []string {
-	names := d.Ranked()
-	if len(names) < 2 || len(d.cachedGroups(d.Varying())) <= maxDistinguishable/2 || slices.ContainsFunc(names, func(name string) bool { return !d.Colors(name) }) {
+func (d Data) CurveGroupParams() []string {
+	names := d.ParamsByImportance()
+	if len(names) < 2 || len(d.cachedGroups(d.VaryingParams())) <= maxDistinguishable/2 || slices.ContainsFunc(names, func(name string) bool { return !d.CanColorBy(name) }) {
 		return nil
 	}
-	isSampled := d.File.Method != spec.Grid && d.File.Trainer != spec.Imported
-	if isSampled || d.conclusion().Adaptive || !d.conclusion().Factor(names[0], true).Paired() {
+	isSampled := d.File.Method != spec.Grid && d.File.Trainer != spec.ImportedTrainer
+	if isSampled || d.conclusion().Adaptive || !d.conclusion().Factor(names[0], true).IsPaired() {
 		return nil
 	}
-	return append(names[:1], slices.DeleteFunc(d.conclusion().Separate(), func(name string) bool { return name == names[0] })...)
+	return append(names[:1], slices.DeleteFunc(d.conclusion().PartParams(), func(name string) bool { return name == names[0] })...)
 }
 
-// Colors reports whether a parameter has so few values that each can have a color.
-func (d Data) Colors(name string) bool { return len(d.distinctValues(name)) <= maxDistinguishable }
+// CanColorBy reports whether a parameter has so few values that each can have a color.
+func (d Data) CanColorBy(name string) bool { return len(d.distinctValues(name)) <= maxDistinguishable }
 
 // conclusion returns the sweep's summary.
 func (d Data) conclusion() *analysis.Conclusion {
-	if d.Answer != nil {
-		return d.Answer
+	if d.Conclusion != nil {
+		return d.Conclusion
 	}
 	return analysis.Conclude(d.File, d.Rows)
 }
@@ -190,7 +190,7 @@ func (d Data) groupMeans(by ...string) []*analysis.Configuration {
 	if d.Metric != answer.Metric {
 		answer = analysis.ConcludeFor(d.Metric, d.File, d.Rows)
 	}
-	answer = answer.By(by)
+	answer = answer.GroupBy(by)
 	if answer == nil { // no trial has the parameter
 		return nil
 	}
@@ -203,26 +203,26 @@ func (d Data) meansCaption(by ...string) (text string) {
 	if budget := d.File.Budget; budget != nil && !slices.Contains(by, budget.Parameter) {
 		text += "; means have only the trials with the largest " + budget.Parameter
 	}
-	if mixed := slices.DeleteFunc(slices.Concat(answer.Averaged, answer.Separate()), func(name string) bool { return slices.Contains(by, name) }); len(mixed) > 0 {
+	if mixed := slices.DeleteFunc(slices.Concat(answer.AveragedParams, answer.PartParams()), func(name string) bool { return slices.Contains(by, name) }); len(mixed) > 0 {
 		text += "; averaged over " + strings.Join(mixed, ", ")
 	}
-	if len(by) < len(answer.Names) {
-		if groups := answer.By(by); groups != nil && groups.Matched() {
+	if len(by) < len(answer.VaryingParams) {
+		if groups := answer.GroupBy(by); groups != nil && groups.OmitsUnmatched() {
 			text += "; means have only the combinations of other parameters that all groups share"
 		}
 	}
 	return text
 }
 
-// Varying returns the parameters that differ between the trials, without averaged and derived parameters, and without the budget.
-func (d Data) Varying() []string { return slices.Clone(d.conclusion().Names) }
+// VaryingParams returns the parameters that differ between the trials, without averaged and derived parameters, and without the budget.
+func (d Data) VaryingParams() []string { return slices.Clone(d.conclusion().VaryingParams) }
 
-// Ranked returns the parameters that differ, the most important first. Separate parameters come second, so that figures of two
+// ParamsByImportance returns the parameters that differ, the most important first. Separate parameters come second, so that figures of two
 // parameters do not mix datasets.
-func (d Data) Ranked() []string {
-	names := d.Varying()
+func (d Data) ParamsByImportance() []string {
+	names := d.VaryingParams()
 	d.Importances().Sort(names)
-	separate := slices.DeleteFunc(d.conclusion().Separate(), func(name string) bool { return !slices.Contains(names, name) })
+	separate := slices.DeleteFunc(d.conclusion().PartParams(), func(name string) bool { return !slices.Contains(names, name) })
 	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(separate, name) })
 	return slices.Insert(names, min(len(names), 1), separate...)
 }
@@ -234,7 +234,7 @@ func (d Data) distinctValues(name string) []any {
 		var key []byte
 		for i := range d.Rows {
 			v, ok := d.Rows[i].Params.Get(name)
-			key = sweeps.AppendPoint(key[:0], v)
+			key = sweeps.AppendNormalizedJSON(key[:0], v)
 			if ok && !seen[string(key)] {
 				seen[string(key)] = true
 				values = append(values, v)
@@ -245,7 +245,7 @@ func (d Data) distinctValues(name string) []any {
 	})
 }
 
-func valueKey(v any) string { return string(sweeps.AppendPoint(nil, v)) }
+func valueKey(v any) string { return string(sweeps.AppendNormalizedJSON(nil, v)) }
 
 func asNumber(v any) (float64, bool) {
 	switch v := v.(type) {
@@ -264,7 +264,7 @@ const maxDistinguishable = 8
 // axis returns the axis of a parameter, and a function that returns the place of a value on it.
 func (d Data) axis(name string) (plot.Axis, func(v any) float64) {
 	values := d.distinctValues(name)
-	axis := plot.Axis{Label: name, Whole: true}
+	axis := plot.Axis{Label: name, IntegerTicks: true}
 	var numbers []float64
 	for _, v := range values {
 		x, is := asNumber(v)
@@ -272,7 +272,7 @@ func (d Data) axis(name string) (plot.Axis, func(v any) float64) {
 			return categoricalAxis(name, values)
 		}
 		_, whole := v.(int64)
-		axis.Whole = axis.Whole && whole
+		axis.IntegerTicks = axis.IntegerTicks && whole
 		numbers = append(numbers, x)
 	}
 	axis.Log = len(numbers) > 0 && numbers[0] > 0 && (d.isLogDistributed(name) || isLogSpaced(numbers))
@@ -282,8 +282,8 @@ func (d Data) axis(name string) (plot.Axis, func(v any) float64) {
 	return axis, func(v any) float64 { x, _ := asNumber(v); return x }
 }
 
-// Named counts the values of a parameter that are not numbers.
-func (d Data) Named(name string) (n int) {
+// NonNumericValueCount counts the values of a parameter that are not numbers.
+func (d Data) NonNumericValueCount(name string) (n int) {
 	for _, v := range d.distinctValues(name) {
 		if _, is := asNumber(v); !is {
 			n++
@@ -297,7 +297,7 @@ func categoricalAxis(name string, values []any) (plot.Axis, func(v any) float64)
 	axis, place := plot.Axis{Label: name}, map[string]float64{}
 	for i, v := range values {
 		place[valueKey(v)] = float64(i)
-		axis.Names = append(axis.Names, Short(v))
+		axis.Names = append(axis.Names, ValueLabel(v))
 	}
 	return axis, func(v any) float64 {
 		if at, ok := place[valueKey(v)]; ok {
@@ -372,7 +372,7 @@ func (d Data) groupTrials(by []string) []trialGroup {
 		for j, name := range by {
 			values[j], _ = d.Rows[i].Params.Get(name)
 		}
-		key = sweeps.AppendPoint(key[:0], values)
+		key = sweeps.AppendNormalizedJSON(key[:0], values)
 		at, known := place[string(key)]
 		if !known {
 			at = len(all)
@@ -415,22 +415,22 @@ func (s trialGroup) label(by []string) string {
 		if v == nil {
 			parts = append(parts, "no "+by[i])
 		} else {
-			parts = append(parts, Short(v))
+			parts = append(parts, ValueLabel(v))
 		}
 	}
 	return strings.Join(parts, ", ")
 }
 
-// Short formats a parameter's value for a label, or a dash if there is no value.
-func Short(v any) string {
+// ValueLabel formats a parameter's value for a label, or a dash if there is no value.
+func ValueLabel(v any) string {
 	if v == nil {
 		return "–"
 	}
 	return sweeps.ValueText(v)
 }
 
-// Check returns an error for a name that is not a parameter of the trials.
-func (d Data) Check(names ...string) error {
+// CheckParams returns an error for a name that is not a parameter of the trials.
+func (d Data) CheckParams(names ...string) error {
 	for _, name := range names {
 		if len(d.distinctValues(name)) == 0 && len(d.Rows) > 0 {
 			return fmt.Errorf("%w: the trials have no parameter %q: they have %s", sweeps.ErrInvalid, name, strings.Join(results.ParamsOf(d.Rows), ", "))

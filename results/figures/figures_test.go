@@ -58,10 +58,10 @@ func lossOf(p sweeps.Params) float64 {
 
 func TestVarying(t *testing.T) {
 	d := data(t, grid, lossOf)
-	if diff := cmp.Diff([]string{"lr", "opt"}, d.Varying()); diff != "" {
+	if diff := cmp.Diff([]string{"lr", "opt"}, d.VaryingParams()); diff != "" {
 		t.Errorf("the seed, constants and what is computed do not count (-want +got):\n%s", diff)
 	}
-	if err := d.Check("lr", "learning"); err == nil || !strings.Contains(err.Error(), `"learning"`) {
+	if err := d.CheckParams("lr", "learning"); err == nil || !strings.Contains(err.Error(), `"learning"`) {
 		t.Errorf("an unknown parameter: %v", err)
 	}
 }
@@ -139,8 +139,8 @@ func TestMeansDoNotJumpWhereTrialsEnd(t *testing.T) {
 		{[]*results.Row{late, row(70, 95, sweeps.ClassStopped), stopped}, 2, 80, 95, 1},
 	} {
 		m := figures.Deviation.Mean(new(spec.Spec).Configurations(), c.rows, points)
-		if m.Trials != c.trials || m.Left != c.left || len(m.Points) != c.steps || slices.ContainsFunc(m.Points, func(p plot.Point) bool { return p.Y != c.mean }) {
-			t.Errorf("the mean of %d trials without %d has %d steps: %v; want %+v", m.Trials, m.Left, len(m.Points), m.Points[0], c)
+		if m.Trials != c.trials || m.OmittedTrials != c.left || len(m.Points) != c.steps || slices.ContainsFunc(m.Points, func(p plot.Point) bool { return p.Y != c.mean }) {
+			t.Errorf("the mean of %d trials without %d has %d steps: %v; want %+v", m.Trials, m.OmittedTrials, len(m.Points), m.Points[0], c)
 		}
 	}
 }
@@ -169,7 +169,7 @@ func TestLegendOfManyParameters(t *testing.T) {
 		}
 		chart, labels := f.Drawing.(plot.Figure), map[string]bool{}
 		for _, s := range chart.Series {
-			if !s.Behind {
+			if !s.Background {
 				labels[s.Label] = true
 			}
 		}
@@ -196,7 +196,7 @@ func TestWhatAFigureIsAbout(t *testing.T) {
 		off := float64(p["rate"].(int64)) - 7
 		return off * off
 	})
-	if diff := cmp.Diff([]string{"rate", "width"}, d.Ranked()); diff != "" {
+	if diff := cmp.Diff([]string{"rate", "width"}, d.ParamsByImportance()); diff != "" {
 		t.Errorf("the most important parameter comes first (-want +got):\n%s", diff)
 	}
 	for i := range d.Rows {
@@ -272,20 +272,20 @@ func TestDotsAndTrials(t *testing.T) {
 		"opt": {X: plot.Axis{Label: "opt", Names: []string{"adam", "sgd", "–"}}, Series: dots(plot.Point{X: 0, Y: 2000}, plot.Point{X: 2, Y: 200}, plot.Point{X: 1, Y: 0.16})},
 	} {
 		want.Y = plot.Axis{Label: "best.loss", Log: true}
-		got, lacking := d.Dots(x)
+		got, lacking := d.TrialScatter(x)
 		if diff := cmp.Diff(want, got); diff != "" || lacking != 3-len(want.Series[0].Points) {
 			t.Errorf("against %s: %d lacking (-want +got):\n%s", x, lacking, diff)
 		}
 	}
 	d.Rows = d.Rows[:1]
 	points := []plot.Point{{X: 1, Y: 5000}, {X: 2, Y: math.NaN()}, {X: 3, Y: 0.5}}
-	got, err := d.Trials(func([]*results.Row) (map[int64][]plot.Point, error) { return map[int64][]plot.Point{0: points}, nil })
-	want := plot.Figure{X: plot.Axis{Label: "step", Whole: true}, Y: plot.Axis{Label: "loss", Log: true}, Series: []plot.Series{{Label: "trial 0", Line: true, Points: points}}}
+	got, err := d.TrialCurves(func([]*results.Row) (map[int64][]plot.Point, error) { return map[int64][]plot.Point{0: points}, nil })
+	want := plot.Figure{X: plot.Axis{Label: "step", IntegerTicks: true}, Y: plot.Axis{Label: "loss", Log: true}, Series: []plot.Series{{Label: "trial 0", Line: true, Points: points}}}
 	if diff := cmp.Diff(want, got, cmpopts.EquateNaNs()); err != nil || diff != "" {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
 	d.Rows = nil
-	if got := d.Scatter("lr", "").Drawing.(plot.Figure); got.Curved() {
+	if got := d.Scatter("lr", "").Drawing.(plot.Figure); got.HasCurve() {
 		t.Errorf("a figure of no trials is %+v", got)
 	}
 }
@@ -356,8 +356,8 @@ func TestImagesOfPromotedTrials(t *testing.T) {
 
 func TestHeatMap(t *testing.T) {
 	h := data(t, grid, lossOf).HeatMap("lr", "opt").Drawing.(plot.HeatMap)
-	if diff := cmp.Diff([][]float64{{0.001, 0.01, 0.1}, {1.001, 1.01, 1.1}}, h.Values); diff != "" || !h.Less {
-		t.Errorf("small is good: %v; means (-want +got):\n%s", h.Less, diff)
+	if diff := cmp.Diff([][]float64{{0.001, 0.01, 0.1}, {1.001, 1.01, 1.1}}, h.Values); diff != "" || !h.LowerIsBetter {
+		t.Errorf("small is good: %v; means (-want +got):\n%s", h.LowerIsBetter, diff)
 	}
 }
 
@@ -370,11 +370,11 @@ func TestEveryKindDrawsEverySweep(t *testing.T) {
 		"many numbers": "parameters: {a: {min: 1, max: 40}, b: {min: -20, max: 20}}",
 	} {
 		d := data(t, file, func(p sweeps.Params) float64 { return float64(len(p.JSON())) })
-		names := append(d.Varying(), "lr", "lr")
+		names := append(d.VaryingParams(), "lr", "lr")
 		drawings := map[string]figures.Figure{
-			"histogram": d.Histogram(), "parallel": d.Parallel(), "importance": d.Importance(),
+			"histogram": d.Histogram(), "parallel": d.ParallelCoordinates(), "importance": d.Importance(),
 		}
-		if d.Check(names[:2]...) == nil {
+		if d.CheckParams(names[:2]...) == nil {
 			drawings["scatter"], drawings["heatmap"] = d.Scatter(names[0], names[1]), d.HeatMap(names[0], names[1])
 		}
 		for kind, f := range drawings {
@@ -400,7 +400,7 @@ func TestSettings(t *testing.T) {
 		}
 		return float64(p["lr"].(int64)/2) + seeds[seed] + 1e-9 // with many digits, rounding adds no uncertainty
 	})
-	f := d.Settings([]string{"lr"}).Drawing.(plot.Figure)
+	f := d.ConfigurationMeans([]string{"lr"}).Drawing.(plot.Figure)
 	if diff := cmp.Diff([]string{"8", "2", "1"}, f.Y.Names); diff != "" {
 		t.Errorf("the best is at the top (-want +got):\n%s", diff)
 	}
@@ -419,7 +419,7 @@ func TestFront(t *testing.T) {
 	for i, at := range []plot.Point{{X: 1, Y: 9}, {X: 2, Y: 5}, {X: 3, Y: 6}, {X: 4, Y: 1}} {
 		d.Rows[i].Best = map[string]float64{"time": at.X, "loss": at.Y}
 	}
-	f, err := d.Front()
+	f, err := d.ParetoFront()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -427,7 +427,7 @@ func TestFront(t *testing.T) {
 	if diff := cmp.Diff(steps, f.Drawing.(plot.Figure).Series[0].Points); diff != "" {
 		t.Errorf("the steps (-want +got):\n%s", diff)
 	}
-	if _, err := data(t, grid, lossOf).Front(); err == nil {
+	if _, err := data(t, grid, lossOf).ParetoFront(); err == nil {
 		t.Error("a sweep with one goal has a front")
 	}
 }
@@ -438,7 +438,7 @@ func TestAnInfeasibleConfigurationIsNotDominated(t *testing.T) {
 	for i := range d.Rows {
 		d.Rows[i].Best["time"] = 1
 	}
-	f, err := d.Front()
+	f, err := d.ParetoFront()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -453,10 +453,10 @@ func TestTogether(t *testing.T) {
 		for _, l := range labels {
 			f.Series = append(f.Series, plot.Series{Label: l, Line: true})
 		}
-		f.Series = append(f.Series, plot.Series{Behind: true})
+		f.Series = append(f.Series, plot.Series{Background: true})
 		return f
 	}
-	f := figures.Together([]figures.Part{
+	f := figures.Overlay([]figures.Part{
 		{Name: "train", Figure: figures.Figure{Drawing: line("a", "b")}}, {Name: "test", Figure: figures.Figure{Drawing: line("b", "a")}},
 	}).Drawing.(plot.Figure)
 	want := []plot.Series{
@@ -471,16 +471,16 @@ func TestTogether(t *testing.T) {
 // A figure has the labels of the sweep file, and a metric its unit.
 func TestLabels(t *testing.T) {
 	d := data(t, "parameters: {lr: {values: [1, 2]}}\nlabels: {lr: Learning rate, loss: {text: Error, unit: '%', factor: 100}}\n", func(p sweeps.Params) float64 { return float64(p["lr"].(int64)) / 4 })
-	f := d.Scatter("lr", "").Labelled(d.File.Labels)
+	f := d.Scatter("lr", "").WithLabels(d.File.Labels)
 	chart := f.Drawing.(plot.Figure)
 	if chart.X.Label != "Learning rate" || chart.Y.Label != "Error (%)" || !cmp.Equal(chart.Series[0].Points, []plot.Point{{X: 1, Y: 25}, {X: 2, Y: 50}}) {
 		t.Errorf("the figure is %+v", chart)
 	}
-	named, ok := f.Named("", "y")
+	named, ok := f.WithAxisLabels("", "y")
 	if chart = named.Drawing.(plot.Figure); !ok || chart.X.Label != "Learning rate" || chart.Y.Label != "y" {
 		t.Errorf("a name for one axis gives %q and %q", chart.X.Label, chart.Y.Label)
 	}
-	if _, ok := d.Importance().Named("x", ""); ok {
+	if _, ok := d.Importance().WithAxisLabels("x", ""); ok {
 		t.Error("bars have an axis")
 	}
 }

@@ -61,7 +61,7 @@ const (
 // file names have no epoch or step, there is a column for each configuration. The first trial with pictures
 // represents its configuration. read returns the content of a file.
 func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, error) {
-	by := d.Varying()
+	by := d.VaryingParams()
 	ofTrial := map[int64][]File{}
 	for _, f := range album.Files {
 		if f.Kept {
@@ -127,7 +127,7 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 		caption = ofTrial[groups[0].rows[0].Index][0].Name
 	}
 	if len(groups) < all {
-		caption += fmt.Sprintf(" of %d of %d configurations: the best for each %s", len(groups), all, d.Ranked()[0])
+		caption += fmt.Sprintf(" of %d of %d configurations: the best for each %s", len(groups), all, d.ParamsByImportance()[0])
 	}
 	return Figure{f, caption + "."}, nil
 }
@@ -188,8 +188,8 @@ func (d Data) representativeGroups(groups []trialGroup, limit int) []trialGroup 
 		return groups
 	}
 	var kept []trialGroup
-	first, seen := slices.Index(d.Varying(), d.Ranked()[0]), map[string]bool{}
-	for _, s := range d.sortBestFirst(groups, d.Varying()) {
+	first, seen := slices.Index(d.VaryingParams(), d.ParamsByImportance()[0]), map[string]bool{}
+	for _, s := range d.sortBestFirst(groups, d.VaryingParams()) {
 		if k := valueKey(s.values[first]); !seen[k] && len(kept) < limit {
 			seen[k] = true
 			kept = append(kept, s)
@@ -217,13 +217,13 @@ func readImage(f File, read func(File) ([]byte, error)) (image.Image, error) {
 // sortBestFirst orders configurations, whose parameters are by, as the summary does.
 func (d Data) sortBestFirst(groups []trialGroup, by []string) []trialGroup {
 	conclusion := d.conclusion()
-	merges := slices.ContainsFunc(conclusion.Names, func(name string) bool { return !slices.Contains(by, name) })
+	merges := slices.ContainsFunc(conclusion.VaryingParams, func(name string) bool { return !slices.Contains(by, name) })
 	if merges || len(groups) != len(conclusion.Configurations) { // otherwise each group is a configuration
-		conclusion = conclusion.By(by)
+		conclusion = conclusion.GroupBy(by)
 	}
 	place := make(map[int64]int, len(d.Rows))
 	if conclusion != nil {
-		parts := conclusion.Each()
+		parts := conclusion.PartsOrSelf()
 		for at, part := range parts { // the best configuration of each dataset or method comes first
 			for i, s := range part.Configurations {
 				for _, index := range s.Trials {

@@ -9,21 +9,21 @@ import (
 	"swath/sweeps/spec"
 )
 
-// Labelled returns the figure with the labels of the sweep file, and with values in their units.
-func (f Figure) Labelled(labels spec.Labels) Figure {
+// WithLabels returns the figure with the labels of the sweep file, and with values in their units.
+func (f Figure) WithLabels(labels spec.Labels) Figure {
 	if len(labels) == 0 {
 		return f
 	}
 	relabel := func(a *plot.Axis) (factor float64) {
 		_, factor = labels.Of(a.Label)
-		a.Label = labels.Each(a.Label)
+		a.Label = labels.OfList(a.Label)
 		a.Marks = multiplyAll(a.Marks, factor)
 		return factor
 	}
 	switch chart := f.Drawing.(type) {
 	case plot.Figure:
 		x, y := relabel(&chart.X), relabel(&chart.Y)
-		chart.Legend = labels.Each(chart.Legend)
+		chart.Legend = labels.OfList(chart.Legend)
 		chart.Series = slices.Clone(chart.Series)
 		for i := range chart.Series {
 			s := &chart.Series[i]
@@ -74,8 +74,8 @@ func multiplyAll(numbers []float64, factor float64) []float64 {
 	return numbers
 }
 
-// Named returns the figure with other names of its axes; an empty one changes nothing. ok is false if the figure has no such axes.
-func (f Figure) Named(x, y string) (named Figure, ok bool) {
+// WithAxisLabels returns the figure with other names of its axes; an empty one changes nothing. ok is false if the figure has no such axes.
+func (f Figure) WithAxisLabels(x, y string) (named Figure, ok bool) {
 	switch chart := f.Drawing.(type) {
 	case plot.Figure:
 		chart.X.Label, chart.Y.Label = cmp.Or(x, chart.X.Label), cmp.Or(y, chart.Y.Label)

@@ -13,11 +13,11 @@ import (
 
 // Mean is the mean of curves, with the spread around it.
 type Mean struct {
-	Points   []plot.Point
-	Spread   []plot.Span // empty for a single curve
-	Trials   int         // whose curves count
-	Settings int         // of these trials
-	Left     int         // finished trials whose curves do not count
+	Points         []plot.Point
+	Spread         []plot.Span // empty for a single curve
+	Trials         int         // whose curves count
+	Configurations int         // of these trials
+	OmittedTrials  int         // finished trials whose curves do not count
 }
 
 const maxSteps = 250 // at which a mean is computed
@@ -25,7 +25,7 @@ const maxSteps = 250 // at which a mean is computed
 // Mean returns the mean of the trials' curves, computed as in the summary: first of the seeds of each configuration, then of the configurations. The same
 // trials count at each step, so the mean does not jump where a trial ends. It ends where the first of them does.
 func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, points map[int64][]plot.Point) (m Mean) {
-	rows, m.Left = trialsForMean(rows, points)
+	rows, m.OmittedTrials = trialsForMean(rows, points)
 	groups, place := [][][]plot.Point(nil), map[string]int{}
 	var steps []float64
 	for _, r := range rows {
@@ -40,7 +40,7 @@ func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, po
 			steps = append(steps, p.X)
 		}
 	}
-	m.Trials, m.Settings = len(rows), len(groups)
+	m.Trials, m.Configurations = len(rows), len(groups)
 	if m.Trials == 1 {
 		m.Points = points[rows[0].Index]
 		return m
@@ -64,7 +64,7 @@ func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, po
 				v, ok := valueAt(c, &read[j][k], step, to)
 				values, complete = append(values, v), complete && ok
 			}
-			mean, _, _ := results.Interval(values)
+			mean, _, _ := results.MeanWithInterval(values)
 			means = append(means, mean)
 		}
 		if !complete {
@@ -87,7 +87,7 @@ func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, po
 func trialsForMean(rows []*results.Row, points map[int64][]plot.Point) (kept []*results.Row, omitted int) {
 	done := false
 	for _, r := range rows {
-		if len(points[r.Index]) > 0 && r.State != sweeps.TrialFailed && !r.Discarded() {
+		if len(points[r.Index]) > 0 && r.State != sweeps.TrialFailed && !r.IsDiscarded() {
 			kept, done = append(kept, r), done || r.State == sweeps.TrialFinished
 		}
 	}
@@ -102,7 +102,7 @@ func trialsForMean(rows []*results.Row, points map[int64][]plot.Point) (kept []*
 	dropUnlessAll(func(r *results.Row) bool { return r.State != sweeps.TrialFinished })
 	all := len(kept)
 	dropUnlessAll(func(r *results.Row) bool { c := points[r.Index]; return !isFinite(c[len(c)-1].Y) })
-	dropUnlessAll((*results.Row).Stopped)
+	dropUnlessAll((*results.Row).IsStoppedEarly)
 	ends, longest := map[int64]float64{}, 0.0
 	for _, r := range kept {
 		for _, p := range points[r.Index] {
@@ -143,7 +143,7 @@ func sampleSizeText(means []Mean) string {
 	trials, configurations := []int{}, []int{}
 	for _, m := range means {
 		if m.Trials > 0 {
-			trials, configurations = append(trials, m.Trials), append(configurations, m.Settings)
+			trials, configurations = append(trials, m.Trials), append(configurations, m.Configurations)
 		}
 	}
 	unit := "configurations"

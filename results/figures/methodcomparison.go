@@ -31,7 +31,7 @@ func (d Data) Methods() (list []Methods) {
 		answer = analysis.ConcludeFor(d.Metric, d.File, d.Rows)
 	}
 	t := answer.Table
-	if t == nil || len(t.Compared) == 0 {
+	if t == nil || len(t.ComparedParams) == 0 {
 		return nil
 	}
 	order := make([]int, len(t.Rows))
@@ -39,14 +39,14 @@ func (d Data) Methods() (list []Methods) {
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(a, b int) int {
-		return slices.CompareFunc(slices.Concat(t.Separate, t.Compared), slices.Concat(t.Separate, t.Compared), func(name, _ string) int {
+		return slices.CompareFunc(slices.Concat(t.SeparateParams, t.ComparedParams), slices.Concat(t.SeparateParams, t.ComparedParams), func(name, _ string) int {
 			return results.CompareValues(t.Rows[a].Values[name], t.Rows[b].Values[name])
 		})
 	})
 	for _, i := range order {
-		problem := strings.TrimSpace(strings.Join(t.Separate, ", ") + " " + t.Rows[i].Problem)
+		problem := strings.TrimSpace(strings.Join(t.SeparateParams, ", ") + " " + t.Rows[i].Problem)
 		if len(list) == 0 || list[len(list)-1].Problem != problem {
-			list = append(list, Methods{Problem: problem, data: d, legend: strings.Join(t.Compared, ", ")})
+			list = append(list, Methods{Problem: problem, data: d, legend: strings.Join(t.ComparedParams, ", ")})
 		}
 		m := &list[len(list)-1]
 		m.labels, m.parts = append(m.labels, t.Rows[i].Method), append(m.parts, answer.Parts[i])
@@ -54,8 +54,8 @@ func (d Data) Methods() (list []Methods) {
 	return list
 }
 
-// OnlyMethods is like [Data.Methods], and returns an error unless there is exactly one problem.
-func (d Data) OnlyMethods() (Methods, error) {
+// MethodsOfOnlyProblem is like [Data.Methods], and returns an error unless there is exactly one problem.
+func (d Data) MethodsOfOnlyProblem() (Methods, error) {
 	switch list := d.Methods(); len(list) {
 	case 0:
 		return Methods{}, fmt.Errorf("%w: this figure needs results for two values of a parameter with role: compare", sweeps.ErrInvalid)
@@ -69,14 +69,14 @@ func (d Data) OnlyMethods() (Methods, error) {
 // MainParameter returns the most important tuned parameter that all values have, preferably a number; empty if nothing is tuned.
 func (m Methods) MainParameter() string {
 	d := m.data
-	names := slices.DeleteFunc(d.Ranked(), func(name string) bool { return d.File.RoleOf(name).Role != spec.Tune })
+	names := slices.DeleteFunc(d.ParamsByImportance(), func(name string) bool { return d.File.RoleOf(name).Role != spec.Tune })
 	penalty := func(name string) (n int) {
 		for _, part := range m.parts {
-			if !slices.Contains(part.Names, name) {
+			if !slices.Contains(part.VaryingParams, name) {
 				n += 2
 			}
 		}
-		return n + min(d.Named(name), 1)
+		return n + min(d.NonNumericValueCount(name), 1)
 	}
 	if len(names) == 0 {
 		return ""
@@ -106,7 +106,7 @@ func (m Methods) Sensitivity(x string) Figure {
 	var all []float64
 	for i, part := range m.parts {
 		others, best := plot.Series{Hue: i + 1, Style: i}, map[float64]plot.Point{}
-		for _, t := range part.Tried() {
+		for _, t := range part.TriedConfigurations() {
 			v, has := t.Params.Get(x)
 			if !has || math.IsNaN(t.Mean) {
 				continue
@@ -139,12 +139,12 @@ func (m Methods) Sensitivity(x string) Figure {
 	return Figure{f, caption + m.omittedSeedsCaption() + "."}
 }
 
-// Tuning shows the best result against the number of configurations, with a line for each compared value. A line that still rises
+// TuningCurves shows the best result against the number of configurations, with a line for each compared value. A line that still rises
 // needs more trials. The order of a grid or an import means nothing, so their lines are averages over all orders.
-func (m Methods) Tuning() Figure {
+func (m Methods) TuningCurves() Figure {
 	d := m.data
-	f := plot.Figure{X: plot.Axis{Label: "configurations tried", Whole: true}, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.areNumeric()}
-	unordered := d.File.Method == spec.Grid || d.File.Trainer == spec.Imported
+	f := plot.Figure{X: plot.Axis{Label: "configurations tried", IntegerTicks: true}, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.areNumeric()}
+	unordered := d.File.Method == spec.Grid || d.File.Trainer == spec.ImportedTrainer
 	var all []float64
 	for i, part := range m.parts {
 		line := plot.Series{Label: m.labels[i], Hue: i + 1, Style: i, Line: true}
@@ -195,7 +195,7 @@ func staircase(curve []float64) (points []plot.Point) {
 // expectedBest returns the mean of the best among n configurations that are drawn without replacement, for a growing n.
 func expectedBest(part *analysis.Conclusion) (points []plot.Point) {
 	var means []float64
-	for _, t := range part.Tried() {
+	for _, t := range part.TriedConfigurations() {
 		if !math.IsNaN(t.Mean) {
 			means = append(means, t.Mean)
 		}
@@ -215,7 +215,7 @@ func expectedBest(part *analysis.Conclusion) (points []plot.Point) {
 
 // areNumeric reports whether the compared values are numbers, such as model sizes.
 func (m Methods) areNumeric() bool {
-	return len(m.data.distinctValues(m.legend)) > 0 && m.data.Named(m.legend) == 0
+	return len(m.data.distinctValues(m.legend)) > 0 && m.data.NonNumericValueCount(m.legend) == 0
 }
 
 func (m Methods) problemSuffix() string {

@@ -17,7 +17,7 @@ const maxCells = 12 // of a heat map in a direction
 func (d Data) HeatMap(x, y string) Figure {
 	across, column := d.heatMapAxis(x)
 	up, row := d.heatMapAxis(y)
-	h := plot.HeatMap{X: across, Y: up, Label: "mean " + d.Metric, Less: !d.isMaximized()}
+	h := plot.HeatMap{X: across, Y: up, Label: "mean " + d.Metric, LowerIsBetter: !d.isMaximized()}
 	values := make([][][]float64, len(up.Names))
 	for i := range values {
 		values[i] = make([][]float64, len(across.Names))
@@ -39,7 +39,7 @@ func (d Data) HeatMap(x, y string) Figure {
 	for _, list := range values {
 		means := make([]float64, len(list))
 		for j, cell := range list {
-			means[j], _, _ = results.Interval(cell) // NaN for none
+			means[j], _, _ = results.MeanWithInterval(cell) // NaN for none
 		}
 		h.Values = append(h.Values, means)
 	}
@@ -65,7 +65,7 @@ func (d Data) heatMapAxis(name string) (plot.Axis, func(v any) int) {
 	for i := range maxCells {
 		middle := back(low + (high-low)*(float64(i)+0.5)/maxCells)
 		middle, _ = strconv.ParseFloat(strconv.FormatFloat(middle, 'g', 2, 64), 64) // FormatFloat wrote it
-		parts.Names = append(parts.Names, Short(middle))
+		parts.Names = append(parts.Names, ValueLabel(middle))
 	}
 	return parts, func(v any) int {
 		return min(int((scale(place(v))-low)/(high-low)*maxCells), maxCells-1)
@@ -82,7 +82,7 @@ func (d Data) Histogram() Figure {
 			low, high = min(low, v), max(high, v)
 		}
 	}
-	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: "trials", Whole: true}}
+	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: "trials", IntegerTicks: true}}
 	f.X.Log = d.needsLogScale(values)
 	scale, back := func(x float64) float64 { return x }, func(x float64) float64 { return x }
 	if f.X.Log {
@@ -119,15 +119,15 @@ func (d Data) Histogram() Figure {
 	return Figure{f, fmt.Sprintf("Distribution of %s over %d trials%s.", d.Metric, len(values), d.divergedCaption())}
 }
 
-// Parallel shows each trial as a line through its parameters to its value of the metric. If the page has no
+// ParallelCoordinates shows each trial as a line through its parameters to its value of the metric. If the page has no
 // room for all parameters, it shows the most important ones.
-func (d Data) Parallel() Figure {
-	names := d.Varying()
-	f := plot.Parallel{Less: !d.isMaximized()}
+func (d Data) ParallelCoordinates() Figure {
+	names := d.VaryingParams()
+	f := plot.Parallel{LowerIsBetter: !d.isMaximized()}
 	caption := "Each line is a trial. Its color shows " + d.Metric + ": darker is better" + d.divergedCaption() + "."
-	if maxAxes := max(1, cmp.Or(d.Page, plot.Column).Axes()-1); len(names) > maxAxes {
+	if maxAxes := max(1, cmp.Or(d.Page, plot.Column).MaxParallelAxes()-1); len(names) > maxAxes {
 		caption += fmt.Sprintf(" The figure has the %d most important of %d parameters.", maxAxes, len(names))
-		shown := d.Ranked()[:maxAxes]
+		shown := d.ParamsByImportance()[:maxAxes]
 		names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(shown, name) })
 	}
 	var places []func(any) float64
@@ -165,7 +165,7 @@ func (d Data) Importance() Figure {
 		bars.Intervals = append(bars.Intervals, [2]float64{p.Low, p.High})
 	}
 	caption := "Each parameter's " + list.Describe(d.File.Objective.Name) + "."
-	for _, effect := range d.conclusion().Told() {
+	for _, effect := range d.conclusion().EffectSentences() {
 		caption += " " + effect + "."
 	}
 	return Figure{bars, caption}

@@ -56,7 +56,7 @@ func (d Data) Scatter(x, by string) Figure {
 			if !ok {
 				continue
 			}
-			if d.isStoppedEarly(r) || answer.Unpromoted(r) {
+			if d.isStoppedEarly(r) || answer.IsUnpromoted(r) {
 				rings.Points, values = append(rings.Points, plot.Point{X: at, Y: y}), append(values, y)
 				continue
 			}
@@ -106,7 +106,7 @@ func (d Data) Scatter(x, by string) Figure {
 		caption += ", lines join the " + d.Spread.centerName() + "s"
 	}
 	caption += d.countCaption("; ring: stopped early, at its last step (%s)", d.isStoppedEarly)
-	caption += d.countCaption("; ring: not promoted to the largest budget (%s)", func(r *results.Row) bool { return r.State == sweeps.TrialFinished && answer.Unpromoted(r) })
+	caption += d.countCaption("; ring: not promoted to the largest budget (%s)", func(r *results.Row) bool { return r.State == sweeps.TrialFinished && answer.IsUnpromoted(r) })
 	caption += d.countCaption("; cross: diverged (%s)", d.hasDiverged)
 	if d.addBaseline(&f) {
 		caption += "; dashed line: baseline"
@@ -114,14 +114,14 @@ func (d Data) Scatter(x, by string) Figure {
 	return Figure{f, caption + "."}
 }
 
-// Dots shows the metric against a parameter, with a dot for each trial, whether it finished or not. lacking counts the
+// TrialScatter shows the metric against a parameter, with a dot for each trial, whether it finished or not. lacking counts the
 // trials that lack one of the two values.
-func (d Data) Dots(x string) (f plot.Figure, lacking int) {
+func (d Data) TrialScatter(x string) (f plot.Figure, lacking int) {
 	whole, all := d, len(d.Rows)
 	d.Rows = slices.DeleteFunc(slices.Clone(d.Rows), func(r results.Row) bool {
 		_, has := r.Params.Get(x) // null is a value
 		_, ok := d.reportedValue(&r)
-		return !has || !ok || r.Diverged(d.Metric)
+		return !has || !ok || r.HasDiverged(d.Metric)
 	})
 	axis, place := d.axis(x)
 	axis.Marks = nil
@@ -144,7 +144,7 @@ func (d Data) Dots(x string) (f plot.Figure, lacking int) {
 func (d Data) metricCaption() string {
 	switch {
 	case results.GoalsOf(d.File)[d.Metric] != "":
-		if rule := analysis.RuleOf(d.File, d.Metric); strings.HasPrefix(rule, "mean") {
+		if rule := analysis.ResultRuleName(d.File, d.Metric); strings.HasPrefix(rule, "mean") {
 			return d.Metric + " of each trial (" + rule + ")"
 		} else if rule == "last value" {
 			break

@@ -16,7 +16,7 @@ func fromCSV(text string, metrics []string) (*table, error) {
 		r := classifyByPrefix(name).role
 		return r == roleMetric || r == roleBest || slices.ContainsFunc(metrics, func(m string) bool { return normalizeName(m) == normalizeName(name) || strings.HasSuffix(m, "="+name) })
 	}
-	cells, err := csvtable.Read(text, csvtable.Options{Numeric: numeric, MaxRows: sweeps.MaxImported})
+	cells, err := csvtable.Read(text, csvtable.Options{Numeric: numeric, MaxRows: sweeps.MaxImportedTrials})
 	var rows csvtable.TooManyRowsError
 	switch {
 	case errors.As(err, &rows):
@@ -28,7 +28,7 @@ func fromCSV(text string, metrics []string) (*table, error) {
 	}
 	t := &table{lines: cells.Lines, warnings: cells.Warnings}
 	for _, name := range cells.Names {
-		t.names = append(t.names, sweeps.ColumnName(name))
+		t.names = append(t.names, sweeps.UnescapeColumnName(name))
 	}
 	for _, row := range cells.Rows {
 		values := make([]any, len(row))

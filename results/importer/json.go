@@ -152,7 +152,7 @@ func flatten(name string, v any, cells map[string]any) error {
 			return nil
 		}
 	}
-	value, err := sweeps.Canonical(v)
+	value, err := sweeps.CanonicalValue(v)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}

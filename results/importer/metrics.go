@@ -31,7 +31,7 @@ func (t *table) isMetric(c column) bool {
 	repeats := 2*len(values) <= count
 	allRound := !slices.ContainsFunc(values, func(x float64) bool { return !isRound(x) })
 	allIntegers := !slices.ContainsFunc(values, func(x float64) bool { return x != math.Trunc(x) })
-	switch sweeps.EvidenceOfMetric(t.names[c.index]) {
+	switch sweeps.ClassifyName(t.names[c.index]) {
 	case sweeps.NamesMetric:
 		return true
 	case sweeps.NamesQuantity: // precision may be 16 or 32, and cost 0.1, 1 or 10
@@ -61,14 +61,14 @@ func isRound(x float64) bool {
 func (t *table) likelyObjective(columns []column) string {
 	var names []string
 	for _, c := range columns {
-		if c.role == roleUnknown && t.anyCell(c.index, isNumber) && sweeps.EvidenceOfMetric(c.name) >= sweeps.NamesQuantity {
+		if c.role == roleUnknown && t.anyCell(c.index, isNumber) && sweeps.ClassifyName(c.name) >= sweeps.NamesQuantity {
 			names = append(names, c.name)
 		}
 	}
 	if len(names) == 0 {
 		return "LOSS"
 	}
-	return sweeps.Quoted(cmp.Or(sweeps.LikelyObjective(names).Name, names[0]))
+	return sweeps.QuoteIfNeeded(cmp.Or(sweeps.LikelyObjective(names).Name, names[0]))
 }
 
 // joinFirstNames joins the names of columns for a message. A table may have hundreds.

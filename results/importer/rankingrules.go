@@ -47,7 +47,7 @@ func readExportWarnings(path string) sweeps.Warnings {
 // importedWarnings returns the warnings of an export for the imported trials. positions are as [table.positionsByIndex] returns them.
 func importedWarnings(exported sweeps.Warnings, positions map[float64]int) sweeps.Warnings {
 	order := slices.Sorted(maps.Keys(positions))
-	list := exported.Renumbered(func(index int64) (int64, bool) {
+	list := exported.WithTrialIndices(func(index int64) (int64, bool) {
 		i, imported := slices.BinarySearch(order, float64(index))
 		return int64(i), imported
 	})
@@ -68,7 +68,7 @@ func importedWarnings(exported sweeps.Warnings, positions map[float64]int) sweep
 }
 
 // rankingRules returns the rules that apply to the imported metrics.
-func (t *table) rankingRules(columns []column, f *Found) spec.RankingRules {
+func (t *table) rankingRules(columns []column, f *Sweep) spec.RankingRules {
 	if t.rules == nil {
 		return t.inferRules(columns)
 	}
@@ -77,7 +77,7 @@ func (t *table) rankingRules(columns []column, f *Found) spec.RankingRules {
 	rules.Constraints = slices.DeleteFunc(rules.Constraints, func(c spec.RankingConstraint) bool {
 		missing := !slices.Contains(f.Metrics, c.Metric)
 		if missing {
-			f.Notes = append(f.Notes, fmt.Sprintf("the constraint %s is dropped, because its metric is not imported", sweeps.Limit(c)))
+			f.Notes = append(f.Notes, fmt.Sprintf("the constraint %s is dropped, because its metric is not imported", sweeps.MetricConstraint(c)))
 		}
 		return missing
 	})

@@ -71,7 +71,7 @@ parameters: {size: {values: [1, 2], role: compare}, width: {expr: 3 * size}, lr:
 			t.Fatalf("%v in\n%s", err, found.Source)
 		}
 		if imported.Method != original.Method || !reflect.DeepEqual(imported.Settle, original.Settle) ||
-			imported.RoleOf("size").Role != spec.Compared || imported.RoleOf("width").Role.Splits() {
+			imported.RoleOf("size").Role != spec.Compared || imported.RoleOf("width").Role.SplitsSearch() {
 			t.Errorf("with %s, the imported sweep is\n%s", method, found.Source)
 		}
 	}

@@ -15,11 +15,11 @@ import (
 
 // inferResultRules returns the rule of each metric of an export that does not count by its best value, and a warning for each
 // metric that follows no rule.
-func (t *table) inferResultRules(columns []column) (rules map[string]sweeps.Counting, notes []string) {
+func (t *table) inferResultRules(columns []column) (rules map[string]sweeps.Aggregation, notes []string) {
 	if !t.exported {
 		return nil, nil
 	}
-	rules = map[string]sweeps.Counting{}
+	rules = map[string]sweeps.Aggregation{}
 	for _, c := range columns {
 		if c.role != roleMetric {
 			continue
@@ -28,7 +28,7 @@ func (t *table) inferResultRules(columns []column) (rules map[string]sweeps.Coun
 		case !ok:
 			notes = append(notes, fmt.Sprintf("the exported results of %s differ from its curves, and the curves are used\n"+
 				"hint: to keep the results without the curves, import the trials file alone", c.name))
-		case !rule.Best():
+		case !rule.UsesBestValue():
 			rules[c.name] = rule
 		}
 	}
@@ -62,11 +62,11 @@ func (t *table) exportedResults(columns []column, of column) (found []exportedRe
 }
 
 // inferResultRule returns the simplest rule that gives all the results.
-func inferResultRule(results []exportedResult) (sweeps.Counting, bool) {
-	gives := func(rule sweeps.Counting) bool {
+func inferResultRule(results []exportedResult) (sweeps.Aggregation, bool) {
+	gives := func(rule sweeps.Aggregation) bool {
 		return !slices.ContainsFunc(results, func(r exportedResult) bool { return !r.matchesRule(rule) })
 	}
-	if best := (sweeps.Counting{}); gives(best) {
+	if best := (sweeps.Aggregation{}); gives(best) {
 		return best, true
 	}
 	longest := 0
@@ -81,7 +81,7 @@ func inferResultRule(results []exportedResult) (sweeps.Counting, bool) {
 		if excluded[last] {
 			continue
 		}
-		rule := sweeps.Counting{Last: last}
+		rule := sweeps.Aggregation{Last: last}
 		if last == longest && last > 1 {
 			rule.Last = sweeps.AllValues
 		}
@@ -89,7 +89,7 @@ func inferResultRule(results []exportedResult) (sweeps.Counting, bool) {
 			return rule, true
 		}
 	}
-	return sweeps.Counting{}, false
+	return sweeps.Aggregation{}, false
 }
 
 // excludeWindows marks each n for which the mean of the last n values is clearly not the result. It takes one pass, whereas
@@ -107,10 +107,10 @@ func (r exportedResult) excludeWindows(excluded []bool) {
 	}
 }
 
-func (r exportedResult) matchesRule(rule sweeps.Counting) bool {
+func (r exportedResult) matchesRule(rule sweeps.Aggregation) bool {
 	same := func(a, b float64) bool { return cmp.Compare(a, b) == 0 } // NaN equals NaN
 	s := sweeps.Summary{}.Add(r.curve[len(r.curve)-1])
-	if rule.Best() {
+	if rule.UsesBestValue() {
 		s = sweeps.Summary{}
 		for _, p := range r.curve {
 			s = s.Add(p)

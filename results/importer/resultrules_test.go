@@ -19,14 +19,14 @@ func TestExportKeepsItsCountingRule(t *testing.T) {
 	}
 	for _, c := range []struct {
 		first, second string // the last and the best value of the two finished trials
-		want          sweeps.Counting
+		want          sweeps.Aggregation
 		warns         bool
 	}{
-		{"4,1", "4,2", sweeps.Counting{}, false},
-		{"4,4", "4,4", sweeps.Counting{Last: 1}, false},
-		{"3,3", "3,3", sweeps.Counting{Last: 2}, false},
-		{"3.75,3.75", "4,4", sweeps.Counting{Last: sweeps.AllValues}, false},
-		{"7,7", "4,2", sweeps.Counting{}, true},
+		{"4,1", "4,2", sweeps.Aggregation{}, false},
+		{"4,4", "4,4", sweeps.Aggregation{Last: 1}, false},
+		{"3,3", "3,3", sweeps.Aggregation{Last: 2}, false},
+		{"3.75,3.75", "4,4", sweeps.Aggregation{Last: sweeps.AllValues}, false},
+		{"7,7", "4,2", sweeps.Aggregation{}, true},
 	} {
 		// The rule has not yet been applied to the running trial.
 		trials := "trial,index,state,lr,loss,best.loss,attempts\nt0,0,finished,1," + c.first + ",1\nt1,1,finished,2," + c.second + ",1\nt2,2,running,3,5,5,1\n"
@@ -39,7 +39,7 @@ func TestExportKeepsItsCountingRule(t *testing.T) {
 			t.Fatalf("%v in\n%s", err, found.Source)
 		}
 		warns := strings.Contains(strings.Join(found.Notes, "\n"), "differ from its curves")
-		if got := file.Counting("loss"); got != c.want || warns != c.warns {
+		if got := file.Aggregation("loss"); got != c.want || warns != c.warns {
 			t.Errorf("results %s and %s: the %s counts, with the warnings %q; want the %s", c.first, c.second, got, found.Notes, c.want)
 		}
 	}
@@ -51,7 +51,7 @@ func TestOnlyTheMatchingWindowOfALongCurveIsTried(t *testing.T) {
 	for i := range r.curve {
 		r.curve[i] = sweeps.Point{Step: int64(i), Value: 1 / float64(i+1)}
 	}
-	want := sweeps.Counting{Last: 60_000}
+	want := sweeps.Aggregation{Last: 60_000}
 	r.last = want.Apply(sweeps.Summary{}.Add(r.curve[len(r.curve)-1]), r.curve).Last
 	excluded := make([]bool, len(r.curve)+1)
 	r.excludeWindows(excluded)

@@ -26,22 +26,22 @@ type Options struct {
 	Goal            sweeps.Goal // of the objective; empty to derive it from the file or from the objective's name
 }
 
-// Found has the runs of a file.
-type Found struct {
-	sweeps.Imported
+// Sweep has the runs of a file.
+type Sweep struct {
+	sweeps.ImportedSweep
 	Objective       sweeps.Objective
 	Params, Metrics []string // their names
-	Left            []string // the names of the columns that are left out
+	OmittedColumns  []string // the names of the columns that are left out
 	Notes           []string // warnings; each may end in a "hint:" line
 
-	resultRules map[string]sweeps.Counting // of the metrics whose best value is not their result
+	resultRules map[string]sweeps.Aggregation // of the metrics whose best value is not their result
 	rules       spec.RankingRules
 }
 
 // Read makes a sweep from a file; "-" is stdin. The caller sets the sweep's id.
-func (o Options) Read(path string, stdin io.Reader) (*Found, error) {
+func (o Options) Read(path string, stdin io.Reader) (*Sweep, error) {
 	t, err := readTable(path, stdin, o.Metrics...)
-	var f *Found
+	var f *Sweep
 	if err == nil {
 		t.exportWarnings = readExportWarnings(path)
 		f, err = o.sweepFromTable(t)
@@ -50,7 +50,7 @@ func (o Options) Read(path string, stdin io.Reader) (*Found, error) {
 		return nil, fmt.Errorf("%w: %s: %w", sweeps.ErrInvalid, path, err)
 	}
 	f.File = path
-	f.Name = cmp.Or(o.Name, sweeps.AsName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))), "imported")
+	f.Name = cmp.Or(o.Name, sweeps.SanitizeName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))), "imported")
 	if f.Source, err = spec.WithRoles(generateSweepFile(f), o.Roles); err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (o Options) Read(path string, stdin io.Reader) (*Found, error) {
 }
 
 // sweepFromTable converts the rows of a table to runs.
-func (o Options) sweepFromTable(t *table) (*Found, error) {
+func (o Options) sweepFromTable(t *table) (*Sweep, error) {
 	if err := t.checkNotCurve(); err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (o Options) sweepFromTable(t *table) (*Found, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &Found{Notes: t.warnings}
+	f := &Sweep{Notes: t.warnings}
 	states := slices.IndexFunc(columns, func(c column) bool { return c.role == roleState })
 	open := 0
 	words := t.findTextOnlyRow()
@@ -106,7 +106,7 @@ func (o Options) sweepFromTable(t *table) (*Found, error) {
 	}
 	for i, c := range columns {
 		if c.role == roleOmitted {
-			f.Left = append(f.Left, t.names[i])
+			f.OmittedColumns = append(f.OmittedColumns, t.names[i])
 		}
 	}
 	f.Notes = append(f.Notes, t.unreadableCellNotes(columns)...)
@@ -120,7 +120,7 @@ func (o Options) sweepFromTable(t *table) (*Found, error) {
 }
 
 // chooseObjective sets the objective from the export's rules, the options or the table. objective is its name, if the columns show it.
-func (o Options) chooseObjective(f *Found, t *table, columns []column, objective string) {
+func (o Options) chooseObjective(f *Sweep, t *table, columns []column, objective string) {
 	if len(f.rules.Goals) > 0 && len(o.Metrics) == 0 && o.Goal == "" {
 		f.Objective = sweeps.Objective{Name: f.rules.Goals[0].Metric, Goal: f.rules.Goals[0].Goal}
 		return
@@ -272,7 +272,7 @@ func (t *table) inferGoal(columns []column, objective string) sweeps.Goal {
 }
 
 // collectNames sets Params and Metrics from the names in the trials.
-func (f *Found) collectNames() {
+func (f *Sweep) collectNames() {
 	params, metrics := map[string]bool{}, map[string]bool{}
 	for _, t := range f.Trials {
 		for name := range t.Params {

@@ -16,7 +16,7 @@ import (
 )
 
 // describeSweep is what was found, a line a trial.
-func describeSweep(f *Found) string {
+func describeSweep(f *Sweep) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s %s\n", f.Name, f.Objective.Goal, f.Objective.Name)
 	for _, t := range f.Trials {
@@ -195,8 +195,8 @@ func TestTables(t *testing.T) {
 		{"nothing tells the metrics", plain, Options{}, "invalid: t: cannot tell which columns are metrics (columns: lr, act, loss)\nhint: list the metrics, objective first, as in --metric loss; swath classifies the other columns by their names"},
 		{"a slip", plain, Options{Metrics: []string{"los"}}, `invalid: t: --metric los: no such column; did you mean "loss"?` + "\nhint: the columns are lr, act, loss"},
 		{"words as a metric", plain, Options{Metrics: []string{"act"}}, `invalid: t: --metric act: the column has no numbers`},
-		{"too many objects", strings.Repeat(`{"lr":1}`, sweeps.MaxImported+1), loss, "invalid: t: the file has 100001 runs, but the limit is 100000\nhint: split the file, and import the parts as separate sweeps"},
-		{"too many rows", "lr,loss\n" + strings.Repeat("1,2\n", sweeps.MaxImported+5), loss, "invalid: t: the file has 100005 runs, but the limit is 100000\nhint: split the file, and import the parts as separate sweeps"},
+		{"too many objects", strings.Repeat(`{"lr":1}`, sweeps.MaxImportedTrials+1), loss, "invalid: t: the file has 100001 runs, but the limit is 100000\nhint: split the file, and import the parts as separate sweeps"},
+		{"too many rows", "lr,loss\n" + strings.Repeat("1,2\n", sweeps.MaxImportedTrials+5), loss, "invalid: t: the file has 100005 runs, but the limit is 100000\nhint: split the file, and import the parts as separate sweeps"},
 		{"a thousand or one", "lr;loss\n1,234;1\n", loss, "invalid: t: line 2 has \"1,234\", in which the comma may be a thousands separator or a decimal comma\nhint: write 1234 or 1.234"},
 		{"Latin-1", "lr,loss\n1,2\nM\xfcnchen,2\n", loss, "invalid: t: line 3 is not valid UTF-8\nhint: save the file as UTF-8 (in Excel, as \"CSV UTF-8\")"},
 		{"Excel's own", "PK\x03\x04...", loss, "invalid: t: the file is an Excel workbook or another ZIP archive\nhint: save the table as CSV"},

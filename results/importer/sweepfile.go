@@ -14,7 +14,7 @@ import (
 )
 
 // generateSweepFile writes the sweep file of imported runs. It has the values that were tried, and the objective.
-func generateSweepFile(f *Found) []byte {
+func generateSweepFile(f *Sweep) []byte {
 	var b strings.Builder
 	method, settle := spec.Random, f.rules.Settle
 	if !slices.Equal(f.rules.Goals, []spec.RankingGoal{{Metric: f.Objective.Name, Goal: f.Objective.Goal}}) {
@@ -23,7 +23,7 @@ func generateSweepFile(f *Found) []byte {
 	if settle != nil && settle.Grid {
 		method = spec.Grid
 	}
-	fmt.Fprintf(&b, "# These trials ran elsewhere, and were imported.\nname: %s\ntrainer: %s\nmethod: %s\nrun_cap: %d\n", strconv.Quote(f.Name), spec.Imported, method, len(f.Trials))
+	fmt.Fprintf(&b, "# These trials ran elsewhere, and were imported.\nname: %s\ntrainer: %s\nmethod: %s\nrun_cap: %d\n", strconv.Quote(f.Name), spec.ImportedTrainer, method, len(f.Trials))
 	objective := f.Objective.Name
 	if f.rules.Front {
 		objective = ""
@@ -47,7 +47,7 @@ func generateSweepFile(f *Found) []byte {
 }
 
 // writeMetricsSection writes the goals other than the objective, which values of the curves count, and the metric constraints.
-func writeMetricsSection(b *strings.Builder, f *Found, objective string) {
+func writeMetricsSection(b *strings.Builder, f *Sweep, objective string) {
 	var names []string // the goals keep their order, because the first one sorts the front
 	keys := map[string]string{}
 	add := func(name, key string) {
@@ -107,7 +107,7 @@ func paramValuesYAML(trials []sweeps.ImportedTrial, name string, grid bool) stri
 			continue
 		}
 		count++
-		if key := string(sweeps.AppendPoint(nil, v)); !seen[key] {
+		if key := string(sweeps.AppendNormalizedJSON(nil, v)); !seen[key] {
 			seen[key] = true
 			values = append(values, v)
 		}

@@ -82,7 +82,7 @@ func readTable(path string, stdin io.Reader, metrics ...string) (*table, error) 
 	if bytes.HasPrefix(source, []byte("PAR1")) {
 		return fromParquet(source)
 	}
-	text := spec.Decoded(source)
+	text := spec.DecodeText(source)
 	if strings.HasPrefix(text, ":W&B") {
 		return fromWandb([]string{path})
 	}
@@ -97,10 +97,10 @@ func readTable(path string, stdin io.Reader, metrics ...string) (*table, error) 
 
 // checkRunCount returns an error if a table has more runs than a sweep can have. It is asked before the rest of the work.
 func checkRunCount(runs int64) error {
-	if runs <= sweeps.MaxImported {
+	if runs <= sweeps.MaxImportedTrials {
 		return nil
 	}
-	return fmt.Errorf("the file has %d runs, but the limit is %d\nhint: split the file, and import the parts as separate sweeps", runs, sweeps.MaxImported)
+	return fmt.Errorf("the file has %d runs, but the limit is %d\nhint: split the file, and import the parts as separate sweeps", runs, sweeps.MaxImportedTrials)
 }
 
 // tableOf makes a table from runs, which map names of columns to values.

@@ -34,11 +34,11 @@ func readWandbRun(file string) (run map[string]any, points map[string][]sweeps.P
 	}
 	defer func() { _ = f.Close() }() // opened for reading
 	run, points = map[string]any{}, map[string][]sweeps.Point{}
-	err = wandbfile.Each(f, func(r wandbfile.Record) error {
+	err = wandbfile.ForEachRecord(f, func(r wandbfile.Record) error {
 		switch r.Kind {
 		case wandbfile.Run, wandbfile.Config:
 			if r.Kind == wandbfile.Run {
-				run["name"], run["state"], run["created"] = r.Name, "crashed", r.Started.UTC().Format("2006-01-02T15:04:05.999Z")
+				run["name"], run["state"], run["created"] = r.Name, "crashed", r.StartTime.UTC().Format("2006-01-02T15:04:05.999Z")
 			}
 			return flattenWandbItems("config", r.Items, run)
 		case wandbfile.Summary:

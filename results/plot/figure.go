@@ -22,9 +22,9 @@ type Figure struct {
 
 // Axis describes one of the axes.
 type Axis struct {
-	Label string
-	Log   bool // a logarithmic scale; numbers that are not positive are left out
-	Whole bool // only integers get ticks
+	Label        string
+	Log          bool // a logarithmic scale; numbers that are not positive are left out
+	IntegerTicks bool // only integers get ticks
 	// Names are the labels at 0, 1, 2 and so on, if the values are not numbers.
 	Names []string
 	// Marks are the values that get ticks if there is room for all of them. Otherwise round numbers get ticks.
@@ -39,9 +39,9 @@ type Series struct {
 
 	// The rest is for figures in files.
 
-	Dots   bool   // the points of a line are marked
-	Spread []Span // the uncertainty of the points: a band around a line, a bar at a dot
-	Behind bool   // the series is there for comparison, behind the others and without a label
+	Dots       bool   // the points of a line are marked
+	Spread     []Span // the uncertainty of the points: a band around a line, a bar at a dot
+	Background bool   // the series is there for comparison, behind the others and without a label
 	// Reference marks a level to compare with, such as a baseline. It is dark gray, and takes no color from the others.
 	Reference bool
 	Style     int  // selects the dashes and the shape of the dots; 0 is solid and round
@@ -68,7 +68,7 @@ type Point struct{ X, Y float64 }
 // Size is the room that a figure has, in cells of the terminal.
 type Size struct {
 	Width, Height int
-	Colour        bool // series have colors, by escape sequences
+	Color         bool // series have colors, by escape sequences
 }
 
 // terminalColors are colors that color-blind readers can distinguish too, on dark and on light backgrounds.
@@ -79,8 +79,8 @@ const (
 	maxLabelWidth       = 16
 )
 
-// Curved reports whether any series has a line to draw, and not only a point.
-func (f Figure) Curved() bool {
+// HasCurve reports whether any series has a line to draw, and not only a point.
+func (f Figure) HasCurve() bool {
 	return slices.ContainsFunc(f.Series, func(s Series) bool { return s.Line && len(s.Points) > 1 })
 }
 
@@ -137,9 +137,9 @@ func (f Figure) Draw(size Size) []string {
 				number, edge = t.label, "┤"
 			}
 		}
-		line := tabular.Pad(number, left, true) + edge + c.renderRow(row, size.Colour)
+		line := tabular.Pad(number, left, true) + edge + c.renderRow(row, size.Color)
 		if l, ok := beside[row]; ok {
-			line += " " + colorize(l.text, l.series, size.Colour)
+			line += " " + colorize(l.text, l.series, size.Color)
 		}
 		lines = append(lines, strings.TrimRight(line, " "))
 	}

@@ -17,8 +17,8 @@ type HeatMap struct {
 	Values [][]float64
 	// Diverged marks the pairs of values of which all trials diverged; nil if there are none.
 	Diverged [][]bool
-	// Less says that smaller numbers are better. The best numbers are drawn dark.
-	Less bool
+	// LowerIsBetter says that smaller numbers are better. The best numbers are drawn dark.
+	LowerIsBetter bool
 }
 
 // valueRange returns the smallest and the largest number; ok is false if there is none.
@@ -41,7 +41,7 @@ func (h HeatMap) normalizedScore(v, low, high float64) float64 {
 	if low == high {
 		return 0.5
 	}
-	if at := (v - low) / (high - low); !h.Less {
+	if at := (v - low) / (high - low); !h.LowerIsBetter {
 		return at
 	}
 	return 1 - (v-low)/(high-low)

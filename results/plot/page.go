@@ -40,7 +40,7 @@ type Page struct {
 	Width, Height float64 // a height of 0 is chosen by the kind of figure
 	Font          float64 // size of the letters
 	Title         string  // above the figure
-	Pixels        int     // per inch, in a PNG or JPEG; 0 for the resolution of print
+	DPI           int     // per inch, in a PNG or JPEG; 0 for the resolution of print
 }
 
 // Column is a column of a two-column paper.
@@ -73,9 +73,9 @@ func Write(w io.Writer, d Drawing, format string, size Page) (drawn bool, err er
 	case "svg":
 		canvas = vgsvg.New(width, height)
 	case "png":
-		canvas = vgimg.PngCanvas{Canvas: newRasterCanvas(width, height, size.Pixels)}
+		canvas = vgimg.PngCanvas{Canvas: newRasterCanvas(width, height, size.DPI)}
 	case "jpg":
-		canvas = jpegCanvas{newRasterCanvas(width, height, size.Pixels)}
+		canvas = jpegCanvas{newRasterCanvas(width, height, size.DPI)}
 	case "pdf":
 		canvas = newPDF(width, height)
 	default:

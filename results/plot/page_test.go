@@ -22,7 +22,7 @@ func sampleDrawings() map[string]Drawing {
 	names := Axis{Label: "opt", Names: []string{"adam", "<b>sgd</b>", "a very long name of a method that nobody has room for"}}
 	return map[string]Drawing{
 		"curves": Figure{
-			X: Axis{Label: "step", Whole: true}, Y: Axis{Label: "loss & co", Log: true}, Legend: "learning_rate", Ordered: true,
+			X: Axis{Label: "step", IntegerTicks: true}, Y: Axis{Label: "loss & co", Log: true}, Legend: "learning_rate", Ordered: true,
 			Series: []Series{
 				{Label: "0.1", Line: true, Points: []Point{{1, 2}, {2, 0.001}, {1000, 1}}, Spread: []Span{{1, 1, 3}, {2, 0.0001, 1}, {1000, 0.5, 2}}},
 				{Label: "0.001", Line: true, Points: []Point{{1, 3}, {2, math.NaN()}, {500, 1}}},
@@ -232,7 +232,7 @@ func TestLongNamesHaveRoom(t *testing.T) {
 	random := rand.New(rand.NewPCG(5, 6))
 	for i := range 50 {
 		parallel, curves, names := Parallel{}, Figure{}, []string(nil)
-		for range 2 + random.IntN(Column.Axes()-1) {
+		for range 2 + random.IntN(Column.MaxParallelAxes()-1) {
 			name := strings.Repeat("wide_", 1+random.IntN(9))
 			names = append(names, name)
 			parallel.Axes = append(parallel.Axes, Axis{Label: name, Names: []string{name, "b"}})

@@ -10,16 +10,16 @@ import (
 // Parallel is a parallel coordinates plot: an axis for each number, and a line for each item. The last axis
 // shows how good an item is, and sets the color of its line.
 type Parallel struct {
-	Axes  []Axis
-	Lines [][]float64 // a number for each axis; NaN where there is none
-	Less  bool        // smaller numbers on the last axis are better
+	Axes          []Axis
+	Lines         [][]float64 // a number for each axis; NaN where there is none
+	LowerIsBetter bool        // smaller numbers on the last axis are better
 }
 
 // maxLines limits the lines of a parallel plot, because more lines cannot be distinguished.
 const maxLines = 2000
 
-// Axes returns how many axes of a parallel plot have room for their numbers.
-func (p Page) Axes() int { return int(p.Width / (4.5 * p.Font)) }
+// MaxParallelAxes returns how many axes of a parallel plot have room for their numbers.
+func (p Page) MaxParallelAxes() int { return int(p.Width / (4.5 * p.Font)) }
 
 func (f Parallel) height(size Page) float64 { return size.Width * 0.68 }
 
@@ -56,7 +56,7 @@ func (f Parallel) paint(p *page) bool {
 	// The best lines are drawn last, above the others. If there are too many lines, the best are drawn, and
 	// every nth of the others.
 	slices.SortStableFunc(lines, func(a, b []float64) int {
-		if f.Less {
+		if f.LowerIsBetter {
 			return cmp.Compare(b[last], a[last])
 		}
 		return cmp.Compare(a[last], b[last])
@@ -71,7 +71,7 @@ func (f Parallel) paint(p *page) bool {
 			continue
 		}
 		good := scales[last].position(line[last])
-		if f.Less {
+		if f.LowerIsBetter {
 			good = 1 - good
 		}
 		var points []vg.Point

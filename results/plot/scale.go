@@ -159,7 +159,7 @@ func (s *scale) roundTicks(maxTicks int) (ticks []tick) {
 			break
 		}
 	}
-	if s.Whole {
+	if s.IntegerTicks {
 		step = max(step, 1)
 	}
 	decimals := max(0, -int(math.Floor(math.Log10(step)+1e-9)))

@@ -25,12 +25,12 @@ func TestLogarithmicAxisHasSeveralLabels(t *testing.T) {
 
 func TestLabelsOfAxes(t *testing.T) {
 	for want, axis := range map[string]Axis{
-		"20240115 20240116":                   {Marks: []float64{20240115, 20240116}, Whole: true},
-		"12345 12346":                         {Marks: []float64{12345, 12346}, Whole: true},
-		"1e6 2e6":                             {Marks: []float64{1e6, 2e6}, Whole: true},
+		"20240115 20240116":                   {Marks: []float64{20240115, 20240116}, IntegerTicks: true},
+		"12345 12346":                         {Marks: []float64{12345, 12346}, IntegerTicks: true},
+		"1e6 2e6":                             {Marks: []float64{1e6, 2e6}, IntegerTicks: true},
 		"0.3333 0.6667":                       {Marks: []float64{1. / 3, 2. / 3}},
-		"20240114 20240116 20240118 20240120": {Whole: true},
-		"1.02e7 1.04e7 1.06e7 1.08e7":         {Whole: true},
+		"20240114 20240116 20240118 20240120": {IntegerTicks: true},
+		"1.02e7 1.04e7 1.06e7 1.08e7":         {IntegerTicks: true},
 	} {
 		s := newScale(axis)
 		low, high := 20240113.0, 20240121.0

@@ -7,10 +7,10 @@ import (
 
 const sparkLevels = "▁▂▃▄▅▆▇█"
 
-// Spark draws a curve in one line of text, at most width characters long. Its characters range from the least
+// Sparkline draws a curve in one line of text, at most width characters long. Its characters range from the least
 // to the greatest value. Each character stands for the mean of its points, and is a space if none of them is a
 // number. The line is empty for fewer than two points.
-func Spark(points []Point, width int) string {
+func Sparkline(points []Point, width int) string {
 	low, high := math.Inf(1), math.Inf(-1)
 	first := math.Inf(1)
 	last := math.Inf(-1)

@@ -28,7 +28,7 @@ func TestSpark(t *testing.T) {
 		{curve(1), 12, ""},
 		{nil, 12, ""},
 	} {
-		if got := plot.Spark(c.points, c.width); got != c.want {
+		if got := plot.Sparkline(c.points, c.width); got != c.want {
 			t.Errorf("%v in %d letters is %q, want %q", c.points, c.width, got, c.want)
 		}
 	}

@@ -21,7 +21,7 @@ func (d *Document) add(blocks ...any) { d.Blocks = append(d.Blocks, blocks...) }
 
 // uniqueFileName returns the wanted name, with a number if another picture has the same name.
 func (d *Document) uniqueFileName(wanted string) string {
-	wanted = cmp.Or(sweeps.AsName(wanted), "picture")
+	wanted = cmp.Or(sweeps.SanitizeName(wanted), "picture")
 	name := wanted
 	for n := 2; d.files[strings.ToLower(name)]; n++ {
 		name = fmt.Sprintf("%s-%d", wanted, n)

@@ -89,7 +89,7 @@ func (t Table) markdown() string {
 
 // escapeCell escapes a text so that Markdown shows it literally, on one line.
 func escapeCell(s string) string {
-	return results.PlainMarkdown(strings.Join(strings.Fields(tabular.Clean(s)), " "))
+	return results.EscapeMarkdown(strings.Join(strings.Fields(tabular.Clean(s)), " "))
 }
 
 // blockMarker matches beginnings that would make a paragraph something else: a heading, a list, a quotation, the

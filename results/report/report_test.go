@@ -140,9 +140,9 @@ func TestReportNamesTheHardware(t *testing.T) {
 		case tr.Index%3 == 2:
 			tr.Run = &sweeps.Provenance{Host: "old"} // recorded by an earlier version
 		case tr.Index == 7:
-			tr.Run = &sweeps.Provenance{Processor: "Xeon", Cores: 1}
+			tr.Run = &sweeps.Provenance{CPUModel: "Xeon", Cores: 1}
 		default:
-			tr.Run = &sweeps.Provenance{Processor: "EPYC", Cores: 64, GPUs: []string{"H100 (GPU-a)", "H100 (GPU-b)"}}
+			tr.Run = &sweeps.Provenance{CPUModel: "EPYC", Cores: 64, GPUs: []string{"H100 (GPU-a)", "H100 (GPU-b)"}}
 		}
 	})
 	_, markdown := renderBothFormats(t, s)
@@ -150,7 +150,7 @@ func TestReportNamesTheHardware(t *testing.T) {
 	if !strings.Contains(markdown, want) {
 		t.Errorf("the report does not say %q:\n%s", want, markdown)
 	}
-	s.Used = func(trials []int64) (used []sweeps.ResourceUsage, err error) {
+	s.ResourceUsage = func(trials []int64) (used []sweeps.ResourceUsage, err error) {
 		for range trials {
 			used = append(used, sweeps.ResourceUsage{GPUs: 1, GPU: 90, Power: 400, Points: 10})
 		}
@@ -225,7 +225,7 @@ parameters:
 
 func TestReportOfAnAmbiguousObjective(t *testing.T) {
 	s := sweep(t, seeds, 9, reports("loss", lossOf))
-	s.MayBe = []sweeps.Reading{{Trial: 1, Value: 2}, {Trial: 2, Value: 3}}
+	s.MayBe = []sweeps.ObjectiveCandidate{{Trial: 1, Value: 2}, {Trial: 2, Value: 3}}
 	if _, markdown := renderBothFormats(t, s); !strings.Contains(markdown, "**The metric is ambiguous: several printed numbers could be loss.") || strings.Contains(markdown, "better than") {
 		t.Errorf("the report says\n%s", markdown)
 	}

@@ -67,12 +67,12 @@ func (s *Sweep) summaryTable() (t Table) {
 	for _, line := range lines {
 		add(line.Label, line.Text)
 	}
-	add("constraints", s.summary.Limited())
+	add("constraints", s.summary.ViolationsSentence())
 	return t
 }
 
 func (s *Sweep) hasOneWinner() bool {
-	return s.summary.Best != nil && !s.summary.Alike && s.conclusion.Parts == nil && s.conclusion.Goals == nil
+	return s.summary.Best != nil && !s.summary.HasIdenticalResults && s.conclusion.Parts == nil && s.conclusion.Goals == nil
 }
 
 func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
@@ -94,19 +94,19 @@ func (s *Sweep) effectSentences() []string {
 func (s *Sweep) conclude() error {
 	s.conclusion = analysis.Conclude(s.File, s.Rows)
 	s.conclusion.Catalog = s.Catalog
-	if s.Selected != nil {
-		if err := s.conclusion.AddOthers(s.Selected); err != nil {
+	if s.ReadSelectedStep != nil {
+		if err := s.conclusion.AddOtherMetrics(s.ReadSelectedStep); err != nil {
 			return err
 		}
 	}
 	deciding := map[int64]bool{}
-	for _, setting := range s.conclusion.Deciding() {
+	for _, setting := range s.conclusion.ConvergenceCandidates() {
 		for _, index := range setting.Trials {
 			deciding[index] = true
 		}
 	}
 	var rows []*results.Row
-	early := s.conclusion.Early() != ""
+	early := s.conclusion.CommonStepColumn() != ""
 	for i := range s.Rows {
 		if r := &s.Rows[i]; r.State == sweeps.TrialFinished && (early || deciding[r.Index]) {
 			rows = append(rows, r)
@@ -122,17 +122,17 @@ func (s *Sweep) conclude() error {
 	curves, values := map[int64][]float64{}, map[int64]float64{}
 	for _, r := range rows {
 		for _, p := range points[r.Index] {
-			if !r.Stopped() {
+			if !r.IsStoppedEarly() {
 				curves[r.Index] = append(curves[r.Index], p.Y)
 			}
-			if p.X <= float64(s.conclusion.Common()) {
+			if p.X <= float64(s.conclusion.CommonStep()) {
 				values[r.Index] = p.Y
 			}
 		}
 	}
 	s.conclusion.CheckConvergence(curves)
 	if early {
-		s.conclusion.Compare(values)
+		s.conclusion.CompareAtCommonStep(values)
 	}
 	return nil
 }

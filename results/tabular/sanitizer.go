@@ -7,10 +7,10 @@ import (
 	"unicode/utf8"
 )
 
-// Harmless returns a writer that passes a program's output on to a terminal. It removes escape sequences, such
+// NewSanitizer returns a writer that passes a program's output on to a terminal. It removes escape sequences, such
 // as colors, cursor movements and titles, and escapes other control characters. Tabs, line breaks, and the
 // returns and backspaces of progress bars stay.
-func Harmless(w io.Writer) io.Writer { return &sanitizer{w: w} }
+func NewSanitizer(w io.Writer) io.Writer { return &sanitizer{w: w} }
 
 type sanitizer struct {
 	w            io.Writer

@@ -18,7 +18,7 @@ func TestHarmless(t *testing.T) {
 	} {
 		for size := 1; size <= len(s); size++ {
 			var b bytes.Buffer
-			w := Harmless(&b)
+			w := NewSanitizer(&b)
 			for rest := []byte(s); len(rest) > 0; {
 				piece := rest[:min(size, len(rest))]
 				if n, err := w.Write(piece); n != len(piece) || err != nil {

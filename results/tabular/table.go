@@ -7,10 +7,10 @@ import (
 
 // Column is a column of a table. Its cells are lines that Clean returned.
 type Column struct {
-	Head  string
-	Cells []string
-	Right bool // aligned right, as numbers are
-	Whole bool // never shortened, because a part of it is useless: a number, an id
+	Head         string
+	Cells        []string
+	Right        bool // aligned right, as numbers are
+	NeverShorten bool // never shortened, because a part of it is useless: a number, an id
 	// Rank says which columns to leave out of a table that is too wide: the highest rank first, and the last
 	// column among equal ranks. Columns of rank 0 always stay.
 	Rank int
@@ -30,7 +30,7 @@ func Columns(heads []string, rows [][]string) []Column {
 			c.Cells = append(c.Cells, Clean(row[i]))
 		}
 		c.measure()
-		c.Whole = c.width <= short
+		c.NeverShorten = c.width <= short
 		columns[i] = c
 	}
 	return columns
@@ -117,7 +117,7 @@ const (
 
 // minWidth returns the least width of the column, if texts may be shortened to the given width.
 func (c *Column) minWidth(textWidth int) int {
-	if c.Whole {
+	if c.NeverShorten {
 		return c.width
 	}
 	return min(c.width, textWidth)

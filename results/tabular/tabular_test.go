@@ -62,12 +62,12 @@ func TestClean(t *testing.T) {
 func TestTable(t *testing.T) {
 	columns := func() []Column {
 		return []Column{
-			{Head: "index", Cells: []string{"0", "12"}, Right: true, Whole: true},
-			{Head: "trial", Cells: []string{"4f1c9b", "77ab01"}, Whole: true, Rank: 3},
+			{Head: "index", Cells: []string{"0", "12"}, Right: true, NeverShorten: true},
+			{Head: "trial", Cells: []string{"4f1c9b", "77ab01"}, NeverShorten: true, Rank: 3},
 			{Head: "path", Cells: []string{"/data/images/of/dogs", "/data/images/of/cats"}, Rank: 1},
 			{Head: "层", Cells: []string{"学习", "b"}, Rank: 1},
-			{Head: "loss", Cells: []string{"0.25", "1.50"}, Right: true, Whole: true},
-			{Head: "speed", Cells: []string{"100", "20"}, Right: true, Whole: true, Rank: 2},
+			{Head: "loss", Cells: []string{"0.25", "1.50"}, Right: true, NeverShorten: true},
+			{Head: "speed", Cells: []string{"100", "20"}, Right: true, NeverShorten: true, Rank: 2},
 		}
 	}
 	for _, c := range []struct {

@@ -20,8 +20,8 @@ const margin = len("best trial: ")
 
 var labelPrefix = lazyregexp.New(`^(?:[a-z][a-z ]*:)? +`)
 
-// Labeled returns a line of a summary, whose text [Wrap] keeps right of the labels. Without a label, it continues the previous line.
-func Labeled(label, text string) string {
+// LabeledLine returns a line of a summary, whose text [Wrap] keeps right of the labels. Without a label, it continues the previous line.
+func LabeledLine(label, text string) string {
 	if label != "" {
 		label += ": "
 	}
@@ -39,7 +39,7 @@ func Wrap(line string, width int) []string {
 	current := line[:len(line)-len(rest)]
 	indent := current + "  "
 	if label := labelPrefix().FindString(line); len(label) == margin {
-		current, rest, indent = label, line[margin:], Labeled("", "")
+		current, rest, indent = label, line[margin:], LabeledLine("", "")
 	}
 	entry := fileEntry().FindStringSubmatch(line)
 	var lines []string

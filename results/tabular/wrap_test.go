@@ -12,7 +12,7 @@ func TestWrap(t *testing.T) {
 		"to continue, run `swath resume my sweep` again":     "to continue, run|  `swath resume my sweep`|  again",
 		"you may write metrics: [{name: a, read: '#] x y'}]": "you may write|  metrics: [{name: a, read: '#] x y'}]",
 		"the best model:  swath checkpoints get s/best":      "the best model:|  swath checkpoints get s/best",
-		Labeled("note", "labels form a margin"):              "note:       labels|            form a|            margin",
+		LabeledLine("note", "labels form a margin"):          "note:       labels|            form a|            margin",
 		"the mean is 0.9172 ± 0.0017":                        "the mean is|  0.9172 ± 0.0017",
 		"an [ without its end is a word":                     "an [ without its end|  is a word",
 		"木木木木木木 木木木木木木":                                      "木木木木木木|  木木木木木木",

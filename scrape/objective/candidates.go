@@ -234,23 +234,23 @@ func rankOutcomes(all []*candidate, asked scrape.Kind) (out []*outcome) {
 
 // Trial is what is known of a trial that has finished.
 type Trial struct {
-	Index    int64
-	Recorded float64 // the best recorded value of the objective; NaN if there is none
-	Text     string  // what the trial printed
-	Legacy   bool    // see [scrape.Rule]
-	IsCut    bool    // Text lacks the middle of the output
-	Restarts bool    // the epochs or steps of the recorded values begin again
+	Index         int64
+	RecordedValue float64 // the best recorded value of the objective; NaN if there is none
+	Text          string  // what the trial printed
+	Legacy        bool    // see [scrape.Rule]
+	IsCut         bool    // Text lacks the middle of the output
+	Restarts      bool    // the epochs or steps of the recorded values begin again
 
 	training string // Text without the final values
 }
 
 // hidesResult reports whether the recorded value may stand in the missing part of the text. Then no reading could agree with it.
 func (t Trial) hidesResult() bool {
-	if !t.IsCut || math.IsNaN(t.Recorded) {
+	if !t.IsCut || math.IsNaN(t.RecordedValue) {
 		return false
 	}
 	for _, line := range slices.Backward(strings.Split(t.Text, "\n")) {
-		if scrape.HasValue(line, t.Recorded, "") {
+		if scrape.HasValue(line, t.RecordedValue, "") {
 			return false
 		}
 	}
@@ -260,7 +260,7 @@ func (t Trial) hidesResult() bool {
 // Candidates returns the printed numbers that could be the objective, most likely first, if the choice among them changes the
 // best trial. It returns nil if the most likely reading and the recorded values agree on the best trial, unless that reading is a running total,
 // or the recorded values may not be one curve.
-func Candidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Reading {
+func Candidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.ObjectiveCandidate {
 	if len(trials) == 0 {
 		return nil
 	}
@@ -272,11 +272,11 @@ func Candidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Readin
 
 // InputCandidates is [Candidates] for an input of an expression. Two values of a table or a document that have the same best trial can
 // still give the expression different ones, so they are candidates, too.
-func InputCandidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Reading {
+func InputCandidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.ObjectiveCandidate {
 	return findCandidates(metric, goal, trials, true)
 }
 
-func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue bool) (list []sweeps.Reading) {
+func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue bool) (list []sweeps.ObjectiveCandidate) {
 	const maxCandidates = 3
 	trials = slices.DeleteFunc(slices.Clone(trials), Trial.hidesResult)
 	if len(trials) == 0 {
@@ -285,8 +285,8 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	recorded := make([]float64, len(trials))
 	for i := range trials {
 		t := &trials[i]
-		t.Text, recorded[i] = strings.ReplaceAll(string(scrape.PlainText([]byte(t.Text))), "\r", "\n"), t.Recorded
-		t.Text = scrape.WithoutSanityCheck(scrape.WithBarsEnded(t.Text))
+		t.Text, recorded[i] = strings.ReplaceAll(string(scrape.PlainText([]byte(t.Text))), "\r", "\n"), t.RecordedValue
+		t.Text = scrape.WithoutSanityCheck(scrape.BreakLinesAfterBars(t.Text))
 	}
 	hasRecorded := slices.ContainsFunc(recorded, func(v float64) bool { return v == v })
 	curve := stripFinalValues(metric, goal, trials)
@@ -354,7 +354,7 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	switch {
 	case isCurve && !byValue && !isTotal && !outcomes[0].best.mean && recordedWinner != "":
 		list = withCurveFirst(own, list, maxCandidates)
-	case !hasRecorded || slices.ContainsFunc(list, func(r sweeps.Reading) bool { return r.Recorded }):
+	case !hasRecorded || slices.ContainsFunc(list, func(r sweeps.ObjectiveCandidate) bool { return r.Recorded }):
 	case len(list) > 0: // it is a choice, too
 		list = append(list[:min(len(list), maxCandidates-1)], own)
 	}
@@ -435,7 +435,7 @@ func equalUpToUnit(a, b []float64) bool {
 
 // toReading returns a reading in display form, with the shortest part of its line that finds its values, and the results that this part gives.
 // Unless exact is set, a part that only finds the same best trial will do. The results are nil if there is none.
-func (r *candidate) toReading(trials []Trial, goal sweeps.Goal, exact bool) (shown sweeps.Reading, values []float64) {
+func (r *candidate) toReading(trials []Trial, goal sweeps.Goal, exact bool) (shown sweeps.ObjectiveCandidate, values []float64) {
 	for _, read := range r.firstSeries.lineTemplates() {
 		found := newCandidate(seriesOf(read, trials), goal, r.mean)
 		if found == nil || found.winner != r.winner {

@@ -20,7 +20,7 @@ func stripFinalValues(metric string, goal sweeps.Goal, trials []Trial) (longest 
 		if source.Values > longest.Values {
 			longest = source
 		}
-		for _, f := range slices.Backward(source.Finals(metric)) {
+		for _, f := range slices.Backward(source.FinalValues(metric)) {
 			end := min(int(f.Place.End), len(t.training))
 			if at := strings.LastIndex(t.training[:end], strings.Trim(f.Place.Line, "…")); at >= 0 {
 				t.training = t.training[:at] + "\n" + t.training[end:]
@@ -49,9 +49,9 @@ func dropNonRivals(metric string, scans []*scanner, curve scrape.Source) {
 }
 
 // withCurveFirst returns the recorded curve, and the candidates that have another best trial.
-func withCurveFirst(curve sweeps.Reading, candidates []sweeps.Reading, limit int) []sweeps.Reading {
+func withCurveFirst(curve sweeps.ObjectiveCandidate, candidates []sweeps.ObjectiveCandidate, limit int) []sweeps.ObjectiveCandidate {
 	curve.Curve = true
-	list := []sweeps.Reading{curve}
+	list := []sweeps.ObjectiveCandidate{curve}
 	for _, r := range candidates {
 		if r.Recorded || r.Trial == curve.Trial {
 			list[0].Chance += r.Chance

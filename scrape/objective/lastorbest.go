@@ -20,10 +20,10 @@ var (
 const maxFolds = 10
 
 // lastAndBestCandidates returns the last and the best values as candidates if the recorded values may not be one curve, so that the best one is luck.
-func lastAndBestCandidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.Reading {
+func lastAndBestCandidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.ObjectiveCandidate {
 	var recorded []float64
 	for _, t := range trials {
-		recorded = append(recorded, t.Recorded)
+		recorded = append(recorded, t.RecordedValue)
 	}
 	best := winningReading(trials, recorded, goal)
 	winner := max(0, slices.IndexFunc(trials, func(t Trial) bool { return t.Index == best.Trial }))
@@ -35,7 +35,7 @@ func lastAndBestCandidates(metric string, goal sweeps.Goal, trials []Trial) []sw
 	hasOneRun := len(titles) > 0 && !slices.Contains(titles[1:], titles[0])
 	isWithinEpoch := hasOneRun && stepLabel().MatchString(line) && !epochLabel().MatchString(line)
 	restarts := !isWithinEpoch && slices.ContainsFunc(trials, func(t Trial) bool { return t.Restarts })
-	hasSteps := source.Stepped || source.Step > 0 || source.Reached > 0 || source.Pace.Most > 0
+	hasSteps := source.Stepped || source.Step > 0 || source.ExactEpoch > 0 || source.Cadence.MaxPerStep > 0
 	mayBeFolds := !hasSteps && source.Values > 1 && source.Values <= maxFolds
 	if !restarts && !mayBeFolds {
 		return nil
@@ -51,11 +51,11 @@ func lastAndBestCandidates(metric string, goal sweeps.Goal, trials []Trial) []sw
 	last.Last, last.Curve = true, true
 	best.Recorded, best.Curve = true, true
 	last.Chance, best.Chance = 0.5, 0.5
-	return []sweeps.Reading{last, best}
+	return []sweeps.ObjectiveCandidate{last, best}
 }
 
 // averagesEpochs reports whether a candidate is the mean of all epochs of several runs, which is the score of no model.
-func averagesEpochs(r sweeps.Reading, t Trial) bool {
+func averagesEpochs(r sweeps.ObjectiveCandidate, t Trial) bool {
 	if !r.Mean || !t.Restarts {
 		return false
 	}
@@ -77,9 +77,9 @@ func lastValues(rule scrape.Rule, trials []Trial) []float64 {
 }
 
 // winningReading returns a reading with the best of the trials' values, and with its trial unless all are equal.
-func winningReading(trials []Trial, values []float64, goal sweeps.Goal) sweeps.Reading {
+func winningReading(trials []Trial, values []float64, goal sweeps.Goal) sweeps.ObjectiveCandidate {
 	if best := []rune(winnerIndices(values, goal)); len(best) > 0 {
-		return sweeps.Reading{Trial: trials[best[0]].Index, Value: values[best[0]]}
+		return sweeps.ObjectiveCandidate{Trial: trials[best[0]].Index, Value: values[best[0]]}
 	}
-	return sweeps.Reading{Trial: -1, Value: values[0]}
+	return sweeps.ObjectiveCandidate{Trial: -1, Value: values[0]}
 }

@@ -13,7 +13,7 @@ import (
 func TestOfferedMeanIsThatOfTheFolds(t *testing.T) {
 	var trials []Trial
 	for i, folds := range [][]float64{{0.8, 0.8, 0.8}, {0.9, 0.6, 0.6}} {
-		trial := Trial{Index: int64(i), Recorded: slices.Max(folds)}
+		trial := Trial{Index: int64(i), RecordedValue: slices.Max(folds)}
 		for fold, last := range folds {
 			trial.Text += fmt.Sprintf("Fold %d/3\n", fold+1)
 			for epoch := 1; epoch <= 6; epoch++ {
@@ -23,7 +23,7 @@ func TestOfferedMeanIsThatOfTheFolds(t *testing.T) {
 		trials = append(trials, trial)
 	}
 	list := Candidates("val_acc", sweeps.Maximize, trials)
-	if !slices.ContainsFunc(list, func(r sweeps.Reading) bool { return r.Mean && r.Trial == 0 && math.Abs(r.Value-0.8) < 1e-9 }) {
+	if !slices.ContainsFunc(list, func(r sweeps.ObjectiveCandidate) bool { return r.Mean && r.Trial == 0 && math.Abs(r.Value-0.8) < 1e-9 }) {
 		t.Errorf("the candidates are %+v, want the mean 0.8 of trial 0", list)
 	}
 }

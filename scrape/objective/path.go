@@ -12,7 +12,7 @@ import (
 // candidatesByPath returns the candidates for a metric that is printed in a table or a document, where each value has a name of its own. It
 // reports whether that settles the question. Otherwise, the numbers around the name have to be weighed. If byValue is set, candidates
 // agree only if they have the same values, and otherwise if they have the same best trial.
-func candidatesByPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64, byValue bool) (list []sweeps.Reading, decided bool) {
+func candidatesByPath(metric string, goal sweeps.Goal, trials []Trial, recorded []float64, byValue bool) (list []sweeps.ObjectiveCandidate, decided bool) {
 	hasRecorded := slices.ContainsFunc(recorded, func(v float64) bool { return !math.IsNaN(v) })
 	asked := metric
 	if at := strings.LastIndexAny(metric, "/."); !hasRecorded && at > 0 {
@@ -21,7 +21,7 @@ func candidatesByPath(metric string, goal sweeps.Goal, trials []Trial, recorded 
 	var names []string
 	for _, t := range trials[:min(len(trials), 3)] { // the trials print the same structure
 		if _, sources := readBestValues([]string{asked}, goal, t); len(names) < 2 && sources[asked].Path != nil {
-			names = sources[asked].Names(asked)
+			names = sources[asked].MatchingNames(asked)
 		}
 	}
 	if len(names) == 0 {
@@ -52,7 +52,7 @@ func candidatesByPath(metric string, goal sweeps.Goal, trials []Trial, recorded 
 		if ambiguous[i] || first < 0 {
 			continue
 		}
-		r := sweeps.Reading{Name: name, Trial: -1, Value: values[first], Recorded: hasRecorded && i == 0}
+		r := sweeps.ObjectiveCandidate{Name: name, Trial: -1, Value: values[first], Recorded: hasRecorded && i == 0}
 		if winner != "" {
 			best := []rune(winner)[0]
 			r.Trial, r.Value = trials[best].Index, values[best]

@@ -91,10 +91,10 @@ func TestRecordedOutputs(t *testing.T) {
 		}
 		for i, f := range s.Files {
 			values = append(values, recorded(t, s.Metric, goal, files[f[0]], files[f[1]]))
-			trials = append(trials, Trial{Index: int64(i), Recorded: values[i], Text: files[f[0]] + "\n" + files[f[1]]})
+			trials = append(trials, Trial{Index: int64(i), RecordedValue: values[i], Text: files[f[0]] + "\n" + files[f[1]]})
 			trials[i].Restarts = restarts(s.Metric, files[f[0]], files[f[1]])
 		}
-		isRight := func(r sweeps.Reading) bool { return slices.Contains(s.Right, r.Trial) }
+		isRight := func(r sweeps.ObjectiveCandidate) bool { return slices.Contains(s.Right, r.Trial) }
 		end, now := "no value", winnerIndices(values, goal)
 		list := Candidates(s.Metric, goal, trials)
 		if len(list) > 0 && list[0].Curve && list[0].Last { // the winner is still named
@@ -189,10 +189,10 @@ func TestDoubts(t *testing.T) {
 	} {
 		var trials []Trial
 		for i, text := range c.prints {
-			trials = append(trials, Trial{Index: int64(i), Recorded: recorded(t, c.metric, c.goal, text, ""), Text: text})
+			trials = append(trials, Trial{Index: int64(i), RecordedValue: recorded(t, c.metric, c.goal, text, ""), Text: text})
 		}
 		list := Candidates(c.metric, c.goal, trials)
-		if c.want == "" && list != nil || c.want != "" && (len(list) == 0 || list[0].Entry(c.metric) != c.want || list[0].Trial != c.trial) {
+		if c.want == "" && list != nil || c.want != "" && (len(list) == 0 || list[0].SweepFileEntry(c.metric) != c.want || list[0].Trial != c.trial) {
 			t.Errorf("%s in %q: got %+v, want trial %d by %s", c.metric, c.prints, list, c.trial, c.want)
 		}
 	}
@@ -200,11 +200,11 @@ func TestDoubts(t *testing.T) {
 
 // The same outputs lead to the same question each time.
 func TestTheQuestionStays(t *testing.T) {
-	var first []sweeps.Reading
+	var first []sweeps.ObjectiveCandidate
 	for i := range 30 {
 		var trials []Trial
 		for k, text := range []string{"mAP@0.1 = 0.84 mAP@0.5:0.95 = 0.22", "mAP@0.2 = 0.52 mAP@0.5:0.95 = 0.39", "mAP@0.3 = 0.69 mAP@0.5:0.95 = 0.46"} {
-			trials = append(trials, Trial{Index: int64(k), Recorded: math.NaN(), Text: text})
+			trials = append(trials, Trial{Index: int64(k), RecordedValue: math.NaN(), Text: text})
 		}
 		list := Candidates("mAP", sweeps.Maximize, trials)
 		if i == 0 {
@@ -230,11 +230,11 @@ func TestAnExactNameIsNotAmbiguous(t *testing.T) {
 	}
 }
 
-func candidates(t *testing.T, metric string, prints ...string) []sweeps.Reading {
+func candidates(t *testing.T, metric string, prints ...string) []sweeps.ObjectiveCandidate {
 	t.Helper()
 	var trials []Trial
 	for i, text := range prints {
-		trials = append(trials, Trial{Index: int64(i), Recorded: recorded(t, metric, sweeps.Maximize, text, ""), Text: text})
+		trials = append(trials, Trial{Index: int64(i), RecordedValue: recorded(t, metric, sweeps.Maximize, text, ""), Text: text})
 	}
 	return Candidates(metric, sweeps.Maximize, trials)
 }
@@ -243,7 +243,7 @@ func TestCandidatesOfAStructureAreNames(t *testing.T) {
 	table := func(a, b string) string {
 		return "| Task | Metric | Value |\n| arc | acc | " + a + " |\n| piqa | acc | " + b + " |\n"
 	}
-	both := []sweeps.Reading{{Name: "arc/acc", Trial: 0, Value: 0.5, Chance: 0.5}, {Name: "piqa/acc", Trial: 1, Value: 0.8, Chance: 0.5}}
+	both := []sweeps.ObjectiveCandidate{{Name: "arc/acc", Trial: 0, Value: 0.5, Chance: 0.5}, {Name: "piqa/acc", Trial: 1, Value: 0.8, Chance: 0.5}}
 	if got := candidates(t, "pika/acc", table("0.5", "0.7"), table("0.4", "0.8")); !slices.Equal(got, both) {
 		t.Errorf("a misspelled task has the candidates %+v", got)
 	}
@@ -271,7 +271,7 @@ func TestASummaryThatTheWinnerLacksIsNoCandidate(t *testing.T) {
 		if i > 0 {
 			text += "Early stopping at epoch 2 (best val_eer " + best + ")\n"
 		}
-		trials = append(trials, Trial{Index: int64(i), Recorded: recorded(t, "val_eer", sweeps.Minimize, text, ""), Text: text})
+		trials = append(trials, Trial{Index: int64(i), RecordedValue: recorded(t, "val_eer", sweeps.Minimize, text, ""), Text: text})
 	}
 	if list := Candidates("val_eer", sweeps.Minimize, trials); list != nil {
 		t.Errorf("the candidates are %+v", list)
@@ -281,7 +281,7 @@ func TestASummaryThatTheWinnerLacksIsNoCandidate(t *testing.T) {
 // The curve lies in the middle of long logs, whose ends have only the test scores.
 func TestACutOutputWithoutTheResultRaisesNoQuestion(t *testing.T) {
 	trials := func(isCut bool) []Trial {
-		return []Trial{{Index: 0, Recorded: 0.86, Text: "val_acc=0.94\n", IsCut: isCut}, {Index: 1, Recorded: 0.87, Text: "val_acc=0.93\n", IsCut: isCut}}
+		return []Trial{{Index: 0, RecordedValue: 0.86, Text: "val_acc=0.94\n", IsCut: isCut}, {Index: 1, RecordedValue: 0.87, Text: "val_acc=0.93\n", IsCut: isCut}}
 	}
 	if got := Candidates("val_acc", sweeps.Maximize, trials(false)); len(got) == 0 {
 		t.Error("whole outputs that contradict the recorded values have no candidates")

@@ -220,7 +220,7 @@ func findScatteredName(words []string, ts []token) int {
 func (s *scanner) readLine(line string) {
 	s.lines++
 	s.text, s.tokens = line, tokenize(line, s.tokens)
-	if from, to := scrape.BarOn(line); to > 0 && !s.nameIsUnit {
+	if from, to := scrape.BarSpan(line); to > 0 && !s.nameIsUnit {
 		s.tokens = slices.DeleteFunc(s.tokens, func(t token) bool { return t.start >= from && t.start < to })
 	}
 	s.numbers = 0
@@ -242,11 +242,11 @@ func (s *scanner) readLine(line string) {
 		}
 		return
 	}
-	row := scrape.RowOn(line)
+	row := scrape.RowLabel(line)
 	if len(s.found) == 0 {
 		s.firstRowLabel = row
 	}
-	s.bar, s.isOtherRow = s.numbers > 0 && scrape.Partial(line), row != "" && row != s.firstRowLabel && !strings.EqualFold(row, s.exact)
+	s.bar, s.isOtherRow = s.numbers > 0 && scrape.HasUnfinishedBar(line), row != "" && row != s.firstRowLabel && !strings.EqualFold(row, s.exact)
 	named, found := false, false
 	for i := 0; ; {
 		from, to, how := s.findName(line, s.tokens, i)
@@ -300,7 +300,7 @@ func (s *scanner) recordNumbersAround(from, to int, how nameMatch) (found bool) 
 		return true
 	}
 	var slotSplits []scrape.Kind // of the numbers, in their order: accuracy (train/val): 0.93/0.84
-	first := scrape.PhasesBefore(s.text, ts[from].start, ts[to-1].end)
+	first := scrape.PhaseListStart(s.text, ts[from].start, ts[to-1].end)
 	for i := range ts[:from] {
 		if ts[i].start >= first {
 			slotSplits = append(slotSplits, splitIn(ts[i:i+1]))
@@ -309,7 +309,7 @@ func (s *scanner) recordNumbersAround(from, to int, how nameMatch) (found bool) 
 	between := ""
 	hasOwnName := false
 	near := false
-	listed, _ := scrape.InSlashes(s.text, ts[from].start, ts[to-1].end)
+	listed, _ := scrape.ValueInSlashedList(s.text, ts[from].start, ts[to-1].end)
 	behind := s.text[ts[to-1].end:]
 	endsItem := from > 0 && ts[from-1].number && strings.HasPrefix(behind, ",")         // 78.07% saved, 102400 in
 	isStringValue := strings.HasPrefix(behind, `",`) || strings.HasPrefix(behind, "',") // {"metric": "fid", "seconds": 101}

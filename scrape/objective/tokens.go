@@ -51,7 +51,7 @@ func tokenize(s string, into []token) []token {
 		for (start > at+1 || start == 1) && strings.IndexByte("-+.", s[start-1]) >= 0 { // 3-5 has no sign
 			start--
 		}
-		value, length := scrape.Amount(s[start:])
+		value, length := scrape.ReadInBaseUnit(s[start:])
 		rest := s[start+max(length, 1):]
 		end = len(s) - len(strings.TrimLeftFunc(rest, isUnit))
 		if !strings.HasPrefix(rest, "%|") && !strings.HasPrefix(rest, "% ━") { // of a bar

@@ -43,7 +43,7 @@ func TestTrainersLeaveNoDoubt(t *testing.T) {
 			for e, v := range epochs {
 				b.WriteString(strings.NewReplacer("{e}", fmt.Sprint(e+1), "{t}", fmt.Sprint(v[0]), "{l}", fmt.Sprint(v[1]), "{a}", fmt.Sprint(v[2])).Replace(c.lines) + "\n")
 			}
-			trials = append(trials, Trial{Index: int64(i), Recorded: recorded(t, c.metric, goal, b.String(), ""), Text: b.String()})
+			trials = append(trials, Trial{Index: int64(i), RecordedValue: recorded(t, c.metric, goal, b.String(), ""), Text: b.String()})
 			trials[i].Restarts = restarts(c.metric, b.String(), "")
 		}
 		if list := Candidates(c.metric, goal, trials); list != nil {

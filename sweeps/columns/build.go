@@ -48,8 +48,8 @@ var fieldNames = [fieldCount]string{Attempts, Started, Ended, Parent, State, Wor
 // Rows is how many trials were begun.
 func (b *Builder) Rows() int { return len(b.indices) }
 
-// Row begins a trial.
-func (b *Builder) Row(index int64, id []byte) {
+// BeginRow begins a trial.
+func (b *Builder) BeginRow(index int64, id []byte) {
 	if b.fields == nil {
 		b.byKey = map[Key]int{}
 		for _, name := range fieldNames {
@@ -63,13 +63,13 @@ func (b *Builder) Row(index int64, id []byte) {
 	e.ends = append(e.ends, uint32(len(e.texts)))
 }
 
-// Fields sets what every trial has. state is that of the record. An empty text means that the trial has none.
-func (b *Builder) Fields(state, worker, class, message, code, reused []byte, attempts int64, started, ended time.Time) {
+// SetFields sets what every trial has. state is that of the record. An empty text means that the trial has none.
+func (b *Builder) SetFields(state, worker, class, message, code, reused []byte, attempts int64, started, ended time.Time) {
 	b.fields[fieldAttempts].numbers = append(b.fields[fieldAttempts].numbers, attempts)
 	b.fields[fieldStarted].numbers = append(b.fields[fieldStarted].numbers, nanoseconds(started))
 	b.fields[fieldEnded].numbers = append(b.fields[fieldEnded].numbers, nanoseconds(ended))
 	if started.IsZero() {
-		state = []byte(sweeps.TrialState(state).Shown(started))
+		state = []byte(sweeps.TrialState(state).DisplayState(started))
 	}
 	for i, text := range [][]byte{state, worker, class, message, code, reused} {
 		if e := b.fields[fieldState+i]; len(text) > 0 {
@@ -78,20 +78,20 @@ func (b *Builder) Fields(state, worker, class, message, code, reused []byte, att
 	}
 }
 
-// Origin says who added the current trial.
-func (b *Builder) Origin(kind sweeps.OriginKind) {
+// SetOrigin says who added the current trial.
+func (b *Builder) SetOrigin(kind sweeps.OriginKind) {
 	b.fields[fieldOrigin].add(len(b.indices), []byte(kind.Text()))
 }
 
-// GPU names the devices of the current trial. It is empty for none.
-func (b *Builder) GPU(devices string) {
+// SetGPU names the devices of the current trial. It is empty for none.
+func (b *Builder) SetGPU(devices string) {
 	if devices != "" {
 		b.fields[fieldGPU].add(len(b.indices), []byte(devices))
 	}
 }
 
-// Parent names the trial that the current trial continues.
-func (b *Builder) Parent(index int64) {
+// SetParent names the trial that the current trial continues.
+func (b *Builder) SetParent(index int64) {
 	b.fields[fieldParent].pad(len(b.indices) - 1)
 	b.fields[fieldParent].numbers = append(b.fields[fieldParent].numbers, index)
 }
@@ -107,8 +107,8 @@ func nanoseconds(t time.Time) int64 {
 // noTime marks a time that has not come yet, or any missing integer.
 const noTime = math.MinInt64
 
-// Param sets a parameter that is in no group. json is its value as canonical JSON.
-func (b *Builder) Param(name, json []byte) {
+// SetParam sets a parameter that is in no group. json is its value as canonical JSON.
+func (b *Builder) SetParam(name, json []byte) {
 	if b.nextParam >= len(b.params) || b.params[b.nextParam].key.Name != string(name) || b.params[b.nextParam].path != nil {
 		b.nextParam = b.paramIndex(string(name), nil)
 	}
@@ -131,9 +131,9 @@ func (b *Builder) paramIndex(name string, path []string) int {
 	return i
 }
 
-// Params sets any parameters. A name with dots may also be the path of a nested parameter. Then the parameter with
+// SetParams sets any parameters. A name with dots may also be the path of a nested parameter. Then the parameter with
 // that literal name wins, as in [sweeps.Params.Get].
-func (b *Builder) Params(p sweeps.Params) {
+func (b *Builder) SetParams(p sweeps.Params) {
 	for _, leaf := range p.Leaves() {
 		var path []string
 		v, plain := p[leaf.Path]
@@ -162,8 +162,8 @@ func nestedPath(group map[string]any, name string) []string {
 	return nil
 }
 
-// Metric gives the trial the summary of a metric.
-func (b *Builder) Metric(name []byte, s *sweeps.Summary) {
+// SetMetric gives the trial the summary of a metric.
+func (b *Builder) SetMetric(name []byte, s *sweeps.Summary) {
 	if b.nextMetric >= len(b.metrics) || b.metrics[b.nextMetric].name != string(name) {
 		b.nextMetric = b.metricIndex(string(name))
 	}
@@ -172,8 +172,8 @@ func (b *Builder) Metric(name []byte, s *sweeps.Summary) {
 	m.set(len(b.indices)-1, s)
 }
 
-// MetricAt sets the summary of a metric for an earlier trial of the batch, by its row.
-func (b *Builder) MetricAt(row int, name string, s *sweeps.Summary) {
+// SetMetricAt sets the summary of a metric for an earlier trial of the batch, by its row.
+func (b *Builder) SetMetricAt(row int, name string, s *sweeps.Summary) {
 	b.metrics[b.metricIndex(name)].set(row, s)
 }
 
@@ -190,22 +190,22 @@ func (b *Builder) metricIndex(name string) int {
 
 // Add adds a trial's record.
 func (b *Builder) Add(t *sweeps.Trial) {
-	b.Row(t.Index, []byte(t.ID))
+	b.BeginRow(t.Index, []byte(t.ID))
 	worker, message := cmp.Or(t.WorkerName, string(t.Worker)), t.Outcome.Message
 	if t.Outcome.Class == sweeps.ClassStopped {
 		message = "" // it says why the trial was stopped early, which is no error
 	}
-	b.Fields([]byte(t.State), []byte(worker), []byte(t.Outcome.Class), []byte(message), []byte(t.Code()), []byte(t.ReusedFrom.String()),
+	b.SetFields([]byte(t.State), []byte(worker), []byte(t.Outcome.Class), []byte(message), []byte(t.CodeVersion()), []byte(t.ReusedFrom.String()),
 		int64(t.Attempts()), t.Started, t.Ended)
 	if l := t.Lineage; l != nil && l.Parent != t.Index {
-		b.Parent(l.Parent)
+		b.SetParent(l.Parent)
 	}
-	b.Origin(t.Origin.Kind)
-	b.GPU(t.Run.Devices())
-	b.Params(t.Params)
+	b.SetOrigin(t.Origin.Kind)
+	b.SetGPU(t.Run.Devices())
+	b.SetParams(t.Params)
 	for _, name := range slices.Sorted(maps.Keys(t.Metrics)) {
 		s := t.Metrics[name]
-		b.Metric([]byte(name), &s)
+		b.SetMetric([]byte(name), &s)
 	}
 }
 

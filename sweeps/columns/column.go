@@ -134,14 +134,14 @@ func parseToken(s string) (any, error) {
 	if err := d.Decode(&v); err != nil {
 		return nil, fmt.Errorf("%w: %w", errCorrupt, err)
 	}
-	return sweeps.Canonical(v)
+	return sweeps.CanonicalValue(v)
 }
 
 // Rows is how many trials the column covers, including trials without a value.
 func (c *Column) Rows() int { return c.rows }
 
-// Coded reports whether the values are in the Dictionary.
-func (c *Column) Coded() bool { return c.encoding == codes }
+// HasDictionary reports whether the values are in the Dictionary.
+func (c *Column) HasDictionary() bool { return c.encoding == codes }
 
 // Numeric reports whether all values are numbers, which Float reads, and whether all are integers, which Int reads.
 func (c *Column) Numeric() (numbers, whole bool) {

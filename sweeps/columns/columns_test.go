@@ -110,8 +110,8 @@ func TestManyNumbers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c.Coded() != (name == "mixed") {
-			t.Errorf("%s has a dictionary: %t", name, c.Coded())
+		if c.HasDictionary() != (name == "mixed") {
+			t.Errorf("%s has a dictionary: %t", name, c.HasDictionary())
 		}
 		for i := range list {
 			if got := c.Value(i); got != list[i][name] {
@@ -195,7 +195,7 @@ func TestChoose(t *testing.T) {
 		{{Min, "loss"}, {MinStep, "loss"}}, // they are written as the last values
 		{},
 	} {
-		encoded, err := b.Choose(func(k Key) bool { return slices.Contains(keys, k) })
+		encoded, err := b.SelectColumns(func(k Key) bool { return slices.Contains(keys, k) })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -243,11 +243,11 @@ func TestParamsJSON(t *testing.T) {
 				p[[]string{"a", "b", "c", "d"}[r.IntN(4)]] = values[r.IntN(len(values))]
 			}
 			for _, b := range []*Builder{&read, &added} {
-				b.Row(int64(i), []byte("id"))
-				b.Fields(nil, nil, nil, nil, nil, nil, 1, time.Time{}, time.Time{})
+				b.BeginRow(int64(i), []byte("id"))
+				b.SetFields(nil, nil, nil, nil, nil, nil, 1, time.Time{}, time.Time{})
 			}
-			added.Params(p)
-			if err := read.ParamsJSON(p.JSON()); err != nil {
+			added.SetParams(p)
+			if err := read.SetParamsJSON(p.JSON()); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -6,15 +6,15 @@ import (
 	"swath/sweeps"
 )
 
-// ParamsJSON sets the trial's parameters from JSON that sweeps.Params.JSON wrote. Most trials have no groups, and
+// SetParamsJSON sets the trial's parameters from JSON that sweeps.Params.JSON wrote. Most trials have no groups, and
 // their parameters are read without building a map.
-func (b *Builder) ParamsJSON(object []byte) error {
+func (b *Builder) SetParamsJSON(object []byte) error {
 	if b.setFlatParams(object) {
 		return nil
 	}
 	p, err := sweeps.ParamsFromJSON(object)
 	if err == nil {
-		b.Params(p)
+		b.SetParams(p)
 	}
 	return err
 }
@@ -55,7 +55,7 @@ func (b *Builder) setFlatParams(p []byte) bool {
 			next.add(len(b.indices), value[:end])
 			b.nextParam++
 		} else {
-			b.Param(name, value[:end])
+			b.SetParam(name, value[:end])
 		}
 		p = value[end+1:]
 	}

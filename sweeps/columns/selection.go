@@ -10,9 +10,9 @@ func lastValueSpace(s Space) Space {
 	return Last
 }
 
-// Choose returns the encoding of the batch with only the index and the wanted columns. It copies the encoded values,
+// SelectColumns returns the encoding of the batch with only the index and the wanted columns. It copies the encoded values,
 // which costs much less than Gather.
-func (b *Batch) Choose(wanted func(Key) bool) ([]byte, error) {
+func (b *Batch) SelectColumns(wanted func(Key) bool) ([]byte, error) {
 	out := Batch{rows: b.rows, first: b.first, last: b.last}
 	var places []int64 // offsets of the values in b
 	size := int64(0)

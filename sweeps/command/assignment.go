@@ -5,18 +5,18 @@ import "strings"
 // UsesEnvVar reports whether a text has the macro ${envvar:NAME}.
 func UsesEnvVar(text string) bool { return envMacro.MatchString(text) }
 
-// Assignment returns a NAME=value entry as a shell word for env. ${envvar:NAME} in the value becomes a reference to the shell's
+// ShellAssignment returns a NAME=value entry as a shell word for env. ${envvar:NAME} in the value becomes a reference to the shell's
 // variable, which fails with that name if the variable is not set.
-func Assignment(entry string, names Names) string {
+func ShellAssignment(entry string, names Names) string {
 	var word strings.Builder
 	for rest := names.expandText(entry); rest != ""; {
 		m := envMacro.FindStringSubmatchIndex(rest)
 		if m == nil {
-			word.WriteString(Quoted(rest))
+			word.WriteString(ShellQuote(rest))
 			break
 		}
 		if m[0] > 0 {
-			word.WriteString(Quoted(rest[:m[0]]))
+			word.WriteString(ShellQuote(rest[:m[0]]))
 		}
 		word.WriteString(`"${` + rest[m[2]:m[3]] + `?}"`)
 		rest = rest[m[1]:]
@@ -27,13 +27,13 @@ func Assignment(entry string, names Names) string {
 // KeepEnvVar is a [Values.LookupEnv] that leaves the macros in a command, because their values may be secrets.
 func KeepEnvVar(name string) (string, bool) { return "${envvar:" + name + "}", true }
 
-// ShellLine is [Quoted] for a command that still has ${envvar:NAME}, which becomes a reference as in [Assignment].
+// ShellLine is [ShellQuote] for a command that still has ${envvar:NAME}, which becomes a reference as in [ShellAssignment].
 func ShellLine(argv []string) string {
 	words := make([]string, len(argv))
 	for i, word := range argv {
-		words[i] = Quoted(word)
+		words[i] = ShellQuote(word)
 		if UsesEnvVar(word) {
-			words[i] = Assignment(word, nil)
+			words[i] = ShellAssignment(word, nil)
 		}
 	}
 	return strings.Join(words, " ")

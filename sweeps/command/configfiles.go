@@ -41,9 +41,9 @@ func OnlyWrites(source, name string) bool {
 }
 
 // ConfigFiles returns the config files that a task reads although no word of its command and no parameter is their path. They may not
-// exist. script is the path of the program, parameters are the names of the sweep's parameters, and read is as for [Program.Configured].
+// exist. script is the path of the program, parameters are the names of the sweep's parameters, and read is as for [Program.FrameworkOptions].
 func (p *Program) ConfigFiles(task *sweeps.Task, script string, parameters []string, read func(file string) ([]byte, error)) (files []string) {
-	if copied := CopiedSettings(task.Command, nil).Path; copied != "" {
+	if copied := CopiedConfig(task.Command, nil).Path; copied != "" {
 		files = append(files, copied)
 	}
 	files = slices.Concat(files, task.Settings, p.loadedConfigs)
@@ -55,11 +55,11 @@ func (p *Program) ConfigFiles(task *sweeps.Task, script string, parameters []str
 	for name, o := range p.options {
 		file := strings.Trim(o.Default, `"'`)
 		for _, value := range values[o.Name] {
-			if isJoined := !slices.Contains(words, value); isJoined && SettingsFormat(value) && configOption().MatchString(name) {
+			if isJoined := !slices.Contains(words, value); isJoined && IsConfigFile(value) && configOption().MatchString(name) {
 				files = append(files, value)
 			}
 		}
-		if !SettingsFormat(file) || isGiven(o) {
+		if !IsConfigFile(file) || isGiven(o) {
 			continue
 		}
 		if output, _ := isOutput(nameWords(name), file); configOption().MatchString(name) && !output {
@@ -67,7 +67,7 @@ func (p *Program) ConfigFiles(task *sweeps.Task, script string, parameters []str
 		}
 	}
 	if flag := p.ConfigFlag(); flag == "" || !isGiven(p.option(flag)) {
-		p.Configured(script, nil, func(file string) ([]byte, error) {
+		p.FrameworkOptions(script, nil, func(file string) ([]byte, error) {
 			files = append(files, file)
 			return read(file)
 		})
@@ -86,16 +86,16 @@ func (p *Program) HydraDir(script string) string {
 
 var multirunMode = lazyregexp.New(`(?m)^[^#\n]*\bmode:\s*["']?MULTIRUN`)
 
-// Multirun reports whether Hydra would run a sweep of its own in each trial. The arguments are as for [Program.NoHydraKeys].
-func (p *Program) Multirun(task *sweeps.Task, script string, params sweeps.Params, read func(string) ([]byte, error)) (hasMultirunMode bool) {
+// IsHydraMultirun reports whether Hydra would run a sweep of its own in each trial. The arguments are as for [Program.InputsHydraRejects].
+func (p *Program) IsHydraMultirun(task *sweeps.Task, script string, params sweeps.Params, read func(string) ([]byte, error)) (hasMultirunMode bool) {
 	if p.hydra.name == "" {
 		return false
 	}
 	arguments := scriptArguments(task.Command)
 	for _, leaf := range params.Leaves() {
-		arguments = append(slices.Clip(arguments), strings.TrimLeft(leaf.Path, "+")+"="+Python(leaf.Value))
+		arguments = append(slices.Clip(arguments), strings.TrimLeft(leaf.Path, "+")+"="+FormatPython(leaf.Value))
 	}
-	p.Configured(script, arguments, func(file string) ([]byte, error) {
+	p.FrameworkOptions(script, arguments, func(file string) ([]byte, error) {
 		text, err := read(file)
 		hasMultirunMode = hasMultirunMode || multirunMode().Match(text)
 		return text, err
@@ -105,13 +105,13 @@ func (p *Program) Multirun(task *sweeps.Task, script string, params sweeps.Param
 	return isInConfig || slices.ContainsFunc(arguments, isMultirunFlag)
 }
 
-// MultirunWarning describes the result of [Program.Multirun], with a hint.
+// MultirunWarning describes the result of [Program.IsHydraMultirun], with a hint.
 const MultirunWarning = "Hydra's MULTIRUN starts several jobs in each trial, and their values become one curve; " +
 	"hint: remove --multirun, and add to `parameters` in the sweep file: hydra.mode: {value: RUN}"
 
-// NoHydraKeys returns those inputs of expressions that Hydra would reject as overrides, because its config does not have them. It
+// InputsHydraRejects returns those inputs of expressions that Hydra would reject as overrides, because its config does not have them. It
 // returns none if it cannot read the whole config. exists and read take paths relative to the working directory.
-func (p *Program) NoHydraKeys(script string, inputs []string, params sweeps.Params, exists func(string) bool, read func(string) ([]byte, error)) []string {
+func (p *Program) InputsHydraRejects(script string, inputs []string, params sweeps.Params, exists func(string) bool, read func(string) ([]byte, error)) []string {
 	dir := p.HydraDir(script)
 	if dir == "" || len(inputs) == 0 {
 		return nil
@@ -123,7 +123,7 @@ func (p *Program) NoHydraKeys(script string, inputs []string, params sweeps.Para
 		}
 	}
 	complete := true
-	p.Configured(script, given, func(file string) ([]byte, error) {
+	p.FrameworkOptions(script, given, func(file string) ([]byte, error) {
 		text, err := read(file)
 		complete, words = complete && err == nil, append(words, identifier().FindAllString(string(text), -1)...)
 		return text, err

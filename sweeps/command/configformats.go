@@ -44,8 +44,8 @@ var configReaders = map[string]func(*configDocument) error{
 	".ini": (*configDocument).readINI, ".cfg": (*configDocument).readINI, ".conf": (*configDocument).readINI, ".config": (*configDocument).readINI, ".properties": (*configDocument).readINI,
 }
 
-// SettingsFormat reports whether a file by this name may have settings that a sweep can change.
-func SettingsFormat(file string) bool { return configReaders[strings.ToLower(path.Ext(file))] != nil }
+// IsConfigFile reports whether a file by this name may have settings that a sweep can change.
+func IsConfigFile(file string) bool { return configReaders[strings.ToLower(path.Ext(file))] != nil }
 
 // parseConfig reads a config file. The error names the line that is wrong.
 func parseConfig(file string, text []byte) (*configDocument, error) {
@@ -326,7 +326,7 @@ func (s *configDocument) readINI() error {
 func formatINIValue(old string, v any, escapesPercent bool) string {
 	text := sweeps.FormatValue(v)
 	if _, is := v.(bool); is && (old == "True" || old == "False") {
-		text = Python(v)
+		text = FormatPython(v)
 	}
 	if escapesPercent {
 		text = strings.ReplaceAll(text, "%", "%%")

@@ -38,8 +38,8 @@ func TestFilesOfSettingsKeepTheirFormat(t *testing.T) {
 		{"Latin-1", "a.yaml", "lr: 0.1\nname: caf\xe9\n", sweeps.Params{"lr": 0.5}, "a.yaml: line 2 is not valid UTF-8"},
 		{"UTF-16", "a.json", "\xff\xfe{\x00}\x00", sweeps.Params{"lr": 0.5}, "a.json: it is encoded in UTF-16"},
 	} {
-		f := CopiedSettings([]string{"${settings:" + c.file + "}"}, c.params)
-		got, rest, err := f.Set([]byte(c.text), c.params)
+		f := CopiedConfig([]string{"${settings:" + c.file + "}"}, c.params)
+		got, rest, err := f.ApplyParams([]byte(c.text), c.params)
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%s: %v; want %s", c.name, err, c.want)

@@ -24,8 +24,8 @@ var parserCreation = lazyregexp.New(`\b(?:Hf)?ArgumentParser\(|\bTrlParser\(|@(?
 // dynamicOptions matches parsers that have other options than the source names.
 var dynamicOptions = lazyregexp.New(`\badd_arguments\(|_argparse_args\(|\bparents *= *\[|add_argument\(\s*(?:f["']|["']--?(?:["']|[\w-]*["']\s*\+))`)
 
-// SettingsFile is a config file that a program reads.
-type SettingsFile struct {
+// ConfigFile is a config file that a program reads.
+type ConfigFile struct {
 	Option string // the parameter that names the file
 	Path   string
 	// Word is the path as the command has it; empty if a parameter or the option's default names the file.
@@ -37,9 +37,9 @@ type SettingsFile struct {
 	Partial bool
 }
 
-// SettingsFiles returns the config files that a program reads with a command and these parameters. There are none if all parameters are
+// ConfigFiles returns the config files that a program reads with a command and these parameters. There are none if all parameters are
 // options, or may be.
-func (v Values) SettingsFiles(items []string, params sweeps.Params) []SettingsFile {
+func (v Values) ConfigFiles(items []string, params sweeps.Params) []ConfigFile {
 	p := v.program()
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(params)), p.HasOption)
 	if !p.rejectsUnknown || p.overrideOption != nil || len(keys) == 0 {
@@ -49,7 +49,7 @@ func (v Values) SettingsFiles(items []string, params sweeps.Params) []SettingsFi
 }
 
 // configFilesInOptions returns the files that the options of a program name, each with these keys.
-func (v Values) configFilesInOptions(items []string, params sweeps.Params, keys []string) (files []SettingsFile) {
+func (v Values) configFilesInOptions(items []string, params sweeps.Params, keys []string) (files []ConfigFile) {
 	p := v.program()
 	inCommand, seen := p.optionValues(items), map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
@@ -61,16 +61,16 @@ func (v Values) configFilesInOptions(items []string, params sweeps.Params, keys 
 		parameter := p.parameterOf(o, params)
 		switch given, isText := params[parameter].(string); {
 		case isText: // a directory may have such a file
-			files = append(files, SettingsFile{Option: parameter, Path: given, Keys: keys})
+			files = append(files, ConfigFile{Option: parameter, Path: given, Keys: keys})
 		case inCommand[o.Name] != nil:
 			for _, word := range slices.Backward(inCommand[o.Name]) { // later files override earlier ones
 				file, _ := Line(&sweeps.Task{Command: []string{word}}, params, v) // the whole command has the same error
-				if output, _ := isOutput(nameWords(o.Name), word); len(file) == 1 && SettingsFormat(file[0]) && !output {
-					files = append(files, SettingsFile{Option: name, Path: file[0], Word: word, Keys: keys})
+				if output, _ := isOutput(nameWords(o.Name), word); len(file) == 1 && IsConfigFile(file[0]) && !output {
+					files = append(files, ConfigFile{Option: name, Path: file[0], Word: word, Keys: keys})
 				}
 			}
-		case SettingsFormat(strings.Trim(o.Default, `"'`)):
-			files = append(files, SettingsFile{Option: name, Path: strings.Trim(o.Default, `"'`), Keys: keys})
+		case IsConfigFile(strings.Trim(o.Default, `"'`)):
+			files = append(files, ConfigFile{Option: name, Path: strings.Trim(o.Default, `"'`), Keys: keys})
 		}
 	}
 	return files
@@ -99,7 +99,7 @@ func (p *Program) TakesAnyKey() bool {
 // defaultConfigFile returns the config file that a program reads if nobody names another one; empty if the source shows none.
 func (p *Program) defaultConfigFile() string {
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
-		if file := strings.Trim(p.options[name].Default, `"'`); p.rejectsUnknown && p.overrideOption == nil && SettingsFormat(file) {
+		if file := strings.Trim(p.options[name].Default, `"'`); p.rejectsUnknown && p.overrideOption == nil && IsConfigFile(file) {
 			return file
 		}
 	}
@@ -107,7 +107,7 @@ func (p *Program) defaultConfigFile() string {
 }
 
 // configDeclarations returns the numbers, texts and truth values in a config file, by the shortest names that are unique.
-func configDeclarations(file string, text []byte) (all []Declared) {
+func configDeclarations(file string, text []byte) (all []Declaration) {
 	read, err := parseConfig(file, text)
 	if err != nil {
 		return nil
@@ -139,23 +139,23 @@ func configDeclarations(file string, text []byte) (all []Declared) {
 		if times[o.Name] > 1 {
 			o.Name = at
 		}
-		all = append(all, Declared{o.Name, o})
+		all = append(all, Declaration{o.Name, o})
 	}
-	slices.SortFunc(all, func(a, b Declared) int { return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(all, func(a, b Declaration) int { return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Name, b.Name)) })
 	return all
 }
 
 // settingsMacro matches ${settings:FILE}, which stands for a copy of a program's config file with the trial's parameters.
 var settingsMacro = regexp.MustCompile(`\$\{settings:([^{}]+)\}`)
 
-// CopiedSettings returns the config file that a command names by ${settings:FILE}. Its path is empty if there is none.
-func CopiedSettings(items []string, params sweeps.Params) SettingsFile {
+// CopiedConfig returns the config file that a command names by ${settings:FILE}. Its path is empty if there is none.
+func CopiedConfig(items []string, params sweeps.Params) ConfigFile {
 	for _, item := range items {
 		if m := settingsMacro.FindStringSubmatch(item); m != nil {
-			return SettingsFile{Path: m[1], Keys: slices.Sorted(maps.Keys(params))}
+			return ConfigFile{Path: m[1], Keys: slices.Sorted(maps.Keys(params))}
 		}
 	}
-	return SettingsFile{}
+	return ConfigFile{}
 }
 
 // ReplaceWord returns a command with another path wherever a word, or the value of an option, is old.
@@ -165,7 +165,7 @@ func ReplaceWord(items []string, old, path string) []string {
 	for i, item := range items {
 		items[i] = whole.ReplaceAllStringFunc(item, func(match string) string {
 			word := path
-			if IsScript(items, i) { // a shell gets variables instead of macros
+			if IsShellScript(items, i) { // a shell gets variables instead of macros
 				variable := cmp.Or(map[byte]string{'"': `$SWATH_ARTIFACT_DIR`, '\'': `'"$SWATH_ARTIFACT_DIR"'`}[match[0]], `"$SWATH_ARTIFACT_DIR"`)
 				word = strings.Replace(path, "${artifacts}", variable, 1)
 			}
@@ -183,17 +183,17 @@ func configCopyName(file string) string {
 	return path.Base(file)
 }
 
-// Mentions reports whether a command passes a parameter individually or together with all others.
-func Mentions(items []string, name string) bool {
+// PassesParam reports whether a command passes a parameter individually or together with all others.
+func PassesParam(items []string, name string) bool {
 	return slices.ContainsFunc(items, func(item string) bool {
-		macro, _ := Macro(item)
+		macro, _ := MacroName(item)
 		return strings.HasPrefix(macro, "args") || strings.Contains(item, "${"+name+"}") || strings.Contains(item, "${"+name+":+") || strings.Contains(item, "$"+name)
 	})
 }
 
-// Set returns the text of the file with the parameters in it, and the parameters that remain. A parameter is a key, or the
+// ApplyParams returns the text of the file with the parameters in it, and the parameters that remain. A parameter is a key, or the
 // end of a path of keys: lr and optimizer.lr are both the key lr in the group optimizer. The text is nil if the file has none of them.
-func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Params, error) {
+func (f ConfigFile) ApplyParams(text []byte, params sweeps.Params) ([]byte, sweeps.Params, error) {
 	file, err := parseConfig(f.Path, text)
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: cannot read the config file %s: %w", sweeps.ErrInvalid, f.Path, err)
@@ -230,7 +230,7 @@ func (f SettingsFile) Set(text []byte, params sweeps.Params) ([]byte, sweeps.Par
 }
 
 // keysForParam returns the full keys that a parameter may mean. name is the parameter itself, or the dotted name of one of its members.
-func (s *configDocument) keysForParam(f SettingsFile, parameter, name string, params sweeps.Params) []string {
+func (s *configDocument) keysForParam(f ConfigFile, parameter, name string, params sweeps.Params) []string {
 	at := s.matchingKeys(name)
 	if slices.Contains(f.Exact, parameter) {
 		at = slices.DeleteFunc(at, func(key string) bool { return key != name })
@@ -254,8 +254,8 @@ func (s *configDocument) hasLongerName(name, path string, keys []string, params 
 	return false
 }
 
-// Find returns the full keys that each of the file's Keys may mean in its text. It returns nothing for a sweep file, or for an invalid one.
-func (f SettingsFile) Find(text []byte) map[string][]string {
+// MatchingKeys returns the full keys that each of the file's Keys may mean in its text. It returns nothing for a sweep file, or for an invalid one.
+func (f ConfigFile) MatchingKeys(text []byte) map[string][]string {
 	file, err := parseConfig(f.Path, text)
 	if err != nil || IsSweepFile(text) {
 		return nil

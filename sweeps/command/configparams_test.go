@@ -28,14 +28,14 @@ func TestParametersAreSetInAFileOfSettings(t *testing.T) {
 		{"a library's parser", strings.Replace(parser, "ArgumentParser", "lib.parser", 1), sweeps.Params{"depth": int64(5)}, "", ""},
 		{"an option in another form", parser + "Option(['--depth'])", sweeps.Params{"depth": int64(5)}, "", ""},
 	} {
-		files := Values{Program: ReadProgram([]Source{{"t.py", []byte(c.source)}})}.SettingsFiles(nil, c.params)
+		files := Values{Program: ReadProgram([]Source{{"t.py", []byte(c.source)}})}.ConfigFiles(nil, c.params)
 		if len(files) == 0 {
 			if c.want+c.rest != "" {
 				t.Errorf("%s: no file", c.name)
 			}
 			continue
 		}
-		got, rest, err := files[0].Set([]byte(file), c.params)
+		got, rest, err := files[0].ApplyParams([]byte(file), c.params)
 		if err != nil {
 			if c.rest != "" || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%s: %v", c.name, err)
@@ -49,9 +49,9 @@ func TestParametersAreSetInAFileOfSettings(t *testing.T) {
 }
 
 func TestSettingsInJSONStayJSON(t *testing.T) {
-	f := SettingsFile{Path: "a.json", Keys: []string{"lr", "name", "on"}}
+	f := ConfigFile{Path: "a.json", Keys: []string{"lr", "name", "on"}}
 	long := strings.Repeat("a long text ", 30)
-	got, _, err := f.Set([]byte("{\n\t\"opt\": {\"lr\": 1, \"name\": \"ü\", \"on\": false},\n\t\"text\": \""+long+"\"\n}"), sweeps.Params{"lr": 1e-05, "name": "no", "on": true})
+	got, _, err := f.ApplyParams([]byte("{\n\t\"opt\": {\"lr\": 1, \"name\": \"ü\", \"on\": false},\n\t\"text\": \""+long+"\"\n}"), sweeps.Params{"lr": 1e-05, "name": "no", "on": true})
 	var v struct {
 		Opt struct {
 			LR   float64

@@ -12,8 +12,8 @@ import (
 	"swath/sweeps"
 )
 
-// ProgramIn returns how the script in a stored project takes its parameters.
-func ProgramIn(text sweeps.SourceText) *Program {
+// ReadStoredProgram returns how the script in a stored project takes its parameters.
+func ReadStoredProgram(text sweeps.SourceText) *Program {
 	var files []Source
 	for _, f := range text.Files {
 		if f.InVersion() {
@@ -26,13 +26,13 @@ func ProgramIn(text sweeps.SourceText) *Program {
 // EditableConfigs returns the paths of the config files in which a trial's parameters may be set. Earlier ones take precedence.
 func (p *Program) EditableConfigs(task *sweeps.Task, params sweeps.Params) []string {
 	paths := slices.Clone(task.Settings)
-	if f := CopiedSettings(task.Command, params); f.Path != "" {
+	if f := CopiedConfig(task.Command, params); f.Path != "" {
 		paths = append(paths, f.Path)
 	}
 	for _, f := range (Values{Program: p}).configFilesInOptions(task.Command, params, nil) {
 		paths = append(paths, f.Path)
 	}
-	return slices.DeleteFunc(paths, func(file string) bool { return !SettingsFormat(file) })
+	return slices.DeleteFunc(paths, func(file string) bool { return !IsConfigFile(file) })
 }
 
 // Config is a parsed config file.
@@ -42,7 +42,7 @@ type Config struct {
 	file   *configDocument
 }
 
-// ReadConfig parses a file whose name has a [SettingsFormat]. An invalid one has no values.
+// ReadConfig parses a file whose name has a [IsConfigFile]. An invalid one has no values.
 func ReadConfig(name string, text []byte) Config {
 	file, err := parseConfig(name, bytes.TrimPrefix(text, []byte("\ufeff")))
 	if err != nil {
@@ -63,7 +63,7 @@ func (c Config) Keys() []string {
 }
 
 // FullKeys returns the keys that the parameters of f match, by the dotted names of the parameters and of their members.
-func (c Config) FullKeys(f SettingsFile, params sweeps.Params) map[string]string {
+func (c Config) FullKeys(f ConfigFile, params sweeps.Params) map[string]string {
 	keys := map[string]string{}
 	match := func(parameter, name string) {
 		if at := c.file.keysForParam(f, parameter, name, params); len(at) == 1 {
@@ -79,8 +79,8 @@ func (c Config) FullKeys(f SettingsFile, params sweeps.Params) map[string]string
 	return keys
 }
 
-// Swept returns the values that the parameters of f replace, by their full keys.
-func (c Config) Swept(f SettingsFile, params sweeps.Params) map[string]any {
+// SweptValues returns the values that the parameters of f replace, by their full keys.
+func (c Config) SweptValues(f ConfigFile, params sweeps.Params) map[string]any {
 	swept, keys := map[string]any{}, c.FullKeys(f, params)
 	for _, leaf := range params.Leaves() {
 		if key, has := keys[leaf.Path]; has {

@@ -100,7 +100,7 @@ func (p *Program) planEnvVarEdits(s *source, module bool) {
 // addTunableConstant adds a constant to what a first sweep could vary, unless the program counts with it.
 func (p *Program) addTunableConstant(s *source, c constant) {
 	if strings.Trim(c.value, "0.") != "" || !strings.Contains(s.code(), c.name+" +=") {
-		p.tunables = append(p.tunables, Declared{strings.ToLower(c.name), &Option{Name: c.name, Type: c.kind, Default: c.value, File: s.name, Line: s.lineAt(c.offset)}})
+		p.tunables = append(p.tunables, Declaration{strings.ToLower(c.name), &Option{Name: c.name, Type: c.kind, Default: c.value, File: s.name, Line: s.lineAt(c.offset)}})
 	}
 }
 
@@ -125,8 +125,8 @@ func (p *Program) readVariableDefaults(s *source) {
 		}
 		variable, value := part(2)+part(4), part(3)+part(5)
 		name := strings.ToLower(variable)
-		if !slices.ContainsFunc(p.tunables, func(d Declared) bool { return d.Parameter == name }) {
-			p.tunables = append(p.tunables, Declared{name, &Option{Name: variable, Type: part(1), Default: value, File: s.name, Line: s.lineAt(at[0])}})
+		if !slices.ContainsFunc(p.tunables, func(d Declaration) bool { return d.Parameter == name }) {
+			p.tunables = append(p.tunables, Declaration{name, &Option{Name: variable, Type: part(1), Default: value, File: s.name, Line: s.lineAt(at[0])}})
 		}
 	}
 }
@@ -156,8 +156,8 @@ func (p *Program) planOptionEdits(s *source) {
 	}
 }
 
-// Add says how to add options that a program lacks.
-func (p *Program) Add(names []string) string {
+// HintToAddOptions says how to add options that a program lacks.
+func (p *Program) HintToAddOptions(names []string) string {
 	var all []string
 	for _, name := range names {
 		if p.constantChanges[strings.ToLower(name)].advice == "" {

@@ -136,7 +136,7 @@ func firstStringArg(args []field) string {
 func withUnderscores(name string) string { return strings.ReplaceAll(name, "-", "_") }
 
 // arities are what the arguments of a declaration say about the number of values.
-var arities = map[string]Amount{
+var arities = map[string]Arity{
 	"action=append": Repeated, "multiple=True": Repeated, "action=count": Counted, "count=True": Counted, "action=extend": Many,
 }
 
@@ -166,7 +166,7 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 	keywords := map[string]string{}
 	for _, f := range args {
 		keywords[f.name] = strings.Trim(f.value, `"'`)
-		o.Values = cmp.Or(arities[f.name+"="+keywords[f.name]], o.Values)
+		o.Arity = cmp.Or(arities[f.name+"="+keywords[f.name]], o.Arity)
 		if f.name == "default" {
 			o.Default = f.value
 		}
@@ -181,7 +181,7 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 		o.Default = args[1].value
 		o.listSeparator = listSeparators[call]
 		if strings.HasPrefix(kind, "multi") {
-			o.Values = Repeated
+			o.Arity = Repeated
 		}
 	}
 	o.Type = cmp.Or(keywords["type"], o.Type)
@@ -190,12 +190,12 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 	nargs := keywords["nargs"] + keywords["n_args"]
 	takesSeveral := nargs != "" && nargs != "?"
 	if takesSeveral || strings.HasPrefix(o.Type, "(") {
-		o.Values = Many
+		o.Arity = Many
 	}
 	if len(on) == 0 {
 		if o.Name == "" {
 			o.Name = variable
-			o.Place = true
+			o.IsPositional = true
 			o.Required = o.Default == "" && !strings.ContainsAny(nargs, "?*") && keywords["required"] != "False"
 			p.takesRemainder = p.takesRemainder || strings.HasSuffix(nargs, "REMAINDER")
 		}
@@ -241,7 +241,7 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 	for _, name := range off {
 		p.addOption(name, forOffNames, sub)
 	}
-	if (o.Values == Many || o.Values == Repeated) && overrideOptionName().MatchString(o.Name) {
+	if (o.Arity == Many || o.Arity == Repeated) && overrideOptionName().MatchString(o.Name) {
 		p.overrideOption = &o
 	}
 }
@@ -262,7 +262,7 @@ func (p *Program) addOption(name string, o Option, sub string) {
 	}
 	if existing := p.options[name]; existing == nil {
 		p.options[name] = &o
-		if o.Place && !p.takesRemainder {
+		if o.IsPositional && !p.takesRemainder {
 			p.positionals = append(p.positionals, name)
 		}
 	} else if existing.Switch != nil { // each value may have an option

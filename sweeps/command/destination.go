@@ -20,7 +20,7 @@ func (p *Program) OptionFor(task *sweeps.Task, name string) string {
 		}
 	}
 	switch o := p.option(name); {
-	case !Passes(task):
+	case !PassesAllParams(task):
 		return ""
 	case o != nil:
 		return o.Name
@@ -30,9 +30,9 @@ func (p *Program) OptionFor(task *sweeps.Task, name string) string {
 	return ""
 }
 
-// ValueWithout returns the value that an option has without its parameter: the command's, or else the default. isFixed says that the
+// ValueWithoutParam returns the value that an option has without its parameter: the command's, or else the default. isFixed says that the
 // command sets the option after the parameters, which overrides them.
-func (p *Program) ValueWithout(task *sweeps.Task, o *Option) (value string, isFixed bool) {
+func (p *Program) ValueWithoutParam(task *sweeps.Task, o *Option) (value string, isFixed bool) {
 	given := p.optionValues(task.Command)[o.Name]
 	if len(given) == 0 {
 		return o.Default, false
@@ -41,11 +41,11 @@ func (p *Program) ValueWithout(task *sweeps.Task, o *Option) (value string, isFi
 	return given[len(given)-1], args >= 0 && len(p.optionValues(task.Command[:args])[o.Name]) < len(given)
 }
 
-// SettingsFile returns how parameters match the keys of one of a task's config files.
-func (p *Program) SettingsFile(task *sweeps.Task, rule sweeps.ConfigRule, file string, params sweeps.Params) SettingsFile {
-	f := SettingsFile{Path: file, Keys: slices.Sorted(maps.Keys(params))}
+// ConfigFile returns how parameters match the keys of one of a task's config files.
+func (p *Program) ConfigFileFor(task *sweeps.Task, rule sweeps.ConfigRule, file string, params sweeps.Params) ConfigFile {
+	f := ConfigFile{Path: file, Keys: slices.Sorted(maps.Keys(params))}
 	isListed := slices.Contains(task.Settings, file)
-	getsAll := isListed || CopiedSettings(task.Command, nil).Path == file
+	getsAll := isListed || CopiedConfig(task.Command, nil).Path == file
 	f.Partial = isListed && rule.IsExact()
 	for _, name := range f.Keys {
 		isOption := p.HasOption(name)

@@ -49,7 +49,7 @@ func (p *Program) readDocoptUsage(source string) bool {
 			switch m := usageArgument().FindStringSubmatch(word); {
 			case i == 0 || strings.HasPrefix(word, "["):
 			case m != nil && len(p.positionals) < i:
-				p.addOption(m[1]+m[2], Option{Name: m[1] + m[2], Place: true}, "")
+				p.addOption(m[1]+m[2], Option{Name: m[1] + m[2], IsPositional: true}, "")
 			case sub == "" && literalWord().MatchString(word):
 				sub = word
 			}

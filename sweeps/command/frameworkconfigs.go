@@ -14,9 +14,9 @@ import (
 
 // This file reads the options that frameworks keep outside the script, in the config files of Hydra and ml_collections.
 
-// Configured returns the options that a script gets from its framework. script is its path, given are chosen values as NAME=VALUE, and read
+// FrameworkOptions returns the options that a script gets from its framework. script is its path, given are chosen values as NAME=VALUE, and read
 // reads a file relative to the working directory.
-func (p *Program) Configured(script string, given []string, read func(file string) ([]byte, error)) []Declared {
+func (p *Program) FrameworkOptions(script string, given []string, read func(file string) ([]byte, error)) []Declaration {
 	chosen := map[string]string{}
 	for _, g := range given {
 		name, value, _ := strings.Cut(g, "=")
@@ -35,7 +35,7 @@ func (p *Program) Configured(script string, given []string, read func(file strin
 			}
 		}
 	case p.trainSubcommand != "": // LightningCLI adds these itself
-		return []Declared{
+		return []Declaration{
 			{"trainer.default_root_dir", &Option{Name: "--trainer.default_root_dir", Default: "None"}},
 			{"ckpt_path", &Option{Name: "--ckpt_path", Default: "None"}},
 		}
@@ -45,7 +45,7 @@ func (p *Program) Configured(script string, given []string, read func(file strin
 
 // ConfigFlag returns the name of the flag that ml_collections defines, which is the prefix of its keys on the command line; empty for none.
 func (p *Program) ConfigFlag() string {
-	for _, d := range p.Declared() {
+	for _, d := range p.Declarations() {
 		if slices.Contains([]string{"config_file", "config_dict", "config_dataclass"}, d.Type) {
 			return d.Parameter
 		}
@@ -80,7 +80,7 @@ type hydraComposition struct {
 	dir     string
 	read    func(file string) ([]byte, error)
 	choices map[string]string // the selected file of a config group, by the group's path
-	options []Declared
+	options []Declaration
 }
 
 var packageHeader = lazyregexp.New(`(?m)^#[ \t]*@package[ \t]+(\S+)`)
@@ -103,7 +103,7 @@ func (c *hydraComposition) load(name, group, pkg string, depth int) {
 		choice, _ := entry.(map[string]any)
 		for key, option := range choice {
 			if key, is := strings.CutPrefix(key, "override "); is && c.choices[subgroupPath(group, key)] == "" {
-				c.choices[subgroupPath(group, key)] = Python(option)
+				c.choices[subgroupPath(group, key)] = FormatPython(option)
 			}
 		}
 	}
@@ -173,7 +173,7 @@ func (c *hydraComposition) mergeScalars(file, key string, node *yaml.Node, top b
 			c.mergeScalars(file, name, value, false)
 			continue
 		}
-		c.options = slices.DeleteFunc(c.options, func(d Declared) bool { return d.Parameter == name })
+		c.options = slices.DeleteFunc(c.options, func(d Declaration) bool { return d.Parameter == name })
 		o := &Option{Name: name, Default: value.Value, File: file, Line: value.Line}
 		switch {
 		case value.Value == "???":
@@ -183,12 +183,12 @@ func (c *hydraComposition) mergeScalars(file, key string, node *yaml.Node, top b
 		case strings.Contains(value.Value, "${"):
 			continue
 		case value.Tag == "!!bool":
-			o.Default = Python(strings.EqualFold(value.Value, "true"))
+			o.Default = FormatPython(strings.EqualFold(value.Value, "true"))
 		case value.Tag == "!!str":
 			o.Default = strconv.Quote(value.Value)
 		}
 		o.Type = literalType(o.Default)
-		c.options = append(c.options, Declared{name, o})
+		c.options = append(c.options, Declaration{name, o})
 	}
 }
 
@@ -202,7 +202,7 @@ var (
 )
 
 // configDictOptions returns the constants that a config file of ml_collections assigns, as options below a flag.
-func configDictOptions(flag string, s *source) (options []Declared) {
+func configDictOptions(flag string, s *source) (options []Declaration) {
 	root := returnedConfig().FindStringSubmatch(s.code())
 	if root == nil {
 		return nil
@@ -248,10 +248,10 @@ func configDictOptions(flag string, s *source) (options []Declared) {
 }
 
 // addKeys adds a constant, or the constants of a mapping, under a key. A later value replaces an earlier one.
-func (s *source) addKeys(options []Declared, key string, f field) []Declared {
+func (s *source) addKeys(options []Declaration, key string, f field) []Declaration {
 	if kind := literalType(f.value); kind != "" {
-		options = slices.DeleteFunc(options, func(d Declared) bool { return d.Parameter == key })
-		return append(options, Declared{key, &Option{Name: "--" + key, Type: kind, Default: f.value, File: s.name, Line: s.lineAt(f.from)}})
+		options = slices.DeleteFunc(options, func(d Declaration) bool { return d.Parameter == key })
+		return append(options, Declaration{key, &Option{Name: "--" + key, Type: kind, Default: f.value, File: s.name, Line: s.lineAt(f.from)}})
 	}
 	open := mappingStart().FindString(f.value)
 	if open == "" {

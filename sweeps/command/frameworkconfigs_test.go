@@ -46,11 +46,11 @@ func TestOptionsInTheConfigFilesOfFrameworks(t *testing.T) {
 		{"LightningCLI(Net)", "", "trainer.default_root_dir=None(output) ckpt_path=None(resumes)"},
 	} {
 		var got []string
-		for _, d := range ReadProgram([]Source{{"t.py", []byte(c.source)}}).Configured("src/t.py", []string{c.given}, read) {
+		for _, d := range ReadProgram([]Source{{"t.py", []byte(c.source)}}).FrameworkOptions("src/t.py", []string{c.given}, read) {
 			text := d.Parameter + "=" + d.Default
-			if d.Resumes() {
+			if d.IsResumeOption() {
 				text += "(resumes)"
-			} else if d.Output() != "" {
+			} else if d.DefaultOutputPath() != "" {
 				text += "(output)"
 			}
 			got = append(got, text)

@@ -12,8 +12,8 @@ import (
 
 // This file finds what a command and a program's source say about GPUs.
 
-// Launch is the number of processes that a launcher starts, each of which expects a GPU of its own.
-type Launch struct {
+// LauncherProcesses is the number of processes that a launcher starts, each of which expects a GPU of its own.
+type LauncherProcesses struct {
 	Flag      string // as it is written, with its value
 	Processes int
 	Total     bool // Processes counts all machines together
@@ -26,8 +26,8 @@ var launchers = map[string]string{
 	"deepspeed": "num_gpus",
 }
 
-// Launched returns what the launcher in a command line starts. Processes is 0 if there is no launcher, or if it is given no number.
-func Launched(line []string) Launch {
+// FindLauncher returns what the launcher in a command line starts. Processes is 0 if there is no launcher, or if it is given no number.
+func FindLauncher(line []string) LauncherProcesses {
 	words, flag := Words(line), ""
 	for i, word := range words {
 		name, value, joined := strings.Cut(word, "=")
@@ -42,15 +42,15 @@ func Launched(line []string) Launch {
 				word += " " + value
 			}
 			if n, err := strconv.Atoi(value); err == nil && !slices.Contains(words, "--cpu") {
-				return Launch{Flag: word, Processes: n, Total: flag == "num_processes"}
+				return LauncherProcesses{Flag: word, Processes: n, Total: flag == "num_processes"}
 			}
 		}
 	}
-	return Launch{}
+	return LauncherProcesses{}
 }
 
-// Selection is a place that overwrites the variable by which a worker assigns GPUs.
-type Selection struct {
+// GPUSelection is a place that overwrites the variable by which a worker assigns GPUs.
+type GPUSelection struct {
 	Variable, Value string
 	Where           string // such as "train.py:12"
 }
@@ -66,15 +66,15 @@ var (
 	ifUnset = lazyregexp.New(`_VISIBLE_DEVICES["']\s+not\s+in\b|\bif\s+not\s+os\.\S+_VISIBLE_DEVICES|_VISIBLE_DEVICES["']\)\s+is\s+None|-z\s+\S*_VISIBLE_DEVICES`)
 )
 
-// SelectsGPUs returns the first place where a command or one of its program's files chooses GPUs itself. Variable is empty if there is none.
-func SelectsGPUs(items []string, files []Source) Selection {
+// FindGPUSelection returns the first place where a command or one of its program's files chooses GPUs itself. Variable is empty if there is none.
+func FindGPUSelection(items []string, files []Source) GPUSelection {
 	if s, _ := gpuSelectionIn(strings.Join(items, " "), true); s.Variable != "" {
 		s.Where = "the command"
 		return s
 	}
 	for i, f := range files {
 		text := string(f.Text)
-		if Binary(f.Text) || !strings.Contains(text, "_VISIBLE_DEVICES") {
+		if IsBinary(f.Text) || !strings.Contains(text, "_VISIBLE_DEVICES") {
 			continue
 		}
 		if n := parseNotebook(f.Text); n != nil {
@@ -86,19 +86,19 @@ func SelectsGPUs(items []string, files []Source) Selection {
 			}
 			continue
 		}
-		if i > 0 && Calls(files[0]) == nil { // an imported module
+		if i > 0 && ScriptWords(files[0]) == nil { // an imported module
 			text, _, _ = strings.Cut(text, "\nif __name__ ==")
 		}
-		if s, line := gpuSelectionIn(text, Calls(f) != nil); s.Variable != "" {
+		if s, line := gpuSelectionIn(text, ScriptWords(f) != nil); s.Variable != "" {
 			s.Where = fmt.Sprintf("%s:%d", f.Name, line)
 			return s
 		}
 	}
-	return Selection{}
+	return GPUSelection{}
 }
 
 // gpuSelectionIn returns the first assignment that ignores the variable's earlier value, and its line.
-func gpuSelectionIn(text string, shell bool) (s Selection, line int) {
+func gpuSelectionIn(text string, shell bool) (s GPUSelection, line int) {
 	pattern, lines := gpuAssignment(), strings.Split(text, "\n")
 	if shell {
 		pattern = shellGPUAssignment()
@@ -111,8 +111,8 @@ func gpuSelectionIn(text string, shell bool) (s Selection, line int) {
 		}
 		at := 1 + slices.IndexFunc(m[1:], func(group string) bool { return group != "" })
 		if !strings.Contains(m[at+1], "_VISIBLE_DEVICES") {
-			return Selection{Variable: m[at], Value: strings.Trim(m[at+1], " \t\r\"')}")}, i + 1
+			return GPUSelection{Variable: m[at], Value: strings.Trim(m[at+1], " \t\r\"')}")}, i + 1
 		}
 	}
-	return Selection{}, 0
+	return GPUSelection{}, 0
 }

@@ -22,13 +22,13 @@ type library struct {
 
 // optionRules says how a library makes options of the functions and classes that it is given.
 type optionRules struct {
-	hyphens        bool   // --the-name for the_name
-	hasPositionals bool   // what has no default is an argument by position
-	switches       bool   // --name and --no-name, for what has a default of true or false
-	toggles        bool   // --name changes this default
-	listArity      Amount // of what a list takes
-	methods        bool   // the methods of a class are subcommands
-	groups         bool   // a field whose type is a class becomes --field.name
+	hyphens        bool  // --the-name for the_name
+	hasPositionals bool  // what has no default is an argument by position
+	switches       bool  // --name and --no-name, for what has a default of true or false
+	toggles        bool  // --name changes this default
+	listArity      Arity // of what a list takes
+	methods        bool  // the methods of a class are subcommands
+	groups         bool  // a field whose type is a class becomes --field.name
 	// roots are the groups of the classes that the library is given, in order. The parameters of their __init__ are the options.
 	roots []string
 }
@@ -245,7 +245,7 @@ func (m optionBuilder) addFieldOptions(s *source, fields []field, group, sub str
 			continue
 		}
 		isPositional := (m.optionRules.hasPositionals && !given) || strings.Contains(f.kind, "Positional[")
-		o := Option{Name: "--" + group + name, Type: f.kind, File: s.name, Line: s.lineAt(f.from), Installed: s.isInstalled, Place: isPositional, Required: !given}
+		o := Option{Name: "--" + group + name, Type: f.kind, File: s.name, Line: s.lineAt(f.from), Installed: s.isInstalled, IsPositional: isPositional, Required: !given}
 		if m.hyphens {
 			o.Name = strings.ReplaceAll(o.Name, "_", "-")
 		}
@@ -255,9 +255,9 @@ func (m optionBuilder) addFieldOptions(s *source, fields []field, group, sub str
 		isBool := strings.Contains(f.kind, "bool") || o.Default == "True" || o.Default == "False"
 		switch {
 		case listType().MatchString(f.kind):
-			o.Values = m.listArity
+			o.Arity = m.listArity
 		case m.listArity != One && strings.Contains(strings.ToLower(f.kind), "tuple["):
-			o.Values = Many
+			o.Arity = Many
 		case isBool && m.toggles && o.Default == "True":
 			o.Switch = booleanSwitch("", o.Name)
 		case isBool && m.toggles:
@@ -267,11 +267,11 @@ func (m optionBuilder) addFieldOptions(s *source, fields []field, group, sub str
 		}
 		code := s.code()[f.from:f.to]
 		if _, before, is := strings.Cut(code, "Option("); is && m.optionRules == typerRules {
-			o.Place = false
+			o.IsPositional = false
 			m.addDeclaredOption(o, name, sub, "Option", s.parseFields(f.to-len(before)))
 			continue
 		}
-		o.Place = o.Place || (m.optionRules == typerRules && strings.Contains(code, "Argument("))
+		o.IsPositional = o.IsPositional || (m.optionRules == typerRules && strings.Contains(code, "Argument("))
 		if (m.optionRules == dataclassRules || m.optionRules == typerRules) && !strings.Contains(code, "default_factory") { // the others read None
 			o.null = nullFormOf(o, nil)
 		}

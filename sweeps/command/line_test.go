@@ -21,8 +21,8 @@ func TestLine(t *testing.T) {
 		want []string
 		err  string
 	}{
-		{"default", sweeps.Task{Program: "a.py", Command: Items(nil, none)}, Values{}, []string{"/usr/bin/env", "python", "a.py", "--amp=False", "--lr=0.1"}, ""},
-		{"windows", sweeps.Task{Program: `b\a b.py`, Command: Items(nil, none)}, Values{Windows: true}, []string{"python", `b\a b.py`, "--amp=False", "--lr=0.1"}, ""},
+		{"default", sweeps.Task{Program: "a.py", Command: TaskCommand(nil, none)}, Values{}, []string{"/usr/bin/env", "python", "a.py", "--amp=False", "--lr=0.1"}, ""},
+		{"windows", sweeps.Task{Program: `b\a b.py`, Command: TaskCommand(nil, none)}, Values{Windows: true}, []string{"python", `b\a b.py`, "--amp=False", "--lr=0.1"}, ""},
 		{"trainer", sweeps.Task{Trainer: "vit"}, Values{}, nil, ""},
 		{"variables", sweeps.Task{Command: []string{"x", "${envvar:SET}/${envvar:UNSET}", "${envvar:SET}"}}, Values{LookupEnv: lookup}, []string{"x", "/home/SET/UNSET", "/home/SET"}, ""},
 		{"names", sweeps.Task{Command: []string{"x", "runs/${sweep}-${index}", "${trial}", "${envvar:SWATH_TRIAL}/a", "${slot}"}}, Values{Names: names},
@@ -64,7 +64,7 @@ func TestItems(t *testing.T) {
 		{[]string{"${oops}"}, nil},
 		{[]string{"x", "-l", "${lr}"}, []string{"x", "-l", "${lr}"}},
 	} {
-		if got := Items(c.command, func(name string) bool { return name == "lr" }); !slices.Equal(got, c.want) {
+		if got := TaskCommand(c.command, func(name string) bool { return name == "lr" }); !slices.Equal(got, c.want) {
 			t.Errorf("%q becomes %q, want %q", c.command, got, c.want)
 		}
 	}
@@ -137,7 +137,7 @@ func TestArgsInAScript(t *testing.T) {
 		if err != nil || line[2] != c.want {
 			t.Errorf("%s becomes %s (%v), want %s", c.script, line[2], err, c.want)
 		}
-		if passes := Passes(task); passes != (c.script != c.want) {
+		if passes := PassesAllParams(task); passes != (c.script != c.want) {
 			t.Errorf("%s: it passes all parameters: %v", c.script, passes)
 		}
 	}
@@ -148,10 +148,10 @@ func TestWordsOfScripts(t *testing.T) {
 	if got, want := strings.Join(Words(items), " "), "/bin/sh -c . env.sh python ../src/my prep.py python ../src/t.py --lr=$lr ../src/${args} c"; got != want {
 		t.Errorf("the words are %s, want %s", got, want)
 	}
-	if got := Receiver([]string{"sh", "-c", "cd x ${args}"}); len(got) != 0 {
+	if got := ArgsReceiver([]string{"sh", "-c", "cd x ${args}"}); len(got) != 0 {
 		t.Errorf("cd is taken for the program: %s", got)
 	}
-	if got, want := strings.Join(Receiver(items), " "), "python ../src/t.py --lr=$lr"; got != want {
+	if got, want := strings.Join(ArgsReceiver(items), " "), "python ../src/t.py --lr=$lr"; got != want {
 		t.Errorf("the parameters go to %s, want %s", got, want)
 	}
 }
@@ -166,7 +166,7 @@ func TestSeveralMacrosInAWord(t *testing.T) {
 		"${model}/{epoch}":          "a/{epoch}",
 		"${model}-${other}":         "a-${other}",
 	} {
-		task := sweeps.Task{Command: Items([]string{"x", word, "--fast"}, isParameter)}
+		task := sweeps.Task{Command: TaskCommand([]string{"x", word, "--fast"}, isParameter)}
 		got, err := Line(&task, params, Values{Names: NamesOf("abc", 7, "s")})
 		if err != nil || !slices.Equal(got, []string{"x", want, "--fast"}) {
 			t.Errorf("%s: got %q (%v), want the word %s", word, got, err, want)

@@ -24,10 +24,10 @@ var macros = map[string]func(name string, value any) []string{
 	"args":           nil,
 	"args_rest":      nil,
 	"args_no_equals": func(k string, v any) []string {
-		return []string{"--" + k, Python(v)}
+		return []string{"--" + k, FormatPython(v)}
 	},
 	"args_no_hyphens": func(k string, v any) []string {
-		return []string{k + "=" + Python(v)}
+		return []string{k + "=" + FormatPython(v)}
 	},
 	"args_no_boolean_flags": func(k string, v any) []string {
 		if set, ok := v.(bool); ok {
@@ -36,7 +36,7 @@ var macros = map[string]func(name string, value any) []string{
 			}
 			return nil
 		}
-		return []string{"--" + k + "=" + Python(v)}
+		return []string{"--" + k + "=" + FormatPython(v)}
 	},
 	"args_append_hydra": func(k string, v any) []string {
 		return hydraOverrides("+"+k, v)
@@ -46,15 +46,15 @@ var macros = map[string]func(name string, value any) []string{
 	},
 }
 
-// Macros returns the names of the macros that can be an item of a command.
-func Macros() []string { return slices.Sorted(maps.Keys(macros)) }
+// MacroNames returns the names of the macros that can be an item of a command.
+func MacroNames() []string { return slices.Sorted(maps.Keys(macros)) }
 
 // envMacro matches a macro that stands for an environment variable. It may be a part of a word.
 var envMacro = regexp.MustCompile(`\$\{envvar:([A-Z0-9_]*)\}`)
 
-// Macro returns the name of the macro that an item of a command consists of. As in W&B, an item that only contains a
+// MacroName returns the name of the macro that an item of a command consists of. As in W&B, an item that only contains a
 // macro is not one. Macros of names, checkpoints, config files and environment variables do not count, because they may be part of any word.
-func Macro(item string) (name string, is bool) {
+func MacroName(item string) (name string, is bool) {
 	if !strings.HasPrefix(item, "${") || !strings.HasSuffix(item, "}") || conditionalMacro.MatchString(item) {
 		return "", false
 	}
@@ -71,15 +71,15 @@ func Macro(item string) (name string, is bool) {
 // defaultCommand is W&B's command for a program.
 var defaultCommand = []string{"${env}", "${interpreter}", "${program}", "${args}"}
 
-// Items returns the items for a [sweeps.Task], from the command of a sweep file: the standard command if the file has
+// TaskCommand returns the items for a [sweeps.Task], from the command of a sweep file: the standard command if the file has
 // none. As in W&B, a macro that is neither known nor a parameter is left out. So if a task has one, a newer version of
 // swath made the task.
-func Items(command []string, isParameter func(name string) bool) (items []string) {
+func TaskCommand(command []string, isParameter func(name string) bool) (items []string) {
 	if command == nil {
 		return defaultCommand
 	}
 	for _, item := range command {
-		macro, is := Macro(item)
+		macro, is := MacroName(item)
 		if _, known := macros[macro]; known || !is || isParameter(macro) {
 			items = append(items, item)
 		}

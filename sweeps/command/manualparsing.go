@@ -68,7 +68,7 @@ func (p *Program) addShortOptions(all string) {
 // Such a program mostly ignores what it does not know. Parsers of options, which keep their names without dashes, take the usual forms.
 func (p *Program) readBinaryOptions(binary []byte) {
 	if m := keyValue().FindSubmatch(binary); m != nil {
-		p.overrideOption = &Option{Name: string(m[1]), Values: Repeated}
+		p.overrideOption = &Option{Name: string(m[1]), Arity: Repeated}
 		for _, m := range usageOption().FindAllSubmatch(binary, -1) {
 			p.mentionedOptions = append(p.mentionedOptions, withUnderscores(strings.TrimLeft(string(m[1]), "-")))
 		}
@@ -117,7 +117,7 @@ func (p *Program) readPositionals(text string) (reads bool) {
 		if name == "" {
 			break
 		}
-		p.addOption(name, Option{Name: name, Place: true, Default: defaults[strconv.Itoa(i+1)]}, "")
+		p.addOption(name, Option{Name: name, IsPositional: true, Default: defaults[strconv.Itoa(i+1)]}, "")
 	}
 	return len(p.positionals) > 0
 }

@@ -45,8 +45,8 @@ func (n Names) expandText(text string) string {
 	})
 }
 
-// Params returns parameters with the macros in their texts replaced, as in save_path: ${artifacts}/model.
-func (n Names) Params(p sweeps.Params) sweeps.Params {
+// ExpandParams returns parameters with the macros in their texts replaced, as in save_path: ${artifacts}/model.
+func (n Names) ExpandParams(p sweeps.Params) sweeps.Params {
 	return n.expandValue(map[string]any(p)).(map[string]any)
 }
 
@@ -72,10 +72,10 @@ func (n Names) expandValue(v any) any {
 
 var embeddedMacro = regexp.MustCompile(`\$\{(\w+)\}`)
 
-// Misspelt returns the parts of a word that look like misspelt macros of names, each with the macro that may be meant.
+// MisspelledMacros returns the parts of a word that look like misspelt macros of names, each with the macro that may be meant.
 // Other ${…} may be meant for the program, such as Hydra's.
-func Misspelt(word string) (parts [][2]string) {
-	if _, whole := Macro(word); whole {
+func MisspelledMacros(word string) (parts [][2]string) {
+	if _, whole := MacroName(word); whole {
 		return nil
 	}
 	names := slices.Collect(maps.Values(nameVariables))

@@ -157,7 +157,7 @@ func (p *Program) readNotebook(f Source) *Program {
 		case again >= 0:
 			advice = fmt.Sprintf("remove the second assignment of %s, in cell %d", b.name, all[first+1+again].cell+1)
 		case literalType(b.value) != "" && (n.parametersCell < 0 || b.cell == n.parametersCell):
-			p.tunables = append(p.tunables, Declared{b.name, &Option{Name: b.name, Type: literalType(b.value), Default: b.value, File: f.Name, Line: i}})
+			p.tunables = append(p.tunables, Declaration{b.name, &Option{Name: b.name, Type: literalType(b.value), Default: b.value, File: f.Name, Line: i}})
 		}
 		p.variables[key] = b.name
 		if advice != "" {
@@ -189,12 +189,12 @@ func literalType(value string) string {
 // time. rest has the other parameters. The name is empty if no copy is needed.
 func (p *Program) NotebookCopy(task *sweeps.Task, params sweeps.Params) (name string, text []byte, rest sweeps.Params, err error) {
 	n := p.parsedNotebook
-	if n == nil || !n.isPython || !slices.Contains(task.Command, "${program}") || !Passes(task) {
+	if n == nil || !n.isPython || !slices.Contains(task.Command, "${program}") || !PassesAllParams(task) {
 		return "", nil, params, nil
 	}
 	var inserts []binding
 	rest = maps.Clone(params)
-	for _, name := range Rest(task.Command, params) {
+	for _, name := range UnreferencedParams(task.Command, params) {
 		all := n.assignments(name)
 		if len(all) == 0 || n.isInjectable(all[n.defaultIndex(all)]) {
 			continue

@@ -12,7 +12,7 @@ import (
 
 func TestNotebookParametersAreSetBeforeTheirFirstUse(t *testing.T) {
 	t.Parallel()
-	task := &sweeps.Task{Program: "nb/t.ipynb", Command: Items(nil, nil)}
+	task := &sweeps.Task{Program: "nb/t.ipynb", Command: TaskCommand(nil, nil)}
 	params := sweeps.Params{"lr": 0.5, "size": []any{"a"}}
 	for _, c := range []struct{ tag, cell, want, passed string }{
 		{"parameters", "lr = 1 # the lr\nsize = 2", "", "lr size"},

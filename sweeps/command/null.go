@@ -87,7 +87,7 @@ func (p *Program) correctNullForms(files []*source) {
 }
 
 func (o *Option) isOmittedFor(v any) bool {
-	return v == nil && o != nil && !o.Place && o.null == nullOmitted
+	return v == nil && o != nil && !o.IsPositional && o.null == nullOmitted
 }
 
 // OmitsNull reports whether ${args} passes null by leaving the parameter's option out.

@@ -19,18 +19,18 @@ func (p *Program) optionValues(items []string) map[string][]string {
 			if isJoined {
 				values[current.Name] = append(values[current.Name], value)
 			}
-			if isJoined || current.Switch != nil || current.Values == Counted {
+			if isJoined || current.Switch != nil || current.Arity == Counted {
 				current = nil
 			}
 		case current != nil:
 			values[current.Name] = append(values[current.Name], word)
-			if current.Values != Many {
+			if current.Arity != Many {
 				current = nil
 			}
 		case len(places) > 0 && !slices.Contains(p.subcommands, word):
 			o := p.options[places[0]]
 			values[o.Name] = append(values[o.Name], word)
-			if o.Values != Many {
+			if o.Arity != Many {
 				places = places[1:]
 			}
 		}
@@ -54,7 +54,7 @@ func scriptArguments(items []string) []string {
 }
 
 func isProgram(word string) bool {
-	return word == "${program}" || (Script(word, nil) && !strings.HasPrefix(word, "-"))
+	return word == "${program}" || (IsSourceFile(word, nil) && !strings.HasPrefix(word, "-"))
 }
 
 // optionForFlag returns the option that a flag names or, as argparse allows, abbreviates. An unknown one has no name.
@@ -62,7 +62,7 @@ func (p *Program) optionForFlag(word string) *Option {
 	if o := p.option(strings.TrimLeft(word, "-")); o != nil {
 		return o
 	}
-	for _, d := range p.Declared() {
+	for _, d := range p.Declarations() {
 		if len(word) > 2 && strings.HasPrefix(d.Name, word) {
 			return d.Option
 		}

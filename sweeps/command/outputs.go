@@ -35,7 +35,7 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 		if output && !decided[key] && isFixedPath(value) {
 			shared = append(shared, SharedOutput{name, value, source, mayBeInput})
 		}
-		if !output && SettingsFormat(value) && !slices.Contains(files, value) {
+		if !output && IsConfigFile(value) && !slices.Contains(files, value) {
 			files = append(files, value)
 		}
 		decided[key] = true
@@ -62,8 +62,8 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 	for _, name := range slices.Sorted(maps.Keys(task.Env)) {
 		consider("env", name, task.Env[name])
 	}
-	for _, file := range append(slices.Concat(task.Settings, files), CopiedSettings(task.Command, nil).Path, program.defaultConfigFile()) {
-		if !SettingsFormat(file) {
+	for _, file := range append(slices.Concat(task.Settings, files), CopiedConfig(task.Command, nil).Path, program.defaultConfigFile()) {
+		if !IsConfigFile(file) {
 			continue
 		}
 		text, err := read(file)
@@ -75,7 +75,7 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 		}
 	}
 	// Many scripts have a default that they use only on request. Within the project, the worker sees what is really written.
-	for _, d := range program.Declared() {
+	for _, d := range program.Declarations() {
 		if value := strings.Trim(d.Default, `"'`); value != d.Default && (path.IsAbs(value) || strings.HasPrefix(value, "../") || strings.HasPrefix(value, "~/")) {
 			consider("", d.Parameter, value)
 		}

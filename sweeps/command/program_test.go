@@ -139,13 +139,13 @@ func TestProgramsRunByThemselves(t *testing.T) {
 		{"nn", "\x7fELF\x02", "./nn"},
 		{"bin/nn", "\x7fELF\x02", "bin/nn"},
 	} {
-		task := sweeps.Task{Program: c.file, Command: Items(nil, none)}
+		task := sweeps.Task{Program: c.file, Command: TaskCommand(nil, none)}
 		line, err := Line(&task, nil, Values{Windows: true, Program: ReadProgram([]Source{{c.file, []byte(c.text)}})})
 		if got := strings.Join(line, " "); err != nil || got != c.want {
 			t.Errorf("%s: %s, %v; want %s", c.file, got, err, c.want)
 		}
 	}
-	task := sweeps.Task{Program: "svm-train", Command: Items(nil, none)}
+	task := sweeps.Task{Program: "svm-train", Command: TaskCommand(nil, none)}
 	if line, err := Line(&task, sweeps.Params{"c": int64(1)}, Values{Windows: true, Program: ReadProgram(nil)}); err != nil || strings.Join(line, " ") != "svm-train -c 1" {
 		t.Errorf("an installed program: %q, %v", line, err)
 	}
@@ -158,7 +158,7 @@ func TestScriptsThatWrapAProgram(t *testing.T) {
 		{"own.py", []byte("parser.add_argument('--fast')")},
 		{"t.py", []byte("import argparse\np = argparse.ArgumentParser()\np.add_argument('--batch-size')\np.add_argument('--fast', action='store_true')")},
 	})
-	task := sweeps.Task{Program: "run.sh", Command: Items(nil, none)}
+	task := sweeps.Task{Program: "run.sh", Command: TaskCommand(nil, none)}
 	line, err := Line(&task, sweeps.Params{"batch_size": int64(1), "fast": true}, Values{Windows: true, Program: program})
 	if got := strings.Join(line, " "); err != nil || got != "/bin/bash -e run.sh --batch-size=1 --fast" {
 		t.Errorf("%s (%v)", got, err)
@@ -216,11 +216,11 @@ func TestProgramsThatReadNoArguments(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := ReadProgram([]Source{{c.file, []byte(c.source)}})
-			unread, _ := p.Unread([]string{"lr", "width"})
+			unread, _ := p.UnreadParams([]string{"lr", "width"})
 			if got := strings.Join(unread, " "); got != c.unread {
 				t.Errorf("%q are unread, want %q", got, c.unread)
 			}
-			if got := strings.Join(Values{Program: p}.Variables(nil, params), " "); got != c.env {
+			if got := strings.Join(Values{Program: p}.ParamEnvVars(nil, params), " "); got != c.env {
 				t.Errorf("variables %q, want %q", got, c.env)
 			}
 		})
@@ -239,7 +239,7 @@ func TestScriptsInACommandGetTheirVariables(t *testing.T) {
 		{[]string{"bash", "-c", "train $((2 * (width + 1))) lr; (( steps = width ))"}, "width=4"},
 		{[]string{"train", "${lr}"}, ""},
 	} {
-		if got := strings.Join(Values{}.Variables(c.items, params), " "); got != c.want {
+		if got := strings.Join(Values{}.ParamEnvVars(c.items, params), " "); got != c.want {
 			t.Errorf("%q: variables %q, want %q", c.items, got, c.want)
 		}
 	}
@@ -275,7 +275,7 @@ func TestConstantsOfAProgramAreReplaced(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			const module = "def fit(*args, **params):\n    return args\n" // the parameters of functions are not those of the program
-			unread, advice := ReadProgram([]Source{{c.file, []byte(c.source)}, {c.file, []byte(module)}}).Unread([]string{"lr", "width"})
+			unread, advice := ReadProgram([]Source{{c.file, []byte(c.source)}, {c.file, []byte(module)}}).UnreadParams([]string{"lr", "width"})
 			if got := strings.Join(unread, " "); got != c.unread || advice != c.advice {
 				t.Errorf("%q are unread: %s\nwant %q: %s", got, advice, c.unread, c.advice)
 			}
@@ -295,7 +295,7 @@ func TestHowToAddAnOption(t *testing.T) {
 		{"depth", "add it to the script"}, // twice
 		{"other", "add it to the script"},
 	} {
-		if got := p.Add([]string{c.name}); got != c.want {
+		if got := p.HintToAddOptions([]string{c.name}); got != c.want {
 			t.Errorf("%s: %s\nwant %s", c.name, got, c.want)
 		}
 	}
@@ -311,7 +311,7 @@ func TestOptionsThatNameAnOutput(t *testing.T) {
 		{"'--data-dir', default='data'", ""}, {"'--save', type=int, default=3", ""}, {"'--out-dim', default='a/b'", ""},
 	} {
 		p := ReadProgram([]Source{{Name: "t.py", Text: []byte(source + "parser.add_argument(" + c.option + ")\nargs = parser.parse_args()\n")}})
-		if got := p.Declared()[0].Output(); got != c.want {
+		if got := p.Declarations()[0].DefaultOutputPath(); got != c.want {
 			t.Errorf("%s names the output %q, want %q", c.option, got, c.want)
 		}
 	}

@@ -17,8 +17,8 @@ import (
 // arguments with Python's str and json.dumps, and argument parsers out there expect
 // them so.
 
-// Python prints v as Python's str(v).
-func Python(v any) string {
+// FormatPython prints v as Python's str(v).
+func FormatPython(v any) string {
 	if s, ok := v.(string); ok {
 		return s
 	}

@@ -12,12 +12,12 @@ import (
 // A trial's record has its command with macros in place of its values, such as train.py --lr ${lr}, so that trials share one string.
 // The command line can be rebuilt from it on a machine that does not have the program's source.
 
-// Named returns the command to record for a trial. It is that of [Common], but ${args} is replaced by a macro for each parameter
+// RecordedTemplate returns the command to record for a trial. It is that of [ExpandMachineMacros], but ${args} is replaced by a macro for each parameter
 // if only the program's source shows how it expands.
-func Named(task *sweeps.Task, p sweeps.Params, v Values) (command []string) {
+func RecordedTemplate(task *sweeps.Task, p sweeps.Params, v Values) (command []string) {
 	program := v.program()
 	names := slices.Sorted(maps.Keys(p))
-	common := Common(task, v)
+	common := ExpandMachineMacros(task, v)
 	standardArgs := (&Program{}).expandArgs(nil, p, names)
 	hasOwnSyntax := !slices.Equal(program.expandArgs(common, p, names), standardArgs)
 	// Such a value may be the copy of a config file, which has the other parameters.
@@ -30,7 +30,7 @@ func Named(task *sweeps.Task, p sweeps.Params, v Values) (command []string) {
 		case "${args}":
 			command = program.appendArgs(command, program.argsWithMacros(common, p, names))
 		case "${args_rest}":
-			command = program.appendArgs(command, program.argsWithMacros(common, p, Rest(common, p)))
+			command = program.appendArgs(command, program.argsWithMacros(common, p, UnreferencedParams(common, p)))
 		default:
 			command = append(command, item)
 		}
@@ -38,19 +38,19 @@ func Named(task *sweeps.Task, p sweeps.Params, v Values) (command []string) {
 	return command
 }
 
-// Expand returns the command line that a recorded command stands for in a trial with these parameters, when it starts from the beginning.
-func Expand(recorded []string, p sweeps.Params, v Values) ([]string, error) {
+// ExpandRecorded returns the command line that a recorded command stands for in a trial with these parameters, when it starts from the beginning.
+func ExpandRecorded(recorded []string, p sweeps.Params, v Values) ([]string, error) {
 	isParameter := func(name string) bool { _, has := p.Get(name); return has }
 	v.LookupEnv = KeepEnvVar
-	task, given := v.Resume(&sweeps.Task{Command: Items(recorded, isParameter)}, p, NoCheckpoint)
-	return Line(task, v.Names.Params(given), v)
+	task, given := v.ResolveResume(&sweeps.Task{Command: TaskCommand(recorded, isParameter)}, p, NoCheckpoint)
+	return Line(task, v.Names.ExpandParams(given), v)
 }
 
-// Exact returns a command that [Expand] turns into the actual command line. Macros cannot express every form in which a program takes
+// CorrectTemplate returns a command that [ExpandRecorded] turns into the actual command line. Macros cannot express every form in which a program takes
 // a value, so the words that the template gets wrong are recorded literally. The other macros stay, so that most trials share one record.
-func Exact(template, actual []string, p sweeps.Params, v Values) []string {
+func CorrectTemplate(template, actual []string, p sweeps.Params, v Values) []string {
 	expandsToActual := func(command []string) bool {
-		line, err := Expand(command, p, v)
+		line, err := ExpandRecorded(command, p, v)
 		return err == nil && slices.Equal(line, actual)
 	}
 	if expandsToActual(template) {
@@ -58,7 +58,7 @@ func Exact(template, actual []string, p sweeps.Params, v Values) []string {
 	}
 	literal := slices.Clone(actual)
 	for i, word := range literal {
-		if _, isMacro := Macro(word); isMacro && word != v.ParamsFile {
+		if _, isMacro := MacroName(word); isMacro && word != v.ParamsFile {
 			literal[i] = "$" + word // escapes it
 		}
 	}
@@ -80,7 +80,7 @@ func Exact(template, actual []string, p sweeps.Params, v Values) []string {
 // itemForPrefix returns the first item of a template that expands to a prefix of words, and the length of that prefix; 0 if none does.
 func itemForPrefix(template, words []string, p sweeps.Params, v Values) (item string, length int) {
 	for _, item := range template {
-		prefix, _ := Expand([]string{item}, p, v) // an item that fails gives no words
+		prefix, _ := ExpandRecorded([]string{item}, p, v) // an item that fails gives no words
 		if len(prefix) > 0 && hasPrefixWords(words, prefix) {
 			return item, len(prefix)
 		}
@@ -92,13 +92,13 @@ func hasPrefixWords(words, prefix []string) bool {
 	return len(prefix) <= len(words) && slices.Equal(words[:len(prefix)], prefix)
 }
 
-// VariableMacros is [Values.Variables] with macros in place of the values.
-func (v Values) VariableMacros(items []string, p sweeps.Params) []string {
+// ParamEnvMacros is [Values.ParamEnvVars] with macros in place of the values.
+func (v Values) ParamEnvMacros(items []string, p sweeps.Params) []string {
 	macros := sweeps.Params{}
 	for name := range p {
 		macros[name] = "${" + name + "}"
 	}
-	return v.Variables(items, macros)
+	return v.ParamEnvVars(items, macros)
 }
 
 // argsWithMacros returns the words of ${args} with a macro for each value. common has the words before them.
@@ -111,7 +111,7 @@ func (p *Program) argsWithMacros(common []string, params sweeps.Params, names []
 	for i, word := range words {
 		words[i] = strings.NewReplacer("'${", "${", "}'", "}").Replace(word) // removes the quotes that were added for Hydra
 	}
-	sub := cmp.Or(p.Names(common), p.Subcommand(names))
+	sub := cmp.Or(p.SubcommandIn(common), p.SubcommandFor(names))
 	for _, name := range names {
 		if _, isBool := params[name].(bool); isBool {
 			words = p.withSwitchMacro(words, name, sub)

@@ -21,9 +21,9 @@ func TestANamedCommandGivesTheLineThatRan(t *testing.T) {
 		{"hydra.main(", "python t.py model=${model} opt.lr=${opt.lr}", sweeps.Params{"model": "svm", "opt": map[string]any{"lr": 0.1}}},
 		{"a = sys.argv[1]", "python t.py ${a}", sweeps.Params{"a": "x"}},
 	} {
-		task := sweeps.Task{Program: "t.py", Command: Items(nil, none)}
+		task := sweeps.Task{Program: "t.py", Command: TaskCommand(nil, none)}
 		v := Values{Windows: true, Program: ReadProgram([]Source{{"t.py", []byte(c.source)}})}
-		named := Named(&task, c.params, v)
+		named := RecordedTemplate(&task, c.params, v)
 		if got := strings.Join(named, " "); got != c.named {
 			t.Errorf("%s: %s, want %s", c.source, got, c.named)
 		}
@@ -56,15 +56,15 @@ func TestAnExactCommandGivesTheLineThatRan(t *testing.T) {
 		task := sweeps.Task{Program: "t.py", Command: c.command}
 		plain := Values{Names: NamesOf("abc", 7, "s")}
 		v := Values{Names: plain.Names, Program: ReadProgram([]Source{{"t.py", []byte(c.source)}})}
-		ran, err := Line(&task, v.Names.Params(c.params), v)
+		ran, err := Line(&task, v.Names.ExpandParams(c.params), v)
 		if err != nil {
 			t.Fatal(err)
 		}
-		exact := Exact(Named(&task, c.params, v), ran, c.params, plain)
+		exact := CorrectTemplate(RecordedTemplate(&task, c.params, v), ran, c.params, plain)
 		if got := strings.Join(exact, " "); got != c.want {
 			t.Errorf("%s: recorded %s, want %s", c.source, got, c.want)
 		}
-		if shown, err := Expand(exact, c.params, plain); err != nil || strings.Join(shown, "|") != strings.Join(ran, "|") {
+		if shown, err := ExpandRecorded(exact, c.params, plain); err != nil || strings.Join(shown, "|") != strings.Join(ran, "|") {
 			t.Errorf("%s: %q is shown (%v), %q ran", c.source, shown, err, ran)
 		}
 	}

@@ -26,8 +26,8 @@ const WholeDirectory = "."
 // if_resume may contain other macros.
 var resumeMacro = lazyregexp.New(`\$?\$\{(?:resume(?::([^+{}][^{}]*))?|if_resume:((?:\$\{[^{}]*\}|[^{}])+))\}`)
 
-// Resumes reports whether a task's command or environment, or a parameter's value, has ${resume} or ${resume:PATTERN}.
-func Resumes(task *sweeps.Task, p sweeps.Params) bool {
+// UsesResumeMacro reports whether a task's command or environment, or a parameter's value, has ${resume} or ${resume:PATTERN}.
+func UsesResumeMacro(task *sweeps.Task, p sweeps.Params) bool {
 	return anyTaskString(task, p, hasResumeMacro)
 }
 
@@ -57,15 +57,15 @@ func anyString(v any, matches func(string) bool) bool {
 	return false
 }
 
-// NoCheckpoint is the lookup for [Values.Resume] of an attempt that starts from the beginning.
+// NoCheckpoint is the lookup for [Values.ResolveResume] of an attempt that starts from the beginning.
 func NoCheckpoint(string) string { return "" }
 
-// Resume returns the task and the parameters with ${resume} replaced. find returns the path for a pattern, which is empty for the plain macro.
+// ResolveResume returns the task and the parameters with ${resume} replaced. find returns the path for a pattern, which is empty for the plain macro.
 //
 // If find returns nothing, the parameter, variable or word that has the macro is removed. So are the words that name a removed parameter, and
 // the option before a removed value. In a command, a parameter named resume takes precedence over the plain macro.
-func (v Values) Resume(task *sweeps.Task, p sweeps.Params, find func(pattern string) string) (*sweeps.Task, sweeps.Params) {
-	if !Resumes(task, p) {
+func (v Values) ResolveResume(task *sweeps.Task, p sweeps.Params, find func(pattern string) string) (*sweeps.Task, sweeps.Params) {
+	if !UsesResumeMacro(task, p) {
 		return task, p
 	}
 	// Hydra rejects an unquoted value with an equals sign, and Lightning names its checkpoints epoch=3-step=400.ckpt.
@@ -88,7 +88,7 @@ func (v Values) Resume(task *sweeps.Task, p sweeps.Params, find func(pattern str
 		shadowed = "${resume}"
 	}
 	for i, item := range task.Command {
-		if IsScript(task.Command, i) {
+		if IsShellScript(task.Command, i) {
 			resolved.Command = append(resolved.Command, item)
 			continue
 		}
@@ -292,11 +292,11 @@ func compareAge(a, b string) int {
 	return cmp.Or(slices.Compare(rank(a), rank(b)), strings.Compare(a, b))
 }
 
-// Resumes reports whether the option names the checkpoint that training resumes from. Switches such as --resume do not.
-func (d Declared) Resumes() bool {
+// IsResumeOption reports whether the option names the checkpoint that training resumes from. Switches such as --resume do not.
+func (d Declaration) IsResumeOption() bool {
 	name := d.Parameter[strings.LastIndexByte(d.Parameter, '.')+1:]
 	names := []string{"resume_from_checkpoint", "ckpt_path", "resume", "resume_from", "resume_path", "resume_checkpoint", "resume_ckpt"}
 	hasBoolType := strings.Contains(d.Type, "bool") && !strings.Contains(d.Type, "str")
 	isBool := d.Switch != nil || hasBoolType
-	return slices.Contains(names, name) && !isBool && !d.Required && !d.Place && slices.Contains([]string{"", "None", `""`, "''"}, d.Default)
+	return slices.Contains(names, name) && !isBool && !d.Required && !d.IsPositional && slices.Contains([]string{"", "None", `""`, "''"}, d.Default)
 }

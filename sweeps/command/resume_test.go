@@ -36,15 +36,15 @@ func TestResumeMacro(t *testing.T) {
 		{"sh -c ${resume}", nil, nil, "sh -c ${resume}", "sh -c ${resume}"},
 	} {
 		v := Values{Program: c.program}
-		items := Items(strings.Fields(c.command), func(name string) bool { return c.params[name] != nil })
+		items := TaskCommand(strings.Fields(c.command), func(name string) bool { return c.params[name] != nil })
 		for found, want := range map[string]string{"": c.first, at: c.second} {
-			task, p := v.Resume(&sweeps.Task{Command: items}, c.params, func(string) string { return found })
+			task, p := v.ResolveResume(&sweeps.Task{Command: items}, c.params, func(string) string { return found })
 			if line, err := Line(task, p, v); err != nil || strings.Join(line, " ") != want {
 				t.Errorf("%s with checkpoint %q: got %q, %v; want %s", c.command, found, line, err, want)
 			}
 		}
 	}
-	line, err := Expand([]string{"t", "${args}"}, sweeps.Params{"from": "${resume}", "n": int64(1)}, Values{})
+	line, err := ExpandRecorded([]string{"t", "${args}"}, sweeps.Params{"from": "${resume}", "n": int64(1)}, Values{})
 	if err != nil || strings.Join(line, " ") != "t --n=1" {
 		t.Errorf("a recorded command expands to %q, %v", line, err)
 	}
@@ -93,7 +93,7 @@ func TestIfResumeMeansThatACheckpointWasRestored(t *testing.T) {
 		for name := range strings.FieldsSeq(c.files) {
 			entries = append(entries, Entry{Path: name})
 		}
-		task, _ := Values{}.Resume(&sweeps.Task{Command: strings.Fields(c.command)}, nil, func(pattern string) string { return NewestCheckpoint(entries, pattern) })
+		task, _ := Values{}.ResolveResume(&sweeps.Task{Command: strings.Fields(c.command)}, nil, func(pattern string) string { return NewestCheckpoint(entries, pattern) })
 		if got := strings.Join(task.Command, " "); got != c.want {
 			t.Errorf("%s with %s: got %q, want %q", c.command, c.files, got, c.want)
 		}

@@ -11,8 +11,8 @@ import (
 // SavedPath is a path in the project to which a script saves.
 type SavedPath struct {
 	Pattern string // for the key outputs
-	// Doubt says why a proposed file lists it only in a comment; mostly empty.
-	Doubt string
+	// Caveat says why a proposed file lists it only in a comment; mostly empty.
+	Caveat string
 }
 
 var (
@@ -46,7 +46,7 @@ func SavedPaths(source string) (paths []SavedPath) {
 			continue
 		}
 		if line := strings.LastIndexByte(source[:at[0]], '\n') + 1; onRequest().MatchString(source[max(line-200, 0):line]) {
-			saved.Doubt = "if an option makes the script save it"
+			saved.Caveat = "if an option makes the script save it"
 		}
 		paths = append(paths, saved)
 	}

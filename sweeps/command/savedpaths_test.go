@@ -21,7 +21,7 @@ func TestSavedPaths(t *testing.T) {
 
 func TestAKeyThatIsAlsoAnOptionIsOfferedOnce(t *testing.T) {
 	p := ReadProgram([]Source{{"t.py", []byte("p = ArgumentParser()\np.add_argument('--lr', type=float)\np.add_argument('--config', default='c.yaml')\n")}})
-	options, config := p.Offers(nil, func(string) ([]byte, error) { return []byte("lr: 0.05\n"), nil })
+	options, config := p.TunableOptions(nil, func(string) ([]byte, error) { return []byte("lr: 0.05\n"), nil })
 	if len(options) != 2 || options[0].Parameter != "lr" || options[0].Default != "0.05" || config != "c.yaml" {
 		t.Errorf("the offer is %v of %q", options, config)
 	}

@@ -20,9 +20,9 @@ func isShell(program string) bool { return slices.Contains(shells, path.Base(pro
 
 var scriptFlag = regexp.MustCompile(`^-[a-z]*c$`)
 
-// IsScript reports whether an item of a command is the script of a shell. Macros of names are not replaced there,
+// IsShellScript reports whether an item of a command is the script of a shell. Macros of names are not replaced there,
 // because the shell may have variables by these names.
-func IsScript(command []string, i int) bool {
+func IsShellScript(command []string, i int) bool {
 	return i > 0 && scriptFlag.MatchString(command[i-1]) && slices.ContainsFunc(command[:i-1], isShell)
 }
 
@@ -40,7 +40,7 @@ var (
 // Words returns the words of a command. In place of a script for a shell, it has the words of the script.
 func Words(items []string) (words []string) {
 	for i, item := range items {
-		if IsScript(items, i) {
+		if IsShellScript(items, i) {
 			words = append(words, slices.Concat(splitShellCommands(item)...)...)
 		} else {
 			words = append(words, item)
@@ -49,10 +49,10 @@ func Words(items []string) (words []string) {
 	return words
 }
 
-// Receiver returns the words of the program that gets the parameters. In a script for a shell, this is the program before ${args}.
-func Receiver(items []string) []string {
+// ArgsReceiver returns the words of the program that gets the parameters. In a script for a shell, this is the program before ${args}.
+func ArgsReceiver(items []string) []string {
 	for i, item := range items {
-		if IsScript(items, i) && hasArgsMacro(item) {
+		if IsShellScript(items, i) && hasArgsMacro(item) {
 			before, _, _ := strings.Cut(item, "${args}")
 			if all := splitShellCommands(before); len(all) > 0 {
 				return all[len(all)-1]
@@ -63,8 +63,8 @@ func Receiver(items []string) []string {
 	return items
 }
 
-// Calls returns the words of the commands that a shell's script or a Makefile runs; nil for any other file.
-func Calls(f Source) []string {
+// ScriptWords returns the words of the commands that a shell's script or a Makefile runs; nil for any other file.
+func ScriptWords(f Source) []string {
 	p := &Program{}
 	if p.detectInterpreter(f); !slices.ContainsFunc(p.runner, func(word string) bool { return word == "make" || isShell(word) }) {
 		return nil
@@ -75,11 +75,11 @@ func Calls(f Source) []string {
 // allArguments matches where a shell's script passes all of its arguments on.
 var allArguments = lazyregexp.New(`"?\$(?:[@*]|\{[@*]\})`)
 
-// Forwards returns the words of the program to which a shell's script passes all of its arguments, as in python train.py "$@". It is nil for
+// ForwardingTarget returns the words of the program to which a shell's script passes all of its arguments, as in python train.py "$@". It is nil for
 // any other file.
-func Forwards(f Source) []string {
+func ForwardingTarget(f Source) []string {
 	at := allArguments().FindIndex(f.Text)
-	if at == nil || Calls(f) == nil {
+	if at == nil || ScriptWords(f) == nil {
 		return nil
 	}
 	all := splitShellCommands(string(f.Text[:at[0]]))
@@ -121,12 +121,12 @@ func hasArgsMacro(script string) bool {
 
 // expandArgsInScript returns a script with the parameters in place of ${args}.
 func (p *Program) expandArgsInScript(items []string, i int, params sweeps.Params) string {
-	args := Quoted(p.expandArgs(Receiver(items), params, slices.Sorted(maps.Keys(params)))...)
+	args := ShellQuote(p.expandArgs(ArgsReceiver(items), params, slices.Sorted(maps.Keys(params)))...)
 	return strings.ReplaceAll(items[i], "${args}", args)
 }
 
-// Quoted returns words as a shell reads them, with quotes where they need them.
-func Quoted(words ...string) string {
+// ShellQuote returns words as a shell reads them, with quotes where they need them.
+func ShellQuote(words ...string) string {
 	quoted := slices.Clone(words)
 	for i, word := range words {
 		if !plainWord().MatchString(word) {

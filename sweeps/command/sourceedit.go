@@ -51,9 +51,9 @@ var (
 	firstImport = lazyregexp.New(`(?m)^(?:import|from[ \t]+(?:[^_]|_[^_])\S*[ \t]+import)[ \t]`)
 )
 
-// Edit returns the source of the file that is started, changed so that the program reads these parameters, and the lines that change, as
+// ParameterizeSource returns the source of the file that is started, changed so that the program reads these parameters, and the lines that change, as
 // diff shows them. Without the parameters, the program runs as before. There are no lines if the change must be made manually.
-func (p *Program) Edit(text string, names []string) (changed string, diff []string) {
+func (p *Program) ParameterizeSource(text string, names []string) (changed string, diff []string) {
 	lines, newline := strings.SplitAfter(text, "\n"), "\n"
 	if strings.Contains(text, "\r\n") {
 		newline = "\r\n"

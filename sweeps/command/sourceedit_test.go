@@ -21,7 +21,7 @@ func TestAProgramIsChangedToReadItsConstants(t *testing.T) {
 	} {
 		for _, end := range []string{"\n", "\r\n"} {
 			source := strings.ReplaceAll(c.source, "\n", end)
-			changed, lines := ReadProgram([]Source{{Name: "t.py", Text: []byte(source)}}).Edit(source, strings.Fields(c.names))
+			changed, lines := ReadProgram([]Source{{Name: "t.py", Text: []byte(source)}}).ParameterizeSource(source, strings.Fields(c.names))
 			if got := strings.Join(lines, "|"); got != c.lines {
 				t.Errorf("%s: %s\nwant %s", c.name, got, c.lines)
 			}
@@ -29,7 +29,7 @@ func TestAProgramIsChangedToReadItsConstants(t *testing.T) {
 				t.Errorf("%s: the program became %q", c.name, changed)
 			}
 			if c.lines != "" {
-				if unread, _ := ReadProgram([]Source{{Name: "t.py", Text: []byte(changed)}}).Unread(strings.Fields(c.names)); unread != nil {
+				if unread, _ := ReadProgram([]Source{{Name: "t.py", Text: []byte(changed)}}).UnreadParams(strings.Fields(c.names)); unread != nil {
 					t.Errorf("%s: the changed program does not read %s", c.name, unread)
 				}
 			}

@@ -13,23 +13,23 @@ import (
 
 // This file says what a program offers to a sweep: its options, and which of them a first sweep could vary.
 
-// Declared is an option under the name that a sweep file gives it.
-type Declared struct {
+// Declaration is an option under the name that a sweep file gives it.
+type Declaration struct {
 	Parameter string
 	*Option
 }
 
-// Declared returns the options that the source declares, in its order. If the program has subcommands, it returns those of the
+// Declarations returns the options that the source declares, in its order. If the program has subcommands, it returns those of the
 // first one.
-func (p *Program) Declared() (all []Declared) {
+func (p *Program) Declarations() (all []Declaration) {
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
 		if o := p.options[name]; strings.EqualFold(name, withUnderscores(strings.TrimLeft(o.Name, "-"))) { // one option has several names
-			all = append(all, Declared{name, o})
+			all = append(all, Declaration{name, o})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b Declared) int { return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line)) })
+	slices.SortStableFunc(all, func(a, b Declaration) int { return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line)) })
 	sub := ""
-	return slices.DeleteFunc(all, func(d Declared) bool {
+	return slices.DeleteFunc(all, func(d Declaration) bool {
 		if sub == "" && len(d.subcommands) > 0 {
 			sub = d.subcommands[0]
 		}
@@ -37,12 +37,12 @@ func (p *Program) Declared() (all []Declared) {
 	})
 }
 
-// Offers returns what a first sweep could vary: the declared options, and if none of them is promising, the keys of a config file, or
+// TunableOptions returns what a first sweep could vary: the declared options, and if none of them is promising, the keys of a config file, or
 // the program's variables and constants. The program does not read its constants from outside: UnreadParams and HintToAddOptions say what to change.
 // named are the config files that the source names, and config is the one whose keys are offered.
-func (p *Program) Offers(named []string, read func(file string) ([]byte, error)) (all []Declared, config string) {
-	promises := func(d Declared) bool { return d.Promise() >= 0 }
-	all = p.Declared()
+func (p *Program) TunableOptions(named []string, read func(file string) ([]byte, error)) (all []Declaration, config string) {
+	promises := func(d Declaration) bool { return d.TuningRank() >= 0 }
+	all = p.Declarations()
 	if slices.ContainsFunc(all, promises) {
 		return all, ""
 	}
@@ -52,11 +52,11 @@ func (p *Program) Offers(named []string, read func(file string) ([]byte, error))
 	for i, file := range append([]string{p.defaultConfigFile()}, named...) {
 		keys := ConfigKeys(file, read)
 		isDefaultConfig := i == 0 && len(keys) > 0
-		if isDefaultConfig || slices.ContainsFunc(keys, promises) || slices.ContainsFunc(keys, Declared.Varies) {
+		if isDefaultConfig || slices.ContainsFunc(keys, promises) || slices.ContainsFunc(keys, Declaration.IsTunable) {
 			return mergeConfigKeys(all, keys), file
 		}
 	}
-	slices.SortStableFunc(p.tunables, func(a, b Declared) int { return cmp.Compare(a.Line, b.Line) })
+	slices.SortStableFunc(p.tunables, func(a, b Declaration) int { return cmp.Compare(a.Line, b.Line) })
 	declared := len(all) > 0
 	for _, d := range p.tunables {
 		if p.options[d.Parameter] == nil && (!declared || p.constantChanges[d.Parameter].advice != "") { // a second constant of the name takes the advice away
@@ -67,42 +67,42 @@ func (p *Program) Offers(named []string, read func(file string) ([]byte, error))
 }
 
 // ConfigKeys returns the keys of a config file as options; none if it cannot be read.
-func ConfigKeys(file string, read func(file string) ([]byte, error)) []Declared {
+func ConfigKeys(file string, read func(file string) ([]byte, error)) []Declaration {
 	text, err := read(file)
-	if err != nil || !SettingsFormat(file) {
+	if err != nil || !IsConfigFile(file) {
 		return nil
 	}
 	return configDeclarations(file, text)
 }
 
 // mergeConfigKeys adds the keys of a config file to options. An option of the same name overrides a key if it has a default of its own.
-func mergeConfigKeys(options, keys []Declared) []Declared {
+func mergeConfigKeys(options, keys []Declaration) []Declaration {
 	for _, k := range keys {
-		switch i := slices.IndexFunc(options, func(o Declared) bool { return o.Parameter == k.Parameter }); {
+		switch i := slices.IndexFunc(options, func(o Declaration) bool { return o.Parameter == k.Parameter }); {
 		case i < 0:
 			options = append(options, k)
-		case options[i].Value() == "":
+		case options[i].DefaultYAML() == "":
 			options[i] = k
 		}
 	}
 	return options
 }
 
-// Nameless returns the result that a program prints without a name. It has no name itself if there is none.
-func (p *Program) Nameless() Nameless {
+// UnnamedMetric returns the result that a program prints without a name. It has no name itself if there is none.
+func (p *Program) UnnamedMetric() UnnamedMetric {
 	if p == nil {
-		return Nameless{}
+		return UnnamedMetric{}
 	}
 	return p.unnamedMetric
 }
 
-func (d Declared) nameWords() []string {
+func (d Declaration) nameWords() []string {
 	name := strings.ReplaceAll(strings.ToLower(d.Parameter), "learning_rate", "lr")
 	return strings.FieldsFunc(name, func(r rune) bool { return r == '_' || r == '.' })
 }
 
-// Words is how many words the parameter's name has. learning_rate counts as lr.
-func (d Declared) Words() int { return len(d.nameWords()) }
+// WordCount is how many words the parameter's name has. learning_rate counts as lr.
+func (d Declaration) WordCount() int { return len(d.nameWords()) }
 
 // hyperparameterWords are words in the names of options that sweeps are mostly about, the first ones most of all.
 var hyperparameterWords = strings.Fields("lr rate eta hidden width dim units embed layers depth batch dropout decay momentum optimizer alpha gamma")
@@ -115,7 +115,7 @@ var evaluationWords = strings.Fields("eval evaluation test val valid validation"
 var detailWords = strings.Fields("min warmup final end noise cycle ema sched scheduler schedule step steps epoch epochs patience factor power")
 
 // isDetail reports whether the option only adjusts a schedule or another optional feature.
-func (d Declared) isDetail() bool {
+func (d Declaration) isDetail() bool {
 	words := d.nameWords()
 	has := func(list ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(list, word) })
@@ -126,11 +126,11 @@ func (d Declared) isDetail() bool {
 	return isQualified || isSchedule || isDecayRate
 }
 
-// Promise says how likely a first sweep varies the option: the lower, the likelier. It is negative unless the name says that the option
+// TuningRank says how likely a first sweep varies the option: the lower, the likelier. It is negative unless the name says that the option
 // affects every run, and there are values to try.
-func (d Declared) Promise() int {
+func (d Declaration) TuningRank() int {
 	words := d.nameWords()
-	if len(d.Tries()) == 0 || d.isDetail() || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(evaluationWords, word) }) {
+	if len(d.SuggestedValues()) == 0 || d.isDetail() || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(evaluationWords, word) }) {
 		return -1
 	}
 	return slices.IndexFunc(hyperparameterWords, func(word string) bool {
@@ -139,30 +139,30 @@ func (d Declared) Promise() int {
 	})
 }
 
-// Listed reports whether a first sweep file mentions the option. Installed packages declare many options that few users change.
-func (d Declared) Listed() bool {
-	return !d.Installed || d.Resumes() || slices.ContainsFunc(d.nameWords(), func(word string) bool { return word == "epochs" || slices.Contains(hyperparameterWords, word) })
+// IsWorthListing reports whether a first sweep file mentions the option. Installed packages declare many options that few users change.
+func (d Declaration) IsWorthListing() bool {
+	return !d.Installed || d.IsResumeOption() || slices.ContainsFunc(d.nameWords(), func(word string) bool { return word == "epochs" || slices.Contains(hyperparameterWords, word) })
 }
 
-// Begins reports whether the program trains or evaluates only if the option says so, as with do_train.
-func (d Declared) Begins() bool {
+// EnablesTraining reports whether the program trains or evaluates only if the option says so, as with do_train.
+func (d Declaration) EnablesTraining() bool {
 	words := d.nameWords()
-	return len(words) == 2 && words[0] == "do" && slices.Contains([]string{"train", "eval", "evaluate"}, words[1]) && d.Value() == "false"
+	return len(words) == 2 && words[0] == "do" && slices.Contains([]string{"train", "eval", "evaluate"}, words[1]) && d.DefaultYAML() == "false"
 }
 
 // setupWords are words in the names of options that say what a run is, rather than how it trains.
 var setupWords = strings.Fields("seed mode phase split device backend data dataset format command action task log level size timeout interval time port gpu workers verbose version")
 
-// Varies reports whether a first sweep could vary the option if no other one promises more: a number with a point, or one of several choices.
-func (d Declared) Varies() bool {
+// IsTunable reports whether a first sweep could vary the option if no other one promises more: a number with a point, or one of several choices.
+func (d Declaration) IsTunable() bool {
 	if d.isDetail() || slices.ContainsFunc(d.nameWords(), func(word string) bool { return slices.Contains(setupWords, word) }) {
 		return false
 	}
-	return len(d.Tries()) > 0 && (strings.ContainsAny(d.Default, ".") || strings.Contains(d.Type, "float") || len(stringLiterals(d.Choices)) > 1)
+	return len(d.SuggestedValues()) > 0 && (strings.ContainsAny(d.Default, ".") || strings.Contains(d.Type, "float") || len(stringLiterals(d.Choices)) > 1)
 }
 
-// Tries returns the values that a first sweep could try: the option's choices, or numbers around its default. They are text for a sweep file.
-func (d Declared) Tries() (values []string) {
+// SuggestedValues returns the values that a first sweep could try: the option's choices, or numbers around its default. They are text for a sweep file.
+func (d Declaration) SuggestedValues() (values []string) {
 	if choices := stringLiterals(d.Choices); len(choices) > 1 {
 		for _, c := range choices[:min(len(choices), 4)] {
 			values = append(values, strconv.Quote(c))
@@ -198,8 +198,8 @@ func formatOneMinus(less float64) string {
 	return pyFloat(1 - less)
 }
 
-// Value returns the default as text for a sweep file; empty if the source computes it, or has none.
-func (d Declared) Value() string {
+// DefaultYAML returns the default as text for a sweep file; empty if the source computes it, or has none.
+func (d Declaration) DefaultYAML() string {
 	_, err := strconv.ParseFloat(d.Default, 64)
 	switch {
 	case err == nil:
@@ -217,10 +217,10 @@ func (d Declared) Value() string {
 // gpuDevice matches values that stand for a GPU.
 var gpuDevice = lazyregexp.New(`^"(?:cuda|gpu)(?::\d+)?"$`)
 
-// OnProcessor returns the value with which a program trains on the CPU, if it uses a GPU by default; else it is empty.
-func (d Declared) OnProcessor() string {
+// CPUValue returns the value with which a program trains on the CPU, if it uses a GPU by default; else it is empty.
+func (d Declaration) CPUValue() string {
 	words := strings.Split(strings.ToLower(d.Parameter), "_")
-	switch value := d.Value(); {
+	switch value := d.DefaultYAML(); {
 	case value == "true" && (slices.Contains(words, "cuda") || slices.Contains(words, "gpu")):
 		return "false"
 	case gpuDevice().MatchString(value):
@@ -229,11 +229,11 @@ func (d Declared) OnProcessor() string {
 	return ""
 }
 
-// Output returns the file or the directory into which a program writes by default, if the option names one; else it is empty. A directory
+// DefaultOutputPath returns the file or the directory into which a program writes by default, if the option names one; else it is empty. A directory
 // without a default is ".".
-func (d Declared) Output() string {
+func (d Declaration) DefaultOutputPath() string {
 	words := strings.Split(strings.ToLower(d.Parameter[strings.LastIndexByte(d.Parameter, '.')+1:]), "_")
-	last, file := words[len(words)-1], d.Value()
+	last, file := words[len(words)-1], d.DefaultYAML()
 	isOutput := strings.HasSuffix(d.Parameter, "default_root_dir") ||
 		slices.ContainsFunc([]string{"save", "output", "out", "work", "outdir", "workdir"}, func(word string) bool { return slices.Contains(words, word) })
 	defaultsToPath := strings.ContainsAny(file, "./") && slices.Contains([]string{"save", "output", "out"}, last)

@@ -10,8 +10,8 @@ import (
 
 // This file finds results that a program prints without a name, as in print(epoch, loss). The name is only in the source.
 
-// Nameless is a result that a program prints without a name.
-type Nameless struct {
+// UnnamedMetric is a result that a program prints without a name.
+type UnnamedMetric struct {
 	sweeps.Objective
 	Pattern string // finds its values in the output: see [sweeps.MetricRule]
 	Line    int    // of the source
@@ -42,11 +42,11 @@ var (
 var escapes = strings.NewReplacer(`\t`, "\t", `\n`, "\n", `\r`, "\n")
 
 // findUnnamedMetric finds the likeliest result that the first file prints without a name. There is none if any file reports a result with a name.
-func findUnnamedMetric(files []*source) (found Nameless) {
+func findUnnamedMetric(files []*source) (found UnnamedMetric) {
 	for i, s := range files {
 		result, named := s.findUnnamedMetric()
 		if named || (i == 0 && result.Name == "") {
-			return Nameless{}
+			return UnnamedMetric{}
 		}
 		if i == 0 {
 			found = result
@@ -56,12 +56,12 @@ func findUnnamedMetric(files []*source) (found Nameless) {
 }
 
 // findUnnamedMetric finds the likeliest result that a file prints without a name, and whether it reports any with a name.
-func (s *source) findUnnamedMetric() (found Nameless, named bool) {
+func (s *source) findUnnamedMetric() (found UnnamedMetric, named bool) {
 	if metricLogging().MatchString(s.code()) {
 		return found, true
 	}
 	var names []string
-	at := map[string]Nameless{}
+	at := map[string]UnnamedMetric{}
 	for _, call := range printCall().FindAllStringIndex(s.code(), -1) {
 		holes, end := s.printedExpressions(call[1])
 		for i, h := range holes {
@@ -69,13 +69,13 @@ func (s *source) findUnnamedMetric() (found Nameless, named bool) {
 			switch {
 			case o.Name == "":
 			case anyLetter().MatchString(h.prefix), dictLiteral().MatchString(h.expression):
-				return Nameless{}, true
+				return UnnamedMetric{}, true
 			case at[o.Name].Pattern == "":
 				after := end
 				if i+1 < len(holes) {
 					after = holes[i+1].prefix
 				}
-				names, at[o.Name] = append(names, o.Name), Nameless{o, patternForLastValue(holes[:i+1], after, i+1 == len(holes)), s.lineAt(call[0])}
+				names, at[o.Name] = append(names, o.Name), UnnamedMetric{o, patternForLastValue(holes[:i+1], after, i+1 == len(holes)), s.lineAt(call[0])}
 			}
 		}
 	}

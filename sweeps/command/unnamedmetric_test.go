@@ -19,7 +19,7 @@ func TestResultsWithoutANameAreNamedBySource(t *testing.T) {
 		{"another way to report", "import wandb\nprint(t, loss.item())", "", "", ""},
 		{"no result", "print(t, start, 'loss')", "", "", ""},
 	} {
-		found := ReadProgram([]Source{{Name: "t.py", Text: []byte(c.source)}}).Nameless()
+		found := ReadProgram([]Source{{Name: "t.py", Text: []byte(c.source)}}).UnnamedMetric()
 		if found.Name != c.metric {
 			t.Errorf("%s: the result is %q, want %q", c.name, found.Name, c.metric)
 		}
@@ -28,7 +28,7 @@ func TestResultsWithoutANameAreNamedBySource(t *testing.T) {
 		}
 	}
 	files := []Source{{Name: "t.py", Text: []byte("import own\nprint(t, loss)")}, {Name: "own.py", Text: []byte("def test(): print(f'accuracy: {acc}')")}}
-	if found := ReadProgram(files).Nameless(); found.Name != "" {
+	if found := ReadProgram(files).UnnamedMetric(); found.Name != "" {
 		t.Errorf("a module prints the accuracy by name, and the result is %s", found.Name)
 	}
 }

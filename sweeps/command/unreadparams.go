@@ -155,8 +155,8 @@ func scriptSetsVariable(script, name string) bool {
 	return false
 }
 
-// Unread returns the parameters that a program does not get, as far as its source tells, and what to do so that it does.
-func (p *Program) Unread(names []string) (unread []string, advice string) {
+// UnreadParams returns the parameters that a program does not get, as far as its source tells, and what to do so that it does.
+func (p *Program) UnreadParams(names []string) (unread []string, advice string) {
 	isReadable := p.readsNoArguments || p.hasUnnamedPositionals || p.ignoresUnknown
 	if !isReadable || p.isIncomplete {
 		return nil, ""
@@ -180,7 +180,7 @@ func (p *Program) Unread(names []string) (unread []string, advice string) {
 	case p.hasUnnamedPositionals:
 		return unread, `it takes positional arguments, so list the parameters in their order, as in command: ["${interpreter}", "${program}", "${` + strings.Join(unread, `}", "${`) + `}"]`
 	case p.ignoresUnknown:
-		return unread, "it ignores unknown options, so declare one, or correct the name: " + p.Instead(unread[0])
+		return unread, "it ignores unknown options, so declare one, or correct the name: " + p.UnknownOptionHint(unread[0])
 	case len(replace) > 0:
 		return unread, strings.Join(replace, ", and ")
 	case p.style == styleKeyValue:
@@ -193,31 +193,31 @@ func (p *Program) Unread(names []string) (unread []string, advice string) {
 	return unread, "make it read its arguments, or the environment " + variables + strings.ToUpper(strings.Join(unread, ", "))
 }
 
-// Passes reports whether a task's command has a macro for all parameters.
-func Passes(task *sweeps.Task) bool {
+// PassesAllParams reports whether a task's command has a macro for all parameters.
+func PassesAllParams(task *sweeps.Task) bool {
 	for i, item := range task.Command {
-		if macro, _ := Macro(item); strings.HasPrefix(macro, "args") || (IsScript(task.Command, i) && hasArgsMacro(item)) {
+		if macro, _ := MacroName(item); strings.HasPrefix(macro, "args") || (IsShellScript(task.Command, i) && hasArgsMacro(item)) {
 			return true
 		}
 	}
 	return false
 }
 
-// PassesEach is PassesAllParams for the macros that make an argument of each parameter. A program reads JSON without declaring its keys.
-func PassesEach(task *sweeps.Task) bool {
-	return Passes(task) && !slices.ContainsFunc(task.Command, func(item string) bool { return strings.HasPrefix(item, "${args_json") })
+// PassesParamsAsArguments is PassesAllParams for the macros that make an argument of each parameter. A program reads JSON without declaring its keys.
+func PassesParamsAsArguments(task *sweeps.Task) bool {
+	return PassesAllParams(task) && !slices.ContainsFunc(task.Command, func(item string) bool { return strings.HasPrefix(item, "${args_json") })
 }
 
-// Variables returns the parameters that a program reads from its environment, as NAME=value. So does a script in the
+// ParamEnvVars returns the parameters that a program reads from its environment, as NAME=value. So does a script in the
 // command, behind sh -c.
-func (v Values) Variables(items []string, params sweeps.Params) (env []string) {
+func (v Values) ParamEnvVars(items []string, params sweeps.Params) (env []string) {
 	p := v.program()
 	read := maps.Clone(p.variables)
 	if p.style != styleStandard {
 		read = nil // they are arguments
 	}
 	for i, item := range items {
-		if !IsScript(items, i) {
+		if !IsShellScript(items, i) {
 			continue
 		}
 		var names []string

@@ -15,9 +15,9 @@ import (
 
 // This file finds parameters and values that a program will refuse, as far as its source tells.
 
-// Lacks returns the parameters for which the program has no option, if its source shows all options. Parsers of Python also take the
+// ParamsWithoutOption returns the parameters for which the program has no option, if its source shows all options. Parsers of Python also take the
 // beginning of a name.
-func (p *Program) Lacks(names []string) []string {
+func (p *Program) ParamsWithoutOption(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		if !p.showsAllOptions() || p.isIncomplete || name == sweeps.SeedParam || slices.Contains(p.mentionedOptions, withUnderscores(name)) {
 			return true
@@ -36,8 +36,8 @@ func (p *Program) IsIncomplete() bool {
 	return p.isIncomplete || p.isInstalled || p.trainSubcommand != ""
 }
 
-// IsKnown reports whether the source shows all ways in which the program takes parameters.
-func (p *Program) IsKnown() bool {
+// IsFullyKnown reports whether the source shows all ways in which the program takes parameters.
+func (p *Program) IsFullyKnown() bool {
 	return !p.IsIncomplete() && (p.showsAllOptions() || p.readsNoArguments || p.ignoresUnknown)
 }
 
@@ -76,12 +76,12 @@ func (p *Program) isOptionAbbreviation(name string, params sweeps.Params) bool {
 	return len(matches) == 1
 }
 
-// Needs returns the options without which the program does not run, if neither the parameters nor the words of the command give them.
-func (p *Program) Needs(command, names []string) (needed []string) {
+// MissingRequiredOptions returns the options without which the program does not run, if neither the parameters nor the words of the command give them.
+func (p *Program) MissingRequiredOptions(command, names []string) (needed []string) {
 	if p.isIncomplete {
 		return nil
 	}
-	sub := cmp.Or(p.Names(command), p.Subcommand(names))
+	sub := cmp.Or(p.SubcommandIn(command), p.SubcommandFor(names))
 	given := map[string]bool{} // by the names of options: an option has several names
 	for _, word := range slices.Concat(command, names) {
 		word, _, _ = strings.Cut(strings.TrimLeft(word, "-"), "=")
@@ -89,18 +89,18 @@ func (p *Program) Needs(command, names []string) (needed []string) {
 			given[o.Name] = true
 		}
 	}
-	for _, d := range p.Declared() {
-		if p.rejectsUnknown && d.Required && !d.Place && !given[d.Name] && (d.subcommands == nil || slices.Contains(d.subcommands, sub)) {
+	for _, d := range p.Declarations() {
+		if p.rejectsUnknown && d.Required && !d.IsPositional && !given[d.Name] && (d.subcommands == nil || slices.Contains(d.subcommands, sub)) {
 			needed = append(needed, d.Parameter)
 		}
 	}
 	return needed
 }
 
-// Nearest returns the parameter of the option that a name most likely means; empty if no option is similar.
-func (p *Program) Nearest(name string) (best string) {
+// NearestOption returns the parameter of the option that a name most likely means; empty if no option is similar.
+func (p *Program) NearestOption(name string) (best string) {
 	bestScore := 0
-	for _, o := range p.Declared() {
+	for _, o := range p.Declarations() {
 		if score := nameSimilarity(withUnderscores(strings.TrimLeft(name, "-")), o.Parameter); score > bestScore {
 			best, bestScore = o.Parameter, score
 		}
@@ -108,18 +108,18 @@ func (p *Program) Nearest(name string) (best string) {
 	return best
 }
 
-// Instead says which option a name most likely means, or lists the options. It follows "the program has no option x: ".
-func (p *Program) Instead(name string) string {
+// UnknownOptionHint says which option a name most likely means, or lists the options. It follows "the program has no option x: ".
+func (p *Program) UnknownOptionHint(name string) string {
 	var all []string
-	for _, o := range p.Declared() {
+	for _, o := range p.Declarations() {
 		all = append(all, o.Parameter)
 	}
 	name = strings.TrimLeft(name, "-")
-	switch best := p.Nearest(name); {
+	switch best := p.NearestOption(name); {
 	case best != "":
 		return "write " + best
 	case p.constantChanges[strings.ToLower(name)].advice != "":
-		return p.Add([]string{name})
+		return p.HintToAddOptions([]string{name})
 	case len(all) > 10:
 		all = append(all[:10], "…")
 	}
@@ -165,15 +165,15 @@ func (o *Option) takesIntegers() bool {
 	return (slices.Contains(types, "int") || slices.Contains(types, "integer")) && !slices.Contains(types, "float")
 }
 
-// Refuses says what the program takes instead of a value that it refuses. It is empty if the program takes the value, or nothing tells.
-func (p *Program) Refuses(name string, v any) string {
+// ExpectedIfInvalid says what the program takes instead of a value that it refuses. It is empty if the program takes the value, or nothing tells.
+func (p *Program) ExpectedIfInvalid(name string, v any) string {
 	o := p.option(name)
 	if o == nil || o.Switch != nil {
 		return ""
 	}
 	if list, is := v.([]any); is {
 		for _, v := range list {
-			if why := p.Refuses(name, v); why != "" {
+			if why := p.ExpectedIfInvalid(name, v); why != "" {
 				return why
 			}
 		}

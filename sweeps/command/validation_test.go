@@ -32,8 +32,8 @@ func TestOptionsThatAProgramLacks(t *testing.T) {
 		{"import typer\ndef main(lr: float = 0.1): pass\ntyper.run(main)", "learning_rate", "write lr"},
 	} {
 		program, got := ReadProgram([]Source{{"t.py", []byte(c.source)}}), ""
-		for _, name := range program.Lacks([]string{c.name}) {
-			got = program.Instead(name)
+		for _, name := range program.ParamsWithoutOption([]string{c.name}) {
+			got = program.UnknownOptionHint(name)
 		}
 		if got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
@@ -52,7 +52,7 @@ func TestOptionsThatAProgramNeeds(t *testing.T) {
 		{click, "", "lr", "data"},
 		{click, "python t.py --data /data ${args}", "lr", ""},
 	} {
-		got := strings.Join(ReadProgram([]Source{{"t.py", []byte(c.source)}}).Needs(strings.Fields(c.command), strings.Fields(c.names)), " ")
+		got := strings.Join(ReadProgram([]Source{{"t.py", []byte(c.source)}}).MissingRequiredOptions(strings.Fields(c.command), strings.Fields(c.names)), " ")
 		if got != c.want {
 			t.Errorf("%s with %s: %q, want %q", c.command, c.names, got, c.want)
 		}
@@ -70,7 +70,7 @@ func TestValuesThatAProgramRefuses(t *testing.T) {
 		{"lr", int64(1), ""}, {"lr", "0.1; 0.2", "numbers"}, {"opt", "adam", ""}, {"opt", "Adam", "adam, sgd"},
 		{"fast", true, ""}, {"dims", []any{int64(1), 2.5}, "integers"}, {"unknown", "x", ""},
 	} {
-		if got := program.Refuses(c.name, c.value); got != c.want {
+		if got := program.ExpectedIfInvalid(c.name, c.value); got != c.want {
 			t.Errorf("%s = %v: %q, want %q", c.name, c.value, got, c.want)
 		}
 	}

@@ -18,7 +18,7 @@ var files embed.FS
 type Sweep struct {
 	Name     string
 	Question string // in words
-	Takes    string // how long, on which hardware
+	RunTime  string // how long, on which hardware
 	Source   []byte // the sweep file
 }
 
@@ -32,7 +32,7 @@ func All() []Sweep {
 		for line := range strings.Lines(string(source)) {
 			text, comment := strings.CutPrefix(strings.TrimSpace(line), "# ")
 			if takes, ok := strings.CutPrefix(text, "Takes "); comment && ok {
-				s.Takes = strings.TrimSuffix(takes, ".")
+				s.RunTime = strings.TrimSuffix(takes, ".")
 			}
 			if s.Question == "" {
 				s.Question = text

@@ -30,8 +30,8 @@ func TestEverySweepSaysWhatItIsFor(t *testing.T) {
 		if !strings.HasSuffix(s.Question, "?") {
 			t.Errorf("%s begins with no question: %q", s.Name, s.Question)
 		}
-		if !strings.HasSuffix(s.Takes, " on two cores") {
-			t.Errorf("%s does not say how long it takes: %q", s.Name, s.Takes)
+		if !strings.HasSuffix(s.RunTime, " on two cores") {
+			t.Errorf("%s does not say how long it takes: %q", s.Name, s.RunTime)
 		}
 		if want := "swath run @" + s.Name; !strings.Contains(string(s.Source), want) {
 			t.Errorf("%s does not say how to run it: %s", s.Name, want)

@@ -121,7 +121,7 @@ func (g *gaussianProcess) maximizeImprovement(closed unavailablePoints, r *rand.
 	}
 	steps := []float64{0.2, 0.05, 0.01}
 	for i := range localCandidates {
-		consider(g.space.Near(g.results[known[i%len(known)]].Point, steps[i%len(steps)], 2/float64(len(g.space)), r))
+		consider(g.space.RandomNeighbor(g.results[known[i%len(known)]].Point, steps[i%len(steps)], 2/float64(len(g.space)), r))
 	}
 	if len(list) == 0 {
 		return nil

@@ -7,10 +7,10 @@ import (
 
 // Proposal is a point to try next.
 type Proposal struct {
-	Point Point  // nil if every point was tried or is excluded
-	Why   string // for display: what chose the configuration
-	// Expected has the result that the model expects for each goal; nil without a model.
-	Expected []float64
+	Point  Point  // nil if every point was tried or is excluded
+	Reason string // for display: what chose the configuration
+	// PredictedCosts has the result that the model expects for each goal; nil without a model.
+	PredictedCosts []float64
 }
 
 // predictResult returns the result that the model expects at a point. The model's deviation is too small for an interval if results are noisy.
@@ -26,18 +26,18 @@ const (
 	tpeFromTrial      = 25 // from this trial on TPE proposes a share of the points
 )
 
-// Spread is how many points a search tries before it learns from results, unless [History.Initial] says otherwise.
-const Spread = initialPointCount
+// DefaultInitialPoints is how many points a search tries before it learns from results, unless [History.InitialPoints] says otherwise.
+const DefaultInitialPoints = initialPointCount
 
-// InitialPoints returns [History.Initial] for a search by [Bayes] of this many configurations. A small search leaves half of them to
-// the model. Long searches do worse with fewer than [Spread].
+// InitialPoints returns [History.InitialPoints] for a search by [Bayes] of this many configurations. A small search leaves half of them to
+// the model. Long searches do worse with fewer than [DefaultInitialPoints].
 func InitialPoints(configurations int64) int {
 	const least = 4
-	return int(min(max(configurations/2, least), Spread))
+	return int(min(max(configurations/2, least), DefaultInitialPoints))
 }
 
-// Start proposes the first points. They do not depend on results.
-func Start(s Space, h History, seed uint64, number int) Proposal {
+// ProposeInitial proposes the first points. They do not depend on results.
+func ProposeInitial(s Space, h History, seed uint64, number int) Proposal {
 	return proposeHaltonPoint(s, h, seed, number, h.initialPoints())
 }
 
@@ -47,7 +47,7 @@ func proposeHaltonPoint(s Space, h History, seed uint64, number, total int) Prop
 	if number >= total {
 		why = "another random start, spread over the space: too few trials have a result"
 	}
-	return Proposal{Point: h.unavailablePoints(s).findAvailable(Halton(s, seed, number), newRand(seed, number, 's')), Why: why}
+	return Proposal{Point: h.unavailablePoints(s).findAvailable(Halton(s, seed, number), newRand(seed, number, 's')), Reason: why}
 }
 
 // Bayes proposes the point from which the model expects the largest improvement: of the best value, or of the Pareto front if the
@@ -55,14 +55,14 @@ func proposeHaltonPoint(s Space, h History, seed uint64, number, total int) Prop
 func Bayes(s Space, h History, seed uint64) Proposal {
 	number := h.trialCount()
 	if h.isInInitialPhase() {
-		return Start(s, h, seed, number)
+		return ProposeInitial(s, h, seed, number)
 	}
-	if len(h.Finished[0].Costs) > 1 {
+	if len(h.Results[0].Costs) > 1 {
 		return multiObjectiveBayes(s, h, seed)
 	}
 	if h.allResultsEqual() {
-		proposal := Start(s, h, seed, number)
-		proposal.Why = "spread over the space: all results are equal so far"
+		proposal := ProposeInitial(s, h, seed, number)
+		proposal.Reason = "spread over the space: all results are equal so far"
 		return proposal
 	}
 	g, ok := fitGaussianProcess(s, h)
@@ -70,8 +70,8 @@ func Bayes(s Space, h History, seed uint64) Proposal {
 		return TPE(s, h, seed)
 	}
 	r := newRand(seed, number, 'b')
-	proposal := Proposal{Why: "largest expected improvement of the model"}
-	mixes := number >= tpeFromTrial || (h.MixesEarly && len(h.Running) > 0)
+	proposal := Proposal{Reason: "largest expected improvement of the model"}
+	mixes := number >= tpeFromTrial || (h.UsesTPEEarly && len(h.RunningPoints) > 0)
 	if !mixes || r.Float64() >= tpeShare {
 		g.fitConstraints(h)
 		proposal.Point = g.maximizeImprovement(h.unavailablePoints(s), r)
@@ -80,7 +80,7 @@ func Bayes(s Space, h History, seed uint64) Proposal {
 		proposal = TPE(s, h, seed)
 	}
 	if proposal.Point != nil {
-		proposal.Expected = []float64{g.predictResult(proposal.Point)}
+		proposal.PredictedCosts = []float64{g.predictResult(proposal.Point)}
 	}
 	return proposal
 }
@@ -95,10 +95,10 @@ func Random(s Space, h History, seed uint64) Proposal {
 			p[i] = d.nearestValue(d.Low + r.Float64()*(d.High-d.Low))
 		}
 	}
-	return Proposal{Point: h.unavailablePoints(s).findAvailable(p, r), Why: "random"}
+	return Proposal{Point: h.unavailablePoints(s).findAvailable(p, r), Reason: "random"}
 }
 
-// Fresh returns p if it was not tried, else a random point that was not; nil if there is none.
-func (s Space) Fresh(p Point, h History, seed uint64) Point {
-	return h.unavailablePoints(s).findAvailable(p, newRand(seed, len(h.Tried), 'f'))
+// UntriedPoint returns p if it was not tried, else a random point that was not; nil if there is none.
+func (s Space) UntriedPoint(p Point, h History, seed uint64) Point {
+	return h.unavailablePoints(s).findAvailable(p, newRand(seed, len(h.TriedPoints), 'f'))
 }

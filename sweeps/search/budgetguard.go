@@ -31,11 +31,11 @@ func guardPromotes(early []float64, value float64) bool {
 	if value <= slices.Max(early[:min(referenceTrials, (len(early)+1)/2)]) {
 		return true
 	}
-	return len(early) >= minRankedTrials && Concordance(early) < reversedConcordance
+	return len(early) >= minRankedTrials && KendallTau(early) < reversedConcordance
 }
 
-// Concordance returns Kendall's τ between values and their order: 1 if they ascend, and -1 if they descend.
-func Concordance(values []float64) float64 {
+// KendallTau returns Kendall's τ between values and their order: 1 if they ascend, and -1 if they descend.
+func KendallTau(values []float64) float64 {
 	sum := 0
 	for i, a := range values {
 		for _, b := range values[i+1:] {
@@ -46,9 +46,9 @@ func Concordance(values []float64) float64 {
 }
 
 // guardPromotion returns a promotion that the guard adds to those of ASHA.
-func (a ASHA) guardPromotion(runs []Run, rungs []rungRuns, isPromoted []bool) (Turn, bool) {
+func (a ASHA) guardPromotion(runs []Run, rungs []rungRuns, isPromoted []bool) (Decision, bool) {
 	if a.Guard == nil {
-		return Turn{}, false
+		return Decision{}, false
 	}
 	top := a.Rungs - 1
 	audits := a.auditedLineages(runs)
@@ -76,10 +76,10 @@ func (a ASHA) guardPromotion(runs []Run, rungs []rungRuns, isPromoted []bool) (T
 			default:
 				continue
 			}
-			return Turn{Rung: rung + 1, Of: i, From: i, Why: fmt.Sprintf("rank %d of %d; %s", rank+1, len(list), why)}, true
+			return Decision{Rung: rung + 1, LineageRun: i, SourceRun: i, Reason: fmt.Sprintf("rank %d of %d; %s", rank+1, len(list), why)}, true
 		}
 	}
-	return Turn{}, false
+	return Decision{}, false
 }
 
 // auditedLineages returns the lineages that are trained to the end, by their first run. The choice depends only on the runs that began
@@ -88,7 +88,7 @@ func (a ASHA) auditedLineages(runs []Run) map[int]bool {
 	audits, spent := map[int]bool{}, 0.0
 	full := a.Guard[a.Rungs-1]
 	for i, r := range runs {
-		if r.First == i && i >= Spread && float64(len(audits))*full <= auditShare*spent {
+		if r.First == i && i >= DefaultInitialPoints && float64(len(audits))*full <= auditShare*spent {
 			audits[i] = true
 		}
 		spent += a.Guard[r.Rung]

@@ -25,14 +25,14 @@ func TestGuardPromotesSlowStarters(t *testing.T) {
 		{First: 0, Ended: true, Value: 1}, {First: 1, Ended: true, Value: 5}, {First: 2, Ended: true, Value: 4}, {First: 3, Ended: true, Value: 6},
 		{Rung: 1, First: 0, Ended: true, Value: 0.9}, {Rung: 1, First: 1, Ended: true, Value: 0.1},
 	}
-	if turn, _ := (ASHA{Rungs: 2, Eta: 3}).Next(runs, true); turn.From >= 0 {
+	if turn, _ := (ASHA{Rungs: 2, Eta: 3}).Next(runs, true); turn.SourceRun >= 0 {
 		t.Errorf("without the guard: %+v", turn)
 	}
 	guarded := ASHA{Rungs: 2, Eta: 3, Guard: []float64{1, 9}}
-	if turn, _ := guarded.Next(runs, true); turn.From != 2 || !strings.Contains(turn.Why, "guard") {
+	if turn, _ := guarded.Next(runs, true); turn.SourceRun != 2 || !strings.Contains(turn.Reason, "guard") {
 		t.Errorf("with the guard: %+v, want run 2, which is ahead of where the best one was", turn)
 	}
-	if turn, _ := guarded.Next(append(runs, Run{Rung: 1, First: 2}), true); turn.From >= 0 {
+	if turn, _ := guarded.Next(append(runs, Run{Rung: 1, First: 2}), true); turn.SourceRun >= 0 {
 		t.Errorf("the guard promotes a run that is behind: %+v", turn)
 	}
 }

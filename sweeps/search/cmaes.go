@@ -32,24 +32,24 @@ type cmaDistribution struct {
 func CMAES(s Space, h History, seed uint64) Proposal {
 	number := h.trialCount()
 	if h.isInInitialPhase() {
-		return Start(s, h, seed, number)
+		return ProposeInitial(s, h, seed, number)
 	}
 	c := newCMADistribution(s)
-	values := penalizedValues(h.Finished)
+	values := penalizedValues(h.Results)
 	begin := min(len(values), initialPointCount)
-	c.centerOn(h.Finished[floats.MinIdx(values[:begin])].Point)
+	c.centerOn(h.Results[floats.MinIdx(values[:begin])].Point)
 	for at := begin; at+c.generationSize <= len(values); at += c.generationSize {
-		if !c.update(h.Finished[at:at+c.generationSize], values[at:at+c.generationSize]) {
+		if !c.update(h.Results[at:at+c.generationSize], values[at:at+c.generationSize]) {
 			break
 		}
 	}
 	r, closed := newRand(seed, number, 'c'), h.unavailablePoints(s)
 	for range candidateDraws {
 		if p := c.draw(r); !closed.has(p) {
-			return Proposal{Point: p, Why: "sampled from the distribution that CMA-ES fitted to the better results"}
+			return Proposal{Point: p, Reason: "sampled from the distribution that CMA-ES fitted to the better results"}
 		}
 	}
-	return Proposal{Point: closed.findAvailable(s.Random(r), r), Why: "random: all likely configurations were tried"}
+	return Proposal{Point: closed.findAvailable(s.Random(r), r), Reason: "random: all likely configurations were tried"}
 }
 
 func newCMADistribution(s Space) *cmaDistribution {

@@ -14,14 +14,14 @@ import (
 
 // Criteria are what decides a sweep's result besides its objective.
 type Criteria struct {
-	Limits sweeps.Limits
-	Goals  []sweeps.Objective
+	MetricConstraints sweeps.MetricConstraints
+	Goals             []sweeps.Objective
 }
 
 // Metrics returns the names of the metrics that a pruner needs besides the objective.
 func (c Criteria) Metrics() []string {
 	var names []string
-	for _, l := range c.Limits {
+	for _, l := range c.MetricConstraints {
 		names = append(names, l.Metric)
 	}
 	for _, g := range c.Goals {
@@ -41,8 +41,8 @@ type secondaryCurve struct {
 // measurementNoise is the relative change up to which a metric, such as a latency, counts as constant during training.
 const measurementNoise = 0.1
 
-// Note records a trial's next value of a metric of the [Criteria]. It ignores trials that have not begun.
-func (p *Pruner) Note(trial int64, point sweeps.Point) {
+// ReportSecondary records a trial's next value of a metric of the [Criteria]. It ignores trials that have not begun.
+func (p *Pruner) ReportSecondary(trial int64, point sweeps.Point) {
 	t := p.trials[trial]
 	if t == nil || point.Partial {
 		return
@@ -76,7 +76,7 @@ func (p *Pruner) secondaryValueAt(c secondaryCurve, at position) float64 {
 // competitorFilter returns a function that reports whether another trial could replace t.
 func (p *Pruner) competitorFilter(t *trialCurve) func(*trialCurve) bool {
 	// If a trial cannot be the result, every other trial may stop it, so that violators do not continue more easily.
-	if slices.ContainsFunc(p.criteria.Limits, func(l sweeps.Limit) bool { return p.willViolate(t, l) }) {
+	if slices.ContainsFunc(p.criteria.MetricConstraints, func(l sweeps.MetricConstraint) bool { return p.willViolate(t, l) }) {
 		return func(*trialCurve) bool { return true }
 	}
 	infeasible := p.infeasibleConfigurations()
@@ -84,7 +84,7 @@ func (p *Pruner) competitorFilter(t *trialCurve) func(*trialCurve) bool {
 		if infeasible[other.Configuration] {
 			return false
 		}
-		for _, l := range p.criteria.Limits {
+		for _, l := range p.criteria.MetricConstraints {
 			if _, has := other.secondaryCurves[l.Metric]; !has {
 				return false
 			}
@@ -107,9 +107,9 @@ func (p *Pruner) competitorFilter(t *trialCurve) func(*trialCurve) bool {
 // the result either, because the ranking requires all seeds to satisfy the constraints.
 func (p *Pruner) infeasibleConfigurations() map[string]bool {
 	found := map[string]bool{}
-	for _, l := range p.criteria.Limits {
+	for _, l := range p.criteria.MetricConstraints {
 		for _, t := range p.trials {
-			if c, has := t.secondaryCurves[l.Metric]; has && l.Over(c.latest.value) > 0 {
+			if c, has := t.secondaryCurves[l.Metric]; has && l.RelativeExcess(c.latest.value) > 0 {
 				found[t.Configuration] = true
 			}
 		}
@@ -119,12 +119,12 @@ func (p *Pruner) infeasibleConfigurations() map[string]bool {
 
 // willViolate reports whether a trial violates a constraint on a metric that training does not change. Other constraints, such as one
 // on a sparsity that grows gradually, may still be met later.
-func (p *Pruner) willViolate(t *trialCurve, l sweeps.Limit) bool {
+func (p *Pruner) willViolate(t *trialCurve, l sweeps.MetricConstraint) bool {
 	own, has := t.secondaryCurves[l.Metric]
 	if !has {
 		return false
 	}
-	if over := l.Over(own.latest.value); over <= 0 || over < l.Over(own.samples[0].value) { // it meets the constraint, or is getting closer
+	if over := l.RelativeExcess(own.latest.value); over <= 0 || over < l.RelativeExcess(own.samples[0].value) { // it meets the constraint, or is getting closer
 		return false
 	}
 	for _, other := range p.trials {
@@ -160,7 +160,7 @@ func (p *Pruner) isBehind(t *trialCurve, at position, own float64, threshold fun
 	if !ready || own <= s.threshold {
 		return s, false
 	}
-	if len(p.criteria.Limits)+len(p.criteria.Goals) > 0 {
+	if len(p.criteria.MetricConstraints)+len(p.criteria.Goals) > 0 {
 		isCompetitor := p.competitorFilter(t)
 		s.values = nil
 		for _, other := range p.trials {

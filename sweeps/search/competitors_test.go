@@ -17,7 +17,7 @@ func toward(v float64) side {
 }
 
 func TestOnlyRivalsStopATrial(t *testing.T) {
-	limit := Criteria{Limits: sweeps.Limits{{Metric: "side", Bound: 10}}}
+	limit := Criteria{MetricConstraints: sweeps.MetricConstraints{{Metric: "side", Bound: 10}}}
 	goal := Criteria{Goals: []sweeps.Objective{{Name: "side", Goal: sweeps.Minimize}}}
 	for _, c := range []struct {
 		name        string
@@ -51,11 +51,11 @@ func TestOnlyRivalsStopATrial(t *testing.T) {
 				want = 0 // it may still catch up in the other objective
 			}
 			run := func(trial int64, loss float64, s side) (stopped int64) {
-				p.Begin(trial, Entrant{Configuration: string(rune('a' + trial))})
+				p.Begin(trial, TrialInfo{Configuration: string(rune('a' + trial))})
 				defer func() { p.End(trial, stopped == 0) }()
 				for epoch := int64(1); epoch <= 10; epoch++ {
 					if v, reported := s(epoch); reported {
-						p.Note(trial, sweeps.Point{Metric: "side", Step: epoch, Value: v})
+						p.ReportSecondary(trial, sweeps.Point{Metric: "side", Step: epoch, Value: v})
 					}
 					if epoch < 10 && p.Report(trial, sweeps.Point{Step: epoch, Value: loss}).Stop {
 						return epoch
@@ -77,10 +77,10 @@ func TestSeedsOfAnInfeasibleConfigurationStopNoFeasibleTrial(t *testing.T) {
 	for lastLatency, want := range map[float64]bool{5: true, 15: false} {
 		for _, rule := range []Rule{Hyperband{ASHA: true, MinIter: 1, Eta: 3, Strict: true}, guardedASHA, Median{MinIter: 1, MinTrials: 2}} {
 			p := NewPruner(rule)
-			p.criteria.Limits = sweeps.Limits{{Metric: "latency", Bound: 10}}
+			p.criteria.MetricConstraints = sweeps.MetricConstraints{{Metric: "latency", Bound: 10}}
 			run := func(trial int64, configuration string, loss, latency float64) (stopped bool) {
-				p.Begin(trial, Entrant{Configuration: configuration})
-				p.Note(trial, sweeps.Point{Metric: "latency", Value: latency})
+				p.Begin(trial, TrialInfo{Configuration: configuration})
+				p.ReportSecondary(trial, sweeps.Point{Metric: "latency", Value: latency})
 				for epoch := int64(1); epoch < 10 && !stopped; epoch++ {
 					stopped = p.Report(trial, sweeps.Point{Step: epoch, Value: loss}).Stop
 				}

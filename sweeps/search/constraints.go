@@ -13,7 +13,7 @@ import (
 
 // violation says how far a result breaks the limits; 0 if it keeps them.
 func (r Result) violation() (sum float64) {
-	for _, over := range r.Over {
+	for _, over := range r.ConstraintExcess {
 		if math.IsNaN(over) {
 			return math.Inf(1)
 		}
@@ -53,13 +53,13 @@ type constraintModel struct {
 
 // fitConstraints lets the process respect the limits of a history.
 func (g *gaussianProcess) fitConstraints(h History) {
-	if len(h.Finished) == 0 || len(h.Finished[0].Over) == 0 {
+	if len(h.Results) == 0 || len(h.Results[0].ConstraintExcess) == 0 {
 		return
 	}
-	for k := range h.Finished[0].Over {
-		one := History{Running: h.Running}
-		for _, r := range h.Finished {
-			one.Finished = append(one.Finished, Result{Point: r.Point, Value: r.Over[k]})
+	for k := range h.Results[0].ConstraintExcess {
+		one := History{RunningPoints: h.RunningPoints}
+		for _, r := range h.Results {
+			one.Results = append(one.Results, Result{Point: r.Point, Value: r.ConstraintExcess[k]})
 		}
 		if model, ok := fitGaussianProcess(g.space, one); ok {
 			g.constraintModels = append(g.constraintModels, constraintModel{model, model.toModelScale(0)})

@@ -46,11 +46,11 @@ func (q limitedProblem) find(method func(Space, History, uint64) Proposal, trial
 	best := math.Inf(1)
 	for range trials {
 		p := method(q.space, h, seed).Point
-		r := Result{Point: p, Value: q.value(p), Over: []float64{q.over(p)}}
+		r := Result{Point: p, Value: q.value(p), ConstraintExcess: []float64{q.over(p)}}
 		if r.violation() == 0 {
 			best = min(best, r.Value)
 		}
-		h.Finished = append(h.Finished, r)
+		h.Results = append(h.Results, r)
 	}
 	return best
 }
@@ -80,9 +80,9 @@ func TestLimitsAreLearned(t *testing.T) {
 // Results that break a limit follow all others, the nearest first, also where several goals or budgets decide.
 func TestBrokenLimitsRankLast(t *testing.T) {
 	results := []Result{
-		{Value: 1, Costs: []float64{1, 1}, Over: []float64{0.5, -1}}, {Value: 3, Costs: []float64{3, 4}, Over: []float64{-0.1, 0}},
-		{Value: 0, Costs: []float64{0, 0}, Over: []float64{math.Inf(1), 0}}, {Value: 2, Costs: []float64{4, 3}, Over: []float64{0, 0}},
-		{Value: 1, Costs: []float64{1, 1}, Over: []float64{0.1, 0.2}}, {Value: math.NaN(), Costs: []float64{math.NaN(), 1}, Over: []float64{0, 0}},
+		{Value: 1, Costs: []float64{1, 1}, ConstraintExcess: []float64{0.5, -1}}, {Value: 3, Costs: []float64{3, 4}, ConstraintExcess: []float64{-0.1, 0}},
+		{Value: 0, Costs: []float64{0, 0}, ConstraintExcess: []float64{math.Inf(1), 0}}, {Value: 2, Costs: []float64{4, 3}, ConstraintExcess: []float64{0, 0}},
+		{Value: 1, Costs: []float64{1, 1}, ConstraintExcess: []float64{0.1, 0.2}}, {Value: math.NaN(), Costs: []float64{math.NaN(), 1}, ConstraintExcess: []float64{0, 0}},
 	}
 	order := []int{0, 1, 2, 3, 4, 5}
 	values := penalizedValues(results)
@@ -97,7 +97,7 @@ func TestBrokenLimitsRankLast(t *testing.T) {
 		t.Errorf("the survivors are %v", got)
 	}
 	runs := []Run{{First: 0, Ended: true, Value: 1, Violation: 0.5}, {First: 1, Ended: true, Value: 7}, {First: 2, Ended: true, Value: 2, Violation: 0.1}}
-	if turn, is := (ASHA{Rungs: 2, Eta: 3}).Next(runs, true); !is || turn.From != 1 {
+	if turn, is := (ASHA{Rungs: 2, Eta: 3}).Next(runs, true); !is || turn.SourceRun != 1 {
 		t.Errorf("the next turn is %+v, want that run 1 is promoted", turn)
 	}
 }
@@ -105,7 +105,7 @@ func TestBrokenLimitsRankLast(t *testing.T) {
 func TestADivergedRunDoesNotBlockThePromotionOfInfeasibleOnes(t *testing.T) {
 	runs := []Run{{First: 0, Ended: true, Value: math.NaN()}, {First: 1, Ended: true, Value: 7, Violation: 0.1}, {First: 2, Ended: true, Value: 2, Violation: 0.5}}
 	for _, p := range []Promoter{ASHA{Rungs: 2, Eta: 3}, Brackets{Rungs: 2, Eta: 3}} {
-		if turn, is := p.Next(runs, false); !is || turn.Of != 1 {
+		if turn, is := p.Next(runs, false); !is || turn.LineageRun != 1 {
 			t.Errorf("%T: %+v, %t", p, turn, is)
 		}
 	}
@@ -114,12 +114,12 @@ func TestADivergedRunDoesNotBlockThePromotionOfInfeasibleOnes(t *testing.T) {
 func TestAParallelSearchUsesTPEAsLateAsASequentialOne(t *testing.T) {
 	s := Space{{Name: "x", High: 1}}
 	for _, early := range []bool{false, true} {
-		h := History{MixesEarly: early, Running: []Point{{0.5}}}
+		h := History{UsesTPEEarly: early, RunningPoints: []Point{{0.5}}}
 		usedTPE := false
 		for h.trialCount() < tpeFromTrial {
 			p := Bayes(s, h, 1)
-			usedTPE = usedTPE || (!h.isInInitialPhase() && p.Why == TPE(s, h, 1).Why)
-			h.Finished = append(h.Finished, Result{Point: p.Point, Value: math.Sin(9 * p.Point[0])})
+			usedTPE = usedTPE || (!h.isInInitialPhase() && p.Reason == TPE(s, h, 1).Reason)
+			h.Results = append(h.Results, Result{Point: p.Point, Value: math.Sin(9 * p.Point[0])})
 		}
 		if usedTPE != early {
 			t.Errorf("with MixesEarly %t, TPE proposed a point: %t", early, usedTPE)

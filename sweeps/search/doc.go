@@ -6,7 +6,7 @@
 //   - A [Space] is a list of dimensions: numbers, integers and choices. A dimension may
 //     exist only where other ones have certain values.
 //   - A [Point] has one value for each dimension. A dimension that does not exist has NaN.
-//   - A [Result] is a point and its value. Smaller is better; NaN is a training run that diverged. Result.Over says whether it
+//   - A [Result] is a point and its value. Smaller is better; NaN is a training run that diverged. Result.ConstraintExcess says whether it
 //     keeps limits on other numbers.
 //   - A [History] has the finished results and the points that still run.
 //

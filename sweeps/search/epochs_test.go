@@ -34,8 +34,8 @@ func TestTrialsAreComparedByEpoch(t *testing.T) {
 				}
 				for offset, wantsStop := range map[float64]bool{-0.01: false, 5: true} {
 					p := NewPruner(rule)
-					train(p, 0, Entrant{Configuration: "a", Lengths: map[string]int64{"epochs": 8}}, epochCurve(first.stepsPerEpoch, first.interval, 0))
-					second := Entrant{Configuration: "b", Lengths: map[string]int64{"epochs": 8}}
+					train(p, 0, TrialInfo{Configuration: "a", Lengths: map[string]int64{"epochs": 8}}, epochCurve(first.stepsPerEpoch, first.interval, 0))
+					second := TrialInfo{Configuration: "b", Lengths: map[string]int64{"epochs": 8}}
 					train(p, 1, second, epochCurve(first.stepsPerEpoch, first.interval, 0))
 					if step := train(p, 2, named("c"), epochCurve(later.stepsPerEpoch, later.interval, offset)); (step > 0) != wantsStop {
 						t.Errorf("%+v: after %+v, a trial with %+v and an offset of %v is stopped at step %d", rule, first, later, offset, step)
@@ -59,14 +59,14 @@ func TestATrialWithoutEpochsIsNoLeaderByEpoch(t *testing.T) {
 		old[i].LineEpoch = 0
 	}
 	train(p, 0, named("old"), old)
-	train(p, 1, Entrant{Configuration: "a", Exempt: true}, epochCurve(100, 100, 0.5))
+	train(p, 1, TrialInfo{Configuration: "a", Exempt: true}, epochCurve(100, 100, 0.5))
 	stuck := epochCurve(200, 200, 0)
 	for i := range stuck {
 		stuck[i].Value = 1.6
 	}
 	p.Begin(2, named("b"))
 	p.Report(2, stuck[0])
-	if why := p.Report(2, stuck[1]).Why(sweeps.Minimize); !strings.Contains(why, "short of the 1 that trial 1 had") {
+	if why := p.Report(2, stuck[1]).Reason(sweeps.Minimize); !strings.Contains(why, "short of the 1 that trial 1 had") {
 		t.Errorf("the reason is %q", why)
 	}
 }

@@ -10,16 +10,16 @@ import (
 // good, but its value is not the one that its point would have now. Estimates come in groups, one for each source, because the values
 // of different sources are not comparable.
 
-// Mean returns the mean result of a point that ran several times. Every run must satisfy the constraints, so of those the worst counts.
-func Mean(point Point, results []Result) Result {
-	m, n := Result{Point: point, Costs: make([]float64, len(results[0].Costs)), Over: slices.Clone(results[0].Over)}, float64(len(results))
+// MeanResult returns the mean result of a point that ran several times. Every run must satisfy the constraints, so of those the worst counts.
+func MeanResult(point Point, results []Result) Result {
+	m, n := Result{Point: point, Costs: make([]float64, len(results[0].Costs)), ConstraintExcess: slices.Clone(results[0].ConstraintExcess)}, float64(len(results))
 	for _, r := range results {
 		m.Value += r.Value / n
 		for i, cost := range r.Costs {
 			m.Costs[i] += cost / n
 		}
-		for i, over := range r.Over {
-			m.Over[i] = max(m.Over[i], over)
+		for i, over := range r.ConstraintExcess {
+			m.ConstraintExcess[i] = max(m.ConstraintExcess[i], over)
 		}
 	}
 	return m
@@ -32,7 +32,7 @@ func (h History) WithEstimates(s Space, groups [][]Result) History {
 		return h
 	}
 	measured := map[string]Result{}
-	for _, r := range h.Finished {
+	for _, r := range h.Results {
 		measured[s.keyWithBudget(r.Point)] = r
 	}
 	var estimates []Result
@@ -51,14 +51,16 @@ func (h History) WithEstimates(s Space, groups [][]Result) History {
 			for i := range v {
 				v[i] += meanDifference(pairs, i)
 			}
-			estimates = append(estimates, Result{Point: estimate.Point, Value: v[0], Costs: v[1 : 1+goals], Over: v[1+goals:], Estimate: true})
+			estimates = append(estimates, Result{Point: estimate.Point, Value: v[0], Costs: v[1 : 1+goals], ConstraintExcess: v[1+goals:], Estimate: true})
 		}
 	}
-	h.Finished = append(estimates, h.Finished...)
+	h.Results = append(estimates, h.Results...)
 	return h
 }
 
-func (r Result) flatten() []float64 { return slices.Concat([]float64{r.Value}, r.Costs, r.Over) }
+func (r Result) flatten() []float64 {
+	return slices.Concat([]float64{r.Value}, r.Costs, r.ConstraintExcess)
+}
 
 // meanDifference is by how much the second of each pair exceeds the first in one of their numbers; 0 if no pair has both.
 func meanDifference(pairs [][2][]float64, i int) float64 {
@@ -97,7 +99,7 @@ func (s Space) averageDuplicates(results []Result) (list []Result) {
 		at[key] = append(at[key], r)
 	}
 	for _, key := range order {
-		list = append(list, Mean(at[key][0].Point, at[key]))
+		list = append(list, MeanResult(at[key][0].Point, at[key]))
 	}
 	return list
 }
@@ -108,7 +110,7 @@ func (h History) NextEstimate(s Space, groups [][]Result, limit int) Point {
 	var best [][]Point
 	for _, group := range groups {
 		list := s.sortBestFirst(slices.DeleteFunc(s.averageDuplicates(group), func(r Result) bool {
-			return !isFinite(r.Value) || (h.Excluded != nil && h.Excluded(r.Point))
+			return !isFinite(r.Value) || (h.IsExcluded != nil && h.IsExcluded(r.Point))
 		}))
 		best = append(best, list[:(len(list)+1)/2])
 	}

@@ -132,7 +132,7 @@ func parabolaSlope(x, y float64) float64 {
 
 // fitGaussianProcess fits the process to a history. It returns false if the results do not suffice.
 func fitGaussianProcess(s Space, h History) (*gaussianProcess, bool) {
-	values, ok := imputeDiverged(h.Finished)
+	values, ok := imputeDiverged(h.Results)
 	if !ok || len(values) < 2 {
 		return nil, false
 	}
@@ -143,8 +143,8 @@ func fitGaussianProcess(s Space, h History) (*gaussianProcess, bool) {
 	}
 	g := &gaussianProcess{space: s}
 	for _, i := range order {
-		g.results, g.values = append(g.results, h.Finished[i]), append(g.values, values[i])
-		g.points = append(g.points, s.features(h.Finished[i].Point))
+		g.results, g.values = append(g.results, h.Results[i]), append(g.values, values[i])
+		g.points = append(g.points, s.features(h.Results[i].Point))
 	}
 	subset := &gaussianProcess{space: s, points: subsampleEvenly(g.points, maxFitResults), values: subsampleEvenly(g.values, maxFitResults)}
 	hyperparameters := subset.fitHyperparameters()
@@ -152,12 +152,12 @@ func fitGaussianProcess(s Space, h History) (*gaussianProcess, bool) {
 		return nil, false
 	}
 	g.allocateScratch()
-	if len(h.Running) > 0 {
+	if len(h.RunningPoints) > 0 {
 		// The model's own mean stands for the result of a running trial. This changes no mean, but removes the
 		// uncertainty at that point, so the next proposal goes elsewhere.
-		means := make([]float64, len(h.Running))
-		features := make([][]float64, len(h.Running))
-		for i, p := range h.Running {
+		means := make([]float64, len(h.RunningPoints))
+		features := make([][]float64, len(h.RunningPoints))
+		for i, p := range h.RunningPoints {
 			features[i] = s.featuresAtTargetBudget(p)
 			means[i], _ = g.predict(features[i])
 		}

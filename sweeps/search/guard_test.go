@@ -31,7 +31,7 @@ var (
 	guardedRules = []Rule{guardedASHA, Hyperband{MinIter: 1, Eta: 3, Strict: true, Guard: true}, Median{MinIter: 1, MinTrials: 1, Guard: true}}
 )
 
-func named(name string) Entrant { return Entrant{Configuration: name} }
+func named(name string) TrialInfo { return TrialInfo{Configuration: name} }
 
 func TestGuardStopsOnlyTrialsThatCannotCatchUp(t *testing.T) {
 	diverging := append(straight(6, 5)[:2], straight(50, 90)[2:]...)
@@ -92,7 +92,7 @@ func TestGuardExplainsItsStop(t *testing.T) {
 	curve := straight(-0.2, -0.28)
 	p.Report(5, curve[0])
 	const want = "at step 2, its best value is 0.21, and at its present pace it would end at 0.28, short of the 0.55 that trial 4 had by then"
-	if got := p.Report(5, curve[1]).Why(sweeps.Maximize); got != want {
+	if got := p.Report(5, curve[1]).Reason(sweeps.Maximize); got != want {
 		t.Errorf("the reason is %q", got)
 	}
 }
@@ -100,9 +100,9 @@ func TestGuardExplainsItsStop(t *testing.T) {
 func TestGuardAllowsForALongerTraining(t *testing.T) {
 	for epochs, want := range map[int64]int64{9: 2, 90: 0} {
 		p := NewPruner(guardedASHA)
-		train(p, 0, Entrant{Configuration: "short", Lengths: map[string]int64{"epochs": 9}}, straight(5, 4))
+		train(p, 0, TrialInfo{Configuration: "short", Lengths: map[string]int64{"epochs": 9}}, straight(5, 4))
 		curve := sampled(int(epochs), func(share float64) float64 { return 7 - 0.1*share*float64(epochs) })
-		if got := train(p, 1, Entrant{Configuration: "long", Lengths: map[string]int64{"epochs": epochs}}, curve); got != want {
+		if got := train(p, 1, TrialInfo{Configuration: "long", Lengths: map[string]int64{"epochs": epochs}}, curve); got != want {
 			t.Errorf("with %d epochs, the trial was stopped at step %d, want %d", epochs, got, want)
 		}
 	}
@@ -111,13 +111,13 @@ func TestGuardAllowsForALongerTraining(t *testing.T) {
 func TestGuardComparesWithTheBestMean(t *testing.T) {
 	p := NewPruner(guardedASHA)
 	for i, loss := range []float64{1, 9} {
-		train(p, int64(i), Entrant{Configuration: "noisy", Exempt: true}, straight(loss, loss))
-		train(p, int64(i+2), Entrant{Configuration: "steady", Exempt: true}, straight(4, 4))
+		train(p, int64(i), TrialInfo{Configuration: "noisy", Exempt: true}, straight(loss, loss))
+		train(p, int64(i+2), TrialInfo{Configuration: "steady", Exempt: true}, straight(4, 4))
 	}
 	for i := range int64(6) { // so that the rule finds the next trial behind
 		p.Begin(10+i, named(fmt.Sprint("running ", i)))
 		for _, point := range straight(2, 2) {
-			p.Restore(10+i, point)
+			p.RestoreValue(10+i, point)
 		}
 	}
 	if got := train(p, 4, named("best"), straight(3, 3)); got != 0 {
@@ -133,7 +133,7 @@ func TestGuardSparesATrialThatCatchesUpInAnotherObjective(t *testing.T) {
 			p.Begin(trial, named(fmt.Sprint(trial)))
 			for _, point := range other {
 				point.Metric = "error"
-				p.Note(trial, point)
+				p.ReportSecondary(trial, point)
 				isStopped = isStopped || p.Report(trial, sweeps.Point{Step: point.Step, Value: loss}).Stop
 			}
 			p.End(trial, !isStopped)
@@ -151,8 +151,8 @@ func TestARerunSeedIsJudgedAgain(t *testing.T) {
 	train(p, 0, named("leader"), straight(1, 1))
 	train(p, 1, named("other"), straight(2, 2))
 	train(p, 2, named("other"), straight(2, 2))
-	train(p, 0, Entrant{Configuration: "leader", Reruns: 1, Exempt: true}, straight(3, 3))
-	if got := train(p, 1, Entrant{Configuration: "other", Reruns: 1}, straight(2, 2)); got != 0 {
+	train(p, 0, TrialInfo{Configuration: "leader", Reruns: 1, Exempt: true}, straight(3, 3))
+	if got := train(p, 1, TrialInfo{Configuration: "other", Reruns: 1}, straight(2, 2)); got != 0 {
 		t.Errorf("the stop of its other seed has ended the rerun at step %d", got)
 	}
 }
@@ -161,7 +161,7 @@ func TestAStoredAuditStaysInForce(t *testing.T) {
 	p := NewPruner(guardedASHA)
 	train(p, 0, named("leader"), straight(2, 1))
 	p.Begin(1, named("audited"))
-	p.Recall(1, sweeps.Pruning{Audit: true})
+	p.RestoreDecisions(1, sweeps.Pruning{Audit: true})
 	if got := train(p, 2, named("audited"), straight(9, 9)); got != 0 {
 		t.Errorf("another seed of the audited configuration was stopped at step %d", got)
 	}
@@ -173,7 +173,7 @@ func TestGuardStopsWholeConfigurations(t *testing.T) {
 		seeds := func(name string, losses ...float64) (stopped []int64) {
 			for _, loss := range losses {
 				trial++
-				stopped = append(stopped, train(p, trial, Entrant{Configuration: name}, straight(loss, loss)))
+				stopped = append(stopped, train(p, trial, TrialInfo{Configuration: name}, straight(loss, loss)))
 			}
 			return stopped
 		}
@@ -184,8 +184,8 @@ func TestGuardStopsWholeConfigurations(t *testing.T) {
 			t.Errorf("%+v: a lucky seed: stopped at %v", rule, got)
 		}
 		// Concurrent seeds are judged by their mean.
-		p.Begin(100, Entrant{Configuration: "noisy"})
-		p.Begin(101, Entrant{Configuration: "noisy"})
+		p.Begin(100, TrialInfo{Configuration: "noisy"})
+		p.Begin(101, TrialInfo{Configuration: "noisy"})
 		for step := range int64(4) {
 			if p.Report(100, sweeps.Point{Step: step + 1, Value: 1.5}).Stop || p.Report(101, sweeps.Point{Step: step + 1, Value: 0.1}).Stop {
 				t.Errorf("%+v: the best configuration was stopped at step %d", rule, step+1)

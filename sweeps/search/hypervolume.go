@@ -24,7 +24,7 @@ type box [][2]int
 // newImprovementRegion returns the region that the points leave. If that takes too many boxes, it uses an even share of their front.
 func newImprovementRegion(points [][]float64, reference []float64) *improvementRegion {
 	var front [][]float64
-	for _, indices := range sweeps.Fronts(points, 1) {
+	for _, indices := range sweeps.ParetoFronts(points, 1) {
 		for _, i := range indices {
 			front = append(front, points[i])
 		}

@@ -23,29 +23,29 @@ type frontModel struct {
 func multiObjectiveBayes(s Space, h History, seed uint64) Proposal {
 	m, ok := fitFrontModel(s, h)
 	if !ok {
-		return Start(s, h, seed, h.trialCount())
+		return ProposeInitial(s, h, seed, h.trialCount())
 	}
 	r, closed := newRand(seed, h.trialCount(), 'v'), h.unavailablePoints(s)
-	proposal := Proposal{Point: m.maximizeGain(closed, r), Why: "largest expected gain in the hypervolume of the Pareto front"}
+	proposal := Proposal{Point: m.maximizeGain(closed, r), Reason: "largest expected gain in the hypervolume of the Pareto front"}
 	if proposal.Point == nil {
-		return Proposal{Point: closed.findAvailable(s.Random(r), r), Why: "random: the configurations near the Pareto front were tried"}
+		return Proposal{Point: closed.findAvailable(s.Random(r), r), Reason: "random: the configurations near the Pareto front were tried"}
 	}
 	for _, g := range m.goals {
-		proposal.Expected = append(proposal.Expected, g.predictResult(proposal.Point))
+		proposal.PredictedCosts = append(proposal.PredictedCosts, g.predictResult(proposal.Point))
 	}
 	return proposal
 }
 
 // fitFrontModel fits the model to a history. It returns false if a goal has too few results.
 func fitFrontModel(s Space, h History) (*frontModel, bool) {
-	goals := len(h.Finished[0].Costs)
+	goals := len(h.Results[0].Costs)
 	m := &frontModel{space: s, means: make([]float64, goals), deviations: make([]float64, goals)}
 	reference := make([]float64, goals)
 	for k := range goals {
-		one := History{Running: h.Running}
-		for i, f := range h.Finished {
-			if i >= h.Earlier || isFinite(f.Costs[k]) { // an earlier sweep may not have recorded this metric, which is no failure
-				one.Finished = append(one.Finished, Result{Point: f.Point, Value: f.Costs[k]})
+		one := History{RunningPoints: h.RunningPoints}
+		for i, f := range h.Results {
+			if i >= h.WarmStartCount || isFinite(f.Costs[k]) { // an earlier sweep may not have recorded this metric, which is no failure
+				one.Results = append(one.Results, Result{Point: f.Point, Value: f.Costs[k]})
 			}
 		}
 		g, ok := fitGaussianProcess(s, one)
@@ -59,9 +59,9 @@ func fitFrontModel(s Space, h History) (*frontModel, bool) {
 
 	// The front has the model's means, so that a lucky result does not hide its neighborhood. A running trial counts with its
 	// predicted costs if it probably keeps the limits, so that parallel trials aim at different parts of the front.
-	m.starts = feasibleFront(h.Finished)
+	m.starts = feasibleFront(h.Results)
 	var front [][]float64
-	for i, p := range slices.Concat(m.starts, h.Running) {
+	for i, p := range slices.Concat(m.starts, h.RunningPoints) {
 		if x := s.featuresAtTargetBudget(p); i < len(m.starts) || m.goals[0].logFeasibility(x, nil) > -math.Ln2 {
 			m.predict(x)
 			front = append(front, slices.Clone(m.means))
@@ -69,14 +69,14 @@ func fitFrontModel(s Space, h History) (*frontModel, bool) {
 	}
 	m.region = newImprovementRegion(front, reference)
 	if len(m.starts) == 0 {
-		m.starts = bestByParetoRank(h.Finished, refinedCandidates) // those that are closest to the limits
+		m.starts = bestByParetoRank(h.Results, refinedCandidates) // those that are closest to the limits
 	}
 	return m, true
 }
 
 // feasibleFront returns the points of the Pareto front of the results that keep the limits.
 func feasibleFront(results []Result) (points []Point) {
-	for _, front := range sweeps.Fronts(feasibleCosts(results), 1) {
+	for _, front := range sweeps.ParetoFronts(feasibleCosts(results), 1) {
 		for _, i := range front {
 			points = append(points, results[i].Point)
 		}
@@ -115,7 +115,7 @@ func (m *frontModel) maximizeGain(closed unavailablePoints, r *rand.Rand) Point 
 	steps := []float64{0.3, 0.2, 0.2, 0.1, 0.1, 0.05, 0.02}
 	for i := range localCandidates {
 		if consider(s.Random(r)); len(m.starts) > 0 {
-			consider(s.Near(m.starts[r.IntN(len(m.starts))], steps[i%len(steps)], changed, r))
+			consider(s.RandomNeighbor(m.starts[r.IntN(len(m.starts))], steps[i%len(steps)], changed, r))
 		}
 	}
 	if len(list) == 0 {
@@ -127,7 +127,7 @@ func (m *frontModel) maximizeGain(closed unavailablePoints, r *rand.Rand) Point 
 		kept := min(len(list), refinedCandidates)
 		list = list[:kept]
 		for i := range perRound {
-			consider(s.Near(list[i%kept].point, step, changed, r))
+			consider(s.RandomNeighbor(list[i%kept].point, step, changed, r))
 		}
 	}
 	return slices.MinFunc(list, bestFirst).point

@@ -33,15 +33,15 @@ type frontProblem struct {
 // search runs trials, four at a time, and checks every proposal.
 func (f frontProblem) search(t *testing.T, propose func(Space, History, uint64) Proposal, trials int, seed uint64) (h History) {
 	t.Helper()
-	for len(h.Finished) < trials {
+	for len(h.Results) < trials {
 		p := propose(f.space, h, seed).Point
 		if check(t, f.space, p); h.unavailablePoints(f.space).has(p) {
 			t.Fatalf("%v is proposed twice", p)
 		}
-		if h.Running = append(h.Running, p); len(h.Running) == 4 {
-			result := f.result(h.Running[0])
-			result.Point, h.Running = h.Running[0], h.Running[1:]
-			h.Finished = append(h.Finished, result)
+		if h.RunningPoints = append(h.RunningPoints, p); len(h.RunningPoints) == 4 {
+			result := f.result(h.RunningPoints[0])
+			result.Point, h.RunningPoints = h.RunningPoints[0], h.RunningPoints[1:]
+			h.Results = append(h.Results, result)
 		}
 	}
 	return h
@@ -59,7 +59,7 @@ func TestBayesFindsABetterFrontThanNSGA2(t *testing.T) {
 		"conditional parameters and failures": {mixed, func(p Point) Result { return Result{Costs: trade(p)} }, []float64{1.2, 1.2}},
 		"three goals":                         {cube(6), func(p Point) Result { return Result{Costs: sphere(p, 3)} }, []float64{1.5, 1.5, 1.5}},
 		"a metric constraint": {cube(4), func(p Point) Result {
-			return Result{Costs: sphere(p, 2), Over: []float64{1.5 - p[1] - p[2]}} // it excludes the front, and 7 of 8 random points
+			return Result{Costs: sphere(p, 2), ConstraintExcess: []float64{1.5 - p[1] - p[2]}} // it excludes the front, and 7 of 8 random points
 		}, []float64{1.8, 1.8}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -71,8 +71,8 @@ func TestBayesFindsABetterFrontThanNSGA2(t *testing.T) {
 			const searches = 3
 			least, bayes, nsga2 := f.missing(all), 0.0, 0.0
 			for seed := range uint64(searches) {
-				bayes += (f.missing(f.search(t, Bayes, 35, seed).Finished) - least) / searches
-				nsga2 += (f.missing(f.search(t, NSGA2, 35, seed).Finished) - least) / searches
+				bayes += (f.missing(f.search(t, Bayes, 35, seed).Results) - least) / searches
+				nsga2 += (f.missing(f.search(t, NSGA2, 35, seed).Results) - least) / searches
 			}
 			if t.Logf("Bayes misses a volume of %.3f, and NSGA-II %.3f", bayes, nsga2); bayes > 0.75*nsga2 {
 				t.Error("Bayes has lost its lead")
@@ -83,16 +83,16 @@ func TestBayesFindsABetterFrontThanNSGA2(t *testing.T) {
 
 func TestParallelTrialsAimAtDifferentPartsOfTheFront(t *testing.T) {
 	f := frontProblem{space: cube(2), result: func(p Point) Result { return Result{Costs: sphere(p, 2)} }}
-	h := History{Finished: f.search(t, Random, 12, 1).Finished}
+	h := History{Results: f.search(t, Random, 12, 1).Results}
 	if a, b := Bayes(f.space, h, 1), Bayes(f.space, h, 1); !slices.Equal(a.Point, b.Point) {
 		t.Errorf("the same history gives %v, then %v", a.Point, b.Point)
 	}
 	for range 4 {
 		p := Bayes(f.space, h, 1).Point
-		if slices.ContainsFunc(h.Running, func(q Point) bool { return math.Hypot(p[0]-q[0], p[1]-q[1]) < 0.05 }) {
-			t.Errorf("%v is proposed while %v run", p, h.Running)
+		if slices.ContainsFunc(h.RunningPoints, func(q Point) bool { return math.Hypot(p[0]-q[0], p[1]-q[1]) < 0.05 }) {
+			t.Errorf("%v is proposed while %v run", p, h.RunningPoints)
 		}
-		h.Running = append(h.Running, p)
+		h.RunningPoints = append(h.RunningPoints, p)
 	}
 }
 
@@ -104,8 +104,10 @@ func TestBayesExhaustsASpaceWithSeveralGoals(t *testing.T) {
 		"equal results":       func(Point) Result { return Result{Costs: []float64{1, 1}} },
 		"an unreported goal":  func(p Point) Result { return Result{Costs: []float64{p[0], math.NaN()}} },
 		"infinite costs":      func(p Point) Result { return Result{Costs: []float64{p[0], 1 / p[1]}} },
-		"nothing is feasible": func(p Point) Result { return Result{Costs: []float64{p[0], -p[0]}, Over: []float64{p[0]}} },
-		"an unreported limit": func(p Point) Result { return Result{Costs: []float64{p[0], -p[0]}, Over: []float64{math.NaN()}} },
+		"nothing is feasible": func(p Point) Result { return Result{Costs: []float64{p[0], -p[0]}, ConstraintExcess: []float64{p[0]}} },
+		"an unreported limit": func(p Point) Result {
+			return Result{Costs: []float64{p[0], -p[0]}, ConstraintExcess: []float64{math.NaN()}}
+		},
 	} {
 		var h History
 		for p := Bayes(s, h, 1).Point; p != nil; p = Bayes(s, h, 1).Point {
@@ -114,10 +116,10 @@ func TestBayesExhaustsASpaceWithSeveralGoals(t *testing.T) {
 			}
 			r := result(p)
 			r.Point = p
-			h.Finished = append(h.Finished, r)
+			h.Results = append(h.Results, r)
 		}
-		if len(h.Finished) != 14 {
-			t.Errorf("%s: the search ended after %d of 14 points", name, len(h.Finished))
+		if len(h.Results) != 14 {
+			t.Errorf("%s: the search ended after %d of 14 points", name, len(h.Results))
 		}
 	}
 }

@@ -16,7 +16,7 @@ const maxParents = 15
 // fast and elitist multiobjective genetic algorithm). There are no generations, so no worker waits for another one.
 func NSGA2(s Space, h History, seed uint64) Proposal {
 	number := h.trialCount()
-	parents := bestByParetoRank(h.Finished, maxParents)
+	parents := bestByParetoRank(h.Results, maxParents)
 	if number < maxParents || len(parents) < 2 {
 		return proposeHaltonPoint(s, h, seed, number, maxParents)
 	}
@@ -25,19 +25,19 @@ func NSGA2(s Space, h History, seed uint64) Proposal {
 	parent := func() Point { return parents[min(r.IntN(len(parents)), r.IntN(len(parents)))] }
 	for range candidateDraws {
 		step := 0.3 * math.Pow(0.1, r.Float64()) // mostly small, sometimes a jump
-		p := s.Near(s.crossover(parent(), parent(), r), step, 1/float64(len(s)), r)
+		p := s.RandomNeighbor(s.crossover(parent(), parent(), r), step, 1/float64(len(s)), r)
 		if !closed.has(p) {
-			return Proposal{Point: p, Why: "a crossover of two configurations from the Pareto front"}
+			return Proposal{Point: p, Reason: "a crossover of two configurations from the Pareto front"}
 		}
 	}
-	return Proposal{Point: closed.findAvailable(s.Random(r), r), Why: "random: the crossovers of the Pareto front were tried"}
+	return Proposal{Point: closed.findAvailable(s.Random(r), r), Reason: "random: the crossovers of the Pareto front were tried"}
 }
 
 // bestByParetoRank returns the best points, front by front. Within a front, points with a larger crowding distance come
 // first. Points that break a limit follow.
 func bestByParetoRank(results []Result, limit int) (points []Point) {
 	costs := feasibleCosts(results)
-	for _, front := range sweeps.Fronts(costs, 0) {
+	for _, front := range sweeps.ParetoFronts(costs, 0) {
 		gaps := crowdingDistances(costs, front)
 		slices.SortStableFunc(front, func(a, b int) int { return cmp.Compare(gaps[b], gaps[a]) })
 		for _, i := range front {

@@ -22,7 +22,7 @@ func covered(h History) (area float64) {
 	const cells = 100
 	for i := range cells * cells {
 		x, y := 2*(float64(i%cells)+0.5)/cells, 2*(float64(i/cells)+0.5)/cells
-		for _, f := range h.Finished {
+		for _, f := range h.Results {
 			if f.Costs[0] <= x && f.Costs[1] <= y {
 				area += 4.0 / (cells * cells)
 				break
@@ -43,7 +43,7 @@ func TestNSGA2FindsTheFront(t *testing.T) {
 	best := History{}
 	for i := range 200 {
 		x := float64(i) / 199
-		best.Finished = append(best.Finished, Result{Costs: []float64{x, (1 - x) * (1 - x)}})
+		best.Results = append(best.Results, Result{Costs: []float64{x, (1 - x) * (1 - x)}})
 	}
 	const searches = 10
 	found, chance := 0.0, 0.0

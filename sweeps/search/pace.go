@@ -74,7 +74,7 @@ func (p *Pruner) judgeDivergence(t *trialCurve) Verdict {
 		return Verdict{}
 	}
 	leader := p.guard.leaders[0].complete[0]
-	needed := max(p.rule.Needs(), 2, (t.valueCount+1)/2, 2*leader.longestGap+1, int(minShare*float64(leader.valueCount)))
+	needed := max(p.rule.MinValues(), 2, (t.valueCount+1)/2, 2*leader.longestGap+1, int(minShare*float64(leader.valueCount)))
 	if t.gap < needed {
 		return Verdict{}
 	}

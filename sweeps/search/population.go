@@ -17,7 +17,7 @@ type Population struct {
 }
 
 // Next implements [Promoter]. The members that are behind go first, so that there are others to compare with.
-func (p Population) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
+func (p Population) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 	isPromoted := promotedRuns(runs)
 	generations := groupByRung(runs, p.Generations, func(i int) int { return runs[i].Rung })
 	if members := generations[0].startedCount; hasNewPoints && members < p.Members {
@@ -30,7 +30,7 @@ func (p Population) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
 		for _, i := range ready {
 			quarter := len(peers) / 4
 			rank := slices.Index(peers, i)
-			turn := Turn{Rung: rung + 1, Of: i, From: i, Why: fmt.Sprintf("rank %d of %d", rank+1, len(peers))}
+			turn := Decision{Rung: rung + 1, LineageRun: i, SourceRun: i, Reason: fmt.Sprintf("rank %d of %d", rank+1, len(peers))}
 			if rank < len(peers)-quarter && !runs[i].hasFailed() {
 				return turn, true
 			}
@@ -38,11 +38,11 @@ func (p Population) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
 			if len(best) == 0 {
 				continue // it failed, and so did all others that have ended
 			}
-			turn.From, turn.Explore = best[newRand(p.Seed, len(runs), 'p').IntN(len(best))], true
+			turn.SourceRun, turn.Explore = best[newRand(p.Seed, len(runs), 'p').IntN(len(best))], true
 			return turn, true
 		}
 	}
-	return Turn{}, false
+	return Decision{}, false
 }
 
 // Perturb returns a point near p, as population based training explores. Each number becomes a fifth larger or

@@ -18,15 +18,15 @@ type Run struct {
 	Violation float64
 }
 
-// Turn says what to run next.
-type Turn struct {
+// Decision says what to run next.
+type Decision struct {
 	Rung int
-	// Of is the run whose lineage continues, and SourceRun the run whose training continues. Both are negative for a new
+	// LineageRun is the run whose lineage continues, and SourceRun the run whose training continues. Both are negative for a new
 	// point.
-	Of, From int
+	LineageRun, SourceRun int
 	// Explore says that the new run changes the parameters that it takes over.
 	Explore bool
-	Why     string // for display
+	Reason  string // for display
 }
 
 // Promoter decides which training runs are worth a larger budget.
@@ -34,11 +34,13 @@ type Promoter interface {
 	// Next decides from the runs so far, in the order in which they began. hasNewPoints says that there are new points to
 	// begin with. Next returns false if nothing can begin before another run has ended. If all runs have ended, the
 	// search is over.
-	Next(runs []Run, hasNewPoints bool) (Turn, bool)
+	Next(runs []Run, hasNewPoints bool) (Decision, bool)
 }
 
 // newPointDecision returns the decision to start a new point.
-func newPointDecision(rung int, why string) Turn { return Turn{Rung: rung, Of: -1, From: -1, Why: why} }
+func newPointDecision(rung int, why string) Decision {
+	return Decision{Rung: rung, LineageRun: -1, SourceRun: -1, Reason: why}
+}
 
 // rungRuns has the runs of one rung.
 type rungRuns struct {
@@ -108,7 +110,7 @@ type ASHA struct {
 }
 
 // Next implements [Promoter].
-func (a ASHA) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
+func (a ASHA) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 	isPromoted := promotedRuns(runs)
 	rungs := groupByRung(runs, a.Rungs, func(i int) int { return runs[i].Rung })
 	for rung := a.Rungs - 2; rung >= 0; rung-- {
@@ -128,7 +130,7 @@ func (a ASHA) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
 	top := 0
 	for rung, t := range rungs {
 		if t.startedCount > len(t.endedRuns) {
-			return Turn{}, false
+			return Decision{}, false
 		}
 		if t.startedCount > 0 {
 			top = rung
@@ -136,14 +138,14 @@ func (a ASHA) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
 	}
 	list := rungs[top].endedRuns
 	if top+1 == a.Rungs || len(list) == 0 || runs[list[0]].hasFailed() {
-		return Turn{}, false
+		return Decision{}, false
 	}
 	return promotionDecision(list[0], top+1, 0, len(list), a.Eta), true
 }
 
 // promotionDecision returns the decision that promotes a run.
-func promotionDecision(i, rung, rank, total int, eta float64) Turn {
-	return Turn{Rung: rung, Of: i, From: i, Why: fmt.Sprintf("rank %d of %d; the best 1/%g are promoted", rank+1, total, eta)}
+func promotionDecision(i, rung, rank, total int, eta float64) Decision {
+	return Decision{Rung: rung, LineageRun: i, SourceRun: i, Reason: fmt.Sprintf("rank %d of %d; the best 1/%g are promoted", rank+1, total, eta)}
 }
 
 // Brackets are the rounds of Hyperband (Li et al. 2018, arXiv 1603.06560, algorithm 1). The first bracket begins with
@@ -186,11 +188,11 @@ func (b Brackets) Size() (n int) {
 	return n * b.passes()
 }
 
-// First is how many new points the first bracket has.
-func (b Brackets) First() int64 { return int64(b.newPointCount(0)) }
+// FirstBracketSize is how many new points the first bracket has.
+func (b Brackets) FirstBracketSize() int64 { return int64(b.newPointCount(0)) }
 
-// Entry returns the rung on which the new point with this number begins; false if there are fewer points.
-func (b Brackets) Entry(number int64) (rung int, ok bool) {
+// StartingRung returns the rung on which the new point with this number begins; false if there are fewer points.
+func (b Brackets) StartingRung(number int64) (rung int, ok bool) {
 	each := int64(0) // the new points of a pass
 	for first := range b.Rungs {
 		each += int64(b.newPointCount(first))
@@ -209,7 +211,7 @@ func (b Brackets) Entry(number int64) (rung int, ok bool) {
 }
 
 // Next implements [Promoter].
-func (b Brackets) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
+func (b Brackets) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 	isPromoted := promotedRuns(runs)
 	// New points fill one bracket after the other. So the bracket of a run follows from the rung on which its lineage began, and
 	// from the number of lineages that began there before.
@@ -254,5 +256,5 @@ func (b Brackets) Next(runs []Run, hasNewPoints bool) (Turn, bool) {
 			expected = promotions
 		}
 	}
-	return Turn{}, false
+	return Decision{}, false
 }

@@ -20,13 +20,13 @@ func promoted(t *testing.T, p Promoter, workers, most, points int, value func(li
 			if !is {
 				break
 			}
-			if turn.Why == "" {
+			if turn.Reason == "" {
 				t.Fatalf("run %d has no reason", len(runs))
 			}
 			n := Run{Rung: turn.Rung, First: len(runs)}
-			if turn.Of >= 0 {
-				of, from := runs[turn.Of], runs[turn.From]
-				if !of.Ended || !from.Ended || from.hasFailed() || turn.Rung != from.Rung+1 || of.Rung != from.Rung || promotedRuns(runs)[turn.Of] {
+			if turn.LineageRun >= 0 {
+				of, from := runs[turn.LineageRun], runs[turn.SourceRun]
+				if !of.Ended || !from.Ended || from.hasFailed() || turn.Rung != from.Rung+1 || of.Rung != from.Rung || promotedRuns(runs)[turn.LineageRun] {
 					t.Fatalf("run %d goes on from %+v in the line of %+v", len(runs), from, of)
 				}
 				n.First = of.First
@@ -135,13 +135,13 @@ func TestBracketsAreRepeated(t *testing.T) {
 		number := int64(0)
 		for i, r := range runs {
 			if r.First == i {
-				if rung, is := three.Entry(number); !is || rung != r.Rung {
+				if rung, is := three.StartingRung(number); !is || rung != r.Rung {
 					t.Errorf("new point %d begins on rung %d, not on rung %d", number, r.Rung, rung)
 				}
 				number++
 			}
 		}
-		if _, is := three.Entry(number); is {
+		if _, is := three.StartingRung(number); is {
 			t.Errorf("there is a new point %d", number)
 		}
 	}
@@ -205,12 +205,12 @@ func TestPopulation(t *testing.T) {
 				}
 				n := Run{Rung: turn.Rung, First: len(runs)}
 				state[len(runs)] = len(runs)
-				if turn.Of >= 0 {
-					n.First, state[len(runs)] = runs[turn.Of].First, state[turn.From]
+				if turn.LineageRun >= 0 {
+					n.First, state[len(runs)] = runs[turn.LineageRun].First, state[turn.SourceRun]
 				}
 				if turn.Explore {
 					explored++
-				} else if turn.Of != turn.From {
+				} else if turn.LineageRun != turn.SourceRun {
 					t.Fatalf("%+v takes over a state and explores nothing", turn)
 				}
 				busy, runs = append(busy, len(runs)), append(runs, n)

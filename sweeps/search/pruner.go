@@ -52,9 +52,9 @@ type sample struct {
 	value, best float64 // best is the best value of the curve so far
 }
 
-// Entrant is what a pruner knows about a trial before its first value.
-type Entrant struct {
-	Lengths       map[string]int64 // see [Lengths]
+// TrialInfo is what a pruner knows about a trial before its first value.
+type TrialInfo struct {
+	Lengths       map[string]int64 // see [LengthParameters]
 	Exempt        bool             // it is never stopped
 	Configuration string           // equal for trials that differ only in their seed or fold
 	Problem       string           // equal for trials that may be compared; see [Pruners]
@@ -63,7 +63,7 @@ type Entrant struct {
 
 // trialCurve is a pruner's state for one trial.
 type trialCurve struct {
-	Entrant
+	TrialInfo
 
 	index           int64
 	secondaryCurves map[string]secondaryCurve // by metric
@@ -109,9 +109,9 @@ func NewPruner(rule Rule) *Pruner {
 }
 
 // Begin announces a trial that starts from scratch, and drops its earlier values.
-func (p *Pruner) Begin(trial int64, e Entrant) {
+func (p *Pruner) Begin(trial int64, e TrialInfo) {
 	p.Drop(trial)
-	t := &trialCurve{Entrant: e, index: trial}
+	t := &trialCurve{TrialInfo: e, index: trial}
 	p.trials[trial] = t
 	if p.guard != nil {
 		p.guard.add(t)
@@ -152,18 +152,18 @@ func (p *Pruner) End(trial int64, complete bool) {
 	}
 }
 
-// Recall gives a trial that has just begun the decisions that were made about it earlier, by this pruner or another one. They
+// RestoreDecisions gives a trial that has just begun the decisions that were made about it earlier, by this pruner or another one. They
 // depend on the order in which trials reported, so they cannot be derived from the restored values.
-func (p *Pruner) Recall(trial int64, decided sweeps.Pruning) {
+func (p *Pruner) RestoreDecisions(trial int64, decided sweeps.Pruning) {
 	t := p.trials[trial]
 	if t != nil && p.guard != nil {
 		t.storedDecisions = decided
 	}
 }
 
-// Restore records a value that was judged before. Judging it again, against trials that ran later, could stop a trial for a
+// RestoreValue records a value that was judged before. Judging it again, against trials that ran later, could stop a trial for a
 // position that it has long passed.
-func (p *Pruner) Restore(trial int64, point sweeps.Point) {
+func (p *Pruner) RestoreValue(trial int64, point sweeps.Point) {
 	t := p.trials[trial]
 	if p.acceptPoint(t, point) && p.guard != nil {
 		p.restoreStop(t)
@@ -197,10 +197,10 @@ func (p *Pruner) acceptPoint(t *trialCurve, point sweeps.Point) bool {
 	}
 	if point.Anew && t.valueCount > 0 { // a better source of the metric was found
 		p.clearValueCache()
-		*t = trialCurve{Entrant: t.Entrant, index: t.index, secondaryCurves: t.secondaryCurves, seeds: t.seeds, storedDecisions: t.storedDecisions}
+		*t = trialCurve{TrialInfo: t.TrialInfo, index: t.index, secondaryCurves: t.secondaryCurves, seeds: t.seeds, storedDecisions: t.storedDecisions}
 	}
 	t.hasResult = point.Result
-	if t.hasResult || (t.valueCount > 0 && Repeats(point, t.last)) {
+	if t.hasResult || (t.valueCount > 0 && IsRepeatedPoint(point, t.last)) {
 		return false
 	}
 	if t.valueCount > 0 && !p.ignoresSteps && BeginsCurve(point, t.last) {
@@ -229,16 +229,16 @@ func BeginsCurve(point, previous sweeps.Point) bool {
 	return point.Rewound || point.Progress() < previous.Progress()
 }
 
-// Reported returns how many values a trial has reported, without repetitions and its result.
-func (p *Pruner) Reported(trial int64) int {
+// ValueCount returns how many values a trial has reported, without repetitions and its result.
+func (p *Pruner) ValueCount(trial int64) int {
 	if t := p.trials[trial]; t != nil {
 		return t.valueCount
 	}
 	return 0
 }
 
-// Repeats reports whether a point only repeats the previous one. Several processes of a trial may print each step.
-func Repeats(p, previous sweeps.Point) bool {
+// IsRepeatedPoint reports whether a point only repeats the previous one. Several processes of a trial may print each step.
+func IsRepeatedPoint(p, previous sweeps.Point) bool {
 	return p.Step == previous.Step && p.LineEpoch == previous.LineEpoch && (p.Step > 0 || p.Value == previous.Value)
 }
 

@@ -7,7 +7,7 @@ import (
 )
 
 // train reports a curve until the pruner stops the trial, and returns the step at which it did; 0 if the trial is complete.
-func train(p *Pruner, trial int64, e Entrant, curve []sweeps.Point) int64 {
+func train(p *Pruner, trial int64, e TrialInfo, curve []sweeps.Point) int64 {
 	p.Begin(trial, e)
 	for _, point := range curve {
 		if p.Report(trial, point).Stop {
@@ -38,9 +38,9 @@ func TestTrialsAreComparedAtEqualSteps(t *testing.T) {
 		}{{300, 100, 0.05, 0}, {100, 300, 0.05, 0}, {100, 300, 0.4, 600}, {300, 300, 0.4, 600}} {
 			p := NewPruner(rule)
 			for i, floor := range []float64{0.3, 0.25, 0.2} {
-				train(p, int64(i), Entrant{}, falling(c.others, 1200, floor))
+				train(p, int64(i), TrialInfo{}, falling(c.others, 1200, floor))
 			}
-			if got := train(p, 3, Entrant{}, falling(c.own, 1200, c.floor)); got != c.stopped {
+			if got := train(p, 3, TrialInfo{}, falling(c.own, 1200, c.floor)); got != c.stopped {
 				t.Errorf("%+v, %+v: stopped at step %d", rule, c, got)
 			}
 		}
@@ -56,7 +56,7 @@ func TestEpochsCountIfStepsAreBatches(t *testing.T) {
 		return points
 	}
 	for _, rule := range comparingRules {
-		for _, e := range []Entrant{{Lengths: map[string]int64{"epochs": 8}}, {}} {
+		for _, e := range []TrialInfo{{Lengths: map[string]int64{"epochs": 8}}, {}} {
 			p := NewPruner(rule)
 			for i, floor := range []float64{0.3, 0.25, 0.2} {
 				batches := int64(100)
@@ -89,17 +89,17 @@ func TestFoldsAreCurves(t *testing.T) {
 		return points
 	}
 	for _, rewound := range []bool{false, true} {
-		if got := train(NewPruner(Plateau{Patience: 3}), 0, Entrant{}, folds(rewound, 0.5)); got != 0 {
+		if got := train(NewPruner(Plateau{Patience: 3}), 0, TrialInfo{}, folds(rewound, 0.5)); got != 0 {
 			t.Errorf("plateau stopped an improving fold at step %d", got)
 		}
 		for _, rule := range comparingRules {
 			p := NewPruner(rule)
 			for i, second := range []float64{0.9, 0.8, 0.7} {
-				if got := train(p, int64(i), Entrant{}, folds(rewound, second)); got != 0 {
+				if got := train(p, int64(i), TrialInfo{}, folds(rewound, second)); got != 0 {
 					t.Errorf("%+v: trial %d, the best so far, was stopped at step %d", rule, i, got)
 				}
 			}
-			if got := train(p, 3, Entrant{}, folds(rewound, 2)); got%600 != 200 {
+			if got := train(p, 3, TrialInfo{}, folds(rewound, 2)); got%600 != 200 {
 				t.Errorf("%+v: the worst second fold was stopped at step %d", rule, got)
 			}
 		}
@@ -122,12 +122,12 @@ func TestFractionalEpochsAreProgress(t *testing.T) {
 	for _, rule := range comparingRules {
 		p := NewPruner(rule)
 		for i, floor := range []float64{0.3, 0.25, 0.2} {
-			train(p, int64(i), Entrant{}, curve(1, floor))
+			train(p, int64(i), TrialInfo{}, curve(1, floor))
 		}
-		if got := train(p, 3, Entrant{}, curve(4, 0.1)); got != 0 {
+		if got := train(p, 3, TrialInfo{}, curve(4, 0.1)); got != 0 {
 			t.Errorf("%+v: the best trial at every epoch was stopped at value %d", rule, got)
 		}
-		if got := train(p, 4, Entrant{}, curve(4, 0.9)); got == 0 {
+		if got := train(p, 4, TrialInfo{}, curve(4, 0.9)); got == 0 {
 			t.Errorf("%+v: the worst trial was not stopped", rule)
 		}
 	}

@@ -2,7 +2,7 @@ package search
 
 import "swath/sweeps"
 
-// Pruners has one [Pruner] for each problem of a sweep (see [Entrant]), because the learning curves of different datasets are not
+// Pruners has one [Pruner] for each problem of a sweep (see [TrialInfo]), because the learning curves of different datasets are not
 // comparable. Its methods are those of the trial's own pruner.
 type Pruners struct {
 	rule      Rule
@@ -27,7 +27,7 @@ func (p *Pruners) prunerOf(trial int64) *Pruner {
 }
 
 // Begin calls [Pruner.Begin].
-func (p *Pruners) Begin(trial int64, e Entrant) {
+func (p *Pruners) Begin(trial int64, e TrialInfo) {
 	p.Drop(trial)
 	p.problems[trial] = e.Problem
 	p.prunerOf(trial).Begin(trial, e)
@@ -44,19 +44,23 @@ func (p *Pruners) Report(trial int64, point sweeps.Point) Verdict {
 	return p.prunerOf(trial).Report(trial, point)
 }
 
-// Reported calls [Pruner.Reported].
-func (p *Pruners) Reported(trial int64) int { return p.prunerOf(trial).Reported(trial) }
+// ValueCount calls [Pruner.ValueCount].
+func (p *Pruners) ValueCount(trial int64) int { return p.prunerOf(trial).ValueCount(trial) }
 
 // AtEnd calls [Pruner.AtEnd].
 func (p *Pruners) AtEnd(trial int64) bool { return p.prunerOf(trial).AtEnd(trial) }
 
-// Recall calls [Pruner.Recall].
-func (p *Pruners) Recall(trial int64, decided sweeps.Pruning) {
-	p.prunerOf(trial).Recall(trial, decided)
+// RestoreDecisions calls [Pruner.RestoreDecisions].
+func (p *Pruners) RestoreDecisions(trial int64, decided sweeps.Pruning) {
+	p.prunerOf(trial).RestoreDecisions(trial, decided)
 }
 
-// Restore calls [Pruner.Restore].
-func (p *Pruners) Restore(trial int64, point sweeps.Point) { p.prunerOf(trial).Restore(trial, point) }
+// RestoreValue calls [Pruner.RestoreValue].
+func (p *Pruners) RestoreValue(trial int64, point sweeps.Point) {
+	p.prunerOf(trial).RestoreValue(trial, point)
+}
 
-// Note calls [Pruner.Note].
-func (p *Pruners) Note(trial int64, point sweeps.Point) { p.prunerOf(trial).Note(trial, point) }
+// ReportSecondary calls [Pruner.ReportSecondary].
+func (p *Pruners) ReportSecondary(trial int64, point sweeps.Point) {
+	p.prunerOf(trial).ReportSecondary(trial, point)
+}

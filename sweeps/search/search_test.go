@@ -36,18 +36,18 @@ var methods = map[string]func(Space, History, uint64) Proposal{"bayes": Bayes, "
 func explore(t *testing.T, s Space, f func(Point) float64, propose func(Space, History, uint64) Proposal, trials, parallel int, seed uint64) History {
 	t.Helper()
 	var h History
-	for len(h.Finished) < trials {
+	for len(h.Results) < trials {
 		p := propose(s, h, seed)
-		if p.Why == "" {
+		if p.Reason == "" {
 			t.Fatalf("proposal %d has no reason", h.trialCount())
 		}
 		check(t, s, p.Point)
 		if h.unavailablePoints(s).has(p.Point) {
 			t.Fatalf("proposal %d repeats %v", h.trialCount(), p.Point)
 		}
-		if h.Running = append(h.Running, p.Point); len(h.Running) == parallel {
-			h.Finished = append(h.Finished, Result{Point: h.Running[0], Value: f(h.Running[0])})
-			h.Running = slices.Clone(h.Running[1:])
+		if h.RunningPoints = append(h.RunningPoints, p.Point); len(h.RunningPoints) == parallel {
+			h.Results = append(h.Results, Result{Point: h.RunningPoints[0], Value: f(h.RunningPoints[0])})
+			h.RunningPoints = slices.Clone(h.RunningPoints[1:])
 		}
 	}
 	return h
@@ -70,7 +70,7 @@ func check(t *testing.T, s Space, p Point) {
 
 func lowest(h History) float64 {
 	best := math.Inf(1)
-	for _, f := range h.Finished {
+	for _, f := range h.Results {
 		if isFinite(f.Value) {
 			best = min(best, f.Value)
 		}
@@ -108,7 +108,7 @@ func TestShortTrainingRunsCount(t *testing.T) {
 		if i < 4 {
 			p[1] = 27
 		}
-		h.Finished = append(h.Finished, Result{Point: p, Value: value(p)})
+		h.Results = append(h.Results, Result{Point: p, Value: value(p)})
 	}
 	for name, propose := range map[string]func(Space, History, uint64) Proposal{"bayes": Bayes, "tpe": TPE} {
 		for seed := range uint64(5) {
@@ -121,7 +121,7 @@ func TestShortTrainingRunsCount(t *testing.T) {
 			}
 		}
 	}
-	if closed := h.unavailablePoints(s); !closed.has(Point{h.Finished[10].Point[0], 27}) {
+	if closed := h.unavailablePoints(s); !closed.has(Point{h.Results[10].Point[0], 27}) {
 		t.Error("a point may be tried again with another budget")
 	}
 }
@@ -137,12 +137,12 @@ func TestForecasts(t *testing.T) {
 		for range 40 {
 			p := Bayes(s, h, seed)
 			v := 100 + 10*math.Pow(math.Log10(p.Point[0])+3, 2) + math.Pow(p.Point[1]-5, 2) + r.NormFloat64()
-			for _, f := range p.Expected {
+			for _, f := range p.PredictedCosts {
 				if of++; math.Abs(v-f) < 5 {
 					within++
 				}
 			}
-			h.Finished = append(h.Finished, Result{Point: p.Point, Value: v})
+			h.Results = append(h.Results, Result{Point: p.Point, Value: v})
 		}
 	}
 	if of != 90 || within < 60 {
@@ -158,7 +158,7 @@ func TestEqualResults(t *testing.T) {
 	}
 	h := explore(t, s, func(Point) float64 { return 0.5 }, Bayes, 60, 4, 1)
 	quarters := [4]int{}
-	for _, f := range h.Finished {
+	for _, f := range h.Results {
 		for _, v := range f.Point {
 			if v == 0 || v == 1 {
 				t.Fatalf("%v lies on a bound", f.Point)
@@ -175,7 +175,7 @@ func TestEqualResults(t *testing.T) {
 func TestProposalsAreAFunctionOfTheHistory(t *testing.T) {
 	for name, propose := range methods {
 		h := explore(t, mixed, loss, propose, 30, 3, 7)
-		if a, b := propose(mixed, h, 7), propose(mixed, h, 7); mixed.pointKey(a.Point) != mixed.pointKey(b.Point) || a.Why != b.Why {
+		if a, b := propose(mixed, h, 7), propose(mixed, h, 7); mixed.pointKey(a.Point) != mixed.pointKey(b.Point) || a.Reason != b.Reason {
 			t.Errorf("%s proposes %v, then %v", name, a, b)
 		}
 	}
@@ -192,7 +192,7 @@ func TestDivergedTrialsTeach(t *testing.T) {
 	}
 	h := explore(t, s, cliff, Bayes, 40, 1, 3)
 	diverged := 0
-	for _, f := range h.Finished[20:] {
+	for _, f := range h.Results[20:] {
 		if math.IsNaN(f.Value) {
 			diverged++
 		}
@@ -221,13 +221,13 @@ func TestAFiniteSpaceIsExhausted(t *testing.T) {
 func TestExcludedPointsAreNotProposed(t *testing.T) {
 	s := Space{{Name: "dim", Low: 1, High: 512, Integer: true}, {Name: "heads", Low: 1, High: 16, Integer: true}, {Name: "lr", High: 1}}
 	for name, propose := range methods {
-		h := History{Excluded: func(p Point) bool { return math.Mod(p[0], p[1]) != 0 }}
+		h := History{IsExcluded: func(p Point) bool { return math.Mod(p[0], p[1]) != 0 }}
 		for range 30 {
 			p := propose(s, h, 5).Point
-			if h.Excluded(p) {
+			if h.IsExcluded(p) {
 				t.Fatalf("%s proposes %v, which is excluded", name, p)
 			}
-			h.Finished = append(h.Finished, Result{Point: p, Value: math.Abs(p[0]-256) + p[2]})
+			h.Results = append(h.Results, Result{Point: p, Value: math.Abs(p[0]-256) + p[2]})
 		}
 	}
 }
@@ -239,12 +239,12 @@ func TestManyResults(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 1))
 	for range 2 * maxModelResults {
 		p := mixed.Random(r)
-		h.Finished = append(h.Finished, Result{Point: p, Value: loss(p)})
+		h.Results = append(h.Results, Result{Point: p, Value: loss(p)})
 	}
 	known := lowest(h)
 	for range 6 {
 		p := Bayes(mixed, h, 1).Point
-		h.Finished = append(h.Finished, Result{Point: p, Value: loss(p)})
+		h.Results = append(h.Results, Result{Point: p, Value: loss(p)})
 	}
 	if found := lowest(h); found > known/2 {
 		t.Errorf("after %d random trials with a lowest loss of %.4f, six further ones find %.4f", 2*maxModelResults, known, found)
@@ -320,7 +320,7 @@ func TestGradients(t *testing.T) {
 	var h History
 	for range 15 {
 		p := s.Random(r)
-		h.Finished = append(h.Finished, Result{Point: p, Value: math.Sin(5*p[0]) + p[1]*p[2]})
+		h.Results = append(h.Results, Result{Point: p, Value: math.Sin(5*p[0]) + p[1]*p[2]})
 	}
 	g, ok := fitGaussianProcess(s, h)
 	if !ok {

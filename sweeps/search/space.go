@@ -40,48 +40,48 @@ type Point []float64
 
 // Result is the outcome of a training at a point.
 type Result struct {
-	Point    Point
-	Value    float64   // smaller is better; NaN and the infinities are a training that diverged
-	Costs    []float64 // in a search with several goals: a value for each goal
-	Over     []float64 // for each limit, how far the result lies beyond it; 0 or less if it keeps the limit
-	Estimate bool      // the point may be proposed, because it was measured under other conditions; see estimates.go
+	Point            Point
+	Value            float64   // smaller is better; NaN and the infinities are a training that diverged
+	Costs            []float64 // in a search with several goals: a value for each goal
+	ConstraintExcess []float64 // for each limit, how far the result lies beyond it; 0 or less if it keeps the limit
+	Estimate         bool      // the point may be proposed, because it was measured under other conditions; see estimates.go
 }
 
 // History is what is known when the next point is proposed.
 type History struct {
-	Finished []Result
-	// Earlier is how many of the finished results come from searches before this one.
-	Earlier int
-	Running []Point
-	// Tried are further points that must not be proposed again. Nothing is learned from them.
-	Tried []Point
-	// Excluded reports whether a point must not be proposed; nil if all may be.
-	Excluded func(Point) bool
-	// Initial is how many points do not depend on results; 0 for [Spread].
-	Initial int
-	// MixesEarly lets TPE make a share of all proposals of a parallel search by [Bayes], as in the sweeps of earlier releases.
+	Results []Result
+	// WarmStartCount is how many of the finished results come from searches before this one.
+	WarmStartCount int
+	RunningPoints  []Point
+	// TriedPoints are further points that must not be proposed again. Nothing is learned from them.
+	TriedPoints []Point
+	// IsExcluded reports whether a point must not be proposed; nil if all may be.
+	IsExcluded func(Point) bool
+	// InitialPoints is how many points do not depend on results; 0 for [DefaultInitialPoints].
+	InitialPoints int
+	// UsesTPEEarly lets TPE make a share of all proposals of a parallel search by [Bayes], as in the sweeps of earlier releases.
 	// Compatibility: needed for releases up to ea8ae682.
-	MixesEarly bool
+	UsesTPEEarly bool
 }
 
-func (h History) initialPoints() int { return cmp.Or(h.Initial, Spread) }
+func (h History) initialPoints() int { return cmp.Or(h.InitialPoints, DefaultInitialPoints) }
 
 // trialCount is the number of the next proposal, from 0.
-func (h History) trialCount() int { return len(h.Finished) + len(h.Running) }
+func (h History) trialCount() int { return len(h.Results) + len(h.RunningPoints) }
 
 // isInInitialPhase reports whether too little is known for a model. With earlier results, a search learns from its first
 // proposal on.
 func (h History) isInInitialPhase() bool {
-	if h.Earlier > 0 {
+	if h.WarmStartCount > 0 {
 		return false
 	}
-	return h.trialCount() < h.initialPoints() || len(h.Finished) < 2
+	return h.trialCount() < h.initialPoints() || len(h.Results) < 2
 }
 
 // allResultsEqual reports whether all results are equal, so that a model would learn nothing from them.
 func (h History) allResultsEqual() bool {
-	values, ok := imputeDiverged(h.Finished)
-	return ok && slices.Min(values) == slices.Max(values) && !slices.ContainsFunc(h.Finished, func(r Result) bool { return len(r.Over) > 0 })
+	values, ok := imputeDiverged(h.Results)
+	return ok && slices.Min(values) == slices.Max(values) && !slices.ContainsFunc(h.Results, func(r Result) bool { return len(r.ConstraintExcess) > 0 })
 }
 
 // logScaleOffset returns how far beyond the near end of a range the logarithm of its scale is infinite; 0 if the scale is even there.
@@ -175,8 +175,8 @@ func (d *Dimension) randomValue(r *rand.Rand) float64 {
 	return d.fromUnit(r.Float64())
 }
 
-// Has reports whether a point has values for exactly the dimensions that exist at it.
-func (s Space) Has(p Point) bool {
+// SatisfiesConditions reports whether a point has values for exactly the dimensions that exist at it.
+func (s Space) SatisfiesConditions(p Point) bool {
 	for i := range s {
 		if s.dimensionExists(p, i) == math.IsNaN(p[i]) {
 			return false
@@ -225,9 +225,9 @@ func (s Space) Random(r *rand.Rand) Point {
 	return s.applyConditions(p)
 }
 
-// Near draws a point around p: at least one dimension changes, the others with the given
+// RandomNeighbor draws a point around p: at least one dimension changes, the others with the given
 // probability. Numbers move by a normal step on the unit scale.
-func (s Space) Near(p Point, step, probability float64, r *rand.Rand) Point {
+func (s Space) RandomNeighbor(p Point, step, probability float64, r *rand.Rand) Point {
 	q := slices.Clone(p)
 	always := r.IntN(len(s))
 	for i := range s {
@@ -264,13 +264,13 @@ type unavailablePoints struct {
 }
 
 func (h History) unavailablePoints(s Space) unavailablePoints {
-	c := unavailablePoints{s, make(map[string]bool, h.trialCount()), h.Excluded}
-	for _, f := range h.Finished {
+	c := unavailablePoints{s, make(map[string]bool, h.trialCount()), h.IsExcluded}
+	for _, f := range h.Results {
 		if !f.Estimate {
 			c.triedKeys[s.pointKey(f.Point)] = true
 		}
 	}
-	for _, p := range slices.Concat(h.Running, h.Tried) {
+	for _, p := range slices.Concat(h.RunningPoints, h.TriedPoints) {
 		c.triedKeys[s.pointKey(p)] = true
 	}
 	return c

@@ -10,8 +10,8 @@ import (
 
 // Rule is an early-stopping rule. A [Pruner] applies it.
 type Rule interface {
-	// Needs is the number of values that a trial must report before the rule can stop it.
-	Needs() int
+	// MinValues is the number of values that a trial must report before the rule can stop it.
+	MinValues() int
 	// judge decides about a trial that has just reported a finite value.
 	judge(p *Pruner, t *trialCurve) Verdict
 }
@@ -28,8 +28,8 @@ type cost float64
 
 func stopVerdict(format string, args ...any) Verdict { return Verdict{true, format, args} }
 
-// Why explains why the trial is stopped. It is empty if the trial continues.
-func (v Verdict) Why(goal sweeps.Goal) string {
+// Reason explains why the trial is stopped. It is empty if the trial continues.
+func (v Verdict) Reason(goal sweeps.Goal) string {
 	if !v.Stop {
 		return ""
 	}
@@ -76,8 +76,8 @@ func (h Hyperband) Bands() []int {
 	return slices.Compact(bands)
 }
 
-// Needs implements [Rule].
-func (h Hyperband) Needs() int { return h.Bands()[0] }
+// MinValues implements [Rule].
+func (h Hyperband) MinValues() int { return h.Bands()[0] }
 
 // judge compares a trial at the last band that it has reached.
 func (h Hyperband) judge(p *Pruner, t *trialCurve) Verdict {
@@ -110,8 +110,8 @@ type Median struct {
 	Guard     bool // see guard.go
 }
 
-// Needs implements [Rule].
-func (m Median) Needs() int { return m.MinIter }
+// MinValues implements [Rule].
+func (m Median) MinValues() int { return m.MinIter }
 
 func (m Median) judge(p *Pruner, t *trialCurve) Verdict {
 	if t.latest.n < m.MinIter || !t.sampled {
@@ -137,8 +137,8 @@ type Threshold struct {
 	MinIter int // values before a trial may be stopped
 }
 
-// Needs implements [Rule].
-func (r Threshold) Needs() int { return r.MinIter }
+// MinValues implements [Rule].
+func (r Threshold) MinValues() int { return r.MinIter }
 
 func (r Threshold) judge(p *Pruner, t *trialCurve) Verdict {
 	if t.latest.n < r.MinIter || t.latest.value <= r.Limit {
@@ -153,8 +153,8 @@ type Plateau struct {
 	MinDelta float64 // a smaller change is no improvement
 }
 
-// Needs implements [Rule].
-func (r Plateau) Needs() int { return r.Patience + 1 }
+// MinValues implements [Rule].
+func (r Plateau) MinValues() int { return r.Patience + 1 }
 
 func (r Plateau) judge(_ *Pruner, t *trialCurve) Verdict {
 	since := t.latest.n - t.lastImprovement.n

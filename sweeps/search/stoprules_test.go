@@ -39,7 +39,7 @@ func TestHyperbandBands(t *testing.T) {
 func play(rule Rule, trials ...[]float64) map[int]int {
 	j := NewPruner(rule)
 	for trial := range trials {
-		j.Begin(int64(trial), Entrant{})
+		j.Begin(int64(trial), TrialInfo{})
 	}
 	stopped := map[int]int{}
 	for n := range slices.MaxFunc(trials, func(a, b []float64) int { return len(a) - len(b) }) {
@@ -48,7 +48,7 @@ func play(rule Rule, trials ...[]float64) map[int]int {
 				continue
 			}
 			if v := j.Report(int64(trial), sweeps.Point{Step: int64(n), Value: values[n]}); v.Stop {
-				if v.Why(sweeps.Minimize) == "" {
+				if v.Reason(sweeps.Minimize) == "" {
 					panic("a trial is stopped without a reason")
 				}
 				stopped[trial] = n + 1
@@ -97,11 +97,11 @@ func TestJudges(t *testing.T) {
 // A trial that begins anew must not be compared with its own earlier values.
 func TestRestart(t *testing.T) {
 	j := NewPruner(Hyperband{MinIter: 1, Eta: 3, Strict: true})
-	j.Begin(1, Entrant{})
+	j.Begin(1, TrialInfo{})
 	j.Report(1, sweeps.Point{Value: 5})
-	j.Begin(1, Entrant{})
+	j.Begin(1, TrialInfo{})
 	if v := j.Report(1, sweeps.Point{Value: 6}); v.Stop {
-		t.Errorf("a restarted trial is stopped by its own earlier value: %s", v.Why(sweeps.Minimize))
+		t.Errorf("a restarted trial is stopped by its own earlier value: %s", v.Reason(sweeps.Minimize))
 	}
 }
 
@@ -145,7 +145,7 @@ func TestHyperbandAsWandB(t *testing.T) {
 			}
 			j := NewPruner(rule)
 			for i, run := range answer.Runs {
-				j.Begin(int64(i), Entrant{})
+				j.Begin(int64(i), TrialInfo{})
 				for n, row := range run.History {
 					if v, ok := row[answer.Metric.Name].(float64); ok {
 						if answer.Metric.Goal == "maximize" {
@@ -191,10 +191,10 @@ func TestReasonsOfStops(t *testing.T) {
 		} {
 			judge, why := NewPruner(rule), ""
 			for trial, value := range []float64{3, 4, 5} {
-				judge.Begin(int64(trial), Entrant{})
+				judge.Begin(int64(trial), TrialInfo{})
 				for step := range int64(2) {
 					if v := judge.Report(int64(trial), sweeps.Point{Step: step + 1, Value: value}); trial == 2 && why == "" {
-						why = v.Why(goal)
+						why = v.Reason(goal)
 					}
 				}
 			}

@@ -25,9 +25,9 @@ func BenchmarkSuggest(b *testing.B) {
 			for i := range trials {
 				p := s.Random(r)
 				if i < 8 {
-					h.Running = append(h.Running, p)
+					h.RunningPoints = append(h.RunningPoints, p)
 				} else {
-					h.Finished = append(h.Finished, Result{Point: p, Value: loss(p)})
+					h.Results = append(h.Results, Result{Point: p, Value: loss(p)})
 				}
 			}
 			for _, name := range []string{"tpe", "bayes", "cmaes"} {
@@ -49,10 +49,10 @@ func BenchmarkSuggestFront(b *testing.B) {
 			var h History
 			for range 192 {
 				p := s.Random(r)
-				h.Finished = append(h.Finished, Result{Point: p, Costs: sphere(p, goals)})
+				h.Results = append(h.Results, Result{Point: p, Costs: sphere(p, goals)})
 			}
 			for range 8 {
-				h.Running = append(h.Running, s.Random(r))
+				h.RunningPoints = append(h.RunningPoints, s.Random(r))
 			}
 			b.Run(fmt.Sprintf("goals=%d/dimensions=%d", goals, dimensions), func(b *testing.B) {
 				for i := range b.N {

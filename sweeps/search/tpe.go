@@ -182,17 +182,17 @@ func (s Space) resultsOfOneBudget(results []Result) []Result {
 // TPE proposes a point that is likely among the good results and unlikely among the others.
 func TPE(s Space, h History, seed uint64) Proposal {
 	if h.isInInitialPhase() {
-		return Start(s, h, seed, h.trialCount())
+		return ProposeInitial(s, h, seed, h.trialCount())
 	}
 	r, closed := newRand(seed, h.trialCount(), 't'), h.unavailablePoints(s)
-	h.Finished = s.resultsOfOneBudget(h.Finished)
-	values := penalizedValues(h.Finished)
+	h.Results = s.resultsOfOneBudget(h.Results)
+	values := penalizedValues(h.Results)
 	order := sortedIndices(values)
 	goods := min(maxGoodResults, int(math.Ceil(goodShare*float64(len(order)))))
 	var good, bad [][]float64
 	var goodWeight, badWeight []float64
 	for rank, i := range order {
-		x := s.unitCoordinates(h.Finished[i].Point)
+		x := s.unitCoordinates(h.Results[i].Point)
 		if rank < goods {
 			good = append(good, x)
 			goodWeight = append(goodWeight, math.Log(float64(goods)+1)-math.Log(float64(rank)+1))
@@ -200,7 +200,7 @@ func TPE(s Space, h History, seed uint64) Proposal {
 			bad, badWeight = append(bad, x), append(badWeight, 1)
 		}
 	}
-	for _, p := range h.Running { // so that parallel workers get different points
+	for _, p := range h.RunningPoints { // so that parallel workers get different points
 		bad, badWeight = append(bad, s.unitCoordinates(p)), append(badWeight, 1)
 	}
 	likely, unlikely := newParzenEstimator(s, good, goodWeight), newParzenEstimator(s, bad, badWeight)
@@ -217,7 +217,7 @@ func TPE(s Space, h History, seed uint64) Proposal {
 		}
 	}
 	if best == nil {
-		return Proposal{Point: closed.findAvailable(s.Random(r), r), Why: "random: all likely configurations were tried"}
+		return Proposal{Point: closed.findAvailable(s.Random(r), r), Reason: "random: all likely configurations were tried"}
 	}
-	return Proposal{Point: best, Why: "density of the best results"}
+	return Proposal{Point: best, Reason: "density of the best results"}
 }

@@ -9,19 +9,19 @@ import (
 
 var lengthName = regexp.MustCompile(`(?i)(^|[.+])((n|num|max|total|train|training)[_-]?)*(epochs?|steps|iters?|iterations|rounds)$`)
 
-// Lengths returns the integer parameters whose names say that they set the training length, such as epochs or trainer.max_steps.
-func Lengths(params sweeps.Params) map[string]int64 {
+// LengthParameters returns the integer parameters whose names say that they set the training length, such as epochs or trainer.max_steps.
+func LengthParameters(params sweeps.Params) map[string]int64 {
 	lengths := map[string]int64{}
 	for _, leaf := range params.Leaves() {
-		if n, ok := sweeps.Whole(leaf.Value).(int64); ok && lengthName.MatchString(leaf.Path) {
+		if n, ok := sweeps.IntIfIntegral(leaf.Value).(int64); ok && lengthName.MatchString(leaf.Path) {
 			lengths[leaf.Path] = n
 		}
 	}
 	return lengths
 }
 
-// OnePerEpoch reports whether a complete trial with these length parameters has reported one value per epoch.
-func OnePerEpoch(lengths map[string]int64, values int64) bool {
+// ReportsOncePerEpoch reports whether a complete trial with these length parameters has reported one value per epoch.
+func ReportsOncePerEpoch(lengths map[string]int64, values int64) bool {
 	for name, length := range lengths {
 		if length == values && strings.Contains(strings.ToLower(name), "epoch") {
 			return true
@@ -46,7 +46,7 @@ func (l *curveLengths) add(t *trialCurve) {
 	l.complete[t.valueCount] = true
 	l.lacksEpochs = l.lacksEpochs || t.latest.place.epoch == 0
 	l.lastStepsDiffer = l.lastStepsDiffer || l.step != t.latest.step
-	if !OnePerEpoch(t.Lengths, int64(t.latest.n)) {
+	if !ReportsOncePerEpoch(t.Lengths, int64(t.latest.n)) {
 		l.someNotPerEpoch = true
 	} else if t.latest.step > float64(t.latest.n) {
 		l.somePerEpoch = true

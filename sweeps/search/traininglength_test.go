@@ -24,9 +24,9 @@ func TestAtEnd(t *testing.T) {
 	} {
 		p := NewPruner(Plateau{Patience: 1})
 		for i, n := range c.completed {
-			train(p, int64(i+1), Entrant{}, falling(100, int64(100*n), 0))
+			train(p, int64(i+1), TrialInfo{}, falling(100, int64(100*n), 0))
 		}
-		p.Begin(0, Entrant{Lengths: Lengths(c.params)})
+		p.Begin(0, TrialInfo{Lengths: LengthParameters(c.params)})
 		for _, point := range falling(100, 900, 0) {
 			p.Report(0, point)
 		}

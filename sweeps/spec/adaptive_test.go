@@ -173,8 +173,8 @@ func TestRepeatedPointsCountOnce(t *testing.T) {
 	}
 	axes, space := p.spec.Space.searchAxes()
 	h := p.searchHistory(axes, space, rows[:8], -1)
-	if len(h.Finished) != 3 || len(h.Running) != 0 {
-		t.Errorf("8 trials of 3 points are %d results and %d running points", len(h.Finished), len(h.Running))
+	if len(h.Results) != 3 || len(h.RunningPoints) != 0 {
+		t.Errorf("8 trials of 3 points are %d results and %d running points", len(h.Results), len(h.RunningPoints))
 	}
 }
 
@@ -218,11 +218,11 @@ func TestWarmStart(t *testing.T) {
 		if err != nil || strings.Contains(planned.Why, "random start") {
 			t.Errorf("%s begins anew beside one result: %s, %v", method, planned.Why, err)
 		}
-		if p.Known() != 0 {
-			t.Errorf("%s: plan claims to know %d trials, which depend on another sweep", method, p.Known())
+		if p.TrialsKnownInAdvance() != 0 {
+			t.Errorf("%s: plan claims to know %d trials, which depend on another sweep", method, p.TrialsKnownInAdvance())
 		}
 	}
-	if n := p.Earlier(nil, identical(earlier)); n.Results != 28 || n.Estimates != 0 {
+	if n := p.SummarizePrior(nil, identical(earlier)); n.Results != 28 || n.Estimates != 0 {
 		t.Errorf("of 30 earlier trials, the search knows %+v, want 28 results", n)
 	}
 }
@@ -230,7 +230,7 @@ func TestWarmStart(t *testing.T) {
 func TestASearchEnds(t *testing.T) {
 	p := mustRead(t, "program: a\nmethod: tpe\nmetric: {name: acc}\nparameters: {a: {values: [1, 2]}, b: {values: [x, y, z]}}\nconstraints: ['a == 1 || b == \"x\"']\n")
 	rows := propose(t, p, 4, func(sweeps.Params) float64 { return 1 })
-	if _, err := p.Propose(4, rows, nil); !errors.Is(err, ErrSearched) {
+	if _, err := p.Propose(4, rows, nil); !errors.Is(err, ErrSearchExhausted) {
 		t.Errorf("after all four points: %v, want that none is left", err)
 	}
 }
@@ -249,8 +249,8 @@ func TestEarlyTerminate(t *testing.T) {
 		s, err := Parse([]byte(base+text), "sweep.yaml")
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
-		} else if s.EarlyStop != want {
-			t.Errorf("%s is %+v, want %+v", text, s.EarlyStop, want)
+		} else if s.EarlyTerminate != want {
+			t.Errorf("%s is %+v, want %+v", text, s.EarlyTerminate, want)
 		}
 	}
 	for text, want := range map[string]string{
@@ -269,7 +269,7 @@ func TestEarlyTerminate(t *testing.T) {
 		"{type: hyperbrand}":                   "unknown type",
 	} {
 		s, err := Parse([]byte(base+text), "sweep.yaml")
-		if err != nil || s.EarlyStop != nil || len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0].Message, want) {
+		if err != nil || s.EarlyTerminate != nil || len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0].Message, want) {
 			t.Errorf("%s: %v, %+v, want no rule and a warning with %q", text, err, s, want)
 		}
 	}

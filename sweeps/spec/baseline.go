@@ -112,10 +112,10 @@ func (s *Spec) variesInBaseline(p *param) bool {
 	return p.dist != Constant && r.Role != Tune && (r.Stated || s.Method == Grid)
 }
 
-// WithDefaults returns a sweep file whose baseline has the script's defaults for the parameters that it omits. Tables and
+// WithBaselineDefaults returns a sweep file whose baseline has the script's defaults for the parameters that it omits. Tables and
 // figures can then show these values, and a search can learn from them. defaults returns them by parameter, as YAML. It is
 // called only if one is needed.
-func WithDefaults(source []byte, file string, defaults func(*Spec) map[string]string) []byte {
+func WithBaselineDefaults(source []byte, file string, defaults func(*Spec) map[string]string) []byte {
 	written := topLevelValues(source)["baseline"]
 	if written == nil {
 		return source

@@ -97,7 +97,7 @@ func TestWithDefaults(t *testing.T) {
 		return map[string]string{"lr": "0.01", "batch_size": "64", "epochs": "10"}
 	}
 	for written, want := range map[string]string{"defaults": "{batch-size: 64, lr: 0.01}", "{lr: 2}": "{lr: 2, batch-size: 64}"} {
-		if got := WithDefaults(fmt.Appendf(nil, file, written), "f.yaml", defaults); string(got) != fmt.Sprintf(file, want) {
+		if got := WithBaselineDefaults(fmt.Appendf(nil, file, written), "f.yaml", defaults); string(got) != fmt.Sprintf(file, want) {
 			t.Errorf("baseline: %s became\n%s", written, got)
 		}
 	}
@@ -116,7 +116,7 @@ func TestMistakesInBaseline(t *testing.T) {
 	} {
 		s, err := Parse([]byte(base+keys), "f.yaml")
 		if err == nil {
-			err = s.Refused
+			err = s.SubmitErrors
 		}
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", keys, err, want)
@@ -141,7 +141,7 @@ func TestIncludeLeadsAfterAnEdit(t *testing.T) {
 		{"baseline: {x: 4}", "baseline: {x: 4}\ninclude: [{x: 9}]", true, "x:9 x:2 x:3 x:5"},
 		{"baseline: {x: 7}", "baseline: {x: 7}\nretries: 1", true, "x:2 x:3 x:4 x:5"},
 	} {
-		_, p, err := ReadSweep(&sweeps.Sweep{Source: []byte(file + c.after), Versions: []sweeps.Version{{Source: []byte(file + c.before), Next: 2, Begun: 2, IncludesLead: c.lead}}})
+		_, p, err := ReadSweep(&sweeps.Sweep{Source: []byte(file + c.after), Versions: []sweeps.Version{{Source: []byte(file + c.before), Next: 2, StartedTrials: 2, IncludeRunsFirst: c.lead}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -183,20 +183,20 @@ func TestPatience(t *testing.T) {
 
 func TestHistory(t *testing.T) {
 	earlier := runTrials(t, mustRead(t, "program: a\nmethod: random\nparameters: {lr: {min: 0.5, max: 1.0}}"), 4)
-	for keys, want := range map[string]History{
+	for keys, want := range map[string]HistoryCoverage{
 		"metric: {name: loss}\nparameters: {lr: {min: 0.0, max: 1.0}}":                         {4, 4, ""},
 		"metric: {name: loss}\nparameters: {lr: {min: 0.0, max: 0.4}}":                         {4, 0, "4 trials have a value of lr outside the search space"},
 		"metric: {name: loss}\nparameters: {lr: {min: 0.0, max: 1.0}, n: {values: [1, 2]}}":    {4, 0, "4 trials have no parameter n"},
 		"metric: {name: other}\nparameters: {lr: {min: 0.0, max: 1.0}, n: {min: 1, max: 100}}": {4, 0, "4 trials have no parameter n"},
 		"metric: {name: other}\nparameters: {lr: {min: 0.0, max: 1.0}}":                        {4, 0, "4 trials have no value of other"},
 	} {
-		if got := mustRead(t, "program: a\nmethod: bayes\n"+keys).History(earlier); got != want {
+		if got := mustRead(t, "program: a\nmethod: bayes\n"+keys).HistoryCoverage(earlier); got != want {
 			t.Errorf("%s: %+v, want %+v", keys, got, want)
 		}
 	}
 	earlier[0].Params["lr"] = 0.2
-	want := History{4, 1, "3 trials have a value of lr outside the search space"}
-	if got := mustRead(t, "program: a\nmethod: bayes\nmetric: {name: loss}\nparameters: {lr: {min: 0.0, max: 0.4}}").History(earlier); got != want {
+	want := HistoryCoverage{4, 1, "3 trials have a value of lr outside the search space"}
+	if got := mustRead(t, "program: a\nmethod: bayes\nmetric: {name: loss}\nparameters: {lr: {min: 0.0, max: 0.4}}").HistoryCoverage(earlier); got != want {
 		t.Errorf("with one usable trial: %+v, want %+v", got, want)
 	}
 }

@@ -50,23 +50,25 @@ func promotingMethodNames() (names []string) {
 	return names
 }
 
-// GoesOn reports whether trials may resume from the checkpoints of other trials that have finished.
-func (s *Spec) GoesOn() bool { return s.Continue != "" || (s.Budget != nil && s.Budget.Resume) }
+// ContinuesTrials reports whether trials may resume from the checkpoints of other trials that have finished.
+func (s *Spec) ContinuesTrials() bool {
+	return s.Continue != "" || (s.Budget != nil && s.Budget.Resume)
+}
 
-// Continuable reports whether a trial that continues another one counts as a plain run: the file states that, the method changes
+// TrustsContinuation reports whether a trial that continues another one counts as a plain run: the file states that, the method changes
 // parameters during training anyway, or the trainer is built in, and refuses a checkpoint that had another schedule.
-func (s *Spec) Continuable() bool {
+func (s *Spec) TrustsContinuation() bool {
 	return s.Trainer != "" || s.requestsContinuation()
 }
 
 // requestsContinuation reports whether the file explicitly asks that trials continue each other.
 func (s *Spec) requestsContinuation() bool {
 	budgetResumes := s.Budget != nil && s.Budget.Resume && s.Budget.ResumeStated
-	return s.Adjusts() || s.Continue != "" || budgetResumes
+	return s.AdjustsParameters() || s.Continue != "" || budgetResumes
 }
 
-// Adjusts reports whether parameters may change in the middle of a training.
-func (s *Spec) Adjusts() bool { return s.Method == PBT }
+// AdjustsParameters reports whether parameters may change in the middle of a training.
+func (s *Spec) AdjustsParameters() bool { return s.Method == PBT }
 
 // promoter is the rule by which the method spends the budget.
 func (s *Spec) promoter() search.Promoter {
@@ -105,7 +107,7 @@ func (b *Budget) trialCount(m Method) int64 {
 func (b *Budget) initialTrialCount(m Method) int64 {
 	switch m {
 	case Hyperband:
-		return b.brackets().First()
+		return b.brackets().FirstBracketSize()
 	case PBT:
 		return int64(b.Population)
 	default:
@@ -117,7 +119,7 @@ func (b *Budget) initialTrialCount(m Method) int64 {
 func (b *Budget) startingRung(m Method, number int64) (rung int, ok bool) {
 	switch m {
 	case Hyperband:
-		return b.brackets().Entry(number)
+		return b.brackets().StartingRung(number)
 	case PBT:
 		return 0, number < int64(b.Population)
 	default:
@@ -132,8 +134,8 @@ func (b *Budget) rungOf(params sweeps.Params) (int, bool) {
 	return i, i >= 0
 }
 
-// Same reports whether two trials have the same budget.
-func (b *Budget) Same(x, y *sweeps.Trial) bool {
+// IsEqualIn reports whether two trials have the same budget.
+func (b *Budget) IsEqualIn(x, y *sweeps.Trial) bool {
 	v, _ := x.Params.Get(b.Parameter)
 	w, _ := y.Params.Get(b.Parameter)
 	return asNumber(v) == asNumber(w)

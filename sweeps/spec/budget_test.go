@@ -90,7 +90,7 @@ func TestPromotedTrials(t *testing.T) {
 			promoted := 0
 			for i := range int64(22) {
 				p, err := plan.Propose(i, trials, nil)
-				if errors.Is(err, ErrSearched) && method == "hyperband" && int(i) == int(plan.Size()) {
+				if errors.Is(err, ErrSearchExhausted) && method == "hyperband" && int(i) == int(plan.Size()) {
 					break
 				}
 				if err != nil {
@@ -193,7 +193,7 @@ func TestPromotionsOfAFiniteSpace(t *testing.T) {
 				if row.Lineage.First == int64(i) {
 					points[fmt.Sprint(row.Params["lr"], row.Params["w"])]++
 				}
-				if first, err := plan.At(int64(i)); int64(i) < min(6, plan.Known()) && (err != nil || string(first.Params.JSON()) != string(row.Params.JSON())) {
+				if first, err := plan.At(int64(i)); int64(i) < min(6, plan.TrialsKnownInAdvance()) && (err != nil || string(first.Params.JSON()) != string(row.Params.JSON())) {
 					t.Errorf("%s, %s: trial %d is planned as %s (%v), and is %s", method, sampler, i, first.Params.JSON(), err, row.Params.JSON())
 				}
 			}
@@ -215,7 +215,7 @@ func ended(t *testing.T, plan *Plan, loss func(sweeps.Params) float64) (trials [
 	t.Helper()
 	for i := int64(0); ; i++ {
 		p, err := plan.Propose(i, trials, nil)
-		if errors.Is(err, ErrSearched) {
+		if errors.Is(err, ErrSearchExhausted) {
 			return trials
 		}
 		if err != nil {
@@ -272,7 +272,7 @@ func hyperbandWaits(t *testing.T, budget, want string) {
 			trials[i].Metrics = map[string]sweeps.Summary{"loss": sweeps.Summary{}.Add(sweeps.Point{Value: float64(i)})}
 			continue
 		}
-		if errors.Is(err, ErrSearched) {
+		if errors.Is(err, ErrSearchExhausted) {
 			break
 		}
 		if err != nil {

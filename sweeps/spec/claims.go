@@ -21,24 +21,24 @@ type Claim struct {
 	Than      []any
 	// Metrics are the values that Near expects. Within is how far the measured values may be from them, or from each
 	// other.
-	Metrics []Expected
+	Metrics []ExpectedValue
 	Within  float64
 	// Noise is by how much the metric differs between two seeds; 0 if that is not known. If it is known, even a
 	// single trial can count as evidence.
 	Noise float64
 	// At has the parameter values that a trial must have to count.
 	At sweeps.Params
-	// Derived names the parameters that the claim's file computes from others. They change with Parameter, which another sweep, such
+	// DerivedParams names the parameters that the claim's file computes from others. They change with Parameter, which another sweep, such
 	// as an imported one, may not know.
-	Derived []string
+	DerivedParams []string
 	// Cases has one grid point for each value of Parameter that the claim covers, and each combination of the parameters in Separate.
 	// Finding them means expanding the grid, so Parse leaves both empty.
 	Cases    []sweeps.Params
 	Separate []string
 }
 
-// Expected is the value that a metric is expected to have.
-type Expected struct {
+// ExpectedValue is the value that a metric is expected to have.
+type ExpectedValue struct {
 	Metric string
 	Value  float64
 }
@@ -110,7 +110,7 @@ func (d *decoder) decodeClaim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 	c.Kind = ClaimKind(kind.key)
 	for _, p := range s.Space.params {
 		if p.dist == Derived {
-			c.Derived = append(c.Derived, p.name())
+			c.DerivedParams = append(c.DerivedParams, p.name())
 		}
 	}
 	if at := valueOf(entries, "at"); at != nil {
@@ -146,7 +146,7 @@ func (d *decoder) decodeClaim(s *Spec, n *yaml.Node) (c Claim, ok bool) {
 		expected, _ := d.decodeMapping(kind.value, "near")
 		for _, e := range expected {
 			x, _ := d.decodeNumber(e.value, "the value of "+e.key)
-			c.Metrics = append(c.Metrics, Expected{e.key, x.f})
+			c.Metrics = append(c.Metrics, ExpectedValue{e.key, x.f})
 		}
 	default:
 		if c.Parameter, ok = d.decodeNonEmptyString(kind.value, "the parameter"); ok {

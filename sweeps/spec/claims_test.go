@@ -24,18 +24,18 @@ func TestClaims(t *testing.T) {
 		{Text: "More heads are better", Kind: LargerIsBetter, Parameter: "heads", Noise: 0.01},
 		{Text: "Small rates are better", Kind: SmallerIsBetter, Parameter: "optimizer.lr"},
 		{Text: "Heads do not matter", Kind: NoEffect, Parameter: "heads", Within: 0.01},
-		{Text: "The accuracy goes to 1", Kind: Near, Metrics: []Expected{{"train_accuracy", 1}, {"test_accuracy", 0.6}}, Within: 0.05},
+		{Text: "The accuracy goes to 1", Kind: Near, Metrics: []ExpectedValue{{"train_accuracy", 1}, {"test_accuracy", 0.6}}, Within: 0.05},
 	}
 	if diff := cmp.Diff(want, s.Claims); diff != "" {
 		t.Error(diff)
 	}
-	if len(s.Refused) > 0 || len(s.Warnings) > 0 {
-		t.Errorf("refused %v, warned %v", s.Refused, s.Warnings)
+	if len(s.SubmitErrors) > 0 || len(s.Warnings) > 0 {
+		t.Errorf("refused %v, warned %v", s.SubmitErrors, s.Warnings)
 	}
 
 	// A home may have a sweep whose claims are not understood: it is read, and not taken anew.
 	s, err = Parse([]byte("method: grid\ntrainer: vit\nparameters: {heads: {value: 1}}\nclaims: 5\n"), "old.yaml")
-	if err != nil || len(s.Refused) != 1 {
-		t.Errorf("claims of an old sweep: %v, refused %v", err, s.Refused)
+	if err != nil || len(s.SubmitErrors) != 1 {
+		t.Errorf("claims of an old sweep: %v, refused %v", err, s.SubmitErrors)
 	}
 }

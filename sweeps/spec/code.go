@@ -4,8 +4,8 @@ package spec
 func (d *decoder) decodeCodeAndSetup(s *Spec, given keyLookup) {
 	if n, ok := given("code"); ok {
 		word, _ := d.decodeNonEmptyString(n, "code")
-		s.Snapshot = word == "snapshot"
-		if !s.Snapshot && word != "" {
+		s.CodeSnapshot = word == "snapshot"
+		if !s.CodeSnapshot && word != "" {
 			d.errorf(n, "unknown value %q for code; hint: remove the key, or, to run all trials with the code as submitted, write code: snapshot", shorten(word))
 		}
 	}
@@ -22,7 +22,7 @@ func (d *decoder) decodeCodeAndSetup(s *Spec, given keyLookup) {
 	for _, key := range []string{"code", "setup", "warm"} {
 		if n, ok := given(key); ok && s.Trainer != "" {
 			d.warnf(n, "%s has no effect with a built-in trainer, which is part of swath", key)
-			s.Snapshot = false
+			s.CodeSnapshot = false
 			s.Setup = nil
 			s.Warm = false
 		}

@@ -2,9 +2,9 @@ package spec
 
 import "strings"
 
-// Comment returns the paragraphs of the comment that a sweep file begins with, for display. Commands in it, which are
+// LeadingComment returns the paragraphs of the comment that a sweep file begins with, for display. Commands in it, which are
 // indented, and notes to editors are left out.
-func Comment(source []byte) (paragraphs []string) {
+func LeadingComment(source []byte) (paragraphs []string) {
 	open := false // the last paragraph continues
 	for _, line := range Lines(source) {
 		text, ok := strings.CutPrefix(strings.TrimSpace(line), "#")

@@ -15,7 +15,7 @@ func TestComment(t *testing.T) {
 		"name: x\n# Which rate?\n":                                         nil,
 		"":                                                                 nil,
 	} {
-		if diff := cmp.Diff(want, Comment([]byte(source))); diff != "" {
+		if diff := cmp.Diff(want, LeadingComment([]byte(source))); diff != "" {
 			t.Errorf("%q (-want +got):\n%s", source, diff)
 		}
 	}

@@ -225,10 +225,12 @@ func (s *Space) satisfyingChoices(x *expression, values []any) (out []int) {
 func identicalValues(a, b any) bool {
 	switch a.(type) {
 	case []any, map[string]any:
-		return bytes.Equal(sweeps.AppendPoint(nil, a), sweeps.AppendPoint(nil, b))
+		return bytes.Equal(sweeps.AppendNormalizedJSON(nil, a), sweeps.AppendNormalizedJSON(nil, b))
 	}
 	return a == b
 }
 
 // equalValues is like identicalValues, but 4 equals 4.0.
-func equalValues(a, b any) bool { return identicalValues(sweeps.Whole(a), sweeps.Whole(b)) }
+func equalValues(a, b any) bool {
+	return identicalValues(sweeps.IntIfIntegral(a), sweeps.IntIfIntegral(b))
+}

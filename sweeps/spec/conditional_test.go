@@ -23,12 +23,12 @@ method: `
 	for _, method := range append(proposers(), "grid", "random", "random\nunique: true") {
 		p := mustRead(t, source+method)
 		var rows []*sweeps.Trial
-		if p.spec.Method.Searches() {
+		if p.spec.Method.IsAdaptive() {
 			rows = propose(t, p, 8, func(sweeps.Params) float64 { return 1 })
-			if _, err := p.Propose(8, rows, nil); !errors.Is(err, ErrSearched) {
+			if _, err := p.Propose(8, rows, nil); !errors.Is(err, ErrSearchExhausted) {
 				t.Errorf("%s after all 8 points: %v", method, err)
 			}
-			if axes, space := p.spec.Space.searchAxes(); len(p.searchHistory(axes, space, rows, -1).Finished) != 8 {
+			if axes, space := p.spec.Space.searchAxes(); len(p.searchHistory(axes, space, rows, -1).Results) != 8 {
 				t.Errorf("%s does not learn from every trial", method)
 			}
 		} else {
@@ -145,8 +145,8 @@ parameters:
 		for _, trial := range trials {
 			check(string(method), trial.Params, true)
 		}
-		if h := p.History(trials); h.Usable != len(trials) {
-			t.Errorf("%s learns from %d of %d trials, because %s", method, h.Usable, len(trials), h.Why)
+		if h := p.HistoryCoverage(trials); h.UsableTrials != len(trials) {
+			t.Errorf("%s learns from %d of %d trials, because %s", method, h.UsableTrials, len(trials), h.Reason)
 		}
 	}
 }

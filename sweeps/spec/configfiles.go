@@ -13,7 +13,7 @@ import (
 // namesConfigFiles reports whether a value of the key settings is meant for swath.
 func namesConfigFiles(n *yaml.Node) bool {
 	items := itemsOf(resolveAlias(n))
-	return isNull(n) || len(items) == 0 || slices.ContainsFunc(items, func(item *yaml.Node) bool { return command.SettingsFormat(item.Value) })
+	return isNull(n) || len(items) == 0 || slices.ContainsFunc(items, func(item *yaml.Node) bool { return command.IsConfigFile(item.Value) })
 }
 
 // decodeSettings decodes the config files that have each trial's parameters.
@@ -34,7 +34,7 @@ func (d *decoder) decodeSettings(s *Spec, given keyLookup) {
 			d.errorf(item, "settings: %q is an absolute path; hint: write it relative to the working directory", shorten(text))
 		case strings.Contains(file, "${"), strings.Contains(file, "*"), strings.Contains(file, ", "):
 			d.errorf(item, "settings: %q is read as the name of one file; hint: list each file, as in settings: [a.yaml, b.yaml]", shorten(text))
-		case !command.SettingsFormat(file):
+		case !command.IsConfigFile(file):
 			d.errorf(item, "settings: %q is not a YAML, JSON, TOML or INI file", shorten(text))
 		default:
 			s.Settings = append(s.Settings, file)

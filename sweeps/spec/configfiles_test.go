@@ -33,7 +33,7 @@ func TestTheKeySettings(t *testing.T) {
 }
 
 func excludesReleasedWorkers(s *Spec) bool {
-	released := sweeps.Worker{Features: sweeps.Missing(sweeps.Features(), []sweeps.Feature{sweeps.FeatureSettings})}
+	released := sweeps.Worker{Features: sweeps.MissingFeatures(sweeps.Features(), []sweeps.Feature{sweeps.FeatureSettings})}
 	return slices.ContainsFunc(s.Requirements(), func(r sweeps.Requirement) bool { return !r.Met(released) })
 }
 

@@ -10,10 +10,10 @@ import (
 // Configurations says which trials of a sweep have the same configuration: those that differ only in averaged parameters, in their budget
 // and in output paths. Everything that groups trials uses it.
 type Configurations struct {
-	// Averaged has the seeds and folds, and the parameters that follow them.
-	Averaged []string
-	// Budget has the parameter that a multi-fidelity search raises, followed by the derived parameters, which may depend on it.
-	Budget []string
+	// AveragedParams has the seeds and folds, and the parameters that follow them.
+	AveragedParams []string
+	// BudgetParams has the parameter that a multi-fidelity search raises, followed by the derived parameters, which may depend on it.
+	BudgetParams []string
 
 	outputs []string // the file's output paths; trials from before an edit may have another value, or none
 	space   *Space
@@ -31,10 +31,10 @@ func (s *Spec) Configurations(tuned ...string) Configurations {
 		return r.Role == Average && !slices.Contains(tuned, r.Name) && !followsTuned
 	}
 	if isAveraged(s.RoleOf(seedParameter)) {
-		c.Averaged = []string{seedParameter}
+		c.AveragedParams = []string{seedParameter}
 	}
 	if s.Budget != nil && !slices.Contains(tuned, s.Budget.Parameter) {
-		c.Budget = []string{s.Budget.Parameter}
+		c.BudgetParams = []string{s.Budget.Parameter}
 	}
 	for _, p := range s.Space.params {
 		name := p.name()
@@ -43,9 +43,9 @@ func (s *Spec) Configurations(tuned ...string) Configurations {
 		case p.isOutputPath():
 			c.outputs = append(c.outputs, name)
 		case isAveraged(s.Space.roleOf(p)):
-			c.Averaged = append(c.Averaged, name)
-		case c.Budget != nil && p.isComputed():
-			c.Budget = append(c.Budget, name)
+			c.AveragedParams = append(c.AveragedParams, name)
+		case c.BudgetParams != nil && p.isComputed():
+			c.BudgetParams = append(c.BudgetParams, name)
 		}
 	}
 	return c
@@ -56,13 +56,13 @@ func (s *Spec) ConfigurationKey(params sweeps.Params) string { return s.Configur
 
 // Key identifies the configuration of a trial.
 func (c Configurations) Key(params sweeps.Params) string {
-	own := params.Without(c.Averaged...).Without(c.Budget...).Without(c.outputs...)
+	own := params.Without(c.AveragedParams...).Without(c.BudgetParams...).Without(c.outputs...)
 	for name, v := range params {
 		if c.IsOutputPath(name, v) {
 			own = own.Without(name)
 		}
 	}
-	return string(sweeps.AppendPoint(make([]byte, 0, 256), map[string]any(own)))
+	return string(sweeps.AppendNormalizedJSON(make([]byte, 0, 256), map[string]any(own)))
 }
 
 // IsOutputPath reports whether a parameter only says where a trial writes. The value decides if the file does not have the parameter.

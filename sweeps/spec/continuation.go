@@ -45,7 +45,7 @@ func (s *Spec) CheckReuse() error {
 	if s.Continue != "" {
 		return s.ErrorAt("continue", "%s", noReuseWithContinue)
 	}
-	if s.Method.Searches() || s.DefineByRun {
+	if s.Method.IsAdaptive() || s.DefineByRun {
 		return s.ErrorAt("method", "%s", noReuseInSearch)
 	}
 	return nil

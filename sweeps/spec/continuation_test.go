@@ -69,8 +69,8 @@ continue: epochs
 func TestCheckpointKeys(t *testing.T) {
 	const head = "method: grid\ntrainer: vit\nparameters: {epochs: {values: [1, 2]}, words: {values: [b, a]}, down: {values: [2, 1]}, one: {value: 3}, twice: {expr: 2 * epochs}}\n"
 	s, err := Parse([]byte(head+"metric: {name: loss}\ncheckpoints: {keep_last: 2, keep_best: 3}\n"), "f.yaml")
-	if err != nil || s.Retention != (sweeps.Retention{Last: 2, Best: 3}) {
-		t.Errorf("keep %+v, %v", s.Retention, err)
+	if err != nil || s.CheckpointRetention != (sweeps.Retention{Last: 2, Best: 3}) {
+		t.Errorf("keep %+v, %v", s.CheckpointRetention, err)
 	}
 	for text, want := range map[string]string{
 		"checkpoints: {keep_bets: 1}":  `f.yaml:4:15: unknown key "keep_bets" in checkpoints; did you mean "keep_best"?`,

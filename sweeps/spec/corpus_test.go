@@ -150,7 +150,7 @@ func (f asked) bands(t *testing.T) int {
 	if !f.expected(t, "expected_hyperband", &want) || want.Bands == nil {
 		return 0
 	}
-	rule, ok := f.spec().EarlyStop.(search.Hyperband)
+	rule, ok := f.spec().EarlyTerminate.(search.Hyperband)
 	if !ok {
 		t.Error("no hyperband")
 		return 0
@@ -207,7 +207,7 @@ func (f asked) commands(t *testing.T) (compared int) {
 	for i, word := range want.Argv {
 		want.Argv[i] = parameterIn.ReplaceAllStringFunc(word, func(m string) string {
 			if v, has := params.Get(m[2 : len(m)-1]); has {
-				return command.Python(v)
+				return command.FormatPython(v)
 			}
 			return m
 		})

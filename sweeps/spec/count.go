@@ -15,9 +15,9 @@ type Count struct {
 	// Trials is what will run: at most the run cap, and math.MaxInt64 if the plan is
 	// not bounded.
 	Trials int64
-	// Excluded is how many indices of a grid a constraint excludes; always 0 for the
+	// ExcludedTrials is how many indices of a grid a constraint excludes; always 0 for the
 	// random method, which draws again.
-	Excluded int64
+	ExcludedTrials int64
 	// Exact is false if Trials and ExcludedTrials are estimated from a sample, because the constraints connect too many
 	// combinations.
 	Exact bool
@@ -314,7 +314,7 @@ func (p *Plan) countGrid() Count {
 		})
 		left = scaleByRatio(left, allowed, visited)
 	}
-	n := Count{Trials: left * p.repeat, Excluded: (p.points - left) * p.repeat, Exact: exact, Bounded: true}
+	n := Count{Trials: left * p.repeat, ExcludedTrials: (p.points - left) * p.repeat, Exact: exact, Bounded: true}
 	p.countIncluded(&n)
 	if p.previousPlan != nil {
 		n = p.countAfterEdit(n)

@@ -15,8 +15,8 @@ import (
 // parameter if there is one, and otherwise draws a value itself. It reports both the value and the range (see [sweeps.Suggestion]).
 // The search space is learned from those records, so a proposal still depends only on the stored trials, and needs no round trip.
 
-// Declared returns the top-level names of the parameters that come from the sweep file, and the seed.
-func (s *Spec) Declared() []string {
+// DeclaredParameters returns the top-level names of the parameters that come from the sweep file, and the seed.
+func (s *Spec) DeclaredParameters() []string {
 	names := []string{seedParameter}
 	for _, p := range s.Space.params {
 		names = append(names, p.path[0])
@@ -38,7 +38,7 @@ func (d *decoder) decodeDefineByRun(s *Spec, given keyLookup) {
 	for _, item := range itemsOf(n) {
 		v, ok := d.decodeValue(item)
 		if point, isMapping := v.(map[string]any); isMapping {
-			s.Enqueued = append(s.Enqueued, point)
+			s.IncludeParams = append(s.IncludeParams, point)
 		} else if ok {
 			d.errorf(item, "include must be a list of configurations, such as [{lr: 0.1}], not %s", describeNode(item))
 		}
@@ -46,7 +46,7 @@ func (d *decoder) decodeDefineByRun(s *Spec, given keyLookup) {
 }
 
 // proposeDefineByRun computes a trial with a new configuration. number counts the configurations, and rung selects the budget, if any.
-func (p *Plan) proposeDefineByRun(index, number int64, rung int, trials []*sweeps.Trial, earlier priorTrials) (sweeps.Planned, error) {
+func (p *Plan) proposeDefineByRun(index, number int64, rung int, trials []*sweeps.Trial, earlier priorTrials) (sweeps.PlannedTrial, error) {
 	e, method := newEvaluator(p.spec.Space), p.spec.Method
 	if b := p.spec.Budget; b != nil {
 		e.set(b.param, b.Rungs[rung])
@@ -60,7 +60,7 @@ func (p *Plan) proposeDefineByRun(index, number int64, rung int, trials []*sweep
 	var why string
 	var err error
 	switch {
-	case number < int64(len(p.spec.Enqueued)):
+	case number < int64(len(p.spec.IncludeParams)):
 		values, err = p.setIncludedConfiguration(e, number)
 		why = "a configuration of include"
 	case method == Grid:
@@ -76,20 +76,20 @@ func (p *Plan) proposeDefineByRun(index, number int64, rung int, trials []*sweep
 		err = e.deriveAll()
 	}
 	if err != nil {
-		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
+		return sweeps.PlannedTrial{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
 	params := p.trialParams(e, index)
 	maps.Copy(params, values)
 	if p.spec.Budget != nil {
 		why = ": " + why // it follows the promoter's reason
 	}
-	return sweeps.Planned{Index: index, ID: p.trialID(params, index/p.repeat), Params: params, Why: why}, nil
+	return sweeps.PlannedTrial{Index: index, ID: p.trialID(params, index/p.repeat), Params: params, Why: why}, nil
 }
 
 // setIncludedConfiguration sets an evaluator to a configuration of include, and returns the values that the sweep file does not declare. The
 // declared parameters that the configuration leaves open are drawn until the constraints hold.
 func (p *Plan) setIncludedConfiguration(e *evaluator, number int64) (sweeps.Params, error) {
-	point := p.spec.Enqueued[number]
+	point := p.spec.IncludeParams[number]
 	values := maps.Clone(point)
 	var by *expression
 	for try := range maxTries {
@@ -133,18 +133,18 @@ func (p *Plan) searchLearnedSpace(e *evaluator, propose func(search.Space, searc
 		}
 		return nil, false
 	})
-	proposal := search.Proposal{Point: estimate, Why: estimateReason}
+	proposal := search.Proposal{Point: estimate, Reason: estimateReason}
 	if estimate == nil {
 		proposal = propose(l.space, h, p.spec.Seed)
 	}
 	if proposal.Point == nil && p.spec.Budget != nil {
-		return nil, "", ErrSearched
+		return nil, "", ErrSearchExhausted
 	}
 	if proposal.Point == nil {
 		return nil, "", sweeps.ErrNotYet // a running trial may define more parameters
 	}
 	p.setEvaluatorToPoint(e, axes, proposal.Point)
-	return l.paramsAt(proposal.Point), proposal.Why + p.describePrediction(proposal), nil
+	return l.paramsAt(proposal.Point), proposal.Reason + p.describePrediction(proposal), nil
 }
 
 // recordObservations adds the trials to a history. The repetitions of a configuration count once, with the mean of their results.
@@ -232,7 +232,7 @@ func (p *Plan) extendSuggested(from *sweeps.Trial, changed map[string]any, param
 // because a running trial may define more parameters.
 func (p *Plan) nextCombination(trials []*sweeps.Trial) (*evaluator, sweeps.Params, error) {
 	if slices.ContainsFunc(trials, func(t *sweeps.Trial) bool { return t.State == sweeps.TrialFailed && t.Attempt == 0 }) {
-		return nil, nil, ErrSearched // one trial has the error below already
+		return nil, nil, ErrSearchExhausted // one trial has the error below already
 	}
 	file := *p.spec
 	file.DefineByRun, file.Repeat = false, 0
@@ -244,7 +244,7 @@ func (p *Plan) nextCombination(trials []*sweeps.Trial) (*evaluator, sweeps.Param
 		var b []byte
 		for _, name := range p.spec.Space.names() {
 			v, _ := params.Get(name)
-			b = append(sweeps.AppendPoint(b, v), 0)
+			b = append(sweeps.AppendNormalizedJSON(b, v), 0)
 		}
 		return string(b)
 	}
@@ -291,13 +291,13 @@ func findUntriedBranch(trials []observation, values sweeps.Params) (found bool, 
 	branches := map[string][]observation{}
 	for _, o := range trials {
 		if v, has := o.value(next.Name, true); has {
-			key := string(sweeps.AppendPoint(nil, v))
+			key := string(sweeps.AppendNormalizedJSON(nil, v))
 			branches[key] = append(branches[key], o)
 		}
 	}
 	for i := range r.valueCount() {
 		values[next.Name] = r.nthValue(i)
-		if found, err := findUntriedBranch(branches[string(sweeps.AppendPoint(nil, values[next.Name]))], values); found || err != nil {
+		if found, err := findUntriedBranch(branches[string(sweeps.AppendNormalizedJSON(nil, values[next.Name]))], values); found || err != nil {
 			return found, err
 		}
 	}

@@ -64,7 +64,7 @@ func runByRun(t *testing.T, p *Plan, n, slots int, earlier []*sweeps.Trial, obje
 	for ended := 0; ended < n; ended++ {
 		for len(trials) < min(n, ended+slots) {
 			planned, err := p.Propose(int64(len(trials)), trials, identical(earlier))
-			if errors.Is(err, sweeps.ErrNotYet) || errors.Is(err, ErrSearched) {
+			if errors.Is(err, sweeps.ErrNotYet) || errors.Is(err, ErrSearchExhausted) {
 				break
 			}
 			if err != nil {
@@ -83,7 +83,7 @@ func runByRun(t *testing.T, p *Plan, n, slots int, earlier []*sweeps.Trial, obje
 		loss := sweeps.Summary{}.Add(sweeps.Point{Value: objective(s)})
 		trial.Metrics = map[string]sweeps.Summary{"loss": loss, "size": loss}
 		trial.State, trial.Outcome.Class, trial.Suggested = sweeps.TrialFinished, sweeps.ClassOK, string(s.lines)
-		trial.ApplySuggestions(p.spec.Declared())
+		trial.ApplySuggestions(p.spec.DeclaredParameters())
 	}
 	return trials
 }

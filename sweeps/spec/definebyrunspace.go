@@ -182,7 +182,7 @@ func (r valueRange) valueAt(x float64) any {
 
 func (r valueRange) describe() ParameterInfo {
 	info := ParameterInfo{Name: r.Name, Distribution: Uniform, Size: r.valueCount()}
-	info.Text = sweeps.FormatValue(sweeps.Whole(r.Min)) + " to " + sweeps.FormatValue(sweeps.Whole(r.Max))
+	info.Text = sweeps.FormatValue(sweeps.IntIfIntegral(r.Min)) + " to " + sweeps.FormatValue(sweeps.IntIfIntegral(r.Max))
 	switch {
 	case r.Choices != nil:
 		info.Distribution, info.Text = Categorical, joinValues(r.Choices)

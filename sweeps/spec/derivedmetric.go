@@ -53,8 +53,8 @@ func (s *Spec) derivedNamed(name string) *derivedMetric {
 	return nil
 }
 
-// Inputs returns the metrics of the script that a metric is computed from: the metric itself, unless it is derived.
-func (s *Spec) Inputs(metric string) []string {
+// MetricInputs returns the metrics of the script that a metric is computed from: the metric itself, unless it is derived.
+func (s *Spec) MetricInputs(metric string) []string {
 	return slices.DeleteFunc(s.appendDependencies(nil, metric), s.IsDerived)
 }
 
@@ -72,20 +72,20 @@ func (s *Spec) appendDependencies(list []string, metric string) []string {
 	return list
 }
 
-// ReadObjective returns the metric that workers follow as the objective, because they compute no derived metrics: the objective, or its
+// WorkerObjective returns the metric that workers follow as the objective, because they compute no derived metrics: the objective, or its
 // first input.
-func (s *Spec) ReadObjective() string {
-	if inputs := s.Inputs(s.Objective.Name); len(inputs) > 0 {
+func (s *Spec) WorkerObjective() string {
+	if inputs := s.MetricInputs(s.Objective.Name); len(inputs) > 0 {
 		return inputs[0]
 	}
 	return ""
 }
 
-// ReadRules returns the rules by which a script's output is read: [Spec.MetricRules] without the derived metrics, and with that of
-// [Spec.ReadObjective] first.
-func (s *Spec) ReadRules() []sweeps.MetricRule {
+// OutputRules returns the rules by which a script's output is read: [Spec.MetricRules] without the derived metrics, and with that of
+// [Spec.WorkerObjective] first.
+func (s *Spec) OutputRules() []sweeps.MetricRule {
 	rules := slices.DeleteFunc(s.MetricRules(), func(r sweeps.MetricRule) bool { return s.IsDerived(r.Name) })
-	objective := s.ReadObjective()
+	objective := s.WorkerObjective()
 	if i := slices.IndexFunc(rules, func(r sweeps.MetricRule) bool { return r.Name == objective }); i > 0 {
 		return slices.Concat(rules[i:i+1], rules[:i], rules[i+1:])
 	}

@@ -22,9 +22,9 @@ type Deriver struct {
 	Params sweeps.Params
 	// Read returns a recorded series. The Deriver does not change it.
 	Read func(metric string) ([]sweeps.Point, error)
-	// Count returns the result of a series of which the file states which values count. If it is nil, the attempt is taken to be running,
+	// Aggregate returns the result of a series of which the file states which values count. If it is nil, the attempt is taken to be running,
 	// and the values that later reports are likely to change are left out.
-	Count func(metric string, series []sweeps.Point) (float64, error)
+	Aggregate func(metric string, series []sweeps.Point) (float64, error)
 
 	cache map[string]Derivation
 }
@@ -34,8 +34,8 @@ type Derivation struct {
 	Points []sweeps.Point
 	// Problem says why there are no points, or why they may be wrong. It has the form "problem; hint: fix".
 	Problem string
-	// Missing is the input without a value, if that is the problem. Problem then has no hint.
-	Missing string
+	// MissingInput is the input without a value, if that is the problem. Problem then has no hint.
+	MissingInput string
 	// NotFinite says that the expression gave infinity or NaN for finite inputs, as a division by zero does.
 	NotFinite bool
 }
@@ -69,12 +69,12 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 		case err != nil, n == 0 && in.Problem != "":
 			return in, err
 		case n == 0:
-			return Derivation{Missing: name, Problem: fmt.Sprintf("the derived metric %q has no value, because its input %q has none", m.name, name)}, nil
+			return Derivation{MissingInput: name, Problem: fmt.Sprintf("the derived metric %q has no value, because its input %q has none", m.name, name)}, nil
 		}
 		inputs[i] = in.Points
 		// If the mean of an input counts, the result must come from that mean, and not from the luckiest fold.
-		if result := in.Points[n-1]; d.Count != nil && n > 1 && !result.Result && !d.Spec.Counting(name).Best() && d.Spec.Counting(m.name).Best() {
-			if result.Value, err = d.Count(name, in.Points); err != nil {
+		if result := in.Points[n-1]; d.Aggregate != nil && n > 1 && !result.Result && !d.Spec.Aggregation(name).UsesBestValue() && d.Spec.Aggregation(m.name).UsesBestValue() {
+			if result.Value, err = d.Aggregate(name, in.Points); err != nil {
 				return Derivation{}, err
 			}
 			result.Result, result.Partial = true, false
@@ -83,13 +83,13 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 	}
 	var out Derivation
 	points := math.MaxInt // growing a long series step by step would need twice its memory
-	for _, i := range curvesAmong(inputs, d.Count == nil) {
+	for _, i := range curvesAmong(inputs, d.Aggregate == nil) {
 		points = min(points, len(inputs[i]))
 	}
 	out.Points = slices.Grow(out.Points, points)
 	value := m.evaluator(d.Params)
 	var failed error
-	unused := alignSeries(inputs, d.Count == nil, func(p sweeps.Point, values []sweeps.Point) {
+	unused := alignSeries(inputs, d.Aggregate == nil, func(p sweeps.Point, values []sweeps.Point) {
 		if failed == nil {
 			p.Metric = m.name
 			p.Value, failed = value(values)
@@ -109,7 +109,7 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 	return out, nil
 }
 
-func notFinite(p sweeps.Point) bool { return sweeps.Diverged(p.Value) }
+func notFinite(p sweeps.Point) bool { return sweeps.IsDiverged(p.Value) }
 
 // evaluator returns the function that computes the metric from one value of each input.
 func (m *derivedMetric) evaluator(params sweeps.Params) func([]sweeps.Point) (float64, error) {

@@ -72,8 +72,8 @@ func TestDerivedSeries(t *testing.T) {
 		for running, want := range map[bool]string{false: c.want, true: c.running} {
 			d := Deriver{Spec: s, Params: sweeps.Params{"env": "bee", "w": int64(2), "opt": map[string]any{"lr": 0.5}}}
 			if d.Read = func(name string) ([]sweeps.Point, error) { return series[name], nil }; !running {
-				d.Count = func(name string, points []sweeps.Point) (float64, error) {
-					return s.Counting(name).Apply(sweeps.Summary{Count: 2}, points).Last, nil
+				d.Aggregate = func(name string, points []sweeps.Point) (float64, error) {
+					return s.Aggregation(name).Apply(sweeps.Summary{Count: 2}, points).Last, nil
 				}
 			}
 			out, err := d.Derive("score")
@@ -123,7 +123,7 @@ func TestWorkersReadTheInputsOfDerivedMetrics(t *testing.T) {
 	if got, want := fmt.Sprint(task.Objective, task.Metrics), fmt.Sprint("a", []sweeps.MetricRule{{Name: "a"}, {Name: "b", Last: true}}); got != want {
 		t.Errorf("the task reads %s, want %s", got, want)
 	}
-	if got := sweeps.JoinFeatures(s.CoordinatorFeatures()); got != string(sweeps.FeatureDerived) || len(s.Limits) != 1 {
-		t.Errorf("the coordinator needs %q, and the constraints are %v", got, s.Limits)
+	if got := sweeps.JoinFeatures(s.CoordinatorFeatures()); got != string(sweeps.FeatureDerived) || len(s.MetricConstraints) != 1 {
+		t.Errorf("the coordinator needs %q, and the constraints are %v", got, s.MetricConstraints)
 	}
 }

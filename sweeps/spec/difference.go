@@ -11,8 +11,8 @@ import (
 // Difference is a part of a sweep file that differs in a later version of the file.
 type Difference struct {
 	Key string // from the top of the file, as parameters.lr.values
-	// Before and After are the values as YAML on one line; empty if the version does not have the key.
-	Before, After string
+	// OldValue and NewValue are the values as YAML on one line; empty if the version does not have the key.
+	OldValue, NewValue string
 }
 
 // Differences returns the differences between two sweep files that matter. Comments, layout and the order of keys do

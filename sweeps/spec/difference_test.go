@@ -21,7 +21,7 @@ description: |
 	after := strings.NewReplacer(`"0.2"]`, `"0.2", 1e-3]`, "  decay: *rates\n", "  decay: {value: 0}\n", "run_cap: 3", "retries: 3", "[1, 2]", "[2, 1]", "two", "few").Replace(before)
 	var got []string
 	for _, d := range Differences([]byte(before), []byte(after)) {
-		got = append(got, fmt.Sprintf("%s: %s → %s", d.Key, d.Before, d.After))
+		got = append(got, fmt.Sprintf("%s: %s → %s", d.Key, d.OldValue, d.NewValue))
 	}
 	const want = `description: "two\nlines\n" → "few\nlines\n"
 parameters.lr.values: [0.1, "0.2"] → [0.1, "0.2", 1e-3]

@@ -82,7 +82,7 @@ func (p *param) continuousQuantile(x float64) any {
 	if p.dist == Uniform || p.dist == LogUniform {
 		v = min(max(v, p.lo), p.hi)
 	}
-	c, err := sweeps.Canonical(v)
+	c, err := sweeps.CanonicalValue(v)
 	if err != nil { // infinite: the distribution is very wide
 		return math.Copysign(math.MaxFloat64, v)
 	}

@@ -93,8 +93,8 @@ parameters:
 		return -math.Abs(asNumber(p["a"])-1) - math.Abs(math.Log2(asNumber(p["b"]))-7)
 	})
 	axes, space := p.spec.Space.searchAxes()
-	if h := p.searchHistory(axes, space, rows, -1); len(h.Finished) != 40 {
-		t.Errorf("the search knows %d of its 40 results", len(h.Finished))
+	if h := p.searchHistory(axes, space, rows, -1); len(h.Results) != 40 {
+		t.Errorf("the search knows %d of its 40 results", len(h.Results))
 	}
 	best := math.Inf(1)
 	for _, r := range rows {

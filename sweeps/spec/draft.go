@@ -12,28 +12,28 @@ import (
 	"swath/sweeps/command"
 )
 
-// Unvaried is what a proposed file lacks if nothing tells what to vary.
-const Unvaried = "what to vary"
+// NothingToVary is what a proposed file lacks if nothing tells what to vary.
+const NothingToVary = "what to vary"
 
 // Draft describes a program that gets its first sweep file.
 type Draft struct {
-	Program string
-	Options []command.Declared
-	Given   []string         // values that are chosen, as NAME=VALUE
-	Result  command.Nameless // what the program prints without a name; mostly none
-	Trains  string           // the subcommand that trains; mostly empty
-	Modules string           // the directory where Python finds the program's modules; empty if it looks there anyway
-	Config  string           // the config file whose keys are among the options; mostly empty
-	Saved   []command.SavedPath
+	Program     string
+	Options     []command.Declaration
+	Assignments []string              // values that are chosen, as NAME=VALUE
+	Result      command.UnnamedMetric // what the program prints without a name; mostly none
+	Subcommand  string                // the subcommand that trains; mostly empty
+	ModuleDir   string                // the directory where Python finds the program's modules; empty if it looks there anyway
+	Config      string                // the config file whose keys are among the options; mostly empty
+	SavedPaths  []command.SavedPath
 }
 
-// Propose returns a first sweep file for a program: it varies one of the options, and lists the others with their defaults. missing are the
+// SweepFile returns a first sweep file for a program: it varies one of the options, and lists the others with their defaults. missing are the
 // parameters to which the file cannot give a value.
-func (f Draft) Propose() (file []byte, missing []string) {
+func (f Draft) SweepFile() (file []byte, missing []string) {
 	options := f.Options
 	chosen := map[string]string{}
 	names := []string{}
-	for _, g := range f.Given {
+	for _, g := range f.Assignments {
 		name, value, _ := strings.Cut(g, "=")
 		name = strings.ReplaceAll(name, "-", "_")
 		one := flowStyleCopy(nil)
@@ -46,7 +46,7 @@ func (f Draft) Propose() (file []byte, missing []string) {
 			example = o.Parameter
 		}
 	}
-	vary := bestOptionToVary(slices.DeleteFunc(slices.Clone(options), func(o command.Declared) bool { return chosen[o.Parameter] != "" }))
+	vary := bestOptionToVary(slices.DeleteFunc(slices.Clone(options), func(o command.Declaration) bool { return chosen[o.Parameter] != "" }))
 	// A user who sets the very parameter that a sweep would vary wants to try that value.
 	isOneTrial := chosen[cmp.Or(bestOptionToVary(options), example)] != ""
 	if isOneTrial {
@@ -54,20 +54,20 @@ func (f Draft) Propose() (file []byte, missing []string) {
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "program: %s\nmethod: grid\n", yamlString(f.Program))
-	if i := slices.IndexFunc(options, func(o command.Declared) bool { return strings.Contains(o.Parameter, "sched") }); i >= 0 {
+	if i := slices.IndexFunc(options, func(o command.Declaration) bool { return strings.Contains(o.Parameter, "sched") }); i >= 0 {
 		fmt.Fprintf(&b, "# For a larger search, use `method: bayes` with `early_terminate: {type: asha, guard: true}`.\n"+
 			"# `method: asha` cannot continue a schedule that depends on the total length; see %s.\n", options[i].Parameter)
 	}
-	if f.Trains != "" {
-		fmt.Fprintf(&b, "command: ['${env}', '${interpreter}', '${program}', %s, '${args}']\n", yamlString(f.Trains))
+	if f.Subcommand != "" {
+		fmt.Fprintf(&b, "command: ['${env}', '${interpreter}', '${program}', %s, '${args}']\n", yamlString(f.Subcommand))
 	}
 	if r := f.Result; r.Name != "" {
-		fmt.Fprintf(&b, "metric: {name: %s, goal: %s}  # printed without a name, on line %d\nmetrics: [{name: %[1]s, pattern: %[4]s}]\n", r.Name, r.Goal, r.Line, sweeps.Quoted(r.Pattern))
+		fmt.Fprintf(&b, "metric: {name: %s, goal: %s}  # printed without a name, on line %d\nmetrics: [{name: %[1]s, pattern: %[4]s}]\n", r.Name, r.Goal, r.Line, sweeps.QuoteIfNeeded(r.Pattern))
 	} else {
 		b.WriteString("metric:  # chosen from what the first trial prints, or specify it: {name: val_loss, goal: minimize}\nmetrics: all\n")
 	}
-	if f.Modules != "" {
-		fmt.Fprintf(&b, "env: {PYTHONPATH: %s}  # the directory of the script's modules\n", yamlString(f.Modules))
+	if f.ModuleDir != "" {
+		fmt.Fprintf(&b, "env: {PYTHONPATH: %s}  # the directory of the script's modules\n", yamlString(f.ModuleDir))
 	}
 	f.writePaths(&b)
 	if !isOneTrial && gridIncludesDefaults(options, vary) {
@@ -83,18 +83,18 @@ func (f Draft) Propose() (file []byte, missing []string) {
 			kind = choices
 		}
 		names = slices.DeleteFunc(names, func(name string) bool { return name == o.Parameter })
-		switch value := o.Value(); {
-		case chosen[o.Parameter] == "" && !o.Listed() && !o.Required:
+		switch value := o.DefaultYAML(); {
+		case chosen[o.Parameter] == "" && !o.IsWorthListing() && !o.Required:
 			more = o.File
 		case chosen[o.Parameter] != "":
 			fmt.Fprintf(&b, "  %s: %s  # %s, default: %s\n", o.Parameter, chosen[o.Parameter], kind, usual)
 		case o.Parameter == vary:
-			fmt.Fprintf(&b, "  %s: {values: [%s]}  # %s, default: %s\n", o.Parameter, strings.Join(o.Tries(), ", "), kind, usual)
+			fmt.Fprintf(&b, "  %s: {values: [%s]}  # %s, default: %s\n", o.Parameter, strings.Join(o.SuggestedValues(), ", "), kind, usual)
 		case vary == "" && o.Parameter == example: // it follows
 		case o.Required:
 			missing = append(missing, o.Parameter)
 			fmt.Fprintf(&b, "  %s: {value: }  # %s; required by the script, so fill in a value\n", o.Parameter, kind)
-		case value != "" && !(o.Type == "str" && command.SettingsFormat(o.File)): // a string in a config may be a secret
+		case value != "" && !(o.Type == "str" && command.IsConfigFile(o.File)): // a string in a config may be a secret
 			fmt.Fprintf(&b, "  # %s: {value: %s}  # %s\n", o.Parameter, value, kind)
 		default:
 			fmt.Fprintf(&b, "  # %s: {value: }  # %s\n", o.Parameter, kind)
@@ -109,7 +109,7 @@ func (f Draft) Propose() (file []byte, missing []string) {
 	if isOneTrial {
 		b.WriteString("  # This is one trial. For a sweep, write NAME: {values: [1, 2]}\n")
 	} else if vary == "" {
-		missing = append(missing, Unvaried)
+		missing = append(missing, NothingToVary)
 		switch {
 		case example != "":
 			fmt.Fprintf(&b, "  %s: {values: [0.1, 0.01]}  # an example: write what to vary\n", example)
@@ -127,28 +127,28 @@ func (f Draft) writePaths(b *strings.Builder) {
 	if f.Config != "" && !absolutePath().MatchString(f.Config) {
 		fmt.Fprintf(b, "settings: %s  # each trial finds its parameters in this file\n", yamlString(f.Config))
 	}
-	if len(f.Saved) > 0 {
-		if !slices.ContainsFunc(f.Saved, func(saved command.SavedPath) bool { return saved.Doubt == "" }) {
+	if len(f.SavedPaths) > 0 {
+		if !slices.ContainsFunc(f.SavedPaths, func(saved command.SavedPath) bool { return saved.Caveat == "" }) {
 			b.WriteString("# ")
 		}
 		b.WriteString("outputs:  # what the script writes, and no inputs; each trial gets its own\n")
 	}
-	for _, saved := range f.Saved {
-		if saved.Doubt == "" {
+	for _, saved := range f.SavedPaths {
+		if saved.Caveat == "" {
 			fmt.Fprintf(b, "  - %s\n", yamlString(saved.Pattern))
 		} else {
-			fmt.Fprintf(b, "  # - %s  # %s\n", yamlString(saved.Pattern), saved.Doubt)
+			fmt.Fprintf(b, "  # - %s  # %s\n", yamlString(saved.Pattern), saved.Caveat)
 		}
 	}
 }
 
 // gridIncludesDefaults reports whether the proposed grid has the script's defaults, so that a baseline adds no trial.
-func gridIncludesDefaults(options []command.Declared, vary string) bool {
-	isDefault := func(o command.Declared) func(string) bool {
-		return func(value string) bool { return sameNode(parseNode(value), parseNode(o.Value())) }
+func gridIncludesDefaults(options []command.Declaration, vary string) bool {
+	isDefault := func(o command.Declaration) func(string) bool {
+		return func(value string) bool { return sameNode(parseNode(value), parseNode(o.DefaultYAML())) }
 	}
-	return vary != "" && !slices.ContainsFunc(options, func(o command.Declared) bool {
-		return o.Parameter == vary && (o.Value() == "" || !slices.ContainsFunc(o.Tries(), isDefault(o)))
+	return vary != "" && !slices.ContainsFunc(options, func(o command.Declaration) bool {
+		return o.Parameter == vary && (o.DefaultYAML() == "" || !slices.ContainsFunc(o.SuggestedValues(), isDefault(o)))
 	})
 }
 
@@ -160,23 +160,23 @@ func collapseWhitespace(text string) string { return strings.Join(strings.Fields
 
 // bestOptionToVary returns the name of the option that a first sweep most likely varies; empty for none. A second option is often one that the
 // script ignores with its defaults, such as lora_dropout without LoRA.
-func bestOptionToVary(options []command.Declared) string {
-	promising := slices.DeleteFunc(slices.Clone(options), func(o command.Declared) bool { return o.Promise() < 0 })
+func bestOptionToVary(options []command.Declaration) string {
+	promising := slices.DeleteFunc(slices.Clone(options), func(o command.Declaration) bool { return o.TuningRank() < 0 })
 	if len(promising) == 0 {
 		return fallbackOptionToVary(options)
 	}
-	return slices.MinFunc(promising, func(a, b command.Declared) int { // lr comes before min_lr
-		return cmp.Or(cmp.Compare(a.Promise(), b.Promise()), cmp.Compare(a.Words(), b.Words()))
+	return slices.MinFunc(promising, func(a, b command.Declaration) int { // lr comes before min_lr
+		return cmp.Or(cmp.Compare(a.TuningRank(), b.TuningRank()), cmp.Compare(a.WordCount(), b.WordCount()))
 	}).Parameter
 }
 
 // fallbackOptionToVary returns one option to vary if no name is promising; empty for none. It prefers a number. Among many options, those with choices
 // mostly select a tool or a mode, and the user knows better.
-func fallbackOptionToVary(options []command.Declared) string {
+func fallbackOptionToVary(options []command.Declaration) string {
 	const few = 8
-	i := slices.IndexFunc(options, func(o command.Declared) bool { return o.Varies() && o.Choices == "" })
+	i := slices.IndexFunc(options, func(o command.Declaration) bool { return o.IsTunable() && o.Choices == "" })
 	if i < 0 && len(options) <= few {
-		i = slices.IndexFunc(options, command.Declared.Varies)
+		i = slices.IndexFunc(options, command.Declaration.IsTunable)
 	}
 	if i < 0 {
 		return ""

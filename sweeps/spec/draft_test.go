@@ -60,8 +60,8 @@ parser.add_argument('--model-ema-decay', type=float, default=0.9998)`, nil, "lr_
 			name = "t.sh"
 		}
 		program := command.ReadProgram([]command.Source{{Name: name, Text: []byte(c.source)}})
-		options, config := program.Offers([]string{"c.json"}, func(string) ([]byte, error) { return []byte(c.settings), nil })
-		file, missing := Draft{Program: "t.py", Options: options, Config: config, Given: c.given, Result: program.Nameless()}.Propose()
+		options, config := program.TunableOptions([]string{"c.json"}, func(string) ([]byte, error) { return []byte(c.settings), nil })
+		file, missing := Draft{Program: "t.py", Options: options, Config: config, Assignments: c.given, Result: program.UnnamedMetric()}.SweepFile()
 		s, err := Parse(file, "t.yaml")
 		if err != nil {
 			t.Errorf("%s: %v\n%s", c.name, err, file)
@@ -78,8 +78,8 @@ parser.add_argument('--model-ema-decay', type=float, default=0.9998)`, nil, "lr_
 }
 
 func TestAProposalInventsNoOption(t *testing.T) {
-	file, missing := Draft{Program: "t.py"}.Propose()
-	if text := string(file); strings.Contains(text, "lr") || !strings.Contains(text, "found no options") || len(missing) != 1 || missing[0] != Unvaried {
+	file, missing := Draft{Program: "t.py"}.SweepFile()
+	if text := string(file); strings.Contains(text, "lr") || !strings.Contains(text, "found no options") || len(missing) != 1 || missing[0] != NothingToVary {
 		t.Errorf("%q is missing in:\n%s", missing, file)
 	}
 }
@@ -89,8 +89,8 @@ func TestAProposalGuessesNoChoiceAmongManyOptions(t *testing.T) {
 	for _, name := range strings.Fields("vec sampler pruner storage study tracker project entity runner") {
 		source += "parser.add_argument('--" + name + "', choices=['a', 'b'], default='a')\n"
 	}
-	options := command.ReadProgram([]command.Source{{Name: "t.py", Text: []byte(source)}}).Declared()
-	if file, missing := (Draft{Program: "t.py", Options: options}).Propose(); len(options) != 9 || len(missing) != 1 || missing[0] != Unvaried {
+	options := command.ReadProgram([]command.Source{{Name: "t.py", Text: []byte(source)}}).Declarations()
+	if file, missing := (Draft{Program: "t.py", Options: options}).SweepFile(); len(options) != 9 || len(missing) != 1 || missing[0] != NothingToVary {
 		t.Errorf("%q is missing in:\n%s", missing, file)
 	}
 }

@@ -135,11 +135,11 @@ func (d *decoder) decodeEarlyTerminate(n *yaml.Node, o sweeps.Objective) EarlySt
 	return h
 }
 
-// Entrant describes a trial to a pruner. Added seeds are never stopped, because the mean of the surviving ones would be biased. A
+// PrunerTrialInfo describes a trial to a pruner. Added seeds are never stopped, because the mean of the surviving ones would be biased. A
 // configuration that the user has selected for more training does not compete again, but rules on its own curve still apply.
-func (s *Spec) Entrant(index int64, params sweeps.Params, origin sweeps.OriginKind) search.Entrant {
-	e := search.Entrant{Lengths: search.Lengths(params), Exempt: s.IsBaseline(params) || origin.AddsSeed(), Problem: s.problemKey(params)}
-	switch s.EarlyStop.(type) {
+func (s *Spec) PrunerTrialInfo(index int64, params sweeps.Params, origin sweeps.OriginKind) search.TrialInfo {
+	e := search.TrialInfo{Lengths: search.LengthParameters(params), Exempt: s.IsBaseline(params) || origin.AddsSeed(), Problem: s.problemKey(params)}
+	switch s.EarlyTerminate.(type) {
 	case search.Hyperband, search.Median:
 		e.Exempt = e.Exempt || origin.Extends()
 	}
@@ -155,10 +155,10 @@ func (s *Spec) Entrant(index int64, params sweeps.Params, origin sweeps.OriginKi
 	return e
 }
 
-// Criteria returns what a pruner must consider besides the objective. A constraint on the objective itself is left out, because a
+// PrunerCriteria returns what a pruner must consider besides the objective. A constraint on the objective itself is left out, because a
 // trial that is ahead is no further from meeting it.
-func (s *Spec) Criteria() (c search.Criteria) {
-	c.Limits = slices.DeleteFunc(slices.Clone(s.Limits), func(l sweeps.Limit) bool { return l.Metric == s.Objective.Name })
+func (s *Spec) PrunerCriteria() (c search.Criteria) {
+	c.MetricConstraints = slices.DeleteFunc(slices.Clone(s.MetricConstraints), func(l sweeps.MetricConstraint) bool { return l.Metric == s.Objective.Name })
 	c.Goals = slices.DeleteFunc(s.Objectives(), func(o sweeps.Objective) bool { return o.Name == s.Objective.Name })
 	return c
 }
@@ -170,17 +170,17 @@ func (s *Spec) problemKey(params sweeps.Params) string {
 	}
 	var key []byte
 	for _, p := range s.Space.params {
-		if r := p.ownRole(); r.Stated && r.Role.Splits() {
+		if r := p.ownRole(); r.Stated && r.Role.SplitsSearch() {
 			v, _ := params.Get(p.name())
-			key = append(sweeps.AppendPoint(key, v), 0)
+			key = append(sweeps.AppendNormalizedJSON(key, v), 0)
 		}
 	}
 	return string(key)
 }
 
-// MixedProblems returns a warning if a rule judges the values of a separate parameter alike, and otherwise the empty string.
-func MixedProblems(rule EarlyStop, r ParameterRole) string {
-	if !r.Role.Splits() || r.Follows != "" {
+// MixedProblemsWarning returns a warning if a rule judges the values of a separate parameter alike, and otherwise the empty string.
+func MixedProblemsWarning(rule EarlyStop, r ParameterRole) string {
+	if !r.Role.SplitsSearch() || r.Follows != "" {
 		return ""
 	}
 	switch rule.(type) {
@@ -205,9 +205,9 @@ func HasGuard(rule EarlyStop) bool {
 
 // warnOfSeedBias warns of a rule that compares the seeds of repeat one by one.
 func (d *decoder) warnOfSeedBias(s *Spec, n *yaml.Node) {
-	switch s.EarlyStop.(type) {
+	switch s.EarlyTerminate.(type) {
 	case search.Hyperband, search.Median:
-		if s.Repeat > 1 && !HasGuard(s.EarlyStop) {
+		if s.Repeat > 1 && !HasGuard(s.EarlyTerminate) {
 			d.warnf(n, "early_terminate stops unlucky seeds, which biases the means over repeat; hint: add guard: true to stop whole configurations")
 		}
 	}

@@ -14,13 +14,13 @@ import (
 // Change is what a new version of a sweep's file changes.
 type Change struct {
 	Keys []string // the top-level keys that differ
-	// Impossible are the changes that the sweep cannot take; nil if it can take them all.
-	Impossible FileErrors
-	// Another says why a run of the file is another sweep: its trials differ, or the change is impossible. It follows
+	// Errors are the changes that the sweep cannot take; nil if it can take them all.
+	Errors FileErrors
+	// NewSweepReason says why a run of the file is another sweep: its trials differ, or the change is impossible. It follows
 	// "the files differ in". It is empty if the run resumes the sweep.
-	Another string
-	// Reshapes says that the versions may differ in the trials that they have, and in their number.
-	Reshapes bool
+	NewSweepReason string
+	// ChangesTrials says that the versions may differ in the trials that they have, and in their number.
+	ChangesTrials bool
 }
 
 // Has reports whether a top-level key differs.
@@ -36,7 +36,7 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 		}
 	}
 	refuse := func(key, format string, args ...any) {
-		c.Impossible = append(c.Impossible, after.ErrorAt(key, format, args...))
+		c.Errors = append(c.Errors, after.ErrorAt(key, format, args...))
 	}
 	var trialKeys, reasons []string
 	for _, key := range c.Keys {
@@ -54,8 +54,8 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 		affectsRanking := key == "metric" || key == "metric_constraints" || key == "constraints"
 		affectsTarget := affectsRanking && (before.Target != nil || after.Target != nil)
 		changesTrials := key == "run_cap" || key == "patience" || changesPoints || affectsTarget
-		c.Reshapes = c.Reshapes || changesTrials
-		hasFixedStart := after.DefineByRun || (after.Method != Grid && !after.Method.Searches())
+		c.ChangesTrials = c.ChangesTrials || changesTrials
+		hasFixedStart := after.DefineByRun || (after.Method != Grid && !after.Method.IsAdaptive())
 		why := ""
 		switch {
 		case !isSetting && !changesPoints && edit != editOnly:
@@ -63,9 +63,9 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 			continue
 		case changesPoints && after.Unique:
 			why = "with unique: true, it determines the order of all configurations"
-		case (key == "include" || key == "baseline") && hasFixedStart && sw.Dispatched > 0:
+		case (key == "include" || key == "baseline") && hasFixedStart && sw.DispatchedTrials > 0:
 			why = fmt.Sprintf("method %s starts with these configurations, and the sweep has already started", after.Method)
-		case key == "parameters" && !after.enumeratesGrid() && sw.Dispatched > 0 && before.Repeat == after.Repeat && before.PlannedTrials() != after.PlannedTrials():
+		case key == "parameters" && !after.enumeratesGrid() && sw.DispatchedTrials > 0 && before.Repeat == after.Repeat && before.TrialsPerConfiguration() != after.TrialsPerConfiguration():
 			why = "the number of averaged values decides which trials form a configuration"
 		case changesTrials && after.Continue != "":
 			why = "the sweep's trials continue each other"
@@ -84,15 +84,15 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 		refuse("parameters", "the values of %s cannot change, because method %s compares trials at these values", a.Parameter, after.Method)
 	}
 	for _, p := range before.Space.params {
-		if isRemoved := p.zipMembers == nil && !slices.Contains(after.Space.names(), p.name()); isRemoved && sw.Dispatched > 0 {
+		if isRemoved := p.zipMembers == nil && !slices.Contains(after.Space.names(), p.name()); isRemoved && sw.DispatchedTrials > 0 {
 			refuse("parameters", "parameter %s cannot be removed, because trials have already used it; hint: fix it to one value, as in %s: {value: 1}", p.name(), p.path[len(p.path)-1])
 		}
 	}
 	if len(trialKeys) > 0 {
 		reasons = slices.Insert(reasons, 0, strings.Join(trialKeys, ", ")+", which changes the trials")
 	}
-	c.Another = strings.Join(reasons, "; and in ")
-	sortByPosition(c.Impossible)
+	c.NewSweepReason = strings.Join(reasons, "; and in ")
+	sortByPosition(c.Errors)
 	return c
 }
 
@@ -100,7 +100,7 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 // may change at any time.
 func (s *Spec) configurationPartOfKey(keys map[string]*yaml.Node, key string) *yaml.Node {
 	n := keys[key]
-	if key == "parameters" && (s.Method == Grid || s.Trainer == Imported) {
+	if key == "parameters" && (s.Method == Grid || s.Trainer == ImportedTrainer) {
 		return withoutRoles(n)
 	}
 	if key != "constraints" || n == nil || len(s.metricConstraintSources) == 0 {
@@ -117,13 +117,13 @@ func (s *Spec) configurationPartOfKey(keys map[string]*yaml.Node, key string) *y
 // this version chooses, stops and promotes trials.
 func (s *Spec) sameCriteria(after *Spec) bool {
 	used := []string{s.Objective.Name}
-	for _, goal := range s.Front() {
+	for _, goal := range s.ParetoObjectives() {
 		used = append(used, goal.Name)
 	}
-	if s.EarlyStop != nil || s.Method.Promotes() {
-		used = append(used, s.Criteria().Metrics()...)
+	if s.EarlyTerminate != nil || s.Method.Promotes() {
+		used = append(used, s.PrunerCriteria().Metrics()...)
 	}
-	return slices.Equal(s.Front(), after.Front()) && maps.Equal(s.metricExpressions(used...), after.metricExpressions(used...))
+	return slices.Equal(s.ParetoObjectives(), after.ParetoObjectives()) && maps.Equal(s.metricExpressions(used...), after.metricExpressions(used...))
 }
 
 // describeObjectiveUse says what has used the sweep's objective, so that another one would contradict its decisions. It is empty if
@@ -132,9 +132,9 @@ func (s *Spec) describeObjectiveUse(finished int64) string {
 	switch {
 	case finished == 0:
 		return ""
-	case s.Method.Searches():
+	case s.Method.IsAdaptive():
 		return fmt.Sprintf("method %s has used it to choose trials", s.Method)
-	case s.EarlyStop != nil:
+	case s.EarlyTerminate != nil:
 		return "early_terminate has used it to compare trials"
 	}
 	return ""

@@ -9,9 +9,9 @@ import (
 	"unicode/utf8"
 )
 
-// Decoded returns a file's text. Some Windows programs save files as UTF-16, as PowerShell does with >. Any other
+// DecodeText returns a file's text. Some Windows programs save files as UTF-16, as PowerShell does with >. Any other
 // file is taken for UTF-8.
-func Decoded(source []byte) string {
+func DecodeText(source []byte) string {
 	var order binary.ByteOrder
 	switch {
 	case bytes.HasPrefix(source, []byte("\xff\xfe")), len(source) > 1 && source[0] != 0 && source[1] == 0:
@@ -30,11 +30,11 @@ func Decoded(source []byte) string {
 }
 
 // Lines returns the lines of a sweep file, so that a [FileError] can be shown where it is.
-func Lines(source []byte) []string { return strings.Split(lineEnds.Replace(Decoded(source)), "\n") }
+func Lines(source []byte) []string { return strings.Split(lineEnds.Replace(DecodeText(source)), "\n") }
 
 // toUTF8 returns a file's text. If the encoding is not known, the error names the first byte that is wrong.
 func (d *decoder) toUTF8(source []byte) (text string, ok bool) {
-	text = Decoded(source)
+	text = DecodeText(source)
 	if utf8.ValidString(text) {
 		return text, true
 	}

@@ -15,12 +15,12 @@ import (
 // This file inlines what a sweep file takes from other files: configurations from a table, and file names as values. The sweep's record
 // then has all values, so planning needs no disk.
 
-// Expand returns a sweep file with the values that it takes from other files. list returns the files that match a pattern, and read returns the
+// InlineExternalValues returns a sweep file with the values that it takes from other files. list returns the files that match a pattern, and read returns the
 // text of a file.
-func Expand(source []byte, file string, list func(pattern string) ([]string, error), read func(file string) ([]byte, error)) (
+func InlineExternalValues(source []byte, file string, list func(pattern string) ([]string, error), read func(file string) ([]byte, error)) (
 	expanded []byte, warnings FileErrors, err error,
 ) {
-	text := Decoded(source)
+	text := DecodeText(source)
 	if !strings.Contains(text, "glob:") && !strings.Contains(text, ".csv") && !strings.Contains(text, ".tsv") {
 		return source, warnings, nil
 	}
@@ -40,7 +40,7 @@ func Expand(source []byte, file string, list func(pattern string) ([]string, err
 		if err != nil {
 			return fail("parameters: %v", err)
 		}
-		t, err := csvtable.Read(Decoded(b), csvtable.Options{})
+		t, err := csvtable.Read(DecodeText(b), csvtable.Options{})
 		if err != nil {
 			return fail("parameters: %s: %v", given.Value, err)
 		}
@@ -48,7 +48,7 @@ func Expand(source []byte, file string, list func(pattern string) ([]string, err
 		if err != nil {
 			return fail("parameters: %s: %v", given.Value, err)
 		}
-		for _, w := range append(t.Warnings, t.StringsAmongNumbers()...) {
+		for _, w := range append(t.Warnings, t.MissingMarkWarnings()...) {
 			warnings = append(warnings, newFileError(file, positionOf(given), "%s: %s", given.Value, w))
 		}
 		source = withKey(source, "parameters", marshalNode(columns))
@@ -101,7 +101,7 @@ func tableParameters(t *csvtable.Table) (columns, names *yaml.Node, err error) {
 		if name == "" || !slices.ContainsFunc(t.Rows, func(row []string) bool { return row[i] != "" }) { // a column without a name numbers the rows
 			continue
 		}
-		name = sweeps.ColumnName(name)
+		name = sweeps.UnescapeColumnName(name)
 		values := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 		for _, row := range t.Rows {
 			value := &yaml.Node{Kind: yaml.ScalarNode, Tag: absentTag, Style: yaml.TaggedStyle | yaml.DoubleQuotedStyle}

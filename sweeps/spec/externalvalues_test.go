@@ -37,7 +37,7 @@ func TestValuesFromFiles(t *testing.T) {
 		{"long.csv", "s.yaml:2:13: parameters: long.csv: line 3 has 3 values"},
 		{"{file: {glob: '*.txt'}}", "s.yaml:2:13: parameters: no file matches *.txt"},
 	} {
-		source, _, err := Expand([]byte("method: grid\nparameters: "+c.parameters+"\nprogram: t.py\n"), "s.yaml", list, read)
+		source, _, err := InlineExternalValues([]byte("method: grid\nparameters: "+c.parameters+"\nprogram: t.py\n"), "s.yaml", list, read)
 		if err != nil {
 			if !strings.HasPrefix(err.Error(), c.want) {
 				t.Errorf("%s: %v", c.parameters, err)
@@ -63,7 +63,7 @@ func TestValuesFromFiles(t *testing.T) {
 
 // An extended trial does not gain a parameter that its row lacks, and errors name the sweep and not its file.
 func TestExtendRowWithEmptyCell(t *testing.T) {
-	source, _, err := Expand([]byte("method: grid\nparameters: p.csv\nprogram: t.py\n"), "s.yaml", nil,
+	source, _, err := InlineExternalValues([]byte("method: grid\nparameters: p.csv\nprogram: t.py\n"), "s.yaml", nil,
 		func(string) ([]byte, error) { return []byte("momentum,epochs\n0.9,1\n,2\n"), nil })
 	if err != nil {
 		t.Fatal(err)
@@ -100,7 +100,7 @@ func TestMissingValueInANumericColumn(t *testing.T) {
 		"lr,batch\n0.1,32\n0.2,auto\n":      "",
 		"lr,region\n0.1,eu\n0.2,na\n":       "",
 	} {
-		_, warnings, err := Expand([]byte("method: grid\nparameters: p.csv\nprogram: t.py\n"), "s.yaml", nil,
+		_, warnings, err := InlineExternalValues([]byte("method: grid\nparameters: p.csv\nprogram: t.py\n"), "s.yaml", nil,
 			func(string) ([]byte, error) { return []byte(table), nil })
 		if err != nil || len(warnings) != min(len(want), 1) || want != "" && !strings.HasPrefix(warnings[0].Message, want) {
 			t.Errorf("%q: warnings %v, error %v, want %q", table, warnings, err, want)

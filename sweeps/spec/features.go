@@ -49,13 +49,13 @@ func (s *Spec) CoordinatorFeatures() []sweeps.Feature {
 
 // Features returns the features that the sweep needs from the coordinator and from workers.
 func (s *Spec) Features() []sweeps.Feature {
-	return slices.Concat(s.requiredFeatures.coordinator, sweeps.Missing(s.requiredFeatures.worker, s.requiredFeatures.coordinator))
+	return slices.Concat(s.requiredFeatures.coordinator, sweeps.MissingFeatures(s.requiredFeatures.worker, s.requiredFeatures.coordinator))
 }
 
 // NewSweepFeatures returns the features that a new sweep of this file records. Besides those that it needs, they select rules that have changed.
 func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 	list := s.Features()
-	if s.Method.Searches() {
+	if s.Method.IsAdaptive() {
 		list = append(list, sweeps.FeatureSearch2)
 	}
 	if s.Space.hasConditions() {
@@ -87,13 +87,13 @@ func (s *Spec) findRequiredFeatures(given keyLookup) (n requiredFeatures) {
 	if len(s.derivedMetrics) > 0 {
 		addFeature(&n.coordinator, sweeps.FeatureDerived)
 		addFeature(&n.worker, sweeps.FeatureTasks)
-		if s.Retention.Best > 0 && s.IsDerived(s.Objective.Name) {
+		if s.CheckpointRetention.Best > 0 && s.IsDerived(s.Objective.Name) {
 			addFeature(&n.worker, sweeps.FeatureDerived)
 		}
 	}
 	// A worker that parses the file itself rejects these keys of metrics and parameters, and bayes without metric.
 	// Compatibility: needed for releases up to 91d8aa0.
-	hasResultRules := slices.ContainsFunc(s.Metrics, func(m sweeps.MetricRule) bool { return !m.Counting().Best() })
+	hasResultRules := slices.ContainsFunc(s.Metrics, func(m sweeps.MetricRule) bool { return !m.Aggregation().UsesBestValue() })
 	hasRoles := slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.role != "" })
 	if hasResultRules || hasRoles || (s.Method == Bayes && s.searchesFront) {
 		addFeature(&n.worker, sweeps.FeatureTasks)
@@ -177,7 +177,7 @@ func guardOf(n *yaml.Node) *yaml.Node {
 // workerFeature requires a worker that has a feature.
 type workerFeature sweeps.Feature
 
-func (f workerFeature) Met(w sweeps.Worker) bool { return w.Has(sweeps.Feature(f)) }
+func (f workerFeature) Met(w sweeps.Worker) bool { return w.HasFeature(sweeps.Feature(f)) }
 
 func (f workerFeature) String() string {
 	switch sweeps.Feature(f) {
@@ -196,18 +196,18 @@ func (workerFeature) Remedy() string {
 // ignoredPrefix turns a key into one that has no effect.
 const ignoredPrefix = "x-ignored-"
 
-// Pin keeps an upgrade from reinterpreting a sweep. It returns a copy of the record that lists its features, and in whose files every key
+// PinFeatures keeps an upgrade from reinterpreting a sweep. It returns a copy of the record that lists its features, and in whose files every key
 // is disabled that the coordinator which started the sweep ignored. It also returns the features of those keys. The copy is nil if the
 // record needs no change. trials returns some of the sweep's first trials.
 //
 // The files are rewritten, instead of being read differently, so that clients and workers of every version see what the sweep really does,
 // and so that restoring a key is an ordinary edit.
-func Pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinned *sweeps.Sweep, ignored []sweeps.Feature, err error) {
+func PinFeatures(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinned *sweeps.Sweep, ignored []sweeps.Feature, err error) {
 	if !mayUseUnlistedFeatures(sw) {
 		return nil, nil, nil
 	}
 	written := featuresOf(sw)
-	if len(sweeps.Missing(written, sw.Features)) == 0 {
+	if len(sweeps.MissingFeatures(written, sw.Features)) == 0 {
 		return nil, nil, nil
 	}
 	if len(sw.Features) > 0 {
@@ -228,8 +228,8 @@ func Pin(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinned *swee
 			pinned.Features = append(pinned.Features, f)
 		}
 	}
-	ignored = sweeps.Missing(written, pinned.Features)
-	return pinned, sweeps.Missing(ignored, []sweeps.Feature{sweeps.FeatureTasks}), nil // it names no key
+	ignored = sweeps.MissingFeatures(written, pinned.Features)
+	return pinned, sweeps.MissingFeatures(ignored, []sweeps.Feature{sweeps.FeatureTasks}), nil // it names no key
 }
 
 // mayUseUnlistedFeatures is a test that saves parsing the file of every sweep at every start.
@@ -248,7 +248,7 @@ func featuresOf(sw *sweeps.Sweep) (list []sweeps.Feature) {
 		if err != nil {
 			return nil
 		}
-		list = append(list, sweeps.Missing(s.Features(), list)...)
+		list = append(list, sweeps.MissingFeatures(s.Features(), list)...)
 	}
 	return list
 }

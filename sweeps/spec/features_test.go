@@ -38,7 +38,7 @@ func TestFeaturesOfFile(t *testing.T) {
 		for _, r := range sweeps.Releases() {
 			w := sweeps.Worker{Features: r.Features()}
 			suits := !slices.ContainsFunc(s.Requirements(), func(r sweeps.Requirement) bool { return !r.Met(w) })
-			if want := c.worker == "" || w.Has(sweeps.Feature(c.worker)); suits != want {
+			if want := c.worker == "" || w.HasFeature(sweeps.Feature(c.worker)); suits != want {
 				t.Errorf("%s\na worker of release %s suits: %t", c.keys, r, suits)
 			}
 		}
@@ -80,10 +80,10 @@ func TestPin(t *testing.T) {
 				stored = append(stored, &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: sw.Next}, ID: planned.ID, Params: planned.Params})
 			}
 			if c.edited != "" {
-				sw.Revise([]byte(c.edited), "", time.Time{})
+				sw.AddFileVersion([]byte(c.edited), "", time.Time{})
 			}
 			trials := func() ([]*sweeps.Trial, error) { return stored, nil }
-			pinned, ignored, err := Pin(sw, trials)
+			pinned, ignored, err := PinFeatures(sw, trials)
 			if err != nil || pinned == nil || sweeps.JoinFeatures(ignored) != c.ignored {
 				t.Fatalf("ignored %v, want %s; error %v", ignored, c.ignored, err)
 			}
@@ -94,7 +94,7 @@ func TestPin(t *testing.T) {
 			if slices.Contains(ignored, "baseline") && s.Baseline != nil || c.ignored == "" && string(pinned.Source) != c.file || strings.Contains(string(sw.Source), ignoredPrefix) {
 				t.Errorf("the file is now\n%s", pinned.Source)
 			}
-			if again, _, _ := Pin(pinned, trials); again != nil {
+			if again, _, _ := PinFeatures(pinned, trials); again != nil {
 				t.Error("a pinned sweep is pinned again")
 			}
 		})

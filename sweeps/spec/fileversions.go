@@ -41,16 +41,16 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		s.Config, s.SeedName = sw.Code.Config, sw.Code.SeedName
 		plan.defaultSeed = sw.Code.Seed
 		if i > 0 {
-			plan.Follow(before, sw.Versions[i-1])
+			plan.ContinueAfter(before, sw.Versions[i-1])
 		}
 		last, before = s, plan
 	}
 	return last, before, nil
 }
 
-// Follow lets the plan of a new version of a sweep's file continue where the plan of the previous version v ended. The plan
+// ContinueAfter lets the plan of a new version of a sweep's file continue where the plan of the previous version v ended. The plan
 // must not have been used.
-func (p *Plan) Follow(before *Plan, v sweeps.Version) {
+func (p *Plan) ContinueAfter(before *Plan, v sweeps.Version) {
 	p.defaultSeed = before.defaultSeed
 	p.spec.Config = before.spec.Config
 	p.spec.SeedName = before.spec.SeedName
@@ -63,17 +63,17 @@ func (p *Plan) Follow(before *Plan, v sweeps.Version) {
 	case p.isSampled: // draws continue to be counted from the sweep's first trial
 		p.previousPlan = before
 		p.firstIndex = v.Next
-		p.earlierTrials = v.Begun
+		p.earlierTrials = v.StartedTrials
 	case !p.renumbersGrid(before): // p takes over the range of the version that it replaces
 		p.copyIndexRange(before)
 	default:
 		p.previousPlan = before
 		p.firstIndex = v.Next
-		p.earlierTrials = v.Begun
+		p.earlierTrials = v.StartedTrials
 		p.offset = v.Next
 		p.shift = v.Next
 		p.prependBaseline()
-		if v.IncludesLead {
+		if v.IncludeRunsFirst {
 			p.prependNewIncludes(before.spec)
 		}
 	}
@@ -99,7 +99,7 @@ func (p *Plan) renumbersGrid(before *Plan) bool {
 }
 
 // trialAfterEdit computes a trial of a plan that follows another one.
-func (p *Plan) trialAfterEdit(i int64) (sweeps.Planned, error) {
+func (p *Plan) trialAfterEdit(i int64) (sweeps.PlannedTrial, error) {
 	if i < p.firstIndex {
 		return p.previousPlan.At(i)
 	}
@@ -113,7 +113,7 @@ func (p *Plan) trialAfterEdit(i int64) (sweeps.Planned, error) {
 
 // isCoveredByUnseededTrial reports whether a trial of a file without repeat counts as this repetition. Such a trial ran with the program's own seed. If that
 // is none of the seeds of the file, the trial counts as the first repetition.
-func (p *Plan) isCoveredByUnseededTrial(t sweeps.Planned) bool {
+func (p *Plan) isCoveredByUnseededTrial(t sweeps.PlannedTrial) bool {
 	if p.previousPlan == nil || p.spec.Repeat == 0 {
 		return false
 	}
@@ -132,7 +132,7 @@ func (p *Plan) isCoveredByUnseededTrial(t sweeps.Planned) bool {
 }
 
 // hasTrialBelow reports whether the plan, or one before it, has the same trial of a grid below an index.
-func (p *Plan) hasTrialBelow(t sweeps.Planned, below int64) bool {
+func (p *Plan) hasTrialBelow(t sweeps.PlannedTrial, below int64) bool {
 	if p.previousPlan != nil && p.previousPlan.hasTrialBelow(t, min(below, p.firstIndex)) {
 		return true
 	}

@@ -46,7 +46,7 @@ func TestEditedGrids(t *testing.T) {
 		for version := range 4 {
 			if version > 0 {
 				next := mustRead(t, file())
-				next.Follow(plan, sweeps.Version{Next: at, Begun: int64(len(ran)), IncludesLead: true})
+				next.ContinueAfter(plan, sweeps.Version{Next: at, StartedTrials: int64(len(ran)), IncludeRunsFirst: true})
 				plan = next
 			}
 			until := r.IntN(60)
@@ -88,7 +88,7 @@ func TestEditedGrids(t *testing.T) {
 func TestReorderedVersionKeepsIndices(t *testing.T) {
 	const file = "method: grid\nprogram: t.py\nparameters:\n  a: {values: [1, 2]}\n  b: {values: [1, 2]}\n"
 	plan := mustRead(t, "method: grid\nprogram: t.py\nparameters:\n  b: {values: [1, 2]}\n  a: {values: [1, 2]}\n")
-	plan.Follow(mustRead(t, file), sweeps.Version{Next: 1, Begun: 1})
+	plan.ContinueAfter(mustRead(t, file), sweeps.Version{Next: 1, StartedTrials: 1})
 	var got []string
 	for i := plan.Skip(0); i < plan.Size(); i = plan.Skip(i + 1) {
 		p, err := plan.At(i)
@@ -125,14 +125,14 @@ func TestRepetitionsHaveOtherSeedsThanTheProgram(t *testing.T) {
 				if err != nil {
 					continue
 				}
-				sw.Dispatched++
+				sw.DispatchedTrials++
 				seed := "-"
 				if v, has := p.Params["seed"]; has {
 					seed = fmt.Sprint(v)
 				}
 				seeds = append(seeds, seed)
 			}
-			sw.Revise(file(next), "", time.Time{})
+			sw.AddFileVersion(file(next), "", time.Time{})
 		}
 		if got := strings.Join(seeds, " "); got != want {
 			t.Errorf("with the program's own seed %q the seeds are %s, want %s", own, got, want)
@@ -144,7 +144,7 @@ func TestEditedDraws(t *testing.T) {
 	const file = "method: random\nprogram: t.py\nrun_cap: 10\nparameters: {a: {min: 0.0, max: 1.0}}\n"
 	first := mustRead(t, file)
 	second := mustRead(t, strings.NewReplacer("1.0", "9.0", "10", "20").Replace(file))
-	second.Follow(first, sweeps.Version{Next: 5, Begun: 5})
+	second.ContinueAfter(first, sweeps.Version{Next: 5, StartedTrials: 5})
 	if second.Size() != 20 || second.Count().Trials != 20 {
 		t.Errorf("%d indices, %+v", second.Size(), second.Count())
 	}
@@ -163,7 +163,7 @@ func TestEditedDraws(t *testing.T) {
 		t.Error("no draw is of the wider range")
 	}
 	third := mustRead(t, strings.Replace(file, "10", "3", 1))
-	if third.Follow(second, sweeps.Version{Next: 7, Begun: 7}); third.Size() != 7 {
+	if third.ContinueAfter(second, sweeps.Version{Next: 7, StartedTrials: 7}); third.Size() != 7 {
 		t.Errorf("a lower run cap leaves %d indices", third.Size())
 	}
 }

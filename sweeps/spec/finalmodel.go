@@ -27,7 +27,7 @@ func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, e
 	values := topLevelValues(search)
 	values["metrics"] = readingRules(values["metrics"])
 	source := fmt.Appendf(nil, "name: %q\nmethod: grid\ncheckpoints: {keep_last: %d}\nparameters: %s\n",
-		s.Name+"-final", max(s.Retention.Last, 1), marshalNode(s.fixedParameters(params)))
+		s.Name+"-final", max(s.CheckpointRetention.Last, 1), marshalNode(s.fixedParameters(params)))
 	for _, key := range trainingKeys {
 		if value := values[key]; value != nil {
 			source = fmt.Appendf(source, "%s: %s\n", key, marshalNode(flowStyleCopy(value)))

@@ -25,7 +25,7 @@ func finalTrial(t *testing.T, search string, params sweeps.Params, changes ...st
 	if err != nil {
 		t.Fatalf("%v\n%s", err, source)
 	}
-	if s.Name != "s-final" || plan.Count().Trials != 1 || s.Objectives() != nil || s.Retention.Last == 0 || s.Reuse || len(s.Warnings) > 0 {
+	if s.Name != "s-final" || plan.Count().Trials != 1 || s.Objectives() != nil || s.CheckpointRetention.Last == 0 || s.Reuse || len(s.Warnings) > 0 {
 		t.Fatalf("not a single trial that keeps its model; warnings: %v\n%s", s.Warnings, source)
 	}
 	trial, err := plan.At(0)

@@ -127,7 +127,7 @@ func (p *Plan) forEachMatchingPoint(point []paramValue, k int, number int64, fn 
 		from, to = v-q.intLo, v-q.intLo+1
 	}
 	for digit := from; digit < to; digit++ {
-		if (wanted < 0 || identicalValues(sweeps.Whole(q.gridValue(digit)), point[wanted].value)) && !p.forEachMatchingPoint(point, k+1, number+digit*d.stride, fn) {
+		if (wanted < 0 || identicalValues(sweeps.IntIfIntegral(q.gridValue(digit)), point[wanted].value)) && !p.forEachMatchingPoint(point, k+1, number+digit*d.stride, fn) {
 			return false
 		}
 	}

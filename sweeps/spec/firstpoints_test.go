@@ -16,7 +16,7 @@ func TestFirstProperties(t *testing.T) {
 	for seed := range uint64(400) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		source := randomSpec(r)
-		var before []sweeps.Planned
+		var before []sweeps.PlannedTrial
 		plain := unchecked(t, source)
 		for i := range plain.Size() {
 			if trial, err := plain.At(i); err == nil {
@@ -38,9 +38,9 @@ func TestFirstProperties(t *testing.T) {
 		source += fmt.Sprintf("first: [{%s: %v}]\n", name, chosen[name])
 		p := unchecked(t, source)
 
-		isFirst := func(trial sweeps.Planned) bool { return trial.Params[name] == chosen[name] }
-		want := slices.Concat(slices.DeleteFunc(slices.Clone(before), func(t sweeps.Planned) bool { return !isFirst(t) }), slices.DeleteFunc(slices.Clone(before), isFirst))
-		var got []sweeps.Planned
+		isFirst := func(trial sweeps.PlannedTrial) bool { return trial.Params[name] == chosen[name] }
+		want := slices.Concat(slices.DeleteFunc(slices.Clone(before), func(t sweeps.PlannedTrial) bool { return !isFirst(t) }), slices.DeleteFunc(slices.Clone(before), isFirst))
+		var got []sweeps.PlannedTrial
 		for i := p.Skip(0); i < p.Size(); i = p.Skip(i + 1) {
 			trial, err := p.At(i)
 			if err != nil {
@@ -73,7 +73,7 @@ func unchecked(t *testing.T, source string) *Plan {
 	return p
 }
 
-func ids(trials []sweeps.Planned) string {
+func ids(trials []sweeps.PlannedTrial) string {
 	var b strings.Builder
 	for _, t := range trials {
 		fmt.Fprintf(&b, "%s %s\n", t.ID, t.Params.JSON())

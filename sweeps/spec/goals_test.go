@@ -24,8 +24,8 @@ func TestSeveralGoals(t *testing.T) {
 func searchFront(t *testing.T, file string, method Method, trials int64) {
 	t.Helper()
 	p := mustRead(t, file)
-	if s := p.spec; s.Method != method || len(s.Front()) != 2 || s.Objective.Name != "acc" {
-		t.Fatalf("method %s with the goals %v and the objective %v", s.Method, s.Front(), s.Objective)
+	if s := p.spec; s.Method != method || len(s.ParetoObjectives()) != 2 || s.Objective.Name != "acc" {
+		t.Fatalf("method %s with the goals %v and the objective %v", s.Method, s.ParetoObjectives(), s.Objective)
 	}
 	var rows []*sweeps.Trial
 	for i := range trials {
@@ -55,10 +55,10 @@ func searchFront(t *testing.T, file string, method Method, trials int64) {
 	}
 	axes, space := p.spec.Space.searchAxes()
 	h := p.searchHistory(axes, space, rows[:10], -1)
-	if got := h.Finished[0].Costs; got[0] != -max(0, asNumber(rows[0].Params["width"])-10*asNumber(rows[0].Params["depth"])) || got[1] <= 0 {
+	if got := h.Results[0].Costs; got[0] != -max(0, asNumber(rows[0].Params["width"])-10*asNumber(rows[0].Params["depth"])) || got[1] <= 0 {
 		t.Errorf("the costs of trial 0 are %v", got)
 	}
-	if got := h.Finished[9].Costs; got[0] == got[0] || got[1] == got[1] {
+	if got := h.Results[9].Costs; got[0] == got[0] || got[1] == got[1] {
 		t.Errorf("the costs of a failed trial are %v, want NaN", got)
 	}
 }
@@ -77,8 +77,8 @@ func TestGoalsAndMethods(t *testing.T) {
 		switch {
 		case want == "" && err != nil, want != "" && (err == nil || !strings.Contains(err.Error(), want)):
 			t.Errorf("%s: %v, want an error with %q", change, err, want)
-		case err == nil && s.Method == Bayes && s.Front() != nil:
-			t.Errorf("bayes has one goal, not %v", s.Front())
+		case err == nil && s.Method == Bayes && s.ParetoObjectives() != nil:
+			t.Errorf("bayes has one goal, not %v", s.ParetoObjectives())
 		}
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// Advice is the entries for a sweep file that a warning's fix contains.
-type Advice struct {
+// HintEntries is the entries for a sweep file that a warning's fix contains.
+type HintEntries struct {
 	keys       []entry // top-level; each is a remedy of its own
 	parameters []entry // together, they are one remedy
 }
@@ -18,8 +18,8 @@ type Advice struct {
 // entryStart matches what may begin an entry within a line of text.
 var entryStart = lazyregexp.New("(?:^|[ `])([\\w.-]+: )")
 
-// AdviceIn finds the entries in a fix. An entry is YAML that extends to the end of its line, or to a backquote.
-func AdviceIn(fix string) (a Advice) {
+// ParseHintEntries finds the entries in a fix. An entry is YAML that extends to the end of its line, or to a backquote.
+func ParseHintEntries(fix string) (a HintEntries) {
 	for line := range strings.SplitSeq(fix, "\n") {
 		for from := 0; ; {
 			at := entryStart().FindStringSubmatchIndex(line[from:])
@@ -37,7 +37,7 @@ func AdviceIn(fix string) (a Advice) {
 }
 
 // add adds a text if it is an entry, and reports whether it is.
-func (a *Advice) add(text string) bool {
+func (a *HintEntries) add(text string) bool {
 	for key, value := range topLevelValues([]byte(text)) {
 		if slices.Contains(keyNames, key) {
 			a.keys = append(a.keys, entry{key: key, value: value})
@@ -51,8 +51,8 @@ func (a *Advice) add(text string) bool {
 	return false
 }
 
-// FollowedBy reports whether a sweep file has one of the remedies, and whether that remedy is a change of parameters.
-func (a Advice) FollowedBy(source []byte) (followed, byParameters bool) {
+// AppliedIn reports whether a sweep file has one of the remedies, and whether that remedy is a change of parameters.
+func (a HintEntries) AppliedIn(source []byte) (followed, byParameters bool) {
 	if len(a.keys)+len(a.parameters) == 0 {
 		return false, false
 	}

@@ -21,7 +21,7 @@ parameters:
 		"pass the path, as in `save: {value: \"${artifacts}/m.pt\"}`, which is separate":  {true, true},
 		"see the output: it has the cause":                                                {},
 	} {
-		if followed, byParameters := AdviceIn(fix).FollowedBy([]byte(file)); [2]bool{followed, byParameters} != want {
+		if followed, byParameters := ParseHintEntries(fix).AppliedIn([]byte(file)); [2]bool{followed, byParameters} != want {
 			t.Errorf("%q: followed %t, by parameters %t", fix, followed, byParameters)
 		}
 	}

@@ -6,29 +6,29 @@ import (
 	"swath/sweeps"
 )
 
-// History says how many earlier trials an adaptive search can learn from.
-type History struct {
-	Finished, Usable int
-	Why              string // the most common reason why finished trials are not usable, with their number
+// HistoryCoverage says how many earlier trials an adaptive search can learn from.
+type HistoryCoverage struct {
+	FinishedTrials, UsableTrials int
+	Reason                       string // the most common reason why finished trials are not usable, with their number
 }
 
-// Lost reports whether the search cannot use most of the trials.
-func (h History) Lost() bool { return 2*h.Usable < h.Finished }
+// IsMostlyUnusable reports whether the search cannot use most of the trials.
+func (h HistoryCoverage) IsMostlyUnusable() bool { return 2*h.UsableTrials < h.FinishedTrials }
 
-// History checks which trials of another sweep, or of an earlier version of the file, lie in the search space and have a result.
-func (p *Plan) History(trials []*sweeps.Trial) (h History) {
+// HistoryCoverage checks which trials of another sweep, or of an earlier version of the file, lie in the search space and have a result.
+func (p *Plan) HistoryCoverage(trials []*sweeps.Trial) (h HistoryCoverage) {
 	axes, space := p.spec.Space.searchAxes()
 	reasons, maxCount := map[string]int{}, 0
 	for _, t := range trials {
 		if t.State != sweeps.TrialFinished || p.spec.IsBaseline(t.Params) {
 			continue
 		}
-		h.Finished++
+		h.FinishedTrials++
 		why := "other conditional parameters"
 		if !p.hasResult(t) {
 			why = "no value of " + p.spec.Objective.Name
 		} else if _, inside := p.pointOf(axes, space, t.Params); inside {
-			h.Usable++
+			h.UsableTrials++
 			continue
 		}
 		for i, a := range axes {
@@ -47,9 +47,9 @@ func (p *Plan) History(trials []*sweeps.Trial) (h History) {
 		if reasons[why] > maxCount {
 			maxCount = reasons[why]
 			if maxCount == 1 {
-				h.Why = "1 trial has " + why
+				h.Reason = "1 trial has " + why
 			} else {
-				h.Why = fmt.Sprintf("%d trials have %s", maxCount, why)
+				h.Reason = fmt.Sprintf("%d trials have %s", maxCount, why)
 			}
 		}
 	}

@@ -51,7 +51,7 @@ func (d *decoder) decodePartialPoint(s *Spec, n *yaml.Node, group, key string) (
 		i := slices.IndexFunc(s.Space.params, func(p *param) bool { return p.zipMembers == nil && p.name() == name })
 		if i >= 0 {
 			v, good := d.decodeValue(e.value)
-			point, ok = append(point, paramValue{i, sweeps.Whole(v), e.value}), ok && good
+			point, ok = append(point, paramValue{i, sweeps.IntIfIntegral(v), e.value}), ok && good
 			continue
 		}
 		if e.value.Kind == yaml.MappingNode && slices.ContainsFunc(s.Space.names(), func(p string) bool { return strings.HasPrefix(p, name+".") }) {
@@ -88,7 +88,7 @@ func (d *decoder) decodeExclude(s *Spec, n *yaml.Node) {
 		x.subject = "exclude " + x.source
 		var key []byte
 		for _, g := range point {
-			key = append(sweeps.AppendPoint(key, g.value), 0)
+			key = append(sweeps.AppendNormalizedJSON(key, g.value), 0)
 		}
 		params := fmt.Sprint(x.inputParams)
 		group := groups[params]
@@ -113,7 +113,7 @@ func (p *param) mayHaveValue(v any) bool {
 		if p.zipRow != nil {
 			values = p.distinct
 		}
-		return slices.ContainsFunc(values, func(w any) bool { return identicalValues(sweeps.Whole(w), v) })
+		return slices.ContainsFunc(values, func(w any) bool { return identicalValues(sweeps.IntIfIntegral(w), v) })
 	case p.dist == IntUniform:
 		i, whole := v.(int64)
 		return whole && i >= p.intLo && i <= p.intHi
@@ -131,7 +131,7 @@ func (e *evaluator) matchingExclusion(x *expression) *expression {
 		if !e.isKnown[g.param] {
 			return nil
 		}
-		e.key = append(sweeps.AppendPoint(e.key, sweeps.Whole(e.values[g.param])), 0)
+		e.key = append(sweeps.AppendNormalizedJSON(e.key, sweeps.IntIfIntegral(e.values[g.param])), 0)
 	}
 	return x.exclusions[string(e.key)]
 }
@@ -140,7 +140,7 @@ func (e *evaluator) matchingExclusion(x *expression) *expression {
 // value.
 func (e *evaluator) matches(point []paramValue) (bool, error) {
 	for _, g := range point {
-		if !e.isKnown[g.param] || !identicalValues(sweeps.Whole(e.values[g.param]), g.value) {
+		if !e.isKnown[g.param] || !identicalValues(sweeps.IntIfIntegral(e.values[g.param]), g.value) {
 			return false, nil
 		}
 	}
@@ -232,7 +232,7 @@ func (p *Plan) subplanIndex(i int64) int {
 
 // includedTrialAt computes a trial that include adds. The trial is excluded if the grid, or an earlier item of include, has
 // its point.
-func (p *Plan) includedTrialAt(i int64) (sweeps.Planned, error) {
+func (p *Plan) includedTrialAt(i int64) (sweeps.PlannedTrial, error) {
 	k := p.subplanIndex(i)
 	q := p.subplans[k]
 	planned, err := q.At(i - q.shift)
@@ -308,7 +308,7 @@ func valuesKey(names []string, params sweeps.Params) (key string, whole bool) {
 		if !has {
 			return "", false
 		}
-		b = sweeps.AppendPoint(append(strconv.AppendQuote(b, name), ':'), v)
+		b = sweeps.AppendNormalizedJSON(append(strconv.AppendQuote(b, name), ':'), v)
 	}
 	return string(b), true
 }

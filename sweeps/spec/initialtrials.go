@@ -43,7 +43,7 @@ func (p *Plan) checkInitialTrials() error {
 		if err != nil {
 			return p.spec.errorAt(at, "include: %v", err)
 		}
-		if !p.spec.Method.Searches() {
+		if !p.spec.Method.IsAdaptive() {
 			continue
 		}
 		axes, space := p.spec.Space.searchAxes()
@@ -55,16 +55,16 @@ func (p *Plan) checkInitialTrials() error {
 }
 
 // initialTrial computes the trial with this index at a point of include. A search that promotes gives it a budget, by its rung.
-func (p *Plan) initialTrial(q *Plan, index int64, rung int) (sweeps.Planned, error) {
+func (p *Plan) initialTrial(q *Plan, index int64, rung int) (sweeps.PlannedTrial, error) {
 	e := newEvaluator(q.spec.Space)
 	if b := q.spec.Budget; b != nil {
 		e.set(b.param, b.Rungs[rung])
 	}
 	if err := q.drawInto(e, 0); err != nil {
-		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
+		return sweeps.PlannedTrial{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
 	params := q.trialParams(e, index)
-	planned := sweeps.Planned{Index: index, ID: p.trialID(params, index/p.repeat), Params: params, Why: "a configuration from include"}
+	planned := sweeps.PlannedTrial{Index: index, ID: p.trialID(params, index/p.repeat), Params: params, Why: "a configuration from include"}
 	if q.baseline {
 		planned.Why = baselineReason
 	}

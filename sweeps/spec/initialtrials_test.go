@@ -14,10 +14,10 @@ func runTrials(t *testing.T, p *Plan, many int) (trials []*sweeps.Trial) {
 	t.Helper()
 	for i := range int64(many) {
 		planned, err := p.At(i)
-		if p.spec.Method.Searches() {
+		if p.spec.Method.IsAdaptive() {
 			planned, err = p.Propose(i, trials, nil)
 		}
-		if errors.Is(err, ErrSearched) {
+		if errors.Is(err, ErrSearchExhausted) {
 			break
 		}
 		if err != nil {

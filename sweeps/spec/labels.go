@@ -31,8 +31,8 @@ func (l Labels) Of(name string) (text string, factor float64) {
 	}
 }
 
-// Each returns the labels of names that are separated by commas.
-func (l Labels) Each(names string) string {
+// OfList returns the labels of names that are separated by commas.
+func (l Labels) OfList(names string) string {
 	list := strings.Split(names, ", ")
 	for i, name := range list {
 		list[i], _ = l.Of(name)

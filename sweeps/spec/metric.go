@@ -119,11 +119,11 @@ func (d *decoder) decodeObjectiveRule(s *Spec, n *yaml.Node) {
 	earlierDerived := d.derivedMetrics[:max(len(d.derivedMetrics)-1, 0)]
 	isDefined := s.Metrics[i].Pattern != "" || slices.ContainsFunc(earlierDerived, func(m *derivedMetric) bool { return m.name == rule.Name })
 	isDefinedTwice := isDefined && valueOf(entries, "expr") != nil
-	isAggregatedTwice := !s.Metrics[i].Counting().Best() && !rule.Counting().Best()
+	isAggregatedTwice := !s.Metrics[i].Aggregation().UsesBestValue() && !rule.Aggregation().UsesBestValue()
 	switch {
 	case isDefinedTwice || isAggregatedTwice:
 		d.errorf(n, "metric %q has a rule under both metric and metrics; hint: keep one", rule.Name)
-	case !rule.Counting().Best():
+	case !rule.Aggregation().UsesBestValue():
 		s.Metrics[i].Last, s.Metrics[i].Mean, s.Metrics[i].Window = rule.Last, rule.Mean, rule.Window
 	case rule.Confirmed:
 		s.Metrics[i].Confirmed = true

@@ -69,7 +69,7 @@ func (s *Spec) metricAt(path []string) (name string, ok bool) {
 }
 
 // parseMetricComparisons reads comparisons of metrics with numbers, joined by "and".
-func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweeps.Limits, ok bool) {
+func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweeps.MetricConstraints, ok bool) {
 	both, is := n.(*ast.BinaryNode)
 	if !is {
 		return nil, false
@@ -86,7 +86,7 @@ func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweep
 		metric, bound = bound, metric
 		operator = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<="}[operator]
 	}
-	l := sweeps.Limit{Metric: metrics[metric], Least: strings.HasPrefix(operator, ">"), Strict: !strings.HasSuffix(operator, "=")}
+	l := sweeps.MetricConstraint{Metric: metrics[metric], Least: strings.HasPrefix(operator, ">"), Strict: !strings.HasSuffix(operator, "=")}
 	value, err := catchPanic(func() (any, error) { return expr.Eval(bound.String(), map[string]any{}) })
 	switch v := value.(type) {
 	case int:
@@ -97,23 +97,23 @@ func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweep
 		return nil, false
 	}
 	known := slices.Contains([]string{"<", "<=", ">", ">="}, operator)
-	return sweeps.Limits{l}, err == nil && known && l.Metric != "" && !math.IsNaN(l.Bound) && !math.IsInf(l.Bound, 0)
+	return sweeps.MetricConstraints{l}, err == nil && known && l.Metric != "" && !math.IsNaN(l.Bound) && !math.IsInf(l.Bound, 0)
 }
 
 // addMetricConstraints adds limits to the spec, unless no result could keep them all.
-func (d *decoder) addMetricConstraints(s *Spec, at position, list sweeps.Limits) {
+func (d *decoder) addMetricConstraints(s *Spec, at position, list sweeps.MetricConstraints) {
 	for _, l := range list {
-		for _, other := range s.Limits {
-			if other.Metric == l.Metric && other.Least != l.Least && other.Over(l.Bound) > 0 {
+		for _, other := range s.MetricConstraints {
+			if other.Metric == l.Metric && other.Least != l.Least && other.RelativeExcess(l.Bound) > 0 {
 				d.errorAt(at, "no result can satisfy both %s and %s; hint: change one of these constraints", other, l)
 				return
 			}
 		}
-		if s.Target != nil && l.Metric == s.Objective.Name && l.Over(*s.Target) > 0 {
+		if s.Target != nil && l.Metric == s.Objective.Name && l.RelativeExcess(*s.Target) > 0 {
 			d.errorAt(at, "a trial that reaches the target, %s %g, violates the constraint %s; hint: change the target or the constraint", l.Metric, *s.Target, l)
 			return
 		}
-		s.Limits = append(s.Limits, l)
+		s.MetricConstraints = append(s.MetricConstraints, l)
 	}
 }
 
@@ -128,7 +128,7 @@ func (d *decoder) decodeMetricConstraints(s *Spec, n *yaml.Node) {
 			metric, rest := constrainedMetric(text[:at]), text[at+1:]
 			rest, closed := strings.CutPrefix(rest, "=")
 			if bound, err := strconv.ParseFloat(strings.TrimSpace(rest), 64); err == nil && metric != "" && bound-bound == 0 {
-				d.addMetricConstraints(s, positionOf(item), sweeps.Limits{{Metric: metric, Least: text[at] == '>', Strict: !closed, Bound: bound}})
+				d.addMetricConstraints(s, positionOf(item), sweeps.MetricConstraints{{Metric: metric, Least: text[at] == '>', Strict: !closed, Bound: bound}})
 				d.downgradeToWarnings(mistakes, "the constraint has no effect: ")
 				continue
 			}

@@ -26,7 +26,7 @@ func TestLimits(t *testing.T) {
 			t.Errorf("%s: %v, warnings %v", c.more, err, s.Warnings)
 			continue
 		}
-		if got := s.Limits.String(); got != c.want {
+		if got := s.MetricConstraints.String(); got != c.want {
 			t.Errorf("%s: limits %q, want %q", c.more, got, c.want)
 		}
 		left := int64(3)
@@ -36,7 +36,7 @@ func TestLimits(t *testing.T) {
 		if n := p.Count().Trials; n != left {
 			t.Errorf("%s: %d trials, want %d", c.more, n, left)
 		}
-		for _, l := range s.Limits { // it is recorded
+		for _, l := range s.MetricConstraints { // it is recorded
 			found := false
 			for _, rule := range s.MetricRules() {
 				found = found || rule.Name == l.Metric
@@ -90,7 +90,7 @@ func TestEditedLimits(t *testing.T) {
 		}
 		return s
 	}
-	sw := &sweeps.Sweep{Dispatched: 2, Counts: sweeps.Counts{Finished: 2}}
+	sw := &sweeps.Sweep{DispatchedTrials: 2, Counts: sweeps.Counts{Finished: 2}}
 	before := read("constraints: [lr < 3, acc > 0]")
 	for more, reshapes := range map[string]bool{
 		"constraints: [lr < 3, acc > 0.5]":                 false,
@@ -102,7 +102,7 @@ func TestEditedLimits(t *testing.T) {
 		"constraints: [lr < 3]\nmetric_constraints: a < 1": false,
 	} {
 		c := Compare(sw, before, read(more))
-		if c.Reshapes != reshapes || len(c.Impossible) > 0 || (c.Another != "") != reshapes {
+		if c.ChangesTrials != reshapes || len(c.Errors) > 0 || (c.NewSweepReason != "") != reshapes {
 			t.Errorf("%s: %+v, want reshapes %v", more, c, reshapes)
 		}
 	}

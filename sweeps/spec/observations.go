@@ -25,7 +25,7 @@ func (p *Plan) pointOf(axes []axis, space search.Space, params sweeps.Params) (s
 		}
 		point[i] = x
 	}
-	if !space.Has(point) { // a trial of another sweep may lack a parameter that exists here
+	if !space.SatisfiesConditions(point) { // a trial of another sweep may lack a parameter that exists here
 		return nil, false
 	}
 	return point, true
@@ -35,13 +35,13 @@ func (p *Plan) pointOf(axes []axis, space search.Space, params sweeps.Params) (s
 // a point that is repeated count as one, with the mean of their results.
 func (p *Plan) searchHistory(axes []axis, space search.Space, trials []*sweeps.Trial, skippedBlock int64) search.History {
 	e := newEvaluator(p.spec.Space)
-	h := search.History{Initial: p.initialPoints(), MixesEarly: p.spec.legacySearch, Excluded: func(point search.Point) bool {
+	h := search.History{InitialPoints: p.initialPoints(), UsesTPEEarly: p.spec.legacySearch, IsExcluded: func(point search.Point) bool {
 		p.setEvaluatorToPoint(e, axes, point)
 		by, err := e.firstViolated(p.spec.Space.constraints)
 		return by != nil || err != nil
 	}}
 	if len(p.spec.Space.constraints) == 0 {
-		h.Excluded = nil
+		h.IsExcluded = nil
 	}
 	p.excludeOversized(&h, axes, space, trials)
 	for _, block := range p.groupByBlock(trials) {
@@ -62,10 +62,10 @@ func (p *Plan) searchHistory(axes []axis, space search.Space, trials []*sweeps.T
 func (p *Plan) addToHistory(h *search.History, point search.Point, trials []*sweeps.Trial, cost func(*sweeps.Trial) float64) {
 	trials = slices.DeleteFunc(slices.Clone(trials), isUninformative)
 	if len(trials) == 0 || slices.ContainsFunc(trials, isUnfinished) {
-		h.Running = append(h.Running, point) // the model expects what the other configurations suggest
+		h.RunningPoints = append(h.RunningPoints, point) // the model expects what the other configurations suggest
 		return
 	}
-	h.Finished = append(h.Finished, p.meanResult(point, trials, cost))
+	h.Results = append(h.Results, p.meanResult(point, trials, cost))
 }
 
 // isUninformative reports whether a trial has ended without saying anything about its parameters. A discarded trial is also cancelled.
@@ -82,12 +82,12 @@ func (p *Plan) meanResult(point search.Point, trials []*sweeps.Trial, cost func(
 	results := make([]search.Result, len(trials))
 	for i, t := range trials {
 		results[i].Value = cost(t)
-		for _, o := range p.spec.Front() {
+		for _, o := range p.spec.ParetoObjectives() {
 			results[i].Costs = append(results[i].Costs, o.Goal.Cost(t.Result(o)))
 		}
 	}
-	mean := search.Mean(point, results)
-	mean.Over = p.constraintExcess(trials)
+	mean := search.MeanResult(point, results)
+	mean.ConstraintExcess = p.constraintExcess(trials)
 	return mean
 }
 
@@ -104,13 +104,13 @@ func (p *Plan) constraintExcess(trials []*sweeps.Trial) []float64 {
 	feasibility := p.feasibility(trials)
 	trials = filterOrAll(trials, func(t *sweeps.Trial) bool {
 		completion := t.Completion(p.spec.Objective.Name)
-		return completion == sweeps.CompletionFull || feasibility.ViolatedBy(completion, p.spec.Limits.Check(t.MetricRange))
+		return completion == sweeps.CompletionFull || feasibility.ViolatedBy(completion, p.spec.MetricConstraints.Check(t.MetricRange))
 	})
-	out := make([]float64, len(p.spec.Limits))
-	for i, l := range p.spec.Limits {
+	out := make([]float64, len(p.spec.MetricConstraints))
+	for i, l := range p.spec.MetricConstraints {
 		out[i] = math.Inf(-1)
 		for _, t := range trials {
-			out[i] = max(out[i], l.Over(t.LastValue(l.Metric)))
+			out[i] = max(out[i], l.RelativeExcess(t.LastValue(l.Metric)))
 		}
 	}
 	return out
@@ -119,7 +119,7 @@ func (p *Plan) constraintExcess(trials []*sweeps.Trial) []float64 {
 // feasibility returns the feasibility of the configuration that has these trials.
 func (p *Plan) feasibility(trials []*sweeps.Trial) (f sweeps.Feasibility) {
 	for _, t := range trials {
-		f.Add(t.Completion(p.spec.Objective.Name), p.spec.Limits.Check(t.MetricRange))
+		f.Add(t.Completion(p.spec.Objective.Name), p.spec.MetricConstraints.Check(t.MetricRange))
 	}
 	return f
 }

@@ -21,7 +21,7 @@ func summaryOf(values ...float64) (s sweeps.Summary) {
 }
 
 // finishedAs returns a finished trial whose loss is best at x=0.7.
-func finishedAs(planned sweeps.Planned) *sweeps.Trial {
+func finishedAs(planned sweeps.PlannedTrial) *sweeps.Trial {
 	return &sweeps.Trial{
 		TrialKey: sweeps.TrialKey{Index: planned.Index}, Params: planned.Params, Why: planned.Why, Lineage: planned.Lineage, Origin: planned.Origin,
 		State: sweeps.TrialFinished, Outcome: sweeps.Outcome{Class: sweeps.ClassOK},
@@ -34,7 +34,7 @@ func searchUntil(t *testing.T, p *Plan, trials []*sweeps.Trial, n int, change fu
 	t.Helper()
 	for len(trials) < n {
 		planned, err := p.Propose(int64(len(trials)), trials, nil)
-		if errors.Is(err, ErrSearched) || errors.As(err, new(*sweeps.StalledError)) {
+		if errors.Is(err, ErrSearchExhausted) || errors.As(err, new(*sweeps.StalledError)) {
 			break
 		}
 		if err != nil {
@@ -102,11 +102,11 @@ func TestASearchJudgesSeedsAsTheRankingDoes(t *testing.T) {
 		trials[2].Metrics = map[string]sweeps.Summary{"loss": summaryOf(-1), "latency": summaryOf(c.first...)}
 		trials[3].Metrics = map[string]sweeps.Summary{"loss": summaryOf(-1, c.loss), "latency": summaryOf(c.second...)}
 		trials[3].Outcome.Class = c.class
-		if !c.class.Finishes() {
+		if !c.class.FinishesTrial() {
 			trials[3].State = sweeps.TrialFailed
 		}
 		axes, space := p.spec.Space.searchAxes()
-		if r := p.searchHistory(axes, space, trials, noBlock).Finished[1]; (r.Value == -1 && r.Over[0] <= 0) != c.wins {
+		if r := p.searchHistory(axes, space, trials, noBlock).Results[1]; (r.Value == -1 && r.ConstraintExcess[0] <= 0) != c.wins {
 			t.Errorf("%s: the search sees %+v", name, r)
 		}
 		if err := p.checkPatience(trials); (err == nil) != c.wins {
@@ -178,10 +178,10 @@ func TestOnlyANewSmallSearchUsesItsModelSooner(t *testing.T) {
 				t.Fatal(err)
 			}
 			edited := mustRead(t, source)
-			edited.Follow(stored, sweeps.Version{})
+			edited.ContinueAfter(stored, sweeps.Version{})
 			for _, p := range []*Plan{stored, edited} {
 				trials := searchUntil(t, p, nil, int(p.Size()), nil)
-				for _, trial := range trials[:p.Known()] {
+				for _, trial := range trials[:p.TrialsKnownInAdvance()] {
 					if listed, err := p.At(trial.Index); err != nil || listed.Params["x"] != trial.Params["x"] {
 						t.Errorf("%s: plan lists %v, but %v runs: %v", keys, listed.Params, trial.Params, err)
 					}

@@ -33,14 +33,14 @@ func (d *decoder) decodeOutputs(s *Spec, given keyLookup) {
 		s.Warm = false
 	}
 	continues := s.requestsContinuation()
-	s.StartsOver = !continues
+	s.ResumeDisabled = !continues
 	if n, ok := given("resume"); ok {
-		s.StartsOver = !d.decodeBool(n, "resume")
-		if s.StartsOver && continues {
+		s.ResumeDisabled = !d.decodeBool(n, "resume")
+		if s.ResumeDisabled && continues {
 			d.errorf(n, "resume is false, but the trials of this sweep continue each other; hint: remove the key")
 		}
 	}
-	if s.StartsOver && s.Budget != nil {
+	if s.ResumeDisabled && s.Budget != nil {
 		s.Budget.Resume = false
 	}
 }

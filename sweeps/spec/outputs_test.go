@@ -24,8 +24,8 @@ func TestOutputsAreRestoredOnlyOnRequest(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", keys, err)
 		}
-		if s.Task().StartsOver != want.startsOver || (s.Budget != nil && s.Budget.Resume) != want.promotionsResume {
-			t.Errorf("%s: starts over %t, budget %+v; want %+v", keys, s.StartsOver, s.Budget, want)
+		if s.Task().ResumeDisabled != want.startsOver || (s.Budget != nil && s.Budget.Resume) != want.promotionsResume {
+			t.Errorf("%s: starts over %t, budget %+v; want %+v", keys, s.ResumeDisabled, s.Budget, want)
 		}
 		if !slices.Equal(s.Task().Outputs, []string{"a", "b/c", "../out"}) || !slices.Contains(s.Features(), "outputs") {
 			t.Errorf("%s: the outputs are %q, and the features %q", keys, s.Outputs, s.Features())
@@ -54,7 +54,7 @@ func TestBadOutputs(t *testing.T) {
 func TestKeysThatResembleOutputsStayWarnings(t *testing.T) {
 	for _, key := range []string{"output: out", "resume: last.pt", "resume: true"} {
 		s, err := Parse([]byte(outputsHead+"method: sobol\n"+key), "s.yaml")
-		if err != nil || len(s.Warnings) != 1 || s.StartsOver {
+		if err != nil || len(s.Warnings) != 1 || s.ResumeDisabled {
 			t.Errorf("%s: %v, %+v", key, err, s)
 		}
 	}

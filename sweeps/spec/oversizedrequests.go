@@ -19,7 +19,7 @@ func (p *Plan) excludeOversized(h *search.History, axes []axis, space search.Spa
 		if e.deriveAll() != nil {
 			return sweeps.Resources{}, false
 		}
-		needs, err := p.spec.NeedsOf(p.trialParams(e, 0))
+		needs, err := p.spec.ResourcesOf(p.trialParams(e, 0))
 		return needs, err == nil
 	}
 	var oversized []sweeps.Resources
@@ -32,7 +32,7 @@ func (p *Plan) excludeOversized(h *search.History, axes []axis, space search.Spa
 		if !inside {
 			continue
 		}
-		needs, err := p.spec.NeedsOf(t.Params)
+		needs, err := p.spec.ResourcesOf(t.Params)
 		if _, computable := requestAt(point); computable && err == nil { // otherwise it failed for that reason
 			oversized = append(oversized, needs)
 		}
@@ -40,8 +40,8 @@ func (p *Plan) excludeOversized(h *search.History, axes []axis, space search.Spa
 	if len(oversized) == 0 {
 		return
 	}
-	byConstraints := h.Excluded
-	h.Excluded = func(point search.Point) bool {
+	byConstraints := h.IsExcluded
+	h.IsExcluded = func(point search.Point) bool {
 		if byConstraints != nil && byConstraints(point) {
 			return true
 		}

@@ -32,7 +32,7 @@ resources: {gpu_memory: {expr: 'width / 128 * GiB'}}
 			trial := &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: i}, Params: p.Params, State: sweeps.TrialRunning, Attempt: 1}
 			if p.Params["width"] == int64(8192) {
 				trial.State, trial.Attempt, trial.Outcome.Class = sweeps.TrialFailed, 0, sweeps.ClassSpec
-				if refused++; i >= plan.Known() {
+				if refused++; i >= plan.TrialsKnownInAdvance() {
 					t.Errorf("%s: trial %d is too large again (%s)", method, i, p.Why)
 				}
 			}

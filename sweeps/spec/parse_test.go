@@ -75,7 +75,7 @@ func printPlan(t *testing.T, s *Spec, p *Plan) string {
 	for _, m := range s.MetricRules() {
 		fmt.Fprintf(&b, "metric %q, pattern %q, goal %q\n", m.Name, m.Pattern, m.Goal)
 	}
-	for _, r := range s.Refused {
+	for _, r := range s.SubmitErrors {
 		fmt.Fprintf(&b, "refused %s\n", r)
 	}
 	for _, w := range s.Warnings {

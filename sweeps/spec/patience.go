@@ -22,15 +22,17 @@ func (d *decoder) decodePatience(s *Spec, n *yaml.Node) {
 		d.errorf(n, "patience does not apply to a search with several objectives; hint: remove it, and limit the sweep with run_cap")
 	case s.Objective.Name == "":
 		d.errorf(n, "patience needs an objective; hint: add metric: {name: loss, goal: minimize}")
-	case !s.Method.Searches() && s.roleGrid() != nil && s.roleGrid().problems > 1:
+	case !s.Method.IsAdaptive() && s.roleGrid() != nil && s.roleGrid().problems > 1:
 		d.errorf(n, "with a separate parameter, patience needs an adaptive method; hint: use method: bayes")
 	case s.Reuse:
 		d.errorf(n, "patience cannot be combined with reuse; hint: remove one of them")
 	}
 }
 
-// Proposes reports whether each trial is computed by [Plan.Propose], because it depends on the results so far.
-func (s *Spec) Proposes() bool { return s.Method.Searches() || s.DefineByRun || s.Patience > 0 }
+// DependsOnResults reports whether each trial is computed by [Plan.Propose], because it depends on the results so far.
+func (s *Spec) DependsOnResults() bool {
+	return s.Method.IsAdaptive() || s.DefineByRun || s.Patience > 0
+}
 
 // checkPatience returns a *[sweeps.StalledError] if the search has run out of patience, and [sweeps.ErrNotYet] if only a running
 // trial can prevent that. The seeds of a configuration count once, with their mean. As in the ranking, an infeasible one is never the best, and

@@ -13,9 +13,9 @@ import (
 
 // This file connects trials to the rules of package search that promote.
 
-// proposeMultiFidelity computes the next trial of a search that promotes, from its trials so far. It fails with [ErrSearched] if
+// proposeMultiFidelity computes the next trial of a search that promotes, from its trials so far. It fails with [ErrSearchExhausted] if
 // no trial is left. It fails with [sweeps.ErrNotYet] if the choice depends on a trial that has not ended.
-func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.Planned, error) {
+func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.PlannedTrial, error) {
 	b := p.spec.Budget
 	var rows []*sweeps.Trial
 	var runs []search.Run
@@ -40,18 +40,18 @@ func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier
 		at[t.Index] = len(runs)
 		value, ended := p.promotionCost(t), t.State.Terminal()
 		outstanding = outstanding || !ended
-		rows, runs = append(rows, t), append(runs, search.Run{Rung: rung, First: first, Ended: ended, Value: value, Violation: p.spec.Limits.Violation(t.LastValue)})
+		rows, runs = append(rows, t), append(runs, search.Run{Rung: rung, First: first, Ended: ended, Value: value, Violation: p.spec.MetricConstraints.Violation(t.LastValue)})
 	}
 	var stalled error // a search without patience starts no new configurations, but still promotes
 	if p.nextInitialPlan(trials) == nil {
 		stalled = p.checkPatience(trials)
 	}
 	decision, ok := p.spec.promoter().Next(runs, stalled == nil)
-	if ok && decision.From < 0 {
+	if ok && decision.SourceRun < 0 {
 		planned, err := p.startLineage(index, decision.Rung, number, trials, earlier)
-		if !errors.Is(err, ErrSearched) {
+		if !errors.Is(err, ErrSearchExhausted) {
 			planned.Lineage = &sweeps.Lineage{First: index, Parent: index}
-			planned.Why = decision.Why + planned.Why
+			planned.Why = decision.Reason + planned.Why
 			if p.spec.IsBaseline(planned.Params) {
 				planned.Why = baselineReason
 			}
@@ -60,12 +60,12 @@ func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier
 		decision, ok = p.spec.promoter().Next(runs, false)
 	}
 	if !ok && outstanding {
-		return sweeps.Planned{}, sweeps.ErrNotYet
+		return sweeps.PlannedTrial{}, sweeps.ErrNotYet
 	}
 	if !ok {
-		return sweeps.Planned{}, cmp.Or(stalled, ErrSearched)
+		return sweeps.PlannedTrial{}, cmp.Or(stalled, ErrSearchExhausted)
 	}
-	return p.continueTrial(index, decision, rows[decision.Of], rows[decision.From], findFailedResume(trials))
+	return p.continueTrial(index, decision, rows[decision.LineageRun], rows[decision.SourceRun], findFailedResume(trials))
 }
 
 // findFailedResume returns the promoted trial which showed that the script cannot continue from a checkpoint; nil for none. A failure may have
@@ -104,9 +104,9 @@ func (p *Plan) promotionCost(t *sweeps.Trial) float64 {
 	return p.cost(t)
 }
 
-// startLineage computes the trial with this index at a new point. number counts the new points. It fails with [ErrSearched]
+// startLineage computes the trial with this index at a new point. number counts the new points. It fails with [ErrSearchExhausted]
 // if no new point is left.
-func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.Planned, error) {
+func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.PlannedTrial, error) {
 	if p.spec.DefineByRun {
 		return p.proposeDefineByRun(index, number, rung, trials, earlier)
 	}
@@ -118,8 +118,8 @@ func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweep
 	b := p.spec.Budget
 	e := newEvaluator(p.spec.Space)
 	e.set(b.param, b.Rungs[rung])
-	failed := func(err error) (sweeps.Planned, error) {
-		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
+	failed := func(err error) (sweeps.PlannedTrial, error) {
+		return sweeps.PlannedTrial{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
 	why := ", sampled at random"
 	var point search.Point
@@ -130,7 +130,7 @@ func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweep
 	if propose != nil || len(earlier.estimates) > 0 {
 		axes, space = p.axesWithBudget(trials)
 		h = p.searchHistory(axes, space, trials, noBlock)
-		h.Tried = p.lineageStartPoints(axes, space, trials)
+		h.TriedPoints = p.lineageStartPoints(axes, space, trials)
 		point = p.addPriorToHistory(&h, space, earlier, p.trialLocator(axes, space))
 	}
 	if point != nil {
@@ -139,19 +139,19 @@ func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweep
 		proposal := propose(space, h, p.spec.Seed)
 		point = proposal.Point
 		if point == nil {
-			return failed(ErrSearched)
+			return failed(ErrSearchExhausted)
 		}
-		why = ": " + proposal.Why
+		why = ": " + proposal.Reason
 	} else if err := p.drawInto(e, number); err != nil {
 		return failed(err)
 	} else if p.spec.Space.isEnumerable(1) { // in an infinite space no two draws are equal
 		axes, space = p.spec.Space.searchAxes()
 		h = p.searchHistory(axes, space, nil, noBlock)
-		h.Tried = p.lineageStartPoints(axes, space, trials)
+		h.TriedPoints = p.lineageStartPoints(axes, space, trials)
 		drawn, _ := p.pointOf(axes, space, p.trialParams(e, index))
-		point = space.Fresh(drawn, h, p.spec.Seed)
+		point = space.UntriedPoint(drawn, h, p.spec.Seed)
 		if point == nil {
-			return failed(ErrSearched)
+			return failed(ErrSearchExhausted)
 		}
 	}
 	if point != nil {
@@ -161,7 +161,7 @@ func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweep
 		}
 	}
 	params := p.trialParams(e, index)
-	return sweeps.Planned{Index: index, ID: p.trialID(params, index), Params: params, Why: why}, nil
+	return sweeps.PlannedTrial{Index: index, ID: p.trialID(params, index), Params: params, Why: why}, nil
 }
 
 // lineageStartPoints returns the points at which a lineage begins.
@@ -199,21 +199,21 @@ func (p *Plan) axesWithBudget(trials []*sweeps.Trial) ([]axis, search.Space) {
 }
 
 // previewLineageStart computes the trial with this index as if no trial before it were promoted.
-func (p *Plan) previewLineageStart(index int64) (sweeps.Planned, error) {
+func (p *Plan) previewLineageStart(index int64) (sweeps.PlannedTrial, error) {
 	rung, ok := p.spec.Budget.startingRung(p.spec.Method, max(index-p.spec.baselineCount(), 0))
 	if !ok {
-		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w: it continues an earlier trial", index, p.spec.Name, sweeps.ErrExcluded)
+		return sweeps.PlannedTrial{}, fmt.Errorf("trial %d of sweep %s: %w: it continues an earlier trial", index, p.spec.Name, sweeps.ErrExcluded)
 	}
 	var before []*sweeps.Trial
 	for i := int64(0); i < index && index < maxKnownInAdvance; i++ {
 		planned, err := p.startLineage(i, rung, i, before, priorTrials{})
 		if err != nil {
-			return sweeps.Planned{}, err
+			return sweeps.PlannedTrial{}, err
 		}
 		before = append(before, &sweeps.Trial{TrialKey: sweeps.TrialKey{Index: i}, Params: planned.Params, Lineage: &sweeps.Lineage{First: i, Parent: i}})
 	}
 	planned, err := p.startLineage(index, rung, index, before, priorTrials{})
-	if errors.Is(err, ErrSearched) && index == 0 {
+	if errors.Is(err, ErrSearchExhausted) && index == 0 {
 		return planned, fmt.Errorf("sweep %s: %w", p.spec.Name, errNoneAllowed)
 	}
 	return planned, err
@@ -223,7 +223,7 @@ func (p *Plan) previewLineageStart(index int64) (sweeps.Planned, error) {
 const maxKnownInAdvance = 100
 
 // continueTrial computes the trial with this index that continues another one with a larger budget.
-func (p *Plan) continueTrial(index int64, decision search.Turn, predecessor, from, unresumed *sweeps.Trial) (sweeps.Planned, error) {
+func (p *Plan) continueTrial(index int64, decision search.Decision, predecessor, from, unresumed *sweeps.Trial) (sweeps.PlannedTrial, error) {
 	b := p.spec.Budget
 	e := newEvaluator(p.spec.Space)
 	e.set(b.param, b.Rungs[decision.Rung])
@@ -242,11 +242,11 @@ func (p *Plan) continueTrial(index int64, decision search.Turn, predecessor, fro
 		p.perturbParameters(e, index, from.Params)
 	}
 	if err := e.deriveAll(); err != nil {
-		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
+		return sweeps.PlannedTrial{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
 	params := p.trialParams(e, index)
 	p.inheritSuggestions(params, from, decision.Explore, index)
-	planned := sweeps.Planned{
+	planned := sweeps.PlannedTrial{
 		Index: index, ID: p.trialID(params, index), Params: params,
 		Lineage: &sweeps.Lineage{First: predecessor.Lineage.First, Parent: from.Index},
 	}
@@ -265,7 +265,7 @@ func (p *Plan) continueTrial(index int64, decision search.Turn, predecessor, fro
 		planned.Checkpoint, how = &c, fmt.Sprintf("it resumes from the checkpoint of step %d", c.Step)
 	}
 	value, _ := b.formatValueOf(predecessor)
-	planned.Why = fmt.Sprintf("trial %d, with %s %s, was %s; ", predecessor.Index, b.Parameter, value, decision.Why)
+	planned.Why = fmt.Sprintf("trial %d, with %s %s, was %s; ", predecessor.Index, b.Parameter, value, decision.Reason)
 	if decision.Explore {
 		planned.Why += fmt.Sprintf("trial %d, one of the best, takes its place%s; ", from.Index, p.describeChanges(from.Params, params))
 	}
@@ -281,7 +281,7 @@ func (p *Plan) perturbParameters(e *evaluator, index int64, params sweeps.Params
 	if !inside {
 		return // the trial is from another version of the file
 	}
-	excluded := p.searchHistory(axes, space, nil, noBlock).Excluded
+	excluded := p.searchHistory(axes, space, nil, noBlock).IsExcluded
 	for try := range tries {
 		if beside := space.Perturb(point, p.spec.Seed, int(index)+try<<32); excluded == nil || !excluded(beside) {
 			p.setEvaluatorToPoint(e, axes, beside)

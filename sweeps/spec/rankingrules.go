@@ -35,7 +35,7 @@ type RankingGoal struct {
 	Goal   sweeps.Goal `json:"goal"`
 }
 
-// RankingConstraint is a metric constraint; see [sweeps.Limit].
+// RankingConstraint is a metric constraint; see [sweeps.MetricConstraint].
 type RankingConstraint struct {
 	Metric string  `json:"metric"`
 	Least  bool    `json:"at_least"`
@@ -45,16 +45,16 @@ type RankingConstraint struct {
 
 // RankingRules returns the rules by which the sweep ranks its configurations.
 func (s *Spec) RankingRules() RankingRules {
-	rules := RankingRules{Front: s.Front() != nil, Roles: map[string]Role{}}
+	rules := RankingRules{Front: s.ParetoObjectives() != nil, Roles: map[string]Role{}}
 	for _, o := range s.Objectives() {
 		rules.Goals = append(rules.Goals, RankingGoal{o.Name, o.Goal})
 	}
-	for _, l := range s.Limits {
+	for _, l := range s.MetricConstraints {
 		rules.Constraints = append(rules.Constraints, RankingConstraint(l))
 	}
 	for _, p := range s.Space.Parameters() {
 		// A table does not show that a width follows from the compared model, so with the same role it would be compared on its own.
-		if role := s.RoleOf(p.Name); role.Stated && (role.Follows == "" || !role.Role.Splits() || strings.HasPrefix(p.Name, role.Follows+".")) {
+		if role := s.RoleOf(p.Name); role.Stated && (role.Follows == "" || !role.Role.SplitsSearch() || strings.HasPrefix(p.Name, role.Follows+".")) {
 			rules.Roles[p.Name] = role.Role
 		}
 	}

@@ -61,9 +61,9 @@ func (s *Spec) forEachRequiredCondition(fn func(r requirement, names [][]string)
 	}
 }
 
-// NeverMet returns a condition of the requirements that no worker with these labels meets, whatever its machine is; empty if there is none.
+// UnsatisfiableRequirement returns a condition of the requirements that no worker with these labels meets, whatever its machine is; empty if there is none.
 // Machines add the labels in machineLabels.
-func (s *Spec) NeverMet(labels map[string]string) (never string) {
+func (s *Spec) UnsatisfiableRequirement(labels map[string]string) (never string) {
 	s.forEachRequiredCondition(func(r requirement, names [][]string) bool {
 		ofMachine := slices.ContainsFunc(names, func(path []string) bool {
 			return len(path) != 2 || path[0] != "labels" || slices.Contains(machineLabels, path[1])
@@ -76,8 +76,8 @@ func (s *Spec) NeverMet(labels map[string]string) (never string) {
 	return never
 }
 
-// Least returns the cores and the memory that a worker must have at least, as the requirements say: 0 if they do not.
-func (s *Spec) Least() (least sweeps.Resources) {
+// MinWorkerResources returns the cores and the memory that a worker must have at least, as the requirements say: 0 if they do not.
+func (s *Spec) MinWorkerResources() (least sweeps.Resources) {
 	s.forEachRequiredCondition(func(r requirement, names [][]string) bool {
 		readsOnly := func(resource string) bool {
 			return !slices.ContainsFunc(names, func(path []string) bool {

@@ -51,7 +51,7 @@ func TestNeverMet(t *testing.T) {
 		s, err := Parse([]byte("{method: grid, command: [a], parameters: {x: {value: 1}}, requires: ['"+formula+"']}"), "a.yaml")
 		if err != nil {
 			t.Errorf("%s: %v", formula, err)
-		} else if got := s.NeverMet(map[string]string{"zone": "lab"}); got != want {
+		} else if got := s.UnsatisfiableRequirement(map[string]string{"zone": "lab"}); got != want {
 			t.Errorf("%s: the condition %q is never met, want %q", formula, got, want)
 		}
 	}
@@ -70,7 +70,7 @@ func TestLeast(t *testing.T) {
 		s, err := Parse([]byte("{method: grid, command: [a], parameters: {x: {value: 1}}, requires: ['"+formula+"']}"), "a.yaml")
 		if err != nil {
 			t.Errorf("%s: %v", formula, err)
-		} else if got := s.Least(); got != want {
+		} else if got := s.MinWorkerResources(); got != want {
 			t.Errorf("%s: a worker must have %+v, want %+v", formula, got, want)
 		}
 	}

@@ -105,8 +105,8 @@ func (s *Spec) ComputedResources() (keys []string) {
 	return keys
 }
 
-// NeedsSource returns the text of the resource expressions, or "" if there are none.
-func (s *Spec) NeedsSource() string {
+// ResourcesSource returns the text of the resource expressions, or "" if there are none.
+func (s *Spec) ResourcesSource() string {
 	var list []string
 	for _, r := range s.resourceExprs {
 		list = append(list, fmt.Sprintf("%s (%s)", r.key, r.source))
@@ -115,9 +115,9 @@ func (s *Spec) NeedsSource() string {
 	return strings.Join(list, ", ")
 }
 
-// NeedsOf returns the request of the trial with these parameters. It is safe for concurrent use.
-func (s *Spec) NeedsOf(params sweeps.Params) (sweeps.Resources, error) {
-	needs := s.Needs()
+// ResourcesOf returns the request of the trial with these parameters. It is safe for concurrent use.
+func (s *Spec) ResourcesOf(params sweeps.Params) (sweeps.Resources, error) {
+	needs := s.TrialResources()
 	for _, r := range s.resourceExprs {
 		if err := r.compute(params, &needs); err != nil {
 			return sweeps.Resources{}, err
@@ -198,21 +198,21 @@ func (r *resourceExpr) storeResult(result any, needs *sweeps.Resources) error {
 	return nil
 }
 
-// How many trials [Plan.Requests] computes at most.
+// How many trials [Plan.ResourceRequests] computes at most.
 const (
 	sampledOfGrid  = 10_000
 	sampledOfDraws = 1000
 )
 
-// Requests returns the requests of the plan's trials, or of a sample if the plan is large or adaptive. It is empty for constant
+// ResourceRequests returns the requests of the plan's trials, or of a sample if the plan is large or adaptive. It is empty for constant
 // resources. The error is about the first trial whose request cannot be computed; the list still has the others. The result is cached.
-func (p *Plan) Requests() ([]sweeps.Resources, error) {
+func (p *Plan) ResourceRequests() ([]sweeps.Resources, error) {
 	if len(p.spec.resourceExprs) == 0 {
 		return nil, nil
 	}
 	p.requests.once.Do(func() {
 		for trial := range p.sampleTrials {
-			needs, err := p.spec.NeedsOf(trial.Params)
+			needs, err := p.spec.ResourcesOf(trial.Params)
 			var failed *evaluationError
 			if !errors.As(err, &failed) {
 				p.requests.list = append(p.requests.list, needs)
@@ -226,7 +226,7 @@ func (p *Plan) Requests() ([]sweeps.Resources, error) {
 
 // sampleTrials yields the first trials. A large grid that runs to its end is sampled at random instead, because its first trials all
 // have the same value of the slowest parameter.
-func (p *Plan) sampleTrials(yield func(sweeps.Planned) bool) {
+func (p *Plan) sampleTrials(yield func(sweeps.PlannedTrial) bool) {
 	tries, left := sampledOfGrid, p.RunCap()
 	if p.isSampled {
 		tries = sampledOfDraws

@@ -16,7 +16,7 @@ func planWithResources(resources, rest string) (*Plan, []sweeps.Resources, error
 	if err != nil {
 		return nil, nil, err
 	}
-	requests, err := plan.Requests()
+	requests, err := plan.ResourceRequests()
 	return plan, requests, err
 }
 
@@ -100,23 +100,23 @@ func TestASweepWithResourceExpressions(t *testing.T) {
 	var wg sync.WaitGroup
 	for n := range int64(8) {
 		wg.Go(func() {
-			got, err := s.NeedsOf(sweeps.Params{"model": "large", "n": n})
+			got, err := s.ResourcesOf(sweeps.Params{"model": "large", "n": n})
 			if want := (sweeps.Resources{Memory: 1 << 30, GPUs: 2, CPUs: float64(n)}); err != nil || got != want {
 				t.Errorf("got %v and the error %v, want %v", got, err, want)
 			}
 		})
 	}
 	wg.Wait()
-	if !s.Needs().WantsGPU() || !s.GivesGPU() {
-		t.Errorf("the lower bound %v has no GPU", s.Needs())
+	if !s.TrialResources().WantsGPU() || !s.GivesGPU() {
+		t.Errorf("the lower bound %v has no GPU", s.TrialResources())
 	}
-	if got := s.DescribeNeeds(); got != "memory 1 GiB, cpus (n), gpus ({small: 0.5, large: 2}[model])" {
+	if got := s.DescribeResources(); got != "memory 1 GiB, cpus (n), gpus ({small: 0.5, large: 2}[model])" {
 		t.Errorf("the description is %q", got)
 	}
 	if got := s.Task().Inputs; !slices.Equal(got, []string{"model", "n"}) {
 		t.Errorf("the inputs are %v", got)
 	}
-	if missing := sweeps.Missing([]sweeps.Feature{sweeps.FeatureResourceExprs, sweeps.FeatureTasks}, s.Features()); len(missing) > 0 {
+	if missing := sweeps.MissingFeatures([]sweeps.Feature{sweeps.FeatureResourceExprs, sweeps.FeatureTasks}, s.Features()); len(missing) > 0 {
 		t.Errorf("the sweep does not need %v", missing)
 	}
 	from := &sweeps.Trial{Params: sweeps.Params{"model": "small", "n": int64(2)}}

@@ -8,16 +8,16 @@ import (
 	"swath/sweeps"
 )
 
-// Counting returns which values of a metric make a trial's result. The summaries in the records of ended trials already follow
+// Aggregation returns which values of a metric make a trial's result. The summaries in the records of ended trials already follow
 // this rule; their series do not.
-func (s *Spec) Counting(metric string) sweeps.Counting { return s.Countings()[metric] }
+func (s *Spec) Aggregation(metric string) sweeps.Aggregation { return s.Aggregations()[metric] }
 
-// Countings returns the rules of the metrics of which not the best value counts, by name.
-func (s *Spec) Countings() (rules map[string]sweeps.Counting) {
+// Aggregations returns the rules of the metrics of which not the best value counts, by name.
+func (s *Spec) Aggregations() (rules map[string]sweeps.Aggregation) {
 	for _, r := range s.Metrics {
-		if c := r.Counting(); !c.Best() {
+		if c := r.Aggregation(); !c.UsesBestValue() {
 			if rules == nil {
-				rules = map[string]sweeps.Counting{}
+				rules = map[string]sweeps.Aggregation{}
 			}
 			rules[r.Name] = c
 		}
@@ -27,7 +27,7 @@ func (s *Spec) Countings() (rules map[string]sweeps.Counting) {
 
 // ResultRule returns the rule that selects a trial's result from its series.
 func (s *Spec) ResultRule() sweeps.ResultRule {
-	return sweeps.ResultRule{Goals: s.Objectives(), Limits: s.Limits, Countings: s.Countings()}
+	return sweeps.ResultRule{Goals: s.Objectives(), MetricConstraints: s.MetricConstraints, Aggregations: s.Aggregations()}
 }
 
 // LiveTarget returns the sweep's target if a single value of a running trial reaches it, provided that the trial ends with a result.
@@ -37,9 +37,9 @@ func (s *Spec) LiveTarget() *float64 {
 		return nil
 	}
 	ranksTrials := s.Repeat <= 1 && s.GridSize(Average) == 1 && s.GridSize(Separate) == 1 && s.GridSize(Compared) == 1
-	onlyObjectiveCounts := len(s.Limits) == 0 && len(s.Objectives()) <= 1 && s.Budget == nil
+	onlyObjectiveCounts := len(s.MetricConstraints) == 0 && len(s.Objectives()) <= 1 && s.Budget == nil
 	// A derived value may change when a late input arrives.
-	anyValueCounts := s.Counting(s.Objective.Name).Best() && !s.IsDerived(s.Objective.Name)
+	anyValueCounts := s.Aggregation(s.Objective.Name).UsesBestValue() && !s.IsDerived(s.Objective.Name)
 	if ranksTrials && onlyObjectiveCounts && anyValueCounts {
 		return s.Target
 	}
@@ -66,7 +66,7 @@ func (d *decoder) decodeLast(n *yaml.Node, rule *sweeps.MetricRule) {
 	if n.Kind == yaml.ScalarNode {
 		v, _ = parseScalar(n)
 	}
-	switch v := sweeps.Whole(v).(type) {
+	switch v := sweeps.IntIfIntegral(v).(type) {
 	case bool:
 		rule.Last, rule.Confirmed = v, !v
 	case int64:

@@ -37,7 +37,7 @@ func (s *Spec) ReuseKey(program string) string {
 // metricPatterns returns the patterns by which metrics are read, by the metric's name.
 func (s *Spec) metricPatterns() map[string]any {
 	patterns := map[string]any{}
-	for _, rule := range s.ReadRules() {
+	for _, rule := range s.OutputRules() {
 		switch {
 		case rule.Mean:
 			patterns[rule.Name] = []any{rule.Pattern, "mean"}

@@ -43,7 +43,7 @@ func WithRunCap(source []byte, trials uint64) []byte {
 // WithObjective returns a sweep file with another objective. What else the file says under metric stays, except
 // the rules of another metric.
 func WithObjective(source []byte, o sweeps.Objective) []byte {
-	if LeavesObjective(source) && topLevelValues(source)["metrics"] == nil { // all metrics are recorded so far, and stay so
+	if HasEmptyMetricKey(source) && topLevelValues(source)["metrics"] == nil { // all metrics are recorded so far, and stay so
 		source = withKey(source, "metrics", "all")
 	}
 	metric := flowStyleCopy(topLevelValues(source)["metric"])
@@ -62,15 +62,15 @@ func WithObjective(source []byte, o sweeps.Objective) []byte {
 	return withKey(source, "metric", marshalNode(metric))
 }
 
-// LeavesObjective reports whether a sweep file has the key metric, and no value for it.
-func LeavesObjective(source []byte) bool {
+// HasEmptyMetricKey reports whether a sweep file has the key metric, and no value for it.
+func HasEmptyMetricKey(source []byte) bool {
 	metric, ok := topLevelWithNulls(source)["metric"]
 	return ok && isNull(metric)
 }
 
-// WithUsualGoal returns a sweep file with the goal that its objective has by its name, if the file does not say the goal and a file without one
+// WithInferredGoal returns a sweep file with the goal that its objective has by its name, if the file does not say the goal and a file without one
 // minimizes the wrong metric. Else it returns the file as it is. It is for new sweeps: those that have begun keep their goal.
-func WithUsualGoal(source []byte) []byte {
+func WithInferredGoal(source []byte) []byte {
 	metric := topLevelValues(source)["metric"]
 	if metric == nil {
 		return source
@@ -114,7 +114,7 @@ func WithValue(source []byte, change string) ([]byte, error) {
 // author's file: the value replaces the one that is there, or comes at the end.
 func withKey(source []byte, key, value string) []byte {
 	value = key + ": " + value
-	text := Decoded(source)
+	text := DecodeText(source)
 	if inner, braces := strings.CutSuffix(strings.TrimRightFunc(text, unicode.IsSpace), "}"); braces && strings.HasPrefix(strings.TrimSpace(text), "{") {
 		return []byte(strings.TrimRight(inner, ", \t\r\n") + ", " + value + "}\n")
 	}

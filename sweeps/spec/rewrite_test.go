@@ -17,7 +17,7 @@ func TestWhatFilesSayCanBeReplaced(t *testing.T) {
 			t.Fatalf("%s: %v", change, err)
 		}
 	}
-	source = WithUsualGoal(WithRunCap(WithProgram(source, "my train.py"), 5))
+	source = WithInferredGoal(WithRunCap(WithProgram(source, "my train.py"), 5))
 	s, plan, err := Read(source, "s.yaml")
 	if err != nil {
 		t.Fatalf("%v\n%s", err, source)
@@ -40,7 +40,7 @@ func TestTheGoalComesFromTheNameIfTheFileLacksIt(t *testing.T) {
 		"{name: accuracy, goal: minimize}": sweeps.Minimize, "{name: loss}": sweeps.Minimize, "{name: score}": sweeps.Minimize,
 	} {
 		for _, file := range []string{"method: grid\nparameters: {a: {value: 1}}\nprogram: t.py\nmetric: " + metric, "{method: grid, parameters: {a: {value: 1}}, program: t.py, metric: " + metric + "}"} {
-			s, err := Parse(WithUsualGoal([]byte(file)), "s.yaml")
+			s, err := Parse(WithInferredGoal([]byte(file)), "s.yaml")
 			if err != nil || s.Objective.Goal != want {
 				t.Errorf("%s: %v, %v; want %s", metric, s, err, want)
 			}

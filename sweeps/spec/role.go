@@ -28,8 +28,8 @@ const (
 	Compared Role = "compare"
 )
 
-// Splits reports whether each value of a parameter with this role has its own search and its own best configuration.
-func (r Role) Splits() bool { return r == Separate || r == Compared }
+// SplitsSearch reports whether each value of a parameter with this role has its own search and its own best configuration.
+func (r Role) SplitsSearch() bool { return r == Separate || r == Compared }
 
 var roleNames = []string{string(Tune), string(Average), string(Separate), string(Compared)}
 
@@ -184,7 +184,7 @@ func (s *Space) roleOf(p *param) ParameterRole {
 			case r.Role == Average: // settling changes even a constant seed
 				return follow(r)
 			case s.params[i].dist == Constant:
-			case r.Role.Splits():
+			case r.Role.SplitsSearch():
 				separate = append(separate, r)
 			default:
 				tuned = true
@@ -214,7 +214,7 @@ func (s *Space) zipGroupRole(row *param) ParameterRole {
 func allDiffer(values []any) bool {
 	seen := map[string]bool{}
 	for _, v := range values {
-		seen[string(sweeps.AppendPoint(nil, v))] = true
+		seen[string(sweeps.AppendNormalizedJSON(nil, v))] = true
 	}
 	return len(seen) == len(values)
 }

@@ -26,7 +26,7 @@ func (d *decoder) checkRoles(s *Spec) {
 			continue
 		}
 		if at, has := s.positions.keys["early_terminate"]; has {
-			if text := MixedProblems(s.EarlyStop, r); text != "" {
+			if text := MixedProblemsWarning(s.EarlyTerminate, r); text != "" {
 				warn(at, "%s", text)
 			}
 		}
@@ -34,8 +34,8 @@ func (d *decoder) checkRoles(s *Spec) {
 			warn(p.at, "role: compare needs a single objective, so each value of %q only gets its own Pareto front; hint: turn the other goals into constraints", r.Name)
 		}
 		switch {
-		case s.Method == Grid, s.Trainer == Imported:
-		case !r.Stated && s.Method.Searches():
+		case s.Method == Grid, s.Trainer == ImportedTrainer:
+		case !r.Stated && s.Method.IsAdaptive():
 			warn(p.at, "%s", tunedRoleWarning(s, p, r))
 		case !r.Stated:
 		case crossed == nil && s.Unique && s.RunCap > 0:
@@ -67,7 +67,7 @@ func (d *decoder) checkRoles(s *Spec) {
 			}
 		}
 	}
-	if each := s.PlannedTrials(); crossed.runs > 1 && s.RunCap%each != 0 {
+	if each := s.TrialsPerConfiguration(); crossed.runs > 1 && s.RunCap%each != 0 {
 		warn(s.positions.keys["run_cap"], "run_cap counts trials, and each configuration takes %d, so the last one is incomplete; hint: write run_cap: %d", each, (s.RunCap/each+1)*each)
 	}
 }

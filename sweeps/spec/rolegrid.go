@@ -28,7 +28,7 @@ type roleGrid struct {
 
 // roleGrid returns nil if the method chooses all parameters. A grid has every combination anyway, and an import chooses nothing.
 func (s *Spec) roleGrid() *roleGrid {
-	if s.Trainer == Imported || s.enumeratesGrid() {
+	if s.Trainer == ImportedTrainer || s.enumeratesGrid() {
 		return nil
 	}
 	c := &roleGrid{runs: 1, problems: 1}
@@ -40,7 +40,7 @@ func (s *Spec) roleGrid() *roleGrid {
 		switch r := s.Space.roleOf(p); {
 		case r.Stated && r.Role == Average:
 			c.averagedParams, c.runs = append(c.averagedParams, i), min(c.runs*size, maxRoleCombinations+1)
-		case r.Stated && r.Role.Splits():
+		case r.Stated && r.Role.SplitsSearch():
 			c.separateParams, c.problems = append(c.separateParams, i), min(c.problems*size, maxRoleCombinations+1)
 		}
 	}
@@ -50,9 +50,9 @@ func (s *Spec) roleGrid() *roleGrid {
 	return c
 }
 
-// PlannedTrials returns how many trials the file gives each configuration: one for each seed and fold. A search draws the averaged
+// TrialsPerConfiguration returns how many trials the file gives each configuration: one for each seed and fold. A search draws the averaged
 // parameters whose role the file does not state, so those add none.
-func (s *Spec) PlannedTrials() int64 {
+func (s *Spec) TrialsPerConfiguration() int64 {
 	n := int64(max(s.Repeat, 1))
 	if s.Space == nil || s.enumeratesGrid() {
 		return n * max(s.GridSize(Average), 1)
@@ -75,7 +75,7 @@ func (p *Plan) applyRoleGrid() {
 	if p.roleGrid == nil {
 		return
 	}
-	p.repeat = p.spec.PlannedTrials()
+	p.repeat = p.spec.TrialsPerConfiguration()
 	if b := p.spec.Budget; b != nil {
 		size := min(b.trialCount(p.spec.Method), math.MaxInt64/p.roleGrid.problems)
 		if size < math.MaxInt64/p.roleGrid.problems {
@@ -135,21 +135,21 @@ func (p *Plan) problemPlan(n int64) (*Plan, map[string]any, error) {
 }
 
 // roleGridTrialAt computes a trial that does not depend on results.
-func (p *Plan) roleGridTrialAt(index int64) (sweeps.Planned, error) {
+func (p *Plan) roleGridTrialAt(index int64) (sweeps.PlannedTrial, error) {
 	block := index / p.repeat
 	search, _, err := p.problemPlan(block % p.roleGrid.problems)
 	if err != nil {
-		return sweeps.Planned{}, err
+		return sweeps.PlannedTrial{}, err
 	}
 	planned, err := search.baseTrialAt(block / p.roleGrid.problems * search.repeat)
 	if err != nil {
-		return sweeps.Planned{}, err
+		return sweeps.PlannedTrial{}, err
 	}
 	return p.withSeedAndFold(index, planned)
 }
 
 // withSeedAndFold gives a planned trial its index, and the averaged values and the seed of its place in the block.
-func (p *Plan) withSeedAndFold(index int64, t sweeps.Planned) (sweeps.Planned, error) {
+func (p *Plan) withSeedAndFold(index int64, t sweeps.PlannedTrial) (sweeps.PlannedTrial, error) {
 	place := index % p.repeat
 	values := p.spec.Space.nthCombination(p.roleGrid.averagedParams, place%p.roleGrid.runs)
 	if p.spec.Repeat > 0 {
@@ -157,7 +157,7 @@ func (p *Plan) withSeedAndFold(index int64, t sweeps.Planned) (sweeps.Planned, e
 	}
 	params, err := p.spec.overrideParams(t.Params, values)
 	if err != nil {
-		return sweeps.Planned{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
+		return sweeps.PlannedTrial{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
 	t.Index, t.Params = index, params
 	t.ID = p.trialID(params, index/p.repeat)
@@ -202,10 +202,10 @@ func (s *Spec) overrideParams(from sweeps.Params, values map[string]any) (sweeps
 
 // proposeWithRoles is Propose for a plan with stated roles. A new configuration goes to the problem that has had the fewest trials,
 // and whose search has something to propose.
-func (p *Plan) proposeWithRoles(index int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.Planned, error) {
+func (p *Plan) proposeWithRoles(index int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.PlannedTrial, error) {
 	block := index / p.repeat
 	if i := slices.IndexFunc(trials, func(t *sweeps.Trial) bool { return t.Index/p.repeat == block }); i >= 0 {
-		return p.withSeedAndFold(index, sweeps.Planned{Params: trials[i].Params, Why: "the same configuration with another seed or fold"})
+		return p.withSeedAndFold(index, sweeps.PlannedTrial{Params: trials[i].Params, Why: "the same configuration with another seed or fold"})
 	}
 	type turn struct {
 		problem int64
@@ -218,11 +218,11 @@ func (p *Plan) proposeWithRoles(index int64, trials []*sweeps.Trial, earlier pri
 		turns[n] = turn{n, own, len(slices.DeleteFunc(slices.Clone(own), isAddedTrial))}
 	}
 	slices.SortStableFunc(turns, func(a, b turn) int { return a.planned - b.planned })
-	none := ErrSearched
+	none := ErrSearchExhausted
 	for _, next := range turns {
 		search, values, err := p.problemPlan(next.problem)
 		if err != nil {
-			return sweeps.Planned{}, err
+			return sweeps.PlannedTrial{}, err
 		}
 		own := index // promotions refer to other trials by their real indices
 		if p.spec.Budget == nil {
@@ -238,10 +238,10 @@ func (p *Plan) proposeWithRoles(index int64, trials []*sweeps.Trial, earlier pri
 				none = err
 			}
 		case !errors.Is(err, sweeps.ErrExcluded):
-			return sweeps.Planned{}, err
+			return sweeps.PlannedTrial{}, err
 		}
 	}
-	return sweeps.Planned{}, none
+	return sweeps.PlannedTrial{}, none
 }
 
 // renumberTrials replaces the trials of a problem with copies that have the indices of the problem's own search, whose blocks have a

@@ -18,10 +18,10 @@ func searchAll(t *testing.T, file string, loss func(sweeps.Params) float64) (tri
 	s, p := mustPlan(t, searchHead+file)
 	for i := range p.Size() {
 		planned, err := p.At(i)
-		if s.Method.Searches() {
+		if s.Method.IsAdaptive() {
 			planned, err = p.Propose(i, trials, nil)
 		}
-		if errors.Is(err, ErrSearched) {
+		if errors.Is(err, ErrSearchExhausted) {
 			break
 		}
 		if err != nil || planned.Index != i {
@@ -154,7 +154,7 @@ func TestEditOfARole(t *testing.T) {
 	for method, possible := range map[string]bool{"grid": true, "bayes": false} {
 		before, _ := mustPlan(t, searchHead+fmt.Sprintf(file, method, ""))
 		after, _ := mustPlan(t, searchHead+fmt.Sprintf(file, method, ", role: average"))
-		if c := Compare(&sweeps.Sweep{Dispatched: 1}, before, after); (c.Impossible == nil) != possible || (c.Another == "") != possible {
+		if c := Compare(&sweeps.Sweep{DispatchedTrials: 1}, before, after); (c.Errors == nil) != possible || (c.NewSweepReason == "") != possible {
 			t.Errorf("%s: %+v", method, c)
 		}
 	}

@@ -25,7 +25,7 @@ func roundedComparisons() (options []expr.Option) {
 		options = append(options,
 			expr.Function(op.name, func(args ...any) (any, error) {
 				a, b := exprResultToFloat(args[0]), exprResultToFloat(args[1])
-				if sweeps.Near(a, b) {
+				if sweeps.NearlyEqual(a, b) {
 					a = b
 				}
 				return op.holds(a, b), nil

@@ -18,9 +18,9 @@ func (s *Spec) runsFunction() bool {
 	return name == "trial.py" && len(s.Command) == 2 && bytes.HasPrefix(s.source, []byte(`{"name": `))
 }
 
-// FillsStudy reports whether swath.optimize wrote the file. Its warm_start has the earlier trials of an Optuna study. They are
+// IsOptunaStudy reports whether swath.optimize wrote the file. Its warm_start has the earlier trials of an Optuna study. They are
 // results of that study, whatever ran them, and repeating one would add it to the study twice.
-func (s *Spec) FillsStudy() bool { return s.Env["SWATH_OPTIMIZE"] != "" && s.runsFunction() }
+func (s *Spec) IsOptunaStudy() bool { return s.Env["SWATH_OPTIMIZE"] != "" && s.runsFunction() }
 
 // exactParameter tells an Optuna objective not to fit its values to the ranges that it suggests; see python/swath/_optuna.py.
 const exactParameter = "swath:exact"

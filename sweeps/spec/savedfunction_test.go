@@ -39,7 +39,7 @@ func TestIncludeOfDefineByRunRespectsConstraints(t *testing.T) {
 
 func TestEarlierTrialsOfAStudyAreResults(t *testing.T) {
 	const file = savedFunction + `, "run_cap": 8, "parameters": {"x": {"values": [1, 2, 3]}, "y": {"values": [1, 2]}, "epochs": {"value": 1}}`
-	imported := []Source{{Trials: searchOn(t, mustRead(t, file+"}"), nil, nil, 4, nil)}}
+	imported := []WarmStartSource{{Trials: searchOn(t, mustRead(t, file+"}"), nil, nil, 4, nil)}}
 	for keys, want := range map[string]int{`}`: 6, `, "env": {"SWATH_OPTIMIZE": "1"}}`: 2} {
 		if got := len(searchOn(t, mustRead(t, file+keys), nil, imported, 8, nil)); got != want {
 			t.Errorf("with %s, %d trials ran, want %d", keys, got, want)

@@ -53,7 +53,7 @@ func (d *decoder) decodeInt(n *yaml.Node, what string, minimum, maximum int64) (
 	if n.Kind == yaml.ScalarNode {
 		v, _ = parseScalar(n)
 	}
-	i, ok := sweeps.Whole(v).(int64)
+	i, ok := sweeps.IntIfIntegral(v).(int64)
 	if !ok {
 		hint := ""
 		if _, err := strconv.ParseInt(n.Value, 10, 64); err == nil {

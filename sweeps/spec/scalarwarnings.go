@@ -193,7 +193,7 @@ func (d *decoder) warnOfUnquotedStrings(list []*yaml.Node, values []any) {
 			d.warnf(n, "%s is read as %t, as in W&B; hint: quote it if it is meant as a string", n.Value, b)
 		}
 		if m := trailingZero().FindStringSubmatch(n.Value); m != nil && !decimals[len(m[1])] {
-			d.warnf(n, "%s is read as the number %s; hint: quote it if it is a version", n.Value, command.Python(v))
+			d.warnf(n, "%s is read as the number %s; hint: quote it if it is a version", n.Value, command.FormatPython(v))
 			return
 		}
 	}

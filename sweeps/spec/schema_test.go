@@ -187,7 +187,7 @@ func TestSchemaHasEveryName(t *testing.T) {
 		about, format string
 		names         []string
 	}{
-		{file["command"].description, "`${%s}`", command.Macros()},
+		{file["command"].description, "`${%s}`", command.MacroNames()},
 		{file["method"].description, "`%s`", methods},
 		{file["early_terminate"].description, "`%s`", stopTypes},
 		{parameterKeyDocs()["distribution"].description, "`%s`", distributions},

@@ -26,8 +26,8 @@ func looksLikeSecret(name, value string) bool {
 	return !plain && value != redactedValue && (secretNamePattern().MatchString(name) || secretValuePattern().MatchString(value))
 }
 
-// WithoutKeys returns a sweep file for others to read: without the values of env that look like secrets. names has their names.
-func WithoutKeys(source []byte) (shown []byte, names []string) {
+// RedactSecrets returns a sweep file for others to read: without the values of env that look like secrets. names has their names.
+func RedactSecrets(source []byte) (shown []byte, names []string) {
 	var values []string
 	shown = replaceEnvValues(source, func(name string, n *yaml.Node) *yaml.Node {
 		if !looksLikeSecret(name, n.Value) {
@@ -45,8 +45,8 @@ func WithoutKeys(source []byte) (shown []byte, names []string) {
 	return shown, slices.Compact(names)
 }
 
-// WithKeys puts the values back that WithoutKeys has removed from a file. before is the whole file.
-func WithKeys(source, before []byte) []byte {
+// RestoreSecrets puts the values back that RedactSecrets has removed from a file. before is the whole file.
+func RestoreSecrets(source, before []byte) []byte {
 	known := map[string]*yaml.Node{}
 	for _, v := range envEntries(topLevelValues(before)["env"]) {
 		known[v.key] = v.value

@@ -26,21 +26,21 @@ func TestKeysAreLeftOut(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			shown, names := WithoutKeys(source)
+			shown, names := RedactSecrets(source)
 			after, err := Parse(shown, "a.yaml")
 			if err != nil {
 				t.Fatalf("%v\n%s", err, shown)
 			}
-			if strings.Contains(string(shown), "hf_Qq") || len(names) == 0 || after.Env["OMP_NUM_THREADS"] != "2" || len(after.Refused) != len(names) || !strings.Contains(string(shown), "# a range") {
-				t.Errorf("%q are left out, and %v refused:\n%s", names, after.Refused, shown)
+			if strings.Contains(string(shown), "hf_Qq") || len(names) == 0 || after.Env["OMP_NUM_THREADS"] != "2" || len(after.SubmitErrors) != len(names) || !strings.Contains(string(shown), "# a range") {
+				t.Errorf("%q are left out, and %v refused:\n%s", names, after.SubmitErrors, shown)
 			}
-			again := WithKeys([]byte(strings.Replace(string(shown), "[1, 2]", "[1, 3]", 1)), source)
+			again := RestoreSecrets([]byte(strings.Replace(string(shown), "[1, 2]", "[1, 3]", 1)), source)
 			restored, err := Parse(again, "a.yaml")
-			if err != nil || fmt.Sprint(restored.Env) != fmt.Sprint(before.Env) || len(restored.Refused) > 0 {
+			if err != nil || fmt.Sprint(restored.Env) != fmt.Sprint(before.Env) || len(restored.SubmitErrors) > 0 {
 				t.Errorf("env is %v again, %v\n%s", restored.Env, err, again)
 			}
 			for _, d := range slices.Concat(Differences(source, []byte(rest)), Differences(source, []byte("env: {TOKEN: hf_Qq7Zr1Tt5, DB_PASSWORD: hf_Qqa}\n"+rest))) {
-				if strings.Contains(d.Before+d.After, "hf_Qq") && d.Key != "description" {
+				if strings.Contains(d.OldValue+d.NewValue, "hf_Qq") && d.Key != "description" {
 					t.Errorf("the differences have a key: %v", d)
 				}
 			}
@@ -50,7 +50,7 @@ func TestKeysAreLeftOut(t *testing.T) {
 
 func TestOtherVariablesStay(t *testing.T) {
 	source := "env: {TOKENIZERS_PARALLELISM: 'false', MAX_TOKENS: 4096, CUDA_VISIBLE_DEVICES: 0, DATA: /data/imagenet2012/train, HF_TOKEN: '${envvar:HF_TOKEN}', PASS: 2,\n  PYTORCH_CUDA_ALLOC_CONF: 'expandable_segments:True', MASTER: 'tcp://host:29500', RUN_ID: 2026-12-22_resnet50_long_training_of_the_lab}\n"
-	if shown, names := WithoutKeys([]byte(source)); len(names) > 0 || string(shown) != source {
+	if shown, names := RedactSecrets([]byte(source)); len(names) > 0 || string(shown) != source {
 		t.Errorf("%q are left out", names)
 	}
 }

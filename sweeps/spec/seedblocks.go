@@ -60,7 +60,7 @@ func (p *Plan) alignBlocks(trials []*sweeps.Trial, next int64) ([]*sweeps.Trial,
 		return trials, next
 	}
 	// Closing the gaps gives all seeds and folds to the configurations before and after them.
-	closesGaps := p.repeat > 1 && p.spec.Method.Searches() && !p.spec.legacySearch
+	closesGaps := p.repeat > 1 && p.spec.Method.IsAdaptive() && !p.spec.legacySearch
 	copies := make([]*sweeps.Trial, len(trials))
 	gap := int64(0)
 	for i, t := range trials {

@@ -48,7 +48,7 @@ func (s *Spec) CannotAddSeeds() string {
 	name := s.SeedsToChange()[0]
 	isComputed := func(p *param) bool { return p.name() == name && p.isComputed() }
 	switch {
-	case s.Trainer == Imported:
+	case s.Trainer == ImportedTrainer:
 		return "it was imported"
 	case slices.ContainsFunc(s.Space.params, isComputed):
 		return name + " is computed from other parameters; hint: change those instead"
@@ -60,7 +60,7 @@ func (s *Spec) CannotAddSeeds() string {
 
 // Repetition is a trial that repeats a configuration with an added seed.
 type Repetition struct {
-	Of     int64          // the index of an earlier trial of the configuration
+	Parent int64          // the index of an earlier trial of the configuration
 	Params sweeps.Params  // of that trial
 	Values map[string]any // the fold: the other averaged parameters, by dotted name
 	Phase  Phase
@@ -68,7 +68,7 @@ type Repetition struct {
 }
 
 // Repeat computes a repetition as the trial with this index.
-func (p *Plan) Repeat(index int64, r Repetition) (sweeps.Planned, error) {
+func (p *Plan) Repeat(index int64, r Repetition) (sweeps.PlannedTrial, error) {
 	values := map[string]any{}
 	maps.Copy(values, r.Values)
 	names := p.spec.SeedsToChange()
@@ -77,17 +77,17 @@ func (p *Plan) Repeat(index int64, r Repetition) (sweeps.Planned, error) {
 	}
 	params, err := p.spec.overrideParams(p.spec.withoutOutputPaths(r.Params), values)
 	if err != nil {
-		return sweeps.Planned{}, fmt.Errorf("repeat trial %d of sweep %s: %w", r.Of, p.spec.Name, err)
+		return sweeps.PlannedTrial{}, fmt.Errorf("repeat trial %d of sweep %s: %w", r.Parent, p.spec.Name, err)
 	}
-	t := sweeps.Planned{Index: index, ID: p.trialID(params, index), Params: params, Origin: sweeps.TrialOrigin{Kind: sweeps.OriginSettled, Parent: r.Of}}
+	t := sweeps.PlannedTrial{Index: index, ID: p.trialID(params, index), Params: params, Origin: sweeps.TrialOrigin{Kind: sweeps.OriginSettled, Parent: r.Parent}}
 	switch r.Phase {
 	case Planned:
 		t.Origin.Kind = sweeps.OriginRepeated
-		t.Why = fmt.Sprintf("it repeats trial %d with %s=%d", r.Of, names[0], r.Seed)
+		t.Why = fmt.Sprintf("it repeats trial %d with %s=%d", r.Parent, names[0], r.Seed)
 	case Race:
-		t.Why = fmt.Sprintf("settling repeats trial %d with another seed, to compare it with the other contenders", r.Of)
+		t.Why = fmt.Sprintf("settling repeats trial %d with another seed, to compare it with the other contenders", r.Parent)
 	case Fresh:
-		t.Why = fmt.Sprintf("settling repeats trial %d with a fresh seed, to measure the winner without selection bias", r.Of)
+		t.Why = fmt.Sprintf("settling repeats trial %d with a fresh seed, to measure the winner without selection bias", r.Parent)
 	}
 	return t, nil
 }

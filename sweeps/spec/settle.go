@@ -55,18 +55,18 @@ func (p Phase) Seed(n int) (seed int64, ok bool) {
 	return int64(p)*phaseStride + 1 + int64(n), n < seedsPerPhase
 }
 
-// Phases returns a function that gives the phase of a trial. Its origin says whether settling added it, and its seed in which phase.
+// PhaseClassifier returns a function that gives the phase of a trial. Its origin says whether settling added it, and its seed in which phase.
 // Earlier releases neither sent nor exported origins, so the seed alone decides for their coordinators and for imported trials.
-func (s *Spec) Phases() func(sweeps.OriginKind, sweeps.Params) Phase {
+func (s *Spec) PhaseClassifier() func(sweeps.OriginKind, sweeps.Params) Phase {
 	seedName := s.SeedsToChange()[0]
 	return func(origin sweeps.OriginKind, params sweeps.Params) Phase {
 		// Compatibility: needed for releases up to ea8ae682.
-		lacksOrigin := origin == sweeps.OriginUnknown || (origin == "" && s.Trainer == Imported)
+		lacksOrigin := origin == sweeps.OriginUnknown || (origin == "" && s.Trainer == ImportedTrainer)
 		if s.Settle == nil || (origin != sweeps.OriginSettled && !lacksOrigin) {
 			return Planned
 		}
 		v, _ := params.Get(seedName)
-		seed, _ := sweeps.Whole(v).(int64)
+		seed, _ := sweeps.IntIfIntegral(v).(int64)
 		for _, p := range []Phase{Race, Fresh} {
 			if first, _ := p.Seed(0); seed >= first && seed < first+seedsPerPhase {
 				return p
@@ -78,12 +78,12 @@ func (s *Spec) Phases() func(sweeps.OriginKind, sweeps.Params) Phase {
 
 // SettlesFinalists reports whether only the best configurations race, and only with added seeds, because a search or early stopping has
 // selected them for their earlier results. In a plain grid, all configurations and seeds count.
-func (s *Spec) SettlesFinalists() bool { return s.Method != Grid || s.EarlyStop != nil }
+func (s *Spec) SettlesFinalists() bool { return s.Method != Grid || s.EarlyTerminate != nil }
 
 // ReplacedSeed reports whether a repetition ran with another seed than it was given, as a define-by-run trial may. Such a trial is not
 // recognized as a repetition, so settling would ask for it again and again.
 func (s *Spec) ReplacedSeed(t *sweeps.Trial) bool {
-	return s.DefineByRun && t.Origin.Kind == sweeps.OriginSettled && s.Phases()(t.Origin.Kind, t.Params) == Planned
+	return s.DefineByRun && t.Origin.Kind == sweeps.OriginSettled && s.PhaseClassifier()(t.Origin.Kind, t.Params) == Planned
 }
 
 // withoutSettleTrials removes the trials that settling added. A search must not learn from them, because it takes neighboring
@@ -99,7 +99,7 @@ func (s *Spec) withoutSettleTrials(trials []*sweeps.Trial) []*sweeps.Trial {
 func WithSettle(source []byte, s Settle) []byte {
 	var parts []string
 	if s.Within != 0 {
-		parts = append(parts, "within: "+command.Python(s.Within))
+		parts = append(parts, "within: "+command.FormatPython(s.Within))
 	}
 	if s.MaxSeeds != 0 {
 		parts = append(parts, fmt.Sprint("max_seeds: ", s.MaxSeeds))
@@ -141,7 +141,7 @@ func (d *decoder) decodeSettle(s *Spec, n *yaml.Node) *Settle {
 		}
 	}
 	// In an imported sweep, the key only says how to rank the seeds that were added.
-	if why := s.CannotSettle(); why != "" && s.Trainer != Imported && len(d.errs) == 0 {
+	if why := s.CannotSettle(); why != "" && s.Trainer != ImportedTrainer && len(d.errs) == 0 {
 		d.errorf(n, "settle %s", why)
 	}
 	return out
@@ -150,11 +150,11 @@ func (d *decoder) decodeSettle(s *Spec, n *yaml.Node) *Settle {
 // CannotSettle says why the file cannot have the key settle, as the rest of a sentence about it. It is empty if the file can.
 func (s *Spec) CannotSettle() string {
 	switch {
-	case s.Trainer == Imported:
+	case s.Trainer == ImportedTrainer:
 		return "cannot run trials of an imported sweep"
-	case s.Front() != nil || len(s.Objectives()) > 1:
+	case s.ParetoObjectives() != nil || len(s.Objectives()) > 1:
 		return "needs a single objective, but several metrics have a goal"
-	case s.Objective.Name == "" && !LeavesObjective(s.source):
+	case s.Objective.Name == "" && !HasEmptyMetricKey(s.source):
 		return "needs an objective, such as metric: {name: loss, goal: minimize}"
 	case s.Method.Promotes():
 		return fmt.Sprintf("compares complete training runs, so it cannot be combined with method %s", s.Method)
@@ -171,7 +171,7 @@ func (s *Spec) CannotSettle() string {
 // checkSettle refuses a grid that stops before its end, because the added trials would take the indices of the remaining ones.
 func (p *Plan) checkSettle() error {
 	s := p.spec
-	if s.Settle == nil || s.Trainer == Imported || s.Method != Grid || s.RunCap == 0 || s.RunCap >= p.end {
+	if s.Settle == nil || s.Trainer == ImportedTrainer || s.Method != Grid || s.RunCap == 0 || s.RunCap >= p.end {
 		return nil
 	}
 	return s.errorAt(s.positions.keys["settle"], "settle needs the whole grid, so it cannot be combined with run_cap: %d", s.RunCap)

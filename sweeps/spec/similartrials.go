@@ -7,9 +7,9 @@ import (
 	"swath/sweeps"
 )
 
-// Like reports whether a trial of another sweep could be one of this file, judging each parameter separately: it has the same
+// CoversParams reports whether a trial of another sweep could be one of this file, judging each parameter separately: it has the same
 // parameters, and each has one of the file's values or a number between them. So the trials of the file take about as long.
-func (s *Spec) Like(trial sweeps.Params) bool {
+func (s *Spec) CoversParams(trial sweeps.Params) bool {
 	names := 0
 	for _, p := range s.Space.params {
 		if p.zipMembers != nil {

@@ -30,7 +30,7 @@ func TestTrialsThatTellTheTimeOfOthers(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", c.more, err)
 		}
-		if got := s.Like(c.is); got != c.want {
+		if got := s.CoversParams(c.is); got != c.want {
 			t.Errorf("%s: a trial with %v: %v", c.more, c.is, got)
 		}
 	}

@@ -159,7 +159,7 @@ func (p *param) quantile(x float64) any {
 // clampToBounds clamps a drawn number to the bounds, which rounding may have passed, and makes it canonical.
 func (p *param) clampToBounds(v float64) any {
 	v = min(max(v, p.lo), p.hi)
-	c, err := sweeps.Canonical(v)
+	c, err := sweeps.CanonicalValue(v)
 	if err != nil { // impossible: the bounds are finite
 		return p.lo
 	}
@@ -178,8 +178,8 @@ type ParameterInfo struct {
 	Text string
 }
 
-// Inputs returns the values that may name files which trials read. If all trials get the name of one JSON file, they more likely write it.
-func (s *Space) Inputs() (list []any) {
+// PossibleInputFiles returns the values that may name files which trials read. If all trials get the name of one JSON file, they more likely write it.
+func (s *Space) PossibleInputFiles() (list []any) {
 	for _, p := range s.params {
 		values := slices.Concat(p.values, p.distinct, p.includeValues)
 		if len(values) == 1 && path.Ext(fmt.Sprint(values[0])) == ".json" {

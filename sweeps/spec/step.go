@@ -52,7 +52,7 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 			continue
 		}
 		f, _ := v.Float64()
-		c, err := sweeps.Canonical(f)
+		c, err := sweeps.CanonicalValue(f)
 		if err != nil {
 			d.errorf(minimum, "%s: %v", name, err)
 			return

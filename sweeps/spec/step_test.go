@@ -13,7 +13,7 @@ func TestStep(t *testing.T) {
 	for _, method := range append(proposers(), "grid", "random") {
 		p := mustRead(t, "program: a\nmetric: {name: acc}\nrun_cap: 40\nparameters: {x: {min: 0.1, max: 0.45, step: 0.1}}\nmethod: "+method)
 		var rows []*sweeps.Trial
-		if p.spec.Method.Searches() {
+		if p.spec.Method.IsAdaptive() {
 			rows = propose(t, p, int64(len(want)), func(sweeps.Params) float64 { return 1 })
 		} else {
 			for i := range p.Size() {

@@ -12,8 +12,8 @@ import (
 	"swath/sweeps"
 )
 
-// Submitted is a sweep with its file and the text of its project, which may be unknown.
-type Submitted struct {
+// SubmittedSweep is a sweep with its file and the text of its project, which may be unknown.
+type SubmittedSweep struct {
 	Sweep *sweeps.Sweep
 	Spec  *Spec
 	Text  sweeps.SourceText
@@ -21,16 +21,16 @@ type Submitted struct {
 
 // ChangedSince names what differs from an earlier sweep: source files, keys of config files, data, parameters, and other keys of the
 // sweep file. It returns no values, because a config may hold a secret.
-func (s Submitted) ChangedSince(before Submitted) []string {
+func (s SubmittedSweep) ChangedSince(before SubmittedSweep) []string {
 	names := s.changedFiles(before)
-	data := func(of Submitted) map[string]any {
+	data := func(of SubmittedSweep) map[string]any {
 		stamps := map[string]any{}
 		for _, d := range of.Sweep.Data {
 			stamps[d.Path] = d.Stamp
 		}
 		return stamps
 	}
-	ranges := func(of Submitted) map[string]any {
+	ranges := func(of SubmittedSweep) map[string]any {
 		all := map[string]any{}
 		for _, p := range of.Spec.Space.Parameters() {
 			all[p.Name] = p
@@ -53,7 +53,7 @@ func (s Submitted) ChangedSince(before Submitted) []string {
 	return unique
 }
 
-func (s Submitted) changedFiles(before Submitted) (names []string) {
+func (s SubmittedSweep) changedFiles(before SubmittedSweep) (names []string) {
 	if s.Text.IsZero() || before.Text.IsZero() {
 		if a, b := before.Sweep.Code.Version, s.Sweep.Code.Version; a != "" && b != "" && !sweeps.SameCode(a, b) {
 			return []string{"code"}
@@ -77,7 +77,7 @@ func (s Submitted) changedFiles(before Submitted) (names []string) {
 
 // configOf returns the values of a YAML or JSON file whose text is stored, or nil.
 func configOf(f sweeps.SourceFile) (values map[string]any) {
-	if !slices.Contains([]string{".yaml", ".yml", ".json"}, path.Ext(f.Path)) || yaml.Unmarshal([]byte(Decoded([]byte(f.Text))), &values) != nil {
+	if !slices.Contains([]string{".yaml", ".yml", ".json"}, path.Ext(f.Path)) || yaml.Unmarshal([]byte(DecodeText([]byte(f.Text))), &values) != nil {
 		return nil
 	}
 	return values

@@ -18,5 +18,5 @@ func WithTimeLimit(source []byte, text string) ([]byte, error) {
 
 // OutOfTime reports whether a sweep with this file has ended because it used up its time limit.
 func (s *Spec) OutOfTime(sw *sweeps.Sweep) bool {
-	return sw.State == sweeps.SweepCancelled && s.TimeLimit > 0 && sw.Ran >= s.TimeLimit
+	return sw.State == sweeps.SweepCancelled && s.TimeLimit > 0 && sw.RunTime >= s.TimeLimit
 }

@@ -122,7 +122,7 @@ func undeclaredValues(versions []fileVersion, trials iter.Seq2[int64, sweeps.Par
 	}
 	declared := make([][]string, len(versions))
 	for i, v := range versions {
-		declared[i] = v.file.Declared()
+		declared[i] = v.file.DeclaredParameters()
 	}
 	for index, params := range trials {
 		at := len(versions) - 1

@@ -47,7 +47,7 @@ func permute(number, count int64, key uint64) int64 {
 // checkUnique refuses constraints that leave next to nothing, because in a mixed order points are tried one by one.
 func (p *Plan) checkUnique() error {
 	const rare = 10_000
-	left := p.size - p.Count().Excluded
+	left := p.size - p.Count().ExcludedTrials
 	if left > p.size/rare {
 		return nil
 	}
@@ -57,8 +57,8 @@ func (p *Plan) checkUnique() error {
 // maxDrawsCompared is how many draws are compared to find repeated points.
 const maxDrawsCompared = 1000
 
-// Repeats warns of a random sweep over so few points that it draws some of them again; nil for none.
-func (p *Plan) Repeats() *FileError {
+// DuplicateDrawsWarning warns of a random sweep over so few points that it draws some of them again; nil for none.
+func (p *Plan) DuplicateDrawsWarning() *FileError {
 	if p.spec.Method != Random || !p.isSampled || p.roleGrid != nil || p.spec.DefineByRun || !p.spec.Space.isEnumerable(1) {
 		return nil
 	}
@@ -69,7 +69,7 @@ func (p *Plan) Repeats() *FileError {
 		if err != nil {
 			continue // its trial will report the error
 		}
-		point := string(sweeps.AppendPoint(nil, p.spec.Space.buildParams(e.values, e.isKnown)))
+		point := string(sweeps.AppendNormalizedJSON(nil, p.spec.Space.buildParams(e.values, e.isKnown)))
 		if seen[point] {
 			duplicates++
 		}

@@ -1,7 +1,7 @@
 package spec
 
-// Varied returns the names of the hyperparameters that the file varies. Seeds, folds, output paths and derived parameters are left out.
-func (s *Spec) Varied() (names []string) {
+// VariedParameters returns the names of the hyperparameters that the file varies. Seeds, folds, output paths and derived parameters are left out.
+func (s *Spec) VariedParameters() (names []string) {
 	configurations := s.Configurations()
 	for _, p := range s.Space.Parameters() {
 		varies := p.Distribution != Constant && p.Distribution != Derived && p.Size != 1

@@ -67,8 +67,8 @@ func TestOddFilesOfWandb(t *testing.T) {
 			t.Errorf("%s: %v", c.name, err)
 			continue
 		}
-		if p.Size() != 2 || len(s.Refused) > 0 {
-			t.Errorf("%s: %d points, refused: %v", c.name, p.Size(), s.Refused)
+		if p.Size() != 2 || len(s.SubmitErrors) > 0 {
+			t.Errorf("%s: %d points, refused: %v", c.name, p.Size(), s.SubmitErrors)
 		}
 		switch {
 		case c.warning == "" && len(s.Warnings) > 0:
@@ -136,12 +136,12 @@ func TestProgramFromOutside(t *testing.T) {
 		"\xff\xfem\x00e\x00t\x00h\x00o\x00d\x00:\x00 \x00g\x00r\x00i\x00d\x00\n\x00p\x00a\x00r\x00a\x00m\x00e\x00t\x00e\x00r\x00s\x00:\x00 \x00{\x00a\x00:\x00 \x00{\x00v\x00a\x00l\x00u\x00e\x00s\x00:\x00 \x00[\x001\x00,\x002\x00]\x00}\x00}\x00",
 	} {
 		s, p, err := Read([]byte(file), "sweep.yaml")
-		if err != nil || len(s.Refused) != 1 || p.Size() != 2 {
+		if err != nil || len(s.SubmitErrors) != 1 || p.Size() != 2 {
 			t.Errorf("%q: %v, refused: %v", file, err, s)
 			continue
 		}
 		s, err = Parse(WithProgram([]byte(file), "my train.py"), "sweep.yaml")
-		if err != nil || len(s.Refused) > 0 {
+		if err != nil || len(s.SubmitErrors) > 0 {
 			t.Errorf("%q with a program: %v", file, err)
 			continue
 		}

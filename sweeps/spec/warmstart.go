@@ -13,17 +13,17 @@ import (
 // An earlier trial, of a sweep in warm_start or of an earlier version of the file, is a result or an estimate. It is a result if this
 // file would run exactly the same trial, so the search does not repeat it. Any other trial is an estimate; see package search.
 
-// Source is a sweep of warm_start.
-type Source struct {
+// WarmStartSource is a sweep of warm_start.
+type WarmStartSource struct {
 	Name   string
 	Trials []*sweeps.Trial
-	// Same reports whether a trial ran the same program, code, data and environment as the trials of this sweep. Nil means none did.
-	Same func(*sweeps.Trial) bool
+	// RanSameProgram reports whether a trial ran the same program, code, data and environment as the trials of this sweep. Nil means none did.
+	RanSameProgram func(*sweeps.Trial) bool
 }
 
-// RunsLike reports whether the files start the same command. [Spec.ReuseKey] covers the rest of what makes trials identical. The
+// RunsSameCommand reports whether the files start the same command. [Spec.ReuseKey] covers the rest of what makes trials identical. The
 // result of a member of a population depends on its whole history, so it is like no other.
-func (s *Spec) RunsLike(other *Spec) bool {
+func (s *Spec) RunsSameCommand(other *Spec) bool {
 	a, b := *s, *other
 	a.Seed, b.Seed = 0, 0 // finished define-by-run trials have all the parameters that they drew
 	return other.Method != PBT && slices.Equal(a.trainerIdentity(), b.trainerIdentity())
@@ -50,7 +50,7 @@ func (p *Plan) hasFixedSchedule() bool { return p.spec.Method == Hyperband || p.
 
 // separatePriorTrials separates the trials that count as the sweep's own from the prior. The configuration of index next stays, because its
 // remaining repetitions are copied from it.
-func (p *Plan) separatePriorTrials(trials []*sweeps.Trial, sources []Source, next int64) (own []*sweeps.Trial, prior priorTrials) {
+func (p *Plan) separatePriorTrials(trials []*sweeps.Trial, sources []WarmStartSource, next int64) (own []*sweeps.Trial, prior priorTrials) {
 	var edited, extended []*sweeps.Trial
 	for _, t := range trials {
 		switch {
@@ -102,12 +102,12 @@ func (p *Plan) outdatedParameters(t *sweeps.Trial) []string {
 }
 
 // isIdenticalResult reports whether a trial of another sweep is a result of this one. It may still lie outside the search space.
-func (p *Plan) isIdenticalResult(source Source, t *sweeps.Trial) bool {
+func (p *Plan) isIdenticalResult(source WarmStartSource, t *sweeps.Trial) bool {
 	return t.State == sweeps.TrialFinished && p.ranSameProgram(source, t) && len(p.warmStartDifferences(t.Params)) == 0
 }
 
-func (p *Plan) ranSameProgram(source Source, t *sweeps.Trial) bool {
-	return p.spec.FillsStudy() || (source.Same != nil && source.Same(t))
+func (p *Plan) ranSameProgram(source WarmStartSource, t *sweeps.Trial) bool {
+	return p.spec.IsOptunaStudy() || (source.RanSameProgram != nil && source.RanSameProgram(t))
 }
 
 // warmStartDifferences is like differingParameters for a trial of another sweep, which must also have the full budget.
@@ -192,15 +192,15 @@ func (p *Plan) addPriorToHistory(h *search.History, space search.Space, k priorT
 		}
 		return list
 	}
-	own := len(h.Finished)
-	h.Finished = append(observe(k.results), h.Finished...)
+	own := len(h.Results)
+	h.Results = append(observe(k.results), h.Results...)
 	var estimates [][]search.Result
 	for _, group := range k.estimates {
 		estimates = append(estimates, observe(group))
 	}
 	*h = h.WithEstimates(space, estimates)
 	if k.hasWarmStart { // an early edit does not end the random start
-		h.Earlier = len(h.Finished) - own
+		h.WarmStartCount = len(h.Results) - own
 	}
 	return h.NextEstimate(space, estimates, p.maxRerunEstimates())
 }
@@ -213,16 +213,16 @@ func (p *Plan) trialLocator(axes []axis, space search.Space) func(*sweeps.Trial)
 // maxRerunEstimates is how many estimates may run first: a quarter of the trials that remained at the last edit, and no more than the random start that they replace.
 func (p *Plan) maxRerunEstimates() int {
 	if p.spec.RunCap == 0 {
-		return search.Spread
+		return search.DefaultInitialPoints
 	}
-	return int(min(max(p.spec.RunCap-p.firstIndex, 0)/4/p.repeat, search.Spread))
+	return int(min(max(p.spec.RunCap-p.firstIndex, 0)/4/p.repeat, search.DefaultInitialPoints))
 }
 
 // withoutTransientFailures removes the configurations whose trials all failed transiently, so that the search continues as if they had never
 // run, and usually proposes them again. A configuration that fails a second time stays, as one without a result, or the search could
 // repeat it for ever.
 func (p *Plan) withoutTransientFailures(trials []*sweeps.Trial, next int64) (kept []*sweeps.Trial) {
-	if !p.spec.Replaces() {
+	if !p.spec.ReplacesTransientFailures() {
 		return trials
 	}
 	missed := map[string]bool{}
@@ -243,15 +243,17 @@ func (p *Plan) withoutTransientFailures(trials []*sweeps.Trial, next int64) (kep
 	return kept
 }
 
-// Replaces reports whether the method may propose a configuration again after a transient failure.
-func (s *Spec) Replaces() bool {
-	return s.Method.Searches() && s.Method != Hyperband && s.Method != PBT
+// ReplacesTransientFailures reports whether the method may propose a configuration again after a transient failure.
+func (s *Spec) ReplacesTransientFailures() bool {
+	return s.Method.IsAdaptive() && s.Method != Hyperband && s.Method != PBT
 }
 
-// Replaced returns the indices of the transient failures that another trial with the same parameters has replaced, so that a rerun
-// would only repeat it. The trials are in order of index, and of a file for which [Spec.Replaces] is true.
-func Replaced(trials []*sweeps.Trial) map[int64]bool {
-	key := func(t *sweeps.Trial) string { return string(sweeps.AppendPoint(nil, map[string]any(t.Params))) }
+// ReplacedFailures returns the indices of the transient failures that another trial with the same parameters has replaced, so that a rerun
+// would only repeat it. The trials are in order of index, and of a file for which [Spec.ReplacesTransientFailures] is true.
+func ReplacedFailures(trials []*sweeps.Trial) map[int64]bool {
+	key := func(t *sweeps.Trial) string {
+		return string(sweeps.AppendNormalizedJSON(nil, map[string]any(t.Params)))
+	}
 	current := map[string]*sweeps.Trial{} // the one that finished, or else the latest
 	for _, t := range trials {
 		if k := key(t); t.State != sweeps.TrialCancelled && (current[k] == nil || current[k].State != sweeps.TrialFinished) {
@@ -267,16 +269,16 @@ func Replaced(trials []*sweeps.Trial) map[int64]bool {
 	return replaced
 }
 
-// Earlier counts the earlier trials that a search learns from.
-type Earlier struct {
+// PriorSummary counts the earlier trials that a search learns from.
+type PriorSummary struct {
 	Results, Estimates int
 	// Differences has the parameters in which estimates differ. OtherProgram says that some ran another program, code, data or environment.
 	Differences  []string
 	OtherProgram bool
 }
 
-// Earlier counts the finished trials of warm_start, and of earlier versions of the file, that lie in the search space.
-func (p *Plan) Earlier(trials []*sweeps.Trial, sources []Source) (n Earlier) {
+// SummarizePrior counts the finished trials of warm_start, and of earlier versions of the file, that lie in the search space.
+func (p *Plan) SummarizePrior(trials []*sweeps.Trial, sources []WarmStartSource) (n PriorSummary) {
 	axes, space := p.spec.Space.searchAxes()
 	usable := func(t *sweeps.Trial) bool {
 		_, inside := p.pointOf(axes, space, t.Params)
@@ -309,14 +311,14 @@ func (p *Plan) Earlier(trials []*sweeps.Trial, sources []Source) (n Earlier) {
 	return n
 }
 
-// Results returns the trials of a source that are results of this sweep, including those outside its search space.
-func (p *Plan) Results(source Source) []*sweeps.Trial {
+// IdenticalResults returns the trials of a source that are results of this sweep, including those outside its search space.
+func (p *Plan) IdenticalResults(source WarmStartSource) []*sweeps.Trial {
 	return slices.DeleteFunc(slices.Clone(source.Trials), func(t *sweeps.Trial) bool { return !p.isIdenticalResult(source, t) })
 }
 
-// Unstarted returns how many trials the baseline and the items of include need that none of the trials stands for.
-func (p *Plan) Unstarted(trials []*sweeps.Trial) (n int64) {
-	if p.spec.Method.Searches() {
+// UnstartedInitialTrials returns how many trials the baseline and the items of include need that none of the trials stands for.
+func (p *Plan) UnstartedInitialTrials(trials []*sweeps.Trial) (n int64) {
+	if p.spec.Method.IsAdaptive() {
 		trials, _ = p.separatePriorTrials(trials, nil, math.MaxInt64)
 	}
 	for _, q := range p.subplans {

@@ -14,8 +14,8 @@ import (
 )
 
 // identical returns a warm start whose trials ran the same program.
-func identical(trials []*sweeps.Trial) []Source {
-	return []Source{{Trials: trials, Same: func(*sweeps.Trial) bool { return true }}}
+func identical(trials []*sweeps.Trial) []WarmStartSource {
+	return []WarmStartSource{{Trials: trials, RanSameProgram: func(*sweeps.Trial) bool { return true }}}
 }
 
 const refining = `
@@ -37,11 +37,11 @@ func valley(p sweeps.Params) float64 {
 }
 
 // searchOn continues a search until it has n trials, or its space is exhausted. A trial fails with the outcome that fails returns.
-func searchOn(t *testing.T, p *Plan, trials []*sweeps.Trial, sources []Source, n int, fails func(sweeps.Planned) sweeps.Outcome) []*sweeps.Trial {
+func searchOn(t *testing.T, p *Plan, trials []*sweeps.Trial, sources []WarmStartSource, n int, fails func(sweeps.PlannedTrial) sweeps.Outcome) []*sweeps.Trial {
 	t.Helper()
 	for trials = slices.Clone(trials); len(trials) < n; {
 		planned, err := p.Propose(int64(len(trials)), trials, sources)
-		if errors.Is(err, ErrSearched) {
+		if errors.Is(err, ErrSearchExhausted) {
 			break
 		}
 		if err != nil {
@@ -63,8 +63,8 @@ func searchOn(t *testing.T, p *Plan, trials []*sweeps.Trial, sources []Source, n
 // editedSweep returns a sweep whose file was edited after some trials.
 func editedSweep(t *testing.T, before, after string, trials int) (*sweeps.Sweep, *Plan) {
 	t.Helper()
-	sw := &sweeps.Sweep{Source: []byte(before), File: "s.yaml", Next: int64(trials), Dispatched: int64(trials)}
-	sw.Revise([]byte(after), "s.yaml", time.Time{})
+	sw := &sweeps.Sweep{Source: []byte(before), File: "s.yaml", Next: int64(trials), DispatchedTrials: int64(trials)}
+	sw.AddFileVersion([]byte(after), "s.yaml", time.Time{})
 	_, p, err := ReadSweep(sw)
 	if err != nil {
 		t.Fatal(err)
@@ -114,12 +114,12 @@ func TestEarlierTrialsAreResultsOnlyIfIdentical(t *testing.T) {
 		derived + "  size: {value: big}\n": "{0 15 [size] false}",
 		derived + "repeat: 3\n":            "{0 15 [seed] false}",
 	} {
-		if got := fmt.Sprint(mustRead(t, file).Earlier(nil, identical(earlier))); got != want {
+		if got := fmt.Sprint(mustRead(t, file).SummarizePrior(nil, identical(earlier))); got != want {
 			t.Errorf("%s: %s, want %s", file, got, want)
 		}
 	}
-	p, otherCode := mustRead(t, derived), []Source{{Trials: earlier}}
-	if got := fmt.Sprint(p.Earlier(nil, otherCode)); got != "{0 15 [] true}" {
+	p, otherCode := mustRead(t, derived), []WarmStartSource{{Trials: earlier}}
+	if got := fmt.Sprint(p.SummarizePrior(nil, otherCode)); got != "{0 15 [] true}" {
 		t.Errorf("trials of another program: %s", got)
 	}
 	if same, other := searchOn(t, p, nil, identical(earlier), 99, nil), searchOn(t, p, nil, otherCode, 99, nil); len(same) != 0 || len(other) != 15 {
@@ -131,7 +131,7 @@ func TestAnEditOfAConstantTurnsResultsIntoEstimates(t *testing.T) {
 	const starts = "include: [{x: 5, y: 3, epochs: 2}]\nbaseline: {x: 1, y: 1}\n"
 	short := searchOn(t, mustRead(t, refining+starts), nil, nil, 99, nil)
 	_, p := editedSweep(t, refining+starts, longer+starts, len(short))
-	if got := fmt.Sprint(p.Earlier(short, nil), p.Unstarted(short)); got != "{1 14 [epochs] false} 1" {
+	if got := fmt.Sprint(p.SummarizePrior(short, nil), p.UnstartedInitialTrials(short)); got != "{1 14 [epochs] false} 1" {
 		t.Errorf("earlier and unstarted trials: %s", got)
 	}
 	added := searchOn(t, p, short, nil, 99, nil)[len(short):]
@@ -152,14 +152,14 @@ func TestEstimatesAreShiftedToTheResults(t *testing.T) {
 	axes, space := p.spec.Space.searchAxes()
 	h := p.searchHistory(axes, space, own, -1)
 	p.addPriorToHistory(&h, space, k, p.trialLocator(axes, space))
-	for _, r := range h.Finished {
+	for _, r := range h.Results {
 		planned, err := p.trialAtPoint(0, axes, r.Point)
 		if err != nil || math.Abs(r.Value-valley(planned.Params)) > 1e-9 {
 			t.Errorf("the model has %v for %s (%v)", r.Value, planned.Params.JSON(), err)
 		}
 	}
-	if len(h.Finished) != 15 {
-		t.Errorf("the model has %d values for 15 configurations", len(h.Finished))
+	if len(h.Results) != 15 {
+		t.Errorf("the model has %d values for 15 configurations", len(h.Results))
 	}
 }
 
@@ -173,8 +173,8 @@ func TestTransientFailuresAreMissingResults(t *testing.T) {
 		}
 		return list
 	}
-	everyFourth := func(out sweeps.Outcome) func(sweeps.Planned) sweeps.Outcome {
-		return func(p sweeps.Planned) sweeps.Outcome { return map[bool]sweeps.Outcome{true: out}[p.Index%4 == 1] }
+	everyFourth := func(out sweeps.Outcome) func(sweeps.PlannedTrial) sweeps.Outcome {
+		return func(p sweeps.PlannedTrial) sweeps.Outcome { return map[bool]sweeps.Outcome{true: out}[p.Index%4 == 1] }
 	}
 	for _, method := range proposers() {
 		p := mustRead(t, strings.NewReplacer("bayes", method, "{values: [1, 2, 3]}", "{min: 0.0, max: 5.0}").Replace(refining))
@@ -184,18 +184,18 @@ func TestTransientFailuresAreMissingResults(t *testing.T) {
 		}
 		axes, space := p.spec.Space.searchAxes()
 		h := p.searchHistory(axes, space, searchOn(t, p, nil, nil, 2, everyFourth(sweeps.Outcome{Class: sweeps.ClassOOM, Message: rateLimit.Message})), -1)
-		if len(h.Finished) != 2 || !math.IsNaN(h.Finished[1].Value) {
+		if len(h.Results) != 2 || !math.IsNaN(h.Results[1].Value) {
 			t.Errorf("%s: running out of memory gives the history %+v", method, h)
 		}
 	}
-	always := func(sweeps.Planned) sweeps.Outcome { return rateLimit }
+	always := func(sweeps.PlannedTrial) sweeps.Outcome { return rateLimit }
 	if n := len(searchOn(t, mustRead(t, refining), nil, nil, 99, always)); n != 30 {
 		t.Errorf("15 configurations that always fail got %d trials, want two each", n)
 	}
-	if n := len(Replaced(searchOn(t, mustRead(t, refining), nil, nil, 99, always))); n != 15 {
+	if n := len(ReplacedFailures(searchOn(t, mustRead(t, refining), nil, nil, 99, always))); n != 15 {
 		t.Errorf("%d of their trials are replaced, want one each", n)
 	}
-	if got := Replaced(searchOn(t, mustRead(t, refining), nil, nil, 6, everyFourth(rateLimit))); len(got) != 1 || !got[1] {
+	if got := ReplacedFailures(searchOn(t, mustRead(t, refining), nil, nil, 6, everyFourth(rateLimit))); len(got) != 1 || !got[1] {
 		t.Errorf("the replaced trials are %v, want 1 but not the last one", got)
 	}
 }

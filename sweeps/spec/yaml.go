@@ -329,7 +329,7 @@ func (d *decoder) decodeValue(n *yaml.Node) (any, bool) {
 		return nil, false
 	}
 	if !strings.Contains(n.Value, ".") {
-		v = sweeps.Whole(v) // 1e6 is a million, which programs want as an integer
+		v = sweeps.IntIfIntegral(v) // 1e6 is a million, which programs want as an integer
 	}
 	d.warnOfSurprisingType(n, v)
 	return v, true
@@ -344,14 +344,14 @@ func parseScalar(n *yaml.Node) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return sweeps.Canonical(v)
+		return sweeps.CanonicalValue(v)
 	}
 	if n.Style&yaml.TaggedStyle == 0 {
-		return sweeps.Canonical(n.Value)
+		return sweeps.CanonicalValue(n.Value)
 	}
 	switch tag := n.ShortTag(); tag {
 	case "!!str", "!!timestamp":
-		return sweeps.Canonical(n.Value)
+		return sweeps.CanonicalValue(n.Value)
 	case "!!null":
 		return nil, nil
 	case "!!bool", "!!int", "!!float":
@@ -359,7 +359,7 @@ func parseScalar(n *yaml.Node) (any, error) {
 		if err := n.Decode(&v); err != nil {
 			return nil, fmt.Errorf("%q is not a valid %s", n.Value, tag)
 		}
-		c, err := sweeps.Canonical(v)
+		c, err := sweeps.CanonicalValue(v)
 		if err != nil {
 			return nil, fmt.Errorf("%s is not a supported number; hint: quote it if it is meant as a string", n.Value)
 		}

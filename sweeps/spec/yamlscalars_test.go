@@ -33,7 +33,7 @@ func TestPlainScalarsArePyYAMLs(t *testing.T) {
 		case string:
 			kind = "str"
 		}
-		if got := kind + " " + command.Python(v); got != want {
+		if got := kind + " " + command.FormatPython(v); got != want {
 			t.Errorf("%s is %s, to PyYAML %s", text, got, want)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Texts reads a YAML mapping in which every value is text, as written: 3.10 and 007 are no numbers. Values are
+// ParseYAMLAsStrings reads a YAML mapping in which every value is text, as written: 3.10 and 007 are no numbers. Values are
 // strings, nil for an empty value, and lists and mappings of them. It reads config files.
-func Texts(source []byte) (map[string]any, error) {
+func ParseYAMLAsStrings(source []byte) (map[string]any, error) {
 	d := &decoder{}
 	text, ok := d.toUTF8(source)
 	if !ok {

@@ -14,7 +14,7 @@ import (
 // zip couples lists: the first value of one list goes with the first value of the others. The sweep varies one hidden
 // parameter, the number of the row. The coupled parameters are computed from it.
 
-// absentTag marks the place of an empty cell in a list that [Expand] made from a table's column.
+// absentTag marks the place of an empty cell in a list that [InlineExternalValues] made from a table's column.
 const absentTag = "!absent"
 
 // isAbsentInRow reports whether a coupled parameter does not exist in a row.
@@ -103,7 +103,7 @@ func (d *decoder) applyZipGroup(s *Spec, g zipGroup) {
 		for k, p := range members {
 			row[k] = p.values[i]
 		}
-		key := string(sweeps.AppendPoint(nil, row))
+		key := string(sweeps.AppendNormalizedJSON(nil, row))
 		if seen[key] {
 			d.warnf(g.at, "zip: the values %s of %s are listed twice", shorten(sweeps.FormatValue(row)), strings.Join(g.names, ", "))
 			continue
@@ -131,7 +131,7 @@ func (p *param) findZipRow(trial sweeps.Params) (float64, bool) {
 	for row := range p.intHi + 1 {
 		if !slices.ContainsFunc(p.zipMembers, func(q *param) bool {
 			v, _ := trial.Get(q.name())
-			return string(sweeps.AppendPoint(nil, v)) != string(sweeps.AppendPoint(nil, q.distinct[row]))
+			return string(sweeps.AppendNormalizedJSON(nil, v)) != string(sweeps.AppendNormalizedJSON(nil, q.distinct[row]))
 		}) {
 			return float64(row), true
 		}

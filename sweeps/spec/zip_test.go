@@ -19,10 +19,10 @@ method: `
 	for _, method := range append(proposers(), "grid", "random", "random\nunique: true") {
 		p := mustRead(t, source+method)
 		var rows []*sweeps.Trial
-		if p.spec.Method.Searches() {
+		if p.spec.Method.IsAdaptive() {
 			rows = propose(t, p, 6, func(sweeps.Params) float64 { return 1 })
-			if axes, space := p.spec.Space.searchAxes(); len(p.searchHistory(axes, space, rows, -1).Finished) != 6 {
-				t.Errorf("%s learns from %d of 6 results", method, len(p.searchHistory(axes, space, rows, -1).Finished))
+			if axes, space := p.spec.Space.searchAxes(); len(p.searchHistory(axes, space, rows, -1).Results) != 6 {
+				t.Errorf("%s learns from %d of 6 results", method, len(p.searchHistory(axes, space, rows, -1).Results))
 			}
 		} else {
 			for i := range p.Size() {

@@ -17,7 +17,7 @@ import (
 func TestJoin(t *testing.T) {
 	t.Parallel()
 	home, box, userHome, guest := t.TempDir(), harness.WorkerHome(t), t.TempDir(), t.TempDir()
-	c, addr, secret := harness.Encrypted(t, home)
+	c, addr, secret := harness.StartTLSCoordinator(t, home)
 	file := harness.FakeSweep(t, "joined", "method: grid\nparameters: {x: {values: [1, 2]}}")
 
 	// Who never joined learns how.
@@ -32,7 +32,7 @@ func TestJoin(t *testing.T) {
 
 	worker := func() *harness.Process {
 		w := harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", box, "--name", "box", "--slots", "1")
-		w.Printed("worker .* ready")
+		w.AwaitStdout("worker .* ready")
 		shown, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", w.Cmd.Process.Pid)) // only Linux has it
 		if err == nil && (strings.Contains(string(shown), secret[:32]) || !strings.Contains(string(shown), addr)) {
 			t.Errorf("the list of processes shows %q", shown)
@@ -40,8 +40,8 @@ func TestJoin(t *testing.T) {
 		return w
 	}
 	w := worker()
-	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0).Stdout(t, "anna is a user")
-	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "viewer"), "--home", guest).Want(t, 0).Stdout(t, "is a viewer")
+	harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0).Stdout(t, "anna is a user")
+	harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", "viewer"), "--home", guest).Want(t, 0).Stdout(t, "is a viewer")
 	harness.Swath(t, "submit", file, "--home", guest).Want(t, 2).Stderr(t, "joined as viewer")
 	harness.Swath(t, "submit", file, "--home", userHome).Want(t, 0)
 	harness.Swath(t, "watch", "joined", "--home", guest).Want(t, 0).Stdout(t, "2 trials: 2 finished")
@@ -56,9 +56,9 @@ func TestJoin(t *testing.T) {
 	// Whoever is revoked while she watches is told so.
 	slow := harness.FakeSweep(t, "slow", "method: grid\nparameters: {x: {values: [1]}}\nresources: {gpus: 99}")
 	harness.Swath(t, "submit", slow, "--home", userHome).Want(t, 0)
-	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "viewer", "--name", "carl"), "--home", guest).Want(t, 0)
+	harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", "viewer", "--name", "carl"), "--home", guest).Want(t, 0)
 	watching := harness.Start(t, "watch", "slow", "--home", guest)
-	testutil.Until(t, "the watch to begin", func() bool { return strings.Contains(watching.Stdout()+watching.Stderr(), "slow") })
+	testutil.WaitUntil(t, "the watch to begin", func() bool { return strings.Contains(watching.Stdout()+watching.Stderr(), "slow") })
 	harness.Swath(t, "token", "revoke", "carl", "--home", home).Want(t, 0)
 	watching.Wait().Want(t, 2).Stderr(t, "the access of carl was revoked")
 	harness.Swath(t, "cancel", "slow", "--home", home, "--yes").Want(t, 0)
@@ -70,12 +70,12 @@ func TestJoin(t *testing.T) {
 		t.Errorf("the home is not read without a coordinator:\n%s", tokens.Out)
 	}
 	c = harness.Start(t, "coordinator", "--home", home, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:])
-	c.Printed("coordinator ready")
+	c.AwaitStdout("coordinator ready")
 	harness.Swath(t, "token", "revoke", tokenID(t, home), "--home", home).Want(t, 0)
 	w = worker()
 
 	harness.Swath(t, "token", "revoke", "box", "--home", home).Want(t, 0).Stdout(t, "worker box")
-	testutil.Until(t, "the revoked worker to be told", func() bool { return strings.Contains(w.Stderr(), "revoked") })
+	testutil.WaitUntil(t, "the revoked worker to be told", func() bool { return strings.Contains(w.Stderr(), "revoked") })
 	harness.Swath(t, "workers", "--home", userHome).Want(t, 0)
 	w.Stop()
 
@@ -108,12 +108,12 @@ func tokenID(t *testing.T, home string) string {
 func TestRestoredMembers(t *testing.T) {
 	t.Parallel()
 	home, userHome, restored, file := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "home"), filepath.Join(t.TempDir(), "b.tar")
-	c, addr, _ := harness.Encrypted(t, home)
-	harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "admin"), "--home", userHome).Want(t, 0)
+	c, addr, _ := harness.StartTLSCoordinator(t, home)
+	harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", "admin"), "--home", userHome).Want(t, 0)
 	harness.Swath(t, "backup", file, "--home", userHome).Want(t, 0)
 	harness.Swath(t, "log", "--home", home).Want(t, 0).Stdout(t, "backup")
 	c.Stop().Want(t, 0)
 	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0).Stderr(t, "that were revoked after 20", "swath token ls")
-	harness.Start(t, "coordinator", "--home", restored, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:]).Printed("coordinator ready")
+	harness.Start(t, "coordinator", "--home", restored, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:]).AwaitStdout("coordinator ready")
 	harness.Swath(t, "ls", "--home", userHome).Want(t, 0).Stderr(t, "no sweeps")
 }

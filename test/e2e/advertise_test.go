@@ -18,7 +18,7 @@ func TestAdvertise(t *testing.T) {
 	}
 	const name = "swath.invalid:443" // nothing dials it
 	c := harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "0.0.0.0:0", "--advertise", name, "--hide-tokens")
-	_, port, err := net.SplitHostPort(c.Printed(`coordinator ready at (\S+)`))
+	_, port, err := net.SplitHostPort(c.AwaitStdout(`coordinator ready at (\S+)`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,10 +32,10 @@ func TestAdvertise(t *testing.T) {
 	}
 
 	// The next coordinator advertises only its own address. Its home's key also works under another name, but only for it.
-	_, addr, _ := harness.Encrypted(t, home)
+	_, addr, _ := harness.StartTLSCoordinator(t, home)
 	alias := strings.Replace(addr, "127.0.0.1", "localhost", 1)
 	harness.Swath(t, "token", "create", "--home", home, "--coordinator", alias).Want(t, 0).Stdout(t, "--join "+alias+"/")
-	_, other, _ := harness.Encrypted(t, t.TempDir())
+	_, other, _ := harness.StartTLSCoordinator(t, t.TempDir())
 	if o := harness.Swath(t, "ls", "--home", home, "--coordinator", other); o.Code == 0 || !strings.Contains(o.Err, "swath token create") {
 		t.Errorf("another coordinator should ask for a token:\n%s", o.Transcript())
 	}
@@ -44,8 +44,8 @@ func TestAdvertise(t *testing.T) {
 func TestLoginWithUsedToken(t *testing.T) {
 	t.Parallel()
 	home, anna := t.TempDir(), t.TempDir()
-	_, addr, _ := harness.Encrypted(t, home)
-	token := harness.Token(t, home, addr, "--role", "user", "--name", "anna", "--uses", "1")
+	_, addr, _ := harness.StartTLSCoordinator(t, home)
+	token := harness.CreateToken(t, home, addr, "--role", "user", "--name", "anna", "--uses", "1")
 	harness.Swath(t, "login", token, "--home", anna).Want(t, 0)
 	harness.Swath(t, "login", token, "--home", anna).Want(t, 0).Stdout(t, "anna is a user").Stderr(t, "the existing login is kept")
 	rejected := func(home string) {

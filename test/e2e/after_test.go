@@ -22,7 +22,7 @@ func TestAfter(t *testing.T) {
 	do("submit", second).Want(t, 2).Stderr(t, "after: ", "first")
 	do("submit", first).Want(t, 0)
 	do("submit", second).Want(t, 0)
-	testutil.Until(t, "the first sweep to run", func() bool { return strings.Contains(do("status", "first").Out, "1 running") })
+	testutil.WaitUntil(t, "the first sweep to run", func() bool { return strings.Contains(do("status", "first").Out, "1 running") })
 	do("explain", "second/0").Want(t, 0).Stdout(t, "the sweep starts when sweep first has ended")
 	circle := harness.Write(t, "first.yaml", strings.Replace(text, "%", "600", 1)+"after: second\n")
 	do("edit", "first", circle, "--yes").Want(t, 2).Stderr(t, "would wait for itself")

@@ -71,7 +71,7 @@ func TestAgain(t *testing.T) {
 				case "interrupted":
 					wait := put("wait--x=2", "")
 					first := harness.Start(t, run...)
-					testutil.Until(t, "the second trial", func() bool { return strings.Contains(get("ran"), "2") })
+					testutil.WaitUntil(t, "the second trial", func() bool { return strings.Contains(get("ran"), "2") })
 					first.Signal(os.Interrupt)
 					first.Wait().Want(t, 130)
 					if err := os.Remove(wait); err != nil {

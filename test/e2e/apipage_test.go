@@ -49,21 +49,21 @@ func TestAPIPage(t *testing.T) {
 	}
 
 	home, userHome, dashboard := t.TempDir(), t.TempDir(), harness.ReserveAddress(t)
-	_, addr, workerToken := harness.Encrypted(t, home, "--http", strings.Replace(dashboard, "127.0.0.1", "0.0.0.0", 1))
+	_, addr, workerToken := harness.StartTLSCoordinator(t, home, "--http", strings.Replace(dashboard, "127.0.0.1", "0.0.0.0", 1))
 	harness.Start(t, "worker", "--join", addr+"/"+workerToken, "--home", harness.WorkerHome(t))
 	script := strings.NewReplacer(
 		"swath login", `"$1" login --home "$2"`,
 		"~/.swath", `"$2"`,
 		"/path/to/swath", `"$3"`,
-		"machine-a:7420/TOKEN", harness.Token(t, home, addr, "--role", "user", "--name", "anna"),
+		"machine-a:7420/TOKEN", harness.CreateToken(t, home, addr, "--role", "user", "--name", "anna"),
 		"machine-a:7420", addr,
-		"machine-a_7420", fileio.Name(addr),
+		"machine-a_7420", fileio.SafeName(addr),
 		"machine-a:7421", dashboard,
 	).Replace(commands.String())
-	shell := exec.Command("sh", "-ec", script, "sh", harness.Self(t), userHome, repository)
+	shell := exec.Command("sh", "-ec", script, "sh", harness.TestBinary(t), userHome, repository)
 	shell.Dir = project
 	process := harness.Launch(t, shell, []string{script})
-	<-process.Ended // with an empty build cache, compiling the client can take longer than Wait allows
+	<-process.Done // with an empty build cache, compiling the client can take longer than Wait allows
 	process.Wait().Want(t, 0).Stdout(t, output.String())
 
 	// Only the certificate can have told the coordinator this name.

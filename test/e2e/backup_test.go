@@ -18,12 +18,12 @@ import (
 // restored, and the trial loses none of its points and does not begin again.
 func TestBackup(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "saved", 2, "")
+	g := harness.NewGatedSweep(t, "saved", 2, "")
 	home, file := t.TempDir(), filepath.Join(t.TempDir(), "saved.tar")
 	first, addr := harness.Coordinator(t, home)
 	harness.Worker(t, addr, "--slots", "1")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(1)
+	g.AwaitAttempts(1)
 	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 0).Stderr(t, "wrote "+file)
 	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 2).Stderr(t, "already exists")
 	first.Kill()
@@ -31,10 +31,10 @@ func TestBackup(t *testing.T) {
 	restored := filepath.Join(t.TempDir(), "restored")
 	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0)
 	harness.Swath(t, "restore", file, "--home", restored).Want(t, 2).Stderr(t, "is already a swath home directory")
-	harness.Start(t, "coordinator", "--home", restored, "--listen", addr).Printed(`coordinator ready at (\S+)`)
-	g.Open()
+	harness.Start(t, "coordinator", "--home", restored, "--listen", addr).AwaitStdout(`coordinator ready at (\S+)`)
+	g.ReleaseTrials()
 	harness.Swath(t, "watch", "saved", "--coordinator", addr).Want(t, 0)
-	if n := g.Times(); len(n) != 2 || n[0] != 1 {
+	if n := g.StartCounts(); len(n) != 2 || n[0] != 1 {
 		t.Errorf("the trials began %v times", n)
 	}
 	o := harness.Swath(t, "series", "saved", "--metric", "loss", "--format", "csv", "--coordinator", addr).Want(t, 0)
@@ -46,28 +46,28 @@ func TestBackup(t *testing.T) {
 // A standby takes over from the directory of regular backups with one command. The same command continues its own home later.
 func TestStandby(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "moved", 2, "")
+	g := harness.NewGatedSweep(t, "moved", 2, "")
 	backups, standby := t.TempDir(), filepath.Join(t.TempDir(), "standby")
 	first, addr := harness.Coordinator(t, t.TempDir(), "--backup-to", backups, "--backup-every", "100ms")
 	harness.Worker(t, addr, "--slots", "1")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(1)
+	g.AwaitAttempts(1)
 	submitted, _ := filepath.Glob(filepath.Join(backups, "*.backup"))
-	testutil.Until(t, "a backup that began after the submission", func() bool {
+	testutil.WaitUntil(t, "a backup that began after the submission", func() bool {
 		later, _ := filepath.Glob(filepath.Join(backups, "*.backup"))
 		return len(later) > 1 && (len(submitted) == 0 || later[len(later)-2] > submitted[len(submitted)-1]) // the first may have begun before
 	})
 	first.Kill()
 	takeOver := []string{"coordinator", "--home", standby, "--restore", backups, "--listen", addr}
 	second := harness.Start(t, takeOver...)
-	second.Printed(`coordinator ready at (\S+)`)
-	g.Open()
+	second.AwaitStdout(`coordinator ready at (\S+)`)
+	g.ReleaseTrials()
 	harness.Swath(t, "watch", "moved", "--coordinator", addr).Want(t, 0)
-	if n := g.Times(); len(n) != 2 || n[0] != 1 {
+	if n := g.StartCounts(); len(n) != 2 || n[0] != 1 {
 		t.Errorf("the trials began %v times", n)
 	}
 	second.Kill()
-	harness.Start(t, takeOver...).Printed(`coordinator ready at (\S+)`)
+	harness.Start(t, takeOver...).AwaitStdout(`coordinator ready at (\S+)`)
 	harness.Swath(t, "status", "moved", "--coordinator", addr).Want(t, 0).Stdout(t, "2/2 ended: 2 finished")
 }
 
@@ -80,8 +80,8 @@ func TestBackupIsWhole(t *testing.T) {
 		harness.Swath(t, "backup", file, "--home", home).Want(t, 0)
 		restored := filepath.Join(t.TempDir(), "restored")
 		harness.Swath(t, "restore", file, "--home", restored).Want(t, 0)
-		for command, answer := range harness.Answers(t, filepath.Join(dir, "answers.txt")) {
-			harness.SameAnswer(t, command, answer, harness.Swath(t, append(strings.Fields(command), "--home", restored)...).Want(t, 0), harness.Corrected[command])
+		for command, answer := range harness.ReleasedOutputs(t, filepath.Join(dir, "answers.txt")) {
+			harness.WantCompatibleOutput(t, command, answer, harness.Swath(t, append(strings.Fields(command), "--home", restored)...).Want(t, 0), harness.CorrectedKeys[command])
 		}
 
 		b, err := os.ReadFile(file)
@@ -110,7 +110,7 @@ func TestFailingBackupsAreSeen(t *testing.T) {
 	harness.Swath(t, "submit", harness.FakeSweep(t, "s", "method: grid\nparameters: {x: {values: [1]}}"), "--coordinator", addr).Want(t, 0)
 	says := func(what string) {
 		t.Helper()
-		testutil.Until(t, "the message "+what, func() bool {
+		testutil.WaitUntil(t, "the message "+what, func() bool {
 			text, _ := os.ReadFile(told)
 			return strings.Contains(string(text), what)
 		})
@@ -135,17 +135,17 @@ func TestRemovedSweepComesBack(t *testing.T) {
 	t.Parallel()
 	home, backups, file := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "all.tar")
 	serve := func(listen string) (*harness.Process, string) {
-		testutil.Until(t, "another second, because backups have its name", func() bool {
+		testutil.WaitUntil(t, "another second, because backups have its name", func() bool {
 			_, err := os.Stat(filepath.Join(backups, time.Now().UTC().Format("2006-01-02T15-04-05Z.backup")))
 			return err != nil
 		})
 		written, _ := filepath.Glob(filepath.Join(backups, "*.backup"))
 		p := harness.Start(t, "coordinator", "--home", home, "--listen", listen, "--backup-to", backups, "--backup-every", "1h")
-		testutil.Until(t, "the coordinator's first backup", func() bool {
+		testutil.WaitUntil(t, "the coordinator's first backup", func() bool {
 			now, _ := filepath.Glob(filepath.Join(backups, "*.backup"))
 			return len(now) > len(written)
 		})
-		return p, p.Printed(`coordinator ready at (\S+)`)
+		return p, p.AwaitStdout(`coordinator ready at (\S+)`)
 	}
 	first, addr := serve(harness.ReserveAddress(t))
 	harness.Worker(t, addr, "--slots", "2")
@@ -166,7 +166,7 @@ command:
 	do("watch", "whole").Want(t, 0)
 	do("tag", "whole/1", "good", "--note", "look here").Want(t, 0)
 	do("discard", "whole/2").Want(t, 0)
-	testutil.Until(t, "the checkpoints", func() bool { return strings.Count(do("checkpoints", "whole", "--json").Out, "\n") > 1 })
+	testutil.WaitUntil(t, "the checkpoints", func() bool { return strings.Count(do("checkpoints", "whole", "--json").Out, "\n") > 1 })
 	answers := func(sweep string) (list []string) {
 		for _, question := range []string{"status NAME --json", "results NAME --format json", "series NAME --metric loss --format csv", "series NAME/0 --metric used.cpus --format csv", "logs NAME/1",
 			"checkpoints NAME --json", "artifacts NAME --json", "results NAME --columns tags,note"} {
@@ -210,12 +210,12 @@ command:
 func TestWhoMayBringASweepBack(t *testing.T) {
 	t.Parallel()
 	home, backups := t.TempDir(), t.TempDir()
-	_, addr, secret := harness.Encrypted(t, home, "--backup-to", backups, "--backup-every", "100ms")
-	harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", harness.WorkerHome(t), "--gpus", "none").Printed("worker .* ready")
+	_, addr, secret := harness.StartTLSCoordinator(t, home, "--backup-to", backups, "--backup-every", "100ms")
+	harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", harness.WorkerHome(t), "--gpus", "none").AwaitStdout("worker .* ready")
 	users := map[string]string{}
 	for _, name := range []string{"anna", "ben"} {
 		users[name] = t.TempDir()
-		harness.Swath(t, "login", harness.Token(t, home, addr, "--role", "user", "--name", name), "--home", users[name]).Want(t, 0)
+		harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", "user", "--name", name), "--home", users[name]).Want(t, 0)
 	}
 	as := func(name string, args ...string) harness.Outcome {
 		return harness.Swath(t, append(args, "--home", users[name], "--coordinator", addr)...)
@@ -223,7 +223,7 @@ func TestWhoMayBringASweepBack(t *testing.T) {
 	as("anna", "submit", harness.FakeSweep(t, "hers", "method: grid\nparameters: {x: {values: [1]}}")).Want(t, 0)
 	as("anna", "watch", "hers").Want(t, 0)
 	ended := time.Now().Add(time.Second).UTC().Format("2006-01-02T15-04-05Z.backup")
-	testutil.Until(t, "a backup with the sweep", func() bool {
+	testutil.WaitUntil(t, "a backup with the sweep", func() bool {
 		written, _ := filepath.Glob(filepath.Join(backups, "*.backup"))
 		return len(written) > 0 && filepath.Base(written[len(written)-1]) > ended
 	})
@@ -238,17 +238,17 @@ func TestWhoMayBringASweepBack(t *testing.T) {
 // A sweep that ran when the backup was made comes back cancelled, and its trials run after resume.
 func TestSweepThatRanComesBack(t *testing.T) {
 	t.Parallel()
-	g, file := harness.NewGated(t, "half", 2, ""), filepath.Join(t.TempDir(), "half.tar")
+	g, file := harness.NewGatedSweep(t, "half", 2, ""), filepath.Join(t.TempDir(), "half.tar")
 	_, addr := harness.Coordinator(t, t.TempDir())
 	harness.Worker(t, addr, "--slots", "1")
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
 	do("submit", g.File).Want(t, 0)
-	g.Await(1)
+	g.AwaitAttempts(1)
 	do("backup", file).Want(t, 0)
 	do("cancel", "half").Want(t, 0)
-	testutil.Until(t, "the sweep to end", func() bool { return do("rm", "half", "--yes").Code == 0 })
+	testutil.WaitUntil(t, "the sweep to end", func() bool { return do("rm", "half", "--yes").Code == 0 })
 	do("restore", file, "--sweep", "half").Want(t, 0).Stdout(t, "cancelled").Stderr(t, "it was restored from a backup in which it was running")
-	g.Open()
+	g.ReleaseTrials()
 	do("resume", "half").Want(t, 0)
 	do("watch", "half").Want(t, 0).Stdout(t, "2 trials: 2 finished")
 }
@@ -278,9 +278,9 @@ func TestSweepOfAReleaseComesBack(t *testing.T) {
 		for _, sweep := range []string{"finished", "reused", "failed"} {
 			do("restore", file, "--sweep", sweep).Want(t, 0)
 		}
-		for command, answer := range harness.Answers(t, filepath.Join(dir, "answers.txt")) {
+		for command, answer := range harness.ReleasedOutputs(t, filepath.Join(dir, "answers.txt")) {
 			if !strings.Contains(command, "interrupted") && !strings.HasPrefix(command, "ls") {
-				harness.SameAnswer(t, command, answer, do(strings.Fields(command)...).Want(t, 0), harness.Corrected[command])
+				harness.WantCompatibleOutput(t, command, answer, do(strings.Fields(command)...).Want(t, 0), harness.CorrectedKeys[command])
 			}
 		}
 		do("rm", "reused", "--yes").Want(t, 0)

@@ -36,7 +36,7 @@ func TestChangedFile(t *testing.T) {
 			t.Run(c.name+"/"+command, func(t *testing.T) {
 				t.Parallel()
 				home := t.TempDir()
-				g := harness.NewGated(t, "changed", 3, c.more)
+				g := harness.NewGatedSweep(t, "changed", 3, c.more)
 				script := filepath.Join(g.Dir, "trial.sh")
 				text, err := os.ReadFile(script)
 				if err != nil {
@@ -46,13 +46,13 @@ func TestChangedFile(t *testing.T) {
 					t.Fatal(err)
 				}
 				run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
-				g.Await(1)
-				g.Open(g.Began()[0][0])
-				g.Await(2)
+				g.AwaitAttempts(1)
+				g.ReleaseTrials(g.StartedAttempts()[0][0])
+				g.AwaitAttempts(2)
 				run.Signal(os.Interrupt)
 				run.Wait().Want(t, 130)
-				g.Rewrite(c.old, c.new)
-				g.Open()
+				g.ReplaceInFile(c.old, c.new)
+				g.ReleaseTrials()
 
 				name, again := "changed", []string{"run", g.File, "--home", home, "--slots", "1"}
 				switch command {
@@ -65,10 +65,10 @@ func TestChangedFile(t *testing.T) {
 					edit.Want(t, 0).Stdout(t, c.said...)
 					harness.Swath(t, again...).Want(t, 0)
 				case "beside":
-					other := harness.NewGated(t, "other", 1, "")
+					other := harness.NewGatedSweep(t, "other", 1, "")
 					first := harness.Start(t, "run", other.File, "--home", home, "--slots", "2")
-					other.Await(1)
-					defer func() { other.Open(); first.Wait().Want(t, 0) }()
+					other.AwaitAttempts(1)
+					defer func() { other.ReleaseTrials(); first.Wait().Want(t, 0) }()
 					fallthrough
 				default:
 					o := harness.Swath(t, again...).Want(t, 0).Stderr(t, c.said...)
@@ -92,16 +92,16 @@ func TestChangedFile(t *testing.T) {
 func TestGoalChangesWhileTheSweepIsFollowed(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	g := harness.NewGated(t, "turned", 2, "")
+	g := harness.NewGatedSweep(t, "turned", 2, "")
 	script := "set -eu\necho $1 >> '" + g.Dir + "/began'\nwhile [ ! -e '" + g.Dir + "/go' ]; do sleep 0.02; done\necho loss=${1#--x=}\n"
 	if err := os.WriteFile(filepath.Join(g.Dir, "trial.sh"), []byte(script), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "2")
-	g.Await(2)
-	g.Rewrite("{name: loss}", "{name: loss, goal: maximize}")
+	g.AwaitAttempts(2)
+	g.ReplaceInFile("{name: loss}", "{name: loss, goal: maximize}")
 	harness.Swath(t, "edit", "turned", g.File, "--home", home, "--yes").Want(t, 0)
-	g.Open()
+	g.ReleaseTrials()
 	run.Wait().Want(t, 0).Stdout(t, "best trial: 1 ")
 }
 
@@ -109,14 +109,14 @@ func TestGoalChangesWhileTheSweepIsFollowed(t *testing.T) {
 func TestBrokenSetupIsFixed(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	g := harness.NewGated(t, "broken", 2, "setup: 'echo no such package >&2; false'")
-	g.Open()
+	g := harness.NewGatedSweep(t, "broken", 2, "setup: 'echo no such package >&2; false'")
+	g.ReleaseTrials()
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
-	testutil.Until(t, "the setup to fail", func() bool {
+	testutil.WaitUntil(t, "the setup to fail", func() bool {
 		o := harness.Swath(t, "explain", "broken/0", "--home", home)
 		return strings.Contains(o.Out, "the setup of worker")
 	})
-	g.Rewrite("echo no such package >&2; false", "true")
+	g.ReplaceInFile("echo no such package >&2; false", "true")
 	harness.Swath(t, "edit", "broken", g.File, "--home", home, "--yes", "--no-check").Want(t, 0).Stdout(t, "the new setup applies")
 	run.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished")
 }
@@ -125,21 +125,21 @@ func TestBrokenSetupIsFixed(t *testing.T) {
 func TestResourcesChangeAfterAKill(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	g := harness.NewGated(t, "killed", 3, "resources: {cpus: 0.1}")
+	g := harness.NewGatedSweep(t, "killed", 3, "resources: {cpus: 0.1}")
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
-	g.Await(1)
+	g.AwaitAttempts(1)
 	run.Kill()
-	g.Rewrite("cpus: 0.1", "cpus: 0.2")
+	g.ReplaceInFile("cpus: 0.1", "cpus: 0.2")
 	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
-	testutil.Until(t, "the change to apply", func() bool { return strings.Contains(run.Stderr(), "trials that start from now on request cpus 0.2") })
-	testutil.Until(t, "the worker to bring the trial back", func() bool {
+	testutil.WaitUntil(t, "the change to apply", func() bool { return strings.Contains(run.Stderr(), "trials that start from now on request cpus 0.2") })
+	testutil.WaitUntil(t, "the worker to bring the trial back", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "killed", "--home", home).Want(t, 0).Out, "1, with 1 slot\n")
 	})
 	harness.Swath(t, "edit", "killed", harness.Write(t, "more.yaml", "name: killed\nmethod: grid\nmetric: {name: loss}\nprogram: trial.sh\ncommand: [sh, \"${program}\", \"${args}\"]\nparameters: {x: {values: [0, 1, 2]}}\nresources: {cpus: 0.3}\n"), "--home", home, "--yes", "--no-check").
 		Want(t, 2).Stderr(t, "resources cannot change while trials of the sweep are on workers")
-	g.Open()
+	g.ReleaseTrials()
 	run.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
-	if got := g.Times(); got[0] != 1 {
+	if got := g.StartCounts(); got[0] != 1 {
 		t.Errorf("the trials began %v times", got)
 	}
 }

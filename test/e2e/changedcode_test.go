@@ -72,7 +72,7 @@ func TestACrashChangesNoData(t *testing.T) {
 	t.Parallel()
 	p := newEditedProject(t, "echo $1 >>faces/a.csv; test $1 != 2 || { sleep 1; touch reached; until test -e go; do sleep 0.1; done; }", "data: faces\n")
 	first := harness.Start(t, "run", p.file, "--slots", "1", "--home", p.home)
-	testutil.Until(t, "the second trial", func() bool {
+	testutil.WaitUntil(t, "the second trial", func() bool {
 		_, err := os.Stat(filepath.Join(filepath.Dir(p.file), "reached"))
 		return err == nil
 	})

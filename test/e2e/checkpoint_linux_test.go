@@ -22,7 +22,7 @@ import (
 // is lost in the middle of the training.
 func stopTrainer(t *testing.T, home string) {
 	t.Helper()
-	testutil.Until(t, "the trainer to make a checkpoint", func() bool {
+	testutil.WaitUntil(t, "the trainer to make a checkpoint", func() bool {
 		reports, _ := filepath.Glob(filepath.Join(home, "worker", "*", "attempts", "*", "report.jsonl")) // the pattern is a good one
 		for _, file := range reports {
 			if b, _ := os.ReadFile(file); bytes.Contains(b, []byte(`"checkpoint"`)) { // it may be gone
@@ -101,9 +101,9 @@ done
 		harness.Write(t, "trial.sh", script)))
 	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "2s")
 	home := harness.WorkerHome(t)
-	harness.Start(t, "worker", "--coordinator", addr, "--home", home, "--checkpoint-every", "50ms").Printed("ready")
+	harness.Start(t, "worker", "--coordinator", addr, "--home", home, "--checkpoint-every", "50ms").AwaitStdout("ready")
 	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
-	testutil.Until(t, "the checkpoint of step 10", func() bool { return slices.Equal(keptSteps(t, "lost", addr), []int64{10}) })
+	testutil.WaitUntil(t, "the checkpoint of step 10", func() bool { return slices.Equal(keptSteps(t, "lost", addr), []int64{10}) })
 	harness.Swath(t, "explain", "lost/0", "--coordinator", addr).Want(t, 0).Stdout(t, "its last checkpoint is the checkpoint of step 10 of attempt 1")
 	out := filepath.Join(t.TempDir(), "model")
 	harness.Swath(t, "checkpoints", "get", "lost/0", "--out", out, "--coordinator", addr).Want(t, 0).Stderr(t, "checkpoint of step 10")
@@ -160,10 +160,10 @@ func TestLostMachineLeavesNoTraceInTheResults(t *testing.T) {
 	keeping := t.TempDir()
 	_, addr := harness.Coordinator(t, keeping, "--lease", "2s")
 	home := harness.WorkerHome(t)
-	harness.Start(t, "worker", "--coordinator", addr, "--home", home, "--checkpoint-every", "50ms").Printed("ready")
+	harness.Start(t, "worker", "--coordinator", addr, "--home", home, "--checkpoint-every", "50ms").AwaitStdout("ready")
 	harness.Swath(t, "submit", harness.Write(t, "sweep.yaml", fmt.Sprintf(tinyViT, "interrupted", tinyEpochs)), "--coordinator", addr).Want(t, 0)
 	stopTrainer(t, home)
-	testutil.Until(t, "the checkpoint to be kept", func() bool {
+	testutil.WaitUntil(t, "the checkpoint to be kept", func() bool {
 		kept, _ := filepath.Glob(filepath.Join(keeping, "checkpoints", strings.Repeat("?", 64)))
 		return len(kept) > 0
 	})

@@ -52,16 +52,16 @@ func TestTwoWorkersShareAPythonSweep(t *testing.T) {
 // over from a killed one on the same home is accepted.
 func TestAWorkerOnACopiedHomeIsRefused(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "copied-home", 1, "")
+	g := harness.NewGatedSweep(t, "copied-home", 1, "")
 	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "20s")
 	home, copied := t.TempDir(), t.TempDir()
 	begin := func(home string, more ...string) *harness.Process {
 		return harness.Start(t, append([]string{"worker", "--home", home, "--coordinator", addr, "--slots", "1"}, more...)...)
 	}
 	first := begin(home)
-	id := first.Printed(`worker (\S+) ready`)
+	id := first.AwaitStdout(`worker (\S+) ready`)
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(1)
+	g.AwaitAttempts(1)
 	for _, name := range []string{"id", "coordinator"} {
 		b, err := os.ReadFile(filepath.Join(home, "worker", "0", name))
 		if err == nil {
@@ -81,17 +81,17 @@ func TestAWorkerOnACopiedHomeIsRefused(t *testing.T) {
 		if err := os.Remove(idFile); err != nil {
 			t.Fatal(err)
 		}
-		if other := begin(copied).Printed(`worker (\S+) ready`); other == id {
+		if other := begin(copied).AwaitStdout(`worker (\S+) ready`); other == id {
 			t.Error("without the file it has the identity still")
 		}
 	}
 	first.Kill()
-	if again := begin(home).Printed(`worker (\S+) ready`); again != id {
+	if again := begin(home).AwaitStdout(`worker (\S+) ready`); again != id {
 		t.Errorf("the worker was %s and is %s", id, again)
 	}
-	g.Open()
+	g.ReleaseTrials()
 	harness.Swath(t, "watch", "copied-home", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
-	if got := g.Times(); !slices.Equal(got, []int{1}) {
+	if got := g.StartCounts(); !slices.Equal(got, []int{1}) {
 		t.Errorf("the trial began %v times", got)
 	}
 }
@@ -100,53 +100,53 @@ func TestAWorkerOnACopiedHomeIsRefused(t *testing.T) {
 // trainers alone; they are the first one's when that is back.
 func TestAnotherCoordinatorEndsNoTrainers(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "someone-elses", 2, "")
+	g := harness.NewGatedSweep(t, "someone-elses", 2, "")
 	home := t.TempDir()
 	c, addr := harness.Coordinator(t, home)
 	w := harness.Worker(t, addr, "--slots", "2")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(2)
+	g.AwaitAttempts(2)
 	c.Kill()
 	wrong := harness.Start(t, "coordinator", "--home", t.TempDir(), "--listen", addr)
-	wrong.Printed("coordinator ready")
-	testutil.Until(t, "the worker to be refused", func() bool { return strings.Contains(w.Stderr(), "still runs 2 trials of another coordinator") })
+	wrong.AwaitStdout("coordinator ready")
+	testutil.WaitUntil(t, "the worker to be refused", func() bool { return strings.Contains(w.Stderr(), "still runs 2 trials of another coordinator") })
 	idle := harness.Worker(t, addr, "--slots", "1") // one that holds nothing may serve whom it likes
 	idle.Stop().Want(t, 0)
 	wrong.Stop().Want(t, 0)
 
 	c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
-	c.Printed("coordinator ready")
-	g.Open()
+	c.AwaitStdout("coordinator ready")
+	g.ReleaseTrials()
 	harness.Swath(t, "watch", "someone-elses", "--home", home).Want(t, 0).Stdout(t, "2 trials: 2 finished")
-	if got := g.Times(); !slices.Equal(got, []int{1, 1}) {
+	if got := g.StartCounts(); !slices.Equal(got, []int{1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
 }
 
 func TestKilledCoordinatorLosesNothingAndRunsNothingTwice(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "killed-coordinator", 6, "")
+	g := harness.NewGatedSweep(t, "killed-coordinator", 6, "")
 	home := t.TempDir()
 	c, addr := harness.Coordinator(t, home)
 	harness.Worker(t, addr, "--name", "patient", "--slots", "2")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(2)
+	g.AwaitAttempts(2)
 	c.Kill()
 	// What the trials do now, nobody is there to be told.
-	g.Open()
-	g.Gone()
+	g.ReleaseTrials()
+	g.AwaitProcessesGone()
 	// The address of the dead coordinator is still in the home; the files answer.
 	harness.Swath(t, "status", "killed-coordinator", "--home", home).Want(t, 0).Stdout(t, "0/6 ended", "no coordinator runs")
 
 	c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
-	c.Printed("coordinator ready")
+	c.AwaitStdout("coordinator ready")
 	harness.Swath(t, "watch", "killed-coordinator", "--home", home).Want(t, 0).Stdout(t, "6 trials: 6 finished")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "killed-coordinator", "--home", home, "--format", "jsonl").Want(t, 0))
-	if got := harness.Attempts(t, rows); !slices.Equal(got, []int{1, 1, 1, 1, 1, 1}) {
+	if got := harness.AttemptCounts(t, rows); !slices.Equal(got, []int{1, 1, 1, 1, 1, 1}) {
 		t.Errorf("attempts %v", got)
 	}
-	if n := len(g.Began()); n != 6 {
-		t.Errorf("%d attempts began, want 6: %v", n, g.Began())
+	if n := len(g.StartedAttempts()); n != 6 {
+		t.Errorf("%d attempts began, want 6: %v", n, g.StartedAttempts())
 	}
 	for _, r := range rows {
 		if r.Metrics["loss"] != 0.5 {
@@ -161,58 +161,58 @@ func TestKilledCoordinatorLosesNothingAndRunsNothingTwice(t *testing.T) {
 
 func TestWorkerThatIsStoppedGivesItsTrialsBack(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "stopped-worker", 2, "retries: 0")
+	g := harness.NewGatedSweep(t, "stopped-worker", 2, "retries: 0")
 	_, addr := harness.Coordinator(t, t.TempDir())
 	first := harness.Worker(t, addr, "--slots", "2")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(2)
+	g.AwaitAttempts(2)
 	first.Stop().Want(t, 0)
-	g.Gone()
-	g.Open()
+	g.AwaitProcessesGone()
+	g.ReleaseTrials()
 	harness.Worker(t, addr, "--slots", "2")
 	harness.Swath(t, "watch", "stopped-worker", "--coordinator", addr).Want(t, 0)
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "stopped-worker", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
-	if got := harness.Attempts(t, rows); !slices.Equal(got, []int{2, 2}) { // though the sweep has no retries
+	if got := harness.AttemptCounts(t, rows); !slices.Equal(got, []int{2, 2}) { // though the sweep has no retries
 		t.Errorf("attempts %v", got)
 	}
 }
 
 func TestCancelStopsTheTrials(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "cancelled", 9, "")
+	g := harness.NewGatedSweep(t, "cancelled", 9, "")
 	_, addr := harness.Coordinator(t, t.TempDir())
 	harness.Worker(t, addr, "--slots", "2")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(2)
+	g.AwaitAttempts(2)
 	watcher := harness.Start(t, "watch", "cancelled", "--coordinator", addr)
 	harness.Swath(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).Stdout(t, "cancelled is cancelling")
 	watcher.Wait().Want(t, 0).Stdout(t, " cancelled")
-	g.Gone()
+	g.AwaitProcessesGone()
 	harness.Swath(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).Stdout(t, "cancelled is cancelled")
 	harness.Swath(t, "status", "cancelled", "--coordinator", addr).Want(t, 0).Stdout(t, "cancelled", "0 running")
-	if n := len(g.Began()); n != 2 {
+	if n := len(g.StartedAttempts()); n != 2 {
 		t.Errorf("%d attempts began, want 2", n)
 	}
 }
 
 func TestInterruptedRunResumes(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "interrupted", 4, "")
+	g := harness.NewGatedSweep(t, "interrupted", 4, "")
 	home := t.TempDir()
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "2", "--grace", "1s")
-	g.Await(2)
+	g.AwaitAttempts(2)
 	// Told twice at once, as timeout(1) and other wrappers do: the end is in order.
 	run.Signal(os.Interrupt)
 	run.Signal(os.Interrupt)
 	run.Wait().Want(t, 130).Stderr(t, "interrupted", "repeat the command to resume")
-	g.Gone()
+	g.AwaitProcessesGone()
 	harness.Swath(t, "status", "interrupted", "--home", home).Want(t, 0).Stdout(t, "0/4 ended", "0 running", "no coordinator runs")
 	harness.Swath(t, "watch", "interrupted", "--home", home).Want(t, 3).Stderr(t, "has not ended")
-	g.Open()
+	g.ReleaseTrials()
 	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "4 trials: 4 finished").Stderr(t, "resuming it")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "interrupted", "--home", home, "--format", "jsonl").Want(t, 0))
-	harness.Attempts(t, rows)
-	if got := g.Times(); !slices.Equal(got, []int{2, 2, 1, 1}) {
+	harness.AttemptCounts(t, rows)
+	if got := g.StartCounts(); !slices.Equal(got, []int{2, 2, 1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
 	// A sweep that has ended begins anew, under the next name.
@@ -222,11 +222,11 @@ func TestInterruptedRunResumes(t *testing.T) {
 // While a run runs, another terminal sees its points, and cannot take its home.
 func TestSecondTerminal(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "live", 3, "")
+	g := harness.NewGatedSweep(t, "live", 3, "")
 	home := t.TempDir()
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "2")
-	g.Await(2)
-	testutil.Until(t, "the points of running trials", func() bool {
+	g.AwaitAttempts(2)
+	testutil.WaitUntil(t, "the points of running trials", func() bool {
 		o := harness.Swath(t, "series", "live", "--metric", "loss", "--home", home, "--format", "csv")
 		return o.Code == 0 && strings.Count(o.Out, ",loss,1,0.1,") == 2
 	})
@@ -241,8 +241,8 @@ func TestSecondTerminal(t *testing.T) {
 		Stderr(t, "in use by another swath process at 127.0.0.1:", "choose another home")
 	again := harness.Start(t, "run", g.File, "--home", home)
 	watcher := harness.Start(t, "watch", "live", "--home", home, "--json")
-	watcher.Printed(`"event":"sweep"`)
-	g.Open()
+	watcher.AwaitStdout(`"event":"sweep"`)
+	g.ReleaseTrials()
 	run.Wait().Want(t, 0)
 	again.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	// The run leaves when its sweep has ended, and a watcher may be cut off at the last word.
@@ -254,10 +254,10 @@ func TestSecondTerminal(t *testing.T) {
 // A worker has trials for which it has no slot yet. No answer counts them as running.
 func TestWaitingTrialsDoNotRun(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "queue", 6, "")
+	g := harness.NewGatedSweep(t, "queue", 6, "")
 	home := t.TempDir()
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "2")
-	g.Await(2)
+	g.AwaitAttempts(2)
 	states := func(args ...string) map[string]int {
 		n := map[string]int{}
 		for _, line := range strings.Fields(harness.Swath(t, append([]string{"results", "queue", "--home", home, "--format", "csv", "--columns", "state"}, args...)...).Want(t, 0).Out)[1:] {
@@ -265,7 +265,7 @@ func TestWaitingTrialsDoNotRun(t *testing.T) {
 		}
 		return n
 	}
-	testutil.Until(t, "two trials to run while others wait", func() bool {
+	testutil.WaitUntil(t, "two trials to run while others wait", func() bool {
 		n := states()
 		return n["running"] == 2 && n["waiting"] > 0
 	})
@@ -283,15 +283,15 @@ func TestWaitingTrialsDoNotRun(t *testing.T) {
 	}
 	harness.Swath(t, "edit", "queue", harness.Write(t, "edited.yaml", string(file)+"retries: 1\n"), "--home", home, "--yes", "--no-check").Want(t, 0).
 		Stdout(t, "queue is running: 0/6 trials ended, 2 running")
-	g.Open()
+	g.ReleaseTrials()
 	run.Wait().Want(t, 0).Stdout(t, "6 trials: 6 finished")
 }
 
 func TestBrokenPipe(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "pipe", 3, "")
+	g := harness.NewGatedSweep(t, "pipe", 3, "")
 	home := t.TempDir()
-	cmd := exec.Command(harness.Self(t), "run", g.File, "--home", home, "--slots", "2", "--grace", "1s", "--json")
+	cmd := exec.Command(harness.TestBinary(t), "run", g.File, "--home", home, "--slots", "2", "--grace", "1s", "--json")
 	cmd.Env = append(os.Environ(), harness.AsProgram+"=1")
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -303,25 +303,25 @@ func TestBrokenPipe(t *testing.T) {
 	if line, err := bufio.NewReader(out).ReadString('\n'); err != nil || !strings.Contains(line, `"event":"sweep"`) {
 		t.Fatalf("read %q, %v", line, err)
 	}
-	g.Await(2)
+	g.AwaitAttempts(2)
 	if err := out.Close(); err != nil {
 		t.Fatal(err)
 	}
-	g.Open(g.Began()[0][0]) // its end is the next thing to tell
+	g.ReleaseTrials(g.StartedAttempts()[0][0]) // its end is the next thing to tell
 	deadline := time.AfterFunc(testutil.Patience, func() { _ = cmd.Process.Kill() })
 	defer deadline.Stop()
 	_ = cmd.Wait() // the exit code says all
 	if code := cmd.ProcessState.ExitCode(); code != 141 {
 		t.Errorf("exit code %d, want that of SIGPIPE", code)
 	}
-	g.Gone()
+	g.AwaitProcessesGone()
 	if _, err := os.Stat(filepath.Join(home, "coordinator.addr")); err == nil {
 		t.Error("it did not end in order: its address is left in the home")
 	}
-	g.Open()
+	g.ReleaseTrials()
 	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Stdout(t, "3 finished")
 
-	results := exec.Command("sh", "-c", `"$0" results pipe --home "$1" --format jsonl | head -n 1`, harness.Self(t), home)
+	results := exec.Command("sh", "-c", `"$0" results pipe --home "$1" --format jsonl | head -n 1`, harness.TestBinary(t), home)
 	results.Env = append(os.Environ(), harness.AsProgram+"=1")
 	b, err := results.CombinedOutput()
 	if err != nil || strings.Count(string(b), "\n") != 1 {
@@ -334,25 +334,25 @@ func TestBrokenPipe(t *testing.T) {
 func TestStoppedProcessesLoseNoTrial(t *testing.T) {
 	t.Parallel()
 	const lease = time.Second // the shortest that is allowed
-	g := harness.NewGated(t, "stopped", 2, "")
+	g := harness.NewGatedSweep(t, "stopped", 2, "")
 	c, addr := harness.Coordinator(t, t.TempDir(), "--lease", lease.String())
 	w := harness.Worker(t, addr, "--slots", "2")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(2)
+	g.AwaitAttempts(2)
 	c.Signal(syscall.SIGSTOP)
 	time.Sleep(lease * 5 / 4) // a stopped process shows nothing to wait for
 	c.Signal(syscall.SIGCONT)
 	w.Signal(syscall.SIGSTOP)
-	testutil.Until(t, "the trials to be lost", func() bool {
+	testutil.WaitUntil(t, "the trials to be lost", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "stopped", "--coordinator", addr).Want(t, 0).Out, "0 running")
 	})
 	w.Signal(syscall.SIGCONT)
-	testutil.Until(t, "the worker to have them again", func() bool {
+	testutil.WaitUntil(t, "the worker to have them again", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "stopped", "--coordinator", addr).Want(t, 0).Out, "2 running")
 	})
-	g.Open()
+	g.ReleaseTrials()
 	harness.Swath(t, "watch", "stopped", "--coordinator", addr).Want(t, 0).Stdout(t, "2 trials: 2 finished")
-	if got := g.Times(); !slices.Equal(got, []int{1, 1}) {
+	if got := g.StartCounts(); !slices.Equal(got, []int{1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
 }
@@ -362,30 +362,30 @@ func TestStoppedProcessesLoseNoTrial(t *testing.T) {
 func TestRunBesideWhatAKilledRunLeft(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	a, b := harness.NewGated(t, "left", 3, ""), harness.NewGated(t, "next", 3, "")
+	a, b := harness.NewGatedSweep(t, "left", 3, ""), harness.NewGatedSweep(t, "next", 3, "")
 	first := harness.Start(t, "run", a.File, "--home", home, "--slots", "2")
-	a.Await(2)
+	a.AwaitAttempts(2)
 	first.Kill()
 
 	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "3")
-	b.Await(1)
+	b.AwaitAttempts(1)
 	harness.Swath(t, "status", "left", "--home", home).Want(t, 0).Stdout(t, "2 running")
 	harness.Swath(t, "explain", "left/2", "--home", home).Want(t, 0).Stdout(t, "the sweep is suspended")
-	a.Open(a.Began()[0][0])
-	b.Await(2)
-	b.Open()
+	a.ReleaseTrials(a.StartedAttempts()[0][0])
+	b.AwaitAttempts(2)
+	b.ReleaseTrials()
 	second.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	if said := second.Stderr(); !strings.Contains(said, "left was interrupted, but some of its trials are still running (2)") {
 		t.Errorf("the second run says\n%s", said)
 	}
-	if n := len(a.Began()); n != 2 {
+	if n := len(a.StartedAttempts()); n != 2 {
 		t.Errorf("%d attempts of the first sweep began beside the second", n)
 	}
-	a.Open()
+	a.ReleaseTrials()
 	harness.Swath(t, "run", a.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "3 trials: 3 finished")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "left", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0))
 	for _, row := range rows {
-		if row.Trial == a.Began()[0][0] && row.Attempts != 1 {
+		if row.Trial == a.StartedAttempts()[0][0] && row.Attempts != 1 {
 			t.Errorf("the trial that ended beside the second run had %d attempts", row.Attempts)
 		}
 	}

@@ -23,7 +23,7 @@ func TestTheProgramsDirectoryIsUploaded(t *testing.T) {
 		t.Skip("no python3 here")
 	}
 	p := harness.NewProject(t, "")
-	p.Command("[python3, train.py]")
+	p.SetCommand("[python3, train.py]")
 	p.Write("exp/train.py", `
 import os, pathlib, time
 from model import loss
@@ -98,7 +98,7 @@ func TestDirectoryTooLarge(t *testing.T) {
 	_, addr := harness.Coordinator(t, t.TempDir())
 	p.Submit(addr).Stderr(t, "exp/faces.bin (300 MiB)")
 	harness.Worker(t, addr, "--slots", "1", "--name", "bare", "--workdir", t.TempDir())
-	testutil.Until(t, "the reason", func() bool {
+	testutil.WaitUntil(t, "the reason", func() bool {
 		return strings.Contains(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "worker bare does not have the directory")
 	})
 }
@@ -114,7 +114,7 @@ func TestSnapshotPinsTheProgram(t *testing.T) {
 		p := harness.NewProject(t, tc.more)
 		p.Write("exp/trial.sh", ". ../lib/say.sh; say 0.5; touch '"+p.Meet+"/began'; while [ ! -e '"+p.Meet+"/go' ]; do sleep 0.02; done\n")
 		run := harness.Start(t, "run", p.File, "--home", t.TempDir(), "--slots", "1")
-		testutil.Until(t, "the first trial", func() bool { _, err := os.Stat(p.Meet + "/began"); return err == nil })
+		testutil.WaitUntil(t, "the first trial", func() bool { _, err := os.Stat(p.Meet + "/began"); return err == nil })
 		p.Write("lib/say.sh", `say() { echo "step=1 loss=0.7"; }`)
 		if err := os.WriteFile(p.Meet+"/go", nil, 0o644); err != nil {
 			t.Fatal(err)
@@ -146,7 +146,7 @@ func TestSetupRunsOnceForEachWorker(t *testing.T) {
 	t.Parallel()
 	count := filepath.Join(t.TempDir(), "count")
 	p := harness.NewProject(t, "code: snapshot\n")
-	p.Command("[python, \"${program}\"]\n" + fmt.Sprintf(installer, count))
+	p.SetCommand("[python, \"${program}\"]\n" + fmt.Sprintf(installer, count))
 	p.Write("exp/trial.sh", fmt.Sprintf(`. ../lib/say.sh
 touch '%[1]s'/$(pwd | cksum | tr -d ' ')
 while [ $(ls '%[1]s' | wc -l) -lt 2 ]; do sleep 0.02; done # until both workers run one
@@ -188,11 +188,11 @@ func TestSetupFails(t *testing.T) {
 	_, addr := harness.Coordinator(t, t.TempDir())
 	p.Submit(addr)
 	harness.Worker(t, addr, "--slots", "1", "--name", "bare")
-	testutil.Until(t, "the failure", func() bool {
+	testutil.WaitUntil(t, "the failure", func() bool {
 		return strings.Contains(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "the setup of worker")
 	})
 	harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Stdout(t, "the setup of worker bare failed")
-	testutil.Until(t, "what the setup printed", func() bool { // another attempt may have just begun
+	testutil.WaitUntil(t, "what the setup printed", func() bool { // another attempt may have just begun
 		return strings.Contains(harness.Swath(t, "logs", "travels/0", "--coordinator", addr).Want(t, 0).Err, "no package of this name")
 	})
 }

@@ -31,10 +31,10 @@ func TestMaxConcurrentTrials(t *testing.T) {
 		return st.Running
 	}
 	do("submit", file(1)).Want(t, 0)
-	testutil.Until(t, "a trial to run", func() bool { return running() == 1 })
+	testutil.WaitUntil(t, "a trial to run", func() bool { return running() == 1 })
 	do("explain", "few/1").Want(t, 0).Stdout(t, "the sweep has 1 trial on workers, and max_concurrent_trials is 1")
 	do("edit", "few", file(3), "--yes").Want(t, 0).Stdout(t, "max_concurrent_trials")
-	testutil.Until(t, "three trials to run", func() bool { return running() == 3 })
+	testutil.WaitUntil(t, "three trials to run", func() bool { return running() == 3 })
 	do("explain", "few/3").Want(t, 0).Stdout(t, "max_concurrent_trials is 3")
 	do("cancel", "few").Want(t, 0)
 

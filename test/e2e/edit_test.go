@@ -35,7 +35,7 @@ func TestEditWhileTheSweepRuns(t *testing.T) {
 	}
 	args := []string{"run", file, "--home", home, "--slots", "1"}
 	run := harness.Start(t, args...)
-	testutil.Until(t, "a=2", func() bool { return len(ran()) == 3 })
+	testutil.WaitUntil(t, "a=2", func() bool { return len(ran()) == 3 })
 
 	edit := func(text string) harness.Outcome {
 		return harness.Swath(t, "edit", "g", put("edited.yaml", text), "--home", home, "--yes")

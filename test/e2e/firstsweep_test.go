@@ -39,7 +39,7 @@ func TestTheOfferedLineRepairsAFirstSweep(t *testing.T) {
 			t.Parallel()
 			file := sweepIn(t, map[string]string{"t.py": c.script, "s.yaml": lossOfTwo + c.keys, "conf/a.json": `{"lr": 1}`, "conf/base.json": "{}"})
 			first := harness.Swath(t, "run", file, "--home", t.TempDir())
-			line := regexp.MustCompile(`(settings|outputs): \[.*\]`).FindString(harness.Unwrap(first.Err))
+			line := regexp.MustCompile(`(settings|outputs): \[.*\]`).FindString(harness.JoinWrappedLines(first.Err))
 			text, _ := os.ReadFile(file)
 			if line == "" || os.WriteFile(file, append(text, line...), 0o644) != nil {
 				t.Fatalf("no line can be added:\n%s", first.Transcript())

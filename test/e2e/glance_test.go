@@ -102,10 +102,10 @@ func TestConfigValuesAreColumns(t *testing.T) {
 	swath("run", "s.yaml", "--set", "size=40").Want(t, 0)
 	swath("results", "--sweeps", "*", "--where", "size > 10").Want(t, 0).Stderr(t, "config.size also has")
 
-	_, addr, _ := harness.Encrypted(t, home)
+	_, addr, _ := harness.StartTLSCoordinator(t, home)
 	for role, sees := range map[string]bool{"viewer": false, "user": true} {
 		own := t.TempDir()
-		harness.Swath(t, "login", harness.Token(t, home, addr, "--role", role, "--name", role), "--home", own).Want(t, 0)
+		harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", role, "--name", role), "--home", own).Want(t, 0)
 		for sort, want := range map[string]string{"loss": "config.size", "config.key": "hidden1"} {
 			if o := harness.Swath(t, "results", "--sweeps", "*", "--sort", sort, "--home", own); strings.Contains(o.Out+o.Err, want) != sees {
 				t.Errorf("a %s gets\n%s", role, o.Transcript())

@@ -167,7 +167,7 @@ func TestASweepOnTheCPUKeepsNoGPUIdle(t *testing.T) {
 	free := filepath.Join(t.TempDir(), "free")
 	slow := "method: grid\nparameters: {i: {min: 1, max: 100}}\nresources: {gpus: 0}\ncommand: [sh, -c, 'while ! test -e " + free + "; do sleep 0.05; done']\n"
 	harness.Swath(t, "submit", harness.Write(t, "slow.yaml", slow), "--coordinator", addr).Want(t, 0)
-	testutil.Until(t, "the slow trials to run", func() bool {
+	testutil.WaitUntil(t, "the slow trials to run", func() bool {
 		return strings.Contains(harness.Swath(t, "workers", "--coordinator", addr).Out, "busy")
 	})
 	harness.Swath(t, "submit", harness.Write(t, "quick.yaml", showGPUs), "--coordinator", addr).Want(t, 0)
@@ -186,7 +186,7 @@ func TestTrialsWaitWhileOthersUseAllGPUs(t *testing.T) {
 	}
 	home := t.TempDir()
 	run := harness.Start(t, "run", harness.Write(t, "busy.yaml", showGPUs), "--home", home)
-	testutil.Until(t, "the run says what its trials wait for", func() bool {
+	testutil.WaitUntil(t, "the run says what its trials wait for", func() bool {
 		said := run.Stderr()
 		return strings.Contains(said, "GPU 1 of worker") && strings.Contains(said, "add resources: {gpus: 0} to the file, and run `swath edit busy FILE")
 	})
@@ -254,7 +254,7 @@ var deviceTests = os.Getenv(devicetest.Required) // before the harness clears it
 // The step gpu runs this test.
 func TestALibrarySweepTrainsOnEmulatedGPUs(t *testing.T) {
 	t.Setenv(devicetest.Required, deviceTests)
-	devicetest.Emulator(t, "../../trainer/device")
+	devicetest.UseCUDAEmulator(t, "../../trainer/device")
 	standInGPUs(t)
 	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
 	run := []string{"@vit-heads", "--run-cap", "2"}

@@ -21,7 +21,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	lab, user, dir := t.TempDir(), t.TempDir(), t.TempDir()
 	as := func(args ...string) harness.Outcome {
 		t.Helper()
-		cmd := exec.Command(harness.Self(t), args...)
+		cmd := exec.Command(harness.TestBinary(t), args...)
 		cmd.Dir, cmd.Env = dir, append(os.Environ(), harness.AsProgram+"=1", "SWATH_HOME="+user)
 		var out, errs strings.Builder
 		cmd.Stdout, cmd.Stderr = &out, &errs
@@ -34,8 +34,8 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 		t.Errorf("nobody logged in, but the answer mentions a coordinator:\n%s", o.Err)
 	}
 
-	c, addr, _ := harness.Encrypted(t, lab)
-	as("login", harness.Token(t, lab, addr, "--role", "user", "--name", "anna")).Want(t, 0)
+	c, addr, _ := harness.StartTLSCoordinator(t, lab)
+	as("login", harness.CreateToken(t, lab, addr, "--role", "user", "--name", "anna")).Want(t, 0)
 	as("run", file).Want(t, 0)
 	as("submit", file, "--name", "there").Want(t, 0)
 	as("status", "there").Want(t, 0).Stdout(t, "there")
@@ -64,7 +64,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	free := filepath.Join(dir, "free")
 	waits := harness.Write(t, "waits.yaml", "name: waits\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, \"until [ -e '"+free+"' ]; do sleep 0.1; done; echo loss=1\"]\nparameters: {x: {value: 1}}\n")
 	run := harness.Start(t, "run", waits, "--home", user, "--gpus", "none")
-	testutil.Until(t, "the run to begin", func() bool { return as("status", "waits").Code == 0 })
+	testutil.WaitUntil(t, "the run to begin", func() bool { return as("status", "waits").Code == 0 })
 	as("submit", file, "--name", "meanwhile").Want(t, 0)
 	if o := as("ls").Want(t, 0); strings.Contains(o.Out, "waits") || !strings.Contains(o.Out, "meanwhile") {
 		t.Errorf("during a run, ls lists\n%s\nwant the sweeps of the coordinator", o.Out)
@@ -99,7 +99,7 @@ func TestAMovedSweepDoesNotAnswerFromItsOldCopy(t *testing.T) {
 	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\ncommand: [echo, 'loss=${x}']\nparameters: {x: {values: [5, 6]}}\n")
 	onLaptop := func(args ...string) harness.Outcome {
 		t.Helper()
-		cmd := exec.Command("env", append([]string{"SWATH_HOME=" + laptop, harness.Self(t)}, args...)...)
+		cmd := exec.Command("env", append([]string{"SWATH_HOME=" + laptop, harness.TestBinary(t)}, args...)...)
 		cmd.Dir = filepath.Dir(file)
 		return harness.Launch(t, cmd, args).Wait().Want(t, 0)
 	}
@@ -107,8 +107,8 @@ func TestAMovedSweepDoesNotAnswerFromItsOldCopy(t *testing.T) {
 	onLaptop("backup", backup)
 	onLaptop("restore", backup, "--home", server)
 	onLaptop("extend", "s", "--best", "1", "x=3", "--home", server)
-	c, addr, _ := harness.Encrypted(t, server)
-	onLaptop("login", harness.Token(t, server, addr, "--role", "user", "--name", "anna"))
+	c, addr, _ := harness.StartTLSCoordinator(t, server)
+	onLaptop("login", harness.CreateToken(t, server, addr, "--role", "user", "--name", "anna"))
 	for _, args := range [][]string{{"best", "s"}, {"best"}} {
 		onLaptop(args...).Stdout(t, "x: 3").Stderr(t, addr)
 	}

@@ -425,7 +425,7 @@ func paste(sh *shell, command string) {
 		sh.serve(command).Stop()
 	case slices.Contains(words, "@quickstart"):
 		p := sh.start(command)
-		testutil.Until(sh.t, "the sweep to start", func() bool { return strings.Contains(p.Stderr(), "http://") })
+		testutil.WaitUntil(sh.t, "the sweep to start", func() bool { return strings.Contains(p.Stderr(), "http://") })
 		p.Stop()
 	default:
 		if words[1] == "edit" || words[1] == "rm" {

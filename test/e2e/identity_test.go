@@ -127,11 +127,11 @@ func TestNameOfASweep(t *testing.T) {
 func TestEnvironmentOfARunBesideAnother(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	g := harness.NewGated(t, "first", 1, "")
+	g := harness.NewGatedSweep(t, "first", 1, "")
 	first := harness.Start(t, "run", g.File, "--home", home, "--slots", "2")
-	g.Await(1)
+	g.AwaitAttempts(1)
 	file := harness.Write(t, "s.yaml", "name: second\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'echo loss=$SCALE']\nparameters: {x: {value: 1}}\n")
-	second := exec.Command(harness.Self(t), "run", file, "--home", home)
+	second := exec.Command(harness.TestBinary(t), "run", file, "--home", home)
 	second.Env = append(os.Environ(), harness.AsProgram+"=1", "SCALE=7")
 	if out, err := second.CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
@@ -142,7 +142,7 @@ func TestEnvironmentOfARunBesideAnother(t *testing.T) {
 	if left, _ := filepath.Glob(filepath.Join(home, "code", "environ-*")); len(left) > 0 {
 		t.Errorf("left are %q", left)
 	}
-	g.Open()
+	g.ReleaseTrials()
 	first.Wait().Want(t, 0)
 }
 

@@ -102,7 +102,7 @@ func TestImportLongCurves(t *testing.T) {
 	t.Parallel()
 	home, dir := t.TempDir(), t.TempDir()
 	harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "off")
-	testutil.Until(t, "the coordinator's address", func() bool { _, err := os.Stat(filepath.Join(home, "coordinator.addr")); return err == nil })
+	testutil.WaitUntil(t, "the coordinator's address", func() bool { _, err := os.Stat(filepath.Join(home, "coordinator.addr")); return err == nil })
 	var series strings.Builder
 	series.WriteString("index,metric,step,value,time\n")
 	for trial, points := range []int{3, 45_000, 1} {

@@ -18,9 +18,9 @@ import (
 // launchedWorker starts a worker as the job of a launcher does.
 func launchedWorker(t *testing.T, home string, args ...string) *harness.Process {
 	t.Helper()
-	args = append([]string{"SWATH_LAUNCHED=1", harness.Self(t), "worker", "--home", home, "--slots", "1"}, args...)
+	args = append([]string{"SWATH_LAUNCHED=1", harness.TestBinary(t), "worker", "--home", home, "--slots", "1"}, args...)
 	p := harness.Launch(t, exec.Command("env", args...), args)
-	p.Printed(`worker \S+ ready`)
+	p.AwaitStdout(`worker \S+ ready`)
 	return p
 }
 
@@ -39,8 +39,8 @@ wait`
 func TestTrialsEndWithTheirJob(t *testing.T) {
 	t.Parallel()
 	home, node, dir := t.TempDir(), harness.WorkerHome(t), t.TempDir()
-	_, addr, _ := harness.Encrypted(t, home)
-	token := func() string { return harness.Token(t, home, addr, "--role", "worker", "--uses", "1") }
+	_, addr, _ := harness.StartTLSCoordinator(t, home)
+	token := func() string { return harness.CreateToken(t, home, addr, "--role", "worker", "--uses", "1") }
 
 	// The job that is killed is not the node's first, so it does not need its token, and does not have the first directory.
 	first, join := launchedWorker(t, node, "--join", token()), token()
@@ -51,14 +51,14 @@ func TestTrialsEndWithTheirJob(t *testing.T) {
 	file := fmt.Sprintf("method: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q, %q]\nparameters: {x: {value: 1}}\ngrace: 1h\n", killedJobScript, dir)
 	harness.Swath(t, "submit", harness.Write(t, "s.yaml", file), "--home", home).Want(t, 0)
 	var pids []string
-	testutil.Until(t, "the trial to save", func() bool {
+	testutil.WaitUntil(t, "the trial to save", func() bool {
 		text, _ := os.ReadFile(filepath.Join(dir, "pids")) // it may not exist yet
 		pids = strings.Fields(string(text))
 		return strings.HasSuffix(string(text), "\n")
 	})
 	killed.Kill()
 	for _, pid := range pids {
-		testutil.Until(t, "the trial, its child and the keeper to end", func() bool {
+		testutil.WaitUntil(t, "the trial, its child and the keeper to end", func() bool {
 			stat, err := os.ReadFile("/proc/" + pid + "/stat")
 			return err != nil || strings.Contains(string(stat), ") Z ")
 		})
@@ -77,14 +77,14 @@ func TestJobDoesNotAdoptTrials(t *testing.T) {
 	t.Parallel()
 	home, node := t.TempDir(), harness.WorkerHome(t)
 	_, addr := harness.Coordinator(t, home, "--http", "off")
-	g := harness.NewGated(t, "s", 1, "")
+	g := harness.NewGatedSweep(t, "s", 1, "")
 	harness.Swath(t, "submit", g.File, "--home", home).Want(t, 0)
 	earlier := harness.Start(t, "worker", "--coordinator", addr, "--home", node)
-	g.Await(1)
+	g.AwaitAttempts(1)
 	earlier.Kill()
 	launchedWorker(t, node, "--coordinator", addr)
-	g.Await(2)
-	pid, _ := strconv.Atoi(g.Began()[0][2]) // the shell printed it
+	g.AwaitAttempts(2)
+	pid, _ := strconv.Atoi(g.StartedAttempts()[0][2]) // the shell printed it
 	if stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)); err == nil && !strings.Contains(string(stat), ") Z ") {
 		t.Errorf("the trial of the earlier job still runs: %s", stat)
 	}
@@ -94,7 +94,7 @@ func TestJobDoesNotAdoptTrials(t *testing.T) {
 func TestJobStopsBeforeItsTimeLimit(t *testing.T) {
 	t.Parallel()
 	_, addr := harness.Coordinator(t, t.TempDir(), "--http", "off")
-	args := []string{"SWATH_LAUNCHED=1", harness.Self(t), "worker", "--home", harness.WorkerHome(t), "--coordinator", addr, "--time-left", "1s"}
+	args := []string{"SWATH_LAUNCHED=1", harness.TestBinary(t), "worker", "--home", harness.WorkerHome(t), "--coordinator", addr, "--time-left", "1s"}
 	if o := harness.Launch(t, exec.Command("env", args...), args).Wait(); strings.Contains(o.Out, "ready") { // a busy machine may not get that far
 		o.Want(t, 0).Stderr(t, "shutting down")
 	}

@@ -38,7 +38,7 @@ echo $$`,
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		testutil.Until(t, "the jobs to end", func() bool {
+		testutil.WaitUntil(t, "the jobs to end", func() bool {
 			names, _ := filepath.Glob(filepath.Join(jobs, "*", "name"))
 			return len(names) == 0
 		})
@@ -50,10 +50,10 @@ echo $$`,
 func TestJobsThatAreForgotten(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "off").Printed("coordinator ready")
+	harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "off").AwaitStdout("coordinator ready")
 	harness.Swath(t, "submit", harness.Write(t, "short.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 0)
 	l := harness.Slurm{T: t, Env: standIn(t)}.Launch("--home", home)
-	testutil.Until(t, "the job's end to be told", func() bool {
+	testutil.WaitUntil(t, "the job's end to be told", func() bool {
 		return strings.Contains(l.Stderr(), "has ended") || strings.Contains(l.Stderr(), "ended before")
 	})
 	if strings.Contains(l.Stderr(), "ended before") {
@@ -76,7 +76,7 @@ func TestMoreMemoryForATrialThatRanOut(t *testing.T) {
 		w := harness.Start(t, "worker", "--coordinator", addr, "--home", harness.WorkerHome(t), "--slots", "1", "--name", worker)
 		failed := regexp.MustCompile(worker + `.*: oom:`)
 		for _, trial := range []string{"host/0", "device/0"} {
-			testutil.Until(t, trial+" to run out of memory", func() bool { return failed.MatchString(harness.Swath(t, "explain", trial, "--home", home).Out) })
+			testutil.WaitUntil(t, trial+" to run out of memory", func() bool { return failed.MatchString(harness.Swath(t, "explain", trial, "--home", home).Out) })
 		}
 		w.Stop()
 	}
@@ -97,19 +97,19 @@ func TestMoreMemoryForALostTrial(t *testing.T) {
 	t.Parallel()
 	home, s := t.TempDir(), harness.Slurm{T: t, Env: append(standIn(t), "STATE=OUT_OF_MEMORY")}
 	harness.Coordinator(t, home, "--http", "off", "--lease", "2s")
-	g := harness.NewGated(t, "lost", 1, "resources: {memory: 100MiB}")
+	g := harness.NewGatedSweep(t, "lost", 1, "resources: {memory: 100MiB}")
 	harness.Swath(t, "submit", g.File, "--home", home).Want(t, 0)
 	l := s.Launch("--home", home)
-	g.Await(1)
+	g.AwaitAttempts(1)
 	jobs, _ := filepath.Glob(filepath.Join(strings.TrimPrefix(s.Env[0], "JOBS="), "*", "pid"))
 	if len(jobs) != 1 {
 		t.Fatalf("the jobs are %v, want one", jobs)
 	}
 	harness.Output(t, "sh", "-c", `kill -9 "$(cat "$0")"`, jobs[0])
-	testutil.Until(t, "a larger job", func() bool {
+	testutil.WaitUntil(t, "a larger job", func() bool {
 		return strings.Contains(l.Stderr(), "lost: a trial ran out of memory: its job requests 200 MiB")
 	})
-	g.Open()
+	g.ReleaseTrials()
 	harness.Swath(t, "watch", "lost", "--home", home).Want(t, 0).Stdout(t, "1 finished")
 	l.Stop().Want(t, 0)
 }
@@ -120,7 +120,7 @@ func TestAWorkerWithoutAnAccount(t *testing.T) {
 	home, box := t.TempDir(), harness.WorkerHome(t)
 	_, addr := harness.Coordinator(t, home, "--http", "off")
 	harness.Swath(t, "submit", harness.Write(t, "caches.yaml", "method: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'mkdir ~/cache && echo loss=1']\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 0)
-	args := []string{"HOME=/", harness.Self(t), "worker", "--coordinator", addr, "--home", box}
+	args := []string{"HOME=/", harness.TestBinary(t), "worker", "--coordinator", addr, "--home", box}
 	harness.Launch(t, exec.Command("env", args...), args)
 	harness.Swath(t, "watch", "caches", "--home", home).Want(t, 0).Stdout(t, "1 finished")
 	if _, err := os.Stat(filepath.Join(box, "cache")); err != nil {
@@ -132,7 +132,7 @@ func TestAWorkerWithoutAnAccount(t *testing.T) {
 func TestLaunchFromCron(t *testing.T) {
 	t.Parallel()
 	home, s := t.TempDir(), harness.Slurm{T: t, Env: standIn(t)}
-	harness.Encrypted(t, home)
+	harness.StartTLSCoordinator(t, home)
 	once := func(args ...string) harness.Outcome {
 		return s.Launch(append([]string{"--home", home, "--once"}, args...)...).Wait()
 	}
@@ -144,7 +144,7 @@ func TestLaunchFromCron(t *testing.T) {
 	submit("picky", `requires: labels.zone == "lab" && cpus > 0`)
 	once().Want(t, 0).Stderr(t, "for first", `picky gets no jobs, because it requires labels.zone == "lab"`)
 	harness.Swath(t, "watch", "first", "--home", home).Want(t, 0)
-	testutil.Until(t, "the job to end", func() bool { return strings.Contains(once().Want(t, 0).Err, "has ended") })
+	testutil.WaitUntil(t, "the job to end", func() bool { return strings.Contains(once().Want(t, 0).Err, "has ended") })
 	once("--label", "zone=lab").Want(t, 0).Stderr(t, "for picky")
 	harness.Swath(t, "watch", "picky", "--home", home).Want(t, 0).Stdout(t, "1 finished")
 	if tokens := strings.Count(harness.Swath(t, "token", "ls", "--home", home).Want(t, 0).Out, "worker"); tokens > 5 {
@@ -159,7 +159,7 @@ func TestJobsWhoseWorkersGetNoTrial(t *testing.T) {
 	harness.Coordinator(t, home, "--http", "off")
 	harness.Swath(t, "submit", harness.Write(t, "large.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nparameters: {x: {value: 1}}\nrequires: labels.gpu == 'H100'\n"), "--home", home).Want(t, 0)
 	once := func() harness.Outcome { return s.Launch("--home", home, "--once", "--idle-exit", "2s").Wait() }
-	testutil.Until(t, "the reason to be told", func() bool { return strings.Contains(once().Err, "got no trial of large") })
+	testutil.WaitUntil(t, "the reason to be told", func() bool { return strings.Contains(once().Err, "got no trial of large") })
 }
 
 // Jobs that cannot work are tried one at a time, and cron tells why.
@@ -170,8 +170,8 @@ func TestJobsThatFailFromCron(t *testing.T) {
 	harness.Swath(t, "submit", harness.Write(t, "many.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nparameters: {x: {min: 1, max: 9}}\n"), "--home", home).Want(t, 0)
 	s.Env = append(s.Env, "SWATH_GPUS=nonsense") // which the workers refuse
 	once := func() harness.Outcome { return s.Launch("--home", home, "--once", "--max", "6").Wait() }
-	testutil.Until(t, "the failures to be told", func() bool { return strings.Contains(once().Err, "ended before its worker was ready") })
-	testutil.Until(t, "a single job to be tried", func() bool { o := once(); return o.Code == 0 && strings.Count(o.Err, "is queued") == 1 })
+	testutil.WaitUntil(t, "the failures to be told", func() bool { return strings.Contains(once().Err, "ended before its worker was ready") })
+	testutil.WaitUntil(t, "a single job to be tried", func() bool { o := once(); return o.Code == 0 && strings.Count(o.Err, "is queued") == 1 })
 }
 
 // A home lost its certificate, or has certificates of several members from an earlier version. Its workers then belong to another member,
@@ -179,11 +179,11 @@ func TestJobsThatFailFromCron(t *testing.T) {
 func TestAWorkerOfAnotherMember(t *testing.T) {
 	t.Parallel()
 	home, box := t.TempDir(), harness.WorkerHome(t)
-	_, addr, secret := harness.Encrypted(t, home)
+	_, addr, secret := harness.StartTLSCoordinator(t, home)
 	join := func() string {
 		w := harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", box, "--slots", "1")
 		defer w.Stop()
-		return w.Printed(`worker (\S+) ready`)
+		return w.AwaitStdout(`worker (\S+) ready`)
 	}
 	first := join()
 	if err := os.RemoveAll(filepath.Join(box, "identities")); err != nil {

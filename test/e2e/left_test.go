@@ -29,17 +29,17 @@ func hinted(t *testing.T, text, command string) []string {
 func TestTwoRunsOnOneHome(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	a, b := harness.NewGated(t, "first", 2, ""), harness.NewGated(t, "second", 3, "")
+	a, b := harness.NewGatedSweep(t, "first", 2, ""), harness.NewGatedSweep(t, "second", 3, "")
 	first := harness.Start(t, "run", a.File, "--home", home, "--slots", "3")
-	a.Await(2)
+	a.AwaitAttempts(2)
 	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "3")
-	b.Await(1)
-	a.Open()
+	b.AwaitAttempts(1)
+	a.ReleaseTrials()
 	first.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "second continues in the process that submitted it")
-	b.Await(3)
-	b.Open()
+	b.AwaitAttempts(3)
+	b.ReleaseTrials()
 	second.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished").Stderr(t, "another swath process uses this home", "has ended; continuing in this one")
-	if n := len(a.Began()) + len(b.Began()); n != 5 {
+	if n := len(a.StartedAttempts()) + len(b.StartedAttempts()); n != 5 {
 		t.Errorf("%d attempts began for 5 trials", n)
 	}
 }
@@ -48,18 +48,18 @@ func TestTwoRunsOnOneHome(t *testing.T) {
 func TestTwoRunsContinueTogether(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	a, b, c := harness.NewGated(t, "first", 1, ""), harness.NewGated(t, "second", 1, ""), harness.NewGated(t, "third", 1, "")
+	a, b, c := harness.NewGatedSweep(t, "first", 1, ""), harness.NewGatedSweep(t, "second", 1, ""), harness.NewGatedSweep(t, "third", 1, "")
 	first := harness.Start(t, "run", a.File, "--home", home, "--slots", "3", "--grace", "1s")
-	a.Await(1)
+	a.AwaitAttempts(1)
 	others := []*harness.Process{harness.Start(t, "run", b.File, "--home", home, "--slots", "3"), harness.Start(t, "run", c.File, "--home", home, "--slots", "3")}
-	b.Await(1)
-	c.Await(1)
+	b.AwaitAttempts(1)
+	c.AwaitAttempts(1)
 	first.Signal(os.Interrupt)
 	first.Wait().Want(t, 130)
-	b.Await(2)
-	c.Await(2)
-	b.Open()
-	c.Open()
+	b.AwaitAttempts(2)
+	c.AwaitAttempts(2)
+	b.ReleaseTrials()
+	c.ReleaseTrials()
 	for _, run := range others {
 		run.Wait().Want(t, 0).Stdout(t, "1 trial: 1 finished")
 	}
@@ -69,25 +69,25 @@ func TestTwoRunsContinueTogether(t *testing.T) {
 func TestInterruptedRunLeavesNothingUnsaid(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	a, b, c := harness.NewGated(t, "first", 2, ""), harness.NewGated(t, "second", 2, ""), harness.NewGated(t, "third", 2, "")
+	a, b, c := harness.NewGatedSweep(t, "first", 2, ""), harness.NewGatedSweep(t, "second", 2, ""), harness.NewGatedSweep(t, "third", 2, "")
 	first := harness.Start(t, "run", a.File, "--home", home, "--slots", "4", "--grace", "1s")
-	a.Await(2)
+	a.AwaitAttempts(2)
 	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "2", "--grace", "1s")
-	b.Await(2)
+	b.AwaitAttempts(2)
 	harness.Swath(t, "submit", c.File, "--home", home).Want(t, 0)
 	first.Signal(os.Interrupt)
 	said := first.Wait().Want(t, 130).Stderr(t, "repeat the command to resume first", "third has not ended (0/2 trials ended)")
-	b.Await(4)
-	b.Open()
+	b.AwaitAttempts(4)
+	b.ReleaseTrials()
 	second.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "has ended; continuing in this one")
-	c.Open()
+	c.ReleaseTrials()
 	harness.Swath(t, hinted(t, said.Err, "resume third")...).Want(t, 0).Stdout(t, "2 trials: 2 finished")
 	for _, command := range []string{"ls", "status"} {
 		if o := harness.Swath(t, command, "first", "--home", home).Want(t, 0); !strings.Contains(o.Out, "interrupted") || strings.Contains(o.Out, "  running") {
 			t.Errorf("swath %s says\n%s", command, o.Out)
 		}
 	}
-	a.Open()
+	a.ReleaseTrials()
 	harness.Swath(t, "run", a.File, "--home", home).Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "resuming it")
 }
 
@@ -95,19 +95,19 @@ func TestInterruptedRunLeavesNothingUnsaid(t *testing.T) {
 func TestCommandsWorkWithoutACoordinator(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	g := harness.NewGated(t, "alone", 4, "")
+	g := harness.NewGatedSweep(t, "alone", 4, "")
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
-	g.Await(1)
+	g.AwaitAttempts(1)
 	run.Signal(os.Interrupt)
 	run.Wait().Want(t, 130)
 	harness.Swath(t, "pause", "alone", "--home", home).Want(t, 0).Stdout(t, "alone is paused")
 	harness.Swath(t, "cancel", "alone", "--home", home).Want(t, 0).Stdout(t, "alone is cancelled")
-	g.Open()
+	g.ReleaseTrials()
 	one := harness.Swath(t, "rerun", "alone/0", "--home", home).Want(t, 0).Stdout(t, "1 trial of alone will run again", ": 1 finished")
 	harness.Swath(t, hinted(t, one.Err, "resume alone")...).Want(t, 0).Stdout(t, "4 trials: 4 finished")
-	before := len(g.Began())
+	before := len(g.StartedAttempts())
 	harness.Swath(t, "rerun", "alone/2", "--home", home).Want(t, 0).Stdout(t, "1 trial of alone will run again", "4 trials: 4 finished")
-	if n := len(g.Began()) - before; n != 1 {
+	if n := len(g.StartedAttempts()) - before; n != 1 {
 		t.Errorf("a finished trial was to run again, and %d did", n)
 	}
 	harness.Swath(t, "rerun", "alone", "--failed", "--home", home).Want(t, 0).Stdout(t, "0 trials of alone will run again")
@@ -117,16 +117,16 @@ func TestCommandsWorkWithoutACoordinator(t *testing.T) {
 func TestRerunAfterCancel(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	g := harness.NewGated(t, "taken", 5, "")
+	g := harness.NewGatedSweep(t, "taken", 5, "")
 	_, addr := harness.Coordinator(t, home)
 	harness.Worker(t, addr, "--slots", "1")
 	harness.Swath(t, "submit", g.File, "--home", home).Want(t, 0)
-	g.Await(1)
-	testutil.Until(t, "the cancel to be done", func() bool {
+	g.AwaitAttempts(1)
+	testutil.WaitUntil(t, "the cancel to be done", func() bool {
 		return strings.Contains(harness.Swath(t, "cancel", "taken", "--home", home).Want(t, 0).Out, "taken is cancelled")
 	})
-	g.Gone()
-	g.Open()
+	g.AwaitProcessesGone()
+	g.ReleaseTrials()
 	harness.Swath(t, "rerun", "taken", "--where", "x == 0", "--home", home).Want(t, 0).Stdout(t, "1 trial of taken will run again").
 		Stderr(t, "also has trials that never started")
 	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Stdout(t, ": 1 finished")
@@ -139,18 +139,18 @@ func TestRerunAfterCancel(t *testing.T) {
 func TestEditedFileResumes(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	g := harness.NewGated(t, "edited", 3, "retries: 0")
+	g := harness.NewGatedSweep(t, "edited", 3, "retries: 0")
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
-	g.Await(1)
+	g.AwaitAttempts(1)
 	run.Signal(os.Interrupt)
 	run.Wait().Want(t, 130)
-	g.Rewrite("retries: 0", "retries: 2 # the disk is slow\ndescription: again")
+	g.ReplaceInFile("retries: 0", "retries: 2 # the disk is slow\ndescription: again")
 	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
-	g.Await(2)
+	g.AwaitAttempts(2)
 	run.Signal(os.Interrupt)
 	run.Wait().Want(t, 130).Stderr(t, "edited was interrupted; resuming it", "the file's changes to description, retries apply")
-	g.Open()
-	g.Rewrite("[0, 1, 2]", "[0, 1, 2, 3]")
+	g.ReleaseTrials()
+	g.ReplaceInFile("[0, 1, 2]", "[0, 1, 2, 3]")
 	other := harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).
 		Stdout(t, "4 trials: 4 finished").Stderr(t, "edited has not ended", "differs from the file of edited in parameters", "starting a new sweep, edited-2", "--reuse")
 	harness.Swath(t, hinted(t, other.Err, "resume edited")...).Want(t, 0).Stdout(t, "3 trials: 3 finished")
@@ -162,23 +162,23 @@ func TestReorderedFileResumes(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	const inOrder, reordered = "{x: {values: [0, 1, 2, 3, 4]}, y: {values: [0, 1, 2]}}", "{y: {values: [0, 1, 2]}, x: {values: [0, 1, 2, 3, 4]}}"
-	g := harness.NewGated(t, "reordered", 5, "retries: 0")
-	g.Rewrite("{x: {values: [0, 1, 2, 3, 4]}}", inOrder)
+	g := harness.NewGatedSweep(t, "reordered", 5, "retries: 0")
+	g.ReplaceInFile("{x: {values: [0, 1, 2, 3, 4]}}", inOrder)
 	interrupted := func(began int, args ...string) harness.Outcome {
 		run := harness.Start(t, append([]string{"run", g.File, "--home", home, "--grace", "1s"}, args...)...)
-		g.Await(began)
+		g.AwaitAttempts(began)
 		run.Signal(os.Interrupt)
 		return run.Wait().Want(t, 130)
 	}
 	interrupted(1, "--slots", "1")
-	g.Rewrite(inOrder, reordered)
+	g.ReplaceInFile(inOrder, reordered)
 	harness.Swath(t, "edit", "reordered", g.File, "--home", home).Want(t, 0).Stdout(t, "nothing to change")
 	interrupted(2, "--slots", "1").Stderr(t, "reordered was interrupted; resuming it")
-	g.Rewrite("retries: 0", "retries: 1")
+	g.ReplaceInFile("retries: 0", "retries: 1")
 	harness.Swath(t, "edit", "reordered", g.File, "--home", home, "--yes").Want(t, 0).Stdout(t, "+ retries: 1")
 	interrupted(10, "--slots", "8")
-	g.Rewrite(reordered, inOrder)
-	g.Open()
+	g.ReplaceInFile(reordered, inOrder)
+	g.ReleaseTrials()
 	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "15 trials: 15 finished")
 }
 
@@ -188,8 +188,8 @@ func TestHomeOnTheCommandLineIsAsked(t *testing.T) {
 	_, elsewhere := harness.Coordinator(t, t.TempDir())
 	t.Setenv("SWATH_COORDINATOR", elsewhere)
 	home := filepath.Join(t.TempDir(), "with space")
-	g := harness.NewGated(t, "here", 1, "")
-	g.Open()
+	g := harness.NewGatedSweep(t, "here", 1, "")
+	g.ReleaseTrials()
 	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Stderr(t, fmt.Sprintf("`swath ui here --home '%s'`", home))
 	harness.Swath(t, "ls", "--home", home).Want(t, 0).Stdout(t, "here")
 	harness.Swath(t, "status", "nobody", "--home", home).Want(t, 2).Stderr(t, fmt.Sprintf("`swath ls --home '%s'`", home))

@@ -25,13 +25,13 @@ func TestLog(t *testing.T) {
 	do("pause", "a")
 	do("edit", "a", harness.Write(t, "b.yaml", source+"priority: 5\n"), "--yes")
 	do("resume", "a")
-	testutil.Until(t, "a trial", func() bool {
+	testutil.WaitUntil(t, "a trial", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "a", "--coordinator", addr).Out, "x=1")
 	})
 	do("stop", "a/0", "--yes")
 	do("drain", "box")
 	do("cancel", "a")
-	testutil.Until(t, "the end of the sweep", func() bool {
+	testutil.WaitUntil(t, "the end of the sweep", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "a", "--coordinator", addr).Out, "\nended")
 	})
 	harness.Swath(t, "status", "a", "--coordinator", addr).Want(t, 0).Stdout(t, "last action", "cancel by "+home.UserName())
@@ -49,7 +49,7 @@ func TestLog(t *testing.T) {
 			if a.By != home.UserName() || a.Time.IsZero() {
 				t.Errorf("%+v is not by %s", a, home.UserName())
 			}
-			list = append(list, strings.TrimSpace(a.Act+" "+a.Of+" "+a.Detail))
+			list = append(list, strings.TrimSpace(a.Action+" "+a.Target+" "+a.Detail))
 		}
 		return strings.Join(list, "\n")
 	}

@@ -73,7 +73,7 @@ parameters: {x: {values: [1]}}
 	t.Cleanup(func() { _ = os.WriteFile(filepath.Join(dir, "go"), nil, 0o644) })
 	began := func(what string) {
 		t.Helper()
-		testutil.Until(t, what+" to begin", func() bool {
+		testutil.WaitUntil(t, what+" to begin", func() bool {
 			b, _ := os.ReadFile(filepath.Join(dir, "began"))
 			return strings.Contains(string(b), what)
 		})
@@ -87,14 +87,14 @@ parameters: {x: {values: [1]}}
 	ask("explain", "together/0").Want(t, 0).Stdout(t, "it needs 2 machines at the same time, but only 1 have a suitable worker")
 	startB := func() *harness.Process {
 		p := harness.Start(t, "worker", "--home", homeB, "--coordinator", addr, "--name", "b", "--slots", "1", "--address", "127.0.0.1")
-		p.Printed(`worker \S+ ready`)
+		p.AwaitStdout(`worker \S+ ready`)
 		return p
 	}
 	b := startB()
 	began("0/2")
 	began("1/2")
-	testutil.Until(t, "the value of the first machine", func() bool { return strings.Contains(ask("logs", "together/0").Out, "loss=0.2") })
-	testutil.Until(t, "the output of the second machine", func() bool { return strings.Contains(ask("logs", "together/0", "--machine", "2").Out, "loss=999") })
+	testutil.WaitUntil(t, "the value of the first machine", func() bool { return strings.Contains(ask("logs", "together/0").Out, "loss=0.2") })
+	testutil.WaitUntil(t, "the output of the second machine", func() bool { return strings.Contains(ask("logs", "together/0", "--machine", "2").Out, "loss=999") })
 	ask("logs", "together/0", "--machine", "3").Want(t, 2).Stderr(t, "has no machine 3")
 	ask("explain", "together/0").Want(t, 0).Stdout(t, "machine 2 of 2, worker ", ": exit code 1: the disk is broken")
 
@@ -102,14 +102,14 @@ parameters: {x: {values: [1]}}
 	startB()
 	c.Kill()
 	coordinatorOn := harness.Start(t, "coordinator", "--home", home, "--listen", addr)
-	coordinatorOn.Printed(`coordinator ready at (\S+)`)
-	testutil.Until(t, "both workers to be back", func() bool { return strings.Count(ask("workers").Out, "busy") == 2 })
+	coordinatorOn.AwaitStdout(`coordinator ready at (\S+)`)
+	testutil.WaitUntil(t, "both workers to be back", func() bool { return strings.Count(ask("workers").Out, "busy") == 2 })
 	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	ask("watch", "together").Want(t, 0).Stdout(t, "1 trial: 1 finished")
 	rows := harness.ParseRows(t, ask("results", "together", "--format", "jsonl").Want(t, 0))
-	if got := harness.Attempts(t, rows); len(got) != 1 || got[0] != 2 || fmt.Sprint(rows[0].Metrics["loss"]) != "0.2" {
+	if got := harness.AttemptCounts(t, rows); len(got) != 1 || got[0] != 2 || fmt.Sprint(rows[0].Metrics["loss"]) != "0.2" {
 		t.Errorf("attempts %v, rows %+v: want the metrics of the first machine in attempt 2", got, rows)
 	}
 	if w := rows[0].Worker; !strings.Contains(w, "a") || !strings.Contains(w, "b") {

@@ -19,10 +19,10 @@ import (
 func TestCoordinatorWithANewAddress(t *testing.T) {
 	t.Parallel()
 	home, box, userHome := t.TempDir(), harness.WorkerHome(t), t.TempDir()
-	c, old, secret := harness.Encrypted(t, home)
-	harness.Swath(t, "login", harness.Token(t, home, old, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0)
+	c, old, secret := harness.StartTLSCoordinator(t, home)
+	harness.Swath(t, "login", harness.CreateToken(t, home, old, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0)
 	w := harness.Start(t, "worker", "--join", old+"/"+secret, "--home", box, "--name", "box")
-	w.Printed("worker .* ready")
+	w.AwaitStdout("worker .* ready")
 	w.Stop().Want(t, 0)
 	harness.Swath(t, "token", "revoke", tokenID(t, home), "--home", home).Want(t, 0)
 	c.Stop()
@@ -30,7 +30,7 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	// While it is away, nobody reads that there are no sweeps.
 	harness.Swath(t, "ls", "--home", userHome).Want(t, 3).Stderr(t, old, "does not respond")
 
-	c, addr, _ := harness.Encrypted(t, home)
+	c, addr, _ := harness.StartTLSCoordinator(t, home)
 	if addr == old {
 		t.Skip("the coordinator got its old port again")
 	}
@@ -39,19 +39,19 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	harness.Swath(t, "ls", "--home", userHome).Want(t, 0)
 	for _, args := range [][]string{{"--coordinator", addr}, {"--join", addr + "/" + secret}} {
 		w = harness.Start(t, append([]string{"worker", "--home", box, "--name", "box"}, args...)...)
-		w.Printed("worker .* ready")
+		w.AwaitStdout("worker .* ready")
 		w.Stop().Want(t, 0)
 	}
 	harness.Swath(t, "login", addr, "--home", t.TempDir()).Want(t, 2)
 
 	// A running worker follows when its home knows the new address.
 	w = harness.Start(t, "worker", "--home", box, "--name", "box", "--coordinator", addr)
-	w.Printed("worker .* ready")
+	w.AwaitStdout("worker .* ready")
 	c.Stop()
 	before := addr
-	c, addr, _ = harness.Encrypted(t, home)
+	c, addr, _ = harness.StartTLSCoordinator(t, home)
 	harness.Swath(t, "login", addr, "--home", box).Want(t, 0)
-	testutil.Until(t, "the worker to be at "+addr+" instead of "+before, func() bool {
+	testutil.WaitUntil(t, "the worker to be at "+addr+" instead of "+before, func() bool {
 		return strings.Contains(harness.Swath(t, "workers", "--home", home).Out, "idle")
 	})
 	w.Stop().Want(t, 0)
@@ -59,12 +59,12 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	// So does one that starts again, although its service still has the token with an old address.
 	for _, join := range []string{old, before} {
 		w = harness.Start(t, "worker", "--home", box, "--name", "box", "--join", join+"/"+secret)
-		w.Printed("worker .* ready")
+		w.AwaitStdout("worker .* ready")
 		w.Stop().Want(t, 0)
 	}
 
 	// Another coordinator is none of theirs.
-	_, other, _ := harness.Encrypted(t, t.TempDir())
+	_, other, _ := harness.StartTLSCoordinator(t, t.TempDir())
 	_, open := harness.Coordinator(t, t.TempDir())
 	if other == old || other == before || open == old || open == before {
 		t.Skip("another coordinator got a port at which anna has logged in")
@@ -81,10 +81,10 @@ func TestWorkerOnTheCoordinatorsHome(t *testing.T) {
 	home := harness.WorkerHome(t)
 	c, _ := harness.Coordinator(t, home)
 	w := harness.Start(t, "worker", "--home", home)
-	w.Printed("worker .* ready")
+	w.AwaitStdout("worker .* ready")
 	c.Stop().Want(t, 0)
 	harness.Coordinator(t, home)
-	testutil.Until(t, "the worker to be back", func() bool { return strings.Contains(harness.Swath(t, "workers", "--home", home).Out, "idle") })
+	testutil.WaitUntil(t, "the worker to be back", func() bool { return strings.Contains(harness.Swath(t, "workers", "--home", home).Out, "idle") })
 	w.Stop().Want(t, 0)
 }
 
@@ -116,13 +116,13 @@ func TestCoordinatorTellsSystemd(t *testing.T) {
 	t.Cleanup(func() { _ = l.Close() })
 	home := t.TempDir()
 	args := []string{"coordinator", "--home", home, "--listen", "0.0.0.0:0", "--http", "0.0.0.0:0"}
-	c := harness.Launch(t, exec.Command("env", append([]string{"NOTIFY_SOCKET=" + socket, harness.Self(t)}, args...)...), args)
+	c := harness.Launch(t, exec.Command("env", append([]string{"NOTIFY_SOCKET=" + socket, harness.TestBinary(t)}, args...)...), args)
 	message := make([]byte, 100)
 	n, _, err := l.ReadFrom(message)
 	if err != nil || string(message[:n]) != "READY=1" {
 		t.Errorf("systemd was told %q, %v", message[:n], err)
 	}
-	testutil.Until(t, "the addresses", func() bool {
+	testutil.WaitUntil(t, "the addresses", func() bool {
 		return strings.Contains(c.Stderr(), "https://") && strings.Contains(c.Stdout()+c.Stderr(), "`swath token create`")
 	})
 	if said := c.Stdout() + c.Stderr(); regexp.MustCompile(`[a-z2-7]{32}`).MatchString(said) {

@@ -15,26 +15,26 @@ import (
 // Both workers are silent until their leases expire. The first to return has a free slot, but does not train the other's trial again.
 func TestAnOutageDiscardsNoWork(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "outage", 2, "")
+	g := harness.NewGatedSweep(t, "outage", 2, "")
 	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "5s")
 	first, second := harness.Worker(t, addr, "--slots", "1"), harness.Worker(t, addr, "--slots", "1")
 	awaitStatus := func(text string) {
-		testutil.Until(t, text, func() bool {
+		testutil.WaitUntil(t, text, func() bool {
 			return strings.Contains(harness.Swath(t, "status", "outage", "--coordinator", addr).Want(t, 0).Out, text)
 		})
 	}
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(2)
+	g.AwaitAttempts(2)
 	awaitStatus("2 running")
 	first.Signal(syscall.SIGSTOP)
 	second.Signal(syscall.SIGSTOP)
-	g.Open()
+	g.ReleaseTrials()
 	awaitStatus("0 running")
 	first.Signal(syscall.SIGCONT)
 	awaitStatus("1 finished")
 	second.Signal(syscall.SIGCONT)
 	harness.Swath(t, "watch", "outage", "--coordinator", addr).Want(t, 0).Stdout(t, "2 trials: 2 finished")
-	if got := g.Times(); !slices.Equal(got, []int{1, 1}) {
+	if got := g.StartCounts(); !slices.Equal(got, []int{1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
 }

@@ -40,7 +40,7 @@ func TestTimeLeft(t *testing.T) {
 	home := t.TempDir()
 	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\ncommand: [sh, -c, 'test $SWATH_INDEX = 0 && exec sleep 1; exec sleep 600']\nparameters: {x: {min: 1, max: 9000}}\n")
 	run := harness.Start(t, "run", file, "--home", home, "--slots", "1", "--grace", "1s")
-	testutil.Until(t, "the end of a trial", func() bool {
+	testutil.WaitUntil(t, "the end of a trial", func() bool {
 		return run.Stderr() != "" && strings.Contains(harness.Swath(t, "status", "s", "--home", home).Out, "1/9000 ended")
 	})
 	harness.Swath(t, "status", "s", "--home", home).Want(t, 0).Stdout(t, " left")

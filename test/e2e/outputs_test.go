@@ -144,7 +144,7 @@ func TestOutputsSurviveTheirWorker(t *testing.T) {
 	p := newOutputsProject(t, `echo $1 >model; echo $1 >other; touch $MARKS/began; until test -e $MARKS/go; do sleep 0.02; done; echo score=$1`,
 		"method: grid\ncommand: [sh, train.sh, '${x}']\nparameters: {x: {values: [7]}}\noutputs: [model]")
 	run := harness.Start(t, "run", filepath.Join(p.dir, "s.yaml"), "--home", p.home)
-	testutil.Until(t, "the trial to begin", func() bool { _, err := os.Stat(filepath.Join(p.marks, "began")); return err == nil })
+	testutil.WaitUntil(t, "the trial to begin", func() bool { _, err := os.Stat(filepath.Join(p.marks, "began")); return err == nil })
 	run.Kill()
 	if err := os.WriteFile(filepath.Join(p.marks, "go"), nil, 0o644); err != nil {
 		t.Fatal(err)

@@ -16,9 +16,9 @@ func TestLogNamesUsersOfTheDashboard(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	c := harness.Start(t, "coordinator", "--home", dir, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0")
-	addr := c.Printed(`coordinator ready at (\S+)`)
+	addr := c.AwaitStdout(`coordinator ready at (\S+)`)
 	harness.Swath(t, "submit", harness.FakeSweep(t, "a", "method: grid\nparameters: {x: {values: [1, 2]}}"), "--coordinator", addr).Want(t, 0)
-	r, err := http.Post(strings.TrimSuffix(home.PageAddress(dir), "/")+"/api/sweeps/a/pause", "application/json", nil) //nolint:noctx // of this test's own server
+	r, err := http.Post(strings.TrimSuffix(home.DashboardAddress(dir), "/")+"/api/sweeps/a/pause", "application/json", nil) //nolint:noctx // of this test's own server
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -51,13 +51,13 @@ parameters:
 	harness.Worker(t, addr, "--slots", "1")
 	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
 	for ended := range 4 {
-		testutil.Until(t, "another trial to end", func() bool {
+		testutil.WaitUntil(t, "another trial to end", func() bool {
 			list := harness.Swath(t, "results", "promoted", "--home", home, "--format", "jsonl", "--where", `state == "finished"`).Out
 			return strings.Count(list, "\n") > ended
 		})
 		c.Kill()
 		c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
-		c.Printed("coordinator ready")
+		c.AwaitStdout("coordinator ready")
 	}
 	harness.Swath(t, "watch", "promoted", "--home", home).Want(t, 0).Stdout(t, "9 trials: 9 finished")
 	if got, want := trials(home), trials(calm); !slices.Equal(got, want) {

@@ -27,7 +27,7 @@ func wantNoWarning(t *testing.T, o harness.Outcome) {
 // awaitReading waits until a run has its home directory, so that a query cannot take it first.
 func awaitReading(t *testing.T, run *harness.Process) {
 	t.Helper()
-	testutil.Until(t, "the first value", func() bool { return strings.Contains(run.Stderr(), "reading ") })
+	testutil.WaitUntil(t, "the first value", func() bool { return strings.Contains(run.Stderr(), "reading ") })
 }
 
 func TestAFinalValueDoesNotRank(t *testing.T) {
@@ -79,7 +79,7 @@ func TestTheSweepRemembersWhichLinesCount(t *testing.T) {
 			harness.Swath(t, "run", file, "--home", home, "--slots", "1", "--run-cap", "3").Want(t, 0)
 			run := harness.Start(t, "run", file, "--home", home, "--slots", "1", "--run-cap", "4")
 			awaitReading(t, run)
-			testutil.Until(t, "the batch to be recorded", func() bool {
+			testutil.WaitUntil(t, "the batch to be recorded", func() bool {
 				return strings.Contains(harness.Swath(t, "series", "s/3", "--format", "csv", "--home", home).Out, ",7.5")
 			})
 			if err := os.WriteFile(gate, nil, 0o600); err != nil {
@@ -158,7 +158,7 @@ func TestATrialThatIsStoppedBeforeItsValidationHasNoResult(t *testing.T) {
 	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\n"+strings.Replace(accOfTwo, "t.sh", harness.Write(t, "t.sh", script), 1))
 	run := harness.Start(t, "run", file, "--home", home, "--slots", "1")
 	awaitReading(t, run)
-	testutil.Until(t, "the batch to be recorded", func() bool {
+	testutil.WaitUntil(t, "the batch to be recorded", func() bool {
 		return strings.Contains(harness.Swath(t, "series", "s/1", "--format", "csv", "--home", home).Out, ",0.99")
 	})
 	harness.Swath(t, "stop", "s/1", "--home", home).Want(t, 0)

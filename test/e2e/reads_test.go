@@ -43,10 +43,10 @@ func largeHome(t *testing.T, n int64, output map[int64]string) string {
 	for _, id := range []sweeps.SweepID{"large", "reused"} {
 		sw := &sweeps.Sweep{
 			ID: id, Name: string(id), File: "sweep.yaml", Source: fmt.Appendf(nil, file, id, n), State: sweeps.SweepFinished,
-			Created: began, Ended: began.Add(time.Hour), Next: n, Dispatched: n, Counts: sweeps.Counts{Finished: n - n/4, Failed: n / 4},
+			Created: began, Ended: began.Add(time.Hour), Next: n, DispatchedTrials: n, Counts: sweeps.Counts{Finished: n - n/4, Failed: n / 4},
 		}
 		if id == "reused" {
-			sw.Reused = sw.Counts.Finished
+			sw.ReusedTrials = sw.Counts.Finished
 		}
 		changes, random := dispatch.Changes{Sweeps: []*sweeps.Sweep{sw}}, rand.New(rand.NewPCG(1, 2))
 		var series []curves.Batch
@@ -73,9 +73,9 @@ func largeHome(t *testing.T, n int64, output map[int64]string) string {
 				trial.ReusedFrom.Sweep, trial.ReusedFrom.Index, trial.ReusedFrom.Attempt, trial.ReusedFrom.SweepName = "large", i, 1, "large"
 				continue
 			}
-			series = append(series, curves.Batch{Ref: trial.Latest(), Points: points})
+			series = append(series, curves.Batch{Ref: trial.LatestAttempt(), Points: points})
 			if text, has := output[i]; has {
-				_, err := stores.Logs.Append(trial.Latest(), "stdout", 0, []byte(text))
+				_, err := stores.Logs.Append(trial.LatestAttempt(), "stdout", 0, []byte(text))
 				must(err)
 			}
 		}
@@ -140,7 +140,7 @@ func TestReadsDoNotGrowWithTheSweep(t *testing.T) {
 	} {
 		t.Run(query, func(t *testing.T) {
 			decoded := func(n int64) int64 {
-				before := boltstore.Decoded()
+				before := boltstore.DecodedTrialCount()
 				if strings.HasPrefix(query, "/") {
 					getFromDashboard(t, homes[n], places(n).Replace(query))
 				} else {
@@ -150,7 +150,7 @@ func TestReadsDoNotGrowWithTheSweep(t *testing.T) {
 					}
 					harness.Swath(t, append(args, "--home", homes[n])...).Want(t, 0)
 				}
-				return boltstore.Decoded() - before
+				return boltstore.DecodedTrialCount() - before
 			}
 			few, many := decoded(small), decoded(large)
 			t.Logf("%d and %d records", few, many)
@@ -160,9 +160,9 @@ func TestReadsDoNotGrowWithTheSweep(t *testing.T) {
 		})
 	}
 	// Export makes a fixed number of passes. This also shows that the counter counts.
-	before := boltstore.Decoded()
+	before := boltstore.DecodedTrialCount()
 	harness.Swath(t, "export", "large", "--format", "csv", "-o", filepath.Join(t.TempDir(), "out"), "--home", homes[small]).Want(t, 0)
-	if n := boltstore.Decoded() - before; n < small || n > 5*small {
+	if n := boltstore.DecodedTrialCount() - before; n < small || n > 5*small {
 		t.Errorf("export decodes %d records with %d trials, want each record 1 to 5 times", n, small)
 	}
 }

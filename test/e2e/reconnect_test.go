@@ -13,25 +13,25 @@ import (
 // A client that follows a sweep or a trial continues after the coordinator restarts, and misses nothing that happened meanwhile.
 func TestFollowersOutliveTheCoordinator(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "followed", 3, "")
+	g := harness.NewGatedSweep(t, "followed", 3, "")
 	home := t.TempDir()
 	c, addr := harness.Coordinator(t, home)
 	harness.Worker(t, addr, "--slots", "3")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(3)
+	g.AwaitAttempts(3)
 	events := harness.Start(t, "watch", "followed", "--coordinator", addr, "--json")
-	events.Printed(`"event":"sweep"`)
+	events.AwaitStdout(`"event":"sweep"`)
 	onHome := harness.Start(t, "watch", "followed", "--home", home)
 	output := harness.Start(t, "logs", "followed/0", "--coordinator", addr, "--follow")
-	output.Printed(`step=1`)
-	testutil.Until(t, "the other watcher", func() bool { return strings.Contains(onHome.Stderr(), "0/3") })
+	output.AwaitStdout(`step=1`)
+	testutil.WaitUntil(t, "the other watcher", func() bool { return strings.Contains(onHome.Stderr(), "0/3") })
 	c.Kill()
 	for _, p := range []*harness.Process{events, onHome, output} {
-		testutil.Until(t, "the followers to notice", func() bool { return strings.Contains(p.Stderr(), "waiting until it is back") })
+		testutil.WaitUntil(t, "the followers to notice", func() bool { return strings.Contains(p.Stderr(), "waiting until it is back") })
 	}
-	g.Open()
-	g.Gone()
-	harness.Start(t, "coordinator", "--home", home, "--listen", addr).Printed("coordinator ready")
+	g.ReleaseTrials()
+	g.AwaitProcessesGone()
+	harness.Start(t, "coordinator", "--home", home, "--listen", addr).AwaitStdout("coordinator ready")
 	if o := events.Wait().Want(t, 0); strings.Count(o.Out, `"event":"trial"`) != 3 || strings.Count(o.Out, `"event":"end"`) != 1 {
 		t.Errorf("want the ends of three trials and of the sweep, each once:\n%s", o.Out)
 	}

@@ -56,9 +56,9 @@ func TestTheListSaysWhatChanged(t *testing.T) {
 func TestAnInterruptedSweepIsDeletedByItsExactName(t *testing.T) {
 	t.Parallel()
 	for command, want := range map[string]string{"rm": "s is removed", "clean --checkpoints": "s: deleted"} {
-		home, s := t.TempDir(), harness.NewGated(t, "s", 3, "")
+		home, s := t.TempDir(), harness.NewGatedSweep(t, "s", 3, "")
 		run := harness.Start(t, "run", s.File, "--home", home, "--slots", "1", "--grace", "1s")
-		s.Await(1)
+		s.AwaitAttempts(1)
 		run.Signal(os.Interrupt)
 		run.Wait().Want(t, 130)
 		do := func(more ...string) harness.Outcome {

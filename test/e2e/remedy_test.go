@@ -53,16 +53,16 @@ echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distri
 	status := func() harness.Outcome {
 		return harness.Swath(t, "status", "hopeless", "--coordinator", addr).Want(t, 0)
 	}
-	testutil.Until(t, "the sweep to be paused", func() bool { return strings.Contains(status().Out, "paused") })
+	testutil.WaitUntil(t, "the sweep to be paused", func() bool { return strings.Contains(status().Out, "paused") })
 	status().Stdout(t, "all failed with the same error: exit code 1: ImportError: no module named torch")
 	harness.Swath(t, "explain", "hopeless/39", "--coordinator", addr).Want(t, 0).Stdout(t, "the sweep is paused", "all failed with the same error")
 	watcher := harness.Start(t, "watch", "hopeless", "--coordinator", addr)
-	testutil.Until(t, "the watcher to hear of it", func() bool { return strings.Contains(watcher.Stderr(), ", paused: its first") })
+	testutil.WaitUntil(t, "the watcher to hear of it", func() bool { return strings.Contains(watcher.Stderr(), ", paused: its first") })
 	if strings.Contains(watcher.Stderr(), " left") {
 		t.Errorf("a paused sweep is said to end some time:\n%s", watcher.Stderr())
 	}
 	failed := 0
-	testutil.Until(t, "what ran then to end", func() bool {
+	testutil.WaitUntil(t, "what ran then to end", func() bool {
 		states := column(t, addr, "hopeless", "state")
 		// What the worker held for later and gave back has a record, too.
 		states = slices.DeleteFunc(states, func(s string) bool { return s == "pending" })
@@ -96,7 +96,7 @@ echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, 
 	harness.Worker(t, addr, "--slots", "1", "--name", "good")
 	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
 	p := harness.Start(t, "worker", "--home", bad, "--coordinator", addr, "--slots", "2", "--name", "bad")
-	p.Printed("ready")
+	p.AwaitStdout("ready")
 	spoilt := func() int {
 		n := 0
 		for _, s := range column(t, addr, "one-broken", "state") {
@@ -106,7 +106,7 @@ echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, 
 		}
 		return n
 	}
-	testutil.Until(t, "the broken worker to spoil trials", func() bool { return spoilt() >= 10 })
+	testutil.WaitUntil(t, "the broken worker to spoil trials", func() bool { return spoilt() >= 10 })
 	harness.Swath(t, "explain", "one-broken/29", "--coordinator", addr).Want(t, 0).Stdout(t, "worker bad gets no trials of this sweep for now")
 	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o644); err != nil {
 		t.Fatal(err)
@@ -126,22 +126,22 @@ echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, 
 // Of two sweeps the one of the higher priority is served first, though it came later.
 func TestDrainAndPriority(t *testing.T) {
 	t.Parallel()
-	low := harness.NewGated(t, "low", 3, "")
-	high := harness.NewGated(t, "high", 2, "priority: 1")
+	low := harness.NewGatedSweep(t, "low", 3, "")
+	high := harness.NewGatedSweep(t, "high", 2, "priority: 1")
 	_, addr := harness.Coordinator(t, t.TempDir())
 	home := t.TempDir()
 	agent := func() *harness.Process {
 		p := harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--slots", "1", "--name", "w", "--grace", "1s")
-		p.Printed("ready")
+		p.AwaitStdout("ready")
 		return p
 	}
 	p := agent()
 	harness.Swath(t, "submit", low.File, "--coordinator", addr).Want(t, 0)
-	low.Await(1)
+	low.AwaitAttempts(1)
 	harness.Swath(t, "drain", "w", "--coordinator", addr).Want(t, 0).Stdout(t, "worker w is drained")
 	harness.Swath(t, "submit", high.File, "--coordinator", addr).Want(t, 0)
-	low.Open(low.Began()[0][0])
-	testutil.Until(t, "the trial to end, and what waited behind it to be given back", func() bool {
+	low.ReleaseTrials(low.StartedAttempts()[0][0])
+	testutil.WaitUntil(t, "the trial to end, and what waited behind it to be given back", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "low", "--coordinator", addr).Want(t, 0).Out, "1/3 ended: 1 finished, 0 failed, 0 cancelled; 0 running")
 	})
 	p.Stop().Want(t, 0)
@@ -150,13 +150,13 @@ func TestDrainAndPriority(t *testing.T) {
 	harness.Swath(t, "explain", "high/0", "--coordinator", addr).Want(t, 0).Stdout(t, "no worker accepts trials (worker w: drained by a user)")
 	harness.Swath(t, "explain", "low/2", "--coordinator", addr).Want(t, 0).Stdout(t, "sweep high of priority 1 is served first")
 	harness.Swath(t, "drain", "w", "--undo", "--coordinator", addr).Want(t, 0)
-	high.Await(1)
-	high.Open()
-	high.Await(2)
+	high.AwaitAttempts(1)
+	high.ReleaseTrials()
+	high.AwaitAttempts(2)
 	harness.Swath(t, "watch", "high", "--coordinator", addr).Want(t, 0)
-	low.Open()
+	low.ReleaseTrials()
 	harness.Swath(t, "watch", "low", "--coordinator", addr).Want(t, 0).Stdout(t, "3 trials: 3 finished")
-	if got := low.Times(); !slices.Equal(got, []int{1, 1, 1}) {
+	if got := low.StartCounts(); !slices.Equal(got, []int{1, 1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
 }
@@ -164,21 +164,21 @@ func TestDrainAndPriority(t *testing.T) {
 // When a sweep is paused, its running trials continue and nothing else starts until it is resumed. Its time limit ends it in either case.
 func TestPauseAndTimeLimit(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "limited", 4, "time_limit: 6s")
+	g := harness.NewGatedSweep(t, "limited", 4, "time_limit: 6s")
 	_, addr := harness.Coordinator(t, t.TempDir())
 	harness.Worker(t, addr, "--slots", "1")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(1)
+	g.AwaitAttempts(1)
 	harness.Swath(t, "pause", "limited", "--coordinator", addr).Want(t, 0).Stdout(t, "limited is paused")
-	g.Open(g.Began()[0][0])
+	g.ReleaseTrials(g.StartedAttempts()[0][0])
 	status := func() harness.Outcome { return harness.Swath(t, "status", "limited", "--coordinator", addr).Want(t, 0) }
-	testutil.Until(t, "the running trial to finish", func() bool { return strings.Contains(status().Out, "1/4 ended: 1 finished") })
+	testutil.WaitUntil(t, "the running trial to finish", func() bool { return strings.Contains(status().Out, "1/4 ended: 1 finished") })
 	status().Stdout(t, "paused: by a user", "0 running")
 	harness.Swath(t, "resume", "limited", "--coordinator", addr).Want(t, 0)
-	g.Await(2)
+	g.AwaitAttempts(2)
 	harness.Swath(t, "watch", "limited", "--coordinator", addr).Want(t, 0).Stdout(t, " cancelled")
 	status().Stdout(t, "cancelled: it reached its time limit of 6s")
-	g.Gone()
+	g.AwaitProcessesGone()
 }
 
 // A trial that runs out of memory beside others is run alone, on the house; alone, it is its

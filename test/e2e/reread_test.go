@@ -29,7 +29,7 @@ func TestRereadWhileTheSweepRuns(t *testing.T) {
 	run := harness.Start(t, "run", file, "--home", home, "--slots", "3")
 	t.Cleanup(func() { _ = os.WriteFile(filepath.Join(dir, "go"), nil, 0o644) })
 	var entry string
-	testutil.Until(t, "the note", func() bool {
+	testutil.WaitUntil(t, "the note", func() bool {
 		_, after, is := strings.Cut(run.Stderr(), "add to the sweep file: ")
 		entry, _, _ = strings.Cut(after, "\n")
 		return is && strings.Contains(after, "\n")

@@ -60,13 +60,13 @@ func TestRm(t *testing.T) {
 func TestCancelWhereNoCoordinatorRuns(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	kept, gone := harness.NewGated(t, "kept", 3, ""), harness.NewGated(t, "gone", 4, "")
+	kept, gone := harness.NewGatedSweep(t, "kept", 3, ""), harness.NewGatedSweep(t, "gone", 4, "")
 	run := harness.Start(t, "run", kept.File, "--home", home, "--slots", "2", "--grace", "1s")
-	kept.Await(2)
+	kept.AwaitAttempts(2)
 	run.Signal(os.Interrupt)
 	run.Wait().Want(t, 130)
 	run = harness.Start(t, "run", gone.File, "--home", home, "--slots", "2")
-	gone.Await(2)
+	gone.AwaitAttempts(2)
 	run.Kill()
 	harness.Swath(t, "rm", "gon*", "--home", home, "--yes").Want(t, 2).Stderr(t, "cancel it first")
 	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Stdout(t, "gone is cancelled", "0 being stopped")
@@ -75,7 +75,7 @@ func TestCancelWhereNoCoordinatorRuns(t *testing.T) {
 	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Stdout(t, "gone is cancelled") // which changes nothing
 	harness.Swath(t, "rm", "gone", "--home", home, "--yes").Want(t, 0).Stdout(t, "gone is removed")
 
-	kept.Open()
+	kept.ReleaseTrials()
 	harness.Swath(t, "run", kept.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "3 trials: 3 finished")
-	gone.Gone()
+	gone.AwaitProcessesGone()
 }

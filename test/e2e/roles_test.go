@@ -24,8 +24,8 @@ func TestRoles(t *testing.T) {
 		t.Fatal("the manual has no table of the roles")
 	}
 	home, dir := t.TempDir(), t.TempDir()
-	_, addr, secret := harness.Encrypted(t, home)
-	harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", harness.WorkerHome(t), "--name", "box", "--gpus", "none").Printed("worker .* ready")
+	_, addr, secret := harness.StartTLSCoordinator(t, home)
+	harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", harness.WorkerHome(t), "--name", "box", "--gpus", "none").AwaitStdout("worker .* ready")
 	file, csv := harness.FakeSweep(t, "roles", "method: grid\nparameters: {x: {values: [1, 2]}}"), harness.Write(t, "runs.csv", "lr,loss\n0.1,2\n")
 	other := harness.FakeSweep(t, "other", "method: grid\nparameters: {x: {values: [1, 2]}}\npriority: 1")
 	arguments := map[string]string{
@@ -36,7 +36,7 @@ func TestRoles(t *testing.T) {
 	}
 	for i, role := range []string{"viewer", "user", "admin"} {
 		member, sweep := t.TempDir(), "of-"+role
-		harness.Swath(t, "login", harness.Token(t, home, addr, "--role", role, "--name", role), "--home", member).Want(t, 0)
+		harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", role, "--name", role), "--home", member).Want(t, 0)
 		harness.Swath(t, "submit", file, "--name", sweep, "--home", home).Want(t, 0)
 		harness.Swath(t, "watch", sweep, "--home", home).Want(t, 0)
 		for row := range strings.Lines(table) {
@@ -73,7 +73,7 @@ func TestRoles(t *testing.T) {
 func TestViewersDoNotSeeTheSourceText(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	_, addr, _ := harness.Encrypted(t, home)
+	_, addr, _ := harness.StartTLSCoordinator(t, home)
 	p := newOutputsProject(t, "", twoTrials)
 	for _, name := range []string{"first", "second"} {
 		p.write("train.sh", "echo score=$1 # the secret of "+name+"\n")
@@ -81,7 +81,7 @@ func TestViewersDoNotSeeTheSourceText(t *testing.T) {
 	}
 	for role, sees := range map[string]bool{"viewer": false, "user": true} {
 		own := t.TempDir()
-		harness.Swath(t, "login", harness.Token(t, home, addr, "--role", role, "--name", role), "--home", own).Want(t, 0)
+		harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", role, "--name", role), "--home", own).Want(t, 0)
 		if o := harness.Swath(t, "compare", "first", "second", "--home", own).Want(t, 0); strings.Contains(o.Out+o.Err, "the secret of second") != sees {
 			t.Errorf("compare shows a %s:\n%s", role, o.Transcript())
 		}

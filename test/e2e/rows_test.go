@@ -48,7 +48,7 @@ func TestListedAndUnlistedMetricsGiveTheSameRows(t *testing.T) {
 	const columns = "index,test_acc,latency_ms"
 	random := rand.New(rand.NewPCG(1, 2))
 	home := twinSweeps(t, random)
-	address := strings.TrimSuffix(harness.Start(t, "ui", "--no-browser", "--home", home, "--http", "127.0.0.1:0").Printed(`(http://\S+)`), "/")
+	address := strings.TrimSuffix(harness.Start(t, "ui", "--no-browser", "--home", home, "--http", "127.0.0.1:0").AwaitStdout(`(http://\S+)`), "/")
 	results := func(sweep string, flags ...string) harness.Outcome {
 		return harness.Swath(t, append([]string{"results", sweep, "--home", home, "--format=csv", "--columns", columns}, flags...)...).Want(t, 0)
 	}
@@ -113,7 +113,7 @@ print(columns)
 for row in swath.results(sweep, where=where, sort=sort, all_metrics=True, home=home):
     print(",".join(format(row[name], "g") if name in row else "" for name in columns.split(",")))`
 	bin := t.TempDir()
-	if err := os.Symlink(harness.Self(t), filepath.Join(bin, "swath")); err != nil {
+	if err := os.Symlink(harness.TestBinary(t), filepath.Join(bin, "swath")); err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), "python3", "-B", "-c", program, home, sweep, where, sort, columns)

@@ -339,7 +339,7 @@ parameters:
 	if plot == nil {
 		t.Fatalf("no command is suggested:\n%s", o.Err)
 	}
-	cmd := exec.Command("sh", "-c", `exec "$0" plot `+plot[1], harness.Self(t))
+	cmd := exec.Command("sh", "-c", `exec "$0" plot `+plot[1], harness.TestBinary(t))
 	cmd.Env = append(os.Environ(), harness.AsProgram+"=1")
 	if b, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(b), "0.25") {
 		t.Errorf("%s: %v\n%s", plot[1], err, b)
@@ -406,7 +406,7 @@ func TestSubmitRerunAndNames(t *testing.T) {
 	}
 	run(0, "rerun", "flaky", "--failed").Stdout(t, "2 trials of flaky will run again")
 	run(0, "watch", "flaky").Stdout(t, "3 finished")
-	if got := harness.Attempts(t, harness.ParseRows(t, run(0, "results", "flaky", "--format", "jsonl"))); !slices.Equal(got, []int{1, 2, 2}) {
+	if got := harness.AttemptCounts(t, harness.ParseRows(t, run(0, "results", "flaky", "--format", "jsonl"))); !slices.Equal(got, []int{1, 2, 2}) {
 		t.Errorf("attempts %v", got)
 	}
 	run(0, "rerun", "flaky", "--failed").Stdout(t, "0 trials")

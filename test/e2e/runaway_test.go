@@ -28,8 +28,8 @@ func hide(t *testing.T, dir string) (restore func()) {
 
 func awaitStatus(t *testing.T, home, sweep, text string) {
 	t.Helper()
-	testutil.Until(t, "the status to have "+text, func() bool {
-		return strings.Contains(harness.Unwrap(harness.Swath(t, "status", sweep, "--home", home).Out), text)
+	testutil.WaitUntil(t, "the status to have "+text, func() bool {
+		return strings.Contains(harness.JoinWrappedLines(harness.Swath(t, "status", sweep, "--home", home).Out), text)
 	})
 }
 
@@ -72,11 +72,11 @@ func TestALocalSweepMovesToOtherMachines(t *testing.T) {
 				args = append(args, p.File)
 			}
 			sender := harness.Start(t, args...)
-			testutil.Until(t, "the upload", func() bool { return strings.Contains(sender.Stderr(), "under `env`") })
+			testutil.WaitUntil(t, "the upload", func() bool { return strings.Contains(sender.Stderr(), "under `env`") })
 			hide(t, p.Dir)
 			harness.Worker(t, addr, "--slots", "2", "--workdir", t.TempDir())
 			sender.Wait().Want(t, 0)
-			harness.AllHave(t, addr, "travels", "0.25")
+			harness.WantLossInAllTrials(t, addr, "travels", "0.25")
 			trained, _ := os.ReadFile(p.Meet + "/trained")
 			if got := slices.Sorted(strings.FieldsSeq(string(trained))); !slices.Equal(got, []string{"0", "1", "2", "3"}) {
 				t.Errorf("the trained trials are %q", got)
@@ -94,7 +94,7 @@ func TestALocalSweepContinuesOnASharedFileSystem(t *testing.T) {
 	_, home := begunLocally(t)
 	_, addr := harness.Coordinator(t, home)
 	harness.Worker(t, addr)
-	harness.AllHave(t, addr, "travels", "0.25")
+	harness.WantLossInAllTrials(t, addr, "travels", "0.25")
 }
 
 func TestAnOldCheckoutIsNotRun(t *testing.T) {
@@ -109,12 +109,12 @@ func TestAnOldCheckoutIsNotRun(t *testing.T) {
 
 func TestCtrlCDetachesFromALastingCoordinator(t *testing.T) {
 	t.Parallel()
-	g, home := harness.NewGated(t, "s", 4, ""), t.TempDir()
+	g, home := harness.NewGatedSweep(t, "s", 4, ""), t.TempDir()
 	_, addr := harness.Coordinator(t, home)
 	harness.Worker(t, addr, "--slots", "1")
 	run := harness.Start(t, "run", g.File, "--home", home)
-	g.Await(1)
-	testutil.Until(t, "the plan", func() bool { return strings.Contains(run.Stderr(), "4 trials") })
+	g.AwaitAttempts(1)
+	testutil.WaitUntil(t, "the plan", func() bool { return strings.Contains(run.Stderr(), "4 trials") })
 	run.Signal(os.Interrupt)
 	if o := run.Wait().Want(t, 130).Stderr(t, "under `env`", "swath watch s", "swath cancel s"); strings.Contains(o.Err, "repeat the command") {
 		t.Errorf("this advice can start a duplicate:\n%s", o.Err)
@@ -122,15 +122,15 @@ func TestCtrlCDetachesFromALastingCoordinator(t *testing.T) {
 	if err := os.Rename(harness.Write(t, "edited.sh", "echo loss=0.9"), filepath.Join(g.Dir, "trial.sh")); err != nil {
 		t.Fatal(err)
 	}
-	g.Open()
-	harness.AllHave(t, addr, "s", "0.5")
+	g.ReleaseTrials()
+	harness.WantLossInAllTrials(t, addr, "s", "0.5")
 }
 
 func TestWorkersJoinARunThatListens(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "requires: labels.site == \"lab\"\n")
 	run := harness.Start(t, "run", p.File, "--home", t.TempDir(), "--listen", "0.0.0.0:0")
-	testutil.Until(t, "the upload", func() bool { return strings.Contains(run.Stderr(), "under `env`") })
+	testutil.WaitUntil(t, "the upload", func() bool { return strings.Contains(run.Stderr(), "under `env`") })
 	join := regexp.MustCompile(`--join \S*(:\d+/\S+)`).FindStringSubmatch(run.Stderr())
 	if join == nil {
 		t.Fatalf("no token in\n%s", run.Stderr())

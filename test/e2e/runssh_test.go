@@ -31,33 +31,33 @@ unset SWATH_HOME; export HOME='`+account+`'; cd; eval "exec $last"
 
 func TestRunFollowsAnSSHLogin(t *testing.T) {
 	t.Parallel()
-	sh, g := newShell(t), harness.NewGated(t, "s", 2, "")
+	sh, g := newShell(t), harness.NewGatedSweep(t, "s", 2, "")
 	server := logInOverSSH(t, sh)
 	sh.run("touch offline; swath run "+g.File).Want(t, 3).Stderr(t, "--home")
 
 	run := sh.launch("rm offline; exec swath run " + g.File)
-	g.Await(1)
-	testutil.Until(t, "the plan", func() bool { return strings.Contains(run.Stderr(), "2 trials") })
+	g.AwaitAttempts(1)
+	testutil.WaitUntil(t, "the plan", func() bool { return strings.Contains(run.Stderr(), "2 trials") })
 	sh.run("touch offline; kill -9 $(cat sessions)").Want(t, 0)
-	testutil.Until(t, "the outage", func() bool { return strings.Contains(run.Stderr(), "lost the connection") })
-	g.Open()
+	testutil.WaitUntil(t, "the outage", func() bool { return strings.Contains(run.Stderr(), "lost the connection") })
+	g.ReleaseTrials()
 	harness.Swath(t, "watch", "s", "--home", server).Want(t, 0)
 	sh.run("rm offline")
 	run.Wait().Want(t, 0).Stderr(t, "s runs on ssh://server; --home", "under `env`").Stdout(t, "2 trials: 2 finished")
-	if n := len(g.Began()); n != 2 {
+	if n := len(g.StartedAttempts()); n != 2 {
 		t.Errorf("%d attempts began", n)
 	}
 }
 
 func TestAnUnfinishedSweepStaysLocalAfterAnSSHLogin(t *testing.T) {
 	t.Parallel()
-	sh, g := newShell(t), harness.NewGated(t, "s", 2, "")
+	sh, g := newShell(t), harness.NewGatedSweep(t, "s", 2, "")
 	run := sh.launch("exec swath run --slots 1 " + g.File)
-	g.Await(1)
+	g.AwaitAttempts(1)
 	run.Signal(os.Interrupt)
 	run.Wait()
 	server := logInOverSSH(t, sh)
-	g.Open()
+	g.ReleaseTrials()
 	sh.run("swath run "+g.File).Want(t, 0).Stderr(t, "so it continues here").Stdout(t, "2 trials: 2 finished")
 	harness.Swath(t, "status", "s", "--home", server).Want(t, 2)
 }

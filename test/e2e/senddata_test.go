@@ -67,7 +67,7 @@ func sharedHome(t *testing.T) string {
 func TestDataTravels(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
-	first := p.Loss()
+	first := p.MeasureLoss()
 	_, addr := harness.Coordinator(t, t.TempDir())
 	mine := t.TempDir()
 	submit := func(name string) harness.Outcome {
@@ -76,8 +76,8 @@ func TestDataTravels(t *testing.T) {
 	}
 	submit("first").Stderr(t, `data in "faces": 41 files, 20.19 MiB; copying 20.19 MiB to the coordinator`)
 	submit("second").Stderr(t, "already on the coordinator")
-	p.Write("exp/faces/1/1.png", harness.Random(t, 6000))
-	second := p.Loss()
+	p.Write("exp/faces/1/1.png", harness.RandomBytes(t, 6000))
+	second := p.MeasureLoss()
 	if o := submit("third").Stderr(t, "to the coordinator"); !regexp.MustCompile(`copying [0-9.]+ KiB`).MatchString(o.Err) {
 		t.Errorf("a changed file costs more than its piece:\n%s", o.Err)
 	}
@@ -89,13 +89,13 @@ func TestDataTravels(t *testing.T) {
 	var both []*harness.Process
 	for range 2 {
 		w := harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--slots", "1", "--workdir", t.TempDir())
-		w.Printed(`worker \S+ ready`)
+		w.AwaitStdout(`worker \S+ ready`)
 		both = append(both, w)
 	}
-	harness.AllHave(t, addr, "first", first)
-	harness.AllHave(t, addr, "second", first)
+	harness.WantLossInAllTrials(t, addr, "first", first)
+	harness.WantLossInAllTrials(t, addr, "second", first)
 	harness.Swath(t, "resume", "third", "--coordinator", addr).Want(t, 0)
-	harness.AllHave(t, addr, "third", second)
+	harness.WantLossInAllTrials(t, addr, "third", second)
 	if n := len(copiesOf(t, home)); n != 2 {
 		t.Errorf("two versions of the data are there %d times", n)
 	}
@@ -116,12 +116,12 @@ func TestDataThatIsThereStays(t *testing.T) {
 	_, addr := harness.Coordinator(t, t.TempDir())
 	w := harness.Worker(t, addr, "--slots", "1")
 	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "there").Want(t, 0).Stderr(t, "which the coordinator reads in place")
-	harness.AllHave(t, addr, "there", p.Loss())
+	harness.WantLossInAllTrials(t, addr, "there", p.MeasureLoss())
 	if strings.Contains(w.Stderr(), "the data was copied to") || len(copiesOf(t, home)) > 0 {
 		t.Errorf("data was copied on its own machine:\n%s", w.Stderr())
 	}
 	// Another machine has the same content in its --data directory, with different timestamps.
-	loss := p.Loss()
+	loss := p.MeasureLoss()
 	elsewhere := t.TempDir()
 	if err := os.CopyFS(filepath.Join(elsewhere, "faces"), os.DirFS(filepath.Join(p.Dir, "exp", "faces"))); err != nil {
 		t.Fatal(err)
@@ -132,7 +132,7 @@ func TestDataThatIsThereStays(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := harness.Worker(t, addr, "--slots", "1", "--data", elsewhere, "--workdir", t.TempDir())
-	harness.AllHave(t, addr, "elsewhere", loss)
+	harness.WantLossInAllTrials(t, addr, "elsewhere", loss)
 	if said := other.Stderr(); strings.Contains(said, "the data was copied to") || !strings.Contains(said, "the data is already on this machine") {
 		t.Errorf("data was copied to a machine that has it:\n%s", said)
 	}
@@ -201,19 +201,19 @@ func (r *road) cut() {
 func TestDataArrivesOverABrokenConnection(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
-	loss := p.Loss()
+	loss := p.MeasureLoss()
 	_, addr := harness.Coordinator(t, t.TempDir())
 	p.Submit(addr)
 	home := sharedHome(t)
 	r := newRoad(t, addr, 4*time.Millisecond)
 	begin := func() *harness.Process {
 		w := harness.Start(t, "worker", "--home", home, "--coordinator", r.Addr().String(), "--slots", "1", "--workdir", t.TempDir())
-		w.Printed(`worker \S+ ready`)
+		w.AwaitStdout(`worker \S+ ready`)
 		return w
 	}
 	arrived := func(least int) {
 		t.Helper()
-		testutil.Until(t, "the data to arrive in part", func() bool {
+		testutil.WaitUntil(t, "the data to arrive in part", func() bool {
 			o := harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0)
 			m := regexp.MustCompile(`is copying the data faces: (\d+)% of 20`).FindStringSubmatch(o.Out)
 			if m == nil {
@@ -231,7 +231,7 @@ func TestDataArrivesOverABrokenConnection(t *testing.T) {
 	harness.Swath(t, "status", "travels", "--coordinator", addr).Want(t, 0).Stdout(t, "is copying the data faces")
 	w.Kill()
 	w = begin()
-	harness.AllHave(t, addr, "travels", loss)
+	harness.WantLossInAllTrials(t, addr, "travels", loss)
 	if n := fetched(t, w); n == 0 || n > 18<<20 {
 		t.Errorf("the second worker fetched %d of 20 MiB", n)
 	}
@@ -241,9 +241,9 @@ func TestDataArrivesOverABrokenConnection(t *testing.T) {
 func TestWorkersGiveEachOtherData(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
-	loss := p.Loss()
+	loss := p.MeasureLoss()
 	home := t.TempDir()
-	_, addr, secret := harness.Encrypted(t, home)
+	_, addr, secret := harness.StartTLSCoordinator(t, home)
 	harness.Swath(t, "submit", p.File, "--home", home, "--name", "first").Want(t, 0)
 	harness.Swath(t, "submit", p.File, "--home", home, "--name", "second").Want(t, 0)
 	harness.Swath(t, "pause", "second", "--home", home).Want(t, 0)
@@ -252,7 +252,7 @@ func TestWorkersGiveEachOtherData(t *testing.T) {
 	}
 	join := func(name string) *harness.Process {
 		w := harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", sharedHome(t), "--name", name, "--address", "127.0.0.1", "--slots", "1", "--workdir", t.TempDir())
-		w.Printed(`worker \S+ ready`)
+		w.AwaitStdout(`worker \S+ ready`)
 		return w
 	}
 	one := join("one")
@@ -285,13 +285,13 @@ func TestOldDataIsRemoved(t *testing.T) {
 		t.Helper()
 		harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", name).Want(t, 0)
 		harness.Swath(t, "pause", name, "--coordinator", addr).Want(t, 0)
-		return p.Loss()
+		return p.MeasureLoss()
 	}
 	first := submit("first")
 	submit("again")
-	p.Write("exp/faces/large.bin", harness.Random(t, 20<<20))
+	p.Write("exp/faces/large.bin", harness.RandomBytes(t, 20<<20))
 	second := submit("second")
-	p.Write("exp/faces/large.bin", harness.Random(t, 20<<20))
+	p.Write("exp/faces/large.bin", harness.RandomBytes(t, 20<<20))
 	p.Write("exp/trial.sh", "touch '"+p.Meet+"/began'; while [ ! -e '"+p.Meet+"/go' ]; do sleep 0.02; done; cat faces/large.bin > /dev/null && echo loss=0.5")
 	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "long", "--run-cap", "1").Want(t, 0)
 	harness.Swath(t, "pause", "long", "--coordinator", addr).Want(t, 0)
@@ -300,11 +300,11 @@ func TestOldDataIsRemoved(t *testing.T) {
 	}
 	home := sharedHome(t)
 	w := harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--slots", "2", "--data-quota", "30MiB", "--workdir", t.TempDir())
-	w.Printed(`worker \S+ ready`)
+	w.AwaitStdout(`worker \S+ ready`)
 	run := func(name, loss string) {
 		t.Helper()
 		harness.Swath(t, "resume", name, "--coordinator", addr).Want(t, 0)
-		harness.AllHave(t, addr, name, loss)
+		harness.WantLossInAllTrials(t, addr, name, loss)
 	}
 	run("first", first)
 	was := copiesOf(t, home)
@@ -313,7 +313,7 @@ func TestOldDataIsRemoved(t *testing.T) {
 		t.Errorf("the quota has room for one copy: the first were %q, then %q", was, now)
 	}
 	harness.Swath(t, "resume", "long", "--coordinator", addr).Want(t, 0)
-	testutil.Until(t, "a long trial", func() bool { _, err := os.Stat(p.Meet + "/began"); return err == nil })
+	testutil.WaitUntil(t, "a long trial", func() bool { _, err := os.Stat(p.Meet + "/began"); return err == nil })
 	run("again", first)
 	if err := os.WriteFile(p.Meet+"/go", nil, 0o644); err != nil {
 		t.Fatal(err)
@@ -325,15 +325,15 @@ func TestOldDataIsRemoved(t *testing.T) {
 func TestASubmissionResumes(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
-	p.Write("exp/faces/more.bin", harness.Random(t, 40<<20))
-	loss := p.Loss()
+	p.Write("exp/faces/more.bin", harness.RandomBytes(t, 40<<20))
+	loss := p.MeasureLoss()
 	home := t.TempDir()
 	c, addr := harness.Coordinator(t, home)
 	r := newRoad(t, addr, 4*time.Millisecond)
 	s := harness.Start(t, "submit", p.File, "--coordinator", r.Addr().String(), "--home", t.TempDir())
 	arrived := func(least int) {
 		t.Helper()
-		testutil.Until(t, "a part of the data", func() bool {
+		testutil.WaitUntil(t, "a part of the data", func() bool {
 			files, err := os.ReadDir(filepath.Join(home, "checkpoints"))
 			return err == nil && len(files) >= least
 		})
@@ -343,10 +343,10 @@ func TestASubmissionResumes(t *testing.T) {
 	arrived(5)
 	c.Kill()
 	again := harness.Start(t, "coordinator", "--home", home, "--listen", addr)
-	again.Printed("coordinator ready")
+	again.AwaitStdout("coordinator ready")
 	s.Wait().Want(t, 0)
 	harness.Worker(t, addr, "--slots", "1")
-	harness.AllHave(t, addr, "travels", loss)
+	harness.WantLossInAllTrials(t, addr, "travels", loss)
 }
 
 // Nothing is copied for a cancelled sweep. The next sweep resumes the copy where it stopped.
@@ -354,22 +354,22 @@ func TestACopyStopsWithItsSweep(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
 	for i := range 10 { // more pieces than are on their way at a time
-		p.Write(fmt.Sprintf("exp/faces/%d.bin", i), harness.Random(t, 5<<20))
+		p.Write(fmt.Sprintf("exp/faces/%d.bin", i), harness.RandomBytes(t, 5<<20))
 	}
-	loss := p.Loss()
+	loss := p.MeasureLoss()
 	_, addr := harness.Coordinator(t, t.TempDir())
 	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "next").Want(t, 0)
 	harness.Swath(t, "pause", "next", "--coordinator", addr).Want(t, 0)
 	p.Submit(addr)
 	w := harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", newRoad(t, addr, 4*time.Millisecond).Addr().String(), "--slots", "1", "--workdir", t.TempDir())
-	w.Printed(`worker \S+ ready`)
-	testutil.Until(t, "a part of the data", func() bool {
+	w.AwaitStdout(`worker \S+ ready`)
+	testutil.WaitUntil(t, "a part of the data", func() bool {
 		return regexp.MustCompile(`is copying the data faces: [1-9]`).MatchString(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out)
 	})
 	harness.Swath(t, "cancel", "travels", "--coordinator", addr).Want(t, 0)
-	testutil.Until(t, "the copy to stop", func() bool { return strings.Contains(w.Stderr(), "a data transfer was interrupted") })
+	testutil.WaitUntil(t, "the copy to stop", func() bool { return strings.Contains(w.Stderr(), "a data transfer was interrupted") })
 	harness.Swath(t, "resume", "next", "--coordinator", addr).Want(t, 0)
-	harness.AllHave(t, addr, "next", loss)
+	harness.WantLossInAllTrials(t, addr, "next", loss)
 }
 
 // Data may be a single file, and may be outside of the program's directory and its repository.
@@ -386,15 +386,15 @@ func TestDataBesideTheProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", addr, "--slots", "1", "--workdir", t.TempDir())
-	w.Printed(`worker \S+ ready`)
-	harness.AllHave(t, addr, "travels", "0.6")
+	w.AwaitStdout(`worker \S+ ready`)
+	harness.WantLossInAllTrials(t, addr, "travels", "0.6")
 }
 
 // Who may write everywhere can damage a copy. The next trial gets the right data.
 func TestDamagedDataIsRepaired(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
-	loss := p.Loss()
+	loss := p.MeasureLoss()
 	_, addr := harness.Coordinator(t, t.TempDir())
 	for _, name := range []string{"first", "second"} {
 		harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", name).Want(t, 0)
@@ -405,9 +405,9 @@ func TestDamagedDataIsRepaired(t *testing.T) {
 	}
 	home := sharedHome(t)
 	w := harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--slots", "1", "--workdir", t.TempDir())
-	w.Printed(`worker \S+ ready`)
+	w.AwaitStdout(`worker \S+ ready`)
 	harness.Swath(t, "resume", "first", "--coordinator", addr).Want(t, 0)
-	harness.AllHave(t, addr, "first", loss)
+	harness.WantLossInAllTrials(t, addr, "first", loss)
 	victim := filepath.Join(copiesOf(t, home)[0], "1", "1.png")
 	if st, err := os.Stat(victim); err != nil || st.Mode()&0o222 != 0 {
 		t.Errorf("a file of the copy can be written: %v, %v", st, err)
@@ -415,14 +415,14 @@ func TestDamagedDataIsRepaired(t *testing.T) {
 	if err := errors.Join(os.Chmod(victim, 0o644), os.WriteFile(victim, []byte("damaged"), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Until(t, "a trial to find the damage", func() bool { // the worker checks a copy at most once a second
+	testutil.WaitUntil(t, "a trial to find the damage", func() bool { // the worker checks a copy at most once a second
 		harness.Swath(t, "rerun", "first/0", "--coordinator", addr).Want(t, 0)
 		harness.Swath(t, "watch", "first", "--coordinator", addr).Want(t, 0)
 		content, err := os.ReadFile(victim)
 		return err == nil && string(content) != "damaged"
 	})
 	harness.Swath(t, "resume", "second", "--coordinator", addr).Want(t, 0)
-	harness.AllHave(t, addr, "second", loss)
+	harness.WantLossInAllTrials(t, addr, "second", loss)
 }
 
 func TestDataThatCannotTravel(t *testing.T) {
@@ -472,8 +472,8 @@ func TestFilesAddedToDataStayWithTheirSweep(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", addr, "--slots", "1", "--workdir", t.TempDir())
-	w.Printed(`worker \S+ ready`)
+	w.AwaitStdout(`worker \S+ ready`)
 	for name, loss := range losses {
-		harness.AllHave(t, addr, name, loss)
+		harness.WantLossInAllTrials(t, addr, name, loss)
 	}
 }

@@ -55,11 +55,11 @@ func (s settling) open() {
 }
 
 func (s settling) awaitRound() {
-	testutil.Until(s.t, "an added trial", func() bool { _, err := os.Stat(filepath.Join(s.dir, "began")); return err == nil })
+	testutil.WaitUntil(s.t, "an added trial", func() bool { _, err := os.Stat(filepath.Join(s.dir, "began")); return err == nil })
 }
 
 func (s settling) await(state string) {
-	testutil.Until(s.t, "the state "+state, func() bool { return strings.Contains(s.do("status", "s", "--json").Out, `"state":"`+state+`"`) })
+	testutil.WaitUntil(s.t, "the state "+state, func() bool { return strings.Contains(s.do("status", "s", "--json").Out, `"state":"`+state+`"`) })
 }
 
 func (s settling) trials() string {
@@ -110,7 +110,7 @@ func TestSettle(t *testing.T) {
 		s.do("pause", "s").Want(t, 0)
 		coordinator.Kill()
 		s.open()
-		harness.Start(t, "coordinator", "--home", s.home, "--listen", address).Printed(`coordinator ready at (\S+)`)
+		harness.Start(t, "coordinator", "--home", s.home, "--listen", address).AwaitStdout(`coordinator ready at (\S+)`)
 		s.do("resume", "s").Want(t, 0)
 		s.do("watch", "s").Want(t, 0)
 		same(s)

@@ -43,7 +43,7 @@ while :; do sleep 0.1; done
 `
 
 func newSharedCluster(t *testing.T) *sharedCluster {
-	c := &sharedCluster{T: t, shared: t.TempDir(), model: harness.Write(t, "model", harness.Random(t, 5<<20))}
+	c := &sharedCluster{T: t, shared: t.TempDir(), model: harness.Write(t, "model", harness.RandomBytes(t, 5<<20))}
 	_, addr := harness.Coordinator(t, t.TempDir(), "--http", "off")
 	c.addr = c.proxy(addr)
 	first := c.worker("first", c.shared)
@@ -54,7 +54,7 @@ parameters: {x: {value: 1}}
 env: {MODEL: `+c.model+`}
 command: [sh, `+harness.Write(t, "train.sh", sharedScript)+`, "${x}"]
 `)).Want(t, 0)
-	testutil.Until(t, "the trial to start", func() bool { _, err := os.Stat(c.model + ".ready"); return err == nil })
+	testutil.WaitUntil(t, "the trial to start", func() bool { _, err := os.Stat(c.model + ".ready"); return err == nil })
 	first.Stop().Want(t, 0)
 	c.swath("checkpoints", "s").Stdout(t, "(shared storage)")
 	return c
@@ -106,7 +106,7 @@ func (c *sharedCluster) swath(args ...string) harness.Outcome {
 
 func (c *sharedCluster) awaitStatus(text string) {
 	c.Helper()
-	testutil.Until(c.T, "the status to have "+text, func() bool { return strings.Contains(c.swath("status", "s", "--json").Out, text) })
+	testutil.WaitUntil(c.T, "the status to have "+text, func() bool { return strings.Contains(c.swath("status", "s", "--json").Out, text) })
 }
 
 // get fetches the trial's checkpoint, and compares it with the model.
@@ -144,7 +144,7 @@ func TestResumeFromSharedStorageBypassesTheCoordinator(t *testing.T) {
 	c.get() // from the worker
 	c.swath("backup", filepath.Join(t.TempDir(), "backup.tar")).Want(t, 0).Stderr(t, "does not include", "on shared storage")
 	c.swath("rm", "s", "--yes").Want(t, 0)
-	testutil.Until(t, "the worker to free the shared storage", func() bool { return len(sharedFiles(c.shared)) == 0 })
+	testutil.WaitUntil(t, "the worker to free the shared storage", func() bool { return len(sharedFiles(c.shared)) == 0 })
 }
 
 func TestTrialWaitsForUnmountedSharedStorage(t *testing.T) {

@@ -24,7 +24,7 @@ type shell struct {
 func newShell(t *testing.T) *shell {
 	t.Helper()
 	bin, dir := t.TempDir(), t.TempDir()
-	if err := os.Symlink(harness.Self(t), filepath.Join(bin, "swath")); err != nil {
+	if err := os.Symlink(harness.TestBinary(t), filepath.Join(bin, "swath")); err != nil {
 		t.Fatal(err)
 	}
 	return &shell{t, dir, []string{
@@ -64,7 +64,7 @@ func (s *shell) start(line string) *harness.Process {
 func (s *shell) serve(line string) *harness.Process {
 	s.t.Helper()
 	p := s.start(line)
-	ready := p.Printed(`(?m)^.*(?:ready|http).*\n`)
+	ready := p.AwaitStdout(`(?m)^.*(?:ready|http).*\n`)
 	if m := regexp.MustCompile(`(?:coordinator ready at |"address":")\S*?:(\d+)\b`).FindStringSubmatch(ready); m != nil {
 		s.env = append(s.env, "ADDR=127.0.0.1:"+m[1])
 	}

@@ -52,7 +52,7 @@ command:
 func (s slowSave) await(name string) string {
 	s.t.Helper()
 	var content []byte
-	testutil.Until(s.t, "the script to write "+name, func() bool {
+	testutil.WaitUntil(s.t, "the script to write "+name, func() bool {
 		content, _ = os.ReadFile(filepath.Join(s.dir, name))
 		return strings.HasSuffix(string(content), "\n")
 	})
@@ -69,7 +69,7 @@ func (s slowSave) finish() {
 // startSession starts swath in a new session, so that the terminal of whoever runs the tests does not matter. terminal may be nil.
 func startSession(t *testing.T, terminal *os.File, args ...string) *harness.Process {
 	t.Helper()
-	cmd := exec.Command(harness.Self(t), args...)
+	cmd := exec.Command(harness.TestBinary(t), args...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if terminal != nil {
 		cmd.Stdin, cmd.SysProcAttr.Setctty = terminal, true
@@ -128,12 +128,12 @@ func TestSecondCtrlCInATerminalForcesTheExit(t *testing.T) {
 	p := startSession(t, terminal, "run", save.file, "--home", harness.WorkerHome(t))
 	defer save.finish()
 	save.await("keeper")
-	testutil.Until(t, "swath to exit while its trial is saving", func() bool {
+	testutil.WaitUntil(t, "swath to exit while its trial is saving", func() bool {
 		if _, err := keyboard.WriteString("\x03"); err != nil {
 			t.Fatal(err)
 		}
 		select {
-		case <-p.Ended:
+		case <-p.Done:
 			return true
 		case <-time.After(signalGap):
 			return false
@@ -153,17 +153,17 @@ func TestSecondSignalEndsACommandWithoutTrials(t *testing.T) {
 	}
 	p := startSession(t, nil, "import", file, "--metric", "loss", "--home", t.TempDir())
 	// Once the pipe has a reader, swath handles signals, and is blocked in a read that ignores the first one.
-	testutil.Until(t, "swath to open the pipe", func() bool {
+	testutil.WaitUntil(t, "swath to open the pipe", func() bool {
 		w, err := os.OpenFile(file, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 		if err == nil {
 			t.Cleanup(func() { _ = w.Close() })
 		}
 		return err == nil
 	})
-	testutil.Until(t, "swath to exit", func() bool {
+	testutil.WaitUntil(t, "swath to exit", func() bool {
 		p.Signal(syscall.SIGTERM)
 		select {
-		case <-p.Ended:
+		case <-p.Done:
 			return true
 		case <-time.After(signalGap):
 			return false

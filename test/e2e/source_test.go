@@ -18,15 +18,15 @@ import (
 // The line of the objective is shown from the first value on, and follows the rules by which output is read.
 func TestTheLineOfTheObjective(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "lines", 2, "")
+	g := harness.NewGatedSweep(t, "lines", 2, "")
 	home := t.TempDir()
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
-	g.Await(1)
+	g.AwaitAttempts(1)
 	status := func() harness.Outcome { return harness.Swath(t, "status", "lines", "--home", home).Want(t, 0) }
-	testutil.Until(t, "the running trial's line", func() bool {
+	testutil.WaitUntil(t, "the running trial's line", func() bool {
 		return strings.Contains(status().Out, `loss is read from "step=1 loss=0.1" (1 value in trial 0)`)
 	})
-	g.Open()
+	g.ReleaseTrials()
 	run.Wait().Want(t, 0).Stderr(t, `reading loss from "step=1 loss=0.1"`)
 	if o := status(); !strings.Contains(o.Out, `"step=1 loss=0.1" (2 values in trial 0)`) {
 		t.Errorf("the status is\n%s", o.Out)
@@ -46,7 +46,7 @@ func TestTheLineOfTheObjectiveOnThePage(t *testing.T) {
 	home := t.TempDir()
 	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
 	ui := harness.Start(t, "ui", "--no-browser", "--home", home, "--http", "127.0.0.1:0")
-	r, err := http.Get(ui.Printed(`(http://\S+)`) + "api/sweeps/printed") //nolint:noctx // of this test's own server
+	r, err := http.Get(ui.AwaitStdout(`(http://\S+)`) + "api/sweeps/printed") //nolint:noctx // of this test's own server
 	if err != nil {
 		t.Fatal(err)
 	}

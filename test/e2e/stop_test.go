@@ -18,7 +18,7 @@ func TestStop(t *testing.T) {
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
 	trains := func(name string) {
 		t.Helper()
-		testutil.Until(t, name+" to report its loss", func() bool { return strings.Contains(do("logs", name).Out, "loss=") })
+		testutil.WaitUntil(t, name+" to report its loss", func() bool { return strings.Contains(do("logs", name).Out, "loss=") })
 	}
 	do("submit", harness.Write(t, "s.yaml", `name: s
 method: bayes

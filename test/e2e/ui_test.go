@@ -43,18 +43,18 @@ func TestUIOfRecords(t *testing.T) {
 	home := t.TempDir()
 	harness.Swath(t, "run", harness.FakeSweep(t, "past", "method: grid\nparameters: {steps: {value: 2}}"), "--home", home, "--http", "off").Want(t, 0)
 	ui := harness.Start(t, "ui", "past", "--no-browser", "--home", home, "--http", "127.0.0.1:0")
-	address := strings.TrimSuffix(ui.Printed(`(http://\S+)`), "/sweep/past")
+	address := strings.TrimSuffix(ui.AwaitStdout(`(http://\S+)`), "/sweep/past")
 	if got := pageOf(t, address); got.Running || len(got.Sweeps) != 1 || got.Sweeps[0].State != "finished" {
 		t.Errorf("the records are shown as %+v", got)
 	}
 
 	c, _ := harness.Coordinator(t, home, "--http", "127.0.0.1:0")
-	testutil.Until(t, "the page to show the coordinator", func() bool { return pageOf(t, address).Running })
+	testutil.WaitUntil(t, "the page to show the coordinator", func() bool { return pageOf(t, address).Running })
 	other := strings.TrimSpace(harness.Swath(t, "ui", "--no-browser", "--home", home).Want(t, 0).Out)
 	if !strings.HasPrefix(other, "http://127.0.0.1:") || other == address+"/" {
 		t.Errorf("ui printed %q", other)
 	}
-	testutil.Until(t, "the coordinator to print the same address", func() bool { return strings.Contains(c.Stderr(), strings.TrimSuffix(other, "/")) })
+	testutil.WaitUntil(t, "the coordinator to print the same address", func() bool { return strings.Contains(c.Stderr(), strings.TrimSuffix(other, "/")) })
 	c.Stop()
 	if got := pageOf(t, address); got.Running {
 		t.Error("the coordinator has ended, and the page shows it as running")
@@ -85,7 +85,7 @@ func TestPageOfAKilledCoordinator(t *testing.T) {
 	}
 	leave()
 	ui := harness.Start(t, "ui", "--no-browser", "--home", home, "--http", address)
-	if got := pageOf(t, strings.TrimSuffix(ui.Printed(`(http://\S+)`), "/")); got.Running || len(got.Sweeps) != 1 {
+	if got := pageOf(t, strings.TrimSuffix(ui.AwaitStdout(`(http://\S+)`), "/")); got.Running || len(got.Sweeps) != 1 {
 		t.Errorf("the records are shown as %+v", got)
 	}
 	ui.Stop()
@@ -104,7 +104,7 @@ func TestPageOnATakenPort(t *testing.T) {
 	}
 	defer func() { _ = taken.Close() }() // nobody came
 	c, _ := harness.Coordinator(t, t.TempDir(), "--http", taken.Addr().String())
-	testutil.Until(t, "the dashboard's address", func() bool { return strings.Contains(c.Stderr(), "dashboard: http://") })
+	testutil.WaitUntil(t, "the dashboard's address", func() bool { return strings.Contains(c.Stderr(), "dashboard: http://") })
 	_, after, _ := strings.Cut(c.Stderr(), "dashboard: ")
 	if !pageOf(t, strings.TrimSpace(after)).Running || !strings.Contains(c.Stderr(), "cannot serve the dashboard on "+taken.Addr().String()) {
 		t.Errorf("the coordinator said %s", c.Stderr())
@@ -119,7 +119,7 @@ func TestPageDescribesTheDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	c, _ := harness.Coordinator(t, t.TempDir(), "--http", "127.0.0.1:0")
-	testutil.Until(t, "the dashboard's address", func() bool { return strings.Contains(c.Stderr(), "dashboard: http://") })
+	testutil.WaitUntil(t, "the dashboard's address", func() bool { return strings.Contains(c.Stderr(), "dashboard: http://") })
 	_, address, _ := strings.Cut(c.Stderr(), "dashboard: ")
 	for _, x := range []struct{ source, note, mistake string }{
 		{`command: [sh, train.sh]`, "Only machines that have the directory " + dir, ""},
@@ -165,7 +165,7 @@ func TestPageForMembers(t *testing.T) {
 	home := t.TempDir()
 	c := harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "0.0.0.0:0")
 	links := regexp.MustCompile(`https://\S+`)
-	testutil.Until(t, "the dashboard's address", func() bool { return links.MatchString(c.Stderr()) })
+	testutil.WaitUntil(t, "the dashboard's address", func() bool { return links.MatchString(c.Stderr()) })
 	link := links.FindString(c.Stderr())
 	browser := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // the certificate is tested in coordinator/web
 	enter := func(link string, want int) {

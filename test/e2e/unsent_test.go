@@ -64,7 +64,7 @@ func TestModelAboveTheQuotaStaysOnTheWorker(t *testing.T) {
 
 	_, addr := harness.Coordinator(t, home) // without the quota
 	harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--gpus", "none")
-	testutil.Until(t, "the upload", func() bool { return len(filesNamed(t, home, "worker", "*", "unsent", "*")) == 0 })
+	testutil.WaitUntil(t, "the upload", func() bool { return len(filesNamed(t, home, "worker", "*", "unsent", "*")) == 0 })
 	do("checkpoints", "get", "s/best", "--out", out+"2")
 	wantModel(t, out+"2", "model 1")
 	if o := do("status", "s"); strings.Contains(o.Out+o.Err, "only in") {
@@ -86,11 +86,11 @@ func TestCleanAndRemoveFreeTheWorkers(t *testing.T) {
 	w := start()
 	do("submit", harness.Write(t, "s.yaml", largeModels)).Want(t, 0)
 	do("watch", "s").Want(t, 0)
-	testutil.Until(t, "the artifacts", func() bool { return len(filesNamed(t, home, "artifacts", "s", "*", "plot")) == 3 })
+	testutil.WaitUntil(t, "the artifacts", func() bool { return len(filesNamed(t, home, "artifacts", "s", "*", "plot")) == 3 })
 	do("clean", "s").Want(t, 2).Stderr(t, "--checkpoints")
 	do("clean", "s", "--artifacts").Want(t, 2) // it needs a confirmation
 	do("clean", "s", "--artifacts", "--yes").Want(t, 0).Stdout(t, "deleted the artifacts")
-	testutil.Until(t, "the deletion", func() bool { return len(filesNamed(t, home, "artifacts", "s")) == 0 })
+	testutil.WaitUntil(t, "the deletion", func() bool { return len(filesNamed(t, home, "artifacts", "s")) == 0 })
 	do("results", "s").Want(t, 0).Stdout(t, "finished")
 	w.Stop()
 	if left := filesNamed(t, home, "worker", "*", "unsent", "*", "model"); len(left) != 1 {
@@ -98,5 +98,5 @@ func TestCleanAndRemoveFreeTheWorkers(t *testing.T) {
 	}
 	do("rm", "s", "--yes").Want(t, 0)
 	start()
-	testutil.Until(t, "the deletion", func() bool { return len(filesNamed(t, home, "worker", "*", "unsent", "*")) == 0 })
+	testutil.WaitUntil(t, "the deletion", func() bool { return len(filesNamed(t, home, "worker", "*", "unsent", "*")) == 0 })
 }

@@ -34,9 +34,9 @@ func TestUsageAndLimits(t *testing.T) {
 	}
 	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
 	const limit = "anna has 1 slot, a trial of the sweep needs 1, and the quota is 1"
-	testutil.Until(t, "the limit in status", func() bool { return strings.Contains(do("status", "a").Out, limit) })
+	testutil.WaitUntil(t, "the limit in status", func() bool { return strings.Contains(do("status", "a").Out, limit) })
 	do("explain", "a/2").Want(t, 0).Stdout(t, limit)
-	usage := func(args ...string) (u apijson.Person) {
+	usage := func(args ...string) (u apijson.UserUsage) {
 		t.Helper()
 		if err := json.Unmarshal([]byte(harness.Swath(t, append([]string{"usage", "--json"}, args...)...).Want(t, 0).Out), &u); err != nil {
 			t.Fatal(err)
@@ -49,7 +49,7 @@ func TestUsageAndLimits(t *testing.T) {
 	if err := os.WriteFile(done, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Until(t, "the end of the sweep", func() bool { return strings.Contains(do("status", "a").Out, "3/3 ended") })
+	testutil.WaitUntil(t, "the end of the sweep", func() bool { return strings.Contains(do("status", "a").Out, "3/3 ended") })
 	do("usage", "--since", "today").Want(t, 0).Stdout(t, "anna  0/1")
 	do("usage", "--since", "soon").Want(t, 2)
 	do("rm", "a", "--yes").Want(t, 0)

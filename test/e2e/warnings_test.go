@@ -130,7 +130,7 @@ notify: [c]
 	check("the notification", read("notification"), sweeps.LevelResults, false)
 
 	ui := harness.Start(t, "ui", "--home", home, "--no-browser", "--http", "127.0.0.1:0")
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, ui.Printed(`(http://127\.0\.0\.1:\d+)`)+"/api/sweeps/s", nil)
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, ui.AwaitStdout(`(http://127\.0\.0\.1:\d+)`)+"/api/sweeps/s", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,7 +149,7 @@ notify: [c]
 func readInPython(t *testing.T, python, home string) string {
 	t.Helper()
 	bin := t.TempDir()
-	if err := os.Symlink(harness.Self(t), filepath.Join(bin, "swath")); err != nil {
+	if err := os.Symlink(harness.TestBinary(t), filepath.Join(bin, "swath")); err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), python, "-B", "-c", "import swath, sys; print(swath.sweep('s', home=sys.argv[1]).best.params)", home)

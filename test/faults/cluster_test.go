@@ -31,7 +31,7 @@ type programs func(name string) program
 
 // currentBuild runs the test binary as every process.
 func currentBuild(t *testing.T) programs {
-	self := harness.Self(t)
+	self := harness.TestBinary(t)
 	return func(string) program { return program{path: self} }
 }
 

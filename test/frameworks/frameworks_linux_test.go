@@ -155,7 +155,7 @@ func (j *job) runInterrupted() result {
 	harness.KillMachine(t, home)
 	j.release(winner, "during")
 	// The order of the trials is fixed only if the lost trial is waiting when the next worker arrives.
-	testutil.Until(t, "the lease to expire", func() bool {
+	testutil.WaitUntil(t, "the lease to expire", func() bool {
 		rows := harness.ParseRows(t, harness.Swath(t, "results", j.name, "--coordinator", addr, "--format", "jsonl").Want(t, 0))
 		return slices.ContainsFunc(rows, func(r harness.Row) bool { return r.Index == winner && r.State == "pending" })
 	})
@@ -236,7 +236,7 @@ func (j *job) start(args ...string) *harness.Process {
 		j.t.Fatal(err)
 	}
 	env := []string{"PATH=" + filepath.Dir(j.python) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + testdata, "TEST_PAUSES=" + j.pauses}
-	return harness.Launch(j.t, exec.Command("env", slices.Concat(env, []string{harness.Self(j.t)}, args)...), args)
+	return harness.Launch(j.t, exec.Command("env", slices.Concat(env, []string{harness.TestBinary(j.t)}, args)...), args)
 }
 
 func (j *job) path(trial int, kind string) string {
@@ -266,7 +266,7 @@ func (j *job) awaitPause(trial int, addr string) {
 			j.t.Log(j.describe(trial, addr))
 		}
 	}()
-	testutil.Until(j.t, fmt.Sprintf("trial %d to pause", trial), func() bool { return os.Remove(j.path(trial, "paused")) == nil })
+	testutil.WaitUntil(j.t, fmt.Sprintf("trial %d to pause", trial), func() bool { return os.Remove(j.path(trial, "paused")) == nil })
 	paused = true
 }
 
@@ -274,7 +274,7 @@ func (j *job) awaitPause(trial int, addr string) {
 func (j *job) awaitUpload(trial int, name, addr string) {
 	j.t.Helper()
 	out := filepath.Join(j.t.TempDir(), "checkpoint")
-	testutil.Until(j.t, "the upload of "+name, func() bool {
+	testutil.WaitUntil(j.t, "the upload of "+name, func() bool {
 		defer os.RemoveAll(out)
 		harness.Swath(j.t, "checkpoints", "get", fmt.Sprintf("%s/%d", j.name, trial), "--out", out, "--coordinator", addr)
 		_, err := os.Stat(filepath.Join(out, name))

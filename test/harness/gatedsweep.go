@@ -16,16 +16,16 @@ import (
 	"swath/internal/testutil"
 )
 
-// Gated is a sweep whose trials report a value, record that they started, and wait until the test releases them.
-type Gated struct {
+// GatedSweep is a sweep whose trials report a value, record that they started, and wait until the test releases them.
+type GatedSweep struct {
 	t         *testing.T
 	Dir, File string
 }
 
-// NewGated writes a gated sweep with the given number of trials; more is appended to its file.
-func NewGated(t *testing.T, name string, trials int, more string) Gated {
+// NewGatedSweep writes a gated sweep with the given number of trials; more is appended to its file.
+func NewGatedSweep(t *testing.T, name string, trials int, more string) GatedSweep {
 	t.Helper()
-	g := Gated{t: t, Dir: t.TempDir()}
+	g := GatedSweep{t: t, Dir: t.TempDir()}
 	script := fmt.Sprintf(`set -eu
 dir='%s'
 echo "step=1 loss=0.$SWATH_ATTEMPT"
@@ -46,12 +46,12 @@ echo "step=2 loss=0.5"
 	if err := os.WriteFile(g.File, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { g.Open() }) // so that no trial that lost its worker stays behind
+	t.Cleanup(func() { g.ReleaseTrials() }) // so that no trial that lost its worker stays behind
 	return g
 }
 
-// Open lets the trials continue. If IDs are given, it releases only those trials.
-func (g Gated) Open(trials ...string) {
+// ReleaseTrials lets the trials continue. If IDs are given, it releases only those trials.
+func (g GatedSweep) ReleaseTrials(trials ...string) {
 	names := []string{"go"}
 	if len(trials) > 0 {
 		names = names[:0]
@@ -66,8 +66,8 @@ func (g Gated) Open(trials ...string) {
 	}
 }
 
-// Began are the attempts that began: trial, number, process.
-func (g Gated) Began() [][]string {
+// StartedAttempts are the attempts that began: trial, number, process.
+func (g GatedSweep) StartedAttempts() [][]string {
 	b, err := os.ReadFile(filepath.Join(g.Dir, "began"))
 	if err != nil && !os.IsNotExist(err) {
 		g.t.Fatal(err)
@@ -81,11 +81,11 @@ func (g Gated) Began() [][]string {
 	return list
 }
 
-// Times is how often the trials began, most often first. A trial may be handed to a worker
+// StartCounts is how often the trials began, most often first. A trial may be handed to a worker
 // ahead of time, and be given back without having begun.
-func (g Gated) Times() []int {
+func (g GatedSweep) StartCounts() []int {
 	n := map[string]int{}
-	for _, attempt := range g.Began() {
+	for _, attempt := range g.StartedAttempts() {
 		n[attempt[0]]++
 	}
 	list := slices.Sorted(maps.Values(n))
@@ -93,26 +93,26 @@ func (g Gated) Times() []int {
 	return list
 }
 
-// Await waits until n attempts began.
-func (g Gated) Await(n int) {
+// AwaitAttempts waits until n attempts began.
+func (g GatedSweep) AwaitAttempts(n int) {
 	g.t.Helper()
-	testutil.Until(g.t, fmt.Sprintf("%d attempts to begin", n), func() bool { return len(g.Began()) >= n })
+	testutil.WaitUntil(g.t, fmt.Sprintf("%d attempts to begin", n), func() bool { return len(g.StartedAttempts()) >= n })
 }
 
-// Gone waits until no process of the attempts that began is alive.
-func (g Gated) Gone() {
+// AwaitProcessesGone waits until no process of the attempts that began is alive.
+func (g GatedSweep) AwaitProcessesGone() {
 	g.t.Helper()
-	for _, attempt := range g.Began() {
+	for _, attempt := range g.StartedAttempts() {
 		pid, err := strconv.Atoi(attempt[2])
 		if err != nil {
 			g.t.Fatal(err)
 		}
-		testutil.Until(g.t, "process "+attempt[2]+" to be gone", func() bool { return syscall.Kill(pid, 0) != nil })
+		testutil.WaitUntil(g.t, "process "+attempt[2]+" to be gone", func() bool { return syscall.Kill(pid, 0) != nil })
 	}
 }
 
-// Rewrite puts something else in place of a part of the gated sweep's file.
-func (g Gated) Rewrite(old, text string) {
+// ReplaceInFile puts something else in place of a part of the gated sweep's file.
+func (g GatedSweep) ReplaceInFile(old, text string) {
 	g.t.Helper()
 	b, err := os.ReadFile(g.File)
 	if err != nil {

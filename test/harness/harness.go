@@ -97,8 +97,8 @@ func Write(t *testing.T, name, text string) string {
 	return path
 }
 
-// Self is the test binary's path, for the command of a sweep file.
-func Self(t *testing.T) string {
+// TestBinary is the test binary's path, for the command of a sweep file.
+func TestBinary(t *testing.T) string {
 	t.Helper()
 	path, err := os.Executable()
 	if err != nil {
@@ -110,5 +110,5 @@ func Self(t *testing.T) string {
 // FakeSweep writes a sweep file that runs the fake trainer; more is added to it.
 func FakeSweep(t *testing.T, name, more string) string {
 	t.Helper()
-	return Write(t, name+".yaml", fmt.Sprintf("name: %s\nmetric: {name: loss, goal: minimize}\ncommand: [%q, fake]\n%s\n", name, Self(t), more))
+	return Write(t, name+".yaml", fmt.Sprintf("name: %s\nmetric: {name: loss, goal: minimize}\ncommand: [%q, fake]\n%s\n", name, TestBinary(t), more))
 }

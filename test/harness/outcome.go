@@ -67,7 +67,7 @@ func (o Outcome) Stderr(t *testing.T, texts ...string) Outcome {
 func (o Outcome) wantTexts(t *testing.T, stream, content string, texts []string) Outcome {
 	t.Helper()
 	for _, text := range texts {
-		if !strings.Contains(content, text) && !strings.Contains(Unwrap(content), text) {
+		if !strings.Contains(content, text) && !strings.Contains(JoinWrappedLines(content), text) {
 			t.Errorf("%s does not contain %q:\n%s", stream, text, o.Transcript())
 		}
 	}
@@ -77,8 +77,8 @@ func (o Outcome) wantTexts(t *testing.T, stream, content string, texts []string)
 // continuation matches the break and the indentation of wrapped prose.
 var continuation = regexp.MustCompile(`\n  +`)
 
-// Unwrap joins the lines of wrapped prose, so that a test does not depend on where they break.
-func Unwrap(text string) string { return continuation.ReplaceAllString(text, " ") }
+// JoinWrappedLines joins the lines of wrapped prose, so that a test does not depend on where they break.
+func JoinWrappedLines(text string) string { return continuation.ReplaceAllString(text, " ") }
 
 // Transcript is the outcome as golden files have it.
 func (o Outcome) Transcript() string {

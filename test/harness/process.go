@@ -28,19 +28,19 @@ type Process struct {
 	out, err bytes.Buffer
 
 	outputCopiers sync.WaitGroup
-	Ended         chan struct{}
+	Done          chan struct{}
 }
 
 // Start starts swath as a process. It is killed at the end of the test, if it lives then.
 func Start(t *testing.T, args ...string) *Process {
 	t.Helper()
-	return Launch(t, exec.Command(Self(t), args...), args)
+	return Launch(t, exec.Command(TestBinary(t), args...), args)
 }
 
 // Launch starts a command line that is swath with these arguments, or a program that gives way to it.
 func Launch(t *testing.T, cmd *exec.Cmd, args []string) *Process {
 	t.Helper()
-	p := &Process{t: t, Args: args, Cmd: cmd, Ended: make(chan struct{})}
+	p := &Process{t: t, Args: args, Cmd: cmd, Done: make(chan struct{})}
 	p.Cmd.Env = append(os.Environ(), AsProgram+"=1")
 	p.captureOutput(p.Cmd.StdoutPipe, &p.out)
 	p.captureOutput(p.Cmd.StderrPipe, &p.err)
@@ -50,11 +50,11 @@ func Launch(t *testing.T, cmd *exec.Cmd, args []string) *Process {
 	go func() {
 		p.outputCopiers.Wait()
 		_ = p.Cmd.Wait() // the exit code is in the state
-		close(p.Ended)
+		close(p.Done)
 	}()
 	t.Cleanup(func() {
 		_ = p.Cmd.Process.Kill() // it may have ended
-		<-p.Ended
+		<-p.Done
 	})
 	return p
 }
@@ -92,8 +92,8 @@ func (p *Process) Stderr() string {
 	return p.err.String()
 }
 
-// Printed waits until standard output matches, and returns the first group.
-func (p *Process) Printed(pattern string) string {
+// AwaitStdout waits until standard output matches, and returns the first group.
+func (p *Process) AwaitStdout(pattern string) string {
 	p.t.Helper()
 	re := regexp.MustCompile(pattern)
 	for end := time.Now().Add(testutil.Patience); ; time.Sleep(10 * time.Millisecond) {
@@ -101,7 +101,7 @@ func (p *Process) Printed(pattern string) string {
 			return m[len(m)-1]
 		}
 		select {
-		case <-p.Ended:
+		case <-p.Done:
 			if !re.MatchString(p.Stdout()) {
 				p.t.Fatalf("swath %s ended without printing %q:\n%s%s", strings.Join(p.Args, " "), pattern, p.Stdout(), p.Stderr())
 			}
@@ -125,14 +125,14 @@ func (p *Process) Signal(s os.Signal) {
 func (p *Process) Kill() {
 	p.t.Helper()
 	p.Signal(syscall.SIGKILL)
-	<-p.Ended
+	<-p.Done
 }
 
 // Wait waits for its end.
 func (p *Process) Wait() Outcome {
 	p.t.Helper()
 	select {
-	case <-p.Ended:
+	case <-p.Done:
 	case <-time.After(testutil.Patience):
 		p.t.Fatalf("swath %s never ended:\n%s%s", strings.Join(p.Args, " "), p.Stdout(), p.Stderr())
 	}
@@ -153,7 +153,7 @@ func Coordinator(t *testing.T, home string, args ...string) (*Process, string) {
 		args = append([]string{"--insecure"}, args...)
 	}
 	p := Start(t, append([]string{"coordinator", "--home", home, "--listen", ReserveAddress(t)}, args...)...)
-	return p, p.Printed(`coordinator ready at (\S+)`)
+	return p, p.AwaitStdout(`coordinator ready at (\S+)`)
 }
 
 // WorkerHome returns a directory for a worker. When the test ends, the keeper may still write how the last trials ended, while the
@@ -173,6 +173,6 @@ func WorkerHome(t *testing.T) string {
 func Worker(t *testing.T, addr string, args ...string) *Process {
 	t.Helper()
 	p := Start(t, append([]string{"worker", "--home", WorkerHome(t), "--coordinator", addr, "--grace", "1s"}, args...)...)
-	p.Printed(`worker \S+ ready`)
+	p.AwaitStdout(`worker \S+ ready`)
 	return p
 }

@@ -62,8 +62,8 @@ func (p *Project) Write(name, text string) {
 	}
 }
 
-// Command gives the sweep another command.
-func (p *Project) Command(words string) {
+// SetCommand gives the sweep another command.
+func (p *Project) SetCommand(words string) {
 	p.t.Helper()
 	text, err := os.ReadFile(p.File)
 	if err != nil {
@@ -90,14 +90,14 @@ func DataProject(t *testing.T, more string) *Project {
 	p.Write(".gitignore", "data\nfaces\n")
 	p.Write("exp/trial.sh", `. ../lib/say.sh; say "0.$(find faces/ -type f | sort | xargs cat | cksum | cut -d' ' -f1)"`)
 	for i := range 40 {
-		p.Write(fmt.Sprintf("exp/faces/%d/%d.png", i%4, i), Random(t, 5000))
+		p.Write(fmt.Sprintf("exp/faces/%d/%d.png", i%4, i), RandomBytes(t, 5000))
 	}
-	p.Write("exp/faces/large.bin", Random(t, 20<<20))
+	p.Write("exp/faces/large.bin", RandomBytes(t, 20<<20))
 	return p
 }
 
-// Random returns n random bytes.
-func Random(t *testing.T, n int) string {
+// RandomBytes returns n random bytes.
+func RandomBytes(t *testing.T, n int) string {
 	t.Helper()
 	b := make([]byte, n)
 	if _, err := rand.Read(b); err != nil {
@@ -106,8 +106,8 @@ func Random(t *testing.T, n int) string {
 	return string(b)
 }
 
-// Loss is what trials of the project report while the data is as it is now.
-func (p *Project) Loss() string {
+// MeasureLoss is what trials of the project report while the data is as it is now.
+func (p *Project) MeasureLoss() string {
 	p.t.Helper()
 	o := Swath(p.t, "run", p.File, "--home", p.t.TempDir(), "--name", "here").Want(p.t, 0)
 	m := regexp.MustCompile(`loss=(0\.\d+)`).FindStringSubmatch(o.Out + o.Err)
@@ -117,8 +117,8 @@ func (p *Project) Loss() string {
 	return m[1]
 }
 
-// AllHave fails the test unless all trials of a sweep have the loss.
-func AllHave(t *testing.T, addr, sweep, loss string) {
+// WantLossInAllTrials fails the test unless all trials of a sweep have the loss.
+func WantLossInAllTrials(t *testing.T, addr, sweep, loss string) {
 	t.Helper()
 	Swath(t, "watch", sweep, "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
 	o := Swath(t, "results", sweep, "--coordinator", addr, "--format", "csv", "--columns", "loss").Want(t, 0)

@@ -52,7 +52,7 @@ func unpack(t *testing.T, archive, to string) {
 // HasSweep reports whether the home of the release in dir has a sweep. Older releases lack the sweeps of newer features.
 func HasSweep(t *testing.T, dir, name string) bool {
 	t.Helper()
-	for command := range Answers(t, filepath.Join(dir, "answers.txt")) {
+	for command := range ReleasedOutputs(t, filepath.Join(dir, "answers.txt")) {
 		if command == "status "+name+" --json" {
 			return true
 		}
@@ -60,8 +60,8 @@ func HasSweep(t *testing.T, dir, name string) bool {
 	return false
 }
 
-// StateOf returns the records of a home, as they are on disk.
-func StateOf(t *testing.T, home string) []byte {
+// ReadStateDB returns the records of a home, as they are on disk.
+func ReadStateDB(t *testing.T, home string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(home, "state.db"))
 	if err != nil {
@@ -70,13 +70,13 @@ func StateOf(t *testing.T, home string) []byte {
 	return b
 }
 
-// Corrected are the keys whose released values were wrong, by the command that told them.
-var Corrected = map[string][]string{
+// CorrectedKeys are the keys whose released values were wrong, by the command that told them.
+var CorrectedKeys = map[string][]string{
 	"ls --json": {"running"}, // it had trials among them that waited for a slot, which status had not
 }
 
-// Answers yields the command lines of a file, and what the release printed. In both, it replaces NEW_DIR with an empty directory.
-func Answers(t *testing.T, file string) iter.Seq2[string, string] {
+// ReleasedOutputs yields the command lines of a file, and what the release printed. In both, it replaces NEW_DIR with an empty directory.
+func ReleasedOutputs(t *testing.T, file string) iter.Seq2[string, string] {
 	t.Helper()
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -99,9 +99,9 @@ func Answers(t *testing.T, file string) iter.Seq2[string, string] {
 	}
 }
 
-// SameAnswer fails the test where the release's answer has something that today's lacks, but for
+// WantCompatibleOutput fails the test where the release's answer has something that today's lacks, but for
 // the values of some keys that differ from run to run.
-func SameAnswer(t *testing.T, command, answer string, o Outcome, vary []string) {
+func WantCompatibleOutput(t *testing.T, command, answer string, o Outcome, vary []string) {
 	t.Helper()
 	var want, got any
 	switch {

@@ -36,8 +36,8 @@ func ParseRows(t *testing.T, o Outcome) []Row {
 	return rows
 }
 
-// Attempts are the numbers of attempts of the trials, by index; all must be finished.
-func Attempts(t *testing.T, rows []Row) []int {
+// AttemptCounts are the numbers of attempts of the trials, by index; all must be finished.
+func AttemptCounts(t *testing.T, rows []Row) []int {
 	t.Helper()
 	slices.SortFunc(rows, func(a, b Row) int { return a.Index - b.Index })
 	var list []int

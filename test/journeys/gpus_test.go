@@ -92,8 +92,8 @@ func TestOneBrokenGPU(t *testing.T) {
 	t.Parallel()
 	m := newWorkstation(t, "small, base, large", "{gpus: 1}")
 	m.write("gpu1/broken", "")
-	m.start("swath coordinator").Printed(`coordinator ready at (\S+)`)
-	m.start("swath worker --name box --cpus 8").Printed(`worker \S+ ready`)
+	m.start("swath coordinator").AwaitStdout(`coordinator ready at (\S+)`)
+	m.start("swath worker --name box --cpus 8").AwaitStdout(`worker \S+ ready`)
 
 	m.ok("swath run sweep.yaml").Stderr(t, "GPU 1 of worker box was taken out of service", "ECC error")
 	m.ok(`swath results lr-search --format csv --where 'state == "finished"' --group-by gpu --agg 'count()'`).Stdout(t, "A100 (GPU-0000),9")

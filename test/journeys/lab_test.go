@@ -192,15 +192,15 @@ func (m *machine) pressCtrlC(p *harness.Process) harness.Outcome {
 // await repeats a command line until it succeeds.
 func (m *machine) await(line string) {
 	m.t.Helper()
-	testutil.Until(m.t, line, func() bool { return m.command(line).Run() == nil })
+	testutil.WaitUntil(m.t, line, func() bool { return m.command(line).Run() == nil })
 }
 
 // awaitMessage waits until a process has printed a text on standard error.
 func awaitMessage(t *testing.T, p *harness.Process, text string) {
 	t.Helper()
-	testutil.Until(t, text, func() bool {
+	testutil.WaitUntil(t, text, func() bool {
 		select {
-		case <-p.Ended:
+		case <-p.Done:
 			p.Wait().Stderr(t, text)
 			return true
 		default:

@@ -30,7 +30,7 @@ func TestAHardCodedOutputPath(t *testing.T) {
 			laptop.write("project/data/bias.txt", "0.8")
 
 			warned := laptop.ok("swath run sweep.yaml --slots 2 --name shared").Stderr(t, "checkpoints/net/model.json")
-			line := regexp.MustCompile(`outputs: \[.*\]`).FindString(harness.Unwrap(warned.Err))
+			line := regexp.MustCompile(`outputs: \[.*\]`).FindString(harness.JoinWrappedLines(warned.Err))
 			laptop.ok("swath results shared").Stderr(t, line)
 			// The pruner would stop trial 1, which the test interrupts.
 			unpruned := strings.Replace(laptop.read("project/sweep.yaml"), "early_terminate:", "# early_terminate:", 1)

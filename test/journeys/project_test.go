@@ -102,7 +102,7 @@ func logged(log, sweep string, machines ...*machine) (indices []int) {
 // awaitStarted waits until n trials of a sweep have started. If that fills all slots with trials that wait, the others have ended.
 func (l *lab) awaitStarted(sweep string, n int) {
 	l.t.Helper()
-	testutil.Until(l.t, fmt.Sprint(n, " trials of ", sweep, " to start"), func() bool { return len(logged("started", sweep, l.machines()...)) >= n })
+	testutil.WaitUntil(l.t, fmt.Sprint(n, " trials of ", sweep, " to start"), func() bool { return len(logged("started", sweep, l.machines()...)) >= n })
 }
 
 // checkResults checks from the laptop that each trial was trained once and has its value, and that the winner's model can be fetched.
@@ -155,7 +155,7 @@ func (l *lab) checkDashboard(m *machine, sweep string, winner harness.Row) {
 	l.t.Helper()
 	m.write("browser.py", browser)
 	ui := m.start("swath ui --no-browser")
-	address := ui.Printed(`http://\S+`)
+	address := ui.AwaitStdout(`http://\S+`)
 	base, _, _ := strings.Cut(address, "/#")
 	m.ok("python3 ~/browser.py "+address+" /").Stdout(l.t, "200 ", "app.js")
 	m.ok("python3 ~/browser.py "+address+" /api/sweeps/"+sweep+"/best").Stdout(l.t, "200 ", fmt.Sprint(winner.Params["lr"]))

@@ -76,7 +76,7 @@ func TestUpgradesAndReboots(t *testing.T) {
 	runs(laptop, nextVersion, "--log-quota=2GiB")
 	l.allow(allTrials)
 	laptop.ok("swath watch local")
-	if attempts := harness.Attempts(t, l.checkResults("local")); slices.Max(attempts) != 1 {
+	if attempts := harness.AttemptCounts(t, l.checkResults("local")); slices.Max(attempts) != 1 {
 		t.Errorf("the trials took %v attempts", attempts)
 	}
 }

@@ -77,8 +77,8 @@ func TestALoginNodeBehindAJumpHost(t *testing.T) {
 	laptop.write(".ssh/config", config+"Host cluster\nProxyCommand sh -c 'sleep $(cat ~/delay); exec ssh -W %h:%p gateway'\n")
 	laptop.write("delay", "30")
 	cluster.install(firstVersion)
-	cluster.start("swath coordinator --home ~/sweeps").Printed("ready")
-	cluster.start("swath worker --home ~/sweeps --slots 1").Printed("ready")
+	cluster.start("swath coordinator --home ~/sweeps").AwaitStdout("ready")
+	cluster.start("swath worker --home ~/sweeps --slots 1").AwaitStdout("ready")
 
 	laptop.run("swath login ssh://cluster").Want(t, 3).Stderr(t, "no coordinator is running on cluster", "--remote-home")
 	laptop.ok("swath login ssh://cluster --remote-home "+cluster.home()+"/sweeps").Stdout(t, "asmith is logged in")
@@ -93,7 +93,7 @@ func TestALoginNodeBehindAJumpHost(t *testing.T) {
 	laptop.write(".ssh/config", config+"Host cluster\nProxyJump gateway\n")
 	laptop.ok("swath submit sweep.yaml --name second")
 	watch := laptop.start("swath watch second --json")
-	watch.Printed("event")
+	watch.AwaitStdout("event")
 	gateway.ok("rm ~/.ssh/authorized_keys; pkill -u asmith sshd")
 	watch.Wait().Want(t, 3).Stderr(t, "the login was rejected")
 	if n := gateway.sshdLogged("authenticating user asmith"); n > 1 {

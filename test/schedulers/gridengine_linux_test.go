@@ -53,6 +53,6 @@ resources: {cpus: 2, memory: 256MiB}
 	})
 	killSupervisor(t)
 	stuck(t, launcher, func(job string) { run(t, "qhold", job) }, "the job is on hold")
-	testutil.Until(t, "the queue to be empty", func() bool { return run(t, "qstat") == "" })
+	testutil.WaitUntil(t, "the queue to be empty", func() bool { return run(t, "qstat") == "" })
 	launcher.Stop().Want(t, 0)
 }

@@ -45,7 +45,7 @@ func isolated(t *testing.T) bool {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) }) // a leftover is no failure
-	cmd := exec.Command("unshare", append(unshare, harness.Self(t), "-test.run=^"+t.Name()+"$", "-test.timeout=12m")...)
+	cmd := exec.Command("unshare", append(unshare, harness.TestBinary(t), "-test.run=^"+t.Name()+"$", "-test.timeout=12m")...)
 	cmd.Env = []string{marker + "=1", "SWATH_RAY=" + rayPython, "HOME=" + dir, "TMPDIR=" + dir, "PATH=" + os.Getenv("PATH")}
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -140,7 +140,7 @@ func follow(t *testing.T, commands, sweep string) (launcher *harness.Process) {
 	for line := range strings.Lines(commands) {
 		switch args := strings.Fields(line)[1:]; args[0] {
 		case "coordinator":
-			harness.Start(t, args[:len(args)-1]...).Printed("coordinator ready")
+			harness.Start(t, args[:len(args)-1]...).AwaitStdout("coordinator ready")
 		case "launch":
 			launcher = harness.Start(t, slices.Insert(args, 2, "--idle-exit=3s")...)
 		default:
@@ -159,7 +159,7 @@ func follow(t *testing.T, commands, sweep string) (launcher *harness.Process) {
 // checkpoint. It returns the GPUs of the first two trials.
 func interrupt(t *testing.T, stop func(worker string)) (gpus []string) {
 	t.Helper()
-	testutil.Until(t, "two trials to start", func() bool {
+	testutil.WaitUntil(t, "two trials to start", func() bool {
 		text, _ := os.ReadFile("started") // it may not exist yet
 		gpus = strings.Fields(string(text))
 		return strings.Count(string(text), "\n") >= 2
@@ -168,12 +168,12 @@ func interrupt(t *testing.T, stop func(worker string)) (gpus []string) {
 		return harness.ParseRows(t, harness.Swath(t, append([]string{"results", "lr-search", "--format", "jsonl"}, args...)...).Want(t, 0))
 	}
 	var running []harness.Row
-	testutil.Until(t, "the trials to be reported", func() bool {
+	testutil.WaitUntil(t, "the trials to be reported", func() bool {
 		running = results("--where", `state == "running"`)
 		return len(running) == 2
 	})
 	stop(running[0].Worker)
-	testutil.Until(t, "the stopped trial to save a checkpoint", func() bool {
+	testutil.WaitUntil(t, "the stopped trial to save a checkpoint", func() bool {
 		_, err := os.Stat("saved")
 		return err == nil
 	})
@@ -195,7 +195,7 @@ func killSupervisor(t *testing.T) {
 	write(t, "long.yaml", fmt.Sprintf("name: long\nmethod: grid\ncommand: [sh, -c, 'echo $$ >>%s; exec sleep 900']\nparameters: {x: {value: 1}}\n", file))
 	harness.Swath(t, "submit", "long.yaml").Want(t, 0)
 	var trial string
-	testutil.Until(t, "the trial to start", func() bool {
+	testutil.WaitUntil(t, "the trial to start", func() bool {
 		text, _ := os.ReadFile(file) // it may not exist yet
 		var complete bool
 		trial, _, complete = strings.Cut(string(text), "\n")
@@ -209,7 +209,7 @@ func killSupervisor(t *testing.T) {
 		t.Fatalf("the worker's parent is %q", name)
 	}
 	run(t, "sh", "-c", "kill -9 "+supervisor)
-	testutil.Until(t, "the trial to end with its job", func() bool {
+	testutil.WaitUntil(t, "the trial to end with its job", func() bool {
 		_, err := os.Stat("/proc/" + trial)
 		return err != nil
 	})
@@ -222,12 +222,12 @@ func stuck(t *testing.T, launcher *harness.Process, hold func(job string), reaso
 	write(t, "huge.yaml", "name: huge\nmethod: grid\ncommand: ['true']\nparameters: {x: {value: 1}}\nresources: {cpus: 64}\n")
 	harness.Swath(t, "submit", "huge.yaml").Want(t, 0)
 	var job []string
-	testutil.Until(t, "a job to be queued", func() bool {
+	testutil.WaitUntil(t, "a job to be queued", func() bool {
 		job = regexp.MustCompile(`job (\S+) is queued for huge`).FindStringSubmatch(launcher.Stderr())
 		return job != nil
 	})
 	hold(job[1])
-	testutil.Until(t, "the reason in the status", func() bool { return strings.Contains(harness.Swath(t, "status", "huge").Out, reason) })
+	testutil.WaitUntil(t, "the reason in the status", func() bool { return strings.Contains(harness.Swath(t, "status", "huge").Out, reason) })
 	harness.Swath(t, "cancel", "huge", "--yes").Want(t, 0)
-	testutil.Until(t, "the job to be canceled", func() bool { return strings.Contains(launcher.Stderr(), "cancelled job "+job[1]) })
+	testutil.WaitUntil(t, "the job to be canceled", func() bool { return strings.Contains(launcher.Stderr(), "cancelled job "+job[1]) })
 }

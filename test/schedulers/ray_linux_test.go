@@ -109,7 +109,7 @@ func TestRay(t *testing.T) {
 	if len(slices.Compact(slices.Clone(gpus))) != 2 || slices.ContainsFunc(gpus, func(s string) bool { return s == "gpus=" || strings.Contains(s, ",") }) {
 		t.Errorf("the trials did not get one GPU each: %v", gpus)
 	}
-	testutil.Until(t, "Ray to report the job as stopped", func() bool {
+	testutil.WaitUntil(t, "Ray to report the job as stopped", func() bool {
 		callRay(t, http.MethodGet, id, &stopped)
 		return stopped.Status == "STOPPED"
 	})

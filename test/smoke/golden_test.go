@@ -212,7 +212,7 @@ parameters:
 			o := harness.Swath(t, append(c.args, "--home", home)...).Want(t, c.code)
 			o.Args = c.args
 			text := strings.ReplaceAll(o.Transcript(), " --home "+home, "") // which every hint has, as the command had it
-			text = harness.Scrub(text, host, "HOST", harness.Self(t), "BINARY")
+			text = harness.Scrub(text, host, "HOST", harness.TestBinary(t), "BINARY")
 			text = durations.ReplaceAllString(text, `"duration_s":SECONDS`)
 			golden(t, "read-"+c.name, regexp.MustCompile(`(^|[^.0-9a-f])[0-9a-f]{16}\b`).ReplaceAllString(text, "${1}TRIAL-ID--------"))
 		})

@@ -19,12 +19,12 @@ import (
 func TestReleasedHomeIsRead(t *testing.T) {
 	t.Parallel()
 	harness.EachRelease(t, func(t *testing.T, dir, home string) {
-		before := harness.StateOf(t, home)
-		for command, answer := range harness.Answers(t, filepath.Join(dir, "answers.txt")) {
+		before := harness.ReadStateDB(t, home)
+		for command, answer := range harness.ReleasedOutputs(t, filepath.Join(dir, "answers.txt")) {
 			o := harness.Swath(t, append(strings.Fields(command), "--home", home)...).Want(t, 0)
-			harness.SameAnswer(t, command, answer, o, harness.Corrected[command])
+			harness.WantCompatibleOutput(t, command, answer, o, harness.CorrectedKeys[command])
 		}
-		if after := harness.StateOf(t, home); !bytes.Equal(before, after) {
+		if after := harness.ReadStateDB(t, home); !bytes.Equal(before, after) {
 			t.Error("questions changed the records")
 		}
 	})
@@ -219,7 +219,7 @@ func TestReleasedPrograms(t *testing.T) {
 	said := map[string][]harness.Outcome{} // by the command lines: releases that were asked the same are held against the same answers
 	for _, file := range files {
 		var commands, wanted []string
-		for command, answer := range harness.Answers(t, file) {
+		for command, answer := range harness.ReleasedOutputs(t, file) {
 			commands, wanted = append(commands, command), append(wanted, answer)
 		}
 		asked := strings.Join(commands, "\n")
@@ -239,7 +239,7 @@ func TestReleasedPrograms(t *testing.T) {
 						}
 					}
 				default:
-					harness.SameAnswer(t, command, answer, o, []string{"duration_s", "worker"})
+					harness.WantCompatibleOutput(t, command, answer, o, []string{"duration_s", "worker"})
 				}
 			}
 		})

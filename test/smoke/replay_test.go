@@ -18,7 +18,7 @@ func TestReplay(t *testing.T) {
 	}
 	var r analysis.Replay
 	o := replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}", "--json").Want(t, 0)
-	if err := json.Unmarshal([]byte(o.Out), &r); err != nil || r.Trials != 5 || len(r.Stopped) < 4 || r.Best == nil || r.Stopped[0].Values != 4 {
+	if err := json.Unmarshal([]byte(o.Out), &r); err != nil || r.Trials != 5 || len(r.Stops) < 4 || r.Best == nil || r.Stops[0].Values != 4 {
 		t.Errorf("%v, %s", err, o.Out)
 	}
 	replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}").Want(t, 0).Stdout(t, "of 5 trials would have been stopped: ", "threshold: at step 4, ")

@@ -12,19 +12,19 @@ import (
 
 func TestKilledWorkerLosesNoTrial(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGated(t, "killed-worker", 4, "")
+	g := harness.NewGatedSweep(t, "killed-worker", 4, "")
 	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "2s")
 	doomed := harness.Worker(t, addr, "--name", "doomed", "--slots", "2")
 	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
-	g.Await(2)
+	g.AwaitAttempts(2)
 	harness.Worker(t, addr, "--name", "heir", "--slots", "2")
-	g.Await(4)
+	g.AwaitAttempts(4)
 	doomed.Kill()
-	g.Open()
+	g.ReleaseTrials()
 	harness.Swath(t, "watch", "killed-worker", "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
 	rows := harness.ParseRows(t, harness.Swath(t, "results", "killed-worker", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
-	harness.Attempts(t, rows)
-	if got := g.Times(); !slices.Equal(got, []int{2, 2, 1, 1}) {
+	harness.AttemptCounts(t, rows)
+	if got := g.StartCounts(); !slices.Equal(got, []int{2, 2, 1, 1}) {
 		t.Errorf("the trials began %v times, want two lost and run again", got)
 	}
 	for _, r := range rows {

@@ -320,7 +320,7 @@ func (s *sequence) startCoordinator() {
 	listen := cmp.Or(s.address, harness.ReserveAddress(s.t)) // after a restart, the worker knows only the earlier address
 	s.coordinator, s.address = harness.Coordinator(s.t, filepath.Join(s.dir, "home"), "--listen", listen, "--http", "127.0.0.1:0", "--lease", "5s")
 	s.started = append(s.started, s.coordinator)
-	testutil.Until(s.t, "the dashboard's address", func() bool {
+	testutil.WaitUntil(s.t, "the dashboard's address", func() bool {
 		s.dashboard = dashboardAddress.FindString(s.coordinator.Stderr())
 		return s.dashboard != ""
 	})
@@ -341,7 +341,7 @@ func (s *sequence) toggleWorker() {
 	s.history = append(s.history, "start the worker")
 	s.worker = harness.Start(s.t, "worker", "--home", s.workerHome, "--name", "w", "--coordinator", s.address, "--slots", "2", "--gpus", "none", "--grace", "1s")
 	s.started = append(s.started, s.worker)
-	s.worker.Printed(`worker \S+ ready`)
+	s.worker.AwaitStdout(`worker \S+ ready`)
 }
 
 // sweepStatus is the part of `swath status --json` that the sequences check.
@@ -356,7 +356,7 @@ func (s *sequence) finish() (status sweepStatus) {
 		s.toggleWorker()
 	}
 	s.command("drain w --undo")
-	testutil.Until(s.t, "the end of the sweep", func() bool {
+	testutil.WaitUntil(s.t, "the end of the sweep", func() bool {
 		time.Sleep(100 * time.Millisecond) // each poll costs more CPU time than a trial
 		if err := json.Unmarshal([]byte(s.command("status s --json").Out), &status); err != nil {
 			s.t.Fatal(err)

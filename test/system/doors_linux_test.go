@@ -40,7 +40,7 @@ func accounts(t *testing.T) (anna, ben account) {
 	}
 	machine := t.TempDir()
 	program := filepath.Join(machine, "swath")
-	if out, err := exec.Command("cp", harness.Self(t), program).CombinedOutput(); err != nil {
+	if out, err := exec.Command("cp", harness.TestBinary(t), program).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	open := func(path string) {
@@ -178,10 +178,10 @@ func TestDoorsOfARun(t *testing.T) {
 	t.Parallel()
 	anna, ben := accounts(t)
 	run := anna.start("run", anna.writes("s.yaml", waiting), "--home", "h", "--http", "127.0.0.1:0", "--slots", "2")
-	testutil.Until(t, "Anna's trial to run", func() bool {
+	testutil.WaitUntil(t, "Anna's trial to run", func() bool {
 		return strings.Contains(anna.swath("status", "hers", "--home", "h", "--json").Out, `"running":1`)
 	})
-	testutil.Until(t, "the dashboard's address", func() bool { return strings.Contains(run.Stderr(), "dashboard: ") })
+	testutil.WaitUntil(t, "the dashboard's address", func() bool { return strings.Contains(run.Stderr(), "dashboard: ") })
 	_, page, _ := strings.Cut(run.Stderr(), "dashboard: ")
 	page, _, _ = strings.Cut(page, "/sweep/")
 	address, err := os.ReadFile(filepath.Join(anna.dir, "h", "coordinator.addr"))
@@ -247,8 +247,8 @@ func TestDoorsOfALab(t *testing.T) {
 	t.Parallel()
 	anna, ben := accounts(t)
 	c := anna.start("coordinator", "--home", "lab", "--listen", "0.0.0.0:0", "--http", "127.0.0.1:0")
-	addr := "127.0.0.1:" + c.Printed(`coordinator ready at \S+:(\d+)`)
-	testutil.Until(t, "the page", func() bool { return strings.Contains(c.Stderr(), "dashboard: ") })
+	addr := "127.0.0.1:" + c.AwaitStdout(`coordinator ready at \S+:(\d+)`)
+	testutil.WaitUntil(t, "the page", func() bool { return strings.Contains(c.Stderr(), "dashboard: ") })
 	_, page, _ := strings.Cut(c.Stderr(), "dashboard: ")
 	page, _, _ = strings.Cut(page, "\n")
 
@@ -293,10 +293,10 @@ func TestDoorsWithoutAccounts(t *testing.T) {
 		t.Fatal(err)
 	}
 	args := []string{"run", file, "--home", home, "--http", "127.0.0.1:0", "--gpus", "none"}
-	cmd := exec.Command("unshare", append([]string{"--user", harness.Self(t)}, args...)...)
+	cmd := exec.Command("unshare", append([]string{"--user", harness.TestBinary(t)}, args...)...)
 	cmd.Dir = dir
 	run := harness.Launch(t, cmd, args)
-	testutil.Until(t, "the trial to run", func() bool {
+	testutil.WaitUntil(t, "the trial to run", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "hers", "--home", home, "--json").Out, `"running":1`)
 	})
 	address, err := os.ReadFile(filepath.Join(home, "coordinator.addr"))
@@ -306,7 +306,7 @@ func TestDoorsWithoutAccounts(t *testing.T) {
 	if o := harness.Swath(t, "ls", "--coordinator", strings.TrimSpace(string(address)), "--home", t.TempDir()); o.Code == 0 {
 		t.Errorf("without the key, the coordinator answers\n%s", o.Out)
 	}
-	testutil.Until(t, "the dashboard's address", func() bool { return strings.Contains(run.Stderr(), "dashboard: ") })
+	testutil.WaitUntil(t, "the dashboard's address", func() bool { return strings.Contains(run.Stderr(), "dashboard: ") })
 	_, page, _ := strings.Cut(run.Stderr(), "dashboard: ")
 	page, _, _ = strings.Cut(page, "\n")
 	page, key, _ := strings.Cut(page, "/sweep/hers#key=")
@@ -333,8 +333,8 @@ func TestOpenCoordinator(t *testing.T) {
 	t.Parallel()
 	anna, ben := accounts(t)
 	c := anna.start("coordinator", "--home", "open", "--listen", "127.0.0.1:0", "--http", "off", "--insecure")
-	addr := c.Printed(`coordinator ready at (\S+)`)
-	anna.start("worker", "--home", "w", "--coordinator", addr, "--gpus", "none").Printed(`worker \S+ ready`)
+	addr := c.AwaitStdout(`coordinator ready at (\S+)`)
+	anna.start("worker", "--home", "w", "--coordinator", addr, "--gpus", "none").AwaitStdout(`worker \S+ ready`)
 	program := filepath.Join(ben.dir, ben.writes("program.sh", "echo weights > model && echo loss=2\n"))
 	for _, sweep := range []struct {
 		name, command string

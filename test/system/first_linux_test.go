@@ -26,13 +26,13 @@ command: [sh, -c, 'ln -s `+sleep+` swathorphan; for i in 1 2 3; do (./swathorpha
 `)
 	home := t.TempDir()
 	args := []string{"run", file, "--home", home, "--http", "off"}
-	cmd := exec.Command(harness.Self(t), args...)
+	cmd := exec.Command(harness.TestBinary(t), args...)
 	cmd.Dir, cmd.SysProcAttr = t.TempDir(), &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID}
 	if err := exec.Command("unshare", "--pid", "--fork", "true").Run(); err != nil {
 		t.Skipf("no namespace of processes can be made here: %v", errors.Unwrap(err))
 	}
 	p := harness.Launch(t, cmd, args)
-	<-p.Ended
+	<-p.Done
 	if o := harness.Swath(t, "results", "c", "--home", home, "--columns", "state,left", "--format", "csv"); strings.TrimSpace(o.Out) != "state,left\nfinished,0" {
 		t.Errorf("results:\n%s\n%s", o.Out, o.Err)
 	}

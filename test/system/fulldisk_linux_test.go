@@ -46,7 +46,7 @@ func TestRunOnADiskThatFillsUp(t *testing.T) {
 			disk := mount(t, "size=32m")
 			args := []string{"run", file, "--home", filepath.Join(disk, "home"), "--disk-reserve", reserve}
 			first := harness.Start(t, append(args, "--disk-wait", "2s")...)
-			testutil.Until(t, "the first trials", func() bool {
+			testutil.WaitUntil(t, "the first trials", func() bool {
 				return strings.Contains(harness.Swath(t, "ls", "--home", filepath.Join(disk, "home")).Out, "/60")
 			})
 			empty := fill(t, disk)
@@ -54,12 +54,12 @@ func TestRunOnADiskThatFillsUp(t *testing.T) {
 
 			empty()
 			again := harness.Start(t, args...)
-			testutil.Until(t, "the run to go on", func() bool { return strings.Contains(again.Stderr(), "resuming it") })
+			testutil.WaitUntil(t, "the run to go on", func() bool { return strings.Contains(again.Stderr(), "resuming it") })
 			empty = fill(t, disk)
 			defer func() { t.Log(again.Stderr()) }() // a timeout does not say what the run did instead
-			testutil.Until(t, "the run to say that it waits", func() bool { return strings.Contains(again.Stderr(), "waiting for free disk space: ") })
+			testutil.WaitUntil(t, "the run to say that it waits", func() bool { return strings.Contains(again.Stderr(), "waiting for free disk space: ") })
 			// Until the worker has seen the full disk, it blames a failure on the trial.
-			testutil.Until(t, "the worker to see the full disk", func() bool { return strings.Contains(again.Stderr(), "the disk is almost full") })
+			testutil.WaitUntil(t, "the worker to see the full disk", func() bool { return strings.Contains(again.Stderr(), "the disk is almost full") })
 			empty()
 			again.Wait().Want(t, 0).Stdout(t, "60 trials: 60 finished")
 		})
@@ -75,24 +75,24 @@ func TestDiskReserve(t *testing.T) {
 	_, addr := harness.Coordinator(t, home, "--disk-reserve", "20MiB")
 	empty := fill(t, disk)
 	tries := 0
-	testutil.Until(t, "the coordinator to refuse", func() bool {
+	testutil.WaitUntil(t, "the coordinator to refuse", func() bool {
 		tries++ // until it looks at its disk it takes what comes
 		o := harness.Swath(t, "submit", file, "--name", fmt.Sprintf("early-%d", tries), "--coordinator", addr)
 		return strings.Contains(o.Err, "less than the reserve of 20 MiB")
 	})
 	empty()
-	testutil.Until(t, "the coordinator to take it", func() bool { return harness.Swath(t, "submit", file, "--coordinator", addr).Code == 0 })
+	testutil.WaitUntil(t, "the coordinator to take it", func() bool { return harness.Swath(t, "submit", file, "--coordinator", addr).Code == 0 })
 
 	small := mount(t, "size=16m")
 	w := harness.Start(t, "worker", "--home", filepath.Join(small, "w"), "--coordinator", addr, "--grace", "1s", "--disk-reserve", "90%")
-	w.Printed(`worker \S+ ready`)
+	w.AwaitStdout(`worker \S+ ready`)
 	ballast := filepath.Join(small, "ballast")
 	if err := os.WriteFile(ballast, make([]byte, 4<<20), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	more := harness.FakeSweep(t, "more", "method: grid\nparameters: {x: {min: 1, max: 30}, steps: {value: 1}, step_ms: {value: 100}}")
 	harness.Swath(t, "submit", more, "--coordinator", addr).Want(t, 0)
-	testutil.Until(t, "the status to say what it waits for", func() bool {
+	testutil.WaitUntil(t, "the status to say what it waits for", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "more", "--coordinator", addr).Out, "less than the reserve of 14.4 MiB")
 	})
 	harness.Swath(t, "workers", "--coordinator", addr).Stdout(t, "less than the reserve of 14.4 MiB")

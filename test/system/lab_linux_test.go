@@ -46,14 +46,14 @@ func TestLab(t *testing.T) {
 		return harness.Start(t, "coordinator", "--home", lab, "--listen", listen, "--http", "off", "--lease", "5s")
 	}
 	c := serve("0.0.0.0:0")
-	addr := "127.0.0.1:" + c.Printed(`coordinator ready at \S+:(\d+)`)
+	addr := "127.0.0.1:" + c.AwaitStdout(`coordinator ready at \S+:(\d+)`)
 	t.Cleanup(func() { b.swath("down", "--home", lab) })
 	b.swath("up", "box", "crate", "--slots", "2", "--gpus", "none", "--home", lab).Want(t, 0).Stdout(t, "box: worker ", "crate: worker ")
 
 	laptop := map[string]string{}
 	for _, name := range []string{"anna", "ben", "cleo", "dan", "eve"} {
 		laptop[name] = t.TempDir()
-		harness.Swath(t, "login", harness.Token(t, lab, addr, "--role", "user", "--name", name, "--uses", "1"), "--home", laptop[name]).Want(t, 0)
+		harness.Swath(t, "login", harness.CreateToken(t, lab, addr, "--role", "user", "--name", name, "--uses", "1"), "--home", laptop[name]).Want(t, 0)
 	}
 	as := func(user string, args ...string) harness.Outcome {
 		return b.swath(append(args, "--home", laptop[user])...)
@@ -81,7 +81,7 @@ setpriv --reuid 54321 --inh-caps +dac_override --ambient-caps +dac_override "$0"
 until "$0" ls --coordinator ` + defaultAddress + ` --home "$2"; do sleep 0.1; done
 "$0" submit "$3" --home "$2"; code=$?
 kill $coordinator; wait; exit $code`
-	harness.Launch(t, exec.Command("unshare", "--net", "sh", "-c", node, harness.Self(t), t.TempDir(), t.TempDir(), sweep("lost", 2)), []string{"submit"}).Wait().
+	harness.Launch(t, exec.Command("unshare", "--net", "sh", "-c", node, harness.TestBinary(t), t.TempDir(), t.TempDir(), sweep("lost", 2)), []string{"submit"}).Wait().
 		Want(t, 3).Stderr(t, "the one at "+defaultAddress+" belongs to the user with ID 54321")
 
 	// Dan and Eve start workers on the same machines, each for a coordinator of their own. Dan stops his.
@@ -97,12 +97,12 @@ kill $coordinator; wait; exit $code`
 	// The coordinator is restarted while trials run.
 	c.Kill()
 	c = serve("0.0.0.0:" + addr[strings.LastIndex(addr, ":")+1:])
-	c.Printed("coordinator ready")
+	c.AwaitStdout("coordinator ready")
 
 	// Dan's laptop contributes its CPU, and goes to sleep. Its trial continues elsewhere.
-	lent := harness.Start(t, "worker", "--join", harness.Token(t, lab, addr, "--name", "laptop"), "--home", harness.WorkerHome(t), "--name", "laptop", "--slots", "1", "--gpus", "none")
-	lent.Printed("ready")
-	testutil.Until(t, "the laptop to have a trial", func() bool {
+	lent := harness.Start(t, "worker", "--join", harness.CreateToken(t, lab, addr, "--name", "laptop"), "--home", harness.WorkerHome(t), "--name", "laptop", "--slots", "1", "--gpus", "none")
+	lent.AwaitStdout("ready")
+	testutil.WaitUntil(t, "the laptop to have a trial", func() bool {
 		return slices.ContainsFunc(strings.Split(as("dan", "workers").Out, "\n"), func(line string) bool {
 			return strings.HasPrefix(line, "laptop") && strings.Contains(line, "busy")
 		})

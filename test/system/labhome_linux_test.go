@@ -43,7 +43,7 @@ func init() {
 // onMachine starts swath on a machine of its own, with other processes and without locks.
 func onMachine(t *testing.T, name string, args ...string) *harness.Process {
 	t.Helper()
-	command := []string{"--uts", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", `hostname "$0" && exec "$@"`, name, "env", withoutLocks + "=1", harness.Self(t)}
+	command := []string{"--uts", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", `hostname "$0" && exec "$@"`, name, "env", withoutLocks + "=1", harness.TestBinary(t)}
 	p := harness.Launch(t, exec.Command("unshare", append(command, args...)...), args)
 	t.Cleanup(func() { signalWithin(p, syscall.SIGKILL) })
 	return p
@@ -82,7 +82,7 @@ func TestLabHome(t *testing.T) {
 		harness.Swath(t, "submit", harness.FakeSweep(t, name, "method: grid\nparameters: {x: {values: [1, 2]}}"), "--coordinator", addr).Want(t, 0)
 	}
 	first := onMachine(t, "laptop", serve...)
-	submit("monday", first.Printed(`coordinator ready at (\S+)`))
+	submit("monday", first.AwaitStdout(`coordinator ready at (\S+)`))
 	onMachine(t, "desk", serve...).Wait().Want(t, 2).Stderr(t, "in use", "on the machine laptop", "try again after")
 
 	// The laptop sleeps. Another machine takes over, and the laptop notices that when it wakes up.
@@ -90,7 +90,7 @@ func TestLabHome(t *testing.T) {
 		t.Fatal("the laptop cannot sleep")
 	}
 	second := onMachine(t, "desk", serve...)
-	addr := second.Printed(`coordinator ready at (\S+)`)
+	addr := second.AwaitStdout(`coordinator ready at (\S+)`)
 	submit("tuesday", addr)
 	if !signalWithin(first, syscall.SIGCONT) {
 		t.Fatal("the laptop does not wake up")
@@ -112,17 +112,17 @@ func TestLabTakeover(t *testing.T) {
 	}
 	serve := func(home string, args ...string) (*harness.Process, string) {
 		p := harness.Start(t, append([]string{"coordinator", "--home", home, "--listen", "0.0.0.0:0", "--http", "off"}, args...)...)
-		return p, "127.0.0.1:" + p.Printed(`coordinator ready at \S+:(\d+)`)
+		return p, "127.0.0.1:" + p.AwaitStdout(`coordinator ready at \S+:(\d+)`)
 	}
 	toNAS := []string{"--backup-to", backups, "--backup-every", "100ms"}
 	first, addr := serve(old, toNAS...)
-	token := harness.Token(t, old, addr)
+	token := harness.CreateToken(t, old, addr)
 	w := harness.Start(t, "worker", "--home", box, "--join", token, "--gpus", "none")
-	w.Printed("worker .* ready")
+	w.AwaitStdout("worker .* ready")
 	harness.Swath(t, "submit", sweep("monday", "1"), "--home", old).Want(t, 0)
 	harness.Swath(t, "watch", "monday", "--home", old).Want(t, 0)
 	ended := time.Now().UTC().Format("2006-01-02T15-04-05Z")
-	testutil.Until(t, "a backup of the results", func() bool {
+	testutil.WaitUntil(t, "a backup of the results", func() bool {
 		list, _ := filepath.Glob(filepath.Join(backups, "*.backup"))
 		return len(list) > 0 && filepath.Base(list[len(list)-1]) > ended+".backup"
 	})
@@ -144,7 +144,7 @@ func TestLabTakeover(t *testing.T) {
 	if o := first.Wait(); o.Code != 3 || !strings.Contains(o.Err, "was replaced by") {
 		t.Errorf("the first coordinator ends with code %d:\n%s", o.Code, o.Err)
 	}
-	testutil.Until(t, "the worker to go to the second coordinator", func() bool { return strings.Contains(harness.Swath(t, "workers", "--home", next).Out, "idle") })
+	testutil.WaitUntil(t, "the worker to go to the second coordinator", func() bool { return strings.Contains(harness.Swath(t, "workers", "--home", next).Out, "idle") })
 	w.Stop()
 	if twice := repeated(t, began); len(twice) > 0 {
 		t.Errorf("trials %v began twice", twice)

@@ -268,7 +268,7 @@ func (h *hour) lend(r *rand.Rand, user string) {
 	case 4:
 		for _, pid := range h.workers(home) {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // the process belongs to the user
-			testutil.Until(h.t, "the worker's end", func() bool { return !living(pid) })
+			testutil.WaitUntil(h.t, "the worker's end", func() bool { return !living(pid) })
 		}
 	}
 	h.say(user, o)
@@ -381,7 +381,7 @@ func (h *hour) happen(r *rand.Rand) {
 		h.mu.Unlock()
 		h.n.halt(cable)
 		h.boot(machine)
-		testutil.Until(h.t, machine+"'s sshd to answer", func() bool { return h.answers(machine) })
+		testutil.WaitUntil(h.t, machine+"'s sshd to answer", func() bool { return h.answers(machine) })
 	case 2, 3:
 		away := time.Duration(1+r.IntN(12)) * time.Second
 		note("%s is unplugged for %s", machine, away)
@@ -427,7 +427,7 @@ func (h *hour) happen(r *rand.Rand) {
 		h.calm.Lock()
 		defer h.calm.Unlock()
 		began := time.Now().UTC().Add(time.Second).Format("2006-01-02T15-04-05Z")
-		testutil.Until(h.t, "a backup of all acts", func() bool {
+		testutil.WaitUntil(h.t, "a backup of all acts", func() bool {
 			backups, _ := filepath.Glob(filepath.Join(h.nas, "*.backup"))
 			return len(backups) > 0 && filepath.Base(backups[len(backups)-1]) > began
 		})
@@ -467,7 +467,7 @@ func (h *hour) move(args ...string) {
 
 func (h *hour) serve(args ...string) {
 	h.c = harness.Start(h.t, append([]string{"coordinator", "--home", h.home, "--listen", "0.0.0.0:" + h.port, "--http", "off", "--lease", "5s", "--backup-to", h.nas, "--backup-every", "20s"}, args...)...)
-	h.c.Printed("coordinator ready")
+	h.c.AwaitStdout("coordinator ready")
 }
 
 // check compares what there is with what must be.

@@ -21,9 +21,9 @@ func labMachines(t *testing.T, lab, addr string, as func(user string, args ...st
 		if err := os.WriteFile(filepath.Join(bin, "nvidia-smi"), []byte("#!/bin/sh\n"+driver+"\n"), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		args := []string{"worker", "--join", harness.Token(t, lab, addr, "--name", name), "--home", harness.WorkerHome(t), "--name", name, "--label", "kind=gpu", "--grace", "1s"}
-		p := harness.Launch(t, exec.Command("env", append([]string{"PATH=" + bin + ":" + os.Getenv("PATH"), harness.Self(t)}, args...)...), args)
-		p.Printed("worker .* ready")
+		args := []string{"worker", "--join", harness.CreateToken(t, lab, addr, "--name", name), "--home", harness.WorkerHome(t), "--name", name, "--label", "kind=gpu", "--grace", "1s"}
+		p := harness.Launch(t, exec.Command("env", append([]string{"PATH=" + bin + ":" + os.Getenv("PATH"), harness.TestBinary(t)}, args...)...), args)
+		p.AwaitStdout("worker .* ready")
 		return p
 	}
 	works := machine("works", `case "$1" in --query-gpu=*) echo "0, GPU-a, 00000000:01:00.0, NVIDIA H200, 143771, 0";; esac`)
@@ -50,10 +50,10 @@ func labMachines(t *testing.T, lab, addr string, as func(user string, args ...st
 	}
 	anna.writes("train.py", "import annas\nopen('model.pt', 'w').write('weights')\nprint('loss =', annas.loss)\n")
 	anna.writes("beside.yaml", "program: train.py\nmethod: grid\nmetric: {name: loss}\nrequires: labels.kind == \"service\"\nparameters: {x: {values: [1, 2]}}\n")
-	w := service.start("worker", "--join", harness.Token(t, lab, addr, "--name", "service"), "--home", service.dir, "--label", "kind=service", "--gpus", "none", "--grace", "1s")
-	w.Printed("worker .* ready")
+	w := service.start("worker", "--join", harness.CreateToken(t, lab, addr, "--name", "service"), "--home", service.dir, "--label", "kind=service", "--gpus", "none", "--grace", "1s")
+	w.AwaitStdout("worker .* ready")
 	home := filepath.Join(anna.dir, "home")
-	anna.swath("login", harness.Token(t, lab, addr, "--role", "user", "--name", "anna-too", "--uses", "1"), "--home", home).Want(t, 0)
+	anna.swath("login", harness.CreateToken(t, lab, addr, "--role", "user", "--name", "anna-too", "--uses", "1"), "--home", home).Want(t, 0)
 	args := []string{"submit", "beside.yaml", "--home", home}
 	submit := exec.Command("env", append([]string{"VIRTUAL_ENV=" + env, "PATH=" + filepath.Join(env, "bin") + ":/usr/bin:/bin", "HOME=" + anna.dir, anna.self}, args...)...)
 	submit.Dir, submit.SysProcAttr = anna.dir, anna.credential()

@@ -65,7 +65,7 @@ i=1; while [ $i -le %d ]; do echo "step=$i loss=0.$i"; sleep 0.15; i=$((i+1)); d
 	token := "" // the machines joined with the first
 	coordinator := func() *harness.Process {
 		p := n.start("c", "coordinator", "--home", home["c"], "--listen", addr, "--lease", lease.String())
-		token = p.Printed(`swath worker --join (\S+)`)
+		token = p.AwaitStdout(`swath worker --join (\S+)`)
 		return p
 	}
 	workerArgs := func(machine string) []string {
@@ -73,7 +73,7 @@ i=1; while [ $i -le %d ]; do echo "step=$i loss=0.$i"; sleep 0.15; i=$((i+1)); d
 	}
 	worker := func(machine string) *harness.Process {
 		p := n.start(machine, workerArgs(machine)...)
-		p.Printed("ready")
+		p.AwaitStdout("ready")
 		return p
 	}
 	ended := func() (ended, finished int) {
@@ -92,7 +92,7 @@ i=1; while [ $i -le %d ]; do echo "step=$i loss=0.$i"; sleep 0.15; i=$((i+1)); d
 	// some.
 	progress := func(more int) {
 		from, _ := ended()
-		testutil.Until(t, fmt.Sprintf("%d more trials to end", more), func() bool { now, _ := ended(); return now >= min(from+more, trials) })
+		testutil.WaitUntil(t, fmt.Sprintf("%d more trials to end", more), func() bool { now, _ := ended(); return now >= min(from+more, trials) })
 	}
 	begun := time.Now()
 	say := func(what string) {
@@ -135,7 +135,7 @@ i=1; while [ $i -le %d ]; do echo "step=$i loss=0.$i"; sleep 0.15; i=$((i+1)); d
 	b = n.start("b", workerArgs("b")...)
 	time.Sleep(time.Second)
 	c = coordinator()
-	b.Printed("ready")
+	b.AwaitStdout("ready")
 	progress(3)
 
 	say("again; the coordinator is back first")
@@ -149,14 +149,14 @@ i=1; while [ $i -le %d ]; do echo "step=$i loss=0.$i"; sleep 0.15; i=$((i+1)); d
 	}
 
 	// A worker is busy as soon as it is assigned a trial, but only one that has started there can begin twice.
-	testutil.Until(t, "worker a to run trials again, over its poor network", func() bool {
+	testutil.WaitUntil(t, "worker a to run trials again, over its poor network", func() bool {
 		const started = `worker == "a" and state == "running" and duration_s < 1`
 		o := n.run("c", "results", "network", "--where", started, "--format", "jsonl", "--coordinator", addr, "--home", home["c"])
 		return strings.Contains(o.Out, `"running"`)
 	})
 	n.set("a", cut)
 	say("worker a is cut off until its trials go to b, and what it says of them later is refused")
-	testutil.Until(t, "the trials of worker a to begin again", func() bool { return len(repeated(t, began)) > 0 })
+	testutil.WaitUntil(t, "the trials of worker a to begin again", func() bool { return len(repeated(t, began)) > 0 })
 	n.set("a", poor)
 	progress(4)
 	lost := repeated(t, began)
@@ -196,7 +196,7 @@ i=1; while [ $i -le %d ]; do echo "step=$i loss=0.$i"; sleep 0.15; i=$((i+1)); d
 	b.Stop().Want(t, 0)
 	c.Stop().Want(t, 0)
 	for machine := range addresses {
-		testutil.Until(t, "the last process on machine "+machine+" to end", func() bool { return len(n.processes(machine)) == 0 })
+		testutil.WaitUntil(t, "the last process on machine "+machine+" to end", func() bool { return len(n.processes(machine)) == 0 })
 	}
 	t.Logf("of %d frames %d were lost and %d late", n.frames.sent, n.frames.lost, n.frames.late)
 	t.Logf("%5.1f s: %d trials finished; %d were lost with a worker that was away", time.Since(begun).Seconds(), trials, len(lost))

@@ -63,7 +63,7 @@ func newProvider(t *testing.T) *provider {
 	}
 	p := &provider{t: t, volume: t.TempDir(), laptop: t.TempDir()}
 	p.write("bin/ssh", fmt.Sprintf("#!/bin/sh\nexec %s -F /dev/null -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR \"$@\"\n", ssh))
-	p.write("bin/swath", fmt.Sprintf("#!/bin/sh\nexec '%s' \"$@\"\n", harness.Self(t)))
+	p.write("bin/swath", fmt.Sprintf("#!/bin/sh\nexec '%s' \"$@\"\n", harness.TestBinary(t)))
 	p.write("provider/runpodctl", "#!/bin/sh\necho \"$@\" >> /workspace/provider-calls\n")
 	p.sh(`mkdir .ssh; for key in .ssh/id_ed25519 provider/host; do ssh-keygen -q -t ed25519 -N '' -f $key; done; cp .ssh/*.pub provider/authorized`).Want(t, 0)
 	return p
@@ -199,7 +199,7 @@ func TestRentedGPUsGuide(t *testing.T) {
 		text, _ := os.ReadFile(filepath.Join(p.volume, name))
 		return strings.TrimSpace(string(text))
 	}
-	data := harness.Random(t, 5<<20)
+	data := harness.RandomBytes(t, 5<<20)
 	p.write("project/data/set", data)
 	p.write("project/train.sh", rentedScript)
 	p.write("project/sweep.yaml", rentedSweep)
@@ -212,7 +212,7 @@ func TestRentedGPUsGuide(t *testing.T) {
 
 	workers := run(up+" --checkpoint-every 100ms").Want(t, 0).Out
 	run(submit).Want(t, 0)
-	testutil.Until(t, "the checkpoint of the waiting trial", func() bool {
+	testutil.WaitUntil(t, "the checkpoint of the waiting trial", func() bool {
 		return onVolume("waiting") != "" && strings.Contains(run("swath checkpoints lr-search --json").Out, `"index":1,`)
 	})
 	if pods[0].id != onVolume("waiting") {
@@ -239,16 +239,16 @@ func TestRentedGPUsGuide(t *testing.T) {
 	if strings.Contains(again.Err, "does not respond") {
 		t.Errorf("swath up waited for the coordinator that swath down had stopped:\n%s", again.Err)
 	}
-	testutil.Until(t, "both containers to stop themselves", func() bool {
+	testutil.WaitUntil(t, "both containers to stop themselves", func() bool {
 		calls := onVolume("provider-calls")
 		return strings.Contains(calls, "stop pod c") && strings.Contains(calls, "stop pod "+pods[1].id)
 	})
 
 	// The provider ignored the calls. The user learns that the machines still run, and the workers are not restarted.
-	testutil.Until(t, "the status to show both exits", func() bool { return strings.Count(run(status).Out, "billed until it is stopped") == 2 })
-	repair := harness.Launch(t, exec.Command("env", "PATH="+p.laptop+"/bin:"+os.Getenv("PATH"), harness.Self(t),
+	testutil.WaitUntil(t, "the status to show both exits", func() bool { return strings.Count(run(status).Out, "billed until it is stopped") == 2 })
+	repair := harness.Launch(t, exec.Command("env", "PATH="+p.laptop+"/bin:"+os.Getenv("PATH"), harness.TestBinary(t),
 		"launch", "repair", "--every", "100ms", "--home", p.laptop+"/.swath"), nil)
-	testutil.Until(t, "both exits to be recorded", func() bool { return strings.Count(run("cat ../.swath/up/*.host").Out, `"exited"`) == 2 })
+	testutil.WaitUntil(t, "both exits to be recorded", func() bool { return strings.Count(run("cat ../.swath/up/*.host").Out, `"exited"`) == 2 })
 	repair.Kill()
 
 	// The model needs no container.

@@ -16,7 +16,7 @@ import (
 func TestDataWaitsForRoom(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
-	loss := p.Loss()
+	loss := p.MeasureLoss()
 	_, addr := harness.Coordinator(t, t.TempDir())
 	p.Submit(addr)
 	home := mount(t, "size=48m")
@@ -25,14 +25,14 @@ func TestDataWaitsForRoom(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--slots", "1", "--disk-reserve", "1MiB", "--workdir", t.TempDir())
-	w.Printed(`worker \S+ ready`)
-	testutil.Until(t, "the reason", func() bool {
+	w.AwaitStdout(`worker \S+ ready`)
+	testutil.WaitUntil(t, "the reason", func() bool {
 		out := harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out
 		return strings.Contains(out, "waiting, because 20.19 MiB more are needed")
 	})
 	if err := os.Remove(ballast); err != nil {
 		t.Fatal(err)
 	}
-	harness.AllHave(t, addr, "travels", loss)
+	harness.WantLossInAllTrials(t, addr, "travels", loss)
 	w.Stop()
 }

@@ -64,7 +64,7 @@ func rerunOnLoopback(t *testing.T) bool {
 	}
 	// Slurm resolves addresses with AI_ADDRCONFIG, which fails if 127.0.0.1 is the only one.
 	const script = `ip link set lo up && ip address add 127.0.0.2/8 dev lo && exec "$@"`
-	cmd := exec.Command("unshare", "--net", "sh", "-c", script, "sh", harness.Self(t), "-test.run=^"+t.Name()+"$", "-test.timeout=10m")
+	cmd := exec.Command("unshare", "--net", "sh", "-c", script, "sh", harness.TestBinary(t), "-test.run=^"+t.Name()+"$", "-test.timeout=10m")
 	cmd.Env = append(os.Environ(), marker+"=1", "SWATH_FRAMEWORKS="+lightningPython, harness.AsProgram+"=")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
@@ -109,14 +109,14 @@ func TestLightningInSlurmJobs(t *testing.T) {
 	home := harness.WorkerHome(t)
 	file := write(dir, "gpus.yaml", sweep+"resources: {gpus: 2}\nsetup: [export PREPARED=1]\n")
 	s.Run("srun", "--ntasks=1", "--job-name=sweep", "env", "CUDA_VISIBLE_DEVICES=0,1", "MASTER_ADDR=127.0.0.1",
-		harness.Self(t), "run", file, "--home", home, "--http", "off")
+		harness.TestBinary(t), "run", file, "--home", home, "--http", "off")
 	sawAll("gpus", home)
 
 	// Each task of a job is a worker.
 	home = t.TempDir()
 	_, addr := harness.Coordinator(t, home, "--http", "off")
 	harness.Swath(t, "submit", write(dir, "machines.yaml", sweep+"resources: {machines: 2, gpus: 0}\n"), "--home", home).Want(t, 0)
-	job := fmt.Sprintf("exec srun %s worker --coordinator %s --home %s --slots 1 --address 127.0.0.1", harness.Self(t), addr, harness.WorkerHome(t))
+	job := fmt.Sprintf("exec srun %s worker --coordinator %s --home %s --slots 1 --address 127.0.0.1", harness.TestBinary(t), addr, harness.WorkerHome(t))
 	s.Run("sbatch", "--nodes=2", "--ntasks=2", "--output=/dev/null", "--wrap", job)
 	harness.Swath(t, "watch", "machines", "--home", home)
 	sawAll("machines", home)

@@ -83,7 +83,7 @@ PartitionName=closed Nodes=node1 State=DOWN Hidden=YES
 		})
 	}
 	daemon("munged", "--foreground", "--force", "--key-file="+key, "--socket="+socket, "--pid-file="+dir+"/munge/pid", "--log-file="+dir+"/munge/log", "--seed-file="+dir+"/munge/seed")
-	testutil.Until(t, "munge to answer", func() bool { return exec.Command("munge", "-S", socket, "-n").Run() == nil })
+	testutil.WaitUntil(t, "munge to answer", func() bool { return exec.Command("munge", "-S", socket, "-n").Run() == nil })
 	daemon("slurmctld", "-D", "-f", conf)
 	for _, node := range []string{"node1", "node2"} {
 		command := []string{"slurmd", "-D", "-f", conf, "-N", node}
@@ -98,10 +98,10 @@ PartitionName=closed Nodes=node1 State=DOWN Hidden=YES
 		out, err := cmd.Output()
 		return err == nil && strings.TrimSpace(string(out)) == what
 	}
-	testutil.Until(t, "Slurm's machines to be idle", func() bool { return says("idle 2", "sinfo", "--noheader", "--format=%T %D") })
+	testutil.WaitUntil(t, "Slurm's machines to be idle", func() bool { return says("idle 2", "sinfo", "--noheader", "--format=%T %D") })
 	t.Cleanup(func() { // jobs outlive slurmd
 		says("", "scancel", "--user=root")
-		testutil.Until(t, "Slurm's jobs to end", func() bool { return says("", "squeue", "--noheader") })
+		testutil.WaitUntil(t, "Slurm's jobs to end", func() bool { return says("", "squeue", "--noheader") })
 	})
 	return "SLURM_CONF=" + conf
 }
@@ -129,7 +129,7 @@ func TestLaunchSlurm(t *testing.T) {
 	// The cluster's partition allows less time than the sweep's timeouts need, and its users' jobs get an empty environment.
 	s := harness.Slurm{T: t, Env: []string{startSlurm(t), "SBATCH_EXPORT=NONE"}}
 	home, dir := t.TempDir(), t.TempDir()
-	harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "off").Printed("coordinator ready")
+	harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "off").AwaitStdout("coordinator ready")
 	for _, file := range []string{
 		slurmSweep(t, dir, "waits", "timeout: 1h\ngrace: 2m\nparameters: {x: {values: [1, 2, 3, 4, 5]}}"),
 		slurmSweep(t, dir, "huge", "resources: {cpus: 64}\nparameters: {x: {value: 1}}"),
@@ -142,18 +142,18 @@ func TestLaunchSlurm(t *testing.T) {
 		t.Errorf("a dry run submitted jobs:\n%s", jobs)
 	}
 	l := s.Launch("--home", home)
-	testutil.Until(t, "four trials to run", func() bool { return len(nodes(dir, "waits")) == 4 })
+	testutil.WaitUntil(t, "four trials to run", func() bool { return len(nodes(dir, "waits")) == 4 })
 	if got, want := nodes(dir, "waits"), []string{"node1", "node1", "node2", "node2"}; !slices.Equal(got, want) {
 		t.Errorf("the trials run on %v, want %v", got, want)
 	}
-	testutil.Until(t, "the sweep that fits nowhere to be told of", func() bool {
+	testutil.WaitUntil(t, "the sweep that fits nowhere to be told of", func() bool {
 		return strings.Contains(l.Stderr(), "cannot start a worker for huge: ") && strings.Contains(l.Stderr(), "(the job requested --")
 	})
 
 	// When a job gets advance notice that it must end, its trial resumes in another job.
 	running := strings.Fields(s.Run("squeue", "--noheader", "--states=RUNNING", "--format=%i"))
 	s.Run("scancel", "--batch", "--signal=USR1", running[0])
-	testutil.Until(t, "another job to run", func() bool {
+	testutil.WaitUntil(t, "another job to run", func() bool {
 		now := strings.Fields(s.Run("squeue", "--noheader", "--states=RUNNING", "--format=%i"))
 		return len(now) == 4 && !slices.Contains(now, running[0])
 	})
@@ -163,7 +163,7 @@ func TestLaunchSlurm(t *testing.T) {
 	}
 	harness.Swath(t, "watch", "waits", "--home", home).Want(t, 0).Stdout(t, "5 finished")
 	empty := func() bool { return s.Run("squeue", "--noheader") == "" }
-	testutil.Until(t, "the queue to be empty", empty)
+	testutil.WaitUntil(t, "the queue to be empty", empty)
 
 	// A trial on two machines gets two jobs.
 	harness.Swath(t, "submit", slurmSweep(t, dir, "pair", "resources: {machines: 2, cpus: 2}\nparameters: {x: {value: 1}}"), "--home", home).Want(t, 0)
@@ -179,7 +179,7 @@ func TestLaunchSlurm(t *testing.T) {
 	if slices.Sort(last); !slices.Equal(last, []string{"node1", "node2"}) {
 		t.Errorf("the attempts of the trial on two machines ran on %v, want the last on node1 and node2", attempts)
 	}
-	testutil.Until(t, "the queue to be empty again", empty)
+	testutil.WaitUntil(t, "the queue to be empty again", empty)
 	l.Stop().Want(t, 0)
 }
 
@@ -198,7 +198,7 @@ func TestCorrectingSlurmOptions(t *testing.T) {
 	harness.Swath(t, "status", "s", "--home", home).Want(t, 0).Stdout(t, "the slurm launcher cannot submit a job", "nvalid partition")
 	once("--partition=closed").Want(t, 0).Stderr(t, "is queued")
 	const reason = "1 slurm job cannot start: PartitionDown (partition closed)"
-	testutil.Until(t, "the status to show the reason", func() bool {
+	testutil.WaitUntil(t, "the status to show the reason", func() bool {
 		once("--partition=closed").Want(t, 0)
 		return strings.Contains(harness.Swath(t, "status", "s", "--home", home, "--json").Out, `"waiting":["`+reason)
 	})
@@ -243,7 +243,7 @@ func TestSlurmPreemption(t *testing.T) {
 			file := fmt.Sprintf("method: grid\nmetric: {name: loss}\nretries: 0\ngrace: 1m\nparameters: {x: {value: 1}}\ncommand: [sh, -c, %q, %q]\n", savesOnSIGTERM, dir)
 			harness.Swath(t, "submit", harness.Write(t, "s.yaml", file), "--home", home).Want(t, 0)
 			l := s.Launch("--home", home, "--", "--partition=low")
-			testutil.Until(t, "the trial to start", func() bool {
+			testutil.WaitUntil(t, "the trial to start", func() bool {
 				_, err := os.Stat(filepath.Join(dir, "started"))
 				return err == nil
 			})
@@ -263,17 +263,17 @@ func TestSlurmArray(t *testing.T) {
 	t.Parallel()
 	s := harness.Slurm{T: t, Env: []string{startSlurm(t), "SBATCH_EXPORT=NONE"}}
 	home, shared, dir := t.TempDir(), harness.WorkerHome(t), t.TempDir()
-	_, addr, secret := harness.Encrypted(t, home)
-	job := fmt.Sprintf("%s=1 exec %s worker --join %s/%s --home %s --slots 1", harness.AsProgram, harness.Self(t), addr, secret, shared)
+	_, addr, secret := harness.StartTLSCoordinator(t, home)
+	job := fmt.Sprintf("%s=1 exec %s worker --join %s/%s --home %s --slots 1", harness.AsProgram, harness.TestBinary(t), addr, secret, shared)
 	s.Run("sbatch", "--array=1-4", "--time=1", "--output="+filepath.Join(dir, "%a.log"), "--wrap", job)
-	testutil.Until(t, "four workers", func() bool { return strings.Count(harness.Swath(t, "workers", "--home", home).Out, "idle") == 4 })
+	testutil.WaitUntil(t, "four workers", func() bool { return strings.Count(harness.Swath(t, "workers", "--home", home).Out, "idle") == 4 })
 
 	harness.Swath(t, "submit", slurmSweep(t, dir, "cut", "parameters: {x: {values: [1, 2, 3, 4]}}"), "--home", home).Want(t, 0)
-	testutil.Until(t, "four trials to run", func() bool { return len(nodes(dir, "cut")) == 4 })
+	testutil.WaitUntil(t, "four trials to run", func() bool { return len(nodes(dir, "cut")) == 4 })
 	if got, want := nodes(dir, "cut"), []string{"node1", "node1", "node2", "node2"}; !slices.Equal(got, want) {
 		t.Errorf("the trials run on %v, want %v", got, want)
 	}
-	testutil.Until(t, "the time limit to end the jobs", func() bool { return s.Run("squeue", "--noheader") == "" })
+	testutil.WaitUntil(t, "the time limit to end the jobs", func() bool { return s.Run("squeue", "--noheader") == "" })
 	harness.Swath(t, "status", "cut", "--home", home).Want(t, 0).Stdout(t, "4 to retry")
 	if err := os.WriteFile(filepath.Join(dir, "free"), nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -282,12 +282,12 @@ func TestSlurmArray(t *testing.T) {
 	harness.Swath(t, "watch", "cut", "--home", home).Want(t, 0).Stdout(t, "4 finished")
 
 	// Slurm tracks processes by their parents here, so it would lose a trial whose worker was killed.
-	g := harness.NewGated(t, "killed", 1, "")
+	g := harness.NewGatedSweep(t, "killed", 1, "")
 	harness.Swath(t, "submit", g.File, "--home", home).Want(t, 0)
-	g.Await(1)
-	trial := "/proc/" + g.Began()[0][2]
+	g.AwaitAttempts(1)
+	trial := "/proc/" + g.StartedAttempts()[0][2]
 	harness.Output(t, "sh", "-c", `parent() { awk '/^PPid/ { print $2 }' "$1/status"; }; kill -9 "$(parent "/proc/$(parent "$0")")"`, trial)
-	testutil.Until(t, "the trial to end with its worker", func() bool {
+	testutil.WaitUntil(t, "the trial to end with its worker", func() bool {
 		_, err := os.Stat(trial)
 		return err != nil
 	})
@@ -310,7 +310,7 @@ func TestNewWorkersKnowHowLongTrialsTake(t *testing.T) {
 	_, addr := harness.Coordinator(t, t.TempDir())
 	harness.Swath(t, "submit", harness.Write(t, "short.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--coordinator", addr).Want(t, 0)
 	harness.Worker(t, addr, "--slots", "1", "--name", "first")
-	testutil.Until(t, "a trial to finish", func() bool {
+	testutil.WaitUntil(t, "a trial to finish", func() bool {
 		return strings.Contains(harness.Swath(t, "status", "short", "--coordinator", addr).Out, " 1 finished")
 	})
 	harness.Worker(t, addr, "--slots", "1", "--name", "late", "--time-left", "900ms", "--idle-exit", "1s").Wait().Want(t, 0)
@@ -323,7 +323,7 @@ func TestNewWorkersKnowHowLongTrialsTake(t *testing.T) {
 func TestRunEndsWithItsAllocation(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	args := []string{"SWATH_TIME_LEFT=3s", harness.Self(t), "run", harness.Write(t, "cut.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--slots", "1", "--home", home, "--http", "off"}
+	args := []string{"SWATH_TIME_LEFT=3s", harness.TestBinary(t), "run", harness.Write(t, "cut.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--slots", "1", "--home", home, "--http", "off"}
 	harness.Launch(t, exec.Command("env", args...), args).Wait().Want(t, 1).
 		Stderr(t, "stopping, because its allocation ends at", "repeat the command to resume cut")
 }

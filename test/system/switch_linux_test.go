@@ -242,7 +242,7 @@ func (n *network) set(machine string, w weather) {
 // start starts swath on a machine.
 func (n *network) start(machine string, args ...string) *harness.Process {
 	n.t.Helper()
-	in := append([]string{"netns", "exec", n.ns(machine), harness.Self(n.t)}, args...)
+	in := append([]string{"netns", "exec", n.ns(machine), harness.TestBinary(n.t)}, args...)
 	return harness.Launch(n.t, exec.Command("ip", in...), args)
 }
 

@@ -126,23 +126,23 @@ func newBoxesAt(t *testing.T, at map[string]place) *boxes {
 	if exec.Command("unshare", "--uts", "hostname", "crate").Run() == nil {
 		b.crate = func() {
 			b.boot("crate")
-			testutil.Until(t, "the crate's sshd to answer", func() bool { return b.answers("crate") })
+			testutil.WaitUntil(t, "the crate's sshd to answer", func() bool { return b.answers("crate") })
 		}
 	}
-	testutil.Until(t, "sshd to answer", func() bool { return b.answers("box") })
+	testutil.WaitUntil(t, "sshd to answer", func() bool { return b.answers("box") })
 	return b
 }
 
 // swath runs a command line in a process, with the ssh that knows the machines.
 func (b *boxes) swath(args ...string) harness.Outcome {
 	b.t.Helper()
-	return harness.Launch(b.t, exec.Command("env", append([]string{"PATH=" + b.path, harness.Self(b.t)}, args...)...), args).Wait()
+	return harness.Launch(b.t, exec.Command("env", append([]string{"PATH=" + b.path, harness.TestBinary(b.t)}, args...)...), args).Wait()
 }
 
 // hasProgram puts the program where up would bring it, which takes longer than all else that up does.
 func (b *boxes) hasProgram() {
 	b.t.Helper()
-	p, err := swathlaunch.ReadProgram(harness.Self(b.t))
+	p, err := swathlaunch.ReadProgram(harness.TestBinary(b.t))
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -173,10 +173,10 @@ func TestUp(t *testing.T) {
 	runs := func() bool {
 		return strings.Contains(b.swath("up", "--status", "--home", home).Out, "busy")
 	}
-	testutil.Until(t, "the trial to begin", func() bool { _, err := os.Stat(began); return err == nil })
-	testutil.Until(t, "the trial to be busy", runs)
+	testutil.WaitUntil(t, "the trial to begin", func() bool { _, err := os.Stat(began); return err == nil })
+	testutil.WaitUntil(t, "the trial to be busy", runs)
 	b.swath("up", "box", "--slots", "2", "--home", home).Want(t, 0).Stdout(t, "2 slots")
-	testutil.Until(t, "the trial to be taken over", runs)
+	testutil.WaitUntil(t, "the trial to be taken over", runs)
 
 	connection := strings.Fields(string(harness.Output(t, "pgrep", "-P", fmt.Sprint(recorded(t, filepath.Join(home, "up", "box.link.json"))))))
 	if len(connection) != 1 {
@@ -255,10 +255,10 @@ func TestUpRepairs(t *testing.T) {
 		harness.Output(t, "kill", "-9", fmt.Sprint(recorded(t, records[0])))
 	}
 	kill()
-	testutil.Until(t, "the worker to be away", func() bool { return strings.Contains(b.swath("up", "--status", "--home", home).Out, "away") })
+	testutil.WaitUntil(t, "the worker to be away", func() bool { return strings.Contains(b.swath("up", "--status", "--home", home).Out, "away") })
 	args := []string{"launch", "repair", "--every", "100ms", "--home", home} // as up does, but more often
-	repair := harness.Launch(t, exec.Command("env", append([]string{"PATH=" + b.path, harness.Self(t)}, args...)...), args)
-	testutil.Until(t, "the worker to be back", func() bool { return strings.Contains(b.swath("up", "--status", "--home", home).Out, "idle") })
+	repair := harness.Launch(t, exec.Command("env", append([]string{"PATH=" + b.path, harness.TestBinary(t)}, args...)...), args)
+	testutil.WaitUntil(t, "the worker to be back", func() bool { return strings.Contains(b.swath("up", "--status", "--home", home).Out, "idle") })
 	repair.Kill()
 
 	kill()
@@ -273,10 +273,10 @@ func TestUpFromABackup(t *testing.T) {
 	b, lost, restored, file := newBoxes(t), t.TempDir(), filepath.Join(t.TempDir(), "restored"), filepath.Join(t.TempDir(), "backup.tar")
 	b.hasProgram()
 	t.Cleanup(func() { b.swath("down", "--home", restored) })
-	g := harness.NewGated(t, "saved", 1, "")
+	g := harness.NewGatedSweep(t, "saved", 1, "")
 	b.swath("up", "box", "--slots", "1", "--home", lost).Want(t, 0)
 	b.swath("submit", g.File, "--home", lost).Want(t, 0)
-	g.Await(1)
+	g.AwaitAttempts(1)
 	harness.Swath(t, "backup", file, "--home", lost).Want(t, 0)
 	records, err := filepath.Glob(filepath.Join(lost, "up", "*.json"))
 	if err != nil || len(records) != 3 {
@@ -291,9 +291,9 @@ func TestUpFromABackup(t *testing.T) {
 	if list := harness.Swath(t, "workers", "--home", restored).Out; strings.Count(list, "box") != 1 {
 		t.Errorf("the workers are\n%s", list)
 	}
-	g.Open()
+	g.ReleaseTrials()
 	harness.Swath(t, "watch", "saved", "--home", restored).Want(t, 0)
-	if n := g.Times(); len(n) != 1 || n[0] != 1 {
+	if n := g.StartCounts(); len(n) != 1 || n[0] != 1 {
 		t.Errorf("the trials began %v times", n)
 	}
 }
@@ -318,7 +318,7 @@ func TestUpDirectly(t *testing.T) {
 	b, home := newBoxes(t), t.TempDir()
 	b.hasProgram() // TestUp brings it
 	c := harness.Start(t, "coordinator", "--home", home, "--listen", "0.0.0.0:0", "--http", "off")
-	if addr := c.Printed(`swath worker --join (\S+)/`); strings.HasPrefix(addr, "127.") {
+	if addr := c.AwaitStdout(`swath worker --join (\S+)/`); strings.HasPrefix(addr, "127.") {
 		t.Skip("this machine has no address but loopback")
 	}
 	t.Cleanup(func() { b.swath("down", "--home", home) })

@@ -53,7 +53,7 @@ type Result struct {
 	Threads      int     `json:"threads"`
 	StepMS       float64 `json:"step_ms"`          // median time of a step, in milliseconds
 	GFLOPS       float64 `json:"gflops"`           // work of a step divided by that time, in 10⁹ operations a second
-	PeakFraction float64 `json:"peak_fraction"`    // executed operations per second, over the peak of as many threads; 0 if kernel.Peak knows none
+	PeakFraction float64 `json:"peak_fraction"`    // executed operations per second, over the peak of as many threads; 0 if kernel.PeakGFLOPS knows none
 	RSSMB        float64 `json:"rss_mb"`           // the process's highest resident memory, in 10⁶ bytes
 	Steps        int     `json:"steps"`            // measured
 	StepGFLOP    float64 `json:"step_gflop"`       // work of a step, in 10⁹ operations
@@ -79,7 +79,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	if !ok {
 		return Result{}, fmt.Errorf("model %q has no benchmark; hint: choose one of %s", o.Model, strings.Join(Models(), ", "))
 	}
-	if err := kernel.Use(); err != nil {
+	if err := kernel.InstallBLAS(); err != nil {
 		return Result{}, fmt.Errorf("choosing numeric kernels: %w", err)
 	}
 	threads := trainer.Threads(o.Threads, 0)
@@ -95,14 +95,14 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	}
 	// Other programs on the machine may lower the peak as well as the step's speed. Of the peaks before and
 	// after, the higher is nearer to the truth.
-	peak := kernel.Peak(threads)
-	operations := kernel.Operations()
+	peak := kernel.PeakGFLOPS(threads)
+	operations := kernel.FLOPCount()
 	median, err := medianStepTime(ctx, m.step, o.Steps)
 	if err != nil {
 		return Result{}, fmt.Errorf("model %s: %w", o.Model, err)
 	}
-	executed := float64(kernel.Operations()-operations) / float64(warmup+o.Steps)
-	peak = max(peak, kernel.Peak(threads))
+	executed := float64(kernel.FLOPCount()-operations) / float64(warmup+o.Steps)
+	peak = max(peak, kernel.PeakGFLOPS(threads))
 
 	r := Result{
 		Model: o.Model, Threads: threads, Steps: o.Steps, Kernel: kernel.Kernel(),

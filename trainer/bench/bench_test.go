@@ -183,7 +183,7 @@ func TestMedian(t *testing.T) {
 }
 
 func TestParams(t *testing.T) {
-	got, err := Params(vit.Params(), []string{"patch_size=8", "dropout=0.25", "optimizer=sgd", "learning_rate=1e-3", "dataset=7", "new=x"})
+	got, err := ParseParams(vit.Params(), []string{"patch_size=8", "dropout=0.25", "optimizer=sgd", "learning_rate=1e-3", "dataset=7", "new=x"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,11 +197,11 @@ func TestParams(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"patch_size", "=3", "threads=2"} {
-		if _, err := Params(vit.Params(), []string{bad}); err == nil {
+		if _, err := ParseParams(vit.Params(), []string{bad}); err == nil {
 			t.Errorf("parameter %q is accepted", bad)
 		}
 	}
-	if _, err := Params(vit.Params(), []string{"heads=3", "heads=4"}); err == nil || !strings.Contains(err.Error(), "twice") {
+	if _, err := ParseParams(vit.Params(), []string{"heads=3", "heads=4"}); err == nil || !strings.Contains(err.Error(), "twice") {
 		t.Errorf("error of a parameter given twice is %v", err)
 	}
 }

@@ -75,7 +75,7 @@ func CheckGPU(ctx context.Context, api string, env []string) (Speed, error) {
 }
 
 func checkGPU(ctx context.Context, api string, env []string) (_ Speed, err error) {
-	if err := kernel.Use(); err != nil {
+	if err := kernel.InstallBLAS(); err != nil {
 		return Speed{}, fmt.Errorf("choosing numeric kernels: %w", err)
 	}
 	gpu, err := trainer.OpenGPU(ctx, api, env)
@@ -109,8 +109,8 @@ func runSelfChecks(gpu *device.Device) error {
 	return nil
 }
 
-// OnCPU measures the same model on all CPU cores.
-func (s Speed) OnCPU(ctx context.Context) (Speed, error) {
+// MeasureOnCPU measures the same model on all CPU cores.
+func (s Speed) MeasureOnCPU(ctx context.Context) (Speed, error) {
 	kernel.SetThreads(trainer.Threads(0, 0))
 	defer kernel.SetThreads(0)
 	return timeViT(ctx, nil, s.large)

@@ -78,11 +78,11 @@ func newGAN(o Options, trainerOptions *trainer.Options) (model, error) {
 		return model{}, err
 	}
 	// The step overwrites its batch with generated images.
-	images := make([]float32, len(m.Real()))
+	images := make([]float32, len(m.RealBatch()))
 	fillWithNoise(images, newImageRand())
 	return model{
 		step: func() (float64, error) {
-			copy(m.Real(), images)
+			copy(m.RealBatch(), images)
 			result, err := m.Step()
 			return result.LossD + result.LossG, err
 		},

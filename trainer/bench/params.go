@@ -9,10 +9,10 @@ import (
 	"swath/trainer"
 )
 
-// Params parses parameters of the form name=value for [Options], with the types of the
+// ParseParams parses parameters of the form name=value for [Options], with the types of the
 // trainer's parameters. It lets unknown names and values out of range pass, because the
 // trainer reports them.
-func Params(known []trainer.Param, given []string) (map[string]any, error) {
+func ParseParams(known []trainer.Param, given []string) (map[string]any, error) {
 	params := map[string]any{}
 	for _, text := range given {
 		name, value, ok := strings.Cut(text, "=")

@@ -154,7 +154,7 @@ func names(t *testing.T, dir string) []string {
 }
 
 func TestDirKeepsTheLastTwo(t *testing.T) {
-	f := &Folder{Path: t.TempDir(), Identity: identity(4)}
+	f := &Dir{Path: t.TempDir(), Identity: identity(4)}
 	if c, skipped, err := f.Latest(); c != nil || skipped != nil || err != nil {
 		t.Fatalf("an empty folder gives %v, %v, %v", c, skipped, err)
 	}
@@ -181,7 +181,7 @@ func TestDirKeepsTheLastTwo(t *testing.T) {
 }
 
 func TestDirFallsBack(t *testing.T) {
-	f := &Folder{Path: t.TempDir(), Identity: identity(4)}
+	f := &Dir{Path: t.TempDir(), Identity: identity(4)}
 	for _, step := range []int64{10, 20} {
 		if err := f.Save(sample(step)); err != nil {
 			t.Fatal(err)
@@ -212,7 +212,7 @@ func TestDirFallsBack(t *testing.T) {
 }
 
 func TestDirRefusesAnotherTraining(t *testing.T) {
-	f := &Folder{Path: t.TempDir(), Identity: identity(4)}
+	f := &Dir{Path: t.TempDir(), Identity: identity(4)}
 	if err := f.Save(sample(10)); err != nil {
 		t.Fatal(err)
 	}
@@ -225,7 +225,7 @@ func TestDirRefusesAnotherTraining(t *testing.T) {
 		{Identity{Trainer: "vit", Params: map[string]string{"patch_size": "4", "depth": "2"}},
 			"it has no parameter depth, which is 2 here, it has seed = 1, which this trainer does not support"},
 	} {
-		other := &Folder{Path: f.Path, Identity: c.identity}
+		other := &Dir{Path: f.Path, Identity: c.identity}
 		got, _, err := other.Latest()
 		var mismatch *MismatchError
 		if got != nil || !errors.As(err, &mismatch) || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), f.Path) {
@@ -238,14 +238,14 @@ func TestDirRefusesAnotherTraining(t *testing.T) {
 }
 
 func TestDirErrors(t *testing.T) {
-	gone := &Folder{Path: filepath.Join(t.TempDir(), "gone")}
+	gone := &Dir{Path: filepath.Join(t.TempDir(), "gone")}
 	if _, _, err := gone.Latest(); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("a missing folder gives %v", err)
 	}
 	if err := gone.Save(sample(1)); err == nil || !strings.Contains(err.Error(), "saving a checkpoint of step 1 in "+gone.Path) {
 		t.Errorf("saving in a missing folder gives %v", err)
 	}
-	f := &Folder{Path: t.TempDir()}
+	f := &Dir{Path: t.TempDir()}
 	bad := sample(2)
 	bad.Tensors[0].Shape = []int{5}
 	if err := f.Save(bad); err == nil || len(names(t, f.Path)) != 0 {

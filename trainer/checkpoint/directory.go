@@ -27,20 +27,20 @@ const (
 	tempSuffix = ".tmp"
 )
 
-// Folder is a directory with the checkpoints of one training run. Only one process may use it at a time.
-type Folder struct {
+// Dir is a directory with the checkpoints of one training run. Only one process may use it at a time.
+type Dir struct {
 	Path     string
 	Identity Identity
 	// Keep is the number of checkpoints to keep; 0 stands for [DefaultKeep].
 	Keep int
-	// Adjusted are the parameters that may have other values in a checkpoint.
-	Adjusted []string
+	// AdjustedParams are the parameters that may have other values in a checkpoint.
+	AdjustedParams []string
 }
 
 // Latest returns the newest readable checkpoint of the directory, or nil if there is none. skipped has an error for each
 // newer file that cannot be read; the next [Dir.Save] removes these files. If the checkpoint belongs to another
 // training, err is a [*MismatchError]. Any other err means that the directory cannot be read.
-func (f *Folder) Latest() (c *Checkpoint, skipped []error, err error) {
+func (f *Dir) Latest() (c *Checkpoint, skipped []error, err error) {
 	files, err := f.list()
 	if err != nil {
 		return nil, nil, err
@@ -55,7 +55,7 @@ func (f *Folder) Latest() (c *Checkpoint, skipped []error, err error) {
 			skipped = append(skipped, fmt.Errorf("skipping checkpoint %s: %w", path, err))
 			continue
 		}
-		if !c.Identity.withoutParams(f.Adjusted).equal(f.Identity.withoutParams(f.Adjusted)) {
+		if !c.Identity.withoutParams(f.AdjustedParams).equal(f.Identity.withoutParams(f.AdjustedParams)) {
 			return nil, skipped, &MismatchError{Path: path, Want: f.Identity, Have: c.Identity}
 		}
 		return c, skipped, nil
@@ -65,7 +65,7 @@ func (f *Folder) Latest() (c *Checkpoint, skipped []error, err error) {
 
 // Save writes a checkpoint, and then removes all but the newest ones up to its step. It also removes checkpoints of
 // later steps: the training abandoned them when it resumed from an earlier one.
-func (f *Folder) Save(c *Checkpoint) error {
+func (f *Dir) Save(c *Checkpoint) error {
 	c.Identity = f.Identity
 	if err := f.write(c); err != nil {
 		return fmt.Errorf("saving a checkpoint of step %d in %s: %w", c.Step, f.Path, err)
@@ -92,7 +92,7 @@ func (f *Folder) Save(c *Checkpoint) error {
 func FileName(step int64) string { return fmt.Sprintf("%s%012d%s", prefix, step, suffix) }
 
 // write puts a checkpoint under its name atomically.
-func (f *Folder) write(c *Checkpoint) (err error) {
+func (f *Dir) write(c *Checkpoint) (err error) {
 	name := filepath.Join(f.Path, FileName(c.Step))
 	// All attempts at a step use the same temporary name. So what a crash leaves behind is overwritten, and does not
 	// pile up.
@@ -126,7 +126,7 @@ type file struct {
 }
 
 // list returns the complete files of the directory, newest first. It removes the remains of interrupted writes.
-func (f *Folder) list() ([]file, error) {
+func (f *Dir) list() ([]file, error) {
 	entries, err := os.ReadDir(f.Path)
 	if err != nil {
 		return nil, fmt.Errorf("looking for checkpoints: %w", err)

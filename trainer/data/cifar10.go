@@ -108,13 +108,13 @@ func locateCIFAR10(dir string) (string, error) {
 	if partial != nil {
 		return "", partial
 	}
-	missing.Looked = []string{
+	missing.SearchedPaths = []string{
 		"data_batch_1.bin to data_batch_5.bin and test_batch.bin in " + dir,
 		"the same in " + filepath.Join(dir, cifarDir),
 		archive,
 	}
 	if part := archive + ".part"; fileio.Exists(part) {
-		missing.Unfinished = part
+		missing.PartialDownload = part
 	}
 	return "", missing
 }

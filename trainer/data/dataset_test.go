@@ -155,21 +155,21 @@ func TestSpread(t *testing.T) {
 	for n, want := range map[int][]int{
 		0: {}, 2: {0, 4}, 6: {0, 4, 6, 1, 5, 7}, 8: {0, 4, 6, 1, 5, 7, 2, 8}, 10: {0, 1, 2, 3, 4, 5, 6, 7, 8, 9},
 	} {
-		if got := d.Spread(sorted, n); !slices.Equal(got, want) {
+		if got := d.BalancedIndices(sorted, n); !slices.Equal(got, want) {
 			t.Errorf("%d of ten are %v, want %v", n, got, want)
 		}
 	}
-	if got := d.Spread(Split{Labels: []int{1, 1, 1, 1}}, 3); !slices.Equal(got, []int{0, 1, 2}) {
+	if got := d.BalancedIndices(Split{Labels: []int{1, 1, 1, 1}}, 3); !slices.Equal(got, []int{0, 1, 2}) {
 		t.Errorf("three of one class are %v", got)
 	}
 }
 
 func TestOrder(t *testing.T) {
-	a, b := Order(1000, 7, 3), Order(1000, 7, 3)
+	a, b := ShuffledOrder(1000, 7, 3), ShuffledOrder(1000, 7, 3)
 	if !slices.Equal(a, b) {
 		t.Error("the same seed and epoch give two orders")
 	}
-	for _, other := range [][]int{Order(1000, 7, 4), Order(1000, 8, 3), Order(1000, 3, 7)} {
+	for _, other := range [][]int{ShuffledOrder(1000, 7, 4), ShuffledOrder(1000, 8, 3), ShuffledOrder(1000, 3, 7)} {
 		same := 0
 		for i := range other {
 			if other[i] == a[i] {
@@ -187,10 +187,10 @@ func TestOrder(t *testing.T) {
 		}
 	}
 	// Golden: resumed runs rely on it from release to release.
-	if got, want := Order(8, 1, 0), []int{0, 2, 4, 3, 6, 7, 5, 1}; !slices.Equal(got, want) {
+	if got, want := ShuffledOrder(8, 1, 0), []int{0, 2, 4, 3, 6, 7, 5, 1}; !slices.Equal(got, want) {
 		t.Errorf("Order(8, 1, 0) = %v, want %v", got, want)
 	}
-	if len(Order(0, 1, 1)) != 0 {
+	if len(ShuffledOrder(0, 1, 1)) != 0 {
 		t.Error("an order of nothing is not empty")
 	}
 }

@@ -9,25 +9,25 @@ import (
 
 // MissingError says that the files of a dataset were not found.
 type MissingError struct {
-	Set       string   // the set's name
-	Looked    []string // what was looked for, each as "FILE in DIRECTORY" or a path; empty if no directory was given
-	Fetchable bool     // whether `swath data fetch` can download the set
+	Set           string   // the set's name
+	SearchedPaths []string // what was looked for, each as "FILE in DIRECTORY" or a path; empty if no directory was given
+	Fetchable     bool     // whether `swath data fetch` can download the set
 
-	Unfinished string // the part file of an interrupted download; empty if there is none
+	PartialDownload string // the part file of an interrupted download; empty if there is none
 }
 
 // Error says what was looked for and where, and how to get the data.
 func (e *MissingError) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "dataset %s is missing: ", e.Set)
-	if len(e.Looked) == 0 {
+	if len(e.SearchedPaths) == 0 {
 		b.WriteString("no data directory was specified; hint: ")
 	} else {
-		fmt.Fprintf(&b, "looked for %s; hint: ", joinList(e.Looked, "and"))
+		fmt.Fprintf(&b, "looked for %s; hint: ", joinList(e.SearchedPaths, "and"))
 	}
 	switch {
-	case e.Unfinished != "":
-		fmt.Fprintf(&b, "`swath data fetch %[2]s` resumes the unfinished download in %[1]s, or ", e.Unfinished, e.Set)
+	case e.PartialDownload != "":
+		fmt.Fprintf(&b, "`swath data fetch %[2]s` resumes the unfinished download in %[1]s, or ", e.PartialDownload, e.Set)
 	case filepath.Base(strings.TrimPrefix(e.Set, imageDirPrefix)) == AFHQ:
 		b.WriteString("`swath data fetch afhq` says where to get it, or ")
 	case e.Fetchable:
@@ -79,8 +79,8 @@ func unknownClassError(set string, classes []string, class string) *RequestError
 	return &RequestError{Option: "Class", Reason: fmt.Sprintf("%s has no class %q; %s has %s", set, class, hint, joinList(classes, "and"))}
 }
 
-// SomeOf joins the first few items, and adds how many more there are.
-func SomeOf(items []string) string {
+// JoinFirstFew joins the first few items, and adds how many more there are.
+func JoinFirstFew(items []string) string {
 	const few = 5
 	if len(items) > few {
 		items = append(slices.Clone(items[:few]), formatCount(int64(len(items)-few))+" more")

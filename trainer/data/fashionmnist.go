@@ -13,9 +13,9 @@ import (
 	"strings"
 )
 
-// FashionMNISTFolder is the directory below the data directory that holds Fashion-MNIST. The files may also lie in
+// FashionMNISTDir is the directory below the data directory that holds Fashion-MNIST. The files may also lie in
 // the data directory itself.
-const FashionMNISTFolder = "fashion-mnist"
+const FashionMNISTDir = "fashion-mnist"
 
 // fashionFiles are the set's files, each with or without .gz: images and labels for training, then for test.
 var fashionFiles = [4]string{
@@ -71,7 +71,7 @@ func locateFashionMNIST(dir string) (paths [4]string, err error) {
 	if dir == "" {
 		return paths, missing
 	}
-	for _, candidate := range []string{dir, filepath.Join(dir, FashionMNISTFolder)} {
+	for _, candidate := range []string{dir, filepath.Join(dir, FashionMNISTDir)} {
 		found := 0
 		for i, name := range fashionFiles {
 			for _, p := range []string{filepath.Join(candidate, name), filepath.Join(candidate, name+".gz")} {
@@ -87,9 +87,9 @@ func locateFashionMNIST(dir string) (paths [4]string, err error) {
 		if found == len(fashionFiles) {
 			return paths, nil
 		}
-		missing.Looked = append(missing.Looked, fmt.Sprintf("%s (each perhaps with .gz) in %s", joinList(fashionFiles[:], "and"), candidate))
+		missing.SearchedPaths = append(missing.SearchedPaths, fmt.Sprintf("%s (each perhaps with .gz) in %s", joinList(fashionFiles[:], "and"), candidate))
 	}
-	missing.Looked[1] = "the same in " + filepath.Join(dir, FashionMNISTFolder)
+	missing.SearchedPaths[1] = "the same in " + filepath.Join(dir, FashionMNISTDir)
 	return paths, missing
 }
 

@@ -58,7 +58,7 @@ func gzipped(t *testing.T, files map[string][]byte) map[string][]byte {
 
 func TestFashionMNIST(t *testing.T) {
 	for name, files := range map[string]map[string][]byte{"plain": fashionContents(), "gzipped": gzipped(t, fashionContents())} {
-		for _, subdir := range []string{"", FashionMNISTFolder} {
+		for _, subdir := range []string{"", FashionMNISTDir} {
 			dir := t.TempDir()
 			writeFiles(t, filepath.Join(dir, subdir), files)
 			d, err := Open(context.Background(), "fashion-mnist", dir, Options{})

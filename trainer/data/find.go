@@ -20,7 +20,7 @@ func Find(ctx context.Context, name, dir string) (Set, error) {
 		return Set{}, err
 	case set == nil:
 		if !fileio.IsDir(root) {
-			return Set{}, &MissingError{Set: name, Looked: []string{"the directory " + root}}
+			return Set{}, &MissingError{Set: name, SearchedPaths: []string{"the directory " + root}}
 		}
 		listing, err := scanImageDir(root)
 		if err != nil {

@@ -21,11 +21,11 @@ func TestOpenUnknown(t *testing.T) {
 	} {
 		_, err := Open(context.Background(), name, t.TempDir(), Options{})
 		wantMessage(t, err, want)
-		_, err = Known(name)
+		_, err = Lookup(name)
 		wantMessage(t, err, want)
 	}
 	for _, name := range append(Names(), "folder:x", "./x", "/x/y", ".") {
-		if _, err := Known(name); err != nil {
+		if _, err := Lookup(name); err != nil {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
@@ -83,7 +83,7 @@ func TestOpenSubsetAndSize(t *testing.T) {
 func TestList(t *testing.T) {
 	dir := t.TempDir()
 	writeArchive(t, filepath.Join(dir, CIFAR10Archive), cifarContents())
-	writeFiles(t, filepath.Join(dir, FashionMNISTFolder), fashionContents())
+	writeFiles(t, filepath.Join(dir, FashionMNISTDir), fashionContents())
 	writeClasses(t, filepath.Join(dir, "dogs", "train"), 3, "dog", "puppy")
 	writeClasses(t, filepath.Join(dir, "dogs", "val"), 2, "dog")
 	writeFiles(t, filepath.Join(dir, "hollow", "train"), nil)
@@ -111,7 +111,7 @@ func TestList(t *testing.T) {
 	if e := byName["cifar10"]; !e.Present || e.Path != filepath.Join(dir, CIFAR10Archive) || e.Bytes != info.Size() || e.Train != 50_000 {
 		t.Errorf("cifar10: %+v", e)
 	}
-	if e := byName["fashion-mnist"]; !e.Present || e.Path != filepath.Join(dir, FashionMNISTFolder) || e.Bytes != 616+38+216+18 {
+	if e := byName["fashion-mnist"]; !e.Present || e.Path != filepath.Join(dir, FashionMNISTDir) || e.Bytes != 616+38+216+18 {
 		t.Errorf("fashion-mnist: %+v", e)
 	}
 	if e := byName["folder:dogs"]; !e.Present || e.Train != 6 || e.Test != 2 || e.Description != "image directory, classes: dog and puppy" {
@@ -127,7 +127,7 @@ func TestList(t *testing.T) {
 			t.Errorf("of %q: %+v, %v", none, entries, err)
 		}
 	}
-	if err := os.Remove(filepath.Join(dir, FashionMNISTFolder, fashionFiles[0])); err != nil {
+	if err := os.Remove(filepath.Join(dir, FashionMNISTDir, fashionFiles[0])); err != nil {
 		t.Fatal(err)
 	}
 	writeFiles(t, filepath.Join(dir, "half"), map[string][]byte{"data_batch_1.bin": nil})
@@ -147,7 +147,7 @@ func TestFind(t *testing.T) {
 	writeFiles(t, filepath.Join(dir, "hollow", "train"), nil)
 	for _, name := range []string{"shapes", "cifar10"} {
 		found, err := Find(t.Context(), name, dir)
-		known, _ := Known(name)
+		known, _ := Lookup(name)
 		if err != nil || !slices.Equal(found.Train, known.Train) {
 			t.Errorf("%s is found as %+v, %v", name, found, err)
 		}

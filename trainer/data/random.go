@@ -59,10 +59,10 @@ func (s *randomStream) shuffle(p []int) {
 	}
 }
 
-// Order returns the sequence in which an epoch visits n images, as a permutation of 0..n-1. It is a pure function
+// ShuffledOrder returns the sequence in which an epoch visits n images, as a permutation of 0..n-1. It is a pure function
 // of its arguments, so a resumed run visits the same images as an uninterrupted one. Callers usually pass the
 // trial's seed and the epoch's number.
-func Order(n int, seed, epoch uint64) []int {
+func ShuffledOrder(n int, seed, epoch uint64) []int {
 	p := make([]int, n)
 	for i := range p {
 		p[i] = i

@@ -81,7 +81,7 @@ func (f *imageDir) filterClass(class string) error {
 func scanImageDir(root string) (*imageDir, error) {
 	info, err := os.Stat(root)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &MissingError{Set: imageDirPrefix + root, Looked: []string{"the directory " + root}}
+		return nil, &MissingError{Set: imageDirPrefix + root, SearchedPaths: []string{"the directory " + root}}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read image directory: %w", err)
@@ -263,7 +263,7 @@ func (l *lister) listClasses(dir string) (*classDirs, error) {
 			names[i] = filepath.Base(p)
 		}
 		return nil, fmt.Errorf("read image directory: %s contains both images (%s) and class directories (%s); "+
-			"hint: move the images into class directories, or move one of the two elsewhere", dir, SomeOf(names), SomeOf(c.classes))
+			"hint: move the images into class directories, or move one of the two elsewhere", dir, JoinFirstFew(names), JoinFirstFew(c.classes))
 	}
 	c.flat = true
 	c.add(singleClassName, own)
@@ -314,12 +314,12 @@ func (c *classDirs) relabel(train *classDirs) (fileList, error) {
 		case labels[i] >= 0:
 		case c.flat:
 			return fileList{}, fmt.Errorf("read image directory: %s has images without class directories, but %s has class directories (%s); "+
-				"hint: move the images into directories with the same names", c.dir, train.dir, SomeOf(train.classes))
+				"hint: move the images into directories with the same names", c.dir, train.dir, JoinFirstFew(train.classes))
 		case train.flat:
 			return fileList{}, fmt.Errorf("read image directory: %s has class directories (%s), but %s has images without class directories; "+
-				"hint: move the images into directories with the same names", c.dir, SomeOf(c.classes), train.dir)
+				"hint: move the images into directories with the same names", c.dir, JoinFirstFew(c.classes), train.dir)
 		default:
-			return fileList{}, fmt.Errorf("read image directory: %s is a class without training images (the classes are %s)", filepath.Join(c.dir, class), SomeOf(train.classes))
+			return fileList{}, fmt.Errorf("read image directory: %s is a class without training images (the classes are %s)", filepath.Join(c.dir, class), JoinFirstFew(train.classes))
 		}
 	}
 	out := fileList{paths: c.paths, labels: make([]int, len(c.labels))}
@@ -432,7 +432,7 @@ func (l *lister) skippedFileNotes() []string {
 		if len(paths) == 1 {
 			subject = "file is"
 		}
-		notes = append(notes, fmt.Sprintf("%s %s skipped (%s): %s", formatCount(int64(len(paths))), subject, SomeOf(paths), reason))
+		notes = append(notes, fmt.Sprintf("%s %s skipped (%s): %s", formatCount(int64(len(paths))), subject, JoinFirstFew(paths), reason))
 	}
 	slices.Sort(notes)
 	return notes

@@ -19,9 +19,9 @@ type Set struct {
 	synthetic bool // the images are drawn on request: any number of them, and no files
 }
 
-// Known returns what is known about a set without opening any file. For a wrong name it returns the same error as
+// Lookup returns what is known about a set without opening any file. For a wrong name it returns the same error as
 // [Open].
-func Known(name string) (Set, error) {
+func Lookup(name string) (Set, error) {
 	set, _, err := resolveName(name, "")
 	switch {
 	case err != nil:
@@ -32,8 +32,8 @@ func Known(name string) (Set, error) {
 	return set.Set, nil
 }
 
-// Images returns how many training and test images [Open] would return; 0 if the number is unknown.
-func (s Set) Images(o Options) (train, test int) {
+// ImageCounts returns how many training and test images [Open] would return; 0 if the number is unknown.
+func (s Set) ImageCounts(o Options) (train, test int) {
 	o.Class = normalizeClassName(o.Class)
 	train, test = s.count(o.Class)
 	if o.Train > 0 {
@@ -81,7 +81,7 @@ func (s Set) Check(o Options) []*RequestError {
 		errs = append(errs, unsupportedSizeError(s.Name, o.Size, s.MinSize, s.MaxSize))
 	}
 	if len(errs) == 0 {
-		train, test = s.Images(o)
+		train, test = s.ImageCounts(o)
 		if err := checkMemory(s.Name, train+test, s.Channels, o.Size); err != nil {
 			errs = append(errs, err)
 		}

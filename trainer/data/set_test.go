@@ -11,15 +11,15 @@ import (
 // What is known of a set without its files is what the set turns out to be.
 func TestKnown(t *testing.T) {
 	for _, name := range Names() {
-		s, err := Known(name)
+		s, err := Lookup(name)
 		if err != nil || s.Name != name || len(s.Classes) != 10 {
 			t.Errorf("%s is known as %+v, %v", name, s, err)
 		}
 	}
-	if s, err := Known("folder:x"); err != nil || s.Classes != nil {
+	if s, err := Lookup("folder:x"); err != nil || s.Classes != nil {
 		t.Errorf("an image folder is known without its files: %+v, %v", s, err)
 	}
-	s, err := Known("shapes")
+	s, err := Lookup("shapes")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,13 +27,13 @@ func TestKnown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if train, test := s.Images(Options{}); !slices.Equal(d.Classes, s.Classes) || d.Channels != s.Channels || d.Train.Len() != train || d.Test.Len() != test {
+	if train, test := s.ImageCounts(Options{}); !slices.Equal(d.Classes, s.Classes) || d.Channels != s.Channels || d.Train.Len() != train || d.Test.Len() != test {
 		t.Errorf("shapes are %v, %d + %d, known as %+v", d.Classes, d.Train.Len(), d.Test.Len(), s)
 	}
 	if d, err = Open(context.Background(), "shapes", "", Options{Size: s.MinSize, Class: "star"}); err != nil {
 		t.Fatal(err)
 	}
-	if train, test := s.Images(Options{Class: "star"}); d.Train.Len() != train || d.Test.Len() != test {
+	if train, test := s.ImageCounts(Options{Class: "star"}); d.Train.Len() != train || d.Test.Len() != test {
 		t.Errorf("%d and %d images are stars, known are %d and %d", d.Train.Len(), d.Test.Len(), train, test)
 	}
 }
@@ -63,7 +63,7 @@ func TestCheck(t *testing.T) {
 		{"shapes", Options{Size: 512, Train: 100_000_000}, []string{"Size: shapes: 100,002,000 images of 512x512 would take"}},
 		{"shapes", Options{Class: "star", Train: 1001, Size: 8}, []string{"Train: shapes has 1,000 training images of class star, not 1,001"}},
 	} {
-		s, err := Known(c.set)
+		s, err := Lookup(c.set)
 		if err != nil {
 			t.Fatal(err)
 		}

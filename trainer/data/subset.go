@@ -30,10 +30,10 @@ func (d *Dataset) subset(s Split, k splitName, n int, seed, split uint64) (Split
 	return d.selectImages(s, pickBalanced(s.Labels, len(d.Classes), n, seed, split)), nil
 }
 
-// Spread returns the indices of n images of a split of this set, evenly over the classes. It takes one image of each
+// BalancedIndices returns the indices of n images of a split of this set, evenly over the classes. It takes one image of each
 // class in turn, each class in its stored order, and skips classes that have run out. A whole split keeps its stored
 // order. n must be in [0, s.Len()].
-func (d *Dataset) Spread(s Split, n int) []int {
+func (d *Dataset) BalancedIndices(s Split, n int) []int {
 	if n == s.Len() {
 		idx := make([]int, n)
 		for i := range idx {

@@ -50,9 +50,9 @@ func TestAdaINEvaluatesWithRunningStatistics(t *testing.T) {
 		}
 	}
 	const count = 500
-	z, width := make([]float32, count*m.Config.LatentDim), m.WidthW()
+	z, width := make([]float32, count*m.Config.LatentDim), m.MappedLatentDim()
 	drawLatents(z, 1)
-	w, err := m.Map(nil, z)
+	w, err := m.MapLatents(nil, z)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestAdaINEvaluatesWithRunningStatistics(t *testing.T) {
 			t.Errorf("element %d of w has mean %.2f and deviation %.2f, want about 0 and 1", i, mean, std)
 		}
 	}
-	alone, err := m.Map(nil, z[:m.Config.LatentDim])
+	alone, err := m.MapLatents(nil, z[:m.Config.LatentDim])
 	if err != nil || !slices.Equal(alone, w[:width]) {
 		t.Errorf("the first latent alone maps to %v (%v), but in a batch to %v", alone, err, w[:width])
 	}

@@ -99,15 +99,15 @@ func configFromValues(v trainer.Values) (Config, error) {
 		SampleEvery:           v.Int("sample_every"),
 		SWDImages:             v.Int("swd_images"),
 	}
-	if c.Generator == adainGenerator && !v.Given("mapping_depth") {
+	if c.Generator == adainGenerator && !v.IsSet("mapping_depth") {
 		c.MappingDepth = 4
 	}
-	if c.Generator == adainGenerator && !v.Given("mapping_width") {
+	if c.Generator == adainGenerator && !v.IsSet("mapping_width") {
 		c.MappingWidth = 100
 	}
 	var errs []error
 	add := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
-	if set, err := data.Known(c.Dataset); err != nil {
+	if set, err := data.Lookup(c.Dataset); err != nil {
 		add("dataset: %w", err)
 	} else {
 		errs = append(errs, c.checkData(set)...)
@@ -144,7 +144,7 @@ func (c *Config) checkData(set data.Set) []error {
 	if len(errs) > 0 || set.Classes == nil {
 		return errs
 	}
-	if err := c.checkImageCounts(set.Images(c.dataOptions())); err != nil {
+	if err := c.checkImageCounts(set.ImageCounts(c.dataOptions())); err != nil {
 		return []error{err}
 	}
 	return nil

@@ -38,7 +38,7 @@ var steps = trainer.Steps[Config, *Model]{Configure: configFromValues, CheckData
 
 // Trainer describes this trainer for the registry of built-in trainers.
 func Trainer() trainer.Trainer {
-	return steps.With(trainer.Trainer{
+	return steps.BuildTrainer(trainer.Trainer{
 		Name: Name, Summary: "generative adversarial network for images: DCGAN, or a style-based generator",
 		Params: Params(), Metrics: Metrics(), Continues: checkContinuation,
 	})

@@ -59,7 +59,7 @@ func model(t testing.TB, params map[string]any) *Model {
 }
 
 // fillReal makes noise the batch of real images.
-func fillReal(m *Model) { nn.Normal(0.5)(m.Real(), nn.NewRand(1)) }
+func fillReal(m *Model) { nn.Normal(0.5)(m.RealBatch(), nn.NewRand(1)) }
 
 func TestDefaultsAreTheReports(t *testing.T) {
 	c := config(t, nil)
@@ -120,7 +120,7 @@ func TestSizes(t *testing.T) {
 			if _, err := m.Step(); err != nil {
 				t.Errorf("%s at %d: %v", generator, size, err)
 			}
-			images, err := m.Synthesise(nil, make([]float32, 3*m.WidthW()))
+			images, err := m.Synthesise(nil, make([]float32, 3*m.MappedLatentDim()))
 			if err != nil || len(images) != 3*size*size*channels {
 				t.Errorf("%s at %d makes %d numbers of three latents (%v)", generator, size, len(images), err)
 			}
@@ -200,7 +200,7 @@ func TestModelGradient(t *testing.T) {
 			}
 			nn.Normal(1)(m.generator.input(), r)
 			copy(m.step.input(), m.generator.input())
-			fill(m.discriminator.Write(m.discriminator.targets), 1)
+			fill(m.discriminator.InputBuffer(m.discriminator.targets), 1)
 			lossD := func() float64 {
 				return lossOf(t, &m.discriminator)
 			}
@@ -474,7 +474,7 @@ func TestArtifactsOfAttempts(t *testing.T) {
 	killed, together := errors.New("killed"), map[string]string{}
 	for attempt := 1; attempt <= 5; attempt++ {
 		last = t.TempDir()
-		_, err := train(t.Context(), t, c, &recorder{}, Options{CheckpointDir: checkpoints, ArtifactDir: last, Saved: func(string, int64) error { return killed }})
+		_, err := train(t.Context(), t, c, &recorder{}, Options{CheckpointDir: checkpoints, ArtifactDir: last, OnCheckpoint: func(string, int64) error { return killed }})
 		if attempt < 5 != errors.Is(err, killed) {
 			t.Fatalf("attempt %d ends with %v", attempt, err)
 		}
@@ -514,7 +514,7 @@ func TestReportsItsMetrics(t *testing.T) {
 		if _, err := train(t.Context(), t, config(t, all), rec, Options{}); err != nil {
 			t.Fatal(err)
 		}
-		want, err := tr.Reports(all)
+		want, err := tr.MetricNames(all)
 		if got := slices.Sorted(maps.Keys(rec.metrics)); err != nil || !slices.Equal(got, slices.Sorted(slices.Values(want))) {
 			t.Errorf("%v: %v are reported, and %v are told (%v)", params, got, want, err)
 		}

@@ -35,11 +35,11 @@ func TestDeviceStep(t *testing.T) {
 				}
 				for _, p := range m.Params.All() {
 					if strings.HasSuffix(p.Name, ".strength") {
-						devicetest.Noise(p.Data(), 1) // it begins at 0, which leaves noise without effect
+						devicetest.FillWithNoise(p.Data(), 1) // it begins at 0, which leaves noise without effect
 					}
 				}
 				for step := range 4 {
-					devicetest.Noise(m.Real(), step)
+					devicetest.FillWithNoise(m.RealBatch(), step)
 					r, err := m.Step()
 					if err != nil {
 						t.Fatal(err)
@@ -77,7 +77,7 @@ func TestDeviceInBF16(t *testing.T) {
 			t.Fatal(err)
 		}
 		for step := range 5 {
-			devicetest.Noise(m.Real(), step)
+			devicetest.FillWithNoise(m.RealBatch(), step)
 			r, err := m.Step()
 			if err != nil {
 				t.Fatal(err)
@@ -85,7 +85,7 @@ func TestDeviceInBF16(t *testing.T) {
 			losses[i] = append(losses[i], r.LossD, r.LossG)
 		}
 	}
-	devicetest.Near(t, losses[1], losses[0], 1e-6, 1e-2)
+	devicetest.CheckRoundingError(t, losses[1], losses[0], 1e-6, 1e-2)
 }
 
 // TestDeviceStyleBegins expects the CPU's losses from the style generator's real initial weights, which TestDeviceStep changes.
@@ -97,7 +97,7 @@ func TestDeviceStyleBegins(t *testing.T) {
 			t.Fatal(err)
 		}
 		for step := range 6 {
-			devicetest.Noise(m.Real(), step)
+			devicetest.FillWithNoise(m.RealBatch(), step)
 			r, err := m.Step()
 			if err != nil {
 				t.Fatal(err)
@@ -116,7 +116,7 @@ func TestDeviceStyleBegins(t *testing.T) {
 func totals(t *testing.T, on nn.Device, weights []*nn.Trainable) (all [][]float32) {
 	t.Helper()
 	for _, w := range weights {
-		g, err := w.Total()
+		g, err := w.TotalGrad()
 		if err == nil && on != nil {
 			err = on.Download(g)
 		}
@@ -248,7 +248,7 @@ func TestDeviceDiverges(t *testing.T) {
 		t.Fatal(err)
 	}
 	fillReal(m)
-	m.Real()[3] = float32(math.NaN())
+	m.RealBatch()[3] = float32(math.NaN())
 	if _, err := m.Step(); !errors.Is(err, protocol.ErrDiverged) || !strings.Contains(err.Error(), "first, input images has 1 NaN") {
 		t.Errorf("error %v", err)
 	}

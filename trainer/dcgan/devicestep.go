@@ -48,7 +48,7 @@ func (m *Model) recordDeviceStep() (err error) {
 	if err := accumulateGradients(m.d.Weights, true); err != nil {
 		return err
 	}
-	t.Take(d.Program, d.in, m.generator.out, m.generator.Program)
+	t.CopyToInput(d.Program, d.in, m.generator.out, m.generator.Program)
 	t.Fill(d.Program, d.targets, 0)
 	if t.onGenerated, err = t.runDiscriminator(d, m.d.Weights); err != nil {
 		return err
@@ -75,7 +75,7 @@ func (t *deviceStep) runDiscriminator(g *graph, weights []*nn.Trainable) (j disc
 	if err := t.Run(g.Program); err != nil {
 		return j, err
 	}
-	j.loss, j.logits = t.Keep(g.Program, g.loss), t.Keep(g.Program, g.logits)
-	j.nonFinite, err = t.Check(g.Program, g.loss, weights)
+	j.loss, j.logits = t.Snapshot(g.Program, g.loss), t.Snapshot(g.Program, g.logits)
+	j.nonFinite, err = t.CheckFinite(g.Program, g.loss, weights)
 	return j, err
 }

@@ -18,14 +18,14 @@ func (c Config) Miniature(d nn.Device) (trainer.Miniature, error) {
 	return trainer.Miniature{
 		Params: m.Params, Learners: m.learners(),
 		Step: func(r *nn.Rand) ([]float32, error) {
-			nn.Normal(0.5)(m.Real(), r)
+			nn.Normal(0.5)(m.RealBatch(), r)
 			result, err := m.Step()
 			return []float32{float32(result.LossD), float32(result.LossG)}, err
 		},
 		Evaluate: func(r *nn.Rand) ([]float32, error) {
 			z := make([]float32, m.Config.BatchSize*m.Config.LatentDim)
 			nn.Normal(1)(z, r)
-			w, err := m.Map(nil, z)
+			w, err := m.MapLatents(nil, z)
 			if err != nil {
 				return nil, err
 			}

@@ -46,7 +46,7 @@ type graph struct {
 }
 
 // input returns the memory of the graph's input.
-func (g *graph) input() []float32 { return g.Write(g.in) }
+func (g *graph) input() []float32 { return g.InputBuffer(g.in) }
 
 // NewModel builds the model with its initial weights, which depend only on the seed.
 func NewModel(c Config) (*Model, error) { return NewModelOn(nil, c) }
@@ -77,7 +77,7 @@ func NewModelOn(d nn.Device, c Config) (*Model, error) {
 			return nil, fmt.Errorf("building the graph of the %s: %w", g.name, err)
 		}
 	}
-	fill(m.step.Write(m.step.targets), 1) // the generator is rewarded if its images are taken for real
+	fill(m.step.InputBuffer(m.step.targets), 1) // the generator is rewarded if its images are taken for real
 	if d != nil {
 		m.deviceStep = &deviceStep{Sequence: nn.NewSequence(d)}
 	}
@@ -166,7 +166,7 @@ func (m *Model) buildMapping(n *nn.Net, g *graph) error {
 }
 
 func (m *Model) buildSynthesis(n *nn.Net, g *graph) error {
-	g.in = m.Config.addLatentInput(n, "w", m.WidthW())
+	g.in = m.Config.addLatentInput(n, "w", m.MappedLatentDim())
 	g.out = m.Config.addSynthesis(n, g.in, false)
 	return nil
 }
@@ -177,17 +177,17 @@ func fill(x []float32, v float32) {
 	}
 }
 
-// WidthW returns the length of the vectors w that [Model.Synthesise] takes.
-func (m *Model) WidthW() int {
+// MappedLatentDim returns the length of the vectors w that [Model.Synthesise] takes.
+func (m *Model) MappedLatentDim() int {
 	if m.Config.hasMapping() {
 		return m.Config.MappingWidth
 	}
 	return m.Config.LatentDim
 }
 
-// Map runs the mapping network on latents, in rows of latent_dim, and appends the rows of
+// MapLatents runs the mapping network on latents, in rows of latent_dim, and appends the rows of
 // w to dst. The adain generator standardizes w with its running statistics. Without a mapping network, w is z.
-func (m *Model) Map(dst, z []float32) ([]float32, error) {
+func (m *Model) MapLatents(dst, z []float32) ([]float32, error) {
 	if m.mapping.Program == nil {
 		return append(dst, z...), nil
 	}
@@ -198,7 +198,7 @@ func (m *Model) Map(dst, z []float32) ([]float32, error) {
 // [-1, 1]. Batch norms use their running statistics, and noise is fixed. So an image
 // depends only on its own w. If images are not finite, the error wraps protocol.ErrDiverged.
 func (m *Model) Synthesise(dst, w []float32) ([]float32, error) {
-	return m.synthesis.runInBatches(dst, w, m.WidthW(), m.Config.ImageSize*m.Config.ImageSize*channels)
+	return m.synthesis.runInBatches(dst, w, m.MappedLatentDim(), m.Config.ImageSize*m.Config.ImageSize*channels)
 }
 
 // runInBatches runs a graph on all rows of x, a batch at a time, and appends the results.
@@ -211,7 +211,7 @@ func (g *graph) runInBatches(dst, x []float32, in, out int) ([]float32, error) {
 			return nil, fmt.Errorf("running the generator: %w", err)
 		}
 		results := g.Read(g.out)[:n/in*out]
-		if !nn.Finite(results) {
+		if !nn.IsFinite(results) {
 			return nil, fmt.Errorf("%w: the generated images are not finite; %s", protocol.ErrDiverged, g.describeFirstNonFinite())
 		}
 		dst = append(dst, results...)

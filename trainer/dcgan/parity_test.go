@@ -60,7 +60,7 @@ func start(t *testing.T, golden *paritytest.File, m *Model) {
 
 // compareStep runs the step whose tensors are under the given path prefix.
 func compareStep(t *testing.T, golden *paritytest.File, m *Model, stepName string) {
-	golden.Fill(t, m.Real(), stepName+"/images")
+	golden.Fill(t, m.RealBatch(), stepName+"/images")
 	result, err := m.Step()
 	if err != nil {
 		t.Fatalf("step %s: %v", stepName, err)
@@ -73,7 +73,7 @@ func compareStep(t *testing.T, golden *paritytest.File, m *Model, stepName strin
 	golden.CompareScalar(t, "losses", stepName+"/loss_g", result.LossG)
 	for _, network := range m.learners() {
 		for _, w := range network.Weights {
-			gradient, err := w.Total()
+			gradient, err := w.TotalGrad()
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -28,7 +28,7 @@ type pictureWriter struct {
 func (p *pictureWriter) writeSamples(epoch int) error {
 	z := make([]float32, sampleRows*sampleColumns*p.model.Config.LatentDim)
 	drawLatents(z, p.model.Config.Seed, purposeSamples)
-	w, err := p.model.Map(nil, z)
+	w, err := p.model.MapLatents(nil, z)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (p *pictureWriter) writeInterpolations() error {
 	m := p.model
 	ends := make([]float32, 2*stripRows*m.Config.LatentDim)
 	drawLatents(ends, m.Config.Seed, purposeStrips)
-	endsW, err := m.Map(nil, ends)
+	endsW, err := m.MapLatents(nil, ends)
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func (p *pictureWriter) writeInterpolations() error {
 		name string
 		mix  interpolator
 	}{{"linear", lerp}, {"spherical", slerp}} {
-		w, err := m.Map(nil, interpolate(ends, m.Config.LatentDim, s.mix))
+		w, err := m.MapLatents(nil, interpolate(ends, m.Config.LatentDim, s.mix))
 		if err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ func (p *pictureWriter) writeInterpolations() error {
 		if !m.Config.hasMapping() {
 			continue
 		}
-		if err := p.writeGrid("interpolation-w-"+s.name+".png", interpolate(endsW, m.WidthW(), s.mix), stripSteps); err != nil {
+		if err := p.writeGrid("interpolation-w-"+s.name+".png", interpolate(endsW, m.MappedLatentDim(), s.mix), stripSteps); err != nil {
 			return err
 		}
 	}
@@ -104,7 +104,7 @@ func (p *pictureWriter) writeGrid(name string, w []float32, columns int) error {
 	planes := make([]uint8, n)
 	for i := range count {
 		toPlanes(planes, images[i*n:(i+1)*n])
-		canvas.Pixels(gap+i%columns*step, gap+i/columns*step, size, planes, channels, size, size)
+		canvas.DrawImage(gap+i%columns*step, gap+i/columns*step, size, planes, channels, size, size)
 	}
 	return canvas.Save(filepath.Join(p.dir, name))
 }

@@ -28,7 +28,7 @@ func newQualityMeter(m *Model, d *data.Dataset) (*qualityMeter, error) {
 		return nil, nil
 	}
 	images, l := make([]float32, n*d.ImageLen()), loader{data: d}
-	if err := l.fill(images, d.Test, d.Spread(d.Test, n)); err != nil {
+	if err := l.fill(images, d.Test, d.BalancedIndices(d.Test, n)); err != nil {
 		return nil, err
 	}
 	reference, err := swd.NewReference(swd.Images{Pixels: images, Size: c.ImageSize, Channels: channels}, swd.Options{})
@@ -51,7 +51,7 @@ func (q *qualityMeter) measure(ctx context.Context) (map[string]float64, error) 
 			return nil, err
 		}
 		n := min(q.batch, len(z))
-		w, err := q.model.Map(nil, z[:n])
+		w, err := q.model.MapLatents(nil, z[:n])
 		if err != nil {
 			return nil, err
 		}

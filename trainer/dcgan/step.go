@@ -18,11 +18,11 @@ type Result struct {
 	DX, DGZ1, DGZ2 float64
 }
 
-// Real returns the batch of real images for the next [Model.Step]. The caller fills it: batch × size
+// RealBatch returns the batch of real images for the next [Model.Step]. The caller fills it: batch × size
 // × size × channels, in [-1, 1]. The step overwrites it.
-func (m *Model) Real() []float32 { return m.discriminator.input() }
+func (m *Model) RealBatch() []float32 { return m.discriminator.input() }
 
-// Step trains one step on the batch in [Model.Real]. It is algorithm 1 of Goodfellow et al. 2014 with
+// Step trains one step on the batch in [Model.RealBatch]. It is algorithm 1 of Goodfellow et al. 2014 with
 // k = 1, and with the non-saturating loss for the generator. If a loss or a gradient is not finite,
 // the weights of that network are not updated. The error then wraps protocol.ErrDiverged and names the
 // first tensor that was not finite.
@@ -45,7 +45,7 @@ func (m *Model) update() (r Result, err error) {
 	if err != nil {
 		return r, err
 	}
-	m.discriminator.Take(m.discriminator.in, m.generator.out, m.generator.Program)
+	m.discriminator.CopyToInput(m.discriminator.in, m.generator.out, m.generator.Program)
 	onGenerated, err := m.runDiscriminator(0, "on generated images", &r.DGZ1)
 	if err != nil {
 		return r, err
@@ -78,7 +78,7 @@ func (m *Model) update() (r Result, err error) {
 // It accumulates the gradients of both runs, so it must run on real images first.
 func (m *Model) runDiscriminator(target float32, what string, verdict *float64) (loss float64, err error) {
 	d := &m.discriminator
-	fill(d.Write(d.targets), target)
+	fill(d.InputBuffer(d.targets), target)
 	if err := d.Run(); err != nil {
 		return 0, fmt.Errorf("running the discriminator %s: %w", what, err)
 	}
@@ -126,7 +126,7 @@ func (g *graph) checkFinite(what string, loss float64, weights []*nn.Trainable) 
 // describeFirstNonFinite describes the first tensor of the last run that was not finite, for a message.
 func (g *graph) describeFirstNonFinite() string {
 	const remedy = " (a smaller learning rate may help)"
-	if first := g.NonFinite(); first != "" {
+	if first := g.DescribeFirstNonFinite(); first != "" {
 		return "first, " + first + remedy
 	}
 	return "every tensor is finite" + remedy // the tensors are finite, but their sum is not

@@ -31,7 +31,7 @@ type Options = trainer.Options
 // error.
 func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Options) error {
 	c := &m.Config
-	r := &run{model: m, loader: loader{data: d}, perEpoch: d.Train.Len() / c.BatchSize, history: trainer.History{To: rec.Report}}
+	r := &run{model: m, loader: loader{data: d}, perEpoch: d.Train.Len() / c.BatchSize, history: trainer.History{Sink: rec.Report}}
 	if r.perEpoch == 0 {
 		return fmt.Errorf("%d training images do not fill a batch of %d", d.Train.Len(), c.BatchSize)
 	}
@@ -42,7 +42,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 	if o.ArtifactDir != "" {
 		r.pictures = &pictureWriter{model: m, dir: o.ArtifactDir}
 	}
-	r.history.Told, r.log = o.Told, cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	r.history.AlreadyReported, r.log = o.AlreadyReported, cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	loop := trainer.Loop{
 		Epochs: c.Epochs, StepsPerEpoch: r.perEpoch,
 		Step:   r.step,
@@ -52,7 +52,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 		Report:   r.report,
 		Progress: rec.Progress,
 	}
-	if err := loop.Keep(o, identity(c, d), r.restore, r.checkpoint); err != nil {
+	if err := loop.EnableCheckpoints(o, identity(c, d), r.restore, r.checkpoint); err != nil {
 		return err
 	}
 	return loop.Run(ctx)
@@ -79,9 +79,9 @@ func (r *run) step(epoch, i int) (float64, error) {
 	c := &r.model.Config
 	d := r.loader.data
 	if r.epoch != epoch {
-		r.epoch, r.order = epoch, data.Order(d.Train.Len(), c.Seed, uint64(epoch))
+		r.epoch, r.order = epoch, data.ShuffledOrder(d.Train.Len(), c.Seed, uint64(epoch))
 	}
-	if err := r.loader.fill(r.model.Real(), d.Train, r.order[i*c.BatchSize:(i+1)*c.BatchSize]); err != nil {
+	if err := r.loader.fill(r.model.RealBatch(), d.Train, r.order[i*c.BatchSize:(i+1)*c.BatchSize]); err != nil {
 		return 0, err
 	}
 	result, err := r.model.Step()

@@ -21,7 +21,7 @@ func compiles(t *testing.T, c *exec.Cmd) {
 
 // TestStandInIsStrict: it finds what kernels do wrong and a GPU would not tell.
 func TestStandInIsStrict(t *testing.T) {
-	devicetest.Asked(t)
+	devicetest.SkipUnlessEnabled(t)
 	program := filepath.Join(t.TempDir(), "mistakes")
 	compiles(t, exec.Command("cc", "-fno-strict-aliasing", "-o", program, "testdata/mistakes.c", "testdata/ptx.c", "-lm"))
 	out, err := exec.Command(program).CombinedOutput()
@@ -41,9 +41,9 @@ func TestStandInIsStrict(t *testing.T) {
 
 // TestCUDA computes on the stand-in, or on the GPU that tests are to use.
 func TestCUDA(t *testing.T) {
-	devicetest.Asked(t)
+	devicetest.SkipUnlessEnabled(t)
 	if !devicetest.OnCUDA() {
-		devicetest.Emulator(t, ".")
+		devicetest.UseCUDAEmulator(t, ".")
 	}
 	open := func(t *testing.T) *device.Device {
 		t.Helper()

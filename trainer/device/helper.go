@@ -92,7 +92,7 @@ func (h *helper) read(id int, bytes []byte) error {
 }
 
 // transferInParts copies bytes in parts: each command moves as much as the shared memory has room for.
-func (h *helper) transferInParts(opcode wire.Verb, id int, bytes []byte, onPart func(shared, part []byte)) error {
+func (h *helper) transferInParts(opcode wire.Opcode, id int, bytes []byte, onPart func(shared, part []byte)) error {
 	for at := 0; at < len(bytes); {
 		if h.used == len(h.sharedMemory) {
 			if err := h.waitForCommands(); err != nil {

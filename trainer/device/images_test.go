@@ -56,8 +56,8 @@ func TestImageOperations(t *testing.T) {
 				targets = n.Input("targets", batch*c.size*c.size)
 				return devicetest.Net{Loss: n.BinaryCrossEntropy(logits, targets, "loss"), Results: []*nn.Tensor{y, logits}}
 			}, func(p *nn.Program, step int) {
-				devicetest.Noise(p.Write(in), step)
-				alternate(p.Write(targets), step)
+				devicetest.FillWithNoise(p.InputBuffer(in), step)
+				alternate(p.InputBuffer(targets), step)
 			})
 		})
 	}
@@ -71,7 +71,7 @@ func TestConstant(t *testing.T) {
 		y := n.Conv(n.Constant("constant", batch, size, 5), "after", nn.ConvSpec{Out: 1, Kernel: 1, Stride: 1})
 		targets = n.Input("targets", batch*size*size)
 		return devicetest.Net{Loss: n.BinaryCrossEntropy(y, targets, "loss"), Results: []*nn.Tensor{y}}
-	}, func(p *nn.Program, step int) { alternate(p.Write(targets), step) })
+	}, func(p *nn.Program, step int) { alternate(p.InputBuffer(targets), step) })
 }
 
 // TestManyPixels: sums over more rows than a block of blocks has.
@@ -85,8 +85,8 @@ func TestManyPixels(t *testing.T) {
 		targets = n.Input("targets", batch*size*size)
 		return devicetest.Net{Loss: n.BinaryCrossEntropy(logits, targets, "loss"), Results: []*nn.Tensor{y}}
 	}, func(p *nn.Program, step int) {
-		devicetest.Noise(p.Write(in), step)
-		for i, t := 0, p.Write(targets); i < len(t); i++ {
+		devicetest.FillWithNoise(p.InputBuffer(in), step)
+		for i, t := 0, p.InputBuffer(targets); i < len(t); i++ {
 			t[i] = float32(min(i%3, 1))
 		}
 	})

@@ -46,8 +46,8 @@ func TestOperations(t *testing.T) {
 				labels = n.Labels("labels", counted)
 				return devicetest.Net{Loss: n.CrossEntropy(logits, labels, "loss"), Results: []*nn.Tensor{y, logits}}
 			}, func(p *nn.Program, step int) {
-				devicetest.Noise(p.Write(in), step)
-				for i, l := 0, p.WriteLabels(labels); i < len(l); i++ {
+				devicetest.FillWithNoise(p.InputBuffer(in), step)
+				for i, l := 0, p.LabelBuffer(labels); i < len(l); i++ {
 					l[i] = int32((i+step)%(classes+1)) - 1 // some rows do not count
 				}
 			})
@@ -62,11 +62,11 @@ func TestPatches(t *testing.T) {
 	devicetest.Compare(t, devicetest.Open(t), func(n *nn.Net) devicetest.Net {
 		in = n.Input("images", batch, 3, size, size)
 		y := n.PatchEmbed(in, "embed", patch, 20)
-		labels = n.Labels("labels", batch*nn.Tokens(size, size, patch))
+		labels = n.Labels("labels", batch*nn.TokenCount(size, size, patch))
 		return devicetest.Net{Loss: n.CrossEntropy(n.Linear(y, "after", 5), labels, "loss"), Results: []*nn.Tensor{y}}
 	}, func(p *nn.Program, step int) {
-		devicetest.Noise(p.Write(in), step)
-		for i, l := 0, p.WriteLabels(labels); i < len(l); i++ {
+		devicetest.FillWithNoise(p.InputBuffer(in), step)
+		for i, l := 0, p.LabelBuffer(labels); i < len(l); i++ {
 			l[i] = int32(i+step) % 5
 		}
 	})

@@ -83,10 +83,10 @@ func Validate(params map[string]any) error {
 	return err
 }
 
-// Final returns the loss and the accuracy that the trainer reports at its last step. The
+// FinalMetrics returns the loss and the accuracy that the trainer reports at its last step. The
 // loss is the sum of (x - 0.5)² over all numeric parameters x that are not options. The
 // accuracy is 1/(1+loss).
-func Final(params map[string]any) (loss, accuracy float64) {
+func FinalMetrics(params map[string]any) (loss, accuracy float64) {
 	knob := new(options).fieldsByParam()
 	for _, name := range slices.Sorted(maps.Keys(params)) { // a floating-point sum depends on the order
 		if _, ok := knob[name]; ok {
@@ -152,7 +152,7 @@ func parseOptions(params map[string]any) (options, error) {
 	case k.Memory < 0 || k.Memory > 1<<20:
 		return k, bad("memory", k.Memory, "0 to 1048576 (MiB)")
 	}
-	k.finalLoss, _ = Final(params)
+	k.finalLoss, _ = FinalMetrics(params)
 	return k, nil
 }
 

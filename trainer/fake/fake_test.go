@@ -59,7 +59,7 @@ func TestCurvesEndWhereFinalSays(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		loss, accuracy := fake.Final(params)
+		loss, accuracy := fake.FinalMetrics(params)
 		if want := 0.0625 + 2.25; loss != want {
 			t.Fatalf("final loss %v, want %v", loss, want)
 		}

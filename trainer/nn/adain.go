@@ -150,10 +150,10 @@ func (g *adainGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		norm := &a.norms[i]
 		dscale := row[:c]
 		dshift := row[c:]
-		norm.rows.Sum(dshift, dscale, x[at:end], dy[at:end])
+		norm.rows.SumGradients(dshift, dscale, x[at:end], dy[at:end])
 		norm.finishScaleGrad(dscale)
 		offset, tilt := norm.inputGradTerms(dscale, dshift, a.pixels)
-		norm.rows.Input(dx[at:end], x[at:end], dy[at:end], offset, tilt)
+		norm.rows.InputGrad(dx[at:end], x[at:end], dy[at:end], offset, tilt)
 	})
 	return g.dx, nil
 }

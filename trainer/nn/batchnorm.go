@@ -181,7 +181,7 @@ func (g *batchNormGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		scale, shift := scales[block*c:(block+1)*c], shifts[block*c:(block+1)*c]
 		clear(scale)
 		clear(shift)
-		b.norm.rows.Sum(shift, scale, x[lo*c:hi*c], dy[lo*c:hi*c])
+		b.norm.rows.SumGradients(shift, scale, x[lo*c:hi*c], dy[lo*c:hi*c])
 	})
 	dgamma, dbeta := g.dgamma.Data().([]float32), g.dbeta.Data().([]float32)
 	sumBlocks(dgamma, scales)
@@ -192,7 +192,7 @@ func (g *batchNormGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		offset, tilt := b.norm.inputGradTerms(dgamma, dbeta, b.rows)
 		eachBlock(b.rows, func(_, lo, hi int) {
 			at, end := lo*c, hi*c
-			b.norm.rows.Input(dx[at:end], x[at:end], dy[at:end], offset, tilt)
+			b.norm.rows.InputGrad(dx[at:end], x[at:end], dy[at:end], offset, tilt)
 		})
 	}
 	return g.returns, nil

@@ -70,13 +70,13 @@ func blockMoments(x, mean, m2, scratch []float32) {
 	clear(zeros)
 	norm := channel.Norm{Mean: zeros, Gain: ones, Shift: zeros, Slope: 1}
 	clear(mean)
-	norm.Sum(mean, unused, x, x)
+	norm.SumGradients(mean, unused, x, x)
 	kernel.Scale(mean, float32(c)/float32(len(x)), mean)
 	norm.Mean = mean
 	norm.Apply(d, x)
 	norm.Mean = zeros
 	clear(m2)
-	norm.Sum(unused, m2, d, d)
+	norm.SumGradients(unused, m2, d, d)
 }
 
 // momentsScratch is the number of elements that [blockMoments] needs for a block.

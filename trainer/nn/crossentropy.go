@@ -152,9 +152,9 @@ func scalar(v gorgonia.Value) (float32, error) {
 	return 0, fmt.Errorf("value is %T of shape %v, want one float32", v.Data(), v.Shape())
 }
 
-// Correct counts the rows of logits whose largest element is at the label; rows
+// CountCorrect counts the rows of logits whose largest element is at the label; rows
 // with a negative label do not count.
-func Correct(logits []float32, labels []int32) int {
+func CountCorrect(logits []float32, labels []int32) int {
 	if len(labels) == 0 {
 		return 0
 	}

@@ -40,7 +40,7 @@ func newWideNet(t *testing.T, threshold int) *wideNet {
 	if w.program, err = n.Compile(); err != nil {
 		t.Fatal(err)
 	}
-	Normal(1)(w.program.Write(w.x), NewRand(2))
+	Normal(1)(w.program.InputBuffer(w.x), NewRand(2))
 	return w
 }
 
@@ -125,14 +125,14 @@ func TestDeferredOverflowChangesNoWeight(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	copy(p.Write(x), slices.Repeat([]float32{1e35}, 32))
+	copy(p.InputBuffer(x), slices.Repeat([]float32{1e35}, 32))
 	if finite, err := p.Train(loss, weights, NewAdam(1)); finite || err != nil {
 		t.Fatalf("finite is %t, error %v; want an overflow", finite, err)
 	}
-	if !Finite(weights[0].Data()) || slices.Max(weights[1].Data()) != 0 {
+	if !IsFinite(weights[0].Data()) || slices.Max(weights[1].Data()) != 0 {
 		t.Error("weights were updated")
 	}
-	if got := p.NonFinite(); !strings.Contains(got, "dW of linear wide") {
+	if got := p.DescribeFirstNonFinite(); !strings.Contains(got, "dW of linear wide") {
 		t.Errorf("the first tensor that is not finite is %q, want the gradient of the wide layer", got)
 	}
 }

@@ -72,7 +72,7 @@ func stepOn(d Device, o updater, weights []*Trainable) error {
 
 func launchUpdates(d Recorder, o updater, weights []*Trainable, bad []float32) error {
 	for i, weight := range weights {
-		g, err := weight.Total()
+		g, err := weight.TotalGrad()
 		if err != nil {
 			return err
 		}
@@ -90,7 +90,7 @@ func (p *Program) trainOn(d Device, loss *Tensor, weights []*Trainable, o Optimi
 		if err := p.training.Run(p); err != nil {
 			return err
 		}
-		if _, err := p.training.Check(p, loss, weights); err != nil {
+		if _, err := p.training.CheckFinite(p, loss, weights); err != nil {
 			return err
 		}
 		return p.training.Update(o, weights)

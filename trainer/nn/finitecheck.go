@@ -25,22 +25,22 @@ func FiniteGradients(weights []*Trainable) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if !Finite(g) {
+		if !IsFinite(g) {
 			return false, nil
 		}
 	}
 	return true, nil
 }
 
-// NonFinite names the first tensor of the last run, in the order of computation, that holds a NaN or an infinity;
+// DescribeFirstNonFinite names the first tensor of the last run, in the order of computation, that holds a NaN or an infinity;
 // "" if there is none. It looks at everything, which takes about as long as a run: call it when something is wrong,
 // and before another net computes in the same workspace.
-func (p *Program) NonFinite() string {
+func (p *Program) DescribeFirstNonFinite() string {
 	n := p.net
 	for _, w := range n.weights {
 		w.computeDeferredGrad()
 		_ = n.download(w.Data()) // it is too late for another error
-		if !Finite(w.Data()) {
+		if !IsFinite(w.Data()) {
 			return "weight " + w.Name() + " " + describeNonFinite(w.Data())
 		}
 	}
@@ -67,7 +67,7 @@ func (p *Program) NonFinite() string {
 	}
 	slices.SortFunc(results, func(a, b result) int { return cmp.Compare(a.made, b.made) })
 	for _, r := range results {
-		if !Finite(r.data) {
+		if !IsFinite(r.data) {
 			return r.label + " " + describeNonFinite(r.data)
 		}
 	}
@@ -102,9 +102,9 @@ func elements(v gorgonia.Value) []float32 {
 	return nil
 }
 
-// Finite reports whether x holds neither NaN nor infinity. The sum of x shows it: a NaN or an infinity makes the sum NaN or
+// IsFinite reports whether x holds neither NaN nor infinity. The sum of x shows it: a NaN or an infinity makes the sum NaN or
 // infinite, and finite numbers cannot, because their sum in float64 does not overflow.
-func Finite(x []float32) bool {
+func IsFinite(x []float32) bool {
 	sum := kernel.Sum(x)
 	return !math.IsNaN(sum) && !math.IsInf(sum, 0)
 }

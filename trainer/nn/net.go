@@ -45,7 +45,7 @@ func (w *Workspace) tensor(name string, shape ...int) *tensor.Dense {
 	k := fmt.Sprint(name, shape)
 	t, ok := w.tensors[k]
 	if !ok {
-		t = tensor.New(tensor.WithBacking(kernel.Large(tensor.Shape(shape).TotalSize())), tensor.WithShape(shape...))
+		t = tensor.New(tensor.WithBacking(kernel.AllocateLarge(tensor.Shape(shape).TotalSize())), tensor.WithShape(shape...))
 		w.tensors[k] = t
 	}
 	return t
@@ -55,7 +55,7 @@ func (w *Workspace) tensor(name string, shape ...int) *tensor.Dense {
 // Its contents are undefined.
 func (w *Workspace) floats(name string, n int) []float32 {
 	if len(w.slices[name]) < n {
-		w.slices[name] = kernel.Large(n)
+		w.slices[name] = kernel.AllocateLarge(n)
 	}
 	return w.slices[name][:n]
 }
@@ -74,12 +74,12 @@ func (w *Workspace) acquire(n int) []float32 {
 		}
 	}
 	if best < 0 {
-		return kernel.Large(n)
+		return kernel.AllocateLarge(n)
 	}
 	x := w.free[best]
 	w.free = slices.Delete(w.free, best, best+1)
 	if len(x) < n {
-		x = kernel.Large(n) // replaces the shorter slice, and serves later requests for either length
+		x = kernel.AllocateLarge(n) // replaces the shorter slice, and serves later requests for either length
 	}
 	return x
 }
@@ -103,7 +103,7 @@ type Net struct {
 	inputs       []*gorgonia.Node // filled before a run
 	weights      []*Trainable
 	norms        []norm
-	copiedInputs []*gorgonia.Node         // inputs that [Program.Take] has set on the device for the next run
+	copiedInputs []*gorgonia.Node         // inputs that [Program.CopyToInput] has set on the device for the next run
 	results      map[int64]gorgonia.Value // what a device computed, by the node's ID
 	err          error
 }
@@ -134,7 +134,7 @@ func (n *Net) apply(label string, op gorgonia.Op, inputs ...*gorgonia.Node) *Ten
 	return &Tensor{node}
 }
 
-// Input adds a float32 input, zero at first. Fill it with [Program.Write] before a run.
+// Input adds a float32 input, zero at first. Fill it with [Program.InputBuffer] before a run.
 func (n *Net) Input(name string, shape ...int) *Tensor {
 	return n.input(name, tensor.New(tensor.Of(tensor.Float32), tensor.WithShape(shape...)))
 }
@@ -145,7 +145,7 @@ func (n *Net) input(name string, t *tensor.Dense) *Tensor {
 	return &Tensor{node}
 }
 
-// Labels adds an input of n class numbers, which [Program.WriteLabels] fills. A row with a negative label does
+// Labels adds an input of n class numbers, which [Program.LabelBuffer] fills. A row with a negative label does
 // not count in the loss. Such rows fill up an incomplete batch.
 func (n *Net) Labels(name string, size int) *Tensor {
 	return n.input(name, tensor.New(tensor.Of(tensor.Int32), tensor.WithShape(size)))
@@ -226,9 +226,9 @@ func (t *Trainable) Accumulate(start bool) error {
 	return nil
 }
 
-// Total returns what an optimiser updates the weight by: the sum that [Trainable.Accumulate]
+// TotalGrad returns what an optimiser updates the weight by: the sum that [Trainable.Accumulate]
 // made, or else the gradient of the last run.
-func (t *Trainable) Total() ([]float32, error) {
+func (t *Trainable) TotalGrad() ([]float32, error) {
 	if t.sum != nil {
 		return t.sum, nil
 	}

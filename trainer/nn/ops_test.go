@@ -274,7 +274,7 @@ func TestNonFinite(t *testing.T) {
 			if err := m.Run(); err != nil {
 				t.Fatal(err)
 			}
-			if got := m.NonFinite(); got != c.want {
+			if got := m.DescribeFirstNonFinite(); got != c.want {
 				t.Errorf("the first is %q, want %q", got, c.want)
 			}
 			ok, err := FiniteGradients(weights)
@@ -373,7 +373,7 @@ func TestCrossEntropyValue(t *testing.T) {
 	if want := (math.Log(4) + 1000) / 2; err != nil || math.Abs(got-want) > 1e-3 {
 		t.Errorf("loss is %v (%v), want %v", got, err, want)
 	}
-	if c := Correct([]float32{0, 2, 0, 1, 9, 1}, []int32{1, 0, -1}); c != 1 {
+	if c := CountCorrect([]float32{0, 2, 0, 1, 9, 1}, []int32{1, 0, -1}); c != 1 {
 		t.Errorf("%d correct, want 1", c)
 	}
 

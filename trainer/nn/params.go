@@ -128,7 +128,7 @@ func (p *Params) Get(name string, init Init, shape ...int) (*Param, error) {
 		}
 		return have, nil
 	}
-	w := &Param{Name: name, value: tensor.New(tensor.WithBacking(kernel.Large(tensor.Shape(shape).TotalSize())), tensor.WithShape(shape...))}
+	w := &Param{Name: name, value: tensor.New(tensor.WithBacking(kernel.AllocateLarge(tensor.Shape(shape).TotalSize())), tensor.WithShape(shape...))}
 	init(w.Data(), NewRand(p.seed, hashString(name)))
 	p.byName[name] = w
 	p.list = append(p.list, w)

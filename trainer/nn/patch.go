@@ -12,8 +12,8 @@ import (
 // embeddingStd is the standard deviation that the class token and the positions start with.
 const embeddingStd = 0.02
 
-// Tokens is the number of tokens of an image: its patches and the class token.
-func Tokens(height, width, patch int) int { return height/patch*(width/patch) + 1 }
+// TokenCount is the number of tokens of an image: its patches and the class token.
+func TokenCount(height, width, patch int) int { return height/patch*(width/patch) + 1 }
 
 // PatchEmbed turns images, batch × channels × height × width, into token
 // embeddings, (batch·tokens) × dim, as equation 1 of the ViT paper (Dosovitskiy et
@@ -36,7 +36,7 @@ func (n *Net) PatchEmbed(images *Tensor, name string, patch, dim int) *Tensor {
 		return n.fail(label, fmt.Errorf("patches of %d×%d do not tile images of %d×%d", patch, patch, s[2], s[3]))
 	}
 	p := &patchEmbed{net: n, name: name, batch: s[0], channels: s[1], height: s[2], width: s[3], patch: patch, dim: dim,
-		tokens: Tokens(s[2], s[3], patch)}
+		tokens: TokenCount(s[2], s[3], patch)}
 	p.pixels = p.channels * patch * patch
 	rows := p.batch * p.tokens
 

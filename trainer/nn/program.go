@@ -61,17 +61,17 @@ func (p *Program) Train(loss *Tensor, weights []*Trainable, o Optimizer) (finite
 	return true, o.Step(weights)
 }
 
-// Write returns the elements of an input, for the caller to fill before the next run. They
+// InputBuffer returns the elements of an input, for the caller to fill before the next run. They
 // keep their values from run to run.
-func (p *Program) Write(input *Tensor) []float32 { return input.node.Value().Data().([]float32) }
+func (p *Program) InputBuffer(input *Tensor) []float32 { return input.node.Value().Data().([]float32) }
 
-// WriteLabels is [Program.Write] for an input that [Net.Labels] made.
-func (p *Program) WriteLabels(input *Tensor) []int32 { return input.node.Value().Data().([]int32) }
+// LabelBuffer is [Program.InputBuffer] for an input that [Net.Labels] made.
+func (p *Program) LabelBuffer(input *Tensor) []int32 { return input.node.Value().Data().([]int32) }
 
-// Take copies a tensor of another net, as that net's last run left it, into an input. The copy serves the next run
+// CopyToInput copies a tensor of another net, as that net's last run left it, into an input. The copy serves the next run
 // only. On a device, nothing goes through the CPU's memory.
-func (p *Program) Take(input, from *Tensor, of *Program) {
-	x, y := p.Write(input), of.net.value(from.node).Data().([]float32)
+func (p *Program) CopyToInput(input, from *Tensor, of *Program) {
+	x, y := p.InputBuffer(input), of.net.value(from.node).Data().([]float32)
 	if d := p.net.space.Device; d != nil {
 		d.Launch("copy", elementGrid(len(x)), x, y, len(x))
 		p.net.copiedInputs = append(p.net.copiedInputs, input.node)

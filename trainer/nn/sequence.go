@@ -65,18 +65,18 @@ func (s *Sequence) Run(p *Program) error {
 
 // Fill sets all elements of an input.
 func (s *Sequence) Fill(p *Program, input *Tensor, v float32) {
-	x := p.Write(input)
+	x := p.InputBuffer(input)
 	s.device.Launch("fill", elementGrid(len(x)), x, v, len(x))
 }
 
-// Take copies a tensor of another net, as it is at this point of the step, into an input.
-func (s *Sequence) Take(p *Program, input, from *Tensor, of *Program) {
-	x := p.Write(input)
+// CopyToInput copies a tensor of another net, as it is at this point of the step, into an input.
+func (s *Sequence) CopyToInput(p *Program, input, from *Tensor, of *Program) {
+	x := p.InputBuffer(input)
 	s.device.Launch("copy", elementGrid(len(x)), x, of.net.value(from.node).Data(), len(x))
 }
 
-// Keep returns memory that holds, after each step, the elements that a tensor has at this point of the step.
-func (s *Sequence) Keep(p *Program, t *Tensor) []float32 {
+// Snapshot returns memory that holds, after each step, the elements that a tensor has at this point of the step.
+func (s *Sequence) Snapshot(p *Program, t *Tensor) []float32 {
 	return s.snapshot(p.net.value(t.node).Data().([]float32))
 }
 
@@ -87,9 +87,9 @@ func (s *Sequence) snapshot(x []float32) []float32 {
 	return y
 }
 
-// Check checks that a loss of the last run and its gradients are finite. If they are not, later updates of the step change
+// CheckFinite checks that a loss of the last run and its gradients are finite. If they are not, later updates of the step change
 // nothing. After a step the returned memory holds 0 if all checks up to this point passed.
-func (s *Sequence) Check(p *Program, loss *Tensor, weights []*Trainable) (bad []float32, err error) {
+func (s *Sequence) CheckFinite(p *Program, loss *Tensor, weights []*Trainable) (bad []float32, err error) {
 	if err := flagNonFiniteGradients(s.device, s.nonFinite, weights); err != nil {
 		return nil, err
 	}

@@ -103,7 +103,7 @@ func (a *Adam) Step(weights []*Trainable) error {
 	for i, weight := range weights {
 		w := weight.Data()
 		if a.m[i] == nil {
-			a.m[i], a.v[i] = kernel.Large(len(w)), kernel.Large(len(w))
+			a.m[i], a.v[i] = kernel.AllocateLarge(len(w)), kernel.AllocateLarge(len(w))
 		}
 		if len(a.m[i]) != len(w) {
 			return fmt.Errorf("adam: weight %d has %d elements, but had %d in the first step", i, len(w), len(a.m[i]))
@@ -117,7 +117,7 @@ func (a *Adam) Step(weights []*Trainable) error {
 			deferred.applyAdam(w, a.m[i], a.v[i], kernel.AdamConstants(rate, beta1, beta2, eps, decay, a.step))
 			continue
 		}
-		g, err := weight.Total()
+		g, err := weight.TotalGrad()
 		if err != nil {
 			return fmt.Errorf("adam: %w", err)
 		}
@@ -182,7 +182,7 @@ func (s *SGD) Step(weights []*Trainable) error {
 	}
 	for i, weight := range weights {
 		w := weight.Data()
-		g, err := weight.Total()
+		g, err := weight.TotalGrad()
 		if err != nil {
 			return fmt.Errorf("sgd: %w", err)
 		}
@@ -216,7 +216,7 @@ func stateVectors(weights []*Trainable, suffixes []string, kinds []*[][]float32)
 		}
 		for i, w := range weights {
 			if (*kind)[i] == nil {
-				(*kind)[i] = kernel.Large(len(w.Data()))
+				(*kind)[i] = kernel.AllocateLarge(len(w.Data()))
 			}
 			if have := len((*kind)[i]); have != len(w.Data()) {
 				return nil, fmt.Errorf("weight %s has %d elements, but had %d in the first step", w.Name(), len(w.Data()), have)

@@ -313,7 +313,7 @@ func (w *winogradWindow) eachFilter(weights []float32, lo, hi int, f func(lo, hi
 		g := make([][]float32, w.tile.Taps())
 		top, left := w.firstTap(phase)
 		for i := range g {
-			ky, kx := top+i/w.tile.Filter()*w.stride, left+i%w.tile.Filter()*w.stride
+			ky, kx := top+i/w.tile.FilterSize()*w.stride, left+i%w.tile.FilterSize()*w.stride
 			g[i] = weights[((ky*w.kernel+kx)*w.fineC+c)*w.coarseC:][:(end-lo)*w.coarseC]
 		}
 		f(lo, end, g)

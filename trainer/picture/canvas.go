@@ -40,9 +40,9 @@ func (c *Canvas) Fill(x, y, width, height int, colour color.RGBA) {
 	draw.Draw(c.rgba, image.Rect(x, y, x+width, y+height), image.NewUniform(colour), image.Point{}, draw.Src)
 }
 
-// Pixels draws an image of height × width pixels as side × side pixels of the canvas, each with the colour of the nearest
+// DrawImage draws an image of height × width pixels as side × side pixels of the canvas, each with the colour of the nearest
 // pixel of the image. The image has one plane for each channel: one for grey, or red, green and blue.
-func (c *Canvas) Pixels(x, y, side int, planes []uint8, channels, height, width int) {
+func (c *Canvas) DrawImage(x, y, side int, planes []uint8, channels, height, width int) {
 	plane := height * width
 	for dy := range side {
 		for dx := range side {
@@ -58,11 +58,11 @@ func (c *Canvas) Pixels(x, y, side int, planes []uint8, channels, height, width 
 	}
 }
 
-// Map draws rows × columns numbers between 0 and 1 as side × side pixels in the colours of [HeatColor].
-func (c *Canvas) Map(x, y, side int, values []float32, rows, columns int) {
+// DrawHeatmap draws rows × columns numbers between 0 and 1 as side × side pixels in the colours of [HeatColor].
+func (c *Canvas) DrawHeatmap(x, y, side int, values []float32, rows, columns int) {
 	for dy := range side {
 		for dx := range side {
-			c.rgba.SetRGBA(x+dx, y+dy, Heat(float64(values[dy*rows/side*columns+dx*columns/side])))
+			c.rgba.SetRGBA(x+dx, y+dy, HeatColor(float64(values[dy*rows/side*columns+dx*columns/side])))
 		}
 	}
 }
@@ -73,9 +73,9 @@ var viridis = [...]color.RGBA{
 	{31, 158, 137, 255}, {53, 183, 121, 255}, {110, 206, 88, 255}, {181, 222, 43, 255}, {253, 231, 37, 255},
 }
 
-// Heat returns the colour of a number, from dark blue at 0 to yellow at 1. Numbers beyond these ends have the colour of the
+// HeatColor returns the colour of a number, from dark blue at 0 to yellow at 1. Numbers beyond these ends have the colour of the
 // nearer end, and NaN that of 0.
-func Heat(v float64) color.RGBA {
+func HeatColor(v float64) color.RGBA {
 	if !(v > 0) { // NaN too
 		return viridis[0]
 	}
@@ -87,8 +87,8 @@ func Heat(v float64) color.RGBA {
 	return color.RGBA{mix(a.R, b.R), mix(a.G, b.G), mix(a.B, b.B), 255}
 }
 
-// Ink returns the colour, black or white, that is readable on a background.
-func Ink(background color.RGBA) color.RGBA {
+// TextColor returns the colour, black or white, that is readable on a background.
+func TextColor(background color.RGBA) color.RGBA {
 	if 299*int(background.R)+587*int(background.G)+114*int(background.B) > 128*1000 {
 		return Black
 	}

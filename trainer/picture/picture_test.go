@@ -12,7 +12,7 @@ import (
 func TestPixels(t *testing.T) {
 	c := New(6, 6)
 	// 2×2 pixels in three planes: red, green / blue, white.
-	c.Pixels(1, 1, 4, []uint8{255, 0, 0, 255 /**/, 0, 255, 0, 255 /**/, 0, 0, 255, 255}, 3, 2, 2)
+	c.DrawImage(1, 1, 4, []uint8{255, 0, 0, 255 /**/, 0, 255, 0, 255 /**/, 0, 0, 255, 255}, 3, 2, 2)
 	for _, p := range []struct {
 		x, y int
 		want color.RGBA
@@ -24,7 +24,7 @@ func TestPixels(t *testing.T) {
 			t.Errorf("pixel %d,%d is %v, want %v", p.x, p.y, got, p.want)
 		}
 	}
-	c.Pixels(4, 4, 4, []uint8{7}, 1, 1, 1) // half of it beyond the edge
+	c.DrawImage(4, 4, 4, []uint8{7}, 1, 1, 1) // half of it beyond the edge
 	if got := c.rgba.RGBAAt(5, 5); got != (color.RGBA{7, 7, 7, 255}) {
 		t.Errorf("a grey pixel is %v", got)
 	}
@@ -34,18 +34,18 @@ func TestHeat(t *testing.T) {
 	for v, want := range map[float64]color.RGBA{
 		0: viridis[0], -1: viridis[0], math.Inf(-1): viridis[0], 1: viridis[9], 5: viridis[9], math.Inf(1): viridis[9], 1.0 / 3: viridis[3],
 	} {
-		if got := Heat(v); got != want {
+		if got := HeatColor(v); got != want {
 			t.Errorf("%v has colour %v, want %v", v, got, want)
 		}
 	}
-	if got := Heat(math.NaN()); got != viridis[0] {
+	if got := HeatColor(math.NaN()); got != viridis[0] {
 		t.Errorf("NaN has colour %v", got)
 	}
-	if Ink(viridis[0]) != White || Ink(viridis[9]) != Black {
+	if TextColor(viridis[0]) != White || TextColor(viridis[9]) != Black {
 		t.Error("ink on the ends of the map is not readable")
 	}
 	c := New(4, 2)
-	c.Map(0, 0, 2, []float32{0, 1, 1, 0}, 2, 2)
+	c.DrawHeatmap(0, 0, 2, []float32{0, 1, 1, 0}, 2, 2)
 	if c.rgba.RGBAAt(0, 0) != viridis[0] || c.rgba.RGBAAt(1, 0) != viridis[9] || c.rgba.RGBAAt(0, 1) != viridis[9] || c.rgba.RGBAAt(2, 0) != White {
 		t.Error("a map is drawn elsewhere than asked")
 	}
@@ -76,8 +76,8 @@ func TestText(t *testing.T) {
 		seen[letter] = alphabet[i]
 	}
 	flat, up := New(40, 9), New(9, 40)
-	flat.Text(1, 1, "l7é", Black)
-	up.TextUp(1, 38, "l7é", Black)
+	flat.DrawText(1, 1, "l7é", Black)
+	up.DrawVerticalText(1, 38, "l7é", Black)
 	if n := ink(flat); n == 0 || n != ink(up) {
 		t.Errorf("a label has %d dots, upwards %d", n, ink(up))
 	}
@@ -85,10 +85,10 @@ func TestText(t *testing.T) {
 	if flat.rgba.RGBAAt(1, 1) != Black || flat.rgba.RGBAAt(5, 7) != Black || up.rgba.RGBAAt(1, 38) != Black || up.rgba.RGBAAt(7, 34) != Black {
 		t.Error("a label is not where it was asked for")
 	}
-	if Width("") != 0 || Width("ab") != 11 {
-		t.Errorf("widths are %d and %d", Width(""), Width("ab"))
+	if TextWidth("") != 0 || TextWidth("ab") != 11 {
+		t.Errorf("widths are %d and %d", TextWidth(""), TextWidth("ab"))
 	}
-	flat.Text(-3, -3, "cut off at every edge", Black)
+	flat.DrawText(-3, -3, "cut off at every edge", Black)
 }
 
 func TestSave(t *testing.T) {

@@ -12,18 +12,18 @@ const (
 	advance      = letterWidth + 1
 )
 
-// Width returns the width of a label in pixels.
-func Width(text string) int { return max(0, len(text)*advance-1) }
+// TextWidth returns the width of a label in pixels.
+func TextWidth(text string) int { return max(0, len(text)*advance-1) }
 
-// Text draws a label in capitals, with its top left corner at x and y. A character that the font
+// DrawText draws a label in capitals, with its top left corner at x and y. A character that the font
 // lacks is drawn as a box.
-func (c *Canvas) Text(x, y int, text string, colour color.RGBA) {
+func (c *Canvas) DrawText(x, y int, text string, colour color.RGBA) {
 	c.forEachTextPixel(text, func(along, down int) { c.rgba.SetRGBA(x+along, y+down, colour) })
 }
 
-// TextUp draws a label that reads upwards, with its lower left corner at x and y. The letters take
+// DrawVerticalText draws a label that reads upwards, with its lower left corner at x and y. The letters take
 // LetterHeight pixels to the right of x.
-func (c *Canvas) TextUp(x, y int, text string, colour color.RGBA) {
+func (c *Canvas) DrawVerticalText(x, y int, text string, colour color.RGBA) {
 	c.forEachTextPixel(text, func(along, down int) { c.rgba.SetRGBA(x+down, y-along, colour) })
 }
 

@@ -51,7 +51,7 @@ func TestCheckpointLinesAreNoPoints(t *testing.T) {
 }
 
 // The worker's line for the whole directory may come just behind the program's own line, and must not hide it.
-func TestANamedCheckpointWinsOverTheWholeFolder(t *testing.T) {
+func TestANamedCheckpointWinsOverTheWholeDirectory(t *testing.T) {
 	const wholeDir, named = `{"checkpoint": "."}` + "\n", `{"checkpoint": "a", "step": 7}` + "\n"
 	for lines, want := range map[string]string{wholeDir + wholeDir: ".", wholeDir + named: "a", named + wholeDir: "a"} {
 		path := filepath.Join(t.TempDir(), "report")

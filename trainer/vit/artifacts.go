@@ -57,7 +57,7 @@ func className(classes []string, label int) string {
 	return "label " + strconv.Itoa(label)
 }
 
-// escapeForSpreadsheet keeps a spreadsheet from evaluating a class name such as +ve. It matches sweeps.SpreadsheetText, which trainers cannot import.
+// escapeForSpreadsheet keeps a spreadsheet from evaluating a class name such as +ve. It matches sweeps.EscapeForSpreadsheet, which trainers cannot import.
 func escapeForSpreadsheet(name string) string {
 	if _, err := strconv.ParseFloat(name, 64); err != nil && len(name) > 1 && strings.ContainsRune("=+-@\t\r", rune(name[0])) {
 		return "'" + name
@@ -114,13 +114,13 @@ func drawConfusion(classes []string, test *evaluation) *picture.Canvas {
 	if labelled {
 		widest := 0
 		for label := range columns {
-			widest = max(widest, picture.Width(className(classes, label)))
+			widest = max(widest, picture.TextWidth(className(classes, label)))
 		}
 		left, top = left+widest+margin, top+widest
 	}
-	c := picture.New(max(left+columns*cell, picture.Width(title)+margin, picture.Width(hint)+margin)+margin, top+n*cell+margin)
-	c.Text(margin, margin, title, picture.Black)
-	c.Text(margin, margin+picture.LetterHeight+4, hint, picture.Grey)
+	c := picture.New(max(left+columns*cell, picture.TextWidth(title)+margin, picture.TextWidth(hint)+margin)+margin, top+n*cell+margin)
+	c.DrawText(margin, margin, title, picture.Black)
+	c.DrawText(margin, margin+picture.LetterHeight+4, hint, picture.Grey)
 	middle := (cell - picture.LetterHeight) / 2
 	for label, row := range test.confusion {
 		total := 0
@@ -129,20 +129,20 @@ func drawConfusion(classes []string, test *evaluation) *picture.Canvas {
 		}
 		y := top + label*cell
 		if labelled {
-			c.Text(left-margin-picture.Width(classes[label]), y+middle, classes[label], picture.Black)
+			c.DrawText(left-margin-picture.TextWidth(classes[label]), y+middle, classes[label], picture.Black)
 		}
 		for predicted, count := range row[:columns] {
 			x := left + predicted*cell
-			ground := picture.Heat(float64(count) / float64(max(total, 1)))
+			ground := picture.HeatColor(float64(count) / float64(max(total, 1)))
 			c.Fill(x, y, cell, cell, ground)
-			if text := strconv.Itoa(count); picture.Width(text) < cell-1 {
-				c.Text(x+(cell-picture.Width(text))/2, y+middle, text, picture.Ink(ground))
+			if text := strconv.Itoa(count); picture.TextWidth(text) < cell-1 {
+				c.DrawText(x+(cell-picture.TextWidth(text))/2, y+middle, text, picture.TextColor(ground))
 			}
 		}
 	}
 	if labelled {
 		for predicted := range columns {
-			c.TextUp(left+predicted*cell+middle, top-margin/2, className(classes, predicted), picture.Black)
+			c.DrawVerticalText(left+predicted*cell+middle, top-margin/2, className(classes, predicted), picture.Black)
 		}
 	}
 	return c
@@ -166,28 +166,28 @@ func drawAttention(m *Model, d *data.Dataset) (*picture.Canvas, error) {
 	const line = picture.LetterHeight + 4
 	const row = attentionSide + 2*line + margin
 	title := "attention of the class token, mean of " + strconv.Itoa(c.Heads) + " heads"
-	width := max(margin+(1+len(layers))*(attentionSide+margin), picture.Width(title)+2*margin)
+	width := max(margin+(1+len(layers))*(attentionSide+margin), picture.TextWidth(title)+2*margin)
 	const head = 3*margin + 2*line
 	canvas := picture.New(width, head+len(idx)*row)
-	canvas.Text(margin, margin, title, picture.Black)
+	canvas.DrawText(margin, margin, title, picture.Black)
 	for i, l := range layers {
-		canvas.Text(margin+(1+i)*(attentionSide+margin), 2*margin+line, fmt.Sprintf("layer %d", l+1), picture.Black)
+		canvas.DrawText(margin+(1+i)*(attentionSide+margin), 2*margin+line, fmt.Sprintf("layer %d", l+1), picture.Black)
 	}
 	side := c.ImageSize / c.PatchSize
 	for k, image := range idx {
 		y := head + k*row
-		canvas.Pixels(margin, y, attentionSide, d.Image(d.Test, image), d.Channels, d.Height, d.Width)
-		canvas.Text(margin, y+attentionSide+3, className(d.Classes, d.Test.Labels[image]), picture.Black)
-		canvas.Text(margin, y+attentionSide+3+line, "seen as "+className(d.Classes, predicted[k]), picture.Grey)
+		canvas.DrawImage(margin, y, attentionSide, d.Image(d.Test, image), d.Channels, d.Height, d.Width)
+		canvas.DrawText(margin, y+attentionSide+3, className(d.Classes, d.Test.Labels[image]), picture.Black)
+		canvas.DrawText(margin, y+attentionSide+3+line, "seen as "+className(d.Classes, predicted[k]), picture.Grey)
 		for i, l := range layers {
 			values := m.attentionMap(l, k)
 			top := slices.Max(values)
 			x := margin + (1+i)*(attentionSide+margin)
-			canvas.Text(x, y+attentionSide+3, fmt.Sprintf("top %.1f %%", 100*top), picture.Grey)
+			canvas.DrawText(x, y+attentionSide+3, fmt.Sprintf("top %.1f %%", 100*top), picture.Grey)
 			for j := range values {
 				values[j] /= max(top, 1e-30)
 			}
-			canvas.Map(x, y, attentionSide, values, side, side)
+			canvas.DrawHeatmap(x, y, attentionSide, values, side, side)
 		}
 	}
 	return canvas, nil

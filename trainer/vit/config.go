@@ -85,7 +85,7 @@ type Config struct {
 }
 
 // Tokens returns the number of tokens of an image: its patches and the class token.
-func (c *Config) Tokens() int { return nn.Tokens(c.ImageSize, c.ImageSize, c.PatchSize) }
+func (c *Config) Tokens() int { return nn.TokenCount(c.ImageSize, c.ImageSize, c.PatchSize) }
 
 // NewConfig checks a trial's parameters and returns their configuration. It opens no file.
 func NewConfig(params map[string]any) (Config, error) { return steps.Config(Trainer(), params) }
@@ -137,7 +137,7 @@ func (c *Config) defaultEmbedDim() int { return c.PatchSize * c.PatchSize * c.Ch
 // channelCount returns the number of channels of a dataset's images. It must not open the set,
 // because the default of embed_dim depends on the number when parameters are checked.
 func channelCount(dataset string) int {
-	if set, err := data.Known(dataset); err == nil {
+	if set, err := data.Lookup(dataset); err == nil {
 		return set.Channels
 	}
 	return 3 // the name of the set is wrong, which check reports
@@ -147,7 +147,7 @@ func channelCount(dataset string) int {
 func (c *Config) check() error {
 	var errs []error
 	add := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
-	if set, err := data.Known(c.Dataset); err != nil {
+	if set, err := data.Lookup(c.Dataset); err != nil {
 		add("dataset: %w", err)
 	} else {
 		errs = append(errs, c.checkData(set)...)

@@ -89,7 +89,7 @@ func TestDeviceInBF16(t *testing.T) {
 			losses[i] = append(losses[i], r.Loss)
 		}
 	}
-	devicetest.Near(t, losses[1], losses[0], 1e-6, 1e-2)
+	devicetest.CheckRoundingError(t, losses[1], losses[0], 1e-6, 1e-2)
 }
 
 // TestDeviceResumes: a training run resumes from a checkpoint saved on another device, and reports that.

@@ -28,7 +28,7 @@ func Metrics() []trainer.Metric {
 			}
 			return names
 		}},
-		{Name: "loss", Help: "mean training loss over the last report_every steps; not if report_every is 0", Names: trainer.If("loss", func(v trainer.Values) bool { return v.Int("report_every") > 0 })},
+		{Name: "loss", Help: "mean training loss over the last report_every steps; not if report_every is 0", Names: trainer.ReportedIf("loss", func(v trainer.Values) bool { return v.Int("report_every") > 0 })},
 		{Name: "images_per_second", Help: "training speed, without evaluation, after each epoch"},
 	}
 }

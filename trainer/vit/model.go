@@ -153,7 +153,7 @@ func (m *Model) TrainBatch() Batch { return m.train.batch() }
 func (m *Model) EvalBatch() Batch { return m.eval.batch() }
 
 func (w *network) batch() Batch {
-	return Batch{Images: w.program.Write(w.images), Labels: w.program.WriteLabels(w.labels)}
+	return Batch{Images: w.program.InputBuffer(w.images), Labels: w.program.LabelBuffer(w.labels)}
 }
 
 // Result is the result of one batch.
@@ -202,7 +202,7 @@ func (m *Model) predictions() []int {
 // of the last evaluated batch the head then classifies correctly.
 func (m *Model) probeLayer(l int) (correct int, err error) {
 	c := &m.Config
-	class := m.probe.program.Write(m.probe.class)
+	class := m.probe.program.InputBuffer(m.probe.class)
 	x := m.eval.program.Read(m.eval.layers[l])
 	stride := len(x) / c.BatchSize // the last layer has only one token for each image
 	for i := range c.BatchSize {
@@ -211,7 +211,7 @@ func (m *Model) probeLayer(l int) (correct int, err error) {
 	if err := m.probe.program.Run(); err != nil {
 		return 0, fmt.Errorf("probing encoder layer %d: %w", l+1, err)
 	}
-	return nn.Correct(m.probe.program.Read(m.probe.logits), m.eval.batch().Labels), nil
+	return nn.CountCorrect(m.probe.program.Read(m.probe.logits), m.eval.batch().Labels), nil
 }
 
 // attentionMap returns how much the class token attends to each patch in encoder layer l, counted from 0, as the
@@ -227,7 +227,7 @@ func (r Result) isFinite() bool { return !math.IsNaN(r.Loss) && !math.IsInf(r.Lo
 
 // divergenceError returns the error of a run whose loss or gradients are not finite.
 func (w *network) divergenceError(r Result) error {
-	first := w.program.NonFinite()
+	first := w.program.DescribeFirstNonFinite()
 	if first == "" { // the tensors are finite, but their sum is not
 		first = "every tensor is finite"
 	} else {
@@ -249,7 +249,7 @@ func (w *network) result() (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	return Result{Loss: loss, Correct: nn.Correct(w.program.Read(w.logits), w.batch().Labels)}, nil
+	return Result{Loss: loss, Correct: nn.CountCorrect(w.program.Read(w.logits), w.batch().Labels)}, nil
 }
 
 // FLOPs returns the floating-point operations of one training step as implemented. By convention, only matrix

@@ -46,7 +46,7 @@ func identity(c *Config, d *data.Dataset) checkpoint.Identity {
 	if c.Crop != data.CropCenter { // older checkpoints lack crop, and have this value
 		params["crop"] = string(c.Crop)
 	}
-	trainer.IdentifyPrecision(params, c.Precision)
+	trainer.AddPrecisionToIdentity(params, c.Precision)
 	return checkpoint.Identity{Trainer: Name, Params: params}
 }
 

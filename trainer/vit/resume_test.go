@@ -234,7 +234,7 @@ func TestRestoreChecks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		checkpointDir := checkpoint.Folder{Path: dir, Identity: identity(&c, d)}
+		checkpointDir := checkpoint.Dir{Path: dir, Identity: identity(&c, d)}
 		s, _, err := checkpointDir.Latest()
 		if err != nil {
 			t.Fatal(err)

@@ -37,7 +37,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 		return err
 	}
 	c := &m.Config
-	r.history.Told = o.Told
+	r.history.AlreadyReported = o.AlreadyReported
 	loop := trainer.Loop{
 		Epochs: c.Epochs, StepsPerEpoch: r.perEpoch,
 		Step: r.step,
@@ -50,7 +50,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 		Progress:        rec.Progress,
 		CheckpointEvery: c.CheckpointEvery,
 	}
-	if err := loop.Keep(o, identity(c, d), r.restore, r.checkpoint); err != nil {
+	if err := loop.EnableCheckpoints(o, identity(c, d), r.restore, r.checkpoint); err != nil {
 		return err
 	}
 	return loop.Run(ctx)
@@ -78,14 +78,14 @@ func newRun(m *Model, d *data.Dataset, rec Recorder) (*run, error) {
 		return nil, fmt.Errorf("preparing augmentation: %w", err)
 	}
 	return &run{model: m, data: d, batch: m.TrainBatch(), augment: a, perEpoch: m.Config.stepsPerEpoch(d.Train.Len()),
-		history: trainer.History{To: rec.Report}}, nil
+		history: trainer.History{Sink: rec.Report}}, nil
 }
 
 // step trains on the i-th batch of an epoch.
 func (r *run) step(epoch, i int) (float64, error) {
 	c := &r.model.Config
 	if r.epoch != epoch {
-		r.epoch, r.order = epoch, data.Order(r.data.Train.Len(), c.Seed, uint64(epoch))
+		r.epoch, r.order = epoch, data.ShuffledOrder(r.data.Train.Len(), c.Seed, uint64(epoch))
 	}
 	idx := r.order[i*c.BatchSize : min((i+1)*c.BatchSize, len(r.order))]
 	if err := r.batch.fill(r.data, r.data.Train, idx); err != nil {

@@ -621,7 +621,7 @@ func TestReportsItsMetrics(t *testing.T) {
 				got[name] = true
 			}
 		}
-		want, err := tr.Reports(params)
+		want, err := tr.MetricNames(params)
 		if err != nil || !slices.Equal(slices.Sorted(maps.Keys(got)), slices.Sorted(slices.Values(want))) {
 			t.Errorf("%v: %v are reported, and %v are told (%v)", params, slices.Sorted(maps.Keys(got)), want, err)
 		}

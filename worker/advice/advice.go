@@ -19,43 +19,43 @@ import (
 
 // Trial is a trial that has ended, and whose points have all been read.
 type Trial struct {
-	Dir     string // of the attempt
-	Copy    string // the working directory, if the trial ran in a copy of the project
-	Task    *sweeps.Task
-	Index   int64
-	Params  sweeps.Params
-	Outcome sweeps.Outcome
-	Read    exec.Position
-	Doubt   string // why metrics of loggers are not recorded; mostly empty
+	Dir           string // of the attempt
+	SnapshotDir   string // the working directory, if the trial ran in a copy of the project
+	Task          *sweeps.Task
+	Index         int64
+	Params        sweeps.Params
+	Outcome       sweeps.Outcome
+	ReadPosition  exec.Position
+	LoggerWarning string // why metrics of loggers are not recorded; mostly empty
 	// Delivery says which parameters were set in config files; nil if that is not known.
 	Delivery *code.Delivery
 
 	outputCache map[exec.Stream][]byte // what was printed, once it was asked for
 }
 
-// FirstTrials is how many trials of a sweep are looked at more closely, because their user may not know yet what is wrong.
-const FirstTrials = sweeps.SampledTrials
+// InspectedTrials is how many trials of a sweep are looked at more closely, because their user may not know yet what is wrong.
+const InspectedTrials = sweeps.SampledTrials
 
-// About returns all advice about a trial, the most useful first. Some of the hints may be zero.
-func About(t Trial) []sweeps.Hint {
+// Hints returns all advice about a trial, the most useful first. Some of the hints may be zero.
+func Hints(t Trial) []sweeps.Hint {
 	t.outputCache = map[exec.Stream][]byte{}
 	switch {
 	case t.Outcome.OK() && t.Task.Objective == "":
 		return []sweeps.Hint{t.ignoredParamHint(), t.missingMetricHint()}
 	case t.Outcome.OK():
-		return []sweeps.Hint{t.ignoredParamHint(), cmp.Or(t.hydraMultirunHint(), t.ambiguousMetricHint()), {Kind: sweeps.WarnPattern, Text: t.objectiveHint()}, sweeps.Remark(t.Doubt)}
-	case t.Task.Objective != "" && t.Outcome.Class == sweeps.ClassExit && t.Read.Unexplained(t.Task.Objective, t.Outcome.Message):
+		return []sweeps.Hint{t.ignoredParamHint(), cmp.Or(t.hydraMultirunHint(), t.ambiguousMetricHint()), {Kind: sweeps.WarnPattern, Text: t.objectiveHint()}, sweeps.RemarkHint(t.LoggerWarning)}
+	case t.Task.Objective != "" && t.Outcome.Class == sweeps.ClassExit && t.ReadPosition.IsFailureUnexplained(t.Task.Objective, t.Outcome.Message):
 		return []sweeps.Hint{sweeps.Hintf(sweeps.WarnRemark, "the script printed a value of %s and no error message; hint: if this exit code does not mean failure, wrap the command in sh -c 'PROGRAM; true'", t.Task.Objective)}
 	}
-	return []sweeps.Hint{sweeps.Remark(cmp.Or(t.missingConfigSiblingHint(), t.linkedDirectoryHint(), t.invocationErrorHint(), t.dataFileHint()))}
+	return []sweeps.Hint{sweeps.RemarkHint(cmp.Or(t.missingConfigSiblingHint(), t.linkedDirectoryHint(), t.invocationErrorHint(), t.dataFileHint()))}
 }
 
 // missingMetricHint returns advice about a sweep that names no metric, and so has no results, though its program prints one.
 func (t *Trial) missingMetricHint() (hint sweeps.Hint) {
-	if len(t.Read.Report.Steps)+len(t.Read.Sources) > 0 || t.Index >= FirstTrials || t.Task.Trainer != "" {
+	if len(t.ReadPosition.Report.Steps)+len(t.ReadPosition.Sources) > 0 || t.Index >= InspectedTrials || t.Task.Trainer != "" {
 		return hint
 	}
-	o := sweeps.LikelyObjective(exec.Unlisted(t.Dir, t.Task.Metrics, t.Params, t.Read))
+	o := sweeps.LikelyObjective(exec.UnlistedMetrics(t.Dir, t.Task.Metrics, t.Params, t.ReadPosition))
 	if o.Name == "" {
 		return hint
 	}
@@ -65,15 +65,15 @@ func (t *Trial) missingMetricHint() (hint sweeps.Hint) {
 
 // ambiguousMetricHint returns a warning if the name of a metric matches several values of a table or a document. The objective comes first.
 func (t *Trial) ambiguousMetricHint() sweeps.Hint {
-	if !t.Read.Has(t.Task.Objective) { // that matters more
+	if !t.ReadPosition.Has(t.Task.Objective) { // that matters more
 		return sweeps.Hint{}
 	}
 	named := []string{t.Task.Objective}
 	for _, rule := range t.Task.Metrics {
 		named = append(named, rule.Name)
 	}
-	for _, metric := range slices.Concat(named, slices.Sorted(maps.Keys(t.Read.Sources))) {
-		hint := exec.Ambiguity(metric, t.Read.Sources[metric])
+	for _, metric := range slices.Concat(named, slices.Sorted(maps.Keys(t.ReadPosition.Sources))) {
+		hint := exec.AmbiguityHint(metric, t.ReadPosition.Sources[metric])
 		if hint.Text == "" {
 			continue
 		}
@@ -98,8 +98,8 @@ func (t *Trial) output(stream exec.Stream) []byte {
 // objectiveHint returns advice about the results of a trial that ended well: the objective has no value, or an ambiguous number was not read.
 // Which printed number may be the objective is asked when several trials have ended: see package objective.
 func (t *Trial) objectiveHint() string {
-	objective, skipped := t.Task.Objective, t.Read.Skipped()
-	if t.Read.Has(objective) {
+	objective, skipped := t.Task.Objective, t.ReadPosition.SkippedNumberWarning()
+	if t.ReadPosition.Has(objective) {
 		return skipped
 	}
 	problem := "it ended without a value of the objective " + objective
@@ -109,15 +109,15 @@ func (t *Trial) objectiveHint() string {
 	if slices.ContainsFunc(strings.Split(string(t.output(exec.Stdout)), objective)[1:], scrape.IsList) {
 		return problem + ", because the script prints a list, which may have a value for each epoch, fold or class; hint: also print the last value or the mean"
 	}
-	reported := slices.Sorted(maps.Keys(t.Read.Report.Steps))
-	for _, metric := range slices.Sorted(maps.Keys(t.Read.Sources)) {
-		if t.Read.Sources[metric].Kind == scrape.Logged {
+	reported := slices.Sorted(maps.Keys(t.ReadPosition.Report.Steps))
+	for _, metric := range slices.Sorted(maps.Keys(t.ReadPosition.Sources)) {
+		if t.ReadPosition.Sources[metric].Kind == scrape.Logged {
 			reported = append(reported, metric)
 		}
 	}
 	if len(reported) == 0 {
 		return fmt.Sprintf("%s: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs %s/%d`; hint: %s",
-			problem, t.Task.Sweep, t.Index, sweeps.ReportRemedy(objective))
+			problem, t.Task.Sweep, t.Index, sweeps.ReportFileHint(objective))
 	}
 	slices.SortStableFunc(reported, func(a, b string) int { // those with a similar name first
 		return strings.Index(b, objective) - strings.Index(a, objective)

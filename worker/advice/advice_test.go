@@ -33,9 +33,9 @@ func printing(t *testing.T, text string) advice.Trial {
 func TestTrialsWithoutAValue(t *testing.T) {
 	for _, c := range []struct{ printed, reported, want string }{
 		{"accuracy: 0.9\n", "", ""},
-		{"nothing\n", "", "it ended without a value of the objective accuracy: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs s/0`; hint: " + sweeps.ReportRemedy("accuracy")},
+		{"nothing\n", "", "it ended without a value of the objective accuracy: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs s/0`; hint: " + sweeps.ReportFileHint("accuracy")},
 		{`{"a": {"accuracy": 0.9}, "b": {"accuracy": 0.7}}`, "", `the metric "accuracy" matches several values in the output, and a.accuracy is recorded; ` +
-			"hint: in the sweep file, use a full name: a.accuracy, b.accuracy; hint: " + sweeps.ReportRemedy("accuracy")},
+			"hint: in the sweep file, use a full name: a.accuracy, b.accuracy; hint: " + sweeps.ReportFileHint("accuracy")},
 		{"accuracy: [0.9, 0.7]\n", "", "it ended without a value of the objective accuracy, because " +
 			"the script prints a list, which may have a value for each epoch, fold or class; hint: also print the last value or the mean"},
 		{"accuracy: 1,234\n", "", `it ended without a value of the objective accuracy: an ambiguous number was skipped on the line "accuracy: 1,234"; hint: print numbers with a decimal point and without thousands separators, ` + "or select the line with `read` under `metrics`"},
@@ -55,7 +55,7 @@ func TestTrialsWithoutAValue(t *testing.T) {
 		if err != nil || tail.Close() != nil {
 			t.Fatal(err)
 		}
-		trial.Read = read.Next
+		trial.ReadPosition = read.Next
 		if got := first(trial); got.Text != c.want {
 			t.Errorf("%q:\n got %s\nwant %s", c.printed, got.Text, c.want)
 		}
@@ -158,7 +158,7 @@ func TestFilesInAnotherDirectory(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		trial.Task.Program, trial.Task.Command = c.program, command.Items(nil, nil)
+		trial.Task.Program, trial.Task.Command = c.program, command.TaskCommand(nil, nil)
 		trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "exit code 1: FileNotFoundError: [Errno 2] No such file or directory: 'conf/a.txt'"}
 		if got := first(trial).Text; !strings.HasSuffix(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: %s\nwant %s", c.program, got, c.want)
@@ -179,7 +179,7 @@ func TestProgramsThatExpectSomebody(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		trial.Task.Program, trial.Task.Command, trial.Params = "main.py", command.Items(nil, nil), sweeps.Params{"lr": 0.1, "cuda": true}
+		trial.Task.Program, trial.Task.Command, trial.Params = "main.py", command.TaskCommand(nil, nil), sweeps.Params{"lr": 0.1, "cuda": true}
 		trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: c.message}
 		if got := first(trial); !strings.HasSuffix(got.Text, c.want) {
 			t.Errorf("%s\nwant %s", got.Text, c.want)
@@ -205,7 +205,7 @@ func TestAdviceDiffersFromTheCallThatFailed(t *testing.T) {
 				if err := os.WriteFile(filepath.Join(trial.Dir, "t.py"), []byte(source), 0o600); err != nil {
 					t.Fatal(err)
 				}
-				trial.Task.Program, trial.Task.Command, trial.Params = "t.py", command.Items(nil, nil), p
+				trial.Task.Program, trial.Task.Command, trial.Params = "t.py", command.TaskCommand(nil, nil), p
 				trial.Outcome = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 2, Message: "exit code 2: " + refusedOn(printed)}
 				_, list, advised := strings.Cut(first(trial).Text, "command: ")
 				if !advised {
@@ -218,7 +218,7 @@ func TestAdviceDiffersFromTheCallThatFailed(t *testing.T) {
 				if err != nil {
 					t.Fatalf("%s: %v", list, err)
 				}
-				values := code.Values(trial.Dir, trial.Task)
+				values := code.MacroValues(trial.Dir, trial.Task)
 				failed, err := command.Line(trial.Task, p, values)
 				if err != nil {
 					t.Fatal(err)
@@ -235,7 +235,7 @@ func TestAdviceDiffersFromTheCallThatFailed(t *testing.T) {
 // refusedOn returns the line that says why a program failed.
 func refusedOn(printed string) string {
 	for line := range strings.Lines(printed) {
-		if exec.Refuses(line) {
+		if exec.IsArgumentError(line) {
 			return strings.TrimSpace(line)
 		}
 	}
@@ -319,4 +319,4 @@ func TestKeysOfMLCollectionsGetTheirPrefix(t *testing.T) {
 }
 
 // first returns the most useful advice about a trial.
-func first(trial advice.Trial) sweeps.Hint { return cmp.Or(advice.About(trial)...) }
+func first(trial advice.Trial) sweeps.Hint { return cmp.Or(advice.Hints(trial)...) }

@@ -20,8 +20,8 @@ import (
 // paramsOutsideConfigFiles returns the parameters that the script must get, and that are known not to be in a config file.
 func (t *Trial) paramsOutsideConfigFiles() (names []string) {
 	if t.Delivery != nil {
-		names = slices.Clone(t.Delivery.Rest)
-	} else if len(t.Task.Settings) == 0 && command.CopiedSettings(t.Task.Command, nil).Path == "" {
+		names = slices.Clone(t.Delivery.NotInFiles)
+	} else if len(t.Task.Settings) == 0 && command.CopiedConfig(t.Task.Command, nil).Path == "" {
 		names = slices.Sorted(maps.Keys(t.Params))
 	}
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(t.Task.Inputs, name) })
@@ -29,10 +29,10 @@ func (t *Trial) paramsOutsideConfigFiles() (names []string) {
 
 // missingConfigSiblingHint returns advice if the script looked for a file beside the copy of its config file.
 func (t *Trial) missingConfigSiblingHint() string {
-	if t.Delivery == nil || !command.SettingsFormat(t.Delivery.Copied()) {
+	if t.Delivery == nil || !command.IsConfigFile(t.Delivery.CopiedConfigFile()) {
 		return ""
 	}
-	message, file := t.Outcome.Message, t.Delivery.Copied()
+	message, file := t.Outcome.Message, t.Delivery.CopiedConfigFile()
 	if !missingFile().MatchString(message) || !strings.Contains(message, filepath.Base(t.Dir)) {
 		return ""
 	}
@@ -70,7 +70,7 @@ var (
 
 // hydraMultirunHint returns a warning if Hydra has run several jobs in the trial.
 func (t *Trial) hydraMultirunHint() (hint sweeps.Hint) {
-	if t.Index < FirstTrials && t.Task.Trainer == "" && secondHydraJobPattern().Match(t.output(exec.Stdout)) {
+	if t.Index < InspectedTrials && t.Task.Trainer == "" && secondHydraJobPattern().Match(t.output(exec.Stdout)) {
 		hint = sweeps.Hint{Kind: sweeps.WarnDoubt, Text: command.MultirunWarning}
 	}
 	return hint

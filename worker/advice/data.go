@@ -22,7 +22,7 @@ var (
 
 // dataFileHint returns advice if the script lacks a file that was not sent, or cannot overwrite its data.
 func (t *Trial) dataFileHint() string {
-	if t.Copy == "" {
+	if t.SnapshotDir == "" {
 		return ""
 	}
 	file := t.pathInErrorMessage()
@@ -30,7 +30,7 @@ func (t *Trial) dataFileHint() string {
 		return ""
 	}
 	isData := slices.ContainsFunc(t.Task.Data, func(d sweeps.Data) bool { return fileio.Contains(filepath.FromSlash(d.Path), file) })
-	isAbsent := !fileio.Exists(filepath.Join(t.Copy, file)) && !fileio.Exists(t.Task.WorkDir) // otherwise the snapshot links to all of the user's files
+	isAbsent := !fileio.Exists(filepath.Join(t.SnapshotDir, file)) && !fileio.Exists(t.Task.WorkDir) // otherwise the snapshot links to all of the user's files
 	switch {
 	case isData && permissionDeniedPattern().MatchString(t.Outcome.Message):
 		return fmt.Sprintf("the script cannot write %s, because a worker's copy of `data` is read-only; hint: write to another path, or list the file under `outputs`", file)
@@ -51,7 +51,7 @@ func (t *Trial) pathInErrorMessage() string {
 	if !filepath.IsAbs(file) {
 		return file
 	}
-	if name, err := filepath.Rel(t.Copy, file); err == nil && filepath.IsLocal(name) {
+	if name, err := filepath.Rel(t.SnapshotDir, file); err == nil && filepath.IsLocal(name) {
 		return name
 	}
 	return ""
@@ -59,7 +59,7 @@ func (t *Trial) pathInErrorMessage() string {
 
 // topmostMissingPath returns the topmost part of a path that the working directory lacks.
 func (t *Trial) topmostMissingPath(file string) string {
-	for dir := filepath.Dir(file); dir != file && dir != "." && !fileio.Exists(filepath.Join(t.Copy, dir)); dir = filepath.Dir(dir) {
+	for dir := filepath.Dir(file); dir != file && dir != "." && !fileio.Exists(filepath.Join(t.SnapshotDir, dir)); dir = filepath.Dir(dir) {
 		file = dir
 	}
 	return file

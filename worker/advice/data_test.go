@@ -28,7 +28,7 @@ func TestAdviceAboutCopiedData(t *testing.T) {
 		if got := first(trial).Text; got != "" {
 			t.Errorf("%s: got %q in the user's own directory", c.message, got)
 		}
-		trial.Copy = snapshot
+		trial.SnapshotDir = snapshot
 		if got := first(trial).Text; !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", c.message, got, c.want)
 		}

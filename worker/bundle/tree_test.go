@@ -107,7 +107,7 @@ func TestAnEditCostsItsPiece(t *testing.T) {
 			t.Fatal(err)
 		}
 		f.Parts = parts
-		m, err := f.Describe(t.Context(), filepath.Join(t.TempDir(), "known"), func(int64) {})
+		m, err := f.BuildManifest(t.Context(), filepath.Join(t.TempDir(), "known"), func(int64) {})
 		if err != nil {
 			t.Fatal(err)
 		}

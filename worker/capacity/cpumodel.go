@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Processor names the CPU model, or its architecture where the system does not tell the model.
-func Processor() string { return cmp.Or(strings.TrimSpace(systemCPUModel()), runtime.GOARCH) }
+// CPUModel names the CPU model, or its architecture where the system does not tell the model.
+func CPUModel() string { return cmp.Or(strings.TrimSpace(systemCPUModel()), runtime.GOARCH) }
 
 // cpuinfoModelName is what Linux calls the CPU. ARM's have no name there.
 func cpuinfoModelName(root fs.FS) string {

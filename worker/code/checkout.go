@@ -41,7 +41,7 @@ type watchedFile struct {
 	writers       int // the completed attempts during which it did
 	hasChanged    bool
 	isOutput      bool
-	listing       *chunk.Folder // of data, when it got its digest
+	listing       *chunk.Directory // of data, when it got its digest
 	grownStamp    string
 }
 
@@ -116,7 +116,7 @@ func (c *Checkout) scanData() {
 		}
 		switch stamp := listing.Fingerprint(); {
 		case stamp == w.stamp:
-		case w.listing != nil && listing.Keeps(w.listing):
+		case w.listing != nil && listing.HasAllFilesOf(w.listing):
 			w.grownStamp = stamp
 			c.markChanged(w)
 		default:
@@ -246,7 +246,7 @@ func (c *Checkout) recordChanges() {
 	c.isRecorded = true
 	c.recordings = c.recordings + 1
 	if len(texts.Files) > 0 {
-		texts.Identify()
+		texts.ComputeID()
 		c.texts = &texts
 	}
 }
@@ -262,13 +262,13 @@ func (v *Visit) fileAtStart(i int) watchedFile {
 func (v *Visit) changes() (list []sweeps.FileChange) {
 	for i, w := range v.checkout.changedFiles {
 		initial := v.fileAtStart(i)
-		change := sweeps.FileChange{Path: w.record.Path, Digest: initial.digest, Grown: w.grownStamp}
+		change := sweeps.FileChange{Path: w.record.Path, Digest: initial.digest, GrownDigest: w.grownStamp}
 		if w.isOutput {
-			change = sweeps.FileChange{Path: change.Path, Digest: sweeps.DigestOutput, After: sweeps.DigestOutput}
+			change = sweeps.FileChange{Path: change.Path, Digest: sweeps.DigestOutput, DigestAfter: sweeps.DigestOutput}
 		} else if w.writes > initial.writes {
-			change.After = w.digest
+			change.DigestAfter = w.digest
 		}
-		if change.Digest != "" && (change.Digest != w.record.Digest || cmp.Or(change.After, change.Grown) != "") {
+		if change.Digest != "" && (change.Digest != w.record.Digest || cmp.Or(change.DigestAfter, change.GrownDigest) != "") {
 			list = append(list, change)
 		}
 	}

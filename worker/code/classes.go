@@ -21,7 +21,7 @@ func readProgram(files []command.Source) *command.Program {
 	seen := map[string]bool{}
 	for again := true; again; {
 		again = false
-		for _, name := range program.Imported() {
+		for _, name := range program.ImportedClasses() {
 			if seen[name] {
 				continue
 			}

@@ -43,14 +43,14 @@ data, config = HfArgumentParser((Data, Config)).parse_args_into_dataclasses()
 	}
 	t.Setenv("PATH", filepath.Join(env, "bin"))
 	task := &sweeps.Task{Program: "train.py", Command: strings.Fields("${interpreter} ${program} ${args}")}
-	program := Values(dir, task).Program
+	program := MacroValues(dir, task).Program
 	var got []string
-	for _, o := range program.Declared() {
+	for _, o := range program.Declarations() {
 		text := o.Parameter + "=" + o.Default
 		for _, mark := range []struct {
 			is   bool
 			text string
-		}{{o.Promise() >= 0, "varies"}, {o.Begins(), "begins"}, {!o.Listed(), "unlisted"}, {o.Output() != "", "writes " + o.Output()}, {o.Required, "required"}} {
+		}{{o.TuningRank() >= 0, "varies"}, {o.EnablesTraining(), "begins"}, {!o.IsWorthListing(), "unlisted"}, {o.DefaultOutputPath() != "", "writes " + o.DefaultOutputPath()}, {o.Required, "required"}} {
 			if mark.is {
 				text += " " + mark.text
 			}
@@ -59,13 +59,13 @@ data, config = HfArgumentParser((Data, Config)).parse_args_into_dataclasses()
 	}
 	slices.Sort(got)
 	want := "do_train=False begins unlisted, eval_batch_size=8, learning_rate=2e-5 varies, max_length=128, model= required, output_dir=None unlisted writes ., packing=False unlisted, seed=42 unlisted"
-	if got := strings.Join(got, ", "); got != want || len(program.Imported()) > 0 {
-		t.Errorf("the options are %s, and the unknown classes %q; want %s", got, program.Imported(), want)
+	if got := strings.Join(got, ", "); got != want || len(program.ImportedClasses()) > 0 {
+		t.Errorf("the options are %s, and the unknown classes %q; want %s", got, program.ImportedClasses(), want)
 	}
-	if lacks := program.Lacks([]string{"learning_rte", "seed", "packing"}); !slices.Equal(lacks, []string{"learning_rte"}) {
+	if lacks := program.ParamsWithoutOption([]string{"learning_rte", "seed", "packing"}); !slices.Equal(lacks, []string{"learning_rte"}) {
 		t.Errorf("the program lacks options for %q", lacks)
 	}
-	line, err := command.Line(task, sweeps.Params{"learning_rate": 0.1, "seed": int64(1)}, Values(dir, task))
+	line, err := command.Line(task, sweeps.Params{"learning_rate": 0.1, "seed": int64(1)}, MacroValues(dir, task))
 	if got := strings.Join(line, " "); err != nil || got != "python train.py --learning_rate=0.1 --seed=1" {
 		t.Errorf("the command is %s, %v", got, err)
 	}

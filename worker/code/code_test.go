@@ -130,13 +130,13 @@ func TestNamedFilesAreOfTheVersion(t *testing.T) {
 	f.write("a.yaml", "lr: 1")
 	f.write("b c.py", "lr = 1")
 	f.write("data.csv", "1,2")
-	before := Named(dir, []any{"a.yaml", "b c.py", "data.csv", "a.yaml", "adam", "", int64(3)}, "")
+	before := NamedFilesVersion(dir, []any{"a.yaml", "b c.py", "data.csv", "a.yaml", "adam", "", int64(3)}, "")
 	f.write("a.yaml", "lr: 10")
-	after := Named(dir, []any{"a.yaml", "b c.py"}, "x a.yaml:1")
+	after := NamedFilesVersion(dir, []any{"a.yaml", "b c.py"}, "x a.yaml:1")
 	if parts := strings.Fields(before); len(parts) != 2 || !strings.HasPrefix(parts[0], "a.yaml:") || !strings.HasPrefix(parts[1], "b_c.py:") || sweeps.SameCode(before, after) {
 		t.Errorf("the version is %q, and after an edit %q", before, after)
 	}
-	if other := Named(dir, []any{"b c.py"}, ""); !sweeps.SameCode(before, other) {
+	if other := NamedFilesVersion(dir, []any{"b c.py"}, ""); !sweeps.SameCode(before, other) {
 		t.Errorf("the version of a file that was not edited is %q, and was in %q", other, before)
 	}
 }
@@ -194,8 +194,8 @@ func TestLocal(t *testing.T) {
 		{[]string{"sleep", "1"}, false, ""},
 	} {
 		p := Open(dir, tc.command)
-		if p.Local() != tc.local || p.Fixed() != tc.fixed {
-			t.Errorf("%q: %v, %q; want %v, %q", tc.command, p.Local(), p.Fixed(), tc.local, tc.fixed)
+		if p.IsRelocatable() != tc.local || p.AbsolutelyNamedFile() != tc.fixed {
+			t.Errorf("%q: %v, %q; want %v, %q", tc.command, p.IsRelocatable(), p.AbsolutelyNamedFile(), tc.local, tc.fixed)
 		}
 	}
 }

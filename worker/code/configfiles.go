@@ -17,7 +17,7 @@ func WithConfigFiles(dir string, task *sweeps.Task, parameters []string, values 
 	if task.Trainer != "" {
 		return values
 	}
-	program, script := Values(dir, task).Program, Script(task)
+	program, script := MacroValues(dir, task).Program, Script(task)
 	files := program.ConfigFiles(task, script, parameters, Reader(dir))
 	if groups := program.HydraDir(script); groups != "" {
 		files = append(files, hydraGroupFiles(dir, groups, values)...)
@@ -46,7 +46,7 @@ func hydraGroupFiles(dir, groups string, values []any) (files []string) {
 
 // Script returns the path of a task's script, with slashes; empty if the command has none in Python.
 func Script(task *sweeps.Task) string {
-	words := command.Receiver(task.Command)
+	words := command.ArgsReceiver(task.Command)
 	if i := slices.IndexFunc(words, func(word string) bool { return path.Ext(word) == ".py" }); task.Program == "" && i >= 0 {
 		return filepath.ToSlash(words[i])
 	}
@@ -58,8 +58,8 @@ func Reader(dir string) func(file string) ([]byte, error) {
 	return func(file string) ([]byte, error) { return os.ReadFile(pathIn(dir, file)) }
 }
 
-// NoHydraKeys is [command.Program.NoHydraKeys] for a trial of a program in a directory.
+// NoHydraKeys is [command.Program.InputsHydraRejects] for a trial of a program in a directory.
 func NoHydraKeys(dir string, task *sweeps.Task, program *command.Program, params sweeps.Params) []string {
 	isThere := func(name string) bool { return fileio.Exists(pathIn(dir, name)) }
-	return program.NoHydraKeys(Script(task), task.Inputs, params, isThere, Reader(dir))
+	return program.InputsHydraRejects(Script(task), task.Inputs, params, isThere, Reader(dir))
 }

@@ -37,7 +37,7 @@ func TestWhichConfigFilesCount(t *testing.T) {
 			f.write(name, "{}")
 		}
 		task := &sweeps.Task{Command: strings.Fields("python train.py " + c.words)}
-		version := Named(f.dir, WithConfigFiles(f.dir, task, []string{c.parameter}, []any{"large"}), "")
+		version := NamedFilesVersion(f.dir, WithConfigFiles(f.dir, task, []string{c.parameter}, []any{"large"}), "")
 		if got := strings.TrimSpace(regexp.MustCompile(`:\w+`).ReplaceAllString(version, "")); got != c.want {
 			t.Errorf("%s: the version covers %q, want %q", c.name, got, c.want)
 		}
@@ -55,8 +55,8 @@ func TestHydraGetsNoInputThatItsConfigLacks(t *testing.T) {
 		f.write("conf/model/small.yaml", "# @package _global_\ndepth: 1\n")
 		task := &sweeps.Task{Command: []string{"python", "train.py", "${args}"}, Inputs: []string{"depth", "lr", "model", "variant"}}
 		params := sweeps.Params{"variant": "full", "lr": int64(1), "depth": int64(2), "model": "small", "noise": true}
-		values := Values(f.dir, task)
-		values.Rejected = NoHydraKeys(f.dir, task, values.Program, params)
+		values := MacroValues(f.dir, task)
+		values.RejectedParams = NoHydraKeys(f.dir, task, values.Program, params)
 		line, err := command.Line(task, params, values)
 		if err != nil || !strings.EqualFold(strings.Join(line[2:], " "), want) {
 			t.Errorf("with the defaults %s, the command is %q, %v", defaults, line, err)

@@ -15,9 +15,9 @@ import (
 
 // Delivery is how a trial's parameters reach its program: in edited config files, or through its command. Workers and plan share it.
 type Delivery struct {
-	Files  []EditedFile
-	Params sweeps.Params // those that the command passes
-	Rest   []string      // the names of those that are in no file
+	Files      []EditedFile
+	Params     sweeps.Params // those that the command passes
+	NotInFiles []string      // the names of those that are in no file
 
 	replacements map[string]string      // the words of the command that change
 	matches      map[string]Destination // the keys that parameters and their members match, even if they were not set
@@ -35,12 +35,12 @@ type EditedFile struct {
 
 // Deliver edits the config files of a task's program in a directory. inFiles are the given parameters as files hold them.
 func Deliver(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values command.Values, given, inFiles sweeps.Params) (*Delivery, error) {
-	d := &Delivery{Params: maps.Clone(given), Rest: slices.Sorted(maps.Keys(given)), replacements: map[string]string{}, matches: map[string]Destination{}}
+	d := &Delivery{Params: maps.Clone(given), NotInFiles: slices.Sorted(maps.Keys(given)), replacements: map[string]string{}, matches: map[string]Destination{}}
 	err := d.editInPlace(dir, task, rule, values.Program, inFiles)
-	switch file := command.CopiedSettings(task.Command, nil).Path; {
+	switch file := command.CopiedConfig(task.Command, nil).Path; {
 	case err != nil:
 	case file != "":
-		err = d.editByMacro(dir, task, values.Program.SettingsFile(task, rule, file, given), inFiles)
+		err = d.editByMacro(dir, task, values.Program.ConfigFileFor(task, rule, file, given), inFiles)
 	default:
 		err = d.editByOption(dir, task, rule, values, inFiles)
 	}
@@ -53,15 +53,15 @@ func Deliver(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values comma
 // editByOption edits the config file that an option of the program names.
 func (d *Delivery) editByOption(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values command.Values, inFiles sweeps.Params) error {
 	items := task.Command
-	if rule == sweeps.ConfigDefault || !command.Passes(task) {
+	if rule == sweeps.ConfigDefault || !command.PassesAllParams(task) {
 		items = nil
 	}
-	for _, f := range values.SettingsFiles(items, d.Params) {
-		isVariable := len(values.Variables(task.Command, sweeps.Params{f.Option: ""})) > 0
-		if !command.Passes(task) && !commandNamesParameter(task, f.Option) && !isVariable {
+	for _, f := range values.ConfigFiles(items, d.Params) {
+		isVariable := len(values.ParamEnvVars(task.Command, sweeps.Params{f.Option: ""})) > 0
+		if !command.PassesAllParams(task) && !commandNamesParameter(task, f.Option) && !isVariable {
 			continue // nothing would name the copy
 		}
-		f.Keys = slices.DeleteFunc(slices.Clone(f.Keys), func(name string) bool { return !slices.Contains(d.Rest, name) })
+		f.Keys = slices.DeleteFunc(slices.Clone(f.Keys), func(name string) bool { return !slices.Contains(d.NotInFiles, name) })
 		if f.Word != "" { // these reach the program in their own way, as in --learning-rate ${lr}
 			f.Keys = slices.DeleteFunc(f.Keys, func(name string) bool { return commandNamesParameter(task, name) })
 		}
@@ -76,7 +76,7 @@ func (d *Delivery) editByOption(dir string, task *sweeps.Task, rule sweeps.Confi
 		switch {
 		case f.Word != "":
 			d.replacements[f.Word] = "${artifacts}/" + edited.Artifact
-		case command.SettingsFormat(f.Path):
+		case command.IsConfigFile(f.Path):
 			d.Params[f.Option] = "${artifacts}/" + edited.Artifact
 		default: // the option names its directory
 			d.Params[f.Option] = "${artifacts}"
@@ -87,18 +87,18 @@ func (d *Delivery) editByOption(dir string, task *sweeps.Task, rule sweeps.Confi
 }
 
 func commandNamesParameter(task *sweeps.Task, parameter string) bool {
-	return len(command.Rest(task.Command, sweeps.Params{parameter: nil})) == 0
+	return len(command.UnreferencedParams(task.Command, sweeps.Params{parameter: nil})) == 0
 }
 
 // edit adds a file, and returns nil if it has none of the parameters.
-func (d *Delivery) edit(dir string, f command.SettingsFile, params sweeps.Params) (*EditedFile, error) {
+func (d *Delivery) edit(dir string, f command.ConfigFile, params sweeps.Params) (*EditedFile, error) {
 	path, original, err := readConfig(dir, f.Path)
 	if original == nil || err != nil {
 		return nil, err
 	}
 	shown, name := f.Path, filepath.Base(path)
 	f.Path = path
-	text, rest, err := f.Set(original, params)
+	text, rest, err := f.ApplyParams(original, params)
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func (d *Delivery) edit(dir string, f command.SettingsFile, params sweeps.Params
 		name = fmt.Sprintf("%d-%s", len(d.Files)+1, name)
 	}
 	keys := slices.DeleteFunc(slices.Clone(f.Keys), func(key string) bool { _, remains := rest[key]; return remains })
-	d.Rest = slices.DeleteFunc(d.Rest, func(key string) bool { return slices.Contains(keys, key) })
+	d.NotInFiles = slices.DeleteFunc(d.NotInFiles, func(key string) bool { return slices.Contains(keys, key) })
 	d.Files = append(d.Files, EditedFile{Path: shown, Artifact: name, Text: text, Keys: keys, FullKeys: fullKeys})
 	return &d.Files[len(d.Files)-1], nil
 }
@@ -130,7 +130,7 @@ func (d *Delivery) edit(dir string, f command.SettingsFile, params sweeps.Params
 func (d *Delivery) editInPlace(dir string, task *sweeps.Task, rule sweeps.ConfigRule, program *command.Program, params sweeps.Params) error {
 	fullKeys := map[string]string{}
 	for _, file := range task.Settings {
-		edited, err := d.edit(dir, program.SettingsFile(task, rule, file, params), params)
+		edited, err := d.edit(dir, program.ConfigFileFor(task, rule, file, params), params)
 		if errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("settings: %s: %w in %s", file, fs.ErrNotExist, dir)
 		} else if err != nil {
@@ -151,8 +151,8 @@ func (d *Delivery) editInPlace(dir string, task *sweeps.Task, rule sweeps.Config
 		if slices.ContainsFunc(memberNames(name, params), func(member string) bool { return fullKeys[member] == "" }) {
 			continue
 		}
-		d.Rest = slices.DeleteFunc(d.Rest, func(other string) bool { return other == name })
-		if command.Passes(task) && !program.HasOption(name) && !commandNamesParameter(task, name) {
+		d.NotInFiles = slices.DeleteFunc(d.NotInFiles, func(other string) bool { return other == name })
+		if command.PassesAllParams(task) && !program.HasOption(name) && !commandNamesParameter(task, name) {
 			delete(d.Params, name)
 		}
 	}
@@ -176,8 +176,8 @@ var ErrMissingKey = errors.New("has no such key")
 // checkGroups returns an error if a group belongs in a config file that lacks one of its members. The trial would be ranked under
 // values that it did not get.
 func (d *Delivery) checkGroups(task *sweeps.Task, program *command.Program, params sweeps.Params) error {
-	passesAny := command.Passes(task) && (program.TakesAnyKey() || !command.PassesEach(task))
-	for _, name := range d.Rest {
+	passesAny := command.PassesAllParams(task) && (program.TakesAnyKey() || !command.PassesParamsAsArguments(task))
+	for _, name := range d.NotInFiles {
 		if passesAny || commandNamesParameter(task, name) || program.OptionFor(task, name) != "" || slices.Contains(task.Inputs, name) {
 			continue
 		}
@@ -197,7 +197,7 @@ func (d *Delivery) checkGroups(task *sweeps.Task, program *command.Program, para
 }
 
 // editByMacro edits the file of ${settings:FILE}.
-func (d *Delivery) editByMacro(dir string, task *sweeps.Task, f command.SettingsFile, params sweeps.Params) error {
+func (d *Delivery) editByMacro(dir string, task *sweeps.Task, f command.ConfigFile, params sweeps.Params) error {
 	macro := "${settings:" + f.Path + "}"
 	if slices.Contains(task.Settings, path.Clean(f.Path)) {
 		d.replacements[macro] = f.Path
@@ -207,19 +207,19 @@ func (d *Delivery) editByMacro(dir string, task *sweeps.Task, f command.Settings
 	if err != nil {
 		return fmt.Errorf("%s: %w", macro, err)
 	}
-	if edited != nil && command.Passes(task) {
+	if edited != nil && command.PassesAllParams(task) {
 		d.Params = d.Params.Without(edited.Keys...)
 	}
 	return nil
 }
 
-// Lost returns the parameters that are no keys of the file of ${settings:FILE}, and that the command does not pass either.
-func (d *Delivery) Lost(task *sweeps.Task) []string {
-	if command.CopiedSettings(task.Command, nil).Path == "" {
+// UndeliveredParams returns the parameters that are no keys of the file of ${settings:FILE}, and that the command does not pass either.
+func (d *Delivery) UndeliveredParams(task *sweeps.Task) []string {
+	if command.CopiedConfig(task.Command, nil).Path == "" {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(d.Rest), func(name string) bool {
-		return command.Mentions(task.Command, name) || slices.Contains(task.Inputs, name)
+	return slices.DeleteFunc(slices.Clone(d.NotInFiles), func(name string) bool {
+		return command.PassesParam(task.Command, name) || slices.Contains(task.Inputs, name)
 	})
 }
 
@@ -235,30 +235,30 @@ func (d *Delivery) Apply(task *sweeps.Task) *sweeps.Task {
 	return &changed
 }
 
-// Copied returns the config file in whose place the command names a copy; empty for none.
-func (d *Delivery) Copied() string {
+// CopiedConfigFile returns the config file in whose place the command names a copy; empty for none.
+func (d *Delivery) CopiedConfigFile() string {
 	if i := slices.IndexFunc(d.Files, func(f EditedFile) bool { return !f.InPlace }); i >= 0 {
 		return d.Files[i].Path
 	}
 	return ""
 }
 
-// WrongDefault returns the config file that [sweeps.ConfigDefault] edits although the command names another; empty for none.
+// WrongDefaultConfig returns the config file that [sweeps.ConfigDefault] edits although the command names another; empty for none.
 // Compatibility: needed for releases up to 59b84696.
-func WrongDefault(dir string, task *sweeps.Task, params sweeps.Params) string {
-	values := Values(dir, task)
+func WrongDefaultConfig(dir string, task *sweeps.Task, params sweeps.Params) string {
+	values := MacroValues(dir, task)
 	old, _ := Deliver(dir, task, sweeps.ConfigDefault, values, params, params) // after an error, no file is edited
 	now, _ := Deliver(dir, task, sweeps.ConfigNamed, values, params, params)
-	if pathIn(dir, old.Copied()) == pathIn(dir, now.Copied()) {
+	if pathIn(dir, old.CopiedConfigFile()) == pathIn(dir, now.CopiedConfigFile()) {
 		return ""
 	}
-	return old.Copied()
+	return old.CopiedConfigFile()
 }
 
 // CommandWords returns the command that a task's trials share in a directory. The files of settings have relative paths in it, so that they
 // count for the same version on every machine.
 func CommandWords(dir string, task *sweeps.Task) []string {
-	words := command.Common(task, Values(dir, task))
+	words := command.ExpandMachineMacros(task, MacroValues(dir, task))
 	for _, file := range task.Settings {
 		for _, base := range []string{task.WorkDir, dir} {
 			words = command.ReplaceWord(words, filepath.Join(base, file), file)

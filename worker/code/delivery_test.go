@@ -51,18 +51,18 @@ func TestDelivery(t *testing.T) {
 		for word := range strings.FieldsSeq(c.command) {
 			task.Command = append(task.Command, strings.ReplaceAll(word, "+", " "))
 		}
-		d, err := Deliver(dir, task, sweeps.ConfigNamed, Values(dir, task), params, params)
+		d, err := Deliver(dir, task, sweeps.ConfigNamed, MacroValues(dir, task), params, params)
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%s: %v", c.command, err)
 			}
 			continue
 		}
-		got, err := command.Line(d.Apply(task), d.Params, Values(dir, task))
+		got, err := command.Line(d.Apply(task), d.Params, MacroValues(dir, task))
 		for _, f := range d.Files {
 			got = append(got, string(f.Text))
 		}
-		if wrong := WrongDefault(dir, task, params); err != nil || strings.Join(got, " ") != c.want || wrong != c.wrong {
+		if wrong := WrongDefaultConfig(dir, task, params); err != nil || strings.Join(got, " ") != c.want || wrong != c.wrong {
 			t.Errorf("%s gives %q, %v; releases edit %q", c.command, got, err, wrong)
 		}
 	}
@@ -83,7 +83,7 @@ func TestAParameterThatCannotArrive(t *testing.T) {
 		"from library.options import opts":                                                         "read",
 	} {
 		dir, task, got := configProject(t, script), &sweeps.Task{Command: []string{"python", "t.py", "${args}"}}, "read"
-		if names, _ := Values(dir, task).Program.Unread([]string{"lr"}); names != nil {
+		if names, _ := MacroValues(dir, task).Program.UnreadParams([]string{"lr"}); names != nil {
 			got = "unread: " + SettingsHint(dir, task, nil, names)
 		}
 		if !strings.HasSuffix(got, want) {

@@ -41,7 +41,7 @@ func (d *Delivery) Destinations(task *sweeps.Task, program *command.Program) (al
 // NeedsExactRule reports whether release ba2a8d1e would give a trial other config files than [sweeps.ConfigExact] does.
 // Compatibility: needed for releases up to ba2a8d1e.
 func NeedsExactRule(dir string, task *sweeps.Task, params sweeps.Params) bool {
-	values := Values(dir, task)
+	values := MacroValues(dir, task)
 	old, _ := Deliver(dir, task, sweeps.ConfigNamed, values, params, params) // after an error, the files differ or no trial runs
 	now, _ := Deliver(dir, task, sweeps.ConfigExact, values, params, params)
 	hasStringifiedMapping := func(f EditedFile) bool {

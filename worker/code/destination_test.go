@@ -45,7 +45,7 @@ func TestDestinations(t *testing.T) {
 		{"", "b.json", sweeps.Params{"opt": map[string]any{"eps": 1.0}}, "has opt.eps, but b.json has no such key", false},
 	} {
 		task := &sweeps.Task{Command: strings.Fields("python t.py " + c.command), Settings: strings.Fields(c.settings)}
-		values := Values(dir, task)
+		values := MacroValues(dir, task)
 		d, err := Deliver(dir, task, sweeps.ConfigExact, values, c.params, c.params)
 		got := fmt.Sprint(d.Destinations(task, values.Program))
 		if err != nil {
@@ -76,9 +76,9 @@ func TestClaimsNeedTheWholeParserOfTheScriptThatRuns(t *testing.T) {
 	} {
 		dir := writeProject(t, map[string]string{"t.py": c.source, "launch.sh": "python train.py $1"})
 		task, names := &sweeps.Task{Command: strings.Fields(c.command + " ${args}")}, []string{"lr"}
-		program := Values(dir, task).Program
-		unread, _ := program.Unread(names)
-		if claims := len(unread)+len(program.Lacks(names))+len(program.Needs(task.Command, names)) > 0; claims != c.claims {
+		program := MacroValues(dir, task).Program
+		unread, _ := program.UnreadParams(names)
+		if claims := len(unread)+len(program.ParamsWithoutOption(names))+len(program.MissingRequiredOptions(task.Command, names)) > 0; claims != c.claims {
 			t.Errorf("%s with %q: claims a mistake: %v", c.command, c.source, claims)
 		}
 	}

@@ -40,9 +40,9 @@ func IsToolDir(dir string, entries []fs.DirEntry) bool {
 	return slices.ContainsFunc(entries, isMarker) && isEnvironment(dir)
 }
 
-// List returns up to so many entries of a directory, sorted by name, and whether these are all. A missing or forbidden directory has
+// ListDir returns up to so many entries of a directory, sorted by name, and whether these are all. A missing or forbidden directory has
 // none, as for a script. Any other error may pass, so it says nothing about the entries.
-func List(dir string, maxEntries int) (entries []fs.DirEntry, complete bool, err error) {
+func ListDir(dir string, maxEntries int) (entries []fs.DirEntry, complete bool, err error) {
 	f, err := os.Open(dir)
 	if err == nil {
 		entries, err = f.ReadDir(maxEntries + 1)

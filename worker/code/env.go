@@ -54,8 +54,8 @@ func IsCondaBase(env []string, dir string) bool {
 	return fileio.IsDir(filepath.Join(dir, "condabin"))
 }
 
-// InHome returns a path relative to the user's home directory, with slashes; empty if it is elsewhere.
-func InHome(path string) string {
+// RelativeToHome returns a path relative to the user's home directory, with slashes; empty if it is elsewhere.
+func RelativeToHome(path string) string {
 	home, _ := os.UserHomeDir()                // without one, Rel fails
 	resolved, _ := filepath.EvalSymlinks(home) // likewise
 	for _, dir := range []string{home, resolved} {

@@ -37,7 +37,7 @@ func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all b
 	Search{Roots: []string{dir, RepositoryOf(dir)}, Since: time.Now(), OnlyNew: true}.Run(func(l Listing) {
 		for _, e := range l.Files {
 			name, err := filepath.Rel(dir, filepath.Join(l.Dir, e.Name()))
-			if err != nil || !command.SettingsFormat(name) || strings.Contains(name, "wandb") {
+			if err != nil || !command.IsConfigFile(name) || strings.Contains(name, "wandb") {
 				continue
 			}
 			name = filepath.ToSlash(name)
@@ -80,7 +80,7 @@ func SettingsHint(dir string, task *sweeps.Task, params sweeps.Params, names []s
 	var files, keys []string
 	for _, file := range ConfigCandidates(dir, task, params, true) {
 		text, _ := Reader(dir)(file) // an unreadable file has no keys
-		found := command.SettingsFile{Path: file, Keys: names}.Find(text)
+		found := command.ConfigFile{Path: file, Keys: names}.MatchingKeys(text)
 		if len(found) > 0 && !slices.Contains(task.Settings, file) {
 			files, keys = append(files, file), append(keys, slices.Sorted(maps.Keys(found))...)
 			names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return found[name] != nil })

@@ -59,7 +59,7 @@ var (
 func quotedScripts(source []byte, dirs, roots []string) (paths []string) {
 	for _, m := range literal().FindAllSubmatch(source, -1) {
 		for _, name := range fileName().FindAllString(string(m[1]), -1) {
-			if !command.Script(name, nil) || filepath.Ext(name) == ".ipynb" { // notebooks are often output
+			if !command.IsSourceFile(name, nil) || filepath.Ext(name) == ".ipynb" { // notebooks are often output
 				continue
 			}
 			for _, dir := range dirs {
@@ -99,9 +99,9 @@ func moduleFiles(roots []string, name string) (paths []string) {
 	return nil
 }
 
-// Elsewhere returns the directory in which a Python script's own modules are, relative to the directory in which the script is started, if
+// UnreachableModuleDir returns the directory in which a Python script's own modules are, relative to the directory in which the script is started, if
 // Python does not look there: it looks beside the script. It is empty if all are found, or none.
-func Elsewhere(dir, script string) string {
+func UnreachableModuleDir(dir, script string) string {
 	source, err := os.ReadFile(pathIn(dir, script))
 	if err != nil || filepath.Ext(script) != ".py" || strings.Contains(string(source), "sys.path") {
 		return ""
@@ -113,7 +113,7 @@ func Elsewhere(dir, script string) string {
 			if len(moduleFiles([]string{scriptDir}, name)) > 0 {
 				continue
 			}
-			if moduleDir := Folder(dir, name); moduleDir != "" {
+			if moduleDir := ModuleDir(dir, name); moduleDir != "" {
 				return moduleDir
 			}
 		}
@@ -121,8 +121,8 @@ func Elsewhere(dir, script string) string {
 	return ""
 }
 
-// Folder returns the directory near dir in which a module of Python is, relative to dir; empty for none.
-func Folder(dir, module string) string {
+// ModuleDir returns the directory near dir in which a module of Python is, relative to dir; empty for none.
+func ModuleDir(dir, module string) string {
 	module, _, _ = strings.Cut(module, ".")
 	for _, candidate := range []string{".", "src", ".."} {
 		if len(moduleFiles([]string{filepath.Join(dir, candidate)}, module)) > 0 {

@@ -17,9 +17,9 @@ import (
 	"swath/sweeps/command"
 )
 
-// Values returns what the macros of a task's command stand for on this machine, for a program in a directory. The
+// MacroValues returns what the macros of a task's command stand for on this machine, for a program in a directory. The
 // names and the parameters' file are the trial's.
-func Values(dir string, task *sweeps.Task) command.Values {
+func MacroValues(dir string, task *sweeps.Task) command.Values {
 	return command.Values{LookupEnv: os.LookupEnv, Windows: runtime.GOOS == "windows", Program: cmp.Or(analyzeProgram(dir, task), &command.Program{})}
 }
 
@@ -59,7 +59,7 @@ func analyzeProgram(dir string, task *sweeps.Task) *command.Program {
 	}
 	if now := s.files.Version(); s.program == nil || now.Digest != s.version.Digest {
 		files := s.files.texts(reachImported) // most scripts give the programs that they run other arguments
-		if len(files) > 0 && command.Forwards(files[0]) != nil {
+		if len(files) > 0 && command.ForwardingTarget(files[0]) != nil {
 			files = s.files.texts(reachCalled)
 		}
 		if len(files) == 0 {
@@ -74,7 +74,7 @@ func analyzeProgram(dir string, task *sweeps.Task) *command.Program {
 // Python in the command, or a binary that the command runs.
 func findSource(dir string, task *sweeps.Task) *knownSource {
 	s := &knownSource{parse: readProgram, lastCheck: time.Now()}
-	name, words := task.Program, command.Receiver(task.Command)
+	name, words := task.Program, command.ArgsReceiver(task.Command)
 	for i, word := range words {
 		switch {
 		case name != "":
@@ -83,10 +83,10 @@ func findSource(dir string, task *sweeps.Task) *knownSource {
 			if !runsNextWord(words[:i]) {
 				s.parse = readUnconfirmed
 			}
-		case command.Script(word, nil) && forwardsArguments(dir, word):
+		case command.IsSourceFile(word, nil) && forwardsArguments(dir, word):
 			name = word
-		case command.Script(word, nil) && !fileMayContain(filepath.Join(dir, word), "python"): // else it may pass the words on to Python
-			s.program = command.Foreign()
+		case command.IsSourceFile(word, nil) && !fileMayContain(filepath.Join(dir, word), "python"): // else it may pass the words on to Python
+			s.program = command.NonPythonProgram()
 		case i > 0 && words[i-1] == "-m": // a module of Python, behind its packages
 			if files := moduleFiles([]string{dir}, word); len(files) > 0 {
 				name = files[len(files)-1]
@@ -130,7 +130,7 @@ func runsNextWord(words []string) bool {
 		isOptionValue := i > 0 && strings.HasPrefix(words[i-1], "-") && words[i-1] != "-m"
 		isOption := strings.HasPrefix(word, "-") || isOptionValue
 		switch {
-		case command.Script(word, nil):
+		case command.IsSourceFile(word, nil):
 			return false
 		case strings.TrimRight(name, "0123456789.") == "python", slices.Contains(launchers, name):
 			runs = true
@@ -163,8 +163,8 @@ func makefile(dir string, items []string) string {
 // forwardsArguments reports whether a file is a shell's script that passes its arguments on to another program, which is there, too.
 func forwardsArguments(dir, name string) bool {
 	text, err := os.ReadFile(filepath.Join(dir, name))
-	return err == nil && slices.ContainsFunc(command.Forwards(command.Source{Name: filepath.Base(name), Text: text}), func(word string) bool {
-		return command.Script(word, nil) && (fileio.IsFile(filepath.Join(dir, word)) || fileio.IsFile(filepath.Join(dir, filepath.Dir(name), word)))
+	return err == nil && slices.ContainsFunc(command.ForwardingTarget(command.Source{Name: filepath.Base(name), Text: text}), func(word string) bool {
+		return command.IsSourceFile(word, nil) && (fileio.IsFile(filepath.Join(dir, word)) || fileio.IsFile(filepath.Join(dir, filepath.Dir(name), word)))
 	})
 }
 
@@ -187,9 +187,9 @@ func compiledProgramPath(dir string, items []string) string {
 		}
 		begin := firstBytes(file)
 		switch {
-		case i == 0 && command.Binary(begin) && !command.Interpreter(word):
+		case i == 0 && command.IsBinary(begin) && !command.IsInterpreter(word):
 			path = file
-		case i == 0, command.Binary(begin), command.Script(word, begin):
+		case i == 0, command.IsBinary(begin), command.IsSourceFile(word, begin):
 			return ""
 		}
 	}

@@ -32,7 +32,7 @@ func TestArgumentsAreForTheProgramThatTheCommandRuns(t *testing.T) {
 		{"./none ${args}", "./none --batch_size=3 --n=1"},
 	} {
 		task := sweeps.Task{Command: strings.Fields(c.items)}
-		line, err := command.Line(&task, sweeps.Params{"n": int64(1), "batch_size": int64(3)}, Values(dir, &task))
+		line, err := command.Line(&task, sweeps.Params{"n": int64(1), "batch_size": int64(3)}, MacroValues(dir, &task))
 		if got := strings.Join(line, " "); err != nil || got != c.want {
 			t.Errorf("%s: %s, %v; want %s", c.items, got, err, c.want)
 		}
@@ -49,7 +49,7 @@ func TestBooleansAreWrittenInTheLanguageOfTheProgram(t *testing.T) {
 	}
 	for items, want := range map[string]string{"sh train.sh ${args}": "sh train.sh --amp=true", "sh wrap.sh ${args}": "sh wrap.sh --amp=True", "node ${args}": "node --amp=True"} {
 		task := sweeps.Task{Command: strings.Fields(items)}
-		line, err := command.Line(&task, sweeps.Params{"amp": true}, Values(dir, &task))
+		line, err := command.Line(&task, sweeps.Params{"amp": true}, MacroValues(dir, &task))
 		if got := strings.Join(line, " "); err != nil || got != want {
 			t.Errorf("%s: %s, %v; want %s", items, got, err, want)
 		}

@@ -91,7 +91,7 @@ func (p *Project) listDirectories(isSkipped func(name string) bool) {
 	queue := []string{"."}
 	for left := maxCost; len(queue) > 0 && left > 0; queue = queue[1:] {
 		dir := queue[0]
-		entries, complete, _ := List(p.abs(dir), maxListed) // an error makes it incomplete
+		entries, complete, _ := ListDir(p.abs(dir), maxListed) // an error makes it incomplete
 		left -= dirCost + len(entries)
 		if dir != "." && IsToolDir(p.abs(dir), entries) {
 			continue

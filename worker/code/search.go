@@ -17,9 +17,9 @@ type Search struct {
 	Since time.Time // a directory that has got no entry since then is unchanged
 	Links bool      // follow links to directories
 	// OnlyNew says that the wanted files have new names, so that they are not in old members of collections. They may be W&B's.
-	OnlyNew bool
-	Skip    string           // a directory to leave out
-	Before  func(dir string) // called before a directory is listed; may be nil
+	OnlyNew       bool
+	Skip          string           // a directory to leave out
+	BeforeListing func(dir string) // called before a directory is listed; may be nil
 }
 
 // Listing is a directory that a search has reached.
@@ -105,10 +105,10 @@ func (r *searcher) list(dir queuedDir, visit func(Listing)) {
 		return
 	}
 	r.seen[dir.resolvedPath] = true
-	if r.Before != nil {
-		r.Before(dir.path)
+	if r.BeforeListing != nil {
+		r.BeforeListing(dir.path)
 	}
-	entries, complete, _ := List(dir.path, maxListed) // an incomplete directory is reported
+	entries, complete, _ := ListDir(dir.path, maxListed) // an incomplete directory is reported
 	listed, isTool := len(entries), IsToolDir(dir.path, entries)
 	if isTool && !dir.isRoot {
 		return

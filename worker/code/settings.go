@@ -11,13 +11,13 @@ import (
 	"swath/sweeps/command"
 )
 
-// SetIn returns the text of a program's config file with parameters in it, and the file's name. If the path is a directory, its only file
+// EditConfigFile returns the text of a program's config file with parameters in it, and the file's name. If the path is a directory, its only file
 // counts. rest has the parameters that are no keys of the file. The name is empty if the file has none of them.
-func SetIn(dir string, f command.SettingsFile, params sweeps.Params) (name string, text []byte, rest sweeps.Params, err error) {
+func EditConfigFile(dir string, f command.ConfigFile, params sweeps.Params) (name string, text []byte, rest sweeps.Params, err error) {
 	if f.Path, text, err = readConfig(dir, f.Path); text == nil || err != nil {
 		return "", nil, params, err
 	}
-	if text, rest, err = f.Set(text, params); text != nil && err == nil {
+	if text, rest, err = f.ApplyParams(text, params); text != nil && err == nil {
 		name = filepath.Base(f.Path)
 	}
 	return name, text, rest, err
@@ -30,7 +30,7 @@ func readConfig(dir, file string) (string, []byte, error) {
 		path = filepath.Join(path, entries[0].Name())
 		file = path
 	}
-	if !command.SettingsFormat(path) {
+	if !command.IsConfigFile(path) {
 		return file, nil, nil
 	}
 	text, err := os.ReadFile(path)
@@ -38,11 +38,11 @@ func readConfig(dir, file string) (string, []byte, error) {
 }
 
 // namedFiles are the files that [NamedFilesVersion] has read, as programs, by directory and name.
-var namedFiles = memo.Cache[[2]string, *Program]{Most: 1000}
+var namedFiles = memo.Cache[[2]string, *Program]{MaxEntries: 1000}
 
-// Named returns what the values of parameters add to the version of a program in a directory: the names and digests of the files of settings and
+// NamedFilesVersion returns what the values of parameters add to the version of a program in a directory: the names and digests of the files of settings and
 // code that they name. [sweeps.SameCode] compares such versions. If there is a submitted version, only the files count that it has.
-func Named(dir string, values []any, submitted string) (version string) {
+func NamedFilesVersion(dir string, values []any, submitted string) (version string) {
 	for _, v := range values {
 		name, _ := v.(string)
 		key := " " + strings.Join(strings.Fields(name), "_") + ":"
@@ -50,7 +50,7 @@ func Named(dir string, values []any, submitted string) (version string) {
 		if isNotSubmitted || !fileio.IsFile(pathIn(dir, name)) {
 			continue
 		}
-		p := namedFiles.Of([2]string{dir, name}, func() *Program { return Open(dir, []string{name}) })
+		p := namedFiles.GetOrCompute([2]string{dir, name}, func() *Program { return Open(dir, []string{name}) })
 		// This is a single part of the version, so an additional digest would make it differ from those that earlier versions recorded.
 		if digest, _, _ := strings.Cut(p.Digest(), quotedPart); digest != "" && !strings.Contains(version, key) {
 			version += key + strings.ReplaceAll(digest, " ", "+")

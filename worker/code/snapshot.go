@@ -19,11 +19,11 @@ var snapshotProbe string
 
 // Snapshot is a copy of a project, in which trials run.
 type Snapshot struct {
-	Root      string
-	Dir       string // the working directory
-	First     string // the directory that Python searches first, relative to Dir; empty if it is not known
-	Links     string // a directory for links to packages
-	Installed string // the environment that a setup has made for this snapshot; empty for none
+	Root           string
+	Dir            string // the working directory
+	FirstImportDir string // the directory that Python searches first, relative to Dir; empty if it is not known
+	Links          string // a directory for links to packages
+	SetupEnv       string // the environment that a setup has made for this snapshot; empty for none
 }
 
 // Imports says how Python gets a snapshot's code.
@@ -42,9 +42,9 @@ func (s Snapshot) Imports(python string, env []string) (found Imports, err error
 	defer cancel()
 	// The working directory leaves the path first, because it may have modules with the names of the standard library's.
 	const start = "import sys; sys.path = [p for p in sys.path if p]; exec(sys.argv.pop(1))"
-	cmd := exec.CommandContext(ctx, python, "-c", start, snapshotProbe, s.Root, s.First, s.Links, s.Installed)
+	cmd := exec.CommandContext(ctx, python, "-c", start, snapshotProbe, s.Root, s.FirstImportDir, s.Links, s.SetupEnv)
 	cmd.Dir, cmd.WaitDelay = s.Dir, time.Second
-	cmd.Env = environ.Resolve(env)
+	cmd.Env = environ.DropUnset(env)
 	out, err := cmd.Output()
 	if err != nil {
 		return found, fmt.Errorf("%s: %w", python, err)

@@ -55,7 +55,7 @@ class Hook:
 		for name, text := range c.files {
 			put(name, text)
 		}
-		s := Snapshot{Root: dir + "/new", Dir: dir + "/new", First: "scripts", Links: dir + "/links"}
+		s := Snapshot{Root: dir + "/new", Dir: dir + "/new", FirstImportDir: "scripts", Links: dir + "/links"}
 		found, err := s.Imports(python, append(os.Environ(), "PYTHONPATH="+dir+"/start"))
 		train := exec.Command(python, "scripts/train.py")
 		train.Dir, train.Env = s.Dir, append(os.Environ(), "PYTHONPATH="+strings.Join(append(found.Roots, dir+"/start"), ":"))

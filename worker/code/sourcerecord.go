@@ -16,16 +16,16 @@ import (
 	rules "swath/sweeps/command"
 )
 
-// Recording says what [Program.Record] records besides the program's own files.
-type Recording struct {
-	Task   *sweeps.Task // its outputs and data are left out
-	Values []any        // those of the parameters, which may name more files of the version; see [NamedFilesVersion]
-	Sent   Tree         // the snapshot; zero for none
+// RecordOptions says what [Program.Record] records besides the program's own files.
+type RecordOptions struct {
+	Task     *sweeps.Task // its outputs and data are left out
+	Values   []any        // those of the parameters, which may name more files of the version; see [NamedFilesVersion]
+	Snapshot Tree         // the snapshot; zero for none
 }
 
 // Record returns the files of the program's version and the other scripts and configs of its project, with as much of their text as a sweep
 // stores. The caller adds the version, the data and the ID.
-func (p *Program) Record(options Recording) sweeps.SourceText {
+func (p *Program) Record(options RecordOptions) sweeps.SourceText {
 	isSkipped := func(name string) bool {
 		return options.Task.Outputs.Covers(name) || slices.ContainsFunc(options.Task.Data, func(d sweeps.Data) bool { return strings.HasPrefix(name+"/", d.Path+"/") })
 	}
@@ -52,8 +52,8 @@ func (p *Program) Record(options Recording) sweeps.SourceText {
 		r.add(project.relativeToWorkDir(name), project.abs(name), sweeps.FileOfProject)
 	}
 	r.count = 0
-	for _, file := range options.Sent.Files {
-		name, err := filepath.Rel(project.root, filepath.Join(options.Sent.Root, file))
+	for _, file := range options.Snapshot.Files {
+		name, err := filepath.Rel(project.root, filepath.Join(options.Snapshot.Root, file))
 		name = filepath.ToSlash(name)
 		if err == nil && !project.isOutput(name) && !isSkipped(project.relativeToWorkDir(name)) {
 			r.add(project.relativeToWorkDir(name), project.abs(name), sweeps.FileOfSnapshot)

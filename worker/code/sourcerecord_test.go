@@ -30,7 +30,7 @@ func TestSourceFiles(t *testing.T) {
 		"runs/1/args.json": "{}", "faces/get.py": "#", "made/a.py": "#", "lib/out/__init__.py": "#",
 	})
 	got, task := "", &sweeps.Task{Outputs: sweeps.Outputs{"made"}, Data: []sweeps.Data{{Path: "faces"}}}
-	for _, f := range Open(dir, []string{"python", "train.py", "data.csv", "keys.env"}).Record(Recording{Task: task, Values: []any{"small.yaml", "model.py", 3}}).Files {
+	for _, f := range Open(dir, []string{"python", "train.py", "data.csv", "keys.env"}).Record(RecordOptions{Task: task, Values: []any{"small.yaml", "model.py", 3}}).Files {
 		got += fmt.Sprintf("%s:%d:%t ", f.Path, len(f.Text), f.Omitted)
 	}
 	want := "train.py:24:false keys.env:0:true big.py:0:true model.py:10:false small.yaml:5:false service.json:0:true unused.py:6:false lib/out/__init__.py:1:false "
@@ -51,7 +51,7 @@ func TestSecretsHaveOnlyADigest(t *testing.T) {
 		secrets = append(secrets, "mine.py")
 	}
 	files := map[string]sweeps.SourceFile{}
-	for _, f := range Open(dir, []string{"python", "train.py", ".s.toml"}).Record(Recording{Task: &sweeps.Task{}}).Files {
+	for _, f := range Open(dir, []string{"python", "train.py", ".s.toml"}).Record(RecordOptions{Task: &sweeps.Task{}}).Files {
 		files[f.Path] = f
 	}
 	today := OpenProject(dir, nil)
@@ -71,7 +71,7 @@ func TestARecordSaysThatItWasCut(t *testing.T) {
 		files[fmt.Sprintf("labels/%d.json", i)] = "{}"
 	}
 	putFiles(t, dir, files)
-	text := Open(dir, []string{"train.py"}).Record(Recording{Task: &sweeps.Task{}})
+	text := Open(dir, []string{"train.py"}).Record(RecordOptions{Task: &sweeps.Task{}})
 	if !text.Partial || len(text.Files) != sweeps.MaxSourceFiles || text.Files[1].Path != "z.py" {
 		t.Errorf("partial is %t with %d files, which begin with %v", text.Partial, len(text.Files), text.Files[:2])
 	}
@@ -83,7 +83,7 @@ func TestOnlyTheSubmittersDirectoryMayDiffer(t *testing.T) {
 	putFiles(t, own, files)
 	sent, _ := FindTree(own, nil, nil, 1<<20)
 	task := &sweeps.Task{}
-	task.Sources = new(Open(own, []string{"train.py"}).Record(Recording{Task: task, Sent: sent}))
+	task.Sources = new(Open(own, []string{"train.py"}).Record(RecordOptions{Task: task, Snapshot: sent}))
 	mismatch := func(dir string) string {
 		return NewCheckout(dir, task, func() sweeps.SourceText { return sweeps.SourceText{} }).Mismatch()
 	}

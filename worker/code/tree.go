@@ -18,16 +18,16 @@ import (
 
 // Tree is the part of a program's directory that is copied for machines without the directory.
 type Tree struct {
-	Root  string   // the directory that is copied: the git repository, or the program's directory
-	Dir   string   // the program's directory in it, with slashes
-	Files []string // with slashes, in order
-	Size  int64    // of all files, in bytes
-	data  []string // directories and files that are not copied, from Root
-	Left  []Left   // files that are not copied: git does not track them, and they do not look like code
+	Root         string      // the directory that is copied: the git repository, or the program's directory
+	Dir          string      // the program's directory in it, with slashes
+	Files        []string    // with slashes, in order
+	Size         int64       // of all files, in bytes
+	data         []string    // directories and files that are not copied, from Root
+	OmittedFiles []SizedFile // files that are not copied: git does not track them, and they do not look like code
 }
 
-// Left is a file with its size.
-type Left struct {
+// SizedFile is a file with its size.
+type SizedFile struct {
 	Name string
 	Size int64
 }
@@ -206,7 +206,7 @@ func (t *Tree) add(name string, tracked bool) {
 		return
 	}
 	if !tracked && (st.Size() > maxUntracked || slices.Contains(checkpointExtensions, strings.ToLower(filepath.Ext(name)))) {
-		t.Left = append(t.Left, Left{name, st.Size()})
+		t.OmittedFiles = append(t.OmittedFiles, SizedFile{name, st.Size()})
 		return
 	}
 	t.Files = append(t.Files, name)
@@ -220,11 +220,11 @@ func (t *Tree) isData(name string) bool {
 
 // tooLargeError says what makes the tree so large.
 func (t *Tree) tooLargeError(limit int64) error {
-	var list []Left
+	var list []SizedFile
 	filesPerDir := map[string]int{}
 	for _, name := range t.Files {
 		if st, err := os.Lstat(filepath.Join(t.Root, filepath.FromSlash(name))); err == nil {
-			list = append(list, Left{name, st.Size()})
+			list = append(list, SizedFile{name, st.Size()})
 		}
 		first, _, _ := strings.Cut(name, "/")
 		filesPerDir[first]++
@@ -238,13 +238,13 @@ func (t *Tree) tooLargeError(limit int64) error {
 		fullest, _, _ = strings.Cut(fullest, "/")
 		return fmt.Errorf("%w: %s has more than %d files, most of them in %s", ErrTooLarge, t.Root, maxTreeFiles, fullest)
 	}
-	return fmt.Errorf("%w: the files in %s exceed %s; the largest are %s", ErrTooLarge, t.Root, bytesize.Format(limit), Largest(list))
+	return fmt.Errorf("%w: the files in %s exceed %s; the largest are %s", ErrTooLarge, t.Root, bytesize.Format(limit), DescribeLargest(list))
 }
 
-// Largest names the three largest files, but none that is a hundred times smaller than the first.
-func Largest(list []Left) string {
+// DescribeLargest names the three largest files, but none that is a hundred times smaller than the first.
+func DescribeLargest(list []SizedFile) string {
 	list = slices.Clone(list)
-	slices.SortFunc(list, func(a, b Left) int { return cmp.Or(cmp.Compare(b.Size, a.Size), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(list, func(a, b SizedFile) int { return cmp.Or(cmp.Compare(b.Size, a.Size), cmp.Compare(a.Name, b.Name)) })
 	var words []string
 	for _, l := range list[:min(3, len(list))] {
 		if l.Size < list[0].Size/100 {

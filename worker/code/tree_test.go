@@ -41,7 +41,7 @@ func TestTreeWithoutGit(t *testing.T) {
 		".ssh/id_ed25519": 10, ".env": 10,
 	})
 	tree := wantTree(t, dir, 1<<20, ".", "data/small.csv", "lib/net.py", "train.py")
-	if got := Largest(tree.Left); got != "data/large.bin (10 MiB)" {
+	if got := DescribeLargest(tree.OmittedFiles); got != "data/large.bin (10 MiB)" {
 		t.Errorf("left out are %s", got)
 	}
 	if tree, err := FindTree(dir, nil, []string{"./data", "train.py"}, 1<<20); err != nil || !slices.Equal(tree.Files, []string{"lib/net.py"}) {

@@ -39,7 +39,7 @@ func WithNativePaths(task *sweeps.Task) *sweeps.Task {
 // namesSource reports whether a word is the relative Windows path of a script or a config file.
 func namesSource(word string) bool {
 	match := relativeFile().FindStringSubmatch(word)
-	return match != nil && (command.Script(match[1], nil) || slices.Contains(configExtensions, path.Ext(match[1])))
+	return match != nil && (command.IsSourceFile(match[1], nil) || slices.Contains(configExtensions, path.Ext(match[1])))
 }
 
 // unixPath converts a Windows path. An absolute path stays absolute, as in a file URL: C:\a becomes /C:/a.

@@ -29,7 +29,7 @@ func TestPathsFromWindows(t *testing.T) {
 
 func TestFunctionFromWindows(t *testing.T) {
 	task := &sweeps.Task{WorkDir: `C:\project`, Program: `C:\home\functions\f\trial.py`, Command: []string{`C:\python.exe`, "${program}"}}
-	if WithNativePaths(task).SavedFunction() == "" {
+	if WithNativePaths(task).SavedFunctionDir() == "" {
 		t.Error("the saved function is not recognized")
 	}
 }

@@ -23,7 +23,7 @@ func follow(t *testing.T, spec exec.Spec) (sweeps.Outcome, map[string][]sweeps.P
 	o, _ := p.Wait()
 	tail := openTail(t, spec.AttemptDir, spec.Rules, exec.Position{})
 	tail.Finish()
-	for b := mustRead(t, tail, 4096); !b.Empty(); b = mustRead(t, tail, 4096) {
+	for b := mustRead(t, tail, 4096); !b.IsEmpty(); b = mustRead(t, tail, 4096) {
 		for _, w := range b.Warnings {
 			t.Error(w)
 		}

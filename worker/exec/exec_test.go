@@ -221,12 +221,12 @@ func TestTheFakeTrainerAsAProcess(t *testing.T) {
 func TestStopEndsTheWholeGroup(t *testing.T) {
 	spec := shell(t, `sleep 1000 & echo $! > child; sh -c 'sleep 1000 & echo $! > grandchild; wait' & wait`)
 	p := start(t, spec)
-	testutil.Until(t, "the children", func() bool {
+	testutil.WaitUntil(t, "the children", func() bool {
 		return exists(filepath.Join(spec.AttemptDir, "child"))() && exists(filepath.Join(spec.AttemptDir, "grandchild"))()
 	})
 	pids := map[string]int{"leader": p.Pid()}
 	for _, name := range []string{"child", "grandchild"} {
-		testutil.Until(t, "the pid", func() bool {
+		testutil.WaitUntil(t, "the pid", func() bool {
 			pid, err := strconv.Atoi(strings.TrimSpace(read(t, filepath.Join(spec.AttemptDir, name))))
 			pids[name] = pid
 			return err == nil
@@ -258,14 +258,14 @@ func TestAStopThatComesAfterSomebodyElsesSIGTERMCounts(t *testing.T) {
 	} {
 		spec := shell(t, script)
 		p := start(t, spec)
-		testutil.Until(t, "the trainer", exists(filepath.Join(spec.AttemptDir, "ready")))
+		testutil.WaitUntil(t, "the trainer", exists(filepath.Join(spec.AttemptDir, "ready")))
 		if strings.HasSuffix(what, "warned") {
-			p.Warn()
+			p.ExpectStop()
 		}
 		if err := syscall.Kill(p.Pid(), syscall.SIGTERM); err != nil {
 			t.Fatal(err)
 		}
-		testutil.Until(t, "its end", func() bool { return !running(p.Pid()) })
+		testutil.WaitUntil(t, "its end", func() bool { return !running(p.Pid()) })
 		p.Stop(sweeps.ClassPreempted, "the worker was shut down")
 		if o, _ := p.Wait(); o.Class != sweeps.ClassPreempted || o.Message != "the worker was shut down" {
 			t.Errorf("ended %s: outcome %+v, want preempted by the worker's end", what, o)
@@ -281,7 +281,7 @@ func TestATrainerThatIgnoresTermIsKilledAfterTheGrace(t *testing.T) {
 	spec := fakeSpec(t, sweeps.Params{"hang": true, "ignore_term": true, "steps": int64(1)})
 	spec.Grace = 150 * time.Millisecond
 	p := start(t, spec)
-	testutil.Until(t, "its report", exists(exec.ReportFile(spec.AttemptDir)))
+	testutil.WaitUntil(t, "its report", exists(exec.ReportFile(spec.AttemptDir)))
 	p.Stop(sweeps.ClassCancelled, "cancelled by ann")
 	o, _ := p.Wait()
 	if o.Class != sweeps.ClassCancelled || !strings.HasPrefix(o.Message, "cancelled by ann; ") || !strings.Contains(o.Message, "killed") {
@@ -304,7 +304,7 @@ func TestTheTimeLimitIsEnforced(t *testing.T) {
 func TestATrialFinishesAfterItsTime(t *testing.T) {
 	for _, ignores := range []bool{false, true} {
 		spec := fakeSpec(t, sweeps.Params{"hang": true, "ignore_term": ignores})
-		spec.Timeout, spec.Finishes, spec.Grace = 200*time.Millisecond, true, 200*time.Millisecond
+		spec.Timeout, spec.FinishesAtTimeout, spec.Grace = 200*time.Millisecond, true, 200*time.Millisecond
 		if o := outcomeOf(t, spec); !o.OK() || o.Message != "" {
 			t.Errorf("ignores SIGTERM %t: outcome %+v, want ok", ignores, o)
 		}
@@ -330,7 +330,7 @@ func TestAShellDiesAtOnceButItsTrainerHasTheGrace(t *testing.T) {
 	// The outer shell dies of SIGTERM; the inner one takes its time to save.
 	spec := shell(t, `sh -c 'trap "sleep 0.3; echo saved > saved; exit" TERM; echo > ready; while :; do sleep 0.05; done' & wait`)
 	p := start(t, spec)
-	testutil.Until(t, "the trainer", exists(filepath.Join(spec.AttemptDir, "ready")))
+	testutil.WaitUntil(t, "the trainer", exists(filepath.Join(spec.AttemptDir, "ready")))
 	p.Stop(sweeps.ClassPreempted, "x")
 	p.Wait()
 	if !exists(filepath.Join(spec.AttemptDir, "saved"))() {
@@ -349,7 +349,7 @@ func TestWhatIsLeftBehindIsEnded(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat("/proc/self"); err != nil { // without it, a killed child counts as running until it is reaped
-		testutil.Until(t, "the child to be reaped", func() bool { return !running(pid) })
+		testutil.WaitUntil(t, "the child to be reaped", func() bool { return !running(pid) })
 	}
 	if running(pid) {
 		t.Error("the child that was left behind still runs")
@@ -456,7 +456,7 @@ func TestAnOrphanIsKilledAndNobodyElse(t *testing.T) {
 	spec := fakeSpec(t, sweeps.Params{"hang": true})
 	p := start(t, spec)
 	note := filepath.Join(spec.AttemptDir, "process.json")
-	testutil.Until(t, "the note", exists(note))
+	testutil.WaitUntil(t, "the note", exists(note))
 	saved := read(t, note)
 
 	stranger := t.TempDir()
@@ -470,7 +470,7 @@ func TestAnOrphanIsKilledAndNobodyElse(t *testing.T) {
 	if !running(p.Pid()) {
 		t.Fatal("a process of another birth was killed")
 	}
-	if exec.Place(spec.AttemptDir) != "" { // the system can tell
+	if exec.FileIdentity(spec.AttemptDir) != "" { // the system can tell
 		imitation := t.TempDir()
 		if err := os.CopyFS(imitation, os.DirFS(spec.AttemptDir)); err != nil {
 			t.Fatal(err)

@@ -42,7 +42,7 @@ func causeOf(stderr, stdout string) cause {
 func leadingUsageError(lines []string) (cause, bool) {
 	const first = 3
 	for i, line := range lines[:min(first, len(lines))] {
-		if Refuses(line) && slices.ContainsFunc(lines[i+1:], func(l string) bool { return strings.HasPrefix(strings.ToLower(strings.TrimSpace(l)), "usage") }) {
+		if IsArgumentError(line) && slices.ContainsFunc(lines[i+1:], func(l string) bool { return strings.HasPrefix(strings.ToLower(strings.TrimSpace(l)), "usage") }) {
 			return cause{oneLine(line), strings.Join(lines, "\n")}, true
 		}
 	}
@@ -162,8 +162,8 @@ var argumentError = lazyregexp.New(`(?i)\b(?:unknown|unrecogni[sz]ed|invalid|ill
 	`could not consume arg|option \S+ not recognized|Cannot find key: -|arguments are required|(?i:missing (?:argument|option) ')|exit code \d+: usage: |` +
 	`(?i)\b(?:(?:doesn't|does not) (?:allow|accept|take|expect)|takes no|must not have|ignored explicit) (?:an? |any )?(?:argument|value)|\bunexpected value '`)
 
-// Refuses reports whether a program says on a line that it refuses an argument.
-func Refuses(line string) bool { return argumentError().MatchString(line) }
+// IsArgumentError reports whether a program says on a line that it refuses an argument.
+func IsArgumentError(line string) bool { return argumentError().MatchString(line) }
 
 // isOutOfMemory reports whether an error says that the machine or a GPU ran out of memory. killed says
 // that the kernel's OOM killer killed a process while the attempt ran. Then an error that only says
@@ -175,8 +175,8 @@ func isOutOfMemory(text string, killed bool) bool {
 	return killed && childKilled().MatchString(text)
 }
 
-// OfGPU reports whether the message of a trial that ran out of memory is about the memory of a GPU.
-func OfGPU(message string) bool { return gpuMemoryError().MatchString(message) }
+// IsGPUMemoryError reports whether the message of a trial that ran out of memory is about the memory of a GPU.
+func IsGPUMemoryError(message string) bool { return gpuMemoryError().MatchString(message) }
 
 var (
 	// memoryError matches how the usual runtimes report that they ran out of memory: PyTorch, CUDA and

@@ -60,8 +60,8 @@ func memoryIn(rec protocol.Record) (memory scrape.Memory, has bool) {
 	return memory, has
 }
 
-// Save saves the values that a stream has up to an offset, and returns how far the stream may be freed.
-func (f *Follower) Save(stream Stream, offset int64) (int64, error) {
+// SaveValues saves the values that a stream has up to an offset, and returns how far the stream may be freed.
+func (f *Follower) SaveValues(stream Stream, offset int64) (int64, error) {
 	parsers, err := f.parsers()
 	if err != nil {
 		return 0, err
@@ -79,8 +79,8 @@ const (
 	probeEvery = 250 * time.Millisecond
 )
 
-// Quiet reports whether the attempt has long printed and reported nothing, and until when that is known. All callers share one probe.
-func (f *Follower) Quiet(now time.Time) (quiet bool, until time.Time) {
+// IsQuiet reports whether the attempt has long printed and reported nothing, and until when that is known. All callers share one probe.
+func (f *Follower) IsQuiet(now time.Time) (quiet bool, until time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.lastProbe.IsZero() {

@@ -14,7 +14,7 @@ func TestAQuietAttemptIsProbedFourTimesASecond(t *testing.T) {
 		for range 6000 {
 			var probed time.Time
 			now = now.Add(10 * time.Millisecond)
-			quiet, probed = f.Quiet(now)
+			quiet, probed = f.IsQuiet(now)
 			probes[probed] = true
 		}
 		if !quiet || len(probes) > 4*60+1 {
@@ -24,7 +24,7 @@ func TestAQuietAttemptIsProbedFourTimesASecond(t *testing.T) {
 			t.Fatal(err)
 		}
 		now = now.Add(probeEvery)
-		if quiet, _ := f.Quiet(now); quiet {
+		if quiet, _ := f.IsQuiet(now); quiet {
 			t.Errorf("the attempt is quiet after it wrote to %s", file)
 		}
 	}

@@ -21,7 +21,7 @@ func TestReplacedReadingsStopNoTrial(t *testing.T) {
 	check := func(when, printed string, want bool) {
 		t.Helper()
 		kind := read(printed).Kind("loss")
-		if counted = counted.Learn(kind); counted.Excludes(kind) != want {
+		if counted = counted.UpdatedBy(kind); counted.Excludes(kind) != want {
 			t.Errorf("%s: with %+v, the kind %+v should be excluded: %v", when, counted, kind, want)
 		}
 	}
@@ -30,6 +30,6 @@ func TestReplacedReadingsStopNoTrial(t *testing.T) {
 	check("after a final test", training, false)
 	check("with a validation curve", training+"val loss: 0.7\nval loss: 0.6\n", false)
 	check("after a validation curve", training, true)
-	counted = counted.Learn(sweeps.LineKind{Reported: true})
+	counted = counted.UpdatedBy(sweeps.LineKind{Reported: true})
 	check("after a report", training+"val loss: 0.7\nval loss: 0.6\n", true)
 }

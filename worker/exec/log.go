@@ -36,9 +36,9 @@ func openLog(attemptDir string, s Stream, made bool) (*os.File, error) {
 	return f, nil
 }
 
-// Preface appends text to an attempt's standard error before the trainer is started. The [Command] that
+// PrependStderr appends text to an attempt's standard error before the trainer is started. The [Command] that
 // is started afterwards must be Made, or it truncates the text.
-func Preface(attemptDir string, text []byte) error {
+func PrependStderr(attemptDir string, text []byte) error {
 	if err := makeDir(attemptDir); err != nil {
 		return err
 	}

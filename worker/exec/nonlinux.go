@@ -21,22 +21,22 @@ func (oomCounter) hasGrown() bool { return false }
 // processIdentity is not known: orphans are left alone.
 func processIdentity(int) string { return "" }
 
-// Place is not known: a directory and its copy are not told apart.
-func Place(string) string { return "" }
+// FileIdentity is not known: a directory and its copy are not told apart.
+func FileIdentity(string) string { return "" }
 
 // hasOnlyZombies is not known: a group counts as alive as long as it exists.
 func hasOnlyZombies(int) bool { return false }
 
-// Families is not known.
-func Families([]int) (families map[int][]int, ok bool) { return nil, false }
+// ProcessTrees is not known.
+func ProcessTrees([]int) (families map[int][]int, ok bool) { return nil, false }
 
 // killDescendants and terminateEscapedProcesses find nobody where environments cannot be read.
 func killDescendants(string) bool { return false }
 
 func (p *Process) terminateEscapedProcesses(bool, time.Time) {}
 
-// Reusable and isEmptyAndClosed: the system does not tell whether somebody can still write to a file.
-func Reusable(string, string) bool { return false }
+// IsReusable and isEmptyAndClosed: the system does not tell whether somebody can still write to a file.
+func IsReusable(string, string) bool { return false }
 
 func isEmptyAndClosed(string) bool { return false }
 

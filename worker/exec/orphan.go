@@ -29,7 +29,7 @@ type processFile struct {
 func processPath(attemptDir string) string { return filepath.Join(attemptDir, "process.json") }
 
 func writeProcessFile(attemptDir string, pid int, started time.Time, argv []string) error {
-	b, err := json.Marshal(processFile{PID: pid, Started: started, Argv: argv, Birth: processIdentity(pid), Place: Place(attemptDir)})
+	b, err := json.Marshal(processFile{PID: pid, Started: started, Argv: argv, Birth: processIdentity(pid), Place: FileIdentity(attemptDir)})
 	if err == nil { // atomically: a reader sees all of the file, or none
 		err = fileio.Replace(processPath(attemptDir), append(b, '\n'))
 	}
@@ -39,12 +39,14 @@ func writeProcessFile(attemptDir string, pid int, started time.Time, argv []stri
 	return nil
 }
 
-// Note writes a process file for this process itself into a directory, so that another
+// WriteOwnProcessFile writes a process file for this process itself into a directory, so that another
 // process can end it with [KillOrphan].
-func Note(dir string) error { return writeProcessFile(dir, os.Getpid(), time.Now(), os.Args) }
+func WriteOwnProcessFile(dir string) error {
+	return writeProcessFile(dir, os.Getpid(), time.Now(), os.Args)
+}
 
-// Unnote removes the file of a process that has ended. If the file stays, its Birth matches no process any more.
-func Unnote(dir string) { _ = os.Remove(processPath(dir)) }
+// RemoveProcessFile removes the file of a process that has ended. If the file stays, its Birth matches no process any more.
+func RemoveProcessFile(dir string) { _ = os.Remove(processPath(dir)) }
 
 // KillOrphan ends the processes that a dead worker left running for the attempt in a
 // directory, and reports whether there were any. It sends SIGKILL at once, as the caller
@@ -67,7 +69,7 @@ func killRecordedProcess(attemptDir string) (bool, error) {
 		return false, fmt.Errorf("look for an orphan: %w", err)
 	}
 	if !recorded.isRunningIn(attemptDir) {
-		Unnote(attemptDir)
+		RemoveProcessFile(attemptDir)
 		return false, nil
 	}
 	leader, err := os.FindProcess(recorded.PID)
@@ -76,12 +78,12 @@ func killRecordedProcess(attemptDir string) (bool, error) {
 	}
 	killGroup(leader)
 	_ = leader.Release() // it is no child of ours to wait for
-	Unnote(attemptDir)
+	RemoveProcessFile(attemptDir)
 	return true, nil
 }
 
 // isRunningIn reports whether the recorded process still exists, and belongs to this directory instead of the original of a copy.
 func (f processFile) isRunningIn(attemptDir string) bool {
 	isRunning := f.PID > 1 && f.Birth != "" && f.Birth == processIdentity(f.PID)
-	return isRunning && (f.Place == "" || f.Place == Place(attemptDir))
+	return isRunning && (f.Place == "" || f.Place == FileIdentity(attemptDir))
 }

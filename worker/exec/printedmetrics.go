@@ -35,7 +35,7 @@ type Inheritance struct {
 	// Points do not include those that the attempt inherited itself. They are those of a [Tail], with two exceptions. A metric that
 	// was reported before the checkpoint has no printed points, even if it was printed first. The value of a final evaluation is left
 	// out, because a longer run does not have it there.
-	Points []Placed
+	Points []PlacedPoint
 	Memory scrape.Memory
 }
 
@@ -53,11 +53,11 @@ func (h Inheritance) AddTo(report []byte) ([]byte, error) {
 	return protocol.WithMemory(report, memory), err
 }
 
-// Printed returns the inheritance of the attempt at a moment.
-func (f *Follower) Printed(before Moment) (Inheritance, error) {
-	var points []Placed
+// InheritanceAt returns the inheritance of the attempt at a moment.
+func (f *Follower) InheritanceAt(before Moment) (Inheritance, error) {
+	var points []PlacedPoint
 	t, err := f.Tail(Position{})
-	if err != nil || before.PrintedBy+before.ErrorsBy == 0 || t.streams[0].Idle() {
+	if err != nil || before.PrintedBy+before.ErrorsBy == 0 || t.streams[0].HasNoRules() {
 		return Inheritance{}, err
 	}
 	defer func() { _ = t.Close() }() // opened for reading
@@ -73,9 +73,9 @@ func (f *Follower) Printed(before Moment) (Inheritance, error) {
 		t.applyRecord(rec)
 	}
 	keptLast := map[string]bool{} // whether points has the metric's last point
-	err = t.eachPrinted(before, func(p Placed, sure bool) {
+	err = t.eachPrinted(before, func(p PlacedPoint, sure bool) {
 		if p.Anew {
-			points = slices.DeleteFunc(points, func(earlier Placed) bool { return earlier.Metric == p.Metric })
+			points = slices.DeleteFunc(points, func(earlier PlacedPoint) bool { return earlier.Metric == p.Metric })
 		}
 		t.joinInheritedCurve(&p) // for the step; the next attempt repeats the cut when it reads the report
 		keptLast[p.Metric] = sure || p.Step <= before.Step
@@ -83,7 +83,7 @@ func (f *Follower) Printed(before Moment) (Inheritance, error) {
 			points = append(points, p)
 		}
 	})
-	memory, closed := scrape.Remember(t.streams, f.rules, before.Finished)
+	memory, closed := scrape.SaveMemory(t.streams, f.rules, before.Finished)
 	for _, metric := range closed {
 		if keptLast[metric] {
 			points = withoutLast(points, metric)
@@ -93,7 +93,7 @@ func (f *Follower) Printed(before Moment) (Inheritance, error) {
 }
 
 // withoutLast removes the last point of a metric.
-func withoutLast(points []Placed, metric string) []Placed {
+func withoutLast(points []PlacedPoint, metric string) []PlacedPoint {
 	for i, p := range slices.Backward(points) {
 		if p.Metric == metric {
 			return slices.Delete(points, i, i+1)
@@ -103,7 +103,7 @@ func withoutLast(points []Placed, metric string) []Placed {
 }
 
 // eachPrinted visits the points that may have been printed before a moment. sure says that a point certainly was.
-func (t *Tail) eachPrinted(before Moment, visit func(p Placed, sure bool)) error {
+func (t *Tail) eachPrinted(before Moment, visit func(p PlacedPoint, sure bool)) error {
 	for i, offsets := range [][2]int64{{before.PrintedBefore, before.PrintedBy}, {before.ErrorsBefore, before.ErrorsBy}} {
 		if t.streams[i].StopAfter(offsets[1]); before.Finished {
 			t.streams[i].Finish()
@@ -127,13 +127,13 @@ func (t *Tail) eachPrinted(before Moment, visit func(p Placed, sure bool)) error
 
 // CurveAt returns a metric's curve as it was at a checkpoint, including the inherited part, whichever source the metric has. Later
 // lines of the report count if they have the checkpoint's step, or if a logger recorded them by the time at which it was written.
-func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]Placed, error) {
+func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]PlacedPoint, error) {
 	t, err := f.Tail(Position{})
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = t.Close() }() // opened for reading
-	t.curves.history = map[string][]Placed{}
+	t.curves.history = map[string][]PlacedPoint{}
 	for {
 		rec, err := t.report.Next()
 		if errors.Is(err, io.EOF) {
@@ -149,9 +149,9 @@ func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]Pla
 		}
 		t.applyRecord(rec)
 	}
-	err = t.eachPrinted(then, func(p Placed, sure bool) {
+	err = t.eachPrinted(then, func(p PlacedPoint, sure bool) {
 		if p.Metric == metric && (sure || p.Step <= then.Step) {
-			t.splice([]protocol.Point{p.Point}, func(protocol.Point) Placed { return p })
+			t.splice([]protocol.Point{p.Point}, func(protocol.Point) PlacedPoint { return p })
 		}
 	})
 	return t.curves.history[metric], err
@@ -168,30 +168,30 @@ func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []s
 	forms, doubts = map[string]sweeps.PrintedForm{}, map[string]sweeps.Hint{}
 	for metric, source := range sources {
 		forms[metric] = sweeps.PrintedForm{
-			Line: source.First.Line, Stepped: source.Stepped, Counted: lastStep[metric] != source.Step, Unlabeled: source.UnlabeledParts(),
+			Line: source.First.Line, Stepped: source.Stepped, Counted: lastStep[metric] != source.Step, UnlabeledValues: source.UnlabeledParts(),
 		}
-		if doubt := Ambiguity(metric, source); doubt.Text != "" {
+		if doubt := AmbiguityHint(metric, source); doubt.Text != "" {
 			doubts[metric] = doubt
 		}
 	}
 	return points, forms, doubts, err
 }
 
-// Ambiguity returns a warning if the name of a metric matches several values of a table, a document or a run of records.
-func Ambiguity(metric string, source scrape.Source) sweeps.Hint {
+// AmbiguityHint returns a warning if the name of a metric matches several values of a table, a document or a run of records.
+func AmbiguityHint(metric string, source scrape.Source) sweeps.Hint {
 	const maxNames = 10
-	names := source.Names(metric)
+	names := source.MatchingNames(metric)
 	if len(names) < 2 {
 		return sweeps.Hint{}
 	}
 	for i, name := range names {
-		names[i] = sweeps.Quoted(name)
+		names[i] = sweeps.QuoteIfNeeded(name)
 	}
 	if len(names) > maxNames {
 		names = append(names[:maxNames], "…")
 	}
 	return sweeps.Hintf(sweeps.WarnDoubt, "the metric %q matches several values in the output, and %s is recorded; hint: in the sweep file, use a full name: %s; hint: %s",
-		metric, names[0], strings.Join(names, ", "), sweeps.ReportRemedy(metric))
+		metric, names[0], strings.Join(names, ", "), sweeps.ReportFileHint(metric))
 }
 
 // RecordedUnits compares the printed output of an attempt with the recorded values of some metrics, and returns the units that these values
@@ -241,7 +241,7 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 			curve.Kind = sweeps.MetricRenamed
 		}
 		switch {
-		case len(c.Source.Names(c.Metric)) > 1:
+		case len(c.Source.MatchingNames(c.Metric)) > 1:
 		case c.Startup:
 			settings = append(settings, curve)
 		default:
@@ -252,8 +252,8 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 	return append(curves, settings...), err
 }
 
-// Unlisted returns the metrics that the attempt in a directory printed and that no rule reads, without its parameters.
-func Unlisted(attemptDir string, rules []sweeps.MetricRule, params sweeps.Params, read Position) (names []string) {
+// UnlistedMetrics returns the metrics that the attempt in a directory printed and that no rule reads, without its parameters.
+func UnlistedMetrics(attemptDir string, rules []sweeps.MetricRule, params sweeps.Params, read Position) (names []string) {
 	const maxBytes = 8 << 20
 	files := map[string]*os.File{}
 	for _, name := range []Stream{Stdout, Stderr} {

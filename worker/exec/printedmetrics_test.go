@@ -20,7 +20,7 @@ func TestPrintedIsCarriedOn(t *testing.T) {
 	appendTo(t, exec.ReportFile(dir), lines+"{\"loss\": 5}\n") // that after the checkpoint
 	before, around, after := "acc=1 both=2\n 10%|#  | loss=9 step=90\n", "loss=3 step=3\nloss=4 step=4\n", "loss=2 step=2\nlos"
 	appendTo(t, filepath.Join(dir, "stdout"), before+around+after)
-	placed, err := exec.Follow(dir, rules).Printed(exec.Moment{
+	placed, err := exec.Follow(dir, rules).InheritanceAt(exec.Moment{
 		Report: int64(len(lines)), PrintedBefore: int64(len(before)), PrintedBy: int64(len(before + around)), Step: 3,
 	})
 	var got []protocol.Point

@@ -62,10 +62,10 @@ func processIdentity(pid int) string {
 	return bootID() + "/" + st.start
 }
 
-// Place identifies a file or directory by the machine's boot, the device and the inode number. It
+// FileIdentity identifies a file or directory by the machine's boot, the device and the inode number. It
 // distinguishes the file from all copies, on this machine and on others, until the machine boots
 // again. It is empty where one of the three is not known.
-func Place(path string) string {
+func FileIdentity(path string) string {
 	var st unix.Stat_t
 	if bootID() == unknownBoot || unix.Stat(path, &st) != nil {
 		return ""
@@ -176,9 +176,9 @@ func pids() []int {
 	return list
 }
 
-// Families returns the processes of each of the leaders: the leader, and what it and its children have
+// ProcessTrees returns the processes of each of the leaders: the leader, and what it and its children have
 // started, also in groups of their own. ok is false where the system does not tell.
-func Families(leaders []int) (families map[int][]int, ok bool) {
+func ProcessTrees(leaders []int) (families map[int][]int, ok bool) {
 	all := map[int]procStat{}
 	for _, pid := range pids() {
 		if st, ok := readStat(pid); ok && !st.zombie {

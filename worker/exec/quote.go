@@ -40,4 +40,4 @@ func shownLines(text string) (lines []string) {
 	return lines
 }
 
-func quoteLine(line string) string { return scrape.Quote(string(scrape.PlainText([]byte(line))), 0) }
+func quoteLine(line string) string { return scrape.Excerpt(string(scrape.PlainText([]byte(line))), 0) }

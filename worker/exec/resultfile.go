@@ -8,8 +8,8 @@ import (
 	"swath/scrape"
 )
 
-// AsOutput returns the content of a result file in a form that is read like printed output, and reports whether the file is JSON.
-func AsOutput(name, content string) (text string, isJSON bool) {
+// ResultFileAsOutput returns the content of a result file in a form that is read like printed output, and reports whether the file is JSON.
+func ResultFileAsOutput(name, content string) (text string, isJSON bool) {
 	content = strings.TrimPrefix(content, "\ufeff")
 	if text, ok := scrape.FromJSONFile(content); ok {
 		return text, true

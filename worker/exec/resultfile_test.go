@@ -35,7 +35,7 @@ func TestResultFilesAreReadLikePrintedOutput(t *testing.T) {
 		{"r.csv", "\ufeffepoch;acc\r\n1;0,8\r\n2;0,9\r\n", "acc", []float64{0.8, 0.9}},
 		{"r.csv", "fold,acc\n0,0.7\n1,0.9\nmean,0.8\n", "acc", []float64{0.8}},
 	} {
-		text, _ := AsOutput(c.file, c.content)
+		text, _ := ResultFileAsOutput(c.file, c.content)
 		points, _, doubts, err := ReadOutput([]sweeps.MetricRule{{Name: c.metric}}, strings.NewReader(text), strings.NewReader(""))
 		var got []float64
 		for _, p := range points {

@@ -16,8 +16,8 @@ import (
 // curve, and replaces the part that the script repeats. The report marks every line at which an attempt resumed, so the next attempt
 // arrives at the same curves by reading it.
 
-// Resumed is how an attempt has continued the curves that it inherited.
-type Resumed struct {
+// ResumeState is how an attempt has continued the curves that it inherited.
+type ResumeState struct {
 	Line   int64           `json:"line,omitempty"`   // the last line of the report at which an attempt resumed; 0 for none
 	Joined map[string]bool `json:"joined,omitempty"` // the metrics that have had a value since
 	// Restarted has the metrics whose whole curve was replaced, each with the number of values that it had.
@@ -30,14 +30,14 @@ type Resumed struct {
 	Single map[string]singleValue `json:"single,omitempty"`
 }
 
-func (r Resumed) clone() Resumed {
+func (r ResumeState) clone() ResumeState {
 	r.Joined, r.Restarted, r.Single = maps.Clone(r.Joined), maps.Clone(r.Restarted), maps.Clone(r.Single)
 	return r
 }
 
 // StartedOver reports whether the script trained from the beginning although it had a checkpoint. A single value of another metric than
 // the objective proves nothing, because scripts log constants at every start.
-func (r Resumed) StartedOver(objective string) bool {
+func (r ResumeState) StartedOver(objective string) bool {
 	for metric, values := range r.Restarted {
 		if metric == objective || values > 1 {
 			return true
@@ -47,12 +47,12 @@ func (r Resumed) StartedOver(objective string) bool {
 }
 
 // ProvesRestart is StartedOver without the case that a script which resumed correctly can also cause.
-func (r Resumed) ProvesRestart(objective string) bool {
+func (r ResumeState) ProvesRestart(objective string) bool {
 	return r.StartedOver("") || r.Restarted[objective] > 0
 }
 
-// Placed is a point, and where the training was when the script printed it.
-type Placed struct {
+// PlacedPoint is a point, and where the training was when the script printed it.
+type PlacedPoint struct {
 	protocol.Point
 	Place       protocol.Place
 	statedPlace protocol.Place // like Place, but a reported value has its epoch, and no step that only counts values
@@ -60,21 +60,21 @@ type Placed struct {
 }
 
 // Line returns the point's line in the report; 0 if the attempt itself printed it.
-func (p Placed) Line() int64 { return p.line }
+func (p PlacedPoint) Line() int64 { return p.line }
 
 // placePoint returns a point that the reader of a stream has just found.
-func (t *Tail) placePoint(stream int, p protocol.Point) Placed {
+func (t *Tail) placePoint(stream int, p protocol.Point) PlacedPoint {
 	at := t.streams[stream].Place(p)
-	return Placed{Point: p, Place: at, statedPlace: at}
+	return PlacedPoint{Point: p, Place: at, statedPlace: at}
 }
 
 // curves is the state with which a Tail joins new values to inherited curves.
 type curves struct {
-	Resumed
+	ResumeState
 	follower *Follower
 	// A Tail may begin anywhere, so it has the inherited curves read by another Tail, whose history is not nil.
 	replay  *Tail
-	history map[string][]Placed
+	history map[string][]PlacedPoint
 	err     error // of replay
 	shifts  map[string]stepShift
 }
@@ -86,11 +86,11 @@ type stepShift struct{ offset, lastStep int64 }
 func (t *Tail) spliceRecord(rec protocol.Record, points []protocol.Point) []protocol.Point {
 	if t.curves.Line > 0 || t.curves.history != nil {
 		from := origin{t.curves.Line, rec.Line, source{rec.Printed, rec.Logged}}
-		points = t.splice(points, func(p protocol.Point) Placed {
+		points = t.splice(points, func(p protocol.Point) PlacedPoint {
 			if rec.Printed {
-				return Placed{p, rec.Place, rec.Place, from}
+				return PlacedPoint{p, rec.Place, rec.Place, from}
 			}
-			return Placed{p, protocol.Place{Epoch: -1, Step: float64(p.Step)}, rec.Place, from}
+			return PlacedPoint{p, protocol.Place{Epoch: -1, Step: float64(p.Step)}, rec.Place, from}
 		})
 	}
 	if rec.Resumed {
@@ -105,7 +105,7 @@ func (t *Tail) spliceRecord(rec protocol.Record, points []protocol.Point) []prot
 }
 
 // splice returns the points to record for the values of a line. Where a value cuts an inherited curve, the rest of the curve is sent again.
-func (t *Tail) splice(points []protocol.Point, place func(protocol.Point) Placed) []protocol.Point {
+func (t *Tail) splice(points []protocol.Point, place func(protocol.Point) PlacedPoint) []protocol.Point {
 	c := &t.curves
 	if c.Line == 0 && c.history == nil {
 		return points
@@ -114,7 +114,7 @@ func (t *Tail) splice(points []protocol.Point, place func(protocol.Point) Placed
 	for _, p := range points {
 		own, isFirst := place(p), c.Line > 0 && !c.Joined[p.Metric] && !p.Anew
 		earlier, cut := t.joinInheritedCurve(&own)
-		var recorded []Placed
+		var recorded []PlacedPoint
 		var replace bool
 		if isFirst {
 			if !cut {
@@ -140,7 +140,7 @@ func (t *Tail) splice(points []protocol.Point, place func(protocol.Point) Placed
 
 // joinInheritedCurve compares the first new value of a metric with the inherited curve. If the value repeats a part of the curve, it corrects
 // its step and returns the points before that part.
-func (t *Tail) joinInheritedCurve(p *Placed) (kept []Placed, cut bool) {
+func (t *Tail) joinInheritedCurve(p *PlacedPoint) (kept []PlacedPoint, cut bool) {
 	c := &t.curves
 	if s, has := c.shifts[p.Metric]; has {
 		if p.Step == s.lastStep {
@@ -186,10 +186,10 @@ func (t *Tail) joinInheritedCurve(p *Placed) (kept []Placed, cut bool) {
 }
 
 // firstRepeatedIndex returns the index of the first point of a curve that a training repeats if it continues with p; the curve's length for none.
-func firstRepeatedIndex(curve []Placed, p Placed) int {
+func firstRepeatedIndex(curve []PlacedPoint, p PlacedPoint) int {
 	if len(curve) > 1 && p.Place == protocol.Nowhere {
 		// Without steps, the only evidence is that a seeded training reproduces its first value.
-		same := func(other Placed) bool { return other.Value == p.Value }
+		same := func(other PlacedPoint) bool { return other.Value == p.Value }
 		if same(curve[0]) && !slices.ContainsFunc(curve[1:], same) {
 			return 0
 		}
@@ -211,7 +211,7 @@ func firstRepeatedIndex(curve []Placed, p Placed) int {
 }
 
 // inheritedCurves returns the curves up to the line at which the attempt resumed.
-func (c *curves) inheritedCurves() map[string][]Placed {
+func (c *curves) inheritedCurves() map[string][]PlacedPoint {
 	if c.history != nil {
 		return c.history
 	}
@@ -221,7 +221,7 @@ func (c *curves) inheritedCurves() map[string][]Placed {
 			c.err = err
 			return nil
 		}
-		c.replay, replay.curves.history = replay, map[string][]Placed{}
+		c.replay, replay.curves.history = replay, map[string][]PlacedPoint{}
 	}
 	for c.replay.curves.Line < c.Line {
 		rec, err := c.replay.report.Next()
@@ -267,8 +267,8 @@ func (f *Follower) PositionAt(then Moment) (Position, error) {
 	}
 	defer func() { _ = t.Close() }() // opened for reading
 	t.report.Until(then.Report)
-	t.streams[0].Until(then.PrintedBy)
-	t.streams[1].Until(then.ErrorsBy)
+	t.streams[0].TruncateAt(then.PrintedBy)
+	t.streams[1].TruncateAt(then.ErrorsBy)
 	for {
 		if b, err := t.Read(pointsBatch); err != nil || len(b.Points) == 0 {
 			return t.lastPosition, err
@@ -279,9 +279,9 @@ func (f *Follower) PositionAt(then Moment) (Position, error) {
 // pointsBatch is how many points are read at a time where they are not kept.
 const pointsBatch = 1000
 
-// PointsAfter reports whether the attempt has reported or printed a metric after a moment. The values of
+// HasPointsAfter reports whether the attempt has reported or printed a metric after a moment. The values of
 // loggers reach the report late, so they count only if they were logged after the given time.
-func (f *Follower) PointsAfter(after Moment, since time.Time) (bool, error) {
+func (f *Follower) HasPointsAfter(after Moment, since time.Time) (bool, error) {
 	from, err := f.PositionAt(after)
 	if err != nil {
 		return false, err
@@ -297,7 +297,7 @@ func (f *Follower) PointsAfter(after Moment, since time.Time) (bool, error) {
 			return false, err
 		}
 		for _, p := range b.Points {
-			if logged, _ := b.Next.Unprinted(p.Metric); logged == "" || p.Time.After(since) {
+			if logged, _ := b.Next.UnprintedSource(p.Metric); logged == "" || p.Time.After(since) {
 				return true, nil
 			}
 		}

@@ -39,7 +39,7 @@ func resumeChain(t *testing.T, attempts []string) (curve string, startedOver boo
 		}
 		check(os.WriteFile(logFile(dir, Stdout), []byte(stdout), 0o600))
 		check(os.WriteFile(ReportFile(dir), report, 0o600))
-		printed, err := Follow(dir, sweeps.WithFinalValues(rules, !strings.HasPrefix(lines, "released;"))).Printed(Moment{Report: int64(len(report)), PrintedBefore: int64(len(stdout)), PrintedBy: int64(len(stdout))})
+		printed, err := Follow(dir, sweeps.WithFinalValues(rules, !strings.HasPrefix(lines, "released;"))).InheritanceAt(Moment{Report: int64(len(report)), PrintedBefore: int64(len(stdout)), PrintedBy: int64(len(stdout))})
 		check(err)
 		report, err = printed.AddTo(append(report, announcement...))
 		check(err)

@@ -6,10 +6,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Reusable reports whether a later attempt in the same directory can reuse a file of an
+// IsReusable reports whether a later attempt in the same directory can reuse a file of an
 // attempt that has ended. Parameters can be reused, as they are overwritten. Output can be
 // reused if it is empty and no process can write to it any more.
-func Reusable(attemptDir, name string) bool {
+func IsReusable(attemptDir, name string) bool {
 	path := filepath.Join(attemptDir, name)
 	switch path {
 	case ParamsFile(attemptDir), ConfigFile(attemptDir):

@@ -49,11 +49,11 @@ const portCheckValidity = time.Second
 // can start, listen and accept a connection.
 const minPortUseTime = 20 * time.Millisecond
 
-// Seat takes a seat for the command. It returns the command with the seat's slot and port filled
+// TakeSeat takes a seat for the command. It returns the command with the seat's slot and port filled
 // in, and a function that frees the seat when the attempt has ended. The function's argument says
 // whether the attempt may have used its port. [Command.Launch] takes a seat itself for a command
 // that has none.
-func (c Command) Seat(base []string) (Command, func(usedPort bool)) {
+func (c Command) TakeSeat(base []string) (Command, func(usedPort bool)) {
 	s := takeSeat()
 	slot := strconv.Itoa(s.slot)
 	c.Seated = true

@@ -30,7 +30,7 @@ type source struct{ printed, logged bool }
 
 // mergeFirstValue returns the points to record for an attempt's first value of a metric, and whether they replace the series. earlier is the part
 // of the inherited series that the value follows, and cut says that there was more.
-func (c *curves) mergeFirstValue(earlier []Placed, own Placed, cut bool) (points []Placed, replace bool) {
+func (c *curves) mergeFirstValue(earlier []PlacedPoint, own PlacedPoint, cut bool) (points []PlacedPoint, replace bool) {
 	_, wasSingle := c.Single[own.Metric]
 	delete(c.Single, own.Metric)
 	oneEach := len(earlier) > 0 && len(slices.CompactFunc(slices.Clone(earlier), inOneAttempt)) == len(earlier)
@@ -39,7 +39,7 @@ func (c *curves) mergeFirstValue(earlier []Placed, own Placed, cut bool) (points
 		if cut || wasSingle {
 			return append(slices.Clip(earlier), own), true
 		}
-		return []Placed{own}, false
+		return []PlacedPoint{own}, false
 	}
 	if c.Single == nil {
 		c.Single = map[string]singleValue{}
@@ -56,25 +56,25 @@ func (c *curves) mergeFirstValue(earlier []Placed, own Placed, cut bool) (points
 		own.Step = earlier[0].Step
 	}
 	own.Rewound = false
-	return []Placed{own}, true
+	return []PlacedPoint{own}, true
 }
 
 // mergeLaterValue is mergeFirstValue for an attempt's later values.
-func (c *curves) mergeLaterValue(own Placed) (points []Placed, replace bool) {
+func (c *curves) mergeLaterValue(own PlacedPoint) (points []PlacedPoint, replace bool) {
 	first, is := c.Single[own.Metric]
 	if delete(c.Single, own.Metric); !is || own.Anew {
-		return []Placed{own}, own.Anew
+		return []PlacedPoint{own}, own.Anew
 	}
 	first.Point.Value = math.Float64frombits(first.Bits)
 	earlier := c.inheritedCurves()[own.Metric]
-	return append(slices.Clip(earlier[:min(first.Earlier, len(earlier))]), Placed{Point: first.Point}, own), true
+	return append(slices.Clip(earlier[:min(first.Earlier, len(earlier))]), PlacedPoint{Point: first.Point}, own), true
 }
 
-func inOneAttempt(a, b Placed) bool { return a.attempt == b.attempt }
+func inOneAttempt(a, b PlacedPoint) bool { return a.attempt == b.attempt }
 
 // isStartupValue reports whether a value repeats what the script reports when it starts. The signs are an unchanged value, or a first
 // value that preceded another metric's curve and a new one that is not ahead of that curve.
-func (c *curves) isStartupValue(earlier []Placed, own Placed) bool {
+func (c *curves) isStartupValue(earlier []PlacedPoint, own PlacedPoint) bool {
 	if isNextEpoch(earlier, own) && earlier[0].epoch() > 0 {
 		return false
 	}
@@ -105,18 +105,18 @@ func (c *curves) isStartupValue(earlier []Placed, own Placed) bool {
 
 // isFinalValue reports whether a value replaces the evaluation with which a shorter trial ended. If each trial added a single epoch,
 // nothing tells that evaluation from a curve, and the series stays a curve.
-func (c *curves) isFinalValue(earlier []Placed, own Placed) bool {
+func (c *curves) isFinalValue(earlier []PlacedPoint, own PlacedPoint) bool {
 	return earlier[len(earlier)-1].line < c.Continued && !isNextEpoch(earlier, own) && (c.Length == 0 || c.Length > int64(len(earlier))+1)
 }
 
 // isNextEpoch reports whether a series has a value for every epoch if it continues with p.
-func isNextEpoch(earlier []Placed, p Placed) bool {
+func isNextEpoch(earlier []PlacedPoint, p PlacedPoint) bool {
 	last := earlier[len(earlier)-1].epoch()
 	return last >= 0 && p.epoch() == last+1 && p.epoch() <= float64(len(earlier)+1)
 }
 
 // epoch returns the epoch that the script stated, or else the step; -1 for neither.
-func (p Placed) epoch() float64 {
+func (p PlacedPoint) epoch() float64 {
 	if p.statedPlace.Epoch >= 0 {
 		return p.statedPlace.Epoch
 	}

@@ -41,7 +41,7 @@ func TestProcessesThatLeftTheGroupAreEnded(t *testing.T) {
 				defer func() { _ = f.Close() }() // nothing was written
 			}
 			file := filepath.Join(spec.AttemptDir, "child")
-			testutil.Until(t, "the child", exists(file))
+			testutil.WaitUntil(t, "the child", exists(file))
 			pid, err := strconv.Atoi(strings.TrimSpace(read(t, file)))
 			if err != nil {
 				t.Fatal(err)
@@ -54,7 +54,7 @@ func TestProcessesThatLeftTheGroupAreEnded(t *testing.T) {
 				t.Errorf("outcome %+v", o)
 			}
 			if !c.stays { // that it is dead is seen a moment later
-				testutil.Until(t, "the child's end", func() bool { return !running(pid) })
+				testutil.WaitUntil(t, "the child's end", func() bool { return !running(pid) })
 			} else if !running(pid) {
 				t.Error("the child was ended, though it had done with the attempt")
 			}
@@ -65,7 +65,7 @@ func TestProcessesThatLeftTheGroupAreEnded(t *testing.T) {
 // An inherited descriptor shares its open file description with the worker's, and a lease on that description ignores it.
 func TestAttemptIsNotSilentWhileALeftoverProcessCanWrite(t *testing.T) {
 	spec := shell(t, `setsid sh -c 'echo $$ > child.tmp; mv child.tmp child; exec sleep 1000' & while [ ! -e child ]; do sleep 0.005; done`)
-	silent := start(t, spec).Silent()
+	silent := start(t, spec).WasSilent()
 	pid, err := strconv.Atoi(strings.TrimSpace(read(t, filepath.Join(spec.AttemptDir, "child"))))
 	if err != nil {
 		t.Fatal(err)

@@ -61,7 +61,7 @@ func TestTailJoinsReportAndStdout(t *testing.T) {
 	dir := t.TempDir()
 	rules := []sweeps.MetricRule{{Name: "loss"}, {Name: "acc"}, {Name: "lr", Pattern: `rate (\S+)`}}
 	tail := openTail(t, dir, rules, exec.Position{})
-	if b := mustRead(t, tail, 100); !b.Empty() {
+	if b := mustRead(t, tail, 100); !b.IsEmpty() {
 		t.Fatalf("batch %+v of nothing", b)
 	}
 	appendTo(t, filepath.Join(dir, "stdout"), "epoch=1 loss=9 acc=0.5 rate 1e-3\nepoch=2 loss=8 acc=0.6\nepoch=3 acc=0.")
@@ -207,7 +207,7 @@ func TestATailThatIsRestoredLosesAndRepeatsNothing(t *testing.T) {
 				}
 				tail = openTail(t, dir, rules, at)
 			}
-			if b.Empty() {
+			if b.IsEmpty() {
 				return
 			}
 		}

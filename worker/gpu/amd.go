@@ -17,7 +17,7 @@ import (
 // readAMD asks rocm-smi, or amd-smi if rocm-smi is not installed, as since ROCm 10.
 func readAMD(ctx context.Context) (Reading, error) {
 	out, err := runTool(ctx, "rocm-smi", "--showuniqueid", "--showproductname", "--showmeminfo", "vram", "--showuse", "--showpower", "--showpids", "--json")
-	if errors.Is(err, ErrNone) {
+	if errors.Is(err, ErrNoTool) {
 		return readAMDSMI(ctx)
 	}
 	if err != nil {

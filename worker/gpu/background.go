@@ -15,8 +15,8 @@ const (
 
 // Background remembers what other programs do on each device. The zero value is ready to use.
 type Background struct {
-	// Claimed returns how many parts of a device other workers have claimed. It may be nil.
-	Claimed func(id string) int
+	// ClaimedParts returns how many parts of a device other workers have claimed. It may be nil.
+	ClaimedParts func(id string) int
 
 	devices map[string]deviceHistory
 }
@@ -31,7 +31,7 @@ type deviceHistory struct {
 	hasLargeProcess   bool
 }
 
-// Observe records a reading. For [Set.Strangers], it returns the reading with each device's highest recent utilization, and without the
+// Observe records a reading. For [Set.BusyReasons], it returns the reading with each device's highest recent utilization, and without the
 // processes beside which trials may run.
 func (b *Background) Observe(r Reading, trials []Trial) Reading {
 	if b.devices == nil {
@@ -117,10 +117,10 @@ func (d Device) splitHarmlessProcesses(all []Process, hasTrial bool) (harmless, 
 
 // claimsAccountFor reports whether the shares that other workers have claimed account for some processes. The claims then decide what else fits.
 func (b *Background) claimsAccountFor(d Device, list []Process) bool {
-	if len(list) == 0 || b.Claimed == nil {
+	if len(list) == 0 || b.ClaimedParts == nil {
 		return false
 	}
-	share := float64(b.Claimed(d.ID)) / sweeps.WholeGPU
+	share := float64(b.ClaimedParts(d.ID)) / sweeps.WholeGPU
 	return share > 0 && share < 1 && totalMemory(list) <= int64(share*float64(d.Memory))+maxContextMemory
 }
 
@@ -137,18 +137,18 @@ func totalMemory(list []Process) (total int64) {
 	return total
 }
 
-// Held returns how much of an available device's memory trials cannot have. File cache does not count, because the kernel
+// UnavailableMemory returns how much of an available device's memory trials cannot have. File cache does not count, because the kernel
 // evicts it.
-func (b *Background) Held(id string) int64 { return b.devices[id].unavailableMemory }
+func (b *Background) UnavailableMemory(id string) int64 { return b.devices[id].unavailableMemory }
 
-// Left returns the free memory of a device that large, idle processes occupy; otherwise 0.
-func (b *Background) Left(id string) int64 { return b.devices[id].freeMemory }
+// FreeMemory returns the free memory of a device that large, idle processes occupy; otherwise 0.
+func (b *Background) FreeMemory(id string) int64 { return b.devices[id].freeMemory }
 
-// Crowded reports whether the last reading had a large process of another program on a device.
-func (b *Background) Crowded(id string) bool { return b.devices[id].hasLargeProcess }
+// HasLargeProcess reports whether the last reading had a large process of another program on a device.
+func (b *Background) HasLargeProcess(id string) bool { return b.devices[id].hasLargeProcess }
 
-// Unused reports whether a reading shows that a trial uses none of its devices. It is false if the reading cannot tell.
-func (b *Background) Unused(r Reading, t Trial, trials []Trial) bool {
+// IsUnusedByTrial reports whether a reading shows that a trial uses none of its devices. It is false if the reading cannot tell.
+func (b *Background) IsUnusedByTrial(r Reading, t Trial, trials []Trial) bool {
 	for _, p := range r.Processes {
 		if !t.hasDevice(p.GPU) {
 			continue

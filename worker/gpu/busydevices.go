@@ -25,13 +25,13 @@ func (t Trial) hasDevice(id string) bool {
 // computes uses more for its context alone.
 const negligibleMemory = 100 << 20
 
-// Strangers returns, by the device's ID, who else uses a device of the set. Devices without
+// BusyReasons returns, by the device's ID, who else uses a device of the set. Devices without
 // foreign processes are not in the map. A process belongs to a trial if one of its ancestors is the
 // trial's process, or if it has the trial's environment. On a device that the trial was not
 // given, the process is foreign. So a trial that asked for no GPU and uses one counts as
 // foreign. Where processes cannot be seen, as in many containers, the device's memory and
 // utilization decide; see hiddenjobs.go.
-func (s Set) Strangers(r Reading, trials []Trial) map[string]string {
+func (s Set) BusyReasons(r Reading, trials []Trial) map[string]string {
 	busy := map[string]string{}
 
 	for _, d := range s.Devices {

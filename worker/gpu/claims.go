@@ -28,8 +28,8 @@ type Claims struct {
 	partsBySlot map[claimSlot]int // the size of each, in parts of a device
 }
 
-// Take publishes a claim. The caller then checks [Claims.Fits], unless its trial is running already.
-func (c *Claims) Take(shares []sweeps.GPUShare) (release func()) {
+// Acquire publishes a claim. The caller then checks [Claims.Fits], unless its trial is running already.
+func (c *Claims) Acquire(shares []sweeps.GPUShare) (release func()) {
 	if c.partsBySlot == nil {
 		c.partsBySlot = map[claimSlot]int{}
 	}
@@ -61,8 +61,8 @@ func (c *Claims) Take(shares []sweeps.GPUShare) (release func()) {
 	}
 }
 
-// OfOthers returns how many parts of a device other workers have claimed.
-func (c *Claims) OfOthers(id string) (parts int) {
+// PartsClaimedByOthers returns how many parts of a device other workers have claimed.
+func (c *Claims) PartsClaimedByOthers(id string) (parts int) {
 	isHeld, done := newSocketProbe()
 	defer done()
 	for s := (claimSlot{gpu: id}); s.number < maxClaimSlots; s.number++ {
@@ -85,6 +85,6 @@ func (c *Claims) Fits(id string, more int) bool {
 			more += parts
 		}
 	}
-	others := c.OfOthers(id)
+	others := c.PartsClaimedByOthers(id)
 	return others == 0 || others+more <= sweeps.WholeGPU
 }

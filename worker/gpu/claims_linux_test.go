@@ -15,9 +15,9 @@ func TestClaimsOfSeveralWorkersAddUp(t *testing.T) {
 	id := rand.Text()
 	var anna, ben Claims
 	share := []sweeps.GPUShare{{GPU: id, Part: third}}
-	first, second := anna.Take(share), anna.Take(share)
-	if ben.OfOthers(id) != 2*third || anna.OfOthers(id) != 0 || !ben.Fits(id, third) || ben.Fits(id, sweeps.WholeGPU/2) {
-		t.Errorf("the workers see the claims %d and %d", ben.OfOthers(id), anna.OfOthers(id))
+	first, second := anna.Acquire(share), anna.Acquire(share)
+	if ben.PartsClaimedByOthers(id) != 2*third || anna.PartsClaimedByOthers(id) != 0 || !ben.Fits(id, third) || ben.Fits(id, sweeps.WholeGPU/2) {
+		t.Errorf("the workers see the claims %d and %d", ben.PartsClaimedByOthers(id), anna.PartsClaimedByOthers(id))
 	}
 	first()
 	second()
@@ -37,13 +37,13 @@ func TestConcurrentClaimsNeverExceedADevice(t *testing.T) {
 				if !c.Fits(id, part) {
 					continue
 				}
-				release := c.Take([]sweeps.GPUShare{{GPU: id, Part: part}})
+				release := c.Acquire([]sweeps.GPUShare{{GPU: id, Part: part}})
 				if c.Fits(id, 0) {
 					granted.Add(1)
 					if total := used.Add(int64(part)); total > sweeps.WholeGPU {
 						t.Errorf("%d parts are in use", total)
 					}
-					c.OfOthers(id) // takes a while
+					c.PartsClaimedByOthers(id) // takes a while
 					used.Add(-int64(part))
 				}
 				release()
@@ -78,9 +78,9 @@ func TestWhichNeighborsBlockADevice(t *testing.T) {
 		"within its share":     {reading: readingWith(stranger, 10240, 90), claimed: sweeps.WholeGPU / 2, crowded: true},
 		"beyond its share":     {reading: readingWith(stranger, 30000, 90), claimed: sweeps.WholeGPU / 2, busy: true, crowded: true},
 	} {
-		b := Background{Claimed: func(string) int { return c.claimed }}
-		why := Set{Devices: c.reading.Devices}.Strangers(b.Observe(c.reading, nil), nil)["a"]
-		if why != "" != c.busy || b.Crowded("a") != c.crowded || b.Held("a") != c.held<<20 || b.Left("a") != c.left<<20 {
+		b := Background{ClaimedParts: func(string) int { return c.claimed }}
+		why := Set{Devices: c.reading.Devices}.BusyReasons(b.Observe(c.reading, nil), nil)["a"]
+		if why != "" != c.busy || b.HasLargeProcess("a") != c.crowded || b.UnavailableMemory("a") != c.held<<20 || b.FreeMemory("a") != c.left<<20 {
 			t.Errorf("%s: busy %q, %+v", name, why, b.devices["a"])
 		}
 	}
@@ -104,7 +104,7 @@ func TestADeviceIsUnusedOnlyIfTheReadingShowsIt(t *testing.T) {
 	} {
 		var b Background
 		b.Observe(readingWith(0, 300, 0), nil) // a desktop
-		if got := b.Unused(c.reading, trial, []Trial{trial}); got != c.want {
+		if got := b.IsUnusedByTrial(c.reading, trial, []Trial{trial}); got != c.want {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

@@ -45,7 +45,7 @@ func Find(ctx context.Context, want string, lookup func(string) (string, bool)) 
 	r, err := Read(ctx)
 	set := Set{Vendor: r.Vendor, Devices: visibleDevices(r, lookup), Numbered: r.matchesCUDANumbering()}
 	switch {
-	case errors.Is(err, ErrNone):
+	case errors.Is(err, ErrNoTool):
 		set.Vendor = ""
 		if want != "" && want != "all" {
 			return devicesFromFlag(want, lookup)
@@ -53,7 +53,7 @@ func Find(ctx context.Context, want string, lookup func(string) (string, bool)) 
 	case err != nil:
 		set.Unknown, set.Note = true, "cannot detect its GPUs: "+err.Error()
 	default:
-		notes := slices.Clone(r.Closed)
+		notes := slices.Clone(r.UnavailableReasons)
 		if len(set.Devices) < len(r.Devices) {
 			notes = append(notes, fmt.Sprintf("the worker's environment makes only %d of %d GPUs visible", len(set.Devices), len(r.Devices)))
 		}
@@ -196,7 +196,7 @@ func describeDevices(devices []Device) string {
 // devicesFromFlag makes the devices that --gpus asks for on a machine without a tool to ask.
 // A count selects the first devices of an inherited CUDA_VISIBLE_DEVICES, because the others may belong to another job.
 func devicesFromFlag(want string, lookup func(string) (string, bool)) (Set, error) {
-	set := Set{Restricted: true, Note: "its GPUs are taken from --gpus: " + ErrNone.Error()}
+	set := Set{Restricted: true, Note: "its GPUs are taken from --gpus: " + ErrNoTool.Error()}
 	names, listed := strings.CutPrefix(want, "device=")
 	n, err := strconv.Atoi(want)
 	inherited, limited := lookup("CUDA_VISIBLE_DEVICES")
@@ -252,8 +252,8 @@ func (r Reading) hasAmbiguousOrder(lookup func(string) (string, bool)) bool {
 		slices.ContainsFunc(r.Devices, func(d Device) bool { return d.Model != r.Devices[0].Model })
 }
 
-// Share sets the memory of devices that have none of their own to the machine's.
-func (s Set) Share(memory int64) {
+// SetUnifiedMemory sets the memory of devices that have none of their own to the machine's.
+func (s Set) SetUnifiedMemory(memory int64) {
 	for i := range s.Devices {
 		if s.Devices[i].Unified {
 			s.Devices[i].Memory = memory

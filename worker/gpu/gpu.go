@@ -44,32 +44,32 @@ type Process struct {
 
 // Reading is what the tools said.
 type Reading struct {
-	Vendor    Vendor // of all devices
-	Devices   []Device
-	Processes []Process
-	Partial   bool     // a device did not answer, and is missing
-	Closed    []string // why other devices are left out: no program can use them
+	Vendor             Vendor // of all devices
+	Devices            []Device
+	Processes          []Process
+	Partial            bool     // a device did not answer, and is missing
+	UnavailableReasons []string // why other devices are left out: no program can use them
 }
 
 // Timeout is how long a tool may take. A driver that has to be loaded first takes
 // seconds; one that hangs never answers.
 const Timeout = 20 * time.Second
 
-// ErrNone is what Read returns where there is no tool to ask: a machine without GPUs.
-var ErrNone = errors.New("none of nvidia-smi, rocm-smi and amd-smi is installed")
+// ErrNoTool is what Read returns where there is no tool to ask: a machine without GPUs.
+var ErrNoTool = errors.New("none of nvidia-smi, rocm-smi and amd-smi is installed")
 
 // Read asks the tools for the devices, in the order of the PCI bus, and for the processes
 // on them. An error says that an installed tool does not answer, or is [ErrNoTool].
 func Read(ctx context.Context) (Reading, error) {
 	r, err := readNVIDIA(ctx)
-	if err == nil && len(r.Devices)+len(r.Closed) > 0 {
+	if err == nil && len(r.Devices)+len(r.UnavailableReasons) > 0 {
 		return r, nil
 	}
 	amd, amdErr := readAMD(ctx)
 	switch {
 	case amdErr == nil && len(amd.Devices) > 0:
 		return amd, nil
-	case !errors.Is(err, ErrNone):
+	case !errors.Is(err, ErrNoTool):
 		return r, err
 	default:
 		return amd, amdErr
@@ -95,7 +95,7 @@ func runTool(ctx context.Context, tool string, args ...string) (string, error) {
 		path, err = exec.LookPath(filepath.Join(wslTools, tool))
 	}
 	if err != nil {
-		return "", ErrNone
+		return "", ErrNoTool
 	}
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()

@@ -40,7 +40,7 @@ func TestReadsRecordings(t *testing.T) {
 		}},
 		"mig-empty": {Vendor: NVIDIA, Devices: []Device{
 			{GPU: sweeps.GPU{ID: gpu2, Index: 1, Model: "NVIDIA A100-SXM4-40GB", Memory: 40960 * mib}, Used: 3 * mib, Bus: "00000000:41:00.0"},
-		}, Closed: []string{"GPU 0 is unavailable, because it is in MIG mode and has no instances (create some with nvidia-smi mig -cgi, or disable MIG with nvidia-smi -i 0 -mig 0)"}},
+		}, UnavailableReasons: []string{"GPU 0 is unavailable, because it is in MIG mode and has no instances (create some with nvidia-smi mig -cgi, or disable MIG with nvidia-smi -i 0 -mig 0)"}},
 		"mig-shared": {Vendor: NVIDIA, Devices: []Device{
 			{GPU: sweeps.GPU{ID: mig1, Model: "NVIDIA A100-SXM4-40GB MIG 1c.3g.20gb", Memory: 6333333333, Group: gpu1}, Parent: gpu1},
 			{GPU: sweeps.GPU{ID: mig2, Model: "NVIDIA A100-SXM4-40GB MIG 2c.3g.20gb", Memory: 12666666666, Group: gpu1}, Parent: gpu1},
@@ -49,7 +49,7 @@ func TestReadsRecordings(t *testing.T) {
 		}},
 		"modes": {Vendor: NVIDIA, Devices: []Device{
 			{GPU: sweeps.GPU{ID: gpu1, Model: "NVIDIA A100-SXM4-40GB", Memory: 40960 * mib, Exclusive: true}, Bus: "00000000:01:00.0"},
-		}, Closed: []string{"GPU 1 is unavailable, because its compute mode is Prohibited (to enable it, run nvidia-smi -i 1 -c DEFAULT)"}},
+		}, UnavailableReasons: []string{"GPU 1 is unavailable, because its compute mode is Prohibited (to enable it, run nvidia-smi -i 1 -c DEFAULT)"}},
 		"gb10": {Vendor: NVIDIA, Devices: []Device{{GPU: sweeps.GPU{ID: gpu1, Model: "NVIDIA GB10"}, Bus: "0000000F:01:00.0", Unified: true}}},
 		"lost": {Vendor: NVIDIA, Devices: []Device{
 			{GPU: sweeps.GPU{ID: gpu1, Model: "NVIDIA H200", Memory: 143771 * mib}, Bus: "00000000:01:00.0"},
@@ -95,7 +95,7 @@ func TestDriversThatDoNotAnswer(t *testing.T) {
 		t.Errorf("%+v, %v", set, err)
 	}
 	t.Setenv("PATH", t.TempDir())
-	if _, err := Read(t.Context()); !errors.Is(err, ErrNone) {
+	if _, err := Read(t.Context()); !errors.Is(err, ErrNoTool) {
 		t.Errorf("without any tool: %v", err)
 	}
 	if set, err := Find(t.Context(), "", noEnv); err != nil || len(set.Devices) > 0 || set.Note != "" {
@@ -300,7 +300,7 @@ func TestStrangers(t *testing.T) {
 		"memory in use by a trial, not seen": {full, []Trial{holds}, ""},
 		"a device that fell off the bus":     {gone, nil, "no longer lists it"},
 	} {
-		got := set.Strangers(c.r, c.trials)
+		got := set.BusyReasons(c.r, c.trials)
 		if c.want == "" && len(got) > 0 || !strings.Contains(got[gpu1], c.want) || got[gpu2] != "" {
 			t.Errorf("%s: %v, want %q", name, got, c.want)
 		}

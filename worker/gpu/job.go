@@ -28,7 +28,7 @@ func FindForJob(ctx context.Context, want string, assigned bool, lookup func(str
 // at the same time, and a job's GPU is idle between its trials.
 func (s Set) pickDevices(n int, r Reading, reserve func(id string) bool) []Device {
 	s.Assigned = false
-	busy := s.Strangers(r, nil)
+	busy := s.BusyReasons(r, nil)
 	var picked []string
 	for _, takes := range []func(id string) bool{
 		func(id string) bool { return busy[id] == "" && reserve(id) },

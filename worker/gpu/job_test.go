@@ -42,10 +42,10 @@ func TestJobTrustsItsScheduler(t *testing.T) {
 		assigned, blocked bool
 	}{{"1", false, false}, {"all", true, false}, {"all", false, true}} {
 		set, err := FindForJob(t.Context(), c.want, c.assigned, func(string) (string, bool) { return "", false })
-		if busy := set.Strangers(r, nil); err != nil || len(set.Devices) != 1 || (len(busy) > 0) != c.blocked {
+		if busy := set.BusyReasons(r, nil); err != nil || len(set.Devices) != 1 || (len(busy) > 0) != c.blocked {
 			t.Errorf("%+v: the job has %d GPUs, and the busy ones are %v; error: %v", c, len(set.Devices), busy, err)
 		}
-		if len(set.Strangers(Reading{}, nil)) != 1 {
+		if len(set.BusyReasons(Reading{}, nil)) != 1 {
 			t.Errorf("%+v: a GPU that has disappeared is still offered", c)
 		}
 	}

@@ -32,7 +32,7 @@ func readNVIDIA(ctx context.Context) (Reading, error) {
 		mode = parseModes(modes)
 	}
 	if parts, err := runTool(ctx, "nvidia-smi", "-L"); err == nil {
-		r.Devices, r.Closed = expandMIGInstances(r.Devices, parseMIGInstances(parts), mode)
+		r.Devices, r.UnavailableReasons = expandMIGInstances(r.Devices, parseMIGInstances(parts), mode)
 	}
 	return r, nil
 }

@@ -2,8 +2,8 @@ package gpu
 
 import "swath/sweeps"
 
-// Use is what the devices of a trial did at the time of a reading. A field is nil if it is not known.
-type Use struct {
+// Usage is what the devices of a trial did at the time of a reading. A field is nil if it is not known.
+type Usage struct {
 	// Busy is the percentage of the time that the devices computed, whoever used them: the mean over the devices.
 	Busy *float64
 	// Power is the watts that the devices drew, whoever used them.
@@ -14,9 +14,9 @@ type Use struct {
 	Size *float64
 }
 
-// UseOf returns what the devices of one of the trials did. Where its processes cannot be seen, as in many containers, the memory
+// UsageOf returns what the devices of one of the trials did. Where its processes cannot be seen, as in many containers, the memory
 // is known only if the trial has the devices to itself.
-func (r Reading) UseOf(t Trial, trials []Trial) (u Use) {
+func (r Reading) UsageOf(t Trial, trials []Trial) (u Usage) {
 	own := map[string]int64{}
 	for _, p := range r.Processes {
 		if owner, _ := owningTrial(p.PID, trials); owner != nil && owner.Report == t.Report && p.Memory > 0 {

@@ -122,10 +122,10 @@ func TestMemoryWithoutAVisibleProcess(t *testing.T) {
 			if c.listed {
 				r.Processes = []Process{{GPU: gpu1, PID: 1<<22 + 1, Memory: c.used << 30}}
 			}
-			busy = set.Strangers(b.Observe(r, trials), trials)
+			busy = set.BusyReasons(b.Observe(r, trials), trials)
 		}
-		if (len(busy) > 0) != c.busy || b.Held(gpu1) != c.held<<30 {
-			t.Errorf("%s: busy %v with %d GiB held, want %v with %d", name, busy, b.Held(gpu1)>>30, c.busy, c.held)
+		if (len(busy) > 0) != c.busy || b.UnavailableMemory(gpu1) != c.held<<30 {
+			t.Errorf("%s: busy %v with %d GiB held, want %v with %d", name, busy, b.UnavailableMemory(gpu1)>>30, c.busy, c.held)
 		}
 	}
 }

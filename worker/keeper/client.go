@@ -17,8 +17,8 @@ import (
 
 // How long a keeper waits for an agent before it ends; see the package's rules.
 const (
-	Linger  = 10 * time.Second
-	Abandon = 24 * time.Hour
+	IdleTimeout    = 10 * time.Second
+	AbandonTimeout = 24 * time.Hour
 )
 
 // EnvPlace is the environment variable that turns a program which links this package into a
@@ -108,10 +108,10 @@ func (c *Client) greet(dec *gob.Decoder) (welcomeReply, error) {
 	return *m.Welcome, c.conn.socket.SetDeadline(time.Time{})
 }
 
-// Gone is closed when the keeper has died, or the connection to it has ended.
-func (c *Client) Gone() <-chan struct{} { return c.connClosed }
+// Done is closed when the keeper has died, or the connection to it has ended.
+func (c *Client) Done() <-chan struct{} { return c.connClosed }
 
-// Start asks the keeper to start an attempt, which the key names. [Process.Begun] waits for the result. An error that wraps [ErrGone] says that the
+// Start asks the keeper to start an attempt, which the key names. [Process.AwaitStart] waits for the result. An error that wraps [ErrGone] says that the
 // keeper has died: another one may start the attempt.
 func (c *Client) Start(key string, record Record, cmd exec.Command) (*Process, error) {
 	p := newProcess(c, key, cmd.AttemptDir)
@@ -128,7 +128,7 @@ func (c *Client) Start(key string, record Record, cmd exec.Command) (*Process, e
 	// Compatibility: needed for releases up to 026a5fd.
 	if !c.assignsSeats {
 		var leave func(bool)
-		cmd, leave = cmd.Seat(exec.BaseEnv())
+		cmd, leave = cmd.TakeSeat(exec.BaseEnv())
 		go func() { <-p.done; leave(true) }()
 	}
 	m := c.withKeysToForget(request{Start: &startRequest{key, record, cmd}})
@@ -166,19 +166,19 @@ func (c *Client) Quit() error {
 		select {
 		case <-end:
 		case <-deadline:
-			c.Leave()
+			c.Disconnect()
 			return errors.New("the keeper did not exit; one of its scripts may still be running")
 		}
 	}
-	c.Leave()
+	c.Disconnect()
 	if errors.Is(err, ErrGone) {
 		return nil // it had ended before
 	}
 	return err
 }
 
-// Leave closes the connection to the keeper, which keeps running its attempts.
-func (c *Client) Leave() {
+// Disconnect closes the connection to the keeper, which keeps running its attempts.
+func (c *Client) Disconnect() {
 	c.mu.Lock()
 	c.leaving = true
 	c.mu.Unlock()
@@ -289,19 +289,19 @@ func (p *Process) end(outcome sweeps.Outcome, ended time.Time) {
 // Pid is the leader's process id, which is the group's, too.
 func (p *Process) Pid() int { return p.pid }
 
-// Started is when the process was started; zero if the keeper, of an earlier version, does not
+// StartTime is when the process was started; zero if the keeper, of an earlier version, does not
 // tell.
-func (p *Process) Started() time.Time { return p.startTime }
+func (p *Process) StartTime() time.Time { return p.startTime }
 
 // Note tells users where the started program differs from the spec's; mostly empty.
 func (p *Process) Note() string { return p.note }
 
-// How says in which way the process was started, as [exec.Process.How] does; empty for an attempt that was adopted.
-func (p *Process) How() string { return p.startMethod }
+// StartMethod says in which way the process was started, as [exec.Process.StartMethod] does; empty for an attempt that was adopted.
+func (p *Process) StartMethod() string { return p.startMethod }
 
-// Begun waits until the attempt runs. An error says why the attempt was not started, like
+// AwaitStart waits until the attempt runs. An error says why the attempt was not started, like
 // that of [exec.Command.Start].
-func (p *Process) Begun() error {
+func (p *Process) AwaitStart() error {
 	select {
 	case <-p.startKnown:
 		return nil
@@ -322,8 +322,8 @@ func (p *Process) Wait() (sweeps.Outcome, time.Time) {
 // Done is closed when the attempt's end is known.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Silent waits for the attempt's end, and reports the same as [exec.Process.Silent].
-func (p *Process) Silent() bool {
+// WasSilent waits for the attempt's end, and reports the same as [exec.Process.WasSilent].
+func (p *Process) WasSilent() bool {
 	<-p.done
 	return p.silent
 }

@@ -53,7 +53,7 @@ func connect(t *testing.T, place string) (*Client, map[string]Attempt) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(c.Leave)
+	t.Cleanup(c.Disconnect)
 	attempts := map[string]Attempt{}
 	for _, a := range list {
 		attempts[a.Key] = a
@@ -78,7 +78,7 @@ func begin(t *testing.T, c *Client, key, script string) *Process {
 	t.Helper()
 	p, err := c.Start(key, record, shell(t, script))
 	if err == nil {
-		err = p.Begun()
+		err = p.AwaitStart()
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -133,7 +133,7 @@ func TestWhatPackageExecSaysComesThrough(t *testing.T) {
 	cmd.Path = filepath.Join(cmd.AttemptDir, "nothing")
 	p, err := c.Start("refused", record, cmd)
 	if err == nil {
-		err = p.Begun()
+		err = p.AwaitStart()
 	}
 	if o := exec.StartOutcome(err); err == nil || o.Class != sweeps.ClassSpec || !strings.Contains(o.Message, "nothing") {
 		t.Errorf("error %v", err)
@@ -161,11 +161,11 @@ func TestTheNextAgentIsTold(t *testing.T) {
 	stranger.Stop(sweeps.ClassCancelled, "") // which takes what is to be forgotten along
 	stranger.Wait()
 	stranger = begin(t, first, "stranger 2", "sleep 1000")
-	first.Leave()
+	first.Disconnect()
 	if err := os.WriteFile(gate+".2", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	testutil.Until(t, "the end on disk", func() bool { _, err := exec.LoadEnd(meanwhile.dir); return err == nil })
+	testutil.WaitUntil(t, "the end on disk", func() bool { _, err := exec.LoadEnd(meanwhile.dir); return err == nil })
 
 	second, attempts := connect(t, place)
 	if got := read(t, filepath.Join(runs.dir, record.File)); got != string(record.Content) {
@@ -184,7 +184,7 @@ func TestTheNextAgentIsTold(t *testing.T) {
 		t.Fatalf("runs: %+v", a)
 	}
 	second.Drop("stranger 2")
-	testutil.Until(t, "the end of the stranger", func() bool { return !alive(stranger.Pid()) })
+	testutil.WaitUntil(t, "the end of the stranger", func() bool { return !alive(stranger.Pid()) })
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -239,8 +239,8 @@ func TestSignalsAreTheAgents(t *testing.T) {
 	if !alive(p.Pid()) {
 		t.Error("the trainer was ended")
 	}
-	c.Leave()
-	testutil.Until(t, "the keeper to see that the agent left", func() bool {
+	c.Disconnect()
+	testutil.WaitUntil(t, "the keeper to see that the agent left", func() bool {
 		_, err := os.Stat(filepath.Join(p.dir, record.File))
 		return err == nil
 	})
@@ -261,15 +261,15 @@ func TestSchedulerWarnsKeeperWithoutAgent(t *testing.T) {
 	exists := func(path string) func() bool {
 		return func() bool { _, err := os.Stat(path); return err == nil }
 	}
-	testutil.Until(t, "the script to start", exists(filepath.Join(dir, "started")))
+	testutil.WaitUntil(t, "the script to start", exists(filepath.Join(dir, "started")))
 	pid := keeperPid(t, p.Pid())
-	c.Leave()
-	testutil.Until(t, "the keeper to see that the agent left", exists(filepath.Join(p.dir, record.File)))
+	c.Disconnect()
+	testutil.WaitUntil(t, "the keeper to see that the agent left", exists(filepath.Join(p.dir, record.File)))
 	for _, s := range []syscall.Signal{syscall.SIGUSR1, syscall.SIGTERM} {
 		if err := syscall.Kill(pid, s); err != nil {
 			t.Fatal(err)
 		}
-		testutil.Until(t, "the script to be stopped", exists(filepath.Join(dir, "signals")))
+		testutil.WaitUntil(t, "the script to be stopped", exists(filepath.Join(dir, "signals")))
 	}
 	if err := os.WriteFile(filepath.Join(dir, "saved"), nil, 0o644); err != nil {
 		t.Fatal(err)
@@ -311,7 +311,7 @@ func TestItEndsWhenNobodyComes(t *testing.T) {
 	t.Setenv(envLinger, "2s")
 	c := spawn(t, t.TempDir())
 	begin(t, c, "x", "true").Wait()
-	c.Leave()
+	c.Disconnect()
 	<-c.keeperReaped
 }
 
@@ -345,7 +345,7 @@ func TestAKeeperThatHangsIsReplaced(t *testing.T) {
 	before := timeout
 	timeout = 50 * time.Millisecond
 	defer func() { timeout = before }()
-	c.Leave()
+	c.Disconnect()
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -447,7 +447,7 @@ func TestSilence(t *testing.T) {
 		"true": true, "exit 3": true, "echo x": false, "echo x >&2": false, "echo '{\"loss\": 1}' > $SWATH_REPORT": false,
 	} {
 		p := begin(t, c, script, script)
-		if got := p.Silent(); got != want && !(want && runtime.GOOS != "linux") {
+		if got := p.WasSilent(); got != want && !(want && runtime.GOOS != "linux") {
 			t.Errorf("%q: silent is %t", script, got)
 		}
 	}

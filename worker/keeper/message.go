@@ -70,7 +70,7 @@ type reply struct {
 type welcomeReply struct {
 	Protocol int
 	Attempts []Attempt
-	Seats    bool // attempts get the number of their slot here; see exec.Command.Seat
+	Seats    bool // attempts get the number of their slot here; see exec.Command.TakeSeat
 }
 
 // Attempt is an attempt that the keeper keeps, as an agent that connects sees it.

@@ -49,13 +49,13 @@ sys.exit(3)
 		n++
 		p, err := c.Start("warm "+strconv.Itoa(n), record, cmd)
 		if err == nil {
-			err = p.Begun()
+			err = p.AwaitStart()
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !strings.HasPrefix(p.How(), "forked") {
-			t.Errorf("trial %d: %s", n, p.How())
+		if !strings.HasPrefix(p.StartMethod(), "forked") {
+			t.Errorf("trial %d: %s", n, p.StartMethod())
 		}
 		return p
 	}
@@ -86,7 +86,7 @@ func TestWarmTrialsEndLikeOthers(t *testing.T) {
 	}
 	for _, what := range []string{"wait", "deaf", "stray"} {
 		p := start(c, what)
-		testutil.Until(t, "its output", func() bool { return strings.HasSuffix(printed(p), "ready\n") })
+		testutil.WaitUntil(t, "its output", func() bool { return strings.HasSuffix(printed(p), "ready\n") })
 		p.Stop(sweeps.ClassCancelled, "because")
 		if o, _ := p.Wait(); o.Class != sweeps.ClassCancelled || strings.Contains(o.Message, "was killed") != (what == "deaf") {
 			t.Errorf("%s: %+v", what, o)
@@ -103,7 +103,7 @@ func TestWarmTrialsSurviveTheAgent(t *testing.T) {
 	first := spawn(t, place)
 	start := python(t, first)
 	runs := start(first, "wait")
-	testutil.Until(t, "its output", func() bool { return printed(runs) == "ready\n" })
+	testutil.WaitUntil(t, "its output", func() bool { return printed(runs) == "ready\n" })
 	killed := 0
 	for _, pid := range children(t, keeperOf(t, runs.Pid())) {
 		if command, _ := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/cmdline"); bytes.HasPrefix(command, []byte("swath-template")) {
@@ -116,7 +116,7 @@ func TestWarmTrialsSurviveTheAgent(t *testing.T) {
 	if killed != 1 {
 		t.Errorf("the keeper had %d templates", killed)
 	}
-	first.Leave()
+	first.Disconnect()
 	second, attempts := connect(t, place)
 	a := attempts[runs.key]
 	if a.Outcome != nil || a.PID != runs.Pid() {
@@ -154,7 +154,7 @@ func TestWarmTrialsOfADeadKeeper(t *testing.T) {
 		t.Errorf("outcome %+v", o)
 	}
 	for _, pid := range all {
-		testutil.Until(t, "the end of all processes", func() bool { return !alive(pid) })
+		testutil.WaitUntil(t, "the end of all processes", func() bool { return !alive(pid) })
 	}
 }
 

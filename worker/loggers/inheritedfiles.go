@@ -96,7 +96,7 @@ func (t *trial) reportMissingPoints() {
 	t.findMissingPoints()
 	var lines []byte
 	for _, metric := range slices.Sorted(maps.Keys(t.missingPoints)) {
-		if t.state.By[metric] == "" && len(t.missingPoints[metric]) > 0 {
+		if t.state.ToolByMetric[metric] == "" && len(t.missingPoints[metric]) > 0 {
 			lines = t.appendMissingPoints(lines, metric, math.MaxInt64)
 			t.state.setMetricTool(metric, tensorBoardClient.tool)
 		}

@@ -70,7 +70,7 @@ func TestScalarsOfAllWriters(t *testing.T) {
 		if err := os.CopyFS(filepath.Join(exec.ArtifactDir(of.Dir), "logs"), os.DirFS(filepath.Join("testdata", writer))); err != nil {
 			t.Fatal(err)
 		}
-		if found, doubt := w.End(of, false); !found || doubt != "" {
+		if found, doubt := w.Finish(of, false); !found || doubt != "" {
 			t.Errorf("%s: found %v, %s", writer, found, doubt)
 		}
 		got := reported(t, of)
@@ -106,7 +106,7 @@ func TestRunsOfMLflow(t *testing.T) {
 	if err := errors.Join(os.Mkdir(filepath.Dir(note), 0o755), os.WriteFile(note, []byte("hello"), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	if found, doubt := w.End(of, false); !found || doubt != "" {
+	if found, doubt := w.Finish(of, false); !found || doubt != "" {
 		t.Errorf("found %v, %s", found, doubt)
 	}
 	if logged, err := os.ReadFile(filepath.Join(exec.ArtifactDir(of.Dir), "mlflow", filepath.Base(runs[0]), "note.txt")); string(logged) != "hello" {
@@ -126,9 +126,9 @@ func TestRecordsOfTrackio(t *testing.T) {
 	if err := os.CopyFS(trackioDir(of.Dir), os.DirFS(filepath.Join("testdata", "trackio"))); err != nil {
 		t.Fatal(err)
 	}
-	w.Begin(of)
+	w.Watch(of)
 	w.pollTrials(w.trialsToPoll())
-	if found, doubt := w.End(of, false); !found || doubt != "" {
+	if found, doubt := w.Finish(of, false); !found || doubt != "" {
 		t.Errorf("found %v, %s", found, doubt)
 	}
 	got := reported(t, of)
@@ -175,7 +175,7 @@ func TestTwoLoggers(t *testing.T) {
 	if err := errors.Join(os.MkdirAll(filepath.Dir(metric), 0o755), os.WriteFile(metric, []byte("1700000000000 0.7 1\n"), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	w.End(of, false)
+	w.Finish(of, false)
 	n := 0
 	for _, p := range reported(t, of) {
 		if strings.Contains(p, "Loss/val ") {
@@ -202,21 +202,21 @@ func TestGrowingFile(t *testing.T) {
 		if n%3 == 0 { // another agent
 			var s readState
 			if fileio.ReadJSON(filepath.Join(of.Dir, stateFile), &s) == nil && n%2 == 0 { // the earlier one was killed before it added its last lines
-				if err := os.Truncate(exec.ReportFile(of.Dir), s.Size); err != nil {
+				if err := os.Truncate(exec.ReportFile(of.Dir), s.ReportSize); err != nil {
 					t.Fatal(err)
 				}
 			}
 			w = newWatcher(t)
 			adopted := of
 			adopted.WorkDir = ""
-			w.Begin(adopted)
+			w.Watch(adopted)
 		}
 		w.pollTrials(w.trialsToPoll())
 	}
 	if err := os.WriteFile(path, whole, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	w.End(of, false)
+	w.Finish(of, false)
 	if diff := cmp.Diff([]string{"both 0 0", "both 1 1", "both 2 2"}, reported(t, of)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -252,9 +252,9 @@ func TestWhoseFile(t *testing.T) {
 	} {
 		w, a, b := newWatcher(t), newTrial(t, "a"), newTrial(t, "b")
 		a.PID, b.PID, b.WorkDir = ours, other, a.WorkDir
-		w.Begin(a)
+		w.Watch(a)
 		if tc.beside {
-			w.Begin(b)
+			w.Watch(b)
 		}
 		path := filepath.Join(a.WorkDir, "runs", "now", tc.name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -263,7 +263,7 @@ func TestWhoseFile(t *testing.T) {
 		if err := os.WriteFile(path, content, 0o644); err != nil {
 			t.Fatal(err)
 		}
-		found, doubt := w.End(a, true)
+		found, doubt := w.Finish(a, true)
 		if found != tc.found || strings.Contains(doubt, path) != tc.doubt {
 			t.Errorf("%s, beside another %v: found %v, %q", tc.name, tc.beside, found, doubt)
 		}
@@ -292,9 +292,9 @@ func TestSearchAmongManyRuns(t *testing.T) {
 // A trial that began and ended without a file leaves nothing behind.
 func TestNoFiles(t *testing.T) {
 	w, of := newWatcher(t), newTrial(t, "a")
-	w.Begin(of)
+	w.Watch(of)
 	w.pollTrials(w.trialsToPoll())
-	if found, doubt := w.End(of, true); found || doubt != "" {
+	if found, doubt := w.Finish(of, true); found || doubt != "" {
 		t.Errorf("found %v, %s", found, doubt)
 	}
 	left, err := fs.Glob(os.DirFS(of.Dir), "*.json*")
@@ -331,7 +331,7 @@ func TestEmptyDirectoriesOfLoggersAreNotArtifacts(t *testing.T) {
 	if err := errors.Join(os.MkdirAll(empty, 0o755), os.MkdirAll(used, 0o755), os.WriteFile(filepath.Join(used, "note.txt"), nil, 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	w.End(of, false)
+	w.Finish(of, false)
 	kept, err := os.ReadDir(filepath.Join(exec.ArtifactDir(of.Dir), "mlflow"))
 	if err != nil || len(kept) != 1 || kept[0].Name() != "used" {
 		t.Errorf("the artifacts have the runs %v (%v), want only the one with a file", kept, err)
@@ -352,9 +352,9 @@ func TestFilesInAViewAreReadOnce(t *testing.T) {
 	writeFile(t, v.file, events(0.5, 1, 2))
 	writeFile(t, v.stored, events(0.5, 1, 2))
 	a.View, b.WorkDir = v, a.WorkDir
-	w.Begin(a)
-	w.Begin(b)
-	if _, doubt := w.End(a, false); doubt != "" {
+	w.Watch(a)
+	w.Watch(b)
+	if _, doubt := w.Finish(a, false); doubt != "" {
 		t.Error(doubt)
 	}
 	if got, want := reported(t, a), []string{"acc 1 0.5", "acc 2 0.5"}; !slices.Equal(got, want) {

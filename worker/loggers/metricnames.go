@@ -11,8 +11,8 @@ import (
 
 // metricNamer gives the metrics that a logger recorded their names.
 type metricNamer struct {
-	// Folders are those with metrics, in the order in which they were read.
-	Folders []string `json:"folders,omitempty"`
+	// Dirs are those with metrics, in the order in which they were read.
+	Dirs []string `json:"folders,omitempty"`
 	// Owner has the directory from which the metric with the name of a tag comes.
 	Owner map[string]string `json:"owner,omitempty"`
 
@@ -27,8 +27,8 @@ type metricNamer struct {
 //     digits may hold the time. The directory's number takes its place: run2/loss.
 func (n *metricNamer) metricName(dir, tag string) string {
 	base := filepath.Base(dir)
-	if !slices.Contains(n.Folders, dir) {
-		n.Folders = append(n.Folders, dir)
+	if !slices.Contains(n.Dirs, dir) {
+		n.Dirs = append(n.Dirs, dir)
 	}
 	if line, ok := strings.CutPrefix(base, strings.ReplaceAll(tag, "/", "_")+"_"); ok && line != "" {
 		return tag + "/" + line // PyTorch
@@ -52,7 +52,7 @@ func (n *metricNamer) metricName(dir, tag string) string {
 		if n.oneRun {
 			return tag
 		}
-		return "run" + strconv.Itoa(slices.Index(n.Folders, dir)+1) + "/" + tag
+		return "run" + strconv.Itoa(slices.Index(n.Dirs, dir)+1) + "/" + tag
 	case owner != dir:
 		return base + "/" + tag
 	}

@@ -93,9 +93,9 @@ func (f *file) readMLflowMetric(opened *os.File) (values []loggedValue, next int
 			p.Time = time.UnixMilli(e.millis)
 		}
 		if p.Step == 0 { // log_metric without a step
-			p.Step = f.Next
+			p.Step = f.NextStep
 		}
-		f.Next = p.Step + 1
+		f.NextStep = p.Step + 1
 		values = append(values, loggedValue{p, f.Run})
 	}
 	return values, f.Offset + int64(len(piece)), nil

@@ -11,7 +11,7 @@ import (
 
 // processesOf returns the processes of each leader. complete says that no other process needs to be considered.
 func processesOf(leaders []int) (families map[int][]int, complete bool) {
-	return exec.Families(leaders)
+	return exec.ProcessTrees(leaders)
 }
 
 // descendsFrom reports whether a leader has started a process. It is needed only where /proc is hidden, so it compares the process group.

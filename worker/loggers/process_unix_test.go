@@ -47,8 +47,8 @@ func TestEventFileBehindAWrapperScript(t *testing.T) {
 		neighbor.WorkDir = writer.WorkDir
 		child, end := startWrapper(t, &writer)
 		startWrapper(t, &neighbor)
-		w.Begin(writer)
-		w.Begin(neighbor)
+		w.Watch(writer)
+		w.Watch(neighbor)
 		if writerHasEnded {
 			w.pollTrials(w.trialsToPoll())
 			end()
@@ -58,7 +58,7 @@ func TestEventFileBehindAWrapperScript(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, of := range []Trial{neighbor, writer} {
-			if found, doubt := w.End(of, true); found != (of.Key == writer.Key) || doubt != "" {
+			if found, doubt := w.Finish(of, true); found != (of.Key == writer.Key) || doubt != "" {
 				t.Errorf("the writer has ended: %t; the %s has metrics: %t, %q", writerHasEnded, of.Key, found, doubt)
 			}
 		}

@@ -29,10 +29,10 @@ func TestRepeatedValuesOfMLflow(t *testing.T) {
 	w, of := newWatcher(t), newTrial(t, "a")
 	path := filepath.Join(mlflowDir(of.Dir), "0", "r", "metrics", "loss")
 	writeFile(t, path, []byte(curve))
-	w.Begin(of)
+	w.Watch(of)
 	w.pollTrials(w.trialsToPoll())
 	writeFile(t, path, []byte(curve+curve+"1700000000003 0.9 0\n"))
-	newWatcher(t).End(of, false)
+	newWatcher(t).Finish(of, false)
 	if diff := cmp.Diff([]string{"loss 0 0.9", "loss 1 0.5", "loss 2 0.5", "loss 3 0.9"}, reported(t, of)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -42,7 +42,7 @@ func TestMLflowOfAVeryShortTrial(t *testing.T) {
 	of := newTrial(t, "a")
 	writeFile(t, filepath.Join(mlflowDir(of.Dir), "0", "r", "metrics", "loss"), []byte("1700000000000 0.9 0\n"))
 	of.Began = time.Now().Add(time.Hour) // the trial counts as young on a machine of any speed
-	newWatcher(t).End(of, false)
+	newWatcher(t).Finish(of, false)
 	if diff := cmp.Diff([]string{"loss 0 0.9"}, reported(t, of)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -79,7 +79,7 @@ func TestResumedAttemptContinuesTheMetric(t *testing.T) {
 			path := filepath.Join(exec.PrivateCheckpointDir(of.Dir), fmt.Sprint("version_", i), fmt.Sprintf("events.out.tfevents.%d.host.7.0", made))
 			writeFile(t, path, events(float32(i+1), steps...))
 		}
-		w.End(of, false)
+		w.Finish(of, false)
 		if diff := cmp.Diff(tc.want, reported(t, of)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}

@@ -21,8 +21,8 @@ type Trial struct {
 	WorkDir string // empty for that of the process
 	// CheckpointDir may hold the event files of earlier attempts, whose values the report already has.
 	CheckpointDir string
-	// Others is a directory that may be below the working directory, with the files of other trials.
-	Others string
+	// OtherTrialsDir is a directory that may be below the working directory, with the files of other trials.
+	OtherTrialsDir string
 	// WandbKey is the attempt's key in package wandb, and WandbDir is the user's WANDB_DIR, if any.
 	WandbKey, WandbDir string
 	// NoEventFiles says that the attempt has ended without writing any, so that the search for them is skipped.
@@ -76,8 +76,8 @@ const (
 	searchInterval = time.Second
 )
 
-// Begin makes the watcher look at an attempt, whose process was just started, or was started by an earlier agent.
-func (w *Watcher) Begin(attempt Trial) {
+// Watch makes the watcher look at an attempt, whose process was just started, or was started by an earlier agent.
+func (w *Watcher) Watch(attempt Trial) {
 	t := &trial{Trial: attempt, watcher: w, pids: map[int]bool{attempt.PID: true}, livePIDs: []int{attempt.PID}}
 	if t.WorkDir == "" {
 		t.WorkDir = workDirOf(attempt.PID)
@@ -194,10 +194,10 @@ func (w *Watcher) pollTrials(trials []*trial) time.Duration {
 	return time.Since(began)
 }
 
-// End reads the rest of an attempt's files, after its processes have ended. reported says that the report has metrics of
+// Finish reads the rest of an attempt's files, after its processes have ended. reported says that the report has metrics of
 // loggers. warning says why others are not in it; it is empty if there are none. untouched says that the attempt has left
 // nothing in its own directories.
-func (w *Watcher) End(attempt Trial, untouched bool) (reported bool, warning string) {
+func (w *Watcher) Finish(attempt Trial, untouched bool) (reported bool, warning string) {
 	w.mu.Lock()
 	w.initMaps()
 	t := w.trials[attempt.Key]

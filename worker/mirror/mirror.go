@@ -37,12 +37,12 @@ type Mirror struct {
 // How many links a directory may have to be mirrored completely, if it must be real, and if it only has files to copy.
 const maxNeeded, maxOptional = 20_000, 2_000
 
-// Top returns the directory to mirror for a repository. It is two levels higher, so that a path such as ../../data works. A parent such as
+// TopDir returns the directory to mirror for a repository. It is two levels higher, so that a path such as ../../data works. A parent such as
 // /home or /tmp may be too large to link for each trial, so only the first level is unconditional.
-func Top(root string) string {
+func TopDir(root string) string {
 	const few = 500
 	top := filepath.Dir(root)
-	if _, small, _ := code.List(filepath.Dir(top), few); small {
+	if _, small, _ := code.ListDir(filepath.Dir(top), few); small {
 		return filepath.Dir(top)
 	}
 	return top
@@ -116,7 +116,7 @@ func (m Mirror) plan(dir string, budget *int) []step {
 	if budget != nil && !matches(m.Hides, dir) {
 		maxEntries = *budget + len(own) + maxOptional
 	}
-	entries, complete, err := code.List(m.sourcePath(dir), maxEntries)
+	entries, complete, err := code.ListDir(m.sourcePath(dir), maxEntries)
 	isCopied := func(e fs.DirEntry) bool { return m.shouldCopy(path.Join(dir, e.Name()), e) }
 	switch {
 	case err != nil:

@@ -29,11 +29,11 @@ var (
 // dryRun stops the installers that a replay does not see, because a program calls them.
 var dryRun = []string{"PIP_DRY_RUN=1", "CONDA_DRY_RUN=1"}
 
-// Everything is the stage that runs all commands.
-func (p *Plan) Everything() Stage { return Stage{end: len(p.steps)} }
+// FullStage is the stage that runs all commands.
+func (p *Plan) FullStage() Stage { return Stage{end: len(p.steps)} }
 
-// Replay is the stage that only sets the variables of all commands.
-func (p *Plan) Replay() Stage { return Stage{start: len(p.steps), end: len(p.steps)} }
+// ReplayStage is the stage that only sets the variables of all commands.
+func (p *Plan) ReplayStage() Stage { return Stage{start: len(p.steps), end: len(p.steps)} }
 
 // Command returns the command line that replays the steps before a stage, and runs the stage. venv is the setup's virtual environment, or ""
 // if it has none. out is a private directory, for [ReadResult].
@@ -45,7 +45,7 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 		lines[1], _, _ = strings.Cut(functions, "# A replay")
 	}
 	add := func(more ...string) { lines = append(lines, more...) }
-	add("swath_out="+command.Quoted(out), "swath_venv="+command.Quoted(venv),
+	add("swath_out="+command.ShellQuote(out), "swath_venv="+command.ShellQuote(venv),
 		`swath_save() { `+environ.Dump+` >|"$swath_out/$1"; }`)
 	if p.SetsVariables() {
 		add("swath_define_conda", "swath_define_module")
@@ -79,13 +79,13 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 		}
 		switch {
 		case !replays:
-			add("swath_announce "+command.Quoted(s.text), s.text)
+			add("swath_announce "+command.ShellQuote(s.text), s.text)
 		case hasBash && !mentionsVariables().MatchString(s.text): // it may change the directory, but its failure does not matter
 			add("swath_step=", s.text)
 		case hasBash || s.effect == setsVariables:
-			add("swath_step="+command.Quoted(s.text), s.text)
+			add("swath_step="+command.ShellQuote(s.text), s.text)
 		case mentionsVariables().MatchString(s.text):
-			add("echo " + command.Quoted(s.text+" (needs bash)") + ` >>"$swath_out/failed"`)
+			add("echo " + command.ShellQuote(s.text+" (needs bash)") + ` >>"$swath_out/failed"`)
 		}
 	}
 	add("swath_status=$?", "swath_save after") // the commands may have replaced the trap
@@ -97,8 +97,8 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 
 // Result is what a stage leaves besides files.
 type Result struct {
-	Variables []string // those that changed, except swath's own
-	Failed    string   // the first line of the first step that failed in a replay
+	Variables     []string // those that changed, except swath's own
+	FailedCommand string   // the first line of the first step that failed in a replay
 }
 
 // ReadResult reads the result of a command that has succeeded.
@@ -116,6 +116,6 @@ func ReadResult(out string) (r Result, err error) {
 		return strings.HasPrefix(strings.ToUpper(entry), protocol.EnvPrefix) || slices.Contains(dryRun, entry)
 	})
 	failed, _ := os.ReadFile(filepath.Join(out, "failed")) // it exists only after a failure
-	r.Failed, _, _ = strings.Cut(string(failed), "\n")
+	r.FailedCommand, _, _ = strings.Cut(string(failed), "\n")
 	return r, nil
 }

@@ -81,7 +81,7 @@ func TestAReplayOnlySetsVariables(t *testing.T) {
 			"env.sh": "./tool\nexport A=secret",
 		})
 		plan, out := Read(dir, []string{commands}), t.TempDir()
-		argv, err := plan.Command(plan.Replay(), "", out)
+		argv, err := plan.Command(plan.ReplayStage(), "", out)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +92,7 @@ func TestAReplayOnlySetsVariables(t *testing.T) {
 			t.Errorf("%s: %v: %s", commands, err, log)
 		}
 		got, err := ReadResult(out)
-		if err != nil || !plan.SetsVariables() || !slices.Equal(got.Variables, []string{"A=secret"}) || fails != (got.Failed != "") {
+		if err != nil || !plan.SetsVariables() || !slices.Equal(got.Variables, []string{"A=secret"}) || fails != (got.FailedCommand != "") {
 			t.Errorf("%s: the result is %+v, %v: %s", commands, got, err, log)
 		}
 		if kept, _ := os.ReadFile(filepath.Join(dir, "kept")); string(kept) != "kept" {

@@ -23,7 +23,7 @@ func TestTheUsersOwnEditsAreNotShared(t *testing.T) {
 		trials := []*Trial{p.begin(0), p.begin(1)}
 		for epoch := range 4 {
 			minutes.Add(1)
-			trials[epoch%2].Reported(1)
+			trials[epoch%2].RecordValue(1)
 			if !c.withScore {
 				minutes.Add(1)
 			}
@@ -72,7 +72,7 @@ func TestAdviceAtTheFirstSave(t *testing.T) {
 		p := newProject(t, "saved/pretrained.h5")
 		trial := p.begin(0)
 		p.write(file, "weights")
-		if got := trial.SavedModel(); !strings.HasSuffix(got, want) || (got == "") != (want == "") || trial.SavedModel() != "" {
+		if got := trial.SavedModelAdvice(); !strings.HasSuffix(got, want) || (got == "") != (want == "") || trial.SavedModelAdvice() != "" {
 			t.Errorf("%s: the advice is %q, want %q once", file, got, want)
 		}
 		trial.End()

@@ -60,8 +60,8 @@ func (w *Watcher) outputsLine(patterns ...string) string {
 	return fmt.Sprintf("%s: outputs: [%s]", instruction, strings.Join(quoted, ", "))
 }
 
-// FreshPath returns the pattern of a path that must not exist when a trial starts, and the remedy; none for a path outside the project.
-func (w *Watcher) FreshPath(file string) (pattern, remedy string) {
+// ExistingPathRemedy returns the pattern of a path that must not exist when a trial starts, and the remedy; none for a path outside the project.
+func (w *Watcher) ExistingPathRemedy(file string) (pattern, remedy string) {
 	name := w.relativePath(w.absolutePath(file))
 	if !fileio.Contains(w.Root, w.absolutePath(file)) || fileio.Contains(w.absolutePath(file), w.Dir) {
 		return "", ""
@@ -98,8 +98,8 @@ func (t *Trial) HasAdvice() bool {
 	return t.watcher.model != "" && !t.watcher.advised
 }
 
-// SavedModel returns the advice about the first model that the trials have written into the project, once.
-func (t *Trial) SavedModel() string {
+// SavedModelAdvice returns the advice about the first model that the trials have written into the project, once.
+func (t *Trial) SavedModelAdvice() string {
 	if !t.HasAdvice() {
 		return ""
 	}

@@ -35,8 +35,8 @@ type Config struct {
 	Root string // the repository that has it
 	// Outputs are the paths that the sweep has made private already.
 	Outputs sweeps.Outputs
-	// Running returns the trials of all sweeps that run in Dir now, including those that are not watched.
-	Running func() []sweeps.TrialKey
+	// RunningTrials returns the trials of all sweeps that run in Dir now, including those that are not watched.
+	RunningTrials func() []sweeps.TrialKey
 }
 
 // Watcher follows the files that the trials of one sweep write in one directory. Its methods may be called by any goroutine.
@@ -152,8 +152,8 @@ func (t *Trial) End() {
 	}
 }
 
-// Reported records the latest value of the trial's objective.
-func (t *Trial) Reported(value float64) {
+// RecordValue records the latest value of the trial's objective.
+func (t *Trial) RecordValue(value float64) {
 	if t != nil {
 		t.watcher.mu.Lock()
 		defer t.watcher.mu.Unlock()
@@ -162,8 +162,8 @@ func (t *Trial) Reported(value float64) {
 	}
 }
 
-// Wrote records files that the trial has certainly written, wherever they are.
-func (t *Trial) Wrote(paths []string) {
+// RecordWrites records files that the trial has certainly written, wherever they are.
+func (t *Trial) RecordWrites(paths []string) {
 	if t == nil {
 		return
 	}
@@ -247,7 +247,7 @@ func (w *Watcher) scan(roots []string) {
 		w.events.watch(filepath.Dir(root)) // it is a file, or a trial will create it
 		w.update(root)
 	}
-	search := code.Search{Roots: dirs, Since: w.startTime.Add(-clockTolerance), Links: true, Before: w.events.watch}
+	search := code.Search{Roots: dirs, Since: w.startTime.Add(-clockTolerance), Links: true, BeforeListing: w.events.watch}
 	missed := search.Run(func(l code.Listing) {
 		if w.dirs[l.Dir] == nil {
 			w.dirs[l.Dir] = &directory{existed: len(w.trials) == 0}
@@ -262,8 +262,8 @@ func (w *Watcher) scan(roots []string) {
 	}
 }
 
-// Unsearched returns a directory in which writes may have been missed; empty for none.
-func (t *Trial) Unsearched() string {
+// UnsearchedDir returns a directory in which writes may have been missed; empty for none.
+func (t *Trial) UnsearchedDir() string {
 	if t == nil {
 		return ""
 	}
@@ -331,7 +331,7 @@ func (w *Watcher) update(path string) {
 			f.valuesAtFirstWrite = max(f.valuesAtFirstWrite, w.trials[key].valueCount)
 		}
 	}
-	for _, key := range w.Running() {
+	for _, key := range w.RunningTrials() {
 		if w.trials[key] == nil {
 			during[key] = true
 		}
@@ -375,7 +375,7 @@ func (t *Trial) recordReads() {
 			continue
 		}
 		info, err := os.Stat(path)
-		if err != nil || (f.unread && fileio.ReadAt(info).Before(info.ModTime())) {
+		if err != nil || (f.unread && fileio.AccessTime(info).Before(info.ModTime())) {
 			continue
 		}
 		if f.unread && !f.atAnyWrite[t.key] {

@@ -24,7 +24,7 @@ type project struct {
 func newProject(t *testing.T, existing ...string) *project {
 	p := &project{t: t, clock: time.Now()}
 	dir := filepath.Join(t.TempDir(), "repository", "code")
-	p.Watcher = New(Config{Dir: dir, Root: filepath.Dir(dir), Running: func() []sweeps.TrialKey { return p.others }})
+	p.Watcher = New(Config{Dir: dir, Root: filepath.Dir(dir), RunningTrials: func() []sweeps.TrialKey { return p.others }})
 	for _, name := range append(existing, "train.py") {
 		p.write(name, "the user's")
 	}
@@ -187,12 +187,12 @@ func TestConcurrentTrialsThatWereStopped(t *testing.T) {
 	}{{"model.pt", 1, true}, {"model-64.pt", 3, true}, {"model-64.pt", 2, false}} {
 		p := newProject(t)
 		completed, stopped := p.begin(0), p.begin(1)
-		completed.Reported(1)
+		completed.RecordValue(1)
 		for epoch := range 3 {
-			completed.Reported(1)
+			completed.RecordValue(1)
 			saves(c.file)(p, 0, epoch)
 			if epoch < c.values {
-				stopped.Reported(1)
+				stopped.RecordValue(1)
 			}
 		}
 		stopped.End()
@@ -210,13 +210,13 @@ func TestAScriptThatSkipsItsTraining(t *testing.T) {
 		p := newProject(t)
 		first := p.begin(0)
 		p.write("model.pt", "weights")
-		first.Reported(0.5)
+		first.RecordValue(0.5)
 		first.End()
 		second := p.begin(1)
 		if err := os.Chtimes(filepath.Join(p.Dir, "model.pt"), p.clock.Add(time.Second), time.Time{}); err != nil { // as a read does
 			t.Fatal(err)
 		}
-		second.Reported(map[bool]float64{true: 0.5, false: 0.6}[sameResult])
+		second.RecordValue(map[bool]float64{true: 0.5, false: 0.6}[sameResult])
 		second.End()
 		if c := second.Collision(true); (c != nil && c.Read) != (sameResult && runtime.GOOS == "linux") {
 			t.Errorf("with the same result %t, the collision is %+v", sameResult, c)
@@ -237,7 +237,7 @@ func TestWritesOfRunningTrialsAreSeen(t *testing.T) {
 		if err := os.WriteFile(path, []byte(weights), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		testutil.Until(t, "the write to be seen", func() bool {
+		testutil.WaitUntil(t, "the write to be seen", func() bool {
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			return p.files[path] != nil && p.files[path].size == int64(len(weights))

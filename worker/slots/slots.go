@@ -68,11 +68,11 @@ func NewPool(total, ahead int, offered sweeps.Resources, ownGPU bool) *Pool {
 	return &Pool{total: total, prepareAhead: ahead, capacity: offered, ownGPU: ownGPU, gpus: map[string]int{}}
 }
 
-// Next is closed when the request is near the front of the queue, so the attempt should prepare.
-func (r *Request) Next() <-chan struct{} { return r.prepareSignal }
+// PrepareSignal is closed when the request is near the front of the queue, so the attempt should prepare.
+func (r *Request) PrepareSignal() <-chan struct{} { return r.prepareSignal }
 
-// Ready is closed when the request has a slot. Call it again after [Pool.Yield], which may replace the channel.
-func (r *Request) Ready() <-chan struct{} { return r.slotGranted }
+// SlotGranted is closed when the request has a slot. Call it again after [Pool.Yield], which may replace the channel.
+func (r *Request) SlotGranted() <-chan struct{} { return r.slotGranted }
 
 // needsNoSlot reports whether the request runs on its GPUs without occupying a slot.
 func (p *Pool) needsNoSlot(r *Request) bool { return p.ownGPU && len(r.gpus) > 0 }

@@ -19,8 +19,8 @@ import (
 // before the next one ends. One goroutine looks for new files in the artifact directories and uploads
 // them, many in one call. The files themselves stay on the worker.
 
-// Gatherer takes artifacts to the coordinator; *wire.Client is one.
-type Gatherer interface {
+// ArtifactTransfer takes artifacts to the coordinator; *wire.Client is one.
+type ArtifactTransfer interface {
 	// UploadArtifacts returns when all files are recorded. moved is called whenever the upload makes
 	// progress.
 	UploadArtifacts(ctx context.Context, worker sweeps.WorkerID, files []wire.ArtifactFile, moved func()) error
@@ -72,10 +72,10 @@ type artifactBatch struct {
 
 // uploadArtifacts uploads artifacts until ctx is done.
 func (u *Uploader) uploadArtifacts(ctx context.Context) {
-	if u.Gatherer == nil {
+	if u.ArtifactTransfer == nil {
 		return
 	}
-	tick := time.NewTicker(u.Gather)
+	tick := time.NewTicker(u.ArtifactPoll)
 	defer tick.Stop()
 	var refused time.Time // when the coordinator said that it is too old
 	for {
@@ -172,7 +172,7 @@ func (g *artifactBatch) addIfChanged(dir, path string, info fs.FileInfo, now tim
 	var offer *wire.ArtifactOffer
 	if g.final && info.Size() >= sweeps.MinLinkedArtifact { // only now, because a linked file must not change any more
 		inHome, _ := filepath.Rel(g.attempt.uploader.Home, path) // without a path, the file is copied
-		offer = &wire.ArtifactOffer{Path: filepath.ToSlash(inHome), Modified: info.ModTime(), Sent: sent, Finished: g.attempt.hasFinished()}
+		offer = &wire.ArtifactOffer{Path: filepath.ToSlash(inHome), ModTime: info.ModTime(), Sent: sent, Finished: g.attempt.hasFinished()}
 	}
 	isUpToDate := sent && offer == nil
 	isBeingWritten := !g.final && now.Sub(info.ModTime()) < artifactSettleTime<<min(previous.uploads, 20)
@@ -203,7 +203,7 @@ func (u *Uploader) uploadBatch(ctx context.Context, batch []artifactBatch) (unsu
 	for _, g := range batch {
 		files = append(files, g.files...)
 	}
-	err := u.Gatherer.UploadArtifacts(ctx, u.Worker, files, u.recordProgress)
+	err := u.ArtifactTransfer.UploadArtifacts(ctx, u.Worker, files, u.recordProgress)
 	if ctx.Err() != nil || errors.Is(err, sweeps.ErrUnavailable) {
 		return false // it is tried again
 	}
@@ -231,7 +231,7 @@ func (u *Uploader) uploadBatch(ctx context.Context, batch []artifactBatch) (unsu
 
 // hasArtifacts reports whether anything is in the artifact directory.
 func (at *Attempt) hasArtifacts() bool {
-	return at.uploader.Gatherer != nil && at.Dir != "" && !isEmptyDir(exec.ArtifactDir(at.Dir))
+	return at.uploader.ArtifactTransfer != nil && at.Dir != "" && !isEmptyDir(exec.ArtifactDir(at.Dir))
 }
 
 // markArtifactsDone says that the artifacts of an attempt that has ended have arrived, or never will.
@@ -240,5 +240,5 @@ func (at *Attempt) markArtifactsDone(final bool) {
 		return
 	}
 	at.updateState(func() { at.artifactNeed = needNothing })
-	wake(at.Changed)
+	wake(at.WakeReporter)
 }

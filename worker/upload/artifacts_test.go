@@ -92,13 +92,13 @@ func TestEndWaitsForArtifacts(t *testing.T) {
 				f.artifactErr = c.err
 				at := f.attempt(0, 1)
 				f.write(exec.ArtifactDir(at.Dir), "a.png", "x")
-				if at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false); at.Done() || len(f.up.artifactsDue) == 0 {
+				if at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false); at.IsDone() || len(f.up.artifactsDue) == 0 {
 					t.Error("the end does not wait, or did not wake the uploader")
 				}
 				f.background(f.up.Run)
 				pass(20 * time.Second)
-				if at.Done() != (c.calls > 0) || at.Done() && f.artifactCalls != c.calls {
-					t.Errorf("done is %v after %d uploads, want %d", at.Done(), f.artifactCalls, c.calls)
+				if at.IsDone() != (c.calls > 0) || at.IsDone() && f.artifactCalls != c.calls {
+					t.Errorf("done is %v after %d uploads, want %d", at.IsDone(), f.artifactCalls, c.calls)
 				}
 			})
 		})

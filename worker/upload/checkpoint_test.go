@@ -51,7 +51,7 @@ func TestNextAgentKnowsWhatWasPrinted(t *testing.T) {
 	if err := fileio.ReplaceJSON(filepath.Join(info.Dir, announcementFile), announcement{At: exec.Moment{Report: int64(len(began))}}); err != nil {
 		t.Fatal(err)
 	}
-	first := u.Attempt(info)
+	first := u.NewAttempt(info)
 	write(wire.Stdout, "loss=1\n")
 	if got := look(first); got != "none" {
 		t.Errorf("of the one that it began with: %q", got)
@@ -62,7 +62,7 @@ func TestNextAgentKnowsWhatWasPrinted(t *testing.T) {
 		t.Errorf("the first agent: %q, want %q", got, want)
 	}
 	write(wire.Stdout, "loss=2\n")
-	next := u.Attempt(info)
+	next := u.NewAttempt(info)
 	if got := look(next); got != want {
 		t.Errorf("the next agent: %q, want %q", got, want)
 	}
@@ -113,7 +113,7 @@ func TestCheckpointStepsNeverGoBack(t *testing.T) {
 		f.report(at, `{"checkpoint":"model"}`)
 		f.saveWithLastOutput(at)
 		f.uploadDue(at)
-		at = f.up.Attempt(at.Info) // another agent adopts it
+		at = f.up.NewAttempt(at.Info) // another agent adopts it
 		at.Begin()
 	}
 	if got := f.lastCheckpoint(); got.Step != 5 || got.Value != 1 {

@@ -73,7 +73,7 @@ func TestRecountedTrialWarns(t *testing.T) {
 			next := f.attempt(0, 2)
 			next.Params = sweeps.Params{"n_timesteps": int64(4096)}
 			f.must(next.Restore(f.Context(), wire.Start{From: from}))
-			next.NoteResumeMacro(true)
+			next.RecordResumeMacro(true)
 			f.write(next.Dir, wire.Stdout, counting("total_timesteps | %d", first, 4096, 1024))
 			next.warnOfBadResume(next.readRestoreRecord(), sweeps.Outcome{Class: sweeps.ClassOK}, exec.Position{})
 			if got := len(next.warnings) == 1 && next.warnings[0].Kind == sweeps.WarnDiscontinuous; got != want {

@@ -56,8 +56,8 @@ func Fetch(ctx context.Context, t Transfer, digest, part string) error {
 	}
 }
 
-// FetchPiece downloads a small file from the coordinator into memory. It does not verify the content.
-func FetchPiece(ctx context.Context, t Transfer, digest string, size int64) ([]byte, error) {
+// FetchChunk downloads a small file from the coordinator into memory. It does not verify the content.
+func FetchChunk(ctx context.Context, t Transfer, digest string, size int64) ([]byte, error) {
 	b := bytes.NewBuffer(make([]byte, 0, size))
 	err := download(ctx, t, digest, 0, b)
 	return b.Bytes(), err

@@ -69,8 +69,8 @@ func (c *fakeCoordinator) ReportFiles(_ context.Context, r sweeps.FileReport) (s
 	c.reports = append(c.reports, r)
 	c.reportsMu.Unlock()
 	orders := c.orders
-	for range r.Unsent {
-		orders.Unsent = append(orders.Unsent, c.order)
+	for range r.UnsentCheckpoints {
+		orders.Dispositions = append(orders.Dispositions, c.order)
 	}
 	return orders, nil
 }
@@ -94,7 +94,7 @@ type fixture struct {
 
 func newFixture(t *testing.T) *fixture {
 	f := &fixture{
-		T: t, home: t.TempDir(), task: sweeps.Task{Objective: "loss", Goal: sweeps.Minimize, Retention: sweeps.Retention{Last: 1}},
+		T: t, home: t.TempDir(), task: sweeps.Task{Objective: "loss", Goal: sweeps.Minimize, CheckpointRetention: sweeps.Retention{Last: 1}},
 		fakeCoordinator: &fakeCoordinator{blobs: map[string][]byte{}, order: sweeps.DispositionKeep},
 	}
 	f.startAgent("a")
@@ -105,8 +105,8 @@ func newFixture(t *testing.T) *fixture {
 func (f *fixture) startAgent(name string) {
 	var err error
 	f.up, err = New(Config{
-		Worker: "w", Name: "host", Home: f.home, Dir: filepath.Join(f.home, "worker", name), Transfer: f.fakeCoordinator, Gatherer: f.fakeCoordinator,
-		Every: time.Hour, Look: time.Second, Gather: time.Second, CacheSize: 2, Log: slog.New(slog.DiscardHandler),
+		Worker: "w", Name: "host", Home: f.home, Dir: filepath.Join(f.home, "worker", name), Transfer: f.fakeCoordinator, ArtifactTransfer: f.fakeCoordinator,
+		CheckpointInterval: time.Hour, CheckpointPoll: time.Second, ArtifactPoll: time.Second, CacheSize: 2, Log: slog.New(slog.DiscardHandler),
 	})
 	f.must(err)
 }
@@ -122,10 +122,10 @@ func (f *fixture) attempt(index int64, number int) *Attempt {
 	task := f.task
 	dir, err := os.MkdirTemp(f.home, "attempt")
 	f.must(err)
-	at := f.up.Attempt(Info{
+	at := f.up.NewAttempt(Info{
 		Ref:     sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s", Index: index}, Attempt: number},
 		TrialID: sweeps.TrialID(fmt.Sprint("trial", index)), Dir: dir, CheckpointDir: filepath.Join(f.home, fmt.Sprint("checkpoints", index)),
-		Task: &task, Output: exec.Follow(dir, task.Metrics), Log: f.up.Log, Changed: make(chan struct{}, 1), Grace: time.Minute,
+		Task: &task, Output: exec.Follow(dir, task.Metrics), Log: f.up.Log, WakeReporter: make(chan struct{}, 1), Grace: time.Minute,
 	})
 	f.must(os.MkdirAll(at.CheckpointDir, 0o755))
 	return at
@@ -173,7 +173,7 @@ func (f *fixture) uploadDue(at *Attempt) {
 func (f *fixture) end(at *Attempt, class sweeps.Class) {
 	f.Helper()
 	out := sweeps.Outcome{Class: class}
-	if !class.Finishes() {
+	if !class.FinishesTrial() {
 		out.ExitCode = 1
 	}
 	at.End(out, true, false)
@@ -207,11 +207,11 @@ func (f *fixture) leaveUnsent(number, step int) string {
 }
 
 // reported returns the unsent directories as the coordinator sees them.
-func (f *fixture) reported() []sweeps.Unsent {
+func (f *fixture) reported() []sweeps.UnsentCheckpoint {
 	f.Helper()
 	_, _, err := f.up.reportFiles(f.Context())
 	f.must(err)
-	return f.reports[len(f.reports)-1].Unsent
+	return f.reports[len(f.reports)-1].UnsentCheckpoints
 }
 
 func (f *fixture) lastCheckpoint() *sweeps.Checkpoint {

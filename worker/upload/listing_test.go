@@ -17,11 +17,11 @@ import (
 func newTestAttempt(t *testing.T) *Attempt {
 	t.Helper()
 	log := slog.New(slog.DiscardHandler)
-	u, err := New(Config{Dir: t.TempDir(), Every: time.Hour, Log: log})
+	u, err := New(Config{Dir: t.TempDir(), CheckpointInterval: time.Hour, Log: log})
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := u.Attempt(Info{Dir: t.TempDir(), CheckpointDir: t.TempDir(), Task: &sweeps.Task{}, Log: log})
+	at := u.NewAttempt(Info{Dir: t.TempDir(), CheckpointDir: t.TempDir(), Task: &sweeps.Task{}, Log: log})
 	at.Output = exec.Follow(at.Dir, nil)
 	at.Begin()
 	return at
@@ -62,7 +62,7 @@ func TestLogsAreRecognizedByTheirBehavior(t *testing.T) {
 			}
 			at.scanCheckpointDir(true)
 		}
-		next := at.uploader.Attempt(at.Info) // of the next agent
+		next := at.uploader.NewAttempt(at.Info) // of the next agent
 		if next.scanCheckpointDir(true); at.isLog(path) != c.want || next.isLog(path) != c.want {
 			t.Errorf("%s: a log: %v, and for the next agent: %v", c.name, at.isLog(path), next.isLog(path))
 		}
@@ -145,7 +145,7 @@ func TestPauseEndsASaveOnlyIfValuesSeparateThePauses(t *testing.T) {
 		"value model value model empty":                   false,
 	} {
 		at := newTestAttempt(t)
-		when := time.Now().Add(-at.uploader.Every / 5)
+		when := time.Now().Add(-at.uploader.CheckpointInterval / 5)
 		for step := range strings.FieldsSeq(steps) {
 			switch step {
 			case "value":
@@ -167,9 +167,9 @@ func TestPauseEndsASaveOnlyIfValuesSeparateThePauses(t *testing.T) {
 // The script may save again while the worker records an announcement. The next agent must not take that record for one of the new files.
 func TestAnnouncementCoversOnlyTheFilesThatWereSeen(t *testing.T) {
 	at := newTestAttempt(t)
-	first := time.Now().Add(-at.uploader.Every)
+	first := time.Now().Add(-at.uploader.CheckpointInterval)
 	save(t, at, "state1", "1", first)
-	next := at.uploader.Attempt(at.Info)
+	next := at.uploader.NewAttempt(at.Info)
 	next.readAnnouncement()
 	if !next.isWriteAnnounced(at.scanCheckpointDir(true).lastWrite) || next.isWriteAnnounced(first.Add(time.Millisecond)) {
 		t.Errorf("the next agent takes the announcement to cover writes until %v, want %v", next.checkpoints.announcedWrite, first)

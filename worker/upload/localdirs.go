@@ -48,13 +48,13 @@ type localDir struct {
 	Size  int64             `json:"size"`
 	Kept  time.Time         `json:"kept"`
 	// Complete says that the entry Name is a checkpoint that a script can resume from.
-	Complete  bool           `json:"complete,omitempty"`
-	Name      string         `json:"name,omitempty"`
-	Step      int64          `json:"step"`
-	Value     *float64       `json:"value,omitempty"`
-	Pairing   sweeps.Pairing `json:"pairing,omitempty"`
-	Unclear   bool           `json:"unclear,omitempty"`
-	Tentative bool           `json:"tentative,omitempty"`
+	Complete  bool                `json:"complete,omitempty"`
+	Name      string              `json:"name,omitempty"`
+	Step      int64               `json:"step"`
+	Value     *float64            `json:"value,omitempty"`
+	Pairing   sweeps.ValuePairing `json:"pairing,omitempty"`
+	Unclear   bool                `json:"unclear,omitempty"`
+	Tentative bool                `json:"tentative,omitempty"`
 	// Packed identifies the packed copy beside the directory, if the checkpoint is there because the script has overwritten it since.
 	Packed *bundle.Info `json:"packed,omitempty"`
 	Links  bool         `json:"links,omitempty"`  // of the packed copy
@@ -162,7 +162,7 @@ func (d *localDir) remove() error {
 
 // snapshot returns the checkpoint of a complete directory.
 func (d *localDir) snapshot() (s *snapshot, err error) {
-	s = &snapshot{ckpt: sweeps.Checkpoint{Attempt: d.Ref.Attempt, Step: d.Step, Value: math.NaN(), Pairing: d.Pairing, Unclear: d.Unclear, Tentative: d.Tentative, Links: d.Links}}
+	s = &snapshot{ckpt: sweeps.Checkpoint{Attempt: d.Ref.Attempt, Step: d.Step, Value: math.NaN(), ValuePairing: d.Pairing, ValueAmbiguous: d.Unclear, Tentative: d.Tentative, Links: d.Links}}
 	if d.Value != nil {
 		s.ckpt.Value = *d.Value
 	}
@@ -322,7 +322,7 @@ func RemoveCheckpoints(home string, id sweeps.SweepID) (err error) {
 }
 
 // readUnsent returns the complete unsent directory that a report describes; nil if this machine does not have it.
-func readUnsent(u sweeps.Unsent) *localDir {
+func readUnsent(u sweeps.UnsentCheckpoint) *localDir {
 	d := &localDir{path: u.Path}
 	if fileio.ReadJSON(d.path+recordSuffix, d) != nil || d.Ref != u.Ref || !d.Complete {
 		return nil
@@ -331,10 +331,10 @@ func readUnsent(u sweeps.Unsent) *localDir {
 }
 
 // HasUnsent reports whether this process can read an unsent checkpoint.
-func HasUnsent(u sweeps.Unsent) bool { return readUnsent(u) != nil }
+func HasUnsent(u sweeps.UnsentCheckpoint) bool { return readUnsent(u) != nil }
 
 // CopyUnsent copies an unsent checkpoint of this machine into the empty directory out.
-func CopyUnsent(ctx context.Context, u sweeps.Unsent, out string) error {
+func CopyUnsent(ctx context.Context, u sweeps.UnsentCheckpoint, out string) error {
 	d := readUnsent(u)
 	if d == nil {
 		return fmt.Errorf("%s: %w", u.Path, fs.ErrNotExist)

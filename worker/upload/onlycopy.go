@@ -22,5 +22,5 @@ func (u *Uploader) HoldsOnlyCopy(ctx context.Context) bool {
 		// Compatibility: needed for releases up to 1d76eb96.
 		return !errors.Is(err, errors.ErrUnsupported) // an older coordinator never asks for one
 	}
-	return slices.Contains(orders.Unsent[:min(len(dirs), len(orders.Unsent))], sweeps.DispositionUpload)
+	return slices.Contains(orders.Dispositions[:min(len(dirs), len(orders.Dispositions))], sweeps.DispositionUpload)
 }

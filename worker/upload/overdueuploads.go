@@ -19,7 +19,7 @@ type unsentWork struct {
 }
 
 // overdueAfter is how long saved work may stay only on the worker before users are warned.
-func (u *Uploader) overdueAfter() time.Duration { return max(30*u.Every, 10*time.Second) }
+func (u *Uploader) overdueAfter() time.Duration { return max(30*u.CheckpointInterval, 10*time.Second) }
 
 // trackUnsentWork updates the unsent work of a running attempt. hasSaved is true if it has announced a checkpoint.
 func (at *Attempt) trackUnsentWork(hasSaved bool) {
@@ -70,12 +70,12 @@ func (at *Attempt) failureReason() string {
 }
 
 // overdueUploads describes the running attempts whose saved work has not reached the coordinator for a long time.
-func (u *Uploader) overdueUploads() (list []sweeps.Unsent) {
+func (u *Uploader) overdueUploads() (list []sweeps.UnsentCheckpoint) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for at := range u.attempts {
 		e := &at.unsentWork
-		if at.checkpointNeed != needLatest || at.Task.StartsOver || e.since.IsZero() || time.Since(e.since) < u.overdueAfter()+e.pause {
+		if at.checkpointNeed != needLatest || at.Task.ResumeDisabled || e.since.IsZero() || time.Since(e.since) < u.overdueAfter()+e.pause {
 			continue
 		}
 		switch {
@@ -88,7 +88,7 @@ func (u *Uploader) overdueUploads() (list []sweeps.Unsent) {
 		default:
 			e.reason = "the upload is slow, or the coordinator is hard to reach"
 		}
-		list = append(list, sweeps.Unsent{
+		list = append(list, sweeps.UnsentCheckpoint{
 			Ref: at.Ref, Trial: at.TrialID, Worker: u.Worker, WorkerName: u.Name, Path: at.CheckpointDir, Temporary: u.Temporary, Running: true, Reason: e.reason,
 		})
 	}

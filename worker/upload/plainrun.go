@@ -21,8 +21,8 @@ const continueCountingHint = "make the script load its checkpoint, continue coun
 
 // resumedCurve is a metric's curve before and after a resume.
 type resumedCurve struct {
-	inheritedPoints []exec.Placed // inherited with the checkpoint
-	newPoints       []exec.Placed // reported by the attempt
+	inheritedPoints []exec.PlacedPoint // inherited with the checkpoint
+	newPoints       []exec.PlacedPoint // reported by the attempt
 }
 
 // curveOf returns the curve of a metric of the attempt, which has ended. It is empty if it cannot be read.
@@ -30,7 +30,7 @@ func (at *Attempt) curveOf(metric string, r restoreRecord, read exec.Position) r
 	end := at.currentMoment()
 	end.Step, end.Finished = noStep, true
 	before, err := at.Output.CurveAt(metric, exec.Moment{Report: r.Report, Step: math.MinInt64}, time.Time{})
-	var all []exec.Placed
+	var all []exec.PlacedPoint
 	if err == nil {
 		all, err = at.Output.CurveAt(metric, end, time.Now())
 	}
@@ -68,7 +68,7 @@ func (c resumedCurve) repeatsInheritedValues() bool {
 		}
 	}
 	// A constant curve is the same with and without the checkpoint.
-	return n > 0 && (len(c.inheritedPoints) == 1 || slices.ContainsFunc(c.inheritedPoints, func(p exec.Placed) bool { return p.Value != c.inheritedPoints[0].Value }))
+	return n > 0 && (len(c.inheritedPoints) == 1 || slices.ContainsFunc(c.inheritedPoints, func(p exec.PlacedPoint) bool { return p.Value != c.inheritedPoints[0].Value }))
 }
 
 // startsFromTrainedModel reports whether the attempt's first values are all closer to those of a trained model than to those of a new one.
@@ -77,7 +77,9 @@ func (c resumedCurve) startsFromTrainedModel() bool {
 	if len(c.inheritedPoints) == 0 || len(c.newPoints) == 0 || c.changeAtCheckpoint() == 0 {
 		return false
 	}
-	return !slices.ContainsFunc(c.newPoints[:min(first, len(c.newPoints))], func(p exec.Placed) bool { return !((p.Value-c.inheritedPoints[0].Value)/c.changeAtCheckpoint() > 0.5) })
+	return !slices.ContainsFunc(c.newPoints[:min(first, len(c.newPoints))], func(p exec.PlacedPoint) bool {
+		return !((p.Value-c.inheritedPoints[0].Value)/c.changeAtCheckpoint() > 0.5)
+	})
 }
 
 // mayHaveLoadedCheckpoint reports whether a script that counted from the beginning may have trained on top of its checkpoint. One that was given
@@ -111,7 +113,7 @@ func (at *Attempt) warnOfRestart(r restoreRecord, out sweeps.Outcome, read exec.
 			"counted its steps from the beginning instead of continuing another trial: the script ignored the checkpoint, or trained for the full length again", r.resumeHint(loaded))
 	}
 	switch {
-	case r.Inherited && (loaded || at.Task.Adjusted): // a population cannot do without its checkpoints
+	case r.Inherited && (loaded || at.Task.AdjustsParameters): // a population cannot do without its checkpoints
 	case !loaded: // beside WarnNotContinued, this tells the coordinator that the trial is a plain run
 		at.warn(sweeps.WarnRestarted, "did not resume from its checkpoint: it trained from the beginning, and its earlier values were replaced", r.resumeHint(false))
 	case slices.ContainsFunc(curves, isRemainder):
@@ -135,7 +137,7 @@ func (r restoreRecord) resumeHint(loaded bool) string {
 // warnOfWrongLength warns if a successful attempt that kept the inherited curves trained for another length than a plain run.
 func (at *Attempt) warnOfWrongLength(r restoreRecord, read exec.Position) {
 	objective, params := at.Task.Objective, numericParams(at.Params)
-	if r.Inherited && at.Task.Continued && read.Resumed.Line > 0 && read.Has(objective) && !read.Resumed.Joined[objective] {
+	if r.Inherited && at.Task.ContinuesTrials && read.Resumed.Line > 0 && read.Has(objective) && !read.Resumed.Joined[objective] {
 		at.warn(sweeps.WarnDiscontinuous, "has only the result of the shorter trial that it continued, because it reported no new "+objective, continueCountingHint)
 	}
 	c := at.curveOf(objective, r, read)
@@ -171,9 +173,9 @@ func (c resumedCurve) extraTrainingLength(params map[string]float64) (name strin
 	if len(c.inheritedPoints) == 0 || len(c.newPoints) == 0 {
 		return "", 0
 	}
-	name, position := lengthParameter(params, "epoch"), func(p exec.Placed) float64 { return p.Place.Epoch }
+	name, position := lengthParameter(params, "epoch"), func(p exec.PlacedPoint) float64 { return p.Place.Epoch }
 	if name == "" || position(c.newPoints[0]) < 0 {
-		position = func(p exec.Placed) float64 { return p.Place.Step }
+		position = func(p exec.PlacedPoint) float64 { return p.Place.Step }
 		for _, unit := range unitPattern().FindAllString(counterUnits, -1) {
 			if other := lengthParameter(params, unit); params[other] > params[name] {
 				name = other

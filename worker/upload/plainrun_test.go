@@ -30,7 +30,7 @@ func resumeWarnings(t *testing.T, how, before, after string) sweeps.Warnings {
 	next.Params = sweeps.Params{"epochs": int64(6)}
 	f.must(next.Restore(f.Context(), wire.Start{From: from}))
 	if passed := strings.Contains(how, "passed"); passed || strings.Contains(how, "asked") {
-		next.NoteResumeMacro(passed)
+		next.RecordResumeMacro(passed)
 	}
 	f.write(next.Dir, wire.Stdout, after)
 	tail, err := exec.Follow(next.Dir, f.task.Metrics).Tail(exec.Position{})

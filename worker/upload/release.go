@@ -29,7 +29,7 @@ func (at *Attempt) Release() error {
 		return nil
 	}
 	if at.applyResend(); at.mayHaveSaved() {
-		if !at.Stays {
+		if !at.IsLocalOnly {
 			at.takeFinalSnapshot(context.Background()) // it reads no large files
 		}
 		at.keepSharedCopyLocally(s.snapshot)
@@ -119,7 +119,7 @@ func (d *localDir) setCheckpoint(s *snapshot) {
 	d.Step = s.Step
 	d.Tentative = s.ckpt.Tentative
 	d.report = s.report
-	d.Unclear, d.Pairing = s.ckpt.Unclear, s.ckpt.Pairing
+	d.Unclear, d.Pairing = s.ckpt.ValueAmbiguous, s.ckpt.ValuePairing
 	if v := s.ckpt.Value; !math.IsNaN(v) && !math.IsInf(v, 0) {
 		d.Value = &v
 	}

@@ -23,14 +23,14 @@ func TestReleaseDeletesOnlyAcknowledgedOrUnwantedCheckpoints(t *testing.T) {
 		uploaded, unsent, cached int
 	}{
 		{"an uploaded model is deleted", sweeps.ClassOK, func(*fixture) {}, 1, 0, 0},
-		{"a model that another trial continues is cached", sweeps.ClassOK, func(f *fixture) { f.task.Continued = true }, 1, 0, 1},
+		{"a model that another trial continues is cached", sweeps.ClassOK, func(f *fixture) { f.task.ContinuesTrials = true }, 1, 0, 1},
 		{"an uploaded resume point is cached", sweeps.ClassExit, func(*fixture) {}, 1, 0, 1},
 		{"a cancelled trial is uploaded and not cached", sweeps.ClassCancelled, func(*fixture) {}, 1, 0, 0},
 		{"a refused model stays", sweeps.ClassOK, func(f *fixture) { f.refusal = "no room" }, 0, 1, 0},
 		{"a model stays if uploads fail", sweeps.ClassOK, func(f *fixture) { f.uploadErr = sweeps.ErrStorage }, 0, 1, 0},
 		{"a model stays if the coordinator is away", sweeps.ClassOK, func(f *fixture) { f.uploadErr = sweeps.ErrUnavailable }, 0, 1, 0},
-		{"a sweep may keep no models", sweeps.ClassOK, func(f *fixture) { f.task.Retention = sweeps.Retention{} }, 0, 0, 0},
-		{"a sweep without models keeps resume points", sweeps.ClassExit, func(f *fixture) { f.task.Retention = sweeps.Retention{} }, 1, 0, 1},
+		{"a sweep may keep no models", sweeps.ClassOK, func(f *fixture) { f.task.CheckpointRetention = sweeps.Retention{} }, 0, 0, 0},
+		{"a sweep without models keeps resume points", sweeps.ClassExit, func(f *fixture) { f.task.CheckpointRetention = sweeps.Retention{} }, 1, 0, 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := newFixture(t)
@@ -45,7 +45,7 @@ func TestReleaseDeletesOnlyAcknowledgedOrUnwantedCheckpoints(t *testing.T) {
 			for _, d := range slices.Concat(f.up.unsentDirs, f.up.cachedDirs) {
 				f.wantFile(d.path, "model", "weights 3")
 			}
-			if c.uploaded > 0 && f.lastCheckpoint().Final != c.class.Finishes() {
+			if c.uploaded > 0 && f.lastCheckpoint().Final != c.class.FinishesTrial() {
 				t.Errorf("uploaded %+v", f.lastCheckpoint())
 			}
 		})
@@ -73,14 +73,14 @@ func TestEndWaitsForTheLastCheckpoint(t *testing.T) {
 			if len(f.up.checkpointDue) == 0 {
 				t.Error("the end did not wake the uploader")
 			}
-			for i := 0; i < 2*MaxTries && !at.Done(); i++ {
+			for i := 0; i < 2*MaxTries && !at.IsDone(); i++ {
 				at.uploadCheckpointIfDue(t.Context())
 			}
-			if at.Done() != (c.tries > 0) || at.Done() && f.uploads != c.tries {
-				t.Errorf("done is %v after %d uploads, want %d", at.Done(), f.uploads, c.tries)
+			if at.IsDone() != (c.tries > 0) || at.IsDone() && f.uploads != c.tries {
+				t.Errorf("done is %v after %d uploads, want %d", at.IsDone(), f.uploads, c.tries)
 			}
-			if at.Done() && len(f.checkpoints) == 0 {
-				if len(f.reports) != 1 || len(f.reports[0].Unsent) != 1 || f.reports[0].Unsent[0].Reason == "" {
+			if at.IsDone() && len(f.checkpoints) == 0 {
+				if len(f.reports) != 1 || len(f.reports[0].UnsentCheckpoints) != 1 || f.reports[0].UnsentCheckpoints[0].Reason == "" {
 					t.Errorf("the unsent model was not reported before the end: %+v", f.reports)
 				}
 			}
@@ -94,7 +94,7 @@ func TestAttemptThatSavedNothingEndsAtOnce(t *testing.T) {
 	at := f.attempt(0, 1)
 	at.Begin()
 	at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false)
-	if !at.Done() || len(f.up.activeAttempts()) != 0 {
+	if !at.IsDone() || len(f.up.activeAttempts()) != 0 {
 		t.Error("the end waits for the uploader")
 	}
 	f.must(os.Mkdir(filepath.Join(at.CheckpointDir, "empty"), 0o755))
@@ -104,7 +104,7 @@ func TestAttemptThatSavedNothingEndsAtOnce(t *testing.T) {
 
 func TestForgottenAttemptKeepsItsCheckpointWithoutAnUpload(t *testing.T) {
 	f := newFixture(t)
-	f.task.Retention.Best = 1
+	f.task.CheckpointRetention.Best = 1
 	at := f.attempt(0, 1)
 	f.save(at, 3, 0.25)
 	at.End(sweeps.Outcome{Class: sweeps.ClassLost}, true, false)
@@ -153,10 +153,10 @@ func TestCheckpointIsSentAgainToARestoredCoordinator(t *testing.T) {
 	at.End(sweeps.Outcome{Class: sweeps.ClassOK}, true, false)
 	at.uploadCheckpointIfDue(t.Context())
 	clear(f.blobs)
-	if at.Resend(); at.Done() {
+	if at.Resend(); at.IsDone() {
 		t.Error("the end does not wait for the second upload")
 	}
-	if at.uploadCheckpointIfDue(t.Context()); !at.Done() {
+	if at.uploadCheckpointIfDue(t.Context()); !at.IsDone() {
 		t.Error("the end still waits")
 	}
 	f.wantFile(f.download().CheckpointDir, "model", "weights 3")
@@ -184,7 +184,7 @@ func TestCacheKeepsOneDirectoryOfEachRecentTrial(t *testing.T) {
 	want("s-2-1")
 	f.orders.Uncache = []sweeps.SweepID{"s"}
 	f.up.Finish(t.Context())
-	if got := f.reports[0].Cached; !slices.Equal(got, []sweeps.SweepID{"s"}) {
+	if got := f.reports[0].CachedSweeps; !slices.Equal(got, []sweeps.SweepID{"s"}) {
 		t.Errorf("reported the cached sweeps %v", got)
 	}
 	f.wantEmpty(f.up.cachedDir())

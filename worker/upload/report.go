@@ -16,7 +16,7 @@ import (
 // deletes what the retention rule or a user has given up. Each report has the whole state, so a lost one does no harm.
 
 const (
-	// ordersFile keeps [sweeps.FileOrders.Until] in the agent's directory.
+	// ordersFile keeps [sweeps.FileOrders.LastDeletion] in the agent's directory.
 	ordersFile = "orders.json"
 	// reportTimeout bounds a report, because the end of an attempt may wait for one.
 	reportTimeout = 10 * time.Second
@@ -33,7 +33,7 @@ func (u *Uploader) manageFiles(ctx context.Context) {
 	if u.Transfer == nil {
 		return
 	}
-	tick := time.NewTicker(max(min(u.Every, retryEvery), u.Look))
+	tick := time.NewTicker(max(min(u.CheckpointInterval, retryEvery), u.CheckpointPoll))
 	defer tick.Stop()
 	var last time.Time
 	again, stale := false, 0 // again says that the last round left work, and stale is how many running attempts it reported
@@ -82,8 +82,8 @@ func (u *Uploader) reconcile(ctx context.Context, upload bool) (again bool) {
 	u.evictCached(func(d *localDir, _ int) bool { return slices.Contains(orders.Uncache, d.Ref.Sweep) })
 	u.removeArtifacts(orders)
 	changed, waiting := false, false
-	for i, d := range dirs[:min(len(dirs), len(orders.Unsent))] {
-		switch order := orders.Unsent[i]; {
+	for i, d := range dirs[:min(len(dirs), len(orders.Dispositions))] {
+		switch order := orders.Dispositions[i]; {
 		case order == sweeps.DispositionDelete, order == sweeps.DispositionUpload && upload && u.retryUpload(ctx, d):
 			u.dropUnsent(d)
 			changed = true
@@ -110,20 +110,20 @@ func (u *Uploader) reportFiles(ctx context.Context) ([]*localDir, sweeps.FileOrd
 		if d.unsaved {
 			_ = d.save() // repeated later
 		}
-		r.Unsent = append(r.Unsent, u.describeUnsent(d))
+		r.UnsentCheckpoints = append(r.UnsentCheckpoints, u.describeUnsent(d))
 	}
 	for _, d := range u.soonUnsent {
 		if !slices.ContainsFunc(dirs, func(kept *localDir) bool { return kept.path == d.path }) {
-			r.Unsent = append(r.Unsent, u.describeUnsent(d))
+			r.UnsentCheckpoints = append(r.UnsentCheckpoints, u.describeUnsent(d))
 		}
 	}
 	for _, d := range u.cachedDirs {
-		r.Cached = append(r.Cached, d.Ref.Sweep)
+		r.CachedSweeps = append(r.CachedSweeps, d.Ref.Sweep)
 	}
 	u.mu.Unlock()
-	r.Unsent = append(r.Unsent, stale...)
-	slices.Sort(r.Cached)
-	r.Cached = slices.Compact(r.Cached)
+	r.UnsentCheckpoints = append(r.UnsentCheckpoints, stale...)
+	slices.Sort(r.CachedSweeps)
+	r.CachedSweeps = slices.Compact(r.CachedSweeps)
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	orders, err := u.Transfer.ReportFiles(ctx, r)
@@ -132,13 +132,13 @@ func (u *Uploader) reportFiles(ctx context.Context) ([]*localDir, sweeps.FileOrd
 	if err == nil {
 		u.reportedCount = 0
 	}
-	u.reportedCount = max(u.reportedCount, len(r.Unsent))
+	u.reportedCount = max(u.reportedCount, len(r.UnsentCheckpoints))
 	return dirs, orders, err
 }
 
 // describeUnsent describes a directory for the coordinator.
-func (u *Uploader) describeUnsent(d *localDir) sweeps.Unsent {
-	return sweeps.Unsent{
+func (u *Uploader) describeUnsent(d *localDir) sweeps.UnsentCheckpoint {
+	return sweeps.UnsentCheckpoint{
 		Ref: d.Ref, Trial: d.Trial, Worker: u.Worker, WorkerName: u.Name, Path: d.path, Temporary: u.Temporary,
 		Complete: d.Complete, Step: d.Step, Value: d.Value, Size: d.Size, Reason: d.Reason,
 	}
@@ -212,7 +212,7 @@ func (u *Uploader) removeArtifacts(orders sweeps.FileOrders) {
 		u.Log.Warn("cannot remove the artifacts of a deleted sweep; remove them manually", "err", err)
 	}
 	u.mu.Lock()
-	u.ordersSince = orders.Until
+	u.ordersSince = orders.LastDeletion
 	u.mu.Unlock()
-	_ = fileio.ReplaceJSON(filepath.Join(u.Dir, ordersFile), orders.Until) // at worst, the orders are repeated
+	_ = fileio.ReplaceJSON(filepath.Join(u.Dir, ordersFile), orders.LastDeletion) // at worst, the orders are repeated
 }

@@ -42,8 +42,8 @@ func TestUnsentDirectoryFollowsTheCoordinatorsOrder(t *testing.T) {
 			}
 			if !c.stays {
 				f.wantEmpty(f.up.unsentDir())
-				if last := f.reports[len(f.reports)-1]; len(last.Unsent) != 0 || f.up.holdsFiles() {
-					t.Errorf("the coordinator still lists %+v", last.Unsent)
+				if last := f.reports[len(f.reports)-1]; len(last.UnsentCheckpoints) != 0 || f.up.holdsFiles() {
+					t.Errorf("the coordinator still lists %+v", last.UnsentCheckpoints)
 				}
 			}
 		})
@@ -67,7 +67,7 @@ func TestArtifactDeletionIsOrderedOnlyOnce(t *testing.T) {
 	var removed map[sweeps.SweepID]time.Time
 	f.up.RemoveArtifacts = func(before map[sweeps.SweepID]time.Time) error { removed = before; return nil }
 	until := time.Unix(1000, 0)
-	f.orders = sweeps.FileOrders{Artifacts: map[sweeps.SweepID]time.Duration{"s": time.Hour}, Until: until}
+	f.orders = sweeps.FileOrders{Artifacts: map[sweeps.SweepID]time.Duration{"s": time.Hour}, LastDeletion: until}
 	f.up.reconcile(t.Context(), true)
 	if len(removed) != 1 || time.Since(removed["s"]) < time.Hour {
 		t.Errorf("removed the artifacts before %v", removed)

@@ -87,7 +87,7 @@ func (at *Attempt) restore(ctx context.Context, start wire.Start) error {
 		if err := u.makeRoom(from.Size); err != nil {
 			return err
 		}
-		read := func(w io.Writer) error { return at.readCheckpoint(ctx, from.Digest, start.Shared, w) }
+		read := func(w io.Writer) error { return at.readCheckpoint(ctx, from.Digest, start.SharedCopy, w) }
 		if err := bundle.Extract(read, from.Digest, at.CheckpointDir, report); err != nil {
 			return err
 		}
@@ -187,7 +187,7 @@ func (u *Uploader) makeRoom(size int64) error {
 	if u.tryMakeRoom(size) {
 		return nil
 	}
-	free, _, _ := fileio.Space(u.Dir)
+	free, _, _ := fileio.DiskSpace(u.Dir)
 	return fmt.Errorf("it has %s, but only %s are free in %s", bytesize.Format(size), bytesize.Format(free), u.Home)
 }
 

@@ -40,7 +40,7 @@ func (at *Attempt) recordRestore(from sweeps.Checkpoint, local string) error {
 		return err
 	}
 	r := restoreRecord{Local: local, Inherited: from.Attempt == 0}
-	if at.Task.Trainer == "" && !at.Stays {
+	if at.Task.Trainer == "" && !at.IsLocalOnly {
 		r.Counters = savedCounters(lines)
 		before := protocol.Directory(lines)
 		if before != "" && before != at.CheckpointDir && at.Relocate != nil {
@@ -76,8 +76,8 @@ func (at *Attempt) readRestoreRecord() (r restoreRecord) {
 	return r
 }
 
-// NoteResumeMacro records that the attempt's command has a macro for the restored checkpoint, and whether the macro had a value.
-func (at *Attempt) NoteResumeMacro(found bool) {
+// RecordResumeMacro records that the attempt's command has a macro for the restored checkpoint, and whether the macro had a value.
+func (at *Attempt) RecordResumeMacro(found bool) {
 	r := at.readRestoreRecord()
 	if r.Report == 0 {
 		return
@@ -121,7 +121,7 @@ func (at *Attempt) Resumption(out sweeps.Outcome, read exec.Position) *sweeps.Re
 	if unrestored {
 		return &sweeps.Resumption{Unrestored: true, Unusable: unusable}
 	}
-	if at.Dir == "" || at.Stays {
+	if at.Dir == "" || at.IsLocalOnly {
 		return nil
 	}
 	var r restoreRecord
@@ -148,7 +148,7 @@ func (at *Attempt) warnOfBadResume(r restoreRecord, out sweeps.Outcome, read exe
 	case r.Inherited && read.Resumed.ProvesRestart(at.Task.Objective), !r.Inherited && read.Resumed.StartedOver(at.Task.Objective):
 		at.warnOfRestart(r, out, read)
 		return
-	case r.From != "" && !(r.Inherited && at.Task.Adjusted): // the members of a population copy each other's checkpoints all the time
+	case r.From != "" && !(r.Inherited && at.Task.AdjustsParameters): // the members of a population copy each other's checkpoints all the time
 		fix := "scripts that store this path, such as Lightning's, forget their best model, so check which step it is from; " +
 			"the path stays the same only if you start the workers yourself, all with the same --home path"
 		if filepath.Dir(r.From) == filepath.Dir(at.CheckpointDir) {

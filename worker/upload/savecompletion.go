@@ -25,7 +25,7 @@ func (at *Attempt) isSaveComplete(ended bool, written time.Time) bool {
 	if s.announcement == nil || s.reader.Named || at.hasFinished() {
 		return true
 	}
-	if ended && at.Task.StartsOver { // no attempt will resume from it
+	if ended && at.Task.ResumeDisabled { // no attempt will resume from it
 		return true
 	}
 	if s.scanner.truncated {
@@ -38,7 +38,7 @@ func (at *Attempt) isSaveComplete(ended bool, written time.Time) bool {
 	if ended {
 		// savedBeforeExit comes first, because it may warn.
 		complete = at.savedBeforeExit(written) || complete || at.reportedAfterAnnouncement(written)
-	} else if time.Since(written) > max(3*at.uploader.Every, minSilence) {
+	} else if time.Since(written) > max(3*at.uploader.CheckpointInterval, minSilence) {
 		complete = true // a script may train without printing
 	}
 	if !complete || !at.hasProgressedSinceRestore() {
@@ -51,14 +51,14 @@ func (at *Attempt) isSaveComplete(ended bool, written time.Time) bool {
 // continuedAfter reports whether the script has kept working for so long after a write that its save must have ended.
 func (at *Attempt) continuedAfter(written time.Time) bool {
 	s := &at.checkpoints
-	pause := at.uploader.Every
+	pause := at.uploader.CheckpointInterval
 	if time.Since(s.busySince) > 3*pause { // a script that saves so often also saves quickly
 		pause /= 10
 	}
 	if at.lastOutputTime().Sub(written) >= pause {
 		return true
 	}
-	return s.pattern.isRegular() && at.lastUndisturbedTime().Sub(written) >= s.pattern.minPause(at.uploader.Every)
+	return s.pattern.isRegular() && at.lastUndisturbedTime().Sub(written) >= s.pattern.minPause(at.uploader.CheckpointInterval)
 }
 
 // reportedAfterAnnouncement reports whether a write was announced, and the script has reported a metric since.
@@ -121,7 +121,7 @@ func (at *Attempt) savedBeforeExit(written time.Time) bool {
 	wroteAfterSignal := writeDelay > -clockTick
 	killed := ended.Sub(signaled) >= at.Grace
 	switch {
-	case writeDelay < -at.uploader.Every && !killed: // it was not saving
+	case writeDelay < -at.uploader.CheckpointInterval && !killed: // it was not saving
 		return true
 	case killed && wroteAfterSignal && out.ExitCode != 0:
 		at.warn(sweeps.WarnUnsaved, fmt.Sprintf("was killed %s after SIGTERM, perhaps in the middle of saving a checkpoint", at.Grace),
@@ -141,7 +141,7 @@ func (at *Attempt) hasPointsAfter(then exec.Moment, file string) bool {
 	if st, err := os.Stat(filepath.Join(at.Dir, file)); err == nil {
 		since = st.ModTime()
 	}
-	has, err := at.Output.PointsAfter(then, since)
+	has, err := at.Output.HasPointsAfter(then, since)
 	if err != nil {
 		at.Log.Warn("cannot read the attempt's metrics", "err", err)
 	}

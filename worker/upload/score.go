@@ -102,7 +102,7 @@ func (at *Attempt) lastSave(name string) saveTimes {
 type score struct {
 	value   float64 // NaN for none
 	step    int64
-	pairing sweeps.Pairing
+	pairing sweeps.ValuePairing
 	unclear bool // the objective has values, but none is known to be the checkpoint's
 	final   bool // later values cannot change it
 }
@@ -110,7 +110,7 @@ type score struct {
 func (s score) isKnown() bool { return !math.IsNaN(s.value) }
 
 // scoreOf returns the score of a checkpoint. stated is the objective's last value at its announcement; nil for none.
-func (at *Attempt) scoreOf(a *announcement, stated *exec.Placed) score {
+func (at *Attempt) scoreOf(a *announcement, stated *exec.PlacedPoint) score {
 	if at.Task.Trainer != "" {
 		return at.builtinScore(a, stated)
 	}
@@ -145,7 +145,7 @@ type pairedSave struct {
 	Saved   time.Time
 	Value   float64
 	Step    int64
-	Pairing sweeps.Pairing
+	Pairing sweeps.ValuePairing
 }
 
 const pairedFile = "paired.json"
@@ -164,8 +164,8 @@ func (at *Attempt) handedOverScore(saved saveTimes) (_ score, ok bool) {
 }
 
 // builtinScore is scoreOf for a built-in trainer. It saves right after each evaluation, and may save again before the next one.
-func (at *Attempt) builtinScore(a *announcement, stated *exec.Placed) score {
-	lines, err := bundle.Lines(exec.ReportFile(at.Dir), a.At.Report)
+func (at *Attempt) builtinScore(a *announcement, stated *exec.PlacedPoint) score {
+	lines, err := bundle.ReadReportPrefix(exec.ReportFile(at.Dir), a.At.Report)
 	if err != nil || stated == nil || protocol.CheckpointsAfter(lines, stated.Line()) > 1 {
 		return score{value: math.NaN(), final: true}
 	}
@@ -270,7 +270,7 @@ func (v timedValue) maxDistanceTo(saved saveTimes) time.Duration {
 }
 
 // orderRelativeTo returns the order of a value and a save. Files have coarse times, so a save at the same time counts as the later one.
-func (v timedValue) orderRelativeTo(saved saveTimes) sweeps.Pairing {
+func (v timedValue) orderRelativeTo(saved saveTimes) sweeps.ValuePairing {
 	switch {
 	case !saved.end.Before(v.maxTime):
 		return sweeps.PairingAfter

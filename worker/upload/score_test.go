@@ -85,7 +85,7 @@ func TestACheckpointHasItsOwnScoreOrNone(t *testing.T) {
 		f.end(f.timeline(c.script), sweeps.ClassOK)
 		k := f.lastCheckpoint()
 		got := fmt.Sprint(k.Value, " at ", k.Step)
-		if k.Unclear && math.IsNaN(k.Value) {
+		if k.ValueAmbiguous && math.IsNaN(k.Value) {
 			got = "unclear"
 		}
 		if got != c.want {
@@ -113,11 +113,11 @@ func TestARunningScriptsSaveWaitsForItsScore(t *testing.T) {
 func TestAScoreThatFollowsTheUploadIsSent(t *testing.T) {
 	for _, ends := range []bool{false, true} {
 		f := newFixture(t)
-		f.task.Retention.Best = 1
+		f.task.CheckpointRetention.Best = 1
 		at := f.timeline("60 save 3 =5 60 save")
 		at.checkpoints.bestScore = math.NaN() // as after the first poll
 		f.uploadDue(at)
-		if k := f.lastCheckpoint(); !k.Unclear {
+		if k := f.lastCheckpoint(); !k.ValueAmbiguous {
 			t.Fatalf("during the evaluation: %+v", k)
 		}
 		stdout := filepath.Join(at.Dir, wire.Stdout)
@@ -129,7 +129,7 @@ func TestAScoreThatFollowsTheUploadIsSent(t *testing.T) {
 		} else {
 			f.uploadDue(at)
 		}
-		if k := f.lastCheckpoint(); k.Value != 1 || k.Step != 2 || k.Unclear {
+		if k := f.lastCheckpoint(); k.Value != 1 || k.Step != 2 || k.ValueAmbiguous {
 			t.Errorf("after the evaluation, ended %t: %+v", ends, k)
 		}
 	}
@@ -140,7 +140,7 @@ func TestANamedCheckpointHasNoScoreOfAnEarlierStep(t *testing.T) {
 	at := f.timeline("9 =5 9 =1 4 save")
 	f.report(at, `{"checkpoint":"model","step":3}`)
 	f.end(at, sweeps.ClassOK)
-	if k := f.lastCheckpoint(); !k.Unclear || k.Step != 3 {
+	if k := f.lastCheckpoint(); !k.ValueAmbiguous || k.Step != 3 {
 		t.Errorf("uploaded %+v", k)
 	}
 }

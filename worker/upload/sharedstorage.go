@@ -23,8 +23,8 @@ type SharedTransfer interface {
 	// ShareCheckpoint is [Transfer.UploadCheckpoint] for a checkpoint in a store. publish gives the file its name.
 	ShareCheckpoint(ctx context.Context, worker sweeps.WorkerID, ref sweeps.AttemptRef, ckpt sweeps.Checkpoint, store string,
 		publish func(sharedstore.Copy) error) (refused string, err error)
-	// ReportShared reports the worker's view of its shared directory, and returns what to do there.
-	ReportShared(ctx context.Context, worker sweeps.WorkerID, r sharedstore.Report) (sharedstore.Orders, error)
+	// ReportSharedStorage reports the worker's view of its shared directory, and returns what to do there.
+	ReportSharedStorage(ctx context.Context, worker sweeps.WorkerID, r sharedstore.Report) (sharedstore.Orders, error)
 	// SupplyChunk answers a request for a part of a checkpoint.
 	SupplyChunk(ctx context.Context, worker sweeps.WorkerID, chunk sharedstore.Chunk) error
 }
@@ -57,10 +57,10 @@ func (u *Uploader) RequestSharedReport() { wake(u.sharedState.reportDue) }
 
 // manageShared reports the shared directory when it is asked to and when its state changes, until ctx is done.
 func (u *Uploader) manageShared(ctx context.Context) {
-	if u.Shared == nil {
+	if u.SharedTransfer == nil {
 		return
 	}
-	tick := time.NewTicker(max(min(u.Every, retryEvery), u.Look))
+	tick := time.NewTicker(max(min(u.CheckpointInterval, retryEvery), u.CheckpointPoll))
 	defer tick.Stop()
 	var last time.Time
 	for failed := false; ; last = time.Now() {
@@ -110,7 +110,7 @@ func (u *Uploader) probeSharedDir(mayCreate bool) (*sharedstore.Store, sharedsto
 	store, err := sharedstore.Open(r.Dir)
 	switch {
 	case !errors.Is(err, sharedstore.ErrUnmarked):
-	case mayCreate || sharedstore.Invites(r.Dir):
+	case mayCreate || sharedstore.HasStoreRoot(r.Dir):
 		store, err = sharedstore.Create(r.Dir)
 	case !sharedstore.Writable(r.Dir):
 		err = errors.New("it is not mounted, or not writable")
@@ -147,11 +147,11 @@ func (u *Uploader) reportShared(ctx context.Context) (store *sharedstore.Store, 
 		if store != nil {
 			_, own, _ := s.location()
 			if files, err := store.List(own); err == nil {
-				r.Listed, r.Files = own, files
+				r.ListedNamespace, r.Files = own, files
 			}
 		}
 		call, cancel := context.WithTimeout(ctx, reportTimeout) // a hanging mount must leave time to report it
-		orders, err = u.Shared.ReportShared(call, u.Worker, r)
+		orders, err = u.SharedTransfer.ReportSharedStorage(call, u.Worker, r)
 		cancel()
 		// Compatibility: needed for releases up to 1d76eb96.
 		unsupported := errors.Is(err, errors.ErrUnsupported)
@@ -182,7 +182,7 @@ func (u *Uploader) reportShared(ctx context.Context) (store *sharedstore.Store, 
 
 // sharedLocation returns where checkpoints are shared; an empty directory if they are not. It asks the coordinator if it has not answered yet.
 func (u *Uploader) sharedLocation(ctx context.Context) (dir string, own sharedstore.Namespace, err error) {
-	if u.Shared == nil {
+	if u.SharedTransfer == nil {
 		return "", own, nil
 	}
 	dir, own, answered := u.sharedState.location()
@@ -278,7 +278,7 @@ func (u *Uploader) sendThroughShared(ctx context.Context, ref sweeps.AttemptRef,
 			}
 		}
 		var local error
-		refused, err = u.Shared.ShareCheckpoint(ctx, u.Worker, ref, s.ckpt, s.sharedCopy.Store.ID, func(at sharedstore.Copy) error {
+		refused, err = u.SharedTransfer.ShareCheckpoint(ctx, u.Worker, ref, s.ckpt, s.sharedCopy.Store.ID, func(at sharedstore.Copy) error {
 			u.recordProgress()
 			local = s.sharedCopy.Publish(at)
 			return local
@@ -335,13 +335,13 @@ func (at *Attempt) readCheckpoint(ctx context.Context, digest string, shared *sh
 	return download(ctx, at.uploader.Transfer, digest, 0, w)
 }
 
-// Supply sends the coordinator a part of a checkpoint on shared storage.
-func (u *Uploader) Supply(ctx context.Context, r sharedstore.ChunkRequest) {
+// SupplyChunk sends the coordinator a part of a checkpoint on shared storage.
+func (u *Uploader) SupplyChunk(ctx context.Context, r sharedstore.ChunkRequest) {
 	dir, _, _ := u.sharedState.location()
 	data, err := sharedstore.ReadChunk(dir, r.Copy, r.Offset)
 	chunk := sharedstore.Chunk{ID: r.ID, Data: data, Missing: errors.Is(err, sharedstore.ErrMissing)}
 	if err != nil {
 		chunk.Problem = err.Error()
 	}
-	_ = u.Shared.SupplyChunk(ctx, u.Worker, chunk) // the coordinator asks another worker
+	_ = u.SharedTransfer.SupplyChunk(ctx, u.Worker, chunk) // the coordinator asks another worker
 }

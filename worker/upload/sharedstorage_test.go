@@ -34,7 +34,7 @@ func (c *fakeSharer) ShareCheckpoint(_ context.Context, _ sweeps.WorkerID, _ swe
 	return "", err
 }
 
-func (c *fakeSharer) ReportShared(_ context.Context, _ sweeps.WorkerID, r sharedstore.Report) (sharedstore.Orders, error) {
+func (c *fakeSharer) ReportSharedStorage(_ context.Context, _ sweeps.WorkerID, r sharedstore.Report) (sharedstore.Orders, error) {
 	c.report = r
 	return sharedstore.Orders{Namespace: sharedstore.Namespace{Home: "h"}, MayCreate: r.Unmarked && c.serial == 0}, c.err
 }
@@ -45,7 +45,7 @@ func (c *fakeSharer) SupplyChunk(context.Context, sweeps.WorkerID, sharedstore.C
 
 func newSharingFixture(t *testing.T) (*fixture, *fakeSharer, *Attempt) {
 	f, c := newFixture(t), &fakeSharer{}
-	f.up.Shared, f.up.SharedDir = c, t.TempDir()
+	f.up.SharedTransfer, f.up.SharedDir = c, t.TempDir()
 	at := f.attempt(0, 1)
 	at.Begin()
 	f.save(at, 1, 0.5)

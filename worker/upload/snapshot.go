@@ -127,7 +127,7 @@ func (at *Attempt) newSnapshot(last *announcement, written time.Time) (*snapshot
 		}
 		last.Step = at.monotonicStep(last.Step)
 	}
-	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: own.value, Pairing: own.pairing, Unclear: own.unclear}
+	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: own.value, ValuePairing: own.pairing, ValueAmbiguous: own.unclear}
 	if s.overwritten {
 		if s.report, err = at.reportUntilNow(last); err != nil {
 			return nil, err
@@ -149,7 +149,7 @@ func (at *Attempt) newSnapshot(last *announcement, written time.Time) (*snapshot
 }
 
 // objectiveAt returns the last value of the objective at a checkpoint, whose newest file was written at a time; nil for none.
-func (at *Attempt) objectiveAt(then exec.Moment, written time.Time) (*exec.Placed, error) {
+func (at *Attempt) objectiveAt(then exec.Moment, written time.Time) (*exec.PlacedPoint, error) {
 	if at.Task.Objective == "" {
 		return nil, nil
 	}
@@ -219,7 +219,7 @@ func (at *Attempt) isUnchanged(s *snapshot) bool {
 
 // hasRoom reports whether the disk of a directory has so many free bytes, or may have.
 func hasRoom(dir string, size int64) bool {
-	free, _, known := fileio.Space(dir)
+	free, _, known := fileio.DiskSpace(dir)
 	return !known || free >= size
 }
 
@@ -234,7 +234,7 @@ func removeFile(path string) error {
 // reportUpTo returns the report that the next attempt begins with, if it resumes from the
 // checkpoint that was announced then.
 func (at *Attempt) reportUpTo(then exec.Moment) ([]byte, error) {
-	lines, err := bundle.Lines(exec.ReportFile(at.Dir), then.Report)
+	lines, err := bundle.ReadReportPrefix(exec.ReportFile(at.Dir), then.Report)
 	if err != nil {
 		return nil, err
 	}
@@ -243,7 +243,7 @@ func (at *Attempt) reportUpTo(then exec.Moment) ([]byte, error) {
 
 // withPrintedMetrics adds the metrics that were printed before a moment to a report whose last line announces a checkpoint.
 func (at *Attempt) withPrintedMetrics(report []byte, then exec.Moment) ([]byte, error) {
-	printed, err := at.Output.Printed(then)
+	printed, err := at.Output.InheritanceAt(then)
 	if err != nil {
 		return nil, err
 	}

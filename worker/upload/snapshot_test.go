@@ -41,7 +41,7 @@ func TestPackedCopySurvivesTheNextSave(t *testing.T) {
 func TestOnlyABetterCheckpointIsUploadedBeforeItIsDue(t *testing.T) {
 	for best, want := range []int{0, 2} {
 		f := newFixture(t)
-		f.task.Retention.Best = best
+		f.task.CheckpointRetention.Best = best
 		at := f.attempt(0, 1)
 		at.Begin()
 		for step, loss := range []float64{0.5, 0.75, 0.25} {
@@ -156,8 +156,8 @@ func TestSaveAfterSIGTERMCountsUnlessItWasCutShort(t *testing.T) {
 		{"killed at the end of the grace period", 59 * time.Second, time.Minute, -1, false},
 	} {
 		at := newFixture(t).attempt(0, 1)
-		at.Signal(signaled)
-		at.Signal(signaled.Add(24 * time.Hour))
+		at.RecordSignal(signaled)
+		at.RecordSignal(signaled.Add(24 * time.Hour))
 		at.End(sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: c.exitCode}, true, false)
 		at.endTime = signaled.Add(c.ended)
 		if got := at.savedBeforeExit(signaled.Add(c.written)); got != c.want {

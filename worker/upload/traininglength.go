@@ -20,7 +20,7 @@ func (at *Attempt) withLengths(lines []byte) []byte {
 // withContinuationMark marks a restored report if its checkpoint is inherited from another trial. The rounds of a population have no plain
 // run to equal, so their evaluations form a curve.
 func (at *Attempt) withContinuationMark(lines []byte, inherited bool) []byte {
-	if !inherited || at.Task.Adjusted {
+	if !inherited || at.Task.AdjustsParameters {
 		return lines
 	}
 	// Of the parameters that have grown, the smallest counts epochs, and the others follow from it.

@@ -39,15 +39,15 @@ const MaxTries = 5
 
 // Config says what an uploader uploads, and where to.
 type Config struct {
-	Worker    sweeps.WorkerID
-	Name      string         // the worker's, which is recorded with artifacts
-	Home      string         // the worker's home directory, which the coordinator may share
-	Transfer  Transfer       // nil to leave checkpoints where they are
-	Gatherer  Gatherer       // nil to leave artifacts where they are
-	Shared    SharedTransfer // nil to upload all checkpoints
-	SharedDir string         // the shared checkpoint directory; empty for the one that the coordinator names, if any
-	Every     time.Duration  // between two uploads of a trial's checkpoint, at least
-	Dir       string         // the agent's own directory in the home; absolute
+	Worker             sweeps.WorkerID
+	Name               string           // the worker's, which is recorded with artifacts
+	Home               string           // the worker's home directory, which the coordinator may share
+	Transfer           Transfer         // nil to leave checkpoints where they are
+	ArtifactTransfer   ArtifactTransfer // nil to leave artifacts where they are
+	SharedTransfer     SharedTransfer   // nil to upload all checkpoints
+	SharedDir          string           // the shared checkpoint directory; empty for the one that the coordinator names, if any
+	CheckpointInterval time.Duration    // between two uploads of a trial's checkpoint, at least
+	Dir                string           // the agent's own directory in the home; absolute
 	// Temporary says that the home is on a job's temporary disk.
 	Temporary bool
 	CacheSize int // how many checkpoint directories the cache holds at most
@@ -55,7 +55,7 @@ type Config struct {
 	RemoveArtifacts func(before map[sweeps.SweepID]time.Time) error
 	Log             *slog.Logger
 	// CheckpointPoll and ArtifactPoll are the times between two scans for checkpoints and for artifacts.
-	Look, Gather time.Duration
+	CheckpointPoll, ArtifactPoll time.Duration
 }
 
 // Uploader sends what a worker's attempts save to the coordinator.
@@ -106,8 +106,8 @@ func (u *Uploader) whilePacking(pack func() error) error {
 	return pack()
 }
 
-// Since is how long ago an upload last made progress.
-func (u *Uploader) Since() time.Duration {
+// TimeSinceProgress is how long ago an upload last made progress.
+func (u *Uploader) TimeSinceProgress() time.Duration {
 	if u.packCount.Load() > 0 {
 		return 0
 	}
@@ -131,12 +131,12 @@ type Info struct {
 	// Relocate moves the restored CheckpointDir to the path that the checkpoint was saved in, if it can. It may be nil.
 	Relocate func(saved string) error
 	// Refresh brings CheckpointDir up to date with what the script has saved elsewhere. It may be nil, and must be set before Begin is called.
-	Refresh func() error
-	Grace   time.Duration // between SIGTERM and SIGKILL
-	Task    *sweeps.Task
-	Log     *slog.Logger
-	Changed chan struct{} // signaled when the end may have become reportable
-	Stays   bool          // nothing of it is uploaded
+	Refresh      func() error
+	Grace        time.Duration // between SIGTERM and SIGKILL
+	Task         *sweeps.Task
+	Log          *slog.Logger
+	WakeReporter chan struct{} // signaled when the end may have become reportable
+	IsLocalOnly  bool          // nothing of it is uploaded
 }
 
 // Attempt is what the uploader knows of an attempt.
@@ -175,18 +175,18 @@ const (
 	needFinal              // it has ended, and its end waits for the last files
 )
 
-// Attempt returns what the uploader knows of an attempt that has not begun.
-func (u *Uploader) Attempt(info Info) *Attempt { return &Attempt{Info: info, uploader: u} }
+// NewAttempt returns what the uploader knows of an attempt that has not begun.
+func (u *Uploader) NewAttempt(info Info) *Attempt { return &Attempt{Info: info, uploader: u} }
 
 // Begin says that the attempt's process runs.
 func (at *Attempt) Begin() {
-	if !at.Stays {
+	if !at.IsLocalOnly {
 		at.updateState(func() { at.checkpointNeed, at.artifactNeed = needLatest, needLatest })
 	}
 }
 
-// Signal says that the attempt's processes were sent SIGTERM at a time. Only the first signal counts.
-func (at *Attempt) Signal(sent time.Time) {
+// RecordSignal says that the attempt's processes were sent SIGTERM at a time. Only the first signal counts.
+func (at *Attempt) RecordSignal(sent time.Time) {
 	at.uploader.mu.Lock()
 	defer at.uploader.mu.Unlock()
 	if at.signalTime.IsZero() && at.outcome == nil {
@@ -198,7 +198,7 @@ func (at *Attempt) Signal(sent time.Time) {
 // reported. ran says that the script may have run, and untouched that it left no files.
 func (at *Attempt) End(out sweeps.Outcome, ran, untouched bool) {
 	checkpoint, artifacts := needNothing, needNothing
-	untouched = untouched || at.Stays
+	untouched = untouched || at.IsLocalOnly
 	if ran && !untouched && at.mayNeedCheckpoint(out) {
 		checkpoint = needFinal
 	}
@@ -219,8 +219,8 @@ func (at *Attempt) End(out sweeps.Outcome, ran, untouched bool) {
 	}
 }
 
-// Done reports whether the end of the attempt may be reported: it waits for no upload.
-func (at *Attempt) Done() bool {
+// IsDone reports whether the end of the attempt may be reported: it waits for no upload.
+func (at *Attempt) IsDone() bool {
 	checkpoint, artifacts := at.needs()
 	return checkpoint != needFinal && artifacts != needFinal
 }
@@ -298,7 +298,7 @@ const quietScanInterval = 5 * time.Second
 // isScanDue reports whether a running attempt's directory should be looked at, and then updates the time of the last poll.
 func (at *Attempt) isScanDue(lastScan *time.Time) bool {
 	now := time.Now()
-	if quiet, _ := at.Output.Quiet(now); quiet && now.Sub(*lastScan) < quietScanInterval {
+	if quiet, _ := at.Output.IsQuiet(now); quiet && now.Sub(*lastScan) < quietScanInterval {
 		return false
 	}
 	*lastScan = now

@@ -46,7 +46,7 @@ type valueWatcher struct {
 
 // watchValues looks for new values of the running attempts until ctx is done.
 func (u *Uploader) watchValues(ctx context.Context) {
-	tick := time.NewTicker(u.Look)
+	tick := time.NewTicker(u.CheckpointPoll)
 	defer tick.Stop()
 	for {
 		select {
@@ -76,7 +76,7 @@ func (at *Attempt) pollObjective(ended bool) valueTimeline {
 	if at.Task.Objective == "" || at.Task.Trainer != "" {
 		return w.valueTimeline
 	}
-	if quiet, until := at.Output.Quiet(time.Now()); quiet && !ended && !w.lastPoll.IsZero() {
+	if quiet, until := at.Output.IsQuiet(time.Now()); quiet && !ended && !w.lastPoll.IsZero() {
 		w.lastPoll = until
 		return w.valueTimeline
 	}
@@ -123,7 +123,7 @@ func (at *Attempt) readValues(w *valueWatcher, now time.Time, ended bool) error 
 		if len(b.Points) == 0 {
 			break
 		}
-		logger, _ := b.Next.Unprinted(at.Task.Objective)
+		logger, _ := b.Next.UnprintedSource(at.Task.Objective)
 		repeated := false // a series that begins anew is sent again up to its new value
 		for _, p := range b.Points {
 			if p.Metric != at.Task.Objective || p.Partial {

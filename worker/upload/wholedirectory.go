@@ -24,7 +24,7 @@ func (at *Attempt) announceDirectory(ended bool) error {
 	}
 	files := at.scanCheckpointDir(ended)
 	at.trackWrites(files.lastWrite)
-	isWriting := !ended && time.Since(files.lastWrite) < at.checkpoints.pattern.minPause(at.uploader.Every)
+	isWriting := !ended && time.Since(files.lastWrite) < at.checkpoints.pattern.minPause(at.uploader.CheckpointInterval)
 	if files.entries == 0 || isWriting {
 		return nil
 	}
@@ -59,10 +59,10 @@ func (at *Attempt) trackWrites(written time.Time) {
 		at.lastSave(protocol.WholeFolder) // only a scan during a save shows when it began
 	}
 	pattern := &at.checkpoints.pattern
-	if pattern.lastIdle.IsZero() || time.Since(written) >= at.uploader.Every/10 {
+	if pattern.lastIdle.IsZero() || time.Since(written) >= at.uploader.CheckpointInterval/10 {
 		pattern.lastIdle = time.Now()
 	}
-	if time.Since(pattern.lastIdle) > at.uploader.Every {
+	if time.Since(pattern.lastIdle) > at.uploader.CheckpointInterval {
 		pattern.savesOften = true
 	}
 }

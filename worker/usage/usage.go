@@ -1,5 +1,5 @@
 // Package usage measures what trials use of their machine: CPU, memory, GPUs, disks and network. The measurements become the
-// series of [sweeps.Usage].
+// series of [sweeps.UsageSeries].
 //
 // A meter samples all trials at once, every few seconds. A sample reads a few files of /proc for each process, so many trials
 // cost little more than one. Samples become rarer if they take long. A series has a point for every hundredth of the trial's age, so
@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// Every is the time between two samples.
-	Every = 5 * time.Second
+	// Interval is the time between two samples.
+	Interval = 5 * time.Second
 	// pauseFactor bounds the CPU time of sampling: the next sample waits pauseFactor times as long as the last one took. Counting the memory of
 	// several processes takes longest, and waits on its own.
 	pauseFactor = 1000
@@ -32,9 +32,9 @@ type Trial struct {
 	PID   int // of its first process
 	Began time.Time
 	GPUs  float64 // how many it was given
-	// Read is when the driver was last asked about its GPUs, and GPU returns the answer; zero if it was not asked.
-	Read time.Time
-	GPU  func() gpu.Use
+	// GPUReadAt is when the driver was last asked about its GPUs, and GPU returns the answer; zero if it was not asked.
+	GPUReadAt time.Time
+	GPU       func() gpu.Usage
 }
 
 // Points are what was measured of an attempt. Steps are seconds since its start.
@@ -77,8 +77,8 @@ func (v *accumulator) add(x, weight float64) {
 	v.weight += weight
 }
 
-// Look measures the trials, and returns the points that are due. The next sample should come after the pause at the earliest.
-func (m *Meter) Look(now time.Time, trials []Trial) (due []Points, pause time.Duration) {
+// Sample measures the trials, and returns the points that are due. The next sample should come after the pause at the earliest.
+func (m *Meter) Sample(now time.Time, trials []Trial) (due []Points, pause time.Duration) {
 	trials = slices.DeleteFunc(trials, func(t Trial) bool { return now.Sub(t.Began) < minTrialAge || t.PID <= 0 })
 	if len(trials) == 0 {
 		m.trials, m.sampledAt = nil, time.Time{}
@@ -91,7 +91,7 @@ func (m *Meter) Look(now time.Time, trials []Trial) (due []Points, pause time.Du
 	for i, t := range trials {
 		leaders[i] = t.PID
 	}
-	families, known := exec.Families(leaders)
+	families, known := exec.ProcessTrees(leaders)
 	network, elapsed := networkBytes(), now.Sub(m.sampledAt).Seconds()
 	rate := -1.0
 	if !m.sampledAt.IsZero() && elapsed > 0 && m.networkBytes >= 0 && network >= m.networkBytes {
@@ -103,7 +103,7 @@ func (m *Meter) Look(now time.Time, trials []Trial) (due []Points, pause time.Du
 	for _, t := range trials {
 		tu := m.trials[t.Ref]
 		if tu == nil {
-			tu = &trialUsage{values: map[string]*accumulator{}, isAdopted: now.Sub(t.Began) > 2*Every}
+			tu = &trialUsage{values: map[string]*accumulator{}, isAdopted: now.Sub(t.Began) > 2*Interval}
 		}
 		running[t.Ref] = tu
 		if known {
@@ -163,10 +163,10 @@ func (tu *trialUsage) addProcessUsage(now time.Time, t Trial, u counters) {
 
 // addGPUUsage adds what the trial's GPUs did, if the driver was asked since the last sample.
 func (tu *trialUsage) addGPUUsage(t Trial) {
-	if !t.Read.After(tu.gpuReadAt) || t.Read.Before(t.Began) {
+	if !t.GPUReadAt.After(tu.gpuReadAt) || t.GPUReadAt.Before(t.Began) {
 		return
 	}
-	tu.gpuReadAt = t.Read
+	tu.gpuReadAt = t.GPUReadAt
 	tu.add(sweeps.UsageGPUs, t.GPUs, 1)
 	now := t.GPU()
 	if now.Busy != nil {
@@ -190,7 +190,7 @@ func (tu *trialUsage) takeDuePoints(now time.Time, t Trial) (points []sweeps.Poi
 		return nil
 	}
 	tu.lastPointAt = now
-	for _, u := range sweeps.Usage {
+	for _, u := range sweeps.UsageSeries {
 		if v := tu.values[u.Name]; v != nil && v.weight > 0 {
 			points = append(points, sweeps.Point{Metric: u.Name, Step: int64(age.Seconds()), Value: v.sum / v.weight, Time: now, Anew: !v.hasPoint && !tu.isAdopted})
 			v.sum = 0

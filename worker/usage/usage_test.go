@@ -43,7 +43,7 @@ func TestProcessesOfATrial(t *testing.T) {
 	worked := program(t, "("+burn+"); echo; read x")
 	idle := program(t, "(read x <&3) & echo; wait")
 	var m Meter
-	due, _ := m.Look(began.Add(10*time.Second), []Trial{
+	due, _ := m.Sample(began.Add(10*time.Second), []Trial{
 		{Ref: sweeps.AttemptRef{Attempt: 1}, PID: worked, Began: began},
 		{Ref: sweeps.AttemptRef{Attempt: 2}, PID: idle, Began: began},
 		{Ref: sweeps.AttemptRef{Attempt: 3}, PID: idle, Began: began.Add(9999 * time.Millisecond)}, // too young
@@ -80,7 +80,7 @@ func TestMemoryOfAForkCountsOnce(t *testing.T) {
 	var m Meter
 	began := time.Now()
 	forked := program(t, data+"(read y <&3; : $x) & (read y <&3; : $x) & echo; wait")
-	due, _ := m.Look(began.Add(time.Minute), []Trial{{PID: forked, Began: began}})
+	due, _ := m.Sample(began.Add(time.Minute), []Trial{{PID: forked, Began: began}})
 	for _, p := range due[0].Points {
 		if all := int64(p.Value * gibi); p.Metric == sweeps.UsageMemory && (all < 30e6 || all > whole*3/2) {
 			t.Errorf("three processes use %d bytes, and one uses %d", all, whole)
@@ -93,12 +93,12 @@ func TestADayHasFewPoints(t *testing.T) {
 	of := trialUsage{values: map[string]*accumulator{}}
 	began := time.Now()
 	n, total, greatest := 0, 0.0, 0.0
-	for age := Every; age < 24*time.Hour; age += Every {
+	for age := Interval; age < 24*time.Hour; age += Interval {
 		cores, memory := 1.0, 1.0
 		if age%(17*time.Minute) == 0 {
 			cores, memory = 3, 8 // for a moment
 		}
-		of.add(sweeps.UsageCPU, cores, Every.Seconds())
+		of.add(sweeps.UsageCPU, cores, Interval.Seconds())
 		of.add(sweeps.UsageMemory, memory, 1)
 		for _, p := range of.takeDuePoints(began.Add(age), Trial{Began: began}) {
 			if p.Metric == sweeps.UsageMemory {
@@ -124,7 +124,7 @@ func BenchmarkLook(b *testing.B) {
 	var m Meter
 	var pause time.Duration
 	for b.Loop() {
-		_, pause = m.Look(time.Now(), trials)
+		_, pause = m.Sample(time.Now(), trials)
 	}
-	b.ReportMetric(100*(pause/pauseFactor).Seconds()/Every.Seconds(), "%core")
+	b.ReportMetric(100*(pause/pauseFactor).Seconds()/Interval.Seconds(), "%core")
 }

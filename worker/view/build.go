@@ -34,17 +34,17 @@ func (v *View) build(p Project) (err error) {
 			need(path.Dir(name))
 		}
 	}
-	for _, f := range p.Edited {
+	for _, f := range p.EditedFiles {
 		need(path.Dir(path.Join(v.Work, f.Path)))
 	}
 	if err := os.MkdirAll(v.Dir(), 0o755); err != nil {
 		return err
 	}
-	v.Partial, err = mirror.Mirror{
+	v.PartialDirs, err = mirror.Mirror{
 		From: v.Top, To: v.treeDir(), Root: v.Root, Work: v.Work,
 		Needs: func(dir string) bool {
 			isListedByName := slices.Contains(v.Outputs, sweeps.LiteralPattern(dir))
-			return needed[dir] || isListedByName || v.Outputs.Below(dir)
+			return needed[dir] || isListedByName || v.Outputs.MayBeInside(dir)
 		},
 		Hides:  v.Outputs.Covers,
 		Copies: func(file string) bool { return sources[file] || code.IsScript(file) },

@@ -16,9 +16,9 @@ import (
 // maxHidden bounds the work if a listed directory has very many files.
 const maxHidden = 10_000
 
-// Hidden returns the user's files that the outputs hide from the trials of a working directory, as paths relative to it. more says that
+// HiddenFiles returns the user's files that the outputs hide from the trials of a working directory, as paths relative to it. more says that
 // the list is incomplete.
-func Hidden(dir string, outputs sweeps.Outputs) (files []string, more bool) {
+func HiddenFiles(dir string, outputs sweeps.Outputs) (files []string, more bool) {
 	var s state
 	if s.chooseLayout(Project{Dir: dir, Root: dir, Outputs: outputs}) != nil {
 		return nil, false // the trials report it
@@ -38,7 +38,7 @@ func (s *state) eachHiddenFile(visit func(name string, info fs.FileInfo)) (more 
 		entries, _ := os.ReadDir(s.inProject(dir)) // what cannot be read is hidden anyway
 		for _, e := range entries {
 			name := path.Join(dir, e.Name())
-			isOutput, leadsToOutput := s.Outputs.Covers(name), s.Outputs.Below(name)
+			isOutput, leadsToOutput := s.Outputs.Covers(name), s.Outputs.MayBeInside(name)
 			if (!isOutput && !leadsToOutput) || e.Name() == "__pycache__" {
 				continue
 			}
@@ -64,6 +64,6 @@ func (s *state) hiddenSignature() uint64 {
 	return hash.Sum64()
 }
 
-// Leaked reports whether the project's own files at the output paths have changed since the view was created. A script that reaches
+// HasLeakedOutputs reports whether the project's own files at the output paths have changed since the view was created. A script that reaches
 // them, as through an absolute path, shares them with the other trials.
-func (v *View) Leaked() bool { return v.hiddenSignature() != v.Hidden }
+func (v *View) HasLeakedOutputs() bool { return v.hiddenSignature() != v.Hidden }

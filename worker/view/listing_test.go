@@ -68,7 +68,7 @@ func TestDataDirectoriesHaveTheSameListing(t *testing.T) {
 			case "loader.py":
 				sources = append(sources, name)
 			case "config.yaml":
-				p.Edited = append(p.Edited, code.EditedFile{Path: relative, Text: []byte(name)})
+				p.EditedFiles = append(p.EditedFiles, code.EditedFile{Path: relative, Text: []byte(name)})
 			case "output":
 				p.Outputs = append(p.Outputs, relative+".pt")
 			}
@@ -116,8 +116,8 @@ func TestALargeDatasetIsOneLinkIfPossible(t *testing.T) {
 		files := []string{filepath.Join(f.work(), "train.py"), filepath.Join(f.work(), "data/loader.py")}
 		v, err := Create(filepath.Join(t.TempDir(), "view"), Project{Dir: f.work(), Root: f.work(), Files: files, Outputs: sweeps.Outputs{output}}, t.TempDir(), "0")
 		must(t, err)
-		if isLink := linkTarget(filepath.Join(v.Dir(), "data")) != ""; len(v.Partial) != partial || isLink != (partial == 0) {
-			t.Errorf("with the output %s, data is a link: %t, and %q are partial", output, isLink, v.Partial)
+		if isLink := linkTarget(filepath.Join(v.Dir(), "data")) != ""; len(v.PartialDirs) != partial || isLink != (partial == 0) {
+			t.Errorf("with the output %s, data is a link: %t, and %q are partial", output, isLink, v.PartialDirs)
 		}
 	}
 }
@@ -126,14 +126,14 @@ func TestAnEditedConfigIsPrivate(t *testing.T) {
 	t.Parallel()
 	for script, unread := range map[string][]string{`test "$(cat config.yaml)" = edited`: nil, "true": {"lr"}} {
 		f := newFixture(t)
-		p := Project{Dir: f.work(), Root: f.work(), Edited: []code.EditedFile{{Path: "config.yaml", Text: []byte("edited"), Keys: []string{"lr"}}}}
+		p := Project{Dir: f.work(), Root: f.work(), EditedFiles: []code.EditedFile{{Path: "config.yaml", Text: []byte("edited"), Keys: []string{"lr"}}}}
 		v, err := Create(filepath.Join(f.home, "view"), p, t.TempDir(), "0")
 		must(t, err)
 		f.run(v, script)
-		_, keys := v.Unread()
+		_, keys := v.UnreadConfigFile()
 		info, err := os.Stat(filepath.Join(v.Dir(), "config.yaml"))
 		must(t, err)
-		if recordsReads := fileio.ReadAt(info).After(info.ModTime()); !recordsReads {
+		if recordsReads := fileio.AccessTime(info).After(info.ModTime()); !recordsReads {
 			unread = nil
 		}
 		if !slices.Equal(keys, unread) {

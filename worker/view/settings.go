@@ -40,9 +40,9 @@ func (v *View) writeConfigFiles(files []code.EditedFile) error {
 	return nil
 }
 
-// Unread returns a config file that the script has not read, with the parameters that it has therefore not got. It finds nothing unless the
+// UnreadConfigFile returns a config file that the script has not read, with the parameters that it has therefore not got. It finds nothing unless the
 // file system records reads. Call it once, after the script has ended.
-func (v *View) Unread() (file string, keys []string) {
+func (v *View) UnreadConfigFile() (file string, keys []string) {
 	var unread, delivered []string
 	for _, name := range slices.Sorted(maps.Keys(v.Edited)) {
 		if v.isUnread(name) {
@@ -63,7 +63,7 @@ func (v *View) Unread() (file string, keys []string) {
 func (v *View) isUnread(name string) bool {
 	showsRead := func() bool {
 		info, err := os.Lstat(v.inView(name))
-		return err != nil || stampOf(info) != v.Copies[name] || !fileio.ReadAt(info).Before(info.ModTime())
+		return err != nil || stampOf(info) != v.Copies[name] || !fileio.AccessTime(info).Before(info.ModTime())
 	}
 	if showsRead() {
 		return false

@@ -66,7 +66,7 @@ func (v *View) storeUntilStable(listed map[string]fs.FileInfo) error {
 
 func (v *View) listOutputs() (map[string]fs.FileInfo, error) {
 	outputs := map[string]fs.FileInfo{}
-	leadsToOutput := func(dir string) bool { return v.Outputs.Covers(dir) || v.Outputs.Below(dir) }
+	leadsToOutput := func(dir string) bool { return v.Outputs.Covers(dir) || v.Outputs.MayBeInside(dir) }
 	err := v.walk(".", leadsToOutput, func(name string, info fs.FileInfo) error {
 		if v.Outputs.Covers(name) {
 			outputs[name] = info

@@ -31,11 +31,11 @@ import (
 
 // Project is what a view shows.
 type Project struct {
-	Dir     string   // the working directory
-	Root    string   // the repository or snapshot that has Dir
-	Files   []string // the program's own files, which are copied even if a walk of the project does not reach them
-	Outputs sweeps.Outputs
-	Edited  []code.EditedFile // by their paths relative to Dir
+	Dir         string   // the working directory
+	Root        string   // the repository or snapshot that has Dir
+	Files       []string // the program's own files, which are copied even if a walk of the project does not reach them
+	Outputs     sweeps.Outputs
+	EditedFiles []code.EditedFile // by their paths relative to Dir
 }
 
 // View is an attempt's view of its project. Its methods may be called by any goroutine.
@@ -44,8 +44,8 @@ type View struct {
 
 	mu sync.Mutex
 	state
-	// Partial are the directories in which a recursive search misses files; see package mirror.
-	Partial        []string
+	// PartialDirs are the directories in which a recursive search misses files; see package mirror.
+	PartialDirs    []string
 	lacksHardLinks bool // a hard link has failed, so stored outputs may be copies
 	removing       bool // its state is no longer saved, which would fail on a full disk
 }
@@ -108,7 +108,7 @@ func (v *View) create(dir string, p Project) (err error) {
 	if err := v.restore(); err != nil {
 		return err
 	}
-	if err := v.writeConfigFiles(p.Edited); err != nil { // last, because a checkpoint may have the config of a parent
+	if err := v.writeConfigFiles(p.EditedFiles); err != nil { // last, because a checkpoint may have the config of a parent
 		return err
 	}
 	return v.save()
@@ -124,9 +124,9 @@ func (s *state) chooseLayout(p Project) error {
 	if err != nil || !fileio.Contains(root, work) {
 		root = work
 	}
-	s.Top = mirror.Top(root)
+	s.Top = mirror.TopDir(root)
 	inside := slices.Clone(p.Outputs)
-	for _, f := range p.Edited {
+	for _, f := range p.EditedFiles {
 		inside = append(inside, f.Path)
 	}
 	for _, pattern := range inside {
@@ -177,8 +177,8 @@ func (s *state) inProject(name string) string { return filepath.Join(s.Top, file
 // Dir returns the working directory in the view.
 func (v *View) Dir() string { return v.inView(v.Work) }
 
-// Source returns the copy of the source file at an absolute path; any other text is returned as it is.
-func (v *View) Source(text string) string {
+// SourceCopyOf returns the copy of the source file at an absolute path; any other text is returned as it is.
+func (v *View) SourceCopyOf(text string) string {
 	if !filepath.IsAbs(text) {
 		return text
 	}

@@ -114,7 +114,7 @@ func TestOutputsArePrivate(t *testing.T) {
 		f := newFixture(t)
 		v := f.create("0")
 		f.run(v, script)
-		if v.Leaked() {
+		if v.HasLeakedOutputs() {
 			t.Errorf("%s: the view has leaked", script)
 		}
 		f.remove(v) // as the next agent does after a crash
@@ -203,12 +203,12 @@ func TestAViewThatCannotBeStoredIsNotDeleted(t *testing.T) {
 func TestHiddenFilesAreNamedAndWatched(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	if got, _ := Hidden(f.work(), listed); !slices.Equal(got, []string{"model_old.pt", "checkpoints/a/old.pt"}) {
+	if got, _ := HiddenFiles(f.work(), listed); !slices.Equal(got, []string{"model_old.pt", "checkpoints/a/old.pt"}) {
 		t.Errorf("the hidden files are %q", got)
 	}
 	v := f.create("0")
 	must(t, os.WriteFile(filepath.Join(f.work(), "checkpoints", "new.pt"), nil, 0o644)) // through an absolute path
-	if !v.Leaked() {
+	if !v.HasLeakedOutputs() {
 		t.Error("the change was not noticed")
 	}
 }
@@ -222,8 +222,8 @@ func TestPathsFollowTheView(t *testing.T) {
 		t.Errorf("the search path is %s, want %s", got, want)
 	}
 	config := filepath.Join(f.work(), "config.yaml")
-	if got := v.Source(filepath.Join(f.work(), "train.py")); got != filepath.Join(v.Dir(), "train.py") || v.Source(config) != config {
-		t.Errorf("the script is %s, and its config file %s", got, v.Source(config))
+	if got := v.SourceCopyOf(filepath.Join(f.work(), "train.py")); got != filepath.Join(v.Dir(), "train.py") || v.SourceCopyOf(config) != config {
+		t.Errorf("the script is %s, and its config file %s", got, v.SourceCopyOf(config))
 	}
 }
 

@@ -37,7 +37,7 @@ type artifactVersion struct {
 	Description string    `json:"description,omitempty"`
 	Metadata    string    `json:"metadata,omitempty"` // JSON
 	Aliases     []string  `json:"aliases,omitempty"`
-	Logged      time.Time `json:"logged"`
+	LoggedAt    time.Time `json:"logged"`
 	Digest      string    `json:"digest"`              // of its content
 	Client      string    `json:"client_id,omitempty"` // what the client calls it before it has an id
 	Complete    bool      `json:"complete"`            // all files have arrived
@@ -124,7 +124,7 @@ func (a *artifacts) waitForVersion(name string) {
 func (a *artifacts) create(q query) (*artifactVersion, error) {
 	v := &artifactVersion{
 		Name: q.firstString("artifactCollectionName"), Type: q.firstString("artifactTypeName"), Description: q.firstString("description"),
-		Metadata: q.firstString("metadata"), Digest: q.firstString("digest"), Client: q.firstString("clientID"), Logged: time.Now().UTC(),
+		Metadata: q.firstString("metadata"), Digest: q.firstString("digest"), Client: q.firstString("clientID"), LoggedAt: time.Now().UTC(),
 	}
 	if v.Name != filepath.Base(v.Name) || !filepath.IsLocal(v.Name) {
 		return nil, fmt.Errorf("%q is not a valid artifact name", v.Name)
@@ -301,7 +301,7 @@ func (a *artifacts) versionObject(v *artifactVersion, project object, urlOf func
 	if v.Complete {
 		state = "COMMITTED"
 	}
-	logged := v.Logged.Format(time.RFC3339)
+	logged := v.LoggedAt.Format(time.RFC3339)
 	return object{
 		"__typename": "Artifact", "id": v.id(), "state": state, "versionIndex": v.Number, "artifactType": object{"name": v.Type},
 		"artifactSequence": collection, "aliases": aliases, "tags": []any{}, "description": v.Description, "metadata": v.Metadata,

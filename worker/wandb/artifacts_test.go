@@ -56,7 +56,7 @@ func TestArtifactsAreKept(t *testing.T) {
 		}
 	}
 	s.Shutdown()
-	next := &Server{File: s.File} // of the next agent
+	next := &Server{AddressFile: s.AddressFile} // of the next agent
 	t.Cleanup(next.Shutdown)
 	if err := next.Adopt(Trial{Key: "s1-0-1", Dir: c.dir, Report: c.report}); err != nil {
 		t.Fatal(err)

@@ -19,8 +19,8 @@ type Trial struct {
 	Dir    string // where the client puts its directory
 	Report string // the report file, where the metrics go
 	Params sweeps.Params
-	// Earlier returns the artifacts that earlier attempts of the trial left on this machine; empty for none.
-	Earlier func() string
+	// EarlierArtifactDir returns the artifacts that earlier attempts of the trial left on this machine; empty for none.
+	EarlierArtifactDir func() string
 }
 
 // destinationVars are the variables by which a user says where the client reports.

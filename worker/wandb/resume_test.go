@@ -29,7 +29,7 @@ func TestRunIsResumed(t *testing.T) {
 	}
 
 	earlier := t.TempDir()
-	if _, err := s.registerTrial(Trial{Key: "s1-0-1", Dir: c.dir, Report: filepath.Join(t.TempDir(), "report"), Earlier: func() string { return earlier }}); err != nil {
+	if _, err := s.registerTrial(Trial{Key: "s1-0-1", Dir: c.dir, Report: filepath.Join(t.TempDir(), "report"), EarlierArtifactDir: func() string { return earlier }}); err != nil {
 		t.Fatal(err)
 	}
 	if got := c.start(); got != nil {

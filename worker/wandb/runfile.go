@@ -70,7 +70,7 @@ func (r *RunReader) History(path string) (lines []byte, offset int64, err error)
 		return nil, r.reportedOffset, err
 	}
 	defer func() { _ = f.Close() }() // opened for reading
-	err = wandbfile.EachFrom(io.NewSectionReader(f, r.offset, math.MaxInt64), r.offset, func(record wandbfile.Record) error {
+	err = wandbfile.ForEachRecordFrom(io.NewSectionReader(f, r.offset, math.MaxInt64), r.offset, func(record wandbfile.Record) error {
 		r.offset = record.End
 		if line := r.convertToReportLines(record); record.End > r.reportedOffset {
 			lines = append(lines, line...)
@@ -90,7 +90,7 @@ func (r *RunReader) History(path string) (lines []byte, offset int64, err error)
 func (r *RunReader) convertToReportLines(record wandbfile.Record) []byte {
 	switch record.Kind {
 	case wandbfile.Metric:
-		r.run.steps.defineMetric(record.Name, record.Steps)
+		r.run.steps.defineMetric(record.Name, record.StepMetric)
 	case wandbfile.History:
 		metrics, time := r.run.metricsOf(record.Items)
 		for name := range metrics {

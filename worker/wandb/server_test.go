@@ -122,7 +122,7 @@ func (c *client) wrote(want string) {
 }
 
 func newServer(t *testing.T) *Server {
-	s := &Server{File: filepath.Join(t.TempDir(), "wandb")}
+	s := &Server{AddressFile: filepath.Join(t.TempDir(), "wandb")}
 	t.Cleanup(s.Shutdown)
 	return s
 }
@@ -180,7 +180,7 @@ func TestMetricsAreReported(t *testing.T) {
 	c.stream("r1", `{"files": {"wandb-summary.json": {"content": ["{\"loss\": {\"min\": 0.25}, \"best\": 0.75, \"_step\": 8}"]}}, "complete": true, "exitcode": 0}`)
 	c.wrote(`{"step": 8, "metrics": {"best": 0.75}}`)
 	c.stream("r2", `{"files": {"wandb-summary.json": {"content": ["{\"last\": 3}"]}}}`)
-	if _, err := s.Close("s1-0-1"); err != nil { // its process was killed
+	if _, err := s.CloseTrial("s1-0-1"); err != nil { // its process was killed
 		t.Fatal(err)
 	}
 	c.wrote(`{"step": 0, "metrics": {"last": 3}}`)
@@ -196,7 +196,7 @@ func TestStoppedTrialIsTold(t *testing.T) {
 	if c.stream("r1", `{}`) {
 		t.Error("stopped at once")
 	}
-	s.Stop("s1-0-1")
+	s.StopTrial("s1-0-1")
 	if !c.stream("r1", `{}`) {
 		t.Error("the client was not told to stop")
 	}
@@ -207,7 +207,7 @@ func TestNextServerIsFound(t *testing.T) {
 	s := newServer(t)
 	c := newClient(t, s)
 	s.Shutdown()
-	next := &Server{File: s.File}
+	next := &Server{AddressFile: s.AddressFile}
 	t.Cleanup(next.Shutdown)
 	if err := next.Adopt(Trial{Key: "s1-0-1", Report: c.report}); err != nil {
 		t.Fatal(err)
@@ -279,7 +279,7 @@ func TestAgentRunsTheTrial(t *testing.T) {
 			t.Errorf("heartbeat %d is answered by %v, not %s", i, got, step.want)
 		}
 	}
-	s.Stop("s1-0-1")
+	s.StopTrial("s1-0-1")
 	if got := beat(`{\"swath\": true}`); got != exit {
 		t.Errorf("the agent of a stopped trial is told %v", got)
 	}

@@ -70,7 +70,7 @@ func readStepAxes(dir, id string) stepAxes {
 			if forEachRecord(file, func(r wandbfile.Record) error {
 				switch r.Kind {
 				case wandbfile.Metric:
-					s.defineMetric(r.Name, r.Steps)
+					s.defineMetric(r.Name, r.StepMetric)
 				case wandbfile.History:
 					return errStopReading
 				}
@@ -91,5 +91,5 @@ func forEachRecord(file string, fn func(wandbfile.Record) error) error {
 		return err
 	}
 	defer func() { _ = f.Close() }() // opened for reading
-	return wandbfile.Each(f, fn)
+	return wandbfile.ForEachRecord(f, fn)
 }

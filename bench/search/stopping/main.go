@@ -45,7 +45,7 @@ func run(names []string) (err error) {
 		defer func() { err = errors.Join(err, rival.Close()) }()
 	}
 	fmt.Printf("best accuracy after the epochs of %d full training runs: mean of %d searches ± 2 standard errors\n", fullRuns, *seeds)
-	p := bench.Crossing()
+	p := bench.CrossingCurvesProblem()
 	for _, name := range names {
 		accuracies := make([]float64, *seeds)
 		for i := range accuracies {

@@ -38,10 +38,10 @@ type Options struct {
 
 // Result says what Fetch found and downloaded.
 type Result struct {
-	Path       string // the file, or the directory if there are several
-	Bytes      int64  // size of the set's files
-	Downloaded int64  // bytes that this call received over the network; 0 if all files were there
-	Resumed    int64  // bytes from an earlier, interrupted call
+	Path            string // the file, or the directory if there are several
+	Bytes           int64  // size of the set's files
+	DownloadedBytes int64  // bytes that this call received over the network; 0 if all files were there
+	ResumedBytes    int64  // bytes from an earlier, interrupted call
 }
 
 // Fetch downloads the files of a set into the data directory dir, and verifies them. It creates dir if necessary.
@@ -78,8 +78,8 @@ func Fetch(ctx context.Context, set, dir string, opts Options) (Result, error) {
 		size := d.size()
 		progress.finishFile(size)
 		result.Bytes += size
-		result.Downloaded += d.receivedBytes
-		result.Resumed += d.resumedBytes
+		result.DownloadedBytes += d.receivedBytes
+		result.ResumedBytes += d.resumedBytes
 	}
 	if len(src.files) == 1 {
 		result.Path = filepath.Join(targetDir, src.files[0].name)

@@ -143,7 +143,7 @@ func TestFetchWhole(t *testing.T) {
 	}
 	wantFile(t, dir, body)
 	n := int64(len(body))
-	if want := (Result{Path: filepath.Join(dir, "cifar-10-binary.tar.gz"), Bytes: n, Downloaded: n}); got != want {
+	if want := (Result{Path: filepath.Join(dir, "cifar-10-binary.tar.gz"), Bytes: n, DownloadedBytes: n}); got != want {
 		t.Errorf("result %+v, want %+v", got, want)
 	}
 	if last != n || total != n {
@@ -152,7 +152,7 @@ func TestFetchWhole(t *testing.T) {
 
 	// Again: all is there, nothing is asked for.
 	got, err = Fetch(context.Background(), "cifar10", dir, opts)
-	if err != nil || got.Downloaded != 0 || got.Bytes != n || s.count() != 1 {
+	if err != nil || got.DownloadedBytes != 0 || got.Bytes != n || s.count() != 1 {
 		t.Errorf("second call: %+v, %v, %d requests in all; want nothing downloaded and 1 request", got, err, s.count())
 	}
 }
@@ -208,8 +208,8 @@ func TestFetchResumesAfterInterruption(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantFile(t, dir, body)
-	if got.Resumed != 500_001 || got.Downloaded != 500_002 {
-		t.Errorf("resumed from %d and downloaded %d, want 500001 and 500002", got.Resumed, got.Downloaded)
+	if got.ResumedBytes != 500_001 || got.DownloadedBytes != 500_002 {
+		t.Errorf("resumed from %d and downloaded %d, want 500001 and 500002", got.ResumedBytes, got.DownloadedBytes)
 	}
 	if h := s.requests[1]; h.Get("Range") != "bytes=500001-" || h.Get("If-Range") != `"v1"` {
 		t.Errorf("second request has Range %q and If-Range %q", h.Get("Range"), h.Get("If-Range"))
@@ -249,8 +249,8 @@ func TestFetchRestartsWhenFileChanged(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantFile(t, dir, body)
-	if got.Resumed != 0 {
-		t.Errorf("resumed from %d bytes of another version", got.Resumed)
+	if got.ResumedBytes != 0 {
+		t.Errorf("resumed from %d bytes of another version", got.ResumedBytes)
 	}
 }
 
@@ -312,8 +312,8 @@ func TestFetchPartAlreadyComplete(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantFile(t, dir, body)
-	if got.Downloaded != 0 || got.Resumed != int64(len(body)) {
-		t.Errorf("downloaded %d, resumed %d", got.Downloaded, got.Resumed)
+	if got.DownloadedBytes != 0 || got.ResumedBytes != int64(len(body)) {
+		t.Errorf("downloaded %d, resumed %d", got.DownloadedBytes, got.ResumedBytes)
 	}
 }
 
@@ -530,7 +530,7 @@ func TestFetchSeveralFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantNames(t, filepath.Join(dir, "sub"), "a.gz", "b.gz", "c.gz")
-	if last != total || got.Bytes != total || got.Downloaded != total-3 || s.count() != 2 {
+	if last != total || got.Bytes != total || got.DownloadedBytes != total-3 || s.count() != 2 {
 		t.Errorf("progress to %d, result %+v, %d requests; want %d, of it 3 bytes not downloaded, 2 requests", last, got, s.count(), total)
 	}
 }

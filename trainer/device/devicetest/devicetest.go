@@ -19,8 +19,8 @@ const Required = "SWATH_DEVICE_TESTS"
 // OnCUDA reports whether tests use an NVIDIA GPU.
 func OnCUDA() bool { return os.Getenv(Required) == device.CUDA }
 
-// Asked skips a test that needs a device, unless [Required] is set.
-func Asked(t *testing.T) {
+// SkipUnlessEnabled skips a test that needs a device, unless [Required] is set.
+func SkipUnlessEnabled(t *testing.T) {
 	t.Helper()
 	if os.Getenv(Required) == "" {
 		t.Skipf("set %s=1 to test with OpenCL's devices", Required)
@@ -31,7 +31,7 @@ func Asked(t *testing.T) {
 // pocl-opencl-icd does that.
 func Open(t *testing.T) *device.Device {
 	t.Helper()
-	Asked(t)
+	SkipUnlessEnabled(t)
 	api := device.OpenCL
 	if OnCUDA() {
 		api = device.CUDA
@@ -48,11 +48,11 @@ func Open(t *testing.T) *device.Device {
 	return d
 }
 
-// Emulator makes helper programs find a stand-in for CUDA's driver, which runs the compiled kernels on the CPU. It has the
+// UseCUDAEmulator makes helper programs find a stand-in for CUDA's driver, which runs the compiled kernels on the CPU. It has the
 // tensor cores of compute capability 8.6. dir is the directory of package device, relative to the test's.
-func Emulator(t *testing.T, dir string) {
+func UseCUDAEmulator(t *testing.T, dir string) {
 	t.Helper()
-	Asked(t)
+	SkipUnlessEnabled(t)
 	lib := t.TempDir()
 	if out, err := exec.Command(filepath.Join(dir, "testdata", "build.sh"), lib).CombinedOutput(); err != nil {
 		t.Fatalf("the stand-in for CUDA's driver needs a C compiler: %v: %s", err, out)
@@ -140,9 +140,9 @@ func Difference(got, want []float32) float64 {
 	return maxDiff / size
 }
 
-// Near compares numbers that were computed in a lower precision with the same numbers in a higher precision. The largest
+// CheckRoundingError compares numbers that were computed in a lower precision with the same numbers in a higher precision. The largest
 // difference must be between least and most: if it is smaller, nothing was rounded.
-func Near(t *testing.T, got, want []float64, minError, maxError float64) {
+func CheckRoundingError(t *testing.T, got, want []float64, minError, maxError float64) {
 	t.Helper()
 	largest := 0.0
 	for i, w := range want {
@@ -158,8 +158,8 @@ func Near(t *testing.T, got, want []float64, minError, maxError float64) {
 	t.Logf("they differ by up to %.2g", largest)
 }
 
-// Noise fills x with numbers that depend on the seed.
-func Noise(x []float32, seed int) {
+// FillWithNoise fills x with numbers that depend on the seed.
+func FillWithNoise(x []float32, seed int) {
 	r := nn.NewRand(uint64(seed))
 	for i := range x {
 		x[i] = float32(r.Normal())

@@ -8,28 +8,28 @@ package wire
 // Shared is the helper's file descriptor of the shared memory.
 const Shared = 3
 
-// Verb is what a command asks for.
-type Verb uint8
+// Opcode is what a command asks for.
+type Opcode uint8
 
 // The opcodes. Each field of a command documents which opcodes read it.
 const (
-	Open     Verb = iota + 1 // open a device and compile the kernels
-	Allocate                 // make a buffer, of zeros
-	Write                    // copy from the shared memory to a buffer
-	Read                     // copy from a buffer to the shared memory; complete when Finish is answered
-	Launch                   // compute a kernel, or record it
-	Record                   // record launches from here on instead of computing them
-	Recorded                 // end the recording
-	Replay                   // compute what was recorded
-	Finish                   // wait until all earlier commands are done
+	Open     Opcode = iota + 1 // open a device and compile the kernels
+	Allocate                   // make a buffer, of zeros
+	Write                      // copy from the shared memory to a buffer
+	Read                       // copy from a buffer to the shared memory; complete when Finish is answered
+	Launch                     // compute a kernel, or record it
+	Record                     // record launches from here on instead of computing them
+	Recorded                   // end the recording
+	Replay                     // compute what was recorded
+	Finish                     // wait until all earlier commands are done
 )
 
 // Answered reports whether a command with this opcode has a response.
-func (v Verb) Answered() bool { return v == Open || v == Allocate || v == Recorded || v == Finish }
+func (v Opcode) Answered() bool { return v == Open || v == Allocate || v == Recorded || v == Finish }
 
 // Command is a request to the helper.
 type Command struct {
-	Verb  Verb
+	Verb  Opcode
 	API   string // of Open: "cuda" or "opencl"
 	Code  Code   // of Open
 	Size  int    // of Open: of the shared memory; of Allocate, Write and Read: in bytes

@@ -90,16 +90,16 @@ func (n *Norm) Apply(y, x []float32) {
 	activeSet().apply(y, x, rows, n.Mean, n.Gain, n.Shift, n.Slope)
 }
 
-// Sum adds to each channel's element of g and gx the sums over the rows of dt and of
+// SumGradients adds to each channel's element of g and gx the sums over the rows of dt and of
 // dt·(x - mean), where dt is the gradient at t for the gradient dy of the result.
-func (n *Norm) Sum(g, gx, x, dy []float32) {
+func (n *Norm) SumGradients(g, gx, x, dy []float32) {
 	rows := n.rowCount(x, dy)
 	n.checkChannelCount(g, gx)
 	activeSet().sum(g, gx, x, dy, rows, n.Mean, n.Gain, n.Shift, n.Slope)
 }
 
-// Input sets dx = gain·dt - (offset + tilt·(x - mean)), for dt as in [Norm.Sum].
-func (n *Norm) Input(dx, x, dy, offset, tilt []float32) {
+// InputGrad sets dx = gain·dt - (offset + tilt·(x - mean)), for dt as in [Norm.SumGradients].
+func (n *Norm) InputGrad(dx, x, dy, offset, tilt []float32) {
 	rows := n.rowCount(x, dx, dy)
 	n.checkChannelCount(offset, tilt)
 	activeSet().input(dx, x, dy, rows, n.Mean, n.Gain, n.Shift, offset, tilt, n.Slope)

@@ -72,8 +72,8 @@ func check(t *testing.T, rows, channels int, s float32) {
 	}
 	y, dx, leaky, leakyGrad := make([]float32, len(x)), make([]float32, len(x)), make([]float32, len(x)), make([]float32, len(x))
 	n.Apply(y, x)
-	n.Input(dx, x, dy, offset, tilt)
-	n.Sum(g, gx, x, dy)
+	n.InputGrad(dx, x, dy, offset, tilt)
+	n.SumGradients(g, gx, x, dy)
 	Leaky(leaky, x, s)
 	LeakyGrad(leakyGrad, dy, x, s)
 	near := func(what string, i int, got float32, want float64) {
@@ -147,9 +147,9 @@ func TestWrongLengthsPanic(t *testing.T) {
 		"Leaky":     func() { Leaky(make([]float32, 2), make([]float32, 3), 1) },
 		"LeakyGrad": func() { LeakyGrad(make([]float32, 3), make([]float32, 2), make([]float32, 3), 1) },
 		"Apply":     func() { n.Apply(make([]float32, 4), make([]float32, 4)) },
-		"Sum":       func() { n.Sum(make([]float32, 2), make([]float32, 3), make([]float32, 3), make([]float32, 3)) },
+		"Sum":       func() { n.SumGradients(make([]float32, 2), make([]float32, 3), make([]float32, 3), make([]float32, 3)) },
 		"Input": func() {
-			n.Input(make([]float32, 3), make([]float32, 3), make([]float32, 6), make([]float32, 3), make([]float32, 3))
+			n.InputGrad(make([]float32, 3), make([]float32, 3), make([]float32, 6), make([]float32, 3), make([]float32, 3))
 		},
 	} {
 		func() {
@@ -170,8 +170,8 @@ func BenchmarkNorm(b *testing.B) {
 	g, gx := make([]float32, channels), make([]float32, channels)
 	for name, f := range map[string]func(){
 		"apply": func() { n.Apply(out, x) },
-		"sum":   func() { n.Sum(g, gx, x, dy) },
-		"input": func() { n.Input(out, x, dy, g, gx) },
+		"sum":   func() { n.SumGradients(g, gx, x, dy) },
+		"input": func() { n.InputGrad(out, x, dy, g, gx) },
 	} {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(4 * rows * channels)

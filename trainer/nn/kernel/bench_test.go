@@ -49,7 +49,7 @@ func BenchmarkGemm(b *testing.B) {
 							b.Fatal(err)
 						}
 						SetThreads(threads)
-						peak := Peak(threads)
+						peak := PeakGFLOPS(threads)
 						b.ReportAllocs()
 						b.ResetTimer()
 						for b.Loop() {

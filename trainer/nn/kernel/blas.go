@@ -12,10 +12,10 @@ type BLAS struct{ gonum.Implementation }
 
 var _ gorgonia.BLAS = BLAS{}
 
-// Use makes Gorgonia, and gorgonia.org/tensor below it, multiply with [BLAS], through their own extension point. It
+// InstallBLAS makes Gorgonia, and gorgonia.org/tensor below it, multiply with [BLAS], through their own extension point. It
 // holds for the whole process and may be called more than once. The error reports a value of [EnvVar] that could
 // not be honoured; Gorgonia then uses the best kernel set of this CPU.
-func Use() error {
+func InstallBLAS() error {
 	gorgonia.Use(BLAS{})
 	return envErr
 }

@@ -15,7 +15,7 @@ import (
 func TestUsePlugsIntoGorgonia(t *testing.T) {
 	before := gorgonia.WhichBLAS()
 	t.Cleanup(func() { gorgonia.Use(before) })
-	if err := Use(); err != nil {
+	if err := InstallBLAS(); err != nil {
 		t.Fatal(err)
 	}
 	if _, ok := tensor.WhichBLAS().(BLAS); !ok {

@@ -7,7 +7,7 @@ var multiplyAdds atomic.Int64
 
 func countProduct(m, n, k int) { multiplyAdds.Add(int64(m) * int64(n) * int64(k)) }
 
-// Operations returns the number of floating-point operations in the matrix products that this process has computed, with
+// FLOPCount returns the number of floating-point operations in the matrix products that this process has computed, with
 // two for a multiply-add. Divided by time, it is comparable with [PeakGFLOPS]. Work that contributes nothing new is not counted:
 // the padding of tiles, and the scores that [AttentionGrad] computes a second time.
-func Operations() int64 { return 2 * multiplyAdds.Load() }
+func FLOPCount() int64 { return 2 * multiplyAdds.Load() }

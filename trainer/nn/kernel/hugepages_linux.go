@@ -9,9 +9,9 @@ import (
 // hugePage is the size of a huge page on the CPUs that have assembly here.
 const hugePage = 2 << 20
 
-// Large returns n elements, zero. If they fill a huge page, it asks Linux to hold them in huge pages. A step passes over
+// AllocateLarge returns n elements, zero. If they fill a huge page, it asks Linux to hold them in huge pages. A step passes over
 // all of its buffers, and with small pages the CPU looks up a page every few hundred nanoseconds.
-func Large(n int) []float32 {
+func AllocateLarge(n int) []float32 {
 	x := make([]float32, n)
 	if 4*n < 2*hugePage {
 		return x

@@ -11,7 +11,7 @@ import (
 
 // TestLargeBuffersMayBeHuge asks the kernel whether the middle of a large buffer may lie in huge pages.
 func TestLargeBuffersMayBeHuge(t *testing.T) {
-	x := Large(8 << 20)
+	x := AllocateLarge(8 << 20)
 	for i := range x {
 		if x[i] != 0 {
 			t.Fatalf("element %d is %v", i, x[i])

@@ -2,5 +2,5 @@
 
 package kernel
 
-// Large returns n elements, zero.
-func Large(n int) []float32 { return make([]float32, n) }
+// AllocateLarge returns n elements, zero.
+func AllocateLarge(n int) []float32 { return make([]float32, n) }

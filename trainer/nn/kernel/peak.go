@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Peak measures how many GFLOP/s this CPU makes at best with fused multiply-adds of the kernel set in use, on n
+// PeakGFLOPS measures how many GFLOP/s this CPU makes at best with fused multiply-adds of the kernel set in use, on n
 // goroutines at once. [Gemm] is judged by this figure. It takes about 30 ms. It returns 0 for the portable set, which
 // has no such loop. Measure on an otherwise idle machine: frequency scaling and other programs lower the figure.
-func Peak(n int) float64 {
+func PeakGFLOPS(n int) float64 {
 	s := active.Load()
 	if s.peak == nil {
 		return 0

@@ -25,7 +25,7 @@ func getScratch(n int) *scratch {
 	if s, ok := home.Get().(*scratch); ok {
 		return s
 	}
-	all := Large(1<<class + cacheLine)
+	all := AllocateLarge(1<<class + cacheLine)
 	misaligned := int(uintptr(unsafe.Pointer(unsafe.SliceData(all))) / 4 % cacheLine)
 	return &scratch{x: all[(cacheLine-misaligned)%cacheLine:], home: home}
 }

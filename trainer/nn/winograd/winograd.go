@@ -37,8 +37,8 @@ const (
 	Large  Tile = 4 // for 2×2 filters
 )
 
-// Filter is how many elements the filter has along either axis.
-func (t Tile) Filter() int {
+// FilterSize is how many elements the filter has along either axis.
+func (t Tile) FilterSize() int {
 	if t == Medium {
 		return 3
 	}
@@ -46,10 +46,10 @@ func (t Tile) Filter() int {
 }
 
 // Taps is the number of elements of the filter.
-func (t Tile) Taps() int { return t.Filter() * t.Filter() }
+func (t Tile) Taps() int { return t.FilterSize() * t.FilterSize() }
 
 // Overlap is how many rows, or columns, the patches of adjacent tiles share.
-func (t Tile) Overlap() int { return t.Filter() - 1 }
+func (t Tile) Overlap() int { return t.FilterSize() - 1 }
 
 // Side is how many inputs, and points, a tile has along either axis.
 func (t Tile) Side() int { return int(t) + t.Overlap() }

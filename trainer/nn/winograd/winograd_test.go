@@ -69,7 +69,7 @@ func TestAlgorithm(t *testing.T) {
 						row, col := j/int(tile), j%int(tile)
 						want := 0.0
 						for k := range g {
-							want += float64(d[(row+k/tile.Filter())*tile.Side()+col+k%tile.Filter()][i]) * float64(g[k][i])
+							want += float64(d[(row+k/tile.FilterSize())*tile.Side()+col+k%tile.FilterSize()][i]) * float64(g[k][i])
 						}
 						if got := float64(y[j][i]); !(math.Abs(got-want) < 3e-5) {
 							t.Fatalf("tile of %d, %d elements: result %d of element %d is %v, want %v", tile, n, j, i, got, want)
