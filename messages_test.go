@@ -1,6 +1,7 @@
 package main
 
 import (
+	"go/ast"
 	"go/scanner"
 	"go/token"
 	"io/fs"
@@ -116,5 +117,43 @@ func TestCommentsUseStandardTerms(t *testing.T) {
 	})
 	if checked < 1000 {
 		t.Fatalf("checked only %d comments", checked)
+	}
+}
+
+// releasedNames keep a nonstandard term, because other programs may use them.
+var releasedNames = []string{"WholeFolder"}
+
+var wordOfName = regexp.MustCompile(`[A-Z]?[a-z]+`)
+
+// TestNamesUseStandardTerms checks identifiers and file names, except those of the released API.
+func TestNamesUseStandardTerms(t *testing.T) {
+	// File names have no word boundaries, so a term counts at either end.
+	terms := strings.ReplaceAll(strings.Join(slices.Sorted(maps.Keys(nonstandardTerms)), "|"), " ", "_")
+	termInFileName := regexp.MustCompile(`/(?:` + terms + `)\w*\.go$|(?:` + terms + `)(?:_\w+)?\.go$`)
+	filesByName := map[string][]string{}
+	for _, s := range sources(t) {
+		if termInFileName.MatchString("/" + s.file) {
+			t.Errorf("%s: the file name has a nonstandard term", s.file)
+		}
+		// Selectors and keys are skipped, because they may name what a library or the API declares.
+		references := map[ast.Node]bool{}
+		ast.Inspect(s.ast, func(node ast.Node) bool {
+			switch node := node.(type) {
+			case *ast.File:
+				return !ast.IsGenerated(node)
+			case *ast.SelectorExpr:
+				references[node.Sel] = true
+			case *ast.KeyValueExpr:
+				references[node.Key] = true
+			case *ast.Ident:
+				if !references[node] && !slices.Contains(releasedNames, node.Name) {
+					filesByName[node.Name] = append(filesByName[node.Name], s.file)
+				}
+			}
+			return true
+		})
+	}
+	for name, files := range filesByName {
+		checkTerms(t, token.Position{Filename: files[0] + ": " + name}, "name "+strings.Join(wordOfName.FindAllString(name, -1), " "))
 	}
 }

@@ -379,7 +379,7 @@ export interface Alive {
 // poll asks who serves the dashboard now. Unlike get, it does not wait for a server.
 export const poll = async (signal: AbortSignal): Promise<Alive> => (await (await ask('/api/alive', { signal })).json()) as Alive
 
-const own = { 'Content-Type': 'application/json' } // pages of other sites cannot send this: see ownPages in server.go
+const own = { 'Content-Type': 'application/json' } // pages of other sites cannot send this: see rejectCrossSiteWrites in server.go
 
 export async function post<T>(path: string, body?: unknown): Promise<T> {
   const init: RequestInit = { method: 'POST', headers: own }
