@@ -121,7 +121,7 @@ func TestCommentsUseStandardTerms(t *testing.T) {
 }
 
 // releasedNames keep a nonstandard term, because other programs may use them.
-var releasedNames = []string{"WholeFolder"}
+var releasedNames = []string{"ListPeople", "WholeFolder"}
 
 var wordOfName = regexp.MustCompile(`[A-Z]?[a-z]+`)
 

@@ -415,10 +415,10 @@ var flagOfLine = regexp.MustCompile(`(^|\s)(--[a-z][a-z0-9-]*)`)
 // testManualFlags checks that swath's help lists the command and the flags of every command line.
 func testManualFlags(t *testing.T, blocks []block) {
 	helps := map[string]string{}
-	help := func(verb []string) string {
-		key := strings.Join(verb, " ")
+	help := func(subcommand []string) string {
+		key := strings.Join(subcommand, " ")
 		if _, ok := helps[key]; !ok {
-			out, stderr, ok := swath(t, "", append(verb, "--help")...)
+			out, stderr, ok := swath(t, "", append(subcommand, "--help")...)
 			if !ok {
 				t.Errorf("swath %s --help fails:\n%s", key, stderr)
 			}
@@ -437,18 +437,18 @@ func testManualFlags(t *testing.T, blocks []block) {
 			if len(words) < 2 || words[0] != "swath" {
 				continue
 			}
-			verb := words[1:2]
-			if len(words) > 2 && slices.Contains([]string{"bench", "data", "launch", "token"}, verb[0]) {
-				verb = words[1:3]
+			subcommand := words[1:2]
+			if len(words) > 2 && slices.Contains([]string{"bench", "data", "launch", "token"}, subcommand[0]) {
+				subcommand = words[1:3]
 			}
-			text := help(verb)
-			if !strings.Contains(text, "swath "+strings.Join(verb, " ")) {
-				t.Errorf("%s: there is no verb %s", b.at(i), strings.Join(verb, " "))
+			text := help(subcommand)
+			if !strings.Contains(text, "swath "+strings.Join(subcommand, " ")) {
+				t.Errorf("%s: there is no subcommand %s", b.at(i), strings.Join(subcommand, " "))
 			}
 			ours, _, _ := strings.Cut(line, " -- ") // the rest are arguments of another program
 			for _, m := range flagOfLine.FindAllStringSubmatch(ours, -1) {
 				if !slices.Contains(strings.Fields(text), m[2]) {
-					t.Errorf("%s: swath %s has no flag %s", b.at(i), strings.Join(verb, " "), m[2])
+					t.Errorf("%s: swath %s has no flag %s", b.at(i), strings.Join(subcommand, " "), m[2])
 				}
 			}
 			checked++

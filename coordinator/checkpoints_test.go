@@ -128,7 +128,7 @@ func TestWhatHasArrivedIsRecordedThoughTheWorkerIsGone(t *testing.T) {
 	})
 }
 
-func TestUploadGoesOnWhereItStopped(t *testing.T) {
+func TestUploadResumesWhereItStopped(t *testing.T) {
 	bubble(t, func(w *world) {
 		m := w.connect("a", 1)
 		w.submit("s", 1, "")
@@ -380,7 +380,7 @@ func TestReserveOfTheDiskIsLeftAlone(t *testing.T) {
 }
 
 // A checkpoint whose file was evicted is not handed out; its trial begins anew.
-func TestTrialsGoOnFromEachOther(t *testing.T) {
+func TestTrialsContinueFromEachOther(t *testing.T) {
 	bubble(t, func(w *world) {
 		m := w.connect("a", 2)
 		w.submit("s", 3, "continue: x")

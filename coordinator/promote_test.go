@@ -87,7 +87,7 @@ func (w *world) wantFollowers(sweep string) {
 }
 
 // A coordinator that is killed at any moment resumes the same search.
-func TestPromotionsGoOnAfterARestart(t *testing.T) {
+func TestPromotionsContinueAfterARestart(t *testing.T) {
 	for _, method := range []string{"asha", "hyperband", "pbt"} {
 		want := promotions(t, method, func(int) bool { return false })
 		if len(want) < 20 || !slices.ContainsFunc(want, func(s string) bool { return len(s) > 0 && s[len(s)-1] == '3' }) {

@@ -9,7 +9,7 @@ import (
 
 // A trainer that a released worker started keeps running under this version. The released worker saved a number for
 // the form in which a metric was printed.
-func TestSeriesOfAReleasedWorkerGoOn(t *testing.T) {
+func TestSeriesOfAReleasedWorkerContinue(t *testing.T) {
 	for _, tc := range []struct {
 		form    uint8
 		rule    scrape.Rule

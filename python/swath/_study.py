@@ -233,7 +233,7 @@ class _Plan:
         study, options = self.study, self._options
         self._use_gates(setup["plan"] is None)
         keys = {"directions": study.directions, **self._keys, **setup["keys"]}
-        keys["env"] = {**(keys.get("env") or {}), "SWATH_OPTIMIZE": "1"}  # see IsOptunaStudy in sweeps/spec/savedfunction.go
+        keys["env"] = {**(keys.get("env") or {}), "SWATH_OPTIMIZE": "1"}  # see IsOptunaStudy in sweeps/spec
         if self._translates_pruner and self._rule != _DEFAULT_RULE:
             keys["early_terminate"] = self._rule
         if setup["constrained"]:

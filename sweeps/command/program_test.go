@@ -126,7 +126,7 @@ func TestModulesDeclareOptions(t *testing.T) {
 	}
 }
 
-func TestProgramsRunByThemselves(t *testing.T) {
+func TestProgramsRunWithoutAnInterpreter(t *testing.T) {
 	for _, c := range []struct {
 		file, text string
 		want       string
