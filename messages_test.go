@@ -120,8 +120,8 @@ func TestCommentsUseStandardTerms(t *testing.T) {
 	}
 }
 
-// releasedNames keep a nonstandard term, because other programs may use them.
-var releasedNames = []string{"ListPeople", "WholeFolder"}
+// releasedNames keep a nonstandard term, because other programs use them, or gob encodes them.
+var releasedNames = []string{"ListPeople", "Verb", "WholeFolder"}
 
 var wordOfName = regexp.MustCompile(`[A-Z]?[a-z]+`)
 

@@ -59,7 +59,7 @@ func OpenWith(ctx context.Context, api string, env []string) (*Device, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnusable, err)
 	}
-	a, err := h.call(&wire.Command{Opcode: wire.Open, API: api, Size: len(h.sharedMemory), Code: code})
+	a, err := h.call(&wire.Command{Verb: wire.Open, API: api, Size: len(h.sharedMemory), Code: code})
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnusable, errors.Join(err, h.close()))
 	}
@@ -113,7 +113,7 @@ func (d *Device) Launch(kernel string, grid nn.Grid, args ...any) {
 			return
 		}
 	}
-	d.err = d.helper.send(&wire.Command{Opcode: wire.Launch, Start: s})
+	d.err = d.helper.send(&wire.Command{Verb: wire.Launch, Start: s})
 }
 
 // encodeArgument encodes an argument for the helper: a number by its bits, a slice by the ID of its buffer.
@@ -151,7 +151,7 @@ func (d *Device) bufferFor(slice any) (buffer, error) {
 			return b, errors.New("the slice begins inside of another one: pass the offset as a number")
 		}
 	}
-	a, err := d.helper.call(&wire.Command{Opcode: wire.Allocate, Size: len(bytes)})
+	a, err := d.helper.call(&wire.Command{Verb: wire.Allocate, Size: len(bytes)})
 	if err != nil {
 		return buffer{}, err
 	}
@@ -179,18 +179,18 @@ func (d *Device) Run(key any, record func() error) error {
 	}
 	id, ok := d.recordings[key]
 	if !ok {
-		if err := d.helper.send(&wire.Command{Opcode: wire.Record}); err != nil {
+		if err := d.helper.send(&wire.Command{Verb: wire.Record}); err != nil {
 			return d.keepFirstError(err)
 		}
 		err := record()
-		a, errRecorded := d.helper.call(&wire.Command{Opcode: wire.Recorded})
+		a, errRecorded := d.helper.call(&wire.Command{Verb: wire.Recorded})
 		if err := errors.Join(err, d.err, errRecorded); err != nil {
 			return d.keepFirstError(err)
 		}
 		id = a.ID
 		d.recordings[key] = id
 	}
-	return d.keepFirstError(errors.Join(d.helper.send(&wire.Command{Opcode: wire.Replay, ID: id}), d.helper.flush()))
+	return d.keepFirstError(errors.Join(d.helper.send(&wire.Command{Verb: wire.Replay, ID: id}), d.helper.flush()))
 }
 
 // Upload copies slices to the device.

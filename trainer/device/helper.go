@@ -73,7 +73,7 @@ func (h *helper) exitError(err error) error {
 
 // waitForCommands waits until the helper has done all commands, and completes the reads.
 func (h *helper) waitForCommands() error {
-	_, err := h.call(&wire.Command{Opcode: wire.Finish})
+	_, err := h.call(&wire.Command{Verb: wire.Finish})
 	for _, r := range h.reads {
 		copy(r.to, r.from)
 	}
@@ -101,7 +101,7 @@ func (h *helper) transferInParts(opcode wire.Opcode, id int, bytes []byte, onPar
 		}
 		n := min(len(bytes)-at, len(h.sharedMemory)-h.used)
 		onPart(h.sharedMemory[h.used:h.used+n], bytes[at:at+n])
-		if err := h.send(&wire.Command{Opcode: opcode, ID: id, At: at, From: h.used, Size: n}); err != nil {
+		if err := h.send(&wire.Command{Verb: opcode, ID: id, At: at, From: h.used, Size: n}); err != nil {
 			return err
 		}
 		at += n

@@ -44,7 +44,7 @@ func serve(in io.Reader, out io.Writer, memory func(size int) ([]byte, error)) e
 		if err := s.do(&c, &a); err != nil && s.failed == nil {
 			s.failed = err
 		}
-		if !c.Opcode.Answered() {
+		if !c.Verb.Answered() {
 			continue
 		}
 		if s.failed != nil {
@@ -58,13 +58,13 @@ func serve(in io.Reader, out io.Writer, memory func(size int) ([]byte, error)) e
 
 // do executes one command.
 func (s *server) do(c *wire.Command, a *wire.Answer) (err error) {
-	if c.Opcode == wire.Open {
+	if c.Verb == wire.Open {
 		return s.open(c, a)
 	}
 	if s.driver == nil {
 		return errors.New("no device is open")
 	}
-	switch c.Opcode {
+	switch c.Verb {
 	case wire.Allocate:
 		b, err := s.driver.allocate(c.Size)
 		if err != nil {
@@ -82,7 +82,7 @@ func (s *server) do(c *wire.Command, a *wire.Answer) (err error) {
 			return fmt.Errorf("%d bytes from %d on are more than are shared", c.Size, c.From)
 		}
 		part := s.shared[c.From : c.From+c.Size]
-		if c.Opcode == wire.Write {
+		if c.Verb == wire.Write {
 			return s.driver.write(b, c.At, part)
 		}
 		return s.driver.read(part, b, c.At)
@@ -116,7 +116,7 @@ func (s *server) do(c *wire.Command, a *wire.Answer) (err error) {
 	case wire.Finish:
 		return s.driver.finish()
 	}
-	return fmt.Errorf("there is no command %d", c.Opcode)
+	return fmt.Errorf("there is no command %d", c.Verb)
 }
 
 // open opens the device, and compiles the kernels.

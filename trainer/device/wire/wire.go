@@ -29,14 +29,14 @@ func (v Opcode) Answered() bool { return v == Open || v == Allocate || v == Reco
 
 // Command is a request to the helper.
 type Command struct {
-	Opcode Opcode
-	API    string // of Open: "cuda" or "opencl"
-	Code   Code   // of Open
-	Size   int    // of Open: of the shared memory; of Allocate, Write and Read: in bytes
-	ID     int    // of Write and Read: the buffer; of Replay: the recording
-	At     int    // of Write and Read: where to begin in the buffer, in bytes
-	From   int    // of Write and Read: where to begin in the shared memory
-	Start  Start  // of Launch
+	Verb  Opcode
+	API   string // of Open: "cuda" or "opencl"
+	Code  Code   // of Open
+	Size  int    // of Open: of the shared memory; of Allocate, Write and Read: in bytes
+	ID    int    // of Write and Read: the buffer; of Replay: the recording
+	At    int    // of Write and Read: where to begin in the buffer, in bytes
+	From  int    // of Write and Read: where to begin in the shared memory
+	Start Start  // of Launch
 }
 
 // Answer is the result of a command, and reports errors of earlier commands that have no answer.
