@@ -63,7 +63,7 @@ func (p Position) Steps(perEpoch int) int64 {
 const progressInterval = time.Second
 
 // Run runs the loop to its end. If a loss is NaN or infinite, the error wraps protocol.ErrDiverged. If the context is done, Run
-// saves its progress and returns an [InterruptedError] error before the next step. Every error of a step or a hook names the step and the epoch.
+// saves its progress and returns an [InterruptedError] before the next step. Every error of a step or a hook names the step and the epoch.
 func (l *Loop) Run(ctx context.Context) error {
 	at := l.From
 	at.Epoch = max(at.Epoch, 1)
@@ -105,7 +105,7 @@ func (e InterruptedError) Error() string {
 
 func (e InterruptedError) Unwrap() error { return e.cause }
 
-// run advances at to the end. saved is the number of steps done at the last checkpoint.
+// run advances at to the end. savedSteps is the number of steps done at the last checkpoint.
 func (l *Loop) run(ctx context.Context, at *Position, saved *int64) error {
 	progressReportedAt := time.Now()
 	for at.Epoch <= l.Epochs {

@@ -174,7 +174,7 @@ func (f *imageDir) findTestImages(l *lister, train *classDirs, s splitDirs) erro
 		}
 		test, err := l.listClasses(dir)
 		switch {
-		case err != nil:
+		case err != nil: // recorded below; the next directory may fit
 		case len(test.paths) == 0:
 			err = fmt.Errorf("read image directory: no images (%s) in the subdirectories of %s%s", formats, dir, l.skippedFilesSuffix())
 		default:
@@ -289,7 +289,8 @@ func (c *classDirs) wrapperDir() string {
 		return ""
 	}
 	dir := filepath.Join(c.dir, c.classes[0])
-	inner, split := map[string]bool{}, false
+	inner := map[string]bool{}
+	split := false
 	for _, p := range c.paths {
 		below, err := filepath.Rel(dir, p)
 		first, _, deeper := strings.Cut(filepath.ToSlash(below), "/")
@@ -311,7 +312,7 @@ func (c *classDirs) relabel(train *classDirs) (fileList, error) {
 	for i, class := range c.classes {
 		labels[i] = slices.Index(train.classes, class)
 		switch {
-		case labels[i] >= 0:
+		case labels[i] >= 0: // the training images have this class
 		case c.flat:
 			return fileList{}, fmt.Errorf("read image directory: %s has images without class directories, but %s has class directories (%s); "+
 				"hint: move the images into directories with the same names", c.dir, train.dir, JoinFirstFew(train.classes))

@@ -11,7 +11,7 @@ import (
 const unpackingTime = time.Hour
 
 // unpack writes a set that was read from its archive in dir into binary files beside the archive. So the next process
-// that opens the set need not decompress it. If the directory is read-only, or another process is unpacking, unpack does
+// that opens the set need not decompress it. If the directory is read-only, or another process is unpacking, it does
 // nothing, and the archive is read again next time. The directory appears atomically.
 func (c cifarReader) unpack(d *Dataset, dir string) {
 	if info, err := os.Stat(dir); err != nil || info.Mode()&0o222 == 0 {

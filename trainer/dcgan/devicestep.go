@@ -16,7 +16,7 @@ type deviceStep struct {
 // discriminatorResult is the result of a run of the discriminator. nonFinite[0] is 0 if everything was finite up to this run.
 type discriminatorResult struct{ loss, logits, nonFinite []float32 }
 
-// updateOnDevice does the same as update, on a device.
+// updateOnDevice does the same as updateNetworks, on a device.
 func (m *Model) updateOnDevice() (r Result, err error) {
 	copy(m.step.input(), m.generator.input())
 	t := m.deviceStep
@@ -24,7 +24,7 @@ func (m *Model) updateOnDevice() (r Result, err error) {
 	if err != nil {
 		return r, fmt.Errorf("running a step: %w", err)
 	}
-	if t.onGenerated.nonFinite[0] != 0 { // no weight was updated: update repeats the step part by part, and finds what is not finite
+	if t.onGenerated.nonFinite[0] != 0 { // no weight was updated: updateNetworks repeats the step part by part, and finds what is not finite
 		return m.update()
 	}
 	r = Result{LossD: float64(t.onReal.loss[0]) + float64(t.onGenerated.loss[0]), LossG: float64(t.afterUpdate.loss[0]),
@@ -35,9 +35,10 @@ func (m *Model) updateOnDevice() (r Result, err error) {
 	return r, nil
 }
 
-// recordDeviceStep records the operations of update.
+// recordDeviceStep records the operations of updateNetworks.
 func (m *Model) recordDeviceStep() (err error) {
-	t, d := m.deviceStep, &m.discriminator
+	t := m.deviceStep
+	d := &m.discriminator
 	if err := t.Run(m.generator.Program); err != nil {
 		return err
 	}

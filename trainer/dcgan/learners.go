@@ -43,17 +43,18 @@ func (c *Config) rateFactor(w *nn.Trainable) float64 {
 type generatorLearners struct {
 	Weights   []*nn.Trainable
 	learners  []trainer.Learner
-	equalized bool // whether each layer has its own rate; see rateFactor
+	equalized bool // whether each layer has its own rate; see learningRateFactor
 }
 
 func (c *Config) generatorLearners(weights []*nn.Trainable) generatorLearners {
 	g := generatorLearners{Weights: weights, equalized: c.Generator == styleGenerator}
-	var factors []float64
+	var factors []float64 // of each learner
 	for _, w := range weights {
 		factor := c.rateFactor(w)
 		i := slices.Index(factors, factor)
 		if i < 0 {
-			i, factors = len(factors), append(factors, factor)
+			i = len(factors)
+			factors = append(factors, factor)
 			g.learners = append(g.learners, trainer.Learner{Optimizer: c.newOptimizer()})
 			g.learners[i].Optimizer.SetLearningRate(factor * c.LearningRate)
 		}

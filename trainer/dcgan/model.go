@@ -28,8 +28,8 @@ type Model struct {
 	discriminator graph // images and targets to a loss
 	step          graph // z to a loss
 
-	g generatorLearners
-	d trainer.Learner
+	g generatorLearners // the generator's weights and optimizers
+	d trainer.Learner   // the discriminator's
 
 	deviceStep *deviceStep // a step on a device; nil if the CPU computes
 
@@ -123,7 +123,8 @@ func (c *Config) addSynthesis(n *nn.Net, w *nn.Tensor, reuse bool) *nn.Tensor {
 	}
 }
 
-// addGenerator adds the generator that the parameters choose.
+// addGenerator adds the generator that the parameters choose. reuse says that layers may take their results from the preceding run of
+// the generator's own graph.
 func (c *Config) addGenerator(n *nn.Net, z *nn.Tensor, reuse bool) *nn.Tensor {
 	return c.addSynthesis(n, c.addMapping(n, z, reuse), reuse)
 }

@@ -27,7 +27,8 @@ func newQualityMeter(m *Model, d *data.Dataset) (*qualityMeter, error) {
 	if n == 0 {
 		return nil, nil
 	}
-	images, l := make([]float32, n*d.ImageLen()), loader{data: d}
+	images := make([]float32, n*d.ImageLen())
+	l := loader{data: d}
 	if err := l.fill(images, d.Test, d.BalancedIndices(d.Test, n)); err != nil {
 		return nil, err
 	}

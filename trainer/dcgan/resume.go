@@ -68,7 +68,8 @@ type state struct {
 // and the optimisers: the weights, the running statistics of batch norms, and the
 // optimisers' state.
 func (r *run) checkpoint(at trainer.Position) (*checkpoint.Checkpoint, error) {
-	m, c := r.model, &checkpoint.Checkpoint{Step: at.Steps(r.perEpoch), Reports: r.history.Reports()}
+	m := r.model
+	c := &checkpoint.Checkpoint{Step: at.Steps(r.perEpoch), Reports: r.history.Reports()}
 	steps, err := trainer.SaveWeights(c, m.Params, m.learners()...)
 	if err != nil {
 		return nil, err
@@ -88,7 +89,8 @@ func (r *run) restore(c *checkpoint.Checkpoint) (trainer.Position, error) {
 	if err := json.Unmarshal(c.State, &s); err != nil {
 		return s.Position, fmt.Errorf("reading the training state: %w", err)
 	}
-	at, m := s.Position, r.model
+	at := s.Position
+	m := r.model
 	if err := at.Check(c, r.perEpoch, m.Config.Epochs); err != nil {
 		return at, err
 	}

@@ -140,7 +140,7 @@ func (g *graph) describeFirstNonFinite() string {
 // discriminator does two forward and backward passes, without the gradient of the images. For the
 // generator's step it does a forward pass, and a backward pass to the images.
 func (c *Config) FLOPs() float64 {
-	// pairs returns the number of multiplications for one image in a layer between one size and the
+	// layerMultiplications returns the number of multiplications for one image in a layer between one size and the
 	// next.
 	pairs := func(features, size int) float64 {
 		outer := channels

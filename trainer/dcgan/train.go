@@ -42,7 +42,8 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 	if o.ArtifactDir != "" {
 		r.pictures = &pictureWriter{model: m, dir: o.ArtifactDir}
 	}
-	r.history.AlreadyReported, r.log = o.AlreadyReported, cmp.Or(o.Log, slog.New(slog.DiscardHandler))
+	r.history.AlreadyReported = o.AlreadyReported
+	r.log = cmp.Or(o.Log, slog.New(slog.DiscardHandler))
 	loop := trainer.Loop{
 		Epochs: c.Epochs, StepsPerEpoch: r.perEpoch,
 		Step:   r.step,

@@ -20,10 +20,10 @@ type helper struct {
 	env          []string // in addition to this process's
 	in           io.Closer
 	writer       *bufio.Writer // to in
-	commands     *gob.Encoder  // to buffered
+	commands     *gob.Encoder  // to writer
 	answers      *gob.Decoder
 	sharedMemory []byte
-	used         int           // bytes of shared that are taken until the next waitForCommands
+	used         int           // bytes of sharedMemory that are taken until the next waitForCommands
 	reads        []pendingRead // which waitForCommands completes
 	release      func()        // unmaps the shared memory
 }

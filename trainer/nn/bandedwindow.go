@@ -5,7 +5,7 @@ import "swath/trainer/nn/kernel"
 // bandedWindow computes the three products of a window with few weights, such as that of a layer next to the image. A goroutine
 // makes the columns of a band, which is a few rows of pixels, and multiplies them with packed weights that all goroutines
 // share. It uses the result immediately, so that everything stays in its cache. More weights would not fit beside a band, and would be
-// read again for each band: [window] describes how they are multiplied.
+// read again for each band: [window] describes how they are multiplied, and defines fine, coarse, columns and taps.
 type bandedWindow struct {
 	*window
 	space *Workspace

@@ -56,10 +56,11 @@ func (s *channelNorm) inputGradTerms(dscale, dshift []float32, rows int) (offset
 
 // blockMoments sets mean to the mean of each channel over the rows of x, and m2 to
 // the sum of squared differences to it. The values are centred before they are squared,
-// so that a large mean does not cancel the variance. scratch has [momentsScratch]
+// so that a large mean does not cancel the variance. scratch has [momentsScratchLen]
 // elements.
 func blockMoments(x, mean, m2, scratch []float32) {
 	c := len(mean)
+	// With a gain and a slope of 1, the kernels of a norm serve as plain column sums: first of x, and then of d², where d = x - mean.
 	ones := scratch[:c]
 	zeros := scratch[c : 2*c]
 	unused := scratch[2*c : 3*c]

@@ -2,6 +2,9 @@ package nn
 
 import "gorgonia.org/gorgonia"
 
+// This file launches the kernels of convolutions and of the other layers on images. [window] defines fine, coarse, columns and taps,
+// and [Grid] defines members.
+
 // maxColumns is how many elements of columns a device makes at a time, unless a single image has more. partialWeights
 // is how many elements the partial sums of a weight's gradient have, about: with several sums more members compute.
 const (
@@ -82,7 +85,7 @@ func (w *window) weightGradOnDevice(d Recorder, dw, fine, coarse []float32, spac
 		}
 		whole := (hi - lo) / images
 		sum(lo, images, whole)
-		sum(lo+whole*images, hi-lo-whole*images, min(1, hi-lo-whole*images))
+		sum(lo+whole*images, hi-lo-whole*images, min(1, hi-lo-whole*images)) // the remaining images, if any
 	})
 	space.addBlocks(d, dw, partial, parts, len(dw))
 }
@@ -127,14 +130,14 @@ func (g *convGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	}
 	dx, dw := elementsOrNil(g.dx), elementsOrNil(g.dw)
 	switch {
-	case dw == nil:
+	case dw == nil: // the weights are frozen
 	case c.transposed:
 		c.weightGradOnDevice(d, dw, dz, x, space)
 	default:
 		c.weightGradOnDevice(d, dw, x, dz, space)
 	}
 	switch {
-	case dx == nil:
+	case dx == nil: // the input needs no gradient
 	case c.transposed:
 		c.convolveOnDevice(d, dx, dz, w, space)
 	default:

@@ -8,8 +8,8 @@ import (
 )
 
 // deviceNorm is what [channelNorm] is for the CPU: it normalises channels on a device, over groups of rows. Each group
-// has its own mean and variance. Its gains are one + scale, and its shifts begin at element shiftFrom of shift. Both are
-// nextGroup elements further for the next group.
+// has its own mean and variance. Its gains are scaleOffset + scale, and its shifts begin at element shiftFrom of shift. Both are
+// groupStride elements further for the next group.
 type deviceNorm struct {
 	space                *Workspace
 	groups, rows, cols   int
@@ -77,7 +77,7 @@ func (b *batchNorm) launch(d Recorder, in *inputs) gorgonia.Value {
 		sums, squares := b.device.moments(d, x)
 		d.Launch("remember", elementGrid(c), mean, variance, sums, squares, b.rows, float32(batchNormMomentum), c)
 	} else {
-		b.device.finishMoments(d, mean, variance, 1)
+		b.device.finishMoments(d, mean, variance, 1) // the running statistics, as sums over one row
 	}
 	b.device.forward(d, b.y.Data().([]float32), x)
 	return b.y

@@ -1,6 +1,6 @@
 package nn
 
-// matrices are one factor, or the result, of a batch of products. The first matrix begins with element at, and rows are row
+// matrices are one factor, or the result, of a batch of products. The first matrix begins at offset, and rows are rowStride
 // elements apart. The matrix of the pair (i, j) begins i·outer + j·inner elements further.
 type matrices struct {
 	x            []float32

@@ -7,6 +7,9 @@ import (
 	"gorgonia.org/gorgonia"
 )
 
+// This file launches the kernels of the layers on rows of a matrix. Each launch method mirrors the Do method of its operation, which has
+// the formulas. A sum over rows takes two steps: a partial sum for each block of rowBlock rows, and then the sum of the blocks.
+
 // columnSums sets sums to the sums of the columns of the matrix that begins with x[at]. Columns before first are summed
 // only over the rows whose number is a multiple of every.
 func (w *Workspace) columnSums(d Recorder, sums, x []float32, at, rows, first, every int) {
@@ -98,6 +101,7 @@ func (g *linearGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 		n, rows := c.to-c.from, l.rows/c.every
 		weights := product{ta: true, m: l.in, n: n, k: rows, alpha: 1, a: xs, b: dzs, c: matrices{x: dw, at: c.from, row: l.out}}
 		weights.launch(d)
+		// All but the first part add to dx.
 		input := product{tb: true, m: rows, n: l.in, k: n, alpha: 1, a: dzs, b: ws, beta: float32(min(i, 1)), c: matrices{x: dx, row: c.every * l.in}}
 		input.launch(d)
 	}

@@ -6,7 +6,8 @@ import (
 	"swath/trainer/nn/kernel"
 )
 
-// What happens to weights and gradients between the runs of a net, on a device.
+// What happens to weights and gradients between the runs of a net, on a device. bad is a flag of one element in the device's memory.
+// A kernel sets it to 1 if a value is not finite, so that updates are skipped without a round trip to the CPU.
 
 // recordingKey is the key of a recording: what is done, and for which weights or optimiser.
 type recordingKey struct {

@@ -57,7 +57,7 @@ func (p *Program) DescribeFirstNonFinite() string {
 		_ = n.download(data)
 		op, ours := node.Op().(interface{ origin() (string, uint64) })
 		switch {
-		case data == nil:
+		case data == nil: // no float32 elements, as for labels
 		case ours:
 			label, made := op.origin()
 			results = append(results, result{label, made, data})

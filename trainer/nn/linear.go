@@ -16,7 +16,7 @@ type linearConfig struct {
 	gelu     bool
 	dropout  float64
 	residual *Tensor
-	every    int // row r of the result gets row r·every of the residual
+	every    int // row r of the result gets row r·residualStride of the residual
 	init     Init
 	class    columns
 }
@@ -117,7 +117,7 @@ type linear struct {
 	name          string
 	rows, in, out int
 	gelu          bool
-	every         int        // row r of the result gets row r·every of the residual; 0 without a residual
+	every         int        // row r of the result gets row r·residualStride of the residual; 0 without a residual
 	parts         []columns  // what is computed; the first part is in every row and reaches to the last column
 	carrier       *layerNorm // adds the residual's gradient to its own; nil if the residual gets a gradient as other inputs do
 	mask          *mask
@@ -156,7 +156,7 @@ func (l *linear) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 			}
 		}
 	}
-	for i := len(l.parts) - 1; i >= 0; i-- { // the first part comes last: it completes each row, which rest can then finish
+	for i := len(l.parts) - 1; i >= 0; i-- { // the first part comes last: it completes each row, which finishRows needs
 		c, done := l.parts[i], rest
 		if i > 0 {
 			done = nil

@@ -157,7 +157,7 @@ func (w *window) weightGrad(dw, fine, coarse []float32, space *Workspace) {
 // convolveAndWeightGrad computes both with the same columns, where there are any. It leaves out a result that is nil.
 func (w *window) convolveAndWeightGrad(dcoarse, dw, fine, coarse, weights []float32, space *Workspace) {
 	switch {
-	case dcoarse == nil && dw == nil:
+	case dcoarse == nil && dw == nil: // neither result is wanted
 	case dw == nil:
 		w.convolve(dcoarse, fine, weights, space, nil)
 	case dcoarse == nil:

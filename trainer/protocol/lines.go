@@ -35,13 +35,13 @@ type Lines struct {
 	// being skipped. So a reader that continues from a saved position skips the whole line
 	// again.
 	offset   int64
-	pos      int64 // where the next read begins
-	skipping bool
+	pos      int64  // where the next read begins
+	skipping bool   // buf is within a line that is too long
 	head     []byte // the beginning of the last line that was too long
 
-	final bool  // return the last line even if it has no line ending
-	limit int64 // offset at which reading stops; negative for no limit
-	chunk []byte
+	final bool   // return the last line even if it has no line ending
+	limit int64  // offset at which reading stops; negative for no limit
+	chunk []byte // reused for each read
 }
 
 func newLines(path, ends string, offset int64) *Lines {

@@ -44,7 +44,9 @@ func ScanNumber(s string) (v float64, n int) {
 			j++
 		}
 		if j < len(s) && isDigit(s[j]) {
-			for i = j; i < len(s) && isDigit(s[i]); i++ {
+			i = j
+			for i < len(s) && isDigit(s[i]) {
+				i++
 			}
 		}
 	}

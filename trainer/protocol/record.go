@@ -60,6 +60,9 @@ const MaxName = 256
 var errNotRecord = errors.New("no metric, progress, checkpoint, end or error in it")
 
 // parseRecord parses one line. It returns an error if no part of the line could be used.
+//
+// A flat line, such as {"step": 3, "loss": 0.2}, has its metrics beside the protocol's keys. Any other line has them under metrics,
+// printed or logged, or has none because it is an end, an error or a suggestion.
 func parseRecord(line []byte, count *stepCounter) (Record, error) {
 	fields, err := DecodeObject(line)
 	if err != nil {
@@ -67,8 +70,8 @@ func parseRecord(line []byte, count *stepCounter) (Record, error) {
 	}
 	var r Record
 	var warnings []string
-	flat, understood := true, false
-	values := fields
+	flat := true
+	values := fields                                // the object that has the metrics
 	for _, name := range []string{"end", "error"} { // structured logs have all keys in each line
 		if raw := string(fields[name]); raw == "null" || raw == "false" {
 			delete(fields, name)
@@ -78,8 +81,9 @@ func parseRecord(line []byte, count *stepCounter) (Record, error) {
 		values = maps.Clone(fields)
 		delete(fields, "error")
 	}
+
 	if raw, ok := fields["end"]; ok {
-		flat, understood = false, true
+		flat = false
 		end, warning := parseEnd(raw)
 		r.End = end
 		if warning != "" {
@@ -87,17 +91,16 @@ func parseRecord(line []byte, count *stepCounter) (Record, error) {
 		}
 	}
 	if raw, ok := fields["error"]; ok {
-		flat, understood = false, true
+		flat = false
 		r.Error = rawText(raw)
 	}
 	if raw := fields["suggest"]; isSuggestion(raw) {
 		flat = false
-		understood = true
 		r.Suggest = strings.ToValidUTF8(string(raw), "\uFFFD")
 	}
-	if raw, ok := fields["progress"]; ok {
-		understood = true
-		if v, ok := rawNumber(raw); ok && !math.IsNaN(v) {
+	rawProgress, hasProgress := fields["progress"]
+	if hasProgress {
+		if v, ok := rawNumber(rawProgress); ok && !math.IsNaN(v) {
 			v = min(max(v, 0), 1)
 			r.Progress = &v
 		} else {
@@ -105,32 +108,33 @@ func parseRecord(line []byte, count *stepCounter) (Record, error) {
 		}
 	}
 	_, checkpoint := parseCheckpoint(fields)
-	understood = understood || checkpoint
 	if checkpoint {
-		r.Resumed, r.Memory = string(fields[resumedKey]) == "true", stringOrEmpty(fields[memoryKey])
+		r.Resumed = string(fields[resumedKey]) == "true"
+		r.Memory = stringOrEmpty(fields[memoryKey])
 		if raw, has := fields[continuedKey]; has {
 			r.Length, r.Continued = rawInteger(raw)
 		}
 	}
+
 	if !flat {
 		values = nil
 	}
 	if raw, ok := fields["metrics"]; ok {
-		flat, understood = false, true
+		flat = false
 		values = nil
 		if err := json.Unmarshal(raw, &values); err != nil {
 			warnings = append(warnings, "metrics is not an object")
 		}
 	} else if printed := parseWorkerMetrics(fields, "printed"); printed != nil {
 		flat = false
-		understood = true
 		r.Printed = true
-		values, count = printed, new(stepCounter) // reported points have a counter of their own
+		values = printed
+		count = new(stepCounter) // reported points have a counter of their own
 	} else if logged := parseWorkerMetrics(fields, "logged"); logged != nil {
 		flat = false
-		understood = true
 		r.Logged = true
-		values, count = logged, new(stepCounter)
+		values = logged
+		count = new(stepCounter)
 	}
 
 	step, known, bad := count.stepOf(fields)
@@ -155,13 +159,15 @@ func parseRecord(line []byte, count *stepCounter) (Record, error) {
 		}
 	}
 	switch {
-	case len(r.Points) == 0:
+	case len(r.Points) == 0: // only points have a place
 	case r.Printed:
 		r.Place = parsePlace(fields)
 	default:
 		r.Place = statedPlace(fields, step, known)
 	}
-	if !understood && len(r.Points) == 0 && len(warnings) == 0 {
+
+	hasProtocolKey := !flat || hasProgress || checkpoint
+	if !hasProtocolKey && len(r.Points) == 0 && len(warnings) == 0 {
 		return Record{}, errNotRecord
 	}
 	r.Warning = strings.Join(warnings, "; ")
@@ -270,7 +276,7 @@ func (c *stepCounter) stepOf(fields map[string]json.RawMessage) (step int64, kno
 
 // lineEpochOf returns the [Point.LineEpoch] of a record.
 func lineEpochOf(fields map[string]json.RawMessage, isPrinted bool) float64 {
-	raw, offset := fields["epoch"], 1.0
+	raw, offset := fields["epoch"], 1.0 // LineEpoch is the epoch plus 1, so that 0 means none
 	if isPrinted {
 		raw, offset = fields["line_epoch"], 0
 	}

@@ -8,6 +8,9 @@ import (
 	"strconv"
 )
 
+// A packed report is the report up to a checkpoint, which the worker uploads with that checkpoint. A restored report is the copy of it
+// with which the next attempt begins.
+
 // Keys that the worker adds to lines of the report. Readers ignore keys with an underscore unless they know them.
 const (
 	directoryKey = "_directory" // on the last line of a packed report: the path of the checkpoint directory
@@ -32,7 +35,8 @@ var Nowhere = Place{-1, -1}
 func (p Place) Compare(other Place) (order int, ok bool) {
 	for _, pair := range [][2]float64{{p.Epoch, other.Epoch}, {p.Step, other.Step}} {
 		if pair[0] >= 0 && pair[1] >= 0 {
-			order, ok = cmp.Or(order, cmp.Compare(pair[0], pair[1])), true
+			order = cmp.Or(order, cmp.Compare(pair[0], pair[1]))
+			ok = true
 		}
 	}
 	return order, ok

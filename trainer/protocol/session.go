@@ -216,10 +216,10 @@ func (s *Session) End(class, message string) error {
 // code. The code is 0 for nil. For other errors [ErrDiverged], [ErrSpec] or the error's
 // own method ExitCode() int decide. The caller prints the error.
 func (s *Session) Finish(err error) (code int) {
-	code = ExitOK
 	var coder interface{ ExitCode() int }
 	switch {
 	case err == nil:
+		code = ExitOK
 	case errors.Is(err, ErrDiverged):
 		code = ExitFailed
 		_ = s.End(ClassDiverged, err.Error()) // the exit code remains if this fails

@@ -78,7 +78,8 @@ type state struct {
 // checkpoint returns the state of the training. Its tensors share the memory of the model and
 // the optimiser.
 func (r *run) checkpoint(at trainer.Position) (*checkpoint.Checkpoint, error) {
-	m, c := r.model, &checkpoint.Checkpoint{Step: at.Steps(r.perEpoch), Reports: r.history.Reports()}
+	m := r.model
+	c := &checkpoint.Checkpoint{Step: at.Steps(r.perEpoch), Reports: r.history.Reports()}
 	steps, err := trainer.SaveWeights(c, m.Params, m.learner)
 	if err != nil {
 		return nil, err

@@ -10,8 +10,8 @@
 //
 // # Use
 //
-// [Params] lists the hyperparameters with their defaults. [Validate] checks the parameters of a trial
-// without opening a file. [Run] trains a trial through the trainer protocol. Below these functions,
+// [Params] lists the hyperparameters with their defaults. [NewConfig] checks the parameters of a trial
+// without opening a file. [Trainer] returns the trainer, which runs a trial through the trainer protocol. Within it,
 // [NewModel] builds the graphs and [Train] runs the epochs.
 //
 // # Rules

@@ -124,7 +124,8 @@ func (r *run) endEpoch(ctx context.Context, trained time.Duration) (map[string]f
 	for l, correct := range test.layers {
 		metrics[layerAccuracyName(l+1)] = float64(correct) / float64(max(test.Images, 1))
 	}
-	r.last, r.sum = test, tally{}
+	r.last = test
+	r.sum = tally{}
 	return metrics, nil
 }
 
@@ -157,7 +158,8 @@ func evaluate(ctx context.Context, m *Model, d *data.Dataset, s data.Split) (*ev
 	if m.probe != nil {
 		e.layers = make([]int, len(m.eval.layers))
 	}
-	batch, idx := m.EvalBatch(), make([]int, 0, m.Config.BatchSize)
+	batch := m.EvalBatch()
+	idx := make([]int, 0, m.Config.BatchSize)
 	for from := 0; from < s.Len(); from += m.Config.BatchSize {
 		if err := ctx.Err(); err != nil {
 			return nil, err

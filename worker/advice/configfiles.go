@@ -49,7 +49,8 @@ func (t *Trial) linkedDirectoryHint() string {
 		return ""
 	}
 	const tail = 4 << 10
-	printed, directory := t.output(exec.Stderr), "DIRECTORY"
+	printed := t.output(exec.Stderr)
+	directory := "DIRECTORY" // a placeholder, unless the error quotes a directory of the project
 	for _, m := range quotedPath().FindAllStringSubmatch(string(printed[max(0, len(printed)-tail):]), -1) {
 		name := filepath.Clean(m[1])
 		if info, err := os.Stat(filepath.Join(t.Task.WorkDir, name)); err == nil && info.IsDir() && filepath.IsLocal(name) && name != "." {

@@ -47,7 +47,8 @@ func (t *Trial) pathInErrorMessage() string {
 	if len(matches) == 0 {
 		return ""
 	}
-	file := filepath.Clean(strings.Join(matches[len(matches)-1][1:], ""))
+	groups := matches[len(matches)-1][1:] // the quoted and the bare path; one is empty
+	file := filepath.Clean(strings.Join(groups, ""))
 	if !filepath.IsAbs(file) {
 		return file
 	}

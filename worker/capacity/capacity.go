@@ -121,6 +121,7 @@ func parseCgroupPaths(text string) map[string]string {
 // container the mounted group may be the container's own, whose real path is not visible inside.
 func (g cgroup) withAncestors(mountPoint, mountRoot, groupPath string) (list []cgroup) {
 	rel := strings.TrimPrefix(groupPath, strings.TrimSuffix(mountRoot, "/"))
+	// A group outside the mount has another prefix, or ".." in its path. The x keeps an empty rel valid.
 	if !strings.HasPrefix(groupPath, mountRoot) || !fs.ValidPath(strings.Trim("x"+rel, "/")) {
 		rel = ""
 	}

@@ -6,6 +6,11 @@ import (
 	"swath/sweeps"
 )
 
+// The processes of other programs on a device are of three kinds:
+//   - harmless ones, such as a desktop, only reduce the memory that trials can have;
+//   - those within a share that another worker has claimed are left to the claims (claims.go);
+//   - the rest are called large, and make the device busy. While they are idle, its free memory is recorded.
+
 const (
 	// maxContextMemory is the memory below which a process has little more than a CUDA context, like a remote desktop or an idle notebook.
 	maxContextMemory = 1 << 30
@@ -26,8 +31,8 @@ type deviceHistory struct {
 	utilization       []float64 // in the recent readings without a trial
 	baselineMemory    int64     // the used memory in the last of them
 	idleProcessMemory int64     // the memory of the large processes in that reading, if they were idle
-	unavailableMemory int64
-	freeMemory        int64
+	unavailableMemory int64     // see [Background.UnavailableMemory]
+	freeMemory        int64     // see [Background.FreeMemory]
 	hasLargeProcess   bool
 }
 
@@ -44,13 +49,16 @@ func (b *Background) Observe(r Reading, trials []Trial) Reading {
 		hasTrial := isAssigned(d.ID, trials)
 		others := r.foreignProcesses(d.ID, trials)
 		h.observeUtilization(d, !hasTrial && (d.isOccupied() || len(others) > 0))
+
 		harmless, large := d.splitHarmlessProcesses(others, hasTrial)
 		h.hasLargeProcess = slices.ContainsFunc(large, func(p Process) bool { return p.Memory >= maxContextMemory && isVisible(p) })
 		var sharing []Process
 		if b.claimsAccountFor(*d, large) {
 			sharing, large = large, nil
 		}
-		tolerated, used := slices.Concat(harmless, sharing), d.Used
+
+		tolerated := slices.Concat(harmless, sharing)
+		used := d.Used
 		r.Processes = slices.DeleteFunc(r.Processes, func(p Process) bool { return slices.Contains(tolerated, p) })
 		d.Used = max(0, used-totalMemory(tolerated))
 		if !hasTrial {
@@ -81,11 +89,13 @@ func (h *deviceHistory) observeMemory(d Device, harmless, large int64) {
 	h.idleProcessMemory = 0
 	switch isIdle := d.Use != nil && *d.Use < idleUse; {
 	case large > 0 && isIdle && !d.Exclusive:
-		h.freeMemory, h.idleProcessMemory = max(0, d.Memory-harmless-max(d.Used, large)), large
+		h.freeMemory = max(0, d.Memory-harmless-max(d.Used, large))
+		h.idleProcessMemory = large
 	case large == 0 && d.isOccupied() && !d.hasHiddenJob() && !fileCachingModels.MatchString(d.Model):
-		h.unavailableMemory += d.Used
+		h.unavailableMemory += d.Used // no listed process accounts for it
 	}
-	h.unavailableMemory, h.freeMemory = h.unavailableMemory/memoryStep*memoryStep, h.freeMemory/memoryStep*memoryStep
+	h.unavailableMemory = h.unavailableMemory / memoryStep * memoryStep
+	h.freeMemory = h.freeMemory / memoryStep * memoryStep
 }
 
 // foreignProcesses returns the processes on a device that have memory, and are not known to belong to a trial.

@@ -9,8 +9,11 @@ import (
 )
 
 // The driver lists a trial only once it has allocated memory, which may take minutes. So workers, of any home or account, claim the
-// shares of their trials. A claim holds the name of a free slot on the device, and a further name for each set bit of its size. A worker
-// publishes its claim before it adds up those of the others. Of two concurrent claims, at least one therefore sees the other, without a lock.
+// shares of their trials. A claim binds the socket name of a free slot on the device, and a further name for each set bit of its size.
+// Sizes are in parts, of which a device has [sweeps.WholeGPU]. So 5 parts in slot 0 bind swath-claim-ID-0, and that name with .0 and .2.
+//
+// A worker publishes its claim before it adds up those of the others. Of two concurrent claims, at least one therefore sees the other,
+// without a lock.
 
 // maxClaimSlots is the number of claims that a device can have.
 const maxClaimSlots = 128
@@ -46,7 +49,8 @@ func (c *Claims) Acquire(shares []sweeps.GPUShare) (release func()) {
 		for s.number < maxClaimSlots && (c.partsBySlot[s] > 0 || !take(s.socketName())) {
 			s.number++
 		}
-		c.partsBySlot[s], undo = share.Part, append(undo, func() { delete(c.partsBySlot, s) })
+		c.partsBySlot[s] = share.Part
+		undo = append(undo, func() { delete(c.partsBySlot, s) })
 		for bit := range bits.Len(sweeps.WholeGPU) {
 			if share.Part>>bit&1 == 1 {
 				take(s.bitSocketName(bit))
@@ -80,11 +84,12 @@ func (c *Claims) PartsClaimedByOthers(id string) (parts int) {
 
 // Fits reports whether the claims of other workers leave room on a device for this worker's claims, and for more parts.
 func (c *Claims) Fits(id string, more int) bool {
+	own := more
 	for s, parts := range c.partsBySlot {
 		if s.gpu == id {
-			more += parts
+			own += parts
 		}
 	}
 	others := c.PartsClaimedByOthers(id)
-	return others == 0 || others+more <= sweeps.WholeGPU
+	return others == 0 || others+own <= sweeps.WholeGPU
 }

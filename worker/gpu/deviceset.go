@@ -221,7 +221,7 @@ func devicesFromFlag(want string, lookup func(string) (string, bool)) (Set, erro
 			set.Devices = append(set.Devices, Device{GPU: sweeps.GPU{ID: strconv.Itoa(i), Index: i}})
 		}
 	default:
-		_, err := selectDevices(nil, want)
+		_, err := selectDevices(nil, want) // only for its error message
 		return Set{}, fmt.Errorf("%w: --gpus %s: %w", sweeps.ErrInvalid, want, err)
 	}
 	return set, nil

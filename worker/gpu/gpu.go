@@ -42,7 +42,7 @@ type Process struct {
 	Memory int64 // bytes; 0 if it is not known
 }
 
-// Reading is what the tools said.
+// Reading is a snapshot of the machine's GPUs and their processes, as the vendor's tool reported them.
 type Reading struct {
 	Vendor             Vendor // of all devices
 	Devices            []Device

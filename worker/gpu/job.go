@@ -11,7 +11,8 @@ import (
 func FindForJob(ctx context.Context, want string, assigned bool, lookup func(string) (string, bool)) (Set, error) {
 	if n, err := strconv.Atoi(want); err == nil && n > 0 {
 		if set, err := Find(ctx, "all", lookup); err == nil && len(set.Devices) >= n {
-			set.Restricted, set.Assigned = true, assigned || len(set.Devices) == n
+			set.Restricted = true
+			set.Assigned = assigned || len(set.Devices) == n
 			if len(set.Devices) > n {
 				r, _ := Read(ctx) // without a reading, all devices seem equally busy
 				set.Devices = set.pickDevices(n, r, reserveDevice)
@@ -27,7 +28,7 @@ func FindForJob(ctx context.Context, want string, assigned bool, lookup func(str
 // pickDevices returns n devices. It prefers those that it can reserve, and among them the idle ones. A reservation is needed because jobs start
 // at the same time, and a job's GPU is idle between its trials.
 func (s Set) pickDevices(n int, r Reading, reserve func(id string) bool) []Device {
-	s.Assigned = false
+	s.Assigned = false // of this copy, because BusyReasons ignores other programs on assigned devices
 	busy := s.BusyReasons(r, nil)
 	var picked []string
 	for _, takes := range []func(id string) bool{

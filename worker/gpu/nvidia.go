@@ -27,12 +27,12 @@ func readNVIDIA(ctx context.Context) (Reading, error) {
 	if err != nil {
 		modes, err = runTool(ctx, "nvidia-smi", "--query-gpu=uuid,compute_mode,driver_version", form)
 	}
-	mode := map[string]mode{}
+	modeByID := map[string]mode{}
 	if err == nil {
-		mode = parseModes(modes)
+		modeByID = parseModes(modes)
 	}
 	if parts, err := runTool(ctx, "nvidia-smi", "-L"); err == nil {
-		r.Devices, r.UnavailableReasons = expandMIGInstances(r.Devices, parseMIGInstances(parts), mode)
+		r.Devices, r.UnavailableReasons = expandMIGInstances(r.Devices, parseMIGInstances(parts), modeByID)
 	}
 	return r, nil
 }
@@ -167,13 +167,15 @@ func parseMIGInstances(text string) map[string][]Device {
 		if m == nil || parent == "" {
 			continue
 		}
+		profile, id := m[1], m[5]
+		computeSlices := m[2] // the 1 of 1c.3g.20gb; empty if the instance is not divided
 		slices, gb := parseCount(m[3]), parseCount(m[4])
 		if slices == 0 || gb > 1<<20 {
 			continue
 		}
-		d := Device{GPU: sweeps.GPU{ID: m[5], Model: m[1], Memory: gb * 1e9 * 95 / 100}, Parent: parent}
-		if m[2] != "" {
-			d.Memory = d.Memory / slices * min(parseCount(m[2]), slices)
+		d := Device{GPU: sweeps.GPU{ID: id, Model: profile, Memory: gb * 1e9 * 95 / 100}, Parent: parent}
+		if computeSlices != "" {
+			d.Memory = d.Memory / slices * min(parseCount(computeSlices), slices)
 			d.Group = parent // the IDs of newer drivers do not say which parts are of one instance
 			if i := strings.LastIndexByte(d.ID, '/'); i > 0 {
 				d.Group = d.ID[:i] // MIG-GPU-5d5ba0d6-…/1/0

@@ -36,7 +36,8 @@ func parseEventFileName(path string) (o eventFileOrigin, ok bool) {
 	}
 	o.createdAt = time.Unix(at, 0)
 	rest, o.isLocal = thisHost.cutHostPrefix(rest)
-	if pid, _, _ := strings.Cut(strings.TrimPrefix(rest, "."), "."); o.isLocal {
+	if o.isLocal {
+		pid, _, _ := strings.Cut(strings.TrimPrefix(rest, "."), ".")
 		o.pid, _ = strconv.Atoi(pid) // a suffix that the program chose may stand there, too
 	}
 	return o, true

@@ -29,9 +29,11 @@ func (t *trial) isInherited(path string) bool {
 func (t *trial) inheritedCurves() map[string][]protocol.Point {
 	paths := slices.DeleteFunc(findLoggerFiles(t.CheckpointDir, "", t.Began), func(path string) bool { return !t.isInherited(path) || t.state.hasFile(path) })
 	slices.SortFunc(paths, compareCreationTime)
-	curves, named := map[string][]protocol.Point{}, metricNamer{oneRun: true}
+	curves := map[string][]protocol.Point{}
+	named := metricNamer{oneRun: true}
 	for _, path := range paths {
-		f, begun := &file{Path: path}, map[string]bool{}
+		f := &file{Path: path}
+		begun := map[string]bool{}
 		for {
 			values, next, err := tensorBoardClient.read(f)
 			for _, v := range values {

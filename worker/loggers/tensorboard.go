@@ -67,7 +67,7 @@ func readScalars(f *os.File, offset int64) (scalars []protocol.Point, next int64
 			if next > offset {
 				break // the next piece begins with it
 			}
-			if st.Size() < offset+whole {
+			if st.Size() < offset+whole { // it is still being written
 				return nil, offset, nil
 			}
 			if size > maxEvent {
@@ -133,24 +133,25 @@ func appendScalars(list []protocol.Point, event []byte) []protocol.Point {
 	var summary []byte
 	forEachProtoField(event, func(field protowire.Number, value []byte, number uint64) {
 		switch field {
-		case 1:
+		case 1: // Event.wall_time
 			seconds, part := math.Modf(math.Float64frombits(number))
 			at = time.Unix(int64(seconds), int64(part*1e9))
-		case 2:
+		case 2: // Event.step
 			step = int64(number)
-		case 5:
+		case 5: // Event.summary
 			summary = value
 		}
 	})
 	forEachProtoField(summary, func(_ protowire.Number, value []byte, _ uint64) {
-		p, isScalar := protocol.Point{Step: step, Time: at}, false
+		p := protocol.Point{Step: step, Time: at}
+		isScalar := false
 		forEachProtoField(value, func(field protowire.Number, value []byte, number uint64) {
 			switch field {
-			case 1:
+			case 1: // Summary.Value.tag
 				p.Metric = string(value)
-			case 2:
+			case 2: // Summary.Value.simple_value
 				p.Value, isScalar = shortestFloat64(uint32(number)), true
-			case 8:
+			case 8: // Summary.Value.tensor
 				p.Value, isScalar = parseScalarTensor(value)
 			}
 		})
@@ -182,13 +183,14 @@ const (
 // parseScalarTensor returns the number in a tensor without dimensions. TensorFlow 2 and Keras record scalars as such
 // tensors.
 func parseScalarTensor(tensor []byte) (v float64, ok bool) {
-	kind, dimensions := uint64(0), false
+	var kind uint64
+	var dimensions bool
 	var content []byte
 	forEachProtoField(tensor, func(field protowire.Number, value []byte, number uint64) {
 		switch field {
-		case 1:
+		case 1: // dtype
 			kind = number
-		case 2:
+		case 2: // tensor_shape
 			dimensions = len(value) > 0
 		case 4: // the number as it is in memory
 			content = value

@@ -119,9 +119,10 @@ func (w *Watcher) Run(done <-chan struct{}) {
 			took = w.pollTrials(trials)
 			polledAt = time.Now()
 		}
-		began = time.Now()
+
+		checkBegan := time.Now()
 		again := w.checkOpenFiles(trials)
-		next.Reset(max(again, pauseFactor*time.Since(began)))
+		next.Reset(max(again, pauseFactor*time.Since(checkBegan)))
 	}
 }
 

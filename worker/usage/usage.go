@@ -92,13 +92,17 @@ func (m *Meter) Sample(now time.Time, trials []Trial) (due []Points, pause time.
 		leaders[i] = t.PID
 	}
 	families, known := exec.ProcessTrees(leaders)
-	network, elapsed := networkBytes(), now.Sub(m.sampledAt).Seconds()
-	rate := -1.0
+
+	network := networkBytes()
+	elapsed := now.Sub(m.sampledAt).Seconds()
+	rate := -1.0 // bytes per second; negative if unknown
 	if !m.sampledAt.IsZero() && elapsed > 0 && m.networkBytes >= 0 && network >= m.networkBytes {
 		rate = float64(network-m.networkBytes) / elapsed
 	}
 	m.sampledAt, m.networkBytes = now, network
-	isMemoryDue, memoryCost := !now.Before(m.nextMemorySample), time.Duration(0)
+
+	isMemoryDue := !now.Before(m.nextMemorySample)
+	var memoryCost time.Duration
 	running := map[sweeps.AttemptRef]*trialUsage{}
 	for _, t := range trials {
 		tu := m.trials[t.Ref]

@@ -51,7 +51,7 @@ func appendYAML(b []byte, v any) []byte {
 	b = b[:from]
 	quoted := false
 	escaped := false
-	hasDecimalPoint := false
+	hasDecimalPoint := false // in the current number
 	last := rune(0)
 	for _, r := range text {
 		switch {

@@ -121,8 +121,9 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		data = object{}
-		for _, t := range types {
-			data[cmp.Or(t[1], "__type")] = object{"name": "", "fields": []any{}, "inputFields": []any{}}
+		for _, match := range types {
+			alias := match[1]
+			data[cmp.Or(alias, "__type")] = object{"name": "", "fields": []any{}, "inputFields": []any{}}
 		}
 	}
 	writeJSON(w, object{"data": data})

@@ -77,7 +77,7 @@ func (t *trial) reportStreamedMetrics(id string, files map[string]json.RawMessag
 			out = append(out, r.convertHistoryLine(line)...)
 		}
 	}
-	out = append(out, r.flushSummary()...)
+	out = append(out, r.flushSummary()...) // that of the previous request
 	if n := len(summary.Content); n > 0 {
 		r.pendingSummary = summary.Content[n-1]
 	}
@@ -105,7 +105,7 @@ func (t *trial) close() (reported bool, err error) {
 	return len(t.runs) > 0, appendToFile(file, out)
 }
 
-// fileChunk are a piece of one of a run's files.
+// fileChunk is a piece of one of a run's files.
 type fileChunk struct {
 	Offset  int64    `json:"offset"` // the number of the first line
 	Content []string `json:"content"`
@@ -165,7 +165,7 @@ func (r *run) flushSummary() []byte {
 // newSummaryMetrics removes a summary's metrics that are in the history or have not changed.
 func (r *run) newSummaryMetrics(metrics map[string]string) map[string]string {
 	maps.DeleteFunc(metrics, func(name, value string) bool {
-		for whole := name; ; {
+		for whole := name; ; { // val.loss.min, then val.loss, then val
 			if r.historyMetrics[whole] {
 				return true
 			}

@@ -72,7 +72,8 @@ func (r *RunReader) History(path string) (lines []byte, offset int64, err error)
 	defer func() { _ = f.Close() }() // opened for reading
 	err = wandbfile.ForEachRecordFrom(io.NewSectionReader(f, r.offset, math.MaxInt64), r.offset, func(record wandbfile.Record) error {
 		r.offset = record.End
-		if line := r.convertToReportLines(record); record.End > r.reportedOffset {
+		line := r.convertToReportLines(record) // reported records also update the summary and the step axes
+		if record.End > r.reportedOffset {
 			lines = append(lines, line...)
 			r.reportedOffset = record.End
 		}
@@ -119,7 +120,7 @@ func (r *run) metricsOf(items []wandbfile.Item) (metrics map[string]string, time
 		last := len(it.Path) - 1
 		value, err := protocol.DecodeObject(slices.Concat([]byte(`{"value": `), it.Value, []byte("}")))
 		switch name := it.Path[last]; {
-		case err != nil:
+		case err != nil: // a value that is not JSON is skipped
 		case it.Path[0] == "_step":
 			r.step = value["value"]
 		case it.Path[0] == "_timestamp":

@@ -67,7 +67,7 @@ func readStepAxes(dir, id string) stepAxes {
 	for _, file := range files {
 		for range 20 {
 			clear(s)
-			if forEachRecord(file, func(r wandbfile.Record) error {
+			err := forEachRecord(file, func(r wandbfile.Record) error {
 				switch r.Kind {
 				case wandbfile.Metric:
 					s.defineMetric(r.Name, r.StepMetric)
@@ -75,7 +75,8 @@ func readStepAxes(dir, id string) stepAxes {
 					return errStopReading
 				}
 				return nil
-			}) != nil {
+			})
+			if err != nil { // the history has begun, or the file cannot be read
 				break
 			}
 			time.Sleep(50 * time.Millisecond)

@@ -29,7 +29,8 @@ const (
 	reservedBytes  = 16 << 20 // bytes that a download leaves free on the disk
 )
 
-// download fetches one file.
+// download fetches one file. It writes to the part, a file with the suffix .part, from which a later call can resume. The part gets the
+// final name once its checksum is verified.
 type download struct {
 	url, path string // path is the final name
 	file      file
@@ -138,7 +139,8 @@ func (d *download) transferWithRetries(ctx context.Context) error {
 	if d.partBytes > 0 && d.partBytes == d.file.bytes {
 		return nil // an earlier call was stopped just before it verified the part
 	}
-	wait, maxPartBytes := d.pause, d.partBytes
+	wait := d.pause
+	maxPartBytes := d.partBytes
 	for failures := 0; ; {
 		err := d.requestMissingBytes(ctx)
 		if err == nil {
@@ -248,7 +250,8 @@ func (d *download) handleResponseHeader(response *http.Response) error {
 	if err := d.writeVersion(response); err != nil {
 		return permanentError{err}
 	}
-	if lack := d.total - d.partBytes; d.total >= 0 {
+	if d.total >= 0 {
+		lack := d.total - d.partBytes
 		if free, _, known := d.space(filepath.Dir(d.path)); known && lack+reservedBytes > free {
 			return permanentError{fmt.Errorf("%s needs %s more bytes, but its disk has %s free; hint: free some space, or specify another directory with --data", d.path, formatCount(lack), formatCount(free))}
 		}

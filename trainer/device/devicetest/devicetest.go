@@ -141,7 +141,7 @@ func Difference(got, want []float32) float64 {
 }
 
 // CheckRoundingError compares numbers that were computed in a lower precision with the same numbers in a higher precision. The largest
-// difference must be between least and most: if it is smaller, nothing was rounded.
+// difference must be between minError and maxError: if it is smaller, nothing was rounded.
 func CheckRoundingError(t *testing.T, got, want []float64, minError, maxError float64) {
 	t.Helper()
 	largest := 0.0

@@ -58,7 +58,7 @@ func (h *heads) eachHead(f func(image, head int)) {
 	})
 }
 
-// queryOffset returns where the queries of a head begin in qkv, and output where its output does in y.
+// queryOffset returns where the queries of a head begin in qkv, and outputOffset where its output does in y.
 func (h *heads) queryOffset(image, head int) int  { return image*h.tokens*3*h.dim + head*h.width }
 func (h *heads) outputOffset(image, head int) int { return image*h.tokens*h.dim + head*h.width }
 

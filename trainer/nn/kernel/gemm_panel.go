@@ -4,6 +4,9 @@ package kernel
 
 // panel is a product whose op(B) fits the packing buffer, and how its work is cut: first all of op(B) is packed, in
 // packs, then C is computed, in tasks. Packs, and then tasks, may run at the same time and in any order.
+//
+// A term is one of the k summands of an element of C. A sliver is what the micro-kernel reads for one tile of C: mr rows of op(A), or nr
+// columns of op(B). To pack is to copy slivers into the order in which they are read.
 type panel struct {
 	*tile
 	product
@@ -11,7 +14,7 @@ type panel struct {
 
 	depth int // of a block of terms
 
-	// packedB holds op(B): one block of terms after the other, each with the slivers from first on. If B is read in
+	// packedB holds op(B): one block of terms after the other, each with the slivers from firstPacked on. If B is read in
 	// place (directB), only the last sliver is packed, and only if it is not full. Its first column is edge.
 	packedB []float32
 	first   int
@@ -44,7 +47,7 @@ func (t *tile) newPanel(p product, threads int) panel {
 		b.first = b.edge / t.nr
 	}
 	switch {
-	case slivers == b.first:
+	case slivers == b.first: // all of B is read in place
 	case p.transB:
 		b.packs = slivers - b.first
 	default:
@@ -167,7 +170,7 @@ func (b *panel) packSliverB(j int) {
 }
 
 // sliverB returns where the micro-kernel finds the columns of B from j for the k terms from l, and their stride.
-func (b *panel) sliverB(j, l, k int) (*float32, int) {
+func (b *panel) sliverB(j, l, k int) (start *float32, stride int) {
 	switch {
 	case !b.directB:
 		return &b.packedB[l*ceilDiv(b.n, b.nr)*b.nr+j*k], b.nr
@@ -178,7 +181,7 @@ func (b *panel) sliverB(j, l, k int) (*float32, int) {
 	}
 }
 
-// computeBlock computes rows i0 to i1 and columns j0 to j1 of C, and prefetches a meanwhile.
+// computeBlock computes rows i0 to i1 and columns j0 to j1 of C, and prefetches meanwhile.
 func (b *panel) computeBlock(i0, i1, j0, j1 int, a *prefetcher) {
 	mr := b.mr
 	sliver := mr*b.depth + b.lanes // packing may run over the end by a vector
@@ -215,7 +218,7 @@ func (b *panel) computeBlock(i0, i1, j0, j1 int, a *prefetcher) {
 }
 
 // elementA returns the address of op(A)[i,l] and the distances to the next row and to the next term.
-func (b *panel) elementA(i, l int) (*float32, int, int) {
+func (b *panel) elementA(i, l int) (element *float32, rowStride, termStride int) {
 	if b.transA {
 		return &b.a[l*b.lda+i], 1, b.lda
 	}

@@ -33,7 +33,7 @@ func newPrefetcher(calls int, regions ...region) *prefetcher {
 
 // nextPiece returns an address to prefetch from, and how many bytes to advance in each of the given number of iterations of the micro-kernel's
 // loop. When nothing is left, or a is nil, it returns idle and 0.
-func (a *prefetcher) nextPiece(rounds int, idle *float32) (*float32, int) {
+func (a *prefetcher) nextPiece(rounds int, idle *float32) (address *float32, stride int) {
 	if a == nil || rounds == 0 {
 		return idle, 0
 	}

@@ -16,7 +16,7 @@ const (
 
 // strips is a product of at most maxDepth terms, computed in vertical strips of C. It is the counterpart of [panel] for a
 // B that is larger than A, such as the weights of a wide layer: A is packed once and shared, and each task packs its own
-// strip of B.
+// strip of B. [panel] also defines terms and slivers.
 //
 // The loops are in the order of BLIS: a block of A passes by one sliver of B. That needs less cache bandwidth than the
 // order of panel.
@@ -63,7 +63,7 @@ func (t *tile) stripDepth(l, k int) int {
 
 // adamStrips applies u with the gradient p, unless p has too many terms, and reports whether it did. The weights and
 // moments of a block are prefetched while its gradient is computed.
-func (t *tile) adamStrips(p product, u *adamUpdate, threads int) bool {
+func (t *tile) adamStrips(p product, u *adamUpdate, threads int) (applied bool) {
 	if p.k > maxDepth {
 		return false
 	}

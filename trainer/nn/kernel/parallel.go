@@ -72,8 +72,8 @@ func parallel(threads, n, grain int, f func(lo, hi int)) {
 
 // job is the work of one call, which helpers may join.
 type job struct {
-	work          func() // returns when nothing is left to begin
-	slots         atomic.Int64
+	work          func()        // returns when nothing is left to begin
+	slots         atomic.Int64  // how many more helpers may join
 	activeHelpers atomic.Int64  // helpers at work, plus closedFlag once no more may begin
 	last          chan struct{} // gets an element when the last helper leaves a closed job
 }

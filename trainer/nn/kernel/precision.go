@@ -37,7 +37,7 @@ func SetPrecision(p Precision) error {
 	switch {
 	case p == Float32 && s.float32Set != nil:
 		active.Store(s.float32Set)
-	case p == Float32 || (p == BF16 && s.float32Set != nil):
+	case p == Float32 || (p == BF16 && s.float32Set != nil): // already in use: only a bf16 set has a float32Set
 	case p != BF16:
 		return fmt.Errorf("%s: CPUs compute in %s or %s", p, Float32, BF16)
 	default:
