@@ -141,8 +141,8 @@ func (o Options) withDevice(i checkpoint.Identity) checkpoint.Identity {
 	return i
 }
 
-// deviceWarning returns a warning if a training resumes on another kind of device; empty if it does not.
-func deviceWarning(from, now checkpoint.Identity) string {
+// deviceChangeWarning returns a warning if a training resumes on another kind of device; empty if it does not.
+func deviceChangeWarning(from, now checkpoint.Identity) string {
 	if from.Params[deviceKey] == now.Params[deviceKey] {
 		return ""
 	}

@@ -70,20 +70,20 @@ func (l *Loop) Run(ctx context.Context) error {
 	if at.Done > l.StepsPerEpoch {
 		return fmt.Errorf("cannot resume at step %d of an epoch: epochs have only %d steps", at.Done, l.StepsPerEpoch)
 	}
-	saved := at.Steps(l.StepsPerEpoch)
-	err := l.run(ctx, &at, &saved)
+	savedSteps := at.Steps(l.StepsPerEpoch)
+	err := l.run(ctx, &at, &savedSteps)
 	if ctx.Err() == nil || !errors.Is(err, ctx.Err()) {
 		return err
 	}
-	stop := InterruptedError{cause: err, step: at.Steps(l.StepsPerEpoch), steps: l.Epochs * l.StepsPerEpoch}
+	interrupted := InterruptedError{cause: err, step: at.Steps(l.StepsPerEpoch), steps: l.Epochs * l.StepsPerEpoch}
 	// The process is about to end, and with it the work since the last checkpoint would be lost.
-	if stop.step > saved {
-		if err := l.saveCheckpoint(at, &saved); err != nil {
-			return errors.Join(stop, err)
+	if interrupted.step > savedSteps {
+		if err := l.saveCheckpoint(at, &savedSteps); err != nil {
+			return errors.Join(interrupted, err)
 		}
 	}
-	stop.saved = saved > 0 && saved == stop.step
-	return stop
+	interrupted.saved = savedSteps > 0 && savedSteps == interrupted.step
+	return interrupted
 }
 
 // InterruptedError is the error of a loop whose context ended. It wraps the context's error. Its message is the last line in the log of a
@@ -106,7 +106,7 @@ func (e InterruptedError) Error() string {
 func (e InterruptedError) Unwrap() error { return e.cause }
 
 // run advances at to the end. savedSteps is the number of steps done at the last checkpoint.
-func (l *Loop) run(ctx context.Context, at *Position, saved *int64) error {
+func (l *Loop) run(ctx context.Context, at *Position, savedSteps *int64) error {
 	progressReportedAt := time.Now()
 	for at.Epoch <= l.Epochs {
 		for at.Done < l.StepsPerEpoch {
@@ -117,7 +117,7 @@ func (l *Loop) run(ctx context.Context, at *Position, saved *int64) error {
 				return err
 			}
 			if l.CheckpointEvery > 0 && at.Done < l.StepsPerEpoch && at.Steps(l.StepsPerEpoch)%int64(l.CheckpointEvery) == 0 {
-				if err := l.saveCheckpoint(*at, saved); err != nil {
+				if err := l.saveCheckpoint(*at, savedSteps); err != nil {
 					return err
 				}
 			}
@@ -131,7 +131,7 @@ func (l *Loop) run(ctx context.Context, at *Position, saved *int64) error {
 		if err := l.endEpoch(at); err != nil {
 			return err
 		}
-		if err := l.saveCheckpoint(*at, saved); err != nil {
+		if err := l.saveCheckpoint(*at, savedSteps); err != nil {
 			return err
 		}
 	}
@@ -188,14 +188,14 @@ func (l *Loop) endEpoch(at *Position) error {
 	return nil
 }
 
-func (l *Loop) saveCheckpoint(at Position, saved *int64) error {
+func (l *Loop) saveCheckpoint(at Position, savedSteps *int64) error {
 	if l.Checkpoint == nil {
 		return nil
 	}
 	if err := l.Checkpoint(at); err != nil {
 		return fmt.Errorf("after step %d: %w", at.Steps(l.StepsPerEpoch), err)
 	}
-	*saved = at.Steps(l.StepsPerEpoch)
+	*savedSteps = at.Steps(l.StepsPerEpoch)
 	return nil
 }
 

@@ -197,7 +197,7 @@ func formatValue(x any) string {
 func suggestName(name string, known []string) string {
 	name = strings.ToLower(name)
 	best, distance := "", 1+max(2, len(name)/3)
-	var partly []string
+	var abbreviated []string
 	for _, k := range known {
 		if d := data.EditDistance(name, k); d < distance && d < len(name) {
 			best, distance = k, d
@@ -207,12 +207,12 @@ func suggestName(name string, known []string) string {
 			initials += w[:min(1, len(w))]
 		}
 		if slices.Contains(words, name) || (len(words) > 1 && initials == name) {
-			partly = append(partly, strconv.Quote(k))
+			abbreviated = append(abbreviated, strconv.Quote(k))
 		}
 	}
 	switch {
-	case len(partly) > 0 && distance > 1:
-		return fmt.Sprintf("; did you mean %s?", strings.Join(partly, " or "))
+	case len(abbreviated) > 0 && distance > 1:
+		return fmt.Sprintf("; did you mean %s?", strings.Join(abbreviated, " or "))
 	case best != "":
 		return fmt.Sprintf("; did you mean %q?", best)
 	}

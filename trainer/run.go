@@ -59,7 +59,7 @@ func (l *Loop) EnableCheckpoints(o Options, identity checkpoint.Identity, restor
 			return fmt.Errorf("resuming from the checkpoint of step %d in %s: %w", saved.Step, o.CheckpointDir, err)
 		}
 		log.Info("resuming from a checkpoint", "epoch", l.From.Epoch, "step", saved.Step)
-		if note := deviceWarning(saved.Identity, identity); note != "" {
+		if note := deviceChangeWarning(saved.Identity, identity); note != "" {
 			log.Warn(note)
 		}
 	}

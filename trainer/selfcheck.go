@@ -157,7 +157,7 @@ func (m Miniature) randomizeState(r *nn.Rand) error {
 }
 
 func (m Miniature) gradients(d nn.Device) (all []observation, err error) {
-	peers := 0.0
+	largest := 0.0
 	for _, l := range m.Learners {
 		for _, w := range l.Weights {
 			g, err := w.TotalGrad()
@@ -168,11 +168,11 @@ func (m Miniature) gradients(d nn.Device) (all []observation, err error) {
 				return nil, err
 			}
 			all = append(all, observation{label: "the gradient of " + w.Name(), values: slices.Clone(g)})
-			peers = max(peers, maxAbs(g))
+			largest = max(largest, maxAbs(g))
 		}
 	}
 	for i := range all {
-		all[i].gradientScale = peers
+		all[i].gradientScale = largest
 	}
 	return all, nil
 }

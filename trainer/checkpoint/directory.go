@@ -41,7 +41,7 @@ type Dir struct {
 // newer file that cannot be read; the next [Dir.Save] removes these files. If the checkpoint belongs to another
 // training, err is a [*MismatchError]. Any other err means that the directory cannot be read.
 func (f *Dir) Latest() (c *Checkpoint, skipped []error, err error) {
-	files, err := f.list()
+	files, err := f.listAndRemoveIncomplete()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -70,7 +70,7 @@ func (f *Dir) Save(c *Checkpoint) error {
 	if err := f.write(c); err != nil {
 		return fmt.Errorf("saving a checkpoint of step %d in %s: %w", c.Step, f.Path, err)
 	}
-	files, err := f.list()
+	files, err := f.listAndRemoveIncomplete()
 	if err != nil {
 		return err
 	}
@@ -125,8 +125,8 @@ type file struct {
 	step int64
 }
 
-// list returns the complete files of the directory, newest first. It removes the remains of interrupted writes.
-func (f *Dir) list() ([]file, error) {
+// listAndRemoveIncomplete returns the complete files of the directory, newest first. It removes the remains of interrupted writes.
+func (f *Dir) listAndRemoveIncomplete() ([]file, error) {
 	entries, err := os.ReadDir(f.Path)
 	if err != nil {
 		return nil, fmt.Errorf("looking for checkpoints: %w", err)

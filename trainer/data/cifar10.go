@@ -45,7 +45,7 @@ func openCIFAR10(ctx context.Context, dir string, _ Options) (*Dataset, error) {
 type cifarReader struct{ records int }
 
 func (c cifarReader) open(ctx context.Context, dir string) (*Dataset, error) {
-	at, err := locateCIFAR10(dir)
+	source, err := locateCIFAR10(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -55,12 +55,12 @@ func (c cifarReader) open(ctx context.Context, dir string) (*Dataset, error) {
 		Train: Split{make([]uint8, train*cifarImage), make([]int, train)},
 		Test:  Split{make([]uint8, test*cifarImage), make([]int, test)},
 	}
-	if strings.HasSuffix(at, ".tar.gz") {
-		if err = c.readArchive(ctx, at, d); err == nil && at != dir {
-			c.unpack(d, dir)
+	if strings.HasSuffix(source, ".tar.gz") {
+		if err = c.readArchive(ctx, source, d); err == nil && source != dir {
+			c.cacheUnpackedFiles(d, dir)
 		}
 	} else {
-		err = parallel(ctx, len(cifarFiles), func(i int) error { return c.readFile(ctx, filepath.Join(at, cifarFiles[i]), d, i) })
+		err = parallel(ctx, len(cifarFiles), func(i int) error { return c.readFile(ctx, filepath.Join(source, cifarFiles[i]), d, i) })
 	}
 	if err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func locateCIFAR10(dir string) (string, error) {
 	if info, err := os.Stat(dir); err == nil && !info.IsDir() && strings.HasSuffix(dir, ".tar.gz") {
 		return dir, nil
 	}
-	var partial error
+	var incompleteErr error
 	for _, candidate := range []string{dir, filepath.Join(dir, cifarDir)} {
 		var absent []string
 		for _, name := range cifarFiles {
@@ -95,8 +95,8 @@ func locateCIFAR10(dir string) (string, error) {
 		switch {
 		case len(absent) == 0:
 			return candidate, nil
-		case len(absent) < len(cifarFiles) && partial == nil:
-			partial = fmt.Errorf("dataset cifar10 is incomplete: %s is missing %s; hint: add it, or remove the rest and run `swath data fetch cifar10`", candidate, joinList(absent, "and"))
+		case len(absent) < len(cifarFiles) && incompleteErr == nil:
+			incompleteErr = fmt.Errorf("dataset cifar10 is incomplete: %s is missing %s; hint: add it, or remove the rest and run `swath data fetch cifar10`", candidate, joinList(absent, "and"))
 		}
 	}
 	archive := filepath.Join(dir, CIFAR10Archive)
@@ -105,8 +105,8 @@ func locateCIFAR10(dir string) (string, error) {
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("look for cifar10: %w", err)
 	}
-	if partial != nil {
-		return "", partial
+	if incompleteErr != nil {
+		return "", incompleteErr
 	}
 	missing.SearchedPaths = []string{
 		"data_batch_1.bin to data_batch_5.bin and test_batch.bin in " + dir,

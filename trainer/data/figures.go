@@ -7,8 +7,8 @@ type figure struct {
 	contains func(x, y float64) bool
 }
 
-// figureReach is the distance from the origin to the farthest point of any figure, a corner of the checkerboard.
-const figureReach = 0.95
+// maxFigureRadius is the distance from the origin to the farthest point of any figure, a corner of the checkerboard.
+const maxFigureRadius = 0.95
 
 // The lengths below follow from the area of 1.
 const (

@@ -83,7 +83,7 @@ func (f *imageDir) noteUnreadableImages(ctx context.Context) error {
 				return err
 			}
 			defer func() { _ = file.Close() }() // opened for reading: closing loses nothing
-			return checkHeader(file, name)
+			return checkImageHeader(file, name)
 		}
 	}
 	broken := make([]error, len(paths))

@@ -35,14 +35,14 @@ func readImage(dst []uint8, name string, size int, crop Crop) error {
 	if crop != CropNone {
 		width, height = min(width, height), min(width, height)
 	}
-	taken := image.NewRGBA(image.Rect(0, 0, width, height))
-	draw.Draw(taken, taken.Rect, picture, b.Min.Add(image.Pt((b.Dx()-width)/2, (b.Dy()-height)/2)), draw.Src)
+	cropped := image.NewRGBA(image.Rect(0, 0, width, height))
+	draw.Draw(cropped, cropped.Rect, picture, b.Min.Add(image.Pt((b.Dx()-width)/2, (b.Dy()-height)/2)), draw.Src)
 
 	plane, scratch := make([]uint8, width*height), make([]uint8, size*height)
 	r := newResampler(width, height, size, size)
 	for c := range 3 {
 		for i := range plane {
-			plane[i] = taken.Pix[4*i+c]
+			plane[i] = cropped.Pix[4*i+c]
 		}
 		r.resizePlane(dst[c*size*size:(c+1)*size*size], plane, scratch)
 	}
@@ -56,7 +56,7 @@ func decodeImage(name string) (image.Image, error) {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }() // opened for reading: closing loses nothing
-	if err := checkHeader(f, name); err != nil {
+	if err := checkImageHeader(f, name); err != nil {
 		return nil, err
 	}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
@@ -67,7 +67,7 @@ func decodeImage(name string) (image.Image, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
-	turn := exifOrientation(head)
+	orientation := exifOrientation(head)
 	picture, format, err := image.Decode(r)
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a readable image: %w", name, toUnexpectedEOF(err))
@@ -75,7 +75,7 @@ func decodeImage(name string) (image.Image, error) {
 	if format == "webp" {
 		expandWebPColorRange(picture)
 	}
-	return rotateUpright(picture, turn), nil
+	return rotateUpright(picture, orientation), nil
 }
 
 // expandWebPColorRange stretches the colours of a WebP picture in place. WebP stores brightness from 16 to 235, and colour in a
@@ -105,8 +105,8 @@ func expandWebPColorRange(picture image.Image) {
 	stretch(p.Cr, 128, 224)
 }
 
-// checkHeader reads only the header of a picture, and checks the format and the size.
-func checkHeader(f io.ReadSeeker, name string) error {
+// checkImageHeader reads only the header of a picture, and checks the format and the size.
+func checkImageHeader(f io.ReadSeeker, name string) error {
 	config, _, err := image.DecodeConfig(bufio.NewReader(f))
 	if err != nil {
 		head := make([]byte, 64)

@@ -137,10 +137,10 @@ func findSplitDirs(root string) (s splitDirs, err error) {
 		}
 	}
 	rank := func(name string, of []string) int { return slices.Index(of, strings.ToLower(name)) }
-	certain := slices.Contains(names, trainDirNames[0])
+	hasTrainDir := slices.Contains(names, trainDirNames[0])
 	for _, name := range names {
 		switch {
-		case name == trainDirNames[0], !certain && rank(name, trainDirNames) >= 0 && s.train == "":
+		case name == trainDirNames[0], !hasTrainDir && rank(name, trainDirNames) >= 0 && s.train == "":
 			s.train = filepath.Join(root, name)
 		case rank(name, testDirNames) >= 0:
 			s.test = append(s.test, filepath.Join(root, name))
@@ -148,7 +148,7 @@ func findSplitDirs(root string) (s splitDirs, err error) {
 			s.otherDirs = append(s.otherDirs, filepath.Join(root, name))
 		}
 	}
-	if !certain && len(s.otherDirs) > 0 {
+	if !hasTrainDir && len(s.otherDirs) > 0 {
 		return splitDirs{}, nil
 	}
 	slices.SortStableFunc(s.test, func(a, b string) int {
@@ -157,8 +157,8 @@ func findSplitDirs(root string) (s splitDirs, err error) {
 	return s, nil
 }
 
-// isSplit reports whether a directory has the name of a split.
-func isSplit(name string) bool {
+// isSplitName reports whether a directory has the name of a split.
+func isSplitName(name string) bool {
 	name = strings.ToLower(name)
 	return slices.Contains(trainDirNames, name) || slices.Contains(testDirNames, name)
 }
@@ -166,7 +166,7 @@ func isSplit(name string) bool {
 // findTestImages takes the test images from the first directory with such a name that fits the training images. It adds notes
 // about images in other directories.
 func (f *imageDir) findTestImages(l *lister, train *classDirs, s splitDirs) error {
-	var first error
+	var firstErr error
 	for _, dir := range s.test {
 		if len(f.test.paths) > 0 {
 			s.otherDirs = append(s.otherDirs, dir)
@@ -181,12 +181,12 @@ func (f *imageDir) findTestImages(l *lister, train *classDirs, s splitDirs) erro
 			f.test, err = test.relabel(train)
 		}
 		if err != nil {
-			first = cmp.Or(first, err)
+			firstErr = cmp.Or(firstErr, err)
 			s.otherDirs = append(s.otherDirs, dir)
 		}
 	}
-	if len(f.test.paths) == 0 && first != nil {
-		return first
+	if len(f.test.paths) == 0 && firstErr != nil {
+		return firstErr
 	}
 	for _, dir := range s.otherDirs {
 		paths, err := (&lister{root: f.root, skippedByReason: map[string][]string{}}).listImages(dir, nil)
@@ -247,7 +247,7 @@ func (l *lister) listClasses(dir string) (*classDirs, error) {
 		if len(paths) == 0 {
 			continue
 		}
-		if dir == l.root && isSplit(class) && filepath.Dir(paths[0]) != filepath.Join(dir, class) {
+		if dir == l.root && isSplitName(class) && filepath.Dir(paths[0]) != filepath.Join(dir, class) {
 			l.recordSkipped(fmt.Sprintf("%s contains image directories, but there is no directory train next to it", class), paths...)
 			continue
 		}
@@ -289,18 +289,18 @@ func (c *classDirs) wrapperDir() string {
 		return ""
 	}
 	dir := filepath.Join(c.dir, c.classes[0])
-	inner := map[string]bool{}
-	split := false
+	subdirs := map[string]bool{}
+	hasSplitName := false
 	for _, p := range c.paths {
 		below, err := filepath.Rel(dir, p)
 		first, _, deeper := strings.Cut(filepath.ToSlash(below), "/")
 		if err != nil || !deeper {
 			return ""
 		}
-		inner[first] = true
-		split = split || isSplit(first)
+		subdirs[first] = true
+		hasSplitName = hasSplitName || isSplitName(first)
 	}
-	if len(inner) < 2 && !split {
+	if len(subdirs) < 2 && !hasSplitName {
 		return ""
 	}
 	return dir
@@ -378,28 +378,28 @@ func (l *lister) listDir(dir string) (images, subdirs []string, err error) {
 		return nil, nil, fmt.Errorf("read image directory: %w", err)
 	}
 	for _, e := range entries {
-		name, ending := filepath.Join(dir, e.Name()), strings.ToLower(filepath.Ext(e.Name()))
+		path, extension := filepath.Join(dir, e.Name()), strings.ToLower(filepath.Ext(e.Name()))
 		if strings.HasPrefix(e.Name(), ".") {
 			continue
 		}
 		isSubdir := e.IsDir()
 		if e.Type()&fs.ModeSymlink != 0 {
-			target, err := os.Stat(name)
+			target, err := os.Stat(path)
 			if err != nil {
-				l.recordSkipped("the links are broken", name)
+				l.recordSkipped("the links are broken", path)
 				continue
 			}
 			isSubdir = target.IsDir()
 		}
 		switch {
 		case isSubdir:
-			subdirs = append(subdirs, name)
-		case slices.Contains(supportedExtensions, ending):
-			images = append(images, name)
-		case slices.Contains(unsupportedExtensions, ending):
-			l.recordSkipped("this format is not supported; convert the images to JPEG or PNG", name)
-		case isImage(name): // recognised by its contents, for instance if it has no extension
-			images = append(images, name)
+			subdirs = append(subdirs, path)
+		case slices.Contains(supportedExtensions, extension):
+			images = append(images, path)
+		case slices.Contains(unsupportedExtensions, extension):
+			l.recordSkipped("this format is not supported; convert the images to JPEG or PNG", path)
+		case isImage(path): // recognised by its contents, for instance if it has no extension
+			images = append(images, path)
 		}
 	}
 	return images, subdirs, nil

@@ -68,12 +68,12 @@ func (s Set) Check(o Options) []*RequestError {
 	}
 	var errs []*RequestError
 	train, test := s.count(o.Class)
-	limited := s.Classes != nil && (!s.synthetic || o.Class != "")
+	hasFixedCounts := s.Classes != nil && (!s.synthetic || o.Class != "")
 	for _, part := range []struct {
 		kind        splitName
 		asked, have int
 	}{{trainImages, o.Train, train}, {testImages, o.Test, test}} {
-		if part.asked < 0 || (limited && part.asked > part.have) {
+		if part.asked < 0 || (hasFixedCounts && part.asked > part.have) {
 			errs = append(errs, tooFewImagesError(s.Name, part.kind, o.Class, part.asked, part.have))
 		}
 	}

@@ -31,10 +31,10 @@ func openShapes(ctx context.Context, _ string, opts Options) (*Dataset, error) {
 	}
 	d := &Dataset{Name: "shapes", Classes: shapesClasses(), Channels: 3, Height: size, Width: size}
 	var err error
-	if d.Train, err = drawSplit(ctx, train, size, opts.Seed, 0); err != nil {
+	if d.Train, err = generateShapesSplit(ctx, train, size, opts.Seed, 0); err != nil {
 		return nil, err
 	}
-	if d.Test, err = drawSplit(ctx, test, size, opts.Seed, 1); err != nil {
+	if d.Test, err = generateShapesSplit(ctx, test, size, opts.Seed, 1); err != nil {
 		return nil, err
 	}
 	d.computeStats()
@@ -49,7 +49,7 @@ func shapesClasses() []string {
 	return names
 }
 
-func drawSplit(ctx context.Context, n, size int, seed, split uint64) (Split, error) {
+func generateShapesSplit(ctx context.Context, n, size int, seed, split uint64) (Split, error) {
 	s := Split{Images: make([]uint8, n*3*size*size), Labels: make([]int, n)}
 	err := parallel(ctx, n, func(i int) error {
 		s.Labels[i] = i % len(figures)
@@ -67,7 +67,7 @@ func drawShape(img []uint8, size int, f figure, rnd *randomStream) {
 	// the position would reveal the class.
 	unit := float64(size)
 	side := rnd.uniform(0.33, 0.46) * unit
-	jitter := 0.5*unit - float64(figureReach*side)
+	jitter := 0.5*unit - float64(maxFigureRadius*side)
 	cx := 0.5*unit + rnd.uniform(-jitter, jitter)
 	cy := 0.5*unit + rnd.uniform(-jitter, jitter)
 
@@ -77,11 +77,11 @@ func drawShape(img []uint8, size int, f figure, rnd *randomStream) {
 	tt := float64(t * t)
 	cos, sin := (1-tt)/(1+tt), 2*t/(1+tt)
 
-	back, fore := drawColours(rnd)
+	back, fore := randomColours(rnd)
 	tiltX, tiltY := rnd.uniform(-30, 30)/unit, rnd.uniform(-30, 30)/unit // shading of the whole picture
 	noise := rnd.uniform(4, 24)
 
-	reach := figureReach * side
+	reach := maxFigureRadius * side
 	plane := size * size
 	for y := range size {
 		for x := range size {
@@ -110,9 +110,9 @@ func drawShape(img []uint8, size int, f figure, rnd *randomStream) {
 	}
 }
 
-// drawColours draws the colours of background and figure. A quarter of the pictures are grey. In at least one
+// randomColours draws the colours of background and figure. A quarter of the pictures are grey. In at least one
 // channel the two colours differ by a quarter of the range or more.
-func drawColours(rnd *randomStream) (back, fore [3]float64) {
+func randomColours(rnd *randomStream) (back, fore [3]float64) {
 	grey := rnd.intn(4) == 0
 	for {
 		contrast := 0.0

@@ -92,8 +92,8 @@ func TestFiguresHaveEqualAreas(t *testing.T) {
 		if area := float64(inside) / (n * n); math.Abs(area-1) > 0.005 {
 			t.Errorf("%s has area %.4f, want 1", f.name, area)
 		}
-		if reach > figureReach {
-			t.Errorf("%s reaches %.4f, more than %.2f", f.name, reach, figureReach)
+		if reach > maxFigureRadius {
+			t.Errorf("%s reaches %.4f, more than %.2f", f.name, reach, maxFigureRadius)
 		}
 	}
 }

@@ -10,10 +10,10 @@ import (
 // unpackingTime is the age at which the unfinished directory of another process counts as abandoned.
 const unpackingTime = time.Hour
 
-// unpack writes a set that was read from its archive in dir into binary files beside the archive. So the next process
+// cacheUnpackedFiles writes a set that was read from its archive in dir into binary files beside the archive. So the next process
 // that opens the set need not decompress it. If the directory is read-only, or another process is unpacking, it does
 // nothing, and the archive is read again next time. The directory appears atomically.
-func (c cifarReader) unpack(d *Dataset, dir string) {
+func (c cifarReader) cacheUnpackedFiles(d *Dataset, dir string) {
 	if info, err := os.Stat(dir); err != nil || info.Mode()&0o222 == 0 {
 		return // root could write here, but somebody marked the directory as read-only
 	}

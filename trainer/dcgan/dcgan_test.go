@@ -199,7 +199,7 @@ func TestModelGradient(t *testing.T) {
 				}
 			}
 			nn.Normal(1)(m.generator.input(), r)
-			copy(m.step.input(), m.generator.input())
+			copy(m.generatorStep.input(), m.generator.input())
 			fill(m.discriminator.InputBuffer(m.discriminator.targets), 1)
 			lossD := func() float64 {
 				return lossOf(t, &m.discriminator)
@@ -208,7 +208,7 @@ func TestModelGradient(t *testing.T) {
 				if err := m.generator.Run(); err != nil { // what the step reuses
 					t.Fatal(err)
 				}
-				return lossOf(t, &m.step)
+				return lossOf(t, &m.generatorStep)
 			}
 			compareSlopes(t, m.d.Weights, lossD)
 			compareSlopes(t, m.g.Weights, lossG)

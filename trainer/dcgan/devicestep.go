@@ -18,53 +18,53 @@ type discriminatorResult struct{ loss, logits, nonFinite []float32 }
 
 // updateOnDevice does the same as updateNetworks, on a device.
 func (m *Model) updateOnDevice() (r Result, err error) {
-	copy(m.step.input(), m.generator.input())
-	t := m.deviceStep
-	finite, err := t.Do(m.recordDeviceStep)
+	copy(m.generatorStep.input(), m.generator.input())
+	sequence := m.deviceStep
+	finite, err := sequence.Do(m.recordDeviceStep)
 	if err != nil {
 		return r, fmt.Errorf("running a step: %w", err)
 	}
-	if t.onGenerated.nonFinite[0] != 0 { // no weight was updated: updateNetworks repeats the step part by part, and finds what is not finite
-		return m.update()
+	if sequence.onGenerated.nonFinite[0] != 0 { // no weight was updated: updateNetworks repeats the step part by part, and finds what is not finite
+		return m.updateNetworks()
 	}
-	r = Result{LossD: float64(t.onReal.loss[0]) + float64(t.onGenerated.loss[0]), LossG: float64(t.afterUpdate.loss[0]),
-		DX: meanProbability(t.onReal.logits), DGZ1: meanProbability(t.onGenerated.logits), DGZ2: meanProbability(t.afterUpdate.logits)}
+	r = Result{LossD: float64(sequence.onReal.loss[0]) + float64(sequence.onGenerated.loss[0]), LossG: float64(sequence.afterUpdate.loss[0]),
+		DX: meanProbability(sequence.onReal.logits), DGZ1: meanProbability(sequence.onGenerated.logits), DGZ2: meanProbability(sequence.afterUpdate.logits)}
 	if !finite {
-		return r, m.step.checkFinite("the generator's loss", r.LossG, m.g.Weights)
+		return r, m.generatorStep.checkFinite("the generator's loss", r.LossG, m.g.Weights)
 	}
 	return r, nil
 }
 
 // recordDeviceStep records the operations of updateNetworks.
 func (m *Model) recordDeviceStep() (err error) {
-	t := m.deviceStep
+	sequence := m.deviceStep
 	d := &m.discriminator
-	if err := t.Run(m.generator.Program); err != nil {
+	if err := sequence.Run(m.generator.Program); err != nil {
 		return err
 	}
-	t.Fill(d.Program, d.targets, 1)
-	if t.onReal, err = t.runDiscriminator(d, m.d.Weights); err != nil {
+	sequence.Fill(d.Program, d.targets, 1)
+	if sequence.onReal, err = sequence.runDiscriminator(d, m.d.Weights); err != nil {
 		return err
 	}
 	if err := accumulateGradients(m.d.Weights, true); err != nil {
 		return err
 	}
-	t.CopyToInput(d.Program, d.in, m.generator.out, m.generator.Program)
-	t.Fill(d.Program, d.targets, 0)
-	if t.onGenerated, err = t.runDiscriminator(d, m.d.Weights); err != nil {
+	sequence.CopyToInput(d.Program, d.in, m.generator.out, m.generator.Program)
+	sequence.Fill(d.Program, d.targets, 0)
+	if sequence.onGenerated, err = sequence.runDiscriminator(d, m.d.Weights); err != nil {
 		return err
 	}
 	if err := accumulateGradients(m.d.Weights, false); err != nil {
 		return err
 	}
-	if err := t.Update(m.d.Optimizer, m.d.Weights); err != nil {
+	if err := sequence.Update(m.d.Optimizer, m.d.Weights); err != nil {
 		return err
 	}
-	if t.afterUpdate, err = t.runDiscriminator(&m.step, m.g.Weights); err != nil {
+	if sequence.afterUpdate, err = sequence.runDiscriminator(&m.generatorStep, m.g.Weights); err != nil {
 		return err
 	}
 	for _, l := range m.g.learners {
-		if err := t.Update(l.Optimizer, l.Weights); err != nil {
+		if err := sequence.Update(l.Optimizer, l.Weights); err != nil {
 			return err
 		}
 	}
@@ -72,11 +72,11 @@ func (m *Model) recordDeviceStep() (err error) {
 }
 
 // runDiscriminator runs a graph that ends in the discriminator's loss, and keeps its results.
-func (t *deviceStep) runDiscriminator(g *graph, weights []*nn.Trainable) (j discriminatorResult, err error) {
+func (t *deviceStep) runDiscriminator(g *graph, weights []*nn.Trainable) (result discriminatorResult, err error) {
 	if err := t.Run(g.Program); err != nil {
-		return j, err
+		return result, err
 	}
-	j.loss, j.logits = t.Snapshot(g.Program, g.loss), t.Snapshot(g.Program, g.logits)
-	j.nonFinite, err = t.CheckFinite(g.Program, g.loss, weights)
-	return j, err
+	result.loss, result.logits = t.Snapshot(g.Program, g.loss), t.Snapshot(g.Program, g.logits)
+	result.nonFinite, err = t.CheckFinite(g.Program, g.loss, weights)
+	return result, err
 }

@@ -18,12 +18,12 @@ const (
 	mappingRate = 0.01
 )
 
-// rateFactor returns the learning rate of a generator's weight as a multiple of learning_rate.
+// learningRateFactor returns the learning rate of a generator's weight as a multiple of learning_rate.
 //
 // The style generator has equalized learning rates (Karras et al. 2018, section 4.1). The paper stores weights with unit
 // variance and scales them when they are used. Adam's steps do not depend on the scale of a gradient, so scaling the rate
 // instead is equivalent. Without this, each step changes a wide layer's output so much that all images share one layout.
-func (c *Config) rateFactor(w *nn.Trainable) float64 {
+func (c *Config) learningRateFactor(w *nn.Trainable) float64 {
 	factor := 1.0
 	if strings.HasPrefix(w.Name(), mappingPrefix) {
 		factor = mappingRate
@@ -50,7 +50,7 @@ func (c *Config) generatorLearners(weights []*nn.Trainable) generatorLearners {
 	g := generatorLearners{Weights: weights, equalized: c.Generator == styleGenerator}
 	var factors []float64 // of each learner
 	for _, w := range weights {
-		factor := c.rateFactor(w)
+		factor := c.learningRateFactor(w)
 		i := slices.Index(factors, factor)
 		if i < 0 {
 			i = len(factors)

@@ -26,7 +26,7 @@ type Model struct {
 
 	generator     graph // z to images
 	discriminator graph // images and targets to a loss
-	step          graph // z to a loss
+	generatorStep graph // z to a loss
 
 	g generatorLearners // the generator's weights and optimizers
 	d trainer.Learner   // the discriminator's
@@ -64,7 +64,7 @@ func NewModelOn(d nn.Device, c Config) (*Model, error) {
 	}{
 		{"generator", &m.generator, m.buildGenerator, m.clock},
 		{"discriminator", &m.discriminator, m.buildDiscriminator, m.clock},
-		{"generator's step", &m.step, m.buildStep, m.clock},
+		{"generator's step", &m.generatorStep, m.buildGeneratorStep, m.clock},
 		{"mapping network for evaluation", &m.mapping, m.buildMapping, nil},
 		{"generator for evaluation", &m.synthesis, m.buildSynthesis, nil},
 	} {
@@ -77,7 +77,7 @@ func NewModelOn(d nn.Device, c Config) (*Model, error) {
 			return nil, fmt.Errorf("building the graph of the %s: %w", g.name, err)
 		}
 	}
-	fill(m.step.InputBuffer(m.step.targets), 1) // the generator is rewarded if its images are taken for real
+	fill(m.generatorStep.InputBuffer(m.generatorStep.targets), 1) // the generator is rewarded if its images are taken for real
 	if d != nil {
 		m.deviceStep = &deviceStep{Sequence: nn.NewSequence(d)}
 	}
@@ -146,7 +146,7 @@ func (m *Model) buildDiscriminator(n *nn.Net, g *graph) (err error) {
 	return err
 }
 
-func (m *Model) buildStep(n *nn.Net, g *graph) error {
+func (m *Model) buildGeneratorStep(n *nn.Net, g *graph) error {
 	c := &m.Config
 	g.in = c.addLatentInput(n, "z", c.LatentDim)
 	g.targets = n.Input("targets", c.BatchSize)
@@ -203,7 +203,7 @@ func (m *Model) Synthesise(dst, w []float32) ([]float32, error) {
 }
 
 // runInBatches runs a graph on all rows of x, a batch at a time, and appends the results.
-func (g *graph) runInBatches(dst, x []float32, in, out int) ([]float32, error) {
+func (g *graph) runInBatches(dst, x []float32, inWidth, outWidth int) ([]float32, error) {
 	batch := g.input()
 	for len(x) > 0 {
 		n := copy(batch, x)
@@ -211,7 +211,7 @@ func (g *graph) runInBatches(dst, x []float32, in, out int) ([]float32, error) {
 		if err := g.Run(); err != nil {
 			return nil, fmt.Errorf("running the generator: %w", err)
 		}
-		results := g.Read(g.out)[:n/in*out]
+		results := g.Read(g.out)[:n/inWidth*outWidth]
 		if !nn.IsFinite(results) {
 			return nil, fmt.Errorf("%w: the generated images are not finite; %s", protocol.ErrDiverged, g.describeFirstNonFinite())
 		}

@@ -32,11 +32,11 @@ func (m *Model) Step() (Result, error) {
 	if m.deviceStep != nil {
 		return m.updateOnDevice()
 	}
-	return m.update()
+	return m.updateNetworks()
 }
 
-// update does a step with the latents in the generator's input.
-func (m *Model) update() (r Result, err error) {
+// updateNetworks does a step with the latents in the generator's input.
+func (m *Model) updateNetworks() (r Result, err error) {
 	z := m.generator.input()
 	if err := m.generator.Run(); err != nil {
 		return r, fmt.Errorf("running the generator: %w", err)
@@ -55,15 +55,15 @@ func (m *Model) update() (r Result, err error) {
 		return r, fmt.Errorf("updating the discriminator: %w", err)
 	}
 
-	copy(m.step.input(), z)
-	if err := m.step.Run(); err != nil {
+	copy(m.generatorStep.input(), z)
+	if err := m.generatorStep.Run(); err != nil {
 		return r, fmt.Errorf("running the generator's step: %w", err)
 	}
-	if r.LossG, err = m.step.Scalar(m.step.loss); err != nil {
+	if r.LossG, err = m.generatorStep.Scalar(m.generatorStep.loss); err != nil {
 		return r, err
 	}
-	r.DGZ2 = meanProbability(m.step.Read(m.step.logits))
-	if err := m.step.checkFinite("the generator's loss", r.LossG, m.g.Weights); err != nil {
+	r.DGZ2 = meanProbability(m.generatorStep.Read(m.generatorStep.logits))
+	if err := m.generatorStep.checkFinite("the generator's loss", r.LossG, m.g.Weights); err != nil {
 		return r, err
 	}
 	for _, l := range m.g.learners {
@@ -95,9 +95,9 @@ func (m *Model) runDiscriminator(target float32, what string, verdict *float64) 
 	return loss, nil
 }
 
-func accumulateGradients(weights []*nn.Trainable, start bool) error {
+func accumulateGradients(weights []*nn.Trainable, reset bool) error {
 	for _, w := range weights {
-		if err := w.Accumulate(start); err != nil {
+		if err := w.Accumulate(reset); err != nil {
 			return err
 		}
 	}
@@ -142,7 +142,7 @@ func (g *graph) describeFirstNonFinite() string {
 func (c *Config) FLOPs() float64 {
 	// layerMultiplications returns the number of multiplications for one image in a layer between one size and the
 	// next.
-	pairs := func(features, size int) float64 {
+	layerMultiplications := func(features, size int) float64 {
 		outer := channels
 		if 2*size < c.ImageSize {
 			outer = c.featuresAt(2*size, features)
@@ -151,11 +151,11 @@ func (c *Config) FLOPs() float64 {
 	}
 	var d, g float64
 	for size := minMapSize; size < c.ImageSize; size *= 2 {
-		d += pairs(c.DiscriminatorFeatures, size)
-		g += pairs(c.GeneratorFeatures, size)
+		d += layerMultiplications(c.DiscriminatorFeatures, size)
+		g += layerMultiplications(c.GeneratorFeatures, size)
 	}
 	d += float64(minMapSize * minMapSize * c.featuresAt(minMapSize, c.DiscriminatorFeatures))
-	products := 2*(3*d-pairs(c.DiscriminatorFeatures, c.ImageSize/2)) + 2*d
+	products := 2*(3*d-layerMultiplications(c.DiscriminatorFeatures, c.ImageSize/2)) + 2*d
 
 	switch c.Generator {
 	case styleGenerator:

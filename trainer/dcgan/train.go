@@ -49,7 +49,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 		Step:   r.step,
 		Epoch:  func(epoch int, _ time.Duration) (map[string]float64, error) { return r.endEpoch(ctx, epoch) },
 		End:    r.writeFinalPictures,
-		Recent: r.recentMetrics, RecentEvery: c.ReportEvery,
+		Recent: r.takeRecentMetrics, RecentEvery: c.ReportEvery,
 		Report:   r.report,
 		Progress: rec.Progress,
 	}
@@ -93,8 +93,8 @@ func (r *run) step(epoch, i int) (float64, error) {
 	return result.LossD, nil
 }
 
-// recentMetrics returns the metrics of the steps since its previous call.
-func (r *run) recentMetrics() (map[string]float64, error) {
+// takeRecentMetrics returns the metrics of the steps since its previous call.
+func (r *run) takeRecentMetrics() (map[string]float64, error) {
 	metrics := r.recent.metrics(r.model.Config.BatchSize)
 	r.recent = tally{}
 	return metrics, nil

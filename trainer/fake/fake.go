@@ -87,9 +87,9 @@ func Validate(params map[string]any) error {
 // loss is the sum of (x - 0.5)² over all numeric parameters x that are not options. The
 // accuracy is 1/(1+loss).
 func FinalMetrics(params map[string]any) (loss, accuracy float64) {
-	knob := new(options).fieldsByParam()
+	optionFields := new(options).fieldsByParam()
 	for _, name := range slices.Sorted(maps.Keys(params)) { // a floating-point sum depends on the order
-		if _, ok := knob[name]; ok {
+		if _, ok := optionFields[name]; ok {
 			continue
 		}
 		if x, ok := toFloat(params[name]); ok {
@@ -115,8 +115,8 @@ func toFloat(v any) (float64, bool) {
 
 // parseOptions decodes and checks the options.
 func parseOptions(params map[string]any) (options, error) {
-	k := options{Steps: 10, Curve: "bowl"}
-	fields := k.fieldsByParam()
+	opts := options{Steps: 10, Curve: "bowl"}
+	fields := opts.fieldsByParam()
 	for _, name := range slices.Sorted(maps.Keys(fields)) { // the same error first every time
 		v, ok := params[name]
 		if !ok {
@@ -128,32 +128,32 @@ func parseOptions(params map[string]any) (options, error) {
 			err = json.Unmarshal(b, fields[name])
 		}
 		if err != nil {
-			return k, fmt.Errorf("%w: %s: cannot be %v", protocol.ErrSpec, name, v)
+			return opts, fmt.Errorf("%w: %s: cannot be %v", protocol.ErrSpec, name, v)
 		}
 	}
 	bad := func(name string, v any, want string) error {
 		return fmt.Errorf("%w: %s is %v: want %s", protocol.ErrSpec, name, v, want)
 	}
 	switch {
-	case k.Steps < 0:
-		return k, bad("steps", k.Steps, "0 or more")
-	case !(k.StepMS >= 0) || k.StepMS > float64(math.MaxInt64/int64(time.Millisecond)):
-		return k, bad("step_ms", k.StepMS, "0 or more")
-	case !slices.Contains(Curves(), k.Curve):
-		return k, bad("curve", k.Curve, "one of "+strings.Join(Curves(), ", "))
-	case k.ExitCode < 0 || k.ExitCode > 255:
-		return k, bad("exit_code", k.ExitCode, "0 to 255")
-	case k.CrashAt < 0:
-		return k, bad("crash_at", k.CrashAt, "0 or more")
-	case k.DivergeAt < 0:
-		return k, bad("diverge_at", k.DivergeAt, "0 (never) or more")
-	case k.Garbage < 0:
-		return k, bad("garbage", k.Garbage, "0 or more")
-	case k.Memory < 0 || k.Memory > 1<<20:
-		return k, bad("memory", k.Memory, "0 to 1048576 (MiB)")
+	case opts.Steps < 0:
+		return opts, bad("steps", opts.Steps, "0 or more")
+	case !(opts.StepMS >= 0) || opts.StepMS > float64(math.MaxInt64/int64(time.Millisecond)):
+		return opts, bad("step_ms", opts.StepMS, "0 or more")
+	case !slices.Contains(Curves(), opts.Curve):
+		return opts, bad("curve", opts.Curve, "one of "+strings.Join(Curves(), ", "))
+	case opts.ExitCode < 0 || opts.ExitCode > 255:
+		return opts, bad("exit_code", opts.ExitCode, "0 to 255")
+	case opts.CrashAt < 0:
+		return opts, bad("crash_at", opts.CrashAt, "0 or more")
+	case opts.DivergeAt < 0:
+		return opts, bad("diverge_at", opts.DivergeAt, "0 (never) or more")
+	case opts.Garbage < 0:
+		return opts, bad("garbage", opts.Garbage, "0 or more")
+	case opts.Memory < 0 || opts.Memory > 1<<20:
+		return opts, bad("memory", opts.Memory, "0 to 1048576 (MiB)")
 	}
-	k.finalLoss, _ = FinalMetrics(params)
-	return k, nil
+	opts.finalLoss, _ = FinalMetrics(params)
+	return opts, nil
 }
 
 // exitError is a failure with an exit code of its own.
@@ -171,44 +171,44 @@ func Run(ctx context.Context, s *protocol.Session) error {
 	if err := json.Unmarshal(s.Params, &params); err != nil {
 		return fmt.Errorf("%w: not a JSON object: %w", protocol.ErrSpec, err)
 	}
-	k, err := parseOptions(params)
+	opts, err := parseOptions(params)
 	if err != nil {
 		return err
 	}
-	if k.IgnoreTerm {
+	if opts.IgnoreTerm {
 		signal.Ignore(syscall.SIGTERM)
 		ctx = context.WithoutCancel(ctx)
 	}
-	memory := allocateMemory(k.Memory)
-	if err := writeGarbage(s.ReportPath, k.Garbage); err != nil {
+	memory := allocateMemory(opts.Memory)
+	if err := writeGarbage(s.ReportPath, opts.Garbage); err != nil {
 		return err
 	}
-	for step := int64(1); step <= k.Steps; step++ {
-		if err := sleep(ctx, time.Duration(k.StepMS*float64(time.Millisecond))); err != nil {
+	for step := int64(1); step <= opts.Steps; step++ {
+		if err := sleep(ctx, time.Duration(opts.StepMS*float64(time.Millisecond))); err != nil {
 			return err
 		}
-		if s.Attempt <= k.CrashAt && step > k.Steps/2 {
-			return fmt.Errorf("crash_at is %d, and this is attempt %d", k.CrashAt, s.Attempt)
+		if s.Attempt <= opts.CrashAt && step > opts.Steps/2 {
+			return fmt.Errorf("crash_at is %d, and this is attempt %d", opts.CrashAt, s.Attempt)
 		}
-		loss := k.lossAt(step)
-		put := s.Report
-		if k.Print {
-			put = s.Print
+		loss := opts.lossAt(step)
+		report := s.Report
+		if opts.Print {
+			report = s.Print
 		}
-		if err := put(step, map[string]float64{"loss": loss, "accuracy": accuracyOf(loss)}); err != nil {
+		if err := report(step, map[string]float64{"loss": loss, "accuracy": accuracyOf(loss)}); err != nil {
 			return err
 		}
-		if step == k.DivergeAt {
+		if step == opts.DivergeAt {
 			return fmt.Errorf("step %d: the loss is NaN: %w", step, protocol.ErrDiverged)
 		}
-		if err := s.Progress(float64(step)/float64(k.Steps), step); err != nil {
+		if err := s.Progress(float64(step)/float64(opts.Steps), step); err != nil {
 			return err
 		}
 	}
-	if k.Message != "" {
-		fmt.Fprintln(os.Stderr, k.Message)
+	if opts.Message != "" {
+		fmt.Fprintln(os.Stderr, opts.Message)
 	}
-	if k.Hang {
+	if opts.Hang {
 		// If SIGTERM is ignored, nothing can end this wait. Without a timer the runtime
 		// would report a deadlock.
 		for {
@@ -217,8 +217,8 @@ func Run(ctx context.Context, s *protocol.Session) error {
 			}
 		}
 	}
-	if k.ExitCode != 0 {
-		return exitError(k.ExitCode)
+	if opts.ExitCode != 0 {
+		return exitError(opts.ExitCode)
 	}
 	runtime.KeepAlive(memory)
 	return nil

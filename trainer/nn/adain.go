@@ -103,7 +103,7 @@ func (a *adain) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 // moments sets the statistics of one image.
 func (a *adain) moments(norm *channelNorm, x []float32) {
 	c, n := a.channels, rowBlockCount(a.pixels)
-	scratch := a.net.space.acquire(2*n*c + momentsScratch(c))
+	scratch := a.net.space.acquire(2*n*c + momentsScratchLen(c))
 	defer a.net.space.release(scratch)
 	means, m2s := scratch[:n*c], scratch[n*c:2*n*c]
 	for b := range n {

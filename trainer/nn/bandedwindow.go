@@ -12,17 +12,17 @@ type bandedWindow struct {
 }
 
 const (
-	// bandedWeights is the largest number of weights.
-	bandedWeights = 1 << 15
-	// bandElements is the largest number of elements in the columns of a band, unless a single row has more.
-	bandElements = 1 << 16
+	// maxBandedWeights is the largest number of weights.
+	maxBandedWeights = 1 << 15
+	// maxBandElements is the largest number of elements in the columns of a band, unless a single row has more.
+	maxBandElements = 1 << 16
 	// bandSums is the number of parts in which rows are summed for the gradient of the weights.
 	bandSums = 64
 )
 
 // isBanded reports whether bandedWindow computes the products of w. It depends on the shape only, because bandedWindow rounds differently.
 func (w *window) isBanded() bool {
-	return !w.isPlainProduct() && !w.usesWinograd() && w.taps()*w.coarseC <= bandedWeights
+	return !w.isPlainProduct() && !w.usesWinograd() && w.taps()*w.coarseC <= maxBandedWeights
 }
 
 func (w *window) asBanded(space *Workspace) *bandedWindow {
@@ -31,7 +31,7 @@ func (w *window) asBanded(space *Workspace) *bandedWindow {
 
 // rows is the number of coarse rows in the batch, and rowsPerBand the number of them in a band.
 func (w *bandedWindow) rows() int        { return w.batch * w.coarseH }
-func (w *bandedWindow) rowsPerBand() int { return max(1, bandElements/(w.coarseW*w.taps())) }
+func (w *bandedWindow) rowsPerBand() int { return max(1, maxBandElements/(w.coarseW*w.taps())) }
 
 // pack returns the weights, or their transpose, packed for products.
 func (w *bandedWindow) pack(weights []float32, transpose bool) []float32 {

@@ -117,7 +117,7 @@ func (b *batchNorm) moments(x []float32, mean, variance []float64) {
 	means := b.net.space.floats("batchnorm.mean", rowBlockCount(b.rows)*c)
 	m2s := b.net.space.floats("batchnorm.m2", rowBlockCount(b.rows)*c)
 	eachBlock(b.rows, func(block, lo, hi int) {
-		scratch := b.net.space.acquire(momentsScratch(c))
+		scratch := b.net.space.acquire(momentsScratchLen(c))
 		defer b.net.space.release(scratch)
 		blockMoments(x[lo*c:hi*c], means[block*c:(block+1)*c], m2s[block*c:(block+1)*c], scratch)
 	})

@@ -21,7 +21,7 @@ func TestBlockMoments(t *testing.T) {
 		}
 		x[3] = 1e3
 		mean, m2 := make([]float32, channels), make([]float32, channels)
-		scratch := make([]float32, momentsScratch(channels))
+		scratch := make([]float32, momentsScratchLen(channels))
 		for i := range scratch {
 			scratch[i] = float32(math.NaN())
 		}

@@ -80,8 +80,8 @@ func blockMoments(x, mean, m2, scratch []float32) {
 	norm.SumGradients(unused, m2, d, d)
 }
 
-// momentsScratch is the number of elements that [blockMoments] needs for a block.
-func momentsScratch(channels int) int { return (rowBlock + 3) * channels }
+// momentsScratchLen is the number of elements that [blockMoments] needs for a block.
+func momentsScratchLen(channels int) int { return (rowBlock + 3) * channels }
 
 // mergeMoments joins the moments of blocks of rowBlock rows, the last of which may be
 // shorter, into the mean and the (biased) variance of each channel over all rows (Chan,

@@ -50,7 +50,7 @@ func (a *classAttention) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 		for i := lo; i < hi; i++ {
 			p := a.p[i*a.tokens : (i+1)*a.tokens]
 			from, o := i/a.heads*a.tokens*ld+i%a.heads*d, y[i*d:(i+1)*d]
-			classProbabilities(p, qkv[from:], a.dim, d)
+			classTokenAttentionWeights(p, qkv[from:], a.dim, d)
 			clear(o)
 			for t, w := range p {
 				v := from + t*ld + 2*a.dim
@@ -61,9 +61,9 @@ func (a *classAttention) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return a.y, nil
 }
 
-// classProbabilities sets p, an element for each token, to softmax(q·kᵀ/√d), where q, of d
+// classTokenAttentionWeights sets p, an element for each token, to softmax(q·kᵀ/√d), where q, of d
 // elements, is the beginning of qkv, and the keys are those of the same head.
-func classProbabilities(p, qkv []float32, dim, d int) {
+func classTokenAttentionWeights(p, qkv []float32, dim, d int) {
 	q, s := qkv[:d], scoreScale(d)
 	for t := range p {
 		k := t*3*dim + dim
@@ -146,7 +146,7 @@ func ClassAttentionMap(qkv []float32, tokens, heads int) []float32 {
 	d := dim / heads
 	mean, p := make([]float32, tokens), make([]float32, tokens)
 	for h := range heads {
-		classProbabilities(p, qkv[h*d:], dim, d)
+		classTokenAttentionWeights(p, qkv[h*d:], dim, d)
 		addScaled(mean, 1/float32(heads), p)
 	}
 	return mean

@@ -12,8 +12,8 @@ import (
 // multiplies them block by block while it updates the weights. The gradient takes no memory, and no weight changes before
 // all gradients are known to be finite.
 
-// deferWeights is the number of weights from which a layer's gradient is deferred. Smaller ones stay in the cache anyway.
-var deferWeights = 1 << 19
+// minDeferredWeights is the number of weights from which a layer's gradient is deferred. Smaller ones stay in the cache anyway.
+var minDeferredWeights = 1 << 19
 
 // factors are the two factors of a deferred gradient.
 type factors struct{ x, dz []float32 }
@@ -30,7 +30,7 @@ func (n *Net) findDeferrable(w *Trainable) *linearGrad {
 		if !ok || g.dw != p.out {
 			continue
 		}
-		if l := g.fwd; l.in*l.out >= deferWeights && l.rows*(l.in+l.out) < l.in*l.out && n.isNeverOverwritten(g.dy) {
+		if l := g.fwd; l.in*l.out >= minDeferredWeights && l.rows*(l.in+l.out) < l.in*l.out && n.isNeverOverwritten(g.dy) {
 			return g
 		}
 	}
@@ -48,8 +48,8 @@ func (n *Net) isNeverOverwritten(node *gorgonia.Node) bool {
 	return true
 }
 
-// deferGradients sets whether the following runs defer the gradients that can be deferred.
-func deferGradients(weights []*Trainable, on bool) {
+// setGradientDeferral sets whether the following runs defer the gradients that can be deferred.
+func setGradientDeferral(weights []*Trainable, on bool) {
 	for _, w := range weights {
 		if w.deferrable != nil {
 			w.deferrable.defers = on && w.sum == nil
@@ -68,7 +68,7 @@ func (t *Trainable) deferredGradOp() *linearGrad {
 // computeDeferredGrad computes the gradient and stores it, if it was deferred.
 func (t *Trainable) computeDeferredGrad() {
 	if g := t.deferredGradOp(); g != nil {
-		g.weightGradient(*g.pendingFactors)
+		g.computeWeightGradient(*g.pendingFactors)
 		g.pendingFactors = nil
 	}
 }

@@ -18,8 +18,8 @@ type wideNet struct {
 
 func newWideNet(t *testing.T, threshold int) *wideNet {
 	t.Helper()
-	defer func(before int) { deferWeights = before }(deferWeights)
-	deferWeights = threshold
+	defer func(before int) { minDeferredWeights = before }(minDeferredWeights)
+	minDeferredWeights = threshold
 	const batch, tokens, dim = 2, 3, 32
 	w := &wideNet{params: NewParams(1), clock: &Clock{Seed: 1}}
 	n := NewNet(w.params, NewWorkspace(), w.clock)
@@ -110,8 +110,8 @@ func TestOnlyAdamDefersGradients(t *testing.T) {
 
 // TestDeferredOverflowChangesNoWeight has finite factors whose product is not finite.
 func TestDeferredOverflowChangesNoWeight(t *testing.T) {
-	defer func(before int) { deferWeights = before }(deferWeights)
-	deferWeights = 1
+	defer func(before int) { minDeferredWeights = before }(minDeferredWeights)
+	minDeferredWeights = 1
 	params := NewParams(1)
 	n := NewNet(params, NewWorkspace(), &Clock{})
 	x := n.Input("x", 2, 16)

@@ -41,9 +41,9 @@ func (w *window) unfoldOnDevice(d Recorder, columns, fine []float32, lo int) {
 
 // columnMatrices and coarseMatrices are matrices with a row for each coarse pixel. coarseMatrices serves for weights, too: their rows
 // are as long.
-func (w *window) columnMatrices(x []float32) matrices { return matrices{x: x, row: w.taps()} }
+func (w *window) columnMatrices(x []float32) matrices { return matrices{x: x, rowStride: w.taps()} }
 func (w *window) coarseMatrices(x []float32, lo int) matrices {
-	return matrices{x: x, at: lo * w.coarseLen(), row: w.coarseC}
+	return matrices{x: x, offset: lo * w.coarseLen(), rowStride: w.coarseC}
 }
 
 func (w *window) convolveOnDevice(d Recorder, coarse, fine, weights []float32, space *Workspace) {
@@ -56,7 +56,7 @@ func (w *window) convolveOnDevice(d Recorder, coarse, fine, weights []float32, s
 
 func (w *window) convolveTransposedOnDevice(d Recorder, fine, coarse, weights []float32, space *Workspace) {
 	w.eachPart(fine, space, func(lo, hi int, columns []float32) {
-		p := product{tb: true, m: (hi - lo) * w.coarsePixels(), n: w.taps(), k: w.coarseC, alpha: 1, a: w.coarseMatrices(coarse, lo), b: w.coarseMatrices(weights, 0), c: w.columnMatrices(columns)}
+		p := product{transB: true, m: (hi - lo) * w.coarsePixels(), n: w.taps(), k: w.coarseC, alpha: 1, a: w.coarseMatrices(coarse, lo), b: w.coarseMatrices(weights, 0), c: w.columnMatrices(columns)}
 		p.launch(d)
 		if n := (hi - lo) * w.fineLen(); !w.isPlainProduct() {
 			d.Launch("fold", elementGrid(n), append([]any{fine, columns, lo, n}, w.launchArgs()...)...)
@@ -67,27 +67,27 @@ func (w *window) convolveTransposedOnDevice(d Recorder, fine, coarse, weights []
 // weightGradOnDevice sums the pixels of a few images at a time, and then adds these partial sums.
 func (w *window) weightGradOnDevice(d Recorder, dw, fine, coarse []float32, space *Workspace) {
 	images := min(max(1, w.batch*len(dw)/partialWeights), w.batch) // of a part
-	partial, parts := space.floats("conv.dw", (w.batch/images+1)*len(dw)), 0
+	partial, launchedParts := space.floats("conv.dw", (w.batch/images+1)*len(dw)), 0
 	w.eachPart(fine, space, func(lo, hi int, columns []float32) {
 		w.unfoldOnDevice(d, columns, fine, lo)
-		sum := func(from, images, n int) { // n sums, each over the given number of images
+		launchSums := func(from, images, n int) { // n sums, each over the given number of images
 			if n == 0 {
 				return
 			}
 			a, b := w.columnMatrices(columns), w.coarseMatrices(coarse, from)
 			pixels := images * w.coarsePixels()
-			a.at = (from - lo) * w.coarsePixels() * w.taps()
+			a.offset = (from - lo) * w.coarsePixels() * w.taps()
 			a.outer = pixels * w.taps()
 			b.outer = pixels * w.coarseC
-			p := product{ta: true, m: w.taps(), n: w.coarseC, k: pixels, alpha: 1, a: a, b: b, c: matrices{x: partial, at: parts * len(dw), row: w.coarseC, outer: len(dw)}, outer: n}
+			p := product{transA: true, m: w.taps(), n: w.coarseC, k: pixels, alpha: 1, a: a, b: b, c: matrices{x: partial, offset: launchedParts * len(dw), rowStride: w.coarseC, outer: len(dw)}, outer: n}
 			p.launch(d)
-			parts += n
+			launchedParts += n
 		}
-		whole := (hi - lo) / images
-		sum(lo, images, whole)
-		sum(lo+whole*images, hi-lo-whole*images, min(1, hi-lo-whole*images)) // the remaining images, if any
+		fullParts := (hi - lo) / images
+		launchSums(lo, images, fullParts)
+		launchSums(lo+fullParts*images, hi-lo-fullParts*images, min(1, hi-lo-fullParts*images)) // the remaining images, if any
 	})
-	space.addBlocks(d, dw, partial, parts, len(dw))
+	space.addBlocks(d, dw, partial, launchedParts, len(dw))
 }
 
 func (c *conv) launch(d Recorder, in *inputs) gorgonia.Value {
@@ -212,6 +212,6 @@ func (g *noiseGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	o.act.launchGrad(d, dx, in.at(0, len(dx)), in.at(1, len(dx)))
 	partial := o.net.space.floats("noise.partial", 2*rowBlockCount(o.rows)*o.channels)
 	d.Launch("noise_dw", matrixGrid(rowBlockCount(o.rows), o.channels), partial, dx, o.epsilon, o.rows, o.channels)
-	o.net.space.addPairs(d, elementsOrNil(g.dstrength), elementsOrNil(g.dbias), partial, rowBlockCount(o.rows))
+	o.net.space.sumPairedBlocks(d, elementsOrNil(g.dstrength), elementsOrNil(g.dbias), partial, rowBlockCount(o.rows))
 	return g.dx
 }

@@ -11,22 +11,22 @@ import (
 // has its own mean and variance. Its gains are scaleOffset + scale, and its shifts begin at element shiftFrom of shift. Both are
 // groupStride elements further for the next group.
 type deviceNorm struct {
-	space                *Workspace
-	groups, rows, cols   int
-	mean, rstd           []float32
-	scale, shift         []float32
-	one, slope, epsilon  float32
-	shiftFrom, nextGroup int
+	space                       *Workspace
+	groups, rows, cols          int
+	mean, rstd                  []float32
+	scale, shift                []float32
+	scaleOffset, slope, epsilon float32
+	shiftFrom, groupStride      int
 }
 
 // moments computes mean and rstd of x. It also returns the sums that they are computed from.
 func (n *deviceNorm) moments(d Recorder, x []float32) (sums, squares []float32) {
-	all, b := n.groups*n.cols, n.groups*rowBlockCount(n.rows)
-	partial := n.space.floats("norm.partial", 2*b*n.cols)
-	sums, squares = n.space.floats("norm.sums", all), n.space.floats("norm.squares", all)
-	d.Launch("moment_sums", matrixGrid(b, n.cols), partial, x, []float32(nil), n.rows, n.cols)
+	statsLen, blocks := n.groups*n.cols, n.groups*rowBlockCount(n.rows)
+	partial := n.space.floats("norm.partial", 2*blocks*n.cols)
+	sums, squares = n.space.floats("norm.sums", statsLen), n.space.floats("norm.squares", statsLen)
+	d.Launch("moment_sums", matrixGrid(blocks, n.cols), partial, x, []float32(nil), n.rows, n.cols)
 	n.space.addBlocks(d, sums, partial, rowBlockCount(n.rows), n.cols)
-	d.Launch("moment_sums", matrixGrid(b, n.cols), partial, x, sums, n.rows, n.cols)
+	d.Launch("moment_sums", matrixGrid(blocks, n.cols), partial, x, sums, n.rows, n.cols)
 	n.space.addBlocks(d, squares, partial, rowBlockCount(n.rows), n.cols)
 	n.finishMoments(d, sums, squares, n.rows)
 	return sums, squares
@@ -39,7 +39,7 @@ func (n *deviceNorm) finishMoments(d Recorder, sums, squares []float32, rows int
 }
 
 func (n *deviceNorm) launchArgs(x []float32) []any {
-	return []any{x, n.mean, n.rstd, n.scale, n.one, n.shift, n.shiftFrom, n.nextGroup, n.rows, n.cols, n.slope}
+	return []any{x, n.mean, n.rstd, n.scale, n.scaleOffset, n.shift, n.shiftFrom, n.groupStride, n.rows, n.cols, n.slope}
 }
 
 func (n *deviceNorm) forward(d Recorder, y, x []float32) {
@@ -49,17 +49,17 @@ func (n *deviceNorm) forward(d Recorder, y, x []float32) {
 // backward sets dw to the gradients of each group's scale and shift, one beside the other. It sets dx to the gradient of
 // x, unless dx is nil.
 func (n *deviceNorm) backward(d Recorder, dx, dw, dy, x []float32) {
-	b := n.groups * rowBlockCount(n.rows)
-	partial := n.space.floats("norm.partial", 2*b*n.cols)
-	d.Launch("norm_dw", matrixGrid(b, n.cols), append([]any{partial, dy}, n.launchArgs(x)...)...)
+	blocks := n.groups * rowBlockCount(n.rows)
+	partial := n.space.floats("norm.partial", 2*blocks*n.cols)
+	d.Launch("norm_dw", matrixGrid(blocks, n.cols), append([]any{partial, dy}, n.launchArgs(x)...)...)
 	n.space.addBlocks(d, dw, partial, rowBlockCount(n.rows), 2*n.cols)
 	if dx != nil {
 		d.Launch("norm_dx", elementGrid(len(dx)), append(append([]any{dx, dy, dw}, n.launchArgs(x)...), len(dx))...)
 	}
 }
 
-// addPairs sets a and b to the sums of partial. Each of its blocks has the elements of a, and beside them those of b.
-func (w *Workspace) addPairs(d Recorder, a, b, partial []float32, blocks int) {
+// sumPairedBlocks sets a and b to the sums of partial. Each of its blocks has the elements of a, and beside them those of b.
+func (w *Workspace) sumPairedBlocks(d Recorder, a, b, partial []float32, blocks int) {
 	both := w.floats("pairs", 2*len(a))
 	w.addBlocks(d, both, partial, blocks, len(both))
 	d.Launch("split", elementGrid(len(a)), a, b, both, len(a))
@@ -97,7 +97,7 @@ func (a *adain) launch(d Recorder, in *inputs) gorgonia.Value {
 	all := a.batch * a.channels
 	a.device = &deviceNorm{space: a.net.space, groups: a.batch, rows: a.pixels, cols: a.channels,
 		mean: a.net.space.floats(a.name+".mean", all), rstd: a.net.space.floats(a.name+".rstd", all),
-		scale: style, one: 1, shift: style, shiftFrom: a.channels, nextGroup: 2 * a.channels, slope: a.slope, epsilon: float32(a.epsilon)}
+		scale: style, scaleOffset: 1, shift: style, shiftFrom: a.channels, groupStride: 2 * a.channels, slope: a.slope, epsilon: float32(a.epsilon)}
 	if a.reuse {
 		return a.y
 	}

@@ -61,17 +61,17 @@ func (l *linear) launch(d Recorder, in *inputs) gorgonia.Value {
 	w := in.at(1, l.in*l.out)
 	b := in.at(2, l.out)
 	var residual []float32
-	if l.every > 0 {
-		residual = in.at(3, l.rows*l.every*l.out)
+	if l.residualStride > 0 {
+		residual = in.at(3, l.rows*l.residualStride*l.out)
 	}
 	for _, c := range l.parts {
 		p := product{m: l.rows / c.every, n: c.to - c.from, k: l.in, alpha: 1,
-			a: matrices{x: x, row: c.every * l.in}, b: matrices{x: w, at: c.from, row: l.out}, c: matrices{x: l.z, at: c.from, row: c.every * l.out}}
+			a: matrices{x: x, rowStride: c.every * l.in}, b: matrices{x: w, offset: c.from, rowStride: l.out}, c: matrices{x: l.z, offset: c.from, rowStride: c.every * l.out}}
 		p.launch(d)
 	}
 	first, every := l.classOnlyColumns()
 	args := append([]any{l.y.Data(), l.z, b, l.out, first, every, boolToInt(l.gelu)}, l.mask.launchArgs()...)
-	d.Launch("linear_rest", matrixGrid(l.rows, l.out), append(args, residual, l.every)...)
+	d.Launch("linear_rest", matrixGrid(l.rows, l.out), append(args, residual, l.residualStride)...)
 	return l.y
 }
 
@@ -95,14 +95,14 @@ func (g *linearGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	l.net.space.columnSums(d, g.db.Data().([]float32), dz, 0, l.rows, first, every)
 	dw, dx := g.dw.Data().([]float32), g.dx.Data().([]float32)
 	for i, c := range l.parts {
-		xs := matrices{x: x, row: c.every * l.in}
-		dzs := matrices{x: dz, at: c.from, row: c.every * l.out}
-		ws := matrices{x: w, at: c.from, row: l.out}
+		xs := matrices{x: x, rowStride: c.every * l.in}
+		dzs := matrices{x: dz, offset: c.from, rowStride: c.every * l.out}
+		ws := matrices{x: w, offset: c.from, rowStride: l.out}
 		n, rows := c.to-c.from, l.rows/c.every
-		weights := product{ta: true, m: l.in, n: n, k: rows, alpha: 1, a: xs, b: dzs, c: matrices{x: dw, at: c.from, row: l.out}}
+		weights := product{transA: true, m: l.in, n: n, k: rows, alpha: 1, a: xs, b: dzs, c: matrices{x: dw, offset: c.from, rowStride: l.out}}
 		weights.launch(d)
 		// All but the first part add to dx.
-		input := product{tb: true, m: rows, n: l.in, k: n, alpha: 1, a: dzs, b: ws, beta: float32(min(i, 1)), c: matrices{x: dx, row: c.every * l.in}}
+		input := product{transB: true, m: rows, n: l.in, k: n, alpha: 1, a: dzs, b: ws, beta: float32(min(i, 1)), c: matrices{x: dx, rowStride: c.every * l.in}}
 		input.launch(d)
 	}
 	return g.dx
@@ -132,7 +132,7 @@ func (p *patchEmbed) launch(d Recorder, in *inputs) gorgonia.Value {
 	position := in.at(4, p.tokens*p.dim)
 	rows, y := p.batch*p.tokens, p.y.Data().([]float32)
 	d.Launch("cut", matrixGrid(rows, p.pixels), p.patches, images, p.tokens, p.channels, p.height, p.width, p.patch)
-	embedded := product{m: rows, n: p.dim, k: p.pixels, alpha: 1, a: matrices{x: p.patches, row: p.pixels}, b: matrices{x: w, row: p.dim}, c: matrices{x: y, row: p.dim}}
+	embedded := product{m: rows, n: p.dim, k: p.pixels, alpha: 1, a: matrices{x: p.patches, rowStride: p.pixels}, b: matrices{x: w, rowStride: p.dim}, c: matrices{x: y, rowStride: p.dim}}
 	embedded.launch(d)
 	d.Launch("embed", matrixGrid(rows, p.dim), y, b, class, position, p.tokens, p.dim)
 	return p.y
@@ -142,7 +142,7 @@ func (g *patchEmbedGrad) launch(d Recorder, in *inputs) gorgonia.Value {
 	p := g.fwd
 	rows, dposition := p.batch*p.tokens, g.dposition.Data().([]float32)
 	dy := in.at(0, rows*p.dim)
-	dw := product{ta: true, m: p.pixels, n: p.dim, k: rows, alpha: 1, a: matrices{x: p.patches, row: p.pixels}, b: matrices{x: dy, row: p.dim}, c: matrices{x: g.dw.Data().([]float32), row: p.dim}}
+	dw := product{transA: true, m: p.pixels, n: p.dim, k: rows, alpha: 1, a: matrices{x: p.patches, rowStride: p.pixels}, b: matrices{x: dy, rowStride: p.dim}, c: matrices{x: g.dw.Data().([]float32), rowStride: p.dim}}
 	dw.launch(d)
 	d.Launch("batch_sum", elementGrid(len(dposition)), dposition, dy, p.batch, len(dposition))
 	d.Launch("copy", elementGrid(p.dim), g.dclass.Data(), dposition, p.dim)

@@ -17,21 +17,21 @@ func SampleProducts(d Device, precision string) (got, want []float32, err error)
 	got = noise(4 * m * n)
 	var products []product
 	for at := range 4 {
-		p := product{ta: at&1 != 0, tb: at&2 != 0, m: m, n: n, k: k, alpha: alpha, beta: beta,
-			a: matrices{x: a, row: k}, b: matrices{x: b, row: n}, c: matrices{x: got, at: at * m * n, row: n}}
-		if p.ta {
-			p.a.row = m
+		p := product{transA: at&1 != 0, transB: at&2 != 0, m: m, n: n, k: k, alpha: alpha, beta: beta,
+			a: matrices{x: a, rowStride: k}, b: matrices{x: b, rowStride: n}, c: matrices{x: got, offset: at * m * n, rowStride: n}}
+		if p.transA {
+			p.a.rowStride = m
 		}
-		if p.tb {
-			p.b.row = k
+		if p.transB {
+			p.b.rowStride = k
 		}
 		products = append(products, p)
 		for i := range m * n {
 			sum := 0.0
 			for l := range k {
-				sum += roundTo(precision, p.a.element(p.ta, i/n, l)) * roundTo(precision, p.b.element(p.tb, l, i%n))
+				sum += roundTo(precision, p.a.element(p.transA, i/n, l)) * roundTo(precision, p.b.element(p.transB, l, i%n))
 			}
-			want = append(want, float32(alpha*sum)+beta*got[p.c.at+i])
+			want = append(want, float32(alpha*sum)+beta*got[p.c.offset+i])
 		}
 	}
 	err = d.Run(&got[0], func() error {
@@ -70,7 +70,7 @@ func (m matrices) element(transposed bool, row, col int) float32 {
 	if transposed {
 		row, col = col, row
 	}
-	return m.x[m.at+row*m.row+col]
+	return m.x[m.offset+row*m.rowStride+col]
 }
 
 // roundTo rounds a finite factor as product.cl does: ties go away from 0 in tf32, and to even in bf16.

@@ -59,8 +59,8 @@ type updater interface {
 	launch(d Recorder, i int, w, grad, bad []float32)
 }
 
-// stepOn is the optimiser's Step.
-func stepOn(d Device, o updater, weights []*Trainable) error {
+// stepOptimizerOnDevice is the optimiser's Step.
+func stepOptimizerOnDevice(d Device, o updater, weights []*Trainable) error {
 	constants, err := o.beginStep(weights)
 	if err == nil {
 		err = d.Upload(constants)

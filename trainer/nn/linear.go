@@ -13,12 +13,12 @@ import (
 type LinearOption func(*linearConfig)
 
 type linearConfig struct {
-	gelu     bool
-	dropout  float64
-	residual *Tensor
-	every    int // row r of the result gets row r·residualStride of the residual
-	init     Init
-	class    columns
+	gelu           bool
+	dropout        float64
+	residual       *Tensor
+	residualStride int // row r of the result gets row r·residualStride of the residual
+	init           Init
+	class          columns
 }
 
 // GELU applies the Gaussian error linear unit x·Φ(x) (Hendrycks and Gimpel 2016), exactly.
@@ -29,13 +29,13 @@ func Dropout(p float64) LinearOption { return func(c *linearConfig) { c.dropout 
 
 // Residual adds x, which has the result's shape, after everything else.
 func Residual(x *Tensor) LinearOption {
-	return func(c *linearConfig) { c.residual, c.every = x, 1 }
+	return func(c *linearConfig) { c.residual, c.residualStride = x, 1 }
 }
 
 // ClassResidual adds the first token of each image of x after everything else. x has
 // tokens rows for each row of the result.
 func ClassResidual(x *Tensor, tokens int) LinearOption {
-	return func(c *linearConfig) { c.residual, c.every = x, tokens }
+	return func(c *linearConfig) { c.residual, c.residualStride = x, tokens }
 }
 
 // ClassColumns computes the first cols columns of the result only for the first token of
@@ -63,45 +63,45 @@ func (n *Net) Linear(x *Tensor, name string, out int, options ...LinearOption) *
 	if out <= 0 {
 		return n.fail(label, fmt.Errorf("%d outputs, want at least 1", out))
 	}
-	c := linearConfig{init: XavierUniform(in, out)}
+	config := linearConfig{init: XavierUniform(in, out)}
 	for _, o := range options {
-		o(&c)
+		o(&config)
 	}
-	w := n.weight(name+".weight", c.init, in, out)
+	w := n.weight(name+".weight", config.init, in, out)
 	b := n.weight(name+".bias", Zeros, out)
 	if n.err != nil {
 		return nil
 	}
 	parts := []columns{{0, out, 1}}
-	if k := c.class; k.every > 0 {
-		if k.to <= 0 || k.to >= out || rows%k.every != 0 || c.gelu || c.dropout > 0 || c.residual != nil {
-			return n.fail(label, fmt.Errorf("cannot compute %d of %d columns for class tokens only: %d rows must be whole images of %d tokens, some columns must remain, and activation, dropout and residual are not allowed", k.to, out, rows, k.every))
+	if classColumns := config.class; classColumns.every > 0 {
+		if classColumns.to <= 0 || classColumns.to >= out || rows%classColumns.every != 0 || config.gelu || config.dropout > 0 || config.residual != nil {
+			return n.fail(label, fmt.Errorf("cannot compute %d of %d columns for class tokens only: %d rows must be whole images of %d tokens, some columns must remain, and activation, dropout and residual are not allowed", classColumns.to, out, rows, classColumns.every))
 		}
-		parts = []columns{{k.to, out, 1}, k}
+		parts = []columns{{classColumns.to, out, 1}, classColumns}
 	}
 	inputs := gorgonia.Nodes{x.node, w, b}
 	var carrier *layerNorm
-	if c.residual != nil {
-		if s := c.residual.node.Shape(); len(s) != 2 || s[0] != rows*c.every || s[1] != out {
-			return n.fail(label, fmt.Errorf("residual has shape %v, want (%d, %d)", s, rows*c.every, out))
+	if config.residual != nil {
+		if s := config.residual.node.Shape(); len(s) != 2 || s[0] != rows*config.residualStride || s[1] != out {
+			return n.fail(label, fmt.Errorf("residual has shape %v, want (%d, %d)", s, rows*config.residualStride, out))
 		}
-		carrier = n.findResidualCarrier(c.residual.node, x.node)
-		if carrier == nil && c.every > 1 {
-			c.residual, c.every = n.ClassToken(c.residual, name+".residual", c.every), 1
+		carrier = n.findResidualCarrier(config.residual.node, x.node)
+		if carrier == nil && config.residualStride > 1 {
+			config.residual, config.residualStride = n.ClassToken(config.residual, name+".residual", config.residualStride), 1
 			if n.err != nil {
 				return nil
 			}
 		}
-		inputs = append(inputs, c.residual.node)
+		inputs = append(inputs, config.residual.node)
 	}
 
 	op := &linear{baseOp: n.newBaseOp(label, tensor.Shape{rows, out}, inputs...), net: n, name: name, rows: rows, in: in, out: out,
-		gelu: c.gelu, every: c.every, parts: parts, carrier: carrier, y: n.space.tensor(name+".out", rows, out)}
-	if op.mask, err = n.newMask(op.id, c.dropout); err != nil {
+		gelu: config.gelu, residualStride: config.residualStride, parts: parts, carrier: carrier, y: n.space.tensor(name+".out", rows, out)}
+	if op.mask, err = n.newMask(op.id, config.dropout); err != nil {
 		return n.fail(label, err)
 	}
 	op.z = op.y.Data().([]float32)
-	if c.gelu {
+	if config.gelu {
 		op.z = n.space.floats(name+".z", rows*out)
 	}
 	return n.apply(label, op, inputs...)
@@ -113,16 +113,16 @@ type columns struct{ from, to, every int }
 // linear computes y = mask(gelu(x·W + b)) + residual.
 type linear struct {
 	baseOp
-	net           *Net
-	name          string
-	rows, in, out int
-	gelu          bool
-	every         int        // row r of the result gets row r·residualStride of the residual; 0 without a residual
-	parts         []columns  // what is computed; the first part is in every row and reaches to the last column
-	carrier       *layerNorm // adds the residual's gradient to its own; nil if the residual gets a gradient as other inputs do
-	mask          *mask
-	z             []float32 // x·W + b, then the activation's derivative there, then dz; without an activation it is y itself
-	y             *tensor.Dense
+	net            *Net
+	name           string
+	rows, in, out  int
+	gelu           bool
+	residualStride int        // row r of the result gets row r·residualStride of the residual; 0 without a residual
+	parts          []columns  // what is computed; the first part is in every row and reaches to the last column
+	carrier        *layerNorm // adds the residual's gradient to its own; nil if the residual gets a gradient as other inputs do
+	mask           *mask
+	z              []float32 // x·W + b, then the activation's derivative there, then dz; without an activation it is y itself
+	y              *tensor.Dense
 }
 
 // Do computes the matrix product, and then the options on each of its rows.
@@ -132,42 +132,42 @@ func (l *linear) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	w := in.at(1, l.in*l.out)
 	b := in.at(2, l.out)
 	var residual []float32
-	if l.every > 0 {
-		residual = in.at(3, l.rows*l.every*l.out)
+	if l.residualStride > 0 {
+		residual = in.at(3, l.rows*l.residualStride*l.out)
 	}
 	if in.err != nil {
 		return nil, l.errMismatch(in.err)
 	}
 	z, y := l.z, l.y.Data().([]float32)
-	rest := func(lo, hi int) {
+	finishRows := func(lo, hi int) {
 		for r := lo; r < hi; r++ {
 			zr, yr := z[r*l.out:(r+1)*l.out], y[r*l.out:(r+1)*l.out]
 			if l.gelu { // with an activation every column is computed
 				kernel.BiasGELU(yr, zr, b)
 			} else {
-				first := l.firstColumn(r)
+				first := l.firstComputedColumn(r)
 				kernel.Add(zr[first:], zr[first:], b[first:])
 			}
 			if l.mask != nil {
 				l.mask.applyToRow(yr, yr, r)
 			}
-			if l.every > 0 {
-				kernel.Add(yr, yr, residual[r*l.every*l.out:][:l.out])
+			if l.residualStride > 0 {
+				kernel.Add(yr, yr, residual[r*l.residualStride*l.out:][:l.out])
 			}
 		}
 	}
 	for i := len(l.parts) - 1; i >= 0; i-- { // the first part comes last: it completes each row, which finishRows needs
-		c, done := l.parts[i], rest
+		part, done := l.parts[i], finishRows
 		if i > 0 {
 			done = nil
 		}
-		kernel.GemmThen(false, false, l.rows/c.every, c.to-c.from, l.in, 1, x, c.every*l.in, w[c.from:], l.out, 0, z[c.from:], c.every*l.out, done)
+		kernel.GemmThen(false, false, l.rows/part.every, part.to-part.from, l.in, 1, x, part.every*l.in, w[part.from:], l.out, 0, z[part.from:], part.every*l.out, done)
 	}
 	return l.y, nil
 }
 
-// firstColumn is the first column that is computed in row r.
-func (l *linear) firstColumn(r int) int {
+// firstComputedColumn is the first column that is computed in row r.
+func (l *linear) firstComputedColumn(r int) int {
 	if from := l.parts[0].from; from > 0 && r%l.parts[1].every != 0 {
 		return from
 	}
@@ -198,9 +198,9 @@ func (l *linear) SymDiff(in gorgonia.Nodes, output, grad *gorgonia.Node) (gorgon
 	}
 	switch {
 	case l.carrier != nil:
-		l.carrier.residualGrads = append(l.carrier.residualGrads, residualGrad{grad, l.every})
+		l.carrier.residualGrads = append(l.carrier.residualGrads, residualGrad{grad, l.residualStride})
 		grads = append(grads, nil)
-	case l.every > 0:
+	case l.residualStride > 0:
 		grads = append(grads, grad)
 	}
 	return grads, nil
@@ -252,7 +252,7 @@ func (g *linearGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 			if l.mask != nil {
 				l.mask.applyToRow(zr, from, r)
 			}
-			first := l.firstColumn(r)
+			first := l.firstComputedColumn(r)
 			kernel.Add(sum[first:], sum[first:], zr[first:])
 		}
 	})
@@ -261,7 +261,7 @@ func (g *linearGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	if g.defers {
 		g.pendingFactors = &factors{x, dz}
 	} else {
-		g.weightGradient(factors{x, dz})
+		g.computeWeightGradient(factors{x, dz})
 	}
 	dx := g.dx.Data().([]float32)
 	for i, c := range l.parts {
@@ -271,8 +271,8 @@ func (g *linearGrad) Do(values ...gorgonia.Value) (gorgonia.Value, error) {
 	return g.dx, nil
 }
 
-// weightGradient sets dw to xᵀ·dz.
-func (g *linearGrad) weightGradient(f factors) {
+// computeWeightGradient sets dw to xᵀ·dz.
+func (g *linearGrad) computeWeightGradient(f factors) {
 	l, dw := g.fwd, g.dw.Data().([]float32)
 	for _, c := range l.parts {
 		kernel.Gemm(true, false, l.in, c.to-c.from, l.rows/c.every, 1, f.x, c.every*l.in, f.dz[c.from:], c.every*l.out, 0, dw[c.from:], l.out)

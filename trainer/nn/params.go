@@ -59,9 +59,9 @@ func XavierUniform(in, out int) Init {
 // Ganguli 2014). If there are more columns than rows, the rows are orthogonal instead.
 func Orthogonal(in, out int, gain float64) Init {
 	return func(w []float32, r *Rand) {
-		count, length, nextVector, nextElement := out, in, 1, out
+		count, length, vectorStride, elementStride := out, in, 1, out
 		if in < out {
-			count, length, nextVector, nextElement = in, out, out, 1
+			count, length, vectorStride, elementStride = in, out, out, 1
 		}
 		basis := make([][]float64, count)
 		for i := range basis { // Gram-Schmidt
@@ -78,7 +78,7 @@ func Orthogonal(in, out int, gain float64) Init {
 			norm := math.Sqrt(dot64(v, v))
 			for j := range v {
 				v[j] /= norm
-				w[i*nextVector+j*nextElement] = float32(gain * v[j])
+				w[i*vectorStride+j*elementStride] = float32(gain * v[j])
 			}
 			basis[i] = v
 		}

@@ -46,8 +46,8 @@ func (p *Program) Train(loss *Tensor, weights []*Trainable, o Optimizer) (finite
 		return p.trainOn(d, loss, weights, o)
 	}
 	_, adam := o.(*Adam)
-	deferGradients(weights, adam)
-	defer deferGradients(weights, false)
+	setGradientDeferral(weights, adam)
+	defer setGradientDeferral(weights, false)
 	if err := p.Run(); err != nil {
 		return false, err
 	}

@@ -79,7 +79,7 @@ func (a *Adam) stateVectors(weights []*Trainable) ([]SolverVector, error) {
 func (a *Adam) SetState(weights []*Trainable, s SolverState) error {
 	own, err := a.stateVectors(weights)
 	if err == nil {
-		err = copyVectors(weights, own, s.Vectors)
+		err = restoreSolverVectors(weights, own, s.Vectors)
 	}
 	if err != nil {
 		return fmt.Errorf("restoring adam: %w", err)
@@ -91,7 +91,7 @@ func (a *Adam) SetState(weights []*Trainable, s SolverState) error {
 // Step updates the weights by their gradients.
 func (a *Adam) Step(weights []*Trainable) error {
 	if d := deviceOf(weights); d != nil {
-		return stepOn(d, a, weights)
+		return stepOptimizerOnDevice(d, a, weights)
 	}
 	if a.m == nil {
 		a.m, a.v = make([][]float32, len(weights)), make([][]float32, len(weights))
@@ -161,7 +161,7 @@ func (s *SGD) stateVectors(weights []*Trainable) ([]SolverVector, error) {
 func (s *SGD) SetState(weights []*Trainable, state SolverState) error {
 	own, err := s.stateVectors(weights)
 	if err == nil {
-		err = copyVectors(weights, own, state.Vectors)
+		err = restoreSolverVectors(weights, own, state.Vectors)
 	}
 	if err != nil {
 		return fmt.Errorf("restoring sgd: %w", err)
@@ -172,7 +172,7 @@ func (s *SGD) SetState(weights []*Trainable, state SolverState) error {
 // Step updates the weights by their gradients. The gradients are left as they are.
 func (s *SGD) Step(weights []*Trainable) error {
 	if d := deviceOf(weights); d != nil {
-		return stepOn(d, s, weights)
+		return stepOptimizerOnDevice(d, s, weights)
 	}
 	if s.u == nil {
 		s.u = make([][]float32, len(weights))
@@ -227,9 +227,9 @@ func stateVectors(weights []*Trainable, suffixes []string, kinds []*[][]float32)
 	return all, nil
 }
 
-// copyVectors copies the vectors of from into the vectors at the same positions of to. It
+// restoreSolverVectors copies the vectors of from into the vectors at the same positions of to. It
 // copies nothing unless all names and sizes are equal.
-func copyVectors(weights []*Trainable, to, from []SolverVector) error {
+func restoreSolverVectors(weights []*Trainable, to, from []SolverVector) error {
 	if len(to) != len(from) {
 		return fmt.Errorf("the state has %d vectors, want %d", len(from), len(to))
 	}

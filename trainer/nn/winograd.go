@@ -29,14 +29,14 @@ type winogradWindow struct {
 	tilesH, tilesW int // of an image
 }
 
-// winogradChannels is the least number of fine and of coarse channels with which it is faster. The time for the
+// minWinogradChannels is the least number of fine and of coarse channels with which it is faster. The time for the
 // transforms grows with the sum of the two numbers, and the time saved in the products with their product.
-const winogradChannels = 16
+const minWinogradChannels = 16
 
 // usesWinograd reports whether winogradWindow computes the products of w. It depends on the shape only, because winogradWindow rounds
 // differently.
 func (w *window) usesWinograd() bool {
-	if w.pad != 1 || min(w.fineC, w.coarseC) < winogradChannels {
+	if w.pad != 1 || min(w.fineC, w.coarseC) < minWinogradChannels {
 		return false
 	}
 	keepsSize := w.kernel == 3 && w.stride == 1
@@ -50,7 +50,7 @@ func (w *window) asWinograd(space *Workspace) *winogradWindow {
 		return w.withTileSize(space, winograd.Medium)
 	}
 	large, small := w.withTileSize(space, winograd.Large), w.withTileSize(space, winograd.Small)
-	if large.tiles() < largeTiles || 5*large.tiles()*large.tile.Points() > 4*small.tiles()*small.tile.Points() {
+	if large.tiles() < minLargeTiles || 5*large.tiles()*large.tile.Points() > 4*small.tiles()*small.tile.Points() {
 		return small
 	}
 	return large
@@ -61,9 +61,9 @@ func (w *window) withTileSize(space *Workspace, t winograd.Tile) *winogradWindow
 }
 
 const (
-	// largeTiles is the least number of tiles for which large ones pay. Large tiles have more points, and so more weights
+	// minLargeTiles is the least number of tiles for which large ones pay. Large tiles have more points, and so more weights
 	// to read, however few tiles there are.
-	largeTiles = 128
+	minLargeTiles = 128
 	// unitTiles is the number of tiles whose points a goroutine makes at a time: enough rows of a matrix for a product,
 	// and few enough that their points fit a second-level cache, or nearly.
 	unitTiles = 126
@@ -107,14 +107,14 @@ type rangeRunner func(n, grain int, f func(lo, hi int))
 
 // eachTileRange calls f for consecutive tiles [lo, hi), and for those of whole images if wanted. With many tiles the calls
 // run in parallel. With few they run one after the other, and f gets a rangeRunner that is parallel.
-func (w *winogradWindow) eachTileRange(images bool, f func(lo, hi int, s rangeRunner)) {
+func (w *winogradWindow) eachTileRange(wholeImages bool, f func(lo, hi int, s rangeRunner)) {
 	align := 1
-	if images {
+	if wholeImages {
 		align = w.imageTiles()
 	}
 	if unit := ceilDiv(unitTiles, align) * align; w.tiles() >= minUnits*unitTiles {
-		alone := func(n, _ int, f func(lo, hi int)) { f(0, n) }
-		kernel.Parallel(w.tiles(), unit, func(lo, hi int) { f(lo, hi, alone) })
+		runSerially := func(n, _ int, f func(lo, hi int)) { f(0, n) }
+		kernel.Parallel(w.tiles(), unit, func(lo, hi int) { f(lo, hi, runSerially) })
 		return
 	}
 	unit := ceilDiv(sharedTiles, align) * align
@@ -125,13 +125,13 @@ func (w *winogradWindow) eachTileRange(images bool, f func(lo, hi int, s rangeRu
 
 // multiply sets the points c to the points a times the packed matrices b. Each matrix of b is k×n, and they are size
 // elements apart.
-func (w *winogradWindow) multiply(s rangeRunner, n, k, rows int, c []float32, cm pointLayout, a []float32, am pointLayout, b []float32, size int) {
+func (w *winogradWindow) multiply(runRanges rangeRunner, n, k, rows int, c []float32, cLayout pointLayout, a []float32, aLayout pointLayout, b []float32, size int) {
 	block := ceilDiv(ceilDiv(rows, rowUnit), max(1, rows/unitTiles)) * rowUnit
 	blocks := ceilDiv(rows, block)
-	s(w.tile.Points()*blocks, 1, func(from, to int) {
+	runRanges(w.tile.Points()*blocks, 1, func(from, to int) {
 		for task := from; task < to; task++ {
 			p, r := task/blocks, task%blocks*block
-			kernel.GemmPacked(min(block, rows-r), n, k, a[p*am.step()+r*am.ld:], am.ld, b[p*size:], c[p*cm.step()+r*cm.ld:], cm.ld)
+			kernel.GemmPacked(min(block, rows-r), n, k, a[p*aLayout.step()+r*aLayout.ld:], aLayout.ld, b[p*size:], c[p*cLayout.step()+r*cLayout.ld:], cLayout.ld)
 		}
 	})
 }
@@ -140,15 +140,19 @@ func (w *winogradWindow) multiply(s rangeRunner, n, k, rows int, c []float32, cm
 func (w *winogradWindow) convolve(coarse, fine, weights []float32) {
 	k, n := w.phaseChannels(), w.coarseC
 	packed, size := w.packWeights(weights, false)
-	w.eachTileRange(false, func(lo, hi int, s rangeRunner) {
+	w.eachTileRange(false, func(lo, hi int, runRanges rangeRunner) {
 		tiles := hi - lo
-		v, m := w.layoutFor(tiles, k), w.layoutFor(tiles, n)
-		memory := w.space.acquire(v.len() + m.len())
+		patchLayout, productLayout := w.layoutFor(tiles, k), w.layoutFor(tiles, n)
+		memory := w.space.acquire(patchLayout.len() + productLayout.len())
 		defer w.space.release(memory)
-		vs, ms := memory[:v.len()], memory[v.len():][:m.len()]
-		s(tiles, tileGrain, func(from, to int) { w.fromPatches(vs[from*v.ld:], v, fine, lo+from, lo+to) })
-		w.multiply(s, n, k, tiles, ms, m, vs, v, packed, size)
-		s(tiles, tileGrain, func(from, to int) { w.toSquares(coarse, ms[from*m.ld:], m, lo+from, lo+to) })
+		patchPoints, productPoints := memory[:patchLayout.len()], memory[patchLayout.len():][:productLayout.len()]
+		runRanges(tiles, tileGrain, func(from, to int) {
+			w.patchesToPoints(patchPoints[from*patchLayout.ld:], patchLayout, fine, lo+from, lo+to)
+		})
+		w.multiply(runRanges, n, k, tiles, productPoints, productLayout, patchPoints, patchLayout, packed, size)
+		runRanges(tiles, tileGrain, func(from, to int) {
+			w.pointsToSquares(coarse, productPoints[from*productLayout.ld:], productLayout, lo+from, lo+to)
+		})
 	})
 }
 
@@ -156,16 +160,20 @@ func (w *winogradWindow) convolve(coarse, fine, weights []float32) {
 func (w *winogradWindow) convolveTransposed(fine, coarse, weights []float32) {
 	k, n := w.coarseC, w.phaseChannels()
 	packed, size := w.packWeights(weights, true)
-	w.eachTileRange(true, func(lo, hi int, s rangeRunner) { // a patch overlaps others of its image
+	w.eachTileRange(true, func(lo, hi int, runRanges rangeRunner) { // a patch overlaps others of its image
 		tiles := hi - lo
-		y, m := w.layoutFor(tiles, k), w.layoutFor(tiles, n)
-		memory := w.space.acquire(y.len() + m.len())
+		squareLayout, productLayout := w.layoutFor(tiles, k), w.layoutFor(tiles, n)
+		memory := w.space.acquire(squareLayout.len() + productLayout.len())
 		defer w.space.release(memory)
-		ys, ms := memory[:y.len()], memory[y.len():][:m.len()]
-		s(tiles, tileGrain, func(from, to int) { w.fromSquares(ys[from*y.ld:], y, coarse, lo+from, lo+to) })
-		w.multiply(s, n, k, tiles, ms, m, ys, y, packed, size)
-		each := w.imageTiles()
-		s(tiles/each, ceilDiv(tileGrain, each), func(from, to int) { w.toPatches(fine, ms[from*each*m.ld:], m, lo+from*each, lo+to*each) })
+		squarePoints, productPoints := memory[:squareLayout.len()], memory[squareLayout.len():][:productLayout.len()]
+		runRanges(tiles, tileGrain, func(from, to int) {
+			w.squaresToPoints(squarePoints[from*squareLayout.ld:], squareLayout, coarse, lo+from, lo+to)
+		})
+		w.multiply(runRanges, n, k, tiles, productPoints, productLayout, squarePoints, squareLayout, packed, size)
+		tilesPerImage := w.imageTiles()
+		runRanges(tiles/tilesPerImage, ceilDiv(tileGrain, tilesPerImage), func(from, to int) {
+			w.pointsToPatches(fine, productPoints[from*tilesPerImage*productLayout.ld:], productLayout, lo+from*tilesPerImage, lo+to*tilesPerImage)
+		})
 	})
 }
 
@@ -173,18 +181,18 @@ func (w *winogradWindow) convolveTransposed(fine, coarse, weights []float32) {
 func (w *winogradWindow) weightGrad(dw, fine, coarse []float32) {
 	k, n := w.phaseChannels(), w.coarseC
 	chunk := min(sharedTiles, w.tiles())
-	v, y := w.layoutFor(chunk, k), w.layoutFor(chunk, n)
-	memory := w.space.acquire(v.len() + y.len())
+	patchLayout, squareLayout := w.layoutFor(chunk, k), w.layoutFor(chunk, n)
+	memory := w.space.acquire(patchLayout.len() + squareLayout.len())
 	defer w.space.release(memory)
-	vs, ys := memory[:v.len()], memory[v.len():][:y.len()]
+	patchPoints, squarePoints := memory[:patchLayout.len()], memory[patchLayout.len():][:squareLayout.len()]
 	du := w.space.floats("conv.dU", w.tile.Points()*k*n)
 	rows := min(k/2, gradRows)
 	blocks := ceilDiv(k, rows)
 	for lo := 0; lo < w.tiles(); lo += chunk {
 		hi := min(lo+chunk, w.tiles())
 		kernel.Parallel(hi-lo, tileGrain, func(from, to int) {
-			w.fromPatches(vs[from*v.ld:], v, fine, lo+from, lo+to)
-			w.fromSquares(ys[from*y.ld:], y, coarse, lo+from, lo+to)
+			w.patchesToPoints(patchPoints[from*patchLayout.ld:], patchLayout, fine, lo+from, lo+to)
+			w.squaresToPoints(squarePoints[from*squareLayout.ld:], squareLayout, coarse, lo+from, lo+to)
 		})
 		beta := float32(1)
 		if lo == 0 {
@@ -193,7 +201,7 @@ func (w *winogradWindow) weightGrad(dw, fine, coarse []float32) {
 		kernel.Parallel(w.tile.Points()*blocks, 1, func(from, to int) {
 			for task := from; task < to; task++ {
 				p, r := task/blocks, task%blocks*rows
-				kernel.GemmSerial(true, false, min(rows, k-r), n, hi-lo, 1, vs[p*v.step()+r:], v.ld, ys[p*y.step():], y.ld, beta, du[(p*k+r)*n:], n)
+				kernel.GemmSerial(true, false, min(rows, k-r), n, hi-lo, 1, patchPoints[p*patchLayout.step()+r:], patchLayout.ld, squarePoints[p*squareLayout.step():], squareLayout.ld, beta, du[(p*k+r)*n:], n)
 			}
 		})
 	}
@@ -212,8 +220,8 @@ func (w *winogradWindow) layoutFor(tiles, channels int) pointLayout {
 func (m pointLayout) step() int { return m.rows * m.ld }
 func (m pointLayout) len() int  { return m.points * m.step() }
 
-// fromPatches sets dst to the points of the patches of the tiles [lo, hi).
-func (w *winogradWindow) fromPatches(dst []float32, v pointLayout, fine []float32, lo, hi int) {
+// patchesToPoints sets dst to the points of the patches of the tiles [lo, hi).
+func (w *winogradWindow) patchesToPoints(dst []float32, v pointLayout, fine []float32, lo, hi int) {
 	outside := make([]float32, w.fineC)
 	patch := make([][]float32, w.tile.Points())
 	for tile := lo; tile < hi; tile++ {
@@ -224,8 +232,8 @@ func (w *winogradWindow) fromPatches(dst []float32, v pointLayout, fine []float3
 	}
 }
 
-// toPatches sets the fine pixels of the tiles [lo, hi) from their points ms. The tiles make up whole images.
-func (w *winogradWindow) toPatches(fine, ms []float32, m pointLayout, lo, hi int) {
+// pointsToPatches sets the fine pixels of the tiles [lo, hi) from their points ms. The tiles make up whole images.
+func (w *winogradWindow) pointsToPatches(fine, ms []float32, m pointLayout, lo, hi int) {
 	outside := make([]float32, w.fineC)
 	patch := make([][]float32, w.tile.Points())
 	for tile := lo; tile < hi; tile++ {
@@ -271,8 +279,8 @@ func (w *winogradWindow) gatherPatch(p [][]float32, fine, outside []float32, til
 	}
 }
 
-// fromSquares sets dst to the points of the coarse squares of the tiles [lo, hi).
-func (w *winogradWindow) fromSquares(dst []float32, m pointLayout, coarse []float32, lo, hi int) {
+// squaresToPoints sets dst to the points of the coarse squares of the tiles [lo, hi).
+func (w *winogradWindow) squaresToPoints(dst []float32, m pointLayout, coarse []float32, lo, hi int) {
 	outside := make([]float32, w.coarseC)
 	square := make([][]float32, w.tile*w.tile)
 	for tile := lo; tile < hi; tile++ {
@@ -281,8 +289,8 @@ func (w *winogradWindow) fromSquares(dst []float32, m pointLayout, coarse []floa
 	}
 }
 
-// toSquares sets the coarse squares of the tiles [lo, hi) from their points ms.
-func (w *winogradWindow) toSquares(coarse, ms []float32, m pointLayout, lo, hi int) {
+// pointsToSquares sets the coarse squares of the tiles [lo, hi) from their points ms.
+func (w *winogradWindow) pointsToSquares(coarse, ms []float32, m pointLayout, lo, hi int) {
 	outside := make([]float32, w.coarseC)
 	square := make([][]float32, w.tile*w.tile)
 	for tile := lo; tile < hi; tile++ {

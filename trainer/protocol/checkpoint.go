@@ -106,19 +106,19 @@ func (r *CheckpointReader) Close() error { return r.lines.Close() }
 // begins.
 func AppendPrinted(b []byte, p Point) []byte {
 	b = append(b, `{"printed":{`...)
-	b = appendString(b, p.Metric)
+	b = appendJSONString(b, p.Metric)
 	b = append(b, ':')
-	b = appendValue(b, p.Value)
+	b = appendJSONFloat(b, p.Value)
 	b = append(b, `},"step":`...)
 	b = strconv.AppendInt(b, p.Step, 10)
 	if p.Partial {
 		b = append(b, `,"partial":true`...)
 	}
 	if p.HasEpoch {
-		b = appendValue(append(b, `,"at_epoch":`...), p.Epoch)
+		b = appendJSONFloat(append(b, `,"at_epoch":`...), p.Epoch)
 	}
 	if p.LineEpoch > 0 {
-		b = appendValue(append(b, `,"line_epoch":`...), p.LineEpoch)
+		b = appendJSONFloat(append(b, `,"line_epoch":`...), p.LineEpoch)
 	}
 	if p.Anew {
 		b = append(b, `,"`+anewKey+`":true`...)
@@ -145,7 +145,7 @@ func (s *Session) Checkpoint(name string, step int64) error {
 	if s.ReportPath == "" {
 		return nil
 	}
-	b := append([]byte(`{"checkpoint":`), appendString(nil, name)...)
+	b := append([]byte(`{"checkpoint":`), appendJSONString(nil, name)...)
 	b = append(b, `,"step":`...)
 	b = strconv.AppendInt(b, step, 10)
 	return s.appendLine(append(b, "}\n"...))

@@ -23,10 +23,10 @@ func toUTF8(line []byte) []byte {
 	if bytes.IndexByte(line, 0) < 0 {
 		return line
 	}
-	marked := bytes.TrimPrefix(bytes.TrimPrefix(line, []byte{0xff, 0xfe}), []byte{0xfe, 0xff})
+	withoutMark := bytes.TrimPrefix(bytes.TrimPrefix(line, []byte{0xff, 0xfe}), []byte{0xfe, 0xff})
 	// Try little-endian, little-endian after the second byte of a line feed, and big-endian.
 	for _, order := range []struct{ low, from int }{{0, 0}, {0, 1}, {1, 0}} {
-		if text, ok := fromUTF16(marked[min(order.from, len(marked)):], order.low); ok {
+		if text, ok := fromUTF16(withoutMark[min(order.from, len(withoutMark)):], order.low); ok {
 			return text
 		}
 	}

@@ -82,12 +82,12 @@ func (l *Lines) Next() (line []byte, restarted bool, err error) {
 		}
 		l.scannedBytes = len(l.buf)
 		if len(l.buf) > MaxLine {
-			l.keepHead(l.buf)
+			l.keepHeadOfLongLine(l.buf)
 			l.skipping = true
 			l.buf, l.scannedBytes = l.buf[:0], 0
 		}
-		again, err := l.fillBuffer()
-		restarted = restarted || again
+		startedOver, err := l.fillBuffer()
+		restarted = restarted || startedOver
 		if errors.Is(err, io.EOF) && l.final && (len(l.buf) > 0 || l.skipping) {
 			line, err := l.consumeLine(len(l.buf), 0)
 			return line, restarted, err
@@ -128,31 +128,31 @@ func firstPieceLength(b []byte) int {
 func (l *Lines) SplitAt(split func(line []byte) int) { l.split = split }
 
 // consumeLine is consume for a complete line, of which it may take only a part.
-func (l *Lines) consumeLine(n, end int) ([]byte, error) {
+func (l *Lines) consumeLine(n, endingLength int) ([]byte, error) {
 	if l.split != nil && !l.skipping {
 		if at := l.split(l.buf[:n:n]); at > 0 {
 			return l.consume(at, 0)
 		}
 	}
-	return l.consume(n, end)
+	return l.consume(n, endingLength)
 }
 
 // consume returns the first n bytes of buf as a line, and drops the line ending of end bytes
 // behind it.
-func (l *Lines) consume(n, end int) ([]byte, error) {
+func (l *Lines) consume(n, endingLength int) ([]byte, error) {
 	line := l.buf[:n:n]
-	l.buf, l.scannedBytes = l.buf[n+end:], 0
+	l.buf, l.scannedBytes = l.buf[n+endingLength:], 0
 	l.offset = l.pos - int64(len(l.buf))
 	if l.skipping || n > MaxLine {
-		l.keepHead(line)
+		l.keepHeadOfLongLine(line)
 		l.skipping = false
 		return nil, errLineTooLong
 	}
 	return toUTF8(line), nil
 }
 
-// keepHead keeps the beginning of a line that is too long, unless part is a later part of that line.
-func (l *Lines) keepHead(part []byte) {
+// keepHeadOfLongLine keeps the beginning of a line that is too long, unless part is a later part of that line.
+func (l *Lines) keepHeadOfLongLine(part []byte) {
 	if !l.skipping {
 		l.head = bytes.Clone(part[:min(len(part), 4<<10)])
 	}

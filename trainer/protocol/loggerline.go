@@ -8,9 +8,9 @@ import (
 // worker writes such lines.
 func AppendLogged(b []byte, p Point) []byte {
 	b = append(b, `{"logged":{`...)
-	b = appendString(b, p.Metric)
+	b = appendJSONString(b, p.Metric)
 	b = append(b, ':')
-	b = appendValue(b, p.Value)
+	b = appendJSONFloat(b, p.Value)
 	b = append(b, `},"step":`...)
 	b = strconv.AppendInt(b, p.Step, 10)
 	if !p.Time.IsZero() {

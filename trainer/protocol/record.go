@@ -63,7 +63,7 @@ var errNotRecord = errors.New("no metric, progress, checkpoint, end or error in 
 //
 // A flat line, such as {"step": 3, "loss": 0.2}, has its metrics beside the protocol's keys. Any other line has them under metrics,
 // printed or logged, or has none because it is an end, an error or a suggestion.
-func parseRecord(line []byte, count *stepCounter) (Record, error) {
+func parseRecord(line []byte, counter *stepCounter) (Record, error) {
 	fields, err := DecodeObject(line)
 	if err != nil {
 		return Record{}, err
@@ -92,7 +92,7 @@ func parseRecord(line []byte, count *stepCounter) (Record, error) {
 	}
 	if raw, ok := fields["error"]; ok {
 		flat = false
-		r.Error = rawText(raw)
+		r.Error = errorMessageOf(raw)
 	}
 	if raw := fields["suggest"]; isSuggestion(raw) {
 		flat = false
@@ -100,19 +100,19 @@ func parseRecord(line []byte, count *stepCounter) (Record, error) {
 	}
 	rawProgress, hasProgress := fields["progress"]
 	if hasProgress {
-		if v, ok := rawNumber(rawProgress); ok && !math.IsNaN(v) {
+		if v, ok := parseJSONNumber(rawProgress); ok && !math.IsNaN(v) {
 			v = min(max(v, 0), 1)
 			r.Progress = &v
 		} else {
 			warnings = append(warnings, "progress is not a number")
 		}
 	}
-	_, checkpoint := parseCheckpoint(fields)
-	if checkpoint {
+	_, hasCheckpoint := parseCheckpoint(fields)
+	if hasCheckpoint {
 		r.Resumed = string(fields[resumedKey]) == "true"
 		r.Memory = stringOrEmpty(fields[memoryKey])
 		if raw, has := fields[continuedKey]; has {
-			r.Length, r.Continued = rawInteger(raw)
+			r.Length, r.Continued = parseJSONInteger(raw)
 		}
 	}
 
@@ -129,22 +129,22 @@ func parseRecord(line []byte, count *stepCounter) (Record, error) {
 		flat = false
 		r.Printed = true
 		values = printed
-		count = new(stepCounter) // reported points have a counter of their own
+		counter = new(stepCounter) // reported points have a counter of their own
 	} else if logged := parseWorkerMetrics(fields, "logged"); logged != nil {
 		flat = false
 		r.Logged = true
 		values = logged
-		count = new(stepCounter)
+		counter = new(stepCounter)
 	}
 
-	step, known, bad := count.stepOf(fields)
-	if bad {
+	step, hasStep, isStepInvalid := counter.stepOf(fields)
+	if isStepInvalid {
 		warnings = append(warnings, "step is not an integer")
 	}
-	values = flatten(values, flat)
+	values = flattenNestedObjects(values, flat)
 	point := pointAttributes(fields, flat, r.Printed)
-	for _, name := range metricNames(values, flat, checkpoint) {
-		v, ok := rawNumber(values[name])
+	for _, name := range metricNames(values, flat, hasCheckpoint) {
+		v, ok := parseJSONNumber(values[name])
 		switch {
 		case !ok:
 			if !flat && !isNull(values[name]) {
@@ -154,7 +154,7 @@ func parseRecord(line []byte, count *stepCounter) (Record, error) {
 			warnings = append(warnings, fmt.Sprintf("%.40q cannot be a metric's name", name))
 		default:
 			point.Metric, point.Value = name, v
-			point.Step = count.Take(name, step, known)
+			point.Step = counter.Take(name, step, hasStep)
 			r.Points = append(r.Points, point)
 		}
 	}
@@ -163,10 +163,10 @@ func parseRecord(line []byte, count *stepCounter) (Record, error) {
 	case r.Printed:
 		r.Place = parsePlace(fields)
 	default:
-		r.Place = statedPlace(fields, step, known)
+		r.Place = statedPlace(fields, step, hasStep)
 	}
 
-	hasProtocolKey := !flat || hasProgress || checkpoint
+	hasProtocolKey := !flat || hasProgress || hasCheckpoint
 	if !hasProtocolKey && len(r.Points) == 0 && len(warnings) == 0 {
 		return Record{}, errNotRecord
 	}
@@ -191,7 +191,7 @@ func metricNames(values map[string]json.RawMessage, flat, hasCheckpoint bool) []
 func pointAttributes(fields map[string]json.RawMessage, flat, isPrinted bool) Point {
 	p := Point{Time: timeOf(fields), LineEpoch: lineEpochOf(fields, isPrinted), Result: !flat && string(fields["result"]) == "true"}
 	if isPrinted {
-		p.Epoch, p.HasEpoch = rawNumber(fields["at_epoch"])
+		p.Epoch, p.HasEpoch = parseJSONNumber(fields["at_epoch"])
 		p.Partial = string(fields["partial"]) == "true"
 		p.Anew = string(fields[anewKey]) == "true"
 		p.Rewound = string(fields["rewound"]) == "true"
@@ -211,9 +211,9 @@ func isSuggestion(raw json.RawMessage) bool {
 // maxNesting is how deep in nested objects metrics are found.
 const maxNesting = 8
 
-// flatten replaces nested objects with their members, whose names are joined with dots: val.loss for {"val": {"loss": 0.2}}. A name that
+// flattenNestedObjects replaces nested objects with their members, whose names are joined with dots: val.loss for {"val": {"loss": 0.2}}. A name that
 // is written out wins over a joined one. flat says that the values are the keys of a line, some of which are reserved.
-func flatten(values map[string]json.RawMessage, flat bool) map[string]json.RawMessage {
+func flattenNestedObjects(values map[string]json.RawMessage, flat bool) map[string]json.RawMessage {
 	for range maxNesting {
 		var objects []string
 		for name, raw := range values {
@@ -259,14 +259,14 @@ type stepCounter struct {
 
 // stepOf returns the line's step. A fractional epoch is common and is not a step. A
 // fractional step is a mistake worth a warning.
-func (c *stepCounter) stepOf(fields map[string]json.RawMessage) (step int64, known, bad bool) {
+func (c *stepCounter) stepOf(fields map[string]json.RawMessage) (step int64, known, invalid bool) {
 	if raw, ok := fields["step"]; ok && !isNull(raw) {
-		v, ok := rawInteger(raw)
+		v, ok := parseJSONInteger(raw)
 		return v, ok, !ok
 	}
 	if raw, ok := fields["epoch"]; ok {
-		v, ok := rawInteger(raw)
-		if _, number := rawNumber(raw); number && !ok {
+		v, ok := parseJSONInteger(raw)
+		if _, isNumber := parseJSONNumber(raw); isNumber && !ok {
 			c.hasFractionalEpochs = true
 		}
 		return v, ok && !c.hasFractionalEpochs, false
@@ -283,7 +283,7 @@ func lineEpochOf(fields map[string]json.RawMessage, isPrinted bool) float64 {
 	if raw == nil || fields["step"] == nil || isNull(fields["step"]) {
 		return 0
 	}
-	if epoch, isNumber := rawNumber(raw); isNumber && epoch >= 0 && epoch < math.MaxInt64 {
+	if epoch, isNumber := parseJSONNumber(raw); isNumber && epoch >= 0 && epoch < math.MaxInt64 {
 		return epoch + offset
 	}
 	return 0
@@ -301,7 +301,7 @@ func timeOf(fields map[string]json.RawMessage) time.Time {
 		}
 	}
 	// A number beyond the year 9999 is not in seconds, but probably in milliseconds.
-	if v, ok := rawNumber(raw); ok && v > 0 && v < 253402300800 {
+	if v, ok := parseJSONNumber(raw); ok && v > 0 && v < 253402300800 {
 		whole, part := math.Modf(v)
 		return time.Unix(int64(whole), int64(part*1e9)).UTC()
 	}
@@ -324,9 +324,9 @@ func parseEnd(raw json.RawMessage) (end *End, warning string) {
 	return &e, warning
 }
 
-// rawText returns a string's text, the message of an object that has one, or else the
+// errorMessageOf returns a string's text, the message of an object that has one, or else the
 // JSON itself.
-func rawText(raw json.RawMessage) string {
+func errorMessageOf(raw json.RawMessage) string {
 	var text string
 	if json.Unmarshal(raw, &text) == nil {
 		return text
@@ -342,8 +342,8 @@ func rawText(raw json.RawMessage) string {
 
 func isNull(raw json.RawMessage) bool { return string(raw) == "null" }
 
-// rawNumber parses a JSON number, or a string that spells a number.
-func rawNumber(raw json.RawMessage) (float64, bool) {
+// parseJSONNumber parses a JSON number, or a string that spells a number.
+func parseJSONNumber(raw json.RawMessage) (float64, bool) {
 	if len(raw) == 0 {
 		return 0, false
 	}
@@ -357,13 +357,13 @@ func rawNumber(raw json.RawMessage) (float64, bool) {
 	return ParseNumber(strings.TrimSpace(text))
 }
 
-// rawInteger parses an integral number that fits into an int64.
-func rawInteger(raw json.RawMessage) (int64, bool) {
+// parseJSONInteger parses an integral number that fits into an int64.
+func parseJSONInteger(raw json.RawMessage) (int64, bool) {
 	var n int64
 	if json.Unmarshal(raw, &n) == nil && !isNull(raw) {
 		return n, true
 	}
-	v, ok := rawNumber(raw)
+	v, ok := parseJSONNumber(raw)
 	if !ok {
 		return 0, false
 	}

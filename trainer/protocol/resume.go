@@ -57,7 +57,7 @@ func statedPlace(fields map[string]json.RawMessage, step int64, hasStep bool) Pl
 		place.Step = float64(step)
 	}
 	if raw, has := fields["epoch"]; has {
-		if epoch, ok := rawNumber(raw); ok && epoch >= 0 {
+		if epoch, ok := parseJSONNumber(raw); ok && epoch >= 0 {
 			place.Epoch = epoch
 		}
 	}
@@ -76,7 +76,7 @@ func WithPlace(lines []byte, p Place) []byte {
 
 // WithDirectory adds the path of the checkpoint directory to the last of a report's lines, which names a checkpoint.
 func WithDirectory(lines []byte, dir string) []byte {
-	return addKeyToLastLine(lines, directoryKey, appendString(nil, dir))
+	return addKeyToLastLine(lines, directoryKey, appendJSONString(nil, dir))
 }
 
 // WithResumed marks the last of a report's lines as the end of what an attempt inherits; see [Record.Resumed].
@@ -113,7 +113,7 @@ func Training(lines []byte) []byte { return []byte(stringOrEmpty(fieldOfLastLine
 
 // addJSONToLastLine adds a JSON value as a string. Released workers might take the numbers in a nested object for metrics.
 func addJSONToLastLine(lines []byte, key string, value []byte) []byte {
-	return addKeyToLastLine(lines, key, appendString(nil, string(value)))
+	return addKeyToLastLine(lines, key, appendJSONString(nil, string(value)))
 }
 
 // stringOrEmpty returns a JSON string; empty for any other value.

@@ -115,7 +115,7 @@ func (s *Session) readSeed() error {
 		return fmt.Errorf("the trial's parameters are not a JSON object: %w", err)
 	}
 	if raw, ok := fields["seed"]; ok {
-		s.Seed, s.HasSeed = rawInteger(raw)
+		s.Seed, s.HasSeed = parseJSONInteger(raw)
 	}
 	return nil
 }
@@ -164,9 +164,9 @@ func (s *Session) Report(step int64, metrics map[string]float64) error {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = appendString(b, name)
+		b = appendJSONString(b, name)
 		b = append(b, ':')
-		b = appendValue(b, metrics[name])
+		b = appendJSONFloat(b, metrics[name])
 	}
 	return s.appendLine(append(b, "}}\n"...))
 }
@@ -206,9 +206,9 @@ func (s *Session) End(class, message string) error {
 	if s.ReportPath == "" {
 		return nil
 	}
-	b := append([]byte(`{"end":{"class":`), appendString(nil, class)...)
+	b := append([]byte(`{"end":{"class":`), appendJSONString(nil, class)...)
 	b = append(b, `,"message":`...)
-	b = appendString(b, message)
+	b = appendJSONString(b, message)
 	return s.appendLine(append(b, "}}\n"...))
 }
 
@@ -274,8 +274,8 @@ func (s *Session) appendLine(line []byte) error {
 	return nil
 }
 
-// appendString appends s as a JSON string.
-func appendString(b []byte, s string) []byte {
+// appendJSONString appends s as a JSON string.
+func appendJSONString(b []byte, s string) []byte {
 	quoted, err := json.Marshal(s)
 	if err != nil { // a string can always be marshalled
 		return append(b, `""`...)
@@ -283,9 +283,9 @@ func appendString(b []byte, s string) []byte {
 	return append(b, quoted...)
 }
 
-// appendValue appends v as JSON. NaN and the infinities, which JSON lacks, become
+// appendJSONFloat appends v as JSON. NaN and the infinities, which JSON lacks, become
 // strings.
-func appendValue(b []byte, v float64) []byte {
+func appendJSONFloat(b []byte, v float64) []byte {
 	switch {
 	case math.IsNaN(v):
 		return append(b, `"NaN"`...)

@@ -133,10 +133,10 @@ func drawConfusion(classes []string, test *evaluation) *picture.Canvas {
 		}
 		for predicted, count := range row[:columns] {
 			x := left + predicted*cell
-			ground := picture.HeatColor(float64(count) / float64(max(total, 1)))
-			c.Fill(x, y, cell, cell, ground)
+			background := picture.HeatColor(float64(count) / float64(max(total, 1)))
+			c.Fill(x, y, cell, cell, background)
 			if text := strconv.Itoa(count); picture.TextWidth(text) < cell-1 {
-				c.DrawText(x+(cell-picture.TextWidth(text))/2, y+middle, text, picture.TextColor(ground))
+				c.DrawText(x+(cell-picture.TextWidth(text))/2, y+middle, text, picture.TextColor(background))
 			}
 		}
 	}
@@ -163,22 +163,22 @@ func drawAttention(m *Model, d *data.Dataset) (*picture.Canvas, error) {
 	predicted := m.predictions()
 	layers := evenlySpacedIndices(len(m.eval.layers), attentionLayers)
 
-	const line = picture.LetterHeight + 4
-	const row = attentionSide + 2*line + margin
+	const lineHeight = picture.LetterHeight + 4
+	const rowHeight = attentionSide + 2*lineHeight + margin
 	title := "attention of the class token, mean of " + strconv.Itoa(c.Heads) + " heads"
 	width := max(margin+(1+len(layers))*(attentionSide+margin), picture.TextWidth(title)+2*margin)
-	const head = 3*margin + 2*line
-	canvas := picture.New(width, head+len(idx)*row)
+	const headerHeight = 3*margin + 2*lineHeight
+	canvas := picture.New(width, headerHeight+len(idx)*rowHeight)
 	canvas.DrawText(margin, margin, title, picture.Black)
 	for i, l := range layers {
-		canvas.DrawText(margin+(1+i)*(attentionSide+margin), 2*margin+line, fmt.Sprintf("layer %d", l+1), picture.Black)
+		canvas.DrawText(margin+(1+i)*(attentionSide+margin), 2*margin+lineHeight, fmt.Sprintf("layer %d", l+1), picture.Black)
 	}
-	side := c.ImageSize / c.PatchSize
+	patchesPerSide := c.ImageSize / c.PatchSize
 	for k, image := range idx {
-		y := head + k*row
+		y := headerHeight + k*rowHeight
 		canvas.DrawImage(margin, y, attentionSide, d.Image(d.Test, image), d.Channels, d.Height, d.Width)
 		canvas.DrawText(margin, y+attentionSide+3, className(d.Classes, d.Test.Labels[image]), picture.Black)
-		canvas.DrawText(margin, y+attentionSide+3+line, "seen as "+className(d.Classes, predicted[k]), picture.Grey)
+		canvas.DrawText(margin, y+attentionSide+3+lineHeight, "seen as "+className(d.Classes, predicted[k]), picture.Grey)
 		for i, l := range layers {
 			values := m.attentionMap(l, k)
 			top := slices.Max(values)
@@ -187,7 +187,7 @@ func drawAttention(m *Model, d *data.Dataset) (*picture.Canvas, error) {
 			for j := range values {
 				values[j] /= max(top, 1e-30)
 			}
-			canvas.DrawHeatmap(x, y, attentionSide, values, side, side)
+			canvas.DrawHeatmap(x, y, attentionSide, values, patchesPerSide, patchesPerSide)
 		}
 	}
 	return canvas, nil

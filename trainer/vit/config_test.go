@@ -46,7 +46,7 @@ func TestWeightParts(t *testing.T) {
 		for _, p := range m.Params.All() {
 			built += len(p.Data())
 		}
-		for _, p := range c.weightParts() {
+		for _, p := range c.weightMemoryParts() {
 			counted += p.numbers
 		}
 		if float64(built) != counted {

@@ -23,27 +23,27 @@ type memoryPart struct {
 	remedy      string // what to reduce
 }
 
-// weightParts returns the parts of the model that hold weights.
-func (c *Config) weightParts() []memoryPart {
+// weightMemoryParts returns the parts of the model that hold weights.
+func (c *Config) weightMemoryParts() []memoryPart {
 	e := float64(c.EmbedDim)
 	m := float64(c.MLPDim)
 	layers := float64(c.ClassTokenLayer)
 	pixels := float64(c.PatchSize * c.PatchSize * c.Channels)
-	embedding := "embed_dim"
+	dimParam := "embed_dim"
 	if c.EmbedDim == c.defaultEmbedDim() {
-		embedding = "patch_size"
+		dimParam = "patch_size"
 	}
 	return []memoryPart{
 		{"patch_size", "the embedding of patches and positions", (pixels + float64(c.Tokens()) + 2) * e, "patch_size or embed_dim"},
-		{embedding, fmt.Sprintf("attention in %d encoder layers", c.ClassTokenLayer), layers * (4*e*e + 8*e), "embed_dim, or fewer encoder_layers"},
+		{dimParam, fmt.Sprintf("attention in %d encoder layers", c.ClassTokenLayer), layers * (4*e*e + 8*e), "embed_dim, or fewer encoder_layers"},
 		{"mlp_dim", fmt.Sprintf("the MLPs of %d encoder layers", c.ClassTokenLayer), layers * (2*e*m + m + e), "mlp_dim or embed_dim, or fewer encoder_layers"},
 		{"classes", "the head", e*float64(c.Classes) + float64(c.Classes) + 2*e, "number of classes or embed_dim"},
 	}
 }
 
-// activationPart returns a lower bound of what a batch keeps in memory for the backward pass:
+// activationMemoryPart returns a lower bound of what a batch keeps in memory for the backward pass:
 // its images and the results of the layers.
-func (c *Config) activationPart() memoryPart {
+func (c *Config) activationMemoryPart() memoryPart {
 	e := float64(c.EmbedDim)
 	m := float64(c.MLPDim)
 	layers := float64(c.ClassTokenLayer)
@@ -60,7 +60,7 @@ func (c *Config) checkFitsInMemory() error {
 		return fmt.Errorf("patch_size: %d makes the default embed_dim, which is patch_size * patch_size * channels * 5, %d and more than %d (use a smaller patch_size, or set embed_dim)",
 			c.PatchSize, c.EmbedDim, maxEmbedDim)
 	}
-	parts := c.weightParts()
+	parts := c.weightMemoryParts()
 	copies := 4.0 // the weight, its gradient, and Adam's two moments
 	if c.Optimizer == "sgd" {
 		copies = 3
@@ -68,17 +68,17 @@ func (c *Config) checkFitsInMemory() error {
 	for i := range parts {
 		parts[i].numbers *= copies
 	}
-	parts = append(parts, c.activationPart())
-	all := 0.0
+	parts = append(parts, c.activationMemoryPart())
+	totalBytes := 0.0
 	for _, p := range parts {
-		all += 4 * p.numbers
+		totalBytes += 4 * p.numbers
 	}
-	if all <= maxMemory {
+	if totalBytes <= maxMemory {
 		return nil
 	}
 	largest := slices.MaxFunc(parts, func(a, b memoryPart) int { return cmp.Compare(a.numbers, b.numbers) })
 	return fmt.Errorf("%s: training would take at least %s of memory, %s of it for %s, and more than %s is refused (use a smaller %s)", largest.param,
-		formatGiB(all), formatGiB(4*largest.numbers), largest.description, formatGiB(maxMemory), largest.remedy)
+		formatGiB(totalBytes), formatGiB(4*largest.numbers), largest.description, formatGiB(maxMemory), largest.remedy)
 }
 
 // formatGiB formats a number of bytes in GiB.

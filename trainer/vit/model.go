@@ -112,10 +112,10 @@ func (c *Config) addHead(n *nn.Net, class *nn.Tensor) *nn.Tensor {
 
 // addEncoderLayer computes h = x + attention(norm(x)), and returns h + MLP(norm(h)). It does so for every token, or
 // only for the class token of each image.
-func (c *Config) addEncoderLayer(n *nn.Net, x *nn.Tensor, name string, class bool) (y, qkv *nn.Tensor) {
+func (c *Config) addEncoderLayer(n *nn.Net, x *nn.Tensor, name string, classTokenOnly bool) (y, qkv *nn.Tensor) {
 	attention, residual := n.Attention, nn.Residual(x)
 	var queries []nn.LinearOption
-	if class {
+	if classTokenOnly {
 		attention, residual = n.ClassAttention, nn.ClassResidual(x, c.Tokens())
 		queries = append(queries, nn.ClassColumns(c.EmbedDim, c.Tokens()))
 	}
@@ -198,9 +198,9 @@ func (m *Model) predictions() []int {
 	return classes
 }
 
-// probeLayer runs the head on the class token after encoder layer l, counted from 0. It returns how many images
+// countCorrectAtLayer runs the head on the class token after encoder layer l, counted from 0. It returns how many images
 // of the last evaluated batch the head then classifies correctly.
-func (m *Model) probeLayer(l int) (correct int, err error) {
+func (m *Model) countCorrectAtLayer(l int) (correct int, err error) {
 	c := &m.Config
 	class := m.probe.program.InputBuffer(m.probe.class)
 	x := m.eval.program.Read(m.eval.layers[l])

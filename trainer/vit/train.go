@@ -45,7 +45,7 @@ func Train(ctx context.Context, m *Model, d *data.Dataset, rec Recorder, o Optio
 			return r.endEpoch(ctx, trained)
 		},
 		End:    func() error { return r.writeFinalArtifacts(ctx, o.ArtifactDir) },
-		Recent: r.recentMetrics, RecentEvery: c.ReportEvery,
+		Recent: r.takeRecentMetrics, RecentEvery: c.ReportEvery,
 		Report:          r.history.Report,
 		Progress:        rec.Progress,
 		CheckpointEvery: c.CheckpointEvery,
@@ -65,11 +65,11 @@ type run struct {
 	perEpoch int // steps in an epoch
 	history  trainer.History
 
-	epoch  int   // to which order belongs; 0 before the first step
-	order  []int // in which this epoch visits the training images
-	sum    tally // over the current epoch
-	recent tally // since loss was last reported
-	last   *evaluation
+	epoch          int   // to which order belongs; 0 before the first step
+	order          []int // in which this epoch visits the training images
+	sum            tally // over the current epoch
+	recent         tally // since loss was last reported
+	lastEvaluation *evaluation
 }
 
 func newRun(m *Model, d *data.Dataset, rec Recorder) (*run, error) {
@@ -103,8 +103,8 @@ func (r *run) step(epoch, i int) (float64, error) {
 	return result.Loss, nil
 }
 
-// recentMetrics returns the metrics of the steps since its previous call.
-func (r *run) recentMetrics() (map[string]float64, error) {
+// takeRecentMetrics returns the metrics of the steps since its previous call.
+func (r *run) takeRecentMetrics() (map[string]float64, error) {
 	loss := r.recent.loss()
 	r.recent = tally{}
 	return map[string]float64{"loss": loss}, nil
@@ -124,7 +124,7 @@ func (r *run) endEpoch(ctx context.Context, trained time.Duration) (map[string]f
 	for l, correct := range test.layers {
 		metrics[layerAccuracyName(l+1)] = float64(correct) / float64(max(test.Images, 1))
 	}
-	r.last = test
+	r.lastEvaluation = test
 	r.sum = tally{}
 	return metrics, nil
 }
@@ -134,12 +134,12 @@ func (r *run) writeFinalArtifacts(ctx context.Context, dir string) (err error) {
 	if dir == "" {
 		return nil
 	}
-	if r.last == nil { // an earlier attempt has done all epochs
-		if r.last, err = evaluate(ctx, r.model, r.data, r.data.Test); err != nil {
+	if r.lastEvaluation == nil { // an earlier attempt has done all epochs
+		if r.lastEvaluation, err = evaluate(ctx, r.model, r.data, r.data.Test); err != nil {
 			return fmt.Errorf("evaluating: %w", err)
 		}
 	}
-	return writeArtifacts(dir, r.model, r.data, r.last)
+	return writeArtifacts(dir, r.model, r.data, r.lastEvaluation)
 }
 
 // evaluation is the result of a model on a split.
@@ -181,7 +181,7 @@ func evaluate(ctx context.Context, m *Model, d *data.Dataset, s data.Split) (*ev
 			e.confusion[s.Labels[i]][predicted[k]]++
 		}
 		for l := range e.layers {
-			correct, err := m.probeLayer(l)
+			correct, err := m.countCorrectAtLayer(l)
 			if err != nil {
 				return nil, err
 			}

@@ -75,17 +75,17 @@ func enclosingCgroups(root fs.FS) (list []cgroup) {
 	for line := range strings.Lines(readFileOrEmpty(root, "proc/self", "mountinfo")) {
 		// 42 32 0:39 /docker/8f2c… /sys/fs/cgroup/unified rw,relatime - cgroup2 cgroup2 rw
 		left, right, ok := strings.Cut(strings.TrimSpace(line), " - ")
-		f, kind := strings.Fields(left), strings.Fields(right)
-		if !ok || len(f) < 5 || len(kind) < 3 {
+		mountFields, fileSystemFields := strings.Fields(left), strings.Fields(right)
+		if !ok || len(mountFields) < 5 || len(fileSystemFields) < 3 {
 			continue
 		}
-		mountRoot, mountPoint := f[3], strings.TrimPrefix(f[4], "/")
-		switch kind[0] {
+		mountRoot, mountPoint := mountFields[3], strings.TrimPrefix(mountFields[4], "/")
+		switch fileSystemFields[0] {
 		case "cgroup2":
 			g := cgroup{quotaFiles: []string{"cpu.max"}, memoryFiles: []string{"memory.max", "memory.high"}}
 			list = append(list, g.withAncestors(mountPoint, mountRoot, paths[""])...)
 		case "cgroup":
-			for controller := range strings.SplitSeq(kind[2], ",") {
+			for controller := range strings.SplitSeq(fileSystemFields[2], ",") {
 				switch controller {
 				case "cpu":
 					g := cgroup{quotaFiles: []string{"cpu.cfs_quota_us", "cpu.cfs_period_us"}}

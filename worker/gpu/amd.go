@@ -23,10 +23,10 @@ func readAMD(ctx context.Context) (Reading, error) {
 	if err != nil {
 		return Reading{}, err
 	}
-	return parseAMD(out)
+	return parseROCmSMI(out)
 }
 
-// parseAMD reads the answer of rocm-smi, an object that holds an object for each card, and
+// parseROCmSMI reads the answer of rocm-smi, an object that holds an object for each card, and
 // one for the processes:
 //
 //	{"card0": {"Unique ID": "0x7f1e…", "Card series": "…",
@@ -37,7 +37,7 @@ func readAMD(ctx context.Context) (Reading, error) {
 // before the object. In a process's line the second cell is the number of its GPUs, or a
 // list of them. "0, 1" has been seen as "[0 1]". The cell is not reliable, so processes are
 // only read if there is a single device.
-func parseAMD(text string) (Reading, error) {
+func parseROCmSMI(text string) (Reading, error) {
 	r := Reading{Vendor: AMD}
 	begin := strings.IndexByte(text, '{')
 	if begin < 0 {
@@ -60,7 +60,7 @@ func parseAMD(text string) (Reading, error) {
 			case key == "unique id":
 				d.ID = cmp.Or(rocrID(text), d.ID)
 			case key == "card series":
-				d.Model = cellText(text)
+				d.Model = cellTextOrEmpty(text)
 			case key == "vram total memory (b)":
 				d.Memory = parseCount(text)
 			case key == "vram total used memory (b)":
@@ -121,7 +121,7 @@ func parseAMDProcesses(system map[string]any, device string) (list []Process) {
 		}
 		p := Process{GPU: device, PID: pid}
 		if f := splitCells(fmt.Sprint(value)); len(f) >= 3 {
-			p.Name, p.Memory = cellText(f[0]), parseCount(f[2])
+			p.Name, p.Memory = cellTextOrEmpty(f[0]), parseCount(f[2])
 		}
 		list = append(list, p)
 	}

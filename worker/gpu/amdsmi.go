@@ -143,7 +143,7 @@ func parseAMDSMI(static, list, metric, process string) (Reading, error) {
 		id := cmp.Or(rocrID(g.ASIC.Serial), strconv.Itoa(i))
 		indexByGPU[g.GPU] = i
 		r.Devices = append(r.Devices, Device{
-			GPU:  sweeps.GPU{ID: id, Index: i, Model: cellText(g.ASIC.Name), Memory: int64(g.VRAM.Size)},
+			GPU:  sweeps.GPU{ID: id, Index: i, Model: cellTextOrEmpty(g.ASIC.Name), Memory: int64(g.VRAM.Size)},
 			Used: int64(metricsByGPU[g.GPU].Memory.Used), Use: metricsByGPU[g.GPU].Usage.Graphics.v, Power: metricsByGPU[g.GPU].Power.Socket.v,
 		})
 	}
@@ -167,7 +167,7 @@ func (g amdGPU) processes(device string) (list []Process) {
 			Memory amdBytes `json:"mem_usage"`
 		}
 		if err := json.Unmarshal(p.Info, &info); err == nil && info.PID > 0 {
-			list = append(list, Process{GPU: device, PID: info.PID, Name: cellText(info.Name), Memory: int64(info.Memory)})
+			list = append(list, Process{GPU: device, PID: info.PID, Name: cellTextOrEmpty(info.Name), Memory: int64(info.Memory)})
 		}
 	}
 	return list

@@ -45,29 +45,29 @@ func (b *Background) Observe(r Reading, trials []Trial) Reading {
 	r.Devices, r.Processes = slices.Clone(r.Devices), slices.Clone(r.Processes)
 	for i := range r.Devices {
 		d := &r.Devices[i]
-		h := b.devices[d.ID]
+		history := b.devices[d.ID]
 		hasTrial := isAssigned(d.ID, trials)
 		others := r.foreignProcesses(d.ID, trials)
-		h.observeUtilization(d, !hasTrial && (d.isOccupied() || len(others) > 0))
+		history.observeUtilization(d, !hasTrial && (d.isMemoryOccupied() || len(others) > 0))
 
 		harmless, large := d.splitHarmlessProcesses(others, hasTrial)
-		h.hasLargeProcess = slices.ContainsFunc(large, func(p Process) bool { return p.Memory >= maxContextMemory && isVisible(p) })
-		var sharing []Process
-		if b.claimsAccountFor(*d, large) {
-			sharing, large = large, nil
+		history.hasLargeProcess = slices.ContainsFunc(large, func(p Process) bool { return p.Memory >= maxContextMemory && isProcessVisible(p) })
+		var withinClaims []Process
+		if b.fitsInClaimedShare(*d, large) {
+			withinClaims, large = large, nil
 		}
 
-		tolerated := slices.Concat(harmless, sharing)
-		used := d.Used
+		tolerated := slices.Concat(harmless, withinClaims)
+		usedByAll := d.Used
 		r.Processes = slices.DeleteFunc(r.Processes, func(p Process) bool { return slices.Contains(tolerated, p) })
-		d.Used = max(0, used-totalMemory(tolerated))
+		d.Used = max(0, usedByAll-totalMemory(tolerated))
 		if !hasTrial {
-			h.baselineMemory = used
-			h.observeMemory(*d, totalMemory(harmless), totalMemory(large))
-		} else if totalMemory(large) > h.idleProcessMemory+memoryStep {
-			h.freeMemory = 0 // they are no longer idle
+			history.baselineMemory = usedByAll
+			history.observeMemory(*d, totalMemory(harmless), totalMemory(large))
+		} else if totalMemory(large) > history.idleProcessMemory+memoryStep {
+			history.freeMemory = 0 // they are no longer idle
 		}
-		b.devices[d.ID] = h
+		b.devices[d.ID] = history
 	}
 	return r
 }
@@ -91,7 +91,7 @@ func (h *deviceHistory) observeMemory(d Device, harmless, large int64) {
 	case large > 0 && isIdle && !d.Exclusive:
 		h.freeMemory = max(0, d.Memory-harmless-max(d.Used, large))
 		h.idleProcessMemory = large
-	case large == 0 && d.isOccupied() && !d.hasHiddenJob() && !fileCachingModels.MatchString(d.Model):
+	case large == 0 && d.isMemoryOccupied() && !d.hasHiddenJob() && !fileCachingModels.MatchString(d.Model):
 		h.unavailableMemory += d.Used // no listed process accounts for it
 	}
 	h.unavailableMemory = h.unavailableMemory / memoryStep * memoryStep
@@ -116,7 +116,7 @@ func (d Device) splitHarmlessProcesses(all []Process, hasTrial bool) (harmless, 
 	isQuiet := hasTrial || (d.Use != nil && *d.Use < desktopUse)
 	for _, p := range all {
 		isIdleContext := isQuiet && p.Memory < maxContextMemory
-		if !d.Exclusive && (isIdleContext || isAncestor(p.PID)) {
+		if !d.Exclusive && (isIdleContext || isAncestorOfWorker(p.PID)) {
 			harmless = append(harmless, p)
 		} else {
 			rest = append(rest, p)
@@ -125,8 +125,8 @@ func (d Device) splitHarmlessProcesses(all []Process, hasTrial bool) (harmless, 
 	return harmless, rest
 }
 
-// claimsAccountFor reports whether the shares that other workers have claimed account for some processes. The claims then decide what else fits.
-func (b *Background) claimsAccountFor(d Device, list []Process) bool {
+// fitsInClaimedShare reports whether the shares that other workers have claimed account for some processes. The claims then decide what else fits.
+func (b *Background) fitsInClaimedShare(d Device, list []Process) bool {
 	if len(list) == 0 || b.ClaimedParts == nil {
 		return false
 	}
@@ -134,8 +134,8 @@ func (b *Background) claimsAccountFor(d Device, list []Process) bool {
 	return share > 0 && share < 1 && totalMemory(list) <= int64(share*float64(d.Memory))+maxContextMemory
 }
 
-// isVisible is false in a container, where the process may be a trial's.
-func isVisible(p Process) bool {
+// isProcessVisible is false in a container, where the process may be a trial's.
+func isProcessVisible(p Process) bool {
 	_, seen := owningTrial(p.PID, nil)
 	return seen
 }

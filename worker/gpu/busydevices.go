@@ -43,13 +43,13 @@ func (s Set) BusyReasons(r Reading, trials []Trial) map[string]string {
 }
 
 func (s Set) busyReason(d Device, r Reading, trials []Trial) string {
-	if !slices.ContainsFunc(r.Devices, func(now Device) bool { return now.ID == d.ID }) {
+	if !slices.ContainsFunc(r.Devices, func(current Device) bool { return current.ID == d.ID }) {
 		return "the driver no longer lists it"
 	}
 	if s.Assigned {
 		return ""
 	}
-	listed := false // the driver lists a compute process that cannot be inspected
+	hasInvisibleProcess := false // the driver lists a compute process that cannot be inspected
 	for _, p := range r.Processes {
 		isNegligible := p.Memory > 0 && p.Memory < negligibleMemory
 		if p.GPU != d.ID || isNegligible {
@@ -58,16 +58,16 @@ func (s Set) busyReason(d Device, r Reading, trials []Trial) string {
 		owner, seen := owningTrial(p.PID, trials)
 		switch {
 		case !seen: // it has ended, or runs where it cannot be looked at
-			listed = listed || p.Memory > 0
+			hasInvisibleProcess = hasInvisibleProcess || p.Memory > 0
 		case owner == nil:
 			return "used by " + p.describe()
 		case !owner.hasDevice(d.ID):
 			return fmt.Sprintf("used by %s of trial %s, which was not assigned this GPU", p.describe(), owner.Name)
 		}
 	}
-	for _, now := range r.Devices {
-		if now.ID == d.ID && !isAssigned(d.ID, trials) && now.isOccupied() && (listed || now.hasHiddenJob()) {
-			return bytesize.Format(now.Used) + " of its memory are used by processes that the worker cannot see"
+	for _, current := range r.Devices {
+		if current.ID == d.ID && !isAssigned(d.ID, trials) && current.isMemoryOccupied() && (hasInvisibleProcess || current.hasHiddenJob()) {
+			return bytesize.Format(current.Used) + " of its memory are used by processes that the worker cannot see"
 		}
 	}
 	return ""

@@ -37,7 +37,7 @@ func (c *Claims) Acquire(shares []sweeps.GPUShare) (release func()) {
 		c.partsBySlot = map[claimSlot]int{}
 	}
 	var undo []func()
-	take := func(name string) bool {
+	tryBind := func(name string) bool {
 		release, ok := holdSocketName(name)
 		if ok {
 			undo = append(undo, release)
@@ -45,15 +45,15 @@ func (c *Claims) Acquire(shares []sweeps.GPUShare) (release func()) {
 		return ok
 	}
 	for _, share := range shares {
-		s := claimSlot{gpu: share.GPU}
-		for s.number < maxClaimSlots && (c.partsBySlot[s] > 0 || !take(s.socketName())) {
-			s.number++
+		slot := claimSlot{gpu: share.GPU}
+		for slot.number < maxClaimSlots && (c.partsBySlot[slot] > 0 || !tryBind(slot.socketName())) {
+			slot.number++
 		}
-		c.partsBySlot[s] = share.Part
-		undo = append(undo, func() { delete(c.partsBySlot, s) })
+		c.partsBySlot[slot] = share.Part
+		undo = append(undo, func() { delete(c.partsBySlot, slot) })
 		for bit := range bits.Len(sweeps.WholeGPU) {
 			if share.Part>>bit&1 == 1 {
-				take(s.bitSocketName(bit))
+				tryBind(slot.bitSocketName(bit))
 			}
 		}
 	}
@@ -83,8 +83,8 @@ func (c *Claims) PartsClaimedByOthers(id string) (parts int) {
 }
 
 // Fits reports whether the claims of other workers leave room on a device for this worker's claims, and for more parts.
-func (c *Claims) Fits(id string, more int) bool {
-	own := more
+func (c *Claims) Fits(id string, extraParts int) bool {
+	own := extraParts
 	for s, parts := range c.partsBySlot {
 		if s.gpu == id {
 			own += parts

@@ -88,31 +88,31 @@ func visibleDevices(r Reading, lookup func(string) (string, bool)) []Device {
 // it, and number only the devices that it shows.
 func visibleAMD(all []Device, lookup func(string) (string, bool)) []Device {
 	list := all
-	lower, limited := lookup("ROCR_VISIBLE_DEVICES")
-	if limited {
-		list = devicesInList(all, lower)
+	rocrList, hasROCRList := lookup("ROCR_VISIBLE_DEVICES")
+	if hasROCRList {
+		list = devicesInList(all, rocrList)
 	}
-	upper, given := "", false
+	hipList, hasHIPList := "", false
 	for _, name := range []string{"HIP_VISIBLE_DEVICES", "CUDA_VISIBLE_DEVICES", "GPU_DEVICE_ORDINAL"} { // by precedence
-		if value, ok := lookup(name); ok && upper == "" {
-			upper, given = value, true
+		if value, ok := lookup(name); ok && hipList == "" {
+			hipList, hasHIPList = value, true
 		}
 	}
 	// By default, Slurm writes a job's devices to the variables of both layers. Applied twice, "2,3" would select nothing.
-	if !given || (limited && upper == lower) {
+	if !hasHIPList || (hasROCRList && hipList == rocrList) {
 		return list
 	}
-	if !limited {
-		return devicesInList(all, upper)
+	if !hasROCRList {
+		return devicesInList(all, hipList)
 	}
-	list = devicesInList(renumber(list), upper)
+	list = devicesInList(renumberFromZero(list), hipList)
 	for i := range list {
-		list[i].Index = indexOf(all, list[i].ID)
+		list[i].Index = deviceIndexByID(all, list[i].ID)
 	}
 	return list
 }
 
-func renumber(list []Device) (out []Device) {
+func renumberFromZero(list []Device) (out []Device) {
 	for i, d := range list {
 		d.Index = i
 		out = append(out, d)
@@ -120,7 +120,7 @@ func renumber(list []Device) (out []Device) {
 	return out
 }
 
-func indexOf(list []Device, id string) int {
+func deviceIndexByID(list []Device, id string) int {
 	for _, d := range list {
 		if d.ID == id {
 			return d.Index
@@ -197,15 +197,15 @@ func describeDevices(devices []Device) string {
 // A count selects the first devices of an inherited CUDA_VISIBLE_DEVICES, because the others may belong to another job.
 func devicesFromFlag(want string, lookup func(string) (string, bool)) (Set, error) {
 	set := Set{Restricted: true, Note: "its GPUs are taken from --gpus: " + ErrNoTool.Error()}
-	names, listed := strings.CutPrefix(want, "device=")
-	n, err := strconv.Atoi(want)
-	inherited, limited := lookup("CUDA_VISIBLE_DEVICES")
+	names, isList := strings.CutPrefix(want, "device=")
+	count, err := strconv.Atoi(want)
+	inherited, hasInherited := lookup("CUDA_VISIBLE_DEVICES")
 	switch {
-	case listed:
+	case isList:
 		for i, name := range strings.Split(names, ",") {
 			set.Devices = append(set.Devices, Device{GPU: sweeps.GPU{ID: strings.TrimSpace(name), Index: i}})
 		}
-	case err == nil && n > 0 && limited:
+	case err == nil && count > 0 && hasInherited:
 		for i, name := range strings.Split(inherited, ",") {
 			name = strings.TrimSpace(name)
 			if name == "" || name == "-1" {
@@ -216,8 +216,8 @@ func devicesFromFlag(want string, lookup func(string) (string, bool)) (Set, erro
 		if set.Devices, err = selectDevices(set.Devices, want); err != nil {
 			return Set{}, fmt.Errorf("%w: --gpus %s: %w", sweeps.ErrInvalid, want, err)
 		}
-	case err == nil && n > 0 && n <= 1024:
-		for i := range n {
+	case err == nil && count > 0 && count <= 1024:
+		for i := range count {
 			set.Devices = append(set.Devices, Device{GPU: sweeps.GPU{ID: strconv.Itoa(i), Index: i}})
 		}
 	default:

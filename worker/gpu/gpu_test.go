@@ -365,7 +365,7 @@ func FuzzAMD(f *testing.F) {
 	f.Add(string(b))
 	f.Add(`{"card0": {}, "system": {"PID7": "a, 1, 5, 0"}}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		r, err := parseAMD(text)
+		r, err := parseROCmSMI(text)
 		if err != nil {
 			return
 		}

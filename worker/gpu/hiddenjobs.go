@@ -21,8 +21,8 @@ const (
 // fileCachingModels matches the superchips whose GPU memory is a NUMA node of the host, which Linux fills with file cache.
 var fileCachingModels = regexp.MustCompile(`\bG[HB]\d00\b`)
 
-// isOccupied reports whether more memory is in use than the driver accounts for.
-func (d Device) isOccupied() bool { return d.Used > max(maxDriverMemory, d.Memory/20) }
+// isMemoryOccupied reports whether more memory is in use than the driver accounts for.
+func (d Device) isMemoryOccupied() bool { return d.Used > max(maxDriverMemory, d.Memory/20) }
 
 // hasHiddenJob reports whether an occupied device without visible processes is probably used by a job.
 func (d Device) hasHiddenJob() bool {

@@ -12,27 +12,27 @@ import (
 
 func readNVIDIA(ctx context.Context) (Reading, error) {
 	const form = "--format=csv,noheader,nounits"
-	devices, err := runTool(ctx, "nvidia-smi", "--query-gpu=index,uuid,pci.bus_id,name,memory.total,memory.used", form)
+	deviceLines, err := runTool(ctx, "nvidia-smi", "--query-gpu=index,uuid,pci.bus_id,name,memory.total,memory.used", form)
 	if err != nil {
 		return Reading{}, err
 	}
-	r := Reading{Vendor: NVIDIA, Devices: parseNVIDIA(devices), Partial: strings.Contains(devices, "Unable to determine")}
+	r := Reading{Vendor: NVIDIA, Devices: parseNVIDIA(deviceLines), Partial: strings.Contains(deviceLines, "Unable to determine")}
 	// Old drivers and old cards have no list of processes, and say so in many ways. Then
 	// only the devices' used memory shows whether they are busy.
 	if apps, err := runTool(ctx, "nvidia-smi", "--query-compute-apps=gpu_uuid,pid,process_name,used_gpu_memory", form); err == nil {
 		r.Processes = parseNVIDIAProcesses(apps)
 	}
 	// Drivers from before MIG do not know its mode, and refuse the whole query.
-	modes, err := runTool(ctx, "nvidia-smi", "--query-gpu=uuid,compute_mode,driver_version,mig.mode.current,utilization.gpu,power.draw", form)
+	modeLines, err := runTool(ctx, "nvidia-smi", "--query-gpu=uuid,compute_mode,driver_version,mig.mode.current,utilization.gpu,power.draw", form)
 	if err != nil {
-		modes, err = runTool(ctx, "nvidia-smi", "--query-gpu=uuid,compute_mode,driver_version", form)
+		modeLines, err = runTool(ctx, "nvidia-smi", "--query-gpu=uuid,compute_mode,driver_version", form)
 	}
 	modeByID := map[string]mode{}
 	if err == nil {
-		modeByID = parseModes(modes)
+		modeByID = parseModes(modeLines)
 	}
-	if parts, err := runTool(ctx, "nvidia-smi", "-L"); err == nil {
-		r.Devices, r.UnavailableReasons = expandMIGInstances(r.Devices, parseMIGInstances(parts), modeByID)
+	if listing, err := runTool(ctx, "nvidia-smi", "-L"); err == nil {
+		r.Devices, r.UnavailableReasons = expandMIGInstances(r.Devices, parseMIGInstances(listing), modeByID)
 	}
 	return r, nil
 }
@@ -48,27 +48,27 @@ func readNVIDIA(ctx context.Context) (Reading, error) {
 //	0, 54d0709b-558d-…, [N/A], Orin (nvgpu), [N/A], [N/A]
 func parseNVIDIA(text string) (list []Device) {
 	for line := range strings.Lines(text) {
-		f := splitCells(line)
-		if len(f) < 6 {
+		cells := splitCells(line)
+		if len(cells) < 6 {
 			continue
 		}
-		index, err := strconv.Atoi(f[0])
+		index, err := strconv.Atoi(cells[0])
 		if err != nil || index < 0 {
 			continue
 		}
-		id := cudaID(f[1])
-		if isNotApplicable(id) && cellText(f[3]) != "" { // a working GPU without a UUID
+		id := cudaID(cells[1])
+		if isNotApplicable(id) && cellTextOrEmpty(cells[3]) != "" { // a working GPU without a UUID
 			id = strconv.Itoa(index)
 		} else if !strings.HasPrefix(id, "GPU-") {
 			continue
 		}
-		n := len(f) // a name may have a comma in it
+		n := len(cells) // a name may have a comma in it
 		d := Device{
-			GPU:  sweeps.GPU{ID: id, Index: index, Model: cellText(strings.Join(f[3:n-2], ", ")), Memory: parseMebibytes(f[n-2])},
-			Used: parseMebibytes(f[n-1]),
-			Bus:  strings.ToUpper(cellText(f[2])),
+			GPU:  sweeps.GPU{ID: id, Index: index, Model: cellTextOrEmpty(strings.Join(cells[3:n-2], ", ")), Memory: parseMebibytes(cells[n-2])},
+			Used: parseMebibytes(cells[n-1]),
+			Bus:  strings.ToUpper(cellTextOrEmpty(cells[2])),
 		}
-		d.Unified = isNotApplicable(f[n-2]) && d.Model != ""
+		d.Unified = isNotApplicable(cells[n-2]) && d.Model != ""
 		list = append(list, d)
 	}
 	return list
@@ -103,7 +103,7 @@ func parseNVIDIAProcesses(text string) (list []Process) {
 			continue
 		}
 		n := len(f)
-		list = append(list, Process{GPU: cudaID(f[0]), PID: pid, Name: cellText(strings.Join(f[2:n-1], ", ")), Memory: parseMebibytes(f[n-1])})
+		list = append(list, Process{GPU: cudaID(f[0]), PID: pid, Name: cellTextOrEmpty(strings.Join(f[2:n-1], ", ")), Memory: parseMebibytes(f[n-1])})
 	}
 	return list
 }
@@ -169,13 +169,13 @@ func parseMIGInstances(text string) map[string][]Device {
 		}
 		profile, id := m[1], m[5]
 		computeSlices := m[2] // the 1 of 1c.3g.20gb; empty if the instance is not divided
-		slices, gb := parseCount(m[3]), parseCount(m[4])
-		if slices == 0 || gb > 1<<20 {
+		gpuSlices, gb := parseCount(m[3]), parseCount(m[4])
+		if gpuSlices == 0 || gb > 1<<20 {
 			continue
 		}
 		d := Device{GPU: sweeps.GPU{ID: id, Model: profile, Memory: gb * 1e9 * 95 / 100}, Parent: parent}
 		if computeSlices != "" {
-			d.Memory = d.Memory / slices * min(parseCount(computeSlices), slices)
+			d.Memory = d.Memory / gpuSlices * min(parseCount(computeSlices), gpuSlices)
 			d.Group = parent // the IDs of newer drivers do not say which parts are of one instance
 			if i := strings.LastIndexByte(d.ID, '/'); i > 0 {
 				d.Group = d.ID[:i] // MIG-GPU-5d5ba0d6-…/1/0
@@ -225,9 +225,9 @@ func splitCells(line string) []string {
 	return f
 }
 
-// cellText is a cell's text; empty where the driver has none: [N/A], [Not Supported], [Unknown
+// cellTextOrEmpty is a cell's text; empty where the driver has none: [N/A], [Not Supported], [Unknown
 // Error], [Insufficient Permissions].
-func cellText(cell string) string {
+func cellTextOrEmpty(cell string) string {
 	if strings.HasPrefix(cell, "[") || cell == "N/A" {
 		return ""
 	}

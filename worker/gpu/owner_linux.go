@@ -12,18 +12,18 @@ import (
 // owningTrial returns the trial that a process belongs to, nil for none; seen is false for a
 // process that does not exist, or is not visible here, as in another container.
 func owningTrial(pid int, trials []Trial) (owner *Trial, seen bool) {
-	for at, depth := pid, 0; at > 1 && depth < 64; depth++ {
-		parent, group, ok := parentOf(at)
+	for ancestor, depth := pid, 0; ancestor > 1 && depth < 64; depth++ {
+		parent, group, ok := parentOf(ancestor)
 		if !ok {
 			break
 		}
 		seen = true
 		for i := range trials {
-			if pid := trials[i].PID; pid > 0 && (pid == at || pid == group) {
+			if pid := trials[i].PID; pid > 0 && (pid == ancestor || pid == group) {
 				return &trials[i], true
 			}
 		}
-		at = parent
+		ancestor = parent
 	}
 	if !seen {
 		return nil, false
@@ -44,8 +44,8 @@ func owningTrial(pid int, trials []Trial) (owner *Trial, seen bool) {
 	return nil, true
 }
 
-// isAncestor reports whether a process has started this one, as the kernel of a notebook does.
-func isAncestor(pid int) bool {
+// isAncestorOfWorker reports whether a process has started this one, as the kernel of a notebook does.
+func isAncestorOfWorker(pid int) bool {
 	for at := os.Getppid(); at > 0; at, _, _ = parentOf(at) {
 		if at == pid {
 			return true

@@ -6,5 +6,5 @@ package gpu
 // count as not seen.
 func owningTrial(int, []Trial) (owner *Trial, seen bool) { return nil, false }
 
-// isAncestor cannot tell either.
-func isAncestor(int) bool { return false }
+// isAncestorOfWorker cannot tell either.
+func isAncestorOfWorker(int) bool { return false }

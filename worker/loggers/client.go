@@ -45,7 +45,7 @@ func clientOf(t tool) client {
 // user has set where it keeps them, for the worker or in the sweep file (added).
 func Environ(attemptDir string, added []string) (env []string) {
 	for _, c := range clients() {
-		if c.environ != nil && !isAnyVariableSet(c.locationVars, added) && !refersToStore(c.idVars, added) {
+		if c.environ != nil && !isAnyVariableSet(c.locationVars, added) && !hasIDFromUserStore(c.idVars, added) {
 			env = append(env, c.environ(attemptDir)...)
 		}
 	}
@@ -59,8 +59,8 @@ func isAnyVariableSet(names, added []string) bool {
 	})
 }
 
-// refersToStore reports whether one of the variables has an ID that a new store lacks. mlflow.set_experiment exports one.
-func refersToStore(names, added []string) bool {
+// hasIDFromUserStore reports whether one of the variables has an ID that a new store lacks. mlflow.set_experiment exports one.
+func hasIDFromUserStore(names, added []string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		id := os.Getenv(name)
 		for _, kv := range added {

@@ -30,16 +30,16 @@ func (t *trial) inheritedCurves() map[string][]protocol.Point {
 	paths := slices.DeleteFunc(findLoggerFiles(t.CheckpointDir, "", t.Began), func(path string) bool { return !t.isInherited(path) || t.state.hasFile(path) })
 	slices.SortFunc(paths, compareCreationTime)
 	curves := map[string][]protocol.Point{}
-	named := metricNamer{oneRun: true}
+	namer := metricNamer{oneRun: true}
 	for _, path := range paths {
 		f := &file{Path: path}
-		begun := map[string]bool{}
+		seenInFile := map[string]bool{}
 		for {
 			values, next, err := tensorBoardClient.read(f)
 			for _, v := range values {
-				v.Metric = named.metricName(v.run, v.Metric)
-				if !begun[v.Metric] {
-					begun[v.Metric] = true
+				v.Metric = namer.metricName(v.run, v.Metric)
+				if !seenInFile[v.Metric] {
+					seenInFile[v.Metric] = true
 					curves[v.Metric] = slices.DeleteFunc(curves[v.Metric], func(p protocol.Point) bool { return p.Step >= v.Step })
 				}
 				curves[v.Metric] = append(curves[v.Metric], v.Point)
@@ -58,8 +58,8 @@ func compareCreationTime(a, b string) int {
 	return cmp.Or(strings.Compare(filepath.Base(a), filepath.Base(b)), strings.Compare(a, b))
 }
 
-// findMissingPoints finds the inherited values that follow the last one of their metric in the report.
-func (t *trial) findMissingPoints() {
+// loadMissingPoints finds the inherited values that follow the last one of their metric in the report.
+func (t *trial) loadMissingPoints() {
 	if t.missingPoints != nil {
 		return
 	}
@@ -84,7 +84,7 @@ func (t *trial) findMissingPoints() {
 
 // appendMissingPoints appends report lines for the missing values of a metric below a step.
 func (t *trial) appendMissingPoints(lines []byte, metric string, below int64) []byte {
-	t.findMissingPoints()
+	t.loadMissingPoints()
 	for _, p := range t.missingPoints[metric] {
 		if p.Step < below {
 			lines = protocol.AppendLogged(lines, p)
@@ -95,7 +95,7 @@ func (t *trial) appendMissingPoints(lines []byte, metric string, below int64) []
 
 // reportMissingPoints adds the missing values of the metrics that the ended attempt did not log, because it resumed after their last value.
 func (t *trial) reportMissingPoints() {
-	t.findMissingPoints()
+	t.loadMissingPoints()
 	var lines []byte
 	for _, metric := range slices.Sorted(maps.Keys(t.missingPoints)) {
 		if t.state.ToolByMetric[metric] == "" && len(t.missingPoints[metric]) > 0 {

@@ -58,29 +58,29 @@ func readScalars(f *os.File, offset int64) (scalars []protocol.Point, next int64
 	}
 	next = offset
 	for len(piece) >= recordHead {
-		size := binary.LittleEndian.Uint64(piece)
-		if binary.LittleEndian.Uint32(piece[8:]) != checksum(piece[:8]) || size > math.MaxInt32 {
+		eventSize := binary.LittleEndian.Uint64(piece)
+		if binary.LittleEndian.Uint32(piece[8:]) != checksum(piece[:8]) || eventSize > math.MaxInt32 {
 			return scalars, next, fmt.Errorf("%w at byte %d", errDamaged, next)
 		}
-		whole := recordHead + int64(size) + recordTail
-		if int64(len(piece)) < whole {
+		recordSize := recordHead + int64(eventSize) + recordTail
+		if int64(len(piece)) < recordSize {
 			if next > offset {
 				break // the next piece begins with it
 			}
-			if st.Size() < offset+whole { // it is still being written
+			if st.Size() < offset+recordSize { // it is still being written
 				return nil, offset, nil
 			}
-			if size > maxEvent {
-				return nil, offset + whole, nil
+			if eventSize > maxEvent {
+				return nil, offset + recordSize, nil
 			}
-			piece = make([]byte, whole)
+			piece = make([]byte, recordSize)
 			if _, err := f.ReadAt(piece, offset); err != nil {
 				return nil, offset, err
 			}
 		}
-		scalars = appendScalars(scalars, piece[recordHead:whole-recordTail])
-		piece = piece[whole:]
-		next += whole
+		scalars = appendScalars(scalars, piece[recordHead:recordSize-recordTail])
+		piece = piece[recordSize:]
+		next += recordSize
 	}
 	return scalars, next, nil
 }
@@ -183,15 +183,15 @@ const (
 // parseScalarTensor returns the number in a tensor without dimensions. TensorFlow 2 and Keras record scalars as such
 // tensors.
 func parseScalarTensor(tensor []byte) (v float64, ok bool) {
-	var kind uint64
-	var dimensions bool
+	var dataType uint64
+	var hasDimensions bool
 	var content []byte
 	forEachProtoField(tensor, func(field protowire.Number, value []byte, number uint64) {
 		switch field {
 		case 1: // dtype
-			kind = number
+			dataType = number
 		case 2: // tensor_shape
-			dimensions = len(value) > 0
+			hasDimensions = len(value) > 0
 		case 4: // the number as it is in memory
 			content = value
 		case 5, 6: // floats and doubles, packed or not
@@ -206,14 +206,14 @@ func parseScalarTensor(tensor []byte) (v float64, ok bool) {
 			content = binary.LittleEndian.AppendUint64(nil, number)
 		}
 	})
-	size := map[uint64]int{typeFloat: 4, typeInt32: 4, typeDouble: 8, typeInt64: 8}[kind]
-	if dimensions || size == 0 {
+	size := map[uint64]int{typeFloat: 4, typeInt32: 4, typeDouble: 8, typeInt64: 8}[dataType]
+	if hasDimensions || size == 0 {
 		return 0, false
 	}
 	if len(content) < size {
 		return 0, len(content) == 0 // a zero may be left out
 	}
-	switch kind {
+	switch dataType {
 	case typeFloat:
 		return shortestFloat64(binary.LittleEndian.Uint32(content)), true
 	case typeDouble:

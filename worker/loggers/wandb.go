@@ -23,8 +23,8 @@ type runFile struct {
 	reader *wandb.RunReader
 }
 
-// addRunFiles adds the trial's own run files among some paths, and returns the paths that are no run files.
-func (t *trial) addRunFiles(paths []string) (others []string) {
+// takeRunFiles adds the trial's own run files among some paths, and returns the paths that are no run files.
+func (t *trial) takeRunFiles(paths []string) (others []string) {
 	slices.Sort(paths) // by the time in their names
 	for _, path := range paths {
 		if !wandb.IsRunFile(path) {
@@ -33,14 +33,14 @@ func (t *trial) addRunFiles(paths []string) (others []string) {
 		}
 		// Links and copies give a run several paths.
 		isSame := func(r *runFile) bool { return filepath.Base(filepath.Dir(r.Path)) == filepath.Base(filepath.Dir(path)) }
-		if t.seenRuns[path] || slices.ContainsFunc(t.state.Runs, isSame) {
+		if t.isRunOwnerKnown[path] || slices.ContainsFunc(t.state.Runs, isSame) {
 			continue
 		}
 		needs, known := wandb.NeedsReading(path, t.WandbKey, exec.ArtifactDir(t.Dir))
-		if t.seenRuns == nil {
-			t.seenRuns = map[string]bool{}
+		if t.isRunOwnerKnown == nil {
+			t.isRunOwnerKnown = map[string]bool{}
 		}
-		t.seenRuns[path] = known
+		t.isRunOwnerKnown[path] = known
 		if needs {
 			t.state.Runs = append(t.state.Runs, &runFile{Path: path})
 			t.unsaved = true
@@ -67,19 +67,19 @@ func (t *trial) searchForRunFiles() {
 		}
 	}
 	for _, dir := range dirs {
-		t.addRunFiles(findLoggerFiles(dir, "", t.Began))
+		t.takeRunFiles(findLoggerFiles(dir, "", t.Began))
 	}
 }
 
 // followRunFiles adds what is new in the trial's run files to its report.
 func (t *trial) followRunFiles() {
 	var undecided []string // they were still empty, and may be closed by now
-	for path, decided := range t.seenRuns {
+	for path, decided := range t.isRunOwnerKnown {
 		if !decided {
 			undecided = append(undecided, path)
 		}
 	}
-	t.addRunFiles(undecided)
+	t.takeRunFiles(undecided)
 	for _, r := range t.state.Runs {
 		if err := t.followRun(r); err != nil && t.ended { // until then, the next poll tries again
 			t.watcher.Log.Warn("some metrics of the W&B client are not recorded", "attempt", t.Key, "file", r.Path, "err", err)

@@ -106,7 +106,7 @@ func (w *Watcher) Run(done <-chan struct{}) {
 	next := time.NewTimer(minPollInterval)
 	defer next.Stop()
 	var polledAt time.Time
-	var took time.Duration
+	var pollCost time.Duration
 	for {
 		select {
 		case <-done:
@@ -115,14 +115,14 @@ func (w *Watcher) Run(done <-chan struct{}) {
 		}
 		trials := w.trialsToPoll()
 		began := time.Now()
-		if began.Sub(polledAt) >= max(pollInterval(trials), pauseFactor*took) {
-			took = w.pollTrials(trials)
+		if began.Sub(polledAt) >= max(pollInterval(trials), pauseFactor*pollCost) {
+			pollCost = w.pollTrials(trials)
 			polledAt = time.Now()
 		}
 
 		checkBegan := time.Now()
-		again := w.checkOpenFiles(trials)
-		next.Reset(max(again, pauseFactor*time.Since(checkBegan)))
+		checkDelay := w.checkOpenFiles(trials)
+		next.Reset(max(checkDelay, pauseFactor*time.Since(checkBegan)))
 	}
 }
 
@@ -180,17 +180,17 @@ func (w *Watcher) pollTrials(trials []*trial) time.Duration {
 		leaders[i] = t.PID
 	}
 	thisHost.add(currentHostName())
-	var families map[int][]int
-	known := false
+	var pidsByLeader map[int][]int
+	hasAllPIDs := false
 	if !began.Before(w.nextListing) {
-		families, known = processesOf(leaders)
-		if !known { // a listing without /proc is slow, so it has its own pause and does not delay the metrics
+		pidsByLeader, hasAllPIDs = processesOf(leaders)
+		if !hasAllPIDs { // a listing without /proc is slow, so it has its own pause and does not delay the metrics
 			w.nextListing = time.Now().Add(pauseFactor * time.Since(began))
 			began = time.Now()
 		}
 	}
 	for _, t := range trials {
-		t.pollFiles(families[t.PID], known)
+		t.pollFiles(pidsByLeader[t.PID], hasAllPIDs)
 	}
 	return time.Since(began)
 }

@@ -86,18 +86,18 @@ func (m *Meter) Sample(now time.Time, trials []Trial) (due []Points, pause time.
 	}
 	runtime.LockOSThread() // its CPU time is what the sample costs
 	defer runtime.UnlockOSThread()
-	began := threadCPUTime()
+	cpuTimeBefore := threadCPUTime()
 	leaders := make([]int, len(trials))
 	for i, t := range trials {
 		leaders[i] = t.PID
 	}
-	families, known := exec.ProcessTrees(leaders)
+	pidsByLeader, hasProcessTrees := exec.ProcessTrees(leaders)
 
 	network := networkBytes()
 	elapsed := now.Sub(m.sampledAt).Seconds()
-	rate := -1.0 // bytes per second; negative if unknown
+	networkRate := -1.0 // bytes per second; negative if unknown
 	if !m.sampledAt.IsZero() && elapsed > 0 && m.networkBytes >= 0 && network >= m.networkBytes {
-		rate = float64(network-m.networkBytes) / elapsed
+		networkRate = float64(network-m.networkBytes) / elapsed
 	}
 	m.sampledAt, m.networkBytes = now, network
 
@@ -110,8 +110,8 @@ func (m *Meter) Sample(now time.Time, trials []Trial) (due []Points, pause time.
 			tu = &trialUsage{values: map[string]*accumulator{}, isAdopted: now.Sub(t.Began) > 2*Interval}
 		}
 		running[t.Ref] = tu
-		if known {
-			pids := families[t.PID]
+		if hasProcessTrees {
+			pids := pidsByLeader[t.PID]
 			tu.addProcessUsage(now, t, readCounters(pids))
 			if len(pids) == 1 || isMemoryDue || tu.values[sweeps.UsageMemory] == nil {
 				start := threadCPUTime()
@@ -119,8 +119,8 @@ func (m *Meter) Sample(now time.Time, trials []Trial) (due []Points, pause time.
 				memoryCost += threadCPUTime() - start
 			}
 		}
-		if rate >= 0 {
-			tu.add(sweeps.UsageNetwork, rate/mebi, elapsed)
+		if networkRate >= 0 {
+			tu.add(sweeps.UsageNetwork, networkRate/mebi, elapsed)
 		}
 		tu.addGPUUsage(t)
 		if points := tu.takeDuePoints(now, t); len(points) > 0 {
@@ -131,7 +131,7 @@ func (m *Meter) Sample(now time.Time, trials []Trial) (due []Points, pause time.
 	if isMemoryDue {
 		m.nextMemorySample = now.Add(pauseFactor * memoryCost)
 	}
-	return due, pauseFactor * (threadCPUTime() - began - memoryCost)
+	return due, pauseFactor * (threadCPUTime() - cpuTimeBefore - memoryCost)
 }
 
 const (
@@ -172,18 +172,18 @@ func (tu *trialUsage) addGPUUsage(t Trial) {
 	}
 	tu.gpuReadAt = t.GPUReadAt
 	tu.add(sweeps.UsageGPUs, t.GPUs, 1)
-	now := t.GPU()
-	if now.Busy != nil {
-		tu.add(sweeps.UsageGPU, *now.Busy, 1)
+	current := t.GPU()
+	if current.Busy != nil {
+		tu.add(sweeps.UsageGPU, *current.Busy, 1)
 	}
-	if now.Power != nil {
-		tu.add(sweeps.UsagePower, *now.Power, 1)
+	if current.Power != nil {
+		tu.add(sweeps.UsagePower, *current.Power, 1)
 	}
-	if now.Memory != nil {
-		tu.add(sweeps.UsageGPUMemory, *now.Memory/gibi, 1)
+	if current.Memory != nil {
+		tu.add(sweeps.UsageGPUMemory, *current.Memory/gibi, 1)
 	}
-	if now.Size != nil {
-		tu.add(sweeps.UsageGPUSize, *now.Size/gibi, 1)
+	if current.Size != nil {
+		tu.add(sweeps.UsageGPUSize, *current.Size/gibi, 1)
 	}
 }
 

@@ -173,13 +173,13 @@ func (a *artifacts) copyInheritedFiles(v *artifactVersion) error {
 
 // answerQuery answers a query about artifacts. The answer has everything that the client may ask for, as its versions
 // ask for different things. It is nil if the query is about something else.
-func (a *artifacts) answerQuery(name string, q query, project object, urlOf func(parts ...string) string) (object, error) {
-	if name == "ArtifactMembershipByName" || name == "ArtifactByName" {
+func (a *artifacts) answerQuery(operation string, q query, project object, urlOf func(parts ...string) string) (object, error) {
+	if operation == "ArtifactMembershipByName" || operation == "ArtifactByName" {
 		a.waitForVersion(q.firstString("name"))
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	view := func(v *artifactVersion) object { return a.versionObject(v, project, urlOf) }
+	toObject := func(v *artifactVersion) object { return a.versionObject(v, project, urlOf) }
 	v := a.byID(q.firstString("artifactID", "artifactManifestID", "artifact_id", "artifactId", "id"))
 	manifest := func(v *artifactVersion) object {
 		return object{"artifactManifest": object{"id": v.id(), "file": object{
@@ -187,41 +187,41 @@ func (a *artifacts) answerQuery(name string, q query, project object, urlOf func
 		}}}
 	}
 	switch {
-	case name == "CreateArtifact":
+	case operation == "CreateArtifact":
 		v, err := a.create(q)
 		if err != nil {
 			return nil, fmt.Errorf("keep the artifact %s: %w", q.firstString("artifactCollectionName"), err)
 		}
-		return object{"createArtifact": object{"artifact": view(v)}}, nil
-	case name == "CreateArtifactFiles":
+		return object{"createArtifact": object{"artifact": toObject(v)}}, nil
+	case operation == "CreateArtifactFiles":
 		return object{"createArtifactFiles": object{"files": a.uploadURLs(q.objectList("artifactFiles"), urlOf)}}, nil
-	case name == "ClientIDMapping":
+	case operation == "ClientIDMapping":
 		return a.answerIDMapping(q), nil
-	case strings.HasPrefix(name, "ArtifactMembership"), strings.HasPrefix(name, "GetArtifactMembership"), name == "ArtifactType", name == "ArtifactByName":
-		return a.answerByName(q, project, view), nil
+	case strings.HasPrefix(operation, "ArtifactMembership"), strings.HasPrefix(operation, "GetArtifactMembership"), operation == "ArtifactType", operation == "ArtifactByName":
+		return a.answerByName(q, project, toObject), nil
 	case v == nil:
 		return nil, nil
-	case name == "CreateArtifactManifest":
+	case operation == "CreateArtifactManifest":
 		return object{"createArtifactManifest": manifest(v)}, nil
-	case name == "UpdateArtifactManifest":
+	case operation == "UpdateArtifactManifest":
 		return object{"updateArtifactManifest": manifest(v)}, nil
-	case name == "CommitArtifact":
+	case operation == "CommitArtifact":
 		v.Complete = true
-		return object{"commitArtifact": object{"artifact": view(v)}}, errors.Join(a.copyInheritedFiles(v), a.save(v))
-	case name == "UseArtifact":
-		return object{"useArtifact": object{"artifact": view(v)}}, nil
-	case name == "LinkArtifact":
-		linked := object{"versionIndex": v.Number, "artifactMembership": membershipObject(view(v))}
+		return object{"commitArtifact": object{"artifact": toObject(v)}}, errors.Join(a.copyInheritedFiles(v), a.save(v))
+	case operation == "UseArtifact":
+		return object{"useArtifact": object{"artifact": toObject(v)}}, nil
+	case operation == "LinkArtifact":
+		linked := object{"versionIndex": v.Number, "artifactMembership": membershipObject(toObject(v))}
 		return object{"linkArtifact": linked, "result": linked}, nil
-	case name == "AddAliases":
+	case operation == "AddAliases":
 		v.addAliases(q)
 		return object{"result": object{"success": true}}, a.save(v)
-	case name == "UpdateArtifact":
+	case operation == "UpdateArtifact":
 		v.Description, v.Metadata = cmp.Or(q.firstString("description"), v.Description), cmp.Or(q.firstString("metadata"), v.Metadata)
-		updated := object{"artifact": view(v)}
+		updated := object{"artifact": toObject(v)}
 		return object{"updateArtifact": updated, "result": updated}, a.save(v)
-	case strings.HasPrefix(name, "Artifact"), name == "FetchArtifactManifest":
-		return object{"artifact": view(v)}, nil
+	case strings.HasPrefix(operation, "Artifact"), operation == "FetchArtifactManifest":
+		return object{"artifact": toObject(v)}, nil
 	}
 	return nil, nil
 }
@@ -240,7 +240,7 @@ func (a *artifacts) answerIDMapping(q query) object {
 }
 
 // answerByName answers a query that identifies a version by its name and alias.
-func (a *artifacts) answerByName(q query, project object, view func(*artifactVersion) object) object {
+func (a *artifacts) answerByName(q query, project object, toObject func(*artifactVersion) object) object {
 	wanted := q.firstString("name")
 	if collection := q.firstString("collection"); collection != "" {
 		wanted = collection + ":" + q.firstString("alias")
@@ -249,8 +249,8 @@ func (a *artifacts) answerByName(q query, project object, view func(*artifactVer
 	maps.Copy(result, project)
 	v := a.byName(wanted)
 	if v != nil {
-		result["artifact"], result["artifactCollectionMembership"] = view(v), membershipObject(view(v))
-		result["artifactCollection"] = object{"__typename": "ArtifactSequence", "name": v.Name, "artifactMembership": membershipObject(view(v))}
+		result["artifact"], result["artifactCollectionMembership"] = toObject(v), membershipObject(toObject(v))
+		result["artifactCollection"] = object{"__typename": "ArtifactSequence", "name": v.Name, "artifactMembership": membershipObject(toObject(v))}
 	}
 	return object{"project": result}
 }

@@ -51,16 +51,16 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 	if !decodeRequest(w, r, t, &q) {
 		return
 	}
-	name := ""
+	operation := ""
 	if m := operationPattern.FindStringSubmatch(q.Query); m != nil {
-		name = m[1]
+		operation = m[1]
 	} else if strings.Contains(q.Query, "viewer") { // old clients check their key so
-		name = "Viewer"
+		operation = "Viewer"
 	}
 	if input, ok := q.Variables["input"].(object); ok {
 		q.Variables = input
 	}
-	text := func(variable, otherwise string) string { return cmp.Or(q.Variables.firstString(variable), otherwise) }
+	variableOr := func(variable, otherwise string) string { return cmp.Or(q.Variables.firstString(variable), otherwise) }
 	urlOf := func(parts ...string) string {
 		u := url.URL{Scheme: "http", Host: r.Host, Path: "/" + r.PathValue("trial") + "/" + strings.Join(parts, "/")}
 		return u.String()
@@ -68,21 +68,21 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 	entity := object{"id": "swath", "name": cmp.Or(q.Variables.firstString("entity", "entityName"), "swath")}
 	project := object{"id": "swath", "internalId": "swath", "name": cmp.Or(q.Variables.firstString("project", "projectName"), "swath"), "entity": entity}
 	var data object
-	switch name {
+	switch operation {
 	case "Viewer", "GetDefaultEntity":
 		data = object{"viewer": object{
 			"id": "swath", "entity": "swath", "username": "swath", "email": "", "flags": "{}", "teams": object{"edges": []any{}},
 		}}
 	case "UpsertBucket":
-		run := text("name", text("id", "run"))
+		run := variableOr("name", variableOr("id", "run"))
 		data = object{"upsertBucket": object{"inserted": true, "bucket": object{
-			"id": run, "name": run, "displayName": text("displayName", run), "description": "", "config": "{}", "sweepName": text("sweep", ""),
+			"id": run, "name": run, "displayName": variableOr("displayName", run), "description": "", "config": "{}", "sweepName": variableOr("sweep", ""),
 			"project": project, "historyLineCount": 0,
 		}}}
 	case "ServerFeaturesQuery":
 		data = object{"serverInfo": object{"features": []any{}}}
 	case "RunResumeStatus":
-		data = object{"model": object{"id": "swath", "name": project["name"], "entity": entity, "bucket": t.resumeStatus(text("name", "run"))}}
+		data = object{"model": object{"id": "swath", "name": project["name"], "entity": entity, "bucket": t.resumeStatus(variableOr("name", "run"))}}
 	case "RunStoppedStatus": // the answers of handleFileStream say whether the run should stop
 		data = object{"project": object{"run": object{"stopped": false}}}
 	case "CreateRunFiles":
@@ -90,24 +90,24 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 		names, _ := q.Variables["files"].([]any)
 		for _, n := range names {
 			if n, ok := n.(string); ok {
-				files = append(files, object{"name": n, "uploadUrl": urlOf("upload", text("run", "run"), n)})
+				files = append(files, object{"name": n, "uploadUrl": urlOf("upload", variableOr("run", "run"), n)})
 			}
 		}
-		data = object{"createRunFiles": object{"runID": text("run", "run"), "uploadHeaders": []any{}, "files": files}}
+		data = object{"createRunFiles": object{"runID": variableOr("run", "run"), "uploadHeaders": []any{}, "files": files}}
 	case "UpsertSweep":
 		data = object{"upsertSweep": object{"configValidationWarnings": []any{}, "sweep": object{"name": "swath", "project": project}}}
 	case "CreateAgent":
 		data = object{"createAgent": object{"agent": object{"id": "swath"}}}
 	case "Heartbeat":
-		commands := s.agentCommands(r.PathValue("trial"), text("runState", "{}"))
+		commands := s.agentCommands(r.PathValue("trial"), variableOr("runState", "{}"))
 		data = object{"agentHeartbeat": object{"agent": object{"id": "swath"}, "commands": commands}}
 	default:
 		switch {
-		case t != nil && (name == "Run" || name == "RunFiles"):
+		case t != nil && (operation == "Run" || operation == "RunFiles"):
 			data = t.answerRestoreQuery(q.Variables, project, urlOf)
 		case t != nil:
 			var err error
-			if data, err = t.artifacts.answerQuery(name, q.Variables, project, urlOf); err != nil {
+			if data, err = t.artifacts.answerQuery(operation, q.Variables, project, urlOf); err != nil {
 				writeJSON(w, errorResponse(err.Error()))
 				return
 			}
@@ -117,7 +117,7 @@ func (s *Server) answerQuery(w http.ResponseWriter, r *http.Request) {
 		}
 		types := typeProbePattern.FindAllStringSubmatch(q.Query, -1)
 		if types == nil {
-			writeJSON(w, errorResponse("swath does not support "+name))
+			writeJSON(w, errorResponse("swath does not support "+operation))
 			return
 		}
 		data = object{}

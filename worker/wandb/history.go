@@ -159,21 +159,21 @@ func (r *run) flushSummary() []byte {
 	}
 	metrics := map[string]string{}
 	flattenMetrics(metrics, "", fields)
-	return r.formatReportLines(r.newSummaryMetrics(metrics), fields["_timestamp"])
+	return r.formatReportLines(r.takeChangedSummaryMetrics(metrics), fields["_timestamp"])
 }
 
-// newSummaryMetrics removes a summary's metrics that are in the history or have not changed.
-func (r *run) newSummaryMetrics(metrics map[string]string) map[string]string {
+// takeChangedSummaryMetrics removes a summary's metrics that are in the history or have not changed.
+func (r *run) takeChangedSummaryMetrics(metrics map[string]string) map[string]string {
 	maps.DeleteFunc(metrics, func(name, value string) bool {
-		for whole := name; ; { // val.loss.min, then val.loss, then val
-			if r.historyMetrics[whole] {
+		for prefix := name; ; { // val.loss.min, then val.loss, then val
+			if r.historyMetrics[prefix] {
 				return true
 			}
-			dot := strings.LastIndexByte(whole, '.')
+			dot := strings.LastIndexByte(prefix, '.')
 			if dot < 0 {
 				return r.summary[name] == value
 			}
-			whole = whole[:dot]
+			prefix = prefix[:dot]
 		}
 	})
 	maps.Copy(r.summary, metrics)
@@ -186,13 +186,13 @@ func (r *run) formatReportLines(metrics map[string]string, time json.RawMessage)
 		return nil
 	}
 	names := slices.Sorted(maps.Keys(metrics))
-	at := map[string]string{}
+	stepByMetric := map[string]string{}
 	for _, name := range names {
-		at[name] = r.steps.stepOf(name, metrics, string(r.step))
+		stepByMetric[name] = r.steps.stepOf(name, metrics, string(r.step))
 	}
 	var b []byte
 	for len(names) > 0 {
-		step := at[names[0]]
+		step := stepByMetric[names[0]]
 		b = append(b, '{')
 		if step != "" {
 			b = fmt.Appendf(b, `"step": %s, `, step)
@@ -203,7 +203,7 @@ func (r *run) formatReportLines(metrics map[string]string, time json.RawMessage)
 		b = append(b, `"metrics": {`...)
 		var others []string // the metrics that have other steps get a line of their own
 		for i, name := range names {
-			if at[name] != step {
+			if stepByMetric[name] != step {
 				others = append(others, name)
 				continue
 			}

@@ -93,7 +93,7 @@ func (r *RunReader) convertToReportLines(record wandbfile.Record) []byte {
 	case wandbfile.Metric:
 		r.run.steps.defineMetric(record.Name, record.StepMetric)
 	case wandbfile.History:
-		metrics, time := r.run.metricsOf(record.Items)
+		metrics, time := r.run.decodeMetricsAndStep(record.Items)
 		for name := range metrics {
 			r.run.historyMetrics[name] = true
 		}
@@ -108,12 +108,12 @@ func (r *RunReader) convertToReportLines(record wandbfile.Record) []byte {
 
 // Summary returns the lines for the metrics that only the summary has. Call it after the whole history was read.
 func (r *RunReader) Summary() []byte {
-	metrics, time := r.run.metricsOf(slices.Collect(maps.Values(r.summary)))
-	return r.run.formatReportLines(r.run.newSummaryMetrics(metrics), time)
+	metrics, time := r.run.decodeMetricsAndStep(slices.Collect(maps.Values(r.summary)))
+	return r.run.formatReportLines(r.run.takeChangedSummaryMetrics(metrics), time)
 }
 
-// metricsOf returns the metrics among the items and their time, and stores their step in the run.
-func (r *run) metricsOf(items []wandbfile.Item) (metrics map[string]string, time json.RawMessage) {
+// decodeMetricsAndStep returns the metrics among the items and their time, and stores their step in the run.
+func (r *run) decodeMetricsAndStep(items []wandbfile.Item) (metrics map[string]string, time json.RawMessage) {
 	metrics = map[string]string{}
 	var media []string // the names of images and the like, whose parts are no metrics
 	for _, it := range items {

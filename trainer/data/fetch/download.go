@@ -105,14 +105,14 @@ func (d *download) openPart() error {
 			_ = f.Close() // nothing was written
 			return fmt.Errorf("another fetch seems to be writing %s (%w); hint: wait for it to finish", d.partPath(), err)
 		}
-		mine, err := f.Stat()
+		opened, err := f.Stat()
 		if err != nil {
 			_ = f.Close() // nothing was written
 			return err
 		}
 		// Another fetch may have held the lock and renamed the file meanwhile. Then f is the final file, and must
 		// not be written to.
-		if there, err := os.Stat(d.partPath()); err != nil || !os.SameFile(mine, there) {
+		if atPath, err := os.Stat(d.partPath()); err != nil || !os.SameFile(opened, atPath) {
 			_ = f.Close() // nothing was written
 			switch present, err := d.isComplete(); {
 			case err != nil:
@@ -122,7 +122,7 @@ func (d *download) openPart() error {
 			}
 			continue
 		}
-		d.part, d.partBytes = f, mine.Size()
+		d.part, d.partBytes = f, opened.Size()
 		if size := d.file.bytes; size > 0 && d.partBytes > size { // not a part of this file
 			return d.truncatePart()
 		}
@@ -139,19 +139,19 @@ func (d *download) transferWithRetries(ctx context.Context) error {
 	if d.partBytes > 0 && d.partBytes == d.file.bytes {
 		return nil // an earlier call was stopped just before it verified the part
 	}
-	wait := d.pause
+	backoff := d.pause
 	maxPartBytes := d.partBytes
 	for failures := 0; ; {
 		err := d.requestMissingBytes(ctx)
 		if err == nil {
 			return nil
 		}
-		kept := ""
+		resumeNote := ""
 		if d.partBytes > 0 {
-			kept = fmt.Sprintf("; %s of %s bytes are kept in %s, and the next fetch resumes from there", formatCount(d.partBytes), formatCount(d.total), d.partPath())
+			resumeNote = fmt.Sprintf("; %s of %s bytes are kept in %s, and the next fetch resumes from there", formatCount(d.partBytes), formatCount(d.total), d.partPath())
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("download %s: interrupted: %w%s", d.url, context.Cause(ctx), kept)
+			return fmt.Errorf("download %s: interrupted: %w%s", d.url, context.Cause(ctx), resumeNote)
 		}
 		if p := (permanentError{}); errors.As(err, &p) {
 			return fmt.Errorf("download %s: %w", d.url, p.error)
@@ -161,17 +161,17 @@ func (d *download) transferWithRetries(ctx context.Context) error {
 		if d.partBytes > maxPartBytes {
 			maxPartBytes = d.partBytes
 			failures = 0
-			wait = d.pause
+			backoff = d.pause
 		}
 		failures++
 		if failures >= maxAttempts {
-			return fmt.Errorf("download %s: gave up after %d attempts: %w%s; hint: try again later or from a mirror (--url)", d.url, failures, err, kept)
+			return fmt.Errorf("download %s: gave up after %d attempts: %w%s; hint: try again later or from a mirror (--url)", d.url, failures, err, resumeNote)
 		}
-		pause := wait
+		pause := backoff
 		if r := (retryAfterError{}); errors.As(err, &r) && r.wait > pause {
 			pause = min(r.wait, maxPause)
 		}
-		wait = min(2*wait, maxPause)
+		backoff = min(2*backoff, maxPause)
 		select {
 		case <-ctx.Done():
 		case <-time.After(pause):
@@ -242,18 +242,18 @@ func (d *download) handleResponseHeader(response *http.Response) error {
 	default:
 		return permanentError{fmt.Errorf("the server answered %s; hint: if the file has moved, specify another source with --url", response.Status)}
 	}
-	if want := d.file.bytes; want > 0 && d.total < 0 {
-		d.total = want
-	} else if want > 0 && d.total != want {
-		return permanentError{fmt.Errorf("the server offers %s bytes, but the published file has %s; hint: specify another source with --url", formatCount(d.total), formatCount(want))}
+	if publishedBytes := d.file.bytes; publishedBytes > 0 && d.total < 0 {
+		d.total = publishedBytes
+	} else if publishedBytes > 0 && d.total != publishedBytes {
+		return permanentError{fmt.Errorf("the server offers %s bytes, but the published file has %s; hint: specify another source with --url", formatCount(d.total), formatCount(publishedBytes))}
 	}
 	if err := d.writeVersion(response); err != nil {
 		return permanentError{err}
 	}
 	if d.total >= 0 {
-		lack := d.total - d.partBytes
-		if free, _, known := d.space(filepath.Dir(d.path)); known && lack+reservedBytes > free {
-			return permanentError{fmt.Errorf("%s needs %s more bytes, but its disk has %s free; hint: free some space, or specify another directory with --data", d.path, formatCount(lack), formatCount(free))}
+		missingBytes := d.total - d.partBytes
+		if free, _, known := d.space(filepath.Dir(d.path)); known && missingBytes+reservedBytes > free {
+			return permanentError{fmt.Errorf("%s needs %s more bytes, but its disk has %s free; hint: free some space, or specify another directory with --data", d.path, formatCount(missingBytes), formatCount(free))}
 		}
 	}
 	return nil
@@ -302,7 +302,7 @@ func (d *download) verifyAndRename() error {
 		return withCleanupError(fmt.Errorf("the download from %s is corrupted or is another file: %s bytes with sha256 %s, want %s; it was removed; "+
 			"hint: fetch again, or specify another source with --url", d.url, formatCount(d.partBytes), sum, d.file.sha256), d.removePart())
 	}
-	d.releasePart()
+	d.closePartOnWindows()
 	if err := fileio.Rename(d.partPath(), d.path); err != nil {
 		return err
 	}
@@ -310,9 +310,9 @@ func (d *download) verifyAndRename() error {
 	return nil
 }
 
-// releasePart closes the part on Windows, which cannot rename or remove an open file. Other systems must keep its lock
+// closePartOnWindows closes the part on Windows, which cannot rename or remove an open file. Other systems must keep its lock
 // until it has lost its name.
-func (d *download) releasePart() {
+func (d *download) closePartOnWindows() {
 	if runtime.GOOS == "windows" {
 		_ = d.part.Close() // it was synced, or is of no use
 	}
@@ -330,7 +330,7 @@ func (d *download) truncatePart() error {
 func (d *download) removePart() error {
 	d.partBytes = 0
 	d.removeVersion()
-	d.releasePart()
+	d.closePartOnWindows()
 	if err := os.Remove(d.partPath()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -351,12 +351,12 @@ func classifyError(ctx context.Context, err error) error {
 		return cause
 	}
 	var (
-		dns  *net.DNSError
-		cert *tls.CertificateVerificationError
-		bad  *url.Error
+		dns    *net.DNSError
+		cert   *tls.CertificateVerificationError
+		urlErr *url.Error
 	)
-	if errors.As(err, &bad) {
-		err = bad.Err // the caller adds the address
+	if errors.As(err, &urlErr) {
+		err = urlErr.Err // the caller adds the address
 	}
 	switch {
 	case errors.As(err, &dns) && dns.IsNotFound:

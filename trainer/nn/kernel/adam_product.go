@@ -16,7 +16,7 @@ func AdamProduct(w, m, v []float32, ld, rows, cols, k int, a []float32, lda int,
 	checkSameLength("AdamProduct", len(w), len(m), len(v))
 	p := product{transA: true, m: rows, n: cols, k: k, alpha: 1, a: a, lda: lda, b: b, ldb: ldb, c: w, ldc: ld}
 	p.check()
-	countProduct(rows, cols, k)
+	recordProductFLOPs(rows, cols, k)
 	s, threads := active.Load(), Threads()
 	u := &adamUpdate{w: w, m: m, v: v, ld: ld, constants: constants, adam: s.adam}
 	if s.adamProduct != nil && s.adamProduct(p, u, threads) {

@@ -10,7 +10,7 @@ import (
 // after head; a row of y has the outputs of the heads. Errors are those of [Gemm] and [Softmax].
 func Attention(y, qkv []float32, tokens, heads, width int) {
 	h := newHeads("Attention", len(y), len(qkv), tokens, heads, width)
-	countProduct(h.batch*heads*tokens, tokens, 2*width)
+	recordProductFLOPs(h.batch*heads*tokens, tokens, 2*width)
 	attention := active.Load().attention
 	h.eachHead(func(image, i int) {
 		head, at := h.head(qkv, image, i), h.outputOffset(image, i)
@@ -24,7 +24,7 @@ func Attention(y, qkv []float32, tokens, heads, width int) {
 func AttentionGrad(dqkv, dy, qkv []float32, tokens, heads, width int) {
 	checkSameLength("AttentionGrad", len(dqkv), len(qkv))
 	h := newHeads("AttentionGrad", len(dy), len(qkv), tokens, heads, width)
-	countProduct(h.batch*heads*tokens, tokens, 4*width)
+	recordProductFLOPs(h.batch*heads*tokens, tokens, 4*width)
 	grad := active.Load().attentionGrad
 	h.eachHead(func(image, i int) {
 		head, at := h.head(qkv, image, i), h.outputOffset(image, i)

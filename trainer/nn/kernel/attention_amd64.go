@@ -40,24 +40,24 @@ func (f *fusedAttention) eachColumnBlock(n int, do func(w *fusedWidth, from, col
 // product sets C, m×n, to A·B, with A[r,l] at a[r·rs+l·ks], and fetches from ahead meanwhile.
 func (f *fusedAttention) product(m, n, k int, a []float32, rs, ks int, b []float32, bs int, c []float32, ldc int, ahead []float32) {
 	f.eachColumnBlock(n, func(w *fusedWidth, j, cols int) {
-		done := 0
-		rows := func(t narrowTile, from, n int) {
+		rowsDone := 0
+		multiplyRows := func(t narrowTile, from, n int) {
 			fetch, stride := &b[j], 0
 			if len(ahead) > 0 {
 				fetch, stride, ahead = &ahead[0], 4*cacheLine, nil
 			}
 			t.product(n, k, &a[from*rs], rs, ks, &b[j], bs, cols, &c[from*ldc+j], ldc, fetch, stride)
-			done = from + n
+			rowsDone = from + n
 		}
 		for i, t := range w.tiles {
-			if n := (m - done) / t.rows * t.rows; n > 0 {
-				rows(t, done, n)
+			if n := (m - rowsDone) / t.rows * t.rows; n > 0 {
+				multiplyRows(t, rowsDone, n)
 			}
-			switch rest := m - done; {
+			switch rest := m - rowsDone; {
 			case rest == 0:
 				return
 			case m >= t.rows && rest > w.tiles[i+1].rows:
-				rows(t, m-t.rows, t.rows) // computes some rows again, which is faster than several lower tiles
+				multiplyRows(t, m-t.rows, t.rows) // computes some rows again, which is faster than several lower tiles
 				return
 			}
 		}

@@ -126,8 +126,8 @@ var (
 )
 
 // pack packs n rows or columns into strips, with k terms each.
-func (x tilePacker) pack(dst []float32, strip int, along bool, k, n int, src []float32, ld int) {
-	if along {
+func (x tilePacker) pack(dst []float32, strip int, contiguous bool, k, n int, src []float32, ld int) {
+	if contiguous {
 		for j := 0; j < n; j += tileSide {
 			x.packContiguous(&dst[j/tileSide*strip], &src[j*ld], ld, k, min(tileSide, n-j))
 		}
@@ -162,7 +162,7 @@ func multiplyTiles(m, n, k int, a []float32, as int, b []float32, bs int, c []fl
 // multiplyTileBlocks computes blocks of rows×cols of C side by side, each of at most two tiles each way. It returns the part of next
 // that it has not prefetched.
 func multiplyTileBlocks(rows, cols, steps int, a *float32, as int, b *float32, bs int, c *float32, ldc, blocks int, add bool, next []float32) []float32 {
-	sizes := tileSizes(rows, cols)
+	sizes := amxTileConfig(rows, cols)
 	ahead, end := c, c
 	if len(next) > 0 {
 		ahead, end = &next[0], &next[len(next)-1]
@@ -180,9 +180,9 @@ func multiplyTileBlocks(rows, cols, steps int, a *float32, as int, b *float32, b
 	return next[min(len(next), steps*blocks*fetchLines*cacheLine):]
 }
 
-// tileSizes is what LDTILECFG takes for products of rows×cols of C, at most two tiles each way: for each tile the bytes of
+// amxTileConfig is what LDTILECFG takes for products of rows×cols of C, at most two tiles each way: for each tile the bytes of
 // a row, and how many rows.
-func tileSizes(rows, cols int) (s [64]uint8) {
+func amxTileConfig(rows, cols int) (s [64]uint8) {
 	s[0] = 1 // the palette: eight tiles of 16 rows of 64 bytes
 	set := func(tile, rows, words int) {
 		if rows > 0 && words > 0 {

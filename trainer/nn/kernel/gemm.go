@@ -53,7 +53,7 @@ func gemm(threads int, p product) {
 		p.reportAllRowsDone(threads)
 		return
 	}
-	countProduct(p.m, p.n, p.k)
+	recordProductFLOPs(p.m, p.n, p.k)
 	active.Load().gemm(p, threads)
 }
 

@@ -16,12 +16,12 @@ type panel struct {
 
 	// packedB holds op(B): one block of terms after the other, each with the slivers from firstPacked on. If B is read in
 	// place (directB), only the last sliver is packed, and only if it is not full. Its first column is edge.
-	packedB []float32
-	first   int
-	edge    int
-	directB bool
-	directA bool // full slivers of A are read in place too
-	blocksA bool // A is packed in blocks of rows, which the micro-kernel reads only beside packed B; otherwise, in columns
+	packedB     []float32
+	firstPacked int
+	edge        int
+	directB     bool
+	directA     bool // full slivers of A are read in place too
+	blocksA     bool // A is packed in blocks of rows, which the micro-kernel reads only beside packed B; otherwise, in columns
 
 	packs int
 
@@ -41,30 +41,30 @@ func (t *tile) newPanel(p product, threads int) panel {
 	b.directA = p.n <= 2*t.nr && p.lda%512 != 0
 	b.blocksA = !p.transA && !b.directB
 
-	slivers := ceilDiv(p.n, t.nr)
+	sliversOfB := ceilDiv(p.n, t.nr)
 	b.edge = p.n / t.nr * t.nr
 	if b.directB {
-		b.first = b.edge / t.nr
+		b.firstPacked = b.edge / t.nr
 	}
 	switch {
-	case slivers == b.first: // all of B is read in place
+	case sliversOfB == b.firstPacked: // all of B is read in place
 	case p.transB:
-		b.packs = slivers - b.first
+		b.packs = sliversOfB - b.firstPacked
 	default:
 		b.packs = ceilDiv(p.k, packDepth)
 	}
 
 	// Rows are shared among tasks in blocks, and columns too where there are few rows; then A is packed once for
 	// each block of columns.
-	slabs := ceilDiv(p.m, t.mr)
-	b.blockRows = balancedPartSize(slabs, max(4, min(blockSize/(p.k*t.mr), max(8, slabs/wantTasks)))) * t.mr
+	sliversOfA := ceilDiv(p.m, t.mr)
+	b.blockRows = balancedPartSize(sliversOfA, max(4, min(blockSize/(p.k*t.mr), max(8, sliversOfA/wantTasks)))) * t.mr
 	if p.done != nil { // the rows are to be in the cache when done gets them
 		b.blockRows = min(b.blockRows, max(4, t.stripSize/(p.n*t.mr))*t.mr)
 	}
 	rowTasks := ceilDiv(p.m, b.blockRows)
 	b.blockCols = p.n
-	if n := min(wantTasks/rowTasks, slivers/4); n > 1 && threads > 1 {
-		b.blockCols = ceilDiv(slivers, n) * t.nr
+	if n := min(wantTasks/rowTasks, sliversOfB/4); n > 1 && threads > 1 {
+		b.blockCols = ceilDiv(sliversOfB, n) * t.nr
 	}
 	b.colTasks = ceilDiv(p.n, b.blockCols)
 	b.tasks = rowTasks * b.colTasks
@@ -96,7 +96,7 @@ func (p *product) regionB() region {
 // compute packs op(B) and computes C.
 func (b *panel) compute() {
 	if b.packs > 0 {
-		buf := getScratch(b.k * (ceilDiv(b.n, b.nr) - b.first) * b.nr)
+		buf := getScratch(b.k * (ceilDiv(b.n, b.nr) - b.firstPacked) * b.nr)
 		defer buf.put()
 		b.packedB = buf.x
 	}
@@ -122,7 +122,7 @@ func (b panel) computeInParallel() {
 // pack does one of the packs.
 func (b *panel) pack(i int) {
 	if b.transB {
-		b.packSliverB(b.first + i)
+		b.packSliverB(b.firstPacked + i)
 	} else {
 		b.packRowsB(i*packDepth, min((i+1)*packDepth, b.k))
 	}
@@ -132,13 +132,13 @@ func (b *panel) pack(i int) {
 func (b *panel) runTask(i int) {
 	row, col := i/b.colTasks*b.blockRows, i%b.colTasks*b.blockCols
 	row1, col1 := min(row+b.blockRows, b.m), min(col+b.blockCols, b.n)
-	a := b.prefetch
-	if next := row + b.threads*b.blockRows; a == nil && next < b.m && b.colTasks == 1 && !b.directA {
+	ahead := b.prefetch
+	if next := row + b.threads*b.blockRows; ahead == nil && next < b.m && b.colTasks == 1 && !b.directA {
 		// Most likely this goroutine's next task, as all take about as long.
 		calls := (row1 - row) / b.mr * ceilDiv(b.n, b.nr) * ceilDiv(b.k, b.depth)
-		a = newPrefetcher(calls, b.regionA(next, min(next+b.blockRows, b.m)))
+		ahead = newPrefetcher(calls, b.regionA(next, min(next+b.blockRows, b.m)))
 	}
-	b.computeBlock(row, row1, col, col1, a)
+	b.computeBlock(row, row1, col, col1, ahead)
 	if b.done != nil {
 		b.done(row, row1)
 	}
@@ -146,25 +146,25 @@ func (b *panel) runTask(i int) {
 
 // packRowsB packs the terms l to end of op(B) = B, all slivers.
 func (b *panel) packRowsB(l, end int) {
-	slivers := ceilDiv(b.n, b.nr) - b.first
-	cols := b.n - b.first*b.nr
+	slivers := ceilDiv(b.n, b.nr) - b.firstPacked
+	cols := b.n - b.firstPacked*b.nr
 	for l < end { // up to the end of the chunk or of the block of terms
 		block := l / b.depth * b.depth
-		high := min(b.depth, b.k-block)
-		k := min(end, block+high) - l
-		b.tile.packB(&b.packedB[(block*slivers+l-block)*b.nr], high*b.nr, &b.product.b[l*b.ldb+b.first*b.nr], b.ldb, k, cols/b.nr, cols%b.nr)
+		terms := min(b.depth, b.k-block)
+		k := min(end, block+terms) - l
+		b.tile.packB(&b.packedB[(block*slivers+l-block)*b.nr], terms*b.nr, &b.product.b[l*b.ldb+b.firstPacked*b.nr], b.ldb, k, cols/b.nr, cols%b.nr)
 		l += k
 	}
 }
 
 // packSliverB packs sliver j of op(B) = Bᵀ, all terms.
 func (b *panel) packSliverB(j int) {
-	slivers := ceilDiv(b.n, b.nr) - b.first
+	slivers := ceilDiv(b.n, b.nr) - b.firstPacked
 	cols := min(b.nr, b.n-j*b.nr)
 	for l := 0; l < b.k; l += b.depth {
 		k := min(b.depth, b.k-l)
 		for v := 0; v < cols; v += b.lanes {
-			b.packCols(&b.packedB[(l*slivers+(j-b.first)*k)*b.nr+v], b.nr, &b.product.b[(j*b.nr+v)*b.ldb+l], b.ldb, k, min(b.lanes, cols-v))
+			b.packCols(&b.packedB[(l*slivers+(j-b.firstPacked)*k)*b.nr+v], b.nr, &b.product.b[(j*b.nr+v)*b.ldb+l], b.ldb, k, min(b.lanes, cols-v))
 		}
 	}
 }
@@ -182,13 +182,13 @@ func (b *panel) sliverB(j, l, k int) (start *float32, stride int) {
 }
 
 // computeBlock computes rows i0 to i1 and columns j0 to j1 of C, and prefetches meanwhile.
-func (b *panel) computeBlock(i0, i1, j0, j1 int, a *prefetcher) {
+func (b *panel) computeBlock(i0, i1, j0, j1 int, ahead *prefetcher) {
 	mr := b.mr
-	sliver := mr*b.depth + b.lanes // packing may run over the end by a vector
+	sliverLen := mr*b.depth + b.lanes // packing may run over the end by a vector
 	slivers := ceilDiv(i1-i0, mr)
-	buf := getScratch(ceilDiv(b.k, b.depth) * slivers * sliver)
+	buf := getScratch(ceilDiv(b.k, b.depth) * slivers * sliverLen)
 	defer buf.put()
-	b.packRowsA(buf.x, sliver, i0, i1)
+	b.packRowsA(buf.x, sliverLen, i0, i1)
 	beta := b.beta
 	strip := b.stripWidth(j1-j0, b.depth)
 	rsPacked, ksPacked := 1, mr
@@ -197,10 +197,10 @@ func (b *panel) computeBlock(i0, i1, j0, j1 int, a *prefetcher) {
 	}
 	for l := 0; l < b.k; l += b.depth {
 		k := min(b.depth, b.k-l)
-		packed := buf.x[l/b.depth*slivers*sliver:]
+		packed := buf.x[l/b.depth*slivers*sliverLen:]
 		for jb := j0; jb < j1; jb += strip {
 			for i := i0; i < i1; i += mr {
-				ap, rs, ks := &packed[(i-i0)/mr*sliver], rsPacked, ksPacked
+				ap, rs, ks := &packed[(i-i0)/mr*sliverLen], rsPacked, ksPacked
 				if b.directA && i1-i >= mr {
 					ap, rs, ks = b.elementA(i, l)
 				}
@@ -208,7 +208,7 @@ func (b *panel) computeBlock(i0, i1, j0, j1 int, a *prefetcher) {
 					cols := min(b.nr, j1-j)
 					kernel := b.kernels[(cols-1)/b.lanes]
 					bp, bs := b.sliverB(j, l, k)
-					fetch, stride := a.nextPiece(k/fetchSteps, bp)
+					fetch, stride := ahead.nextPiece(k/fetchSteps, bp)
 					kernel(k, ap, rs, ks, bp, bs, &b.c[i*b.ldc+j], b.ldc, min(mr, i1-i), cols, b.alpha, beta, fetch, stride)
 				}
 			}

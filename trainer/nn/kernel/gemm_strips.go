@@ -61,9 +61,9 @@ func (t *tile) stripDepth(l, k int) int {
 	return min(t.blockDepth(end-first), end-l)
 }
 
-// adamStrips applies u with the gradient p, unless p has too many terms, and reports whether it did. The weights and
+// tryAdamInStrips applies u with the gradient p, unless p has too many terms, and reports whether it did. The weights and
 // moments of a block are prefetched while its gradient is computed.
-func (t *tile) adamStrips(p product, u *adamUpdate, threads int) (applied bool) {
+func (t *tile) tryAdamInStrips(p product, u *adamUpdate, threads int) (applied bool) {
 	if p.k > maxDepth {
 		return false
 	}

@@ -42,7 +42,7 @@ func GemmPacked(m, n, k int, a []float32, lda int, b []float32, c []float32, ldc
 	checkMatrix("A", a, m, k, lda)
 	checkMatrix("C", c, m, n, ldc)
 	if m > 0 && n > 0 {
-		countProduct(m, n, k)
+		recordProductFLOPs(m, n, k)
 		s.gemmPacked(m, n, k, a, lda, b, c, ldc)
 	}
 }

@@ -12,9 +12,9 @@ func (t *tile) packRows(dst []float32, transB bool, k, n, lo, hi int, b []float3
 	if !transB {
 		for l := lo; l < hi; { // up to the end of a block of terms
 			block := l / depth * depth
-			high := min(depth, k-block)
-			rows := min(hi, block+high) - l
-			t.packB(&dst[block*width+(l-block)*t.nr], high*t.nr, &b[(l-lo)*ldb], ldb, rows, n/t.nr, n%t.nr)
+			terms := min(depth, k-block)
+			rows := min(hi, block+terms) - l
+			t.packB(&dst[block*width+(l-block)*t.nr], terms*t.nr, &b[(l-lo)*ldb], ldb, rows, n/t.nr, n%t.nr)
 			l += rows
 		}
 		return
@@ -22,9 +22,9 @@ func (t *tile) packRows(dst []float32, transB bool, k, n, lo, hi int, b []float3
 	for j := lo; j < hi; j += t.nr {
 		cols := min(t.nr, hi-j)
 		for l := 0; l < k; l += depth {
-			high := min(depth, k-l)
+			terms := min(depth, k-l)
 			for v := 0; v < cols; v += t.lanes {
-				t.packCols(&dst[l*width+j*high+v], t.nr, &b[(j-lo+v)*ldb+l], ldb, high, min(t.lanes, cols-v))
+				t.packCols(&dst[l*width+j*terms+v], t.nr, &b[(j-lo+v)*ldb+l], ldb, terms, min(t.lanes, cols-v))
 			}
 		}
 	}
@@ -46,7 +46,7 @@ func (t *tile) gemmPacked(m, n, k int, a []float32, lda int, b []float32, c []fl
 	}
 	beta, strip := float32(0), t.stripWidth(n, depth)
 	for l := 0; l < k; l += depth {
-		high := min(depth, k-l)
+		terms := min(depth, k-l)
 		for jb := 0; jb < n; jb += strip {
 			for i := 0; i < m; i += t.mr {
 				ap, rs, ks := &a[i*lda+l], lda, 1
@@ -55,8 +55,8 @@ func (t *tile) gemmPacked(m, n, k int, a []float32, lda int, b []float32, c []fl
 				}
 				for j := jb; j < min(jb+strip, n); j += t.nr {
 					cols := min(t.nr, n-j)
-					bp := &b[l*width+j*high]
-					t.kernels[(cols-1)/t.lanes](high, ap, rs, ks, bp, t.nr, &c[i*ldc+j], ldc, min(t.mr, m-i), cols, 1, beta, bp, 0)
+					bp := &b[l*width+j*terms]
+					t.kernels[(cols-1)/t.lanes](terms, ap, rs, ks, bp, t.nr, &c[i*ldc+j], ldc, min(t.mr, m-i), cols, 1, beta, bp, 0)
 				}
 			}
 		}
