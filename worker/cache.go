@@ -61,7 +61,7 @@ type cacheEntry struct {
 // retryAfter is how long a failure is returned without another try.
 const retryAfter = 30 * time.Second
 
-// contains reports whether a directory is in one of the directories.
+// contains reports whether a directory is inside the cache.
 func (dc *dirCache) contains(dir string) bool {
 	return strings.HasPrefix(dir, dc.dir+string(os.PathSeparator))
 }

@@ -33,7 +33,10 @@ func (dc *dirCache) removeUnused() {
 		_ = dc.removeUnlessUsed(dir) // a later call removes what remains
 		_ = os.Remove(lock)
 	}
-	for pattern, expiry := range map[string]time.Duration{removingPrefix + "*": time.Hour, chunk.DigestCacheGlob: cacheExpiry, environPrefix + "*": cacheExpiry} {
+
+	// These expire by their own modification time.
+	expiries := map[string]time.Duration{removingPrefix + "*": time.Hour, chunk.DigestCacheGlob: cacheExpiry, environPrefix + "*": cacheExpiry}
+	for pattern, expiry := range expiries {
 		left, _ := filepath.Glob(filepath.Join(dc.dir, pattern)) // likewise
 		for _, path := range left {
 			if st, err := os.Stat(path); err == nil && time.Since(st.ModTime()) > expiry {
@@ -79,7 +82,7 @@ func isExpiredSnapshot(dir string) bool { return fileio.IsFile(filepath.Join(dir
 func removeUnpackedFiles(dir string) {
 	const unpacking = time.Hour // an older file was moved or copied here with its time
 	made, err := os.Stat(dir)
-	isSnapshot := !strings.Contains(filepath.Base(dir), "-")
+	isSnapshot := !strings.Contains(filepath.Base(dir), "-") // all other names have a prefix; see dirCache
 	if err != nil || !isSnapshot || isExpiredSnapshot(dir) || os.WriteFile(filepath.Join(dir, expiredFile), nil, 0o644) != nil {
 		return
 	}
@@ -104,7 +107,7 @@ func removeUnpackedFiles(dir string) {
 	}
 }
 
-// moveExpiredSnapshotAside frees the path of a thinned snapshot.
+// moveExpiredSnapshotAside frees the path of a snapshot that has expiredFile.
 func moveExpiredSnapshotAside(dir string) error {
 	if !isExpiredSnapshot(dir) {
 		return nil

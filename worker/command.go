@@ -84,19 +84,23 @@ func (at *attempt) buildCommand(made bool, find func(pattern string) string) (ex
 		Timeout:           cmp.Or(m.Timeout, task.Timeout),
 		FinishesAtTimeout: m.TimeoutFinishes,
 	}
+
+	// Parameters that go into a config file or a notebook are no longer passed on the command line.
 	names := at.macroValues()
 	values.Names, values.LookupEnv = names, at.lookupEnv
 	err := at.editConfigFiles(task, given, &run, values)
 	if err != nil {
 		return exec.Command{}, nil, err
 	}
-	task, given = at.delivery.Apply(task), at.delivery.Params
+	task = at.delivery.Apply(task)
+	given = at.delivery.Params
 	run.Params = sweeps.WithSeed(run.Params, task.Code.SeedName)
 	if len(run.Settings) == 0 {
 		if given, err = copyNotebook(task, given, &run, &values); err != nil {
 			return exec.Command{}, nil, err
 		}
 	}
+
 	values.RejectedParams = code.NoHydraKeys(run.Dir, task, values.Program, given)
 	at.values = values
 	params := names.ExpandParams(given)
@@ -110,7 +114,7 @@ func (at *attempt) buildCommand(made bool, find func(pattern string) string) (ex
 	cmd, err := exec.Prepare(run)
 	select {
 	case <-at.firstReport:
-		cmd.Made = true // what is in the log stays
+		cmd.Made = true // keeps the setup's output in the log
 	default:
 	}
 	return cmd, given, err

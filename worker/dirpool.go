@@ -79,7 +79,7 @@ func (p *dirPool) take(dir string) *pooledDir {
 }
 
 // put adds the directory of an ended attempt to the pool, and reports whether it could.
-func (p *dirPool) put(at *attempt) bool {
+func (p *dirPool) put(at *attempt) (added bool) {
 	pooled := at.pooledDir
 	if pooled == nil || !at.wasSilent() {
 		pooled = p.prepareForReuse(at.dir)
@@ -116,7 +116,8 @@ func (p *dirPool) renameIdleDirs() {
 			_ = fileio.RemoveTree(d.dir) // the next agent removes what is left
 			return true
 		}
-		d.dir, d.freedAt = dir, time.Time{}
+		d.dir = dir
+		d.freedAt = time.Time{}
 		return false
 	})
 	if n := len(p.free); n > 0 && !p.free[n-1].freedAt.IsZero() {

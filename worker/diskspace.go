@@ -76,7 +76,7 @@ func (a *Agent) refusalReason() string {
 // fill the disk.
 func (a *Agent) attributeToFullDisk(started time.Time, out sweeps.Outcome) sweeps.Outcome {
 	switch out.Class {
-	case sweeps.ClassExit, sweeps.ClassSignal, sweeps.ClassSpec:
+	case sweeps.ClassExit, sweeps.ClassSignal, sweeps.ClassSpec: // a full disk may have caused these
 	case sweeps.ClassLost: // it could not start, as its files could not be written
 		a.checkDiskSpace()
 		return out

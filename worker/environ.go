@@ -79,6 +79,10 @@ func (at *attempt) commonEnv() []string {
 }
 
 // activateEnvironment chooses the Python environment of the attempt's program, and applies the sweep's setup.
+//
+// If this machine has the very environment that the sweep was submitted in, nothing is installed, and the setup only sets its variables.
+// Elsewhere, the whole setup runs. If it installs nothing and activates nothing, and the submitted environment cannot be used, the result
+// gets a warning.
 func (at *attempt) activateEnvironment() error {
 	c, p := at.task.Code, &at.program
 	plan := setup.Read(p.dir, at.task.Setup)
@@ -102,7 +106,7 @@ func (at *attempt) activateEnvironment() error {
 			p.warn(sweeps.WarnEnvironment, "%s, so trials may lack its variables; hint: correct the command, or append \"|| true\" if only some machines need it", err)
 		}
 		if activates := strings.Contains(strings.Join(at.task.Setup, " "), "activate"); activates || code.Python(at.inheritedEnv()) != before {
-			problem = ""
+			problem = "" // the setup has chosen the environment
 		}
 	}
 	// A saved function compares the versions of its packages instead.
@@ -119,7 +123,8 @@ func (at *attempt) activateSubmittedEnv() (problem string, err error) {
 	if c.Env == "" {
 		return "", nil
 	}
-	env, dir := at.inheritedEnv(), code.FindEnviron(c.Env, c.EnvInHome)
+	env := at.inheritedEnv()
+	dir := code.FindEnviron(c.Env, c.EnvInHome)
 	active := code.ActiveEnviron(env)
 	isChosen := active != "" && !code.IsCondaBase(env, active)
 	switch {

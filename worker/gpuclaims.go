@@ -46,7 +46,7 @@ func (g *gpuTracker) withdrawClaimed() {
 	if g.usesClaims() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		g.withdrawWithoutRoom(1)
+		g.withdrawWithoutRoom(1) // the smallest share
 	}
 }
 
@@ -65,7 +65,8 @@ func (g *gpuTracker) recheckClaims() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	before := len(g.blockedShares)
-	if maps.DeleteFunc(g.blockedShares, g.claims.Fits); len(g.blockedShares) < before {
+	maps.DeleteFunc(g.blockedShares, g.claims.Fits)
+	if len(g.blockedShares) < before {
 		wake(g.offerChanged)
 	}
 }

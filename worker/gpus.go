@@ -12,7 +12,7 @@ import (
 	"swath/worker/gpu"
 )
 
-// gpuTracker are the worker's devices. The coordinator decides which attempt gets which device.
+// gpuTracker tracks the worker's devices. The coordinator decides which attempt gets which device.
 // The worker finds out which devices others use, so that they are left alone.
 type gpuTracker struct {
 	set          gpu.Set
@@ -20,9 +20,9 @@ type gpuTracker struct {
 
 	mu          sync.Mutex
 	busyReasons map[string]string // who else uses a device, by its ID
-	note        string
-	lastReading gpu.Reading // what the driver said last, without an error
-	readAt      time.Time   // when it said that; zero if it never did
+	note        string            // set.Note, or the error of the last query to the driver
+	lastReading gpu.Reading       // what the driver said last, without an error
+	readAt      time.Time         // when it said that; zero if it never did
 
 	background    gpu.Background
 	claims        gpu.Claims
@@ -136,7 +136,8 @@ func (g *gpuTracker) refresh(ctx context.Context, trials func() []gpu.Trial) (be
 	found := g.set.BusyReasons(g.observeBackgroundUse(r, running), running)
 	note := g.set.Note
 	if err != nil {
-		found, note = map[string]string{}, err.Error()
+		found = map[string]string{}
+		note = err.Error()
 		for _, d := range g.set.Devices {
 			found[d.ID] = "the driver does not report which processes use it: " + err.Error()
 		}
@@ -144,7 +145,8 @@ func (g *gpuTracker) refresh(ctx context.Context, trials func() []gpu.Trial) (be
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err == nil {
-		g.lastReading, g.readAt = r, time.Now()
+		g.lastReading = r
+		g.readAt = time.Now()
 	}
 	before = g.busyReasons
 	g.busyReasons = found

@@ -10,7 +10,7 @@ import (
 	"swath/worker/gpu"
 )
 
-// This file compares what the driver reports with what an attempt was given.
+// This file compares what the driver reports with what an attempt was given. A reading is one answer of the driver.
 
 // The numbers of readings after which a GPU counts as unused. A running script may still be loading its data.
 const (

@@ -101,7 +101,8 @@ func (a *Agent) sharedHome() string {
 
 // tryHandover returns nil if the agent has a coordinator, has nothing to hand over, or cannot.
 func (a *Agent) tryHandover() *handover {
-	offline, shared := a.offlineSince.Load(), a.sharedHome()
+	offline := a.offlineSince.Load()
+	shared := a.sharedHome()
 	h := &handover{slices.DeleteFunc(a.heldAttempts(), func(at *attempt) bool { return !canEnterDir(at.dir) })}
 	isIdle := !a.hasAttemptIn(phaseWaiting) && !a.hasAttemptIn(phaseRunning)
 	if offline == nil || shared == "" || !isIdle {
@@ -110,7 +111,8 @@ func (a *Agent) tryHandover() *handover {
 	if len(a.heldAttempts()) == 0 && hasNoEntries(filepath.Join(a.home.dir, unsentDir)) {
 		return nil
 	}
-	parent, name := filepath.Join(shared, "worker"), fmt.Sprintf("%s%s-%d", handoverPrefix, a.home.id, a.startTime.Unix())
+	parent := filepath.Join(shared, "worker")
+	name := fmt.Sprintf("%s%s-%d", handoverPrefix, a.home.id, a.startTime.Unix())
 	incomplete := filepath.Join(parent, incomingDir, name)
 	defer func() { _ = fileio.RemoveTree(incomplete) }() // it has only copies
 	err := a.copyTo(incomplete, h.attempts)

@@ -53,7 +53,7 @@ func claimHome(root string, preferred ...int) (*home, error) {
 		return nil, homeError(root, err)
 	}
 	for i := range len(preferred) + maxWorkers {
-		n := i - len(preferred)
+		n := i - len(preferred) // the preferred numbers, and then 0, 1, 2…
 		if n < 0 {
 			n = preferred[i]
 		}

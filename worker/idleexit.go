@@ -18,7 +18,8 @@ func (a *Agent) watchIdle() {
 			if !logged {
 				a.log.Warn("the worker is idle, but does not exit while it has the only copy of a checkpoint")
 			}
-			left, logged = min(a.cfg.IdleExit, recheck), true
+			left = min(a.cfg.IdleExit, recheck)
+			logged = true
 		} else {
 			left = a.timeUntilIdleExit() // an attempt may have arrived meanwhile
 		}

@@ -25,7 +25,8 @@ func (at *attempt) importFromSnapshot() {
 		return
 	}
 	key := fmt.Sprint(at.start.Ref.Sweep, p.dir, p.env, at.task.Env, at.task.Command)
-	found, err := a.imports.GetOrCompute(key, func() func() (code.Imports, error) { return sync.OnceValues(at.findImports) })()
+	findOnce := a.imports.GetOrCompute(key, func() func() (code.Imports, error) { return sync.OnceValues(at.findImports) })
+	found, err := findOnce()
 	if err != nil {
 		a.imports.Forget(key)
 		if at.usesActivePython() {
@@ -39,19 +40,22 @@ func (at *attempt) importFromSnapshot() {
 }
 
 func (at *attempt) findImports() (code.Imports, error) {
-	dir, task, cache := at.program.dir, at.task, at.agent.cache.dir
+	dir := at.program.dir
+	task := at.task
+	cache := at.agent.cache.dir
 	env := append(os.Environ(), at.commonEnv()...)
 	name, _, _ := strings.Cut(strings.TrimPrefix(dir, cache+string(filepath.Separator)), string(filepath.Separator))
 	s := code.Snapshot{Root: snapshotRootOf(dir, task.Code), Dir: dir, Links: filepath.Join(cache, name, "imports"), SetupEnv: at.program.venv}
 
-	python, words := code.Python(env), command.Words(command.ExpandMachineMacros(task, code.MacroValues(dir, task)))
+	python := code.Python(env)
+	words := command.Words(command.ExpandMachineMacros(task, code.MacroValues(dir, task)))
 	if i := slices.IndexFunc(words, isPython); i >= 0 && filepath.Base(words[i]) != words[i] {
 		python = words[i]
 	} else if i >= 0 {
 		python = code.Python(env, words[i])
 	}
 	if i := slices.IndexFunc(words, func(word string) bool { return word == "-m" || filepath.Ext(word) == ".py" }); i >= 0 {
-		s.FirstImportDir = filepath.Dir(words[i])
+		s.FirstImportDir = filepath.Dir(words[i]) // "." for -m
 	}
 	return s.Imports(python, env)
 }

@@ -26,7 +26,8 @@ func (cfg Config) preferredDirs(root string) []int {
 // dirsForCoordinator returns the agent directories in which a coordinator's trials have left something, and then the first one without leftovers. That
 // passes over the trials of other coordinators, which this one would refuse, and keeps them for when their own is back.
 func dirsForCoordinator(root, coordinator string) []int {
-	left, clean := dirsWithLeftovers(root), 0
+	left := dirsWithLeftovers(root)
+	clean := 0
 	for slices.Contains(left, clean) {
 		clean++
 	}

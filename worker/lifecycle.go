@@ -92,7 +92,7 @@ func newLifecycle() lifecycle {
 
 // enterPhase moves the attempt to another phase, and reports whether the transition is allowed.
 // The caller holds mu.
-func (l *lifecycle) enterPhase(next phase) bool {
+func (l *lifecycle) enterPhase(next phase) (allowed bool) {
 	if !slices.Contains(nextPhases[l.phase], next) {
 		return false
 	}
@@ -134,7 +134,8 @@ func (l *lifecycle) runTimeAndAge() (ran, ago time.Duration) {
 func (l *lifecycle) recordLaunch(dir string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.launchDir, l.launchAt = dir, time.Now()
+	l.launchDir = dir
+	l.launchAt = time.Now()
 }
 
 // runInterval returns where and when the attempt's process ran; dir is empty if it has not. If it still runs, the end is now. A process may write
@@ -224,7 +225,7 @@ func (l *lifecycle) markRunning(ran *sweeps.Provenance) {
 }
 
 // finish publishes how the attempt ended. It returns false for an attempt that was given back.
-func (l *lifecycle) finish(end exec.End) bool {
+func (l *lifecycle) finish(end exec.End) (published bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase == phaseReturned {
@@ -239,7 +240,7 @@ func (l *lifecycle) finish(end exec.End) bool {
 
 // forget kills the process if it still runs. It returns false if the attempt was given back, or
 // forgotten before.
-func (l *lifecycle) forget() bool {
+func (l *lifecycle) forget() (wasHeld bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.enterPhase(phaseForgotten) {
@@ -254,7 +255,7 @@ func (l *lifecycle) forget() bool {
 }
 
 // giveBack ends an attempt that waits for a slot, and reports whether it was still waiting.
-func (l *lifecycle) giveBack() bool {
+func (l *lifecycle) giveBack() (wasWaiting bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.enterPhase(phaseReturned) {

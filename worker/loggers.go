@@ -47,7 +47,8 @@ func (at *attempt) endLoggers(began time.Time, untouched bool) (reported bool) {
 	if at.dir == "" || at.task.Trainer != "" {
 		return false
 	}
-	t, f := at.loggersTrial(began), at.readFunctionSummary()
+	t := at.loggersTrial(began)
+	f := at.readFunctionSummary()
 	t.NoEventFiles = f != nil && f.NoLoggers
 	reported, at.loggerProblem = at.agent.loggers.Finish(t, untouched)
 	return reported

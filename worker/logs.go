@@ -75,6 +75,8 @@ func (o *output) readLog(stream string, offset int64, maxBytes int, finalSize in
 	if size <= int64(limit) {
 		return nil, nil // whether anything is to be left out is not known yet
 	}
+
+	// The note, the sample and the tail follow the head. offset becomes relative to each of them in turn.
 	note := limit.omissionNote()
 	offset -= limit.headSize()
 	if offset < int64(len(note)) {

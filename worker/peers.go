@@ -39,7 +39,7 @@ type peers struct {
 	mu               sync.Mutex
 	address          string      // where this worker serves; empty before the first piece, and if it cannot
 	server           http.Server // runs if there is an address
-	triedServing     bool        // whether to serve
+	triedServing     bool        // the server is started at most once, and not after close
 	ownChunks        map[string]localChunk
 	unreportedChunks []string       // pieces that the coordinator does not know of
 	failures         map[string]int // how often a worker in a row did not give a piece, by address

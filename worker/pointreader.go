@@ -45,7 +45,8 @@ func (o *output) openPoints(from exec.Position) (*pointReader, error) {
 	f, err := os.OpenFile(r.journalPath(), os.O_RDWR, 0)
 	switch {
 	case err == nil:
-		r.journal, r.replay = f, bufio.NewReader(f)
+		r.journal = f
+		r.replay = bufio.NewReader(f)
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, fmt.Errorf("read the order of the data points: %w", err)
 	}

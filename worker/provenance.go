@@ -87,7 +87,8 @@ func (r *provenanceCache) watchEdits(at *attempt, cmd exec.Command) (edited func
 	if p == nil {
 		return func() bool { return false }
 	}
-	revision, named := p.Revision(), at.configVersion(cmd.Dir)
+	revision := p.Revision()
+	named := at.configVersion(cmd.Dir)
 	return func() bool { return p.Revision() != revision || at.configVersion(cmd.Dir) != named }
 }
 
@@ -112,7 +113,8 @@ func (at *attempt) markCodeEdited() {
 
 // provenanceOf returns what an attempt that has just started runs. how says in which way it was started.
 func (r *provenanceCache) provenanceOf(at *attempt, cmd exec.Command, how string) *sweeps.Provenance {
-	task, p := at.task, r.program(at, cmd)
+	task := at.task
+	p := r.program(at, cmd)
 	var now code.Version // read without the lock, so that other programs need not wait
 	named := ""
 	if p.program != nil {
@@ -125,7 +127,8 @@ func (r *provenanceCache) provenanceOf(at *attempt, cmd exec.Command, how string
 			now.Digest = task.Code.Version // a digest includes the file's path, which differs in the copy
 		}
 	}
-	words, env := at.recordedCommand(cmd), at.recordedEnv(cmd)
+	words := at.recordedCommand(cmd)
+	env := at.recordedEnv(cmd)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if p.program != nil && now != p.version {
@@ -134,6 +137,7 @@ func (r *provenanceCache) provenanceOf(at *attempt, cmd exec.Command, how string
 		}
 		p.version, p.provenances = now, nil
 	}
+
 	gpus := at.agent.gpus.describe(at.start.GPUs)
 	files, texts := at.filesAtStart()
 	name := strings.Join(slices.Concat(gpus, []string{how, named, fmt.Sprint(files)}, env, words), "\x00")
@@ -179,6 +183,8 @@ func (at *attempt) recordedCommand(cmd exec.Command) []string {
 		}
 		return append(variables, commandAsStarted(words, cmd)...)
 	}
+
+	// The template has macros for the parameters, so that trials can share it. It is checked against the line that really ran.
 	named := complete(command.RecordedTemplate(task, at.givenParams, values), values.ParamEnvMacros(task.Command, at.givenParams), nil)
 	params := plain.Names.ExpandParams(at.givenParams)
 	ran, err := command.Line(task, params, values)

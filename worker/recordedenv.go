@@ -49,7 +49,8 @@ func (at *attempt) recordedEnv(cmd exec.Command) (env []string) {
 // recordedPath returns a search path that finds the attempt's program. Search paths are long, so the shell's own replaces the
 // directories after that of the program.
 func (at *attempt) recordedPath(path string, cmd exec.Command) string {
-	dirs, programDir := filepath.SplitList(path), filepath.Dir(cmd.Path)
+	dirs := filepath.SplitList(path)
+	programDir := filepath.Dir(cmd.Path)
 	found := slices.Index(dirs, programDir)
 	switch {
 	case at.task.Trainer != "":

@@ -54,7 +54,7 @@ func (a *Agent) recoverAttempts() error {
 }
 
 // takeOverAttempt takes over the attempt of a directory, and reports whether it succeeded.
-func (a *Agent) takeOverAttempt(dir string, k keeper.Attempt, isKept bool) bool {
+func (a *Agent) takeOverAttempt(dir string, k keeper.Attempt, isKept bool) (tookOver bool) {
 	record, err := os.ReadFile(filepath.Join(dir, attemptFile))
 	recorded := err == nil && len(record) > 0
 	if !recorded && isKept {
@@ -75,6 +75,7 @@ func (a *Agent) takeOverAttempt(dir string, k keeper.Attempt, isKept bool) bool 
 		a.log.Error("cannot read the record of a previous worker's attempt, so it is not reported; remove its directory manually", "dir", dir, "err", err)
 		return false
 	}
+
 	at := newAttempt(a, start, saved.Task, dir)
 	at.provenance = saved.Run
 	at.secret = saved.Secret
@@ -93,11 +94,13 @@ func (a *Agent) takeOverAttempt(dir string, k keeper.Attempt, isKept bool) bool 
 	at.output.restoreCursor()
 	at.signalFirstReport()
 	a.attempts[start.Ref] = at
+
 	end, loadErr := exec.LoadEnd(dir)
 	switch {
 	case isKept && k.Outcome == nil:
 		at.log.Info("adopted an attempt of the previous worker", "pid", k.PID)
-		at.proc, at.phase = k.Process(), phaseRunning
+		at.proc = k.Process()
+		at.phase = phaseRunning
 		at.uploads.Begin()
 		at.watchLoggers("")
 		at.watchSilence()
@@ -110,9 +113,9 @@ func (a *Agent) takeOverAttempt(dir string, k keeper.Attempt, isKept bool) bool 
 		at.idleSamples.Store(mayHaveUsedGPU)
 		a.pool.Go(at.superviseAdopted)
 		return true
-	case isKept:
+	case isKept: // it ended while there was no agent
 		end = exec.End{Outcome: *k.Outcome, Began: k.Began, Ended: k.Ended}
-	case loadErr != nil:
+	case loadErr != nil: // neither the keeper nor the disk knows how it ended
 		end.Outcome = at.killOrphans()
 	}
 	if !at.concluded {

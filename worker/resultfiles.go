@@ -22,6 +22,9 @@ import (
 
 // Some programs print no result, but write it to a file. What a trial wrote to such a file becomes the end of its output, so that it is read,
 // kept and read again like anything that the program prints.
+//
+// The trial's private directories are searched first, and then the working directory, which trials share. If trials overlapped there, a
+// file counts only if it is the trial's "own": its path has the trial's parameter values, as lr-0.1/result.json has.
 
 // resultFiles remembers the files with results in the directories of programs.
 type resultFiles struct {
@@ -50,7 +53,8 @@ type seenFile struct {
 // appendResultFile adds the file that has the objective to the output of an attempt that has ended and has no value of it. If other trials may have
 // written the file, it adds nothing and says so.
 func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps.Hint) {
-	run, objective := at.currentProvenance(), at.task.Objective
+	run := at.currentProvenance()
+	objective := at.task.Objective
 	if run == nil || run.Dir == "" || objective == "" || at.task.Trainer != "" || at.isSecondaryNode() || read.Has(objective) {
 		return false, hint
 	}
@@ -71,7 +75,9 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 		_, forms, _, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(withFileHeading("file", text)), strings.NewReader(""))
 		return err == nil && forms[objective].Line != ""
 	}
-	file, text, own := "", "", true
+
+	var file, text string
+	own := true
 	for _, dir := range at.privateDirs() {
 		if file == "" {
 			private := &resultDir{files: map[string]seenFile{}, file: workDir.file, isPrivate: true}
@@ -93,6 +99,7 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 		return false, sweeps.Hintf(sweeps.WarnShared, "it ended without a value of the objective %s. The file %s has one, but concurrent trials overwrite this file, so the value may be another trial's; "+
 			"hint: %s", objective, file, at.privateCopyRemedy(run.Dir, []string{filepath.Join(run.Dir, file)}))
 	}
+
 	f, err := os.OpenFile(filepath.Join(at.dir, wire.Stdout), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err == nil {
 		_, err = f.WriteString(withFileHeading(file, text))
@@ -142,7 +149,13 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 		tick    = 10 * time.Millisecond // the clock of a file system may be late
 		maxSkew = 24 * time.Hour
 	)
-	bestRank, changed := -1, time.Time{}
+	const ( // each outweighs those above it together
+		rankJSON      = 1
+		rankOwn       = 2
+		rankUsualName = 4 // as in the trials before
+	)
+	bestRank := -1
+	var changed time.Time
 	consider := func(path string, entry fs.DirEntry) {
 		name, _ := filepath.Rel(dir, path)
 		st, err := entry.Info()
@@ -156,9 +169,12 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 		if modified.Before(began.Add(-tick)) || modified.After(ended.Add(tick)) {
 			return
 		}
+
 		b, _ := os.ReadFile(path) // a file that cannot be read has no result
-		content, known := string(b), r.files[name]
-		before, named := known.text, countParamsInPath(name, params)
+		content := string(b)
+		known := r.files[name]
+		before := known.text
+		named := countParamsInPath(name, params)
 		isOwn := named > 0 && !slices.ContainsFunc(others, func(other sweeps.Params) bool { return countParamsInPath(name, other) >= named })
 		if isOwn && !known.used {
 			before = "" // whoever saw the file before did not write it
@@ -171,16 +187,17 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 			headings, _, _ := strings.Cut(before, "\n")
 			content = headings + "\n" + added
 		}
+
 		rank := 0
 		if digitRun().ReplaceAllString(name, "#") == r.file {
-			rank = 4 // as in the trials before
+			rank = rankUsualName
 		}
 		content, isJSON := exec.ResultFileAsOutput(name, content)
 		if isJSON {
-			rank++
+			rank += rankJSON
 		}
 		if isOwn {
-			rank += 2
+			rank += rankOwn
 		}
 		isBest := rank > bestRank || (rank == bestRank && modified.After(changed))
 		if isBest && hasResult(content) {

@@ -56,7 +56,8 @@ func (dc *dirCache) fetchSnapshot(at *attempt, original string, places []dataLoc
 	// An earlier sweep may have made the snapshot, and the data may have changed since.
 	key := runKey{sweep: at.start.Ref.Sweep, dir: dir}
 	m.To = strings.TrimSuffix(dir, filepath.FromSlash(m.Work))
-	if partial, err = dc.completedSnapshots.GetOrCompute(key, func() func() ([]string, error) { return sync.OnceValues(m.Build) })(); err != nil {
+	buildOnce := dc.completedSnapshots.GetOrCompute(key, func() func() ([]string, error) { return sync.OnceValues(m.Build) })
+	if partial, err = buildOnce(); err != nil {
 		dc.completedSnapshots.Forget(key)
 		return "", nil, fmt.Errorf("worker %s cannot link the files of %s into the code snapshot: %w", at.agent.cfg.Name, original, err)
 	}
@@ -82,7 +83,7 @@ func isSameDataset(own, original string) bool {
 		sent, errSent := os.ReadFile(file)
 		now, errNow := os.ReadFile(original + file[len(own):])
 		if isCode := filepath.Ext(file) == ".py" && !command.IsDataName(filepath.Base(own)); isCode || !bytes.Equal(sent, now) {
-			return fs.ErrExist
+			return fs.ErrExist // any error means no
 		}
 		return errors.Join(errSent, errNow)
 	}) == nil
@@ -122,10 +123,12 @@ func (dc *dirCache) fetchWorkDir(at *attempt, c sweeps.Code, m mirror.Mirror, pl
 	archive := ""
 	if c.ManifestDigest != "" && !isReady(filepath.Join(dc.dir, name)) {
 		archive, err = dc.ensureDataCopy(at, sweeps.Data{Path: "of the code snapshot", File: bundle.Archive, Digest: c.ManifestDigest}, "")
-		if at.setWaitReason(""); err != nil {
+		at.setWaitReason("")
+		if err != nil {
 			return "", fmt.Errorf("worker %s cannot get a copy of the directory %s: %w", a.cfg.Name, at.task.WorkDir, err)
 		}
 	}
+
 	dir, _, err = dc.ensure(at, name, isReady, func() {}, func(ctx context.Context, dir string) error {
 		if err := moveExpiredSnapshotAside(dir); err != nil {
 			return err
@@ -183,6 +186,7 @@ func snapshotRootOf(workDir string, c sweeps.Code) string {
 }
 
 // parentDirsForData returns the directories that a copy of a program's directory has to be in, so that the places above it are in the tree, too.
+// For dir "." and data at ../../data, that is "up/up".
 func parentDirsForData(dir string, places []dataLocation) string {
 	deepest := ""
 	for _, p := range places {
@@ -197,7 +201,7 @@ func parentDirsForData(dir string, places []dataLocation) string {
 	return deepest
 }
 
-// linkData makes links to data in a tree, whose directory in is the working directory.
+// linkData makes links to data in a tree, in which workDir is the working directory.
 func linkData(tree, workDir string, places []dataLocation) error {
 	root, err := os.OpenRoot(tree)
 	if err != nil {

@@ -71,7 +71,8 @@ func (a *Agent) trialsToMeasure() (list []usage.Trial) {
 		}
 		t := usage.Trial{Ref: at.start.Ref, PID: proc.Pid(), Began: proc.StartTime()}
 		if len(at.start.GPUs) > 0 && !read.IsZero() {
-			t.GPUs, t.GPUReadAt = sweeps.CountGPUs(at.start.GPUs), read
+			t.GPUs = sweeps.CountGPUs(at.start.GPUs)
+			t.GPUReadAt = read
 			on := gpu.Trial{PID: t.PID, Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}
 			t.GPU = func() gpu.Usage { return reading.UsageOf(on, trials) }
 		}

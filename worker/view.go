@@ -24,7 +24,8 @@ import (
 
 // viewDirOf returns the directory for the view that belongs to a checkpoint directory.
 func (h *home) viewDirOf(checkpointDir string) string {
-	name, parent := filepath.Base(checkpointDir), filepath.Dir(checkpointDir)
+	name := filepath.Base(checkpointDir)
+	parent := filepath.Dir(checkpointDir)
 	if checkpointDir == exec.PrivateCheckpointDir(parent) {
 		name = filepath.Base(parent) + "." + filepath.Base(h.dir)
 	}
@@ -60,7 +61,9 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	at.view, at.uploads.Refresh = v, v.Sync
 	at.warnOfLinks(v.PartialDirs)
 	cmd.Argv, cmd.Env = at.withViewConfigPaths(cmd.Argv, cmd.Dir), at.withViewConfigPaths(cmd.Env, cmd.Dir)
-	cmd.Path, cmd.Dir, cmd.Argv = v.SourceCopyOf(cmd.Path), v.Dir(), slices.Clone(cmd.Argv)
+	cmd.Path = v.SourceCopyOf(cmd.Path)
+	cmd.Dir = v.Dir()
+	cmd.Argv = slices.Clone(cmd.Argv)
 	for i, word := range cmd.Argv {
 		cmd.Argv[i] = v.SourceCopyOf(word)
 	}

@@ -33,7 +33,8 @@ func PackTree(file, root string, names []string) (info Info, parts []chunk.Entry
 	}
 	defer func() { info, err = finish(err) }()
 	buffered := bufio.NewWriterSize(out, 1<<20)
-	all, before := &countingWriter{w: buffered}, int64(0)
+	all := &countingWriter{w: buffered}
+	before := int64(0)
 	w := tar.NewWriter(all)
 	for _, name := range names {
 		h, content, err := readTreeEntry(root, name)
@@ -49,7 +50,8 @@ func PackTree(file, root string, names []string) (info Info, parts []chunk.Entry
 		if err = cmp.Or(err, w.Flush()); err != nil {
 			return info, nil, fmt.Errorf("pack %s: %w", name, err)
 		}
-		parts, before = append(parts, chunk.Entry{Path: name, Size: all.n - before}), all.n
+		parts = append(parts, chunk.Entry{Path: name, Size: all.n - before})
+		before = all.n
 	}
 	err = cmp.Or(w.Close(), buffered.Flush())
 	return info, append(parts, chunk.Entry{Size: all.n - before}), err

@@ -37,7 +37,7 @@ func Unpack(r io.Reader, dir, report string) error {
 		case h.Typeflag == tar.TypeSymlink:
 			links = append(links, tar.Header{Name: rel, Linkname: h.Linkname})
 			return nil
-			// Compatibility: needed for releases up to 6eb4e9f4.
+		// Compatibility: needed for releases up to 6eb4e9f4.
 		case h.ModTime.Unix() > 0: // bundles of earlier versions have no times
 			times[filepath.FromSlash(strings.TrimSuffix(rel, "/"))] = h.ModTime
 		}
@@ -129,6 +129,7 @@ func Extract(read func(io.Writer) error, digest, dir, report string) error {
 		w.CloseWithError(readErr)
 	})
 	err := Unpack(r, dir, report)
+	// Unless writing a file failed, a broken transfer or a wrong digest explains more than the error of Unpack.
 	var local *fs.PathError
 	var localLink *os.LinkError
 	if !errors.As(err, &local) && !errors.As(err, &localLink) {

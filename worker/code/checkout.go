@@ -12,6 +12,9 @@ import (
 	"swath/sweeps"
 )
 
+// A file's stamp summarizes its metadata, and so changes with every write. Its digest summarizes its content, and is computed only when the
+// stamp has changed. Each attempt scans the files when it begins and when it ends. A file that all attempts write is an output, not an edit.
+
 // Checkout compares a directory with the files that a sweep has recorded. Its methods may be called by any goroutine.
 type Checkout struct {
 	dir     string
@@ -24,25 +27,25 @@ type Checkout struct {
 	codeScans    throttle
 	dataScans    throttle
 
-	isOwnerKnown, isOwn bool
+	isOwnerKnown, isOwn bool   // isOwn caches isSubmittersDir
 	mismatch            string // among the files that are compared only once
 
 	texts             *sweeps.SourceText // of the changed files
-	recordings        int
-	isRecorded        bool // no content has changed since texts was made
-	completedAttempts int  // attempts
+	recordings        int                // how often texts was made
+	isRecorded        bool               // no content has changed since texts was made
+	completedAttempts int
 }
 
 // watchedFile is a file, or a path of data.
 type watchedFile struct {
-	record        sweeps.SourceFile
-	stamp, digest string
-	writes        int // how often the stamp has changed
-	writers       int // the completed attempts during which it did
-	hasChanged    bool
-	isOutput      bool
-	listing       *chunk.Directory // of data, when it got its digest
-	grownStamp    string
+	record        sweeps.SourceFile // as it was submitted
+	stamp, digest string            // at the last scan
+	writes        int               // how often the stamp has changed
+	writers       int               // the completed attempts during which it did
+	hasChanged    bool              // it is in changedFiles
+	isOutput      bool              // every trial writes it, so it is no longer scanned
+	listing       *chunk.Directory  // of data, when it got its digest
+	grownStamp    string            // of data that has only gained files since then; otherwise empty
 }
 
 // NewCheckout returns the checkout of a task in a directory. If record is nil, the directory is a snapshot, and only its data can change.
@@ -72,7 +75,7 @@ type throttle struct {
 	next  time.Time
 }
 
-func (t *throttle) run(scan func()) bool {
+func (t *throttle) run(scan func()) (ran bool) {
 	const unconditional, slow = 40, 100 * time.Millisecond
 	began := time.Now()
 	if began.Before(t.next) {
@@ -104,7 +107,7 @@ func (c *Checkout) scanCode() {
 	}
 }
 
-// scanData takes files that appear while the sweep runs for the trials' caches.
+// scanData looks for changed data. Added files do not change its digest, because they are probably the trials' caches.
 func (c *Checkout) scanData() {
 	for _, w := range c.files {
 		if w.record.Role != sweeps.FileOfData || w.isOutput {
@@ -115,7 +118,7 @@ func (c *Checkout) scanData() {
 			continue // a trial may be writing there, and the next scan tells
 		}
 		switch stamp := listing.Fingerprint(); {
-		case stamp == w.stamp:
+		case stamp == w.stamp: // unchanged
 		case w.listing != nil && listing.HasAllFilesOf(w.listing):
 			w.grownStamp = stamp
 			c.markChanged(w)
@@ -138,7 +141,8 @@ func (c *Checkout) updateFile(w *watchedFile, stamp, digest string) {
 
 func (c *Checkout) markChanged(w *watchedFile) {
 	if !w.hasChanged {
-		w.hasChanged, c.changedFiles = true, append(c.changedFiles, w)
+		w.hasChanged = true
+		c.changedFiles = append(c.changedFiles, w)
 	}
 }
 
@@ -150,8 +154,10 @@ func (c *Checkout) Mismatch() string {
 	if c.isOwn {
 		return ""
 	}
-	if c.scanCode(); !c.isOwnerKnown {
-		c.isOwnerKnown, c.isOwn = true, c.isSubmittersDir()
+	c.scanCode()
+	if !c.isOwnerKnown {
+		c.isOwnerKnown = true
+		c.isOwn = c.isSubmittersDir()
 		if c.isOwn {
 			return ""
 		}
@@ -200,7 +206,7 @@ type Visit struct {
 	Texts   *sweeps.SourceText  // of those files; nil for none
 
 	checkout     *Checkout
-	filesAtStart []watchedFile // the varying files at its start
+	filesAtStart []watchedFile // changedFiles at its start
 }
 
 // Begin looks at the directory before an attempt starts.
@@ -244,14 +250,14 @@ func (c *Checkout) recordChanges() {
 	}
 	c.texts = nil
 	c.isRecorded = true
-	c.recordings = c.recordings + 1
+	c.recordings++
 	if len(texts.Files) > 0 {
 		texts.ComputeID()
 		c.texts = &texts
 	}
 }
 
-// fileAtStart returns a varying file as the attempt found it.
+// fileAtStart returns changedFiles[i] as the attempt found it.
 func (v *Visit) fileAtStart(i int) watchedFile {
 	if i < len(v.filesAtStart) {
 		return v.filesAtStart[i]

@@ -19,6 +19,7 @@ func readProgram(files []command.Source) *command.Program {
 	program := command.ReadProgram(files)
 	var found []class
 	seen := map[string]bool{}
+	// The file of a class may import further ones, such as its base class.
 	for again := true; again; {
 		again = false
 		for _, name := range program.ImportedClasses() {
@@ -27,7 +28,8 @@ func readProgram(files []command.Source) *command.Program {
 			}
 			seen[name] = true
 			if c := findClass(name, files, found); c.Text != nil {
-				found, again = append(found, c), true
+				found = append(found, c)
+				again = true
 			}
 		}
 		if again {
@@ -74,12 +76,13 @@ func findClass(name string, files []command.Source, found []class) (c class) {
 // packagesProviding returns the directories of the installed packages from which a file imports a name. own is the package of the file itself.
 func packagesProviding(source []byte, name, own string) (roots []string) {
 	for _, m := range importStatement.FindAllSubmatch(source, -1) {
-		names := strings.FieldsFunc(string(m[2]), func(r rune) bool { return strings.ContainsRune("(), \t\r\n", r) })
+		module, imported := string(m[fromModuleGroup]), string(m[fromNamesGroup])
+		names := strings.FieldsFunc(imported, func(r rune) bool { return strings.ContainsRune("(), \t\r\n", r) })
 		if !slices.Contains(names, name) {
 			continue
 		}
-		from, _, _ := strings.Cut(string(m[1]), ".")
-		if from == "" {
+		from, _, _ := strings.Cut(module, ".")
+		if from == "" { // a relative import
 			return []string{own}
 		}
 		roots = append(roots, packageRoots(from)...)
@@ -93,6 +96,7 @@ func packageRoots(name string) (roots []string) {
 	for _, dir := range filepath.SplitList(os.Getenv("PYTHONPATH")) {
 		roots = append(roots, filepath.Join(dir, name))
 	}
+	// An import hook has a line such as MAPPING = {'name': '/src/name'}.
 	mapped := regexp.MustCompile(`(?m)^MAPPING\b.*["']` + regexp.QuoteMeta(name) + `["']: *["']([^"']+)["']`)
 	for _, site := range packageDirs() {
 		roots = append(roots, filepath.Join(site, name))

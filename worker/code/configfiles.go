@@ -17,7 +17,8 @@ func WithConfigFiles(dir string, task *sweeps.Task, parameters []string, values 
 	if task.Trainer != "" {
 		return values
 	}
-	program, script := MacroValues(dir, task).Program, Script(task)
+	program := MacroValues(dir, task).Program
+	script := Script(task)
 	files := program.ConfigFiles(task, script, parameters, Reader(dir))
 	if groups := program.HydraDir(script); groups != "" {
 		files = append(files, hydraGroupFiles(dir, groups, values)...)

@@ -13,6 +13,14 @@ import (
 	"swath/sweeps/command"
 )
 
+// A parameter reaches a config file in one of three ways:
+//
+//   - In place: the sweep file lists the file under settings, and the trial's view has the edited file at the same path.
+//   - By macro: the command has ${settings:FILE}, which becomes the path of an edited copy.
+//   - By option: an option such as --config names the file, and gets the path of an edited copy instead.
+//
+// A group is a parameter whose value is a map. Its members have dotted names, such as optimizer.lr.
+
 // Delivery is how a trial's parameters reach its program: in edited config files, or through its command. Workers and plan share it.
 type Delivery struct {
 	Files      []EditedFile
@@ -38,7 +46,7 @@ func Deliver(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values comma
 	d := &Delivery{Params: maps.Clone(given), NotInFiles: slices.Sorted(maps.Keys(given)), replacements: map[string]string{}, matches: map[string]Destination{}}
 	err := d.editInPlace(dir, task, rule, values.Program, inFiles)
 	switch file := command.CopiedConfig(task.Command, nil).Path; {
-	case err != nil:
+	case err != nil: // returned below
 	case file != "":
 		err = d.editByMacro(dir, task, values.Program.ConfigFileFor(task, rule, file, given), inFiles)
 	default:
@@ -81,7 +89,7 @@ func (d *Delivery) editByOption(dir string, task *sweeps.Task, rule sweeps.Confi
 		default: // the option names its directory
 			d.Params[f.Option] = "${artifacts}"
 		}
-		break
+		break // only the first file with a parameter is edited
 	}
 	return nil
 }
@@ -96,13 +104,16 @@ func (d *Delivery) edit(dir string, f command.ConfigFile, params sweeps.Params) 
 	if original == nil || err != nil {
 		return nil, err
 	}
-	shown, name := f.Path, filepath.Base(path)
+	shown := f.Path
+	name := filepath.Base(path)
 	f.Path = path
 	text, rest, err := f.ApplyParams(original, params)
 	if err != nil {
 		return nil, err
 	}
-	matches, fullKeys := command.ReadConfig(path, original).FullKeys(f, params), map[string]string{}
+
+	matches := command.ReadConfig(path, original).FullKeys(f, params)
+	fullKeys := map[string]string{}
 	for parameter, key := range matches {
 		d.matches[parameter] = Destination{parameter, shown, key}
 	}
@@ -117,6 +128,7 @@ func (d *Delivery) edit(dir string, f command.ConfigFile, params sweeps.Params) 
 			}
 		}
 	}
+
 	if slices.ContainsFunc(d.Files, func(other EditedFile) bool { return other.Artifact == name }) {
 		name = fmt.Sprintf("%d-%s", len(d.Files)+1, name)
 	}
@@ -147,6 +159,8 @@ func (d *Delivery) editInPlace(dir string, task *sweeps.Task, rule sweeps.Config
 			fullKeys[name] = key
 		}
 	}
+
+	// A parameter is delivered if all its members were set.
 	for name := range params {
 		if slices.ContainsFunc(memberNames(name, params), func(member string) bool { return fullKeys[member] == "" }) {
 			continue

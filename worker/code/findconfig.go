@@ -32,7 +32,8 @@ var configPath = lazyregexp.New(`(?i)conf|cfg|param|setting|option|hyp`)
 // ConfigCandidates returns the project's config files that a task may read, the likeliest first. Unless all is set, something must name them.
 func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all bool) []string {
 	const maxCandidates, maxSize = 50, 256 << 10
-	given, source := strings.Join(task.Command, " ")+string(params.JSON()), Open(dir, CommandWords(dir, task)).Text()
+	given := strings.Join(task.Command, " ") + string(params.JSON())
+	source := Open(dir, CommandWords(dir, task)).Text()
 	ranks := map[string]int{}
 	Search{Roots: []string{dir, RepositoryOf(dir)}, Since: time.Now(), OnlyNew: true}.Run(func(l Listing) {
 		for _, e := range l.Files {
@@ -55,11 +56,13 @@ func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all b
 	})
 }
 
+// rankConfig returns how likely a program reads a config file, given the text of its command and parameters, and its source.
 func rankConfig(name, given, source string) int {
 	names := func(text, file string) bool {
 		return slices.ContainsFunc([]string{`"`, `'`, "/", " ", "="}, func(before string) bool { return strings.Contains(text, before+file) })
 	}
-	base, format := path.Base(name), strings.Replace(path.Ext(name)[1:], "yml", "yaml", 1)
+	base := path.Base(name)
+	format := strings.Replace(path.Ext(name)[1:], "yml", "yaml", 1)
 	switch {
 	case names(given, name):
 		return inCommand

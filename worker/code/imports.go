@@ -14,12 +14,19 @@ import (
 // importStatement matches the statements by which Python imports modules.
 var importStatement = regexp.MustCompile(`(?m)^[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]*)|import[ \t]+([^\n#;]+))`)
 
+// The groups of importStatement.
+const (
+	fromModuleGroup = 1 // "a.b" of "from a.b import c, d"
+	fromNamesGroup  = 2 // "c, d" of the same
+	modulesGroup    = 3 // "a, b as c" of "import a, b as c"
+)
+
 // importedFiles returns the paths of the files that a Python file imports. Absolute names are looked up
 // below the roots. Python does the same for a script that is run, and for a directory that was
 // installed in editable mode.
 func importedFiles(source []byte, dir string, roots []string) (paths []string) {
 	for _, m := range importStatement.FindAllSubmatch(source, -1) {
-		if list := string(m[3]); list != "" {
+		if list := string(m[modulesGroup]); list != "" {
 			for name := range strings.SplitSeq(list, ",") {
 				if words := strings.Fields(name); len(words) > 0 { // import a.b as c
 					paths = append(paths, moduleFiles(roots, words[0])...)
@@ -27,8 +34,9 @@ func importedFiles(source []byte, dir string, roots []string) (paths []string) {
 			}
 			continue
 		}
-		from, below := string(m[1]), roots
-		if name := strings.TrimLeft(from, "."); name != from {
+		from := string(m[fromModuleGroup])
+		below := roots
+		if name := strings.TrimLeft(from, "."); name != from { // relative: each dot after the first goes up one directory
 			base := dir
 			for range len(from) - len(name) - 1 {
 				base = filepath.Dir(base)
@@ -36,7 +44,7 @@ func importedFiles(source []byte, dir string, roots []string) (paths []string) {
 			from, below = name, []string{base}
 		}
 		paths = append(paths, moduleFiles(below, from)...)
-		for name := range strings.SplitSeq(strings.Trim(string(m[2]), "() \t\r\n"), ",") {
+		for name := range strings.SplitSeq(strings.Trim(string(m[fromNamesGroup]), "() \t\r\n"), ",") {
 			if words := strings.Fields(name); len(words) > 0 { // it may be a module, too
 				paths = append(paths, moduleFiles(below, strings.TrimPrefix(from+"."+words[0], "."))...)
 			}
@@ -108,7 +116,7 @@ func UnreachableModuleDir(dir, script string) string {
 	}
 	scriptDir := filepath.Dir(pathIn(dir, script))
 	for _, m := range importStatement.FindAllSubmatch(source, -1) {
-		for name := range strings.SplitSeq(string(m[1])+string(m[3]), ",") {
+		for name := range strings.SplitSeq(string(m[fromModuleGroup])+string(m[modulesGroup]), ",") {
 			name, _, _ = strings.Cut(strings.TrimSpace(name), " ") // import a.b as c
 			if len(moduleFiles([]string{scriptDir}, name)) > 0 {
 				continue

@@ -65,7 +65,8 @@ func analyzeProgram(dir string, task *sweeps.Task) *command.Program {
 		if len(files) == 0 {
 			return nil
 		}
-		s.version, s.program = now, s.parse(files)
+		s.version = now
+		s.program = s.parse(files)
 	}
 	return s.program
 }
@@ -74,10 +75,11 @@ func analyzeProgram(dir string, task *sweeps.Task) *command.Program {
 // Python in the command, or a binary that the command runs.
 func findSource(dir string, task *sweeps.Task) *knownSource {
 	s := &knownSource{parse: readProgram, lastCheck: time.Now()}
-	name, words := task.Program, command.ArgsReceiver(task.Command)
+	name := task.Program
+	words := command.ArgsReceiver(task.Command)
 	for i, word := range words {
 		switch {
-		case name != "":
+		case name != "": // already found
 		case strings.HasSuffix(word, ".py"):
 			name = word
 			if !runsNextWord(words[:i]) {
@@ -123,6 +125,7 @@ var launchers = []string{
 }
 
 // runsNextWord reports whether the word after these is the script that a command runs, and not an argument of another program.
+// It is after "torchrun --nnodes 2", but not after "python launch.py".
 func runsNextWord(words []string) bool {
 	runs := true
 	for i, word := range words {
@@ -141,6 +144,7 @@ func runsNextWord(words []string) bool {
 	return runs
 }
 
+// readUnconfirmed is readProgram for a script that may only be an argument of another program.
 func readUnconfirmed(files []command.Source) *command.Program {
 	p := readProgram(files)
 	p.MarkUnconfirmed()

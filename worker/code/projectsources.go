@@ -22,7 +22,7 @@ type Project struct {
 	sources        []string        // relative to root, the shallowest first
 	isTracked      map[string]bool // has every file that git does not ignore; nil outside a repository
 	ignorePatterns sweeps.Outputs  // the patterns of .gitignore in a copy without its repository
-	partial        bool
+	partial        bool            // the listing may have missed sources
 	isShared       bool            // other accounts may read the project's files in general
 	ownerOnlyDirs  map[string]bool // caches isOwnerOnly for directories
 }
@@ -42,7 +42,8 @@ func OpenProject(dir string, skip func(name string) bool) *Project {
 		}
 	}
 	p.sources = slices.DeleteFunc(p.sources, func(name string) bool { return !utf8.ValidString(name) || isSkipped(name) || p.isOutput(name) })
-	depths := map[string]int{}
+
+	depths := map[string]int{} // a step out of the working directory counts as four steps into it
 	for _, name := range p.sources {
 		depths[name] = strings.Count(p.relativeToWorkDir(name), "/") + 3*strings.Count(p.relativeToWorkDir(name), "../")
 	}
@@ -61,14 +62,15 @@ func (p *Project) relativeToWorkDir(name string) string {
 }
 
 // listRepository reports false if the directory is in no repository, or git ignores it as a whole.
-func (p *Project) listRepository() bool {
+func (p *Project) listRepository() (listed bool) {
 	t := Tree{Root: RepositoryOf(p.root)}
 	in, err := filepath.Rel(t.Root, p.root)
 	if err != nil || !fileio.Exists(filepath.Join(t.Root, ".git")) {
 		return false
 	}
 	tracked, others, err := gitFiles(t.Root)
-	t.Dir, t.Files = filepath.ToSlash(in), slices.Concat(tracked, others)
+	t.Dir = filepath.ToSlash(in)
+	t.Files = slices.Concat(tracked, others)
 	if err != nil || !t.hasFilesInDir() {
 		return false
 	}
@@ -99,7 +101,7 @@ func (p *Project) listDirectories(isSkipped func(name string) bool) {
 		found := len(p.sources) + len(queue)
 		for _, e := range entries {
 			switch name := path.Join(dir, e.Name()); {
-			case isHiddenOrGenerated(e.Name()):
+			case isHiddenOrGenerated(e.Name()): // left out
 			case e.IsDir():
 				if !isSkipped(name) && !p.isOutput(name+"/") && (dir != "." || !OwnedBySwath(p.abs(name))) {
 					queue = append(queue, name)
@@ -133,7 +135,8 @@ func (p *Project) isOutput(name string) bool {
 	if p.isTracked[name] {
 		return false
 	}
-	dir := outputDir().FindString(p.relativeToWorkDir(name) + name[len(strings.TrimSuffix(name, "/")):])
+	trailingSlash := name[len(strings.TrimSuffix(name, "/")):] // marks a directory, and relativeToWorkDir drops it
+	dir := outputDir().FindString(p.relativeToWorkDir(name) + trailingSlash)
 	if dir == "" || strings.HasPrefix(dir, "conf") {
 		return outputFile().MatchString(name) && !strings.Contains(name, "conf")
 	}
@@ -155,6 +158,7 @@ func (p *Project) MayBeSecret(file string) bool {
 	return err != nil || !fileio.Contains(p.root, target) || p.isHidden(filepath.ToSlash(strings.TrimLeft(target[len(p.root):], `/\`)))
 }
 
+// isHidden is MayBeSecret for a path relative to the root, without a look at where a link leads.
 func (p *Project) isHidden(name string) bool {
 	_, isListed := p.isTracked[name]
 	if isIgnored := p.isTracked != nil && !isListed; isIgnored || strings.Contains("/"+name, "/.") || path.Ext(name) == ".env" {

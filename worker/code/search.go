@@ -12,6 +12,9 @@ import (
 
 // Search is the one way to find what trials write in a project. Its cost is bounded, so it lists the likeliest directories first: those that
 // have changed, then the others by depth, and last the old members of collections, such as earlier runs. It leaves out tools and datasets.
+//
+// A collection is a directory with very many subdirectories, its members. A series is very many files of one type in a directory. A
+// collection whose members have only a series each, as train/cat/*.jpg has, is a dataset.
 type Search struct {
 	Roots []string
 	Since time.Time // a directory that has got no entry since then is unchanged
@@ -51,7 +54,7 @@ const (
 )
 
 type queuedDir struct {
-	path, resolvedPath string // resolved is empty for a link that has not been followed yet
+	path, resolvedPath string // resolvedPath is empty for a link that has not been followed yet
 	modTime            time.Time
 	isRoot             bool
 }
@@ -88,7 +91,7 @@ func (r *searcher) drain(end int, visit func(Listing)) {
 		dir := r.queues[i][0]
 		r.queues[i] = r.queues[i][1:]
 		switch {
-		case i == oldMembers && r.classes[filepath.Dir(dir.path)] >= sampledClasses:
+		case i == oldMembers && r.classes[filepath.Dir(dir.path)] >= sampledClasses: // skipped: the rest of a dataset
 		case r.budget <= 0 && !dir.isRoot:
 			r.missedDir = cmp.Or(r.missedDir, filepath.Dir(dir.path))
 		default:
@@ -109,7 +112,8 @@ func (r *searcher) list(dir queuedDir, visit func(Listing)) {
 		r.BeforeListing(dir.path)
 	}
 	entries, complete, _ := ListDir(dir.path, maxListed) // an incomplete directory is reported
-	listed, isTool := len(entries), IsToolDir(dir.path, entries)
+	listed := len(entries)
+	isTool := IsToolDir(dir.path, entries)
 	if isTool && !dir.isRoot {
 		return
 	}
@@ -120,12 +124,13 @@ func (r *searcher) list(dir queuedDir, visit func(Listing)) {
 	if isDataset := len(entries) == 0 && listed > 0 && !dir.isRoot; isDataset {
 		r.classes[filepath.Dir(dir.path)]++
 	} else {
-		r.classes[filepath.Dir(dir.path)] = -maxListed
+		r.classes[filepath.Dir(dir.path)] = -maxListed // so low that it never counts as a dataset
 		if !complete {
 			r.missedDir = cmp.Or(r.missedDir, dir.path)
 		}
 	}
-	visit(Listing{dir.path, r.enqueue(dir, entries, isTool), complete && len(entries) == listed})
+	files := r.enqueue(dir, entries, isTool)
+	visit(Listing{Dir: dir.path, Files: files, Complete: complete && len(entries) == listed})
 }
 
 // enqueue queues the directories among some entries, and returns the files.
@@ -146,6 +151,7 @@ func (r *searcher) enqueue(parent queuedDir, entries []fs.DirEntry, isTool bool)
 		case !info.IsDir():
 			files = append(files, e)
 		case isGeneratedName(e.Name()), e.Name() == wandbDir && !r.OnlyNew, dir.path == r.Skip, isTool && OwnedBySwath(dir.path):
+			// Left out.
 		case !e.IsDir():
 			dir.resolvedPath = ""
 			r.queues[linkedDirs] = append(r.queues[linkedDirs], dir)

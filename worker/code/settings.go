@@ -42,6 +42,7 @@ var namedFiles = memo.Cache[[2]string, *Program]{MaxEntries: 1000}
 
 // NamedFilesVersion returns what the values of parameters add to the version of a program in a directory: the names and digests of the files of settings and
 // code that they name. [sweeps.SameCode] compares such versions. If there is a submitted version, only the files count that it has.
+// Each file adds a part such as " configs/a.yaml:1f2e3d4c".
 func NamedFilesVersion(dir string, values []any, submitted string) (version string) {
 	for _, v := range values {
 		name, _ := v.(string)

@@ -31,8 +31,10 @@ func (p *Program) Record(options RecordOptions) sweeps.SourceText {
 	}
 	project := OpenProject(p.dir, isSkipped)
 	r := recorder{project: project, bytesLeft: sweeps.MaxSourceText, seen: map[string]bool{}, outsideProjects: map[string]*Project{}}
-	r.Dir, r.Partial = strings.ToValidUTF8(project.dir, "_"), project.partial
+	r.Dir = strings.ToValidUTF8(project.dir, "_")
+	r.Partial = project.partial
 	r.Inode, _ = fileio.Inode(p.dir) // without it, no directory counts as the submitter's
+
 	programs := []*Program{p}
 	for _, v := range options.Values {
 		if name, _ := v.(string); name != "" && fileio.IsFile(p.abs(name)) {
@@ -51,7 +53,8 @@ func (p *Program) Record(options RecordOptions) sweeps.SourceText {
 	for _, name := range project.sources {
 		r.add(project.relativeToWorkDir(name), project.abs(name), sweeps.FileOfProject)
 	}
-	r.count = 0
+
+	r.count = 0 // the snapshot's files have a limit of their own
 	for _, file := range options.Snapshot.Files {
 		name, err := filepath.Rel(project.root, filepath.Join(options.Snapshot.Root, file))
 		name = filepath.ToSlash(name)
@@ -88,14 +91,16 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 	if !f.InVersion() && isConfig(name) && rules.IsSweepFile(content) {
 		return
 	}
-	f.Digest, f.Stamp, f.Executable = digest, stamp, info.Mode()&0o100 != 0
+	f.Digest, f.Stamp = digest, stamp
+	f.Executable = info.Mode()&0o100 != 0
 	isText := int64(len(content)) == info.Size() && !slices.Contains(content, 0)
 	if isText && len(content) <= r.bytesLeft && r.mayStore(f, file) {
 		f.Text = string(content)
 		f.Omitted = false
-		r.bytesLeft = r.bytesLeft - len(content)
+		r.bytesLeft -= len(content)
 	}
-	r.Files, r.count = append(r.Files, f), r.count+1
+	r.Files = append(r.Files, f)
+	r.count++
 }
 
 // mayStore reports whether a sweep keeps the text of a file. A config that neither git nor the program vouches for may be a downloaded key.

@@ -26,7 +26,8 @@ func WithNativePaths(task *sweeps.Task) *sweeps.Task {
 		return task
 	}
 	native := *task
-	native.Program, native.Command = unixPath(task.Program), slices.Clone(task.Command)
+	native.Program = unixPath(task.Program)
+	native.Command = slices.Clone(task.Command)
 	for i, word := range native.Command {
 		if i == 0 || namesSource(word) {
 			word = unixPath(word)

@@ -41,8 +41,9 @@ func causeOf(stderr, stdout string) cause {
 // leadingUsageError finds the refusal of an argument that a program begins with, above its whole usage. Whatever follows the usage says less.
 func leadingUsageError(lines []string) (cause, bool) {
 	const first = 3
+	startsUsage := func(line string) bool { return strings.HasPrefix(strings.ToLower(strings.TrimSpace(line)), "usage") }
 	for i, line := range lines[:min(first, len(lines))] {
-		if IsArgumentError(line) && slices.ContainsFunc(lines[i+1:], func(l string) bool { return strings.HasPrefix(strings.ToLower(strings.TrimSpace(l)), "usage") }) {
+		if IsArgumentError(line) && slices.ContainsFunc(lines[i+1:], startsUsage) {
 			return cause{oneLine(line), strings.Join(lines, "\n")}, true
 		}
 	}
@@ -83,7 +84,8 @@ func lastErrorIn(lines []string) (cause, bool) {
 	last := lastProgramLine(lines)
 	for i := len(lines) - 1; i >= 0; i-- {
 		switch line := lines[i]; {
-		case childFailed().MatchString(line), errorMetric().MatchString(line): // the child said why; a metric by the name of error
+		case childFailed().MatchString(line): // skipped: the child said why, further up
+		case errorMetric().MatchString(line): // skipped: a metric, as in "test error: 0.12"
 		case exception().MatchString(line):
 			return cause{lineWithContinuation(lines, i), strings.Join(lines[i:], "\n")}, true
 		case errorLine().MatchString(line):
@@ -92,8 +94,7 @@ func lastErrorIn(lines []string) (cause, bool) {
 	}
 	for i := len(lines) - 1; i >= 0; i-- { // without the word error
 		if i > 0 && strings.EqualFold(lines[i], "usage:") { // what is wrong stands above it
-			i--
-			return cause{lineWithContinuation(lines, i), strings.Join(lines[i:], "\n")}, true
+			return cause{lineWithContinuation(lines, i-1), strings.Join(lines[i-1:], "\n")}, true
 		}
 		if rejectionLine().MatchString(lines[i]) {
 			return cause{lineWithContinuation(lines, i), strings.Join(lines[i:], "\n")}, true
@@ -105,7 +106,9 @@ func lastErrorIn(lines []string) (cause, bool) {
 // lineWithContinuation returns a line, joined with the next line if the text continues there.
 func lineWithContinuation(lines []string, i int) string {
 	line := oneLine(lines[i])
-	if warned := slices.Index(lines, "In addition: Warning message:") + 1; strings.HasSuffix(line, "cannot open the connection") && warned > i && warned < len(lines) { // R says there which file it was
+	// R names the file that it could not open in a warning below the error.
+	warned := slices.Index(lines, "In addition: Warning message:") + 1
+	if strings.HasSuffix(line, "cannot open the connection") && warned > i && warned < len(lines) {
 		if strings.HasSuffix(strings.TrimSpace(lines[warned]), ":") && warned+1 < len(lines) {
 			warned++
 		}

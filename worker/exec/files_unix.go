@@ -17,7 +17,7 @@ func openPlain(path string, flags int) (*os.File, error) {
 		switch err {
 		case nil:
 			return os.NewFile(uintptr(fd), path), nil
-		case syscall.EINTR:
+		case syscall.EINTR: // retry
 		default:
 			return nil, &fs.PathError{Op: "open", Path: path, Err: err}
 		}

@@ -40,7 +40,8 @@ func Follow(attemptDir string, rules []sweeps.MetricRule) *Follower {
 	return f
 }
 
-// inheritedMemory returns the last memory in the report; a zero one if the attempt did not resume.
+// inheritedMemory returns what the previous attempt's parsers knew at its checkpoint, as saved in the report. It is zero if the attempt did
+// not resume.
 func (f *Follower) inheritedMemory() (memory scrape.Memory) {
 	r := protocol.NewReader(ReportFile(f.dir), protocol.Position{})
 	defer func() { _ = r.Close() }() // opened for reading

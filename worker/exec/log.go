@@ -101,7 +101,7 @@ func sizeOf(path string) (int64, error) {
 	return st.Size(), nil
 }
 
-// readPart returns the bytes of a file from an offset on, most bytes at most. Mostly there are none, and asking for the size costs less
+// readPart returns the bytes of a file from an offset on, maxBytes at most. Mostly there are none, and asking for the size costs less
 // than opening the file.
 func readPart(path string, offset, maxBytes int64) ([]byte, error) {
 	size, err := sizeOf(path)

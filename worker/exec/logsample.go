@@ -33,13 +33,16 @@ func (s *LogSample) Extend(file io.WriterAt, dir string, stream Stream, to int64
 		kept := s.Append(nil, text)
 		// Compatibility: needed for releases up to 59b84696.
 		if slices.Contains(kept, 0) { // a released worker has freed this part
-			kept, s.Thinned = slices.DeleteFunc(kept, func(c byte) bool { return c == 0 }), true
+			kept = slices.DeleteFunc(kept, func(c byte) bool { return c == 0 })
+			s.Thinned = true
 		}
 		if _, err := file.WriteAt(kept, s.Size); err != nil {
 			return err
 		}
-		s.End, s.Size = s.End+int64(len(text)), s.Size+int64(len(kept))
+		s.End = s.End + int64(len(text))
+		s.Size = s.Size + int64(len(kept))
 	}
-	s.End, s.Thinned = to, s.Thinned || s.End < to
+	s.Thinned = s.Thinned || s.End < to
+	s.End = to
 	return nil
 }

@@ -38,7 +38,11 @@ var (
 
 // stripRichFrames returns lines without the frames that rich draws. A message in a frame becomes one line that
 // begins with the frame's title. The text behind a framed traceback becomes one line, too, because rich
-// wraps it.
+// wraps it. For example, this becomes "Error: No such option: --lr":
+//
+//	╭─ Error ──────────────╮
+//	│ No such option: --lr │
+//	╰──────────────────────╯
 func stripRichFrames(lines []string) []string {
 	var out []string
 	const (
@@ -53,9 +57,11 @@ func stripRichFrames(lines []string) []string {
 		top := frameTop().FindStringSubmatch(line)
 		switch {
 		case top != nil && strings.HasPrefix(top[1], strings.TrimSuffix(traceback, ":")):
-			out, in = append(out, traceback), frames
+			out = append(out, traceback)
+			in = frames
 		case top != nil:
-			out, in = append(out, top[1]+":"), message
+			out = append(out, top[1]+":")
+			in = message
 		case strings.HasPrefix(trimmed, "╰") && in == frames:
 			in = exception
 		case strings.HasPrefix(trimmed, "╰"):

@@ -31,7 +31,8 @@ func newOOMCounter() oomCounter {
 	oomLast.Lock()
 	defer oomLast.Unlock()
 	if now := time.Now(); oomLast.asked.IsZero() || now.Sub(oomLast.asked) > oomCountValidity {
-		oomLast.asked, oomLast.kills = now, oomKills()
+		oomLast.asked = now
+		oomLast.kills = oomKills()
 	}
 	return oomCounter{initialKills: oomLast.kills}
 }

@@ -55,13 +55,13 @@ func RemoveProcessFile(dir string) { _ = os.Remove(processPath(dir)) }
 // attempt's report file. In a copy of an attempt's directory KillOrphan ends nothing. It
 // does nothing either where the system cannot distinguish a process from a later one with
 // the same number.
-func KillOrphan(attemptDir string) (bool, error) {
+func KillOrphan(attemptDir string) (found bool, err error) {
 	killed, err := killRecordedProcess(attemptDir)
 	return killDescendants(attemptDir) || killed, err
 }
 
 // killRecordedProcess ends the group of the process in the process file.
-func killRecordedProcess(attemptDir string) (bool, error) {
+func killRecordedProcess(attemptDir string) (killed bool, _ error) {
 	var recorded processFile
 	if err := fileio.ReadJSON(processPath(attemptDir), &recorded); errors.Is(err, fs.ErrNotExist) {
 		return false, nil

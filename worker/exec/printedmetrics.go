@@ -72,6 +72,7 @@ func (f *Follower) InheritanceAt(before Moment) (Inheritance, error) {
 		}
 		t.applyRecord(rec)
 	}
+
 	keptLast := map[string]bool{} // whether points has the metric's last point
 	err = t.eachPrinted(before, func(p PlacedPoint, sure bool) {
 		if p.Anew {
@@ -83,6 +84,7 @@ func (f *Follower) InheritanceAt(before Moment) (Inheritance, error) {
 			points = append(points, p)
 		}
 	})
+
 	memory, closed := scrape.SaveMemory(t.streams, f.rules, before.Finished)
 	for _, metric := range closed {
 		if keptLast[metric] {
@@ -104,8 +106,9 @@ func withoutLast(points []PlacedPoint, metric string) []PlacedPoint {
 
 // eachPrinted visits the points that may have been printed before a moment. sure says that a point certainly was.
 func (t *Tail) eachPrinted(before Moment, visit func(p PlacedPoint, sure bool)) error {
-	for i, offsets := range [][2]int64{{before.PrintedBefore, before.PrintedBy}, {before.ErrorsBefore, before.ErrorsBy}} {
-		if t.streams[i].StopAfter(offsets[1]); before.Finished {
+	for i, offsets := range []struct{ certain, possible int64 }{{before.PrintedBefore, before.PrintedBy}, {before.ErrorsBefore, before.ErrorsBy}} {
+		t.streams[i].StopAfter(offsets.possible)
+		if before.Finished {
 			t.streams[i].Finish()
 		}
 		for {
@@ -118,7 +121,7 @@ func (t *Tail) eachPrinted(before Moment, visit func(p PlacedPoint, sure bool)) 
 			}
 			at := t.streams[i].Position().Offset
 			for _, p := range line {
-				visit(t.placePoint(i, p), at <= offsets[0])
+				visit(t.placePoint(i, p), at <= offsets.certain)
 			}
 		}
 	}
@@ -157,13 +160,14 @@ func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]Pla
 	return t.curves.history[metric], err
 }
 
-// ReadOutput reads the metrics from the printed output of an attempt. doubts has the
+// ReadOutput reads the metrics from the printed output of an attempt. ambiguities has the
 // result of [AmbiguityHint] for the metrics that have one.
 func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, doubts map[string]sweeps.Hint, err error) {
 	found, sources, err := scrape.ReadAll(scanRules(rules), stdout, stderr)
 	lastStep := map[string]int64{}
 	for _, p := range found {
-		points, lastStep[p.Metric] = append(points, sweeps.Point(p)), p.Step
+		points = append(points, sweeps.Point(p))
+		lastStep[p.Metric] = p.Step
 	}
 	forms, doubts = map[string]sweeps.PrintedForm{}, map[string]sweeps.Hint{}
 	for metric, source := range sources {
@@ -241,7 +245,7 @@ func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader,
 			curve.Kind = sweeps.MetricRenamed
 		}
 		switch {
-		case len(c.Source.MatchingNames(c.Metric)) > 1:
+		case len(c.Source.MatchingNames(c.Metric)) > 1: // left out: the name is ambiguous
 		case c.Startup:
 			settings = append(settings, curve)
 		default:

@@ -15,6 +15,9 @@ import (
 // checkpoint, or load an older state than the worker assumed. So the first new value of each metric is compared with the inherited
 // curve, and replaces the part that the script repeats. The report marks every line at which an attempt resumed, so the next attempt
 // arrives at the same curves by reading it.
+//
+// For example, if the inherited curve has epochs 1 to 5 and the first new value is of epoch 4, the curve is "cut" after epoch 3. Cut or
+// not, the metric is "joined" from then on, and its later values are appended.
 
 // ResumeState is how an attempt has continued the curves that it inherited.
 type ResumeState struct {
@@ -112,7 +115,8 @@ func (t *Tail) splice(points []protocol.Point, place func(protocol.Point) Placed
 	}
 	var spliced []protocol.Point
 	for _, p := range points {
-		own, isFirst := place(p), c.Line > 0 && !c.Joined[p.Metric] && !p.Anew
+		own := place(p)
+		isFirst := c.Line > 0 && !c.Joined[p.Metric] && !p.Anew
 		earlier, cut := t.joinInheritedCurve(&own)
 		var recorded []PlacedPoint
 		var replace bool
@@ -149,6 +153,7 @@ func (t *Tail) joinInheritedCurve(p *PlacedPoint) (kept []PlacedPoint, cut bool)
 		p.Step = max(p.Step+s.offset, int64(p.Place.Step))
 		t.choice.Rewind(p.Metric, p.Step)
 	}
+
 	if c.Line == 0 || c.Joined[p.Metric] {
 		return nil, false
 	}
@@ -164,6 +169,8 @@ func (t *Tail) joinInheritedCurve(p *PlacedPoint) (kept []PlacedPoint, cut bool)
 	if n == len(curve) {
 		return nil, false
 	}
+
+	// The script repeats the curve from there on.
 	numbered := p.Step
 	if order, _ := curve[n].Place.Compare(p.Place); order == 0 || float64(p.Step) != p.Place.Step {
 		p.Step = curve[n].Step
@@ -195,13 +202,15 @@ func firstRepeatedIndex(curve []PlacedPoint, p PlacedPoint) int {
 		}
 		return len(curve)
 	}
-	first, ahead := len(curve), false
+	first := len(curve)
+	ahead := false
 	for i, earlier := range curve {
 		if back, _ := earlier.Place.Compare(curve[max(i-1, 0)].Place); back < 0 {
 			return len(curve) // the numbers go back within a training, as with folds
 		}
 		if order, ok := earlier.Place.Compare(p.Place); ok && order >= 0 {
-			first, ahead = min(first, i), ahead || order > 0
+			first = min(first, i)
+			ahead = ahead || order > 0
 		}
 	}
 	if !ahead && first < len(curve)-1 {
@@ -221,7 +230,8 @@ func (c *curves) inheritedCurves() map[string][]PlacedPoint {
 			c.err = err
 			return nil
 		}
-		c.replay, replay.curves.history = replay, map[string][]PlacedPoint{}
+		c.replay = replay
+		replay.curves.history = map[string][]PlacedPoint{}
 	}
 	for c.replay.curves.Line < c.Line {
 		rec, err := c.replay.report.Next()

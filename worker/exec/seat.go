@@ -95,7 +95,8 @@ func takeSeat() seat {
 	if time.Since(p.checkedAt) < portCheckValidity {
 		return seat{slot, p.port}
 	}
-	p.port, p.checkedAt = freePort(), time.Now()
+	p.port = freePort()
+	p.checkedAt = time.Now()
 	return seat{slot, p.port}
 }
 

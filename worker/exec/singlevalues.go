@@ -11,6 +11,9 @@ import (
 // again, but a plain run has one value, and rankings, derived metrics and pruners treat two values as a curve. So such a series stays one
 // value. A curve may also have had only one value so far. Its second value in the same attempt proves that, and brings the others back.
 // The report and the history keep all values, so that each attempt can decide again.
+//
+// For example, if two attempts each print "parameters: 1200" before their first epoch, that is a startup value, and is recorded once. If a
+// trial ends with "test accuracy: 0.8", and the trial that continues it with 0.9, that is a final value, and only 0.9 is recorded.
 
 // singleValue describes a series that is recorded as one value, although several attempts have reported one.
 type singleValue struct {
@@ -35,21 +38,26 @@ func (c *curves) mergeFirstValue(earlier []PlacedPoint, own PlacedPoint, cut boo
 	delete(c.Single, own.Metric)
 	oneEach := len(earlier) > 0 && len(slices.CompactFunc(slices.Clone(earlier), inOneAttempt)) == len(earlier)
 	startup := oneEach && c.isStartupValue(earlier, own)
-	if !startup && (!oneEach || !c.isFinalValue(earlier, own)) {
+	staysSingle := startup || (oneEach && c.isFinalValue(earlier, own))
+	if !staysSingle {
 		if cut || wasSingle {
 			return append(slices.Clip(earlier), own), true
 		}
 		return []PlacedPoint{own}, false
 	}
+
 	if c.Single == nil {
 		c.Single = map[string]singleValue{}
 	}
 	withheld := singleValue{len(earlier), own.Point, math.Float64bits(own.Value)}
 	withheld.Point.Value = 0
 	c.Single[own.Metric] = withheld
+
 	last := earlier[len(earlier)-1]
+	isRecordedOnce := wasSingle || len(earlier) == 1
 	// A plain run has the first attempt's value, unless the trial continues one with other parameters.
-	if startup && !cut && (wasSingle || len(earlier) == 1) && (last.line > c.Continued || last.Value == own.Value) {
+	isStillValid := last.line > c.Continued || last.Value == own.Value
+	if startup && !cut && isRecordedOnce && isStillValid {
 		return nil, false
 	}
 	if startup || own.statedPlace.Step != float64(own.Step) { // the step only counts values
@@ -62,7 +70,8 @@ func (c *curves) mergeFirstValue(earlier []PlacedPoint, own PlacedPoint, cut boo
 // mergeLaterValue is mergeFirstValue for an attempt's later values.
 func (c *curves) mergeLaterValue(own PlacedPoint) (points []PlacedPoint, replace bool) {
 	first, is := c.Single[own.Metric]
-	if delete(c.Single, own.Metric); !is || own.Anew {
+	delete(c.Single, own.Metric)
+	if !is || own.Anew {
 		return []PlacedPoint{own}, own.Anew
 	}
 	first.Point.Value = math.Float64frombits(first.Bits)
@@ -88,7 +97,8 @@ func (c *curves) isStartupValue(earlier []PlacedPoint, own PlacedPoint) bool {
 		}
 		begin, end := curve[0], curve[len(curve)-1]
 		if first.statedPlace == protocol.Nowhere && own.statedPlace == protocol.Nowhere {
-			ordered, isCurve := first.source == begin.source, len(curve) > 1 && inOneAttempt(begin, curve[1])
+			ordered := first.source == begin.source
+			isCurve := len(curve) > 1 && inOneAttempt(begin, curve[1])
 			precedesCurve := ordered && first.line < begin.line && (isCurve || begin.statedPlace != protocol.Nowhere)
 			if precedesCurve || (!ordered && isCurve) {
 				return true

@@ -9,11 +9,21 @@ import (
 
 const traceback = "Traceback (most recent call last):"
 
-// raisedException is an exception with its traceback.
+// raisedException is an exception with its traceback:
+//
+//	Traceback (most recent call last):       <- start
+//	  File "train.py", line 3, in <module>
+//	    main()
+//	ValueError: unknown optimizer            <- nameLine
+//	Choose adam or sgd.
+//
+// Its message is all lines from nameLine to end, so it includes whatever the program printed afterwards.
 type raisedException struct {
-	start, nameLine, end int  // the traceback, the line that names the exception, and the end of its message
-	chained              bool // it was caused by the exception before, or raised while that was handled
-	nonFatal             bool // the program did not die of it
+	start    int  // the index of the traceback's first line
+	nameLine int  // of the line that names the exception
+	end      int  // of the next traceback, or the number of lines
+	chained  bool // it was caused by the exception before, or raised while that was handled
+	nonFatal bool // the program did not die of it
 }
 
 // isExceptionChainLine reports whether a line says that the next exception follows from the one before.
@@ -26,15 +36,10 @@ func isExceptionChainLine(line string) bool {
 // exception led to the last.
 func pythonException(lines []string) (cause, bool) {
 	all := exceptions(lines)
-	fatal := -1
-	for i, r := range all {
-		if !r.nonFatal || fatal < 0 || all[fatal].nonFatal {
-			fatal = i
-		}
-	}
-	if fatal < 0 {
+	if len(all) == 0 {
 		return cause{}, false
 	}
+	fatal := lastFatalIndex(all)
 	r := all[fatal]
 	message := lines[r.nameLine:r.end]
 	if last := lastProgramLine(message); last > 0 && plainError().MatchString(message[last]) {
@@ -45,17 +50,38 @@ func pythonException(lines []string) (cause, bool) {
 			return c, true // what the launched program said
 		}
 	}
+	return cause{line: r.summaryLine(lines), text: chainMessages(lines, all[:fatal+1])}, true
+}
+
+// lastFatalIndex returns the index of the last exception that may have ended the program, or else that of the last one.
+func lastFatalIndex(all []raisedException) int {
+	for i, raised := range slices.Backward(all) {
+		if !raised.nonFatal {
+			return i
+		}
+	}
+	return len(all) - 1
+}
+
+// chainMessages joins the message of the last exception with those of the exceptions that led to it, without indented lines.
+func chainMessages(lines []string, all []raisedException) string {
 	var text []string
-	for i := fatal; ; i-- {
-		for _, line := range lines[all[i].nameLine:all[i].end] {
+	for _, raised := range slices.Backward(all) {
+		for _, line := range lines[raised.nameLine:raised.end] {
 			if !isIndented(line) {
 				text = append(text, line)
 			}
 		}
-		if !all[i].chained {
+		if !raised.chained {
 			break
 		}
 	}
+	return strings.Join(text, "\n")
+}
+
+// summaryLine returns the one line that best explains the exception.
+func (r raisedException) summaryLine(lines []string) string {
+	message := lines[r.nameLine:r.end]
 	line := lineWithContinuation(message, 0)
 	if i := quotedException(message); i > 0 {
 		line = lineWithContinuation(message, i)
@@ -67,11 +93,15 @@ func pythonException(lines []string) (cause, bool) {
 			line = oneLine(name + ": " + c.line)
 		}
 	}
-	return cause{line, strings.Join(text, "\n")}, true
+	return line
 }
 
 // quotedException returns the index of the exception that a message quotes with its traceback, as notebooks print it; 0 for
-// none.
+// none. In this example, it is the last line:
+//
+//	CellExecutionError: An error occurred while executing the following cell:
+//	KeyError                  Traceback (most recent call last)
+//	KeyError: 'lr'
 func quotedException(message []string) int {
 	found, name := 0, ""
 	for i, line := range message {
@@ -97,6 +127,7 @@ func exceptions(lines []string) (all []raisedException) {
 			chained:  len(all) > 0 && isExceptionChainLine(before),
 			nonFatal: strings.HasPrefix(before, "Exception ignored in") || strings.HasPrefix(before, "Exception in thread"),
 		}
+
 		flat := r.nameLine < len(lines) && strings.HasPrefix(lines[r.nameLine], "File ") // some launchers take the indentation away
 		isFrame := func(line string) bool { return isIndented(line) || (flat && !exception().MatchString(line)) }
 		for r.nameLine < len(lines) && isFrame(lines[r.nameLine]) {
@@ -106,6 +137,7 @@ func exceptions(lines []string) (all []raisedException) {
 			break // it was cut off
 		}
 		r.nonFatal = r.nonFatal || launcherFailed().MatchString(lines[r.nameLine])
+
 		if len(all) > 0 {
 			all[len(all)-1].end = i
 		}

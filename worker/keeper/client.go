@@ -22,7 +22,7 @@ const (
 )
 
 // EnvPlace is the environment variable that turns a program which links this package into a
-// keeper. Its value is the keeper's place.
+// keeper. Its value is the keeper's place: the agent's directory, which has its socket and its log.
 const EnvPlace = "SWATH_KEEPER_PLACE"
 
 // envBound tells a keeper that it ends with its agent.
@@ -95,7 +95,7 @@ func (c *Client) greet(dec *gob.Decoder) (welcomeReply, error) {
 	if err := c.conn.socket.SetDeadline(time.Now().Add(timeout)); err != nil {
 		return welcomeReply{}, err
 	}
-	if err := c.conn.send(request{Greet: &greetRequest{protocol, exec.BaseEnv(), true}}); err != nil {
+	if err := c.conn.send(request{Greet: &greetRequest{Protocol: protocol, Env: exec.BaseEnv(), Brief: true}}); err != nil {
 		return welcomeReply{}, err
 	}
 	var m reply
@@ -229,7 +229,8 @@ func (c *Client) receiveReplies(dec *gob.Decoder) {
 	_ = c.conn.socket.Close() // so that nobody waits to send
 	c.mu.Lock()
 	left, leaving := c.procs, c.leaving
-	c.procs, c.isClosed = map[string]*Process{}, true
+	c.procs = map[string]*Process{}
+	c.isClosed = true
 	c.mu.Unlock()
 	for _, p := range left {
 		if leaving {

@@ -2,7 +2,9 @@
 //
 // os.walk and Path.rglob search a directory that is a link, but they do not enter links that they find in it. So below the working directory
 // and beside it, a directory is either one link, or it is real with all its subdirectories, and only its files are links. Only a large
-// directory that must be real has links to subdirectories.
+// directory that must be real has links to subdirectories. Such a directory is called partial.
+//
+// [Mirror.Build] first plans a list of steps, so that it can drop the plan for a directory that turns out to need too many links.
 package mirror
 
 import (
@@ -107,7 +109,8 @@ func contains(dir, name string) bool { return dir == "." || strings.HasPrefix(na
 // plan returns the steps that make a directory real. With a budget of links, its subdirectories are real too, and the steps are incomplete
 // if it becomes negative. Without one, each subdirectory is decided separately.
 func (m Mirror) plan(dir string, budget *int) []step {
-	own, maxEntries := map[string]fs.FileMode{}, math.MaxInt32-1
+	own := map[string]fs.FileMode{}
+	maxEntries := math.MaxInt32 - 1
 	present, err := os.ReadDir(m.targetPath(dir))
 	for _, e := range present {
 		own[e.Name()] = e.Type()
@@ -121,15 +124,16 @@ func (m Mirror) plan(dir string, budget *int) []step {
 	switch {
 	case err != nil:
 		return []step{{fail, dir}}
-	case !complete:
+	case !complete: // it exceeds the budget
 		*budget = -1
 		return nil
-	case budget == nil || isNeeded:
+	case budget == nil || isNeeded: // it becomes real, whatever it has
 	case matches(m.Hides, dir) && !slices.ContainsFunc(entries, isCopied):
 		return nil
 	case slices.Contains([]string{".git", "node_modules"}, path.Base(dir)) || code.IsToolDir(m.sourcePath(dir), entries):
 		return m.planLink(dir)
 	}
+
 	steps := []step{{makeDir, dir}}
 	for _, e := range entries {
 		mode, exists := own[e.Name()]
@@ -139,6 +143,7 @@ func (m Mirror) plan(dir string, budget *int) []step {
 			return nil
 		}
 	}
+
 	for name, mode := range own { // the project no longer has these
 		name = path.Join(dir, name)
 		if mode&fs.ModeSymlink != 0 {
@@ -162,7 +167,7 @@ func (m Mirror) planEntry(name string, e fs.DirEntry, mode fs.FileMode, exists b
 	isNeededLinkToDir := e.Type()&fs.ModeSymlink != 0 && isNeeded() && fileio.IsDir(m.sourcePath(name))
 	isDirectory := e.IsDir() || isNeededLinkToDir
 	switch {
-	case e.Name() == "__pycache__":
+	case e.Name() == "__pycache__": // left out
 	case exists && !mode.IsDir():
 		if e.IsDir() {
 			return m.planPartialNote(name)
@@ -171,7 +176,7 @@ func (m Mirror) planEntry(name string, e fs.DirEntry, mode fs.FileMode, exists b
 		return m.plan(name, budget)
 	case isDirectory:
 		return m.planLinkOrDir(name, isNeeded())
-	case exists:
+	case exists: // a directory of To stays in place of the file
 	case m.shouldCopy(name, e):
 		return []step{{makeCopy, name}}
 	default:

@@ -19,7 +19,8 @@ func Clone(from, to string) error {
 		if err != nil {
 			return err
 		}
-		target, parent := to+strings.TrimPrefix(source, from), filepath.Dir(source)
+		target := to + strings.TrimPrefix(source, from)
+		parent := filepath.Dir(source)
 		rewritten := parent == from || parent == filepath.Join(from, "bin") || filepath.Ext(source) == ".pth"
 		switch {
 		case entry.IsDir() && entry.Name() == "__pycache__": // running trials write there

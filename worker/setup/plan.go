@@ -48,9 +48,12 @@ var (
 	// simpleCommand matches the first command of a text if it has no pipe, redirection or parenthesis, and what ends it.
 	simpleCommand = lazyregexp.New(`^\s*((?:\$\([^()]*\)|'[^']*'|"(?:\$\([^()]*\)|\\.|[^"\\])*"|\\(?s:.)|[^'"\x60\\;&|<>()#\n])*)(&&|;|\n|$|(?:^|\s)#.*)`)
 
+	// variableCommand matches "export A=1", "module load cuda" or "conda activate x".
 	variableCommand = lazyregexp.New(`^(?:$|(?:export|unset|set|module|ml|spack load|(?:conda|mamba|micromamba) (?:de)?activate)(?:\s|$)|\w+=(?:"[^"]*"|'[^']*'|\S)*$)`)
-	scriptCommand   = lazyregexp.New(`^(?:(\.|source) +|(?:ba)?sh +|\./)["']?([^\s"']+)`)
-	listCommand     = lazyregexp.New(`^(?:(?:python[\d.]* -m |uv )?pip3? (?:install|sync)\b|uv sync\b|poetry install.*--no-root|` +
+	// scriptCommand matches "source env.sh" or "bash install.sh". Its groups are the word that sources the script, if any, and its name.
+	scriptCommand = lazyregexp.New(`^(?:(\.|source) +|(?:ba)?sh +|\./)["']?([^\s"']+)`)
+	// listCommand matches installers of package lists, as in "pip install -r requirements.txt", and commands that create $VIRTUAL_ENV.
+	listCommand = lazyregexp.New(`^(?:(?:python[\d.]* -m |uv )?pip3? (?:install|sync)\b|uv sync\b|poetry install.*--no-root|` +
 		`(?:(?:conda|mamba|micromamba) (?:env )?(?:create|install|update)|python[\d.]* -m venv|uv venv|virtualenv)\b.*VIRTUAL_ENV)`)
 	// localPackage matches the arguments and requirements that may read or write the project's files.
 	localPackage = lazyregexp.New(`^(?:-e|-t|--editable|--target|--root|--project|--directory)$|file:|\$\(|PWD|^\.`)
@@ -94,11 +97,14 @@ func (p *Plan) readTextFile(name string) (string, bool) {
 func (p *Plan) split(text string, depth int) (steps []step) {
 	for text = strings.TrimSpace(text); text != ""; {
 		m := simpleCommand().FindStringSubmatch(text)
-		hasFallback := m != nil && m[2] == "&&" && strings.Contains(text, "||")
-		if m == nil || hasFallback || depth > maxNesting {
+		if m == nil {
 			return append(steps, step{text, usesCode})
 		}
-		first := strings.TrimSpace(m[1])
+		first, terminator := strings.TrimSpace(m[1]), m[2]
+		hasFallback := terminator == "&&" && strings.Contains(text, "||") // a && b || c cannot be split
+		if hasFallback || depth > maxNesting {
+			return append(steps, step{text, usesCode})
+		}
 		does := p.effectOf(first, depth)
 		if does == usesCode {
 			return append(steps, step{text, usesCode})
@@ -111,6 +117,7 @@ func (p *Plan) split(text string, depth int) (steps []step) {
 	return steps
 }
 
+// effectOf classifies a simple command. It adds the scripts and package lists that it reads to packageLists.
 func (p *Plan) effectOf(command string, depth int) (does effect) {
 	script := scriptCommand().FindStringSubmatch(command)
 	switch {
@@ -145,7 +152,8 @@ func (p *Plan) effectOf(command string, depth int) (does effect) {
 	return installsLists
 }
 
-// namesCode reports whether an installer's arguments, or a package list in the subdirectory in, name files other than package lists.
+// namesCode reports whether an installer's arguments, or a package list in subdir, name files other than package lists.
+// It adds the lists that it reads to packageLists.
 func (p *Plan) namesCode(text, in string, depth int) bool {
 	for _, word := range strings.FieldsFunc(comment().ReplaceAllString(text, ""), func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=[", r) }) {
 		name := filepath.Join(in, strings.TrimPrefix(word, "-r"))
@@ -197,7 +205,8 @@ func (p *Plan) Stages(project, snapshot string) (stages []Stage) {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%#v", parts))
 		return fmt.Sprintf("%x", sum[:8])
 	}
-	lists, shared := p.packageLists+p.defaultListsDigest(), p.countLeadingSteps(installsLists)
+	lists := p.packageLists + p.defaultListsDigest()
+	shared := p.countLeadingSteps(installsLists)
 	if shared > p.countLeadingSteps(preparesShell) {
 		stages = append(stages, Stage{key(project, lists, p.steps[:shared]), 0, shared})
 	} else {
@@ -211,7 +220,8 @@ func (p *Plan) Stages(project, snapshot string) (stages []Stage) {
 
 // defaultListsDigest returns a digest of the package lists that installers read without being told.
 func (p *Plan) defaultListsDigest() string {
-	sum, dir := sha256.New(), os.DirFS(p.dir)
+	sum := sha256.New()
+	dir := os.DirFS(p.dir)
 	for _, pattern := range []string{"*requirements*.txt", "requirements/*.txt", "pyproject.toml", "*.lock", "environment*.y*ml", "setup.py", "setup.cfg", ".python-version"} {
 		names, _ := fs.Glob(dir, pattern) // the only error is a malformed pattern
 		for _, name := range names {

@@ -37,12 +37,16 @@ func (p *Plan) ReplayStage() Stage { return Stage{start: len(p.steps), end: len(
 
 // Command returns the command line that replays the steps before a stage, and runs the stage. venv is the setup's virtual environment, or ""
 // if it has none. out is a private directory, for [ReadResult].
+//
+// To replay a step is to run it for its variables only: a DEBUG trap of bash skips what would install something. The script saves the
+// environment before and after the steps. Its other swath_ functions are in functions.sh.
 func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 	shell, err := exec.LookPath("bash")
-	hasBash, lines := err == nil, []string{"exec >&2 9>&2", functions}
+	hasBash := err == nil
+	lines := []string{"exec >&2 9>&2", functions}
 	if !hasBash {
 		shell = "/bin/sh"
-		lines[1], _, _ = strings.Cut(functions, "# A replay")
+		lines[1], _, _ = strings.Cut(functions, "# A replay") // the functions from that comment on need bash
 	}
 	add := func(more ...string) { lines = append(lines, more...) }
 	add("swath_out="+command.ShellQuote(out), "swath_venv="+command.ShellQuote(venv),
@@ -55,7 +59,7 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 	creates := venv != "" && !makesEnvironment().MatchString(p.text)
 	usesPip := installsWithPip().MatchString(p.text)
 	switch {
-	case !creates || stage.start > 0:
+	case !creates || stage.start > 0: // there is none, or the commands or an earlier stage create it
 	case usesPip:
 		add("swath_create_venv")
 	case !makesWithUV().MatchString(p.text): // a script may call pip, but the machine may have no Python
@@ -65,9 +69,10 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 		add(`swath_text=$(<"$swath_out/text")`, "export "+strings.Join(dryRun, " "))
 		add("shopt -s extdebug", "set -C +eE", "trap swath_note_failure ERR", `trap 'swath_permits "$BASH_COMMAND" && :' DEBUG`) // && keeps a skip from counting as a failure
 	}
+
 	for i, s := range p.steps[:stage.end] {
 		replays := i < stage.start
-		if i > 0 && i == stage.start && hasBash {
+		if i > 0 && i == stage.start && hasBash { // the replay ends
 			add("trap - DEBUG ERR", "shopt -u extdebug", "set +C -e", "unset PIP_DRY_RUN CONDA_DRY_RUN")
 		}
 		// If the first commands have activated the user's own environment, pip gets a new one on top of it.

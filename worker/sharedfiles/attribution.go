@@ -11,7 +11,7 @@ import (
 	"swath/sweeps/command"
 )
 
-// This file uses names and times to tell who wrote a file.
+// This file uses names and times to tell who wrote a file. collision.go defines a family of files.
 
 var (
 	modelName = lazyregexp.New(`(?i)model|weights|checkpoint|ckpt|best`)
@@ -51,13 +51,16 @@ func (w *Watcher) mayBeWrittenByUser(path string) bool {
 	if !userFormat().MatchString(path) || mayHaveWeights || len(f.writeTimes) == 0 {
 		return false
 	}
-	atEnds, atScores, scores := 0, 0, 0
+
+	atEnds, atScores := 0, 0 // the writes near a trial's start or end, and the others that are near a score
+	scores := 0              // of the trial that has the most
 	for _, at := range f.writeTimes {
 		isNear := func(event time.Time) bool { return at.Sub(event).Abs() <= tolerance }
 		isAtEnd, isAtScore := false, false
 		for _, t := range w.trials {
 			isStarting := !at.Before(t.startTime) && at.Sub(t.startTime) < startup && (len(t.scoreTimes) == 0 || at.Before(t.scoreTimes[0]))
-			isAtEnd, isAtScore = isAtEnd || isStarting || isNear(t.endTime), isAtScore || slices.ContainsFunc(t.scoreTimes, isNear)
+			isAtEnd = isAtEnd || isStarting || isNear(t.endTime)
+			isAtScore = isAtScore || slices.ContainsFunc(t.scoreTimes, isNear)
 			scores = max(scores, len(t.scoreTimes))
 		}
 		if isAtEnd {
@@ -73,13 +76,15 @@ func (w *Watcher) mayBeWrittenByUser(path string) bool {
 // sharesTimestampedPath reports whether a family's paths are named after the clock, and are fewer than the trials that wrote them. Such trials may
 // save in the same instant, so that nobody sees one file replace the other.
 func (w *Watcher) sharesTimestampedPath(family []string) bool {
-	seconds, firstAt := map[string]bool{}, 0
+	seconds := map[string]bool{}
+	firstAt := 0
 	for _, path := range family {
 		second := w.timestampedPrefix(path)
 		if second == "" || logFormat().MatchString(path) {
 			return false
 		}
-		seconds[second], firstAt = true, max(firstAt, w.files[path].valuesAtFirstWrite)
+		seconds[second] = true
+		firstAt = max(firstAt, w.files[path].valuesAtFirstWrite)
 	}
 	for dir, d := range w.dirs { // a trial may have a directory without such a file
 		if !d.existed && w.timestampedPrefix(dir) != "" {
@@ -96,6 +101,7 @@ func (w *Watcher) sharesTimestampedPath(family []string) bool {
 }
 
 // timestampedPrefix returns the part of a path that ends with the name that has the time at which a trial started; empty for none.
+// For runs/14-30-05/model.pt, that is runs/14-30-05.
 func (w *Watcher) timestampedPrefix(path string) string {
 	const startup = 120 // seconds
 	parts := strings.Split(w.relativePath(path), "/")

@@ -12,6 +12,9 @@ import (
 	"swath/sweeps/command"
 )
 
+// A family is the written files whose paths differ only in numbers and parameter values: runs/lr0.1/model.pt and runs/lr0.2/model.pt are
+// the family runs/#/model.pt. If more trials got far enough to write such a file than the family has files, some of them shared one.
+
 // Collision describes the files that trials share.
 type Collision struct {
 	Files      []string // absolute; the largest first, which is probably the model
@@ -42,12 +45,14 @@ func (t *Trial) Collision(completed bool) *Collision {
 				collides = f.replaced && w.isShared(f, paths, family == w.relativePath(path)) && !w.mayBeWrittenByUser(path)
 			}
 			if collides {
-				c.Files, c.Concurrent = append(c.Files, path), c.Concurrent || f.hadConcurrentTrials
+				c.Files = append(c.Files, path)
+				c.Concurrent = c.Concurrent || f.hadConcurrentTrials
 			}
 		}
 	}
 	if len(c.Files) == 0 {
-		c.Files, c.Read = slices.DeleteFunc(slices.Clone(t.readFiles), func(path string) bool { return !t.dependsOn(path) }), true
+		c.Files = slices.DeleteFunc(slices.Clone(t.readFiles), func(path string) bool { return !t.dependsOn(path) })
+		c.Read = true
 	}
 	if len(c.Files) == 0 {
 		return nil
@@ -76,7 +81,7 @@ func (t *Trial) dependsOn(path string) bool {
 	return false
 }
 
-// isCacheName keeps a tie between two trials from casting doubt on an obvious cache.
+// isCacheName reports whether a file or its directory is named like data or a cache, which trials are meant to share.
 func isCacheName(path string) bool {
 	return command.IsDataName(filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path))
 }
@@ -89,12 +94,13 @@ func (w *Watcher) isShared(f *file, family []string, isFixed bool) bool {
 			return false // a trial that is not watched may have written it alone
 		}
 	}
-	hasSeveralWriters := len(f.atAllWrites) == 0
+	hasSeveralWriters := len(f.atAllWrites) == 0 // no trial was running at all writes
 	if hasSeveralWriters && len(family) == 1 {
 		return true
 	}
 	// The file may belong to one trial, perhaps one of another worker. Then each trial that got far enough has created its own in the family.
-	writers, created := 0, trialSet{}
+	writers := 0
+	created := trialSet{}
 	for _, path := range family {
 		maps.Copy(created, w.files[path].atFirstWrite)
 	}
@@ -148,8 +154,11 @@ var (
 func pathFamily(name string, values *strings.Replacer) string {
 	parts := strings.Split(name, "/")
 	for i, part := range parts {
-		isFile, extension := i == len(parts)-1, ""
-		if ext := filepath.Ext(part); isFile && strings.ContainsAny(strings.ToLower(ext[min(1, len(ext)):min(2, len(ext))]), letters) {
+		isFile := i == len(parts)-1
+		extension := ""
+		ext := filepath.Ext(part)
+		isExtension := len(ext) > 1 && strings.ContainsAny(strings.ToLower(ext[1:2]), letters) // unlike the .1 of lr0.1
+		if isFile && isExtension {
 			part, extension = strings.TrimSuffix(part, ext), ext
 		}
 		masked := wordWithDigit().ReplaceAllString(values.Replace(part), "#")

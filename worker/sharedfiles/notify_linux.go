@@ -56,11 +56,13 @@ func (n *notifier) read(changed func(path string, isDir bool), rescan func()) {
 			return // it was closed
 		}
 		for rest := buffer[:size]; len(rest) >= unix.SizeofInotifyEvent; {
+			// An event has four 32-bit fields (wd, mask, cookie, len), and then a padded name of that length.
 			wd, mask := int32(binary.NativeEndian.Uint32(rest)), binary.NativeEndian.Uint32(rest[4:])
 			end := unix.SizeofInotifyEvent + int(binary.NativeEndian.Uint32(rest[12:]))
 			name := string(bytes.TrimRight(rest[unix.SizeofInotifyEvent:end], "\x00"))
 			rest = rest[end:]
-			dir, isDir := n.dirOf(wd, mask&unix.IN_IGNORED != 0), mask&unix.IN_ISDIR != 0
+			dir := n.dirOf(wd, mask&unix.IN_IGNORED != 0)
+			isDir := mask&unix.IN_ISDIR != 0
 			switch {
 			case mask&unix.IN_Q_OVERFLOW != 0:
 				rescan()

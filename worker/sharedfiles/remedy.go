@@ -79,7 +79,7 @@ func (w *Watcher) ExistingPathRemedy(file string) (pattern, remedy string) {
 	return pattern, "to give each trial its own, " + w.outputsLine(pattern)
 }
 
-// numberWildcardPattern returns the pattern of a path with any numbers in place of its own.
+// numberWildcardPattern returns the pattern of a path with any numbers in place of its own: run3/net.h5 gives run[0-9]*/net.h5.
 func numberWildcardPattern(name string) string {
 	extension := path.Ext(name)
 	if !strings.ContainsAny(extension, letters) {
@@ -121,10 +121,12 @@ type remedy struct {
 }
 
 // parameterEntryFor returns the entry of parameters that moves a file into the trial's own directory; empty if no option does.
+// Of the options whose path has the file, the one with the longest path wins. An entry looks like out_dir: {value: "${artifacts}"}.
 func (r remedy) parameterEntryFor(file string, options map[string]string) (entry string) {
 	longest := 0
 	for _, name := range slices.Sorted(maps.Keys(options)) {
-		at, own := r.absolutePath(options[name]), "${artifacts}"
+		at := r.absolutePath(options[name])
+		own := "${artifacts}"
 		switch {
 		case len(at) <= longest, fileio.Contains(at, r.Dir), !fileio.Contains(at, file):
 			continue
@@ -135,7 +137,8 @@ func (r remedy) parameterEntryFor(file string, options map[string]string) (entry
 		case strings.HasSuffix(options[name], "/"): // the script may append a name to it
 			own += "/"
 		}
-		longest, entry = len(at), fmt.Sprintf("%s: {value: %q}", name, own)
+		longest = len(at)
+		entry = fmt.Sprintf("%s: {value: %q}", name, own)
 	}
 	return entry
 }

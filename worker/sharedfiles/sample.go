@@ -50,6 +50,8 @@ func readSample(path string, before sample) (now sample, differs bool) {
 			differs = differs || !bytes.HasPrefix(b.head, data)
 		}
 	}
+
+	// The new sample has the first block, those at doubling offsets, and the last one.
 	add := func(offset int64) {
 		data := read(offset, blockSize)
 		b := block{offset: offset, size: len(data), sum: crc32.ChecksumIEEE(data)}

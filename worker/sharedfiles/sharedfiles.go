@@ -144,7 +144,8 @@ func (t *Trial) End() {
 	}
 	w.scan(w.roots())
 	t.recordReads()
-	t.running, t.endTime = false, w.now()
+	t.running = false
+	t.endTime = w.now()
 	w.activeCount--
 	if w.activeCount == 0 {
 		w.events.close()
@@ -157,7 +158,8 @@ func (t *Trial) RecordValue(value float64) {
 	if t != nil {
 		t.watcher.mu.Lock()
 		defer t.watcher.mu.Unlock()
-		t.result, t.valueCount = value, t.valueCount+1
+		t.result = value
+		t.valueCount++
 		t.scoreTimes = appendTime(t.scoreTimes, t.watcher.now())
 	}
 }
@@ -291,7 +293,7 @@ func (w *Watcher) onChange(path string, isDir bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch isWatched := w.dirs[filepath.Dir(path)] != nil || slices.Contains(w.outsidePaths, path); {
-	case w.events == nil || !isWatched:
+	case w.events == nil || !isWatched: // it came too late, or is about a neighbor of a watched path
 	case !isDir:
 		w.update(path)
 	case !code.IsGenerated(path):
@@ -322,6 +324,7 @@ func (w *Watcher) update(path string) {
 	}
 	isOld := f.size == 0 && w.isOld(info) // an earlier scan did not reach it
 	f.size, f.modTime = info.Size(), info.ModTime()
+
 	during := w.runningTrials()
 	if len(during) == 0 || isOld {
 		return
@@ -336,6 +339,7 @@ func (w *Watcher) update(path string) {
 			during[key] = true
 		}
 	}
+
 	content, differs := readSample(path, f.content)
 	if after, err := os.Stat(path); err == nil && after.ModTime().Equal(f.modTime) {
 		f.samples++
@@ -353,7 +357,9 @@ func (w *Watcher) update(path string) {
 func (f *file) recordWrite(during trialSet) {
 	f.writes++
 	if f.writes == 1 {
-		f.atFirstWrite, f.atAnyWrite, f.atAllWrites = during, trialSet{}, maps.Clone(during)
+		f.atFirstWrite = during
+		f.atAnyWrite = trialSet{}
+		f.atAllWrites = maps.Clone(during)
 	}
 	f.hadConcurrentTrials = f.hadConcurrentTrials || len(during) > 1
 	maps.Copy(f.atAnyWrite, during)

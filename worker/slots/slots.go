@@ -117,7 +117,8 @@ func (p *Pool) Yield(r *Request) {
 	if i < 0 {
 		i = len(p.queue)
 	}
-	r.state, r.slotGranted = stateQueued, make(chan struct{})
+	r.state = stateQueued
+	r.slotGranted = make(chan struct{})
 	p.queue = slices.Insert(p.queue, i, r)
 }
 

@@ -45,7 +45,7 @@ const (
 	unsupportedPause = time.Minute
 )
 
-// artifactState is the state of an attempt's artifact uploads. Only the goroutine that gathers uses it.
+// artifactState is the state of an attempt's artifact uploads. Only the goroutine of uploadArtifacts uses it.
 type artifactState struct {
 	lastScan    time.Time           // see isScanDue
 	nextScan    time.Time           // when to look for files again
@@ -66,8 +66,8 @@ type artifactBatch struct {
 	attempt  *Attempt
 	final    bool // the attempt has ended, and its end waits for them
 	files    []wire.ArtifactFile
-	state    []sentFile
-	newFiles int // how many of the files are uploaded for the first time
+	state    []sentFile // what to remember of each of the files after the upload
+	newFiles int        // how many of the files are uploaded for the first time
 }
 
 // uploadArtifacts uploads artifacts until ctx is done.
@@ -87,10 +87,12 @@ func (u *Uploader) uploadArtifacts(ctx context.Context) {
 		}
 		unsupported := time.Since(refused) < unsupportedPause
 		var batch []artifactBatch
-		files, size := 0, int64(0)
+		files := 0
+		size := int64(0)
 		flush := func() {
 			if len(batch) > 0 && u.uploadBatch(ctx, batch) {
-				refused, unsupported = time.Now(), true
+				refused = time.Now()
+				unsupported = true
 			}
 			batch, files, size = nil, 0, 0
 		}
@@ -104,7 +106,8 @@ func (u *Uploader) uploadArtifacts(ctx context.Context) {
 				at.markArtifactsDone(g.final)
 				continue
 			}
-			if g.findChangedFiles(); len(g.files) == 0 {
+			g.findChangedFiles()
+			if len(g.files) == 0 {
 				at.markArtifactsDone(g.final)
 				continue
 			}
@@ -123,7 +126,8 @@ func (u *Uploader) uploadArtifacts(ctx context.Context) {
 
 // findChangedFiles finds the files that are new, or changed since they were uploaded.
 func (g *artifactBatch) findChangedFiles() {
-	at, began := g.attempt, time.Now()
+	at := g.attempt
+	began := time.Now()
 	s := &at.artifacts
 	if !g.final && began.Before(s.nextScan) {
 		return

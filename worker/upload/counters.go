@@ -37,6 +37,7 @@ const (
 )
 
 var (
+	// counterPattern matches "epoch 3" or "total_timesteps | 4,096". Its groups are the name, the integer, and the start of a fraction.
 	counterPattern = lazyregexp.New(`\b(\w*(?:` + counterUnits + `)(?:ation)?s?)['"]?\s*[:=|]?\s*\[?\s*(\d+(?:,\d{3})*)(\.\d)?`)
 	unitPattern    = lazyregexp.New(counterUnits)
 	// nonCounterLine matches progress bars, which begin at zero even if the script resumes, and messages that name a checkpoint's step.
@@ -94,8 +95,10 @@ func countersIn(lines []string) counters {
 			continue
 		}
 		for _, m := range counterPattern().FindAllStringSubmatch(line, -1) {
-			if n, err := strconv.ParseInt(strings.ReplaceAll(m[2], ",", ""), 10, 64); err == nil && m[3] == "" {
-				found.add(m[1], n)
+			name, digits := m[1], m[2]
+			isInteger := m[3] == ""
+			if n, err := strconv.ParseInt(strings.ReplaceAll(digits, ",", ""), 10, 64); err == nil && isInteger {
+				found.add(name, n)
 			}
 		}
 	}
@@ -117,7 +120,8 @@ func (cs counters) add(name string, n int64) {
 	if c.Gap == 0 {
 		c.Gap = n - c.First
 	}
-	c.hasDecreased, c.Last = c.hasDecreased || n < c.Last, n
+	c.hasDecreased = c.hasDecreased || n < c.Last
+	c.Last = n
 	cs[name] = c
 }
 
@@ -141,7 +145,8 @@ func (at *Attempt) restartedCounter(r restoreRecord, params map[string]float64) 
 }
 
 // findRestartedCounter returns a counter that began again after a resume and still reached the length of the whole training, and the parameter
-// that gives this length. Both are empty if there is none.
+// that gives this length. Both are empty if there is none. For example, with epochs=10, a script printed epochs 1 to 4 before its
+// checkpoint, and 1 to 10 after it. Both 5 to 10 and 1 to 6 would have been right.
 func findRestartedCounter(before, after counters, params map[string]float64) (name, length string) {
 	for _, candidate := range slices.Sorted(maps.Keys(after)) {
 		old, now := before[candidate], after[candidate]

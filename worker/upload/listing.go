@@ -82,7 +82,8 @@ func (at *Attempt) isLog(path string) bool {
 
 // scanCheckpointDir lists the checkpoint directory. Unless force is set, it may return the previous listing.
 func (at *Attempt) scanCheckpointDir(force bool) listing {
-	s, began := &at.checkpoints.scanner, time.Now()
+	s := &at.checkpoints.scanner
+	began := time.Now()
 	if !force && began.Before(s.nextScan) {
 		return s.listing
 	}
@@ -110,13 +111,15 @@ func (at *Attempt) scanCheckpointDir(force bool) listing {
 		}
 		sizes[path] = state
 	})
-	s.files, s.nextScan = sizes, time.Now().Add(scanPauseFactor*time.Since(began))
+	s.files = sizes
+	s.nextScan = time.Now().Add(scanPauseFactor * time.Since(began))
 	return s.listing
 }
 
 // list summarizes the file or directory at a path. visit, which may be nil, sees each regular file first.
 func (at *Attempt) list(root string, visit func(path string, info fs.FileInfo)) (l listing) {
-	var namedLog, grownLog, grownSince time.Time
+	var namedLog, grownLog time.Time // the last writes to the logs that are known by their names, and by their growth
+	var grownSince time.Time         // when the first of the latter began to grow
 	var latest time.Time
 	hash, savedHash := fnv.New64a(), fnv.New64a()
 	_ = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
@@ -156,7 +159,10 @@ func (at *Attempt) list(root string, visit func(path string, info fs.FileInfo)) 
 		}
 		return nil
 	})
-	l.lastWrite, l.signature, l.savedSignature = l.lastSave, hash.Sum64(), savedHash.Sum64()
+
+	l.signature = hash.Sum64()
+	l.savedSignature = savedHash.Sum64()
+	l.lastWrite = l.lastSave
 	if l.lastSave.Before(grownSince) { // the script saves nothing else, so it may resume from that file, as from a list of results
 		l.lastWrite = laterOf(l.lastSave, grownLog)
 	}
@@ -176,7 +182,8 @@ func laterOf(a, b time.Time) time.Time {
 // trackLogGrowth updates what is known about a file that has changed since the last scan.
 func (at *Attempt) trackLogGrowth(path string, before, size int64) {
 	s := &at.checkpoints.scanner
-	g, tail := s.growingFiles[path], readTail(path, size)
+	g := s.growingFiles[path]
+	tail := readTail(path, size)
 	if size < before || !isText(tail) || g.wasRewritten(path) {
 		delete(s.growingFiles, path)
 		return

@@ -101,6 +101,7 @@ func (u *Uploader) load() error {
 	return nil
 }
 
+// attemptName matches SWEEP-INDEX-ATTEMPT.
 var attemptName = regexp.MustCompile(`^(.+)-(\d+)-(\d+)$`)
 
 // readLocalDirs describes the subdirectories of parent. If one has no record, its name tells the attempt.
@@ -275,7 +276,7 @@ func (u *Uploader) keepCached(d *localDir, from string) error {
 }
 
 // evictCached removes directories from the cache, and reports whether there were any. rank is 0 for the newest.
-func (u *Uploader) evictCached(which func(d *localDir, rank int) bool) bool {
+func (u *Uploader) evictCached(which func(d *localDir, rank int) bool) (evicted bool) {
 	var kept, removed []*localDir
 	u.mu.Lock()
 	slices.SortFunc(u.cachedDirs, func(a, b *localDir) int { return b.Kept.Compare(a.Kept) })
@@ -297,7 +298,9 @@ func (u *Uploader) evictCached(which func(d *localDir, rank int) bool) bool {
 }
 
 // EmptyCache frees the disk space of the cache, and reports whether there was any to free.
-func (u *Uploader) EmptyCache() bool { return u.evictCached(func(*localDir, int) bool { return true }) }
+func (u *Uploader) EmptyCache() (freed bool) {
+	return u.evictCached(func(*localDir, int) bool { return true })
+}
 
 // agentDirs returns the directories of all agents that share a home.
 func agentDirs(home string) (dirs []string) {

@@ -36,7 +36,8 @@ func (at *Attempt) trackUnsentWork(hasSaved bool) {
 	at.uploader.mu.Lock()
 	defer at.uploader.mu.Unlock()
 	if e := &at.unsentWork; hasSaved {
-		e.lastSave, e.activeFile = time.Now(), l.newestFile
+		e.lastSave = time.Now()
+		e.activeFile = l.newestFile
 		e.since = cmp.Or(e.since, e.lastSave)
 	}
 	if s.snapshot.isPending() || s.reader.Named {
@@ -50,7 +51,8 @@ func (at *Attempt) recordUpload(s *snapshot) {
 	at.uploader.mu.Lock()
 	defer at.uploader.mu.Unlock()
 	latest := at.unsentWork.lastSave
-	at.failure, at.unsentWork = "", unsentWork{lastSave: latest}
+	at.failure = ""
+	at.unsentWork = unsentWork{lastSave: latest}
 	if latest.After(s.takenAt) {
 		at.unsentWork.since = latest
 	}
@@ -79,7 +81,7 @@ func (u *Uploader) overdueUploads() (list []sweeps.UnsentCheckpoint) {
 			continue
 		}
 		switch {
-		case e.reason != "":
+		case e.reason != "": // already reported
 		case e.activeFile != "":
 			name, _ := filepath.Rel(at.CheckpointDir, e.activeFile) // it is in that directory
 			e.reason = fmt.Sprintf("the script keeps writing to %s, so no save is known to be complete", name)

@@ -13,7 +13,8 @@ import (
 	"swath/worker/exec"
 )
 
-// An attempt that resumes should end like a plain run with its parameters. This file reports what the attempt's output shows to the
+// An attempt that resumes should end like a plain run: one with the same parameters that was never interrupted.
+// This file reports what the attempt's output shows to the
 // contrary. It does not guess at what the output cannot show, such as a schedule; the coordinator flags every continued trial for that.
 // The coordinator also adds the command that reruns the trial.
 
@@ -113,7 +114,7 @@ func (at *Attempt) warnOfRestart(r restoreRecord, out sweeps.Outcome, read exec.
 			"counted its steps from the beginning instead of continuing another trial: the script ignored the checkpoint, or trained for the full length again", r.resumeHint(loaded))
 	}
 	switch {
-	case r.Inherited && (loaded || at.Task.AdjustsParameters): // a population cannot do without its checkpoints
+	case r.Inherited && (loaded || at.Task.AdjustsParameters): // WarnNotContinued suffices; a population cannot do without its checkpoints
 	case !loaded: // beside WarnNotContinued, this tells the coordinator that the trial is a plain run
 		at.warn(sweeps.WarnRestarted, "did not resume from its checkpoint: it trained from the beginning, and its earlier values were replaced", r.resumeHint(false))
 	case slices.ContainsFunc(curves, isRemainder):
@@ -136,7 +137,8 @@ func (r restoreRecord) resumeHint(loaded bool) string {
 
 // warnOfWrongLength warns if a successful attempt that kept the inherited curves trained for another length than a plain run.
 func (at *Attempt) warnOfWrongLength(r restoreRecord, read exec.Position) {
-	objective, params := at.Task.Objective, numericParams(at.Params)
+	objective := at.Task.Objective
+	params := numericParams(at.Params)
 	if r.Inherited && at.Task.ContinuesTrials && read.Resumed.Line > 0 && read.Has(objective) && !read.Resumed.Joined[objective] {
 		at.warn(sweeps.WarnDiscontinuous, "has only the result of the shorter trial that it continued, because it reported no new "+objective, continueCountingHint)
 	}
@@ -153,7 +155,7 @@ func (at *Attempt) warnOfWrongLength(r restoreRecord, read exec.Position) {
 		observed = fmt.Sprintf("it got its checkpoint after %d values of %s, and then reported %d more, one for every epoch", len(c.inheritedPoints), objective, len(c.newPoints))
 	}
 	switch {
-	case observed == "":
+	case observed == "": // the length looks right
 	case at.mayHaveLoadedCheckpoint(r, c):
 		at.warn(sweeps.WarnDiscontinuous, "may have trained longer than a plain run: "+observed, continueCountingHint)
 	default:
@@ -169,11 +171,14 @@ func (c resumedCurve) hasFullLength(epochs float64) bool {
 }
 
 // extraTrainingLength returns the length parameter that the script trained for on top of its checkpoint, and where it ended; empty for none.
+// For example, with epochs=10, a script resumes after epoch 4 and reports epochs 5 to 14.
 func (c resumedCurve) extraTrainingLength(params map[string]float64) (name string, end float64) {
 	if len(c.inheritedPoints) == 0 || len(c.newPoints) == 0 {
 		return "", 0
 	}
-	name, position := lengthParameter(params, "epoch"), func(p exec.PlacedPoint) float64 { return p.Place.Epoch }
+	// Positions are epochs if both the parameters and the output have them, and otherwise steps.
+	name = lengthParameter(params, "epoch")
+	position := func(p exec.PlacedPoint) float64 { return p.Place.Epoch }
 	if name == "" || position(c.newPoints[0]) < 0 {
 		position = func(p exec.PlacedPoint) float64 { return p.Place.Step }
 		for _, unit := range unitPattern().FindAllString(counterUnits, -1) {
@@ -182,7 +187,10 @@ func (c resumedCurve) extraTrainingLength(params map[string]float64) (name strin
 			}
 		}
 	}
-	length, end := params[name], position(c.newPoints[len(c.newPoints)-1])
+
+	length := params[name]
+	start := position(c.newPoints[0])
+	end = position(c.newPoints[len(c.newPoints)-1])
 	gap := 0.0 // between two reports
 	for _, p := range slices.Backward(c.newPoints) {
 		gap = end - position(p)
@@ -190,7 +198,9 @@ func (c resumedCurve) extraTrainingLength(params map[string]float64) (name strin
 			break
 		}
 	}
-	if name == "" || gap <= 0 || position(c.newPoints[0]) < 0 || end <= length || math.Abs(end-position(c.newPoints[0])+gap-length) >= gap {
+	isUnknown := name == "" || gap <= 0 || start < 0
+	trainedLength := end - start + gap
+	if isUnknown || end <= length || math.Abs(trainedLength-length) >= gap {
 		return "", 0
 	}
 	// A plain run ends at a multiple of the length if it counts in a smaller unit, from one or from zero.

@@ -28,7 +28,8 @@ func (at *Attempt) Release() error {
 	if dir == "" || os.Remove(dir) == nil || !fileio.IsDir(dir) {
 		return nil
 	}
-	if at.applyResend(); at.mayHaveSaved() {
+	at.applyResend()
+	if at.mayHaveSaved() {
 		if !at.IsLocalOnly {
 			at.takeFinalSnapshot(context.Background()) // it reads no large files
 		}
@@ -90,17 +91,18 @@ func (at *Attempt) mayHaveSaved() bool {
 
 // describeIfUnsent describes the checkpoint directory of an attempt that has been concluded, if it has work that exists nowhere else; nil otherwise.
 func (at *Attempt) describeIfUnsent() *localDir {
-	s, l := &at.checkpoints, at.scanCheckpointDir(true)
+	s := &at.checkpoints
+	l := at.scanCheckpointDir(true)
 	d := &localDir{Ref: at.Ref, Trial: at.TrialID, Step: s.step, Size: l.size, Reason: at.failureReason()}
 	switch last := s.snapshot; {
 	case last.isPending():
 		d.setCheckpoint(last)
 	case l.entries == 0:
 		return nil
-	case s.announcement != nil && s.reader.Named: // it could not be packed
-	case last != nil && (s.reader.Named || !l.lastWrite.After(last.lastWrite)):
+	case s.announcement != nil && s.reader.Named: // it could not be packed, so it is kept as incomplete
+	case last != nil && (s.reader.Named || !l.lastWrite.After(last.lastWrite)): // the coordinator has the last save
 		return nil
-	case last == nil && !at.changedSinceRestore(l):
+	case last == nil && !at.changedSinceRestore(l): // it has only the restored files
 		return nil
 	}
 	return d
@@ -124,7 +126,8 @@ func (d *localDir) setCheckpoint(s *snapshot) {
 		d.Value = &v
 	}
 	if s.file != "" {
-		d.Packed, d.Links = &bundle.Info{Digest: s.ckpt.Digest, Size: s.ckpt.Size}, s.ckpt.Links
+		d.Packed = &bundle.Info{Digest: s.ckpt.Digest, Size: s.ckpt.Size}
+		d.Links = s.ckpt.Links
 	}
 }
 
@@ -136,7 +139,8 @@ func (at *Attempt) describeIfCacheable() *localDir {
 		return nil
 	}
 	d := &localDir{Ref: at.Ref, Trial: at.TrialID, Size: at.checkpoints.scanner.listing.size, Digest: last.ckpt.Digest}
-	if d.setCheckpoint(last); !hasRoom(at.uploader.Dir, 2*d.Size) {
+	d.setCheckpoint(last)
+	if !hasRoom(at.uploader.Dir, 2*d.Size) {
 		return nil
 	}
 	return d
@@ -158,6 +162,7 @@ func (at *Attempt) reportUnsent(ctx context.Context, d *localDir) {
 		at.outputHint = hint
 		u.mu.Unlock()
 	case d.Complete, at.checkpoints.snapshot != nil, at.readRestoreRecord().Report > 0, at.checkpoints.scanner.listing.lastSave.IsZero():
+		// No warning: the trial has a resume point, or saved nothing.
 	case at.hasPointsAfter(exec.Moment{}, restoredFile):
 		at.warn(sweeps.WarnUnsaved,
 			fmt.Sprintf("has no resume point, because its files were not known to be a complete checkpoint; they remain in %s", u.describeUnsent(d).Location()),

@@ -36,7 +36,8 @@ func (u *Uploader) manageFiles(ctx context.Context) {
 	tick := time.NewTicker(max(min(u.CheckpointInterval, retryEvery), u.CheckpointPoll))
 	defer tick.Stop()
 	var last time.Time
-	again, stale := false, 0 // again says that the last round left work, and stale is how many running attempts it reported
+	again := false // the last round left work
+	stale := 0     // how many overdue uploads it reported
 	for {
 		select {
 		case <-ctx.Done():
@@ -48,7 +49,8 @@ func (u *Uploader) manageFiles(ctx context.Context) {
 				continue
 			}
 		}
-		last, stale = time.Now(), len(u.overdueUploads())
+		last = time.Now()
+		stale = len(u.overdueUploads())
 		again = u.reconcile(ctx, true)
 	}
 }
@@ -83,8 +85,10 @@ func (u *Uploader) reconcile(ctx context.Context, upload bool) (again bool) {
 	u.removeArtifacts(orders)
 	changed, waiting := false, false
 	for i, d := range dirs[:min(len(dirs), len(orders.Dispositions))] {
-		switch order := orders.Dispositions[i]; {
-		case order == sweeps.DispositionDelete, order == sweeps.DispositionUpload && upload && u.retryUpload(ctx, d):
+		order := orders.Dispositions[i]
+		uploaded := order == sweeps.DispositionUpload && upload && u.retryUpload(ctx, d)
+		switch {
+		case order == sweeps.DispositionDelete, uploaded:
 			u.dropUnsent(d)
 			changed = true
 		case order == sweeps.DispositionUpload:
@@ -124,6 +128,7 @@ func (u *Uploader) reportFiles(ctx context.Context) ([]*localDir, sweeps.FileOrd
 	r.UnsentCheckpoints = append(r.UnsentCheckpoints, stale...)
 	slices.Sort(r.CachedSweeps)
 	r.CachedSweeps = slices.Compact(r.CachedSweeps)
+
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	orders, err := u.Transfer.ReportFiles(ctx, r)
@@ -145,7 +150,7 @@ func (u *Uploader) describeUnsent(d *localDir) sweeps.UnsentCheckpoint {
 }
 
 // retryUpload uploads the checkpoint of an unsent directory, and reports whether the coordinator has acknowledged it.
-func (u *Uploader) retryUpload(ctx context.Context, d *localDir) bool {
+func (u *Uploader) retryUpload(ctx context.Context, d *localDir) (acknowledged bool) {
 	var refused string
 	var err error
 	if d.retrySnapshot == nil {
@@ -191,7 +196,8 @@ func (u *Uploader) dropUnsent(d *localDir) {
 		u.unsentDirs = slices.Delete(u.unsentDirs, i, i+1)
 	}
 	u.mu.Unlock()
-	if d.retrySnapshot.discardSharedCopy(); i < 0 {
+	d.retrySnapshot.discardSharedCopy()
+	if i < 0 {
 		return // another directory has its path now
 	}
 	if err := d.remove(); err != nil {

@@ -52,7 +52,8 @@ func (at *Attempt) Restore(ctx context.Context, start wire.Start) error {
 }
 
 func (at *Attempt) restore(ctx context.Context, start wire.Start) error {
-	u, report := at.uploader, exec.ReportFile(at.Dir)
+	u := at.uploader
+	report := exec.ReportFile(at.Dir)
 	if d := at.newestUnsent(start); d != nil {
 		s, err := u.snapshotOf(d)
 		if err == nil {
@@ -75,6 +76,7 @@ func (at *Attempt) restore(ctx context.Context, start wire.Start) error {
 		u.markIncomplete(d.path)
 		at.clearRestored()
 	}
+
 	if start.From == nil {
 		return nil
 	}
@@ -132,7 +134,7 @@ func (u *Uploader) markIncomplete(path string) {
 }
 
 // restoreCached restores a checkpoint from the cache, whichever trial left it, and reports whether it could.
-func (at *Attempt) restoreCached(ctx context.Context, digest string) bool {
+func (at *Attempt) restoreCached(ctx context.Context, digest string) (restored bool) {
 	u := at.uploader
 	var d *localDir
 	u.mu.Lock()

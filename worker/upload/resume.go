@@ -20,7 +20,7 @@ const restoredFile = "restored.json"
 
 // restoreRecord is the content of restoredFile. It is zero for an attempt that did not resume.
 type restoreRecord struct {
-	Report    int64     `json:"report"`               // the length of the inherited report
+	Report    int64     `json:"report"`               // the length of the inherited report; 0 only if the attempt did not resume
 	Written   time.Time `json:"written"`              // the time of the newest file
 	Largest   int64     `json:"largest"`              // the size of the largest file that is no log
 	From      string    `json:"moved_from,omitempty"` // the earlier path of the checkpoint directory, if it differs
@@ -58,6 +58,7 @@ func (at *Attempt) recordRestore(from sweeps.Checkpoint, local string) error {
 			return err
 		}
 	}
+
 	r.Report = int64(len(lines))
 	r.Signature = at.list(at.CheckpointDir, func(_ string, info fs.FileInfo) {
 		r.Written = laterOf(r.Written, info.ModTime())
@@ -82,7 +83,8 @@ func (at *Attempt) RecordResumeMacro(found bool) {
 	if r.Report == 0 {
 		return
 	}
-	r.Asked, r.Passed = true, r.Passed || found
+	r.Asked = true
+	r.Passed = r.Passed || found
 	if err := fileio.ReplaceJSON(filepath.Join(at.Dir, restoredFile), r); err != nil {
 		at.Log.Warn("cannot record that the checkpoint was passed", "err", err)
 	}

@@ -17,6 +17,8 @@ import (
 // A checkpoint has the value that goes with its save, or none. Scripts save before or after they evaluate, and some save only improvements, so the last
 // value before a save may be that of another epoch. A script that names a checkpoint with the step of a value has paired them itself.
 // Otherwise, a save belongs to the value that is much nearer to it in time than the value on its other side.
+//
+// For example, with values at 60 s and 120 s, a save at 61 s has the first value, and a save at 90 s has none.
 
 const (
 	// simultaneousWithin is the time within which two events happen at once. It covers the time between two polls.
@@ -65,7 +67,10 @@ func (s *saveTracker) recordWrite(path string, state fileState, restored time.Ti
 	if s.firstWrites[name].IsZero() {
 		s.firstWrites[name] = modified
 	}
-	s.path, s.size, s.lastSave.end, s.lastSave.firstWrite = path, state.size, modified, s.firstWrites[name]
+	s.path = path
+	s.size = state.size
+	s.lastSave.end = modified
+	s.lastSave.firstWrite = s.firstWrites[name]
 	return s.lastSave
 }
 
@@ -78,7 +83,8 @@ func (at *Attempt) lastSave(name string) saveTimes {
 			files[path] = fileState{info.Size(), info.ModTime().UnixNano()}
 		})
 	}
-	largest, newest := int64(0), ""
+	largest := int64(0)
+	newest := ""
 	for path, f := range files {
 		if !at.isLog(path) {
 			largest = max(largest, f.size)
@@ -114,7 +120,8 @@ func (at *Attempt) scoreOf(a *announcement, stated *exec.PlacedPoint) score {
 	if at.Task.Trainer != "" {
 		return at.builtinScore(a, stated)
 	}
-	named, seen := at.checkpoints.reader.Named, at.objectiveTimeline()
+	named := at.checkpoints.reader.Named
+	seen := at.objectiveTimeline()
 	if named && stated != nil && a.At.Step == stated.Step {
 		return score{value: stated.Value, step: stated.Step, pairing: sweeps.PairingReported, final: true}
 	}
@@ -175,6 +182,7 @@ func (at *Attempt) builtinScore(a *announcement, stated *exec.PlacedPoint) score
 // valueForSave returns the value that belongs to a save; nil for none. final says that later values cannot change the answer.
 func (s valueTimeline) valueForSave(saved saveTimes, now time.Time, finished bool) (own *timedValue, final bool) {
 	n := len(s.list)
+	// next is the index of the first value that may follow the save.
 	next, _ := slices.BinarySearchFunc(s.list, saved.end, func(v timedValue, t time.Time) int {
 		if v.maxTime.After(t) {
 			return 1
@@ -192,8 +200,14 @@ func (s valueTimeline) valueForSave(saved saveTimes, now time.Time, finished boo
 	savesFirst := saved.firstWrite.Add(simultaneousWithin).Before(s.firstValueTime)
 	isOwn := func(v *timedValue, toOther time.Duration, fitsOrder bool) bool {
 		near := v.maxDistanceTo(saved)
-		return (near <= simultaneousWithin || fitsOrder) && toOther > simultaneousWithin && toOther >= minDistanceRatio*near && (v.count == 1 || !v.maxTime.After(saved.end.Add(orderResolution)))
+		isPlausible := near <= simultaneousWithin || fitsOrder
+		isMuchNearer := toOther > simultaneousWithin && toOther >= minDistanceRatio*near
+		// Of several values that one poll found, only the last is known. It must not follow the save.
+		isUnambiguous := v.count == 1 || !v.maxTime.After(saved.end.Add(orderResolution))
+		return isPlausible && isMuchNearer && isUnambiguous
 	}
+
+	// Try the value before the save.
 	if next > 0 {
 		before := &s.list[next-1]
 		toNext := s.intervalBefore(next-1) - before.maxDistanceTo(saved)
@@ -214,7 +228,8 @@ func (s valueTimeline) valueForSave(saved saveTimes, now time.Time, finished boo
 	if next == n {
 		return nil, final
 	}
-	// A model that was saved before the first value may be the untrained one.
+
+	// Try the value after the save. A model that was saved before the first value may be the untrained one.
 	after := &s.list[next]
 	toPrevious := saved.start.Sub(s.attemptStart)
 	if next > 0 {

@@ -63,7 +63,8 @@ func (u *Uploader) manageShared(ctx context.Context) {
 	tick := time.NewTicker(max(min(u.CheckpointInterval, retryEvery), u.CheckpointPoll))
 	defer tick.Stop()
 	var last time.Time
-	for failed := false; ; last = time.Now() {
+	failed := false
+	for {
 		for due := false; !due; {
 			select {
 			case <-ctx.Done():
@@ -79,6 +80,7 @@ func (u *Uploader) manageShared(ctx context.Context) {
 			}
 		}
 		failed = u.collectSharedGarbage(ctx) != nil
+		last = time.Now()
 	}
 }
 
@@ -109,7 +111,7 @@ func (u *Uploader) probeSharedDir(mayCreate bool) (*sharedstore.Store, sharedsto
 	}
 	store, err := sharedstore.Open(r.Dir)
 	switch {
-	case !errors.Is(err, sharedstore.ErrUnmarked):
+	case !errors.Is(err, sharedstore.ErrUnmarked): // it is open, or creating a store would not help
 	case mayCreate || sharedstore.HasStoreRoot(r.Dir):
 		store, err = sharedstore.Create(r.Dir)
 	case !sharedstore.Writable(r.Dir):
@@ -119,7 +121,8 @@ func (u *Uploader) probeSharedDir(mayCreate bool) (*sharedstore.Store, sharedsto
 		r.Store, err = store.ID, store.Prepare(own, need)
 	}
 	if err = cmp.Or(err, failure); err != nil {
-		r.Problem, r.Unmarked = err.Error(), errors.Is(err, sharedstore.ErrUnmarked)
+		r.Problem = err.Error()
+		r.Unmarked = errors.Is(err, sharedstore.ErrUnmarked)
 	}
 	return store, r
 }
@@ -236,7 +239,8 @@ func (u *Uploader) copyToShared(ctx context.Context, s *snapshot) error {
 		part.Discard()
 		return r.err
 	}
-	if u.recordSharedWrite(err, 0); err != nil {
+	u.recordSharedWrite(err, 0)
+	if err != nil {
 		return nil // the snapshot is uploaded instead
 	}
 	if s.ckpt.Digest != "" && s.ckpt.Digest != part.Digest {
@@ -273,7 +277,8 @@ func (u *Uploader) sendThroughShared(ctx context.Context, ref sweeps.AttemptRef,
 			if s.sharedCopy != nil { // only a copy is progress; see send
 				u.recordProgress()
 			}
-			if u.packCount.Add(-1); s.sharedCopy == nil {
+			u.packCount.Add(-1)
+			if s.sharedCopy == nil {
 				return false, "", err
 			}
 		}

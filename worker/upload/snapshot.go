@@ -32,7 +32,7 @@ type snapshot struct {
 	lastWrite                 time.Time         // see listing
 	signature, savedSignature uint64            // likewise
 	takenAt                   time.Time
-	overwritten               bool // see overwrites.go
+	overwritten               bool // the script wrote to the named checkpoint again; see overwrites.go
 	sent                      bool // the coordinator has acknowledged it
 }
 
@@ -59,7 +59,8 @@ func (s *snapshot) setDigest(info bundle.Info, err error) error {
 }
 
 func (s *snapshot) removeCopy() {
-	if s.discardSharedCopy(); s != nil && s.file != "" {
+	s.discardSharedCopy()
+	if s != nil && s.file != "" {
 		_ = os.Remove(s.file) // the next agent removes what is left
 		s.file = ""
 	}
@@ -79,7 +80,8 @@ func (at *Attempt) takeSnapshot(ctx context.Context, written time.Time, running 
 		err = at.uploader.whilePacking(func() error { return at.packSnapshot(ctx, next) })
 	}
 	if err == nil {
-		if s.snapshot.discardSharedCopy(); s.snapshot != nil && s.snapshot.file != next.file {
+		s.snapshot.discardSharedCopy()
+		if s.snapshot != nil && s.snapshot.file != next.file {
 			s.snapshot.removeCopy()
 		}
 		s.announcement = nil
@@ -111,6 +113,7 @@ func (at *Attempt) newSnapshot(last *announcement, written time.Time) (*snapshot
 	if s.report, err = at.reportUpTo(last.At); err != nil {
 		return nil, err
 	}
+
 	stated, err := at.objectiveAt(last.At, l.lastWrite)
 	if err != nil {
 		return nil, err
@@ -128,6 +131,7 @@ func (at *Attempt) newSnapshot(last *announcement, written time.Time) (*snapshot
 		last.Step = at.monotonicStep(last.Step)
 	}
 	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: own.value, ValuePairing: own.pairing, ValueAmbiguous: own.unclear}
+
 	if s.overwritten {
 		if s.report, err = at.reportUntilNow(last); err != nil {
 			return nil, err
@@ -139,6 +143,7 @@ func (at *Attempt) newSnapshot(last *announcement, written time.Time) (*snapshot
 		return nil, err
 	}
 	s.report = at.withLengths(s.report)
+
 	if s.bundle, err = bundle.Open(at.CheckpointDir, last.Name, s.report, at.isLog); err != nil {
 		return nil, err
 	}

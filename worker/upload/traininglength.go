@@ -24,7 +24,8 @@ func (at *Attempt) withContinuationMark(lines []byte, inherited bool) []byte {
 		return lines
 	}
 	// Of the parameters that have grown, the smallest counts epochs, and the others follow from it.
-	length, now := int64(0), at.possibleLengths()
+	length := int64(0)
+	now := at.possibleLengths()
 	for name, before := range protocol.Lengths(lines) {
 		if n := now[name]; n > before && (length == 0 || n < length) {
 			length = n

@@ -209,7 +209,8 @@ func (at *Attempt) End(out sweeps.Outcome, ran, untouched bool) {
 		at.outcome = &out
 		at.endTime = time.Now()
 		at.ran = ran
-		at.checkpointNeed, at.artifactNeed, at.neededLast = checkpoint, artifacts, checkpoint == needFinal
+		at.checkpointNeed, at.artifactNeed = checkpoint, artifacts
+		at.neededLast = checkpoint == needFinal
 	})
 	if checkpoint == needFinal {
 		wake(at.uploader.checkpointDue)

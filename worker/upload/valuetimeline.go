@@ -80,10 +80,12 @@ func (at *Attempt) pollObjective(ended bool) valueTimeline {
 		w.lastPoll = until
 		return w.valueTimeline
 	}
-	now, sizes := time.Now(), at.currentMoment()
+	now := time.Now()
+	sizes := at.currentMoment()
 	var err error
 	if w.lastPoll.IsZero() {
-		w.attemptStart, w.bestValue = now, math.NaN()
+		w.attemptStart = now
+		w.bestValue = math.NaN()
 		if st, err := os.Stat(exec.ParamsFile(at.Dir)); err == nil { // an agent that adopts the attempt has not seen its beginning
 			w.attemptStart = st.ModTime()
 		}
@@ -113,7 +115,7 @@ func (at *Attempt) readValues(w *valueWatcher, now time.Time, ended bool) error 
 	if ended {
 		tail.Finish()
 	}
-	var seen timedValue
+	var seen timedValue // the last value; its count is 0 if there is nothing left to add
 	for {
 		b, err := tail.Read(1000)
 		if err != nil {
@@ -131,18 +133,20 @@ func (at *Attempt) readValues(w *valueWatcher, now time.Time, ended bool) error 
 			}
 			repeated = repeated || p.Anew
 			if repeated {
-				seen.count, w.bestValue = 0, math.NaN()
+				seen.count = 0
+				w.bestValue = math.NaN()
 			}
 			seen = timedValue{Point: p, count: seen.count + 1, improves: at.Task.Goal != "" && at.Task.Goal.Better(p.Value, w.bestValue)}
 			if seen.improves {
 				w.bestValue = p.Value
 			}
 			if logger != "" && p.Time.Before(now) { // it has the logger's time
-				w.add(timedValue{p, p.Time, p.Time, 1, seen.improves, true})
+				w.add(timedValue{Point: p, minTime: p.Time, maxTime: p.Time, count: 1, improves: seen.improves, logged: true})
 				seen.count = 0
 			}
 		}
 	}
+
 	if seen.count > 0 {
 		seen.maxTime = exec.LastWritten(at.Dir)
 		seen.minTime = w.lastPoll.Add(simultaneousWithin)
@@ -163,7 +167,8 @@ func (s *valueTimeline) add(v timedValue) {
 		s.firstValueTime = v.minTime
 	}
 	if len(s.list) == maxTimedValues {
-		s.list, s.dropped = slices.Clone(s.list[maxTimedValues/2:]), true
+		s.list = slices.Clone(s.list[maxTimedValues/2:])
+		s.dropped = true
 	}
 	s.list = append(s.list, v)
 }

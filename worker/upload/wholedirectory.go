@@ -90,7 +90,8 @@ func (r *savePattern) minPause(every time.Duration) time.Duration {
 
 // recordPause records that the script has paused after writing to its directory.
 func (at *Attempt) recordPause() {
-	pattern, began := &at.checkpoints.pattern, time.Now()
+	pattern := &at.checkpoints.pattern
+	began := time.Now()
 	if pattern.irregular {
 		return
 	}

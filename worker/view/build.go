@@ -18,6 +18,7 @@ import (
 // build creates the tree of a view.
 func (v *View) build(p Project) (err error) {
 	sources, needed := map[string]bool{}, map[string]bool{}
+	// A needed directory is a real one in the view, instead of a link.
 	need := func(dir string) {
 		for ; dir != "." && !needed[dir]; dir = path.Dir(dir) {
 			needed[dir] = true
@@ -28,8 +29,8 @@ func (v *View) build(p Project) (err error) {
 		if !in || isData(file) {
 			continue
 		}
-		// A loader may lie in a dataset that is too large to mirror. Its data matters more than its own path.
 		sources[name] = true
+		// A loader may lie in a dataset that is too large to mirror. Its data matters more than its own path.
 		if i == 0 || !command.IsDataName(path.Base(path.Dir(name))) || v.Outputs.Covers(name) {
 			need(path.Dir(name))
 		}

@@ -38,7 +38,8 @@ func (s *state) eachHiddenFile(visit func(name string, info fs.FileInfo)) (more 
 		entries, _ := os.ReadDir(s.inProject(dir)) // what cannot be read is hidden anyway
 		for _, e := range entries {
 			name := path.Join(dir, e.Name())
-			isOutput, leadsToOutput := s.Outputs.Covers(name), s.Outputs.MayBeInside(name)
+			isOutput := s.Outputs.Covers(name)
+			leadsToOutput := s.Outputs.MayBeInside(name)
 			if (!isOutput && !leadsToOutput) || e.Name() == "__pycache__" {
 				continue
 			}
@@ -47,7 +48,7 @@ func (s *state) eachHiddenFile(visit func(name string, info fs.FileInfo)) (more 
 				return true
 			}
 			switch info, err := os.Stat(s.inProject(name)); {
-			case err != nil:
+			case err != nil: // it is gone, or a dangling link
 			case info.IsDir() && (e.IsDir() || leadsToOutput || !s.Outputs.Covers(dir)):
 				queue = append(queue, name)
 			case isOutput && !code.IsScript(name) && !strings.HasPrefix(filepath.Base(name), ".git"):

@@ -30,7 +30,7 @@ func (v *View) publish(dir, fallbackDir string) error {
 	return err
 }
 
-// publishOrKeep gives the project a file or directory, or else puts it into the refuge.
+// publishOrKeep gives the project a file or directory, or else puts it into fallbackDir.
 func (v *View) publishOrKeep(name string, isDirectory bool, fallbackDir string) error {
 	merges := func() bool { return isDirectory && fileio.IsDir(v.inProject(name)) }
 	if !merges() && v.publishEntry(name, v.inProject(name)) == nil {

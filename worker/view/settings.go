@@ -35,7 +35,8 @@ func (v *View) writeConfigFiles(files []code.EditedFile) error {
 		if err != nil {
 			return err
 		}
-		v.Copies[name], v.Edited[name] = stampOf(info), f.Keys
+		v.Copies[name] = stampOf(info)
+		v.Edited[name] = f.Keys
 	}
 	return nil
 }

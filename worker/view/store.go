@@ -88,7 +88,8 @@ func (v *View) storeListed(now map[string]fs.FileInfo) (err error) {
 	for name, info := range now {
 		if v.Stored[name] == "" {
 			inStore := strings.ReplaceAll("/"+relativeName(v.Dir(), v.inView(name)), "/..", "/"+parentName)
-			v.Stored[name], changed = relativeName(v.Store, unusedPath(filepath.Join(v.Store, filepath.FromSlash(inStore)))), true
+			v.Stored[name] = relativeName(v.Store, unusedPath(filepath.Join(v.Store, filepath.FromSlash(inStore))))
+			changed = true
 		}
 		err = errors.Join(err, v.storeFile(name, info))
 	}
@@ -142,8 +143,9 @@ func (v *View) removeStoredOutput(inStore string) error {
 // nameOfStored returns the name in the view of a path in the checkpoint directory.
 func (v *View) nameOfStored(inStore string) string {
 	dir := v.Work
-	for rest, up := strings.CutPrefix(inStore, parentName+"/"); up; rest, up = strings.CutPrefix(inStore, parentName+"/") {
-		dir, inStore = path.Dir(dir), rest
+	for strings.HasPrefix(inStore, parentName+"/") {
+		dir = path.Dir(dir)
+		inStore = strings.TrimPrefix(inStore, parentName+"/")
 	}
 	return path.Join(dir, inStore)
 }

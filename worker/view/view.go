@@ -249,7 +249,7 @@ func (v *View) isWrittenByScript(name string, info fs.FileInfo) bool {
 }
 
 // Close ends the view's use, after the script has ended: the checkpoint directory gets the final outputs, and the project gets the other
-// new files. What the project cannot take goes to the directory refuge. The view keeps its files until Remove. Close may be repeated.
+// new files. What the project cannot take goes to fallbackDir. The view keeps its files until Remove. Close may be repeated.
 func (v *View) Close(fallbackDir string) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()

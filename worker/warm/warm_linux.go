@@ -69,7 +69,7 @@ func (t *Templates) Start(path string, argv []string, attr *os.ProcAttr, hurry <
 	return p, "started normally: " + why, err
 }
 
-// fork returns a fork that runs the command, or says why there is none.
+// fork returns a fork that runs the command, or says why there is none. With a fork, the text is a remark to append, or empty.
 func (t *Templates) fork(path string, argv []string, options, program int, attr *os.ProcAttr, cancel <-chan struct{}) (*os.Process, string) {
 	key := strings.Join(append([]string{path, attr.Dir}, argv[:program]...), "\x00")
 	t.mu.Lock()
@@ -145,7 +145,7 @@ func (t *template) hasExited() bool {
 }
 
 // splitPythonCommand returns where the interpreter's options end in a command of Python, and where the program's arguments begin.
-// Both are 0 for another command.
+// Both are 0 for another command. For "python -u train.py --lr 1", they are 2 and 3.
 func splitPythonCommand(path string, argv []string) (options, program int) {
 	if name := path[strings.LastIndexByte(path, '/')+1:]; strings.Trim(strings.TrimPrefix(name, "python"), ".0123456789") != "" {
 		return 0, 0
@@ -159,7 +159,7 @@ func splitPythonCommand(path string, argv []string) (options, program int) {
 			return i, i + 2
 		case word == "-W", word == "-X":
 			i++
-		case strings.HasPrefix(word, "-W"), strings.HasPrefix(word, "-X"):
+		case strings.HasPrefix(word, "-W"), strings.HasPrefix(word, "-X"): // the value is part of the word
 		case strings.Trim(word[1:], "bBdEIOPRsSuv") != "" || word == "-":
 			return 0, 0
 		}
@@ -177,8 +177,8 @@ func startTemplate(path string, argv []string, options int, attr *os.ProcAttr) (
 	if err != nil {
 		return nil, err
 	}
-	files := []*os.File{attr.Files[0]}
-	defer func() { // the process has its own
+	files := []*os.File{attr.Files[0]} // standard input, output and error, and the template's source
+	defer func() {                     // the process has its own
 		for _, f := range append(files[1:], theirs) {
 			_ = f.Close()
 		}
@@ -257,6 +257,9 @@ func (t *template) fork(argv []string, attr *os.ProcAttr) (p *os.Process, why st
 	if err := ours.SetDeadline(time.Now().Add(forkTimeout)); err != nil {
 		return nil, "", err
 	}
+
+	// The request is its length, and then NUL-separated words: this process's ID, the number of arguments, the arguments, and the changed
+	// variables. The reply is the fork's ID, followed by a reason if it cannot run the command. Otherwise, it waits for "go".
 	job := []string{strconv.Itoa(os.Getpid()), strconv.Itoa(len(argv))}
 	text := []byte(strings.Join(slices.Concat(job, argv, environChanges(t.env, attr.Env)), "\x00"))
 	_, _ = ours.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(text))), text...)) // a template that ends says why
