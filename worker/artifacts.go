@@ -17,13 +17,13 @@ import (
 // ownerFile lies beside a trial's artifacts and names the last attempt that they came from.
 const ownerFile = ".attempt"
 
-// keepArtifacts moves the artifacts of an attempt of the sweep to the artifacts of its trial, which the agents of a
+// moveArtifactsToTrialDir moves the artifacts of an attempt of the sweep to the artifacts of its trial, which the agents of a
 // machine share, and returns their directory. The attempts of a trial add to each other's
 // artifacts, as one resumes from the checkpoint of another. If two attempts have a file with the
 // same name, the file of the later attempt stays, even if it was moved first. Artifacts of an
 // older sweep with the same name move to NAME.ID. If the agent is killed meanwhile, the next agent
 // can repeat the move.
-func keepArtifacts(root, from, sweep string, ref sweeps.AttemptRef) (kept string, err error) {
+func moveArtifactsToTrialDir(root, from, sweep string, ref sweeps.AttemptRef) (kept string, err error) {
 	if left, err := os.ReadDir(from); err != nil || len(left) == 0 {
 		return "", nil // there never was a directory, or nothing is in it
 	}
@@ -171,8 +171,8 @@ func RemoveArtifacts(root string, before map[sweeps.SweepID]time.Time) error {
 		for _, trial := range list {
 			dir := filepath.Join(all, name.Name(), trial.Name())
 			var owner sweeps.AttemptRef
-			st, missing := os.Stat(filepath.Join(dir, ownerFile))
-			if missing == nil && fileio.ReadJSON(filepath.Join(dir, ownerFile), &owner) == nil && st.ModTime().Before(before[owner.Sweep]) {
+			st, statErr := os.Stat(filepath.Join(dir, ownerFile))
+			if statErr == nil && fileio.ReadJSON(filepath.Join(dir, ownerFile), &owner) == nil && st.ModTime().Before(before[owner.Sweep]) {
 				err = errors.Join(err, fileio.RemoveTree(dir))
 			}
 		}

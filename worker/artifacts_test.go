@@ -36,7 +36,7 @@ func leave(t *testing.T, files ...string) (dir string) {
 // keeps moves an attempt's artifacts, which must succeed.
 func keeps(t *testing.T, root, from string, of sweeps.AttemptRef) {
 	t.Helper()
-	if _, err := keepArtifacts(root, from, "s", of); err != nil {
+	if _, err := moveArtifactsToTrialDir(root, from, "s", of); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -135,7 +135,7 @@ func TestArtifactsOfAttemptsThatEndTogether(t *testing.T) {
 	for n := 1; n <= attempts; n++ {
 		from := leave(t, "model", strings.Repeat("x", n), "maps/model", strings.Repeat("x", n))
 		all.Go(func() {
-			if _, err := keepArtifacts(root, from, "s", artifactsOf("one", n)); err != nil {
+			if _, err := moveArtifactsToTrialDir(root, from, "s", artifactsOf("one", n)); err != nil {
 				t.Error(err)
 			}
 		})

@@ -34,7 +34,7 @@ type dirCache struct {
 	mu      sync.Mutex
 	entries map[string]*cacheEntry // by directory
 
-	// variables has a setup.Result for each key of variablesKey. They may name this job, so no later agent gets them.
+	// variables has a setup.Result for each key of setupVariablesKey. They may name this job, so no later agent gets them.
 	variables sync.Map
 	// reportedCopies has the names of the copies that were reported to the coordinator.
 	reportedCopies sync.Map
@@ -71,23 +71,23 @@ func (dc *dirCache) contains(dir string) bool {
 // other attempts.
 func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool, onWait func(), create func(ctx context.Context, dir string) error) (dir string, waited bool, err error) {
 	dir = filepath.Join(dc.dir, name)
-	m := dc.entryFor(at.agent, dir, ready, create)
+	entry := dc.entryFor(at.agent, dir, ready, create)
 	tick := time.NewTicker(at.agent.timeouts.poll)
 	defer tick.Stop()
 	for {
 		select {
-		case <-m.done:
-			dc.markUsed(dir, m)
-			return dir, waited, m.err
+		case <-entry.done:
+			dc.markUsed(dir, entry)
+			return dir, waited, entry.err
 		default:
 		}
 		select {
-		case <-m.done:
+		case <-entry.done:
 		case <-at.haltCtx.Done():
 			return dir, waited, errors.New("the attempt was stopped while this worker was preparing its code")
 		case <-tick.C:
 		}
-		if m.inProgress.Load() {
+		if entry.inProgress.Load() {
 			waited = true
 			at.agent.slots.Yield(at.request)
 			onWait()
@@ -99,33 +99,33 @@ func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool
 func (dc *dirCache) entryFor(a *Agent, dir string, ready func(dir string) bool, create func(ctx context.Context, dir string) error) *cacheEntry {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
-	if m := dc.entries[dir]; m != nil {
+	if entry := dc.entries[dir]; entry != nil {
 		select {
-		case <-m.done:
-			failedRecently := m.err != nil && !errors.Is(m.err, errUnwanted) && time.Since(m.endTime) < retryAfter
-			isReady := m.err == nil && ready(dir)
+		case <-entry.done:
+			failedRecently := entry.err != nil && !errors.Is(entry.err, errUnwanted) && time.Since(entry.endTime) < retryAfter
+			isReady := entry.err == nil && ready(dir)
 			if isReady || failedRecently {
-				return m
+				return entry
 			}
 		default:
-			return m
+			return entry
 		}
 	}
-	m := &cacheEntry{done: make(chan struct{})}
+	entry := &cacheEntry{done: make(chan struct{})}
 	if dc.entries == nil {
 		dc.entries = map[string]*cacheEntry{}
 	}
-	dc.entries[dir] = m
+	dc.entries[dir] = entry
 	a.pool.Go(func() {
-		m.err = dc.lockAndMake(a, dir, m, ready, create)
-		m.endTime = time.Now()
-		close(m.done)
+		entry.err = dc.lockAndMake(a, dir, entry, ready, create)
+		entry.endTime = time.Now()
+		close(entry.done)
 	})
-	return m
+	return entry
 }
 
 // lockAndMake makes a directory ready, unless it is ready already. A lock keeps out the other agents of the home.
-func (dc *dirCache) lockAndMake(a *Agent, dir string, m *cacheEntry, ready func(string) bool, create func(context.Context, string) error) error {
+func (dc *dirCache) lockAndMake(a *Agent, dir string, entry *cacheEntry, ready func(string) bool, create func(context.Context, string) error) error {
 	if err := os.MkdirAll(dc.dir, 0o755); err != nil {
 		return err
 	}
@@ -141,7 +141,7 @@ func (dc *dirCache) lockAndMake(a *Agent, dir string, m *cacheEntry, ready func(
 		return nil
 	}
 	dc.removeUnused()
-	m.inProgress.Store(true)
+	entry.inProgress.Store(true)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	go func() {
@@ -158,11 +158,11 @@ func (dc *dirCache) lockAndMake(a *Agent, dir string, m *cacheEntry, ready func(
 func recreateDir(dir string) error { return errors.Join(fileio.RemoveTree(dir), os.Mkdir(dir, 0o755)) }
 
 // markUsed notes now and then that a directory is in use.
-func (dc *dirCache) markUsed(dir string, m *cacheEntry) {
+func (dc *dirCache) markUsed(dir string, entry *cacheEntry) {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
-	if now := time.Now(); m.err == nil && now.Sub(m.lastUsed) > time.Minute {
-		m.lastUsed = now
+	if now := time.Now(); entry.err == nil && now.Sub(entry.lastUsed) > time.Minute {
+		entry.lastUsed = now
 		_ = os.Chtimes(dir+".lock", now, now) // on an error the directory may be removed too early, and made again
 	}
 }

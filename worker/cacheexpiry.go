@@ -24,7 +24,7 @@ func (dc *dirCache) removeUnused() {
 		if err != nil || time.Since(st.ModTime()) <= cacheExpiry || dc.copiesInUse()[filepath.Base(dir)] {
 			continue
 		}
-		if isExpiredSnapshot(dir) || hasWrittenFiles(dir) {
+		if isExpiredSnapshot(dir) || hasFilesWrittenByTrials(dir) {
 			removeUnpackedFiles(dir)
 			now := time.Now()
 			_ = os.Chtimes(lock, now, now) // on an error, the next call searches the directory again
@@ -46,9 +46,9 @@ func (dc *dirCache) removeUnused() {
 	}
 }
 
-// hasWrittenFiles reports whether a file in a snapshot or a copy of data may have been written after the directory was made. Such a file
+// hasFilesWrittenByTrials reports whether a file in a snapshot or a copy of data may have been written after the directory was made. Such a file
 // may be the only copy of a model. The time of dir is that of its creation, because scripts write only below its subdirectory "tree".
-func hasWrittenFiles(dir string) (found bool) {
+func hasFilesWrittenByTrials(dir string) (found bool) {
 	made, err := os.Stat(dir)
 	tree := filepath.Join(dir, "tree")
 	if err != nil || !canEnterDir(tree) {

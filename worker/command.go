@@ -24,8 +24,8 @@ func (at *attempt) prepare() (exec.Command, error) {
 		return exec.Command{}, fmt.Errorf("%w: worker %s cannot read the sweep file, perhaps because the worker is older than the coordinator: %w", exec.ErrSpec, a.cfg.Name, at.taskErr)
 	}
 	at.pooledDir = a.dirPool.take(at.dir)
-	made := at.pooledDir != nil
-	if !made {
+	dirsExist := at.pooledDir != nil
+	if !dirsExist {
 		// Files in the directory cannot be of this attempt, as an attempt that is held is not
 		// begun again.
 		if err := fileio.RemoveTree(at.dir); err != nil {
@@ -44,7 +44,7 @@ func (at *attempt) prepare() (exec.Command, error) {
 	if err := at.prepareProgram(); err != nil {
 		return exec.Command{}, err
 	}
-	cmd, given, err := at.buildCommand(made, command.NoCheckpoint)
+	cmd, given, err := at.buildCommand(dirsExist, command.NoCheckpoint)
 	at.givenParams = given
 	return cmd, err
 }
@@ -60,58 +60,58 @@ func (at *attempt) withCheckpoint(cmd exec.Command, moved bool) (exec.Command, e
 }
 
 // buildCommand writes the attempt's parameter files, and returns its command and the parameters that the command passes. find is the lookup for ${resume}.
-func (at *attempt) buildCommand(made bool, find func(pattern string) string) (exec.Command, sweeps.Params, error) {
+func (at *attempt) buildCommand(dirsExist bool, find func(pattern string) string) (exec.Command, sweeps.Params, error) {
 	a := at.agent
-	m := at.start
+	start := at.start
 	program := at.program
 	values := code.MacroValues(program.dir, at.task)
-	task, given := values.ResolveResume(at.task, m.Params, find)
-	run := exec.Spec{
+	task, given := values.ResolveResume(at.task, start.Params, find)
+	spec := exec.Spec{
 		Dir:               program.dir,
 		AttemptDir:        at.dir,
 		CheckpointDir:     at.uploads.CheckpointDir,
-		DirsExist:         made,
+		DirsExist:         dirsExist,
 		DataDir:           a.cfg.DataDir,
 		Params:            at.paramsForFiles(given),
 		Sweep:             task.Sweep,
-		Trial:             m.TrialID,
-		Index:             m.Ref.Index,
-		Attempt:           m.Ref.Attempt,
-		CPUs:              allowedCPUs(task.Resources, m.GPUs, a.cfg),
+		Trial:             start.TrialID,
+		Index:             start.Ref.Index,
+		Attempt:           start.Ref.Attempt,
+		CPUs:              allowedCPUs(task.Resources, start.GPUs, a.cfg),
 		Rules:             task.Metrics,
 		Warm:              task.Warm,
 		Grace:             at.uploads.Grace,
-		Timeout:           cmp.Or(m.Timeout, task.Timeout),
-		FinishesAtTimeout: m.TimeoutFinishes,
+		Timeout:           cmp.Or(start.Timeout, task.Timeout),
+		FinishesAtTimeout: start.TimeoutFinishes,
 	}
 
 	// Parameters that go into a config file or a notebook are no longer passed on the command line.
 	names := at.macroValues()
 	values.Names, values.LookupEnv = names, at.lookupEnv
-	err := at.editConfigFiles(task, given, &run, values)
+	err := at.editConfigFiles(task, given, &spec, values)
 	if err != nil {
 		return exec.Command{}, nil, err
 	}
 	task = at.delivery.Apply(task)
 	given = at.delivery.Params
-	run.Params = sweeps.WithSeed(run.Params, task.Code.SeedName)
-	if len(run.Settings) == 0 {
-		if given, err = copyNotebook(task, given, &run, &values); err != nil {
+	spec.Params = sweeps.WithSeed(spec.Params, task.Code.SeedName)
+	if len(spec.Settings) == 0 {
+		if given, err = copyNotebook(task, given, &spec, &values); err != nil {
 			return exec.Command{}, nil, err
 		}
 	}
 
-	values.RejectedParams = code.NoHydraKeys(run.Dir, task, values.Program, given)
+	values.RejectedParams = code.NoHydraKeys(spec.Dir, task, values.Program, given)
 	at.values = values
 	params := names.ExpandParams(given)
-	if run.Argv, err = at.argv(task, values, params); err != nil {
+	if spec.Argv, err = at.argv(task, values, params); err != nil {
 		return exec.Command{}, nil, err
 	}
-	run.Env = at.environment(task, values.ParamEnvVars(task.Command, params))
+	spec.Env = at.environment(task, values.ParamEnvVars(task.Command, params))
 	if task.Trainer == "" {
-		run.Config = a.wandb.Config(at.key()+at.secret, run.Params) // depends on the environment
+		spec.Config = a.wandb.Config(at.key()+at.secret, spec.Params) // depends on the environment
 	}
-	cmd, err := exec.Prepare(run)
+	cmd, err := exec.Prepare(spec)
 	select {
 	case <-at.firstReport:
 		cmd.Made = true // keeps the setup's output in the log

@@ -155,7 +155,7 @@ func TestTrialFailsWithoutItsData(t *testing.T) {
 		{sweeps.Data{Path: "images", Digest: d.data.Digest, Stamp: "other"}, "cannot download"},
 	} {
 		a := dataAgent(t)
-		_, there, err := a.cache.findData(&attempt{agent: a, task: &sweeps.Task{Data: []sweeps.Data{c.data}}}, filepath.Dir(d.root))
+		_, there, err := a.cache.findOrCopyData(&attempt{agent: a, task: &sweeps.Task{Data: []sweeps.Data{c.data}}}, filepath.Dir(d.root))
 		if there != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: found is %v, %v; want %q", c.data, there, err, c.want)
 		}
@@ -175,7 +175,7 @@ func TestDataQuotaEvictsTheLeastRecentlyUsedCopyThatNoTrialNeeds(t *testing.T) {
 			}
 		}
 		at := &attempt{dir: filepath.Join(filepath.Dir(a.cache.dir), "worker", "other", "attempts", "s-0-1")}
-		err := errors.Join(at.recordDataUse("used"), a.cache.makeRoom(t.Context(), a, "next", 100, false, awaitedCopy()))
+		err := errors.Join(at.recordDataUse("used"), a.cache.evictOrWaitForSpace(t.Context(), a, "next", 100, false, awaitedCopy()))
 		// An attempt may begin to use a copy after it was chosen for eviction.
 		err = errors.Join(err, a.cache.removeUnlessUsed(filepath.Join(a.cache.dir, "used")))
 		var left []string
@@ -194,7 +194,7 @@ func TestCopyWaitsForDiskSpaceWhileATrialNeedsIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, progress, done := dataAgent(t), awaitedCopy(), make(chan error, 1)
 		a.cfg.LowDisk = func() string { return "the disk is full" }
-		go func() { done <- a.cache.makeRoom(t.Context(), a, "next", 100, false, progress) }()
+		go func() { done <- a.cache.evictOrWaitForSpace(t.Context(), a, "next", 100, false, progress) }()
 		synctest.Wait()
 		if !strings.Contains(progress.text(), "waiting, because the disk is full") {
 			t.Errorf("the progress is %q", progress.text())

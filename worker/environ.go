@@ -73,8 +73,8 @@ func (at *attempt) lookupEnv(name string) (string, bool) {
 	return environ.Lookup(slices.Concat(own, at.submitterEnv(), at.program.env), name)
 }
 
-// commonEnv returns the added variables of the processes that prepare the trials of a sweep.
-func (at *attempt) commonEnv() []string {
+// preparationEnv returns the added variables of the processes that prepare the trials of a sweep.
+func (at *attempt) preparationEnv() []string {
 	return slices.Concat(at.submitterEnv(), at.program.env, at.agent.gpus.set.OfferedEnv(), command.Environ(at.task, at.macroValues(), at.lookupEnv))
 }
 
@@ -134,7 +134,7 @@ func (at *attempt) activateSubmittedEnv() (problem string, err error) {
 		return "which it does not have; hint: create the environment there, or install or activate one with setup in the sweep file", nil
 	case isChosen && c.Host != numberedHostname(0) && code.IsCondaBase(nil, dir):
 		return "which is only Conda's base; hint: submit the sweep in the project's environment, or activate one with setup in the sweep file", nil
-	case isChosen && os.Getenv(environ.FromLogin) == "" && !sameFile(active, loginEnviron()):
+	case isChosen && os.Getenv(environ.FromLogin) == "" && !sameFile(active, loginPythonEnvDir()):
 		return "because it was started in another one; hint: deactivate that environment before you start swath there", nil
 	}
 	at.program.env = code.Activate(env, dir)
@@ -145,8 +145,8 @@ func (at *attempt) activateSubmittedEnv() (problem string, err error) {
 	return "", err
 }
 
-// loginEnviron returns the environment that the user's start-up files activate, or "".
-var loginEnviron = sync.OnceValue(func() string {
+// loginPythonEnvDir returns the environment that the user's start-up files activate, or "".
+var loginPythonEnvDir = sync.OnceValue(func() string {
 	fresh := []string{"PATH=/usr/local/bin:/usr/bin:/bin", "SHELL=" + cmp.Or(os.Getenv("SHELL"), "bash")}
 	for _, name := range []string{"HOME", "USER", "LOGNAME"} {
 		fresh = append(fresh, name+"="+os.Getenv(name))
@@ -166,14 +166,14 @@ func (at *attempt) usesActivePython() bool {
 	return at.agent.usesPython.GetOrCompute(at.task, func() bool {
 		text := strings.Join(append(slices.Clip(at.task.Command), at.task.Program), " ")
 		if !runsPython().MatchString(text) {
-			text += " " + scriptText(openProgram(at.program.dir, at.task).Sources())
+			text += " " + joinTextSources(openProgram(at.program.dir, at.task).Sources())
 		}
 		return runsPython().MatchString(text) && !choosesPython().MatchString(text) && at.task.Env["PATH"] == ""
 	})
 }
 
-// scriptText joins the files that are text. Searching a compiled program would delay the first trial by seconds.
-func scriptText(files []command.Source) string {
+// joinTextSources joins the files that are text. Searching a compiled program would delay the first trial by seconds.
+func joinTextSources(files []command.Source) string {
 	var text strings.Builder
 	for _, f := range files {
 		if isBinary := bytes.IndexByte(f.Text, 0) >= 0; !isBinary {

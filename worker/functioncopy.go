@@ -19,22 +19,22 @@ func adaptFunctionTask(task *sweeps.Task) *sweeps.Task {
 	if task.SavedFunctionDir() == "" || task.Code.Digest == "" {
 		return task
 	}
-	placed := *task
+	adapted := *task
 	usersData := slices.DeleteFunc(slices.Clone(task.Data), func(d sweeps.Data) bool { return strings.HasPrefix(d.Path, sweeps.FunctionArrays) })
 	hasOriginal := fileio.IsFile(task.Program) && fileio.IsFile(task.Command[0]) && canEnterDir(task.WorkDir)
 	if hasOriginal && len(task.Setup) == 0 { // the caller's interpreter would not find what a setup installs
-		placed.Code.Digest, placed.Data = "", usersData
-		return &placed
+		adapted.Code.Digest, adapted.Data = "", usersData
+		return &adapted
 	}
-	placed.Program = sweeps.FunctionProgram
-	placed.Command = []string{"${interpreter}", "${program}"}
-	placed.CodeSnapshot = true
-	placed.Env = map[string]string{envFunctionCopy: "code"}
+	adapted.Program = sweeps.FunctionProgram
+	adapted.Command = []string{"${interpreter}", "${program}"}
+	adapted.CodeSnapshot = true
+	adapted.Env = map[string]string{envFunctionCopy: "code"}
 	if len(usersData) > 0 {
-		placed.Env[envFunctionCopy] = "data"
+		adapted.Env[envFunctionCopy] = "data"
 	}
-	maps.Copy(placed.Env, task.Env)
-	return &placed
+	maps.Copy(adapted.Env, task.Env)
+	return &adapted
 }
 
 func isCopiedFunction(task *sweeps.Task) bool { return task.Env[envFunctionCopy] != "" }

@@ -28,7 +28,7 @@ func (at *attempt) claimGPUs() (fits bool) {
 	if !slices.ContainsFunc(shares, func(s sweeps.GPUShare) bool { return !g.claims.Fits(s.GPU, 0) }) {
 		return true
 	}
-	g.withdrawWithoutRoom(shares[0].Part) // all such devices, or the trial would try each of them
+	g.withdrawDevicesWithoutRoom(shares[0].Part) // all such devices, or the trial would try each of them
 	return false
 }
 
@@ -41,17 +41,17 @@ func (at *attempt) releaseGPUs() {
 	}
 }
 
-// withdrawClaimed withdraws the devices that are fully claimed.
-func (g *gpuTracker) withdrawClaimed() {
+// withdrawFullyClaimedDevices withdraws the devices that are fully claimed.
+func (g *gpuTracker) withdrawFullyClaimedDevices() {
 	if g.usesClaims() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
-		g.withdrawWithoutRoom(1) // the smallest share
+		g.withdrawDevicesWithoutRoom(1) // the smallest share
 	}
 }
 
-// withdrawWithoutRoom takes the devices out of the offer on which other workers leave no room for a share. The caller holds mu.
-func (g *gpuTracker) withdrawWithoutRoom(part int) {
+// withdrawDevicesWithoutRoom takes the devices out of the offer on which other workers leave no room for a share. The caller holds mu.
+func (g *gpuTracker) withdrawDevicesWithoutRoom(part int) {
 	for _, d := range g.set.Devices {
 		if g.blockedShares[d.ID] == 0 && !g.claims.Fits(d.ID, part) {
 			g.blockedShares[d.ID] = part

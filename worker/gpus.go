@@ -126,20 +126,20 @@ func (g *gpuTracker) env(shares []sweeps.GPUShare, othersUseGPUs bool) []string 
 func (g *gpuTracker) refresh(ctx context.Context, trials func() []gpu.Trial) (before, now map[string]string) {
 	g.refreshMu.Lock()
 	defer g.refreshMu.Unlock()
-	then := trials()
+	trialsBefore := trials()
 	r, err := gpu.Read(ctx)
 	if ctx.Err() != nil {
 		return nil, nil // the worker is shutting down
 	}
 	// The driver's answer may include trials that ended or began while it was asked.
-	running := append(then, trials()...)
-	found := g.set.BusyReasons(g.observeBackgroundUse(r, running), running)
+	running := append(trialsBefore, trials()...)
+	busyReasons := g.set.BusyReasons(g.observeBackgroundUse(r, running), running)
 	note := g.set.Note
 	if err != nil {
-		found = map[string]string{}
+		busyReasons = map[string]string{}
 		note = err.Error()
 		for _, d := range g.set.Devices {
-			found[d.ID] = "the driver does not report which processes use it: " + err.Error()
+			busyReasons[d.ID] = "the driver does not report which processes use it: " + err.Error()
 		}
 	}
 	g.mu.Lock()
@@ -149,27 +149,27 @@ func (g *gpuTracker) refresh(ctx context.Context, trials func() []gpu.Trial) (be
 		g.readAt = time.Now()
 	}
 	before = g.busyReasons
-	g.busyReasons = found
+	g.busyReasons = busyReasons
 	g.note = note
-	if !maps.Equal(before, found) {
+	if !maps.Equal(before, busyReasons) {
 		wake(g.offerChanged)
 	}
-	return before, found
+	return before, busyReasons
 }
 
 // observeBackgroundUse is [gpu.Background.Observe]. It also sends the offer again if the memory that is left for trials has changed.
 func (g *gpuTracker) observeBackgroundUse(r gpu.Reading, trials []gpu.Trial) gpu.Reading {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	held := func() (list []int64) {
+	memoryState := func() (list []int64) {
 		for _, d := range g.set.Devices {
 			list = append(list, g.background.UnavailableMemory(d.ID), g.background.FreeMemory(d.ID))
 		}
 		return list
 	}
-	before := held()
+	before := memoryState()
 	r = g.background.Observe(r, trials)
-	if !slices.Equal(before, held()) {
+	if !slices.Equal(before, memoryState()) {
 		wake(g.offerChanged)
 	}
 	return r
@@ -200,7 +200,7 @@ func (a *Agent) watchGPUs(ctx context.Context) {
 
 // checkGPUs checks once who uses the devices, and logs what changed.
 func (a *Agent) checkGPUs(ctx context.Context) {
-	a.gpus.withdrawClaimed()
+	a.gpus.withdrawFullyClaimedDevices()
 	before, now := a.gpus.refresh(ctx, a.trialsOnGPUs)
 	offered, _ := a.gpus.offer()
 	for _, d := range offered {

@@ -23,7 +23,7 @@ const mayHaveUsedGPU = -1
 
 // sampleGPUUse counts the reading that began at a time for the attempts that were running by then.
 func (a *Agent) sampleGPUUse(began time.Time) {
-	reading, read := a.gpus.latestReading()
+	reading, readAt := a.gpus.latestReading()
 	trials := a.trialsOnGPUs()
 	for _, at := range a.heldAttempts() {
 		phase, _ := at.phaseAndOutcome()
@@ -32,7 +32,7 @@ func (a *Agent) sampleGPUUse(began time.Time) {
 			continue
 		}
 		a.gpus.mu.Lock()
-		unused := !read.Before(began) && a.gpus.background.IsUnusedByTrial(reading, gpu.Trial{Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}, trials)
+		unused := !readAt.Before(began) && a.gpus.background.IsUnusedByTrial(reading, gpu.Trial{Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}, trials)
 		a.gpus.mu.Unlock()
 		if unused {
 			at.idleSamples.Add(1)

@@ -115,7 +115,7 @@ func (a *Agent) tryHandover() *handover {
 	name := fmt.Sprintf("%s%s-%d", handoverPrefix, a.home.id, a.startTime.Unix())
 	incomplete := filepath.Join(parent, incomingDir, name)
 	defer func() { _ = fileio.RemoveTree(incomplete) }() // it has only copies
-	err := a.copyTo(incomplete, h.attempts)
+	err := a.copyHomeForHandover(incomplete, h.attempts)
 	if a.offlineSince.Load() != offline {
 		return nil // the coordinator is back
 	}
@@ -133,8 +133,8 @@ func (a *Agent) tryHandover() *handover {
 	return h
 }
 
-// copyTo makes dir a synced copy of the agent's directory.
-func (a *Agent) copyTo(dir string, attempts []*attempt) error {
+// copyHomeForHandover makes dir a synced copy of the agent's directory.
+func (a *Agent) copyHomeForHandover(dir string, attempts []*attempt) error {
 	if err := os.MkdirAll(filepath.Join(dir, "attempts"), 0o700); err != nil {
 		return err
 	}
@@ -185,11 +185,11 @@ func (at *attempt) finalizeForHandover() (record []byte, err error) {
 		if err != nil {
 			return nil, err
 		}
-		var unclear sweeps.Hint
+		var resultFileHint sweeps.Hint
 		if out.OK() {
-			_, unclear = at.appendResultFile(read)
+			_, resultFileHint = at.appendResultFile(read)
 		}
-		at.program.warnings = append(slices.Clip(at.program.warnings), unclear, at.sharedFilesHint(out, at.readFunctionSummary()), at.incompleteSearchHint(), at.unusedGPUHint())
+		at.program.warnings = append(slices.Clip(at.program.warnings), resultFileHint, at.sharedFilesHint(out, at.readFunctionSummary()), at.incompleteSearchHint(), at.unusedGPUHint())
 	}
 	at.concluded = true
 	at.uploads.SaveScore()

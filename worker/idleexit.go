@@ -14,7 +14,7 @@ func (a *Agent) watchIdle() {
 	const recheck = 5 * time.Second
 	for logged := false; ; {
 		left := a.timeUntilIdleExit()
-		if left <= 0 && a.awaitsUpload() {
+		if left <= 0 && a.exitCouldLoseCheckpoint() {
 			if !logged {
 				a.log.Warn("the worker is idle, but does not exit while it has the only copy of a checkpoint")
 			}
@@ -46,9 +46,9 @@ func (a *Agent) timeUntilIdleExit() time.Duration {
 	return a.cfg.IdleExit - time.Since(a.lastAttemptChange)
 }
 
-// awaitsUpload reports whether exiting could lose a checkpoint. Any machine may be erased after its worker has exited, except that a
+// exitCouldLoseCheckpoint reports whether exiting could lose a checkpoint. Any machine may be erased after its worker has exited, except that a
 // launcher's job keeps a home outside its temporary disk.
-func (a *Agent) awaitsUpload() bool {
+func (a *Agent) exitCouldLoseCheckpoint() bool {
 	if a.cfg.InJob && !a.cfg.Temporary {
 		return false
 	}

@@ -43,9 +43,9 @@ func (at *attempt) findImports() (code.Imports, error) {
 	dir := at.program.dir
 	task := at.task
 	cache := at.agent.cache.dir
-	env := append(os.Environ(), at.commonEnv()...)
-	name, _, _ := strings.Cut(strings.TrimPrefix(dir, cache+string(filepath.Separator)), string(filepath.Separator))
-	s := code.Snapshot{Root: snapshotRootOf(dir, task.Code), Dir: dir, Links: filepath.Join(cache, name, "imports"), SetupEnv: at.program.venv}
+	env := append(os.Environ(), at.preparationEnv()...)
+	cacheEntryName, _, _ := strings.Cut(strings.TrimPrefix(dir, cache+string(filepath.Separator)), string(filepath.Separator))
+	s := code.Snapshot{Root: snapshotSourceDir(dir, task.Code), Dir: dir, Links: filepath.Join(cache, cacheEntryName, "imports"), SetupEnv: at.program.venv}
 
 	python := code.Python(env)
 	words := command.Words(command.ExpandMachineMacros(task, code.MacroValues(dir, task)))

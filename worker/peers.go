@@ -86,7 +86,7 @@ func (p *peers) getChunk(ctx context.Context, piece chunk.Piece) (data []byte, b
 			break
 		}
 		data, err = p.fetch(ctx, from, piece)
-		p.recordResult(from, err)
+		p.recordFetchResult(from, err)
 		if err == nil {
 			return data, true, nil
 		}
@@ -120,7 +120,7 @@ func (p *peers) isReachable(address string) bool {
 	return p.failures[address] < 2
 }
 
-func (p *peers) recordResult(address string, err error) {
+func (p *peers) recordFetchResult(address string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.failures[address]++

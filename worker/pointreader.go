@@ -88,7 +88,7 @@ func (r *pointReader) read(limit int, ended bool) ([]sweeps.Point, error) {
 			r.writeJournal(before)
 			return b.Points, nil
 		}
-		if _, any := b.Next.HasMovedSince(before); !any {
+		if _, moved := b.Next.HasMovedSince(before); !moved {
 			return nil, nil
 		}
 	}

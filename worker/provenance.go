@@ -88,8 +88,8 @@ func (r *provenanceCache) watchEdits(at *attempt, cmd exec.Command) (edited func
 		return func() bool { return false }
 	}
 	revision := p.Revision()
-	named := at.configVersion(cmd.Dir)
-	return func() bool { return p.Revision() != revision || at.configVersion(cmd.Dir) != named }
+	configVersion := at.configVersion(cmd.Dir)
+	return func() bool { return p.Revision() != revision || at.configVersion(cmd.Dir) != configVersion }
 }
 
 // markIfCodeChanged marks an attempt of an earlier agent if the program's files differ from the version that the attempt started with.
@@ -112,48 +112,48 @@ func (at *attempt) markCodeEdited() {
 }
 
 // provenanceOf returns what an attempt that has just started runs. how says in which way it was started.
-func (r *provenanceCache) provenanceOf(at *attempt, cmd exec.Command, how string) *sweeps.Provenance {
+func (r *provenanceCache) provenanceOf(at *attempt, cmd exec.Command, startMethod string) *sweeps.Provenance {
 	task := at.task
 	p := r.program(at, cmd)
-	var now code.Version // read without the lock, so that other programs need not wait
-	named := ""
+	var current code.Version // read without the lock, so that other programs need not wait
+	configVersion := ""
 	if p.program != nil {
-		named = at.configVersion(cmd.Dir)
-		now = p.program.Version()
+		configVersion = at.configVersion(cmd.Dir)
+		current = p.program.Version()
 		if at.agent.cache.contains(cmd.Dir) {
-			now.Commit, now.Dirty = task.Code.Commit, task.Code.Dirty // the copy is no repository
+			current.Commit, current.Dirty = task.Code.Commit, task.Code.Dirty // the copy is no repository
 		}
 		if isCopiedFunction(task) {
-			now.Digest = task.Code.Version // a digest includes the file's path, which differs in the copy
+			current.Digest = task.Code.Version // a digest includes the file's path, which differs in the copy
 		}
 	}
 	words := at.recordedCommand(cmd)
 	env := at.recordedEnv(cmd)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if p.program != nil && now != p.version {
-		if was := p.version.Digest; was != "" && was != now.Digest {
-			at.log.Warn("the code changed during the sweep; this trial and later ones run the new version", "was", was, "is", now.Digest)
+	if p.program != nil && current != p.version {
+		if was := p.version.Digest; was != "" && was != current.Digest {
+			at.log.Warn("the code changed during the sweep; this trial and later ones run the new version", "was", was, "is", current.Digest)
 		}
-		p.version, p.provenances = now, nil
+		p.version, p.provenances = current, nil
 	}
 
-	gpus := at.agent.gpus.describe(at.start.GPUs)
+	gpus := at.agent.gpus.describeShares(at.start.GPUs)
 	files, texts := at.filesAtStart()
-	name := strings.Join(slices.Concat(gpus, []string{how, named, fmt.Sprint(files)}, env, words), "\x00")
-	run := p.provenances[name]
+	cacheKey := strings.Join(slices.Concat(gpus, []string{startMethod, configVersion, fmt.Sprint(files)}, env, words), "\x00")
+	run := p.provenances[cacheKey]
 	if run == nil {
 		run = &sweeps.Provenance{
 			Command: words, Env: env, Program: cmd.Path, Python: at.pythonInterpreter(cmd.Path, cmd.Env), Dir: cmd.Dir,
-			Code: strings.TrimSpace(p.version.Digest + named), Commit: p.version.Commit, Dirty: p.version.Dirty,
-			Host: numberedHostname(0), CPUModel: at.agent.cfg.CPUModel, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: how,
+			Code: strings.TrimSpace(p.version.Digest + configVersion), Commit: p.version.Commit, Dirty: p.version.Dirty,
+			Host: numberedHostname(0), CPUModel: at.agent.cfg.CPUModel, Cores: at.agent.cfg.Resources.CPUs, GPUs: gpus, Warm: startMethod,
 			Files: files, Texts: texts,
 		}
 		run.ComputeID()
 		if p.provenances == nil || len(p.provenances) >= maxCachedProvenances {
 			p.provenances = map[string]*sweeps.Provenance{}
 		}
-		p.provenances[name] = run
+		p.provenances[cacheKey] = run
 	}
 	return run
 }
@@ -176,7 +176,7 @@ func (at *attempt) recordedCommand(cmd exec.Command) []string {
 		}
 		return command.KeepEnvVar(name)
 	}
-	complete := func(words, variables []string, names command.Names) []string {
+	withEnvPrefix := func(words, variables []string, names command.Names) []string {
 		variables = append(variables, command.Environ(task, names, func(string) (string, bool) { return "", false })...)
 		if len(variables) > 0 {
 			variables = slices.Insert(variables, 0, "env")
@@ -185,13 +185,13 @@ func (at *attempt) recordedCommand(cmd exec.Command) []string {
 	}
 
 	// The template has macros for the parameters, so that trials can share it. It is checked against the line that really ran.
-	named := complete(command.RecordedTemplate(task, at.givenParams, values), values.ParamEnvMacros(task.Command, at.givenParams), nil)
+	template := withEnvPrefix(command.RecordedTemplate(task, at.givenParams, values), values.ParamEnvMacros(task.Command, at.givenParams), nil)
 	params := plain.Names.ExpandParams(at.givenParams)
 	ran, err := command.Line(task, params, values)
 	if err != nil {
-		return named // prepare has built the same line
+		return template // prepare has built the same line
 	}
-	return command.CorrectTemplate(named, complete(ran, values.ParamEnvVars(task.Command, params), plain.Names), at.start.Params, plain)
+	return command.CorrectTemplate(template, withEnvPrefix(ran, values.ParamEnvVars(task.Command, params), plain.Names), at.start.Params, plain)
 }
 
 // commandAsStarted adapts a command to how it was started. Package exec leaves out env, and may have found another interpreter.
@@ -205,8 +205,8 @@ func commandAsStarted(words []string, cmd exec.Command) []string {
 	return words
 }
 
-// describe says in words which devices an attempt was given.
-func (g *gpuTracker) describe(shares []sweeps.GPUShare) (list []string) {
+// describeShares says in words which devices an attempt was given.
+func (g *gpuTracker) describeShares(shares []sweeps.GPUShare) (list []string) {
 	for _, s := range shares {
 		text := s.GPU
 		for _, d := range g.set.Devices {

@@ -54,11 +54,11 @@ func (a *Agent) recoverAttempts() error {
 }
 
 // takeOverAttempt takes over the attempt of a directory, and reports whether it succeeded.
-func (a *Agent) takeOverAttempt(dir string, k keeper.Attempt, isKept bool) (tookOver bool) {
+func (a *Agent) takeOverAttempt(dir string, fromKeeper keeper.Attempt, isInKeeper bool) (tookOver bool) {
 	record, err := os.ReadFile(filepath.Join(dir, attemptFile))
 	recorded := err == nil && len(record) > 0
-	if !recorded && isKept {
-		record, err = k.Record, nil
+	if !recorded && isInKeeper {
+		record, err = fromKeeper.Record, nil
 	}
 	if errors.Is(err, fs.ErrNotExist) || (err == nil && len(record) == 0) {
 		// The attempt never ran, or the agent and the keeper died together before its record was written, or the disk was full.
@@ -97,9 +97,9 @@ func (a *Agent) takeOverAttempt(dir string, k keeper.Attempt, isKept bool) (took
 
 	end, loadErr := exec.LoadEnd(dir)
 	switch {
-	case isKept && k.Outcome == nil:
-		at.log.Info("adopted an attempt of the previous worker", "pid", k.PID)
-		at.proc = k.Process()
+	case isInKeeper && fromKeeper.Outcome == nil:
+		at.log.Info("adopted an attempt of the previous worker", "pid", fromKeeper.PID)
+		at.proc = fromKeeper.Process()
 		at.phase = phaseRunning
 		at.uploads.Begin()
 		at.watchLoggers("")
@@ -113,8 +113,8 @@ func (a *Agent) takeOverAttempt(dir string, k keeper.Attempt, isKept bool) (took
 		at.idleSamples.Store(mayHaveUsedGPU)
 		a.pool.Go(at.superviseAdopted)
 		return true
-	case isKept: // it ended while there was no agent
-		end = exec.End{Outcome: *k.Outcome, Began: k.Began, Ended: k.Ended}
+	case isInKeeper: // it ended while there was no agent
+		end = exec.End{Outcome: *fromKeeper.Outcome, Began: fromKeeper.Began, Ended: fromKeeper.Ended}
 	case loadErr != nil: // neither the keeper nor the disk knows how it ended
 		end.Outcome = at.killOrphans()
 	}
@@ -149,7 +149,7 @@ func (a *Agent) salvageAttempt(dir string) error {
 		}
 	}
 	if ref, ok := upload.ParseAttemptName(name); ok && err == nil {
-		_, err = keepArtifacts(a.home.root, exec.ArtifactDir(dir), string(ref.Sweep), ref) // the sweep's name is not known
+		_, err = moveArtifactsToTrialDir(a.home.root, exec.ArtifactDir(dir), string(ref.Sweep), ref) // the sweep's name is not known
 	}
 	if err != nil {
 		return err

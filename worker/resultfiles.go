@@ -34,9 +34,9 @@ type resultFiles struct {
 }
 
 type resultDir struct {
-	lastEnd time.Time           // when the last trial ended
-	files   map[string]seenFile // as they were then
-	file    string              // that had the last result, with # for numbers
+	lastEnd         time.Time           // when the last trial ended
+	files           map[string]seenFile // as they were then
+	lastNamePattern string              // that had the last result, with # for numbers
 	// isPrivate says that only one trial writes there. That does not hold where its links lead.
 	isPrivate bool
 
@@ -63,7 +63,7 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	workDir := all.dirs.GetOrCompute(run.Dir, func() *resultDir { return &resultDir{files: map[string]seenFile{}} })
-	if workDir.file == "" && at.start.Ref.Index >= firstTrials {
+	if workDir.lastNamePattern == "" && at.start.Ref.Index >= firstTrials {
 		return false, hint // the first trials wrote none, and looking takes time
 	}
 	others := at.concurrentTrialParams(run.Dir)
@@ -80,9 +80,9 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 	own := true
 	for _, dir := range at.privateDirs() {
 		if file == "" {
-			private := &resultDir{files: map[string]seenFile{}, file: workDir.file, isPrivate: true}
+			private := &resultDir{files: map[string]seenFile{}, lastNamePattern: workDir.lastNamePattern, isPrivate: true}
 			file, text, _ = private.findResultFile(dir, all.clocks.Offset, began, ended, at.paramsForPaths(), nil, hasResult)
-			workDir.file = private.file
+			workDir.lastNamePattern = private.lastNamePattern
 		}
 	}
 	if file == "" {
@@ -155,7 +155,7 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 		rankUsualName = 4 // as in the trials before
 	)
 	bestRank := -1
-	var changed time.Time
+	var bestModified time.Time
 	consider := func(path string, entry fs.DirEntry) {
 		name, _ := filepath.Rel(dir, path)
 		st, err := entry.Info()
@@ -174,8 +174,8 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 		content := string(b)
 		known := r.files[name]
 		before := known.text
-		named := countParamsInPath(name, params)
-		isOwn := named > 0 && !slices.ContainsFunc(others, func(other sweeps.Params) bool { return countParamsInPath(name, other) >= named })
+		paramCount := countParamsInPath(name, params)
+		isOwn := paramCount > 0 && !slices.ContainsFunc(others, func(other sweeps.Params) bool { return countParamsInPath(name, other) >= paramCount })
 		if isOwn && !known.used {
 			before = "" // whoever saw the file before did not write it
 		}
@@ -189,7 +189,7 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 		}
 
 		rank := 0
-		if digitRun().ReplaceAllString(name, "#") == r.file {
+		if digitRun().ReplaceAllString(name, "#") == r.lastNamePattern {
 			rank = rankUsualName
 		}
 		content, isJSON := exec.ResultFileAsOutput(name, content)
@@ -199,13 +199,13 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 		if isOwn {
 			rank += rankOwn
 		}
-		isBest := rank > bestRank || (rank == bestRank && modified.After(changed))
+		isBest := rank > bestRank || (rank == bestRank && modified.After(bestModified))
 		if isBest && hasResult(content) {
 			file = name
 			text = content
 			own = isOwn
 			bestRank = rank
-			changed = modified
+			bestModified = modified
 		}
 	}
 	// A file that is overwritten does not change its directory. If this search is incomplete, so is that for shared files, which reports it.
@@ -220,7 +220,7 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 	})
 	if file != "" {
 		r.files[file] = seenFile{r.files[file].text, true}
-		r.file = digitRun().ReplaceAllString(file, "#")
+		r.lastNamePattern = digitRun().ReplaceAllString(file, "#")
 	}
 	return file, text, own
 }

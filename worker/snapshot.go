@@ -35,7 +35,7 @@ func (at *attempt) localProjectRoot() string {
 		if !cfg.WorkDirChosen && !hasProgram(dir, at.task) {
 			return "" // the worker was only started there
 		}
-		if below := filepath.Join(dir, c.Dir); snapshotRootOf(dir, c) == "" && canEnterDir(below) {
+		if below := filepath.Join(dir, c.Dir); snapshotSourceDir(dir, c) == "" && canEnterDir(below) {
 			dir = below
 		}
 	}
@@ -43,7 +43,7 @@ func (at *attempt) localProjectRoot() string {
 	if err != nil {
 		return ""
 	}
-	return cmp.Or(snapshotRootOf(resolved, c), snapshotRootOf(dir, c))
+	return cmp.Or(snapshotSourceDir(resolved, c), snapshotSourceDir(dir, c))
 }
 
 // fetchSnapshot is fetchWorkDir for the sweep's code. It also returns the directories in which a recursive search misses files.
@@ -91,8 +91,8 @@ func isSameDataset(own, original string) bool {
 
 var recursiveSearch = lazyregexp.New(`\brglob\(|\.walk\(|\.glob\([^)]*\*\*|imagefolder|audiofolder`)
 
-// warnOfLinks warns if the program seems to search a directory whose subdirectories are links.
-func (at *attempt) warnOfLinks(partial []string) {
+// warnOfLinkedSubdirs warns if the program seems to search a directory whose subdirectories are links.
+func (at *attempt) warnOfLinkedSubdirs(partial []string) {
 	if len(partial) == 0 {
 		return
 	}
@@ -133,28 +133,28 @@ func (dc *dirCache) fetchWorkDir(at *attempt, c sweeps.Code, m mirror.Mirror, pl
 		if err := moveExpiredSnapshotAside(dir); err != nil {
 			return err
 		}
-		part, fresh := filepath.Join(dir, "packed.part"), filepath.Join(dir, "tree.part")
-		if err := errors.Join(recreateDir(dir), os.MkdirAll(filepath.Join(fresh, workDir), 0o755)); err != nil {
+		download, newTree := filepath.Join(dir, "packed.part"), filepath.Join(dir, "tree.part")
+		if err := errors.Join(recreateDir(dir), os.MkdirAll(filepath.Join(newTree, workDir), 0o755)); err != nil {
 			return err
 		}
-		m.To = filepath.Join(fresh, parentDirsForData(m.Work, places))
+		m.To = filepath.Join(newTree, parentDirsForData(m.Work, places))
 		if c.Digest != "" {
 			// Compatibility: needed for releases up to 72a3007f.
 			if archive == "" { // a released version sent it as a whole
-				if err := upload.Fetch(ctx, a.cfg.Transfer, c.Digest, part); err != nil {
+				if err := upload.Fetch(ctx, a.cfg.Transfer, c.Digest, download); err != nil {
 					return err
 				}
 			}
-			packed, err := os.Open(cmp.Or(archive, part))
+			packed, err := os.Open(cmp.Or(archive, download))
 			if err != nil {
 				return err
 			}
-			if err := errors.Join(bundle.UnpackTree(packed, filepath.Join(m.To, m.Root)), packed.Close(), fileio.RemoveTree(part)); err != nil {
+			if err := errors.Join(bundle.UnpackTree(packed, filepath.Join(m.To, m.Root)), packed.Close(), fileio.RemoveTree(download)); err != nil {
 				return err
 			}
 			at.log.Info("using a cached code snapshot", "folder", at.task.WorkDir, "copy", dir, "bytes", c.Size)
 		}
-		if err := linkData(fresh, workDir, places); err != nil {
+		if err := linkData(newTree, workDir, places); err != nil {
 			return err
 		}
 		if m.From != "" {
@@ -163,7 +163,7 @@ func (dc *dirCache) fetchWorkDir(at *attempt, c sweeps.Code, m mirror.Mirror, pl
 				return err
 			}
 		}
-		return os.Rename(fresh, filepath.Join(dir, "tree"))
+		return os.Rename(newTree, filepath.Join(dir, "tree"))
 	})
 	if err != nil {
 		return "", fmt.Errorf("worker %s does not have the directory %s, and cannot get a copy of it: %w", a.cfg.Name, at.task.WorkDir, err)
@@ -171,15 +171,15 @@ func (dc *dirCache) fetchWorkDir(at *attempt, c sweeps.Code, m mirror.Mirror, pl
 	return filepath.Join(dir, "tree", workDir), nil
 }
 
-// snapshotRootOf returns the directory that a copy was made of: the working directory, or the repository that it is in. It is empty if this
+// snapshotSourceDir returns the directory that a copy was made of: the working directory, or the repository that it is in. It is empty if this
 // machine does not have the directory.
-func snapshotRootOf(workDir string, c sweeps.Code) string {
-	in := filepath.FromSlash(path.Clean(c.Dir))
-	root, is := workDir, true
-	if in != "." {
-		root, is = strings.CutSuffix(workDir, string(filepath.Separator)+in)
+func snapshotSourceDir(workDir string, c sweeps.Code) string {
+	subdir := filepath.FromSlash(path.Clean(c.Dir))
+	root, isInSubdir := workDir, true
+	if subdir != "." {
+		root, isInSubdir = strings.CutSuffix(workDir, string(filepath.Separator)+subdir)
 	}
-	if c.Digest == "" || !is || !canEnterDir(root) {
+	if c.Digest == "" || !isInSubdir || !canEnterDir(root) {
 		return ""
 	}
 	return root

@@ -60,7 +60,7 @@ func (a *Agent) watchUsage() {
 // trialsToMeasure are the attempts that run. Of an attempt on several machines only the first is measured, as only its
 // points are recorded.
 func (a *Agent) trialsToMeasure() (list []usage.Trial) {
-	reading, read := a.gpus.latestReading()
+	reading, readAt := a.gpus.latestReading()
 	trials := a.trialsOnGPUs()
 	for _, at := range a.heldAttempts() {
 		at.mu.Lock()
@@ -70,9 +70,9 @@ func (a *Agent) trialsToMeasure() (list []usage.Trial) {
 			continue
 		}
 		t := usage.Trial{Ref: at.start.Ref, PID: proc.Pid(), Began: proc.StartTime()}
-		if len(at.start.GPUs) > 0 && !read.IsZero() {
+		if len(at.start.GPUs) > 0 && !readAt.IsZero() {
 			t.GPUs = sweeps.CountGPUs(at.start.GPUs)
-			t.GPUReadAt = read
+			t.GPUReadAt = readAt
 			on := gpu.Trial{PID: t.PID, Report: exec.ReportFile(at.dir), GPUs: at.start.GPUs}
 			t.GPU = func() gpu.Usage { return reading.UsageOf(on, trials) }
 		}

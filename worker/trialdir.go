@@ -71,7 +71,7 @@ func (a *Agent) salvageTrialDir(dir string) error {
 // may be running on another machine that shares the home. The attempt's own directory must exist.
 func (at *attempt) claimCheckpointDir() error {
 	at.uploads.Discard() // an attempt is prepared again if its script is edited while it waits
-	dir, err := filepath.Abs(filepath.Join(at.agent.home.trialsDir(), trialName(at.start.Ref.TrialKey)))
+	dir, err := filepath.Abs(filepath.Join(at.agent.home.trialsDir(), trialFilePrefix(at.start.Ref.TrialKey)))
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (at *attempt) relocateCheckpointDir(saved string) error {
 	trials, err := filepath.Abs(at.agent.home.trialsDir())
 	name := filepath.Base(saved)
 	// The attempt has already tried its own trial's directory.
-	if err != nil || saved != filepath.Join(trials, name) || name == trialName(at.start.Ref.TrialKey) {
+	if err != nil || saved != filepath.Join(trials, name) || name == trialFilePrefix(at.start.Ref.TrialKey) {
 		return err
 	}
 	if _, ok := upload.ParseAttemptName(name + "-0"); !ok {

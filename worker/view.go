@@ -59,7 +59,7 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 		return cmd, fmt.Errorf("create the trial's view of %s: %w", cmd.Dir, err)
 	}
 	at.view, at.uploads.Refresh = v, v.Sync
-	at.warnOfLinks(v.PartialDirs)
+	at.warnOfLinkedSubdirs(v.PartialDirs)
 	cmd.Argv, cmd.Env = at.withViewConfigPaths(cmd.Argv, cmd.Dir), at.withViewConfigPaths(cmd.Env, cmd.Dir)
 	cmd.Path = v.SourceCopyOf(cmd.Path)
 	cmd.Dir = v.Dir()
@@ -101,7 +101,7 @@ func (at *attempt) projectRoot(dir string) string {
 	if !at.agent.cache.contains(dir) {
 		return code.RepositoryOf(dir)
 	}
-	if root := snapshotRootOf(dir, at.task.Code); root != "" {
+	if root := snapshotSourceDir(dir, at.task.Code); root != "" {
 		return root
 	}
 	return dir
@@ -141,8 +141,8 @@ func (at *attempt) closeView(out sweeps.Outcome) {
 }
 
 // removeView removes the view that belongs to a checkpoint directory, after the directory has got its outputs.
-func (a *Agent) removeView(checkpointDir, refuge string) {
-	if err := view.Remove(a.home.viewDirOf(checkpointDir), refuge); err != nil {
+func (a *Agent) removeView(checkpointDir, fallbackDir string) {
+	if err := view.Remove(a.home.viewDirOf(checkpointDir), fallbackDir); err != nil {
 		a.log.Error("cannot remove a trial's view of the project", "err", err)
 	}
 }

@@ -13,8 +13,8 @@ import (
 // checkpoint. All other links are packed as links: a link to a directory could form a loop, and what a link outside the directory
 // points to, such as a dataset, does not belong to the trial.
 
-// resolve follows all links in a path, and reports whether the target exists and is in dir.
-func resolve(dir, p string) (target string, inside bool) {
+// resolveWithin follows all links in a path, and reports whether the target exists and is in dir.
+func resolveWithin(dir, p string) (target string, inside bool) {
 	base, err := filepath.EvalSymlinks(dir)
 	if err != nil {
 		return "", false

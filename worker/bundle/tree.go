@@ -33,9 +33,9 @@ func PackTree(file, root string, names []string) (info Info, parts []chunk.Entry
 	}
 	defer func() { info, err = finish(err) }()
 	buffered := bufio.NewWriterSize(out, 1<<20)
-	all := &countingWriter{w: buffered}
-	before := int64(0)
-	w := tar.NewWriter(all)
+	counter := &countingWriter{w: buffered}
+	entryStart := int64(0)
+	w := tar.NewWriter(counter)
 	for _, name := range names {
 		h, content, err := readTreeEntry(root, name)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -50,11 +50,11 @@ func PackTree(file, root string, names []string) (info Info, parts []chunk.Entry
 		if err = cmp.Or(err, w.Flush()); err != nil {
 			return info, nil, fmt.Errorf("pack %s: %w", name, err)
 		}
-		parts = append(parts, chunk.Entry{Path: name, Size: all.n - before})
-		before = all.n
+		parts = append(parts, chunk.Entry{Path: name, Size: counter.n - entryStart})
+		entryStart = counter.n
 	}
 	err = cmp.Or(w.Close(), buffered.Flush())
-	return info, append(parts, chunk.Entry{Size: all.n - before}), err
+	return info, append(parts, chunk.Entry{Size: counter.n - entryStart}), err
 }
 
 // readTreeEntry reads a file or a link. The content is read as a whole first. So its length is right

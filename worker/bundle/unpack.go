@@ -130,9 +130,9 @@ func Extract(read func(io.Writer) error, digest, dir, report string) error {
 	})
 	err := Unpack(r, dir, report)
 	// Unless writing a file failed, a broken transfer or a wrong digest explains more than the error of Unpack.
-	var local *fs.PathError
-	var localLink *os.LinkError
-	if !errors.As(err, &local) && !errors.As(err, &localLink) {
+	var pathErr *fs.PathError
+	var linkErr *os.LinkError
+	if !errors.As(err, &pathErr) && !errors.As(err, &linkErr) {
 		_, _ = io.Copy(io.Discard, r) // the padding, or the rest of a malformed archive; readErr has any error
 		reading.Wait()
 		if readErr != nil {

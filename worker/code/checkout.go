@@ -17,9 +17,9 @@ import (
 
 // Checkout compares a directory with the files that a sweep has recorded. Its methods may be called by any goroutine.
 type Checkout struct {
-	dir     string
-	sources *sweeps.SourceText
-	record  func() sweeps.SourceText // reads the directory as the submitter did
+	dir         string
+	sources     *sweeps.SourceText
+	readSources func() sweeps.SourceText // reads the directory as the submitter did
 
 	mu           sync.Mutex
 	files        []*watchedFile
@@ -32,13 +32,13 @@ type Checkout struct {
 
 	texts             *sweeps.SourceText // of the changed files
 	recordings        int                // how often texts was made
-	isRecorded        bool               // no content has changed since texts was made
+	areTextsCurrent   bool               // no content has changed since texts was made
 	completedAttempts int
 }
 
 // watchedFile is a file, or a path of data.
 type watchedFile struct {
-	record        sweeps.SourceFile // as it was submitted
+	submitted     sweeps.SourceFile // as it was submitted
 	stamp, digest string            // at the last scan
 	writes        int               // how often the stamp has changed
 	writers       int               // the completed attempts during which it did
@@ -53,9 +53,9 @@ func NewCheckout(dir string, task *sweeps.Task, record func() sweeps.SourceText)
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil { // paths may begin with ..
 		dir = resolved
 	}
-	c := &Checkout{dir: dir, sources: task.Sources, record: record}
+	c := &Checkout{dir: dir, sources: task.Sources, readSources: record}
 	for _, f := range task.Sources.Files {
-		w := &watchedFile{record: f, digest: f.Digest}
+		w := &watchedFile{submitted: f, digest: f.Digest}
 		copied := slices.IndexFunc(task.Data, func(d sweeps.Data) bool { return d.Path == f.Path && d.Digest != "" })
 		switch {
 		case f.Role == sweeps.FileOfData && copied >= 0: // trials always get that copy
@@ -92,12 +92,12 @@ func (t *throttle) run(scan func()) (ran bool) {
 func (c *Checkout) scanCode() {
 	scan := func(files []*watchedFile) {
 		for _, w := range files {
-			if w.record.Role == sweeps.FileOfData || w.isOutput {
+			if w.submitted.Role == sweeps.FileOfData || w.isOutput {
 				continue
 			}
-			if info, stamp := stampOf(c.abs(w.record.Path)); stamp != w.stamp {
-				_, digest := contentOf(c.abs(w.record.Path), info)
-				c.isRecorded = c.isRecorded && digest == w.digest
+			if info, stamp := stampOf(c.abs(w.submitted.Path)); stamp != w.stamp {
+				_, digest := readContentAndDigest(c.abs(w.submitted.Path), info)
+				c.areTextsCurrent = c.areTextsCurrent && digest == w.digest
 				c.updateFile(w, stamp, digest)
 			}
 		}
@@ -110,10 +110,10 @@ func (c *Checkout) scanCode() {
 // scanData looks for changed data. Added files do not change its digest, because they are probably the trials' caches.
 func (c *Checkout) scanData() {
 	for _, w := range c.files {
-		if w.record.Role != sweeps.FileOfData || w.isOutput {
+		if w.submitted.Role != sweeps.FileOfData || w.isOutput {
 			continue
 		}
-		listing, err := chunk.Scan(c.abs(w.record.Path))
+		listing, err := chunk.Scan(c.abs(w.submitted.Path))
 		if err != nil {
 			continue // a trial may be writing there, and the next scan tells
 		}
@@ -134,7 +134,7 @@ func (c *Checkout) updateFile(w *watchedFile, stamp, digest string) {
 		w.writes++
 	}
 	w.stamp, w.digest = stamp, digest
-	if w.writes > 0 || digest != w.record.Digest {
+	if w.writes > 0 || digest != w.submitted.Digest {
 		c.markChanged(w)
 	}
 }
@@ -161,11 +161,11 @@ func (c *Checkout) Mismatch() string {
 		if c.isOwn {
 			return ""
 		}
-		c.mismatch = c.compareOtherFiles()
+		c.mismatch = c.mismatchInOtherFiles()
 	}
 	for _, w := range c.changedFiles {
-		if w.record.Role != sweeps.FileOfData && w.record.Digest != "" && w.digest != w.record.Digest {
-			return "differs in " + w.record.Path
+		if w.submitted.Role != sweeps.FileOfData && w.submitted.Digest != "" && w.digest != w.submitted.Digest {
+			return "differs in " + w.submitted.Path
 		}
 	}
 	return c.mismatch
@@ -176,9 +176,9 @@ func (c *Checkout) Mismatch() string {
 func (c *Checkout) isSubmittersDir() bool {
 	unchanged, stamped := 0, 0
 	for _, w := range c.files {
-		if w.record.Role != sweeps.FileOfData && w.digest == w.record.Digest {
+		if w.submitted.Role != sweeps.FileOfData && w.digest == w.submitted.Digest {
 			unchanged++
-			if w.stamp == w.record.Stamp {
+			if w.stamp == w.submitted.Stamp {
 				stamped++
 			}
 		}
@@ -187,8 +187,8 @@ func (c *Checkout) isSubmittersDir() bool {
 	return err == nil && inode == c.sources.Inode && stamped > 0 && 2*stamped >= unchanged
 }
 
-// compareOtherFiles compares the files that are neither scripts nor configs, such as prompts.
-func (c *Checkout) compareOtherFiles() string {
+// mismatchInOtherFiles compares the files that are neither scripts nor configs, such as prompts.
+func (c *Checkout) mismatchInOtherFiles() string {
 	if c.sources.Partial {
 		return "has too many files to compare"
 	}
@@ -216,7 +216,7 @@ func (c *Checkout) Begin() *Visit {
 	c.scanCode()
 	c.dataScans.run(c.scanData)
 	const maxRecordings = 200 // if trials write a file now and then, its digest must do
-	if !c.isRecorded && c.record != nil && c.recordings < maxRecordings {
+	if !c.areTextsCurrent && c.readSources != nil && c.recordings < maxRecordings {
 		c.recordChanges()
 	}
 	v := &Visit{checkout: c, Texts: c.texts}
@@ -232,24 +232,24 @@ func (c *Checkout) recordChanges() {
 	const maxAdded = 200 // some programs copy their sources for each run
 	known := map[string]*watchedFile{}
 	for _, w := range c.files {
-		known[w.record.Path] = w
+		known[w.submitted.Path] = w
 	}
 	var texts sweeps.SourceText
-	for _, f := range c.record().Files {
+	for _, f := range c.readSources().Files {
 		w := known[f.Path]
 		isProjectInput := f.Role == sweeps.FileOfProject && (f.Tracked || !isConfig(f.Path))
 		isInput := f.Role == sweeps.FileOfVersion || isProjectInput
 		if w == nil && isInput && len(c.changedFiles) < maxAdded {
-			w = &watchedFile{record: sweeps.SourceFile{Path: f.Path, Role: f.Role}}
+			w = &watchedFile{submitted: sweeps.SourceFile{Path: f.Path, Role: f.Role}}
 			c.files = append(c.files, w)
 			c.updateFile(w, f.Stamp, f.Digest)
 		}
-		if w != nil && f.Digest != w.record.Digest && !f.Omitted && !w.isOutput {
+		if w != nil && f.Digest != w.submitted.Digest && !f.Omitted && !w.isOutput {
 			texts.Files = append(texts.Files, f)
 		}
 	}
 	c.texts = nil
-	c.isRecorded = true
+	c.areTextsCurrent = true
 	c.recordings++
 	if len(texts.Files) > 0 {
 		texts.ComputeID()
@@ -262,19 +262,19 @@ func (v *Visit) fileAtStart(i int) watchedFile {
 	if i < len(v.filesAtStart) {
 		return v.filesAtStart[i]
 	}
-	return watchedFile{digest: v.checkout.changedFiles[i].record.Digest}
+	return watchedFile{digest: v.checkout.changedFiles[i].submitted.Digest}
 }
 
 func (v *Visit) changes() (list []sweeps.FileChange) {
 	for i, w := range v.checkout.changedFiles {
 		initial := v.fileAtStart(i)
-		change := sweeps.FileChange{Path: w.record.Path, Digest: initial.digest, GrownDigest: w.grownStamp}
+		change := sweeps.FileChange{Path: w.submitted.Path, Digest: initial.digest, GrownDigest: w.grownStamp}
 		if w.isOutput {
 			change = sweeps.FileChange{Path: change.Path, Digest: sweeps.DigestOutput, DigestAfter: sweeps.DigestOutput}
 		} else if w.writes > initial.writes {
 			change.DigestAfter = w.digest
 		}
-		if change.Digest != "" && (change.Digest != w.record.Digest || cmp.Or(change.DigestAfter, change.GrownDigest) != "") {
+		if change.Digest != "" && (change.Digest != w.submitted.Digest || cmp.Or(change.DigestAfter, change.GrownDigest) != "") {
 			list = append(list, change)
 		}
 	}
@@ -296,7 +296,7 @@ func (v *Visit) End(completed bool) []sweeps.FileChange {
 			}
 			isAlwaysWritten := w.writers == c.completedAttempts && min(w.writers, w.writes) >= sweeps.SampledTrials
 			// From then on, the attempts can share one record again.
-			if isAlwaysWritten && !IsScript(w.record.Path) {
+			if isAlwaysWritten && !IsScript(w.submitted.Path) {
 				w.isOutput = true
 			}
 		}

@@ -98,7 +98,7 @@ func packageRoots(name string) (roots []string) {
 	}
 	// An import hook has a line such as MAPPING = {'name': '/src/name'}.
 	mapped := regexp.MustCompile(`(?m)^MAPPING\b.*["']` + regexp.QuoteMeta(name) + `["']: *["']([^"']+)["']`)
-	for _, site := range packageDirs() {
+	for _, site := range sitePackagesDirs() {
 		roots = append(roots, filepath.Join(site, name))
 		entries, _ := os.ReadDir(site) // an unreadable directory has no packages
 		for _, e := range entries {
@@ -120,11 +120,11 @@ func packageRoots(name string) (roots []string) {
 	return slices.DeleteFunc(roots, func(root string) bool { return !fileio.IsDir(root) })
 }
 
-// packageDirs returns the directories in which the Python that runs programs finds installed packages.
-func packageDirs() (dirs []string) {
+// sitePackagesDirs returns the directories in which the Python that runs programs finds installed packages.
+func sitePackagesDirs() (dirs []string) {
 	for _, name := range []string{"python", "python3"} {
 		if python, err := exec.LookPath(name); err == nil {
-			dirs = append(dirs, packagesIn(filepath.Dir(filepath.Dir(python)))...)
+			dirs = append(dirs, sitePackagesIn(filepath.Dir(filepath.Dir(python)))...)
 		}
 	}
 	return dirs

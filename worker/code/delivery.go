@@ -53,7 +53,7 @@ func Deliver(dir string, task *sweeps.Task, rule sweeps.ConfigRule, values comma
 		err = d.editByOption(dir, task, rule, values, inFiles)
 	}
 	if err == nil && rule.IsExact() {
-		err = d.checkGroups(task, values.Program, inFiles)
+		err = d.checkGroupMembersExist(task, values.Program, inFiles)
 	}
 	return d, err
 }
@@ -73,7 +73,7 @@ func (d *Delivery) editByOption(dir string, task *sweeps.Task, rule sweeps.Confi
 		if f.Word != "" { // these reach the program in their own way, as in --learning-rate ${lr}
 			f.Keys = slices.DeleteFunc(f.Keys, func(name string) bool { return commandNamesParameter(task, name) })
 		}
-		edited, err := d.edit(dir, f, inFiles)
+		edited, err := d.addEditedFile(dir, f, inFiles)
 		if errors.Is(err, sweeps.ErrInvalid) {
 			return err
 		}
@@ -98,8 +98,8 @@ func commandNamesParameter(task *sweeps.Task, parameter string) bool {
 	return len(command.UnreferencedParams(task.Command, sweeps.Params{parameter: nil})) == 0
 }
 
-// edit adds a file, and returns nil if it has none of the parameters.
-func (d *Delivery) edit(dir string, f command.ConfigFile, params sweeps.Params) (*EditedFile, error) {
+// addEditedFile adds a file, and returns nil if it has none of the parameters.
+func (d *Delivery) addEditedFile(dir string, f command.ConfigFile, params sweeps.Params) (*EditedFile, error) {
 	path, original, err := readConfig(dir, f.Path)
 	if original == nil || err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (d *Delivery) edit(dir string, f command.ConfigFile, params sweeps.Params) 
 func (d *Delivery) editInPlace(dir string, task *sweeps.Task, rule sweeps.ConfigRule, program *command.Program, params sweeps.Params) error {
 	fullKeys := map[string]string{}
 	for _, file := range task.Settings {
-		edited, err := d.edit(dir, program.ConfigFileFor(task, rule, file, params), params)
+		edited, err := d.addEditedFile(dir, program.ConfigFileFor(task, rule, file, params), params)
 		if errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("settings: %s: %w in %s", file, fs.ErrNotExist, dir)
 		} else if err != nil {
@@ -187,9 +187,9 @@ func memberNames(name string, params sweeps.Params) (names []string) {
 // ErrMissingKey is the error for a member of a group that its config file lacks.
 var ErrMissingKey = errors.New("has no such key")
 
-// checkGroups returns an error if a group belongs in a config file that lacks one of its members. The trial would be ranked under
+// checkGroupMembersExist returns an error if a group belongs in a config file that lacks one of its members. The trial would be ranked under
 // values that it did not get.
-func (d *Delivery) checkGroups(task *sweeps.Task, program *command.Program, params sweeps.Params) error {
+func (d *Delivery) checkGroupMembersExist(task *sweeps.Task, program *command.Program, params sweeps.Params) error {
 	passesAny := command.PassesAllParams(task) && (program.TakesAnyKey() || !command.PassesParamsAsArguments(task))
 	for _, name := range d.NotInFiles {
 		if passesAny || commandNamesParameter(task, name) || program.OptionFor(task, name) != "" || slices.Contains(task.Inputs, name) {
@@ -217,7 +217,7 @@ func (d *Delivery) editByMacro(dir string, task *sweeps.Task, f command.ConfigFi
 		d.replacements[macro] = f.Path
 		return nil
 	}
-	edited, err := d.edit(dir, f, params)
+	edited, err := d.addEditedFile(dir, f, params)
 	if err != nil {
 		return fmt.Errorf("%s: %w", macro, err)
 	}

@@ -22,7 +22,7 @@ func RepositoryOf(dir string) string {
 
 // IsGenerated reports whether a directory is hidden, or belongs to a tool instead of the project: an environment, a cache or a swath home.
 func IsGenerated(dir string) bool {
-	return isGeneratedName(filepath.Base(dir)) || filepath.Base(dir) == wandbDir || isEnvironment(dir) || OwnedBySwath(dir)
+	return isGeneratedName(filepath.Base(dir)) || filepath.Base(dir) == wandbDir || isVenvOrSwathHome(dir) || OwnedBySwath(dir)
 }
 
 // wandbDir has a directory for each run of the W&B client.
@@ -37,7 +37,7 @@ func IsToolDir(dir string, entries []fs.DirEntry) bool {
 	isMarker := func(e fs.DirEntry) bool {
 		return slices.Contains([]string{"pyvenv.cfg", "conda-meta", "state.db", "worker"}, e.Name())
 	}
-	return slices.ContainsFunc(entries, isMarker) && isEnvironment(dir)
+	return slices.ContainsFunc(entries, isMarker) && isVenvOrSwathHome(dir)
 }
 
 // ListDir returns up to so many entries of a directory, sorted by name, and whether these are all. A missing or forbidden directory has

@@ -100,7 +100,7 @@ func EnvironTime(dir string) (last time.Time) {
 	if dir == "" {
 		return last
 	}
-	for _, name := range packagesIn(dir) {
+	for _, name := range sitePackagesIn(dir) {
 		if st, err := os.Stat(name); err == nil && st.ModTime().After(last) {
 			last = st.ModTime()
 		}
@@ -108,8 +108,8 @@ func EnvironTime(dir string) (last time.Time) {
 	return last
 }
 
-// packagesIn returns the directories of the packages that are installed into an environment, or with the system's Python.
-func packagesIn(dir string) (dirs []string) {
+// sitePackagesIn returns the directories of the packages that are installed into an environment, or with the system's Python.
+func sitePackagesIn(dir string) (dirs []string) {
 	for _, pattern := range []string{"lib/python*/site-packages", "Lib/site-packages", "lib/python3/dist-packages", "local/lib/python*/dist-packages"} {
 		names, _ := filepath.Glob(filepath.Join(dir, filepath.FromSlash(pattern))) // the only error is a malformed pattern
 		dirs = append(dirs, names...)

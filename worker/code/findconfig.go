@@ -57,20 +57,20 @@ func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all b
 }
 
 // rankConfig returns how likely a program reads a config file, given the text of its command and parameters, and its source.
-func rankConfig(name, given, source string) int {
-	names := func(text, file string) bool {
+func rankConfig(name, commandText, source string) int {
+	mentions := func(text, file string) bool {
 		return slices.ContainsFunc([]string{`"`, `'`, "/", " ", "="}, func(before string) bool { return strings.Contains(text, before+file) })
 	}
 	base := path.Base(name)
 	format := strings.Replace(path.Ext(name)[1:], "yml", "yaml", 1)
 	switch {
-	case names(given, name):
+	case mentions(commandText, name):
 		return inCommand
 	case command.OnlyWrites(source, base):
 		return notMentioned
-	case names(source, name), names(source, base) && names(given+source, path.Dir(name)):
+	case mentions(source, name), mentions(source, base) && mentions(commandText+source, path.Dir(name)):
 		return pathInSource
-	case names(given+source, base):
+	case mentions(commandText+source, base):
 		return nameInSource
 	case configPath().MatchString(name) && strings.Contains(source, format):
 		return formatInSource

@@ -70,10 +70,10 @@ func (r *repository) state() (commit string, dirty bool) {
 
 // git runs git, which must not write: others may be using the repository.
 func git(dir string, args ...string) (stdout string, ok bool) {
-	return gitWithin(gitTimeout, dir, args...)
+	return gitWithTimeout(gitTimeout, dir, args...)
 }
 
-func gitWithin(limit time.Duration, dir string, args ...string) (stdout string, ok bool) {
+func gitWithTimeout(limit time.Duration, dir string, args ...string) (stdout string, ok bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "git", append([]string{"--no-optional-locks", "-C", dir}, args...)...)

@@ -34,19 +34,19 @@ func importedFiles(source []byte, dir string, roots []string) (paths []string) {
 			}
 			continue
 		}
-		from := string(m[fromModuleGroup])
-		below := roots
-		if name := strings.TrimLeft(from, "."); name != from { // relative: each dot after the first goes up one directory
+		module := string(m[fromModuleGroup])
+		searchRoots := roots
+		if name := strings.TrimLeft(module, "."); name != module { // relative: each dot after the first goes up one directory
 			base := dir
-			for range len(from) - len(name) - 1 {
+			for range len(module) - len(name) - 1 {
 				base = filepath.Dir(base)
 			}
-			from, below = name, []string{base}
+			module, searchRoots = name, []string{base}
 		}
-		paths = append(paths, moduleFiles(below, from)...)
+		paths = append(paths, moduleFiles(searchRoots, module)...)
 		for name := range strings.SplitSeq(strings.Trim(string(m[fromNamesGroup]), "() \t\r\n"), ",") {
 			if words := strings.Fields(name); len(words) > 0 { // it may be a module, too
-				paths = append(paths, moduleFiles(below, strings.TrimPrefix(from+"."+words[0], "."))...)
+				paths = append(paths, moduleFiles(searchRoots, strings.TrimPrefix(module+"."+words[0], "."))...)
 			}
 		}
 	}

@@ -58,9 +58,9 @@ func analyzeProgram(dir string, task *sweeps.Task) *command.Program {
 		return s.program
 	}
 	if now := s.files.Version(); s.program == nil || now.Digest != s.version.Digest {
-		files := s.files.texts(reachImported) // most scripts give the programs that they run other arguments
+		files := s.files.readSourcesUpTo(reachImported) // most scripts give the programs that they run other arguments
 		if len(files) > 0 && command.ForwardingTarget(files[0]) != nil {
-			files = s.files.texts(reachCalled)
+			files = s.files.readSourcesUpTo(reachCalled)
 		}
 		if len(files) == 0 {
 			return nil
@@ -82,8 +82,8 @@ func findSource(dir string, task *sweeps.Task) *knownSource {
 		case name != "": // already found
 		case strings.HasSuffix(word, ".py"):
 			name = word
-			if !runsNextWord(words[:i]) {
-				s.parse = readUnconfirmed
+			if !isNextWordTheScript(words[:i]) {
+				s.parse = readUnconfirmedProgram
 			}
 		case command.IsSourceFile(word, nil) && forwardsArguments(dir, word):
 			name = word
@@ -95,7 +95,7 @@ func findSource(dir string, task *sweeps.Task) *knownSource {
 			}
 		}
 	}
-	name = cmp.Or(name, makefile(dir, task.Command))
+	name = cmp.Or(name, makefileName(dir, task.Command))
 	if name == "" {
 		name = compiledProgramPath(dir, task.Command)
 		s.parse = func(files []command.Source) *command.Program { return command.ReadBinary(files[0].Text) }
@@ -124,9 +124,9 @@ var launchers = []string{
 	"${interpreter}", "torchrun", "torch.distributed.run", "torch.distributed.launch", "accelerate", "accelerate.commands.launch", "deepspeed", "uv", "ipython",
 }
 
-// runsNextWord reports whether the word after these is the script that a command runs, and not an argument of another program.
+// isNextWordTheScript reports whether the word after these is the script that a command runs, and not an argument of another program.
 // It is after "torchrun --nnodes 2", but not after "python launch.py".
-func runsNextWord(words []string) bool {
+func isNextWordTheScript(words []string) bool {
 	runs := true
 	for i, word := range words {
 		name := filepath.Base(word)
@@ -144,15 +144,15 @@ func runsNextWord(words []string) bool {
 	return runs
 }
 
-// readUnconfirmed is readProgram for a script that may only be an argument of another program.
-func readUnconfirmed(files []command.Source) *command.Program {
+// readUnconfirmedProgram is readProgram for a script that may only be an argument of another program.
+func readUnconfirmedProgram(files []command.Source) *command.Program {
 	p := readProgram(files)
 	p.MarkUnconfirmed()
 	return p
 }
 
-// makefile returns the name of the file that make reads, if it is the command; empty for none.
-func makefile(dir string, items []string) string {
+// makefileName returns the name of the file that make reads, if it is the command; empty for none.
+func makefileName(dir string, items []string) string {
 	if len(items) == 0 || filepath.Base(items[0]) != "make" || slices.Contains(items, "-f") {
 		return ""
 	}
@@ -212,10 +212,10 @@ func firstBytes(path string) []byte {
 	return begin[:n]
 }
 
-// texts returns the beginnings of the program's files, up to a kind of reach.
-func (p *Program) texts(upTo reach) (files []command.Source) {
+// readSourcesUpTo returns the beginnings of the program's files, up to a kind of reach.
+func (p *Program) readSourcesUpTo(upTo reach) (files []command.Source) {
 	const maxBytes = 16 << 20
-	for _, path := range p.paths(upTo) {
+	for _, path := range p.pathsUpTo(upTo) {
 		f, err := os.Open(path)
 		if err != nil {
 			continue
@@ -234,12 +234,12 @@ func (p *Program) texts(upTo reach) (files []command.Source) {
 }
 
 // Sources returns the files of the program and of its modules.
-func (p *Program) Sources() []command.Source { return p.texts(reachCalled) }
+func (p *Program) Sources() []command.Source { return p.readSourcesUpTo(reachCalled) }
 
 // Text returns the source of the program and of its modules.
 func (p *Program) Text() string {
 	var b strings.Builder
-	for _, f := range p.texts(reachCalled) {
+	for _, f := range p.readSourcesUpTo(reachCalled) {
 		b.Write(f.Text)
 		b.WriteByte('\n')
 	}

@@ -41,7 +41,7 @@ func OpenProject(dir string, skip func(name string) bool) *Project {
 			p.ignorePatterns = append(p.ignorePatterns, strings.Trim(strings.TrimPrefix(strings.TrimSpace(line), "**"), "/"))
 		}
 	}
-	p.sources = slices.DeleteFunc(p.sources, func(name string) bool { return !utf8.ValidString(name) || isSkipped(name) || p.isOutput(name) })
+	p.sources = slices.DeleteFunc(p.sources, func(name string) bool { return !utf8.ValidString(name) || isSkipped(name) || p.isLikelyOutput(name) })
 
 	depths := map[string]int{} // a step out of the working directory counts as four steps into it
 	for _, name := range p.sources {
@@ -91,26 +91,26 @@ func (p *Project) listRepository() (listed bool) {
 func (p *Project) listDirectories(isSkipped func(name string) bool) {
 	const dirCost = 100
 	queue := []string{"."}
-	for left := maxCost; len(queue) > 0 && left > 0; queue = queue[1:] {
+	for budget := maxCost; len(queue) > 0 && budget > 0; queue = queue[1:] {
 		dir := queue[0]
 		entries, complete, _ := ListDir(p.abs(dir), maxListed) // an error makes it incomplete
-		left -= dirCost + len(entries)
+		budget -= dirCost + len(entries)
 		if dir != "." && IsToolDir(p.abs(dir), entries) {
 			continue
 		}
-		found := len(p.sources) + len(queue)
+		countBefore := len(p.sources) + len(queue)
 		for _, e := range entries {
 			switch name := path.Join(dir, e.Name()); {
 			case isHiddenOrGenerated(e.Name()): // left out
 			case e.IsDir():
-				if !isSkipped(name) && !p.isOutput(name+"/") && (dir != "." || !OwnedBySwath(p.abs(name))) {
+				if !isSkipped(name) && !p.isLikelyOutput(name+"/") && (dir != "." || !OwnedBySwath(p.abs(name))) {
 					queue = append(queue, name)
 				}
 			case isScriptOrConfig(name):
 				p.sources = append(p.sources, name)
 			}
 		}
-		isDataset := len(entries) > 0 && found == len(p.sources)+len(queue)
+		isDataset := len(entries) > 0 && countBefore == len(p.sources)+len(queue)
 		p.partial = p.partial || (!complete && !isDataset)
 	}
 	p.partial = p.partial || len(queue) > 0
@@ -129,9 +129,9 @@ var (
 	outputFile = lazyregexp.New(`(?i)(?:result|metric|score|history|prediction)[^/]*\.(?:json|csv)$|\.(?:log|out|err)$`)
 )
 
-// isOutput reports whether an untracked path is where programs usually write. Each trial may overwrite another file there, which
+// isLikelyOutput reports whether an untracked path is where programs usually write. Each trial may overwrite another file there, which
 // [sweeps.CompareCode] could not tell from an edit.
-func (p *Project) isOutput(name string) bool {
+func (p *Project) isLikelyOutput(name string) bool {
 	if p.isTracked[name] {
 		return false
 	}
@@ -147,7 +147,7 @@ func (p *Project) isOutput(name string) bool {
 // the project. Its path is relative to the working directory.
 func (p *Project) MayBeSecret(file string) bool {
 	name := path.Join(p.dir, file)
-	if p.isHidden(name) {
+	if p.isHiddenOrPrivate(name) {
 		return true
 	}
 	info, err := os.Lstat(p.abs(name))
@@ -155,11 +155,11 @@ func (p *Project) MayBeSecret(file string) bool {
 		return false
 	}
 	target, err := filepath.EvalSymlinks(p.abs(name))
-	return err != nil || !fileio.Contains(p.root, target) || p.isHidden(filepath.ToSlash(strings.TrimLeft(target[len(p.root):], `/\`)))
+	return err != nil || !fileio.Contains(p.root, target) || p.isHiddenOrPrivate(filepath.ToSlash(strings.TrimLeft(target[len(p.root):], `/\`)))
 }
 
-// isHidden is MayBeSecret for a path relative to the root, without a look at where a link leads.
-func (p *Project) isHidden(name string) bool {
+// isHiddenOrPrivate is MayBeSecret for a path relative to the root, without a look at where a link leads.
+func (p *Project) isHiddenOrPrivate(name string) bool {
 	_, isListed := p.isTracked[name]
 	if isIgnored := p.isTracked != nil && !isListed; isIgnored || strings.Contains("/"+name, "/.") || path.Ext(name) == ".env" {
 		return true

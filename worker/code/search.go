@@ -61,16 +61,16 @@ type queuedDir struct {
 
 type searcher struct {
 	Search
-	queues    [queueCount][]queuedDir
-	seen      map[string]bool // by resolved path
-	classes   map[string]int  // how many members of each collection had only a series; negative if one had more
-	budget    int
-	missedDir string
+	queues            [queueCount][]queuedDir
+	seen              map[string]bool // by resolved path
+	seriesOnlyMembers map[string]int  // how many members of each collection had only a series; negative if one had more
+	budget            int
+	missedDir         string
 }
 
 // Run visits the directories. It returns one that it could not search completely; empty if there is none.
 func (s Search) Run(visit func(Listing)) (missed string) {
-	r := &searcher{Search: s, seen: map[string]bool{}, classes: map[string]int{}, budget: maxCost}
+	r := &searcher{Search: s, seen: map[string]bool{}, seriesOnlyMembers: map[string]int{}, budget: maxCost}
 	for _, root := range s.Roots {
 		if info, err := os.Stat(root); err == nil && info.IsDir() {
 			r.queues[changedDirs] = []queuedDir{{path: root, modTime: info.ModTime(), isRoot: true}}
@@ -91,7 +91,7 @@ func (r *searcher) drain(end int, visit func(Listing)) {
 		dir := r.queues[i][0]
 		r.queues[i] = r.queues[i][1:]
 		switch {
-		case i == oldMembers && r.classes[filepath.Dir(dir.path)] >= sampledClasses: // skipped: the rest of a dataset
+		case i == oldMembers && r.seriesOnlyMembers[filepath.Dir(dir.path)] >= sampledClasses: // skipped: the rest of a dataset
 		case r.budget <= 0 && !dir.isRoot:
 			r.missedDir = cmp.Or(r.missedDir, filepath.Dir(dir.path))
 		default:
@@ -118,13 +118,13 @@ func (r *searcher) list(dir queuedDir, visit func(Listing)) {
 		return
 	}
 	if dir.modTime.Before(r.Since) {
-		entries = withoutSeries(entries)
+		entries = withoutFileSeries(entries)
 	}
 	r.budget -= listed + statCost*(1+len(entries))
 	if isDataset := len(entries) == 0 && listed > 0 && !dir.isRoot; isDataset {
-		r.classes[filepath.Dir(dir.path)]++
+		r.seriesOnlyMembers[filepath.Dir(dir.path)]++
 	} else {
-		r.classes[filepath.Dir(dir.path)] = -maxListed // so low that it never counts as a dataset
+		r.seriesOnlyMembers[filepath.Dir(dir.path)] = -maxListed // so low that it never counts as a dataset
 		if !complete {
 			r.missedDir = cmp.Or(r.missedDir, dir.path)
 		}
@@ -170,8 +170,8 @@ func (r *searcher) enqueue(parent queuedDir, entries []fs.DirEntry, isTool bool)
 	return files
 }
 
-// withoutSeries removes the files of a series. A name without a digit, such as best.pt among epochs, belongs only to a series of such names.
-func withoutSeries(entries []fs.DirEntry) []fs.DirEntry {
+// withoutFileSeries removes the files of a series. A name without a digit, such as best.pt among epochs, belongs only to a series of such names.
+func withoutFileSeries(entries []fs.DirEntry) []fs.DirEntry {
 	type kind struct {
 		extension  string
 		isNumbered bool

@@ -58,7 +58,7 @@ func (p *Program) Record(options RecordOptions) sweeps.SourceText {
 	for _, file := range options.Snapshot.Files {
 		name, err := filepath.Rel(project.root, filepath.Join(options.Snapshot.Root, file))
 		name = filepath.ToSlash(name)
-		if err == nil && !project.isOutput(name) && !isSkipped(project.relativeToWorkDir(name)) {
+		if err == nil && !project.isLikelyOutput(name) && !isSkipped(project.relativeToWorkDir(name)) {
 			r.add(project.relativeToWorkDir(name), project.abs(name), sweeps.FileOfSnapshot)
 		}
 	}
@@ -84,7 +84,7 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 	r.seen[name] = true
 	f := sweeps.SourceFile{Path: name, Role: role, Omitted: true, Tracked: r.project.isTracked[path.Join(r.project.dir, name)]}
 	info, stamp := stampOf(file)
-	content, digest := contentOf(file, info)
+	content, digest := readContentAndDigest(file, info)
 	if digest == sweeps.DigestMissing {
 		return
 	}
@@ -94,7 +94,7 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 	f.Digest, f.Stamp = digest, stamp
 	f.Executable = info.Mode()&0o100 != 0
 	isText := int64(len(content)) == info.Size() && !slices.Contains(content, 0)
-	if isText && len(content) <= r.bytesLeft && r.mayStore(f, file) {
+	if isText && len(content) <= r.bytesLeft && r.mayStoreText(f, file) {
 		f.Text = string(content)
 		f.Omitted = false
 		r.bytesLeft -= len(content)
@@ -103,8 +103,8 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 	r.count++
 }
 
-// mayStore reports whether a sweep keeps the text of a file. A config that neither git nor the program vouches for may be a downloaded key.
-func (r *recorder) mayStore(f sweeps.SourceFile, file string) bool {
+// mayStoreText reports whether a sweep keeps the text of a file. A config that neither git nor the program vouches for may be a downloaded key.
+func (r *recorder) mayStoreText(f sweeps.SourceFile, file string) bool {
 	switch f.Role {
 	case sweeps.FileOutside:
 		dir := filepath.Dir(file)
@@ -131,8 +131,8 @@ func stampOf(file string) (fs.FileInfo, string) {
 	return info, fmt.Sprintf("%x %x %x", fileio.InodeOf(info), info.Size(), info.ModTime().UnixNano())
 }
 
-// contentOf reads a file that stampOf has described, unless it is very large.
-func contentOf(file string, info fs.FileInfo) (content []byte, digest string) {
+// readContentAndDigest reads a file that stampOf has described, unless it is very large.
+func readContentAndDigest(file string, info fs.FileInfo) (content []byte, digest string) {
 	if info == nil {
 		return nil, sweeps.DigestMissing
 	}
@@ -149,7 +149,7 @@ func contentOf(file string, info fs.FileInfo) (content []byte, digest string) {
 // DigestOf returns the [sweeps.SourceFile.Digest] of a file.
 func DigestOf(file string) string {
 	info, _ := stampOf(file)
-	_, digest := contentOf(file, info)
+	_, digest := readContentAndDigest(file, info)
 	return digest
 }
 
@@ -158,7 +158,7 @@ func (p *Program) versionedFiles() []file {
 	p.Digest()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(p.files), func(f file) bool { return f.digest == "" || slices.Contains(p.data, f.path) })
+	return slices.DeleteFunc(slices.Clone(p.files), func(f file) bool { return f.digest == "" || slices.Contains(p.dataPaths, f.path) })
 }
 
 // relativeName returns the name of a file in a version, which does not depend on where the program's directory is.

@@ -98,9 +98,9 @@ func gitTree(root, dir string, data []string) (Tree, error) {
 	for _, name := range tracked {
 		t.add(name, true)
 	}
-	made := map[string]bool{} // whether a directory is a cache or an environment
+	isGenerated := map[string]bool{} // whether a directory is a cache or an environment
 	for _, name := range others {
-		if t.mayCopyUntracked(name, made) {
+		if t.mayCopyUntracked(name, isGenerated) {
 			t.add(name, false)
 		}
 	}
@@ -114,11 +114,11 @@ func (t *Tree) mayCopyUntracked(name string, known map[string]bool) bool {
 
 // gitFiles returns the files of a directory that git tracks, and the others that it does not ignore.
 func gitFiles(root string) (tracked, others []string, err error) {
-	cached, ok := gitWithin(listTimeout, root, "ls-files", "-z", "--cached", "--recurse-submodules")
+	cached, ok := gitWithTimeout(listTimeout, root, "ls-files", "-z", "--cached", "--recurse-submodules")
 	if !ok {
-		cached, ok = gitWithin(listTimeout, root, "ls-files", "-z", "--cached")
+		cached, ok = gitWithTimeout(listTimeout, root, "ls-files", "-z", "--cached")
 	}
-	rest, okToo := gitWithin(listTimeout, root, "ls-files", "-z", "--others", "--exclude-standard")
+	rest, okToo := gitWithTimeout(listTimeout, root, "ls-files", "-z", "--others", "--exclude-standard")
 	if !ok || !okToo {
 		return nil, nil, fmt.Errorf("git cannot list the files of %s", root)
 	}
@@ -133,7 +133,7 @@ func (t *Tree) isInGeneratedDir(dir string, known map[string]bool) bool {
 	}
 	generated, cached := known[dir]
 	if !cached {
-		generated = isHiddenOrGenerated(path.Base(dir)) || isEnvironment(filepath.Join(t.Root, filepath.FromSlash(dir))) || t.isInGeneratedDir(path.Dir(dir), known)
+		generated = isHiddenOrGenerated(path.Base(dir)) || isVenvOrSwathHome(filepath.Join(t.Root, filepath.FromSlash(dir))) || t.isInGeneratedDir(path.Dir(dir), known)
 		known[dir] = generated
 	}
 	return generated
@@ -151,7 +151,7 @@ func walkTree(dir string, data []string, limit int64) (Tree, error) {
 		}
 		name, relErr := filepath.Rel(dir, file)
 		isData := relErr == nil && t.isData(filepath.ToSlash(name))
-		if isHiddenOrGenerated(d.Name()) || (d.IsDir() && isEnvironment(file)) || isData {
+		if isHiddenOrGenerated(d.Name()) || (d.IsDir() && isVenvOrSwathHome(file)) || isData {
 			if d.IsDir() {
 				return fs.SkipDir
 			}
@@ -267,8 +267,8 @@ func isHiddenOrGenerated(name string) bool {
 	return strings.HasPrefix(name, ".") || strings.HasSuffix(name, ".pyc")
 }
 
-// isEnvironment reports whether a directory is a virtual environment, or a home of swath.
-func isEnvironment(dir string) bool {
+// isVenvOrSwathHome reports whether a directory is a virtual environment, or a home of swath.
+func isVenvOrSwathHome(dir string) bool {
 	return fileio.IsFile(filepath.Join(dir, "pyvenv.cfg")) || fileio.IsDir(filepath.Join(dir, "conda-meta")) || isHome(dir)
 }
 

@@ -29,7 +29,7 @@ func WithNativePaths(task *sweeps.Task) *sweeps.Task {
 	native.Program = unixPath(task.Program)
 	native.Command = slices.Clone(task.Command)
 	for i, word := range native.Command {
-		if i == 0 || namesSource(word) {
+		if i == 0 || isRelativeWindowsSourcePath(word) {
 			word = unixPath(word)
 		}
 		native.Command[i] = settingsPath().ReplaceAllStringFunc(word, unixPath)
@@ -37,8 +37,8 @@ func WithNativePaths(task *sweeps.Task) *sweeps.Task {
 	return &native
 }
 
-// namesSource reports whether a word is the relative Windows path of a script or a config file.
-func namesSource(word string) bool {
+// isRelativeWindowsSourcePath reports whether a word is the relative Windows path of a script or a config file.
+func isRelativeWindowsSourcePath(word string) bool {
 	match := relativeFile().FindStringSubmatch(word)
 	return match != nil && (command.IsSourceFile(match[1], nil) || slices.Contains(configExtensions, path.Ext(match[1])))
 }

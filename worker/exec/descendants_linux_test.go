@@ -19,7 +19,7 @@ func TestDescendantIsFoundDuringExec(t *testing.T) {
 	}
 	defer func() { _, _ = child.Process.Kill(), child.Wait() }() // it never ends on its own
 	for i := range 100 {
-		if !slices.Contains(descendants(dir), child.Process.Pid) {
+		if !slices.Contains(attemptPIDs(dir), child.Process.Pid) {
 			t.Fatalf("search %d missed the process", i)
 		}
 	}

@@ -28,7 +28,7 @@ func causeOf(stderr, stdout string) cause {
 	if c, ok := findFatalError(printed[max(0, len(printed)-recent):]); ok {
 		return c
 	}
-	if notice := messageLines(lastNotice(stderr)); len(notice) > 0 {
+	if notice := messageLines(trailingBannerText(stderr)); len(notice) > 0 {
 		return cause{oneLine(notice[0]), strings.Join(notice, "\n")}
 	}
 	last := lastProgramLine(lines)
@@ -50,9 +50,9 @@ func leadingUsageError(lines []string) (cause, bool) {
 	return cause{}, false
 }
 
-// lastNotice returns the text between two equal rules, such as -----, if a program's output ends with it. Its first line
+// trailingBannerText returns the text between two equal rules, such as -----, if a program's output ends with it. Its first line
 // says what is wrong, and its last line what one could do. It is empty if there is no such text.
-func lastNotice(text string) string {
+func trailingBannerText(text string) string {
 	text = strings.TrimSpace(text)
 	rule := text[strings.LastIndexByte(text, '\n')+1:]
 	if len(rule) < 20 || strings.Trim(rule, rule[:1]) != "" {
@@ -107,12 +107,12 @@ func lastErrorIn(lines []string) (cause, bool) {
 func lineWithContinuation(lines []string, i int) string {
 	line := oneLine(lines[i])
 	// R names the file that it could not open in a warning below the error.
-	warned := slices.Index(lines, "In addition: Warning message:") + 1
-	if strings.HasSuffix(line, "cannot open the connection") && warned > i && warned < len(lines) {
-		if strings.HasSuffix(strings.TrimSpace(lines[warned]), ":") && warned+1 < len(lines) {
-			warned++
+	warningIndex := slices.Index(lines, "In addition: Warning message:") + 1
+	if strings.HasSuffix(line, "cannot open the connection") && warningIndex > i && warningIndex < len(lines) {
+		if strings.HasSuffix(strings.TrimSpace(lines[warningIndex]), ":") && warningIndex+1 < len(lines) {
+			warningIndex++
 		}
-		line = oneLine(line + ": " + strings.TrimSpace(lines[warned]))
+		line = oneLine(line + ": " + strings.TrimSpace(lines[warningIndex]))
 	}
 	if i+1 < len(lines) && (strings.HasSuffix(line, ":") || strings.HasPrefix(line, "terminate called")) {
 		line = oneLine(line + " " + strings.TrimSpace(lines[i+1]))

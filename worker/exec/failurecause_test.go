@@ -126,7 +126,7 @@ Try 'train.py --help' for help.
 		{"a process that loads data", trace("KeyError: Caught KeyError in DataLoader worker process 0.\nOriginal Traceback (most recent call last):\n  File \"t.py\", line 3, in f\n    return data[k]\nKeyError: 'x'\n"), "KeyError: 'x'"},
 		{"a metric by the name of error", "step 3 error: 0.25\nno shards left\n", "no shards left"},
 		{"a progress bar", "10%\r20%\rcannot go on\n", "cannot go on"},
-		{"a traceback that was cut off", traceback + "\n", traceback},
+		{"a traceback that was cut off", tracebackHeader + "\n", tracebackHeader},
 		{"only words", "reading\nno shards left\n\n", "no shards left"},
 		{"nothing", "", ""},
 	} {

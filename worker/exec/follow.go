@@ -27,7 +27,7 @@ var streams = [2]Stream{Stdout, Stderr}
 
 // Follow returns the follower of the attempt in a directory. An attempt must have only one at a time.
 func Follow(attemptDir string, rules []sweeps.MetricRule) *Follower {
-	f := &Follower{dir: attemptDir, rules: scanRules(rules)}
+	f := &Follower{dir: attemptDir, rules: toScrapeRules(rules)}
 	f.parsers = sync.OnceValues(func() (parsers [2]*scrape.Parser, err error) {
 		memory := sync.OnceValue(f.inheritedMemory)
 		for i, stream := range streams {
@@ -50,13 +50,13 @@ func (f *Follower) inheritedMemory() (memory scrape.Memory) {
 		if err != nil { // the tails report anything but the end of the file
 			return memory
 		}
-		if m, has := memoryIn(rec); has {
+		if m, has := parserMemoryIn(rec); has {
 			memory = m
 		}
 	}
 }
 
-func memoryIn(rec protocol.Record) (memory scrape.Memory, has bool) {
+func parserMemoryIn(rec protocol.Record) (memory scrape.Memory, has bool) {
 	has = rec.Memory != "" && json.Unmarshal([]byte(rec.Memory), &memory) == nil
 	return memory, has
 }

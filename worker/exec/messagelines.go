@@ -46,36 +46,36 @@ var (
 func stripRichFrames(lines []string) []string {
 	var out []string
 	const (
-		none = iota
-		message
-		frames
-		exception
+		outside = iota
+		inMessage
+		inTraceback
+		afterTraceback
 	)
-	in := none
+	state := outside
 	for _, line := range lines {
 		trimmed := strings.TrimSpace(line)
 		top := frameTop().FindStringSubmatch(line)
 		switch {
-		case top != nil && strings.HasPrefix(top[1], strings.TrimSuffix(traceback, ":")):
-			out = append(out, traceback)
-			in = frames
+		case top != nil && strings.HasPrefix(top[1], strings.TrimSuffix(tracebackHeader, ":")):
+			out = append(out, tracebackHeader)
+			state = inTraceback
 		case top != nil:
 			out = append(out, top[1]+":")
-			in = message
-		case strings.HasPrefix(trimmed, "╰") && in == frames:
-			in = exception
+			state = inMessage
+		case strings.HasPrefix(trimmed, "╰") && state == inTraceback:
+			state = afterTraceback
 		case strings.HasPrefix(trimmed, "╰"):
-			in = none
-		case in == message:
+			state = outside
+		case state == inMessage:
 			out[len(out)-1] += " " + frameContent(trimmed)
-		case in == frames:
+		case state == inTraceback:
 			out = append(out, "  "+frameContent(trimmed))
-		case in == exception && !isIndented(out[len(out)-1]) && !isExceptionChainLine(line) && !afterError().MatchString(line):
+		case state == afterTraceback && !isIndented(out[len(out)-1]) && !isExceptionChainLine(line) && !afterError().MatchString(line):
 			out[len(out)-1] = strings.TrimRight(out[len(out)-1], " ") + " " + trimmed
 		default:
 			out = append(out, line)
 			if isExceptionChainLine(line) {
-				in = none
+				state = outside
 			}
 		}
 	}

@@ -30,8 +30,8 @@ func hasOnlyZombies(int) bool { return false }
 // ProcessTrees is not known.
 func ProcessTrees([]int) (families map[int][]int, ok bool) { return nil, false }
 
-// killDescendants and terminateEscapedProcesses find nobody where environments cannot be read.
-func killDescendants(string) bool { return false }
+// killAttemptProcesses and terminateEscapedProcesses find nobody where environments cannot be read.
+func killAttemptProcesses(string) bool { return false }
 
 func (p *Process) terminateEscapedProcesses(bool, time.Time) {}
 

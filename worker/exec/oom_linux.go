@@ -42,16 +42,16 @@ func (c oomCounter) hasGrown() bool { return oomKills() > c.initialKills }
 
 // oomKills reads the count: of the worker's control group, or of the whole machine.
 func oomKills() int64 {
-	b, _ := os.ReadFile(oomFile()) // a file that cannot be read has no count
+	b, _ := os.ReadFile(oomCountFile()) // a file that cannot be read has no count
 	_, count, _ := strings.Cut("\n"+string(b), "\noom_kill ")
 	count, _, _ = strings.Cut(count, "\n")
 	n, _ := strconv.ParseInt(count, 10, 64) // 0 without a count
 	return n
 }
 
-// oomFile is the first file with a count of OOM kills that this process can read. Control
+// oomCountFile is the first file with a count of OOM kills that this process can read. Control
 // groups of version 2 come first, then version 1, then the whole machine.
-var oomFile = sync.OnceValue(func() string {
+var oomCountFile = sync.OnceValue(func() string {
 	own, _ := os.ReadFile("/proc/self/cgroup") // without it, the machine's count is left
 	var candidates []string
 	for line := range strings.Lines(string(own)) {

@@ -20,9 +20,9 @@ func TestOutOfMemoryWhileTheWorkerIsStopped(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	before := oomFile
-	oomFile = func() string { return events }
-	t.Cleanup(func() { oomFile = before })
+	before := oomCountFile
+	oomCountFile = func() string { return events }
+	t.Cleanup(func() { oomCountFile = before })
 	for _, killed := range []bool{true, false} {
 		count("oom_kill 0\n")
 		dir := t.TempDir()

@@ -57,7 +57,7 @@ func RemoveProcessFile(dir string) { _ = os.Remove(processPath(dir)) }
 // the same number.
 func KillOrphan(attemptDir string) (found bool, err error) {
 	killed, err := killRecordedProcess(attemptDir)
-	return killDescendants(attemptDir) || killed, err
+	return killAttemptProcesses(attemptDir) || killed, err
 }
 
 // killRecordedProcess ends the group of the process in the process file.

@@ -74,7 +74,7 @@ func (f *Follower) InheritanceAt(before Moment) (Inheritance, error) {
 	}
 
 	keptLast := map[string]bool{} // whether points has the metric's last point
-	err = t.eachPrinted(before, func(p PlacedPoint, sure bool) {
+	err = t.visitPrintedPoints(before, func(p PlacedPoint, sure bool) {
 		if p.Anew {
 			points = slices.DeleteFunc(points, func(earlier PlacedPoint) bool { return earlier.Metric == p.Metric })
 		}
@@ -88,14 +88,14 @@ func (f *Follower) InheritanceAt(before Moment) (Inheritance, error) {
 	memory, closed := scrape.SaveMemory(t.streams, f.rules, before.Finished)
 	for _, metric := range closed {
 		if keptLast[metric] {
-			points = withoutLast(points, metric)
+			points = withoutLastPoint(points, metric)
 		}
 	}
 	return Inheritance{points, memory}, err
 }
 
-// withoutLast removes the last point of a metric.
-func withoutLast(points []PlacedPoint, metric string) []PlacedPoint {
+// withoutLastPoint removes the last point of a metric.
+func withoutLastPoint(points []PlacedPoint, metric string) []PlacedPoint {
 	for i, p := range slices.Backward(points) {
 		if p.Metric == metric {
 			return slices.Delete(points, i, i+1)
@@ -104,8 +104,8 @@ func withoutLast(points []PlacedPoint, metric string) []PlacedPoint {
 	return points
 }
 
-// eachPrinted visits the points that may have been printed before a moment. sure says that a point certainly was.
-func (t *Tail) eachPrinted(before Moment, visit func(p PlacedPoint, sure bool)) error {
+// visitPrintedPoints visits the points that may have been printed before a moment. sure says that a point certainly was.
+func (t *Tail) visitPrintedPoints(before Moment, visit func(p PlacedPoint, sure bool)) error {
 	for i, offsets := range []struct{ certain, possible int64 }{{before.PrintedBefore, before.PrintedBy}, {before.ErrorsBefore, before.ErrorsBy}} {
 		t.streams[i].StopAfter(offsets.possible)
 		if before.Finished {
@@ -152,7 +152,7 @@ func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]Pla
 		}
 		t.applyRecord(rec)
 	}
-	err = t.eachPrinted(then, func(p PlacedPoint, sure bool) {
+	err = t.visitPrintedPoints(then, func(p PlacedPoint, sure bool) {
 		if p.Metric == metric && (sure || p.Step <= then.Step) {
 			t.splice([]protocol.Point{p.Point}, func(protocol.Point) PlacedPoint { return p })
 		}
@@ -162,23 +162,23 @@ func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]Pla
 
 // ReadOutput reads the metrics from the printed output of an attempt. ambiguities has the
 // result of [AmbiguityHint] for the metrics that have one.
-func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, doubts map[string]sweeps.Hint, err error) {
-	found, sources, err := scrape.ReadAll(scanRules(rules), stdout, stderr)
+func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, ambiguities map[string]sweeps.Hint, err error) {
+	found, sources, err := scrape.ReadAll(toScrapeRules(rules), stdout, stderr)
 	lastStep := map[string]int64{}
 	for _, p := range found {
 		points = append(points, sweeps.Point(p))
 		lastStep[p.Metric] = p.Step
 	}
-	forms, doubts = map[string]sweeps.PrintedForm{}, map[string]sweeps.Hint{}
+	forms, ambiguities = map[string]sweeps.PrintedForm{}, map[string]sweeps.Hint{}
 	for metric, source := range sources {
 		forms[metric] = sweeps.PrintedForm{
 			Line: source.First.Line, Stepped: source.Stepped, Counted: lastStep[metric] != source.Step, UnlabeledValues: source.UnlabeledParts(),
 		}
-		if doubt := AmbiguityHint(metric, source); doubt.Text != "" {
-			doubts[metric] = doubt
+		if hint := AmbiguityHint(metric, source); hint.Text != "" {
+			ambiguities[metric] = hint
 		}
 	}
-	return points, forms, doubts, err
+	return points, forms, ambiguities, err
 }
 
 // AmbiguityHint returns a warning if the name of a metric matches several values of a table, a document or a run of records.
@@ -201,7 +201,7 @@ func AmbiguityHint(metric string, source scrape.Source) sweeps.Hint {
 // RecordedUnits compares the printed output of an attempt with the recorded values of some metrics, and returns the units that these values
 // have. It leaves out the metrics whose values do not come from the output.
 func RecordedUnits(rules []sweeps.MetricRule, stdout, stderr io.Reader, recorded map[string][]float64) (map[string]string, error) {
-	points, sources, err := scrape.ReadAll(scanRules(rules), stdout, stderr)
+	points, sources, err := scrape.ReadAll(toScrapeRules(rules), stdout, stderr)
 	printed, units := map[string][]float64{}, map[string]string{}
 	for _, p := range points {
 		printed[p.Metric] = append(printed[p.Metric], p.Value)
@@ -217,7 +217,7 @@ func RecordedUnits(rules []sweeps.MetricRule, stdout, stderr io.Reader, recorded
 // SurveyOutput finds all metrics in the output of an attempt, as [scrape.Survey] does, except those with an ambiguous name. Names that
 // the script printed once, and before any metric with a rule, come last, the latest first: they may be its settings.
 func SurveyOutput(rules []sweeps.MetricRule, open func(stream string) io.Reader, step int64, units map[string]string) ([]sweeps.PrintedCurve, error) {
-	found, err := scrape.Survey(scanRules(rules), func(stderr bool) io.Reader {
+	found, err := scrape.Survey(toScrapeRules(rules), func(stderr bool) io.Reader {
 		if stderr {
 			return open(string(Stderr))
 		}

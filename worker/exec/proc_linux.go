@@ -86,7 +86,7 @@ var bootID = sync.OnceValue(func() string {
 // hasOnlyZombies reports whether a group that exists has only zombies left. The first process
 // of a container often reaps orphans late, or never, so it makes no sense to wait for that.
 func hasOnlyZombies(group int) bool {
-	list := pids()
+	list := otherPIDs()
 	if len(list) == 0 {
 		return false // the list could not be read: there is always pid 1
 	}
@@ -98,35 +98,35 @@ func hasOnlyZombies(group int) bool {
 	return true
 }
 
-// killDescendants ends the processes whose environment says that they belong to the
+// killAttemptProcesses ends the processes whose environment says that they belong to the
 // attempt, and reports whether there were any. Programs that overwrite their environment,
 // or belong to somebody else by now, are not found.
-func killDescendants(attemptDir string) bool {
+func killAttemptProcesses(attemptDir string) bool {
 	dir, err := filepath.Abs(attemptDir)
 	if err != nil {
 		return false
 	}
-	any := false
+	killedAny := false
 	// The processes may fork between a look and the kill, so look until none is left.
 	for range 10 {
 		found := false
-		for _, pid := range descendants(dir) {
+		for _, pid := range attemptPIDs(dir) {
 			found = unix.Kill(pid, unix.SIGKILL) == nil || found
 		}
 		if !found {
 			break
 		}
-		any = true
+		killedAny = true
 	}
-	return any
+	return killedAny
 }
 
-// descendants are the processes whose environment says that they belong to the attempt in a
+// attemptPIDs are the processes whose environment says that they belong to the attempt in a
 // directory, which is absolute.
-func descendants(attemptDir string) (list []int) {
+func attemptPIDs(attemptDir string) (list []int) {
 	want := []byte("\x00" + protocol.EnvReport + "=" + ReportFile(attemptDir) + "\x00")
 	buffer := make([]byte, 2<<20) // the kernel's default limit for an environment
-	for _, pid := range pids() {
+	for _, pid := range otherPIDs() {
 		n := readEnvironment(pid, buffer[1:]) // a zero precedes the first variable, like all others
 		if !bytes.Contains(buffer[:1+n], want) {
 			continue
@@ -159,8 +159,8 @@ func readEnvironment(pid int, buffer []byte) int {
 	return 0
 }
 
-// pids are the numbers of all processes but this one.
-func pids() []int {
+// otherPIDs are the numbers of all processes but this one.
+func otherPIDs() []int {
 	dir, err := os.Open("/proc")
 	if err != nil {
 		return nil
@@ -180,7 +180,7 @@ func pids() []int {
 // started, also in groups of their own. ok is false where the system does not tell.
 func ProcessTrees(leaders []int) (families map[int][]int, ok bool) {
 	all := map[int]procStat{}
-	for _, pid := range pids() {
+	for _, pid := range otherPIDs() {
 		if st, ok := readStat(pid); ok && !st.zombie {
 			all[pid] = st
 		}

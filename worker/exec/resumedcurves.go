@@ -146,11 +146,11 @@ func (t *Tail) splice(points []protocol.Point, place func(protocol.Point) Placed
 // its step and returns the points before that part.
 func (t *Tail) joinInheritedCurve(p *PlacedPoint) (kept []PlacedPoint, cut bool) {
 	c := &t.curves
-	if s, has := c.shifts[p.Metric]; has {
-		if p.Step == s.lastStep {
+	if shift, has := c.shifts[p.Metric]; has {
+		if p.Step == shift.lastStep {
 			delete(c.shifts, p.Metric)
 		}
-		p.Step = max(p.Step+s.offset, int64(p.Place.Step))
+		p.Step = max(p.Step+shift.offset, int64(p.Place.Step))
 		t.choice.Rewind(p.Metric, p.Step)
 	}
 
@@ -165,22 +165,22 @@ func (t *Tail) joinInheritedCurve(p *PlacedPoint) (kept []PlacedPoint, cut bool)
 		return nil, false
 	}
 	curve := c.inheritedCurves()[p.Metric]
-	n := firstRepeatedIndex(curve, *p)
-	if n == len(curve) {
+	cutIndex := firstRepeatedIndex(curve, *p)
+	if cutIndex == len(curve) {
 		return nil, false
 	}
 
 	// The script repeats the curve from there on.
-	numbered := p.Step
-	if order, _ := curve[n].Place.Compare(p.Place); order == 0 || float64(p.Step) != p.Place.Step {
-		p.Step = curve[n].Step
+	originalStep := p.Step
+	if order, _ := curve[cutIndex].Place.Compare(p.Place); order == 0 || float64(p.Step) != p.Place.Step {
+		p.Step = curve[cutIndex].Step
 	}
-	if last := t.choice.Steps()[p.Metric]; p.line == 0 && last != numbered { // the point has waited for the next one
-		c.shifts[p.Metric] = stepShift{p.Step - numbered, last}
+	if last := t.choice.Steps()[p.Metric]; p.line == 0 && last != originalStep { // the point has waited for the next one
+		c.shifts[p.Metric] = stepShift{p.Step - originalStep, last}
 	}
 	t.choice.Rewind(p.Metric, p.Step)
 	p.Rewound = false
-	if n == 0 {
+	if cutIndex == 0 {
 		if c.Restarted == nil {
 			c.Restarted = map[string]int{}
 		}
@@ -189,7 +189,7 @@ func (t *Tail) joinInheritedCurve(p *PlacedPoint) (kept []PlacedPoint, cut bool)
 			c.Restarted[p.Metric] = 0
 		}
 	}
-	return curve[:n], true
+	return curve[:cutIndex], true
 }
 
 // firstRepeatedIndex returns the index of the first point of a curve that a training repeats if it continues with p; the curve's length for none.
@@ -247,8 +247,8 @@ func (c *curves) inheritedCurves() map[string][]PlacedPoint {
 	return c.replay.curves.history
 }
 
-// release frees the inherited curves once all have been joined. It returns the error of reading them.
-func (c *curves) release() error {
+// freeInheritedIfJoined frees the inherited curves once all have been joined. It returns the error of reading them.
+func (c *curves) freeInheritedIfJoined() error {
 	if c.replay == nil {
 		return c.err
 	}

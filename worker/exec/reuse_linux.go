@@ -23,7 +23,7 @@ func IsReusable(attemptDir, name string) bool {
 
 // isEmptyAndClosed reports whether an output file is empty and no process has it open for writing. It is false where the system cannot tell.
 func isEmptyAndClosed(file string) bool {
-	st, err := statUnwritten(file)
+	st, err := statUnlessOpenForWriting(file)
 	return err == nil && isOverwritable(&st) && st.Size == 0
 }
 
@@ -32,10 +32,10 @@ func isOverwritable(st *unix.Stat_t) bool {
 	return st.Mode&unix.S_IFMT == unix.S_IFREG && st.Mode&0o600 == 0o600 && st.Nlink == 1
 }
 
-// statUnwritten returns the status of a file, or EAGAIN if a process has it open for writing: then the kernel refuses a read lease.
+// statUnlessOpenForWriting returns the status of a file, or EAGAIN if a process has it open for writing: then the kernel refuses a read lease.
 // The file must be opened again for this. A lease on the descriptor that the trainer inherited would be granted in spite of the
 // trainer's copies, and would last as long as they do.
-func statUnwritten(file string) (st unix.Stat_t, err error) {
+func statUnlessOpenForWriting(file string) (st unix.Stat_t, err error) {
 	fd, err := unix.Open(file, unix.O_RDONLY|unix.O_CLOEXEC|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return st, err

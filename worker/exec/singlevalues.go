@@ -33,80 +33,80 @@ type source struct{ printed, logged bool }
 
 // mergeFirstValue returns the points to record for an attempt's first value of a metric, and whether they replace the series. earlier is the part
 // of the inherited series that the value follows, and cut says that there was more.
-func (c *curves) mergeFirstValue(earlier []PlacedPoint, own PlacedPoint, cut bool) (points []PlacedPoint, replace bool) {
-	_, wasSingle := c.Single[own.Metric]
-	delete(c.Single, own.Metric)
-	oneEach := len(earlier) > 0 && len(slices.CompactFunc(slices.Clone(earlier), inOneAttempt)) == len(earlier)
-	startup := oneEach && c.isStartupValue(earlier, own)
-	staysSingle := startup || (oneEach && c.isFinalValue(earlier, own))
+func (c *curves) mergeFirstValue(earlier []PlacedPoint, current PlacedPoint, cut bool) (points []PlacedPoint, replace bool) {
+	_, wasSingle := c.Single[current.Metric]
+	delete(c.Single, current.Metric)
+	hasOnePerAttempt := len(earlier) > 0 && len(slices.CompactFunc(slices.Clone(earlier), inOneAttempt)) == len(earlier)
+	isStartup := hasOnePerAttempt && c.isStartupValue(earlier, current)
+	staysSingle := isStartup || (hasOnePerAttempt && c.isFinalValue(earlier, current))
 	if !staysSingle {
 		if cut || wasSingle {
-			return append(slices.Clip(earlier), own), true
+			return append(slices.Clip(earlier), current), true
 		}
-		return []PlacedPoint{own}, false
+		return []PlacedPoint{current}, false
 	}
 
 	if c.Single == nil {
 		c.Single = map[string]singleValue{}
 	}
-	withheld := singleValue{len(earlier), own.Point, math.Float64bits(own.Value)}
+	withheld := singleValue{len(earlier), current.Point, math.Float64bits(current.Value)}
 	withheld.Point.Value = 0
-	c.Single[own.Metric] = withheld
+	c.Single[current.Metric] = withheld
 
 	last := earlier[len(earlier)-1]
 	isRecordedOnce := wasSingle || len(earlier) == 1
 	// A plain run has the first attempt's value, unless the trial continues one with other parameters.
-	isStillValid := last.line > c.Continued || last.Value == own.Value
-	if startup && !cut && isRecordedOnce && isStillValid {
+	isStillValid := last.line > c.Continued || last.Value == current.Value
+	if isStartup && !cut && isRecordedOnce && isStillValid {
 		return nil, false
 	}
-	if startup || own.statedPlace.Step != float64(own.Step) { // the step only counts values
-		own.Step = earlier[0].Step
+	if isStartup || current.statedPlace.Step != float64(current.Step) { // the step only counts values
+		current.Step = earlier[0].Step
 	}
-	own.Rewound = false
-	return []PlacedPoint{own}, true
+	current.Rewound = false
+	return []PlacedPoint{current}, true
 }
 
 // mergeLaterValue is mergeFirstValue for an attempt's later values.
-func (c *curves) mergeLaterValue(own PlacedPoint) (points []PlacedPoint, replace bool) {
-	first, is := c.Single[own.Metric]
-	delete(c.Single, own.Metric)
-	if !is || own.Anew {
-		return []PlacedPoint{own}, own.Anew
+func (c *curves) mergeLaterValue(current PlacedPoint) (points []PlacedPoint, replace bool) {
+	first, wasSingle := c.Single[current.Metric]
+	delete(c.Single, current.Metric)
+	if !wasSingle || current.Anew {
+		return []PlacedPoint{current}, current.Anew
 	}
 	first.Point.Value = math.Float64frombits(first.Bits)
-	earlier := c.inheritedCurves()[own.Metric]
-	return append(slices.Clip(earlier[:min(first.Earlier, len(earlier))]), PlacedPoint{Point: first.Point}, own), true
+	earlier := c.inheritedCurves()[current.Metric]
+	return append(slices.Clip(earlier[:min(first.Earlier, len(earlier))]), PlacedPoint{Point: first.Point}, current), true
 }
 
 func inOneAttempt(a, b PlacedPoint) bool { return a.attempt == b.attempt }
 
 // isStartupValue reports whether a value repeats what the script reports when it starts. The signs are an unchanged value, or a first
 // value that preceded another metric's curve and a new one that is not ahead of that curve.
-func (c *curves) isStartupValue(earlier []PlacedPoint, own PlacedPoint) bool {
-	if isNextEpoch(earlier, own) && earlier[0].epoch() > 0 {
+func (c *curves) isStartupValue(earlier []PlacedPoint, current PlacedPoint) bool {
+	if isNextEpoch(earlier, current) && earlier[0].epoch() > 0 {
 		return false
 	}
-	if !isNextEpoch(earlier, own) && own.Value == earlier[len(earlier)-1].Value {
+	if !isNextEpoch(earlier, current) && current.Value == earlier[len(earlier)-1].Value {
 		return true
 	}
 	first := earlier[0]
 	for metric, curve := range c.inheritedCurves() {
-		if metric == own.Metric || len(curve) == 0 {
+		if metric == current.Metric || len(curve) == 0 {
 			continue
 		}
 		begin, end := curve[0], curve[len(curve)-1]
-		if first.statedPlace == protocol.Nowhere && own.statedPlace == protocol.Nowhere {
-			ordered := first.source == begin.source
+		if first.statedPlace == protocol.Nowhere && current.statedPlace == protocol.Nowhere {
+			isOrderKnown := first.source == begin.source
 			isCurve := len(curve) > 1 && inOneAttempt(begin, curve[1])
-			precedesCurve := ordered && first.line < begin.line && (isCurve || begin.statedPlace != protocol.Nowhere)
-			if precedesCurve || (!ordered && isCurve) {
+			precedesCurve := isOrderKnown && first.line < begin.line && (isCurve || begin.statedPlace != protocol.Nowhere)
+			if precedesCurve || (!isOrderKnown && isCurve) {
 				return true
 			}
 			continue
 		}
-		before, known := first.statedPlace.Compare(begin.statedPlace)
-		if ahead, _ := own.statedPlace.Compare(end.statedPlace); known && before < 0 && ahead <= 0 {
+		orderToBegin, known := first.statedPlace.Compare(begin.statedPlace)
+		if orderToEnd, _ := current.statedPlace.Compare(end.statedPlace); known && orderToBegin < 0 && orderToEnd <= 0 {
 			return true
 		}
 	}
@@ -115,8 +115,8 @@ func (c *curves) isStartupValue(earlier []PlacedPoint, own PlacedPoint) bool {
 
 // isFinalValue reports whether a value replaces the evaluation with which a shorter trial ended. If each trial added a single epoch,
 // nothing tells that evaluation from a curve, and the series stays a curve.
-func (c *curves) isFinalValue(earlier []PlacedPoint, own PlacedPoint) bool {
-	return earlier[len(earlier)-1].line < c.Continued && !isNextEpoch(earlier, own) && (c.Length == 0 || c.Length > int64(len(earlier))+1)
+func (c *curves) isFinalValue(earlier []PlacedPoint, current PlacedPoint) bool {
+	return earlier[len(earlier)-1].line < c.Continued && !isNextEpoch(earlier, current) && (c.Length == 0 || c.Length > int64(len(earlier))+1)
 }
 
 // isNextEpoch reports whether a series has a value for every epoch if it continues with p.

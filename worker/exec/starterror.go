@@ -21,7 +21,7 @@ func startError(c Command, env []string, err error) error {
 	case errors.Is(err, syscall.ENOEXEC):
 		return fmt.Errorf("%w: program %s is neither a binary for this machine nor a script with a #! line", ErrSpec, c.Path)
 	case errors.Is(err, os.ErrNotExist):
-		if why := interpreterFault(c.Path); why != "" {
+		if why := describeInterpreterProblem(c.Path); why != "" {
 			return fmt.Errorf("%w: program %s: %s", ErrSpec, c.Path, why)
 		}
 	case errors.Is(err, syscall.EINVAL) && slices.ContainsFunc(slices.Concat([]string{c.Path, c.Dir}, c.Argv, env), hasNULByte):
@@ -45,10 +45,10 @@ func checkWorkDir(dir string) error {
 
 func hasNULByte(s string) bool { return strings.IndexByte(s, 0) >= 0 }
 
-// interpreterFault says what is wrong with a program's interpreter, which is the program of its #!
+// describeInterpreterProblem says what is wrong with a program's interpreter, which is the program of its #!
 // line, or the loader of a binary. A loader is missing if the binary was built for another
 // system's libraries. The result is empty if nothing wrong is found.
-func interpreterFault(path string) string {
+func describeInterpreterProblem(path string) string {
 	name := ""
 	if f, err := elf.Open(path); err == nil {
 		for _, p := range f.Progs {

@@ -23,12 +23,12 @@ func (p *Process) terminateEscapedProcesses(stopped bool, deadline time.Time) {
 	}
 	told := map[int]bool{}
 	for pause := time.Millisecond; ; pause = min(2*pause, 50*time.Millisecond) {
-		left := descendants(dir)
+		left := attemptPIDs(dir)
 		if len(left) == 0 {
 			return
 		}
 		if !time.Now().Before(deadline) {
-			killDescendants(dir)
+			killAttemptProcesses(dir)
 			return
 		}
 		for _, pid := range left {
@@ -46,12 +46,12 @@ func (p *Process) terminateEscapedProcesses(stopped bool, deadline time.Time) {
 // SMB) refuse every lease, as if somebody wrote. There the file of parameters, to which nobody writes,
 // seems written, too.
 func isOutputOpen(dir string) bool {
-	return (openForWriting(logFile(dir, Stdout)) || openForWriting(logFile(dir, Stderr))) && !openForWriting(ParamsFile(dir))
+	return (isOpenForWriting(logFile(dir, Stdout)) || isOpenForWriting(logFile(dir, Stderr))) && !isOpenForWriting(ParamsFile(dir))
 }
 
-// openForWriting reports whether somebody has the file open for writing. It is false where the
+// isOpenForWriting reports whether somebody has the file open for writing. It is false where the
 // system cannot tell.
-func openForWriting(file string) bool {
-	_, err := statUnwritten(file)
+func isOpenForWriting(file string) bool {
+	_, err := statUnlessOpenForWriting(file)
 	return errors.Is(err, unix.EAGAIN)
 }

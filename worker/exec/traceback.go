@@ -7,7 +7,7 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-const traceback = "Traceback (most recent call last):"
+const tracebackHeader = "Traceback (most recent call last):"
 
 // raisedException is an exception with its traceback:
 //
@@ -35,22 +35,22 @@ func isExceptionChainLine(line string) bool {
 // others were handled, the last one counts. The cause's text has the whole chain, as the first
 // exception led to the last.
 func pythonException(lines []string) (cause, bool) {
-	all := exceptions(lines)
+	all := findTracebacks(lines)
 	if len(all) == 0 {
 		return cause{}, false
 	}
 	fatal := lastFatalIndex(all)
-	r := all[fatal]
-	message := lines[r.nameLine:r.end]
+	raised := all[fatal]
+	message := lines[raised.nameLine:raised.end]
 	if last := lastProgramLine(message); last > 0 && plainError().MatchString(message[last]) {
 		return cause{}, false // the program continued after that exception, and ended for another reason
 	}
 	if launcherFailed().MatchString(message[0]) {
-		if c, ok := lastErrorIn(lines[:r.start]); ok {
+		if c, ok := lastErrorIn(lines[:raised.start]); ok {
 			return c, true // what the launched program said
 		}
 	}
-	return cause{line: r.summaryLine(lines), text: chainMessages(lines, all[:fatal+1])}, true
+	return cause{line: raised.summaryLine(lines), text: chainMessages(lines, all[:fatal+1])}, true
 }
 
 // lastFatalIndex returns the index of the last exception that may have ended the program, or else that of the last one.
@@ -83,7 +83,7 @@ func chainMessages(lines []string, all []raisedException) string {
 func (r raisedException) summaryLine(lines []string) string {
 	message := lines[r.nameLine:r.end]
 	line := lineWithContinuation(message, 0)
-	if i := quotedException(message); i > 0 {
+	if i := quotedExceptionIndex(message); i > 0 {
 		line = lineWithContinuation(message, i)
 	}
 	if name, _, hasMessage := strings.Cut(message[0], ":"); !hasMessage {
@@ -96,16 +96,16 @@ func (r raisedException) summaryLine(lines []string) string {
 	return line
 }
 
-// quotedException returns the index of the exception that a message quotes with its traceback, as notebooks print it; 0 for
+// quotedExceptionIndex returns the index of the exception that a message quotes with its traceback, as notebooks print it; 0 for
 // none. In this example, it is the last line:
 //
 //	CellExecutionError: An error occurred while executing the following cell:
 //	KeyError                  Traceback (most recent call last)
 //	KeyError: 'lr'
-func quotedException(message []string) int {
+func quotedExceptionIndex(message []string) int {
 	found, name := 0, ""
 	for i, line := range message {
-		if title, is := strings.CutSuffix(line, " "+strings.TrimSuffix(traceback, ":")); is {
+		if title, is := strings.CutSuffix(line, " "+strings.TrimSuffix(tracebackHeader, ":")); is {
 			name = strings.TrimSpace(title)
 		}
 		if name != "" && strings.HasPrefix(line, name+":") {
@@ -115,33 +115,33 @@ func quotedException(message []string) int {
 	return found
 }
 
-// exceptions finds all tracebacks.
-func exceptions(lines []string) (all []raisedException) {
+// findTracebacks finds all tracebacks.
+func findTracebacks(lines []string) (all []raisedException) {
 	for i, line := range lines {
-		if strings.TrimPrefix(line, "Original ") != traceback { // PyTorch quotes the exception of a data loader's process
+		if strings.TrimPrefix(line, "Original ") != tracebackHeader { // PyTorch quotes the exception of a data loader's process
 			continue
 		}
-		before := lines[max(0, i-1)]
-		r := raisedException{
+		previousLine := lines[max(0, i-1)]
+		raised := raisedException{
 			start: i, nameLine: i + 1, end: len(lines),
-			chained:  len(all) > 0 && isExceptionChainLine(before),
-			nonFatal: strings.HasPrefix(before, "Exception ignored in") || strings.HasPrefix(before, "Exception in thread"),
+			chained:  len(all) > 0 && isExceptionChainLine(previousLine),
+			nonFatal: strings.HasPrefix(previousLine, "Exception ignored in") || strings.HasPrefix(previousLine, "Exception in thread"),
 		}
 
-		flat := r.nameLine < len(lines) && strings.HasPrefix(lines[r.nameLine], "File ") // some launchers take the indentation away
-		isFrame := func(line string) bool { return isIndented(line) || (flat && !exception().MatchString(line)) }
-		for r.nameLine < len(lines) && isFrame(lines[r.nameLine]) {
-			r.nameLine++
+		isUnindented := raised.nameLine < len(lines) && strings.HasPrefix(lines[raised.nameLine], "File ") // some launchers take the indentation away
+		isFrame := func(line string) bool { return isIndented(line) || (isUnindented && !exception().MatchString(line)) }
+		for raised.nameLine < len(lines) && isFrame(lines[raised.nameLine]) {
+			raised.nameLine++
 		}
-		if r.nameLine == len(lines) {
+		if raised.nameLine == len(lines) {
 			break // it was cut off
 		}
-		r.nonFatal = r.nonFatal || launcherFailed().MatchString(lines[r.nameLine])
+		raised.nonFatal = raised.nonFatal || launcherFailed().MatchString(lines[raised.nameLine])
 
 		if len(all) > 0 {
 			all[len(all)-1].end = i
 		}
-		all = append(all, r)
+		all = append(all, raised)
 	}
 	return all
 }

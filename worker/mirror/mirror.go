@@ -68,7 +68,7 @@ type step struct {
 
 // Build completes the tree. It may be repeated to follow the project. It returns the directories in which a recursive search misses files.
 func (m Mirror) Build() (partial []string, err error) {
-	for _, s := range m.plan(".", nil) {
+	for _, s := range m.planRealDir(".", nil) {
 		switch s.action {
 		case makeDir:
 			err = os.Mkdir(m.targetPath(s.name), 0o755)
@@ -106,18 +106,18 @@ func matches(condition func(string) bool, name string) bool {
 
 func contains(dir, name string) bool { return dir == "." || strings.HasPrefix(name+"/", dir+"/") }
 
-// plan returns the steps that make a directory real. With a budget of links, its subdirectories are real too, and the steps are incomplete
+// planRealDir returns the steps that make a directory real. With a budget of links, its subdirectories are real too, and the steps are incomplete
 // if it becomes negative. Without one, each subdirectory is decided separately.
-func (m Mirror) plan(dir string, budget *int) []step {
-	own := map[string]fs.FileMode{}
+func (m Mirror) planRealDir(dir string, budget *int) []step {
+	inTarget := map[string]fs.FileMode{}
 	maxEntries := math.MaxInt32 - 1
 	present, err := os.ReadDir(m.targetPath(dir))
 	for _, e := range present {
-		own[e.Name()] = e.Type()
+		inTarget[e.Name()] = e.Type()
 	}
 	isNeeded := err == nil || matches(m.Needs, dir)
 	if budget != nil && !matches(m.Hides, dir) {
-		maxEntries = *budget + len(own) + maxOptional
+		maxEntries = *budget + len(inTarget) + maxOptional
 	}
 	entries, complete, err := code.ListDir(m.sourcePath(dir), maxEntries)
 	isCopied := func(e fs.DirEntry) bool { return m.shouldCopy(path.Join(dir, e.Name()), e) }
@@ -136,22 +136,22 @@ func (m Mirror) plan(dir string, budget *int) []step {
 
 	steps := []step{{makeDir, dir}}
 	for _, e := range entries {
-		mode, exists := own[e.Name()]
-		delete(own, e.Name())
+		mode, exists := inTarget[e.Name()]
+		delete(inTarget, e.Name())
 		steps = append(steps, m.planEntry(path.Join(dir, e.Name()), e, mode, exists, budget)...)
 		if budget != nil && *budget < 0 {
 			return nil
 		}
 	}
 
-	for name, mode := range own { // the project no longer has these
+	for name, mode := range inTarget { // the project no longer has these
 		name = path.Join(dir, name)
 		if mode&fs.ModeSymlink != 0 {
 			if target, _ := os.Readlink(m.targetPath(name)); target == m.sourcePath(name) {
 				steps = append(steps, step{remove, name})
 			}
 		} else if contains(name, m.Work) { // a parent may allow no listing
-			steps = append(steps, m.plan(name, nil)...)
+			steps = append(steps, m.planRealDir(name, nil)...)
 		}
 	}
 	return steps
@@ -173,7 +173,7 @@ func (m Mirror) planEntry(name string, e fs.DirEntry, mode fs.FileMode, exists b
 			return m.planPartialNote(name)
 		}
 	case isDirectory && budget != nil:
-		return m.plan(name, budget)
+		return m.planRealDir(name, budget)
 	case isDirectory:
 		return m.planLinkOrDir(name, isNeeded())
 	case exists: // a directory of To stays in place of the file
@@ -192,21 +192,21 @@ func (m Mirror) planEntry(name string, e fs.DirEntry, mode fs.FileMode, exists b
 // planLinkOrDir decides between a link and a real directory.
 func (m Mirror) planLinkOrDir(dir string, isNeeded bool) []step {
 	if contains(dir, m.Work) {
-		return m.plan(dir, nil)
+		return m.planRealDir(dir, nil)
 	}
 	if isNeeded {
 		budget := maxNeeded
-		if steps := m.plan(dir, &budget); budget >= 0 {
+		if steps := m.planRealDir(dir, &budget); budget >= 0 {
 			return steps
 		}
 		if matches(m.Replaces, dir) {
 			return slices.Concat([]step{{remove, dir}}, m.planLink(dir), m.planPartialNote(dir))
 		}
-		return m.plan(dir, nil)
+		return m.planRealDir(dir, nil)
 	}
 	if m.Copies != nil && contains(m.Root, dir) && !code.IsGenerated(m.sourcePath(dir)) {
 		budget := maxOptional
-		if steps := m.plan(dir, &budget); slices.ContainsFunc(steps, func(s step) bool { return s.action == makeCopy }) {
+		if steps := m.planRealDir(dir, &budget); slices.ContainsFunc(steps, func(s step) bool { return s.action == makeCopy }) {
 			return steps
 		}
 	}

@@ -76,7 +76,7 @@ func Read(dir string, commands []string) *Plan {
 		}
 	}
 	for _, item := range commands {
-		p.steps = append(p.steps, p.split(item, 0)...)
+		p.steps = append(p.steps, p.splitIntoSteps(item, 0)...)
 	}
 	return p
 }
@@ -93,8 +93,8 @@ func (p *Plan) readTextFile(name string) (string, bool) {
 	return string(text), err == nil && utf8.Valid(text)
 }
 
-// split separates commands from the beginning of a text for as long as it understands them.
-func (p *Plan) split(text string, depth int) (steps []step) {
+// splitIntoSteps separates commands from the beginning of a text for as long as it understands them.
+func (p *Plan) splitIntoSteps(text string, depth int) (steps []step) {
 	for text = strings.TrimSpace(text); text != ""; {
 		m := simpleCommand().FindStringSubmatch(text)
 		if m == nil {
@@ -138,11 +138,11 @@ func (p *Plan) effectOf(command string, depth int) (does effect) {
 		if !sourced {
 			does = preparesShell
 		}
-		for _, s := range p.split(text, depth+1) {
+		for _, s := range p.splitIntoSteps(text, depth+1) {
 			does = max(does, s.effect)
 		}
 		return does
-	case !listCommand().MatchString(command) || p.namesCode(command, ".", 0):
+	case !listCommand().MatchString(command) || p.refersToProjectCode(command, ".", 0):
 		return usesCode
 	case strings.HasPrefix(command, "uv sync") && !strings.Contains(command, "--no-install-project"):
 		if project, found := p.readTextFile("pyproject.toml"); !found || builtByUV().MatchString(project) {
@@ -152,14 +152,14 @@ func (p *Plan) effectOf(command string, depth int) (does effect) {
 	return installsLists
 }
 
-// namesCode reports whether an installer's arguments, or a package list in subdir, name files other than package lists.
+// refersToProjectCode reports whether an installer's arguments, or a package list in subdir, name files other than package lists.
 // It adds the lists that it reads to packageLists.
-func (p *Plan) namesCode(text, in string, depth int) bool {
+func (p *Plan) refersToProjectCode(text, subdir string, depth int) bool {
 	for _, word := range strings.FieldsFunc(comment().ReplaceAllString(text, ""), func(r rune) bool { return strings.ContainsRune(" \t\r\n\"'=[", r) }) {
-		name := filepath.Join(in, strings.TrimPrefix(word, "-r"))
+		name := filepath.Join(subdir, strings.TrimPrefix(word, "-r"))
 		if list, found := p.readTextFile(name); found {
 			p.packageLists += list
-			if depth > maxNesting || p.namesCode(list, filepath.Dir(name), depth+1) {
+			if depth > maxNesting || p.refersToProjectCode(list, filepath.Dir(name), depth+1) {
 				return true
 			}
 			continue

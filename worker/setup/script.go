@@ -56,10 +56,10 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 	}
 	add("swath_save before", "trap 'swath_save after' EXIT", "set -e")
 
-	creates := venv != "" && !makesEnvironment().MatchString(p.text)
+	createsVenv := venv != "" && !makesEnvironment().MatchString(p.text)
 	usesPip := installsWithPip().MatchString(p.text)
 	switch {
-	case !creates || stage.start > 0: // there is none, or the commands or an earlier stage create it
+	case !createsVenv || stage.start > 0: // there is none, or the commands or an earlier stage create it
 	case usesPip:
 		add("swath_create_venv")
 	case !makesWithUV().MatchString(p.text): // a script may call pip, but the machine may have no Python
@@ -76,7 +76,7 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 			add("trap - DEBUG ERR", "shopt -u extdebug", "set +C -e", "unset PIP_DRY_RUN CONDA_DRY_RUN")
 		}
 		// If the first commands have activated the user's own environment, pip gets a new one on top of it.
-		if creates && usesPip && i > 0 && i == p.countLeadingSteps(preparesShell) {
+		if createsVenv && usesPip && i > 0 && i == p.countLeadingSteps(preparesShell) {
 			if !replays {
 				add("swath_in_venv || swath_create_venv")
 			}

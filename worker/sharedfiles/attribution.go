@@ -31,8 +31,8 @@ func isModel(path string) bool {
 	return anyFormat().MatchString(path) && isNamed && !isCacheName(path)
 }
 
-// appendTime keeps the first times of a series, which is enough to compare it with others.
-func appendTime(times []time.Time, now time.Time) []time.Time {
+// appendTimeUnlessFull keeps the first times of a series, which is enough to compare it with others.
+func appendTimeUnlessFull(times []time.Time, now time.Time) []time.Time {
 	const maxTimes = 1000
 	if len(times) == maxTimes {
 		return times
@@ -76,28 +76,28 @@ func (w *Watcher) mayBeWrittenByUser(path string) bool {
 // sharesTimestampedPath reports whether a family's paths are named after the clock, and are fewer than the trials that wrote them. Such trials may
 // save in the same instant, so that nobody sees one file replace the other.
 func (w *Watcher) sharesTimestampedPath(family []string) bool {
-	seconds := map[string]bool{}
-	firstAt := 0
+	prefixes := map[string]bool{}
+	valuesAtFirstWrite := 0
 	for _, path := range family {
-		second := w.timestampedPrefix(path)
-		if second == "" || logFormat().MatchString(path) {
+		prefix := w.timestampedPrefix(path)
+		if prefix == "" || logFormat().MatchString(path) {
 			return false
 		}
-		seconds[second] = true
-		firstAt = max(firstAt, w.files[path].valuesAtFirstWrite)
+		prefixes[prefix] = true
+		valuesAtFirstWrite = max(valuesAtFirstWrite, w.files[path].valuesAtFirstWrite)
 	}
 	for dir, d := range w.dirs { // a trial may have a directory without such a file
 		if !d.existed && w.timestampedPrefix(dir) != "" {
-			seconds[w.timestampedPrefix(dir)] = true
+			prefixes[w.timestampedPrefix(dir)] = true
 		}
 	}
 	writers := 0
 	for _, t := range w.trials {
-		if t.completed || t.valueCount > firstAt+1 {
+		if t.completed || t.valueCount > valuesAtFirstWrite+1 {
 			writers++
 		}
 	}
-	return max(len(family), len(seconds)) < writers
+	return max(len(family), len(prefixes)) < writers
 }
 
 // timestampedPrefix returns the part of a path that ends with the name that has the time at which a trial started; empty for none.

@@ -51,7 +51,7 @@ func (t *Trial) Collision(completed bool) *Collision {
 		}
 	}
 	if len(c.Files) == 0 {
-		c.Files = slices.DeleteFunc(slices.Clone(t.readFiles), func(path string) bool { return !t.dependsOn(path) })
+		c.Files = slices.DeleteFunc(slices.Clone(t.readFiles), func(path string) bool { return !t.isOtherTrialsWork(path) })
 		c.Read = true
 	}
 	if len(c.Files) == 0 {
@@ -63,9 +63,9 @@ func (t *Trial) Collision(completed bool) *Collision {
 	return w.collision
 }
 
-// dependsOn reports whether a file that the trial read is another trial's work, and no cache: that trial kept replacing it, or had exactly
+// isOtherTrialsWork reports whether a file that the trial read is another trial's work, and no cache: that trial kept replacing it, or had exactly
 // the same result with other parameters, as if the script had found a model and skipped its training.
-func (t *Trial) dependsOn(path string) bool {
+func (t *Trial) isOtherTrialsWork(path string) bool {
 	f := t.watcher.files[path]
 	if f.replaced && t.watcher.mayBeWrittenByUser(path) {
 		return false
@@ -131,7 +131,7 @@ func (w *Watcher) isEpochSeries(family []string) bool {
 
 // fileFamilies groups the written files by their paths without the parts that may differ between trials.
 func (w *Watcher) fileFamilies() map[string][]string {
-	values := w.varyingValues()
+	values := w.varyingValueMasker()
 	families := map[string][]string{}
 	for path, f := range w.files {
 		if name := w.relativePath(path); f.writes > 0 && !w.Outputs.Covers(name) {
@@ -172,8 +172,8 @@ func pathFamily(name string, values *strings.Replacer) string {
 
 const letters = "abcdefghijklmnopqrstuvwxyz"
 
-// varyingValues replaces the texts that differ between the parameters of the trials, as scripts write them into names, with a digit.
-func (w *Watcher) varyingValues() *strings.Replacer {
+// varyingValueMasker replaces the texts that differ between the parameters of the trials, as scripts write them into names, with a digit.
+func (w *Watcher) varyingValueMasker() *strings.Replacer {
 	byName := map[string]map[string]bool{}
 	for _, t := range w.trials {
 		for _, leaf := range t.params.Leaves() {

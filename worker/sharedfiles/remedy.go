@@ -27,7 +27,7 @@ func (w *Watcher) Remedy(files []string, options map[string]string) string {
 		}
 	}
 	r := remedy{w, families}
-	var moved, patterns []string
+	var entries, patterns []string
 	allMoved := true
 	for _, file := range files {
 		entry := r.parameterEntryFor(file, options)
@@ -37,17 +37,17 @@ func (w *Watcher) Remedy(files []string, options map[string]string) string {
 		} else if entry == "" {
 			return "make the script save it in `$SWATH_ARTIFACT_DIR`, which is separate for each trial"
 		}
-		moved = append(moved, entry)
+		entries = append(entries, entry)
 	}
 	if allMoved || len(patterns) == 0 {
-		slices.Sort(moved)
-		return "to give each trial its own copy, add to `parameters` in the sweep file: " + strings.Join(slices.Compact(moved), "; hint: and: ")
+		slices.Sort(entries)
+		return "to give each trial its own copy, add to `parameters` in the sweep file: " + strings.Join(slices.Compact(entries), "; hint: and: ")
 	}
-	return "to give each trial its own copy, " + w.outputsLine(patterns...)
+	return "to give each trial its own copy, " + w.addOutputsHint(patterns...)
 }
 
-// outputsLine tells the user to add patterns to the key outputs.
-func (w *Watcher) outputsLine(patterns ...string) string {
+// addOutputsHint tells the user to add patterns to the key outputs.
+func (w *Watcher) addOutputsHint(patterns ...string) string {
 	slices.Sort(patterns)
 	instruction := "add to the sweep file"
 	if len(w.Outputs) > 0 {
@@ -74,9 +74,9 @@ func (w *Watcher) ExistingPathRemedy(file string) (pattern, remedy string) {
 		return name, fmt.Sprintf("under `outputs`, write %q instead of %q, so that it is absent when a trial starts", name+"*", name)
 	}
 	if !strings.Contains(pattern, "*") { // a view creates a directory that is listed by name
-		return name, "to give each trial its own, " + w.outputsLine(pattern+"*")
+		return name, "to give each trial its own, " + w.addOutputsHint(pattern+"*")
 	}
-	return pattern, "to give each trial its own, " + w.outputsLine(pattern)
+	return pattern, "to give each trial its own, " + w.addOutputsHint(pattern)
 }
 
 // numberWildcardPattern returns the pattern of a path with any numbers in place of its own: run3/net.h5 gives run[0-9]*/net.h5.
@@ -112,7 +112,7 @@ func (t *Trial) SavedModelAdvice() string {
 		highest = dir
 	}
 	return fmt.Sprintf("a trial has saved %s in the project, from where swath cannot fetch it; hint: to keep each trial's own model, %s",
-		w.relativePath(w.model), w.outputsLine(numberWildcardPattern(w.relativePath(highest))))
+		w.relativePath(w.model), w.addOutputsHint(numberWildcardPattern(w.relativePath(highest))))
 }
 
 type remedy struct {
@@ -125,20 +125,20 @@ type remedy struct {
 func (r remedy) parameterEntryFor(file string, options map[string]string) (entry string) {
 	longest := 0
 	for _, name := range slices.Sorted(maps.Keys(options)) {
-		at := r.absolutePath(options[name])
-		own := "${artifacts}"
+		optionPath := r.absolutePath(options[name])
+		newValue := "${artifacts}"
 		switch {
-		case len(at) <= longest, fileio.Contains(at, r.Dir), !fileio.Contains(at, file):
+		case len(optionPath) <= longest, fileio.Contains(optionPath, r.Dir), !fileio.Contains(optionPath, file):
 			continue
-		case at == file:
-			own += "/" + filepath.Base(file)
-		case fileio.Contains(r.Root, at) && !r.hasOnlyOutputs(at):
+		case optionPath == file:
+			newValue += "/" + filepath.Base(file)
+		case fileio.Contains(r.Root, optionPath) && !r.hasOnlyOutputs(optionPath):
 			continue
 		case strings.HasSuffix(options[name], "/"): // the script may append a name to it
-			own += "/"
+			newValue += "/"
 		}
-		longest = len(at)
-		entry = fmt.Sprintf("%s: {value: %q}", name, own)
+		longest = len(optionPath)
+		entry = fmt.Sprintf("%s: {value: %q}", name, newValue)
 	}
 	return entry
 }
@@ -180,14 +180,14 @@ func (r remedy) hasOnlyOutputs(dir string) bool {
 		}
 	}
 	for name, f := range r.files {
-		if fileio.Contains(dir, name) && f.writes < 2 && len(r.familyByFile[name]) < 2 && !slices.Contains(r.foundFiles(), name) {
+		if fileio.Contains(dir, name) && f.writes < 2 && len(r.familyByFile[name]) < 2 && !slices.Contains(r.collidingFiles(), name) {
 			return false
 		}
 	}
 	return r.dirs[dir] != nil
 }
 
-func (r remedy) foundFiles() []string {
+func (r remedy) collidingFiles() []string {
 	if r.collision == nil {
 		return nil
 	}

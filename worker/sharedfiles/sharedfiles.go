@@ -123,7 +123,7 @@ func (w *Watcher) Begin(key sweeps.TrialKey, params sweeps.Params) *Trial {
 	for _, leaf := range params.Leaves() {
 		if path := w.outsidePath(leaf.Path, leaf.Value); path != "" && !slices.Contains(w.outsidePaths, path) {
 			w.outsidePaths = append(w.outsidePaths, path)
-			w.addOutside(path)
+			w.scanOutsidePath(path)
 		}
 	}
 	t := &Trial{watcher: w, key: key, params: params, running: true, startTime: w.now(), result: math.NaN()}
@@ -160,7 +160,7 @@ func (t *Trial) RecordValue(value float64) {
 		defer t.watcher.mu.Unlock()
 		t.result = value
 		t.valueCount++
-		t.scoreTimes = appendTime(t.scoreTimes, t.watcher.now())
+		t.scoreTimes = appendTimeUnlessFull(t.scoreTimes, t.watcher.now())
 	}
 }
 
@@ -218,8 +218,8 @@ func (w *Watcher) outsidePath(name string, value any) string {
 	return path
 }
 
-// addOutside records what a path has before the first trial that names it starts.
-func (w *Watcher) addOutside(path string) {
+// scanOutsidePath records what a path has before the first trial that names it starts.
+func (w *Watcher) scanOutsidePath(path string) {
 	trials := w.trials
 	w.trials = nil // no trial has written these files
 	w.scan([]string{path})
@@ -247,7 +247,7 @@ func (w *Watcher) scan(roots []string) {
 			continue
 		}
 		w.events.watch(filepath.Dir(root)) // it is a file, or a trial will create it
-		w.update(root)
+		w.recordIfWritten(root)
 	}
 	search := code.Search{Roots: dirs, Since: w.startTime.Add(-clockTolerance), Links: true, BeforeListing: w.events.watch}
 	missed := search.Run(func(l code.Listing) {
@@ -256,7 +256,7 @@ func (w *Watcher) scan(roots []string) {
 		}
 		w.dirs[l.Dir].complete = l.Complete
 		for _, e := range l.Files {
-			w.update(filepath.Join(l.Dir, e.Name()))
+			w.recordIfWritten(filepath.Join(l.Dir, e.Name()))
 		}
 	})
 	if w.missedDir == "" && missed != "" {
@@ -274,8 +274,8 @@ func (t *Trial) UnsearchedDir() string {
 	return t.watcher.missedDir
 }
 
-// isOld reports whether an entry was last changed before the sweep's first trial here.
-func (w *Watcher) isOld(info fs.FileInfo) bool {
+// predatesSweep reports whether an entry was last changed before the sweep's first trial here.
+func (w *Watcher) predatesSweep(info fs.FileInfo) bool {
 	return info.ModTime().Before(w.startTime.Add(-clockTolerance))
 }
 
@@ -295,14 +295,14 @@ func (w *Watcher) onChange(path string, isDir bool) {
 	switch isWatched := w.dirs[filepath.Dir(path)] != nil || slices.Contains(w.outsidePaths, path); {
 	case w.events == nil || !isWatched: // it came too late, or is about a neighbor of a watched path
 	case !isDir:
-		w.update(path)
+		w.recordIfWritten(path)
 	case !code.IsGenerated(path):
 		w.scan([]string{path})
 	}
 }
 
-// update records a write to a file, if there was one since the last call.
-func (w *Watcher) update(path string) {
+// recordIfWritten records a write to a file, if there was one since the last call.
+func (w *Watcher) recordIfWritten(path string) {
 	if isIgnored(path) {
 		return
 	}
@@ -322,21 +322,21 @@ func (w *Watcher) update(path string) {
 	if info.Size() == f.size && info.ModTime().Equal(f.modTime) {
 		return
 	}
-	isOld := f.size == 0 && w.isOld(info) // an earlier scan did not reach it
+	isOld := f.size == 0 && w.predatesSweep(info) // an earlier scan did not reach it
 	f.size, f.modTime = info.Size(), info.ModTime()
 
-	during := w.runningTrials()
-	if len(during) == 0 || isOld {
+	running := w.runningTrials()
+	if len(running) == 0 || isOld {
 		return
 	}
-	for key := range during {
+	for key := range running {
 		if f.writes == 0 {
 			f.valuesAtFirstWrite = max(f.valuesAtFirstWrite, w.trials[key].valueCount)
 		}
 	}
 	for _, key := range w.RunningTrials() {
 		if w.trials[key] == nil {
-			during[key] = true
+			running[key] = true
 		}
 	}
 
@@ -347,8 +347,8 @@ func (w *Watcher) update(path string) {
 	f.content = content
 	f.replaced = f.replaced || differs
 	f.unread = false
-	f.recordWrite(during)
-	f.writeTimes = appendTime(f.writeTimes, w.now())
+	f.recordWrite(running)
+	f.writeTimes = appendTimeUnlessFull(f.writeTimes, w.now())
 	if w.model == "" && isModel(path) && fileio.Contains(w.Root, path) && !w.Outputs.Covers(w.relativePath(path)) {
 		w.model = path
 	}

@@ -109,7 +109,7 @@ func (p *Pool) Yield(r *Request) {
 	}
 	r.yielding = true
 	if r.state != stateRunning || len(r.gpus) > 0 {
-		p.notifyNext()
+		p.signalNextToPrepare()
 		return
 	}
 	p.releaseLocked(r)
@@ -211,7 +211,7 @@ func (p *Pool) releaseLocked(r *Request) {
 			p.slotsTaken--
 		}
 		p.usedResources = p.usedResources.Sub(r.needs)
-		p.countGPUs(r, -1)
+		p.adjustGPUUsage(r, -1)
 	}
 	r.state = stateReleased
 	p.assignSlots()
@@ -250,7 +250,7 @@ func (p *Pool) UsesGPUs() bool {
 // running, the first request gets a slot even if it does not fit, because the machine will never have more free resources.
 // Slotless requests wait only for their GPUs. The caller holds mu.
 func (p *Pool) assignSlots() {
-	defer p.notifyNext()
+	defer p.signalNextToPrepare()
 	blocked := false // an earlier request waits for a slot
 	for i := 0; i < len(p.queue) && !p.paused && !p.closed && (!blocked || p.ownGPU); {
 		r := p.queue[i]
@@ -272,20 +272,20 @@ func (p *Pool) assignSlots() {
 	}
 }
 
-// notifyNext tells the first waiting attempts to prepare. Hundreds of short trials may be waiting, and each prepared attempt uses
+// signalNextToPrepare tells the first waiting attempts to prepare. Hundreds of short trials may be waiting, and each prepared attempt uses
 // files and memory. The caller holds mu.
-func (p *Pool) notifyNext() {
+func (p *Pool) signalNextToPrepare() {
 	notified := 0
 	for i := 0; i < len(p.queue) && notified < p.prepareAhead; i++ {
-		p.queue[i].notify()
+		p.queue[i].signalPrepare()
 		if !p.queue[i].yielding {
 			notified++
 		}
 	}
 }
 
-// notify tells the attempt to prepare. The caller holds Pool.mu.
-func (r *Request) notify() {
+// signalPrepare tells the attempt to prepare. The caller holds Pool.mu.
+func (r *Request) signalPrepare() {
 	if !r.notified {
 		r.notified = true
 		close(r.prepareSignal)
@@ -306,17 +306,17 @@ func (p *Pool) fits(r *Request) bool {
 // occupySlot gives the request a slot. The caller holds mu.
 func (p *Pool) occupySlot(r *Request) {
 	r.state = stateRunning
-	r.notify()
+	r.signalPrepare()
 	p.runningCount++
 	if !p.needsNoSlot(r) {
 		p.slotsTaken++
 	}
 	p.usedResources = p.usedResources.Add(r.needs)
-	p.countGPUs(r, 1)
+	p.adjustGPUUsage(r, 1)
 }
 
-// countGPUs adds the request's GPU shares to the usage (sign 1) or subtracts them (sign -1). The caller holds mu.
-func (p *Pool) countGPUs(r *Request, sign int) {
+// adjustGPUUsage adds the request's GPU shares to the usage (sign 1) or subtracts them (sign -1). The caller holds mu.
+func (p *Pool) adjustGPUUsage(r *Request, sign int) {
 	for _, g := range r.gpus {
 		p.gpus[g.GPU] += sign * g.Part
 		if p.gpus[g.GPU] <= 0 {

@@ -47,7 +47,7 @@ const (
 
 // artifactState is the state of an attempt's artifact uploads. Only the goroutine of uploadArtifacts uses it.
 type artifactState struct {
-	lastScan    time.Time           // see isScanDue
+	lastScan    time.Time           // see claimScanIfDue
 	nextScan    time.Time           // when to look for files again
 	sentFiles   map[string]sentFile // by name
 	isOverLimit bool                // more than MaxArtifacts were found
@@ -77,7 +77,7 @@ func (u *Uploader) uploadArtifacts(ctx context.Context) {
 	}
 	tick := time.NewTicker(u.ArtifactPoll)
 	defer tick.Stop()
-	var refused time.Time // when the coordinator said that it is too old
+	var unsupportedAt time.Time // when the coordinator said that it is too old
 	for {
 		select {
 		case <-ctx.Done():
@@ -85,35 +85,35 @@ func (u *Uploader) uploadArtifacts(ctx context.Context) {
 		case <-tick.C:
 		case <-u.artifactsDue:
 		}
-		unsupported := time.Since(refused) < unsupportedPause
+		unsupported := time.Since(unsupportedAt) < unsupportedPause
 		var batch []artifactBatch
 		files := 0
 		size := int64(0)
 		flush := func() {
-			if len(batch) > 0 && u.uploadBatch(ctx, batch) {
-				refused = time.Now()
+			if len(batch) > 0 && u.uploadArtifactBatches(ctx, batch) {
+				unsupportedAt = time.Now()
 				unsupported = true
 			}
 			batch, files, size = nil, 0, 0
 		}
 		for _, at := range u.activeAttempts() {
-			_, need := at.needs()
-			g := artifactBatch{attempt: at, final: need == needFinal}
-			if need == needNothing || (need == needLatest && !at.isScanDue(&at.artifacts.lastScan)) {
+			_, need := at.uploadNeeds()
+			changes := artifactBatch{attempt: at, final: need == needFinal}
+			if need == needNothing || (need == needLatest && !at.claimScanIfDue(&at.artifacts.lastScan)) {
 				continue
 			}
 			if unsupported {
-				at.markArtifactsDone(g.final)
+				at.markArtifactsDone(changes.final)
 				continue
 			}
-			g.findChangedFiles()
-			if len(g.files) == 0 {
-				at.markArtifactsDone(g.final)
+			changes.findChangedFiles()
+			if len(changes.files) == 0 {
+				at.markArtifactsDone(changes.final)
 				continue
 			}
-			batch = append(batch, g)
-			files += len(g.files)
-			for _, f := range g.files {
+			batch = append(batch, changes)
+			files += len(changes.files)
+			for _, f := range changes.files {
 				size += f.Size
 			}
 			if files >= batchFiles || size >= batchBytes {
@@ -201,34 +201,34 @@ func (g *artifactBatch) addIfChanged(dir, path string, info fs.FileInfo, now tim
 	g.state = append(g.state, sentFile{info.Size(), info.ModTime(), previous.uploads + 1})
 }
 
-// uploadBatch sends a batch, and reports whether the coordinator is too old to take it.
-func (u *Uploader) uploadBatch(ctx context.Context, batch []artifactBatch) (unsupported bool) {
+// uploadArtifactBatches sends a batch, and reports whether the coordinator is too old to take it.
+func (u *Uploader) uploadArtifactBatches(ctx context.Context, batch []artifactBatch) (unsupported bool) {
 	var files []wire.ArtifactFile
-	for _, g := range batch {
-		files = append(files, g.files...)
+	for _, changes := range batch {
+		files = append(files, changes.files...)
 	}
 	err := u.ArtifactTransfer.UploadArtifacts(ctx, u.Worker, files, u.recordProgress)
 	if ctx.Err() != nil || errors.Is(err, sweeps.ErrUnavailable) {
 		return false // it is tried again
 	}
 	unsupported = errors.Is(err, errors.ErrUnsupported)
-	for _, g := range batch {
-		s := &g.attempt.artifacts
+	for _, changes := range batch {
+		s := &changes.attempt.artifacts
 		if err != nil && !unsupported {
 			s.failures++
 			if s.failures < MaxTries {
 				continue
 			}
-			g.attempt.Log.Warn("uploading artifacts failed repeatedly; they remain in this worker's home directory", "files", len(g.files), "err", err)
+			changes.attempt.Log.Warn("uploading artifacts failed repeatedly; they remain in this worker's home directory", "files", len(changes.files), "err", err)
 		}
 		s.failures = 0
 		if s.sentFiles == nil {
 			s.sentFiles = map[string]sentFile{}
 		}
-		for i, f := range g.files {
-			s.sentFiles[f.Name] = g.state[i]
+		for i, f := range changes.files {
+			s.sentFiles[f.Name] = changes.state[i]
 		}
-		g.attempt.markArtifactsDone(g.final)
+		changes.attempt.markArtifactsDone(changes.final)
 	}
 	return unsupported
 }

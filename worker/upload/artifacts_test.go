@@ -19,7 +19,7 @@ func (f *fixture) gather(at *Attempt, final bool, want ...string) {
 	f.artifacts, at.artifacts.nextScan = nil, time.Time{}
 	g := artifactBatch{attempt: at, final: final}
 	g.findChangedFiles()
-	f.up.uploadBatch(f.Context(), []artifactBatch{g})
+	f.up.uploadArtifactBatches(f.Context(), []artifactBatch{g})
 	var got []string
 	for _, a := range f.artifacts {
 		got = append(got, a.Name)

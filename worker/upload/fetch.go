@@ -39,18 +39,18 @@ func (c *countingWriter) Write(b []byte) (int, error) {
 }
 
 // Fetch downloads a file from the coordinator, and verifies it. If the file exists, the download continues at its end.
-func Fetch(ctx context.Context, t Transfer, digest, part string) error {
-	for damaged := 0; ; damaged++ {
-		if err := fetchRest(ctx, t, digest, part); err != nil {
-			_ = os.Remove(part)
+func Fetch(ctx context.Context, t Transfer, digest, path string) error {
+	for retries := 0; ; retries++ {
+		if err := fetchRest(ctx, t, digest, path); err != nil {
+			_ = os.Remove(path)
 			return err
 		}
-		err := bundle.Verify(part, digest)
+		err := bundle.Verify(path, digest)
 		if err == nil {
 			return nil
 		}
-		_ = os.Remove(part)
-		if damaged > 0 {
+		_ = os.Remove(path)
+		if retries > 0 {
 			return err
 		}
 	}
@@ -63,8 +63,8 @@ func FetchChunk(ctx context.Context, t Transfer, digest string, size int64) ([]b
 	return b.Bytes(), err
 }
 
-func fetchRest(ctx context.Context, t Transfer, digest, part string) (err error) {
-	f, err := os.OpenFile(part, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+func fetchRest(ctx context.Context, t Transfer, digest, path string) (err error) {
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}

@@ -203,7 +203,7 @@ func (f *fixture) leaveUnsent(number, step int) string {
 	f.refusal = "no room"
 	at := f.run(0, number, step, sweeps.ClassExit)
 	f.refusal = ""
-	return filepath.Join(f.up.unsentDir(), dirName(at.Ref))
+	return filepath.Join(f.up.unsentDir(), attemptDirName(at.Ref))
 }
 
 // reported returns the unsent directories as the coordinator sees them.

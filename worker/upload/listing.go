@@ -98,9 +98,9 @@ func (at *Attempt) scanCheckpointDir(force bool) listing {
 			at.recordFailure(err.Error())
 		}
 	}
-	sizes := make(map[string]fileState, len(s.files))
+	states := make(map[string]fileState, len(s.files))
 	s.truncated = false
-	s.listing = at.list(at.CheckpointDir, func(path string, info fs.FileInfo) {
+	s.listing = at.summarizeFiles(at.CheckpointDir, func(path string, info fs.FileInfo) {
 		state := fileState{info.Size(), info.ModTime().UnixNano()}
 		if before, known := s.files[path]; known && before != state && !hasLogName(info.Name()) {
 			at.trackLogGrowth(path, before.size, state.size)
@@ -109,15 +109,15 @@ func (at *Attempt) scanCheckpointDir(force bool) listing {
 		if before := s.files[path]; state.size == 0 && before.size != 0 && !at.isLog(path) {
 			s.truncated, state.size = true, truncatedSize
 		}
-		sizes[path] = state
+		states[path] = state
 	})
-	s.files = sizes
+	s.files = states
 	s.nextScan = time.Now().Add(scanPauseFactor * time.Since(began))
 	return s.listing
 }
 
-// list summarizes the file or directory at a path. visit, which may be nil, sees each regular file first.
-func (at *Attempt) list(root string, visit func(path string, info fs.FileInfo)) (l listing) {
+// summarizeFiles summarizes the file or directory at a path. visit, which may be nil, sees each regular file first.
+func (at *Attempt) summarizeFiles(root string, visit func(path string, info fs.FileInfo)) (l listing) {
 	var namedLog, grownLog time.Time // the last writes to the logs that are known by their names, and by their growth
 	var grownSince time.Time         // when the first of the latter began to grow
 	var latest time.Time

@@ -73,8 +73,8 @@ func (u *Uploader) cachedDir() string { return filepath.Join(u.Dir, cachedName) 
 // packedDir has the snapshots of running attempts. Earlier versions kept their cache there.
 func (u *Uploader) packedDir() string { return filepath.Join(u.Dir, "checkpoints") }
 
-// load creates the uploader's directories, and reads what an earlier agent left there.
-func (u *Uploader) load() error {
+// loadLocalDirs creates the uploader's directories, and reads what an earlier agent left there.
+func (u *Uploader) loadLocalDirs() error {
 	_ = fileio.RemoveTree(u.packedDir()) // its files are copies
 	for _, dir := range []string{u.packedDir(), u.unsentDir(), u.cachedDir()} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -139,8 +139,8 @@ func eachFile(dir string, do func(path string, info fs.FileInfo)) {
 	})
 }
 
-// save writes the files that describe the directory. The record comes last, because it vouches for the report.
-func (d *localDir) save() (err error) {
+// writeRecordAndReport writes the files that describe the directory. The record comes last, because it vouches for the report.
+func (d *localDir) writeRecordAndReport() (err error) {
 	if d.report != nil {
 		err = fileio.ReplaceDurably(d.path+reportSuffix, d.report)
 	}
@@ -184,12 +184,12 @@ func (d *localDir) snapshot() (s *snapshot, err error) {
 	return s, nil
 }
 
-// moveInto makes a directory a member of a list that the uploader's mu guards. The next attempt of the trial may start as soon as the
+// moveAndRegisterDir makes a directory a member of a list that the uploader's mu guards. The next attempt of the trial may start as soon as the
 // old path is free, and must then find the directory.
-func (u *Uploader) moveInto(list *[]*localDir, d *localDir, from string) error {
+func (u *Uploader) moveAndRegisterDir(list *[]*localDir, d *localDir, from string) error {
 	d.Kept = time.Now()
 	_ = bundle.MakeLinksRelative(from) // at worst, a link dangles
-	_ = d.save()                       // repeated later
+	_ = d.writeRecordAndReport()       // repeated later
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if err := os.Rename(from, d.path); err != nil {
@@ -199,16 +199,16 @@ func (u *Uploader) moveInto(list *[]*localDir, d *localDir, from string) error {
 	return nil
 }
 
-// dirName returns the name of an attempt's directory in unsent/ or cached/.
-func dirName(ref sweeps.AttemptRef) string {
+// attemptDirName returns the name of an attempt's directory in unsent/ or cached/.
+func attemptDirName(ref sweeps.AttemptRef) string {
 	return fmt.Sprintf("%s-%d-%d", url.PathEscape(string(ref.Sweep)), ref.Index, ref.Attempt)
 }
 
 // keepUnsent moves a checkpoint directory to unsent/. last is the attempt's snapshot, whose packed copy moves too; it may be nil.
 func (u *Uploader) keepUnsent(d *localDir, from string, last *snapshot) error {
-	d.path = filepath.Join(u.unsentDir(), dirName(d.Ref))
+	d.path = filepath.Join(u.unsentDir(), attemptDirName(d.Ref))
 	if fileio.IsDir(d.path) { // a coordinator that was restored from a backup repeats attempts
-		if err := u.moveAside(d.path); err != nil {
+		if err := u.renameUnsentDirAside(d.path); err != nil {
 			return err
 		}
 	}
@@ -217,7 +217,7 @@ func (u *Uploader) keepUnsent(d *localDir, from string, last *snapshot) error {
 			d.Packed, d.Complete = nil, false
 		}
 	}
-	if err := u.moveInto(&u.unsentDirs, d, from); err != nil {
+	if err := u.moveAndRegisterDir(&u.unsentDirs, d, from); err != nil {
 		return err
 	}
 	u.Log.Info("the coordinator does not have the files of an attempt, so they stay on this worker", "dir", d.path, "complete", d.Complete)
@@ -225,8 +225,8 @@ func (u *Uploader) keepUnsent(d *localDir, from string, last *snapshot) error {
 	return nil
 }
 
-// moveAside gives an unsent directory a name that no attempt has. It no longer counts as a checkpoint.
-func (u *Uploader) moveAside(path string) error {
+// renameUnsentDirAside gives an unsent directory a name that no attempt has. It no longer counts as a checkpoint.
+func (u *Uploader) renameUnsentDirAside(path string) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	i := slices.IndexFunc(u.unsentDirs, func(d *localDir) bool { return d.path == path })
@@ -271,8 +271,8 @@ func ParseAttemptName(name string) (ref sweeps.AttemptRef, ok bool) {
 // keepCached moves a checkpoint directory to the cache, where it replaces the trial's other one.
 func (u *Uploader) keepCached(d *localDir, from string) error {
 	u.evictCached(func(old *localDir, rank int) bool { return old.Ref.TrialKey == d.Ref.TrialKey || rank+1 >= u.CacheSize })
-	d.path = filepath.Join(u.cachedDir(), dirName(d.Ref))
-	return u.moveInto(&u.cachedDirs, d, from)
+	d.path = filepath.Join(u.cachedDir(), attemptDirName(d.Ref))
+	return u.moveAndRegisterDir(&u.cachedDirs, d, from)
 }
 
 // evictCached removes directories from the cache, and reports whether there were any. rank is 0 for the newest.
@@ -324,8 +324,8 @@ func RemoveCheckpoints(home string, id sweeps.SweepID) (err error) {
 	return err
 }
 
-// readUnsent returns the complete unsent directory that a report describes; nil if this machine does not have it.
-func readUnsent(u sweeps.UnsentCheckpoint) *localDir {
+// readUnsentDir returns the complete unsent directory that a report describes; nil if this machine does not have it.
+func readUnsentDir(u sweeps.UnsentCheckpoint) *localDir {
 	d := &localDir{path: u.Path}
 	if fileio.ReadJSON(d.path+recordSuffix, d) != nil || d.Ref != u.Ref || !d.Complete {
 		return nil
@@ -334,11 +334,11 @@ func readUnsent(u sweeps.UnsentCheckpoint) *localDir {
 }
 
 // HasUnsent reports whether this process can read an unsent checkpoint.
-func HasUnsent(u sweeps.UnsentCheckpoint) bool { return readUnsent(u) != nil }
+func HasUnsent(u sweeps.UnsentCheckpoint) bool { return readUnsentDir(u) != nil }
 
 // CopyUnsent copies an unsent checkpoint of this machine into the empty directory out.
 func CopyUnsent(ctx context.Context, u sweeps.UnsentCheckpoint, out string) error {
-	d := readUnsent(u)
+	d := readUnsentDir(u)
 	if d == nil {
 		return fmt.Errorf("%s: %w", u.Path, fs.ErrNotExist)
 	}

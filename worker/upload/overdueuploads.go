@@ -35,10 +35,10 @@ func (at *Attempt) trackUnsentWork(hasSaved bool) {
 	}
 	at.uploader.mu.Lock()
 	defer at.uploader.mu.Unlock()
-	if e := &at.unsentWork; hasSaved {
-		e.lastSave = time.Now()
-		e.activeFile = l.newestFile
-		e.since = cmp.Or(e.since, e.lastSave)
+	if work := &at.unsentWork; hasSaved {
+		work.lastSave = time.Now()
+		work.activeFile = l.newestFile
+		work.since = cmp.Or(work.since, work.lastSave)
 	}
 	if s.snapshot.isPending() || s.reader.Named {
 		at.unsentWork.activeFile = ""
@@ -76,22 +76,22 @@ func (u *Uploader) overdueUploads() (list []sweeps.UnsentCheckpoint) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	for at := range u.attempts {
-		e := &at.unsentWork
-		if at.checkpointNeed != needLatest || at.Task.ResumeDisabled || e.since.IsZero() || time.Since(e.since) < u.overdueAfter()+e.pause {
+		work := &at.unsentWork
+		if at.checkpointNeed != needLatest || at.Task.ResumeDisabled || work.since.IsZero() || time.Since(work.since) < u.overdueAfter()+work.pause {
 			continue
 		}
 		switch {
-		case e.reason != "": // already reported
-		case e.activeFile != "":
-			name, _ := filepath.Rel(at.CheckpointDir, e.activeFile) // it is in that directory
-			e.reason = fmt.Sprintf("the script keeps writing to %s, so no save is known to be complete", name)
+		case work.reason != "": // already reported
+		case work.activeFile != "":
+			name, _ := filepath.Rel(at.CheckpointDir, work.activeFile) // it is in that directory
+			work.reason = fmt.Sprintf("the script keeps writing to %s, so no save is known to be complete", name)
 		case at.failure != "":
-			e.reason = "the upload failed: " + at.failure
+			work.reason = "the upload failed: " + at.failure
 		default:
-			e.reason = "the upload is slow, or the coordinator is hard to reach"
+			work.reason = "the upload is slow, or the coordinator is hard to reach"
 		}
 		list = append(list, sweeps.UnsentCheckpoint{
-			Ref: at.Ref, Trial: at.TrialID, Worker: u.Worker, WorkerName: u.Name, Path: at.CheckpointDir, Temporary: u.Temporary, Running: true, Reason: e.reason,
+			Ref: at.Ref, Trial: at.TrialID, Worker: u.Worker, WorkerName: u.Name, Path: at.CheckpointDir, Temporary: u.Temporary, Running: true, Reason: work.reason,
 		})
 	}
 	return list

@@ -26,8 +26,8 @@ type resumedCurve struct {
 	newPoints       []exec.PlacedPoint // reported by the attempt
 }
 
-// curveOf returns the curve of a metric of the attempt, which has ended. It is empty if it cannot be read.
-func (at *Attempt) curveOf(metric string, r restoreRecord, read exec.Position) resumedCurve {
+// resumedCurveOf returns the curve of a metric of the attempt, which has ended. It is empty if it cannot be read.
+func (at *Attempt) resumedCurveOf(metric string, r restoreRecord, read exec.Position) resumedCurve {
 	end := at.currentMoment()
 	end.Step, end.Finished = noStep, true
 	before, err := at.Output.CurveAt(metric, exec.Moment{Report: r.Report, Step: math.MinInt64}, time.Time{})
@@ -102,7 +102,7 @@ func (at *Attempt) warnOfRestart(r restoreRecord, out sweeps.Outcome, read exec.
 	}
 	var curves []resumedCurve
 	for _, metric := range metrics {
-		curves = append(curves, at.curveOf(metric, r, read))
+		curves = append(curves, at.resumedCurveOf(metric, r, read))
 	}
 	epochs := trainingLength(numericParams(at.Params), "epoch")
 	isRemainder := func(c resumedCurve) bool {
@@ -142,7 +142,7 @@ func (at *Attempt) warnOfWrongLength(r restoreRecord, read exec.Position) {
 	if r.Inherited && at.Task.ContinuesTrials && read.Resumed.Line > 0 && read.Has(objective) && !read.Resumed.Joined[objective] {
 		at.warn(sweeps.WarnDiscontinuous, "has only the result of the shorter trial that it continued, because it reported no new "+objective, continueCountingHint)
 	}
-	c := at.curveOf(objective, r, read)
+	c := at.resumedCurveOf(objective, r, read)
 	if length, end := c.extraTrainingLength(params); length != "" {
 		at.warn(sweeps.WarnDiscontinuous,
 			fmt.Sprintf("may have trained longer than a plain run: after it resumed, it counted up to %.10g, although %s=%.10g", end, length, params[length]), continueCountingHint)

@@ -135,12 +135,12 @@ func (d *localDir) setCheckpoint(s *snapshot) {
 // that here; nil otherwise.
 func (at *Attempt) describeIfCacheable() *localDir {
 	last := at.checkpoints.snapshot
-	if last == nil || !at.mayResumeHere() || !at.isUnchanged(last) {
+	if last == nil || !at.mayResumeHere() || !at.filesMatchSnapshot(last) {
 		return nil
 	}
 	d := &localDir{Ref: at.Ref, Trial: at.TrialID, Size: at.checkpoints.scanner.listing.size, Digest: last.ckpt.Digest}
 	d.setCheckpoint(last)
-	if !hasRoom(at.uploader.Dir, 2*d.Size) {
+	if !hasDiskSpace(at.uploader.Dir, 2*d.Size) {
 		return nil
 	}
 	return d
@@ -150,7 +150,7 @@ func (at *Attempt) describeIfCacheable() *localDir {
 // sweep already shows it.
 func (at *Attempt) reportUnsent(ctx context.Context, d *localDir) {
 	u := at.uploader
-	d.path = filepath.Join(u.unsentDir(), dirName(at.Ref))
+	d.path = filepath.Join(u.unsentDir(), attemptDirName(at.Ref))
 	u.mu.Lock()
 	u.soonUnsent[at] = d
 	u.mu.Unlock()

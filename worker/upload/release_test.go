@@ -116,7 +116,7 @@ func TestForgottenAttemptKeepsItsCheckpointWithoutAnUpload(t *testing.T) {
 		t.Fatalf("%d uploads, and the report has %+v", f.uploads, rows)
 	}
 	f.order = sweeps.DispositionUpload
-	f.up.reconcile(t.Context(), true)
+	f.up.reportFilesAndApplyOrders(t.Context(), true)
 	if got := f.lastCheckpoint(); got.Value != 0.25 || got.Step != 3 {
 		t.Errorf("the late upload is %+v", got)
 	}

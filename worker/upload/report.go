@@ -35,9 +35,9 @@ func (u *Uploader) manageFiles(ctx context.Context) {
 	}
 	tick := time.NewTicker(max(min(u.CheckpointInterval, retryEvery), u.CheckpointPoll))
 	defer tick.Stop()
-	var last time.Time
-	again := false // the last round left work
-	stale := 0     // how many overdue uploads it reported
+	var lastReport time.Time
+	again := false    // the last round left work
+	overdueCount := 0 // how many overdue uploads it reported
 	for {
 		select {
 		case <-ctx.Done():
@@ -45,20 +45,20 @@ func (u *Uploader) manageFiles(ctx context.Context) {
 		case <-u.reportDue:
 		case <-tick.C:
 			u.evictCached(func(d *localDir, _ int) bool { return time.Since(d.Kept) > maxUnused })
-			if !again && len(u.overdueUploads()) == stale && (time.Since(last) < idleEvery || !u.holdsFiles()) {
+			if !again && len(u.overdueUploads()) == overdueCount && (time.Since(lastReport) < idleEvery || !u.holdsFiles()) {
 				continue
 			}
 		}
-		last = time.Now()
-		stale = len(u.overdueUploads())
-		again = u.reconcile(ctx, true)
+		lastReport = time.Now()
+		overdueCount = len(u.overdueUploads())
+		again = u.reportFilesAndApplyOrders(ctx, true)
 	}
 }
 
 // Finish sends a last report, after Run has returned and all attempts were released, so that a run leaves only the files that it needs.
 func (u *Uploader) Finish(ctx context.Context) {
 	if u.Transfer != nil && u.holdsFiles() {
-		u.reconcile(ctx, false)
+		u.reportFilesAndApplyOrders(ctx, false)
 	}
 	for _, d := range u.unsentDirs {
 		d.retrySnapshot.discardSharedCopy()
@@ -74,8 +74,8 @@ func (u *Uploader) holdsFiles() bool {
 	return len(u.unsentDirs)+len(u.cachedDirs)+u.reportedCount > 0
 }
 
-// reconcile reports the worker's files, and carries out the orders. It reports whether it should be repeated soon.
-func (u *Uploader) reconcile(ctx context.Context, upload bool) (again bool) {
+// reportFilesAndApplyOrders reports the worker's files, and carries out the orders. It reports whether it should be repeated soon.
+func (u *Uploader) reportFilesAndApplyOrders(ctx context.Context, upload bool) (again bool) {
 	dirs, orders, err := u.reportFiles(ctx)
 	if err != nil {
 		// Compatibility: needed for releases up to 1d76eb96.
@@ -89,7 +89,7 @@ func (u *Uploader) reconcile(ctx context.Context, upload bool) (again bool) {
 		uploaded := order == sweeps.DispositionUpload && upload && u.retryUpload(ctx, d)
 		switch {
 		case order == sweeps.DispositionDelete, uploaded:
-			u.dropUnsent(d)
+			u.deleteUnsentDir(d)
 			changed = true
 		case order == sweeps.DispositionUpload:
 			waiting = true
@@ -105,14 +105,14 @@ func (u *Uploader) reconcile(ctx context.Context, upload bool) (again bool) {
 func (u *Uploader) reportFiles(ctx context.Context) ([]*localDir, sweeps.FileOrders, error) {
 	u.reportMu.Lock() // a report must not overtake a newer one
 	defer u.reportMu.Unlock()
-	stale := u.overdueUploads()
+	overdue := u.overdueUploads()
 	u.mu.Lock()
 	r := sweeps.FileReport{Worker: u.Worker, Since: u.ordersSince}
 	u.unsentDirs = slices.DeleteFunc(u.unsentDirs, func(d *localDir) bool { return !fileio.IsDir(d.path) }) // a user may have moved or deleted it
 	dirs := slices.Clone(u.unsentDirs)
 	for _, d := range dirs {
 		if d.unsaved {
-			_ = d.save() // repeated later
+			_ = d.writeRecordAndReport() // repeated later
 		}
 		r.UnsentCheckpoints = append(r.UnsentCheckpoints, u.describeUnsent(d))
 	}
@@ -125,7 +125,7 @@ func (u *Uploader) reportFiles(ctx context.Context) ([]*localDir, sweeps.FileOrd
 		r.CachedSweeps = append(r.CachedSweeps, d.Ref.Sweep)
 	}
 	u.mu.Unlock()
-	r.UnsentCheckpoints = append(r.UnsentCheckpoints, stale...)
+	r.UnsentCheckpoints = append(r.UnsentCheckpoints, overdue...)
 	slices.Sort(r.CachedSweeps)
 	r.CachedSweeps = slices.Compact(r.CachedSweeps)
 
@@ -167,7 +167,7 @@ func (u *Uploader) retryUpload(ctx context.Context, d *localDir) (acknowledged b
 		return false
 	case err != nil:
 		refused = err.Error()
-		if isOutdated(err) || errors.Is(err, sweeps.ErrInvalid) { // a user has changed its files
+		if isCheckpointReplaced(err) || errors.Is(err, sweeps.ErrInvalid) { // a user has changed its files
 			d.retrySnapshot.discardSharedCopy()
 			d.retrySnapshot = nil
 		}
@@ -188,8 +188,8 @@ func (u *Uploader) snapshotOf(d *localDir) (*snapshot, error) {
 	return copied.snapshot()
 }
 
-// dropUnsent deletes an unsent directory that the coordinator has acknowledged or given up.
-func (u *Uploader) dropUnsent(d *localDir) {
+// deleteUnsentDir deletes an unsent directory that the coordinator has acknowledged or given up.
+func (u *Uploader) deleteUnsentDir(d *localDir) {
 	u.mu.Lock()
 	i := slices.Index(u.unsentDirs, d)
 	if i >= 0 {

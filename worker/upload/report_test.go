@@ -33,7 +33,7 @@ func TestUnsentDirectoryFollowsTheCoordinatorsOrder(t *testing.T) {
 			c.coordinator.blobs = f.blobs
 			f.fakeCoordinator = c.coordinator
 			f.startAgent("a")
-			again := f.up.reconcile(t.Context(), true)
+			again := f.up.reportFilesAndApplyOrders(t.Context(), true)
 			if fileio.IsDir(dir) != c.stays || (len(f.checkpoints) > 0) != c.uploaded || f.up.HoldsOnlyCopy(t.Context()) != c.awaits || again != c.again {
 				t.Errorf("stays %v, uploaded %d, awaits %v, again %v", fileio.IsDir(dir), len(f.checkpoints), f.up.HoldsOnlyCopy(t.Context()), again)
 			}
@@ -68,12 +68,12 @@ func TestArtifactDeletionIsOrderedOnlyOnce(t *testing.T) {
 	f.up.RemoveArtifacts = func(before map[sweeps.SweepID]time.Time) error { removed = before; return nil }
 	until := time.Unix(1000, 0)
 	f.orders = sweeps.FileOrders{Artifacts: map[sweeps.SweepID]time.Duration{"s": time.Hour}, LastDeletion: until}
-	f.up.reconcile(t.Context(), true)
+	f.up.reportFilesAndApplyOrders(t.Context(), true)
 	if len(removed) != 1 || time.Since(removed["s"]) < time.Hour {
 		t.Errorf("removed the artifacts before %v", removed)
 	}
 	f.startAgent("a")
-	f.up.reconcile(t.Context(), true)
+	f.up.reportFilesAndApplyOrders(t.Context(), true)
 	if got := f.reports[1].Since; !got.Equal(until) {
 		t.Errorf("the next agent asks for orders since %v, want %v", got, until)
 	}

@@ -66,7 +66,7 @@ func (at *Attempt) restore(ctx context.Context, start wire.Start) error {
 			at.Log.Info("resuming from an unsent checkpoint", "step", d.Step, "dir", d.path)
 			return at.recordRestore(s.ckpt, d.path)
 		}
-		isDamaged := isOutdated(err) || errors.Is(err, bundle.ErrCorrupt)
+		isDamaged := isCheckpointReplaced(err) || errors.Is(err, bundle.ErrCorrupt)
 		if !isDamaged || ctx.Err() != nil {
 			return err
 		}
@@ -128,7 +128,7 @@ func (u *Uploader) markIncomplete(path string) {
 	all := slices.Concat(u.unsentDirs, readLocalDirs(filepath.Dir(path))) // it may belong to another agent of the home
 	if i := slices.IndexFunc(all, func(d *localDir) bool { return d.path == path }); i >= 0 {
 		all[i].Complete = false
-		_ = all[i].save() // repeated later
+		_ = all[i].writeRecordAndReport() // repeated later
 	}
 	u.RequestReport()
 }
@@ -195,7 +195,7 @@ func (u *Uploader) makeRoom(size int64) error {
 
 // tryMakeRoom reports whether the disk has so many free bytes. It empties the cache if necessary.
 func (u *Uploader) tryMakeRoom(size int64) bool {
-	return hasRoom(u.Dir, size) || (u.EmptyCache() && hasRoom(u.Dir, size))
+	return hasDiskSpace(u.Dir, size) || (u.EmptyCache() && hasDiskSpace(u.Dir, size))
 }
 
 // clearRestored removes what a failed restore has left.

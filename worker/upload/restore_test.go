@@ -156,13 +156,13 @@ func TestInheritedValuesDoNotMakePausesRegular(t *testing.T) {
 	if at.readRestoreRecord().Report == 0 {
 		t.Fatal("the attempt has inherited no report")
 	}
-	at.recordPause() // the script has written its configuration
+	at.recordWritePause() // the script has written its configuration
 	f.report(at, `{"step":4,"loss":0.4}`)
-	if at.recordPause(); at.checkpoints.pattern.isRegular() {
+	if at.recordWritePause(); at.checkpoints.pattern.isRegular() {
 		t.Error("the pauses are regular after only one epoch of this attempt")
 	}
 	f.report(at, `{"step":5,"loss":0.3}`)
-	if at.recordPause(); !at.checkpoints.pattern.isRegular() {
+	if at.recordWritePause(); !at.checkpoints.pattern.isRegular() {
 		t.Error("the pauses are not regular after two epochs of this attempt")
 	}
 }

@@ -42,14 +42,14 @@ func (at *Attempt) recordRestore(from sweeps.Checkpoint, local string) error {
 	r := restoreRecord{Local: local, Inherited: from.Attempt == 0}
 	if at.Task.Trainer == "" && !at.IsLocalOnly {
 		r.Counters = savedCounters(lines)
-		before := protocol.Directory(lines)
-		if before != "" && before != at.CheckpointDir && at.Relocate != nil {
-			if err := at.Relocate(before); err != nil {
+		savedIn := protocol.Directory(lines)
+		if savedIn != "" && savedIn != at.CheckpointDir && at.Relocate != nil {
+			if err := at.Relocate(savedIn); err != nil {
 				return err
 			}
 		}
-		if before != at.CheckpointDir {
-			r.From = before
+		if savedIn != at.CheckpointDir {
+			r.From = savedIn
 		}
 	}
 	if !r.Inherited || at.Task.Trainer == "" { // a built-in trainer that continues another trial may count its steps from the beginning
@@ -60,7 +60,7 @@ func (at *Attempt) recordRestore(from sweeps.Checkpoint, local string) error {
 	}
 
 	r.Report = int64(len(lines))
-	r.Signature = at.list(at.CheckpointDir, func(_ string, info fs.FileInfo) {
+	r.Signature = at.summarizeFiles(at.CheckpointDir, func(_ string, info fs.FileInfo) {
 		r.Written = laterOf(r.Written, info.ModTime())
 		if !hasLogName(info.Name()) {
 			r.Largest = max(r.Largest, info.Size())

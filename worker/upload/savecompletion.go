@@ -34,10 +34,10 @@ func (at *Attempt) isSaveComplete(ended bool, written time.Time) bool {
 	if s.busySince.IsZero() {
 		s.busySince = time.Now()
 	}
-	complete := at.continuedAfter(written)
+	complete := at.keptWorkingAfter(written)
 	if ended {
-		// savedBeforeExit comes first, because it may warn.
-		complete = at.savedBeforeExit(written) || complete || at.reportedAfterAnnouncement(written)
+		// checkSaveEndedBeforeExit comes first, because it may warn.
+		complete = at.checkSaveEndedBeforeExit(written) || complete || at.reportedAfterAnnouncement(written)
 	} else if time.Since(written) > max(3*at.uploader.CheckpointInterval, minSilence) {
 		complete = true // a script may train without printing
 	}
@@ -48,8 +48,8 @@ func (at *Attempt) isSaveComplete(ended bool, written time.Time) bool {
 	return true
 }
 
-// continuedAfter reports whether the script has kept working for so long after a write that its save must have ended.
-func (at *Attempt) continuedAfter(written time.Time) bool {
+// keptWorkingAfter reports whether the script has kept working for so long after a write that its save must have ended.
+func (at *Attempt) keptWorkingAfter(written time.Time) bool {
 	s := &at.checkpoints
 	pause := at.uploader.CheckpointInterval
 	if time.Since(s.busySince) > 3*pause { // a script that saves so often also saves quickly
@@ -105,9 +105,9 @@ func (at *Attempt) lastOutputTime() time.Time {
 	return exec.LastWritten(at.Dir)
 }
 
-// savedBeforeExit reports whether the script of an ended attempt was stopped, and did not die in the middle of a save. It warns if the grace
+// checkSaveEndedBeforeExit reports whether the script of an ended attempt was stopped, and did not die in the middle of a save. It warns if the grace
 // period cut a save short. The exit code alone is no evidence, because the process that gets it may be a shell or a launcher.
-func (at *Attempt) savedBeforeExit(written time.Time) bool {
+func (at *Attempt) checkSaveEndedBeforeExit(written time.Time) bool {
 	const maxExitDelay = 250 * time.Millisecond // a process that does not handle SIGTERM is dead after this long
 	at.uploader.mu.Lock()
 	out := *at.outcome

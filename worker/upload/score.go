@@ -74,8 +74,8 @@ func (s *saveTracker) recordWrite(path string, state fileState, restored time.Ti
 	return s.lastSave
 }
 
-// lastSave returns when the model in a checkpoint was written. Logs and small files, such as results, may be written at any time.
-func (at *Attempt) lastSave(name string) saveTimes {
+// lastModelSaveTimes returns when the model in a checkpoint was written. Logs and small files, such as results, may be written at any time.
+func (at *Attempt) lastModelSaveTimes(name string) saveTimes {
 	files := at.checkpoints.scanner.files
 	if at.checkpoints.reader.Named { // the scanner follows only scripts that name nothing
 		files = map[string]fileState{}
@@ -121,15 +121,15 @@ func (at *Attempt) scoreOf(a *announcement, stated *exec.PlacedPoint) score {
 		return at.builtinScore(a, stated)
 	}
 	named := at.checkpoints.reader.Named
-	seen := at.objectiveTimeline()
+	timeline := at.objectiveTimeline()
 	if named && stated != nil && a.At.Step == stated.Step {
 		return score{value: stated.Value, step: stated.Step, pairing: sweeps.PairingReported, final: true}
 	}
-	saved := at.lastSave(a.Name)
+	saved := at.lastModelSaveTimes(a.Name)
 	if known, is := at.handedOverScore(saved); is {
 		return known
 	}
-	own, final := seen.valueForSave(saved, time.Now(), at.hasFinished())
+	paired, final := timeline.valueForSave(saved, time.Now(), at.hasFinished())
 	// Times tell nothing about a fast script, but if it names its checkpoints, its report has the order.
 	isStated := func(v timedValue) bool {
 		apart := v.maxTime.Sub(saved.end).Abs()
@@ -138,13 +138,13 @@ func (at *Attempt) scoreOf(a *announcement, stated *exec.PlacedPoint) score {
 		return isSimultaneous || isInSamePoll
 	}
 	switch {
-	case named && stated != nil && slices.ContainsFunc(seen.list, isStated):
+	case named && stated != nil && slices.ContainsFunc(timeline.list, isStated):
 		return score{value: stated.Value, step: stated.Step, final: true}
-	case own != nil:
-		at.pairedSave.Store(&pairedSave{saved.end, own.Value, own.Step, own.orderRelativeTo(saved)})
-		return score{value: own.Value, step: own.Step, pairing: own.orderRelativeTo(saved), final: true}
+	case paired != nil:
+		at.pairedSave.Store(&pairedSave{saved.end, paired.Value, paired.Step, paired.orderRelativeTo(saved)})
+		return score{value: paired.Value, step: paired.Step, pairing: paired.orderRelativeTo(saved), final: true}
 	}
-	return score{value: math.NaN(), unclear: stated != nil || len(seen.list) > 0, final: final}
+	return score{value: math.NaN(), unclear: stated != nil || len(timeline.list) > 0, final: final}
 }
 
 // pairedSave is the value that goes with the save at a time. Only an agent that has watched the attempt can find it.

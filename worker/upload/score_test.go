@@ -49,7 +49,7 @@ func (f *fixture) timeline(script string) *Attempt {
 		}
 		at.pollObjective(false)
 		at.scanCheckpointDir(true)
-		at.lastSave(".")
+		at.lastModelSaveTimes(".")
 	}
 	return at
 }

@@ -75,7 +75,7 @@ func (u *Uploader) manageShared(ctx context.Context) {
 				dir, _, _ := u.sharedState.location()
 				due = failed
 				if !due && dir != "" {
-					due = time.Since(last) > listEvery || u.sharedChanged()
+					due = time.Since(last) > listEvery || u.hasSharedDirChanged()
 				}
 			}
 		}
@@ -127,15 +127,15 @@ func (u *Uploader) probeSharedDir(mayCreate bool) (*sharedstore.Store, sharedsto
 	return store, r
 }
 
-func sameState(a, b sharedstore.Report) bool {
+func isSameSharedState(a, b sharedstore.Report) bool {
 	return a.Dir == b.Dir && a.Store == b.Store && a.Problem == b.Problem
 }
 
-func (u *Uploader) sharedChanged() bool {
+func (u *Uploader) hasSharedDirChanged() bool {
 	_, now := u.probeSharedDir(false)
 	u.sharedState.mu.Lock()
 	defer u.sharedState.mu.Unlock()
-	return !sameState(now, u.sharedState.lastReport)
+	return !isSameSharedState(now, u.sharedState.lastReport)
 }
 
 // reportShared reports the shared directory. It repeats that if the answer changes the worker's view, as the first answer does.
@@ -144,9 +144,9 @@ func (u *Uploader) reportShared(ctx context.Context) (store *sharedstore.Store, 
 	s.reportMu.Lock()
 	defer s.reportMu.Unlock()
 	for again := true; again; {
-		created := orders.MayCreate
+		mayCreate := orders.MayCreate
 		var r sharedstore.Report
-		store, r = u.probeSharedDir(created)
+		store, r = u.probeSharedDir(mayCreate)
 		if store != nil {
 			_, own, _ := s.location()
 			if files, err := store.List(own); err == nil {
@@ -172,7 +172,7 @@ func (u *Uploader) reportShared(ctx context.Context) (store *sharedstore.Store, 
 		if unsupported {
 			dir, store = "", nil
 		}
-		mayCreateNow := orders.MayCreate && !created
+		mayCreateNow := orders.MayCreate && !mayCreate
 		again = dir != "" && (dir != s.dir || orders.Namespace != s.namespace || mayCreateNow)
 		s.dir = dir
 		s.namespace = orders.Namespace
@@ -282,17 +282,17 @@ func (u *Uploader) sendThroughShared(ctx context.Context, ref sweeps.AttemptRef,
 				return false, "", err
 			}
 		}
-		var local error
+		var publishErr error
 		refused, err = u.SharedTransfer.ShareCheckpoint(ctx, u.Worker, ref, s.ckpt, s.sharedCopy.Store.ID, func(at sharedstore.Copy) error {
 			u.recordProgress()
-			local = s.sharedCopy.Publish(at)
-			return local
+			publishErr = s.sharedCopy.Publish(at)
+			return publishErr
 		})
-		if local == nil && !errors.Is(err, errors.ErrUnsupported) {
+		if publishErr == nil && !errors.Is(err, errors.ErrUnsupported) {
 			return true, refused, err
 		}
 		s.discardSharedCopy()
-		u.recordSharedWrite(local, 0)
+		u.recordSharedWrite(publishErr, 0)
 	}
 	return false, "", nil
 }
@@ -306,7 +306,7 @@ func (s *snapshot) discardSharedCopy() {
 
 // keepSharedCopyLocally makes sure that a snapshot on shared storage survives as an unsent directory, if the script has replaced its files.
 func (at *Attempt) keepSharedCopyLocally(s *snapshot) {
-	if !s.isPending() || s.sharedCopy == nil || s.file != "" || at.isUnchanged(s) {
+	if !s.isPending() || s.sharedCopy == nil || s.file != "" || at.filesMatchSnapshot(s) {
 		return
 	}
 	from, err := s.sharedCopy.Open()

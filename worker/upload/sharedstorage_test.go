@@ -74,7 +74,7 @@ func TestSnapshotOnSharedStorageNeedsNoLocalCopyAndSurvivesAsUnsent(t *testing.T
 		t.Errorf("the unsent model is %q, and the shared files are %v", model, f.sharedFiles())
 	}
 	c.err, f.order = nil, sweeps.DispositionUpload
-	f.up.reconcile(f.Context(), true)
+	f.up.reportFilesAndApplyOrders(f.Context(), true)
 	if len(c.recorded) != 1 || f.uploads > 0 || len(f.reported()) > 0 {
 		t.Errorf("shared %v, uploaded %d, unsent %v", c.recorded, f.uploads, f.reported())
 	}

@@ -66,8 +66,8 @@ func (s *snapshot) removeCopy() {
 	}
 }
 
-// isOutdated reports whether an error says that the script has replaced the checkpoint.
-func isOutdated(err error) bool {
+// isCheckpointReplaced reports whether an error says that the script has replaced the checkpoint.
+func isCheckpointReplaced(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, bundle.ErrChanged)
 }
 
@@ -89,11 +89,11 @@ func (at *Attempt) takeSnapshot(ctx context.Context, written time.Time, running 
 		s.failures = 0
 		return
 	}
-	level := at.Log.Warn
-	if isOutdated(err) || ctx.Err() != nil {
-		level = at.Log.Info
+	log := at.Log.Warn
+	if isCheckpointReplaced(err) || ctx.Err() != nil {
+		log = at.Log.Info
 	}
-	level("cannot pack a checkpoint, so it is not uploaded", "checkpoint", s.announcement.Name, "step", s.announcement.Step, "err", err)
+	log("cannot pack a checkpoint, so it is not uploaded", "checkpoint", s.announcement.Name, "step", s.announcement.Step, "err", err)
 	at.recordFailure(err.Error())
 	if running && errors.Is(err, fs.ErrNotExist) && s.reader.Named {
 		s.announcement = nil // the script has removed it, and announces another one
@@ -101,54 +101,54 @@ func (at *Attempt) takeSnapshot(ctx context.Context, written time.Time, running 
 }
 
 // newSnapshot lists a checkpoint, and builds its report.
-func (at *Attempt) newSnapshot(last *announcement, written time.Time) (*snapshot, error) {
+func (at *Attempt) newSnapshot(announced *announcement, written time.Time) (*snapshot, error) {
 	named := at.checkpoints.reader.Named
-	l := at.list(filepath.Join(at.CheckpointDir, last.Name), nil)
-	if !named && (!l.lastWrite.Equal(written) || l.savedSignature != at.checkpoints.scanner.listing.savedSignature) {
+	files := at.summarizeFiles(filepath.Join(at.CheckpointDir, announced.Name), nil)
+	if !named && (!files.lastWrite.Equal(written) || files.savedSignature != at.checkpoints.scanner.listing.savedSignature) {
 		return nil, bundle.ErrChanged
 	}
-	s := &snapshot{announcement: last, lastWrite: l.lastWrite, signature: l.signature, savedSignature: l.savedSignature, takenAt: time.Now()}
-	s.overwritten = named && !at.hasFinished() && at.wasOverwritten(l.lastWrite)
+	s := &snapshot{announcement: announced, lastWrite: files.lastWrite, signature: files.signature, savedSignature: files.savedSignature, takenAt: time.Now()}
+	s.overwritten = named && !at.hasFinished() && at.wasOverwritten(files.lastWrite)
 	var err error
-	if s.report, err = at.reportUpTo(last.At); err != nil {
+	if s.report, err = at.reportUpTo(announced.At); err != nil {
 		return nil, err
 	}
 
-	stated, err := at.objectiveAt(last.At, l.lastWrite)
+	stated, err := at.objectiveAt(announced.At, files.lastWrite)
 	if err != nil {
 		return nil, err
 	}
 	own := score{value: math.NaN()}
 	if !s.overwritten { // otherwise its value belongs to weights that are gone
-		own = at.scoreOf(last, stated)
+		own = at.scoreOf(announced, stated)
 	}
-	if last.At.Step == noStep {
+	if announced.At.Step == noStep {
 		if own.isKnown() {
-			last.Step = own.step
+			announced.Step = own.step
 		} else if stated != nil {
-			last.Step = stated.Step
+			announced.Step = stated.Step
 		}
-		last.Step = at.monotonicStep(last.Step)
+		announced.Step = at.monotonicStep(announced.Step)
 	}
-	s.ckpt = sweeps.Checkpoint{Step: last.Step, Value: own.value, ValuePairing: own.pairing, ValueAmbiguous: own.unclear}
+	s.ckpt = sweeps.Checkpoint{Step: announced.Step, Value: own.value, ValuePairing: own.pairing, ValueAmbiguous: own.unclear}
 
 	if s.overwritten {
-		if s.report, err = at.reportUntilNow(last); err != nil {
+		if s.report, err = at.reportUntilNow(announced); err != nil {
 			return nil, err
 		}
 	} else {
-		s.report = at.withLateLogs(s.report, last.At)
+		s.report = at.withLateLoggerValues(s.report, announced.At)
 	}
-	if s.report, err = at.withCounters(protocol.WithDirectory(s.report, cmp.Or(at.SavedIn, at.CheckpointDir)), last.At); err != nil {
+	if s.report, err = at.withCounters(protocol.WithDirectory(s.report, cmp.Or(at.SavedIn, at.CheckpointDir)), announced.At); err != nil {
 		return nil, err
 	}
-	s.report = at.withLengths(s.report)
+	s.report = at.withTrainingLengths(s.report)
 
-	if s.bundle, err = bundle.Open(at.CheckpointDir, last.Name, s.report, at.isLog); err != nil {
+	if s.bundle, err = bundle.Open(at.CheckpointDir, announced.Name, s.report, at.isLog); err != nil {
 		return nil, err
 	}
 	s.ckpt.Size, s.ckpt.Links = s.bundle.Size(), s.bundle.HasLinks()
-	isUnconfirmed := !named && !at.hasFinished() && !at.hasPointsAfter(last.At, announcementFile)
+	isUnconfirmed := !named && !at.hasFinished() && !at.hasPointsAfter(announced.At, announcementFile)
 	s.ckpt.Tentative = s.overwritten || isUnconfirmed
 	return s, nil
 }
@@ -181,7 +181,7 @@ func (at *Attempt) monotonicStep(step int64) int64 {
 // packSnapshot fixes the content of a running script's snapshot: it packs a copy, on shared storage or else here if there is room, and
 // computes the digest.
 func (at *Attempt) packSnapshot(ctx context.Context, s *snapshot) error {
-	if err := at.uploader.copyToShared(ctx, s); isOutdated(err) || ctx.Err() != nil {
+	if err := at.uploader.copyToShared(ctx, s); isCheckpointReplaced(err) || ctx.Err() != nil {
 		s.discardSharedCopy()
 		return errors.Join(err, ctx.Err())
 	}
@@ -189,7 +189,7 @@ func (at *Attempt) packSnapshot(ctx context.Context, s *snapshot) error {
 	packed := false
 	if s.sharedCopy == nil && at.uploader.tryMakeRoom(2*s.bundle.Size()) { // the script needs room for its next checkpoint, too
 		err := s.setDigest(s.bundle.Pack(ctx, part))
-		if isOutdated(err) || ctx.Err() != nil {
+		if isCheckpointReplaced(err) || ctx.Err() != nil {
 			return errors.Join(err, removeFile(part), ctx.Err())
 		}
 		packed = err == nil
@@ -200,7 +200,7 @@ func (at *Attempt) packSnapshot(ctx context.Context, s *snapshot) error {
 		}
 	}
 	// The bundle may have the next save, or a part of it. A named checkpoint may be removed once it is packed.
-	now := at.list(filepath.Join(at.CheckpointDir, s.Name), nil)
+	now := at.summarizeFiles(filepath.Join(at.CheckpointDir, s.Name), nil)
 	directoryChanged := !at.checkpoints.reader.Named && now.savedSignature != s.savedSignature
 	if now.lastWrite.After(s.lastWrite) || directoryChanged {
 		s.discardSharedCopy()
@@ -217,13 +217,13 @@ func (at *Attempt) packedFile() string {
 	return filepath.Join(at.uploader.packedDir(), filepath.Base(at.Dir)+packedSuffix)
 }
 
-// isUnchanged reports whether the script's files are still those of a snapshot.
-func (at *Attempt) isUnchanged(s *snapshot) bool {
-	return at.list(filepath.Join(at.CheckpointDir, s.Name), nil).signature == s.signature
+// filesMatchSnapshot reports whether the script's files are still those of a snapshot.
+func (at *Attempt) filesMatchSnapshot(s *snapshot) bool {
+	return at.summarizeFiles(filepath.Join(at.CheckpointDir, s.Name), nil).signature == s.signature
 }
 
-// hasRoom reports whether the disk of a directory has so many free bytes, or may have.
-func hasRoom(dir string, size int64) bool {
+// hasDiskSpace reports whether the disk of a directory has so many free bytes, or may have.
+func hasDiskSpace(dir string, size int64) bool {
 	free, _, known := fileio.DiskSpace(dir)
 	return !known || free >= size
 }
@@ -255,9 +255,9 @@ func (at *Attempt) withPrintedMetrics(report []byte, then exec.Moment) ([]byte, 
 	return printed.AddTo(report)
 }
 
-// withLateLogs adds the values of loggers that reached the report after a checkpoint was announced. Loggers are read with a delay, so
+// withLateLoggerValues adds the values of loggers that reached the report after a checkpoint was announced. Loggers are read with a delay, so
 // some of the values belong to the checkpoint. The others do no harm, because the next attempt replaces the steps that it repeats.
-func (at *Attempt) withLateLogs(lines []byte, then exec.Moment) []byte {
+func (at *Attempt) withLateLoggerValues(lines []byte, then exec.Moment) []byte {
 	report, err := os.ReadFile(exec.ReportFile(at.Dir))
 	if err != nil || int64(len(report)) < then.Report {
 		return lines

@@ -23,7 +23,7 @@ func TestPackedCopySurvivesTheNextSave(t *testing.T) {
 			f.end(at, sweeps.ClassSignal)
 			f.startAgent("a")
 			f.uploadErr, f.order = nil, sweeps.DispositionUpload
-			f.up.reconcile(t.Context(), true)
+			f.up.reportFilesAndApplyOrders(t.Context(), true)
 		} else {
 			f.uploadErr = nil
 			f.uploadDue(at)
@@ -160,7 +160,7 @@ func TestSaveAfterSIGTERMCountsUnlessItWasCutShort(t *testing.T) {
 		at.RecordSignal(signaled.Add(24 * time.Hour))
 		at.End(sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: c.exitCode}, true, false)
 		at.endTime = signaled.Add(c.ended)
-		if got := at.savedBeforeExit(signaled.Add(c.written)); got != c.want {
+		if got := at.checkSaveEndedBeforeExit(signaled.Add(c.written)); got != c.want {
 			t.Errorf("%s: complete is %v", c.name, got)
 		}
 	}

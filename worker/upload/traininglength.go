@@ -9,9 +9,9 @@ import (
 // A single value from a trial of one epoch may be the beginning of a curve, but one from a longer trial is a final evaluation; see
 // exec/singlevalues.go. Scripts do not always say how many epochs they train, so the length is taken from the parameters.
 
-// withLengths adds the trial's possible lengths to a checkpoint's report.
-func (at *Attempt) withLengths(lines []byte) []byte {
-	if lengths := at.possibleLengths(); len(lengths) > 0 && at.Task.Trainer == "" {
+// withTrainingLengths adds the trial's possible lengths to a checkpoint's report.
+func (at *Attempt) withTrainingLengths(lines []byte) []byte {
+	if lengths := at.possibleTrainingLengths(); len(lengths) > 0 && at.Task.Trainer == "" {
 		return protocol.WithLengths(lines, lengths)
 	}
 	return lines
@@ -25,7 +25,7 @@ func (at *Attempt) withContinuationMark(lines []byte, inherited bool) []byte {
 	}
 	// Of the parameters that have grown, the smallest counts epochs, and the others follow from it.
 	length := int64(0)
-	now := at.possibleLengths()
+	now := at.possibleTrainingLengths()
 	for name, before := range protocol.Lengths(lines) {
 		if n := now[name]; n > before && (length == 0 || n < length) {
 			length = n
@@ -34,8 +34,8 @@ func (at *Attempt) withContinuationMark(lines []byte, inherited bool) []byte {
 	return protocol.WithContinued(lines, length)
 }
 
-// possibleLengths returns the parameters that are positive integers.
-func (at *Attempt) possibleLengths() map[string]int64 {
+// possibleTrainingLengths returns the parameters that are positive integers.
+func (at *Attempt) possibleTrainingLengths() map[string]int64 {
 	lengths := map[string]int64{}
 	for _, leaf := range at.Params.Leaves() {
 		n, _ := leaf.Value.(int64)

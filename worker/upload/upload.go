@@ -85,7 +85,7 @@ func New(cfg Config) (*Uploader, error) {
 		attempts: map[*Attempt]bool{}, soonUnsent: map[*Attempt]*localDir{},
 	}
 	u.sharedState.reportDue = make(chan struct{}, 1)
-	return u, u.load()
+	return u, u.loadLocalDirs()
 }
 
 // Run uploads until ctx is done.
@@ -222,7 +222,7 @@ func (at *Attempt) End(out sweeps.Outcome, ran, untouched bool) {
 
 // IsDone reports whether the end of the attempt may be reported: it waits for no upload.
 func (at *Attempt) IsDone() bool {
-	checkpoint, artifacts := at.needs()
+	checkpoint, artifacts := at.uploadNeeds()
 	return checkpoint != needFinal && artifacts != needFinal
 }
 
@@ -256,8 +256,8 @@ func (at *Attempt) applyResend() {
 	at.resend = false
 }
 
-// beginSaving returns what is needed of the attempt's checkpoints, and makes Forget call cancel.
-func (at *Attempt) beginSaving(cancel context.CancelFunc) uploadNeed {
+// beginCheckpointUpload returns what is needed of the attempt's checkpoints, and makes Forget call cancel.
+func (at *Attempt) beginCheckpointUpload(cancel context.CancelFunc) uploadNeed {
 	at.uploader.mu.Lock()
 	defer at.uploader.mu.Unlock()
 	at.cancel = cancel
@@ -279,8 +279,8 @@ func (at *Attempt) updateState(change func()) {
 	}
 }
 
-// needs returns what is to be uploaded of the attempt.
-func (at *Attempt) needs() (checkpoint, artifacts uploadNeed) {
+// uploadNeeds returns what is to be uploaded of the attempt.
+func (at *Attempt) uploadNeeds() (checkpoint, artifacts uploadNeed) {
 	at.uploader.mu.Lock()
 	defer at.uploader.mu.Unlock()
 	return at.checkpointNeed, at.artifactNeed
@@ -296,8 +296,8 @@ func (u *Uploader) activeAttempts() []*Attempt {
 // quietScanInterval is the time between two polls at the directories of an attempt that has long printed nothing.
 const quietScanInterval = 5 * time.Second
 
-// isScanDue reports whether a running attempt's directory should be looked at, and then updates the time of the last poll.
-func (at *Attempt) isScanDue(lastScan *time.Time) bool {
+// claimScanIfDue reports whether a running attempt's directory should be looked at, and then updates the time of the last poll.
+func (at *Attempt) claimScanIfDue(lastScan *time.Time) bool {
 	now := time.Now()
 	if quiet, _ := at.Output.IsQuiet(now); quiet && now.Sub(*lastScan) < quietScanInterval {
 		return false

@@ -55,7 +55,7 @@ func (u *Uploader) watchValues(ctx context.Context) {
 		case <-tick.C:
 		}
 		for _, at := range u.activeAttempts() {
-			if need, _ := at.needs(); need == needLatest {
+			if need, _ := at.uploadNeeds(); need == needLatest {
 				at.pollObjective(false)
 			}
 		}
@@ -64,7 +64,7 @@ func (u *Uploader) watchValues(ctx context.Context) {
 
 // objectiveTimeline returns the values up to now.
 func (at *Attempt) objectiveTimeline() valueTimeline {
-	need, _ := at.needs()
+	need, _ := at.uploadNeeds()
 	return at.pollObjective(need == needFinal)
 }
 
@@ -115,7 +115,7 @@ func (at *Attempt) readValues(w *valueWatcher, now time.Time, ended bool) error 
 	if ended {
 		tail.Finish()
 	}
-	var seen timedValue // the last value; its count is 0 if there is nothing left to add
+	var latest timedValue // the last value; its count is 0 if there is nothing left to add
 	for {
 		b, err := tail.Read(1000)
 		if err != nil {
@@ -133,27 +133,27 @@ func (at *Attempt) readValues(w *valueWatcher, now time.Time, ended bool) error 
 			}
 			repeated = repeated || p.Anew
 			if repeated {
-				seen.count = 0
+				latest.count = 0
 				w.bestValue = math.NaN()
 			}
-			seen = timedValue{Point: p, count: seen.count + 1, improves: at.Task.Goal != "" && at.Task.Goal.Better(p.Value, w.bestValue)}
-			if seen.improves {
+			latest = timedValue{Point: p, count: latest.count + 1, improves: at.Task.Goal != "" && at.Task.Goal.Better(p.Value, w.bestValue)}
+			if latest.improves {
 				w.bestValue = p.Value
 			}
 			if logger != "" && p.Time.Before(now) { // it has the logger's time
-				w.add(timedValue{Point: p, minTime: p.Time, maxTime: p.Time, count: 1, improves: seen.improves, logged: true})
-				seen.count = 0
+				w.add(timedValue{Point: p, minTime: p.Time, maxTime: p.Time, count: 1, improves: latest.improves, logged: true})
+				latest.count = 0
 			}
 		}
 	}
 
-	if seen.count > 0 {
-		seen.maxTime = exec.LastWritten(at.Dir)
-		seen.minTime = w.lastPoll.Add(simultaneousWithin)
-		if seen.minTime.After(seen.maxTime) {
-			seen.minTime = seen.maxTime
+	if latest.count > 0 {
+		latest.maxTime = exec.LastWritten(at.Dir)
+		latest.minTime = w.lastPoll.Add(simultaneousWithin)
+		if latest.minTime.After(latest.maxTime) {
+			latest.minTime = latest.maxTime
 		}
-		w.add(seen)
+		w.add(latest)
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (at *Attempt) announceDirectory(ended bool) error {
 	}
 	at.checkpoints.announcedWrite = files.lastWrite
 	if !ended {
-		at.recordPause()
+		at.recordWritePause()
 	}
 	at.objectiveTimeline() // a value that is first seen after the announcement would get its time
 	return at.appendAnnouncement()
@@ -56,7 +56,7 @@ func (at *Attempt) appendAnnouncement() error {
 func (at *Attempt) trackWrites(written time.Time) {
 	if !written.Equal(at.checkpoints.saves.lastWrite) {
 		at.checkpoints.saves.lastWrite = written
-		at.lastSave(protocol.WholeFolder) // only a scan during a save shows when it began
+		at.lastModelSaveTimes(protocol.WholeFolder) // only a scan during a save shows when it began
 	}
 	pattern := &at.checkpoints.pattern
 	if pattern.lastIdle.IsZero() || time.Since(written) >= at.uploader.CheckpointInterval/10 {
@@ -81,15 +81,15 @@ type savePattern struct {
 func (r *savePattern) isRegular() bool { return r.regularPauses >= 2 && !r.irregular }
 
 // minPause returns how long the directory must be unchanged before it is announced.
-func (r *savePattern) minPause(every time.Duration) time.Duration {
+func (r *savePattern) minPause(checkpointInterval time.Duration) time.Duration {
 	if r.savesOften {
-		return every / 50
+		return checkpointInterval / 50
 	}
-	return every / 10
+	return checkpointInterval / 10
 }
 
-// recordPause records that the script has paused after writing to its directory.
-func (at *Attempt) recordPause() {
+// recordWritePause records that the script has paused after writing to its directory.
+func (at *Attempt) recordWritePause() {
 	pattern := &at.checkpoints.pattern
 	began := time.Now()
 	if pattern.irregular {

@@ -19,24 +19,24 @@ import (
 func (v *View) build(p Project) (err error) {
 	sources, needed := map[string]bool{}, map[string]bool{}
 	// A needed directory is a real one in the view, instead of a link.
-	need := func(dir string) {
+	needWithParents := func(dir string) {
 		for ; dir != "." && !needed[dir]; dir = path.Dir(dir) {
 			needed[dir] = true
 		}
 	}
 	for i, file := range p.Files {
-		name, in := v.nameOf(file)
-		if !in || isData(file) {
+		name, inRepository := v.nameOf(file)
+		if !inRepository || isData(file) {
 			continue
 		}
 		sources[name] = true
 		// A loader may lie in a dataset that is too large to mirror. Its data matters more than its own path.
 		if i == 0 || !command.IsDataName(path.Base(path.Dir(name))) || v.Outputs.Covers(name) {
-			need(path.Dir(name))
+			needWithParents(path.Dir(name))
 		}
 	}
 	for _, f := range p.EditedFiles {
-		need(path.Dir(path.Join(v.Work, f.Path)))
+		needWithParents(path.Dir(path.Join(v.Work, f.Path)))
 	}
 	if err := os.MkdirAll(v.Dir(), 0o755); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"swath/internal/fileio"
 )
 
-// duplicate creates a file or link like another one. share allows a hard link, which takes no time and no space.
-func (v *View) duplicate(from, to string, info fs.FileInfo, share bool) error {
+// linkOrCopy creates a file or link like another one. share allows a hard link, which takes no time and no space.
+func (v *View) linkOrCopy(from, to string, info fs.FileInfo, share bool) error {
 	if info.Mode()&fs.ModeSymlink != 0 {
 		return fileio.Symlink(v.portableTarget(from), to)
 	}
@@ -49,8 +49,8 @@ func copyAndStat(from, to string) (fs.FileInfo, error) {
 	return os.Lstat(to)
 }
 
-// renameNew gives a file or directory a path that must be unused. from may remain as a hard link.
-func renameNew(from, to string) error {
+// renameWithoutReplacing gives a file or directory a path that must be unused. from may remain as a hard link.
+func renameWithoutReplacing(from, to string) error {
 	if info, err := os.Lstat(from); err == nil && info.Mode().IsRegular() {
 		if err := os.Link(from, to); err == nil || errors.Is(err, fs.ErrExist) { // unlike a rename, this never replaces a file
 			return err

@@ -32,11 +32,11 @@ func (v *View) publish(dir, fallbackDir string) error {
 
 // publishOrKeep gives the project a file or directory, or else puts it into fallbackDir.
 func (v *View) publishOrKeep(name string, isDirectory bool, fallbackDir string) error {
-	merges := func() bool { return isDirectory && fileio.IsDir(v.inProject(name)) }
-	if !merges() && v.publishEntry(name, v.inProject(name)) == nil {
+	mustMerge := func() bool { return isDirectory && fileio.IsDir(v.inProject(name)) }
+	if !mustMerge() && v.publishEntry(name, v.inProject(name)) == nil {
 		return nil
 	}
-	if merges() { // another trial may have published it just now
+	if mustMerge() { // another trial may have published it just now
 		return v.publish(name, fallbackDir)
 	}
 	to := filepath.Join(fallbackDir, filepath.FromSlash(name))
@@ -52,7 +52,7 @@ func (v *View) publishEntry(name, to string) error {
 	staged := filepath.Join(filepath.Dir(to), ".swath-"+rand.Text())
 	defer func() { _ = fileio.RemoveTree(staged) }() // it has only duplicates
 	isEmpty := true
-	err := v.walk(name, func(dir string) bool { return !v.Outputs.Covers(dir) }, func(file string, info fs.FileInfo) error {
+	err := v.walkWrittenFiles(name, func(dir string) bool { return !v.Outputs.Covers(dir) }, func(file string, info fs.FileInfo) error {
 		if v.Outputs.Covers(file) {
 			return nil
 		}
@@ -61,17 +61,17 @@ func (v *View) publishEntry(name, to string) error {
 		if err := os.MkdirAll(filepath.Dir(target), 0o755); err != nil {
 			return err
 		}
-		return v.duplicate(v.inView(file), target, info, info.Size() > maxCopied)
+		return v.linkOrCopy(v.inView(file), target, info, info.Size() > maxCopied)
 	})
 	if err != nil || isEmpty {
 		return err
 	}
-	err = renameNew(staged, to)
+	err = renameWithoutReplacing(staged, to)
 	switch {
 	case !errors.Is(err, fs.ErrExist), fileio.IsDir(staged) && fileio.IsDir(to):
 		return err
 	case sameContent(staged, to):
 		return nil
 	}
-	return renameNew(staged, unusedPath(to+"."+v.Label))
+	return renameWithoutReplacing(staged, unusedPath(to+"."+v.Label))
 }

@@ -67,7 +67,7 @@ func (v *View) storeUntilStable(listed map[string]fs.FileInfo) error {
 func (v *View) listOutputs() (map[string]fs.FileInfo, error) {
 	outputs := map[string]fs.FileInfo{}
 	leadsToOutput := func(dir string) bool { return v.Outputs.Covers(dir) || v.Outputs.MayBeInside(dir) }
-	err := v.walk(".", leadsToOutput, func(name string, info fs.FileInfo) error {
+	err := v.walkWrittenFiles(".", leadsToOutput, func(name string, info fs.FileInfo) error {
 		if v.Outputs.Covers(name) {
 			outputs[name] = info
 		}
@@ -76,16 +76,16 @@ func (v *View) listOutputs() (map[string]fs.FileInfo, error) {
 	return outputs, err
 }
 
-func (v *View) storeListed(now map[string]fs.FileInfo) (err error) {
+func (v *View) storeListed(outputs map[string]fs.FileInfo) (err error) {
 	changed := false
 	for name, inStore := range v.Stored {
-		if now[name] == nil {
+		if outputs[name] == nil {
 			err = errors.Join(err, v.removeStoredOutput(inStore))
 			delete(v.Stored, name)
 			changed = true
 		}
 	}
-	for name, info := range now {
+	for name, info := range outputs {
 		if v.Stored[name] == "" {
 			inStore := strings.ReplaceAll("/"+relativeName(v.Dir(), v.inView(name)), "/..", "/"+parentName)
 			v.Stored[name] = relativeName(v.Store, unusedPath(filepath.Join(v.Store, filepath.FromSlash(inStore))))
@@ -114,7 +114,7 @@ func (v *View) storeFile(name string, info fs.FileInfo) error {
 		err = os.Remove(to)
 	}
 	if err == nil {
-		err = v.duplicate(from, to, info, true)
+		err = v.linkOrCopy(from, to, info, true)
 	}
 	if errors.Is(err, fs.ErrNotExist) { // the script has just removed it
 		return nil
@@ -150,8 +150,8 @@ func (v *View) nameOfStored(inStore string) string {
 	return path.Join(dir, inStore)
 }
 
-// restore puts the outputs of a restored checkpoint into the view.
-func (v *View) restore() error {
+// restoreOutputs puts the outputs of a restored checkpoint into the view.
+func (v *View) restoreOutputs() error {
 	return filepath.WalkDir(v.Store, func(file string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -170,6 +170,6 @@ func (v *View) restore() error {
 			return err
 		}
 		v.Stored[name] = inStore
-		return v.duplicate(file, v.inView(name), info, true)
+		return v.linkOrCopy(file, v.inView(name), info, true)
 	})
 }

@@ -105,7 +105,7 @@ func (v *View) create(dir string, p Project) (err error) {
 		return err
 	}
 	v.Hidden = v.hiddenSignature()
-	if err := v.restore(); err != nil {
+	if err := v.restoreOutputs(); err != nil {
 		return err
 	}
 	if err := v.writeConfigFiles(p.EditedFiles); err != nil { // last, because a checkpoint may have the config of a parent
@@ -210,15 +210,15 @@ func (s *state) nameOf(file string) (name string, inRepository bool) {
 
 // Written returns the paths of the files that the script has created in the view, including restored outputs.
 func (v *View) Written() (files []string) {
-	_ = v.walk(".", func(string) bool { return true }, func(name string, _ fs.FileInfo) error { // the script may be removing files
+	_ = v.walkWrittenFiles(".", func(string) bool { return true }, func(name string, _ fs.FileInfo) error { // the script may be removing files
 		files = append(files, v.inView(name))
 		return nil
 	})
 	return files
 }
 
-// walk visits the files and links below a name that are the script's own. enter selects the directories.
-func (v *View) walk(root string, enter func(dir string) bool, visit func(name string, info fs.FileInfo) error) error {
+// walkWrittenFiles visits the files and links below a name that are the script's own. enter selects the directories.
+func (v *View) walkWrittenFiles(root string, enter func(dir string) bool, visit func(name string, info fs.FileInfo) error) error {
 	return filepath.WalkDir(v.inView(root), func(file string, d fs.DirEntry, err error) error {
 		var info fs.FileInfo
 		if err == nil {

@@ -59,8 +59,8 @@ type template struct {
 // is a human-readable description of which, and why. Start does not wait for a template any more when hurry is closed.
 func (t *Templates) Start(path string, argv []string, attr *os.ProcAttr, hurry <-chan struct{}) (p *os.Process, how string, err error) {
 	why := "the command is not a Python interpreter with a script"
-	if options, program := splitPythonCommand(path, argv); program > 0 {
-		p, why = t.fork(path, argv, options, program, attr, hurry)
+	if optionsEnd, argsStart := splitPythonCommand(path, argv); argsStart > 0 {
+		p, why = t.fork(path, argv, optionsEnd, argsStart, attr, hurry)
 	}
 	if p != nil {
 		return p, "forked from a process with preloaded imports" + why, nil
@@ -70,12 +70,12 @@ func (t *Templates) Start(path string, argv []string, attr *os.ProcAttr, hurry <
 }
 
 // fork returns a fork that runs the command, or says why there is none. With a fork, the text is a remark to append, or empty.
-func (t *Templates) fork(path string, argv []string, options, program int, attr *os.ProcAttr, cancel <-chan struct{}) (*os.Process, string) {
-	key := strings.Join(append([]string{path, attr.Dir}, argv[:program]...), "\x00")
+func (t *Templates) fork(path string, argv []string, optionsEnd, argsStart int, attr *os.ProcAttr, cancel <-chan struct{}) (*os.Process, string) {
+	key := strings.Join(append([]string{path, attr.Dir}, argv[:argsStart]...), "\x00")
 	t.mu.Lock()
 	tmpl := t.byProgram[key]
 	if tmpl == nil || tmpl.needsReplacement() {
-		next, err := startTemplate(path, argv, options, attr)
+		next, err := startTemplate(path, argv, optionsEnd, attr)
 		if err != nil {
 			t.mu.Unlock()
 			return nil, err.Error()
@@ -146,7 +146,7 @@ func (t *template) hasExited() bool {
 
 // splitPythonCommand returns where the interpreter's options end in a command of Python, and where the program's arguments begin.
 // Both are 0 for another command. For "python -u train.py --lr 1", they are 2 and 3.
-func splitPythonCommand(path string, argv []string) (options, program int) {
+func splitPythonCommand(path string, argv []string) (optionsEnd, argsStart int) {
 	if name := path[strings.LastIndexByte(path, '/')+1:]; strings.Trim(strings.TrimPrefix(name, "python"), ".0123456789") != "" {
 		return 0, 0
 	}
@@ -172,7 +172,7 @@ func splitPythonCommand(path string, argv []string) (options, program int) {
 var bootstrapCode = fmt.Sprintf(`exec(compile(__import__("os").pread(4, %d, 0), "<swath>", "exec"))`, len(source))
 
 // startTemplate starts a template.
-func startTemplate(path string, argv []string, options int, attr *os.ProcAttr) (*template, error) {
+func startTemplate(path string, argv []string, optionsEnd int, attr *os.ProcAttr) (*template, error) {
 	ours, theirs, err := socketPair()
 	if err != nil {
 		return nil, err
@@ -201,10 +201,10 @@ func startTemplate(path string, argv []string, options int, attr *os.ProcAttr) (
 	env = slices.Clip(withSharedTempDir(env))
 	// The process shows other processes the trial's command and report file in the place of its own arguments and of a
 	// variable.
-	const longer, longest = 200, 4200 // bytes: how much longer another trial's command may be, and a path
-	words := slices.Concat(argv[:options], []string{"-c", bootstrapCode, strconv.Itoa(options)}, argv, []string{strings.Repeat("-", longer)})
+	const commandRoom, pathRoom = 200, 4200 // bytes: how much longer another trial's command may be, and a path
+	words := slices.Concat(argv[:optionsEnd], []string{"-c", bootstrapCode, strconv.Itoa(optionsEnd)}, argv, []string{strings.Repeat("-", commandRoom)})
 	p, err := os.StartProcess(path, words, &os.ProcAttr{
-		Dir: attr.Dir, Env: append(env, "SWATH_WARM_ROOM="+strings.Repeat("-", longest)), Files: []*os.File{files[0], files[1], files[2], theirs, files[3]}, Sys: attr.Sys,
+		Dir: attr.Dir, Env: append(env, "SWATH_WARM_ROOM="+strings.Repeat("-", pathRoom)), Files: []*os.File{files[0], files[1], files[2], theirs, files[3]}, Sys: attr.Sys,
 	})
 	if err != nil {
 		_ = ours.Close()
