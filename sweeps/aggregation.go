@@ -8,7 +8,7 @@ type Aggregation struct {
 	Last int
 }
 
-// AllValues is the Counting.Last of a mean over the whole series.
+// AllValues is the Aggregation.Last of a mean over the whole series.
 const AllValues = -1
 
 // UsesBestValue reports whether the best value counts.

@@ -37,6 +37,7 @@ func (a Artifact) IsReplacedModel() bool { return replacedModel().MatchString(a.
 // machine then links the file instead of storing a copy.
 const MinLinkedArtifact = 1 << 20
 
+// stepInName matches the word and the number in a name such as samples/epoch-12.png.
 var stepInName = lazyregexp.New(`(?i)(?:^|[^\pL\pN])(epoch|step|iteration|iter|ep)s?[-_= .]*([0-9]{1,18})`)
 
 // Step returns the number of the epoch or step that the artifact's name contains. unit says which of the two it is;
@@ -47,9 +48,10 @@ func (a Artifact) Step() (unit string, n int64) {
 		return "", 0
 	}
 	last := all[len(all)-1]
-	n, _ = strconv.ParseInt(last[2], 10, 64) // the pattern allows 18 digits, which fit
+	word, digits := last[1], last[2]
+	n, _ = strconv.ParseInt(digits, 10, 64) // the pattern allows 18 digits, which fit
 	unit = "step"
-	if strings.HasPrefix(strings.ToLower(last[1]), "ep") {
+	if strings.HasPrefix(strings.ToLower(word), "ep") {
 		unit = "epoch"
 	}
 	return unit, n
@@ -63,7 +65,8 @@ func (a Artifact) Series() string {
 		return a.Name
 	}
 	last := all[len(all)-1]
-	return a.Name[:last[4]] + "*" + a.Name[last[5]:]
+	digitsStart, digitsEnd := last[4], last[5]
+	return a.Name[:digitsStart] + "*" + a.Name[digitsEnd:]
 }
 
 // CompareArtifacts orders artifacts by trial, then by name in natural order: epoch-9 is before epoch-10.

@@ -7,6 +7,14 @@ import (
 	"time"
 )
 
+// This file finds the results that ran other code or data than the newest attempts did:
+//
+//  1. newFileHistory collects the paths whose digests vary, and drops those that trials write themselves.
+//  2. CompareCode goes back from the newest state. The first digest that it meets for a path is current, and a result with another is outdated.
+//  3. addStoppedTrials adds the trials that early stopping ended while an outdated result competed with them.
+//
+// Data has grown if it has only gained files, as a cache does. That does not count as a change.
+
 // CodeState is the code and data of an attempt, or of a project.
 type CodeState struct {
 	Use       StateUse
@@ -253,7 +261,8 @@ func (h *fileHistory) writtenByTrials(states []CodeState) (files, undecidedData 
 		}
 		isOutput := writers[file]+grown[file] == attempts && len(writes[file]) >= needed
 		mayBeOutput := h.isData[file] && isSeen[file] && writers[file] == attempts
-		if isOutput || writes[file][FileChange{Path: file, Digest: DigestOutput, DigestAfter: DigestOutput}] {
+		isMarkedByWorker := writes[file][FileChange{Path: file, Digest: DigestOutput, DigestAfter: DigestOutput}]
+		if isOutput || isMarkedByWorker {
 			files = append(files, file)
 		} else if mayBeOutput {
 			undecidedData = append(undecidedData, file)
@@ -280,7 +289,7 @@ func (h *fileHistory) changedSince(s CodeState) changedFiles {
 		end := h.originalDigest(cmp.Or(own[file].DigestAfter, start))
 		h.newestDigests[file] = cmp.Or(h.newestDigests[file], end)
 		switch {
-		case start == end && end == h.newestDigests[file]:
+		case start == end && end == h.newestDigests[file]: // unchanged
 		case h.isData[file]:
 			changed.data = append(changed.data, file)
 		default:

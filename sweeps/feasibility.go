@@ -19,7 +19,7 @@ func (list MetricConstraints) Check(values func(metric string) (last, low, high 
 		over := l.RelativeExcess(last)
 		c.Violation += max(0, over)
 		switch bit := ConstraintSet(1) << min(i, 63); {
-		case math.IsNaN(last):
+		case math.IsNaN(last): // not reported, so neither violated nor recovered
 		case over > 0:
 			c.Violated |= bit
 		case low < high && max(l.RelativeExcess(low), l.RelativeExcess(high)) > 0:

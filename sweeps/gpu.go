@@ -69,7 +69,7 @@ func (r Resources) GPUCount() int {
 func (r Resources) ShareOf(g GPU) GPUShare {
 	s := GPUShare{GPU: g.ID, Part: WholeGPU, Memory: g.Memory}
 	switch {
-	case r.GPUs >= 1, g.Exclusive:
+	case r.GPUs >= 1, g.Exclusive: // the whole device
 	case r.GPUs > 0:
 		s.Part = max(1, int(math.Round(r.GPUs*WholeGPU)))
 		s.Memory = r.GPUMemory
@@ -121,7 +121,8 @@ func (w Worker) MissingResources(needs Resources) (asked, has string) {
 	case !needs.WantsGPU():
 		return "", ""
 	}
-	fit, maxGPUMemory := needs.CountSuitableGPUs(w.GPUs), int64(0)
+	fit := needs.CountSuitableGPUs(w.GPUs)
+	maxGPUMemory := int64(0)
 	for _, g := range w.GPUs {
 		maxGPUMemory = max(maxGPUMemory, g.Memory)
 	}

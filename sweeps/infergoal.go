@@ -69,7 +69,8 @@ func LikelyObjective(metrics []string) (o Objective) {
 	}
 	order := func(a, b string) int { return cmp.Or(cmp.Compare(tieBreaker(a), tieBreaker(b)), strings.Compare(a, b)) }
 	for _, name := range slices.SortedFunc(slices.Values(metrics), order) {
-		goal, priority := InferGoal(name), -1
+		goal := InferGoal(name)
+		priority := -1
 		if goal == "" {
 			continue
 		}
@@ -85,7 +86,8 @@ func LikelyObjective(metrics []string) (o Objective) {
 			priority++
 		}
 		if priority > bestPriority {
-			bestPriority, o = priority, Objective{Name: name, Goal: goal}
+			bestPriority = priority
+			o = Objective{Name: name, Goal: goal}
 		}
 	}
 	return o

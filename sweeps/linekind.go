@@ -7,8 +7,11 @@ import (
 
 // A script may print its objective for training batches before it prints a validation score, or print it before it reports it. The better
 // values replace the others within a trial. What one trial has shown holds for its sweep, so that no other trial is pruned in the meantime.
+//
+// For example, once a trial has replaced its batch losses by a curve of validation losses, the batch losses of all trials stop counting.
+// A higher rank is a better kind of line.
 
-// ReportFileHint returns the fix for every doubt about the printed values of a metric. Its line also works in a plain run.
+// ReportFileHint returns the fix for any ambiguity in the printed values of a metric. Its line also works in a plain run.
 func ReportFileHint(metric string) string {
 	return fmt.Sprintf(`or report it: print(json.dumps({%q: value}), file=open(os.getenv("SWATH_REPORT", os.devnull), "a"))`, metric)
 }

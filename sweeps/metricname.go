@@ -32,8 +32,8 @@ var (
 		mixed dropout window dim layers length len`)
 	// measuredWords name quantities that have no usual goal.
 	measuredWords = strings.Fields("score mcc spearman spearmanr pearson pearsonr runtime time duration elapsed seconds second flos")
-	// summaryWords say that a value summarizes a run. They follow a quantity, as in reward_max, or else only the first ones apply.
-	summaryWords = strings.Fields("best final mean avg average std last max min")
+	// summaryWords say that a value summarizes a run. So do max and min, but only as the last word: reward_max, not max_reward.
+	summaryWords = strings.Fields("best final mean avg average std last")
 )
 
 // ClassifyName classifies the name of a column or of a printed number.
@@ -46,11 +46,13 @@ func ClassifyName(name string) NameEvidence {
 		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(list, word) })
 	}
 	isSplit := func(word string) bool { return datasplit.Of(word) != datasplit.None }
-	quantity, last := InferGoal(name) != "" || has(measuredWords), words[len(words)-1]
-	onSplit, summary := slices.ContainsFunc(words, isSplit), has(summaryWords[:len(summaryWords)-2]) || last == "max" || last == "min"
+	last := words[len(words)-1]
+	quantity := InferGoal(name) != "" || has(measuredWords)
+	onSplit := slices.ContainsFunc(words, isSplit)
+	summary := has(summaryWords) || last == "max" || last == "min"
 	switch section, _, isPath := strings.Cut(name, "/"); {
 	case isPath && isSplit(section), // loggers have such sections, and config files do not
-		slices.Contains(words, "per") && last == "second",
+		slices.Contains(words, "per") && last == "second", // samples_per_second
 		name == "global_step", words[0] == "best" && (last == "epoch" || last == "step"),
 		onSplit && InferGoal(last) != "" && !has([]string{"target", "lambda", "use"}): // val_batch_loss
 		return NamesMetric

@@ -68,7 +68,8 @@ func (t *Trial) CombinedOutcome() Outcome {
 	out := t.Machines[failed[0]].Outcome
 	var messages []string
 	for _, i := range failed {
-		worker, message := "worker "+t.Machines[i].Name, t.Machines[i].Outcome.Describe()
+		worker := "worker " + t.Machines[i].Name
+		message := t.Machines[i].Outcome.Describe()
 		if !strings.HasPrefix(message, worker+" ") {
 			message = worker + ": " + message
 		}

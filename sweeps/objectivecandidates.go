@@ -10,7 +10,7 @@ import (
 
 // ObjectiveCandidate is a number in the output of a sweep's trials that may be the objective.
 type ObjectiveCandidate struct {
-	Name  string // the full name of a value in a table or a document; such a reading has no line
+	Name  string // the full name of a value in a table or a document; such a candidate has no line
 	Read  string // the line in user-facing syntax: see [LinePattern]; empty for the values that the name finds
 	Last  bool   // the last value of a trial counts, not the best one
 	Mean  bool   // the mean of a trial's values counts
@@ -18,17 +18,17 @@ type ObjectiveCandidate struct {
 	Value float64
 	// Chance is how likely it is that this is the objective, from 0 to 1.
 	Chance   float64
-	Recorded bool // the values of this reading are those that are recorded
+	Recorded bool // the values of this candidate are those that are recorded
 	Curve    bool // they belong to the recorded curve, which keeps its winner until the user chooses
 }
 
 // ObjectiveCandidates are the candidates for an ambiguous objective, the likeliest first.
 type ObjectiveCandidates []ObjectiveCandidate
 
-// WithholdWinner reports whether there is no winner until the user chooses. A doubt about a recorded curve is only a warning.
+// WithholdWinner reports whether there is no winner until the user chooses. An ambiguity in a recorded curve is only a warning.
 func (list ObjectiveCandidates) WithholdWinner() bool { return len(list) > 0 && !list[0].Curve }
 
-// Rule returns the rule that records the reading as a metric.
+// Rule returns the rule that records the candidate as a metric.
 func (r ObjectiveCandidate) Rule(metric string) MetricRule {
 	if r.Read == "" {
 		return MetricRule{Name: metric, Last: r.Last, Confirmed: !r.Last}
@@ -36,7 +36,7 @@ func (r ObjectiveCandidate) Rule(metric string) MetricRule {
 	return MetricRule{Name: metric, Pattern: LinePattern(r.Read), Last: r.Last, Mean: r.Mean}
 }
 
-// SweepFileEntry returns what to add to the sweep file or to change in it, so that the reading is recorded as a metric.
+// SweepFileEntry returns what to add to the sweep file or to change in it, so that the candidate is recorded as a metric.
 func (r ObjectiveCandidate) SweepFileEntry(metric string) string {
 	if r.Name != "" {
 		return "set metric.name to " + QuoteIfNeeded(r.Name)
@@ -54,7 +54,7 @@ func (r ObjectiveCandidate) SweepFileEntry(metric string) string {
 	return fmt.Sprintf("metrics: [{name: %s, read: %s%s}]", QuoteIfNeeded(metric), QuoteIfNeeded(r.Read), counts)
 }
 
-// HintText says how to record the reading.
+// HintText says how to record the candidate.
 func (r ObjectiveCandidate) HintText(metric string) string {
 	if r.Name != "" {
 		return fmt.Sprintf("%s may be the value %q; hint: in the sweep file, %s", metric, r.Name, r.SweepFileEntry(metric))

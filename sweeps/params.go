@@ -305,7 +305,8 @@ func appendDecimal(b []byte, f float64) (out []byte, ok bool) {
 		return b, false
 	}
 	if n < 0 {
-		b, n = append(b, '-'), -n
+		b = append(b, '-')
+		n = -n
 	}
 	b = strconv.AppendInt(b, int64(n)/scale, 10)
 	decimals := int64(n) % scale

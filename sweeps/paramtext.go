@@ -51,7 +51,8 @@ func ValueText(v any, beside ...any) string {
 	isConfused := func(other any) bool {
 		g, ok := other.(float64)
 		if n, isInt := other.(int64); isInt {
-			g, ok = float64(n), true
+			g = float64(n)
+			ok = true
 		}
 		return ok && g != f && math.Abs(g-f) <= math.Abs(f)/1000 && roundToDigits(g, digits) == roundToDigits(f, digits)
 	}

@@ -51,7 +51,7 @@ func ParetoFronts(costs [][]float64, maxFronts int) [][]int {
 }
 
 // isDominated reports whether a point of the front dominates c. The points of the front must be in the order in which
-// Fronts sorts them.
+// ParetoFronts sorts them.
 func isDominated(costs [][]float64, front []int, c []float64) bool {
 	for k := len(front) - 1; k >= 0; k-- {
 		if other := costs[front[k]]; weaklyDominates(other, c) && !slices.Equal(other, c) {

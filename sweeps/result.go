@@ -52,6 +52,8 @@ func (r ResultRule) Apply(metrics map[string]Summary, read func(metric string) (
 		}
 		return nil
 	}
+
+	// At most one objective is a curve. Its best step changes only if a constrained metric is a curve, too, and the trial ends feasible.
 	changing := slices.DeleteFunc(slices.Clone(r.MetricConstraints), func(l MetricConstraint) bool { return !isCurve(l.Metric) || !r.Aggregations[l.Metric].UsesBestValue() })
 	if len(curves) == 0 || len(changing) == 0 || r.MetricConstraints.Violation((&Trial{Metrics: metrics}).LastValue) > 0 {
 		return nil
@@ -109,7 +111,8 @@ func bestFeasible(objective Objective, limits MetricConstraints, points []Point)
 			continue
 		}
 		if limits.Violation(value) == 0 && objective.Goal.Better(value(objective.Name), best) {
-			best, step = value(objective.Name), p.Step
+			best = value(objective.Name)
+			step = p.Step
 		}
 		delete(latest, objective.Name)
 	}

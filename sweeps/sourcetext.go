@@ -86,7 +86,8 @@ func (s SourceText) WithoutText() SourceText {
 func (s SourceText) Check() error {
 	size, names := 0, 0
 	for _, f := range s.Files {
-		size, names = size+len(f.Text), names+len(f.Path)+len(f.Digest)+len(f.Stamp)+1
+		size += len(f.Text)
+		names += len(f.Path) + len(f.Digest) + len(f.Stamp) + 1
 	}
 	if max(size, names) > MaxSourceText {
 		return fmt.Errorf("%w: the source text is larger than %d MiB", ErrInvalid, MaxSourceText>>20)
@@ -128,7 +129,8 @@ func (s SourceText) Apply(changes []FileChange, texts SourceText) SourceText {
 	for _, c := range changes {
 		i := slices.IndexFunc(s.Files, func(f SourceFile) bool { return f.Path == c.Path && f.Role != FileOutside })
 		if i < 0 {
-			i, s.Files = len(s.Files), append(s.Files, SourceFile{Path: c.Path, Role: FileOfProject})
+			i = len(s.Files)
+			s.Files = append(s.Files, SourceFile{Path: c.Path, Role: FileOfProject})
 		}
 		if j := slices.IndexFunc(texts.Files, func(f SourceFile) bool { return f.Path == c.Path && f.Digest == c.Digest }); j >= 0 {
 			s.Files[i] = texts.Files[j]
@@ -158,7 +160,7 @@ func DifferentFiles(a, b SourceText) (pairs [][2]SourceFile) {
 		pair := byPath[path]
 		f := cmp.Or(pair[1], pair[0])
 		counts := f.Role != FileOfSnapshot || f.Tracked
-		if pair[0].Path != pair[1].Path {
+		if pair[0].Path != pair[1].Path { // added or removed
 			changesVersion := f.InVersion() && !SameCode(a.Version, b.Version)
 			isTrackedSource := areComplete && f.Tracked && f.Role == FileOfProject
 			counts = changesVersion || isTrackedSource

@@ -38,13 +38,18 @@ func BlankTruncationNotes(text []byte) Omission {
 		}
 		return len(text)
 	}
-	start, next := bytes.LastIndexAny(text[:at], "\r\n")+1, lineAfter(at+1)
-	end, omission := lineAfter(next), OmitsLines
+
+	// Three lines are blanked: the one that the note has cut, the note, and the next, which is a heading or the rest of another cut line.
+	start := bytes.LastIndexAny(text[:at], "\r\n") + 1
+	next := lineAfter(at + 1)
+	end := lineAfter(next)
+	omission := OmitsLines
 	switch string(text[next:end]) {
 	case SampleHeading(false):
 		omission = OmitsBars
 		fallthrough
 	case SampleHeading(true): // the sample completes the line that the note has cut
+		// So the cut line is kept: it moves up to the sample.
 		end -= copy(text[end-(at-start):], text[start:at])
 	}
 	copy(text[start:end], append(bytes.Repeat([]byte(" "), end-start-1), '\r'))

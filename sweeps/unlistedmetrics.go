@@ -51,7 +51,8 @@ func ThinEvenly(points []Point, step int64) (kept []Point) {
 	const parts = MaxUnlistedPoints - 4
 	for i, p := range points {
 		isNearSelected := selected-1 <= i && i <= selected+1
-		if i == 0 || isNearSelected || i == n-1 || i*parts/n != (i-1)*parts/n {
+		startsPart := i*parts/n != (i-1)*parts/n
+		if i == 0 || isNearSelected || i == n-1 || startsPart {
 			kept = append(kept, p)
 		}
 	}
@@ -109,9 +110,9 @@ func ValueAt(curve iter.Seq[Point], objective Span, step int64) (at Point, ok bo
 	switch {
 	case own.Count <= 1 || objective.Count <= 1:
 		return last, own.Count > 0
-	case float64(own.Last-objective.Last) > objective.meanStepGap():
+	case float64(own.Last-objective.Last) > objective.meanStepGap(): // the metric runs far beyond the objective, so it counts something else
 		return at, false
-	case float64(objective.Last-own.Last) > own.meanStepGap():
+	case float64(objective.Last-own.Last) > own.meanStepGap(): // the metric ends early
 		return at, own.Last == step // the script evaluates only when the objective improves
 	}
 	return at, ok && float64(step-at.Step) <= 2*own.meanStepGap()

@@ -66,7 +66,8 @@ const (
 
 // Add adds a warning, and reports whether the list has changed. A trial has at most one warning of each kind.
 func (l *Warnings) Add(w Warning) bool {
-	sameKind, mergeAt := 0, -1
+	sameKind := 0
+	mergeAt := -1 // the warning that the trial joins: one with the same problem, or else the last that its kind may have
 	for i, other := range *l {
 		if other.Kind != w.Kind {
 			continue
@@ -119,7 +120,7 @@ func (l Warnings) WithTrialIndices(index func(int64) (int64, bool)) (list Warnin
 			}
 		}
 		switch {
-		case w.Trial == WholeSweep:
+		case w.Trial == WholeSweep: // it is copied as it is
 		case len(trials) > 0:
 			w.Trial, w.Others = trials[0], trials[1:]
 		case w.Truncated || w.Kind.Info().sampled: // it may be about trials that it does not name

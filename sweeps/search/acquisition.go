@@ -55,7 +55,8 @@ func (g *gaussianProcess) logExpectedImprovementGradient(x, gradient []float64) 
 	byMean, byDeviation := -z+2/-z, z*z+3 // the limits for small z
 	if z > -5 {
 		h := normalPDF(z) + z*normalCDF(z)
-		byMean, byDeviation = normalCDF(z)/h, normalPDF(z)/h
+		byMean = normalCDF(z) / h
+		byDeviation = normalPDF(z) / h
 	}
 	byMean /= deviation
 	byDeviation /= deviation
@@ -105,7 +106,7 @@ func (g *gaussianProcess) maximizeImprovement(closed unavailablePoints, r *rand.
 	means := make([]float64, len(g.results))
 	for i := range means {
 		means[i], _ = g.predict(g.featuresAtTargetBudget(i))
-		means[i] += 1e6 * min(g.results[i].violation(), 1e6) // points that break a limit come last
+		means[i] += 1e6 * min(g.results[i].violation(), 1e6) // points that violate a constraint come last
 	}
 	known := sortedIndices(means)[:min(len(means), 5)]
 

@@ -52,7 +52,7 @@ func (a ASHA) guardPromotion(runs []Run, rungs []rungRuns, isPromoted []bool) (D
 	}
 	top := a.Rungs - 1
 	audits := a.auditedLineages(runs)
-	values := map[[2]int]float64{} // by line and rung
+	values := map[[2]int]float64{} // by lineage and rung
 	for _, r := range runs {
 		values[[2]int{r.First, r.Rung}] = r.Value
 	}
@@ -85,7 +85,8 @@ func (a ASHA) guardPromotion(runs []Run, rungs []rungRuns, isPromoted []bool) (D
 // auditedLineages returns the lineages that are trained to the end, by their first run. The choice depends only on the runs that began
 // before a lineage, so it never changes.
 func (a ASHA) auditedLineages(runs []Run) map[int]bool {
-	audits, spent := map[int]bool{}, 0.0
+	audits := map[int]bool{}
+	spent := 0.0
 	full := a.Guard[a.Rungs-1]
 	for i, r := range runs {
 		if r.First == i && i >= DefaultInitialPoints && float64(len(audits))*full <= auditShare*spent {

@@ -43,7 +43,8 @@ func CMAES(s Space, h History, seed uint64) Proposal {
 			break
 		}
 	}
-	r, closed := newRand(seed, number, 'c'), h.unavailablePoints(s)
+	r := newRand(seed, number, 'c')
+	closed := h.unavailablePoints(s)
 	for range candidateDraws {
 		if p := c.draw(r); !closed.has(p) {
 			return Proposal{Point: p, Reason: "sampled from the distribution that CMA-ES fitted to the better results"}
@@ -102,7 +103,8 @@ func (c *cmaDistribution) update(results []Result, values []float64) bool {
 		floats.AddScaled(move, w, steps[i])
 	}
 	// The names of the constants are those of the paper.
-	dims, mu := float64(n), 1/floats.Dot(weights, weights)
+	dims := float64(n)
+	mu := 1 / floats.Dot(weights, weights)
 	cc, cs := (4+mu/dims)/(dims+4+2*mu/dims), (mu+2)/(dims+mu+5)
 	c1 := 2 / ((dims+1.3)*(dims+1.3) + mu)
 	cmu := min(1-c1, 2*(mu-2+1/mu)/((dims+2)*(dims+2)+mu))

@@ -150,16 +150,18 @@ func (s comparison) rank() int {
 
 // isBehind reports whether a trial with this value at a position is behind a rule's threshold. threshold computes that from sorted
 // values, and returns infinity if they are too few.
-func (p *Pruner) isBehind(t *trialCurve, at position, own float64, threshold func(values []float64) float64) (comparison, bool) {
+func (p *Pruner) isBehind(t *trialCurve, at position, value float64, threshold func(values []float64) float64) (comparison, bool) {
 	if math.IsInf(at.step, -1) { // see [epochPosition.progress]
 		return comparison{}, false
 	}
-	own, ready := p.meanOfSeeds(t, at, own)
+	own, ready := p.meanOfSeeds(t, at, value)
 	s := comparison{trialValue: own, values: p.valuesAt(at)}
 	s.threshold = threshold(s.values)
 	if !ready || own <= s.threshold {
 		return s, false
 	}
+
+	// Compare again, without the trials that are ahead but could not replace this one.
 	if len(p.criteria.MetricConstraints)+len(p.criteria.Goals) > 0 {
 		isCompetitor := p.competitorFilter(t)
 		s.values = nil

@@ -11,7 +11,7 @@ import (
 // limits rank before the others, and the others by how far they break them (Deb 2000). The Gaussian process has a model of
 // each limit, and multiplies the expected improvement with the probability that a point keeps them (Gardner et al. 2014).
 
-// violation says how far a result breaks the limits; 0 if it keeps them.
+// violation says how far a result violates the constraints; 0 if it satisfies them.
 func (r Result) violation() (sum float64) {
 	for _, over := range r.ConstraintExcess {
 		if math.IsNaN(over) {
@@ -22,7 +22,7 @@ func (r Result) violation() (sum float64) {
 	return sum
 }
 
-// penalizedValues returns finite values by which results sort. Results that break a limit have the largest values.
+// penalizedValues returns finite values by which results sort. Results that violate a constraint have the largest values.
 func penalizedValues(results []Result) []float64 {
 	values, _ := imputeDiverged(results)
 	var broken []int
@@ -68,7 +68,7 @@ func (g *gaussianProcess) fitConstraints(h History) {
 	if len(g.constraintModels) == 0 { // no trial has reported a metric
 		return
 	}
-	// The improvement is over the best result that keeps the limits, or over the worst one if none does.
+	// The improvement is over the best result that satisfies the constraints, or over the worst one if none does.
 	g.best = math.Inf(1)
 	worst := math.Inf(-1)
 	for i, r := range g.results {
@@ -114,7 +114,7 @@ func (g *gaussianProcess) interpolateScale(v float64, from, to func(result int) 
 	return to(low) + slope*(v-from(low))
 }
 
-// logFeasibility is the logarithm of the probability that a point keeps the limits. It adds the gradient with respect to the numbers
+// logFeasibility is the logarithm of the probability that a point satisfies the constraints. It adds the gradient with respect to the numbers
 // among the features, unless gradient is nil.
 func (g *gaussianProcess) logFeasibility(x, gradient []float64) (sum float64) {
 	const step = 1e-5

@@ -26,7 +26,8 @@ func (e *epochTable) add(epoch, step float64) {
 		e.epochs = slices.Insert(e.epochs, i, epochSteps{epoch, step, step})
 	}
 	own := &e.epochs[i]
-	own.first, own.last = min(own.first, step), max(own.last, step)
+	own.first = min(own.first, step)
+	own.last = max(own.last, step)
 	// At equal steps, one script may already count the next epoch.
 	overlapsEarlier := i > 0 && e.epochs[i-1].last > step
 	overlapsLater := i+1 < len(e.epochs) && e.epochs[i+1].first < step
@@ -64,6 +65,7 @@ func (e epochPosition) progress() float64 {
 	if e.perEpoch == nil || *e.perEpoch == 0 {
 		return math.Inf(-1)
 	}
+	// One is subtracted for the offset in e.epoch, and one to get to the epoch's start.
 	return e.epoch - 2 + min(float64(e.number)/float64(*e.perEpoch), 1)
 }
 

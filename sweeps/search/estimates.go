@@ -12,7 +12,8 @@ import (
 
 // MeanResult returns the mean result of a point that ran several times. Every run must satisfy the constraints, so of those the worst counts.
 func MeanResult(point Point, results []Result) Result {
-	m, n := Result{Point: point, Costs: make([]float64, len(results[0].Costs)), ConstraintExcess: slices.Clone(results[0].ConstraintExcess)}, float64(len(results))
+	m := Result{Point: point, Costs: make([]float64, len(results[0].Costs)), ConstraintExcess: slices.Clone(results[0].ConstraintExcess)}
+	n := float64(len(results))
 	for _, r := range results {
 		m.Value += r.Value / n
 		for i, cost := range r.Costs {
@@ -38,7 +39,7 @@ func (h History) WithEstimates(s Space, groups [][]Result) History {
 	var estimates []Result
 	for _, group := range groups {
 		var open []Result
-		var pairs [][2][]float64
+		var pairs [][2][]float64 // an estimate and the result at its point, both flattened
 		for _, estimate := range s.averageDuplicates(group) {
 			if r, has := measured[s.keyWithBudget(estimate.Point)]; has {
 				pairs = append(pairs, [2][]float64{estimate.flatten(), r.flatten()})
@@ -47,7 +48,8 @@ func (h History) WithEstimates(s Space, groups [][]Result) History {
 			}
 		}
 		for _, estimate := range open {
-			v, goals := estimate.flatten(), len(estimate.Costs)
+			v := estimate.flatten()
+			goals := len(estimate.Costs)
 			for i := range v {
 				v[i] += meanDifference(pairs, i)
 			}
@@ -117,7 +119,8 @@ func (h History) NextEstimate(s Space, groups [][]Result, limit int) Point {
 	if len(best) == 0 {
 		return nil
 	}
-	closed, offered := h.unavailablePoints(s), map[string]bool{}
+	closed := h.unavailablePoints(s)
+	offered := map[string]bool{}
 	for rank := range limit {
 		for _, list := range best {
 			if rank >= len(list) || len(offered) == limit {

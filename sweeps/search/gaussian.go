@@ -7,6 +7,12 @@ import (
 	"gonum.org/v1/gonum/floats"
 )
 
+// For a space of D dimensions, a slice of hyperparameters has:
+//
+//	[0, D)       the logarithm of each dimension's length
+//	D            the logarithm of the noise variance
+//	[D+1, 3D+1)  optionally, two parameters of each dimension's input warp
+
 // gaussianProcess is a Gaussian process: a model that predicts the mean and the uncertainty of the value at any point. The
 // value is the sum of a parabola in each number and of a remainder. Around its best point a loss is nearly parabolic,
 // so few results show where that point is. The kernel of the remainder is Matérn 5/2 with a length for each
@@ -26,7 +32,7 @@ type gaussianProcess struct {
 	kernelSlopes     []float64         // for each pair of points, how fast the covariance falls; see matern
 	terms            [][]float64       // of the parabolas, for each point; see quadraticTerms
 	best             float64           // the lowest mean at a known point
-	constraintModels []constraintModel // models of the limits
+	constraintModels []constraintModel // models of the metric constraints
 
 	covariances, covarianceSlopes, solution, queryTerms, warpedQuery []float64 // scratch of predict
 }
@@ -143,7 +149,8 @@ func fitGaussianProcess(s Space, h History) (*gaussianProcess, bool) {
 	}
 	g := &gaussianProcess{space: s}
 	for _, i := range order {
-		g.results, g.values = append(g.results, h.Results[i]), append(g.values, values[i])
+		g.results = append(g.results, h.Results[i])
+		g.values = append(g.values, values[i])
 		g.points = append(g.points, s.features(h.Results[i].Point))
 	}
 	subset := &gaussianProcess{space: s, points: subsampleEvenly(g.points, maxFitResults), values: subsampleEvenly(g.values, maxFitResults)}
@@ -161,7 +168,8 @@ func fitGaussianProcess(s Space, h History) (*gaussianProcess, bool) {
 			features[i] = s.featuresAtTargetBudget(p)
 			means[i], _ = g.predict(features[i])
 		}
-		g.points, g.values = append(g.points, features...), append(g.values, means...)
+		g.points = append(g.points, features...)
+		g.values = append(g.values, means...)
 		if !g.setHyperparameters(hyperparameters) {
 			return nil, false
 		}
@@ -227,12 +235,13 @@ func (g *gaussianProcess) setHyperparameters(hyperparameters []float64) bool {
 			g.choice[d] = g.space[d].Choices > 0
 		}
 		for len(g.warpedPoints) < n {
-			g.warpedPoints, g.terms = append(g.warpedPoints, make([]float64, dims)), append(g.terms, make([]float64, 2*dims))
+			g.warpedPoints = append(g.warpedPoints, make([]float64, dims))
+			g.terms = append(g.terms, make([]float64, 2*dims))
 		}
 	}
 	for d := range g.weight {
 		g.weight[d] = math.Exp(-2 * hyperparameters[d])
-		g.warps[d] = (inputWarp{})
+		g.warps[d] = inputWarp{}
 		if len(hyperparameters) > dims+1 {
 			g.warps[d] = newInputWarp(hyperparameters[dims+1+2*d], hyperparameters[dims+2+2*d])
 		}
@@ -272,7 +281,8 @@ func (g *gaussianProcess) negativeLogPosterior(hyperparameters, gradient []float
 		value += 0.5*g.values[i]*g.alpha[i] + math.Log(g.chol[i*n+i])
 	}
 	// slopes has the derivative by each covariance, and falls the part of it that goes through the distances.
-	slopes, pair := invertFromCholesky(g.chol, n), 0
+	slopes := invertFromCholesky(g.chol, n)
+	pair := 0
 	falls := make([]float64, n*n)
 	for i := range n {
 		for j := range i {

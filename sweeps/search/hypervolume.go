@@ -40,7 +40,8 @@ func newImprovementRegion(points [][]float64, reference []float64) *improvementR
 
 // splitIntoBoxes returns the region that a front leaves, or nil if it has too many boxes.
 func splitIntoBoxes(front [][]float64, reference []float64) *improvementRegion {
-	g, whole := &improvementRegion{}, make(box, len(reference))
+	g := &improvementRegion{}
+	whole := make(box, len(reference))
 	for k, last := range reference {
 		edges := []float64{math.Inf(-1), last}
 		for _, p := range front {

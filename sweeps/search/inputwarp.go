@@ -20,7 +20,7 @@ func (d *Dimension) warpPriorMean() float64 {
 	return -1
 }
 
-// newInputWarp makes shares of any two numbers.
+// newInputWarp turns two unbounded numbers into shares, by a softmax in which the even scale has 0.
 func newInputWarp(low, high float64) inputWarp {
 	l, h := math.Exp(low), math.Exp(high)
 	return inputWarp{l / (1 + l + h), h / (1 + l + h)}

@@ -36,6 +36,8 @@ func minimizeLBFGS(f func(x, gradient []float64) float64, x []float64, iteration
 		} else if length > longest {
 			size = longest / length
 		}
+
+		// Backtracking line search: shorten the step until the value falls enough (Armijo's condition).
 		lower, found := 0.0, false
 		for range 12 {
 			floats.AddScaledTo(next, x, -size, direction)
@@ -49,11 +51,14 @@ func minimizeLBFGS(f func(x, gradient []float64) float64, x []float64, iteration
 		if !found {
 			break
 		}
+
+		// Remember the step only if its curvature is positive, which keeps the inverse Hessian positive definite.
 		step, change := slices.Clone(next), slices.Clone(nextGradient)
 		floats.Sub(step, x)
 		floats.Sub(change, gradient)
 		if floats.Dot(step, change) > 1e-10 {
-			steps, changes = append(steps, step), append(changes, change)
+			steps = append(steps, step)
+			changes = append(changes, change)
 			if len(steps) > memory {
 				steps, changes = steps[1:], changes[1:]
 			}

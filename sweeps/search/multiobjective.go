@@ -9,10 +9,14 @@ import (
 	"swath/sweeps"
 )
 
+// With several goals, a result has one cost for each, of which smaller is better. The hypervolume of a Pareto front is the volume of the
+// costs that it dominates, up to a reference point. A proposal maximizes the expected gain in that volume (hypervolume.go), times the
+// probability that it satisfies the metric constraints (constraints.go).
+
 // frontModel has a Gaussian process for each goal, and the costs that would improve the Pareto front, on the processes' scales.
 type frontModel struct {
 	space  Space
-	goals  []*gaussianProcess // the first one also has the models of the limits
+	goals  []*gaussianProcess // the first one also has the models of the metric constraints
 	region *improvementRegion
 	starts []Point // where the search for a proposal begins
 
@@ -25,7 +29,8 @@ func multiObjectiveBayes(s Space, h History, seed uint64) Proposal {
 	if !ok {
 		return ProposeInitial(s, h, seed, h.trialCount())
 	}
-	r, closed := newRand(seed, h.trialCount(), 'v'), h.unavailablePoints(s)
+	r := newRand(seed, h.trialCount(), 'v')
+	closed := h.unavailablePoints(s)
 	proposal := Proposal{Point: m.maximizeGain(closed, r), Reason: "largest expected gain in the hypervolume of the Pareto front"}
 	if proposal.Point == nil {
 		return Proposal{Point: closed.findAvailable(s.Random(r), r), Reason: "random: the configurations near the Pareto front were tried"}
@@ -53,28 +58,32 @@ func fitFrontModel(s Space, h History) (*frontModel, bool) {
 			return nil, false
 		}
 		// The reference is the worst result, so that the ends of the front count. It is no outlier on the model's scale; see compressOutliers.
-		m.goals, reference[k] = append(m.goals, g), g.values[len(g.results)-1]
+		reference[k] = g.values[len(g.results)-1] // sorted, the best first
+		m.goals = append(m.goals, g)
 	}
 	m.goals[0].fitConstraints(h)
 
 	// The front has the model's means, so that a lucky result does not hide its neighborhood. A running trial counts with its
-	// predicted costs if it probably keeps the limits, so that parallel trials aim at different parts of the front.
+	// predicted costs if it probably satisfies the constraints, so that parallel trials aim at different parts of the front.
 	m.starts = feasibleFront(h.Results)
 	var front [][]float64
 	for i, p := range slices.Concat(m.starts, h.RunningPoints) {
-		if x := s.featuresAtTargetBudget(p); i < len(m.starts) || m.goals[0].logFeasibility(x, nil) > -math.Ln2 {
+		const logOneHalf = -math.Ln2
+		x := s.featuresAtTargetBudget(p)
+		hasResult := i < len(m.starts)
+		if hasResult || m.goals[0].logFeasibility(x, nil) > logOneHalf {
 			m.predict(x)
 			front = append(front, slices.Clone(m.means))
 		}
 	}
 	m.region = newImprovementRegion(front, reference)
 	if len(m.starts) == 0 {
-		m.starts = bestByParetoRank(h.Results, refinedCandidates) // those that are closest to the limits
+		m.starts = bestByParetoRank(h.Results, refinedCandidates) // those that are closest to feasible
 	}
 	return m, true
 }
 
-// feasibleFront returns the points of the Pareto front of the results that keep the limits.
+// feasibleFront returns the points of the Pareto front of the results that satisfy the constraints.
 func feasibleFront(results []Result) (points []Point) {
 	for _, front := range sweeps.ParetoFronts(feasibleCosts(results), 1) {
 		for _, i := range front {
@@ -84,13 +93,14 @@ func feasibleFront(results []Result) (points []Point) {
 	return points
 }
 
+// predict overwrites m.means and m.deviations with the prediction of each goal at features x.
 func (m *frontModel) predict(x []float64) {
 	for k, g := range m.goals {
 		m.means[k], m.deviations[k] = g.predict(x)
 	}
 }
 
-// logExpectedGain is the logarithm of the expected gain at a point, times the probability that it keeps the limits.
+// logExpectedGain is the logarithm of the expected gain at a point, times the probability that it satisfies the constraints.
 func (m *frontModel) logExpectedGain(p Point) float64 {
 	x := m.space.features(p)
 	m.predict(x)
@@ -101,8 +111,9 @@ func (m *frontModel) logExpectedGain(p Point) float64 {
 // neighborhood of the front, and then ever closer to the best candidates.
 func (m *frontModel) maximizeGain(closed unavailablePoints, r *rand.Rand) Point {
 	const perRound = 60
-	s, changed := m.space, 2/float64(len(m.space))
-	fixed, choice := -1, 0.0
+	s := m.space
+	changed := 2 / float64(len(s)) // for each dimension of a neighbor
+	fixed, choice := -1, 0.0       // -1: no dimension has a forced choice
 	if len(m.starts) > 0 {
 		fixed, choice = s.drawForcedChoice(m.starts[r.IntN(len(m.starts))], r)
 	}
@@ -112,15 +123,20 @@ func (m *frontModel) maximizeGain(closed unavailablePoints, r *rand.Rand) Point 
 			list = append(list, candidate{p, m.logExpectedGain(p)})
 		}
 	}
+
+	// Distances of neighbors, as shares of each range.
 	steps := []float64{0.3, 0.2, 0.2, 0.1, 0.1, 0.05, 0.02}
 	for i := range localCandidates {
-		if consider(s.Random(r)); len(m.starts) > 0 {
+		consider(s.Random(r))
+		if len(m.starts) > 0 {
 			consider(s.RandomNeighbor(m.starts[r.IntN(len(m.starts))], steps[i%len(steps)], changed, r))
 		}
 	}
 	if len(list) == 0 {
 		return nil
 	}
+
+	// Each round keeps the best candidates, and adds their neighbors.
 	bestFirst := func(a, b candidate) int { return cmp.Compare(b.score, a.score) }
 	for _, step := range steps {
 		slices.SortStableFunc(list, bestFirst)

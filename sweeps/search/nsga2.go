@@ -20,7 +20,8 @@ func NSGA2(s Space, h History, seed uint64) Proposal {
 	if number < maxParents || len(parents) < 2 {
 		return proposeHaltonPoint(s, h, seed, number, maxParents)
 	}
-	r, closed := newRand(seed, number, 'n'), h.unavailablePoints(s)
+	r := newRand(seed, number, 'n')
+	closed := h.unavailablePoints(s)
 	// The parents are sorted, so the lower of two positions wins a tournament.
 	parent := func() Point { return parents[min(r.IntN(len(parents)), r.IntN(len(parents)))] }
 	for range candidateDraws {
@@ -34,7 +35,7 @@ func NSGA2(s Space, h History, seed uint64) Proposal {
 }
 
 // bestByParetoRank returns the best points, front by front. Within a front, points with a larger crowding distance come
-// first. Points that break a limit follow.
+// first. Points that violate a constraint follow.
 func bestByParetoRank(results []Result, limit int) (points []Point) {
 	costs := feasibleCosts(results)
 	for _, front := range sweeps.ParetoFronts(costs, 0) {
@@ -60,7 +61,7 @@ func bestByParetoRank(results []Result, limit int) (points []Point) {
 	return points
 }
 
-// feasibleCosts returns the costs of each result. A result that failed or breaks a limit gets NaN, which is on no front.
+// feasibleCosts returns the costs of each result. A result that failed or violates a constraint gets NaN, which is on no front.
 func feasibleCosts(results []Result) [][]float64 {
 	costs := make([][]float64, len(results))
 	for i, f := range results {

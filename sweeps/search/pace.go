@@ -28,6 +28,8 @@ func (p *Pruner) judgePace(t *trialCurve) Verdict {
 	if at.step < minShare*end {
 		return Verdict{}
 	}
+
+	// Means over seeds: the best value so far, that value extrapolated to the end, and the leader's best value at this position.
 	var best, projected, target runningMean
 	for _, seed := range t.seeds.trials {
 		if p.position(seed.latest).compare(at) < 0 || seed.latest.n == 0 {
@@ -81,7 +83,6 @@ func (p *Pruner) judgeDivergence(t *trialCurve) Verdict {
 	return stopVerdict("its last %d of %d values are NaN or infinite", t.gap, t.valueCount)
 }
 
-// runningMean is a running mean.
 type runningMean struct {
 	sum   float64
 	count int

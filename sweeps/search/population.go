@@ -38,7 +38,8 @@ func (p Population) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 			if len(best) == 0 {
 				continue // it failed, and so did all others that have ended
 			}
-			turn.SourceRun, turn.Explore = best[newRand(p.Seed, len(runs), 'p').IntN(len(best))], true
+			turn.SourceRun = best[newRand(p.Seed, len(runs), 'p').IntN(len(best))]
+			turn.Explore = true
 			return turn, true
 		}
 	}
@@ -56,7 +57,7 @@ func (s Space) Perturb(p Point, seed uint64, number int) Point {
 		switch {
 		case anew || math.IsNaN(p[i]): // the dimension may exist after another change
 			q[i] = d.randomValue(r)
-		case d.Choices > 0:
+		case d.Choices > 0: // a choice has no neighbors, so it stays
 		default:
 			step := math.Abs(p[i]) / 5
 			if !d.Log { // the range may include zero, and a fifth of zero is no step

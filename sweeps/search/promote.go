@@ -7,6 +7,9 @@ import (
 	"slices"
 )
 
+// A rung is a level of the training budget. To promote a run is to continue it on the next rung. A lineage is a new point's first run
+// and all of its promotions. Runs are identified by their index in the order in which they began.
+
 // Run is one training of a search that promotes: a point with a budget. Its rung, from 0, determines the budget.
 type Run struct {
 	Rung  int
@@ -88,7 +91,7 @@ func (r Run) hasFailed() bool { return !isFinite(r.Value) }
 // promotedRuns reports for each run whether it has a successor: the next run of its lineage, one rung higher.
 func promotedRuns(runs []Run) []bool {
 	has := make([]bool, len(runs))
-	last := make([]int, len(runs)) // the last run of each line
+	last := make([]int, len(runs)) // the last run of each lineage
 	for i, r := range runs {
 		if r.First != i {
 			has[last[r.First]] = true
@@ -105,7 +108,7 @@ func promotedRuns(runs []Run) []bool {
 type ASHA struct {
 	Rungs int
 	Eta   float64
-	// Guard has the budget of each rung if the guard is on; see guard.go.
+	// Guard has the budget of each rung if the guard is on; see budgetguard.go.
 	Guard []float64
 }
 
@@ -127,6 +130,8 @@ func (a ASHA) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 	if hasNewPoints {
 		return newPointDecision(0, "a new configuration"), true
 	}
+
+	// No new points are left. Once all runs have ended, the best one of the highest rung so far continues.
 	top := 0
 	for rung, t := range rungs {
 		if t.startedCount > len(t.endedRuns) {

@@ -144,7 +144,8 @@ func (p *Pruner) End(trial int64, complete bool) {
 		return
 	}
 	before := p.lengths.reportsOncePerEpoch()
-	if p.lengths.add(t); p.lengths.reportsOncePerEpoch() != before {
+	p.lengths.add(t)
+	if p.lengths.reportsOncePerEpoch() != before {
 		p.clearValueCache()
 	}
 	if p.guard != nil {
@@ -165,7 +166,8 @@ func (p *Pruner) RestoreDecisions(trial int64, decided sweeps.Pruning) {
 // position that it has long passed.
 func (p *Pruner) RestoreValue(trial int64, point sweeps.Point) {
 	t := p.trials[trial]
-	if p.acceptPoint(t, point) && p.guard != nil {
+	isNewFiniteValue := p.acceptPoint(t, point)
+	if isNewFiniteValue && p.guard != nil {
 		p.restoreStop(t)
 	}
 }
@@ -191,7 +193,7 @@ func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 }
 
 // acceptPoint records a point, and reports whether it is a new finite value of the trial's curve.
-func (p *Pruner) acceptPoint(t *trialCurve, point sweeps.Point) bool {
+func (p *Pruner) acceptPoint(t *trialCurve, point sweeps.Point) (isNewFiniteValue bool) {
 	if t == nil || point.Partial {
 		return false
 	}
@@ -249,13 +251,15 @@ func (p *Pruner) addSample(t *trialCurve, point sweeps.Point) {
 	reached := p.position(previous) // the end of the first epoch changes it
 	s := sample{curve: t.curve, n: 1, step: point.Progress() - t.origin, place: previous.place.next(point), value: point.Value, best: point.Value}
 	if previous.n > 0 && previous.curve == s.curve {
-		s.n, s.best = previous.n+1, min(s.best, previous.best)
+		s.n = previous.n + 1
+		s.best = min(s.best, previous.best)
 		s.variation = previous.variation + math.Abs(s.value-previous.value)
 		if point.HasEpoch && s.step == previous.step {
 			s.tie = previous.tie + 1
 		}
 	} else {
-		t.next, t.band = 1, sample{}
+		t.next = 1
+		t.band = sample{}
 	}
 	t.latest, t.sampled = s, s.n == t.next
 	if r, ok := p.rule.(Plateau); ok && (s.n == 1 || s.value < t.lastImprovement.value-r.MinDelta) {
@@ -272,7 +276,8 @@ func (p *Pruner) addSample(t *trialCurve, point sweeps.Point) {
 		t.samples = append(t.samples, s)
 	}
 	// The trial has now reached the cached positions since its previous value.
-	first, now := 0, p.position(s)
+	first := 0
+	now := p.position(s)
 	if previous.n > 0 {
 		first = sort.Search(len(p.cachedPositions), func(i int) bool { return p.cachedPositions[i].compare(reached) > 0 })
 	}
@@ -359,7 +364,8 @@ func (p *Pruner) valuesAt(at position) []float64 {
 		p.clearValueCache()
 	}
 	i, _ := slices.BinarySearchFunc(p.cachedPositions, at, position.compare)
-	p.cachedPositions, p.valueCache[at] = slices.Insert(p.cachedPositions, i, at), values
+	p.cachedPositions = slices.Insert(p.cachedPositions, i, at)
+	p.valueCache[at] = values
 	return values
 }
 

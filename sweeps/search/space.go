@@ -28,7 +28,7 @@ type Dimension struct {
 	// any it always exists.
 	Parent int
 	When   []int
-	// Exists replaces WhenChoices for any other condition. Parent is then one of the dimensions that it reads.
+	// Exists replaces When for any other condition. Parent is then one of the dimensions that it reads.
 	Exists func(Point) bool
 }
 
@@ -106,7 +106,8 @@ func (d *Dimension) Scale() (to, from func(float64) float64) {
 	if d.Integer {
 		return same, same
 	}
-	small, nearOne := logScaleOffset(d.Low, d.High), 0.0
+	small := logScaleOffset(d.Low, d.High)
+	nearOne := 0.0
 	if d.Low >= 0 {
 		nearOne = logScaleOffset(1-d.High, 1-d.Low)
 	}
@@ -235,7 +236,7 @@ func (s Space) RandomNeighbor(p Point, step, probability float64, r *rand.Rand) 
 		switch {
 		case math.IsNaN(p[i]): // the dimension may exist after another change
 			q[i] = d.randomValue(r)
-		case i != always && r.Float64() > probability:
+		case i != always && r.Float64() > probability: // this dimension keeps its value
 		case d.Choices > 0:
 			if r.Float64() < 0.5 {
 				q[i] = d.randomValue(r)
@@ -359,7 +360,7 @@ func (d *Dimension) valueCount() float64 {
 	return math.Inf(1)
 }
 
-// newRand is the source of random numbers for one proposal.
+// newRand is the source of random numbers for one proposal. purpose is a letter that gives each use its own stream.
 func newRand(seed uint64, number int, purpose uint64) *rand.Rand {
 	return rand.New(rand.NewPCG(seed^0x9e3779b97f4a7c15, uint64(number)<<8|purpose))
 }

@@ -18,16 +18,20 @@ const (
 
 // parzenEstimator is a density over the space: a kernel around each point, and a uniform part.
 type parzenEstimator struct {
-	space  Space
-	points [][]float64 // in units; NaN where a dimension does not exist
-	weight []float64   // of each kernel, then of the uniform part; their sum is 1
-	width  []float64   // bandwidth of the kernels, for each number
-	spread float64     // share of a choice's kernel that is spread over all choices
-	logs   []float64   // the logarithms of the weights
-	// For each number, by kernel: the centre, half of 1/width², and the logarithm of the normalising constant. The
-	// constant allows for the part of the kernel beyond the bounds. A kernel that lacks the dimension is uniform in
-	// it: all three are 0.
-	numbers [][][3]float64
+	space   Space
+	points  [][]float64      // in units; NaN where a dimension does not exist
+	weight  []float64        // of each kernel, then of the uniform part; their sum is 1
+	width   []float64        // bandwidth of the kernels, for each number
+	spread  float64          // share of a choice's kernel that is spread over all choices
+	logs    []float64        // the logarithms of the weights
+	numbers [][]normalKernel // by dimension and point; nil for a dimension with choices
+}
+
+// normalKernel is a point's kernel in one numeric dimension. The zero value is uniform, for a point that lacks the dimension.
+type normalKernel struct {
+	center        float64
+	halfPrecision float64 // half of 1/width²
+	logNormalizer float64 // allows for the part of the kernel beyond the bounds
 }
 
 // unitCoordinates returns the coordinates that a density sees. It does not see a dimension with a target budget.
@@ -59,7 +63,7 @@ func newParzenEstimator(s Space, points [][]float64, weight []float64) *parzenEs
 		e.logs = append(e.logs, math.Log(w/(sum+uniform)))
 	}
 	shrink := math.Pow(max(1, n), -1/(float64(len(s))+4))
-	e.numbers = make([][][3]float64, len(s))
+	e.numbers = make([][]normalKernel, len(s))
 	for d := range s {
 		if s[d].Choices > 0 {
 			continue
@@ -81,11 +85,12 @@ func newParzenEstimator(s Space, points [][]float64, weight []float64) *parzenEs
 			least = max(least, 0.25/(s[d].High-s[d].Low+1))
 		}
 		width := max(widthFactor*shrink*math.Sqrt(max(1e-8, square/count-mean*mean)), least)
-		e.width[d], e.numbers[d] = width, make([][3]float64, len(points))
+		e.width[d] = width
+		e.numbers[d] = make([]normalKernel, len(points))
 		for i, p := range points {
 			if x := p[d]; !math.IsNaN(x) {
 				inside := normalCDF((1-x)/width) - normalCDF(-x/width)
-				e.numbers[d][i] = [3]float64{x, 0.5 / (width * width), math.Log(width*inside) + halfLog2Pi}
+				e.numbers[d][i] = normalKernel{center: x, halfPrecision: 0.5 / (width * width), logNormalizer: math.Log(width*inside) + halfLog2Pi}
 			}
 		}
 	}
@@ -99,10 +104,10 @@ func (e *parzenEstimator) logDensity(x []float64) float64 {
 	kernels := logs[:len(e.points)]
 	for d, v := range x {
 		switch choices := float64(e.space[d].Choices); {
-		case math.IsNaN(v):
+		case math.IsNaN(v): // the point lacks this dimension
 		case choices == 0:
 			for i, k := range e.numbers[d] {
-				kernels[i] -= (v-k[0])*(v-k[0])*k[1] + k[2]
+				kernels[i] -= (v-k.center)*(v-k.center)*k.halfPrecision + k.logNormalizer
 			}
 		default:
 			uniform := -math.Log(choices)
@@ -133,7 +138,8 @@ func (e *parzenEstimator) logDensity(x []float64) float64 {
 
 // draw draws a random point from the density.
 func (e *parzenEstimator) draw(r *rand.Rand) Point {
-	kernel, u := 0, r.Float64()
+	kernel := 0
+	u := r.Float64()
 	for kernel < len(e.points) && u > e.weight[kernel] {
 		u -= e.weight[kernel]
 		kernel++
@@ -165,10 +171,12 @@ func (s Space) resultsOfOneBudget(results []Result) []Result {
 	if budget < 0 {
 		return results
 	}
-	groups, least := map[float64][]Result{}, math.Inf(1)
+	groups := map[float64][]Result{}
+	least := math.Inf(1)
 	for _, r := range results {
 		at := r.Point[budget]
-		groups[at], least = append(groups[at], r), min(least, at)
+		groups[at] = append(groups[at], r)
+		least = min(least, at)
 	}
 	longest := least
 	for at, group := range groups {
@@ -184,7 +192,8 @@ func TPE(s Space, h History, seed uint64) Proposal {
 	if h.isInInitialPhase() {
 		return ProposeInitial(s, h, seed, h.trialCount())
 	}
-	r, closed := newRand(seed, h.trialCount(), 't'), h.unavailablePoints(s)
+	r := newRand(seed, h.trialCount(), 't')
+	closed := h.unavailablePoints(s)
 	h.Results = s.resultsOfOneBudget(h.Results)
 	values := penalizedValues(h.Results)
 	order := sortedIndices(values)
@@ -197,11 +206,13 @@ func TPE(s Space, h History, seed uint64) Proposal {
 			good = append(good, x)
 			goodWeight = append(goodWeight, math.Log(float64(goods)+1)-math.Log(float64(rank)+1))
 		} else {
-			bad, badWeight = append(bad, x), append(badWeight, 1)
+			bad = append(bad, x)
+			badWeight = append(badWeight, 1)
 		}
 	}
 	for _, p := range h.RunningPoints { // so that parallel workers get different points
-		bad, badWeight = append(bad, s.unitCoordinates(p)), append(badWeight, 1)
+		bad = append(bad, s.unitCoordinates(p))
+		badWeight = append(badWeight, 1)
 	}
 	likely, unlikely := newParzenEstimator(s, good, goodWeight), newParzenEstimator(s, bad, badWeight)
 	var best Point

@@ -41,7 +41,8 @@ type curveLengths struct {
 
 func (l *curveLengths) add(t *trialCurve) {
 	if l.complete == nil {
-		l.complete, l.step = map[int]bool{}, t.latest.step
+		l.complete = map[int]bool{}
+		l.step = t.latest.step
 	}
 	l.complete[t.valueCount] = true
 	l.lacksEpochs = l.lacksEpochs || t.latest.place.epoch == 0

@@ -100,6 +100,7 @@ func (d *decoder) decodeBaseline(s *Spec, n *yaml.Node) {
 		return
 	}
 	for _, p := range q.spec.Space.params {
+		// The pattern matches $lr and ${lr}, but no longer name, and no macro in which : or ? follows the name.
 		if p.omitted && p.when == nil && slices.ContainsFunc(s.Command, regexp.MustCompile(`\$\{?`+regexp.QuoteMeta(p.name())+`([^\w.:?]|$)`).MatchString) {
 			d.submitErrorf(n, "baseline has no value for %s, which the command needs; hint: add it, as in baseline: {%[1]s: VALUE}", p.name())
 		}
@@ -128,7 +129,8 @@ func WithBaselineDefaults(source []byte, file string, defaults func(*Spec) map[s
 	if written.Kind == yaml.MappingNode {
 		values = flowStyleCopy(written)
 	}
-	known, before := defaults(s), len(values.Content)
+	known := defaults(s)
+	before := len(values.Content)
 	for _, name := range s.Baseline.omittedNames {
 		if value := known[strings.ReplaceAll(name, "-", "_")]; value != "" {
 			setEntry(values, name, flowStyleCopy(parseNode(value)))
@@ -154,6 +156,8 @@ func (s *Spec) baselinePlan() (*Plan, error) {
 	needsOmitted := func(x *expression) bool {
 		return x != nil && slices.ContainsFunc(s.Space.transitiveInputs(x), func(i int) bool { return s.Baseline.Omits(s.Space.params[i].name()) })
 	}
+
+	// Given and omitted parameters become constants. One that depends on an omitted parameter is omitted, too.
 	for i, original := range s.Space.params {
 		p := *original
 		v, isGiven := s.Baseline.values[p.name()]

@@ -159,7 +159,7 @@ func (d *decoder) decodeBudget(s *Spec, n *yaml.Node) *Budget {
 		d.warnf(n, "budget has no effect with method %s; it applies only to %s", s.Method, strings.Join(promotingMethodNames(), ", "))
 		return nil
 	}
-	at := n // the parameter's name
+	at := n
 	if n.Kind == yaml.MappingNode {
 		entries, _ := d.decodeMapping(n, "budget")
 		at = nil
@@ -179,7 +179,8 @@ func (d *decoder) decodeBudget(s *Spec, n *yaml.Node) *Budget {
 			case e.key == "sampler":
 				b.Sampler = d.decodeSampler(e.value)
 			case e.key == "resume":
-				b.Resume, b.ResumeStated = d.decodeBool(e.value, "budget.resume"), true
+				b.Resume = d.decodeBool(e.value, "budget.resume")
+				b.ResumeStated = true
 			case e.key == "guard":
 				b.Guard = d.decodeBool(e.value, "budget.guard")
 			case e.key == "passes":
@@ -295,7 +296,8 @@ func rungValues(m Method, low, high, eta float64) []float64 {
 
 // missingBudgetMessage is the message for a file whose method promotes, but which has no budget.
 func missingBudgetMessage(s *Spec) string {
-	name, also := "epochs", ", and epochs: {min: 1, max: 27} to the parameters"
+	name := "epochs"
+	also := ", and epochs: {min: 1, max: 27} to the parameters"
 	for _, known := range []string{"epochs", "max_epochs", "num_epochs", "num_train_epochs", "steps", "max_steps", "iterations"} {
 		if slices.Contains(s.Space.names(), known) {
 			name, also = known, ""

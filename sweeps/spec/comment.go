@@ -25,7 +25,8 @@ func LeadingComment(source []byte) (paragraphs []string) {
 		case open:
 			paragraphs[len(paragraphs)-1] += "\n" + text
 		default:
-			paragraphs, open = append(paragraphs, text), true
+			paragraphs = append(paragraphs, text)
+			open = true
 		}
 	}
 	return paragraphs

@@ -48,6 +48,8 @@ func (d *decoder) compileConditions(s *Spec) {
 	if !d.linkNestedConditions(space) {
 		return
 	}
+
+	// In a grid, each condition also becomes a constraint that leaves an absent parameter only its first value; see evaluator.run.
 	if s.enumeratesGrid() {
 		for _, i := range space.conditional {
 			p := space.params[i]

@@ -29,7 +29,7 @@ func (d *decoder) decodeSettings(s *Spec, given keyLookup) {
 	for _, item := range itemsOf(list) {
 		text, ok := d.decodeNonEmptyString(item, "a path of settings")
 		switch file := path.Clean(strings.ReplaceAll(text, `\`, "/")); {
-		case !ok, slices.Contains(s.Settings, file):
+		case !ok, slices.Contains(s.Settings, file): // already reported, or a duplicate
 		case absolutePath().MatchString(file):
 			d.errorf(item, "settings: %q is an absolute path; hint: write it relative to the working directory", shorten(text))
 		case strings.Contains(file, "${"), strings.Contains(file, "*"), strings.Contains(file, ", "):

@@ -39,7 +39,7 @@ func (s *Spec) Configurations(tuned ...string) Configurations {
 	for _, p := range s.Space.params {
 		name := p.name()
 		switch {
-		case name == seedParameter, p.zipMembers != nil:
+		case name == seedParameter, p.zipMembers != nil: // the seed is handled above, and a zip's row number is in no trial
 		case p.isOutputPath():
 			c.outputs = append(c.outputs, name)
 		case isAveraged(s.Space.roleOf(p)):

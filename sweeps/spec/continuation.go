@@ -23,7 +23,8 @@ func (d *decoder) decodeCheckpoints(n *yaml.Node, hasObjective bool) (k sweeps.R
 			k.Last = int(last)
 		case "keep_best":
 			best, _ := d.decodeInt(e.value, "checkpoints.keep_best", 0, maxKept)
-			k.Best, discard = int(best), best == 0
+			k.Best = int(best)
+			discard = best == 0
 			if best > 0 && !hasObjective {
 				d.errorf(e.at, "checkpoints.keep_best needs a metric to find the best trials; hint: add metric: {name: loss, goal: minimize}")
 			}
@@ -122,6 +123,7 @@ func (p *Plan) ChainPrev(i int64) (int64, bool) { return p.chainNeighbor(i, -1) 
 // ChainNext returns the index of the trial that continues trial i. It is the inverse of ChainPrev.
 func (p *Plan) ChainNext(i int64) (int64, bool) { return p.chainNeighbor(i, 1) }
 
+// chainNeighbor is ChainPrev for a direction of -1, and ChainNext for 1.
 func (p *Plan) chainNeighbor(i, by int64) (int64, bool) {
 	if i >= p.size && i < p.end {
 		q := p.subplans[p.subplanIndex(i)]

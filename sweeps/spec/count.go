@@ -83,6 +83,8 @@ func (p *Plan) connectedComponents(derived bool) []*component {
 			}
 		}
 	}
+
+	// All unions are done, so each root now stands for one component.
 	var out []*component
 	const constant = -1
 	byRoot := map[int]*component{}
@@ -99,7 +101,7 @@ func (p *Plan) connectedComponents(derived bool) []*component {
 			for i, d := range p.dims {
 				if r != constant && root(i) == r {
 					c.dims = append(c.dims, d)
-					c.size *= d.size // divides p.points, so it cannot overflow
+					c.size *= d.size // divides the size of the grid, so it cannot overflow
 				}
 			}
 		}
@@ -195,6 +197,8 @@ func (p *Plan) checkGrid() error {
 			return p.allExcludedError(c, exclusions, checked)
 		}
 	}
+
+	// Compute the derived parameters of the first allowed combinations, so that a failing formula is reported before the sweep runs.
 	for _, c := range p.connectedComponents(true) {
 		var failure error
 		p.forEachCombination(c, e, min(c.size, maxChecked), sequentialOrder, func() bool {
@@ -289,7 +293,8 @@ func (p *Plan) Count() Count {
 
 func (p *Plan) countGrid() Count {
 	e := newEvaluator(p.spec.Space)
-	exact, left := true, p.points
+	exact := true
+	left := p.points
 	for _, c := range p.connectedComponents(false) {
 		visited, number := c.size, sequentialOrder
 		if c.size > maxEnumerated {

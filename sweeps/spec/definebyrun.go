@@ -47,7 +47,8 @@ func (d *decoder) decodeDefineByRun(s *Spec, given keyLookup) {
 
 // proposeDefineByRun computes a trial with a new configuration. number counts the configurations, and rung selects the budget, if any.
 func (p *Plan) proposeDefineByRun(index, number int64, rung int, trials []*sweeps.Trial, earlier priorTrials) (sweeps.PlannedTrial, error) {
-	e, method := newEvaluator(p.spec.Space), p.spec.Method
+	e := newEvaluator(p.spec.Space)
+	method := p.spec.Method
 	if b := p.spec.Budget; b != nil {
 		e.set(b.param, b.Rungs[rung])
 		method = b.Sampler
@@ -69,7 +70,8 @@ func (p *Plan) proposeDefineByRun(index, number int64, rung int, trials []*sweep
 	case propose != nil:
 		values, why, err = p.searchLearnedSpace(e, propose, trials, earlier)
 	default:
-		values, err = p.drawFromLearnedSpace(number, trials), p.drawInto(e, number)
+		values = p.drawFromLearnedSpace(number, trials)
+		err = p.drawInto(e, number)
 		why = "drawn by method " + string(method)
 	}
 	if err == nil {
@@ -184,7 +186,8 @@ func (p *Plan) drawFromLearnedSpace(number int64, trials []*sweeps.Trial) sweeps
 	draws := &Plan{spec: p.spec, size: p.size, repeat: p.repeat}
 	point := make(search.Point, len(l.space))
 	for i, d := range l.space {
-		draws.drawKeys, draws.sobolDimensions = append(draws.drawKeys, drawKey(p.spec.Seed, []string{d.Name})), append(draws.sobolDimensions, len(p.drawKeys)+i)
+		draws.drawKeys = append(draws.drawKeys, drawKey(p.spec.Seed, []string{d.Name}))
+		draws.sobolDimensions = append(draws.sobolDimensions, len(p.drawKeys)+i)
 		point[i] = math.NaN()
 		if l.dimensionExists(point, i) {
 			point[i] = coordinateAt(d, draws.unitSample(i, number, 0))

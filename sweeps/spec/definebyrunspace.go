@@ -11,6 +11,9 @@ import (
 )
 
 // This file learns the search space of a define-by-run sweep from its trials; see definebyrun.go.
+//
+// A suggestion is a value that a trial asked for, with its range. Declared dimensions come from the sweep file, and learned ones from
+// suggestions. The variants of a name are its distinct ranges, such as an lr of 1e-5 to 1e-3 with Adam, and of 0.01 to 1 with SGD.
 
 // observation is a trial, with its parsed suggestions and its coordinates in the declared dimensions.
 type observation struct {
@@ -97,7 +100,8 @@ func (r valueRange) union(other valueRange) valueRange {
 			}
 		}
 	case other.Choices == nil:
-		r.Min, r.Max = min(r.Min, other.Min), max(r.Max, other.Max)
+		r.Min = min(r.Min, other.Min)
+		r.Max = max(r.Max, other.Max)
 		r.Log = r.Log && other.Log
 		r.Integer = r.Integer && other.Integer
 		r.Step = min(r.Step, other.Step)
@@ -145,7 +149,8 @@ func (r valueRange) dimension() search.Dimension {
 	}
 	d := search.Dimension{Name: r.Name, High: float64(r.valueCount() - 1), Integer: true}
 	if _, numeric := sortedNumbers(r.Choices); !numeric {
-		d.Integer, d.Choices = false, len(r.Choices)
+		d.Integer = false
+		d.Choices = len(r.Choices)
 	}
 	return d
 }
@@ -185,7 +190,8 @@ func (r valueRange) describe() ParameterInfo {
 	info.Text = sweeps.FormatValue(sweeps.IntIfIntegral(r.Min)) + " to " + sweeps.FormatValue(sweeps.IntIfIntegral(r.Max))
 	switch {
 	case r.Choices != nil:
-		info.Distribution, info.Text = Categorical, joinValues(r.Choices)
+		info.Distribution = Categorical
+		info.Text = joinValues(r.Choices)
 	case r.Log:
 		info.Distribution = LogUniform
 	case r.Integer:
@@ -229,7 +235,8 @@ func collectDefinitions(trials []observation) (list []*definition) {
 			d := byName[s.Name]
 			if d == nil {
 				d = &definition{union: rangeOf(s)}
-				byName[s.Name], list = d, append(list, d)
+				byName[s.Name] = d
+				list = append(list, d)
 			}
 			d.uses++
 			if slices.ContainsFunc(d.variants, func(r valueRange) bool { return r.equals(&o.suggestions[i]) }) {
@@ -279,9 +286,11 @@ func learnSpace(declared search.Space, trials []observation) *learnedSpace {
 	for _, def := range collectDefinitions(trials) {
 		var params []learnedParam
 		var dims search.Space
+		// Try one dimension for each variant. Fall back to their union unless the same parent selects them all.
 		if n := len(def.variants); n > 1 && n <= maxVariants && def.uses >= 2*n {
 			for _, r := range def.variants {
-				params, dims = append(params, learnedParam{r, true}), append(dims, dimension(learnedParam{r, true}))
+				params = append(params, learnedParam{r, true})
+				dims = append(dims, dimension(learnedParam{r, true}))
 			}
 		}
 		if dims == nil || slices.ContainsFunc(dims, func(d search.Dimension) bool { return d.When == nil || d.Parent != dims[0].Parent }) {
@@ -295,7 +304,8 @@ func learnSpace(declared search.Space, trials []observation) *learnedSpace {
 			if k > 0 && len(dims[k].When) == 0 {
 				continue
 			}
-			l.params, l.space = append(l.params, params[k]), append(l.space, dims[k])
+			l.params = append(l.params, params[k])
+			l.space = append(l.space, dims[k])
 			for i, o := range trials {
 				points[i] = append(points[i], params[k].coordinateOf(o, false))
 			}
@@ -375,13 +385,16 @@ func (l *learnedSpace) dimensionExists(point search.Point, i int) bool {
 // pointOf returns the point of a trial, and whether the trial has all of its coordinates. A missing one is drawn, because the result did
 // not depend on it. The search must learn from the proposed values: otherwise it would propose a clipped value again and again.
 func (l *learnedSpace) pointOf(o observation, proposed bool) (point search.Point, complete bool) {
-	point, complete = slices.Clone(o.declaredPoint), true
+	point = slices.Clone(o.declaredPoint)
+	complete = true
 	for _, q := range l.params {
-		i, x := len(point), math.NaN()
+		i := len(point)
+		x := math.NaN()
 		if l.dimensionExists(point, i) {
 			x = q.coordinateOf(o, proposed)
 			if math.IsNaN(x) {
-				x, complete = coordinateAt(l.space[i], rand.New(rand.NewPCG(uint64(o.Index), uint64(i))).Float64()), false
+				x = coordinateAt(l.space[i], rand.New(rand.NewPCG(uint64(o.Index), uint64(i))).Float64())
+				complete = false
 			}
 		}
 		point = append(point, x)

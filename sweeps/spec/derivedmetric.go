@@ -27,7 +27,7 @@ const paramsGroup = "params"
 type derivedMetric struct {
 	*expression
 	name string
-	// inputs and params are the names that the expression reads, in its order. The program knows them as variable(group, index).
+	// inputs and params are the names that the expression reads, in its order. The program knows them as variableName(group, index).
 	inputs, params []string
 }
 
@@ -168,9 +168,12 @@ func (m *derivedMetric) parseAndCompile(s *Spec) error {
 		return err
 	}
 	found := &references{paths: pathCollector{}, local: map[string]bool{}}
-	if ast.Walk(&tree.Node, found); found.unknownCall != "" {
+	ast.Walk(&tree.Node, found)
+	if found.unknownCall != "" {
 		return fmt.Errorf("unknown function %q", found.unknownCall)
 	}
+
+	// Give each metric and parameter a variable: in loss + lr, loss becomes $metrics0, and the parameter lr becomes $params0.
 	env := types.Map{}
 	names := renamer{}
 	isMetric := map[ast.Node]bool{}
@@ -235,7 +238,7 @@ func (s *Spec) resolveName(path []string) (name, group string, err error) {
 		return isRepeatSeed || slices.ContainsFunc(s.Space.params, func(p *param) bool { return p.path[0] == top })
 	}
 	switch {
-	case isParameter(path[0]):
+	case isParameter(path[0]): // a parameter hides a metric of the same name
 	case path[0] != metricsGroup && path[0] != paramsGroup && path[0] != "$env":
 		return strings.Join(path, "."), metricsGroup, nil
 	case len(path) == 1:

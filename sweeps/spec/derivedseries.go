@@ -73,7 +73,9 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 		}
 		inputs[i] = in.Points
 		// If the mean of an input counts, the result must come from that mean, and not from the luckiest fold.
-		if result := in.Points[n-1]; d.Aggregate != nil && n > 1 && !result.Result && !d.Spec.Aggregation(name).UsesBestValue() && d.Spec.Aggregation(m.name).UsesBestValue() {
+		result := in.Points[n-1]
+		canAggregate := d.Aggregate != nil && n > 1 && !result.Result
+		if canAggregate && !d.Spec.Aggregation(name).UsesBestValue() && d.Spec.Aggregation(m.name).UsesBestValue() {
 			if result.Value, err = d.Aggregate(name, in.Points); err != nil {
 				return Derivation{}, err
 			}
@@ -144,6 +146,8 @@ func (m *derivedMetric) evaluator(params sweeps.Params) func([]sweeps.Point) (fl
 
 // alignSeries calls emit with each point of a derived series, which has no value yet, and with the inputs' points for it. No input is empty.
 // It returns the index of an input that has most of its values after the last such point, or -1.
+//
+// For example, inputs at steps 1, 2, 3, 4 and at steps 2, 4 give points at steps 2 and 4.
 func alignSeries(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, values []sweeps.Point)) (unused int) {
 	curves := curvesAmong(inputs, running)
 	// Steps only count the values of a script that prints fractional epochs, so they differ between its metrics.
@@ -156,11 +160,14 @@ func alignSeries(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point
 		}
 		return float64(p.Step)
 	}
+
+	// The curves are merged by position. For each input, latest is the last point that was consumed, and rest has those that follow.
 	latest, rest := make([]sweeps.Point, len(inputs)), make([][]sweeps.Point, len(inputs))
 	for i, series := range inputs {
 		latest[i] = series[0]
 	}
-	inOrder, end := func(a, b sweeps.Point) int { return cmp.Compare(position(a), position(b)) }, math.Inf(1)
+	inOrder := func(a, b sweeps.Point) int { return cmp.Compare(position(a), position(b)) }
+	end := math.Inf(1) // while the attempt runs, the position that all curves have reached
 	for _, i := range curves {
 		rest[i] = inputs[i]
 		if !slices.IsSortedFunc(rest[i], inOrder) {
@@ -172,21 +179,7 @@ func alignSeries(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point
 	}
 	unusedValues := make([]int, len(inputs)) // how many values of each input are newer than the last point
 	emitLatest := func() {
-		p := latest[curves[0]]
-		for _, i := range curves {
-			if q := latest[i]; (byEpoch && q.Step < p.Step) || (!byEpoch && q.Step > p.Step) {
-				p = q
-			}
-		}
-		for i, q := range latest {
-			p.Partial = p.Partial || q.Partial
-			p.Result = p.Result || (q.Result && slices.Contains(curves, i))
-			if q.Time.After(p.Time) {
-				p.Time = q.Time
-			}
-		}
-		p.Anew = false
-		emit(p, latest)
+		emit(mergeInputPoints(latest, curves, byEpoch), latest)
 		clear(unusedValues)
 	}
 	valuesAtPosition := make([]int, len(inputs)) // how many values each input has at a position
@@ -194,7 +187,8 @@ func alignSeries(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point
 		at, more := 0.0, false
 		for _, i := range curves {
 			if len(rest[i]) > 0 && (!more || cmp.Less(position(rest[i][0]), at)) {
-				at, more = position(rest[i][0]), true
+				at = position(rest[i][0])
+				more = true
 			}
 		}
 		if !more || at > end {
@@ -234,6 +228,25 @@ func alignSeries(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point
 		}
 	}
 	return -1
+}
+
+// mergeInputPoints returns the step, time and flags of the point that is derived from the latest point of each input.
+func mergeInputPoints(latest []sweeps.Point, curves []int, byEpoch bool) sweeps.Point {
+	p := latest[curves[0]]
+	for _, i := range curves {
+		if q := latest[i]; (byEpoch && q.Step < p.Step) || (!byEpoch && q.Step > p.Step) {
+			p = q
+		}
+	}
+	for i, q := range latest {
+		p.Partial = p.Partial || q.Partial
+		p.Result = p.Result || (q.Result && slices.Contains(curves, i))
+		if q.Time.After(p.Time) {
+			p.Time = q.Time
+		}
+	}
+	p.Anew = false
+	return p
 }
 
 // curvesAmong returns the indices of the inputs that give a derived series its steps. The others have one value, which applies to every

@@ -140,7 +140,8 @@ func mappingMembers(n *yaml.Node) (names []string, values map[string]*yaml.Node)
 	entries, _ := new(decoder).decodeMapping(n, "")
 	values = map[string]*yaml.Node{}
 	for _, e := range entries {
-		names, values[e.key] = append(names, e.key), e.value
+		names = append(names, e.key)
+		values[e.key] = e.value
 	}
 	return names, values
 }

@@ -32,13 +32,14 @@ type Draft struct {
 func (f Draft) SweepFile() (file []byte, missing []string) {
 	options := f.Options
 	chosen := map[string]string{}
-	names := []string{}
+	names := []string{} // the assigned parameters that are not written yet
 	for _, g := range f.Assignments {
 		name, value, _ := strings.Cut(g, "=")
 		name = strings.ReplaceAll(name, "-", "_")
 		one := flowStyleCopy(nil)
 		setEntry(one, "value", flowStyleCopy(parseNode(value)))
-		chosen[name], names = marshalNode(one), append(names, name)
+		chosen[name] = marshalNode(one)
+		names = append(names, name)
 	}
 	example := ""
 	for _, o := range options { // an option without a default, as a shell's script has it
@@ -52,6 +53,7 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 	if isOneTrial {
 		vary, example = "", ""
 	}
+
 	var b strings.Builder
 	fmt.Fprintf(&b, "program: %s\nmethod: grid\n", yamlString(f.Program))
 	if i := slices.IndexFunc(options, func(o command.Declaration) bool { return strings.Contains(o.Parameter, "sched") }); i >= 0 {
@@ -90,7 +92,7 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 			fmt.Fprintf(&b, "  %s: %s  # %s, default: %s\n", o.Parameter, chosen[o.Parameter], kind, usual)
 		case o.Parameter == vary:
 			fmt.Fprintf(&b, "  %s: {values: [%s]}  # %s, default: %s\n", o.Parameter, strings.Join(o.SuggestedValues(), ", "), kind, usual)
-		case vary == "" && o.Parameter == example: // it follows
+		case vary == "" && o.Parameter == example: // the example is written last
 		case o.Required:
 			missing = append(missing, o.Parameter)
 			fmt.Fprintf(&b, "  %s: {value: }  # %s; required by the script, so fill in a value\n", o.Parameter, kind)

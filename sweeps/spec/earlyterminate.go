@@ -97,6 +97,8 @@ func (d *decoder) decodeEarlyTerminate(n *yaml.Node, o sweeps.Objective) EarlySt
 	case "plateau":
 		return search.Plateau{Patience: intOr("patience", 10), MinDelta: floatOr("min_delta", 0)}
 	}
+
+	// The types hyperband and asha remain.
 	mistakes := len(d.errs)
 	h := search.Hyperband{Eta: floatOr("eta", 3), Strict: true, Guard: guard}
 	if h.Eta <= 1 {

@@ -27,6 +27,10 @@ type Change struct {
 func (c Change) Has(key string) bool { return slices.Contains(c.Keys, key) }
 
 // Compare decides what another version of a sweep's file means for the sweep. before is the current version.
+//
+// It answers three questions for each key that differs: whether running the file makes another sweep ([Change.NewSweepReason]), whether
+// the set of trials may change ([Change.ChangesTrials]), and whether an edit of the existing sweep is refused ([Change.Errors]). They depend
+// on the key's edit rule in keytable.go. A setting is a change that keeps the configurations, such as another timeout.
 func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 	var c Change
 	a, b := topLevelValues(before.source), topLevelValues(after.source)
@@ -48,13 +52,16 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 		}
 		keepsConfigurations := edit == replans && !changesPoints && key != "repeat"
 		isSetting := edit == editable || keepsConfigurations
-		if !isSetting && (key != "repeat" || !changesPoints || after.Repeat < before.Repeat) {
+		addsSeedsToGrid := key == "repeat" && changesPoints && after.Repeat >= before.Repeat
+		if !isSetting && !addsSeedsToGrid {
 			trialKeys = append(trialKeys, key)
 		}
+
 		affectsRanking := key == "metric" || key == "metric_constraints" || key == "constraints"
 		affectsTarget := affectsRanking && (before.Target != nil || after.Target != nil)
 		changesTrials := key == "run_cap" || key == "patience" || changesPoints || affectsTarget
 		c.ChangesTrials = c.ChangesTrials || changesTrials
+
 		hasFixedStart := after.DefineByRun || (after.Method != Grid && !after.Method.IsAdaptive())
 		why := ""
 		switch {

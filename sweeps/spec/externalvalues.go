@@ -86,7 +86,8 @@ func expandGlobs(group *yaml.Node, list func(string) ([]string, error)) (found b
 		for _, file := range files {
 			values.Content = append(values.Content, textNode(file))
 		}
-		p.Content[slices.Index(p.Content, pattern)-1].Value = "values"
+		keyNode := p.Content[slices.Index(p.Content, pattern)-1]
+		keyNode.Value = "values" // {glob: PATTERN} becomes {values: [FILES]}
 		*pattern = *values
 		found, err = true, listErr
 	}
@@ -96,7 +97,8 @@ func expandGlobs(group *yaml.Node, list func(string) ([]string, error)) (found b
 // tableParameters converts the columns of a table to parameters, and also returns their names. A parameter is absent from the trials
 // of the rows in which its cell is empty.
 func tableParameters(t *csvtable.Table) (columns, names *yaml.Node, err error) {
-	columns, names = flowStyleCopy(nil), &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
+	columns = flowStyleCopy(nil)
+	names = &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 	for i, name := range t.Names {
 		if name == "" || !slices.ContainsFunc(t.Rows, func(row []string) bool { return row[i] != "" }) { // a column without a name numbers the rows
 			continue
@@ -117,7 +119,7 @@ func tableParameters(t *csvtable.Table) (columns, names *yaml.Node, err error) {
 	case 0:
 		return nil, nil, errors.New("the table has no configurations\nhint: write the parameter names in the first line, and one configuration in each other line")
 	case 1: // there is no zip, and a row without its only value is blank
-		values := columns.Content[1].Content[1]
+		values := columns.Content[1].Content[1] // the list in {NAME: {values: [...]}}
 		values.Content = slices.DeleteFunc(values.Content, func(n *yaml.Node) bool { return n.Tag == absentTag })
 	}
 	return columns, names, nil

@@ -13,6 +13,9 @@ import (
 	"swath/sweeps"
 )
 
+// A feature is a key, macro or rule that some releases of swath lack. This file finds the features that a sweep file needs from the
+// coordinator and from workers, and keeps a stored sweep to those that it was started with; see [PinFeatures].
+
 // featureGuard is the key guard of early_terminate and budget.
 const featureGuard sweeps.Feature = "guard"
 
@@ -298,7 +301,8 @@ func countReproducedTrials(sw *sweeps.Sweep, trials []*sweeps.Trial) (n int) {
 // restrictToFeatures returns a copy of a sweep whose files use no key that needs a feature outside have.
 func restrictToFeatures(sw *sweeps.Sweep, have []sweeps.Feature) *sweeps.Sweep {
 	c := sw.Clone()
-	c.Source, c.Versions = disableKeys(sw.Source, have), slices.Clone(sw.Versions)
+	c.Source = disableKeys(sw.Source, have)
+	c.Versions = slices.Clone(sw.Versions)
 	for i, v := range c.Versions {
 		c.Versions[i].Source = disableKeys(v.Source, have)
 	}

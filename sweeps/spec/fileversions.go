@@ -59,14 +59,14 @@ func (p *Plan) ContinueAfter(before *Plan, v sweeps.Version) {
 		q.spec.Space.comparesExactly = before.spec.Space.comparesExactly
 	}
 	switch {
-	case v.Next == 0:
+	case v.Next == 0: // the previous version planned no trial, so p starts at index 0
 	case p.isSampled: // draws continue to be counted from the sweep's first trial
 		p.previousPlan = before
 		p.firstIndex = v.Next
 		p.earlierTrials = v.StartedTrials
 	case !p.renumbersGrid(before): // p takes over the range of the version that it replaces
 		p.copyIndexRange(before)
-	default:
+	default: // the new grid is numbered after the indices that were used
 		p.previousPlan = before
 		p.firstIndex = v.Next
 		p.earlierTrials = v.StartedTrials

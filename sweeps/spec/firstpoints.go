@@ -11,7 +11,8 @@ import (
 )
 
 // A grid counts its points in the order of its parameters. The points that the file lists under first get the first
-// indices instead, and the others follow in their order.
+// indices instead, and the others follow in their order. In a pointOrder, a point is its place in the grid's own order, and a number is its
+// place in the new one: with point 2 first, the numbers 0, 1, 2, 3 have the points 2, 0, 1, 3.
 
 // maxFirst is how many points may run first, and maxFirstCandidates among how many they are looked for.
 const maxFirst, maxFirstCandidates = 10_000, 1_000_000
@@ -46,6 +47,7 @@ func (m *pointOrder) pointAt(number int64) int64 {
 		return m.points[number]
 	}
 	number -= int64(len(m.points))
+	// Add the moved points that lie before the wanted one. point-k is how many unmoved points precede the k-th moved one.
 	return number + int64(sort.Search(len(m.byPoint), func(k int) bool { return m.byPoint[k].point-int64(k) > number }))
 }
 
@@ -69,7 +71,8 @@ func (m *pointOrder) findMoved(point int64) (k int, ok bool) {
 
 // orderFirstPoints finds the points that run first.
 func (p *Plan) orderFirstPoints() error {
-	seen, list := map[int64]bool{}, []int64(nil)
+	seen := map[int64]bool{}
+	var list []int64
 	for k, point := range p.spec.First {
 		at := p.spec.firstAt[k]
 		checked := 0
@@ -83,7 +86,8 @@ func (p *Plan) orderFirstPoints() error {
 			if is, err := e.matches(point); is && err == nil {
 				found = true
 				if !seen[number] {
-					seen[number], list = true, append(list, number)
+					seen[number] = true
+					list = append(list, number)
 				}
 			}
 			return checked < maxFirstCandidates && len(list) <= maxFirst
@@ -117,7 +121,8 @@ func (p *Plan) forEachMatchingPoint(point []paramValue, k int, number int64, fn 
 	}
 	d := p.dims[k]
 	q := p.spec.Space.params[d.param]
-	from, to := int64(0), d.size
+	from := int64(0)
+	to := d.size
 	wanted := slices.IndexFunc(point, func(g paramValue) bool { return g.param == d.param })
 	if wanted >= 0 && q.dist == IntUniform {
 		v, whole := point[wanted].value.(int64)
@@ -127,7 +132,8 @@ func (p *Plan) forEachMatchingPoint(point []paramValue, k int, number int64, fn 
 		from, to = v-q.intLo, v-q.intLo+1
 	}
 	for digit := from; digit < to; digit++ {
-		if (wanted < 0 || identicalValues(sweeps.IntIfIntegral(q.gridValue(digit)), point[wanted].value)) && !p.forEachMatchingPoint(point, k+1, number+digit*d.stride, fn) {
+		matches := wanted < 0 || identicalValues(sweeps.IntIfIntegral(q.gridValue(digit)), point[wanted].value)
+		if matches && !p.forEachMatchingPoint(point, k+1, number+digit*d.stride, fn) {
 			return false
 		}
 	}

@@ -126,9 +126,11 @@ func translatePruner(e entry) (translation, bool) {
 		return translation{"early_terminate", fmt.Sprintf("choose one of the types %s, as in early_terminate: {type: median}", strings.Join(stopTypes, ", "))}, true
 	}
 
-	values, dropped := map[string]string{}, []string(nil)
+	values := map[string]string{}
+	var dropped []string
 	for _, option := range slices.Sorted(maps.Keys(options)) {
-		key, value := cmp.Or(prunerOptions[option], option), options[option]
+		key := cmp.Or(prunerOptions[option], option)
+		value := options[option]
 		switch {
 		case !slices.Contains(stopKeys[kind], key):
 			dropped = append(dropped, option)
@@ -158,7 +160,8 @@ func translatePruner(e entry) (translation, bool) {
 
 func translateSampler(e entry, entries []entry) (translation, bool) {
 	name, options := parseSamplerOrPruner(e.value)
-	method, current := methodOf(name), Method("")
+	method := methodOf(name)
+	current := Method("")
 	if n := valueOf(entries, "method"); n != nil {
 		current = Method(n.Value)
 	}
@@ -216,10 +219,11 @@ func foreignGoal(entries []entry) sweeps.Goal {
 
 // suggestedMetricLine returns the key metric with the name and the goal that the file's top-level keys specify in any spelling.
 func suggestedMetricLine(entries []entry) string {
-	metric, name := flowStyleCopy(nil), parseNode("NAME")
+	metric := flowStyleCopy(nil)
+	name := parseNode("NAME")
 	for _, key := range append(slices.Clip(objectiveKeys), "metric") {
 		switch n := valueOf(entries, key); {
-		case n == nil:
+		case n == nil: // the file lacks this spelling
 		case n.Kind == yaml.ScalarNode:
 			name = n
 		case key == "metric" && mappingValue(n, "name") != nil:
@@ -251,7 +255,8 @@ func translateGoals(e entry, entries []entry) (translation, bool) {
 	}
 	var metrics []string
 	for i, item := range itemsOf(e.value) {
-		goal, name := goalIn(entry{value: item}), "NAME"
+		goal := goalIn(entry{value: item})
+		name := "NAME"
 		if goal == "" {
 			return translation{}, false
 		}

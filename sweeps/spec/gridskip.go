@@ -11,6 +11,9 @@ import (
 // A grid is walked like a counter, the last dimension fastest. Each constraint is evaluated as soon as the dimensions
 // that it reads are fixed, and estimated even before. So whole blocks of points are skipped, and a few points among
 // 2^32 are found at once.
+//
+// A digit is the index of a dimension's value. The walk bisects each dimension's digits. When a range fails, its conflicts are the
+// dimensions that the failing constraints read; the walk jumps back over all others, because changing them cannot help.
 
 // maxSkipSteps limits the work of [Plan.Skip] to about a millisecond.
 const maxSkipSteps = 1000
@@ -135,10 +138,11 @@ func (p *param) valueInterval(from, to int64) interval {
 	s := interval{math.Inf(1), math.Inf(-1), p.kind == kindInt}
 	for _, v := range values {
 		f := exprResultToFloat(toExpr(v, p.kind))
-		if f != f {
+		if math.IsNaN(f) {
 			return unknownInterval
 		}
-		s.lo, s.hi = min(s.lo, f), max(s.hi, f)
+		s.lo = min(s.lo, f)
+		s.hi = max(s.hi, f)
 	}
 	return s
 }
@@ -267,7 +271,7 @@ func (w *gridWalker) countWithin(k int, from, to int64) int64 {
 		return 0
 	}
 	w.narrowDimension(k, from, to)
-	open := false // whether a constraint may exclude some
+	open := false
 	for _, c := range w.constraints {
 		if c.last < k {
 			continue // it is true: it was checked at an earlier dimension

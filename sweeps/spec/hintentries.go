@@ -18,7 +18,8 @@ type HintEntries struct {
 // entryStart matches what may begin an entry within a line of text.
 var entryStart = lazyregexp.New("(?:^|[ `])([\\w.-]+: )")
 
-// ParseHintEntries finds the entries in a fix. An entry is YAML that extends to the end of its line, or to a backquote.
+// ParseHintEntries finds the entries in a fix. An entry is YAML that extends to the end of its line, or to a backquote, as in
+// "add outputs: [model.pt]".
 func ParseHintEntries(fix string) (a HintEntries) {
 	for line := range strings.SplitSeq(fix, "\n") {
 		for from := 0; ; {
@@ -26,8 +27,9 @@ func ParseHintEntries(fix string) (a HintEntries) {
 			if at == nil {
 				break
 			}
-			text, _, _ := strings.Cut(line[from+at[2]:], "`")
-			from += at[3] - 1
+			keyStart, valueStart := from+at[2], from+at[3]
+			text, _, _ := strings.Cut(line[keyStart:], "`")
+			from = valueStart - 1 // the space may precede the next candidate
 			if a.add(text) {
 				break
 			}

@@ -191,7 +191,8 @@ func commandAsYAMLList(command, program string) string {
 		}
 		command = strings.NewReplacer("${env} ", "", "${interpreter}", "python", "${program}", cmp.Or(program, "PROGRAM")).Replace(command)
 		if macro := argsVariant().FindString(command); macro != "" {
-			command, args = strings.ReplaceAll(command, macro, `"$@"`), fmt.Sprintf(", %s, %q", shell, macro)
+			command = strings.ReplaceAll(command, macro, `"$@"`)
+			args = fmt.Sprintf(", %s, %q", shell, macro)
 		}
 		return fmt.Sprintf("[%s, -c, %q%s]", shell, command, args)
 	}

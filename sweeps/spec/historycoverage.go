@@ -18,7 +18,8 @@ func (h HistoryCoverage) IsMostlyUnusable() bool { return 2*h.UsableTrials < h.F
 // HistoryCoverage checks which trials of another sweep, or of an earlier version of the file, lie in the search space and have a result.
 func (p *Plan) HistoryCoverage(trials []*sweeps.Trial) (h HistoryCoverage) {
 	axes, space := p.spec.Space.searchAxes()
-	reasons, maxCount := map[string]int{}, 0
+	reasons := map[string]int{}
+	maxCount := 0
 	for _, t := range trials {
 		if t.State != sweeps.TrialFinished || p.spec.IsBaseline(t.Params) {
 			continue
@@ -33,7 +34,9 @@ func (p *Plan) HistoryCoverage(trials []*sweeps.Trial) (h HistoryCoverage) {
 		}
 		for i, a := range axes {
 			q := p.spec.Space.params[a.param]
-			if x, ok := a.coordinate(q, t.Params); ok && (space[i].Choices > 0 || !(x < space[i].Low || x > space[i].High)) {
+			x, ok := a.coordinate(q, t.Params)
+			isOutOfRange := x < space[i].Low || x > space[i].High
+			if ok && (space[i].Choices > 0 || !isOutOfRange) {
 				continue
 			}
 			if _, has := t.Params.Get(q.name()); has || q.zipMembers != nil {

@@ -35,7 +35,8 @@ func (d *decoder) decodePartialPoints(s *Spec, n *yaml.Node, key string) (points
 	for _, item := range n.Content {
 		item = resolveAlias(item)
 		if point, ok := d.decodePartialPoint(s, item, "", key); ok && len(point) > 0 {
-			points, at = append(points, point), append(at, item)
+			points = append(points, point)
+			at = append(at, item)
 		} else if ok {
 			d.errorf(item, "%s: the configuration is empty; hint: add a parameter, as in %s: [{lr: 0.1}]", key, key)
 		}
@@ -51,12 +52,14 @@ func (d *decoder) decodePartialPoint(s *Spec, n *yaml.Node, group, key string) (
 		i := slices.IndexFunc(s.Space.params, func(p *param) bool { return p.zipMembers == nil && p.name() == name })
 		if i >= 0 {
 			v, good := d.decodeValue(e.value)
-			point, ok = append(point, paramValue{i, sweeps.IntIfIntegral(v), e.value}), ok && good
+			point = append(point, paramValue{i, sweeps.IntIfIntegral(v), e.value})
+			ok = ok && good
 			continue
 		}
 		if e.value.Kind == yaml.MappingNode && slices.ContainsFunc(s.Space.names(), func(p string) bool { return strings.HasPrefix(p, name+".") }) {
 			inner, good := d.decodePartialPoint(s, e.value, name+".", key)
-			point, ok = append(point, inner...), ok && good
+			point = append(point, inner...)
+			ok = ok && good
 			continue
 		}
 		d.errorf(e.at, "%s: there is no parameter %q%s", key, name, suggest.DidYouMean(name, s.Space.names()))
@@ -86,6 +89,8 @@ func (d *decoder) decodeExclude(s *Spec, n *yaml.Node) {
 		}
 		x.source = "{" + strings.Join(texts, ", ") + "}"
 		x.subject = "exclude " + x.source
+
+		// Items that read the same parameters share one constraint, which looks them up by their values.
 		var key []byte
 		for _, g := range point {
 			key = append(sweeps.AppendNormalizedJSON(key, g.value), 0)
@@ -181,6 +186,7 @@ func (d *decoder) decodeInclude(s *Spec, n, root *yaml.Node) {
 		if len(d.errs) > 0 {
 			return
 		}
+		// The item's spec is the whole file, decoded again with the item's parameters as constants.
 		block := inner.decodeSpec(s.source, root)
 		for _, e := range inner.errs {
 			d.errorf(at[k], "include: %s", e.Message)
@@ -240,6 +246,7 @@ func (p *Plan) includedTrialAt(i int64) (sweeps.PlannedTrial, error) {
 	if err != nil {
 		return planned, err
 	}
+	// Look in the file's own grid, as -1, and then in the earlier items that may have the point.
 	for _, b := range append([]int{-1}, p.includeIndex.find(planned.Params)...) {
 		before := p
 		if b >= k {
@@ -316,7 +323,8 @@ func valuesKey(names []string, params sweeps.Params) (key string, whole bool) {
 // findGridPoint returns the number of the point with these parameters, even if a constraint excludes the point.
 func (p *Plan) findGridPoint(params sweeps.Params) (number int64, is bool) {
 	for _, d := range p.dims {
-		q, digit := p.spec.Space.params[d.param], int64(-1)
+		q := p.spec.Space.params[d.param]
+		digit := int64(-1)
 		if q.zipMembers != nil {
 			row, ok := q.findZipRow(params)
 			if !ok {

@@ -104,7 +104,7 @@ func (b *gridRegion) estimateNumber(n ast.Node) interval {
 		}
 	case *ast.ConditionalNode:
 		switch c := b.estimateCondition(n.Cond); {
-		case c.mayFail:
+		case c.mayFail: // the result is unknown
 		case !c.mayBeFalse:
 			return b.estimateNumber(n.Exp1)
 		case !c.mayBeTrue:

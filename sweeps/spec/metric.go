@@ -16,7 +16,8 @@ import (
 // decodeMetric decodes the sweep's objective and the value to reach, and returns where the name stands. For a sweep that
 // does not search, mistakes are only warnings, because W&B runs such a sweep.
 func (d *decoder) decodeMetric(n *yaml.Node, searches bool) (o sweeps.Objective, goal *float64, at position) {
-	o, at = sweeps.Objective{Goal: sweeps.Minimize}, positionOf(n)
+	o = sweeps.Objective{Goal: sweeps.Minimize}
+	at = positionOf(n)
 	if n.Kind == yaml.ScalarNode && !searches {
 		o.Name, _ = d.decodeNonEmptyString(n, "metric")
 		d.warnf(n, "metric has no goal, and is minimized; hint: write metric: {name: %s, goal: %s}", formatInline(n), cmp.Or(d.foreignGoal, defaultGoal(n.Value)))
@@ -107,7 +108,7 @@ func (d *decoder) decodeObjectiveRule(s *Spec, n *yaml.Node) {
 	entries, _ := d.decodeMapping(n, "metric")
 	d.errs, d.warnings = d.errs[:mistakes], d.warnings[:warnings] // decodeMetric has reported them
 	entries = slices.DeleteFunc(entries, func(e entry) bool { return e.key != "name" && !slices.Contains(objectiveRuleKeys, e.key) })
-	if len(entries) < 2 {
+	if len(entries) < 2 { // only the name
 		return
 	}
 	rule := d.decodeRuleEntries(n, entries)
@@ -116,6 +117,8 @@ func (d *decoder) decodeObjectiveRule(s *Spec, n *yaml.Node) {
 		s.Metrics = append(slices.Clip(s.Metrics), rule)
 		return
 	}
+
+	// The objective is also listed under metrics, so the two entries are merged. An expr under metric has just added the last derived metric.
 	earlierDerived := d.derivedMetrics[:max(len(d.derivedMetrics)-1, 0)]
 	isDefined := s.Metrics[i].Pattern != "" || slices.ContainsFunc(earlierDerived, func(m *derivedMetric) bool { return m.name == rule.Name })
 	isDefinedTwice := isDefined && valueOf(entries, "expr") != nil
@@ -233,7 +236,7 @@ func (d *decoder) decodeRuleEntries(n *yaml.Node, entries []entry) (rule sweeps.
 		d.errorf(n, "the metric has no name; hint: write {name: loss, pattern: '…'}")
 	}
 	switch {
-	case formula == nil || rule.Name == "":
+	case formula == nil || rule.Name == "": // not derived, or already reported
 	case rule.Pattern != "":
 		d.errorf(n, "metric %q is both read and computed; hint: give the input another name, in an entry of its own", rule.Name)
 	default:

@@ -82,7 +82,7 @@ func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweep
 	metric := both.Left
 	bound := both.Right
 	operator := both.Operator
-	if metrics[metric] == "" {
+	if metrics[metric] == "" { // 10 >= latency means latency <= 10
 		metric, bound = bound, metric
 		operator = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<="}[operator]
 	}
@@ -125,9 +125,11 @@ func (d *decoder) decodeMetricConstraints(s *Spec, n *yaml.Node) {
 		text, _ := d.decodeString(item, "an item of metric_constraints")
 		at := strings.LastIndexAny(text, "<>") // a quoted name may have these signs
 		if at > 0 {
-			metric, rest := constrainedMetric(text[:at]), text[at+1:]
+			metric := constrainedMetric(text[:at])
+			rest := text[at+1:]
 			rest, closed := strings.CutPrefix(rest, "=")
-			if bound, err := strconv.ParseFloat(strings.TrimSpace(rest), 64); err == nil && metric != "" && bound-bound == 0 {
+			bound, err := strconv.ParseFloat(strings.TrimSpace(rest), 64)
+			if err == nil && metric != "" && !math.IsNaN(bound) && !math.IsInf(bound, 0) {
 				d.addMetricConstraints(s, positionOf(item), sweeps.MetricConstraints{{Metric: metric, Least: text[at] == '>', Strict: !closed, Bound: bound}})
 				d.downgradeToWarnings(mistakes, "the constraint has no effect: ")
 				continue
@@ -145,7 +147,8 @@ func (d *decoder) decodeMetricConstraints(s *Spec, n *yaml.Node) {
 func constrainedMetric(side string) string {
 	side = strings.TrimSpace(side)
 	if m := indexedMetric().FindStringSubmatch(side); m != nil {
-		return m[1] + m[2]
+		doubleQuoted, singleQuoted := m[1], m[2]
+		return doubleQuoted + singleQuoted // one is empty
 	}
 	if strings.ContainsAny(side, "<>") {
 		return ""

@@ -8,7 +8,7 @@ import (
 	"swath/sweeps/search"
 )
 
-// This file turns trials into the results that a search learns from.
+// This file turns trials into the results that a search learns from. A block is the trials of one configuration (seedblocks.go).
 
 // pointOf finds the point of a trial; false if it lies outside of the space.
 func (p *Plan) pointOf(axes []axis, space search.Space, params sweeps.Params) (search.Point, bool) {

@@ -42,7 +42,8 @@ func (p *Plan) checkPatience(trials []*sweeps.Trial) error {
 		return nil
 	}
 	var best []float64 // see rankKey
-	since, running := int64(0), false
+	since := int64(0)
+	running := false
 	for _, block := range p.groupByBlock(trials) {
 		switch {
 		case isAddedTrial(block[0]): // the search did not choose it

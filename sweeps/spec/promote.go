@@ -11,7 +11,7 @@ import (
 	"swath/sweeps/search"
 )
 
-// This file connects trials to the rules of package search that promote.
+// This file connects trials to the rules of package search that promote. search/promote.go defines rung, run and lineage.
 
 // proposeMultiFidelity computes the next trial of a search that promotes, from its trials so far. It fails with [ErrSearchExhausted] if
 // no trial is left. It fails with [sweeps.ErrNotYet] if the choice depends on a trial that has not ended.
@@ -20,7 +20,8 @@ func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier
 	var rows []*sweeps.Trial
 	var runs []search.Run
 	at := map[int64]int{} // positions in runs, by the index of the trial
-	outstanding, number := false, int64(0)
+	outstanding := false
+	number := int64(0)
 	for _, t := range trials {
 		startsLineage := t.Lineage != nil && t.Lineage.First == t.Index
 		if startsLineage {
@@ -32,22 +33,26 @@ func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier
 		}
 		first, known := at[t.Lineage.First]
 		if startsLineage {
-			first, known = len(runs), true
+			first = len(runs)
+			known = true
 		}
 		if !known {
 			continue
 		}
 		at[t.Index] = len(runs)
-		value, ended := p.promotionCost(t), t.State.Terminal()
+		value := p.promotionCost(t)
+		ended := t.State.Terminal()
 		outstanding = outstanding || !ended
-		rows, runs = append(rows, t), append(runs, search.Run{Rung: rung, First: first, Ended: ended, Value: value, Violation: p.spec.MetricConstraints.Violation(t.LastValue)})
+		rows = append(rows, t)
+		runs = append(runs, search.Run{Rung: rung, First: first, Ended: ended, Value: value, Violation: p.spec.MetricConstraints.Violation(t.LastValue)})
 	}
+
 	var stalled error // a search without patience starts no new configurations, but still promotes
 	if p.nextInitialPlan(trials) == nil {
 		stalled = p.checkPatience(trials)
 	}
 	decision, ok := p.spec.promoter().Next(runs, stalled == nil)
-	if ok && decision.SourceRun < 0 {
+	if ok && decision.SourceRun < 0 { // a new point
 		planned, err := p.startLineage(index, decision.Rung, number, trials, earlier)
 		if !errors.Is(err, ErrSearchExhausted) {
 			planned.Lineage = &sweeps.Lineage{First: index, Parent: index}
@@ -57,7 +62,7 @@ func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier
 			}
 			return planned, err
 		}
-		decision, ok = p.spec.promoter().Next(runs, false)
+		decision, ok = p.spec.promoter().Next(runs, false) // no new point is left, but a promotion may be
 	}
 	if !ok && outstanding {
 		return sweeps.PlannedTrial{}, sweeps.ErrNotYet
@@ -121,6 +126,8 @@ func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweep
 	failed := func(err error) (sweeps.PlannedTrial, error) {
 		return sweeps.PlannedTrial{}, fmt.Errorf("trial %d of sweep %s: %w", index, p.spec.Name, err)
 	}
+
+	// The point is an estimate of another sweep, else the sampler's proposal, else a random draw. It stays nil if the draw in e is used as it is.
 	why := ", sampled at random"
 	var point search.Point
 	var axes []axis
@@ -222,7 +229,8 @@ func (p *Plan) previewLineageStart(index int64) (sweeps.PlannedTrial, error) {
 // maxKnownInAdvance limits how many new points are known before there are results. Further points are examples.
 const maxKnownInAdvance = 100
 
-// continueTrial computes the trial with this index that continues another one with a larger budget.
+// continueTrial computes the trial with this index that continues another one with a larger budget. It joins the lineage of predecessor,
+// and takes the parameters and the checkpoint of from. The two differ only in population-based training.
 func (p *Plan) continueTrial(index int64, decision search.Decision, predecessor, from, unresumed *sweeps.Trial) (sweeps.PlannedTrial, error) {
 	b := p.spec.Budget
 	e := newEvaluator(p.spec.Space)
@@ -262,7 +270,8 @@ func (p *Plan) continueTrial(index int64, decision search.Decision, predecessor,
 		}
 		c := from.Checkpoints[from.ResumePoint()]
 		c.Attempt = 0
-		planned.Checkpoint, how = &c, fmt.Sprintf("it resumes from the checkpoint of step %d", c.Step)
+		planned.Checkpoint = &c
+		how = fmt.Sprintf("it resumes from the checkpoint of step %d", c.Step)
 	}
 	value, _ := b.formatValueOf(predecessor)
 	planned.Why = fmt.Sprintf("trial %d, with %s %s, was %s; ", predecessor.Index, b.Parameter, value, decision.Reason)

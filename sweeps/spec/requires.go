@@ -84,6 +84,7 @@ func (s *Spec) MinWorkerResources() (least sweeps.Resources) {
 				return len(path) != 1 || !slices.Contains([]string{resource, "KiB", "MiB", "GiB", "TiB"}, path[0])
 			})
 		}
+		// Bisect for the smallest amount that meets the condition. If none does, the search returns limit, and n%limit is 0.
 		const limit = 1 << 30 // cores, or MiB
 		switch {
 		case readsOnly("cpus"):

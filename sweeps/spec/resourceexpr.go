@@ -227,7 +227,8 @@ func (p *Plan) ResourceRequests() ([]sweeps.Resources, error) {
 // sampleTrials yields the first trials. A large grid that runs to its end is sampled at random instead, because its first trials all
 // have the same value of the slowest parameter.
 func (p *Plan) sampleTrials(yield func(sweeps.PlannedTrial) bool) {
-	tries, left := sampledOfGrid, p.RunCap()
+	tries := sampledOfGrid
+	left := p.RunCap() // without a cap it is 0, and counting down never returns to 0
 	if p.isSampled {
 		tries = sampledOfDraws
 	}

@@ -75,7 +75,8 @@ func WithInferredGoal(source []byte) []byte {
 	if metric == nil {
 		return source
 	}
-	name, goal := metric, mappingValue(metric, "goal")
+	name := metric
+	goal := mappingValue(metric, "goal")
 	if metric.Kind == yaml.MappingNode {
 		name = mappingValue(metric, "name")
 	}
@@ -113,25 +114,30 @@ func WithValue(source []byte, change string) ([]byte, error) {
 // withKey returns a file with another value of a top-level key. All other lines keep their numbers, so that messages name the lines of the
 // author's file: the value replaces the one that is there, or comes at the end.
 func withKey(source []byte, key, value string) []byte {
-	value = key + ": " + value
+	newLine := key + ": " + value
 	text := DecodeText(source)
-	if inner, braces := strings.CutSuffix(strings.TrimRightFunc(text, unicode.IsSpace), "}"); braces && strings.HasPrefix(strings.TrimSpace(text), "{") {
-		return []byte(strings.TrimRight(inner, ", \t\r\n") + ", " + value + "}\n")
+	inner, endsWithBrace := strings.CutSuffix(strings.TrimRightFunc(text, unicode.IsSpace), "}")
+	if endsWithBrace && strings.HasPrefix(strings.TrimSpace(text), "{") { // the file is one flow mapping, as in JSON
+		return []byte(strings.TrimRight(inner, ", \t\r\n") + ", " + newLine + "}\n")
 	}
 	lines := Lines(source)
-	from, to := -1, len(lines)
+
+	// Find the lines of the key's last entry, which extend to the next key. from stays -1 if there is none.
+	from := -1
+	to := len(lines)
 	if root := (&decoder{intendedKeys: map[string]bool{}}).parseDocument(source); root != nil {
 		for i := 0; i+1 < len(root.Content); i += 2 {
 			switch at := root.Content[i]; {
 			case at.Value == key && at.Column == 1:
-				from, to = at.Line-1, len(lines)
+				from = at.Line - 1
+				to = len(lines)
 			case from >= 0 && to == len(lines):
 				to = at.Line - 1
 			}
 		}
 	}
 	if from >= 0 && from < to && to <= len(lines) {
-		lines[from] = value
+		lines[from] = newLine
 		for i := from + 1; i < to; i++ {
 			if !strings.HasPrefix(strings.TrimSpace(lines[i]), "#") {
 				lines[i] = ""
@@ -141,7 +147,7 @@ func withKey(source []byte, key, value string) []byte {
 			return changed
 		}
 	}
-	return []byte(text + "\n" + value + "\n")
+	return []byte(text + "\n" + newLine + "\n")
 }
 
 // flowStyleCopy returns a copy of a value that can be written in one line; an empty mapping for nil.

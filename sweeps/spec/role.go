@@ -81,10 +81,14 @@ var (
 	wordBoundary = lazyregexp.New(`([a-z\d])([A-Z])`)
 	// A count or a switch is a hyperparameter, whatever it counts: n_fold, use_seed.
 	countOrSwitch = lazyregexp.New(`^(n|k|nb|no|num|number|max|min|use|fix|set)_`)
-	seedName      = lazyregexp.New(`(^|_)(random|manual|rng)?seed(_?(id|idx|index|val|value|everything|\d))?$|(^|_)random_state$`)
-	foldName      = lazyregexp.New(`^((cv|val|valid|validation|test|eval|data|outer|current)_)?fold(_?(id|idx|index|no))?$`)
-	counterName   = lazyregexp.New(`^((cv|data)_)?(split|run|rep|repetition|replicate|trial)(_?(id|idx|index|no|number))?$`)
-	problemName   = lazyregexp.New(`(^|\.)(data_?set|benchmark|task|env)([_.](name|id))?$|(^|\.)data[_.]name$`)
+	// seed, data_seed, random_state
+	seedName = lazyregexp.New(`(^|_)(random|manual|rng)?seed(_?(id|idx|index|val|value|everything|\d))?$|(^|_)random_state$`)
+	// fold, cv_fold, fold_idx
+	foldName = lazyregexp.New(`^((cv|val|valid|validation|test|eval|data|outer|current)_)?fold(_?(id|idx|index|no))?$`)
+	// run, split_id, repetition
+	counterName = lazyregexp.New(`^((cv|data)_)?(split|run|rep|repetition|replicate|trial)(_?(id|idx|index|no|number))?$`)
+	// dataset, env_id, data.name
+	problemName = lazyregexp.New(`(^|\.)(data_?set|benchmark|task|env)([_.](name|id))?$|(^|\.)data[_.]name$`)
 )
 
 // InferRole guesses the role of a parameter from its dotted name, and from its values, which may be nil if they are unknown.
@@ -183,7 +187,7 @@ func (s *Space) roleOf(p *param) ParameterRole {
 			switch r := s.roleOf(s.params[i]); {
 			case r.Role == Average: // settling changes even a constant seed
 				return follow(r)
-			case s.params[i].dist == Constant:
+			case s.params[i].dist == Constant: // it does not affect the role
 			case r.Role.SplitsSearch():
 				separate = append(separate, r)
 			default:

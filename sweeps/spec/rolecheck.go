@@ -15,7 +15,8 @@ func (d *decoder) checkRoles(s *Spec) {
 	warn := func(at position, format string, args ...any) {
 		d.warnings = append(d.warnings, s.errorAt(at, format, args...))
 	}
-	space, crossed := s.Space, s.roleGrid()
+	space := s.Space
+	crossed := s.roleGrid() // nil if the method chooses all parameters; see rolegrid.go
 	for _, p := range space.params {
 		if p.dist == Constant || p.isComputed() {
 			continue
@@ -34,13 +35,13 @@ func (d *decoder) checkRoles(s *Spec) {
 			warn(p.at, "role: compare needs a single objective, so each value of %q only gets its own Pareto front; hint: turn the other goals into constraints", r.Name)
 		}
 		switch {
-		case s.Method == Grid, s.Trainer == ImportedTrainer:
+		case s.Method == Grid, s.Trainer == ImportedTrainer: // no search chooses the values
 		case !r.Stated && s.Method.IsAdaptive():
 			warn(p.at, "%s", tunedRoleWarning(s, p, r))
-		case !r.Stated:
+		case !r.Stated: // random draws favor no value
 		case crossed == nil && s.Unique && s.RunCap > 0:
 			d.errorAt(p.at, "role: %s of %q cannot be combined with unique and run_cap, which run arbitrary combinations; hint: remove unique", r.Role, r.Name)
-		case crossed == nil && s.Unique:
+		case crossed == nil && s.Unique: // the whole grid runs, in a shuffled order
 		case p.zipRow != nil && space.roleOf(p.zipRow).Role != r.Role:
 			d.errorAt(p.at, "role: %s needs a different value of %q in each row of zip; hint: take the parameter out of zip, or use method: grid", r.Role, r.Name)
 		case r.Role == Average && s.Method.Promotes():
@@ -130,7 +131,7 @@ func withoutRoles(parameters *yaml.Node) *yaml.Node {
 		p.Content = nil
 		for k := 0; k+1 < len(from.Content); k += 2 {
 			switch key, value := from.Content[k], from.Content[k+1]; key.Value {
-			case "role":
+			case "role": // dropped
 			case "parameters":
 				p.Content = append(p.Content, key, withoutRoles(value))
 			default:

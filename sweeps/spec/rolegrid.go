@@ -39,9 +39,11 @@ func (s *Spec) roleGrid() *roleGrid {
 		size := min(p.gridSize(), maxRoleCombinations+1)
 		switch r := s.Space.roleOf(p); {
 		case r.Stated && r.Role == Average:
-			c.averagedParams, c.runs = append(c.averagedParams, i), min(c.runs*size, maxRoleCombinations+1)
+			c.averagedParams = append(c.averagedParams, i)
+			c.runs = min(c.runs*size, maxRoleCombinations+1)
 		case r.Stated && r.Role.SplitsSearch():
-			c.separateParams, c.problems = append(c.separateParams, i), min(c.problems*size, maxRoleCombinations+1)
+			c.separateParams = append(c.separateParams, i)
+			c.problems = min(c.problems*size, maxRoleCombinations+1)
 		}
 	}
 	if len(c.averagedParams)+len(c.separateParams) == 0 {

@@ -135,8 +135,14 @@ func notationHint(text string) string {
 
 // warnOfShellVariable warns of a variable that stays text, because no shell reads the word.
 func (d *decoder) warnOfShellVariable(n *yaml.Node, remedy string) {
-	if m := shellVariable().FindStringSubmatch(n.Value); m != nil && (m[1]+m[2] != "" || remedy == envInCommandHint) {
-		d.warnf(n, "%s is passed literally, because no shell expands it; hint: "+remedy, m[0], cmp.Or(m[1], m[2], strings.TrimSuffix(strings.TrimPrefix(m[0], "${envvar:"), "}")))
+	m := shellVariable().FindStringSubmatch(n.Value)
+	if m == nil {
+		return
+	}
+	written := m[0]
+	name := cmp.Or(m[1], m[2]) // of ${NAME} or $NAME; empty for ${envvar:NAME}, which is wrong only in a parameter's value
+	if name != "" || remedy == envInCommandHint {
+		d.warnf(n, "%s is passed literally, because no shell expands it; hint: "+remedy, written, cmp.Or(name, strings.TrimSuffix(strings.TrimPrefix(written, "${envvar:"), "}")))
 	}
 }
 
@@ -173,7 +179,8 @@ func (d *decoder) warnOfSurprisingType(n *yaml.Node, v any) {
 // warnOfUnquotedStrings warns of values that are probably meant as text, judging by their neighbours: 3.10 after 3.9, or no for
 // Norway. Programs that take on and off mostly want the words.
 func (d *decoder) warnOfUnquotedStrings(list []*yaml.Node, values []any) {
-	hasStrings, decimals := false, map[int]bool{}
+	hasStrings := false
+	decimals := map[int]bool{} // the numbers of decimal places in use: beside 1.25, 1.50 is only aligned
 	for i, v := range values {
 		_, text := v.(string)
 		hasStrings = hasStrings || text

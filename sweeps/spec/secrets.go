@@ -33,7 +33,8 @@ func RedactSecrets(source []byte) (shown []byte, names []string) {
 		if !looksLikeSecret(name, n.Value) {
 			return nil
 		}
-		names, values = append(names, name), append(values, n.Value)
+		names = append(names, name)
+		values = append(values, n.Value)
 		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: redactedValue, Style: yaml.DoubleQuotedStyle}
 	})
 	for _, v := range values {
@@ -59,7 +60,7 @@ func RestoreSecrets(source, before []byte) []byte {
 	})
 }
 
-// replaceEnvValues replaces the values of env for which other returns another value. The rest of the file stays as it is, unless the
+// replaceEnvValues replaces the values of env for which replacement returns another value. The rest of the file stays as it is, unless the
 // place of a value cannot be found. Then the file is written anew.
 func replaceEnvValues(source []byte, replacement func(name string, n *yaml.Node) *yaml.Node) []byte {
 	d := &decoder{}
@@ -77,7 +78,9 @@ func replaceEnvValues(source []byte, replacement func(name string, n *yaml.Node)
 			continue
 		}
 		changed = true
-		needsRewrite = !d.replaceScalarInSource(v.value, formatInline(to)) || needsRewrite
+		if !d.replaceScalarInSource(v.value, formatInline(to)) {
+			needsRewrite = true
+		}
 		v.value.Value = to.Value
 		v.value.Tag = to.Tag
 		v.value.Style = to.Style

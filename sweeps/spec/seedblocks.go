@@ -71,6 +71,8 @@ func (p *Plan) alignBlocks(trials []*sweeps.Trial, next int64) ([]*sweeps.Trial,
 			gap++
 		}
 	}
+
+	// Move each added trial into the block of its configuration.
 	waiting := map[*sweeps.Trial]bool{}
 	for n, configuration := range p.groupByConfiguration(copies) {
 		first := configuration[0]

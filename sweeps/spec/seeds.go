@@ -17,7 +17,7 @@ func (s *Spec) SeedParameters() (names []string) {
 	constant := ""
 	for _, p := range s.Space.params {
 		switch {
-		case p.isComputed(), p.zipMembers != nil, !isSeedName(p.name()), s.Space.roleOf(p).Role != Average:
+		case p.isComputed(), p.zipMembers != nil, !isSeedName(p.name()), s.Space.roleOf(p).Role != Average: // no seed that can be changed
 		case p.dist != Constant:
 			names = append(names, p.name())
 		case constant == "" || p.name() == seedParameter:

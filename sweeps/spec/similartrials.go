@@ -63,7 +63,8 @@ func (p *param) coversValue(v any) bool {
 		lo, hi = math.Inf(1), math.Inf(-1)
 		for _, own := range values {
 			if m := asNumber(own); !math.IsNaN(m) {
-				lo, hi = min(lo, m), max(hi, m)
+				lo = min(lo, m)
+				hi = max(hi, m)
 			}
 		}
 	}

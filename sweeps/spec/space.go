@@ -203,10 +203,12 @@ func (s *Space) Parameters() []ParameterInfo {
 			info.When = p.when.source
 		}
 		if p.zipRow != nil {
-			info.Distribution, info.Size = Categorical, p.zipRow.gridSize()
+			info.Distribution = Categorical
+			info.Size = p.zipRow.gridSize()
 		}
 		if p.rungs > 0 {
-			info.Distribution, info.Size = Promoted, int64(p.rungs)
+			info.Distribution = Promoted
+			info.Size = int64(p.rungs)
 		}
 		switch {
 		case p.zipRow != nil && p.boundsInFile == "":

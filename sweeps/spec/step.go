@@ -35,7 +35,8 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 		d.errorf(minimum, "%s: min %s is not less than max %s", name, lo.text, hi.text)
 		return
 	}
-	from, width := lo.rational(), by.rational()
+	from := lo.rational()
+	width := by.rational()
 	steps := new(big.Rat).Sub(hi.rational(), from)
 	steps.Quo(steps, width)
 	last := new(big.Int).Quo(steps.Num(), steps.Denom())

@@ -10,7 +10,8 @@ import (
 	"swath/internal/lazyregexp"
 )
 
-// surrogateEscape also matches an escaped backslash, so that the text after it is not taken for an escape.
+// surrogateEscape also matches an escaped backslash, so that the text after it is not taken for an escape. Its two groups are
+// the high and the low half of a pair such as \ud83d\ude00.
 var surrogateEscape = lazyregexp.New(`\\\\|\\u([dD][89abAB][[:xdigit:]]{2})\\u([dD][c-fC-F][[:xdigit:]]{2})|\\u[dD][89a-fA-F][[:xdigit:]]{2}`)
 
 // joinSurrogates rewrites the surrogate pairs with which JSON escapes characters such as emoji, because the YAML library accepts
@@ -19,9 +20,11 @@ func (d *decoder) joinSurrogates(text string) (joined string, ok bool) {
 	var b strings.Builder
 	end := 0
 	for _, m := range surrogateEscape().FindAllStringSubmatchIndex(text, -1) {
-		if escape := text[m[0]:m[1]]; escape == `\\` {
+		escape := text[m[0]:m[1]]
+		if escape == `\\` {
 			continue
-		} else if m[2] < 0 {
+		}
+		if isPair := m[2] >= 0; !isPair {
 			before := text[:m[0]]
 			at := position{1 + strings.Count(before, "\n"), 1 + utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:])}
 			d.errorAt(at, "%s is only half of a surrogate pair\nhint: remove it, or write the character itself", escape)

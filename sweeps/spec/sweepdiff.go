@@ -65,7 +65,7 @@ func (s SubmittedSweep) changedFiles(before SubmittedSweep) (names []string) {
 		old, now := configOf(pair[0]), configOf(pair[1])
 		isSweepFile := path.Base(name) == path.Base(before.Sweep.File) || path.Base(name) == path.Base(s.Sweep.File)
 		switch {
-		case isSweepFile:
+		case isSweepFile: // ChangedSince names its keys
 		case old != nil && now != nil && !reflect.DeepEqual(old, now):
 			names = append(names, changedKeys("", old, now)...)
 		default:

@@ -65,7 +65,8 @@ func TriedParameters(sw *sweeps.Sweep, latest *Spec, trials iter.Seq2[int64, swe
 		}
 		at := position(name)
 		if at < 0 {
-			at, list = len(list), append(list, ParameterInfo{Name: name, Distribution: Constant, Text: notSet})
+			at = len(list)
+			list = append(list, ParameterInfo{Name: name, Distribution: Constant, Text: notSet})
 		}
 		list[at].setWiderText(list[at].Text + "; also " + text)
 	}

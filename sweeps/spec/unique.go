@@ -12,12 +12,13 @@ import (
 
 // isEnumerable reports whether the number of points, times repeat, can be counted.
 func (s *Space) isEnumerable(repeat int64) bool {
+	total := repeat
 	for _, p := range s.params {
 		n := p.gridSize()
-		if n == 0 || repeat > math.MaxInt64/n {
+		if n == 0 || total > math.MaxInt64/n {
 			return false
 		}
-		repeat *= n
+		total *= n
 	}
 	return true
 }
@@ -63,7 +64,8 @@ func (p *Plan) DuplicateDrawsWarning() *FileError {
 		return nil
 	}
 	draws := min(p.size/p.repeat, maxDrawsCompared)
-	seen, duplicates := map[string]bool{}, 0
+	seen := map[string]bool{}
+	duplicates := 0
 	for n := range draws {
 		e, err := p.evaluateDraw(n)
 		if err != nil {

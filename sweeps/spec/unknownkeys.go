@@ -171,7 +171,8 @@ func (c *keyChecker) warnOfUnknownKeys() {
 		return
 	}
 	first, others := c.unknownKeys[0], c.unknownKeys[1:]
-	names, hasOrHave := fmt.Sprintf("key %q", first.key), "has"
+	names := fmt.Sprintf("key %q", first.key)
+	hasOrHave := "has"
 	if len(others) > 0 {
 		names, hasOrHave = "keys "+first.key, "have"
 	}

@@ -51,7 +51,7 @@ func (p *Plan) hasFixedSchedule() bool { return p.spec.Method == Hyperband || p.
 // separatePriorTrials separates the trials that count as the sweep's own from the prior. The configuration of index next stays, because its
 // remaining repetitions are copied from it.
 func (p *Plan) separatePriorTrials(trials []*sweeps.Trial, sources []WarmStartSource, next int64) (own []*sweeps.Trial, prior priorTrials) {
-	var edited, extended []*sweeps.Trial
+	var edited, extended []*sweeps.Trial // outdated by an edit of the file, and added with other values
 	for _, t := range trials {
 		switch {
 		case t.Index/p.repeat == next/p.repeat || len(p.outdatedParameters(t)) == 0:
@@ -146,6 +146,8 @@ func (p *Plan) differingParameters(params sweeps.Params) (names []string) {
 			e.set(i, int64(row))
 		}
 	}
+
+	// e is now at the trial's point. Compare what the file computes there with what the trial has.
 	isFullyDerived := e.deriveAll() == nil
 	want := space.buildParams(e.values, e.isKnown)
 	declared := space.names()

@@ -151,6 +151,7 @@ func decodeYAML(dec *yaml.Decoder, n *yaml.Node) (err error) {
 	return dec.Decode(n)
 }
 
+// reportSyntaxError adds an error of the YAML library, such as "yaml: line 3: did not find expected key", with its likely cause if one is found.
 func (d *decoder) reportSyntaxError(err error) {
 	text := err.Error()
 	at := position{1, 1}
@@ -171,7 +172,8 @@ func (d *decoder) reportSyntaxError(err error) {
 			if strings.Contains(indent, "\t") {
 				text = "a tab in the indentation; hint: indent with spaces"
 			} else if hint, where := d.syntaxHint(at.line); hint != "" {
-				at, text = position{where, 1 + len(d.lines[where-1]) - len(strings.TrimLeft(d.lines[where-1], " "))}, hint
+				at = position{where, 1 + len(d.lines[where-1]) - len(strings.TrimLeft(d.lines[where-1], " "))}
+				text = hint
 			}
 			for i := max(at.line-2, 0); i < min(at.line+1, len(d.lines)); i++ {
 				if before, _, found := strings.Cut(d.lines[i], "："); found {
@@ -291,7 +293,7 @@ func (d *decoder) decodeMapping(n *yaml.Node, what string) (out []entry, ok bool
 	return out, true
 }
 
-// valuesKey returns a mapping's key as it is written: no and 007 are names there.
+// decodeKey returns a mapping's key as it is written: no and 007 are names there.
 func (d *decoder) decodeKey(k *yaml.Node) (string, bool) {
 	if k.Kind != yaml.ScalarNode {
 		d.errorf(k, "a key must be a name, not %s", describeNode(k))

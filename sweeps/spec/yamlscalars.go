@@ -38,14 +38,15 @@ func parsePlainScalar(text string) (any, error) {
 	case plainNull().MatchString(text):
 		return nil, nil
 	case plainBool().MatchString(text):
-		return plainBool().FindStringSubmatch(text)[1] != "", nil
+		trueWord := plainBool().FindStringSubmatch(text)[1]
+		return trueWord != "", nil
 	case plainInt().MatchString(text):
 		return parsePlainInteger(text, digits)
 	case plainBase60().MatchString(text):
 		return parseBase60(text, digits)
 	case plainNonFinite().MatchString(text):
 		return strings.ToLower(strings.TrimPrefix(strings.Replace(text, ".", "", 1), "+")), nil
-	case plainFloat().MatchString(text):
+	case plainFloat().MatchString(text): // parsed below
 	case plainExponent().MatchString(text):
 		if sign := plainExponent().FindStringSubmatch(text)[1]; sign == "" && len(text) >= commitLength {
 			return text, nil

@@ -58,7 +58,8 @@ func (d *decoder) decodeZip(n *yaml.Node) (groups []zipGroup) {
 				return nil
 			}
 			d.zippedNames[name] = true
-			g.names, g.nodes = append(g.names, name), append(g.nodes, item)
+			g.names = append(g.names, name)
+			g.nodes = append(g.nodes, item)
 		}
 		if len(g.names) < 2 {
 			d.errorf(list, "zip needs at least two parameters, as in zip: [width, heads]")
@@ -96,6 +97,8 @@ func (d *decoder) applyZipGroup(s *Spec, g zipGroup) {
 		}
 		members = append(members, p)
 	}
+
+	// Copy each member's values without the duplicate rows.
 	seen := map[string]bool{}
 	rows, absent := make([][]any, len(members)), make([][]int, len(members))
 	for i := range members[0].values {
@@ -116,6 +119,8 @@ func (d *decoder) applyZipGroup(s *Spec, g zipGroup) {
 			rows[k] = append(rows[k], row[k])
 		}
 	}
+
+	// No parameter's name has a NUL byte, so the hidden one cannot collide.
 	hidden := &param{path: []string{strings.Join(g.names, "\x00")}, at: positionOf(g.at), dist: IntUniform, intHi: int64(len(seen)) - 1, kind: kindInt, zipMembers: members}
 	for k, p := range members {
 		p.dist, p.zipRow = Derived, hidden
