@@ -65,26 +65,26 @@ type CodeComparison struct{ Version, OtherFiles, Data OutdatedResults }
 
 // CompareCode is the one comparison of code and data. The states are ordered from the newest to the oldest.
 func CompareCode(states []CodeState) (found CodeComparison) {
-	files := newFileHistory(states)
-	current := map[string]bool{} // versions differ in the files that parameters name
-	isCompared := false
+	history := newFileHistory(states)
+	currentVersions := map[string]bool{} // versions differ in the files that parameters name
+	hasNewerState := false
 	for _, s := range states {
 		// A replaced result matters only to the trials that it has stopped, and never decides which files are the newest.
 		isReplaced := s.Use == StateEvidence
-		if isReplaced && (s.Pruner == nil || !isCompared) {
+		if isReplaced && (s.Pruner == nil || !hasNewerState) {
 			continue
 		}
-		isCompared = true
+		hasNewerState = true
 		isOutdated := CodeEdited(s.Version)
-		if !current[s.Version] {
-			for version := range current {
+		if !currentVersions[s.Version] {
+			for version := range currentVersions {
 				isOutdated = isOutdated || !SameCode(version, s.Version)
 			}
 		}
 		if !isOutdated && !isReplaced {
-			current[s.Version] = true
+			currentVersions[s.Version] = true
 		}
-		changed := files.changedSince(s)
+		changed := history.changedSince(s)
 		if s.Use == StateReference {
 			continue
 		}
@@ -179,7 +179,7 @@ func newFileHistory(states []CodeState) *fileHistory {
 		digestBeforeGrowth: map[string]string{}, newestDigests: map[string]string{}, changeCache: map[*RunFiles]changedFiles{},
 		digestsAfter: map[string]bool{},
 	}
-	first := map[string]string{}
+	firstDigests := map[string]string{}
 	for _, s := range states {
 		if s.Files == nil {
 			continue
@@ -199,8 +199,8 @@ func newFileHistory(states []CodeState) *fileHistory {
 				continue
 			}
 			h.recordedDigests[s.Sources][f.Path], h.isData[f.Path] = f.Digest, f.Role == FileOfData
-			first[f.Path] = cmp.Or(first[f.Path], f.Digest)
-			if first[f.Path] != f.Digest {
+			firstDigests[f.Path] = cmp.Or(firstDigests[f.Path], f.Digest)
+			if firstDigests[f.Path] != f.Digest {
 				h.varyingPaths[f.Path] = true
 			}
 		}
@@ -225,8 +225,8 @@ func (h *fileHistory) originalDigest(digest string) string {
 // compared, so it is undecided until a later attempt shows who writes it.
 func (h *fileHistory) writtenByTrials(states []CodeState) (files, undecidedData []string) {
 	attempts := 0
-	writers := map[string]int{}
-	writes := map[string]map[FileChange]bool{}
+	writerCounts := map[string]int{}
+	distinctWrites := map[string]map[FileChange]bool{}
 	grown := map[string]int{}   // rewriting a cache shows as a write only to a worker that started after the cache was created
 	isSeen := map[string]bool{} // a completed attempt has found a change
 	for _, s := range states {
@@ -247,21 +247,21 @@ func (h *fileHistory) writtenByTrials(states []CodeState) (files, undecidedData 
 				}
 				continue
 			}
-			writers[c.Path]++
-			if writes[c.Path] == nil {
-				writes[c.Path] = map[FileChange]bool{}
+			writerCounts[c.Path]++
+			if distinctWrites[c.Path] == nil {
+				distinctWrites[c.Path] = map[FileChange]bool{}
 			}
-			writes[c.Path][c] = true
+			distinctWrites[c.Path][c] = true
 		}
 	}
 	for file := range h.varyingPaths {
-		needed := 4
+		minDistinctWrites := 4
 		if h.isData[file] || slices.Contains([]string{".json", ".yaml", ".yml"}, path.Ext(file)) {
-			needed = 2
+			minDistinctWrites = 2
 		}
-		isOutput := writers[file]+grown[file] == attempts && len(writes[file]) >= needed
-		mayBeOutput := h.isData[file] && isSeen[file] && writers[file] == attempts
-		isMarkedByWorker := writes[file][FileChange{Path: file, Digest: DigestOutput, DigestAfter: DigestOutput}]
+		isOutput := writerCounts[file]+grown[file] == attempts && len(distinctWrites[file]) >= minDistinctWrites
+		mayBeOutput := h.isData[file] && isSeen[file] && writerCounts[file] == attempts
+		isMarkedByWorker := distinctWrites[file][FileChange{Path: file, Digest: DigestOutput, DigestAfter: DigestOutput}]
 		if isOutput || isMarkedByWorker {
 			files = append(files, file)
 		} else if mayBeOutput {

@@ -55,28 +55,28 @@ func GPUUsageAdvice(trials []ResourceUsage) (advice []string) {
 	if len(trials) == 0 {
 		return nil
 	}
-	busiest := 0.0
-	memory := 0.0
-	size := math.Inf(1)
-	cores := math.Inf(1)
+	peakUtilization := 0.0
+	peakMemory := 0.0
+	smallestGPU := math.Inf(1)
+	fewestCores := math.Inf(1)
 	for _, u := range trials {
-		busiest = max(busiest, u.GPU)
-		memory = max(memory, u.GPUMemory)
-		size = min(size, u.GPUSize)
-		cores = min(cores, u.Cores)
+		peakUtilization = max(peakUtilization, u.GPU)
+		peakMemory = max(peakMemory, u.GPUMemory)
+		smallestGPU = min(smallestGPU, u.GPUSize)
+		fewestCores = min(fewestCores, u.Cores)
 	}
-	if busiest > maxUtilization || busiest == 0 { // trials that never compute on their GPU would not gain from sharing it
+	if peakUtilization > maxUtilization || peakUtilization == 0 { // trials that never compute on their GPU would not gain from sharing it
 		return nil
 	}
 	// A tenth of the memory stays free: trials differ.
-	fit := int(min(maxTrialsPerGPU, 0.9*size/memory, 100/max(busiest, 1)))
-	if measured := memory > 0 && size > 0; measured && fit > 1 && !otherRequests {
+	trialsPerGPU := int(min(maxTrialsPerGPU, 0.9*smallestGPU/peakMemory, 100/max(peakUtilization, 1)))
+	if measured := peakMemory > 0 && smallestGPU > 0; measured && trialsPerGPU > 1 && !otherRequests {
 		advice = append(advice, fmt.Sprintf("trials use %s of a GPU's %.0f GiB, at %.0f %% utilization, so %d would fit on one GPU; "+
 			"hint: set `resources: {gpus: %s}` in the sweep file, and give the workers enough slots",
-			formatGiB(memory), size, busiest, fit, formatGPUShare(fit)))
+			formatGiB(peakMemory), smallestGPU, peakUtilization, trialsPerGPU, formatGPUShare(trialsPerGPU)))
 	}
-	if cores >= 0.9 {
-		advice = append(advice, fmt.Sprintf("the GPUs are idle %.0f %% of the time while the CPU is busy; hint: use more data loader workers, or do less preprocessing per step", 100-busiest))
+	if fewestCores >= 0.9 {
+		advice = append(advice, fmt.Sprintf("the GPUs are idle %.0f %% of the time while the CPU is busy; hint: use more data loader workers, or do less preprocessing per step", 100-peakUtilization))
 	}
 	return advice
 }

@@ -75,8 +75,8 @@ func LikelyObjective(metrics []string) (o Objective) {
 			continue
 		}
 		for _, word := range metricNameWords(name) {
-			if data, ok := splitPriority[datasplit.Of(word)]; ok {
-				priority = max(priority, data)
+			if splitRank, ok := splitPriority[datasplit.Of(word)]; ok {
+				priority = max(priority, splitRank)
 			}
 		}
 		if priority < 0 { // the name does not say on which data

@@ -101,15 +101,15 @@ func SameCode(a, b string) bool {
 	if CodeEdited(a) || CodeEdited(b) {
 		return a == b
 	}
-	known := map[string]string{}
+	digestsOfA := map[string]string{}
 	for part := range strings.FieldsSeq(a) {
-		name := strings.LastIndex(part, ":") + 1
-		known[part[:name]] = part[name:]
+		digestStart := strings.LastIndex(part, ":") + 1
+		digestsOfA[part[:digestStart]] = part[digestStart:]
 	}
 	return a == b || !slices.ContainsFunc(strings.Fields(b), func(part string) bool {
-		name := strings.LastIndex(part, ":") + 1
-		digest, ok := known[part[:name]]
-		return ok && digest != part[name:]
+		digestStart := strings.LastIndex(part, ":") + 1
+		digest, ok := digestsOfA[part[:digestStart]]
+		return ok && digest != part[digestStart:]
 	})
 }
 

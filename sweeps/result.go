@@ -45,26 +45,26 @@ func (r ResultRule) Apply(metrics map[string]Summary, read func(metric string) (
 	}
 	// Resource usage is sampled on a clock of its own, so its steps are not those of training.
 	isCurve := func(metric string) bool { return metrics[metric].Count > 1 && !IsUsage(metric) }
-	curves := slices.DeleteFunc(slices.Clone(r.Goals), func(o Objective) bool { return !isCurve(o.Name) })
-	if len(curves) > 1 {
-		for _, o := range curves {
+	curveGoals := slices.DeleteFunc(slices.Clone(r.Goals), func(o Objective) bool { return !isCurve(o.Name) })
+	if len(curveGoals) > 1 {
+		for _, o := range curveGoals {
 			metrics[o.Name] = Aggregation{Last: 1}.Apply(metrics[o.Name], nil)
 		}
 		return nil
 	}
 
 	// At most one objective is a curve. Its best step changes only if a constrained metric is a curve, too, and the trial ends feasible.
-	changing := slices.DeleteFunc(slices.Clone(r.MetricConstraints), func(l MetricConstraint) bool { return !isCurve(l.Metric) || !r.Aggregations[l.Metric].UsesBestValue() })
-	if len(curves) == 0 || len(changing) == 0 || r.MetricConstraints.Violation((&Trial{Metrics: metrics}).LastValue) > 0 {
+	curveConstraints := slices.DeleteFunc(slices.Clone(r.MetricConstraints), func(l MetricConstraint) bool { return !isCurve(l.Metric) || !r.Aggregations[l.Metric].UsesBestValue() })
+	if len(curveGoals) == 0 || len(curveConstraints) == 0 || r.MetricConstraints.Violation((&Trial{Metrics: metrics}).LastValue) > 0 {
 		return nil
 	}
-	objective, summary := curves[0], metrics[curves[0].Name]
+	objective, summary := curveGoals[0], metrics[curveGoals[0].Name]
 	if summary.Min == summary.Max || math.IsNaN(summary.Min) { // a stated rule or the script has chosen the value
 		return nil
 	}
 	var points []Point
 	names := []string{objective.Name}
-	for _, l := range changing {
+	for _, l := range curveConstraints {
 		names = append(names, l.Metric)
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
@@ -77,7 +77,7 @@ func (r ResultRule) Apply(metrics map[string]Summary, read func(metric string) (
 			points = append(points, p)
 		}
 	}
-	value, step := bestFeasible(objective, changing, points)
+	value, step := bestFeasible(objective, curveConstraints, points)
 	if !objective.Goal.Better(value, summary.Last) && value != summary.Last { // the last values are known to be feasible
 		value, step = summary.Last, summary.LastStep
 	}

@@ -28,8 +28,8 @@ const (
 // BlankTruncationNotes prepares a recorded stream for parsing, in place. It removes swath's notes, which may stand in the middle of a number.
 // Spaces take their place, so that later lines keep their offsets.
 func BlankTruncationNotes(text []byte) Omission {
-	at := bytes.Index(text, []byte(ShortenedNote))
-	if at < 0 {
+	noteAt := bytes.Index(text, []byte(ShortenedNote))
+	if noteAt < 0 {
 		return OmitsNothing
 	}
 	lineAfter := func(from int) int {
@@ -40,17 +40,17 @@ func BlankTruncationNotes(text []byte) Omission {
 	}
 
 	// Three lines are blanked: the one that the note has cut, the note, and the next, which is a heading or the rest of another cut line.
-	start := bytes.LastIndexAny(text[:at], "\r\n") + 1
-	next := lineAfter(at + 1)
-	end := lineAfter(next)
+	start := bytes.LastIndexAny(text[:noteAt], "\r\n") + 1
+	afterNote := lineAfter(noteAt + 1)
+	end := lineAfter(afterNote)
 	omission := OmitsLines
-	switch string(text[next:end]) {
+	switch string(text[afterNote:end]) {
 	case SampleHeading(false):
 		omission = OmitsBars
 		fallthrough
 	case SampleHeading(true): // the sample completes the line that the note has cut
 		// So the cut line is kept: it moves up to the sample.
-		end -= copy(text[end-(at-start):], text[start:at])
+		end -= copy(text[end-(noteAt-start):], text[start:noteAt])
 	}
 	copy(text[start:end], append(bytes.Repeat([]byte(" "), end-start-1), '\r'))
 	return omission

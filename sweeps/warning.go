@@ -115,8 +115,8 @@ func (l Warnings) WithTrialIndices(index func(int64) (int64, bool)) (list Warnin
 	for _, w := range l {
 		var trials []int64
 		for _, old := range append([]int64{w.Trial}, w.Others...) {
-			if now, copied := index(old); copied {
-				trials = append(trials, now)
+			if newIndex, copied := index(old); copied {
+				trials = append(trials, newIndex)
 			}
 		}
 		switch {

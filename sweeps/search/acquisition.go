@@ -60,14 +60,14 @@ func (g *gaussianProcess) logExpectedImprovementGradient(x, gradient []float64) 
 	}
 	byMean /= deviation
 	byDeviation /= deviation
-	known := deviation*deviation + g.noise
-	byDeviation += math.Sqrt(g.noise) * deviation / (known * math.Sqrt(known) * (1 - math.Sqrt(g.noise/known)))
+	totalVariance := deviation*deviation + g.noise
+	byDeviation += math.Sqrt(g.noise) * deviation / (totalVariance * math.Sqrt(totalVariance) * (1 - math.Sqrt(g.noise/totalVariance)))
 	clear(gradient)
 	for i, p := range g.warpedPoints {
-		pull := byMean*g.alpha[i] + byDeviation*g.solution[i]/deviation
+		pointWeight := byMean*g.alpha[i] + byDeviation*g.solution[i]/deviation
 		for d := range g.space {
 			if g.space[d].Choices == 0 {
-				gradient[d] += pull * (g.covarianceSlopes[i]*g.weight[d]*(g.warpedQuery[d]-p[d]) - parabolaSlope(g.warpedQuery[d], p[d]))
+				gradient[d] += pointWeight * (g.covarianceSlopes[i]*g.weight[d]*(g.warpedQuery[d]-p[d]) - parabolaSlope(g.warpedQuery[d], p[d]))
 			}
 		}
 	}
@@ -102,19 +102,19 @@ func (s Space) drawForcedChoice(best Point, r *rand.Rand) (dimension int, choice
 }
 
 // maximizeImprovement returns the untried point with the largest expected improvement that it finds; nil if it finds none.
-func (g *gaussianProcess) maximizeImprovement(closed unavailablePoints, r *rand.Rand) Point {
+func (g *gaussianProcess) maximizeImprovement(unavailable unavailablePoints, r *rand.Rand) Point {
 	means := make([]float64, len(g.results))
 	for i := range means {
 		means[i], _ = g.predict(g.featuresAtTargetBudget(i))
 		means[i] += 1e6 * min(g.results[i].violation(), 1e6) // points that violate a constraint come last
 	}
-	known := sortedIndices(means)[:min(len(means), 5)]
+	bestKnown := sortedIndices(means)[:min(len(means), 5)]
 
-	fixed, choice := g.space.drawForcedChoice(g.results[known[0]].Point, r)
-	var list []candidate
+	forcedDim, choice := g.space.drawForcedChoice(g.results[bestKnown[0]].Point, r)
+	var candidates []candidate
 	consider := func(p Point) {
-		if (fixed < 0 || p[fixed] == choice) && !closed.has(p) {
-			list = append(list, candidate{p, g.logExpectedImprovement(g.space.features(p))})
+		if (forcedDim < 0 || p[forcedDim] == choice) && !unavailable.has(p) {
+			candidates = append(candidates, candidate{p, g.logExpectedImprovement(g.space.features(p))})
 		}
 	}
 	for range globalCandidates {
@@ -122,15 +122,15 @@ func (g *gaussianProcess) maximizeImprovement(closed unavailablePoints, r *rand.
 	}
 	steps := []float64{0.2, 0.05, 0.01}
 	for i := range localCandidates {
-		consider(g.space.RandomNeighbor(g.results[known[i%len(known)]].Point, steps[i%len(steps)], 2/float64(len(g.space)), r))
+		consider(g.space.RandomNeighbor(g.results[bestKnown[i%len(bestKnown)]].Point, steps[i%len(steps)], 2/float64(len(g.space)), r))
 	}
-	if len(list) == 0 {
+	if len(candidates) == 0 {
 		return nil
 	}
-	slices.SortStableFunc(list, func(a, b candidate) int { return cmp.Compare(b.score, a.score) })
-	best := list[0]
-	for _, c := range list[:min(len(list), refinedCandidates)] {
-		c = g.refineCandidate(c, closed, fixed, r)
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(b.score, a.score) })
+	best := candidates[0]
+	for _, c := range candidates[:min(len(candidates), refinedCandidates)] {
+		c = g.refineCandidate(c, unavailable, forcedDim, r)
 		if c.score > best.score {
 			best = c
 		}
@@ -140,13 +140,13 @@ func (g *gaussianProcess) maximizeImprovement(closed unavailablePoints, r *rand.
 
 // refineCandidate improves a candidate by local search: first the real numbers by their gradient, then integers and choices
 // one at a time.
-func (g *gaussianProcess) refineCandidate(c candidate, closed unavailablePoints, fixed int, r *rand.Rand) candidate {
+func (g *gaussianProcess) refineCandidate(c candidate, unavailable unavailablePoints, forcedDim int, r *rand.Rand) candidate {
 	for range 3 {
 		before := c.score
-		c = g.refineContinuous(c, closed)
+		c = g.refineContinuous(c, unavailable)
 		for d := range g.space {
-			if d != fixed && !math.IsNaN(c.point[d]) {
-				c = g.refineDiscrete(c, closed, d, r)
+			if d != forcedDim && !math.IsNaN(c.point[d]) {
+				c = g.refineDiscrete(c, unavailable, d, r)
 			}
 		}
 		if c.score-before < 1e-3 {
@@ -156,50 +156,50 @@ func (g *gaussianProcess) refineCandidate(c candidate, closed unavailablePoints,
 	return c
 }
 
-func (g *gaussianProcess) refineContinuous(c candidate, closed unavailablePoints) candidate {
+func (g *gaussianProcess) refineContinuous(c candidate, unavailable unavailablePoints) candidate {
 	x := g.space.features(c.point)
-	var free []int
+	var freeDims []int
 	for d := range g.space {
 		if g.space[d].Choices == 0 && !g.space[d].Integer && g.space[d].Aim == 0 && !math.IsNaN(c.point[d]) {
-			free = append(free, d)
+			freeDims = append(freeDims, d)
 		}
 	}
-	if len(free) == 0 {
+	if len(freeDims) == 0 {
 		return c
 	}
-	at, full := make([]float64, len(free)), make([]float64, len(x))
-	for i, d := range free {
-		at[i] = x[d]
+	freeValues, fullGradient := make([]float64, len(freeDims)), make([]float64, len(x))
+	for i, d := range freeDims {
+		freeValues[i] = x[d]
 	}
 	minimizeLBFGS(func(u, gradient []float64) float64 {
-		for i, d := range free {
+		for i, d := range freeDims {
 			x[d] = min(max(u[i], 0), 1)
 		}
-		value := -g.logExpectedImprovementGradient(x, full) - g.logFeasibility(x, full)
-		for i, d := range free {
-			gradient[i] = -full[d]
+		value := -g.logExpectedImprovementGradient(x, fullGradient) - g.logFeasibility(x, fullGradient)
+		for i, d := range freeDims {
+			gradient[i] = -fullGradient[d]
 			if beyond := u[i] - x[d]; beyond != 0 { // outside of the space: a penalty
 				value += 50 * beyond * beyond
 				gradient[i] = 100 * beyond
 			}
 		}
 		return value
-	}, at, 15)
+	}, freeValues, 15)
 	p := slices.Clone(c.point)
-	for i, d := range free {
-		p[d] = g.space[d].fromUnit(at[i])
+	for i, d := range freeDims {
+		p[d] = g.space[d].fromUnit(freeValues[i])
 	}
 	g.space.applyConditions(p) // a condition may read a real number
-	if score := g.logExpectedImprovement(g.space.features(p)); score > c.score && !closed.has(p) {
+	if score := g.logExpectedImprovement(g.space.features(p)); score > c.score && !unavailable.has(p) {
 		return candidate{p, score}
 	}
 	return c
 }
 
 // refineDiscrete tries every other choice of a dimension, or integers around its value.
-func (g *gaussianProcess) refineDiscrete(c candidate, closed unavailablePoints, d int, r *rand.Rand) candidate {
+func (g *gaussianProcess) refineDiscrete(c candidate, unavailable unavailablePoints, d int, r *rand.Rand) candidate {
 	dim := &g.space[d]
-	try := func(value float64) {
+	keepIfBetter := func(value float64) {
 		if value == c.point[d] {
 			return
 		}
@@ -211,14 +211,14 @@ func (g *gaussianProcess) refineDiscrete(c candidate, closed unavailablePoints, 
 			}
 		}
 		g.space.applyConditions(p)
-		if score := g.logExpectedImprovement(g.space.features(p)); score > c.score && !closed.has(p) {
+		if score := g.logExpectedImprovement(g.space.features(p)); score > c.score && !unavailable.has(p) {
 			c = candidate{p, score}
 		}
 	}
 	switch {
 	case dim.Choices > 0:
 		for v := range dim.Choices {
-			try(float64(v))
+			keepIfBetter(float64(v))
 		}
 	case dim.Integer, dim.Cell != nil:
 		for _, step := range []float64{0.1, 0.03, 0.01, 0} {
@@ -227,7 +227,7 @@ func (g *gaussianProcess) refineDiscrete(c candidate, closed unavailablePoints, 
 				if value == c.point[d] && dim.Integer {
 					value = min(max(value+sign, dim.Low), dim.High)
 				}
-				try(value)
+				keepIfBetter(value)
 			}
 		}
 	}

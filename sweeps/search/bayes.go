@@ -71,8 +71,8 @@ func Bayes(s Space, h History, seed uint64) Proposal {
 	}
 	r := newRand(seed, number, 'b')
 	proposal := Proposal{Reason: "largest expected improvement of the model"}
-	mixes := number >= tpeFromTrial || (h.UsesTPEEarly && len(h.RunningPoints) > 0)
-	if !mixes || r.Float64() >= tpeShare {
+	mayUseTPE := number >= tpeFromTrial || (h.UsesTPEEarly && len(h.RunningPoints) > 0)
+	if !mayUseTPE || r.Float64() >= tpeShare {
 		g.fitConstraints(h)
 		proposal.Point = g.maximizeImprovement(h.unavailablePoints(s), r)
 	}

@@ -63,8 +63,8 @@ func (a ASHA) guardPromotion(runs []Run, rungs []rungRuns, isPromoted []bool) (D
 				early = append(early, v)
 			}
 		}
-		list := rungs[rung].endedRuns
-		for rank, i := range list {
+		ranked := rungs[rung].endedRuns
+		for rank, i := range ranked {
 			var why string
 			switch {
 			case isPromoted[i] || runs[i].hasFailed():
@@ -76,7 +76,7 @@ func (a ASHA) guardPromotion(runs []Run, rungs []rungRuns, isPromoted []bool) (D
 			default:
 				continue
 			}
-			return Decision{Rung: rung + 1, LineageRun: i, SourceRun: i, Reason: fmt.Sprintf("rank %d of %d; %s", rank+1, len(list), why)}, true
+			return Decision{Rung: rung + 1, LineageRun: i, SourceRun: i, Reason: fmt.Sprintf("rank %d of %d; %s", rank+1, len(ranked), why)}, true
 		}
 	}
 	return Decision{}, false

@@ -44,13 +44,13 @@ func CMAES(s Space, h History, seed uint64) Proposal {
 		}
 	}
 	r := newRand(seed, number, 'c')
-	closed := h.unavailablePoints(s)
+	unavailable := h.unavailablePoints(s)
 	for range candidateDraws {
-		if p := c.draw(r); !closed.has(p) {
+		if p := c.draw(r); !unavailable.has(p) {
 			return Proposal{Point: p, Reason: "sampled from the distribution that CMA-ES fitted to the better results"}
 		}
 	}
-	return Proposal{Point: closed.findAvailable(s.Random(r), r), Reason: "random: all likely configurations were tried"}
+	return Proposal{Point: unavailable.findAvailable(s.Random(r), r), Reason: "random: all likely configurations were tried"}
 }
 
 func newCMADistribution(s Space) *cmaDistribution {
@@ -109,16 +109,16 @@ func (c *cmaDistribution) update(results []Result, values []float64) bool {
 	c1 := 2 / ((dims+1.3)*(dims+1.3) + mu)
 	cmu := min(1-c1, 2*(mu-2+1/mu)/((dims+2)*(dims+2)+mu))
 	damping := 1 + 2*max(0, math.Sqrt((mu-1)/(dims+1))-1) + cs
-	expected := math.Sqrt(dims) * (1 - 1/(4*dims) + 1/(21*dims*dims))
+	expectedLength := math.Sqrt(dims) * (1 - 1/(4*dims) + 1/(21*dims*dims))
 
 	floats.AddScaled(c.mean, c.step, move)
-	round := slices.Clone(move)
-	solveLower(c.cholesky, round)
+	whitenedMove := slices.Clone(move)
+	solveLower(c.cholesky, whitenedMove)
 	floats.Scale(1-cs, c.stepPath)
-	floats.AddScaled(c.stepPath, math.Sqrt(cs*(2-cs)*mu), round)
+	floats.AddScaled(c.stepPath, math.Sqrt(cs*(2-cs)*mu), whitenedMove)
 	c.generations++
 	length := floats.Norm(c.stepPath, 2)
-	steady := length/math.Sqrt(1-math.Pow(1-cs, 2*float64(c.generations))) < (1.4+2/(dims+1))*expected
+	steady := length/math.Sqrt(1-math.Pow(1-cs, 2*float64(c.generations))) < (1.4+2/(dims+1))*expectedLength
 	floats.Scale(1-cc, c.covariancePath)
 	if steady {
 		floats.AddScaled(c.covariancePath, math.Sqrt(cc*(2-cc)*mu), move)
@@ -132,7 +132,7 @@ func (c *cmaDistribution) update(results []Result, values []float64) bool {
 			c.covariance[i*n+j] = v
 		}
 	}
-	c.step = min(c.step*math.Exp(cs/damping*(length/expected-1)), 0.5)
+	c.step = min(c.step*math.Exp(cs/damping*(length/expectedLength-1)), 0.5)
 	copy(c.cholesky, c.covariance)
 	return choleskyInPlace(c.cholesky, n)
 }
@@ -140,19 +140,19 @@ func (c *cmaDistribution) update(results []Result, values []float64) bool {
 // stepTo is the vector from the mean to a point, in steps. The point was drawn from an earlier distribution. If the
 // present one would hardly have drawn it, the vector is shortened (Hansen 2011, arXiv 1110.4181).
 func (c *cmaDistribution) stepTo(p Point) []float64 {
-	way := make([]float64, len(c.numericDims))
+	offset := make([]float64, len(c.numericDims))
 	for i, d := range c.numericDims {
 		if !math.IsNaN(p[d]) {
-			way[i] = (c.space[d].toUnit(p[d]) - c.mean[i]) / c.step
+			offset[i] = (c.space[d].toUnit(p[d]) - c.mean[i]) / c.step
 		}
 	}
-	round := slices.Clone(way)
-	solveLower(c.cholesky, round)
-	dims := float64(len(way))
-	if length, most := floats.Norm(round, 2), math.Sqrt(dims)+2*dims/(dims+2); length > most {
-		floats.Scale(most/length, way)
+	whitened := slices.Clone(offset)
+	solveLower(c.cholesky, whitened)
+	dims := float64(len(offset))
+	if length, maxLength := floats.Norm(whitened, 2), math.Sqrt(dims)+2*dims/(dims+2); length > maxLength {
+		floats.Scale(maxLength/length, offset)
 	}
-	return way
+	return offset
 }
 
 // updateChoiceProbabilities moves the probabilities of the choices towards the choices of the better results.
@@ -194,18 +194,18 @@ func (c *cmaDistribution) draw(r *rand.Rand) Point {
 	for i := range normal {
 		normal[i] = r.NormFloat64()
 	}
-	leave := normalQuantile(1 - c.minExplorationProbability()/2)
+	marginQuantile := normalQuantile(1 - c.minExplorationProbability()/2)
 	for i, d := range c.numericDims {
-		way := c.step * floats.Dot(c.cholesky[i*n:i*n+i+1], normal[:i+1])
+		offset := c.step * floats.Dot(c.cholesky[i*n:i*n+i+1], normal[:i+1])
 		if dim := &c.space[d]; dim.Integer {
 			// A narrow distribution is widened, so that it leaves the integer at its mean with the probability of the margin.
 			value := dim.fromUnit(c.mean[i])
 			low, high := dim.toUnit(value-0.5), dim.toUnit(value+0.5)
-			if deviation := c.step * math.Sqrt(c.covariance[i*n+i]); deviation*leave < (high-low)/2 {
-				way *= (high - low) / 2 / leave / deviation
+			if deviation := c.step * math.Sqrt(c.covariance[i*n+i]); deviation*marginQuantile < (high-low)/2 {
+				offset *= (high - low) / 2 / marginQuantile / deviation
 			}
 		}
-		p[d] = c.space[d].fromUnit(c.mean[i] + way)
+		p[d] = c.space[d].fromUnit(c.mean[i] + offset)
 	}
 	return c.space.applyConditions(p)
 }

@@ -54,7 +54,7 @@ func (p *Pruner) ReportSecondary(trial int64, point sweeps.Point) {
 	if point.Anew {
 		c = secondaryCurve{}
 	}
-	c.latest = sample{n: c.latest.n + 1, step: point.Progress(), place: c.latest.place.next(point), value: point.Value}
+	c.latest = sample{n: c.latest.n + 1, step: point.Progress(), epochPosition: c.latest.epochPosition.next(point), value: point.Value}
 	if n := len(c.samples); n == 0 || c.latest.n >= c.samples[n-1].n+max(1, c.samples[n-1].n/20) {
 		c.samples = append(c.samples, c.latest)
 	}
@@ -155,26 +155,26 @@ func (p *Pruner) isBehind(t *trialCurve, at position, value float64, threshold f
 		return comparison{}, false
 	}
 	own, ready := p.meanOfSeeds(t, at, value)
-	s := comparison{trialValue: own, values: p.valuesAt(at)}
-	s.threshold = threshold(s.values)
-	if !ready || own <= s.threshold {
-		return s, false
+	result := comparison{trialValue: own, values: p.valuesAt(at)}
+	result.threshold = threshold(result.values)
+	if !ready || own <= result.threshold {
+		return result, false
 	}
 
 	// Compare again, without the trials that are ahead but could not replace this one.
 	if len(p.criteria.MetricConstraints)+len(p.criteria.Goals) > 0 {
 		isCompetitor := p.competitorFilter(t)
-		s.values = nil
+		result.values = nil
 		for _, other := range p.trials {
 			if v, has := p.valueAt(other, at); has && (other == t || v >= own || isCompetitor(other)) {
-				s.values = append(s.values, v)
+				result.values = append(result.values, v)
 			}
 		}
-		slices.Sort(s.values)
-		s.threshold = threshold(s.values)
-		if own <= s.threshold {
-			return s, false
+		slices.Sort(result.values)
+		result.threshold = threshold(result.values)
+		if own <= result.threshold {
+			return result, false
 		}
 	}
-	return s, true
+	return result, true
 }

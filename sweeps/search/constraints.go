@@ -25,21 +25,21 @@ func (r Result) violation() (sum float64) {
 // penalizedValues returns finite values by which results sort. Results that violate a constraint have the largest values.
 func penalizedValues(results []Result) []float64 {
 	values, _ := imputeDiverged(results)
-	var broken []int
+	var infeasible []int
 	for i, r := range results {
 		if r.violation() > 0 {
-			broken = append(broken, i)
+			infeasible = append(infeasible, i)
 		}
 	}
-	if len(broken) == 0 {
+	if len(infeasible) == 0 {
 		return values
 	}
-	slices.SortStableFunc(broken, func(a, b int) int {
+	slices.SortStableFunc(infeasible, func(a, b int) int {
 		return cmp.Or(cmp.Compare(results[a].violation(), results[b].violation()), cmp.Compare(values[a], values[b]))
 	})
 	worst := slices.Max(values)
 	step := max(worst-slices.Min(values), math.Abs(worst)*1e-6, 1e-9)
-	for rank, i := range broken {
+	for rank, i := range infeasible {
 		values[i] = worst + float64(rank+1)*step
 	}
 	return values
@@ -57,11 +57,11 @@ func (g *gaussianProcess) fitConstraints(h History) {
 		return
 	}
 	for k := range h.Results[0].ConstraintExcess {
-		one := History{RunningPoints: h.RunningPoints}
+		excessHistory := History{RunningPoints: h.RunningPoints}
 		for _, r := range h.Results {
-			one.Results = append(one.Results, Result{Point: r.Point, Value: r.ConstraintExcess[k]})
+			excessHistory.Results = append(excessHistory.Results, Result{Point: r.Point, Value: r.ConstraintExcess[k]})
 		}
-		if model, ok := fitGaussianProcess(g.space, one); ok {
+		if model, ok := fitGaussianProcess(g.space, excessHistory); ok {
 			g.constraintModels = append(g.constraintModels, constraintModel{model, model.toModelScale(0)})
 		}
 	}

@@ -38,16 +38,16 @@ func (h History) WithEstimates(s Space, groups [][]Result) History {
 	}
 	var estimates []Result
 	for _, group := range groups {
-		var open []Result
+		var unmeasured []Result
 		var pairs [][2][]float64 // an estimate and the result at its point, both flattened
 		for _, estimate := range s.averageDuplicates(group) {
 			if r, has := measured[s.keyWithBudget(estimate.Point)]; has {
 				pairs = append(pairs, [2][]float64{estimate.flatten(), r.flatten()})
 			} else {
-				open = append(open, estimate)
+				unmeasured = append(unmeasured, estimate)
 			}
 		}
-		for _, estimate := range open {
+		for _, estimate := range unmeasured {
 			v := estimate.flatten()
 			goals := len(estimate.Costs)
 			for i := range v {
@@ -119,7 +119,7 @@ func (h History) NextEstimate(s Space, groups [][]Result, limit int) Point {
 	if len(best) == 0 {
 		return nil
 	}
-	closed := h.unavailablePoints(s)
+	unavailable := h.unavailablePoints(s)
 	offered := map[string]bool{}
 	for rank := range limit {
 		for _, list := range best {
@@ -127,7 +127,7 @@ func (h History) NextEstimate(s Space, groups [][]Result, limit int) Point {
 				continue
 			}
 			offered[s.pointKey(list[rank])] = true
-			if !closed.has(list[rank]) {
+			if !unavailable.has(list[rank]) {
 				return list[rank]
 			}
 		}

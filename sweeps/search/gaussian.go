@@ -25,7 +25,7 @@ type gaussianProcess struct {
 	warpedPoints     [][]float64       // the points on these scales
 	values           []float64         // results after compressOutliers, then predictions for running trials
 	weight           []float64         // 1/length² of each dimension
-	choice           []bool            // whether a dimension has choices
+	isCategorical    []bool            // whether a dimension has choices
 	noise            float64           // variance of the noise
 	chol             []float64         // lower triangle of the covariance's Cholesky factor, row by row
 	alpha            []float64         // covariance⁻¹ · values
@@ -102,7 +102,7 @@ func (d *Dimension) squaredDistance(a, b float64) float64 {
 func (g *gaussianProcess) squaredDistance(a, b []float64) (squared float64) {
 	for d, w := range g.weight {
 		apart := a[d] - b[d]
-		if apart != 0 && g.choice[d] {
+		if apart != 0 && g.isCategorical[d] {
 			apart = 1
 		}
 		squared += w * apart * apart
@@ -230,9 +230,9 @@ func (g *gaussianProcess) setHyperparameters(hyperparameters []float64) bool {
 		g.chol = make([]float64, n*n)
 		g.weight = make([]float64, dims)
 		g.kernelSlopes = make([]float64, n*(n-1)/2)
-		g.warps, g.choice = make([]inputWarp, dims), make([]bool, dims)
+		g.warps, g.isCategorical = make([]inputWarp, dims), make([]bool, dims)
 		for d := range g.space {
-			g.choice[d] = g.space[d].Choices > 0
+			g.isCategorical[d] = g.space[d].Choices > 0
 		}
 		for len(g.warpedPoints) < n {
 			g.warpedPoints = append(g.warpedPoints, make([]float64, dims))

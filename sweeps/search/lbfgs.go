@@ -16,37 +16,37 @@ func minimizeLBFGS(f func(x, gradient []float64) float64, x []float64, iteration
 	gradient, direction := make([]float64, n), make([]float64, n)
 	next, nextGradient := make([]float64, n), make([]float64, n)
 	value := f(x, gradient)
-	var steps, changes [][]float64 // of x, and of the gradient
+	var steps, gradientChanges [][]float64 // of x, and of the gradient
 	for range iterations {
 		copy(direction, gradient)
-		applyInverseHessian(direction, steps, changes)
+		applyInverseHessian(direction, steps, gradientChanges)
 		slope := floats.Dot(gradient, direction)
 		if slope <= 0 { // no descent: discard the curvature
 			copy(direction, gradient)
 			slope = floats.Dot(gradient, gradient)
-			steps, changes = nil, nil
+			steps, gradientChanges = nil, nil
 		}
 		length := floats.Norm(direction, 2)
 		if length < 1e-7 {
 			break
 		}
-		size := 1.0
+		stepSize := 1.0
 		if len(steps) == 0 {
-			size = min(1, 0.5/length)
+			stepSize = min(1, 0.5/length)
 		} else if length > longest {
-			size = longest / length
+			stepSize = longest / length
 		}
 
 		// Backtracking line search: shorten the step until the value falls enough (Armijo's condition).
-		lower, found := 0.0, false
+		nextValue, found := 0.0, false
 		for range 12 {
-			floats.AddScaledTo(next, x, -size, direction)
-			lower = f(next, nextGradient)
-			found = lower <= value-1e-4*size*slope
+			floats.AddScaledTo(next, x, -stepSize, direction)
+			nextValue = f(next, nextGradient)
+			found = nextValue <= value-1e-4*stepSize*slope
 			if found {
 				break
 			}
-			size *= 0.4
+			stepSize *= 0.4
 		}
 		if !found {
 			break
@@ -58,15 +58,15 @@ func minimizeLBFGS(f func(x, gradient []float64) float64, x []float64, iteration
 		floats.Sub(change, gradient)
 		if floats.Dot(step, change) > 1e-10 {
 			steps = append(steps, step)
-			changes = append(changes, change)
+			gradientChanges = append(gradientChanges, change)
 			if len(steps) > memory {
-				steps, changes = steps[1:], changes[1:]
+				steps, gradientChanges = steps[1:], gradientChanges[1:]
 			}
 		}
-		gain := value - lower
+		gain := value - nextValue
 		copy(x, next)
 		copy(gradient, nextGradient)
-		value = lower
+		value = nextValue
 		if gain < 1e-5*(1+math.Abs(value)) {
 			break
 		}

@@ -15,10 +15,10 @@ import (
 
 // frontModel has a Gaussian process for each goal, and the costs that would improve the Pareto front, on the processes' scales.
 type frontModel struct {
-	space  Space
-	goals  []*gaussianProcess // the first one also has the models of the metric constraints
-	region *improvementRegion
-	starts []Point // where the search for a proposal begins
+	space       Space
+	goalModels  []*gaussianProcess // the first one also has the models of the metric constraints
+	region      *improvementRegion
+	startPoints []Point // where the search for a proposal begins
 
 	means, deviations []float64 // scratch of logExpectedGain
 }
@@ -30,12 +30,12 @@ func multiObjectiveBayes(s Space, h History, seed uint64) Proposal {
 		return ProposeInitial(s, h, seed, h.trialCount())
 	}
 	r := newRand(seed, h.trialCount(), 'v')
-	closed := h.unavailablePoints(s)
-	proposal := Proposal{Point: m.maximizeGain(closed, r), Reason: "largest expected gain in the hypervolume of the Pareto front"}
+	unavailable := h.unavailablePoints(s)
+	proposal := Proposal{Point: m.maximizeGain(unavailable, r), Reason: "largest expected gain in the hypervolume of the Pareto front"}
 	if proposal.Point == nil {
-		return Proposal{Point: closed.findAvailable(s.Random(r), r), Reason: "random: the configurations near the Pareto front were tried"}
+		return Proposal{Point: unavailable.findAvailable(s.Random(r), r), Reason: "random: the configurations near the Pareto front were tried"}
 	}
-	for _, g := range m.goals {
+	for _, g := range m.goalModels {
 		proposal.PredictedCosts = append(proposal.PredictedCosts, g.predictResult(proposal.Point))
 	}
 	return proposal
@@ -43,42 +43,42 @@ func multiObjectiveBayes(s Space, h History, seed uint64) Proposal {
 
 // fitFrontModel fits the model to a history. It returns false if a goal has too few results.
 func fitFrontModel(s Space, h History) (*frontModel, bool) {
-	goals := len(h.Results[0].Costs)
-	m := &frontModel{space: s, means: make([]float64, goals), deviations: make([]float64, goals)}
-	reference := make([]float64, goals)
-	for k := range goals {
-		one := History{RunningPoints: h.RunningPoints}
-		for i, f := range h.Results {
-			if i >= h.WarmStartCount || isFinite(f.Costs[k]) { // an earlier sweep may not have recorded this metric, which is no failure
-				one.Results = append(one.Results, Result{Point: f.Point, Value: f.Costs[k]})
+	goalCount := len(h.Results[0].Costs)
+	m := &frontModel{space: s, means: make([]float64, goalCount), deviations: make([]float64, goalCount)}
+	reference := make([]float64, goalCount)
+	for k := range goalCount {
+		goalHistory := History{RunningPoints: h.RunningPoints}
+		for i, result := range h.Results {
+			if i >= h.WarmStartCount || isFinite(result.Costs[k]) { // an earlier sweep may not have recorded this metric, which is no failure
+				goalHistory.Results = append(goalHistory.Results, Result{Point: result.Point, Value: result.Costs[k]})
 			}
 		}
-		g, ok := fitGaussianProcess(s, one)
+		g, ok := fitGaussianProcess(s, goalHistory)
 		if !ok {
 			return nil, false
 		}
 		// The reference is the worst result, so that the ends of the front count. It is no outlier on the model's scale; see compressOutliers.
 		reference[k] = g.values[len(g.results)-1] // sorted, the best first
-		m.goals = append(m.goals, g)
+		m.goalModels = append(m.goalModels, g)
 	}
-	m.goals[0].fitConstraints(h)
+	m.goalModels[0].fitConstraints(h)
 
 	// The front has the model's means, so that a lucky result does not hide its neighborhood. A running trial counts with its
 	// predicted costs if it probably satisfies the constraints, so that parallel trials aim at different parts of the front.
-	m.starts = feasibleFront(h.Results)
+	m.startPoints = feasibleFront(h.Results)
 	var front [][]float64
-	for i, p := range slices.Concat(m.starts, h.RunningPoints) {
+	for i, p := range slices.Concat(m.startPoints, h.RunningPoints) {
 		const logOneHalf = -math.Ln2
 		x := s.featuresAtTargetBudget(p)
-		hasResult := i < len(m.starts)
-		if hasResult || m.goals[0].logFeasibility(x, nil) > logOneHalf {
-			m.predict(x)
+		hasResult := i < len(m.startPoints)
+		if hasResult || m.goalModels[0].logFeasibility(x, nil) > logOneHalf {
+			m.predictIntoScratch(x)
 			front = append(front, slices.Clone(m.means))
 		}
 	}
 	m.region = newImprovementRegion(front, reference)
-	if len(m.starts) == 0 {
-		m.starts = bestByParetoRank(h.Results, refinedCandidates) // those that are closest to feasible
+	if len(m.startPoints) == 0 {
+		m.startPoints = bestByParetoRank(h.Results, refinedCandidates) // those that are closest to feasible
 	}
 	return m, true
 }
@@ -93,9 +93,9 @@ func feasibleFront(results []Result) (points []Point) {
 	return points
 }
 
-// predict overwrites m.means and m.deviations with the prediction of each goal at features x.
-func (m *frontModel) predict(x []float64) {
-	for k, g := range m.goals {
+// predictIntoScratch overwrites m.means and m.deviations with the prediction of each goal at features x.
+func (m *frontModel) predictIntoScratch(x []float64) {
+	for k, g := range m.goalModels {
 		m.means[k], m.deviations[k] = g.predict(x)
 	}
 }
@@ -103,24 +103,24 @@ func (m *frontModel) predict(x []float64) {
 // logExpectedGain is the logarithm of the expected gain at a point, times the probability that it satisfies the constraints.
 func (m *frontModel) logExpectedGain(p Point) float64 {
 	x := m.space.features(p)
-	m.predict(x)
-	return math.Log(m.region.expectedGain(m.means, m.deviations)+math.SmallestNonzeroFloat64) + m.goals[0].logFeasibility(x, nil)
+	m.predictIntoScratch(x)
+	return math.Log(m.region.expectedGain(m.means, m.deviations)+math.SmallestNonzeroFloat64) + m.goalModels[0].logFeasibility(x, nil)
 }
 
 // maximizeGain returns the untried point with the highest score that it finds; nil if it finds none. It samples the whole space and the
 // neighborhood of the front, and then ever closer to the best candidates.
-func (m *frontModel) maximizeGain(closed unavailablePoints, r *rand.Rand) Point {
+func (m *frontModel) maximizeGain(unavailable unavailablePoints, r *rand.Rand) Point {
 	const perRound = 60
 	s := m.space
-	changed := 2 / float64(len(s)) // for each dimension of a neighbor
-	fixed, choice := -1, 0.0       // -1: no dimension has a forced choice
-	if len(m.starts) > 0 {
-		fixed, choice = s.drawForcedChoice(m.starts[r.IntN(len(m.starts))], r)
+	changeProbability := 2 / float64(len(s)) // for each dimension of a neighbor
+	forcedDim, choice := -1, 0.0             // -1: no dimension has a forced choice
+	if len(m.startPoints) > 0 {
+		forcedDim, choice = s.drawForcedChoice(m.startPoints[r.IntN(len(m.startPoints))], r)
 	}
-	var list []candidate
+	var candidates []candidate
 	consider := func(p Point) {
-		if (fixed < 0 || p[fixed] == choice) && !closed.has(p) {
-			list = append(list, candidate{p, m.logExpectedGain(p)})
+		if (forcedDim < 0 || p[forcedDim] == choice) && !unavailable.has(p) {
+			candidates = append(candidates, candidate{p, m.logExpectedGain(p)})
 		}
 	}
 
@@ -128,23 +128,23 @@ func (m *frontModel) maximizeGain(closed unavailablePoints, r *rand.Rand) Point 
 	steps := []float64{0.3, 0.2, 0.2, 0.1, 0.1, 0.05, 0.02}
 	for i := range localCandidates {
 		consider(s.Random(r))
-		if len(m.starts) > 0 {
-			consider(s.RandomNeighbor(m.starts[r.IntN(len(m.starts))], steps[i%len(steps)], changed, r))
+		if len(m.startPoints) > 0 {
+			consider(s.RandomNeighbor(m.startPoints[r.IntN(len(m.startPoints))], steps[i%len(steps)], changeProbability, r))
 		}
 	}
-	if len(list) == 0 {
+	if len(candidates) == 0 {
 		return nil
 	}
 
 	// Each round keeps the best candidates, and adds their neighbors.
 	bestFirst := func(a, b candidate) int { return cmp.Compare(b.score, a.score) }
 	for _, step := range steps {
-		slices.SortStableFunc(list, bestFirst)
-		kept := min(len(list), refinedCandidates)
-		list = list[:kept]
+		slices.SortStableFunc(candidates, bestFirst)
+		kept := min(len(candidates), refinedCandidates)
+		candidates = candidates[:kept]
 		for i := range perRound {
-			consider(s.RandomNeighbor(list[i%kept].point, step, changed, r))
+			consider(s.RandomNeighbor(candidates[i%kept].point, step, changeProbability, r))
 		}
 	}
-	return slices.MinFunc(list, bestFirst).point
+	return slices.MinFunc(candidates, bestFirst).point
 }

@@ -21,17 +21,17 @@ func NSGA2(s Space, h History, seed uint64) Proposal {
 		return proposeHaltonPoint(s, h, seed, number, maxParents)
 	}
 	r := newRand(seed, number, 'n')
-	closed := h.unavailablePoints(s)
+	unavailable := h.unavailablePoints(s)
 	// The parents are sorted, so the lower of two positions wins a tournament.
 	parent := func() Point { return parents[min(r.IntN(len(parents)), r.IntN(len(parents)))] }
 	for range candidateDraws {
 		step := 0.3 * math.Pow(0.1, r.Float64()) // mostly small, sometimes a jump
 		p := s.RandomNeighbor(s.crossover(parent(), parent(), r), step, 1/float64(len(s)), r)
-		if !closed.has(p) {
+		if !unavailable.has(p) {
 			return Proposal{Point: p, Reason: "a crossover of two configurations from the Pareto front"}
 		}
 	}
-	return Proposal{Point: closed.findAvailable(s.Random(r), r), Reason: "random: the crossovers of the Pareto front were tried"}
+	return Proposal{Point: unavailable.findAvailable(s.Random(r), r), Reason: "random: the crossovers of the Pareto front were tried"}
 }
 
 // bestByParetoRank returns the best points, front by front. Within a front, points with a larger crowding distance come
@@ -48,14 +48,14 @@ func bestByParetoRank(results []Result, limit int) (points []Point) {
 			}
 		}
 	}
-	var broken []Result
+	var infeasible []Result
 	for _, f := range results {
 		if v := f.violation(); v > 0 && !math.IsInf(v, 1) {
-			broken = append(broken, f)
+			infeasible = append(infeasible, f)
 		}
 	}
-	slices.SortStableFunc(broken, func(a, b Result) int { return cmp.Compare(a.violation(), b.violation()) })
-	for _, f := range broken[:min(len(broken), limit-len(points))] {
+	slices.SortStableFunc(infeasible, func(a, b Result) int { return cmp.Compare(a.violation(), b.violation()) })
+	for _, f := range infeasible[:min(len(infeasible), limit-len(points))] {
 		points = append(points, f.Point)
 	}
 	return points

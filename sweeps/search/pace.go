@@ -162,7 +162,7 @@ func (p *Pruner) expectedLastStep(t, leader *trialCurve, at position) float64 {
 
 // endOfCurve returns the last step that any complete trial has on a curve.
 func (p *Pruner) endOfCurve(curve int) float64 {
-	end, isCached := p.guard.ends[curve]
+	end, isCached := p.guard.lastStepByCurve[curve]
 	if isCached {
 		return end
 	}
@@ -171,7 +171,7 @@ func (p *Pruner) endOfCurve(curve int) float64 {
 			end = max(end, p.lastStep(t, curve))
 		}
 	}
-	p.guard.ends[curve] = end
+	p.guard.lastStepByCurve[curve] = end
 	return end
 }
 

@@ -30,17 +30,17 @@ func (p Population) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 		for _, i := range ready {
 			quarter := len(peers) / 4
 			rank := slices.Index(peers, i)
-			turn := Decision{Rung: rung + 1, LineageRun: i, SourceRun: i, Reason: fmt.Sprintf("rank %d of %d", rank+1, len(peers))}
+			decision := Decision{Rung: rung + 1, LineageRun: i, SourceRun: i, Reason: fmt.Sprintf("rank %d of %d", rank+1, len(peers))}
 			if rank < len(peers)-quarter && !runs[i].hasFailed() {
-				return turn, true
+				return decision, true
 			}
 			best := slices.DeleteFunc(slices.Clone(peers[:max(quarter, 1)]), func(j int) bool { return j == i || runs[j].hasFailed() })
 			if len(best) == 0 {
 				continue // it failed, and so did all others that have ended
 			}
-			turn.SourceRun = best[newRand(p.Seed, len(runs), 'p').IntN(len(best))]
-			turn.Explore = true
-			return turn, true
+			decision.SourceRun = best[newRand(p.Seed, len(runs), 'p').IntN(len(best))]
+			decision.Explore = true
+			return decision, true
 		}
 	}
 	return Decision{}, false

@@ -117,15 +117,15 @@ func (a ASHA) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 	isPromoted := promotedRuns(runs)
 	rungs := groupByRung(runs, a.Rungs, func(i int) int { return runs[i].Rung })
 	for rung := a.Rungs - 2; rung >= 0; rung-- {
-		list := rungs[rung].endedRuns
-		for rank, i := range list[:int(float64(len(list))/a.Eta)] {
+		ranked := rungs[rung].endedRuns
+		for rank, i := range ranked[:int(float64(len(ranked))/a.Eta)] {
 			if !isPromoted[i] && !runs[i].hasFailed() {
-				return promotionDecision(i, rung+1, rank, len(list), a.Eta), true
+				return promotionDecision(i, rung+1, rank, len(ranked), a.Eta), true
 			}
 		}
 	}
-	if turn, ok := a.guardPromotion(runs, rungs, isPromoted); ok {
-		return turn, true
+	if decision, ok := a.guardPromotion(runs, rungs, isPromoted); ok {
+		return decision, true
 	}
 	if hasNewPoints {
 		return newPointDecision(0, "a new configuration"), true
@@ -141,11 +141,11 @@ func (a ASHA) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 			top = rung
 		}
 	}
-	list := rungs[top].endedRuns
-	if top+1 == a.Rungs || len(list) == 0 || runs[list[0]].hasFailed() {
+	ranked := rungs[top].endedRuns
+	if top+1 == a.Rungs || len(ranked) == 0 || runs[ranked[0]].hasFailed() {
 		return Decision{}, false
 	}
-	return promotionDecision(list[0], top+1, 0, len(list), a.Eta), true
+	return promotionDecision(ranked[0], top+1, 0, len(ranked), a.Eta), true
 }
 
 // promotionDecision returns the decision that promotes a run.
@@ -242,21 +242,21 @@ func (b Brackets) Next(runs []Run, hasNewPoints bool) (Decision, bool) {
 		}
 		sizes := b.rungSizes(first, expected)
 		for rung := first; rung+1 < b.Rungs; rung++ {
-			list := bracket[rung].endedRuns
-			good := 0
+			ranked := bracket[rung].endedRuns
+			succeeded := 0
 			promotions := sizes[rung+1-first]
-			for rank, i := range list {
+			for rank, i := range ranked {
 				if runs[i].hasFailed() {
 					break
 				}
-				good++
+				succeeded++
 				// All runs that have not ended yet may still turn out better. After a rerun, a rung may have more runs than expected.
-				if sure := rank+max(expected-len(list), 0) < promotions; sure && !isPromoted[i] {
-					return promotionDecision(i, rung+1, rank, len(list), b.Eta), true
+				if sure := rank+max(expected-len(ranked), 0) < promotions; sure && !isPromoted[i] {
+					return promotionDecision(i, rung+1, rank, len(ranked), b.Eta), true
 				}
 			}
-			if len(list) == expected {
-				promotions = min(promotions, good) // failed runs are not promoted
+			if len(ranked) == expected {
+				promotions = min(promotions, succeeded) // failed runs are not promoted
 			}
 			expected = promotions
 		}

@@ -44,12 +44,12 @@ func (a position) compare(b position) int {
 
 // sample is a finite value of a learning curve.
 type sample struct {
-	curve, n    int // n counts the values of the curve, from 1
-	step        float64
-	tie         int // counts the earlier values with the same epoch, because printed epochs are rounded
-	place       epochPosition
-	variation   float64 // the sum of the distances between successive values
-	value, best float64 // best is the best value of the curve so far
+	curve, n      int // n counts the values of the curve, from 1
+	step          float64
+	tie           int // counts the earlier values with the same epoch, because printed epochs are rounded
+	epochPosition epochPosition
+	variation     float64 // the sum of the distances between successive values
+	value, best   float64 // best is the best value of the curve so far
 }
 
 // TrialInfo is what a pruner knows about a trial before its first value.
@@ -67,7 +67,7 @@ type trialCurve struct {
 
 	index           int64
 	secondaryCurves map[string]secondaryCurve // by metric
-	last            sweeps.Point              // as reported
+	lastPoint       sweeps.Point              // as reported
 	valueCount      int                       // the number of values, including NaN and infinities
 	// gap counts the latest values in a row that are not finite, and longestGap is the most that there were.
 	gap, longestGap int
@@ -76,11 +76,11 @@ type trialCurve struct {
 	origin          float64 // the step before the current curve, if the steps were numbered across curves
 
 	// samples has every value up to the 40th, then one per 5 %, and those at bands, so that long curves stay small.
-	samples []sample
-	next    int    // the number of the next sample on this schedule
-	sampled bool   // latest is on the schedule
-	latest  sample // n is 0 before the first value
-	band    sample // at the last band that the current curve has reached
+	samples          []sample
+	nextSampleNumber int    // the number of the next sample on this schedule
+	isLatestSampled  bool   // latest is on the schedule
+	latest           sample // n is 0 before the first value
+	band             sample // at the last band that the current curve has reached
 	// lastImprovement is the last value that Plateau counted as an improvement.
 	lastImprovement sample
 
@@ -103,7 +103,7 @@ func NewPruner(rule Rule) *Pruner {
 		guarded = r.Guard
 	}
 	if guarded {
-		p.guard = &guard{configurations: map[string]*seedGroup{}, ends: map[int]float64{}}
+		p.guard = &guard{configurations: map[string]*seedGroup{}, lastStepByCurve: map[int]float64{}}
 	}
 	return p
 }
@@ -166,7 +166,7 @@ func (p *Pruner) RestoreDecisions(trial int64, decided sweeps.Pruning) {
 // position that it has long passed.
 func (p *Pruner) RestoreValue(trial int64, point sweeps.Point) {
 	t := p.trials[trial]
-	isNewFiniteValue := p.acceptPoint(t, point)
+	isNewFiniteValue := p.recordPoint(t, point)
 	if isNewFiniteValue && p.guard != nil {
 		p.restoreStop(t)
 	}
@@ -176,11 +176,11 @@ func (p *Pruner) RestoreValue(trial int64, point sweeps.Point) {
 // trials that have not begun.
 func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 	t := p.trials[trial]
-	isFinite := p.acceptPoint(t, point)
+	isNewFiniteValue := p.recordPoint(t, point)
 	if t == nil || t.Exempt {
 		return Verdict{}
 	}
-	if !isFinite {
+	if !isNewFiniteValue {
 		return p.judgeDivergence(t)
 	}
 	if p.guard != nil {
@@ -192,8 +192,8 @@ func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 	return Verdict{}
 }
 
-// acceptPoint records a point, and reports whether it is a new finite value of the trial's curve.
-func (p *Pruner) acceptPoint(t *trialCurve, point sweeps.Point) (isNewFiniteValue bool) {
+// recordPoint records a point, and reports whether it is a new finite value of the trial's curve.
+func (p *Pruner) recordPoint(t *trialCurve, point sweeps.Point) (isNewFiniteValue bool) {
 	if t == nil || point.Partial {
 		return false
 	}
@@ -202,16 +202,16 @@ func (p *Pruner) acceptPoint(t *trialCurve, point sweeps.Point) (isNewFiniteValu
 		*t = trialCurve{TrialInfo: t.TrialInfo, index: t.index, secondaryCurves: t.secondaryCurves, seeds: t.seeds, storedDecisions: t.storedDecisions}
 	}
 	t.hasResult = point.Result
-	if t.hasResult || (t.valueCount > 0 && IsRepeatedPoint(point, t.last)) {
+	if t.hasResult || (t.valueCount > 0 && IsRepeatedPoint(point, t.lastPoint)) {
 		return false
 	}
-	if t.valueCount > 0 && !p.ignoresSteps && BeginsCurve(point, t.last) {
+	if t.valueCount > 0 && !p.ignoresSteps && BeginsCurve(point, t.lastPoint) {
 		t.curve, t.origin = t.curve+1, 0
-		if before := t.last.Progress(); point.Progress() > before {
+		if before := t.lastPoint.Progress(); point.Progress() > before {
 			t.origin = before
 		}
 	}
-	t.last = point
+	t.lastPoint = point
 	t.valueCount++
 	if !isFinite(point.Value) {
 		t.gap++
@@ -249,7 +249,7 @@ func (p *Pruner) addSample(t *trialCurve, point sweeps.Point) {
 	p.recordEpoch(point)
 	previous := t.latest
 	reached := p.position(previous) // the end of the first epoch changes it
-	s := sample{curve: t.curve, n: 1, step: point.Progress() - t.origin, place: previous.place.next(point), value: point.Value, best: point.Value}
+	s := sample{curve: t.curve, n: 1, step: point.Progress() - t.origin, epochPosition: previous.epochPosition.next(point), value: point.Value, best: point.Value}
 	if previous.n > 0 && previous.curve == s.curve {
 		s.n = previous.n + 1
 		s.best = min(s.best, previous.best)
@@ -258,21 +258,21 @@ func (p *Pruner) addSample(t *trialCurve, point sweeps.Point) {
 			s.tie = previous.tie + 1
 		}
 	} else {
-		t.next = 1
+		t.nextSampleNumber = 1
 		t.band = sample{}
 	}
-	t.latest, t.sampled = s, s.n == t.next
+	t.latest, t.isLatestSampled = s, s.n == t.nextSampleNumber
 	if r, ok := p.rule.(Plateau); ok && (s.n == 1 || s.value < t.lastImprovement.value-r.MinDelta) {
 		t.lastImprovement = s
 	}
-	if t.sampled {
-		t.next += max(1, s.n/20)
+	if t.isLatestSampled {
+		t.nextSampleNumber += max(1, s.n/20)
 	}
 	_, atBand := slices.BinarySearch(p.bands, s.n)
 	if atBand {
 		t.band = s
 	}
-	if t.sampled || atBand {
+	if t.isLatestSampled || atBand {
 		t.samples = append(t.samples, s)
 	}
 	// The trial has now reached the cached positions since its previous value.
@@ -281,13 +281,13 @@ func (p *Pruner) addSample(t *trialCurve, point sweeps.Point) {
 	if previous.n > 0 {
 		first = sort.Search(len(p.cachedPositions), func(i int) bool { return p.cachedPositions[i].compare(reached) > 0 })
 	}
-	for _, rung := range p.cachedPositions[first:] {
-		if rung.compare(now) > 0 {
+	for _, cached := range p.cachedPositions[first:] {
+		if cached.compare(now) > 0 {
 			break
 		}
-		if value, has := p.valueAt(t, rung); has {
-			i, _ := slices.BinarySearch(p.valueCache[rung], value)
-			p.valueCache[rung] = slices.Insert(p.valueCache[rung], i, value)
+		if value, has := p.valueAt(t, cached); has {
+			i, _ := slices.BinarySearch(p.valueCache[cached], value)
+			p.valueCache[cached] = slices.Insert(p.valueCache[cached], i, value)
 		}
 	}
 }
@@ -300,7 +300,7 @@ func (p *Pruner) position(s sample) position {
 		return position{s.curve, float64(s.n), 0}
 	}
 	if p.comparesByEpoch() {
-		return position{s.curve, s.place.progress(), 0}
+		return position{s.curve, s.epochPosition.progress(), 0}
 	}
 	return position{s.curve, s.step, s.tie}
 }
@@ -310,7 +310,7 @@ func (p *Pruner) describePosition(t *trialCurve, at position) string {
 	text := "step " + strconv.FormatFloat(at.step, 'f', -1, 64)
 	if p.comparesByCount() {
 		text = fmt.Sprintf("iteration %.0f", at.step)
-	} else if t.last.HasEpoch || p.comparesByEpoch() {
+	} else if t.lastPoint.HasEpoch || p.comparesByEpoch() {
 		text = fmt.Sprintf("epoch %.6g", at.step)
 	}
 	if at.curve > 0 {
@@ -373,6 +373,6 @@ func (p *Pruner) clearValueCache() {
 	clear(p.valueCache)
 	p.cachedPositions = nil
 	if p.guard != nil {
-		clear(p.guard.ends) // the measure of progress may have changed
+		clear(p.guard.lastStepByCurve) // the measure of progress may have changed
 	}
 }

@@ -114,7 +114,7 @@ type Median struct {
 func (m Median) MinValues() int { return m.MinIter }
 
 func (m Median) judge(p *Pruner, t *trialCurve) Verdict {
-	if t.latest.n < m.MinIter || !t.sampled {
+	if t.latest.n < m.MinIter || !t.isLatestSampled {
 		return Verdict{}
 	}
 	at := p.position(t.latest)

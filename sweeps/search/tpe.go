@@ -18,13 +18,13 @@ const (
 
 // parzenEstimator is a density over the space: a kernel around each point, and a uniform part.
 type parzenEstimator struct {
-	space   Space
-	points  [][]float64      // in units; NaN where a dimension does not exist
-	weight  []float64        // of each kernel, then of the uniform part; their sum is 1
-	width   []float64        // bandwidth of the kernels, for each number
-	spread  float64          // share of a choice's kernel that is spread over all choices
-	logs    []float64        // the logarithms of the weights
-	numbers [][]normalKernel // by dimension and point; nil for a dimension with choices
+	space          Space
+	points         [][]float64      // in units; NaN where a dimension does not exist
+	weight         []float64        // of each kernel, then of the uniform part; their sum is 1
+	width          []float64        // bandwidth of the kernels, for each number
+	spread         float64          // share of a choice's kernel that is spread over all choices
+	logWeights     []float64        // the logarithms of the weights
+	numericKernels [][]normalKernel // by dimension and point; nil for a dimension with choices
 }
 
 // normalKernel is a point's kernel in one numeric dimension. The zero value is uniform, for a point that lacks the dimension.
@@ -60,10 +60,10 @@ func newParzenEstimator(s Space, points [][]float64, weight []float64) *parzenEs
 	}
 	for _, w := range append(slices.Clone(weight), uniform) {
 		e.weight = append(e.weight, w/(sum+uniform))
-		e.logs = append(e.logs, math.Log(w/(sum+uniform)))
+		e.logWeights = append(e.logWeights, math.Log(w/(sum+uniform)))
 	}
 	shrink := math.Pow(max(1, n), -1/(float64(len(s))+4))
-	e.numbers = make([][]normalKernel, len(s))
+	e.numericKernels = make([][]normalKernel, len(s))
 	for d := range s {
 		if s[d].Choices > 0 {
 			continue
@@ -86,11 +86,11 @@ func newParzenEstimator(s Space, points [][]float64, weight []float64) *parzenEs
 		}
 		width := max(widthFactor*shrink*math.Sqrt(max(1e-8, square/count-mean*mean)), least)
 		e.width[d] = width
-		e.numbers[d] = make([]normalKernel, len(points))
+		e.numericKernels[d] = make([]normalKernel, len(points))
 		for i, p := range points {
 			if x := p[d]; !math.IsNaN(x) {
 				inside := normalCDF((1-x)/width) - normalCDF(-x/width)
-				e.numbers[d][i] = normalKernel{center: x, halfPrecision: 0.5 / (width * width), logNormalizer: math.Log(width*inside) + halfLog2Pi}
+				e.numericKernels[d][i] = normalKernel{center: x, halfPrecision: 0.5 / (width * width), logNormalizer: math.Log(width*inside) + halfLog2Pi}
 			}
 		}
 	}
@@ -100,13 +100,13 @@ func newParzenEstimator(s Space, points [][]float64, weight []float64) *parzenEs
 // logDensity is the logarithm of the density at a point in units. A dimension that only one of point and
 // kernel has counts as uniform.
 func (e *parzenEstimator) logDensity(x []float64) float64 {
-	logs := slices.Clone(e.logs)
+	logs := slices.Clone(e.logWeights)
 	kernels := logs[:len(e.points)]
 	for d, v := range x {
 		switch choices := float64(e.space[d].Choices); {
 		case math.IsNaN(v): // the point lacks this dimension
 		case choices == 0:
-			for i, k := range e.numbers[d] {
+			for i, k := range e.numericKernels[d] {
 				kernels[i] -= (v-k.center)*(v-k.center)*k.halfPrecision + k.logNormalizer
 			}
 		default:
@@ -193,18 +193,18 @@ func TPE(s Space, h History, seed uint64) Proposal {
 		return ProposeInitial(s, h, seed, h.trialCount())
 	}
 	r := newRand(seed, h.trialCount(), 't')
-	closed := h.unavailablePoints(s)
+	unavailable := h.unavailablePoints(s)
 	h.Results = s.resultsOfOneBudget(h.Results)
 	values := penalizedValues(h.Results)
 	order := sortedIndices(values)
-	goods := min(maxGoodResults, int(math.Ceil(goodShare*float64(len(order)))))
+	goodCount := min(maxGoodResults, int(math.Ceil(goodShare*float64(len(order)))))
 	var good, bad [][]float64
 	var goodWeight, badWeight []float64
 	for rank, i := range order {
 		x := s.unitCoordinates(h.Results[i].Point)
-		if rank < goods {
+		if rank < goodCount {
 			good = append(good, x)
-			goodWeight = append(goodWeight, math.Log(float64(goods)+1)-math.Log(float64(rank)+1))
+			goodWeight = append(goodWeight, math.Log(float64(goodCount)+1)-math.Log(float64(rank)+1))
 		} else {
 			bad = append(bad, x)
 			badWeight = append(badWeight, 1)
@@ -216,19 +216,19 @@ func TPE(s Space, h History, seed uint64) Proposal {
 	}
 	likely, unlikely := newParzenEstimator(s, good, goodWeight), newParzenEstimator(s, bad, badWeight)
 	var best Point
-	top := math.Inf(-1)
+	bestScore := math.Inf(-1)
 	for range candidateDraws {
 		p := likely.draw(r)
-		if closed.has(p) {
+		if unavailable.has(p) {
 			continue
 		}
 		x := s.unitCoordinates(p)
-		if score := likely.logDensity(x) - unlikely.logDensity(x); score > top {
-			best, top = p, score
+		if score := likely.logDensity(x) - unlikely.logDensity(x); score > bestScore {
+			best, bestScore = p, score
 		}
 	}
 	if best == nil {
-		return Proposal{Point: closed.findAvailable(s.Random(r), r), Reason: "random: all likely configurations were tried"}
+		return Proposal{Point: unavailable.findAvailable(s.Random(r), r), Reason: "random: all likely configurations were tried"}
 	}
 	return Proposal{Point: best, Reason: "density of the best results"}
 }

@@ -45,7 +45,7 @@ func (l *curveLengths) add(t *trialCurve) {
 		l.step = t.latest.step
 	}
 	l.complete[t.valueCount] = true
-	l.lacksEpochs = l.lacksEpochs || t.latest.place.epoch == 0
+	l.lacksEpochs = l.lacksEpochs || t.latest.epochPosition.epoch == 0
 	l.lastStepsDiffer = l.lastStepsDiffer || l.step != t.latest.step
 	if !ReportsOncePerEpoch(t.Lengths, int64(t.latest.n)) {
 		l.someNotPerEpoch = true
@@ -71,7 +71,7 @@ func (p *Pruner) AtEnd(trial int64) bool {
 		return false
 	}
 	for _, length := range t.Lengths {
-		if length > 0 && (length == int64(t.valueCount) || float64(length) == t.last.Progress()) {
+		if length > 0 && (length == int64(t.valueCount) || float64(length) == t.lastPoint.Progress()) {
 			return true
 		}
 	}

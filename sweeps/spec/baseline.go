@@ -76,12 +76,12 @@ func (d *decoder) decodeBaseline(s *Spec, n *yaml.Node) {
 	if s.Budget != nil {
 		b.values[s.Budget.Parameter] = s.Budget.Rungs[len(s.Budget.Rungs)-1]
 	}
-	for _, g := range point {
-		p := s.Space.params[g.param]
+	for _, given := range point {
+		p := s.Space.params[given.param]
 		if s.variesInBaseline(p) {
-			d.errorf(g.node, "the baseline runs with every value of %s, because its role is %s; hint: remove it from baseline", p.name(), s.Space.roleOf(p).Role)
+			d.errorf(given.node, "the baseline runs with every value of %s, because its role is %s; hint: remove it from baseline", p.name(), s.Space.roleOf(p).Role)
 		}
-		b.values[p.name()], _ = d.decodeValue(g.node)
+		b.values[p.name()], _ = d.decodeValue(given.node)
 	}
 	for _, p := range s.Space.params {
 		_, isGiven := b.values[p.name()]
@@ -91,15 +91,15 @@ func (d *decoder) decodeBaseline(s *Spec, n *yaml.Node) {
 		b.omittedNames = append(b.omittedNames, p.name())
 	}
 	s.Baseline = b
-	q, err := s.baselinePlan()
+	plan, err := s.baselinePlan()
 	if err == nil {
-		_, err = q.At(0)
+		_, err = plan.At(0)
 	}
 	if err != nil {
 		d.errorf(n, "baseline: %v", err)
 		return
 	}
-	for _, p := range q.spec.Space.params {
+	for _, p := range plan.spec.Space.params {
 		// The pattern matches $lr and ${lr}, but no longer name, and no macro in which : or ? follows the name.
 		if p.omitted && p.when == nil && slices.ContainsFunc(s.Command, regexp.MustCompile(`\$\{?`+regexp.QuoteMeta(p.name())+`([^\w.:?]|$)`).MatchString) {
 			d.submitErrorf(n, "baseline has no value for %s, which the command needs; hint: add it, as in baseline: {%[1]s: VALUE}", p.name())
@@ -139,17 +139,17 @@ func WithBaselineDefaults(source []byte, file string, defaults func(*Spec) map[s
 	if len(values.Content) == before {
 		return source
 	}
-	return withKey(source, "baseline", marshalNode(values))
+	return withTopLevelKey(source, "baseline", marshalNode(values))
 }
 
 // baselinePlan returns the plan of a grid that has only the baseline.
 func (s *Spec) baselinePlan() (*Plan, error) {
-	only, space := *s, *s.Space
-	only.Method = Grid
-	only.Space = &space
-	only.Budget = nil
-	only.Include = nil
-	only.First = nil
+	grid, space := *s, *s.Space
+	grid.Method = Grid
+	grid.Space = &space
+	grid.Budget = nil
+	grid.Include = nil
+	grid.First = nil
 	space.params = slices.Clone(space.params)
 	space.constraints = nil
 	space.conditional = nil
@@ -174,9 +174,9 @@ func (s *Spec) baselinePlan() (*Plan, error) {
 			space.conditional = append(space.conditional, i)
 		}
 	}
-	q, err := only.uncheckedPlan()
+	plan, err := grid.uncheckedPlan()
 	if err == nil {
-		q.baseline = true
+		plan.isBaseline = true
 	}
-	return q, err
+	return plan, err
 }

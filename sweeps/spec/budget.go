@@ -159,16 +159,16 @@ func (d *decoder) decodeBudget(s *Spec, n *yaml.Node) *Budget {
 		d.warnf(n, "budget has no effect with method %s; it applies only to %s", s.Method, strings.Join(promotingMethodNames(), ", "))
 		return nil
 	}
-	at := n
+	nameNode := n
 	if n.Kind == yaml.MappingNode {
 		entries, _ := d.decodeMapping(n, "budget")
-		at = nil
+		nameNode = nil
 		for _, e := range entries {
 			switch {
 			case !slices.Contains(keys, e.key):
 				d.reportUnknownKey(e, "budget of method "+string(s.Method), keys)
 			case e.key == "parameter":
-				at = e.value
+				nameNode = e.value
 			case e.key == "eta":
 				eta, ok := d.decodeNumber(e.value, "budget.eta")
 				b.Eta = eta.f
@@ -191,23 +191,23 @@ func (d *decoder) decodeBudget(s *Spec, n *yaml.Node) *Budget {
 				b.Population = int(members)
 			}
 		}
-		if at == nil {
+		if nameNode == nil {
 			d.errorf(n, "budget has no parameter; hint: specify the parameter that sets the training length, as in budget: {parameter: epochs}")
 			return nil
 		}
 	}
-	name, ok := d.decodeNonEmptyString(at, "budget")
+	name, ok := d.decodeNonEmptyString(nameNode, "budget")
 	if !ok {
 		return nil
 	}
 	b.Parameter = name
 	b.param = slices.IndexFunc(s.Space.params, func(p *param) bool { return p.name() == name })
 	if b.param < 0 {
-		d.errorf(at, "budget: there is no parameter %q%s", name, suggest.DidYouMean(name, s.Space.names()))
+		d.errorf(nameNode, "budget: there is no parameter %q%s", name, suggest.DidYouMean(name, s.Space.names()))
 		return nil
 	}
 	p := s.Space.params[b.param]
-	if !d.deriveRungs(s, b, p, at) {
+	if !d.deriveRungs(s, b, p, nameNode) {
 		return nil
 	}
 	// The rest of the language sees a constant. A trial on a higher rung gets another value of the parameter.
@@ -297,15 +297,15 @@ func rungValues(m Method, low, high, eta float64) []float64 {
 // missingBudgetMessage is the message for a file whose method promotes, but which has no budget.
 func missingBudgetMessage(s *Spec) string {
 	name := "epochs"
-	also := ", and epochs: {min: 1, max: 27} to the parameters"
+	addParameterHint := ", and epochs: {min: 1, max: 27} to the parameters"
 	for _, known := range []string{"epochs", "max_epochs", "num_epochs", "num_train_epochs", "steps", "max_steps", "iterations"} {
 		if slices.Contains(s.Space.names(), known) {
-			name, also = known, ""
+			name, addParameterHint = known, ""
 			break
 		}
 	}
 	return fmt.Sprintf("method %s needs the parameter that sets the training length; "+
-		"hint: add budget: %s%s; hint: if the script has no such parameter, use method: random with early_terminate: {type: asha}", s.Method, name, also)
+		"hint: add budget: %s%s; hint: if the script has no such parameter, use method: random with early_terminate: {type: asha}", s.Method, name, addParameterHint)
 }
 
 // rejectConditionsOnBudget reports an error for a condition that depends on the budget. A condition that is true of a trial has to

@@ -53,12 +53,12 @@ func (d *decoder) compileConditions(s *Spec) {
 	if s.enumeratesGrid() {
 		for _, i := range space.conditional {
 			p := space.params[i]
-			once := *p.when
-			once.conditionalParam, once.tree = p, nil
+			constraint := *p.when
+			constraint.conditionalParam, constraint.tree = p, nil
 			if p.gridSize() != 1 {
-				once.inputParams = append(slices.Clone(once.inputParams), i)
+				constraint.inputParams = append(slices.Clone(constraint.inputParams), i)
 			}
-			space.constraints = append(space.constraints, &once)
+			space.constraints = append(space.constraints, &constraint)
 		}
 	}
 }
@@ -158,9 +158,9 @@ func (s *Space) variableInputs(x *expression) (out []int) {
 
 // readsAtMostOneCategorical reports whether a condition reads at most one listed parameter, so that it is a list of that parameter's values.
 func (s *Space) readsAtMostOneCategorical(x *expression) bool {
-	by := s.variableInputs(x)
-	readsOneList := len(by) == 1 && (s.params[by[0]].dist == Categorical || s.params[by[0]].dist == Weighted)
-	return len(by) == 0 || readsOneList
+	inputs := s.variableInputs(x)
+	readsOneList := len(inputs) == 1 && (s.params[inputs[0]].dist == Categorical || s.params[inputs[0]].dist == Weighted)
+	return len(inputs) == 0 || readsOneList
 }
 
 // isAlwaysAbsent reports whether a search is known to have no point at which the parameter exists.
@@ -169,8 +169,8 @@ func (s *Space) isAlwaysAbsent(p *param) bool {
 		return false
 	}
 	var values []any
-	if by := s.variableInputs(p.when); len(by) == 1 {
-		values = s.params[by[0]].distinct
+	if inputs := s.variableInputs(p.when); len(inputs) == 1 {
+		values = s.params[inputs[0]].distinct
 	}
 	return len(s.satisfyingChoices(p.when, values)) == 0
 }
@@ -211,10 +211,10 @@ func (s *Space) setCondition(d *search.Dimension, x *expression, axes []axis) {
 // parameter it returns one position if the condition is true.
 func (s *Space) satisfyingChoices(x *expression, values []any) (out []int) {
 	e := newEvaluator(s)
-	by := s.variableInputs(x)
+	inputs := s.variableInputs(x)
 	for n := range max(len(values), 1) {
-		if len(by) == 1 {
-			e.set(by[0], values[n])
+		if len(inputs) == 1 {
+			e.set(inputs[0], values[n])
 		}
 		if exists, err := e.holds(x); exists && err == nil {
 			out = append(out, n)

@@ -62,17 +62,17 @@ func (d *decoder) decodeContinue(s *Spec, n *yaml.Node) string {
 		d.errorf(n, "continue requires method: grid, because with other methods no two trials differ only in %s", name)
 		return name
 	}
-	at := -1
+	paramIndex := -1
 	for i, p := range s.Space.params {
 		if p.name() == name {
-			at = i
+			paramIndex = i
 		}
 	}
-	if at < 0 {
+	if paramIndex < 0 {
 		d.errorf(n, "continue: there is no parameter %q%s", name, suggest.DidYouMean(name, s.Space.names()))
 		return name
 	}
-	p := s.Space.params[at]
+	p := s.Space.params[paramIndex]
 	if p.zipRow != nil {
 		d.errorf(n, "continue: zip couples %s with other parameters, so trials differ in more than %s; hint: remove it from zip", name, name)
 		return name
@@ -86,7 +86,7 @@ func (d *decoder) decodeContinue(s *Spec, n *yaml.Node) string {
 	}
 	for _, q := range s.Space.derivedParams {
 		for _, i := range q.expr.inputParams {
-			if i == at {
+			if i == paramIndex {
 				d.errorf(n, "continue: %s depends on %s, so trials differ in more than %s; hint: make it an independent parameter", q.name(), name, name)
 			}
 		}
@@ -124,18 +124,18 @@ func (p *Plan) ChainPrev(i int64) (int64, bool) { return p.chainNeighbor(i, -1) 
 func (p *Plan) ChainNext(i int64) (int64, bool) { return p.chainNeighbor(i, 1) }
 
 // chainNeighbor is ChainPrev for a direction of -1, and ChainNext for 1.
-func (p *Plan) chainNeighbor(i, by int64) (int64, bool) {
+func (p *Plan) chainNeighbor(i, direction int64) (int64, bool) {
 	if i >= p.size && i < p.end {
-		q := p.subplans[p.subplanIndex(i)]
-		near, ok := q.chainNeighbor(i-q.shift, by)
-		return q.shift + near, ok
+		subplan := p.subplans[p.subplanIndex(i)]
+		neighbor, ok := subplan.chainNeighbor(i-subplan.shift, direction)
+		return subplan.shift + neighbor, ok
 	}
 	if p.chain == nil || i < 0 || i >= p.size {
 		return 0, false
 	}
 	step := p.chain.stride * p.repeat
-	for digit := i/step%p.chain.size + by; digit >= 0 && digit < p.chain.size; digit += by {
-		i += by * step
+	for digit := i/step%p.chain.size + direction; digit >= 0 && digit < p.chain.size; digit += direction {
+		i += direction * step
 		if _, err := p.At(i); !errors.Is(err, sweeps.ErrExcluded) {
 			return i, true
 		}
@@ -143,8 +143,8 @@ func (p *Plan) chainNeighbor(i, by int64) (int64, bool) {
 	return 0, false
 }
 
-// findChainDimension finds the dimension that the file's continue names.
-func (p *Plan) findChainDimension() {
+// initChainDimension finds the dimension that the file's continue names.
+func (p *Plan) initChainDimension() {
 	for i, d := range p.dims {
 		if name := p.spec.Continue; name != "" && p.spec.Space.params[d.param].name() == name {
 			p.chain = &p.dims[i]

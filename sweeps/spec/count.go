@@ -181,13 +181,13 @@ func (p *Plan) checkGrid() error {
 		exclusions := map[*expression]int{}
 		checked := min(c.size, maxEnumerated)
 		p.forEachCombination(c, e, checked, sequentialOrder, func() bool {
-			by, err := e.firstViolated(c.constraints)
+			violated, err := e.firstViolated(c.constraints)
 			if err != nil {
 				failure = err
 				return false
 			}
-			anyAllowed = by == nil
-			exclusions[by]++
+			anyAllowed = violated == nil
+			exclusions[violated]++
 			return !anyAllowed
 		})
 		if failure != nil {
@@ -202,8 +202,8 @@ func (p *Plan) checkGrid() error {
 	for _, c := range p.connectedComponents(true) {
 		var failure error
 		p.forEachCombination(c, e, min(c.size, maxChecked), sequentialOrder, func() bool {
-			by, err := e.firstViolated(c.constraints)
-			for i := 0; i < len(c.derivedParams) && err == nil && by == nil; i++ {
+			violated, err := e.firstViolated(c.constraints)
+			for i := 0; i < len(c.derivedParams) && err == nil && violated == nil; i++ {
 				if !e.isKnown[c.derivedParams[i]] {
 					err = e.derive(c.derivedParams[i])
 				}
@@ -220,16 +220,16 @@ func (p *Plan) checkGrid() error {
 
 // allExcludedError is the error for constraints that exclude every combination that was looked at.
 func (p *Plan) allExcludedError(c *component, exclusions map[*expression]int, checked int64) error {
-	by := mostRestrictiveConstraint(c.constraints, exclusions)
+	strictest := mostRestrictiveConstraint(c.constraints, exclusions)
 	which := "every configuration, so no trial is left"
 	if checked < c.size {
 		which = fmt.Sprintf("each of the first %d combinations of %s, which is as many as swath tries", checked, p.dimensionNames(c))
 	}
-	if int64(exclusions[by]) == checked {
-		return p.spec.errorAt(by.at, "%s excludes %s; hint: loosen it, or add values that satisfy it", by.subject, which)
+	if int64(exclusions[strictest]) == checked {
+		return p.spec.errorAt(strictest.at, "%s excludes %s; hint: loosen it, or add values that satisfy it", strictest.subject, which)
 	}
-	return p.spec.errorAt(by.at, "the constraints together exclude %s; hint: loosen one of them, or add values that satisfy them all (%s excludes the most)",
-		which, by.subject)
+	return p.spec.errorAt(strictest.at, "the constraints together exclude %s; hint: loosen one of them, or add values that satisfy them all (%s excludes the most)",
+		which, strictest.subject)
 }
 
 // dimensionNames lists the names of a component's dimensions.
@@ -267,12 +267,12 @@ func (p *Plan) checkDraws() error {
 // withFilePosition adds the place in the file to an error of an expression.
 func (p *Plan) withFilePosition(err error) error {
 	var failed *evaluationError
-	var none *drawsExhaustedError
+	var exhausted *drawsExhaustedError
 	switch {
 	case errors.As(err, &failed):
 		return p.spec.errorAt(failed.x.at, "%v; hint: exclude such configurations with a constraint, or change the values", failed)
-	case errors.As(err, &none):
-		return p.spec.errorAt(none.constraint.at, "%v", none)
+	case errors.As(err, &exhausted):
+		return p.spec.errorAt(exhausted.constraint.at, "%v", exhausted)
 	default:
 		return err
 	}
@@ -294,12 +294,12 @@ func (p *Plan) Count() Count {
 func (p *Plan) countGrid() Count {
 	e := newEvaluator(p.spec.Space)
 	exact := true
-	left := p.points
+	allowedPoints := p.pointCount
 	for _, c := range p.connectedComponents(false) {
 		visited, number := c.size, sequentialOrder
 		if c.size > maxEnumerated {
 			if n, ok := p.newGridWalker(c.dims, c.constraints, maxEnumerated).countAllowed(); ok {
-				left = scaleByRatio(left, n, c.size)
+				allowedPoints = scaleByRatio(allowedPoints, n, c.size)
 				continue
 			}
 			exact = false
@@ -317,9 +317,9 @@ func (p *Plan) countGrid() Count {
 			}
 			return true
 		})
-		left = scaleByRatio(left, allowed, visited)
+		allowedPoints = scaleByRatio(allowedPoints, allowed, visited)
 	}
-	n := Count{Trials: left * p.repeat, ExcludedTrials: (p.points - left) * p.repeat, Exact: exact, Bounded: true}
+	n := Count{Trials: allowedPoints * p.repeat, ExcludedTrials: (p.pointCount - allowedPoints) * p.repeat, Exact: exact, Bounded: true}
 	p.countIncluded(&n)
 	if p.previousPlan != nil {
 		n = p.countAfterEdit(n)

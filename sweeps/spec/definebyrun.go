@@ -65,7 +65,7 @@ func (p *Plan) proposeDefineByRun(index, number int64, rung int, trials []*sweep
 		values, err = p.setIncludedConfiguration(e, number)
 		why = "a configuration of include"
 	case method == Grid:
-		e, values, err = p.nextCombination(trials)
+		e, values, err = p.nextUntriedCombination(trials)
 		why = "the next combination of the values that trials have defined"
 	case propose != nil:
 		values, why, err = p.searchLearnedSpace(e, propose, trials, earlier)
@@ -93,7 +93,7 @@ func (p *Plan) proposeDefineByRun(index, number int64, rung int, trials []*sweep
 func (p *Plan) setIncludedConfiguration(e *evaluator, number int64) (sweeps.Params, error) {
 	point := p.spec.IncludeParams[number]
 	values := maps.Clone(point)
-	var by *expression
+	var violated *expression
 	for try := range maxTries {
 		e.invalidateDerived()
 		for i, q := range p.spec.Space.params {
@@ -106,11 +106,11 @@ func (p *Plan) setIncludedConfiguration(e *evaluator, number int64) (sweeps.Para
 			}
 		}
 		var err error
-		if by, err = e.firstViolated(p.spec.Space.constraints); by == nil {
+		if violated, err = e.firstViolated(p.spec.Space.constraints); violated == nil {
 			return values, err
 		}
 	}
-	return nil, fmt.Errorf("%w: item %d of include is ruled out by %s", sweeps.ErrInvalid, number+1, by.subject)
+	return nil, fmt.Errorf("%w: item %d of include is ruled out by %s", sweeps.ErrInvalid, number+1, violated.subject)
 }
 
 // searchLearnedSpace proposes a point of the declared and the learned dimensions. It sets the evaluator to the declared part.
@@ -119,25 +119,25 @@ func (p *Plan) searchLearnedSpace(e *evaluator, propose func(search.Space, searc
 	if p.spec.Budget != nil {
 		axes, declared = p.axesWithBudget(trials)
 	}
-	own := p.observations(axes, declared, trials)
-	l := learnSpace(declared, own)
-	if len(l.params) == 0 { // only until the first trial has ended, because the ranges may have changed since
-		l = learnSpace(declared, p.observations(axes, declared, slices.Concat(earlier.results, slices.Concat(earlier.estimates...))))
+	ownTrials := p.observations(axes, declared, trials)
+	learned := learnSpace(declared, ownTrials)
+	if len(learned.params) == 0 { // only until the first trial has ended, because the ranges may have changed since
+		learned = learnSpace(declared, p.observations(axes, declared, slices.Concat(earlier.results, slices.Concat(earlier.estimates...))))
 	}
-	if len(l.params) == 0 && !slices.ContainsFunc(axes, func(a axis) bool { return a.budget == nil }) {
+	if len(learned.params) == 0 && !slices.ContainsFunc(axes, func(a axis) bool { return a.budget == nil }) {
 		return nil, "drawn by the trial, because no trial has defined the search space yet", nil
 	}
 	h := p.searchHistory(axes, declared, nil, noBlock)
-	p.recordObservations(&h, l, own)
-	estimate := p.addPriorToHistory(&h, l.space, earlier, func(t *sweeps.Trial) (search.Point, bool) {
+	p.recordObservations(&h, learned, ownTrials)
+	estimate := p.addPriorToHistory(&h, learned.space, earlier, func(t *sweeps.Trial) (search.Point, bool) {
 		if observed := p.observations(axes, declared, []*sweeps.Trial{t}); len(observed) > 0 {
-			return l.pointOf(observed[0], false)
+			return learned.pointOf(observed[0], false)
 		}
 		return nil, false
 	})
 	proposal := search.Proposal{Point: estimate, Reason: estimateReason}
 	if estimate == nil {
-		proposal = propose(l.space, h, p.spec.Seed)
+		proposal = propose(learned.space, h, p.spec.Seed)
 	}
 	if proposal.Point == nil && p.spec.Budget != nil {
 		return nil, "", ErrSearchExhausted
@@ -146,7 +146,7 @@ func (p *Plan) searchLearnedSpace(e *evaluator, propose func(search.Space, searc
 		return nil, "", sweeps.ErrNotYet // a running trial may define more parameters
 	}
 	p.setEvaluatorToPoint(e, axes, proposal.Point)
-	return l.paramsAt(proposal.Point), proposal.Reason + p.describePrediction(proposal), nil
+	return learned.paramsAt(proposal.Point), proposal.Reason + p.describePrediction(proposal), nil
 }
 
 // recordObservations adds the trials to a history. The repetitions of a configuration count once, with the mean of their results.
@@ -190,7 +190,7 @@ func (p *Plan) drawFromLearnedSpace(number int64, trials []*sweeps.Trial) sweeps
 		draws.sobolDimensions = append(draws.sobolDimensions, len(p.drawKeys)+i)
 		point[i] = math.NaN()
 		if l.dimensionExists(point, i) {
-			point[i] = coordinateAt(d, draws.unitSample(i, number, 0))
+			point[i] = dimensionQuantile(d, draws.unitSample(i, number, 0))
 		}
 	}
 	return l.paramsAt(point)
@@ -212,9 +212,9 @@ func (p *Plan) inheritSuggestions(params sweeps.Params, from *sweeps.Trial, expl
 	}
 }
 
-// extendSuggested moves the changes of suggested parameters from changed to params, and reports whether any of them differs. It
+// moveSuggestedChanges moves the changes of suggested parameters from changed to params, and reports whether any of them differs. It
 // rejects a value outside the range if the trial would replace that value; see [Spec.StartParams].
-func (p *Plan) extendSuggested(from *sweeps.Trial, changed map[string]any, params sweeps.Params) (differs bool, err error) {
+func (p *Plan) moveSuggestedChanges(from *sweeps.Trial, changed map[string]any, params sweeps.Params) (differs bool, err error) {
 	for _, s := range sweeps.ParseSuggestions(from.Suggested) {
 		v, has := changed[s.Name]
 		if !has || !p.spec.Space.lacksParameter(s.Name) {
@@ -231,9 +231,9 @@ func (p *Plan) extendSuggested(from *sweeps.Trial, changed map[string]any, param
 	return differs, nil
 }
 
-// nextCombination returns the first combination of a grid that no trial has. It fails with [sweeps.ErrNotYet] if there is none,
+// nextUntriedCombination returns the first combination of a grid that no trial has. It fails with [sweeps.ErrNotYet] if there is none,
 // because a running trial may define more parameters.
-func (p *Plan) nextCombination(trials []*sweeps.Trial) (*evaluator, sweeps.Params, error) {
+func (p *Plan) nextUntriedCombination(trials []*sweeps.Trial) (*evaluator, sweeps.Params, error) {
 	if slices.ContainsFunc(trials, func(t *sweeps.Trial) bool { return t.State == sweeps.TrialFailed && t.Attempt == 0 }) {
 		return nil, nil, ErrSearchExhausted // one trial has the error below already
 	}
@@ -255,7 +255,7 @@ func (p *Plan) nextCombination(trials []*sweeps.Trial) (*evaluator, sweeps.Param
 	for _, o := range p.observations(nil, nil, trials) {
 		groups[key(o.Params)] = append(groups[key(o.Params)], o)
 	}
-	for i := grid.skipInGrid(0); i < grid.size; i = grid.skipInGrid(i + 1) {
+	for i := grid.nextCandidateInGrid(0); i < grid.size; i = grid.nextCandidateInGrid(i + 1) {
 		e, err := grid.evaluateGridPoint(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
 			continue

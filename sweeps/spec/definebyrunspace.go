@@ -200,8 +200,8 @@ func (r valueRange) describe() ParameterInfo {
 	return info
 }
 
-// coordinateAt is the quantile function of a dimension.
-func coordinateAt(d search.Dimension, u float64) float64 {
+// dimensionQuantile is the quantile function of a dimension.
+func dimensionQuantile(d search.Dimension, u float64) float64 {
 	low := d.Low
 	high := d.High
 	round := func(x float64) float64 { return x }
@@ -217,8 +217,8 @@ func coordinateAt(d search.Dimension, u float64) float64 {
 	return min(max(round(x), d.Low), d.High)
 }
 
-// definition has the distinct ranges of a name, up to maxVariants + 1 of them, and their union.
-type definition struct {
+// observedRanges has the distinct ranges of a name, up to maxVariants + 1 of them, and their union.
+type observedRanges struct {
 	variants []valueRange
 	union    valueRange
 	uses     int
@@ -227,14 +227,14 @@ type definition struct {
 // maxVariants bounds the number of dimensions of one name.
 const maxVariants = 8
 
-// collectDefinitions returns the parameters that the trials defined, in the order of their first use.
-func collectDefinitions(trials []observation) (list []*definition) {
-	byName := map[string]*definition{}
+// collectObservedRanges returns the parameters that the trials defined, in the order of their first use.
+func collectObservedRanges(trials []observation) (list []*observedRanges) {
+	byName := map[string]*observedRanges{}
 	for _, o := range trials {
 		for i, s := range o.suggestions {
 			d := byName[s.Name]
 			if d == nil {
-				d = &definition{union: rangeOf(s)}
+				d = &observedRanges{union: rangeOf(s)}
 				byName[s.Name] = d
 				list = append(list, d)
 			}
@@ -253,7 +253,7 @@ func collectDefinitions(trials []observation) (list []*definition) {
 
 // SuggestedParameters describes the parameters that the trials of a define-by-run sweep have defined.
 func (s *Spec) SuggestedParameters(trials []*sweeps.Trial) (list []ParameterInfo) {
-	for _, d := range collectDefinitions((&Plan{spec: s}).observations(nil, nil, trials)) {
+	for _, d := range collectObservedRanges((&Plan{spec: s}).observations(nil, nil, trials)) {
 		list = append(list, d.union.describe())
 	}
 	return list
@@ -283,7 +283,7 @@ func learnSpace(declared search.Space, trials []observation) *learnedSpace {
 		d.Parent, d.When = l.inferCondition(q, trials, points)
 		return d
 	}
-	for _, def := range collectDefinitions(trials) {
+	for _, def := range collectObservedRanges(trials) {
 		var params []learnedParam
 		var dims search.Space
 		// Try one dimension for each variant. Fall back to their union unless the same parent selects them all.
@@ -393,7 +393,7 @@ func (l *learnedSpace) pointOf(o observation, proposed bool) (point search.Point
 		if l.dimensionExists(point, i) {
 			x = q.coordinateOf(o, proposed)
 			if math.IsNaN(x) {
-				x = coordinateAt(l.space[i], rand.New(rand.NewPCG(uint64(o.Index), uint64(i))).Float64())
+				x = dimensionQuantile(l.space[i], rand.New(rand.NewPCG(uint64(o.Index), uint64(i))).Float64())
 				complete = false
 			}
 		}

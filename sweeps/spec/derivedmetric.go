@@ -42,9 +42,9 @@ func (s *Spec) DerivedMetrics() (names []string) {
 }
 
 // IsDerived reports whether the file computes a metric. A series of that name that a script reports is ignored.
-func (s *Spec) IsDerived(metric string) bool { return s.derivedNamed(metric) != nil }
+func (s *Spec) IsDerived(metric string) bool { return s.findDerivedMetric(metric) != nil }
 
-func (s *Spec) derivedNamed(name string) *derivedMetric {
+func (s *Spec) findDerivedMetric(name string) *derivedMetric {
 	for _, m := range s.derivedMetrics {
 		if m.name == name {
 			return m
@@ -64,7 +64,7 @@ func (s *Spec) appendDependencies(list []string, metric string) []string {
 		return list
 	}
 	list = append(list, metric)
-	if m := s.derivedNamed(metric); m != nil {
+	if m := s.findDerivedMetric(metric); m != nil {
 		for _, input := range m.inputs {
 			list = s.appendDependencies(list, input)
 		}
@@ -109,7 +109,7 @@ func (s *Spec) metricExpressions(metrics ...string) map[string]string {
 	found := map[string]string{}
 	for _, metric := range metrics {
 		for _, name := range s.appendDependencies(nil, metric) {
-			if m := s.derivedNamed(name); m != nil {
+			if m := s.findDerivedMetric(name); m != nil {
 				found[name] = m.source
 			}
 		}
@@ -182,7 +182,7 @@ func (m *derivedMetric) parseAndCompile(s *Spec) error {
 		if found.local[found.paths[n][0]] {
 			continue
 		}
-		name, group, err := s.resolveName(found.paths[n])
+		name, group, err := s.resolveMetricOrParameter(found.paths[n])
 		if err != nil {
 			return err
 		}
@@ -207,7 +207,7 @@ func (m *derivedMetric) parseAndCompile(s *Spec) error {
 	for _, n := range found.nullable {
 		// A default would also apply to a misspelled name, and to a trial that was stopped before it reported the input.
 		if input := ast.Find(n, func(n ast.Node) bool { return isMetric[n] }); input != nil {
-			name, _, _ := s.resolveName(found.paths[input]) // it had no error above
+			name, _, _ := s.resolveMetricOrParameter(found.paths[input]) // it had no error above
 			return fmt.Errorf("the metric %q cannot have a default, because the expression is not evaluated while an input is missing; "+
 				"hint: remove the ?? or the comparison with nil, and let the script print the default", name)
 		}
@@ -228,8 +228,8 @@ func (m *derivedMetric) parseAndCompile(s *Spec) error {
 	return nil
 }
 
-// resolveName returns the parameter or metric that a path in a derived metric names, and which of the two groups it is in.
-func (s *Spec) resolveName(path []string) (name, group string, err error) {
+// resolveMetricOrParameter returns the parameter or metric that a path in a derived metric names, and which of the two groups it is in.
+func (s *Spec) resolveMetricOrParameter(path []string) (name, group string, err error) {
 	if path[0] == "$env" && len(path) > 1 {
 		path = path[1:]
 	}

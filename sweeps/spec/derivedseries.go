@@ -45,7 +45,7 @@ func (d *Deriver) Derive(metric string) (out Derivation, err error) {
 	if out, known := d.cache[metric]; known {
 		return out, nil
 	}
-	if m := d.Spec.derivedNamed(metric); m != nil {
+	if m := d.Spec.findDerivedMetric(metric); m != nil {
 		out, err = d.compute(m)
 	} else {
 		out.Points, err = d.Read(metric)
@@ -84,29 +84,29 @@ func (d *Deriver) compute(m *derivedMetric) (Derivation, error) {
 		}
 	}
 	var out Derivation
-	points := math.MaxInt // growing a long series step by step would need twice its memory
-	for _, i := range curvesAmong(inputs, d.Aggregate == nil) {
-		points = min(points, len(inputs[i]))
+	capacity := math.MaxInt // growing a long series step by step would need twice its memory
+	for _, i := range curveInputIndices(inputs, d.Aggregate == nil) {
+		capacity = min(capacity, len(inputs[i]))
 	}
-	out.Points = slices.Grow(out.Points, points)
-	value := m.evaluator(d.Params)
-	var failed error
-	unused := alignSeries(inputs, d.Aggregate == nil, func(p sweeps.Point, values []sweeps.Point) {
-		if failed == nil {
+	out.Points = slices.Grow(out.Points, capacity)
+	evaluate := m.evaluator(d.Params)
+	var evalErr error
+	ignoredInput := alignSeries(inputs, d.Aggregate == nil, func(p sweeps.Point, values []sweeps.Point) {
+		if evalErr == nil {
 			p.Metric = m.name
-			p.Value, failed = value(values)
+			p.Value, evalErr = evaluate(values)
 			out.Points = append(out.Points, p)
 			if notFinite(p) && !slices.ContainsFunc(values, notFinite) {
 				out.NotFinite = true
 			}
 		}
 	})
-	if failed != nil {
-		return Derivation{Problem: fmt.Sprintf("the derived metric %q has no value, because its expression fails (%v); hint: correct expr in the sweep file", m.name, failed)}, nil //nolint:nilerr // it becomes a warning
+	if evalErr != nil {
+		return Derivation{Problem: fmt.Sprintf("the derived metric %q has no value, because its expression fails (%v); hint: correct expr in the sweep file", m.name, evalErr)}, nil //nolint:nilerr // it becomes a warning
 	}
-	if unused >= 0 {
+	if ignoredInput >= 0 {
 		out.Problem = fmt.Sprintf("the derived metric %q ignores most values of %q, because another input ends at an earlier step; "+
-			"hint: print or report the same step or epoch with all inputs, or list an input that is no curve with `last: true`", m.name, m.inputs[unused])
+			"hint: print or report the same step or epoch with all inputs, or list an input that is no curve with `last: true`", m.name, m.inputs[ignoredInput])
 	}
 	return out, nil
 }
@@ -118,7 +118,7 @@ func (m *derivedMetric) evaluator(params sweeps.Params) func([]sweeps.Point) (fl
 	env := map[string]any{}
 	for i, name := range m.params {
 		v, _ := params.Get(name)
-		env[variableName(paramsGroup, i)] = toExpr(v, kindAny)
+		env[variableName(paramsGroup, i)] = toExprValue(v, kindAny)
 	}
 	names := make([]string, len(m.inputs))
 	for i := range names {
@@ -148,8 +148,8 @@ func (m *derivedMetric) evaluator(params sweeps.Params) func([]sweeps.Point) (fl
 // It returns the index of an input that has most of its values after the last such point, or -1.
 //
 // For example, inputs at steps 1, 2, 3, 4 and at steps 2, 4 give points at steps 2 and 4.
-func alignSeries(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, values []sweeps.Point)) (unused int) {
-	curves := curvesAmong(inputs, running)
+func alignSeries(inputs [][]sweeps.Point, running bool, emit func(p sweeps.Point, values []sweeps.Point)) (ignoredInput int) {
+	curves := curveInputIndices(inputs, running)
 	// Steps only count the values of a script that prints fractional epochs, so they differ between its metrics.
 	byEpoch := !slices.ContainsFunc(curves, func(i int) bool {
 		return slices.ContainsFunc(inputs[i], func(p sweeps.Point) bool { return !p.HasEpoch || p.Rewound })
@@ -249,10 +249,10 @@ func mergeInputPoints(latest []sweeps.Point, curves []int, byEpoch bool) sweeps.
 	return p
 }
 
-// curvesAmong returns the indices of the inputs that give a derived series its steps. The others have one value, which applies to every
+// curveInputIndices returns the indices of the inputs that give a derived series its steps. The others have one value, which applies to every
 // step. Workers keep it one value after a resume, but the series of earlier releases, and of scripts that resume from a directory of their
 // own, repeat it. While an attempt runs, another value may still come, unless the first came at the start and another input is well ahead.
-func curvesAmong(inputs [][]sweeps.Point, running bool) (curves []int) {
+func curveInputIndices(inputs [][]sweeps.Point, running bool) (curves []int) {
 	longest := slices.MaxFunc(inputs, func(a, b []sweeps.Point) int { return len(a) - len(b) })
 	for i, series := range inputs {
 		first := series[0]

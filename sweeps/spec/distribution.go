@@ -62,18 +62,18 @@ func logUniformQuantile(p *param, x float64) float64 {
 func normalQuantile(x float64) float64 { return math.Sqrt2 * math.Erfinv(2*x-1) }
 
 // lookupContinuous returns the definition of a distribution, and whether it is rounded.
-func lookupContinuous(d Distribution) (l continuousDistribution, q, known bool) {
-	name, q := strings.CutPrefix(string(d), roundedPrefix)
-	l, known = continuousDistributions[Distribution(name)]
-	return l, q, known && (!q || slices.Contains(quantizableDistributions, Distribution(name)))
+func lookupContinuous(d Distribution) (def continuousDistribution, isRounded, known bool) {
+	name, isRounded := strings.CutPrefix(string(d), roundedPrefix)
+	def, known = continuousDistributions[Distribution(name)]
+	return def, isRounded, known && (!isRounded || slices.Contains(quantizableDistributions, Distribution(name)))
 }
 
 // continuousQuantile returns the value of a continuous distribution at x, within its bounds. Rounding to multiples of q may take it beyond them, as in
 // W&B.
 func (p *param) continuousQuantile(x float64) any {
-	l, q, _ := lookupContinuous(p.dist)
-	v := l.inverse(p, x)
-	if q {
+	def, isRounded, _ := lookupContinuous(p.dist)
+	v := def.inverse(p, x)
+	if isRounded {
 		v = math.RoundToEven(v/p.q.f) * p.q.f
 		if p.q.isInt && math.Abs(v) < math.MaxInt64 {
 			return int64(v)
@@ -91,41 +91,41 @@ func (p *param) continuousQuantile(x float64) any {
 
 // decodeContinuous decodes a parameter whose distribution is one of the continuous distributions beyond uniform and log_uniform_values.
 func (d *decoder) decodeContinuous(p *param, dist Distribution, keys map[string]entry) {
-	l, q, _ := lookupContinuous(dist)
-	want := slices.Clone(l.keys)
-	if q {
-		want = append(want, "q")
+	def, isRounded, _ := lookupContinuous(dist)
+	allowedKeys := slices.Clone(def.keys)
+	if isRounded {
+		allowedKeys = append(allowedKeys, "q")
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		if key != "distribution" && !slices.Contains(want, key) {
-			d.errorf(keys[key].at, "%s of parameter %q does not apply to distribution %s, which takes %s", key, p.name(), dist, strings.Join(want, ", "))
+		if key != "distribution" && !slices.Contains(allowedKeys, key) {
+			d.errorf(keys[key].at, "%s of parameter %q does not apply to distribution %s, which takes %s", key, p.name(), dist, strings.Join(allowedKeys, ", "))
 			return
 		}
 	}
-	given := map[string]number{"q": {f: 1, text: "1.0"}, "sigma": {f: 1, text: "1.0"}, "a": {f: 1, text: "1"}, "b": {f: 1, text: "1"}, "mu": {text: "0.0"}}
-	for _, key := range want {
+	arguments := map[string]number{"q": {f: 1, text: "1.0"}, "sigma": {f: 1, text: "1.0"}, "a": {f: 1, text: "1"}, "b": {f: 1, text: "1"}, "mu": {text: "0.0"}}
+	for _, key := range allowedKeys {
 		e, ok := keys[key]
 		if !ok && (key == "min" || key == "max") {
 			d.errorf(keys["distribution"].value, "parameter %q has distribution %s, but no %s; hint: specify both min and max", p.name(), dist, key)
 			return
 		}
 		if ok {
-			if given[key], ok = d.decodeNumber(e.value, key+" of parameter \""+p.name()+`"`); !ok {
+			if arguments[key], ok = d.decodeNumber(e.value, key+" of parameter \""+p.name()+`"`); !ok {
 				return
 			}
 		}
 	}
-	p.lo, p.hi = given["min"].f, given["max"].f
-	p.mu, p.sigma = given["mu"].f, given["sigma"].f
-	p.a, p.b = given["a"].f, given["b"].f
-	p.q = given["q"]
+	p.lo, p.hi = arguments["min"].f, arguments["max"].f
+	p.mu, p.sigma = arguments["mu"].f, arguments["sigma"].f
+	p.a, p.b = arguments["a"].f, arguments["b"].f
+	p.q = arguments["q"]
 	name := p.name()
 	switch {
-	case slices.Equal(l.keys, boundKeys) && p.lo >= p.hi:
-		d.errorf(keys["min"].value, "%s: min %s is not less than max %s", name, given["min"].text, given["max"].text)
+	case slices.Equal(def.keys, boundKeys) && p.lo >= p.hi:
+		d.errorf(keys["min"].value, "%s: min %s is not less than max %s", name, arguments["min"].text, arguments["max"].text)
 		return
 	case strings.HasSuffix(string(dist), "_values") && p.lo <= 0:
-		d.errorf(keys["min"].value, "%s: min %s of %s must be greater than 0", name, given["min"].text, dist)
+		d.errorf(keys["min"].value, "%s: min %s of %s must be greater than 0", name, arguments["min"].text, dist)
 		return
 	case p.sigma <= 0 || p.a <= 0 || p.b <= 0 || p.q.f <= 0:
 		d.errorf(keys["distribution"].value, "parameter %q: sigma, a, b and q must be greater than 0", name)
@@ -135,12 +135,12 @@ func (d *decoder) decodeContinuous(p *param, dist Distribution, keys map[string]
 		d.warnf(keys["distribution"].value, exponentNote, name, dist, dist)
 	}
 	p.dist, p.kind = dist, kindFloat
-	if q && p.q.isInt {
+	if isRounded && p.q.isInt {
 		p.kind = kindInt
 	}
 	var texts []string
-	for _, key := range want {
-		texts = append(texts, key+" "+given[key].displayText())
+	for _, key := range allowedKeys {
+		texts = append(texts, key+" "+arguments[key].displayText())
 	}
 	p.boundsInFile = string(dist) + ", " + strings.Join(texts, ", ")
 }
@@ -151,7 +151,7 @@ func (d *decoder) decodeProbabilities(p *param, e entry) {
 	if p.dist != Categorical {
 		return // values was wrong, and has its own error
 	}
-	sum, ofValues := 0.0, 0.0
+	sum, sumOverValues := 0.0, 0.0
 	for i, n := range e.value.Content {
 		w, ok := d.decodeNumber(n, "a probability of parameter \""+name+`"`)
 		if !ok {
@@ -159,12 +159,12 @@ func (d *decoder) decodeProbabilities(p *param, e entry) {
 		}
 		sum += w.f
 		if i < len(p.values) {
-			ofValues = sum
+			sumOverValues = sum
 			p.cumulativeProbabilities = append(p.cumulativeProbabilities, sum)
 		}
 	}
 	switch {
-	case len(e.value.Content) == 0 || ofValues < min(sum, 1)-1e-5: // W&B then draws a value that does not exist, and fails
+	case len(e.value.Content) == 0 || sumOverValues < min(sum, 1)-1e-5: // W&B then draws a value that does not exist, and fails
 		d.errorf(e.value, "parameter %q has %d values and %d probabilities; hint: specify one probability per value", name, len(p.values), len(e.value.Content))
 	case len(p.cumulativeProbabilities) < len(p.values):
 		d.warnf(e.value, "parameter %q has %d values and %d probabilities; values without a probability are never drawn, as in W&B", name, len(p.values), len(p.cumulativeProbabilities))

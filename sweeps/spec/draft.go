@@ -31,15 +31,15 @@ type Draft struct {
 // parameters to which the file cannot give a value.
 func (f Draft) SweepFile() (file []byte, missing []string) {
 	options := f.Options
-	chosen := map[string]string{}
-	names := []string{} // the assigned parameters that are not written yet
-	for _, g := range f.Assignments {
-		name, value, _ := strings.Cut(g, "=")
+	assigned := map[string]string{}
+	unwritten := []string{} // the assigned parameters that are not written yet
+	for _, assignment := range f.Assignments {
+		name, value, _ := strings.Cut(assignment, "=")
 		name = strings.ReplaceAll(name, "-", "_")
-		one := flowStyleCopy(nil)
-		setEntry(one, "value", flowStyleCopy(parseNode(value)))
-		chosen[name] = marshalNode(one)
-		names = append(names, name)
+		definition := flowStyleCopy(nil)
+		setEntry(definition, "value", flowStyleCopy(parseNode(value)))
+		assigned[name] = marshalNode(definition)
+		unwritten = append(unwritten, name)
 	}
 	example := ""
 	for _, o := range options { // an option without a default, as a shell's script has it
@@ -47,11 +47,11 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 			example = o.Parameter
 		}
 	}
-	vary := bestOptionToVary(slices.DeleteFunc(slices.Clone(options), func(o command.Declaration) bool { return chosen[o.Parameter] != "" }))
+	optionToVary := bestOptionToVary(slices.DeleteFunc(slices.Clone(options), func(o command.Declaration) bool { return assigned[o.Parameter] != "" }))
 	// A user who sets the very parameter that a sweep would vary wants to try that value.
-	isOneTrial := chosen[cmp.Or(bestOptionToVary(options), example)] != ""
+	isOneTrial := assigned[cmp.Or(bestOptionToVary(options), example)] != ""
 	if isOneTrial {
-		vary, example = "", ""
+		optionToVary, example = "", ""
 	}
 
 	var b strings.Builder
@@ -72,27 +72,27 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 		fmt.Fprintf(&b, "env: {PYTHONPATH: %s}  # the directory of the script's modules\n", yamlString(f.ModuleDir))
 	}
 	f.writePaths(&b)
-	if !isOneTrial && gridIncludesDefaults(options, vary) {
+	if !isOneTrial && gridIncludesDefaults(options, optionToVary) {
 		b.WriteString("baseline: defaults  # runs first; the summary compares the best trial with it\n")
 	}
 	b.WriteString("parameters:\n")
-	more := ""
+	fileWithMoreOptions := ""
 	for _, o := range options {
-		kind, usual := cmp.Or(collapseWhitespace(o.Type), "string"), cmp.Or(collapseWhitespace(o.Default), "none")
+		kind, defaultText := cmp.Or(collapseWhitespace(o.Type), "string"), cmp.Or(collapseWhitespace(o.Default), "none")
 		if o.Switch != nil {
 			kind = "true or false"
 		} else if choices := collapseWhitespace(o.Choices); choices != "" {
 			kind = choices
 		}
-		names = slices.DeleteFunc(names, func(name string) bool { return name == o.Parameter })
+		unwritten = slices.DeleteFunc(unwritten, func(name string) bool { return name == o.Parameter })
 		switch value := o.DefaultYAML(); {
-		case chosen[o.Parameter] == "" && !o.IsWorthListing() && !o.Required:
-			more = o.File
-		case chosen[o.Parameter] != "":
-			fmt.Fprintf(&b, "  %s: %s  # %s, default: %s\n", o.Parameter, chosen[o.Parameter], kind, usual)
-		case o.Parameter == vary:
-			fmt.Fprintf(&b, "  %s: {values: [%s]}  # %s, default: %s\n", o.Parameter, strings.Join(o.SuggestedValues(), ", "), kind, usual)
-		case vary == "" && o.Parameter == example: // the example is written last
+		case assigned[o.Parameter] == "" && !o.IsWorthListing() && !o.Required:
+			fileWithMoreOptions = o.File
+		case assigned[o.Parameter] != "":
+			fmt.Fprintf(&b, "  %s: %s  # %s, default: %s\n", o.Parameter, assigned[o.Parameter], kind, defaultText)
+		case o.Parameter == optionToVary:
+			fmt.Fprintf(&b, "  %s: {values: [%s]}  # %s, default: %s\n", o.Parameter, strings.Join(o.SuggestedValues(), ", "), kind, defaultText)
+		case optionToVary == "" && o.Parameter == example: // the example is written last
 		case o.Required:
 			missing = append(missing, o.Parameter)
 			fmt.Fprintf(&b, "  %s: {value: }  # %s; required by the script, so fill in a value\n", o.Parameter, kind)
@@ -102,15 +102,15 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 			fmt.Fprintf(&b, "  # %s: {value: }  # %s\n", o.Parameter, kind)
 		}
 	}
-	if more != "" {
-		fmt.Fprintf(&b, "  # %s has more options\n", more)
+	if fileWithMoreOptions != "" {
+		fmt.Fprintf(&b, "  # %s has more options\n", fileWithMoreOptions)
 	}
-	for _, name := range names { // the program may have options that its source does not show
-		fmt.Fprintf(&b, "  %s: %s\n", name, chosen[name])
+	for _, name := range unwritten { // the program may have options that its source does not show
+		fmt.Fprintf(&b, "  %s: %s\n", name, assigned[name])
 	}
 	if isOneTrial {
 		b.WriteString("  # This is one trial. For a sweep, write NAME: {values: [1, 2]}\n")
-	} else if vary == "" {
+	} else if optionToVary == "" {
 		missing = append(missing, NothingToVary)
 		switch {
 		case example != "":

@@ -42,7 +42,7 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 	refuse := func(key, format string, args ...any) {
 		c.Errors = append(c.Errors, after.ErrorAt(key, format, args...))
 	}
-	var trialKeys, reasons []string
+	var newSweepKeys, reasons []string
 	for _, key := range c.Keys {
 		const remedy = "revert the change, or run the file as a new sweep"
 		edit := keyNamed(key).edit
@@ -54,7 +54,7 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 		isSetting := edit == editable || keepsConfigurations
 		addsSeedsToGrid := key == "repeat" && changesPoints && after.Repeat >= before.Repeat
 		if !isSetting && !addsSeedsToGrid {
-			trialKeys = append(trialKeys, key)
+			newSweepKeys = append(newSweepKeys, key)
 		}
 
 		affectsRanking := key == "metric" || key == "metric_constraints" || key == "constraints"
@@ -63,28 +63,28 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 		c.ChangesTrials = c.ChangesTrials || changesTrials
 
 		hasFixedStart := after.DefineByRun || (after.Method != Grid && !after.Method.IsAdaptive())
-		why := ""
+		refusal := ""
 		switch {
 		case !isSetting && !changesPoints && edit != editOnly:
 			refuse(key, "%s cannot change after the sweep was submitted; hint: %s", key, remedy)
 			continue
 		case changesPoints && after.Unique:
-			why = "with unique: true, it determines the order of all configurations"
+			refusal = "with unique: true, it determines the order of all configurations"
 		case (key == "include" || key == "baseline") && hasFixedStart && sw.DispatchedTrials > 0:
-			why = fmt.Sprintf("method %s starts with these configurations, and the sweep has already started", after.Method)
+			refusal = fmt.Sprintf("method %s starts with these configurations, and the sweep has already started", after.Method)
 		case key == "parameters" && !after.enumeratesGrid() && sw.DispatchedTrials > 0 && before.Repeat == after.Repeat && before.TrialsPerConfiguration() != after.TrialsPerConfiguration():
-			why = "the number of averaged values decides which trials form a configuration"
+			refusal = "the number of averaged values decides which trials form a configuration"
 		case changesTrials && after.Continue != "":
-			why = "the sweep's trials continue each other"
-		case key == "metric" && before.Objective != after.Objective, (key == "metric" || key == "metrics") && !before.sameCriteria(after):
-			why = before.describeObjectiveUse(sw.Counts.Finished)
+			refusal = "the sweep's trials continue each other"
+		case key == "metric" && before.Objective != after.Objective, (key == "metric" || key == "metrics") && !before.sameSelectionMetrics(after):
+			refusal = before.describeObjectiveUse(sw.Counts.Finished)
 		}
-		if why == "" {
+		if refusal == "" {
 			continue
 		}
-		refuse(key, "%s cannot change, because %s; hint: %s", key, why, remedy)
+		refuse(key, "%s cannot change, because %s; hint: %s", key, refusal, remedy)
 		if isSetting {
-			reasons = append(reasons, fmt.Sprintf("%s, which cannot change, because %s", key, why))
+			reasons = append(reasons, fmt.Sprintf("%s, which cannot change, because %s", key, refusal))
 		}
 	}
 	if a, b := before.Budget, after.Budget; a != nil && b != nil && !slices.EqualFunc(a.Rungs, b.Rungs, identicalValues) {
@@ -95,8 +95,8 @@ func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
 			refuse("parameters", "parameter %s cannot be removed, because trials have already used it; hint: fix it to one value, as in %s: {value: 1}", p.name(), p.path[len(p.path)-1])
 		}
 	}
-	if len(trialKeys) > 0 {
-		reasons = slices.Insert(reasons, 0, strings.Join(trialKeys, ", ")+", which changes the trials")
+	if len(newSweepKeys) > 0 {
+		reasons = slices.Insert(reasons, 0, strings.Join(newSweepKeys, ", ")+", which changes the trials")
 	}
 	c.NewSweepReason = strings.Join(reasons, "; and in ")
 	sortByPosition(c.Errors)
@@ -120,9 +120,9 @@ func (s *Spec) configurationPartOfKey(keys map[string]*yaml.Node, key string) *y
 	return &yaml.Node{Kind: yaml.SequenceNode, Tag: "!!seq", Content: items}
 }
 
-// sameCriteria reports whether another version of the file has the same Pareto front, and the same expressions for the metrics by which
+// sameSelectionMetrics reports whether another version of the file has the same Pareto front, and the same expressions for the metrics by which
 // this version chooses, stops and promotes trials.
-func (s *Spec) sameCriteria(after *Spec) bool {
+func (s *Spec) sameSelectionMetrics(after *Spec) bool {
 	used := []string{s.Objective.Name}
 	for _, goal := range s.ParetoObjectives() {
 		used = append(used, goal.Name)

@@ -51,9 +51,9 @@ func InlineExternalValues(source []byte, file string, list func(pattern string) 
 		for _, w := range append(t.Warnings, t.MissingMarkWarnings()...) {
 			warnings = append(warnings, newFileError(file, positionOf(given), "%s: %s", given.Value, w))
 		}
-		source = withKey(source, "parameters", marshalNode(columns))
+		source = withTopLevelKey(source, "parameters", marshalNode(columns))
 		if len(names.Content) > 1 {
-			source = withKey(source, "zip", marshalNode(names))
+			source = withTopLevelKey(source, "zip", marshalNode(names))
 		}
 		return source, warnings, nil
 	}
@@ -63,7 +63,7 @@ func InlineExternalValues(source []byte, file string, list func(pattern string) 
 		return fail("parameters: %v", err)
 	}
 	if found {
-		source = withKey(source, "parameters", marshalNode(all))
+		source = withTopLevelKey(source, "parameters", marshalNode(all))
 	}
 	return source, warnings, nil
 }
@@ -73,8 +73,8 @@ func expandGlobs(group *yaml.Node, list func(string) ([]string, error)) (found b
 	for i := 1; i < len(group.Content) && err == nil; i += 2 {
 		p := group.Content[i]
 		if inner := mappingValue(p, "parameters"); inner != nil && inner.Kind == yaml.MappingNode {
-			within, innerErr := expandGlobs(inner, list)
-			found, err = found || within, innerErr
+			foundInGroup, innerErr := expandGlobs(inner, list)
+			found, err = found || foundInGroup, innerErr
 			continue
 		}
 		pattern := mappingValue(p, "glob")

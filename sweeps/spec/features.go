@@ -73,13 +73,13 @@ func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 // findRequiredFeatures returns the features that a decoded file needs. given returns the value of a key that has an effect.
 func (s *Spec) findRequiredFeatures(given keyLookup) (n requiredFeatures) {
 	for _, k := range fileKeys {
-		if value, ok := given(k.name); ok && !isOff(value) {
+		if value, ok := given(k.name); ok && !isFalseOrEmptyList(value) {
 			addFeature(&n.coordinator, k.coordinator)
 			addFeature(&n.worker, k.worker)
 		}
 	}
 	for _, key := range guardedKeys {
-		if value, ok := given(key); ok && guardOf(value) != nil {
+		if value, ok := given(key); ok && enabledGuardNode(value) != nil {
 			addFeature(&n.coordinator, featureGuard)
 		}
 	}
@@ -152,8 +152,8 @@ func macroFeaturesIn(text string, isParameter func(string) bool) (list []sweeps.
 	return list
 }
 
-// isOff reports whether a value is false or an empty list, so that ignoring its key changes nothing.
-func isOff(n *yaml.Node) bool {
+// isFalseOrEmptyList reports whether a value is false or an empty list, so that ignoring its key changes nothing.
+func isFalseOrEmptyList(n *yaml.Node) bool {
 	n = resolveAlias(n)
 	if n.Kind != yaml.ScalarNode {
 		return n.Kind == yaml.SequenceNode && len(n.Content) == 0
@@ -165,13 +165,13 @@ func isOff(n *yaml.Node) bool {
 // guardedKeys are the keys whose mapping may have a guard.
 var guardedKeys = []string{"early_terminate", "budget"}
 
-// guardOf returns the value of guard in a mapping, or nil if it is absent or off.
-func guardOf(n *yaml.Node) *yaml.Node {
+// enabledGuardNode returns the value of guard in a mapping, or nil if it is absent or off.
+func enabledGuardNode(n *yaml.Node) *yaml.Node {
 	if n == nil || n.Kind != yaml.MappingNode {
 		return nil
 	}
 	entries, _ := (&decoder{intendedKeys: map[string]bool{}}).decodeMapping(n, "")
-	if value := valueOf(entries, "guard"); value != nil && !isNull(value) && !isOff(value) {
+	if value := valueOf(entries, "guard"); value != nil && !isNull(value) && !isFalseOrEmptyList(value) {
 		return value
 	}
 	return nil
@@ -326,14 +326,14 @@ func disableKeys(source []byte, have []sweeps.Feature) []byte {
 	for _, k := range fileKeys {
 		if k.coordinator != anyVersion && !slices.Contains(have, k.coordinator) {
 			rewrite(k.name, func(d *decoder, e entry) bool {
-				return !isNull(e.value) && !isOff(e.value) && d.replaceScalarInSource(e.at, strconv.Quote(ignoredPrefix+e.key))
+				return !isNull(e.value) && !isFalseOrEmptyList(e.value) && d.replaceScalarInSource(e.at, strconv.Quote(ignoredPrefix+e.key))
 			})
 		}
 	}
 	if !slices.Contains(have, featureGuard) {
 		for _, key := range guardedKeys {
 			rewrite(key, func(d *decoder, e entry) bool {
-				guard := guardOf(e.value)
+				guard := enabledGuardNode(e.value)
 				return guard != nil && d.replaceScalarInSource(guard, "false")
 			})
 		}

@@ -17,8 +17,8 @@ import (
 // ReadSweep is like [Read] for the file of a sweep. If the file was edited, each version plans its part of the
 // indices.
 func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
-	var last *Spec
-	var before *Plan
+	var latestSpec *Spec
+	var latestPlan *Plan
 	for i, v := range append(slices.Clip(sw.Versions), sweeps.Version{Source: sw.Source, File: sw.File}) {
 		s, err := Parse(v.Source, v.File)
 		if err != nil {
@@ -27,7 +27,7 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		// Compatibility: needed for releases up to ea8ae682.
 		s.Space.comparesExactly = !slices.Contains(sw.Features, sweeps.FeatureRounding) || !s.Space.hasConditions()
 		if i > 0 {
-			s.Space.comparesExactly = last.Space.comparesExactly
+			s.Space.comparesExactly = latestSpec.Space.comparesExactly
 		}
 		plan, err := s.Plan()
 		if err != nil {
@@ -41,11 +41,11 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		s.Config, s.SeedName = sw.Code.Config, sw.Code.SeedName
 		plan.defaultSeed = sw.Code.Seed
 		if i > 0 {
-			plan.ContinueAfter(before, sw.Versions[i-1])
+			plan.ContinueAfter(latestPlan, sw.Versions[i-1])
 		}
-		last, before = s, plan
+		latestSpec, latestPlan = s, plan
 	}
-	return last, before, nil
+	return latestSpec, latestPlan, nil
 }
 
 // ContinueAfter lets the plan of a new version of a sweep's file continue where the plan of the previous version v ended. The plan
@@ -136,13 +136,13 @@ func (p *Plan) hasTrialBelow(t sweeps.PlannedTrial, below int64) bool {
 	if p.previousPlan != nil && p.previousPlan.hasTrialBelow(t, min(below, p.firstIndex)) {
 		return true
 	}
-	seed := int64(0)
+	repetition := int64(0)
 	if v, ok := t.Params[seedParameter].(int64); ok && p.spec.Repeat > 0 {
-		seed = v - int64(p.spec.Seed)
+		repetition = v - int64(p.spec.Seed)
 	}
 	for k, q := range slices.Concat([]*Plan{p}, p.subplans) {
 		number, ok := q.findGridPoint(t.Params)
-		i := p.offset + number*p.repeat + seed
+		i := p.offset + number*p.repeat + repetition
 		if k > 0 {
 			i += q.shift
 		}
@@ -160,8 +160,8 @@ func (p *Plan) hasTrialBelow(t sweeps.PlannedTrial, below int64) bool {
 // maxSkippedDuplicates is how many points Skip passes over because the sweep had them before the edit.
 const maxSkippedDuplicates = 200
 
-// skipAfterEdit is Skip for a plan that follows another one.
-func (p *Plan) skipAfterEdit(i int64) int64 {
+// nextCandidateAfterEdit is Skip for a plan that follows another one.
+func (p *Plan) nextCandidateAfterEdit(i int64) int64 {
 	if i < p.firstIndex {
 		if next := p.previousPlan.Skip(i); next < p.firstIndex {
 			return next
@@ -169,7 +169,7 @@ func (p *Plan) skipAfterEdit(i int64) int64 {
 		i = p.firstIndex
 	}
 	for range maxSkippedDuplicates {
-		i = p.offset + p.skipInCurrentVersion(i-p.offset)
+		i = p.offset + p.nextCandidateInCurrentVersion(i-p.offset)
 		if p.isSampled || i >= p.Size() {
 			break
 		}

@@ -25,9 +25,9 @@ func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, e
 		return nil, err
 	}
 	values := topLevelValues(search)
-	values["metrics"] = readingRules(values["metrics"])
+	values["metrics"] = metricParsingRules(values["metrics"])
 	source := fmt.Appendf(nil, "name: %q\nmethod: grid\ncheckpoints: {keep_last: %d}\nparameters: %s\n",
-		s.Name+"-final", max(s.CheckpointRetention.Last, 1), marshalNode(s.fixedParameters(params)))
+		s.Name+"-final", max(s.CheckpointRetention.Last, 1), marshalNode(s.singleConfigurationSpace(params)))
 	for _, key := range trainingKeys {
 		if value := values[key]; value != nil {
 			source = fmt.Appendf(source, "%s: %s\n", key, marshalNode(flowStyleCopy(value)))
@@ -36,8 +36,8 @@ func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, e
 	return source, nil
 }
 
-// readingRules reduces the key metrics to the entries that say how to read a value. The others may need a validation score.
-func readingRules(metrics *yaml.Node) *yaml.Node {
+// metricParsingRules reduces the key metrics to the entries that say how to read a value. The others may need a validation score.
+func metricParsingRules(metrics *yaml.Node) *yaml.Node {
 	rules := parseNode("[]")
 	for _, metric := range flowStyleCopy(metrics).Content {
 		if mappingValue(metric, "read") != nil || mappingValue(metric, "pattern") != nil {
@@ -51,8 +51,8 @@ func readingRules(metrics *yaml.Node) *yaml.Node {
 	return rules
 }
 
-// fixedParameters returns a search space whose only configuration has a trial's parameters, and the file's other constants.
-func (s *Spec) fixedParameters(params sweeps.Params) *yaml.Node {
+// singleConfigurationSpace returns a search space whose only configuration has a trial's parameters, and the file's other constants.
+func (s *Spec) singleConfigurationSpace(params sweeps.Params) *yaml.Node {
 	params = s.withoutOutputPaths(params)
 	computed, _ := s.overrideParams(params, nil) // after an error, every expression is replaced by the trial's value
 	space := flowStyleCopy(nil)

@@ -51,16 +51,16 @@ func (m *pointOrder) pointAt(number int64) int64 {
 	return number + int64(sort.Search(len(m.byPoint), func(k int) bool { return m.byPoint[k].point-int64(k) > number }))
 }
 
-// positionOf is the inverse of pointAt.
-func (m *pointOrder) positionOf(point int64) int64 {
+// numberOf is the inverse of pointAt.
+func (m *pointOrder) numberOf(point int64) int64 {
 	if k, ok := m.findMoved(point); ok {
 		return m.byPoint[k].number
 	}
-	return m.nextUnmovedPosition(point)
+	return m.nextUnmovedNumber(point)
 }
 
-// nextUnmovedPosition returns the number of the first point from the given one on that was not moved.
-func (m *pointOrder) nextUnmovedPosition(point int64) int64 {
+// nextUnmovedNumber returns the number of the first point from the given one on that was not moved.
+func (m *pointOrder) nextUnmovedNumber(point int64) int64 {
 	k, _ := m.findMoved(point)
 	return point + int64(len(m.points)-k)
 }
@@ -72,7 +72,7 @@ func (m *pointOrder) findMoved(point int64) (k int, ok bool) {
 // orderFirstPoints finds the points that run first.
 func (p *Plan) orderFirstPoints() error {
 	seen := map[int64]bool{}
-	var list []int64
+	var firstPoints []int64
 	for k, point := range p.spec.First {
 		at := p.spec.firstAt[k]
 		checked := 0
@@ -83,23 +83,23 @@ func (p *Plan) orderFirstPoints() error {
 			if err != nil {
 				return checked < maxFirstCandidates // it is excluded, or its trial will report the error
 			}
-			if is, err := e.matches(point); is && err == nil {
+			if matches, err := e.matches(point); matches && err == nil {
 				found = true
 				if !seen[number] {
 					seen[number] = true
-					list = append(list, number)
+					firstPoints = append(firstPoints, number)
 				}
 			}
-			return checked < maxFirstCandidates && len(list) <= maxFirst
+			return checked < maxFirstCandidates && len(firstPoints) <= maxFirst
 		})
 		switch {
-		case checked == maxFirstCandidates || len(list) > maxFirst:
+		case checked == maxFirstCandidates || len(firstPoints) > maxFirst:
 			return p.spec.errorAt(at, "first matches more than %d configurations; hint: specify values for more parameters", maxFirst)
 		case !found:
 			return p.spec.errorAt(at, "first: the grid has no trial with these values")
 		}
 	}
-	p.first = newPointOrder(list)
+	p.pointOrder = newPointOrder(firstPoints)
 	return nil
 }
 

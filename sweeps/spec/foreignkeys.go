@@ -57,7 +57,7 @@ func translateForeignKey(e entry, entries []entry) (t translation, ok bool) {
 		return translateSampler(e, entries)
 	case slices.Contains(goalKeys, e.key) && e.value.Kind == yaml.SequenceNode:
 		return translateGoals(e, entries)
-	case slices.Contains(goalKeys, e.key) && goalIn(e) != "":
+	case slices.Contains(goalKeys, e.key) && parseForeignGoal(e) != "":
 		return translation{"metric", "replace it with " + suggestedMetricLine(entries)}, true
 	case slices.Contains(objectiveKeys, e.key) && e.value.Kind == yaml.ScalarNode && !isNull(e.value) && valueOf(entries, "metric") == nil:
 		return translation{"metric", "replace it with " + suggestedMetricLine(entries)}, true
@@ -97,8 +97,8 @@ func parseSamplerOrPruner(n *yaml.Node) (name string, options map[string]string)
 	return name, options
 }
 
-// methodOf returns the method for a name that [parseSamplerOrPruner] returned, or "".
-func methodOf(name string) Method {
+// methodForSampler returns the method for a name that [parseSamplerOrPruner] returned, or "".
+func methodForSampler(name string) Method {
 	if slices.Contains(Methods(), Method(name)) {
 		return Method(name)
 	}
@@ -116,7 +116,7 @@ func translatePruner(e entry) (translation, bool) {
 	switch {
 	case kind == "" && options["patience"] != "": // the callback of Keras and Lightning
 		kind = "plateau"
-	case methodOf(kind) == PBT:
+	case methodForSampler(kind) == PBT:
 		return translation{"method", "replace it with method: pbt, and set budget to the parameter for the training length, as in budget: epochs"}, true
 	case slices.Contains([]string{"false", "none", "nop", "fifo"}, kind) && e.key != "scheduler":
 		return translation{"early_terminate", "remove it: swath stops trials early only if the file has early_terminate"}, true
@@ -160,7 +160,7 @@ func translatePruner(e entry) (translation, bool) {
 
 func translateSampler(e entry, entries []entry) (translation, bool) {
 	name, options := parseSamplerOrPruner(e.value)
-	method := methodOf(name)
+	method := methodForSampler(name)
 	current := Method("")
 	if n := valueOf(entries, "method"); n != nil {
 		current = Method(n.Value)
@@ -192,8 +192,8 @@ func translateSampler(e entry, entries []entry) (translation, bool) {
 	return translation{"method", hint}, true
 }
 
-// goalIn returns the goal that one of goalKeys specifies, or "".
-func goalIn(e entry) sweeps.Goal {
+// parseForeignGoal returns the goal that one of goalKeys specifies, or "".
+func parseForeignGoal(e entry) sweeps.Goal {
 	value := strings.ToLower(e.value.Value)
 	if e.key == "greater_is_better" {
 		value = map[string]string{"true": "max", "false": "min"}[value]
@@ -210,8 +210,8 @@ func goalIn(e entry) sweeps.Goal {
 // foreignGoal returns the goal that any of goalKeys among the entries specifies, or "".
 func foreignGoal(entries []entry) sweeps.Goal {
 	for _, e := range entries {
-		if slices.Contains(goalKeys, e.key) && goalIn(e) != "" {
-			return goalIn(e)
+		if slices.Contains(goalKeys, e.key) && parseForeignGoal(e) != "" {
+			return parseForeignGoal(e)
 		}
 	}
 	return ""
@@ -255,7 +255,7 @@ func translateGoals(e entry, entries []entry) (translation, bool) {
 	}
 	var metrics []string
 	for i, item := range itemsOf(e.value) {
-		goal := goalIn(entry{value: item})
+		goal := parseForeignGoal(entry{value: item})
 		name := "NAME"
 		if goal == "" {
 			return translation{}, false

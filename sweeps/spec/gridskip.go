@@ -23,19 +23,19 @@ const maxSkipSteps = 1000
 // whether there is a trial. Skip returns Size if no trial is left.
 func (p *Plan) Skip(i int64) int64 {
 	if p.previousPlan != nil {
-		return p.skipAfterEdit(i)
+		return p.nextCandidateAfterEdit(i)
 	}
-	return p.skipInCurrentVersion(i)
+	return p.nextCandidateInCurrentVersion(i)
 }
 
-// skipInCurrentVersion is Skip for this plan alone, without earlier versions of the file.
-func (p *Plan) skipInCurrentVersion(i int64) int64 {
+// nextCandidateInCurrentVersion is Skip for this plan alone, without earlier versions of the file.
+func (p *Plan) nextCandidateInCurrentVersion(i int64) int64 {
 	if i < p.size {
-		i = p.skipInGrid(i)
+		i = p.nextCandidateInGrid(i)
 	}
 	for i >= p.size && i < p.end {
 		q := p.subplans[p.subplanIndex(i)]
-		if next := q.skipInGrid(i - q.shift); next < q.size {
+		if next := q.nextCandidateInGrid(i - q.shift); next < q.size {
 			return q.shift + next
 		}
 		i = q.shift + q.size
@@ -43,20 +43,20 @@ func (p *Plan) skipInCurrentVersion(i int64) int64 {
 	return min(i, p.end)
 }
 
-// skipInGrid is Skip without the points of include.
-func (p *Plan) skipInGrid(i int64) int64 {
+// nextCandidateInGrid is Skip without the points of include.
+func (p *Plan) nextCandidateInGrid(i int64) int64 {
 	if i >= p.size || len(p.spec.Space.constraints) == 0 || p.isSampled || p.shuffleKey != 0 {
 		return min(i, p.size)
 	}
 	point := i / p.repeat
-	if _, err := p.evaluateGridPoint(point); !errors.Is(err, sweeps.ErrExcluded) || point < int64(len(p.first.points)) {
+	if _, err := p.evaluateGridPoint(point); !errors.Is(err, sweeps.ErrExcluded) || point < int64(len(p.pointOrder.points)) {
 		return i
 	}
 	w := p.newGridWalker(p.dims, p.spec.Space.constraints, maxSkipSteps)
-	if !w.findNext(p.first.pointAt(point)) {
+	if !w.findNext(p.pointOrder.pointAt(point)) {
 		return p.size
 	}
-	if found := p.first.nextUnmovedPosition(w.foundPoint()); found > point {
+	if found := p.pointOrder.nextUnmovedNumber(w.foundPoint()); found > point {
 		return found * p.repeat
 	}
 	return i
@@ -137,7 +137,7 @@ func (p *param) valueInterval(from, to int64) interval {
 	}
 	s := interval{math.Inf(1), math.Inf(-1), p.kind == kindInt}
 	for _, v := range values {
-		f := exprResultToFloat(toExpr(v, p.kind))
+		f := exprResultToFloat(toExprValue(v, p.kind))
 		if math.IsNaN(f) {
 			return unknownInterval
 		}
@@ -271,7 +271,7 @@ func (w *gridWalker) countWithin(k int, from, to int64) int64 {
 		return 0
 	}
 	w.narrowDimension(k, from, to)
-	open := false
+	mayExcludeSome := false
 	for _, c := range w.constraints {
 		if c.last < k {
 			continue // it is true: it was checked at an earlier dimension
@@ -280,9 +280,9 @@ func (w *gridWalker) countWithin(k int, from, to int64) int64 {
 		if v.isAlwaysFalse() {
 			return 0
 		}
-		open = open || v.mayBeFalse
+		mayExcludeSome = mayExcludeSome || v.mayBeFalse
 	}
-	if !open {
+	if !mayExcludeSome {
 		n := to - from + 1
 		for _, d := range w.dims[k+1:] {
 			n *= d.size // at most the size of the component, so it cannot overflow

@@ -30,7 +30,7 @@ func ParseHintEntries(fix string) (a HintEntries) {
 			keyStart, valueStart := from+at[2], from+at[3]
 			text, _, _ := strings.Cut(line[keyStart:], "`")
 			from = valueStart - 1 // the space may precede the next candidate
-			if a.add(text) {
+			if a.addIfEntry(text) {
 				break
 			}
 		}
@@ -38,8 +38,8 @@ func ParseHintEntries(fix string) (a HintEntries) {
 	return a
 }
 
-// add adds a text if it is an entry, and reports whether it is.
-func (a *HintEntries) add(text string) bool {
+// addIfEntry adds a text if it is an entry, and reports whether it is.
+func (a *HintEntries) addIfEntry(text string) bool {
 	for key, value := range topLevelValues([]byte(text)) {
 		if slices.Contains(keyNames, key) {
 			a.keys = append(a.keys, entry{key: key, value: value})

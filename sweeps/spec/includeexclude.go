@@ -174,25 +174,25 @@ func (d *decoder) decodeInclude(s *Spec, n, root *yaml.Node) {
 	}
 	for k, point := range points {
 		inner := &decoder{file: d.file, lines: d.lines, fixedValues: map[string]*yaml.Node{}}
-		for _, g := range point {
-			if s.Budget != nil && g.param == s.Budget.param {
-				d.errorf(g.node, "include: method %s chooses %s itself, because it is the budget; hint: remove it from this item", s.Method, s.Budget.Parameter)
+		for _, given := range point {
+			if s.Budget != nil && given.param == s.Budget.param {
+				d.errorf(given.node, "include: method %s chooses %s itself, because it is the budget; hint: remove it from this item", s.Method, s.Budget.Parameter)
 			}
-			inner.fixedValues[s.Space.params[g.param].name()] = g.node
-			if p := s.Space.params[g.param]; !p.mayHaveValue(g.value) {
-				p.includeValues = append(p.includeValues, g.value)
+			inner.fixedValues[s.Space.params[given.param].name()] = given.node
+			if p := s.Space.params[given.param]; !p.mayHaveValue(given.value) {
+				p.includeValues = append(p.includeValues, given.value)
 			}
 		}
 		if len(d.errs) > 0 {
 			return
 		}
 		// The item's spec is the whole file, decoded again with the item's parameters as constants.
-		block := inner.decodeSpec(s.source, root)
+		itemSpec := inner.decodeSpec(s.source, root)
 		for _, e := range inner.errs {
 			d.errorf(at[k], "include: %s", e.Message)
 		}
-		block.positions.keys["include"] = positionOf(at[k])
-		s.Include = append(s.Include, block)
+		itemSpec.positions.keys["include"] = positionOf(at[k])
+		s.Include = append(s.Include, itemSpec)
 	}
 }
 
@@ -214,13 +214,13 @@ func (d *decoder) withoutFixedZipGroups(groups []zipGroup) []zipGroup {
 
 // planIncludes makes the plans of the file's include. Their indices come after those of the grid.
 func (p *Plan) planIncludes() error {
-	for _, block := range p.spec.Include {
-		q, err := block.uncheckedPlan()
+	for _, itemSpec := range p.spec.Include {
+		q, err := itemSpec.uncheckedPlan()
 		if err != nil {
 			return err
 		}
 		if q.size > maxIndex-p.end {
-			return p.spec.errorAt(block.positions.keys["include"], "include adds too many configurations; hint: specify values for more parameters")
+			return p.spec.errorAt(itemSpec.positions.keys["include"], "include adds too many configurations; hint: specify values for more parameters")
 		}
 		q.shift, p.end = p.end, p.end+q.size
 		p.includeIndex.add(len(p.subplans), q)
@@ -239,23 +239,23 @@ func (p *Plan) subplanIndex(i int64) int {
 // includedTrialAt computes a trial that include adds. The trial is excluded if the grid, or an earlier item of include, has
 // its point.
 func (p *Plan) includedTrialAt(i int64) (sweeps.PlannedTrial, error) {
-	k := p.subplanIndex(i)
-	q := p.subplans[k]
-	planned, err := q.At(i - q.shift)
+	item := p.subplanIndex(i)
+	subplan := p.subplans[item]
+	planned, err := subplan.At(i - subplan.shift)
 	planned.Index = i
 	if err != nil {
 		return planned, err
 	}
 	// Look in the file's own grid, as -1, and then in the earlier items that may have the point.
-	for _, b := range append([]int{-1}, p.includeIndex.find(planned.Params)...) {
-		before := p
-		if b >= k {
+	for _, earlierItem := range append([]int{-1}, p.includeIndex.find(planned.Params)...) {
+		earlierPlan := p
+		if earlierItem >= item {
 			break
-		} else if b >= 0 {
-			before = p.subplans[b]
+		} else if earlierItem >= 0 {
+			earlierPlan = p.subplans[earlierItem]
 		}
-		if number, ok := before.findGridPoint(planned.Params); ok {
-			if _, err := before.baseTrialAt(number*before.repeat + i%before.repeat); err == nil {
+		if number, ok := earlierPlan.findGridPoint(planned.Params); ok {
+			if _, err := earlierPlan.baseTrialAt(number*earlierPlan.repeat + i%earlierPlan.repeat); err == nil {
 				return planned, fmt.Errorf("trial %d of sweep %s: %w: the grid already has this configuration", i, p.spec.Name, sweeps.ErrExcluded)
 			}
 		}
@@ -321,7 +321,7 @@ func valuesKey(names []string, params sweeps.Params) (key string, whole bool) {
 }
 
 // findGridPoint returns the number of the point with these parameters, even if a constraint excludes the point.
-func (p *Plan) findGridPoint(params sweeps.Params) (number int64, is bool) {
+func (p *Plan) findGridPoint(params sweeps.Params) (number int64, found bool) {
 	for _, d := range p.dims {
 		q := p.spec.Space.params[d.param]
 		digit := int64(-1)
@@ -355,7 +355,7 @@ func (p *Plan) findGridPoint(params sweeps.Params) (number int64, is bool) {
 			}
 		}
 	}
-	return p.first.positionOf(number), true
+	return p.pointOrder.numberOf(number), true
 }
 
 // maxCounted is up to how many points are computed one by one to count the new ones among them.

@@ -21,8 +21,8 @@ func (p *Plan) planInitialTrials() error {
 		}
 		p.subplans = append(p.subplans, q)
 	}
-	for _, block := range p.spec.Include {
-		q, err := block.uncheckedPlan()
+	for _, itemSpec := range p.spec.Include {
+		q, err := itemSpec.uncheckedPlan()
 		if err != nil {
 			return err
 		}
@@ -37,8 +37,8 @@ func (p *Plan) checkInitialTrials() error {
 	for _, q := range p.subplans[p.spec.baselineCount():] {
 		at := q.spec.positions.keys["include"]
 		planned, err := p.initialTrial(q, 0, 0)
-		if none := (*drawsExhaustedError)(nil); errors.As(err, &none) && none.excludesAll {
-			return p.spec.errorAt(at, "include: %s excludes the configuration", none.constraint.subject)
+		if exhausted := (*drawsExhaustedError)(nil); errors.As(err, &exhausted) && exhausted.excludesAll {
+			return p.spec.errorAt(at, "include: %s excludes the configuration", exhausted.constraint.subject)
 		}
 		if err != nil {
 			return p.spec.errorAt(at, "include: %v", err)
@@ -65,7 +65,7 @@ func (p *Plan) initialTrial(q *Plan, index int64, rung int) (sweeps.PlannedTrial
 	}
 	params := q.trialParams(e, index)
 	planned := sweeps.PlannedTrial{Index: index, ID: p.trialID(params, index/p.repeat), Params: params, Why: "a configuration from include"}
-	if q.baseline {
+	if q.isBaseline {
 		planned.Why = baselineReason
 	}
 	return planned, nil
@@ -83,7 +83,7 @@ func (p *Plan) nextInitialPlan(trials []*sweeps.Trial) *Plan {
 
 // matchesConstants reports whether a trial has the values that are fixed in the plan's file.
 func (p *Plan) matchesConstants(params sweeps.Params) bool {
-	if p.baseline {
+	if p.isBaseline {
 		return p.spec.IsBaseline(params)
 	}
 	for i, q := range p.spec.Space.params {

@@ -28,8 +28,8 @@ const maxExact = 1 << 53
 
 // enclosingInterval returns the interval of the results at the corners of other intervals. Rounding keeps the order of results, so the
 // corners bound everything between them.
-func enclosingInterval(whole bool, corners ...float64) interval {
-	s := interval{slices.Min(corners), slices.Max(corners), whole} // NaN if a corner is NaN
+func enclosingInterval(isInteger bool, corners ...float64) interval {
+	s := interval{slices.Min(corners), slices.Max(corners), isInteger} // NaN if a corner is NaN
 	if math.IsInf(s.lo, 0) || math.IsInf(s.hi, 0) || !s.isExact() {
 		return unknownInterval // the expression may fail there
 	}
@@ -119,20 +119,20 @@ func (b *gridRegion) estimateNumber(n ast.Node) interval {
 }
 
 func intervalArithmetic(operator string, x, y interval) interval {
-	whole := x.isInteger && y.isInteger
+	isInteger := x.isInteger && y.isInteger
 	switch operator {
 	case "+":
-		return enclosingInterval(whole, x.lo+y.lo, x.hi+y.hi)
+		return enclosingInterval(isInteger, x.lo+y.lo, x.hi+y.hi)
 	case "-":
-		return enclosingInterval(whole, x.lo-y.hi, x.hi-y.lo)
+		return enclosingInterval(isInteger, x.lo-y.hi, x.hi-y.lo)
 	case "*":
-		return enclosingInterval(whole, x.lo*y.lo, x.lo*y.hi, x.hi*y.lo, x.hi*y.hi)
+		return enclosingInterval(isInteger, x.lo*y.lo, x.lo*y.hi, x.hi*y.lo, x.hi*y.hi)
 	case "/":
 		if y.lo > 0 || y.hi < 0 {
 			return enclosingInterval(false, x.lo/y.lo, x.lo/y.hi, x.hi/y.lo, x.hi/y.hi)
 		}
 	case "%":
-		if !whole || x.lo < 0 || y.lo <= 0 {
+		if !isInteger || x.lo < 0 || y.lo <= 0 {
 			return unknownInterval
 		}
 		if x.hi < y.lo {
@@ -230,10 +230,10 @@ func compareIntervals(operator string, x, y interval) possibleResults {
 
 // estimateMembership estimates whether a number is one of a list, or in a range such as 1..5.
 func (b *gridRegion) estimateMembership(x interval, list ast.Node) possibleResults {
-	var ends []ast.Node
+	var items []ast.Node
 	switch list := list.(type) {
 	case *ast.ArrayNode:
-		ends = list.Nodes
+		items = list.Nodes
 	case *ast.BinaryNode:
 		if list.Operator != ".." {
 			return anyResult
@@ -246,8 +246,8 @@ func (b *gridRegion) estimateMembership(x interval, list ast.Node) possibleResul
 	default:
 		return anyResult
 	}
-	for _, end := range ends {
-		if v := compareIntervals("==", x, b.estimateNumber(end)); v.mayBeTrue {
+	for _, item := range items {
+		if v := compareIntervals("==", x, b.estimateNumber(item)); v.mayBeTrue {
 			return anyResult
 		}
 	}

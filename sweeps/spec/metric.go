@@ -15,39 +15,39 @@ import (
 
 // decodeMetric decodes the sweep's objective and the value to reach, and returns where the name stands. For a sweep that
 // does not search, mistakes are only warnings, because W&B runs such a sweep.
-func (d *decoder) decodeMetric(n *yaml.Node, searches bool) (o sweeps.Objective, goal *float64, at position) {
+func (d *decoder) decodeMetric(n *yaml.Node, isAdaptive bool) (o sweeps.Objective, targetValue *float64, at position) {
 	o = sweeps.Objective{Goal: sweeps.Minimize}
 	at = positionOf(n)
-	if n.Kind == yaml.ScalarNode && !searches {
+	if n.Kind == yaml.ScalarNode && !isAdaptive {
 		o.Name, _ = d.decodeNonEmptyString(n, "metric")
 		d.warnf(n, "metric has no goal, and is minimized; hint: write metric: {name: %s, goal: %s}", formatInline(n), cmp.Or(d.foreignGoal, defaultGoal(n.Value)))
-		return o, goal, at
+		return o, targetValue, at
 	}
-	if n.Kind == yaml.SequenceNode && !searches {
+	if n.Kind == yaml.SequenceNode && !isAdaptive {
 		d.warnf(n, "metric is a list, so the sweep has no objective; hint: write metric: {name: loss, goal: minimize}")
-		return o, goal, at
+		return o, targetValue, at
 	}
 	if n.Kind == yaml.ScalarNode {
 		d.errorf(n, "metric must have a name and a goal; hint: write metric: {name: %s, goal: %s}", formatInline(n), cmp.Or(d.foreignGoal, defaultGoal(n.Value)))
-		return o, goal, at
+		return o, targetValue, at
 	}
 	entries, ok := d.decodeMapping(n, "metric")
 	if !ok {
-		return o, goal, at
+		return o, targetValue, at
 	}
-	named := false
+	hasName := false
 	for _, e := range entries {
 		mistakes := len(d.errs)
 		switch e.key {
 		case "name":
-			named = true
+			hasName = true
 			if isNull(e.value) {
 				d.warnf(e.at, "metric has no name, so the sweep has no objective")
 				continue
 			}
 			o.Name, _ = d.decodeNonEmptyString(e.value, "the metric's name")
 			at = positionOf(e.value)
-			if !searches {
+			if !isAdaptive {
 				d.downgradeToWarnings(mistakes, "the sweep has no objective: ")
 			}
 		case "goal":
@@ -60,38 +60,38 @@ func (d *decoder) decodeMetric(n *yaml.Node, searches bool) (o sweeps.Objective,
 			}
 		case "target":
 			if target, ok := d.decodeNumber(e.value, "metric.target"); ok {
-				goal = &target.f
+				targetValue = &target.f
 			}
-			if !searches {
+			if !isAdaptive {
 				d.downgradeToWarnings(mistakes, "the sweep has no target: ")
 			}
 		case "expr", "last", "mean": // see decodeObjectiveRule
 		case "pattern":
 			d.errorf(e.at, "pattern belongs in metrics, not in metric; hint: write metrics: [{name: %s, pattern: …}]", cmp.Or(o.Name, "loss"))
 		default:
-			if slices.Contains(goalKeys, e.key) && goalIn(e) != "" {
+			if slices.Contains(goalKeys, e.key) && parseForeignGoal(e) != "" {
 				name := cmp.Or(valueOf(entries, "name"), parseNode("NAME"))
-				d.warnf(e.at, "metric.%s has no effect; hint: write metric: {name: %s, goal: %s}", e.key, formatInline(name), goalIn(e))
+				d.warnf(e.at, "metric.%s has no effect; hint: write metric: {name: %s, goal: %s}", e.key, formatInline(name), parseForeignGoal(e))
 				continue
 			}
 			near := suggest.Closest(e.key, metricKeys)
-			named = named || near == "name"
+			hasName = hasName || near == "name"
 			if near == "" {
 				d.warnf(e.at, "metric.%s has no effect; hint: the keys of metric are name, goal, target, last, mean and expr", e.key)
 				continue
 			}
 			d.reportUnknownKey(e, "metric", metricKeys)
-			if !searches {
+			if !isAdaptive {
 				d.downgradeToWarnings(mistakes, "")
 			}
 		}
 	}
-	if !named && !searches {
+	if !hasName && !isAdaptive {
 		d.warnf(n, "metric has no name, so the sweep has no objective; hint: write metric: {name: loss, goal: %s}", o.Goal)
-	} else if !named {
+	} else if !hasName {
 		d.errorf(n, "metric has no name; hint: specify the metric to optimize, as in metric: {name: loss, goal: minimize}")
 	}
-	return o, goal, at
+	return o, targetValue, at
 }
 
 var (
@@ -222,8 +222,8 @@ func (d *decoder) decodeRuleEntries(n *yaml.Node, entries []entry) (rule sweeps.
 		case "threshold":
 			d.warnf(e.at, "the metric's threshold has no effect: any trial can be among the best")
 		default:
-			if slices.Contains(goalKeys, e.key) && goalIn(e) != "" {
-				d.errorf(e.at, "unknown key %q in a metric; hint: replace it with goal: %s", e.key, goalIn(e))
+			if slices.Contains(goalKeys, e.key) && parseForeignGoal(e) != "" {
+				d.errorf(e.at, "unknown key %q in a metric; hint: replace it with goal: %s", e.key, parseForeignGoal(e))
 				continue
 			}
 			d.reportUnknownKey(e, "a metric", []string{"name", "read", "pattern", "expr", "last", "mean", "goal"})

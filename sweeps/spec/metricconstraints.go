@@ -23,23 +23,23 @@ const metricsGroup = "metrics"
 
 // extractMetricConstraints takes the metric constraints out of a list of constraints, and returns the constraints on points. A name is a
 // metric if the file lists it, or if it stands behind metrics. A name of a parameter is always the parameter.
-func (d *decoder) extractMetricConstraints(s *Spec, list []*expression) (points []*expression) {
+func (d *decoder) extractMetricConstraints(s *Spec, list []*expression) (onParameters []*expression) {
 	for _, x := range list {
 		tree, err := catchPanic(func() (*parser.Tree, error) { return parser.Parse(x.source) })
 		if err != nil { // compileExpressions reports it
-			points = append(points, x)
+			onParameters = append(onParameters, x)
 			continue
 		}
 		names := pathCollector{}
 		ast.Walk(&tree.Node, names)
 		metrics := map[ast.Node]string{}
 		for node, path := range names {
-			if name, is := s.metricAt(path); is {
+			if name, isMetric := s.metricNamedByPath(path); isMetric {
 				metrics[node] = name
 			}
 		}
 		if len(metrics) == 0 {
-			points = append(points, x)
+			onParameters = append(onParameters, x)
 			continue
 		}
 		found, ok := parseMetricComparisons(tree.Node, metrics)
@@ -50,11 +50,11 @@ func (d *decoder) extractMetricConstraints(s *Spec, list []*expression) (points 
 		s.metricConstraintSources = append(s.metricConstraintSources, x.source)
 		d.addMetricConstraints(s, x.at, found)
 	}
-	return points
+	return onParameters
 }
 
-// metricAt returns the metric that a path in an expression names.
-func (s *Spec) metricAt(path []string) (name string, ok bool) {
+// metricNamedByPath returns the metric that a path in an expression names.
+func (s *Spec) metricNamedByPath(path []string) (name string, ok bool) {
 	if path[0] == "$env" {
 		path = path[1:]
 	}
@@ -70,34 +70,34 @@ func (s *Spec) metricAt(path []string) (name string, ok bool) {
 
 // parseMetricComparisons reads comparisons of metrics with numbers, joined by "and".
 func parseMetricComparisons(n ast.Node, metrics map[ast.Node]string) (list sweeps.MetricConstraints, ok bool) {
-	both, is := n.(*ast.BinaryNode)
-	if !is {
+	binary, isBinary := n.(*ast.BinaryNode)
+	if !isBinary {
 		return nil, false
 	}
-	if both.Operator == "and" || both.Operator == "&&" {
-		left, ok := parseMetricComparisons(both.Left, metrics)
-		right, also := parseMetricComparisons(both.Right, metrics)
-		return append(left, right...), ok && also
+	if binary.Operator == "and" || binary.Operator == "&&" {
+		left, ok := parseMetricComparisons(binary.Left, metrics)
+		right, rightOK := parseMetricComparisons(binary.Right, metrics)
+		return append(left, right...), ok && rightOK
 	}
-	metric := both.Left
-	bound := both.Right
-	operator := both.Operator
+	metric := binary.Left
+	bound := binary.Right
+	operator := binary.Operator
 	if metrics[metric] == "" { // 10 >= latency means latency <= 10
 		metric, bound = bound, metric
 		operator = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<="}[operator]
 	}
-	l := sweeps.MetricConstraint{Metric: metrics[metric], Least: strings.HasPrefix(operator, ">"), Strict: !strings.HasSuffix(operator, "=")}
+	constraint := sweeps.MetricConstraint{Metric: metrics[metric], Least: strings.HasPrefix(operator, ">"), Strict: !strings.HasSuffix(operator, "=")}
 	value, err := catchPanic(func() (any, error) { return expr.Eval(bound.String(), map[string]any{}) })
 	switch v := value.(type) {
 	case int:
-		l.Bound = float64(v)
+		constraint.Bound = float64(v)
 	case float64:
-		l.Bound = v
+		constraint.Bound = v
 	default:
 		return nil, false
 	}
 	known := slices.Contains([]string{"<", "<=", ">", ">="}, operator)
-	return sweeps.MetricConstraints{l}, err == nil && known && l.Metric != "" && !math.IsNaN(l.Bound) && !math.IsInf(l.Bound, 0)
+	return sweeps.MetricConstraints{constraint}, err == nil && known && constraint.Metric != "" && !math.IsNaN(constraint.Bound) && !math.IsInf(constraint.Bound, 0)
 }
 
 // addMetricConstraints adds limits to the spec, unless no result could keep them all.
@@ -127,10 +127,10 @@ func (d *decoder) decodeMetricConstraints(s *Spec, n *yaml.Node) {
 		if at > 0 {
 			metric := constrainedMetric(text[:at])
 			rest := text[at+1:]
-			rest, closed := strings.CutPrefix(rest, "=")
+			rest, isInclusive := strings.CutPrefix(rest, "=")
 			bound, err := strconv.ParseFloat(strings.TrimSpace(rest), 64)
 			if err == nil && metric != "" && !math.IsNaN(bound) && !math.IsInf(bound, 0) {
-				d.addMetricConstraints(s, positionOf(item), sweeps.MetricConstraints{{Metric: metric, Least: text[at] == '>', Strict: !closed, Bound: bound}})
+				d.addMetricConstraints(s, positionOf(item), sweeps.MetricConstraints{{Metric: metric, Least: text[at] == '>', Strict: !isInclusive, Bound: bound}})
 				d.downgradeToWarnings(mistakes, "the constraint has no effect: ")
 				continue
 			}

@@ -22,7 +22,7 @@ func (d *decoder) decodePatience(s *Spec, n *yaml.Node) {
 		d.errorf(n, "patience does not apply to a search with several objectives; hint: remove it, and limit the sweep with run_cap")
 	case s.Objective.Name == "":
 		d.errorf(n, "patience needs an objective; hint: add metric: {name: loss, goal: minimize}")
-	case !s.Method.IsAdaptive() && s.roleGrid() != nil && s.roleGrid().problems > 1:
+	case !s.Method.IsAdaptive() && s.roleGrid() != nil && s.roleGrid().problemCount > 1:
 		d.errorf(n, "with a separate parameter, patience needs an adaptive method; hint: use method: bayes")
 	case s.Reuse:
 		d.errorf(n, "patience cannot be combined with reuse; hint: remove one of them")
@@ -42,7 +42,7 @@ func (p *Plan) checkPatience(trials []*sweeps.Trial) error {
 		return nil
 	}
 	var best []float64 // see rankKey
-	since := int64(0)
+	sinceBest := int64(0)
 	running := false
 	for _, block := range p.groupByBlock(trials) {
 		switch {
@@ -51,15 +51,15 @@ func (p *Plan) checkPatience(trials []*sweeps.Trial) error {
 			running = true
 		case !slices.ContainsFunc(block, p.hasResult): // a failure says nothing about the progress of the search
 		default:
-			since++
+			sinceBest++
 			feasibility, key := p.feasibility(block), p.rankKey(block)
 			if feasibility.Violation() == 0 && (best == nil || slices.Compare(key, best) < 0) {
-				best, since = key, 0
+				best, sinceBest = key, 0
 			}
 		}
 	}
 	switch {
-	case best == nil || since < p.spec.Patience:
+	case best == nil || sinceBest < p.spec.Patience:
 		return nil
 	case running:
 		return sweeps.ErrNotYet
@@ -68,7 +68,7 @@ func (p *Plan) checkPatience(trials []*sweeps.Trial) error {
 	if p.repeat > 1 {
 		unit = "configurations"
 	}
-	return &sweeps.StalledError{Reason: fmt.Sprintf("%s has not improved in the last %d %s (patience: %d)", p.spec.Objective.Name, since, unit, p.spec.Patience)}
+	return &sweeps.StalledError{Reason: fmt.Sprintf("%s has not improved in the last %d %s (patience: %d)", p.spec.Objective.Name, sinceBest, unit, p.spec.Patience)}
 }
 
 // rankKey orders feasible configurations that have a result, the best first.

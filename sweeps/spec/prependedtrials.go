@@ -33,11 +33,11 @@ func (p *Plan) prependBaseline() {
 
 // moveToFront moves the points of q to the front of the grid, if the grid has all of them. Unlike prependPlan, it leaves no gap in the indices.
 func (p *Plan) moveToFront(q *Plan) bool {
-	if p.previousPlan != nil || p.shuffleKey != 0 || q.points > maxFirst {
+	if p.previousPlan != nil || p.shuffleKey != 0 || q.pointCount > maxFirst {
 		return false
 	}
 	var points []int64
-	for n := range q.points {
+	for n := range q.pointCount {
 		wanted, err := q.baseTrialAt(n * q.repeat)
 		number, found := p.findGridPoint(wanted.Params)
 		if err != nil || !found {
@@ -46,12 +46,12 @@ func (p *Plan) moveToFront(q *Plan) bool {
 		if own, err := p.baseTrialAt(number * p.repeat); err != nil || own.ID != wanted.ID {
 			return false
 		}
-		if point := p.first.pointAt(number); !slices.Contains(points, point) {
+		if point := p.pointOrder.pointAt(number); !slices.Contains(points, point) {
 			points = append(points, point)
 		}
 	}
-	others := slices.DeleteFunc(slices.Clone(p.first.points), func(point int64) bool { return slices.Contains(points, point) })
-	p.first = newPointOrder(append(points, others...))
+	others := slices.DeleteFunc(slices.Clone(p.pointOrder.points), func(point int64) bool { return slices.Contains(points, point) })
+	p.pointOrder = newPointOrder(append(points, others...))
 	return true
 }
 
@@ -64,14 +64,14 @@ func (p *Plan) prependNewIncludes(before *Spec) {
 	if n := topLevelValues(before.source)["include"]; n != nil {
 		old = itemsOf(n)
 	}
-	leads := 0
+	prepended := 0
 	for k, item := range itemsOf(topLevelValues(p.spec.source)["include"]) {
-		if leads == maxPrependedPlans || slices.ContainsFunc(old, func(n *yaml.Node) bool { return sameNode(n, item) }) {
+		if prepended == maxPrependedPlans || slices.ContainsFunc(old, func(n *yaml.Node) bool { return sameNode(n, item) }) {
 			continue
 		}
 		if q, err := p.spec.Include[k].uncheckedPlan(); err == nil && q.size <= maxCounted {
 			p.prependPlan(q)
-			leads++
+			prepended++
 		}
 	}
 }

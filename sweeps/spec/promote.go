@@ -17,21 +17,21 @@ import (
 // no trial is left. It fails with [sweeps.ErrNotYet] if the choice depends on a trial that has not ended.
 func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier priorTrials) (sweeps.PlannedTrial, error) {
 	b := p.spec.Budget
-	var rows []*sweeps.Trial
+	var trialOfRun []*sweeps.Trial
 	var runs []search.Run
-	at := map[int64]int{} // positions in runs, by the index of the trial
-	outstanding := false
-	number := int64(0)
+	runOfTrial := map[int64]int{} // positions in runs, by the index of the trial
+	hasUnfinished := false
+	lineageCount := int64(0)
 	for _, t := range trials {
 		startsLineage := t.Lineage != nil && t.Lineage.First == t.Index
 		if startsLineage {
-			number++
+			lineageCount++
 		}
 		rung, has := b.rungOf(t.Params)
 		if t.Lineage == nil || !has || (startsLineage && p.spec.IsBaseline(t.Params)) {
 			continue // the trial is from another version of the file, or is the baseline, which has its full budget at once
 		}
-		first, known := at[t.Lineage.First]
+		first, known := runOfTrial[t.Lineage.First]
 		if startsLineage {
 			first = len(runs)
 			known = true
@@ -39,11 +39,11 @@ func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier
 		if !known {
 			continue
 		}
-		at[t.Index] = len(runs)
+		runOfTrial[t.Index] = len(runs)
 		value := p.promotionCost(t)
 		ended := t.State.Terminal()
-		outstanding = outstanding || !ended
-		rows = append(rows, t)
+		hasUnfinished = hasUnfinished || !ended
+		trialOfRun = append(trialOfRun, t)
 		runs = append(runs, search.Run{Rung: rung, First: first, Ended: ended, Value: value, Violation: p.spec.MetricConstraints.Violation(t.LastValue)})
 	}
 
@@ -53,7 +53,7 @@ func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier
 	}
 	decision, ok := p.spec.promoter().Next(runs, stalled == nil)
 	if ok && decision.SourceRun < 0 { // a new point
-		planned, err := p.startLineage(index, decision.Rung, number, trials, earlier)
+		planned, err := p.startLineage(index, decision.Rung, lineageCount, trials, earlier)
 		if !errors.Is(err, ErrSearchExhausted) {
 			planned.Lineage = &sweeps.Lineage{First: index, Parent: index}
 			planned.Why = decision.Reason + planned.Why
@@ -64,13 +64,13 @@ func (p *Plan) proposeMultiFidelity(index int64, trials []*sweeps.Trial, earlier
 		}
 		decision, ok = p.spec.promoter().Next(runs, false) // no new point is left, but a promotion may be
 	}
-	if !ok && outstanding {
+	if !ok && hasUnfinished {
 		return sweeps.PlannedTrial{}, sweeps.ErrNotYet
 	}
 	if !ok {
 		return sweeps.PlannedTrial{}, cmp.Or(stalled, ErrSearchExhausted)
 	}
-	return p.continueTrial(index, decision, rows[decision.LineageRun], rows[decision.SourceRun], findFailedResume(trials))
+	return p.continueTrial(index, decision, trialOfRun[decision.LineageRun], trialOfRun[decision.SourceRun], findFailedResume(trials))
 }
 
 // findFailedResume returns the promoted trial which showed that the script cannot continue from a checkpoint; nil for none. A failure may have
@@ -137,7 +137,7 @@ func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweep
 	if propose != nil || len(earlier.estimates) > 0 {
 		axes, space = p.axesWithBudget(trials)
 		h = p.searchHistory(axes, space, trials, noBlock)
-		h.TriedPoints = p.lineageStartPoints(axes, space, trials)
+		h.TriedPoints = p.firstPointOfEachLineage(axes, space, trials)
 		point = p.addPriorToHistory(&h, space, earlier, p.trialLocator(axes, space))
 	}
 	if point != nil {
@@ -154,7 +154,7 @@ func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweep
 	} else if p.spec.Space.isEnumerable(1) { // in an infinite space no two draws are equal
 		axes, space = p.spec.Space.searchAxes()
 		h = p.searchHistory(axes, space, nil, noBlock)
-		h.TriedPoints = p.lineageStartPoints(axes, space, trials)
+		h.TriedPoints = p.firstPointOfEachLineage(axes, space, trials)
 		drawn, _ := p.pointOf(axes, space, p.trialParams(e, index))
 		point = space.UntriedPoint(drawn, h, p.spec.Seed)
 		if point == nil {
@@ -171,8 +171,8 @@ func (p *Plan) startLineage(index int64, rung int, number int64, trials []*sweep
 	return sweeps.PlannedTrial{Index: index, ID: p.trialID(params, index), Params: params, Why: why}, nil
 }
 
-// lineageStartPoints returns the points at which a lineage begins.
-func (p *Plan) lineageStartPoints(axes []axis, space search.Space, trials []*sweeps.Trial) (points []search.Point) {
+// firstPointOfEachLineage returns the points at which a lineage begins.
+func (p *Plan) firstPointOfEachLineage(axes []axis, space search.Space, trials []*sweeps.Trial) (points []search.Point) {
 	for _, t := range trials {
 		if t.Lineage == nil || t.Lineage.First != t.Index {
 			continue
@@ -231,7 +231,7 @@ const maxKnownInAdvance = 100
 
 // continueTrial computes the trial with this index that continues another one with a larger budget. It joins the lineage of predecessor,
 // and takes the parameters and the checkpoint of from. The two differ only in population-based training.
-func (p *Plan) continueTrial(index int64, decision search.Decision, predecessor, from, unresumed *sweeps.Trial) (sweeps.PlannedTrial, error) {
+func (p *Plan) continueTrial(index int64, decision search.Decision, predecessor, from, failedResume *sweeps.Trial) (sweeps.PlannedTrial, error) {
 	b := p.spec.Budget
 	e := newEvaluator(p.spec.Space)
 	e.set(b.param, b.Rungs[decision.Rung])
@@ -262,8 +262,8 @@ func (p *Plan) continueTrial(index int64, decision search.Decision, predecessor,
 	switch {
 	case !b.Resume:
 		how = "it starts from scratch"
-	case unresumed != nil:
-		how = fmt.Sprintf("it starts from scratch, because trial %d could not continue from its checkpoint", unresumed.Index)
+	case failedResume != nil:
+		how = fmt.Sprintf("it starts from scratch, because trial %d could not continue from its checkpoint", failedResume.Index)
 	case from.ResumePoint() >= 0:
 		if p.spec.Method != PBT { // a population's history of parameters cannot be repeated from the beginning
 			planned.Lineage.Resume = sweeps.ResumeExpected
@@ -292,8 +292,8 @@ func (p *Plan) perturbParameters(e *evaluator, index int64, params sweeps.Params
 	}
 	excluded := p.searchHistory(axes, space, nil, noBlock).IsExcluded
 	for try := range tries {
-		if beside := space.Perturb(point, p.spec.Seed, int(index)+try<<32); excluded == nil || !excluded(beside) {
-			p.setEvaluatorToPoint(e, axes, beside)
+		if neighbor := space.Perturb(point, p.spec.Seed, int(index)+try<<32); excluded == nil || !excluded(neighbor) {
+			p.setEvaluatorToPoint(e, axes, neighbor)
 			return
 		}
 	}

@@ -63,17 +63,17 @@ func (s *Spec) forEachRequiredCondition(fn func(r requirement, names [][]string)
 
 // UnsatisfiableRequirement returns a condition of the requirements that no worker with these labels meets, whatever its machine is; empty if there is none.
 // Machines add the labels in machineLabels.
-func (s *Spec) UnsatisfiableRequirement(labels map[string]string) (never string) {
+func (s *Spec) UnsatisfiableRequirement(labels map[string]string) (unmet string) {
 	s.forEachRequiredCondition(func(r requirement, names [][]string) bool {
-		ofMachine := slices.ContainsFunc(names, func(path []string) bool {
+		dependsOnMachine := slices.ContainsFunc(names, func(path []string) bool {
 			return len(path) != 2 || path[0] != "labels" || slices.Contains(machineLabels, path[1])
 		})
-		if !ofMachine && !r.Met(sweeps.Worker{Labels: labels}) {
-			never = r.x.source
+		if !dependsOnMachine && !r.Met(sweeps.Worker{Labels: labels}) {
+			unmet = r.x.source
 		}
-		return never == ""
+		return unmet == ""
 	})
-	return never
+	return unmet
 }
 
 // MinWorkerResources returns the cores and the memory that a worker must have at least, as the requirements say: 0 if they do not.

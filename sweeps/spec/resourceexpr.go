@@ -135,7 +135,7 @@ func (r *resourceExpr) compute(params sweeps.Params, needs *sweeps.Resources) er
 	values := make([]any, len(r.inputs))
 	for i, p := range r.inputs {
 		values[i], _ = params.Get(p.name())
-		setNested(env, p.path, toExpr(values[i], kindAny))
+		setNested(env, p.path, toExprValue(values[i], kindAny))
 	}
 	result, err := expr.Run(r.program, env)
 	if fe := (*file.Error)(nil); errors.As(err, &fe) {

@@ -16,7 +16,7 @@ import (
 
 // WithProgram returns a sweep file with another program.
 func WithProgram(source []byte, program string) []byte {
-	return withKey(source, "program", strconv.Quote(program))
+	return withTopLevelKey(source, "program", strconv.Quote(program))
 }
 
 // WithTrainerGPU returns the file with a request for one GPU, if all trials of a built-in trainer have device: gpu and the file says
@@ -32,19 +32,19 @@ func WithTrainerGPU(source []byte, file string) []byte {
 	}
 	resources := flowStyleCopy(keys["resources"])
 	setEntry(resources, "gpus", parseNode("1"))
-	return withKey(source, "resources", marshalNode(resources))
+	return withTopLevelKey(source, "resources", marshalNode(resources))
 }
 
 // WithRunCap returns a sweep file with another run_cap.
 func WithRunCap(source []byte, trials uint64) []byte {
-	return withKey(source, "run_cap", strconv.FormatUint(trials, 10))
+	return withTopLevelKey(source, "run_cap", strconv.FormatUint(trials, 10))
 }
 
 // WithObjective returns a sweep file with another objective. What else the file says under metric stays, except
 // the rules of another metric.
 func WithObjective(source []byte, o sweeps.Objective) []byte {
 	if HasEmptyMetricKey(source) && topLevelValues(source)["metrics"] == nil { // all metrics are recorded so far, and stay so
-		source = withKey(source, "metrics", "all")
+		source = withTopLevelKey(source, "metrics", "all")
 	}
 	metric := flowStyleCopy(topLevelValues(source)["metric"])
 	if metric.Kind != yaml.MappingNode { // only the name
@@ -59,7 +59,7 @@ func WithObjective(source []byte, o sweeps.Objective) []byte {
 	}
 	setEntry(metric, "name", &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: o.Name})
 	setEntry(metric, "goal", &yaml.Node{Kind: yaml.ScalarNode, Value: string(o.Goal)})
-	return withKey(source, "metric", marshalNode(metric))
+	return withTopLevelKey(source, "metric", marshalNode(metric))
 }
 
 // HasEmptyMetricKey reports whether a sweep file has the key metric, and no value for it.
@@ -108,12 +108,12 @@ func WithValue(source []byte, change string) ([]byte, error) {
 	value := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
 	setEntry(value, "value", flowStyleCopy(parseNode(text)))
 	setEntry(within, name, value)
-	return withKey(source, "parameters", marshalNode(all)), nil
+	return withTopLevelKey(source, "parameters", marshalNode(all)), nil
 }
 
-// withKey returns a file with another value of a top-level key. All other lines keep their numbers, so that messages name the lines of the
+// withTopLevelKey returns a file with another value of a top-level key. All other lines keep their numbers, so that messages name the lines of the
 // author's file: the value replaces the one that is there, or comes at the end.
-func withKey(source []byte, key, value string) []byte {
+func withTopLevelKey(source []byte, key, value string) []byte {
 	newLine := key + ": " + value
 	text := DecodeText(source)
 	inner, endsWithBrace := strings.CutSuffix(strings.TrimRightFunc(text, unicode.IsSpace), "}")

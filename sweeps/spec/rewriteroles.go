@@ -45,7 +45,7 @@ func WithRoles(source []byte, changes []string) ([]byte, error) {
 		}
 		setEntry(p, "role", &yaml.Node{Kind: yaml.ScalarNode, Value: role})
 	}
-	return withKey(source, "parameters", marshalNode(all)), nil
+	return withTopLevelKey(source, "parameters", marshalNode(all)), nil
 }
 
 // collectParameters adds the parameters and groups of a mapping to found, by dotted name.

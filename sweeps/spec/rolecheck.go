@@ -16,7 +16,7 @@ func (d *decoder) checkRoles(s *Spec) {
 		d.warnings = append(d.warnings, s.errorAt(at, format, args...))
 	}
 	space := s.Space
-	crossed := s.roleGrid() // nil if the method chooses all parameters; see rolegrid.go
+	grid := s.roleGrid() // nil if the method chooses all parameters; see rolegrid.go
 	for _, p := range space.params {
 		if p.dist == Constant || p.isComputed() {
 			continue
@@ -39,9 +39,9 @@ func (d *decoder) checkRoles(s *Spec) {
 		case !r.Stated && s.Method.IsAdaptive():
 			warn(p.at, "%s", tunedRoleWarning(s, p, r))
 		case !r.Stated: // random draws favor no value
-		case crossed == nil && s.Unique && s.RunCap > 0:
+		case grid == nil && s.Unique && s.RunCap > 0:
 			d.errorAt(p.at, "role: %s of %q cannot be combined with unique and run_cap, which run arbitrary combinations; hint: remove unique", r.Role, r.Name)
-		case crossed == nil && s.Unique: // the whole grid runs, in a shuffled order
+		case grid == nil && s.Unique: // the whole grid runs, in a shuffled order
 		case p.zipRow != nil && space.roleOf(p.zipRow).Role != r.Role:
 			d.errorAt(p.at, "role: %s needs a different value of %q in each row of zip; hint: take the parameter out of zip, or use method: grid", r.Role, r.Name)
 		case r.Role == Average && s.Method.Promotes():
@@ -50,11 +50,11 @@ func (d *decoder) checkRoles(s *Spec) {
 			d.errorAt(p.at, "role: average cannot be combined with define_by_run; hint: loop over %q in the trial, and report the mean", r.Name)
 		case p.when != nil:
 			d.errorAt(p.at, "role: %s cannot be combined with when; hint: remove the condition of %q, or use method: grid", r.Role, r.Name)
-		case p.gridSize() == 0 || crossed.runs > maxRoleCombinations || crossed.problems > maxRoleCombinations:
+		case p.gridSize() == 0 || grid.averagedCount > maxRoleCombinations || grid.problemCount > maxRoleCombinations:
 			d.errorAt(p.at, "role: %s runs every value of %q, which allows at most %d combinations; hint: list a few values", r.Role, r.Name, maxRoleCombinations)
 		}
 	}
-	if crossed == nil || len(d.errs) > 0 {
+	if grid == nil || len(d.errs) > 0 {
 		return
 	}
 	conditions := slices.Clone(space.constraints)
@@ -68,7 +68,7 @@ func (d *decoder) checkRoles(s *Spec) {
 			}
 		}
 	}
-	if each := s.TrialsPerConfiguration(); crossed.runs > 1 && s.RunCap%each != 0 {
+	if each := s.TrialsPerConfiguration(); grid.averagedCount > 1 && s.RunCap%each != 0 {
 		warn(s.positions.keys["run_cap"], "run_cap counts trials, and each configuration takes %d, so the last one is incomplete; hint: write run_cap: %d", each, (s.RunCap/each+1)*each)
 	}
 }

@@ -23,7 +23,7 @@ const maxRoleCombinations = 1000
 // roleGrid has the parameters that a method must not choose, as indices into Space.params.
 type roleGrid struct {
 	averagedParams, separateParams []int
-	runs, problems                 int64 // the numbers of their combinations
+	averagedCount, problemCount    int64 // the numbers of their combinations
 }
 
 // roleGrid returns nil if the method chooses all parameters. A grid has every combination anyway, and an import chooses nothing.
@@ -31,7 +31,7 @@ func (s *Spec) roleGrid() *roleGrid {
 	if s.Trainer == ImportedTrainer || s.enumeratesGrid() {
 		return nil
 	}
-	c := &roleGrid{runs: 1, problems: 1}
+	grid := &roleGrid{averagedCount: 1, problemCount: 1}
 	for i, p := range s.Space.params {
 		if !p.isChosenByMethod() {
 			continue
@@ -39,17 +39,17 @@ func (s *Spec) roleGrid() *roleGrid {
 		size := min(p.gridSize(), maxRoleCombinations+1)
 		switch r := s.Space.roleOf(p); {
 		case r.Stated && r.Role == Average:
-			c.averagedParams = append(c.averagedParams, i)
-			c.runs = min(c.runs*size, maxRoleCombinations+1)
+			grid.averagedParams = append(grid.averagedParams, i)
+			grid.averagedCount = min(grid.averagedCount*size, maxRoleCombinations+1)
 		case r.Stated && r.Role.SplitsSearch():
-			c.separateParams = append(c.separateParams, i)
-			c.problems = min(c.problems*size, maxRoleCombinations+1)
+			grid.separateParams = append(grid.separateParams, i)
+			grid.problemCount = min(grid.problemCount*size, maxRoleCombinations+1)
 		}
 	}
-	if len(c.averagedParams)+len(c.separateParams) == 0 {
+	if len(grid.averagedParams)+len(grid.separateParams) == 0 {
 		return nil
 	}
-	return c
+	return grid
 }
 
 // TrialsPerConfiguration returns how many trials the file gives each configuration: one for each seed and fold. A search draws the averaged
@@ -60,7 +60,7 @@ func (s *Spec) TrialsPerConfiguration() int64 {
 		return n * max(s.GridSize(Average), 1)
 	}
 	if c := s.roleGrid(); c != nil {
-		n *= c.runs
+		n *= c.averagedCount
 	}
 	return n
 }
@@ -79,9 +79,9 @@ func (p *Plan) applyRoleGrid() {
 	}
 	p.repeat = p.spec.TrialsPerConfiguration()
 	if b := p.spec.Budget; b != nil {
-		size := min(b.trialCount(p.spec.Method), math.MaxInt64/p.roleGrid.problems)
-		if size < math.MaxInt64/p.roleGrid.problems {
-			p.size = min((size+p.spec.baselineCount())*p.roleGrid.problems, cmp.Or(p.spec.RunCap, math.MaxInt64))
+		size := min(b.trialCount(p.spec.Method), math.MaxInt64/p.roleGrid.problemCount)
+		if size < math.MaxInt64/p.roleGrid.problemCount {
+			p.size = min((size+p.spec.baselineCount())*p.roleGrid.problemCount, cmp.Or(p.spec.RunCap, math.MaxInt64))
 		}
 	}
 }
@@ -120,17 +120,17 @@ func (p *Plan) problemPlan(n int64) (*Plan, map[string]any, error) {
 	values := p.spec.Space.nthCombination(p.roleGrid.averagedParams, 0)
 	maps.Copy(values, separate)
 	s := p.spec.withConstants(values)
-	for _, start := range p.spec.Include {
-		elsewhere := slices.ContainsFunc(start.Space.params, func(q *param) bool {
+	for _, item := range p.spec.Include {
+		isOtherProblem := slices.ContainsFunc(item.Space.params, func(q *param) bool {
 			v, ok := separate[q.name()]
 			return ok && q.dist == Constant && !equalValues(v, q.values[0])
 		})
-		if !elsewhere {
-			s.Include = append(s.Include, start.withConstants(values))
+		if !isOtherProblem {
+			s.Include = append(s.Include, item.withConstants(values))
 		}
 	}
 	if s.RunCap > 0 { // a Latin hypercube has a layer for each configuration of the problem
-		s.RunCap = ((s.RunCap-1)/p.repeat/p.roleGrid.problems + 1) * int64(max(s.Repeat, 1))
+		s.RunCap = ((s.RunCap-1)/p.repeat/p.roleGrid.problemCount + 1) * int64(max(s.Repeat, 1))
 	}
 	search, err := s.uncheckedPlan()
 	return search, separate, err
@@ -139,11 +139,11 @@ func (p *Plan) problemPlan(n int64) (*Plan, map[string]any, error) {
 // roleGridTrialAt computes a trial that does not depend on results.
 func (p *Plan) roleGridTrialAt(index int64) (sweeps.PlannedTrial, error) {
 	block := index / p.repeat
-	search, _, err := p.problemPlan(block % p.roleGrid.problems)
+	search, _, err := p.problemPlan(block % p.roleGrid.problemCount)
 	if err != nil {
 		return sweeps.PlannedTrial{}, err
 	}
-	planned, err := search.baseTrialAt(block / p.roleGrid.problems * search.repeat)
+	planned, err := search.baseTrialAt(block / p.roleGrid.problemCount * search.repeat)
 	if err != nil {
 		return sweeps.PlannedTrial{}, err
 	}
@@ -153,9 +153,9 @@ func (p *Plan) roleGridTrialAt(index int64) (sweeps.PlannedTrial, error) {
 // withSeedAndFold gives a planned trial its index, and the averaged values and the seed of its place in the block.
 func (p *Plan) withSeedAndFold(index int64, t sweeps.PlannedTrial) (sweeps.PlannedTrial, error) {
 	place := index % p.repeat
-	values := p.spec.Space.nthCombination(p.roleGrid.averagedParams, place%p.roleGrid.runs)
+	values := p.spec.Space.nthCombination(p.roleGrid.averagedParams, place%p.roleGrid.averagedCount)
 	if p.spec.Repeat > 0 {
-		values[seedParameter] = int64(p.spec.Seed) + place/p.roleGrid.runs
+		values[seedParameter] = int64(p.spec.Seed) + place/p.roleGrid.averagedCount
 	}
 	params, err := p.spec.overrideParams(t.Params, values)
 	if err != nil {
@@ -214,13 +214,13 @@ func (p *Plan) proposeWithRoles(index int64, trials []*sweeps.Trial, earlier pri
 		trials  []*sweeps.Trial
 		planned int // trials that were added do not use up its turns
 	}
-	turns := make([]turn, p.roleGrid.problems)
-	for n := range p.roleGrid.problems {
+	turns := make([]turn, p.roleGrid.problemCount)
+	for n := range p.roleGrid.problemCount {
 		own := trialsWithValues(trials, p.spec.Space.nthCombination(p.roleGrid.separateParams, n))
 		turns[n] = turn{n, own, len(slices.DeleteFunc(slices.Clone(own), isAddedTrial))}
 	}
 	slices.SortStableFunc(turns, func(a, b turn) int { return a.planned - b.planned })
-	none := ErrSearchExhausted
+	noProposalErr := ErrSearchExhausted
 	for _, next := range turns {
 		search, values, err := p.problemPlan(next.problem)
 		if err != nil {
@@ -230,20 +230,20 @@ func (p *Plan) proposeWithRoles(index int64, trials []*sweeps.Trial, earlier pri
 		if p.spec.Budget == nil {
 			own = p.renumberTrials(next.trials, search.repeat)
 		}
-		switch planned, err := search.propose(own, next.trials, earlier.withValues(values)); {
+		switch planned, err := search.proposeFromOwnTrials(own, next.trials, earlier.withValues(values)); {
 		case err == nil:
 			return p.withSeedAndFold(index, planned)
 		case errors.Is(err, sweeps.ErrNotYet):
-			none = err
+			noProposalErr = err
 		case errors.As(err, new(*sweeps.StalledError)): // the other problems may still improve
-			if !errors.Is(none, sweeps.ErrNotYet) {
-				none = err
+			if !errors.Is(noProposalErr, sweeps.ErrNotYet) {
+				noProposalErr = err
 			}
 		case !errors.Is(err, sweeps.ErrExcluded):
 			return sweeps.PlannedTrial{}, err
 		}
 	}
-	return sweeps.PlannedTrial{}, none
+	return sweeps.PlannedTrial{}, noProposalErr
 }
 
 // renumberTrials replaces the trials of a problem with copies that have the indices of the problem's own search, whose blocks have a

@@ -105,9 +105,9 @@ func WithSettle(source []byte, s Settle) []byte {
 		parts = append(parts, fmt.Sprint("max_seeds: ", s.MaxSeeds))
 	}
 	if parts == nil {
-		return withKey(source, "settle", "true")
+		return withTopLevelKey(source, "settle", "true")
 	}
-	return withKey(source, "settle", "{"+strings.Join(parts, ", ")+"}")
+	return withTopLevelKey(source, "settle", "{"+strings.Join(parts, ", ")+"}")
 }
 
 // decodeSettle decodes the settle key. The rest of the file must have been decoded.
@@ -115,8 +115,8 @@ func (d *decoder) decodeSettle(s *Spec, n *yaml.Node) *Settle {
 	out := &Settle{MaxSeeds: DefaultMaxSeeds}
 	if n.Kind == yaml.ScalarNode {
 		v, _ := parseScalar(n)
-		on, is := v.(bool)
-		if !is {
+		on, isBool := v.(bool)
+		if !isBool {
 			d.errorf(n, "settle must be true, false or a mapping such as {within: 0.005}, not %s", describeNode(n))
 		}
 		if !on {

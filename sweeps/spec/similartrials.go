@@ -10,14 +10,14 @@ import (
 // CoversParams reports whether a trial of another sweep could be one of this file, judging each parameter separately: it has the same
 // parameters, and each has one of the file's values or a number between them. So the trials of the file take about as long.
 func (s *Spec) CoversParams(trial sweeps.Params) bool {
-	names := 0
+	matchedCount := 0
 	for _, p := range s.Space.params {
 		if p.zipMembers != nil {
 			continue
 		}
 		v, has := trial.Get(p.name())
 		if has {
-			names++
+			matchedCount++
 		}
 		isOutOfRange := has && !p.isComputed() && !p.coversValue(v)
 		isMissing := !has && p.when == nil && p.absentRows == nil
@@ -26,9 +26,9 @@ func (s *Spec) CoversParams(trial sweeps.Params) bool {
 		}
 	}
 	if trial[seedParameter] != nil && s.Space.lacksParameter(seedParameter) {
-		names++
+		matchedCount++
 	}
-	return names == countLeaves(trial)
+	return matchedCount == countLeaves(trial)
 }
 
 func countLeaves(params map[string]any) (n int) {

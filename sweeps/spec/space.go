@@ -73,8 +73,8 @@ type param struct {
 
 // isAllowedInGrid reports whether the parameter can be in a grid.
 func (p *param) isAllowedInGrid() bool {
-	_, _, law := lookupContinuous(p.dist)
-	return p.dist == QUniform || (!law && p.dist != Weighted)
+	_, _, isContinuous := lookupContinuous(p.dist)
+	return p.dist == QUniform || (!isContinuous && p.dist != Weighted)
 }
 
 // isComputed reports whether the file gives the parameter an expr. Zipped parameters are also Derived, but have listed values.

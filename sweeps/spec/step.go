@@ -23,32 +23,32 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 	}
 	lo, ok := d.decodeNumber(minimum, "min of parameter "+strconv.Quote(name))
 	hi, ok2 := d.decodeNumber(maximum, "max of parameter "+strconv.Quote(name))
-	by, ok3 := d.decodeNumber(step.value, "step of parameter "+strconv.Quote(name))
+	stepSize, ok3 := d.decodeNumber(step.value, "step of parameter "+strconv.Quote(name))
 	if !ok || !ok2 || !ok3 {
 		return
 	}
 	switch {
-	case by.f <= 0:
-		d.errorf(step.value, "step of parameter %q must be greater than 0, not %s", name, by.text)
+	case stepSize.f <= 0:
+		d.errorf(step.value, "step of parameter %q must be greater than 0, not %s", name, stepSize.text)
 		return
 	case lo.f >= hi.f:
 		d.errorf(minimum, "%s: min %s is not less than max %s", name, lo.text, hi.text)
 		return
 	}
 	from := lo.rational()
-	width := by.rational()
+	width := stepSize.rational()
 	steps := new(big.Rat).Sub(hi.rational(), from)
 	steps.Quo(steps, width)
 	last := new(big.Int).Quo(steps.Num(), steps.Denom())
 	if !last.IsInt64() || last.Int64() >= maxSteps {
-		d.errorf(step.value, "%s: the range %s to %s with step %s has more than %d values; hint: increase or remove the step", name, lo.text, hi.text, by.text, maxSteps)
+		d.errorf(step.value, "%s: the range %s to %s with step %s has more than %d values; hint: increase or remove the step", name, lo.text, hi.text, stepSize.text, maxSteps)
 		return
 	}
-	whole := from.IsInt() && width.IsInt() && !strings.Contains(resolveAlias(minimum).Value+resolveAlias(step.value).Value, ".")
+	isInteger := from.IsInt() && width.IsInt() && !strings.Contains(resolveAlias(minimum).Value+resolveAlias(step.value).Value, ".")
 	for i := range last.Int64() + 1 {
 		v := new(big.Rat).Mul(width, new(big.Rat).SetInt64(i))
 		v.Add(v, from)
-		if whole && v.Num().IsInt64() {
+		if isInteger && v.Num().IsInt64() {
 			p.values = append(p.values, v.Num().Int64())
 			continue
 		}
@@ -61,7 +61,7 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 		p.values = append(p.values, c)
 	}
 	p.dist, p.distinct, p.kind = Categorical, p.values, commonKind(p.values)
-	p.boundsInFile = lo.displayText() + " to " + hi.displayText() + ", step " + by.displayText()
+	p.boundsInFile = lo.displayText() + " to " + hi.displayText() + ", step " + stepSize.displayText()
 }
 
 // rational returns the number as the exact decimal fraction that the file has.

@@ -62,7 +62,7 @@ func (s SubmittedSweep) changedFiles(before SubmittedSweep) (names []string) {
 	}
 	for _, pair := range sweeps.DifferentFiles(before.Text, s.Text) {
 		name := cmp.Or(pair[0].Path, pair[1].Path)
-		old, now := configOf(pair[0]), configOf(pair[1])
+		old, now := parseConfigFile(pair[0]), parseConfigFile(pair[1])
 		isSweepFile := path.Base(name) == path.Base(before.Sweep.File) || path.Base(name) == path.Base(s.Sweep.File)
 		switch {
 		case isSweepFile: // ChangedSince names its keys
@@ -75,8 +75,8 @@ func (s SubmittedSweep) changedFiles(before SubmittedSweep) (names []string) {
 	return names
 }
 
-// configOf returns the values of a YAML or JSON file whose text is stored, or nil.
-func configOf(f sweeps.SourceFile) (values map[string]any) {
+// parseConfigFile returns the values of a YAML or JSON file whose text is stored, or nil.
+func parseConfigFile(f sweeps.SourceFile) (values map[string]any) {
 	if !slices.Contains([]string{".yaml", ".yml", ".json"}, path.Ext(f.Path)) || yaml.Unmarshal([]byte(DecodeText([]byte(f.Text))), &values) != nil {
 		return nil
 	}

@@ -13,7 +13,7 @@ func WithTimeLimit(source []byte, text string) ([]byte, error) {
 	if len(d.errs) > 0 {
 		return nil, fmt.Errorf("%w: %s", sweeps.ErrInvalid, d.errs[0].Message)
 	}
-	return withKey(source, "time_limit", limit.String()), nil
+	return withTopLevelKey(source, "time_limit", limit.String()), nil
 }
 
 // OutOfTime reports whether a sweep with this file has ended because it used up its time limit.

@@ -24,7 +24,7 @@ func (s *Space) isEnumerable(repeat int64) bool {
 }
 
 // shuffledPoint returns the point at this position of the mixed order.
-func (p *Plan) shuffledPoint(point int64) int64 { return permute(point, p.points, p.shuffleKey) }
+func (p *Plan) shuffledPoint(point int64) int64 { return permute(point, p.pointCount, p.shuffleKey) }
 
 // permute maps a number below count to another one, by a permutation that the key selects. It is a Feistel network of
 // four rounds on the bits of the number, so no two numbers have the same result. A result that is not below count is
@@ -52,7 +52,7 @@ func (p *Plan) checkUnique() error {
 	if left > p.size/rare {
 		return nil
 	}
-	return p.spec.errorAt(p.spec.positions.keys["method"], "the constraints leave %d of %d configurations, too few for random search to find; hint: use method: grid, which enumerates them", left/p.repeat, p.points)
+	return p.spec.errorAt(p.spec.positions.keys["method"], "the constraints leave %d of %d configurations, too few for random search to find; hint: use method: grid, which enumerates them", left/p.repeat, p.pointCount)
 }
 
 // maxDrawsCompared is how many draws are compared to find repeated points.

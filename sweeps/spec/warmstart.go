@@ -183,8 +183,8 @@ const estimateReason = "one of the best earlier configurations, which has not ru
 
 // addPriorToHistory adds the prior to a history, and returns the point of an estimate that runs before the search proposes its own; nil for none.
 // It leaves out failed trials, because they may not fail here.
-func (p *Plan) addPriorToHistory(h *search.History, space search.Space, k priorTrials, locate func(*sweeps.Trial) (search.Point, bool)) search.Point {
-	observe := func(trials []*sweeps.Trial) (list []search.Result) {
+func (p *Plan) addPriorToHistory(h *search.History, space search.Space, prior priorTrials, locate func(*sweeps.Trial) (search.Point, bool)) search.Point {
+	resultsOf := func(trials []*sweeps.Trial) (list []search.Result) {
 		for _, configuration := range p.groupPriorTrials(trials) {
 			if ranked := p.rankableTrials(configuration); len(ranked) > 0 {
 				if point, inside := locate(ranked[0]); inside {
@@ -194,15 +194,15 @@ func (p *Plan) addPriorToHistory(h *search.History, space search.Space, k priorT
 		}
 		return list
 	}
-	own := len(h.Results)
-	h.Results = append(observe(k.results), h.Results...)
+	ownCount := len(h.Results)
+	h.Results = append(resultsOf(prior.results), h.Results...)
 	var estimates [][]search.Result
-	for _, group := range k.estimates {
-		estimates = append(estimates, observe(group))
+	for _, group := range prior.estimates {
+		estimates = append(estimates, resultsOf(group))
 	}
 	*h = h.WithEstimates(space, estimates)
-	if k.hasWarmStart { // an early edit does not end the random start
-		h.WarmStartCount = len(h.Results) - own
+	if prior.hasWarmStart { // an early edit does not end the random start
+		h.WarmStartCount = len(h.Results) - ownCount
 	}
 	return h.NextEstimate(space, estimates, p.maxRerunEstimates())
 }
@@ -227,20 +227,20 @@ func (p *Plan) withoutTransientFailures(trials []*sweeps.Trial, next int64) (kep
 	if !p.spec.ReplacesTransientFailures() {
 		return trials
 	}
-	missed := map[string]bool{}
+	removedOnce := map[string]bool{}
 	for len(trials) > 0 {
-		number := trials[0].Index / p.repeat
-		n := 0
+		block := trials[0].Index / p.repeat
+		blockLength := 0
 		transient := true
-		for ; n < len(trials) && trials[n].Index/p.repeat == number; n++ {
-			transient = transient && trials[n].FailedTransiently()
+		for ; blockLength < len(trials) && trials[blockLength].Index/p.repeat == block; blockLength++ {
+			transient = transient && trials[blockLength].FailedTransiently()
 		}
-		if transient && number != next/p.repeat && !missed[p.spec.ConfigurationKey(trials[0].Params)] {
-			missed[p.spec.ConfigurationKey(trials[0].Params)] = true
+		if transient && block != next/p.repeat && !removedOnce[p.spec.ConfigurationKey(trials[0].Params)] {
+			removedOnce[p.spec.ConfigurationKey(trials[0].Params)] = true
 		} else {
-			kept = append(kept, trials[:n]...)
+			kept = append(kept, trials[:blockLength]...)
 		}
-		trials = trials[n:]
+		trials = trials[blockLength:]
 	}
 	return kept
 }
@@ -280,19 +280,19 @@ type PriorSummary struct {
 }
 
 // SummarizePrior counts the finished trials of warm_start, and of earlier versions of the file, that lie in the search space.
-func (p *Plan) SummarizePrior(trials []*sweeps.Trial, sources []WarmStartSource) (n PriorSummary) {
+func (p *Plan) SummarizePrior(trials []*sweeps.Trial, sources []WarmStartSource) (summary PriorSummary) {
 	axes, space := p.spec.Space.searchAxes()
 	usable := func(t *sweeps.Trial) bool {
 		_, inside := p.pointOf(axes, space, t.Params)
 		return inside && p.hasResult(t)
 	}
 	differences := map[string]bool{}
-	count := func(names []string, same bool) {
-		if len(names) == 0 && same {
-			n.Results++
+	count := func(names []string, sameProgram bool) {
+		if len(names) == 0 && sameProgram {
+			summary.Results++
 			return
 		}
-		n.Estimates, n.OtherProgram = n.Estimates+1, n.OtherProgram || !same
+		summary.Estimates, summary.OtherProgram = summary.Estimates+1, summary.OtherProgram || !sameProgram
 		for _, name := range names {
 			differences[name] = true
 		}
@@ -309,8 +309,8 @@ func (p *Plan) SummarizePrior(trials []*sweeps.Trial, sources []WarmStartSource)
 			}
 		}
 	}
-	n.Differences = slices.Sorted(maps.Keys(differences))
-	return n
+	summary.Differences = slices.Sorted(maps.Keys(differences))
+	return summary
 }
 
 // IdenticalResults returns the trials of a source that are results of this sweep, including those outside its search space.

@@ -75,7 +75,7 @@ func parsePlainInteger(text, digits string) (any, error) {
 
 // parseBase60 reads 1:30 as 90.
 func parseBase60(text, digits string) (any, error) {
-	whole, fraction, real := strings.Cut(strings.TrimLeft(digits, "+-"), ".")
+	whole, fraction, hasFraction := strings.Cut(strings.TrimLeft(digits, "+-"), ".")
 	n := int64(0)
 	for part := range strings.SplitSeq(whole, ":") {
 		k, err := strconv.ParseInt(part, 10, 64)
@@ -87,7 +87,7 @@ func parseBase60(text, digits string) (any, error) {
 	if text[0] == '-' {
 		n = -n
 	}
-	if !real {
+	if !hasFraction {
 		return n, nil
 	}
 	f, err := strconv.ParseFloat("0."+fraction+"0", 64)

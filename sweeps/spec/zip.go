@@ -76,8 +76,8 @@ func (d *decoder) applyZipGroup(s *Spec, g zipGroup) {
 	var members []*param
 	for i, name := range g.names {
 		at := slices.IndexFunc(space.params, func(p *param) bool { return p.name() == name })
-		if in := slices.IndexFunc(space.params, func(p *param) bool { return strings.HasPrefix(p.name(), name+".") }); at < 0 && in >= 0 {
-			d.errorf(g.nodes[i], "zip: %s is a group; hint: list the parameters in it, such as %s", name, space.params[in].name())
+		if firstInGroup := slices.IndexFunc(space.params, func(p *param) bool { return strings.HasPrefix(p.name(), name+".") }); at < 0 && firstInGroup >= 0 {
+			d.errorf(g.nodes[i], "zip: %s is a group; hint: list the parameters in it, such as %s", name, space.params[firstInGroup].name())
 			return
 		}
 		if at < 0 {
@@ -100,7 +100,7 @@ func (d *decoder) applyZipGroup(s *Spec, g zipGroup) {
 
 	// Copy each member's values without the duplicate rows.
 	seen := map[string]bool{}
-	rows, absent := make([][]any, len(members)), make([][]int, len(members))
+	columns, absentRows := make([][]any, len(members)), make([][]int, len(members))
 	for i := range members[0].values {
 		row := make([]any, len(members))
 		for k, p := range members {
@@ -114,9 +114,9 @@ func (d *decoder) applyZipGroup(s *Spec, g zipGroup) {
 		seen[key] = true
 		for k, p := range members {
 			if p.isAbsentInRow(i) {
-				absent[k] = append(absent[k], len(rows[k]))
+				absentRows[k] = append(absentRows[k], len(columns[k]))
 			}
-			rows[k] = append(rows[k], row[k])
+			columns[k] = append(columns[k], row[k])
 		}
 	}
 
@@ -124,7 +124,7 @@ func (d *decoder) applyZipGroup(s *Spec, g zipGroup) {
 	hidden := &param{path: []string{strings.Join(g.names, "\x00")}, at: positionOf(g.at), dist: IntUniform, intHi: int64(len(seen)) - 1, kind: kindInt, zipMembers: members}
 	for k, p := range members {
 		p.dist, p.zipRow = Derived, hidden
-		p.distinct, p.absentRows = rows[k], absent[k]
+		p.distinct, p.absentRows = columns[k], absentRows[k]
 		p.expr = &expression{subject: fmt.Sprintf("parameter %q", p.name()), at: p.at}
 	}
 	first := slices.IndexFunc(space.params, func(p *param) bool { return p.zipRow == hidden })
