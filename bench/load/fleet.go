@@ -71,7 +71,7 @@ func (f Fleet) Start(ctx context.Context) (stop func() error, err error) {
 		select {
 		case connecting <- struct{}{}:
 		case err := <-firstError:
-			firstError <- err
+			firstError <- err // stop returns it
 			return nil, stop()
 		case <-ctx.Done():
 			return nil, stop()
@@ -90,7 +90,7 @@ func (f Fleet) Start(ctx context.Context) (stop func() error, err error) {
 		select {
 		case <-ready:
 		case err := <-firstError:
-			firstError <- err
+			firstError <- err // stop returns it
 			return nil, stop()
 		case <-ctx.Done():
 			_ = stop() // ctx.Err() is the reason

@@ -33,9 +33,11 @@ func syntheticPoints(n int, seed uint64) []sweeps.Point {
 		p := sweeps.Point{Step: int64(step)}
 		if i%2 == 0 {
 			at = at.Add(50*time.Millisecond + time.Duration(r.NormFloat64()*3e6))
-			p.Metric, p.Value = "train_loss", float64(float32((2*math.Exp(-float64(step)/5000)+0.3)*(1+0.1*r.NormFloat64())))
+			p.Metric = "train_loss"
+			p.Value = float64(float32((2*math.Exp(-float64(step)/5000) + 0.3) * (1 + 0.1*r.NormFloat64())))
 		} else {
-			p.Metric, p.Value = "train_accuracy", math.Round((1-math.Exp(-float64(step)/5000)+0.05*r.NormFloat64())*1e4)/1e4
+			p.Metric = "train_accuracy"
+			p.Value = math.Round((1-math.Exp(-float64(step)/5000)+0.05*r.NormFloat64())*1e4) / 1e4
 		}
 		p.Time = at
 		points[i] = p
@@ -55,7 +57,7 @@ type Ingest struct {
 // attemptProgress is the progress of one attempt's points.
 type attemptProgress struct {
 	sentPoints, ackedPoints, totalPoints int64
-	offset                               int
+	offset                               int // where its points begin in Ingest.series
 }
 
 // Send reports the points over the session and returns how long it took, from the first

@@ -64,7 +64,7 @@ func (w *watchedSession) Send(m wire.WorkerMessage) error {
 		w.onStarted(time.Now().Add(-m.Ago))
 	case wire.Exited:
 		w.onExited(time.Now().Add(-m.Ago))
-	default:
+	default: // other messages do not affect slots
 	}
 	return w.Session.Send(m)
 }

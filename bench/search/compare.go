@@ -62,9 +62,9 @@ type Options struct {
 	Parallel []int         // trials at a time; each is a comparison of its own
 	Seeds    int           // searches of a method on a problem, unless its entry says otherwise
 	Methods  []MethodEntry // by default random search, tpe, bayes and all of the rival
-	Rival    []string
-	Models   string // a directory of recorded models, which then are the problems; see LoadModelProblems
-	Record   string // a file of finished searches, from which an interrupted comparison resumes; may be empty
+	Rival    []string      // the command of another search library; see [Rival]
+	Models   string        // a directory of recorded models, which then are the problems; see LoadModelProblems
+	Record   string        // a file of finished searches, from which an interrupted comparison resumes; may be empty
 }
 
 // Row is what a method achieved on a problem, or over all of them.

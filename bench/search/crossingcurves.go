@@ -16,9 +16,16 @@ func CrossingCurvesProblem() *Problem {
 			logRange("lr", 1e-5, 1), logRange("weight_decay", 1e-6, 0.1), choice("batch_size", 5), linearRange("dropout", 0, 0.6), choice("optimizer", 3),
 		},
 		Curve: func(p search.Point) []float64 {
-			r := rand.New(rand.NewPCG(math.Float64bits(p[0]+p[2]), math.Float64bits(p[1]+p[3]+p[4])))
-			off := math.Log10(p[0]) - costOfChoice(p[4], -2.7, -1.3, -3.4)
-			top := 0.93 - 0.05*square(off) - 0.3*square(p[3]-0.2) - 0.004*square(math.Log10(p[1])+3) - costOfChoice(p[4], 0, 0.015, 0.005) + 0.003*r.NormFloat64()
+			lr := p[0]
+			decay := p[1]
+			batch := p[2]
+			dropout := p[3]
+			optimizer := p[4]
+
+			// The point seeds the noise, so it always has the same curve.
+			r := rand.New(rand.NewPCG(math.Float64bits(lr+batch), math.Float64bits(decay+dropout+optimizer)))
+			off := math.Log10(lr) - costOfChoice(optimizer, -2.7, -1.3, -3.4)
+			top := 0.93 - 0.05*square(off) - 0.3*square(dropout-0.2) - 0.004*square(math.Log10(decay)+3) - costOfChoice(optimizer, 0, 0.015, 0.005) + 0.003*r.NormFloat64()
 			speed := 0.25 * math.Pow(10, 0.3*off)
 			curve := make([]float64, 27)
 			for i := range curve {

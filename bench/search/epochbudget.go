@@ -54,7 +54,7 @@ func (p *Problem) fullRunEpochs() int {
 
 // RunEpochs is [Run] for a method that stops trials early or begins with short training runs. The search has the epoch budget of
 // `trials` full training runs.
-func RunEpochs(p *Problem, method string, trials int, seed uint64) ([]float64, error) {
+func RunEpochs(p *Problem, method string, trials int, seed uint64) (regrets []float64, _ error) {
 	if p.Curve == nil {
 		return nil, fmt.Errorf("method %s: problem %s has no learning curves; the models in bench/search/models/curves have them", method, p.Name)
 	}
@@ -78,7 +78,7 @@ func RunEpochs(p *Problem, method string, trials int, seed uint64) ([]float64, e
 		}
 		length := func(t sweeps.Params) int { v, _ := t.Get("epochs"); return int(v.(int64)) }
 		from := 0
-		if l := planned.Lineage; l != nil && l.Parent != index {
+		if l := planned.Lineage; l != nil && l.Parent != index { // a promoted trial continues where its parent ended
 			from = length(rows[l.Parent].Params)
 		}
 		if pruner != nil {

@@ -26,9 +26,11 @@ const (
 // fitForest grows the trees of a forest. A training has a point, and its losses after each epoch, or only the last loss.
 func fitForest(points, curves [][]float64) forest {
 	r := rand.New(rand.NewPCG(1, 1))
-	all, losses := make([]int, len(points)), make([]float64, len(points))
+	all := make([]int, len(points))
+	losses := make([]float64, len(points))
 	for i := range all {
-		all[i], losses[i] = i, slices.Min(curves[i])
+		all[i] = i
+		losses[i] = slices.Min(curves[i])
 	}
 	f := make(forest, 100)
 	for i := range f {
@@ -81,7 +83,8 @@ func fitTree(points, curves [][]float64, losses []float64, members []int, r *ran
 		}
 	}
 	if below != nil {
-		t.lowerChild, t.upperChild = fitTree(points, curves, losses, below, r), fitTree(points, curves, losses, above, r)
+		t.lowerChild = fitTree(points, curves, losses, below, r)
+		t.upperChild = fitTree(points, curves, losses, above, r)
 	}
 	return t
 }

@@ -87,6 +87,8 @@ func (m recordedModel) toProblem(name string) (*Problem, error) {
 		scaled = append(scaled, m.scalePoint(point))
 		curves = append(curves, curve)
 	}
+
+	// The raw loss serves only to find the best and the typical value.
 	trees := fitForest(scaled, curves)
 	p.Loss = func(at search.Point) float64 { return slices.Min(trees.predictCurve(m.scalePoint(at))) }
 	best := p.findLowestLoss(points...)
@@ -98,6 +100,8 @@ func (m recordedModel) toProblem(name string) (*Problem, error) {
 	if typical == best {
 		return nil, errors.New("a typical random trial has the best loss")
 	}
+
+	// The problem's loss is normalized, so that the best is 0 and the typical one is 1.
 	losses := func(at search.Point) []float64 {
 		curve := trees.predictCurve(m.scalePoint(at))
 		for epoch, loss := range curve {

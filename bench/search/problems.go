@@ -61,12 +61,16 @@ func Problems() []*Problem {
 			Name: "sgd", Noise: 0.01,
 			Space: search.Space{logRange("lr", 1e-5, 10), logRange("decay", 1e-7, 0.1), logIntRange("batch", 8, 1024), linearRange("momentum", 0, 0.99)},
 			Loss: func(p search.Point) float64 {
-				rate := math.Log10(p[0] / (1 - p[3]))
-				off := rate + 1.2 - 0.5*(math.Log10(p[2])-2)
+				lr := p[0]
+				decay := p[1]
+				batch := p[2]
+				momentum := p[3]
+				rate := math.Log10(lr / (1 - momentum))
+				off := rate + 1.2 - 0.5*(math.Log10(batch)-2)
 				if off > 1.1 {
 					return math.NaN()
 				}
-				loss := 0.3 + 0.25*square(off) + 0.04*square(math.Log10(p[1]*p[0])+5.3) + 0.05*square(math.Log10(p[2])-1.9)
+				loss := 0.3 + 0.25*square(off) + 0.04*square(math.Log10(decay*lr)+5.3) + 0.05*square(math.Log10(batch)-1.9)
 				if off < 0 {
 					loss += 0.2 * square(off)
 				}
@@ -81,14 +85,20 @@ func Problems() []*Problem {
 				withCondition(logRange("adam.lr", 1e-6, 0.1), 0, 1, 2), withCondition(logRange("adamw.decay", 1e-6, 1), 0, 2), intRange("layers", 1, 6),
 			},
 			Loss: func(p search.Point) float64 {
-				depth := 0.02 * square(p[5]-4)
-				switch p[0] {
+				optimizer := p[0]
+				sgdLR := p[1]
+				momentum := p[2]
+				adamLR := p[3]
+				decay := p[4]
+				layers := p[5]
+				depth := 0.02 * square(layers-4)
+				switch optimizer {
 				case 0:
-					return depth + 0.23 + 0.15*square(math.Log10(p[1]/(1-p[2]))+0.2) + 0.05*square(p[2]-0.9)
+					return depth + 0.23 + 0.15*square(math.Log10(sgdLR/(1-momentum))+0.2) + 0.05*square(momentum-0.9)
 				case 1:
-					return depth + 0.26 + 0.12*square(math.Log10(p[3])+3)
+					return depth + 0.26 + 0.12*square(math.Log10(adamLR)+3)
 				}
-				return depth + 0.2 + 0.2*square(math.Log10(p[3])+3.3) + 0.03*square(math.Log10(p[4])+1.4)
+				return depth + 0.2 + 0.2*square(math.Log10(adamLR)+3.3) + 0.03*square(math.Log10(decay)+1.4)
 			},
 		},
 		{
@@ -96,8 +106,13 @@ func Problems() []*Problem {
 			Name: "architecture", Noise: 0.01,
 			Space: search.Space{intRange("depth", 1, 12), logIntRange("width", 8, 2048), linearRange("dropout", 0, 0.8), logRange("lr", 1e-5, 0.1), choice("activation", 3)},
 			Loss: func(p search.Point) float64 {
-				size := math.Log2(p[1]) + 1.2*math.Log2(p[0])
-				return min(1, 0.2+0.012*square(size-8.5-4*p[2])+0.12*square(math.Log10(p[3])+2.4+0.12*p[0])+0.1*square(p[2]-0.25)+costOfChoice(p[4], 0.05, 0, 0.02))
+				depth := p[0]
+				width := p[1]
+				dropout := p[2]
+				lr := p[3]
+				activation := p[4]
+				size := math.Log2(width) + 1.2*math.Log2(depth)
+				return min(1, 0.2+0.012*square(size-8.5-4*dropout)+0.12*square(math.Log10(lr)+2.4+0.12*depth)+0.1*square(dropout-0.25)+costOfChoice(activation, 0.05, 0, 0.02))
 			},
 		},
 		{
@@ -108,7 +123,10 @@ func Problems() []*Problem {
 				linearRange("e", -5, 5), choice("f", 4), logRange("g", 1, 1e4), choice("augment", 4), intRange("h", 0, 100), unitRange("i"),
 			},
 			Loss: func(p search.Point) float64 {
-				return 0.1 + 0.08*square(math.Log10(p[0])+2.7) + 0.02*square(math.Log10(p[4])+4) + costOfChoice(p[9], 0.15, 0.05, 0, 0.1)
+				lr := p[0]
+				decay := p[4]
+				augment := p[9]
+				return 0.1 + 0.08*square(math.Log10(lr)+2.7) + 0.02*square(math.Log10(decay)+4) + costOfChoice(augment, 0.15, 0.05, 0, 0.1)
 			},
 		},
 		{
@@ -116,7 +134,12 @@ func Problems() []*Problem {
 			Name:  "plateau",
 			Space: search.Space{logRange("lr", 1e-7, 10), linearRange("clip", 0, 5), logRange("epsilon", 1e-10, 0.1), choice("init", 3), unitRange("warmup")},
 			Loss: func(p search.Point) float64 {
-				far := 1.2*square(math.Log10(p[0])+2) + 0.5*square(p[1]-1.5) + 0.05*square(math.Log10(p[2])+7) + costOfChoice(p[3], 0, 1, 2.5) + 2*square(p[4]-0.4)
+				lr := p[0]
+				clip := p[1]
+				epsilon := p[2]
+				initKind := p[3]
+				warmup := p[4]
+				far := 1.2*square(math.Log10(lr)+2) + 0.5*square(clip-1.5) + 0.05*square(math.Log10(epsilon)+7) + costOfChoice(initKind, 0, 1, 2.5) + 2*square(warmup-0.4)
 				if far > 3 {
 					return 0.9
 				}
@@ -128,7 +151,12 @@ func Problems() []*Problem {
 			Name: "noisy", Noise: 0.08,
 			Space: search.Space{logRange("lr", 1e-5, 1), linearRange("dropout", 0, 0.7), logRange("decay", 1e-6, 0.1), intRange("epochs", 5, 60), choice("augment", 3)},
 			Loss: func(p search.Point) float64 {
-				return 0.3 + 0.15*square(math.Log10(p[0])+2.5) + 0.8*square(p[1]-0.2) + 0.03*square(math.Log10(p[2])+3.5) + 0.1*square((p[3]-45)/40) + costOfChoice(p[4], 0.1, 0, 0.04)
+				lr := p[0]
+				dropout := p[1]
+				decay := p[2]
+				epochs := p[3]
+				augment := p[4]
+				return 0.3 + 0.15*square(math.Log10(lr)+2.5) + 0.8*square(dropout-0.2) + 0.03*square(math.Log10(decay)+3.5) + 0.1*square((epochs-45)/40) + costOfChoice(augment, 0.1, 0, 0.04)
 			},
 		},
 		{
@@ -136,11 +164,15 @@ func Problems() []*Problem {
 			Name: "cliff", Noise: 0.003,
 			Space: search.Space{logRange("lr", 1e-4, 10), logRange("decay", 1e-6, 1), unitRange("momentum"), linearRange("smoothing", 0, 0.5)},
 			Loss: func(p search.Point) float64 {
-				below := -0.5 - 0.8*p[2] + 0.1*math.Log10(p[1]+1e-3) - math.Log10(p[0])
+				lr := p[0]
+				decay := p[1]
+				momentum := p[2]
+				smoothing := p[3]
+				below := -0.5 - 0.8*momentum + 0.1*math.Log10(decay+1e-3) - math.Log10(lr)
 				if below < 0 {
 					return 3 + math.Pow(10, min(8, -6*below))
 				}
-				return 0.3 + 0.18*below + 0.03*square(math.Log10(p[1])+3) + 0.4*square(p[3]-0.1) + 0.2*square(p[2]-0.7)
+				return 0.3 + 0.18*below + 0.03*square(math.Log10(decay)+3) + 0.4*square(smoothing-0.1) + 0.2*square(momentum-0.7)
 			},
 		},
 		{
@@ -148,7 +180,11 @@ func Problems() []*Problem {
 			Name:  "grid",
 			Space: search.Space{intRange("patch", 0, 5), intRange("heads", 0, 7), intRange("lr", 0, 9), choice("schedule", 3)},
 			Loss: func(p search.Point) float64 {
-				return 0.4 + 0.02*square(p[0]-2) + 0.005*square(p[1]-p[0]-2) + 0.01*square(p[2]-6) + costOfChoice(p[3], 0.03, 0, 0.05)
+				patch := p[0]
+				heads := p[1]
+				lr := p[2]
+				schedule := p[3]
+				return 0.4 + 0.02*square(patch-2) + 0.005*square(heads-patch-2) + 0.01*square(lr-6) + costOfChoice(schedule, 0.03, 0, 0.05)
 			},
 		},
 	}

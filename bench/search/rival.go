@@ -25,7 +25,7 @@ import (
 //
 // A training of several epochs reports each of them, and ends early if the rival says so.
 //
-// The second one begins a new search. A method that is slow may say that it takes fewer seeds. A point has null where a
+// The message with "space" begins a new search. A method that is slow may say that it takes fewer seeds. A point has null where a
 // dimension does not exist.
 //
 // swath automatically searches some plain ranges on a log scale. An experienced user would choose such a scale for the rival
@@ -136,7 +136,7 @@ func (r *Rival) Run(p *Problem, method string, trials, parallel int, seed uint64
 	if p.Curve != nil {
 		return r.runWithEarlyStopping(p, trials)
 	}
-	var failed error
+	var failed error // a proposer cannot return an error, so the search finishes with placeholder points
 	told := 0
 	regret := Run(p, func(_ search.Space, h search.History, _ uint64) search.Proposal {
 		for ; told < len(h.Results) && failed == nil; told++ {

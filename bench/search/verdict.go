@@ -16,6 +16,9 @@ type Verdict struct {
 	LosesToRandomOn []string // the problems on which random search has less regret
 }
 
+// afterAllTrials is the index of the final value in Row.Regret.
+const afterAllTrials = 2
+
 // Verdicts compares the methods of swath that learn with the others.
 func Verdicts(rows []Row) (verdicts []Verdict) {
 	for _, r := range rows {
@@ -29,7 +32,7 @@ func Verdicts(rows []Row) (verdicts []Verdict) {
 				continue
 			}
 			if other.Problem == AllProblems {
-				if share := r.Regret[2] / other.Regret[2]; other.Method != "random" && share > v.RegretRatio {
+				if share := r.Regret[afterAllTrials] / other.Regret[afterAllTrials]; other.Method != "random" && share > v.RegretRatio {
 					v.Rival, v.RegretRatio = other.Method, share
 				}
 				continue
@@ -38,7 +41,7 @@ func Verdicts(rows []Row) (verdicts []Verdict) {
 				return m.Parallel == r.Parallel && m.Method == r.Method && m.Problem == other.Problem
 			})]
 			switch {
-			case max(mine.Regret[2], minRegret) <= max(other.Regret[2], minRegret):
+			case max(mine.Regret[afterAllTrials], minRegret) <= max(other.Regret[afterAllTrials], minRegret): // it wins or ties
 			case other.Method == "random":
 				v.LosesToRandomOn = append(v.LosesToRandomOn, other.Problem)
 			case !slices.Contains(v.LosesToRivalOn, other.Problem):

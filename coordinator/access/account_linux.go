@@ -57,7 +57,10 @@ func socketOwnerFromNetlink(local, remote netip.AddrPort) (a Account, found bool
 		return a, false
 	}
 	defer func() { _ = unix.Close(s) }() // nothing is lost
-	const size, head = 72, unix.NLMSG_HDRLEN
+
+	// The request is a struct nlmsghdr, followed by a struct inet_diag_req_v2.
+	const size = 72
+	const head = unix.NLMSG_HDRLEN
 	m := make([]byte, size)
 	binary.NativeEndian.PutUint32(m, size)
 	binary.NativeEndian.PutUint16(m[4:], unix.SOCK_DIAG_BY_FAMILY)
@@ -72,15 +75,18 @@ func socketOwnerFromNetlink(local, remote netip.AddrPort) (a Account, found bool
 	if err := unix.Sendto(s, m, 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
 		return a, false
 	}
+
+	// The reply is a struct nlmsghdr, followed by a struct inet_diag_msg of 72 bytes.
 	answer := make([]byte, 4096)
 	n, _, err := unix.Recvfrom(s, answer, 0)
 	if err != nil || n < head+72 || binary.NativeEndian.Uint16(answer[4:]) != unix.SOCK_DIAG_BY_FAMILY {
 		return a, false
 	}
 	answer = answer[head:]
-	id, inode := binary.NativeEndian.Uint32(answer[64:]), binary.NativeEndian.Uint32(answer[68:])
+	id := binary.NativeEndian.Uint32(answer[64:])                // idiag_uid
+	inode := binary.NativeEndian.Uint32(answer[68:])             // idiag_inode
 	same := binary.BigEndian.Uint16(answer[6:]) == remote.Port() // without a connection, the kernel finds who listens at the port
-	return Account{int(id), same && inode != 0}, true            // a closed socket has no inode, and is nobody's
+	return Account{ID: int(id), Known: same && inode != 0}, true // a closed socket has no inode, and is nobody's
 }
 
 // socketOwnerFromProc finds a socket in the kernel's tables.
@@ -92,7 +98,7 @@ func socketOwnerFromProc(local, remote netip.AddrPort) Account {
 		fields := strings.Fields(string(line)) // state, queues, timer, retransmissions, account, timeout, inode, …
 		if len(fields) >= 7 && fields[6] != "0" {
 			id, err := strconv.Atoi(fields[4])
-			return Account{id, err == nil}
+			return Account{ID: id, Known: err == nil}
 		}
 	}
 	return Account{}

@@ -20,7 +20,7 @@ import (
 
 // LogInBrowser grants membership to a user who opens the dashboard with a token's secret. It returns the string that the
 // browser sends from then on. Only a digest of that string is stored.
-func (a *Authority) LogInBrowser(secret, name string) (sweeps.Member, string, error) {
+func (a *Authority) LogInBrowser(secret, name string) (_ sweeps.Member, cookie string, _ error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	t, err := a.findValidToken(secret)

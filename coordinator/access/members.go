@@ -22,7 +22,7 @@ type member struct {
 }
 
 // Join makes a member of a caller with a token's secret, and returns the certificate for the caller's request.
-func (a *Authority) Join(secret, name string, request []byte) ([]byte, error) {
+func (a *Authority) Join(secret, name string, request []byte) (certificate []byte, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	csr, err := parseCertificateRequest(request)
@@ -71,7 +71,7 @@ func (a *Authority) IssueOwnerCertificate(request []byte) (certificate, authorit
 }
 
 // Renew issues a certificate for a member's new key. The old certificate stays valid until it expires.
-func (a *Authority) Renew(id string, request []byte) ([]byte, error) {
+func (a *Authority) Renew(id string, request []byte) (certificate []byte, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	csr, err := parseCertificateRequest(request)
@@ -156,7 +156,8 @@ func (a *Authority) RegisterConnection(id string, conn io.Closer) (detach func()
 	return func() {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		if delete(a.conns[id], conn); len(a.conns[id]) == 0 {
+		delete(a.conns[id], conn)
+		if len(a.conns[id]) == 0 {
 			delete(a.conns, id)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"swath/internal/fileio"
 )
 
-// recordDir are a directory with one file per record, and the same records in memory.
+// recordDir is a directory with one file per record, and the same records in memory.
 type recordDir[T any] struct {
 	dir  string
 	byID map[string]*T // by id, which is the file's name

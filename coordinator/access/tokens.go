@@ -35,7 +35,8 @@ func (a *Authority) CreateToken(t sweeps.JoinToken, life time.Duration) (sweeps.
 	_, _ = rand.Read(secret[:]) // it never fails: it ends the program itself
 	text := sweeps.EncodeBase32(secret[:])
 	sum := sha256.Sum256([]byte(text))
-	t.ID, t.UseCount = "t-"+hex.EncodeToString(sum[:4]), 0
+	t.ID = "t-" + hex.EncodeToString(sum[:4])
+	t.UseCount = 0
 	t.CreatedAt = a.now().UTC().Truncate(time.Second)
 	t.Expires = t.CreatedAt.Add(life)
 	a.mu.Lock()

@@ -22,6 +22,8 @@ type artifactService struct {
 	authorizeWorker workerAuthorizer
 }
 
+// UploadArtifacts sends the size limit, and then receives artifacts until the worker closes the stream. Each begins with a message that
+// offers the file, reports its removal, or starts its content.
 func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.UploadArtifactsRequest, pb.UploadArtifactsResponse]) error {
 	limit := &pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Limit{Limit: s.c.Files.Artifacts.MaxFileSize()}, TakesOffers: true}
 	if err := stream.Send(limit); err != nil {
@@ -59,10 +61,10 @@ func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.Upl
 	return stream.Send(&pb.UploadArtifactsResponse{Message: &pb.UploadArtifactsResponse_Recorded{Recorded: true}})
 }
 
-// answerOffer tells the worker whether to send a file. It returns the artifact if so.
+// answerOffer tells the worker whether to send a file. It returns the artifact if so, and otherwise the zero value.
 func (s *artifactService) answerOffer(
 	stream grpc.BidiStreamingServer[pb.UploadArtifactsRequest, pb.UploadArtifactsResponse], worker sweeps.WorkerID, a sweeps.Artifact, offer *pb.ArtifactOffer,
-) (sweeps.Artifact, error) {
+) (accepted sweeps.Artifact, err error) {
 	wanted, err := s.c.Files.Artifacts.HandleOffer(worker, a, files.ArtifactOffer{
 		Path: offer.GetPath(), ModTime: offer.GetModified().AsTime(), LinkOnly: offer.GetLinkOnly(),
 	})

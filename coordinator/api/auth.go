@@ -130,7 +130,8 @@ func rolesOf(r sweeps.Role) Roles {
 
 // authorizeCall returns an error if the caller may not call the method.
 func (o Options) authorizeCall(ctx context.Context, method string) error {
-	allowed, who := allowedRoles[method], callerOf(ctx)
+	allowed := allowedRoles[method]
+	who := callerOf(ctx)
 	switch {
 	case allowed&Anyone != 0:
 		return nil

@@ -20,23 +20,26 @@ import (
 // Unlisted metrics and the values of config files are slower to read than a sweep's columns, so a query gets only those that it needs.
 
 var (
+	// dottedName matches a name in an expression, such as val_loss, optimizer.lr or batch-size.
 	dottedName = lazyregexp.New(`[\pL_][\pL\pN_.]*(?:-\pL[\pL\pN_.]*)*`)
-	// stringLiteral matches a string in an expression, but not the name in params["a-b"].
+	// stringLiteral matches a string in an expression, but not the name in params["a-b"]. Group 1 captures that, so replacing with $1 keeps it.
 	stringLiteral = lazyregexp.New(`(\w\[\s*(?:"[^"]*"|'[^']*'))|"[^"]*"|'[^']*'`)
 )
 
-// queryWithExtraColumns answers a question, and adds to the sources what it needs.
+// queryWithExtraColumns runs a query, and adds columns to the sources in up to two steps. The first adds the metrics that the query
+// names, and whatever the request asks for. The second looks up the names that are still unknown in the config files.
 func (s *sweepService) queryWithExtraColumns(ctx context.Context, r *pb.QueryTrialsRequest, q results.Question, sources []results.Source, records []*sweeps.Sweep) (*results.Selection, error) {
 	extras := coordinator.Extras{AllMetrics: r.GetAllMetrics(), NamedIn: strings.Join([]string{q.Where, q.Sort, q.GroupBy, q.Agg, q.Pareto, r.GetShow()}, " ")}
 	words := dottedName().FindAllString(stringLiteral().ReplaceAllString(extras.NamedIn, "$1"), -1)
 	mayReadConfig := callerOf(ctx).Role != sweeps.RoleViewer
-	var hidden []string
+	var hidden []string // config keys that differ between the sweeps, but get no column unless they are named
 	var err error
 	if r.GetDifferentConfig() && mayReadConfig {
 		if extras.Config, hidden, err = s.c.DifferentConfigKeys(records); err != nil {
 			return nil, err
 		}
 	}
+
 	data := results.JointDataset(sources, time.Now())
 	isAskedFor := extras.AllMetrics || extras.Config != nil
 	isJoint := len(sources) > 1 // a name may be known in only some of the sweeps
@@ -54,6 +57,7 @@ func (s *sweepService) queryWithExtraColumns(ctx context.Context, r *pb.QueryTri
 			}
 		}
 	}
+
 	answer, err := selectTrials(r, q, data, isJoint)
 	if err != nil {
 		return nil, s.addUnlistedMetricsHint(err, records[len(records)-1])
@@ -126,7 +130,8 @@ func (s *sweepService) addExtraColumns(data *results.Dataset, sources []results.
 			return nil, err
 		}
 		if batches != nil {
-			sources[i].Batches, added = batches, true
+			sources[i].Batches = batches
+			added = true
 		}
 	}
 	if !added {

@@ -31,7 +31,7 @@ func (s *importService) ImportSweep(stream grpc.ClientStreamingServer[pb.ImportS
 		if first {
 			in = wire.ImportFromProto(m)
 		}
-		if n := len(in.Trials); n > 0 {
+		if n := len(in.Trials); n > 0 { // these points continue the previous message's last trial
 			in.Trials[n-1].Points = append(in.Trials[n-1].Points, wire.ConvertAll(m.GetPoints(), wire.PointFromProto)...)
 		}
 		trials, err := wire.ImportedTrialsFromProto(m.GetTrials())

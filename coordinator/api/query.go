@@ -149,7 +149,8 @@ func (s *sweepService) FindTrials(_ context.Context, r *pb.FindTrialsRequest) (*
 			return nil, err
 		}
 		p := wire.TrialToProto(t)
-		p.Run, p.Past = wire.RunToProto(t.Run), wire.ConvertAll(t.Past, wire.PastAttemptToProto)
+		p.Run = wire.RunToProto(t.Run)
+		p.Past = wire.ConvertAll(t.Past, wire.PastAttemptToProto)
 		m.Trials = append(m.Trials, p)
 	}
 	return m, nil

@@ -18,7 +18,7 @@ const (
 	cutMask = (1<<20 - 1) << 44
 )
 
-// gearHashTable has a random number for each byte.
+// gearHashTable has a random number for each byte, from SplitMix64.
 var gearHashTable = func() (table [256]uint64) {
 	x := uint64(1)
 	for i := range table {
@@ -30,7 +30,8 @@ var gearHashTable = func() (table [256]uint64) {
 	return table
 }()
 
-// chunker cuts what is written to it into chunks, and stores those missing from the directory.
+// chunker cuts what is written to it into chunks, and stores those missing from the directory. A rolling hash of the content decides
+// where a chunk ends, so an insertion changes only the chunks around it.
 type chunker struct {
 	dir            string   // of the chunks
 	digests        []string // of all chunks so far
@@ -59,7 +60,7 @@ func (c *chunker) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// flushChunk ends the chunk.
+// flushChunk ends the current chunk, and stores it unless the directory has it.
 func (c *chunker) flushChunk() error {
 	if len(c.chunk) == 0 {
 		return nil

@@ -34,7 +34,8 @@ type largeFile struct {
 	digests       []string
 }
 
-// manifest is the list of chunks of a backup.
+// manifest is the list of chunks of a backup. Its file has manifestHeader, and then one digest per line. The chunks of a large file
+// follow a line of the form `file CHUNKS SIZE MODTIME "NAME"`.
 type manifest struct {
 	digests    []string
 	largeFiles map[string]largeFile // by name
@@ -65,6 +66,7 @@ func WriteIncremental(dir string, by Writer, snapshot Snapshot, now time.Time) (
 	if err := by.Claim(dir); err != nil {
 		return w, err
 	}
+
 	names, err := manifestNames(dir)
 	if err != nil {
 		return w, err
@@ -78,14 +80,14 @@ func WriteIncremental(dir string, by Writer, snapshot Snapshot, now time.Time) (
 	builder := &manifestBuilder{chunker: c, text: bytes.NewBufferString(manifestHeader)}
 	err = snapshot(func(name string, f *os.File) error {
 		h, modified, err := writeTarHeader(out, name, f)
-		if err != nil || h.Size < minLargeFileSize {
-			if err == nil {
-				_, err = io.CopyN(out, f, h.Size)
-			}
-			w.TotalBytes += h.Size
+		w.TotalBytes += h.Size
+		if err != nil {
 			return err
 		}
-		w.TotalBytes += h.Size
+		if h.Size < minLargeFileSize {
+			_, err = io.CopyN(out, f, h.Size)
+			return err
+		}
 		return builder.addLargeFile(out, h, modified, f, before.largeFiles[h.Name])
 	})
 	if err == nil {
@@ -94,6 +96,7 @@ func WriteIncremental(dir string, by Writer, snapshot Snapshot, now time.Time) (
 	if err != nil {
 		return w, err
 	}
+
 	builder.listNewChunks()
 	w.StoredBytes = c.storedBytes
 	name := now.UTC().Format(manifestNameLayout)
@@ -127,7 +130,8 @@ func (b *manifestBuilder) addLargeFile(out *tar.Writer, h *tar.Header, modTime i
 	isUnchanged := previous.size == h.Size && previous.modTime == modTime
 	if isUnchanged {
 		c.digests = append(c.digests, previous.digests...)
-		c.discardsWrites, content = true, placeholderReader{} // the tar writer still has to count the bytes
+		c.discardsWrites = true
+		content = placeholderReader{} // the tar writer still has to count the bytes
 	}
 	if _, err := io.CopyN(out, content, h.Size); err != nil {
 		return err
@@ -168,7 +172,8 @@ func readManifest(path string) (l manifest, err error) {
 	}
 	l.largeFiles = map[string]largeFile{}
 	var current largeFile
-	name, chunksLeft := "", 0
+	name := ""
+	chunksLeft := 0
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
 		if strings.HasPrefix(line, "file ") {

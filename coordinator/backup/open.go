@@ -82,7 +82,7 @@ type chunkReader struct {
 	digests    []string
 	ends       []int64 // where each chunk ends
 	offset     int64
-	chunkIndex int // the number of the chunk in memory
+	chunkIndex int // the number of the chunk in memory; -1 for none
 	chunk      []byte
 }
 
@@ -122,7 +122,8 @@ func (r *chunkReader) Read(p []byte) (int, error) {
 		}
 		r.chunk, r.chunkIndex = chunk, i
 	}
-	n := copy(p, r.chunk[int64(len(r.chunk))-(r.ends[i]-r.offset):])
+	chunkStart := r.ends[i] - int64(len(r.chunk))
+	n := copy(p, r.chunk[r.offset-chunkStart:])
 	r.offset += int64(n)
 	return n, nil
 }

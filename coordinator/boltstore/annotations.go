@@ -52,7 +52,8 @@ func putAnnotations(tx *bbolt.Tx, list []sweeps.AnnotationChange) error {
 func (s *stateStore) Annotations(id sweeps.SweepID) (annotations map[int64]sweeps.Annotation, err error) {
 	err = s.f.view(func(tx *bbolt.Tx) error {
 		annotations = map[int64]sweeps.Annotation{}
-		bucket, number := tx.Bucket(annotationsBucket), sweepNumberOf(tx.Bucket(sweepIDsBucket), id)
+		bucket := tx.Bucket(annotationsBucket)
+		number := sweepNumberOf(tx.Bucket(sweepIDsBucket), id)
 		if bucket == nil || number == 0 {
 			return nil
 		}

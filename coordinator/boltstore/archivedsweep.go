@@ -63,6 +63,8 @@ func (s *Stores) OpenArchivedSweep(archive io.ReadSeekCloser, nameOrID string) (
 	return v, nil
 }
 
+func (v *archivedSweep) homeDir() string { return filepath.Dir(v.home.stateFile().path) }
+
 // indexArchive finds the files of the archive, without reading them.
 func (v *archivedSweep) indexArchive() error {
 	for at := int64(0); ; {
@@ -83,7 +85,7 @@ func (v *archivedSweep) indexArchive() error {
 		if at, err = v.archive.Seek(0, io.SeekCurrent); err != nil {
 			return err
 		}
-		const block = 512
+		const block = 512 // tar pads each file to whole blocks
 		at += (h.Size + block - 1) / block * block
 	}
 	if _, has := v.files[stateLayout.name]; !has {
@@ -113,7 +115,7 @@ func (v *archivedSweep) extract(name, path string) error {
 
 // openDatabase opens a copy of a database of the archive. An older one is upgraded.
 func (v *archivedSweep) openDatabase(l layout) (*boltFile, error) {
-	dir := filepath.Join(filepath.Dir(v.home.files[0].path), restoreTempDir)
+	dir := filepath.Join(v.homeDir(), restoreTempDir)
 	if err := v.extract(l.name, filepath.Join(dir, l.name)); err != nil {
 		return nil, err
 	}
@@ -135,7 +137,7 @@ func (v *archivedSweep) Close() {
 		}
 	}
 	_ = v.archive.Close()
-	_ = os.RemoveAll(filepath.Join(filepath.Dir(v.home.files[0].path), restoreTempDir)) // the next restore tries again
+	_ = os.RemoveAll(filepath.Join(v.homeDir(), restoreTempDir)) // the next restore tries again
 }
 
 // RestoreTrials implements files.SweepBackup. The sweep counts as removed until it has a record: if this process dies before, the next one frees
@@ -143,10 +145,12 @@ func (v *archivedSweep) Close() {
 func (v *archivedSweep) RestoreTrials(change func(*sweeps.Trial)) (err error) {
 	id := v.sweep.ID
 	state := v.home.State.(*stateStore)
-	home := filepath.Dir(v.home.files[0].path)
+	home := v.homeDir()
 	if err := v.checkReusedSweepsExist(state); err != nil {
 		return err
 	}
+
+	// The sweep gets a new number, which is listed only among the removed sweeps. undoSweepRemoval later makes its rows reachable.
 	var number []byte
 	err = state.update(func(tx *bbolt.Tx) error {
 		ids := tx.Bucket(sweepIDsBucket)
@@ -157,6 +161,7 @@ func (v *archivedSweep) RestoreTrials(change func(*sweeps.Trial)) (err error) {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(v.files)) {
 		if strings.HasPrefix(name, "logs/"+string(id)+"/") || strings.HasPrefix(name, artifactDir+"/"+string(id)+"/") {
 			if err := v.extract(name, filepath.Join(home, filepath.FromSlash(name))); err != nil {
@@ -165,6 +170,7 @@ func (v *archivedSweep) RestoreTrials(change func(*sweeps.Trial)) (err error) {
 		}
 	}
 	v.home.Artifacts.(*artifactStore).invalidateSize()
+
 	if v.metrics, err = v.openDatabase(metricsLayout); err == nil {
 		err = v.copySeries()
 	}
@@ -242,9 +248,9 @@ func (v *archivedSweep) copyTrials(home *stateStore, number []byte, change func(
 	return write()
 }
 
-// copySeries copies the series of the sweep, and those of what its trials used.
+// copySeries copies the series of the sweep, and those of its resource usage, whose ID begins with "SWEEP/".
 func (v *archivedSweep) copySeries() error {
-	home := v.home.files[1]
+	home := v.home.metricsFile()
 	numbers := map[string][]byte{}
 	err := v.metrics.view(func(tx *bbolt.Tx) error {
 		return tx.Bucket(sweepNumbersBucket).ForEach(func(id, number []byte) error {
@@ -296,22 +302,25 @@ func (v *archivedSweep) copySeries() error {
 // copyRenumberedRows copies the entries of a bucket whose keys begin with a number, and gives them another number. Other commits may come between its
 // own.
 func copyRenumberedRows(from *boltFile, update func(func(*bbolt.Tx) error) error, bucket, old, number []byte, check func(value []byte) error) error {
-	const bytesPerCommit = 4 << 20 // bytes in a commit
+	const bytesPerCommit = 4 << 20
+	// next is the first key of the next commit, or nil after the last one.
 	for next := old; next != nil; {
 		var keys, values [][]byte
 		err := from.view(func(tx *bbolt.Tx) error {
 			b := tx.Bucket(bucket)
-			if b == nil { // nobody has marked a trial
+			if b == nil { // the bucket of annotations is created with the first one
 				next = nil
 				return nil
 			}
-			c, size := b.Cursor(), 0
+			c := b.Cursor()
+			size := 0
 			k, v := c.Seek(next)
 			for ; bytes.HasPrefix(k, old) && size < bytesPerCommit; k, v = c.Next() {
 				if err := check(v); err != nil {
 					return newDamagedError(from.path, err)
 				}
-				keys, values = append(keys, slices.Concat(number, k[len(old):])), append(values, bytes.Clone(v))
+				keys = append(keys, slices.Concat(number, k[len(old):]))
+				values = append(values, bytes.Clone(v))
 				size += len(k) + len(v)
 			}
 			next = nil

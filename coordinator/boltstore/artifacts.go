@@ -52,7 +52,7 @@ type artifactLine struct {
 	Size    int64  `json:"size"`
 	SavedAt int64  `json:"saved"` // in milliseconds since 1970
 	Worker  string `json:"worker,omitempty"`
-	Kept    bool   `json:"kept"`
+	Kept    bool   `json:"kept"`             // the coordinator has a copy of the content
 	Linked  bool   `json:"linked,omitempty"` // the content is in the file with linkSuffix, if that exists; Kept is false
 	Deleted bool   `json:"gone,omitempty"`   // the artifact was deleted
 }
@@ -118,6 +118,8 @@ func (s *artifactStore) Link(a sweeps.Artifact, from string, modified time.Time,
 	if link, err := os.Lstat(part); err != nil || !os.SameFile(source, link) {
 		return false, nil // the file was replaced meanwhile
 	}
+
+	// A small file counts as a copy. A large one gets linkSuffix, which keeps it out of the total size and of backups.
 	a.Kept = !large
 	if a.Kept {
 		return true, s.commitArtifact(a, path, part, newArtifactLine(a))
@@ -155,7 +157,8 @@ func (s *artifactStore) Forget(a sweeps.Artifact) error {
 	return s.commitArtifact(a, path, "", line)
 }
 
-// commitArtifact moves the content of a kept artifact from part to path, removes its earlier content, and appends its line to the list.
+// commitArtifact moves the content of a kept artifact from partPath to path, removes its earlier content, and appends its line to the list.
+// partPath is empty if no content is kept, and equals path if the content was written in place.
 func (s *artifactStore) commitArtifact(a sweeps.Artifact, path, part string, line artifactLine) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -196,7 +199,8 @@ func writePartFile(path string, r io.Reader, durable bool) (part string, size in
 	if err != nil {
 		return "", 0, storageError("write", path, err)
 	}
-	if size, err = io.Copy(f, r); durable && err == nil {
+	size, err = io.Copy(f, r)
+	if durable && err == nil {
 		err = errors.Join(f.Sync(), fileio.SyncDir(filepath.Dir(path)))
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
@@ -279,7 +283,7 @@ func (s *artifactStore) readList(id sweeps.SweepID, withLinks bool) ([]sweeps.Ar
 			a.Kept = err == nil // a restored home has no links
 		}
 		if l.Deleted {
-			a.Name = ""
+			a.Name = "" // replaces the earlier line, and is dropped below
 		}
 		k := key{l.Index, l.Name}
 		if i, exists := positions[k]; exists {
@@ -331,7 +335,8 @@ func (s *artifactStore) totalSize() (int64, error) {
 			size += a.Size
 		}
 	})
-	s.isSizeKnown, s.size = err == nil, size
+	s.size = size
+	s.isSizeKnown = err == nil
 	return size, err
 }
 

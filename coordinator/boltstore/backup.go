@@ -29,8 +29,8 @@ const upDir = "up"
 // use. It first copies the two databases on the home's own disk, so that a slow add does not block commits. state.db comes
 // last, so that a backup that was cut short lacks it.
 func (s *Stores) Snapshot(add func(name string, f *os.File) error) error {
-	state, metrics := s.files[0], s.files[1]
-	var copies [2]*os.File
+	state, metrics := s.stateFile(), s.metricsFile()
+	var copies [2]*os.File // of state.db and metrics.db
 	defer func() {
 		for _, f := range copies {
 			if f != nil {
@@ -51,6 +51,7 @@ func (s *Stores) Snapshot(add func(name string, f *os.File) error) error {
 	if err != nil {
 		return err
 	}
+
 	home := filepath.Dir(state.path)
 	// Checkpoints come first, because the coordinator deletes old ones when later ones replace them.
 	if err := backUpDir(add, home, "checkpoints", func(path string) bool { return digestPattern.MatchString(filepath.Base(path)) }); err != nil {
@@ -121,7 +122,7 @@ func copyToTempFile(tx *bbolt.Tx) (*os.File, error) {
 }
 
 // attemptCounts has the number of attempts of each trial in the snapshot, by the directory of its logs. Logs of later
-// attemptCounts are left out, because the restored coordinator gives their numbers again.
+// attempts are left out, because the restored coordinator gives their numbers again.
 type attemptCounts map[string]int
 
 func (a attemptCounts) load(tx *bbolt.Tx) error {
@@ -139,6 +140,7 @@ func (a attemptCounts) load(tx *bbolt.Tx) error {
 }
 
 // includesLog reports whether a log belongs to an attempt in the snapshot.
+// Its path is logs/SWEEP/INDEX/ATTEMPT/STREAM.
 func (a attemptCounts) includesLog(path string) bool {
 	dir := filepath.Dir(path)
 	if filepath.Base(path) == shortenedMarker {

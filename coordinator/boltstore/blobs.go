@@ -214,10 +214,10 @@ func (c *blobStore) List() (map[string]int64, error) {
 		}
 		name, part := strings.CutSuffix(e.Name(), partSuffix)
 		switch {
-		case !digestPattern.MatchString(name):
+		case !digestPattern.MatchString(name): // not a blob, such as the directory of references
 		case !part:
 			sizes[name] = info.Size()
-		case !c.readOnly && time.Since(info.ModTime()) > 24*time.Hour:
+		case !c.readOnly && time.Since(info.ModTime()) > 24*time.Hour: // an abandoned upload
 			_ = os.Remove(filepath.Join(c.root, e.Name())) // if this fails, a later List tries again
 		}
 	}

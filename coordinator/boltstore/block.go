@@ -31,7 +31,7 @@ import (
 // millisecond, rounded down.
 const (
 	blockVersion   = 1
-	partialVersion = 2 // of blocks with such points
+	partialVersion = 2 // of blocks with a point that is not kindPlain
 	epochVersion   = 3
 	// maxBlockPoints is how many points a block may have; a decoder refuses more.
 	maxBlockPoints = 4096
@@ -41,7 +41,15 @@ const (
 	byBits = 64
 )
 
-// point is a measurement as a block holds it.
+// The values in the column that version 2 adds.
+const (
+	kindPlain   = 0
+	kindPartial = 1
+	kindResult  = 2
+	kindRewound = 3
+)
+
+// point is a measurement as a block holds it. [sweeps.Point] describes the fields.
 type point struct {
 	step      int64
 	ms        int64
@@ -72,7 +80,7 @@ func (p point) toSweepsPoint(metric string) sweeps.Point {
 type blockEncoder struct {
 	intEncoder
 	ints       []int64
-	best, next []byte
+	best, next []byte // the shortest encoding of the values so far, and the one that is tried
 }
 
 // append encodes up to maxBlockPoints points.
@@ -102,15 +110,15 @@ func (e *blockEncoder) append(b []byte, points []point) []byte {
 	}
 	e.ints = e.ints[:0]
 	for _, p := range points {
-		n := int64(0)
+		kind := int64(kindPlain)
 		if p.partial {
-			n = 1
+			kind = kindPartial
 		} else if p.isResult {
-			n = 2
+			kind = kindResult
 		} else if p.rewound {
-			n = 3
+			kind = kindRewound
 		}
-		e.ints = append(e.ints, n)
+		e.ints = append(e.ints, kind)
 	}
 	b = e.intEncoder.append(b, e.ints)
 	if version == partialVersion {
@@ -185,8 +193,8 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 	}
 	count := int(n)
 	ints := make([]int64, 0, 3*count)
-	ints = d.readInts(ints, count)
-	ints = d.readInts(ints, count)
+	ints = d.readInts(ints, count) // steps
+	ints = d.readInts(ints, count) // times
 	if d.err != nil || len(ints) != 2*count {
 		return nil, errCorrupt
 	}
@@ -204,10 +212,10 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 		if len(kinds) != count {
 			return nil, errCorrupt
 		}
-		for i, n := range kinds {
-			block[i].partial = n != 0 && n != 2 && n != 3
-			block[i].isResult = n == 2
-			block[i].rewound = n == 3
+		for i, kind := range kinds {
+			block[i].partial = kind != kindPlain && kind != kindResult && kind != kindRewound
+			block[i].isResult = kind == kindResult
+			block[i].rewound = kind == kindRewound
 		}
 	}
 	if version >= epochVersion {
@@ -231,7 +239,7 @@ func decodeBlock(points []point, b []byte) ([]point, error) {
 
 // readValues reads what appendValues wrote into the values of a block's points, and reports whether it is intact. scratch is an
 // empty slice whose memory it may use.
-func (d *decoder) readValues(block []point, scratch []int64) bool {
+func (d *decoder) readValues(block []point, scratch []int64) (intact bool) {
 	encoding := d.byte()
 	exceptions := d.uvarint()
 	n := uint64(len(block))
@@ -254,7 +262,8 @@ func (d *decoder) readValues(block []point, scratch []int64) bool {
 	}
 	for i := range block {
 		if !isException[i] {
-			block[i].value, values = decodeValue(values[0], encoding), values[1:]
+			block[i].value = decodeValue(values[0], encoding)
+			values = values[1:]
 		}
 	}
 	return true

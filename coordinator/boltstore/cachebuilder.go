@@ -68,7 +68,7 @@ func (p *cacheBuilder) updateAndSignal(change func()) {
 }
 
 // waitUntilIdleAnd blocks until no query is running and condition returns true. It returns false if the goroutine is to end.
-func (p *cacheBuilder) waitUntilIdleAnd(condition func() bool) bool {
+func (p *cacheBuilder) waitUntilIdleAnd(condition func() bool) (keepRunning bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for !p.stopped && (p.activeQueries > 0 || !condition()) {
@@ -77,7 +77,7 @@ func (p *cacheBuilder) waitUntilIdleAnd(condition func() bool) bool {
 	return !p.stopped
 }
 
-// buildDueBatches makes the batches that are due. Errors are dropped here: the next question hits them again and reports them.
+// buildDueBatches makes the batches that are due. Errors are dropped here: the next query hits them again and reports them.
 func (p *cacheBuilder) buildDueBatches() {
 	p.updateAndSignal(func() { p.due = false })
 	s := p.store
@@ -114,14 +114,14 @@ func (p *cacheBuilder) buildDueBatches() {
 	}
 }
 
-// cacheIfEnded makes a batch of a part whose trials have all ended, unless a question made it meanwhile. The last part still grows.
+// cacheIfEnded makes a batch of a range whose trials have all ended, unless a query made it meanwhile. The last range still grows.
 func (s *batchScanner) cacheIfEnded(p *trialRange) {
 	if !p.isLast && !s.store.columns.coversRow(rowID{p.sweepNumber, p.from}) && !s.store.hasLiveTrial(*p) {
 		_, _ = s.readBatches(p)
 	}
 }
 
-// hasLiveTrial reports whether a trial of the part has not ended.
+// hasLiveTrial reports whether a trial of the range has not ended.
 func (s *stateStore) hasLiveTrial(p trialRange) (found bool) {
 	_ = s.f.view(func(tx *bbolt.Tx) error {
 		k, _ := tx.Bucket(liveBucket).Cursor().Seek(rowKey(p.sweepNumber, p.from))

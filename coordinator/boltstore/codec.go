@@ -37,7 +37,7 @@ func appendTime(b []byte, t time.Time) []byte {
 }
 
 // cursor is the unread part of what the append functions wrote. Each method returns a value and the part behind it. After malformed input
-// all values are zero and the cursor is nil. A cursor is faster than a decoder, which matters to questions that read a million records.
+// all values are zero and the cursor is nil. A cursor is faster than a decoder, which matters to queries that read a million records.
 type cursor []byte
 
 func (c cursor) uvarint() (uint64, cursor) {

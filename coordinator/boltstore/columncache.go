@@ -55,9 +55,9 @@ type columnCache struct {
 	identity       string
 	path           string // final path; file may still have another name
 	file           *os.File
-	end            int64
-	readOnly       bool // an existing file must not change: other readers may use it
-	written        bool // this process appended entries
+	end            int64 // where the next entry is written
+	readOnly       bool  // an existing file must not change: other readers may use it
+	written        bool  // this process appended entries
 	sweeps         map[uint32][]cachedBatch
 	lastChange     uint64         // the latest transaction that changed ended trials
 	changesBySweep map[uint32]int // how many rows were added or changed, by sweep
@@ -71,7 +71,7 @@ type columnCache struct {
 	activeScans   int
 }
 
-// openColumnCache opens the cache of a home. If the file cannot be written, nothing is cached: every question reads the records.
+// openColumnCache opens the cache of a home. If the file cannot be written, nothing is cached: every query reads the records.
 func openColumnCache(dir string, state *boltFile, identity string, opts Options) *columnCache {
 	c := &columnCache{
 		state: state, identity: identity, path: filepath.Join(dir, columnsName), readOnly: opts.ReadOnly,
@@ -82,7 +82,7 @@ func openColumnCache(dir string, state *boltFile, identity string, opts Options)
 	}
 	last, stamped, lastChange, err := c.readTransactionStamp()
 	if err != nil {
-		return c // the next question hits the error again and reports it
+		return c // the next query hits the error again and reports it
 	}
 	c.lastChange = lastChange
 	mode := os.O_RDWR
@@ -148,7 +148,7 @@ func (c *columnCache) stampTransaction(tx *bbolt.Tx) error {
 	return tx.Bucket(metaBucket).Put(columnsKey, b)
 }
 
-// loadIndex reads the index of the file's batches. It fails if the file does not match the current records. last and stamped are
+// loadIndex reads the index of the file's batches. It fails if the file does not match the current records. lastTx and stampedTx are
 // results of readTransactionStamp.
 func (c *columnCache) loadIndex(last, stamped uint64) (err error) {
 	var (
@@ -177,6 +177,9 @@ func (c *columnCache) loadIndex(last, stamped uint64) (err error) {
 	if err != nil {
 		return err
 	}
+
+	// The file is current if it was closed after the last transaction. After a crash, the last transaction must be stamped, and the
+	// file must have the latest change.
 	closed := (lastEntry.kind == entryClosed || lastEntry.kind == entrySynced) && lastEntry.tx == last
 	isCurrent := closed || (stamped == last && complete)
 	if !isCurrent || newest > last {
@@ -245,7 +248,7 @@ func (c *columnCache) openBatch(k cachedBatch) (*columns.Batch, error) {
 
 // beginScan must be called before a scan reads records for a batch, and endScan afterwards. Its result is for saveBatch,
 // which uses it to find rows that changed during the scan.
-func (c *columnCache) beginScan() int {
+func (c *columnCache) beginScan() (firstUnseenChange int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.activeScans++
@@ -318,7 +321,7 @@ func (c *columnCache) dropBatches(number uint32, from, to int64) {
 }
 
 // indexBatch adds a batch in order of index, unless another batch covers some of its indices.
-func (c *columnCache) indexBatch(k cachedBatch) bool {
+func (c *columnCache) indexBatch(k cachedBatch) (added bool) {
 	list := c.sweeps[k.sweepNumber]
 	i := len(list)
 	for i > 0 && list[i-1].from >= k.from {
@@ -334,7 +337,7 @@ func (c *columnCache) indexBatch(k cachedBatch) bool {
 }
 
 // findBatch returns the position of the batch that covers a row; -1 if there is none.
-func (c *columnCache) findBatch(r rowID) int {
+func (c *columnCache) findBatch(r rowID) (position int) {
 	list := c.sweeps[r.sweepNumber]
 	if len(list) == 0 || r.index >= list[len(list)-1].to {
 		return -1
@@ -352,9 +355,10 @@ func (c *columnCache) findBatch(r rowID) int {
 }
 
 // saveBatch appends a batch to the file and returns the batch, backed by the file. It is returned but not kept if its rows
-// changed since the scan began, or if writing fails. began is the result of beginScan. tx is the transaction that the rows
+// changed since the scan began, or if writing fails. firstUnseenChange is the result of beginScan. tx is the transaction that the rows
 // were read in. The caller may reuse encoded.
 func (c *columnCache) saveBatch(k cachedBatch, encoded []byte, began int, tx uint64) (*columns.Batch, error) {
+	// A void entry reserves the space, so that the batch can be written without the lock. It becomes valid in the last step.
 	e := columnEntry{kind: entryVoid, sweepNumber: k.sweepNumber, from: k.from, to: k.to, tx: tx, size: int64(len(encoded)), checksum: checksumBytes(encoded)}
 	c.mu.Lock()
 	entry, ok := c.appendEntry(e)

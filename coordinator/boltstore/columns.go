@@ -15,11 +15,11 @@ import (
 	"swath/sweeps/columns"
 )
 
-// Questions about trials read columns, not records. Columns are made from the records of ended
-// trials, in batches: in the background (cachebuilder.go), for a question, or when the home is closed.
+// Queries about trials read columns, not records. Columns are made from the records of ended
+// trials, in batches: in the background (cachebuilder.go), for a query, or when the home is closed.
 // Batches are kept in a file of their own (columncache.go). So commits write no columns, and homes of
 // earlier versions are answered as fast as new ones. Trials outside full batches, such as running
-// ones, are read from their records for each question.
+// ones, are read from their records for each query.
 
 const (
 	// batchRows is about how many trials a batch has; the limit is twice as many. A column of a batch
@@ -39,7 +39,7 @@ func (s *stateStore) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef
 	if err != nil {
 		return nil, err
 	}
-	// Parts without a batch in memory are read in parallel, by one goroutine per CPU.
+	// Ranges without a batch in memory are read in parallel, by one goroutine per CPU.
 	var (
 		wait sync.WaitGroup
 		next = make(chan *trialRange)
@@ -76,8 +76,8 @@ func (s *stateStore) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef
 type trialRange struct {
 	sweepNumber uint32
 	from, to    int64        // the range of indices, without to
-	isLast      bool         // the last part of the sweep: new rows may follow
-	cachedBatch *cachedBatch // the part's batch in the file; nil if there is none
+	isLast      bool         // the last range of the sweep: new rows may follow
+	cachedBatch *cachedBatch // the range's batch in the file; nil if there is none
 	batches     []*columns.Batch
 	err         error
 }
@@ -164,7 +164,7 @@ type runningTrial struct {
 	ref sweeps.AttemptRef
 }
 
-// readBatches returns the batches of a part. The slice is not nil, even if it is empty.
+// readBatches returns the batches of a range. The slice is not nil, even if it is empty.
 func (s *batchScanner) readBatches(p *trialRange) ([]*columns.Batch, error) {
 	if p.cachedBatch != nil {
 		if b, err := s.store.columns.openBatch(*p.cachedBatch); err == nil {
@@ -212,15 +212,19 @@ func (s *batchScanner) readBatches(p *trialRange) ([]*columns.Batch, error) {
 // fillBatch adds rows to the builder. It returns where the next batch begins, and whether all trials in
 // this one have ended.
 func (s *batchScanner) fillBatch(number uint32, from, to int64) (next int64, allEnded bool, err error) {
-	allEnded, s.runningTrials = true, s.runningTrials[:0]
+	allEnded = true
+	s.runningTrials = s.runningTrials[:0]
+	// Each transaction reads up to scanRows records, and leaves from at the first unread index.
 	for more := true; more; {
 		err := s.store.f.view(func(tx *bbolt.Tx) error {
 			s.tx = uint64(tx.ID())
-			first, n := rowKey(number, from), 0
+			first := rowKey(number, from)
+			n := 0
 			c := tx.Bucket(trialsBucket).Cursor()
 			for k, v := c.Seek(first); ; k, v = c.Next() {
 				if len(k) != rowKeySize || !bytes.HasPrefix(k, first[:numberSize]) || rowIndex(k) >= to {
-					from, more = to, false
+					from = to
+					more = false
 					return nil
 				}
 				more = s.builder.Rows() < 2*s.store.columns.batchRows
@@ -306,6 +310,8 @@ func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, 
 	if c == nil {
 		return errCorrupt
 	}
+
+	// The fields that later versions added; see trialVersion.
 	d := &decoder{b: c}
 	checkpoints := 0
 	if version >= 2 {
@@ -315,8 +321,8 @@ func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, 
 			skipCheckpoint(d)
 		}
 	}
-	var reused []byte
-	if version >= 3 && d.bool() {
+	var reused []byte             // as "SWEEP/INDEX#ATTEMPT"
+	if version >= 3 && d.bool() { // ReusedFrom is present
 		latest.Sweep = sweeps.SweepID(d.string())
 		latest.Index = d.varint()
 		latest.Attempt = int(d.varint())
@@ -349,7 +355,7 @@ func (s *batchScanner) addTrialRecord(tx *bbolt.Tx, number uint32, index int64, 
 		for range d.elementCount() {
 			skipPastAttempt(d)
 		}
-		if version == 5 || d.bool() {
+		if version == 5 || d.bool() { // Lineage is present
 			d.varint() // Lineage.First
 			if parent := d.varint(); parent != index {
 				b.SetParent(parent)

@@ -107,6 +107,8 @@ func putSweep(tx *bbolt.Tx, sw *sweeps.Sweep) error {
 			return err
 		}
 	}
+
+	hasNewName := isNew
 	if !isNew {
 		// A sweep that was renamed gives its old name back.
 		old, err := decodeSweep(records.Get(key), nil)
@@ -118,9 +120,9 @@ func putSweep(tx *bbolt.Tx, sw *sweeps.Sweep) error {
 				return err
 			}
 		}
-		isNew = old.Name != sw.Name
+		hasNewName = old.Name != sw.Name
 	}
-	if isNew {
+	if hasNewName {
 		if err := names.Put(nameKey(sw.Name), key); err != nil {
 			return err
 		}
@@ -145,7 +147,7 @@ func nameKey(name string) []byte { return append([]byte{'='}, name...) }
 type encodedTrial struct {
 	key            sweeps.TrialKey
 	record         []byte
-	live           bool
+	live           bool // pending or running
 	hasCheckpoints bool
 	reusedFrom     sweeps.SweepID       // the sweep whose result it reuses; empty for none
 	runs           []*sweeps.Provenance // what its attempts ran
@@ -200,7 +202,7 @@ func putTrials(tx *bbolt.Tx, rows []encodedTrial) (changed []rowID, err error) {
 		if err != nil {
 			return nil, err
 		}
-		var oldID []byte
+		var oldID []byte // nil unless the row stays in trialIDs
 		wasLive := false
 		if old := trials.Get(key); old != nil {
 			var state []byte
@@ -260,7 +262,7 @@ func putTrials(tx *bbolt.Tx, rows []encodedTrial) (changed []rowID, err error) {
 	return changed, nil
 }
 
-// replaceTrialMetrics replaces metrics in the records of trials.
+// replaceTrialMetrics rewrites the records of trials, and appends those that changed to changed.
 func (s *stateStore) replaceTrialMetrics(tx *bbolt.Tx, list []dispatch.TrialUpdate, changed *[]rowID) error {
 	trials := tx.Bucket(trialsBucket)
 	for _, m := range list {

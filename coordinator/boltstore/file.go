@@ -33,7 +33,7 @@ func openFile(dir string, l layout, opts Options) (*boltFile, error) {
 	path := filepath.Join(dir, l.name)
 	_, err := os.Stat(path)
 	switch {
-	case err == nil:
+	case err == nil: // it exists
 	case errors.Is(err, fs.ErrNotExist) && opts.ReadOnly:
 		return nil, emptyHomeError(dir)
 	case errors.Is(err, fs.ErrNotExist):
@@ -155,6 +155,7 @@ func openBolt(path string, opts Options) (f *boltFile, err error) {
 // its lock. The open file is then the old one, which has no name any more.
 var errReplaced = errors.New("the file was replaced while it was being opened")
 
+// sameFile reports whether path still names the open file. If that cannot be determined, it assumes so.
 func sameFile(handle *os.File, path string) bool {
 	a, errA := handle.Stat()
 	b, errB := os.Stat(path)

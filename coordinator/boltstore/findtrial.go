@@ -49,7 +49,7 @@ type trialIDEntry struct {
 	index  int64
 }
 
-// trialFinder reads the rows of hits, within one transaction.
+// trialFinder reads the rows of trial IDs, within one transaction.
 type trialFinder struct {
 	store  *stateStore
 	tx     *bbolt.Tx

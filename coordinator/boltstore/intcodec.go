@@ -24,7 +24,7 @@ const (
 
 // intEncoder encodes integers; it keeps its scratch space.
 type intEncoder struct {
-	flat, diff []uint64
+	flat, diff []uint64 // the residuals of the two predictions
 	sample     []int64
 }
 
@@ -75,7 +75,7 @@ func (c *intEncoder) sampleMedian(n int, at func(i int) int64) int64 {
 	return c.sample[len(c.sample)/2]
 }
 
-// readInts appends n integers, as column.append wrote them, to v.
+// readInts appends n integers, as intEncoder.append wrote them, to v.
 func (d *decoder) readInts(v []int64, n int) []int64 {
 	if n == 0 {
 		return v
@@ -252,7 +252,8 @@ func (r *bitReader) read(n uint) uint64 {
 		return high<<32 | r.read(32)
 	}
 	if r.n < n {
-		if r.refill(); r.n < n {
+		r.refill()
+		if r.n < n {
 			r.truncated = true
 			return 0
 		}
@@ -268,7 +269,8 @@ func (r *bitReader) golomb(k uint) uint64 {
 	zeros := uint(0)
 	for {
 		if r.n == 0 {
-			if r.refill(); r.n == 0 {
+			r.refill()
+			if r.n == 0 {
 				r.truncated = true
 				return 0
 			}

@@ -19,7 +19,7 @@ func acquireLease(dir string, opts Options) (lease *fileio.DirLease, err error) 
 	if opts.ReadOnly || opts.LockTimeout < defaultLockTimeout {
 		err = fileio.CheckNotHeld(dir)
 	}
-	held := (*fileio.HeldError)(nil)
+	var held *fileio.HeldError
 	for began := time.Now(); err == nil && lease == nil && !opts.ReadOnly; {
 		lease, err = fileio.AcquireLease(dir, opts.OnWait)
 		if errors.As(err, &held) && time.Since(began) < opts.LockTimeout { // a command may change the home for a moment
@@ -36,6 +36,8 @@ func acquireLease(dir string, opts Options) (lease *fileio.DirLease, err error) 
 	if lease == nil || !lease.Forced {
 		return lease, nil
 	}
+
+	// The lease was taken from a process that may still have the files open.
 	for _, name := range []string{stateLayout.name, metricsLayout.name} {
 		if err := replaceWithCopy(filepath.Join(dir, name)); err != nil {
 			lease.Release()

@@ -20,7 +20,7 @@ type savedLedger struct {
 	Inode uint64 `json:"inode"`
 }
 
-// Ledger implements files.ReferenceStore.
+// Ledger implements files.ReferenceStore. The ledger is empty if it is unreadable, or if this home is a copy of the one that saved it.
 func (r *referenceStore) Ledger() sharedstore.Ledger {
 	var saved savedLedger
 	inode, err := fileio.Inode(r.files.root)

@@ -78,6 +78,7 @@ func (l *logStore) Append(ref sweeps.AttemptRef, stream string, offset int64, da
 	defer l.lock(path)()
 	f, size, err := openLog(path, false)
 	if err == nil && f == nil {
+		// The stream has no file of its own. It gets one, with all its text, if it outgrows the shared file.
 		var all []byte
 		err = l.withShortLogFile(ref, func(g *shortLogFile) (err error) {
 			next, all, err = g.append(streamKey{ref.Index, ref.Attempt, stream}, offset, data)
@@ -97,6 +98,7 @@ func (l *logStore) Append(ref sweeps.AttemptRef, stream string, offset int64, da
 			err = storageError("write", path, e)
 		}
 	}()
+	// Data that would leave a gap, or is already stored, is ignored. The size tells the sender where to continue.
 	if offset < 0 || offset > size || offset+int64(len(data)) <= size {
 		return size, nil
 	}

@@ -135,7 +135,9 @@ func selectNewPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work m
 		if b.First == curves.AfterRecorded {
 			b.First = a.next
 		}
-		if end := b.First + int64(len(b.Points)); b.First >= 0 && b.First <= a.next && end > a.next {
+		end := b.First + int64(len(b.Points))
+		isContiguous := b.First >= 0 && b.First <= a.next
+		if isContiguous && end > a.next {
 			a.points = append(a.points, b.Points[a.next-b.First:]...)
 			a.next = end
 			work[key] = a
@@ -157,6 +159,8 @@ func (s *metricStore) writePoints(tx *bbolt.Tx, e *blockEncoder, a *pendingPoint
 	if err != nil {
 		return err
 	}
+
+	// Group the points by series. A point with Anew discards all earlier points of its series.
 	byName := make(map[string]*seriesUpdate, len(known))
 	for i := range known {
 		byName[known[i].name] = &seriesUpdate{numberedSeries: known[i]}
@@ -184,6 +188,7 @@ func (s *metricStore) writePoints(tx *bbolt.Tx, e *blockEncoder, a *pendingPoint
 		add.points = append(add.points, toBlockPoint(p))
 		add.summary = add.summary.Add(p)
 	}
+
 	slices.SortFunc(changed, func(x, y *seriesUpdate) int { return cmp.Compare(x.number, y.number) })
 	for _, add := range changed {
 		key := seriesKey(a.key, add.number)
@@ -211,8 +216,9 @@ func (s *metricStore) writePoints(tx *bbolt.Tx, e *blockEncoder, a *pendingPoint
 // inheritEarlierPoints begins a series with the points of its metric that an earlier attempt recorded below a step. A trainer that
 // resumes from a directory of its own reports only new points.
 func (s *metricStore) inheritEarlierPoints(tx *bbolt.Tx, attempt string, add *seriesUpdate, step int64) error {
-	trial, n := attempt[:rowKeySize], binary.BigEndian.Uint32([]byte(attempt[rowKeySize:]))
-	for n--; int32(n) > 0; n-- {
+	trial := attempt[:rowKeySize]
+	n := binary.BigEndian.Uint32([]byte(attempt[rowKeySize:]))
+	for n--; int32(n) > 0; n-- { // the earlier attempts, latest first
 		before := string(binary.BigEndian.AppendUint32([]byte(trial), n))
 		list, err := s.seriesOf(tx, before)
 		if err != nil {
@@ -368,7 +374,7 @@ func (s *metricStore) readSeries(ref sweeps.AttemptRef, name string, number uint
 			if err != nil {
 				return newDamagedError(s.f.path, fmt.Sprintf("series %x: %v", key, err))
 			}
-			done = next >= r.fullBlocks // r.full is below next if the series was begun anew meanwhile
+			done = next >= r.fullBlocks // r.fullBlocks is below next if the series was begun anew meanwhile
 			next += uint32(len(blocks))
 			return nil
 		})

@@ -38,7 +38,7 @@ type Options struct {
 // defaultLockTimeout is how long to wait for a file that is in use.
 const defaultLockTimeout = 300 * time.Millisecond
 
-// Stores are the three stores of one home.
+// Stores are the stores of one home.
 type Stores struct {
 	State   coordinator.Store
 	Metrics coordinator.MetricStore
@@ -54,12 +54,15 @@ type Stores struct {
 	RestoredAt int64
 
 	lease        *fileio.DirLease // nil if the home is opened read-only
-	files        []*boltFile
+	files        []*boltFile      // state.db, then metrics.db
 	columns      *columnCache
 	cacheBuilder *cacheBuilder
 	blobs        *blobStore
 	writes       []*lastWrite
 }
+
+func (s *Stores) stateFile() *boltFile   { return s.files[0] }
+func (s *Stores) metricsFile() *boltFile { return s.files[1] }
 
 // Open opens the stores in a home directory, and creates the directory if necessary. Errors wrap
 // sweeps.ErrConflict if another process has the home open, and sweeps.ErrNotFound if the home is
@@ -89,29 +92,33 @@ func Open(dir string, opts Options) (*Stores, error) {
 		f.lease = lease
 		s.files = append(s.files, f)
 	}
-	id, err := s.files[0].loadOrCreateHomeID(opts.ReadOnly)
+
+	id, err := s.stateFile().loadOrCreateHomeID(opts.ReadOnly)
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	s.Identity = id
-	if s.RestoredAt, err = s.files[0].lastRestoreTime(); err != nil {
+	if s.RestoredAt, err = s.stateFile().lastRestoreTime(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 	resident := &residentLimiter{files: s.files, limit: maxResident}
 	for _, f := range s.files {
 		f.residentLimiter = resident
 	}
-	s.Metrics = &metricStore{s.files[1]}
-	s.columns = openColumnCache(dir, s.files[0], id, opts)
-	state := &stateStore{f: s.files[0], columns: s.columns}
+
+	s.Metrics = &metricStore{s.metricsFile()}
+	s.columns = openColumnCache(dir, s.stateFile(), id, opts)
+	state := &stateStore{f: s.stateFile(), columns: s.columns}
 	state.runs.MaxEntries = 4096
 	s.cacheBuilder = newCacheBuilder(state, s.Metrics.Summaries)
 	state.cacheBuilder = s.cacheBuilder
 	s.State = state
+
 	logs := newLogStore(filepath.Join(dir, "logs"), opts.ReadOnly, lease)
 	s.blobs = &blobStore{root: filepath.Join(dir, "checkpoints"), readOnly: opts.ReadOnly}
-	s.Logs, s.Blobs = logs, s.blobs
-	s.writes = []*lastWrite{&s.files[0].lastWrite, &s.files[1].lastWrite, &logs.lastWrite, &s.blobs.lastWrite}
+	s.Logs = logs
+	s.Blobs = s.blobs
+	s.writes = []*lastWrite{&s.stateFile().lastWrite, &s.metricsFile().lastWrite, &logs.lastWrite, &s.blobs.lastWrite}
 	s.References = newReferenceStore(dir, opts.ReadOnly)
 	s.Artifacts = &artifactStore{root: filepath.Join(dir, artifactDir), readOnly: opts.ReadOnly}
 	if !opts.ReadOnly {
@@ -123,7 +130,7 @@ func Open(dir string, opts Options) (*Stores, error) {
 // Close releases the home; everything committed is on disk. It may be called again.
 func (s *Stores) Close() error {
 	var errs []error
-	if s.cacheBuilder != nil {
+	if s.cacheBuilder != nil { // nil if Open failed
 		s.cacheBuilder.stop()
 		s.cacheBuilder.cacheChangedSweeps()
 		s.columns.close()

@@ -57,7 +57,8 @@ func decodeSeries(b []byte) (*series, error) {
 	if d.err != nil || full > 1<<32-1 {
 		return nil, errCorrupt
 	}
-	s.fullBlocks, s.tail = uint32(full), d.b
+	s.fullBlocks = uint32(full)
+	s.tail = d.b
 	return s, nil
 }
 
@@ -104,7 +105,8 @@ func (s *series) addPoints(e *blockEncoder, points []point, seal func(number uin
 	if err != nil {
 		return err
 	}
-	total, last := len(points), 0
+	total := len(points)
+	last := 0
 	for _, b := range blocks {
 		if last, err = blockPointCount(b); err != nil {
 			return err

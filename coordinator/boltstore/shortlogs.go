@@ -41,7 +41,7 @@ type streamKey struct {
 // shortLog says where the output of a stream is.
 type shortLog struct {
 	size       int64
-	lastAppend time.Time // of the last append
+	lastAppend time.Time
 	parts      []logPart
 }
 
@@ -54,7 +54,7 @@ type logPart struct {
 // shortLogFile is a file with short output.
 type shortLogFile struct {
 	path  string
-	users int // guarded by groups.mu
+	users int // guarded by shortLogCache.mu
 
 	mu      sync.Mutex
 	loaded  bool
@@ -128,7 +128,8 @@ func (g *shortLogFile) load(readOnly bool) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return storageError("read", g.path, err)
 	}
-	g.size, g.streams = 0, map[streamKey]shortLog{}
+	g.size = 0
+	g.streams = map[streamKey]shortLog{}
 	for rest := content; ; {
 		key, at, text, next := parseShortLogRecord(rest)
 		if next == nil {

@@ -51,7 +51,8 @@ func putSourceText(tx *bbolt.Tx, id sweeps.SweepID, text sweeps.SourceText) erro
 	if err := deleteSourceText(tx, name); err != nil {
 		return err
 	}
-	record, texts := sourceTextRecord{SourceText: text}, tx.Bucket(textsBucket)
+	record := sourceTextRecord{SourceText: text}
+	texts := tx.Bucket(textsBucket)
 	for _, f := range text.Files {
 		key := sha256.Sum256([]byte(f.Text))
 		record.Keys = append(record.Keys, key[:])
@@ -150,7 +151,7 @@ func (v *archivedSweep) copySourceText(home *stateStore) error {
 	return nil
 }
 
-// eraseFreePages overwrites deleted records, which would otherwise stay in the file and in its backups. A page that a reader may still see found
+// eraseFreePages overwrites deleted records, which would otherwise stay in the file and in its backups. A page that a reader may still see is
 // listed as free too, so it waits briefly for a moment without readers. Those that begin during a write transaction see no free page.
 func (f *boltFile) eraseFreePages() {
 	for range 100 {

@@ -26,7 +26,7 @@ type Message struct {
 
 // Channel delivers messages: a URL or a shell command.
 type Channel struct {
-	service string // of the service behind the URL; empty for a command
+	service string // the service behind the URL; empty for a command
 	target  string
 }
 
@@ -60,7 +60,7 @@ func ParseChannel(target string) (Channel, error) {
 	switch kind {
 	case "":
 		kind = detectService(u.Hostname())
-	case slack, discord, teams, ntfy:
+	case slack, discord, teams, ntfy: // as the prefix says
 	default:
 		return Channel{}, fmt.Errorf("unknown service %q before the URL: expected %s, %s, %s or %s", kind, slack, discord, teams, ntfy)
 	}

@@ -26,7 +26,7 @@ type Notifier struct {
 	stopWatching  context.CancelFunc // cancels the watches of sweeps
 	sweeps        sync.WaitGroup     // a goroutine for each watched sweep
 	mu            sync.Mutex
-	watchedSweeps map[sweeps.SweepID]bool      // the watched sweeps
+	watchedSweeps map[sweeps.SweepID]bool
 	notifiedEnds  map[sweeps.SweepID]time.Time // the end times that were already notified
 
 	sendCtx     context.Context // done when deliveries must no longer be retried
@@ -72,7 +72,8 @@ func (n *Notifier) Close() {
 
 // watchSweep sends the notifications of a sweep until the sweep ends. before is the sweep's record when the Notifier first saw it.
 func (n *Notifier) watchSweep(ctx context.Context, before *sweeps.Sweep) {
-	last, best := before, bestTrial{checkedAt: time.Now(), trial: -1}
+	last := before
+	best := bestTrial{checkedAt: time.Now(), trial: -1}
 	for {
 		err := n.coordinator.Watch(ctx, string(before.ID), func(p *sweeps.Progress) error {
 			n.notifyChanges(last, p.Sweep)
@@ -126,7 +127,7 @@ func (n *Notifier) notifyChanges(before, now *sweeps.Sweep) {
 }
 
 // checkAndMarkEndNotified reports whether the sweep's end was already notified, and records that it now is.
-func (n *Notifier) checkAndMarkEndNotified(sw *sweeps.Sweep) bool {
+func (n *Notifier) checkAndMarkEndNotified(sw *sweeps.Sweep) (wasNotified bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	known := n.notifiedEnds[sw.ID].Equal(sw.Ended)
@@ -135,7 +136,7 @@ func (n *Notifier) checkAndMarkEndNotified(sw *sweeps.Sweep) bool {
 }
 
 // newBestInterval is the minimum time between notifications of a new best trial. Early in a search, nearly every trial is a new best.
-var newBestInterval = time.Hour // other in tests
+var newBestInterval = time.Hour // tests change it
 
 // bestTrial is the best trial of a sweep at the last check.
 type bestTrial struct {

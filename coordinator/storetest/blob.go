@@ -87,7 +87,7 @@ func Digest(content []byte) string {
 
 // MemBlobs is a files.BlobStore in memory. The zero value is empty.
 type MemBlobs struct {
-	// Free and Total are what Space returns.
+	// Free and Total are what DiskSpace returns.
 	Free, Total int64
 
 	mu    sync.Mutex
@@ -98,7 +98,7 @@ type MemBlobs struct {
 var _ files.BlobStore = (*MemBlobs)(nil)
 
 // Stat implements files.BlobStore.
-func (m *MemBlobs) Stat(digest string) (int64, bool, error) {
+func (m *MemBlobs) Stat(digest string) (size int64, complete bool, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if f, ok := m.files[digest]; ok {

@@ -75,7 +75,8 @@ func randomTrial(r *rand.Rand, key sweeps.TrialKey) *sweeps.Trial {
 		Metrics: map[string]sweeps.Summary{},
 	}
 	if r.IntN(2) == 0 {
-		tr.Ended, tr.WorkerName = tr.Started.Add(time.Duration(r.Int64N(1e12))), "alpha"
+		tr.Ended = tr.Started.Add(time.Duration(r.Int64N(1e12)))
+		tr.WorkerName = "alpha"
 	}
 	if r.IntN(4) == 0 {
 		tr.Outcome = sweeps.Outcome{Class: sweeps.ClassStopped, Message: "it was bad"}
@@ -106,7 +107,8 @@ func randomTrial(r *rand.Rand, key sweeps.TrialKey) *sweeps.Trial {
 	}
 	if key.Index%4 == 1 { // the newest version of the record
 		tr.Checkpoints = []sweeps.Checkpoint{{Attempt: 1, Digest: "d", ValuePairing: sweeps.PairingAfter}}
-		tr.Pruning, tr.Origin.Kind = sweeps.Pruning{Stop: "it fell behind", Values: 3}, sweeps.OriginRepeated
+		tr.Pruning = sweeps.Pruning{Stop: "it fell behind", Values: 3}
+		tr.Origin.Kind = sweeps.OriginRepeated
 	}
 	for _, name := range []string{"loss", "val/acc"} {
 		var sum sweeps.Summary
@@ -128,7 +130,8 @@ func randomTrial(r *rand.Rand, key sweeps.TrialKey) *sweeps.Trial {
 func expectedCells(t *sweeps.Trial) map[string]any {
 	cells := map[string]any{}
 	put := func(space columns.Space, name string, v any) { cells[fmt.Sprintf("%d %s", space, name)] = v }
-	worker, message := t.WorkerName, t.Outcome.Message
+	worker := t.WorkerName
+	message := t.Outcome.Message
 	if worker == "" {
 		worker = string(t.Worker)
 	}
@@ -195,7 +198,8 @@ func batchCells(t *testing.T, b *columns.Batch) []map[string]any {
 		if c, err = b.Column(h.Key, c); err != nil {
 			t.Fatal(err)
 		}
-		present, name := 0, fmt.Sprintf("%d %s", h.Space, h.Name)
+		present := 0
+		name := fmt.Sprintf("%d %s", h.Space, h.Name)
 		for i := range rows {
 			if c.Has(i) {
 				present++

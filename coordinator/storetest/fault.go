@@ -72,7 +72,7 @@ func (f *FaultStore) Commit(c dispatch.Changes) error {
 // FaultMetrics is a metric store in which points fail to be recorded as Decide says.
 type FaultMetrics struct {
 	coordinator.MetricStore
-	// Decide is as in Fault.
+	// Decide is as in FaultStore.
 	Decide func([]curves.Batch) FaultMode
 }
 
@@ -95,7 +95,7 @@ func (f *FaultMetrics) Append(batches []curves.Batch) (next []int64, err error) 
 // FaultLogs is a log store in which output fails to be recorded as Decide says.
 type FaultLogs struct {
 	coordinator.LogStore
-	// Decide is as in Fault.
+	// Decide is as in FaultStore.
 	Decide func(ref sweeps.AttemptRef, stream string) FaultMode
 }
 

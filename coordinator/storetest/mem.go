@@ -250,7 +250,8 @@ func (m *Mem) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef) (map[
 		if t.State == sweeps.TrialRunning {
 			t.Metrics, err = summaries(t.LatestAttempt())
 		}
-		if b.Add(t); b.Rows() == batchRows {
+		b.Add(t)
+		if b.Rows() == batchRows {
 			flush()
 		}
 		return err == nil
@@ -345,8 +346,10 @@ func (m *Mem) FindFinishedTrials(ids []sweeps.TrialID, of map[sweeps.SweepID]boo
 			continue
 		}
 		for _, t := range s.rows {
-			b := best[t.ID]
-			if t.State == sweeps.TrialFinished && t.Outcome.Class != sweeps.ClassStopped && (b == nil || cmp.Or(cmp.Compare(t.Sweep, b.Sweep), cmp.Compare(t.Index, b.Index)) < 0) {
+			if t.State != sweeps.TrialFinished || t.Outcome.Class == sweeps.ClassStopped {
+				continue
+			}
+			if b := best[t.ID]; b == nil || cmp.Or(cmp.Compare(t.Sweep, b.Sweep), cmp.Compare(t.Index, b.Index)) < 0 {
 				best[t.ID] = t
 			}
 		}

@@ -94,7 +94,9 @@ func (m *MemArtifacts) Size() (size int64, err error) {
 }
 
 // Link implements files.ArtifactStore. No file is in a store in memory.
-func (*MemArtifacts) Link(sweeps.Artifact, string, time.Time, bool) (bool, error) { return false, nil }
+func (*MemArtifacts) Link(sweeps.Artifact, string, time.Time, bool) (linked bool, err error) {
+	return false, nil
+}
 
 // Forget implements files.ArtifactStore.
 func (m *MemArtifacts) Forget(a sweeps.Artifact) error {

@@ -27,7 +27,7 @@ type memStream struct {
 }
 
 // Append implements coordinator.LogStore.
-func (m *MemLogs) Append(ref sweeps.AttemptRef, stream string, offset int64, data []byte) (int64, error) {
+func (m *MemLogs) Append(ref sweeps.AttemptRef, stream string, offset int64, data []byte) (next int64, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.streams == nil {
@@ -53,7 +53,7 @@ func (m *MemLogs) Size(context.Context) (size int64, err error) {
 }
 
 // Shorten implements coordinator.LogStore: memory is short-lived, so all stays.
-func (m *MemLogs) Shorten(sweeps.SweepID, func(int64) bool) (int64, error) { return 0, nil }
+func (m *MemLogs) Shorten(sweeps.SweepID, func(int64) bool) (freed int64, err error) { return 0, nil }
 
 // IsShortened implements coordinator.LogStore.
 func (m *MemLogs) IsShortened(sweeps.SweepID) bool { return false }

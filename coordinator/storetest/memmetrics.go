@@ -48,7 +48,8 @@ func (m *MemMetrics) Append(batches []curves.Batch) ([]int64, error) {
 	return next, nil
 }
 
-// inheritEarlierPoints records which earlier points the metrics that begin with these points continue.
+// inheritEarlierPoints gives each metric that is new in this attempt its points below the first new step, from the latest earlier
+// attempt that has the metric.
 func (m *MemMetrics) inheritEarlierPoints(ref sweeps.AttemptRef, points []sweeps.Point) {
 	for _, p := range points {
 		if m.inheritedPoints[ref] == nil {
@@ -60,7 +61,7 @@ func (m *MemMetrics) inheritEarlierPoints(ref sweeps.AttemptRef, points []sweeps
 		if _, begun := m.inheritedPoints[ref][p.Metric]; begun {
 			continue
 		}
-		m.inheritedPoints[ref][p.Metric] = nil
+		m.inheritedPoints[ref][p.Metric] = nil // marks the metric as begun
 		earlier := ref
 		for earlier.Attempt--; earlier.Attempt > 0 && !p.Anew; earlier.Attempt-- {
 			list := slices.DeleteFunc(m.allPoints(earlier), func(q sweeps.Point) bool { return q.Metric != p.Metric })
@@ -103,7 +104,8 @@ func (m *MemMetrics) Read(ref sweeps.AttemptRef, metric string, fn func(sweeps.P
 			continue
 		}
 		if p.Anew {
-			byName[p.Metric], p.Anew = nil, false
+			byName[p.Metric] = nil
+			p.Anew = false
 		}
 		byName[p.Metric] = append(byName[p.Metric], p)
 	}

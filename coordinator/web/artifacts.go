@@ -57,7 +57,16 @@ func (s *Server) serveArtifactList(w http.ResponseWriter, r *http.Request, c *co
 		}
 		unit, step := a.Step()
 		out = append(out, artifact{
-			a.Index, a.Name, a.Series(), unit, step, strings.HasPrefix(inlineContentType(a.Name), "image/"), a.Size, a.Saved.UTC(), a.Worker, a.Kept,
+			Index:   a.Index,
+			Name:    a.Name,
+			Series:  a.Series(),
+			Unit:    unit,
+			Step:    step,
+			Image:   strings.HasPrefix(inlineContentType(a.Name), "image/"),
+			Size:    a.Size,
+			SavedAt: a.Saved.UTC(),
+			Worker:  a.Worker,
+			Kept:    a.Kept,
 		})
 	}
 	return writeJSON(w, out)

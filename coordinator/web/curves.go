@@ -62,7 +62,8 @@ func (s *Server) serveCurves(w http.ResponseWriter, r *http.Request, c *coordina
 			values = append(values, p.Value)
 			times = append(times, p.Time.Sub(begun).Seconds())
 		}
-		header.Curves = append(header.Curves, curveHeader{t.Index, len(curve), max(t.Metrics[r.FormValue("metric")].Count, int64(len(curve)))}) // the record has no unlisted metric
+		recorded := max(t.Metrics[r.FormValue("metric")].Count, int64(len(curve))) // Count is 0 for a metric that the sweep file does not list
+		header.Curves = append(header.Curves, curveHeader{Index: t.Index, Points: len(curve), RecordedPoints: recorded})
 		return r.Context().Err() == nil
 	})
 	if err != nil {

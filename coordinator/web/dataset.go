@@ -14,7 +14,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-// dataset is a recent copy of a sweep's trials, which answers the questions of open pages.
+// dataset is a recent copy of a sweep's trials, which answers the queries of open pages.
 type dataset struct {
 	*results.Dataset
 	source      results.Source
@@ -27,17 +27,17 @@ type dataset struct {
 
 	throttle throttle // during its cooldown, the trials of a running sweep are not read again
 
-	answers memo.Cache[string, *cachedAnswer] // by question; pages mostly ask the same
+	answers memo.Cache[string, *cachedAnswer] // by query; pages mostly ask the same
 }
 
-// cachedAnswer is the cached answer to a question.
+// cachedAnswer is the cached answer to a query.
 type cachedAnswer struct {
 	once  sync.Once
 	value any
 	err   error
 }
 
-// memoize returns the cached answer to a question about the trials, or computes it. So ten open pages cost little more
+// memoize returns the cached answer to a query about the trials, or computes it. So ten open pages cost little more
 // than one.
 func memoize[T any](d *dataset, key string, compute func() (T, error)) (T, error) {
 	x := d.answers.GetOrCompute(key, func() *cachedAnswer { return &cachedAnswer{} })
@@ -46,7 +46,7 @@ func memoize[T any](d *dataset, key string, compute func() (T, error)) (T, error
 		x.value, x.err = compute()
 		d.throttle.addCooldownFor(w.busyTime())
 	})
-	value, _ := x.value.(T) // it has the type of the question
+	value, _ := x.value.(T) // it has the type of the query
 	return value, x.err
 }
 
@@ -166,13 +166,14 @@ func (d *datasetCache) getCombined(c *coordinator.Coordinator, names []string) (
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.data == nil || !slices.Equal(p.data.parts, next.parts) {
-		next.Dataset, next.file = results.JointDataset(sources, next.readAt), next.parts[0].file
+		next.Dataset = results.JointDataset(sources, next.readAt)
+		next.file = next.parts[0].file
 		p.data = next
 	}
 	return p.data, nil
 }
 
-// isRecentEnough reports whether the dataset may still answer questions about the sweep.
+// isRecentEnough reports whether the dataset may still answer queries about the sweep.
 func (d *dataset) isRecentEnough(sw *sweeps.Sweep) bool {
 	if sw.State.Terminal() {
 		return d.isFinalAndUnchanged(sw)
@@ -183,5 +184,7 @@ func (d *dataset) isRecentEnough(sw *sweeps.Sweep) bool {
 // isFinalAndUnchanged reports whether the sweep has ended, and has not changed since its trials were read.
 func (d *dataset) isFinalAndUnchanged(sw *sweeps.Sweep) bool {
 	cached := d.sweep
-	return sw.State.Terminal() && sw.Counts.Running == 0 && cached.Counts == sw.Counts && cached.Ended.Equal(sw.Ended) && len(cached.Reread) == len(sw.Reread) && len(cached.Versions) == len(sw.Versions)
+	isFinal := sw.State.Terminal() && sw.Counts.Running == 0
+	return isFinal && cached.Counts == sw.Counts && cached.Ended.Equal(sw.Ended) &&
+		len(cached.Reread) == len(sw.Reread) && len(cached.Versions) == len(sw.Versions)
 }

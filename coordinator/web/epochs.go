@@ -12,8 +12,10 @@ import (
 
 // Steps are stored without a unit, so the page takes their name from the script's output.
 var (
+	// numberedEpoch matches "Epoch 3/10" and "epoch=3", but not a fraction such as "epoch: 0.5".
 	numberedEpoch = lazyregexp.New(`(?i)\bepoch['"]?[ :=\[#]*\d+([^\d.]|\.\D|$)`)
-	numberedStep  = lazyregexp.New(`(?i)(step|iter|iteration|round|episode)s?['"]?[ :=\[#]*\d`)
+	// numberedStep matches "step 100" and "iter=5".
+	numberedStep = lazyregexp.New(`(?i)(step|iter|iteration|round|episode)s?['"]?[ :=\[#]*\d`)
 )
 
 // stepsAreEpochs reports whether the steps of the objective are epochs.
@@ -28,9 +30,11 @@ func stepsAreEpochs(ctx context.Context, c *coordinator.Coordinator, id sweeps.S
 	}
 	// A line without a step belongs to the epoch that an earlier line has announced.
 	const maxBytes = 64 << 10
-	found, read := false, 0
+	found := false
+	read := 0
 	_ = c.ReadLog(ctx, fmt.Sprintf("%s/%d", id, from.Trial), 0, 0, false, func(_ int, _ string, data []byte) bool { // without output, steps keep their name
-		found, read = numberedEpoch().Match(data), read+len(data)
+		found = numberedEpoch().Match(data)
+		read += len(data)
 		return !found && read < maxBytes
 	})
 	return found

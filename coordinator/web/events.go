@@ -42,12 +42,18 @@ func (s *eventStream) send(event string, data []byte) error {
 // keepAliveInterval is the longest silence of a stream. Then it sends an event that shows that the connection is alive.
 const keepAliveInterval = 15 * time.Second
 
-// serveEvents streams the changes of what a tab shows: the home page, or a sweep and the output of a trial.
+// serveEvents streams the changes of what a tab shows: the home page, or a sweep and the output of a trial. Its parameters are:
+//
+//	sweep=NAME           the progress of this sweep, instead of the home page
+//	quiet=true           neither of them
+//	log=TRIAL&attempt=N  also the output of a trial
+//	final=true           an "end" event at shutdown, and some time to fetch the final state
 func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	var feed <-chan []byte
-	event, name := "home", r.FormValue("sweep")
+	event := "home"
+	name := r.FormValue("sweep")
 	switch {
-	case r.FormValue("quiet") == "true":
+	case r.FormValue("quiet") == "true": // a nil feed never delivers
 	case name == "":
 		feed = s.feeds.subscribe(r.Context(), "", func(ctx context.Context, publish func([]byte)) { s.publishHomeUpdates(ctx, c, publish) })
 	default:
@@ -60,6 +66,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordina
 			s.runRecoveringPanics("the event stream", func() { s.publishSweepProgress(ctx, c, sw, publish) })
 		})
 	}
+
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no") // or nginx would keep events until it has some KB
 	out := &eventStream{w: w, rc: http.NewResponseController(w)}
@@ -90,6 +97,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordina
 		defer cancel()
 		wg.Go(func() { s.runRecoveringPanics("the log stream", func() { followLog(ctx, c, trial, n, out) }) })
 	}
+
 	if !c.IsRunning() {
 		return nil // nothing changes without a coordinator: the tab polls /api/alive until one runs
 	}
@@ -248,7 +256,7 @@ func (s *Server) publishHomeUpdates(ctx context.Context, c *coordinator.Coordina
 }
 
 // sleep reports whether the time has passed before ctx was done.
-func sleep(ctx context.Context, d time.Duration) bool {
+func sleep(ctx context.Context, d time.Duration) (elapsed bool) {
 	select {
 	case <-ctx.Done():
 		return false
@@ -278,7 +286,8 @@ func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordi
 	var objectives results.Objectives
 	objective := ""
 	if file, err := spec.Parse(sw.Source, sw.File); err == nil {
-		objectives, objective = results.ObjectivesOf(file), file.Objective.Name
+		objectives = results.ObjectivesOf(file)
+		objective = file.Objective.Name
 	}
 	missed := false // trials may have ended that no message contained
 	for {
@@ -286,7 +295,8 @@ func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordi
 		err := c.Watch(ctx, string(sw.ID), func(p *sweeps.Progress) error {
 			now := time.Now()
 			m := progressEvent{Sweep: summaryOf(&p.SweepStatus), RunningTrials: rowsOf(p.Running, objectives, now), Workers: p.Workers, Slots: p.Slots}
-			m.Notes, m.Warnings = append([]string{}, p.AllWarnings.Notes()...), apijson.FromWarnings(p.AllWarnings)
+			m.Notes = append([]string{}, p.AllWarnings.Notes()...)
+			m.Warnings = apijson.FromWarnings(p.AllWarnings)
 			if len(p.EndedTrials) <= maxEndedPerEvent && !missed {
 				var ended []*sweeps.Trial
 				for _, t := range p.EndedTrials { // the output of running trials would have to be parsed for every message
@@ -302,7 +312,8 @@ func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordi
 			if !p.State.Terminal() {
 				m.CooldownMillis = s.throttle.remainingCooldown().Milliseconds()
 			}
-			missed, last = false, p.Sweep
+			missed = false
+			last = p.Sweep
 			b, err := json.Marshal(m)
 			if err != nil {
 				return err

@@ -27,9 +27,11 @@ const (
 
 var startingActions = []string{"repeat", "settle", "rerun", "resume"}
 
-// openCoordinator returns the coordinator that answers a request, and a function that releases it. done says whether the request succeeded.
-func (s *Server) openCoordinator(r *http.Request) (c *coordinator.Coordinator, release func(done bool), err error) {
-	open, starts := s.opt.Open, false
+// openCoordinator returns the coordinator that answers a request, and a function that releases it.
+// If the request gave a sweep of an idle home trials to run, release starts them.
+func (s *Server) openCoordinator(r *http.Request) (c *coordinator.Coordinator, release func(succeeded bool), err error) {
+	open := s.opt.Open
+	starts := false
 	if s.opt.IdleHome != nil {
 		starts = r.PathValue("sweep") != "" && slices.Contains(startingActions, r.PathValue("action"))
 		if starts || r.Pattern == removeRoute || r.Pattern == tagRoute {
@@ -37,9 +39,9 @@ func (s *Server) openCoordinator(r *http.Request) (c *coordinator.Coordinator, r
 		}
 	}
 	c, free, err := open(r.Context())
-	return c, func(done bool) {
+	return c, func(succeeded bool) {
 		var sw *sweeps.Sweep
-		if done && starts {
+		if succeeded && starts {
 			sw, _ = c.SweepRecord(sweeps.SweepID(r.PathValue("sweep"))) // without it, the page shows the sweep as interrupted
 		}
 		free()

@@ -81,7 +81,8 @@ func readRequestedCurves(r *http.Request, c *coordinator.Coordinator, d *dataset
 	if parts == nil {
 		parts = []*dataset{d}
 	}
-	metric, points := r.FormValue("metric"), map[int64][]plot.Point{}
+	metric := r.FormValue("metric")
+	points := map[int64][]plot.Point{}
 	for place, part := range parts {
 		var indices []int64
 		for i := range rows {
@@ -97,9 +98,10 @@ func readRequestedCurves(r *http.Request, c *coordinator.Coordinator, d *dataset
 			}
 		}
 		err := c.SeriesAt(part.sweep.ID, metric, indices, meanPoints, func(t *sweeps.Trial, curve []sweeps.Point) bool {
-			list, begun := make([]plot.Point, len(curve)), curveStartTime(t, curve)
+			list := make([]plot.Point, len(curve))
+			begun := curveStartTime(t, curve)
 			for i, p := range curve {
-				list[i] = (plot.Point{X: float64(p.Step), Y: p.Value})
+				list[i] = plot.Point{X: float64(p.Step), Y: p.Value}
 				if r.FormValue("times") == "true" {
 					list[i].Y = p.Time.Sub(begun).Seconds()
 				}

@@ -30,6 +30,7 @@ const (
 // anyAccount is in place of a role: on loopback, every account of the machine may send the request.
 const anyAccount sweeps.Role = ""
 
+// accountKey is the context key of a function that returns the operating system account behind the connection.
 type accountKey struct{}
 
 // authenticate returns the member who sent a request. The owner is whoever has this process's account; without members and accounts, it is
@@ -40,8 +41,9 @@ func (s *Server) authenticate(r *http.Request) (sweeps.Member, error) {
 	if lookUpAccount, ok := r.Context().Value(accountKey{}).(func() access.Account); ok && usesAccount {
 		account = lookUpAccount()
 	}
+	isOpenToAll := !s.opt.OwnAccount && s.opt.Access == nil
 	switch {
-	case s.opt.OwnAccount && account.IsOwnOrRoot(), !s.opt.OwnAccount && s.opt.Access == nil:
+	case s.opt.OwnAccount && account.IsOwnOrRoot(), isOpenToAll:
 		return sweeps.Member{Role: sweeps.RoleOwner, Name: account.Name()}, nil
 	case s.opt.Access == nil:
 		return sweeps.Member{}, account.CheckOwnOrRoot()

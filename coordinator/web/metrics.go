@@ -34,14 +34,15 @@ func (s *Server) servePrometheusMetrics(w http.ResponseWriter, r *http.Request, 
 			e.writeSample("swath_trials", float64(n), "sweep", s.Name, "state", "waiting")
 		}
 	}
+
 	e.writeGaugeHeader("swath_workers", "Workers by state.")
 	countByState(h.Workers, func(w apijson.Worker) string { return w.State }, func(state string, n int) { e.writeSample("swath_workers", float64(n), "state", state) })
-	slots, busy, gpus := 0, 0, 0
+	var slots, busy, gpus int
 	for _, w := range h.Workers {
 		if w.State != "away" {
-			slots = slots + w.Slots
-			busy = busy + w.Running
-			gpus = gpus + len(w.GPUs)
+			slots += w.Slots
+			busy += w.Running
+			gpus += len(w.GPUs)
 		}
 	}
 	e.writeGaugeHeader("swath_slots", "Trials that the connected workers can run at a time.")
@@ -50,6 +51,7 @@ func (s *Server) servePrometheusMetrics(w http.ResponseWriter, r *http.Request, 
 	e.writeSample("swath_slots_busy", float64(busy))
 	e.writeGaugeHeader("swath_gpus", "GPUs of the connected workers.")
 	e.writeSample("swath_gpus", float64(gpus))
+
 	users, err := c.UsageByUser(r.Context(), "today")
 	if err != nil {
 		return err
@@ -62,10 +64,15 @@ func (s *Server) servePrometheusMetrics(w http.ResponseWriter, r *http.Request, 
 	for _, u := range users {
 		e.writeSample("swath_person_gpus", u.GPUsNow, "person", u.By)
 	}
+
 	last, failing := c.LastBackup()
 	if failing || !last.IsZero() {
 		e.writeGaugeHeader("swath_backup_failing", "Whether the latest regular backup failed.")
-		e.writeSample("swath_backup_failing", map[bool]float64{true: 1}[failing])
+		value := 0.0
+		if failing {
+			value = 1
+		}
+		e.writeSample("swath_backup_failing", value)
 	}
 	if !last.IsZero() {
 		e.writeGaugeHeader("swath_backup_timestamp_seconds", "When the latest regular backup was written.")
@@ -104,7 +111,11 @@ var labelEscaper = strings.NewReplacer(`\`, `\\`, "\n", `\n`, `"`, `\"`)
 func (e *prometheusText) writeSample(name string, value float64, labels ...string) {
 	e.WriteString(name)
 	for i := 0; i < len(labels); i += 2 {
-		fmt.Fprintf(e, `%c%s="%s"`, "{,"[min(i, 1)], labels[i], labelEscaper.Replace(labels[i+1]))
+		separator := ','
+		if i == 0 {
+			separator = '{'
+		}
+		fmt.Fprintf(e, `%c%s="%s"`, separator, labels[i], labelEscaper.Replace(labels[i+1]))
 	}
 	if len(labels) > 0 {
 		e.WriteByte('}')

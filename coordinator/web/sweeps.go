@@ -60,7 +60,8 @@ func summaryOf(st *sweeps.SweepStatus) sweepSummary {
 		s.Metric = file.Objective.Name
 		s.Goal = string(file.Objective.Goal)
 		s.Labels = labelsOf(file)
-		s.OutOfTime, s.VariedParameters = file.OutOfTime(st.Sweep), file.VariedParameters()
+		s.OutOfTime = file.OutOfTime(st.Sweep)
+		s.VariedParameters = file.VariedParameters()
 	}
 	return s
 }
@@ -182,22 +183,37 @@ func parameterRole(file *spec.Spec, name string) string {
 }
 
 func parametersOf(file *spec.Spec, described []spec.ParameterInfo) []parameter {
-	list, configurations := []parameter{}, file.Configurations()
+	list := []parameter{}
+	configurations := file.Configurations()
 	for _, p := range described {
-		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Distribution != spec.Constant && p.Size != 1, parameterRole(file, p.Name), configurations.IsOutputPath(p.Name, nil)})
+		list = append(list, parameter{
+			Name:         p.Name,
+			Distribution: string(p.Distribution),
+			Values:       p.Text,
+			Varies:       p.Distribution != spec.Constant && p.Size != 1,
+			Role:         parameterRole(file, p.Name),
+			Output:       configurations.IsOutputPath(p.Name, nil),
+		})
 	}
 	return list
 }
 
 // defineByRunParameters returns what the first trials of a define-by-run sweep have defined. The page needs it only to choose scales.
 func defineByRunParameters(c *coordinator.Coordinator, id sweeps.SweepID, file *spec.Spec) (list []parameter) {
+	if !file.DefineByRun {
+		return nil
+	}
 	const sample = 200
 	var trials []*sweeps.Trial
-	if !file.DefineByRun || c.Trials(string(id), func(t *sweeps.Trial) bool { trials = append(trials, t); return len(trials) < sample }) != nil {
+	err := c.Trials(string(id), func(t *sweeps.Trial) bool {
+		trials = append(trials, t)
+		return len(trials) < sample
+	})
+	if err != nil {
 		return nil
 	}
 	for _, p := range file.SuggestedParameters(trials) {
-		list = append(list, parameter{p.Name, string(p.Distribution), p.Text, p.Size != 1, parameterRole(file, p.Name), false})
+		list = append(list, parameter{Name: p.Name, Distribution: string(p.Distribution), Values: p.Text, Varies: p.Size != 1, Role: parameterRole(file, p.Name)})
 	}
 	return list
 }
@@ -236,7 +252,7 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 
 // serveSweepDifferences names what differs from an earlier sweep, as `swath ls` does. It reads the source text, which viewers may not see.
 func (s *Server) serveSweepDifferences(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) (err error) {
-	var pair [2]spec.SubmittedSweep
+	var pair [2]spec.SubmittedSweep // the sweep, and the earlier one
 	for i, name := range []string{r.PathValue("sweep"), cmp.Or(r.FormValue("since"), r.PathValue("sweep"))} {
 		x := &pair[i]
 		if x.Sweep, err = c.SweepRecord(sweeps.SweepID(name)); err != nil {

@@ -172,13 +172,14 @@ func (s *Server) serveSeedGroups(w http.ResponseWriter, r *http.Request, c *coor
 	return writeJSON(w, out)
 }
 
-// analyzeSweep answers the sweep of a request from the trials that it selects.
+// analyzeSweep returns the conclusion from the trials that a request selects, truncated for the page.
 func (s *Server) analyzeSweep(r *http.Request, c *coordinator.Coordinator) (*analysis.Conclusion, error) {
 	d, err := s.datasets.get(c, r.PathValue("sweep"))
 	if err != nil {
 		return nil, err
 	}
-	where, labelled := r.FormValue("where"), r.FormValue("labelled") == "true"
+	where := r.FormValue("where")
+	labelled := r.FormValue("labelled") == "true"
 	return memoize(d, fmt.Sprint("answer ", labelled, where), func() (*analysis.Conclusion, error) {
 		found, err := analysis.ConcludeDataset(d.Dataset, where)
 		if err != nil {
@@ -195,7 +196,8 @@ func (s *Server) analyzeSweep(r *http.Request, c *coordinator.Coordinator) (*ana
 		for i, part := range listed.PartsOrSelf() {
 			whole := found.PartsOrSelf()[i]
 			part.ParetoFront = whole.ParetoFront // the scatter plot draws the whole front
-			part.CardLines, part.CardNotes = whole.Lines(), part.MainNotes()
+			part.CardLines = whole.Lines()
+			part.CardNotes = part.MainNotes()
 		}
 		return listed, nil
 	})
@@ -343,6 +345,7 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	if out.Command, err = c.TrialCommand(t); err != nil {
 		return err
 	}
+
 	latest := sweeps.PastAttempt{Attempt: t.Attempt, WorkerName: t.WorkerName, Started: t.Started, Ended: t.Ended, Outcome: t.Outcome}
 	if t.Attempt > 0 {
 		out.Attempts = append(out.Attempts, attemptOf(latest))
@@ -350,6 +353,7 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	for i := len(t.Past) - 1; i >= 0; i-- {
 		out.Attempts = append(out.Attempts, attemptOf(t.Past[i]))
 	}
+
 	all, catalog, err := c.AllMetricsOf(t)
 	if err != nil {
 		return err
@@ -364,6 +368,7 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	if out.AtBest, err = metricsAtBestStep(c, t, row, d.file.Objective.Name); err != nil {
 		return err
 	}
+
 	recorded, err := c.ResourceUsageOf(t)
 	if err != nil {
 		return err

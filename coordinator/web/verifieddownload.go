@@ -16,7 +16,8 @@ const heldBytes = 64 << 10
 // serveVerified sends a checkpoint, or the requested ranges of it. The response is completed only if the whole checkpoint has its digest,
 // so a range costs as much reading as the whole file. Otherwise it stays shorter than its Content-Length, which clients report.
 func serveVerified(w http.ResponseWriter, r *http.Request, read blobReader, size int64, digest string) error {
-	content, held := &hashingReader{from: read, hash: sha256.New()}, &heldResponse{ResponseWriter: w, status: http.StatusOK}
+	content := &hashingReader{from: read, hash: sha256.New()}
+	held := &heldResponse{ResponseWriter: w, status: http.StatusOK}
 	http.ServeContent(held, r, "", time.Time{}, io.NewSectionReader(content, 0, size))
 	if held.broken {
 		return nil
@@ -30,7 +31,7 @@ func serveVerified(w http.ResponseWriter, r *http.Request, read blobReader, size
 	switch {
 	case err == nil:
 		_ = held.sendHeldBytes(len(held.tail)) // if it fails, the client has gone
-	case !held.headerSent:
+	case !held.headerSent: // there is still time for an error response
 		for _, name := range []string{"Content-Length", "Content-Range", "Content-Disposition", "ETag"} {
 			w.Header().Del(name)
 		}
@@ -71,9 +72,10 @@ func (h *hashingReader) hashUpTo(offset int64) error {
 // heldResponse withholds the last heldBytes of a response, and its header while there is no more.
 type heldResponse struct {
 	http.ResponseWriter
-	status             int
-	tail               []byte
-	headerSent, broken bool
+	status     int
+	tail       []byte
+	headerSent bool
+	broken     bool // a write to the client failed
 }
 
 func (h *heldResponse) WriteHeader(status int) { h.status = status }
@@ -93,7 +95,8 @@ func (h *heldResponse) sendHeldBytes(n int) error {
 		h.ResponseWriter.WriteHeader(h.status)
 	}
 	_, err := h.ResponseWriter.Write(h.tail[:n])
-	h.tail, h.broken = h.tail[:copy(h.tail, h.tail[n:])], err != nil
+	h.tail = h.tail[:copy(h.tail, h.tail[n:])]
+	h.broken = err != nil
 	return err
 }
 

@@ -60,7 +60,8 @@ func (d *dataset) winners(where string) ([]winner, error) {
 	if err != nil {
 		return nil, err
 	}
-	list, overall := []winner{}, ranking.Winner()
+	list := []winner{}
+	overall := ranking.Winner()
 	for _, w := range ranking.Winners() {
 		out := winner{For: w.PartName, Trial: w.Trial.Index, Mean: analysis.NullFloat(w.Trial.Best[d.file.Objectives()[0].Name]), Feasible: w.Feasible, FreshResult: w.FreshResult}
 		params := w.Trial.Params
@@ -128,12 +129,14 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err er
 		m.Value = analysis.NullFloat(k.Value)
 		m.Size = k.Size
 		m.digest = k.Digest
-		m.Kept, missing = !k.Missing, k.Missing
+		m.Kept = !k.Missing
+		missing = k.Missing
 	}
 	rerun := "swath rerun " + command.ShellQuote(fmt.Sprintf("%s/%d", sw.Name, t.Index))
-	switch newer := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool {
+	newer := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool {
 		return u.Complete && t.HasNoNewerCheckpoint(u.Ref.Attempt, u.Step)
-	}); {
+	})
+	switch {
 	case newer >= 0:
 		m.Note = "the last checkpoint is not uploaded: " + unsent[newer].Describe()
 	case t.Outcome.Hint.Kind == sweeps.WarnOutput:
@@ -141,9 +144,11 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err er
 	case m.Kept && t.State != sweeps.TrialFinished:
 		m.Note = fmt.Sprintf("this is not a final model, because trial %d is %s", t.Index, t.State)
 	case missing:
-		m.Note, m.Rerun = fmt.Sprintf("the model of trial %d is missing from the shared directory", t.Index), rerun
+		m.Note = fmt.Sprintf("the model of trial %d is missing from the shared directory", t.Index)
+		m.Rerun = rerun
 	case !m.Kept && len(t.Checkpoints) > 0:
-		m.Note, m.Rerun = fmt.Sprintf("the model of trial %d is not kept", t.Index), rerun
+		m.Note = fmt.Sprintf("the model of trial %d is not kept", t.Index)
+		m.Rerun = rerun
 	}
 	return m, nil
 }

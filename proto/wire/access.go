@@ -52,7 +52,8 @@ func ConvertAll[A, B any](list []A, convert func(A) B) []B {
 // JoinTokenToProto converts a token's record.
 func JoinTokenToProto(t sweeps.JoinToken) *pb.JoinToken {
 	return &pb.JoinToken{
-		Id: t.ID, Role: string(t.Role), Name: t.Name, Created: timeToProto(t.CreatedAt), Expires: timeToProto(t.Expires), Uses: int64(t.MaxUses), Used: int64(t.UseCount), By: t.CreatedBy,
+		Id: t.ID, Role: string(t.Role), Name: t.Name, Created: timeToProto(t.CreatedAt), Expires: timeToProto(t.Expires),
+		Uses: int64(t.MaxUses), Used: int64(t.UseCount), By: t.CreatedBy,
 	}
 }
 
@@ -73,7 +74,8 @@ func MemberToProto(m sweeps.Member) *pb.Member {
 
 func memberFromProto(p *pb.Member) sweeps.Member {
 	return sweeps.Member{
-		ID: p.GetId(), Name: p.GetName(), Role: sweeps.Role(p.GetRole()), JoinedAt: timeFromProto(p.GetJoined()), Expires: timeFromProto(p.GetExpires()), RevokedAt: timeFromProto(p.GetRevoked()),
+		ID: p.GetId(), Name: p.GetName(), Role: sweeps.Role(p.GetRole()), JoinedAt: timeFromProto(p.GetJoined()),
+		Expires: timeFromProto(p.GetExpires()), RevokedAt: timeFromProto(p.GetRevoked()),
 		Workers: ConvertAll(p.GetWorkers(), func(w string) sweeps.WorkerID { return sweeps.WorkerID(w) }), Token: p.GetToken(),
 	}
 }

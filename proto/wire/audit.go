@@ -18,7 +18,10 @@ func AuditEntryToProto(a sweeps.AuditEntry) *pb.Act {
 
 // AuditEntryFromProto is the inverse of AuditEntryToProto.
 func AuditEntryFromProto(p *pb.Act) sweeps.AuditEntry {
-	return sweeps.AuditEntry{At: p.GetAt().AsTime(), By: p.GetBy(), Command: p.GetVerb(), Sweep: sweeps.SweepID(p.GetSweep()), Target: p.GetOf(), Detail: p.GetDetail()}
+	return sweeps.AuditEntry{
+		At: p.GetAt().AsTime(), By: p.GetBy(), Command: p.GetVerb(), Sweep: sweeps.SweepID(p.GetSweep()), Target: p.GetOf(),
+		Detail: p.GetDetail(),
+	}
 }
 
 // AuditLog returns the audit log of a sweep, or the whole log if the name is empty, newest first.

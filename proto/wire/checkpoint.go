@@ -56,7 +56,13 @@ func (c *Client) Checkpoints(ctx context.Context, sweep, trial string) ([]Listed
 	}
 	return ConvertAll(r.GetCheckpoints(), func(p *pb.ListedCheckpoint) ListedCheckpoint {
 		return ListedCheckpoint{
-			keptCheckpointFromProto(p.GetCheckpoint()), sweeps.TrialID(p.GetTrialId()), p.GetLast(), p.GetBest(), sharedCopyFromProto(p.GetShared()), p.GetMissing(), p.GetUnseen(),
+			KeptCheckpoint: keptCheckpointFromProto(p.GetCheckpoint()),
+			Trial:          sweeps.TrialID(p.GetTrialId()),
+			Last:           p.GetLast(),
+			Best:           p.GetBest(),
+			Copy:           sharedCopyFromProto(p.GetShared()),
+			Missing:        p.GetMissing(),
+			Unseen:         p.GetUnseen(),
 		}
 	}), nil
 }

@@ -32,7 +32,7 @@ func workerFeatures(w workerMessage, takesTasks bool) []sweeps.Feature {
 	// Compatibility: needed for releases up to 1d76eb96.
 	release, named := sweeps.ReleaseOf(w.GetVersion())
 	switch {
-	case named:
+	case named: // its version identifies the release
 	case w.GetDefineByRun():
 		release = sweeps.Release1d76eb9
 	case takesTasks:

@@ -6,11 +6,17 @@ import (
 )
 
 func gpuToProto(g sweeps.GPU) *pb.Gpu {
-	return &pb.Gpu{Id: g.ID, Index: int32(g.Index), Model: g.Model, Memory: g.Memory, Busy: g.Busy, Left: g.Left, Exclusive: g.Exclusive, Group: g.Group, Alone: g.Alone}
+	return &pb.Gpu{
+		Id: g.ID, Index: int32(g.Index), Model: g.Model, Memory: g.Memory, Busy: g.Busy, Left: g.Left, Exclusive: g.Exclusive,
+		Group: g.Group, Alone: g.Alone,
+	}
 }
 
 func gpuFromProto(g *pb.Gpu) sweeps.GPU {
-	return sweeps.GPU{ID: g.GetId(), Index: int(g.GetIndex()), Model: g.GetModel(), Memory: g.GetMemory(), Busy: g.GetBusy(), Left: g.GetLeft(), Exclusive: g.GetExclusive(), Group: g.GetGroup(), Alone: g.GetAlone()}
+	return sweeps.GPU{
+		ID: g.GetId(), Index: int(g.GetIndex()), Model: g.GetModel(), Memory: g.GetMemory(), Busy: g.GetBusy(),
+		Left: g.GetLeft(), Exclusive: g.GetExclusive(), Group: g.GetGroup(), Alone: g.GetAlone(),
+	}
 }
 
 func shareToProto(s sweeps.GPUShare) *pb.GpuShare {

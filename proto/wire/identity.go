@@ -33,7 +33,7 @@ type Identity struct {
 }
 
 // NewKey makes a key, and the signing request for its certificate.
-func NewKey() (*ecdsa.PrivateKey, []byte, error) {
+func NewKey() (_ *ecdsa.PrivateKey, signingRequest []byte, _ error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil, err
@@ -136,7 +136,8 @@ func (i *Identity) Expires() time.Time { return i.certificate().Leaf.NotAfter }
 // NeedsRenewal reports whether the certificate should be renewed: it is in the last third of its life. An owner's is never due.
 func (i *Identity) NeedsRenewal(now time.Time) bool {
 	leaf := i.certificate().Leaf
-	return i.Role() != sweeps.RoleOwner && now.After(leaf.NotAfter.Add(-leaf.NotAfter.Sub(leaf.NotBefore)/3))
+	lifetime := leaf.NotAfter.Sub(leaf.NotBefore)
+	return i.Role() != sweeps.RoleOwner && now.After(leaf.NotAfter.Add(-lifetime/3))
 }
 
 // WithIdentity is an option of [Dial]: the connection is encrypted, and the caller authenticates as the member.
@@ -183,7 +184,7 @@ func (i *Identity) WorkerPeerTLS() *tls.Config {
 }
 
 // FindIdentityFor returns the index of the identity whose coordinator answers at an address; -1 if there is none.
-func FindIdentityFor(addr string, identities []*Identity) int {
+func FindIdentityFor(addr string, identities []*Identity) (index int) {
 	if len(identities) == 0 {
 		return -1
 	}

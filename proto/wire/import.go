@@ -46,6 +46,7 @@ func importMessages(in sweeps.ImportedSweep) iter.Seq[*pb.ImportSweepRequest] {
 		points := 0
 		size := 0
 		m.Warnings = ConvertAll(in.Warnings, warningToProto)
+		// flush yields m, and begins an empty message.
 		next := func() bool {
 			full := m
 			m = &pb.ImportSweepRequest{}
@@ -67,11 +68,13 @@ func importMessages(in sweeps.ImportedSweep) iter.Seq[*pb.ImportSweepRequest] {
 				Started: timeToProto(t.Started), Ended: timeToProto(t.Ended), Points: ConvertAll(t.Points[:first], PointToProto),
 			})
 			points += first
+			// The trial's remaining points go into the field Points of further messages.
 			for more := range slices.Chunk(t.Points[first:], maxImportPoints) {
 				if !next() {
 					return
 				}
-				m.Points, points = ConvertAll(more, PointToProto), len(more)
+				m.Points = ConvertAll(more, PointToProto)
+				points = len(more)
 			}
 		}
 		next()

@@ -60,7 +60,10 @@ func SharedReportFromProto(p *pb.ReportSharedStorageRequest) sharedstore.Report 
 
 // SharedOrdersToProto converts the response to a worker's view of its shared directory.
 func SharedOrdersToProto(o sharedstore.Orders) *pb.ReportSharedStorageResponse {
-	return &pb.ReportSharedStorageResponse{Namespace: namespaceToProto(o.Namespace), Dir: o.Dir, MayCreate: o.MayCreate, Garbage: ConvertAll(o.Garbage, sharedFileToProto)}
+	return &pb.ReportSharedStorageResponse{
+		Namespace: namespaceToProto(o.Namespace), Dir: o.Dir, MayCreate: o.MayCreate,
+		Garbage: ConvertAll(o.Garbage, sharedFileToProto),
+	}
 }
 
 // ReportSharedStorage reports a worker's view of its shared directory, and returns what it should do there.
@@ -110,7 +113,7 @@ func (c *Client) ShareCheckpoint(ctx context.Context, worker sweeps.WorkerID, re
 		if err := publish(*at); err != nil {
 			return "", err
 		}
-	case answer.GetHave() < ckpt.Size:
+	case answer.GetHave() < ckpt.Size: // it expects an upload, so it does not know shared storage
 		return "", c.translateError(errors.ErrUnsupported)
 	}
 	if err = stream.CloseSend(); err == nil {

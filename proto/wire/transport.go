@@ -18,7 +18,9 @@ import (
 // the dialed host. SNI cannot carry an IP address.
 func serverName(addr string) string {
 	host, _, err := net.SplitHostPort(addr)
-	if _, notIP := netip.ParseAddr(host); err != nil || notIP == nil || host == "" || host == "unix" {
+	_, parseErr := netip.ParseAddr(host)
+	isIP := parseErr == nil
+	if err != nil || isIP || host == "" || host == "unix" {
 		return sweeps.CoordinatorName
 	}
 	return host

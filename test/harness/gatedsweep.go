@@ -22,7 +22,7 @@ type GatedSweep struct {
 	Dir, File string
 }
 
-// NewGatedSweep writes a gated sweep with the given number of trials; more is appended to its file.
+// NewGatedSweep writes a gated sweep with the given number of trials; extraYAML is appended to its file.
 func NewGatedSweep(t *testing.T, name string, trials int, more string) GatedSweep {
 	t.Helper()
 	g := GatedSweep{t: t, Dir: t.TempDir()}
@@ -66,7 +66,7 @@ func (g GatedSweep) ReleaseTrials(trials ...string) {
 	}
 }
 
-// StartedAttempts are the attempts that began: trial, number, process.
+// StartedAttempts returns three fields for each attempt that began: the trial ID, the attempt number and the PID.
 func (g GatedSweep) StartedAttempts() [][]string {
 	b, err := os.ReadFile(filepath.Join(g.Dir, "began"))
 	if err != nil && !os.IsNotExist(err) {

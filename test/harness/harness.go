@@ -107,7 +107,7 @@ func TestBinary(t *testing.T) string {
 	return path
 }
 
-// FakeSweep writes a sweep file that runs the fake trainer; more is added to it.
+// FakeSweep writes a sweep file that runs the fake trainer; extraYAML is added to it.
 func FakeSweep(t *testing.T, name, more string) string {
 	t.Helper()
 	return Write(t, name+".yaml", fmt.Sprintf("name: %s\nmetric: {name: loss, goal: minimize}\ncommand: [%q, fake]\n%s\n", name, TestBinary(t), more))

@@ -36,7 +36,8 @@ func KillMachine(t *testing.T, home string) {
 		again = false
 		for _, pid := range ProcessesOf(t, home) {
 			if !stopped[pid] && syscall.Kill(pid, syscall.SIGSTOP) == nil {
-				stopped[pid], again = true, true
+				stopped[pid] = true
+				again = true
 			}
 		}
 	}

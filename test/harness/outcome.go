@@ -14,7 +14,7 @@ import (
 	"swath/internal/testutil"
 )
 
-// Outcome is what a command line came to.
+// Outcome is the exit code and the output of a command.
 type Outcome struct {
 	Args     []string
 	Code     int

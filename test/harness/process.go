@@ -37,7 +37,7 @@ func Start(t *testing.T, args ...string) *Process {
 	return Launch(t, exec.Command(TestBinary(t), args...), args)
 }
 
-// Launch starts a command line that is swath with these arguments, or a program that gives way to it.
+// Launch starts a command line that is swath with these arguments, or a program that executes it.
 func Launch(t *testing.T, cmd *exec.Cmd, args []string) *Process {
 	t.Helper()
 	p := &Process{t: t, Args: args, Cmd: cmd, Done: make(chan struct{})}
@@ -92,8 +92,8 @@ func (p *Process) Stderr() string {
 	return p.err.String()
 }
 
-// AwaitStdout waits until standard output matches, and returns the first group.
-func (p *Process) AwaitStdout(pattern string) string {
+// AwaitStdout waits until standard output matches, and returns the last group, or the whole match if there is none.
+func (p *Process) AwaitStdout(pattern string) (lastGroup string) {
 	p.t.Helper()
 	re := regexp.MustCompile(pattern)
 	for end := time.Now().Add(testutil.Patience); ; time.Sleep(10 * time.Millisecond) {
@@ -139,15 +139,15 @@ func (p *Process) Wait() Outcome {
 	return Outcome{p.Args, p.Cmd.ProcessState.ExitCode(), p.Stdout(), p.Stderr()}
 }
 
-// Stop ends it in order.
+// Stop sends SIGTERM, and waits for the exit.
 func (p *Process) Stop() Outcome {
 	p.t.Helper()
 	p.Signal(syscall.SIGTERM)
 	return p.Wait()
 }
 
-// Coordinator starts one on a home and returns its address.
-func Coordinator(t *testing.T, home string, args ...string) (*Process, string) {
+// Coordinator starts a coordinator on a home and returns its address.
+func Coordinator(t *testing.T, home string, args ...string) (_ *Process, addr string) {
 	t.Helper()
 	if runtime.GOOS != "linux" { // only Linux recognizes the user's account, and the tests' other homes have no key
 		args = append([]string{"--insecure"}, args...)
@@ -169,7 +169,7 @@ func WorkerHome(t *testing.T) string {
 	return home
 }
 
-// Worker starts one with a home of its own, and waits until it is accepted.
+// Worker starts a worker with a home of its own, and waits until it is accepted.
 func Worker(t *testing.T, addr string, args ...string) *Process {
 	t.Helper()
 	p := Start(t, append([]string{"worker", "--home", WorkerHome(t), "--coordinator", addr, "--grace", "1s"}, args...)...)

@@ -21,7 +21,7 @@ type Project struct {
 	File string // the sweep's
 }
 
-// NewProject creates and commits a project; more is appended to its sweep file.
+// NewProject creates and commits a project; extraYAML is appended to its sweep file.
 func NewProject(t *testing.T, more string) *Project {
 	t.Helper()
 	if _, err := exec.LookPath("git"); err != nil {

@@ -99,8 +99,8 @@ func ReleasedOutputs(t *testing.T, file string) iter.Seq2[string, string] {
 	}
 }
 
-// WantCompatibleOutput fails the test where the release's answer has something that today's lacks, but for
-// the values of some keys that differ from run to run.
+// WantCompatibleOutput fails the test if a release printed something that the current output lacks. The values of
+// varyingKeys differ from run to run, and are not compared.
 func WantCompatibleOutput(t *testing.T, command, answer string, o Outcome, vary []string) {
 	t.Helper()
 	var want, got any
@@ -194,8 +194,8 @@ func tookRepetitionsForSeeds(got map[string]any, key string) bool {
 	return (key == "notes" || key == "identical_seeds") && slices.ContainsFunc(settings, redundant)
 }
 
-// describeIncompatibility says where got differs from want, but for keys that got has besides, and for the values
-// of those that vary.
+// describeIncompatibility returns where got differs from want, or "". It ignores additional keys of got, and the values
+// of varyingKeys.
 func describeIncompatibility(want, got any, path string, varyingKeys []string) string {
 	switch want := want.(type) {
 	case map[string]any:
@@ -218,7 +218,7 @@ func describeIncompatibility(want, got any, path string, varyingKeys []string) s
 			newNumber, _ := now.(float64)
 			widened := key == "ci" && newNumber > oldNumber && oldNumber > 0 // released intervals did not allow for selection
 			if grows || waits || reworded || widened || slices.Contains(varyingKeys, key) {
-				value = now
+				value = now // this difference is allowed
 			}
 			if lost := describeIncompatibility(value, now, path+"."+key, varyingKeys); lost != "" {
 				return lost

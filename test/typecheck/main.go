@@ -49,7 +49,8 @@ type listedPackage struct {
 func check(dir, platform, tags string) error {
 	goos, goarch, _ := strings.Cut(platform, "/")
 	list := exec.Command("go", "list", "-deps", "-test", "-tags", tags, "-json=ImportPath,Dir,GoFiles,ImportMap,DepOnly", "./...")
-	list.Dir, list.Stderr = dir, os.Stderr
+	list.Dir = dir
+	list.Stderr = os.Stderr
 	list.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+goarch)
 	out, err := list.Output()
 	if err != nil {
