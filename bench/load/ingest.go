@@ -149,7 +149,7 @@ func receiveAcks(ctx context.Context, s Session, acks chan<- wire.PointsAck) {
 
 // sendUntilAcknowledged sends the points of all attempts in turn, until all points are acknowledged.
 func (g *Ingest) sendUntilAcknowledged(ctx context.Context, s Session, refs []sweeps.AttemptRef, acks <-chan wire.PointsAck) error {
-	for open := len(refs); open > 0; {
+	for unfinished := len(refs); unfinished > 0; {
 		progressed, err := g.sendBatchPerAttempt(s, refs)
 		if err != nil {
 			return err
@@ -173,7 +173,7 @@ func (g *Ingest) sendUntilAcknowledged(ctx context.Context, s Session, refs []sw
 				return err
 			}
 			if done {
-				open--
+				unfinished--
 			}
 		}
 	}
@@ -184,31 +184,31 @@ func (g *Ingest) sendUntilAcknowledged(ctx context.Context, s Session, refs []sw
 // sent any.
 func (g *Ingest) sendBatchPerAttempt(s Session, refs []sweeps.AttemptRef) (sentAny bool, err error) {
 	for _, ref := range refs {
-		f := g.progress[ref]
-		n := min(batchPoints, f.totalPoints-f.sentPoints)
-		if n == 0 || f.sentPoints-f.ackedPoints >= windowPoints {
+		progress := g.progress[ref]
+		n := min(batchPoints, progress.totalPoints-progress.sentPoints)
+		if n == 0 || progress.sentPoints-progress.ackedPoints >= windowPoints {
 			continue
 		}
-		from := f.offset + int(f.sentPoints)
-		if err := s.Send(wire.Points{Ref: ref, First: f.sentPoints, Points: g.series[from : from+int(n)]}); err != nil {
+		from := progress.offset + int(progress.sentPoints)
+		if err := s.Send(wire.Points{Ref: ref, First: progress.sentPoints, Points: g.series[from : from+int(n)]}); err != nil {
 			return sentAny, err
 		}
-		f.sentPoints += n
+		progress.sentPoints += n
 		sentAny = true
 	}
 	return sentAny, nil
 }
 
 // recordAck records an acknowledgement, and reports whether it was the attempt's last.
-func (g *Ingest) recordAck(ack wire.PointsAck) (done bool, err error) {
-	f := g.progress[ack.Ref]
+func (g *Ingest) recordAck(ack wire.PointsAck) (isLastAck bool, err error) {
+	progress := g.progress[ack.Ref]
 	switch {
-	case f == nil:
+	case progress == nil:
 		return false, fmt.Errorf("the coordinator acknowledged points of %s, but none were sent", ack.Ref)
-	case ack.Next < f.ackedPoints || ack.Next > f.sentPoints:
-		return false, fmt.Errorf("the coordinator acknowledged %d points of %s; %d were sent, and %d acknowledged before", ack.Next, ack.Ref, f.sentPoints, f.ackedPoints)
+	case ack.Next < progress.ackedPoints || ack.Next > progress.sentPoints:
+		return false, fmt.Errorf("the coordinator acknowledged %d points of %s; %d were sent, and %d acknowledged before", ack.Next, ack.Ref, progress.sentPoints, progress.ackedPoints)
 	}
-	done = f.ackedPoints < f.totalPoints && ack.Next == f.totalPoints
-	f.ackedPoints = ack.Next
-	return done, nil
+	isLastAck = progress.ackedPoints < progress.totalPoints && ack.Next == progress.totalPoints
+	progress.ackedPoints = ack.Next
+	return isLastAck, nil
 }

@@ -71,10 +71,10 @@ func RunSweep(ctx context.Context, c Client, s sweeps.Submission, n int, onProgr
 	if _, err := c.Submit(ctx, s); err != nil {
 		return SweepTiming{}, fmt.Errorf("submit the benchmark's sweep: %w", err)
 	}
-	ran := SweepTiming{Submit: time.Since(begun)}
+	timing := SweepTiming{Submit: time.Since(begun)}
 	err := Wait(ctx, c, s, n, onProgress)
-	ran.Elapsed = time.Since(begun)
-	return ran, err
+	timing.Elapsed = time.Since(begun)
+	return timing, err
 }
 
 // Wait waits until all n trials of a sweep have finished.

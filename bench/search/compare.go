@@ -14,8 +14,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// swathMethod returns a method of swath that proposes points; nil for any other.
-func swathMethod(name string) Method {
+// builtinProposer returns a method of swath that proposes points; nil for any other.
+func builtinProposer(name string) Method {
 	if name == "random" {
 		return search.Random
 	}
@@ -32,7 +32,7 @@ func bayesWithRunCap(trials int) Method {
 
 // isSwathMethod reports whether swath has a method.
 func isSwathMethod(method string) bool {
-	return swathMethod(method) != nil || epochMethods[method] != nil
+	return builtinProposer(method) != nil || epochMethods[method] != nil
 }
 
 // MethodEntry is a method in a comparison.
@@ -115,7 +115,7 @@ func Compare(ctx context.Context, o Options, onRow func(Row)) (err error) {
 	}
 	defer func() { err = errors.Join(err, c.cache.close()) }()
 	for _, parallel := range o.Parallel {
-		logs := make([][3]float64, len(c.Methods))
+		meanLogRegrets := make([][3]float64, len(c.Methods))
 		for _, p := range problems {
 			for k, m := range c.Methods {
 				row, err := c.measureMethod(ctx, p, m, parallel)
@@ -124,13 +124,13 @@ func Compare(ctx context.Context, o Options, onRow func(Row)) (err error) {
 				}
 				onRow(row)
 				for i, v := range row.Regret {
-					logs[k][i] += math.Log(max(v, minRegret)) / float64(len(problems))
+					meanLogRegrets[k][i] += math.Log(max(v, minRegret)) / float64(len(problems))
 				}
 			}
 		}
 		for k, m := range c.Methods {
 			row := Row{Parallel: parallel, Problem: AllProblems, Method: m.Name, Seeds: c.seedCount(m)}
-			for i, v := range logs[k] {
+			for i, v := range meanLogRegrets[k] {
 				row.Regret[i] = math.Exp(v)
 			}
 			onRow(row)
@@ -191,25 +191,25 @@ func (c *comparison) runSearch(p *Problem, s searchKey) (regrets [3]float64, err
 	if p.Curve != nil && s.Parallel != 1 {
 		return regrets, fmt.Errorf("problem %s has learning curves, so its trials run one at a time, not %d", p.Name, s.Parallel)
 	}
-	var regret []float64
-	switch propose := swathMethod(s.Method); {
+	var regretByTrial []float64
+	switch propose := builtinProposer(s.Method); {
 	case spec.Method(s.Method) == spec.Bayes:
-		regret = Run(p, bayesWithRunCap(s.Trials), s.Trials, s.Parallel, s.Seed)
+		regretByTrial = Run(p, bayesWithRunCap(s.Trials), s.Trials, s.Parallel, s.Seed)
 	case propose != nil:
-		regret = Run(p, propose, s.Trials, s.Parallel, s.Seed)
+		regretByTrial = Run(p, propose, s.Trials, s.Parallel, s.Seed)
 	case isSwathMethod(s.Method):
-		regret, err = RunEpochs(p, s.Method, s.Trials, s.Seed)
+		regretByTrial, err = RunEpochs(p, s.Method, s.Trials, s.Seed)
 	case c.rival == nil:
 		known := slices.DeleteFunc(spec.Methods(), func(m spec.Method) bool { return !isSwathMethod(string(m)) })
 		err = fmt.Errorf("method %q: swath has %v; a rival may have others", s.Method, known)
 	default:
-		regret, err = c.rival.Run(p, s.Method, s.Trials, s.Parallel, s.Seed)
+		regretByTrial, err = c.rival.Run(p, s.Method, s.Trials, s.Parallel, s.Seed)
 	}
 	if err != nil {
 		return regrets, err
 	}
-	for i, part := range []int{4, 2, 1} {
-		regrets[i] = max(0, regret[len(regret)/part-1])
+	for i, divisor := range []int{4, 2, 1} {
+		regrets[i] = max(0, regretByTrial[len(regretByTrial)/divisor-1])
 	}
 	return regrets, nil
 }

@@ -24,13 +24,13 @@ func CrossingCurvesProblem() *Problem {
 
 			// The point seeds the noise, so it always has the same curve.
 			r := rand.New(rand.NewPCG(math.Float64bits(lr+batch), math.Float64bits(decay+dropout+optimizer)))
-			off := math.Log10(lr) - costOfChoice(optimizer, -2.7, -1.3, -3.4)
-			top := 0.93 - 0.05*square(off) - 0.3*square(dropout-0.2) - 0.004*square(math.Log10(decay)+3) - costOfChoice(optimizer, 0, 0.015, 0.005) + 0.003*r.NormFloat64()
-			speed := 0.25 * math.Pow(10, 0.3*off)
+			logLROffset := math.Log10(lr) - costOfChoice(optimizer, -2.7, -1.3, -3.4)
+			finalAccuracy := 0.93 - 0.05*square(logLROffset) - 0.3*square(dropout-0.2) - 0.004*square(math.Log10(decay)+3) - costOfChoice(optimizer, 0, 0.015, 0.005) + 0.003*r.NormFloat64()
+			speed := 0.25 * math.Pow(10, 0.3*logLROffset)
 			curve := make([]float64, 27)
 			for i := range curve {
-				accuracy := max(0.1, 0.1+(top-0.1)*(1-math.Exp(-speed*float64(i+1)))+0.004*r.NormFloat64())
-				if off > 1.8 && i >= 2 { // it diverges
+				accuracy := max(0.1, 0.1+(finalAccuracy-0.1)*(1-math.Exp(-speed*float64(i+1)))+0.004*r.NormFloat64())
+				if logLROffset > 1.8 && i >= 2 { // it diverges
 					accuracy = 0.1
 				}
 				curve[i] = 1 - accuracy

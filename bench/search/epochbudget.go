@@ -35,8 +35,8 @@ func newEpochCounter(p *Problem) *epochCounter {
 	return &epochCounter{epochsPerRun: p.fullRunEpochs(), lowestLoss: math.Inf(1)}
 }
 
-// add counts an epoch that ended with a loss.
-func (e *epochCounter) add(loss float64) {
+// recordEpoch counts an epoch that ended with a loss.
+func (e *epochCounter) recordEpoch(loss float64) {
 	e.lowestLoss = min(e.lowestLoss, loss)
 	e.count++
 	if e.count%e.epochsPerRun == 0 {
@@ -61,8 +61,8 @@ func RunEpochs(p *Problem, method string, trials int, seed uint64) (regrets []fl
 	if epochMethods[method] == nil {
 		return nil, fmt.Errorf("unknown method %q: want one of %v", method, slices.Sorted(maps.Keys(epochMethods)))
 	}
-	e := newEpochCounter(p)
-	file, plan, err := planSweep(p.Space, method, e.epochsPerRun, seed)
+	counter := newEpochCounter(p)
+	file, plan, err := planSweep(p.Space, method, counter.epochsPerRun, seed)
 	if err != nil {
 		return nil, err
 	}
@@ -71,25 +71,25 @@ func RunEpochs(p *Problem, method string, trials int, seed uint64) (regrets []fl
 	if file.EarlyTerminate != nil {
 		pruner = search.NewPruner(file.EarlyTerminate)
 	}
-	for index := int64(0); len(e.regret) < trials; index++ {
+	for index := int64(0); len(counter.regret) < trials; index++ {
 		planned, err := plan.Propose(index, rows, nil)
 		if err != nil {
 			return nil, err
 		}
-		length := func(t sweeps.Params) int { v, _ := t.Get("epochs"); return int(v.(int64)) }
-		from := 0
+		epochsOf := func(t sweeps.Params) int { v, _ := t.Get("epochs"); return int(v.(int64)) }
+		firstEpoch := 0
 		if l := planned.Lineage; l != nil && l.Parent != index { // a promoted trial continues where its parent ended
-			from = length(rows[l.Parent].Params)
+			firstEpoch = epochsOf(rows[l.Parent].Params)
 		}
 		if pruner != nil {
 			pruner.Begin(index, file.PrunerTrialInfo(index, planned.Params, planned.Origin.Kind))
 		}
-		var sum sweeps.Summary
+		var summary sweeps.Summary
 		class := sweeps.ClassOK
-		for k, loss := range p.Curve(pointOf(p.Space, planned.Params))[from:length(planned.Params)] {
-			e.add(loss)
-			point := sweeps.Point{Step: int64(from + k + 1), Value: loss}
-			sum = sum.Add(point)
+		for k, loss := range p.Curve(pointOf(p.Space, planned.Params))[firstEpoch:epochsOf(planned.Params)] {
+			counter.recordEpoch(loss)
+			point := sweeps.Point{Step: int64(firstEpoch + k + 1), Value: loss}
+			summary = summary.Add(point)
 			if pruner != nil && pruner.Report(index, point).Stop {
 				class = sweeps.ClassStopped
 				break
@@ -100,10 +100,10 @@ func RunEpochs(p *Problem, method string, trials int, seed uint64) (regrets []fl
 		}
 		rows = append(rows, &sweeps.Trial{
 			TrialKey: sweeps.TrialKey{Index: index}, Params: planned.Params, Lineage: planned.Lineage,
-			State: sweeps.TrialFinished, Outcome: sweeps.Outcome{Class: class}, Metrics: map[string]sweeps.Summary{"loss": sum},
+			State: sweeps.TrialFinished, Outcome: sweeps.Outcome{Class: class}, Metrics: map[string]sweeps.Summary{"loss": summary},
 		})
 	}
-	return e.regret[:trials], nil
+	return counter.regret[:trials], nil
 }
 
 // planSweep plans a sweep over a space.

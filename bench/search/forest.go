@@ -52,7 +52,7 @@ func fitTree(points, curves [][]float64, losses []float64, members []int, r *ran
 		return t
 	}
 	maxExplained := math.Inf(-1)
-	var below, above []int
+	var bestBelow, bestAbove []int
 	for d := range points[0] {
 		low, high := math.Inf(1), math.Inf(-1)
 		for _, i := range members {
@@ -62,29 +62,29 @@ func fitTree(points, curves [][]float64, losses []float64, members []int, r *ran
 			continue
 		}
 		cut := low + r.Float64()*(high-low)
-		var b, a []int
+		var belowCut, aboveCut []int
 		for _, i := range members {
 			if points[i][d] <= cut {
-				b = append(b, i)
+				belowCut = append(belowCut, i)
 			} else {
-				a = append(a, i)
+				aboveCut = append(aboveCut, i)
 			}
 		}
-		if len(b) < minLeafSize || len(a) < minLeafSize {
+		if len(belowCut) < minLeafSize || len(aboveCut) < minLeafSize {
 			continue
 		}
-		explained := float64(len(b))*square(meanAtIndices(losses, b)) + float64(len(a))*square(meanAtIndices(losses, a))
+		explained := float64(len(belowCut))*square(meanAtIndices(losses, belowCut)) + float64(len(aboveCut))*square(meanAtIndices(losses, aboveCut))
 		if explained > maxExplained {
 			maxExplained = explained
-			below = b
-			above = a
+			bestBelow = belowCut
+			bestAbove = aboveCut
 			t.dimension = d
 			t.cut = cut
 		}
 	}
-	if below != nil {
-		t.lowerChild = fitTree(points, curves, losses, below, r)
-		t.upperChild = fitTree(points, curves, losses, above, r)
+	if bestBelow != nil {
+		t.lowerChild = fitTree(points, curves, losses, bestBelow, r)
+		t.upperChild = fitTree(points, curves, losses, bestAbove, r)
 	}
 	return t
 }

@@ -102,16 +102,16 @@ func (m recordedModel) toProblem(name string) (*Problem, error) {
 	}
 
 	// The problem's loss is normalized, so that the best is 0 and the typical one is 1.
-	losses := func(at search.Point) []float64 {
+	normalizedCurve := func(at search.Point) []float64 {
 		curve := trees.predictCurve(m.scalePoint(at))
 		for epoch, loss := range curve {
 			curve[epoch] = (loss - best) / (typical - best)
 		}
 		return curve
 	}
-	p.Loss = func(at search.Point) float64 { return slices.Min(losses(at)) }
+	p.Loss = func(at search.Point) float64 { return slices.Min(normalizedCurve(at)) }
 	if len(curves[0]) > 1 {
-		p.Curve = losses
+		p.Curve = normalizedCurve
 	}
 	return p, nil
 }

@@ -51,7 +51,7 @@ func withCondition(d search.Dimension, parent int, parentChoices ...int) search.
 
 func square(x float64) float64 { return x * x }
 
-func costOfChoice(p float64, costs ...float64) float64 { return costs[int(p)] }
+func costOfChoice(choiceIndex float64, costs ...float64) float64 { return costs[int(choiceIndex)] }
 
 // Problems are the problems of the benchmark.
 func Problems() []*Problem {

@@ -136,19 +136,19 @@ func (r *Rival) Run(p *Problem, method string, trials, parallel int, seed uint64
 	if p.Curve != nil {
 		return r.runWithEarlyStopping(p, trials)
 	}
-	var failed error // a proposer cannot return an error, so the search finishes with placeholder points
-	told := 0
+	var firstErr error // a proposer cannot return an error, so the search finishes with placeholder points
+	sentResults := 0
 	regret := Run(p, func(_ search.Space, h search.History, _ uint64) search.Proposal {
-		for ; told < len(h.Results) && failed == nil; told++ {
-			failed = r.sendResult(h.Results[told].Point, h.Results[told].Value)
+		for ; sentResults < len(h.Results) && firstErr == nil; sentResults++ {
+			firstErr = r.sendResult(h.Results[sentResults].Point, h.Results[sentResults].Value)
 		}
 		point := make(search.Point, len(p.Space))
-		if failed == nil {
-			failed = r.requestProposal(point)
+		if firstErr == nil {
+			firstErr = r.requestProposal(point)
 		}
 		return search.Proposal{Point: point}
 	}, trials, parallel, seed)
-	return regret, failed
+	return regret, firstErr
 }
 
 func (r *Rival) runWithEarlyStopping(p *Problem, trials int) ([]float64, error) {
@@ -160,7 +160,7 @@ func (r *Rival) runWithEarlyStopping(p *Problem, trials int) ([]float64, error) 
 		}
 		var last float64
 		for _, last = range p.Curve(point) {
-			e.add(last)
+			e.recordEpoch(last)
 			var answer struct{ Stop bool }
 			err := r.send(map[string]any{"report": last})
 			if err == nil {

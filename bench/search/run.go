@@ -15,7 +15,7 @@ type Method func(s search.Space, h search.History, seed uint64) search.Proposal
 func Run(p *Problem, propose Method, trials, parallel int, seed uint64) (regret []float64) {
 	var h search.History
 	regret = make([]float64, 0, trials)
-	best, distance := math.Inf(1), math.Inf(1)
+	bestMeasured, regretOfBest := math.Inf(1), math.Inf(1)
 	for n := 0; len(h.Results) < trials; n++ {
 		h.RunningPoints = append(h.RunningPoints, propose(p.Space, h, seed).Point)
 		if len(h.RunningPoints) < parallel {
@@ -25,10 +25,10 @@ func Run(p *Problem, propose Method, trials, parallel int, seed uint64) (regret 
 		h.RunningPoints = h.RunningPoints[1:]
 		measured, loss := p.measureWithNoise(at, seed, len(h.Results))
 		h.Results = append(h.Results, search.Result{Point: at, Value: measured})
-		if measured < best {
-			best, distance = measured, loss-p.Best
+		if measured < bestMeasured {
+			bestMeasured, regretOfBest = measured, loss-p.Best
 		}
-		regret = append(regret, distance)
+		regret = append(regret, regretOfBest)
 	}
 	return regret
 }

@@ -32,8 +32,8 @@ func Verdicts(rows []Row) (verdicts []Verdict) {
 				continue
 			}
 			if other.Problem == AllProblems {
-				if share := r.Regret[afterAllTrials] / other.Regret[afterAllTrials]; other.Method != "random" && share > v.RegretRatio {
-					v.Rival, v.RegretRatio = other.Method, share
+				if ratio := r.Regret[afterAllTrials] / other.Regret[afterAllTrials]; other.Method != "random" && ratio > v.RegretRatio {
+					v.Rival, v.RegretRatio = other.Method, ratio
 				}
 				continue
 			}

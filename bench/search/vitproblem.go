@@ -82,9 +82,9 @@ func (t *resultGrid) axisMax(d int) float64 { return t.axes[d][len(t.axes[d])-1]
 // logPosition returns the position of a value on a logarithmic axis: the index in the axis, with a fraction between two values.
 func (t *resultGrid) logPosition(d int, v float64) float64 {
 	axis := t.axes[d]
-	k := min(max(1, slices.IndexFunc(axis, func(w float64) bool { return w >= v })), len(axis)-1)
-	fraction := math.Log(v/axis[k-1]) / math.Log(axis[k]/axis[k-1])
-	return min(max(float64(k-1)+fraction, 0), float64(len(axis)-1))
+	upper := min(max(1, slices.IndexFunc(axis, func(w float64) bool { return w >= v })), len(axis)-1)
+	fraction := math.Log(v/axis[upper-1]) / math.Log(axis[upper]/axis[upper-1])
+	return min(max(float64(upper-1)+fraction, 0), float64(len(axis)-1))
 }
 
 // interpolate interpolates linearly at a position. index is the part of the table's index that the dimensions before d make up.

@@ -59,34 +59,34 @@ func socketOwnerFromNetlink(local, remote netip.AddrPort) (a Account, found bool
 	defer func() { _ = unix.Close(s) }() // nothing is lost
 
 	// The request is a struct nlmsghdr, followed by a struct inet_diag_req_v2.
-	const size = 72
-	const head = unix.NLMSG_HDRLEN
-	m := make([]byte, size)
-	binary.NativeEndian.PutUint32(m, size)
-	binary.NativeEndian.PutUint16(m[4:], unix.SOCK_DIAG_BY_FAMILY)
-	binary.NativeEndian.PutUint16(m[6:], unix.NLM_F_REQUEST)
-	m[head], m[head+1] = unix.AF_INET6, unix.IPPROTO_TCP // an address of IPv4 is written as one of IPv6
-	binary.BigEndian.PutUint16(m[head+8:], local.Port())
-	binary.BigEndian.PutUint16(m[head+10:], remote.Port())
+	const requestSize = 72
+	const headerSize = unix.NLMSG_HDRLEN
+	request := make([]byte, requestSize)
+	binary.NativeEndian.PutUint32(request, requestSize)
+	binary.NativeEndian.PutUint16(request[4:], unix.SOCK_DIAG_BY_FAMILY)
+	binary.NativeEndian.PutUint16(request[6:], unix.NLM_F_REQUEST)
+	request[headerSize], request[headerSize+1] = unix.AF_INET6, unix.IPPROTO_TCP // an address of IPv4 is written as one of IPv6
+	binary.BigEndian.PutUint16(request[headerSize+8:], local.Port())
+	binary.BigEndian.PutUint16(request[headerSize+10:], remote.Port())
 	from, to := local.Addr().As16(), remote.Addr().As16()
-	copy(m[head+12:], from[:])
-	copy(m[head+28:], to[:])
-	binary.NativeEndian.PutUint64(m[size-8:], ^uint64(0)) // any socket with these addresses
-	if err := unix.Sendto(s, m, 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
+	copy(request[headerSize+12:], from[:])
+	copy(request[headerSize+28:], to[:])
+	binary.NativeEndian.PutUint64(request[requestSize-8:], ^uint64(0)) // any socket with these addresses
+	if err := unix.Sendto(s, request, 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {
 		return a, false
 	}
 
 	// The reply is a struct nlmsghdr, followed by a struct inet_diag_msg of 72 bytes.
 	answer := make([]byte, 4096)
 	n, _, err := unix.Recvfrom(s, answer, 0)
-	if err != nil || n < head+72 || binary.NativeEndian.Uint16(answer[4:]) != unix.SOCK_DIAG_BY_FAMILY {
+	if err != nil || n < headerSize+72 || binary.NativeEndian.Uint16(answer[4:]) != unix.SOCK_DIAG_BY_FAMILY {
 		return a, false
 	}
-	answer = answer[head:]
-	id := binary.NativeEndian.Uint32(answer[64:])                // idiag_uid
-	inode := binary.NativeEndian.Uint32(answer[68:])             // idiag_inode
-	same := binary.BigEndian.Uint16(answer[6:]) == remote.Port() // without a connection, the kernel finds who listens at the port
-	return Account{ID: int(id), Known: same && inode != 0}, true // a closed socket has no inode, and is nobody's
+	answer = answer[headerSize:]
+	uid := binary.NativeEndian.Uint32(answer[64:])                      // idiag_uid
+	inode := binary.NativeEndian.Uint32(answer[68:])                    // idiag_inode
+	isSamePeer := binary.BigEndian.Uint16(answer[6:]) == remote.Port()  // without a connection, the kernel finds who listens at the port
+	return Account{ID: int(uid), Known: isSamePeer && inode != 0}, true // a closed socket has no inode, and is nobody's
 }
 
 // socketOwnerFromProc finds a socket in the kernel's tables.

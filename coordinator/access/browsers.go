@@ -43,7 +43,7 @@ func (a *Authority) LogInBrowser(secret, name string) (_ sweeps.Member, cookie s
 	var key [20]byte
 	_, _ = rand.Read(key[:]) // it never fails: it ends the program itself
 	text := sweeps.EncodeBase32(key[:])
-	m.Browser = digest(text)
+	m.Browser = secretDigest(text)
 	m.Expires = a.now().Add(certificateLifetime).UTC().Truncate(time.Second)
 	return m.Member, m.ID + "." + text, a.members.put(m.ID, &m)
 }
@@ -68,13 +68,13 @@ func (a *Authority) AuthenticateCookie(cookie string) (sweeps.Member, error) {
 	defer a.mu.Unlock()
 	id, key, _ := strings.Cut(cookie, ".")
 	m := a.members.byID[id]
-	if m == nil || m.Browser == "" || subtle.ConstantTimeCompare([]byte(m.Browser), []byte(digest(key))) != 1 {
+	if m == nil || m.Browser == "" || subtle.ConstantTimeCompare([]byte(m.Browser), []byte(secretDigest(key))) != 1 {
 		return sweeps.Member{}, fmt.Errorf("%w: the dashboard requires authentication\nhint: open the address that `swath ui` prints on the coordinator's machine", sweeps.ErrUnauthenticated)
 	}
 	return m.Member, a.checkNotRevokedOrExpired(m)
 }
 
-func digest(secret string) string {
+func secretDigest(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:])
 }

@@ -71,16 +71,16 @@ func (a *Authority) IssueOwnerCertificate(request []byte) (certificate, authorit
 }
 
 // Renew issues a certificate for a member's new key. The old certificate stays valid until it expires.
-func (a *Authority) Renew(id string, request []byte) (certificate []byte, err error) {
+func (a *Authority) Renew(memberID string, request []byte) (certificate []byte, err error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	csr, err := parseCertificateRequest(request)
 	if err != nil {
 		return nil, err
 	}
-	m := a.members.byID[id]
+	m := a.members.byID[memberID]
 	if m == nil || m.Role == sweeps.RoleOwner {
-		return nil, fmt.Errorf("%w: %s has no certificate that can be renewed", sweeps.ErrInvalid, id)
+		return nil, fmt.Errorf("%w: %s has no certificate that can be renewed", sweeps.ErrInvalid, memberID)
 	}
 	return a.issueCertificate(*m, csr, certificateLifetime)
 }
@@ -146,19 +146,19 @@ func (a *Authority) AuthenticateCertificate(chain []*x509.Certificate) (sweeps.M
 
 // RegisterConnection registers a connection of a member, which Revoke closes. The caller calls detach once the connection is
 // closed.
-func (a *Authority) RegisterConnection(id string, conn io.Closer) (detach func()) {
+func (a *Authority) RegisterConnection(memberID string, conn io.Closer) (detach func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.conns[id] == nil {
-		a.conns[id] = map[io.Closer]bool{}
+	if a.conns[memberID] == nil {
+		a.conns[memberID] = map[io.Closer]bool{}
 	}
-	a.conns[id][conn] = true
+	a.conns[memberID][conn] = true
 	return func() {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		delete(a.conns[id], conn)
-		if len(a.conns[id]) == 0 {
-			delete(a.conns, id)
+		delete(a.conns[memberID], conn)
+		if len(a.conns[memberID]) == 0 {
+			delete(a.conns, memberID)
 		}
 	}
 }
@@ -182,14 +182,14 @@ func isValidMemberID(id string) bool {
 
 // AuthorizeWorker returns an error if the member may not act for a worker. The first member that acts for a worker is the only
 // one that may.
-func (a *Authority) AuthorizeWorker(id string, worker sweeps.WorkerID) error {
+func (a *Authority) AuthorizeWorker(memberID string, worker sweeps.WorkerID) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	m := a.members.byID[id]
+	m := a.members.byID[memberID]
 	if m == nil {
-		return fmt.Errorf("%w: %s", sweeps.ErrUnauthenticated, id)
+		return fmt.Errorf("%w: %s", sweeps.ErrUnauthenticated, memberID)
 	}
-	if m.Role == sweeps.RoleOwner || a.memberByWorker[worker] == id {
+	if m.Role == sweeps.RoleOwner || a.memberByWorker[worker] == memberID {
 		return nil
 	}
 	if other := a.members.byID[a.memberByWorker[worker]]; other != nil && a.checkNotRevokedOrExpired(other) == nil {
@@ -198,8 +198,8 @@ func (a *Authority) AuthorizeWorker(id string, worker sweeps.WorkerID) error {
 	}
 	changed := *m
 	changed.Workers = append(slices.Clone(m.Workers), worker)
-	a.memberByWorker[worker] = id
-	return a.members.put(id, &changed)
+	a.memberByWorker[worker] = memberID
+	return a.members.put(memberID, &changed)
 }
 
 // CheckMembership returns an error if a caller with an open connection is no longer a member.

@@ -30,12 +30,12 @@ var (
 // names, and whatever the request asks for. The second looks up the names that are still unknown in the config files.
 func (s *sweepService) queryWithExtraColumns(ctx context.Context, r *pb.QueryTrialsRequest, q results.Question, sources []results.Source, records []*sweeps.Sweep) (*results.Selection, error) {
 	extras := coordinator.Extras{AllMetrics: r.GetAllMetrics(), NamedIn: strings.Join([]string{q.Where, q.Sort, q.GroupBy, q.Agg, q.Pareto, r.GetShow()}, " ")}
-	words := dottedName().FindAllString(stringLiteral().ReplaceAllString(extras.NamedIn, "$1"), -1)
+	namesInQuery := dottedName().FindAllString(stringLiteral().ReplaceAllString(extras.NamedIn, "$1"), -1)
 	mayReadConfig := callerOf(ctx).Role != sweeps.RoleViewer
-	var hidden []string // config keys that differ between the sweeps, but get no column unless they are named
+	var hiddenConfigKeys []string // config keys that differ between the sweeps, but get no column unless they are named
 	var err error
 	if r.GetDifferentConfig() && mayReadConfig {
-		if extras.Config, hidden, err = s.c.DifferentConfigKeys(records); err != nil {
+		if extras.Config, hiddenConfigKeys, err = s.c.DifferentConfigKeys(records); err != nil {
 			return nil, err
 		}
 	}
@@ -43,11 +43,11 @@ func (s *sweepService) queryWithExtraColumns(ctx context.Context, r *pb.QueryTri
 	data := results.JointDataset(sources, time.Now())
 	isAskedFor := extras.AllMetrics || extras.Config != nil
 	isJoint := len(sources) > 1 // a name may be known in only some of the sweeps
-	if isAskedFor || isJoint || !q.IsValidFor(data, r.GetShow()) || slices.ContainsFunc(words, data.Fields.IsShadowable) {
+	if isAskedFor || isJoint || !q.IsValidFor(data, r.GetShow()) || slices.ContainsFunc(namesInQuery, data.Fields.IsShadowable) {
 		if data, err = s.addExtraColumns(data, sources, records, extras); err != nil {
 			return nil, err
 		}
-		unknown := slices.DeleteFunc(slices.Clone(words), data.Fields.HasColumn)
+		unknown := slices.DeleteFunc(slices.Clone(namesInQuery), data.Fields.HasColumn)
 		if mayReadConfig && len(unknown) > 0 && !q.IsValidFor(data, r.GetShow()) {
 			for _, word := range unknown {
 				extras.Config = append(extras.Config, strings.TrimPrefix(word, sweeps.ConfigPrefix))
@@ -63,11 +63,11 @@ func (s *sweepService) queryWithExtraColumns(ctx context.Context, r *pb.QueryTri
 		return nil, s.addUnlistedMetricsHint(err, records[len(records)-1])
 	}
 	if mayReadConfig && isJoint {
-		answer.Hints = append(answer.Hints, s.unsweptParameterHints(words, answer.Fields.Params(), sources, records)...)
+		answer.Hints = append(answer.Hints, s.unsweptParameterHints(namesInQuery, answer.Fields.Params(), sources, records)...)
 	}
-	hidden = slices.DeleteFunc(hidden, func(key string) bool { return slices.Contains(extras.Config, key) })
-	if len(hidden) > 0 {
-		answer.Hints = append(answer.Hints, fmt.Sprintf("the config files also differ in %s; to see a string, name it in --sort, --columns or --group-by", plural.List(hidden)))
+	hiddenConfigKeys = slices.DeleteFunc(hiddenConfigKeys, func(key string) bool { return slices.Contains(extras.Config, key) })
+	if len(hiddenConfigKeys) > 0 {
+		answer.Hints = append(answer.Hints, fmt.Sprintf("the config files also differ in %s; to see a string, name it in --sort, --columns or --group-by", plural.List(hiddenConfigKeys)))
 	}
 	return answer, nil
 }
@@ -98,9 +98,9 @@ func (s *sweepService) addUnlistedMetricsHint(err error, sw *sweeps.Sweep) error
 }
 
 // unsweptParameterHints notes the named parameters that some sweeps have only in their config files, so that their trials have no value.
-func (s *sweepService) unsweptParameterHints(words, params []string, sources []results.Source, records []*sweeps.Sweep) (hints []string) {
+func (s *sweepService) unsweptParameterHints(namesInQuery, params []string, sources []results.Source, records []*sweeps.Sweep) (hints []string) {
 	datasets := make([]*results.Dataset, len(sources)) // each is made when a word needs it
-	for _, word := range words {
+	for _, word := range namesInQuery {
 		name := sweeps.FullName(word, params)
 		if !slices.Contains(params, name) || strings.HasPrefix(name, sweeps.ConfigPrefix) {
 			continue

@@ -46,41 +46,41 @@ type Stats struct{ StoredBytes, TotalBytes int64 }
 
 // WriteIncremental adds a backup to a directory. The error is a ReplacedError if the directory has the backups of a coordinator that replaced this
 // one.
-func WriteIncremental(dir string, by Writer, snapshot Snapshot, now time.Time) (w Stats, err error) {
+func WriteIncremental(dir string, by Writer, snapshot Snapshot, now time.Time) (stats Stats, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("%w: back up into %s: %w", sweeps.ErrStorage, dir, err)
 		}
 	}()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return w, err
+		return stats, err
 	}
 	lock, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return w, err
+		return stats, err
 	}
 	defer fileio.Unlock(lock)
 	if err := fileio.TryLock(lock); errors.Is(err, fileio.ErrLocked) { // some file systems have no locks
-		return w, fmt.Errorf("another coordinator writes its backups there (%w)\nhint: choose another directory", err)
+		return stats, fmt.Errorf("another coordinator writes its backups there (%w)\nhint: choose another directory", err)
 	}
 	if err := by.Claim(dir); err != nil {
-		return w, err
+		return stats, err
 	}
 
 	names, err := manifestNames(dir)
 	if err != nil {
-		return w, err
+		return stats, err
 	}
-	before := manifest{}
+	previous := manifest{}
 	if len(names) > 0 {
-		before, _ = readManifest(filepath.Join(dir, names[len(names)-1])) // without it, all files are read
+		previous, _ = readManifest(filepath.Join(dir, names[len(names)-1])) // without it, all files are read
 	}
 	c := &chunker{dir: filepath.Join(dir, "chunks")}
 	out := tar.NewWriter(c)
 	builder := &manifestBuilder{chunker: c, text: bytes.NewBufferString(manifestHeader)}
 	err = snapshot(func(name string, f *os.File) error {
 		h, modified, err := writeTarHeader(out, name, f)
-		w.TotalBytes += h.Size
+		stats.TotalBytes += h.Size
 		if err != nil {
 			return err
 		}
@@ -88,22 +88,22 @@ func WriteIncremental(dir string, by Writer, snapshot Snapshot, now time.Time) (
 			_, err = io.CopyN(out, f, h.Size)
 			return err
 		}
-		return builder.addLargeFile(out, h, modified, f, before.largeFiles[h.Name])
+		return builder.addLargeFile(out, h, modified, f, previous.largeFiles[h.Name])
 	})
 	if err == nil {
 		err = errors.Join(out.Close(), c.flushChunk())
 	}
 	if err != nil {
-		return w, err
+		return stats, err
 	}
 
 	builder.listNewChunks()
-	w.StoredBytes = c.storedBytes
+	stats.StoredBytes = c.storedBytes
 	name := now.UTC().Format(manifestNameLayout)
 	if err := fileio.ReplacePrivateDurably(filepath.Join(dir, name), builder.text.Bytes()); err != nil {
-		return w, err
+		return stats, err
 	}
-	return w, pruneOldBackups(dir, append(names, name), now)
+	return stats, pruneOldBackups(dir, append(names, name), now)
 }
 
 // manifestBuilder lists the chunks of a backup while they are written.
@@ -161,16 +161,16 @@ func manifestNames(dir string) (names []string, err error) {
 	return names, err
 }
 
-func readManifest(path string) (l manifest, err error) {
+func readManifest(path string) (m manifest, err error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return l, err
+		return m, err
 	}
 	text, ok := strings.CutPrefix(string(b), manifestHeader)
 	if !ok {
-		return l, fmt.Errorf("%s is not a backup, or was written by a newer version", path)
+		return m, fmt.Errorf("%s is not a backup, or was written by a newer version", path)
 	}
-	l.largeFiles = map[string]largeFile{}
+	m.largeFiles = map[string]largeFile{}
 	var current largeFile
 	name := ""
 	chunksLeft := 0
@@ -179,23 +179,23 @@ func readManifest(path string) (l manifest, err error) {
 		if strings.HasPrefix(line, "file ") {
 			current = largeFile{}
 			if _, err := fmt.Sscanf(line, "file %d %d %d %q", &chunksLeft, &current.size, &current.modTime, &name); err != nil {
-				return l, fmt.Errorf("%s is damaged: %w", path, err)
+				return m, fmt.Errorf("%s is damaged: %w", path, err)
 			}
 			continue
 		}
 		if len(line) != 64 {
-			return l, fmt.Errorf("%s is damaged", path)
+			return m, fmt.Errorf("%s is damaged", path)
 		}
-		l.digests = append(l.digests, line)
+		m.digests = append(m.digests, line)
 		if chunksLeft > 0 {
 			current.digests = append(current.digests, line)
 			chunksLeft--
 			if chunksLeft == 0 {
-				l.largeFiles[name] = current
+				m.largeFiles[name] = current
 			}
 		}
 	}
-	return l, nil
+	return m, nil
 }
 
 // pruneOldBackups removes old backups, and the chunks that no other backup has.
@@ -217,11 +217,11 @@ func pruneOldBackups(dir string, names []string, now time.Time) error {
 	}
 	needed := map[string]bool{}
 	for _, name := range kept {
-		l, err := readManifest(filepath.Join(dir, name))
+		m, err := readManifest(filepath.Join(dir, name))
 		if err != nil {
 			return err // rather keep too much
 		}
-		for _, digest := range l.digests {
+		for _, digest := range m.digests {
 			needed[digest] = true
 		}
 	}

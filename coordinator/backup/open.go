@@ -59,13 +59,13 @@ func Open(path string) (io.ReadSeekCloser, error) {
 		}
 		return f, nil
 	}
-	l, err := readManifest(path)
+	m, err := readManifest(path)
 	if err != nil {
 		return nil, readError(path, err)
 	}
-	r := &chunkReader{path: path, digests: l.digests, ends: make([]int64, len(l.digests)), chunkIndex: -1}
+	r := &chunkReader{path: path, digests: m.digests, ends: make([]int64, len(m.digests)), chunkIndex: -1}
 	end := int64(0)
-	for i, digest := range l.digests {
+	for i, digest := range m.digests {
 		info, err := os.Stat(r.chunkPath(digest))
 		if err != nil {
 			return nil, readError(path, err)

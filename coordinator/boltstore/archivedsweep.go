@@ -57,8 +57,8 @@ func (s *Stores) OpenArchivedSweep(archive io.ReadSeekCloser, nameOrID string) (
 	if v.sweep, err = (&stateStore{f: v.state}).Sweep(nameOrID); err != nil {
 		return nil, rewordAsBackupDamage(err)
 	}
-	if now, err := s.State.Sweep(string(v.sweep.ID)); err == nil {
-		return nil, fmt.Errorf("%w: sweep %q was not removed", sweeps.ErrExists, now.Name)
+	if existing, err := s.State.Sweep(string(v.sweep.ID)); err == nil {
+		return nil, fmt.Errorf("%w: sweep %q was not removed", sweeps.ErrExists, existing.Name)
 	}
 	return v, nil
 }
@@ -172,23 +172,23 @@ func (v *archivedSweep) RestoreTrials(change func(*sweeps.Trial)) (err error) {
 	v.home.Artifacts.(*artifactStore).invalidateSize()
 
 	if v.metrics, err = v.openDatabase(metricsLayout); err == nil {
-		err = v.copySeries()
+		err = v.restoreSeries()
 	}
 	if err == nil {
-		old := binary.BigEndian.AppendUint32(nil, v.sweepNumber())
+		old := binary.BigEndian.AppendUint32(nil, v.sweepNumberInBackup())
 		err = copyRenumberedRows(v.state, state.update, annotationsBucket, old, number, func([]byte) error { return nil })
 	}
 	if err == nil {
-		err = v.copySourceText(state)
+		err = v.restoreSourceTexts(state)
 	}
 	if err == nil {
-		err = v.copyTrials(state, number, change)
+		err = v.restoreTrialRecords(state, number, change)
 	}
 	return rewordAsBackupDamage(err)
 }
 
-// sweepNumber is the sweep's number in the backup.
-func (v *archivedSweep) sweepNumber() (n uint32) {
+// sweepNumberInBackup is the sweep's number in the backup.
+func (v *archivedSweep) sweepNumberInBackup() (n uint32) {
 	_ = v.state.view(func(tx *bbolt.Tx) error { n = sweepNumberOf(tx.Bucket(sweepIDsBucket), v.sweep.ID); return nil }) // it was found before
 	return n
 }
@@ -213,12 +213,12 @@ func (v *archivedSweep) checkReusedSweepsExist(home *stateStore) error {
 	return rewordAsBackupDamage(err)
 }
 
-// copyTrials copies the records of the trials, many in a commit.
-func (v *archivedSweep) copyTrials(home *stateStore, number []byte, change func(*sweeps.Trial)) error {
+// restoreTrialRecords copies the records of the trials, many in a commit.
+func (v *archivedSweep) restoreTrialRecords(home *stateStore, number []byte, change func(*sweeps.Trial)) error {
 	const trialsPerCommit = 1000
 	id := []byte(v.sweep.ID)
 	var batch []*sweeps.Trial
-	write := func() error {
+	commitBatch := func() error {
 		rows, err := encodeTrials(batch)
 		batch = batch[:0]
 		if err != nil || len(rows) == 0 {
@@ -233,29 +233,29 @@ func (v *archivedSweep) copyTrials(home *stateStore, number []byte, change func(
 			return errors.Join(err, ids.Delete(id))
 		})
 	}
-	var failed error
+	var commitErr error
 	err := (&stateStore{f: v.state}).Trials(v.sweep.ID, 0, func(t *sweeps.Trial) bool {
 		change(t)
 		batch = append(batch, t)
 		if len(batch) == trialsPerCommit {
-			failed = write()
+			commitErr = commitBatch()
 		}
-		return failed == nil
+		return commitErr == nil
 	})
-	if err = errors.Join(err, failed); err != nil {
+	if err = errors.Join(err, commitErr); err != nil {
 		return err
 	}
-	return write()
+	return commitBatch()
 }
 
-// copySeries copies the series of the sweep, and those of its resource usage, whose ID begins with "SWEEP/".
-func (v *archivedSweep) copySeries() error {
+// restoreSeries copies the series of the sweep, and those of its resource usage, whose ID begins with "SWEEP/".
+func (v *archivedSweep) restoreSeries() error {
 	home := v.home.metricsFile()
-	numbers := map[string][]byte{}
+	oldNumbers := map[string][]byte{}
 	err := v.metrics.view(func(tx *bbolt.Tx) error {
 		return tx.Bucket(sweepNumbersBucket).ForEach(func(id, number []byte) error {
-			if of, _, _ := strings.Cut(string(id), "/"); of == string(v.sweep.ID) {
-				numbers[string(id)] = bytes.Clone(number)
+			if sweepID, _, _ := strings.Cut(string(id), "/"); sweepID == string(v.sweep.ID) {
+				oldNumbers[string(id)] = bytes.Clone(number)
 			}
 			return nil
 		})
@@ -263,33 +263,33 @@ func (v *archivedSweep) copySeries() error {
 	if err != nil {
 		return err
 	}
-	for id, old := range numbers {
+	for id, oldNumber := range oldNumbers {
 		var number []byte
 		err := home.update(func(tx *bbolt.Tx) error {
 			n, err := assignSweepNumber(tx.Bucket(sweepNumbersBucket), sweeps.SweepID(id))
 			number = binary.BigEndian.AppendUint32(nil, n)
 			return err
 		})
-		blocks := func(b []byte) error {
+		checkBlocks := func(b []byte) error {
 			list, err := splitBlocks(b)
 			if err == nil {
 				_, err = decodeBlocks(list)
 			}
 			return err
 		}
-		series := func(b []byte) error {
+		checkSeries := func(b []byte) error {
 			s, err := decodeSeries(b)
 			if err == nil {
-				err = blocks(s.tail)
+				err = checkBlocks(s.tail)
 			}
 			return err
 		}
 		for _, part := range []struct {
 			bucket []byte
 			check  func([]byte) error
-		}{{chunksBucket, blocks}, {seriesBucket, series}, {attemptsBucket, func([]byte) error { return nil }}} {
+		}{{chunksBucket, checkBlocks}, {seriesBucket, checkSeries}, {attemptsBucket, func([]byte) error { return nil }}} {
 			if err == nil {
-				err = copyRenumberedRows(v.metrics, home.update, part.bucket, old, number, part.check)
+				err = copyRenumberedRows(v.metrics, home.update, part.bucket, oldNumber, number, part.check)
 			}
 		}
 		if err != nil {
@@ -301,10 +301,10 @@ func (v *archivedSweep) copySeries() error {
 
 // copyRenumberedRows copies the entries of a bucket whose keys begin with a number, and gives them another number. Other commits may come between its
 // own.
-func copyRenumberedRows(from *boltFile, update func(func(*bbolt.Tx) error) error, bucket, old, number []byte, check func(value []byte) error) error {
+func copyRenumberedRows(from *boltFile, update func(func(*bbolt.Tx) error) error, bucket, oldNumber, newNumber []byte, check func(value []byte) error) error {
 	const bytesPerCommit = 4 << 20
 	// next is the first key of the next commit, or nil after the last one.
-	for next := old; next != nil; {
+	for next := oldNumber; next != nil; {
 		var keys, values [][]byte
 		err := from.view(func(tx *bbolt.Tx) error {
 			b := tx.Bucket(bucket)
@@ -315,16 +315,16 @@ func copyRenumberedRows(from *boltFile, update func(func(*bbolt.Tx) error) error
 			c := b.Cursor()
 			size := 0
 			k, v := c.Seek(next)
-			for ; bytes.HasPrefix(k, old) && size < bytesPerCommit; k, v = c.Next() {
+			for ; bytes.HasPrefix(k, oldNumber) && size < bytesPerCommit; k, v = c.Next() {
 				if err := check(v); err != nil {
 					return newDamagedError(from.path, err)
 				}
-				keys = append(keys, slices.Concat(number, k[len(old):]))
+				keys = append(keys, slices.Concat(newNumber, k[len(oldNumber):]))
 				values = append(values, bytes.Clone(v))
 				size += len(k) + len(v)
 			}
 			next = nil
-			if bytes.HasPrefix(k, old) {
+			if bytes.HasPrefix(k, oldNumber) {
 				next = bytes.Clone(k)
 			}
 			return nil

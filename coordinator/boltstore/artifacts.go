@@ -80,14 +80,14 @@ func (s *artifactStore) Put(a sweeps.Artifact, r io.Reader) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return storageError("make the directory of", path, err)
 	}
-	part := ""
+	partPath := ""
 	a.Kept = r != nil
 	if a.Kept {
-		if part, a.Size, err = writePartFile(path, r, a.IsReplaced()); err != nil {
+		if partPath, a.Size, err = writePartFile(path, r, a.IsReplaced()); err != nil {
 			return err
 		}
 	}
-	return s.commitArtifact(a, path, part, newArtifactLine(a))
+	return s.commitArtifact(a, path, partPath, newArtifactLine(a))
 }
 
 // Link implements files.ArtifactStore.
@@ -97,36 +97,36 @@ func (s *artifactStore) Link(a sweeps.Artifact, from string, modified time.Time,
 		return false, err
 	}
 	// A worker on another machine chooses from, so it must not reach any other file of the home.
-	within, ok := strings.CutPrefix(from, "worker/")
-	if !ok || !filepath.IsLocal(within) || !strings.HasSuffix(within, "/artifacts/"+a.Name) || !filepath.IsLocal(a.Name) {
+	relativePath, ok := strings.CutPrefix(from, "worker/")
+	if !ok || !filepath.IsLocal(relativePath) || !strings.HasSuffix(relativePath, "/artifacts/"+a.Name) || !filepath.IsLocal(a.Name) {
 		return false, nil
 	}
-	workers := filepath.Join(filepath.Dir(s.root), "worker")
-	source, err := statWithinDir(workers, within)
+	workerDir := filepath.Join(filepath.Dir(s.root), "worker")
+	source, err := statWithinDir(workerDir, relativePath)
 	if err != nil || !source.Mode().IsRegular() || source.Size() != a.Size || !source.ModTime().Equal(modified) {
 		return false, nil // the file is on another machine
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return false, storageError("make the directory of", path, err)
 	}
-	part := path + linkSuffix + partSuffix
-	_ = os.Remove(part) // left by a crash
-	if os.Link(filepath.Join(workers, within), part) != nil {
+	partPath := path + linkSuffix + partSuffix
+	_ = os.Remove(partPath) // left by a crash
+	if os.Link(filepath.Join(workerDir, relativePath), partPath) != nil {
 		return false, nil // another file system, or one without hard links
 	}
-	defer func() { _ = os.Remove(part) }() // renaming a link onto the same file leaves both names
-	if link, err := os.Lstat(part); err != nil || !os.SameFile(source, link) {
+	defer func() { _ = os.Remove(partPath) }() // renaming a link onto the same file leaves both names
+	if link, err := os.Lstat(partPath); err != nil || !os.SameFile(source, link) {
 		return false, nil // the file was replaced meanwhile
 	}
 
 	// A small file counts as a copy. A large one gets linkSuffix, which keeps it out of the total size and of backups.
 	a.Kept = !large
 	if a.Kept {
-		return true, s.commitArtifact(a, path, part, newArtifactLine(a))
+		return true, s.commitArtifact(a, path, partPath, newArtifactLine(a))
 	}
 	line := newArtifactLine(a)
 	line.Linked = true
-	if err := os.Rename(part, path+linkSuffix); err != nil {
+	if err := os.Rename(partPath, path+linkSuffix); err != nil {
 		return false, storageError("write", path, err)
 	}
 	return true, s.commitArtifact(a, path, "", line)
@@ -159,7 +159,7 @@ func (s *artifactStore) Forget(a sweeps.Artifact) error {
 
 // commitArtifact moves the content of a kept artifact from partPath to path, removes its earlier content, and appends its line to the list.
 // partPath is empty if no content is kept, and equals path if the content was written in place.
-func (s *artifactStore) commitArtifact(a sweeps.Artifact, path, part string, line artifactLine) error {
+func (s *artifactStore) commitArtifact(a sweeps.Artifact, path, partPath string, line artifactLine) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !line.Linked {
@@ -167,19 +167,19 @@ func (s *artifactStore) commitArtifact(a sweeps.Artifact, path, part string, lin
 	}
 	size, err := s.totalSize()
 	if err != nil {
-		return errors.Join(err, removePartFile(part))
+		return errors.Join(err, removePartFile(partPath))
 	}
-	if part != path { // otherwise there was no earlier content
+	if partPath != path { // otherwise there was no earlier content
 		if info, err := os.Stat(path); err == nil {
 			size -= info.Size()
 		}
 		if a.Kept {
-			err = os.Rename(part, path)
+			err = os.Rename(partPath, path)
 		} else if err = os.Remove(path); errors.Is(err, fs.ErrNotExist) {
 			err = nil
 		}
 		if err != nil {
-			return errors.Join(storageError("write", path, err), removePartFile(part))
+			return errors.Join(storageError("write", path, err), removePartFile(partPath))
 		}
 	}
 	if a.Kept {
@@ -191,7 +191,7 @@ func (s *artifactStore) commitArtifact(a sweeps.Artifact, path, part string, lin
 
 // writePartFile writes a content to a temporary file beside path. If path does not exist, it writes
 // there at once: no list names the content yet. Only a content without another copy must be durable.
-func writePartFile(path string, r io.Reader, durable bool) (part string, size int64, err error) {
+func writePartFile(path string, r io.Reader, durable bool) (partPath string, size int64, err error) {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		f, err = os.CreateTemp(filepath.Dir(path), "*"+partSuffix)

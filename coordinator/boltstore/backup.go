@@ -39,14 +39,14 @@ func (s *Stores) Snapshot(add func(name string, f *os.File) error) error {
 			}
 		}
 	}()
-	known := attemptCounts{}
+	attempts := attemptCounts{}
 	err := withSnapshot(state, metrics, func(stateTx, metricsTx *bbolt.Tx) (err error) {
 		for i, tx := range []*bbolt.Tx{stateTx, metricsTx} {
 			if copies[i], err = copyToTempFile(tx); err != nil {
 				return err
 			}
 		}
-		return known.load(stateTx)
+		return attempts.load(stateTx)
 	})
 	if err != nil {
 		return err
@@ -57,10 +57,10 @@ func (s *Stores) Snapshot(add func(name string, f *os.File) error) error {
 	if err := backUpDir(add, home, "checkpoints", func(path string) bool { return digestPattern.MatchString(filepath.Base(path)) }); err != nil {
 		return err
 	}
-	if err := backUpDir(add, home, "logs", known.includesLog); err != nil {
+	if err := backUpDir(add, home, "logs", attempts.includesLog); err != nil {
 		return err
 	}
-	if err := backUpShortLogs(add, home, known); err != nil {
+	if err := backUpShortLogs(add, home, attempts); err != nil {
 		return err
 	}
 	isCopy := func(path string) bool { return filepath.Ext(path) != partSuffix && filepath.Ext(path) != linkSuffix }

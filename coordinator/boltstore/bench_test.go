@@ -145,7 +145,7 @@ func BenchmarkColumns(b *testing.B) {
 		}
 	}
 	for b.Loop() {
-		clear(s.columns.sweeps)
+		clear(s.columns.batchesBySweep)
 		if _, err := s.State.Columns(sw.ID, s.Metrics.Summaries); err != nil {
 			b.Fatal(err)
 		}

@@ -72,7 +72,7 @@ func (c *blobStore) Append(digest string, offset int64, data []byte) (err error)
 	p := c.takeOpenPartFile(path)
 	if p == nil {
 		p = &partFile{}
-		if p.file, p.size, err = openLog(path, true); err != nil {
+		if p.file, p.size, err = openForAppending(path, true); err != nil {
 			return err
 		}
 	}
@@ -118,8 +118,8 @@ func (p *partFile) close() error {
 	return p.file.Close()
 }
 
-// close closes the files of all unfinished uploads.
-func (c *blobStore) close() {
+// closeUnfinishedUploads closes the files of all unfinished uploads.
+func (c *blobStore) closeUnfinishedUploads() {
 	for path := range c.parts.Range {
 		_ = c.takeOpenPartFile(path.(string)).close() // Complete checks the content
 	}
@@ -212,10 +212,10 @@ func (c *blobStore) List() (map[string]int64, error) {
 		if err != nil {
 			continue // removed meanwhile
 		}
-		name, part := strings.CutSuffix(e.Name(), partSuffix)
+		name, isPartial := strings.CutSuffix(e.Name(), partSuffix)
 		switch {
 		case !digestPattern.MatchString(name): // not a blob, such as the directory of references
-		case !part:
+		case !isPartial:
 			sizes[name] = info.Size()
 		case !c.readOnly && time.Since(info.ModTime()) > 24*time.Hour: // an abandoned upload
 			_ = os.Remove(filepath.Join(c.root, e.Name())) // if this fails, a later List tries again

@@ -85,11 +85,11 @@ type blockEncoder struct {
 
 // append encodes up to maxBlockPoints points.
 func (e *blockEncoder) append(b []byte, points []point) []byte {
-	partial := slices.ContainsFunc(points, func(p point) bool { return p.partial || p.isResult || p.rewound })
+	hasKinds := slices.ContainsFunc(points, func(p point) bool { return p.partial || p.isResult || p.rewound })
 	version := byte(blockVersion)
 	if slices.ContainsFunc(points, func(p point) bool { return p.hasEpoch || p.lineEpoch > 0 }) {
 		version = epochVersion
-	} else if partial {
+	} else if hasKinds {
 		version = partialVersion
 	}
 	b = append(b, version)
@@ -338,8 +338,8 @@ func commonTrailingZeroBits(points []point) (all, finite byte) {
 // decimalPlaces returns how many decimals the values have. It is not ok if more than a
 // quarter of a sample cannot be written with a few decimals.
 func decimalPlaces(points []point) (exp byte, ok bool) {
-	const size = 32
-	stride := max(len(points)/size, 1)
+	const sampleSize = 32
+	stride := max(len(points)/sampleSize, 1)
 	seen, fit := 0, 0
 	for i := 0; i < len(points); i += stride {
 		seen++

@@ -81,35 +81,35 @@ func (p *cacheBuilder) waitUntilIdleAnd(condition func() bool) (keepRunning bool
 func (p *cacheBuilder) buildDueBatches() {
 	p.updateAndSignal(func() { p.due = false })
 	s := p.store
-	var list []sweeps.SweepID
+	var dueSweeps []sweeps.SweepID
 	_ = s.f.view(func(tx *bbolt.Tx) error {
 		return tx.Bucket(sweepIDsBucket).ForEach(func(id, _ []byte) error {
 			number := sweepNumberOf(tx.Bucket(sweepIDsBucket), sweeps.SweepID(id))
-			grown := s.columns.changedRowCount(number)
-			if seen, known := p.seenChanges[number]; known && grown-seen < s.columns.batchRows {
+			changedRows := s.columns.changedRowCount(number)
+			if seen, known := p.seenChanges[number]; known && changedRows-seen < s.columns.batchRows {
 				return nil
 			}
-			p.seenChanges[number] = grown
+			p.seenChanges[number] = changedRows
 			if first, end := trialIndexBounds(tx, number); end-first >= int64(s.columns.batchRows) {
-				list = append(list, sweeps.SweepID(id))
+				dueSweeps = append(dueSweeps, sweeps.SweepID(id))
 			}
 			return nil
 		})
 	})
-	if len(list) > 0 {
+	if len(dueSweeps) > 0 {
 		defer s.f.withReadAhead()()
 	}
-	for _, id := range list {
-		parts, err := s.splitIntoRanges(id)
+	for _, id := range dueSweeps {
+		ranges, err := s.splitIntoRanges(id)
 		if err != nil {
 			continue
 		}
 		scan := &batchScanner{store: s, sweep: id, summaries: p.summaries}
-		for _, part := range parts {
+		for _, indices := range ranges {
 			if !p.waitUntilIdleAnd(func() bool { return true }) {
 				return
 			}
-			scan.cacheIfEnded(&part)
+			scan.cacheIfEnded(&indices)
 		}
 	}
 }
@@ -133,16 +133,16 @@ func (s *stateStore) hasLiveTrial(p trialRange) (found bool) {
 
 // cacheChangedSweeps makes batches of what was recorded since the home was opened, so that the next process finds columns.
 func (p *cacheBuilder) cacheChangedSweeps() {
-	var grown []sweeps.SweepID
+	var changed []sweeps.SweepID
 	_ = p.store.f.view(func(tx *bbolt.Tx) error {
 		return tx.Bucket(sweepIDsBucket).ForEach(func(id, _ []byte) error {
 			if p.store.columns.changedRowCount(sweepNumberOf(tx.Bucket(sweepIDsBucket), sweeps.SweepID(id))) > 0 {
-				grown = append(grown, sweeps.SweepID(id))
+				changed = append(changed, sweeps.SweepID(id))
 			}
 			return nil
 		})
 	})
-	for _, id := range grown {
+	for _, id := range changed {
 		_, _ = p.store.Columns(id, p.summaries)
 	}
 }

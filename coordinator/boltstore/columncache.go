@@ -58,8 +58,8 @@ type columnCache struct {
 	end            int64 // where the next entry is written
 	readOnly       bool  // an existing file must not change: other readers may use it
 	written        bool  // this process appended entries
-	sweeps         map[uint32][]cachedBatch
-	lastChange     uint64         // the latest transaction that changed ended trials
+	batchesBySweep map[uint32][]cachedBatch
+	lastChangeTx   uint64         // the latest transaction that changed ended trials
 	changesBySweep map[uint32]int // how many rows were added or changed, by sweep
 	recentChanges  int            // rows added or changed in all sweeps since markCommitted last returned true
 	batchRows      int
@@ -75,16 +75,16 @@ type columnCache struct {
 func openColumnCache(dir string, state *boltFile, identity string, opts Options) *columnCache {
 	c := &columnCache{
 		state: state, identity: identity, path: filepath.Join(dir, columnsName), readOnly: opts.ReadOnly,
-		sweeps: map[uint32][]cachedBatch{}, changesBySweep: map[uint32]int{}, batchRows: opts.batchRows,
+		batchesBySweep: map[uint32][]cachedBatch{}, changesBySweep: map[uint32]int{}, batchRows: opts.batchRows,
 	}
 	if c.batchRows == 0 {
 		c.batchRows = batchRows
 	}
-	last, stamped, lastChange, err := c.readTransactionStamp()
+	lastTx, stampedTx, lastChange, err := c.readTransactionStamp()
 	if err != nil {
 		return c // the next query hits the error again and reports it
 	}
-	c.lastChange = lastChange
+	c.lastChangeTx = lastChange
 	mode := os.O_RDWR
 	if c.readOnly {
 		mode = os.O_RDONLY
@@ -93,8 +93,8 @@ func openColumnCache(dir string, state *boltFile, identity string, opts Options)
 	}
 	if f, err := os.OpenFile(c.path, mode, 0o644); err == nil {
 		c.file = f
-		if c.loadIndex(last, stamped) != nil {
-			clear(c.sweeps)
+		if c.loadIndex(lastTx, stampedTx) != nil {
+			clear(c.batchesBySweep)
 			c.file, c.end = nil, 0
 			_ = f.Close() // nothing was written to it
 			if !c.readOnly {
@@ -102,7 +102,7 @@ func openColumnCache(dir string, state *boltFile, identity string, opts Options)
 			}
 		}
 	}
-	if !c.readOnly && stamped != last {
+	if !c.readOnly && stampedTx != lastTx {
 		c.stampForeignRecords()
 	}
 	return c
@@ -128,46 +128,46 @@ func (c *columnCache) removeTempFiles() {
 }
 
 // readTransactionStamp returns the number of the last transaction, and the two numbers in columnsKey, which are zero if the key is missing.
-func (c *columnCache) readTransactionStamp() (last, stamped, lastChange uint64, err error) {
+func (c *columnCache) readTransactionStamp() (lastTx, stampedTx, lastChange uint64, err error) {
 	err = c.state.view(func(tx *bbolt.Tx) error {
-		last = uint64(tx.ID())
+		lastTx = uint64(tx.ID())
 		if b := tx.Bucket(metaBucket).Get(columnsKey); len(b) == 16 {
-			stamped, lastChange = binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
+			stampedTx, lastChange = binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:])
 		}
 		return nil
 	})
-	return last, stamped, lastChange, err
+	return lastTx, stampedTx, lastChange, err
 }
 
 // stampTransaction stores the transaction's number in columnsKey: the cache knows its changes. The bucket is so small that this costs no extra page.
 func (c *columnCache) stampTransaction(tx *bbolt.Tx) error {
 	c.mu.Lock()
 	b := binary.LittleEndian.AppendUint64(nil, uint64(tx.ID()))
-	b = binary.LittleEndian.AppendUint64(b, c.lastChange)
+	b = binary.LittleEndian.AppendUint64(b, c.lastChangeTx)
 	c.mu.Unlock()
 	return tx.Bucket(metaBucket).Put(columnsKey, b)
 }
 
 // loadIndex reads the index of the file's batches. It fails if the file does not match the current records. lastTx and stampedTx are
 // results of readTransactionStamp.
-func (c *columnCache) loadIndex(last, stamped uint64) (err error) {
+func (c *columnCache) loadIndex(lastTx, stampedTx uint64) (err error) {
 	var (
-		complete  = c.lastChange == 0 // the file has the latest change of ended trials
-		lastEntry columnEntry
-		newest    uint64 // the latest transaction that a batch was read in
-		batches   int64  // bytes
+		hasLastChange = c.lastChangeTx == 0 // the file has the latest change of ended trials
+		lastEntry     columnEntry
+		newestBatchTx uint64 // the latest transaction that a batch was read in
+		validBytes    int64  // bytes
 	)
 	c.end, err = readColumnFile(c.file, c.identity, func(e columnEntry, at int64) {
 		lastEntry = e
 		switch e.kind {
 		case entryBatch:
-			newest = max(newest, e.tx)
+			newestBatchTx = max(newestBatchTx, e.tx)
 			c.indexBatch(cachedBatch{sweepNumber: e.sweepNumber, from: e.from, to: e.to, offset: at, size: e.size, checksum: e.checksum})
 		case entryDropped:
-			complete = complete || e.tx == c.lastChange
+			hasLastChange = hasLastChange || e.tx == c.lastChangeTx
 			c.dropBatches(e.sweepNumber, e.from, e.to)
 		case entrySynced:
-			for _, list := range c.sweeps {
+			for _, list := range c.batchesBySweep {
 				for i := range list {
 					list[i].verified = true
 				}
@@ -180,18 +180,18 @@ func (c *columnCache) loadIndex(last, stamped uint64) (err error) {
 
 	// The file is current if it was closed after the last transaction. After a crash, the last transaction must be stamped, and the
 	// file must have the latest change.
-	closed := (lastEntry.kind == entryClosed || lastEntry.kind == entrySynced) && lastEntry.tx == last
-	isCurrent := closed || (stamped == last && complete)
-	if !isCurrent || newest > last {
+	closed := (lastEntry.kind == entryClosed || lastEntry.kind == entrySynced) && lastEntry.tx == lastTx
+	isCurrent := closed || (stampedTx == lastTx && hasLastChange)
+	if !isCurrent || newestBatchTx > lastTx {
 		return errStaleColumns
 	}
-	for _, list := range c.sweeps {
+	for _, list := range c.batchesBySweep {
 		for _, k := range list {
-			batches += k.size
+			validBytes += k.size
 		}
 	}
 	if !c.readOnly {
-		if batches < c.end/2 && c.end > minReclaimBytes {
+		if validBytes < c.end/2 && c.end > minReclaimBytes {
 			return errStaleColumns // most of the file is stale
 		}
 		return c.file.Truncate(c.end)
@@ -203,7 +203,7 @@ func (c *columnCache) loadIndex(last, stamped uint64) (err error) {
 func (c *columnCache) batchesOfSweep(number uint32) []cachedBatch {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Clone(c.sweeps[number])
+	return slices.Clone(c.batchesBySweep[number])
 }
 
 // coversRow reports whether a batch covers a row.
@@ -214,9 +214,9 @@ func (c *columnCache) coversRow(r rowID) bool {
 }
 
 // openBatch returns a batch from the file, and verifies its checksum the first time. A batch that is unreadable or damaged is dropped.
-func (c *columnCache) openBatch(k cachedBatch) (*columns.Batch, error) {
-	if k.batch != nil {
-		return k.batch, nil
+func (c *columnCache) openBatch(cached cachedBatch) (*columns.Batch, error) {
+	if cached.batch != nil {
+		return cached.batch, nil
 	}
 	c.mu.Lock()
 	file := c.file
@@ -224,25 +224,25 @@ func (c *columnCache) openBatch(k cachedBatch) (*columns.Batch, error) {
 	if file == nil {
 		return nil, os.ErrClosed
 	}
-	b, err := columns.Open(file, k.offset)
-	if err == nil && !k.verified {
+	b, err := columns.Open(file, cached.offset)
+	if err == nil && !cached.verified {
 		var sum uint32
-		if sum, err = checksumSection(file, k.offset, k.size); err == nil && sum != k.checksum {
+		if sum, err = checksumSection(file, cached.offset, cached.size); err == nil && sum != cached.checksum {
 			err = errStaleColumns
 		}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	i := c.findBatch(rowID{k.sweepNumber, k.from})
-	if i < 0 || c.sweeps[k.sweepNumber][i].offset != k.offset { // it was dropped meanwhile
+	i := c.findBatch(rowID{cached.sweepNumber, cached.from})
+	if i < 0 || c.batchesBySweep[cached.sweepNumber][i].offset != cached.offset { // it was dropped meanwhile
 		return b, err
 	}
 	if err != nil {
-		c.dropBatches(k.sweepNumber, k.from, k.to)
-		c.appendEntry(columnEntry{kind: entryDropped, sweepNumber: k.sweepNumber, from: k.from, to: k.to, tx: c.lastChange})
+		c.dropBatches(cached.sweepNumber, cached.from, cached.to)
+		c.appendEntry(columnEntry{kind: entryDropped, sweepNumber: cached.sweepNumber, from: cached.from, to: cached.to, tx: c.lastChangeTx})
 		return nil, err
 	}
-	c.sweeps[k.sweepNumber][i].batch, c.sweeps[k.sweepNumber][i].verified = b, true
+	c.batchesBySweep[cached.sweepNumber][i].batch, c.batchesBySweep[cached.sweepNumber][i].verified = b, true
 	return b, nil
 }
 
@@ -273,7 +273,7 @@ func (c *columnCache) recordChangedRows(tx *bbolt.Tx, rows []rowID) {
 	for _, r := range rows {
 		c.changesBySweep[r.sweepNumber]++
 		if i := c.findBatch(r); i >= 0 {
-			k := c.sweeps[r.sweepNumber][i]
+			k := c.batchesBySweep[r.sweepNumber][i]
 			c.invalidate(tx, k.sweepNumber, k.from, k.to)
 		}
 	}
@@ -303,7 +303,7 @@ func (c *columnCache) dropSweep(tx *bbolt.Tx, number uint32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.changesBySweep, number)
-	if len(c.sweeps[number]) > 0 {
+	if len(c.batchesBySweep[number]) > 0 {
 		c.invalidate(tx, number, 0, math.MaxInt64)
 	}
 }
@@ -312,33 +312,33 @@ func (c *columnCache) dropSweep(tx *bbolt.Tx, number uint32) {
 // the file notices the missing change and discards the file.
 func (c *columnCache) invalidate(tx *bbolt.Tx, number uint32, from, to int64) {
 	c.dropBatches(number, from, to)
-	c.lastChange = uint64(tx.ID())
-	c.appendEntry(columnEntry{kind: entryDropped, sweepNumber: number, from: from, to: to, tx: c.lastChange})
+	c.lastChangeTx = uint64(tx.ID())
+	c.appendEntry(columnEntry{kind: entryDropped, sweepNumber: number, from: from, to: to, tx: c.lastChangeTx})
 }
 
 func (c *columnCache) dropBatches(number uint32, from, to int64) {
-	c.sweeps[number] = slices.DeleteFunc(c.sweeps[number], func(k cachedBatch) bool { return k.from < to && from < k.to })
+	c.batchesBySweep[number] = slices.DeleteFunc(c.batchesBySweep[number], func(k cachedBatch) bool { return k.from < to && from < k.to })
 }
 
 // indexBatch adds a batch in order of index, unless another batch covers some of its indices.
-func (c *columnCache) indexBatch(k cachedBatch) (added bool) {
-	list := c.sweeps[k.sweepNumber]
+func (c *columnCache) indexBatch(cached cachedBatch) (added bool) {
+	list := c.batchesBySweep[cached.sweepNumber]
 	i := len(list)
-	for i > 0 && list[i-1].from >= k.from {
+	for i > 0 && list[i-1].from >= cached.from {
 		i--
 	}
-	overlapsPrevious := i > 0 && list[i-1].to > k.from
-	overlapsNext := i < len(list) && list[i].from < k.to
+	overlapsPrevious := i > 0 && list[i-1].to > cached.from
+	overlapsNext := i < len(list) && list[i].from < cached.to
 	if overlapsPrevious || overlapsNext {
 		return false
 	}
-	c.sweeps[k.sweepNumber] = slices.Insert(list, i, k)
+	c.batchesBySweep[cached.sweepNumber] = slices.Insert(list, i, cached)
 	return true
 }
 
 // findBatch returns the position of the batch that covers a row; -1 if there is none.
 func (c *columnCache) findBatch(r rowID) (position int) {
-	list := c.sweeps[r.sweepNumber]
+	list := c.batchesBySweep[r.sweepNumber]
 	if len(list) == 0 || r.index >= list[len(list)-1].to {
 		return -1
 	}
@@ -357,41 +357,41 @@ func (c *columnCache) findBatch(r rowID) (position int) {
 // saveBatch appends a batch to the file and returns the batch, backed by the file. It is returned but not kept if its rows
 // changed since the scan began, or if writing fails. firstUnseenChange is the result of beginScan. tx is the transaction that the rows
 // were read in. The caller may reuse encoded.
-func (c *columnCache) saveBatch(k cachedBatch, encoded []byte, began int, tx uint64) (*columns.Batch, error) {
+func (c *columnCache) saveBatch(cached cachedBatch, encoded []byte, firstUnseenChange int, tx uint64) (*columns.Batch, error) {
 	// A void entry reserves the space, so that the batch can be written without the lock. It becomes valid in the last step.
-	e := columnEntry{kind: entryVoid, sweepNumber: k.sweepNumber, from: k.from, to: k.to, tx: tx, size: int64(len(encoded)), checksum: checksumBytes(encoded)}
+	e := columnEntry{kind: entryVoid, sweepNumber: cached.sweepNumber, from: cached.from, to: cached.to, tx: tx, size: int64(len(encoded)), checksum: checksumBytes(encoded)}
 	c.mu.Lock()
-	entry, ok := c.appendEntry(e)
+	entryOffset, ok := c.appendEntry(e)
 	file := c.file
 	c.mu.Unlock()
 	if !ok {
 		return columns.OpenBytes(slices.Clone(encoded))
 	}
-	at := entry + entrySize
-	if _, err := file.WriteAt(encoded, at); err != nil {
+	batchOffset := entryOffset + entrySize
+	if _, err := file.WriteAt(encoded, batchOffset); err != nil {
 		return columns.OpenBytes(slices.Clone(encoded))
 	}
-	b, err := columns.Open(file, at)
+	b, err := columns.Open(file, batchOffset)
 	if err != nil {
 		return nil, err
 	}
-	k.offset = at
-	k.size = e.size
-	k.verified = true
-	k.batch = b
+	cached.offset = batchOffset
+	cached.size = e.size
+	cached.verified = true
+	cached.batch = b
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, r := range c.changedRows[min(began, len(c.changedRows)):] {
-		if r.sweepNumber == k.sweepNumber && r.index >= k.from && r.index < k.to {
+	for _, r := range c.changedRows[min(firstUnseenChange, len(c.changedRows)):] {
+		if r.sweepNumber == cached.sweepNumber && r.index >= cached.from && r.index < cached.to {
 			return b, nil
 		}
 	}
 	e.kind = entryBatch
-	if !c.indexBatch(k) { // a concurrent scan kept the same rows
+	if !c.indexBatch(cached) { // a concurrent scan kept the same rows
 		return b, nil
 	}
-	_, _ = file.WriteAt(e.encode(), entry) // if this fails, the entry stays void and the next process reads the records
+	_, _ = file.WriteAt(e.encode(), entryOffset) // if this fails, the entry stays void and the next process reads the records
 	return b, nil
 }
 
@@ -423,7 +423,7 @@ func (c *columnCache) ensureWritableFile() bool {
 		return false
 	}
 	// Earlier changes concern no batch of the new file. The first entry has the latest of them, so that loadIndex misses none.
-	begin := append(columnsHeader(c.identity), columnEntry{kind: entryDropped, tx: c.lastChange}.encode()...)
+	begin := append(columnsHeader(c.identity), columnEntry{kind: entryDropped, tx: c.lastChangeTx}.encode()...)
 	if _, err := f.WriteAt(begin, 0); err != nil {
 		_ = f.Close() // loadIndex discards a file with an incomplete beginning
 		return false
@@ -453,7 +453,7 @@ func (c *columnCache) close() {
 		_ = file.Close() // it was only read
 	}
 	c.file = nil
-	clear(c.sweeps)
+	clear(c.batchesBySweep)
 }
 
 // writeClosingEntry writes the last entry. A read-only process does not sync the file, so that it need not wait for the disk.

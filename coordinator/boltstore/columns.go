@@ -35,7 +35,7 @@ const (
 // Columns implements coordinator.Store.
 func (s *stateStore) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef) (map[string]sweeps.Summary, error)) ([]*columns.Batch, error) {
 	defer s.cacheBuilder.pause()()
-	parts, err := s.splitIntoRanges(id)
+	ranges, err := s.splitIntoRanges(id)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (s *stateStore) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef
 		wait sync.WaitGroup
 		next = make(chan *trialRange)
 	)
-	for range min(runtime.GOMAXPROCS(0), len(parts)) {
+	for range min(runtime.GOMAXPROCS(0), len(ranges)) {
 		wait.Go(func() {
 			scan := &batchScanner{store: s, sweep: id, summaries: summaries}
 			for p := range next {
@@ -52,18 +52,18 @@ func (s *stateStore) Columns(id sweeps.SweepID, summaries func(sweeps.AttemptRef
 			}
 		})
 	}
-	if slices.ContainsFunc(parts, func(p trialRange) bool { return p.cachedBatch == nil && !p.isLast }) {
+	if slices.ContainsFunc(ranges, func(p trialRange) bool { return p.cachedBatch == nil && !p.isLast }) {
 		defer s.f.withReadAhead()()
 	}
-	for i := range parts {
-		if parts[i].batches == nil {
-			next <- &parts[i]
+	for i := range ranges {
+		if ranges[i].batches == nil {
+			next <- &ranges[i]
 		}
 	}
 	close(next)
 	wait.Wait()
 	var all []*columns.Batch
-	for _, p := range parts {
+	for _, p := range ranges {
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -83,7 +83,7 @@ type trialRange struct {
 }
 
 // splitIntoRanges divides the range of a sweep's indices: into the batches in the file, and the gaps between them.
-func (s *stateStore) splitIntoRanges(id sweeps.SweepID) (parts []trialRange, err error) {
+func (s *stateStore) splitIntoRanges(id sweeps.SweepID) (ranges []trialRange, err error) {
 	var number uint32
 	var first, end, rows int64
 	err = s.f.view(func(tx *bbolt.Tx) error {
@@ -105,24 +105,24 @@ func (s *stateStore) splitIntoRanges(id sweeps.SweepID) (parts []trialRange, err
 	}
 	// Constraints may exclude most indices, so the stride is scaled to yield about as many rows as a batch has.
 	stride := int64(max(1, float64(end-first)/float64(max(rows, 1))) * float64(s.columns.batchRows))
-	add := func(from, to int64) {
+	addUncached := func(from, to int64) {
 		for ; from < to; from += stride {
 			until := min(from+stride, to)
-			parts = append(parts, trialRange{sweepNumber: number, from: from, to: until, isLast: until == end})
+			ranges = append(ranges, trialRange{sweepNumber: number, from: from, to: until, isLast: until == end})
 		}
 	}
 	at := first
-	for _, kept := range s.columns.batchesOfSweep(number) {
-		add(at, min(kept.from, end))
-		p := trialRange{sweepNumber: number, from: kept.from, to: kept.to, cachedBatch: &kept}
-		if kept.batch != nil {
-			p.batches = []*columns.Batch{kept.batch}
+	for _, cached := range s.columns.batchesOfSweep(number) {
+		addUncached(at, min(cached.from, end))
+		p := trialRange{sweepNumber: number, from: cached.from, to: cached.to, cachedBatch: &cached}
+		if cached.batch != nil {
+			p.batches = []*columns.Batch{cached.batch}
 		}
-		parts = append(parts, p)
-		at = kept.to
+		ranges = append(ranges, p)
+		at = cached.to
 	}
-	add(at, end)
-	return parts, nil
+	addUncached(at, end)
+	return ranges, nil
 }
 
 // trialIndexBounds returns the range of a sweep's indices, without end. end is 0 if the sweep has no rows.
@@ -165,16 +165,16 @@ type runningTrial struct {
 }
 
 // readBatches returns the batches of a range. The slice is not nil, even if it is empty.
-func (s *batchScanner) readBatches(p *trialRange) ([]*columns.Batch, error) {
-	if p.cachedBatch != nil {
-		if b, err := s.store.columns.openBatch(*p.cachedBatch); err == nil {
+func (s *batchScanner) readBatches(indices *trialRange) ([]*columns.Batch, error) {
+	if indices.cachedBatch != nil {
+		if b, err := s.store.columns.openBatch(*indices.cachedBatch); err == nil {
 			return []*columns.Batch{b}, nil
 		}
 	}
 	batches := []*columns.Batch{}
-	for from := p.from; from < p.to; {
-		began := s.store.columns.beginScan()
-		next, ended, err := s.fillBatch(p.sweepNumber, from, p.to)
+	for from := indices.from; from < indices.to; {
+		firstUnseenChange := s.store.columns.beginScan()
+		next, allEnded, err := s.fillBatch(indices.sweepNumber, from, indices.to)
 		if err == nil {
 			err = s.addRunningSummaries()
 		}
@@ -191,11 +191,11 @@ func (s *batchScanner) readBatches(p *trialRange) ([]*columns.Batch, error) {
 		var b *columns.Batch
 		encoded := s.builder.AppendBatch(s.buffer[:0])
 		s.buffer = encoded
-		if p.isLast && next == p.to { // indices behind the last row may get rows later
+		if indices.isLast && next == indices.to { // indices behind the last row may get rows later
 			next = s.lastIndex + 1
 		}
-		if ended && rows >= s.store.columns.batchRows/minBatchDivisor {
-			b, err = s.store.columns.saveBatch(cachedBatch{sweepNumber: p.sweepNumber, from: from, to: next}, encoded, began, s.tx)
+		if allEnded && rows >= s.store.columns.batchRows/minBatchDivisor {
+			b, err = s.store.columns.saveBatch(cachedBatch{sweepNumber: indices.sweepNumber, from: from, to: next}, encoded, firstUnseenChange, s.tx)
 		} else {
 			b, err = columns.OpenBytes(slices.Clone(encoded))
 		}
@@ -219,7 +219,7 @@ func (s *batchScanner) fillBatch(number uint32, from, to int64) (next int64, all
 		err := s.store.f.view(func(tx *bbolt.Tx) error {
 			s.tx = uint64(tx.ID())
 			first := rowKey(number, from)
-			n := 0
+			rowsRead := 0
 			c := tx.Bucket(trialsBucket).Cursor()
 			for k, v := c.Seek(first); ; k, v = c.Next() {
 				if len(k) != rowKeySize || !bytes.HasPrefix(k, first[:numberSize]) || rowIndex(k) >= to {
@@ -228,14 +228,14 @@ func (s *batchScanner) fillBatch(number uint32, from, to int64) (next int64, all
 					return nil
 				}
 				more = s.builder.Rows() < 2*s.store.columns.batchRows
-				if !more || n == scanRows {
+				if !more || rowsRead == scanRows {
 					from = rowIndex(k)
 					return nil
 				}
 				if err := s.addTrialRecord(tx, number, rowIndex(k), v, &allEnded); err != nil {
 					return newDamagedError(s.store.f.path, fmt.Sprintf("trial %s: %v", sweeps.TrialKey{Sweep: s.sweep, Index: rowIndex(k)}, err))
 				}
-				n++
+				rowsRead++
 			}
 		})
 		if err != nil {

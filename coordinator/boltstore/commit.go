@@ -44,7 +44,7 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 		if err != nil {
 			return err
 		}
-		if err := s.replaceTrialMetrics(tx, c.TrialUpdates, &changed); err != nil {
+		if err := s.applyTrialUpdates(tx, c.TrialUpdates, &changed); err != nil {
 			return err
 		}
 		s.columns.recordChangedRows(tx, changed)
@@ -61,7 +61,7 @@ func (s *stateStore) Commit(c dispatch.Changes) error {
 			return fmt.Errorf("record tags: %w", err)
 		}
 		for _, id := range c.RemovedSweeps {
-			if err := s.removeSweep(tx, id); err != nil {
+			if err := s.markSweepRemoved(tx, id); err != nil {
 				return fmt.Errorf("remove sweep %s: %w", id, err)
 			}
 		}
@@ -93,17 +93,17 @@ func putSweep(tx *bbolt.Tx, sw *sweeps.Sweep) error {
 	}
 	key := binary.BigEndian.AppendUint32(nil, number)
 	isNew := records.Get(key) == nil
-	put := func(key, source []byte) error {
+	putSource := func(key, source []byte) error {
 		if !isNew && bytes.Equal(sources.Get(key), source) {
 			return nil
 		}
 		return sources.Put(key, source)
 	}
-	if err := put(key, sw.Source); err != nil {
+	if err := putSource(key, sw.Source); err != nil {
 		return err
 	}
 	for i, v := range sw.Versions {
-		if err := put(sourceVersionKey(key, i), v.Source); err != nil {
+		if err := putSource(sourceVersionKey(key, i), v.Source); err != nil {
 			return err
 		}
 	}
@@ -262,8 +262,8 @@ func putTrials(tx *bbolt.Tx, rows []encodedTrial) (changed []rowID, err error) {
 	return changed, nil
 }
 
-// replaceTrialMetrics rewrites the records of trials, and appends those that changed to changed.
-func (s *stateStore) replaceTrialMetrics(tx *bbolt.Tx, list []dispatch.TrialUpdate, changed *[]rowID) error {
+// applyTrialUpdates rewrites the records of trials, and appends those that changed to changed.
+func (s *stateStore) applyTrialUpdates(tx *bbolt.Tx, list []dispatch.TrialUpdate, changed *[]rowID) error {
 	trials := tx.Bucket(trialsBucket)
 	for _, m := range list {
 		number := sweepNumberOf(tx.Bucket(sweepIDsBucket), m.Ref.Sweep)

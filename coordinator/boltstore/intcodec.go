@@ -46,11 +46,11 @@ func (c *intEncoder) append(b []byte, v []int64) []byte {
 		for i, x := range v[1:] {
 			c.diff = append(c.diff, zigzag(x-v[i]-step))
 		}
-		if dk, dcost := bestGolombOrder(c.diff); dcost < cost {
-			b = append(b, byDifference|dk)
+		if diffOrder, diffCost := bestGolombOrder(c.diff); diffCost < cost {
+			b = append(b, byDifference|diffOrder)
 			b = binary.AppendVarint(b, v[0])
 			b = binary.AppendVarint(b, step)
-			return appendGolomb(b, c.diff, dk)
+			return appendGolomb(b, c.diff, diffOrder)
 		}
 	}
 	b = append(b, k)

@@ -81,8 +81,8 @@ func (l *logStore) removeMiddleOfLog(dir, path string) (freed int64, err error) 
 	if err != nil {
 		return 0, storageError("read", path, err)
 	}
-	left := info.Size() - 2*keptBytesPerEnd
-	if left < keptBytesPerEnd { // it is hardly worth it, or was done before
+	middleBytes := info.Size() - 2*keptBytesPerEnd
+	if middleBytes < keptBytesPerEnd { // it is hardly worth it, or was done before
 		return 0, nil
 	}
 	text := make([]byte, keptBytesPerEnd, 2*keptBytesPerEnd+200)
@@ -94,11 +94,11 @@ func (l *logStore) removeMiddleOfLog(dir, path string) (freed int64, err error) 
 	if err := errors.Join(err, f.Close()); err != nil { // Windows cannot replace an open file
 		return 0, storageError("read", path, err)
 	}
-	text = fmt.Appendf(text, "\n[swath: the coordinator removed %s of output here, because the total output exceeded --log-quota]\n", bytesize.Format(left))
+	text = fmt.Appendf(text, "\n[swath: the coordinator removed %s of output here, because the total output exceeded --log-quota]\n", bytesize.Format(middleBytes))
 	if err := errors.Join(fileio.Replace(filepath.Join(dir, shortenedMarker), nil), fileio.Replace(path, append(text, end...))); err != nil {
 		return 0, storageError("write", path, err)
 	}
-	return left, nil
+	return middleBytes, nil
 }
 
 // IsShortened implements coordinator.LogStore.

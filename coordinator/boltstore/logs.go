@@ -76,19 +76,19 @@ func (l *logStore) Append(ref sweeps.AttemptRef, stream string, offset int64, da
 		return 0, storageError("write", path, err)
 	}
 	defer l.lock(path)()
-	f, size, err := openLog(path, false)
+	f, size, err := openForAppending(path, false)
 	if err == nil && f == nil {
 		// The stream has no file of its own. It gets one, with all its text, if it outgrows the shared file.
-		var all []byte
+		var wholeText []byte
 		err = l.withShortLogFile(ref, func(g *shortLogFile) (err error) {
-			next, all, err = g.append(streamKey{ref.Index, ref.Attempt, stream}, offset, data)
+			next, wholeText, err = g.append(streamKey{ref.Index, ref.Attempt, stream}, offset, data)
 			return err
 		})
-		if err != nil || all == nil {
+		if err != nil || wholeText == nil {
 			return next, err
 		}
-		data, offset = all, 0
-		f, size, err = openLog(path, true)
+		data, offset = wholeText, 0
+		f, size, err = openForAppending(path, true)
 	}
 	if err != nil {
 		return 0, err
@@ -125,9 +125,9 @@ func (l *logStore) withShortLogFile(ref sweeps.AttemptRef, fn func(*shortLogFile
 	return l.shortLogs.withLockedFile(dir, ref, l.readOnly, fn)
 }
 
-// openLog opens a log for writing and returns its length. A missing log is created if
+// openForAppending opens a log for writing and returns its length. A missing log is created if
 // create is set. Otherwise the file is nil, without an error.
-func openLog(path string, create bool) (*os.File, int64, error) {
+func openForAppending(path string, create bool) (*os.File, int64, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		if !create {

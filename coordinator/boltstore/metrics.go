@@ -61,9 +61,9 @@ func chunkKey(series []byte, chunk uint32) []byte {
 
 // pendingPoints has the new points of one attempt in one Append.
 type pendingPoints struct {
-	key    string
-	next   int64 // number of recorded points, including points
-	points []sweeps.Point
+	key        string
+	totalCount int64 // number of recorded points, including points
+	points     []sweeps.Point
 }
 
 // errUnchanged ends a transaction that turned out to have nothing to write.
@@ -105,10 +105,10 @@ func (s *metricStore) Append(batches []curves.Batch) ([]int64, error) {
 
 // selectNewPoints finds the new points of the batches, and how many points of each attempt can
 // be acknowledged.
-func selectNewPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work map[string]*pendingPoints, err error) {
+func selectNewPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, byAttempt map[string]*pendingPoints, err error) {
 	numbers, attempts := tx.Bucket(sweepNumbersBucket), tx.Bucket(attemptsBucket)
 	next = make([]int64, len(batches))
-	work = map[string]*pendingPoints{}
+	byAttempt = map[string]*pendingPoints{}
 	for i, b := range batches {
 		number := sweepNumberOf(numbers, b.Ref.Sweep)
 		if number == 0 {
@@ -121,41 +121,41 @@ func selectNewPoints(tx *bbolt.Tx, batches []curves.Batch) (next []int64, work m
 			}
 		}
 		key := attemptKey(number, b.Ref)
-		a := work[key]
-		if a == nil {
-			a = &pendingPoints{key: key}
+		pending := byAttempt[key]
+		if pending == nil {
+			pending = &pendingPoints{key: key}
 			if v := attempts.Get([]byte(key)); v != nil {
 				d := &decoder{b: v}
-				a.next = int64(d.uvarint())
+				pending.totalCount = int64(d.uvarint())
 				if err := d.checkFullyRead(); err != nil {
 					return nil, nil, fmt.Errorf("points of %s: %w", b.Ref, err)
 				}
 			}
 		}
 		if b.First == curves.AfterRecorded {
-			b.First = a.next
+			b.First = pending.totalCount
 		}
 		end := b.First + int64(len(b.Points))
-		isContiguous := b.First >= 0 && b.First <= a.next
-		if isContiguous && end > a.next {
-			a.points = append(a.points, b.Points[a.next-b.First:]...)
-			a.next = end
-			work[key] = a
+		isContiguous := b.First >= 0 && b.First <= pending.totalCount
+		if isContiguous && end > pending.totalCount {
+			pending.points = append(pending.points, b.Points[pending.totalCount-b.First:]...)
+			pending.totalCount = end
+			byAttempt[key] = pending
 		}
-		next[i] = a.next
+		next[i] = pending.totalCount
 	}
-	return next, work, nil
+	return next, byAttempt, nil
 }
 
 // writePoints records the points of one attempt.
-func (s *metricStore) writePoints(tx *bbolt.Tx, e *blockEncoder, a *pendingPoints) error {
+func (s *metricStore) writePoints(tx *bbolt.Tx, e *blockEncoder, pending *pendingPoints) error {
 	attempts := tx.Bucket(attemptsBucket)
 	records := tx.Bucket(seriesBucket)
 	chunks := tx.Bucket(chunksBucket)
 	// Attempts come roughly in order of index, and the records of the latest grow.
 	records.FillPercent = 0.85
 	chunks.FillPercent = 1
-	known, err := s.seriesOf(tx, a.key)
+	known, err := s.seriesOf(tx, pending.key)
 	if err != nil {
 		return err
 	}
@@ -166,33 +166,33 @@ func (s *metricStore) writePoints(tx *bbolt.Tx, e *blockEncoder, a *pendingPoint
 		byName[known[i].name] = &seriesUpdate{numberedSeries: known[i]}
 	}
 	var changed []*seriesUpdate
-	for _, p := range a.points {
-		add := byName[p.Metric]
-		if add == nil {
-			add = &seriesUpdate{numberedSeries: numberedSeries{series: &series{name: p.Metric}, number: uint32(len(byName))}}
-			byName[p.Metric] = add
+	for _, p := range pending.points {
+		update := byName[p.Metric]
+		if update == nil {
+			update = &seriesUpdate{numberedSeries: numberedSeries{series: &series{name: p.Metric}, number: uint32(len(byName))}}
+			byName[p.Metric] = update
 			if !p.Anew {
-				if err := s.inheritEarlierPoints(tx, a.key, add, p.Step); err != nil {
+				if err := s.inheritEarlierPoints(tx, pending.key, update, p.Step); err != nil {
 					return err
 				}
 			}
-			changed = append(changed, add)
-		} else if len(add.points) == 0 {
-			changed = append(changed, add)
+			changed = append(changed, update)
+		} else if len(update.points) == 0 {
+			changed = append(changed, update)
 		}
 		if p.Anew {
-			if err := add.clearSeries(chunks, a.key); err != nil {
+			if err := update.clearSeries(chunks, pending.key); err != nil {
 				return err
 			}
 		}
-		add.points = append(add.points, toBlockPoint(p))
-		add.summary = add.summary.Add(p)
+		update.points = append(update.points, toBlockPoint(p))
+		update.summary = update.summary.Add(p)
 	}
 
 	slices.SortFunc(changed, func(x, y *seriesUpdate) int { return cmp.Compare(x.number, y.number) })
-	for _, add := range changed {
-		key := seriesKey(a.key, add.number)
-		err := add.addPoints(e, add.points, func(number uint32, block []byte) error {
+	for _, update := range changed {
+		key := seriesKey(pending.key, update.number)
+		err := update.addPoints(e, update.points, func(number uint32, block []byte) error {
 			chunk := chunkKey(key, number/chunkBlocks)
 			var before []byte
 			if number%chunkBlocks > 0 {
@@ -206,33 +206,33 @@ func (s *metricStore) writePoints(tx *bbolt.Tx, e *blockEncoder, a *pendingPoint
 		if err != nil {
 			return err
 		}
-		if err := records.Put(key, add.appendEncoded(nil)); err != nil {
+		if err := records.Put(key, update.appendEncoded(nil)); err != nil {
 			return err
 		}
 	}
-	return attempts.Put([]byte(a.key), binary.AppendUvarint(nil, uint64(a.next)))
+	return attempts.Put([]byte(pending.key), binary.AppendUvarint(nil, uint64(pending.totalCount)))
 }
 
 // inheritEarlierPoints begins a series with the points of its metric that an earlier attempt recorded below a step. A trainer that
 // resumes from a directory of its own reports only new points.
-func (s *metricStore) inheritEarlierPoints(tx *bbolt.Tx, attempt string, add *seriesUpdate, step int64) error {
+func (s *metricStore) inheritEarlierPoints(tx *bbolt.Tx, attempt string, update *seriesUpdate, step int64) error {
 	trial := attempt[:rowKeySize]
 	n := binary.BigEndian.Uint32([]byte(attempt[rowKeySize:]))
 	for n--; int32(n) > 0; n-- { // the earlier attempts, latest first
-		before := string(binary.BigEndian.AppendUint32([]byte(trial), n))
-		list, err := s.seriesOf(tx, before)
+		earlierKey := string(binary.BigEndian.AppendUint32([]byte(trial), n))
+		list, err := s.seriesOf(tx, earlierKey)
 		if err != nil {
 			return err
 		}
-		i := slices.IndexFunc(list, func(r numberedSeries) bool { return r.name == add.name })
+		i := slices.IndexFunc(list, func(r numberedSeries) bool { return r.name == update.name })
 		if i < 0 {
 			continue // that attempt ended before it reported the metric
 		}
-		points, err := s.pointsBeforeStep(tx, seriesKey(before, list[i].number), list[i].series, step)
+		points, err := s.pointsBeforeStep(tx, seriesKey(earlierKey, list[i].number), list[i].series, step)
 		for _, p := range points {
-			add.summary = add.summary.Add(p.toSweepsPoint(add.name))
+			update.summary = update.summary.Add(p.toSweepsPoint(update.name))
 		}
-		add.points = append(add.points, points...)
+		update.points = append(update.points, points...)
 		return err
 	}
 	return nil

@@ -134,7 +134,7 @@ func (s *Stores) Close() error {
 		s.cacheBuilder.stop()
 		s.cacheBuilder.cacheChangedSweeps()
 		s.columns.close()
-		s.blobs.close()
+		s.blobs.closeUnfinishedUploads()
 	}
 	for _, f := range s.files {
 		errs = append(errs, f.close())

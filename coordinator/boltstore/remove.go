@@ -22,8 +22,8 @@ import (
 // purgeBatch is how many keys one transaction deletes.
 const purgeBatch = 2000
 
-// removeSweep is the first step.
-func (s *stateStore) removeSweep(tx *bbolt.Tx, id sweeps.SweepID) error {
+// markSweepRemoved is the first step.
+func (s *stateStore) markSweepRemoved(tx *bbolt.Tx, id sweeps.SweepID) error {
 	ids, names := tx.Bucket(sweepIDsBucket), tx.Bucket(sweepNamesBucket)
 	number := sweepNumberOf(ids, id)
 	if number == 0 {

@@ -106,23 +106,23 @@ func (s *series) addPoints(e *blockEncoder, points []point, seal func(number uin
 		return err
 	}
 	total := len(points)
-	last := 0
+	lastBlockPoints := 0
 	for _, b := range blocks {
-		if last, err = blockPointCount(b); err != nil {
+		if lastBlockPoints, err = blockPointCount(b); err != nil {
 			return err
 		}
-		total += last
+		total += lastBlockPoints
 	}
 	// Blocks are left as they are, except a small last one. If there are points for a
 	// full block, all are encoded again.
-	keep := len(blocks)
+	keptBlocks := len(blocks)
 	switch {
 	case total >= fullBlockPoints:
-		keep = 0
-	case keep > 0 && last < smallBlockPoints:
-		keep--
+		keptBlocks = 0
+	case keptBlocks > 0 && lastBlockPoints < smallBlockPoints:
+		keptBlocks--
 	}
-	old, err := decodeBlocks(blocks[keep:])
+	old, err := decodeBlocks(blocks[keptBlocks:])
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (s *series) addPoints(e *blockEncoder, points []point, seal func(number uin
 		}
 	}
 	tail := make([]byte, 0, len(s.tail)+16*len(points))
-	for _, b := range blocks[:keep] {
+	for _, b := range blocks[:keptBlocks] {
 		tail = appendBlock(tail, b)
 	}
 	if len(points) > 0 {

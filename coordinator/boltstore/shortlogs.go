@@ -174,7 +174,7 @@ func (g *shortLogFile) indexRecord(key streamKey, at time.Time, from int64, size
 }
 
 // append adds data to a stream, as logStore.Append does. If the stream needs a file of its own, append returns all of its text instead.
-func (g *shortLogFile) append(key streamKey, offset int64, data []byte) (next int64, all []byte, err error) {
+func (g *shortLogFile) append(key streamKey, offset int64, data []byte) (next int64, textToMove []byte, err error) {
 	l := g.streams[key]
 	if offset < 0 || offset > l.size || offset+int64(len(data)) <= l.size {
 		return l.size, nil, nil

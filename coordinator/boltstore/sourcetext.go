@@ -133,8 +133,8 @@ func (s *stateStore) SourceText(id sweeps.SweepID, textID string) (text sweeps.S
 	return text, err
 }
 
-// copySourceText brings the source texts of a saved sweep back.
-func (v *archivedSweep) copySourceText(home *stateStore) error {
+// restoreSourceTexts brings the source texts of a saved sweep back.
+func (v *archivedSweep) restoreSourceTexts(home *stateStore) error {
 	var keys [][]byte
 	if err := v.state.view(func(tx *bbolt.Tx) error { keys = sourceTextKeys(tx, v.sweep.ID); return nil }); err != nil {
 		return err

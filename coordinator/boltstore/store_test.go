@@ -81,7 +81,7 @@ func TestFaultyState(t *testing.T) {
 func TestCheckpoints(t *testing.T) {
 	storetest.TestBlobStore(t, func(t *testing.T, dir string) files.BlobStore {
 		s := &blobStore{root: filepath.Join(dir, "checkpoints")}
-		t.Cleanup(s.close)
+		t.Cleanup(s.closeUnfinishedUploads)
 		return s
 	})
 }

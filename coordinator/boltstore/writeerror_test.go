@@ -56,7 +56,7 @@ func TestCheckpointStaysOpenOnlyWhileItArrives(t *testing.T) {
 	for name, end := range map[string]func(*blobStore) error{
 		"completed": func(c *blobStore) error { return c.Complete(digest) },
 		"removed":   func(c *blobStore) error { return c.Remove(digest) },
-		"closed":    func(c *blobStore) error { c.close(); return nil },
+		"closed":    func(c *blobStore) error { c.closeUnfinishedUploads(); return nil },
 		"abandoned": func(*blobStore) error { time.Sleep(2 * partIdleTimeout); synctest.Wait(); return nil },
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -46,25 +46,25 @@ func ParseChannel(target string) (Channel, error) {
 		return Channel{}, errors.New("expected a webhook URL or a shell command")
 	}
 	scheme, rest, isURL := strings.Cut(target, "://")
-	kind, plain, named := strings.Cut(scheme, "+")
-	if !named {
-		kind, plain = "", scheme
+	service, urlScheme, hasServicePrefix := strings.Cut(scheme, "+")
+	if !hasServicePrefix {
+		service, urlScheme = "", scheme
 	}
-	if !isURL || (plain != "https" && plain != "http") {
+	if !isURL || (urlScheme != "https" && urlScheme != "http") {
 		return Channel{target: target}, nil
 	}
-	u, err := url.Parse(plain + "://" + rest)
+	u, err := url.Parse(urlScheme + "://" + rest)
 	if err != nil || u.Host == "" {
 		return Channel{}, errors.New("the URL is malformed") // without its text: it may be a secret
 	}
-	switch kind {
+	switch service {
 	case "":
-		kind = detectService(u.Hostname())
+		service = detectService(u.Hostname())
 	case slack, discord, teams, ntfy: // as the prefix says
 	default:
-		return Channel{}, fmt.Errorf("unknown service %q before the URL: expected %s, %s, %s or %s", kind, slack, discord, teams, ntfy)
+		return Channel{}, fmt.Errorf("unknown service %q before the URL: expected %s, %s, %s or %s", service, slack, discord, teams, ntfy)
 	}
-	return Channel{service: kind, target: u.String()}, nil
+	return Channel{service: service, target: u.String()}, nil
 }
 
 func detectService(host string) string {

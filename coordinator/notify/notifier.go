@@ -24,14 +24,14 @@ type Notifier struct {
 	coordinator *coordinator.Coordinator
 
 	stopWatching  context.CancelFunc // cancels the watches of sweeps
-	sweeps        sync.WaitGroup     // a goroutine for each watched sweep
+	watchers      sync.WaitGroup     // a goroutine for each watched sweep
 	mu            sync.Mutex
 	watchedSweeps map[sweeps.SweepID]bool
 	notifiedEnds  map[sweeps.SweepID]time.Time // the end times that were already notified
 
 	sendCtx     context.Context // done when deliveries must no longer be retried
 	stopSending context.CancelFunc
-	messages    sync.WaitGroup // a goroutine for each message and channel
+	deliveries  sync.WaitGroup // a goroutine for each message and channel
 }
 
 // New returns a Notifier for the given channels, which are keyed by name.
@@ -45,13 +45,13 @@ func (n *Notifier) StartWatching(c *coordinator.Coordinator) {
 	ctx, n.stopWatching = context.WithCancel(context.Background())
 	n.sendCtx, n.stopSending = context.WithCancel(context.Background())
 	n.coordinator = c
-	n.sweeps.Go(func() {
+	n.watchers.Go(func() {
 		c.WatchAllSweeps(ctx, func(sw *sweeps.Sweep) {
 			n.mu.Lock()
 			defer n.mu.Unlock()
 			if !n.watchedSweeps[sw.ID] && bytes.Contains(sw.Source, []byte("notify")) {
 				n.watchedSweeps[sw.ID] = true
-				n.sweeps.Go(func() { n.watchSweep(ctx, sw) })
+				n.watchers.Go(func() { n.watchSweep(ctx, sw) })
 			}
 		})
 	})
@@ -63,9 +63,9 @@ const closeTimeout = 10 * time.Second
 // Close stops the Notifier, and waits up to closeTimeout for pending notifications. Call it before the coordinator stops.
 func (n *Notifier) Close() {
 	n.stopWatching()
-	n.sweeps.Wait()
+	n.watchers.Wait()
 	late := time.AfterFunc(closeTimeout, n.stopSending)
-	n.messages.Wait()
+	n.deliveries.Wait()
 	late.Stop()
 	n.stopSending()
 }
@@ -81,14 +81,14 @@ func (n *Notifier) watchSweep(ctx context.Context, before *sweeps.Sweep) {
 			last = p.Sweep
 			return nil
 		})
-		now, recordErr := n.coordinator.SweepRecord(before.ID)
+		current, recordErr := n.coordinator.SweepRecord(before.ID)
 		if recordErr != nil { // the sweep was removed
-			now = last
+			current = last
 		}
-		n.notifyChanges(last, now) // the last change may have come with the end of ctx
-		last = now
+		n.notifyChanges(last, current) // the last change may have come with the end of ctx
+		last = current
 		n.mu.Lock()
-		over := ctx.Err() != nil || err != nil || now.State.Terminal()
+		over := ctx.Err() != nil || err != nil || current.State.Terminal()
 		if over {
 			delete(n.watchedSweeps, before.ID)
 		}
@@ -100,28 +100,28 @@ func (n *Notifier) watchSweep(ctx context.Context, before *sweeps.Sweep) {
 }
 
 // notifyChanges sends a notification if the sweep ended, was paused or had its first failure between two versions of its record.
-func (n *Notifier) notifyChanges(before, now *sweeps.Sweep) {
-	paused := now.State == sweeps.SweepPaused && before.State != sweeps.SweepPaused
-	failed := now.Counts.Failed > 0 && before.Counts.Failed == 0
-	over := now.State.Terminal() && !before.State.Terminal()
-	if !paused && !failed && !over {
+func (n *Notifier) notifyChanges(before, after *sweeps.Sweep) {
+	paused := after.State == sweeps.SweepPaused && before.State != sweeps.SweepPaused
+	failed := after.Counts.Failed > 0 && before.Counts.Failed == 0
+	ended := after.State.Terminal() && !before.State.Terminal()
+	if !paused && !failed && !ended {
 		return
 	}
-	if now.State.Terminal() && n.checkAndMarkEndNotified(now) { // an older record may arrive after the end
+	if after.State.Terminal() && n.checkAndMarkEndNotified(after) { // an older record may arrive after the end
 		return
 	}
-	file, _, err := spec.ReadSweep(now)
+	file, _, err := spec.ReadSweep(after)
 	if err != nil || len(file.Notify) == 0 {
 		return // a sweep that cannot be read says so in its status
 	}
-	m := Message{Sweep: now.Name, State: string(now.State), By: now.By}
+	m := Message{Sweep: after.Name, State: string(after.State), By: after.By}
 	switch {
-	case over:
-		m.Event, m.Text = "ended", n.endMessage(now, file)
+	case ended:
+		m.Event, m.Text = "ended", n.endMessage(after, file)
 	case paused:
-		m.Event, m.Text = "paused", fmt.Sprintf("sweep %s is paused: %s", now.Name, now.Reason)
+		m.Event, m.Text = "paused", fmt.Sprintf("sweep %s is paused: %s", after.Name, after.Reason)
 	default:
-		m.Event, m.Text = "failed", fmt.Sprintf("a trial of sweep %s has failed%s\nFurther failures are not reported. See `swath status %s`", now.Name, n.describeFirstFailure(now), now.Name)
+		m.Event, m.Text = "failed", fmt.Sprintf("a trial of sweep %s has failed%s\nFurther failures are not reported. See `swath status %s`", after.Name, n.describeFirstFailure(after), after.Name)
 	}
 	n.sendInBackground(file.Notify, m)
 }
@@ -158,8 +158,8 @@ func (n *Notifier) notifyNewBest(sw *sweeps.Sweep, best *bestTrial) {
 	if err != nil {
 		return // the message at the end says why
 	}
-	if now := analysis.Rank(file, rows).Summary(rows).Best; now != nil && now.State == sweeps.TrialFinished && now.Index != best.trial {
-		best.trial = now.Index
+	if current := analysis.Rank(file, rows).Summary(rows).Best; current != nil && current.State == sweeps.TrialFinished && current.Index != best.trial {
+		best.trial = current.Index
 		n.sendInBackground(file.Notify, Message{
 			Event: "better", Sweep: sw.Name, State: string(sw.State), By: sw.By,
 			Text: fmt.Sprintf("sweep %s has a new best trial\n%s", sw.Name, analysis.NotificationText(data, rows)) + n.warningLines(sw),
@@ -232,7 +232,7 @@ func (n *Notifier) sendInBackground(names []string, m Message) {
 		if !ok {
 			continue // the sweep's status says so
 		}
-		n.messages.Go(func() {
+		n.deliveries.Go(func() {
 			for i := 0; ; i++ {
 				err := channel.Send(n.sendCtx, m)
 				if err == nil {

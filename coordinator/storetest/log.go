@@ -39,13 +39,13 @@ func TestLogStore(t *testing.T, open func(t *testing.T, home string) coordinator
 	})
 }
 
-func appendLog(t *testing.T, l coordinator.LogStore, want int64, r sweeps.AttemptRef, stream string, offset int64, data string) {
+func appendLog(t *testing.T, l coordinator.LogStore, wantSize int64, r sweeps.AttemptRef, stream string, offset int64, data string) {
 	t.Helper()
 	next, err := l.Append(r, stream, offset, []byte(data))
 	if err != nil {
 		t.Fatalf("append to %s of %s at %d: %v", stream, r, offset, err)
 	}
-	assertEqual(t, fmt.Sprintf("bytes of %s of %s after an append at %d", stream, r, offset), next, want)
+	assertEqual(t, fmt.Sprintf("bytes of %s of %s after an append at %d", stream, r, offset), next, wantSize)
 }
 
 func readLog(t *testing.T, l coordinator.LogStore, r sweeps.AttemptRef, stream string, offset int64, limit int) string {

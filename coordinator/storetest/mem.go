@@ -80,7 +80,7 @@ func (m *Mem) Commit(c dispatch.Changes) error {
 	m.audit = append(m.audit, c.Audit...)
 	m.audit = m.audit[max(0, len(m.audit)-coordinator.MaxAuditEntries):]
 	for _, u := range c.Usage {
-		i, found := slices.BinarySearchFunc(m.userUsage, u, compareDays)
+		i, found := slices.BinarySearchFunc(m.userUsage, u, compareDayThenUser)
 		if !found {
 			m.userUsage = slices.Insert(m.userUsage, i, sweeps.DailyUsage{By: u.By, Day: u.Day})
 		}
@@ -143,7 +143,7 @@ func (s *memSweep) put(t *sweeps.Trial) {
 	}
 }
 
-func compareDays(a, b sweeps.DailyUsage) int {
+func compareDayThenUser(a, b sweeps.DailyUsage) int {
 	return cmp.Or(cmp.Compare(a.Day, b.Day), cmp.Compare(a.By, b.By))
 }
 
@@ -173,7 +173,7 @@ func (m *Mem) Annotations(id sweeps.SweepID) (map[int64]sweeps.Annotation, error
 func (m *Mem) DailyUsage(from string) ([]sweeps.DailyUsage, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	i, _ := slices.BinarySearchFunc(m.userUsage, sweeps.DailyUsage{Day: from}, compareDays)
+	i, _ := slices.BinarySearchFunc(m.userUsage, sweeps.DailyUsage{Day: from}, compareDayThenUser)
 	return slices.Clone(m.userUsage[i:]), nil
 }
 

@@ -67,13 +67,13 @@ func makeSeries(metric string, from, n int) []sweeps.Point {
 	return list
 }
 
-func appendPoints(t *testing.T, s coordinator.MetricStore, want int64, r sweeps.AttemptRef, first int64, points []sweeps.Point) {
+func appendPoints(t *testing.T, s coordinator.MetricStore, wantCount int64, r sweeps.AttemptRef, first int64, points []sweeps.Point) {
 	t.Helper()
 	next, err := s.Append([]curves.Batch{{Ref: r, First: first, Points: points}})
 	if err != nil {
 		t.Fatalf("append %d points of %s at %d: %v", len(points), r, first, err)
 	}
-	assertEqual(t, fmt.Sprintf("points of %s after an append at %d", r, first), next, []int64{want})
+	assertEqual(t, fmt.Sprintf("points of %s after an append at %d", r, first), next, []int64{wantCount})
 }
 
 func readPoints(t *testing.T, s coordinator.MetricStore, r sweeps.AttemptRef, metric string) []sweeps.Point {

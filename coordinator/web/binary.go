@@ -34,15 +34,15 @@ func writeBinaryColumns(w http.ResponseWriter, header any, columns ...[]float64)
 		return nil //nolint:nilerr // the reader has gone
 	}
 	for _, c := range columns {
-		if _, err := w.Write(littleEndian(c)); err != nil {
+		if _, err := w.Write(littleEndianBytes(c)); err != nil {
 			return nil //nolint:nilerr // the reader has gone
 		}
 	}
 	return nil
 }
 
-// littleEndian returns the bytes of the numbers; where the machine is little-endian, without a copy.
-func littleEndian(numbers []float64) []byte {
+// littleEndianBytes returns the bytes of the numbers; where the machine is little-endian, without a copy.
+func littleEndianBytes(numbers []float64) []byte {
 	if len(numbers) == 0 {
 		return nil
 	}

@@ -40,14 +40,14 @@ type cachedAnswer struct {
 // memoize returns the cached answer to a query about the trials, or computes it. So ten open pages cost little more
 // than one.
 func memoize[T any](d *dataset, key string, compute func() (T, error)) (T, error) {
-	x := d.answers.GetOrCompute(key, func() *cachedAnswer { return &cachedAnswer{} })
-	x.once.Do(func() {
+	answer := d.answers.GetOrCompute(key, func() *cachedAnswer { return &cachedAnswer{} })
+	answer.once.Do(func() {
 		w := startStopwatch()
-		x.value, x.err = compute()
+		answer.value, answer.err = compute()
 		d.throttle.addCooldownFor(w.busyTime())
 	})
-	value, _ := x.value.(T) // it has the type of the query
-	return value, x.err
+	value, _ := answer.value.(T) // it has the type of the query
+	return value, answer.err
 }
 
 // datasetCache caches the datasets that were used last.
@@ -114,17 +114,17 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 	if err != nil {
 		return nil, err
 	}
-	p := d.entryFor(sw.ID)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if old := p.data; old != nil && old.coordinator == c && reflect.DeepEqual(old.annotations, annotations) && old.isRecentEnough(sw) {
+	entry := d.entryFor(sw.ID)
+	entry.mu.Lock()
+	defer entry.mu.Unlock()
+	if old := entry.data; old != nil && old.coordinator == c && reflect.DeepEqual(old.annotations, annotations) && old.isRecentEnough(sw) {
 		return old, nil
 	}
 	file, err := spec.Parse(sw.Source, sw.File)
 	if err != nil {
 		return nil, err
 	}
-	w := startStopwatch()
+	watch := startStopwatch()
 	batches, err := c.AllColumns(sw)
 	if err != nil {
 		return nil, err
@@ -139,15 +139,15 @@ func (d *datasetCache) get(c *coordinator.Coordinator, name string) (*dataset, e
 			return c.EachPoint(sweeps.TrialKey{Sweep: sw.ID, Index: index}, metric, fn)
 		},
 	}
-	next := &dataset{Dataset: results.NewDataset(source, w.startTime), source: source, coordinator: c, sweep: sw, file: file, annotations: annotations, readAt: time.Now()}
-	next.throttle.addCooldownFor(w.busyTime())
-	p.data = next
+	next := &dataset{Dataset: results.NewDataset(source, watch.startTime), source: source, coordinator: c, sweep: sw, file: file, annotations: annotations, readAt: time.Now()}
+	next.throttle.addCooldownFor(watch.busyTime())
+	entry.data = next
 	return next, nil
 }
 
 // getCombined returns the trials of several sweeps as one dataset. It is kept until one of the sweeps is read again.
 func (d *datasetCache) getCombined(c *coordinator.Coordinator, names []string) (*dataset, error) {
-	next := &dataset{readAt: time.Now()}
+	combined := &dataset{readAt: time.Now()}
 	var sources []results.Source
 	var ids []string
 	for _, name := range names {
@@ -158,19 +158,19 @@ func (d *datasetCache) getCombined(c *coordinator.Coordinator, names []string) (
 		if slices.Contains(ids, string(part.sweep.ID)) {
 			continue
 		}
-		next.parts = append(next.parts, part)
+		combined.parts = append(combined.parts, part)
 		sources = append(sources, part.source)
 		ids = append(ids, string(part.sweep.ID))
 	}
-	p := d.entryFor(sweeps.SweepID(strings.Join(ids, ",")))
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.data == nil || !slices.Equal(p.data.parts, next.parts) {
-		next.Dataset = results.JointDataset(sources, next.readAt)
-		next.file = next.parts[0].file
-		p.data = next
+	entry := d.entryFor(sweeps.SweepID(strings.Join(ids, ",")))
+	entry.mu.Lock()
+	defer entry.mu.Unlock()
+	if entry.data == nil || !slices.Equal(entry.data.parts, combined.parts) {
+		combined.Dataset = results.JointDataset(sources, combined.readAt)
+		combined.file = combined.parts[0].file
+		entry.data = combined
 	}
-	return p.data, nil
+	return entry.data, nil
 }
 
 // isRecentEnough reports whether the dataset may still answer queries about the sweep.

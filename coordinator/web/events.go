@@ -78,8 +78,8 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordina
 	if err != nil {
 		return err
 	}
-	isPage := r.FormValue("final") == "true"
-	if isPage {
+	wantsFinalState := r.FormValue("final") == "true"
+	if wantsFinalState {
 		s.shutdown.addOpenPages(1)
 		defer s.shutdown.addOpenPages(-1)
 	}
@@ -106,7 +106,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordina
 		case <-r.Context().Done():
 			return nil
 		case <-s.shutdown.signal:
-			if isPage && out.send("end", []byte(`{}`)) == nil {
+			if wantsFinalState && out.send("end", []byte(`{}`)) == nil {
 				sleep(r.Context(), shutdownTimeout)
 			}
 			return nil
@@ -165,30 +165,30 @@ func (f *feeds) subscribe(ctx context.Context, key string, run func(ctx context.
 	if f.byKey == nil {
 		f.byKey = map[string]*feed{}
 	}
-	x := f.byKey[key]
-	if x == nil {
+	source := f.byKey[key]
+	if source == nil {
 		background, cancel := context.WithCancel(context.Background())
-		x = &feed{cancel: cancel, tabs: map[chan []byte]bool{}}
-		f.byKey[key] = x
+		source = &feed{cancel: cancel, tabs: map[chan []byte]bool{}}
+		f.byKey[key] = source
 		go func() {
-			run(background, func(data []byte) { f.publish(x, data) })
-			f.closeFeed(key, x)
+			run(background, func(data []byte) { f.publish(source, data) })
+			f.closeFeed(key, source)
 		}()
 	}
 	tab := make(chan []byte, 1)
-	if x.last != nil {
-		tab <- x.last
+	if source.last != nil {
+		tab <- source.last
 	}
-	x.tabs[tab] = true
-	context.AfterFunc(ctx, func() { f.unsubscribe(key, x, tab) })
+	source.tabs[tab] = true
+	context.AfterFunc(ctx, func() { f.unsubscribe(key, source, tab) })
 	return tab
 }
 
-func (f *feeds) publish(x *feed, data []byte) {
+func (f *feeds) publish(source *feed, data []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	x.last = data
-	for tab := range x.tabs {
+	source.last = data
+	for tab := range source.tabs {
 		select {
 		case <-tab: // drop the unread message, which is out of date
 		default:
@@ -197,27 +197,27 @@ func (f *feeds) publish(x *feed, data []byte) {
 	}
 }
 
-func (f *feeds) unsubscribe(key string, x *feed, tab chan []byte) {
+func (f *feeds) unsubscribe(key string, source *feed, tab chan []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	delete(x.tabs, tab)
-	if len(x.tabs) == 0 {
-		x.cancel()
-		if f.byKey[key] == x {
+	delete(source.tabs, tab)
+	if len(source.tabs) == 0 {
+		source.cancel()
+		if f.byKey[key] == source {
 			delete(f.byKey, key)
 		}
 	}
 }
 
 // closeFeed closes the channels of a feed whose run has returned.
-func (f *feeds) closeFeed(key string, x *feed) {
+func (f *feeds) closeFeed(key string, source *feed) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for tab := range x.tabs {
+	for tab := range source.tabs {
 		close(tab)
 	}
-	clear(x.tabs)
-	if f.byKey[key] == x {
+	clear(source.tabs)
+	if f.byKey[key] == source {
 		delete(f.byKey, key)
 	}
 }

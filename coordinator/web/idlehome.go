@@ -31,17 +31,17 @@ var startingActions = []string{"repeat", "settle", "rerun", "resume"}
 // If the request gave a sweep of an idle home trials to run, release starts them.
 func (s *Server) openCoordinator(r *http.Request) (c *coordinator.Coordinator, release func(succeeded bool), err error) {
 	open := s.opt.Open
-	starts := false
+	startsTrials := false
 	if s.opt.IdleHome != nil {
-		starts = r.PathValue("sweep") != "" && slices.Contains(startingActions, r.PathValue("action"))
-		if starts || r.Pattern == removeRoute || r.Pattern == tagRoute {
+		startsTrials = r.PathValue("sweep") != "" && slices.Contains(startingActions, r.PathValue("action"))
+		if startsTrials || r.Pattern == removeRoute || r.Pattern == tagRoute {
 			open = s.opt.IdleHome.OpenToChange
 		}
 	}
 	c, free, err := open(r.Context())
 	return c, func(succeeded bool) {
 		var sw *sweeps.Sweep
-		if succeeded && starts {
+		if succeeded && startsTrials {
 			sw, _ = c.SweepRecord(sweeps.SweepID(r.PathValue("sweep"))) // without it, the page shows the sweep as interrupted
 		}
 		free()

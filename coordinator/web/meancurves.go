@@ -83,7 +83,7 @@ func readRequestedCurves(r *http.Request, c *coordinator.Coordinator, d *dataset
 	}
 	metric := r.FormValue("metric")
 	points := map[int64][]plot.Point{}
-	for place, part := range parts {
+	for sweepPosition, part := range parts {
 		var indices []int64
 		for i := range rows {
 			row := &rows[i]
@@ -91,7 +91,7 @@ func readRequestedCurves(r *http.Request, c *coordinator.Coordinator, d *dataset
 				continue
 			}
 			indices = append(indices, row.Index)
-			row.Index += int64(place) * sweepIndexStride
+			row.Index += int64(sweepPosition) * sweepIndexStride
 			if d.parts != nil { // then the sweep divides the trials as a parameter does
 				row.Params = maps.Clone(row.Params)
 				row.Params["sweep"] = row.Sweep
@@ -106,7 +106,7 @@ func readRequestedCurves(r *http.Request, c *coordinator.Coordinator, d *dataset
 					list[i].Y = p.Time.Sub(begun).Seconds()
 				}
 			}
-			points[t.Index+int64(place)*sweepIndexStride] = list
+			points[t.Index+int64(sweepPosition)*sweepIndexStride] = list
 			return r.Context().Err() == nil
 		})
 		if err != nil && (d.parts == nil || !errors.Is(err, sweeps.ErrNotFound)) { // other sweeps may have the metric

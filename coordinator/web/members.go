@@ -132,7 +132,7 @@ const cookieLife = 90 * 24 * time.Hour
 func (s *Server) sessionCookie(secret string, maxAge int) *http.Cookie {
 	proxyUsesTLS := s.opt.Public != nil && s.opt.Public.Scheme == "https"
 	secure := !s.opt.OwnAccount || proxyUsesTLS
-	return &http.Cookie{Name: s.cookieName, Value: secret, Path: pathPrefix(s.opt.Public) + "/", MaxAge: maxAge, Secure: secure, HttpOnly: true, SameSite: http.SameSiteStrictMode}
+	return &http.Cookie{Name: s.cookieName, Value: secret, Path: publicPathPrefix(s.opt.Public) + "/", MaxAge: maxAge, Secure: secure, HttpOnly: true, SameSite: http.SameSiteStrictMode}
 }
 
 func (s *Server) handleLogin(w http.ResponseWriter, r *http.Request) {

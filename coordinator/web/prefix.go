@@ -13,7 +13,7 @@ import (
 
 // StripPublicPrefix removes the path of the dashboard's public address from the requests that have it. public may be nil.
 func StripPublicPrefix(public *url.URL, next http.Handler) http.Handler {
-	prefix := pathPrefix(public)
+	prefix := publicPathPrefix(public)
 	if prefix == "" {
 		return next
 	}
@@ -31,7 +31,7 @@ func StripPublicPrefix(public *url.URL, next http.Handler) http.Handler {
 	})
 }
 
-func pathPrefix(public *url.URL) string {
+func publicPathPrefix(public *url.URL) string {
 	if public == nil {
 		return ""
 	}

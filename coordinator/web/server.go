@@ -68,7 +68,7 @@ func New(opt Options) *Server {
 	s := &Server{opt: opt, shutdown: shutdownState{signal: make(chan struct{})}}
 	mux := http.NewServeMux()
 	const viewer, user, admin = sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin
-	for _, x := range []struct {
+	for _, route := range []struct {
 		pattern string
 		role    sweeps.Role // the lowest role that may send the request
 		handler handler
@@ -105,7 +105,7 @@ func New(opt Options) *Server {
 		{"DELETE /api/login", viewer, s.handleLogout},
 		{"GET /metrics", anyAccount, s.servePrometheusMetrics},
 	} {
-		mux.Handle(x.pattern, s.requireRole(x.role, s.withCoordinator(x.handler)))
+		mux.Handle(route.pattern, s.requireRole(route.role, s.withCoordinator(route.handler)))
 	}
 	mux.HandleFunc("POST /api/login", s.handleLogin)
 	if opt.Access != nil {
@@ -135,13 +135,13 @@ func New(opt Options) *Server {
 // a proxy without encryption; and the proxy replaces the Host. Then JSON shows that the page is ours: before a browser sends the JSON
 // of another site's page, it asks this server, which never agrees.
 func rejectCrossSiteWrites(next http.Handler) http.Handler {
-	others := http.NewCrossOriginProtection().Handler(next)
+	protected := http.NewCrossOriginProtection().Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Sec-Fetch-Site") == "" && r.Header.Get("Content-Type") == "application/json" {
 			next.ServeHTTP(w, r)
 			return
 		}
-		others.ServeHTTP(w, r)
+		protected.ServeHTTP(w, r)
 	})
 }
 

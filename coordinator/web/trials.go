@@ -79,34 +79,34 @@ func (s *Server) serveColumns(w http.ResponseWriter, r *http.Request, c *coordin
 	if err != nil {
 		return err
 	}
-	t := columnsHeader{Rows: d.TotalTrials(), Names: d.Fields.Names(), Metrics: d.source.Catalog}
+	header := columnsHeader{Rows: d.TotalTrials(), Names: d.Fields.Names(), Metrics: d.source.Catalog}
 	for _, part := range d.parts {
-		t.Metrics = append(t.Metrics, part.source.Catalog...)
+		header.Metrics = append(header.Metrics, part.source.Catalog...)
 	}
 	if r.FormValue("step") != "" {
 		step, err := intFormValue(r, "step")
 		if err != nil {
 			return err
 		}
-		one, err := memoize(d, fmt.Sprint("step ", step), func() (results.Data, error) { return d.ObjectiveAtStep(int64(step)) })
+		column, err := memoize(d, fmt.Sprint("step ", step), func() (results.Data, error) { return d.ObjectiveAtStep(int64(step)) })
 		if err != nil {
 			return err
 		}
-		t.Columns = []results.Data{one}
-		return writeBinaryColumns(w, t, one.Values)
+		header.Columns = []results.Data{column}
+		return writeBinaryColumns(w, header, column.Values)
 	}
-	t.Columns, err = memoize(d, "columns", d.Data)
-	if t.Rows > maxCachedRows {
+	header.Columns, err = memoize(d, "columns", d.Data)
+	if header.Rows > maxCachedRows {
 		defer time.AfterFunc(time.Second, func() { d.answers.Forget("columns") })
 	}
 	if err != nil {
 		return err
 	}
-	columns := make([][]float64, len(t.Columns))
-	for i, c := range t.Columns {
+	columns := make([][]float64, len(header.Columns))
+	for i, c := range header.Columns {
 		columns[i] = c.Values
 	}
-	return writeBinaryColumns(w, t, columns...)
+	return writeBinaryColumns(w, header, columns...)
 }
 
 // serveMatchingIndices returns the trials for which an expression is true: their indices, and if the request names several sweeps, the place
@@ -120,23 +120,23 @@ func (s *Server) serveMatchingIndices(w http.ResponseWriter, r *http.Request, c 
 	if err != nil {
 		return err
 	}
-	answers := [][]float64{make([]float64, len(found))}
+	columns := [][]float64{make([]float64, len(found))}
 	for i := range found {
-		answers[0][i] = float64(found[i])
+		columns[0][i] = float64(found[i])
 	}
 	if len(d.parts) > 0 {
-		places := map[string]float64{}
+		sweepPositions := map[string]float64{}
 		for i, part := range d.parts {
-			places[part.sweep.Name] = float64(i)
+			sweepPositions[part.sweep.Name] = float64(i)
 		}
-		answers = append(answers, make([]float64, len(found)))
+		columns = append(columns, make([]float64, len(found)))
 		for i, name := range sweepNames {
-			answers[1][i] = places[name]
+			columns[1][i] = sweepPositions[name]
 		}
 	}
 	return writeBinaryColumns(w, struct {
 		Rows int `json:"rows"`
-	}{len(found)}, answers...)
+	}{len(found)}, columns...)
 }
 
 // seedGroups are trials that differ in nothing but their seed, the best first.
@@ -254,9 +254,9 @@ func (s *Server) serveImportance(w http.ResponseWriter, r *http.Request, c *coor
 	}
 	where := r.FormValue("where")
 	out, err := memoize(d, "importance "+where, func() (importances, error) {
-		found, of, err := analysis.SampledImportances(d.Dataset, d.file, where, maxImportanceTrials)
+		found, total, err := analysis.SampledImportances(d.Dataset, d.file, where, maxImportanceTrials)
 		return importances{
-			Trials: found.Trials, Unit: found.Unit, TotalTrials: of, Best: max(found.Trials/10, min(found.Trials/3, 10)),
+			Trials: found.Trials, Unit: found.Unit, TotalTrials: total, Best: max(found.Trials/10, min(found.Trials/3, 10)),
 			PenalizedTrials: found.DivergedCount, ExplainedVariance: found.ExplainedShare, Note: found.Describe(d.file.Objective.Name),
 			Parameters: importancesOf(found.Parameters), Parts: importancesOf(found.Parts),
 		}, err

@@ -124,21 +124,21 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err er
 	m = modelInfo{Index: t.Index, Kept: len(list) > 0, Value: analysis.NullFloat(math.NaN()), sweep: sw.Name}
 	missing := false
 	if m.Kept {
-		k := list[0]
-		m.Step = k.Step
-		m.Value = analysis.NullFloat(k.Value)
-		m.Size = k.Size
-		m.digest = k.Digest
-		m.Kept = !k.Missing
-		missing = k.Missing
+		checkpoint := list[0]
+		m.Step = checkpoint.Step
+		m.Value = analysis.NullFloat(checkpoint.Value)
+		m.Size = checkpoint.Size
+		m.digest = checkpoint.Digest
+		m.Kept = !checkpoint.Missing
+		missing = checkpoint.Missing
 	}
 	rerun := "swath rerun " + command.ShellQuote(fmt.Sprintf("%s/%d", sw.Name, t.Index))
-	newer := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool {
+	newerUnsent := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool {
 		return u.Complete && t.HasNoNewerCheckpoint(u.Ref.Attempt, u.Step)
 	})
 	switch {
-	case newer >= 0:
-		m.Note = "the last checkpoint is not uploaded: " + unsent[newer].Describe()
+	case newerUnsent >= 0:
+		m.Note = "the last checkpoint is not uploaded: " + unsent[newerUnsent].Describe()
 	case t.Outcome.Hint.Kind == sweeps.WarnOutput:
 		m.Note = "the last checkpoint is not uploaded: " + t.Outcome.Hint.Text
 	case m.Kept && t.State != sweeps.TrialFinished:

@@ -44,40 +44,40 @@ func importMessages(in sweeps.ImportedSweep) iter.Seq[*pb.ImportSweepRequest] {
 	return func(yield func(*pb.ImportSweepRequest) bool) {
 		m := &pb.ImportSweepRequest{Id: string(in.ID), Name: in.Name, Source: in.Source, File: in.File, TrialCount: int64(len(in.Trials))}
 		points := 0
-		size := 0
+		paramBytes := 0
 		m.Warnings = ConvertAll(in.Warnings, warningToProto)
 		// flush yields m, and begins an empty message.
-		next := func() bool {
+		flush := func() bool {
 			full := m
 			m = &pb.ImportSweepRequest{}
 			points = 0
-			size = 0
+			paramBytes = 0
 			return yield(full)
 		}
 		for _, t := range in.Trials {
 			params := t.Params.JSON()
-			tooLarge := size > 0 && size+len(params) > maxImportBytes
+			tooLarge := paramBytes > 0 && paramBytes+len(params) > maxImportBytes
 			full := len(m.GetTrials()) == maxImportTrials || points >= maxImportPoints || tooLarge
-			if full && !next() {
+			if full && !flush() {
 				return
 			}
-			size += len(params)
-			first := min(len(t.Points), maxImportPoints-points)
+			paramBytes += len(params)
+			fittingPoints := min(len(t.Points), maxImportPoints-points)
 			m.Trials = append(m.Trials, &pb.ImportedTrial{
 				ParamsJson: params, State: string(t.State), Stopped: t.Stopped, Error: t.Error, Attempts: int32(t.Attempts), Origin: string(t.Origin),
-				Started: timeToProto(t.Started), Ended: timeToProto(t.Ended), Points: ConvertAll(t.Points[:first], PointToProto),
+				Started: timeToProto(t.Started), Ended: timeToProto(t.Ended), Points: ConvertAll(t.Points[:fittingPoints], PointToProto),
 			})
-			points += first
+			points += fittingPoints
 			// The trial's remaining points go into the field Points of further messages.
-			for more := range slices.Chunk(t.Points[first:], maxImportPoints) {
-				if !next() {
+			for more := range slices.Chunk(t.Points[fittingPoints:], maxImportPoints) {
+				if !flush() {
 					return
 				}
 				m.Points = ConvertAll(more, PointToProto)
 				points = len(more)
 			}
 		}
-		next()
+		flush()
 	}
 }
 

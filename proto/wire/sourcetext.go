@@ -101,7 +101,7 @@ func (c *Client) AttemptText(ctx context.Context, ref sweeps.AttemptRef) (sweeps
 	if r.GetRun() == nil {
 		err = fmt.Errorf("%w: the coordinator is older than this swath\nhint: upgrade the coordinator", errors.ErrUnsupported)
 	}
-	return SourceTextFromProto(r.GetText()), runFromProto(r.GetRun()), err
+	return SourceTextFromProto(r.GetText()), provenanceFromProto(r.GetRun()), err
 }
 
 // CompareCode says which results of a sweep came from other code or data than a project has.

@@ -23,7 +23,7 @@ type GatedSweep struct {
 }
 
 // NewGatedSweep writes a gated sweep with the given number of trials; extraYAML is appended to its file.
-func NewGatedSweep(t *testing.T, name string, trials int, more string) GatedSweep {
+func NewGatedSweep(t *testing.T, name string, trials int, extraYAML string) GatedSweep {
 	t.Helper()
 	g := GatedSweep{t: t, Dir: t.TempDir()}
 	script := fmt.Sprintf(`set -eu
@@ -42,7 +42,7 @@ echo "step=2 loss=0.5"
 	}
 	g.File = filepath.Join(g.Dir, "sweep.yaml")
 	text := fmt.Sprintf("name: %s\nmethod: grid\nmetric: {name: loss}\nprogram: trial.sh\ncommand: [sh, \"${program}\", \"${args}\"]\nparameters: {x: {values: [%s]}}\n%s\n",
-		name, strings.Join(values, ", "), more)
+		name, strings.Join(values, ", "), extraYAML)
 	if err := os.WriteFile(g.File, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}

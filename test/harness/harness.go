@@ -108,7 +108,7 @@ func TestBinary(t *testing.T) string {
 }
 
 // FakeSweep writes a sweep file that runs the fake trainer; extraYAML is added to it.
-func FakeSweep(t *testing.T, name, more string) string {
+func FakeSweep(t *testing.T, name, extraYAML string) string {
 	t.Helper()
-	return Write(t, name+".yaml", fmt.Sprintf("name: %s\nmetric: {name: loss, goal: minimize}\ncommand: [%q, fake]\n%s\n", name, TestBinary(t), more))
+	return Write(t, name+".yaml", fmt.Sprintf("name: %s\nmetric: {name: loss, goal: minimize}\ncommand: [%q, fake]\n%s\n", name, TestBinary(t), extraYAML))
 }

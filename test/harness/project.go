@@ -22,7 +22,7 @@ type Project struct {
 }
 
 // NewProject creates and commits a project; extraYAML is appended to its sweep file.
-func NewProject(t *testing.T, more string) *Project {
+func NewProject(t *testing.T, extraYAML string) *Project {
 	t.Helper()
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("no git here")
@@ -32,7 +32,7 @@ func NewProject(t *testing.T, more string) *Project {
 	p.Write("exp/trial.sh", ". ../lib/say.sh; say 0.5")
 	p.Write(".gitignore", "data\n")
 	p.Write("data/big.bin", "left at home")
-	p.Write("exp/sweep.yaml", "name: travels\nmethod: grid\nmetric: {name: loss}\nprogram: trial.sh\ncommand: [sh, \"${program}\"]\nparameters: {x: {values: [1, 2, 3, 4]}}\n"+more)
+	p.Write("exp/sweep.yaml", "name: travels\nmethod: grid\nmetric: {name: loss}\nprogram: trial.sh\ncommand: [sh, \"${program}\"]\nparameters: {x: {values: [1, 2, 3, 4]}}\n"+extraYAML)
 	p.Git("init", "-q")
 	p.Git("add", ".")
 	p.Git("commit", "-q", "-m", "first")
@@ -84,9 +84,9 @@ func (p *Project) Submit(addr string) Outcome {
 
 // DataProject is a project whose trials read exp/faces, which git ignores. Each prints a checksum of what it finds there. With
 // code: snapshot the coordinator keeps a copy although it is on the same machine.
-func DataProject(t *testing.T, more string) *Project {
+func DataProject(t *testing.T, extraYAML string) *Project {
 	t.Helper()
-	p := NewProject(t, "data: ./faces\n"+more)
+	p := NewProject(t, "data: ./faces\n"+extraYAML)
 	p.Write(".gitignore", "data\nfaces\n")
 	p.Write("exp/trial.sh", `. ../lib/say.sh; say "0.$(find faces/ -type f | sort | xargs cat | cksum | cut -d' ' -f1)"`)
 	for i := range 40 {

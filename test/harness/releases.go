@@ -101,29 +101,29 @@ func ReleasedOutputs(t *testing.T, file string) iter.Seq2[string, string] {
 
 // WantCompatibleOutput fails the test if a release printed something that the current output lacks. The values of
 // varyingKeys differ from run to run, and are not compared.
-func WantCompatibleOutput(t *testing.T, command, answer string, o Outcome, vary []string) {
+func WantCompatibleOutput(t *testing.T, command, releasedOutput string, o Outcome, varyingKeys []string) {
 	t.Helper()
 	var want, got any
 	switch {
 	case strings.Contains(command, "csv"):
-		want, got = CsvRows(t, answer), CsvRows(t, o.Out)
+		want, got = CsvRows(t, releasedOutput), CsvRows(t, o.Out)
 	case strings.Contains(command, "json"):
-		want, got = JSONValues(t, answer), JSONValues(t, o.Out)
+		want, got = JSONValues(t, releasedOutput), JSONValues(t, o.Out)
 	default:
 		// Lines in between are new.
-		now := strings.Split(o.Out+o.Err, "\n")
-		for line := range strings.SplitSeq(answer, "\n") {
-			i := slices.Index(now, line)
+		remainingLines := strings.Split(o.Out+o.Err, "\n")
+		for line := range strings.SplitSeq(releasedOutput, "\n") {
+			i := slices.Index(remainingLines, line)
 			if i < 0 {
 				t.Errorf("swath %s does not say %q:\n%s", command, line, o.Out+o.Err)
 				return
 			}
-			now = now[i+1:]
+			remainingLines = remainingLines[i+1:]
 		}
 		return
 	}
-	if lost := describeIncompatibility(want, got, "answer", vary); lost != "" {
-		t.Errorf("swath %s: %s\nthe release said\n%s\ntoday\n%s", command, lost, answer, o.Out+o.Err)
+	if lost := describeIncompatibility(want, got, "answer", varyingKeys); lost != "" {
+		t.Errorf("swath %s: %s\nthe release said\n%s\ntoday\n%s", command, lost, releasedOutput, o.Out+o.Err)
 	}
 }
 
@@ -203,8 +203,8 @@ func describeIncompatibility(want, got any, path string, varyingKeys []string) s
 		if !ok {
 			return path + " is no object"
 		}
-		for key, value := range want {
-			now, ok := got[key]
+		for key, wantValue := range want {
+			gotValue, ok := got[key]
 			if tookRepetitionsForSeeds(got, key) {
 				continue
 			}
@@ -212,15 +212,15 @@ func describeIncompatibility(want, got any, path string, varyingKeys []string) s
 				return fmt.Sprintf("%s has no %q", path, key)
 			}
 			grows := key == "duration_s" && want["state"] == "running"
-			waits := key == "state" && value == "running" && now == "waiting" // releases called a trial running that had no slot yet
-			reworded := isProse(path, key, value) && reflect.TypeOf(now) == reflect.TypeOf(value)
-			oldNumber, _ := value.(float64)
-			newNumber, _ := now.(float64)
+			waits := key == "state" && wantValue == "running" && gotValue == "waiting" // releases called a trial running that had no slot yet
+			reworded := isProse(path, key, wantValue) && reflect.TypeOf(gotValue) == reflect.TypeOf(wantValue)
+			oldNumber, _ := wantValue.(float64)
+			newNumber, _ := gotValue.(float64)
 			widened := key == "ci" && newNumber > oldNumber && oldNumber > 0 // released intervals did not allow for selection
 			if grows || waits || reworded || widened || slices.Contains(varyingKeys, key) {
-				value = now // this difference is allowed
+				wantValue = gotValue // this difference is allowed
 			}
-			if lost := describeIncompatibility(value, now, path+"."+key, varyingKeys); lost != "" {
+			if lost := describeIncompatibility(wantValue, gotValue, path+"."+key, varyingKeys); lost != "" {
 				return lost
 			}
 		}

@@ -120,22 +120,22 @@ func (s *summary) endPackage(e event) {
 	p := s.pendingOutput[e.Package]
 	delete(s.pendingOutput, e.Package)
 	s.packageResults = append(s.packageResults, e)
-	own := p.linesByTest[""]
+	packageLines := p.linesByTest[""]
 	delete(p.linesByTest, "")
 
-	lines := own[max(len(own)-1, 0):] // "ok", or "?" for a package without tests
+	lines := packageLines[max(len(packageLines)-1, 0):] // "ok", or "?" for a package without tests
 	if e.Action == "fail" {
 		s.problems = append(s.problems, fmt.Errorf("%s failed", e.Package))
 		lines = p.failures
 		for _, test := range slices.Sorted(maps.Keys(p.linesByTest)) { // a panic or a timeout ended these
 			lines = append(append(lines, "--- UNFINISHED: "+test+"\n"), p.linesByTest[test]...)
 		}
-		lines = append(lines, own...)
+		lines = append(lines, packageLines...)
 	}
 	if !s.verbose {
 		fmt.Fprint(s.out, strings.Join(lines, ""))
 	}
-	if slices.ContainsFunc(own, nothingRan.MatchString) {
+	if slices.ContainsFunc(packageLines, nothingRan.MatchString) {
 		s.problems = append(s.problems, fmt.Errorf("%s: no test matches the pattern", e.Package))
 	}
 }
