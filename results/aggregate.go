@@ -11,6 +11,9 @@ import (
 	"swath/sweeps/columns"
 )
 
+// This file computes --group-by and --agg in a scan over batches of columns. A column with few distinct values has a dictionary, and a
+// code for each row: 0 for no value, or 1 plus an index in the dictionary. Comparing codes is much faster than comparing values.
+
 // groupState holds the running totals of one group during a scan.
 type groupState struct {
 	keyValues []value
@@ -109,6 +112,7 @@ func (g *grouping) scanGroups(q query, s *Selection, includeStopped bool) (hasRe
 	if stopped > 0 && stopped == trials-unfinished {
 		return false, nil
 	}
+
 	s.Hints = append(s.Hints, copies.hints()...)
 	if stopped > 0 && slices.ContainsFunc(g.inputs, func(f field) bool { return f.dependsOnTrainingLength() }) {
 		s.Hints = append(s.Hints, strconv.Itoa(stopped)+" of "+strconv.Itoa(trials-unfinished)+" finished trials were stopped early, and count only in count(); to compare all, use a step that all reached, as in loss.at(3)")
@@ -160,6 +164,8 @@ func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggreg
 	if len(g.keyFields) == 0 || len(g.inputs) == 0 || len(configurations.keyFields) == len(g.keyFields) || !slices.ContainsFunc(s.Fields.VaryingParams(), isSeed) {
 		return nil // all trials are one group, each group is a configuration, or nothing was repeated
 	}
+
+	// Scan again, with a group for each configuration.
 	parts := aggregator{grouping: configurations, byKey: map[string]*groupState{}, state: agg.state, class: agg.class, includeStopped: agg.includeStopped}
 	var err error
 	readErr := s.scan(q.where, nil, func(c Cursor, _ columns.Place) bool {
@@ -213,7 +219,8 @@ func (a *aggregator) useConfigurationMeans(configurations []*groupState) (uneven
 				}
 			}
 			if minSeeds < maxSeeds {
-				group.numbers[i], uneven = means, true
+				group.numbers[i] = means
+				uneven = true
 			}
 		}
 	}
@@ -265,7 +272,8 @@ func (b *codedBatch) assignGroupCodes(c *batchReader, keyFields []field) {
 		o := c.column(f.key)
 		lacksCodes := o.column != nil && !o.column.HasDictionary()
 		if f.key.Name == "" || lacksCodes || groups*(len(o.dict)+1) > maxCodes {
-			b.codes, groups = b.codes[:0], 0
+			b.codes = b.codes[:0]
+			groups = 0
 			break
 		}
 		if o.column != nil {

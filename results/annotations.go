@@ -39,5 +39,6 @@ func wordsOf(v value) value {
 
 // readAnnotations reads the trial's annotations.
 func (r *Row) readAnnotations(c Cursor) {
-	r.Tags, r.Note = strings.Fields(tagsField.get(c).str), noteField.get(c).str
+	r.Tags = strings.Fields(tagsField.get(c).str)
+	r.Note = noteField.get(c).str
 }

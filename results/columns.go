@@ -109,7 +109,7 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 	constant := fields.constantMetrics()
 	for _, name := range fields.metrics.list {
 		switch {
-		case name == objective.Name:
+		case name == objective.Name: // added above
 		case slices.ContainsFunc(fields.constraints, func(l sweeps.MetricConstraint) bool { return l.Metric == name }):
 			add(rankObjective, fields.metricColumn(name))
 		case !slices.Contains(constant, name):
@@ -168,7 +168,8 @@ func WithPinnedColumns(columns []Column, fields Fields, names string) []Column {
 	for _, k := range kept {
 		i := slices.IndexFunc(columns, func(c Column) bool { return c.Name() == k.Name() })
 		if i < 0 {
-			i, columns = len(columns), append(columns, k)
+			i = len(columns)
+			columns = append(columns, k)
 		}
 		columns[i].rank = rankObjective
 	}
@@ -178,7 +179,8 @@ func WithPinnedColumns(columns []Column, fields Fields, names string) []Column {
 // PlanColumns returns the columns of trials that have not run: the parameters that differ, by the sweep's file
 // or by the trials. same has the other parameters as name=value.
 func (d *Dataset) PlanColumns() (columns []Column, same []string) {
-	file, fields := d.sweep.File, d.observedFields()
+	file := d.sweep.File
+	fields := d.observedFields()
 	columns = builtinColumns("index")
 	varying := append(SweptParams(file), fields.VaryingParams()...)
 	for _, p := range file.Space.Parameters() {

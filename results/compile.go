@@ -147,7 +147,8 @@ func (c *compiler) compileMember(n *ast.MemberNode) (node, error) {
 		return node{}, c.errorAt(n.Location(), "%s cannot be indexed with %s", base, index)
 	}
 	return node{kind: unknown, eval: func(r Cursor) value {
-		list, i := base.eval(r), index.eval(r)
+		list := base.eval(r)
+		i := index.eval(r)
 		if v, ok := faultOrMissing(list, i); ok {
 			return v
 		}

@@ -20,7 +20,7 @@ type Cursor struct {
 // costs only the columns that it names.
 type batchReader struct {
 	batch       *columns.Batch // nil if no trial has values; openColumns then shows which columns were asked for
-	source      *Source        // the source of the batch; nil for a gathered batch
+	source      *Source        // the source of the batch; nil for a batch from Selection.Gather
 	firstIndex  int64          // index of the batch's first trial
 	dense       bool           // the indices have no gaps
 	batchNumber int            // number of the batch, counted by setBatch
@@ -47,7 +47,8 @@ type openColumn struct {
 // floats returns the values of all trials of the batch as numbers: NaN for a value that is not a number.
 func (o *openColumn) floats() []float64 {
 	if !o.hasFloats {
-		o.numbers, o.hasFloats = o.column.Floats(o.numbers[:0]), true
+		o.numbers = o.column.Floats(o.numbers[:0])
+		o.hasFloats = true
 	}
 	return o.numbers
 }
@@ -55,7 +56,8 @@ func (o *openColumn) floats() []float64 {
 // codes returns the codes of all trials of the batch, as columns.Column.Codes does.
 func (o *openColumn) codes() []uint32 {
 	if !o.hasCodes {
-		o.rowCodes, o.hasCodes = o.column.Codes(o.rowCodes[:0]), true
+		o.rowCodes = o.column.Codes(o.rowCodes[:0])
+		o.hasCodes = true
 	}
 	return o.rowCodes
 }
@@ -73,7 +75,8 @@ func (o *openColumn) isFloat() bool {
 func (c *batchReader) setBatch(source *Source, batch *columns.Batch) {
 	c.source, c.batch = source, batch
 	first, last := batch.Range()
-	c.firstIndex, c.dense = first, last-first+1 == int64(batch.Rows())
+	c.firstIndex = first
+	c.dense = last-first+1 == int64(batch.Rows())
 	c.batchNumber++
 	c.next = 0
 }
@@ -93,7 +96,7 @@ const (
 	bestStepSpace
 )
 
-// column returns a column.
+// column returns a column of the current batch, and loads it on first use.
 func (c *batchReader) column(k columns.Key) *openColumn {
 	if c.next >= len(c.openColumns) || c.openColumns[c.next].key != k {
 		c.next = slices.IndexFunc(c.openColumns, func(o openColumn) bool { return o.key == k })
@@ -153,7 +156,7 @@ func (c *batchReader) bestValueSpace(metric string, step bool) columns.Space {
 		space = columns.Max
 	}
 	if step {
-		space++
+		space++ // the space of the steps follows that of the values
 	}
 	return space
 }

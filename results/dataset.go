@@ -146,7 +146,7 @@ func (d *Dataset) readColumn(to *Data, f field) error {
 }
 
 // readNumbers reads a column as it was recorded. It reports false if some trials have a value that is not a number.
-func (d *Dataset) readNumbers(to *Data, key columns.Key) (bool, error) {
+func (d *Dataset) readNumbers(to *Data, key columns.Key) (allNumeric bool, err error) {
 	c := &batchReader{objectives: d.objectives, now: d.now}
 	for i, b := range d.batches {
 		c.setBatch(d.sources[i], b)
@@ -169,6 +169,7 @@ func (d *Dataset) readNumbers(to *Data, key columns.Key) (bool, error) {
 	return true, nil
 }
 
+// readTexts sets to.Texts to the sorted distinct values of a field, and to.Values to the index of each trial's value among them.
 func (d *Dataset) readTexts(to *Data, f field) error {
 	to.Values = to.Values[:0]
 	places := map[string]int{}
@@ -214,6 +215,8 @@ func (d *Dataset) readTexts(to *Data, f field) error {
 		to.Values = append(to.Values, at)
 		return true
 	})
+
+	// The texts are numbered in order of appearance so far. Renumber them in sorted order.
 	slices.SortStableFunc(distinct, func(a, b value) int { return compareKeys(a, b, false) })
 	sorted := make([]float64, len(distinct))
 	for i, v := range distinct {
@@ -225,7 +228,7 @@ func (d *Dataset) readTexts(to *Data, f field) error {
 		sorted[places[text]] = float64(i)
 	}
 	for i, v := range to.Values {
-		if v == v {
+		if !math.IsNaN(v) {
 			to.Values[i] = sorted[int(v)]
 		}
 	}

@@ -93,7 +93,8 @@ func csvWriter[T any](w *bufio.Writer, s rowSchema[T]) *Writer[T] {
 			if err := header(); err != nil {
 				return err
 			}
-			cells, line = s.cells(row, cells[:0]), line[:0]
+			cells = s.cells(row, cells[:0])
+			line = line[:0]
 			for i, v := range cells {
 				if i > 0 {
 					line = append(line, ',')

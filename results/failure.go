@@ -46,7 +46,8 @@ func Failures(rows []Row, since time.Time) (list []*Failure) {
 			f := byKind[kind]
 			if f == nil {
 				f = &Failure{First: r, Worker: r.Worker}
-				byKind[kind], list = f, append(list, f)
+				byKind[kind] = f
+				list = append(list, f)
 			}
 			f.Trials++
 			if f.Worker != r.Worker {
@@ -62,9 +63,11 @@ func Failures(rows []Row, since time.Time) (list []*Failure) {
 func FailureLines(list []*Failure, severalWorkers bool) (lines []string) {
 	const maxLines = 5
 	for _, f := range list[:min(len(list), maxLines)] {
-		who, all := fmt.Sprint("trial ", f.First.Index), ""
+		who := fmt.Sprint("trial ", f.First.Index)
+		all := ""
 		if f.Trials > 1 {
-			who, all = fmt.Sprintf("%s and %d more", who, f.Trials-1), "all "
+			who = fmt.Sprintf("%s and %d more", who, f.Trials-1)
+			all = "all "
 		}
 		if severalWorkers && f.Worker != "" {
 			who += fmt.Sprintf(", %son worker %s", all, f.Worker)

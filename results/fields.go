@@ -211,7 +211,7 @@ func (f *Fields) observeParam(h columns.Head) {
 // observeKind records that a value is of a kind.
 func (s *paramStat) observeKind(k kind) {
 	switch {
-	case k == missing || k == s.kind:
+	case k == missing || k == s.kind: // nothing new
 	case s.kind == missing:
 		s.kind = k
 	case s.kind.isNumber() && k.isNumber():
@@ -242,7 +242,12 @@ func (f *Fields) TrialNames() sweeps.TrialNames {
 // show, but not the kinds of the values. So questions must be compiled where the rows were seen.
 // objectives are those of the sweeps' files.
 func FieldsFromNames(n sweeps.TrialNames, objectives Objectives) Fields {
-	f := Fields{rows: 2, hasReusedTrials: n.Reused, hasMixedCode: n.Versions, isMultiSweep: n.Sweeps, edits: n.Edits, stats: map[string]*paramStat{}, bestDiffersFromLast: map[string]bool{}, constantValues: map[string]constantValue{}, constraints: objectives.MetricConstraints, hasAnnotations: n.HasAnnotations}
+	// With one row, every parameter would count as varying and no metric as constant.
+	f := Fields{
+		rows: 2, hasReusedTrials: n.Reused, hasMixedCode: n.Versions, isMultiSweep: n.Sweeps, edits: n.Edits,
+		stats: map[string]*paramStat{}, bestDiffersFromLast: map[string]bool{}, constantValues: map[string]constantValue{},
+		constraints: objectives.MetricConstraints, hasAnnotations: n.HasAnnotations,
+	}
 	for _, name := range n.Params {
 		f.params.add(name)
 		f.stats[name] = &paramStat{rowCount: f.rows, varies: slices.Contains(n.VaryingParams, name), kind: unknown}
@@ -277,7 +282,7 @@ func (f *Fields) ExpressionNames() []string {
 	for i, name := range list {
 		rest, isBest := strings.CutPrefix(name, nsBest+".")
 		switch {
-		case dottedIdentifier.MatchString(name):
+		case dottedIdentifier.MatchString(name): // needs no quotes
 		case slices.Contains(f.params.list, name):
 			list[i] = qualifiedName(nsParams, name)
 		case slices.Contains(f.metrics.list, name):

@@ -119,7 +119,8 @@ func (c *compiler) parseError(err error) error {
 	if !errors.As(err, &e) {
 		return invalidf("filter %q: %v", tabular.Cut(c.source, maxQuotedExpression), err)
 	}
-	problem, hint := strings.ReplaceAll(e.Message, "\n", " "), ""
+	problem := strings.ReplaceAll(e.Message, "\n", " ")
+	hint := ""
 	if m := unexpectedToken().FindStringSubmatch(problem); m != nil {
 		problem = "unexpected " + m[1]
 	} else if strings.Contains(problem, "token EOF") || strings.Contains(problem, "end of expression") {
@@ -144,7 +145,8 @@ func (c *compiler) errorAt(loc file.Location, format string, args ...any) error 
 		}
 		column++
 		if r == '\n' {
-			line, column = line+1, 1
+			line++
+			column = 1
 		}
 	}
 	place := fmt.Sprintf("column %d", column)

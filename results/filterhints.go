@@ -23,24 +23,31 @@ type syntaxFix struct {
 }
 
 var syntaxFixes = []syntaxFix{
+	// heads in (2, 4)
 	{lazyregexp.New(`(?i)\bin\s*\(([^()]*,[^()]*)\)`), func(m []string) string { return "in [" + m[1] + "]" }, "lists have square brackets"},
+	// lr < 0,01
 	{lazyregexp.New(`\[[^\]]*\]|\w\([^)]*\)|(\d),(\d)`), func(m []string) string {
 		if m[1] == "" {
 			return m[0] // a list, or the arguments of a call
 		}
 		return m[1] + "." + m[2]
 	}, "numbers have a decimal point"},
+	// acc > 95%
 	{lazyregexp.New(`(\d*\.?\d+)\s*%(\s*(?:$|[)<>=!&|]|(?i:and|or)\b))`), func(m []string) string {
 		fraction, _ := strconv.ParseFloat(m[1]+"e-2", 64) // the pattern matches only numbers
 		return strconv.FormatFloat(fraction, 'f', -1, 64) + m[2]
 	}, "numbers have no percent sign"},
+	// acc => 0.9
 	{lazyregexp.New(`=>|=<|<>|===|≥|≤|≠|−`), func(m []string) string {
 		return map[string]string{"=>": ">=", "=<": "<=", "<>": "!=", "===": "==", "≥": ">=", "≤": "<=", "≠": "!=", "−": "-"}[m[0]]
 	}, "the operators are ==, !=, <=, >= and -"},
+	// heads = 4
 	{lazyregexp.New(`([^=!<>])=([^=])`), func(m []string) string { return m[1] + "==" + m[2] }, "equality is =="},
+	// acc > 0.9 & lr < 0.1
 	{lazyregexp.New(`\s*(&+|\|+)\s*`), func(m []string) string {
 		return cmp.Or(map[string]string{"&": " and ", "|": " or "}[m[1]], m[0])
 	}, "conditions are joined by \"and\" or \"or\""},
+	// acc > 0.9 AND lr < 0.1
 	{lazyregexp.New(`\b(?:AND|OR|NOT|IN|And|Or)\b`), func(m []string) string { return strings.ToLower(m[0]) }, "and, or, not and in are lowercase"},
 }
 
@@ -59,7 +66,8 @@ func (c *compiler) suggestRepair() (fixed, why string) {
 	var reasons []string
 	apply := func(reason, changed string) {
 		if changed != fixed {
-			fixed, reasons = changed, append(reasons, reason)
+			fixed = changed
+			reasons = append(reasons, reason)
 		}
 	}
 	apply("quotes are straight", mapOutsideStrings(fixed, curlyQuotes.Replace))
@@ -67,14 +75,16 @@ func (c *compiler) suggestRepair() (fixed, why string) {
 		apply(s.reason, replaceOutsideStrings(fixed, s.pattern(), s.fix))
 	}
 	apply("strings are quoted", replaceOutsideStrings(fixed, bareOperand(), func(m []string) string {
-		left, err := c.resolve(strings.Split(m[1], "."))
+		name, operator := m[1], m[2] // as in optimizer == adam
+		word := m[3]
+		left, err := c.resolve(strings.Split(name, "."))
 		mayBeString := err == nil && (left.kind == text || left.kind == unknown)
-		_, unknownName := c.resolve(strings.Split(m[3], "."))
-		isKeyword := m[3] == "true" || m[3] == "false" || m[3] == "nil" || isNil(&ast.IdentifierNode{Value: m[3]})
+		_, unknownName := c.resolve(strings.Split(word, "."))
+		isKeyword := word == "true" || word == "false" || word == "nil" || isNil(&ast.IdentifierNode{Value: word})
 		if !mayBeString || unknownName == nil || isKeyword {
 			return m[0]
 		}
-		return fmt.Sprintf("%s%s%q", m[1], m[2], m[3])
+		return fmt.Sprintf("%s%s%q", name, operator, word)
 	}))
 	tree, err := parseExpression(fixed)
 	if err == nil {

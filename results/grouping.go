@@ -87,13 +87,15 @@ func notAnAggregate(text string, fields Fields) error {
 	}
 	first, rest, _ := strings.Cut(text, " ")
 	example := exampleMetric(fields)
+	// These repair "mean(acc", "acc", "count", "mean of acc" and "mean".
 	candidates := []string{text + ")", "mean(" + text + ")", text + "()", first + "(" + strings.TrimPrefix(rest, "of ") + ")", text + "(" + example + ")"}
 	for end := range len(text) { // as in mean(acc) as Accuracy
 		if text[end] == ')' {
 			candidates = append(candidates, text[:end+1])
 		}
 	}
-	fix, more := "mean("+example+")", ""
+	fix := "mean(" + example + ")"
+	more := ""
 	if i := slices.IndexFunc(candidates, valid); i >= 0 {
 		fix = candidates[i]
 	}
@@ -108,6 +110,7 @@ func (g *grouping) parseAggregate(text string, fields Fields) (aggregate, error)
 	function, rest, call := strings.Cut(text, "(")
 	of, closed := strings.CutSuffix(strings.TrimSpace(rest), ")")
 	function, of = strings.TrimSpace(function), strings.TrimSpace(of)
+	// As in mean(a) - mean(b), where the last parenthesis does not close the first.
 	closesEarly := strings.Count(of, ")") > 0 && strings.Index(of, ")") < strings.Index(of+"(", "(") && !strings.Contains(of, `"`)
 	if !call || !closed || closesEarly {
 		return aggregate{}, notAnAggregate(text, fields)
@@ -137,7 +140,8 @@ func (g *grouping) parseAggregate(text string, fields Fields) (aggregate, error)
 	at := slices.IndexFunc(g.inputs, func(other field) bool { return other.name == f.name })
 	if at < 0 {
 		at = len(g.inputs)
-		g.inputs, g.needsQuantiles = append(g.inputs, f), append(g.needsQuantiles, false)
+		g.inputs = append(g.inputs, f)
+		g.needsQuantiles = append(g.needsQuantiles, false)
 	}
 	_, needsAll := quantileAggregates[function]
 	g.needsQuantiles[at] = g.needsQuantiles[at] || needsAll

@@ -23,11 +23,13 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 	if err != nil {
 		return err
 	}
+
 	position := make(map[int64]int, len(ranked))
 	for at, index := range ranked {
 		position[index] = at
 	}
-	picks, empty := make([]columns.Place, len(ranked)), "no trial was started"
+	picks := make([]columns.Place, len(ranked))
+	empty := "no trial was started"
 	for i, index := range indices {
 		if at, is := position[index]; is {
 			picks[at] = s.places[i]
@@ -43,6 +45,7 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 	if len(indices) > 0 {
 		empty = "the Pareto front is empty"
 	}
+
 	total := s.Count()
 	if limit > 0 && d.sweep.File.ParetoObjectives() != nil {
 		s.places = EvenlySpaced(s.places, limit)
@@ -76,7 +79,8 @@ func EvenlySpaced[T any](list []T, n int) []T {
 // leaderboardColumns returns the trial, the objective, the state unless all listed trials ran to their end, the parameters, and the other
 // metrics that the sweep file names.
 func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.MetricCatalog) (list []Column) {
-	objective, varied := d.Objective.Name, SweptParams(d.sweep.File)
+	objective := d.Objective.Name
+	varied := SweptParams(d.sweep.File)
 	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.IsStoppedEarly() })
 	hasObjective := slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has })
 	for _, c := range DefaultColumns(fields, d.Objective) {
@@ -97,7 +101,7 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 				list = slices.Insert(list, 1, c)
 			}
 		case metric != "" && hasObjective && !isNamed: // without the objective, the other metrics are all there is
-		case c.Name() == columns.State && allComplete, c.field.isDuration, c.field.key == columns.Key{Name: columns.Code}:
+		case c.Name() == columns.State && allComplete, c.field.isDuration, c.field.key == columns.Key{Name: columns.Code}: // left out for brevity
 		default:
 			list = append(list, c)
 		}

@@ -13,7 +13,8 @@ import (
 	"swath/sweeps/columns"
 )
 
-// A metric has more values than its last one. Their names begin with the metric's name: loss.min, loss.mean, loss.at(5).
+// A metric has more values than its last one. They are called views, and their names begin with the metric's name:
+// loss.min, loss.mean, loss.at(5).
 
 // summaryView is a view that the summary of a metric has.
 type summaryView struct {
@@ -66,7 +67,8 @@ func (f *Fields) resolveMetricView(name string) (resolved field, isView bool, er
 // resolveUsageMetric resolves a name such as system.gpu or system.gpu.max: what trials used of their machines. The name alone stands for the mean. All
 // values are computed from the points, because summaries are kept of metrics only.
 func (f *Fields) resolveUsageMetric(name string) (resolved field, isUsage bool, err error) {
-	metric, word := name, "mean"
+	metric := name
+	word := "mean"
 	if !sweeps.IsUsage(name) {
 		metric, word = cutView(name)
 	}
@@ -82,9 +84,10 @@ func (f *Fields) resolveUsageMetric(name string) (resolved field, isUsage bool, 
 	}
 	v := pointsView{metric: metric, aggregate: word}
 	switch {
-	case slices.Contains([]string{"mean", "min", "max", "last"}, word):
+	case slices.Contains([]string{"mean", "min", "max", "last"}, word): // v is complete
 	case word == curveView:
-		v.aggregate, v.curve = "", true
+		v.aggregate = ""
+		v.curve = true
 	case strings.HasPrefix(word, "at("):
 		v, err = f.parseAtView(metric, strings.TrimSuffix(word[len("at("):], ")"))
 	default:
@@ -134,7 +137,8 @@ func cutView(name string) (metric, word string) {
 // parseAtView parses the arguments of loss.at(5) or loss.at(5, epoch).
 func (f *Fields) parseAtView(metric, args string) (v pointsView, err error) {
 	where, by, counted := strings.Cut(args, ",")
-	v.metric, v.stepMetric = metric, strings.TrimSpace(by)
+	v.metric = metric
+	v.stepMetric = strings.TrimSpace(by)
 	if of, best := strings.CutPrefix(strings.TrimSpace(where), nsBest); best && !counted && (of == "" || of[0] == '.') {
 		v.bestOfMetric = strings.TrimPrefix(of, ".")
 		switch {
@@ -215,6 +219,7 @@ func pointsField(v pointsView, name string) field {
 // read computes the value for a trial.
 func (v *pointsView) read(c Cursor) value {
 	last := c.value(columns.Key{Space: columns.LastStep, Name: v.metric})
+	// Each case either returns the value, or leaves in step where it is read from the points below.
 	step := v.step
 	switch {
 	case v.curve:
@@ -231,7 +236,8 @@ func (v *pointsView) read(c Cursor) value {
 		if c.reportedOnce(v.metric) {
 			return c.value(columns.Key{Space: columns.Last, Name: v.metric})
 		}
-		if math.Abs(last.floatOrNaN()-c.value(columns.Key{Space: columns.LastStep, Name: v.bestOfMetric}).floatOrNaN()) == 1 { // others need no more reads
+		// The two metrics may number their steps differently. That is checked only if their last steps differ by one.
+		if math.Abs(last.floatOrNaN()-c.value(columns.Key{Space: columns.LastStep, Name: v.bestOfMetric}).floatOrNaN()) == 1 {
 			step += float64(v.stepSpan(c, v.metric).OffsetFrom(v.stepSpan(c, v.bestOfMetric)))
 		}
 	case v.stepMetric != "":
@@ -320,7 +326,7 @@ func (v *pointsView) sparkline(c Cursor) value {
 	return value{}
 }
 
-// forEachPoint visits the points of a metric of a trial. It stores an error in the cells.
+// forEachPoint visits the points of a metric of a trial. It stores an error in the cursor.
 func (v *pointsView) forEachPoint(c Cursor, metric string, fn func(sweeps.Point)) {
 	err := c.source.Points(c.Index, metric, func(p sweeps.Point) bool {
 		fn(p)

@@ -432,7 +432,8 @@ func (c *compiler) compileArithmetic(n *ast.BinaryNode, left, right node) (node,
 		result = unknown
 	}
 	return node{kind: result, eval: func(r Cursor) value {
-		a, b := left.eval(r), right.eval(r)
+		a := left.eval(r)
+		b := right.eval(r)
 		if v, ok := faultOrMissing(a, b); ok {
 			return v
 		}
@@ -452,7 +453,8 @@ func calculate(op string, a, b value) value {
 			return intValue(v)
 		}
 	}
-	x, y := a.float(), b.float()
+	x := a.float()
+	y := b.float()
 	switch op {
 	case "+":
 		return floatValue(x + y)

@@ -92,7 +92,9 @@ func splitNames(s string) []string {
 			names = append(names, name)
 		}
 	}
-	from, quote, depth := 0, byte(0), 0
+	from := 0
+	depth := 0     // of parentheses
+	var quote byte // the open quotation mark; 0 outside a string
 	for i := range len(s) {
 		switch c := s[i]; {
 		case quote != 0:

@@ -27,7 +27,7 @@ func Pivot(t sweeps.TrialGroups, pivot string, format Format) (sweeps.TrialGroup
 	for _, g := range t.Groups {
 		key := keyOf(g)
 		if _, known := places[key]; !known {
-			places[key] = 0
+			places[key] = 0 // set after sorting
 			values = append(values, valueOf(g.By[pivot]))
 		}
 	}
@@ -40,6 +40,8 @@ func Pivot(t sweeps.TrialGroups, pivot string, format Format) (sweeps.TrialGroup
 		plain[i] = toParamValue(v)
 		places[string(sweeps.AppendNormalizedJSON(nil, plain[i]))] = i
 	}
+
+	// Name the columns.
 	out := sweeps.TrialGroups{By: slices.DeleteFunc(slices.Clone(t.By), func(name string) bool { return name == pivot })}
 	texts := sweeps.ValueTexts(plain)
 	for i, v := range values {
@@ -59,6 +61,8 @@ func Pivot(t sweeps.TrialGroups, pivot string, format Format) (sweeps.TrialGroup
 			out.Aggregates = append(out.Aggregates, a)
 		}
 	}
+
+	// Fill the rows.
 	rows := map[string]int{}
 	for _, g := range t.Groups {
 		by := sweeps.Params{}

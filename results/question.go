@@ -89,7 +89,8 @@ func (q Question) compile(a *Answer) (found query, groups *grouping, err error) 
 		a.Hints = append(a.Hints, found.order.Hints()...)
 	}
 	if q.Pareto != "" {
-		if found.front, err = parseParetoFront(q.Pareto, a); err == nil && q.Front != nil {
+		found.front, err = parseParetoFront(q.Pareto, a)
+		if err == nil && q.Front != nil {
 			found.front.rankedFront = setOf(q.Front)
 		}
 	}

@@ -11,6 +11,17 @@ import (
 	"swath/sweeps/columns"
 )
 
+// This file resolves a name in a filter, a sort key or a list of columns to a field, which reads that value from a trial.
+//
+// A qualified name has a namespace: params.lr, metrics["val/loss"], best.loss or best_step.loss. A bare name means the first of these
+// that exists:
+//
+//  1. a built-in column, such as state, unless it is shadowable and a parameter or metric has its name;
+//  2. a parameter;
+//  3. a metric, which stands for its last value;
+//  4. a view of a metric, such as loss.min (metricviews.go);
+//  5. a parameter by its short name, such as lr for optimizer.lr.
+
 // The namespaces. A name in a namespace reaches its field even if the bare name means another.
 const (
 	nsParams   = "params"
@@ -42,7 +53,7 @@ type field struct {
 	key columns.Key
 	// typeErrorNote is added to an error about the field's kind, because another field of the same name may have been meant.
 	typeErrorNote string
-	// hint is for a column that every row has: it says which other field has the same name.
+	// hint is shown whenever a built-in column is used that hides a parameter or metric of the same name.
 	hint string
 	// points is set if the value is computed from the points of a series.
 	points *pointsView
@@ -135,19 +146,22 @@ func builtinField(name string) (field, bool) {
 	return field{}, false
 }
 
-// builtinField returns a column that every row has, unless the column yields to a parameter or metric.
+// builtinField returns a built-in column, if these sweeps have it and no parameter or metric shadows it.
 func (f *Fields) builtinField(name string) (field, bool) {
-	resolved, ok := builtinField(name)
-	if name == fileVersion && len(f.edits) > 0 {
+	var resolved field
+	var ok bool
+	switch {
+	case name == fileVersion && len(f.edits) > 0:
 		resolved, ok = f.versionField(), true
-	}
-	if (name == breaksColumn || name == violationsColumn) && len(f.constraints) > 0 {
+	case (name == breaksColumn || name == violationsColumn) && len(f.constraints) > 0:
 		resolved, ok = violationsField, true
 		resolved.name = name
-	}
-	if name == trialID {
+	case name == trialID:
 		resolved, ok = builtinField("trial")
-		resolved.name, resolved.isShadowable = name, true
+		resolved.name = name
+		resolved.isShadowable = true
+	default:
+		resolved, ok = builtinField(name)
 	}
 	isShadowed := resolved.isShadowable && (f.params.has[name] || f.metrics.has[name])
 	applies := name != columns.Sweep || f.isMultiSweep
@@ -237,6 +251,8 @@ func (f *Fields) resolveBareName(name string) (field, error) {
 	if members := f.paramsInGroup(name); len(members) > 0 {
 		return field{}, invalidf("%s is a group of parameters: %s", name, strings.Join(members, ", "))
 	}
+
+	// A short name prefers the parameters without sweeps.ConfigPrefix.
 	swept := slices.DeleteFunc(f.Params(), func(p string) bool { return strings.HasPrefix(p, sweeps.ConfigPrefix) })
 	for _, params := range [][]string{swept, f.params.list} {
 		if full := sweeps.FullName(name, params); full != name { // the summary and the dashboard show short names
@@ -259,6 +275,8 @@ func (f *Fields) resolveQualifiedName(ns, name string) (field, error) {
 		}
 		return field{}, invalidf("unknown parameter %q%s", name, knownNamesHint(name, ns, f.params.list))
 	}
+
+	// The other namespaces have metrics.
 	if resolved, is, err := f.resolveMetricView(name); is && ns == nsMetrics && !f.metrics.has[name] {
 		return resolved, err
 	}
@@ -300,7 +318,8 @@ func bestField(name string) field {
 // bestUnlessDivergedField is the best value of a metric; NaN for a trial whose last value is not finite, because a trial that diverged after its
 // best step is no good answer.
 func bestUnlessDivergedField(name string) field {
-	f, last := bestField(name), columns.Key{Space: columns.Last, Name: name}
+	f := bestField(name)
+	last := columns.Key{Space: columns.Last, Name: name}
 	best := f.get
 	f.excludesDiverged = true
 	f.get = func(c Cursor) value {
@@ -347,6 +366,7 @@ func (f *Fields) unknownNameError(name string) error {
 			add("", []string{c.name})
 		}
 	}
+
 	hint := ""
 	if near := closestName(name, all); near != "" {
 		hint = "; did you mean " + spelled[near] + "?"

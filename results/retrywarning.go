@@ -10,12 +10,14 @@ import (
 // warnAboutRetries adds a hint if the question compares durations, and some trials had several attempts. A trial that resumed from a
 // checkpoint shortly before its end would otherwise look like the fastest.
 func (s *Selection) warnAboutRetries(q query, groups *grouping) error {
-	read, isDuration := q.fields(groups), func(f field) bool { return f.isDuration }
+	read := q.fields(groups)
+	isDuration := func(f field) bool { return f.isDuration }
 	at := slices.IndexFunc(read, isDuration)
 	if at < 0 {
 		return nil
 	}
-	attempts, where := columns.Key{Name: columns.Attempts}, q.where
+	attempts := columns.Key{Name: columns.Attempts}
+	where := q.where
 	if where != nil && slices.ContainsFunc(where.usedFields, isDuration) && !slices.ContainsFunc(where.usedFields, func(f field) bool { return f.key == attempts }) {
 		where = nil // the filter may have rejected a trial for its incomplete duration
 	}

@@ -17,7 +17,8 @@ func trainingRunOf(c Cursor) (run trainingRun, reused bool) {
 	origin := c.value(columns.Key{Name: columns.ReusedFrom}).str // NAME/INDEX#ATTEMPT
 	index, _, _ := strings.Cut(origin[strings.LastIndex(origin, "/")+1:], "#")
 	if n, err := strconv.ParseInt(index, 10, 64); err == nil {
-		run.index, reused = n, true
+		run.index = n
+		reused = true
 	}
 	return run, reused
 }
@@ -42,8 +43,8 @@ func (s *Selection) findReusedResults() (*reusedResults, error) {
 	})
 }
 
-// checkDuplicate reports whether a group already has the trial's result.
-func (k *reusedResults) checkDuplicate(c Cursor, group *groupState) bool {
+// checkDuplicate records that a group has the trial's result, and reports whether it already had it.
+func (k *reusedResults) checkDuplicate(c Cursor, group *groupState) (isDuplicate bool) {
 	if len(k.groupsByRun) == 0 {
 		return false
 	}

@@ -108,7 +108,7 @@ func (c Cursor) Row() Row {
 	}
 	for _, h := range c.batch.Heads() {
 		switch o := c.column(h.Key); {
-		case o.column == nil || !o.column.Has(c.row):
+		case o.column == nil || !o.column.Has(c.row): // the trial has no value
 		case h.Space == columns.Param:
 			setNestedParam(r.Params, h, o.column.Value(c.row))
 		case h.Space == columns.Last:

@@ -10,6 +10,9 @@ import (
 	"swath/sweeps/columns"
 )
 
+// In this file, a place is the number of a row within its batch. Each step of filtering narrows a list of places, in the same memory.
+// A code stands for a value of a column with a dictionary: 0 for no value, or 1 plus an index in the dictionary.
+
 // scan visits the trials that match a filter, batch by batch, until fn returns false. If top is given, scan may
 // leave out trials that have no place in it.
 //
@@ -152,7 +155,8 @@ func (f *Filter) candidateRows(c *batchReader, places []uint32) (kept []uint32, 
 	}
 	for i := range f.columnConditions {
 		var ok bool
-		if kept, ok = f.columnConditions[i].filterRows(c, kept); !ok {
+		kept, ok = f.columnConditions[i].filterRows(c, kept)
+		if !ok {
 			return all(), false
 		}
 	}
@@ -181,7 +185,8 @@ func (cond *columnCondition) filterRows(c *batchReader, places []uint32) (left [
 	}
 	// Trials with the same code have the same value, so the first of them decides for all.
 	const unknown, wanted, unwanted = 0, 1, 2
-	codes, known := []uint32(nil), make([]uint8, len(o.dict)+1)
+	codes := []uint32(nil)
+	known := make([]uint8, len(o.dict)+1)
 	if o.column != nil {
 		codes = o.codes()
 	}
@@ -224,11 +229,12 @@ func (t *topK) candidateRows(c *batchReader, places []uint32) []uint32 {
 		return places[:0] // missing values come last
 	}
 	if o.column.HasDictionary() {
-		behind := []bool{true}
+		behind := []bool{true} // by code; missing values come last
 		for _, v := range o.dict {
 			behind = append(behind, compareKeys(v, last, key.descending) > 0)
 		}
-		left, codes := places[:0], o.codes()
+		left := places[:0]
+		codes := o.codes()
 		for _, at := range places {
 			if !behind[codes[at]] {
 				left = append(left, at)

@@ -57,7 +57,8 @@ func selectionOf(sources []Source, now time.Time) Selection {
 	for i := range sources {
 		s.Fields.hasAnnotations = s.Fields.hasAnnotations || len(sources[i].Annotations) > 0
 		for _, b := range sources[i].Batches {
-			s.batches, s.sources = append(s.batches, b), append(s.sources, &sources[i])
+			s.batches = append(s.batches, b)
+			s.sources = append(s.sources, &sources[i])
 			s.Fields.Observe(b, s.objectives)
 		}
 	}
@@ -311,6 +312,8 @@ func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
 		wanted[probe.batchReader.storedKey(o.key)] = true
 	}
 	isWanted := func(k columns.Key) bool { return wanted[k] }
+
+	// A batch that is selected whole is sent with its wanted columns. Other trials are copied into new batches, a page at a time.
 	computes := slices.ContainsFunc(list, func(c Column) bool { return c.isComputed() })
 	rows := max(pageRows, len(s.places)/maxPages+1)
 	for rest := s.places; len(rest) > 0; {

@@ -33,7 +33,8 @@ func (d *Dataset) Shortlist(include []int64) ([]Row, error) {
 }
 
 func (d *Dataset) shortlist(include []int64) (*Selection, error) {
-	file, unique := d.sweep.File, d.hasUniqueConfigurations()
+	file := d.sweep.File
+	unique := d.hasUniqueConfigurations()
 	severalGoals := len(file.Objectives()) > 1
 	needsFrontOfMeans := severalGoals && !unique
 	if d.TotalTrials() <= maxTrialsWithoutShortlist || file.Budget != nil || file.Settle != nil || needsFrontOfMeans {
@@ -104,16 +105,23 @@ func (s *Selection) selectIndices(indices map[int64]bool) {
 // rankingTier has configurations that the ranking orders by violation and mean alone. Each tier has its own leaders, so that the
 // shortlist has the winner however the ranking orders the tiers.
 type rankingTier struct {
-	part              uint64
-	diverged, stopped bool // some of their seeds
+	part              uint64 // a hash of the separate and compared parameters, whose values each have their own ranking
+	diverged, stopped bool   // some of their seeds
 }
+
+// The means by which a configuration can enter the shortlist.
+const (
+	meanOfComplete   = iota // of the results of its complete trials
+	meanWithStopped         // of those and the stopped ones
+	meanOfLastValues        // of the last values of its complete trials
+	criterionCount
+)
 
 // configurationTotals sums the results of a configuration's trials.
 type configurationTotals struct {
-	tier        rankingTier
-	feasibility sweeps.Feasibility
-	// The costs of the complete trials, of those and the stopped ones, and of the last values of the complete ones.
-	sums, counts [3]float64
+	tier         rankingTier
+	feasibility  sweeps.Feasibility
+	sums, counts [criterionCount]float64 // of costs
 	chosen       bool
 }
 
@@ -140,11 +148,15 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 		}
 		return sum
 	}
+
+	// The first scan sums the results of each configuration.
 	tallies := make([]configurationTotals, 0, int64(s.TotalTrials())/file.TrialsPerConfiguration())
 	var previous uint64
 	var at int32
-	places, tallyOf := map[uint64]int32{}, make([]int32, 0, s.TotalTrials())
-	best, goal := bestField(s.Objective.Name), s.Objective.Goal
+	places := map[uint64]int32{}
+	tallyOf := make([]int32, 0, s.TotalTrials())
+	best := bestField(s.Objective.Name)
+	goal := s.Objective.Goal
 	err := s.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
 		part := hash(c, hash(c, 0, keys[spec.Separate]), keys[spec.Compared])
 		key := hash(c, part, keys[spec.Tune])
@@ -153,12 +165,14 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 			at, known = places[key]
 			if !known {
 				at = int32(len(tallies))
-				places[key], tallies = at, append(tallies, configurationTotals{tier: rankingTier{part: part}})
+				places[key] = at
+				tallies = append(tallies, configurationTotals{tier: rankingTier{part: part}})
 			}
 			previous = key
 		}
 		tallyOf = append(tallyOf, at)
-		t, v := &tallies[at], best.get(c).floatOrNaN()
+		t := &tallies[at]
+		v := best.get(c).floatOrNaN()
 		checked := c.value(columns.Key{Name: columns.Origin}).str == string(sweeps.OriginRepeated) // it may win with any mean
 		t.chosen = t.chosen || chosen[c.Index] || checked
 		completion := c.completion(s.Objective.Name)
@@ -169,9 +183,10 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 		if !completion.HasResult(v) {
 			return true
 		}
-		for i, v := range [3]float64{v, v, c.lastValue(s.Objective.Name)} {
-			if i == 1 || !stopped {
-				t.sums[i], t.counts[i] = t.sums[i]+goal.Cost(v), t.counts[i]+1
+		for i, v := range [criterionCount]float64{meanOfComplete: v, meanWithStopped: v, meanOfLastValues: c.lastValue(s.Objective.Name)} {
+			if i == meanWithStopped || !stopped {
+				t.sums[i] += goal.Cost(v)
+				t.counts[i]++
 			}
 		}
 		return true
@@ -179,9 +194,11 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 	if err != nil {
 		return err
 	}
-	for criterion := range 3 {
+	for criterion := range criterionCount {
 		chooseLeaders(tallies, criterion)
 	}
+
+	// The second scan visits the trials in the same order, and selects those of the chosen configurations.
 	next := 0
 	return s.scan(nil, nil, func(_ Cursor, p columns.Place) bool {
 		if tallies[tallyOf[next]].chosen {

@@ -10,7 +10,8 @@ import (
 // closestName returns the candidate that name is most likely a misspelling of, or "".
 func closestName(name string, candidates []string) string {
 	low := strings.ToLower(name)
-	best, bestDistance := "", 1+max(1, utf8.RuneCountInString(name)/3)
+	best := ""
+	bestDistance := 1 + max(1, utf8.RuneCountInString(name)/3)
 	for _, c := range candidates {
 		lowC := strings.ToLower(c)
 		d := suggest.EditDistance(low, lowC)

@@ -27,7 +27,7 @@ type Summary struct {
 	Violations      []ViolationCount
 	// Unchecked counts the trials that were stopped early before they reported the metric of a constraint.
 	Unchecked int64
-	// Diverged is how many rows have a last value of the objective that is not finite. Lost is the one of them with the best
+	// Diverged is how many rows have a last value of the objective that is not finite. BestDiverged is the one of them with the best
 	// value, if that is better than the value of Best.
 	Diverged     int
 	BestDiverged *Row

@@ -139,7 +139,8 @@ func formatCells(values []value, h heading) []string {
 	if h.style == styleParam {
 		params = formatParamNumbers(values)
 	}
-	cells, texts := make([]string, len(values)), false
+	cells := make([]string, len(values))
+	texts := false
 	for i, v := range values {
 		switch {
 		case v.kind == missing:
@@ -153,7 +154,8 @@ func formatCells(values []value, h heading) []string {
 		case h.keepsLongText || h.style == styleID:
 			cells[i] = tabular.Clean(v.plainText())
 		default:
-			cells[i], texts = tabular.Clean(v.plainText()), true
+			cells[i] = tabular.Clean(v.plainText())
+			texts = true
 		}
 	}
 	if texts {
@@ -182,7 +184,9 @@ func roundParams(cells []string, values []value) {
 	for i, v := range values {
 		if v.kind.isNumber() && isFinite(v.float()) && v.float() != 0 {
 			shown, _ := strconv.ParseFloat(cells[i], 64) // it was a number
-			largest, smallest, isRounded = max(largest, math.Abs(shown)), min(smallest, math.Abs(shown)), isRounded || shown != v.float()
+			largest = max(largest, math.Abs(shown))
+			smallest = min(smallest, math.Abs(shown))
+			isRounded = isRounded || shown != v.float()
 		}
 	}
 	if !isRounded {

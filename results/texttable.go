@@ -55,7 +55,7 @@ func WriteTextTable(w io.Writer, format Format, columns []TextColumn, note strin
 			}
 			cell = fmt.Sprintf(m.number, cell)
 			switch {
-			case c.Marks == nil || c.Marks[row] == "":
+			case c.Marks == nil || c.Marks[row] == "": // no footnote
 			case format == LaTeX:
 				cell += `\textsuperscript{` + latexMarks.Replace(c.Marks[row]) + "}"
 			default:

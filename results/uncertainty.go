@@ -50,12 +50,16 @@ func (g *tableBuffer) columnsWithUncertainties(m markup) (out []tabular.Column) 
 			}
 			return strings.Cut(g.headings[at].name, function)
 		}
-		mark, mean := -1, i
+
+		// Up to three adjacent columns merge: leading(acc), mean(acc), and sd(acc) or ci(acc). The index of an absent one is -1.
+		mark := -1
+		mean := i
 		if _, _, is := splitHeading(i, LeadingPrefix); is {
 			mark, mean = i, i+1
 		}
 		pivot, of, is := splitHeading(mean, "mean(")
-		uncertainty, unit := -1, ""
+		uncertainty := -1
+		unit := ""
 		for _, function := range []string{"sd(", "ci("} {
 			if p, o, follows := splitHeading(mean+1, function); is && follows && p == pivot && o == of {
 				uncertainty, unit = mean+1, m.headingSuffixes[function]
@@ -65,6 +69,7 @@ func (g *tableBuffer) columnsWithUncertainties(m markup) (out []tabular.Column) 
 			out = append(out, columns[i])
 			continue
 		}
+
 		head := strings.TrimSpace(pivot)
 		if pivot == "" || len(meanMetrics) > 1 { // else all columns are of the same metric
 			head = pivot + strings.TrimSuffix(of, ")") + unit
@@ -133,7 +138,8 @@ func formatMeansAndUncertainties(means, uncertainties []float64, digits int) (te
 				half = "< " + strconv.FormatFloat(math.Pow10(-places), 'f', places, 64)
 			}
 		}
-		texts, halves = append(texts, formatFixed(v, places)), append(halves, half)
+		texts = append(texts, formatFixed(v, places))
+		halves = append(halves, half)
 	}
 	return texts, halves
 }

@@ -48,6 +48,8 @@ func (c *Conclusion) convergedRange(name string, tried []*Configuration) (label 
 	if label == "" {
 		return "", 0, 0
 	}
+
+	// Find the change point: the split after which values are inside the window more often, with the largest likelihood ratio.
 	inside := func(v any) bool { return results.CompareValues(low, v) <= 0 && results.CompareValues(v, high) <= 0 }
 	likelihood := func(hits, all int) float64 {
 		if hits == 0 || hits == all {
@@ -64,8 +66,11 @@ func (c *Conclusion) convergedRange(name string, tried []*Configuration) (label 
 			before++
 		}
 		after := all - before
-		if l := likelihood(before, i) + likelihood(after, n-i) - likelihood(all, n); l > evidence && after*i > before*(n-i) {
-			from, evidence = tried[i].Trials[0], l
+		ratio := likelihood(before, i) + likelihood(after, n-i) - likelihood(all, n)
+		shareRises := after*i > before*(n-i)
+		if ratio > evidence && shareRises {
+			from = tried[i].Trials[0]
+			evidence = ratio
 		}
 	}
 	if evidence == 0 { // the value was just as common from the start

@@ -21,7 +21,8 @@ func AmbiguityText(sweep, objective string, derived bool, candidates sweeps.Obje
 	fmt.Fprintf(&b, "\nbest trial: in doubt, because %s is ambiguous. Candidates:\n", tabular.Clean(objective))
 	var entries strings.Builder // the recorded candidate has one too, because choosing it resolves the ambiguity
 	for i, r := range candidates {
-		best, read := "no best trial", "the recorded values"
+		best := "no best trial"
+		read := "the recorded values"
 		if r.Trial >= 0 {
 			best = fmt.Sprintf("best trial %d", r.Trial)
 		}

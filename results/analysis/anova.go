@@ -106,7 +106,8 @@ func newComponent(a, b int, shapes []basisFunction, prior float64) *component {
 		for i, s := range shapes {
 			floats.AddScaled(column, vectors.At(i, j)*math.Sqrt(s.weight/total), s.values)
 		}
-		c.columns, c.squares = append(c.columns, column), append(c.squares, squares)
+		c.columns = append(c.columns, column)
+		c.squares = append(c.squares, squares)
 	}
 	c.coefficients = make([]float64, len(c.columns))
 	return c
@@ -136,7 +137,8 @@ func (c *component) drawCoefficients(residuals []float64, noise float64, random 
 		gain := 0.0
 		for j, fit := range fits {
 			spread := 1 + ratio*c.squares[j]
-			determinant, gain = determinant*spread, gain+fit*fit/spread
+			determinant = determinant * spread
+			gain += fit * fit / spread
 		}
 		odds[i] = (gain*ratio/noise - math.Log(determinant)) / 2
 	}
@@ -158,7 +160,8 @@ func (c *component) drawCoefficients(residuals []float64, noise float64, random 
 		if next != c.coefficients[j] {
 			floats.AddScaled(residuals, c.coefficients[j]-next, column)
 		}
-		c.coefficients[j], squares = next, squares+next*next*c.squares[j]
+		c.coefficients[j] = next
+		squares += next * next * c.squares[j]
 	}
 	return squares
 }
@@ -176,7 +179,8 @@ func (c *component) recordOptimum() {
 // a trial would get the credit for it. The other trials then have a mean other than 0, which it draws too.
 func drawOutliers(outliers, residuals []float64, noise float64, random *rand.Rand) (squares float64) {
 	const prior, variance = 0.02, 9.0
-	n, kept := float64(len(residuals)), variance/(variance+noise)
+	n := float64(len(residuals))
+	kept := variance / (variance + noise)
 	against := (1 - prior) / prior / math.Sqrt(1-kept)
 	for i := range residuals {
 		r := residuals[i] + outliers[i]
@@ -184,7 +188,8 @@ func drawOutliers(outliers, residuals []float64, noise float64, random *rand.Ran
 		if random.Float64()*(1+against*math.Exp(-r*r*kept/noise/2)) < 1 {
 			outliers[i] = kept*r + math.Sqrt(kept*noise)*random.NormFloat64()
 		}
-		residuals[i], squares = r-outliers[i], squares+outliers[i]*outliers[i]
+		residuals[i] = r - outliers[i]
+		squares += outliers[i] * outliers[i]
 	}
 	floats.AddConst(math.Sqrt(noise/n)*random.NormFloat64()-floats.Sum(residuals)/n, residuals)
 	return squares
@@ -209,7 +214,8 @@ func drawShares(components []*component, y []float64, random *rand.Rand) (draws 
 		for step := range steps / chains {
 			shares := make([]float64, len(components))
 			for i, c := range components {
-				if squares := c.drawCoefficients(residuals, noise, random); !c.nuisance {
+				squares := c.drawCoefficients(residuals, noise, random)
+				if !c.nuisance {
 					shares[i] = squares / (n - 1)
 				}
 			}

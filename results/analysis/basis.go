@@ -43,17 +43,20 @@ func basisOf(trials []trialCost, name string) []basisFunction {
 		}
 		present[i] = 1
 		if x, is := results.AsNumber(v); is && isFinite(x) {
-			numeric[i], numbers[i] = 1, x
+			numeric[i] = 1
+			numbers[i] = x
 			continue
 		}
 		key := string(sweeps.AppendNormalizedJSON(nil, v))
 		if _, known := place[key]; !known {
-			place[key], categories = len(categories), append(categories, nil)
+			place[key] = len(categories)
+			categories = append(categories, nil)
 		}
 		categories[place[key]] = append(categories[place[key]], i)
 	}
 
 	var list []basisFunction
+	// add appends what is orthogonal to the list so far (Gram-Schmidt), and reports whether anything was left.
 	add := func(values []float64, weight float64) bool {
 		for _, s := range list {
 			floats.AddScaled(values, -floats.Dot(values, s.values)/float64(n), s.values)
@@ -66,6 +69,7 @@ func basisOf(trials []trialCost, name string) []basisFunction {
 		list = append(list, basisFunction{values, weight})
 		return true
 	}
+	// The constant and the presence come first, so that the others are uncorrelated with them.
 	add(slices.Repeat([]float64{1}, n), 0)
 	add(present, 1)
 	omitted := len(list)
@@ -77,7 +81,8 @@ func basisOf(trials []trialCost, name string) []basisFunction {
 		}
 		add(indicator, 1)
 	}
-	position, power := normalizedPositions(numbers, numeric), numeric
+	position := normalizedPositions(numbers, numeric)
+	power := numeric
 	for degree := 1; degree <= maxDegree; degree++ {
 		// A slope and a parabola are equally likely, and higher degrees ever less.
 		power = floats.MulTo(make([]float64, n), power, position)

@@ -49,7 +49,7 @@ func (c *Comparison) Add(kind, name string, values ...any) {
 		hasValue = hasValue || v != nil
 	}
 	switch {
-	case !hasValue:
+	case !hasValue: // a property that none has is not counted
 	case len(texts) == 1:
 		c.Same++
 	default:
@@ -162,7 +162,7 @@ type Pairs struct {
 // if no group has a counterpart in the other sweep.
 func PairsOf(metric string, names, shared, seeds []string, t sweeps.TrialGroups) *Pairs {
 	type bySeed map[string]float64
-	values := [2]map[string]bySeed{{}, {}}
+	values := [2]map[string]bySeed{{}, {}} // by sweep, then by the shared parameters
 	for _, g := range t.Groups {
 		side := slices.Index(names, results.PlainText(g.By[t.By[0]]))
 		if side < 0 || side > 1 || math.IsNaN(g.Aggregates[0]) {

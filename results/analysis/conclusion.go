@@ -165,11 +165,13 @@ func (c *Conclusion) conclude() {
 		return
 	}
 	// The race repeats only the leaders, which would distort the effects. So they come from the configurations before it.
-	final, adoptedRace := c.Configurations, c.ranking.beforeRace != nil
+	final := c.Configurations
+	adoptedRace := c.ranking.beforeRace != nil
 	if adoptedRace {
 		c.Configurations = c.ranking.beforeRace
 	}
-	c.VaryingParams, c.Count = append(c.VaryingParams, c.findVaryingParams()...), len(c.Configurations)
+	c.VaryingParams = append(c.VaryingParams, c.findVaryingParams()...)
+	c.Count = len(c.Configurations)
 	c.nameListedConfigurations()
 	c.Baseline = c.findBaseline()
 	valued := withResult(c.Configurations)
@@ -251,7 +253,8 @@ func (c *Conclusion) CompareAtCommonStep(values map[int64]float64) {
 			ranking: *atStep, namer: c.namer, file: c.file, roles: part.roles, isGrid: c.isGrid, bestDiffersFromLast: atStep.bestDiffersFromLast,
 		}
 		early.estimateEffects(part.Configurations[0])
-		part.Effects, part.UnclearParams = append([]Effect{}, early.Effects...), early.UnclearParams
+		part.Effects = append([]Effect{}, early.Effects...)
+		part.UnclearParams = early.UnclearParams
 		for i := range part.Effects {
 			if e := &part.Effects[i]; e.Sentence != "" {
 				e.Step = c.ranking.commonStep
@@ -285,7 +288,7 @@ func (c *Conclusion) TruncateForJSON() *Conclusion {
 // findVaryingParams returns the parameters in which configurations differ, in the order of the file, without derived ones and the budget.
 func (c *Conclusion) findVaryingParams() []string {
 	file, list := c.file, c.Configurations
-	order := map[string]int{}
+	order := map[string]int{} // the position in the file; -1 to omit the parameter
 	for i, p := range file.Space.Parameters() {
 		order[p.Name] = i
 		if p.Distribution == spec.Derived || slices.Contains(c.roles.budgetParams, p.Name) {

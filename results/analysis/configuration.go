@@ -34,7 +34,7 @@ type Configuration struct {
 	Mean NullFloat `json:"mean"`
 	CI   NullFloat `json:"ci"`
 	// Gap is the gap to the leader, and GapCI half of its interval, corrected for the number of configurations. Both are NaN for
-	// the leader. Rival is true if the gap is not significant. With separate parameters, each of their values has its own leader.
+	// the leader. IsContender is true if the gap is not significant. With separate parameters, each of their values has its own leader.
 	Gap         NullFloat `json:"behind"`
 	GapCI       NullFloat `json:"behind_ci"`
 	IsContender bool      `json:"rival"`
@@ -51,7 +51,7 @@ type Configuration struct {
 	values          []float64            // of the trials in the mean
 	trialsInMean    []int64              // their indices
 	seeds           []int                // for each value, the index of its combination of averaged parameters
-	lastMean        float64              // the mean of the trials' last values
+	lastMean        float64              // the mean of the trials' last values; their sum until computeMeans
 	goals           map[string][]float64 // the values of each metric in Goals
 	members         []*Configuration     // the configurations of a group, unless they are a random sample
 	rankedTrials    []rankedTrial        // the trials with a result, the best first
@@ -89,7 +89,7 @@ func (s *Configuration) competesWith(leader *Configuration) bool {
 // leadsBySurvivorBias reports whether the mean is better than the winner's, but omits stopped or diverged seeds.
 func (s *Configuration) leadsBySurvivorBias() bool { return s.hasSurvivorBias && s.Gap < 0 }
 
-// IsBestOrContender reports whether the configuration is the best, or not significantly worse. That includes undecided ones.
+// IsBestOrContender reports whether the configuration is the best, or not significantly worse. That includes distant contenders.
 func (s *Configuration) IsBestOrContender() bool { return s.isLeader || s.IsContender }
 
 // NullFloat is a float that is NaN if it is unknown, and then encodes as null in JSON.
@@ -116,7 +116,8 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 	place := make(map[string]*Configuration, len(rows))
 	seeds := map[string]int{}
 	stopped := map[*Configuration][]*results.Row{}
-	keys, transient := make([]string, len(rows)), newTransientFailureCheck()
+	keys := make([]string, len(rows))
+	transient := newTransientFailureCheck()
 	for i := range rows {
 		keys[i] = p.roles.configurationKey(rows[i].Params)
 	}
@@ -127,7 +128,8 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 		s := place[key]
 		if s == nil {
 			s = &Configuration{Params: r.Params.Without(p.roles.average...), goals: map[string][]float64{}}
-			place[key], list = s, append(list, s)
+			place[key] = s
+			list = append(list, s)
 		}
 		s.Trials = append(s.Trials, r.Index)
 		owners[i] = s
@@ -139,7 +141,8 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 				s.rankedTrials = append(s.rankedTrials, rankedTrial{r.Index, p.goal.Cost(v), p.goal.Cost(p.lastValue(r, v))})
 			}
 		case r.Completion(p.metric) == sweeps.CompletionDiverged:
-			s.Diverged, s.hasSurvivorBias = s.Diverged+1, true
+			s.Diverged++
+			s.hasSurvivorBias = true
 		case transient(r):
 			s.TransientFailures++
 		case r.State == sweeps.TrialFailed:
@@ -156,6 +159,8 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 			p.addTrial(s, r, seeds)
 		}
 	}
+
+	// Stopped trials are in no mean so far. They can still violate a constraint, or count because they are already ahead.
 	for s, trials := range stopped {
 		for _, r := range trials {
 			if s.Count > 0 && s.feasibility.ViolatedBy(sweeps.CompletionStopped, r.ConstraintCheck) {
@@ -164,7 +169,8 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 		}
 	}
 	for _, s := range p.stoppedButLeading(list, stopped) {
-		s.hasSurvivorBias, p.rankedStoppedCount = s.Diverged > 0, p.rankedStoppedCount+s.StoppedEarly
+		s.hasSurvivorBias = s.Diverged > 0
+		p.rankedStoppedCount += s.StoppedEarly
 		for _, r := range stopped[s] {
 			p.addTrial(s, r, seeds)
 		}
@@ -176,13 +182,14 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 			s.hasSurvivorBias = false
 		}
 	}
+
 	for _, s := range list {
 		s.computeMeans()
 	}
 	p.sortBestFirst(list)
 	if valued := withResult(list); len(valued) > 0 {
 		p.noise = fitNoise(valued, len(seeds))
-		if p.noise.seedShifts != nil {
+		if p.noise.seedShifts != nil { // the fit may have adjusted the means
 			p.sortBestFirst(list)
 		}
 		p.applyCheck(list, rows, owners)
@@ -205,7 +212,8 @@ func (p *partRanking) addTrial(s *Configuration, r *results.Row, seeds map[strin
 	s.Count++
 	s.trialsInMean = append(s.trialsInMean, r.Index)
 	last := p.lastValue(r, v)
-	p.bestDiffersFromLast, s.lastMean = p.bestDiffersFromLast || last != v, s.lastMean+last
+	p.bestDiffersFromLast = p.bestDiffersFromLast || last != v
+	s.lastMean += last
 	s.rankedTrials = append(s.rankedTrials, rankedTrial{r.Index, p.goal.Cost(v), p.goal.Cost(last)})
 	if r.Violation > 0 {
 		s.addViolation(r)
@@ -223,7 +231,8 @@ func (p *partRanking) addTrial(s *Configuration, r *results.Row, seeds map[strin
 
 // addViolation counts a trial that makes the configuration infeasible.
 func (s *Configuration) addViolation(r *results.Row) {
-	s.InfeasibleTrials, s.violation = s.InfeasibleTrials+1, max(s.violation, r.Violation)
+	s.InfeasibleTrials++
+	s.violation = max(s.violation, r.Violation)
 }
 
 // lastValue returns the last value of a trial with the given result.
@@ -272,7 +281,7 @@ func (p *partRanking) stoppedButLeading(list []*Configuration, stopped map[*Conf
 	var complete, survivors [][]float64
 	for _, s := range list {
 		switch {
-		case s.Count == 0 || s.InfeasibleTrials > 0:
+		case s.Count == 0 || s.InfeasibleTrials > 0: // cannot win, so it need not be beaten
 		case s.hasSurvivorBias:
 			survivors = append(survivors, costs(s, nil))
 		default:

@@ -115,10 +115,14 @@ func extrapolateImprovement(costs []float64) float64 {
 	if last <= 2*math.Sqrt(noise) || last < 0.05*(slices.Max(costs)-slices.Min(costs)) {
 		return 0
 	}
-	factor, sum, step := 1.0, 0.0, last
+
+	// Sum the geometric series of the next five fifths.
+	factor := 1.0
 	if last < before {
 		factor = last / before
 	}
+	sum := 0.0
+	step := last
 	for range parts {
 		step *= factor
 		sum += step

@@ -4,6 +4,15 @@
 // It reads the rows and datasets of package results, which does not import it. Commands, figures, reports, notifications
 // and the dashboard all present the same [Conclusion], so that they agree.
 //
+// # Terms
+//
+//   - A configuration is the trials that differ only in averaged parameters, such as the seed or the fold.
+//   - A problem is a value of the parameters with `role: separate`, such as a dataset, and a method a value of those with `role: compare`.
+//   - A part is one method on one problem. It has its own ranking. Most sweeps have only one part.
+//   - The leader is a part's best configuration, and a contender is one that is not significantly worse.
+//   - Settling adds seeds to the contenders (the race), and then measures the winner with fresh seeds.
+//   - A cost is a value of a metric, negated if the goal is to maximize it.
+//
 // # Entry points
 //
 //   - [Rank] and [RankDataset] return the [Ranking]: the winner, the Pareto front, and which models can still win.

@@ -40,7 +40,7 @@ func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string, tra
 			switch {
 			case transient(r):
 				found[r] = true
-			case !ok || r.IsStoppedEarly():
+			case !ok || r.IsStoppedEarly(): // no complete result to compare
 			case first == nil:
 				first, result = r, v
 			default:
@@ -49,7 +49,7 @@ func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string, tra
 			}
 		}
 		if !slices.ContainsFunc(twins, func(r *results.Row) bool { return !found[r] }) {
-			delete(found, twins[0])
+			delete(found, twins[0]) // all failed transiently, so one stands for the rest
 		}
 	}
 	for _, r := range copies {
@@ -87,7 +87,8 @@ func (p *partRanking) identicalTrials(rows []results.Row, keys, others []string)
 	if p.file.AdjustsParameters() { // the result of a member of a population depends on its whole history
 		return nil
 	}
-	first, groups := make(map[[2]string]int, len(rows)), map[int][]*results.Row{}
+	first := make(map[[2]string]int, len(rows))
+	groups := map[int][]*results.Row{}
 	for i := range rows {
 		key := [2]string{keys[i], pointKey(rows[i].Params, others...)}
 		switch at, seen := first[key]; {

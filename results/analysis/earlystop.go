@@ -13,6 +13,9 @@ import (
 	"swath/sweeps/spec"
 )
 
+// This file has what the summary says about early stopping and successive halving: how much compute they saved, and whether the early
+// values by which they judged predicted the final ranks.
+
 // ComputeSavings estimates the compute that early stopping or successive halving saved, compared with training the same configurations
 // to the end.
 type ComputeSavings struct {
@@ -67,9 +70,11 @@ func (c *Conclusion) estimateSavings() *ComputeSavings {
 	units := 0.0
 	for i := range finished {
 		if r := &finished[i]; c.usesSuccessiveHalving() && !c.IsUnpromoted(r) {
-			elapsed, units = elapsed+r.Duration, units+c.ranking.budget
+			elapsed += r.Duration
+			units += c.ranking.budget
 		} else if !c.usesSuccessiveHalving() && !r.IsStoppedEarly() {
-			elapsed, units = elapsed+r.Duration, units+float64(r.LastStep)
+			elapsed += r.Duration
+			units += float64(r.LastStep)
 		}
 	}
 	return &ComputeSavings{Share: 1 - spent/full, Seconds: elapsed.Seconds() / max(units, 1) * (full - spent)}
@@ -113,7 +118,7 @@ type earlyAndFinalCost struct {
 // checkStoppedRanks compares the values by trial at the first step where a trial was stopped with the final results.
 func (c *Conclusion) checkStoppedRanks(values map[int64]float64) {
 	switch c.file.EarlyTerminate.(type) {
-	case search.Hyperband, search.Median:
+	case search.Hyperband, search.Median: // these rank trials by early values
 	default:
 		return // the other rules do not compare trials
 	}
@@ -134,10 +139,12 @@ func (c *Conclusion) checkStoppedRanks(values map[int64]float64) {
 // earlyRanks returns the mean early value and the result of each configuration.
 func (c *Conclusion) earlyRanks(values map[int64]float64) (list []earlyAndFinalCost) {
 	for _, s := range c.Configurations {
-		r, n := earlyAndFinalCost{trial: s.Trials[0], final: math.NaN()}, 0.0
+		r := earlyAndFinalCost{trial: s.Trials[0], final: math.NaN()}
+		n := 0.0
 		for _, index := range s.Trials {
 			if v, has := values[index]; has && isFinite(v) {
-				r.early, n = r.early+c.Goal.Cost(v), n+1
+				r.early += c.Goal.Cost(v)
+				n++
 			}
 		}
 		if s.Count > 0 && !c.AllStoppedEarly {
@@ -162,11 +169,12 @@ func (c *Conclusion) checkBudgetRanks() {
 		line := earlyAndFinalCost{early: math.NaN(), final: math.NaN()}
 		for i := range rows {
 			switch v, ok := c.ranking.resultOf(&rows[i]); {
-			case !ok:
+			case !ok: // no result
 			case c.roles.budget(&rows[i]) == smallest:
 				line.early = c.Goal.Cost(v)
 			case c.roles.budget(&rows[i]) == c.ranking.budget:
-				line.trial, line.final = rows[i].Index, c.Goal.Cost(v)
+				line.trial = rows[i].Index
+				line.final = c.Goal.Cost(v)
 			}
 		}
 		if isFinite(line.early) {
@@ -193,7 +201,8 @@ func earlyRankWarning(list []earlyAndFinalCost, when, fix string) string {
 	for i, r := range complete {
 		early[i] = r.early
 	}
-	winner, n := complete[0], float64(len(complete))
+	winner := complete[0]
+	n := float64(len(complete))
 	ahead := count(list, func(r earlyAndFinalCost) bool { return r.early < winner.early })
 	chance := 1.64 * math.Sqrt(2*(2*n+5)/(9*n*(n-1))) // the one-sided 5% bound of Kendall's τ for unrelated ranks
 	overtook := winner.final < complete[len(complete)-1].final && winner.early > slices.Min(early)

@@ -39,7 +39,7 @@ type Effect struct {
 	winnerLevel      string // the level of the best configuration, if it contradicts the average
 	basis            string // what the interval is based on, unless that is repeated seeds
 	onlyInBestValues bool   // the last values of the trials do not show the difference
-	// infeasibleCount counts the configurations of the level Better that violate a metric constraint, of so many.
+	// The level Better has configurationCount configurations, of which infeasibleCount violate a metric constraint.
 	infeasibleCount, configurationCount int
 }
 
@@ -73,7 +73,8 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 	comparisons := 0
 	for _, name := range slices.Sorted(slices.Values(c.VaryingParams)) {
 		f := c.newFactor(name, list, false)
-		factors, comparisons = append(factors, f), comparisons+len(f.Labels)*(len(f.Labels)-1)/2
+		factors = append(factors, f)
+		comparisons = comparisons + len(f.Labels)*(len(f.Labels)-1)/2
 	}
 	c.Adaptive = c.Adaptive || c.looksAdaptive(factors, tried)
 	for _, f := range factors {
@@ -129,7 +130,7 @@ func (c *Conclusion) estimateEffect(e *Effect, f *Factor, comparisons int, winne
 		})
 	}
 	orderReverses := func(a, b int) bool { return loses(a, b, comparisons) && loses(b, a, 1) }
-	if better < 0 {
+	if better < 0 { // no difference is significant
 		e.allLevelsEqual = f.IsPaired() && !slices.ContainsFunc(f.pairs, func(row []*Configuration) bool {
 			row = slices.DeleteFunc(slices.Clone(row), func(s *Configuration) bool { return s == nil })
 			return slices.ContainsFunc(row, func(s *Configuration) bool { return s.Mean != row[0].Mean })
@@ -143,12 +144,16 @@ func (c *Conclusion) estimateEffect(e *Effect, f *Factor, comparisons int, winne
 	}
 	e.Better, e.Worse = f.Labels[better], f.Labels[worse]
 	e.Difference, e.CI = NullFloat(math.Abs(largest.Value)), NullFloat(largest.HalfWidth(comparisons))
-	e.Pairs, e.Interacts = len(f.Pairs(better, worse)), loses(better, worse, 1)
+	e.Pairs = len(f.Pairs(better, worse))
+	e.Interacts = loses(better, worse, 1)
 	e.onlyInBestValues = largest.isOnlyInBestValues()
-	e.infeasibleCount, e.configurationCount = count(f.levels[better], func(s *Configuration) bool { return s.InfeasibleTrials > 0 }), len(f.levels[better])
+	e.infeasibleCount = count(f.levels[better], func(s *Configuration) bool { return s.InfeasibleTrials > 0 })
+	e.configurationCount = len(f.levels[better])
 	if largest.Unit != "trial" {
 		e.basis = fmt.Sprintf("%d %ss", largest.N, largest.Unit)
 	}
+
+	// The winner may have another level than the one that is better on average.
 	v, _ := winner.Params.Get(f.Name)
 	if level := f.Level(v); level >= 0 && level != better && winner.InfeasibleTrials == 0 {
 		tuned, candidates := f.DifferenceOfBest(level, better)
@@ -162,7 +167,8 @@ func (c *Conclusion) estimateEffect(e *Effect, f *Factor, comparisons int, winne
 
 // effectSentence returns the sentence for an effect, or "" if the trials show nothing.
 func (c *Conclusion) effectSentence(e *Effect) string {
-	sentence, better := c.namer.displayName(e.Parameter), "better"
+	sentence := c.namer.displayName(e.Parameter)
+	better := "better"
 	if e.PartName != "" {
 		sentence += " for " + c.Label
 	}

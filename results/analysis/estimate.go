@@ -78,7 +78,8 @@ func weightedSum(terms ...term) (total Estimate) {
 	terms = slices.DeleteFunc(terms, func(t term) bool { return t.members != nil })
 	for first := true; len(terms) > 0; first = false { // each dataset has its own noise
 		n := terms[0].noise
-		if e := n.weightedSum(terms); first {
+		e := n.weightedSum(terms)
+		if first {
 			total = e
 		} else {
 			total = total.plus(e)
@@ -98,11 +99,13 @@ func (n *noiseModel) weightedSum(terms []term) Estimate {
 		}
 		variance, freedom := n.varianceOf(t.Configuration)
 		share := t.weight * t.weight / float64(len(t.values))
-		e.Value = e.Value + t.weight*float64(t.Mean)
-		e.lastValue = e.lastValue + t.weight*t.lastMean
-		e.N = e.N + t.Count
-		e.variance, welch = e.variance+share*variance, welch+share*variance*share*variance/freedom
-		weights, leverage = weights+t.weight, leverage+share
+		e.Value += t.weight * float64(t.Mean)
+		e.lastValue += t.weight * t.lastMean
+		e.N += t.Count
+		e.variance += share * variance
+		welch += share * variance * share * variance / freedom
+		weights += t.weight
+		leverage += share
 	}
 	if n.moderated {
 		e.freedom = min(n.freedom, e.variance*e.variance/welch)

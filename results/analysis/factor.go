@@ -104,7 +104,8 @@ func (f *Factor) findPairs(list []*Configuration, values []any, names []string) 
 		for _, i := range same {
 			row[f.Level(values[i])] = list[i]
 		}
-		f.pairs, partners = append(f.pairs, row), partners+len(same)
+		f.pairs = append(f.pairs, row)
+		partners += len(same)
 	}
 	if 2*partners < len(list) && !f.conclusion.isGrid {
 		f.pairs = nil
@@ -116,7 +117,8 @@ func (f *Factor) findPairs(list []*Configuration, values []any, names []string) 
 func (f *Factor) binIntoRanges(sorted []any) {
 	const parts = 3
 	isOther := func(v any) bool { _, ok := results.AsNumber(v); return !ok }
-	numbers, distinct := slices.DeleteFunc(sorted, isOther), f.Low
+	numbers := slices.DeleteFunc(sorted, isOther)
+	distinct := f.Low
 	others := count(distinct, isOther)
 	f.Low, f.high = nil, nil
 	if isOther(distinct[0]) || others > maxGridValues {
@@ -134,7 +136,8 @@ func (f *Factor) binIntoRanges(sorted []any) {
 			from = to
 		}
 	}
-	f.Low, f.high = append(f.Low, distinct[from:]...), append(f.high, distinct[from:]...)
+	f.Low = append(f.Low, distinct[from:]...)
+	f.high = append(f.high, distinct[from:]...)
 }
 
 // Difference estimates by how much the objective is larger at level a than at level b, on average over the other parameters,
@@ -146,9 +149,11 @@ func (f *Factor) Difference(a, b int) Estimate {
 	n := f.conclusion.ranking.noise
 	if f.pairs == nil { // Welch's test, in which a configuration counts once
 		side := func(list []*Configuration, sign float64) Estimate {
-			means, last := make([]float64, len(list)), 0.0
+			means := make([]float64, len(list))
+			last := 0.0
 			for i, s := range list {
-				means[i], last = sign*float64(s.Mean), last+sign*s.lastMean/float64(len(list))
+				means[i] = sign * float64(s.Mean)
+				last += sign * s.lastMean / float64(len(list))
 			}
 			e := sampleMean(means, "configuration", n.minVariance)
 			e.lastValue = last
@@ -160,7 +165,8 @@ func (f *Factor) Difference(a, b int) Estimate {
 	var terms []term
 	for _, row := range f.pairs {
 		if row[a] != nil && row[b] != nil {
-			each, terms = append(each, float64(row[a].Mean-row[b].Mean)), append(terms, term{row[a], 1}, term{row[b], -1})
+			each = append(each, float64(row[a].Mean-row[b].Mean))
+			terms = append(terms, term{row[a], 1}, term{row[b], -1})
 		}
 	}
 	for i := range terms {
@@ -221,12 +227,14 @@ func (f *Factor) Slope() Estimate {
 	var terms []term // with the centered index as weight
 	var centered []float64
 	for _, row := range rows {
-		from, x, y := len(terms), 0.0, 0.0
+		from := len(terms)
+		var x, y float64
 		for _, s := range row {
 			if s != nil {
 				v, _ := s.Params.Get(f.Name)
 				terms = append(terms, term{s, float64(f.Level(v))})
-				x, y = x+terms[len(terms)-1].weight, y+float64(s.Mean)
+				x = x + terms[len(terms)-1].weight
+				y += float64(s.Mean)
 			}
 		}
 		n := float64(len(terms) - from)
@@ -237,9 +245,12 @@ func (f *Factor) Slope() Estimate {
 	}
 	var xx, xy, yy float64
 	for i, t := range terms {
-		xx, xy, yy = xx+t.weight*t.weight, xy+t.weight*centered[i], yy+centered[i]*centered[i]
+		xx += t.weight * t.weight
+		xy += t.weight * centered[i]
+		yy += centered[i] * centered[i]
 	}
-	steps, freedom := float64(len(f.Low)-1), len(terms)-len(rows)-1
+	steps := float64(len(f.Low) - 1)
+	freedom := len(terms) - len(rows) - 1
 	if f.pairs == nil || !f.usesSeedNoise(freedom) {
 		variance := math.Max((yy-xy*xy/xx)/float64(freedom), f.conclusion.ranking.noise.minVariance)
 		return Estimate{Value: steps * xy / xx, N: len(terms), Unit: "configuration", variance: steps * steps * variance / xx, freedom: float64(freedom)}

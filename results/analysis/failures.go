@@ -47,6 +47,7 @@ func (c *Conclusion) failurePatternsNote() string {
 }
 
 // failurePattern returns conditions that all failed configurations meet and no finished one does, if that is significant at the level.
+// An example is "optimizer=sgd, lr>=0.1".
 func (c *Conclusion) failurePattern(failed, finished []*Configuration, level float64) string {
 	// Random failures hit each set of k of the n configurations equally often. A parameter selects at most n/k such sets by a value, and
 	// two by a threshold. Each further condition multiplies their number by about k times the number of parameters.
@@ -92,6 +93,7 @@ func (c *Conclusion) sharedConditions(list []*Configuration) (values, thresholds
 	for _, name := range c.VaryingParams {
 		value := func(s *Configuration) any { v, _ := s.Params.Get(name); return v }
 		compare := func(a, b *Configuration) int { return results.CompareValues(value(a), value(b)) }
+		// orders are the results of comparing a configuration with limit that satisfy the operator.
 		condition := func(operator string, limit *Configuration, orders ...int) paramCondition {
 			text := strings.Replace(c.namer.formatParams(limit.Params, []string{name}, nil), "=", operator, 1)
 			return paramCondition{text, func(s *Configuration) bool { return value(s) == nil || !slices.Contains(orders, compare(s, limit)) }}

@@ -47,7 +47,8 @@ const maxRows = 5
 // rows are the dataset's trials, as [results.Dataset.Rows] returns them.
 func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptions) error {
 	source := d.Source()
-	name, goals := source.Name, source.File.ParetoObjectives()
+	name := source.Name
+	goals := source.File.ParetoObjectives()
 	conclusion := opt.Conclusion
 	if conclusion == nil {
 		var err error
@@ -91,7 +92,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, opt ReportOptions) error {
 	ranking := c.Ranking()
 	switch {
-	case opt.ObjectiveCandidates.WithholdWinner() || len(ranking.parts()) == 0:
+	case opt.ObjectiveCandidates.WithholdWinner() || len(ranking.parts()) == 0: // no winner, so the trials are listed below
 	case c.Table != nil:
 		fmt.Fprintln(b, strings.Join(c.Table.briefLines(opt.MaxWidth, opt.CompareCommand), "\n"))
 		return nil
@@ -140,7 +141,8 @@ func (c *Conclusion) shortlist() (list []*Configuration, total int) {
 // shortened heading must avoid. If it is nil, parameters keep their full names.
 func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWidth int) error {
 	list, total := c.shortlist()
-	headings, rows := []results.Heading{}, make([][]any, len(list))
+	headings := []results.Heading{}
+	rows := make([][]any, len(list))
 	add := func(h results.Heading, cell func(i int, s *Configuration) any) {
 		headings = append(headings, h)
 		for i, s := range list {
@@ -155,7 +157,8 @@ func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWid
 	})
 	var mean, interval string
 	if c.hasRepeatedTrials() {
-		mean, interval = "mean ", " ± 95%"
+		mean = "mean "
+		interval = " ± 95%"
 	}
 	for _, goal := range c.Goals {
 		add(results.Heading{Name: mean + goal.Name, Metric: true}, func(_ int, s *Configuration) any { return float64(s.Goals[goal.Name]) })
@@ -211,7 +214,8 @@ func (c *Conclusion) reportFront(b *bytes.Buffer, summary results.Summary, goals
 	for _, goal := range goals {
 		names = append(names, tabular.Clean(goal.Name))
 	}
-	all, size := strings.Join(names, ", "), len(c.Ranking().Front())
+	all := strings.Join(names, ", ")
+	size := len(c.Ranking().Front())
 	switch {
 	case size == 0 && summary.InfeasibleCount > 0:
 		fmt.Fprintf(b, "\nno trial reported all of %s and meets the metric constraints\n", all)

@@ -36,14 +36,16 @@ func (p *partRanking) freshResult() *FreshResult {
 	}
 	// Three seeds may agree by chance. Selection biases the mean of the winner's other seeds, but hardly their spread, so they help to
 	// measure the noise. They can only raise the variance, because a winner may have been selected for missing its bad runs.
-	e, others := MeanOf(seedMeans(runs), ""), MeanOf(seedMeans(p.race.standings[0].seedsIn(p.race.decidingPhases()...)), "")
+	e := MeanOf(seedMeans(runs), "")
+	others := MeanOf(seedMeans(p.race.standings[0].seedsIn(p.race.decidingPhases()...)), "")
 	if others.freedom > 0 {
 		own := 0.0
 		if e.freedom > 0 {
 			own = e.variance * float64(e.N)
 		}
 		pooled := (e.freedom*own + others.freedom*others.variance*float64(others.N)) / (e.freedom + others.freedom)
-		e.variance, e.freedom = max(own, pooled)/float64(e.N), e.freedom+others.freedom
+		e.variance = max(own, pooled) / float64(e.N)
+		e.freedom += others.freedom
 	}
 	out := &FreshResult{Mean: NullFloat(e.Value), CI: NullFloat(e.HalfWidth(1)), Seeds: e.N, LostSeeds: count(runs, (*seedRun).endedWithoutResult)}
 	if slices.ContainsFunc(runs, func(s *seedRun) bool { return s.diverged }) {

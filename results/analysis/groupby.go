@@ -12,6 +12,9 @@ import (
 	"swath/sweeps"
 )
 
+// A group, such as all configurations with lr=0.1, is itself represented as a Configuration, whose values are the means of its members.
+// So groups are sorted and compared by the same code as configurations.
+
 // GroupBy returns the summary for groups of configurations that share the values of the named parameters. Each configuration counts once.
 // If possible, groups are compared only on the combinations of the other parameters that all of them have.
 // GroupBy returns nil if a name is the seed, or is not a parameter.
@@ -26,6 +29,7 @@ func (c *Conclusion) GroupBy(names []string) *Conclusion {
 	}) {
 		return nil
 	}
+
 	g := *c
 	g.VaryingParams = names
 	g.Configurations = nil
@@ -43,7 +47,8 @@ func (c *Conclusion) GroupBy(names []string) *Conclusion {
 			group.addMember(s, s.Count > 0 && counts(s))
 			repeated = repeated || (s.Count > 0 && s.noise.freedom > 0)
 		}
-		g.Configurations, single = append(g.Configurations, group), single && len(group.members) < 2
+		g.Configurations = append(g.Configurations, group)
+		single = single && len(group.members) < 2
 	}
 	// If the groups have the same configurations, only their seeds are random. Otherwise the configurations are a sample, too.
 	sampled := !single && !((paired || c.isGrid) && repeated)
@@ -64,6 +69,7 @@ func (c *Conclusion) GroupBy(names []string) *Conclusion {
 	if sampled {
 		fitNoise(valued, 0)
 	}
+
 	var notes []string
 	if g.groupingNote != "" {
 		notes = append(notes, g.groupingNote)
@@ -71,7 +77,8 @@ func (c *Conclusion) GroupBy(names []string) *Conclusion {
 	if c.Adaptive && !paired && !single {
 		notes = append(notes, fmt.Sprintf("an adaptive search chose %s for each group, so differences between groups are not effects", strings.Join(others, ", ")))
 	}
-	if onlyAtBest := c.compareGroups(valued, names, others); onlyAtBest {
+	onlyAtBest := c.compareGroups(valued, names, others)
+	if onlyAtBest {
 		notes = append(notes, "the groups differ in the best values of their trials, but much less in the last values")
 	}
 	g.groupingNote = strings.Join(notes, "; ")
@@ -107,7 +114,8 @@ func (c *Conclusion) matchGroups(groups [][]*Configuration, others []string) (co
 		for _, s := range list {
 			found[pointKey(s.Params, others...)]++
 		}
-		compared, total = compared+min(len(list), 1), total+len(list)
+		compared += min(len(list), 1)
+		total += len(list)
 	}
 	shared := 0
 	for _, n := range found {
@@ -134,23 +142,25 @@ func (c *Conclusion) OmitsUnmatched() bool { return c.omitsUnmatched }
 // addMember adds a configuration to a group. counts is true if it is part of the group's mean.
 func (s *Configuration) addMember(part *Configuration, counts bool) {
 	s.Trials = append(s.Trials, part.Trials...)
-	s.TransientFailures, s.Redundant = s.TransientFailures+part.TransientFailures, s.Redundant+part.Redundant
-	s.StoppedEarly = s.StoppedEarly + part.StoppedEarly
-	s.Diverged = s.Diverged + part.Diverged
-	s.Failed = s.Failed + part.Failed
-	s.InfeasibleTrials = s.InfeasibleTrials + part.InfeasibleTrials
+	s.TransientFailures += part.TransientFailures
+	s.Redundant += part.Redundant
+	s.StoppedEarly += part.StoppedEarly
+	s.Diverged += part.Diverged
+	s.Failed += part.Failed
+	s.InfeasibleTrials += part.InfeasibleTrials
 	if !counts {
 		return
 	}
-	s.Count = s.Count + part.Count
-	s.lastMean = s.lastMean + part.lastMean
+	s.Count += part.Count
+	s.lastMean += part.lastMean
 	s.hasSurvivorBias = s.hasSurvivorBias || part.hasSurvivorBias
 	s.Time += part.Time * time.Duration(part.Count)
 	s.violation = min(s.violation, part.violation)
 	for name, v := range part.Goals {
 		s.goals[name] = append(s.goals[name], float64(v))
 	}
-	s.members, s.values = append(s.members, part), append(s.values, float64(part.Mean))
+	s.members = append(s.members, part)
+	s.values = append(s.values, float64(part.Mean))
 }
 
 // GroupOptions describes a table of groups.
@@ -175,6 +185,7 @@ func (c *Conclusion) AdjustGroups(t sweeps.TrialGroups, opt GroupOptions) (out s
 		notes = append(notes, fmt.Sprintf("only the trials that reached %s count", sweeps.ParamText(groups.roles.budgetParams[0], groups.ranking.budget)))
 	}
 	note = strings.Trim(strings.Join(notes, "; "), "; ")
+
 	place := map[string]*Configuration{}
 	for _, s := range groups.Configurations {
 		place[pointKey(s.Params, t.By...)] = s
@@ -186,7 +197,8 @@ func (c *Conclusion) AdjustGroups(t sweeps.TrialGroups, opt GroupOptions) (out s
 	t.Groups = slices.Clone(t.Groups)
 	changed := false
 	for i, g := range t.Groups {
-		s, cells := of(g), slices.Clone(g.Aggregates)
+		s := of(g)
+		cells := slices.Clone(g.Aggregates)
 		if s == nil {
 			continue
 		}

@@ -146,7 +146,8 @@ func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importan
 	parts := groupBy(trials, func(t trialCost) string { return pointKey(t.row.Params, separate...) })
 	var y []float64
 	for _, part := range parts {
-		y, out.Outliers = append(y, standardizeCosts(part)...), append(out.Outliers, outlierTrials(part)...)
+		y = append(y, standardizeCosts(part)...)
+		out.Outliers = append(out.Outliers, outlierTrials(part)...)
 	}
 	slices.Sort(out.Outliers)
 	trials = slices.Concat(parts...)

@@ -26,6 +26,8 @@ func (c *Conclusion) WithLabels(labels spec.Labels) *Conclusion {
 			*v *= NullFloat(factor)
 		}
 	}
+
+	// The lists share their configurations, so they must share the scaled copies too.
 	copies := map[*Configuration]*Configuration{}
 	for _, list := range []*[]*Configuration{&out.Configurations, &out.ParetoFront, &out.feasible, &out.mayOvertake} {
 		all := make([]*Configuration, len(*list))
@@ -47,6 +49,7 @@ func (c *Conclusion) WithLabels(labels spec.Labels) *Conclusion {
 		}
 		*list = all
 	}
+
 	out.Effects = make([]Effect, len(c.Effects))
 	for i, e := range c.Effects {
 		rescale(c.Metric, &e.Difference, &e.CI)

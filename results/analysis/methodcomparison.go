@@ -17,6 +17,8 @@ import (
 // Each value of a compared parameter is a part with its own winner, and the winners are compared with each other. A winner's mean is
 // optimistic, because it was selected from many. So the fresh seeds of settling count if there are any. Otherwise the interval of a
 // difference is widened to hold for all configurations that could have been selected.
+//
+// A problem is a value of the separate parameters, such as a dataset. Only the parts of one problem are compared.
 
 // tunedResult is the result of a part's winner, in the units of the trials.
 type tunedResult struct {
@@ -82,7 +84,10 @@ func setTunedResults(parts []*Conclusion) {
 		t.freshSeeds = part.configurationOfSeeds(runs, numbers)
 		t.mean = float64(measured.Mean)
 		t.halfWidth = float64(measured.CI)
-		all, fresh = append(all, part.configurationOfSeeds(part.ranking.race.standings[0].seedsIn(append(part.ranking.race.decidingPhases(), spec.Fresh)...), numbers)), append(fresh, t.freshSeeds)
+		phases := append(part.ranking.race.decidingPhases(), spec.Fresh)
+		winnerRuns := part.ranking.race.standings[0].seedsIn(phases...)
+		all = append(all, part.configurationOfSeeds(winnerRuns, numbers))
+		fresh = append(fresh, t.freshSeeds)
 	}
 	if len(all) == 0 {
 		return
@@ -121,13 +126,15 @@ type weightedPart struct {
 // tunedSum estimates a weighted sum of tuned results. Its interval allows for the selection of the winners.
 func tunedSum(parts ...weightedPart) Estimate {
 	var terms []term
-	selections, known := 1, true
+	selections := 1
+	known := true
 	for _, p := range parts {
 		s := p.tunedResult.configuration
 		if p.tunedResult.freshSeeds != nil {
 			s = p.tunedResult.freshSeeds
 		}
-		terms, selections = append(terms, term{s, p.weight}), min(selections*p.winnerCandidateCount(), 1e6)
+		terms = append(terms, term{s, p.weight})
+		selections = min(selections*p.winnerCandidateCount(), 1e6)
 		// A mean of survivors is too good, a truncated one too bad, and seeds without effect say nothing about the noise.
 		known = known && !s.hasSurvivorBias && !p.isWinnerStoppedEarly() && !s.noise.hasIdenticalSeeds()
 	}
@@ -161,7 +168,8 @@ func (c *Conclusion) compareParts() {
 			best := feasible[0]
 			best.tunedResult.verdict = PartBest
 			for _, part := range feasible[1:] {
-				e, t := tunedSum(weightedPart{part, 1}, weightedPart{best, -1}), &part.tunedResult
+				e := tunedSum(weightedPart{part, 1}, weightedPart{best, -1})
+				t := &part.tunedResult
 				t.difference = e.Value
 				t.differenceHalfWidth = e.HalfWidth(PairCount(len(feasible)))
 				t.verdict = PartUndecided
@@ -209,7 +217,7 @@ func (c *Conclusion) findCaveats(parts []*Conclusion) (found []Caveat) {
 		maxConfigurations, longest = max(maxConfigurations, part.tunedResult.configurations), max(longest, part.ranking.budget)
 	}
 	switch own := c.tunedResult.configurations; {
-	case own == 0:
+	case own == 0: // no result that could mislead
 	case float64(own) < fairShare*float64(maxConfigurations):
 		add(CaveatUnequal, "%d vs. %d configurations", own, maxConfigurations)
 	case c.ranking.budget < longest:
@@ -326,7 +334,7 @@ func (c *Conclusion) caveatNote(kind CaveatKind, problem string) string {
 	for _, row := range c.Table.Rows {
 		texts := row.caveatTexts(kind)
 		switch {
-		case len(texts) == 0:
+		case len(texts) == 0: // the row has no such caveat
 		case kind == CaveatImproving:
 			each = append(each, row.Label)
 		default:

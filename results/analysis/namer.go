@@ -88,7 +88,8 @@ func shortValues(file *spec.Spec, rows []results.Row) map[string]string {
 		for i := range rows {
 			v, _ := rows[i].Params.Get(p.Name)
 			if text, _ := v.(string); len(text) > maxValueWidth && short[text] == "" {
-				long, short[text] = append(long, text), text
+				long = append(long, text)
+				short[text] = text
 			}
 		}
 		slices.Sort(long)

@@ -11,6 +11,8 @@ import (
 	"swath/results"
 )
 
+// In this file, "freedom" is a number of degrees of freedom, and "squares" a sum of squared errors.
+
 // significanceLevel is the significance level of the tests that choose the model.
 const significanceLevel = 0.01
 
@@ -35,7 +37,8 @@ func fitNoise(list []*Configuration, seeds int) *noiseModel {
 		if _, sd, _ := results.MeanWithInterval(s.values); s.freedom > 0 {
 			s.squares = sd * sd * s.freedom
 		}
-		squares, n.freedom = squares+s.squares, n.freedom+s.freedom
+		squares += s.squares
+		n.freedom += s.freedom
 	}
 	n.pooledVariance = squares / n.freedom
 	n.fitSeedShifts(list, seeds)
@@ -87,7 +90,8 @@ func (n *noiseModel) moderateVariances(list []*Configuration) {
 	var weighted, inverse float64
 	for _, s := range list {
 		if s.freedom > 0 {
-			repeated, inverse = append(repeated, s), inverse+1/s.freedom
+			repeated = append(repeated, s)
+			inverse += 1 / s.freedom
 			weighted += s.freedom * math.Log(max(s.squares/s.freedom, n.minVariance))
 		}
 	}
@@ -100,7 +104,8 @@ func (n *noiseModel) moderateVariances(list []*Configuration) {
 	better := repeated[:len(repeated)-(len(repeated)+1)/4]
 	var squares, freedom float64
 	for _, s := range better {
-		squares, freedom = squares+s.squares, freedom+s.freedom
+		squares += s.squares
+		freedom += s.freedom
 	}
 	for i, s := range repeated {
 		s.prior = n.pooledVariance
@@ -139,7 +144,8 @@ func (n *noiseModel) fitSeedShifts(list []*Configuration, seeds int) {
 		balanced = balanced && len(s.seeds) == seeds
 		for i, a := range s.seeds {
 			normal[a*seeds+a]++
-			totals[a], sizes[a] = totals[a]+s.values[i]-float64(s.Mean), sizes[a]+1
+			totals[a] = totals[a] + s.values[i] - float64(s.Mean)
+			sizes[a]++
 			for _, b := range s.seeds {
 				normal[a*seeds+b] -= 1 / float64(len(s.seeds))
 			}
@@ -150,6 +156,7 @@ func (n *noiseModel) fitSeedShifts(list []*Configuration, seeds int) {
 	if !factors.Factorize(mat.NewSymDense(seeds, normal)) || factors.Cond() > 1e9 || factors.SolveVecTo(&shifts, mat.NewVecDense(seeds, totals)) != nil {
 		return // some configurations share no seed with the others
 	}
+
 	explained := mat.Dot(&shifts, mat.NewVecDense(seeds, totals))
 	residual := max(n.pooledVariance*n.freedom-explained, 0) / freedom
 	f := explained / float64(seeds-1) / max(residual, n.minVariance)
@@ -166,19 +173,24 @@ func (n *noiseModel) fitSeedShifts(list []*Configuration, seeds int) {
 	n.seedShifts = b
 	n.pooledVariance = residual
 	n.freedom = freedom
+
+	// Take the shifts out of each configuration, and divide the degrees of freedom among the configurations.
 	all := 0.0
 	for _, s := range list {
-		shift, count := 0.0, float64(len(s.seeds))
+		shift := 0.0
+		count := float64(len(s.seeds))
 		for _, a := range s.seeds {
 			shift += shifts.AtVec(a) / count
 		}
 		if len(s.seeds) != seeds {
-			s.Mean, s.lastMean = s.Mean-NullFloat(shift), s.lastMean-shift
+			s.Mean = s.Mean - NullFloat(shift)
+			s.lastMean = s.lastMean - shift
 		}
 		s.squares, s.freedom = 0, 0
 		for i, a := range s.seeds {
 			off := s.values[i] - float64(s.Mean) - shifts.AtVec(a)
-			s.squares, s.freedom = s.squares+off*off, s.freedom+(1-1/sizes[a])*(1-1/count)
+			s.squares += off * off
+			s.freedom = s.freedom + (1-1/sizes[a])*(1-1/count)
 		}
 		all += s.freedom
 	}

@@ -33,7 +33,8 @@ func (c *Conclusion) inferredRolesNote() string {
 			action = "kept separate for each "
 		}
 		if !p.Stated {
-			names, actions = append(names, p.Name), append(actions, action+c.namer.displayName(p.Name))
+			names = append(names, p.Name)
+			actions = append(actions, action+c.namer.displayName(p.Name))
 		}
 	}
 	if names == nil || c.PartName != "" {
@@ -115,7 +116,7 @@ func (c *Conclusion) repeatedSeedNote() string {
 			continue
 		}
 		switch original := originals[withoutSeed(r)]; {
-		case original == nil:
+		case original == nil: // no unseeded trial to compare with
 		case r.Best[c.Metric] == original.Best[c.Metric] && r.Metrics[c.Metric] == original.Metrics[c.Metric]:
 			twins = append(twins, r)
 		default:

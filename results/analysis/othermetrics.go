@@ -142,7 +142,7 @@ func (c *Conclusion) setOtherMetrics() {
 	for _, values := range c.winnerMetrics.trials {
 		for name := range values {
 			switch {
-			case name == c.Metric:
+			case name == c.Metric: // the objective is stated separately
 			case c.Catalog.Kind(name).IsMeasured():
 				measured = append(measured, name)
 			default:
@@ -317,7 +317,8 @@ func WinnersTable(metric string, goal sweeps.Goal, names []string, summaries []*
 			r.Notes = []string{"violates a constraint"}
 			continue
 		case e.N == 0:
-			r.Verdict, r.Notes = "", []string{"no value"}
+			r.Verdict = ""
+			r.Notes = []string{"no value"}
 			continue
 		case e.N < of:
 			r.Notes = []string{fmt.Sprintf("only %d of %d trials", e.N, of)}
@@ -365,7 +366,7 @@ func compareRows(rows []measuredRow, goal sweeps.Goal) {
 		e := r.estimate.plus(minus)
 		r.Difference, r.DifferenceCI = NullFloat(e.Value), NullFloat(e.HalfWidth(PairCount(len(rows))))
 		switch {
-		case goal == "":
+		case goal == "": // neither direction is better
 		case e.Value == 0:
 			r.Verdict = PartBest
 		case e.isSignificant(PairCount(len(rows))):

@@ -22,7 +22,8 @@ func (r Ranking) OtherSeeds(index int64) (indices []int64) {
 	key := func(row *results.Row) [2]string {
 		return [2]string{configurations.Key(row.Params), pointKey(row.Params, foldAndLength...)}
 	}
-	wanted, counted := key(trial), r.TrialOrder()
+	wanted := key(trial)
+	counted := r.TrialOrder()
 	costs := map[int64]float64{}
 	for i := range p.rows {
 		row := &p.rows[i]

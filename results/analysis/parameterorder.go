@@ -43,7 +43,8 @@ func (c *Conclusion) SortParamColumns(columns []results.Column) {
 	var params []results.Column
 	for i, column := range columns {
 		if _, ok := column.ParamName(); ok {
-			at, params = append(at, i), append(params, column)
+			at = append(at, i)
+			params = append(params, column)
 		}
 	}
 	slices.SortStableFunc(params, func(a, b results.Column) int {

@@ -10,8 +10,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// partRanking ranks the configurations of one part of a sweep, such as one dataset. That of a sweep with several parts has only
-// these parts and the counts of trials. A summary names the configurations, but changes no order or result.
+// partRanking ranks the configurations of one part of a sweep, such as one dataset. If a sweep has several parts, the root has only
+// the field parts and the counts of trials. A summary names the configurations, but changes no order or result.
 type partRanking struct {
 	file           *spec.Spec
 	rows           []results.Row
@@ -51,7 +51,9 @@ func rank(metric string, file *spec.Spec, rows []results.Row, r roles) *partRank
 		p.orderParts()
 		return p
 	}
-	p.configurations = p.rankCandidates(p.findRace(r.dropSupersededTrials(rows)))
+
+	rankedRows := p.findRace(r.dropSupersededTrials(rows))
+	p.configurations = p.rankCandidates(rankedRows)
 	valued := withResult(p.configurations)
 	if len(valued) == 0 {
 		return p
@@ -114,7 +116,8 @@ func (p *partRanking) countTrials() {
 				p.commonStep = r.LastStep
 			}
 		case ok:
-			complete, p.budget = true, max(p.budget, p.roles.budget(r))
+			complete = true
+			p.budget = max(p.budget, p.roles.budget(r))
 		}
 	}
 	p.allStopped = !complete && p.stoppedCount > 0

@@ -9,6 +9,9 @@ import (
 	"swath/results"
 )
 
+// A part is the trials that share their values of the separate parameters (such as dataset=mnist) and of the compared parameters
+// (such as optimizer=lion). Each part has its own ranking and winner.
+
 // PartsOrSelf returns the summary for each value of the separate parameters, or c itself if there are none.
 func (c *Conclusion) PartsOrSelf() []*Conclusion {
 	if c.Parts != nil {
@@ -47,9 +50,11 @@ func (c *Conclusion) joinParts() {
 				c.ParetoFront = append(c.ParetoFront, &copied)
 			}
 		}
-		c.bestDiffersFromLast, c.Adaptive = c.bestDiffersFromLast || part.bestDiffersFromLast, c.Adaptive || part.Adaptive
+		c.bestDiffersFromLast = c.bestDiffersFromLast || part.bestDiffersFromLast
+		c.Adaptive = c.Adaptive || part.Adaptive
 	}
-	c.VaryingParams, c.Count = append([]string{}, c.findVaryingParams()...), len(c.Configurations)
+	c.VaryingParams = append([]string{}, c.findVaryingParams()...)
+	c.Count = len(c.Configurations)
 	c.nameListedConfigurations()
 	c.collectEffects()
 	if len(withResult(c.Configurations)) > 0 {
@@ -63,7 +68,8 @@ func (c *Conclusion) collectEffects() {
 	if c.Parts == nil {
 		return
 	}
-	c.Effects, c.UnclearParams = []Effect{}, nil
+	c.Effects = []Effect{}
+	c.UnclearParams = nil
 	for _, part := range c.Parts[:min(len(c.Parts), maxParts)] {
 		for _, e := range part.Effects {
 			e.PartName = part.PartName

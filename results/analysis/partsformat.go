@@ -12,6 +12,9 @@ import (
 	"swath/sweeps"
 )
 
+// A PartsTable has two layouts. The long one has a row for each part. The matrix has a row for each method (a value of the compared
+// parameters) and a column for each problem (a value of the separate parameters), and shows verdicts and caveats as marks.
+
 // The marks in the cells of a matrix.
 const (
 	bestMark      = "*"
@@ -38,7 +41,7 @@ func (r *PartRow) isBestOrContender() bool {
 // marks returns the marks of a row's cell in a matrix. With bold type, the verdict needs none.
 func (r *PartRow) marks(bold bool) (marks string) {
 	switch {
-	case bold:
+	case bold: // the type shows the verdict
 	case r.Verdict == PartBest:
 		marks = bestMark
 	case r.isBestOrContender():
@@ -122,7 +125,8 @@ func (t *PartsTable) matrixColumns(bold bool) []results.TextColumn {
 		columns[0].Cells = append(columns[0].Cells, rows[0].Method)
 	}
 	for _, rows := range t.rowsByProblem() {
-		column, means := results.TextColumn{Column: tabular.Column{Head: rows[0].Problem, Right: true, NeverShorten: true}}, formatRowMeans(rows)
+		column := results.TextColumn{Column: tabular.Column{Head: rows[0].Problem, Right: true, NeverShorten: true}}
+		means := formatRowMeans(rows)
 		if t.unit != "" {
 			column.Head += " (" + tabular.Clean(t.unit) + ")"
 		}
@@ -196,7 +200,8 @@ func (t *PartsTable) briefLines(width int, command string) []string {
 			}
 		}
 	}
-	short, shown := *t, order[:min(len(order), maxRows)]
+	short := *t
+	shown := order[:min(len(order), maxRows)]
 	short.Rows = slices.DeleteFunc(slices.Clone(t.Rows), func(r PartRow) bool { return !slices.Contains(shown, line(r)) })
 	if !t.isMatrix() {
 		for i := range short.Rows {
@@ -226,6 +231,8 @@ func (t *PartsTable) lines(width int, matrix bool, rest ...string) (lines []stri
 		}
 		columns = columns[:last]
 	}
+
+	// Each block repeats the first column, and has as many of the others as fit.
 	for from := 1; from < len(columns); {
 		to := len(columns)
 		for matrix && width > 0 && to > from+1 && tabular.Width(widestLine(columns[0], columns[from:to])) > width {
@@ -235,7 +242,8 @@ func (t *PartsTable) lines(width int, matrix bool, rest ...string) (lines []stri
 		if from > 1 {
 			lines = append(lines, "")
 		}
-		lines, from = append(lines, block...), to
+		lines = append(lines, block...)
+		from = to
 	}
 	for _, text := range slices.Concat(rest, notes, t.legend(all, false)) {
 		lines = append(lines, tabular.Wrap(text, width)...)
@@ -254,7 +262,8 @@ func (t *PartsTable) Cells() (head []string, right []bool, rows [][]string, lege
 	columns := t.columns(false, t.isMatrix())
 	rows = make([][]string, len(columns[0].Cells))
 	for _, c := range columns {
-		head, right = append(head, c.Head), append(right, c.Right)
+		head = append(head, c.Head)
+		right = append(right, c.Right)
 		for i, cell := range c.ForTerminal().Cells {
 			rows[i] = append(rows[i], strings.TrimSpace(cell))
 		}

@@ -88,7 +88,8 @@ func (c *Conclusion) buildPartsTable() *PartsTable {
 	t.unit = c.namer.labels[c.Metric].Unit
 	methods, problems := c.partLabels(t.ComparedParams), c.partLabels(t.SeparateParams)
 	for i, part := range c.Parts {
-		w, found := part.ranking.winner(), part.tunedResult
+		w := part.ranking.winner()
+		found := part.tunedResult
 		row := PartRow{
 			PartName: part.PartName, Label: part.Label, Method: methods[i], Problem: problems[i], Values: w.Separate, Selector: w.Selector(),
 			Mean: NullFloat(factor * found.mean), CI: NullFloat(factor * found.halfWidth), Fresh: found.freshSeeds != nil,

@@ -8,6 +8,9 @@ import (
 	"swath/sweeps/spec"
 )
 
+// With `settle`, a sweep adds seeds to its leading configurations until one wins. That is the race (settle.go). The winner then runs with
+// fresh seeds, which only measure it. This file merges the order of the race into the ranking of all configurations.
+
 // findRace sets p.race if settling has added trials, and returns the rows from which the configurations and effects are estimated.
 // Fresh seeds must not affect the ranking, and the repeated finalists of a search would distort its effects.
 func (p *partRanking) findRace(rows []results.Row) []results.Row {
@@ -48,16 +51,21 @@ func (p *partRanking) adoptRace() {
 		inRace[p.roles.configurationKey(s.Params)] = true
 	}
 	p.beforeRace = p.configurations
-	rest := slices.DeleteFunc(slices.Clone(p.configurations), func(s *Configuration) bool { return inRace[p.roles.configurationKey(s.Params)] })
-	var better []*Configuration
-	rest = slices.DeleteFunc(rest, func(s *Configuration) bool {
+
+	var better, rest []*Configuration
+	for _, s := range p.configurations {
+		if inRace[p.roles.configurationKey(s.Params)] {
+			continue
+		}
 		isLateExtension := slices.Contains(p.race.extensions, s.Trials[0])
 		wins := isLateExtension && s.competesWith(p.feasible[0]) && p.beatsSettledWinner(s)
 		if wins {
 			better = append(better, s)
+		} else {
+			rest = append(rest, s)
 		}
-		return wins
-	})
+	}
+
 	uncompared := rest
 	if better != nil {
 		p.overtaken = true

@@ -10,10 +10,16 @@ import (
 	"swath/sweeps"
 )
 
+// This file advises a wider range if the best value of a parameter is at an edge, as lr=0.1 among 0.001, 0.01 and 0.1. Either the leading
+// configurations improve toward that end, or the importance model (anova.go) puts the optimum there.
+//
+// Positions and distances are fractions of the range, from 0 to 1.
+
 // rangeEdge is a parameter whose best value is at an end of the range that was tried.
 type rangeEdge struct {
-	name, end string
-	value     any
+	name  string
+	end   string // "lower" or "upper"
+	value any
 }
 
 // findRangeEdges returns the parameters for which the results still improve at an end of the range. Those of a search are in
@@ -35,10 +41,12 @@ func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
 		best, _ := c.feasible[0].Params.Get(name)
 		position := c.positionInRange(name, values)
 		x, _ := results.AsNumber(best)
-		at, end := position(best), "upper"
+		at := position(best)
+		end := "upper"
 		distance := func(v any) float64 { return 1 - position(v) }
 		if at < 0.5 {
-			end, distance = "lower", position
+			end = "lower"
+			distance = position
 		}
 		// Zero is a natural bound, as for dropout. With seeds, an effect must be significant to matter.
 		isInsignificant := !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.UnclearParams, name)
@@ -68,7 +76,8 @@ func (c *Conclusion) influentialParams() (names []string, model Importances) {
 	// A search varies all parameters at once, so only a model tells which of them made the leaders good.
 	const minModeled, minShare = 12, 0.03
 	if !c.isGrid && c.ComparedParams() == nil && len(c.feasible) >= minModeled {
-		model, names = ImportancesFor(c.Metric, c.file, c.rows), nil
+		model = ImportancesFor(c.Metric, c.file, c.rows)
+		names = nil
 		for _, p := range model.Parameters {
 			isLikely := c.Adaptive && p.Share >= 0.1 // a narrowed parameter has a wide interval
 			if p.Share >= minShare && (p.Low > 0 || isLikely) {
@@ -111,9 +120,10 @@ func (c *Conclusion) improvesTowardEdge(name string, distance func(any) float64,
 	enough := 3
 	near := 0.25
 	if c.ComparedParams() != nil { // a missed edge makes a comparison unfair, and each value has few trials
-		enough, near = 2, max(near, all[len(all)/3])
+		enough = 2
+		near = max(near, all[len(all)/3])
 	}
-	// further returns the distance of a configuration's value, unless a better configuration has that value.
+	// newDistance returns the distance of a configuration's value, unless a better configuration has that value.
 	newDistance := func(s *Configuration) (float64, bool) {
 		v, _ := s.Params.Get(name)
 		d := distance(v)
@@ -124,7 +134,8 @@ func (c *Conclusion) improvesTowardEdge(name string, distance func(any) float64,
 			if len(best) > 0 && s.Mean == previous.Mean {
 				return false
 			}
-			best, previous = append(best, d), s
+			best = append(best, d)
+			previous = s
 			if len(best) == enough {
 				break
 			}

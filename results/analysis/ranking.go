@@ -10,6 +10,11 @@ import (
 	"swath/sweeps/spec"
 )
 
+// A part is the trials that share their values of the separate parameters (such as dataset=mnist) and of the compared parameters
+// (such as optimizer=lion). Each part has its own ranking and winner. Most sweeps have only one part.
+//
+// This file has the queries on a finished ranking. partranking.go computes it.
+
 // Ranking orders the configurations of a sweep, separately for each value of its separate parameters. It accounts for seeds, folds,
 // constraints, several objectives, budgets and settling. Everything that names a winner, or keeps a model, reads it.
 type Ranking struct{ root *partRanking }
@@ -59,7 +64,8 @@ func (s *Configuration) rankedIndices() []int64 {
 	return indices
 }
 
-// TrialOrder returns the trials that count, by the rank of their configurations and then by their own results. The parts take turns.
+// TrialOrder returns the trials with a result, by the rank of their configurations and then by their own results. The best
+// configurations of all parts come first, then the second best of each, and so on.
 func (r Ranking) TrialOrder() (indices []int64) {
 	parts := slices.Clone(r.parts())
 	for place := 0; len(parts) > 0; place++ {
@@ -109,21 +115,30 @@ func WithFront(q results.Question, d *results.Dataset) (results.Question, error)
 	return q, err
 }
 
-// TopTrials returns the trials of the n best feasible configurations of each part. If fewer than n count, such as in a multi-fidelity search,
-// the best of the others follow.
+// TopTrials returns the trials of the n best feasible configurations of each part. If fewer than n have a mean, as in a
+// multi-fidelity search, the best of the others follow.
 func (r Ranking) TopTrials(n int) (indices []int64) {
 	for _, part := range r.parts() {
-		for left := n; left > 0 && len(part.feasible) > 0; {
-			taken := map[string]bool{}
-			for _, s := range part.feasible[:min(left, len(part.feasible))] {
-				indices, taken[part.roles.configurationKey(s.Params)] = append(indices, s.rankedIndices()...), true
-			}
-			left -= len(taken)
-			if left == 0 {
-				break
-			}
-			part = part.rerankWithout(taken)
+		indices = append(indices, part.topTrials(n)...)
+	}
+	return indices
+}
+
+// topTrials is [Ranking.TopTrials] for one part.
+func (p *partRanking) topTrials(n int) (indices []int64) {
+	remaining := p
+	for needed := n; needed > 0 && len(remaining.feasible) > 0; {
+		taken := map[string]bool{}
+		for _, s := range remaining.feasible[:min(needed, len(remaining.feasible))] {
+			indices = append(indices, s.rankedIndices()...)
+			taken[remaining.roles.configurationKey(s.Params)] = true
 		}
+		needed -= len(taken)
+		if needed == 0 {
+			break
+		}
+		// Only the largest budget has means. Without its configurations, the next budget is ranked.
+		remaining = remaining.rerankWithout(taken)
 	}
 	return indices
 }
@@ -140,7 +155,8 @@ func leaderByLastValue(feasible []*Configuration, goal sweeps.Goal) *Configurati
 
 // configurationsAtTarget returns the best complete, feasible configuration of each part that reaches the sweep's target. It is nil unless every part has one.
 func (r Ranking) configurationsAtTarget() (reached []*Configuration) {
-	file, parts := r.root.file, r.parts()
+	file := r.root.file
+	parts := r.parts()
 	if file.Target == nil {
 		return nil
 	}

@@ -45,7 +45,8 @@ func (r Ranking) SelectWinners(selector string) (list []Winner) {
 			continue
 		}
 		if !seen[w.problemKey] || r.root.file.ParetoObjectives() != nil { // orderParts has put the best first
-			seen[w.problemKey], list = true, append(list, w)
+			seen[w.problemKey] = true
+			list = append(list, w)
 		}
 	}
 	return list

@@ -61,21 +61,23 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []TrialCurve) Repl
 	}
 	var reports []report
 	r := Replay{Stops: []ReplayedStop{}}
-	o, pruner := file.Objective, search.NewPruners(rule, file.PrunerCriteria())
+	o := file.Objective
+	pruner := search.NewPruners(rule, file.PrunerCriteria())
 	for i, c := range curves {
 		n := 0
 		for _, p := range c.Points {
 			if !p.Partial {
-				reports, n = append(reports, report{i, n, false, p}), n+1
+				reports = append(reports, report{curve: i, value: n, Point: p})
+				n++
 			}
 		}
 		if n == 0 {
 			continue
 		}
 		for _, p := range c.OtherPoints { // before the objective's values of the same time, as in a running sweep
-			reports = append(reports, report{i, -1, false, p})
+			reports = append(reports, report{curve: i, value: -1, Point: p})
 		}
-		reports = append(reports, report{i, n, true, sweeps.Point{Time: c.endTime()}})
+		reports = append(reports, report{curve: i, value: n, ends: true, Point: sweeps.Point{Time: c.endTime()}})
 		r.Trials++
 		r.Seconds += c.endTime().Sub(c.startTime()).Seconds()
 		if c.Trial.Outcome.Class == sweeps.ClassStopped {
@@ -85,6 +87,8 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []TrialCurve) Repl
 	slices.SortStableFunc(reports, func(a, b report) int {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.value, b.value))
 	})
+
+	// Give the reports to the pruner, as the coordinator would have.
 	begun, stopped := make([]bool, len(curves)), make([]bool, len(curves))
 	cut := map[int64]sweeps.Point{}
 	for _, p := range reports {
@@ -114,7 +118,8 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []TrialCurve) Repl
 		}
 		pruner.End(t.Index, false)
 		saved := max(curves[p.curve].endTime().Sub(p.Time).Seconds(), 0)
-		stopped[p.curve], cut[t.Index] = true, reported
+		stopped[p.curve] = true
+		cut[t.Index] = reported
 		r.SavedSeconds += saved
 		r.Stops = append(r.Stops, ReplayedStop{Scored: Scored{Index: t.Index}, Values: pruner.ValueCount(t.Index), Step: p.Step, SavedSeconds: saved, Reason: v.Reason(o.Goal)})
 	}
@@ -123,7 +128,7 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []TrialCurve) Repl
 	return r
 }
 
-// startTime and end return when the trial ran, as far as it is known. Its first points may be older: they belong to
+// startTime and endTime return when the trial ran, as far as it is known. Its first points may be older: they belong to
 // the trial that it continues.
 func (c TrialCurve) startTime() time.Time {
 	if c.Trial.Started.IsZero() {

@@ -11,7 +11,8 @@ import (
 
 // findBestTrials ranks the trials as they ran, and as they would have ended. cut has the last point of each trial that the rule stops.
 func (r *Replay) findBestTrials(file *spec.Spec, curves []TrialCurve, cut map[int64]sweeps.Point) {
-	metric, objectives := file.Objective.Name, results.ObjectivesOf(file)
+	metric := file.Objective.Name
+	objectives := results.ObjectivesOf(file)
 	var ran, left []results.Row
 	for _, c := range curves {
 		row := results.FromTrial(c.Trial, objectives, c.Trial.Ended)
@@ -31,6 +32,8 @@ func (r *Replay) findBestTrials(file *spec.Spec, curves []TrialCurve, cut map[in
 			s.Value = cut[s.Index].Value
 		}
 	}
+
+	// Of several parts, report one whose winner the rule would have stopped.
 	isStopped := func(w Winner) bool { _, is := cut[w.Trial.Index]; return is && w.Feasible }
 	ranking := Rank(file, ran)
 	winner, winners := ranking.Winner(), ranking.Winners()
@@ -40,7 +43,8 @@ func (r *Replay) findBestTrials(file *spec.Spec, curves []TrialCurve, cut map[in
 	if !winner.Feasible {
 		return
 	}
-	r.Best, r.BestStopped = scored(winner.Trial), isStopped(winner)
+	r.Best = scored(winner.Trial)
+	r.BestStopped = isStopped(winner)
 	r.BestWithRule = r.Best
 	for _, w := range Rank(file, left).Winners() {
 		if w.PartName == winner.PartName {

@@ -94,7 +94,8 @@ func (p *partRanking) modelsToKeep(stored map[int64]Verdict) map[int64]Verdict {
 		}
 		return 0, false
 	}
-	kept, limit := map[int64]Verdict{}, 1
+	kept := map[int64]Verdict{}
+	limit := 1 // keep does nothing once so many are kept; raised below for the Pareto front, and then for the contenders
 	keep := func(trials []rankedTrial, v Verdict) {
 		if index, hasModel := bestStored(trials); hasModel && len(kept) < limit {
 			kept[index] = max(kept[index], v)
@@ -106,12 +107,15 @@ func (p *partRanking) modelsToKeep(stored map[int64]Verdict) map[int64]Verdict {
 	if len(kept) == 0 {
 		return nil
 	}
+
 	// An incomplete configuration may lead by a lucky seed, so the complete ones are also ranked on their own.
 	incomplete, complete := p.splitByCompleteness()
 	limit += len(p.front) + len(complete.front)
 	for _, s := range slices.Concat(p.front, complete.front) {
 		keep(s.rankedTrials, Undecided)
 	}
+
+	// The contenders, in the order that JudgeModels lists.
 	limit = len(kept) + maxContenders
 	if len(complete.configurations) > 0 {
 		keep(complete.configurations[0].rankedTrials, Undecided)
@@ -165,7 +169,8 @@ func (p *partRanking) splitByCompleteness() (incomplete []*Configuration, comple
 			open[r.Index] = true
 		}
 	}
-	planned, keys := int(p.file.TrialsPerConfiguration()), map[string]bool{}
+	planned := int(p.file.TrialsPerConfiguration())
+	keys := map[string]bool{}
 	onlyAddedSeedsCount := p.race != nil && p.file.SettlesFinalists()
 	for _, s := range withResult(p.configurations) {
 		trials := slices.Concat(s.Trials, s.OtherTrials)

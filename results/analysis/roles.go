@@ -38,7 +38,8 @@ func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
 		if role.Role == spec.Tune || slices.Contains(tuned, name) || followsTuned {
 			continue
 		}
-		if name != results.SeedParam || role.Role != spec.Average {
+		isAveragedSeed := name == results.SeedParam && role.Role == spec.Average
+		if !isAveragedSeed {
 			if !paramVaries(rows, name) {
 				continue
 			}
@@ -156,7 +157,8 @@ func groupBy[T any](items []T, key func(T) string) (groups [][]T) {
 		at, known := place[k]
 		if !known {
 			at = len(groups)
-			place[k], groups = at, append(groups, nil)
+			place[k] = at
+			groups = append(groups, nil)
 		}
 		groups[at] = append(groups[at], item)
 	}

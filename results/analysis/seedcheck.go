@@ -14,7 +14,7 @@ import (
 // better than the winner's added seeds, which no selection has biased. seedcheck_test.go measures the gain.
 
 const (
-	// The suggested check repeats so many configurations, until each has so many seeds.
+	// The suggested check repeats checkBest configurations, until each has checkSeeds seeds.
 	checkBest  = 3
 	checkSeeds = 5
 	// minLeaders is how many leaders must be checked. With one, the check has compared nothing.
@@ -63,7 +63,8 @@ func (p *partRanking) needsCheck() bool {
 	if len(p.feasible) == 0 || !hasAlternatives || allTied(p.feasible) {
 		return false
 	}
-	winner, seedNames := p.feasible[0], p.file.SeedsToChange()
+	winner := p.feasible[0]
+	seedNames := p.file.SeedsToChange()
 	first := rowAt(p.rows, winner.Trials[0])
 	hasOtherSeed := func(index int64) bool {
 		return pointKey(rowAt(p.rows, index).Params, seedNames...) != pointKey(first.Params, seedNames...)
@@ -147,6 +148,7 @@ func (p *partRanking) applyCheck(list []*Configuration, rows []results.Row, owne
 	if len(leaders) == 0 || len(behind) == 0 {
 		return
 	}
+
 	isLeader := map[*Configuration]bool{}
 	for _, l := range leaders {
 		isLeader[l.Configuration] = true
@@ -154,11 +156,13 @@ func (p *partRanking) applyCheck(list []*Configuration, rows []results.Row, owne
 	slices.SortFunc(leaders, func(a, b *checkRecord) int {
 		return cmp.Or(p.compareMeans(a.Configuration, b.Configuration), cmp.Compare(a.Trials[0], b.Trials[0]))
 	})
-	winner, added := leaders[0].Configuration, p.addedSeedResults(leaders)
+	winner := leaders[0].Configuration
+	added := p.addedSeedResults(leaders)
 	for _, record := range behind {
 		overtakes := p.compareMeans(record.Configuration, winner) < 0 && p.beatsAddedSeeds(record, added, min(len(behind), maxChallengers))
 		record.Unchecked = !overtakes
 	}
+
 	var ahead, rest []*Configuration
 	winnerAt := slices.Index(list, winner)
 	for i, s := range list {

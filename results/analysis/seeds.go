@@ -13,6 +13,9 @@ import (
 )
 
 // This file plans the trials with added seeds, for extend, the dashboard and settling.
+//
+// A seed has a phase: spec.Planned if the sweep or a user asked for it, spec.Race if settling added it to decide the winner, and
+// spec.Fresh if it only measures that winner.
 
 // maxAddedTrials limits one request, whose trials are committed together.
 const maxAddedTrials = 100_000
@@ -92,7 +95,8 @@ func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map
 	keyOf := func(row *results.Row) string { // seeds repeat one budget of a configuration
 		return roles.configurationKey(row.Params.Without(t.seedNames...)) + sweeps.FormatValue(roles.budget(row))
 	}
-	sorted, wanted := make([]*results.Row, len(rows)), map[string]bool{}
+	sorted := make([]*results.Row, len(rows))
+	wanted := map[string]bool{}
 	for i := range rows {
 		sorted[i] = &rows[i]
 		if selected[rows[i].Index] {
@@ -100,7 +104,10 @@ func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map
 		}
 	}
 	slices.SortFunc(sorted, func(a, b *results.Row) int { return cmp.Compare(a.Index, b.Index) })
-	candidates, phaseOf := map[string]*candidate{}, file.PhaseClassifier()
+
+	// The folds come from all trials, and the candidates only from the selected ones.
+	candidates := map[string]*candidate{}
+	phaseOf := file.PhaseClassifier()
 	for _, row := range sorted {
 		f := fold{pointKey(row.Params, keyNames...), map[string]any{}}
 		for _, name := range foldNames {
@@ -139,7 +146,8 @@ func withFold(list []fold, f fold) []fold {
 func (e *candidate) addTrial(row *results.Row, seed string, phase spec.Phase, metric string) {
 	at := slices.IndexFunc(e.seeds, func(s *seedRun) bool { return s.key == seed })
 	if at < 0 {
-		at, e.seeds = len(e.seeds), append(e.seeds, &seedRun{key: seed, phase: phase})
+		at = len(e.seeds)
+		e.seeds = append(e.seeds, &seedRun{key: seed, phase: phase})
 	}
 	s := e.seeds[at]
 	v, ok := row.Result(metric)

@@ -25,7 +25,8 @@ func (c *Conclusion) composeText() {
 	c.Notes = append(c.Notes, c.partNotes()...)
 	c.ConvergenceWarning = c.convergenceWarning()
 	if c.ConvergenceWarning != "" {
-		c.Notes, own = append(c.Notes, c.ConvergenceWarning), append(own, c.ConvergenceWarning)
+		c.Notes = append(c.Notes, c.ConvergenceWarning)
+		own = append(own, c.ConvergenceWarning)
 	}
 	if len(c.Parts) > 0 {
 		c.OwnNotes = own

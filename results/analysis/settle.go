@@ -120,6 +120,8 @@ func (r *race) rankAndPlanRound() {
 	if r.obstacle != noObstacle {
 		return
 	}
+
+	// Finalists are compared only on new seeds, so each first needs two.
 	if r.file.SettlesFinalists() {
 		for _, e := range candidates {
 			r.addSeeds(e, spec.Race, min(2-len(seedMeans(e.seedsIn(spec.Race))), r.remainingSeeds(e)))
@@ -129,6 +131,8 @@ func (r *race) rankAndPlanRound() {
 		r.contenders = r.standings[min(1, len(r.standings)):]
 		return
 	}
+
+	// The leader and its contenders get more seeds.
 	leader := r.standings[0]
 	r.tolerance = r.computeTolerance()
 	var racing []*candidate
@@ -148,6 +152,8 @@ func (r *race) rankAndPlanRound() {
 			r.addSeeds(e, spec.Race, min(max(1, r.seedCount(e)/5), r.remainingSeeds(e)))
 		}
 	}
+
+	// If the race needs no more seeds, fresh ones measure the winner.
 	if len(r.nextRound) == 0 {
 		fresh := leader.seedsIn(spec.Fresh)
 		done := count(fresh, func(s *seedRun) bool { return !math.IsNaN(s.mean) || s.diverged })
@@ -215,7 +221,8 @@ func (r *race) eligibleCandidates(candidates []*candidate, phases ...spec.Phase)
 // rank orders configurations by their complete seeds of some phases, the best first, and sets their standing. It leaves out those without
 // such a seed. The folds are the same for all, so they are no noise: a seed counts once, with its mean over the folds.
 func (r *race) rank(candidates []*candidate, phases ...spec.Phase) (ranked []*candidate) {
-	seeds, objective := map[string]int{}, r.file.Objective
+	seeds := map[string]int{}
+	objective := r.file.Objective
 	for _, e := range candidates {
 		s := &Configuration{Params: e.firstTrial.Params.Without(r.roles.average...)}
 		for _, run := range e.seedsIn(phases...) {
@@ -233,17 +240,19 @@ func (r *race) rank(candidates []*candidate, phases ...spec.Phase) (ranked []*ca
 					s.Failed++
 				}
 			}
-			if _, known := seeds[run.key]; complete {
-				if !known {
+			if complete {
+				if _, known := seeds[run.key]; !known {
 					seeds[run.key] = len(seeds)
 				}
-				s.values, s.seeds = append(s.values, run.mean), append(s.seeds, seeds[run.key])
+				s.values = append(s.values, run.mean)
+				s.seeds = append(s.seeds, seeds[run.key])
 			}
 		}
 		if s.Count > 0 {
 			s.rankedTrials = e.trialsWithResult(objective)
 			s.computeMeans()
-			e.configuration, ranked = s, append(ranked, e)
+			e.configuration = s
+			ranked = append(ranked, e)
 		}
 	}
 	if len(ranked) == 0 {

@@ -6,17 +6,20 @@ import (
 	"swath/sweeps/spec"
 )
 
+// This file bounds what settling costs before it starts. settle.go explains the race, its finalists and the fresh seeds.
+
 // MaxSettleTrials bounds the trials that settling adds to a sweep that has not yet run its own. trials is their number, or negative if
 // it is unlimited.
 func MaxSettleTrials(file *spec.Spec, trials int64) int64 {
 	parts := max(file.GridSize(spec.Separate)*file.GridSize(spec.Compared), 1)
-	folds, seedNames := int64(1), file.SeedsToChange()
+	folds := int64(1)
+	seedNames := file.SeedsToChange()
 	for _, p := range file.Space.Parameters() {
 		if role := file.RoleOf(p.Name); role.Role == spec.Average && role.Follows == "" && !slices.Contains(seedNames, p.Name) {
 			folds *= max(p.Size, 1)
 		}
 	}
-	configurations := int64(maxFinalists + 1)
+	configurations := int64(maxFinalists + 1) // the finalists and the baseline
 	if trials >= 0 {
 		each := parts * file.TrialsPerConfiguration()
 		configurations = (trials + each - 1) / each

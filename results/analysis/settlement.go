@@ -10,6 +10,8 @@ import (
 	"swath/sweeps/spec"
 )
 
+// This file puts the outcome of settling into words. settle.go defines its terms: the race, contenders, finalists and fresh seeds.
+
 // Settlement is the state of a sweep that adds seeds until its best configuration is settled.
 type Settlement struct {
 	// Settled is true if no other configuration is better than the first by more than Within, with 95% confidence.
@@ -26,7 +28,8 @@ type Settlement struct {
 
 // settlement describes the race; nil if there is none.
 func (c *Conclusion) settlement() *Settlement {
-	r, unknown := c.ranking.race, NullFloat(math.NaN())
+	r := c.ranking.race
+	unknown := NullFloat(math.NaN())
 	if r == nil {
 		return nil
 	}
@@ -45,7 +48,8 @@ func (c *Conclusion) settlement() *Settlement {
 		out.Text = fmt.Sprintf("The winner was added after settling, which chose %s.", c.configurationLabel(r.standings[0].configuration))
 		return out
 	}
-	leader, kind := r.standings[0], "configuration"
+	leader := r.standings[0]
+	kind := "configuration"
 	if c.file.SettlesFinalists() {
 		kind = "finalist"
 	}
@@ -61,7 +65,8 @@ func (c *Conclusion) settlement() *Settlement {
 	if r.file.Settle.Within == 0 {
 		within += ", the standard deviation between seeds"
 	}
-	out.Within, out.Settled = NullFloat(r.tolerance), len(r.contenders) == 0 && out.Seeds >= spec.MinSeeds
+	out.Within = NullFloat(r.tolerance)
+	out.Settled = len(r.contenders) == 0 && out.Seeds >= spec.MinSeeds
 	switch {
 	case !out.Settled:
 		why := fmt.Sprintf("max_seeds is %d", r.file.Settle.MaxSeeds)

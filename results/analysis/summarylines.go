@@ -113,12 +113,14 @@ func (c *Conclusion) bestLabel(summary results.Summary) string {
 // bestLines describes the best trial, with the named parameters. With several seeds, it had the luckiest seed of the winning
 // configuration, so the mean follows. problem names the values of the separate parameters, if there are any.
 func (c *Conclusion) bestLines(objective string, summary results.Summary, names []string, problem string) []Line {
-	r, label := cmp.Or(summary.Best, summary.Nearest), c.bestLabel(summary)
+	r := cmp.Or(summary.Best, summary.Nearest)
+	label := c.bestLabel(summary)
 	if problem != "" {
 		label += " for " + problem
 	}
 	facts := []string{fmt.Sprintf("%s %s at step %d", objective, results.FormatNumber(r.Best[objective]), r.BestStep[objective])}
-	parameters, isPart := r.Params.Text(names), c.PartName != ""
+	parameters := r.Params.Text(names)
+	isPart := c.PartName != ""
 	if isPart && parameters != "" { // each part gets one line
 		facts = append(facts, parameters)
 	} else if trials, _ := c.winnerTrials(); slices.Equal(trials, []int64{r.Index}) {

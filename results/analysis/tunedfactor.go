@@ -9,6 +9,9 @@ import (
 	"swath/sweeps/spec"
 )
 
+// The tuned result of a compared value, such as optimizer=lion, is the result of its best configuration (methodcomparison.go).
+// An ordinary Factor averages over the other parameters instead.
+
 // TunedFactor returns a factor whose levels are the tuned results of a compared parameter, as in the summary's table. It is nil for
 // other parameters, and if the trials have only one value. The trials must agree in all other separate and compared parameters.
 // With feasible, the values that cannot meet the metric constraints are left out.
@@ -87,6 +90,7 @@ func (f *Factor) tunedDifference(a, b int) Estimate {
 	return f.tunedSum(func(level int) float64 { return map[int]float64{a: 1, b: -1}[level] })
 }
 
+// tunedSlope is the least-squares slope over the n levels, times the n-1 steps from the first to the last.
 func (f *Factor) tunedSlope() Estimate {
 	n := float64(len(f.tunedParts))
 	return f.tunedSum(func(level int) float64 { return (float64(level) - (n-1)/2) * 12 / (n * (n + 1)) })

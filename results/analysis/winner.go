@@ -26,7 +26,9 @@ type Winner struct {
 
 	partParams sweeps.Params // of the first trial of the part
 	problemKey string        // identifies the values of the separate parameters, without the compared ones
-	sortKey    []float64     // orders the winners of a sweep, the best first
+	// sortKey orders the winners of a sweep, the best first. It is {0, violation, 1 for survivor bias, cost} for a configuration, and
+	// {1, violation, cost} for an unfinished trial.
+	sortKey []float64
 }
 
 // Value returns the result that all views state for the winner, which must have a Configuration.
@@ -71,7 +73,8 @@ func (p *partRanking) winner() (w Winner) {
 		w.Trial = rowAt(p.rows, *s.BestTrial)
 		w.Feasible = s.InfeasibleTrials == 0
 		w.FreshResult = p.freshResult()
-		mean, biased := float64(s.Mean), 0.0
+		mean := float64(s.Mean)
+		biased := 0.0
 		if p.roles.comparedNames() != nil {
 			mean = p.tunedMean()
 			if s.hasSurvivorBias {
@@ -81,6 +84,8 @@ func (p *partRanking) winner() (w Winner) {
 		w.sortKey = []float64{0, s.violation, biased, p.goal.Cost(mean)}
 		return w
 	}
+
+	// No configuration has a result, so single trials are compared.
 	isBetter := func(a, b *results.Row) bool {
 		byValue := cmp.Compare(p.goal.Cost(a.Best[p.metric]), p.goal.Cost(b.Best[p.metric]))
 		return cmp.Or(cmp.Compare(a.Violation, b.Violation), byValue, cmp.Compare(a.Index, b.Index)) < 0
@@ -117,7 +122,7 @@ func (w Winner) summary(rows []results.Row, file *spec.Spec) results.Summary {
 	objective := file.Objective
 	var best, nearest *results.Row
 	switch {
-	case w.Trial == nil || objective.Name == "":
+	case w.Trial == nil || objective.Name == "": // no winner
 	case w.Feasible:
 		best = rowAt(rows, w.Trial.Index)
 	case !math.IsInf(w.Trial.Violation, 1):

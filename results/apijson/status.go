@@ -77,7 +77,8 @@ func FromSweep(s *sweeps.SweepStatus) Sweep {
 	if from := s.ReadFrom; from != nil {
 		j.ReadFrom = &ReadFrom{from.Metric, from.Trial, from.Line, from.Values, from.Others, from.Logger}
 	}
-	j.IsAmbiguous, j.BestLine = len(s.MayBe) > 0, s.BestLine
+	j.IsAmbiguous = len(s.MayBe) > 0
+	j.BestLine = s.BestLine
 	for _, r := range s.MayBe {
 		one := ObjectiveCandidate{Value: results.Number(r.Value), Name: r.Name, Read: r.Read, Last: r.Last, Mean: r.Mean, Chance: results.Number(r.Chance), Recorded: r.Recorded, Curve: r.Curve}
 		if r.Trial >= 0 {

@@ -45,7 +45,8 @@ func FromSweepFile(file *spec.Spec) []spec.Claim {
 		}
 		for i, claim := range list {
 			if k := (key{i, caseOf(claim, point.Params)}); !seen[k] && coversPoint(claim, point.Params) {
-				seen[k], list[i].Cases = true, append(list[i].Cases, point.Params)
+				seen[k] = true
+				list[i].Cases = append(list[i].Cases, point.Params)
 			}
 		}
 	}
@@ -63,7 +64,7 @@ func coversPoint(claim spec.Claim, point sweeps.Params) bool {
 
 // gridCase identifies a value of a claim's parameter within one part of a sweep.
 type gridCase struct {
-	part  string // the separate parameters with their values, as in "dataset mnist"
+	part  string // the separate parameters with their values, as in "dataset=mnist"
 	value string
 }
 

@@ -124,7 +124,8 @@ type mlflowRun struct {
 
 // exportedRuns returns the runs that earlier exports of the sweep created, by trial index.
 func (m *MLflow) exportedRuns(ctx context.Context, experiment, sweep string) (map[string]mlflowRun, error) {
-	found, token := map[string]mlflowRun{}, ""
+	found := map[string]mlflowRun{}
+	token := ""
 	for {
 		var page struct {
 			Runs []struct {
@@ -266,7 +267,8 @@ func mlflowNames(names []string) map[string]string {
 		for taken[serverName] {
 			serverName += "_"
 		}
-		serverNames[name], taken[serverName] = serverName, true
+		serverNames[name] = serverName
+		taken[serverName] = true
 	}
 	return serverNames
 }
@@ -288,13 +290,15 @@ func (e *mlflowError) Error() string { return e.Message + " (" + e.Code + ")" }
 
 // call sends a request to the server: POST if it has a body, otherwise GET.
 func (m *MLflow) call(ctx context.Context, endpoint string, body, result any) error {
-	method, content := http.MethodGet, io.Reader(nil)
+	method := http.MethodGet
+	content := io.Reader(nil)
 	if body != nil {
 		b, err := json.Marshal(body)
 		if err != nil {
 			return fmt.Errorf("MLflow: %s: %w", endpoint, err)
 		}
-		method, content = http.MethodPost, bytes.NewReader(b)
+		method = http.MethodPost
+		content = bytes.NewReader(b)
 	}
 	r, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(m.URL, "/")+"/api/2.0/mlflow/"+endpoint, content)
 	if err != nil {

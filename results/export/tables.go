@@ -51,7 +51,8 @@ func writeTables[R writer[results.Cursor], P writer[results.SeriesRow]](
 	if err != nil {
 		return n, err
 	}
-	dir, isSingleTable := path, isTable(extension, path)
+	dir := path
+	isSingleTable := isTable(extension, path)
 	if isSingleTable {
 		dir = filepath.Dir(path)
 	} else {
@@ -61,7 +62,8 @@ func writeTables[R writer[results.Cursor], P writer[results.SeriesRow]](
 		return n, fmt.Errorf("cannot create the export directory: %w", err)
 	}
 	rules := s.Spec.RankingRules()
-	rules.Origins, rules.Warnings = map[int64]sweeps.OriginKind{}, s.ResultWarnings()
+	rules.Origins = map[int64]sweeps.OriginKind{}
+	rules.Warnings = s.ResultWarnings()
 	err = writeFileAtomically(path, func(w io.Writer) error {
 		out, err := trials(w, results.ExportColumns(fields))
 		if err != nil {

@@ -17,6 +17,18 @@ import (
 	"swath/sweeps"
 )
 
+// The numbers of fields in TensorBoard's protobuf messages, each named after its message and field.
+const (
+	eventWallTime       = 1
+	eventStep           = 2
+	eventFileVersion    = 3
+	eventSummary        = 5
+	valueSimpleValue    = 2
+	valueMetadata       = 9
+	hparamsSessionStart = 3
+	hparamsSessionEnd   = 4
+)
+
 // TensorBoard writes a directory for each trial, with the points of its metrics and, for the tab HPARAMS, its
 // parameters.
 func TensorBoard(s *Source, dir string) (n Count, err error) {
@@ -34,13 +46,13 @@ func TensorBoard(s *Source, dir string) (n Count, err error) {
 		}
 		return writeFileAtomically(filepath.Join(trialDir, "events.out.tfevents.swath"), func(w io.Writer) error {
 			log := eventLog{w: w}
-			log.writeEvent(t.Started, 0, 3, []byte("brain.Event:2"))
-			log.writeHParams(t.Started, "session_start_info", 3, encodeSessionStart(t, at, params))
+			log.writeEvent(t.Started, 0, eventFileVersion, []byte("brain.Event:2"))
+			log.writeHParams(t.Started, "session_start_info", hparamsSessionStart, encodeSessionStart(t, at, params))
 			for p := range points {
 				n.Points++
-				log.writeEvent(p.Time, p.Step, 5, encodeSummary(p.Metric, appendField(nil, 2, float32(p.Value))))
+				log.writeEvent(p.Time, p.Step, eventSummary, encodeSummary(p.Metric, appendField(nil, valueSimpleValue, float32(p.Value))))
 			}
-			log.writeHParams(t.Ended, "session_end_info", 4, encodeSessionEnd(t))
+			log.writeHParams(t.Ended, "session_end_info", hparamsSessionEnd, encodeSessionEnd(t))
 			return log.err
 		})
 	})
@@ -56,14 +68,15 @@ type eventLog struct {
 
 // writeEvent writes an event with one field beside time and step.
 func (l *eventLog) writeEvent(at time.Time, step int64, number protowire.Number, content []byte) {
-	b := append(l.buf[:0], make([]byte, 12)...)
-	b = appendField(b, 1, unixSeconds(at))
-	b = appendField(b, 2, step)
+	const headerSize = 12 // the length in 8 bytes, and its checksum
+	b := append(l.buf[:0], make([]byte, headerSize)...)
+	b = appendField(b, eventWallTime, unixSeconds(at))
+	b = appendField(b, eventStep, step)
 	b = appendField(b, number, content)
-	size := len(b) - 12
+	size := len(b) - headerSize
 	binary.LittleEndian.PutUint64(b, uint64(size))
 	binary.LittleEndian.PutUint32(b[8:], checksum(b[:8]))
-	b = binary.LittleEndian.AppendUint32(b, checksum(b[12:]))
+	b = binary.LittleEndian.AppendUint32(b, checksum(b[headerSize:]))
 	l.buf = b
 	if l.err == nil {
 		_, l.err = l.w.Write(b)
@@ -82,7 +95,7 @@ func checksum(b []byte) uint32 {
 // writeHParams writes data for TensorBoard's plugin hparams. kind is the number of a field in HParamsPluginData.
 func (l *eventLog) writeHParams(at time.Time, tag string, kind protowire.Number, content []byte) {
 	plugin := appendField(appendField(nil, 1, "hparams"), 2, appendField(nil, kind, content))
-	l.writeEvent(at, 0, 5, encodeSummary("_hparams_/"+tag, appendField(nil, 9, appendField(nil, 1, plugin))))
+	l.writeEvent(at, 0, eventSummary, encodeSummary("_hparams_/"+tag, appendField(nil, valueMetadata, appendField(nil, 1, plugin))))
 }
 
 // encodeSummary encodes a Summary with one value: a tag, and further fields that are already encoded.

@@ -25,7 +25,7 @@ func (d Data) markBaseline(label string, values []any, rows ...*results.Row) str
 }
 
 // addBaseline draws a dashed line across a scatter plot at the baseline's result, and reports whether there is one.
-func (d Data) addBaseline(f *plot.Figure) bool {
+func (d Data) addBaseline(f *plot.Figure) (added bool) {
 	if d.File.Baseline == nil {
 		return false
 	}

@@ -62,7 +62,8 @@ func (d Data) ConfigurationMeans(by []string) Figure {
 		caption += " in " + bestOfCaption(len(list), all)
 	}
 	if !known || results.GoalsOf(d.File)[d.Metric] == "" { // the noise is unknown, or no value is better than another
-		equal.Points, others.Points = append(equal.Points, others.Points...), nil
+		equal.Points = append(equal.Points, others.Points...)
+		others.Points = nil
 		equal.Label = ""
 	}
 	if known {
@@ -94,7 +95,7 @@ func (d Data) ParetoFront() (Figure, error) {
 	infeasible := plot.Series{Label: "violates a constraint", Hue: 3, Style: 2}
 	for _, s := range answer.Configurations {
 		switch {
-		case slices.Contains(answer.ParetoFront, s) || s.Count == 0:
+		case slices.Contains(answer.ParetoFront, s) || s.Count == 0: // drawn below, or without a result
 		case s.InfeasibleTrials > 0:
 			infeasible.Points = append(infeasible.Points, point(s))
 		default:
@@ -174,7 +175,8 @@ func joinCaptions(captions []string) string {
 		if !curves || (i > 0 && rest != shared) {
 			return strings.Join(captions, " ")
 		}
-		metrics, shared = append(metrics, metric), rest
+		metrics = append(metrics, metric)
+		shared = rest
 	}
 	if n := len(metrics) - 1; n > 0 {
 		return strings.Join(metrics[:n], ", ") + " and " + metrics[n] + byStep + shared

@@ -294,7 +294,8 @@ func (d Data) NonNumericValueCount(name string) (n int) {
 
 // categoricalAxis returns an axis with a name for each value.
 func categoricalAxis(name string, values []any) (plot.Axis, func(v any) float64) {
-	axis, place := plot.Axis{Label: name}, map[string]float64{}
+	axis := plot.Axis{Label: name}
+	place := map[string]float64{}
 	for i, v := range values {
 		place[valueKey(v)] = float64(i)
 		axis.Names = append(axis.Names, ValueLabel(v))
@@ -366,7 +367,8 @@ func (d Data) cachedGroups(by []string) []trialGroup {
 
 func (d Data) groupTrials(by []string) []trialGroup {
 	var all []trialGroup
-	place, values := map[string]int{}, make([]any, len(by))
+	place := map[string]int{}
+	values := make([]any, len(by))
 	var key []byte
 	for i := range d.Rows {
 		for j, name := range by {

@@ -78,16 +78,20 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 	}
 	all := len(groups)
 	groups = d.representativeGroups(groups, maxImageGroups)
-	unit, steps := "", []int64(nil)
+
+	var unit string // such as "epoch"
+	var steps []int64
 	for _, s := range groups {
 		for _, f := range ofTrial[s.rows[0].Index] {
 			if u, n := f.Step(); u != "" {
-				unit, steps = u, append(steps, n)
+				unit = u
+				steps = append(steps, n)
 			}
 		}
 	}
 	slices.Sort(steps)
 	steps = results.EvenlySpaced(slices.Compact(steps), maxImageSteps)
+
 	var f plot.Images
 	for i, s := range groups {
 		name := s.multilineLabel(by)
@@ -100,10 +104,12 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 			if err != nil {
 				return Figure{}, err
 			}
-			f.Columns, f.Cells[0][i] = append(f.Columns, name), img
+			f.Columns = append(f.Columns, name)
+			f.Cells[0][i] = img
 			continue
 		}
-		f.Rows, f.Cells = append(f.Rows, name), append(f.Cells, make([]image.Image, len(steps)))
+		f.Rows = append(f.Rows, name)
+		f.Cells = append(f.Cells, make([]image.Image, len(steps)))
 		for _, file := range files {
 			_, n := file.Step()
 			at := slices.Index(steps, n)
@@ -122,6 +128,7 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 			f.Columns = append(f.Columns, fmt.Sprintf("%s %d", unit, n))
 		}
 	}
+
 	caption := album.Name
 	if len(steps) == 1 { // no column shows the step
 		caption = ofTrial[groups[0].rows[0].Index][0].Name
@@ -136,7 +143,8 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 // of the epochs that it added, so together they fill one row. Otherwise, the longest trial of a multi-fidelity search represents its
 // configuration, as in the summary.
 func (d Data) mergeContinuedTrials(ofTrial map[int64][]File, series bool) {
-	length, derived := d.File.Continue, []string(nil)
+	length := d.File.Continue
+	var derived []string
 	switch {
 	case d.File.Budget != nil:
 		length = d.File.Budget.Parameter
@@ -188,7 +196,8 @@ func (d Data) representativeGroups(groups []trialGroup, limit int) []trialGroup 
 		return groups
 	}
 	var kept []trialGroup
-	first, seen := slices.Index(d.VaryingParams(), d.ParamsByImportance()[0]), map[string]bool{}
+	first := slices.Index(d.VaryingParams(), d.ParamsByImportance()[0])
+	seen := map[string]bool{}
 	for _, s := range d.sortBestFirst(groups, d.VaryingParams()) {
 		if k := valueKey(s.values[first]); !seen[k] && len(kept) < limit {
 			seen[k] = true

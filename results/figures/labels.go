@@ -40,7 +40,8 @@ func (f Figure) WithLabels(labels spec.Labels) Figure {
 		relabel(&chart.X)
 		relabel(&chart.Y)
 		text, factor := labels.Of(strings.TrimPrefix(chart.Label, "mean "))
-		chart.Label, chart.Values = "mean "+text, slices.Clone(chart.Values)
+		chart.Label = "mean " + text
+		chart.Values = slices.Clone(chart.Values)
 		for i, row := range chart.Values {
 			chart.Values[i] = multiplyAll(row, factor)
 		}

@@ -26,14 +26,16 @@ const maxSteps = 250 // at which a mean is computed
 // trials count at each step, so the mean does not jump where a trial ends. It ends where the first of them does.
 func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, points map[int64][]plot.Point) (m Mean) {
 	rows, m.OmittedTrials = trialsForMean(rows, points)
-	groups, place := [][][]plot.Point(nil), map[string]int{}
+	var groups [][][]plot.Point // the curves of each configuration
+	place := map[string]int{}
 	var steps []float64
 	for _, r := range rows {
 		key := configurations.Key(r.Params)
 		at, known := place[key]
 		if !known {
 			at = len(groups)
-			place[key], groups = at, append(groups, nil)
+			place[key] = at
+			groups = append(groups, nil)
 		}
 		groups[at] = append(groups[at], points[r.Index])
 		for _, p := range points[r.Index] {
@@ -62,7 +64,8 @@ func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, po
 			values = nil
 			for k, c := range curves {
 				v, ok := valueAt(c, &read[j][k], step, to)
-				values, complete = append(values, v), complete && ok
+				values = append(values, v)
+				complete = complete && ok
 			}
 			mean, _, _ := results.MeanWithInterval(values)
 			means = append(means, mean)
@@ -88,7 +91,8 @@ func trialsForMean(rows []*results.Row, points map[int64][]plot.Point) (kept []*
 	done := false
 	for _, r := range rows {
 		if len(points[r.Index]) > 0 && r.State != sweeps.TrialFailed && !r.IsDiscarded() {
-			kept, done = append(kept, r), done || r.State == sweeps.TrialFinished
+			kept = append(kept, r)
+			done = done || r.State == sweeps.TrialFinished
 		}
 	}
 	if !done {
@@ -103,7 +107,8 @@ func trialsForMean(rows []*results.Row, points map[int64][]plot.Point) (kept []*
 	all := len(kept)
 	dropUnlessAll(func(r *results.Row) bool { c := points[r.Index]; return !isFinite(c[len(c)-1].Y) })
 	dropUnlessAll((*results.Row).IsStoppedEarly)
-	ends, longest := map[int64]float64{}, 0.0
+	ends := map[int64]float64{}
+	longest := 0.0
 	for _, r := range kept {
 		for _, p := range points[r.Index] {
 			if isFinite(p.Y) {
@@ -143,19 +148,23 @@ func sampleSizeText(means []Mean) string {
 	trials, configurations := []int{}, []int{}
 	for _, m := range means {
 		if m.Trials > 0 {
-			trials, configurations = append(trials, m.Trials), append(configurations, m.Configurations)
+			trials = append(trials, m.Trials)
+			configurations = append(configurations, m.Configurations)
 		}
 	}
-	unit := "configurations"
-	if len(trials) == 0 || slices.Max(configurations) == 1 {
-		unit, configurations = "trials", trials
+	if len(trials) == 0 {
+		return ""
+	}
+	counts, unit := configurations, "configurations"
+	if slices.Max(configurations) == 1 {
+		counts, unit = trials, "trials"
 	}
 	switch {
-	case len(trials) == 0 || slices.Max(configurations) == 1:
+	case slices.Max(counts) == 1:
 		return ""
-	case slices.Min(configurations) < slices.Max(configurations):
-		return fmt.Sprintf("%d to %d %s", slices.Min(configurations), slices.Max(configurations), unit)
+	case slices.Min(counts) < slices.Max(counts):
+		return fmt.Sprintf("%d to %d %s", slices.Min(counts), slices.Max(counts), unit)
 	default:
-		return fmt.Sprintf("%d %s", configurations[0], unit)
+		return fmt.Sprintf("%d %s", counts[0], unit)
 	}
 }

@@ -19,9 +19,9 @@ type Methods struct {
 	Problem string // such as "dataset mnist"; empty without separate parameters
 
 	data   Data
-	legend string
-	labels []string
-	parts  []*analysis.Conclusion
+	legend string                 // the names of the compared parameters: "optimizer"
+	labels []string               // of each method: "adam"
+	parts  []*analysis.Conclusion // the summary of each method's trials
 }
 
 // Methods returns the compared values of each problem; none if the sweep compares nothing.
@@ -38,10 +38,14 @@ func (d Data) Methods() (list []Methods) {
 	for i := range order {
 		order[i] = i
 	}
+	sortParams := slices.Concat(t.SeparateParams, t.ComparedParams)
 	slices.SortStableFunc(order, func(a, b int) int {
-		return slices.CompareFunc(slices.Concat(t.SeparateParams, t.ComparedParams), slices.Concat(t.SeparateParams, t.ComparedParams), func(name, _ string) int {
-			return results.CompareValues(t.Rows[a].Values[name], t.Rows[b].Values[name])
-		})
+		for _, name := range sortParams {
+			if c := results.CompareValues(t.Rows[a].Values[name], t.Rows[b].Values[name]); c != 0 {
+				return c
+			}
+		}
+		return 0
 	})
 	for _, i := range order {
 		problem := strings.TrimSpace(strings.Join(t.SeparateParams, ", ") + " " + t.Rows[i].Problem)
@@ -49,7 +53,8 @@ func (d Data) Methods() (list []Methods) {
 			list = append(list, Methods{Problem: problem, data: d, legend: strings.Join(t.ComparedParams, ", ")})
 		}
 		m := &list[len(list)-1]
-		m.labels, m.parts = append(m.labels, t.Rows[i].Method), append(m.parts, answer.Parts[i])
+		m.labels = append(m.labels, t.Rows[i].Method)
+		m.parts = append(m.parts, answer.Parts[i])
 	}
 	return list
 }
@@ -70,6 +75,7 @@ func (d Data) MethodsOfOnlyProblem() (Methods, error) {
 func (m Methods) MainParameter() string {
 	d := m.data
 	names := slices.DeleteFunc(d.ParamsByImportance(), func(name string) bool { return d.File.RoleOf(name).Role != spec.Tune })
+	// Not varying in a method weighs more than not being a number.
 	penalty := func(name string) (n int) {
 		for _, part := range m.parts {
 			if !slices.Contains(part.VaryingParams, name) {
@@ -91,21 +97,22 @@ func (m Methods) Sensitivity(x string) Figure {
 	d := m.data
 	axis, place := d.axis(x)
 	f := plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.areNumeric()}
-	// slot returns the range of x within which only the best result is on the line.
-	slot, values := func(at float64) float64 { return at }, d.distinctValues(x)
+
+	// Only the best result of each bin is on the line. With few values, each is its own bin.
+	values := d.distinctValues(x)
 	continuous := len(axis.Names) == 0 && len(values) > maxCells
-	if continuous {
-		scale := slot
-		if axis.Log {
-			scale = math.Log
+	slot := func(at float64) float64 {
+		if !continuous {
+			return at
 		}
-		low, high := scale(place(values[0])), scale(place(values[len(values)-1]))
-		slot = func(at float64) float64 { return min(math.Floor((scale(at)-low)/(high-low)*ranges), ranges-1) }
+		return binIndex(at, place(values[0]), place(values[len(values)-1]), ranges, axis.Log)
 	}
+
 	var dots []plot.Series
 	var all []float64
 	for i, part := range m.parts {
-		others, best := plot.Series{Hue: i + 1, Style: i}, map[float64]plot.Point{}
+		others := plot.Series{Hue: i + 1, Style: i}
+		best := map[float64]plot.Point{}
 		for _, t := range part.TriedConfigurations() {
 			v, has := t.Params.Get(x)
 			if !has || math.IsNaN(t.Mean) {
@@ -115,7 +122,8 @@ func (m Methods) Sensitivity(x string) Figure {
 			if before, is := best[slot(p.X)]; !is || part.Goal.Better(p.Y, before.Y) {
 				best[slot(p.X)] = p
 			}
-			others.Points, all = append(others.Points, p), append(all, p.Y)
+			others.Points = append(others.Points, p)
+			all = append(all, p.Y)
 		}
 		line := plot.Series{Label: m.labels[i], Hue: i + 1, Style: i, Line: len(axis.Names) == 0, Dots: true}
 		for _, p := range best {
@@ -123,20 +131,32 @@ func (m Methods) Sensitivity(x string) Figure {
 		}
 		slices.SortFunc(line.Points, func(a, b plot.Point) int { return cmp.Compare(a.X, b.X) })
 		if len(line.Points) > 0 {
-			f.Series, dots = append(f.Series, line), append(dots, others)
+			f.Series = append(f.Series, line)
+			dots = append(dots, others)
 		}
 	}
+
 	caption := fmt.Sprintf("The %s against %s, for each %s%s; ", d.metricCaption(), x, m.legend, m.problemSuffix())
 	if continuous {
 		caption += fmt.Sprintf("a line joins the best configurations in %d ranges of %s", ranges, x)
 		if len(all) <= maxDots {
-			f.Series, caption = append(f.Series, dots...), caption+", and each dot is a configuration"
+			f.Series = append(f.Series, dots...)
+			caption += ", and each dot is a configuration"
 		}
 	} else {
 		caption += "each point is the best configuration with its value of " + x
 	}
 	f.Y.Log = d.needsLogScale(all)
 	return Figure{f, caption + m.omittedSeedsCaption() + "."}
+}
+
+// binIndex divides the range from low to high into equal bins, and returns the number of the one that has x, from 0.
+func binIndex(x, low, high, bins float64, logScale bool) float64 {
+	fraction := (x - low) / (high - low)
+	if logScale {
+		fraction = (math.Log(x) - math.Log(low)) / (math.Log(high) - math.Log(low))
+	}
+	return min(math.Floor(fraction*bins), bins-1)
 }
 
 // TuningCurves shows the best result against the number of configurations, with a line for each compared value. A line that still rises
@@ -154,7 +174,8 @@ func (m Methods) TuningCurves() Figure {
 			line.Points = staircase(part.TuningCurve())
 		}
 		for _, p := range line.Points {
-			all, f.X.Log = append(all, p.Y), f.X.Log || p.X > 100
+			all = append(all, p.Y)
+			f.X.Log = f.X.Log || p.X > 100
 		}
 		if len(line.Points) > 0 {
 			f.Series = append(f.Series, line)
@@ -180,9 +201,10 @@ func (m Methods) omittedSeedsCaption() string {
 // staircase returns the corners of a staircase with a value for each count from 1.
 func staircase(curve []float64) (points []plot.Point) {
 	for i, v := range curve {
-		x, n := float64(i+1), len(points)
+		x := float64(i + 1)
+		n := len(points)
 		switch {
-		case math.IsNaN(v):
+		case math.IsNaN(v): // no result yet
 		case n > 0 && points[n-1].Y != v:
 			points = append(points, plot.Point{X: x, Y: points[n-1].Y}, plot.Point{X: x, Y: v})
 		case n == 0 || i == len(curve)-1:
@@ -202,11 +224,14 @@ func expectedBest(part *analysis.Conclusion) (points []plot.Point) {
 	}
 	slices.SortFunc(means, func(a, b float64) int { return cmp.Compare(part.Goal.Cost(a), part.Goal.Cost(b)) })
 	total := len(means)
+	// n grows by an eighth, so that a large sweep needs few points.
 	for n := 1; n <= total; n = max(n+1, min(n*9/8, total)) {
-		expected, missed := 0.0, 1.0 // the probability that no better configuration is drawn
+		expected := 0.0
+		missed := 1.0 // the probability that no better configuration is drawn
 		for i, v := range means[:total-n+1] {
 			drawn := float64(n) / float64(total-i)
-			expected, missed = expected+missed*drawn*v, missed*(1-drawn)
+			expected += missed * drawn * v
+			missed = missed * (1 - drawn)
 		}
 		points = append(points, plot.Point{X: float64(n), Y: expected})
 	}

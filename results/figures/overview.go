@@ -30,10 +30,12 @@ func (d Data) HeatMap(x, y string) Figure {
 		if vx == nil || vy == nil {
 			continue
 		}
-		i, j := row(vy), column(vx)
+		i := row(vy)
+		j := column(vx)
 		h.Diverged[i][j] = h.Diverged[i][j] || s.Diverged > 0
 		if s.Count > 0 {
-			values[i][j], trials = append(values[i][j], float64(s.Mean)), trials+s.Count
+			values[i][j] = append(values[i][j], float64(s.Mean))
+			trials += s.Count
 		}
 	}
 	for _, list := range values {
@@ -92,11 +94,14 @@ func (d Data) Histogram() Figure {
 	counts := make([]int, min(max(int(math.Sqrt(float64(len(values)))), 5), 40))
 	if low == high {
 		counts = counts[:1]
-		low, high = low-0.5, high+0.5
+		low = low - 0.5
+		high += 0.5
 	}
 	for _, v := range values {
 		counts[min(int((scale(v)-low)/(high-low)*float64(len(counts))), len(counts)-1)]++
 	}
+
+	// The bars are drawn as an outline, with a band down to zero.
 	s := plot.Series{Line: true}
 	add := func(x, y float64) {
 		s.Points = append(s.Points, plot.Point{X: x, Y: y})
@@ -133,7 +138,8 @@ func (d Data) ParallelCoordinates() Figure {
 	var places []func(any) float64
 	for _, name := range names {
 		axis, place := d.axis(name)
-		f.Axes, places = append(f.Axes, axis), append(places, place)
+		f.Axes = append(f.Axes, axis)
+		places = append(places, place)
 	}
 	var values []float64
 	for i := range d.Rows {
@@ -161,7 +167,8 @@ func (d Data) Importance() Figure {
 	list := d.Importances()
 	bars := plot.Bars{Label: "share of the variance"}
 	for _, p := range list.Parameters {
-		bars.Names, bars.Shares = append(bars.Names, p.Parameter), append(bars.Shares, p.Share)
+		bars.Names = append(bars.Names, p.Parameter)
+		bars.Shares = append(bars.Shares, p.Share)
 		bars.Intervals = append(bars.Intervals, [2]float64{p.Low, p.High})
 	}
 	caption := "Each parameter's " + list.Describe(d.File.Objective.Name) + "."

@@ -23,10 +23,12 @@ func (d Data) Scatter(x, by string) Figure {
 		groups = d.sortedGroups([]string{by})
 	}
 	if by == "" || len(groups) > maxDistinguishable {
-		groups, f.Legend = d.sortedGroups(nil), ""
+		groups = d.sortedGroups(nil)
+		f.Legend = ""
 	}
 	discrete := len(axis.Names) > 0 || len(axis.Marks) > 0
-	repeated, answer := false, d.conclusion()
+	repeated := false
+	answer := d.conclusion()
 	var joined []*analysis.Configuration // whose means a line joins
 	if discrete {
 		joined = d.groupMeans(slices.DeleteFunc([]string{x, f.Legend}, func(name string) bool { return name == "" })...)
@@ -43,6 +45,8 @@ func (d Data) Scatter(x, by string) Figure {
 		if len(axis.Names) > 0 {
 			offset = 0.6 * ((float64(i)+0.5)/float64(len(groups)) - 0.5)
 		}
+
+		// A complete trial is a dot, one that was cut short a ring, and one that diverged a cross.
 		for _, r := range group.rows {
 			y, ok := d.resultOf(r)
 			v, has := r.Params.Get(x)
@@ -57,7 +61,8 @@ func (d Data) Scatter(x, by string) Figure {
 				continue
 			}
 			if d.isStoppedEarly(r) || answer.IsUnpromoted(r) {
-				rings.Points, values = append(rings.Points, plot.Point{X: at, Y: y}), append(values, y)
+				rings.Points = append(rings.Points, plot.Point{X: at, Y: y})
+				values = append(values, y)
 				continue
 			}
 			dots.Points = append(dots.Points, plot.Point{X: at, Y: y})
@@ -68,6 +73,7 @@ func (d Data) Scatter(x, by string) Figure {
 		if len(dots.Points)+len(marked) == 0 && len(groups) > 1 {
 			continue
 		}
+
 		for _, s := range joined {
 			v, _ := s.Params.Get(x)
 			second, _ := s.Params.Get(f.Legend)
@@ -85,6 +91,7 @@ func (d Data) Scatter(x, by string) Figure {
 		}
 		slices.SortFunc(means.Points, func(a, b plot.Point) int { return cmp.Compare(a.X, b.X) })
 		slices.SortFunc(means.Spread, func(a, b plot.Span) int { return cmp.Compare(a.X, b.X) })
+
 		label := ""
 		if len(groups) > 1 {
 			label = group.label([]string{by})
@@ -101,6 +108,7 @@ func (d Data) Scatter(x, by string) Figure {
 		f.Series = append(append(f.Series, dots), marked...)
 	}
 	f.Y.Log = d.needsLogScale(values)
+
 	caption := fmt.Sprintf("The %s against %s; a dot for each trial", d.metricCaption(), x)
 	if discrete && repeated && len(axis.Names) == 0 {
 		caption += ", lines join the " + d.Spread.centerName() + "s"
@@ -117,7 +125,8 @@ func (d Data) Scatter(x, by string) Figure {
 // TrialScatter shows the metric against a parameter, with a dot for each trial, whether it finished or not. lacking counts the
 // trials that lack one of the two values.
 func (d Data) TrialScatter(x string) (f plot.Figure, lacking int) {
-	whole, all := d, len(d.Rows)
+	whole := d
+	all := len(d.Rows)
 	d.Rows = slices.DeleteFunc(slices.Clone(d.Rows), func(r results.Row) bool {
 		_, has := r.Params.Get(x) // null is a value
 		_, ok := d.reportedValue(&r)
@@ -133,7 +142,8 @@ func (d Data) TrialScatter(x string) (f plot.Figure, lacking int) {
 	for i := range d.Rows {
 		at, _ := d.Rows[i].Params.Get(x)
 		y, _ := d.reportedValue(&d.Rows[i])
-		f.Series[0].Points, values = append(f.Series[0].Points, plot.Point{X: place(at), Y: y}), append(values, y)
+		f.Series[0].Points = append(f.Series[0].Points, plot.Point{X: place(at), Y: y})
+		values = append(values, y)
 	}
 	f.Y.Log = d.needsLogScale(values)
 	whole.addBaseline(&f)
@@ -144,12 +154,13 @@ func (d Data) TrialScatter(x string) (f plot.Figure, lacking int) {
 func (d Data) metricCaption() string {
 	switch {
 	case results.GoalsOf(d.File)[d.Metric] != "":
-		if rule := analysis.ResultRuleName(d.File, d.Metric); strings.HasPrefix(rule, "mean") {
+		rule := analysis.ResultRuleName(d.File, d.Metric)
+		if strings.HasPrefix(rule, "mean") {
 			return d.Metric + " of each trial (" + rule + ")"
-		} else if rule == "last value" {
-			break
 		}
-		return "best " + d.Metric + " of each trial"
+		if rule != "last value" {
+			return "best " + d.Metric + " of each trial"
+		}
 	case results.IsView(d.Metric):
 		return d.Metric + " of each trial"
 	}

@@ -28,7 +28,8 @@ func isBandColumn(name string) bool {
 
 // isChart reports whether the table is the export of a W&B line chart.
 func (t *table) isChart() bool {
-	x, curves := strings.ToLower(t.names[0]), t.names[1:]
+	x := strings.ToLower(t.names[0])
+	curves := t.names[1:]
 	return len(curves) > 0 && !slices.ContainsFunc(curves, func(name string) bool { _, _, ok := splitChartColumn(name); return !ok }) &&
 		(slices.ContainsFunc(curves, isBandColumn) || strings.HasSuffix(x, "step") || strings.HasSuffix(x, "epoch"))
 }
@@ -47,7 +48,8 @@ func (t *table) fromChart() (*table, error) {
 		at, known := rowOf[run]
 		if !known {
 			at, rowOf[run] = len(runs), len(runs)
-			runs, curves = append(runs, map[string]any{"params.run": run}), append(curves, map[string][]sweeps.Point{})
+			runs = append(runs, map[string]any{"params.run": run})
+			curves = append(curves, map[string][]sweeps.Point{})
 		}
 		for _, row := range t.rows {
 			value, ok := asNumber(row[column])

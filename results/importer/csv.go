@@ -47,7 +47,8 @@ func fromCSV(text string, metrics []string) (*table, error) {
 // such tables.
 func (t *table) expandDictColumns() (*table, error) {
 	folded := func(name string) bool { return normalizeName(name) == "config" || normalizeName(name) == "summary" }
-	runs, some := make([]map[string]any, len(t.rows)), false
+	runs := make([]map[string]any, len(t.rows))
+	some := false
 	for i, row := range t.rows {
 		runs[i] = map[string]any{}
 		for j, cell := range row {

@@ -54,27 +54,29 @@ func fromExport(dir, extension string) (*table, error) {
 	if err != nil {
 		return nil, fmt.Errorf("series%s: %w", extension, err)
 	}
-	trials, at := map[any]int{}, slices.Index(t.names, "index")
+	trials := map[any]int{} // the row of each trial index
+	indexColumn := slices.Index(t.names, "index")
 	for i, row := range t.rows {
-		trials[row[max(at, 0)]] = i
+		trials[row[max(indexColumn, 0)]] = i
 	}
-	var places [5]int
-	for i, name := range []string{"index", "metric", "step", "value", "time"} {
-		places[i] = slices.Index(series.names, name)
-		if places[i] < 0 {
+	columnOf := map[string]int{}
+	for _, name := range []string{"index", "metric", "step", "value", "time"} {
+		columnOf[name] = slices.Index(series.names, name)
+		if columnOf[name] < 0 {
 			return nil, fmt.Errorf("series%s has no column %s", extension, name)
 		}
 	}
-	t.curves, t.exported = make([]map[string][]sweeps.Point, len(t.rows)), true
+	t.curves = make([]map[string][]sweeps.Point, len(t.rows))
+	t.exported = true
 	for _, row := range series.rows {
-		i, known := trials[row[places[0]]]
+		i, known := trials[row[columnOf["index"]]]
 		if !known {
 			continue
 		}
-		step, _ := asNumber(row[places[2]])
-		value, _ := asNumber(row[places[3]])
-		at, _ := parseTime(row[places[4]])
-		t.addPoint(i, sweeps.Point{Metric: textOf(row[places[1]]), Step: int64(step), Value: value, Time: at})
+		step, _ := asNumber(row[columnOf["step"]])
+		value, _ := asNumber(row[columnOf["value"]])
+		at, _ := parseTime(row[columnOf["time"]])
+		t.addPoint(i, sweeps.Point{Metric: textOf(row[columnOf["metric"]]), Step: int64(step), Value: value, Time: at})
 	}
 	return t, nil
 }
@@ -112,7 +114,8 @@ func fromMLflow(files []string) (*table, error) {
 			continue
 		}
 		run := map[string]any{"status": mlflowStates[meta["status"]], "start_time": parseCell(meta["start_time"]), "end_time": parseCell(meta["end_time"])}
-		dir, points := filepath.Dir(file), map[string][]sweeps.Point{}
+		dir := filepath.Dir(file)
+		points := map[string][]sweeps.Point{}
 		err := errors.Join(
 			eachFile(filepath.Join(dir, "params"), func(name, text string) error {
 				run["params."+name] = parseCell(strings.TrimRight(text, "\n"))
@@ -138,7 +141,8 @@ func fromMLflow(files []string) (*table, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", dir, err)
 		}
-		runs, curves = append(runs, run), append(curves, points)
+		runs = append(runs, run)
+		curves = append(curves, points)
 	}
 	return tableWithCurves(runs, curves)
 }

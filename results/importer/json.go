@@ -76,6 +76,8 @@ func quoteNonFiniteNumbers(text string) string {
 		if rest == "" {
 			break
 		}
+
+		// Copy a string literal unchanged.
 		end := 1
 		for end < len(rest) && rest[end] != '"' {
 			if rest[end] == '\\' {

@@ -36,10 +36,10 @@ func (t *table) isMetric(c column) bool {
 		return true
 	case sweeps.NamesQuantity: // precision may be 16 or 32, and cost 0.1, 1 or 10
 		return !allRound || (!repeats && !allIntegers)
-	case sweeps.NamesSplit:
+	case sweeps.NamesSplit: // val_kappa is a metric, but train_shots is not
 		return !allRound && !repeats && !allIntegers
 	}
-	// A logger counts the epoch, if another column has their number.
+	// Beside a parameter such as max_epochs, a column called epoch is a logged counter.
 	return normalizeName(c.name) == "epoch" && slices.ContainsFunc(t.names, func(name string) bool { return strings.HasSuffix(normalizeName(name), "epochs") })
 }
 

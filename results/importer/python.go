@@ -129,7 +129,8 @@ func (p *pythonReader) parseString(quote byte) (string, error) {
 		c, _, tail, err := strconv.UnquoteChar(rest, quote)
 		switch {
 		case err != nil && rest[0] == '\\' && len(rest) > 1: // an escaped quote of the other kind, or JSON's \/
-			c, tail = rune(rest[1]), rest[2:]
+			c = rune(rest[1])
+			tail = rest[2:]
 		case err != nil:
 			return "", fmt.Errorf("a string is invalid: %w", err)
 		}

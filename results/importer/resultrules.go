@@ -99,7 +99,8 @@ func (r exportedResult) excludeWindows(excluded []bool) {
 	for n := 1; n < len(excluded); n++ {
 		if n <= len(r.curve) {
 			v := r.curve[len(r.curve)-n].Value
-			sum, size = sum+v, max(size, math.Abs(v))
+			sum += v
+			size = max(size, math.Abs(v))
 		}
 		if math.Abs(sum/float64(min(n, len(r.curve)))-r.last) > 1e-9*size {
 			excluded[n] = true

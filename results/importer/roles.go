@@ -10,6 +10,15 @@ import (
 	"swath/sweeps/spec"
 )
 
+// This file decides what each column of an imported table contains. classifyColumns applies these rules in order:
+//
+//  1. a prefix, as in params.lr (rolePrefixes);
+//  2. the columns of a recognized tool (toolColumns), and those of many tools (commonColumns);
+//  3. the position, in a table that swath wrote;
+//  4. a column with curves is a metric;
+//  5. the flags --param and --metric, which override the rules above;
+//  6. the name and the values of a remaining column (inferRemainingRoles).
+
 // role says what a column contains.
 type role int
 
@@ -167,7 +176,7 @@ func classifyByPrefix(name string) column {
 	for _, m := range rolePrefixes {
 		rest, ok := cutColumnPrefix(name, m.prefix)
 		switch {
-		case !ok:
+		case !ok: // try the next prefix
 		case m.role != roleParam && m.role != roleMetric && m.role != roleBest, m.prefix == "values_" && strings.Trim(rest, "0123456789") == "":
 			return column{name: name, role: m.role} // values_0 is the first objective of a study without names
 		case m.prefix == "config/": // Ray Tune also separates groups by slashes
@@ -201,7 +210,7 @@ func classifyByPosition(columns []column) (objective string) {
 	}
 	for i := range to {
 		switch c := &columns[i]; {
-		case c.role != roleUnknown:
+		case c.role != roleUnknown: // already classified
 		case i < from:
 			c.role = roleParam
 		default:
@@ -296,7 +305,7 @@ func (o Options) inferRemainingRoles(t *table, columns []column) error {
 	for i := range columns {
 		c := &columns[i]
 		switch {
-		case c.role != roleUnknown:
+		case c.role != roleUnknown: // already classified
 		case t.isGroupedWithMetrics(*c, columns):
 			c.role = roleMetric
 		case !params && isRunNameColumn(t, columns, i):

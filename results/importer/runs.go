@@ -87,11 +87,13 @@ func (o Options) sweepFromTable(t *table) (*Sweep, error) {
 		if ending.unfinished {
 			open++
 		}
-		f.Trials, rows = append(f.Trials, trial), append(rows, i)
+		f.Trials = append(f.Trials, trial)
+		rows = append(rows, i)
 	}
 	if len(f.Trials) == 0 {
 		return nil, errNoRuns
 	}
+
 	positions := t.positionsByIndex(columns, rows)
 	if t.rules != nil {
 		for index, position := range positions {
@@ -101,6 +103,7 @@ func (o Options) sweepFromTable(t *table) (*Sweep, error) {
 	}
 	f.Warnings = importedWarnings(t.exportWarnings, positions)
 	f.Trials = sortTrials(f.Trials, positions)
+
 	if open > 0 {
 		f.Notes = append(f.Notes, fmt.Sprintf("%d of %d runs had not ended, and are imported as cancelled", open, len(f.Trials)))
 	}
@@ -113,6 +116,7 @@ func (o Options) sweepFromTable(t *table) (*Sweep, error) {
 	var notes []string
 	f.resultRules, notes = t.inferResultRules(columns)
 	f.Notes = append(f.Notes, notes...)
+
 	f.collectNames()
 	f.rules = t.rankingRules(columns, f)
 	o.chooseObjective(f, t, columns, objective)
@@ -157,10 +161,12 @@ func (t *table) findTextOnlyRow() int {
 
 // trialOfRow converts a row to a trial.
 func (t *table) trialOfRow(columns []column, row int) (sweeps.ImportedTrial, outcome) {
-	trial, end := sweeps.ImportedTrial{Params: sweeps.Params{}}, outcome{state: sweeps.TrialFinished}
+	trial := sweeps.ImportedTrial{Params: sweeps.Params{}}
+	end := outcome{state: sweeps.TrialFinished}
 	var duration time.Duration
 	var last []sweeps.Point // points of metrics without a curve: the last value, and the best
-	step, stopped := 0.0, false
+	step := 0.0
+	stopped := false
 	for _, c := range columns {
 		cell := t.rows[row][c.index]
 		if cell == nil {
@@ -219,7 +225,8 @@ func (t *table) trialOfRow(columns []column, row int) (sweeps.ImportedTrial, out
 	}
 	trial.State, trial.Stopped = end.state, end.stopped || stopped
 	for _, p := range last {
-		p.Time, p.Step = trial.Ended, int64(step)
+		p.Time = trial.Ended
+		p.Step = int64(step)
 		trial.Points = append(trial.Points, p)
 	}
 	return trial, end
@@ -261,7 +268,7 @@ func (t *table) inferGoal(columns []column, objective string) sweeps.Goal {
 		a, some := asNumber(row[last])
 		b, both := asNumber(row[top])
 		switch {
-		case !some || !both:
+		case !some || !both: // nothing to compare
 		case b < a:
 			return sweeps.Minimize
 		case b > a:

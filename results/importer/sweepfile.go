@@ -113,7 +113,8 @@ func paramValuesYAML(trials []sweeps.ImportedTrial, name string, grid bool) stri
 		}
 		_, integer := v.(int64)
 		_, real := v.(float64)
-		allNumbers, allIntegers = allNumbers && (integer || real), allIntegers && integer
+		allNumbers = allNumbers && (integer || real)
+		allIntegers = allIntegers && integer
 	}
 	if allNumbers {
 		slices.SortFunc(values, func(a, b any) int {
@@ -129,7 +130,8 @@ func paramValuesYAML(trials []sweeps.ImportedTrial, name string, grid bool) stri
 		return "{value: " + formatYAML(values[0]) + "}"
 	}
 	var texts []string
-	size, rest := 0, ""
+	size := 0
+	rest := ""
 	for i, v := range values {
 		text := formatYAML(v)
 		size += len(text)

@@ -104,18 +104,19 @@ func parseTime(cell any) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// pandasDuration matches a duration as pandas writes it.
+// pandasDuration matches a duration as pandas writes it: "0 days 01:02:03.5". The groups are days, hours, minutes and seconds.
 var pandasDuration = regexp.MustCompile(`^(\d+) days \+?(\d+):(\d+):([\d.]+)$`)
 
-// mlflowDuration matches a duration as MLflow's page writes it.
+// mlflowDuration matches a duration as MLflow's page writes it: "1.5min".
 var mlflowDuration = regexp.MustCompile(`^([\d.]+) ?(ms|s|min|h|d)$`)
 
 // parseDuration parses a duration, in seconds if it has no unit. It returns 0 if the value is not a duration.
 func parseDuration(cell any) time.Duration {
 	seconds, _ := asNumber(cell)
 	if m := mlflowDuration.FindStringSubmatch(textOf(cell)); m != nil {
-		n, _ := strconv.ParseFloat(m[1], 64) // or 0
-		seconds = n * map[string]float64{"ms": 0.001, "s": 1, "min": 60, "h": 3600, "d": 86400}[m[2]]
+		number, unit := m[1], m[2]
+		n, _ := strconv.ParseFloat(number, 64) // or 0
+		seconds = n * map[string]float64{"ms": 0.001, "s": 1, "min": 60, "h": 3600, "d": 86400}[unit]
 	}
 	if m := pandasDuration.FindStringSubmatch(textOf(cell)); m != nil {
 		for i, unit := range []float64{86400, 3600, 60, 1} {

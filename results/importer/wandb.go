@@ -20,7 +20,8 @@ func fromWandb(files []string) (*table, error) {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		if len(run) > 0 {
-			runs, curves = append(runs, run), append(curves, points)
+			runs = append(runs, run)
+			curves = append(curves, points)
 		}
 	}
 	return tableWithCurves(runs, curves)
@@ -38,7 +39,9 @@ func readWandbRun(file string) (run map[string]any, points map[string][]sweeps.P
 		switch r.Kind {
 		case wandbfile.Run, wandbfile.Config:
 			if r.Kind == wandbfile.Run {
-				run["name"], run["state"], run["created"] = r.Name, "crashed", r.StartTime.UTC().Format("2006-01-02T15:04:05.999Z")
+				run["name"] = r.Name
+				run["state"] = "crashed" // until an exit record follows
+				run["created"] = r.StartTime.UTC().Format("2006-01-02T15:04:05.999Z")
 			}
 			return flattenWandbItems("config", r.Items, run)
 		case wandbfile.Summary:
@@ -76,7 +79,8 @@ func flattenWandbItems(group string, items []wandbfile.Item, cells map[string]an
 		if err != nil {
 			return fmt.Errorf("%s: %w", strings.Join(it.Path, "."), err)
 		}
-		in, last := whole, len(it.Path)-1
+		in := whole
+		last := len(it.Path) - 1
 		for _, name := range it.Path[:last] {
 			inner, ok := in[name].(map[string]any)
 			if !ok {

@@ -41,7 +41,7 @@ func (b Bars) Draw(size Size) []string {
 
 func (b Bars) height(size Page) float64 { return size.Font * (1.6*float64(len(b.Names)) + 2.2) }
 
-func (b Bars) paint(p *page) bool {
+func (b Bars) paint(p *page) (drawn bool) {
 	if len(b.Names) == 0 {
 		return false
 	}
@@ -50,7 +50,8 @@ func (b Bars) paint(p *page) bool {
 		left = max(left, p.textWidth(name))
 	}
 	left = min(left, (p.Max.X-p.Min.X)/2)
-	from, to := p.Min.X+left+p.fontSize*0.6, p.Max.X-p.textWidth("0.00")-p.fontSize*0.6
+	from := p.Min.X + left + p.fontSize*0.6
+	to := p.Max.X - p.textWidth("0.00") - p.fontSize*0.6
 	each := (p.Max.Y - p.Min.Y - p.fontSize*1.8) / vg.Length(len(b.Names))
 	largest := 0.01
 	for _, s := range b.Shares {
@@ -61,7 +62,8 @@ func (b Bars) paint(p *page) bool {
 	}
 	at := func(s float64) vg.Length { return from + (to-from)*vg.Length(s/largest) }
 	for i, name := range b.Names {
-		middle, end := p.Max.Y-(vg.Length(i)+0.5)*each, at(b.Shares[i])
+		middle := p.Max.Y - (vg.Length(i)+0.5)*each
+		end := at(b.Shares[i])
 		p.drawText(p.shorten(name, left), vg.Point{X: from - p.fontSize*0.5, Y: middle}, black, -1, -0.37)
 		p.fillRect(palette[0], from, middle-each*0.33, max(end, from+0.4), middle+each*0.33)
 		if b.Intervals != nil {

@@ -10,6 +10,8 @@ import (
 	"swath/results/tabular"
 )
 
+// This file defines a figure, and draws it in a terminal with braille characters, each of which has 2 × 4 dots. chart.go draws it in files.
+
 // Figure is what to draw.
 type Figure struct {
 	X, Y   Axis
@@ -134,7 +136,8 @@ func (f Figure) Draw(size Size) []string {
 		number, edge := "", "│"
 		for _, t := range y.ticks {
 			if dotAt(1-t.at, 4*height)/4 == row {
-				number, edge = t.label, "┤"
+				number = t.label
+				edge = "┤"
 			}
 		}
 		line := tabular.Pad(number, left, true) + edge + c.renderRow(row, size.Color)
@@ -152,8 +155,9 @@ func dotAt(place float64, dots int) int {
 }
 
 // drawSeries draws the series and returns the row of its last point, -1 if it has none.
-func (f Figure) drawSeries(c *canvas, i int, s Series, x, y *scale) int {
-	last, joined := -1, false
+func (f Figure) drawSeries(c *canvas, i int, s Series, x, y *scale) (lastRow int) {
+	last := -1
+	joined := false
 	var fromX, fromY int
 	for _, p := range s.Points {
 		if !x.canPlot(p.X) || !y.canPlot(p.Y) {
@@ -184,7 +188,8 @@ func (f Figure) drawSeries(c *canvas, i int, s Series, x, y *scale) int {
 // xAxisLines returns the lines below the canvas: the axis, its numbers and its label.
 func (f Figure) xAxisLines(x *scale, left, width int) []string {
 	axis := []rune(strings.Repeat("─", width))
-	numbers, end := strings.Builder{}, 0
+	numbers := strings.Builder{}
+	end := 0
 	for _, t := range x.ticks {
 		at := dotAt(t.at, 2*width) / 2
 		w := tabular.Width(t.label)

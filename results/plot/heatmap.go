@@ -41,10 +41,11 @@ func (h HeatMap) normalizedScore(v, low, high float64) float64 {
 	if low == high {
 		return 0.5
 	}
-	if at := (v - low) / (high - low); !h.LowerIsBetter {
-		return at
+	at := (v - low) / (high - low)
+	if h.LowerIsBetter {
+		return 1 - at
 	}
-	return 1 - (v-low)/(high-low)
+	return at
 }
 
 // cellText is what a cell says: its number, "div." if all of its trials diverged, or nothing if there was none.
@@ -119,7 +120,7 @@ func (h HeatMap) Draw(size Size) []string {
 
 func (h HeatMap) height(size Page) float64 { return size.Width * 0.68 }
 
-func (h HeatMap) paint(p *page) bool {
+func (h HeatMap) paint(p *page) (drawn bool) {
 	low, high, ok := h.valueRange()
 	if !ok {
 		return false

@@ -95,7 +95,8 @@ func (f Images) paint(p *page) bool {
 		middle := p.Min.X + from + vg.Length(i)*(column+gap) + column/2
 		p.drawWrappedText(name, column, vg.Point{X: middle, Y: p.Max.Y - p.fontSize}, -0.5)
 	}
-	drawn, y := false, p.Max.Y-f.headerHeight(p, column)
+	drawn := false
+	y := p.Max.Y - f.headerHeight(p, column)
 	for i, row := range f.Cells {
 		rowHeight := f.rowHeight(p, i, left, column)
 		if i < len(f.Rows) {

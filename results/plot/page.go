@@ -30,7 +30,7 @@ import (
 // Drawing is anything that can be drawn in a file.
 type Drawing interface {
 	// paint draws on the page. A drawing with nothing to show returns false.
-	paint(p *page) bool
+	paint(p *page) (drawn bool)
 	// height returns the height that suits the width of the page.
 	height(size Page) float64
 }
@@ -122,11 +122,13 @@ func (p *page) makeSVGPortable(svg []byte) []byte {
 	svg = bytes.Replace(svg, []byte("<g "), fmt.Appendf(nil, `<g font-family="Arial,Liberation Sans,Helvetica,sans-serif" font-size="%g" `, float64(p.fontSize)), 1)
 	return svgTextElement.ReplaceAllFunc(svg, func(t []byte) []byte {
 		parts := svgTextElement.FindSubmatch(t)
-		length, content := "", html.UnescapeString(string(parts[2]))
+		attributes, escaped := parts[1], parts[2]
+		content := html.UnescapeString(string(escaped))
+		length := ""
 		if fontHasGlyphs(content) {
 			length = fmt.Sprintf(` textLength="%.2f" lengthAdjust="spacingAndGlyphs"`, float64(p.textWidth(content)))
 		}
-		return fmt.Appendf(nil, "<text %s%s%s>%s</text>", bytes.TrimSpace(parts[1]), length, fillAttribute(t), parts[2])
+		return fmt.Appendf(nil, "<text %s%s%s>%s</text>", bytes.TrimSpace(attributes), length, fillAttribute(t), escaped)
 	})
 }
 
@@ -298,7 +300,8 @@ func (p *page) wrap(s string, width vg.Length) (lines []string) {
 		begun := ""
 		for word := range strings.SplitSeq(line, " ") {
 			if begun != "" && p.textWidth(begun+" "+word) > width {
-				lines, begun = append(lines, begun), ""
+				lines = append(lines, begun)
+				begun = ""
 			}
 			begun = strings.TrimPrefix(begun+" "+word, " ")
 		}

@@ -23,7 +23,7 @@ func (p Page) MaxParallelAxes() int { return int(p.Width / (4.5 * p.Font)) }
 
 func (f Parallel) height(size Page) float64 { return size.Width * 0.68 }
 
-func (f Parallel) paint(p *page) bool {
+func (f Parallel) paint(p *page) (drawn bool) {
 	last := len(f.Axes) - 1
 	scales := make([]*scale, len(f.Axes))
 	for i, axis := range f.Axes {
@@ -124,7 +124,8 @@ func (f Parallel) drawAxisNames(p *page, across func(i int) vg.Length) {
 	}
 	for i := range f.Axes {
 		s := &spans[i]
-		x, align := (s.from+s.to)/2, -0.5
+		x := (s.from + s.to) / 2
+		align := -0.5
 		if i == 0 && last >= 2 {
 			s.to = min(s.to, spans[2].from-p.fontSize/2)
 		}
@@ -133,9 +134,11 @@ func (f Parallel) drawAxisNames(p *page, across func(i int) vg.Length) {
 		}
 		switch i {
 		case 0:
-			x, align = s.from, 0
+			x = s.from
+			align = 0
 		case last:
-			x, align = s.to, -1
+			x = s.to
+			align = -1
 		}
 		row := vg.Length(1 + 1.1*float64(i%2))
 		p.drawText(p.shorten(f.Axes[i].Label, s.to-s.from+0.1), vg.Point{X: x, Y: p.Max.Y - row*p.fontSize}, black, align, 0)

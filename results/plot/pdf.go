@@ -114,7 +114,8 @@ func (c *pdfCanvas) draw(path vg.Path, how string) {
 		case vg.LineComp:
 			c.doc.LineTo(x, y)
 		case vg.ArcComp:
-			r, from := part.Radius.Points(), part.Start*180/math.Pi
+			r := part.Radius.Points()
+			from := part.Start * 180 / math.Pi
 			c.doc.ArcTo(x, y, r, r, 0, from, from+part.Angle*180/math.Pi)
 		case vg.CurveComp:
 			x0, y0 := c.toPDFCoordinates(part.Control[0])
@@ -152,7 +153,8 @@ func (c *pdfCanvas) DrawImage(at vg.Rectangle, img image.Image) {
 		return
 	}
 	c.images++
-	name, options := fmt.Sprint(c.images), fpdf.ImageOptions{ImageType: "png"}
+	name := fmt.Sprint(c.images)
+	options := fpdf.ImageOptions{ImageType: "png"}
 	c.doc.RegisterImageOptionsReader(name, options, &b)
 	x, y := c.toPDFCoordinates(vg.Point{X: at.Min.X, Y: at.Max.Y})
 	c.doc.ImageOptions(name, x, y, at.Size().X.Points(), at.Size().Y.Points(), false, options, 0, "")

@@ -50,7 +50,8 @@ func (s *scale) position(v float64) float64 {
 // chooseTicks chooses the ticks of an axis with so many cells. labelSize returns how many cells a label needs.
 func (s *scale) chooseTicks(cells int, labelSize func(label string) int) {
 	if len(s.Names) > 0 {
-		s.low, s.high = -0.5, float64(len(s.Names))-0.5
+		s.low = -0.5
+		s.high = float64(len(s.Names)) - 0.5
 		beside := labelSize("") < labelSize("0") // else they stand above each other, and have the same room
 		for i, name := range s.Names {
 			name = tabular.Clean(name)
@@ -68,7 +69,8 @@ func (s *scale) chooseTicks(cells int, labelSize func(label string) int) {
 		}
 		s.ticks = []tick{{0.5, formatTick(roundToFourDigits(only), -1, true)}}
 		margin := max(math.Abs(s.low)/2, 0.5)
-		s.low, s.high = s.low-margin, s.high+margin
+		s.low = s.low - margin
+		s.high += margin
 		return
 	}
 	if s.tryTicksAtMarks(cells, labelSize) {
@@ -92,12 +94,14 @@ func (s *scale) tryTicksAtMarks(cells int, labelSize func(label string) int) boo
 	labels := distinctTickLabels(s.Marks, func(v float64, plain bool) string { return formatTick(roundToFourDigits(v), -1, plain) })
 	for i, v := range s.Marks {
 		label := labels[i]
-		at, half := s.position(v), float64(labelSize(label))/float64(cells)/2
+		at := s.position(v)
+		half := float64(labelSize(label)) / float64(cells) / 2
 		if at-half < end {
 			s.ticks = nil
 			return false
 		}
-		s.ticks, end = append(s.ticks, tick{at, label}), at+half
+		s.ticks = append(s.ticks, tick{at, label})
+		end = at + half
 	}
 	return len(s.Marks) > 0
 }

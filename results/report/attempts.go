@@ -26,9 +26,10 @@ func (s *Sweep) addEarlierAttempts() error {
 	place := map[int64]int{}
 	for i := range s.Rows {
 		switch r := &s.Rows[i]; {
-		case r.Attempts < 2 || r.ReusedFrom != "":
+		case r.Attempts < 2 || r.ReusedFrom != "": // no earlier attempt in this sweep
 		case len(retried) < maxRetriedTrials:
-			retried, place[r.Index] = append(retried, r.Index), i
+			retried = append(retried, r.Index)
+			place[r.Index] = i
 		default:
 			s.earlierAttempts.addUnrecorded(r.Attempts - 1)
 		}

@@ -31,7 +31,8 @@ func formatDuration(d time.Duration) string {
 // formatPeriod formats the time between two times, in UTC.
 func formatPeriod(from, to time.Time) string {
 	const day, minute = "2006-01-02", "15:04"
-	from, to = from.UTC(), to.UTC()
+	from = from.UTC()
+	to = to.UTC()
 	if from.Format(day) == to.Format(day) {
 		return from.Format(day+" "+minute) + " to " + to.Format(minute) + " UTC"
 	}

@@ -61,7 +61,7 @@ func Lines(columns []Column, limit int) (lines, dropped []string) {
 	for i := range columns {
 		columns[i].measure()
 		if columns[i].Head != "" {
-			first = -1
+			first = -1 // row -1 is the line of heads
 		}
 	}
 	columns, dropped = fitColumns(columns, limit)

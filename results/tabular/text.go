@@ -107,7 +107,8 @@ func collidingTexts(texts, short []string) (groups [][]string) {
 		}
 		seen[s] = true
 		if _, known := place[short[i]]; !known {
-			place[short[i]], groups = len(groups), append(groups, nil)
+			place[short[i]] = len(groups)
+			groups = append(groups, nil)
 		}
 		groups[place[short[i]]] = append(groups[place[short[i]]], s)
 	}

@@ -12,7 +12,8 @@ var verbatim = lazyregexp.New(`^ +(swath|ssh|command:|@reboot) ` + // an indente
 	`|^printed: ` + // a line of a script's output
 	`|^ *\d* \| `) // the gutter of a source line
 
-// fileEntry matches an entry for the sweep file, after its introduction.
+// fileEntry matches an entry for the sweep file, after its introduction, as in "add to the sweep file: repeat: 3" or
+// "hint: lr: [0.1, 1]". One of the groups is the entry, up to the end of the line.
 var fileEntry = lazyregexp.New(`.file: ([\w.-]+: .*)|: ([a-z\d_.-]+: [\[{].*)`)
 
 // margin is the width of the labels of a summary.
@@ -39,7 +40,9 @@ func Wrap(line string, width int) []string {
 	current := line[:len(line)-len(rest)]
 	indent := current + "  "
 	if label := labelPrefix().FindString(line); len(label) == margin {
-		current, rest, indent = label, line[margin:], LabeledLine("", "")
+		current = label
+		rest = line[margin:]
+		indent = LabeledLine("", "")
 	}
 	entry := fileEntry().FindStringSubmatch(line)
 	var lines []string
