@@ -76,9 +76,9 @@ func intervalHalfWidth(sd float64, count int) float64 {
 
 // Quantile returns the number below which a part of the numbers lies: 0.5 is the median, 0.25 the first quartile. Between two numbers it
 // interpolates, as NumPy and R do. There must be at least one number.
-func Quantile(numbers []float64, part float64) float64 {
+func Quantile(numbers []float64, fraction float64) float64 {
 	sorted := slices.Sorted(slices.Values(numbers))
-	at := part * float64(len(sorted)-1)
+	at := fraction * float64(len(sorted)-1)
 	low := int(at)
 	if beyond := at - float64(low); beyond > 0 { // an infinite number must not be multiplied by 0
 		return sorted[low]*(1-beyond) + sorted[low+1]*beyond

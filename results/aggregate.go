@@ -78,7 +78,7 @@ func (g *grouping) scanGroups(q query, s *Selection, includeStopped bool) (hasRe
 		if group, err = agg.groupOf(c); err != nil {
 			return false
 		}
-		if copies.checkDuplicate(c, group) {
+		if copies.recordAndCheckDuplicate(c, group) {
 			return true
 		}
 		trials++
@@ -166,21 +166,21 @@ func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggreg
 	}
 
 	// Scan again, with a group for each configuration.
-	parts := aggregator{grouping: configurations, byKey: map[string]*groupState{}, state: agg.state, class: agg.class, includeStopped: agg.includeStopped}
+	byConfiguration := aggregator{grouping: configurations, byKey: map[string]*groupState{}, state: agg.state, class: agg.class, includeStopped: agg.includeStopped}
 	var err error
 	readErr := s.scan(q.where, nil, func(c Cursor, _ columns.Place) bool {
-		if c.batchNumber != parts.batch.batchNumber {
-			parts.prepareBatch(c.batchReader)
+		if c.batchNumber != byConfiguration.batch.batchNumber {
+			byConfiguration.prepareBatch(c.batchReader)
 		}
-		var part *groupState
-		if part, err = parts.groupOf(c); err != nil {
+		var configuration *groupState
+		if configuration, err = byConfiguration.groupOf(c); err != nil {
 			return false
 		}
-		if parts.batch.finishedCode != 0 && parts.batch.states[c.row] == parts.batch.finishedCode {
-			early := parts.isExcludedAsStopped(c)
+		if byConfiguration.batch.finishedCode != 0 && byConfiguration.batch.states[c.row] == byConfiguration.batch.finishedCode {
+			isStopped := byConfiguration.isExcludedAsStopped(c)
 			for i := range g.inputs {
-				if v := parts.inputValue(i, c); isFinite(v) && !(early && g.inputs[i].dependsOnTrainingLength()) {
-					part.numbers[i].add(v, false)
+				if v := byConfiguration.inputValue(i, c); isFinite(v) && !(isStopped && g.inputs[i].dependsOnTrainingLength()) {
+					configuration.numbers[i].add(v, false)
 				}
 			}
 		}
@@ -189,7 +189,7 @@ func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggreg
 	if readErr != nil || err != nil {
 		return cmp.Or(readErr, err)
 	}
-	if agg.useConfigurationMeans(parts.groups) {
+	if agg.useConfigurationMeans(byConfiguration.groups) {
 		s.Hints = append(s.Hints, "some configurations have more seeds than others, so each counts once, with the mean of its seeds")
 	}
 	return nil
@@ -199,22 +199,22 @@ func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggreg
 // reports whether it changed any group.
 func (a *aggregator) useConfigurationMeans(configurations []*groupState) (uneven bool) {
 	byGroup := map[*groupState][]*groupState{}
-	for _, part := range configurations {
+	for _, configuration := range configurations {
 		var key []byte
-		for _, v := range part.keyValues[:len(a.keyFields)] {
+		for _, v := range configuration.keyValues[:len(a.keyFields)] {
 			key = append(sweeps.AppendNormalizedJSON(key, toParamValue(v)), ',')
 		}
 		group := a.byKey[string(key)]
-		byGroup[group] = append(byGroup[group], part)
+		byGroup[group] = append(byGroup[group], configuration)
 	}
 	for group, members := range byGroup {
 		for i := range a.inputs {
 			var means accumulator
 			minSeeds, maxSeeds := math.MaxInt, 0
-			for _, part := range members {
-				if n := part.numbers[i].count; n > 0 {
+			for _, configuration := range members {
+				if n := configuration.numbers[i].count; n > 0 {
 					minSeeds, maxSeeds = min(minSeeds, n), max(maxSeeds, n)
-					means.add(part.numbers[i].mean(), a.needsQuantiles[i])
+					means.add(configuration.numbers[i].mean(), a.needsQuantiles[i])
 					means.trials += n
 				}
 			}

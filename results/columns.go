@@ -116,7 +116,7 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 			add(rankMetric, fields.metricColumn(name))
 		}
 	}
-	if f, is := fields.builtinField(breaksColumn); is {
+	if f, is := fields.visibleBuiltinField(breaksColumn); is {
 		add(rankState, Column{field: f})
 	}
 	add(rankMetric, builtinColumns("duration")...)
@@ -130,7 +130,7 @@ func DefaultColumns(fields Fields, objective sweeps.Objective) []Column {
 		}
 		add(rank, builtinColumns("code")...)
 	}
-	if version, is := fields.builtinField(fileVersion); is {
+	if version, is := fields.visibleBuiltinField(fileVersion); is {
 		add(rankState, Column{field: version})
 	}
 	return append(columns, fields.annotationColumns()...)
@@ -241,7 +241,7 @@ func AllColumns(fields Fields) []Column {
 	for _, name := range fields.best.list {
 		columns = append(columns, Column{field: bestField(name)})
 	}
-	if f, is := fields.builtinField(breaksColumn); is {
+	if f, is := fields.visibleBuiltinField(breaksColumn); is {
 		columns = append(columns, Column{field: f})
 	}
 	columns = append(columns, builtinColumns("attempts", "worker", "duration_s", "class", "error")...)
@@ -251,7 +251,7 @@ func AllColumns(fields Fields) []Column {
 	if fields.hasMixedCode {
 		columns = append(columns, builtinColumns("code")...)
 	}
-	if version, is := fields.builtinField(fileVersion); is {
+	if version, is := fields.visibleBuiltinField(fileVersion); is {
 		columns = append(columns, Column{field: version})
 	}
 	return append(columns, fields.annotationColumns()...)
@@ -275,7 +275,7 @@ func ColumnsFor(format Format, spec string, fields Fields, objective sweeps.Obje
 // annotationColumns returns the columns of tags and notes, if some trial has any.
 func (f *Fields) annotationColumns() (columns []Column) {
 	for _, mark := range []field{tagsField, noteField} {
-		if _, is := f.builtinField(mark.name); is && f.hasAnnotations {
+		if _, is := f.visibleBuiltinField(mark.name); is && f.hasAnnotations {
 			columns = append(columns, Column{field: mark, rank: rankMetric})
 		}
 	}
@@ -295,7 +295,7 @@ func builtinColumns(names ...string) []Column {
 // paramColumn names the column as a user has to name it: by the bare name, unless that means another column.
 func (f *Fields) paramColumn(name string) Column {
 	resolved := f.paramField(name)
-	if _, hidden := f.builtinField(name); hidden {
+	if _, hidden := f.visibleBuiltinField(name); hidden {
 		resolved.name = qualifiedName(nsParams, name)
 	}
 	return Column{field: resolved}
@@ -303,7 +303,7 @@ func (f *Fields) paramColumn(name string) Column {
 
 func (f *Fields) metricColumn(name string) Column {
 	resolved := metricField(name)
-	if _, hidden := f.builtinField(name); hidden || f.params.has[name] {
+	if _, hidden := f.visibleBuiltinField(name); hidden || f.params.has[name] {
 		resolved.name = qualifiedName(nsMetrics, name)
 	}
 	return Column{field: resolved}

@@ -312,14 +312,14 @@ func literalValue(n ast.Node) (any, bool) {
 
 // faultOrMissing returns the first fault among the values, or else missing if one is missing. It reports whether there was either.
 func faultOrMissing(vs ...value) (value, bool) {
-	gone := false
+	anyMissing := false
 	for _, v := range vs {
 		switch v.kind {
 		case fault:
 			return v, true
 		case missing:
-			gone = true
+			anyMissing = true
 		}
 	}
-	return value{}, gone
+	return value{}, anyMissing
 }

@@ -139,14 +139,14 @@ func (c *batchReader) loadColumn(o *openColumn) {
 // storedKey returns the key under which the batch has the column.
 func (c *batchReader) storedKey(k columns.Key) columns.Key {
 	if k.Space >= bestSpace {
-		k.Space = c.bestValueSpace(k.Name, k.Space == bestStepSpace)
+		k.Space = c.spaceOfBestValues(k.Name, k.Space == bestStepSpace)
 	}
 	return k
 }
 
-// bestValueSpace returns the space of a metric's best values, or of their steps. Without a goal for the metric, it is
+// spaceOfBestValues returns the space of a metric's best values, or of their steps. Without a goal for the metric, it is
 // a space without columns.
-func (c *batchReader) bestValueSpace(metric string, step bool) columns.Space {
+func (c *batchReader) spaceOfBestValues(metric string, step bool) columns.Space {
 	goal, ok := c.objectives.Goals[metric]
 	space := columns.Min
 	switch {

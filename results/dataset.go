@@ -106,7 +106,7 @@ func (d *Dataset) Data() ([]Data, error) {
 		add(OfLastStep, d.Objective.Name, Column{field: f})
 	}
 	add(OfStart, columns.Started, Column{field: storedField(columns.Started, integer, styleParam, columns.Key{Name: columns.Started})})
-	if f, is := d.Fields.builtinField(breaksColumn); is {
+	if f, is := d.Fields.visibleBuiltinField(breaksColumn); is {
 		add(OfTrial, f.name, Column{field: f})
 	}
 	for _, c := range d.Fields.annotationColumns() {
@@ -172,52 +172,52 @@ func (d *Dataset) readNumbers(to *Data, key columns.Key) (allNumeric bool, err e
 // readTexts sets to.Texts to the sorted distinct values of a field, and to.Values to the index of each trial's value among them.
 func (d *Dataset) readTexts(to *Data, f field) error {
 	to.Values = to.Values[:0]
-	places := map[string]int{}
+	indexOfText := map[string]int{}
 	var distinct []value
-	null := func(c Cursor) bool {
+	isNullParam := func(c Cursor) bool {
 		o := c.column(f.key)
 		return f.key.Space == columns.Param && o.column != nil && o.column.Has(c.row)
 	}
-	place := func(c Cursor) float64 {
+	textIndexAt := func(c Cursor) float64 {
 		v := f.get(c)
 		text := v.plainText()
 		switch {
-		case v.kind == missing && !null(c):
+		case v.kind == missing && !isNullParam(c):
 			return math.NaN()
 		case v.kind == missing:
 			text = "null"
 		}
-		at, known := places[text]
+		at, known := indexOfText[text]
 		if !known {
 			at = len(distinct)
-			places[text] = at
+			indexOfText[text] = at
 			distinct = append(distinct, v)
 		}
 		return float64(at)
 	}
-	ofCode := map[int]float64{} // trials of a batch with the same code have the same value, so it is read once
+	indexOfCode := map[int]float64{} // trials of a batch with the same code have the same value, so it is read once
 	var batch uint32
 	err := d.scan(nil, nil, func(c Cursor, p columns.Place) bool {
 		code, coded := c.dictionaryCode(f.key)
 		if !coded {
-			to.Values = append(to.Values, place(c))
+			to.Values = append(to.Values, textIndexAt(c))
 			return true
 		}
 		if p.Batch != batch {
-			clear(ofCode)
+			clear(indexOfCode)
 			batch = p.Batch
 		}
-		at, known := ofCode[code]
+		at, known := indexOfCode[code]
 		if !known {
-			at = place(c)
-			ofCode[code] = at
+			at = textIndexAt(c)
+			indexOfCode[code] = at
 		}
 		to.Values = append(to.Values, at)
 		return true
 	})
 
 	// The texts are numbered in order of appearance so far. Renumber them in sorted order.
-	slices.SortStableFunc(distinct, func(a, b value) int { return compareKeys(a, b, false) })
+	slices.SortStableFunc(distinct, func(a, b value) int { return compareSortValues(a, b, false) })
 	sorted := make([]float64, len(distinct))
 	for i, v := range distinct {
 		text := v.plainText()
@@ -225,7 +225,7 @@ func (d *Dataset) readTexts(to *Data, f field) error {
 			text = "null"
 		}
 		to.Texts = append(to.Texts, text)
-		sorted[places[text]] = float64(i)
+		sorted[indexOfText[text]] = float64(i)
 	}
 	for i, v := range to.Values {
 		if !math.IsNaN(v) {
@@ -250,7 +250,7 @@ func (d *Dataset) Where(where string) (*Selection, error) {
 		return nil, err
 	}
 	query.order = Order{}
-	return &s, s.run(query)
+	return &s, s.findTrials(query)
 }
 
 // Select answers a question about trials.
@@ -311,8 +311,8 @@ func (d *Dataset) Sample(where string, limit int) (rows []Row, total int, err er
 	return rows, total, err
 }
 
-// fieldsOfFile returns the fields of the trials, with all parameters in the order of the sweep's file.
-func (d *Dataset) fieldsOfFile() Fields {
+// fieldsInFileOrder returns the fields of the trials, with all parameters in the order of the sweep's file.
+func (d *Dataset) fieldsInFileOrder() Fields {
 	var params []string
 	for _, p := range d.sweep.File.Space.Parameters() {
 		params = append(params, p.Name)

@@ -45,8 +45,8 @@ func isName(n ast.Node) bool {
 	return nameSegments(n) != nil
 }
 
-// isSum reports whether a minus in front of an expression would apply only to its first term.
-func isSum(text string) bool {
+// isTopLevelSumOrDifference reports whether a minus in front of an expression would apply only to its first term.
+func isTopLevelSumOrDifference(text string) bool {
 	tree, err := parseExpression("-" + text)
 	if err != nil {
 		return false
@@ -55,8 +55,8 @@ func isSum(text string) bool {
 	return is && (sum.Operator == "+" || sum.Operator == "-")
 }
 
-// withOperands replaces each expression among some columns with the fields that it reads.
-func withOperands(list []Column) (names []Column) {
+// expandExpressions replaces each expression among some columns with the fields that it reads.
+func expandExpressions(list []Column) (names []Column) {
 	for _, c := range list {
 		fields := c.field.operands
 		if fields == nil {

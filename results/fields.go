@@ -87,8 +87,8 @@ func (f *Fields) AddParam(names ...string) {
 	}
 }
 
-// observeCode notes whether the trials ran different versions of the program.
-func (f *Fields) observeCode(b *columns.Batch, h columns.Head) {
+// observeCodeVersions notes whether the trials ran different versions of the program.
+func (f *Fields) observeCodeVersions(b *columns.Batch, h columns.Head) {
 	versions := []any{h.First}
 	if h.Distinct > 1 {
 		c, err := b.Column(h.Key, nil)
@@ -134,7 +134,7 @@ func (f *Fields) Observe(b *columns.Batch, objectives Objectives) {
 		case h.Key == columns.Key{Name: columns.ReusedFrom}:
 			f.hasReusedTrials = true
 		case h.Key == columns.Key{Name: columns.Code}:
-			f.observeCode(b, h)
+			f.observeCodeVersions(b, h)
 		case h.Space == columns.Param:
 			f.observeParam(h)
 		case h.Space == columns.Last:

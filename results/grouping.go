@@ -77,8 +77,8 @@ func exampleMetric(fields Fields) string {
 	return qualifiedName(nsMetrics, name)
 }
 
-// notAnAggregate returns the error for text that is not FUNCTION(COLUMN), with a hint that is valid for these fields.
-func notAnAggregate(text string, fields Fields) error {
+// invalidAggregateError returns the error for text that is not FUNCTION(COLUMN), with a hint that is valid for these fields.
+func invalidAggregateError(text string, fields Fields) error {
 	valid := func(candidate string) bool {
 		function, rest, _ := strings.Cut(candidate, "(")
 		f, err := fields.lookup(strings.TrimSuffix(rest, ")"))
@@ -107,30 +107,30 @@ func notAnAggregate(text string, fields Fields) error {
 
 // parseAggregate parses a column as --agg names it.
 func (g *grouping) parseAggregate(text string, fields Fields) (aggregate, error) {
-	function, rest, call := strings.Cut(text, "(")
-	of, closed := strings.CutSuffix(strings.TrimSpace(rest), ")")
-	function, of = strings.TrimSpace(function), strings.TrimSpace(of)
+	function, rest, isCall := strings.Cut(text, "(")
+	argument, closed := strings.CutSuffix(strings.TrimSpace(rest), ")")
+	function, argument = strings.TrimSpace(function), strings.TrimSpace(argument)
 	// As in mean(a) - mean(b), where the last parenthesis does not close the first.
-	closesEarly := strings.Count(of, ")") > 0 && strings.Index(of, ")") < strings.Index(of+"(", "(") && !strings.Contains(of, `"`)
-	if !call || !closed || closesEarly {
-		return aggregate{}, notAnAggregate(text, fields)
+	closesEarly := strings.Count(argument, ")") > 0 && strings.Index(argument, ")") < strings.Index(argument+"(", "(") && !strings.Contains(argument, `"`)
+	if !isCall || !closed || closesEarly {
+		return aggregate{}, invalidAggregateError(text, fields)
 	}
 	if aggregates[function] == nil {
 		hint := didYouMean(function, Aggregates())
 		return aggregate{}, invalidf("there is no function %s() for groups%s (known: %s)", function, hint, strings.Join(Aggregates(), ", "))
 	}
-	if of == "" && function == "count" {
+	if argument == "" && function == "count" {
 		return aggregate{name: "count()", function: function, input: -1}, nil
 	}
-	if of == "" {
+	if argument == "" {
 		return aggregate{}, invalidf("%s() needs a column\nhint: write %s(%s)", function, function, exampleMetric(fields))
 	}
-	f, err := fields.lookup(of)
+	f, err := fields.lookup(argument)
 	if err != nil {
 		return aggregate{}, err
 	}
 	if !f.kind.isComparableTo(float) {
-		return aggregate{}, invalidf("%s(%s): %s is %s, not a number%s", function, of, of, f.kind, f.typeErrorNote)
+		return aggregate{}, invalidf("%s(%s): %s is %s, not a number%s", function, argument, argument, f.kind, f.typeErrorNote)
 	}
 	if f.key.Space == bestSpace { // a mean over seeds would hide that some of them diverged
 		name := f.name
@@ -181,9 +181,9 @@ func (g *grouping) parseSortKeys(keys string, a *Answer) error {
 		g.order = append(g.order, groupKey{column: at, descending: descending})
 	}
 	if len(g.order) == 0 && a.Objective.Name != "" {
-		good := []string{a.Fields.metricColumn(a.Objective.Name).Name(), qualifiedName(nsMetrics, a.Objective.Name), qualifiedName(nsBest, a.Objective.Name)}
+		objectiveNames := []string{a.Fields.metricColumn(a.Objective.Name).Name(), qualifiedName(nsMetrics, a.Objective.Name), qualifiedName(nsBest, a.Objective.Name)}
 		at := slices.IndexFunc(g.columns, func(c aggregate) bool {
-			return c.input >= 0 && slices.Contains(good, g.inputs[c.input].name) && slices.Contains([]string{"mean", "median", "min", "max"}, c.function)
+			return c.input >= 0 && slices.Contains(objectiveNames, g.inputs[c.input].name) && slices.Contains([]string{"mean", "median", "min", "max"}, c.function)
 		})
 		if at >= 0 {
 			g.order = append(g.order, groupKey{column: len(g.keyFields) + at, descending: a.Objective.Goal == sweeps.Maximize})
@@ -229,7 +229,7 @@ func (g *grouping) buildTable(all []*groupState, limit int) sweeps.TrialGroups {
 	}
 	slices.SortStableFunc(all, func(a, b *groupState) int {
 		for _, k := range g.order {
-			if c := compareKeys(a.cells[k.column], b.cells[k.column], k.descending); c != 0 {
+			if c := compareSortValues(a.cells[k.column], b.cells[k.column], k.descending); c != 0 {
 				return c
 			}
 		}

@@ -152,7 +152,7 @@ func FieldsOf(rows []Row) Fields { return datasetOf(rows).observedFields() }
 // find returns the rows that a query selects.
 func find(rows []Row, q query) ([]Row, error) {
 	d := datasetOf(rows)
-	if err := d.run(q); err != nil {
+	if err := d.findTrials(q); err != nil {
 		return nil, err
 	}
 	return d.Read()
@@ -170,7 +170,7 @@ func (f *Filter) Match(r Row) (bool, error) {
 // WriteRows prints the rows.
 func WriteRows(w io.Writer, format Format, rows []Row, layout Layout) error {
 	d := datasetOf(rows)
-	if err := d.run(query{}); err != nil {
+	if err := d.findTrials(query{}); err != nil {
 		return err
 	}
 	return d.Write(w, format, layout)

@@ -14,9 +14,9 @@ import (
 // For a multi-objective sweep, it prints only those in ranked. limit bounds the rows and maxWidth the
 // width; 0 means no limit. The limit keeps both ends of a Pareto front. If the width is limited, arrange puts the parameters first that must not be dropped.
 func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth int, catalog sweeps.MetricCatalog, arrange func([]Column)) error {
-	fields := d.fieldsOfFile()
+	fields := d.fieldsInFileOrder()
 	s := d.Selection
-	if err := s.run(query{order: d.bestFirstOrder()}); err != nil {
+	if err := s.findTrials(query{order: d.bestFirstOrder()}); err != nil {
 		return err
 	}
 	indices, err := s.Indices()
@@ -133,7 +133,7 @@ func InlineParams(params sweeps.Params, names []string) string {
 
 // VaryingParams returns the parameters that differ between the trials, or all parameters if none does.
 func (d *Dataset) VaryingParams() []string {
-	fields := d.fieldsOfFile()
+	fields := d.fieldsInFileOrder()
 	if names := fields.VaryingParams(); len(names) > 0 {
 		return names
 	}

@@ -33,7 +33,7 @@ const viewNames = "last, best, min, max, mean, curve, points, last_step, best_st
 // resolveMetricView resolves a name such as loss.min. isView says that the name begins with the name of a metric, so it cannot
 // mean anything else.
 func (f *Fields) resolveMetricView(name string) (resolved field, isView bool, err error) {
-	metric, word := cutView(name)
+	metric, word := splitMetricAndView(name)
 	if word == "" || !f.metrics.has[metric] {
 		return f.resolveUsageMetric(name)
 	}
@@ -58,7 +58,7 @@ func (f *Fields) resolveMetricView(name string) (resolved field, isView bool, er
 	}
 	for _, v := range summaryViews {
 		if v.name == word {
-			return summaryField(columns.Key{Space: v.space, Name: metric}, full+"."+word), true, nil
+			return metricSummaryField(columns.Key{Space: v.space, Name: metric}, full+"."+word), true, nil
 		}
 	}
 	return field{}, true, invalidf("the metric %s has no %s: it has %s", metric, word, viewNames)
@@ -70,7 +70,7 @@ func (f *Fields) resolveUsageMetric(name string) (resolved field, isUsage bool, 
 	metric := name
 	word := "mean"
 	if !sweeps.IsUsage(name) {
-		metric, word = cutView(name)
+		metric, word = splitMetricAndView(name)
 	}
 	if metric == sweeps.UsagePrefix || !sweeps.IsUsage(metric) {
 		if beginning, _, _ := strings.Cut(name, "."); beginning != sweeps.UsagePrefix || len(f.paramsInGroup(beginning)) > 0 {
@@ -108,7 +108,7 @@ func CurveName(metric string) string { return qualifiedName(nsMetrics, metric) +
 
 // IsView reports whether a name is not that of a metric, but of a value of one, such as loss.mean or loss.at(best).
 func IsView(name string) bool {
-	metric, word := cutView(name)
+	metric, word := splitMetricAndView(name)
 	if metric == "" || word == "" || sweeps.IsUsage(name) {
 		return false
 	}
@@ -122,8 +122,8 @@ func ViewName(name string) string { return nsMetrics + "[" + strconv.Quote(name)
 // BestName is the name of the best value of a metric.
 func BestName(metric string) string { return qualifiedName(nsBest, metric) }
 
-// cutView splits a name at its last dot, or at the dot of a call.
-func cutView(name string) (metric, word string) {
+// splitMetricAndView splits a name at its last dot, or at the dot of a call.
+func splitMetricAndView(name string) (metric, word string) {
 	at := strings.LastIndexByte(name, '.')
 	if strings.HasSuffix(name, ")") {
 		at = strings.LastIndex(name, ".at(")
@@ -136,10 +136,10 @@ func cutView(name string) (metric, word string) {
 
 // parseAtView parses the arguments of loss.at(5) or loss.at(5, epoch).
 func (f *Fields) parseAtView(metric, args string) (v pointsView, err error) {
-	where, by, counted := strings.Cut(args, ",")
+	stepText, stepMetric, hasStepMetric := strings.Cut(args, ",")
 	v.metric = metric
-	v.stepMetric = strings.TrimSpace(by)
-	if of, best := strings.CutPrefix(strings.TrimSpace(where), nsBest); best && !counted && (of == "" || of[0] == '.') {
+	v.stepMetric = strings.TrimSpace(stepMetric)
+	if of, best := strings.CutPrefix(strings.TrimSpace(stepText), nsBest); best && !hasStepMetric && (of == "" || of[0] == '.') {
 		v.bestOfMetric = strings.TrimPrefix(of, ".")
 		switch {
 		case v.bestOfMetric == "" && len(f.best.list) == 0:
@@ -152,18 +152,18 @@ func (f *Fields) parseAtView(metric, args string) (v pointsView, err error) {
 		v.bestOfObjective = v.bestOfMetric == f.best.list[0]
 		return v, nil
 	}
-	v.step, err = strconv.ParseFloat(strings.TrimSpace(where), 64)
+	v.step, err = strconv.ParseFloat(strings.TrimSpace(stepText), 64)
 	switch {
 	case err != nil || math.IsNaN(v.step):
 		return v, invalidf("%s.at(%s) needs a step, as in %s.at(5), or the value of another metric, as in %s.at(5, epoch)", metric, args, metric, metric)
-	case counted && !f.metrics.has[v.stepMetric]:
+	case hasStepMetric && !f.metrics.has[v.stepMetric]:
 		return v, invalidf("%s.at(%s): unknown metric %q%s", metric, args, v.stepMetric, knownNamesHint(v.stepMetric, nsMetrics, f.metrics.list))
 	}
 	return v, nil
 }
 
-// summaryField returns the field of a number in a metric's summary.
-func summaryField(key columns.Key, name string) field {
+// metricSummaryField returns the field of a number in a metric's summary.
+func metricSummaryField(key columns.Key, name string) field {
 	switch key.Space {
 	case columns.LastStep, columns.MinStep, columns.MaxStep, columns.Count:
 		return storedField(name, integer, styleParam, key)

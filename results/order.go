@@ -24,7 +24,7 @@ func ParseOrder(s string, fields Fields) (Order, error) {
 	for _, key := range splitNames(s) {
 		name, descending := strings.CutPrefix(key, "-")
 		f, err := fields.resolveExpression(strings.TrimSpace(name))
-		if descending && f.operands != nil && isSum(name) {
+		if descending && f.operands != nil && isTopLevelSumOrDifference(name) {
 			return Order{}, invalidf("sort key %q is ambiguous\nhint: write -(%s) for descending order, or (%s) for ascending order", key, name, key)
 		}
 		if word, is := cutSortDirection(name); err != nil && is {
@@ -66,9 +66,9 @@ func ObjectiveOrder(o sweeps.Objective) Order {
 		return Order{}
 	}
 	f := bestUnlessDivergedField(o.Name)
-	steady := f.get
+	bestUnlessDiverged := f.get
 	f.get = func(c Cursor) value {
-		if v := steady(c); v.kind == missing || !c.isFailedOrCancelled() {
+		if v := bestUnlessDiverged(c); v.kind == missing || !c.isFailedOrCancelled() {
 			return v
 		}
 		return floatValue(math.NaN())
@@ -133,7 +133,7 @@ func (o Order) entryOf(c Cursor, p columns.Place, keys []value) sortEntry {
 // and trials with NaN come after the numbers.
 func (o Order) compare(a, b sortEntry) int {
 	for i, k := range o.keys {
-		if c := compareKeys(a.keys[i], b.keys[i], k.descending); c != 0 {
+		if c := compareSortValues(a.keys[i], b.keys[i], k.descending); c != 0 {
 			return c
 		}
 	}
@@ -180,10 +180,10 @@ func CompareValues(a, b any) int {
 			return cmp.Compare(x, y)
 		}
 	}
-	return compareKeys(valueOf(a), valueOf(b), false)
+	return compareSortValues(valueOf(a), valueOf(b), false)
 }
 
-func compareKeys(a, b value, descending bool) int {
+func compareSortValues(a, b value, descending bool) int {
 	class, other := sortClass(a), sortClass(b)
 	if class != other {
 		return cmp.Compare(class, other)

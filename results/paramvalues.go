@@ -61,7 +61,7 @@ func (s *ParamValues) add(v value) {
 	if s.isTruncated {
 		return
 	}
-	at, known := slices.BinarySearchFunc(s.distinct, v, func(a, b value) int { return compareKeys(a, b, false) })
+	at, known := slices.BinarySearchFunc(s.distinct, v, func(a, b value) int { return compareSortValues(a, b, false) })
 	if known {
 		return
 	}

@@ -74,8 +74,8 @@ func newParetoFront(goals []sweeps.Objective) *paretoFront {
 	return f
 }
 
-// add adds a trial that has all numbers and satisfies the constraints. Other trials cannot be on the front, and add reports false.
-func (f *paretoFront) add(c Cursor) bool {
+// addIfEligible adds a trial that has all numbers and satisfies the constraints. Other trials cannot be on the front, and add reports false.
+func (f *paretoFront) addIfEligible(c Cursor) bool {
 	if c.objectives.MetricConstraints.Violation(c.lastValue) > 0 {
 		if len(c.violatedConstraints()) > 0 {
 			f.infeasibleCount++

@@ -34,7 +34,7 @@ func Pivot(t sweeps.TrialGroups, pivot string, format Format) (sweeps.TrialGroup
 	if len(values) > maxPivotColumns {
 		return sweeps.TrialGroups{}, invalidf("--pivot %s makes %d columns\nhint: choose a parameter with fewer values", pivot, len(values))
 	}
-	slices.SortStableFunc(values, func(a, b value) int { return compareKeys(a, b, false) })
+	slices.SortStableFunc(values, func(a, b value) int { return compareSortValues(a, b, false) })
 	plain := make([]any, len(values))
 	for i, v := range values {
 		plain[i] = toParamValue(v)

@@ -97,8 +97,8 @@ func (q Question) compile(a *Answer) (found query, groups *grouping, err error) 
 	return found, nil, err
 }
 
-// fieldsOf returns the names in the files of sweeps.
-func fieldsOf(files ...*spec.Spec) Fields {
+// declaredFields returns the names in the files of sweeps.
+func declaredFields(files ...*spec.Spec) Fields {
 	objectives := ObjectivesOf(files...)
 	f := Fields{isMultiSweep: len(files) > 1, constraints: objectives.MetricConstraints}
 	for _, file := range files {

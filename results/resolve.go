@@ -146,8 +146,8 @@ func builtinField(name string) (field, bool) {
 	return field{}, false
 }
 
-// builtinField returns a built-in column, if these sweeps have it and no parameter or metric shadows it.
-func (f *Fields) builtinField(name string) (field, bool) {
+// visibleBuiltinField returns a built-in column, if these sweeps have it and no parameter or metric shadows it.
+func (f *Fields) visibleBuiltinField(name string) (field, bool) {
 	var resolved field
 	var ok bool
 	switch {
@@ -218,7 +218,7 @@ func unquote(s string) (string, bool) {
 
 // resolveBareName resolves a name without a namespace.
 func (f *Fields) resolveBareName(name string) (field, error) {
-	if resolved, ok := f.builtinField(name); ok {
+	if resolved, ok := f.visibleBuiltinField(name); ok {
 		switch {
 		case f.params.has[name]:
 			resolved.typeErrorNote = "; the parameter of that name is " + nsParams + "." + name
@@ -242,7 +242,7 @@ func (f *Fields) resolveBareName(name string) (field, error) {
 	if f.metrics.has[name] {
 		return metricField(name), nil
 	}
-	if resolved, is, err := f.resolveMetricView(name); is {
+	if resolved, isView, err := f.resolveMetricView(name); isView {
 		return resolved, err
 	}
 	if slices.Contains(namespaces, name) {
@@ -277,7 +277,7 @@ func (f *Fields) resolveQualifiedName(ns, name string) (field, error) {
 	}
 
 	// The other namespaces have metrics.
-	if resolved, is, err := f.resolveMetricView(name); is && ns == nsMetrics && !f.metrics.has[name] {
+	if resolved, isView, err := f.resolveMetricView(name); isView && ns == nsMetrics && !f.metrics.has[name] {
 		return resolved, err
 	}
 	// Before the first report of a sweep, a metric cannot be distinguished from a typing mistake. So a
@@ -300,11 +300,11 @@ func (f *Fields) resolveQualifiedName(ns, name string) (field, error) {
 }
 
 func (f *Fields) paramField(name string) field {
-	of := unknown
+	valueKind := unknown
 	if s := f.stats[name]; s != nil && s.kind != missing {
-		of = s.kind
+		valueKind = s.kind
 	}
-	return storedField(name, of, styleParam, columns.Key{Space: columns.Param, Name: name})
+	return storedField(name, valueKind, styleParam, columns.Key{Space: columns.Param, Name: name})
 }
 
 func metricField(name string) field {

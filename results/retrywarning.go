@@ -7,9 +7,9 @@ import (
 	"swath/sweeps/columns"
 )
 
-// warnAboutRetries adds a hint if the question compares durations, and some trials had several attempts. A trial that resumed from a
+// hintIfRetriesSkewDurations adds a hint if the question compares durations, and some trials had several attempts. A trial that resumed from a
 // checkpoint shortly before its end would otherwise look like the fastest.
-func (s *Selection) warnAboutRetries(q query, groups *grouping) error {
+func (s *Selection) hintIfRetriesSkewDurations(q query, groups *grouping) error {
 	read := q.fields(groups)
 	isDuration := func(f field) bool { return f.isDuration }
 	at := slices.IndexFunc(read, isDuration)

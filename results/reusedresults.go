@@ -43,8 +43,8 @@ func (s *Selection) findReusedResults() (*reusedResults, error) {
 	})
 }
 
-// checkDuplicate records that a group has the trial's result, and reports whether it already had it.
-func (k *reusedResults) checkDuplicate(c Cursor, group *groupState) (isDuplicate bool) {
+// recordAndCheckDuplicate records that a group has the trial's result, and reports whether it already had it.
+func (k *reusedResults) recordAndCheckDuplicate(c Cursor, group *groupState) (isDuplicate bool) {
 	if len(k.groupsByRun) == 0 {
 		return false
 	}

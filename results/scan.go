@@ -56,10 +56,10 @@ type columnCondition struct {
 
 // splitColumnConditions splits a filter at "and", and returns the leading parts that are conditions. all says that every part is one.
 func splitColumnConditions(n ast.Node, source string, fields *Fields) (list []columnCondition, all bool) {
-	if both, ok := n.(*ast.BinaryNode); ok && (both.Operator == "and" || both.Operator == "&&") {
-		list, all = splitColumnConditions(both.Left, source, fields)
+	if conjunction, ok := n.(*ast.BinaryNode); ok && (conjunction.Operator == "and" || conjunction.Operator == "&&") {
+		list, all = splitColumnConditions(conjunction.Left, source, fields)
 		if all { // later parts must not be evaluated for trials that an earlier part excludes
-			right, whole := splitColumnConditions(both.Right, source, fields)
+			right, whole := splitColumnConditions(conjunction.Right, source, fields)
 			return append(list, right...), whole
 		}
 		return list, false
@@ -82,13 +82,13 @@ type numberRange struct{ low, high float64 }
 
 // rangeOfComparison returns the range that a comparison of a name with a number allows; nil for other nodes.
 func rangeOfComparison(n ast.Node) *numberRange {
-	both, ok := n.(*ast.BinaryNode)
+	comparison, ok := n.(*ast.BinaryNode)
 	if !ok {
 		return nil
 	}
-	name := both.Left
-	number := both.Right
-	op := both.Operator
+	name := comparison.Left
+	number := comparison.Right
+	op := comparison.Operator
 	if nameSegments(name) == nil {
 		name, number = number, name
 		op = map[string]string{"<": ">", "<=": ">=", ">": "<", ">=": "<=", "==": "=="}[op]
@@ -231,7 +231,7 @@ func (t *topK) candidateRows(c *batchReader, places []uint32) []uint32 {
 	if o.column.HasDictionary() {
 		behind := []bool{true} // by code; missing values come last
 		for _, v := range o.dict {
-			behind = append(behind, compareKeys(v, last, key.descending) > 0)
+			behind = append(behind, compareSortValues(v, last, key.descending) > 0)
 		}
 		left := places[:0]
 		codes := o.codes()

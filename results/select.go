@@ -35,11 +35,11 @@ func (s Selection) answer(q Question) (*Selection, error) {
 	case groups != nil:
 		err = groups.groupTrials(query, &s)
 	default:
-		err = s.run(query)
+		err = s.findTrials(query)
 		s.Hints = append(s.Hints, query.front.hints()...)
 	}
 	if err == nil {
-		err = s.warnAboutRetries(query, groups)
+		err = s.hintIfRetriesSkewDurations(query, groups)
 	}
 	return &s, err
 }
@@ -47,7 +47,7 @@ func (s Selection) answer(q Question) (*Selection, error) {
 // selectionOf returns a selection from all trials of the sweeps, with none chosen yet.
 func selectionOf(sources []Source, now time.Time) Selection {
 	files := filesOf(sources)
-	s := Selection{now: now, Answer: Answer{Objective: ObjectiveOf(files...), Fields: fieldsOf(files...), objectives: ObjectivesOf(files...)}}
+	s := Selection{now: now, Answer: Answer{Objective: ObjectiveOf(files...), Fields: declaredFields(files...), objectives: ObjectivesOf(files...)}}
 	if len(sources) == 1 {
 		s.Fields.edits = sources[0].Edits
 	}
@@ -76,13 +76,13 @@ type query struct {
 	front *paretoFront
 }
 
-// run finds the trials that a query selects.
-func (s *Selection) run(q query) error {
+// findTrials finds the trials that a query selects.
+func (s *Selection) findTrials(q query) error {
 	keys := q.order.keys
 	switch {
 	case q.front != nil:
 		err := s.scan(q.where, nil, func(c Cursor, p columns.Place) bool {
-			if q.front.add(c) {
+			if q.front.addIfEligible(c) {
 				s.places = append(s.places, p)
 			}
 			return true
@@ -221,7 +221,7 @@ func decodePlace(n uint64) columns.Place {
 	return columns.Place{Batch: uint32(n >> 32), Row: uint32(n)}
 }
 
-// sortableBits returns a number that sorts as compareKeys sorts the value, which is a number or missing. In both
+// sortableBits returns a number that sorts as compareSortValues sorts the value, which is a number or missing. In both
 // directions, NaN comes after the numbers, and missing values come last.
 func sortableBits(v value, descending bool) uint64 {
 	switch {
@@ -296,7 +296,7 @@ func (s *Selection) Gather(show string, fn func(batch []byte) error) error {
 }
 
 func (s *Selection) gather(list []Column, fn func(batch []byte) error) error {
-	list = withOperands(list) // the receiver evaluates expressions
+	list = expandExpressions(list) // the receiver evaluates expressions
 	// A column reads the same fields of every trial, so a trial without values shows which fields are needed.
 	probe := Cursor{batchReader: &batchReader{objectives: s.objectives}}
 	for _, c := range list {

@@ -44,7 +44,7 @@ func (q Question) alone(file *spec.Spec, trials []*sweeps.Trial, now time.Time) 
 	case found.front == nil:
 		found.order, found.limit = Order{}, 0
 	}
-	if err := cmp.Or(s.run(found), s.sortAndLimit(order, limit)); err != nil {
+	if err := cmp.Or(s.findTrials(found), s.sortAndLimit(order, limit)); err != nil {
 		return nil, err
 	}
 	s.Hints = append(s.Hints, found.front.hints()...)

@@ -57,7 +57,7 @@ func (d *Dataset) shortlist(include []int64) (*Selection, error) {
 		}
 		for _, q := range queries {
 			s := d.Selection
-			if err := s.run(q); err != nil {
+			if err := s.findTrials(q); err != nil {
 				return nil, err
 			}
 			if err := s.forEachTrial(func(_ int, c Cursor) { chosen[c.Index] = true }); err != nil {
@@ -151,27 +151,27 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 
 	// The first scan sums the results of each configuration.
 	tallies := make([]configurationTotals, 0, int64(s.TotalTrials())/file.TrialsPerConfiguration())
-	var previous uint64
-	var at int32
-	places := map[uint64]int32{}
+	var previousKey uint64
+	var tallyIndex int32
+	tallyByKey := map[uint64]int32{}
 	tallyOf := make([]int32, 0, s.TotalTrials())
 	best := bestField(s.Objective.Name)
 	goal := s.Objective.Goal
 	err := s.scan(nil, nil, func(c Cursor, _ columns.Place) bool {
 		part := hash(c, hash(c, 0, keys[spec.Separate]), keys[spec.Compared])
 		key := hash(c, part, keys[spec.Tune])
-		if key != previous || len(tallies) == 0 { // the seeds of a configuration are usually adjacent
+		if key != previousKey || len(tallies) == 0 { // the seeds of a configuration are usually adjacent
 			var known bool
-			at, known = places[key]
+			tallyIndex, known = tallyByKey[key]
 			if !known {
-				at = int32(len(tallies))
-				places[key] = at
+				tallyIndex = int32(len(tallies))
+				tallyByKey[key] = tallyIndex
 				tallies = append(tallies, configurationTotals{tier: rankingTier{part: part}})
 			}
-			previous = key
+			previousKey = key
 		}
-		tallyOf = append(tallyOf, at)
-		t := &tallies[at]
+		tallyOf = append(tallyOf, tallyIndex)
+		t := &tallies[tallyIndex]
 		v := best.get(c).floatOrNaN()
 		checked := c.value(columns.Key{Name: columns.Origin}).str == string(sweeps.OriginRepeated) // it may win with any mean
 		t.chosen = t.chosen || chosen[c.Index] || checked
@@ -195,7 +195,7 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 		return err
 	}
 	for criterion := range criterionCount {
-		chooseLeaders(tallies, criterion)
+		markLeadingConfigurations(tallies, criterion)
 	}
 
 	// The second scan visits the trials in the same order, and selects those of the chosen configurations.
@@ -209,8 +209,8 @@ func (s *Selection) selectLeadingConfigurations(file *spec.Spec, chosen map[int6
 	})
 }
 
-// chooseLeaders marks the best configurations of each tier by one of their means.
-func chooseLeaders(tallies []configurationTotals, criterion int) {
+// markLeadingConfigurations marks the best configurations of each tier by one of their means.
+func markLeadingConfigurations(tallies []configurationTotals, criterion int) {
 	compare := func(a, b *configurationTotals) int {
 		return cmp.Or(cmp.Compare(a.feasibility.Violation(), b.feasibility.Violation()),
 			cmp.Compare(a.sums[criterion]/a.counts[criterion], b.sums[criterion]/b.counts[criterion]))

@@ -103,7 +103,7 @@ func (g *tableBuffer) formatColumns() []tabular.Column {
 			c.Rank += rankUninformative
 		}
 		if g.brief && c.Right && h.style == styleParam {
-			roundParams(c.Cells, values)
+			roundParamCells(c.Cells, values)
 		}
 		c.NeverShorten = c.Right || h.style == styleID
 		if h.isState && slices.ContainsFunc(values, func(v value) bool { return v.str != string(sweeps.TrialFinished) }) {
@@ -140,7 +140,7 @@ func formatCells(values []value, h heading) []string {
 		params = formatParamNumbers(values)
 	}
 	cells := make([]string, len(values))
-	texts := false
+	mayShorten := false
 	for i, v := range values {
 		switch {
 		case v.kind == missing:
@@ -155,10 +155,10 @@ func formatCells(values []value, h heading) []string {
 			cells[i] = tabular.Clean(v.plainText())
 		default:
 			cells[i] = tabular.Clean(v.plainText())
-			texts = true
+			mayShorten = true
 		}
 	}
-	if texts {
+	if mayShorten {
 		return tabular.ShortenAll(cells, maxTextWidth)
 	}
 	return cells
@@ -175,9 +175,9 @@ func formatParamNumbers(values []value) []string {
 	return sweeps.ValueTexts(numbers)
 }
 
-// roundParams rewrites a numeric column of a parameter whose cells are rounded anyway. They get one format, with three significant
+// roundParamCells rewrites a numeric column of a parameter whose cells are rounded anyway. They get one format, with three significant
 // digits for the largest number, at least two for the smallest, and more if different numbers would look alike.
-func roundParams(cells []string, values []value) {
+func roundParamCells(cells []string, values []value) {
 	largest := 0.0
 	smallest := math.Inf(1)
 	isRounded := false

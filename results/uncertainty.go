@@ -52,43 +52,43 @@ func (g *tableBuffer) columnsWithUncertainties(m markup) (out []tabular.Column) 
 		}
 
 		// Up to three adjacent columns merge: leading(acc), mean(acc), and sd(acc) or ci(acc). The index of an absent one is -1.
-		mark := -1
-		mean := i
+		leadingColumn := -1
+		meanColumn := i
 		if _, _, is := splitHeading(i, LeadingPrefix); is {
-			mark, mean = i, i+1
+			leadingColumn, meanColumn = i, i+1
 		}
-		pivot, of, is := splitHeading(mean, "mean(")
-		uncertainty := -1
-		unit := ""
+		pivot, of, is := splitHeading(meanColumn, "mean(")
+		uncertaintyColumn := -1
+		headingSuffix := ""
 		for _, function := range []string{"sd(", "ci("} {
-			if p, o, follows := splitHeading(mean+1, function); is && follows && p == pivot && o == of {
-				uncertainty, unit = mean+1, m.headingSuffixes[function]
+			if p, o, follows := splitHeading(meanColumn+1, function); is && follows && p == pivot && o == of {
+				uncertaintyColumn, headingSuffix = meanColumn+1, m.headingSuffixes[function]
 			}
 		}
-		if mark < 0 && uncertainty < 0 {
+		if leadingColumn < 0 && uncertaintyColumn < 0 {
 			out = append(out, columns[i])
 			continue
 		}
 
 		head := strings.TrimSpace(pivot)
 		if pivot == "" || len(meanMetrics) > 1 { // else all columns are of the same metric
-			head = pivot + strings.TrimSuffix(of, ")") + unit
+			head = pivot + strings.TrimSuffix(of, ")") + headingSuffix
 		}
-		texts, halves := formatMeansAndUncertainties(g.columnNumbers(mean), g.columnNumbers(uncertainty), meanDigits)
+		texts, halves := formatMeansAndUncertainties(g.columnNumbers(meanColumn), g.columnNumbers(uncertaintyColumn), meanDigits)
 		for j, text := range texts {
 			if halves[j] != "" {
 				text += m.plusMinus + halves[j]
 			}
-			if mark >= 0 && g.rows[j][mark].float() == 1 {
+			if leadingColumn >= 0 && g.rows[j][leadingColumn].float() == 1 {
 				text = fmt.Sprintf(m.bold, text)
 			}
 			texts[j] = fmt.Sprintf(m.number, text)
-			if !g.rows[j][mean].kind.isNumber() {
+			if !g.rows[j][meanColumn].kind.isNumber() {
 				texts[j] = m.escape(missingCell)
 			}
 		}
-		out = append(out, tabular.Column{Head: m.escape(head), Cells: texts, Right: true, NeverShorten: true, Rank: g.headings[mean].rank})
-		i = max(mean, uncertainty)
+		out = append(out, tabular.Column{Head: m.escape(head), Cells: texts, Right: true, NeverShorten: true, Rank: g.headings[meanColumn].rank})
+		i = max(meanColumn, uncertaintyColumn)
 	}
 	return out
 }

@@ -15,7 +15,7 @@ import (
 
 // convergedRange returns the value or range that most of the last third of the configurations have, and the trial from which the search
 // concentrated on it. label is empty if the search did not settle. evidence is the log-likelihood ratio against a constant share.
-func (c *Conclusion) convergedRange(name string, tried []*Configuration) (label string, from int64, evidence float64) {
+func (c *Conclusion) convergedRange(name string, tried []*Configuration) (label string, fromTrial int64, evidence float64) {
 	const minRecent, minShare, maxWidth = 10, 0.8, 0.25
 	if len(tried) < 2*minRecent {
 		return "", 0, 0
@@ -26,7 +26,7 @@ func (c *Conclusion) convergedRange(name string, tried []*Configuration) (label 
 	}
 	recent := slices.SortedFunc(slices.Values(values[len(values)-max(minRecent, len(values)/3):]), results.CompareValues)
 	// Find the narrowest window of sorted values that has most of them.
-	position := c.positionInRange(name, values)
+	position := c.rangeNormalizer(name, values)
 	size := int(math.Ceil(minShare * float64(len(recent))))
 	width := maxWidth
 	var low, high any
@@ -51,7 +51,7 @@ func (c *Conclusion) convergedRange(name string, tried []*Configuration) (label 
 
 	// Find the change point: the split after which values are inside the window more often, with the largest likelihood ratio.
 	inside := func(v any) bool { return results.CompareValues(low, v) <= 0 && results.CompareValues(v, high) <= 0 }
-	likelihood := func(hits, all int) float64 {
+	logLikelihood := func(hits, all int) float64 {
 		if hits == 0 || hits == all {
 			return 0
 		}
@@ -60,23 +60,23 @@ func (c *Conclusion) convergedRange(name string, tried []*Configuration) (label 
 	}
 	n := len(values)
 	all := count(values, inside)
-	before := 0
+	insideBefore := 0
 	for i := 1; i <= n-minRecent; i++ {
 		if inside(values[i-1]) {
-			before++
+			insideBefore++
 		}
-		after := all - before
-		ratio := likelihood(before, i) + likelihood(after, n-i) - likelihood(all, n)
-		shareRises := after*i > before*(n-i)
+		insideAfter := all - insideBefore
+		ratio := logLikelihood(insideBefore, i) + logLikelihood(insideAfter, n-i) - logLikelihood(all, n)
+		shareRises := insideAfter*i > insideBefore*(n-i)
 		if ratio > evidence && shareRises {
-			from = tried[i].Trials[0]
+			fromTrial = tried[i].Trials[0]
 			evidence = ratio
 		}
 	}
 	if evidence == 0 { // the value was just as common from the start
 		return "", 0, 0
 	}
-	return label, from, evidence
+	return label, fromTrial, evidence
 }
 
 // looksAdaptive reports whether imported runs, whose search method is unknown, clearly settle on some value.
@@ -88,9 +88,9 @@ func (c *Conclusion) looksAdaptive(factors []*Factor, tried []*Configuration) bo
 	})
 }
 
-// positionInRange returns a function that maps the smallest of the values to 0 and the largest to 1, on the scale on which the parameter is sampled.
+// rangeNormalizer returns a function that maps the smallest of the values to 0 and the largest to 1, on the scale on which the parameter is sampled.
 // The function returns NaN for a value that is not a number.
-func (c *Conclusion) positionInRange(name string, values []any) func(any) float64 {
+func (c *Conclusion) rangeNormalizer(name string, values []any) func(any) float64 {
 	low, high := math.Inf(1), math.Inf(-1)
 	for _, v := range values {
 		if x, ok := results.AsNumber(v); ok {
@@ -115,7 +115,7 @@ func (c *Conclusion) positionInRange(name string, values []any) func(any) float6
 // isLogScaled reports whether a parameter with a positive range was probably sampled on a logarithmic scale.
 func (c *Conclusion) isLogScaled(name string, low, high float64) bool {
 	spansTwoDecades := high >= 100*low
-	if c.isDefinedByTrials(name) {
+	if c.isDefineByRunParam(name) {
 		return spansTwoDecades
 	}
 	return slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool {
@@ -125,7 +125,7 @@ func (c *Conclusion) isLogScaled(name string, low, high float64) bool {
 	})
 }
 
-// isDefinedByTrials reports whether a parameter's range is missing from the sweep file, because the sweep is define-by-run.
-func (c *Conclusion) isDefinedByTrials(name string) bool {
+// isDefineByRunParam reports whether a parameter's range is missing from the sweep file, because the sweep is define-by-run.
+func (c *Conclusion) isDefineByRunParam(name string) bool {
 	return c.file.DefineByRun && !slices.ContainsFunc(c.file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Name == name })
 }

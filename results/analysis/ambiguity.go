@@ -20,31 +20,31 @@ func AmbiguityText(sweep, objective string, derived bool, candidates sweeps.Obje
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nbest trial: in doubt, because %s is ambiguous. Candidates:\n", tabular.Clean(objective))
 	var entries strings.Builder // the recorded candidate has one too, because choosing it resolves the ambiguity
-	for i, r := range candidates {
+	for i, candidate := range candidates {
 		best := "no best trial"
-		read := "the recorded values"
-		if r.Trial >= 0 {
-			best = fmt.Sprintf("best trial %d", r.Trial)
+		description := "the recorded values"
+		if candidate.Trial >= 0 {
+			best = fmt.Sprintf("best trial %d", candidate.Trial)
 		}
-		if r.Read != "" {
-			read = fmt.Sprintf("%q", r.Read)
+		if candidate.Read != "" {
+			description = fmt.Sprintf("%q", candidate.Read)
 		}
-		if r.Name != "" {
-			read = sweeps.QuoteIfNeeded(r.Name)
+		if candidate.Name != "" {
+			description = sweeps.QuoteIfNeeded(candidate.Name)
 		}
-		if r.Last {
-			read += ", the last value"
+		if candidate.Last {
+			description += ", the last value"
 		}
-		if r.Mean {
-			read += ", the mean"
+		if candidate.Mean {
+			description += ", the mean"
 		}
-		if r.Recorded && r.Read+r.Name != "" {
-			read += ", recorded"
+		if candidate.Recorded && candidate.Read+candidate.Name != "" {
+			description += ", recorded"
 		}
-		if r.Name == "" {
-			fmt.Fprintf(&entries, "To choose number %d, add to the sweep file: %s\n", i+1, tabular.Clean(r.SweepFileEntry(objective)))
+		if candidate.Name == "" {
+			fmt.Fprintf(&entries, "To choose number %d, add to the sweep file: %s\n", i+1, tabular.Clean(candidate.SweepFileEntry(objective)))
 		}
-		fmt.Fprintf(&b, "  %d  %-13s  %-10s  %s\n", i+1, best, results.FormatNumber(r.Value), tabular.Clean(read))
+		fmt.Fprintf(&b, "  %d  %-13s  %-10s  %s\n", i+1, best, results.FormatNumber(candidate.Value), tabular.Clean(description))
 	}
 	if entries.Len() == 0 {
 		b.WriteString("To choose one, set metric.name to it in the sweep file and run the file again, which only parses the recorded output\n")

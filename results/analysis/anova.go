@@ -47,7 +47,7 @@ func componentsOf(shapes [][]basisFunction, y []float64) (list []*component) {
 	rest := slices.Clone(y)
 	for a := range shapes {
 		list = append(list, newComponent(a, a, shapes[a], 0.5))
-		for _, s := range likeliestShapes(shapes[a]) {
+		for _, s := range leadingBasisFunctions(shapes[a]) {
 			floats.AddScaled(rest, -floats.Dot(rest, s.values)/float64(len(y)), s.values)
 		}
 	}
@@ -57,9 +57,9 @@ func componentsOf(shapes [][]basisFunction, y []float64) (list []*component) {
 	for b := range shapes {
 		for a := range b {
 			p := pair{a: a, b: b}
-			for _, s := range likeliestShapes(shapes[a]) {
+			for _, s := range leadingBasisFunctions(shapes[a]) {
 				floats.MulTo(product, rest, s.values)
-				for _, t := range likeliestShapes(shapes[b]) {
+				for _, t := range leadingBasisFunctions(shapes[b]) {
 					p.fit = max(p.fit, math.Abs(floats.Dot(product, t.values)))
 				}
 			}
@@ -74,8 +74,10 @@ func componentsOf(shapes [][]basisFunction, y []float64) (list []*component) {
 	return slices.DeleteFunc(list, func(c *component) bool { return len(c.columns) == 0 })
 }
 
-// likeliestShapes returns the most likely basis functions of a parameter.
-func likeliestShapes(shapes []basisFunction) []basisFunction { return shapes[:min(len(shapes), 3)] }
+// leadingBasisFunctions returns the most likely basis functions of a parameter.
+func leadingBasisFunctions(shapes []basisFunction) []basisFunction {
+	return shapes[:min(len(shapes), 3)]
+}
 
 func newComponent(a, b int, shapes []basisFunction, prior float64) *component {
 	c := &component{a: a, b: b, prior: prior}
@@ -195,9 +197,9 @@ func drawOutliers(outliers, residuals []float64, noise float64, random *rand.Ran
 	return squares
 }
 
-// drawShares returns draws of the share of the variance of y that each component has, by draw and then by component. The noise has the rest.
+// sampleVarianceShares returns draws of the share of the variance of y that each component has, by draw and then by component. The noise has the rest.
 // y has mean 0 and variance 1.
-func drawShares(components []*component, y []float64, random *rand.Rand) (draws [][]float64) {
+func sampleVarianceShares(components []*component, y []float64, random *rand.Rand) (draws [][]float64) {
 	// A few trials allow many explanations, so they need several long chains. Many trials allow one, and each step takes longer.
 	const work, priorNoise = 60_000, 0.05
 	n := float64(len(y))

@@ -19,8 +19,8 @@ type Baseline struct {
 	configuration *Configuration
 }
 
-// findBaseline marks the baseline among the ranked configurations. It returns nil if no trial has run it.
-func (c *Conclusion) findBaseline() *Baseline {
+// markBaseline marks the baseline among the ranked configurations. It returns nil if no trial has run it.
+func (c *Conclusion) markBaseline() *Baseline {
 	if c.file.Baseline == nil {
 		return nil
 	}
@@ -37,8 +37,8 @@ func (c *Conclusion) findBaseline() *Baseline {
 	return &Baseline{Trials: found.Trials, Mean: found.Mean, Gain: found.Gap, GainCI: found.GapCI, configuration: found}
 }
 
-// compareBaseline completes the comparison, once the configurations have been compared with the best one.
-func (c *Conclusion) compareBaseline() {
+// setGainOverBaseline completes the comparison, once the configurations have been compared with the best one.
+func (c *Conclusion) setGainOverBaseline() {
 	b := c.Baseline
 	if b == nil || b.configuration.Count == 0 {
 		return
@@ -49,8 +49,8 @@ func (c *Conclusion) compareBaseline() {
 	}
 }
 
-// usesDefaults reports whether a configuration is a baseline for which the script chose a value that swath does not know.
-func (c *Conclusion) usesDefaults(s *Configuration) bool {
+// isBaselineWithScriptDefaults reports whether a configuration is a baseline for which the script chose a value that swath does not know.
+func (c *Conclusion) isBaselineWithScriptDefaults(s *Configuration) bool {
 	return c.file.IsBaseline(s.Params) && slices.ContainsFunc(c.VaryingParams, func(name string) bool {
 		_, has := s.Params.Get(name)
 		return !has && c.file.Baseline.Omits(name)

@@ -35,7 +35,7 @@ func basisOf(trials []trialCost, name string) []basisFunction {
 	n := len(trials)
 	present, numeric, numbers := make([]float64, n), make([]float64, n), make([]float64, n)
 	var categories [][]int
-	place := map[string]int{}
+	categoryIndex := map[string]int{}
 	for i, t := range trials {
 		v, has := t.row.Params.Get(name)
 		if !has {
@@ -48,16 +48,16 @@ func basisOf(trials []trialCost, name string) []basisFunction {
 			continue
 		}
 		key := string(sweeps.AppendNormalizedJSON(nil, v))
-		if _, known := place[key]; !known {
-			place[key] = len(categories)
+		if _, known := categoryIndex[key]; !known {
+			categoryIndex[key] = len(categories)
 			categories = append(categories, nil)
 		}
-		categories[place[key]] = append(categories[place[key]], i)
+		categories[categoryIndex[key]] = append(categories[categoryIndex[key]], i)
 	}
 
 	var list []basisFunction
 	// add appends what is orthogonal to the list so far (Gram-Schmidt), and reports whether anything was left.
-	add := func(values []float64, weight float64) bool {
+	addOrthogonal := func(values []float64, weight float64) bool {
 		for _, s := range list {
 			floats.AddScaled(values, -floats.Dot(values, s.values)/float64(n), s.values)
 		}
@@ -70,8 +70,8 @@ func basisOf(trials []trialCost, name string) []basisFunction {
 		return true
 	}
 	// The constant and the presence come first, so that the others are uncorrelated with them.
-	add(slices.Repeat([]float64{1}, n), 0)
-	add(present, 1)
+	addOrthogonal(slices.Repeat([]float64{1}, n), 0)
+	addOrthogonal(present, 1)
 	omitted := len(list)
 	slices.SortStableFunc(categories, func(a, b []int) int { return len(b) - len(a) })
 	for _, members := range categories[:min(len(categories), maxCategories)] {
@@ -79,14 +79,14 @@ func basisOf(trials []trialCost, name string) []basisFunction {
 		for _, i := range members {
 			indicator[i] = 1
 		}
-		add(indicator, 1)
+		addOrthogonal(indicator, 1)
 	}
 	position := normalizedPositions(numbers, numeric)
 	power := numeric
 	for degree := 1; degree <= maxDegree; degree++ {
 		// A slope and a parabola are equally likely, and higher degrees ever less.
 		power = floats.MulTo(make([]float64, n), power, position)
-		if !add(power, math.Pow(float64(max(degree-1, 1)), -2)) {
+		if !addOrthogonal(power, math.Pow(float64(max(degree-1, 1)), -2)) {
 			break
 		}
 	}

@@ -61,7 +61,7 @@ func (c *Comparison) Add(kind, name string, values ...any) {
 // metrics that have a best value.
 func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]sweeps.Goal) Comparison {
 	c := Comparison{Names: names}
-	each := func(kind, name string, of func(t *sweeps.Trial) any) {
+	addProperty := func(kind, name string, of func(t *sweeps.Trial) any) {
 		values := make([]any, len(trials))
 		for i, t := range trials {
 			values[i] = of(t)
@@ -78,25 +78,25 @@ func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]swee
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(params)) {
-		each("parameter", name, func(t *sweeps.Trial) any {
+		addProperty("parameter", name, func(t *sweeps.Trial) any {
 			v, _ := t.Params.Get(name)
 			return v
 		})
 	}
 	for _, r := range provenanceProperties {
-		each("run", r.name, func(t *sweeps.Trial) any {
+		addProperty("run", r.name, func(t *sweeps.Trial) any {
 			if t.Run == nil {
 				return nil
 			}
 			return textOrNil(r.of(t.Run))
 		})
 	}
-	each("run", "worker", func(t *sweeps.Trial) any {
+	addProperty("run", "worker", func(t *sweeps.Trial) any {
 		return textOrNil(results.FromTrial(t, results.Objectives{}, t.Ended).Worker)
 	})
-	each("outcome", "state", func(t *sweeps.Trial) any { return string(t.State.DisplayState(t.Started)) })
-	each("outcome", "error", func(t *sweeps.Trial) any { return textOrNil(results.FromTrial(t, results.Objectives{}, t.Ended).Error) })
-	each("outcome", "duration_s", func(t *sweeps.Trial) any {
+	addProperty("outcome", "state", func(t *sweeps.Trial) any { return string(t.State.DisplayState(t.Started)) })
+	addProperty("outcome", "error", func(t *sweeps.Trial) any { return textOrNil(results.FromTrial(t, results.Objectives{}, t.Ended).Error) })
+	addProperty("outcome", "duration_s", func(t *sweeps.Trial) any {
 		if t.Ended.IsZero() {
 			return nil
 		}
@@ -112,9 +112,9 @@ func CompareTrials(names []string, trials []*sweeps.Trial, goals map[string]swee
 			}
 		}
 		if goal := goals[name]; goal != "" {
-			each("metric", results.BestName(name), number(func(s sweeps.Summary) float64 { v, _ := s.Best(goal); return v }))
+			addProperty("metric", results.BestName(name), number(func(s sweeps.Summary) float64 { v, _ := s.Best(goal); return v }))
 		}
-		each("metric", name, number(func(s sweeps.Summary) float64 { return s.Last }))
+		addProperty("metric", name, number(func(s sweeps.Summary) float64 { return s.Last }))
 	}
 	return c
 }

@@ -173,23 +173,23 @@ func (c *Conclusion) conclude() {
 	c.VaryingParams = append(c.VaryingParams, c.findVaryingParams()...)
 	c.Count = len(c.Configurations)
 	c.nameListedConfigurations()
-	c.Baseline = c.findBaseline()
+	c.Baseline = c.markBaseline()
 	valued := withResult(c.Configurations)
 	if len(valued) == 0 {
 		return
 	}
 	if c.Goal != "" {
 		isPopulation := c.file.AdjustsParameters() // the values of the last round do not explain a member's result
-		c.checkBudgetRanks()
+		c.setEarlyRankWarningFromBudgets()
 		if !isPopulation {
 			c.estimateEffects(valued[0])
 		}
 		if adoptedRace {
 			c.Configurations = final
 			c.nameListedConfigurations()
-			c.Baseline = c.findBaseline()
+			c.Baseline = c.markBaseline()
 		}
-		c.compareBaseline()
+		c.setGainOverBaseline()
 		c.bestFailedTrial = c.findBestFailedTrial(c.rows)
 		if !isPopulation {
 			c.rangeEdges = c.findRangeEdges()
@@ -212,10 +212,10 @@ func (c *Conclusion) Ranking() Ranking { return Ranking{&c.ranking} }
 func (c *Conclusion) IsUnpromoted(r *results.Row) bool { return c.ranking.isUnpromoted(r) }
 
 // PartParams returns the parameters whose values each have their own ranking: the separate and the compared ones.
-func (c *Conclusion) PartParams() []string { return c.roles.partNames() }
+func (c *Conclusion) PartParams() []string { return c.roles.partParamNames() }
 
 // ComparedParams returns the parameters whose values are compared after each was tuned.
-func (c *Conclusion) ComparedParams() []string { return c.roles.comparedNames() }
+func (c *Conclusion) ComparedParams() []string { return c.roles.comparedParamNames() }
 
 // maxListed limits the configurations in JSON output.
 const maxListed = 100
@@ -239,7 +239,7 @@ func (c *Conclusion) CommonStep() int64 { return c.ranking.commonStep }
 // CompareAtCommonStep estimates the effects again, from the values of [Conclusion.CommonStepColumn] by trial. The complete trials alone would not show why
 // the others were stopped. It also checks whether these values predict the final ranks.
 func (c *Conclusion) CompareAtCommonStep(values map[int64]float64) {
-	c.checkStoppedRanks(values)
+	c.setEarlyRankWarningFromStep(values)
 	if c.Adaptive {
 		return
 	}
@@ -262,7 +262,7 @@ func (c *Conclusion) CompareAtCommonStep(values map[int64]float64) {
 			}
 		}
 	}
-	c.collectEffects()
+	c.mergeEffectsOfParts()
 }
 
 // TruncateForJSON returns the summary with only the best configurations, for JSON output. Its ranking is empty.

@@ -81,8 +81,8 @@ func (s *Configuration) hasOnlyStoppedTrials() bool {
 // isPruned reports whether early stopping has eliminated the configuration.
 func (s *Configuration) isPruned() bool { return s.Count == 0 && s.StoppedEarly > 0 }
 
-// competesWith reports whether only the means decide between a configuration and a better-ranked one.
-func (s *Configuration) competesWith(leader *Configuration) bool {
+// isComparableByMean reports whether only the means decide between a configuration and a better-ranked one.
+func (s *Configuration) isComparableByMean(leader *Configuration) bool {
 	return s.Count > 0 && s.InfeasibleTrials == 0 && s.hasSurvivorBias == leader.hasSurvivorBias
 }
 
@@ -113,22 +113,22 @@ type rankedTrial struct {
 
 // rankConfigurations groups the trials by configuration, ranks the configurations, and fits the noise.
 func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configuration) {
-	place := make(map[string]*Configuration, len(rows))
+	byKey := make(map[string]*Configuration, len(rows))
 	seeds := map[string]int{}
 	stopped := map[*Configuration][]*results.Row{}
 	keys := make([]string, len(rows))
-	transient := newTransientFailureCheck()
+	failedTransiently := newTransientFailureCheck()
 	for i := range rows {
 		keys[i] = p.roles.configurationKey(rows[i].Params)
 	}
-	redundant := p.findRedundantTrials(rows, keys, transient)
+	redundant := p.findRedundantTrials(rows, keys, failedTransiently)
 	owners := make([]*Configuration, len(rows))
 	for i, key := range keys {
 		r := &rows[i]
-		s := place[key]
+		s := byKey[key]
 		if s == nil {
 			s = &Configuration{Params: r.Params.Without(p.roles.average...), goals: map[string][]float64{}}
-			place[key] = s
+			byKey[key] = s
 			list = append(list, s)
 		}
 		s.Trials = append(s.Trials, r.Index)
@@ -143,7 +143,7 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 		case r.Completion(p.metric) == sweeps.CompletionDiverged:
 			s.Diverged++
 			s.hasSurvivorBias = true
-		case transient(r):
+		case failedTransiently(r):
 			s.TransientFailures++
 		case r.State == sweeps.TrialFailed:
 			s.Failed++
@@ -192,7 +192,7 @@ func (p *partRanking) rankConfigurations(rows []results.Row) (list []*Configurat
 		if p.noise.seedShifts != nil { // the fit may have adjusted the means
 			p.sortBestFirst(list)
 		}
-		p.applyCheck(list, rows, owners)
+		p.promoteCheckedLeaders(list, rows, owners)
 	}
 	return list
 }
@@ -203,7 +203,7 @@ func (p *partRanking) addTrial(s *Configuration, r *results.Row, seeds map[strin
 	if !ok || p.isUnpromoted(r) {
 		return
 	}
-	seed := pointKey(r.Params, p.roles.average...)
+	seed := paramValuesKey(r.Params, p.roles.average...)
 	if _, known := seeds[seed]; !known {
 		seeds[seed] = len(seeds)
 	}
@@ -333,8 +333,8 @@ func (s *Configuration) orderTrials() {
 	}
 }
 
-// addOtherTrials gives each trial that the means do not consider to its configuration. Such a seed may still have the best model.
-func (p *partRanking) addOtherTrials() {
+// attachTrialsOutsideMeans gives each trial that the means do not consider to its configuration. Such a seed may still have the best model.
+func (p *partRanking) attachTrialsOutsideMeans() {
 	if p.file.Settle == nil && p.roles.budgetParams == nil {
 		return
 	}
@@ -358,7 +358,7 @@ func (p *partRanking) addOtherTrials() {
 		slices.Sort(s.OtherTrials)
 		v, contends := r.FeasibleResult(p.metric)
 		isCompleteSeed := contends && !r.IsStoppedEarly() && p.roles.budgetParams == nil
-		if isCompleteSeed && s.Count > 0 && !slices.Contains(s.rankedIndices(), r.Index) {
+		if isCompleteSeed && s.Count > 0 && !slices.Contains(s.trialIndicesBestFirst(), r.Index) {
 			s.rankedTrials = append(s.rankedTrials, rankedTrial{r.Index, p.goal.Cost(v), p.goal.Cost(p.lastValue(r, v))})
 			s.orderTrials()
 		}
@@ -422,12 +422,12 @@ func compareWithLeader(list []*Configuration, goal sweeps.Goal, comparisons, pru
 	}
 	// The leader was selected for its mean (the winner's curse), so its interval must hold together with those of its contenders.
 	leader.CI = leader.intervalHalfWidth(candidates)
-	markUndecided(list, comparisons)
+	markDistantContenders(list, comparisons)
 }
 
-// markUndecided marks the contenders that are further behind than a significantly worse configuration, and those that would be significantly
+// markDistantContenders marks the contenders that are further behind than a significantly worse configuration, and those that would be significantly
 // worse even with twice the standard error of the leader.
-func markUndecided(list []*Configuration, comparisons int) {
+func markDistantContenders(list []*Configuration, comparisons int) {
 	leader := list[0]
 	far := math.Hypot(1, 2) * weightedSum(term{leader, 1}).HalfWidth(comparisons)
 	for _, s := range list[1:] {

@@ -29,7 +29,7 @@ func newTransientFailureCheck() func(*results.Row) bool {
 // transient failures, and exact copies of a result. If any identical trials disagree, the script is not deterministic, so equal results
 // are measurements of their own. keys has the configuration of each row.
 func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string, transient func(*results.Row) bool) map[*results.Row]bool {
-	found := map[*results.Row]bool{}
+	redundant := map[*results.Row]bool{}
 	var copies []*results.Row
 	deterministic := true
 	for _, twins := range p.identicalTrials(rows, keys, slices.Concat(p.roles.average, p.roles.budgetParams)) {
@@ -39,7 +39,7 @@ func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string, tra
 			v, ok := p.resultOf(r)
 			switch {
 			case transient(r):
-				found[r] = true
+				redundant[r] = true
 			case !ok || r.IsStoppedEarly(): // no complete result to compare
 			case first == nil:
 				first, result = r, v
@@ -48,23 +48,23 @@ func (p *partRanking) findRedundantTrials(rows []results.Row, keys []string, tra
 				deterministic = deterministic && v == result && r.Violation == first.Violation && maps.Equal(r.Best, first.Best)
 			}
 		}
-		if !slices.ContainsFunc(twins, func(r *results.Row) bool { return !found[r] }) {
-			delete(found, twins[0]) // all failed transiently, so one stands for the rest
+		if !slices.ContainsFunc(twins, func(r *results.Row) bool { return !redundant[r] }) {
+			delete(redundant, twins[0]) // all failed transiently, so one stands for the rest
 		}
 	}
 	for _, r := range copies {
-		found[r] = deterministic
+		redundant[r] = deterministic
 	}
-	for _, r := range p.copiedFolds(rows, keys) {
-		found[r] = true
+	for _, r := range p.seedsThatCopyFoldResults(rows, keys) {
+		redundant[r] = true
 		p.ignoredSeeds = true
 	}
-	return found
+	return redundant
 }
 
-// copiedFolds returns the trials with added seeds if each has exactly the result of its fold's first trial, because the script ignores the
+// seedsThatCopyFoldResults returns the trials with added seeds if each has exactly the result of its fold's first trial, because the script ignores the
 // seed. The folds still differ, so the copies would pass for measurements, and narrow the intervals.
-func (p *partRanking) copiedFolds(rows []results.Row, keys []string) (copies []*results.Row) {
+func (p *partRanking) seedsThatCopyFoldResults(rows []results.Row, keys []string) (copies []*results.Row) {
 	if p.averagedParams == nil || !slices.ContainsFunc(rows, func(r results.Row) bool { return r.Origin == sweeps.OriginRepeated }) {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (p *partRanking) identicalTrials(rows []results.Row, keys, others []string)
 	first := make(map[[2]string]int, len(rows))
 	groups := map[int][]*results.Row{}
 	for i := range rows {
-		key := [2]string{keys[i], pointKey(rows[i].Params, others...)}
+		key := [2]string{keys[i], paramValuesKey(rows[i].Params, others...)}
 		switch at, seen := first[key]; {
 		case !seen:
 			first[key] = i

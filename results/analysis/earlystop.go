@@ -115,8 +115,8 @@ type earlyAndFinalCost struct {
 	early, final float64 // final is NaN if it is unknown
 }
 
-// checkStoppedRanks compares the values by trial at the first step where a trial was stopped with the final results.
-func (c *Conclusion) checkStoppedRanks(values map[int64]float64) {
+// setEarlyRankWarningFromStep compares the values by trial at the first step where a trial was stopped with the final results.
+func (c *Conclusion) setEarlyRankWarningFromStep(values map[int64]float64) {
 	switch c.file.EarlyTerminate.(type) {
 	case search.Hyperband, search.Median: // these rank trials by early values
 	default:
@@ -128,7 +128,7 @@ func (c *Conclusion) checkStoppedRanks(values map[int64]float64) {
 	}
 	for _, part := range append(slices.Clip(c.Parts), c) {
 		if part.Parts == nil {
-			part.EarlyRankWarning = earlyRankWarning(part.earlyRanks(values), fmt.Sprint("step ", c.ranking.commonStep), fix)
+			part.EarlyRankWarning = earlyRankWarning(part.earlyAndFinalCosts(values), fmt.Sprint("step ", c.ranking.commonStep), fix)
 		}
 		if part.leadSentence != "" {
 			part.composeText()
@@ -136,49 +136,49 @@ func (c *Conclusion) checkStoppedRanks(values map[int64]float64) {
 	}
 }
 
-// earlyRanks returns the mean early value and the result of each configuration.
-func (c *Conclusion) earlyRanks(values map[int64]float64) (list []earlyAndFinalCost) {
+// earlyAndFinalCosts returns the mean early value and the result of each configuration.
+func (c *Conclusion) earlyAndFinalCosts(values map[int64]float64) (list []earlyAndFinalCost) {
 	for _, s := range c.Configurations {
-		r := earlyAndFinalCost{trial: s.Trials[0], final: math.NaN()}
+		costs := earlyAndFinalCost{trial: s.Trials[0], final: math.NaN()}
 		n := 0.0
 		for _, index := range s.Trials {
 			if v, has := values[index]; has && isFinite(v) {
-				r.early += c.Goal.Cost(v)
+				costs.early += c.Goal.Cost(v)
 				n++
 			}
 		}
 		if s.Count > 0 && !c.AllStoppedEarly {
-			r.final = c.Goal.Cost(float64(s.Mean))
+			costs.final = c.Goal.Cost(float64(s.Mean))
 		}
-		r.early /= n
+		costs.early /= n
 		if n > 0 {
-			list = append(list, r)
+			list = append(list, costs)
 		}
 	}
 	return list
 }
 
-// checkBudgetRanks compares the results at the smallest budget of a multi-fidelity search with those at the largest.
-func (c *Conclusion) checkBudgetRanks() {
+// setEarlyRankWarningFromBudgets compares the results at the smallest budget of a multi-fidelity search with those at the largest.
+func (c *Conclusion) setEarlyRankWarningFromBudgets() {
 	if !c.usesSuccessiveHalving() || c.Goal == "" {
 		return
 	}
 	smallest, _ := results.AsNumber(c.file.Budget.Rungs[0])
 	var list []earlyAndFinalCost
 	for _, rows := range groupBy(c.rows, func(r results.Row) string { return c.roles.configurationKey(r.Params) }) {
-		line := earlyAndFinalCost{early: math.NaN(), final: math.NaN()}
+		costs := earlyAndFinalCost{early: math.NaN(), final: math.NaN()}
 		for i := range rows {
 			switch v, ok := c.ranking.resultOf(&rows[i]); {
 			case !ok: // no result
 			case c.roles.budget(&rows[i]) == smallest:
-				line.early = c.Goal.Cost(v)
+				costs.early = c.Goal.Cost(v)
 			case c.roles.budget(&rows[i]) == c.ranking.budget:
-				line.trial = rows[i].Index
-				line.final = c.Goal.Cost(v)
+				costs.trial = rows[i].Index
+				costs.final = c.Goal.Cost(v)
 			}
 		}
-		if isFinite(line.early) {
-			list = append(list, line)
+		if isFinite(costs.early) {
+			list = append(list, costs)
 		}
 	}
 	fix := "raise the minimum of " + c.roles.budgetParams[0]

@@ -68,7 +68,9 @@ func sampleInTrialOrder(all []*Configuration) []*Configuration {
 // estimateEffects estimates the effect of each parameter, the largest first, and lists the parameters about which the trials show nothing.
 func (c *Conclusion) estimateEffects(winner *Configuration) {
 	tried := sampleInTrialOrder(c.Configurations)
-	list := slices.DeleteFunc(slices.Clone(tried), func(s *Configuration) bool { return s.Count == 0 || s.hasSurvivorBias || c.usesDefaults(s) })
+	list := slices.DeleteFunc(slices.Clone(tried), func(s *Configuration) bool {
+		return s.Count == 0 || s.hasSurvivorBias || c.isBaselineWithScriptDefaults(s)
+	})
 	var factors []*Factor
 	comparisons := 0
 	for _, name := range slices.Sorted(slices.Values(c.VaryingParams)) {
@@ -91,7 +93,7 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 		if c.Adaptive {
 			e.SettledOn, e.SettledFromTrial, _ = c.convergedRange(f.Name, tried)
 		} else {
-			c.estimateEffect(&e, f, comparisons, winner)
+			c.setLargestDifference(&e, f, comparisons, winner)
 		}
 		e.Sentence = c.effectSentence(&e)
 		if e.Sentence == "" {
@@ -106,8 +108,8 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 	})
 }
 
-// estimateEffect finds the largest significant difference between two levels, and checks whether anything contradicts it.
-func (c *Conclusion) estimateEffect(e *Effect, f *Factor, comparisons int, winner *Configuration) {
+// setLargestDifference finds the largest significant difference between two levels, and checks whether anything contradicts it.
+func (c *Conclusion) setLargestDifference(e *Effect, f *Factor, comparisons int, winner *Configuration) {
 	var largest Estimate
 	better, worse := -1, -1
 	for a := range f.Labels {

@@ -81,7 +81,7 @@ func (f *Factor) IsPaired() bool { return f.pairs != nil }
 // in this sweep, and it returns all.
 func (c *Conclusion) independentParams(list []*Configuration, derived []string) []string {
 	names := slices.DeleteFunc(slices.Clone(c.VaryingParams), func(name string) bool { return slices.Contains(derived, name) })
-	if len(names) < len(c.VaryingParams) && len(groupBy(list, func(s *Configuration) string { return pointKey(s.Params, names...) })) < len(list) {
+	if len(names) < len(c.VaryingParams) && len(groupBy(list, func(s *Configuration) string { return paramValuesKey(s.Params, names...) })) < len(list) {
 		return c.VaryingParams
 	}
 	return names
@@ -96,7 +96,7 @@ func (f *Factor) findPairs(list []*Configuration, values []any, names []string) 
 		indices[i] = i
 	}
 	partners := 0
-	for _, same := range groupBy(indices, func(i int) string { return pointKey(list[i].Params, others...) }) {
+	for _, same := range groupBy(indices, func(i int) string { return paramValuesKey(list[i].Params, others...) }) {
 		if len(same) < 2 {
 			continue
 		}
@@ -148,7 +148,7 @@ func (f *Factor) Difference(a, b int) Estimate {
 	}
 	n := f.conclusion.ranking.noise
 	if f.pairs == nil { // Welch's test, in which a configuration counts once
-		side := func(list []*Configuration, sign float64) Estimate {
+		signedMean := func(list []*Configuration, sign float64) Estimate {
 			means := make([]float64, len(list))
 			last := 0.0
 			for i, s := range list {
@@ -159,23 +159,23 @@ func (f *Factor) Difference(a, b int) Estimate {
 			e.lastValue = last
 			return e
 		}
-		return side(f.levels[a], 1).plus(side(f.levels[b], -1))
+		return signedMean(f.levels[a], 1).plus(signedMean(f.levels[b], -1))
 	}
-	var each []float64
+	var differences []float64
 	var terms []term
 	for _, row := range f.pairs {
 		if row[a] != nil && row[b] != nil {
-			each = append(each, float64(row[a].Mean-row[b].Mean))
+			differences = append(differences, float64(row[a].Mean-row[b].Mean))
 			terms = append(terms, term{row[a], 1}, term{row[b], -1})
 		}
 	}
 	for i := range terms {
-		terms[i].weight /= float64(len(each))
+		terms[i].weight /= float64(len(differences))
 	}
 	e := weightedSum(terms...)
-	if len(each) > 0 && !f.usesSeedNoise(len(each)-1) {
+	if len(differences) > 0 && !f.usesSeedNoise(len(differences)-1) {
 		last := e.lastValue
-		e = sampleMean(each, "pair", 2*n.minVariance)
+		e = sampleMean(differences, "pair", 2*n.minVariance)
 		e.lastValue = last
 	}
 	return e
@@ -228,19 +228,19 @@ func (f *Factor) Slope() Estimate {
 	var centered []float64
 	for _, row := range rows {
 		from := len(terms)
-		var x, y float64
+		var levelSum, meanSum float64
 		for _, s := range row {
 			if s != nil {
 				v, _ := s.Params.Get(f.Name)
 				terms = append(terms, term{s, float64(f.Level(v))})
-				x = x + terms[len(terms)-1].weight
-				y += float64(s.Mean)
+				levelSum = levelSum + terms[len(terms)-1].weight
+				meanSum += float64(s.Mean)
 			}
 		}
 		n := float64(len(terms) - from)
 		for i := from; i < len(terms); i++ {
-			terms[i].weight -= x / n
-			centered = append(centered, float64(terms[i].Mean)-y/n)
+			terms[i].weight -= levelSum / n
+			centered = append(centered, float64(terms[i].Mean)-meanSum/n)
 		}
 	}
 	var xx, xy, yy float64

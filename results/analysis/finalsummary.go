@@ -63,7 +63,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		b.WriteString(" in " + opt.Duration)
 	}
 	b.WriteString("\n\n")
-	if err := conclusion.reportTable(&b, d, opt); err != nil {
+	if err := conclusion.writeSummaryTable(&b, d, opt); err != nil {
 		return err
 	}
 	hasParameters := !tabular.IsAbridged(b.String())
@@ -74,9 +74,9 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 	var lines, notes []Line
 	switch {
 	case len(goals) > 0:
-		notes = conclusion.reportFront(&b, summary, goals)
+		notes = conclusion.writeParetoFrontCaption(&b, summary, goals)
 	case !opt.ObjectiveCandidates.WithholdWinner() || summary.HasIdenticalResults:
-		lines, notes = conclusion.reportResult(&b, d, rows, summary, hasParameters)
+		lines, notes = conclusion.bestTrialLinesAndNotes(&b, d, rows, summary, hasParameters)
 		fallthrough
 	default:
 		b.WriteString(AmbiguityText(name, d.Objective.Name, opt.Derived, opt.ObjectiveCandidates))
@@ -88,8 +88,8 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 	return nil
 }
 
-// reportTable prints the table that decides the sweep: of its parts, of its configurations if they have several trials, or of its trials.
-func (c *Conclusion) reportTable(b *bytes.Buffer, d *results.Dataset, opt ReportOptions) error {
+// writeSummaryTable prints the table that decides the sweep: of its parts, of its configurations if they have several trials, or of its trials.
+func (c *Conclusion) writeSummaryTable(b *bytes.Buffer, d *results.Dataset, opt ReportOptions) error {
 	ranking := c.Ranking()
 	switch {
 	case opt.ObjectiveCandidates.WithholdWinner() || len(ranking.parts()) == 0: // no winner, so the trials are listed below
@@ -125,8 +125,8 @@ func (c *Conclusion) averagedOverLabel() string {
 	return cmp.Or(tabular.Clean(strings.Join(c.AveragedParams, ", ")), "seeds")
 }
 
-// shortlist returns the few configurations that a summary lists, and the number of all: those of the Pareto front, or else the best ones.
-func (c *Conclusion) shortlist() (list []*Configuration, total int) {
+// configurationsForSummary returns the few configurations that a summary lists, and the number of all: those of the Pareto front, or else the best ones.
+func (c *Conclusion) configurationsForSummary() (list []*Configuration, total int) {
 	if len(c.ParetoFront) == 0 {
 		return c.Configurations[:min(len(c.Configurations), maxRows)], len(c.Configurations)
 	}
@@ -140,7 +140,7 @@ func (c *Conclusion) shortlist() (list []*Configuration, total int) {
 // WriteConfigurations prints a table of the leading configurations, each with its best trial and its means. d has the names that a
 // shortened heading must avoid. If it is nil, parameters keep their full names.
 func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWidth int) error {
-	list, total := c.shortlist()
+	list, total := c.configurationsForSummary()
 	headings := []results.Heading{}
 	rows := make([][]any, len(list))
 	add := func(h results.Heading, cell func(i int, s *Configuration) any) {
@@ -208,8 +208,8 @@ func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWid
 	return err
 }
 
-// reportFront explains the table of a multi-objective sweep, and returns its notes.
-func (c *Conclusion) reportFront(b *bytes.Buffer, summary results.Summary, goals []sweeps.Objective) []Line {
+// writeParetoFrontCaption explains the table of a multi-objective sweep, and returns its notes.
+func (c *Conclusion) writeParetoFrontCaption(b *bytes.Buffer, summary results.Summary, goals []sweeps.Objective) []Line {
 	var names []string
 	for _, goal := range goals {
 		names = append(names, tabular.Clean(goal.Name))

@@ -254,7 +254,7 @@ func TestBestTrialOfEachDatasetHasItsStep(t *testing.T) {
 		withSteps[i].BestStep = map[string]int64{"loss": 7}
 	}
 	var b bytes.Buffer
-	lines, _ := Conclude(s.file, s.rows).reportResult(&b, results.NewDataset(results.Source{File: s.file}, start0), withSteps, results.Summary{Total: len(withSteps)}, false)
+	lines, _ := Conclude(s.file, s.rows).bestTrialLinesAndNotes(&b, results.NewDataset(results.Source{File: s.file}, start0), withSteps, results.Summary{Total: len(withSteps)}, false)
 	b.WriteString(FormatLines(lines))
 	if strings.Count(b.String(), "loss 1 at step 7") != 2 {
 		t.Errorf("want the step of both best trials:\n%s", &b)

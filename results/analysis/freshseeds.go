@@ -36,18 +36,18 @@ func (p *partRanking) freshResult() *FreshResult {
 	}
 	// Three seeds may agree by chance. Selection biases the mean of the winner's other seeds, but hardly their spread, so they help to
 	// measure the noise. They can only raise the variance, because a winner may have been selected for missing its bad runs.
-	e := MeanOf(seedMeans(runs), "")
-	others := MeanOf(seedMeans(p.race.standings[0].seedsIn(p.race.decidingPhases()...)), "")
-	if others.freedom > 0 {
-		own := 0.0
-		if e.freedom > 0 {
-			own = e.variance * float64(e.N)
+	fresh := MeanOf(seedMeans(runs), "")
+	raceSeeds := MeanOf(seedMeans(p.race.standings[0].seedsIn(p.race.decidingPhases()...)), "")
+	if raceSeeds.freedom > 0 {
+		freshVariance := 0.0
+		if fresh.freedom > 0 {
+			freshVariance = fresh.variance * float64(fresh.N)
 		}
-		pooled := (e.freedom*own + others.freedom*others.variance*float64(others.N)) / (e.freedom + others.freedom)
-		e.variance = max(own, pooled) / float64(e.N)
-		e.freedom += others.freedom
+		pooled := (fresh.freedom*freshVariance + raceSeeds.freedom*raceSeeds.variance*float64(raceSeeds.N)) / (fresh.freedom + raceSeeds.freedom)
+		fresh.variance = max(freshVariance, pooled) / float64(fresh.N)
+		fresh.freedom += raceSeeds.freedom
 	}
-	out := &FreshResult{Mean: NullFloat(e.Value), CI: NullFloat(e.HalfWidth(1)), Seeds: e.N, LostSeeds: count(runs, (*seedRun).endedWithoutResult)}
+	out := &FreshResult{Mean: NullFloat(fresh.Value), CI: NullFloat(fresh.HalfWidth(1)), Seeds: fresh.N, LostSeeds: count(runs, (*seedRun).endedWithoutResult)}
 	if slices.ContainsFunc(runs, func(s *seedRun) bool { return s.diverged }) {
 		out.CI = NullFloat(math.NaN())
 	}

@@ -30,66 +30,66 @@ func (c *Conclusion) GroupBy(names []string) *Conclusion {
 		return nil
 	}
 
-	g := *c
-	g.VaryingParams = names
-	g.Configurations = nil
-	g.Parts = nil
-	members := groupBy(c.Configurations, func(s *Configuration) string { return pointKey(s.Params, names...) })
+	grouped := *c
+	grouped.VaryingParams = names
+	grouped.Configurations = nil
+	grouped.Parts = nil
+	members := groupBy(c.Configurations, func(s *Configuration) string { return paramValuesKey(s.Params, names...) })
 	others := slices.DeleteFunc(slices.Clone(c.VaryingParams), func(name string) bool { return slices.Contains(names, name) })
-	counts, paired := g.matchGroups(members, others)
-	single, repeated := true, false
+	isInMean, paired := grouped.selectSharedCombinations(members, others)
+	allHaveOneMember, hasRepeatedSeeds := true, false
 	for _, list := range members {
 		group := &Configuration{Params: make(sweeps.Params, len(names)), violation: math.Inf(1), goals: map[string][]float64{}}
 		for _, name := range names {
 			group.Params[name], _ = list[0].Params.Get(name) // null is a missing value
 		}
 		for _, s := range list {
-			group.addMember(s, s.Count > 0 && counts(s))
-			repeated = repeated || (s.Count > 0 && s.noise.freedom > 0)
+			group.addMember(s, s.Count > 0 && isInMean(s))
+			hasRepeatedSeeds = hasRepeatedSeeds || (s.Count > 0 && s.noise.freedom > 0)
 		}
-		g.Configurations = append(g.Configurations, group)
-		single = single && len(group.members) < 2
+		grouped.Configurations = append(grouped.Configurations, group)
+		allHaveOneMember = allHaveOneMember && len(group.members) < 2
 	}
 	// If the groups have the same configurations, only their seeds are random. Otherwise the configurations are a sample, too.
-	sampled := !single && !((paired || c.isGrid) && repeated)
-	for _, group := range g.Configurations {
+	membersAreSample := !allHaveOneMember && !((paired || c.isGrid) && hasRepeatedSeeds)
+	for _, group := range grouped.Configurations {
 		group.computeMeans()
-		if len(group.members) == 1 && !sampled {
+		if len(group.members) == 1 && !membersAreSample {
 			group.values = group.members[0].values
 		}
-		if sampled {
+		if membersAreSample {
 			group.members = nil
 		}
 	}
-	g.ranking.sortBestFirst(g.Configurations)
-	valued := withResult(g.Configurations)
+	grouped.ranking.sortBestFirst(grouped.Configurations)
+	valued := withResult(grouped.Configurations)
 	if c.Goal == "" || len(valued) == 0 {
-		return &g
+		return &grouped
 	}
-	if sampled {
+	if membersAreSample {
 		fitNoise(valued, 0)
 	}
 
 	var notes []string
-	if g.groupingNote != "" {
-		notes = append(notes, g.groupingNote)
+	if grouped.groupingNote != "" {
+		notes = append(notes, grouped.groupingNote)
 	}
-	if c.Adaptive && !paired && !single {
+	if c.Adaptive && !paired && !allHaveOneMember {
 		notes = append(notes, fmt.Sprintf("an adaptive search chose %s for each group, so differences between groups are not effects", strings.Join(others, ", ")))
 	}
 	onlyAtBest := c.compareGroups(valued, names, others)
 	if onlyAtBest {
 		notes = append(notes, "the groups differ in the best values of their trials, but much less in the last values")
 	}
-	g.groupingNote = strings.Join(notes, "; ")
-	return &g
+	grouped.groupingNote = strings.Join(notes, "; ")
+	return &grouped
 }
 
 // compareGroups compares each group with the leader of its part. The groups differ in the parameters names, and average over others.
 // onlyAtBest is true if the last values of the trials hardly show a significant difference.
 func (c *Conclusion) compareGroups(groups []*Configuration, names, others []string) (onlyAtBest bool) {
 	separate := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(c.roles.separate, name) })
-	for _, list := range groupBy(groups, func(s *Configuration) string { return pointKey(s.Params, separate...) }) {
+	for _, list := range groupBy(groups, func(s *Configuration) string { return paramValuesKey(s.Params, separate...) }) {
 		// Groups of single configurations agree with the summary. Other groups are read as effects, so all their pairs count.
 		comparisons := len(list) - 1
 		if len(others) > 0 {
@@ -103,16 +103,16 @@ func (c *Conclusion) compareGroups(groups []*Configuration, names, others []stri
 	return onlyAtBest
 }
 
-// matchGroups selects the configurations on which groups are compared. paired is true if all groups then have the same combinations of the
+// selectSharedCombinations selects the configurations on which groups are compared. paired is true if all groups then have the same combinations of the
 // other parameters. Outside a grid, these must cover half of the configurations, because a random sample is fair as it is.
-func (c *Conclusion) matchGroups(groups [][]*Configuration, others []string) (counts func(*Configuration) bool, paired bool) {
+func (c *Conclusion) selectSharedCombinations(groups [][]*Configuration, others []string) (counts func(*Configuration) bool, paired bool) {
 	all := func(*Configuration) bool { return true }
 	found := map[string]int{} // the number of groups with each combination
 	compared, total := 0, 0
 	for _, list := range groups {
 		list = withResult(list)
 		for _, s := range list {
-			found[pointKey(s.Params, others...)]++
+			found[paramValuesKey(s.Params, others...)]++
 		}
 		compared += min(len(list), 1)
 		total += len(list)
@@ -131,7 +131,7 @@ func (c *Conclusion) matchGroups(groups [][]*Configuration, others []string) (co
 	case shared > 0 && (c.isGrid || 2*shared*compared >= total):
 		c.groupingNote = fmt.Sprintf("only %d of %d combinations of %s have a result in all groups, and the groups are compared on these", shared, len(found), names)
 		c.omitsUnmatched = true
-		return func(s *Configuration) bool { return found[pointKey(s.Params, others...)] == compared }, true
+		return func(s *Configuration) bool { return found[paramValuesKey(s.Params, others...)] == compared }, true
 	}
 	return all, false
 }
@@ -140,27 +140,27 @@ func (c *Conclusion) matchGroups(groups [][]*Configuration, others []string) (co
 func (c *Conclusion) OmitsUnmatched() bool { return c.omitsUnmatched }
 
 // addMember adds a configuration to a group. counts is true if it is part of the group's mean.
-func (s *Configuration) addMember(part *Configuration, counts bool) {
-	s.Trials = append(s.Trials, part.Trials...)
-	s.TransientFailures += part.TransientFailures
-	s.Redundant += part.Redundant
-	s.StoppedEarly += part.StoppedEarly
-	s.Diverged += part.Diverged
-	s.Failed += part.Failed
-	s.InfeasibleTrials += part.InfeasibleTrials
-	if !counts {
+func (s *Configuration) addMember(member *Configuration, isInMean bool) {
+	s.Trials = append(s.Trials, member.Trials...)
+	s.TransientFailures += member.TransientFailures
+	s.Redundant += member.Redundant
+	s.StoppedEarly += member.StoppedEarly
+	s.Diverged += member.Diverged
+	s.Failed += member.Failed
+	s.InfeasibleTrials += member.InfeasibleTrials
+	if !isInMean {
 		return
 	}
-	s.Count += part.Count
-	s.lastMean += part.lastMean
-	s.hasSurvivorBias = s.hasSurvivorBias || part.hasSurvivorBias
-	s.Time += part.Time * time.Duration(part.Count)
-	s.violation = min(s.violation, part.violation)
-	for name, v := range part.Goals {
+	s.Count += member.Count
+	s.lastMean += member.lastMean
+	s.hasSurvivorBias = s.hasSurvivorBias || member.hasSurvivorBias
+	s.Time += member.Time * time.Duration(member.Count)
+	s.violation = min(s.violation, member.violation)
+	for name, v := range member.Goals {
 		s.goals[name] = append(s.goals[name], float64(v))
 	}
-	s.members = append(s.members, part)
-	s.values = append(s.values, float64(part.Mean))
+	s.members = append(s.members, member)
+	s.values = append(s.values, float64(member.Mean))
 }
 
 // GroupOptions describes a table of groups.
@@ -186,18 +186,18 @@ func (c *Conclusion) AdjustGroups(t sweeps.TrialGroups, opt GroupOptions) (out s
 	}
 	note = strings.Trim(strings.Join(notes, "; "), "; ")
 
-	place := map[string]*Configuration{}
+	byKey := map[string]*Configuration{}
 	for _, s := range groups.Configurations {
-		place[pointKey(s.Params, t.By...)] = s
+		byKey[paramValuesKey(s.Params, t.By...)] = s
 	}
-	of := func(g sweeps.TrialGroup) *Configuration { return place[pointKey(g.By, t.By...)] }
+	summaryOf := func(g sweeps.TrialGroup) *Configuration { return byKey[paramValuesKey(g.By, t.By...)] }
 	column := func(function string) int {
 		return slices.Index(t.Aggregates, function+"("+results.BestName(c.Metric)+")")
 	}
 	t.Groups = slices.Clone(t.Groups)
 	changed := false
 	for i, g := range t.Groups {
-		s := of(g)
+		s := summaryOf(g)
 		cells := slices.Clone(g.Aggregates)
 		if s == nil {
 			continue
@@ -228,48 +228,48 @@ func (c *Conclusion) AdjustGroups(t sweeps.TrialGroups, opt GroupOptions) (out s
 		slices.SortStableFunc(t.Groups, func(a, b sweeps.TrialGroup) int { return cmp.Compare(cost(a), cost(b)) })
 	}
 	if opt.Display && slices.ContainsFunc(groups.Configurations, func(s *Configuration) bool { return s.CI > 0 }) {
-		t = c.groupsForDisplay(t, of, opt.HasUserAggregates)
+		t = c.groupsForDisplay(t, summaryOf, opt.HasUserAggregates)
 	}
 	return t, note
 }
 
 // groupsForDisplay marks the leading groups. Unless the user chose the columns, it reduces them to the mean, its interval and the count.
-func (c *Conclusion) groupsForDisplay(t sweeps.TrialGroups, of func(sweeps.TrialGroup) *Configuration, chosen bool) sweeps.TrialGroups {
+func (c *Conclusion) groupsForDisplay(t sweeps.TrialGroups, summaryOf func(sweeps.TrialGroup) *Configuration, hasUserAggregates bool) sweeps.TrialGroups {
 	out := sweeps.TrialGroups{By: t.By, Groups: make([]sweeps.TrialGroup, len(t.Groups))}
-	add := func(name string, cell func(g sweeps.TrialGroup, s *Configuration) float64) {
+	addColumn := func(name string, cell func(g sweeps.TrialGroup, s *Configuration) float64) {
 		out.Aggregates = append(out.Aggregates, name)
 		for i, g := range t.Groups {
 			v := math.NaN()
-			if s := of(g); s != nil {
+			if s := summaryOf(g); s != nil {
 				v = cell(g, s)
 			}
 			out.Groups[i] = sweeps.TrialGroup{By: g.By, Aggregates: append(out.Groups[i].Aggregates, v)}
 		}
 	}
-	count := -1
+	countColumn := -1
 	for at, name := range t.Aggregates {
 		function, field, _ := strings.Cut(name, "(")
 		recorded := func(g sweeps.TrialGroup, _ *Configuration) float64 { return g.Aggregates[at] }
 		if function == "mean" && slices.Contains([]string{c.Metric, results.MetricName(c.Metric), results.BestName(c.Metric)}, strings.TrimSuffix(field, ")")) {
-			add(results.LeadingPrefix+field, func(_ sweeps.TrialGroup, s *Configuration) float64 {
+			addColumn(results.LeadingPrefix+field, func(_ sweeps.TrialGroup, s *Configuration) float64 {
 				if s.IsBestOrContender() && !s.IsDistantContender {
 					return 1
 				}
 				return 0
 			})
 		}
-		if chosen || function == "mean" {
-			add(name, recorded)
+		if hasUserAggregates || function == "mean" {
+			addColumn(name, recorded)
 		}
-		if !chosen && function == "mean" {
-			add("ci("+field, func(_ sweeps.TrialGroup, s *Configuration) float64 { return float64(s.CI) })
+		if !hasUserAggregates && function == "mean" {
+			addColumn("ci("+field, func(_ sweeps.TrialGroup, s *Configuration) float64 { return float64(s.CI) })
 		}
 		if function == "count" {
-			count = at
+			countColumn = at
 		}
 	}
-	if !chosen && count >= 0 {
-		add("trials", func(g sweeps.TrialGroup, _ *Configuration) float64 { return g.Aggregates[count] })
+	if !hasUserAggregates && countColumn >= 0 {
+		addColumn("trials", func(g sweeps.TrialGroup, _ *Configuration) float64 { return g.Aggregates[countColumn] })
 	}
 	return out
 }

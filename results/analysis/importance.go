@@ -143,7 +143,7 @@ func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importan
 	roles := rolesOf(file, rows)
 	separate := roles.separate
 	out.ShortCount, out.CompleteFilter = countShortTrials(metric, roles, rows)
-	parts := groupBy(trials, func(t trialCost) string { return pointKey(t.row.Params, separate...) })
+	parts := groupBy(trials, func(t trialCost) string { return paramValuesKey(t.row.Params, separate...) })
 	var y []float64
 	for _, part := range parts {
 		y = append(y, standardizeCosts(part)...)
@@ -162,7 +162,7 @@ func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importan
 	for _, c := range components {
 		c.nuisance = c.a >= len(names)
 	}
-	out.summarizeShares(names, components, drawShares(components, y, random))
+	out.summarizeShares(names, components, sampleVarianceShares(components, y, random))
 	out.optima = map[string][]any{}
 	for _, c := range components {
 		for _, i := range c.optima {
@@ -189,7 +189,7 @@ func (l *Importances) summarizeShares(names []string, components []*component, d
 		return Importance{name, round(mean), round(min(mean, results.Quantile(sums, 0.025))), round(max(mean, results.Quantile(sums, 0.975)))}
 	}
 	isPair := func(c *component) bool { return c.a != c.b && c.b < len(names) }
-	part := func(name string, has func(*component) bool) {
+	addPart := func(name string, has func(*component) bool) {
 		p := estimate(name, func(c *component) float64 {
 			if has(c) {
 				return 1
@@ -210,11 +210,11 @@ func (l *Importances) summarizeShares(names []string, components []*component, d
 			}
 			return 1
 		}))
-		part(name, func(c *component) bool { return c.a == a && !isPair(c) })
+		addPart(name, func(c *component) bool { return c.a == a && !isPair(c) })
 	}
 	for _, pair := range components {
 		if isPair(pair) {
-			part(names[pair.a]+" × "+names[pair.b], func(c *component) bool { return c == pair })
+			addPart(names[pair.a]+" × "+names[pair.b], func(c *component) bool { return c == pair })
 		}
 	}
 	l.ExplainedShare = estimate("", func(*component) float64 { return 1 }).Share
@@ -239,12 +239,12 @@ func standardizeCosts(trials []trialCost) []float64 {
 		return make([]float64, len(y))
 	}
 	last := len(sorted) - 1
-	first, third := sorted[last/4], sorted[last-last/4]
-	spread := 3 * (third - first)
+	firstQuartile, thirdQuartile := sorted[last/4], sorted[last-last/4]
+	spread := 3 * (thirdQuartile - firstQuartile)
 	// Results that several trials reach, like the accuracy of guessing, may be ten times as far out.
 	several := min(max(1, last/50), last/2)
-	low := min(first-spread, max(sorted[several], first-10*spread))
-	high := max(third+spread, min(sorted[last-several], third+10*spread))
+	low := min(firstQuartile-spread, max(sorted[several], firstQuartile-10*spread))
+	high := max(thirdQuartile+spread, min(sorted[last-several], thirdQuartile+10*spread))
 	if low == high { // nearly all are equal, so the exceptions are all that there is to explain
 		low, high = sorted[0], sorted[last]
 	}
@@ -345,7 +345,7 @@ func importanceSample(metric string, file *spec.Spec, rows []results.Row) (trial
 		return trials, names, "trial"
 	}
 	if file.Method == spec.Grid && !slices.ContainsFunc(roles.namesWithRole(spec.Average), roles.isNotSeed) {
-		return balanceGroups(groups), names, "trial"
+		return capGroupsAtMedianSize(groups), names, "trial"
 	}
 	trials = nil
 	for _, group := range groups {
@@ -358,9 +358,9 @@ func importanceSample(metric string, file *spec.Spec, rows []results.Row) (trial
 	return trials, names, "setting"
 }
 
-// balanceGroups returns the trials of the groups, but of each at most as many as the median group has. Seeds that were added to the best
+// capGroupsAtMedianSize returns the trials of the groups, but of each at most as many as the median group has. Seeds that were added to the best
 // configurations would otherwise outweigh the rest of the grid.
-func balanceGroups(groups [][]trialCost) (trials []trialCost) {
+func capGroupsAtMedianSize(groups [][]trialCost) (trials []trialCost) {
 	counts := make([]int, len(groups))
 	for i, group := range groups {
 		counts[i] = len(group)

@@ -123,8 +123,8 @@ type weightedPart struct {
 	weight float64
 }
 
-// tunedSum estimates a weighted sum of tuned results. Its interval allows for the selection of the winners.
-func tunedSum(parts ...weightedPart) Estimate {
+// weightedSumOfWinners estimates a weighted sum of tuned results. Its interval allows for the selection of the winners.
+func weightedSumOfWinners(parts ...weightedPart) Estimate {
 	var terms []term
 	selections := 1
 	known := true
@@ -168,7 +168,7 @@ func (c *Conclusion) compareParts() {
 			best := feasible[0]
 			best.tunedResult.verdict = PartBest
 			for _, part := range feasible[1:] {
-				e := tunedSum(weightedPart{part, 1}, weightedPart{best, -1})
+				e := weightedSumOfWinners(weightedPart{part, 1}, weightedPart{best, -1})
 				t := &part.tunedResult
 				t.difference = e.Value
 				t.differenceHalfWidth = e.HalfWidth(PairCount(len(feasible)))

@@ -23,8 +23,8 @@ func newNamer(file *spec.Spec, rows []results.Row) namer {
 
 // partName names the part that a trial belongs to: "dataset=mnist", and "dataset mnist" in the released form.
 func (n namer) partName(params sweeps.Params, r roles) (label, released string) {
-	names := r.partNames()
-	return n.formatParams(params, names, nil), n.jsonName(params, names)
+	names := r.partParamNames()
+	return n.formatParams(params, names, nil), n.formatParamsForJSON(params, names)
 }
 
 // formatParams lists the values of the named parameters, with the digits that distinguish them from those of the leading configurations.
@@ -55,8 +55,8 @@ func (n namer) usesScriptDefault(params sweeps.Params, name string) bool {
 	return !slices.ContainsFunc(n.file.Space.Parameters(), func(p spec.ParameterInfo) bool { return p.Name == name })
 }
 
-// jsonName is like formatParams, in the form that JSON output has had since its release: "lr 0.1, width 64".
-func (n namer) jsonName(params sweeps.Params, names []string) string {
+// formatParamsForJSON is like formatParams, in the form that JSON output has had since its release: "lr 0.1, width 64".
+func (n namer) formatParamsForJSON(params sweeps.Params, names []string) string {
 	parts := make([]string, len(names))
 	for i, name := range names {
 		if v, _ := params.Get(name); v == nil {

@@ -159,8 +159,8 @@ func (n *noiseModel) fitSeedShifts(list []*Configuration, seeds int) {
 
 	explained := mat.Dot(&shifts, mat.NewVecDense(seeds, totals))
 	residual := max(n.pooledVariance*n.freedom-explained, 0) / freedom
-	f := explained / float64(seeds-1) / max(residual, n.minVariance)
-	if !(f > 1) || !isFinite(f) || (distuv.F{D1: float64(seeds - 1), D2: freedom}).Survival(f) > significanceLevel {
+	fStatistic := explained / float64(seeds-1) / max(residual, n.minVariance)
+	if !(fStatistic > 1) || !isFinite(fStatistic) || (distuv.F{D1: float64(seeds - 1), D2: freedom}).Survival(fStatistic) > significanceLevel {
 		return
 	}
 	b := &seedShifts{halfWidth: MeanOf(shifts.RawVector().Data, "").HalfWidth(1)}
@@ -175,7 +175,7 @@ func (n *noiseModel) fitSeedShifts(list []*Configuration, seeds int) {
 	n.freedom = freedom
 
 	// Take the shifts out of each configuration, and divide the degrees of freedom among the configurations.
-	all := 0.0
+	totalFreedom := 0.0
 	for _, s := range list {
 		shift := 0.0
 		count := float64(len(s.seeds))
@@ -192,10 +192,10 @@ func (n *noiseModel) fitSeedShifts(list []*Configuration, seeds int) {
 			s.squares += off * off
 			s.freedom = s.freedom + (1-1/sizes[a])*(1-1/count)
 		}
-		all += s.freedom
+		totalFreedom += s.freedom
 	}
 	for _, s := range list {
-		s.freedom *= freedom / all
+		s.freedom *= freedom / totalFreedom
 	}
 }
 

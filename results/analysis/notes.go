@@ -97,7 +97,7 @@ func (c *Conclusion) repeatedSeedNote() string {
 		return ""
 	}
 	withoutSeed := func(r *results.Row) string {
-		return c.roles.configurationKey(r.Params) + pointKey(r.Params, c.roles.foldAndBudgetParams()...)
+		return c.roles.configurationKey(r.Params) + paramValuesKey(r.Params, c.roles.foldAndBudgetParams()...)
 	}
 	complete := func(r *results.Row) bool { _, ok := c.ranking.resultOf(r); return ok && !r.IsStoppedEarly() }
 	originals := map[string]*results.Row{}

@@ -19,7 +19,7 @@ func NotificationText(d *results.Dataset, rows []results.Row) string {
 		if conclusion.Table != nil {
 			b.WriteString(strings.Join(conclusion.Table.Lines(0), "\n") + "\n")
 		}
-		lines, notes := conclusion.reportResult(b, d, rows, summary, false)
+		lines, notes := conclusion.bestTrialLinesAndNotes(b, d, rows, summary, false)
 		b.WriteString(FormatLines(slices.Concat(lines, notes)))
 	} else if len(conclusion.ParetoFront) > 0 {
 		b.WriteString(conclusion.Headline())

@@ -335,8 +335,8 @@ func WinnersTable(metric string, goal sweeps.Goal, names []string, summaries []*
 		return nil
 	}
 	if len(t.ComparedParams) > 0 {
-		for _, rows := range groupBy(measured, func(r measuredRow) string { return pointKey(r.Values, t.SeparateParams...) }) {
-			compareRows(rows, goal)
+		for _, rows := range groupBy(measured, func(r measuredRow) string { return paramValuesKey(r.Values, t.SeparateParams...) }) {
+			setDifferencesFromBest(rows, goal)
 		}
 	}
 	return &t
@@ -348,8 +348,8 @@ type measuredRow struct {
 	estimate Estimate
 }
 
-// compareRows sets the differences from the best row of a problem. Without a goal, they are from the first row, and there are no verdicts.
-func compareRows(rows []measuredRow, goal sweeps.Goal) {
+// setDifferencesFromBest sets the differences from the best row of a problem. Without a goal, they are from the first row, and there are no verdicts.
+func setDifferencesFromBest(rows []measuredRow, goal sweeps.Goal) {
 	best := rows[0]
 	if goal != "" {
 		best = slices.MinFunc(rows, func(a, b measuredRow) int {

@@ -20,7 +20,7 @@ func (r Ranking) OtherSeeds(index int64) (indices []int64) {
 		return slices.Contains(seeds, name) || slices.Contains(seeds, p.file.RoleOf(name).Follows)
 	})
 	key := func(row *results.Row) [2]string {
-		return [2]string{configurations.Key(row.Params), pointKey(row.Params, foldAndLength...)}
+		return [2]string{configurations.Key(row.Params), paramValuesKey(row.Params, foldAndLength...)}
 	}
 	wanted := key(trial)
 	counted := r.TrialOrder()

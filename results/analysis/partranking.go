@@ -52,7 +52,7 @@ func rank(metric string, file *spec.Spec, rows []results.Row, r roles) *partRank
 		return p
 	}
 
-	rankedRows := p.findRace(r.dropSupersededTrials(rows))
+	rankedRows := p.extractRace(r.dropSupersededTrials(rows))
 	p.configurations = p.rankCandidates(rankedRows)
 	valued := withResult(p.configurations)
 	if len(valued) == 0 {
@@ -63,7 +63,7 @@ func rank(metric string, file *spec.Spec, rows []results.Row, r roles) *partRank
 		compareWithLeader(valued, p.goal, len(valued)-1, count(p.configurations, (*Configuration).isPruned))
 		p.findFront()
 		p.adoptRace()
-		p.addOtherTrials()
+		p.attachTrialsOutsideMeans()
 	}
 	return p
 }
@@ -166,12 +166,12 @@ func (p *partRanking) findFront() {
 
 // problemKey identifies a part's values of the separate parameters, without the compared ones.
 func (p *partRanking) problemKey() string {
-	return pointKey(p.rows[0].Params, p.roles.namesWithRole(spec.Separate)...)
+	return paramValuesKey(p.rows[0].Params, p.roles.namesWithRole(spec.Separate)...)
 }
 
 // orderParts puts the parts of a problem together, the best first.
 func (p *partRanking) orderParts() {
-	if p.parts == nil || p.roles.comparedNames() == nil {
+	if p.parts == nil || p.roles.comparedParamNames() == nil {
 		return
 	}
 	keys := map[*partRanking][]float64{}

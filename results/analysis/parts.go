@@ -56,15 +56,15 @@ func (c *Conclusion) joinParts() {
 	c.VaryingParams = append([]string{}, c.findVaryingParams()...)
 	c.Count = len(c.Configurations)
 	c.nameListedConfigurations()
-	c.collectEffects()
+	c.mergeEffectsOfParts()
 	if len(withResult(c.Configurations)) > 0 {
 		c.Table = c.buildPartsTable()
 		c.composeText()
 	}
 }
 
-// collectEffects collects the effects of the parts. A parameter is unclear if no part shows anything about it.
-func (c *Conclusion) collectEffects() {
+// mergeEffectsOfParts collects the effects of the parts. A parameter is unclear if no part shows anything about it.
+func (c *Conclusion) mergeEffectsOfParts() {
 	if c.Parts == nil {
 		return
 	}
@@ -92,7 +92,7 @@ const maxParts = 12
 
 // partSentences names the Pareto front of each part.
 func (c *Conclusion) partSentences() (sentences []string) {
-	single := false
+	hasOneSeedRemark := false
 	for _, part := range c.Parts[:min(len(c.Parts), maxParts)] {
 		if part.leadSentence == "" {
 			sentences = append(sentences, part.withPartPrefix("No trial has a result."))
@@ -101,7 +101,7 @@ func (c *Conclusion) partSentences() (sentences []string) {
 		sentences = append(sentences, part.withPartPrefix(part.leadSentence))
 		for _, remark := range part.remarks {
 			if remark == oneSeedSentence {
-				single = true
+				hasOneSeedRemark = true
 			} else {
 				sentences = append(sentences, remark)
 			}
@@ -110,7 +110,7 @@ func (c *Conclusion) partSentences() (sentences []string) {
 	if more := len(c.Parts) - maxParts; more > 0 {
 		sentences = append(sentences, fmt.Sprintf("%d more values of %s are not shown.", more, strings.Join(c.PartParams(), ", ")))
 	}
-	if single {
+	if hasOneSeedRemark {
 		sentences = append(sentences, oneSeedSentence)
 	}
 	return sentences

@@ -112,12 +112,12 @@ func (t *PartsTable) displayNames(names []string) string {
 
 // rowsByProblem groups the rows by their values of the separate parameters.
 func (t *PartsTable) rowsByProblem() [][]PartRow {
-	return groupBy(t.Rows, func(r PartRow) string { return pointKey(r.Values, t.SeparateParams...) })
+	return groupBy(t.Rows, func(r PartRow) string { return paramValuesKey(r.Values, t.SeparateParams...) })
 }
 
 // matrixColumns has a row for each method, and a column for each problem.
 func (t *PartsTable) matrixColumns(bold bool) []results.TextColumn {
-	key := func(r PartRow) string { return pointKey(r.Values, t.ComparedParams...) }
+	key := func(r PartRow) string { return paramValuesKey(r.Values, t.ComparedParams...) }
 	methods := groupBy(t.Rows, key)
 	slices.SortFunc(methods, func(a, b []PartRow) int { return compareParams(a[0].Values, b[0].Values, t.ComparedParams) })
 	columns := []results.TextColumn{{Column: tabular.Column{Head: tabular.Clean(t.displayNames(t.ComparedParams))}}}
@@ -187,22 +187,22 @@ func (t *PartsTable) Lines(width int) []string { return t.lines(width, t.isMatri
 // briefLines is like [PartsTable.Lines] for the end of a sweep. It has only the leading rows, and names a command for the rest. It has no
 // notes about caveats, because the summary's notes follow it.
 func (t *PartsTable) briefLines(width int, command string) []string {
-	line := func(r PartRow) string { return pointKey(r.Values, t.SeparateParams...) }
+	lineKey := func(r PartRow) string { return paramValuesKey(r.Values, t.SeparateParams...) }
 	if len(t.ComparedParams) > 0 {
-		line = func(r PartRow) string { return pointKey(r.Values, t.ComparedParams...) }
+		lineKey = func(r PartRow) string { return paramValuesKey(r.Values, t.ComparedParams...) }
 	}
 	var order []string // the winners of all problems come first
 	for place, problems := 0, t.rowsByProblem(); len(problems) > 0; place++ {
 		problems = slices.DeleteFunc(problems, func(rows []PartRow) bool { return place >= len(rows) })
 		for _, rows := range problems {
-			if key := line(rows[place]); !slices.Contains(order, key) {
+			if key := lineKey(rows[place]); !slices.Contains(order, key) {
 				order = append(order, key)
 			}
 		}
 	}
 	short := *t
 	shown := order[:min(len(order), maxRows)]
-	short.Rows = slices.DeleteFunc(slices.Clone(t.Rows), func(r PartRow) bool { return !slices.Contains(shown, line(r)) })
+	short.Rows = slices.DeleteFunc(slices.Clone(t.Rows), func(r PartRow) bool { return !slices.Contains(shown, lineKey(r)) })
 	if !t.isMatrix() {
 		for i := range short.Rows {
 			short.Rows[i].Caveats = nil

@@ -127,7 +127,7 @@ func (c *Conclusion) partLabels(names []string) []string {
 
 // rowNotes returns what a reader must know about a part's winner.
 func (c *Conclusion) rowNotes() (notes []string) {
-	add := func(wanted bool, format string, args ...any) {
+	addIf := func(wanted bool, format string, args ...any) {
 		if wanted {
 			notes = append(notes, fmt.Sprintf(format, args...))
 		}
@@ -136,20 +136,20 @@ func (c *Conclusion) rowNotes() (notes []string) {
 	if s == nil {
 		return []string{"no result"}
 	}
-	add(s.InfeasibleTrials > 0, "violates a constraint")
-	add(s.MissingTrialsText() != "", "%s", s.MissingTrialsText())
-	add(fresh != nil && fresh.hasSurvivorBias, "a fresh seed diverged")
-	add(c.Settle != nil && !c.Settle.Settled, "not settled")
+	addIf(s.InfeasibleTrials > 0, "violates a constraint")
+	addIf(s.MissingTrialsText() != "", "%s", s.MissingTrialsText())
+	addIf(fresh != nil && fresh.hasSurvivorBias, "a fresh seed diverged")
+	addIf(c.Settle != nil && !c.Settle.Settled, "not settled")
 	tied := count(c.feasible, func(o *Configuration) bool { return o.Mean == c.feasible[0].Mean }) - 1
 	contenders := count(c.feasible, func(o *Configuration) bool { return o.IsContender && isFinite(float64(o.GapCI)) })
-	add(tied > 0, "tied with %d", tied)
-	add(tied <= 0 && contenders > 0 && !c.ranking.isRankedByRace() && !c.IdenticalSeeds, "%s", plural.Count(contenders, "contender"))
+	addIf(tied > 0, "tied with %d", tied)
+	addIf(tied <= 0 && contenders > 0 && !c.ranking.isRankedByRace() && !c.IdenticalSeeds, "%s", plural.Count(contenders, "contender"))
 	if b := c.Baseline; b != nil && b.configuration.Count > 0 && b.configuration.InfeasibleTrials == 0 {
 		_, factor := c.namer.labels.Of(c.Metric)
-		add(b.Gain > 0, "%s better than the baseline", PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)))
-		add(!(b.Gain > 0), "none beat the baseline")
+		addIf(b.Gain > 0, "%s better than the baseline", PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)))
+		addIf(!(b.Gain > 0), "none beat the baseline")
 	} else {
-		add(b != nil, "the baseline has no feasible result")
+		addIf(b != nil, "the baseline has no feasible result")
 	}
 	return notes
 }

@@ -11,9 +11,9 @@ import (
 // With `settle`, a sweep adds seeds to its leading configurations until one wins. That is the race (settle.go). The winner then runs with
 // fresh seeds, which only measure it. This file merges the order of the race into the ranking of all configurations.
 
-// findRace sets p.race if settling has added trials, and returns the rows from which the configurations and effects are estimated.
+// extractRace sets p.race if settling has added trials, and returns the rows from which the configurations and effects are estimated.
 // Fresh seeds must not affect the ranking, and the repeated finalists of a search would distort its effects.
-func (p *partRanking) findRace(rows []results.Row) []results.Row {
+func (p *partRanking) extractRace(rows []results.Row) []results.Row {
 	if p.file.Settle == nil || p.metric != p.file.Objective.Name {
 		return rows
 	}
@@ -58,7 +58,7 @@ func (p *partRanking) adoptRace() {
 			continue
 		}
 		isLateExtension := slices.Contains(p.race.extensions, s.Trials[0])
-		wins := isLateExtension && s.competesWith(p.feasible[0]) && p.beatsSettledWinner(s)
+		wins := isLateExtension && s.isComparableByMean(p.feasible[0]) && p.beatsSettledWinner(s)
 		if wins {
 			better = append(better, s)
 		} else {
@@ -89,7 +89,7 @@ func (p *partRanking) adoptRace() {
 // that both ran. The race selected its winner for lucky seeds, so that mean alone could hide a real gain.
 func (p *partRanking) beatsSettledWinner(extension *Configuration) bool {
 	winner := p.race.standings[0].configuration
-	seedOf := func(t rankedTrial) string { return pointKey(rowAt(p.rows, t.index).Params, p.roles.average...) }
+	seedOf := func(t rankedTrial) string { return paramValuesKey(rowAt(p.rows, t.index).Params, p.roles.average...) }
 	costs := map[string]float64{}
 	for _, t := range winner.rankedTrials {
 		costs[seedOf(t)] = t.cost

@@ -31,7 +31,7 @@ func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
 	tried := sampleInTrialOrder(c.Configurations)
 	names, model := c.influentialParams()
 	for _, name := range names {
-		if c.isDefinedByTrials(name) {
+		if c.isDefineByRunParam(name) {
 			continue // its range may be wider than the values that were tried
 		}
 		values := make([]any, len(tried))
@@ -39,18 +39,18 @@ func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
 			values[i], _ = s.Params.Get(name)
 		}
 		best, _ := c.feasible[0].Params.Get(name)
-		position := c.positionInRange(name, values)
-		x, _ := results.AsNumber(best)
-		at := position(best)
+		position := c.rangeNormalizer(name, values)
+		bestNumber, _ := results.AsNumber(best)
+		bestPosition := position(best)
 		end := "upper"
 		distance := func(v any) float64 { return 1 - position(v) }
-		if at < 0.5 {
+		if bestPosition < 0.5 {
 			end = "lower"
 			distance = position
 		}
 		// Zero is a natural bound, as for dropout. With seeds, an effect must be significant to matter.
 		isInsignificant := !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.UnclearParams, name)
-		if !(distance(best) <= 0.4) || x == 0 || isInsignificant {
+		if !(distance(best) <= 0.4) || bestNumber == 0 || isInsignificant {
 			continue
 		}
 		if end == "upper" && c.isTrainingLength(name, c.feasible[0]) && c.lastValueWinnerNote() != "" {
@@ -95,7 +95,7 @@ func (c *Conclusion) isNearBound(name string, value any, end string, margin floa
 	if !bounded {
 		return true
 	}
-	at := c.positionInRange(name, []any{low, high})(value)
+	at := c.rangeNormalizer(name, []any{low, high})(value)
 	return (end == "upper" && at >= 1-margin) || (end == "lower" && at <= margin)
 }
 
@@ -103,60 +103,60 @@ func (c *Conclusion) isNearBound(name string, value any, end string, margin floa
 // order if there are few values, and three close to the end otherwise. distance is that of a value from the end. The values that early
 // stopping eliminated are worse than the others, but have no order among them, so the outermost one stands for all.
 func (c *Conclusion) improvesTowardEdge(name string, distance func(any) float64, values []any) bool {
-	var all, best []float64
+	var triedDistances, leaderDistances []float64
 	for _, v := range values {
 		if d := distance(v); isFinite(d) {
-			all = append(all, d)
+			triedDistances = append(triedDistances, d)
 		}
 	}
-	slices.Sort(all)
-	all = slices.Compact(all)
+	slices.Sort(triedDistances)
+	triedDistances = slices.Compact(triedDistances)
 	// An adaptive search puts its trials on the bound itself, and has no reason to try the values beside it.
 	isInside := func(s *Configuration) bool { v, _ := s.Params.Get(name); return distance(v) != 0 }
-	if c.Adaptive && len(all) > 2 && slices.IndexFunc(c.feasible, isInside) >= 3 {
+	if c.Adaptive && len(triedDistances) > 2 && slices.IndexFunc(c.feasible, isInside) >= 3 {
 		return true
 	}
 	previous := c.feasible[0]
-	enough := 3
-	near := 0.25
+	leadersNeeded := 3
+	maxDistance := 0.25
 	if c.ComparedParams() != nil { // a missed edge makes a comparison unfair, and each value has few trials
-		enough = 2
-		near = max(near, all[len(all)/3])
+		leadersNeeded = 2
+		maxDistance = max(maxDistance, triedDistances[len(triedDistances)/3])
 	}
 	// newDistance returns the distance of a configuration's value, unless a better configuration has that value.
 	newDistance := func(s *Configuration) (float64, bool) {
 		v, _ := s.Params.Get(name)
 		d := distance(v)
-		return d, isFinite(d) && !slices.Contains(best, d)
+		return d, isFinite(d) && !slices.Contains(leaderDistances, d)
 	}
 	for _, s := range c.feasible {
-		if d, is := newDistance(s); is {
-			if len(best) > 0 && s.Mean == previous.Mean {
+		if d, isNew := newDistance(s); isNew {
+			if len(leaderDistances) > 0 && s.Mean == previous.Mean {
 				return false
 			}
-			best = append(best, d)
+			leaderDistances = append(leaderDistances, d)
 			previous = s
-			if len(best) == enough {
+			if len(leaderDistances) == leadersNeeded {
 				break
 			}
 		}
 	}
-	if len(best) < enough {
+	if len(leaderDistances) < leadersNeeded {
 		outermost := math.Inf(1)
 		for _, s := range c.Configurations {
-			if d, is := newDistance(s); is && s.isPruned() {
+			if d, isNew := newDistance(s); isNew && s.isPruned() {
 				outermost = min(outermost, d)
 			}
 		}
-		best = append(best, outermost)
+		leaderDistances = append(leaderDistances, outermost)
 	}
-	if len(best) != enough {
+	if len(leaderDistances) != leadersNeeded {
 		return false
 	}
-	if len(all) > maxGridValues {
-		return slices.Max(best) <= near
+	if len(triedDistances) > maxGridValues {
+		return slices.Max(leaderDistances) <= maxDistance
 	}
-	return len(all) > 2 && slices.Equal(best, all[:enough])
+	return len(triedDistances) > 2 && slices.Equal(leaderDistances, triedDistances[:leadersNeeded])
 }
 
 func (c *Conclusion) rangeEdgesNote() string {

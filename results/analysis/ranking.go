@@ -55,8 +55,8 @@ func rowAt(rows []results.Row, index int64) *results.Row {
 	return nil
 }
 
-// rankedIndices returns the trials of a configuration that have a result, the best first.
-func (s *Configuration) rankedIndices() []int64 {
+// trialIndicesBestFirst returns the trials of a configuration that have a result, the best first.
+func (s *Configuration) trialIndicesBestFirst() []int64 {
 	indices := make([]int64, len(s.rankedTrials))
 	for i, t := range s.rankedTrials {
 		indices[i] = t.index
@@ -71,7 +71,7 @@ func (r Ranking) TrialOrder() (indices []int64) {
 	for place := 0; len(parts) > 0; place++ {
 		parts = slices.DeleteFunc(parts, func(p *partRanking) bool { return place >= len(p.configurations) })
 		for _, part := range parts {
-			indices = append(indices, part.configurations[place].rankedIndices()...)
+			indices = append(indices, part.configurations[place].trialIndicesBestFirst()...)
 		}
 	}
 	return indices
@@ -89,7 +89,7 @@ func (r Ranking) Front() (list []*Configuration) {
 func (r Ranking) FrontTrials() []int64 {
 	indices := []int64{}
 	for _, s := range r.Front() {
-		indices = append(indices, s.rankedIndices()...)
+		indices = append(indices, s.trialIndicesBestFirst()...)
 	}
 	return indices
 }
@@ -130,7 +130,7 @@ func (p *partRanking) topTrials(n int) (indices []int64) {
 	for needed := n; needed > 0 && len(remaining.feasible) > 0; {
 		taken := map[string]bool{}
 		for _, s := range remaining.feasible[:min(needed, len(remaining.feasible))] {
-			indices = append(indices, s.rankedIndices()...)
+			indices = append(indices, s.trialIndicesBestFirst()...)
 			taken[remaining.roles.configurationKey(s.Params)] = true
 		}
 		needed -= len(taken)
@@ -147,7 +147,7 @@ func (p *partRanking) topTrials(n int) (indices []int64) {
 func leaderByLastValue(feasible []*Configuration, goal sweeps.Goal) *Configuration {
 	winner := feasible[0]
 	candidates := slices.DeleteFunc(slices.Clone(feasible), func(s *Configuration) bool {
-		canOvertake := !s.Unchecked && s.competesWith(winner)
+		canOvertake := !s.Unchecked && s.isComparableByMean(winner)
 		return s != winner && !canOvertake
 	})
 	return slices.MinFunc(candidates, func(a, b *Configuration) int { return cmp.Compare(goal.Cost(a.lastMean), goal.Cost(b.lastMean)) })
@@ -163,10 +163,10 @@ func (r Ranking) configurationsAtTarget() (reached []*Configuration) {
 	if plannedParts := max(file.GridSize(spec.Separate)*file.GridSize(spec.Compared), 1); int64(len(parts)) < plannedParts {
 		return nil
 	}
-	planned := int(file.TrialsPerConfiguration())
+	plannedTrials := int(file.TrialsPerConfiguration())
 	for _, part := range parts {
 		at := slices.IndexFunc(part.feasible, func(s *Configuration) bool {
-			complete := s.Count >= planned && s.Diverged == 0
+			complete := s.Count >= plannedTrials && s.Diverged == 0
 			return complete && !part.goal.Better(*file.Target, float64(s.Mean))
 		})
 		if at < 0 {

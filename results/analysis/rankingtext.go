@@ -98,7 +98,7 @@ func (r Ranking) TargetReached() string {
 	target := *r.root.file.Target
 	switch {
 	case len(reached) > 1:
-		return fmt.Sprintf("every value of %s reached the target, %s %g", strings.Join(r.root.roles.partNames(), ", "), metric, target)
+		return fmt.Sprintf("every value of %s reached the target, %s %g", strings.Join(r.root.roles.partParamNames(), ", "), metric, target)
 	case s.Count > 1:
 		return fmt.Sprintf("the configuration of trial %d reached a mean %s of %.6g in %d trials, the target is %g", *s.BestTrial, metric, float64(s.Mean), s.Count, target)
 	}

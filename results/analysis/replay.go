@@ -61,7 +61,7 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []TrialCurve) Repl
 	}
 	var reports []report
 	r := Replay{Stops: []ReplayedStop{}}
-	o := file.Objective
+	objective := file.Objective
 	pruner := search.NewPruners(rule, file.PrunerCriteria())
 	for i, c := range curves {
 		n := 0
@@ -90,7 +90,7 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []TrialCurve) Repl
 
 	// Give the reports to the pruner, as the coordinator would have.
 	begun, stopped := make([]bool, len(curves)), make([]bool, len(curves))
-	cut := map[int64]sweeps.Point{}
+	stopPoints := map[int64]sweeps.Point{}
 	for _, p := range reports {
 		t := curves[p.curve].Trial
 		if p.ends {
@@ -111,20 +111,20 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []TrialCurve) Repl
 			continue
 		}
 		reported := p.Point
-		p.Value = o.Goal.Cost(p.Value)
-		v := pruner.Report(t.Index, p.Point)
-		if !v.Stop {
+		p.Value = objective.Goal.Cost(p.Value)
+		verdict := pruner.Report(t.Index, p.Point)
+		if !verdict.Stop {
 			continue
 		}
 		pruner.End(t.Index, false)
 		saved := max(curves[p.curve].endTime().Sub(p.Time).Seconds(), 0)
 		stopped[p.curve] = true
-		cut[t.Index] = reported
+		stopPoints[t.Index] = reported
 		r.SavedSeconds += saved
-		r.Stops = append(r.Stops, ReplayedStop{Scored: Scored{Index: t.Index}, Values: pruner.ValueCount(t.Index), Step: p.Step, SavedSeconds: saved, Reason: v.Reason(o.Goal)})
+		r.Stops = append(r.Stops, ReplayedStop{Scored: Scored{Index: t.Index}, Values: pruner.ValueCount(t.Index), Step: p.Step, SavedSeconds: saved, Reason: verdict.Reason(objective.Goal)})
 	}
 	slices.SortFunc(r.Stops, func(a, b ReplayedStop) int { return cmp.Compare(a.Index, b.Index) })
-	r.findBestTrials(file, curves, cut)
+	r.findBestTrials(file, curves, stopPoints)
 	return r
 }
 

@@ -10,32 +10,32 @@ import (
 )
 
 // findBestTrials ranks the trials as they ran, and as they would have ended. cut has the last point of each trial that the rule stops.
-func (r *Replay) findBestTrials(file *spec.Spec, curves []TrialCurve, cut map[int64]sweeps.Point) {
+func (r *Replay) findBestTrials(file *spec.Spec, curves []TrialCurve, stopPoints map[int64]sweeps.Point) {
 	metric := file.Objective.Name
 	objectives := results.ObjectivesOf(file)
-	var ran, left []results.Row
+	var actualRows, rowsWithRule []results.Row
 	for _, c := range curves {
 		row := results.FromTrial(c.Trial, objectives, c.Trial.Ended)
-		ran = append(ran, row)
-		if last, isCut := cut[row.Index]; isCut {
+		actualRows = append(actualRows, row)
+		if last, isCut := stopPoints[row.Index]; isCut {
 			row = results.FromTrial(c.trialStoppedAt(file, last), objectives, c.Trial.Ended)
 		}
-		left = append(left, row)
+		rowsWithRule = append(rowsWithRule, row)
 	}
 	scored := func(row *results.Row) *Scored {
 		return &Scored{Index: row.Index, Trial: row.Trial, Value: row.Best[metric]}
 	}
 	for i := range r.Stops {
 		s := &r.Stops[i]
-		s.Scored = *scored(rowAt(ran, s.Index))
+		s.Scored = *scored(rowAt(actualRows, s.Index))
 		if !isFinite(s.Value) { // it has no result, and JSON has no NaN
-			s.Value = cut[s.Index].Value
+			s.Value = stopPoints[s.Index].Value
 		}
 	}
 
 	// Of several parts, report one whose winner the rule would have stopped.
-	isStopped := func(w Winner) bool { _, is := cut[w.Trial.Index]; return is && w.Feasible }
-	ranking := Rank(file, ran)
+	isStopped := func(w Winner) bool { _, is := stopPoints[w.Trial.Index]; return is && w.Feasible }
+	ranking := Rank(file, actualRows)
 	winner, winners := ranking.Winner(), ranking.Winners()
 	if at := slices.IndexFunc(winners, isStopped); at >= 0 {
 		winner = winners[at]
@@ -46,7 +46,7 @@ func (r *Replay) findBestTrials(file *spec.Spec, curves []TrialCurve, cut map[in
 	r.Best = scored(winner.Trial)
 	r.BestStopped = isStopped(winner)
 	r.BestWithRule = r.Best
-	for _, w := range Rank(file, left).Winners() {
+	for _, w := range Rank(file, rowsWithRule).Winners() {
 		if w.PartName == winner.PartName {
 			r.BestWithRule = scored(w.Trial)
 		}

@@ -59,15 +59,15 @@ func rolesOf(file *spec.Spec, rows []results.Row, tuned ...string) (r roles) {
 // paramVaries reports whether the rows differ in a parameter.
 func paramVaries(rows []results.Row, name string) bool {
 	for i := range rows {
-		if pointKey(rows[i].Params, name) != pointKey(rows[0].Params, name) {
+		if paramValuesKey(rows[i].Params, name) != paramValuesKey(rows[0].Params, name) {
 			return true
 		}
 	}
 	return false
 }
 
-// pointKey identifies the values of the named parameters.
-func pointKey(params sweeps.Params, names ...string) string {
+// paramValuesKey identifies the values of the named parameters.
+func paramValuesKey(params sweeps.Params, names ...string) string {
 	var key []byte
 	for _, name := range names {
 		v, _ := params.Get(name)
@@ -97,11 +97,11 @@ func (r roles) namesWithRole(roles ...spec.Role) (names []string) {
 	return names
 }
 
-// partNames returns the parameters whose values each have their own ranking: the separate and the compared ones.
-func (r roles) partNames() []string { return r.namesWithRole(spec.Separate, spec.Compared) }
+// partParamNames returns the parameters whose values each have their own ranking: the separate and the compared ones.
+func (r roles) partParamNames() []string { return r.namesWithRole(spec.Separate, spec.Compared) }
 
-// comparedNames returns the parameters whose values are compared after each was tuned.
-func (r roles) comparedNames() []string { return r.namesWithRole(spec.Compared) }
+// comparedParamNames returns the parameters whose values are compared after each was tuned.
+func (r roles) comparedParamNames() []string { return r.namesWithRole(spec.Compared) }
 
 // budget returns how long a trial of a multi-fidelity search trained, and 0 for other methods.
 func (r roles) budget(row *results.Row) float64 {
@@ -133,7 +133,7 @@ func (r roles) splitIntoParts(rows []results.Row) [][]results.Row {
 	if r.separate == nil {
 		return nil
 	}
-	parts := groupBy(rows, func(row results.Row) string { return pointKey(row.Params, r.separate...) })
+	parts := groupBy(rows, func(row results.Row) string { return paramValuesKey(row.Params, r.separate...) })
 	if len(parts) < 2 {
 		return nil
 	}

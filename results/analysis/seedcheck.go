@@ -36,7 +36,7 @@ type SeedCheck struct {
 func (r Ranking) SuggestCheck() *SeedCheck {
 	file := r.root.file
 	canCheck := r.root.canAddSeeds() && file.ParetoObjectives() == nil && file.Settle == nil
-	if !canCheck || !slices.ContainsFunc(r.parts(), (*partRanking).needsCheck) {
+	if !canCheck || !slices.ContainsFunc(r.parts(), (*partRanking).needsSeedCheck) {
 		return nil
 	}
 	check := &SeedCheck{Seeds: checkSeeds}
@@ -57,9 +57,9 @@ func (p *partRanking) candidateCount() int {
 	return len(p.feasible) + count(p.configurations, (*Configuration).isPruned)
 }
 
-// needsCheck reports whether the winner of a part was selected by a single seed. A user who trained it longer has already chosen it.
-func (p *partRanking) needsCheck() bool {
-	hasAlternatives := p.candidateCount() > 1 || p.roles.comparedNames() != nil
+// needsSeedCheck reports whether the winner of a part was selected by a single seed. A user who trained it longer has already chosen it.
+func (p *partRanking) needsSeedCheck() bool {
+	hasAlternatives := p.candidateCount() > 1 || p.roles.comparedParamNames() != nil
 	if len(p.feasible) == 0 || !hasAlternatives || allTied(p.feasible) {
 		return false
 	}
@@ -67,7 +67,7 @@ func (p *partRanking) needsCheck() bool {
 	seedNames := p.file.SeedsToChange()
 	first := rowAt(p.rows, winner.Trials[0])
 	hasOtherSeed := func(index int64) bool {
-		return pointKey(rowAt(p.rows, index).Params, seedNames...) != pointKey(first.Params, seedNames...)
+		return paramValuesKey(rowAt(p.rows, index).Params, seedNames...) != paramValuesKey(first.Params, seedNames...)
 	}
 	return !first.Origin.Extends() && !slices.ContainsFunc(winner.Trials, hasOtherSeed)
 }
@@ -85,12 +85,12 @@ type checkRecord struct {
 // recordsBeforeCheck returns the checked configurations, and the others that could win, in their order before any seeds were added.
 // owners has the configuration of each row.
 func (p *partRanking) recordsBeforeCheck(list []*Configuration, rows []results.Row, owners []*Configuration) (records []*checkRecord) {
-	of := make(map[*Configuration]*checkRecord, len(list))
+	recordOf := make(map[*Configuration]*checkRecord, len(list))
 	for _, s := range list {
-		of[s] = &checkRecord{Configuration: s, firstAdded: math.MaxInt64}
+		recordOf[s] = &checkRecord{Configuration: s, firstAdded: math.MaxInt64}
 	}
 	for i := range rows {
-		r, record := &rows[i], of[owners[i]]
+		r, record := &rows[i], recordOf[owners[i]]
 		v, hasResult := p.resultOf(r)
 		hasResult = hasResult && !p.isUnpromoted(r)
 		switch {
@@ -105,7 +105,7 @@ func (p *partRanking) recordsBeforeCheck(list []*Configuration, rows []results.R
 		}
 	}
 	for _, s := range list {
-		if record := of[s]; len(record.valuesBeforeCheck) > 0 && (record.checked || s.competesWith(list[0])) {
+		if record := recordOf[s]; len(record.valuesBeforeCheck) > 0 && (record.checked || s.isComparableByMean(list[0])) {
 			slices.Sort(record.valuesBeforeCheck) // the order of the rows must not change a rounding error, and with it a tie
 			record.costBefore = p.goal.Cost(MeanOf(record.valuesBeforeCheck, "").Value)
 			records = append(records, record)
@@ -117,9 +117,9 @@ func (p *partRanking) recordsBeforeCheck(list []*Configuration, rows []results.R
 	return records
 }
 
-// findLeaders returns the checked configurations that no unchecked one was ahead of when they got their seeds, and the unchecked ones that
+// splitCheckedLeaders returns the checked configurations that no unchecked one was ahead of when they got their seeds, and the unchecked ones that
 // were behind enough of them. A configuration that ran after the check is in neither list.
-func findLeaders(records []*checkRecord) (leaders, behind []*checkRecord) {
+func splitCheckedLeaders(records []*checkRecord) (leaders, behind []*checkRecord) {
 	oldestUnchecked, lastCheck := int64(math.MaxInt64), int64(-1)
 	for _, record := range records {
 		switch {
@@ -136,15 +136,15 @@ func findLeaders(records []*checkRecord) (leaders, behind []*checkRecord) {
 	return leaders, behind
 }
 
-// applyCheck moves the checked leaders of an ordered list ahead of the unchecked configurations that were behind them.
-func (p *partRanking) applyCheck(list []*Configuration, rows []results.Row, owners []*Configuration) {
+// promoteCheckedLeaders moves the checked leaders of an ordered list ahead of the unchecked configurations that were behind them.
+func (p *partRanking) promoteCheckedLeaders(list []*Configuration, rows []results.Row, owners []*Configuration) {
 	isAdded := func(r results.Row) bool { return r.Origin == sweeps.OriginRepeated }
 	ranksOneFinalResult := p.goal != "" && p.valuesAtStep == nil && p.file.ParetoObjectives() == nil
 	if !ranksOneFinalResult || !slices.ContainsFunc(rows, isAdded) {
 		return
 	}
-	leaders, behind := findLeaders(p.recordsBeforeCheck(list, rows, owners))
-	leaders = slices.DeleteFunc(leaders, func(l *checkRecord) bool { return !l.competesWith(list[0]) })
+	leaders, behind := splitCheckedLeaders(p.recordsBeforeCheck(list, rows, owners))
+	leaders = slices.DeleteFunc(leaders, func(l *checkRecord) bool { return !l.isComparableByMean(list[0]) })
 	if len(leaders) == 0 || len(behind) == 0 {
 		return
 	}

@@ -109,13 +109,13 @@ func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map
 	candidates := map[string]*candidate{}
 	phaseOf := file.PhaseClassifier()
 	for _, row := range sorted {
-		f := fold{pointKey(row.Params, keyNames...), map[string]any{}}
+		f := fold{paramValuesKey(row.Params, keyNames...), map[string]any{}}
 		for _, name := range foldNames {
 			if v, has := row.Params.Get(name); has {
 				f.values[name] = v
 			}
 		}
-		t.folds = withFold(t.folds, f)
+		t.folds = appendFoldIfNew(t.folds, f)
 		if selected != nil && len(wanted) == 0 {
 			continue
 		}
@@ -129,13 +129,13 @@ func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map
 			candidates[key] = e
 			t.candidates = append(t.candidates, e)
 		}
-		e.addTrial(row, pointKey(row.Params, t.seedNames...), phaseOf(row.Origin, row.Params), file.Objective.Name)
-		e.folds = withFold(e.folds, f)
+		e.addTrial(row, paramValuesKey(row.Params, t.seedNames...), phaseOf(row.Origin, row.Params), file.Objective.Name)
+		e.folds = appendFoldIfNew(e.folds, f)
 	}
 	return t
 }
 
-func withFold(list []fold, f fold) []fold {
+func appendFoldIfNew(list []fold, f fold) []fold {
 	if slices.ContainsFunc(list, func(other fold) bool { return other.key == f.key }) {
 		return list
 	}

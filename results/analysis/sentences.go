@@ -50,7 +50,7 @@ func ResultRuleName(file *spec.Spec, metric string) string { return file.Aggrega
 
 // configurationLabel lists a configuration's values of the parameters that vary.
 func (c *Conclusion) configurationLabel(s *Configuration) string {
-	if c.usesDefaults(s) {
+	if c.isBaselineWithScriptDefaults(s) {
 		return "the baseline"
 	}
 	return c.namer.formatParams(s.Params, c.VaryingParams, c.Configurations)
@@ -60,8 +60,8 @@ func (c *Conclusion) configurationLabel(s *Configuration) string {
 func (c *Conclusion) setNames(s *Configuration) {
 	s.Label = c.configurationLabel(s)
 	s.Name = s.Label
-	if !c.usesDefaults(s) {
-		s.Name = c.namer.jsonName(s.Params, c.VaryingParams)
+	if !c.isBaselineWithScriptDefaults(s) {
+		s.Name = c.namer.formatParamsForJSON(s.Params, c.VaryingParams)
 	}
 }
 
@@ -124,14 +124,14 @@ func (c *Conclusion) mainSentences() (sentences []string) {
 func (c *Conclusion) rankingRuleSentences() (sentences []string) {
 	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
 	if c.Goal != "" && (c.bestDiffersFromLast || c.Rule != bestValue) {
-		add("%s", c.ruleSentence())
+		add("%s", c.resultRuleSentence())
 	}
 	if c.ranking.budget > 0 && slices.ContainsFunc(c.rows, func(r results.Row) bool { return c.IsUnpromoted(&r) }) {
 		add("Only configurations that reached %s are ranked.", sweeps.ParamText(c.namer.displayName(c.roles.budgetParams[0]), c.ranking.budget))
 	}
 	if c.AllStoppedEarly {
 		add("All trials were stopped early, so their values are from shorter training runs.")
-	} else if excluded := c.excludedSentence(); excluded != "" {
+	} else if excluded := c.excludedStoppedTrialsSentence(); excluded != "" {
 		add("%s", excluded)
 	}
 	if ahead := c.rankedStoppedCount(); ahead == 1 {
@@ -150,7 +150,7 @@ func (c *Conclusion) rankedStoppedCount() (ahead int) {
 	return ahead
 }
 
-func (c *Conclusion) excludedSentence() string {
+func (c *Conclusion) excludedStoppedTrialsSentence() string {
 	switch excluded := c.StoppedEarly - c.rankedStoppedCount(); {
 	case excluded == 1:
 		return fmt.Sprintf("1 of %d trials was stopped early and is excluded.", c.Trials)
@@ -160,8 +160,8 @@ func (c *Conclusion) excludedSentence() string {
 	return ""
 }
 
-// ruleSentence names the value of a curve that counts.
-func (c *Conclusion) ruleSentence() string {
+// resultRuleSentence names the value of a curve that counts.
+func (c *Conclusion) resultRuleSentence() string {
 	if strings.HasPrefix(c.Rule, "mean") {
 		return "A trial's result is the " + c.Rule + "."
 	}

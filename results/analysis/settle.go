@@ -137,12 +137,12 @@ func (r *race) rankAndPlanRound() {
 	r.tolerance = r.computeTolerance()
 	var racing []*candidate
 	for i, e := range r.standings[1:] {
-		mayLead := float64(e.configuration.GapCI - e.configuration.Gap)
-		if mayLead <= r.tolerance {
+		largestPossibleLead := float64(e.configuration.GapCI - e.configuration.Gap)
+		if largestPossibleLead <= r.tolerance {
 			continue
 		}
 		r.contenders = append(r.contenders, e)
-		if !math.IsNaN(mayLead+r.tolerance) || i+1 < maxFinalists { // while the noise is unknown, the best few measure it for all
+		if !math.IsNaN(largestPossibleLead+r.tolerance) || i+1 < maxFinalists { // while the noise is unknown, the best few measure it for all
 			racing = append(racing, e)
 		}
 	}

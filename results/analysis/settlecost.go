@@ -41,18 +41,18 @@ func (r Ranking) MaxSettleTrials() (trials int64) {
 
 // maxSettleSeeds bounds the seeds that settling adds to a part with so many configurations.
 func maxSettleSeeds(file *spec.Spec, configurations int64) int64 {
-	each := int64(spec.DefaultMaxSeeds)
+	seedsPerConfiguration := int64(spec.DefaultMaxSeeds)
 	if file.Settle != nil {
-		each = int64(file.Settle.MaxSeeds)
+		seedsPerConfiguration = int64(file.Settle.MaxSeeds)
 	}
 	switch {
 	case !file.SettlesFinalists():
-		each-- // the configuration's own seed counts
+		seedsPerConfiguration-- // the configuration's own seed counts
 	case file.Baseline != nil:
 		configurations = min(configurations, maxFinalists+1)
 	default:
 		configurations = min(configurations, maxFinalists)
 	}
 	const replacedFreshSeeds = maxLostSeeds - 1
-	return configurations*each + freshSeeds + replacedFreshSeeds
+	return configurations*seedsPerConfiguration + freshSeeds + replacedFreshSeeds
 }

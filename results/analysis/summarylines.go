@@ -41,38 +41,38 @@ const (
 	maxScores = 3
 )
 
-// reportResult returns the lines of the best trial, for each value of the separate parameters, and the notes that qualify it. If there is
+// bestTrialLinesAndNotes returns the lines of the best trial, for each value of the separate parameters, and the notes that qualify it. If there is
 // no best trial, it prints why. hasParameters says that the table above shows all parameters.
-func (c *Conclusion) reportResult(b *bytes.Buffer, d *results.Dataset, rows []results.Row, summary results.Summary, hasParameters bool) (lines, notes []Line) {
+func (c *Conclusion) bestTrialLinesAndNotes(b *bytes.Buffer, d *results.Dataset, rows []results.Row, summary results.Summary, hasParameters bool) (lines, notes []Line) {
 	if summary.Total == 0 || d.Objective.Name == "" {
 		return nil, nil
 	}
 	b.WriteString("\n")
 	separate := c.roles.namesWithRole(spec.Separate)
 	names := slices.DeleteFunc(slices.Clone(d.VaryingParams()), func(name string) bool { return slices.Contains(separate, name) })
-	add := func(part *Conclusion, summary results.Summary, problem string) bool {
+	addWinner := func(part *Conclusion, summary results.Summary, problem string) bool {
 		if why := part.whyNoWinner(d.Objective.Name, summary); why != "" {
 			b.WriteString(why + "\n")
 			return false
 		}
-		lines = append(lines, part.bestLines(d.Objective.Name, summary, names, problem)...)
-		notes = append(notes, trialNotes(d.Objective.Name, summary)...)
+		lines = append(lines, part.bestTrialLines(d.Objective.Name, summary, names, problem)...)
+		notes = append(notes, bestTrialNotes(d.Objective.Name, summary)...)
 		return true
 	}
 	if c.Table == nil {
 		if hasParameters {
 			names = nil
 		}
-		if !add(c, summary, "") {
+		if !addWinner(c, summary, "") {
 			return nil, nil
 		}
 	} else if problems := c.partsByProblem(); len(problems) <= maxBestTrials {
 		for _, parts := range problems {
 			// The part's own rows may come from a query that omits the steps of the best values.
 			part := parts[0]
-			key := pointKey(part.rows[0].Params, c.roles.separate...)
-			own := slices.DeleteFunc(slices.Clone(rows), func(r results.Row) bool { return pointKey(r.Params, c.roles.separate...) != key })
-			add(part, part.ranking.winner().summary(own, c.file), c.namer.formatParams(part.rows[0].Params, separate, c.Configurations))
+			key := paramValuesKey(part.rows[0].Params, c.roles.separate...)
+			own := slices.DeleteFunc(slices.Clone(rows), func(r results.Row) bool { return paramValuesKey(r.Params, c.roles.separate...) != key })
+			addWinner(part, part.ranking.winner().summary(own, c.file), c.namer.formatParams(part.rows[0].Params, separate, c.Configurations))
 		}
 	}
 	return slices.Concat(lines, c.ScoreLines(FormatLines(lines))), append(notes, c.noteLines(c.remarks)...)
@@ -97,8 +97,8 @@ func (c *Conclusion) whyNoWinner(objective string, summary results.Summary) stri
 	return ""
 }
 
-// bestLabel is "best trial", which scripts read, unless the leading trial is no valid winner.
-func (c *Conclusion) bestLabel(summary results.Summary) string {
+// bestTrialLabel is "best trial", which scripts read, unless the leading trial is no valid winner.
+func (c *Conclusion) bestTrialLabel(summary results.Summary) string {
 	switch {
 	case cmp.Or(summary.Best, summary.Nearest).State == sweeps.TrialFailed:
 		return "no trial has finished. The best so far"
@@ -110,11 +110,11 @@ func (c *Conclusion) bestLabel(summary results.Summary) string {
 	return "no trial meets the metric constraints. The closest"
 }
 
-// bestLines describes the best trial, with the named parameters. With several seeds, it had the luckiest seed of the winning
+// bestTrialLines describes the best trial, with the named parameters. With several seeds, it had the luckiest seed of the winning
 // configuration, so the mean follows. problem names the values of the separate parameters, if there are any.
-func (c *Conclusion) bestLines(objective string, summary results.Summary, names []string, problem string) []Line {
+func (c *Conclusion) bestTrialLines(objective string, summary results.Summary, names []string, problem string) []Line {
 	r := cmp.Or(summary.Best, summary.Nearest)
-	label := c.bestLabel(summary)
+	label := c.bestTrialLabel(summary)
 	if problem != "" {
 		label += " for " + problem
 	}
@@ -178,8 +178,8 @@ func (c *Conclusion) metricLines(label string, wanted func(OtherMetric) bool) (l
 	return lines
 }
 
-// trialNotes returns the caveats about a best trial.
-func trialNotes(objective string, summary results.Summary) (notes []Line) {
+// bestTrialNotes returns the caveats about a best trial.
+func bestTrialNotes(objective string, summary results.Summary) (notes []Line) {
 	note := func(format string, args ...any) { notes = append(notes, Line{"note", fmt.Sprintf(format, args...)}) }
 	r := cmp.Or(summary.Best, summary.Nearest)
 	if lost := summary.BestDiverged; lost != nil {
@@ -197,9 +197,9 @@ func trialNotes(objective string, summary results.Summary) (notes []Line) {
 
 // noteLines returns the main notes, after those of some remarks that the rest of the summary does not already show.
 func (c *Conclusion) noteLines(remarks []string) (lines []Line) {
-	omitted := append(c.savingSentences(), c.rankedSeedsSentence(), c.excludedSentence())
+	omitted := append(c.savingSentences(), c.rankedSeedsSentence(), c.excludedStoppedTrialsSentence())
 	if c.Rule == bestValue {
-		omitted = append(omitted, c.ruleSentence())
+		omitted = append(omitted, c.resultRuleSentence())
 	}
 	if c.Table == nil {
 		omitted = append(omitted, oneSeedSentence)

@@ -71,15 +71,15 @@ func (f *Factor) Caveats() (sentences []string) {
 	return sentences
 }
 
-// tunedSum estimates a sum of the tuned results, with a weight for each level.
-func (f *Factor) tunedSum(weight func(level int) float64) Estimate {
+// weightedSumOfWinners estimates a sum of the tuned results, with a weight for each level.
+func (f *Factor) weightedSumOfLevels(weight func(level int) float64) Estimate {
 	var parts []weightedPart
 	for i, part := range f.tunedParts {
 		if w := weight(i); w != 0 {
 			parts = append(parts, weightedPart{part, w})
 		}
 	}
-	e := tunedSum(parts...)
+	e := weightedSumOfWinners(parts...)
 	if f.byLast {
 		e.Value = e.lastValue
 	}
@@ -87,11 +87,11 @@ func (f *Factor) tunedSum(weight func(level int) float64) Estimate {
 }
 
 func (f *Factor) tunedDifference(a, b int) Estimate {
-	return f.tunedSum(func(level int) float64 { return map[int]float64{a: 1, b: -1}[level] })
+	return f.weightedSumOfLevels(func(level int) float64 { return map[int]float64{a: 1, b: -1}[level] })
 }
 
 // tunedSlope is the least-squares slope over the n levels, times the n-1 steps from the first to the last.
 func (f *Factor) tunedSlope() Estimate {
 	n := float64(len(f.tunedParts))
-	return f.tunedSum(func(level int) float64 { return (float64(level) - (n-1)/2) * 12 / (n * (n + 1)) })
+	return f.weightedSumOfLevels(func(level int) float64 { return (float64(level) - (n-1)/2) * 12 / (n * (n + 1)) })
 }

@@ -64,7 +64,7 @@ func (p *partRanking) winner() (w Winner) {
 		return w
 	}
 	w = Winner{Separate: sweeps.Params{}, Front: p.front, partParams: p.rows[0].Params, problemKey: p.problemKey()}
-	for _, name := range p.roles.partNames() {
+	for _, name := range p.roles.partParamNames() {
 		w.Separate[name], _ = p.rows[0].Params.Get(name)
 	}
 	if len(p.configurations) > 0 && p.configurations[0].BestTrial != nil {
@@ -75,8 +75,8 @@ func (p *partRanking) winner() (w Winner) {
 		w.FreshResult = p.freshResult()
 		mean := float64(s.Mean)
 		biased := 0.0
-		if p.roles.comparedNames() != nil {
-			mean = p.tunedMean()
+		if p.roles.comparedParamNames() != nil {
+			mean = p.winnerMean()
 			if s.hasSurvivorBias {
 				biased = 1
 			}
@@ -105,8 +105,8 @@ func (p *partRanking) winner() (w Winner) {
 	return w
 }
 
-// tunedMean returns the result by which a part is compared. The part must have a configuration with a result.
-func (p *partRanking) tunedMean() float64 {
+// winnerMean returns the result by which a part is compared. The part must have a configuration with a result.
+func (p *partRanking) winnerMean() float64 {
 	if runs := p.freshSeedRuns(); runs != nil {
 		return MeanOf(seedMeans(runs), "").Value
 	}

@@ -57,8 +57,8 @@ func (j *judge) undecidedIfMissing(v Verdict, matters func(value any, diverged b
 	return v
 }
 
-// anyMissing selects all missing trials.
-func anyMissing(any, bool) bool { return true }
+// everyMissingTrialMatters selects all missing trials.
+func everyMissingTrialMatters(any, bool) bool { return true }
 
 // couldReverseOrder selects the missing trials that could reverse the order of two levels. A diverged trial only confirms that its level loses,
 // and more trials could only improve a tuned winner.

@@ -99,8 +99,8 @@ func findUntried(claim spec.Claim, rows []results.Row) untriedValues {
 	return u
 }
 
-// take removes and returns the values of the parts that the trials belong to.
-func (u untriedValues) take(claim spec.Claim, rows []results.Row) (values []any) {
+// removeForTrials removes and returns the values of the parts that the trials belong to.
+func (u untriedValues) removeForTrials(claim spec.Claim, rows []results.Row) (values []any) {
 	for i := range rows {
 		part := caseOf(claim, rows[i].Params).part
 		values = append(values, u[part]...)

@@ -29,11 +29,11 @@ func CSV(s *Source, path string) (Count, error) {
 
 // KeepsWarnings reports whether an export in a format, to a path, has the warnings about the results. Only directories of tables do.
 func KeepsWarnings(format, path string) bool {
-	return (format == "csv" || format == "parquet") && !isTable(format, path)
+	return (format == "csv" || format == "parquet") && !isSingleTablePath(format, path)
 }
 
-// isTable reports whether a path names a single table, and no directory.
-func isTable(extension, path string) bool {
+// isSingleTablePath reports whether a path names a single table, and no directory.
+func isSingleTablePath(extension, path string) bool {
 	return strings.EqualFold(filepath.Ext(path), "."+extension)
 }
 
@@ -52,7 +52,7 @@ func writeTables[R writer[results.Cursor], P writer[results.SeriesRow]](
 		return n, err
 	}
 	dir := path
-	isSingleTable := isTable(extension, path)
+	isSingleTable := isSingleTablePath(extension, path)
 	if isSingleTable {
 		dir = filepath.Dir(path)
 	} else {

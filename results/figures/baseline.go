@@ -13,8 +13,8 @@ func (d Data) isBaseline(rows ...*results.Row) bool {
 	return len(rows) > 0 && !slices.ContainsFunc(rows, func(r *results.Row) bool { return !d.File.IsBaseline(r.Params) })
 }
 
-// markBaseline adds to the label of the baseline's curve. A baseline with the script's own defaults has no values to show.
-func (d Data) markBaseline(label string, values []any, rows ...*results.Row) string {
+// labelWithBaselineSuffix adds to the label of the baseline's curve. A baseline with the script's own defaults has no values to show.
+func (d Data) labelWithBaselineSuffix(label string, values []any, rows ...*results.Row) string {
 	switch {
 	case !d.isBaseline(rows...):
 		return label
@@ -24,8 +24,8 @@ func (d Data) markBaseline(label string, values []any, rows ...*results.Row) str
 	return label + " (baseline)"
 }
 
-// addBaseline draws a dashed line across a scatter plot at the baseline's result, and reports whether there is one.
-func (d Data) addBaseline(f *plot.Figure) (added bool) {
+// addBaselineLine draws a dashed line across a scatter plot at the baseline's result, and reports whether there is one.
+func (d Data) addBaselineLine(f *plot.Figure) (added bool) {
 	if d.File.Baseline == nil {
 		return false
 	}

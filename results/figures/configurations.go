@@ -26,9 +26,9 @@ func (d Data) ConfigurationMeans(by []string) Figure {
 	all := len(list)
 	list = list[:min(all, maxConfigurations)]
 	f := plot.Figure{X: plot.Axis{Label: d.Metric}, Y: plot.Axis{Label: strings.Join(by, ", ")}}
-	equal, others := plot.Series{Label: "best or contender", Hue: 1}, plot.Series{Label: "worse", Hue: 2, Style: 1}
-	undecided := plot.Series{Label: "distant contender", Hue: 3, Style: 2}
-	known := false // whether there are intervals
+	leading, worse := plot.Series{Label: "best or contender", Hue: 1}, plot.Series{Label: "worse", Hue: 2, Style: 1}
+	distant := plot.Series{Label: "distant contender", Hue: 3, Style: 2}
+	hasIntervals := false // whether there are intervals
 	for _, s := range slices.Backward(list) {
 		at := float64(len(f.Y.Names))
 		var values []any
@@ -42,15 +42,15 @@ func (d Data) ConfigurationMeans(by []string) Figure {
 		}
 		f.Y.Names = append(f.Y.Names, label)
 		mean, half := float64(s.Mean), float64(s.CI)
-		dots := &others
+		dots := &worse
 		if s.IsDistantContender {
-			dots = &undecided
+			dots = &distant
 		} else if s.IsBestOrContender() {
-			dots = &equal
+			dots = &leading
 		}
 		dots.Points = append(dots.Points, plot.Point{X: mean, Y: at})
 		if half > 0 {
-			known = true
+			hasIntervals = true
 			f.Series = append(f.Series, plot.Series{Hue: dots.Hue, Line: true, Points: []plot.Point{{X: mean - half, Y: at}, {X: mean + half, Y: at}}})
 		}
 	}
@@ -61,20 +61,20 @@ func (d Data) ConfigurationMeans(by []string) Figure {
 	if all > len(list) {
 		caption += " in " + bestOfCaption(len(list), all)
 	}
-	if !known || results.GoalsOf(d.File)[d.Metric] == "" { // the noise is unknown, or no value is better than another
-		equal.Points = append(equal.Points, others.Points...)
-		others.Points = nil
-		equal.Label = ""
+	if !hasIntervals || results.GoalsOf(d.File)[d.Metric] == "" { // the noise is unknown, or no value is better than another
+		leading.Points = append(leading.Points, worse.Points...)
+		worse.Points = nil
+		leading.Label = ""
 	}
-	if known {
+	if hasIntervals {
 		caption += ", with its 95% confidence interval"
 	}
-	for _, dots := range []plot.Series{equal, others, undecided} {
+	for _, dots := range []plot.Series{leading, worse, distant} {
 		if len(dots.Points) > 0 {
 			f.Series = append(f.Series, dots)
 		}
 	}
-	return Figure{f, caption + d.divergedCaption() + d.stoppedCaption() + d.meansCaption(by...) + "."}
+	return Figure{f, caption + d.divergedCaption() + d.stoppedCaption() + d.meansCaveatCaption(by...) + "."}
 }
 
 // ParetoFront shows the configurations by two metrics with a goal. A line joins the best trade-offs, in steps: between two of them, nobody has measured more

@@ -197,8 +197,8 @@ func (d Data) groupMeans(by ...string) []*analysis.Configuration {
 	return answer.Configurations
 }
 
-// meansCaption names what the means of groups omit or combine, for a caption.
-func (d Data) meansCaption(by ...string) (text string) {
+// meansCaveatCaption names what the means of groups omit or combine, for a caption.
+func (d Data) meansCaveatCaption(by ...string) (text string) {
 	answer := d.conclusion()
 	if budget := d.File.Budget; budget != nil && !slices.Contains(by, budget.Parameter) {
 		text += "; means have only the trials with the largest " + budget.Parameter
@@ -261,8 +261,8 @@ func asNumber(v any) (float64, bool) {
 // maxDistinguishable is how many values of a parameter can be distinguished at a glance.
 const maxDistinguishable = 8
 
-// axis returns the axis of a parameter, and a function that returns the place of a value on it.
-func (d Data) axis(name string) (plot.Axis, func(v any) float64) {
+// paramAxis returns the axis of a parameter, and a function that returns the place of a value on it.
+func (d Data) paramAxis(name string) (plot.Axis, func(v any) float64) {
 	values := d.distinctValues(name)
 	axis := plot.Axis{Label: name, IntegerTicks: true}
 	var numbers []float64

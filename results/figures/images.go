@@ -142,36 +142,36 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 // mergeContinuedTrials gives the files of trials that continue each other to the longest of them. In a series over time, each has only the images
 // of the epochs that it added, so together they fill one row. Otherwise, the longest trial of a multi-fidelity search represents its
 // configuration, as in the summary.
-func (d Data) mergeContinuedTrials(ofTrial map[int64][]File, series bool) {
-	length := d.File.Continue
+func (d Data) mergeContinuedTrials(ofTrial map[int64][]File, isTimeSeries bool) {
+	lengthParam := d.File.Continue
 	var derived []string
 	switch {
 	case d.File.Budget != nil:
-		length = d.File.Budget.Parameter
+		lengthParam = d.File.Budget.Parameter
 		for _, p := range d.File.Space.Parameters() {
 			if p.Distribution == spec.Derived { // it may depend on the budget
 				derived = append(derived, p.Name)
 			}
 		}
-	case length == "" || !series:
+	case lengthParam == "" || !isTimeSeries:
 		return
 	}
 	chains := map[string][]*results.Row{}
 	for i := range d.Rows {
 		if r := &d.Rows[i]; len(ofTrial[r.Index]) > 0 {
-			key := string(r.Params.Without(length).Without(derived...).JSON())
+			key := string(r.Params.Without(lengthParam).Without(derived...).JSON())
 			chains[key] = append(chains[key], r)
 		}
 	}
 	for _, chain := range chains {
 		slices.SortFunc(chain, func(a, b *results.Row) int {
-			x, _ := a.Params.Get(length)
-			y, _ := b.Params.Get(length)
+			x, _ := a.Params.Get(lengthParam)
+			y, _ := b.Params.Get(lengthParam)
 			return results.CompareValues(x, y)
 		})
 		var files []File
 		for _, r := range chain {
-			if !series {
+			if !isTimeSeries {
 				files = nil
 			}
 			files = append(files, ofTrial[r.Index]...)

@@ -63,7 +63,7 @@ func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, po
 		for j, curves := range groups {
 			values = nil
 			for k, c := range curves {
-				v, ok := valueAt(c, &read[j][k], step, to)
+				v, ok := meanOrInterpolatedValue(c, &read[j][k], step, to)
 				values = append(values, v)
 				complete = complete && ok
 			}
@@ -88,14 +88,14 @@ func (s Spread) Mean(configurations spec.Configurations, rows []*results.Row, po
 // trialsForMean returns the trials whose curves count in a mean, and how many finished ones do not. Running trials count only while none has finished.
 // Those that diverged or were stopped early count only if all did, and none counts that ended before nine tenths of the longest curve.
 func trialsForMean(rows []*results.Row, points map[int64][]plot.Point) (kept []*results.Row, omitted int) {
-	done := false
+	anyFinished := false
 	for _, r := range rows {
 		if len(points[r.Index]) > 0 && r.State != sweeps.TrialFailed && !r.IsDiscarded() {
 			kept = append(kept, r)
-			done = done || r.State == sweeps.TrialFinished
+			anyFinished = anyFinished || r.State == sweeps.TrialFinished
 		}
 	}
-	if !done {
+	if !anyFinished {
 		return kept, 0
 	}
 	dropUnlessAll := func(matches func(r *results.Row) bool) {
@@ -121,9 +121,9 @@ func trialsForMean(rows []*results.Row, points map[int64][]plot.Point) (kept []*
 	return kept, all - len(kept)
 }
 
-// valueAt returns the mean of a curve's points from a step to another. If there are none, it interpolates between the points around them. at keeps
+// meanOrInterpolatedValue returns the mean of a curve's points from a step to another. If there are none, it interpolates between the points around them. at keeps
 // the position in the curve for the next call.
-func valueAt(curve []plot.Point, at *int, from, to float64) (float64, bool) {
+func meanOrInterpolatedValue(curve []plot.Point, at *int, from, to float64) (float64, bool) {
 	for *at < len(curve) && curve[*at].X < from {
 		*at++
 	}

@@ -92,61 +92,61 @@ func (m Methods) MainParameter() string {
 
 // Sensitivity shows the objective against a tuned parameter, with a line for each compared value. A line joins the best results, because
 // the mean over the other parameters is mostly one of bad configurations.
-func (m Methods) Sensitivity(x string) Figure {
+func (m Methods) Sensitivity(param string) Figure {
 	const maxDots, ranges = 300, 8
 	d := m.data
-	axis, place := d.axis(x)
+	axis, positionOf := d.paramAxis(param)
 	f := plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.areNumeric()}
 
 	// Only the best result of each bin is on the line. With few values, each is its own bin.
-	values := d.distinctValues(x)
+	values := d.distinctValues(param)
 	continuous := len(axis.Names) == 0 && len(values) > maxCells
-	slot := func(at float64) float64 {
+	binOf := func(at float64) float64 {
 		if !continuous {
 			return at
 		}
-		return binIndex(at, place(values[0]), place(values[len(values)-1]), ranges, axis.Log)
+		return binIndex(at, positionOf(values[0]), positionOf(values[len(values)-1]), ranges, axis.Log)
 	}
 
 	var dots []plot.Series
-	var all []float64
+	var yValues []float64
 	for i, part := range m.parts {
-		others := plot.Series{Hue: i + 1, Style: i}
-		best := map[float64]plot.Point{}
+		methodDots := plot.Series{Hue: i + 1, Style: i}
+		bestInBin := map[float64]plot.Point{}
 		for _, t := range part.TriedConfigurations() {
-			v, has := t.Params.Get(x)
+			v, has := t.Params.Get(param)
 			if !has || math.IsNaN(t.Mean) {
 				continue
 			}
-			p := plot.Point{X: place(v), Y: t.Mean}
-			if before, is := best[slot(p.X)]; !is || part.Goal.Better(p.Y, before.Y) {
-				best[slot(p.X)] = p
+			p := plot.Point{X: positionOf(v), Y: t.Mean}
+			if before, is := bestInBin[binOf(p.X)]; !is || part.Goal.Better(p.Y, before.Y) {
+				bestInBin[binOf(p.X)] = p
 			}
-			others.Points = append(others.Points, p)
-			all = append(all, p.Y)
+			methodDots.Points = append(methodDots.Points, p)
+			yValues = append(yValues, p.Y)
 		}
 		line := plot.Series{Label: m.labels[i], Hue: i + 1, Style: i, Line: len(axis.Names) == 0, Dots: true}
-		for _, p := range best {
+		for _, p := range bestInBin {
 			line.Points = append(line.Points, p)
 		}
 		slices.SortFunc(line.Points, func(a, b plot.Point) int { return cmp.Compare(a.X, b.X) })
 		if len(line.Points) > 0 {
 			f.Series = append(f.Series, line)
-			dots = append(dots, others)
+			dots = append(dots, methodDots)
 		}
 	}
 
-	caption := fmt.Sprintf("The %s against %s, for each %s%s; ", d.metricCaption(), x, m.legend, m.problemSuffix())
+	caption := fmt.Sprintf("The %s against %s, for each %s%s; ", d.metricCaption(), param, m.legend, m.problemSuffix())
 	if continuous {
-		caption += fmt.Sprintf("a line joins the best configurations in %d ranges of %s", ranges, x)
-		if len(all) <= maxDots {
+		caption += fmt.Sprintf("a line joins the best configurations in %d ranges of %s", ranges, param)
+		if len(yValues) <= maxDots {
 			f.Series = append(f.Series, dots...)
 			caption += ", and each dot is a configuration"
 		}
 	} else {
-		caption += "each point is the best configuration with its value of " + x
+		caption += "each point is the best configuration with its value of " + param
 	}
-	f.Y.Log = d.needsLogScale(all)
+	f.Y.Log = d.needsLogScale(yValues)
 	return Figure{f, caption + m.omittedSeedsCaption() + "."}
 }
 
@@ -165,23 +165,23 @@ func (m Methods) TuningCurves() Figure {
 	d := m.data
 	f := plot.Figure{X: plot.Axis{Label: "configurations tried", IntegerTicks: true}, Y: plot.Axis{Label: d.Metric}, Legend: m.legend, Ordered: m.areNumeric()}
 	unordered := d.File.Method == spec.Grid || d.File.Trainer == spec.ImportedTrainer
-	var all []float64
+	var yValues []float64
 	for i, part := range m.parts {
 		line := plot.Series{Label: m.labels[i], Hue: i + 1, Style: i, Line: true}
 		if unordered {
-			line.Points = expectedBest(part)
+			line.Points = expectedBestCurve(part)
 		} else {
 			line.Points = staircase(part.TuningCurve())
 		}
 		for _, p := range line.Points {
-			all = append(all, p.Y)
+			yValues = append(yValues, p.Y)
 			f.X.Log = f.X.Log || p.X > 100
 		}
 		if len(line.Points) > 0 {
 			f.Series = append(f.Series, line)
 		}
 	}
-	f.Y.Log = d.needsLogScale(all)
+	f.Y.Log = d.needsLogScale(yValues)
 	what := "The best result so far"
 	if unordered {
 		what = "The expected best result of configurations drawn at random"
@@ -214,8 +214,8 @@ func staircase(curve []float64) (points []plot.Point) {
 	return points
 }
 
-// expectedBest returns the mean of the best among n configurations that are drawn without replacement, for a growing n.
-func expectedBest(part *analysis.Conclusion) (points []plot.Point) {
+// expectedBestCurve returns the mean of the best among n configurations that are drawn without replacement, for a growing n.
+func expectedBestCurve(part *analysis.Conclusion) (points []plot.Point) {
 	var means []float64
 	for _, t := range part.TriedConfigurations() {
 		if !math.IsNaN(t.Mean) {

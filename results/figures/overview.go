@@ -15,13 +15,13 @@ const maxCells = 12 // of a heat map in a direction
 
 // HeatMap shows the mean of the metric for each pair of values of two parameters.
 func (d Data) HeatMap(x, y string) Figure {
-	across, column := d.heatMapAxis(x)
-	up, row := d.heatMapAxis(y)
-	h := plot.HeatMap{X: across, Y: up, Label: "mean " + d.Metric, LowerIsBetter: !d.isMaximized()}
-	values := make([][][]float64, len(up.Names))
+	xAxis, column := d.heatMapAxis(x)
+	yAxis, row := d.heatMapAxis(y)
+	h := plot.HeatMap{X: xAxis, Y: yAxis, Label: "mean " + d.Metric, LowerIsBetter: !d.isMaximized()}
+	values := make([][][]float64, len(yAxis.Names))
 	for i := range values {
-		values[i] = make([][]float64, len(across.Names))
-		h.Diverged = append(h.Diverged, make([]bool, len(across.Names)))
+		values[i] = make([][]float64, len(xAxis.Names))
+		h.Diverged = append(h.Diverged, make([]bool, len(xAxis.Names)))
 	}
 	trials := 0
 	for _, s := range d.groupMeans(x, y) {
@@ -45,14 +45,14 @@ func (d Data) HeatMap(x, y string) Figure {
 		}
 		h.Values = append(h.Values, means)
 	}
-	return Figure{h, fmt.Sprintf("Mean of the %s, by %s and %s; %d trials, darker is better%s%s%s.", d.metricCaption(), x, y, trials, d.divergedCaption(), d.stoppedCaption(), d.meansCaption(x, y))}
+	return Figure{h, fmt.Sprintf("Mean of the %s, by %s and %s; %d trials, darker is better%s%s%s.", d.metricCaption(), x, y, trials, d.divergedCaption(), d.stoppedCaption(), d.meansCaveatCaption(x, y))}
 }
 
 // heatMapAxis returns an axis with a name for each value of a parameter. If it has many numbers, there is a name for
 // each part of their range. The function returns the index of the cell that a value belongs to.
 func (d Data) heatMapAxis(name string) (plot.Axis, func(v any) int) {
 	values := d.distinctValues(name)
-	axis, place := d.axis(name)
+	axis, place := d.paramAxis(name)
 	if len(axis.Names) > 0 || len(values) <= maxCells {
 		axis, place = categoricalAxis(name, values)
 		return axis, func(v any) int { return int(place(v)) }
@@ -137,7 +137,7 @@ func (d Data) ParallelCoordinates() Figure {
 	}
 	var places []func(any) float64
 	for _, name := range names {
-		axis, place := d.axis(name)
+		axis, place := d.paramAxis(name)
 		f.Axes = append(f.Axes, axis)
 		places = append(places, place)
 	}

@@ -16,7 +16,7 @@ import (
 // line joins the means of the trials at each value. by is a second parameter, which is shown by color; empty
 // for none.
 func (d Data) Scatter(x, by string) Figure {
-	axis, place := d.axis(x)
+	axis, positionOf := d.paramAxis(x)
 	f := plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Legend: by}
 	groups := []trialGroup{{}}
 	if by != "" {
@@ -28,7 +28,7 @@ func (d Data) Scatter(x, by string) Figure {
 	}
 	discrete := len(axis.Names) > 0 || len(axis.Marks) > 0
 	repeated := false
-	answer := d.conclusion()
+	summary := d.conclusion()
 	var joined []*analysis.Configuration // whose means a line joins
 	if discrete {
 		joined = d.groupMeans(slices.DeleteFunc([]string{x, f.Legend}, func(name string) bool { return name == "" })...)
@@ -53,14 +53,14 @@ func (d Data) Scatter(x, by string) Figure {
 			if !has {
 				continue
 			}
-			at := place(v) + offset
+			at := positionOf(v) + offset
 			if reached, is := d.reportedValue(r); is && d.hasDiverged(r) {
 				crosses.Points = append(crosses.Points, plot.Point{X: at, Y: reached})
 			}
 			if !ok {
 				continue
 			}
-			if d.isStoppedEarly(r) || answer.IsUnpromoted(r) {
+			if d.isStoppedEarly(r) || summary.IsUnpromoted(r) {
 				rings.Points = append(rings.Points, plot.Point{X: at, Y: y})
 				values = append(values, y)
 				continue
@@ -81,7 +81,7 @@ func (d Data) Scatter(x, by string) Figure {
 			if s.Count == 0 || isOtherGroup {
 				continue
 			}
-			at := place(v) + offset
+			at := positionOf(v) + offset
 			mean, low, high, ok := d.Spread.bandOfGroup(s)
 			means.Points = append(means.Points, plot.Point{X: at, Y: mean})
 			if ok {
@@ -114,9 +114,9 @@ func (d Data) Scatter(x, by string) Figure {
 		caption += ", lines join the " + d.Spread.centerName() + "s"
 	}
 	caption += d.countCaption("; ring: stopped early, at its last step (%s)", d.isStoppedEarly)
-	caption += d.countCaption("; ring: not promoted to the largest budget (%s)", func(r *results.Row) bool { return r.State == sweeps.TrialFinished && answer.IsUnpromoted(r) })
+	caption += d.countCaption("; ring: not promoted to the largest budget (%s)", func(r *results.Row) bool { return r.State == sweeps.TrialFinished && summary.IsUnpromoted(r) })
 	caption += d.countCaption("; cross: diverged (%s)", d.hasDiverged)
-	if d.addBaseline(&f) {
+	if d.addBaselineLine(&f) {
 		caption += "; dashed line: baseline"
 	}
 	return Figure{f, caption + "."}
@@ -132,7 +132,7 @@ func (d Data) TrialScatter(x string) (f plot.Figure, lacking int) {
 		_, ok := d.reportedValue(&r)
 		return !has || !ok || r.HasDiverged(d.Metric)
 	})
-	axis, place := d.axis(x)
+	axis, place := d.paramAxis(x)
 	axis.Marks = nil
 	f = plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Series: make([]plot.Series, 1)}
 	if d.Metric == d.File.Objective.Name {
@@ -146,7 +146,7 @@ func (d Data) TrialScatter(x string) (f plot.Figure, lacking int) {
 		values = append(values, y)
 	}
 	f.Y.Log = d.needsLogScale(values)
-	whole.addBaseline(&f)
+	whole.addBaselineLine(&f)
 	return f, all - len(d.Rows)
 }
 

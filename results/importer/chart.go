@@ -36,7 +36,7 @@ func (t *table) isChart() bool {
 
 // fromChart converts a chart to one run per name. The file has no hyperparameters, so the name becomes the parameter "run".
 func (t *table) fromChart() (*table, error) {
-	stepped := !t.anyCell(0, func(cell any) bool { x, ok := asNumber(cell); return !ok || x != math.Trunc(x) })
+	xIsStep := !t.anyCell(0, func(cell any) bool { x, ok := asNumber(cell); return !ok || x != math.Trunc(x) })
 	var runs []map[string]any
 	var curves []map[string][]sweeps.Point
 	rowOf := map[string]int{}
@@ -57,7 +57,7 @@ func (t *table) fromChart() (*table, error) {
 				continue
 			}
 			step, _ := asNumber(row[0])
-			if !stepped {
+			if !xIsStep {
 				step = float64(len(curves[at][metric]))
 			}
 			curves[at][metric] = append(curves[at][metric], sweeps.Point{Metric: metric, Step: int64(step), Value: value})
@@ -71,14 +71,14 @@ func (t *table) fromChart() (*table, error) {
 	out.warnings = append(out.warnings, t.warnings...)
 	out.warnings = append(out.warnings, "the file is a W&B chart export, which has curves but no hyperparameters\n"+
 		"hint: to get the hyperparameters, export the runs table instead, or import the wandb directory")
-	if !stepped {
+	if !xIsStep {
 		out.warnings = append(out.warnings, fmt.Sprintf("the x axis %q is not a step, so the values of each curve are numbered from 0", t.names[0]))
 	}
 	return out, nil
 }
 
-// checkNotCurve returns an error if the rows are the steps of one run, as TensorBoard's download and W&B's run.history() have them.
-func (t *table) checkNotCurve() error {
+// rejectSingleRunHistory returns an error if the rows are the steps of one run, as TensorBoard's download and W&B's run.history() have them.
+func (t *table) rejectSingleRunHistory() error {
 	isCurve := slices.Equal(t.names, []string{"Wall time", "Step", "Value"})
 	if step := slices.Index(t.names, "_step"); step >= 0 && len(t.rows) > 2 && t.rows[0][step] == any(int64(0)) {
 		isCurve = !slices.ContainsFunc(t.names, func(name string) bool {

@@ -46,14 +46,14 @@ func fromCSV(text string, metrics []string) (*table, error) {
 // expandDictColumns splits the columns config and summary if their cells are Python dicts. W&B's manual shows how to write
 // such tables.
 func (t *table) expandDictColumns() (*table, error) {
-	folded := func(name string) bool { return normalizeName(name) == "config" || normalizeName(name) == "summary" }
+	isDictColumn := func(name string) bool { return normalizeName(name) == "config" || normalizeName(name) == "summary" }
 	runs := make([]map[string]any, len(t.rows))
-	some := false
+	hasDicts := false
 	for i, row := range t.rows {
 		runs[i] = map[string]any{}
 		for j, cell := range row {
 			text, ok := cell.(string)
-			if !ok || !folded(t.names[j]) || !strings.HasPrefix(text, "{") {
+			if !ok || !isDictColumn(t.names[j]) || !strings.HasPrefix(text, "{") {
 				runs[i][t.names[j]] = cell
 				continue
 			}
@@ -64,10 +64,10 @@ func (t *table) expandDictColumns() (*table, error) {
 			if err != nil {
 				return nil, fmt.Errorf("%s, column %s: %w", t.rowLocation(i), t.names[j], err)
 			}
-			some = true
+			hasDicts = true
 		}
 	}
-	if !some {
+	if !hasDicts {
 		return t, nil
 	}
 	out := tableOf(runs)

@@ -44,7 +44,7 @@ func fromExport(dir, extension string) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	if t.rules, err = readRules(dir); err != nil {
+	if t.rules, err = readRankingRules(dir); err != nil {
 		return nil, err
 	}
 	series, err := readTable(filepath.Join(dir, "series"+extension), nil)

@@ -11,8 +11,8 @@ import (
 	"swath/sweeps"
 )
 
-// isMetric reports whether a column without a prefix has measurements. Its name decides, and its values if the name is not conclusive.
-func (t *table) isMetric(c column) bool {
+// looksLikeMetric reports whether a column without a prefix has measurements. Its name decides, and its values if the name is not conclusive.
+func (t *table) looksLikeMetric(c column) bool {
 	var values []float64
 	texts := 0
 	for _, row := range t.rows {
@@ -57,8 +57,8 @@ func isRound(x float64) bool {
 	return rounded == x || fraction == 0.5
 }
 
-// likelyObjective returns the name of the column that is most likely the objective.
-func (t *table) likelyObjective(columns []column) string {
+// objectiveForHint returns the name of the column that is most likely the objective.
+func (t *table) objectiveForHint(columns []column) string {
 	var names []string
 	for _, c := range columns {
 		if c.role == roleUnknown && t.anyCell(c.index, isNumber) && sweeps.ClassifyName(c.name) >= sweeps.NamesQuantity {

@@ -15,8 +15,8 @@ import (
 	"swath/sweeps/spec"
 )
 
-// readRules reads the ranking rules of an export. It returns nil for an export of an earlier release, which has none.
-func readRules(dir string) (*spec.RankingRules, error) {
+// readRankingRules reads the ranking rules of an export. It returns nil for an export of an earlier release, which has none.
+func readRankingRules(dir string) (*spec.RankingRules, error) {
 	source, err := os.ReadFile(filepath.Join(dir, spec.RankingRulesFile))
 	// Compatibility: needed for releases up to 1d76eb96.
 	if errors.Is(err, fs.ErrNotExist) {
@@ -37,7 +37,7 @@ func readExportWarnings(path string) sweeps.Warnings {
 	if name := filepath.Base(path); name != "trials.csv" && name != "trials.parquet" {
 		return nil
 	}
-	rules, _ := readRules(filepath.Dir(path)) // the file may be another tool's
+	rules, _ := readRankingRules(filepath.Dir(path)) // the file may be another tool's
 	if rules == nil {
 		return nil
 	}
@@ -70,7 +70,7 @@ func importedWarnings(exported sweeps.Warnings, positions map[float64]int) sweep
 // rankingRules returns the rules that apply to the imported metrics.
 func (t *table) rankingRules(columns []column, f *Sweep) spec.RankingRules {
 	if t.rules == nil {
-		return t.inferRules(columns)
+		return t.inferRankingRules(columns)
 	}
 	rules := *t.rules
 	rules.Goals = slices.DeleteFunc(rules.Goals, func(g spec.RankingGoal) bool { return !slices.Contains(f.Metrics, g.Metric) })
@@ -85,8 +85,8 @@ func (t *table) rankingRules(columns []column, f *Sweep) spec.RankingRules {
 	return rules
 }
 
-// inferRules finds the goals of a multi-objective sweep in its table alone, where each objective has a column of best values.
-func (t *table) inferRules(columns []column) (rules spec.RankingRules) {
+// inferRankingRules finds the goals of a multi-objective sweep in its table alone, where each objective has a column of best values.
+func (t *table) inferRankingRules(columns []column) (rules spec.RankingRules) {
 	for _, c := range columns {
 		if c.role != roleBest {
 			continue

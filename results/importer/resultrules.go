@@ -42,19 +42,19 @@ type exportedResult struct {
 	hasBest    bool // only objectives have a best value
 }
 
-func (t *table) exportedResults(columns []column, of column) (found []exportedResult) {
-	states := slices.IndexFunc(columns, func(c column) bool { return c.role == roleState })
-	top := slices.IndexFunc(columns, func(c column) bool { return c.role == roleBest && c.name == of.name })
+func (t *table) exportedResults(columns []column, metric column) (found []exportedResult) {
+	stateColumn := slices.IndexFunc(columns, func(c column) bool { return c.role == roleState })
+	bestColumn := slices.IndexFunc(columns, func(c column) bool { return c.role == roleBest && c.name == metric.name })
 	for i, row := range t.rows {
-		r := exportedResult{curve: t.curve(i, of.unprefixedName)}
-		last, ok := asNumber(row[of.index])
-		isUnfinished := states >= 0 && textOf(row[states]) != string(sweeps.TrialFinished)
+		r := exportedResult{curve: t.curve(i, metric.unprefixedName)}
+		last, ok := asNumber(row[metric.index])
+		isUnfinished := stateColumn >= 0 && textOf(row[stateColumn]) != string(sweeps.TrialFinished)
 		if !ok || len(r.curve) == 0 || isUnfinished {
 			continue
 		}
 		r.last = last
-		if top >= 0 {
-			r.best, r.hasBest = asNumber(row[top])
+		if bestColumn >= 0 {
+			r.best, r.hasBest = asNumber(row[bestColumn])
 		}
 		found = append(found, r)
 	}
@@ -63,10 +63,10 @@ func (t *table) exportedResults(columns []column, of column) (found []exportedRe
 
 // inferResultRule returns the simplest rule that gives all the results.
 func inferResultRule(results []exportedResult) (sweeps.Aggregation, bool) {
-	gives := func(rule sweeps.Aggregation) bool {
+	explainsAll := func(rule sweeps.Aggregation) bool {
 		return !slices.ContainsFunc(results, func(r exportedResult) bool { return !r.matchesRule(rule) })
 	}
-	if best := (sweeps.Aggregation{}); gives(best) {
+	if best := (sweeps.Aggregation{}); explainsAll(best) {
 		return best, true
 	}
 	longest := 0
@@ -75,7 +75,7 @@ func inferResultRule(results []exportedResult) (sweeps.Aggregation, bool) {
 	}
 	excluded := make([]bool, longest+1)
 	for _, r := range results {
-		r.excludeWindows(excluded)
+		r.markMismatchedWindowSizes(excluded)
 	}
 	for last := 1; last <= longest; last++ {
 		if excluded[last] {
@@ -85,16 +85,16 @@ func inferResultRule(results []exportedResult) (sweeps.Aggregation, bool) {
 		if last == longest && last > 1 {
 			rule.Last = sweeps.AllValues
 		}
-		if gives(rule) {
+		if explainsAll(rule) {
 			return rule, true
 		}
 	}
 	return sweeps.Aggregation{}, false
 }
 
-// excludeWindows marks each n for which the mean of the last n values is clearly not the result. It takes one pass, whereas
+// markMismatchedWindowSizes marks each n for which the mean of the last n values is clearly not the result. It takes one pass, whereas
 // applying every rule would take quadratic time in the length of the curve.
-func (r exportedResult) excludeWindows(excluded []bool) {
+func (r exportedResult) markMismatchedWindowSizes(excluded []bool) {
 	sum, size := 0.0, 0.0
 	for n := 1; n < len(excluded); n++ {
 		if n <= len(r.curve) {

@@ -54,7 +54,7 @@ func TestOnlyTheMatchingWindowOfALongCurveIsTried(t *testing.T) {
 	want := sweeps.Aggregation{Last: 60_000}
 	r.last = want.Apply(sweeps.Summary{}.Add(r.curve[len(r.curve)-1]), r.curve).Last
 	excluded := make([]bool, len(r.curve)+1)
-	r.excludeWindows(excluded)
+	r.markMismatchedWindowSizes(excluded)
 	for n := 1; n < len(excluded); n++ {
 		if excluded[n] == (n == want.Last) {
 			t.Fatalf("the window of %d values: excluded is %t", n, excluded[n])

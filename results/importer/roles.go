@@ -228,9 +228,9 @@ func (o Options) applyColumnFlags(t *table, columns []column) (metrics []string,
 		role  role
 	}{{"--param", o.Params, roleParam}, {"--metric", o.Metrics, roleMetric}} {
 		for _, argument := range choice.names {
-			i := findColumn(t, columns, argument, choice.role)
+			i := findAndRenameColumn(t, columns, argument, choice.role)
 			if name, from, ok := strings.Cut(argument, "="); i < 0 && ok {
-				i = findColumn(t, columns, from, choice.role)
+				i = findAndRenameColumn(t, columns, from, choice.role)
 				if i >= 0 {
 					columns[i].name = name
 				}
@@ -262,8 +262,8 @@ func (t *table) parsePercentages(column int) {
 	}
 }
 
-// findColumn returns the index of a column by its whole name, or by its name without prefix; -1 if there is none.
-func findColumn(t *table, columns []column, name string, wanted role) int {
+// findAndRenameColumn returns the index of a column by its whole name, or by its name without prefix; -1 if there is none.
+func findAndRenameColumn(t *table, columns []column, name string, wanted role) int {
 	if i := slices.Index(t.names, name); i >= 0 {
 		return i
 	}
@@ -282,23 +282,23 @@ func findColumn(t *table, columns []column, name string, wanted role) int {
 
 // inferRemainingRoles gives a role to the columns that have none yet.
 func (o Options) inferRemainingRoles(t *table, columns []column) error {
-	is := func(r role) func(column) bool { return func(c column) bool { return c.role == r } }
+	hasRole := func(r role) func(column) bool { return func(c column) bool { return c.role == r } }
 	// If --param names only columns that look like metrics, it corrects the choice, and is not the list of all parameters.
 	isListed := func(c column) bool {
-		return c.role == roleParam && (len(o.Params) == 0 || classifyByPrefix(t.names[c.index]).role == roleParam || !t.isMetric(c))
+		return c.role == roleParam && (len(o.Params) == 0 || classifyByPrefix(t.names[c.index]).role == roleParam || !t.looksLikeMetric(c))
 	}
-	params, metrics := slices.ContainsFunc(columns, isListed), slices.ContainsFunc(columns, is(roleMetric))
+	hasParams, hasMetrics := slices.ContainsFunc(columns, isListed), slices.ContainsFunc(columns, hasRole(roleMetric))
 	var unclear []string
 	for i := range columns {
 		if columns[i].role == roleUnknown {
 			unclear = append(unclear, t.names[i])
 		}
 	}
-	if !params && !metrics && len(unclear) > 0 {
-		return fmt.Errorf("cannot tell which columns are metrics (columns: %s)\nhint: list the metrics, objective first, as in --metric %s; swath classifies the other columns by their names", joinFirstNames(unclear), t.likelyObjective(columns))
+	if !hasParams && !hasMetrics && len(unclear) > 0 {
+		return fmt.Errorf("cannot tell which columns are metrics (columns: %s)\nhint: list the metrics, objective first, as in --metric %s; swath classifies the other columns by their names", joinFirstNames(unclear), t.objectiveForHint(columns))
 	}
 	for i := range columns {
-		if c := &columns[i]; c.role == roleUnknown && t.isMetric(*c) {
+		if c := &columns[i]; c.role == roleUnknown && t.looksLikeMetric(*c) {
 			c.role = roleMetric
 		}
 	}
@@ -308,20 +308,20 @@ func (o Options) inferRemainingRoles(t *table, columns []column) error {
 		case c.role != roleUnknown: // already classified
 		case t.isGroupedWithMetrics(*c, columns):
 			c.role = roleMetric
-		case !params && isRunNameColumn(t, columns, i):
+		case !hasParams && isRunNameColumn(t, columns, i):
 			c.role = roleOmitted
-		case !params:
+		case !hasParams:
 			c.role = roleParam
-		case !metrics && t.anyCell(i, isNumber):
+		case !hasMetrics && t.anyCell(i, isNumber):
 			c.role = roleMetric
 		default:
 			c.role = roleOmitted
 		}
 	}
 	switch {
-	case !slices.ContainsFunc(columns, is(roleParam)):
+	case !slices.ContainsFunc(columns, hasRole(roleParam)):
 		return fmt.Errorf("no column is a parameter (columns: %s)\nhint: list the parameters with --param", joinFirstNames(t.names))
-	case !slices.ContainsFunc(columns, is(roleMetric)):
+	case !slices.ContainsFunc(columns, hasRole(roleMetric)):
 		return fmt.Errorf("no column is a metric (columns: %s)\nhint: list the metrics with --metric", joinFirstNames(t.names))
 	}
 	return nil

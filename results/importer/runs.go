@@ -59,68 +59,68 @@ func (o Options) Read(path string, stdin io.Reader) (*Sweep, error) {
 
 // sweepFromTable converts the rows of a table to runs.
 func (o Options) sweepFromTable(t *table) (*Sweep, error) {
-	if err := t.checkNotCurve(); err != nil {
+	if err := t.rejectSingleRunHistory(); err != nil {
 		return nil, err
 	}
 	columns, objective, err := o.classifyColumns(t)
 	if err != nil {
 		return nil, err
 	}
-	f := &Sweep{Notes: t.warnings}
-	states := slices.IndexFunc(columns, func(c column) bool { return c.role == roleState })
-	open := 0
-	words := t.findTextOnlyRow()
+	sweep := &Sweep{Notes: t.warnings}
+	stateColumn := slices.IndexFunc(columns, func(c column) bool { return c.role == roleState })
+	unfinishedCount := 0
+	textOnlyRow := t.findTextOnlyRow()
 	var rows []int // of the trials
 	for i, row := range t.rows {
 		trial, ending := t.trialOfRow(columns, i)
 		if len(trial.Params) == 0 && len(trial.Points) == 0 {
 			continue
 		}
-		if states >= 0 && row[states] == nil && t.lines != nil { // a line of sums or units, as spreadsheets have
-			f.Notes = append(f.Notes, fmt.Sprintf("%s is skipped, because it has no %s", t.rowLocation(i), t.names[states]))
+		if stateColumn >= 0 && row[stateColumn] == nil && t.lines != nil { // a line of sums or units, as spreadsheets have
+			sweep.Notes = append(sweep.Notes, fmt.Sprintf("%s is skipped, because it has no %s", t.rowLocation(i), t.names[stateColumn]))
 			continue
 		}
-		if i == words {
-			f.Notes = append(f.Notes, t.rowLocation(i)+" is skipped, because it has text where the other rows have numbers")
+		if i == textOnlyRow {
+			sweep.Notes = append(sweep.Notes, t.rowLocation(i)+" is skipped, because it has text where the other rows have numbers")
 			continue
 		}
 		if ending.unfinished {
-			open++
+			unfinishedCount++
 		}
-		f.Trials = append(f.Trials, trial)
+		sweep.Trials = append(sweep.Trials, trial)
 		rows = append(rows, i)
 	}
-	if len(f.Trials) == 0 {
+	if len(sweep.Trials) == 0 {
 		return nil, errNoRuns
 	}
 
 	positions := t.positionsByIndex(columns, rows)
 	if t.rules != nil {
 		for index, position := range positions {
-			f.Trials[position].Origin = t.rules.Origins[int64(index)]
+			sweep.Trials[position].Origin = t.rules.Origins[int64(index)]
 		}
 		t.exportWarnings = t.rules.Warnings
 	}
-	f.Warnings = importedWarnings(t.exportWarnings, positions)
-	f.Trials = sortTrials(f.Trials, positions)
+	sweep.Warnings = importedWarnings(t.exportWarnings, positions)
+	sweep.Trials = sortTrials(sweep.Trials, positions)
 
-	if open > 0 {
-		f.Notes = append(f.Notes, fmt.Sprintf("%d of %d runs had not ended, and are imported as cancelled", open, len(f.Trials)))
+	if unfinishedCount > 0 {
+		sweep.Notes = append(sweep.Notes, fmt.Sprintf("%d of %d runs had not ended, and are imported as cancelled", unfinishedCount, len(sweep.Trials)))
 	}
 	for i, c := range columns {
 		if c.role == roleOmitted {
-			f.OmittedColumns = append(f.OmittedColumns, t.names[i])
+			sweep.OmittedColumns = append(sweep.OmittedColumns, t.names[i])
 		}
 	}
-	f.Notes = append(f.Notes, t.unreadableCellNotes(columns)...)
+	sweep.Notes = append(sweep.Notes, t.unreadableCellNotes(columns)...)
 	var notes []string
-	f.resultRules, notes = t.inferResultRules(columns)
-	f.Notes = append(f.Notes, notes...)
+	sweep.resultRules, notes = t.inferResultRules(columns)
+	sweep.Notes = append(sweep.Notes, notes...)
 
-	f.collectNames()
-	f.rules = t.rankingRules(columns, f)
-	o.chooseObjective(f, t, columns, objective)
-	return f, nil
+	sweep.collectNames()
+	sweep.rules = t.rankingRules(columns, sweep)
+	o.chooseObjective(sweep, t, columns, objective)
+	return sweep, nil
 }
 
 // chooseObjective sets the objective from the export's rules, the options or the table. objective is its name, if the columns show it.
@@ -260,18 +260,18 @@ func (t *table) inferGoal(columns []column, objective string) sweeps.Goal {
 	at := func(r role) int {
 		return slices.IndexFunc(columns, func(c column) bool { return c.name == objective && c.role == r })
 	}
-	last, top := at(roleMetric), at(roleBest)
-	if last < 0 || top < 0 {
+	lastColumn, bestColumn := at(roleMetric), at(roleBest)
+	if lastColumn < 0 || bestColumn < 0 {
 		return ""
 	}
 	for _, row := range t.rows {
-		a, some := asNumber(row[last])
-		b, both := asNumber(row[top])
+		lastValue, hasLast := asNumber(row[lastColumn])
+		bestValue, hasBest := asNumber(row[bestColumn])
 		switch {
-		case !some || !both: // nothing to compare
-		case b < a:
+		case !hasLast || !hasBest: // nothing to compare
+		case bestValue < lastValue:
 			return sweeps.Minimize
-		case b > a:
+		case bestValue > lastValue:
 			return sweeps.Maximize
 		}
 	}

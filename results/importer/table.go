@@ -37,9 +37,9 @@ var unsupportedFormats = []struct{ magic, what string }{
 	{"\x1f\x8b", "compressed\nhint: decompress it first"},
 }
 
-// errDatabase says how to export a table from a database. Reading databases would need a library as large as
+// databaseFileError says how to export a table from a database. Reading databases would need a library as large as
 // all other readers together.
-func errDatabase(path string, source []byte) error {
+func databaseFileError(path string, source []byte) error {
 	extension := filepath.Ext(path)
 	csv := strings.TrimSuffix(path, extension) + ".csv"
 	has := func(table string) bool {
@@ -77,7 +77,7 @@ func readTable(path string, stdin io.Reader, metrics ...string) (*table, error) 
 		}
 	}
 	if bytes.HasPrefix(source, []byte("SQLite format 3\x00")) {
-		return nil, errDatabase(path, source)
+		return nil, databaseFileError(path, source)
 	}
 	if bytes.HasPrefix(source, []byte("PAR1")) {
 		return fromParquet(source)

@@ -45,14 +45,14 @@ func (b Bars) paint(p *page) (drawn bool) {
 	if len(b.Names) == 0 {
 		return false
 	}
-	left := vg.Length(0)
+	nameWidth := vg.Length(0)
 	for _, name := range b.Names {
-		left = max(left, p.textWidth(name))
+		nameWidth = max(nameWidth, p.textWidth(name))
 	}
-	left = min(left, (p.Max.X-p.Min.X)/2)
-	from := p.Min.X + left + p.fontSize*0.6
+	nameWidth = min(nameWidth, (p.Max.X-p.Min.X)/2)
+	from := p.Min.X + nameWidth + p.fontSize*0.6
 	to := p.Max.X - p.textWidth("0.00") - p.fontSize*0.6
-	each := (p.Max.Y - p.Min.Y - p.fontSize*1.8) / vg.Length(len(b.Names))
+	rowHeight := (p.Max.Y - p.Min.Y - p.fontSize*1.8) / vg.Length(len(b.Names))
 	largest := 0.01
 	for _, s := range b.Shares {
 		largest = max(largest, s)
@@ -60,17 +60,17 @@ func (b Bars) paint(p *page) (drawn bool) {
 	for _, interval := range b.Intervals {
 		largest = max(largest, interval[1])
 	}
-	at := func(s float64) vg.Length { return from + (to-from)*vg.Length(s/largest) }
+	xAt := func(s float64) vg.Length { return from + (to-from)*vg.Length(s/largest) }
 	for i, name := range b.Names {
-		middle := p.Max.Y - (vg.Length(i)+0.5)*each
-		end := at(b.Shares[i])
-		p.drawText(p.shorten(name, left), vg.Point{X: from - p.fontSize*0.5, Y: middle}, black, -1, -0.37)
-		p.fillRect(palette[0], from, middle-each*0.33, max(end, from+0.4), middle+each*0.33)
+		middle := p.Max.Y - (vg.Length(i)+0.5)*rowHeight
+		end := xAt(b.Shares[i])
+		p.drawText(p.shorten(name, nameWidth), vg.Point{X: from - p.fontSize*0.5, Y: middle}, black, -1, -0.37)
+		p.fillRect(palette[0], from, middle-rowHeight*0.33, max(end, from+0.4), middle+rowHeight*0.33)
 		if b.Intervals != nil {
-			low, high := at(b.Intervals[i][0]), at(b.Intervals[i][1])
+			low, high := xAt(b.Intervals[i][0]), xAt(b.Intervals[i][1])
 			p.drawLine(black, 0.7, nil, vg.Point{X: low, Y: middle}, vg.Point{X: high, Y: middle})
 			for _, x := range []vg.Length{low, high} {
-				p.drawLine(black, 0.7, nil, vg.Point{X: x, Y: middle - each*0.15}, vg.Point{X: x, Y: middle + each*0.15})
+				p.drawLine(black, 0.7, nil, vg.Point{X: x, Y: middle - rowHeight*0.15}, vg.Point{X: x, Y: middle + rowHeight*0.15})
 			}
 			end = high
 		}

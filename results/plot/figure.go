@@ -109,7 +109,7 @@ func (f Figure) Draw(size Size) []string {
 	for _, t := range y.ticks {
 		rows = append(rows, t.label)
 	}
-	for i, row := range shortenRows(rows, size.Width/2, tabular.Cut) {
+	for i, row := range shortenRowLabels(rows, size.Width/2, tabular.Cut) {
 		y.ticks[i].label = row
 		left = max(left, tabular.Width(row))
 	}
@@ -135,7 +135,7 @@ func (f Figure) Draw(size Size) []string {
 	for row := range height {
 		number, edge := "", "│"
 		for _, t := range y.ticks {
-			if dotAt(1-t.at, 4*height)/4 == row {
+			if dotIndexAt(1-t.at, 4*height)/4 == row {
 				number = t.label
 				edge = "┤"
 			}
@@ -149,8 +149,8 @@ func (f Figure) Draw(size Size) []string {
 	return append(lines, f.xAxisLines(x, left, width)...)
 }
 
-// dotAt returns the index of the dot at a place from 0 to 1, in a row of so many dots.
-func dotAt(place float64, dots int) int {
+// dotIndexAt returns the index of the dot at a place from 0 to 1, in a row of so many dots.
+func dotIndexAt(place float64, dots int) int {
 	return min(max(int(place*float64(dots-1)+0.5), 0), dots-1)
 }
 
@@ -164,8 +164,8 @@ func (f Figure) drawSeries(c *canvas, i int, s Series, x, y *scale) (lastRow int
 			joined = false
 			continue
 		}
-		px := dotAt(x.position(p.X), 2*c.width)
-		py := dotAt(1-y.position(p.Y), 4*c.height)
+		px := dotIndexAt(x.position(p.X), 2*c.width)
+		py := dotIndexAt(1-y.position(p.Y), 4*c.height)
 		switch {
 		case !s.Line, len(s.Points) == 1: // one dot is hard to see
 			px, py = min(px, 2*c.width-2), min(py, 4*c.height-2)
@@ -191,7 +191,7 @@ func (f Figure) xAxisLines(x *scale, left, width int) []string {
 	numbers := strings.Builder{}
 	end := 0
 	for _, t := range x.ticks {
-		at := dotAt(t.at, 2*width) / 2
+		at := dotIndexAt(t.at, 2*width) / 2
 		w := tabular.Width(t.label)
 		from := min(max(at-w/2, 0), max(width-w, 0))
 		if from < end || w > width {

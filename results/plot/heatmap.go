@@ -79,41 +79,41 @@ func (h HeatMap) Draw(size Size) []string {
 	if !ok {
 		return nil
 	}
-	left, cell := 0, 0
+	nameWidth, cellWidth := 0, 0
 	for _, name := range h.Y.Names {
-		left = max(left, min(tabular.Width(tabular.Clean(name)), maxLabelWidth))
+		nameWidth = max(nameWidth, min(tabular.Width(tabular.Clean(name)), maxLabelWidth))
 	}
 	for i, row := range h.Values {
 		for j := range row {
-			cell = max(cell, tabular.Width(h.cellText(i, j, low, high))+3)
+			cellWidth = max(cellWidth, tabular.Width(h.cellText(i, j, low, high))+3)
 		}
 	}
 	for _, name := range h.X.Names {
-		cell = max(cell, min(tabular.Width(tabular.Clean(name)), maxLabelWidth))
+		cellWidth = max(cellWidth, min(tabular.Width(tabular.Clean(name)), maxLabelWidth))
 	}
-	columns := max(1, (size.Width-left-1)/(cell+2))
+	columns := max(1, (size.Width-nameWidth-1)/(cellWidth+2))
 	lines := []string{tabular.Cut(tabular.Clean(h.Y.Label+" ↑   "+h.Label), size.Width)}
 	for from := 0; from < len(h.X.Names); from += columns {
 		to := min(from+columns, len(h.X.Names))
 		for i := len(h.Values) - 1; i >= 0; i-- {
-			line := tabular.Pad(tabular.Shorten(tabular.Clean(h.Y.Names[i]), maxLabelWidth), left, true) + "│"
+			line := tabular.Pad(tabular.Shorten(tabular.Clean(h.Y.Names[i]), maxLabelWidth), nameWidth, true) + "│"
 			for j := from; j < to; j++ {
 				shade := "  "
 				if v := h.Values[i][j]; isFinite(v) {
 					shade = shades[int(h.normalizedScore(v, low, high)*float64(len(shades)-1)+0.5)]
 				}
-				line += "  " + tabular.Pad(h.cellText(i, j, low, high)+" "+shade, cell, true)
+				line += "  " + tabular.Pad(h.cellText(i, j, low, high)+" "+shade, cellWidth, true)
 			}
 			lines = append(lines, strings.TrimRight(line, " "))
 		}
-		names := strings.Repeat(" ", left) + " "
+		names := strings.Repeat(" ", nameWidth) + " "
 		for _, name := range h.X.Names[from:to] {
-			names += "  " + tabular.Pad(tabular.Shorten(tabular.Clean(name), maxLabelWidth), cell, true)
+			names += "  " + tabular.Pad(tabular.Shorten(tabular.Clean(name), maxLabelWidth), cellWidth, true)
 		}
 		label := tabular.Cut(tabular.Clean(h.X.Label)+" →", size.Width)
-		width := (to - from) * (cell + 2)
-		lines = append(lines, strings.Repeat(" ", left)+"└"+strings.Repeat("─", width), names,
-			strings.Repeat(" ", left+1)+strings.Repeat(" ", max(0, width-tabular.Width(label)))+label)
+		width := (to - from) * (cellWidth + 2)
+		lines = append(lines, strings.Repeat(" ", nameWidth)+"└"+strings.Repeat("─", width), names,
+			strings.Repeat(" ", nameWidth+1)+strings.Repeat(" ", max(0, width-tabular.Width(label)))+label)
 	}
 	return lines
 }

@@ -261,9 +261,9 @@ func (p *page) shorten(s string, width vg.Length) string {
 	return string(letters[:max(fits, 1)]) + "…"
 }
 
-// shortenRows shortens the labels of rows. A list loses whole values, because a part of a number is misleading. Labels that would
+// shortenRowLabels shortens the labels of rows. A list loses whole values, because a part of a number is misleading. Labels that would
 // look the same show the part in which they differ.
-func shortenRows[Width any](labels []string, width Width, cut func(string, Width) string) []string {
+func shortenRowLabels[Width any](labels []string, width Width, cut func(string, Width) string) []string {
 	const maxLetters, minLetters = 40, 8
 	short := slices.Clone(labels)
 	for letters := maxLetters; ; letters-- {

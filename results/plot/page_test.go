@@ -291,12 +291,12 @@ func TestRowsHaveDistinctLabels(t *testing.T) {
 		{"sentence-transformers/all-MiniLM-L6-v2", "sentence-transformers/all-MiniLM-L12-v2"},
 		{"gelu_new, adamw_torch_fused, 32", "gelu_new, adamw_torch_fused, 64"},
 	} {
-		short := shortenRows(labels, 70, p.shorten)
+		short := shortenRowLabels(labels, 70, p.shorten)
 		if short[0] == short[1] || max(p.textWidth(short[0]), p.textWidth(short[1])) > 70 {
 			t.Errorf("the labels %q are alike or too wide", short)
 		}
 	}
-	if got := shortenRows([]string{"#3, 0.001, 0.123456789012345"}, 70, p.shorten)[0]; got != "#3, 0.001,…" {
+	if got := shortenRowLabels([]string{"#3, 0.001, 0.123456789012345"}, 70, p.shorten)[0]; got != "#3, 0.001,…" {
 		t.Errorf("the label %q does not end with a whole value", got)
 	}
 }

@@ -49,9 +49,9 @@ func (f Parallel) paint(p *page) (drawn bool) {
 		room = max(room, p.textWidth(t.label))
 	}
 	right -= min(room+p.fontSize*0.4, (right-left)/4)
-	across := func(i int) vg.Length { return left + (right-left)*vg.Length(i)/vg.Length(last) }
+	axisX := func(i int) vg.Length { return left + (right-left)*vg.Length(i)/vg.Length(last) }
 	inset := p.fontSize * 0.5 // from the ends of an axis to its least and its largest value
-	upTo := func(place float64) vg.Length { return bottom + inset + (top-bottom-2*inset)*vg.Length(place) }
+	yAt := func(place float64) vg.Length { return bottom + inset + (top-bottom-2*inset)*vg.Length(place) }
 
 	// The best lines are drawn last, above the others. If there are too many lines, the best are drawn, and
 	// every nth of the others.
@@ -61,39 +61,39 @@ func (f Parallel) paint(p *page) (drawn bool) {
 		}
 		return cmp.Compare(a[last], b[last])
 	})
-	every := (len(lines) + maxLines - 1) / maxLines
-	thick := vg.Length(0.9)
+	stride := (len(lines) + maxLines - 1) / maxLines
+	lineWidth := vg.Length(0.9)
 	if len(lines) > 100 {
-		thick = 0.5
+		lineWidth = 0.5
 	}
 	for n, line := range lines {
-		if n%every != 0 && n < len(lines)-maxLines/10 {
+		if n%stride != 0 && n < len(lines)-maxLines/10 {
 			continue
 		}
-		good := scales[last].position(line[last])
+		score := scales[last].position(line[last])
 		if f.LowerIsBetter {
-			good = 1 - good
+			score = 1 - score
 		}
 		var points []vg.Point
 		for i, v := range line {
 			s := scales[i]
 			if !s.canPlot(v) { // the line passes below the axis, because a crossing would suggest a value
-				points = append(points, vg.Point{X: across(i), Y: bottom - p.fontSize})
+				points = append(points, vg.Point{X: axisX(i), Y: bottom - p.fontSize})
 				continue
 			}
 			// Lines through names or few numbers would lie on top of each other, so each line is shifted a little.
-			aside := vg.Length(0)
+			offset := vg.Length(0)
 			if i < last && (len(f.Axes[i].Names) > 0 || len(f.Axes[i].Marks) > 0) {
-				aside = p.fontSize * vg.Length(good-0.5) * 0.8
+				offset = p.fontSize * vg.Length(score-0.5) * 0.8
 			}
-			points = append(points, vg.Point{X: across(i), Y: upTo(s.position(v)) + aside})
+			points = append(points, vg.Point{X: axisX(i), Y: yAt(s.position(v)) + offset})
 		}
-		p.drawLine(viridisAt(0.95*(1-good)), thick, nil, points...)
+		p.drawLine(viridisAt(0.95*(1-score)), lineWidth, nil, points...)
 	}
 	for i, s := range scales {
-		p.drawLine(black, 0.6, nil, vg.Point{X: across(i), Y: bottom}, vg.Point{X: across(i), Y: top})
+		p.drawLine(black, 0.6, nil, vg.Point{X: axisX(i), Y: bottom}, vg.Point{X: axisX(i), Y: top})
 		for _, t := range s.ticks {
-			at := vg.Point{X: across(i), Y: upTo(t.at)}
+			at := vg.Point{X: axisX(i), Y: yAt(t.at)}
 			p.drawLine(black, 0.6, nil, at, vg.Point{X: at.X + 2, Y: at.Y})
 			label := t.label
 			if len(s.Names) > 0 {
@@ -108,7 +108,7 @@ func (f Parallel) paint(p *page) (drawn bool) {
 			p.drawText(label, vg.Point{X: at.X + 3, Y: at.Y}, black, 0, -0.37)
 		}
 	}
-	f.drawAxisNames(p, across)
+	f.drawAxisNames(p, axisX)
 	return true
 }
 

@@ -52,10 +52,10 @@ func (s *scale) chooseTicks(cells int, labelSize func(label string) int) {
 	if len(s.Names) > 0 {
 		s.low = -0.5
 		s.high = float64(len(s.Names)) - 0.5
-		beside := labelSize("") < labelSize("0") // else they stand above each other, and have the same room
+		isHorizontal := labelSize("") < labelSize("0") // else they stand above each other, and have the same room
 		for i, name := range s.Names {
 			name = tabular.Clean(name)
-			if beside {
+			if isHorizontal {
 				name = tabular.Shorten(name, max(cells/len(s.Names)-1, 1))
 			}
 			s.ticks = append(s.ticks, tick{s.position(float64(i)), name})
@@ -77,7 +77,7 @@ func (s *scale) chooseTicks(cells int, labelSize func(label string) int) {
 		return
 	}
 	for maxTicks := 7; maxTicks >= 1; maxTicks-- {
-		s.ticks = s.roundTicks(maxTicks)
+		s.ticks = s.ticksAtRoundNumbers(maxTicks)
 		taken := 0
 		for _, t := range s.ticks {
 			taken += labelSize(t.label)
@@ -132,8 +132,8 @@ func roundToFourDigits(v float64) float64 {
 	return short
 }
 
-// roundTicks returns about maxTicks ticks at round numbers.
-func (s *scale) roundTicks(maxTicks int) (ticks []tick) {
+// ticksAtRoundNumbers returns about maxTicks ticks at round numbers.
+func (s *scale) ticksAtRoundNumbers(maxTicks int) (ticks []tick) {
 	if s.Log && s.high-s.low >= 1 {
 		every := math.Ceil((s.high - s.low) / float64(maxTicks))
 		for _, parts := range [][]float64{{1}, {1, 2, 5}} { // one label would not show the scale of the axis

@@ -18,9 +18,9 @@ type earlierAttempts struct {
 	untimedCount int   // attempts whose time is not known
 }
 
-// addEarlierAttempts makes each row span all attempts of its trial. A row knows only the latest attempt, which may have trained the last
+// includeEarlierAttemptTimes makes each row span all attempts of its trial. A row knows only the latest attempt, which may have trained the last
 // minute of ten hours.
-func (s *Sweep) addEarlierAttempts() error {
+func (s *Sweep) includeEarlierAttemptTimes() error {
 	s.Rows = slices.Clone(s.Rows)
 	var retried []int64
 	place := map[int64]int{}

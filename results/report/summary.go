@@ -100,15 +100,15 @@ func (s *Sweep) conclude() error {
 		}
 	}
 	deciding := map[int64]bool{}
-	for _, setting := range s.conclusion.ConvergenceCandidates() {
-		for _, index := range setting.Trials {
+	for _, configuration := range s.conclusion.ConvergenceCandidates() {
+		for _, index := range configuration.Trials {
 			deciding[index] = true
 		}
 	}
 	var rows []*results.Row
-	early := s.conclusion.CommonStepColumn() != ""
+	comparesAtCommonStep := s.conclusion.CommonStepColumn() != ""
 	for i := range s.Rows {
-		if r := &s.Rows[i]; r.State == sweeps.TrialFinished && (early || deciding[r.Index]) {
+		if r := &s.Rows[i]; r.State == sweeps.TrialFinished && (comparesAtCommonStep || deciding[r.Index]) {
 			rows = append(rows, r)
 		}
 	}
@@ -119,20 +119,20 @@ func (s *Sweep) conclude() error {
 	if err != nil {
 		return err
 	}
-	curves, values := map[int64][]float64{}, map[int64]float64{}
+	curves, valuesAtCommonStep := map[int64][]float64{}, map[int64]float64{}
 	for _, r := range rows {
 		for _, p := range points[r.Index] {
 			if !r.IsStoppedEarly() {
 				curves[r.Index] = append(curves[r.Index], p.Y)
 			}
 			if p.X <= float64(s.conclusion.CommonStep()) {
-				values[r.Index] = p.Y
+				valuesAtCommonStep[r.Index] = p.Y
 			}
 		}
 	}
 	s.conclusion.CheckConvergence(curves)
-	if early {
-		s.conclusion.CompareAtCommonStep(values)
+	if comparesAtCommonStep {
+		s.conclusion.CompareAtCommonStep(valuesAtCommonStep)
 	}
 	return nil
 }

@@ -138,7 +138,7 @@ func fitColumns(columns []Column, limit int) (kept []Column, dropped []string) {
 			kept = append(kept, c)
 		}
 	}
-	shrink(kept, limit)
+	shrinkTextColumns(kept, limit)
 	return kept, dropped
 }
 
@@ -166,8 +166,8 @@ func dropColumns(columns []Column, limit, textWidth, rank int) {
 	}
 }
 
-// shrink narrows the widest columns of text until the table fits.
-func shrink(columns []Column, limit int) {
+// shrinkTextColumns narrows the widest columns of text until the table fits.
+func shrinkTextColumns(columns []Column, limit int) {
 	total := -len(gap)
 	for _, c := range columns {
 		total += len(gap) + c.width

@@ -77,9 +77,9 @@ func ShortenAll(texts []string, width int) []string {
 		}
 		labels := map[string]string{}
 		for _, group := range groups {
-			from, to := commonAffixLengths(group)
+			prefixLength, suffixLength := commonAffixLengths(group)
 			for _, s := range group {
-				labels[s] = excerpt(s, from, len(s)-to, width)
+				labels[s] = excerpt(s, prefixLength, len(s)-suffixLength, width)
 				if round == rounds {
 					number := " #" + strconv.Itoa(len(labels))
 					labels[s] = Cut(labels[s], width-len(number)) + number
