@@ -74,7 +74,7 @@ func intervalHalfWidth(sd float64, count int) float64 {
 	return CriticalT(float64(count-1), 1) * sd / math.Sqrt(float64(count))
 }
 
-// Quantile returns the number below which a part of the numbers lies: 0.5 is the median, 0.25 the first quartile. Between two numbers it
+// Quantile returns the number below which a fraction of the numbers lies: 0.5 is the median, 0.25 the first quartile. Between two numbers it
 // interpolates, as NumPy and R do. There must be at least one number.
 func Quantile(numbers []float64, fraction float64) float64 {
 	sorted := slices.Sorted(slices.Values(numbers))

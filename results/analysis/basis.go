@@ -56,7 +56,7 @@ func basisOf(trials []trialCost, name string) []basisFunction {
 	}
 
 	var list []basisFunction
-	// add appends what is orthogonal to the list so far (Gram-Schmidt), and reports whether anything was left.
+	// addOrthogonal appends what is orthogonal to the list so far (Gram-Schmidt), and reports whether anything was left.
 	addOrthogonal := func(values []float64, weight float64) bool {
 		for _, s := range list {
 			floats.AddScaled(values, -floats.Dot(values, s.values)/float64(n), s.values)

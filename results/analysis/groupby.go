@@ -139,7 +139,7 @@ func (c *Conclusion) selectSharedCombinations(groups [][]*Configuration, others 
 // OmitsUnmatched reports whether the groups of [Conclusion.GroupBy] omit configurations that not all of them have.
 func (c *Conclusion) OmitsUnmatched() bool { return c.omitsUnmatched }
 
-// addMember adds a configuration to a group. counts is true if it is part of the group's mean.
+// addMember adds a configuration to a group. isInMean is true if it is part of the group's mean.
 func (s *Configuration) addMember(member *Configuration, isInMean bool) {
 	s.Trials = append(s.Trials, member.Trials...)
 	s.TransientFailures += member.TransientFailures

@@ -9,7 +9,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-// findBestTrials ranks the trials as they ran, and as they would have ended. cut has the last point of each trial that the rule stops.
+// findBestTrials ranks the trials as they ran, and as they would have ended. stopPoints has the last point of each trial that the rule stops.
 func (r *Replay) findBestTrials(file *spec.Spec, curves []TrialCurve, stopPoints map[int64]sweeps.Point) {
 	metric := file.Objective.Name
 	objectives := results.ObjectivesOf(file)
