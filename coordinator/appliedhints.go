@@ -10,6 +10,9 @@ import (
 	"swath/sweeps/spec"
 )
 
+// A warning's hint often proposes an entry for the sweep file. Once an edit has added it, the hint is obsolete, but the trials that ran
+// before the edit still have the problem. If the entry is a parameter (byParameters), a rerun does not help, because a trial keeps its parameters.
+
 // withoutAppliedHints replaces each hint that an edit of the sweep file has followed by the way to repair the earlier trials. It drops
 // the warning once they have all run again.
 func (c *Coordinator) withoutAppliedHints(sw *sweeps.Sweep, stored sweeps.Warnings) (list sweeps.Warnings) {
@@ -54,8 +57,9 @@ func versionBeforeFix(sw *sweeps.Sweep, w sweeps.Warning) (before *sweeps.Versio
 // affectedTrialsBeforeEdit returns the trials that a warning concerns, and that ran without an edit. all is false if there may be more.
 func (c *Coordinator) affectedTrialsBeforeEdit(sw *sweeps.Sweep, w sweeps.Warning, edit *sweeps.Version, byParameters bool) (affected []*sweeps.Trial, all bool) {
 	const maxTrials = 200 // every status reads them
-	named, seen := append([]int64{w.Trial}, w.Others...), 0
+	named := append([]int64{w.Trial}, w.Others...)
 	unnamed := w.Truncated || w.Kind.IsSampled()
+	seen := 0
 	visit := func(t *sweeps.Trial) bool {
 		if t == nil || t.Index >= edit.Next {
 			return false

@@ -38,7 +38,8 @@ func WithOnlyOwnSweeps(ctx context.Context) context.Context {
 
 // withUserFrom returns the request with the user of the context.
 func (r request) withUserFrom(ctx context.Context) request {
-	r.user, r.onlyOwn = userOf(ctx), ctx.Value(onlyOwnKey{}) != nil
+	r.user = userOf(ctx)
+	r.onlyOwn = ctx.Value(onlyOwnKey{}) != nil
 	r.reply = make(chan error, 1)
 	return r
 }
@@ -52,7 +53,7 @@ func (c *Coordinator) checkOwner(r request, entry *sweeps.AuditEntry) error {
 	return r.checkOwner(sw.name, sw.owner)
 }
 
-// checkOwner is checkOwner for a sweep with this name and owner.
+// checkOwner is [Coordinator.checkOwner] for a sweep with this name and owner.
 func (r request) checkOwner(sweep, owner string) error {
 	if r.onlyOwn && owner != "" && owner != r.user {
 		return fmt.Errorf("%w: sweep %s belongs to %s", sweeps.ErrNotOwner, sweep, owner)
@@ -82,7 +83,7 @@ func (c *Coordinator) AuditLog(nameOrID string, limit int) ([]sweeps.AuditEntry,
 		return a.Sweep != "" && (a.Target == nameOrID || string(a.Sweep) == nameOrID)
 	}, limit)
 	if len(list) > 0 {
-		err = nil
+		err = nil // the sweep was removed, but its entries remain
 	}
 	return list, errors.Join(e, err)
 }

@@ -30,7 +30,7 @@ func (c *Coordinator) findBestTrial(sw *sweeps.Sweep, selector string) (*sweeps.
 	if err != nil {
 		return nil, err
 	}
-	scope := "" // names the part, once the selector has chosen one
+	scope := "" // names the selector in errors, once it has matched a winner
 	none := func(why, hint string) error {
 		return fmt.Errorf("%w: sweep %q has no best trial%s, because %s\nhint: %s", sweeps.ErrNotFound, sw.Name, scope, why, hint)
 	}
@@ -38,7 +38,8 @@ func (c *Coordinator) findBestTrial(sw *sweeps.Sweep, selector string) (*sweeps.
 	switch {
 	case l.spec.ParetoObjectives() != nil:
 		return nil, none("it has several objectives", fmt.Sprintf("choose a trial from `swath results %s --pareto`", sw.Name))
-	case objective == "" && sw.Next == 1 && sw.State.Terminal() && sw.Counts.Finished == 1: // as for a final model
+	case objective == "" && sw.Next == 1 && sw.State.Terminal() && sw.Counts.Finished == 1:
+		// The only trial is the best, as in a sweep that trains a final model.
 	case objective == "":
 		return nil, none("it has no objective", "add `metric` to the sweep file, or name a trial by its index")
 	case c.checks.ObjectiveCandidates(sw, l.spec).WithholdWinner():
@@ -63,7 +64,8 @@ func (c *Coordinator) findBestTrial(sw *sweeps.Sweep, selector string) (*sweeps.
 			if err != nil {
 				return nil, err
 			}
-			best, scope = bestTrialOf(winner), fmt.Sprintf(" for %q", selector)
+			best = bestTrialOf(winner)
+			scope = fmt.Sprintf(" for %q", selector)
 		}
 	}
 	if best == noBest {
@@ -132,10 +134,9 @@ func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Sp
 		return nil
 	}
 	for _, t := range trials {
-		switch {
-		case !c.lacksModel(t, file):
-		case slices.ContainsFunc(files.Evictions, func(e sweeps.Eviction) bool { return e.Index == t.Index }) && others.Has(sweeps.WarnEvicted):
-		default:
+		wasEvicted := slices.ContainsFunc(files.Evictions, func(e sweeps.Eviction) bool { return e.Index == t.Index })
+		isReported := wasEvicted && others.Has(sweeps.WarnEvicted)
+		if c.lacksModel(t, file) && !isReported {
 			list.Add(sweeps.Warning{
 				Kind: sweeps.WarnNoModel, Trial: t.Index, Problem: "is the best trial of a winning configuration, but its model has been deleted",
 				Fix: fmt.Sprintf("`swath rerun %s` trains it again", command.ShellQuote(fmt.Sprintf("%s/%d", st.Name, t.Index))),

@@ -13,6 +13,8 @@ import (
 )
 
 // The warnings about changed code and data are computed from the current results, so they disappear when those are rerun or discarded.
+// Each attempt contributes a [sweeps.CodeState]: the version and the files that it ran. [sweeps.CompareCode] finds the outdated results
+// among them, and changeWarnings words what it finds.
 
 // codeHistory has what the attempts of a sweep ran.
 type codeHistory struct {
@@ -55,7 +57,8 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 			}
 			s := codeStateOf(t, a, resumes)
 			s.Pruner = pruner.partOf(t, attempts, i)
-			if add(t.LatestAttempt().Sweep, s, a.Started); s.Use != sweeps.StateEvidence && s.Files != nil && s.Files.Mismatch != "" {
+			add(t.LatestAttempt().Sweep, s, a.Started)
+			if s.Use != sweeps.StateEvidence && s.Files != nil && s.Files.Mismatch != "" {
 				h.mismatch = a
 			}
 		}
@@ -75,6 +78,8 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 func sortStatesNewestFirst(all []datedCodeState) (states []sweeps.CodeState) {
 	byStart := func(a, b datedCodeState) int { return a.startedAt.Compare(b.startedAt) }
 	slices.SortStableFunc(all, byStart)
+
+	// An unchanged snapshot is dated just before the first attempt with its sources.
 	sources, sent := "", time.Time{}
 	for i, s := range all {
 		if s.Files == nil {
@@ -94,14 +99,14 @@ func sortStatesNewestFirst(all []datedCodeState) (states []sweeps.CodeState) {
 	return states
 }
 
-// codeStateOf returns the part that an attempt has in the comparison. resumes says that interrupted trials get their checkpoints back.
+// codeStateOf returns the role of an attempt in the comparison. resumes says that interrupted trials get their checkpoints back.
 func codeStateOf(t *sweeps.Trial, a sweeps.PastAttempt, resumes bool) sweeps.CodeState {
 	s := sweeps.CodeState{Trial: t.Index, Version: a.Run.Code, Files: a.Run.Files, Completed: !a.Ended.IsZero() && a.Outcome.Class == sweeps.ClassOK}
 	wasInterrupted := a.Outcome.Class == sweeps.ClassPreempted || a.Outcome.Class == sweeps.ClassLost
 	switch {
 	case a.Attempt == t.Attempt && t.State == sweeps.TrialRunning:
 		s.Use = sweeps.StateReference
-	case t.State != sweeps.TrialFinished:
+	case t.State != sweeps.TrialFinished: // it has no result that could be outdated
 	case a.Attempt == t.Attempt:
 		s.Use = sweeps.StateResult
 	case wasInterrupted && resumes && a.Attempt > t.FreshAfter && len(t.Checkpoints) > 0:

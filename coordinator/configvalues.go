@@ -94,7 +94,8 @@ func (c *Coordinator) DifferentConfigKeys(list []*sweeps.Sweep) (numbers, texts 
 			values, _, err := r.readValues(t)
 			for key, value := range values {
 				_, isText := value.(string)
-				hasText[key], first[key] = hasText[key] || isText, cmp.Or(first[key], value)
+				hasText[key] = hasText[key] || isText
+				first[key] = cmp.Or(first[key], value)
 				if first[key] != value {
 					differs[key] = true
 				}

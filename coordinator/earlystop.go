@@ -136,7 +136,9 @@ func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (st
 		if isSuperseded || isDuplicate {
 			continue
 		}
-		points, now := b.Points, attemptProgress{b.Ref.Attempt, next[i], 0, known.derivedFeed}
+
+		points := b.Points
+		now := attemptProgress{attempt: b.Ref.Attempt, points: next[i], derivedFeed: known.derivedFeed}
 		if b.Ref.Attempt == known.attempt {
 			points = in.withDerivedPoints(e, b.Ref, &now.derivedFeed, points[max(known.points-b.First, 0):])
 			now.values = known.values + e.countObjectiveValues(points)
@@ -151,7 +153,7 @@ func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (st
 				in.log.Error("early stopping waits until the metrics can be read", "attempt", b.Ref, "err", err)
 				continue
 			}
-			for k := range batches {
+			for k := range batches { // what was just read includes the later batches of this commit
 				if batches[k].Ref == b.Ref {
 					now.points = max(now.points, next[k])
 				}
@@ -161,10 +163,11 @@ func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (st
 			now.derivedFeed = e.newDerivedFeed(recorded)
 		}
 		e.attempts[b.Ref.Index] = now
+
 		if stop := in.prune(e, b.Ref, points); stop != "" {
 			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Reason: stop})
 		}
-		if reached, known := e.reachesTarget(points); known {
+		if reached, isDecided := e.reachesTarget(points); isDecided {
 			in.hooks.enqueue(dispatch.OnTarget{Ref: b.Ref, Reached: reached})
 		}
 	}
@@ -191,7 +194,7 @@ func (e *earlyStopper) reachesTarget(points []sweeps.Point) (reached, known bool
 	objective := e.file.Objective
 	for _, p := range points {
 		switch {
-		case p.Partial || p.Metric != objective.Name:
+		case p.Partial || p.Metric != objective.Name: // only complete values of the objective count
 		case !sweeps.IsDiverged(p.Value) && !objective.Goal.Better(*e.target, p.Value):
 			reached, known = true, true
 		case sweeps.IsDiverged(p.Value) || p.Anew: // the earlier values no longer count

@@ -14,7 +14,8 @@ import (
 	"swath/sweeps/columns"
 )
 
-// This file answers the questions that ask for more than a sweep's listed metrics.
+// This file answers the questions that ask for more than the metrics that a sweep file lists: for unlisted metrics, which are
+// parsed from the output, and for the values in config files.
 
 const (
 	// maxTrialsWithUnlisted limits the trials of a sweep whose unlisted metrics are read although nobody has asked for them.
@@ -50,7 +51,8 @@ func (c *Coordinator) ColumnsWith(sw *sweeps.Sweep, extras Extras) ([]*columns.B
 	found, left := false, sampledTrials
 	list, err := results.Trials(func(fn func(*sweeps.Trial) bool) error {
 		return c.TrialsWith(sw, extras, func(t *sweeps.Trial, hasExtras bool) bool {
-			found, left = found || hasExtras, left-1
+			found = found || hasExtras
+			left--
 			return (found || left > 0 || extras.AllMetrics) && fn(t)
 		})
 	}).ByColumn()
@@ -131,9 +133,10 @@ func (c *Coordinator) MeasuredSeries(sw *sweeps.Sweep, fn func(*sweeps.Trial, []
 	return cmp.Or(r.err, err)
 }
 
-// mentionsName reports whether a text has a name that is not a part of a longer one.
+// mentionsName reports whether a text has a name that is not a part of a longer one. "best.acc > 0.9" mentions acc,
+// but "val_acc" and "train.acc" do not.
 func mentionsName(text, name string) bool {
-	inName := func(r rune, _ int) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
+	inName := func(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
 	for from := 0; ; from++ {
 		i := strings.Index(text[from:], name)
 		if i < 0 {
@@ -144,7 +147,9 @@ func mentionsName(text, name string) bool {
 		for _, namespace := range []string{"metrics.", "best.", "best_step."} {
 			before = strings.TrimSuffix(before, namespace)
 		}
-		if !inName(utf8.DecodeLastRuneInString(strings.TrimSuffix(before, "."))) && !inName(utf8.DecodeRuneInString(text[from+len(name):])) {
+		previous, _ := utf8.DecodeLastRuneInString(strings.TrimSuffix(before, "."))
+		next, _ := utf8.DecodeRuneInString(text[from+len(name):])
+		if !inName(previous) && !inName(next) {
 			return true
 		}
 	}

@@ -22,7 +22,9 @@ type preparation struct {
 
 // OnPreparing says, in a sentence, what an attempt waits for before its process starts; empty if it waits no longer.
 func (s *Session) OnPreparing(ref sweeps.AttemptRef, what string) {
-	if waits := what != ""; waits != (s.c.preparations.reasonForTrial(ref.TrialKey) != "") { // the rest is progress
+	waits := what != ""
+	waited := s.c.preparations.reasonForTrial(ref.TrialKey) != ""
+	if waits != waited { // any other change only reports progress
 		s.c.enqueueEvent(dispatch.AttemptPreparing{Worker: s.worker, Ref: ref, Waits: waits})
 	}
 	s.c.preparations.set(ref, what, func() bool { return s.c.fence.IsCurrentOn(s.worker, ref) })
@@ -35,7 +37,8 @@ func (p *preparations) set(ref sweeps.AttemptRef, what string, isCurrent func() 
 	if p.byTrial == nil {
 		p.byTrial = map[sweeps.TrialKey]preparation{}
 	}
-	if delete(p.byTrial, ref.TrialKey); what != "" && isCurrent() {
+	delete(p.byTrial, ref.TrialKey)
+	if what != "" && isCurrent() {
 		p.byTrial[ref.TrialKey] = preparation{ref.Attempt, what}
 	}
 }

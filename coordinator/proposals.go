@@ -24,7 +24,8 @@ func (c *Coordinator) answerProposal(ctx context.Context, q dispatch.Propose) {
 	}
 	for {
 		planned, err := c.computeProposal(q)
-		if failed := (*storeError)(nil); !errors.As(err, &failed) {
+		var failed *storeError
+		if !errors.As(err, &failed) {
 			c.enqueueEvent(dispatch.TrialProposed{Sweep: q.Sweep, Index: q.Index, Question: q.Question, Trial: planned, Err: err})
 			return
 		}
@@ -64,7 +65,7 @@ func (c *Coordinator) computeProposal(q dispatch.Propose) (sweeps.PlannedTrial, 
 	return planned, err
 }
 
-// readAllTrials are all trials of a sweep that were started.
+// readAllTrials returns all trials of a sweep that were started.
 func (c *Coordinator) readAllTrials(id sweeps.SweepID) (trials []*sweeps.Trial, err error) {
 	err = c.store.Trials(id, 0, func(t *sweeps.Trial) bool { trials = append(trials, t); return true })
 	return trials, err

@@ -28,7 +28,7 @@ func readPrunerHistory(store Store, id sweeps.SweepID, file *spec.Spec) (prunerH
 	return prunerHistory{file, entries}, err
 }
 
-// partOf returns the part that one of a trial's attempts had in early stopping; nil unless it had a result.
+// partOf returns when early stopping compared others with one of a trial's attempts, and when it stopped it; nil unless it had a result.
 func (h prunerHistory) partOf(t *sweeps.Trial, attempts []sweeps.PastAttempt, i int) *sweeps.PruningHistory {
 	a := attempts[i]
 	if h.file == nil || a.Ended.IsZero() || !a.Outcome.Class.FinishesTrial() {

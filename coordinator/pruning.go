@@ -69,10 +69,10 @@ func (e *earlyStopper) resumeCurve(t *sweeps.Trial, b curves.Batch, values int) 
 	curve := &judgedCurve{attempt: b.Ref.Attempt, decision: t.Pruning}
 	switch {
 	case old == nil || old.attempt <= t.FreshAfter: // a rerun is a new training run
-	case old.attempt != b.Ref.Attempt && values < old.values:
+	case old.attempt != b.Ref.Attempt && values < old.values: // it has not caught up
 		return
 	case old.attempt == b.Ref.Attempt && slices.ContainsFunc(b.Points, func(p sweeps.Point) bool { return p.Anew && p.Metric == e.file.Objective.Name }):
-		curve.decision = old.decision
+		curve.decision = old.decision // the series was replaced, so its values are judged again
 	default:
 		curve.judgedValues, curve.decision = old.values, old.decision
 	}
@@ -106,7 +106,8 @@ func (in *ingester) restoreCurve(e *earlyStopper, t *sweeps.Trial) error {
 			}
 		}
 		if n := e.countObjectiveValues(points); curve == nil || n >= curve.judgedValues {
-			curve, furthest = &judgedCurve{attempt: ref.Attempt, judgedValues: n, decision: t.Pruning}, points
+			curve = &judgedCurve{attempt: ref.Attempt, judgedValues: n, decision: t.Pruning}
+			furthest = points
 		}
 	}
 	if curve == nil {
@@ -130,7 +131,7 @@ func (in *ingester) endCurve(e *earlyStopper, t *sweeps.Trial) {
 	case t.IsDiscarded() || isReplaced:
 		delete(e.curves, t.Index)
 		e.pruner.Drop(t.Index)
-	case !t.State.Terminal():
+	case !t.State.Terminal(): // its next attempt continues the curve
 	case t.IsReused(), isComplete(t) && curve != nil && (curve.attempt != t.Attempt || len(e.derivedCriteria()) > 0):
 		// The pruner has not seen the curve that counts, or not its last derived values.
 		if err := in.restoreCurve(e, t); err != nil {
@@ -149,7 +150,8 @@ func (in *ingester) prune(e *earlyStopper, ref sweeps.AttemptRef, points []sweep
 		return ""
 	}
 	if before := curve.decision; curve.attempt == ref.Attempt {
-		if e.feedPruner(ref.Index, points); curve.decision != before {
+		e.feedPruner(ref.Index, points)
+		if curve.decision != before {
 			in.hooks.enqueue(dispatch.PruningDecision{Ref: ref, Pruning: curve.decision})
 		}
 	}

@@ -13,6 +13,8 @@ import (
 	"swath/sweeps/spec"
 )
 
+// To settle a sweep is to add seeds to its leading configurations, in rounds, until the best one is known or the seeds are used up.
+
 // Settle adds the key settle to the file of a sweep, and starts the first round if the sweep has ended. A zero field of the options
 // keeps the file's value, or else the default.
 func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.Settle) (*sweeps.SweepStatus, error) {
@@ -36,7 +38,8 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 	if old := l.spec.Settle; old == nil || *old != options {
 		edit := sweeps.Edit{Source: spec.WithSettle(sw.Source, options), File: sw.File, BaseVersion: len(sw.Versions) + 1}
 		if _, _, err := c.Edit(ctx, string(sw.ID), edit); err != nil {
-			if wrong := (*spec.FileError)(nil); errors.As(err, &wrong) { // its position is in a line that the user has not written
+			var wrong *spec.FileError
+			if errors.As(err, &wrong) { // its position is in a line that the user has not written
 				err = fmt.Errorf("%w: cannot settle sweep %q: %s", sweeps.ErrInvalid, sw.Name, wrong.Message)
 			}
 			return nil, err
@@ -117,7 +120,8 @@ func (c *Coordinator) answerSettleRound(ctx context.Context, q dispatch.NextRoun
 			return
 		}
 		c.cfg.Log.Error("cannot read the trials of a sweep that settles; retrying", "sweep", q.Sweep, "err", err)
-		if sleep(ctx, lookupRetryDelay); ctx.Err() != nil {
+		sleep(ctx, lookupRetryDelay)
+		if ctx.Err() != nil {
 			return
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"swath/sweeps"
 )
 
+// A record here is a [sweeps.SourceText]: the files of a project, with their digests and their text. A source list is a record without the text.
+
 // sourceTextKey identifies a [sweeps.SourceText].
 type sourceTextKey struct {
 	sweep sweeps.SweepID

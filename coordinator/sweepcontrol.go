@@ -61,7 +61,8 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	err = submit(name)
 	if own := name + "-" + s.By; errors.Is(err, sweeps.ErrExists) && s.Name == "" && s.By != "" && sweeps.CheckName(own) == nil {
 		if other, e := c.findSweep(name); e == nil && other.By != "" && other.By != s.By {
-			name, err = own, submit(own)
+			name = own
+			err = submit(name)
 		}
 	}
 	if err != nil {
@@ -132,7 +133,7 @@ func (c *Coordinator) applyToSweep(ctx context.Context, nameOrID, what string, e
 }
 
 // applyWithCurrentRecord applies an event that has the sweep's record, and returns the record that it used. If the sweep has ended since
-// its record was read, revise reads the record again.
+// its record was read, it reads the record again, and retries.
 func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Sweep, event func(*sweeps.Sweep) dispatch.Event) (*sweeps.Sweep, error) {
 	err := c.applyEvent(ctx, event(sw))
 	if err == nil || sw.State.Terminal() {
@@ -186,7 +187,8 @@ func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, l *pars
 	for _, i := range which.Indices {
 		chosen[i] = true
 	}
-	event, policy := dispatch.Rerun{IncludesUnstarted: which.Unstarted, Fresh: which.Fresh, KeepsTime: keepsTime}, l.policy()
+	event := dispatch.Rerun{IncludesUnstarted: which.Unstarted, Fresh: which.Fresh, KeepsTime: keepsTime}
+	policy := l.policy()
 	var replaced map[int64]bool
 	if which.Failed && l.spec.ReplacesTransientFailures() {
 		trials, err := c.readAllTrials(sw.ID)
@@ -196,9 +198,10 @@ func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, l *pars
 		replaced = spec.ReplacedFailures(trials)
 	}
 	err := c.store.Trials(sw.ID, 0, func(t *sweeps.Trial) bool {
+		isSelectedAsFailed := t.State == sweeps.TrialFailed && which.Failed && !replaced[t.Index]
+		isSelectedByIndex := chosen[t.Index] && t.State.Terminal() && (which.Finished || t.State != sweeps.TrialFinished)
 		switch {
-		case t.State == sweeps.TrialFailed && which.Failed && !replaced[t.Index],
-			chosen[t.Index] && t.State.Terminal() && (which.Finished || t.State != sweeps.TrialFinished):
+		case isSelectedAsFailed || isSelectedByIndex:
 			event.Trials = append(event.Trials, t)
 		case which.Unstarted && policy.Chained && t.State.Terminal() && !t.Continued:
 			event.EndedTrials = append(event.EndedTrials, t)

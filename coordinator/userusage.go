@@ -34,14 +34,16 @@ func (c *Coordinator) UsageByUser(ctx context.Context, span string) ([]sweeps.Us
 			using[d.By] = &sweeps.UserUsage{}
 		}
 		u := using[d.By]
-		u.Trials = u.Trials + d.Trials
-		u.Slots = u.Slots + d.Slots
-		u.GPUs = u.GPUs + d.GPUs
+		u.Trials += d.Trials
+		u.Slots += d.Slots
+		u.GPUs += d.GPUs
 	}
 	var list []sweeps.UserUsage
 	for _, by := range slices.Sorted(maps.Keys(using)) {
 		u := using[by]
-		u.By, u.Day, u.Quota = by, first, c.cfg.Dispatch.QuotaOf(by)
+		u.By = by
+		u.Day = first
+		u.Quota = c.cfg.Dispatch.QuotaOf(by)
 		list = append(list, *u)
 	}
 	slices.SortStableFunc(list, func(a, b sweeps.UserUsage) int { return cmp.Compare(b.Slots, a.Slots) })

@@ -107,6 +107,8 @@ func (v View) Read(ref sweeps.AttemptRef, metric string, fn func(sweeps.Point) b
 	case metric != "" || len(derived) == 0:
 		return v.c.metrics.Read(ref, metric, fn)
 	}
+
+	// An empty name asks for all metrics, including the derived ones.
 	all, err := v.Summaries(ref)
 	more := true
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -141,7 +143,8 @@ func (v View) addDerived(ref sweeps.AttemptRef, metrics map[string]sweeps.Summar
 		if err != nil {
 			return fmt.Errorf("derive %q of %s: %w", name, ref, err)
 		}
-		if delete(metrics, name); len(series.Points) > 0 {
+		delete(metrics, name)
+		if len(series.Points) > 0 {
 			metrics[name] = summarize(series.Points)
 		}
 	}
@@ -158,7 +161,8 @@ func (c *Curves) ObjectiveAtCheckpoint(ctx context.Context, ref sweeps.AttemptRe
 	if v.file == nil || !v.file.IsDerived(v.file.Objective.Name) || math.IsNaN(ckpt.Value) {
 		return ckpt.Value
 	}
-	for range 40 {
+	const maxPolls, pollInterval = 40, 25 * time.Millisecond
+	for range maxPolls {
 		value, known, err := v.derivedObjectiveAt(ref, ckpt)
 		if known {
 			return value
@@ -166,7 +170,7 @@ func (c *Curves) ObjectiveAtCheckpoint(ctx context.Context, ref sweeps.AttemptRe
 		if err != nil || v.file.CheckpointRetention.Best == 0 || ctx.Err() != nil {
 			break
 		}
-		time.Sleep(25 * time.Millisecond)
+		time.Sleep(pollInterval)
 	}
 	return math.NaN() // a final checkpoint gets the last value when its trial ends
 }
@@ -181,6 +185,7 @@ func (v View) derivedObjectiveAt(ref sweeps.AttemptRef, ckpt sweeps.Checkpoint) 
 	if err != nil {
 		return 0, false, err
 	}
+	// If the value occurs several times, take the last one up to the checkpoint's step, or else the first.
 	var saved *sweeps.Point
 	for i, p := range input.Points {
 		if p.Value == ckpt.Value && (saved == nil || p.Step <= ckpt.Step) {

@@ -41,6 +41,7 @@ func (c *Curves) readExcerpt(ref sweeps.AttemptRef, limit int64) (*recordedOutpu
 	var o recordedOutput
 	sizes := c.streamSizes(ref)
 	for i, stream := range outputStreams {
+		// Each of the two streams gets half of the limit, and what the other one leaves unused.
 		share := min(sizes[i], max(limit/2, limit-sizes[1-i]))
 		headSize := min(share/2, maxHead)
 		tailSize := share - headSize

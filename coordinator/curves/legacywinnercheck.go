@@ -8,6 +8,10 @@ import (
 	"swath/sweeps/command"
 )
 
+// A final value, such as a test score, is printed after the end of a curve. Older releases recorded it as the curve's last point (the old
+// reading), so it may have chosen the winner. This check parses the ends of the logs with the current reading, and ranks the trials again.
+// It begins with the winner, and reads the other trials (rivals) only if the winner's curve changes.
+
 // maxFinalValues is how many values at the end of a series can be final values.
 const maxFinalValues = 3
 
@@ -70,7 +74,8 @@ func (w *winnerCheck) recordedCurve(t *sweeps.Trial) (series []sweeps.Point, lat
 	objective := w.file.Objective
 	series, err = w.c.recordedSeries(t.LatestAttempt(), objective.Name)
 	result, _ := t.Metrics[objective.Name].Best(objective.Goal)
-	return series, len(series) - 1 - slices.IndexFunc(series, func(p sweeps.Point) bool { return p.Value == result }), err
+	resultIndex := slices.IndexFunc(series, func(p sweeps.Point) bool { return p.Value == result })
+	return series, len(series) - 1 - resultIndex, err
 }
 
 // winnerReading reads the end of the winner's curve again. If a short excerpt does not show it, a survey of a longer one may.

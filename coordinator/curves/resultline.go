@@ -108,13 +108,15 @@ func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, around int, sur
 		return nil, 0, nil
 	}
 	const window = 16 << 10
-	from := max(place/2-window, 0)
-	text, err := v.c.logs.Read(printer, outputStreams[place%2], from, 2*window)
-	if err != nil || int64(len(text)) <= place/2-from {
+	offset := place / 2
+	stream := outputStreams[place%2]
+	from := max(offset-window, 0)
+	text, err := v.c.logs.Read(printer, stream, from, 2*window)
+	if err != nil || int64(len(text)) <= offset-from {
 		return nil, 0, err
 	}
 	sweeps.BlankTruncationNotes(text)
-	lines, own = v.c.cfg.QuoteOutput(string(text), int(place/2-from), around, value, sw.Unit)
+	lines, own = v.c.cfg.QuoteOutput(string(text), int(offset-from), around, value, sw.Unit)
 	return lines, own, nil
 }
 

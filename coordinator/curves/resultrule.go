@@ -112,7 +112,8 @@ func (c *Curves) RecomputeResults(ctx context.Context, id sweeps.SweepID, file *
 			change.Updates = append(change.Updates, dispatch.TrialUpdate{Ref: sweeps.AttemptRef{TrialKey: t.TrialKey, Attempt: t.Attempt}, Metrics: metrics})
 		}
 		if failed == nil && len(change.Updates) == batch {
-			failed, change.Updates = c.hooks.Remeasure(ctx, id, change), nil
+			failed = c.hooks.Remeasure(ctx, id, change)
+			change.Updates = nil
 		}
 		return failed == nil
 	})

@@ -40,8 +40,9 @@ type unlistedCache struct {
 
 // outputState identifies the input of a parse.
 type outputState struct {
-	ref        sweeps.AttemptRef
-	size, step int64
+	ref  sweeps.AttemptRef
+	size int64 // in bytes; for a running trial, a negative number that changes with each 1% of growth
+	step int64 // of the result, which thinning must keep; 0 for a running trial
 }
 
 // HasUnlisted reports whether a sweep's trials can have unlisted metrics.
@@ -254,7 +255,8 @@ func (v View) unlistedFromSurvey(found []sweeps.PrintedCurve, ref sweeps.Attempt
 	if last := recorded[objective]; len(printed) == 1 && last.Count > 1 && printed[0].Value != last.Last && v.isObjectivePrinted(ref.Sweep) {
 		// The attempt has resumed after its last epoch, so its own output has no curve before the final value.
 		name := sweeps.FinalPrefix + objective
-		own[name], printed = []sweeps.Point{{Metric: name, Step: last.LastStep, Value: printed[0].Value}}, nil
+		own[name] = []sweeps.Point{{Metric: name, Step: last.LastStep, Value: printed[0].Value}}
+		printed = nil
 	}
 	if len(printed) > 0 && recorded[objective].Count > 0 {
 		// A script that prints no steps counts from 1 again. The worker has continued the objective's count.
@@ -289,10 +291,14 @@ var measurementPattern = lazyregexp.New(`\d\.\d{3}`)
 // selectUnlistedMetrics selects the unlisted metrics among the printed ones. A script that prints its parameters does not measure them.
 func (v View) selectUnlistedMetrics(found []sweeps.PrintedCurve, params sweeps.Params, recorded map[string]sweeps.Summary) curveSet {
 	leaves := params.Leaves()
-	found = slices.DeleteFunc(slices.Clone(found), func(c sweeps.PrintedCurve) bool {
-		return recorded[c.Metric].Count > 0 || v.listsMetric(c.Metric) || sweeps.IsUsage(c.Metric) || measurementPattern().MatchString(c.Metric) || slices.ContainsFunc(leaves, func(l sweeps.Leaf) bool {
-			return strings.EqualFold(strings.ReplaceAll(l.Path, "-", "_"), strings.ReplaceAll(c.Metric, "-", "_"))
+	isParameter := func(name string) bool {
+		return slices.ContainsFunc(leaves, func(l sweeps.Leaf) bool {
+			return strings.EqualFold(strings.ReplaceAll(l.Path, "-", "_"), strings.ReplaceAll(name, "-", "_"))
 		})
+	}
+	found = slices.DeleteFunc(slices.Clone(found), func(c sweeps.PrintedCurve) bool {
+		isListed := recorded[c.Metric].Count > 0 || v.listsMetric(c.Metric)
+		return isListed || sweeps.IsUsage(c.Metric) || measurementPattern().MatchString(c.Metric) || isParameter(c.Metric)
 	})
 	if len(found) > sweeps.MaxUnlisted {
 		slices.SortStableFunc(found, func(a, b sweeps.PrintedCurve) int {
@@ -345,7 +351,9 @@ func (s curveSet) prependEarlier(earlier curveSet, oneStep bool, selected int64)
 		head, own := earlier[name], s[name]
 		switch {
 		case len(own) == 0 && (len(head) == 1 || len(s) >= sweeps.MaxUnlisted):
+			// Not inherited: it is a single value, or there is no room for another metric.
 		case len(head) == 1 && len(own) == 1 && (!oneStep || own[0].Step != head[0].Step+1):
+			// The new single value replaces the earlier one.
 		default:
 			head = slices.DeleteFunc(slices.Clone(head), func(p sweeps.Point) bool { return len(own) > 0 && p.Step >= own[0].Step })
 			s[name] = sweeps.ThinEvenly(append(head, own...), selected)

@@ -44,7 +44,8 @@ func (c *Checks) ObjectiveCandidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.O
 	}) {
 		return nil
 	}
-	trials, err := c.firstOutputs(sw, file, metric, len(file.MetricConstraints) > 0 || len(file.Objectives()) > 1, map[int64]objective.Trial{})
+	selectsStep := len(file.MetricConstraints) > 0 || len(file.Objectives()) > 1
+	trials, err := c.firstOutputs(sw, file, metric, selectsStep, map[int64]objective.Trial{})
 	if err != nil { // the rest of the status does not depend on it
 		c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
@@ -76,7 +77,7 @@ func (c *Checks) IsAmbiguous(sw *sweeps.Sweep, file *spec.Spec) bool {
 	return len(c.ObjectiveCandidates(sw, file)) > 0
 }
 
-// MaxComparedOutputs is how many trials are read. The readings of so many trials differ if those of all trials do.
+// MaxComparedOutputs is how many trials are read. If two candidates rank all trials differently, so many trials show it.
 const MaxComparedOutputs = 20
 
 // firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
@@ -103,11 +104,11 @@ func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.O
 			}
 		}
 		trial := texts[index]
-		if len(trial.Text) == 1 {
+		if len(trial.Text) == 1 { // only the newline between two empty streams
 			continue
 		}
 		recorded, summaries := math.NaN(), t.Metrics
-		if selectsStep { // the readings are best values of whole curves, and the record has that of one step
+		if selectsStep { // the candidates have the best values of whole curves, and the record has that of one step
 			if summaries, err = c.Metrics.Summaries(t.LatestAttempt()); err != nil {
 				return nil, err
 			}
@@ -135,7 +136,8 @@ func (c *Checks) curveRestarts(ref sweeps.AttemptRef, metric string) (found bool
 	var previous sweeps.Point
 	err = c.Metrics.Read(ref, metric, func(p sweeps.Point) bool {
 		found = wentBack // a single value is no curve: it may repeat the best epoch
-		wentBack, previous = search.BeginsCurve(p, previous), p
+		wentBack = search.BeginsCurve(p, previous)
+		previous = p
 		remaining--
 		return !found && remaining > 0
 	})

@@ -51,7 +51,8 @@ func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 		}
 		readings := objective.InputCandidates(name, input.Goal, trials)
 		if w, is := inputWarning(name, readings); is {
-			if known.warnings.Add(w); known.candidates == nil {
+			known.warnings.Add(w)
+			if known.candidates == nil {
 				known.candidates = readings
 			}
 		}
@@ -62,9 +63,10 @@ func (c *Checks) checkInputs(sw *sweeps.Sweep, file *spec.Spec) inputAmbiguity {
 
 // inputWarning describes the candidates for an input, if there is one besides the recorded one.
 func inputWarning(name string, readings []sweeps.ObjectiveCandidate) (w sweeps.Warning, ambiguous bool) {
-	recorded := slices.IndexFunc(readings, func(r sweeps.ObjectiveCandidate) bool { return r.Recorded && r.Read+r.Name != "" })
+	label := func(r sweeps.ObjectiveCandidate) string { return r.Read + r.Name }
+	recorded := slices.IndexFunc(readings, func(r sweeps.ObjectiveCandidate) bool { return r.Recorded && label(r) != "" })
 	other := slices.IndexFunc(readings, func(r sweeps.ObjectiveCandidate) bool {
-		return !r.Recorded && r.Read+r.Name != "" && !r.Last && !r.Mean
+		return !r.Recorded && label(r) != "" && !r.Last && !r.Mean
 	})
 	if recorded < 0 || other < 0 {
 		return w, false
@@ -72,7 +74,7 @@ func inputWarning(name string, readings []sweeps.ObjectiveCandidate) (w sweeps.W
 	a, b := readings[recorded], readings[other]
 	w = sweeps.Warning{
 		Kind: sweeps.WarnDerived, Trial: sweeps.WholeSweep,
-		Problem: fmt.Sprintf("the input %q of the objective is ambiguous: it is read from %q, but could be the number in %q", name, a.Read+a.Name, b.Read+b.Name),
+		Problem: fmt.Sprintf("the input %q of the objective is ambiguous: it is read from %q, but could be the number in %q", name, label(a), label(b)),
 		Fix:     "say which is meant, as in " + a.SweepFileEntry(name),
 	}
 	if a.Name != "" {

@@ -41,7 +41,7 @@ func (c *Checks) lastReportTime(t *sweeps.Trial, now time.Time) (time.Time, erro
 	case known && r.points == points:
 		return r.at, nil
 	case known && now.Sub(r.checkedAt) < 30*time.Second:
-		return now, nil
+		return now, nil // points have arrived since that recent check
 	}
 	r = lastReport{points: points, checkedAt: now}
 	err := c.Metrics.Read(t.LatestAttempt(), "", func(p sweeps.Point) bool {

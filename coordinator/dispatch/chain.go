@@ -38,7 +38,7 @@ func (s *State) continueChain(now time.Time, sw *sweep, t *sweeps.Trial) {
 		next := &sweeps.Trial{TrialKey: sweeps.TrialKey{Sweep: sw.ID, Index: i}, ID: p.ID, Params: p.Params}
 		if at := t.ResumePoint(); at >= 0 {
 			from := t.Checkpoints[at]
-			from.Attempt = 0
+			from.Attempt = 0 // marks it as inherited
 			next.Checkpoints = []sweeps.Checkpoint{from}
 		}
 		sw.countDispatched()

@@ -33,6 +33,7 @@ func (s *State) onCheckpointed(now time.Time, e CheckpointSaved) error {
 			return nil
 		}
 	}
+
 	// A record that is being written may share the slice.
 	t.Checkpoints = usableCheckpoints(t.Checkpoints)
 	if len(t.Checkpoints) > 0 && t.Checkpoints[0].Digest == c.Digest {
@@ -55,7 +56,7 @@ type LateCheckpoint struct {
 	Sweep        *sweeps.Sweep // ownership passes to the dispatcher
 	Trial        *sweeps.Trial
 	Policy       Policy
-	Checkpoint   sweeps.Checkpoint // without Saved
+	Checkpoint   sweeps.Checkpoint // without SavedAt
 	CannotBeBest bool              // as in CheckpointSaved
 }
 
@@ -70,7 +71,7 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 	c.SavedAt = now
 	c.Failed = false
 	c.Final = false
-	var live *sweeps.Trial
+	var live *sweeps.Trial // nil if the trial has ended, and is only in the store
 	if sw != nil {
 		live = cmp.Or(sw.running[t.Index], sw.waiting.find(t.Index))
 	}
@@ -83,6 +84,7 @@ func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
 	if c.Attempt > t.Attempt || c.Attempt <= t.FreshAfter || !t.HasNoNewerCheckpoint(c.Attempt, c.Step) {
 		return fmt.Errorf("%w: a checkpoint of attempt %d of trial %s", sweeps.ErrFenced, c.Attempt, t.TrialKey)
 	}
+
 	list := slices.DeleteFunc(usableCheckpoints(t.Checkpoints), func(old sweeps.Checkpoint) bool { return old.Digest == c.Digest })
 	list = slices.Insert(list, 0, c)
 	if live != nil {

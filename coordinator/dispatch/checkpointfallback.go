@@ -63,6 +63,8 @@ func (s *State) recordResumeResult(sw *sweep, t *sweeps.Trial, out sweeps.Outcom
 	if !stalled || saved {
 		return false
 	}
+
+	// The attempt crashed without progress, so the checkpoint from which it resumed is suspect.
 	t.Checkpoints = slices.Clone(t.Checkpoints) // a record that is being written may share the slice
 	from := t.ResumePoint()
 	next := describeFallback(t.Checkpoints, from)

@@ -20,7 +20,11 @@ func (s *State) mayBlockLaterTrials(sw *sweep, t *sweeps.Trial) bool {
 	if s.exceedsQuota(sw, sw.requestedResources(t)) {
 		return s.exceedsQuota(sw, sw.policy.Resources)
 	}
-	return s.fitsAnyWorker(sw, t) || s.indexedRequest(sw, sw.policy.Resources).suitableWorkers.firstMatch(func(w *worker) bool { return !sw.excludes(w) }) == nil
+	if s.fitsAnyWorker(sw, t) {
+		return true
+	}
+	workersOfSweep := &s.indexedRequest(sw, sw.policy.Resources).suitableWorkers
+	return workersOfSweep.firstMatch(func(w *worker) bool { return !sw.excludes(w) }) == nil
 }
 
 // fitsAnyWorker reports whether a worker could run a trial once its other trials have ended.

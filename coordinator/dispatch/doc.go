@@ -15,6 +15,14 @@
 // effects are discarded, and the state is loaded again from the store. So memory is
 // never ahead of the disk for longer than one batch.
 //
+// # Vocabulary
+//
+//   - The cursor is the index of a sweep's next new trial. The head is that trial, once it has been computed.
+//   - A request is what a trial asks of a worker: its resources and its requirements.
+//   - A queued trial is on a worker, and waits there for a slot. To recall it is to ask the worker to give it back.
+//   - A failure is charged if it uses one of the trial's retries.
+//   - A checkpoint of attempt 0 is inherited from the trial that this one continues.
+//
 // # What is in memory
 //
 // Memory holds the sweeps that have not ended, their running trials, and their

@@ -10,6 +10,7 @@ import (
 
 // A worker that does not fit a sweep is excluded from that sweep alone. Exclusions are in the sweep's record, so they survive a restart.
 // They last until a user resumes the sweep or admits the worker, or until the sweep runs again after it has ended.
+// The evidence is a streak: the worker's failures in a row (failurestreak.go).
 
 // excludes reports whether the worker gets no trials of the sweep.
 func (sw *sweep) excludes(w *worker) bool { return sw.exclusionIndex(w) >= 0 }

@@ -80,7 +80,11 @@ func (r *workerHealth) clearStreak(w *worker) {
 // If a trial's parameters may explain some of the failures, another condition applies: a trial
 // finished that was assigned after the streak began, and so comes later in a grid.
 func (r *workerHealth) isWorkerAtFault(st *failureStreak, n int64) bool {
-	return r.successCount > st.successesAtStart && st.length >= n+2*n*r.sporadicFailures/r.successCount && (!st.mayBeTrialFault || r.lastSuccessAssigned.After(st.startedAt))
+	if r.successCount <= st.successesAtStart {
+		return false
+	}
+	minLength := n + 2*n*r.sporadicFailures/r.successCount
+	return st.length >= minLength && (!st.mayBeTrialFault || r.lastSuccessAssigned.After(st.startedAt))
 }
 
 // mayBeAtFault reports whether the worker may be to blame for the end of an attempt. unsure says

@@ -167,13 +167,17 @@ func (s *State) fillFreeSlots(now time.Time, groups []*priorityGroup) {
 		}
 		if sw, w := s.chooseSweepAndWorker(now, &next.candidates, s.findFreeWorker); sw != nil {
 			next.slots = s.slotsHeldByOwner(sw)
-			if !reorderFirstGroup(groups) {
+			lostTurn := reorderFirstGroup(groups) // until now, its share was only a lower bound
+			if !lostTurn {
 				s.assignNextTrial(now, sw, w)
-				next.slots, next.lastServed = s.minSlotsHeld(next), s.assignedTotal
+				next.slots = s.minSlotsHeld(next)
+				next.lastServed = s.assignedTotal
 				reorderFirstGroup(groups)
 			}
 			continue
 		}
+
+		// Nothing more of this priority fits.
 		s.reserveRoom(now, top, true)
 		if !s.usersCompete {
 			s.rebalanceQueues(top)
@@ -246,8 +250,13 @@ func (s *State) isOverdue(sw *sweep, served uint64, others int) bool {
 // begins everything in moments is left alone.
 func (s *State) recallForFairShare(now time.Time) {
 	for _, m := range s.index.queues.list {
-		t := m.w.throughput
-		if t.advanceSpan(now, s.cfg.Backlog); len(m.w.queue) > t.recentCount() && (len(m.w.preparingTrials) == 0 || m.w.startableQueueLength() > m.w.lentSlots()) {
+		rate := m.w.throughput // a copy, so the worker does not change
+		rate.advanceSpan(now, s.cfg.Backlog)
+		if len(m.w.queue) <= rate.recentCount() {
+			continue
+		}
+		fitsInLentSlots := len(m.w.preparingTrials) > 0 && m.w.startableQueueLength() <= m.w.lentSlots()
+		if !fitsInLentSlots {
 			s.recallQueued(m.w, anyTrial)
 		}
 	}

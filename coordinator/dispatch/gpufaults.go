@@ -41,12 +41,13 @@ func (s *State) updateAvoidedGPUs(sw *sweep) {
 		}
 	}
 	if !slices.Equal(avoided, sw.avoidedGPUs) {
-		sw.avoidedGPUs, s.workersChanged = avoided, true
+		sw.avoidedGPUs = avoided
+		s.workersChanged = true
 	}
 	sw.request = s.indexedRequest(sw, sw.request.needs)
 }
 
-// takeOutOfService records the fault that an experiment has shown.
+// takeOutOfService records the fault that an experiment has shown: trials that failed on the GPU finished on another (gpuhealth.go).
 func (s *State) takeOutOfService(sw *sweep, st *gpuStreak) {
 	sw.gpus.dropStreaks(func(other *gpuStreak) bool { return other == st })
 	sw.clearStreak(st.worker)

@@ -40,7 +40,7 @@ var (
 type gpuHealth struct {
 	streaks     []*gpuStreak           // the GPUs whose latest attempt failed
 	workingGPUs map[sweeps.Device]bool // the GPUs on which a trial has finished
-	// finishedTrials counts trials, and chance the failures on GPUs that finished another trial afterwards.
+	// finishedTrials counts trials, and sporadicFailures the failures on GPUs that finished another trial afterwards.
 	finishedTrials, sporadicFailures int
 	ownErrors                        map[string]int // by errorKind: how many experiments reproduced it
 	freeRetries                      map[int64]int  // by index
@@ -141,6 +141,8 @@ func (s *State) recordGPUFailure(now time.Time, sw *sweep, w *worker, t *sweeps.
 	for _, share := range shares {
 		streaks = append(streaks, sw.addGPUFailure(w, share.GPU, t))
 	}
+
+	// The error has recurred on a healthy GPU. It is the trials' own once enough GPUs have shown it, or none is left to try.
 	if experiment != nil && wasHealthy && experiment.reproductions < reproductions {
 		experiment.reproductions++
 		if experiment.reproductions == reproductions || !sw.hasHealthyGPUs(w, experiment.needs) {
@@ -182,7 +184,8 @@ func (sw *sweep) addGPUFailure(w *worker, id string, t *sweeps.Trial) *gpuStreak
 	st.worker = w
 	st.Worker = w.Name
 	st.User = sw.By
-	st.needs, st.Error = w.effectiveNeeds(sw.requestedResources(t)), t.Outcome.Describe()
+	st.needs = w.effectiveNeeds(sw.requestedResources(t))
+	st.Error = t.Outcome.Describe()
 	st.Failures++
 	if !slices.Contains(st.trials, t) {
 		st.trials = append(st.trials[max(0, len(st.trials)+1-maxStreakTrials):], t)

@@ -26,7 +26,8 @@ func (s *State) onImport(now time.Time, e Import) error {
 	} else {
 		e.Sweep.Created, e.Sweep.Ended = now, now
 	}
-	s.names[e.Sweep.Name], s.knownSweeps[e.Sweep.ID] = e.Sweep.ID, true
+	s.names[e.Sweep.Name] = e.Sweep.ID
+	s.knownSweeps[e.Sweep.ID] = true
 	s.dirtySweeps[e.Sweep.ID] = e.Sweep
 	for _, t := range e.Trials {
 		s.dirtyTrials[t.TrialKey] = t

@@ -24,7 +24,7 @@ func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome) sweep
 	}
 	out.Outlasted = false
 	switch {
-	case out.Class != sweeps.ClassPreempted, progressed == t.Attempt:
+	case out.Class != sweeps.ClassPreempted, progressed == t.Attempt: // nothing was wasted
 	case wastedAllocationAfter(t, progressed):
 		out.Outlasted = true
 		out.Message = "it used two whole jobs without progress: " + out.Message

@@ -64,7 +64,8 @@ func (s *State) swapWithUnstartedTrial(w *worker, began *sweeps.Trial) {
 	}
 	var late *sweeps.Trial
 	for key, t := range w.running {
-		if t.Started.IsZero() && !waits[t] && w.gpuShares[key] == nil && w.exclusiveTrial != t && len(t.Machines) == 0 && (late == nil || compareKeys(key, late.TrialKey) < 0) {
+		mayHaveLentSlot := t.Started.IsZero() && !waits[t] && w.gpuShares[key] == nil && w.exclusiveTrial != t && len(t.Machines) == 0
+		if mayHaveLentSlot && (late == nil || compareKeys(key, late.TrialKey) < 0) {
 			late = t
 		}
 	}
@@ -85,7 +86,7 @@ func (s *State) swapWithUnstartedTrial(w *worker, began *sweeps.Trial) {
 	s.index.update(w)
 }
 
-// fillLentSlots fills only the slots that trials have yielded.
+// fillLentSlots fills only the slots that trials have lent.
 func (s *State) fillLentSlots(now time.Time) {
 	if s.preparingCount == 0 {
 		return
@@ -94,7 +95,8 @@ func (s *State) fillLentSlots(now time.Time) {
 		return s.findWorkerToQueueOnFunc(now, sw, func(w *worker) bool { return w.mayUseLentSlot(sw) })
 	}
 	for _, l := range s.priorityLevels(now, s.sweepOrder) {
-		for ready := slices.Clone(l.ready); s.assignOneTrial(now, &ready, where); {
+		ready := slices.Clone(l.ready)
+		for s.assignOneTrial(now, &ready, where) { // until nothing fits
 		}
 	}
 }
@@ -117,7 +119,7 @@ func (w *worker) startableQueueLength() (n int) {
 	return countFunc(w.queue, func(q *queuedTrial) bool { return !w.preparingTrials[q.trial] })
 }
 
-// mayUseLentSlot reports whether the worker may queue a trial of the sweep for a slot that another sweep's trial has yielded.
+// mayUseLentSlot reports whether the worker may queue a trial of the sweep for a slot that another sweep's trial has lent.
 func (w *worker) mayUseLentSlot(sw *sweep) bool {
 	if len(w.preparingTrials) == 0 || w.startableQueueLength() >= w.lentSlots() {
 		return false

@@ -2,6 +2,9 @@ package dispatch
 
 import "swath/sweeps"
 
+// A script may print its objective on several kinds of lines, such as those of training and of validation, or report it. Only the best
+// kind that a trial of the sweep has shown counts. Trials that ended with another kind get a warning.
+
 // LinesSeen says that a running trial has shown which values of its sweep's objective count; see [sweeps.CountedLines].
 type LinesSeen struct {
 	Sweep sweeps.SweepID

@@ -149,7 +149,7 @@ func (s *State) stopMachine(t *sweeps.Trial, m sweeps.Machine) {
 func (s *State) exitGracePeriod(t *sweeps.Trial) time.Duration {
 	for _, m := range t.Machines {
 		switch m.Outcome.Class {
-		case "":
+		case "": // it has not ended on this machine
 		case sweeps.ClassLost, sweeps.ClassPreempted, sweeps.ClassCancelled, sweeps.ClassStopped:
 			return 0
 		}
@@ -162,7 +162,7 @@ func (s *State) exitGracePeriod(t *sweeps.Trial) time.Duration {
 func (s *State) reconcileMultiNodeAttempt(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, held bool) {
 	first := t.Worker == w.ID
 	switch {
-	case !t.RunsOn(w.ID):
+	case !t.RunsOn(w.ID): // its end on this worker is already recorded
 	case !held && t.Started.IsZero():
 		s.endAttemptOnWorker(now, now, sw, w, t, sweeps.Outcome{Class: sweeps.ClassPreempted, ExitCode: -1, Message: "worker " + w.Name + " reconnected before it received the trial"}, nil)
 	case !held:

@@ -103,7 +103,8 @@ func (s *State) alignLeases(now time.Time) {
 	var end time.Time
 	for _, w := range s.sortedWorkers {
 		if !w.leaseEnd.IsZero() && s.seemsOffline(now, w.Worker) {
-			unreachable, end = append(unreachable, w), maxTime(end, w.leaseEnd)
+			unreachable = append(unreachable, w)
+			end = maxTime(end, w.leaseEnd)
 		}
 	}
 	for _, w := range unreachable {
@@ -121,7 +122,8 @@ func (s *State) hasExpiredOnAllMachines(now time.Time, t *sweeps.Trial) bool {
 // markLostOnAllMachines presumes a multi-node attempt lost on all its machines. Unlike [State.endAttemptOnWorker], it sends no Stop, which could still
 // arrive after the outage.
 func (s *State) markLostOnAllMachines(now time.Time, sw *sweep, t *sweeps.Trial) {
-	t.Machines, t.Silent = slices.Clone(t.Machines), true
+	t.Machines = slices.Clone(t.Machines)
+	t.Silent = true
 	for i, m := range t.Machines {
 		t.Machines[i].Ended, t.Machines[i].Outcome = now, expiredOutcome(sw, m.Name)
 	}
@@ -177,7 +179,8 @@ func (s *State) undoLoss(sw *sweep, t *sweeps.Trial) {
 	t.Metrics = nil
 	t.Ended = time.Time{}
 	t.NotBefore = time.Time{}
-	t.Losses, t.Silent = max(0, t.Losses-1), false
+	t.Losses = max(0, t.Losses-1)
+	t.Silent = false
 	t.Machines = slices.Clone(t.Machines)
 	for i := range t.Machines {
 		t.Machines[i].Ended, t.Machines[i].Outcome = time.Time{}, sweeps.Outcome{}

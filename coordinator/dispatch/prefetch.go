@@ -45,7 +45,7 @@ func (p *throughput) countFinished(now time.Time, span time.Duration) {
 // advanceSpan begins a new span if the current one is over.
 func (p *throughput) advanceSpan(now time.Time, span time.Duration) {
 	switch d := now.Sub(p.spanStart); {
-	case d < span:
+	case d < span: // the span continues
 	case d < 2*span:
 		*p = throughput{spanStart: p.spanStart.Add(span), previousCount: p.currentCount}
 	default:
@@ -216,7 +216,7 @@ func (s *State) findWorkerToQueueOnFunc(now time.Time, sw *sweep, may func(*work
 		if w.hasQueueRoom(sw.policy.Priority) {
 			return w
 		}
-		s.index.update(w)
+		s.index.update(w) // its throughput has dropped, so it leaves the queueable workers
 	}
 }
 

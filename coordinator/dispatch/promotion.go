@@ -27,11 +27,13 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 	if t.Lineage.Resume != sweeps.ResumeExpected {
 		return out, false
 	}
+
 	var verdict sweeps.ResumeState
 	var problem string
 	switch {
 	case r.Warnings.Has(sweeps.WarnNotContinued) && (out.OK() || out.Class.Retryable()):
-		verdict, problem = sweeps.ResumeIgnored, "counted its steps from the beginning instead of continuing the trial that was promoted"
+		verdict = sweeps.ResumeIgnored
+		problem = "counted its steps from the beginning instead of continuing the trial that was promoted"
 		resumption := *r
 		resumption.Warnings = r.Warnings.WithoutKind(sweeps.WarnNotContinued).WithoutKind(sweeps.WarnRestarted).WithoutKind(sweeps.WarnMoved)
 		out.Resumption = &resumption
@@ -39,7 +41,8 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 			out.Class, out.Message = sweeps.ClassExit, problem
 		}
 	case stalled && resumesInheritedCheckpoint(t):
-		verdict, problem = sweeps.ResumeFailed, fmt.Sprintf("failed to continue the trial that was promoted (%s)", out.Describe())
+		verdict = sweeps.ResumeFailed
+		problem = fmt.Sprintf("failed to continue the trial that was promoted (%s)", out.Describe())
 	default:
 		return out, false
 	}
@@ -48,6 +51,8 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 	} else {
 		problem += ", so it runs from the beginning, as later promotions do unless one has resumed"
 	}
+
+	// Void the attempt: nothing that the trial has saved or inherited is used again.
 	s.recordWarnings(sw, t, out)
 	setResumeState(t, verdict)
 	t.Why += whyFromScratch

@@ -91,7 +91,8 @@ func (s *State) onProposed(now time.Time, e TrialProposed) {
 	case errors.Is(e.Err, sweeps.ErrExcluded) && sw.policy.Promotes: // not closed, because the result of a rerun may deserve a promotion
 		sw.proposal = proposal{exhausted: true}
 	case errors.Is(e.Err, sweeps.ErrNotYet), errors.Is(e.Err, sweeps.ErrExcluded): // no point is left: the sweep ends with what runs
-		if sw.closeCursor(); sw.State == sweeps.SweepRunning {
+		sw.closeCursor()
+		if sw.State == sweeps.SweepRunning {
 			sw.Reason = exhaustedReason
 		}
 		s.markDirty(sw)

@@ -9,6 +9,12 @@ import (
 	"swath/sweeps"
 )
 
+// A failing worker is handled in three stages:
+//
+//  1. Its failures in a row form a streak (failurestreak.go). After Config.Quarantine of them, it is a suspect.
+//  2. If the sweep's trials finish elsewhere, that proves it unfit, and it is excluded from the sweep (exclusion.go).
+//  3. If that happens to the sweeps of two users, it is blamed and cordoned: it gets no trials until it is admitted again.
+
 // recordWorkerOutcome tracks how attempts end on a worker. If trial after trial fails on it while trials of
 // the same sweep finish elsewhere, the worker does not fit the sweep: it may lack a package, or have a
 // broken driver. It is then excluded from the sweep, and the failures of its trials are taken back.
@@ -56,7 +62,8 @@ func (s *State) recordWorkerOutcome(now time.Time, sw *sweep, w *worker, t *swee
 	}
 	st.length++
 	st.mayBeTrialFault = st.mayBeTrialFault || unsure
-	st.trials, st.lastError = append(st.trials, t), t.Outcome.Describe()
+	st.trials = append(st.trials, t)
+	st.lastError = t.Outcome.Describe()
 	if st.length >= int64(s.cfg.Quarantine) && !st.suspect {
 		st.suspect = true
 		rec.suspects = append(rec.suspects, w)

@@ -63,7 +63,8 @@ func (l *usageLedger) advanceDay(now time.Time) {
 }
 
 func (l *usageLedger) addGPUTime(day, by string, gpus time.Duration) {
-	if len(day) > 7 && day[:7] == l.month {
+	const monthLength = len("2006-01")
+	if len(day) > monthLength && day[:monthLength] == l.month {
 		l.gpuTime[by] += gpus
 	}
 }

@@ -28,7 +28,7 @@ func (s *State) rebalanceQueues(l priorityLevel) {
 		b := backlog{w: m.w}
 		for _, q := range m.w.queue {
 			switch {
-			case !fits[s.sweeps[q.trial.Sweep]] || !q.trial.Started.IsZero():
+			case !fits[s.sweeps[q.trial.Sweep]] || !q.trial.Started.IsZero(): // it cannot move
 			case q.recalled:
 				coming = append(coming, q)
 			default:
@@ -43,8 +43,15 @@ func (s *State) rebalanceQueues(l priorityLevel) {
 		s.recall(q)
 		coming = append(coming, q)
 	}
-	for n := len(coming); n > 0 && len(freeWorkers) > 0 && !l.lowest; freeWorkers = freeWorkers[1:] {
-		w := freeWorkers[0]
+
+	if l.lowest {
+		return // no lower priority could take the slots
+	}
+	slotsToReserve := len(coming)
+	for _, w := range freeWorkers {
+		if slotsToReserve <= 0 {
+			break
+		}
 		for _, q := range coming {
 			if sw := s.sweeps[q.trial.Sweep]; w.fitsNow(sw.request) {
 				if s.reservations.room[w] == nil {
@@ -52,7 +59,7 @@ func (s *State) rebalanceQueues(l priorityLevel) {
 				} else {
 					s.reservations.spareSlot[w] = sw
 				}
-				n -= w.freeSlots()
+				slotsToReserve -= w.freeSlots()
 				break
 			}
 		}

@@ -112,8 +112,11 @@ func (s *State) indexedRequest(sw *sweep, needs sweeps.Resources) *request {
 	if i < 0 {
 		p := sw.policy
 		p.Resources = needs
-		i, sw.recentRequests = len(sw.recentRequests), append(sw.recentRequests, s.index.acquire(p, sw.avoidedGPUs, s.sortedWorkers))
+		i = len(sw.recentRequests)
+		sw.recentRequests = append(sw.recentRequests, s.index.acquire(p, sw.avoidedGPUs, s.sortedWorkers))
 	}
+
+	// Move the request to the front, and evict the oldest one that is not in use.
 	r := sw.recentRequests[i]
 	sw.recentRequests = slices.Insert(slices.Delete(sw.recentRequests, i, i+1), 0, r)
 	if len(sw.recentRequests) > maxRecentRequests {
@@ -170,7 +173,8 @@ func (s *State) findNextTrial(now time.Time, sw *sweep) bool {
 			if !isHead {
 				sw.nextTrial = t
 			}
-			sw.request, sw.unfitInARow = s.indexedRequest(sw, sw.requestedResources(t)), 0
+			sw.request = s.indexedRequest(sw, sw.requestedResources(t))
+			sw.unfitInARow = 0
 			sw.updateSmallestRequest(needs)
 			return true
 		}

@@ -237,10 +237,16 @@ func (s *State) recallLowerPriorities(w *worker, priority int) {
 }
 
 // maxStartableTrials is how many trials of a sweep that is ready could begin now, at most.
-func (sw *sweep) maxStartableTrials(now time.Time) (n int) {
+func (sw *sweep) maxStartableTrials(now time.Time) int {
+	n := sw.maxReadyTrials(now)
 	if sw.policy.MaxConcurrentTrials > 0 {
-		defer func() { n = min(n, sw.policy.MaxConcurrentTrials-len(sw.running)) }()
+		return min(n, sw.policy.MaxConcurrentTrials-len(sw.running))
 	}
+	return n
+}
+
+// maxReadyTrials is an upper bound of the pending and new trials that wait only for a worker.
+func (sw *sweep) maxReadyTrials(now time.Time) (n int) {
 	if sw.waiting.sharedQueue.hasDueTrial(now) {
 		n = len(sw.waiting.sharedQueue)
 	}
@@ -250,7 +256,7 @@ func (sw *sweep) maxStartableTrials(now time.Time) (n int) {
 	case sw.policy.Chained:
 		return n + 1 // the other trials may wait for running ones
 	}
-	rest := min(max(sw.plan.Size()-sw.Next, 1), math.MaxInt32) // in overtime, trials lie beyond the plan's size
+	rest := min(max(sw.plan.Size()-sw.Next, 1), math.MaxInt32) // extra promotions lie beyond the plan's size
 	if sw.policy.RunCap > 0 {
 		rest = min(rest, sw.policy.RunCap-sw.DispatchedTrials)
 	}

@@ -107,8 +107,11 @@ func (s *State) supportsCheckpoint(t *sweeps.Trial, w *worker) bool {
 // another try only if all suitable workers have failed.
 func (s *State) mayRestoreOn(sw *sweep, t *sweeps.Trial, w *worker) bool {
 	failed := sw.waiting.restoreFailures[t.Index]
-	if !s.supportsCheckpoint(t, w) || !slices.Contains(failed, w.ID) {
-		return s.supportsCheckpoint(t, w)
+	if !s.supportsCheckpoint(t, w) {
+		return false
+	}
+	if !slices.Contains(failed, w.ID) {
+		return true
 	}
 	untried := func(other *worker) bool {
 		return s.supportsCheckpoint(t, other) && !slices.Contains(failed, other.ID) && !s.avoidsWorker(sw, other) && sw.hasEnoughMemoryOn(t, other)
@@ -138,7 +141,8 @@ func (s *State) onSharedMounted(now time.Time) {
 				continue
 			}
 			sw.waiting.remove(t)
-			t.NotBefore, s.dirtyTrials[t.TrialKey] = time.Time{}, t
+			t.NotBefore = time.Time{}
+			s.dirtyTrials[t.TrialKey] = t
 			sw.waiting.push(t)
 		}
 	}

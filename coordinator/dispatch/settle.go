@@ -46,7 +46,7 @@ func (s *State) awaitsSettleRound(sw *sweep) bool {
 func (s *State) onRound(now time.Time, e Round) {
 	sw := s.sweeps[e.Sweep]
 	switch {
-	case sw == nil:
+	case sw == nil: // the sweep has ended
 	case sw.roundQuestion != e.Question: // the sweep or its results have changed since the question
 		s.endIfDone(now, sw)
 	case len(e.Trials) > 0:

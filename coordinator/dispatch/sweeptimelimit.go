@@ -13,14 +13,14 @@ import (
 // runClock measures how long a sweep has run.
 type runClock struct {
 	trialsWithSlot map[int64]bool // the trials that have a slot, by index
-	countedUntil   time.Time      // up to when the sweep's Ran is computed
+	countedUntil   time.Time      // up to when the sweep's RunTime is computed
 }
 
 // runTimeSaveInterval is how often the time that a sweep has run is stored while nothing else happens to it. A coordinator
 // that is killed loses no more than that.
 const runTimeSaveInterval = 10 * time.Second
 
-// updateRunTime adds the time since the last call to the sweep's Ran, if a trial of it had a slot.
+// updateRunTime adds the time since the last call to the sweep's RunTime, if a trial of it had a slot.
 func (sw *sweep) updateRunTime(now time.Time) {
 	if len(sw.trialsWithSlot) > 0 && !sw.policy.Dormant {
 		sw.RunTime += max(0, now.Sub(sw.countedUntil))

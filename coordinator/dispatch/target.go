@@ -23,7 +23,7 @@ func (s *State) onAttemptOnTarget(e OnTarget) {
 		return
 	}
 	switch t := sw.running[e.Ref.Index]; {
-	case t == nil || t.Attempt != e.Ref.Attempt:
+	case t == nil || t.Attempt != e.Ref.Attempt: // the attempt has ended
 	case e.Reached && sw.mayBeClosedBy(t):
 		if sw.onTarget == nil {
 			sw.onTarget = map[int64]bool{}

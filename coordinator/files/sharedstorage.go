@@ -19,6 +19,7 @@ import (
 
 // The coordinator may not see the directory that workers share. So workers report what they see there, the coordinator says which files
 // are garbage, and whoever has the directory deletes them. Each report has the whole listing, so leftovers of crashes need no records.
+// A store is such a directory once swath has marked it with an ID. Until then, the directory is unmarked.
 
 // RequestSharedReport is the entry of a session's outbox that asks the worker to call [SharedStorage.HandleReport].
 type RequestSharedReport struct{}
@@ -131,7 +132,8 @@ func (sh *SharedStorage) recordReport(s Session, r sharedstore.Report, knowsStor
 	}
 	sh.hasSeenStore = sh.hasSeenStore || r.Store != ""
 	if r.Unmarked && !sh.hasSeenStore && !knowsStore {
-		sh.creator, r.Problem = cmp.Or(sh.creator, s), "" // no fault yet
+		sh.creator = cmp.Or(sh.creator, s)
+		r.Problem = "" // no fault yet
 		mayCreate = sh.creator == s
 	}
 	old := sh.workers[s]
@@ -171,7 +173,8 @@ func (sh *SharedStorage) collectGarbageOnce(all bool) (remains bool) {
 		n := sh.names.namespace()
 		own.RemoveLeftovers(n, "")
 		if files, err := own.List(n); err == nil {
-			if garbage := sh.names.markGarbage(own.ID, n, files); own.Remove(n, garbage) == nil { // otherwise, workers may have the permission
+			garbage := sh.names.markGarbage(own.ID, n, files)
+			if err := own.Remove(n, garbage); err == nil { // otherwise, workers may have the permission
 				gone := fileSet(garbage)
 				sh.names.recordDeleted(own.ID, n, func(f sharedstore.File) bool { return gone[f] })
 				delete(stores, own.ID)
@@ -197,7 +200,7 @@ func (sh *SharedStorage) Warnings() (list sweeps.Warnings) {
 		switch other, seen := first[w.Dir]; {
 		case w.Problem != "":
 			faulty = append(faulty, w)
-		case w.Store == "":
+		case w.Store == "": // its store is not created yet
 		case !seen:
 			first[w.Dir] = w
 		case other.Store != w.Store && len(list) == 0:

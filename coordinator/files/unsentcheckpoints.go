@@ -25,10 +25,11 @@ func (fs *Files) HandleFileReport(r sweeps.FileReport) (sweeps.FileOrders, error
 	reported := map[sweeps.SweepID][]sweeps.UnsentCheckpoint{}
 	err := fs.Records.each(func(f sweeps.SweepFiles) {
 		if slices.ContainsFunc(f.UnsentCheckpoints, func(u sweeps.UnsentCheckpoint) bool { return u.Worker == r.Worker }) {
-			reported[f.Sweep] = nil
+			reported[f.Sweep] = nil // its old entries are removed even if it reports none now
 		}
 		if f.ArtifactsFreed.After(r.Since) {
-			orders.Artifacts[f.Sweep], orders.LastDeletion = fs.cfg.Now().Sub(f.ArtifactsFreed), maxTime(orders.LastDeletion, f.ArtifactsFreed)
+			orders.Artifacts[f.Sweep] = fs.cfg.Now().Sub(f.ArtifactsFreed)
+			orders.LastDeletion = maxTime(orders.LastDeletion, f.ArtifactsFreed)
 		}
 	})
 	if err != nil {
