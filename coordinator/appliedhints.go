@@ -58,7 +58,7 @@ func versionBeforeFix(sw *sweeps.Sweep, w sweeps.Warning) (before *sweeps.Versio
 func (c *Coordinator) affectedTrialsBeforeEdit(sw *sweeps.Sweep, w sweeps.Warning, edit *sweeps.Version, byParameters bool) (affected []*sweeps.Trial, all bool) {
 	const maxTrials = 200 // every status reads them
 	named := append([]int64{w.Trial}, w.Others...)
-	unnamed := w.Truncated || w.Kind.IsSampled()
+	mayAffectOthers := w.Truncated || w.Kind.IsSampled()
 	seen := 0
 	visit := func(t *sweeps.Trial) bool {
 		if t == nil || t.Index >= edit.Next {
@@ -73,7 +73,7 @@ func (c *Coordinator) affectedTrialsBeforeEdit(sw *sweeps.Sweep, w sweeps.Warnin
 	if slices.Max(named) >= edit.Next { // the problem has occurred again since
 		return nil, false
 	}
-	if unnamed {
+	if mayAffectOthers {
 		err := c.store.Trials(sw.ID, 0, visit)
 		return affected, err == nil && seen < maxTrials
 	}

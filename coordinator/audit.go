@@ -76,7 +76,7 @@ func (c *Coordinator) AuditLog(nameOrID string, limit int) ([]sweeps.AuditEntry,
 	if err != nil && !isNotFound(err) {
 		return nil, err
 	}
-	list, e := c.store.AuditLog(func(a sweeps.AuditEntry) bool {
+	list, readErr := c.store.AuditLog(func(a sweeps.AuditEntry) bool {
 		if sw != nil {
 			return a.Sweep == sw.ID
 		}
@@ -85,7 +85,7 @@ func (c *Coordinator) AuditLog(nameOrID string, limit int) ([]sweeps.AuditEntry,
 	if len(list) > 0 {
 		err = nil // the sweep was removed, but its entries remain
 	}
-	return list, errors.Join(e, err)
+	return list, errors.Join(readErr, err)
 }
 
 // MaxAuditEntries is the number of audit log entries that a store keeps. Older entries are dropped.
@@ -94,12 +94,12 @@ const MaxAuditEntries = 20_000
 // maxAuditDetail is the maximum length of an audit log entry's detail, in bytes.
 const maxAuditDetail = 300
 
-// auditEntry returns the audit log entry for a request, or nil if the request needs none. It must be called before the event is
+// auditEntryForRequest returns the audit log entry for a request, or nil if the request needs none. It must be called before the event is
 // applied.
-func (c *Coordinator) auditEntry(state *dispatch.State, r request) *sweeps.AuditEntry {
+func (c *Coordinator) auditEntryForRequest(state *dispatch.State, r request) *sweeps.AuditEntry {
 	a := r.audit
 	if a == nil {
-		a = c.auditEntryOf(state, r.event)
+		a = c.auditEntryForEvent(state, r.event)
 	}
 	if a == nil {
 		return nil
@@ -118,7 +118,7 @@ func (c *Coordinator) auditEntry(state *dispatch.State, r request) *sweeps.Audit
 	return a
 }
 
-func (c *Coordinator) auditEntryOf(state *dispatch.State, ev dispatch.Event) *sweeps.AuditEntry {
+func (c *Coordinator) auditEntryForEvent(state *dispatch.State, ev dispatch.Event) *sweeps.AuditEntry {
 	switch e := ev.(type) {
 	case dispatch.Submit:
 		if _, repeated := c.reuseKeys[e.Sweep.ID]; repeated {

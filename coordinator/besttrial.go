@@ -26,36 +26,36 @@ func (c *Coordinator) rankTrials(sw *sweeps.Sweep, file *spec.Spec, include ...i
 // findBestTrial returns the trial that SWEEP/best names: the best trial of the winning configuration. A selector, as in
 // SWEEP/best:dataset=mnist, chooses among the values of the separate parameters. If there is no such trial, the error says why.
 func (c *Coordinator) findBestTrial(sw *sweeps.Sweep, selector string) (*sweeps.Trial, error) {
-	l, err := c.specs.get(sw)
+	parsed, err := c.specs.get(sw)
 	if err != nil {
 		return nil, err
 	}
 	scope := "" // names the selector in errors, once it has matched a winner
-	none := func(why, hint string) error {
+	noBestError := func(why, hint string) error {
 		return fmt.Errorf("%w: sweep %q has no best trial%s, because %s\nhint: %s", sweeps.ErrNotFound, sw.Name, scope, why, hint)
 	}
-	objective := l.spec.Objective.Name
+	objective := parsed.spec.Objective.Name
 	switch {
-	case l.spec.ParetoObjectives() != nil:
-		return nil, none("it has several objectives", fmt.Sprintf("choose a trial from `swath results %s --pareto`", sw.Name))
+	case parsed.spec.ParetoObjectives() != nil:
+		return nil, noBestError("it has several objectives", fmt.Sprintf("choose a trial from `swath results %s --pareto`", sw.Name))
 	case objective == "" && sw.Next == 1 && sw.State.Terminal() && sw.Counts.Finished == 1:
 		// The only trial is the best, as in a sweep that trains a final model.
 	case objective == "":
-		return nil, none("it has no objective", "add `metric` to the sweep file, or name a trial by its index")
-	case c.checks.ObjectiveCandidates(sw, l.spec).WithholdWinner():
-		return nil, none(fmt.Sprintf("the metric %q is ambiguous", objective), fmt.Sprintf("`swath status %s` lists the candidates", sw.Name))
+		return nil, noBestError("it has no objective", "add `metric` to the sweep file, or name a trial by its index")
+	case c.checks.ObjectiveCandidates(sw, parsed.spec).WithholdWinner():
+		return nil, noBestError(fmt.Sprintf("the metric %q is ambiguous", objective), fmt.Sprintf("`swath status %s` lists the candidates", sw.Name))
 	}
 	best := noBest
 	if objective == "" {
 		best = 0
 	} else if selector == "" {
-		winners, err := c.winners.get(sw, l.spec, c.rankTrials)
+		winners, err := c.winners.get(sw, parsed.spec, c.rankTrials)
 		if err != nil {
 			return nil, err
 		}
 		best = winners.best
 	} else {
-		ranking, err := c.rankTrials(sw, l.spec)
+		ranking, err := c.rankTrials(sw, parsed.spec)
 		if err != nil {
 			return nil, err
 		}
@@ -70,13 +70,13 @@ func (c *Coordinator) findBestTrial(sw *sweeps.Sweep, selector string) (*sweeps.
 	}
 	if best == noBest {
 		why := fmt.Sprintf("no trial has a valid value of %q", objective)
-		if len(l.spec.MetricConstraints) > 0 {
+		if len(parsed.spec.MetricConstraints) > 0 {
 			why = fmt.Sprintf("no configuration has a valid value of %q and satisfies the metric constraints", objective)
 		}
 		if scope != "" {
 			why = "with that value, " + why
 		}
-		return nil, none(why, fmt.Sprintf("`swath results %s` lists the trials", sw.Name))
+		return nil, noBestError(why, fmt.Sprintf("`swath results %s` lists the trials", sw.Name))
 	}
 	found, err := c.TrialsAt(sw.ID, []int64{best})
 	if err != nil {
@@ -109,11 +109,11 @@ func selectWinner(sw *sweeps.Sweep, ranking analysis.Ranking, selector string) (
 
 // winningTrials returns the best trial of each winner of a sweep, and of each configuration on its Pareto front.
 func (c *Coordinator) winningTrials(sw *sweeps.Sweep) ([]int64, error) {
-	l, err := c.specs.get(sw)
+	parsed, err := c.specs.get(sw)
 	if err != nil {
 		return nil, err
 	}
-	winners, err := c.winners.get(sw, l.spec, c.rankTrials)
+	winners, err := c.winners.get(sw, parsed.spec, c.rankTrials)
 	return slices.Clone(winners.all), err
 }
 
@@ -128,8 +128,8 @@ func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Sp
 	if err == nil {
 		trials, err = c.TrialsAt(st.ID, indices)
 	}
-	files, unread := c.Files.Records.Get(st.ID)
-	if err = errors.Join(err, unread); err != nil {
+	files, readErr := c.Files.Records.Get(st.ID)
+	if err = errors.Join(err, readErr); err != nil {
 		c.cfg.Log.Warn("cannot check whether the best models are kept", "sweep", st.Name, "err", err)
 		return nil
 	}
@@ -154,7 +154,7 @@ func (c *Coordinator) lacksModel(t *sweeps.Trial, file *spec.Spec) bool {
 	if file.ParetoObjectives() != nil { // users name these trials by index, so no other seed stands in
 		return true
 	}
-	other, err := c.bestStoredSeed(t)
+	other, err := c.bestSeedWithStoredModel(t)
 	return err == nil && other.Index == t.Index
 }
 

@@ -29,12 +29,12 @@ type datedCodeState struct {
 }
 
 func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
-	l, unread := c.specs.get(sw)
-	reusesAnyCode := unread == nil && len(l.spec.ReuseFrom) > 0
-	resumes := unread != nil || !l.spec.ResumeDisabled
+	parsed, parseErr := c.specs.get(sw)
+	reusesAnyCode := parseErr == nil && len(parsed.spec.ReuseFrom) > 0
+	resumes := parseErr != nil || !parsed.spec.ResumeDisabled
 	var pruner prunerHistory
-	if unread == nil {
-		if pruner, err = readPrunerHistory(c.store, sw.ID, l.spec); err != nil {
+	if parseErr == nil {
+		if pruner, err = readPrunerHistory(c.store, sw.ID, parsed.spec); err != nil {
 			return h, err
 		}
 	}
@@ -56,7 +56,7 @@ func (c *Coordinator) codeHistory(sw *sweeps.Sweep) (h codeHistory, err error) {
 				continue
 			}
 			s := codeStateOf(t, a, resumes)
-			s.Pruner = pruner.partOf(t, attempts, i)
+			s.Pruner = pruner.ofAttempt(t, attempts, i)
 			add(t.LatestAttempt().Sweep, s, a.Started)
 			if s.Use != sweeps.StateEvidence && s.Files != nil && s.Files.Mismatch != "" {
 				h.mismatch = a

@@ -25,7 +25,7 @@ func (c *Coordinator) continuedWarnings(sw *sweeps.Sweep, file *spec.Spec) sweep
 	if file.TrustsContinuation() || sw.Counts.Finished == 0 || !mayHaveContinued {
 		return nil
 	}
-	indices, err := c.continuedContenders(sw, file)
+	indices, err := c.continuedTrialsAffectingWinner(sw, file)
 	if err != nil { // the rest of the status does not depend on it
 		c.cfg.Log.Warn("cannot check for continued trials", "sweep", sw.Name, "err", err)
 	}
@@ -37,19 +37,19 @@ func (c *Coordinator) continuedWarnings(sw *sweeps.Sweep, file *spec.Spec) sweep
 	if len(indices) == 0 {
 		return nil
 	}
-	state := "pass --resume to extend next time"
+	remedy := "pass --resume to extend next time"
 	if file.Budget != nil {
-		state = "set `resume: true` under `budget`"
+		remedy = "set `resume: true` under `budget`"
 	}
 	return sweeps.Warnings{warningForTrials(indices, sweeps.Warning{
 		Kind:    sweeps.WarnContinued,
 		Problem: "continued the checkpoint of another trial, so its result may differ from that of a plain run with its parameters",
-		Fix:     "if nothing in the script, such as a learning rate schedule, depends on the total length, " + state,
+		Fix:     "if nothing in the script, such as a learning rate schedule, depends on the total length, " + remedy,
 	})}
 }
 
-// continuedContenders returns the trials of [Coordinator.continuedWarnings], with the winners first.
-func (c *Coordinator) continuedContenders(sw *sweeps.Sweep, file *spec.Spec) (indices []int64, err error) {
+// continuedTrialsAffectingWinner returns the trials of [Coordinator.continuedWarnings], with the winners first.
+func (c *Coordinator) continuedTrialsAffectingWinner(sw *sweeps.Sweep, file *spec.Spec) (indices []int64, err error) {
 	var trials []*sweeps.Trial
 	if file.Budget != nil {
 		trials, err = c.trialCache.trials(sw.ID, c.readAllTrials)

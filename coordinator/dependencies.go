@@ -22,8 +22,8 @@ func (c *Coordinator) checkDependencies(id sweeps.SweepID, after []string) error
 			if other.ID == id {
 				return fmt.Errorf("%w: after: sweep %q would wait for itself", sweeps.ErrInvalid, other.Name)
 			}
-			if l, err := c.specs.get(other); err == nil {
-				next = append(next, l.spec.After...)
+			if parsed, err := c.specs.get(other); err == nil {
+				next = append(next, parsed.spec.After...)
 			}
 		}
 		after = next

@@ -11,8 +11,8 @@ import (
 // diskCheckInterval is the minimum time between two checks of the free disk space.
 const diskCheckInterval = time.Second
 
-// checkDisk halts the dispatcher when free disk space falls below the reserve, and resumes it when space is available again.
-func (c *Coordinator) checkDisk(state *dispatch.State, now time.Time) {
+// haltOrResumeForDiskSpace halts the dispatcher when free disk space falls below the reserve, and resumes it when space is available again.
+func (c *Coordinator) haltOrResumeForDiskSpace(state *dispatch.State, now time.Time) {
 	if c.cfg.DiskFullReason == nil {
 		return
 	}

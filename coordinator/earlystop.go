@@ -85,11 +85,11 @@ func (in *ingester) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := in.specs.get(sw)
-	if err != nil || (l.spec.EarlyTerminate == nil && l.spec.LiveTarget() == nil) {
+	parsed, err := in.specs.get(sw)
+	if err != nil || (parsed.spec.EarlyTerminate == nil && parsed.spec.LiveTarget() == nil) {
 		return nil, nil //nolint:nilerr // a file that this version does not understand has no rules here
 	}
-	e := earlyStopperOf(l.spec)
+	e := earlyStopperOf(parsed.spec)
 	if e.pruner == nil {
 		return e, nil
 	}
@@ -130,24 +130,24 @@ func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (st
 				in.endCurve(e, t)
 			}
 		}
-		known := e.attempts[b.Ref.Index]
-		isSuperseded := b.Ref.Attempt < known.attempt
-		isDuplicate := b.Ref.Attempt == known.attempt && next[i] <= known.points
+		previous := e.attempts[b.Ref.Index]
+		isSuperseded := b.Ref.Attempt < previous.attempt
+		isDuplicate := b.Ref.Attempt == previous.attempt && next[i] <= previous.points
 		if isSuperseded || isDuplicate {
 			continue
 		}
 
 		points := b.Points
-		now := attemptProgress{attempt: b.Ref.Attempt, points: next[i], derivedFeed: known.derivedFeed}
-		if b.Ref.Attempt == known.attempt {
-			points = in.withDerivedPoints(e, b.Ref, &now.derivedFeed, points[max(known.points-b.First, 0):])
-			now.values = known.values + e.countObjectiveValues(points)
+		progress := attemptProgress{attempt: b.Ref.Attempt, points: next[i], derivedFeed: previous.derivedFeed}
+		if b.Ref.Attempt == previous.attempt {
+			points = in.withDerivedPoints(e, b.Ref, &progress.derivedFeed, points[max(previous.points-b.First, 0):])
+			progress.values = previous.values + e.countObjectiveValues(points)
 		}
 		// The recorded series of an attempt may begin with points of the attempt before.
-		if b.Ref.Attempt != known.attempt || e.mayHaveCaughtUp(b.Ref, known.values, now.values) {
+		if b.Ref.Attempt != previous.attempt || e.mayHaveCaughtUp(b.Ref, previous.values, progress.values) {
 			recorded, err := in.earlyStopPoints(e, b.Ref)
 			if err == nil {
-				err = in.beginAttempt(e, b, recorded)
+				err = in.preparePrunerForAttempt(e, b, recorded)
 			}
 			if err != nil { // the next points try again
 				in.log.Error("early stopping waits until the metrics can be read", "attempt", b.Ref, "err", err)
@@ -155,14 +155,14 @@ func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (st
 			}
 			for k := range batches { // what was just read includes the later batches of this commit
 				if batches[k].Ref == b.Ref {
-					now.points = max(now.points, next[k])
+					progress.points = max(progress.points, next[k])
 				}
 			}
 			points = recorded
-			now.values = e.countObjectiveValues(recorded)
-			now.derivedFeed = e.newDerivedFeed(recorded)
+			progress.values = e.countObjectiveValues(recorded)
+			progress.derivedFeed = e.newDerivedFeed(recorded)
 		}
-		e.attempts[b.Ref.Index] = now
+		e.attempts[b.Ref.Index] = progress
 
 		if stop := in.prune(e, b.Ref, points); stop != "" {
 			stops = append(stops, dispatch.EndEarly{Ref: b.Ref, Reason: stop})
@@ -174,8 +174,8 @@ func (in *ingester) checkEarlyStopping(batches []curves.Batch, next []int64) (st
 	return stops
 }
 
-// beginAttempt prepares for all recorded points of a batch's attempt.
-func (in *ingester) beginAttempt(e *earlyStopper, b curves.Batch, recorded []sweeps.Point) error {
+// preparePrunerForAttempt prepares for all recorded points of a batch's attempt.
+func (in *ingester) preparePrunerForAttempt(e *earlyStopper, b curves.Batch, recorded []sweeps.Point) error {
 	if e.pruner == nil {
 		return nil
 	}

@@ -47,7 +47,7 @@ func (c *Coordinator) computeProposal(q dispatch.Propose) (sweeps.PlannedTrial, 
 	if err != nil {
 		return sweeps.PlannedTrial{}, &storeError{err}
 	}
-	l, err := c.specs.get(sw)
+	parsed, err := c.specs.get(sw)
 	if err != nil {
 		return sweeps.PlannedTrial{}, err
 	}
@@ -55,12 +55,12 @@ func (c *Coordinator) computeProposal(q dispatch.Propose) (sweeps.PlannedTrial, 
 	if err != nil {
 		return sweeps.PlannedTrial{}, &storeError{err}
 	}
-	earlier, err := c.warmStartSources(sw, l.spec)
+	earlier, err := c.warmStartSources(sw, parsed.spec)
 	if err != nil {
 		return sweeps.PlannedTrial{}, &storeError{err}
 	}
 	began := time.Now()
-	planned, err := l.plan.Propose(q.Index, trials, earlier)
+	planned, err := parsed.plan.Propose(q.Index, trials, earlier)
 	c.cfg.Log.Debug("proposed a trial", "sweep", sw.Name, "index", q.Index, "took", time.Since(began), "why", planned.Why)
 	return planned, err
 }

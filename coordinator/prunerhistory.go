@@ -28,30 +28,30 @@ func readPrunerHistory(store Store, id sweeps.SweepID, file *spec.Spec) (prunerH
 	return prunerHistory{file, entries}, err
 }
 
-// partOf returns when early stopping compared others with one of a trial's attempts, and when it stopped it; nil unless it had a result.
-func (h prunerHistory) partOf(t *sweeps.Trial, attempts []sweeps.PastAttempt, i int) *sweeps.PruningHistory {
+// ofAttempt returns when early stopping compared others with one of a trial's attempts, and when it stopped it; nil unless it had a result.
+func (h prunerHistory) ofAttempt(t *sweeps.Trial, attempts []sweeps.PastAttempt, i int) *sweeps.PruningHistory {
 	a := attempts[i]
 	if h.file == nil || a.Ended.IsZero() || !a.Outcome.Class.FinishesTrial() {
 		return nil
 	}
-	part := &sweeps.PruningHistory{Problem: h.file.PrunerTrialInfo(t.Index, t.Params, t.Origin.Kind).Problem, CountedFrom: a.Started}
+	history := &sweeps.PruningHistory{Problem: h.file.PrunerTrialInfo(t.Index, t.Params, t.Origin.Kind).Problem, CountedFrom: a.Started}
 	isLatest := a.Attempt == t.Attempt
 	if isLatest && t.State == sweeps.TrialFinished {
 		if a.Outcome.Class == sweeps.ClassStopped && t.Pruning.Stop != "" {
-			part.StoppedAt = a.Ended
+			history.StoppedAt = a.Ended
 		}
-		return part
+		return history
 	}
-	endsIt := func(e sweeps.AuditEntry) bool {
+	withdrawsResult := func(e sweeps.AuditEntry) bool {
 		if isLatest && t.IsDiscarded() {
 			return e.Command == "discard" && slices.Contains(strings.Fields(e.Detail), strconv.FormatInt(t.Index, 10))
 		}
 		// The entry of a rerun does not list its trials. The last one before the next attempt is the latest that can be meant.
 		return e.Command == "rerun" && (isLatest || attempts[i+1].Started.IsZero() || !e.At.After(attempts[i+1].Started))
 	}
-	part.CountedUntil = a.Ended
-	if last := slices.IndexFunc(h.entries, endsIt); last >= 0 {
-		part.CountedUntil = h.entries[last].At
+	history.CountedUntil = a.Ended
+	if last := slices.IndexFunc(h.entries, withdrawsResult); last >= 0 {
+		history.CountedUntil = h.entries[last].At
 	}
-	return part
+	return history
 }

@@ -24,11 +24,11 @@ func (c *Coordinator) readSourceSweep(sources sourceSweeps, id sweeps.SweepID) *
 		if err != nil {
 			return nil
 		}
-		l, err := c.specs.get(sw)
+		parsed, err := c.specs.get(sw)
 		if err != nil {
 			return nil
 		}
-		sources[id] = &sourceSweep{sw, l.spec}
+		sources[id] = &sourceSweep{sw, parsed.spec}
 	}
 	return sources[id]
 }

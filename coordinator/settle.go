@@ -22,20 +22,20 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 	if err != nil {
 		return nil, err
 	}
-	l, err := c.specs.get(sw)
+	parsed, err := c.specs.get(sw)
 	if err != nil {
 		return nil, err
 	}
-	if why := l.spec.CannotSettle(); why != "" {
+	if why := parsed.spec.CannotSettle(); why != "" {
 		return nil, fmt.Errorf("%w: cannot settle sweep %q: settle %s", sweeps.ErrConflict, sw.Name, why)
 	}
-	if sw.State.Terminal() && l.displacesGrid(sw.Next) {
+	if sw.State.Terminal() && parsed.displacesGrid(sw.Next) {
 		return nil, fmt.Errorf("%w: cannot settle sweep %q, because a part of its grid has not run; hint: finish it with `swath resume %[2]s`", sweeps.ErrConflict, sw.Name)
 	}
-	if old := l.spec.Settle; old != nil {
+	if old := parsed.spec.Settle; old != nil {
 		options = spec.Settle{Within: cmp.Or(options.Within, old.Within), MaxSeeds: cmp.Or(options.MaxSeeds, old.MaxSeeds)}
 	}
-	if old := l.spec.Settle; old == nil || *old != options {
+	if old := parsed.spec.Settle; old == nil || *old != options {
 		edit := sweeps.Edit{Source: spec.WithSettle(sw.Source, options), File: sw.File, BaseVersion: len(sw.Versions) + 1}
 		if _, _, err := c.Edit(ctx, string(sw.ID), edit); err != nil {
 			var wrong *spec.FileError
@@ -61,7 +61,7 @@ func (c *Coordinator) resumeSettling(ctx context.Context, id sweeps.SweepID) err
 		return err
 	}
 	if sw.State.Terminal() {
-		l, err := c.specs.get(sw)
+		parsed, err := c.specs.get(sw)
 		if err != nil {
 			return err
 		}
@@ -69,11 +69,11 @@ func (c *Coordinator) resumeSettling(ctx context.Context, id sweeps.SweepID) err
 		if err != nil {
 			return err
 		}
-		round, err := c.planSettleRound(l, sw.Next, trials)
+		round, err := c.planSettleRound(parsed, sw.Next, trials)
 		if err != nil || len(round) == 0 {
 			return err
 		}
-		if err := c.applyEvent(ctx, dispatch.Rerun{Submit: dispatch.Submit{Sweep: sw, Plan: l.plan, Policy: l.policy()}, NewTrials: round}); err != nil {
+		if err := c.applyEvent(ctx, dispatch.Rerun{Submit: dispatch.Submit{Sweep: sw, Plan: parsed.plan, Policy: parsed.policy()}, NewTrials: round}); err != nil {
 			return err
 		}
 	}
@@ -86,14 +86,14 @@ func (ps *parsedSpec) displacesGrid(index int64) bool {
 }
 
 // planSettleRound computes the trials of the next round, from an index on.
-func (c *Coordinator) planSettleRound(l *parsedSpec, index int64, trials []*sweeps.Trial) ([]*sweeps.Trial, error) {
-	if l.displacesGrid(index) { // the sweep was canceled, and only some of its trials were rerun
+func (c *Coordinator) planSettleRound(parsed *parsedSpec, index int64, trials []*sweeps.Trial) ([]*sweeps.Trial, error) {
+	if parsed.displacesGrid(index) { // the sweep was canceled, and only some of its trials were rerun
 		return nil, nil
 	}
-	if slices.ContainsFunc(trials, l.spec.ReplacedSeed) {
+	if slices.ContainsFunc(trials, parsed.spec.ReplacedSeed) {
 		return nil, fmt.Errorf("%w: the trials choose their own seed; hint: let them use the parameter seed that swath passes", sweeps.ErrConflict)
 	}
-	return l.planRepetitions(index, analysis.NextSettleRound(l.spec, c.toResultRows(l.spec, trials)))
+	return parsed.planRepetitions(index, analysis.NextSettleRound(parsed.spec, c.toResultRows(parsed.spec, trials)))
 }
 
 // answerSettleRound answers a NextRound effect of the dispatcher, outside the loop.
@@ -109,9 +109,9 @@ func (c *Coordinator) answerSettleRound(ctx context.Context, q dispatch.NextRoun
 		}
 		if err == nil {
 			answer := dispatch.Round{Sweep: q.Sweep, Question: q.Question}
-			l, err := c.specs.get(sw)
+			parsed, err := c.specs.get(sw)
 			if err == nil {
-				answer.Trials, err = c.planSettleRound(l, q.Index, trials)
+				answer.Trials, err = c.planSettleRound(parsed, q.Index, trials)
 			}
 			if err != nil {
 				answer.Reason = "settling failed: " + err.Error()

@@ -17,45 +17,45 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	if s.ID == "" {
 		return nil, fmt.Errorf("%w: a submission needs an id", sweeps.ErrInvalid)
 	}
-	l, err := parseNewSpec(s.Source, s.File)
+	parsed, err := parseNewSpec(s.Source, s.File)
 	if err != nil {
 		return nil, err
 	}
-	if len(l.spec.SubmitErrors) > 0 {
-		return nil, l.spec.SubmitErrors
+	if len(parsed.spec.SubmitErrors) > 0 {
+		return nil, parsed.spec.SubmitErrors
 	}
-	name := cmp.Or(s.Name, l.spec.Name)
+	name := cmp.Or(s.Name, parsed.spec.Name)
 	if err := sweeps.CheckName(name); err != nil {
 		return nil, err
 	}
-	reuse := l.spec.Reuse
+	reuse := parsed.spec.Reuse
 	if s.Reuse != nil {
 		reuse = *s.Reuse
 	}
 	if reuse {
-		if err := l.spec.CheckReuse(); err != nil {
+		if err := parsed.spec.CheckReuse(); err != nil {
 			return nil, err
 		}
 	}
-	if err := c.checkSourceSweepsExist(l.spec); err != nil {
+	if err := c.checkSourceSweepsExist(parsed.spec); err != nil {
 		return nil, err
 	}
-	if err := c.checkDependencies(s.ID, l.spec.After); err != nil {
+	if err := c.checkDependencies(s.ID, parsed.spec.After); err != nil {
 		return nil, err
 	}
 	if err := c.Files.CheckData(s.ID, s.Data, s.Code); err != nil {
 		return nil, err
 	}
-	if l.spec.Command != nil && s.Code.Config == sweeps.ConfigDefault {
+	if parsed.spec.Command != nil && s.Code.Config == sweeps.ConfigDefault {
 		s.Code.Config = sweeps.ConfigNamed
 	}
-	l.spec.Config, l.spec.SeedName = s.Code.Config, s.Code.SeedName
-	c.specs.Put(s.ID, l)
+	parsed.spec.Config, parsed.spec.SeedName = s.Code.Config, s.Code.SeedName
+	c.specs.Put(s.ID, parsed)
 	c.cacheSourceList(s.ID, s.Text)
 	submit := func(name string) error {
 		return c.applyEvent(ctx, dispatch.Submit{
-			Sweep: &sweeps.Sweep{ID: s.ID, Name: name, Source: s.Source, File: s.File, WorkDir: s.WorkDir, By: s.By, Code: s.Code, Data: s.Data, Reuse: reuse, ReuseKey: l.spec.SweepReuseKey(s.Program), Features: l.spec.NewSweepFeatures()},
-			Plan:  l.plan, Policy: l.policy(),
+			Sweep: &sweeps.Sweep{ID: s.ID, Name: name, Source: s.Source, File: s.File, WorkDir: s.WorkDir, By: s.By, Code: s.Code, Data: s.Data, Reuse: reuse, ReuseKey: parsed.spec.SweepReuseKey(s.Program), Features: parsed.spec.NewSweepFeatures()},
+			Plan:  parsed.plan, Policy: parsed.policy(),
 		})
 	}
 	err = submit(name)
@@ -69,7 +69,7 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 		return nil, err
 	}
 	c.storeSourceText(s.ID, s.Text)
-	c.cfg.Log.Info("sweep submitted", "sweep", name, "id", s.ID, "trials", l.total)
+	c.cfg.Log.Info("sweep submitted", "sweep", name, "id", s.ID, "trials", parsed.total)
 	return c.Sweep(string(s.ID))
 }
 
@@ -95,7 +95,7 @@ func (c *Coordinator) StopTrials(ctx context.Context, nameOrID string, indices [
 	if err != nil {
 		return nil, 0, err
 	}
-	ends := int64(0)
+	stopped := int64(0)
 	for _, i := range indices {
 		_, t, err := c.resolveTrialKey(fmt.Sprintf("%s/%d", sw.ID, i))
 		if err == nil && t == nil {
@@ -105,7 +105,7 @@ func (c *Coordinator) StopTrials(ctx context.Context, nameOrID string, indices [
 			return nil, 0, err
 		}
 		if !t.State.Terminal() {
-			ends++
+			stopped++
 		}
 	}
 	if err := c.applyEvent(ctx, dispatch.StopTrials{Sweep: sw.ID, Indices: indices}); err != nil {
@@ -113,7 +113,7 @@ func (c *Coordinator) StopTrials(ctx context.Context, nameOrID string, indices [
 	}
 	c.cfg.Log.Info("trials stopped", "sweep", sw.Name, "id", sw.ID, "trials", indices)
 	st, err := c.Sweep(string(sw.ID))
-	return st, ends, err
+	return st, stopped, err
 }
 
 // applyToSweep applies an event to a sweep and returns the sweep's status afterwards.
@@ -139,8 +139,8 @@ func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Swe
 	if err == nil || sw.State.Terminal() {
 		return sw, err
 	}
-	if now, gone := c.findSweep(string(sw.ID)); gone == nil && now.State.Terminal() {
-		return now, c.applyEvent(ctx, event(now))
+	if current, findErr := c.findSweep(string(sw.ID)); findErr == nil && current.State.Terminal() {
+		return current, c.applyEvent(ctx, event(current))
 	}
 	return sw, err
 }
@@ -167,30 +167,30 @@ func (c *Coordinator) Rerun(ctx context.Context, nameOrID string, which sweeps.R
 	if err != nil {
 		return nil, 0, err
 	}
-	l, err := c.specs.get(sw)
+	parsed, err := c.specs.get(sw)
 	if err != nil {
 		return nil, 0, err
 	}
-	if l.spec.Trainer == spec.ImportedTrainer {
+	if parsed.spec.Trainer == spec.ImportedTrainer {
 		return nil, 0, fmt.Errorf("%w: sweep %q was imported, so its trials cannot be rerun", sweeps.ErrConflict, sw.Name)
 	}
 	// One rerun at a time: between the read of the rows and their hand-over to the dispatcher no other call may rerun
 	// the same trials, which could then end again.
 	c.rerunMu.Lock()
 	defer c.rerunMu.Unlock()
-	return c.rerunLocked(ctx, sw, l, which, false)
+	return c.rerunLocked(ctx, sw, parsed, which, false)
 }
 
 // rerunLocked is Rerun for a caller that holds c.rerunMu. For keepsTime, see [dispatch.Rerun].
-func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, l *parsedSpec, which sweeps.Rerun, keepsTime bool) (*sweeps.SweepStatus, int64, error) {
+func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, parsed *parsedSpec, which sweeps.Rerun, keepsTime bool) (*sweeps.SweepStatus, int64, error) {
 	chosen := make(map[int64]bool, len(which.Indices))
 	for _, i := range which.Indices {
 		chosen[i] = true
 	}
 	event := dispatch.Rerun{IncludesUnstarted: which.Unstarted, Fresh: which.Fresh, KeepsTime: keepsTime}
-	policy := l.policy()
+	policy := parsed.policy()
 	var replaced map[int64]bool
-	if which.Failed && l.spec.ReplacesTransientFailures() {
+	if which.Failed && parsed.spec.ReplacesTransientFailures() {
 		trials, err := c.readAllTrials(sw.ID)
 		if err != nil {
 			return nil, 0, err
@@ -214,7 +214,7 @@ func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, l *pars
 	if err := c.preserveFilesBeforeRerun(ctx, sw, event.Trials); err != nil {
 		return nil, 0, err
 	}
-	event.Submit = dispatch.Submit{Plan: l.plan, Policy: policy}
+	event.Submit = dispatch.Submit{Plan: parsed.plan, Policy: policy}
 	if sw, err = c.applyWithCurrentRecord(ctx, sw, func(sw *sweeps.Sweep) dispatch.Event { event.Submit.Sweep = sw; return event }); err != nil {
 		return nil, 0, err
 	}

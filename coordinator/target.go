@@ -41,7 +41,7 @@ func (tc *targetChecker) onCommit(changes dispatch.Changes) {
 		if sw.Closed || sw.State.Terminal() || sw.Counts.Finished == 0 {
 			continue
 		}
-		if l, err := tc.specs.get(sw); err == nil && l.spec.Target != nil && l.spec.LiveTarget() == nil {
+		if parsed, err := tc.specs.get(sw); err == nil && parsed.spec.Target != nil && parsed.spec.LiveTarget() == nil {
 			tc.pendingSweeps.Store(sw.ID, true)
 			signal(tc.wake)
 		}
@@ -64,11 +64,11 @@ func (tc *targetChecker) check(id sweeps.SweepID) error {
 	if err != nil {
 		return err
 	}
-	l, err := tc.specs.get(sw)
+	parsed, err := tc.specs.get(sw)
 	if err != nil {
 		return err
 	}
-	why, err := tc.targetReachedReason(sw, l.spec)
+	why, err := tc.targetReachedReason(sw, parsed.spec)
 	if why != "" {
 		tc.enqueue(dispatch.TargetReached{Sweep: id, Reason: why})
 	}

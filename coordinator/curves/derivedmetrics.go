@@ -68,7 +68,7 @@ func (v View) newDeriver(ref sweeps.AttemptRef) (*spec.Deriver, error) {
 	if !v.onlyStable {
 		d.Aggregate = func(metric string, series []sweeps.Point) (float64, error) {
 			rule, summary := v.file.Aggregation(metric), summarize(series)
-			if rule.Last == sweeps.AllValues && v.c.printsMean(v.file, ref, metric, summary) {
+			if rule.Last == sweeps.AllValues && v.c.lastValueIsMean(v.file, ref, metric, summary) {
 				return summary.Last, nil
 			}
 			return rule.Apply(summary, series).Last, nil

@@ -12,11 +12,11 @@ import (
 // These limits, in bytes, keep what a query reads for the checks of a sweep below 5 MB. Package diagnose reads up to 2.5 MiB of that.
 // A survey samples frequent lines, so it can afford longer excerpts than a parser.
 const (
-	parsedExcerpt  = 64 << 10
-	catalogExcerpt = 256 << 10
-	winnerExcerpt  = 1280 << 10 // for all attempts of the winner
-	parserBudget   = 640 << 10  // for all trials of a sweep
-	maxHead        = 64 << 10
+	parsedExcerptBytes  = 64 << 10
+	catalogExcerptBytes = 256 << 10
+	winnerExcerptBytes  = 1280 << 10 // for all attempts of the winner
+	parserBudget        = 640 << 10  // for all trials of a sweep
+	maxHead             = 64 << 10
 )
 
 // gap is the middle of a stream, which an excerpt omits.

@@ -70,7 +70,7 @@ type objectiveReading struct {
 }
 
 // recordedCurve returns the recorded series of a trial's objective, and how many values follow its result.
-func (w *winnerCheck) recordedCurve(t *sweeps.Trial) (series []sweeps.Point, later int, err error) {
+func (w *winnerCheck) recordedCurve(t *sweeps.Trial) (series []sweeps.Point, valuesAfterResult int, err error) {
 	objective := w.file.Objective
 	series, err = w.c.recordedSeries(t.LatestAttempt(), objective.Name)
 	result, _ := t.Metrics[objective.Name].Best(objective.Goal)
@@ -80,11 +80,11 @@ func (w *winnerCheck) recordedCurve(t *sweeps.Trial) (series []sweeps.Point, lat
 
 // winnerReading reads the end of the winner's curve again. If a short excerpt does not show it, a survey of a longer one may.
 func (w *winnerCheck) winnerReading() (objectiveReading, error) {
-	recorded, later, err := w.recordedCurve(w.best)
+	recorded, valuesAfterResult, err := w.recordedCurve(w.best)
 	if err != nil || len(recorded) == 0 {
 		return objectiveReading{isChecked: true}, err
 	}
-	found, err := w.parsedReading(w.best, recorded)
+	found, err := w.readingFromShortExcerpt(w.best, recorded)
 	if err != nil || found.isChecked {
 		return found, err
 	}
@@ -94,38 +94,38 @@ func (w *winnerCheck) winnerReading() (objectiveReading, error) {
 	}
 	isSample := len(curveOf(survey.curves, w.file.Objective.Name).Points) >= longCurve // a sample has no final values
 	if !isSample {
-		found, err = w.compareSeries(w.best, recorded, survey.output, func(o *recordedOutput, rules []sweeps.MetricRule) (parsedOutput, error) {
+		found, err = w.compareOldAndCurrentReading(w.best, recorded, survey.output, func(o *recordedOutput, rules []sweeps.MetricRule) (parsedOutput, error) {
 			curves, err := w.surveyExcerpt(w.sweep.ID, rules, o, 0)
 			name := w.file.Objective.Name
 			curve := curveOf(curves, name)
 			return parsedOutput{series: curveSet{name: curve.Points}, forms: map[string]sweeps.PrintedForm{name: {Counted: curve.Counted}}}, err
 		})
 	}
-	found.isChecked = found.isChecked || later > 0
+	found.isChecked = found.isChecked || valuesAfterResult > 0
 	return found, err
 }
 
 // rivalReading reads the end of another trial's curve again, if its result lies there.
 func (w *winnerCheck) rivalReading(t *sweeps.Trial) (objectiveReading, error) {
-	recorded, later, err := w.recordedCurve(t)
-	if err != nil || len(recorded) == 0 || later >= maxFinalValues {
+	recorded, valuesAfterResult, err := w.recordedCurve(t)
+	if err != nil || len(recorded) == 0 || valuesAfterResult >= maxFinalValues {
 		return objectiveReading{isChecked: true}, err
 	}
-	return w.parsedReading(t, recorded)
+	return w.readingFromShortExcerpt(t, recorded)
 }
 
-func (w *winnerCheck) parsedReading(t *sweeps.Trial, recorded []sweeps.Point) (objectiveReading, error) {
-	o, err := w.parser.read(t.LatestAttempt(), parsedExcerpt)
+func (w *winnerCheck) readingFromShortExcerpt(t *sweeps.Trial, recorded []sweeps.Point) (objectiveReading, error) {
+	o, err := w.parser.read(t.LatestAttempt(), parsedExcerptBytes)
 	if err != nil {
 		return objectiveReading{}, err
 	}
-	return w.compareSeries(t, recorded, o, func(o *recordedOutput, rules []sweeps.MetricRule) (parsedOutput, error) {
+	return w.compareOldAndCurrentReading(t, recorded, o, func(o *recordedOutput, rules []sweeps.MetricRule) (parsedOutput, error) {
 		return w.c.parseExcerpt(w.sweep, w.file.Objective.Name, o, rules)
 	})
 }
 
-// compareSeries applies the old and the current reading to the end of a trial's output, with a function that parses it.
-func (w *winnerCheck) compareSeries(t *sweeps.Trial, recorded []sweeps.Point, o *recordedOutput,
+// compareOldAndCurrentReading applies the old and the current reading to the end of a trial's output, with a function that parses it.
+func (w *winnerCheck) compareOldAndCurrentReading(t *sweeps.Trial, recorded []sweeps.Point, o *recordedOutput,
 	parse func(*recordedOutput, []sweeps.MetricRule) (parsedOutput, error),
 ) (objectiveReading, error) {
 	objective, end := w.file.Objective.Name, o.tails()

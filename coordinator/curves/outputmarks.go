@@ -70,8 +70,8 @@ func (c *Curves) storeMarks(ref sweeps.AttemptRef, m outputMarks, unlisted curve
 	return err
 }
 
-// storeDropped records points that a conversion has removed from the series of an attempt.
-func (c *Curves) storeDropped(ref sweeps.AttemptRef, dropped []sweeps.Point) error {
+// storeDroppedMarks records points that a conversion has removed from the series of an attempt.
+func (c *Curves) storeDroppedMarks(ref sweeps.AttemptRef, dropped []sweeps.Point) error {
 	var points []sweeps.Point
 	for _, p := range dropped {
 		points = append(points, sweeps.Point{Metric: droppedMark + p.Metric, Step: p.Step, Value: p.Value})
@@ -79,7 +79,7 @@ func (c *Curves) storeDropped(ref sweeps.AttemptRef, dropped []sweeps.Point) err
 	return c.appendPoints(unlistedRef(ref), points)
 }
 
-// droppedPoints returns the points of a metric that storeDropped has recorded.
+// droppedPoints returns the points of a metric that storeDroppedMarks has recorded.
 func (c *Curves) droppedPoints(ref sweeps.AttemptRef, metric string) ([]sweeps.Point, error) {
 	return c.recordedSeries(unlistedRef(ref), droppedMark+metric)
 }

@@ -83,7 +83,7 @@ type surveyFunc func(ref sweeps.AttemptRef, step int64) ([]sweeps.PrintedCurve, 
 
 // quoteResultLine returns the line of a trial's selected value with some lines on each side, and its index among them. There are no lines unless
 // that line has the value. survey is for the attempts whose marks do not have its place.
-func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, around int, survey surveyFunc) (lines []string, own int, err error) {
+func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, contextLines int, survey surveyFunc) (lines []string, resultIndex int, err error) {
 	objective := v.file.Objective
 	value, step := t.Metrics[objective.Name].Best(objective.Goal)
 	var printer sweeps.AttemptRef
@@ -116,8 +116,8 @@ func (v View) quoteResultLine(sw *sweeps.Sweep, t *sweeps.Trial, around int, sur
 		return nil, 0, err
 	}
 	sweeps.BlankTruncationNotes(text)
-	lines, own = v.c.cfg.QuoteOutput(string(text), int(offset-from), around, value, sw.Unit)
-	return lines, own, nil
+	lines, resultIndex = v.c.cfg.QuoteOutput(string(text), int(offset-from), contextLines, value, sw.Unit)
+	return lines, resultIndex, nil
 }
 
 // locateValue returns where an attempt has printed a value of the objective, or -1.
@@ -136,14 +136,14 @@ func (c *Curves) ExplainResult(sw *sweeps.Sweep, file *spec.Spec, t *sweeps.Tria
 	if !v.hasPrintedResult(sw) || t.Metrics[file.Objective.Name].Count == 0 {
 		return nil, nil
 	}
-	lines, own, err := v.quoteResultLine(sw, t, 3, v.surveyAttempt)
+	lines, resultIndex, err := v.quoteResultLine(sw, t, 3, v.surveyAttempt)
 	if len(lines) == 0 {
 		return nil, err
 	}
 	value, _ := t.Metrics[file.Objective.Name].Best(file.Objective.Goal)
 	shown := []string{fmt.Sprintf("its result, %s %s, was read from the marked line:", file.Objective.Name, results.FormatNumber(value))}
 	for i, line := range lines {
-		if i == own {
+		if i == resultIndex {
 			shown = append(shown, "  > "+line)
 		} else {
 			shown = append(shown, "  | "+line)

@@ -37,7 +37,7 @@ func (c *Curves) applyResultRule(id sweeps.SweepID, ref sweeps.AttemptRef, metri
 		return err
 	}
 	return rule.Apply(metrics, func(name string) (points []sweeps.Point, err error) {
-		if rule.Aggregations[name].Last == sweeps.AllValues && c.printsMean(file, ref, name, metrics[name]) {
+		if rule.Aggregations[name].Last == sweeps.AllValues && c.lastValueIsMean(file, ref, name, metrics[name]) {
 			return nil, nil
 		}
 		if err := view.Read(ref, name, func(p sweeps.Point) bool { points = append(points, p); return true }); err != nil {
@@ -75,9 +75,9 @@ func (c *Curves) ResultsIn(id sweeps.SweepID, own, other *spec.Spec, t *sweeps.T
 	return metrics, nil
 }
 
-// printsMean reports whether the last value of a series is the mean already. Workers average printed values themselves, because only
+// lastValueIsMean reports whether the last value of a series is the mean already. Workers average printed values themselves, because only
 // the text shows which lines belong to which fold, and after a resume the series has each running mean.
-func (c *Curves) printsMean(file *spec.Spec, ref sweeps.AttemptRef, metric string, recorded sweeps.Summary) bool {
+func (c *Curves) lastValueIsMean(file *spec.Spec, ref sweeps.AttemptRef, metric string, recorded sweeps.Summary) bool {
 	if c.cfg.ReadOutput == nil || file.IsDerived(metric) {
 		return false
 	}
@@ -95,29 +95,29 @@ func (c *Curves) RecomputeResults(ctx context.Context, id sweeps.SweepID, file *
 	}
 	const batch = 200
 	change := dispatch.Remeasure{Rules: sw.Reread}
-	var failed error
+	var trialErr error
 	err = c.Trials(sw, func(t *sweeps.Trial) bool {
 		if !t.State.Terminal() || len(t.Metrics) == 0 {
 			return true
 		}
 		if !t.IsReused() {
-			_, _, failed = c.convertUnits(t.LatestAttempt(), file, unconverted, nil, t.Ended)
-			if failed != nil {
+			_, _, trialErr = c.convertUnits(t.LatestAttempt(), file, unconverted, nil, t.Ended)
+			if trialErr != nil {
 				return false
 			}
 		}
 		var metrics map[string]sweeps.Summary
-		metrics, failed = c.FinalSummaries(id, t.LatestAttempt())
-		if len(metrics) > 0 && failed == nil && !maps.EqualFunc(metrics, t.Metrics, sameSummary) {
+		metrics, trialErr = c.FinalSummaries(id, t.LatestAttempt())
+		if len(metrics) > 0 && trialErr == nil && !maps.EqualFunc(metrics, t.Metrics, sameSummary) {
 			change.Updates = append(change.Updates, dispatch.TrialUpdate{Ref: sweeps.AttemptRef{TrialKey: t.TrialKey, Attempt: t.Attempt}, Metrics: metrics})
 		}
-		if failed == nil && len(change.Updates) == batch {
-			failed = c.hooks.Remeasure(ctx, id, change)
+		if trialErr == nil && len(change.Updates) == batch {
+			trialErr = c.hooks.Remeasure(ctx, id, change)
 			change.Updates = nil
 		}
-		return failed == nil
+		return trialErr == nil
 	})
-	if err := errors.Join(err, failed); err != nil || len(change.Updates) == 0 {
+	if err := errors.Join(err, trialErr); err != nil || len(change.Updates) == 0 {
 		return err
 	}
 	return c.hooks.Remeasure(ctx, id, change)

@@ -70,7 +70,7 @@ func (c *Curves) StoreUnlistedMetrics(ref sweeps.AttemptRef, metrics map[string]
 	if size == 0 {
 		return nil, nil
 	}
-	isShort := size < parsedExcerpt // parsing it again is cheaper than a commit
+	isShort := size < parsedExcerptBytes // parsing it again is cheaper than a commit
 	v, err := c.ViewOf(ref.Sweep)
 	if err != nil || !v.canSurvey() || (isShort && !v.HasUnlisted()) {
 		return nil, err

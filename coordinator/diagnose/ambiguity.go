@@ -25,14 +25,14 @@ type objectiveAmbiguity struct {
 // of its first ambiguous input.
 func (c *Checks) ObjectiveCandidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.ObjectiveCandidates {
 	if file.IsDerived(file.Objective.Name) && file.ParetoObjectives() == nil {
-		return c.checkInputs(sw, file).candidates
+		return c.findAmbiguousInputs(sw, file).candidates
 	}
 	if sw.CountedLines.Reported {
 		return nil
 	}
 	known, _ := c.ambiguities.Get(sw.ID)
 	finished := sw.Counts.Finished
-	if isRecent(sw, known.trials) {
+	if isCheckUpToDate(sw, known.trials) {
 		return known.candidates
 	}
 	if file.Trainer != "" || file.Objective.Name == "" || file.ParetoObjectives() != nil || !mayBePrinted(sw.MetricSource) {
@@ -45,7 +45,7 @@ func (c *Checks) ObjectiveCandidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.O
 		return nil
 	}
 	selectsStep := len(file.MetricConstraints) > 0 || len(file.Objectives()) > 1
-	trials, err := c.firstOutputs(sw, file, metric, selectsStep, map[int64]objective.Trial{})
+	trials, err := c.outputsOfFirstTrials(sw, file, metric, selectsStep, map[int64]objective.Trial{})
 	if err != nil { // the rest of the status does not depend on it
 		c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
@@ -55,8 +55,8 @@ func (c *Checks) ObjectiveCandidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.O
 	return known.candidates
 }
 
-// isRecent reports whether a check that read the output of so many finished trials need not be repeated yet.
-func isRecent(sw *sweeps.Sweep, checkedTrials int64) bool {
+// isCheckUpToDate reports whether a check that read the output of so many finished trials need not be repeated yet.
+func isCheckUpToDate(sw *sweeps.Sweep, checkedTrials int64) bool {
 	finished := sw.Counts.Finished
 	return finished == checkedTrials || (!sw.State.Terminal() && finished < 4*checkedTrials)
 }
@@ -80,9 +80,9 @@ func (c *Checks) IsAmbiguous(sw *sweeps.Sweep, file *spec.Spec) bool {
 // MaxComparedOutputs is how many trials are read. If two candidates rank all trials differently, so many trials show it.
 const MaxComparedOutputs = 20
 
-// firstOutputs returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
+// outputsOfFirstTrials returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
 // texts keeps the outputs by index, so that a caller with several metrics reads each only once.
-func (c *Checks) firstOutputs(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.Objective, selectsStep bool, texts map[int64]objective.Trial) (trials []objective.Trial, err error) {
+func (c *Checks) outputsOfFirstTrials(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.Objective, selectsStep bool, texts map[int64]objective.Trial) (trials []objective.Trial, err error) {
 	// Compatibility: needed for releases up to 59b84696.
 	isLegacy := !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
 	for index, err := range c.sampleFinished(sw) {
@@ -156,7 +156,7 @@ func (c *Checks) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
 			return
 		}
 		stride := max(1, (sw.Counts.Finished-1)/part)
-		var seen, next int64 // count finished trials
+		var seen, skipUntil int64 // count finished trials
 		var states *columns.Column
 		for _, b := range batches {
 			if states, err = b.Column(columns.Key{Name: columns.State}, states); err != nil {
@@ -169,12 +169,12 @@ func (c *Checks) sampleFinished(sw *sweeps.Sweep) iter.Seq2[int64, error] {
 					continue
 				}
 				seen++
-				if seen <= next {
+				if seen <= skipUntil {
 					continue
 				}
-				next = seen
+				skipUntil = seen
 				if seen >= part {
-					next += stride - 1
+					skipUntil += stride - 1
 				}
 				if indices == nil {
 					if indices, err = b.Indices(); err != nil {
@@ -205,11 +205,11 @@ func (c *Checks) outputOf(t *sweeps.Trial, file *spec.Spec) (objective.Trial, er
 			}
 		}
 	}
-	part, texts := excerptSize(streams), map[string]string{}
+	bytesPerEnd, texts := excerptSize(streams), map[string]string{}
 	for _, s := range streams {
-		texts[s.name] += c.readHeadAndTail(s, part)
+		texts[s.name] += c.readHeadAndTail(s, bytesPerEnd)
 	}
-	isCut := slices.ContainsFunc(streams, func(s outputStream) bool { return s.size > 2*part })
+	isCut := slices.ContainsFunc(streams, func(s outputStream) bool { return s.size > 2*bytesPerEnd })
 	return objective.Trial{Text: texts["stdout"] + "\n" + texts["stderr"], IsCut: isCut}, nil
 }
 
@@ -238,25 +238,25 @@ type outputStream struct {
 // attempt with two long streams.
 func excerptSize(streams []outputStream) int64 {
 	const longest = 32 << 10
-	for part := int64(longest); ; part /= 2 {
+	for bytesPerEnd := int64(longest); ; bytesPerEnd /= 2 {
 		var total int64
 		for _, s := range streams {
-			total += min(s.size, 2*part)
+			total += min(s.size, 2*bytesPerEnd)
 		}
 		if total <= 4*longest {
-			return part
+			return bytesPerEnd
 		}
 	}
 }
 
 // readHeadAndTail returns the beginning and the end of a stream. The results of a training stand there.
-func (c *Checks) readHeadAndTail(s outputStream, part int64) string {
-	head, _ := c.Logs.Read(s.ref, s.name, 0, int(part)) // output that cannot be read has no numbers
+func (c *Checks) readHeadAndTail(s outputStream, bytesPerEnd int64) string {
+	head, _ := c.Logs.Read(s.ref, s.name, 0, int(bytesPerEnd)) // output that cannot be read has no numbers
 	if s.size <= int64(len(head)) {
 		return string(head)
 	}
-	tail, _ := c.Logs.Read(s.ref, s.name, max(int64(len(head)), s.size-part), int(part))
-	if s.size > 2*part {
+	tail, _ := c.Logs.Read(s.ref, s.name, max(int64(len(head)), s.size-bytesPerEnd), int(bytesPerEnd))
+	if s.size > 2*bytesPerEnd {
 		head = append(head, '\n')
 	}
 	return strings.ToValidUTF8(string(head)+string(tail), "")

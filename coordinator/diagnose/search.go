@@ -30,7 +30,7 @@ func (c *Checks) SearchWarnings(sw *sweeps.Sweep, file *spec.Spec, plan *spec.Pl
 	}
 	if err == nil && file.EarlyTerminate != nil && known.finishedTrials != sw.Counts.Finished {
 		known.finishedTrials = sw.Counts.Finished
-		known.earlyTerminate, err = c.stoppingWarnings(sw, file)
+		known.earlyTerminate, err = c.earlyTerminateWarnings(sw, file)
 	}
 	if err != nil {
 		c.Log.Warn("cannot check early_terminate and warm_start", "sweep", sw.Name, "err", err)
@@ -59,9 +59,9 @@ func (c *Checks) warmStartWarnings(sw *sweeps.Sweep, file *spec.Spec, plan *spec
 	return list, nil
 }
 
-// stoppingWarnings checks the early-stopping rule against the first and the latest finished trials. Watchers ask whenever a trial
+// earlyTerminateWarnings checks the early-stopping rule against the first and the latest finished trials. Watchers ask whenever a trial
 // ends, so it does not read all of them.
-func (c *Checks) stoppingWarnings(sw *sweeps.Sweep, file *spec.Spec) ([]sweeps.Warning, error) {
+func (c *Checks) earlyTerminateWarnings(sw *sweeps.Sweep, file *spec.Spec) ([]sweeps.Warning, error) {
 	const sample = 16
 	found := map[int64]*sweeps.Trial{}
 	for _, from := range []int64{0, max(sw.Next-sample, 0)} {

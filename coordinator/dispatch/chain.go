@@ -24,8 +24,8 @@ func (sw *sweep) hasChainPredecessor(i int64) bool {
 // waited, the new trial resumes from the last checkpoint that there is, or starts from scratch.
 func (s *State) continueChain(now time.Time, sw *sweep, t *sweeps.Trial) {
 	for sw.policy.Chained && !t.Continued && t.State.Terminal() {
-		i, is := sw.plan.ChainNext(t.Index)
-		if !is || sw.Closed || sw.reachedRunCap() {
+		i, hasNext := sw.plan.ChainNext(t.Index)
+		if !hasNext || sw.Closed || sw.reachedRunCap() {
 			return
 		}
 		t.Continued = true

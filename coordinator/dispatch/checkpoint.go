@@ -63,7 +63,7 @@ type LateCheckpoint struct {
 func (LateCheckpoint) event() {}
 
 func (s *State) onLateCheckpoint(now time.Time, e LateCheckpoint) error {
-	sw, record, err := s.currentRecord(e.Sweep, "checkpoint was uploaded")
+	sw, record, err := s.currentSweepRecord(e.Sweep, "checkpoint was uploaded")
 	if err != nil {
 		return err
 	}

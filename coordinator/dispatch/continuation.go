@@ -18,7 +18,7 @@ func updateContinuationAtStart(t *sweeps.Trial) {
 		if t.Origin.Kind == sweeps.OriginExtended {
 			t.Origin.Kind = sweeps.OriginContinued
 		}
-		t.Why = strings.TrimSuffix(t.Why, whyStartedOver) // recheckPromotion does the rest
+		t.Why = strings.TrimSuffix(t.Why, whyStartedOver) // withdrawPromotionVerdict does the rest
 		return
 	}
 	for _, c := range t.Checkpoints {

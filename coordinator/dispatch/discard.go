@@ -16,7 +16,7 @@ type Discard struct {
 func (Discard) event() {}
 
 func (s *State) onDiscard(e Discard) error {
-	sw, record, err := s.currentRecord(e.Sweep, "trials were read")
+	sw, record, err := s.currentSweepRecord(e.Sweep, "trials were read")
 	if err != nil {
 		return err
 	}

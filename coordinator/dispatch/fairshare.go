@@ -74,7 +74,7 @@ func (s *State) isServedBefore(a, b *sweep) bool {
 // whose they are may belong to the one user who is known, for example if that user also uses the dashboard.
 func (s *State) hasCompetingUsers() bool {
 	var first *sweep
-	known := ""
+	firstUser := ""
 	several := false
 	matters := false
 	for _, sw := range s.sweepOrder {
@@ -84,10 +84,10 @@ func (s *State) hasCompetingUsers() bool {
 		if first == nil {
 			first = sw
 		}
-		if known != "" && sw.By != "" && sw.By != known {
+		if firstUser != "" && sw.By != "" && sw.By != firstUser {
 			several = true
 		}
-		known = cmp.Or(known, sw.By)
+		firstUser = cmp.Or(firstUser, sw.By)
 		matters = matters || !sw.shortTrialsUntil.After(s.now) || sw.policy.Priority != first.policy.Priority
 		if several && matters {
 			return true
@@ -96,8 +96,8 @@ func (s *State) hasCompetingUsers() bool {
 	return false
 }
 
-// recordTrialDuration records whether the sweep's trials are very short. The mark expires unless further trials finish.
-func (s *State) recordTrialDuration(now time.Time, sw *sweep, t *sweeps.Trial) {
+// updateShortTrialsMark records whether the sweep's trials are very short. The mark expires unless further trials finish.
+func (s *State) updateShortTrialsMark(now time.Time, sw *sweep, t *sweeps.Trial) {
 	if t.State == sweeps.TrialFinished {
 		sw.shortTrialsUntil = time.Time{}
 		if t.Ended.Sub(t.Started) <= s.cfg.Backlog {
@@ -130,15 +130,15 @@ func (s *State) priorityGroups(now time.Time) []*priorityGroup {
 		return []*priorityGroup{{levels: s.priorityLevels(now, s.sweepOrder)}}
 	}
 	var groups []*priorityGroup
-	of := map[string][]*sweep{}
+	sweepsByUser := map[string][]*sweep{}
 	for _, sw := range s.sweepOrder {
-		if of[sw.By] == nil {
+		if sweepsByUser[sw.By] == nil {
 			groups = append(groups, &priorityGroup{user: sw.By})
 		}
-		of[sw.By] = append(of[sw.By], sw)
+		sweepsByUser[sw.By] = append(sweepsByUser[sw.By], sw)
 	}
 	for _, g := range groups {
-		g.levels = s.priorityLevels(now, of[g.user])
+		g.levels = s.priorityLevels(now, sweepsByUser[g.user])
 		for i := range g.levels {
 			g.levels[i].lowest = false // others may come after it
 		}

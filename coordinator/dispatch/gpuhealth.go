@@ -21,10 +21,10 @@ import (
 // restart their trials are still pending, and the count begins again.
 
 const (
-	suspendAfter   = 3 // failures in a row, in a sweep without other failures
-	ownErrorFactor = 8 // by which that number grows whenever an error turns out to be the trials' own
-	reproductions  = 2 // healthy GPUs on which an error must recur to be the trials' own, because two GPUs may break together
-	maxMoves       = 8 // free retries that experiments give one trial
+	suspendAfter          = 3 // failures in a row, in a sweep without other failures
+	ownErrorFactor        = 8 // by which that number grows whenever an error turns out to be the trials' own
+	requiredReproductions = 2 // healthy GPUs on which an error must recur to be the trials' own, because two GPUs may break together
+	maxMoves              = 8 // free retries that experiments give one trial
 	// maxStall is how long a whole sweep waits for an experiment about an error that does not come from the GPU. Other sweeps may occupy
 	// the other GPUs for days.
 	maxStall = 10 * time.Minute
@@ -132,7 +132,7 @@ func (s *State) recordGPUSuccess(sw *sweep, w *worker, t *sweeps.Trial, shares [
 func (s *State) recordGPUFailure(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, shares []sweeps.GPUShare) {
 	h := &sw.gpus
 	if slices.ContainsFunc(shares, func(share sweeps.GPUShare) bool { return sw.hasFault(w.device(share.GPU)) }) {
-		s.moveOffGPU(now, sw, w, t) // it was already running there
+		s.grantFreeGPURetry(now, sw, w, t) // it was already running there
 		return
 	}
 	wasHealthy := h.streakOf(w.device(shares[0].GPU)) == nil
@@ -143,18 +143,18 @@ func (s *State) recordGPUFailure(now time.Time, sw *sweep, w *worker, t *sweeps.
 	}
 
 	// The error has recurred on a healthy GPU. It is the trials' own once enough GPUs have shown it, or none is left to try.
-	if experiment != nil && wasHealthy && experiment.reproductions < reproductions {
+	if experiment != nil && wasHealthy && experiment.reproductions < requiredReproductions {
 		experiment.reproductions++
-		if experiment.reproductions == reproductions || !sw.hasHealthyGPUs(w, experiment.needs) {
-			experiment.reproductions = reproductions
+		if experiment.reproductions == requiredReproductions || !sw.hasHealthyGPUs(w, experiment.needs) {
+			experiment.reproductions = requiredReproductions
 			h.ownErrors[errorKind(experiment.Error)]++
 		}
 	}
-	undecided := experiment != nil && experiment.reproductions < reproductions
+	undecided := experiment != nil && experiment.reproductions < requiredReproductions
 	for _, st := range streaks {
 		switch {
 		case st.suspended:
-			s.moveOffGPU(now, sw, w, t)
+			s.grantFreeGPURetry(now, sw, w, t)
 		case undecided, len(st.trials) >= h.suspendThreshold(st):
 			s.suspendGPU(now, sw, st)
 		}
@@ -216,23 +216,23 @@ func (sw *sweep) failsOnSomeGPUs(w *worker) bool {
 
 // suspendGPU begins an experiment, if there is a GPU to compare with.
 func (s *State) suspendGPU(now time.Time, sw *sweep, st *gpuStreak) {
-	compares := func(w *worker) bool {
+	isComparable := func(w *worker) bool {
 		// Another worker may differ in more than its GPUs, but the self-check depends on nothing else.
 		alike := w == st.worker || st.Scope == sweeps.FaultForEveryone
 		return alike && !sw.excludes(w) && sw.hasHealthyGPUs(w, st.needs)
 	}
-	if sw.base.suitableWorkers.firstMatch(compares) == nil {
+	if sw.base.suitableWorkers.firstMatch(isComparable) == nil {
 		return
 	}
 	st.suspended = true
 	s.updateAvoidedGPUs(sw)
 	for _, t := range st.trials {
-		s.moveOffGPU(now, sw, st.worker, t)
+		s.grantFreeGPURetry(now, sw, st.worker, t)
 	}
 }
 
-// moveOffGPU gives a trial a free retry.
-func (s *State) moveOffGPU(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
+// grantFreeGPURetry gives a trial a free retry.
+func (s *State) grantFreeGPURetry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
 	alreadyFree := t.State == sweeps.TrialPending && t.NotBefore.IsZero() // through another of its GPUs
 	if alreadyFree || sw.gpus.freeRetries[t.Index] >= maxMoves {
 		return

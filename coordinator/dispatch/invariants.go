@@ -77,11 +77,11 @@ func (s *State) Check() error {
 
 // checkIndex compares the index of the workers with what it should be, computed from scratch.
 func (s *State) checkIndex(bad func(string, ...any)) {
-	account := func(what string, in *workerHeap, holds func(*worker) bool, load func(*worker) int) {
+	checkHeap := func(what string, in *workerHeap, belongs func(*worker) bool, load func(*worker) int) {
 		n := 0
 		for id, w := range s.workers {
 			i, listed := in.positions[w]
-			if listed != holds(w) {
+			if listed != belongs(w) {
 				bad("I10: worker %s is listed among those that %s: %t", id, what, listed)
 			}
 			if !listed {
@@ -117,13 +117,13 @@ func (s *State) checkIndex(bad func(string, ...any)) {
 	}
 	for _, r := range s.index.requests {
 		could := func(w *worker) bool { return w.acceptsTrials() && w.Slots > 0 && r.computeFit(w).couldRun }
-		account("could run "+r.needs.String(), &r.suitableWorkers, could, running)
-		account("have room for "+r.needs.String(), &r.freeWorkers, func(w *worker) bool { return could(w) && w.fitsNow(r) }, func(w *worker) int { return w.placementCost(r.needs) })
-		account("are split up for "+r.needs.String(), &r.fragmentedWorkers, func(w *worker) bool { return could(w) && !w.fitsNow(r) && w.isFragmentedFor(r.needs) }, running)
-		account("may be given when one ends "+r.needs.String(), &r.nearlyFreeWorkers, func(w *worker) bool {
+		checkHeap("could run "+r.needs.String(), &r.suitableWorkers, could, running)
+		checkHeap("have room for "+r.needs.String(), &r.freeWorkers, func(w *worker) bool { return could(w) && w.fitsNow(r) }, func(w *worker) int { return w.placementCost(r.needs) })
+		checkHeap("are split up for "+r.needs.String(), &r.fragmentedWorkers, func(w *worker) bool { return could(w) && !w.fitsNow(r) && w.isFragmentedFor(r.needs) }, running)
+		checkHeap("may be given when one ends "+r.needs.String(), &r.nearlyFreeWorkers, func(w *worker) bool {
 			return could(w) && w.fitsAfterOneTrialEnds(r) && w.isFullFor(r) && !w.canQueue(r)
 		}, running)
-		account("may queue "+r.needs.String(), &r.queueableWorkers, func(w *worker) bool { return could(w) && w.hasQueueRoom(r.priority) && w.canQueue(r) }, func(w *worker) int {
+		checkHeap("may queue "+r.needs.String(), &r.queueableWorkers, func(w *worker) bool { return could(w) && w.hasQueueRoom(r.priority) && w.canQueue(r) }, func(w *worker) int {
 			return countFunc(w.queue, func(q *queuedTrial) bool { return q.request.priority >= r.priority })
 		})
 		if r.sweepCount != asking[r] || r.queuedCount != waiting[r] {
@@ -134,7 +134,7 @@ func (s *State) checkIndex(bad func(string, ...any)) {
 	if len(asking) > 0 {
 		bad("I10: %d requests of sweeps are not listed", len(asking))
 	}
-	account("have a queue", &s.index.queues, func(w *worker) bool { return len(w.queue) > 0 }, func(*worker) int { return 0 })
+	checkHeap("have a queue", &s.index.queues, func(w *worker) bool { return len(w.queue) > 0 }, func(*worker) int { return 0 })
 }
 
 // needsNoLease reports whether all trials on the worker are of dormant sweeps, or have ended there and are still running on other machines.

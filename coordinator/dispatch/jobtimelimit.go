@@ -17,15 +17,15 @@ func (p *Policy) markWastedAllocation(t *sweeps.Trial, out sweeps.Outcome) sweep
 	if !out.Outlasted {
 		return out
 	}
-	progressed := 0 // the last attempt that saved a checkpoint from which the script resumes
+	lastProgressAttempt := 0 // the last attempt that saved a checkpoint from which the script resumes
 	ignoredCheckpoint := out.Resumption != nil && out.Resumption.Warnings.Has(sweeps.WarnRestarted)
 	if len(t.Checkpoints) > 0 && !p.ResumeDisabled && !ignoredCheckpoint {
-		progressed = t.Checkpoints[0].Attempt
+		lastProgressAttempt = t.Checkpoints[0].Attempt
 	}
 	out.Outlasted = false
 	switch {
-	case out.Class != sweeps.ClassPreempted, progressed == t.Attempt: // nothing was wasted
-	case wastedAllocationAfter(t, progressed):
+	case out.Class != sweeps.ClassPreempted, lastProgressAttempt == t.Attempt: // nothing was wasted
+	case wastedAllocationAfter(t, lastProgressAttempt):
 		out.Outlasted = true
 		out.Message = "it used two whole jobs without progress: " + out.Message
 		out.Hint = sweeps.Hintf(sweeps.WarnRemark, "it cannot finish within the time limit of a job; hint: %s", timeLimitFix)

@@ -62,25 +62,25 @@ func (s *State) swapWithUnstartedTrial(w *worker, began *sweeps.Trial) {
 	for _, q := range w.queue {
 		waits[q.trial] = true
 	}
-	var late *sweeps.Trial
+	var lender *sweeps.Trial
 	for key, t := range w.running {
 		mayHaveLentSlot := t.Started.IsZero() && !waits[t] && w.gpuShares[key] == nil && w.exclusiveTrial != t && len(t.Machines) == 0
-		if mayHaveLentSlot && (late == nil || compareKeys(key, late.TrialKey) < 0) {
-			late = t
+		if mayHaveLentSlot && (lender == nil || compareKeys(key, lender.TrialKey) < 0) {
+			lender = t
 		}
 	}
-	if late == nil {
+	if lender == nil {
 		return
 	}
-	sw, other := s.sweeps[began.Sweep], s.sweeps[late.Sweep]
+	sw, lenderSweep := s.sweeps[began.Sweep], s.sweeps[lender.Sweep]
 	w.dequeue(began)
-	w.enqueue(late, other.requestOf(late))
+	w.enqueue(lender, lenderSweep.requestOf(lender))
 	w.excessQueued = max(w.excessQueued, len(w.queue)-w.maxQueued())
-	w.used = w.used.Add(sw.requestOf(began).needs).Sub(other.requestOf(late).needs)
+	w.used = w.used.Add(sw.requestOf(began).needs).Sub(lenderSweep.requestOf(lender).needs)
 	s.setHasSlotOn(w, sw, began, true)
-	s.setHasSlotOn(w, other, late, false)
-	if w.cordonReason != "" || w.unschedulableReason != "" || other.excludes(w) || other.State == sweeps.SweepPaused {
-		s.recallQueued(w, func(q *queuedTrial) bool { return q.trial == late })
+	s.setHasSlotOn(w, lenderSweep, lender, false)
+	if w.cordonReason != "" || w.unschedulableReason != "" || lenderSweep.excludes(w) || lenderSweep.State == sweeps.SweepPaused {
+		s.recallQueued(w, func(q *queuedTrial) bool { return q.trial == lender })
 	}
 	s.nothingToAssign = false
 	s.index.update(w)
@@ -91,12 +91,12 @@ func (s *State) fillLentSlots(now time.Time) {
 	if s.preparingCount == 0 {
 		return
 	}
-	where := func(now time.Time, sw *sweep) *worker {
+	findWorker := func(now time.Time, sw *sweep) *worker {
 		return s.findWorkerToQueueOnFunc(now, sw, func(w *worker) bool { return w.mayUseLentSlot(sw) })
 	}
 	for _, l := range s.priorityLevels(now, s.sweepOrder) {
 		ready := slices.Clone(l.ready)
-		for s.assignOneTrial(now, &ready, where) { // until nothing fits
+		for s.assignOneTrial(now, &ready, findWorker) { // until nothing fits
 		}
 	}
 }

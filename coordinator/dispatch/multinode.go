@@ -101,7 +101,7 @@ func (s *State) endAttemptOnWorker(now, ended time.Time, sw *sweep, w *worker, t
 		s.endAttempt(now, ended, sw, t, out, metrics)
 		return
 	}
-	stopped := mustStopAllMachines(t)
+	wasStopping := mustStopAllMachines(t)
 	rank := t.MachineIndex(w.ID)
 	s.recordMetricSource(sw, t, out, metrics)
 	s.recordWarnings(sw, t, out)
@@ -117,7 +117,7 @@ func (s *State) endAttemptOnWorker(now, ended time.Time, sw *sweep, w *worker, t
 		s.endAttempt(now, t.Machines[0].Ended, sw, t, t.CombinedOutcome(), t.Metrics)
 		return
 	}
-	if !stopped && mustStopAllMachines(t) {
+	if !wasStopping && mustStopAllMachines(t) {
 		for _, m := range t.Machines {
 			s.stopMachine(t, m)
 		}
@@ -178,7 +178,7 @@ func (s *State) reconcileMultiNodeAttempt(now time.Time, sw *sweep, w *worker, t
 		case first && sw.State == sweeps.SweepCancelling:
 			s.send(Stop{Worker: w.ID, Ref: latestAttemptRef(t)})
 		case first && sw.isStopRequested(t):
-			s.sendStop(t)
+			s.sendUserStop(t)
 		case first && sw.Yielding:
 			s.sendPreempt(t)
 		}

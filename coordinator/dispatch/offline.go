@@ -35,9 +35,9 @@ func (c Config) reconnectLease() time.Duration { return 2 * c.Lease }
 // isLocal reports whether a worker is on the coordinator's machine.
 func (s *State) isLocal(w sweeps.Worker) bool { return s.cfg.Host != "" && w.Agent.Host == s.cfg.Host }
 
-// lastReachable returns the last time at which a message showed that a worker could have reached the coordinator. A local worker
+// lastProofOfReachability returns the last time at which a message showed that a worker could have reached the coordinator. A local worker
 // shows nothing about the network.
-func (s *State) lastReachable(w sweeps.Worker) time.Time {
+func (s *State) lastProofOfReachability(w sweeps.Worker) time.Time {
 	if s.isLocal(w) {
 		return s.contact.last
 	}
@@ -46,7 +46,7 @@ func (s *State) lastReachable(w sweeps.Worker) time.Time {
 
 // seemsOffline reports whether the coordinator seems to be out of a worker's reach. Half a lease is more than two heartbeats.
 func (s *State) seemsOffline(now time.Time, w sweeps.Worker) bool {
-	return now.Sub(s.lastReachable(w)) > s.cfg.Lease/2
+	return now.Sub(s.lastProofOfReachability(w)) > s.cfg.Lease/2
 }
 
 // recordContact records a message from a worker. If it is the first to return, the other workers get time to follow.
@@ -71,7 +71,7 @@ func (s *State) recordContact(now time.Time, from sweeps.Worker) {
 // the first worker after a restart.
 func (s *State) mayBeReturning(w sweeps.Worker) bool {
 	_, absent := s.contact.absent[w.ID]
-	firstSinceRestart := s.lastReachable(w).IsZero()
+	firstSinceRestart := s.lastProofOfReachability(w).IsZero()
 	return absent || firstSinceRestart || s.workers[w.ID] != nil
 }
 
@@ -97,8 +97,8 @@ func (s *State) pruneAbsent(now time.Time) {
 	maps.DeleteFunc(s.contact.absent, func(_ sweeps.WorkerID, since time.Time) bool { return now.Sub(since) > maxAbsence })
 }
 
-// alignLeases makes the leases of all unreachable workers end with the last of them.
-func (s *State) alignLeases(now time.Time) {
+// extendUnreachableLeasesToLatest makes the leases of all unreachable workers end with the last of them.
+func (s *State) extendUnreachableLeasesToLatest(now time.Time) {
 	var unreachable []*worker
 	var end time.Time
 	for _, w := range s.sortedWorkers {

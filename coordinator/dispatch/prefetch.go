@@ -181,13 +181,13 @@ func (s *State) rebuildQueue(w *worker) {
 	taken := 0
 	for _, t := range trials {
 		r := s.sweeps[t.Sweep].requestOf(t)
-		slot := !w.OwnGPU || w.gpuShares[t.TrialKey] == nil
-		if slot && taken == w.Slots {
+		takesSlot := !w.OwnGPU || w.gpuShares[t.TrialKey] == nil
+		if takesSlot && taken == w.Slots {
 			w.enqueue(t, r)
 			continue
 		}
 		w.used = w.used.Add(r.needs)
-		if slot {
+		if takesSlot {
 			taken++
 		}
 	}

@@ -14,8 +14,8 @@ import (
 // whyFromScratch ends the explanation of such a trial, which says that it resumes.
 const whyFromScratch = "; that did not work, so it was run from the beginning"
 
-// checkPromotion reports whether an attempt of a promoted trial is void, and returns the outcome to record.
-func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (_ sweeps.Outcome, void bool) {
+// voidPromotionIfNotResumed reports whether an attempt of a promoted trial is void, and returns the outcome to record.
+func (s *State) voidPromotionIfNotResumed(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (_ sweeps.Outcome, void bool) {
 	r := out.Resumption
 	if t.Lineage == nil || r == nil {
 		return out, false
@@ -71,8 +71,8 @@ func (s *State) checkPromotion(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) (
 	return out, true
 }
 
-// recheckPromotion withdraws the verdict on a promoted trial that begins with its inherited checkpoint again, such as after a rerun.
-func (s *State) recheckPromotion(sw *sweep, t *sweeps.Trial) {
+// withdrawPromotionVerdict withdraws the verdict on a promoted trial that begins with its inherited checkpoint again, such as after a rerun.
+func (s *State) withdrawPromotionVerdict(sw *sweep, t *sweeps.Trial) {
 	if t.Lineage != nil && t.Lineage.Resume > sweeps.ResumeExpected && resumesInheritedCheckpoint(t) {
 		setResumeState(t, sweeps.ResumeExpected)
 		t.Why = strings.TrimSuffix(t.Why, whyFromScratch)

@@ -47,8 +47,8 @@ const briefTrial = 2 * time.Second
 
 // proposesAhead reports whether the next proposal is computed while trials run, and is used even though one of them has ended since.
 // A search with one slot never does that, so its trials do not depend on timing. running is how many trials must be running.
-func (sw *sweep) proposesAhead(running int) bool {
-	return sw.policy.ProposesAhead && len(sw.running) >= running && sw.longestTrial > 0 && sw.longestTrial <= briefTrial
+func (sw *sweep) proposesAhead(minRunning int) bool {
+	return sw.policy.ProposesAhead && len(sw.running) >= minRunning && sw.longestTrial > 0 && sw.longestTrial <= briefTrial
 }
 
 // invalidateProposal drops a proposal that does not consider the trial that has just ended. If requests depend on the parameters, a proposal

@@ -22,11 +22,11 @@ func (s *State) recordWorkerOutcome(now time.Time, sw *sweep, w *worker, t *swee
 	if s.cfg.Quarantine == 0 || sw.State == sweeps.SweepCancelling || len(t.Machines) > 0 { // which of several machines is at fault is not known
 		return
 	}
-	rec := &sw.workerHealth
+	health := &sw.workerHealth
 	if t.Outcome.OK() {
-		rec.recordSuccess(w, t)
+		health.recordSuccess(w, t)
 		w.unfit = unfitEvidence{}
-		for _, other := range slices.Clone(rec.suspects) {
+		for _, other := range slices.Clone(health.suspects) {
 			s.excludeIfBlamed(now, sw, other)
 		}
 		for _, x := range sw.Exclusions {
@@ -44,29 +44,29 @@ func (s *State) recordWorkerOutcome(now time.Time, sw *sweep, w *worker, t *swee
 		s.refundRetry(now, sw, w, t) // the trial was already on the worker
 		return
 	}
-	if rec.successfulWorkers[w.ID] {
-		rec.recordTrialError(t)
+	if health.successfulWorkers[w.ID] {
+		health.recordTrialError(t)
 	}
-	st := rec.streaks[w]
+	streak := health.streaks[w]
 	switch {
-	case st == nil:
-		st = &failureStreak{startedAt: now, successesAtStart: rec.successCount}
-		if rec.streaks == nil {
-			rec.streaks = map[*worker]*failureStreak{}
+	case streak == nil:
+		streak = &failureStreak{startedAt: now, successesAtStart: health.successCount}
+		if health.streaks == nil {
+			health.streaks = map[*worker]*failureStreak{}
 		}
-		rec.streaks[w] = st
-	case slices.Contains(st.trials, t):
+		health.streaks[w] = streak
+	case slices.Contains(streak.trials, t):
 		return // a repeated failure of one trial says nothing about the worker
-	case len(st.trials) == maxStreakTrials:
-		st.trials = slices.Delete(st.trials, 0, 1)
+	case len(streak.trials) == maxStreakTrials:
+		streak.trials = slices.Delete(streak.trials, 0, 1)
 	}
-	st.length++
-	st.mayBeTrialFault = st.mayBeTrialFault || unsure
-	st.trials = append(st.trials, t)
-	st.lastError = t.Outcome.Describe()
-	if st.length >= int64(s.cfg.Quarantine) && !st.suspect {
-		st.suspect = true
-		rec.suspects = append(rec.suspects, w)
+	streak.length++
+	streak.mayBeTrialFault = streak.mayBeTrialFault || unsure
+	streak.trials = append(streak.trials, t)
+	streak.lastError = t.Outcome.Describe()
+	if streak.length >= int64(s.cfg.Quarantine) && !streak.suspect {
+		streak.suspect = true
+		health.suspects = append(health.suspects, w)
 	}
 	s.excludeIfBlamed(now, sw, w)
 }

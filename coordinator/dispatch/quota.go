@@ -83,7 +83,7 @@ func (s *State) recordUsage(now time.Time, sw *sweep, t *sweeps.Trial, slots int
 		return
 	}
 	l.advanceDay(now)
-	on := func(d day) *sweeps.DailyUsage {
+	usageOn := func(d day) *sweeps.DailyUsage {
 		key := userDay{d.name, sw.By}
 		if l.unsavedUsage == nil {
 			l.unsavedUsage = map[userDay]*sweeps.DailyUsage{}
@@ -102,7 +102,7 @@ func (s *State) recordUsage(now time.Time, sw *sweep, t *sweeps.Trial, slots int
 		if to.After(d.ends) {
 			to = d.ends
 		}
-		ran, u := to.Sub(from), on(d)
+		ran, u := to.Sub(from), usageOn(d)
 		u.Slots += ran * time.Duration(slots)
 		u.GPUs += scaleDuration(ran, gpus)
 		l.addGPUTime(d.name, sw.By, scaleDuration(ran, gpus))
@@ -111,7 +111,7 @@ func (s *State) recordUsage(now time.Time, sw *sweep, t *sweeps.Trial, slots int
 		if !d.contains(t.Ended) {
 			d = dayOf(t.Ended.In(now.Location()))
 		}
-		on(d).Trials++
+		usageOn(d).Trials++
 	}
 }
 
@@ -193,7 +193,7 @@ func (s *State) quotaBlockReason(sw *sweep) string {
 	// Otherwise small trials of a lower priority would always take what a large one waits for.
 	for _, other := range s.sweepOrder {
 		if other.By == sw.By && other.policy.Priority > sw.policy.Priority && other.hasUnassignedTrials() && !other.isAtMaxConcurrent() && s.isDispatching(other) {
-			if _, passes := s.quotaViolation(other); passes {
+			if _, isTemporary := s.quotaViolation(other); isTemporary {
 				return fmt.Sprintf("sweep %s of priority %d waits for the same quota of %s", other.Name, other.policy.Priority, userDisplayName(sw.By))
 			}
 		}

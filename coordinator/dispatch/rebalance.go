@@ -20,7 +20,7 @@ func (s *State) rebalanceQueues(l priorityLevel) {
 		free += w.freeSlots()
 	}
 	var queues []backlog
-	var coming []*queuedTrial // recalled trials that could start in the free slots
+	var recalled []*queuedTrial // recalled trials that could start in the free slots
 	for _, m := range s.index.queues.list {
 		if !m.w.connected {
 			continue
@@ -30,7 +30,7 @@ func (s *State) rebalanceQueues(l priorityLevel) {
 			switch {
 			case !fits[s.sweeps[q.trial.Sweep]] || !q.trial.Started.IsZero(): // it cannot move
 			case q.recalled:
-				coming = append(coming, q)
+				recalled = append(recalled, q)
 			default:
 				b.trials = append(b.trials, q)
 			}
@@ -39,20 +39,20 @@ func (s *State) rebalanceQueues(l priorityLevel) {
 			queues = append(queues, b)
 		}
 	}
-	for _, q := range pickFromLongestBacklogs(queues, free-len(coming)) {
+	for _, q := range pickFromLongestBacklogs(queues, free-len(recalled)) {
 		s.recall(q)
-		coming = append(coming, q)
+		recalled = append(recalled, q)
 	}
 
 	if l.lowest {
 		return // no lower priority could take the slots
 	}
-	slotsToReserve := len(coming)
+	slotsToReserve := len(recalled)
 	for _, w := range freeWorkers {
 		if slotsToReserve <= 0 {
 			break
 		}
-		for _, q := range coming {
+		for _, q := range recalled {
 			if sw := s.sweeps[q.trial.Sweep]; w.fitsNow(sw.request) {
 				if s.reservations.room[w] == nil {
 					s.reservations.room[w] = sw
@@ -78,8 +78,8 @@ func (s *State) underusedWorkers(priority int) (workers []*worker, fits map[*swe
 			continue
 		}
 		for _, m := range sw.request.freeWorkers.list {
-			k := s.reservations.room[m.w]
-			isRoomReserved := k != nil && (s.reservations.spareSlot[m.w] != nil || m.w.wouldDelay(sw.request.needs, k.request.needs))
+			reservedFor := s.reservations.room[m.w]
+			isRoomReserved := reservedFor != nil && (s.reservations.spareSlot[m.w] != nil || m.w.wouldDelay(sw.request.needs, reservedFor.request.needs))
 			if isRoomReserved || s.reservations.wholeWorker[m.w] || s.avoidsWorker(sw, m.w) {
 				continue
 			}

@@ -24,8 +24,8 @@ func (s *State) onRemove(e Remove) error {
 		}
 	}
 	for _, other := range s.sweepOrder {
-		for i, g := range other.window.trials {
-			if g.origin != nil && g.origin.ReusedFrom.Sweep == e.Sweep {
+		for i, entry := range other.window.trials {
+			if entry.origin != nil && entry.origin.ReusedFrom.Sweep == e.Sweep {
 				other.window.trials[i].origin = nil
 			}
 		}

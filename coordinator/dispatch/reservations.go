@@ -111,8 +111,8 @@ func (s *State) reserveRoom(now time.Time, l priorityLevel, forAllTrials bool) {
 
 // countWorkersReservedFor is on how many workers room is reserved for a sweep.
 func (s *State) countWorkersReservedFor(sw *sweep) (n int) {
-	for _, k := range s.reservations.room {
-		if k == sw {
+	for _, reservedFor := range s.reservations.room {
+		if reservedFor == sw {
 			n++
 		}
 	}
@@ -126,20 +126,20 @@ func (s *State) reserveNextFreeSlots(now time.Time, l priorityLevel) {
 		return
 	}
 	for _, sw := range l.ready {
-		short := sw.request.nearlyFreeWorkers.list
+		candidates := sw.request.nearlyFreeWorkers.list
 		if s.hasTrialAwaitingWorker(now, sw) {
-			short = slices.Concat(short, sw.request.queueableWorkers.list)
+			candidates = slices.Concat(candidates, sw.request.queueableWorkers.list)
 			// A worker whose depth has dropped to zero is in neither list, but still starts the trials that it has queued.
 			for _, m := range s.index.queues.list {
 				if w, r := m.w, sw.request; w.queueDepth() == 0 && w.couldRun(r) && w.isFullFor(r) && w.canQueue(r) && !w.hasQueueRoom(r.priority) {
-					short = append(short, m)
+					candidates = append(candidates, m)
 				}
 			}
 		}
-		if len(short) == 0 || !s.hasReadyTrial(now, sw) || !sw.hasNonExclusiveTrial(now) {
+		if len(candidates) == 0 || !s.hasReadyTrial(now, sw) || !sw.hasNonExclusiveTrial(now) {
 			continue
 		}
-		for _, m := range short[:min(sw.maxStartableTrials(now), len(short))] {
+		for _, m := range candidates[:min(sw.maxStartableTrials(now), len(candidates))] {
 			if s.avoidsWorker(sw, m.w) {
 				continue
 			}
@@ -148,8 +148,8 @@ func (s *State) reserveNextFreeSlots(now time.Time, l priorityLevel) {
 			}
 			s.recallLowerPriorities(m.w, l.priority)
 		}
-		for _, k := range s.reservations.room {
-			s.hasMoreWork = s.hasMoreWork || k == sw // needless since lower priorities filled the slots of another worker
+		for _, reservedFor := range s.reservations.room {
+			s.hasMoreWork = s.hasMoreWork || reservedFor == sw // needless since lower priorities filled the slots of another worker
 		}
 	}
 }
@@ -198,18 +198,18 @@ func (s *State) isRoomReserved(w *worker, sw *sweep) bool { return s.blockingRes
 // another worker of the machine.
 func (s *State) blockingReservation(w *worker, sw *sweep) *sweep {
 	alone := len(w.running) == 0 && len(sw.waiting.exclusiveQueue) > 0 // the next trial may take the whole worker
-	for _, k := range [...]*sweep{s.reservations.room[w], s.reservations.spareSlot[w]} {
-		if k != nil && s.outranks(k, sw) && (alone || w.wouldDelay(sw.request.needs, k.request.needs)) {
-			return k
+	for _, reservedFor := range [...]*sweep{s.reservations.room[w], s.reservations.spareSlot[w]} {
+		if reservedFor != nil && s.outranks(reservedFor, sw) && (alone || w.wouldDelay(sw.request.needs, reservedFor.request.needs)) {
+			return reservedFor
 		}
 	}
 	if len(s.reservations.room) == 0 || !w.effectiveNeeds(sw.request.needs).WantsGPU() {
 		return nil
 	}
 	for _, other := range w.workersOnSameHost() {
-		k := s.reservations.room[other]
-		if other != w && k != nil && other.effectiveNeeds(k.request.needs).WantsGPU() && s.outranks(k, sw) && w.sharesGPU(other) {
-			return k
+		reservedFor := s.reservations.room[other]
+		if other != w && reservedFor != nil && other.effectiveNeeds(reservedFor.request.needs).WantsGPU() && s.outranks(reservedFor, sw) && w.sharesGPU(other) {
+			return reservedFor
 		}
 	}
 	return nil

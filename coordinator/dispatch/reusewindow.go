@@ -32,16 +32,16 @@ func (s *State) takeNextCandidate(sw *sweep) (candidate, bool) {
 		p, err := sw.plan.At(sw.Next)
 		return candidate{trial: p, err: err}, true
 	}
-	a := &sw.window
-	if len(a.trials) == 0 {
+	window := &sw.window
+	if len(window.trials) == 0 {
 		s.fillReuseWindow(sw)
 	}
-	if a.awaitsLookup {
+	if window.awaitsLookup {
 		return candidate{}, false
 	}
-	g := a.trials[0]
-	a.trials = a.trials[1:]
-	return g, true
+	next := window.trials[0]
+	window.trials = window.trials[1:]
+	return next, true
 }
 
 // fillReuseWindow computes the next trials and asks for equal ones that finished. At least one index must be left.
@@ -65,15 +65,15 @@ func (s *State) fillReuseWindow(sw *sweep) {
 	}
 }
 
-func (s *State) onFound(now time.Time, e LookupResult) {
+func (s *State) onLookupResult(now time.Time, e LookupResult) {
 	sw := s.sweeps[e.Sweep]
 	if sw == nil || !sw.window.awaitsLookup || e.First != sw.Next || len(e.Origins) != len(sw.window.trials) {
 		return // nobody asked, or the sweep has ended
 	}
 	sw.window.awaitsLookup = false
 	for i, t := range e.Origins {
-		if g := &sw.window.trials[i]; t != nil && t.ID == g.trial.ID { // else the answer is about the file before an edit
-			g.origin = t
+		if entry := &sw.window.trials[i]; t != nil && t.ID == entry.trial.ID { // else the answer is about the file before an edit
+			entry.origin = t
 		}
 	}
 	s.advanceCursor(now, sw)

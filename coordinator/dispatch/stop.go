@@ -29,7 +29,7 @@ func (s *State) onStopTrials(now time.Time, e StopTrials) error {
 		if t := sw.running[i]; t != nil && !sw.isStopRequested(t) {
 			sw.StoppingTrials = append(slices.Clone(sw.StoppingTrials), i)
 			s.markDirty(sw)
-			s.sendStop(t)
+			s.sendUserStop(t)
 		}
 		if t := sw.waiting.find(i); t != nil {
 			sw.waiting.remove(t)
@@ -50,8 +50,8 @@ func (sw *sweep) isStopRequested(t *sweeps.Trial) bool {
 	return slices.Contains(sw.StoppingTrials, t.Index)
 }
 
-// sendStop tells the worker to end a trial that a user stopped. Without any training there is no result to keep.
-func (s *State) sendStop(t *sweeps.Trial) {
+// sendUserStop tells the worker to end a trial that a user stopped. Without any training there is no result to keep.
+func (s *State) sendUserStop(t *sweeps.Trial) {
 	class := sweeps.ClassStopped
 	if t.Started.IsZero() {
 		class = sweeps.ClassCancelled

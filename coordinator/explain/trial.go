@@ -56,19 +56,19 @@ func TrialEnd(t *sweeps.Trial) string {
 // SweepFileVersion says which version of the sweep's file made a trial, if there are several, and what that version
 // changed.
 func SweepFileVersion(sw *sweeps.Sweep, index int64) []string {
-	n := int(sweeps.VersionAt(index, sw.EditIndices()))
+	version := int(sweeps.VersionAt(index, sw.EditIndices()))
 	if len(sw.Versions) == 0 {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("it comes from version %d of %d of the sweep file", n, len(sw.Versions)+1)}
-	if n == 1 {
+	lines := []string{fmt.Sprintf("it comes from version %d of %d of the sweep file", version, len(sw.Versions)+1)}
+	if version == 1 {
 		return lines
 	}
-	now := sw.Source
-	if n <= len(sw.Versions) {
-		now = sw.Versions[n-1].Source
+	source := sw.Source
+	if version <= len(sw.Versions) {
+		source = sw.Versions[version-1].Source
 	}
-	for _, d := range spec.Differences(sw.Versions[n-2].Source, now) {
+	for _, d := range spec.Differences(sw.Versions[version-2].Source, source) {
 		lines = append(lines, fmt.Sprintf("  %s: %s (was %s)", d.Key, cmp.Or(d.NewValue, "none"), cmp.Or(d.OldValue, "none")))
 	}
 	return lines

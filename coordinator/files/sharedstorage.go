@@ -93,7 +93,7 @@ func (sh *SharedStorage) HandleReport(worker sweeps.WorkerID, r sharedstore.Repo
 	}
 	r.Files = nil
 	var changed bool
-	orders.MayCreate, changed = sh.recordReport(s, r, r.Unmarked && sh.knowsStore())
+	orders.MayCreate, changed = sh.recordReport(s, r, r.Unmarked && sh.expectsExistingStore())
 	if changed {
 		sh.watchers.NotifyAll()
 	}
@@ -103,8 +103,8 @@ func (sh *SharedStorage) HandleReport(worker sweeps.WorkerID, r sharedstore.Repo
 	return orders, nil
 }
 
-// knowsStore reports whether a store should already exist: the coordinator sees one, or this home has used one in the same directory.
-func (sh *SharedStorage) knowsStore() bool {
+// expectsExistingStore reports whether a store should already exist: the coordinator sees one, or this home has used one in the same directory.
+func (sh *SharedStorage) expectsExistingStore() bool {
 	_, err := sharedstore.Open(sh.cfg.SharedMount)
 	if err == nil || errors.Is(err, sharedstore.ErrHung) {
 		return true
@@ -161,11 +161,11 @@ func (sh *SharedStorage) collectGarbage(ctx context.Context) {
 // collectGarbageOnce deletes the garbage that the coordinator can reach, and asks one worker of each other store to do so. With all, it also
 // looks for what an earlier coordinator has left. It reports whether garbage may remain.
 func (sh *SharedStorage) collectGarbageOnce(all bool) (remains bool) {
-	k := sh.blobs
-	if k.store == nil || k.references == nil {
+	blobs := sh.blobs
+	if blobs.store == nil || blobs.references == nil {
 		return false
 	}
-	stores := k.listStoresWithGarbage()
+	stores := blobs.listStoresWithGarbage()
 	if len(stores) == 0 && !all {
 		return false
 	}
@@ -186,7 +186,7 @@ func (sh *SharedStorage) collectGarbageOnce(all bool) (remains bool) {
 			list[0].Send(RequestSharedReport{})
 		}
 	}
-	return len(k.listStoresWithGarbage()) > 0
+	return len(blobs.listStoresWithGarbage()) > 0
 }
 
 // Warnings describes the connected workers whose checkpoints do not stay on the shared storage.
@@ -229,7 +229,7 @@ func (sh *SharedStorage) MountProblem() string {
 		return ""
 	}
 	_, err := sharedstore.Open(sh.cfg.SharedMount)
-	isUnused := errors.Is(err, sharedstore.ErrUnmarked) && (sh.blobs.references == nil || !sh.knowsStore())
+	isUnused := errors.Is(err, sharedstore.ErrUnmarked) && (sh.blobs.references == nil || !sh.expectsExistingStore())
 	if err == nil || isUnused {
 		return ""
 	}

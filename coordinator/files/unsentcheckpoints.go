@@ -135,7 +135,7 @@ func (fs *Files) OnLateCheckpointCommit(worker sweeps.WorkerID, ref sweeps.Attem
 			return err
 		}
 		if f, err := fs.Records.Get(ref.Sweep); err != nil || f.RankingVersion < rankingVersion {
-			fs.scheduleDeletion(fs.blobs.updateInherited(t))
+			fs.scheduleDeletion(fs.blobs.setTrialKeepingOtherModels(t))
 		} else {
 			fs.updateBlobIndex(dispatch.Changes{Trials: []*sweeps.Trial{t}})
 		}
