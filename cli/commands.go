@@ -44,7 +44,8 @@ func (a *invocation) addCommands(root *cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: g.title, Title: g.title + ":"})
 		for _, name := range g.commands {
 			cmd := commands[name]
-			cmd.GroupID, cmd.Aliases = g.title, append(cmd.Aliases, commandAliases[name]...)
+			cmd.GroupID = g.title
+			cmd.Aliases = append(cmd.Aliases, commandAliases[name]...)
 			if acceptsSweepFile(cmd) {
 				cmd.Long = cmp.Or(cmd.Long, cmd.Short+".") + "\n\nSWEEP may be the path of a sweep file."
 			}

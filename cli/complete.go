@@ -43,12 +43,12 @@ func (a *invocation) registerCompletions(cmd *cobra.Command) {
 	}
 }
 
-// argumentCompleter completes the arguments that a usage names.
+// argumentCompleter completes the arguments that a usage names, such as "SWEEP FILE" or "TRIAL...".
 func (a *invocation) argumentCompleter(usage string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		words := argumentWords.FindAllString(usage, -1)
 		if strings.Contains(usage, "...") {
-			args = nil
+			args = nil // each argument of a list is completed like the first
 		}
 		if len(args) >= len(words) {
 			return nil, cobra.ShellCompDirectiveNoFileComp

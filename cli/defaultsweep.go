@@ -76,7 +76,8 @@ type sweepFilter func(sw *sweeps.Sweep, user string) bool
 // findLatestSweep returns the name of the latest matching sweep, and prints it with its origin, which is a directory or a file. After a login,
 // the sweep may be at that coordinator. From then on, the command asks only the place that has the sweep.
 func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches sweepFilter) (string, error) {
-	first, overSSH := a.Config.Route, a.Config.SSHLoginAddress() != "" && a.Config.Coordinator == ""
+	first := a.Config.Route
+	overSSH := a.Config.SSHLoginAddress() != "" && a.Config.Coordinator == ""
 	if overSSH && home.Exists(a.Config.Home) {
 		first = first.SingleTarget(false)
 	}
@@ -90,8 +91,10 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 		return "", err
 	}
 	last := latestMatchingSweep(all, matches, "")
+
+	// The coordinator of the last login may have a later one.
 	login := a.Config.LoginAddress()
-	place := ""
+	place := "" // for the message; empty if only one place was asked
 	atLogin := login != "" && cl.Addr == login
 	if !atLogin {
 		var remote *home.Client
@@ -122,6 +125,7 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 			all = append(all, remoteSweeps...)
 		}
 	}
+
 	if last != nil {
 		a.Config.Route = a.Config.SingleTarget(atLogin)
 		switch { // the other place may have a sweep of this name, too
@@ -134,6 +138,7 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 		a.Note("%s, the latest sweep of %s%s:", last.Name, origin, place)
 		return last.Name, nil
 	}
+
 	if len(all) == 0 && !cl.Offline { // swath run cannot use a home that has a coordinator
 		return "", fmt.Errorf("%w: there are no sweeps yet\nhint: start one with `swath submit FILE`", sweeps.ErrNotFound)
 	}

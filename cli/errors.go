@@ -66,19 +66,22 @@ func (a *invocation) formatError(err error) (text string, message app.Message) {
 	}
 	var lines, problems, hints []string
 	for i, e := range all {
-		m, position := app.ParseMessage(a.WithConnFlags(e.Message)), tabular.Clean(a.ErrorPosition(e))
+		m := app.ParseMessage(a.WithConnFlags(e.Message))
+		position := tabular.Clean(a.ErrorPosition(e))
 		m.Message, m.Hint = tabular.Clean(m.Message), console.Sanitize(m.Hint)
 		problems = append(problems, position+": "+m.Message)
 		if a.LastFile.Call != "" { // the Python module raises the text as an exception
 			lines = append(lines, position+": "+m.Message)
 		} else {
 			lines = append(lines, position+": error: "+m.Message)
-			if m.Hint != "" || i+1 == len(all) || e.Line != all[i+1].Line || e.Column != all[i+1].Column {
+			isLastAtPosition := i+1 == len(all) || e.Line != all[i+1].Line || e.Column != all[i+1].Column
+			if m.Hint != "" || isLastAtPosition {
 				lines = append(lines, a.SourceExcerpt(e.Line, e.Column)...)
 			}
 		}
 		if m.Hint != "" {
-			lines, hints = append(lines, "hint: "+strings.ReplaceAll(m.Hint, "\n", "\nhint: ")), append(hints, m.Hint)
+			lines = append(lines, "hint: "+strings.ReplaceAll(m.Hint, "\n", "\nhint: "))
+			hints = append(hints, m.Hint)
 		}
 	}
 	return strings.Join(lines, "\n"), app.Message{Message: strings.Join(problems, "\n"), Hint: strings.Join(hints, "\n")}

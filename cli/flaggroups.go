@@ -45,6 +45,8 @@ func flagGroups(cmd *cobra.Command) (groups []flagGroup) {
 			rest = append(rest, f)
 		}
 	})
+
+	// Each flag is listed once, so taking it removes it from rest.
 	take := func(names []string) (taken []*pflag.Flag) {
 		for _, name := range names {
 			if i := slices.IndexFunc(rest, func(f *pflag.Flag) bool { return f.Name == name }); i >= 0 {
@@ -62,6 +64,7 @@ func flagGroups(cmd *cobra.Command) (groups []flagGroup) {
 		}
 		return flagGroup{title, set}
 	}
+
 	if len(rest) > maxUngrouped {
 		for _, t := range flagTopics {
 			groups = append(groups, group(t.title, take(t.flags)))

@@ -36,7 +36,8 @@ func (a *invocation) helpCommand() *cobra.Command {
 			return names, cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			root, name := cmd.Root(), strings.Join(args, "-") // "help exit codes" works, too
+			root := cmd.Root()
+			name := strings.Join(args, "-") // "help exit codes" works, too
 			target, rest, err := root.Find(args)
 			t, isTopic := findTopic(name)
 			switch {
@@ -200,7 +201,7 @@ func wrapParagraphs(text string, width int) string {
 		for _, word := range strings.Fields(line) {
 			w := tabular.Width(word)
 			switch {
-			case at == 0:
+			case at == 0: // the first word needs no separator
 			case at+1+w > width:
 				b.WriteByte('\n')
 				at = 0

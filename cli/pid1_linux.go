@@ -45,7 +45,7 @@ func runAsInit() (code int, isInit bool) {
 		var status unix.WaitStatus
 		pid, err := unix.Wait4(-1, &status, 0, nil)
 		switch {
-		case errors.Is(err, unix.EINTR), err == nil && pid != child.Pid:
+		case errors.Is(err, unix.EINTR), err == nil && pid != child.Pid: // interrupted, or an orphan was reaped
 		case err != nil:
 			return app.ExitFailed, true
 		case status.Signaled():

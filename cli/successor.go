@@ -36,7 +36,7 @@ func newerSweepOf(name string, all []*sweeps.SweepStatus) string {
 	hasSameFile := func(sw *sweeps.SweepStatus) bool {
 		return sw.WorkDir == all[at].WorkDir && sw.By == all[at].By && filepath.Base(sw.File) == filepath.Base(all[at].File)
 	}
-	first := name
+	first := name // without its number: vit for vit-2
 	for _, sw := range all[at:] {
 		if sweepfile.IsNumberedName(name, sw.Name) {
 			first = sw.Name

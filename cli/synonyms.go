@@ -93,13 +93,14 @@ func suggestFlag(cmd *cobra.Command, problem string) string {
 	if m == nil {
 		return ""
 	}
-	flag := cmd.Flags().Lookup(flagSynonyms[m[1]])
-	if flag == nil && len(m[1]) > 1 {
+	typed := m[1]
+	flag := cmd.Flags().Lookup(flagSynonyms[typed])
+	if flag == nil && len(typed) > 1 {
 		var names []string
 		cmd.Flags().VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
-		flag = cmd.Flags().Lookup(suggest.Nearest(m[1], names))
+		flag = cmd.Flags().Lookup(suggest.Nearest(typed, names))
 	}
-	if flag == nil && len(m[1]) > 1 {
+	if flag == nil && len(typed) > 1 {
 		flag = cmd.Flags().Lookup("set") // it may be an option of the program
 	}
 	if flag == nil {

@@ -30,14 +30,15 @@ func (a *App) WithConnFlags(text string) string {
 	return commandInHint.ReplaceAllStringFunc(text, func(hint string) string {
 		command, quote := strings.CutSuffix(hint, "`")
 		words := strings.Fields(strings.Trim(command, "` "))
+		name := words[1] // after "swath"
 		switch {
-		case slices.Contains(standaloneCommands, words[1]), strings.HasSuffix(command, " --help"), strings.Contains(command, " --home "), strings.Contains(command, " --coordinator "):
+		case slices.Contains(standaloneCommands, name), strings.HasSuffix(command, " --help"), strings.Contains(command, " --home "), strings.Contains(command, " --coordinator "):
 			return hint
 		case strings.HasPrefix(command, "`swath token create"): // it is for the coordinator's machine
 			return hint
-		case words[1] == "run" && len(words) == 2: // the command is only mentioned, not meant to be run
+		case name == "run" && len(words) == 2: // the command is only mentioned, not meant to be run
 			return hint
-		case slices.Contains(homeOnlyCommands, words[1]) && strings.Contains(a.ConnFlags, "--coordinator"):
+		case slices.Contains(homeOnlyCommands, name) && strings.Contains(a.ConnFlags, "--coordinator"):
 			return hint
 		}
 		if at := strings.Index(command, " --"); at >= 0 {

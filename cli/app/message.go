@@ -42,11 +42,11 @@ func ParseMessage(text string) Message {
 type messageQueue struct {
 	mu      sync.Mutex
 	pending []Message
-	stream  func(Message)
-	notes   *[]Message // receives the other messages while [App.PrintRows] runs
+	stream  func(Message) // if set, it gets the warnings instead of pending
+	notes   *[]Message    // receives the other messages while [App.PrintRows] runs
 }
 
-// warningLabel matches the start of a warning, which may follow a position in a file.
+// warningLabel matches the start of a warning, which may follow a position in a file, as in "sweep.yaml:3:1: warning: ".
 var warningLabel = regexp.MustCompile(`^(\S.*?: )??warning: `)
 
 // PrintWrapped prints prose on standard output, and ends the line. Like all messages, it is wrapped on a terminal. A log gets whole lines, for grep.

@@ -26,7 +26,8 @@ func Command(a *app.App) *cobra.Command {
 	}
 	cmd.AddCommand(c.trainCommand(), c.dispatchCommand(), c.ingestCommand(), c.scaleCommand(), c.searchCommand(), c.resultsCommand())
 	for _, hidden := range []*cobra.Command{c.coordinatorCommand(), c.agentsCommand(), c.finishedCommand()} {
-		hidden.Annotations, hidden.Hidden = app.LongLivedAnnotation, true
+		hidden.Annotations = app.LongLivedAnnotation
+		hidden.Hidden = true
 		hidden.PreRun = func(*cobra.Command, []string) { app.GCBallast() }
 		cmd.AddCommand(hidden)
 	}

@@ -182,7 +182,8 @@ func (a *commands) benchDispatch(ctx context.Context, opt dispatchOptions) (r di
 	return r, nil
 }
 
-// measureThroughput measures the throughput.
+// measureThroughput runs one sweep per user, and records the rate and the resource usage in r. With --restart, it kills
+// the coordinator after half of the trials.
 func (a *commands) measureThroughput(ctx context.Context, opt dispatchOptions, home string, r *dispatchResult) (err error) {
 	options := loadOptions{home: home, noSync: opt.noSync, profile: opt.profile, encrypted: opt.encrypted}
 	opt.identity = identityFileOf(options)
@@ -201,9 +202,10 @@ func (a *commands) measureThroughput(ctx context.Context, opt dispatchOptions, h
 		return err
 	}
 
-	sweep, each := load.NewSubmission("bench", opt.trials/opt.users, "true"), opt.trials/opt.users
+	sweep := load.NewSubmission("bench", opt.trials/opt.users, "true")
+	each := opt.trials / opt.users
 	errHalf := errors.New("half of the trials have ended")
-	var half usage
+	var half usage // zero until half of the trials have ended
 	begun := time.Now()
 	var others []sweeps.Submission
 	for i := 1; i < opt.users; i++ {
@@ -226,6 +228,7 @@ func (a *commands) measureThroughput(ctx context.Context, opt dispatchOptions, h
 		err = errors.Join(err, load.Wait(ctx, c, s, each, nil))
 	}
 	ran.Elapsed = time.Since(begun)
+
 	var first usage // of the coordinator that was killed
 	if errors.Is(err, errHalf) {
 		first = half
@@ -250,6 +253,7 @@ func (a *commands) measureThroughput(ctx context.Context, opt dispatchOptions, h
 	if err != nil {
 		return err
 	}
+
 	after, err := measureUsage(c, workers)
 	if err != nil {
 		return err

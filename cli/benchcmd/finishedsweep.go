@@ -126,7 +126,8 @@ func (opt finishedOptions) createHome(ctx context.Context, home string) (err err
 // randomFinishedTrial draws a trial that trained for some epochs.
 func randomFinishedTrial(index int64, epochs int, began time.Time) (*sweeps.Trial, []sweeps.Point) {
 	r := rand.New(rand.NewPCG(7, uint64(index)))
-	rate, patch := math.Exp(math.Log(1e-5)+r.Float64()*math.Log(1e3)), int64(2<<r.IntN(4))
+	rate := math.Exp(math.Log(1e-5) + r.Float64()*math.Log(1e3))
+	patch := int64(2 << r.IntN(4))
 	t := &sweeps.Trial{
 		TrialKey: sweeps.TrialKey{Sweep: finishedSweep, Index: index}, ID: sweeps.TrialID(fmt.Sprintf("%016x", r.Uint64())),
 		Params: sweeps.Params{

@@ -164,7 +164,8 @@ func (a *commands) benchResults(ctx context.Context, opt resultsOptions) (r quer
 		}
 		questioned += took
 	}
-	r.ingestRate, r.ingestRateWithQueries = turns*recordedPoints/alone.Seconds(), turns*recordedPoints/questioned.Seconds()
+	r.ingestRate = turns * recordedPoints / alone.Seconds()
+	r.ingestRateWithQueries = turns * recordedPoints / questioned.Seconds()
 	return r, nil
 }
 

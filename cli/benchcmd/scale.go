@@ -97,6 +97,7 @@ func (a *commands) benchScale(ctx context.Context, opt scaleOptions) (r scaleRes
 	}
 	defer func() { err = errors.Join(err, c.stop()) }()
 	if opt.trial > 0 {
+		// Enough trials to outlast the measurement by a minute, and to fill every slot and prefetch.
 		n := int(float64(opt.workers)*(opt.duration().Seconds()+60)/opt.trial.Seconds()) + 2*opt.workers
 		if _, err := c.Submit(ctx, load.NewSubmission("bench", n, "true")); err != nil {
 			return r, err

@@ -97,6 +97,7 @@ func (a *commands) serveCoordinator(ctx context.Context, members bool, flags *pf
 	if err != nil {
 		a.Warn("other machines that share the home cannot stop this coordinator: %v", err)
 	}
+
 	ready := jsonObject{"event": "ready", "address": s.Addr, "home": a.Config.Home}
 	if url := home.DashboardAddress(a.Config.Home); url != "" {
 		ready["page"] = url
@@ -124,7 +125,9 @@ func (a *commands) serveCoordinator(ctx context.Context, members bool, flags *pf
 	if err := notifySystemd("READY=1"); err != nil {
 		a.Warn("cannot notify systemd that the coordinator is ready: %s", err)
 	}
-	stopCollecting, stopLauncher := a.host.CollectHandovers(ctx, s, log), a.startLauncher(ctx, s, launcher)
+
+	stopCollecting := a.host.CollectHandovers(ctx, s, log)
+	stopLauncher := a.startLauncher(ctx, s, launcher)
 	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 	context.AfterFunc(ctx, func() { // both need the coordinator until they have ended

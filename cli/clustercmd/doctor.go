@@ -40,7 +40,7 @@ speed of both. A GPU that fails this self-check is a warning.`,
 	return a.WithJSONFlag("one line per check", cmd)
 }
 
-// checkResult is the result of a check.
+// checkResult is the result of a check. The zero value means that the check does not apply.
 type checkResult struct {
 	Check string `json:"check"`
 	OK    bool   `json:"ok"`
@@ -81,6 +81,7 @@ func (a *commands) runDoctor(ctx context.Context) error {
 	if login := a.Config.SSHLoginAddress(); login != "" {
 		a.Note("checking the coordinator at %s; the other checks are about this machine", login)
 	}
+
 	bad := false
 	for _, c := range checks {
 		f := c.run(ctx)

@@ -46,7 +46,8 @@ func (c *gpuSelfChecker) check(ctx context.Context, d gpu.Device) checkResult {
 	}
 	r := &gpuResult{Index: d.Index, ID: d.ID, Model: d.Model}
 	with := func(result string, f checkResult) checkResult {
-		r.Result, f.GPU = result, r
+		r.Result = result
+		f.GPU = r
 		return f
 	}
 	if c.consecutiveTimeouts >= 2 {

@@ -149,9 +149,11 @@ func (a *commands) launchKubernetes(ctx context.Context, args []string, opt kube
 			a.Warn("--pod %s: ignoring %s\nhint: the flags --image, --keep-entrypoint and -- --namespace set the image, the command and the namespace", opt.pod, strings.Join(ignored, ", "))
 		}
 	}
-	opt.ownGPUs, opt.sharedToken = queue.Pod.HasGPUs(queue.GPU), true // an evicted pod is replaced
+	opt.ownGPUs = queue.Pod.HasGPUs(queue.GPU)
+	opt.sharedToken = true // an evicted pod is replaced
 	return a.runLauncher(ctx, "kubernetes", opt.queueOptions, func(c *cluster) (launch.Queue, error) {
-		queue.Name, queue.Worker = c.name, append([]string{"swath"}, c.workerArgs...)
+		queue.Name = c.name
+		queue.Worker = append([]string{"swath"}, c.workerArgs...)
 		if !opt.dryRun {
 			if err := queue.Check(ctx); err != nil {
 				return nil, fmt.Errorf("validate the job with kubectl: %w", err)
@@ -281,7 +283,8 @@ func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {
 	if err := queue.Check(); err != nil {
 		return err
 	}
-	opt.ownGPUs, opt.sharedToken = queue.HasGPUs(), queue.Requeues()
+	opt.ownGPUs = queue.HasGPUs()
+	opt.sharedToken = queue.Requeues()
 	return a.runLauncher(ctx, "slurm", opt, func(c *cluster) (launch.Queue, error) {
 		queue.Name = c.name
 		queue.Dir = c.dir

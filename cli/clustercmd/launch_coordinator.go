@@ -26,7 +26,8 @@ func (a *commands) launcherOptions(flags *pflag.FlagSet) (*queueOptions, error) 
 	if l == nil || err != nil {
 		return nil, err
 	}
-	opt, own := &queueOptions{args: l.Args}, pflag.NewFlagSet("launch", pflag.ContinueOnError)
+	opt := &queueOptions{args: l.Args}
+	own := pflag.NewFlagSet("launch", pflag.ContinueOnError)
 	opt.addFlags(own)
 	if err := errors.Join(own.Parse(l.Flags), launch.Slurm{Args: l.Args}.Check()); err != nil {
 		return nil, err

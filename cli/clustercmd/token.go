@@ -28,7 +28,7 @@ const exampleToken = "k3v…q7.5ul…x2"
 var secretInArgument = lazyregexp.New(`/[a-z2-7]{32,}\.[a-z2-7]+|:[^/:@\s]+@|=[\w+]*https?://.+`)
 
 // HideSecrets overwrites secrets in this process's own command line, because every account of the machine can read it in the list
-// of processes. args are those of the system: their texts lie where the list is read from. They become copies.
+// of processes. args must be os.Args, whose strings point into the memory that this list shows. Each is replaced by an intact copy first.
 func HideSecrets(args []string) {
 	for i, arg := range args {
 		if at := secretInArgument().FindStringIndex(arg); at != nil {

@@ -71,6 +71,8 @@ func (a *commands) runAgent(ctx context.Context) error {
 		ctx, end = a.cancelAtJobEnd(ctx)
 		defer end()
 	}
+
+	// The address is the first of: the token's, the configured one, the home's, the SSH login and the default.
 	addr := a.Config.Coordinator
 	if a.Config.Join != "" {
 		var err error
@@ -109,7 +111,7 @@ func (a *commands) runAgent(ctx context.Context) error {
 	switch left := worker.CountLeftoverAttempts(a.Config.Home); {
 	case refusal != nil:
 		return refusal
-	case answers:
+	case answers: // connected
 	case left > 0:
 		a.Warn("cannot reach the coordinator at %s; the worker adopts %s of an earlier worker, and keeps trying to connect", addr, console.TrialCount(int64(left)))
 	default:
@@ -122,6 +124,7 @@ func (a *commands) runAgent(ctx context.Context) error {
 	if cl.Member && answers {
 		a.warnIfTrialsRunAsAdmin(ctx, addr)
 	}
+
 	m, err := a.host.ThisMachine(ctx)
 	if err != nil {
 		return err
@@ -134,6 +137,7 @@ func (a *commands) runAgent(ctx context.Context) error {
 	limits.IdleExit = a.Config.IdleExit
 	// Two leases are long enough to show that another agent of this worker is alive.
 	limits.RefusalTimeout = 2 * a.Config.Lease
+
 	run := func() error {
 		agent, err := a.host.NewAgent(cl, m, a.Logger(a.Stderr, slog.LevelInfo), limits, func(id sweeps.WorkerID) {
 			launch.MarkReady()

@@ -51,6 +51,8 @@ func (a *commands) runWorker(ctx context.Context, opt workerOptions) error {
 	if err := work(ctx); err != nil || ctx.Err() != nil || a.Config.IdleExit == 0 {
 		return err
 	}
+
+	// The worker has exited because it was idle.
 	record := func(e sshhosts.IdleExit) {
 		if opt.idleExitFile == "" {
 			return

@@ -279,7 +279,7 @@ func (r *settingsReader) quotas() map[string]sweeps.Quota {
 // pairs returns the values of a key that has several, as NAME=VALUE.
 func (r *settingsReader) pairs(key string) (list []string) {
 	switch x := r.v.Get(key).(type) {
-	case nil:
+	case nil: // not set
 	case []any:
 		for _, v := range x {
 			list = append(list, fmt.Sprint(v))

@@ -13,7 +13,7 @@ type TransferProgress struct {
 	isTerminal    bool
 	startTime     time.Time
 	lastPrintTime time.Time
-	Start         int64
+	Start         int64 // the bytes that were there before, which do not count for the speed; -1 takes them from the first update
 	drawn         bool
 }
 

@@ -15,7 +15,8 @@ func GPUSummary(list []sweeps.GPU) string {
 		return "-"
 	}
 	var kinds []string
-	count, busy := map[string]int{}, 0
+	count := map[string]int{}
+	busy := 0
 	for _, g := range list {
 		kind := cmp.Or(g.Model, "GPU")
 		if g.Memory > 0 {

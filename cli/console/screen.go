@@ -94,7 +94,7 @@ func CanRedraw(w io.Writer) bool {
 
 // TerminalSize reports whether w is a terminal, and its size in characters.
 func TerminalSize(w io.Writer) (width, height int, isTerminal bool) {
-	if o, isTerminal := w.(*Output); isTerminal {
+	if o, isOutput := w.(*Output); isOutput {
 		if o.size != nil {
 			width, height = o.size()
 			return width, height, true

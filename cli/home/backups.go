@@ -19,7 +19,7 @@ import (
 // DefaultBackupEvery is the time between two regular backups.
 const DefaultBackupEvery = 10 * time.Minute
 
-// backUpPeriodically periodically adds a backup of the home to a directory, until ctx is done.
+// backUpPeriodically regularly adds a backup of the home to a directory, until ctx is done.
 func (s *Server) backUpPeriodically(ctx context.Context, dir string, every time.Duration, log *slog.Logger) {
 	snapshot := func(add func(name string, f *os.File) error) error {
 		return s.stores.Snapshot(func(name string, f *os.File) error {
@@ -43,12 +43,14 @@ func (s *Server) backUpPeriodically(ctx context.Context, dir string, every time.
 			s.takeoverErr <- replaced
 			return
 		case err != nil:
-			if s.Coordinator.RecordBackupResult(ctx, dir, err) == 2 && s.notifier != nil { // the first may fail by chance
+			failures := s.Coordinator.RecordBackupResult(ctx, dir, err)
+			if failures == 2 && s.notifier != nil { // the first may fail by chance
 				s.notifier.Broadcast("backup", fmt.Sprintf("the coordinator on %s cannot write its backups: %v", fileio.MachineName(), err))
 			}
 			log.Error("cannot write the scheduled backup; will retry", "directory", dir, "in", every, "err", err)
 		default:
-			if s.Coordinator.RecordBackupResult(ctx, dir, nil) > 1 && s.notifier != nil {
+			earlierFailures := s.Coordinator.RecordBackupResult(ctx, dir, nil)
+			if earlierFailures > 1 && s.notifier != nil {
 				s.notifier.Broadcast("backup", fmt.Sprintf("the coordinator on %s is writing backups again", fileio.MachineName()))
 			}
 			log.Info("backup written", "directory", dir, "home", bytesize.Format(w.TotalBytes), "new", bytesize.Format(w.StoredBytes), "took", time.Since(began).Round(time.Millisecond))
@@ -75,7 +77,7 @@ func TakeOverFromBackup(dir, from string) (asOf time.Time, err error) {
 
 // generationOf returns what workers are told about this coordinator.
 func generationOf(w backup.Writer) sweeps.Generation {
-	host, port, _ := net.SplitHostPort(w.Address) // it is one
+	host, port, _ := net.SplitHostPort(w.Address) // it comes from a listener
 	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
 		return sweeps.Generation{Term: w.RestoredAt, Address: net.JoinHostPort(w.Machine, port)}
 	}

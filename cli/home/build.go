@@ -48,7 +48,8 @@ func (b Build) String() string {
 // Compare returns a negative number if b is older than other, and a positive one if it is newer. The order may be unknown, for example
 // between a wheel and a build from a checkout.
 func (b Build) Compare(other Build) (order int, known bool) {
-	lacks, adds := len(sweeps.MissingFeatures(other.Features, b.Features)), len(sweeps.MissingFeatures(b.Features, other.Features))
+	lacks := len(sweeps.MissingFeatures(other.Features, b.Features))
+	adds := len(sweeps.MissingFeatures(b.Features, other.Features))
 	x, y := versionNumbers(b.Version), versionNumbers(other.Version)
 	switch {
 	case lacks+adds > 0: // features are never removed
@@ -70,7 +71,8 @@ func versionNumbers(version string) (numbers []int) {
 	if m == nil {
 		return nil
 	}
-	m[4] = strconv.Itoa(slices.Index([]string{"dev", "a", "b", "rc", ""}, m[4]))
+	const stage = 4 // the groups are major, minor, patch, stage and the stage's number
+	m[stage] = strconv.Itoa(slices.Index([]string{"dev", "a", "b", "rc", ""}, m[stage]))
 	for _, text := range m[1:] {
 		n, _ := strconv.Atoi(cmp.Or(text, "0")) // it has only digits
 		numbers = append(numbers, n)

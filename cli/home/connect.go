@@ -106,6 +106,8 @@ func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client
 	if r.Coordinator != "" && !IsSSH(r.Coordinator) {
 		return r.dialWithRetry(r.Coordinator)
 	}
+
+	// What remains is the last login, or else the default address.
 	login := r.TokenLoginAddress()
 	addr := login
 	if addr == "" {
@@ -171,7 +173,10 @@ func (r Route) ConnectToHome(ctx context.Context, to Purpose, sweep ...string) (
 		case !errors.Is(err, sweeps.ErrConflict):
 			return nil, err
 		}
-		timeout, held := 3*time.Second, (*fileio.HeldError)(nil)
+
+		// Another process has the files, so look for its coordinator.
+		timeout := 3 * time.Second
+		var held *fileio.HeldError
 		if errors.As(err, &held) && held.MaybeDead {
 			timeout += fileio.StaleAfter()
 		}
@@ -266,7 +271,7 @@ func (r Route) candidateAddresses(addr string, i *wire.Identity) func() []string
 			}
 		}
 		switch login := r.TokenLoginAddress(); {
-		case i == nil || login == "" || slices.Contains(list, login):
+		case i == nil || login == "" || slices.Contains(list, login): // the login adds no usable address
 		case r.Token && r.hasJoined(login, i.Fingerprint()):
 			list = slices.Insert(list, 0, login)
 		default:

@@ -21,7 +21,7 @@ import (
 func OpenReadOnly(dir string) (*Client, error) { return openEmbedded(dir, false, nil) }
 
 // openEmbedded serves the home's files to this process alone, over the usual protocol in memory. Without write the files are
-// only read. With write a coordinator runs in this process, which leaves all sweeps alone except those in end. The
+// only read. With write a coordinator runs in this process, which leaves all sweeps alone except those in sweepsToEnd. The
 // trials that workers hold of these sweeps are given up at once, because no worker can connect. The workers learn of it
 // from the next coordinator.
 func openEmbedded(dir string, write bool, end []string) (*Client, error) {

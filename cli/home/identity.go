@@ -37,7 +37,7 @@ func accessDir(dir string) string { return filepath.Join(dir, "access") }
 
 // loadIdentity returns the home's identity for the coordinator at an address, and its file; nil if the home has not joined
 // that coordinator. A worker prefers its own identity, and everybody else prefers the user's.
-func loadIdentity(dir, addr string, role sweeps.Role) (*wire.Identity, string, error) {
+func loadIdentity(dir, addr string, role sweeps.Role) (_ *wire.Identity, path string, _ error) {
 	roles := []sweeps.Role{sweeps.RoleUser, sweeps.RoleWorker}
 	if role == sweeps.RoleWorker {
 		roles = []sweeps.Role{sweeps.RoleWorker, sweeps.RoleUser}
@@ -97,7 +97,7 @@ func storedIdentities(dir string, role sweeps.Role) (list []storedIdentity) {
 
 // identityForMovedCoordinator returns the identity for a coordinator that the home joined at another address. The certificate of the coordinator
 // shows which one it is. From then on, the home knows it at both addresses.
-func identityForMovedCoordinator(dir, addr string, roles []sweeps.Role) (*wire.Identity, string, error) {
+func identityForMovedCoordinator(dir, addr string, roles []sweeps.Role) (_ *wire.Identity, path string, _ error) {
 	for _, role := range roles {
 		list := storedIdentities(dir, role)
 		identities := make([]*wire.Identity, len(list))

@@ -95,6 +95,7 @@ func loginNoResponseError(login string) error {
 
 // connectToLoginIfPreferred returns a client of the coordinator of the last login if the command means that one, although there is a home. If both
 // have what the command names, the user is told which one is meant.
+// It returns nil without an error if the login is not preferred.
 func (r Route) connectToLoginIfPreferred(ctx context.Context, to Purpose) (*Client, error) {
 	login := r.LoginAddress()
 	if login == "" || r.Coordinator != "" || r.HomeFirst || to == ToReadHome || !Exists(r.Home) {
@@ -114,7 +115,9 @@ func (r Route) connectToLoginIfPreferred(ctx context.Context, to Purpose) (*Clie
 		r.printNote("using the home %s, where a coordinator is running. For the coordinator of the last login, add --coordinator %s", r.Home, login)
 		return nil, nil
 	}
-	needsLogin, wait := localID == "" && (r.Subject != "" || to == ToChange), ShortWait // whether the home cannot stand in
+
+	needsLogin := localID == "" && (r.Subject != "" || to == ToChange) // the home cannot stand in
+	wait := ShortWait
 	if needsLogin {
 		wait = longWait
 	}
@@ -126,11 +129,12 @@ func (r Route) connectToLoginIfPreferred(ctx context.Context, to Purpose) (*Clie
 		r.printNote("warning: using the home %s, because %s", r.Home, strings.TrimPrefix(err.Error(), sweeps.ErrUnavailable.Error()+": "))
 		return nil, nil
 	}
+
 	remoteID := remote.findSweepID(ctx, r.Subject)
 	switch {
 	case r.Subject == "":
 		r.printNote("using the coordinator of the last login, %s. For the home, add --home %s", login, r.Home)
-	case localID == "":
+	case localID == "": // the home lacks the sweep, so the choice needs no note
 	case remoteID == "", localID == remoteID && local.mayBeSameCoordinator(ctx, remote, localID):
 		remote.Close()
 		return nil, nil

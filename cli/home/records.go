@@ -16,12 +16,12 @@ import (
 // for a moment after, so that a coordinator can start at any time.
 type Records struct {
 	dir      string
-	accessMu sync.RWMutex // a change needs the files alone
-	mu       sync.Mutex
+	accessMu sync.RWMutex // held for a whole request; a change holds it exclusively
+	mu       sync.Mutex   // guards the fields below
 	c        *coordinator.Coordinator
 	stores   *stores
 	readers  int
-	timer    *time.Timer
+	timer    *time.Timer // closes the files after closeDelay
 }
 
 // NewRecords returns the records of a home, for the times when no coordinator runs.

@@ -38,7 +38,7 @@ type Greeting struct {
 	Boot      string   `json:"boot,omitempty"`      // tells containers with equal host names apart; empty if unknown
 	Addresses []string `json:"addresses,omitempty"` // at which workers may reach the coordinator, the most likely first
 	Build     Build    `json:"build,omitzero"`      // of the running coordinator
-	ID        string   `json:"id,omitempty"`        // as in Start
+	ID        string   `json:"id,omitempty"`        // as in StartRecord
 }
 
 // Greeting returns the part of a greeting that does not depend on a coordinator.
@@ -49,7 +49,8 @@ func (r Route) Greeting() Greeting {
 // OpenAPI returns an authenticated connection for a relay to the home's coordinator, or nil if the greeting is Stopped. The greeting's
 // address may be a wildcard.
 func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting, error) {
-	g, to := r.Greeting(), ToRun
+	g := r.Greeting()
+	to := ToRun
 	if service == ServiceAPIOrFiles && !r.justStopped() {
 		to = ToRead
 	}

@@ -67,7 +67,8 @@ func remoteFile(dir, addr string) string {
 // LoadRemote returns the record of an ssh:// address.
 func (r Route) LoadRemote(addr string) (m Remote, err error) {
 	const hint = "hint: log in with `swath login %[1]s`"
-	switch err = fileio.ReadJSON(remoteFile(r.Home, addr), &m); {
+	err = fileio.ReadJSON(remoteFile(r.Home, addr), &m)
+	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return m, fmt.Errorf("%[2]w: you have not logged in to %[1]s\n"+hint, addr, sweeps.ErrNotFound)
 	case err != nil:

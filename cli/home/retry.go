@@ -36,7 +36,8 @@ func RetryUntil(ctx context.Context, deadline time.Time) context.Context {
 
 // Retry calls try until it returns false, for at most RestartWait. It tells the user if that takes more than a second.
 func (r Route) Retry(ctx context.Context, try func() (again bool)) {
-	began, announced := time.Now(), false
+	began := time.Now()
+	announced := false
 	wait := RestartWait
 	if deadline, has := ctx.Value(retryUntilKey{}).(time.Time); has {
 		wait = min(wait, deadline.Sub(began))
@@ -120,7 +121,8 @@ func isRetryable(method string, err error) bool {
 	if status.Code(err) != codes.Unavailable {
 		return false
 	}
-	text, name := err.Error(), path.Base(method)
+	text := err.Error()
+	name := path.Base(method)
 	if strings.Contains(text, "Error while dialing") {
 		return true
 	}

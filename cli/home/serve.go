@@ -71,7 +71,7 @@ type Dashboard interface {
 type Server struct {
 	Addr        string
 	Coordinator *coordinator.Coordinator
-	Authority   *access.Authority // nil if there are none
+	Authority   *access.Authority // nil if there are no members
 
 	notifier     *notify.Notifier // nil if there are no channels
 	dir          string
@@ -81,7 +81,7 @@ type Server struct {
 	stores       *stores
 	cancel       context.CancelFunc
 	backups      sync.WaitGroup
-	stopBackups  context.CancelFunc // ends them
+	stopBackups  context.CancelFunc
 	writer       backup.Writer
 	takeoverErr  chan error // signals that another coordinator has taken over the sweeps
 	exitErrs     chan error // the results of Run and Serve, one each
@@ -115,6 +115,7 @@ func Serve(dir string, o Options) (*Server, error) {
 		}
 		unlisten = func() { _ = listener.Close(); o.Dashboard.Close() }
 	}
+
 	stores, err := openStores(dir, openOptions{log: o.Log})
 	if err != nil {
 		unlisten()
@@ -133,6 +134,7 @@ func Serve(dir string, o Options) (*Server, error) {
 		unlisten()
 		return nil, errors.Join(err, stores.Close())
 	}
+
 	dispatch := coordinator.DefaultDispatch()
 	dispatch.Lease = o.Lease
 	dispatch.SharedPriorities = o.SharedPriorities
@@ -144,11 +146,14 @@ func Serve(dir string, o Options) (*Server, error) {
 	mount, readsShared, sharedChanged := o.sharedMount(dir)
 	dispatch.ReadsShared = readsShared
 	writer := backup.Writer{Home: stores.Identity, RestoredAt: stores.RestoredAt, Machine: fileio.MachineName(), Address: listener.Addr().String()}
-	var s *Server
+	var s *Server // OnReplaced refers to it
 	s = &Server{
 		Addr: listener.Addr().String(), Authority: ofCalls, dir: dir, stores: stores,
 		Coordinator: newCoordinator(stores, o.BackupTo, coordinator.Config{
-			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer), OnReplaced: func(by sweeps.Generation) { s.stepDownIfReplaced(by) }, IsDormant: o.Dormant, DiskFullReason: o.DiskFull, Channels: slices.Sorted(maps.Keys(o.Channels)), MaxCommitDelay: coordinator.DefaultMaxCommitDelay,
+			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer),
+			OnReplaced: func(by sweeps.Generation) { s.stepDownIfReplaced(by) },
+			IsDormant:  o.Dormant, DiskFullReason: o.DiskFull,
+			Channels: slices.Sorted(maps.Keys(o.Channels)), MaxCommitDelay: coordinator.DefaultMaxCommitDelay,
 			Quota: o.checkpointQuota(stores.Blobs), ArtifactQuota: o.artifactQuota(stores.Blobs), LogQuota: o.logQuota(stores.Blobs),
 			DefaultArtifactQuota: o.ArtifactQuota < 0, SharedDir: o.SharedCheckpoints, SharedMount: mount, SharedChanged: sharedChanged,
 		}),
@@ -159,6 +164,7 @@ func Serve(dir string, o Options) (*Server, error) {
 		unlisten()
 		return nil, errors.Join(err, stores.Close())
 	}
+
 	s.grpc = api.NewServer(s.Coordinator, o.Log, api.Options{Access: ofCalls, DashboardAccess: ofPages, OwnAccount: !o.Insecure})
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel
@@ -181,6 +187,8 @@ func Serve(dir string, o Options) (*Server, error) {
 	}
 	go func() { s.exitErrs <- s.grpc.Serve(listener) }()
 	s.dashboard = o.Dashboard
+
+	// Write the files through which other processes find this one.
 	err = writeLine(machineFile(dir), fileio.MachineName(), "write the name of the coordinator's machine")
 	if err == nil && o.Advertise != "" {
 		err = writeLine(advertiseFile(dir), o.Advertise, "write the advertised address")

@@ -62,14 +62,15 @@ func (r Route) OpenLink(ctx context.Context, m Remote, service Service) (*Link, 
 }
 
 func (l *Link) open(ctx context.Context, unattended bool) (net.Conn, error) {
-	ssh, g := l.remote.SSH(), Greeting{}
+	ssh := l.remote.SSH()
+	g := Greeting{}
 	ssh.Unattended = unattended
 	conn, err := ssh.Stream(ctx, l.remote.Program, &g, l.remote.Args("launch", "relay", string(l.service))...)
 	switch addr := l.remote.Address(); {
 	case err == nil && g.Stopped:
 		_ = conn.Close() // the relay has ended
 		err = stoppedError(l.remote, g.Home)
-	case err == nil, ctx.Err() != nil:
+	case err == nil, ctx.Err() != nil: // there is nothing to explain
 	case errors.Is(err, launch.ErrNoProgram):
 		err = fmt.Errorf("%w: cannot reach the coordinator at %s: %w\nhint: copy it again with `swath login %[2]s`", sweeps.ErrUnavailable, addr, err)
 	case errors.Is(err, launch.ErrUnreachable):
@@ -106,7 +107,7 @@ func (l *Link) Dial(ctx context.Context) (net.Conn, error) {
 		l.firstConn = nil
 		return conn, nil
 	}
-	early := time.Until(l.notBefore)
+	early := time.Until(l.notBefore) // negative once a login is allowed
 	if err := l.Err(); errors.Is(err, launch.ErrRejected) || (err != nil && early > 0) {
 		return nil, err
 	}
@@ -192,7 +193,8 @@ func (r Route) WithLocalHint(err error) error {
 // connectSSH is Connect after an SSH login. The home is used only for a sweep that the server is known not to have. It never stands in for
 // an unreachable server, whose sweeps may have the same names.
 func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Client, error) {
-	reads, inHome := to == ToRead || to == ToReadHome, r.Coordinator == "" && r.homeHasSubject(ctx)
+	reads := to == ToRead || to == ToReadHome
+	inHome := r.Coordinator == "" && r.homeHasSubject(ctx)
 	service := ServiceAPI
 	if reads || inHome {
 		service = ServiceAPIOrFiles

@@ -30,7 +30,7 @@ type Job struct {
 	Choose func(context.Context, *home.Client) (Target, error)
 	// Begin submits the sweep, or makes trials of it run again. gpus is a note on the GPUs that trials use.
 	// Begin reports whether there are trials to wait for.
-	Begin        func(ctx context.Context, cl *home.Client, t Target, gpus string) (bool, error)
+	Begin        func(ctx context.Context, cl *home.Client, t Target, gpus string) (hasTrials bool, err error)
 	AsJSON       bool
 	Strict       bool            // see progress.Options
 	WholeFile    bool            // the job runs the trials of the file, and not only some that the user chose
@@ -103,7 +103,8 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 		if err != nil {
 			return err
 		}
-		if waits := (t.Resumed || home.Launcher(a.Config.Home) != "") && a.Config.IsLongLivedCoordinator(cl); !waits { // such a sweep comes before its first worker
+		mayPrecedeWorkers := (t.Resumed || home.Launcher(a.Config.Home) != "") && a.Config.IsLongLivedCoordinator(cl)
+		if !mayPrecedeWorkers {
 			if err := a.awaitWorker(ctx, cl); err != nil {
 				return err
 			}
@@ -123,6 +124,8 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 	} else if _, err := cl.Resume(ctx, string(j.target.ID)); err != nil { // the other process left it alone so far
 		return err
 	}
+
+	// Offer to take the sweep over, so that the other process may exit when its own work is done.
 	endStandBy := func() {}
 	if _, err := a.machineFor(ctx, j); err == nil { // else the other process has to stay
 		if f, err := worker.OfferTakeover(a.Config.Home, j.target.ID); err == nil {
@@ -153,6 +156,7 @@ func (a *Runner) awaitWorker(ctx context.Context, cl *home.Client) error {
 }
 
 // machineFor returns this machine, if it can run the job's trials.
+// Unless the user has set the slots, it raises them to fill the GPUs.
 func (a *Runner) machineFor(ctx context.Context, j *Job) (server.Machine, error) {
 	m, err := a.host.ThisMachine(ctx)
 	if err != nil {
@@ -183,7 +187,8 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	if warning := m.OversizedTrialsWarning(j.File); warning != "" && j.WholeFile && a.listen == "" {
 		a.Warn("%s", warning)
 	}
-	target, begun := j.target, j.target != nil
+	target := j.target
+	begun := j.target != nil
 	if !begun {
 		t, err := a.chooseTargetOffline(ctx, j)
 		if err != nil {
@@ -191,10 +196,13 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 		}
 		target = &t
 	}
+
+	// Start the coordinator and the worker.
 	began := time.Now()
 	a.Config.Lease = server.DefaultLease
 	log := a.Logger(a.Stderr, slog.LevelWarn)
-	s, page, err := a.startCoordinator(log, func(sw *sweeps.Sweep) bool { return sw.ID != target.ID && sw.Created.Before(began) })
+	isDormant := func(sw *sweeps.Sweep) bool { return sw.ID != target.ID && sw.Created.Before(began) }
+	s, page, err := a.startCoordinator(log, isDormant)
 	if errors.Is(err, sweeps.ErrConflict) {
 		return errHomeTaken
 	}
@@ -224,11 +232,13 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 		stopCollecting()
 		return errors.Join(stopWorker(), s.Stop())
 	}
+
+	// Begin or resume the sweep, and follow it. From here on, an error only skips the later steps.
 	ctx, done := a.watchDiskAndAllocation(ctx, s, *target, agent)
 	err = a.reportTrialsOfOtherSweeps(ctx, cl, target.ID, ready)
 	runs := true
 	switch {
-	case err != nil:
+	case err != nil: // it is returned after the shutdown
 	case begun:
 		_, err = cl.Resume(ctx, string(target.ID))
 		if errors.Is(err, sweeps.ErrNotFound) { // the other process ended before it recorded the sweep
@@ -254,6 +264,7 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 		}
 		err = errors.Join(err, rest)
 	}
+
 	a.reportUnfinishedSweeps(cl, s, target.ID)
 	if full := done(); full != nil {
 		err = full
@@ -279,7 +290,8 @@ func (a *Runner) chooseTargetOffline(ctx context.Context, j *Job) (Target, error
 
 // followToEnd follows the job's sweep to its end.
 func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error {
-	name, lasts := j.target.Name, a.Config.IsLongLivedCoordinator(cl)
+	name := j.target.Name
+	lasts := a.Config.IsLongLivedCoordinator(cl)
 	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{
 		AsJSON: j.AsJSON, Strict: j.Strict, DashboardURL: j.dashboardURL, ExitOnPause: true, WorkerReady: j.workerReady, Reconnects: cl.OverSSH(),
 	})

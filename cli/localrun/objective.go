@@ -18,13 +18,20 @@ import (
 	"swath/sweeps/spec"
 )
 
-// promptForObjective lets the user press the number of the reading that is the objective, if there is a terminal. The recorded output is then read
+// promptForObjective lets the user press the number of the candidate that is the objective, if there is a terminal. The recorded output is then read
 // again, and the sweep file gets the entry.
 func (a *Runner) promptForObjective(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *sweepfile.File) error {
 	st, err := cl.Sweep(ctx, string(id))
-	if _, isTerminal := console.TerminalWidth(a.Stderr); err != nil || !st.MayBe.WithholdWinner() || st.MayBe[0].Name != "" || f.Spec.IsDerived(f.Spec.Objective.Name) || !isTerminal || !a.CanPrompt() {
+	if err != nil {
 		return err
 	}
+	// MayBe lists the printed numbers that could be the objective.
+	needsChoice := st.MayBe.WithholdWinner() && st.MayBe[0].Name == "" && !f.Spec.IsDerived(f.Spec.Objective.Name)
+	_, isTerminal := console.TerminalWidth(a.Stderr)
+	if !needsChoice || !isTerminal || !a.CanPrompt() {
+		return nil
+	}
+
 	a.Note("Press 1 to %d to choose now, or any other key to decide later", len(st.MayBe))
 	in := int(a.Stdin.(*os.File).Fd())
 	before, err := term.MakeRaw(in)
@@ -49,7 +56,7 @@ func (a *Runner) promptForObjective(ctx context.Context, cl *home.Client, id swe
 	return a.applyObjectiveChoice(ctx, cl, st, st.MayBe[choice], f)
 }
 
-// applyObjectiveChoice makes a reading the objective of a sweep, and writes it into the sweep file. A file that was changed, or that has metrics, stays.
+// applyObjectiveChoice makes a candidate the objective of a sweep, and writes it into the sweep file. A file that was changed, or that has metrics, stays.
 func (a *Runner) applyObjectiveChoice(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, choice sweeps.ObjectiveCandidate, f *sweepfile.File) error {
 	objective := f.Spec.Objective.Name
 	if _, err := cl.Reread(ctx, string(st.ID), []sweeps.MetricRule{choice.Rule(objective)}, true); err != nil {

@@ -57,7 +57,8 @@ func (a *Runner) SendsFiles(ctx context.Context, cl *home.Client, f *sweepfile.F
 // sendsObjective is SendsFiles for swath.optimize. An objective that is sent cannot read its study or wait for the callbacks, so it stays
 // if all workers use this home.
 func (a *Runner) sendsObjective(ctx context.Context, cl *home.Client) bool {
-	own, workers := worker.IDsInHome(a.Config.Home), connectedWorkers(ctx, cl)
+	own := worker.IDsInHome(a.Config.Home)
+	workers := connectedWorkers(ctx, cl)
 	allOwn := len(workers) > 0 && !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return !slices.Contains(own, w.ID) })
 	return cl.OverSSH() || (!allOwn && a.usesOtherMachines(ctx, cl))
 }

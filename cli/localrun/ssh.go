@@ -35,7 +35,8 @@ func (a *Runner) PreferUnfinishedLocalSweep(ctx context.Context, req Request, f 
 		return nil
 	}
 	a.Note("%s began on this machine and has not ended, so it continues here\nhint: to start a new sweep on %s instead, add --name", t.Name, login)
-	a.Config.HomeFirst, a.ConnFlags = true, " --home "+sweeps.QuoteIfNeeded(a.Config.Home)
+	a.Config.HomeFirst = true
+	a.ConnFlags = " --home " + sweeps.QuoteIfNeeded(a.Config.Home)
 	return nil
 }
 

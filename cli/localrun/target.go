@@ -43,7 +43,8 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 	if err != nil {
 		return err
 	}
-	failed, more := st.Counts.Failed, st.Total-st.Counts.Ended()
+	failed := st.Counts.Failed
+	more := st.Total - st.Counts.Ended()
 	if t.ended || st.State == sweeps.SweepPaused {
 		replaced, err := a.ReportReplacedTrials(ctx, cl, st)
 		if err != nil {
@@ -51,6 +52,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 		}
 		failed -= replaced
 	}
+
 	outlook := "was interrupted; resuming it"
 	if t.Slots == 0 { // another process runs the trials
 		outlook = "has not ended; continuing it"
@@ -78,6 +80,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 	if t.latestSweepName != "" && t.latestSweepName != t.Name {
 		a.Warn("in other commands, %s means the newer sweep %s\nhint: use the name %s for this one", f.Path, t.latestSweepName, t.Name)
 	}
+
 	a.files.ReportFileChanges(ctx, cl, st, "\nhint: if that affects training, start a new sweep with --name")
 	if err := a.resendChangedFiles(ctx, cl, f, t, st); err != nil {
 		return err
@@ -114,6 +117,8 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 			return Target{}, newSweepReason{}, err
 		}
 	}
+
+	// Resume the latest sweep that allows it, and otherwise keep the most informative reason against that.
 	var why newSweepReason
 	taken := map[string]bool{}
 	for _, sw := range all { // the latest first
@@ -144,6 +149,7 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 			why = candidate
 		}
 	}
+
 	if req.HasName && taken[name] {
 		return Target{}, why, fmt.Errorf("%w: a sweep named %q already exists\nhint: choose another name with --name", sweeps.ErrExists, name)
 	}
@@ -172,6 +178,7 @@ type newSweepReason struct {
 }
 
 // checkResumable decides whether a run of the file resumes a sweep of its directory: if something is left to do, or only settings have changed.
+// If so, t.Resumed is set, and f adopts the sweep's goal.
 func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, why newSweepReason, err error) {
 	ended := sw.State.Terminal()
 	before, err := spec.Parse(sw.Source, sw.File)
@@ -183,6 +190,7 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 	}
 	now := f.WithGoalOf(before)
 	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.Compare(sw, before, now.Spec)}
+
 	hints := ""
 	if !ended {
 		hints = fmt.Sprintf("\nhint: %s has not ended; resume it with `swath resume %[1]s`", sw.Name)
@@ -191,6 +199,7 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 	if ended && sw.Counts.Failed > 0 && !editMayBeTheFix {
 		hints = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
 	}
+
 	changed := f.DescribeChangeSince(ctx, cl, sw)
 	switch {
 	case t.change.NewSweepReason != "":

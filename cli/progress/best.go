@@ -82,7 +82,8 @@ func (l *BestTrial) refresh(ctx context.Context, cl *home.Client, id sweeps.Swee
 		})
 	}
 	now := console.Now()
-	l.stale, l.nextQueryTime = false, now.Add(queryBackoffFactor*now.Sub(began))
+	l.stale = false
+	l.nextQueryTime = now.Add(queryBackoffFactor * now.Sub(began))
 	if best != nil {
 		l.set(best, feasible)
 	}

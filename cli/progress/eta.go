@@ -92,7 +92,8 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 		return ETA{}, false
 	}
 	finished := p.MeanDuration()
-	known, sum := float64(p.Trials), p.total.Seconds()
+	known := float64(p.Trials)
+	sum := p.total.Seconds()
 	var remaining, unknown []float64 // in seconds: what is left of running trials, and the age of those without known progress
 	unstarted := st.Total - st.Counts.Ended() - st.Begun
 	for _, t := range st.Running {
@@ -108,20 +109,23 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 			unknown = append(unknown, age.Seconds())
 			continue
 		}
-		known = known + 1
-		sum = sum + e.secondsPerTrial
-		unstarted = unstarted - e.followers
+		known++
+		sum += e.secondsPerTrial
+		unstarted -= e.followers
 		remaining = append(remaining, max(0, e.secondsLeft))
 	}
 	// The trials of a chain differ in length, so only the progress of a running one tells what is left.
 	if sum == 0 || (f.Spec.Continue != "" && len(remaining) == 0) {
 		return ETA{}, false
 	}
+
+	// Add up the remaining work, and divide it among the slots.
 	trial := sum / known
 	for _, age := range unknown {
 		remaining = append(remaining, max(0, trial-age))
 	}
-	slots, pending := float64(max(st.Begun, 1)), float64(max(0, unstarted))
+	slots := float64(max(st.Begun, 1))
+	pending := float64(max(0, unstarted))
 	work := trial * (pending + float64(max(0, st.Begun-int64(len(remaining))))/2) // unlisted running trials are half done on average
 	for _, r := range remaining {
 		work += r

@@ -127,7 +127,8 @@ func (v *jsonView) showWaitReasons(wait sweeps.WaitReason) {
 	if len(wait.Sentences) == 0 {
 		return
 	}
-	v.waitReasons, v.lastPrintTime = nil, time.Time{} // the refresh that follows prints it
+	v.waitReasons = nil
+	v.lastPrintTime = time.Time{} // the refresh that follows prints it
 	for _, sentence := range wait.Sentences {
 		v.waitReasons = append(v.waitReasons, v.a.WithConnFlags(sentence))
 	}

@@ -30,7 +30,10 @@ func (p *TrialTimes) extrapolate(t *sweeps.Trial, f *sweepfile.File, at time.Tim
 	if all == 0 {
 		return extrapolation{}, false
 	}
-	chain, done := f.ChainOf(t), float64(t.Metrics[metric].Count)
+
+	// Progress is counted in values of the metric. interval is the seconds per value.
+	chain := f.ChainOf(t)
+	done := float64(t.Metrics[metric].Count)
 	interval := age / done
 	if curve := p.curves[t.LatestAttempt()]; curve.interval > 0 && curve.metric == metric {
 		interval = curve.interval.Seconds()
@@ -112,7 +115,8 @@ func (p *TrialTimes) FetchCurveTimings(ctx context.Context, cl *home.Client, st 
 	p.curves = curves
 }
 
-// timingOf prefers the values of the running attempt, because earlier ones may be from another machine. It uses their mean interval,
+// timingOf measures the interval between the values that were reported at times.
+// It prefers the values of the running attempt, because earlier ones may be from another machine. It uses their mean interval,
 // because buffered output arrives in bursts. For earlier values it uses the median, which ignores interruptions.
 func timingOf(t *sweeps.Trial, metric string, times []time.Time, at time.Time) curveTiming {
 	if len(times) == 0 {
@@ -123,7 +127,7 @@ func timingOf(t *sweeps.Trial, metric string, times []time.Time, at time.Time) c
 	if inherited < 0 {
 		inherited = len(times)
 	}
-	switch own := time.Duration(len(times) - inherited); {
+	switch own := time.Duration(len(times) - inherited); { // a count, converted for the divisions
 	case inherited == 0:
 		curve.interval = min(curve.last.Sub(t.Started), t.Duration(at)) / own // the worker's clock may be ahead
 	case own > 1: // the first one is excluded, because the attempt may have resumed within an epoch

@@ -38,7 +38,7 @@ func FailureLines(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) 
 // queryFailedRows returns the first trials that match a filter, except those whose error a rerun has made obsolete. since is when the command began.
 func queryFailedRows(ctx context.Context, cl *home.Client, id sweeps.SweepID, where string, since time.Time) (rows []results.Row) {
 	_, _, _ = cl.QueryTrials(ctx, string(id), where, "index", maxFailedTrials, func(t *sweeps.Trial) bool { // the final report lists the errors too
-		// A rerun resets the count. Running out of memory or time may be free.
+		// A rerun resets the charged attempts to 0. But an attempt that ran out of memory or time may not have been charged either.
 		isFree := t.Outcome.Class == sweeps.ClassOOM || t.Outcome.Class == sweeps.ClassTimeout
 		if wasRerun := t.State == sweeps.TrialPending && t.Charged == 0 && (!isFree || t.Ended.Before(since)); !wasRerun {
 			rows = append(rows, results.FromTrial(t, results.Objectives{}, console.Now()))
@@ -60,7 +60,8 @@ type errorLog struct {
 
 // newErrorLines returns a line for each error that occurs for the first time. A sweep that has ended has none, because its report lists them.
 func (l *errorLog) newErrorLines(p *sweeps.Progress, at time.Time) (lines []string) {
-	l.failedCount, l.retryingCount = min(l.failedCount, p.Counts.Failed), min(l.retryingCount, p.Counts.Retrying)
+	l.failedCount = min(l.failedCount, p.Counts.Failed)
+	l.retryingCount = min(l.retryingCount, p.Counts.Retrying)
 	if p.State.Terminal() || len(l.shownKeys) >= maxErrors {
 		return nil
 	}

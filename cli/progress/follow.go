@@ -48,6 +48,8 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 		waiting, cancel = context.WithDeadline(ctx, opt.Deadline)
 		defer cancel()
 	}
+
+	// Both closures look at the latest connection, whose outcome is in last and err.
 	last, err := a.showProgress(waiting, cl, id, f, view, opt)
 	done := func() bool { return last != nil && (last.State.Terminal() || opt.exitsOnPause(last)) }
 	isDisconnected := func() bool { return errors.Is(err, sweeps.ErrUnavailable) || (err == nil && !done()) }
@@ -62,6 +64,7 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 		last, err = a.showProgress(waiting, cl, id, f, view, opt)
 	}
 	view.close()
+
 	callTimedOut := !opt.Deadline.IsZero() && errors.Is(err, context.DeadlineExceeded)
 	late := waiting.Err() != nil || callTimedOut // the coordinator may notice first
 	switch {
@@ -74,6 +77,7 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 	case !done():
 		return ErrStopped
 	}
+
 	end, err := a.readOutcome(ctx, cl, last, f)
 	if err != nil {
 		return err
@@ -151,7 +155,7 @@ func (a *Follower) showProgress(
 				err = view.catchUp(ctx, cl, last.ID)
 			}
 		case e := <-watched:
-			watched <- nil
+			watched <- nil // the deferred function receives once more
 			return last, e
 		case <-tick.C:
 			if last != nil {

@@ -89,7 +89,8 @@ func trialLines(list []*sweeps.Trial, file *spec.Spec, names []string, at time.T
 		columns[i].NeverShorten = columns[i].NeverShorten || IsNumericParam(list, n)
 	}
 	for i := params; i < len(columns); i++ {
-		columns[i].NeverShorten, columns[i].Rank = true, i-params // the metric stays
+		columns[i].NeverShorten = true
+		columns[i].Rank = i - params // the metric stays
 	}
 	lines, _ := tabular.Lines(columns, width)
 	return lines

@@ -24,7 +24,8 @@ func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep s
 		return a.reconnectSSH(ctx, previous, sweep)
 	}
 	ctx = home.WithoutRetry(ctx) // this loop retries
-	announced, login := false, previous.Addr != "" && previous.Addr == a.Config.LoginAddress()
+	announced := false
+	login := previous.Addr != "" && previous.Addr == a.Config.LoginAddress()
 	for end := console.Now().Add(reconnectTimeout); console.Now().Before(end); {
 		select {
 		case <-ctx.Done():

@@ -158,7 +158,8 @@ type logView struct {
 func (v *logView) update(p *sweeps.Progress) error {
 	v.printNewMessages(p)
 	v.consumeEndedTrials(p)
-	at, before := console.Now(), v.state
+	at := console.Now()
+	before := v.state
 	v.state = p.State
 	if before == "" && p.Created.After(v.a.StartTime) {
 		v.lastPrintTime = at // the plan has just been printed

@@ -16,6 +16,7 @@ import (
 )
 
 // heavyImport matches an import of a package that takes seconds to load.
+// Examples: "import os, torch" and "from jax import numpy".
 var heavyImport = lazyregexp.New(`(?m)^[ \t]*(?:from|import(?:[ \t]+[\w. ]+,)*)[ \t]*\b(torch\w*|tensorflow|keras|jax|flax|transformers|diffusers|datasets|timm|` +
 	`lightning|pytorch_lightning|fastai|sklearn|scipy|pandas|xgboost|lightgbm|catboost|stable_baselines3)\b`)
 
@@ -42,10 +43,13 @@ func (a *Follower) suggestPreloadedImports(ctx context.Context, cl *home.Client,
 	if runtime.GOOS != "linux" || file.Warm || needsView || file.Trainer != "" || !runsPythonScript(file.Task()) || !importsHeavyPackage(f.WorkDir, file.Task()) {
 		return
 	}
+
 	const sampleSize = 5
 	var indices []int64
-	began, took := map[int64]time.Time{}, time.Duration(0)
-	points, reported := map[int64][]sweeps.Point{}, map[int64]int64{}
+	began := map[int64]time.Time{}
+	took := time.Duration(0)
+	points := map[int64][]sweeps.Point{}
+	reported := map[int64]int64{}
 	// Errors are ignored: this is only advice.
 	_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished" && attempts > 0`, "index", sampleSize, func(t *sweeps.Trial) bool {
 		indices = append(indices, t.Index)
@@ -58,6 +62,7 @@ func (a *Follower) suggestPreloadedImports(ctx context.Context, cl *home.Client,
 		points[p.Index] = append(points[p.Index], p.Points...)
 		return true
 	})
+
 	var idle time.Duration
 	for index, series := range points {
 		idle += startupTime(began[index], series, reported[index])
@@ -80,7 +85,7 @@ func runsPythonScript(task *sweeps.Task) bool {
 			return python
 		case word == "${interpreter}" || strings.HasPrefix(name, "python"):
 			python = true
-		case word == "${env}" || name == "env":
+		case word == "${env}" || name == "env": // it only starts the next word
 		case !python || !strings.HasPrefix(word, "-") || word == "-m" || word == "-c":
 			return false
 		}

@@ -28,7 +28,8 @@ func LacksObjective(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 	if o.Name == "" || !st.State.Terminal() {
 		return false
 	}
-	order, found := results.BestName(o.Name), false
+	order := results.BestName(o.Name)
+	found := false
 	if o.Goal == sweeps.Maximize {
 		order = "-" + order
 	}

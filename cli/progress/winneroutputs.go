@@ -35,7 +35,8 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 		}
 	}
 	for _, w := range winners[:min(len(winners), maxOutputs)] {
-		selector, prefix := "/"+sweeps.BestTrial+w.Selector(), ""
+		selector := "/" + sweeps.BestTrial + w.Selector()
+		prefix := ""
 		if len(winners) > 1 {
 			prefix = w.Label + ": "
 		}

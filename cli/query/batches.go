@@ -17,7 +17,7 @@ type batchWriter struct {
 
 	objectives  results.Objectives
 	formatBatch func(b *columns.Batch, now time.Time, first bool) formattedBatch // nil if lines depend on each other
-	queue       chan chan formattedBatch
+	queue       chan chan formattedBatch                                         // one channel per batch, in output order
 	hasBatches  bool
 	done        chan struct{}
 
@@ -35,7 +35,7 @@ type formattedBatch struct {
 // the output.
 const maxQueuedBatches = 16
 
-// newBatchWriter returns a writer of batches to w. aims are those of the sweeps' files.
+// newBatchWriter returns a writer of batches to w. objectives are those of the sweeps' files.
 func newBatchWriter(w io.Writer, format results.Format, layout results.Layout, aims results.Objectives) (*batchWriter, error) {
 	rows, err := results.NewWriter(w, format, layout)
 	if err != nil {
@@ -49,7 +49,8 @@ func newBatchWriter(w io.Writer, format results.Format, layout results.Layout, a
 		text, err := results.FormatBatch(format, layout, aims, batch, now, first)
 		return formattedBatch{text, err}
 	}
-	b.queue, b.done = make(chan chan formattedBatch, maxQueuedBatches), make(chan struct{})
+	b.queue = make(chan chan formattedBatch, maxQueuedBatches)
+	b.done = make(chan struct{})
 	go b.drainQueue(w)
 	return b, nil
 }
@@ -59,11 +60,12 @@ func (w *batchWriter) writeBatch(b *columns.Batch, now time.Time) error {
 	if w.formatBatch == nil {
 		return results.WriteBatch(w.Writer, w.objectives, b, now)
 	}
-	part, first := make(chan formattedBatch, 1), !w.hasBatches
+	part := make(chan formattedBatch, 1)
+	first := !w.hasBatches
 	w.hasBatches = true
 	w.queue <- part
 	go func() { part <- w.formatBatch(b, now, first) }()
-	return w.recordError(nil)
+	return w.firstError()
 }
 
 // Close writes what is left, and ends the output. It does not close the underlying writer.
@@ -71,7 +73,7 @@ func (w *batchWriter) Close() error {
 	if w.formatBatch != nil {
 		close(w.queue)
 		<-w.done
-		if err := w.recordError(nil); err != nil || w.hasBatches {
+		if err := w.firstError(); err != nil || w.hasBatches {
 			return err
 		}
 	}
@@ -83,22 +85,27 @@ func (w *batchWriter) drainQueue(to io.Writer) {
 	defer close(w.done)
 	for part := range w.queue {
 		l := <-part
-		if l.err == nil && w.recordError(nil) == nil {
+		if l.err == nil && w.firstError() == nil {
 			_, l.err = to.Write(l.text)
 			if l.err != nil {
 				l.err = fmt.Errorf("writing results: %w", l.err)
 			}
 		}
-		_ = w.recordError(l.err)
+		w.recordError(l.err)
 	}
 }
 
-// recordError records an error, and returns the first error so far.
-func (w *batchWriter) recordError(err error) error {
+// recordError keeps err unless there was an earlier error.
+func (w *batchWriter) recordError(err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.err == nil {
 		w.err = err
 	}
+}
+
+func (w *batchWriter) firstError() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	return w.err
 }

@@ -202,7 +202,8 @@ func (a *Runner) QueryWithStatus(ctx context.Context, cl *home.Client, st *sweep
 		return nil, err
 	}
 	found := &results.Answer{Objective: file.Objective}
-	objectives, at := results.ObjectivesOf(file), console.Now()
+	objectives := results.ObjectivesOf(file)
+	at := console.Now()
 	show := x
 	if metric != "" {
 		show += "," + results.ViewName(metric)
@@ -215,11 +216,12 @@ func (a *Runner) QueryWithStatus(ctx context.Context, cl *home.Client, st *sweep
 		}
 		return results.EachRow(objectives, b, at, func(c results.Cursor) bool {
 			row := c.Row()
-			for i, column := range list[1:] {
+			extra := list[1:] // the columns of x, then that of metric
+			for i, column := range extra {
 				param, isParam := column.ParamName()
 				switch v := column.ParamValue(c); {
 				case v == nil, isParam && strings.HasSuffix(param, "."+x): // the row has it under its full name
-				case metric != "" && i == len(list)-2:
+				case metric != "" && i == len(extra)-1:
 					row.Metrics = maps.Clone(row.Metrics)
 					row.Metrics[metric], _ = v.(float64)
 				default:
@@ -230,7 +232,8 @@ func (a *Runner) QueryWithStatus(ctx context.Context, cl *home.Client, st *sweep
 			return true
 		})
 	})
-	found.Fields, found.Hints = results.FieldsFromNames(names, objectives), hints
+	found.Fields = results.FieldsFromNames(names, objectives)
+	found.Hints = hints
 	return found, err
 }
 

@@ -136,7 +136,11 @@ downloaded.`,
 			if opt.out == "" {
 				return errors.New("no output directory is specified\nhint: add --out artifacts")
 			}
-			return a.getArtifacts(cmd.Context(), args[0], append(args, "")[1], opt)
+			pattern := ""
+			if len(args) == 2 {
+				pattern = args[1]
+			}
+			return a.getArtifacts(cmd.Context(), args[0], pattern, opt)
 		},
 	}
 	cmd.Flags().StringVar(&opt.out, "out", "", "output `directory`")
@@ -162,11 +166,13 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 	if err != nil {
 		return err
 	}
+
+	// An artifact is missing if neither the coordinator nor this machine has it.
 	local := localArtifacts{home: a.Config.Home}
 	var wanted, missing []wire.ListedArtifact
 	for _, x := range list {
 		switch {
-		case !matchesArtifactName(x.Name, pattern):
+		case !matchesArtifactName(x.Name, pattern): // not requested
 		case x.IsReplaced() && pattern != "" && !strings.Contains(pattern, "/"): // model.pt means the current one
 		case x.Kept || local.find(ctx, cl, x.Artifact) != "":
 			wanted = append(wanted, x)
@@ -182,6 +188,7 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 	if len(wanted) == 0 {
 		return fmt.Errorf("%w: the coordinator has no such artifact of %s\nhint: list the artifacts with `swath artifacts %s`", sweeps.ErrNotFound, name, name)
 	}
+
 	if err := os.MkdirAll(opt.out, 0o755); err != nil {
 		return fmt.Errorf("cannot create the directory %s: %w", opt.out, console.WithoutPath(err))
 	}
@@ -220,6 +227,7 @@ func (a *commands) getArtifacts(ctx context.Context, name, pattern string, opt a
 		}
 		fetched++
 	}
+
 	rest := ""
 	if fetched < len(wanted) {
 		rest = "; the rest were already there"
@@ -274,7 +282,8 @@ func (l *localArtifacts) find(ctx context.Context, cl *home.Client, x sweeps.Art
 
 // errMissing is the error for artifacts that only their workers have.
 func (l *localArtifacts) errMissing(ctx context.Context, cl *home.Client, missing []wire.ListedArtifact) error {
-	x, others := missing[0], ""
+	x := missing[0]
+	others := ""
 	if len(missing) > 1 {
 		others = fmt.Sprintf(" and %d more", len(missing)-1)
 	}

@@ -25,6 +25,7 @@ import (
 // kindNoWinner is the kind of the error of `swath best` for a sweep that has no winner.
 const kindNoWinner = "no-winner"
 
+// trialMacro matches the macros that only a running trial can expand, such as ${checkpoints}.
 var trialMacro = lazyregexp.New(`\$\{(checkpoints|artifacts|resume|if_resume)[:}]`)
 
 // bestOptions are the flags of `swath best`.
@@ -132,6 +133,7 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 }
 
 // bestConfigurations returns the winner or the Pareto front of each part that a selector names.
+// A part is the trials with the same values of the separate or compared parameters, such as dataset=mnist.
 func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysis.Ranking, selector string) (list []jsonBest, err error) {
 	goals := file.Objectives()
 	switch {
@@ -156,7 +158,11 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 			settings = w.Front
 		}
 		for _, s := range settings {
-			best := jsonBest{st.Name, w.PartName, s.Params, goals[0].Name, s.Mean, s.CI, s.Count, s.Goals, *s.BestTrial, nil, s, w.Label}
+			best := jsonBest{
+				Sweep: st.Name, For: w.PartName, Params: s.Params, Metric: goals[0].Name,
+				Mean: s.Mean, CI: s.CI, Count: s.Count, Goals: s.Goals, Trial: *s.BestTrial,
+				configuration: s, label: w.Label,
+			}
 			if s == w.Configuration {
 				best.FreshResult = w.FreshResult
 			}

@@ -94,6 +94,8 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 			return err
 		}
 	}
+
+	// A worker may have a newer checkpoint than those that were uploaded.
 	key := fmt.Sprintf("%s/%d", t.Sweep, t.Index) // by index, because the best trial may change
 	list, err := cl.Checkpoints(ctx, "", key)
 	if err != nil {
@@ -109,6 +111,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if newer >= 0 && !opt.stored && (!opt.best || len(list) == 0) {
 		return a.copyUnsentCheckpoint(ctx, t, unsent[newer], len(list) > 0, opt.out)
 	}
+
 	file := &spec.Spec{} // a file that another version wrote has no known objective
 	if f, err := sweepfile.ParseRecorded(st); err == nil {
 		file = f.Spec
@@ -131,6 +134,8 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if err := a.extractCheckpoint(ctx, cl, *found, opt.out); err != nil {
 		return err
 	}
+
+	// Say what was fetched, and how it may differ from the model that the user expects.
 	score, isOwn := progress.ModelScore(file, st.ReadFrom, found.Checkpoint)
 	if isOwn {
 		score = "with " + score
@@ -196,7 +201,7 @@ func chooseCheckpoint(file *spec.Spec, t *sweeps.Trial, list []wire.ListedCheckp
 func (a *commands) extractCheckpoint(ctx context.Context, cl *home.Client, k wire.ListedCheckpoint, out string) error {
 	read := func(w io.Writer) error { return cl.ReadCheckpoint(ctx, k.Digest, 0, w) }
 	var local error
-	if k.Copy != nil {
+	if k.Copy != nil { // it is on shared storage
 		var f *sharedstore.Reader
 		f, local = sharedstore.OpenCopy(a.Config.SharedCheckpoints, *k.Copy)
 		if local == nil {
@@ -220,6 +225,8 @@ func (a *commands) extractCheckpoint(ctx context.Context, cl *home.Client, k wir
 	case !damaged && !errors.Is(err, sweeps.ErrNotFound):
 		return err
 	}
+
+	// The shared file is corrupt or missing.
 	return fmt.Errorf("%w\nhint: check the shared directory, which swath's backups do not include, or rerun the trial", err)
 }
 

@@ -102,7 +102,7 @@ func (a *commands) compare(ctx context.Context, names []string) error {
 		a.Note("%s", c.Pairs.Sentence(c.Names))
 	}
 	switch {
-	case len(c.Differences) == 0:
+	case len(c.Differences) == 0: // the text for an empty table has said it all
 	case c.Same == 1:
 		a.Note("one other property is the same")
 	case c.Same > 1:
@@ -132,7 +132,8 @@ func (a *commands) compareTrials(ctx context.Context, cl *home.Client, names []s
 			if err != nil {
 				return c, err
 			}
-			statuses[t.Sweep], files = st, append(files, file)
+			statuses[t.Sweep] = st
+			files = append(files, file)
 		}
 		labels = append(labels, fmt.Sprintf("%s/%d", statuses[t.Sweep].Name, t.Index))
 	}
@@ -147,11 +148,15 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	if len(set.Sweeps) < 2 {
 		return c, fmt.Errorf("cannot compare %s with itself\nhint: specify two different sweeps", set)
 	}
+
+	// Collect the values that each parameter takes in each sweep.
 	spreads := make([]map[string]*results.ParamValues, len(set.Sweeps))
-	params, trials := map[string]bool{}, make([]int, len(set.Sweeps))
+	params := map[string]bool{}
+	trials := make([]int, len(set.Sweeps))
 	for i, st := range set.Sweeps {
 		a.printResultWarnings(st, st.Name+": ")
-		c.Names, spreads[i] = append(c.Names, st.Name), map[string]*results.ParamValues{}
+		c.Names = append(c.Names, st.Name)
+		spreads[i] = map[string]*results.ParamValues{}
 		one := &query.SweepSet{Sweeps: set.Sweeps[i : i+1], Files: set.Files[i : i+1]}
 		// Trials that extend has added may have parameters that the file lacks.
 		_, _, err := cl.QueryColumns(ctx, one.Question(results.Question{Sort: "index"}, "*"), func(_ sweeps.TrialNames, b *columns.Batch) error {
@@ -165,6 +170,7 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 			params[name] = true
 		}
 	}
+
 	addRow := func(kind, name string, value func(i int) any) {
 		values := make([]any, len(set.Sweeps))
 		for i := range values {
@@ -188,6 +194,7 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 			shared = append(shared, name)
 		}
 	}
+
 	addRow("run", "method", func(i int) any { return string(set.Files[i].Method) })
 	addRow("run", "code", func(i int) any {
 		if codes := set.Sweeps[i].CodeVersions; len(codes) > 0 {
@@ -219,7 +226,8 @@ func compareData(list []*sweeps.SweepStatus, c *analysis.Comparison) {
 	}
 	for _, path := range slices.Sorted(maps.Keys(byPath)) {
 		byStamp := slices.ContainsFunc(byPath[path], func(d sweeps.Data) bool { return d.Path != "" && d.Digest == "" })
-		name, values := "data "+path, make([]any, len(list))
+		name := "data " + path
+		values := make([]any, len(list))
 		if byStamp {
 			name += " (sizes and times)"
 		}

@@ -68,7 +68,8 @@ func (a *commands) changedCode(ctx context.Context, cl *home.Client, from, to *s
 		before, after := pair[0], pair[1]
 		path := cmp.Or(before.Path, after.Path)
 		text := strings.ToValidUTF8(unifiedDiff(from.Name+"/"+path, before.Text, to.Name+"/"+path, after.Text), "\uFFFD")
-		switch isShown := func(f sweeps.SourceFile) bool { return f.Path != "" && (f.InVersion() || f.Tracked) }; {
+		isShown := func(f sweeps.SourceFile) bool { return f.Path != "" && (f.InVersion() || f.Tracked) }
+		switch {
 		case before.Omitted || after.Omitted:
 			text = fmt.Sprintf("%s/%s and %s/%[2]s differ, but their text is not stored\n", from.Name, path, to.Name)
 		case !isShown(before) && !isShown(after):

@@ -45,7 +45,7 @@ func (a *commands) summarize(ctx context.Context, cl *home.Client, sweep, where 
 	return st, file, analysis.Conclude(file, found.Rows), nil
 }
 
-// compareMethods prints the table of a sweep's parts.
+// compareMethods prints the table of a sweep's winners, one for each value of its compared or separate parameters.
 func (a *commands) compareMethods(ctx context.Context, sweep string, opt methodsOptions) error {
 	format, err := a.tableFormat(opt.format)
 	if err != nil {

@@ -27,6 +27,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 		return err
 	}
 	defer cl.Close()
+
 	var summaries []*analysis.Conclusion
 	var sweepNames, notes []string
 	goal := sweeps.InferGoal(opt.metric)
@@ -64,6 +65,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 		sweepNames = append(sweepNames, st.Name)
 		goal = cmp.Or(results.GoalsOf(file)[opt.metric], goal)
 	}
+
 	table := analysis.WinnersTable(opt.metric, goal, sweepNames, summaries)
 	if first := summaries[0]; first.Table != nil && first.Metric == opt.metric { // its intervals allow for the selection
 		table = first.Table

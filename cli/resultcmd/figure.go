@@ -74,7 +74,8 @@ func (a *commands) outputFigure(sweep string, f figures.Figure, d figures.Data, 
 // buildFigure makes the figure of the kind, with parameters that the user did not name chosen by their
 // importance.
 func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (figures.Figure, error) {
-	by, params := app.SplitList(opt.by), results.ParamsOf(d.Rows)
+	by := app.SplitList(opt.by)
+	params := results.ParamsOf(d.Rows)
 	for i := range by {
 		by[i] = sweeps.FullName(by[i], params)
 	}
@@ -82,6 +83,8 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 	if err := d.CheckParams(slices.DeleteFunc(append([]string{opt.x, opt.y}, by...), func(s string) bool { return s == "" })...); err != nil {
 		return figures.Figure{}, err
 	}
+
+	// An axis that the user has left open takes the most important of the unused parameters, which removes it from this list.
 	ranked := slices.DeleteFunc(d.ParamsByImportance(), func(name string) bool { return name == opt.x || name == opt.y })
 	next := func(chosen string) string {
 		if chosen == "" && len(ranked) > 0 {
@@ -100,8 +103,13 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 		if len(by) == 0 && len(ranked) == 1 {
 			by = ranked
 		}
-		return d.Scatter(x, strings.Join(by[:min(len(by), 1)], "")), nil
+		colorBy := ""
+		if len(by) > 0 {
+			colorBy = by[0]
+		}
+		return d.Scatter(x, colorBy), nil
 	}
+
 	switch opt.kind {
 	case "scatter":
 		return scatter()
@@ -132,7 +140,7 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 		return d.Importance(), nil
 	case "images":
 		return a.imagesFigure(ctx, cl, st, d, opt)
-	default:
+	default: // curves, or no kind
 		if opt.x != "" {
 			return scatter()
 		}
@@ -183,7 +191,8 @@ func (a *commands) curveReader(ctx context.Context, cl *home.Client, st *sweeps.
 		}
 		indices := make([]int64, len(trials))
 		for i, r := range trials {
-			points[r.Index], indices[i] = nil, r.Index
+			points[r.Index] = nil
+			indices[i] = r.Index
 		}
 		// Reading in order of index is faster. A request stays below the size limit of a message, and it is no error if only some of the
 		// trials have the metric.

@@ -74,6 +74,7 @@ func (a *commands) printImportance(ctx context.Context, sweep string, opt import
 	if err != nil {
 		return err
 	}
+
 	var objectives []string
 	for _, o := range file.Objectives() {
 		objectives = append(objectives, o.Name)
@@ -89,15 +90,18 @@ func (a *commands) printImportance(ctx context.Context, sweep string, opt import
 	}
 	a.printQueryWarnings(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
 	a.query.PrintHints(found.Hints)
+
 	width, out := console.SanitizingWriter(a.Stdout)
 	list := analysis.ImportancesFor(metric, file, found.Rows)
-	unit, shares := analysis.UnitNoun(list.Unit), list.Parameters
+	unit := analysis.UnitNoun(list.Unit)
+	shares := list.Parameters
 	empty := fmt.Sprintf("no parameter varies in the %d %ss of %s that have a value of %s", list.Trials, unit, st.Name, metric)
 	switch {
 	case list.Trials < analysis.MinImportanceTrials:
 		empty = fmt.Sprintf("too few %ss of %s have a value of %s yet to be compared: %d", unit, st.Name, metric, list.Trials)
 	case opt.pairs && len(shares) > 0:
-		shares, empty = list.Parts, fmt.Sprintf("the parameters have no measurable effect on %s in %d %ss", metric, list.Trials, unit)
+		shares = list.Parts
+		empty = fmt.Sprintf("the parameters have no measurable effect on %s in %d %ss", metric, list.Trials, unit)
 	}
 	if err := analysis.WriteImportances(out, format, shares, results.Layout{MaxWidth: width, Empty: empty}); err != nil {
 		return err
@@ -111,6 +115,7 @@ func (a *commands) printImportance(ctx context.Context, sweep string, opt import
 	if opt.pairs {
 		return nil
 	}
+
 	var answer *analysis.Conclusion
 	if slices.Index(objectives, metric) == 0 {
 		answer = a.query.Summarize(ctx, cl, st, opt.where)

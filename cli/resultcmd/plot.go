@@ -106,14 +106,16 @@ func (a *commands) plot(ctx context.Context, sweep string, opt plotOptions) erro
 	if names := append([]string{sweep}, app.SplitList(opt.sweeps)...); len(names) > 1 || len(opt.metrics) > 1 {
 		return a.plotCombined(ctx, cl, names, opt, style)
 	}
-	opt.metric = strings.Join(opt.metrics, "")
-	return a.plotSweep(ctx, cl, sweep, opt, style, opt.kind == "" && opt.out == "" && opt.by == "")
+	opt.metric = strings.Join(opt.metrics, "") // there is at most one
+	perTrial := opt.kind == "" && opt.out == "" && opt.by == ""
+	return a.plotSweep(ctx, cl, sweep, opt, style, perTrial)
 }
 
-// plotSweep draws a figure. A simple figure has the best trials as they are.
+// plotSweep draws a figure. With perTrial, it shows individual trials instead of groups.
 func (a *commands) plotSweep(ctx context.Context, cl *home.Client, sweep string, opt plotOptions, style figureStyle, simple bool) error {
 	if results.IsView(opt.metric) { // each trial has one such value, and no curve
-		opt.kind, simple = cmp.Or(opt.kind, "scatter"), simple && opt.x != ""
+		opt.kind = cmp.Or(opt.kind, "scatter")
+		simple = simple && opt.x != ""
 	}
 	q := results.Question{Where: opt.where, Limit: opt.limit}
 	if simple && opt.limit == 0 && opt.x == "" {
@@ -172,9 +174,10 @@ func (a *commands) plotCombined(ctx context.Context, cl *home.Client, names []st
 	if !slices.Contains([]string{"", "curves", "scatter"}, opt.kind) {
 		return fmt.Errorf("the %s figure shows only one metric of one sweep\nhint: to show several, plot curves or scatter", opt.kind)
 	}
-	metrics, all := max(len(opt.metrics), 1), figures.Data{}
+	metrics := max(len(opt.metrics), 1)
+	all := figures.Data{}
 	var parts []figures.Part
-	for i := range len(names) * metrics {
+	for i := range len(names) * metrics { // each metric of each sweep
 		if len(opt.metrics) > 0 {
 			opt.metric = opt.metrics[i%metrics]
 		}
@@ -190,12 +193,14 @@ func (a *commands) plotCombined(ctx context.Context, cl *home.Client, names []st
 		part.Figure = part.WithLabels(d.File.Labels)
 		part.Name, _ = d.File.Labels.Of(d.Metric)
 		if len(names) > 1 {
-			part.Name, part.Caption = st.Name, st.Name+": "+part.Caption
+			part.Name = st.Name
+			part.Caption = st.Name + ": " + part.Caption
 			if metrics > 1 {
 				part.Name += " " + d.Metric
 			}
 		}
-		parts, all = append(parts, part), d
+		parts = append(parts, part)
+		all = d
 	}
 	return a.outputFigure(strings.Join(names, ", "), figures.Overlay(parts), all, opt, style)
 }

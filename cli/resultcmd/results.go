@@ -89,7 +89,8 @@ func (opt *resultsOptions) question() (q results.Question, err error) {
 	}
 	q = results.Question{Where: opt.where, Sort: opt.sort, Limit: opt.limit, GroupBy: opt.groupBy, Agg: opt.agg, Pareto: opt.pareto}
 	if opt.pivot != "" {
-		q.GroupBy, q.Limit = results.PivotBy(opt.groupBy, strings.TrimSpace(opt.pivot)), 0
+		q.GroupBy = results.PivotBy(opt.groupBy, strings.TrimSpace(opt.pivot))
+		q.Limit = 0
 		if q.Sort == "" {
 			q.Sort = opt.groupBy
 		}
@@ -126,6 +127,7 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 	if len(set.Sweeps) == 1 {
 		a.query.WarnIfFromOtherDirectory(ctx, cl, set.Sweeps[0])
 	}
+
 	width, out := console.SanitizingWriter(a.Stdout)
 	a.printQueryWarnings(ctx, cl, set)
 	layout := results.Layout{MaxWidth: width, Empty: fmt.Sprintf("no trial of %s has started yet", set)}
@@ -145,15 +147,19 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 		}
 		return results.WriteGroups(out, format, groups, layout)
 	}
+
 	w := a.query.NewRowWriter(out, set, format, opt.columns, layout)
 	w.AllMetrics = opt.allMetrics
-	if format == results.Table && opt.columns == "" && opt.sweeps != "" {
-		w.RequiredColumns, w.DifferentConfig = results.SortColumns(opt.sort), true
+	isDefaultTable := format == results.Table && opt.columns == ""
+	onTerminal := width > 0
+	if isDefaultTable && opt.sweeps != "" {
+		w.RequiredColumns = results.SortColumns(opt.sort)
+		w.DifferentConfig = true
 	}
-	if width > 0 && format == results.Table && opt.columns == "" && set.ReturnsAtMost(opt.limit, query.MaxSparklines) {
+	if onTerminal && isDefaultTable && set.ReturnsAtMost(opt.limit, query.MaxSparklines) {
 		w.Curve = set.Objective()
 	}
-	if width > 0 && format == results.Table && len(set.Sweeps) == 1 && opt.columns == "" { // a terminal
+	if onTerminal && isDefaultTable && len(set.Sweeps) == 1 {
 		w.Summary = a.query.Summarize(ctx, cl, set.Sweeps[0], "")
 	}
 	switch {
@@ -190,13 +196,15 @@ func (a *commands) queryGroups(ctx context.Context, cl *home.Client, set *query.
 	if err != nil {
 		return groups, err
 	}
+
 	cells := ""
 	if opt.pivot != "" && len(groups.Aggregates) == 1 && len(groups.Groups) > 0 {
 		cells = "the cells are " + groups.Aggregates[0]
 	}
 	chosen := opt.agg != ""
 	complete := !format.IsMachineReadable() && !(chosen && format == results.Table)
-	if len(set.Sweeps) == 1 && (complete || strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")) {
+	hasIntervals := strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")
+	if len(set.Sweeps) == 1 && (complete || hasIntervals) {
 		if answer := a.query.Summarize(ctx, cl, set.Sweeps[0], opt.where); answer != nil {
 			var note string
 			groups, note = answer.AdjustGroups(groups, analysis.GroupOptions{HasUserAggregates: chosen, HasUserOrder: q.Sort != "", Display: complete})

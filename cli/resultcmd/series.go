@@ -70,7 +70,7 @@ func (a *commands) printSeries(ctx context.Context, sweep, trial string, opt ser
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	layout := results.Layout{MaxWidth: width}
-	var w *results.Writer[results.SeriesRow]
+	var w *results.Writer[results.SeriesRow] // created late, because an empty result needs another layout
 	var writeErr error
 	err = cl.ThinSeries(ctx, sweep, opt.metric, trial, opt.points, func(piece wire.SeriesPiece) bool {
 		if w == nil {
@@ -106,8 +106,11 @@ func explainEmptySeries(ctx context.Context, cl *home.Client, sweep, metric, tri
 	if err != nil {
 		return "", err
 	}
-	isUnfinished, last := !st.State.Terminal() && trial == "", int64(-1)
-	visit := func(t *sweeps.Trial) bool {
+
+	// Find the first trial that the request selects.
+	isUnfinished := !st.State.Terminal() && trial == ""
+	last := int64(-1) // until one is found
+	visit := func(t *sweeps.Trial) (more bool) {
 		if _, isBest := sweeps.ParseBestTrialName(trial); trial == "" || isBest || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
 			last = t.Index
 			isUnfinished = isUnfinished || !t.State.Terminal()

@@ -50,7 +50,7 @@ type Dashboard struct {
 	publicURL *url.URL          // since Listen; nil without a reverse proxy
 	idleHome  web.IdleHome      // nil if a coordinator runs in this process
 	url       string            // since buildServers, like the fields below
-	authority *access.Authority // nil if there are none
+	authority *access.Authority // nil if there are no members
 	server    *web.Server
 	http      *http.Server
 	peers     *Dashboard // its encrypted twin for other login nodes; nil if there is none
@@ -155,7 +155,8 @@ func (p *Dashboard) buildServers(members *access.Authority, open func(context.Co
 	if name, _, err := net.SplitHostPort(p.Advertise); err == nil {
 		hosts = append(hosts, strings.ToLower(name))
 	}
-	p.authority, p.url = members, "http://"+at
+	p.authority = members
+	p.url = "http://" + at
 	p.server = web.New(web.Options{
 		Open: open, IdleHome: p.idleHome, Public: p.publicURL, Prepare: prepareSubmission, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
 		OwnAccount: !p.usesTLS() && !p.Insecure,

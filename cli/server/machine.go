@@ -92,7 +92,7 @@ func (m Machine) SlotsToFillGPUs(needs sweeps.Resources) int {
 	if !needs.WantsGPU() {
 		return 0
 	}
-	parts := 0
+	parts := 0 // how many GPU shares of the requested size fit on all GPUs
 	for _, d := range m.GPUs.Devices {
 		if share := needs.ShareOf(d.GPU); share.FitsOn(d.GPU, sweeps.GPUShare{}, needs) {
 			parts += sweeps.WholeGPU / share.Part

@@ -55,7 +55,8 @@ func plainHTTP2() *http.Protocols {
 
 // relayDashboard passes requests to the dashboard of the home's coordinator. While none is running, it shows the stored sweeps.
 func (a *Host) relayDashboard(ctx context.Context) error {
-	dir, g := a.Config.Home, a.Config.Greeting()
+	dir := a.Config.Home
+	g := a.Config.Greeting()
 	g.Stopped = !home.Exists(dir)
 	if g.Stopped {
 		return launch.WriteGreeting(a.Stdout, g)
@@ -147,7 +148,8 @@ func (a *Host) listenLocally() (*Dashboard, error) {
 // serveProxy shows the dashboard of a place until ctx is done. It calls show with the address and a secret. Without the secret, every
 // account of this machine would have the user's rights there.
 func (p *Dashboard) serveProxy(ctx context.Context, place string, proxy http.Handler, show func(url, key string)) {
-	key, addr := rand.Text(), p.listener.Addr().String()
+	key := rand.Text()
+	addr := p.listener.Addr().String()
 	server := &http.Server{Handler: web.RequireKey(key, addr, proxy), ReadHeaderTimeout: 10 * time.Second}
 	go func() { _ = server.Serve(p.listener) }() // it ends with Close
 	defer func() { _ = server.Close() }()

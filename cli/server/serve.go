@@ -46,7 +46,7 @@ func (a *Host) makeHomePrivate() {
 	}
 }
 
-// Serve starts a coordinator on the home directory, with a dashboard unless it is disabled. If members is true, it uses
+// Serve starts a coordinator on the home directory, with a dashboard unless it is disabled. If membersOnly is true, it uses
 // TLS and requires authentication. dormant, if not nil, selects the sweeps that it does not run.
 func (a *Host) Serve(listen string, members bool, log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *Dashboard, error) {
 	app.GCBallast()

@@ -10,14 +10,16 @@ import (
 	"swath/cli/home"
 )
 
-// This file chooses the address of a coordinator.
+// This file chooses the address of a coordinator. Throughout, last describes the previous start, and next the planned one.
+// Port 0 means that no port has been chosen yet.
 
-// withFreePort is withAddress, but gives up a port that swath itself had chosen if someone has taken it while the coordinator was down.
+// withFreePort is withListenAddress, but gives up a port that swath itself had chosen if someone has taken it while the coordinator was down.
 func (a *commands) withFreePort(r coordinatorRequest, last, next home.StartRecord, process coordinatorProcess) (_ home.StartRecord, problem string) {
 	record := filepath.Join(a.upDir(), "automatic-address")
 	automatic, _ := os.ReadFile(record) // there is none if the user has named the port
 	listen := flagValues(next.Flags).value("listen")
 	wasAutomatic := r.Flags.value("listen") == "" && listen == string(automatic)
+
 	next = a.withAddress(last, next, r.Server, process.isRunning)
 	flags := flagValues(next.Flags)
 	addr := flags.value("listen")
@@ -26,6 +28,7 @@ func (a *commands) withFreePort(r coordinatorRequest, last, next home.StartRecor
 		_ = os.Remove(record)
 		return next, ""
 	}
+
 	if !process.isRunning && freeAddress(addr, "") == "" {
 		host, _, _ := net.SplitHostPort(addr) // the coordinator reports a malformed address
 		next.Address = freeAddress(net.JoinHostPort(host, "0"), addr)
@@ -39,7 +42,8 @@ func (a *commands) withFreePort(r coordinatorRequest, last, next home.StartRecor
 	return next, problem
 }
 
-// withAddress chooses where the next coordinator listens. A port that workers dial stays the same.
+// withAddress chooses where the next coordinator listens. With isServer, other machines must reach it.
+// A port that workers dial stays the same.
 func (a *commands) withAddress(last, next home.StartRecord, server, running bool) home.StartRecord {
 	flags := flagValues(next.Flags)
 	addr := cmp.Or(flags.value("listen"), a.Config.Listen, "127.0.0.1:0")

@@ -90,7 +90,8 @@ func (a *commands) stopCoordinator(ctx context.Context, r coordinatorRequest) (r
 	if reply.Launches && !process.isRunning && hasLiveHolder(a.Config.Home) {
 		reply.Problems = append(reply.Problems, "the coordinator and its jobs keep running, because "+a.unmanagedCause())
 	} else if reply.Launches {
-		defer a.suspendLauncher(ctx, r, &reply)()
+		resumeLauncher := a.suspendLauncher(ctx, r, &reply)
+		defer resumeLauncher()
 	}
 	err = process.stop(ctx)
 	if err == nil && process.isRunning {
@@ -132,6 +133,8 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 			return coordinatorReply{Problems: a.unmanagedProblems(last, next), Launches: flagValues(last.Flags).hasLauncher()}, nil
 		}
 	}
+
+	// Complete the next start: its flags, binary and address.
 	if file := flagValues(next.Flags).value("config"); file != "" && fileio.NearestExistingDir(file) != file {
 		delete(next.Flags, "config") // swath up has no flag that would remove it
 		reply.Problems = append(reply.Problems, "the coordinator's config file "+file+" no longer exists")
@@ -150,8 +153,11 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	if problem != "" {
 		reply.Problems = append(reply.Problems, problem)
 	}
+
+	// Decide whether anything must change.
 	flags := flagValues(next.Flags)
-	reply.Program, reply.Flags = next.Binary.Path, flags.String()
+	reply.Program = next.Binary.Path
+	reply.Flags = flags.String()
 	mustOpen := r.Server && !flags.servesOtherMachines(last.Address)
 	switch {
 	case !running:
@@ -165,6 +171,8 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	default:
 		return reply, nil
 	}
+
+	// Before stopping the coordinator, check that it can start again.
 	if running && !next.Binary.IsUnchanged() {
 		return reply, fmt.Errorf("cannot restart the coordinator with other flags, because its binary has been replaced: %s", problem)
 	}
@@ -178,14 +186,17 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	if err := process.checkRestart(next.Address); err != nil {
 		return reply, err
 	}
-	if flagValues(last.Flags).hasLauncher() && !reply.Launches { // swath down would no longer know of them
-		defer a.suspendLauncher(ctx, r, &reply)()
+	if flagValues(last.Flags).hasLauncher() && !reply.Launches { // swath down would no longer know of its jobs
+		resumeLauncher := a.suspendLauncher(ctx, r, &reply)
+		defer resumeLauncher()
 	}
+
 	var login []string
 	if r.remote && (reply.Launches || flagValues(last.Flags).hasLauncher()) {
 		var report loginReport
 		login, report = readLoginEnv(ctx, "")
-		reply.Python, reply.Problems = report.Python, append(reply.Problems, report.Problems...)
+		reply.Python = report.Python
+		reply.Problems = append(reply.Problems, report.Problems...)
 	}
 	if !running {
 		return reply, a.startCoordinator(ctx, next, login)

@@ -44,7 +44,7 @@ func givenFlags(line, own *pflag.FlagSet) flagValues {
 	given := flagValues{}
 	line.Visit(func(flag *pflag.Flag) {
 		switch list, repeatable := flag.Value.(pflag.SliceValue); {
-		case own.Lookup(flag.Name) == nil:
+		case own.Lookup(flag.Name) == nil: // not in the set
 		case repeatable:
 			given[flag.Name] = list.GetSlice()
 		default:
@@ -108,7 +108,7 @@ func (v flagValues) String() string {
 			value = name + "=..."
 		}
 		switch flag {
-		case "--" + launchArgFlag:
+		case "--" + launchArgFlag: // listed last, after --
 		case "--" + launchWorkerFlag:
 			words = append(words, value)
 		default:

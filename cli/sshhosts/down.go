@@ -80,13 +80,16 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 			}
 		}
 	}
+
+	// Stop the workers. A host remains if it was not named, or cannot be stopped.
 	repaired, err := a.repairProcess().Stop(ctx, syscall.SIGTERM) // or it starts the workers again
 	if err != nil {
 		return err
 	}
 	var wg sync.WaitGroup
 	var remainingHosts sync.Map
-	rented, turns := false, passwordPromptLock{hosts: len(list)}
+	rented := false
+	turns := passwordPromptLock{hosts: len(list)}
 	for _, h := range list {
 		if len(names) > 0 && !slices.Contains(names, h.Host) {
 			remainingHosts.Store(h.Host, true)
@@ -97,8 +100,10 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 		}
 		rented = rented || h.RemoteHome != "" || exitsWhenIdle(h.Args)
 		wg.Go(func() {
-			defer turns.acquire(ctx, h)()
-			switch reached, err := a.stopHost(ctx, h, opt.forget); {
+			release := turns.acquire(ctx, h)
+			defer release()
+			reached, err := a.stopHost(ctx, h, opt.forget)
+			switch {
 			case err != nil:
 				remainingHosts.Store(h.Host, true)
 				a.reportHostError(h, "cannot stop the worker", err)
@@ -113,6 +118,7 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 	if rented {
 		a.Note("note: a rented machine is billed until you stop it at its provider")
 	}
+
 	remain := 0
 	remainingHosts.Range(func(_, _ any) bool { remain++; return true })
 	if program, err := os.Executable(); err == nil && repaired && remain > 0 {
@@ -123,7 +129,7 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 	switch {
 	case ctx.Err() != nil:
 		return app.ErrInterrupted
-	case remain == 0:
+	case remain == 0: // the coordinator stops with its last worker
 		namesServer := server != nil && slices.Contains(names, server.Host)
 		all := len(names) == 0 || namesServer
 		request := coordinatorRequest{Stop: true, UnlessLaunches: !all}
@@ -143,7 +149,7 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 			a.Note("nothing that swath up started is running")
 		}
 		return err
-	case len(names) == 0 || slices.ContainsFunc(names, func(n string) bool { _, ok := remainingHosts.Load(n); return ok }):
+	case len(names) == 0 || slices.ContainsFunc(names, func(n string) bool { _, ok := remainingHosts.Load(n); return ok }): // a host could not be stopped
 		return app.ExitCode(app.ExitFailed)
 	}
 	return nil

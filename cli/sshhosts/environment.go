@@ -67,16 +67,18 @@ var (
 )
 
 // unsetVariables returns the variables that a shell command reads, although neither it nor env gives them a value.
+// For "id=1; stop $id $POD ${ZONE:-a}" and an empty env, that is POD.
 func unsetVariables(line string, env []string) (names []string) {
 	line = quotedText().ReplaceAllStringFunc(line, func(part string) string {
-		if part[0] == '\'' {
+		if part[0] == '\'' { // nothing is expanded in single quotes
 			return "''"
 		}
 		return part
 	})
-	line = sourceCommand().Split(line, 2)[0]
+	line = sourceCommand().Split(line, 2)[0] // after such a command, any variable may be set
 	for _, m := range variableReference().FindAllStringSubmatch(line, -1) {
-		name := m[1] + m[2]
+		plain, braced := m[1], m[2] // $NAME or ${NAME}; neither for an escaped character
+		name := plain + braced
 		if slices.Contains([]string{"", "PWD", "PPID"}, name) || environ.Get(env, name) != "" || slices.Contains(names, name) {
 			continue
 		}

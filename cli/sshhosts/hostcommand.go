@@ -112,6 +112,7 @@ func (a *commands) handleWorkerRequest(ctx context.Context, remoteHome string, s
 	if status {
 		return a.printLocalWorkerStatus(b, remoteHome, r)
 	}
+
 	if dir := flagValue(r.Worker, "shared-checkpoints"); filepath.IsAbs(dir) && !r.Repair { // after a reboot, the mount may come later
 		if _, err := sharedstore.Open(dir); err != nil && !errors.Is(err, sharedstore.ErrUnmarked) {
 			return fmt.Errorf("--shared-checkpoints %s: %w\nhint: name an existing directory on the volume that all workers mount", dir, err)
@@ -173,7 +174,8 @@ func (a *commands) printLocalWorkerStatus(b launch.Background, remoteHome string
 	if err != nil {
 		return err
 	}
-	reply, home := workerReply{Running: running}, b.Dir
+	reply := workerReply{Running: running}
+	home := b.Dir
 	if remoteHome != "" {
 		dir := filepath.Join(remoteHome, "up", filepath.Base(r.Name))
 		if marks, _ := fs.Glob(os.DirFS(dir), "*/"+ownerPrefix+filepath.Base(r.Owner)); len(marks) > 0 { // the owner is hexadecimal
@@ -218,6 +220,8 @@ func ensureLocalWorker(ctx context.Context, b launch.Background, place workerLay
 	}
 	exitFile := filepath.Join(place.home, idleExitFile)
 	command = append(command, "--idle-exit-file", exitFile)
+
+	// Leave the worker alone if a repair finds that it was idle, or if it already runs as requested.
 	var exit IdleExit
 	exited := fileio.ReadJSON(exitFile, &exit) == nil
 	if exited && r.Repair {
@@ -232,6 +236,8 @@ func ensureLocalWorker(ctx context.Context, b launch.Background, place workerLay
 		err = json.Unmarshal(event, &reply)
 		return reply, err
 	}
+
+	// Stop the previous worker, if any, and start the new one.
 	login, report := readLoginEnv(ctx, flagValue(r.Worker, "on-idle-exit"))
 	reply.loginReport = report
 	signal := syscall.SIGKILL // its trials keep running, and the next worker adopts them

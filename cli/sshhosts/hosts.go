@@ -133,7 +133,8 @@ func (a *commands) homeNameFile() string { return filepath.Join(a.upDir(), "name
 
 // reportHostError reports an error on one host. The command continues with the other hosts.
 func (a *commands) reportHostError(h hostRecord, what string, err error) {
-	host, hint := h.Host, ""
+	host := h.Host
+	hint := ""
 	if mistake := h.sshFailureHint(); mistake != "" && errors.Is(err, launch.ErrUnreachable) {
 		hint = "\nhint: " + mistake
 	}

@@ -24,7 +24,8 @@ func (h hostRecord) withSavedSettings(known []hostRecord) (_ hostRecord, dropped
 		}
 		return h, nil
 	}
-	h.Key, h.RemoteHome = known[i].Key, cmp.Or(h.RemoteHome, known[i].RemoteHome)
+	h.Key = known[i].Key
+	h.RemoteHome = cmp.Or(h.RemoteHome, known[i].RemoteHome)
 	h.ForServer = known[i].ForServer
 	if h.SSH == nil {
 		h.SSH = known[i].SSH
@@ -32,9 +33,9 @@ func (h hostRecord) withSavedSettings(known []hostRecord) (_ hostRecord, dropped
 	given := h.Args
 	h.Args = slices.Clone(given)
 	neverIdle := slices.Contains(given, "--idle-exit") && !exitsWhenIdle(given)
-	for flag := range slices.Chunk(known[i].Args, 2) {
+	for flag := range slices.Chunk(known[i].Args, 2) { // a name and its value
 		switch {
-		case slices.Contains(given, flag[0]):
+		case slices.Contains(given, flag[0]): // the new value applies
 		case !slices.Contains(keptFlags, flag[0]), flag[0] == "--on-idle-exit" && neverIdle:
 			dropped = append(dropped, flag...)
 		default:

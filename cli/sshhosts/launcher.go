@@ -84,7 +84,7 @@ func (v flagValues) checkLauncher() error {
 func (opt *upOptions) applyLauncher(hasHosts bool) error {
 	v := opt.coordinatorFlags
 	switch _, given := v[launchFlag]; {
-	case given && !v.hasLauncher():
+	case given && !v.hasLauncher(): // an empty --launch removes the launcher and its settings
 		v[maxFlag], v[launchArgFlag], v[launchWorkerFlag] = nil, nil, nil
 	case given && !hasHosts:
 		for pair := range slices.Chunk(opt.workerFlags, 2) {
@@ -141,7 +141,7 @@ func (a *commands) suspendLauncher(ctx context.Context, r coordinatorRequest, re
 }
 
 // cancelJobs cancels the launcher's jobs, and waits while their trials upload their checkpoints. It returns how many there were.
-func (a *commands) cancelJobs(ctx context.Context) (int, error) {
+func (a *commands) cancelJobs(ctx context.Context) (count int, _ error) {
 	const timeout = 3 * time.Minute // Slurm kills a job after KillWait, but may list it for much longer
 	name, err := home.LoadOrCreateName(filepath.Join(a.Config.Home, slurm, "name"))
 	if err != nil {
@@ -153,7 +153,8 @@ func (a *commands) cancelJobs(ctx context.Context) (int, error) {
 		jobs, err := queue.Jobs(ctx)
 		for _, j := range slices.Backward(jobs) { // pending jobs first, or they would start on the freed nodes
 			if !canceled[j.ID] {
-				canceled[j.ID], err = true, errors.Join(err, queue.Cancel(ctx, j.ID))
+				canceled[j.ID] = true
+				err = errors.Join(err, queue.Cancel(ctx, j.ID))
 			}
 		}
 		if err != nil || len(jobs) == 0 || time.Since(began) > timeout {

@@ -93,7 +93,7 @@ func parseHost(text string, flags sshFlags) (hostRecord, error) {
 	rest, isURL := strings.CutPrefix(strings.TrimSpace(text), sshScheme)
 	name, dir, _ := strings.Cut(rest, "/")
 	switch {
-	case !isURL:
+	case !isURL: // parseHosts takes it as it is
 	case dir != "":
 		return hostRecord{}, fmt.Errorf("%s has a path\nhint: pass the swath home with --remote-home /%s", text, dir)
 	case strings.Contains(name, ":"):

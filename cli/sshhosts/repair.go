@@ -67,8 +67,13 @@ func (a *commands) restartLostWorkers(ctx context.Context, opt repairOptions) er
 	if err != nil {
 		return err
 	}
-	type absence struct{ checks, wait int } // how often the worker was away, and how often it must be
-	away, pause := map[string]absence{}, opt.every
+
+	type absence struct {
+		checks          int // consecutive checks that missed the worker, since the last restart attempt
+		toleratedChecks int // it grows with each failed restart
+	}
+	away := map[string]absence{}
+	pause := opt.every
 	var cl *home.Client
 	disconnect := func() {
 		if cl != nil {
@@ -107,17 +112,20 @@ func (a *commands) restartLostWorkers(ctx context.Context, opt repairOptions) er
 			}
 			p := away[h.Host]
 			p.checks++
-			if p.checks > max(p.wait, 1) {
-				s, began := &upSession{a, cl, name, program, list, false}, time.Now()
-				if w, err := s.startWorker(ctx, h, true); errors.Is(err, launch.ErrRejected) && h.ForServer {
-					p = absence{0, math.MaxInt}
+			if p.checks > max(p.toleratedChecks, 1) {
+				s := &upSession{commands: a, cl: cl, name: name, program: program, hosts: list}
+				began := time.Now()
+				w, err := s.startWorker(ctx, h, true)
+				switch {
+				case errors.Is(err, launch.ErrRejected) && h.ForServer:
+					p = absence{toleratedChecks: math.MaxInt}
 					log.Warn("cannot restart a lost worker, and will not repeat the login", "host", h.Host, "err", console.ErrorLine(err))
-				} else if err != nil {
-					p = absence{0, min(2*p.wait+1, 20)}
+				case err != nil:
+					p = absence{toleratedChecks: min(2*p.toleratedChecks+1, 20)}
 					log.Warn("cannot restart a lost worker", "host", h.Host, "err", console.ErrorLine(err))
-				} else if w.IdleExit != nil {
+				case w.IdleExit != nil:
 					log.Info("a worker has exited because it was idle", "host", h.Host)
-				} else {
+				default:
 					p = absence{}
 					log.Info("restarted a lost worker", "host", h.Host, "worker", w.Worker, "took", time.Since(began).Round(time.Millisecond))
 				}

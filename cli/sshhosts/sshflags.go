@@ -65,6 +65,8 @@ func (s *sshFlags) parseHosts(args []string) (hosts []hostRecord, err error) {
 		err = errors.Join(err, problem)
 		command = sshCommand{}
 	}
+
+	// The extra round takes the options after the last argument.
 	for i := range len(args) + 1 {
 		for _, option := range s.options {
 			if option.position == i {
@@ -78,11 +80,13 @@ func (s *sshFlags) parseHosts(args []string) (hosts []hostRecord, err error) {
 		case len(strings.Fields(args[i])) > 1:
 			end()
 			found, problem := parseQuotedSSHCommand(args[i])
-			hosts, err = append(hosts, found...), errors.Join(err, problem)
+			hosts = append(hosts, found...)
+			err = errors.Join(err, problem)
 		default:
 			command.names = append(command.names, args[i])
 		}
 	}
+
 	var unique []hostRecord
 	for _, h := range hosts {
 		if !slices.Contains(hostNames(unique), h.Host) {
@@ -112,6 +116,7 @@ type sshCommand struct {
 
 // hosts assigns the options to the hosts. If a flag is first used before all hosts, each use applies to the hosts up to its next use.
 // Otherwise, each use applies to the host before it.
+// So "-p 22 a b -p 23 c" gives port 22 to a and b, and "a -p 22 b" only to a.
 func (c sshCommand) hosts() ([]hostRecord, error) {
 	if len(c.names) == 0 && len(c.options) > 0 {
 		return nil, fmt.Errorf("%s %s belongs to no host\nhint: write it after its host", c.options[0].flag, c.options[0].value)

@@ -33,7 +33,8 @@ func (a *commands) linkCommand() *cobra.Command {
 func (a *commands) keepTunnelOpen(ctx context.Context, ssh launch.SSH, socket string) error {
 	log := a.Logger(a.Stderr, slog.LevelInfo)
 	const shortest, longest = time.Second, 30 * time.Second
-	wait, connected := shortest, false
+	wait := shortest
+	connected := false
 	for {
 		addr := a.Config.Coordinator
 		if addr == "" {

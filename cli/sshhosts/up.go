@@ -121,6 +121,7 @@ func (a *commands) runUp(ctx context.Context, args []string, opt upOptions) erro
 	if opt.remoteHome, err = cleanRemoteHome(opt.remoteHome); err != nil {
 		return err
 	}
+
 	known, stopped, err := a.listedAndStoppedHosts()
 	if err != nil {
 		return err
@@ -138,6 +139,7 @@ func (a *commands) runUp(ctx context.Context, args []string, opt upOptions) erro
 		}
 		named[i] = h
 	}
+
 	server, err := a.chooseServer(opt, named, known)
 	if err != nil {
 		return err
@@ -210,6 +212,7 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 	if repaired, err := a.repairProcess().Stop(ctx, syscall.SIGTERM); err == nil && repaired {
 		defer func() { _ = a.ensureRepairProcess(context.WithoutCancel(ctx), program) }() // after a success, it is running already
 	}
+
 	var cl *home.Client
 	var coordinator coordinatorReply
 	if on != nil {
@@ -224,6 +227,7 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 	if coordinator.Change == coordinatorStarted {
 		server.NewHost(a.App).ReportResumedSweeps(ctx, cl)
 	}
+
 	name, err := home.LoadOrCreateName(a.homeNameFile())
 	if err != nil {
 		return err
@@ -232,13 +236,17 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 	if err != nil {
 		return err
 	}
-	s := &upSession{a, cl, name, program, slices.Concat(known, hosts), coordinator.Change == coordinatorReconfigured}
+	s := &upSession{
+		commands: a, cl: cl, name: name, program: program, hosts: slices.Concat(known, hosts),
+		replace: coordinator.Change == coordinatorReconfigured,
+	}
 	var wg sync.WaitGroup
 	failed := make([]error, len(hosts))
 	turns := passwordPromptLock{hosts: len(hosts)}
 	for i, host := range hosts {
 		wg.Go(func() {
-			defer turns.acquire(ctx, host)()
+			release := turns.acquire(ctx, host)
+			defer release()
 			began := console.Now()
 			started, err := s.startWorker(ctx, host, false)
 			failed[i] = err
@@ -253,6 +261,7 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 	if err := ctx.Err(); err != nil {
 		return app.ErrInterrupted
 	}
+
 	if on != nil {
 		if err := a.retireLocalCoordinator(ctx, cl.Link.Greeting()); err != nil {
 			return err
@@ -265,12 +274,13 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 	if len(hosts) == 0 {
 		a.Note("no host has a worker from swath up\nhint: start workers with `swath up HOST...`")
 	}
-	if len(hosts) == 0 || slices.Contains(failed, nil) {
+	anyStarted := slices.Contains(failed, nil)
+	if len(hosts) == 0 || anyStarted {
 		if err := s.reportWorkerDependencies(); err != nil {
 			return err
 		}
 	}
-	if slices.Contains(failed, nil) {
+	if anyStarted {
 		if slices.ContainsFunc(hosts, func(h hostRecord) bool { return exitsWhenIdle(h.Args) && flagValue(h.Args, "on-idle-exit") == "" }) {
 			a.Note("note: --idle-exit stops only the worker; a rented machine is billed until you stop it\nhint: pass the provider's stop command with --on-idle-exit")
 		}
@@ -310,7 +320,7 @@ func (s *upSession) reportWorkerDependencies() error {
 	hosts, err := s.commands.listedHosts()
 	tunneled := slices.ContainsFunc(hosts, func(h hostRecord) bool { return h.Through == throughSSH })
 	switch {
-	case err != nil:
+	case err != nil: // returned below
 	case s.cl.OverSSH():
 		s.Note("sweeps continue while this machine is off. For reboots, add this line to `crontab -e` on each host:\n  %s", crontabLine)
 	case tunneled || s.cl.Addr == home.Address(s.Config.Home):
@@ -322,7 +332,8 @@ func (s *upSession) reportWorkerDependencies() error {
 // ensureLocalCoordinator returns a client of the coordinator when there is no server. If that is the home's own, ensureLocalCoordinator starts or upgrades it.
 func (a *commands) ensureLocalCoordinator(ctx context.Context, flags flagValues) (cl *home.Client, reply coordinatorReply, err error) {
 	cl, err = a.connect(ctx)
-	missing, own := errors.Is(err, sweeps.ErrUnavailable), err == nil && home.IsOwnAddress(a.Config.Home, cl.Addr)
+	missing := errors.Is(err, sweeps.ErrUnavailable)
+	own := err == nil && home.IsOwnAddress(a.Config.Home, cl.Addr)
 	if a.Config.Coordinator != "" || (!missing && !own) {
 		if err == nil && len(flags) > 0 {
 			a.Warn("%s has no effect, because swath up does not manage the coordinator at %s", flags, cl.Addr)

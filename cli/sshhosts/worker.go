@@ -49,6 +49,8 @@ func (s *upSession) startWorker(ctx context.Context, h hostRecord, repair bool) 
 	}
 	r.Owner = h.ownerID()
 	r.CoordinatorID = s.coordinatorID()
+
+	// The worker connects directly if it can, and otherwise through a tunnel.
 	w.through = throughSSH
 	if h.ForServer { // a tunnel would depend on this machine
 		g := s.cl.Link.Greeting()
@@ -74,6 +76,7 @@ func (s *upSession) startWorker(ctx context.Context, h hostRecord, repair bool) 
 			return w, err
 		}
 	}
+
 	for _, warning := range w.Problems {
 		s.Warn("%s: %s", h.Host, warning)
 	}

@@ -61,7 +61,7 @@ func cancelSweep(ctx context.Context, cl *home.Client, sweep string) (*sweeps.Sw
 func interruptedSweeps(cl *home.Client, list []*sweeps.SweepStatus, names []string) (interrupted []string, err error) {
 	for _, st := range list {
 		switch isNamed := slices.Contains(names, st.Name) || slices.Contains(names, string(st.ID)); {
-		case st.State.Terminal():
+		case st.State.Terminal(): // nothing to cancel
 		case cl.Offline && isNamed:
 			interrupted = append(interrupted, st.Name)
 		default:

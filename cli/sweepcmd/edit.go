@@ -158,7 +158,8 @@ func (a *commands) editRoles(ctx context.Context, sweep string, roles []string) 
 
 // applyEdit shows the effects of an edit, asks for confirmation, and applies it.
 func (a *commands) applyEdit(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, e sweeps.Edit, differences []spec.Difference) error {
-	e.BaseVersion, e.Preview = len(st.Versions)+1, true
+	e.BaseVersion = len(st.Versions) + 1
+	e.Preview = true
 	_, effects, err := cl.Edit(ctx, string(st.ID), e)
 	if err != nil {
 		return err

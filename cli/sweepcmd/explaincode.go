@@ -69,6 +69,7 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 	if text.IsZero() || task.Trainer != "" || task.SavedFunctionDir() != "" {
 		return fmt.Errorf("%w: the code of trial %s is not stored\nhint: `swath explain %s` shows its command and git commit", sweeps.ErrNotFound, trial, command.ShellQuote(trial))
 	}
+
 	root, err := filepath.Abs(opt.dir)
 	if err != nil {
 		return err
@@ -171,8 +172,10 @@ func writeBelow(dir, name string, content []byte, mode fs.FileMode) error {
 
 // writeConfigFiles puts the trial's parameters into the restored config files, as its worker did.
 func writeConfigFiles(root, work string, task *sweeps.Task, st *sweeps.SweepStatus, t *sweeps.Trial) error {
-	dir, names := filepath.Join(root, work), command.NamesOf(t.ID, t.Index, st.Name)
-	names["artifacts"], names["checkpoints"] = filepath.Join(root, trialDir, "artifacts"), filepath.Join(root, trialDir, "checkpoint")
+	dir := filepath.Join(root, work)
+	names := command.NamesOf(t.ID, t.Index, st.Name)
+	names["artifacts"] = filepath.Join(root, trialDir, "artifacts")
+	names["checkpoints"] = filepath.Join(root, trialDir, "checkpoint")
 	values := code.MacroValues(dir, task)
 	task, given := values.ResolveResume(task, sweeps.WithSeedName(t.Params, st.Code.SeedName), command.NoCheckpoint)
 	d, err := code.Deliver(dir, task, st.Code.Config, values, given, names.ExpandParams(given))
@@ -189,8 +192,9 @@ func writeConfigFiles(root, work string, task *sweeps.Task, st *sweeps.SweepStat
 // withRestoredPaths returns a run that uses the restored files. They come first on PYTHONPATH, because an editable installation has today's code.
 func withRestoredPaths(run *sweeps.Provenance, root string, out restoredCode, text sweeps.SourceText) *sweeps.Provenance {
 	moved := *run
-	moved.Dir, moved.Command = out.Path, slices.Clone(run.Command)
-	var packages []string
+	moved.Dir = out.Path
+	moved.Command = slices.Clone(run.Command)
+	var packages []string // the directories that contain top-level packages
 	for _, f := range text.Files {
 		for i, word := range moved.Command {
 			isOutside := f.Role == sweeps.FileOutside && path.Base(word) == f.Path && sweeps.SameCode(run.Code, text.Version)
@@ -204,7 +208,9 @@ func withRestoredPaths(run *sweeps.Provenance, root string, out restoredCode, te
 			packages = append(packages, parent)
 		}
 	}
-	withPackages := func(entries []string) bool {
+
+	// The variable may be set in the command, as with env, or in the environment.
+	withPackages := func(entries []string) (found bool) {
 		i := slices.IndexFunc(entries, func(entry string) bool { return strings.HasPrefix(entry, "PYTHONPATH=") })
 		if i >= 0 {
 			own := strings.TrimPrefix(entries[i], "PYTHONPATH=")
@@ -215,7 +221,8 @@ func withRestoredPaths(run *sweeps.Provenance, root string, out restoredCode, te
 	}
 	moved.Env = slices.Clone(run.Env)
 	withPackages(moved.Command)
-	if !withPackages(moved.Env) && len(packages) > 0 {
+	isInEnv := withPackages(moved.Env)
+	if !isInEnv && len(packages) > 0 {
 		moved.Env = append(moved.Env, "PYTHONPATH="+strings.Join(packages, ":"))
 	}
 	return &moved

@@ -182,6 +182,7 @@ func (a *commands) addSeedsUntilSettled(ctx context.Context, args []string, opt 
 
 // extendTrials continues training the selected trials, or repeats them with more seeds.
 func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOptions) error {
+	// The trials come before the changes. SWEEP/best:dataset=mnist is a trial, despite its equals sign.
 	split := slices.IndexFunc(args, func(arg string) bool {
 		name, _, assigns := strings.Cut(arg, "=")
 		return assigns && !strings.Contains(name, "/"+sweeps.BestTrial+":")
@@ -190,10 +191,11 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 		split = len(args)
 	}
 	changes := args[split:]
-	if split == 0 || len(changes) > 0 == (opt.seeds > 0) {
+	hasChanges, addsSeeds := len(changes) > 0, opt.seeds > 0
+	if split == 0 || hasChanges == addsSeeds {
 		return errors.New("extend needs a sweep, and exactly one of NAME=VALUE, --seeds N and --settle")
 	}
-	sweep, indices, err := a.resolveTrials(ctx, "extend", args[:split], len(changes) > 0)
+	sweep, indices, err := a.resolveTrials(ctx, "extend", args[:split], hasChanges)
 	if err != nil {
 		return err
 	}
@@ -238,7 +240,8 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 // printAddedTrials lists the first few new trials, and those that differ from them in more than numbers, such as by having no checkpoint.
 func printAddedTrials(w io.Writer, st *sweeps.SweepStatus, effects []string) {
 	const maxListed = 5
-	omitted, seen := 0, map[string]bool{}
+	omitted := 0
+	seen := map[string]bool{}
 	for i, effect := range effects {
 		kind := results.ErrorKind(effect)
 		if i >= maxListed && seen[kind] {

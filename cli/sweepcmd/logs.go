@@ -91,7 +91,7 @@ type logPrinter struct {
 	err          error
 }
 
-func (p *logPrinter) print(piece wire.LogPiece) bool {
+func (p *logPrinter) print(piece wire.LogPiece) (more bool) {
 	p.attempt = piece.Attempt
 	p.printedBytes[piece.Stream] += int64(len(piece.Data))
 	_, p.err = p.writers[piece.Stream].Write(piece.Data)

@@ -106,6 +106,7 @@ func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 	if err != nil {
 		return err
 	}
+
 	all := slices.Clone(list)
 	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !opt.filter.matches(st) })
 	if a.JSON {
@@ -122,6 +123,7 @@ func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 	for _, st := range list {
 		markIfInterrupted(cl, st)
 	}
+
 	heads, rows := sweepTable(list, cl.User())
 	heads = append(slices.Insert(heads, bestColumn, "BEST"), "PROJECT", "VARIED", "AGE", "CHANGED")
 	history := readHistory(ctx, cl, all)
@@ -141,6 +143,7 @@ func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 		})
 	}
 	asked.Wait()
+
 	for _, count := range []string{"RUNNING", "FAILED"} { // on a terminal, zeros would take the room of the changes
 		at := slices.Index(heads, count)
 		if width > 0 && !slices.ContainsFunc(rows, func(row []string) bool { return row[at] != "0" }) {
@@ -159,7 +162,7 @@ func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 
 const (
 	bestColumn        = 4
-	maxDetailedSweeps = 30 // sweeps have their best value, hyperparameters and changes in the list: each takes three requests
+	maxDetailedSweeps = 30 // only this many sweeps have their best value, hyperparameters and changes in the list: each takes three requests
 )
 
 // formatAge formats how long ago a sweep was created.

@@ -20,7 +20,8 @@ type listedSweep struct {
 
 // readHistory links the sweeps, of which the latest is first, with their predecessors.
 func readHistory(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus) map[sweeps.SweepID]*listedSweep {
-	history, latest := map[sweeps.SweepID]*listedSweep{}, map[[2]string]*listedSweep{}
+	history := map[sweeps.SweepID]*listedSweep{}
+	latest := map[[2]string]*listedSweep{}
 	for _, st := range slices.Backward(all) {
 		project := [2]string{st.WorkDir, st.By}
 		s := &listedSweep{previous: latest[project]}

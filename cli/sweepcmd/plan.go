@@ -85,6 +85,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 	if err := f.CheckReuse(reuse); err != nil {
 		return err
 	}
+
 	if !opt.hasLimit {
 		opt.limit = math.MaxInt64
 		if !opt.asJSON {
@@ -93,6 +94,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 			return fmt.Errorf("%s has no run_cap, so its trials cannot all be listed\nhint: add --limit 50", file)
 		}
 	}
+
 	if err := a.printPlan(ctx, f, opt); err != nil {
 		return err
 	}
@@ -149,6 +151,8 @@ func (a *commands) printPlan(ctx context.Context, f *sweepfile.File, opt planOpt
 	for _, note := range f.Spec.RoleNotes() {
 		a.Note("%s", note)
 	}
+
+	// JSON is printed trial by trial. A table needs all of its trials first.
 	out := bufio.NewWriter(a.Stdout)
 	var trials []*sweeps.Trial
 	requests := map[int64]*sweepfile.PlannedRequest{} // by index

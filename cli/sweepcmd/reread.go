@@ -58,7 +58,8 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 	replace := len(opt.metrics) > 0
 	for _, m := range opt.metrics {
 		if m == "all" {
-			rules, replace = append(rules, sweeps.MetricRule{Name: sweeps.EveryMetric}), false
+			rules = append(rules, sweeps.MetricRule{Name: sweeps.EveryMetric})
+			replace = false
 			continue
 		}
 		if isSweepFile(m) {
@@ -70,7 +71,8 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 			if err != nil {
 				return err
 			}
-			rules, replace = append(rules, file.OutputRules()...), false
+			rules = append(rules, file.OutputRules()...)
+			replace = false
 			continue
 		}
 		words := []string{m}
@@ -85,6 +87,7 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 			rules = append(rules, rule)
 		}
 	}
+
 	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
@@ -97,6 +100,7 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 	for _, w := range done.Sweep.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnDoubt }) {
 		a.PrintWarning("", w)
 	}
+
 	if a.JSON {
 		return a.PrintJSON(struct {
 			Sweep   string           `json:"sweep"`
@@ -135,11 +139,12 @@ func isSweepFile(word string) bool {
 // pattern.
 var ruleName = regexp.MustCompile(`^([^=()\[\]\\]+)=(.*)$`)
 
-// parseMetricRule reads NAME, or NAME=PATTERN.
+// parseMetricRule reads NAME, PATTERN, or NAME=PATTERN, as in "loss=loss is ([.0-9]+)".
 func parseMetricRule(word string) (sweeps.MetricRule, error) {
 	rule := sweeps.MetricRule{Name: word}
 	if m := ruleName.FindStringSubmatch(word); m != nil {
-		rule = sweeps.MetricRule{Name: strings.TrimSpace(m[1]), Pattern: m[2]}
+		name, pattern := m[1], m[2]
+		rule = sweeps.MetricRule{Name: strings.TrimSpace(name), Pattern: pattern}
 	} else if strings.ContainsAny(word, "()") {
 		rule = sweeps.MetricRule{Pattern: word}
 	}

@@ -59,10 +59,16 @@ and the dashboard apply only in that case.`,
 // rerunTrials runs the selected trials again.
 func (a *commands) rerunTrials(ctx context.Context, args []string, opt rerunOptions) error {
 	sweep, indices, err := a.parseTrialArgs(ctx, "rerun", args)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case len(indices) > 0 && (opt.failed || opt.where != ""), len(indices) == 0 && opt.failed == (opt.where != ""):
+	}
+	selections := 0
+	for _, isGiven := range []bool{len(indices) > 0, opt.failed, opt.where != ""} {
+		if isGiven {
+			selections++
+		}
+	}
+	if selections != 1 {
 		return errors.New("rerun needs exactly one selection of trials\nhint: pass either --failed or --where EXPR, or list trials as SWEEP/INDEX")
 	}
 	return a.local.ApplyAndRun(ctx, sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
@@ -83,7 +89,8 @@ func (a *commands) resolveTrials(ctx context.Context, commandName string, args [
 			return arg, nil, nil
 		}
 		if all := parseIndexRange(index); all != nil && (i == 0 || name == sweep) {
-			sweep, indices = name, append(indices, all...)
+			sweep = name
+			indices = append(indices, all...)
 			continue
 		}
 		n, err := strconv.ParseInt(index, 10, 64)
@@ -98,7 +105,8 @@ func (a *commands) resolveTrials(ctx context.Context, commandName string, args [
 				return "", nil, err
 			}
 		}
-		sweep, indices = name, append(indices, n)
+		sweep = name
+		indices = append(indices, n)
 	}
 	return sweep, indices, nil
 }
@@ -191,6 +199,7 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 			return nil, err
 		}
 	}
+
 	keptBefore := replacedDirs(ctx, cl, before, which)
 	st, n, err := cl.Rerun(ctx, sweep, which)
 	if err != nil {
@@ -199,6 +208,7 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 	if n > 0 || !st.State.Terminal() {
 		a.local.ReportTimeLimitRestart(before)
 	}
+
 	rest := ""
 	if which.Unstarted {
 		rest = ", and the trials that never started will start"

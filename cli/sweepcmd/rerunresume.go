@@ -30,7 +30,8 @@ func resumingTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 	var resuming []*sweeps.Trial
 	err = cl.Trials(ctx, string(st.ID), func(t *sweeps.Trial) bool {
 		i := t.ResumePoint()
-		if i < 0 || !stored[t.Checkpoints[i].Digest] || t.Checkpoints[i].Attempt == 0 || !t.State.Terminal() || t.Outcome.Class.FinishesTrial() {
+		hasOwnCheckpoint := i >= 0 && stored[t.Checkpoints[i].Digest] && t.Checkpoints[i].Attempt != 0
+		if !hasOwnCheckpoint || !t.State.Terminal() || t.Outcome.Class.FinishesTrial() {
 			return true
 		}
 		isSelectedAsFailed := which.Failed && t.State == sweeps.TrialFailed
@@ -77,7 +78,7 @@ func replacedDirs(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, 
 	list, _ := cl.Artifacts(ctx, string(st.ID), "")
 	for _, x := range list {
 		if x.IsReplaced() {
-			dirs[x.Index] = strings.Join(strings.SplitAfter(x.Name, "/")[:2], "")
+			dirs[x.Index] = strings.Join(strings.SplitAfter(x.Name, "/")[:2], "") // replaced/ and the directory below it
 		}
 	}
 	return dirs

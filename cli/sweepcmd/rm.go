@@ -99,7 +99,7 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 func (a *commands) removeSavedFunctions(ctx context.Context, cl *home.Client, removed []*sweeps.SweepStatus) error {
 	all := filepath.Join(a.Config.Home, "functions")
 	programs, err := filepath.Glob(filepath.Join(all, "*", "trial.py"))
-	if err != nil || a.Config.Coordinator != "" || cl.OverSSH() { // whose sweeps are not all that use this home's functions
+	if err != nil || a.Config.Coordinator != "" || cl.OverSSH() { // another coordinator does not know all sweeps that use these functions
 		return err
 	}
 	unused := slices.DeleteFunc(programs, func(program string) bool {
@@ -118,6 +118,8 @@ func (a *commands) removeSavedFunctions(ctx context.Context, cl *home.Client, re
 	if err != nil {
 		return err
 	}
+
+	// A function's array-* files are links to the files in arrays/.
 	var arrays []os.FileInfo
 	for _, program := range unused {
 		arrays = append(arrays, statGlob(filepath.Join(filepath.Dir(program), "array-*"))...)

@@ -146,7 +146,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 	return a.local.RunJob(ctx, job)
 }
 
-// beginRun submits the sweep, or resumes it. gpus is a note on the GPUs that trials use, or empty.
+// beginRun submits the sweep, or resumes it. gpuNote is a note on the GPUs that trials use, or empty.
 func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.File, target localrun.Target, gpus string, reuse *bool) error {
 	if target.Resumed {
 		if err := a.local.Resume(ctx, cl, f, target); err != nil {
@@ -164,7 +164,8 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 		a.warnOfMissingChannels(ctx, cl, f, target.ID)
 	}
 	if !a.JSON {
-		plan, slots := f.Summary(target.Name), target.Slots
+		plan := f.Summary(target.Name)
+		slots := target.Slots
 		if limit := f.Spec.MaxConcurrentTrials; limit > 0 {
 			slots = min(slots, limit)
 		}

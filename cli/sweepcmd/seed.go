@@ -24,10 +24,10 @@ func (a *commands) chooseSeedDestination(ctx context.Context, cl *home.Client, s
 	hasSeeds := f.Spec.Repeat > 0 || f.Spec.Settle != nil
 	isChosen := name != ""
 	switch {
-	case isChosen:
+	case isChosen: // it is validated below
 	case st.Code.SeedName != "":
 		name = st.Code.SeedName
-	case len(names) == 0, hasSeeds, len(names) == 1 && found.SuffixMatch != "":
+	case len(names) == 0, hasSeeds, len(names) == 1 && found.SuffixMatch != "": // the parameter seed keeps its name
 		a.reportSeedDestination(found)
 		return found.Default, nil
 	case len(names) == 1:
@@ -39,6 +39,8 @@ func (a *commands) chooseSeedDestination(ctx context.Context, cl *home.Client, s
 			return "", err
 		}
 	}
+
+	// Record a new choice with the coordinator.
 	if name == "" || name != st.Code.SeedName {
 		normalize := func(name string) string { return strings.ReplaceAll(strings.TrimLeft(name, "-"), "-", "_") }
 		i := slices.IndexFunc(names, func(other string) bool { return normalize(other) == normalize(name) })

@@ -74,6 +74,7 @@ func (a *commands) printSource(ctx context.Context, sweep string) error {
 func (a *commands) explainIdleSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) ([]string, error) {
 	switch {
 	case st.State.Terminal():
+		return nil, nil
 	case cl.Offline && cl.OverSSH():
 		return []string{console.ErrorLine(cl.StoppedError())}, nil
 	case cl.Offline && home.Launcher(a.Config.Home) != "":
@@ -114,6 +115,7 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 			defer a.PrintWarning("", w)
 		}
 	}
+
 	if a.JSON {
 		status := statusJSON{Sweep: apijson.FromSweep(st), WaitReasons: a.withConnFlags(why), Notes: a.withConnFlags(st.AllWarnings.Notes())}
 		status.Errors = progress.FailureLines(ctx, cl, st)
@@ -129,6 +131,7 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 		}
 		return json.NewEncoder(a.Stdout).Encode(status)
 	}
+
 	workers, err := cl.Workers(ctx)
 	if err != nil {
 		return err
@@ -136,7 +139,8 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 	violations := ""
 	best := progress.BestTrial{}
 	if parseErr == nil {
-		best, violations = progress.BestTrialOf(ctx, cl, st.ID, file), describeConstraintViolations(ctx, cl, st, file)
+		best = progress.BestTrialOf(ctx, cl, st.ID, file)
+		violations = describeConstraintViolations(ctx, cl, st, file)
 	}
 	left := describeTimeLeft(ctx, cl, st)
 	if st.By == cl.User() {
@@ -187,7 +191,7 @@ func describeConstraintViolations(ctx context.Context, cl *home.Client, st *swee
 }
 
 // printStatus prints the status of a sweep. timeLeft is an estimate, and violations counts the trials that violate metric
-// constraints. lastAction is the latest audit log entry. why explains what the next trial waits for, if no trial runs.
+// constraints. lastAction is the latest audit log entry. waitReasons explain what the next trial waits for, if no trial runs.
 // failures are the errors of failed trials.
 func (a *commands) printStatus(
 	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, timeLeft string, best *progress.BestTrial, summary *analysis.Conclusion, violations, lastAction string,
@@ -211,6 +215,7 @@ func (a *commands) printStatus(
 			key = ""
 		}
 	}
+
 	row("sweep", "%s (%s)", st.Name, st.ID)
 	state := string(st.State)
 	if st.Reason != "" {
@@ -250,6 +255,7 @@ func (a *commands) printStatus(
 	if timeLeft != "" {
 		row("time", "%s", timeLeft)
 	}
+
 	hasSeveralWinners := summary != nil && (len(summary.ParetoFront) > 0 || summary.Parts != nil)
 	if best.Trial != nil && !st.MayBe.WithholdWinner() && !hasSeveralWinners {
 		row("best", "%s:%s", best, best.FormatParameters())
@@ -282,6 +288,7 @@ func (a *commands) printStatus(
 			row("others", "the script also prints %s", plural.List(others))
 		}
 	}
+
 	slots := 0
 	for _, x := range workers {
 		if x.Connected {
@@ -308,11 +315,13 @@ func (a *commands) printStatus(
 // printRunningTrials prints a table of the running trials, with the objective and the parameters that vary. sparks has the
 // curves of some trials, by index.
 func (a *commands) printRunningTrials(st *sweeps.SweepStatus, sparks map[int64]string) error {
-	metrics, names := []string{""}, []string(nil)
+	metrics := []string{""}
+	var names []string
 	if file, err := spec.Parse(st.Source, st.File); err == nil { // else another version wrote it
-		metrics, names = []string{file.Objective.Name}, results.SweptParams(file)
+		metrics = []string{file.Objective.Name}
+		names = results.SweptParams(file)
 		for i, goal := range file.ParetoObjectives() {
-			metrics = append(metrics[:i], goal.Name)
+			metrics = append(metrics[:i], goal.Name) // the goals replace the single objective
 		}
 	}
 	heads := []string{"TRIAL", "ATTEMPT", "WORKER", "STEP"}
@@ -325,6 +334,7 @@ func (a *commands) printRunningTrials(st *sweeps.SweepStatus, sparks map[int64]s
 	heads = append(heads, "DURATION", "PARAMETERS")
 	firstParam := len(heads) - 1
 	heads = append(heads, make([]string, max(0, len(names)-1))...)
+
 	var rows [][]string
 	at := console.Now()
 	for _, t := range st.Running {

@@ -18,6 +18,7 @@ func withDefaults(source []byte, file string) []byte {
 }
 
 // scriptDefaults returns the default values that the source of a sweep's script declares, by parameter, as YAML.
+// They come from the config files that trials get, the script's own options, and the options of its framework.
 func scriptDefaults(file string, s *spec.Spec) map[string]string {
 	cwd, err := os.Getwd()
 	if err != nil || s.Trainer != "" {
@@ -30,8 +31,11 @@ func scriptDefaults(file string, s *spec.Spec) map[string]string {
 		return nil
 	}
 	read := code.Reader(f.WorkDir)
-	var fixed []string // one of them may select a config file
+
+	var fixed []string        // as name=value; one of them may select a config file
+	params := sweeps.Params{} // only the names matter
 	for _, p := range s.Space.Parameters() {
+		params[p.Name] = int64(0)
 		if p.Distribution == spec.Constant {
 			fixed = append(fixed, p.Name+"="+p.Text)
 		}
@@ -39,20 +43,19 @@ func scriptDefaults(file string, s *spec.Spec) map[string]string {
 	if program.ConfigFlag() != "" && s.Command != nil {
 		return nil // the command may name a config file with other defaults
 	}
-	defaults := map[string]string{}
+
 	offered, config := program.TunableOptions(nil, read)
-	params := sweeps.Params{}
-	for _, p := range s.Space.Parameters() {
-		params[p.Name] = int64(0)
-	}
 	delivery, _ := f.planDelivery(params) // Read reports the error
 	var keys []command.Declaration
 	for _, edited := range delivery.Files {
 		keys = append(keys, command.ConfigKeys(edited.Path, read)...)
-		if config != "" { // the script may not read its default
-			offered = program.Declarations()
-		}
 	}
+	if len(delivery.Files) > 0 && config != "" { // the script may not read its default config file
+		offered = program.Declarations()
+	}
+
+	// Of several defaults for one parameter, the last one wins.
+	defaults := map[string]string{}
 	for _, o := range slices.Concat(keys, offered, program.FrameworkOptions(s.Program, fixed, read)) {
 		defaults[o.Parameter] = cmp.Or(o.DefaultYAML(), defaults[o.Parameter])
 	}

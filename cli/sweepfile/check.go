@@ -18,7 +18,7 @@ import (
 )
 
 // maxCheckedTrials bounds the trials of a plan whose parameters are checked before the sweep is
-// taken.
+// submitted.
 const maxCheckedTrials = 10_000
 
 // CheckTrainer checks whether the sweep's built-in trainer accepts the parameters of the trials, and whether a trial
@@ -32,6 +32,7 @@ func (f *File) CheckTrainer() error {
 	var refused rejectedTrials
 	i := f.Plan.Skip(0)
 	for n := 0; i < f.Plan.Size() && n < maxCheckedTrials; i, n = f.Plan.Skip(i+1), n+1 {
+		// An error of one trial is counted in refused. An error of continue or budget ends the check.
 		p, err := f.Plan.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
 			continue
@@ -60,6 +61,7 @@ func (f *File) CheckTrainer() error {
 		}
 		refused.add(i, err)
 	}
+
 	var mistakes spec.FileErrors
 	if err := objective.check(i >= f.Plan.Size() && refused.count == 0); err != nil {
 		mistakes = append(mistakes, f.Spec.ErrorAt("metric.name", "metric: %s", console.ErrorLine(err)))
@@ -130,14 +132,15 @@ func (c *metricCheck) add(params map[string]any) error {
 	names, err := c.trainer.MetricNames(params)
 	for _, n := range names {
 		if !c.isReported[n] {
-			c.isReported[n], c.metrics = true, append(c.metrics, n)
+			c.isReported[n] = true
+			c.metrics = append(c.metrics, n)
 		}
 	}
 	c.found = c.isReported[c.name]
 	return err
 }
 
-// check returns an error if no trial reports the objective. all says whether every trial of the sweep was added.
+// check returns an error if no trial reports the objective. sawAllTrials says whether every trial of the sweep was added.
 func (c *metricCheck) check(all bool) error {
 	if c.name == "" || c.found || len(c.metrics) == 0 {
 		return nil
@@ -145,7 +148,7 @@ func (c *metricCheck) check(all bool) error {
 	return c.trainer.CheckMetric(c.name, c.metrics, all)
 }
 
-// checkContinue looks whether the trainer's trials can continue each other.
+// checkContinue returns an error unless the trainer's trials can continue each other.
 func checkContinue(t trainer.Trainer, param string, params map[string]any) error {
 	if t.Continues == nil {
 		return fmt.Errorf("trials of trainer %s cannot continue each other", t.Name)
@@ -247,7 +250,7 @@ func datasetOf(t builtin.Trainer, p sweeps.Params) string {
 
 // MissingDatasetFinder returns the function that tells a worker which dataset is missing for a trial; see [worker.Config]. It
 // caches the datasets that it found.
-func MissingDatasetFinder(dir string) func(trainer string, p sweeps.Params) (string, error) {
+func MissingDatasetFinder(dir string) func(trainer string, p sweeps.Params) (dataset string, err error) {
 	var found sync.Map
 	return func(trainer string, p sweeps.Params) (string, error) {
 		t, ok := builtin.Lookup(trainer)

@@ -38,7 +38,7 @@ func (f *File) DescribeCost(trial time.Duration, slots int) string {
 			take = "takes"
 		}
 		fmt.Fprintf(&b, "%s %s %s", console.TrialCount(f.Count.Trials), take, console.Duration(SecondsToDuration(rounds*each)))
-		if gpus := f.MeanGPUs(); work*gpus >= 180 {
+		if gpus := f.MeanGPUs(); work*gpus >= 180 { // less would print as 0.0 hours
 			fmt.Fprintf(&b, " and %.1f GPU hours", work*gpus/3600)
 		}
 	} else {
@@ -99,7 +99,8 @@ func (f *File) numericDefault(name string) any {
 
 // ExpectedValueCount returns how many values of the objective a running trial will report, if it reports one per epoch, and otherwise 0.
 func (f *File) ExpectedValueCount(t *sweeps.Trial) int64 {
-	s, all := t.Metrics[f.Spec.Objective.Name], int64(math.Ceil(f.epochs(t.Params)))
+	s := t.Metrics[f.Spec.Objective.Name]
+	all := int64(math.Ceil(f.epochs(t.Params)))
 	isPerEpoch := s.Count > 2 && (s.LastStep == s.Count || s.LastStep == s.Count-1) // a program may print more often than once an epoch
 	if s.Count > all || (f.Spec.Trainer == "" && !isPerEpoch) {
 		return 0
@@ -124,7 +125,8 @@ func (f *File) ChainOf(t *sweeps.Trial) Chain {
 	}
 	last := t.Index
 	for i, ok := f.Plan.ChainNext(last); ok; i, ok = f.Plan.ChainNext(i) {
-		chain.Successors, last = chain.Successors+1, i
+		chain.Successors++
+		last = i
 	}
 	length := func(p sweeps.Params) float64 {
 		v, _ := p.Get(f.Spec.Continue)

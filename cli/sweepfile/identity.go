@@ -43,7 +43,8 @@ func (f *File) hasProgramOf(sw *sweeps.Sweep) bool {
 // cl may be nil.
 func (f *File) DescribeChangeSince(ctx context.Context, cl *home.Client, sw *sweeps.Sweep) string {
 	// Without records of its attempts, as from an older release, a sweep can only be compared as it was submitted.
-	hasOtherCode, mayHaveOtherData := !f.hasProgramOf(sw), true
+	hasOtherCode := !f.hasProgramOf(sw)
+	mayHaveOtherData := true
 	if cl != nil && sw.Finished > sw.ReusedTrials {
 		// Compatibility: needed for releases up to 59b84696.
 		record, _ := cl.SourceText(ctx, sw.ID) // an older coordinator has none

@@ -32,6 +32,7 @@ type lintWarning struct {
 const maxLintedTrials = 20
 
 // lintParameters compares the parameters with what the program takes.
+// A parameter that does not reach the program usually ends the checks, because later warnings would have the same cause.
 func (f *File) lintParameters() (all []lintWarning) {
 	task := f.Spec.Task()
 	if task.Trainer != "" {
@@ -41,7 +42,8 @@ func (f *File) lintParameters() (all []lintWarning) {
 	params := sweeps.Params{}    // of all of them, because some may lack one
 	for _, p := range f.firstPlanned(maxLintedTrials) {
 		for name, v := range f.withSeedName(p.Params) {
-			params[name], values[name] = v, append(values[name], v)
+			params[name] = v
+			values[name] = append(values[name], v)
 		}
 	}
 	names := slices.Sorted(maps.Keys(values))
@@ -50,10 +52,13 @@ func (f *File) lintParameters() (all []lintWarning) {
 	warn := func(severe bool, name, format string, args ...any) {
 		all = append(all, lintWarning{FileError: f.Spec.ErrorAt(name, format, args...), isSevere: severe})
 	}
+
 	all = append(f.lintJoinedOptions(task, program), f.lintLiteralReferences(task, program, values)...)
 	if program.IsHydraMultirun(task, code.Script(task), params, code.Reader(f.WorkDir)) {
 		warn(true, "parameters", "%s", sweeps.MessageLines(command.MultirunWarning))
 	}
+
+	// Each parameter must reach the program, in a config file or through the command.
 	d, err := f.planDelivery(params)
 	err = cmp.Or(f.deliveryError(), err)
 	if err != nil {
@@ -79,6 +84,8 @@ func (f *File) lintParameters() (all []lintWarning) {
 		}
 		return all
 	}
+
+	// The parameters must match the program's options.
 	lacking := parametersWithoutOption(program, task, params, mustArrive)
 	for _, name := range lacking {
 		warn(true, name, "%s has no option for %s\nhint: %s", programName, name, cmp.Or(inConfig(name), program.UnknownOptionHint(name)))
@@ -86,6 +93,8 @@ func (f *File) lintParameters() (all []lintWarning) {
 	if needed := program.MissingRequiredOptions(task.Command, names); needed != nil && command.PassesAllParams(task) {
 		warn(true, "parameters", "%s does not run without %s\nhint: add it to `parameters`", programName, strings.Join(needed, ", "))
 	}
+
+	// Each option must accept its values. Only the first bad value is reported.
 	for _, name := range names {
 		for _, v := range values[name] {
 			isNamed := slices.ContainsFunc(task.Command, func(item string) bool { return strings.Contains(item, "${"+name+"}") })
@@ -201,6 +210,8 @@ func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsi
 	if len(names) == 0 {
 		return nil, ""
 	}
+
+	// A shell script in the command needs other advice, and may start programs that ask for the parameters.
 	advice = "add ${args} to the command, or ${" + names[0] + "} where the value belongs"
 	text := f.Program().Text()
 	if command.IsBinary([]byte(text)) { // it may ask for them

@@ -21,7 +21,8 @@ func (a *Loader) hasGPUs() bool {
 // lintGPUs compares what the command and the program say about GPUs with the sweep's resources. hasGPUs is slow, and is called only if
 // there is a finding.
 func (f *File) lintGPUs(hasGPUs func() bool) (all []lintWarning) {
-	needs, task := f.Spec.TrialResources(), f.Spec.Task()
+	needs := f.Spec.TrialResources()
+	task := f.Spec.Task()
 	if task.Trainer != "" || needs.NoGPU {
 		return nil
 	}
@@ -41,6 +42,7 @@ func (f *File) lintGPUs(hasGPUs func() bool) (all []lintWarning) {
 }
 
 // lintProcessCount compares the number of processes that a launcher starts with the number of GPUs of a trial.
+// It returns the zero value if they match.
 func (f *File) lintProcessCount(hasGPUs func() bool) lintWarning {
 	for _, planned := range f.firstPlanned(maxLintedTrials) { // the number may be a parameter
 		needs, err := f.Spec.ResourcesOf(planned.Params)

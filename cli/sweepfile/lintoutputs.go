@@ -29,14 +29,14 @@ func (f *File) lintSharedOutputs() (all []lintWarning) {
 			continue // probably a pretrained model; the worker warns if trials write there
 		}
 		own := "${artifacts}"
-		if ext := filepath.Ext(o.Path); len(ext) > 1 && (ext[1] < '0' || ext[1] > '9') {
+		if ext := filepath.Ext(o.Path); len(ext) > 1 && (ext[1] < '0' || ext[1] > '9') { // model.pt is a file, and lr0.01 a directory
 			own += "/" + filepath.Base(o.Path)
 		}
 		at := o.Name
 		from := ""
 		fix := fmt.Sprintf("set the parameter `%s: {value: %q}`", o.Name, own)
 		switch o.Source {
-		case "parameters":
+		case "parameters": // the values above apply
 		case "command", "env":
 			at, fix = o.Source, "replace the path with "+own
 		case "":

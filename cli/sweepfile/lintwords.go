@@ -16,7 +16,8 @@ import (
 var (
 	// severalOptions matches an item such as "--mode=fit --epochs=3". A value that is quoted or begins with a dash is meant as one argument.
 	severalOptions = lazyregexp.New(`^--?[A-Za-z][\w.-]*(?:[= ][^\s"'-][^\s"']*)?\s+--?([A-Za-z][\w.-]*)`)
-	reference      = lazyregexp.New(`(\$+)\{([\w.-]+)\}`)
+	// reference matches ${lr}, and the escaped form $${lr}.
+	reference = lazyregexp.New(`(\$+)\{([\w.-]+)\}`)
 )
 
 // lintJoinedOptions warns about items of the command that have several options.
@@ -26,10 +27,11 @@ func (f *File) lintJoinedOptions(task *sweeps.Task, program *command.Program) (a
 		if m == nil || i == 0 || command.IsShellScript(task.Command, i) {
 			continue
 		}
+		secondOption := m[1]
 		// The item may be a value that the program passes on, as in --flags "-O2 -g".
-		_, isOwn := program.OptionDefault(m[1])
+		_, isOwn := program.OptionDefault(secondOption)
 		followsOption := strings.HasPrefix(task.Command[i-1], "-") && !strings.Contains(task.Command[i-1], "=")
-		if !isOwn && (followsOption || len(program.ParamsWithoutOption(m[1:])) > 0) {
+		if !isOwn && (followsOption || len(program.ParamsWithoutOption([]string{secondOption})) > 0) {
 			continue
 		}
 		all = append(all, lintWarning{
@@ -44,11 +46,12 @@ func (f *File) lintJoinedOptions(task *sweeps.Task, program *command.Program) (a
 func (f *File) lintLiteralReferences(task *sweeps.Task, program *command.Program, values map[string][]any) (all []lintWarning) {
 	referred := func(text string) string {
 		for _, m := range reference().FindAllStringSubmatch(text, -1) {
-			group, _, _ := strings.Cut(m[2], ".")
-			isParameter := values[m[2]] != nil || values[group] != nil
-			isMacro := m[2] == "resume" || slices.Contains(command.MacroNames(), m[2])
-			if m[1] == "$" && isParameter && !isMacro {
-				return m[2]
+			dollars, name := m[1], m[2]
+			group, _, _ := strings.Cut(name, ".")
+			isParameter := values[name] != nil || values[group] != nil
+			isMacro := name == "resume" || slices.Contains(command.MacroNames(), name)
+			if dollars == "$" && isParameter && !isMacro {
+				return name
 			}
 		}
 		return ""

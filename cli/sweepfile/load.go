@@ -109,6 +109,8 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		}
 	}
 	a.LastFile = app.SweepSource{Lines: spec.Lines(source), Call: opt.call}
+
+	// Rewrite the source, so that the stored file has everything: included values, flags and defaults.
 	source, warnings, err := spec.InlineExternalValues(source, file, includeResolver(file).list, includeResolver(file).read)
 	if err != nil {
 		return nil, err
@@ -120,7 +122,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		opt.call = file + " --from"
 		a.LastFile = app.SweepSource{Call: opt.call} // the user's line numbers no longer apply
 	}
-	if !proposed { // a proposed file has them
+	if !proposed { // a proposed file already has the values of --set
 		if source, err = applySetFlags(source, file, opt); err != nil {
 			return nil, err
 		}
@@ -139,6 +141,8 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	source = withDefaults(source, file)
 	written := source
 	source = spec.WithInferredGoal(source)
+
+	// The warnings are printed even if the file is invalid, so err is returned only after them.
 	s, plan, err := spec.Read(source, file)
 	if err == nil && len(s.SubmitErrors) > 0 {
 		if program := wandbJobProgram(s.Job); program != "" {
@@ -176,6 +180,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		}
 		return nil, err
 	}
+
 	if _, err := plan.ResourceRequests(); err != nil {
 		return nil, err
 	}
@@ -356,7 +361,8 @@ func isOnPath(name string) bool {
 // Argv returns the command line of a trial on this machine. It is empty for a built-in trainer.
 func (f *File) Argv(p sweeps.PlannedTrial) ([]string, error) {
 	values := code.MacroValues(f.WorkDir, f.Spec.Task())
-	values.ParamsFile, values.Names = "params.json", command.NamesOf(p.ID, p.Index, f.Spec.Name)
+	values.ParamsFile = "params.json"
+	values.Names = command.NamesOf(p.ID, p.Index, f.Spec.Name)
 	d, _ := f.planDelivery(p.Params) // Read has warned, and the workers may have other files
 	values.RejectedParams = code.NoHydraKeys(f.WorkDir, f.Spec.Task(), values.Program, d.Params)
 	argv, err := command.Line(d.Apply(f.Spec.Task()), d.Params, values)

@@ -56,6 +56,8 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 	if a.Command == "run" {
 		draft.Assignments = slices.Concat(a.cpuFallbackAssignments(draft.Options), outputDirAssignments(draft.Options), trainingSwitchAssignments(draft.Options), set)
 	}
+
+	// Ask for the values that the program requires.
 	source, missing := draft.SweepFile()
 	for canPrompt && len(missing) > 0 && missing[0] != spec.NothingToVary {
 		value, err := a.Prompt(fmt.Sprintf("%s needs a value for %s:", program, missing[0]))
@@ -72,6 +74,8 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 		a.Warn("%s takes options from %s, which no installed package defines\nhint: activate the program's environment, and repeat the command",
 			program, strings.Join(unknown, ", "))
 	}
+
+	// Print the proposal.
 	base := strings.TrimSuffix(filepath.Base(program), filepath.Ext(program))
 	file = unusedFileName(base, ".yaml")
 	if a.JSON {
@@ -82,6 +86,8 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 	if err != nil {
 		return "", nil, err
 	}
+
+	// The program may need an edit to read the parameters. Nothing is written unless the sweep can then start.
 	var change programEdit
 	if proposed, err := spec.Parse(source, file); err == nil && len(missing) == 0 {
 		change = planProgramEdit(program, script, &File{Spec: proposed, WorkDir: dir})
@@ -98,6 +104,7 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 		return "", nil, fmt.Errorf("%w: %s is a program, not a sweep file\nhint: save the proposed sweep file as %s%s, and start the sweep with `swath run %s`",
 			sweeps.ErrInvalid, program, file, fill, command.ShellQuote(file))
 	}
+
 	question := fmt.Sprintf("write this to %s, and start the sweep?", file)
 	if change.diffLines != nil {
 		a.Note("%s does not read %s yet. The change below fixes that, and does not affect runs outside a sweep. The original would be saved as %s:\n%s",
@@ -197,7 +204,8 @@ func planProgramEdit(program string, script *command.Program, proposed *File) pr
 	var names []string
 	params := sweeps.Params{}
 	for _, p := range proposed.Spec.Space.Parameters() {
-		names, params[p.Name] = append(names, p.Name), int64(1)
+		names = append(names, p.Name)
+		params[p.Name] = int64(1)
 	}
 	delivery, _ := proposed.planDelivery(params) // Read reports the error
 	names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(delivery.NotInFiles, name) })
@@ -258,7 +266,8 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 	finished := false
 	for _, t := range p.EndedTrials {
 		if t.State == sweeps.TrialFinished {
-			finished, printed = true, slices.Sorted(maps.Keys(t.Metrics))
+			finished = true
+			printed = slices.Sorted(maps.Keys(t.Metrics))
 		}
 	}
 	if !finished {
@@ -273,7 +282,7 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 	}
 	slices.SortStableFunc(printed, func(a, b string) int {
 		return strings.Compare(string(sweeps.InferGoal(b)), string(sweeps.InferGoal(a)))
-	}) // results first
+	}) // metrics whose name implies a goal come first
 	o := sweeps.LikelyObjective(printed)
 	if o.Name == "" {
 		example := "NAME"

@@ -19,7 +19,8 @@ func (f *File) ResourceRequests() []sweeps.Resources {
 
 // MeanGPUs returns how many GPUs a trial requests on average. It is 0 if the file has only gpu_memory.
 func (f *File) MeanGPUs() float64 {
-	requests, sum := f.ResourceRequests(), 0.0
+	requests := f.ResourceRequests()
+	sum := 0.0
 	for _, r := range requests {
 		sum += r.GPUs
 	}

@@ -81,6 +81,8 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 		e.Text = f.sourceText()
 		e.Code.Sources = e.Text.ID
 	}
+
+	// Keep the sweep's snapshot if the new one makes no difference.
 	sent, _ := cl.SourceText(ctx, st.ID) // an older coordinator has none
 	onlyOutputsDiffer := st.Code.Digest != "" && sent.ID != "" && sent.ID == e.Text.ID && !sent.Partial && st.Failed == 0
 	isUnchanged := e.Code.Digest == st.Code.Digest && e.Code.Version == st.Code.Version
@@ -90,6 +92,7 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	if e.Code == (sweeps.Code{}) && len(e.Data) == 0 {
 		return nil
 	}
+
 	now, _, err := cl.Edit(ctx, string(st.ID), e)
 	if err != nil {
 		return err
@@ -99,9 +102,11 @@ func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepSt
 	} else if st.Code.Digest != "" && e.Code.Digest != "" {
 		a.Note("%s: workers get the project's files as they are now", st.Name)
 	}
-	switch ignored := len(now.Data) < len(e.Data) || hasUnsentData(now.Sweep); {
+
+	dataWasIgnored := len(now.Data) < len(e.Data) || hasUnsentData(now.Sweep)
+	switch {
 	// Compatibility: needed for releases up to ea8ae682.
-	case ignored:
+	case dataWasIgnored:
 		a.Warn("other machines cannot get the data of %s, because the coordinator is older than this swath\nhint: upgrade the coordinator", st.Name)
 	case unsent:
 		a.ReportCodeSent(now)

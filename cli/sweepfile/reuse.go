@@ -78,7 +78,7 @@ func (f *File) ProgramDigest() string {
 }
 
 // digestFile adds a file to a digest, if it can be read.
-func digestFile(sum io.Writer, name, path string) bool {
+func digestFile(sum io.Writer, name, path string) (added bool) {
 	st, err := os.Stat(path)
 	if err != nil || !st.Mode().IsRegular() {
 		return false

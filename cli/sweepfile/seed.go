@@ -53,11 +53,15 @@ func (f *File) FindSeed() (found SeedSearch) {
 	if err != nil || task.Trainer != "" || f.savedFunctionDir() != "" || f.Spec.DefineByRun || hasOwnSeed || isNamed || passesJSON {
 		return found
 	}
-	values, source := code.MacroValues(f.WorkDir, task), f.Program().Text()
-	program, params := values.Program, first.Params.Without(sweeps.SeedParam)
+	values := code.MacroValues(f.WorkDir, task)
+	source := f.Program().Text()
+	program := values.Program
+	params := first.Params.Without(sweeps.SeedParam)
 	if mayAskForSeed(source) && !program.HasOption(sweeps.SeedParam) {
 		return found
 	}
+
+	// Every option and config key that looks like a seed is a candidate.
 	options, keys := f.seedOptions(program), f.seedKeys(program, params)
 	for _, seed := range slices.Concat(options, keys) {
 		if seed.Name == sweeps.SeedParam && (found.Default == "" || found.Default == "None" || slices.Contains(options, seed)) {
@@ -67,12 +71,16 @@ func (f *File) FindSeed() (found SeedSearch) {
 			found.Candidates = append(found.Candidates, seed)
 		}
 	}
+
+	// No candidate is needed if the parameter reaches the program by its own name.
 	seeded := withParameter(params, sweeps.SeedParam)
 	delivery, err := f.planDeliveryAsNamed(seeded)
 	isVariable := len(values.ParamEnvVars(task.Command, sweeps.Params{sweeps.SeedParam: int64(0)})) > 0
 	if isVariable || program.OptionFor(task, sweeps.SeedParam) != "" || slices.Contains(found.Names(), sweeps.SeedParam) {
 		return SeedSearch{Default: found.Default}
 	}
+
+	// It may also set a longer key, such as data.seed.
 	for _, d := range delivery.Destinations(task, program) {
 		i := slices.IndexFunc(keys, func(s Seed) bool { return s.Name == d.Key })
 		if err == nil && d.Parameter == sweeps.SeedParam && i >= 0 {
@@ -80,6 +88,7 @@ func (f *File) FindSeed() (found SeedSearch) {
 			return found
 		}
 	}
+
 	if err == nil && command.PassesAllParams(task) && program.IsIncomplete() { // it may have the option
 		return SeedSearch{Default: found.Default}
 	}
@@ -187,7 +196,8 @@ func (f *File) lintSeeds() []lintWarning {
 		return nil
 	}
 	found := f.FindSeed()
-	names, effect := found.Names(), "sets only "+found.SuffixMatch
+	names := found.Names()
+	effect := "sets only " + found.SuffixMatch
 	if len(names) < 2 {
 		return nil
 	}

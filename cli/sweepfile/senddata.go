@@ -124,6 +124,8 @@ func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps
 			return err
 		})
 	}
+
+	// Each round asks what the coordinator lacks, and sends it: first the manifest, then the chunks.
 	for announced := false; ; {
 		var found wire.FoundData
 		d.Source = source
@@ -148,7 +150,8 @@ func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps
 			return nil
 		}
 		d.Source = ""
-		missing, size := found.MissingChunks, int64(0)
+		missing := found.MissingChunks
+		size := int64(0)
 		for _, i := range missing {
 			size += m.Pieces[i].Size
 		}
@@ -162,6 +165,7 @@ func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps
 			note("%s; copying %s to the coordinator", d.Summary(), bytesize.Format(size))
 			announced = true
 		}
+
 		sent := a.startProgressMeter(d.Path, size)
 		err = chunk.ForEachParallel(ctx, len(missing), func(i int, buf []byte) error {
 			n := int(missing[i])

@@ -25,7 +25,8 @@ func (f *File) planDelivery(params sweeps.Params) (*code.Delivery, error) {
 
 // planDeliveryAsNamed is planDelivery for parameters whose seed keeps its name.
 func (f *File) planDeliveryAsNamed(params sweeps.Params) (*code.Delivery, error) {
-	task, rule := f.Spec.Task(), sweeps.ConfigExact
+	task := f.Spec.Task()
+	rule := sweeps.ConfigExact
 	if f.isRecorded {
 		rule = f.Spec.Config
 	}
@@ -57,7 +58,8 @@ func (f *File) representativeParams() (list []sweeps.Params) {
 			}
 		}
 		if !seen[shape.String()] {
-			seen[shape.String()], list = true, append(list, p.Params)
+			seen[shape.String()] = true
+			list = append(list, p.Params)
 		}
 	}
 	return list
@@ -165,7 +167,8 @@ func (f *File) lintUnlistedConfig() (all []lintWarning) {
 	if len(f.Spec.Settings) == 0 {
 		return nil
 	}
-	task, source := f.Spec.Task(), f.Program().Text()
+	task := f.Spec.Task()
+	source := f.Program().Text()
 	program := code.MacroValues(f.WorkDir, task).Program
 	names := slices.DeleteFunc(results.SweptParams(f.Spec), program.HasOption)
 	for _, file := range code.ConfigCandidates(f.WorkDir, task, nil, false) {
@@ -275,6 +278,8 @@ func (f *File) isShortName(short, full string) bool {
 		d, err := f.planDeliveryAsNamed(params)
 		return err == nil && !slices.Contains(d.NotInFiles, short)
 	}
+
+	// The short name sets a key on its own, but no longer once full has taken that key.
 	return isInFile(sweeps.Params{short: int64(0)}) && !isInFile(sweeps.Params{short: int64(0), full: int64(0)})
 }
 

@@ -50,7 +50,7 @@ func (a *Loader) ReportFileChanges(ctx context.Context, cl *home.Client, st *swe
 			a.Warn("%s, so those results are not comparable with new ones", w.Problem)
 		case isData:
 			a.Note("note: %s, but trials still get the data that was sent\nhint: to use the new data, run the sweep file again", w.Problem)
-		case f.Spec.CodeSnapshot:
+		case f.Spec.CodeSnapshot: // the code is pinned, so edits do not affect the trials
 		case st.Code.Digest != "" && hint == "":
 			a.Note("note: %s; other machines get edits only through run and rerun", w.Problem)
 		default:

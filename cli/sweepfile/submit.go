@@ -29,7 +29,8 @@ func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submiss
 	if err != nil {
 		return nil, err
 	}
-	code.Config, code.SeedName = f.configRule(), f.SeedName()
+	code.Config = f.configRule()
+	code.SeedName = f.SeedName()
 	renamesSeeds := code.SeedName != "" && f.seedAddingKey() != ""
 	if renamesSeeds || code.Config == sweeps.ConfigExactOnly {
 		if err := cl.RequireFeatures(ctx, []sweeps.Feature{sweeps.FeatureDestinations}); err != nil {

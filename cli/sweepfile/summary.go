@@ -41,7 +41,8 @@ func (f *File) IdleClusterGPUsNote(ctx context.Context, cl *home.Client) string 
 
 // MultiNodeNote describes whether the workers can run a multi-node trial of the sweep.
 func (f *File) MultiNodeNote(workers []sweeps.WorkerStatus) string {
-	needs, qualified := f.Spec.TrialResources(), 0
+	needs := f.Spec.TrialResources()
+	qualified := 0
 	for _, w := range workers {
 		tooSmall := slices.ContainsFunc(f.ResourceRequests(), func(r sweeps.Resources) bool {
 			lacks, _ := w.MissingResources(r)
@@ -128,6 +129,7 @@ func (f *File) Summary(name string) string {
 	default:
 		fmt.Fprintf(&b, "%s%s trials", about, console.Thousands(f.Count.Trials))
 	}
+
 	var over []string
 	for _, p := range f.Spec.Space.Parameters() {
 		if p.Distribution == spec.Constant || p.Size == 1 {
@@ -155,12 +157,17 @@ func (f *File) Summary(name string) string {
 	if f.Spec.Settle != nil && f.Spec.Trainer != spec.ImportedTrainer {
 		fmt.Fprintf(&b, "; settling adds at most %s", console.TrialCount(analysis.MaxSettleTrials(f.Spec, f.Count.Trials)))
 	}
+
 	goals := f.Spec.ParetoObjectives()
 	if o := f.Spec.Objective; goals == nil && o.Name != "" {
 		goals = append(goals, o)
 	}
 	for i, o := range goals {
-		fmt.Fprintf(&b, "%s %s %s", []string{";", ","}[min(i, 1)], o.Goal, o.Name)
+		separator := ","
+		if i == 0 {
+			separator = ";"
+		}
+		fmt.Fprintf(&b, "%s %s %s", separator, o.Goal, o.Name)
 		if f.sourceWithoutGoal != nil && i == 0 {
 			b.WriteString(", inferred from its name (to change that, set `goal: minimize`)")
 		}
