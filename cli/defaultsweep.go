@@ -76,12 +76,12 @@ type sweepFilter func(sw *sweeps.Sweep, user string) bool
 // findLatestSweep returns the name of the latest matching sweep, and prints it with its origin, which is a directory or a file. After a login,
 // the sweep may be at that coordinator. From then on, the command asks only the place that has the sweep.
 func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches sweepFilter) (string, error) {
-	first := a.Config.Route
+	route := a.Config.Route
 	overSSH := a.Config.SSHLoginAddress() != "" && a.Config.Coordinator == ""
 	if overSSH && home.Exists(a.Config.Home) {
-		first = first.SingleTarget(false)
+		route = route.SingleTarget(false)
 	}
-	cl, err := first.Connect(ctx, home.ToReadHome)
+	cl, err := route.Connect(ctx, home.ToReadHome)
 	if err != nil {
 		return "", err
 	}
@@ -90,7 +90,7 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 	if err != nil {
 		return "", err
 	}
-	last := latestMatchingSweep(all, matches, "")
+	latest := latestMatchingSweep(all, matches, "")
 
 	// The coordinator of the last login may have a later one.
 	login := a.Config.LoginAddress()
@@ -114,11 +114,11 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 				return "", err
 			}
 			place = ", in the home " + a.Config.Home
-			if last != nil && cl.Offline && slices.ContainsFunc(remoteSweeps, func(sw *sweeps.SweepStatus) bool { return sw.ID == last.ID }) {
+			if latest != nil && cl.Offline && slices.ContainsFunc(remoteSweeps, func(sw *sweeps.SweepStatus) bool { return sw.ID == latest.ID }) {
 				atLogin, place = true, ", at the coordinator "+login // it was restored there, so the home has an old copy
 			}
-			if sw := latestMatchingSweep(remoteSweeps, matches, remote.User()); sw != nil && (last == nil || sw.Created.After(last.Created)) {
-				last = sw
+			if sw := latestMatchingSweep(remoteSweeps, matches, remote.User()); sw != nil && (latest == nil || sw.Created.After(latest.Created)) {
+				latest = sw
 				atLogin = true
 				place = ", at the coordinator " + login
 			}
@@ -126,7 +126,7 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 		}
 	}
 
-	if last != nil {
+	if latest != nil {
 		a.Config.Route = a.Config.SingleTarget(atLogin)
 		switch { // the other place may have a sweep of this name, too
 		case overSSH && atLogin: // commands prefer that coordinator anyway
@@ -135,8 +135,8 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 		case place != "":
 			a.ConnFlags = " --home " + command.ShellQuote(a.Config.Home)
 		}
-		a.Note("%s, the latest sweep of %s%s:", last.Name, origin, place)
-		return last.Name, nil
+		a.Note("%s, the latest sweep of %s%s:", latest.Name, origin, place)
+		return latest.Name, nil
 	}
 
 	if len(all) == 0 && !cl.Offline { // swath run cannot use a home that has a coordinator

@@ -56,7 +56,7 @@ func flagGroups(cmd *cobra.Command) (groups []flagGroup) {
 		}
 		return taken
 	}
-	group := func(title string, flags []*pflag.Flag) flagGroup {
+	newGroup := func(title string, flags []*pflag.Flag) flagGroup {
 		set := pflag.NewFlagSet(title, pflag.ContinueOnError)
 		set.SortFlags = false
 		for _, f := range flags {
@@ -67,14 +67,14 @@ func flagGroups(cmd *cobra.Command) (groups []flagGroup) {
 
 	if len(rest) > maxUngrouped {
 		for _, t := range flagTopics {
-			groups = append(groups, group(t.title, take(t.flags)))
+			groups = append(groups, newGroup(t.title, take(t.flags)))
 		}
 	}
-	var ofWorker []*pflag.Flag
+	var workerFlags []*pflag.Flag
 	if takesSweepOrTrial(cmd) { // its own flags matter more than where it runs trials
-		ofWorker = take([]string{"slots", "gpus", "listen", "data"})
+		workerFlags = take([]string{"slots", "gpus", "listen", "data"})
 	}
 	common := take(commonFlags)
-	groups = slices.Insert(groups, 0, group("Flags", slices.Concat(common, rest, ofWorker)))
+	groups = slices.Insert(groups, 0, newGroup("Flags", slices.Concat(common, rest, workerFlags)))
 	return slices.DeleteFunc(groups, func(g flagGroup) bool { return !g.flags.HasFlags() })
 }

@@ -188,29 +188,29 @@ func commandNames(commands []*cobra.Command) (names []string) {
 // wrapParagraphs fills the paragraphs of a text to a width, and ends it with one newline. Indented lines are unchanged.
 func wrapParagraphs(text string, width int) string {
 	var b strings.Builder
-	at := 0 // the width of the line so far, 0 if no paragraph is open
+	lineWidth := 0 // the width of the line so far, 0 if no paragraph is open
 	for _, line := range strings.Split(strings.TrimRight(text, "\n"), "\n") {
 		if line == "" || line[0] == ' ' {
-			if at > 0 {
+			if lineWidth > 0 {
 				b.WriteByte('\n')
 			}
 			b.WriteString(line + "\n")
-			at = 0
+			lineWidth = 0
 			continue
 		}
 		for _, word := range strings.Fields(line) {
 			w := tabular.Width(word)
 			switch {
-			case at == 0: // the first word needs no separator
-			case at+1+w > width:
+			case lineWidth == 0: // the first word needs no separator
+			case lineWidth+1+w > width:
 				b.WriteByte('\n')
-				at = 0
+				lineWidth = 0
 			default:
 				b.WriteByte(' ')
-				at++
+				lineWidth++
 			}
 			b.WriteString(word)
-			at += w
+			lineWidth += w
 		}
 	}
 	return strings.TrimSuffix(b.String(), "\n") + "\n"

@@ -36,14 +36,14 @@ func newerSweepOf(name string, all []*sweeps.SweepStatus) string {
 	hasSameFile := func(sw *sweeps.SweepStatus) bool {
 		return sw.WorkDir == all[at].WorkDir && sw.By == all[at].By && filepath.Base(sw.File) == filepath.Base(all[at].File)
 	}
-	first := name // without its number: vit for vit-2
+	baseName := name // without its number: vit for vit-2
 	for _, sw := range all[at:] {
 		if sweepfile.IsNumberedName(name, sw.Name) {
-			first = sw.Name
+			baseName = sw.Name
 		}
 	}
 	for _, sw := range all[:at] {
-		if hasSameFile(sw) && sweepfile.IsNumberedName(sw.Name, first) {
+		if hasSameFile(sw) && sweepfile.IsNumberedName(sw.Name, baseName) {
 			return sw.Name
 		}
 	}

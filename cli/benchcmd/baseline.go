@@ -99,14 +99,14 @@ func (t *throughput) measureCalls(n, parallel int, start func(i int) error) erro
 	var (
 		wg    sync.WaitGroup
 		next  = make(chan int)
-		first = make(chan error, parallel)
+		errs  = make(chan error, parallel)
 		begun = time.Now()
 	)
 	for range parallel {
 		wg.Go(func() {
 			for i := range next {
 				if err := start(i); err != nil {
-					first <- err
+					errs <- err
 					for range next { // so that the sender does not block
 					}
 					return
@@ -122,7 +122,7 @@ func (t *throughput) measureCalls(n, parallel int, start func(i int) error) erro
 	t.n += n
 	t.elapsed += time.Since(begun)
 	select {
-	case err := <-first:
+	case err := <-errs:
 		return err
 	default:
 		return nil

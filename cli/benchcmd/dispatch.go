@@ -203,45 +203,45 @@ func (a *commands) measureThroughput(ctx context.Context, opt dispatchOptions, h
 	}
 
 	sweep := load.NewSubmission("bench", opt.trials/opt.users, "true")
-	each := opt.trials / opt.users
+	trialsPerUser := opt.trials / opt.users
 	errHalf := errors.New("half of the trials have ended")
-	var half usage // zero until half of the trials have ended
+	var usageAtHalf usage // zero until half of the trials have ended
 	begun := time.Now()
 	var others []sweeps.Submission
 	for i := 1; i < opt.users; i++ {
-		s := load.NewSubmission(fmt.Sprintf("bench-%d", i), each, "true")
+		s := load.NewSubmission(fmt.Sprintf("bench-%d", i), trialsPerUser, "true")
 		s.By = fmt.Sprintf("person-%d", i)
 		if _, err := c.Submit(ctx, s); err != nil {
 			return err
 		}
 		others = append(others, s)
 	}
-	ran, err := load.RunSweep(ctx, c, sweep, each, func(ended int64) (err error) {
-		if half.CPU == 0 && ended >= int64(each/2) {
-			if half, err = c.usage(); err == nil && opt.restart {
+	ran, err := load.RunSweep(ctx, c, sweep, trialsPerUser, func(ended int64) (err error) {
+		if usageAtHalf.CPU == 0 && ended >= int64(trialsPerUser/2) {
+			if usageAtHalf, err = c.usage(); err == nil && opt.restart {
 				err = errHalf
 			}
 		}
 		return err
 	})
 	for _, s := range others {
-		err = errors.Join(err, load.Wait(ctx, c, s, each, nil))
+		err = errors.Join(err, load.Wait(ctx, c, s, trialsPerUser, nil))
 	}
 	ran.Elapsed = time.Since(begun)
 
-	var first usage // of the coordinator that was killed
+	var usageBeforeKill usage // of the coordinator that was killed
 	if errors.Is(err, errHalf) {
-		first = half
+		usageBeforeKill = usageAtHalf
 		options.listen = c.addr
 		c.kill()
 		if opt.simulate {
 			_ = workers.stop() // its error is that the workers lost their coordinator
 		}
-		down := time.Now()
+		killedAt := time.Now()
 		if c, err = restartCoordinator(ctx, options, sweep); err != nil {
 			return err
 		}
-		r.Restart = milliseconds(time.Since(down))
+		r.Restart = milliseconds(time.Since(killedAt))
 		if opt.simulate {
 			if workers, err = a.startWorkers(ctx, opt, c.addr, filepath.Join(home, "workers"), 0, nil); err != nil {
 				return err
@@ -258,15 +258,15 @@ func (a *commands) measureThroughput(ctx context.Context, opt dispatchOptions, h
 	if err != nil {
 		return err
 	}
-	trials := float64(each * opt.users)
+	trials := float64(trialsPerUser * opt.users)
 	r.TrialsPerSecond = round3(trials / ran.Elapsed.Seconds())
 	r.Submit = milliseconds(ran.Submit)
-	r.RSS = megabytes(max(first.PeakRSS, after.coordinator.PeakRSS))
-	r.HalfRSS = megabytes(half.PeakRSS)
+	r.RSS = megabytes(max(usageBeforeKill.PeakRSS, after.coordinator.PeakRSS))
+	r.HalfRSS = megabytes(usageAtHalf.PeakRSS)
 	if r.LogFiles, err = countFiles(filepath.Join(home, "logs")); err != nil {
 		return err
 	}
-	r.CPUPer1000 = round3((first.CPU + after.coordinator.CPU - before.coordinator.CPU).Seconds() * 1e6 / trials)
+	r.CPUPer1000 = round3((usageBeforeKill.CPU + after.coordinator.CPU - before.coordinator.CPU).Seconds() * 1e6 / trials)
 	r.WorkersCPU = round3((after.workers.CPU - before.workers.CPU).Seconds() * 1e6 / trials)
 	r.BytesTrial = round3(float64(after.coordinator.Files["state.db"]) / trials)
 	return nil
@@ -363,7 +363,7 @@ func (w inProcessWorkers) stop() error           { return w.end() }
 
 // startWorkers starts workers. They are simulated ones in this process, or agents as `swath worker`
 // runs them. Agents are in a process of their own, unless refills watches their sessions.
-func (a *commands) startWorkers(ctx context.Context, opt dispatchOptions, addr, home string, run time.Duration, refills *load.Refills) (w benchWorkers, err error) {
+func (a *commands) startWorkers(ctx context.Context, opt dispatchOptions, addr, home string, attemptDuration time.Duration, refills *load.Refills) (w benchWorkers, err error) {
 	var end func() error
 	switch {
 	case opt.simulate:
@@ -372,7 +372,7 @@ func (a *commands) startWorkers(ctx context.Context, opt dispatchOptions, addr, 
 			return nil, err
 		}
 		end, err = load.Fleet{
-			Addr: addr, Identity: owner, Workers: opt.workers, Connections: min(opt.workers, 100), Slots: opt.slots, Prefetch: opt.prefetch, AttemptDuration: run, OutputBytes: opt.output, Refills: refills,
+			Addr: addr, Identity: owner, Workers: opt.workers, Connections: min(opt.workers, 100), Slots: opt.slots, Prefetch: opt.prefetch, AttemptDuration: attemptDuration, OutputBytes: opt.output, Refills: refills,
 		}.Start(ctx)
 		return inProcessWorkers{end}, err
 	case refills != nil:

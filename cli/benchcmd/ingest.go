@@ -113,21 +113,21 @@ func (a *commands) benchIngest(ctx context.Context, opt ingestOptions) (r ingest
 	times := make([]time.Duration, opt.workers)
 	sending, fail := context.WithCancelCause(ctx) // the first error cancels the other workers
 	defer fail(nil)
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i := range opt.workers {
-		g := load.Ingest{Points: opt.points / opt.workers, Attempts: perWorker}
-		r.Points += g.Points / perWorker * perWorker
-		all.Go(func() {
+		sender := load.Ingest{Points: opt.points / opt.workers, Attempts: perWorker}
+		r.Points += sender.Points / perWorker * perWorker
+		wg.Go(func() {
 			s, err := c.Session(sending)
 			if err == nil {
-				times[i], err = g.Send(sending, s, sweeps.WorkerID(fmt.Sprintf("bench-%d", i)))
+				times[i], err = sender.Send(sending, s, sweeps.WorkerID(fmt.Sprintf("bench-%d", i)))
 			}
 			if err != nil {
 				fail(err)
 			}
 		})
 	}
-	all.Wait()
+	wg.Wait()
 	if err := context.Cause(sending); err != nil {
 		return r, err
 	}

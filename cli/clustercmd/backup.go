@@ -152,7 +152,7 @@ func (a *commands) restoreSweep(ctx context.Context, from []string, sweep, name 
 	}
 	defer cl.Close()
 	st, asOf, err := cl.Restore(ctx, path, sweep, name)
-	if _, notHere := os.Stat(path); err != nil && notHere == nil && cl.OverSSH() {
+	if _, statErr := os.Stat(path); err != nil && statErr == nil && cl.OverSSH() {
 		return fmt.Errorf("%w\nhint: the coordinator reads the backup, so copy it to that machine and pass its absolute path there", err)
 	}
 	if err != nil {

@@ -78,15 +78,15 @@ func (a *commands) runCoordinator(ctx context.Context, opt coordinatorOptions) e
 	return a.serveCoordinator(ctx, isExposed && !a.host.Insecure, opt.flags)
 }
 
-func (a *commands) serveCoordinator(ctx context.Context, members bool, flags *pflag.FlagSet) error {
+func (a *commands) serveCoordinator(ctx context.Context, membersOnly bool, flags *pflag.FlagSet) error {
 	defer console.SurviveBrokenPipe()()
 	launcher, err := a.launcherOptions(flags)
 	if err != nil {
 		return err
 	}
 	log := a.Logger(a.Stderr, slog.LevelInfo)
-	a.host.ServesLoginNodes = launcher != nil && members
-	s, page, err := a.host.Serve(a.Config.Listen, members, log, nil)
+	a.host.ServesLoginNodes = launcher != nil && membersOnly
+	s, dashboard, err := a.host.Serve(a.Config.Listen, membersOnly, log, nil)
 	if err != nil {
 		return err
 	}
@@ -113,12 +113,12 @@ func (a *commands) serveCoordinator(ctx context.Context, members bool, flags *pf
 	if err != nil {
 		return errors.Join(err, s.Stop())
 	}
-	listing, cancel := context.WithTimeout(ctx, 10*time.Second) // a firewall may hide the coordinator's own address
-	a.host.ReportResumedSweeps(listing, cl)                     // before users learn that they can submit others
+	listCtx, cancel := context.WithTimeout(ctx, 10*time.Second) // a firewall may hide the coordinator's own address
+	a.host.ReportResumedSweeps(listCtx, cl)                     // before users learn that they can submit others
 	cancel()
 	cl.Close()
 	_ = a.PrintResult(ready, "coordinator ready at %s (home %s)", s.Addr, a.Config.Home) // keep serving if nobody reads the output
-	page.PrintAddress("")
+	dashboard.PrintAddress("")
 	if join != "" && !a.JSON {
 		fmt.Fprintln(a.Stdout, join)
 	}
@@ -128,14 +128,14 @@ func (a *commands) serveCoordinator(ctx context.Context, members bool, flags *pf
 
 	stopCollecting := a.host.CollectHandovers(ctx, s, log)
 	stopLauncher := a.startLauncher(ctx, s, launcher)
-	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
+	serveCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
 	context.AfterFunc(ctx, func() { // both need the coordinator until they have ended
 		stopLauncher()
 		stopCollecting()
 		stop()
 	})
-	return s.Wait(serving)
+	return s.Wait(serveCtx)
 }
 
 // notifySystemd sends a message to systemd, if it started this process as a service of Type=notify.

@@ -50,16 +50,16 @@ type checkResult struct {
 	GPU *gpuResult `json:"gpu,omitempty"` // of a self-check
 }
 
-func checkPassed(format string, args ...any) checkResult {
+func passedResult(format string, args ...any) checkResult {
 	return checkResult{OK: true, Text: fmt.Sprintf(format, args...)}
 }
 
-// checkWarning is a warning: a problem that affects only some uses.
-func checkWarning(fix, format string, args ...any) checkResult {
+// warningResult is a warning: a problem that affects only some uses.
+func warningResult(fix, format string, args ...any) checkResult {
 	return checkResult{OK: true, Text: fmt.Sprintf(format, args...), Fix: fix}
 }
 
-func checkFailed(fix, format string, args ...any) checkResult {
+func failedResult(fix, format string, args ...any) checkResult {
 	return checkResult{Text: fmt.Sprintf(format, args...), Fix: fix}
 }
 
@@ -82,35 +82,35 @@ func (a *commands) runDoctor(ctx context.Context) error {
 		a.Note("checking the coordinator at %s; the other checks are about this machine", login)
 	}
 
-	bad := false
+	hasFailure := false
 	for _, c := range checks {
-		f := c.run(ctx)
+		result := c.run(ctx)
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if f.Text == "" {
+		if result.Text == "" {
 			continue // this system does not support the check
 		}
-		f.Check = c.name
-		bad = bad || !f.OK
+		result.Check = c.name
+		hasFailure = hasFailure || !result.OK
 		label := "ok"
-		if !f.OK {
+		if !result.OK {
 			label = "error"
-		} else if f.Fix != "" {
+		} else if result.Fix != "" {
 			label = "warning"
 		}
-		text := f.Text
-		if f.Fix != "" {
-			text += "\nhint: " + f.Fix
+		text := result.Text
+		if result.Fix != "" {
+			text += "\nhint: " + result.Fix
 		}
-		head := fmt.Sprintf("%-7s  %-11s  ", label, f.Check)
+		head := fmt.Sprintf("%-7s  %-11s  ", label, result.Check)
 		width, _ := console.TerminalWidth(a.Stdout)
 		text = head + strings.ReplaceAll(console.Wrap(text, width-len(head)), "\n", "\n"+strings.Repeat(" ", len(head)))
-		if err := a.PrintResult(f, "%s", text); err != nil {
+		if err := a.PrintResult(result, "%s", text); err != nil {
 			return err
 		}
 	}
-	if bad {
+	if hasFailure {
 		return app.ExitCode(app.ExitFailed)
 	}
 	return nil
@@ -121,19 +121,19 @@ func (a *commands) checkHome(context.Context) checkResult {
 	dir := fileio.NearestExistingDir(a.Config.Home)
 	f, err := os.CreateTemp(dir, ".swath-doctor-*")
 	if err != nil {
-		return checkFailed("choose another home with --home DIR", "%s is not writable: %v", dir, console.WithoutPath(err))
+		return failedResult("choose another home with --home DIR", "%s is not writable: %v", dir, console.WithoutPath(err))
 	}
-	locks := fileio.TryLock(f)
+	lockErr := fileio.TryLock(f)
 	if err := errors.Join(f.Close(), os.Remove(f.Name())); err != nil {
-		return checkFailed("choose another home with --home DIR", "%s: %v", dir, err)
+		return failedResult("choose another home with --home DIR", "%s: %v", dir, err)
 	}
-	if locks != nil {
-		return checkFailed("mount it with file locks (on Lustre, -o flock), or choose another home with --home DIR", "the file system of %s does not support locks: %v", dir, locks)
+	if lockErr != nil {
+		return failedResult("mount it with file locks (on Lustre, -o flock), or choose another home with --home DIR", "the file system of %s does not support locks: %v", dir, lockErr)
 	}
 	if !home.Exists(a.Config.Home) {
-		return checkPassed("%s is writable, and has no sweeps yet", a.Config.Home)
+		return passedResult("%s is writable, and has no sweeps yet", a.Config.Home)
 	}
-	return checkPassed("%s is writable", a.Config.Home)
+	return passedResult("%s is writable", a.Config.Home)
 }
 
 func (a *commands) checkDisk(context.Context) checkResult {
@@ -142,18 +142,18 @@ func (a *commands) checkDisk(context.Context) checkResult {
 		return checkResult{}
 	}
 	if least := a.Config.DiskReserve.BytesFor(total); free < least {
-		return checkFailed("free some space, or choose a home on another disk with --home DIR", "only %s are free for the home, and no trial starts below %s",
+		return failedResult("free some space, or choose a home on another disk with --home DIR", "only %s are free for the home, and no trial starts below %s",
 			bytesize.Format(free), bytesize.Format(least))
 	}
-	return checkPassed("%s of %s are free for the home", bytesize.Format(free), bytesize.Format(total))
+	return passedResult("%s of %s are free for the home", bytesize.Format(free), bytesize.Format(total))
 }
 
 func (a *commands) checkMachine(context.Context) checkResult {
 	offer := a.Config.Resources()
 	if offer.Memory == 0 {
-		return checkPassed("a worker here offers %.4g cores", offer.CPUs)
+		return passedResult("a worker here offers %.4g cores", offer.CPUs)
 	}
-	return checkPassed("a worker here offers %.4g cores and %s of memory", offer.CPUs, bytesize.Format(offer.Memory))
+	return passedResult("a worker here offers %.4g cores and %s of memory", offer.CPUs, bytesize.Format(offer.Memory))
 }
 
 // driverFiles maps a file of each GPU driver to the tool that lists its devices.
@@ -162,7 +162,7 @@ var driverFiles = map[string]string{"/dev/nvidiactl": "nvidia-smi", "/dev/kfd": 
 // checkGPUs judges the result of [gpu.Find].
 func checkGPUs(set gpu.Set, err error) checkResult {
 	if err != nil {
-		return checkFailed("correct the gpus setting", "%s", console.ErrorLine(err))
+		return failedResult("correct the gpus setting", "%s", console.ErrorLine(err))
 	}
 	var list []sweeps.GPU
 	for _, d := range set.Devices {
@@ -170,27 +170,27 @@ func checkGPUs(set gpu.Set, err error) checkResult {
 	}
 	switch {
 	case len(list) > 0 && set.Note != "":
-		return checkPassed("%s; %s", console.GPUSummary(list), set.Note)
+		return passedResult("%s; %s", console.GPUSummary(list), set.Note)
 	case len(list) > 0:
-		return checkPassed("%s", console.GPUSummary(list))
+		return passedResult("%s", console.GPUSummary(list))
 	case set.Note != "":
-		return checkFailed("check the output of nvidia-smi or amd-smi", "%s", set.Note)
+		return failedResult("check the output of nvidia-smi or amd-smi", "%s", set.Note)
 	}
 	for file, tool := range driverFiles {
 		if _, err := os.Stat(file); err == nil && set.Vendor == "" {
-			return checkFailed("install "+tool+", or add it to PATH", "a GPU driver is installed (%s), but no tool that lists its devices", file)
+			return failedResult("install "+tool+", or add it to PATH", "a GPU driver is installed (%s), but no tool that lists its devices", file)
 		}
 	}
-	return checkPassed("none")
+	return passedResult("none")
 }
 
 func (a *commands) checkPython(context.Context) checkResult {
 	for _, name := range []string{"python", "python3"} {
 		if path, err := exec.LookPath(name); err == nil {
-			return checkPassed("%s", path)
+			return passedResult("%s", path)
 		}
 	}
-	return checkWarning("if your training scripts need Python, install it or activate its environment", "neither python nor python3 is in PATH")
+	return warningResult("if your training scripts need Python, install it or activate its environment", "neither python nor python3 is in PATH")
 }
 
 // checkCoordinator checks the coordinator that the commands would use. If there is none, it checks whether a coordinator
@@ -204,7 +204,7 @@ func (a *commands) checkCoordinator(ctx context.Context) checkResult {
 		}
 		if err != nil {
 			m := app.ParseMessage(console.ErrorLine(err))
-			return checkFailed(strings.ReplaceAll(m.Hint, "\n", "; "), "%s", m.Message)
+			return failedResult(strings.ReplaceAll(m.Hint, "\n", "; "), "%s", m.Message)
 		}
 		return a.checkRunningCoordinator(ctx, cl)
 	}
@@ -215,40 +215,40 @@ func (a *commands) checkCoordinator(ctx context.Context) checkResult {
 	if addr == "" && home.InUse(a.Config.Home) {
 		addr = home.Address(a.Config.Home)
 		if addr == "" {
-			return checkFailed("try again, or stop that process", "another swath process is using the home %s, but its address is unknown", a.Config.Home)
+			return failedResult("try again, or stop that process", "another swath process is using the home %s, but its address is unknown", a.Config.Home)
 		}
 	}
 	if addr != "" {
 		cl, err := a.Config.Dial(addr)
 		if err != nil {
-			return checkFailed("use --coordinator HOST:PORT", "%s", console.ErrorLine(err))
+			return failedResult("use --coordinator HOST:PORT", "%s", console.ErrorLine(err))
 		}
 		defer cl.Close()
 		if answers, refusal := cl.Ping(ctx); !answers {
-			return checkFailed("start it with `swath coordinator`, or give its address with --coordinator HOST:PORT", "no coordinator responds at %s", addr)
+			return failedResult("start it with `swath coordinator`, or give its address with --coordinator HOST:PORT", "no coordinator responds at %s", addr)
 		} else if errors.Is(refusal, wire.ErrClockSkew) {
-			return checkFailed("synchronize the clocks of both machines with NTP", "%s", console.ErrorLine(refusal))
+			return failedResult("synchronize the clocks of both machines with NTP", "%s", console.ErrorLine(refusal))
 		}
 		return a.checkRunningCoordinator(ctx, cl)
 	}
 	listen := cmp.Or(a.Config.Listen, home.DefaultAddress)
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
-		return checkFailed("choose another address with --listen HOST:PORT, or if a coordinator is listening there, select it with --coordinator",
+		return failedResult("choose another address with --listen HOST:PORT, or if a coordinator is listening there, select it with --coordinator",
 			"a coordinator cannot listen on %s: %s", listen, strings.TrimPrefix(err.Error(), "listen tcp "+listen+": "))
 	}
 	_ = l.Close() // nobody was served
-	return checkPassed("no coordinator is running on the home; a new one can listen on %s", listen)
+	return passedResult("no coordinator is running on the home; a new one can listen on %s", listen)
 }
 
 // checkRunningCoordinator checks the state and the version of a coordinator that responds.
 func (a *commands) checkRunningCoordinator(ctx context.Context, cl *home.Client) checkResult {
 	addr := cl.Addr
 	if notes, _ := cl.OperatorWarnings(ctx); len(notes) > 0 {
-		return checkFailed("fix that on the coordinator's machine", "a coordinator responds at %s, but %s", addr, strings.Join(notes, "; "))
+		return failedResult("fix that on the coordinator's machine", "a coordinator responds at %s, but %s", addr, strings.Join(notes, "; "))
 	}
 	if problem, _ := cl.SharedStorageProblem(ctx); problem != "" {
-		return checkWarning("mount it there, unless only the workers should have it", "a coordinator responds at %s, but %s", addr, problem)
+		return warningResult("mount it there, unless only the workers should have it", "a coordinator responds at %s, but %s", addr, problem)
 	}
 	this := home.ThisBuild(a.Version)
 	build := this
@@ -258,7 +258,7 @@ func (a *commands) checkRunningCoordinator(ctx context.Context, cl *home.Client)
 		build = home.CurrentStart(a.Config.Home).Build
 	}
 	if order, known := build.Compare(this); known && order < 0 {
-		return checkWarning("restart it with this version; if swath up started it, repeat that command", "a coordinator responds at %s, but runs %s", addr, build)
+		return warningResult("restart it with this version; if swath up started it, repeat that command", "a coordinator responds at %s, but runs %s", addr, build)
 	}
-	return checkPassed("a coordinator responds at %s", addr)
+	return passedResult("a coordinator responds at %s", addr)
 }

@@ -45,13 +45,13 @@ func (c *gpuSelfChecker) check(ctx context.Context, d gpu.Device) checkResult {
 		name += " (" + d.Model + ")"
 	}
 	r := &gpuResult{Index: d.Index, ID: d.ID, Model: d.Model}
-	with := func(result string, f checkResult) checkResult {
+	withGPUResult := func(result string, f checkResult) checkResult {
 		r.Result = result
 		f.GPU = r
 		return f
 	}
 	if c.consecutiveTimeouts >= 2 {
-		return with("skipped", checkWarning("check the driver", "%s was not checked, because the driver does not respond", name))
+		return withGPUResult("skipped", warningResult("check the driver", "%s was not checked, because the driver does not respond", name))
 	}
 	api := device.CUDA
 	if c.set.Vendor == gpu.AMD {
@@ -62,17 +62,17 @@ func (c *gpuSelfChecker) check(ctx context.Context, d gpu.Device) checkResult {
 	speed, err := bench.CheckGPU(limited, api, c.set.Env([]sweeps.GPUShare{{GPU: d.ID}}))
 	if errors.Is(err, context.DeadlineExceeded) {
 		c.consecutiveTimeouts++
-		return with("timeout", checkWarning("the driver may hang; check the kernel log with dmesg, and reset the GPU", "%s did not finish within %s", name, c.timeout))
+		return withGPUResult("timeout", warningResult("the driver may hang; check the kernel log with dmesg, and reset the GPU", "%s did not finish within %s", name, c.timeout))
 	}
 	c.consecutiveTimeouts = 0
 	switch {
 	case errors.Is(err, trainer.ErrWrongResults):
-		return with("wrong", checkWarning("the built-in trainers refuse this GPU, and can use device: cpu; if other programs compute correctly on it, report this as a bug in swath",
+		return withGPUResult("wrong", warningResult("the built-in trainers refuse this GPU, and can use device: cpu; if other programs compute correctly on it, report this as a bug in swath",
 			"%s failed: %s", name, console.ErrorLine(err)))
 	case errors.Is(err, device.ErrUnusable):
-		return with("unusable", checkWarning(scope, "%s cannot be opened: %s", name, strings.TrimPrefix(console.ErrorLine(err), device.ErrUnusable.Error()+": ")))
+		return withGPUResult("unusable", warningResult(scope, "%s cannot be opened: %s", name, strings.TrimPrefix(console.ErrorLine(err), device.ErrUnusable.Error()+": ")))
 	case err != nil:
-		return with("error", checkWarning("try again when the GPU is idle; "+scope, "%s could not be checked: %s", name, console.ErrorLine(err)))
+		return withGPUResult("error", warningResult("try again when the GPU is idle; "+scope, "%s could not be checked: %s", name, console.ErrorLine(err)))
 	}
 	r.StepMS = speed.StepMS
 	r.StepGFLOP = speed.StepGFLOP
@@ -81,7 +81,7 @@ func (c *gpuSelfChecker) check(ctx context.Context, d gpu.Device) checkResult {
 	if r.CPUStepMS > 0 {
 		text += fmt.Sprintf(", and %.1f ms on the CPU", r.CPUStepMS)
 	}
-	return with("passed", checkPassed("%s", text))
+	return withGPUResult("passed", passedResult("%s", text))
 }
 
 // cpuStepMillis returns the milliseconds that the same step takes on the CPU; 0 if the CPU is too slow to measure it.

@@ -17,9 +17,9 @@ func checkOpenFiles(context.Context) checkResult {
 		return checkResult{}
 	}
 	if limit.Max < minOpenFiles {
-		return checkWarning("raise it with `ulimit -Hn 65536` as root, or with LimitNOFILE= in the systemd unit", "a process may open %d files, which may be too few if you run many workers or trials", limit.Max)
+		return warningResult("raise it with `ulimit -Hn 65536` as root, or with LimitNOFILE= in the systemd unit", "a process may open %d files, which may be too few if you run many workers or trials", limit.Max)
 	}
-	return checkPassed("a process may open %d files", limit.Max)
+	return passedResult("a process may open %d files", limit.Max)
 }
 
 // checkClock asks the kernel whether the clock is synchronized. Times in results come from the machine that ran the
@@ -30,7 +30,7 @@ func checkClock(context.Context) checkResult {
 		return checkResult{} // some containers do not allow the call
 	}
 	if t.Status&unix.STA_UNSYNC != 0 {
-		return checkWarning("enable NTP, for example with `timedatectl set-ntp true`", "the clock is not synchronized; if you use several machines, their timestamps may disagree")
+		return warningResult("enable NTP, for example with `timedatectl set-ntp true`", "the clock is not synchronized; if you use several machines, their timestamps may disagree")
 	}
-	return checkPassed("the clock is synchronized")
+	return passedResult("the clock is synchronized")
 }

@@ -242,28 +242,30 @@ func (c *cluster) listTokens(ctx context.Context) ([]sweeps.JoinToken, error) {
 
 // jobToken returns the token for the next job. A shared token serves all jobs of half a month, or cron would create thousands.
 func (c *cluster) jobToken(ctx context.Context, shared bool) (none autoscale.Token, err error) {
-	const life = 30 * 24 * time.Hour
+	const lifetime = 30 * 24 * time.Hour
 	if !c.cl.Member {
 		return none, nil
 	}
 	if !shared {
-		t, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, MaxUses: 1}, life)
+		t, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker, MaxUses: 1}, lifetime)
 		return autoscale.Token{Join: c.addr + "/" + secret, ID: t.ID}, err
 	}
 	file := filepath.Join(c.dir, "token")
-	var kept struct{ ID, Secret string }
+	var saved struct{ ID, Secret string }
 	tokens, err := c.listTokens(ctx)
 	if err != nil {
 		return none, err
 	}
-	_ = fileio.ReadJSON(file, &kept) // there may be none yet
-	if !slices.ContainsFunc(tokens, func(t sweeps.JoinToken) bool { return t.ID == kept.ID && t.Expires.After(console.Now().Add(life/2)) }) {
-		t, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker}, life)
+	_ = fileio.ReadJSON(file, &saved) // there may be none yet
+	if !slices.ContainsFunc(tokens, func(t sweeps.JoinToken) bool {
+		return t.ID == saved.ID && t.Expires.After(console.Now().Add(lifetime/2))
+	}) {
+		t, secret, err := c.cl.CreateToken(ctx, sweeps.JoinToken{Role: sweeps.RoleWorker}, lifetime)
 		if err != nil {
 			return none, err
 		}
-		kept.ID, kept.Secret = t.ID, secret
-		text, err := json.Marshal(kept)
+		saved.ID, saved.Secret = t.ID, secret
+		text, err := json.Marshal(saved)
 		if err == nil {
 			err = fileio.ReplacePrivateDurably(file, text)
 		}
@@ -271,7 +273,7 @@ func (c *cluster) jobToken(ctx context.Context, shared bool) (none autoscale.Tok
 			return none, fmt.Errorf("%w: save the token of the jobs: %w", sweeps.ErrStorage, err)
 		}
 	}
-	return autoscale.Token{Join: c.addr + "/" + kept.Secret}, nil
+	return autoscale.Token{Join: c.addr + "/" + saved.Secret}, nil
 }
 
 func (a *commands) launchSlurm(ctx context.Context, opt queueOptions) error {

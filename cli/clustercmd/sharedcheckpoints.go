@@ -44,15 +44,15 @@ func (a *commands) checkSharedCheckpoints(context.Context) checkResult {
 	store, err := sharedstore.Open(dir)
 	switch {
 	case errors.Is(err, sharedstore.ErrUnmarked) && sharedstore.Writable(dir):
-		return checkWarning("if workers have used it before, mount it", "%s has no checkpoints yet", dir)
+		return warningResult("if workers have used it before, mount it", "%s has no checkpoints yet", dir)
 	case errors.Is(err, sharedstore.ErrHung):
-		return checkWarning("check its file server", "%s cannot be used: %v", dir, err)
+		return warningResult("check its file server", "%s cannot be used: %v", dir, err)
 	case err != nil:
-		return checkWarning("mount it, unless this machine runs only the coordinator", "%s cannot be used: %v", dir, err)
+		return warningResult("mount it, unless this machine runs only the coordinator", "%s cannot be used: %v", dir, err)
 	}
 	free, err := store.FreeBytes()
 	if err != nil {
-		return checkWarning("make it writable for the users of all workers", "%s cannot be used: %v", dir, err)
+		return warningResult("make it writable for the users of all workers", "%s cannot be used: %v", dir, err)
 	}
-	return checkPassed("%s has %s free; its ID is %.8s, which must be the same on all workers", dir, bytesize.Format(free), store.ID)
+	return passedResult("%s has %s free; its ID is %.8s, which must be the same on all workers", dir, bytesize.Format(free), store.ID)
 }

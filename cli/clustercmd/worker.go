@@ -108,12 +108,12 @@ func (a *commands) runAgent(ctx context.Context) error {
 	// once. Later it retries for as long as it takes. A worker that takes over trials of an earlier one also retries
 	// from the start, because the trainers wait for it.
 	answers, refusal := cl.Ping(ctx)
-	switch left := worker.CountLeftoverAttempts(a.Config.Home); {
+	switch leftovers := worker.CountLeftoverAttempts(a.Config.Home); {
 	case refusal != nil:
 		return refusal
 	case answers: // connected
-	case left > 0:
-		a.Warn("cannot reach the coordinator at %s; the worker adopts %s of an earlier worker, and keeps trying to connect", addr, console.TrialCount(int64(left)))
+	case leftovers > 0:
+		a.Warn("cannot reach the coordinator at %s; the worker adopts %s of an earlier worker, and keeps trying to connect", addr, console.TrialCount(int64(leftovers)))
 	default:
 		return fmt.Errorf("%w: cannot reach the coordinator at %s\nhint: start one with `swath coordinator`, or give its address with --coordinator HOST:PORT",
 			sweeps.ErrUnavailable, addr)

@@ -233,7 +233,7 @@ func (r *settingsReader) isSet(key string) bool {
 // labels returns the values of a key. A flag may be repeated, a file has a list or a mapping, and the environment has
 // words.
 func (r *settingsReader) labels(key string) (list []string) {
-	list = r.pairs(key)
+	list = r.nameValuePairs(key)
 	for _, l := range list {
 		if name, _, ok := strings.Cut(l, "="); !ok || !isLabelName(name) {
 			r.recordInvalid(key, "NAME=VALUE, with a name of letters, digits and underscores")
@@ -246,7 +246,7 @@ func (r *settingsReader) labels(key string) (list []string) {
 // channels returns the notification channels, by name.
 func (r *settingsReader) channels() map[string]notify.Channel {
 	channels := map[string]notify.Channel{}
-	for _, l := range r.pairs("channel") {
+	for _, l := range r.nameValuePairs("channel") {
 		name, target, ok := strings.Cut(l, "=")
 		if !ok || name == "" {
 			r.recordInvalid("channel", "NAME=TARGET, where TARGET is a webhook URL or a shell command")
@@ -264,7 +264,7 @@ func (r *settingsReader) channels() map[string]notify.Channel {
 // quotas returns the quotas, by user name.
 func (r *settingsReader) quotas() map[string]sweeps.Quota {
 	limits := map[string]sweeps.Quota{}
-	for _, l := range r.pairs("quota") {
+	for _, l := range r.nameValuePairs("quota") {
 		name, text, _ := strings.Cut(l, "=")
 		q, err := sweeps.ParseQuota(text)
 		if name == "" || err != nil {
@@ -276,8 +276,8 @@ func (r *settingsReader) quotas() map[string]sweeps.Quota {
 	return limits
 }
 
-// pairs returns the values of a key that has several, as NAME=VALUE.
-func (r *settingsReader) pairs(key string) (list []string) {
+// nameValuePairs returns the values of a key that has several, as NAME=VALUE.
+func (r *settingsReader) nameValuePairs(key string) (list []string) {
 	switch x := r.v.Get(key).(type) {
 	case nil: // not set
 	case []any:

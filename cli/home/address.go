@@ -112,8 +112,8 @@ func writeLine(file, line, doing string) error {
 	return nil
 }
 
-// removeLine removes the file, unless another process has written another line since.
-func removeLine(file, line string) {
+// removeFileIfItHasLine removes the file, unless another process has written another line since.
+func removeFileIfItHasLine(file, line string) {
 	if readLine(file) == line {
 		_ = os.Remove(file)
 	}

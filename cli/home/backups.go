@@ -34,7 +34,7 @@ func (s *Server) backUpPeriodically(ctx context.Context, dir string, every time.
 	}
 	for {
 		began := time.Now()
-		w, err := backup.WriteIncremental(dir, s.writer, snapshot, began)
+		written, err := backup.WriteIncremental(dir, s.writer, snapshot, began)
 		replaced := (*backup.ReplacedError)(nil)
 		switch {
 		case ctx.Err() != nil:
@@ -53,7 +53,7 @@ func (s *Server) backUpPeriodically(ctx context.Context, dir string, every time.
 			if earlierFailures > 1 && s.notifier != nil {
 				s.notifier.Broadcast("backup", fmt.Sprintf("the coordinator on %s is writing backups again", fileio.MachineName()))
 			}
-			log.Info("backup written", "directory", dir, "home", bytesize.Format(w.TotalBytes), "new", bytesize.Format(w.StoredBytes), "took", time.Since(began).Round(time.Millisecond))
+			log.Info("backup written", "directory", dir, "home", bytesize.Format(written.TotalBytes), "new", bytesize.Format(written.StoredBytes), "took", time.Since(began).Round(time.Millisecond))
 		}
 		select {
 		case <-ctx.Done():

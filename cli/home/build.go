@@ -109,11 +109,11 @@ func BinaryAt(path string) Binary {
 // IsUnchanged reports whether the file is unchanged.
 func (b Binary) IsUnchanged() bool { return b.Path != "" && BinaryAt(b.Path) == b }
 
-func startFile(dir string) string { return filepath.Join(dir, "coordinator.start") }
+func startRecordFile(dir string) string { return filepath.Join(dir, "coordinator.start") }
 
 // LastStart returns the record of the home's last coordinator; the zero value if there is none.
 func LastStart(dir string) (s StartRecord) {
-	if fileio.ReadJSON(startFile(dir), &s) != nil {
+	if fileio.ReadJSON(startRecordFile(dir), &s) != nil {
 		return StartRecord{}
 	}
 	return s
@@ -125,7 +125,7 @@ func SaveStart(dir string, s StartRecord) error {
 	if err != nil {
 		return err
 	}
-	return fileio.ReplacePrivateDurably(startFile(dir), text)
+	return fileio.ReplacePrivateDurably(startRecordFile(dir), text)
 }
 
 // CurrentStart returns the record of the coordinator that is running on the home; the zero value if that has written none.

@@ -64,11 +64,11 @@ const (
 // A login over SSH comes before the home, and is ignored with HomeFirst.
 //
 // For ToEnd and ToWork, sweep is the sweep that the command works on.
-func (r Route) Connect(ctx context.Context, to Purpose, sweep ...string) (c *Client, err error) {
+func (r Route) Connect(ctx context.Context, purpose Purpose, sweep ...string) (c *Client, err error) {
 	if r.SSHLoginAddress() != "" {
-		c, err = r.connectSSH(ctx, to, sweep)
+		c, err = r.connectSSH(ctx, purpose, sweep)
 	} else {
-		c, err = r.connectWithRetry(ctx, func() (*Client, error) { return r.connect(ctx, to, sweep) })
+		c, err = r.connectWithRetry(ctx, func() (*Client, error) { return r.connect(ctx, purpose, sweep) })
 	}
 	if err == nil && r.OnConnect != nil {
 		r.OnConnect(ctx, c)
@@ -90,17 +90,17 @@ func (r Route) ConnectToSweep(ctx context.Context, to Purpose, sweep string) (*C
 	return c, st, nil
 }
 
-func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client, error) {
+func (r Route) connect(ctx context.Context, purpose Purpose, sweep []string) (*Client, error) {
 	if r.Coordinator != "" && !r.HomeFirst {
 		return r.dialWithRetry(r.Coordinator)
 	}
-	if c, err := r.connectToLoginIfPreferred(ctx, to); c != nil || err != nil {
+	if c, err := r.connectToLoginIfPreferred(ctx, purpose); c != nil || err != nil {
 		return c, err
 	}
-	if c, err := r.ConnectToHome(ctx, to, sweep...); c != nil || err != nil {
+	if c, err := r.ConnectToHome(ctx, purpose, sweep...); c != nil || err != nil {
 		return c, err
 	}
-	if to == ToAdd && r.HomeFirst {
+	if purpose == ToAdd && r.HomeFirst {
 		return openEmbedded(r.Home, true, nil)
 	}
 	if r.Coordinator != "" && !IsSSH(r.Coordinator) {
@@ -112,7 +112,7 @@ func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client
 	addr := login
 	if addr == "" {
 		var err error
-		if addr, err = r.CheckedDefaultAddress(); err != nil && to == ToAdd {
+		if addr, err = r.CheckedDefaultAddress(); err != nil && purpose == ToAdd {
 			return openEmbedded(r.Home, true, nil)
 		} else if err != nil {
 			return nil, err
@@ -124,7 +124,7 @@ func (r Route) connect(ctx context.Context, to Purpose, sweep []string) (*Client
 	}
 	if answers, _ := c.Ping(WithoutRetry(ctx)); !answers {
 		c.Close()
-		if to == ToAdd {
+		if purpose == ToAdd {
 			return openEmbedded(r.Home, true, nil)
 		}
 		if login != "" {
@@ -153,17 +153,17 @@ func (r Route) CheckedDefaultAddress() (string, error) {
 // ConnectToHome returns a client of the coordinator that runs on the home. If none runs, it returns a client of the home's
 // files, or nil if there are none or the purpose does not allow that. The lock on the files shows whether a coordinator
 // runs. The address file does not: a killed coordinator leaves it behind, and another program may use the port by now.
-func (r Route) ConnectToHome(ctx context.Context, to Purpose, sweep ...string) (*Client, error) {
+func (r Route) ConnectToHome(ctx context.Context, purpose Purpose, sweep ...string) (*Client, error) {
 	if !Exists(r.Home) {
 		return nil, nil
 	}
-	if to == ToWork || to == ToEnd || to == ToRun {
+	if purpose == ToWork || purpose == ToEnd || purpose == ToRun {
 		r.awaitRestart(ctx)
 	}
-	needsCoordinator := to == ToChange || to == ToRun
-	needsSweep := to == ToEnd || to == ToWork
+	needsCoordinator := purpose == ToChange || purpose == ToRun
+	needsSweep := purpose == ToEnd || purpose == ToWork
 	for began := time.Now(); ; {
-		c, err := openEmbedded(r.Home, to == ToMaintain || to == ToAdd || to == ToEnd, sweep)
+		c, err := openEmbedded(r.Home, purpose == ToMaintain || purpose == ToAdd || purpose == ToEnd, sweep)
 		switch {
 		case err == nil && needsCoordinator, err == nil && needsSweep && !c.hasSweeps(ctx, sweep):
 			c.Close()
@@ -228,22 +228,22 @@ func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Cl
 	if IsSSH(addr) {
 		return nil, fmt.Errorf("%w: a worker cannot connect through %s\nhint: use the join command that `swath token create` prints, or start workers on servers with `swath up HOST...`", sweeps.ErrInvalid, addr)
 	}
-	i, file, err := loadIdentity(r.Home, addr, role)
+	identity, file, err := loadIdentity(r.Home, addr, role)
 	if err != nil {
 		return nil, err
 	}
-	if i != nil {
-		opts = append(opts, wire.WithIdentity(i))
+	if identity != nil {
+		opts = append(opts, wire.WithIdentity(identity))
 	}
 	if role == sweeps.RoleWorker && !r.Proxy && !strings.HasPrefix(addr, "unix:") {
-		opts = append(opts, wire.WithFailover(r.candidateAddresses(addr, i)))
+		opts = append(opts, wire.WithFailover(r.candidateAddresses(addr, identity)))
 	}
 	c, err := dial(addr, opts...)
 	if err != nil {
 		return nil, err
 	}
-	c.Member = i != nil
-	c.identity, c.identityFile = i, file
+	c.Member = identity != nil
+	c.identity, c.identityFile = identity, file
 	if file == ownerIdentityFile(r.Home) || IsOwnAddress(r.Home, addr) {
 		c.AdvertisedAddr = advertisedAddress(r.Home, addr)
 	}
@@ -255,24 +255,24 @@ func (r Route) dial(addr string, role sweeps.Role, opts ...grpc.DialOption) (*Cl
 // same coordinator, and that of the coordinator of this home or of a job's launcher, if it is that one.
 // The last login may also be to another coordinator, which only a
 // member can tell. The address in a service's token is older than a login.
-func (r Route) candidateAddresses(addr string, i *wire.Identity) func() []string {
-	wasAt := map[string]string{} // by home
+func (r Route) candidateAddresses(addr string, identity *wire.Identity) func() []string {
+	initialAddress := map[string]string{} // by home
 	homes := slices.DeleteFunc([]string{r.Home, launch.LauncherHome()}, func(dir string) bool { return dir == "" })
 	for _, dir := range homes {
-		wasAt[dir], _ = ReachableAddress(dir)
+		initialAddress[dir], _ = ReachableAddress(dir)
 	}
 	return func() []string {
 		list := []string{addr}
 		for _, dir := range homes {
-			now, _ := ReachableAddress(dir) // empty if this machine cannot reach it
-			mayBeOurs := i != nil || wasAt[dir] == addr
-			if now != "" && mayBeOurs && !slices.Contains(list, now) {
-				list = append(list, now)
+			current, _ := ReachableAddress(dir) // empty if this machine cannot reach it
+			mayBeOurs := identity != nil || initialAddress[dir] == addr
+			if current != "" && mayBeOurs && !slices.Contains(list, current) {
+				list = append(list, current)
 			}
 		}
 		switch login := r.TokenLoginAddress(); {
-		case i == nil || login == "" || slices.Contains(list, login): // the login adds no usable address
-		case r.Token && r.hasJoined(login, i.Fingerprint()):
+		case identity == nil || login == "" || slices.Contains(list, login): // the login adds no usable address
+		case r.Token && r.hasJoined(login, identity.Fingerprint()):
 			list = slices.Insert(list, 0, login)
 		default:
 			list = append(list, login)

@@ -24,7 +24,7 @@ func OpenReadOnly(dir string) (*Client, error) { return openEmbedded(dir, false,
 // only read. With write a coordinator runs in this process, which leaves all sweeps alone except those in sweepsToEnd. The
 // trials that workers hold of these sweeps are given up at once, because no worker can connect. The workers learn of it
 // from the next coordinator.
-func openEmbedded(dir string, write bool, end []string) (*Client, error) {
+func openEmbedded(dir string, write bool, sweepsToEnd []string) (*Client, error) {
 	stores, err := openStores(dir, openOptions{readOnly: !write, lockTimeout: noLockWait})
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func openEmbedded(dir string, write bool, end []string) (*Client, error) {
 	c := newCoordinator(stores, "", coordinator.Config{
 		Dispatch: cfg, Log: log, Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(dir)),
 		IsDormant: func(sw *sweeps.Sweep) bool {
-			return !slices.Contains(end, sw.Name) && !slices.Contains(end, string(sw.ID))
+			return !slices.Contains(sweepsToEnd, sw.Name) && !slices.Contains(sweepsToEnd, string(sw.ID))
 		},
 	})
 	stop := func() {}

@@ -42,17 +42,17 @@ func loadIdentity(dir, addr string, role sweeps.Role) (_ *wire.Identity, path st
 	if role == sweeps.RoleWorker {
 		roles = []sweeps.Role{sweeps.RoleWorker, sweeps.RoleUser}
 	}
-	var list []string
+	var candidateFiles []string
 	for _, role := range roles {
-		list = append(list, identityFile(dir, addr, role))
+		candidateFiles = append(candidateFiles, identityFile(dir, addr, role))
 	}
 	own := IsOwnAddress(dir, addr)
 	if own {
-		list = slices.Insert(list, 0, ownerIdentityFile(dir))
+		candidateFiles = slices.Insert(candidateFiles, 0, ownerIdentityFile(dir))
 	} else { // addr may be another name of the home's coordinator
-		list = slices.Insert(list, 1, ownerIdentityFile(dir))
+		candidateFiles = slices.Insert(candidateFiles, 1, ownerIdentityFile(dir))
 	}
-	for _, file := range list {
+	for _, file := range candidateFiles {
 		text, err := os.ReadFile(file)
 		isGuess := file == ownerIdentityFile(dir) && !own
 		if errors.Is(err, fs.ErrNotExist) || (err != nil && isGuess) {

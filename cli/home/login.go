@@ -96,9 +96,9 @@ func loginNoResponseError(login string) error {
 // connectToLoginIfPreferred returns a client of the coordinator of the last login if the command means that one, although there is a home. If both
 // have what the command names, the user is told which one is meant.
 // It returns nil without an error if the login is not preferred.
-func (r Route) connectToLoginIfPreferred(ctx context.Context, to Purpose) (*Client, error) {
+func (r Route) connectToLoginIfPreferred(ctx context.Context, purpose Purpose) (*Client, error) {
 	login := r.LoginAddress()
-	if login == "" || r.Coordinator != "" || r.HomeFirst || to == ToReadHome || !Exists(r.Home) {
+	if login == "" || r.Coordinator != "" || r.HomeFirst || purpose == ToReadHome || !Exists(r.Home) {
 		return nil, nil
 	}
 	local, err := r.ConnectToHome(ctx, ToRead)
@@ -109,14 +109,14 @@ func (r Route) connectToLoginIfPreferred(ctx context.Context, to Purpose) (*Clie
 	localID := local.findSweepID(ctx, r.Subject)
 	isLongLived := !local.Offline && readLine(runAddressFile(r.Home)) != local.Addr // its coordinator is not that of a `swath run`
 	switch {
-	case local.Addr == login, local.Offline && to == ToChange:
+	case local.Addr == login, local.Offline && purpose == ToChange:
 		return nil, nil // there is no choice
 	case isLongLived && r.Subject == "":
 		r.printNote("using the home %s, where a coordinator is running. For the coordinator of the last login, add --coordinator %s", r.Home, login)
 		return nil, nil
 	}
 
-	needsLogin := localID == "" && (r.Subject != "" || to == ToChange) // the home cannot stand in
+	needsLogin := localID == "" && (r.Subject != "" || purpose == ToChange) // the home cannot stand in
 	wait := ShortWait
 	if needsLogin {
 		wait = longWait

@@ -15,13 +15,13 @@ import (
 // Records gives a dashboard the records of a home without a coordinator. The files are open only during requests and
 // for a moment after, so that a coordinator can start at any time.
 type Records struct {
-	dir      string
-	accessMu sync.RWMutex // held for a whole request; a change holds it exclusively
-	mu       sync.Mutex   // guards the fields below
-	c        *coordinator.Coordinator
-	stores   *stores
-	readers  int
-	timer    *time.Timer // closes the files after closeDelay
+	dir        string
+	accessMu   sync.RWMutex // held for a whole request; a change holds it exclusively
+	mu         sync.Mutex   // guards the fields below
+	c          *coordinator.Coordinator
+	stores     *stores
+	readers    int
+	closeTimer *time.Timer // closes the files after closeDelay
 }
 
 // NewRecords returns the records of a home, for the times when no coordinator runs.
@@ -87,10 +87,10 @@ func (r *Records) release() {
 	if r.readers > 0 {
 		return
 	}
-	if r.timer != nil {
-		r.timer.Stop()
+	if r.closeTimer != nil {
+		r.closeTimer.Stop()
 	}
-	r.timer = time.AfterFunc(closeDelay, r.Close)
+	r.closeTimer = time.AfterFunc(closeDelay, r.Close)
 }
 
 // Close closes the files, unless a request reads them.

@@ -82,22 +82,22 @@ func (r Route) OpenAPI(ctx context.Context, service Service) (net.Conn, Greeting
 
 // OwnDashboard returns the address of the running coordinator's dashboard, and the TLS configuration with which its owner is let in.
 func OwnDashboard(dir string) (*url.URL, *tls.Config, error) {
-	page, err := url.Parse(DashboardAddress(dir))
-	if err != nil || page.Host == "" {
+	dashboard, err := url.Parse(DashboardAddress(dir))
+	if err != nil || dashboard.Host == "" {
 		return nil, nil, fmt.Errorf("%w: the coordinator serves no dashboard\nhint: restart it with --http 127.0.0.1:7421", sweeps.ErrUnavailable)
 	}
-	_, elsewhere := addressFromThisMachine(page.Host, CoordinatorMachine(dir))
-	if peers := readLine(peerDashboardAddressFile(dir)); elsewhere != nil && peers != "" {
+	_, unreachableErr := addressFromThisMachine(dashboard.Host, CoordinatorMachine(dir))
+	if peers := readLine(peerDashboardAddressFile(dir)); unreachableErr != nil && peers != "" {
 		if addr, err := addressFromThisMachine(peers, CoordinatorMachine(dir)); err == nil {
-			page = &url.URL{Scheme: "https", Host: addr}
+			dashboard = &url.URL{Scheme: "https", Host: addr}
 		}
 	}
 	owner, _, _ := loadIdentity(dir, Address(dir), sweeps.RoleUser) // nil if the coordinator has no TLS
 	switch {
-	case page.Scheme == "https" && owner != nil:
-		return page, owner.DashboardTLS(), nil
-	case page.Scheme == "http" && elsewhere == nil && (owner == nil || access.ListenerAccount(page.Host).Known):
-		return page, nil, nil
+	case dashboard.Scheme == "https" && owner != nil:
+		return dashboard, owner.DashboardTLS(), nil
+	case dashboard.Scheme == "http" && unreachableErr == nil && (owner == nil || access.ListenerAccount(dashboard.Host).Known):
+		return dashboard, nil, nil
 	}
 	return nil, nil, fmt.Errorf("%w: the dashboard on %s cannot authenticate this login\nhint: restart the coordinator with --listen 0.0.0.0:7420 --http 0.0.0.0:7421",
 		sweeps.ErrUnavailable, CoordinatorMachine(dir))

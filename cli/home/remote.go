@@ -60,14 +60,14 @@ func (m Remote) IsLocalHome(dir string) bool {
 	return m.Machine == fileio.MachineName() && m.Home == dir
 }
 
-func remoteFile(dir, addr string) string {
+func sshLoginFile(dir, addr string) string {
 	return filepath.Join(dir, "identities", fileio.SafeName(strings.TrimPrefix(addr, SSHScheme))+".ssh")
 }
 
 // LoadRemote returns the record of an ssh:// address.
 func (r Route) LoadRemote(addr string) (m Remote, err error) {
 	const hint = "hint: log in with `swath login %[1]s`"
-	err = fileio.ReadJSON(remoteFile(r.Home, addr), &m)
+	err = fileio.ReadJSON(sshLoginFile(r.Home, addr), &m)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return m, fmt.Errorf("%[2]w: you have not logged in to %[1]s\n"+hint, addr, sweeps.ErrNotFound)
@@ -79,7 +79,7 @@ func (r Route) LoadRemote(addr string) (m Remote, err error) {
 
 // SaveSSHLogin makes commands use the coordinator of a remote home.
 func SaveSSHLogin(dir string, m Remote) error {
-	file := remoteFile(dir, m.Address())
+	file := sshLoginFile(dir, m.Address())
 	err := os.MkdirAll(filepath.Dir(file), 0o700)
 	if err == nil {
 		err = fileio.ReplaceJSON(file, m)

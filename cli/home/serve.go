@@ -107,18 +107,18 @@ func Serve(dir string, o Options) (*Server, error) {
 	if !o.MembersOnly && !o.Insecure && !access.CanIdentifyAccounts(listener) {
 		o.MembersOnly = true // whoever can read the owner's key is the owner
 	}
-	unlisten := func() { _ = listener.Close() } // nobody was served
+	closeListeners := func() { _ = listener.Close() } // nobody was served
 	if o.Dashboard != nil {
 		if err := o.Dashboard.Listen(); err != nil {
-			unlisten()
+			closeListeners()
 			return nil, err
 		}
-		unlisten = func() { _ = listener.Close(); o.Dashboard.Close() }
+		closeListeners = func() { _ = listener.Close(); o.Dashboard.Close() }
 	}
 
 	stores, err := openStores(dir, openOptions{log: o.Log})
 	if err != nil {
-		unlisten()
+		closeListeners()
 		if errors.Is(err, sweeps.ErrConflict) {
 			err = InUseError(dir)
 		}
@@ -129,9 +129,9 @@ func Serve(dir string, o Options) (*Server, error) {
 	_ = os.Remove(dashboardAddressFile(dir)) // likewise, and this coordinator may serve no dashboard
 	_ = os.Remove(peerDashboardAddressFile(dir))
 	_ = os.Remove(advertiseFile(dir))
-	ofCalls, ofPages, err := o.openAuthorities(dir)
+	apiAuthority, dashboardAuthority, err := o.openAuthorities(dir)
 	if err != nil {
-		unlisten()
+		closeListeners()
 		return nil, errors.Join(err, stores.Close())
 	}
 
@@ -148,7 +148,7 @@ func Serve(dir string, o Options) (*Server, error) {
 	writer := backup.Writer{Home: stores.Identity, RestoredAt: stores.RestoredAt, Machine: fileio.MachineName(), Address: listener.Addr().String()}
 	var s *Server // OnReplaced refers to it
 	s = &Server{
-		Addr: listener.Addr().String(), Authority: ofCalls, dir: dir, stores: stores,
+		Addr: listener.Addr().String(), Authority: apiAuthority, dir: dir, stores: stores,
 		Coordinator: newCoordinator(stores, o.BackupTo, coordinator.Config{
 			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer),
 			OnReplaced: func(by sweeps.Generation) { s.stepDownIfReplaced(by) },
@@ -161,11 +161,11 @@ func Serve(dir string, o Options) (*Server, error) {
 		writer: writer,
 	}
 	if err := s.claimBackupDirs(o); err != nil {
-		unlisten()
+		closeListeners()
 		return nil, errors.Join(err, stores.Close())
 	}
 
-	s.grpc = api.NewServer(s.Coordinator, o.Log, api.Options{Access: ofCalls, DashboardAccess: ofPages, OwnAccount: !o.Insecure})
+	s.grpc = api.NewServer(s.Coordinator, o.Log, api.Options{Access: apiAuthority, DashboardAccess: dashboardAuthority, OwnAccount: !o.Insecure})
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel
 	go func() { s.exitErrs <- s.Coordinator.Run(ctx) }()
@@ -173,17 +173,17 @@ func Serve(dir string, o Options) (*Server, error) {
 	case <-s.Coordinator.Ready(): // clients may submit as soon as they read that the coordinator is ready
 	case err := <-s.exitErrs:
 		cancel()
-		unlisten()
+		closeListeners()
 		return nil, errors.Join(err, stores.Close())
 	}
 	if len(o.Channels) > 0 {
 		s.notifier = notify.New(o.Channels, o.Log)
 		s.notifier.StartWatching(s.Coordinator)
 	}
-	var backing context.Context
-	backing, s.stopBackups = context.WithCancel(ctx)
+	var backupCtx context.Context
+	backupCtx, s.stopBackups = context.WithCancel(ctx)
 	if o.BackupTo != "" {
-		s.backups.Go(func() { s.backUpPeriodically(backing, o.BackupTo, o.BackupEvery, o.Log) })
+		s.backups.Go(func() { s.backUpPeriodically(backupCtx, o.BackupTo, o.BackupEvery, o.Log) })
 	}
 	go func() { s.exitErrs <- s.grpc.Serve(listener) }()
 	s.dashboard = o.Dashboard
@@ -201,7 +201,7 @@ func Serve(dir string, o Options) (*Server, error) {
 		_ = os.Remove(stopTimeFile(dir))
 	}
 	if err == nil && s.dashboard != nil {
-		s.dashboardURL = s.dashboard.Serve(s.Coordinator, ofPages)
+		s.dashboardURL = s.dashboard.Serve(s.Coordinator, dashboardAuthority)
 		err = writeLine(dashboardAddressFile(dir), s.dashboardURL, "write the dashboard's address")
 	}
 	if err != nil {
@@ -211,15 +211,15 @@ func Serve(dir string, o Options) (*Server, error) {
 }
 
 // openAuthorities opens the home's authority for the callers and the dashboard; nil for those without members.
-func (o Options) openAuthorities(dir string) (ofCalls, ofPages *access.Authority, err error) {
+func (o Options) openAuthorities(dir string) (apiAuthority, dashboardAuthority *access.Authority, err error) {
 	switch {
 	case o.MembersOnly:
-		ofCalls, err = openAuthorityAsOwner(dir)
-		ofPages = ofCalls
+		apiAuthority, err = openAuthorityAsOwner(dir)
+		dashboardAuthority = apiAuthority
 	case o.Dashboard != nil && o.Dashboard.RequiresAuthentication():
-		ofPages, err = OpenAuthority(dir)
+		dashboardAuthority, err = OpenAuthority(dir)
 	}
-	return ofCalls, ofPages, err
+	return apiAuthority, dashboardAuthority, err
 }
 
 // checkpointQuota returns the space for checkpoints: the user's setting, or else a tenth of the disk, up to 50 GiB. A
@@ -283,11 +283,11 @@ func (s *Server) LeaseLostError() error {
 
 // PrepareExit ends what the next coordinator of the home cannot take over from a process that was killed: the dashboard, backups and pending notifications.
 func (s *Server) PrepareExit() {
-	removeLine(addressFile(s.dir), s.Addr)
-	removeLine(runAddressFile(s.dir), s.Addr)
+	removeFileIfItHasLine(addressFile(s.dir), s.Addr)
+	removeFileIfItHasLine(runAddressFile(s.dir), s.Addr)
 	if s.dashboard != nil {
 		s.dashboard.Close() // first, because pages that `swath ui` forwards still load the final state
-		removeLine(dashboardAddressFile(s.dir), s.dashboardURL)
+		removeFileIfItHasLine(dashboardAddressFile(s.dir), s.dashboardURL)
 	}
 	select {
 	case <-s.LeaseLost(): // the next coordinator has made its own

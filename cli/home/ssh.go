@@ -107,16 +107,16 @@ func (l *Link) Dial(ctx context.Context) (net.Conn, error) {
 		l.firstConn = nil
 		return conn, nil
 	}
-	early := time.Until(l.notBefore) // negative once a login is allowed
-	if err := l.Err(); errors.Is(err, launch.ErrRejected) || (err != nil && early > 0) {
+	untilNextLogin := time.Until(l.notBefore) // negative once a login is allowed
+	if err := l.Err(); errors.Is(err, launch.ErrRejected) || (err != nil && untilNextLogin > 0) {
 		return nil, err
 	}
 	select { // the last connection may have ended right after its login
 	case <-ctx.Done():
 		return nil, ctx.Err()
-	case <-time.After(early):
+	case <-time.After(untilNextLogin):
 	}
-	if early < -maxRedialDelay { // this is a new outage
+	if untilNextLogin < -maxRedialDelay { // this is a new outage
 		l.delay = 0
 	}
 	conn, err := l.open(ctx, true)
@@ -192,11 +192,11 @@ func (r Route) WithLocalHint(err error) error {
 
 // connectSSH is Connect after an SSH login. The home is used only for a sweep that the server is known not to have. It never stands in for
 // an unreachable server, whose sweeps may have the same names.
-func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Client, error) {
-	reads := to == ToRead || to == ToReadHome
+func (r Route) connectSSH(ctx context.Context, purpose Purpose, sweep []string) (*Client, error) {
+	onlyReads := purpose == ToRead || purpose == ToReadHome
 	inHome := r.Coordinator == "" && r.homeHasSubject(ctx)
 	service := ServiceAPI
-	if reads || inHome {
+	if onlyReads || inHome {
 		service = ServiceAPIOrFiles
 	}
 	c, err := r.dialSSHLogin(ctx, service)
@@ -210,16 +210,16 @@ func (r Route) connectSSH(ctx context.Context, to Purpose, sweep []string) (*Cli
 			return nil, err
 		}
 		r.printNote("using %s in the home %s on this machine, because it is not at %s", r.Subject, r.Home, c.Addr)
-		return r.SingleTarget(false).connect(ctx, to, sweep)
+		return r.SingleTarget(false).connect(ctx, purpose, sweep)
 	}
-	if c.Offline && !reads {
+	if c.Offline && !onlyReads {
 		c.Close()
 		return nil, r.WithLocalHint(c.StoppedError())
 	}
 	switch mayMeanHome := r.Subject == "" && r.Coordinator == "" && Exists(r.Home); {
 	case inHome:
 		r.printNote("using %s at %s. For the one on this machine, add --home %s", r.Subject, c.Addr, command.ShellQuote(r.Home))
-	case mayMeanHome && to != ToReadHome: // those callers name the place themselves
+	case mayMeanHome && purpose != ToReadHome: // those callers name the place themselves
 		r.printNote("using %s. For the sweeps on this machine, add --home %s", c.Addr, command.ShellQuote(r.Home))
 	}
 	return c, nil

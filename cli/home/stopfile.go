@@ -18,19 +18,19 @@ import (
 
 func stopFile(dir string) string { return filepath.Join(dir, "coordinator.stop") }
 
-func runningText(h fileio.Holder) string  { return "running " + h.Process }
-func stoppingText(h fileio.Holder) string { return "stop it " + h.Process }
+func stopFileIdleText(h fileio.Holder) string    { return "running " + h.Process }
+func stopFileRequestText(h fileio.Holder) string { return "stop it " + h.Process }
 
 // WatchStopFile returns a context that also ends when another machine asks the coordinator of this process to stop.
 func (s *Server) WatchStopFile(ctx context.Context) (context.Context, error) {
 	self := fileio.LastHolder(s.dir)
-	if err := writeLine(stopFile(s.dir), runningText(self), "write the stop file"); err != nil {
+	if err := writeLine(stopFile(s.dir), stopFileIdleText(self), "write the stop file"); err != nil {
 		return ctx, err
 	}
 	ctx, stop := context.WithCancel(ctx)
 	go func() {
 		defer stop()
-		for readLine(stopFile(s.dir)) != stoppingText(self) && ctx.Err() == nil {
+		for readLine(stopFile(s.dir)) != stopFileRequestText(self) && ctx.Err() == nil {
 			time.Sleep(time.Second)
 		}
 	}()
@@ -42,7 +42,7 @@ func (s *Server) WatchStopFile(ctx context.Context) (context.Context, error) {
 func CheckStopFile(dir string, h fileio.Holder) error {
 	text := readLine(stopFile(dir))
 	// Compatibility: needed for releases up to ba2a8d1e.
-	if text != runningText(h) && text != stoppingText(h) {
+	if text != stopFileIdleText(h) && text != stopFileRequestText(h) {
 		return fmt.Errorf("%w: the coordinator on the machine %s is an earlier release, which cannot be stopped from here\nhint: repeat this command on %[2]s",
 			sweeps.ErrUnavailable, h.Machine)
 	}
@@ -62,13 +62,15 @@ func overwriteStopFile(dir, text string) error {
 }
 
 // WithdrawStop takes back a request that the coordinator has not answered.
-func WithdrawStop(dir string, h fileio.Holder) error { return overwriteStopFile(dir, runningText(h)) }
+func WithdrawStop(dir string, h fileio.Holder) error {
+	return overwriteStopFile(dir, stopFileIdleText(h))
+}
 
 // StopOnOtherMachine asks the coordinator that holds the home's lease to stop, and waits until it has released the lease. After an error, the
 // request still stands.
 func StopOnOtherMachine(ctx context.Context, dir string, h fileio.Holder) error {
 	const timeout = 45 * time.Second
-	if err := overwriteStopFile(dir, stoppingText(h)); err != nil {
+	if err := overwriteStopFile(dir, stopFileRequestText(h)); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf(

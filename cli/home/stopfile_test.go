@@ -16,7 +16,7 @@ func TestACoordinatorThatDoesNotAnswerItsStopFile(t *testing.T) {
 	if err := CheckStopFile(dir, holder); err == nil || !strings.Contains(err.Error(), "repeat this command on login2") {
 		t.Errorf("for a released coordinator, the error is %v", err)
 	}
-	if err := writeLine(stopFile(dir), runningText(holder), ""); err != nil {
+	if err := writeLine(stopFile(dir), stopFileIdleText(holder), ""); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -24,10 +24,10 @@ func TestACoordinatorThatDoesNotAnswerItsStopFile(t *testing.T) {
 			t.Errorf("the error is %v", err)
 		}
 	})
-	if text := readLine(stopFile(dir)); text != stoppingText(holder) {
+	if text := readLine(stopFile(dir)); text != stopFileRequestText(holder) {
 		t.Errorf("the request does not stand: %q", text)
 	}
-	if err := WithdrawStop(dir, holder); err != nil || readLine(stopFile(dir)) != runningText(holder) {
+	if err := WithdrawStop(dir, holder); err != nil || readLine(stopFile(dir)) != stopFileIdleText(holder) {
 		t.Errorf("the request was not withdrawn (%v)", err)
 	}
 }

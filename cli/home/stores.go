@@ -142,14 +142,14 @@ func InUse(dir string) bool {
 
 // InUseError is the error if a coordinator already runs on the home. It says what the user can do.
 func InUseError(dir string) error {
-	where, dead := "", ""
+	where, downHint := "", ""
 	if addr := Address(dir); addr != "" {
 		where = " at " + addr
 	}
 	if held := (*fileio.HeldError)(nil); errors.As(fileio.CheckNotHeld(dir), &held) && !held.IsLocal() && held.Machine != fileio.MachineName() {
 		where += " on the machine " + held.Machine
-		dead = fmt.Sprintf("\nhint: if that machine is down, try again after %s", fileio.LeaseTimeout())
+		downHint = fmt.Sprintf("\nhint: if that machine is down, try again after %s", fileio.LeaseTimeout())
 	}
 	return fmt.Errorf("%w: the home %s is in use by another swath process%s\nhint: submit sweeps to it with `swath submit FILE`, stop it, or choose another home with --home DIR%s",
-		sweeps.ErrConflict, dir, where, dead)
+		sweeps.ErrConflict, dir, where, downHint)
 }

@@ -26,7 +26,7 @@ func (a *Runner) watchDiskAndAllocation(ctx context.Context, s *home.Server, swe
 		defer close(ended)
 		tick := time.NewTicker(time.Second)
 		defer tick.Stop()
-		reported := ""
+		lastProblem := ""
 		var stuckSince time.Time
 		for {
 			select {
@@ -46,12 +46,12 @@ func (a *Runner) watchDiskAndAllocation(ctx context.Context, s *home.Server, swe
 			}
 			problem, stuck := s.Coordinator.HealthProblem()
 			switch {
-			case problem != "" && reported == "":
+			case problem != "" && lastProblem == "":
 				a.Warn("waiting for free disk space: %s", console.ErrorLine(errors.New(problem)))
-			case problem == "" && reported != "":
+			case problem == "" && lastProblem != "":
 				a.Note("disk space is available again; resuming")
 			}
-			reported = problem
+			lastProblem = problem
 			if !stuck {
 				stuckSince = time.Time{}
 				continue

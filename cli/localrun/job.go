@@ -116,9 +116,9 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 		if err := worker.SaveEnviron(a.Config.Home, t.ID); err != nil {
 			return fmt.Errorf("save the environment of %s: %w", t.Name, err)
 		}
-		runs, err := j.Begin(ctx, cl, t, j.File.IdleClusterGPUsNote(ctx, cl))
+		hasTrials, err := j.Begin(ctx, cl, t, j.File.IdleClusterGPUsNote(ctx, cl))
 		j.target = &t
-		if err != nil || !runs {
+		if err != nil || !hasTrials {
 			return err
 		}
 	} else if _, err := cl.Resume(ctx, string(j.target.ID)); err != nil { // the other process left it alone so far
@@ -126,14 +126,14 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 	}
 
 	// Offer to take the sweep over, so that the other process may exit when its own work is done.
-	endStandBy := func() {}
-	if _, err := a.machineFor(ctx, j); err == nil { // else the other process has to stay
+	withdrawOffer := func() {}
+	if _, err := a.configureMachineFor(ctx, j); err == nil { // else the other process has to stay
 		if f, err := worker.OfferTakeover(a.Config.Home, j.target.ID); err == nil {
-			endStandBy = func() { _ = f.Close() } // nothing was written
+			withdrawOffer = func() { _ = f.Close() } // nothing was written
 		}
 	}
 	err := a.followToEnd(ctx, cl, j)
-	endStandBy() // Windows cannot remove an open file
+	withdrawOffer() // Windows cannot remove an open file
 	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
 		worker.ForgetEnviron(a.Config.Home, j.target.ID)
 	}
@@ -155,9 +155,9 @@ func (a *Runner) awaitWorker(ctx context.Context, cl *home.Client) error {
 	}
 }
 
-// machineFor returns this machine, if it can run the job's trials.
+// configureMachineFor returns this machine, if it can run the job's trials.
 // Unless the user has set the slots, it raises them to fill the GPUs.
-func (a *Runner) machineFor(ctx context.Context, j *Job) (server.Machine, error) {
+func (a *Runner) configureMachineFor(ctx context.Context, j *Job) (server.Machine, error) {
 	m, err := a.host.ThisMachine(ctx)
 	if err != nil {
 		return m, err
@@ -180,7 +180,7 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 		return fmt.Errorf("%w: this swath home runs its trials in Slurm jobs, but its coordinator is not running\n"+
 			"hint: start it with `swath up`; to train on this machine instead, pass another --home", sweeps.ErrUnavailable)
 	}
-	m, err := a.machineFor(ctx, j)
+	m, err := a.configureMachineFor(ctx, j)
 	if err != nil {
 		return err
 	}
@@ -202,7 +202,7 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	a.Config.Lease = server.DefaultLease
 	log := a.Logger(a.Stderr, slog.LevelWarn)
 	isDormant := func(sw *sweeps.Sweep) bool { return sw.ID != target.ID && sw.Created.Before(began) }
-	s, page, err := a.startCoordinator(log, isDormant)
+	s, dashboard, err := a.startCoordinator(log, isDormant)
 	if errors.Is(err, sweeps.ErrConflict) {
 		return errHomeTaken
 	}
@@ -228,48 +228,48 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 		return errors.Join(err, s.Stop())
 	}
 	stopCollecting := a.host.CollectHandovers(ctx, s, log)
-	end := func() error {
+	shutDown := func() error {
 		stopCollecting()
 		return errors.Join(stopWorker(), s.Stop())
 	}
 
 	// Begin or resume the sweep, and follow it. From here on, an error only skips the later steps.
-	ctx, done := a.watchDiskAndAllocation(ctx, s, *target, agent)
+	ctx, stopWatching := a.watchDiskAndAllocation(ctx, s, *target, agent)
 	err = a.reportTrialsOfOtherSweeps(ctx, cl, target.ID, ready)
-	runs := true
+	hasTrials := true
 	switch {
 	case err != nil: // it is returned after the shutdown
 	case begun:
 		_, err = cl.Resume(ctx, string(target.ID))
 		if errors.Is(err, sweeps.ErrNotFound) { // the other process ended before it recorded the sweep
-			runs, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
+			hasTrials, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
 		}
 	default:
-		runs, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
+		hasTrials, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
 	}
 	j.target = target
-	if err == nil && runs {
+	if err == nil && hasTrials {
 		if path := "/sweep/" + url.PathEscape(target.Name); j.AsJSON {
-			j.dashboardURL = page.Address(path)
+			j.dashboardURL = dashboard.Address(path)
 		} else {
-			page.PrintAddress(path)
+			dashboard.PrintAddress(path)
 		}
 		err = a.followToEnd(ctx, cl, j)
 	}
 	if err == nil || errors.Is(err, app.ErrTrialsFailed) {
-		rest := a.waitForOtherSweeps(ctx, cl, s, target.ID, agent)
-		if errors.Is(rest, errHandedOver) {
+		waitErr := a.waitForOtherSweeps(ctx, cl, s, target.ID, agent)
+		if errors.Is(waitErr, errHandedOver) {
 			s.PrepareExit()
 			return err // the end of the process frees the home, and leaves the trials running
 		}
-		err = errors.Join(err, rest)
+		err = errors.Join(err, waitErr)
 	}
 
 	a.reportUnfinishedSweeps(cl, s, target.ID)
-	if full := done(); full != nil {
-		err = full
+	if watchErr := stopWatching(); watchErr != nil {
+		err = watchErr
 	}
-	return errors.Join(err, end())
+	return errors.Join(err, shutDown())
 }
 
 // chooseTargetOffline finds the job's sweep in the home's files.
@@ -291,7 +291,7 @@ func (a *Runner) chooseTargetOffline(ctx context.Context, j *Job) (Target, error
 // followToEnd follows the job's sweep to its end.
 func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error {
 	name := j.target.Name
-	lasts := a.Config.IsLongLivedCoordinator(cl)
+	isLongLived := a.Config.IsLongLivedCoordinator(cl)
 	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{
 		AsJSON: j.AsJSON, Strict: j.Strict, DashboardURL: j.dashboardURL, ExitOnPause: true, WorkerReady: j.workerReady, Reconnects: cl.OverSSH(),
 	})
@@ -299,7 +299,7 @@ func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error
 	case (err == nil || errors.Is(err, app.ErrTrialsFailed)) && !j.AsJSON:
 		return errors.Join(err, a.promptForObjective(ctx, cl, j.target.ID, j.File))
 	case errors.Is(context.Cause(ctx), ErrGaveUp), errors.Is(context.Cause(ctx), sweeps.ErrConflict): // the user is told why
-	case lasts && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err)):
+	case isLongLived && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err)):
 		a.Note("\ndetached; %s keeps running on the coordinator\nhint: follow it with `swath watch %s`, or end it with `swath cancel %[2]s`", name, sweeps.QuoteIfNeeded(name))
 	case errors.Is(err, app.ErrInterrupted):
 		a.Note("\ninterrupted; the results so far are saved\nhint: repeat the command to resume %s", name)

@@ -49,14 +49,14 @@ func (a *Runner) startCoordinator(log *slog.Logger, dormant func(*sweeps.Sweep) 
 // SendsFiles reports whether a run of the file sends its code and data to a coordinator.
 func (a *Runner) SendsFiles(ctx context.Context, cl *home.Client, f *sweepfile.File) bool {
 	if f.Spec.IsOptunaStudy() {
-		return a.sendsObjective(ctx, cl)
+		return a.sendsOptunaObjective(ctx, cl)
 	}
 	return a.usesOtherMachines(ctx, cl)
 }
 
-// sendsObjective is SendsFiles for swath.optimize. An objective that is sent cannot read its study or wait for the callbacks, so it stays
+// sendsOptunaObjective is SendsFiles for swath.optimize. An objective that is sent cannot read its study or wait for the callbacks, so it stays
 // if all workers use this home.
-func (a *Runner) sendsObjective(ctx context.Context, cl *home.Client) bool {
+func (a *Runner) sendsOptunaObjective(ctx context.Context, cl *home.Client) bool {
 	own := worker.IDsInHome(a.Config.Home)
 	workers := connectedWorkers(ctx, cl)
 	allOwn := len(workers) > 0 && !slices.ContainsFunc(workers, func(w sweeps.WorkerStatus) bool { return !slices.Contains(own, w.ID) })
@@ -104,8 +104,8 @@ func (a *Runner) SendFilesIfNeeded(ctx context.Context, cl *home.Client, sweep s
 func (a *Runner) resendChangedFiles(ctx context.Context, cl *home.Client, f *sweepfile.File, t Target, st *sweeps.SweepStatus) error {
 	// The version of the code does not cover the files that setup reads, which the user may have corrected.
 	mayHaveFailed := st.Failed > 0 || len(f.Spec.Setup) > 0
-	repairs := (st.Finished == 0 && mayHaveFailed) || t.change.Has("setup")
-	if (f.HasUnsentFiles(st.Sweep) || repairs) && a.SendsFiles(ctx, cl, f) {
+	mayBeFix := (st.Finished == 0 && mayHaveFailed) || t.change.Has("setup")
+	if (f.HasUnsentFiles(st.Sweep) || mayBeFix) && a.SendsFiles(ctx, cl, f) {
 		return a.files.Resend(ctx, cl, st, f)
 	}
 	return a.files.RefreshSnapshot(ctx, cl, st)
@@ -173,5 +173,5 @@ func (a *Runner) LocateTrials(ctx context.Context) (Location, error) {
 		return Location{}, err
 	}
 	defer cl.Close()
-	return Location{MayRunRemotely: a.sendsObjective(ctx, cl)}, nil
+	return Location{MayRunRemotely: a.sendsOptunaObjective(ctx, cl)}, nil
 }

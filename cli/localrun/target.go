@@ -181,15 +181,15 @@ type newSweepReason struct {
 // If so, t.Resumed is set, and f adopts the sweep's goal.
 func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw *sweeps.Sweep, req Request) (t Target, why newSweepReason, err error) {
 	ended := sw.State.Terminal()
-	before, err := spec.Parse(sw.Source, sw.File)
+	recordedSpec, err := spec.Parse(sw.Source, sw.File)
 	if err != nil && ended {
 		return t, why, nil
 	}
 	if err != nil {
 		return t, why, fmt.Errorf("%s has not ended, and this version of swath cannot read its file: %w\nhint: choose another name with --name", sw.Name, err)
 	}
-	now := f.WithGoalOf(before)
-	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.Compare(sw, before, now.Spec)}
+	currentFile := f.WithGoalOf(recordedSpec)
+	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.Compare(sw, recordedSpec, currentFile.Spec)}
 
 	hints := ""
 	if !ended {
@@ -200,24 +200,24 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		hints = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
 	}
 
-	changed := f.DescribeChangeSince(ctx, cl, sw)
+	programOrDataChange := f.DescribeChangeSince(ctx, cl, sw)
 	switch {
 	case t.change.NewSweepReason != "":
-		if changed == "" && req.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuse() == nil {
+		if programOrDataChange == "" && req.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuse() == nil {
 			hints = "\nhint: --reuse reuses the results of trials that both sweeps have" + hints
 		}
 		source := f.DisplayName()
 		if req.HasOverrides { // the file alone may have nothing to add
 			source += " with --set"
-		} else if changed == "" && t.change.Errors == nil && f.Path != "-" {
+		} else if programOrDataChange == "" && t.change.Errors == nil && f.Path != "-" {
 			hints += fmt.Sprintf("\nhint: `swath edit %s %s` adds the new trials to %[1]s instead", sw.Name, command.ShellQuote(f.Path))
 		}
 		why = newSweepReason{text: fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.NewSweepReason), hints: hints}
-	case changed != "" && sw.Counts.Finished > 0:
-		why = newSweepReason{text: fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, changed), hints: hints, sameFile: true}
-	case before.OutOfTime(sw) && now.Spec.TimeLimit > 0 && now.Spec.TimeLimit <= before.TimeLimit:
+	case programOrDataChange != "" && sw.Counts.Finished > 0:
+		why = newSweepReason{text: fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, programOrDataChange), hints: hints, sameFile: true}
+	case recordedSpec.OutOfTime(sw) && currentFile.Spec.TimeLimit > 0 && currentFile.Spec.TimeLimit <= recordedSpec.TimeLimit:
 		why = newSweepReason{text: sw.Name + " has reached its time limit", hints: "\nhint: to continue it instead, raise `time_limit` or --time-limit", isFinal: true}
-	case sw.State == sweeps.SweepCancelled && !before.OutOfTime(sw):
+	case sw.State == sweeps.SweepCancelled && !recordedSpec.OutOfTime(sw):
 		why = newSweepReason{text: sw.Name + " was cancelled", hints: fmt.Sprintf("\nhint: resume it with `swath resume %s`", sw.Name), isFinal: true}
 	case ended && (sw.Counts.Failed == 0 || sw.TargetReached) && len(t.change.Keys) == 0:
 		hint := ""
@@ -227,7 +227,7 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		why = newSweepReason{text: fmt.Sprintf("%s has all trials of this file and program (see `swath results %[1]s`)", sw.Name), hints: hint, isFinal: true, completeSweep: t}
 	default:
 		t.Resumed = true
-		*f = *now
+		*f = *currentFile
 	}
 	return t, why, nil
 }

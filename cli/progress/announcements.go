@@ -35,11 +35,11 @@ func (r *reporter) printUrgentAdvice(list sweeps.Warnings) {
 
 // printMetricSource lets the user notice after the first value that swath reads the wrong number.
 func (r *reporter) printMetricSource(s *sweeps.MetricSource) {
-	same := r.source != nil && r.source.Metric == s.Metric
-	if same && withoutDigits(r.source.Line) == withoutDigits(s.Line) {
+	same := r.printedSource != nil && r.printedSource.Metric == s.Metric
+	if same && withoutDigits(r.printedSource.Line) == withoutDigits(s.Line) {
 		return
 	}
-	r.source = s
+	r.printedSource = s
 	text := fmt.Sprintf("reading %s from %s", s.Metric, describeSource(s))
 	if same { // a better line was found
 		text = "now " + text

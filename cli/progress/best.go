@@ -35,39 +35,39 @@ type BestTrial struct {
 }
 
 func newBestTrial(file *spec.Spec) BestTrial {
-	l := BestTrial{varyingParams: results.SweptParams(file), objectives: results.ObjectivesOf(file), configurations: file.Configurations(), stale: true}
+	b := BestTrial{varyingParams: results.SweptParams(file), objectives: results.ObjectivesOf(file), configurations: file.Configurations(), stale: true}
 	if file.ParetoObjectives() == nil {
-		l.Objective = file.Objective
+		b.Objective = file.Objective
 	}
-	return l
+	return b
 }
 
 // BestTrialOf asks the coordinator for the best trial, and whether the parameters had any effect. If the request fails, there is none.
 func BestTrialOf(ctx context.Context, cl *home.Client, id sweeps.SweepID, file *spec.Spec) BestTrial {
-	l := newBestTrial(file)
-	l.refresh(ctx, cl, id)
-	if l.Trial == nil {
-		return l
+	b := newBestTrial(file)
+	b.refresh(ctx, cl, id)
+	if b.Trial == nil {
+		return b
 	}
-	worst := results.BestName(l.Objective.Name)
-	if l.Objective.Goal == sweeps.Minimize {
+	worst := results.BestName(b.Objective.Name)
+	if b.Objective.Goal == sweeps.Minimize {
 		worst = "-" + worst
 	}
 	// The two worst trials tell whether the trials differ at all: equal trials are sorted by their index.
 	_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished"`, worst, 2, func(t *sweeps.Trial) bool {
-		l.recordDifferences(t)
+		b.recordDifferences(t)
 		return true
 	})
-	return l
+	return b
 }
 
 // queryBackoffFactor is how many times as long as a request took the next one waits, so that a live view does not slow a large sweep.
 const queryBackoffFactor = 50
 
 // refresh asks the coordinator again if a trial has ended.
-func (l *BestTrial) refresh(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
+func (b *BestTrial) refresh(ctx context.Context, cl *home.Client, id sweeps.SweepID) {
 	began := console.Now()
-	if !l.stale || l.Objective.Name == "" || began.Before(l.nextQueryTime) {
+	if !b.stale || b.Objective.Name == "" || began.Before(b.nextQueryTime) {
 		return
 	}
 	var best *sweeps.Trial
@@ -75,82 +75,82 @@ func (l *BestTrial) refresh(ctx context.Context, cl *home.Client, id sweeps.Swee
 	feasible := err == nil && len(found) == 1
 	if feasible {
 		best = found[0]
-	} else if len(l.objectives.MetricConstraints) > 0 {
+	} else if len(b.objectives.MetricConstraints) > 0 {
 		_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished" and breaks != ""`, "", 1, func(t *sweeps.Trial) bool {
 			best = t
 			return false
 		})
 	}
 	now := console.Now()
-	l.stale = false
-	l.nextQueryTime = now.Add(queryBackoffFactor * now.Sub(began))
+	b.stale = false
+	b.nextQueryTime = now.Add(queryBackoffFactor * now.Sub(began))
 	if best != nil {
-		l.set(best, feasible)
+		b.set(best, feasible)
 	}
 }
 
 // set records the best trial, if it has finished.
-func (l *BestTrial) set(best *sweeps.Trial, feasible bool) {
-	row := results.FromTrial(best, l.objectives, best.Ended)
-	if v, ok := row.Result(l.Objective.Name); ok {
-		l.Trial = best
-		l.row = row
-		l.Value = v
-		l.feasible = feasible
-		l.recordDifferences(best)
+func (b *BestTrial) set(best *sweeps.Trial, feasible bool) {
+	row := results.FromTrial(best, b.objectives, best.Ended)
+	if v, ok := row.Result(b.Objective.Name); ok {
+		b.Trial = best
+		b.row = row
+		b.Value = v
+		b.feasible = feasible
+		b.recordDifferences(best)
 	}
 }
 
 // addEndedTrial notes that a trial has ended.
-func (l *BestTrial) addEndedTrial(t *sweeps.Trial) {
-	l.stale = true
-	l.recordDifferences(t)
+func (b *BestTrial) addEndedTrial(t *sweeps.Trial) {
+	b.stale = true
+	b.recordDifferences(t)
 }
 
 // recordDifferences notes whether a trial differs from the others.
-func (l *BestTrial) recordDifferences(t *sweeps.Trial) {
-	s, has := t.Metrics[l.Objective.Name]
+func (b *BestTrial) recordDifferences(t *sweeps.Trial) {
+	s, has := t.Metrics[b.Objective.Name]
 	if !has || t.State != sweeps.TrialFinished {
 		return
 	}
-	l.sample = cmp.Or(l.sample, t)
-	first := l.sample.Metrics[l.Objective.Name]
-	v, _ := s.Best(l.Objective.Goal)
-	other, _ := first.Best(l.Objective.Goal)
-	l.valuesDiffer = l.valuesDiffer || v != other || s.Last != first.Last || s.Count != first.Count
-	l.configurationsDiffer = l.configurationsDiffer || l.configurations.Key(t.Params) != l.configurations.Key(l.sample.Params)
+	b.sample = cmp.Or(b.sample, t)
+	first := b.sample.Metrics[b.Objective.Name]
+	v, _ := s.Best(b.Objective.Goal)
+	other, _ := first.Best(b.Objective.Goal)
+	b.valuesDiffer = b.valuesDiffer || v != other || s.Last != first.Last || s.Count != first.Count
+	b.configurationsDiffer = b.configurationsDiffer || b.configurations.Key(t.Params) != b.configurations.Key(b.sample.Params)
 }
 
 // parametersHadNoEffect reports whether the parameters had no effect on the metric. Then no trial is the best.
-func (l *BestTrial) parametersHadNoEffect() bool { return l.configurationsDiffer && !l.valuesDiffer }
+func (b *BestTrial) parametersHadNoEffect() bool { return b.configurationsDiffer && !b.valuesDiffer }
 
 // String returns the best value and its trial; empty if there is none.
-func (l *BestTrial) String() string {
-	if l.Trial == nil {
+func (b *BestTrial) String() string {
+	if b.Trial == nil {
 		return ""
 	}
-	if l.parametersHadNoEffect() {
-		return fmt.Sprintf("none, because all trials have the same %s, %s", l.Objective.Name, results.FormatSignificant(l.Value, 4))
+	if b.parametersHadNoEffect() {
+		return fmt.Sprintf("none, because all trials have the same %s, %s", b.Objective.Name, results.FormatSignificant(b.Value, 4))
 	}
-	if !l.feasible {
-		return fmt.Sprintf("none, because no configuration meets the constraints; the nearest is trial %d, %s %s, %s", l.Trial.Index, l.Objective.Name, results.FormatSignificant(l.Value, 4), l.row.ViolationsText())
+	if !b.feasible {
+		return fmt.Sprintf("none, because no configuration meets the constraints; the nearest is trial %d, %s %s, %s", b.Trial.Index, b.Objective.Name, results.FormatSignificant(b.Value, 4), b.row.ViolationsText())
 	}
-	return fmt.Sprintf("%s %s, trial %d", l.Objective.Name, results.FormatSignificant(l.Value, 4), l.Trial.Index)
+	return fmt.Sprintf("%s %s, trial %d", b.Objective.Name, results.FormatSignificant(b.Value, 4), b.Trial.Index)
 }
 
 // FormatResult returns the best trial in the form of the final report: its index, its parameters and its value.
-func (l *BestTrial) FormatResult() string {
-	if l.Trial == nil || l.parametersHadNoEffect() || !l.feasible {
-		return cmp.Or(l.String(), "none")
+func (b *BestTrial) FormatResult() string {
+	if b.Trial == nil || b.parametersHadNoEffect() || !b.feasible {
+		return cmp.Or(b.String(), "none")
 	}
-	params := results.InlineParams(l.Trial.Params, l.varyingParams)
-	return fmt.Sprintf("%d%s, %s %s", l.Trial.Index, params, l.Objective.Name, results.FormatNumber(l.Value))
+	params := results.InlineParams(b.Trial.Params, b.varyingParams)
+	return fmt.Sprintf("%d%s, %s %s", b.Trial.Index, params, b.Objective.Name, results.FormatNumber(b.Value))
 }
 
 // FormatParameters formats the parameters of the best trial, preceded by a space.
-func (l *BestTrial) FormatParameters() string {
-	if l.parametersHadNoEffect() {
+func (b *BestTrial) FormatParameters() string {
+	if b.parametersHadNoEffect() {
 		return " the parameters had no effect"
 	}
-	return strings.TrimSuffix(" "+l.Trial.Params.Text(l.varyingParams), " ")
+	return strings.TrimSuffix(" "+b.Trial.Params.Text(b.varyingParams), " ")
 }

@@ -91,10 +91,10 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 	if st.Total < 0 || st.State != sweeps.SweepRunning || st.AllWarnings.Has(sweeps.WarnSetAside) {
 		return ETA{}, false
 	}
-	finished := p.MeanDuration()
-	known := float64(p.Trials)
-	sum := p.total.Seconds()
-	var remaining, unknown []float64 // in seconds: what is left of running trials, and the age of those without known progress
+	meanFinished := p.MeanDuration()
+	timedTrials := float64(p.Trials)
+	timedSeconds := p.total.Seconds()
+	var remaining, unknownAges []float64 // in seconds: what is left of running trials, and the age of those without known progress
 	unstarted := st.Total - st.Counts.Ended() - st.Begun
 	for _, t := range st.Running {
 		if t.Started.IsZero() {
@@ -102,40 +102,40 @@ func (p TrialTimes) ETA(st *sweeps.SweepStatus, f *sweepfile.File, at time.Time)
 		}
 		age := t.Duration(at)
 		e, ok := p.extrapolate(t, f, at)
-		if !ok && p.Trials > 0 && age > finished {
+		if !ok && p.Trials > 0 && age > meanFinished {
 			e, ok = extrapolation{secondsPerTrial: age.Seconds()}, true // at least
 		}
 		if !ok {
-			unknown = append(unknown, age.Seconds())
+			unknownAges = append(unknownAges, age.Seconds())
 			continue
 		}
-		known++
-		sum += e.secondsPerTrial
+		timedTrials++
+		timedSeconds += e.secondsPerTrial
 		unstarted -= e.followers
 		remaining = append(remaining, max(0, e.secondsLeft))
 	}
 	// The trials of a chain differ in length, so only the progress of a running one tells what is left.
-	if sum == 0 || (f.Spec.Continue != "" && len(remaining) == 0) {
+	if timedSeconds == 0 || (f.Spec.Continue != "" && len(remaining) == 0) {
 		return ETA{}, false
 	}
 
 	// Add up the remaining work, and divide it among the slots.
-	trial := sum / known
-	for _, age := range unknown {
-		remaining = append(remaining, max(0, trial-age))
+	meanSeconds := timedSeconds / timedTrials
+	for _, age := range unknownAges {
+		remaining = append(remaining, max(0, meanSeconds-age))
 	}
 	slots := float64(max(st.Begun, 1))
 	pending := float64(max(0, unstarted))
-	work := trial * (pending + float64(max(0, st.Begun-int64(len(remaining))))/2) // unlisted running trials are half done on average
+	work := meanSeconds * (pending + float64(max(0, st.Begun-int64(len(remaining))))/2) // unlisted running trials are half done on average
 	for _, r := range remaining {
 		work += r
 	}
 	left := work / slots
 	if len(remaining) > 0 { // a trial cannot be split between slots
-		left = max(left, slices.Max(remaining), slices.Min(remaining)+trial*math.Ceil(pending/slots))
+		left = max(left, slices.Max(remaining), slices.Min(remaining)+meanSeconds*math.Ceil(pending/slots))
 	}
-	o := ETA{timeLeft: sweepfile.SecondsToDuration(left), gpuHours: work / 3600 * gpusPerTrial(f, st.Running), isRough: p.Trials < 2}
-	return o, o.timeLeft >= time.Second
+	eta := ETA{timeLeft: sweepfile.SecondsToDuration(left), gpuHours: work / 3600 * gpusPerTrial(f, st.Running), isRough: p.Trials < 2}
+	return eta, eta.timeLeft >= time.Second
 }
 
 // String formats the estimate, as in "about 1h30m left, 6.0 GPU hours".

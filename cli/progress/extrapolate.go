@@ -26,25 +26,25 @@ func (p *TrialTimes) extrapolate(t *sweeps.Trial, f *sweepfile.File, at time.Tim
 	if fixed := f.Spec.TrainTime.Seconds(); fixed > 0 {
 		return extrapolation{secondsLeft: fixed - age, secondsPerTrial: fixed}, true
 	}
-	metric, all := p.progressMetric(t, f)
-	if all == 0 {
+	metric, expectedValues := p.progressMetric(t, f)
+	if expectedValues == 0 {
 		return extrapolation{}, false
 	}
 
 	// Progress is counted in values of the metric. interval is the seconds per value.
 	chain := f.ChainOf(t)
-	done := float64(t.Metrics[metric].Count)
-	interval := age / done
+	doneValues := float64(t.Metrics[metric].Count)
+	interval := age / doneValues
 	if curve := p.curves[t.LatestAttempt()]; curve.interval > 0 && curve.metric == metric {
 		interval = curve.interval.Seconds()
 		sinceLast := min(age, at.Sub(curve.last).Seconds())
 		// The limits keep the estimate within one value of the truth if the trial stalls, or if its worker's clock differs.
-		done = min(max(done, float64(curve.values)+sinceLast/interval), done+1)
+		doneValues = min(max(doneValues, float64(curve.values)+sinceLast/interval), doneValues+1)
 	} else if t.Attempts() > 1 || continuesTraining(t, f) {
 		return extrapolation{}, false // its values include those of earlier training, but its age does not
 	}
-	whole := float64(all) * chain.Growth * interval
-	return extrapolation{secondsLeft: whole - done*interval, followers: chain.Successors, secondsPerTrial: whole / float64(chain.Predecessors+1+chain.Successors)}, true
+	chainSeconds := float64(expectedValues) * chain.Growth * interval
+	return extrapolation{secondsLeft: chainSeconds - doneValues*interval, followers: chain.Successors, secondsPerTrial: chainSeconds / float64(chain.Predecessors+1+chain.Successors)}, true
 }
 
 func continuesTraining(t *sweeps.Trial, f *sweepfile.File) bool {
@@ -52,12 +52,12 @@ func continuesTraining(t *sweeps.Trial, f *sweepfile.File) bool {
 }
 
 // progressMetric returns a metric that measures a running trial's progress, and how many values it will have; 0 if there is none.
-func (p *TrialTimes) progressMetric(t *sweeps.Trial, f *sweepfile.File) (metric string, all int64) {
+func (p *TrialTimes) progressMetric(t *sweeps.Trial, f *sweepfile.File) (metric string, expectedValues int64) {
 	// The objective is preferred, because the number of values per step of other metrics may depend on the batch size.
 	metric = f.Spec.Objective.Name
-	all = f.ExpectedValueCount(t)
-	if all > 0 && t.Metrics[metric].Count > 0 {
-		return metric, all
+	expectedValues = f.ExpectedValueCount(t)
+	if expectedValues > 0 && t.Metrics[metric].Count > 0 {
+		return metric, expectedValues
 	}
 	if p.valueCounts[metric] < 2 {
 		for _, name := range slices.Sorted(maps.Keys(p.valueCounts)) {
@@ -66,11 +66,11 @@ func (p *TrialTimes) progressMetric(t *sweeps.Trial, f *sweepfile.File) (metric 
 			}
 		}
 	}
-	done, all := t.Metrics[metric].Count, p.valueCounts[metric]
-	if done == 0 || all < 2 || done > all || continuesTraining(t, f) {
+	done, expectedValues := t.Metrics[metric].Count, p.valueCounts[metric]
+	if done == 0 || expectedValues < 2 || done > expectedValues || continuesTraining(t, f) {
 		return "", 0
 	}
-	return metric, all
+	return metric, expectedValues
 }
 
 // curveTiming is the rate at which a trial reports a metric. Values keep their timestamps when a trial resumes or continues another one.
@@ -98,9 +98,9 @@ func (p *TrialTimes) FetchCurveTimings(ctx context.Context, cl *home.Client, st 
 			continue
 		}
 		curve := p.curves[t.LatestAttempt()]
-		metric, all := p.progressMetric(t, f)
+		metric, expectedValues := p.progressMetric(t, f)
 		isStale := t.Metrics[metric].Count != curve.values && at.Sub(curve.fetchTime) >= timingInterval
-		if isStale && all > 0 && all <= maxTimedValues {
+		if isStale && expectedValues > 0 && expectedValues <= maxTimedValues {
 			var times []time.Time
 			_ = cl.Series(home.WithoutRetry(ctx), string(st.ID), metric, strconv.FormatInt(t.Index, 10), func(piece wire.SeriesPiece) bool {
 				for _, point := range piece.Points {
@@ -108,17 +108,17 @@ func (p *TrialTimes) FetchCurveTimings(ctx context.Context, cl *home.Client, st 
 				}
 				return true
 			})
-			curve = timingOf(t, metric, times, at)
+			curve = measureCurveTiming(t, metric, times, at)
 		}
 		curves[t.LatestAttempt()] = curve
 	}
 	p.curves = curves
 }
 
-// timingOf measures the interval between the values that were reported at times.
+// measureCurveTiming measures the interval between the values that were reported at times.
 // It prefers the values of the running attempt, because earlier ones may be from another machine. It uses their mean interval,
 // because buffered output arrives in bursts. For earlier values it uses the median, which ignores interruptions.
-func timingOf(t *sweeps.Trial, metric string, times []time.Time, at time.Time) curveTiming {
+func measureCurveTiming(t *sweeps.Trial, metric string, times []time.Time, at time.Time) curveTiming {
 	if len(times) == 0 {
 		return curveTiming{fetchTime: at}
 	}

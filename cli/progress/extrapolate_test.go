@@ -55,7 +55,7 @@ func TestETAOfLongTrials(t *testing.T) {
 		for _, minutes := range c.values {
 			reported = append(reported, ago(minutes))
 		}
-		times := TrialTimes{curves: map[sweeps.AttemptRef]curveTiming{trial.LatestAttempt(): timingOf(trial, metric, reported, now)}}
+		times := TrialTimes{curves: map[sweeps.AttemptRef]curveTiming{trial.LatestAttempt(): measureCurveTiming(trial, metric, reported, now)}}
 		if got, ok := times.ETA(st, f, now); ok != (c.want > 0) || got.timeLeft.Round(time.Second) != time.Duration(c.want)*time.Minute {
 			t.Errorf("%s: %s left (%t), want %d minutes", c.name, got.timeLeft, ok, c.want)
 		}

@@ -42,37 +42,37 @@ var ErrStopped = errors.New("the coordinator stopped sending the sweep's progres
 func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sweepfile.File, opt Options) error {
 	view := a.newView(f, opt, TrialTimesOf(ctx, cl, sweeps.SweepID(id)))
 	defer a.StreamWarnings(nil)
-	waiting := ctx // the deadline does not apply to the results
+	waitCtx := ctx // the deadline does not apply to the results
 	if !opt.Deadline.IsZero() {
 		var cancel context.CancelFunc
-		waiting, cancel = context.WithDeadline(ctx, opt.Deadline)
+		waitCtx, cancel = context.WithDeadline(ctx, opt.Deadline)
 		defer cancel()
 	}
 
 	// Both closures look at the latest connection, whose outcome is in last and err.
-	last, err := a.showProgress(waiting, cl, id, f, view, opt)
+	last, err := a.showProgress(waitCtx, cl, id, f, view, opt)
 	done := func() bool { return last != nil && (last.State.Terminal() || opt.exitsOnPause(last)) }
 	isDisconnected := func() bool { return errors.Is(err, sweeps.ErrUnavailable) || (err == nil && !done()) }
-	for opt.Reconnects && waiting.Err() == nil && isDisconnected() {
-		reconnected, lost := a.Reconnect(waiting, cl, id, cmp.Or(err, ErrStopped))
-		if lost != nil {
-			err = lost
+	for opt.Reconnects && waitCtx.Err() == nil && isDisconnected() {
+		reconnected, reconnectErr := a.Reconnect(waitCtx, cl, id, cmp.Or(err, ErrStopped))
+		if reconnectErr != nil {
+			err = reconnectErr
 			break
 		}
 		defer reconnected.Close() // one more client for each restart of the coordinator
 		cl = reconnected
-		last, err = a.showProgress(waiting, cl, id, f, view, opt)
+		last, err = a.showProgress(waitCtx, cl, id, f, view, opt)
 	}
 	view.close()
 
 	callTimedOut := !opt.Deadline.IsZero() && errors.Is(err, context.DeadlineExceeded)
-	late := waiting.Err() != nil || callTimedOut // the coordinator may notice first
+	timedOut := waitCtx.Err() != nil || callTimedOut // the coordinator may notice first
 	switch {
 	case ctx.Err() != nil:
 		return app.ErrInterrupted
-	case late && !done():
+	case timedOut && !done():
 		return app.ErrTimeout
-	case err != nil && !late:
+	case err != nil && !timedOut:
 		return err
 	case !done():
 		return ErrStopped

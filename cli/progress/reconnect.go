@@ -25,14 +25,14 @@ func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep s
 	}
 	ctx = home.WithoutRetry(ctx) // this loop retries
 	announced := false
-	login := previous.Addr != "" && previous.Addr == a.Config.LoginAddress()
+	usesLogin := previous.Addr != "" && previous.Addr == a.Config.LoginAddress()
 	for end := console.Now().Add(reconnectTimeout); console.Now().Before(end); {
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		case <-time.After(time.Second):
 		}
-		cl, err := a.Config.SingleTarget(login).Connect(ctx, home.ToRead)
+		cl, err := a.Config.SingleTarget(usesLogin).Connect(ctx, home.ToRead)
 		if err == nil {
 			var st *sweeps.SweepStatus
 			if st, err = cl.Sweep(ctx, sweep); err == nil && (!cl.Offline || st.State.Terminal()) {

@@ -174,8 +174,8 @@ func (e *sweepOutcome) firstWarningFix() string {
 // nextStep returns the most useful thing to do next; empty if there is none.
 func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	name := command.ShellQuote(e.Name)
-	runs := file.Trainer != spec.ImportedTrainer
-	failed := slices.ContainsFunc(e.rows, func(r results.Row) bool {
+	canRunTrials := file.Trainer != spec.ImportedTrainer
+	hasFailures := slices.ContainsFunc(e.rows, func(r results.Row) bool {
 		refused := r.Attempts == 0 && len(file.ComputedResources()) > 0 // a rerun would make the same request
 		return r.State == sweeps.TrialFailed && !refused
 	})
@@ -187,13 +187,13 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	switch {
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, raise `time_limit` or --time-limit"
-	case runs && e.State == sweeps.SweepPaused:
+	case canRunTrials && e.State == sweeps.SweepPaused:
 		return fmt.Sprintf("continue with `swath resume %s`", name)
-	case runs && failed && !preempted && e.Counts.Finished == 0 && canRunAgain:
+	case canRunTrials && hasFailures && !preempted && e.Counts.Finished == 0 && canRunAgain:
 		return "after fixing the script or the sweep file, run the file again" // unlike a rerun, that uses the edits
-	case runs && e.firstWarningFix() != "":
+	case canRunTrials && e.firstWarningFix() != "":
 		return e.firstWarningFix()
-	case runs && failed && !checkComesFirst && !e.allFailuresReplaced(file):
+	case canRunTrials && hasFailures && !checkComesFirst && !e.allFailuresReplaced(file):
 		return fmt.Sprintf("after fixing the cause, run `swath rerun %s --failed`", name)
 	case len(e.rows) == 0:
 		return ""

@@ -71,7 +71,7 @@ type reporter struct {
 	// What has been printed, so that nothing is printed twice.
 	printedWarnings   map[string]bool      // by warningKey
 	printedAdvice     []sweeps.WarningKind // the notes that were printed
-	source            *sweeps.MetricSource
+	printedSource     *sweeps.MetricSource
 	printedWaitReason string
 	errors            errorLog
 }

@@ -46,16 +46,16 @@ func (a *Follower) suggestPreloadedImports(ctx context.Context, cl *home.Client,
 
 	const sampleSize = 5
 	var indices []int64
-	began := map[int64]time.Time{}
-	took := time.Duration(0)
+	startTimes := map[int64]time.Time{}
+	totalTime := time.Duration(0)
 	points := map[int64][]sweeps.Point{}
-	reported := map[int64]int64{}
+	valueCounts := map[int64]int64{}
 	// Errors are ignored: this is only advice.
 	_, _, _ = cl.QueryTrials(ctx, string(id), `state == "finished" && attempts > 0`, "index", sampleSize, func(t *sweeps.Trial) bool {
 		indices = append(indices, t.Index)
-		began[t.Index] = t.Started
-		took += t.Duration(t.Ended)
-		reported[t.Index] = t.Metrics[file.Objective.Name].Count
+		startTimes[t.Index] = t.Started
+		totalTime += t.Duration(t.Ended)
+		valueCounts[t.Index] = t.Metrics[file.Objective.Name].Count
 		return true
 	})
 	_ = cl.Curves(ctx, string(id), file.Objective.Name, indices, 4, func(p wire.SeriesPiece) bool {
@@ -63,13 +63,13 @@ func (a *Follower) suggestPreloadedImports(ctx context.Context, cl *home.Client,
 		return true
 	})
 
-	var idle time.Duration
+	var totalStartup time.Duration
 	for index, series := range points {
-		idle += startupTime(began[index], series, reported[index])
+		totalStartup += startupTime(startTimes[index], series, valueCounts[index])
 	}
-	if n := time.Duration(len(indices)); n > 0 && idle/n >= time.Second && idle >= took/4 {
+	if n := time.Duration(len(indices)); n > 0 && totalStartup/n >= time.Second && totalStartup >= totalTime/4 {
 		a.Note("hint: trials spend %.1f of their %.1f seconds starting up; to preload imports, add `warm: true` to the sweep file",
-			(idle / n).Seconds(), (took / n).Seconds())
+			(totalStartup / n).Seconds(), (totalTime / n).Seconds())
 	}
 }
 

@@ -34,20 +34,20 @@ func LacksObjective(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 		order = "-" + order
 	}
 	// An infinite value sorts first or last, so the other trials are read only if the first has no finite value.
-	check := func(t *sweeps.Trial) bool {
+	keepSearching := func(t *sweeps.Trial) bool {
 		s, has := t.Metrics[o.Name]
 		v, _ := s.Best(o.Goal)
 		found = has && isFinite(v)
 		return !found
 	}
 	// Trial 0 usually has a value, which saves sorting a large sweep.
-	if first, err := cl.FindTrials(ctx, string(st.ID)+"/0"); err == nil && len(first) == 1 && !check(first[0]) {
+	if first, err := cl.FindTrials(ctx, string(st.ID)+"/0"); err == nil && len(first) == 1 && !keepSearching(first[0]) {
 		return false
 	}
-	if _, _, err := cl.QueryTrials(ctx, string(st.ID), "", order, 1, check); err == nil && found {
+	if _, _, err := cl.QueryTrials(ctx, string(st.ID), "", order, 1, keepSearching); err == nil && found {
 		return false
 	}
-	return cl.Trials(ctx, string(st.ID), check) == nil && !found
+	return cl.Trials(ctx, string(st.ID), keepSearching) == nil && !found
 }
 
 func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }

@@ -78,22 +78,22 @@ func DescribeModel(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus,
 	case checkpoints[0].Missing:
 		return []string{"its checkpoint is missing from the shared directory; `swath rerun " + name + "` trains it again"}
 	}
-	k := checkpoints[0]
-	details := console.ByteSize(k.Size)
-	score, _ := ModelScore(file, sw.ReadFrom, k.Checkpoint)
+	checkpoint := checkpoints[0]
+	details := console.ByteSize(checkpoint.Size)
+	score, _ := ModelScore(file, sw.ReadFrom, checkpoint.Checkpoint)
 	if score != "" {
-		details += ", " + CheckpointStep(file, k.Step)
+		details += ", " + CheckpointStep(file, checkpoint.Step)
 	}
 	lines := []string{fmt.Sprintf("`swath checkpoints get %s --out DIR` (%s)", name, details)}
 	if model.Index != best.Index {
 		lines = append(lines, strings.TrimSuffix(fmt.Sprintf("of the best stored seed, trial %d: %s", model.Index, score), ": "))
 	}
-	if isWorse, hasBest := compareWithBestStep(file, model, k, checkpoints); hasBest {
+	if isWorse, hasBest := compareWithBestStep(file, model, checkpoint, checkpoints); hasBest {
 		lines = append(lines, score+"; add --best for the best step")
 	} else if isWorse {
 		lines = append(lines, score+", not at the best step")
 	}
-	if k.Unseen {
+	if checkpoint.Unseen {
 		lines = append(lines, "the coordinator cannot read the shared directory, so that command needs a connected worker that has it, "+
 			"or --shared-checkpoints DIR on a machine that has it")
 	}
@@ -157,19 +157,19 @@ func CheckpointStep(file *spec.Spec, step int64) string {
 
 // ModelScore describes the value of the objective that goes with a checkpoint; empty for none. It is the model's own score only if the
 // script has reported the pair, because a script may also save earlier or averaged weights.
-func ModelScore(file *spec.Spec, from *sweeps.MetricSource, k sweeps.Checkpoint) (text string, isOwn bool) {
-	if file.Objective.Name == "" || math.IsNaN(k.Value) {
+func ModelScore(file *spec.Spec, from *sweeps.MetricSource, checkpoint sweeps.Checkpoint) (text string, isOwn bool) {
+	if file.Objective.Name == "" || math.IsNaN(checkpoint.Value) {
 		return "", false
 	}
-	score := file.Objective.Name + " " + results.FormatNumber(k.Value)
+	score := file.Objective.Name + " " + results.FormatNumber(checkpoint.Value)
 	when := "just before or after"
 	how := "printed"
 	switch {
-	case k.ValuePairing == sweeps.PairingReported, file.Trainer != "":
+	case checkpoint.ValuePairing == sweeps.PairingReported, file.Trainer != "":
 		return score, true
-	case k.ValuePairing == sweeps.PairingAfter:
+	case checkpoint.ValuePairing == sweeps.PairingAfter:
 		when = "after"
-	case k.ValuePairing == sweeps.PairingBefore:
+	case checkpoint.ValuePairing == sweeps.PairingBefore:
 		when = "before"
 	}
 	if from == nil || from.Line == "" || from.Metric != file.Objective.Name {
@@ -202,10 +202,10 @@ func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kep
 }
 
 // compareWithBestStep reports whether a checkpoint has a worse score than its trial's result, and if so, whether a kept one has the result.
-func compareWithBestStep(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kept []wire.ListedCheckpoint) (isWorse, hasBest bool) {
+func compareWithBestStep(file *spec.Spec, t *sweeps.Trial, checkpoint wire.ListedCheckpoint, kept []wire.ListedCheckpoint) (isWorse, hasBest bool) {
 	o := file.Objective
 	value, _ := t.Metrics[o.Name].Best(o.Goal)
-	if t.Metrics[o.Name].Count == 0 || !file.Aggregation(o.Name).UsesBestValue() || math.IsNaN(k.Value) || !o.Goal.Better(value, k.Value) {
+	if t.Metrics[o.Name].Count == 0 || !file.Aggregation(o.Name).UsesBestValue() || math.IsNaN(checkpoint.Value) || !o.Goal.Better(value, checkpoint.Value) {
 		return false, false
 	}
 	return true, slices.ContainsFunc(kept, func(other wire.ListedCheckpoint) bool { return other.Best && other.Value == value })

@@ -36,17 +36,17 @@ type formattedBatch struct {
 const maxQueuedBatches = 16
 
 // newBatchWriter returns a writer of batches to w. objectives are those of the sweeps' files.
-func newBatchWriter(w io.Writer, format results.Format, layout results.Layout, aims results.Objectives) (*batchWriter, error) {
+func newBatchWriter(w io.Writer, format results.Format, layout results.Layout, objectives results.Objectives) (*batchWriter, error) {
 	rows, err := results.NewWriter(w, format, layout)
 	if err != nil {
 		return nil, err
 	}
-	b := &batchWriter{Writer: rows, objectives: aims}
+	b := &batchWriter{Writer: rows, objectives: objectives}
 	if format != results.CSV && format != results.JSONL {
 		return b, nil
 	}
 	b.formatBatch = func(batch *columns.Batch, now time.Time, first bool) formattedBatch {
-		text, err := results.FormatBatch(format, layout, aims, batch, now, first)
+		text, err := results.FormatBatch(format, layout, objectives, batch, now, first)
 		return formattedBatch{text, err}
 	}
 	b.queue = make(chan chan formattedBatch, maxQueuedBatches)
@@ -60,11 +60,11 @@ func (w *batchWriter) writeBatch(b *columns.Batch, now time.Time) error {
 	if w.formatBatch == nil {
 		return results.WriteBatch(w.Writer, w.objectives, b, now)
 	}
-	part := make(chan formattedBatch, 1)
+	result := make(chan formattedBatch, 1)
 	first := !w.hasBatches
 	w.hasBatches = true
-	w.queue <- part
-	go func() { part <- w.formatBatch(b, now, first) }()
+	w.queue <- result
+	go func() { result <- w.formatBatch(b, now, first) }()
 	return w.firstError()
 }
 
@@ -83,15 +83,15 @@ func (w *batchWriter) Close() error {
 // drainQueue writes the lines of the batches in their order.
 func (w *batchWriter) drainQueue(to io.Writer) {
 	defer close(w.done)
-	for part := range w.queue {
-		l := <-part
-		if l.err == nil && w.firstError() == nil {
-			_, l.err = to.Write(l.text)
-			if l.err != nil {
-				l.err = fmt.Errorf("writing results: %w", l.err)
+	for result := range w.queue {
+		batch := <-result
+		if batch.err == nil && w.firstError() == nil {
+			_, batch.err = to.Write(batch.text)
+			if batch.err != nil {
+				batch.err = fmt.Errorf("writing results: %w", batch.err)
 			}
 		}
-		w.recordError(l.err)
+		w.recordError(batch.err)
 	}
 }
 

@@ -22,18 +22,18 @@ func (a *Runner) Summarize(ctx context.Context, cl *home.Client, st *sweeps.Swee
 	if err != nil || st.DispatchedTrials > maxSummarizedTrials || st.MayBe.WithholdWinner() {
 		return nil // another version wrote it, it is large, or its objective is ambiguous
 	}
-	ask := func(metric string) []results.Row {
+	queryRows := func(metric string) []results.Row {
 		found, err := a.QueryWithStatus(ctx, cl, st, results.Question{Where: where}, "", metric)
 		if err != nil {
 			return nil
 		}
 		return found.Rows
 	}
-	summary := analysis.Conclude(file, ask(""))
-	if early := summary.CommonStepColumn(); early != "" {
+	summary := analysis.Conclude(file, queryRows(""))
+	if commonStep := summary.CommonStepColumn(); commonStep != "" {
 		values := map[int64]float64{}
-		for _, r := range ask(early) {
-			if v, has := r.Metrics[early]; has {
+		for _, r := range queryRows(commonStep) {
+			if v, has := r.Metrics[commonStep]; has {
 				values[r.Index] = v
 			}
 		}

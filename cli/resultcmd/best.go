@@ -143,21 +143,21 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 		return nil, fmt.Errorf("%w: sweep %q has no winner, because its objective is ambiguous\nhint: `swath status %s` lists the candidates",
 			sweeps.ErrNotFound, st.Name, command.ShellQuote(st.Name))
 	}
-	var others []string
+	var validSelectors []string
 	for _, w := range ranking.Winners() {
 		if w.Configuration != nil && w.Feasible {
-			others = append(others, "--for "+command.ShellQuote(strings.TrimPrefix(w.Selector(), ":")))
+			validSelectors = append(validSelectors, "--for "+command.ShellQuote(strings.TrimPrefix(w.Selector(), ":")))
 		}
 	}
 	for _, w := range ranking.SelectWinners(selector) {
 		if w.Configuration == nil || !w.Feasible {
 			continue
 		}
-		settings := []*analysis.Configuration{w.Configuration}
+		configurations := []*analysis.Configuration{w.Configuration}
 		if file.ParetoObjectives() != nil {
-			settings = w.Front
+			configurations = w.Front
 		}
-		for _, s := range settings {
+		for _, s := range configurations {
 			best := jsonBest{
 				Sweep: st.Name, For: w.PartName, Params: s.Params, Metric: goals[0].Name,
 				Mean: s.Mean, CI: s.CI, Count: s.Count, Goals: s.Goals, Trial: *s.BestTrial,
@@ -172,16 +172,16 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 	switch {
 	case len(list) > 0:
 		return list, nil
-	case len(others) > 0 && ranking.Winner().PartName == "":
+	case len(validSelectors) > 0 && ranking.Winner().PartName == "":
 		return nil, fmt.Errorf("%w: sweep %q has only one ranking\nhint: remove --for", sweeps.ErrInvalid, st.Name)
-	case len(others) > 0:
-		return nil, fmt.Errorf("%w: sweep %q has no winner for %q\nhint: use %s", sweeps.ErrNotFound, st.Name, selector, strings.Join(others[:min(len(others), 8)], " or "))
+	case len(validSelectors) > 0:
+		return nil, fmt.Errorf("%w: sweep %q has no winner for %q\nhint: use %s", sweeps.ErrNotFound, st.Name, selector, strings.Join(validSelectors[:min(len(validSelectors), 8)], " or "))
 	}
 	return nil, fmt.Errorf("%w: sweep %q has no winner, because no feasible configuration has a result\nhint: `swath results %s` lists the trials",
 		sweeps.ErrNotFound, st.Name, command.ShellQuote(st.Name))
 }
 
-func (a *commands) printConfiguration(best jsonBest, format string, follows bool) error {
+func (a *commands) printConfiguration(best jsonBest, format string, needsSeparator bool) error {
 	if a.JSON {
 		return a.PrintJSON(best)
 	}
@@ -209,7 +209,7 @@ func (a *commands) printConfiguration(best jsonBest, format string, follows bool
 		comment += ", for " + best.label
 	}
 	separator := ""
-	if follows {
+	if needsSeparator {
 		separator = "---\n"
 	}
 	_, err = fmt.Fprintf(a.Stdout, "%s# %s\n%s", separator, tabular.Clean(comment), text)

@@ -97,7 +97,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 
 	// A worker may have a newer checkpoint than those that were uploaded.
 	key := fmt.Sprintf("%s/%d", t.Sweep, t.Index) // by index, because the best trial may change
-	list, err := cl.Checkpoints(ctx, "", key)
+	uploaded, err := cl.Checkpoints(ctx, "", key)
 	if err != nil {
 		return err
 	}
@@ -105,31 +105,31 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	if err != nil {
 		return err
 	}
-	newer := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool {
+	newerUnsent := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool {
 		return u.Complete && t.HasNoNewerCheckpoint(u.Ref.Attempt, u.Step)
 	})
-	if newer >= 0 && !opt.stored && (!opt.best || len(list) == 0) {
-		return a.copyUnsentCheckpoint(ctx, t, unsent[newer], len(list) > 0, opt.out)
+	if newerUnsent >= 0 && !opt.stored && (!opt.best || len(uploaded) == 0) {
+		return a.copyUnsentCheckpoint(ctx, t, unsent[newerUnsent], len(uploaded) > 0, opt.out)
 	}
 
 	file := &spec.Spec{} // a file that another version wrote has no known objective
 	if f, err := sweepfile.ParseRecorded(st); err == nil {
 		file = f.Spec
 	}
-	found := chooseCheckpoint(file, t, list, opt.best)
+	found := chooseCheckpoint(file, t, uploaded, opt.best)
 	if isBest && selector == "" && file.GridSize(spec.Separate) != 1 {
 		a.Warn("each value of a separate parameter has its own winner, and this is the one with the best value\nhint: choose one with %s/best:NAME=VALUE", st.Name)
 	}
-	if found == nil && len(list) > 0 && file.CheckpointRetention.Best > 0 && list[0].ValueAmbiguous {
+	if found == nil && len(uploaded) > 0 && file.CheckpointRetention.Best > 0 && uploaded[0].ValueAmbiguous {
 		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: no checkpoint of trial %s is known to be its best, because %s\n"+
 			"hint: without --best, the command fetches the trial's last checkpoint\nhint: %s", sweeps.ErrNotFound, trial, unclearScoreReason(file), unclearScoreHint)}
 	}
-	if found == nil && len(list) > 0 && file.CheckpointRetention.Best > 0 {
+	if found == nil && len(uploaded) > 0 && file.CheckpointRetention.Best > 0 {
 		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: the checkpoint of the best step of trial %s is not kept\nhint: %s", sweeps.ErrNotFound, trial, progress.MissedBestHint)}
 	}
 	if found == nil {
 		artifacts, _ := cl.Artifacts(ctx, "", key) // only for the hint
-		return errNoCheckpoint(trial, st.Name, t, unsent, artifacts, len(list) > 0)
+		return errNoCheckpoint(trial, st.Name, t, unsent, artifacts, len(uploaded) > 0)
 	}
 	if err := a.extractCheckpoint(ctx, cl, *found, opt.out); err != nil {
 		return err
@@ -151,13 +151,13 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	switch {
 	case opt.best:
 		if warning := missedBestStepWarning(file, t, found.Checkpoint); warning != "" {
-			if list[0].ValueAmbiguous {
+			if uploaded[0].ValueAmbiguous {
 				warning += "\nhint: " + unclearScoreHint
 			}
 			a.Warn("%s", warning)
 		}
-	case newer >= 0:
-		a.Warn("this is an earlier checkpoint: %s", unsent[newer].Describe())
+	case newerUnsent >= 0:
+		a.Warn("this is an earlier checkpoint: %s", unsent[newerUnsent].Describe())
 	case t.Outcome.Hint.Kind == sweeps.WarnOutput && t.State == sweeps.TrialFinished:
 		a.Warn("this is an earlier checkpoint, because %s", t.Outcome.Hint.Text)
 	case t.State != sweeps.TrialFinished:
@@ -165,7 +165,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	case found.ValueAmbiguous:
 		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
 	default:
-		if note := progress.BestStepNote(file, t, *found, list, command.ShellQuote(trial)); note != "" {
+		if note := progress.BestStepNote(file, t, *found, uploaded, command.ShellQuote(trial)); note != "" {
 			a.Note("%s", note)
 		}
 	}
@@ -200,26 +200,26 @@ func chooseCheckpoint(file *spec.Spec, t *sweeps.Trial, list []wire.ListedCheckp
 // extractCheckpoint unpacks a checkpoint into the directory out. It reads shared storage directly if this machine has it.
 func (a *commands) extractCheckpoint(ctx context.Context, cl *home.Client, k wire.ListedCheckpoint, out string) error {
 	read := func(w io.Writer) error { return cl.ReadCheckpoint(ctx, k.Digest, 0, w) }
-	var local error
+	var sharedErr error
 	if k.Copy != nil { // it is on shared storage
 		var f *sharedstore.Reader
-		f, local = sharedstore.OpenCopy(a.Config.SharedCheckpoints, *k.Copy)
-		if local == nil {
+		f, sharedErr = sharedstore.OpenCopy(a.Config.SharedCheckpoints, *k.Copy)
+		if sharedErr == nil {
 			defer f.Close()
 			read = func(w io.Writer) error { return f.CopyTo(ctx, w, k.Copy.Size) }
 		}
 	}
-	err := fillDirectory(out, func(dir string) error { return bundle.Extract(read, k.Digest, dir, "") })
+	err := fillEmptyDirectoryViaStaging(out, func(dir string) error { return bundle.Extract(read, k.Digest, dir, "") })
 	switch damaged := errors.Is(err, bundle.ErrCorrupt); {
 	case k.Copy == nil && damaged:
 		return fmt.Errorf("%w\nhint: check the coordinator's disk; restore the sweep from a backup, or rerun the trial", err)
 	case k.Copy == nil || err == nil:
 		return err
-	case errors.Is(local, sharedstore.ErrMissing) && errors.Is(err, sweeps.ErrStorage):
-		err = fmt.Errorf("%w: %w", sweeps.ErrNotFound, local)
+	case errors.Is(sharedErr, sharedstore.ErrMissing) && errors.Is(err, sweeps.ErrStorage):
+		err = fmt.Errorf("%w: %w", sweeps.ErrNotFound, sharedErr)
 	case errors.Is(err, sweeps.ErrStorage):
 		if a.Config.SharedCheckpoints != "" {
-			a.Warn("cannot read the checkpoint in %s: %v", a.Config.SharedCheckpoints, local)
+			a.Warn("cannot read the checkpoint in %s: %v", a.Config.SharedCheckpoints, sharedErr)
 		}
 		return fmt.Errorf("%w\nhint: start a worker that has the directory, or run this command with --shared-checkpoints DIR on a machine that has it", err)
 	case !damaged && !errors.Is(err, sweeps.ErrNotFound):
@@ -239,7 +239,7 @@ func (a *commands) copyUnsentCheckpoint(ctx context.Context, t *sweeps.Trial, u 
 		}
 		return &app.KindError{Kind: kindNotUploaded, Err: fmt.Errorf("%w: %s\nhint: %s", sweeps.ErrNotFound, u.Describe(), hint)}
 	}
-	if err := fillDirectory(out, func(dir string) error { return upload.CopyUnsent(ctx, u, dir) }); err != nil {
+	if err := fillEmptyDirectoryViaStaging(out, func(dir string) error { return upload.CopyUnsent(ctx, u, dir) }); err != nil {
 		return err
 	}
 	a.Note("checkpoint of step %d of trial %d is in %s, copied from %s", u.Step, t.Index, out, u.Path)
@@ -299,9 +299,9 @@ func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.Unsent
 	return &app.KindError{Kind: kind, Err: fmt.Errorf("%w: no such checkpoint of trial %s is kept\nhint: %s", sweeps.ErrNotFound, name, hint)}
 }
 
-// fillDirectory calls fill to write files into the directory out, which must be empty or new. The files get their names in out only
+// fillEmptyDirectoryViaStaging calls fill to write files into the directory out, which must be empty or new. The files get their names in out only
 // after fill has succeeded.
-func fillDirectory(out string, fill func(dir string) error) (err error) {
+func fillEmptyDirectoryViaStaging(out string, fill func(dir string) error) (err error) {
 	switch entries, err := os.ReadDir(out); {
 	case err == nil && len(entries) > 0:
 		return fmt.Errorf("the directory %s is not empty\nhint: choose another with --out", out)

@@ -150,23 +150,23 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 	}
 
 	// Collect the values that each parameter takes in each sweep.
-	spreads := make([]map[string]*results.ParamValues, len(set.Sweeps))
+	paramValues := make([]map[string]*results.ParamValues, len(set.Sweeps))
 	params := map[string]bool{}
-	trials := make([]int, len(set.Sweeps))
+	trialCounts := make([]int, len(set.Sweeps))
 	for i, st := range set.Sweeps {
 		a.printResultWarnings(st, st.Name+": ")
 		c.Names = append(c.Names, st.Name)
-		spreads[i] = map[string]*results.ParamValues{}
+		paramValues[i] = map[string]*results.ParamValues{}
 		one := &query.SweepSet{Sweeps: set.Sweeps[i : i+1], Files: set.Files[i : i+1]}
 		// Trials that extend has added may have parameters that the file lacks.
 		_, _, err := cl.QueryColumns(ctx, one.Question(results.Question{Sort: "index"}, "*"), func(_ sweeps.TrialNames, b *columns.Batch) error {
-			trials[i] += b.Rows()
-			return results.CollectParamValues(spreads[i], b)
+			trialCounts[i] += b.Rows()
+			return results.CollectParamValues(paramValues[i], b)
 		})
 		if err != nil {
 			return c, err
 		}
-		for name := range spreads[i] {
+		for name := range paramValues[i] {
 			params[name] = true
 		}
 	}
@@ -179,19 +179,19 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 		c.Add(kind, name, values...)
 	}
 	// A parameter that is constant within each sweep is part of the change between them. The trials of a pair agree in all others.
-	var shared, seeds []string
+	var pairedParams, seeds []string
 	for _, name := range slices.Sorted(maps.Keys(params)) {
-		addRow("parameter", name, func(i int) any { return spreads[i][name].Summary() })
+		addRow("parameter", name, func(i int) any { return paramValues[i][name].Summary() })
 		varies := false
-		for i := range spreads {
-			varies = varies || spreads[i][name].Varies(trials[i])
+		for i := range paramValues {
+			varies = varies || paramValues[i][name].Varies(trialCounts[i])
 		}
 		isSeed := name == results.SeedParam || slices.ContainsFunc(set.Files, func(f *spec.Spec) bool { return slices.Contains(f.SeedParameters(), name) })
 		switch {
 		case varies && isSeed:
 			seeds = append(seeds, name)
 		case varies:
-			shared = append(shared, name)
+			pairedParams = append(pairedParams, name)
 		}
 	}
 
@@ -202,19 +202,19 @@ func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []s
 		}
 		return nil
 	})
-	compareData(set.Sweeps, &c)
+	addDataVersions(set.Sweeps, &c)
 	addRow("outcome", "finished", func(i int) any { return set.Sweeps[i].Counts.Finished })
 	addRow("outcome", "failed", func(i int) any { return set.Sweeps[i].Counts.Failed })
 	if c.Changes, err = a.changedFiles(ctx, cl, set); err != nil {
 		return c, err
 	}
-	err = a.compareMetrics(ctx, cl, set, shared, seeds, &c)
+	err = a.addMetricComparison(ctx, cl, set, pairedParams, seeds, &c)
 	return c, err
 }
 
-// compareData adds the version of each path that a sweep lists under data. Data that was never copied has no digest of its content, so
+// addDataVersions adds the version of each path that a sweep lists under data. Data that was never copied has no digest of its content, so
 // the names, sizes and times of its files stand in for it.
-func compareData(list []*sweeps.SweepStatus, c *analysis.Comparison) {
+func addDataVersions(list []*sweeps.SweepStatus, c *analysis.Comparison) {
 	byPath := map[string][]sweeps.Data{}
 	for i, st := range list {
 		for _, d := range st.Data {
@@ -244,8 +244,8 @@ func compareData(list []*sweeps.SweepStatus, c *analysis.Comparison) {
 	}
 }
 
-// compareMetrics adds the metrics with a goal, and the pairs of trials that share parameters.
-func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, set *query.SweepSet, shared, seeds []string, c *analysis.Comparison) error {
+// addMetricComparison adds the metrics with a goal, and the pairs of trials that share parameters.
+func (a *commands) addMetricComparison(ctx context.Context, cl *home.Client, set *query.SweepSet, pairedParams, seeds []string, c *analysis.Comparison) error {
 	goals := results.GoalsOf(set.Files...)
 	var agg []string
 	for _, name := range slices.Sorted(maps.Keys(goals)) {
@@ -273,17 +273,17 @@ func (a *commands) compareMetrics(ctx context.Context, cl *home.Client, set *que
 		}
 		c.Add("metric", name, values...)
 	}
-	return addTrialPairs(ctx, cl, set, shared, seeds, c)
+	return addTrialPairs(ctx, cl, set, pairedParams, seeds, c)
 }
 
 // addTrialPairs compares the objective between those trials of two sweeps that have the same parameters.
-func addTrialPairs(ctx context.Context, cl *home.Client, set *query.SweepSet, shared, seeds []string, c *analysis.Comparison) error {
+func addTrialPairs(ctx context.Context, cl *home.Client, set *query.SweepSet, pairedParams, seeds []string, c *analysis.Comparison) error {
 	objective := set.Objective()
-	if objective == "" || len(shared) == 0 || len(c.Names) != 2 {
+	if objective == "" || len(pairedParams) == 0 || len(c.Names) != 2 {
 		return nil
 	}
 	by := "sweep"
-	for _, name := range slices.Concat(shared, seeds) {
+	for _, name := range slices.Concat(pairedParams, seeds) {
 		by += ",params[" + strconv.Quote(name) + "]"
 	}
 	groups, _, err := cl.QueryGroups(ctx, set.Question(results.Question{GroupBy: by, Agg: "mean(best[" + strconv.Quote(objective) + "])"}, ""))
@@ -291,7 +291,7 @@ func addTrialPairs(ctx context.Context, cl *home.Client, set *query.SweepSet, sh
 		return nil // too many groups to pair them
 	}
 	if err == nil {
-		c.Pairs = analysis.PairsOf(objective, c.Names, shared, seeds, groups)
+		c.Pairs = analysis.PairsOf(objective, c.Names, pairedParams, seeds, groups)
 	}
 	return err
 }

@@ -179,11 +179,11 @@ func (a *commands) exportToMLflow(ctx context.Context, s *export.Source, address
 
 // annotationsOf returns the tags and notes of the trials of a sweep.
 func (a *commands) annotationsOf(ctx context.Context, cl *home.Client, set *query.SweepSet) (map[int64]sweeps.Annotation, error) {
-	marks := map[int64]sweeps.Annotation{}
+	annotations := map[int64]sweeps.Annotation{}
 	_, _, err := cl.QueryColumns(ctx, set.Question(results.Question{Where: `tags != [] or note != ""`}, "index, tags, note"), func(_ sweeps.TrialNames, b *columns.Batch) error {
 		return results.EachRow(results.Objectives{}, b, console.Now(), func(c results.Cursor) bool {
 			row := c.Row()
-			marks[row.Index] = sweeps.Annotation{Tags: row.Tags, Note: row.Note}
+			annotations[row.Index] = sweeps.Annotation{Tags: row.Tags, Note: row.Note}
 			return true
 		})
 	})
@@ -191,7 +191,7 @@ func (a *commands) annotationsOf(ctx context.Context, cl *home.Client, set *quer
 	if errors.Is(err, sweeps.ErrInvalid) { // coordinators of an earlier version know no tags
 		err = nil
 	}
-	return marks, err
+	return annotations, err
 }
 
 // throttle returns fn limited to one call in five seconds.
@@ -214,7 +214,7 @@ func (a *commands) exportSource(ctx context.Context, cl *home.Client, sweep stri
 	if err != nil {
 		return nil, err
 	}
-	marks, err := a.annotationsOf(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
+	annotations, err := a.annotationsOf(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +223,7 @@ func (a *commands) exportSource(ctx context.Context, cl *home.Client, sweep stri
 		return nil, err
 	}
 	return &export.Source{
-		SweepStatus: st, Spec: file, Annotations: marks, Now: console.Now(),
+		SweepStatus: st, Spec: file, Annotations: annotations, Now: console.Now(),
 		Trials: func(fn func(*sweeps.Trial) bool) error { return cl.ExportTrials(ctx, st.ID, allMetrics, fn) },
 		Series: func(fn func(int64, []sweeps.Point) bool) error {
 			return cl.ExportSeries(ctx, st.ID, allMetrics, func(p wire.SeriesPiece) bool { return fn(p.Index, p.Points) })

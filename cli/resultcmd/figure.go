@@ -85,23 +85,23 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 	}
 
 	// An axis that the user has left open takes the most important of the unused parameters, which removes it from this list.
-	ranked := slices.DeleteFunc(d.ParamsByImportance(), func(name string) bool { return name == opt.x || name == opt.y })
-	next := func(chosen string) string {
-		if chosen == "" && len(ranked) > 0 {
-			chosen, ranked = ranked[0], ranked[1:]
+	unused := slices.DeleteFunc(d.ParamsByImportance(), func(name string) bool { return name == opt.x || name == opt.y })
+	takeAxis := func(chosen string) string {
+		if chosen == "" && len(unused) > 0 {
+			chosen, unused = unused[0], unused[1:]
 		}
 		return chosen
 	}
 	scatter := func() (figures.Figure, error) {
-		if len(ranked) == 2 && len(by) == 0 && d.CanColorBy(ranked[0]) { // the figure shows both, and names suit colors better than an axis
-			slices.SortStableFunc(ranked, func(a, b string) int { return cmp.Compare(d.NonNumericValueCount(a), d.NonNumericValueCount(b)) })
+		if len(unused) == 2 && len(by) == 0 && d.CanColorBy(unused[0]) { // the figure shows both, and names suit colors better than an axis
+			slices.SortStableFunc(unused, func(a, b string) int { return cmp.Compare(d.NonNumericValueCount(a), d.NonNumericValueCount(b)) })
 		}
-		x := next(opt.x)
+		x := takeAxis(opt.x)
 		if x == "" {
 			return figures.Figure{}, errNothingVaries(st.Name, "\nhint: choose a parameter with --x")
 		}
-		if len(by) == 0 && len(ranked) == 1 {
-			by = ranked
+		if len(by) == 0 && len(unused) == 1 {
+			by = unused
 		}
 		colorBy := ""
 		if len(by) > 0 {
@@ -114,8 +114,8 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 	case "scatter":
 		return scatter()
 	case "heatmap":
-		x := next(opt.x)
-		y := next(opt.y)
+		x := takeAxis(opt.x)
+		y := takeAxis(opt.y)
 		if y == "" {
 			return figures.Figure{}, fmt.Errorf("%w: a heat map needs two parameters that differ between the trials of sweep %q\nhint: choose them with --x and --y", sweeps.ErrInvalid, st.Name)
 		}
@@ -145,7 +145,7 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 			return scatter()
 		}
 		f, err := d.Curves(by, a.curveReader(ctx, cl, st, d.Metric))
-		if opt.kind == "" && len(ranked) > 0 && hasOneValuePerTrial(f, d.Rows) {
+		if opt.kind == "" && len(unused) > 0 && hasOneValuePerTrial(f, d.Rows) {
 			return scatter()
 		}
 		return f, err
@@ -228,7 +228,7 @@ func (opt plotOptions) parseStyle() (figureStyle, error) {
 	}
 	s.page.Title = opt.title
 	var err error
-	if s.page.Width, err = parseLength(opt.width); err != nil {
+	if s.page.Width, err = parseWidthInPoints(opt.width); err != nil {
 		return s, fmt.Errorf("--width %s: %w", tabular.Clean(opt.width), err)
 	}
 	s.page.Font = opt.font
@@ -247,8 +247,8 @@ func (opt plotOptions) parseStyle() (figureStyle, error) {
 // namedWidths are the names of usual widths, in points.
 var namedWidths = map[string]float64{"column": plot.Column.Width, "page": 6.9 * 72}
 
-// parseLength reads a length with its unit, in points.
-func parseLength(s string) (float64, error) {
+// parseWidthInPoints reads a length with its unit, in points.
+func parseWidthInPoints(s string) (float64, error) {
 	if w, named := namedWidths[s]; named {
 		return w, nil
 	}

@@ -46,7 +46,7 @@ With several objectives, the first one is shown. --metric selects another object
   swath importance vit-patch-size --pairs`,
 		Args: app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.printRows(opt.format, func() error { return a.printImportance(cmd.Context(), args[0], opt) })
+			return a.attachMessagesToJSONRows(opt.format, func() error { return a.printImportance(cmd.Context(), args[0], opt) })
 		},
 	}
 	cmd.Flags().StringVar(&opt.metric, "metric", "", "`metric` whose variance is divided (default the objective)")
@@ -116,14 +116,14 @@ func (a *commands) printImportance(ctx context.Context, sweep string, opt import
 		return nil
 	}
 
-	var answer *analysis.Conclusion
+	var summary *analysis.Conclusion
 	if slices.Index(objectives, metric) == 0 {
-		answer = a.query.Summarize(ctx, cl, st, opt.where)
+		summary = a.query.Summarize(ctx, cl, st, opt.where)
 	} else {
-		answer = analysis.ConcludeFor(metric, file, found.Rows)
+		summary = analysis.ConcludeFor(metric, file, found.Rows)
 	}
-	if answer != nil {
-		for _, effect := range answer.EffectSentences() {
+	if summary != nil {
+		for _, effect := range summary.EffectSentences() {
 			a.Note("%s", tabular.Clean(effect))
 		}
 	}

@@ -38,9 +38,9 @@ func (a *commands) parseFormat(name string) (results.Format, error) {
 	return "", fmt.Errorf("--json cannot be combined with --format %s\nhint: remove one of them", format)
 }
 
-// printRows calls write, and adds its messages to the rows if --json was given. Without --json, and for the single array of
+// attachMessagesToJSONRows calls write, and adds its messages to the rows if --json was given. Without --json, and for the single array of
 // --format json, the output has only the rows.
-func (a *commands) printRows(formatName string, write func() error) error {
+func (a *commands) attachMessagesToJSONRows(formatName string, write func() error) error {
 	if format, err := a.parseFormat(formatName); err != nil || !a.JSON || format != results.JSONL {
 		return write()
 	}

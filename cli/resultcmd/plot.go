@@ -112,13 +112,13 @@ func (a *commands) plot(ctx context.Context, sweep string, opt plotOptions) erro
 }
 
 // plotSweep draws a figure. With perTrial, it shows individual trials instead of groups.
-func (a *commands) plotSweep(ctx context.Context, cl *home.Client, sweep string, opt plotOptions, style figureStyle, simple bool) error {
+func (a *commands) plotSweep(ctx context.Context, cl *home.Client, sweep string, opt plotOptions, style figureStyle, perTrial bool) error {
 	if results.IsView(opt.metric) { // each trial has one such value, and no curve
 		opt.kind = cmp.Or(opt.kind, "scatter")
-		simple = simple && opt.x != ""
+		perTrial = perTrial && opt.x != ""
 	}
 	q := results.Question{Where: opt.where, Limit: opt.limit}
-	if simple && opt.limit == 0 && opt.x == "" {
+	if perTrial && opt.limit == 0 && opt.x == "" {
 		q.Limit = 5
 	}
 	st, d, err := a.figureData(ctx, cl, sweep, q, opt, style)
@@ -129,15 +129,15 @@ func (a *commands) plotSweep(ctx context.Context, cl *home.Client, sweep string,
 		return a.reportNothingToDraw(st.Name, "no metric")
 	}
 	opt.x = sweeps.FullName(opt.x, results.ParamsOf(d.Rows))
-	choose := a.buildFigure
-	if simple {
-		choose = a.perTrialFigure
+	build := a.buildFigure
+	if perTrial {
+		build = a.perTrialFigure
 	}
-	f, err := choose(ctx, cl, st, d, opt)
+	f, err := build(ctx, cl, st, d, opt)
 	if err != nil {
 		return err
 	}
-	if simple && opt.x == "" && hasOneValuePerTrial(f, d.Rows) { // all trials against a parameter say more than a few points at the same step
+	if perTrial && opt.x == "" && hasOneValuePerTrial(f, d.Rows) { // all trials against a parameter say more than a few points at the same step
 		return a.plotSweep(ctx, cl, sweep, opt, style, false)
 	}
 	return a.outputFigure(st.Name, f.WithLabels(d.File.Labels), d, opt, style)
@@ -174,18 +174,18 @@ func (a *commands) plotCombined(ctx context.Context, cl *home.Client, names []st
 	if !slices.Contains([]string{"", "curves", "scatter"}, opt.kind) {
 		return fmt.Errorf("the %s figure shows only one metric of one sweep\nhint: to show several, plot curves or scatter", opt.kind)
 	}
-	metrics := max(len(opt.metrics), 1)
-	all := figures.Data{}
+	metricCount := max(len(opt.metrics), 1)
+	lastData := figures.Data{}
 	var parts []figures.Part
-	for i := range len(names) * metrics { // each metric of each sweep
+	for i := range len(names) * metricCount { // each metric of each sweep
 		if len(opt.metrics) > 0 {
-			opt.metric = opt.metrics[i%metrics]
+			opt.metric = opt.metrics[i%metricCount]
 		}
-		st, d, err := a.figureData(ctx, cl, names[i/metrics], results.Question{Where: opt.where, Limit: opt.limit}, opt, style)
+		st, d, err := a.figureData(ctx, cl, names[i/metricCount], results.Question{Where: opt.where, Limit: opt.limit}, opt, style)
 		if err != nil {
 			return err
 		}
-		d.Parts = len(names) * metrics
+		d.Parts = len(names) * metricCount
 		var part figures.Part
 		if part.Figure, err = a.buildFigure(ctx, cl, st, d, opt); err != nil {
 			return err
@@ -195,14 +195,14 @@ func (a *commands) plotCombined(ctx context.Context, cl *home.Client, names []st
 		if len(names) > 1 {
 			part.Name = st.Name
 			part.Caption = st.Name + ": " + part.Caption
-			if metrics > 1 {
+			if metricCount > 1 {
 				part.Name += " " + d.Metric
 			}
 		}
 		parts = append(parts, part)
-		all = d
+		lastData = d
 	}
-	return a.outputFigure(strings.Join(names, ", "), figures.Overlay(parts), all, opt, style)
+	return a.outputFigure(strings.Join(names, ", "), figures.Overlay(parts), lastData, opt, style)
 }
 
 // hasOneValuePerTrial reports whether each trial has only one value of the metric, so that a curve shows nothing. At least one

@@ -102,10 +102,10 @@ func (a *commands) readEarlyStopRule(text string, o sweeps.Objective) (spec.Earl
 
 // fetchTrialsWithCurves returns the trials of a sweep, with the points that a pruner needs.
 func fetchTrialsWithCurves(ctx context.Context, cl *home.Client, sweep string, file *spec.Spec) (list []analysis.TrialCurve, err error) {
-	at := map[int64]int{}
+	positionOf := map[int64]int{}
 	err = cl.Trials(ctx, sweep, func(t *sweeps.Trial) bool {
 		if !t.IsReused() {
-			at[t.Index] = len(list)
+			positionOf[t.Index] = len(list)
 		}
 		list = append(list, analysis.TrialCurve{Trial: t}) // a reused trial cannot be stopped, but it can win
 		return true
@@ -114,7 +114,7 @@ func fetchTrialsWithCurves(ctx context.Context, cl *home.Client, sweep string, f
 		return nil, err
 	}
 	err = cl.Series(ctx, sweep, file.Objective.Name, "", func(p wire.SeriesPiece) bool {
-		if i, known := at[p.Index]; known {
+		if i, known := positionOf[p.Index]; known {
 			list[i].Points = append(list[i].Points, p.Points...)
 		}
 		return true
@@ -124,7 +124,7 @@ func fetchTrialsWithCurves(ctx context.Context, cl *home.Client, sweep string, f
 			break
 		}
 		err = cl.Series(ctx, sweep, metric, "", func(p wire.SeriesPiece) bool {
-			if i, known := at[p.Index]; known {
+			if i, known := positionOf[p.Index]; known {
 				list[i].OtherPoints = append(list[i].OtherPoints, p.Points...)
 			}
 			return true
@@ -148,8 +148,8 @@ func (a *commands) printReplay(sweep string, o sweeps.Objective, r analysis.Repl
 		}
 		fmt.Fprintln(a.Stdout)
 	}
-	length := func(seconds float64) string { return console.Duration(time.Duration(seconds * float64(time.Second))) }
-	a.PrintWrapped("%d of %d trials would have been stopped: %s of %s saved", len(r.Stops), r.Trials, length(r.SavedSeconds), length(r.Seconds))
+	formatSeconds := func(seconds float64) string { return console.Duration(time.Duration(seconds * float64(time.Second))) }
+	a.PrintWrapped("%d of %d trials would have been stopped: %s of %s saved", len(r.Stops), r.Trials, formatSeconds(r.SavedSeconds), formatSeconds(r.Seconds))
 	if r.Best == nil {
 		a.PrintWrapped("there is no best trial, because none satisfies the metric constraints")
 		return nil

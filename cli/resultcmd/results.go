@@ -63,7 +63,7 @@ gets one from its name, so accuracy is maximized. Other columns are minimized. A
 			return app.ExactArgs(1, "one sweep, by name or id")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.printRows(opt.format, func() error { return a.printResults(cmd.Context(), append(args, app.SplitList(opt.sweeps)...), opt) })
+			return a.attachMessagesToJSONRows(opt.format, func() error { return a.printResults(cmd.Context(), append(args, app.SplitList(opt.sweeps)...), opt) })
 		},
 	}
 	f := cmd.Flags()
@@ -197,26 +197,26 @@ func (a *commands) queryGroups(ctx context.Context, cl *home.Client, set *query.
 		return groups, err
 	}
 
-	cells := ""
+	cellsNote := ""
 	if opt.pivot != "" && len(groups.Aggregates) == 1 && len(groups.Groups) > 0 {
-		cells = "the cells are " + groups.Aggregates[0]
+		cellsNote = "the cells are " + groups.Aggregates[0]
 	}
-	chosen := opt.agg != ""
-	complete := !format.IsMachineReadable() && !(chosen && format == results.Table)
+	hasUserAggregates := opt.agg != ""
+	forDisplay := !format.IsMachineReadable() && !(hasUserAggregates && format == results.Table)
 	hasIntervals := strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")
-	if len(set.Sweeps) == 1 && (complete || hasIntervals) {
-		if answer := a.query.Summarize(ctx, cl, set.Sweeps[0], opt.where); answer != nil {
+	if len(set.Sweeps) == 1 && (forDisplay || hasIntervals) {
+		if summary := a.query.Summarize(ctx, cl, set.Sweeps[0], opt.where); summary != nil {
 			var note string
-			groups, note = answer.AdjustGroups(groups, analysis.GroupOptions{HasUserAggregates: chosen, HasUserOrder: q.Sort != "", Display: complete})
+			groups, note = summary.AdjustGroups(groups, analysis.GroupOptions{HasUserAggregates: hasUserAggregates, HasUserOrder: q.Sort != "", Display: forDisplay})
 			hints = append(hints, note)
 		}
 	}
 	if opt.pivot != "" {
-		if cells != "" && len(groups.Aggregates) > 1 {
-			cells += " with its 95% confidence interval"
+		if cellsNote != "" && len(groups.Aggregates) > 1 {
+			cellsNote += " with its 95% confidence interval"
 		}
-		if cells != "" {
-			a.Note("%s", cells)
+		if cellsNote != "" {
+			a.Note("%s", cellsNote)
 		}
 		if groups, err = results.Pivot(groups, groups.By[len(groups.By)-1], format); err != nil {
 			return groups, err

@@ -42,7 +42,7 @@ metrics. --metric system prints the trials' resource usage. If a trial had sever
 			if one && opt.trial != "" {
 				return fmt.Errorf("both %s and --trial %s specify a trial\nhint: remove --trial", args[0], opt.trial)
 			}
-			return a.printRows(opt.format, func() error { return a.printSeries(cmd.Context(), sweep, cmp.Or(opt.trial, index), opt) })
+			return a.attachMessagesToJSONRows(opt.format, func() error { return a.printSeries(cmd.Context(), sweep, cmp.Or(opt.trial, index), opt) })
 		},
 	}
 	cmd.Flags().StringVar(&opt.metric, "metric", "", "name of the metric (default all)")
@@ -109,26 +109,26 @@ func explainEmptySeries(ctx context.Context, cl *home.Client, sweep, metric, tri
 
 	// Find the first trial that the request selects.
 	isUnfinished := !st.State.Terminal() && trial == ""
-	last := int64(-1) // until one is found
+	matchIndex := int64(-1) // until one is found
 	visit := func(t *sweeps.Trial) (more bool) {
 		if _, isBest := sweeps.ParseBestTrialName(trial); trial == "" || isBest || trial == strconv.FormatInt(t.Index, 10) || strings.HasPrefix(string(t.ID), trial) {
-			last = t.Index
+			matchIndex = t.Index
 			isUnfinished = isUnfinished || !t.State.Terminal()
 		}
-		return last < 0
+		return matchIndex < 0
 	}
 	for _, name := range []string{string(st.ID) + "/" + trial, trial} { // a lookup by index or id avoids a scan of all records
-		if found, err := cl.FindTrials(ctx, name); err == nil && last < 0 && len(found) == 1 && found[0].Sweep == st.ID {
+		if found, err := cl.FindTrials(ctx, name); err == nil && matchIndex < 0 && len(found) == 1 && found[0].Sweep == st.ID {
 			visit(found[0])
 		}
 	}
-	if last < 0 {
+	if matchIndex < 0 {
 		err = cl.Trials(ctx, string(st.ID), visit)
 	}
 	switch {
 	case err != nil:
 		return "", err
-	case last < 0:
+	case matchIndex < 0:
 		return "no trial has started yet", nil
 	case isUnfinished:
 		return "no values have been recorded yet", nil
@@ -136,6 +136,6 @@ func explainEmptySeries(ctx context.Context, cl *home.Client, sweep, metric, tri
 		return fmt.Sprintf("no %q measurements were recorded: the trials were too short, the worker cannot measure this, or an earlier version of swath ran them", metric), nil
 	default:
 		return fmt.Sprintf("no values were recorded: `swath logs %s/%d` shows what a trial printed, "+
-			"and `metrics` in the sweep file specifies which metrics to read from it", st.Name, last), nil
+			"and `metrics` in the sweep file specifies which metrics to read from it", st.Name, matchIndex), nil
 	}
 }

@@ -72,7 +72,7 @@ func (a *commands) openDashboard(ctx context.Context, path string, opt uiOptions
 			openBrowser(base + path + key)
 		}
 	}
-	remote, err := a.remoteDashboard(ctx)
+	remote, err := a.remoteHomeForDashboard(ctx)
 	switch login := a.Config.TokenLoginAddress(); {
 	case err != nil:
 		return err
@@ -111,8 +111,8 @@ func (a *commands) openDashboard(ctx context.Context, path string, opt uiOptions
 
 var errNoDashboard = errors.New("swath ui cannot serve the dashboard with --http off\nhint: add --http 127.0.0.1:7421")
 
-// remoteDashboard returns the home of the SSH login, or nil if there is none or the command names a sweep of this machine.
-func (a *commands) remoteDashboard(ctx context.Context) (*home.Remote, error) {
+// remoteHomeForDashboard returns the home of the SSH login, or nil if there is none or the command names a sweep of this machine.
+func (a *commands) remoteHomeForDashboard(ctx context.Context) (*home.Remote, error) {
 	login := a.Config.SSHLoginAddress()
 	if login == "" {
 		return nil, nil

@@ -43,17 +43,17 @@ func (a *Host) AddInsecureFlag(f *pflag.FlagSet) {
 // Dashboard is the HTTP server of the dashboard.
 type Dashboard struct {
 	*Host
-	log       *slog.Logger
-	listenAt  string            // as in --http
-	proxyURL  string            // as in --http-url
-	listener  net.Listener      // since Listen
-	publicURL *url.URL          // since Listen; nil without a reverse proxy
-	idleHome  web.IdleHome      // nil if a coordinator runs in this process
-	url       string            // since buildServers, like the fields below
-	authority *access.Authority // nil if there are no members
-	server    *web.Server
-	http      *http.Server
-	peers     *Dashboard // its encrypted twin for other login nodes; nil if there is none
+	log                *slog.Logger
+	listenAt           string            // as in --http
+	proxyURL           string            // as in --http-url
+	listener           net.Listener      // since Listen
+	publicURL          *url.URL          // since Listen; nil without a reverse proxy
+	idleHome           web.IdleHome      // nil if a coordinator runs in this process
+	url                string            // since buildServers, like the fields below
+	authority          *access.Authority // nil if there are no members
+	server             *web.Server
+	http               *http.Server
+	loginNodeDashboard *Dashboard // its encrypted twin for other login nodes; nil if there is none
 }
 
 func (a *Host) newDashboard(log *slog.Logger) *Dashboard {
@@ -81,8 +81,8 @@ func (p *Dashboard) Listen() error {
 	if errors.As(err, &op) {
 		err = op.Err
 	}
-	var anyErr error
-	if p.listener, anyErr = net.Listen("tcp", net.JoinHostPort(host, "0")); anyErr != nil {
+	var fallbackErr error
+	if p.listener, fallbackErr = net.Listen("tcp", net.JoinHostPort(host, "0")); fallbackErr != nil {
 		return fmt.Errorf("cannot serve the dashboard on %s: %w\nhint: choose another address with --http HOST:PORT, or turn the dashboard off with --http off", wanted, err)
 	}
 	if p.listenAt != "" {
@@ -143,7 +143,7 @@ func (p *Dashboard) serveLoginNodes(c *coordinator.Coordinator, members *access.
 		return err
 	}
 	peers.serve(c, members)
-	p.peers = peers
+	p.loginNodeDashboard = peers
 	return home.SavePeerDashboardAddress(p.Config.Home, peers.listener.Addr().String())
 }
 
@@ -234,8 +234,8 @@ const TokenFragment = "#key="
 
 // Close stops the dashboard, once the open pages have the final state. They retry, and connect to the next dashboard at the same address.
 func (p *Dashboard) Close() {
-	if p.peers != nil {
-		p.peers.Close()
+	if p.loginNodeDashboard != nil {
+		p.loginNodeDashboard.Close()
 	}
 	if p.http == nil {
 		_ = p.listener.Close() // nobody was served

@@ -92,13 +92,13 @@ func (m Machine) SlotsToFillGPUs(needs sweeps.Resources) int {
 	if !needs.WantsGPU() {
 		return 0
 	}
-	parts := 0 // how many GPU shares of the requested size fit on all GPUs
+	shares := 0 // how many GPU shares of the requested size fit on all GPUs
 	for _, d := range m.GPUs.Devices {
 		if share := needs.ShareOf(d.GPU); share.FitsOn(d.GPU, sweeps.GPUShare{}, needs) {
-			parts += sweeps.WholeGPU / share.Part
+			shares += sweeps.WholeGPU / share.Part
 		}
 	}
-	return min(parts/needs.GPUCount(), int(m.total.CPUs))
+	return min(shares/needs.GPUCount(), int(m.total.CPUs))
 }
 
 // asWorker returns the machine as the dispatcher would see it, with this number of slots.

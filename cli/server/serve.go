@@ -48,10 +48,10 @@ func (a *Host) makeHomePrivate() {
 
 // Serve starts a coordinator on the home directory, with a dashboard unless it is disabled. If membersOnly is true, it uses
 // TLS and requires authentication. dormant, if not nil, selects the sweeps that it does not run.
-func (a *Host) Serve(listen string, members bool, log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *Dashboard, error) {
+func (a *Host) Serve(listen string, membersOnly bool, log *slog.Logger, dormant func(*sweeps.Sweep) bool) (*home.Server, *Dashboard, error) {
 	app.GCBallast()
 	o := home.Options{
-		Listen: listen, Advertise: a.Advertise, MembersOnly: members, Insecure: a.Insecure, Lease: a.Config.Lease, Log: log, Dormant: dormant, DiskFull: a.DiskReserveCheck(),
+		Listen: listen, Advertise: a.Advertise, MembersOnly: membersOnly, Insecure: a.Insecure, Lease: a.Config.Lease, Log: log, Dormant: dormant, DiskFull: a.DiskReserveCheck(),
 		BackupTo: a.Config.BackupTo, BackupEvery: a.Config.BackupEvery, RestoreSource: a.RestoreSource, Standalone: a.Standalone,
 		Channels: a.Config.Channels, Quotas: a.Config.Quotas, SharedPriorities: a.Config.SharedPriorities, CheckpointQuota: a.Config.CheckpointQuota,
 		ArtifactQuota: a.Config.ArtifactQuota, LogQuota: a.Config.LogQuota, SharedCheckpoints: a.Config.SharedCheckpoints,

@@ -15,17 +15,17 @@ import (
 
 // withFreePort is withListenAddress, but gives up a port that swath itself had chosen if someone has taken it while the coordinator was down.
 func (a *commands) withFreePort(r coordinatorRequest, last, next home.StartRecord, process coordinatorProcess) (_ home.StartRecord, problem string) {
-	record := filepath.Join(a.upDir(), "automatic-address")
-	automatic, _ := os.ReadFile(record) // there is none if the user has named the port
+	recordFile := filepath.Join(a.upDir(), "automatic-address")
+	automaticAddr, _ := os.ReadFile(recordFile) // there is none if the user has named the port
 	listen := flagValues(next.Flags).value("listen")
-	wasAutomatic := r.Flags.value("listen") == "" && listen == string(automatic)
+	wasAutomatic := r.Flags.value("listen") == "" && listen == string(automaticAddr)
 
-	next = a.withAddress(last, next, r.Server, process.isRunning)
+	next = a.withListenAddress(last, next, r.Server, process.isRunning)
 	flags := flagValues(next.Flags)
 	addr := flags.value("listen")
 	isUsersChoice := addr == listen && !wasAutomatic
 	if addr == "" || isUsersChoice {
-		_ = os.Remove(record)
+		_ = os.Remove(recordFile)
 		return next, ""
 	}
 
@@ -37,29 +37,29 @@ func (a *commands) withFreePort(r coordinatorRequest, last, next home.StartRecor
 		next.Flags = flags.withOverrides(flagValues{"listen": {addr}})
 	}
 	if os.MkdirAll(a.upDir(), 0o700) == nil {
-		_ = os.WriteFile(record, []byte(addr), 0o600) // without it, the port counts as the user's choice
+		_ = os.WriteFile(recordFile, []byte(addr), 0o600) // without it, the port counts as the user's choice
 	}
 	return next, problem
 }
 
-// withAddress chooses where the next coordinator listens. With isServer, other machines must reach it.
+// withListenAddress chooses where the next coordinator listens. With isServer, other machines must reach it.
 // A port that workers dial stays the same.
-func (a *commands) withAddress(last, next home.StartRecord, server, running bool) home.StartRecord {
+func (a *commands) withListenAddress(last, next home.StartRecord, isServer, running bool) home.StartRecord {
 	flags := flagValues(next.Flags)
 	addr := cmp.Or(flags.value("listen"), a.Config.Listen, "127.0.0.1:0")
-	wasOpen := flagValues(last.Flags).servesOtherMachines(last.Address)
-	if server && (flags.value("listen") == "" || !flags.servesOtherMachines(addr)) {
+	wasExposed := flagValues(last.Flags).servesOtherMachines(last.Address)
+	if isServer && (flags.value("listen") == "" || !flags.servesOtherMachines(addr)) {
 		addr = "0.0.0.0:0"
-		if !wasOpen {
+		if !wasExposed {
 			addr = freeAddress(withPortOf(addr, home.DefaultAddress), addr)
 		}
 	}
-	if open := flags.servesOtherMachines(addr); open == wasOpen && (open || running) {
+	if isExposed := flags.servesOtherMachines(addr); isExposed == wasExposed && (isExposed || running) {
 		addr = withPortOf(addr, last.Address)
 	}
 	next.Address = addr
 	isExposedByFlag := flags.value("listen") != "" && flags.servesOtherMachines(addr)
-	if server || isExposedByFlag {
+	if isServer || isExposedByFlag {
 		// The flag has the final port from the start, so that the next request finds nothing to change.
 		next.Flags = flags.withOverrides(flagValues{"listen": {freeAddress(addr, addr)}})
 	}

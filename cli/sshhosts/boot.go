@@ -35,8 +35,8 @@ until printf '%%s\n' %s | %s; do
 done
 `
 
-// bootFiles returns the script that cron runs, and that of a process.
-func bootFiles(b launch.Background) (all, one string, err error) {
+// bootScriptPaths returns the script that cron runs, and that of a process.
+func bootScriptPaths(b launch.Background) (mainScript, processScript string, err error) {
 	user, homeErr := os.UserHomeDir()
 	machine, nameErr := os.Hostname()
 	dir := filepath.Join(user, ".swath", "up")
@@ -49,18 +49,18 @@ func saveBootScript(b launch.Background, request any, words ...string) error {
 	if err != nil {
 		return err
 	}
-	all, one, err := bootFiles(b)
+	mainScript, processScript, err := bootScriptPaths(b)
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(one), 0o700)
+		err = os.MkdirAll(filepath.Dir(processScript), 0o700)
 	}
 	if err == nil {
-		if err = fileio.Replace(all, []byte(mainBootScript)); errors.Is(err, os.ErrNotExist) {
+		if err = fileio.Replace(mainScript, []byte(mainBootScript)); errors.Is(err, os.ErrNotExist) {
 			err = nil // a container with the same PID has just written it
 		}
 	}
 	if err == nil {
 		script := fmt.Sprintf(processBootScript, command.ShellQuote(os.Getenv("SHELL")), command.ShellQuote(string(text)), quoteArgs(words))
-		err = fileio.ReplacePrivateDurably(one, []byte(script))
+		err = fileio.ReplacePrivateDurably(processScript, []byte(script))
 	}
 	if err != nil {
 		return fmt.Errorf("write the script for reboots: %w", err)
@@ -69,8 +69,8 @@ func saveBootScript(b launch.Background, request any, words ...string) error {
 }
 
 func removeBootScript(b launch.Background) error {
-	if _, one, err := bootFiles(b); err == nil { // otherwise, none was written
-		return errors.Join(removeIfExists(one), removeIfExists(one+".log"))
+	if _, processScript, err := bootScriptPaths(b); err == nil { // otherwise, none was written
+		return errors.Join(removeIfExists(processScript), removeIfExists(processScript+".log"))
 	}
 	return nil
 }

@@ -84,11 +84,11 @@ func (a *commands) stopCoordinator(ctx context.Context, r coordinatorRequest) (r
 		return reply, nil
 	}
 	process, err := a.findCoordinator()
-	if err := errors.Join(err, process.checkStop()); err != nil {
+	if err := errors.Join(err, process.checkCanStop()); err != nil {
 		return reply, err
 	}
 	if reply.Launches && !process.isRunning && hasLiveHolder(a.Config.Home) {
-		reply.Problems = append(reply.Problems, "the coordinator and its jobs keep running, because "+a.unmanagedCause())
+		reply.Problems = append(reply.Problems, "the coordinator and its jobs keep running, because "+a.describeUnmanagedCoordinator())
 	} else if reply.Launches {
 		resumeLauncher := a.suspendLauncher(ctx, r, &reply)
 		defer resumeLauncher()
@@ -158,13 +158,13 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 	flags := flagValues(next.Flags)
 	reply.Program = next.Binary.Path
 	reply.Flags = flags.String()
-	mustOpen := r.Server && !flags.servesOtherMachines(last.Address)
+	mustExpose := r.Server && !flags.servesOtherMachines(last.Address)
 	switch {
 	case !running:
 		reply.Change = coordinatorStarted
 	case next.Binary != last.Binary:
 		reply.Change = coordinatorUpgraded
-	case mustOpen || !slices.Equal(flags.args(), flagValues(last.Flags).args()):
+	case mustExpose || !slices.Equal(flags.args(), flagValues(last.Flags).args()):
 		reply.Change = coordinatorReconfigured
 	case reply.Launches && (LauncherFailed.IsSet(dir) || LauncherStopping.IsSet(dir)):
 		reply.Change = coordinatorRestarted
@@ -183,7 +183,7 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 			reply.Problems = append(reply.Problems, problem)
 		}
 	}
-	if err := process.checkRestart(next.Address); err != nil {
+	if err := process.checkCanRestart(next.Address); err != nil {
 		return reply, err
 	}
 	if flagValues(last.Flags).hasLauncher() && !reply.Launches { // swath down would no longer know of its jobs
@@ -191,28 +191,28 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 		defer resumeLauncher()
 	}
 
-	var login []string
+	var loginEnv []string
 	if r.remote && (reply.Launches || flagValues(last.Flags).hasLauncher()) {
 		var report loginReport
-		login, report = readLoginEnv(ctx, "")
+		loginEnv, report = readLoginEnv(ctx, "")
 		reply.Python = report.Python
 		reply.Problems = append(reply.Problems, report.Problems...)
 	}
 	if !running {
-		return reply, a.startCoordinator(ctx, next, login)
+		return reply, a.startCoordinator(ctx, next, loginEnv)
 	}
-	return reply, a.replaceCoordinator(ctx, process, last, next, login)
+	return reply, a.replaceCoordinator(ctx, process, last, next, loginEnv)
 }
 
-// unmanagedCause says how to stop a coordinator that swath up has not started.
-func (a *commands) unmanagedCause() string {
+// describeUnmanagedCoordinator says how to stop a coordinator that swath up has not started.
+func (a *commands) describeUnmanagedCoordinator() string {
 	h := fileio.LastHolder(a.Config.Home)
 	return fmt.Sprintf("swath up did not start it\nhint: stop that process (%d on %s; use scancel for a job), and repeat this command", h.PID, h.Machine)
 }
 
 // unmanagedProblems says what swath up cannot do to a coordinator that it has not started.
 func (a *commands) unmanagedProblems(last, next home.StartRecord) (problems []string) {
-	cause := a.unmanagedCause() + "; running trials continue"
+	cause := a.describeUnmanagedCoordinator() + "; running trials continue"
 	build := home.CurrentStart(a.Config.Home).Build
 	if order, known := build.Compare(next.Build); known && order < 0 && !home.ServedByRun(a.Config.Home) {
 		problems = append(problems, fmt.Sprintf("the coordinator runs %s, and is not upgraded, because %s", build, cause))
@@ -238,7 +238,7 @@ func withoutDowngrade(last, next home.StartRecord, running bool) (_ home.StartRe
 }
 
 // replaceCoordinator stops the running coordinator and starts the next. If that fails, it starts the previous one again.
-func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorProcess, last, next home.StartRecord, login []string) error {
+func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorProcess, last, next home.StartRecord, loginEnv []string) error {
 	ctx = context.WithoutCancel(ctx) // an interruption must not leave the home without a coordinator
 	if err := process.stop(ctx); err != nil {
 		if process.remoteHolder != nil { // it must not stop at some later time, when nobody restarts it
@@ -247,29 +247,29 @@ func (a *commands) replaceCoordinator(ctx context.Context, process coordinatorPr
 		return err
 	}
 	next.Dir = last.Dir
-	err := a.startCoordinator(ctx, next, login)
+	err := a.startCoordinator(ctx, next, loginEnv)
 	if err == nil {
 		return nil
 	}
 	if !last.Binary.IsUnchanged() {
 		last.Binary = next.Binary
 	}
-	if a.startCoordinator(ctx, last, login) == nil {
+	if a.startCoordinator(ctx, last, loginEnv) == nil {
 		return fmt.Errorf("the coordinator continues as before, because swath could not %w", err)
 	}
 	return err
 }
 
 // startCoordinator starts a coordinator with the variables of a login, or else with those of this process.
-func (a *commands) startCoordinator(ctx context.Context, s home.StartRecord, login []string) (err error) {
+func (a *commands) startCoordinator(ctx context.Context, s home.StartRecord, loginEnv []string) (err error) {
 	b := a.backgroundCoordinator()
 	if fileio.Exists(s.Dir) {
 		b.WorkDir = s.Dir
 	}
 	command := append([]string{s.Binary.Path, "coordinator", "--home", a.Config.Home, "--json", "--hide-tokens"}, flagValues(s.Flags).args()...)
 	env := []string{"SWATH_LISTEN=" + s.Address} // unlike a flag, it is not kept
-	if login != nil {
-		_, err = startWithLoginEnv(ctx, b, command, login, env)
+	if loginEnv != nil {
+		_, err = startWithLoginEnv(ctx, b, command, loginEnv, env)
 	} else {
 		_, err = b.Start(ctx, command, env)
 	}

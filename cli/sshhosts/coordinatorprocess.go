@@ -41,20 +41,20 @@ func (a *commands) findCoordinator() (c coordinatorProcess, err error) {
 	return c, fmt.Errorf("check for a running coordinator: %w", err)
 }
 
-// checkStop returns an error if stop cannot work. Callers ask before they cancel the coordinator's jobs.
-func (c coordinatorProcess) checkStop() error {
+// checkCanStop returns an error if stop cannot work. Callers ask before they cancel the coordinator's jobs.
+func (c coordinatorProcess) checkCanStop() error {
 	if c.remoteHolder == nil {
 		return nil
 	}
 	return home.CheckStopFile(c.home, *c.remoteHolder)
 }
 
-// checkRestart returns an error if a running coordinator could be stopped, but not started again on this machine at an address.
-func (c coordinatorProcess) checkRestart(addr string) error {
+// checkCanRestart returns an error if a running coordinator could be stopped, but not started again on this machine at an address.
+func (c coordinatorProcess) checkCanRestart(addr string) error {
 	if !c.isRunning {
 		return nil
 	}
-	err := errors.Join(c.checkStop(), home.CheckSpace(c.home))
+	err := errors.Join(c.checkCanStop(), home.CheckSpace(c.home))
 	if err == nil && c.remoteHolder != nil {
 		sharesNetwork := freeAddress(net.JoinHostPort(c.remoteHolder.Machine, "0"), "") != "" // then it has the port itself, as in a container
 		if !sharesNetwork && freeAddress(addr, "") == "" {

@@ -57,7 +57,7 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 		return err
 	}
 	names := hostNames(named)
-	list, stopped, err := a.listedAndStoppedHosts()
+	listed, stopped, err := a.listedAndStoppedHosts()
 	if err != nil {
 		return err
 	}
@@ -66,11 +66,11 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 		return err
 	}
 	for _, name := range names {
-		if server != nil && name == server.Host && len(list) == 0 {
+		if server != nil && name == server.Host && len(listed) == 0 {
 			continue
 		}
-		if !slices.Contains(hostNames(list), name) && (!opt.forget || !slices.Contains(hostNames(stopped), name)) {
-			return a.unknownHostError(name, list)
+		if !slices.Contains(hostNames(listed), name) && (!opt.forget || !slices.Contains(hostNames(stopped), name)) {
+			return a.unknownHostError(name, listed)
 		}
 	}
 	for _, h := range stopped {
@@ -82,15 +82,15 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 	}
 
 	// Stop the workers. A host remains if it was not named, or cannot be stopped.
-	repaired, err := a.repairProcess().Stop(ctx, syscall.SIGTERM) // or it starts the workers again
+	hadRepairProcess, err := a.repairProcess().Stop(ctx, syscall.SIGTERM) // or it starts the workers again
 	if err != nil {
 		return err
 	}
 	var wg sync.WaitGroup
 	var remainingHosts sync.Map
 	rented := false
-	turns := passwordPromptLock{hosts: len(list)}
-	for _, h := range list {
+	promptLock := passwordPromptLock{hosts: len(listed)}
+	for _, h := range listed {
 		if len(names) > 0 && !slices.Contains(names, h.Host) {
 			remainingHosts.Store(h.Host, true)
 			continue
@@ -100,7 +100,7 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 		}
 		rented = rented || h.RemoteHome != "" || exitsWhenIdle(h.Args)
 		wg.Go(func() {
-			release := turns.acquire(ctx, h)
+			release := promptLock.acquire(ctx, h)
 			defer release()
 			reached, err := a.stopHost(ctx, h, opt.forget)
 			switch {
@@ -119,9 +119,9 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 		a.Note("note: a rented machine is billed until you stop it at its provider")
 	}
 
-	remain := 0
-	remainingHosts.Range(func(_, _ any) bool { remain++; return true })
-	if program, err := os.Executable(); err == nil && repaired && remain > 0 {
+	remainingCount := 0
+	remainingHosts.Range(func(_, _ any) bool { remainingCount++; return true })
+	if program, err := os.Executable(); err == nil && hadRepairProcess && remainingCount > 0 {
 		if err := a.ensureRepairProcess(ctx, program); err != nil {
 			return err
 		}
@@ -129,13 +129,13 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 	switch {
 	case ctx.Err() != nil:
 		return app.ErrInterrupted
-	case remain == 0: // the coordinator stops with its last worker
+	case remainingCount == 0: // the coordinator stops with its last worker
 		namesServer := server != nil && slices.Contains(names, server.Host)
 		all := len(names) == 0 || namesServer
 		request := coordinatorRequest{Stop: true, UnlessLaunches: !all}
 		if server != nil {
 			err = a.stopServerCoordinator(ctx, *server, request, opt.forget && all)
-		} else if wasDown := len(list) == 0 && len(names) == 0; wasDown && opt.forget && home.IsSSH(a.Config.LoginAddress()) {
+		} else if wasDown := len(listed) == 0 && len(names) == 0; wasDown && opt.forget && home.IsSSH(a.Config.LoginAddress()) {
 			err = a.forgetLogin()
 		}
 		if err != nil {
@@ -145,7 +145,7 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 		a.reportCanceledJobs(reply)
 		if reply.Change == coordinatorStopped {
 			err = errors.Join(err, a.PrintResult(jsonObject{"coordinator": "stopped"}, "coordinator: stopped; its sweeps resume at the next %s", reply.restartCommand()))
-		} else if len(list) == 0 && server == nil && err == nil && reply.CanceledJobs == 0 {
+		} else if len(listed) == 0 && server == nil && err == nil && reply.CanceledJobs == 0 {
 			a.Note("nothing that swath up started is running")
 		}
 		return err

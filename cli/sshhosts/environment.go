@@ -39,7 +39,7 @@ func readLoginEnv(ctx context.Context, stopCommand string) (env []string, report
 			env = os.Environ()
 		}
 	}
-	for _, name := range unsetVariables(stopCommand, env) {
+	for _, name := range undefinedVariablesIn(stopCommand, env) {
 		report.Problems = append(report.Problems, fmt.Sprintf("--on-idle-exit reads $%s, which is not set on this host, so a rented machine may keep billing\n"+
 			"hint: write the value into the command", name))
 	}
@@ -66,9 +66,9 @@ var (
 	shellName     = lazyregexp.New(`^[A-Za-z_]\w*$`)
 )
 
-// unsetVariables returns the variables that a shell command reads, although neither it nor env gives them a value.
+// undefinedVariablesIn returns the variables that a shell command reads, although neither it nor env gives them a value.
 // For "id=1; stop $id $POD ${ZONE:-a}" and an empty env, that is POD.
-func unsetVariables(line string, env []string) (names []string) {
+func undefinedVariablesIn(line string, env []string) (names []string) {
 	line = quotedText().ReplaceAllStringFunc(line, func(part string) string {
 		if part[0] == '\'' { // nothing is expanded in single quotes
 			return "''"

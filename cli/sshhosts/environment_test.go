@@ -20,7 +20,7 @@ func TestUnsetVariablesOfAStopCommand(t *testing.T) {
 		`ID=$(cat id); stop $ID`:          "",
 		`. /etc/provider && stop $POD_ID`: "",
 	} {
-		if got := strings.Join(unsetVariables(line, []string{"SET=1"}), " "); got != want {
+		if got := strings.Join(undefinedVariablesIn(line, []string{"SET=1"}), " "); got != want {
 			t.Errorf("%s reads %q, want %q", line, got, want)
 		}
 	}

@@ -63,7 +63,7 @@ type workerReply struct {
 const plainTextReply = "worker %s ready: %d slots for the coordinator"
 
 // parseWorkerReply finds the reply in the output of a host, where a shell's start-up files may have printed lines, too.
-func parseWorkerReply(out string) (reply workerReply, released bool, err error) {
+func parseWorkerReply(out string) (reply workerReply, isLegacyFormat bool, err error) {
 	for _, line := range slices.Backward(strings.Split(out, "\n")) {
 		if json.Unmarshal([]byte(line), &reply) == nil && (reply.Worker != "" || reply.IdleExit != nil) {
 			return reply, false, nil
@@ -95,22 +95,22 @@ func (a *commands) handleWorkerRequest(ctx context.Context, remoteHome string, s
 	if err := json.NewDecoder(a.Stdin).Decode(&r); err != nil {
 		return fmt.Errorf("read which worker to start: %w", err)
 	}
-	user, err := os.UserHomeDir()
+	userHome, err := os.UserHomeDir()
 	if err != nil {
 		return fmt.Errorf("find the directory for the worker: %w", err)
 	}
 	// The record of the process is not in the remote home: it needs a lock that works, and is only valid until the machine stops.
-	root := filepath.Join(user, ".swath")
-	b, err := localWorkerProcess(filepath.Join(root, "up", filepath.Base(r.Name)), r.Key)
+	root := filepath.Join(userHome, ".swath")
+	process, err := localWorkerProcess(filepath.Join(root, "up", filepath.Base(r.Name)), r.Key)
 	if err != nil {
 		return err
 	}
 	if r.Stop {
-		_, err := b.Stop(ctx, syscall.SIGTERM)
-		return errors.Join(err, removeBootScript(b))
+		_, err := process.Stop(ctx, syscall.SIGTERM)
+		return errors.Join(err, removeBootScript(process))
 	}
 	if status {
-		return a.printLocalWorkerStatus(b, remoteHome, r)
+		return a.printLocalWorkerStatus(process, remoteHome, r)
 	}
 
 	if dir := flagValue(r.Worker, "shared-checkpoints"); filepath.IsAbs(dir) && !r.Repair { // after a reboot, the mount may come later
@@ -118,9 +118,9 @@ func (a *commands) handleWorkerRequest(ctx context.Context, remoteHome string, s
 			return fmt.Errorf("--shared-checkpoints %s: %w\nhint: name an existing directory on the volume that all workers mount", dir, err)
 		}
 	}
-	place := workerLayout{root: root, home: b.Dir}
+	layout := workerLayout{root: root, home: process.Dir}
 	if remoteHome != "" {
-		if place, err = prepareWorkerOnVolume(remoteHome, r); err != nil {
+		if layout, err = prepareWorkerOnVolume(remoteHome, r); err != nil {
 			return err
 		}
 	}
@@ -129,23 +129,23 @@ func (a *commands) handleWorkerRequest(ctx context.Context, remoteHome string, s
 			return err
 		}
 	}
-	b.LogDir = place.home
-	reply, err := ensureLocalWorker(ctx, b, place, r)
+	process.LogDir = layout.home
+	reply, err := ensureLocalWorker(ctx, process, layout, r)
 	if ended := (*launch.EndedError)(nil); errors.As(err, &ended) {
 		a.Note("%s", ended.Text)
 		return app.ExitCode(ended.Code)
 	}
 	if err == nil && r.Key == "" {
-		_, err = fileio.ClaimOwnership(filepath.Join(b.Dir, machineFile))
+		_, err = fileio.ClaimOwnership(filepath.Join(process.Dir, machineFile))
 	}
 	if err == nil && r.Server != nil {
 		reply.OnServer = isThisMachine(*r.Server)
-		err = r.repeatAtBoot(b, remoteHome)
+		err = r.saveForReboot(process, remoteHome)
 	}
 	if err != nil {
 		return err
 	}
-	reply.Problems = append(reply.Problems, place.problems...)
+	reply.Problems = append(reply.Problems, layout.problems...)
 	if r.JSON {
 		fmt.Fprintln(a.Stdout) // a shell's start-up files may have left a line incomplete
 		return a.PrintJSON(reply)
@@ -154,8 +154,8 @@ func (a *commands) handleWorkerRequest(ctx context.Context, remoteHome string, s
 	return err
 }
 
-// repeatAtBoot saves the request for the crontab line. The worker has its certificate by now, so it needs no token.
-func (r workerRequest) repeatAtBoot(b launch.Background, remoteHome string) error {
+// saveForReboot saves the request for the crontab line. The worker has its certificate by now, so it needs no token.
+func (r workerRequest) saveForReboot(b launch.Background, remoteHome string) error {
 	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find the swath binary: %w", err)
@@ -203,22 +203,22 @@ type workerLayout struct {
 const startTimeout = 3 * time.Minute
 
 // ensureLocalWorker starts the requested worker, unless it is running.
-func ensureLocalWorker(ctx context.Context, b launch.Background, place workerLayout, r workerRequest) (reply workerReply, err error) {
+func ensureLocalWorker(ctx context.Context, process launch.Background, layout workerLayout, r workerRequest) (reply workerReply, err error) {
 	program, err := os.Executable()
 	if err != nil {
 		return reply, fmt.Errorf("find the swath binary: %w", err)
 	}
-	command := slices.Concat([]string{program, "worker", "--home", place.home, "--coordinator", r.Coordinator, "--json"}, place.flags, r.Worker)
+	command := slices.Concat([]string{program, "worker", "--home", layout.home, "--coordinator", r.Coordinator, "--json"}, layout.flags, r.Worker)
 	if os.Getenv("SWATH_DATA") == "" && !slices.Contains(r.Worker, "--data") {
-		command = append(command, "--data", filepath.Join(place.root, "data"))
+		command = append(command, "--data", filepath.Join(layout.root, "data"))
 	}
-	if r.Key != "" || place.home != b.Dir {
+	if r.Key != "" || layout.home != process.Dir {
 		command = append(command, "--exclusive")
 	}
 	if r.CoordinatorID != "" {
 		command = append(command, "--coordinator-id", r.CoordinatorID)
 	}
-	exitFile := filepath.Join(place.home, idleExitFile)
+	exitFile := filepath.Join(layout.home, idleExitFile)
 	command = append(command, "--idle-exit-file", exitFile)
 
 	// Leave the worker alone if a repair finds that it was idle, or if it already runs as requested.
@@ -227,12 +227,12 @@ func ensureLocalWorker(ctx context.Context, b launch.Background, place workerLay
 	if exited && r.Repair {
 		return workerReply{IdleExit: &exit}, nil
 	}
-	p, running, err := b.RunningProcess()
+	current, running, err := process.RunningProcess()
 	if err != nil {
 		return reply, fmt.Errorf("check for a running worker: %w", err)
 	}
-	if event := b.ReadyEvent(); running && !exited && !r.Replace && event != nil && slices.Equal(p.Command, command) {
-		_ = fileio.ReadJSON(loginReportFile(b), &reply.loginReport) // the worker runs without it too
+	if event := process.ReadyEvent(); running && !exited && !r.Replace && event != nil && slices.Equal(current.Command, command) {
+		_ = fileio.ReadJSON(loginReportFile(process), &reply.loginReport) // the worker runs without it too
 		err = json.Unmarshal(event, &reply)
 		return reply, err
 	}
@@ -241,27 +241,27 @@ func ensureLocalWorker(ctx context.Context, b launch.Background, place workerLay
 	login, report := readLoginEnv(ctx, flagValue(r.Worker, "on-idle-exit"))
 	reply.loginReport = report
 	signal := syscall.SIGKILL // its trials keep running, and the next worker adopts them
-	previous := flagValue(p.Command, "coordinator-id")
+	previous := flagValue(current.Command, "coordinator-id")
 	otherHome := previous != "" && r.CoordinatorID != "" && previous != r.CoordinatorID
-	if r.Move || otherHome || flagValue(p.Command, "home") != place.home {
+	if r.Move || otherHome || flagValue(current.Command, "home") != layout.home {
 		signal = syscall.SIGTERM // the next worker would not find them
 	}
-	if _, err := b.Stop(ctx, signal); err != nil {
+	if _, err := process.Stop(ctx, signal); err != nil {
 		return reply, err
 	}
 	if err := removeIfExists(exitFile); err != nil {
 		return reply, err
 	}
-	if err := errors.Join(os.MkdirAll(b.Dir, 0o700), fileio.ReplaceJSON(loginReportFile(b), report)); err != nil {
+	if err := errors.Join(os.MkdirAll(process.Dir, 0o700), fileio.ReplaceJSON(loginReportFile(process), report)); err != nil {
 		return reply, err
 	}
-	env := place.env
+	env := layout.env
 	if r.Join != "" {
 		env = append(env, "SWATH_JOIN="+r.Join)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, fmt.Errorf("the coordinator has not accepted it within %s\nhint: see %s on that host", startTimeout, b.LogPath()))
+	ctx, cancel := context.WithTimeoutCause(ctx, startTimeout, fmt.Errorf("the coordinator has not accepted it within %s\nhint: see %s on that host", startTimeout, process.LogPath()))
 	defer cancel()
-	event, err := startWithLoginEnv(ctx, b, command, login, env)
+	event, err := startWithLoginEnv(ctx, process, command, login, env)
 	if err != nil {
 		return reply, fmt.Errorf("start a worker: %w", err)
 	}

@@ -203,7 +203,7 @@ func (a *commands) hostStatus(ctx context.Context, h hostRecord, workers []sweep
 			s.GPUs = console.GPUSummary(w.GPUs)
 		}
 	}
-	_, linked, tunnelErr := a.tunnelProcess(h.Host).RunningProcess()
+	_, hasTunnel, tunnelErr := a.tunnelProcess(h.Host).RunningProcess()
 	switch {
 	case errors.Is(connectErr, launch.ErrUnreachable):
 		s.State, s.Problem = "unknown", "no SSH connection to the coordinator's host"
@@ -217,7 +217,7 @@ func (a *commands) hostStatus(ctx context.Context, h hostRecord, workers []sweep
 		s.Problem = describeAbsence(s.IdleExit, reply.Running, err)
 	case tunnelErr != nil:
 		s.Problem = "SSH connection: " + tunnelErr.Error()
-	case h.Through == throughSSH && !linked:
+	case h.Through == throughSSH && !hasTunnel:
 		s.Problem = "the SSH connection was lost; `swath up` reconnects"
 	case s.State == "away":
 		s.Problem = "the worker does not respond; `swath up` restarts it"

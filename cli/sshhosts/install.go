@@ -26,14 +26,14 @@ func (a *commands) installBinary(ctx context.Context, ssh launch.SSH, program, b
 	if m, err = ssh.Inspect(ctx, p); err != nil {
 		return p, m, err
 	}
-	unfit := p.CheckMachine(m)
+	incompatibility := p.CheckMachine(m)
 	if here := runtime.GOOS + "/" + runtime.GOARCH; m.System != here {
-		unfit = fmt.Errorf("the host is %s, but this binary is for %s", m.System, here)
+		incompatibility = fmt.Errorf("the host is %s, but this binary is for %s", m.System, here)
 	}
-	if unfit != nil {
+	if incompatibility != nil {
 		file := cmp.Or(binary, filepath.Join(filepath.Dir(program), "swath-"+strings.ReplaceAll(m.System, "/", "-")))
 		if p, err = launch.ReadProgram(file); err != nil {
-			return p, m, fmt.Errorf("%w (%s: %w)\nhint: %s", unfit, file, console.WithoutPath(err), launch.BuildHint(m.System))
+			return p, m, fmt.Errorf("%w (%s: %w)\nhint: %s", incompatibility, file, console.WithoutPath(err), launch.BuildHint(m.System))
 		}
 		if m, err = ssh.Inspect(ctx, p); err != nil {
 			return p, m, err

@@ -134,14 +134,14 @@ func (a *commands) suspendLauncher(ctx context.Context, r coordinatorRequest, re
 		adoptLoginEnv(ctx)
 	}
 	var err error
-	if reply.CanceledJobs, err = a.cancelJobs(ctx); err != nil {
+	if reply.CanceledJobs, err = a.cancelSlurmJobs(ctx); err != nil {
 		reply.Problems = append(reply.Problems, fmt.Sprintf("cannot cancel the Slurm jobs, so they finish their trials: %v", err))
 	}
 	return func() { LauncherStopping.Set(a.Config.Home, false) }
 }
 
-// cancelJobs cancels the launcher's jobs, and waits while their trials upload their checkpoints. It returns how many there were.
-func (a *commands) cancelJobs(ctx context.Context) (count int, _ error) {
+// cancelSlurmJobs cancels the launcher's jobs, and waits while their trials upload their checkpoints. It returns how many there were.
+func (a *commands) cancelSlurmJobs(ctx context.Context) (count int, _ error) {
 	const timeout = 3 * time.Minute // Slurm kills a job after KillWait, but may list it for much longer
 	name, err := home.LoadOrCreateName(filepath.Join(a.Config.Home, slurm, "name"))
 	if err != nil {

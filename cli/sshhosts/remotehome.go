@@ -37,27 +37,27 @@ func prepareWorkerOnVolume(root string, r workerRequest) (workerLayout, error) {
 	if err != nil {
 		return workerLayout{}, fmt.Errorf("create the worker's directory: %w", err)
 	}
-	place := workerLayout{root: root, home: home, flags: []string{"--workdir", work}}
+	layout := workerLayout{root: root, home: home, flags: []string{"--workdir", work}}
 	volume, err := probeVolume(tmp)
 	if err != nil {
-		return place, fmt.Errorf("the file system of %s %w\nhint: choose another directory with --remote-home DIR; --shared-checkpoints can still use this volume", root, err)
+		return layout, fmt.Errorf("the file system of %s %w\nhint: choose another directory with --remote-home DIR; --shared-checkpoints can still use this volume", root, err)
 	}
 	if !volume.private && r.Join != "" {
-		place.problems = append(place.problems, root+" ignores permissions, so anyone who can mount it can read the worker's certificate")
+		layout.problems = append(layout.problems, root+" ignores permissions, so anyone who can mount it can read the worker's certificate")
 	}
 	if !volume.sockets { // PyTorch's data loaders need them in TMPDIR
-		place.problems = append(place.problems, root+" does not support sockets, so TMPDIR is not moved there, and replacing the worker interrupts its trials")
+		layout.problems = append(layout.problems, root+" does not support sockets, so TMPDIR is not moved there, and replacing the worker interrupts its trials")
 	} else if os.Getenv("TMPDIR") == "" {
-		place.env = append(place.env, "TMPDIR="+tmp)
+		layout.env = append(layout.env, "TMPDIR="+tmp)
 	}
 	if os.Getenv("XDG_CACHE_HOME") == "" { // pip, uv, PyTorch and Hugging Face download to it
-		place.env = append(place.env, "XDG_CACHE_HOME="+filepath.Join(home, "cache"))
+		layout.env = append(layout.env, "XDG_CACHE_HOME="+filepath.Join(home, "cache"))
 		token := filepath.Join(os.Getenv("HOME"), ".cache", "huggingface", "token") // the user's login must not move with the cache
 		if _, err := os.Stat(token); err == nil && os.Getenv("HF_HOME")+os.Getenv("HF_TOKEN_PATH") == "" {
-			place.env = append(place.env, "HF_TOKEN_PATH="+token)
+			layout.env = append(layout.env, "HF_TOKEN_PATH="+token)
 		}
 	}
-	return place, nil
+	return layout, nil
 }
 
 // claimWorkerHome returns the directory in dir that belongs to owner. If there is none, it takes over an unused one whose owner is not

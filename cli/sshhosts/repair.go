@@ -72,7 +72,7 @@ func (a *commands) restartLostWorkers(ctx context.Context, opt repairOptions) er
 		checks          int // consecutive checks that missed the worker, since the last restart attempt
 		toleratedChecks int // it grows with each failed restart
 	}
-	away := map[string]absence{}
+	absences := map[string]absence{}
 	pause := opt.every
 	var cl *home.Client
 	disconnect := func() {
@@ -107,30 +107,30 @@ func (a *commands) restartLostWorkers(ctx context.Context, opt repairOptions) er
 		pause = opt.every
 		for _, h := range list {
 			if h.IdleExit != nil || !a.isWorkerLost(ctx, cl, h) {
-				delete(away, h.Host)
+				delete(absences, h.Host)
 				continue
 			}
-			p := away[h.Host]
-			p.checks++
-			if p.checks > max(p.toleratedChecks, 1) {
+			hostAbsence := absences[h.Host]
+			hostAbsence.checks++
+			if hostAbsence.checks > max(hostAbsence.toleratedChecks, 1) {
 				s := &upSession{commands: a, cl: cl, name: name, program: program, hosts: list}
 				began := time.Now()
 				w, err := s.startWorker(ctx, h, true)
 				switch {
 				case errors.Is(err, launch.ErrRejected) && h.ForServer:
-					p = absence{toleratedChecks: math.MaxInt}
+					hostAbsence = absence{toleratedChecks: math.MaxInt}
 					log.Warn("cannot restart a lost worker, and will not repeat the login", "host", h.Host, "err", console.ErrorLine(err))
 				case err != nil:
-					p = absence{toleratedChecks: min(2*p.toleratedChecks+1, 20)}
+					hostAbsence = absence{toleratedChecks: min(2*hostAbsence.toleratedChecks+1, 20)}
 					log.Warn("cannot restart a lost worker", "host", h.Host, "err", console.ErrorLine(err))
 				case w.IdleExit != nil:
 					log.Info("a worker has exited because it was idle", "host", h.Host)
 				default:
-					p = absence{}
+					hostAbsence = absence{}
 					log.Info("restarted a lost worker", "host", h.Host, "worker", w.Worker, "took", time.Since(began).Round(time.Millisecond))
 				}
 			}
-			away[h.Host] = p
+			absences[h.Host] = hostAbsence
 		}
 		switch { // a working connection over SSH is kept, which saves a login for each check
 		case cl.OverSSH() && errors.Is(cl.Link.Err(), launch.ErrRejected):

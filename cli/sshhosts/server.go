@@ -104,7 +104,7 @@ func serverHost(on string, hosts []hostRecord) (hostRecord, error) {
 		switch {
 		case strings.TrimPrefix(other.Host, sshScheme) == strings.TrimPrefix(h.Host, sshScheme):
 			return other, nil
-		case abbreviates(h.Host, other.Host) && !slices.Contains(hostNames(similar), other.Host):
+		case abbreviatesHost(h.Host, other.Host) && !slices.Contains(hostNames(similar), other.Host):
 			similar = append(similar, other)
 		}
 	}
@@ -117,8 +117,8 @@ func serverHost(on string, hosts []hostRecord) (hostRecord, error) {
 	return h, fmt.Errorf("--on %s matches several hosts\nhint: name one of %s", on, quoteArgs(hostNames(similar)))
 }
 
-// abbreviates reports whether name is a host without its port, its user or both.
-func abbreviates(name, host string) bool {
+// abbreviatesHost reports whether name is a host without its port, its user or both.
+func abbreviatesHost(name, host string) bool {
 	host, isURL := strings.CutPrefix(host, sshScheme)
 	if i := strings.LastIndex(host, ":"); isURL && i >= 0 {
 		host = host[:i]

@@ -59,7 +59,7 @@ func (s *sshFlags) addFlags(f *pflag.FlagSet) {
 // parseHosts returns the hosts of a command line. The word ssh begins a pasted command, and an argument with spaces is a whole one.
 func (s *sshFlags) parseHosts(args []string) (hosts []hostRecord, err error) {
 	var command sshCommand
-	end := func() {
+	finishCommand := func() {
 		found, problem := command.hosts()
 		hosts = append(hosts, found...)
 		err = errors.Join(err, problem)
@@ -76,9 +76,9 @@ func (s *sshFlags) parseHosts(args []string) (hosts []hostRecord, err error) {
 		}
 		switch {
 		case i == len(args), args[i] == "ssh" && i+1 < len(args): // as the last word, it is a host
-			end()
+			finishCommand()
 		case len(strings.Fields(args[i])) > 1:
-			end()
+			finishCommand()
 			found, problem := parseQuotedSSHCommand(args[i])
 			hosts = append(hosts, found...)
 			err = errors.Join(err, problem)
@@ -121,26 +121,26 @@ func (c sshCommand) hosts() ([]hostRecord, error) {
 	if len(c.names) == 0 && len(c.options) > 0 {
 		return nil, fmt.Errorf("%s %s belongs to no host\nhint: write it after its host", c.options[0].flag, c.options[0].value)
 	}
-	own := make([][]sshOption, len(c.names))
+	optionsByHost := make([][]sshOption, len(c.names))
 	for _, o := range c.options {
-		uses := func(position int) bool {
+		isUsedAt := func(position int) bool {
 			return slices.ContainsFunc(c.options, func(other sshOption) bool { return other.flag == o.flag && other.position == position })
 		}
-		if !uses(0) || len(c.names) == 1 {
-			own[max(o.position-1, 0)] = append(own[max(o.position-1, 0)], o)
+		if !isUsedAt(0) || len(c.names) == 1 {
+			optionsByHost[max(o.position-1, 0)] = append(optionsByHost[max(o.position-1, 0)], o)
 			continue
 		}
 		if o.position == len(c.names) {
 			return nil, fmt.Errorf("%s is used both before and after a host\nhint: begin each host's command with ssh", o.flag)
 		}
-		for i := o.position; i < len(c.names) && (i == o.position || !uses(i)); i++ {
-			own[i] = append(own[i], o)
+		for i := o.position; i < len(c.names) && (i == o.position || !isUsedAt(i)); i++ {
+			optionsByHost[i] = append(optionsByHost[i], o)
 		}
 	}
 	hosts := make([]hostRecord, len(c.names))
 	for i, name := range c.names {
 		hosts[i].Host = name
-		for _, o := range own[i] {
+		for _, o := range optionsByHost[i] {
 			if err := hosts[i].applySSHOption(o); err != nil {
 				return nil, fmt.Errorf("%s %s %s: %w", name, o.flag, o.value, err)
 			}

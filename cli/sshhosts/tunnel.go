@@ -64,7 +64,7 @@ func (a *commands) keepTunnelOpen(ctx context.Context, ssh launch.SSH, socket st
 }
 
 // runTunnel is a connection for as long as the coordinator stays at its address.
-func (a *commands) runTunnel(ctx context.Context, ssh launch.SSH, socket, addr string, up func()) error {
+func (a *commands) runTunnel(ctx context.Context, ssh launch.SSH, socket, addr string, onConnected func()) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	if a.Config.Coordinator == "" {
@@ -80,5 +80,5 @@ func (a *commands) runTunnel(ctx context.Context, ssh launch.SSH, socket, addr s
 			}
 		}()
 	}
-	return ssh.Tunnel(ctx, socket, server.DialableAddress(addr), up)
+	return ssh.Tunnel(ctx, socket, server.DialableAddress(addr), onConnected)
 }

@@ -209,7 +209,7 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 		return fmt.Errorf("%w: create the directory for the list of hosts: %w", sweeps.ErrStorage, err)
 	}
 	// The repairer would compete for the hosts, and may be a version that knows no server.
-	if repaired, err := a.repairProcess().Stop(ctx, syscall.SIGTERM); err == nil && repaired {
+	if hadRepairProcess, err := a.repairProcess().Stop(ctx, syscall.SIGTERM); err == nil && hadRepairProcess {
 		defer func() { _ = a.ensureRepairProcess(context.WithoutCancel(ctx), program) }() // after a success, it is running already
 	}
 
@@ -241,15 +241,15 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 		replace: coordinator.Change == coordinatorReconfigured,
 	}
 	var wg sync.WaitGroup
-	failed := make([]error, len(hosts))
-	turns := passwordPromptLock{hosts: len(hosts)}
+	startErrs := make([]error, len(hosts))
+	promptLock := passwordPromptLock{hosts: len(hosts)}
 	for i, host := range hosts {
 		wg.Go(func() {
-			release := turns.acquire(ctx, host)
+			release := promptLock.acquire(ctx, host)
 			defer release()
 			began := console.Now()
 			started, err := s.startWorker(ctx, host, false)
-			failed[i] = err
+			startErrs[i] = err
 			if err != nil {
 				a.reportHostError(host, "cannot start a worker", err)
 				return
@@ -274,7 +274,7 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 	if len(hosts) == 0 {
 		a.Note("no host has a worker from swath up\nhint: start workers with `swath up HOST...`")
 	}
-	anyStarted := slices.Contains(failed, nil)
+	anyStarted := slices.Contains(startErrs, nil)
 	if len(hosts) == 0 || anyStarted {
 		if err := s.reportWorkerDependencies(); err != nil {
 			return err
@@ -288,7 +288,7 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 			return err
 		}
 	}
-	if errors.Join(failed...) != nil {
+	if errors.Join(startErrs...) != nil {
 		return app.ExitCode(app.ExitFailed)
 	}
 	return nil

@@ -39,28 +39,28 @@ type startedWorker struct {
 func (s *upSession) startWorker(ctx context.Context, h hostRecord, repair bool) (w startedWorker, err error) {
 	moves := h.ForServer != s.cl.OverSSH()
 	h.ForServer = s.cl.OverSSH()
-	p, m, err := s.installBinary(ctx, s.ssh(h), s.program, h.Binary)
+	program, machine, err := s.installBinary(ctx, s.ssh(h), s.program, h.Binary)
 	if err != nil {
 		return w, err
 	}
-	r := workerRequest{Name: s.name, Key: h.Key, Worker: append([]string{"--name", h.Host}, h.Args...), Repair: repair, JSON: true, Move: moves, Replace: s.replace}
+	request := workerRequest{Name: s.name, Key: h.Key, Worker: append([]string{"--name", h.Host}, h.Args...), Repair: repair, JSON: true, Move: moves, Replace: s.replace}
 	for _, other := range s.hosts {
-		r.ListedOwners = append(r.ListedOwners, other.ownerID())
+		request.ListedOwners = append(request.ListedOwners, other.ownerID())
 	}
-	r.Owner = h.ownerID()
-	r.CoordinatorID = s.coordinatorID()
+	request.Owner = h.ownerID()
+	request.CoordinatorID = s.coordinatorID()
 
 	// The worker connects directly if it can, and otherwise through a tunnel.
 	w.through = throughSSH
 	if h.ForServer { // a tunnel would depend on this machine
 		g := s.cl.Link.Greeting()
-		r.Server = &g
-		if w.workerReply, err = s.sendWorkerRequest(ctx, h, p, r, g.Addresses[0]); err != nil {
+		request.Server = &g
+		if w.workerReply, err = s.sendWorkerRequest(ctx, h, program, request, g.Addresses[0]); err != nil {
 			return w, err
 		}
 		w.through = cmp.Or(w.Coordinator, g.Addresses[0])
 	} else if addr := server.PublicAddress(s.cl); !server.IsLoopbackAddress(addr) {
-		if w.workerReply, err = s.sendWorkerRequest(ctx, h, p, r, addr); err == nil {
+		if w.workerReply, err = s.sendWorkerRequest(ctx, h, program, request, addr); err == nil {
 			w.through = addr
 		} else if ended := (*launch.EndedError)(nil); !errors.As(err, &ended) || ended.Code != app.ExitUnavailable {
 			return w, err
@@ -68,11 +68,11 @@ func (s *upSession) startWorker(ctx context.Context, h hostRecord, repair bool) 
 	}
 	if w.through == throughSSH {
 		// The socket is never in the remote home, because many network volumes do not support sockets.
-		socket := strings.Join([]string{m.Home, ".swath", "up", socketName(s.name, h.Host)}, "/")
+		socket := strings.Join([]string{machine.Home, ".swath", "up", socketName(s.name, h.Host)}, "/")
 		if err := s.ensureReverseTunnel(ctx, h, socket); err != nil {
 			return w, fmt.Errorf("open an SSH tunnel to the coordinator: %w", err)
 		}
-		if w.workerReply, err = s.sendWorkerRequest(ctx, h, p, r, "unix:"+socket); err != nil {
+		if w.workerReply, err = s.sendWorkerRequest(ctx, h, program, request, "unix:"+socket); err != nil {
 			return w, err
 		}
 	}
@@ -88,7 +88,7 @@ func (s *upSession) startWorker(ctx context.Context, h hostRecord, repair bool) 
 	h.Worker = cmp.Or(w.Worker, h.Worker)
 	h.IdleExit = w.IdleExit
 	h.Through = w.through
-	h.Program = h.ssh().Path(p)
+	h.Program = h.ssh().Path(program)
 	return w, s.saveHost(h)
 }
 
@@ -138,9 +138,9 @@ func (s *upSession) sendWorkerRequest(ctx context.Context, h hostRecord, p launc
 	if err != nil {
 		return workerReply{}, err
 	}
-	reply, released, err := parseWorkerReply(out)
+	reply, isLegacyFormat, err := parseWorkerReply(out)
 	// Compatibility: needed for releases up to 1d76eb96.
-	if released && exitsWhenIdle(h.Args) {
+	if isLegacyFormat && exitsWhenIdle(h.Args) {
 		reply.Problems = append(reply.Problems, p.File+" is an older version of swath, so its worker is restarted after --idle-exit")
 	}
 	return reply, err

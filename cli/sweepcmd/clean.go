@@ -55,7 +55,7 @@ type jsonCleaned struct {
 	DryRun      bool           `json:"dry_run"`
 }
 
-func (a *commands) clean(ctx context.Context, names []string, what sweeps.CleanRequest) error {
+func (a *commands) clean(ctx context.Context, names []string, request sweeps.CleanRequest) error {
 	cl, err := a.Config.Connect(ctx, home.ToMaintain)
 	if err != nil {
 		return err
@@ -69,7 +69,7 @@ func (a *commands) clean(ctx context.Context, names []string, what sweeps.CleanR
 	if err != nil {
 		return err
 	}
-	preview := what
+	preview := request
 	preview.DryRun = true
 	var parts []string
 	for _, st := range list { // all are checked before anything is deleted
@@ -77,7 +77,7 @@ func (a *commands) clean(ctx context.Context, names []string, what sweeps.CleanR
 		if err != nil {
 			return err
 		}
-		parts = append(parts, fmt.Sprintf("%s of %s%s", describeCleaned(what, size), st.Name, app.OtherOwnerSuffix(cl, st)))
+		parts = append(parts, fmt.Sprintf("%s of %s%s", describeCleaned(request, size), st.Name, app.OtherOwnerSuffix(cl, st)))
 		if !st.State.Terminal() {
 			a.Warn("%s is interrupted; cleaning cancels it, and includes the files of its unfinished trials", st.Name)
 		}
@@ -85,43 +85,43 @@ func (a *commands) clean(ctx context.Context, names []string, what sweeps.CleanR
 			a.Warn("the files of %s are also those of the results that %s reused", st.Name, strings.Join(size.ReusedBy, ", "))
 		}
 	}
-	if !a.Yes && !what.DryRun {
+	if !a.Yes && !request.DryRun {
 		if err := a.Confirm("delete "+strings.Join(parts, ", and ")+" permanently?", "nothing was deleted"); err != nil {
 			return err
 		}
 	}
-	if !what.DryRun {
+	if !request.DryRun {
 		if err := a.cancelInterrupted(ctx, cl, interrupted); err != nil {
 			return err
 		}
 	}
 	for _, st := range list {
-		if err := a.cleanSweep(ctx, cl, st, what); err != nil {
+		if err := a.cleanSweep(ctx, cl, st, request); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (a *commands) cleanSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, what sweeps.CleanRequest) error {
-	size, err := cl.Clean(ctx, string(st.ID), what)
+func (a *commands) cleanSweep(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, request sweeps.CleanRequest) error {
+	size, err := cl.Clean(ctx, string(st.ID), request)
 	if err != nil {
 		return err
 	}
 	action := "would delete"
-	if !what.DryRun {
+	if !request.DryRun {
 		action = "deleted"
-		if err := a.deleteLocalWorkerFiles(st.ID, what); err != nil {
+		if err := a.deleteLocalWorkerFiles(st.ID, request); err != nil {
 			return fmt.Errorf("delete the workers' copies of the files of %s in %s: %w", st.Name, a.Config.Home, err)
 		}
 	}
-	if size.UnsentBytes > 0 && !what.DryRun {
+	if size.UnsentBytes > 0 && !request.DryRun {
 		a.Note("%s of these checkpoints were only on workers; a worker that is offline deletes them when it next connects", console.ByteSize(size.UnsentBytes))
 	}
 	if a.JSON {
-		return a.PrintJSON(jsonCleaned{st.ID, st.Name, size.Checkpoints + size.UnsentBytes, size.Artifacts, what.DryRun})
+		return a.PrintJSON(jsonCleaned{st.ID, st.Name, size.Checkpoints + size.UnsentBytes, size.Artifacts, request.DryRun})
 	}
-	fmt.Fprintf(a.Stdout, "%s: %s %s\n", st.Name, action, describeCleaned(what, size))
+	fmt.Fprintf(a.Stdout, "%s: %s %s\n", st.Name, action, describeCleaned(request, size))
 	return nil
 }
 

@@ -62,8 +62,8 @@ func (a *commands) discard(ctx context.Context, args []string, opt discardOption
 		done, before = "restored", "not discarded"
 	}
 	err = a.printResult(changedTrials{st.Name, indices, n}, "results of %s of %s are %s", console.TrialCount(n), st.Name, done)
-	if had := int64(len(indices)) - n; had > 0 {
-		a.Note("results of %s were %s", console.TrialCount(had), before)
+	if unchanged := int64(len(indices)) - n; unchanged > 0 {
+		a.Note("results of %s were %s", console.TrialCount(unchanged), before)
 	}
 	for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnNoModel }) {
 		a.PrintWarning("", w)

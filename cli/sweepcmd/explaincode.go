@@ -117,12 +117,12 @@ func (a *commands) reportUnrestoredFiles(out restoredCode, text sweeps.SourceTex
 // writeCode writes the stored files below root, and compares the others with the project, if this machine has it.
 func writeCode(root string, text sweeps.SourceText, project string, outputs sweeps.Outputs) (out restoredCode, err error) {
 	out = restoredCode{Path: filepath.Join(root, text.Dir), Files: []string{}, MissingFiles: []string{}, ChangedFiles: []string{}}
-	_, noProject := os.Stat(project)
+	_, projectErr := os.Stat(project)
 	for _, f := range text.Files {
 		// Compatibility: needed for releases up to 59b84696.
 		if f.Omitted || chunk.Digest([]byte(f.Text)) != f.Digest { // released versions stored only valid UTF-8
 			out.MissingFiles = append(out.MissingFiles, f.Path)
-			if noProject == nil && hasChanged(filepath.Join(project, f.Path), f) {
+			if projectErr == nil && differsFromRecordedFile(filepath.Join(project, f.Path), f) {
 				out.ChangedFiles = append(out.ChangedFiles, f.Path)
 			}
 			continue
@@ -146,7 +146,7 @@ func writeCode(root string, text sweeps.SourceText, project string, outputs swee
 	return out, err
 }
 
-func hasChanged(file string, f sweeps.SourceFile) bool {
+func differsFromRecordedFile(file string, f sweeps.SourceFile) bool {
 	if f.Role == sweeps.FileOfData {
 		listing, err := chunk.Scan(file)
 		return err != nil || listing.Fingerprint() != f.Digest
@@ -194,7 +194,7 @@ func withRestoredPaths(run *sweeps.Provenance, root string, out restoredCode, te
 	moved := *run
 	moved.Dir = out.Path
 	moved.Command = slices.Clone(run.Command)
-	var packages []string // the directories that contain top-level packages
+	var importRoots []string // the directories that contain top-level packages
 	for _, f := range text.Files {
 		for i, word := range moved.Command {
 			isOutside := f.Role == sweeps.FileOutside && path.Base(word) == f.Path && sweeps.SameCode(run.Code, text.Version)
@@ -204,26 +204,26 @@ func withRestoredPaths(run *sweeps.Provenance, root string, out restoredCode, te
 		}
 		parent := filepath.Dir(filepath.Dir(filepath.Join(out.Path, f.Path)))
 		isInstallable := parent == root || (filepath.Base(parent) == "src" && !fileio.IsFile(filepath.Join(parent, "__init__.py")))
-		if path.Base(f.Path) == "__init__.py" && isInstallable && !slices.Contains(packages, parent) {
-			packages = append(packages, parent)
+		if path.Base(f.Path) == "__init__.py" && isInstallable && !slices.Contains(importRoots, parent) {
+			importRoots = append(importRoots, parent)
 		}
 	}
 
 	// The variable may be set in the command, as with env, or in the environment.
-	withPackages := func(entries []string) (found bool) {
+	extendPythonPath := func(entries []string) (found bool) {
 		i := slices.IndexFunc(entries, func(entry string) bool { return strings.HasPrefix(entry, "PYTHONPATH=") })
 		if i >= 0 {
 			own := strings.TrimPrefix(entries[i], "PYTHONPATH=")
 			restored := strings.ReplaceAll(own, strings.TrimSuffix(run.Dir, "/"+text.Dir), root)
-			entries[i] = "PYTHONPATH=" + strings.Join(slices.Compact(slices.Concat(packages, []string{restored, own})), ":")
+			entries[i] = "PYTHONPATH=" + strings.Join(slices.Compact(slices.Concat(importRoots, []string{restored, own})), ":")
 		}
 		return i >= 0
 	}
 	moved.Env = slices.Clone(run.Env)
-	withPackages(moved.Command)
-	isInEnv := withPackages(moved.Env)
-	if !isInEnv && len(packages) > 0 {
-		moved.Env = append(moved.Env, "PYTHONPATH="+strings.Join(packages, ":"))
+	extendPythonPath(moved.Command)
+	isInEnv := extendPythonPath(moved.Env)
+	if !isInEnv && len(importRoots) > 0 {
+		moved.Env = append(moved.Env, "PYTHONPATH="+strings.Join(importRoots, ":"))
 	}
 	return &moved
 }

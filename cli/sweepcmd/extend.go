@@ -183,19 +183,19 @@ func (a *commands) addSeedsUntilSettled(ctx context.Context, args []string, opt 
 // extendTrials continues training the selected trials, or repeats them with more seeds.
 func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOptions) error {
 	// The trials come before the changes. SWEEP/best:dataset=mnist is a trial, despite its equals sign.
-	split := slices.IndexFunc(args, func(arg string) bool {
+	firstChange := slices.IndexFunc(args, func(arg string) bool {
 		name, _, assigns := strings.Cut(arg, "=")
 		return assigns && !strings.Contains(name, "/"+sweeps.BestTrial+":")
 	})
-	if split < 0 {
-		split = len(args)
+	if firstChange < 0 {
+		firstChange = len(args)
 	}
-	changes := args[split:]
+	changes := args[firstChange:]
 	hasChanges, addsSeeds := len(changes) > 0, opt.seeds > 0
-	if split == 0 || hasChanges == addsSeeds {
+	if firstChange == 0 || hasChanges == addsSeeds {
 		return errors.New("extend needs a sweep, and exactly one of NAME=VALUE, --seeds N and --settle")
 	}
-	sweep, indices, err := a.resolveTrials(ctx, "extend", args[:split], hasChanges)
+	sweep, indices, err := a.resolveTrials(ctx, "extend", args[:firstChange], hasChanges)
 	if err != nil {
 		return err
 	}

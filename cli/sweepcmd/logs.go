@@ -70,7 +70,7 @@ func (a *commands) printTrialOutput(ctx context.Context, trial string, opt logsO
 		}
 		defer reconnected.Close() // one more client for each restart of the coordinator
 		cl = reconnected
-		err = cl.Log(ctx, trial, p.attempt, opt.machine, true, p.resumePrinting())
+		err = cl.Log(ctx, trial, p.attempt, opt.machine, true, p.skipAlreadyPrinted())
 	}
 	switch {
 	case err != nil:
@@ -98,8 +98,8 @@ func (p *logPrinter) print(piece wire.LogPiece) (more bool) {
 	return p.err == nil
 }
 
-// resumePrinting prints output that is read from its beginning again, but skips the part that was already printed.
-func (p *logPrinter) resumePrinting() func(wire.LogPiece) bool {
+// skipAlreadyPrinted prints output that is read from its beginning again, but skips the part that was already printed.
+func (p *logPrinter) skipAlreadyPrinted() func(wire.LogPiece) bool {
 	skip := maps.Clone(p.printedBytes)
 	return func(piece wire.LogPiece) bool {
 		n := min(skip[piece.Stream], int64(len(piece.Data)))

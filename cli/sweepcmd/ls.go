@@ -126,26 +126,26 @@ func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 
 	heads, rows := sweepTable(list, cl.User())
 	heads = append(slices.Insert(heads, bestColumn, "BEST"), "PROJECT", "VARIED", "AGE", "CHANGED")
-	history := readHistory(ctx, cl, all)
+	history := linkToPreviousSweeps(ctx, cl, all)
 	width, _ := console.TerminalWidth(a.Stdout)
-	var asked sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, st := range list {
-		asked.Go(func() {
+		wg.Go(func() {
 			best := "-"
 			varied := "-"
 			changed := ""
 			if i < maxDetailedSweeps {
-				best = a.bestValue(ctx, cl, history[st.ID])
+				best = a.formatWinnerValue(ctx, cl, history[st.ID])
 				varied = history[st.ID].describeVariedParams(width)
 				changed = history[st.ID].describeChanges(width)
 			}
 			rows[i] = append(slices.Insert(rows[i], bestColumn, best), projectName(st.WorkDir, all), varied, formatAge(console.Now().Sub(st.Created)), changed)
 		})
 	}
-	asked.Wait()
+	wg.Wait()
 
-	for _, count := range []string{"RUNNING", "FAILED"} { // on a terminal, zeros would take the room of the changes
-		at := slices.Index(heads, count)
+	for _, head := range []string{"RUNNING", "FAILED"} { // on a terminal, zeros would take the room of the changes
+		at := slices.Index(heads, head)
 		if width > 0 && !slices.ContainsFunc(rows, func(row []string) bool { return row[at] != "0" }) {
 			heads = slices.Delete(heads, at, at+1)
 			for i := range rows {
@@ -177,8 +177,8 @@ func formatAge(d time.Duration) string {
 	}
 }
 
-// bestValue returns the objective's name and the result of the sweep's winner, as its summary states it.
-func (a *commands) bestValue(ctx context.Context, cl *home.Client, listed *listedSweep) string {
+// formatWinnerValue returns the objective's name and the result of the sweep's winner, as its summary states it.
+func (a *commands) formatWinnerValue(ctx context.Context, cl *home.Client, listed *listedSweep) string {
 	st, file := listed.file()
 	if file == nil || st.Counts.Finished == 0 {
 		return "-"

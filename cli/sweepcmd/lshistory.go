@@ -18,8 +18,8 @@ type listedSweep struct {
 	text     func() sweeps.SourceText
 }
 
-// readHistory links the sweeps, of which the latest is first, with their predecessors.
-func readHistory(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus) map[sweeps.SweepID]*listedSweep {
+// linkToPreviousSweeps links the sweeps, of which the latest is first, with their predecessors.
+func linkToPreviousSweeps(ctx context.Context, cl *home.Client, all []*sweeps.SweepStatus) map[sweeps.SweepID]*listedSweep {
 	history := map[sweeps.SweepID]*listedSweep{}
 	latest := map[[2]string]*listedSweep{}
 	for _, st := range slices.Backward(all) {

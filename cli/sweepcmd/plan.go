@@ -217,17 +217,17 @@ func largeGridAdvice(f *sweepfile.File) string {
 // reportUnlistedTrials describes the trials that were not listed.
 func (a *commands) reportUnlistedTrials(f *sweepfile.File, listed int64) {
 	more := f.Count.Trials - listed
-	known := f.Plan.TrialsKnownInAdvance()
+	knownInAdvance := f.Plan.TrialsKnownInAdvance()
 	switch {
 	case f.Spec.DefineByRun:
 		a.Note("the trials define their parameters while they run, so their values are not known in advance")
-	case known == 0 && listed == 0 && f.Plan.Size() > 0 && len(f.Spec.WarmStart) > 0:
+	case knownInAdvance == 0 && listed == 0 && f.Plan.Size() > 0 && len(f.Spec.WarmStart) > 0:
 		a.Note("all trials depend on the results of %s; --limit N lists examples", strings.Join(f.Spec.WarmStart, ", "))
-	case known < f.Plan.Size() && listed > known:
-		a.Note("the trials from %d on are examples; the search chooses the actual ones from its results", known)
-	case known < f.Plan.Size() && !f.Count.Bounded:
+	case knownInAdvance < f.Plan.Size() && listed > knownInAdvance:
+		a.Note("the trials from %d on are examples; the search chooses the actual ones from its results", knownInAdvance)
+	case knownInAdvance < f.Plan.Size() && !f.Count.Bounded:
 		a.Note("… and more, chosen from the results, until you stop the sweep or set `run_cap`")
-	case known < f.Plan.Size():
+	case knownInAdvance < f.Plan.Size():
 		a.Note("… and %s more, chosen from the results", console.Thousands(more))
 	case !f.Count.Bounded:
 		a.Note("… and more, until you stop the sweep or set `run_cap`")

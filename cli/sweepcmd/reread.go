@@ -56,18 +56,18 @@ objective. Repeating the command has no further effect.`,
 func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) error {
 	var rules []sweeps.MetricRule
 	replace := len(opt.metrics) > 0
-	for _, m := range opt.metrics {
-		if m == "all" {
+	for _, arg := range opt.metrics {
+		if arg == "all" {
 			rules = append(rules, sweeps.MetricRule{Name: sweeps.EveryMetric})
 			replace = false
 			continue
 		}
-		if isSweepFile(m) {
-			source, err := a.files.ReadFile(m)
+		if isSweepFile(arg) {
+			source, err := a.files.ReadFile(arg)
 			if err != nil {
 				return err
 			}
-			file, err := spec.Parse(source, m)
+			file, err := spec.Parse(source, arg)
 			if err != nil {
 				return err
 			}
@@ -75,9 +75,9 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 			replace = false
 			continue
 		}
-		words := []string{m}
-		if !strings.ContainsAny(m, "=()") {
-			words = strings.Split(m, ",") // names, as in --columns
+		words := []string{arg}
+		if !strings.ContainsAny(arg, "=()") {
+			words = strings.Split(arg, ",") // names, as in --columns
 		}
 		for _, word := range words {
 			rule, err := parseMetricRule(strings.TrimSpace(word))
@@ -93,11 +93,11 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 		return err
 	}
 	defer cl.Close()
-	done, err := cl.Reread(ctx, sweep, rules, replace)
+	result, err := cl.Reread(ctx, sweep, rules, replace)
 	if err != nil {
 		return err
 	}
-	for _, w := range done.Sweep.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnDoubt }) {
+	for _, w := range result.Sweep.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnDoubt }) {
 		a.PrintWarning("", w)
 	}
 
@@ -108,20 +108,20 @@ func (a *commands) reread(ctx context.Context, sweep string, opt rereadOptions) 
 			Changed map[string]int64 `json:"changed"`
 			Without int64            `json:"without"`
 			Reused  int64            `json:"reused,omitempty"`
-		}{done.Sweep.Name, done.Trials, done.ChangedTrials, done.WithoutObjective, done.ReusedTrials})
+		}{result.Sweep.Name, result.Trials, result.ChangedTrials, result.WithoutObjective, result.ReusedTrials})
 	}
-	fmt.Fprintf(a.Stdout, "%s: read the output of %s again\n", done.Sweep.Name, console.TrialCount(done.Trials))
-	for _, name := range slices.Sorted(maps.Keys(done.ChangedTrials)) {
-		fmt.Fprintf(a.Stdout, "%s: the values changed in %s\n", name, console.TrialCount(done.ChangedTrials[name]))
+	fmt.Fprintf(a.Stdout, "%s: read the output of %s again\n", result.Sweep.Name, console.TrialCount(result.Trials))
+	for _, name := range slices.Sorted(maps.Keys(result.ChangedTrials)) {
+		fmt.Fprintf(a.Stdout, "%s: the values changed in %s\n", name, console.TrialCount(result.ChangedTrials[name]))
 	}
-	if len(done.ChangedTrials) == 0 {
+	if len(result.ChangedTrials) == 0 {
 		fmt.Fprintln(a.Stdout, "nothing changed")
 	}
-	if done.WithoutObjective > 0 {
-		fmt.Fprintf(a.Stdout, "%s finished without a value of the objective; `swath explain` shows why\n", console.TrialCount(done.WithoutObjective))
+	if result.WithoutObjective > 0 {
+		fmt.Fprintf(a.Stdout, "%s finished without a value of the objective; `swath explain` shows why\n", console.TrialCount(result.WithoutObjective))
 	}
-	if done.ReusedTrials > 0 {
-		fmt.Fprintf(a.Stdout, "%s reused a result of another sweep; run `swath reread` on that sweep\n", console.TrialCount(done.ReusedTrials))
+	if result.ReusedTrials > 0 {
+		fmt.Fprintf(a.Stdout, "%s reused a result of another sweep; run `swath reread` on that sweep\n", console.TrialCount(result.ReusedTrials))
 	}
 	return nil
 }

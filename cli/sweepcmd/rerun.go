@@ -176,32 +176,32 @@ func (a *commands) trialIndex(ctx context.Context, trial string, needsModel bool
 	return t.Index, nil
 }
 
-func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where string, which sweeps.Rerun) (*sweeps.SweepStatus, error) {
+func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where string, request sweeps.Rerun) (*sweeps.SweepStatus, error) {
 	before, err := cl.Sweep(ctx, sweep)
 	if err != nil {
 		return nil, err
 	}
 	if where != "" {
-		if which.Indices, err = a.matchingTrialIndices(ctx, cl, sweep, where, mayRerun); err != nil {
+		if request.Indices, err = a.matchingTrialIndices(ctx, cl, sweep, where, mayRerun); err != nil {
 			return nil, err
 		}
-		which.Unstarted = before.Closed && matchesUnstartedTrials(before, where)
+		request.Unstarted = before.Closed && matchesUnstartedTrials(before, where)
 	}
 	if err := a.files.RefreshSnapshot(ctx, cl, before); err != nil {
 		return nil, err
 	}
-	resuming, err := resumingTrials(ctx, cl, before, which)
+	resuming, err := resumingTrials(ctx, cl, before, request)
 	if err != nil {
 		return nil, err
 	}
-	if which.Failed {
+	if request.Failed {
 		if _, err := a.local.ReportReplacedTrials(ctx, cl, before); err != nil {
 			return nil, err
 		}
 	}
 
-	keptBefore := replacedDirs(ctx, cl, before, which)
-	st, n, err := cl.Rerun(ctx, sweep, which)
+	keptBefore := replacedArtifactDirs(ctx, cl, before, request)
+	st, n, err := cl.Rerun(ctx, sweep, request)
 	if err != nil {
 		return nil, err
 	}
@@ -210,13 +210,13 @@ func (a *commands) rerun(ctx context.Context, cl *home.Client, sweep, where stri
 	}
 
 	rest := ""
-	if which.Unstarted {
+	if request.Unstarted {
 		rest = ", and the trials that never started will start"
 	}
 	err = a.printResult(sweepEvent{"rerun", apijson.FromSweep(st), n}, "%s of %s will run again%s", console.TrialCount(n), st.Name, rest)
-	a.printReplacedFiles(st, keptBefore, replacedDirs(ctx, cl, before, which))
+	a.printReplacedFiles(st, keptBefore, replacedArtifactDirs(ctx, cl, before, request))
 	a.printResumePoints(before, resuming)
-	if before.Closed && !which.Unstarted && len(unstartedTrials(before, 1)) > 0 {
+	if before.Closed && !request.Unstarted && len(unstartedTrials(before, 1)) > 0 {
 		a.Note("%s also has trials that never started\nhint: to start them, run `swath resume %s`", st.Name, st.Name)
 	}
 	return st, err

@@ -15,8 +15,8 @@ import (
 )
 
 // resumingTrials returns the trials that a rerun selects and that will resume from a checkpoint of their own.
-func resumingTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, which sweeps.Rerun) ([]*sweeps.Trial, error) {
-	if f, err := sweepfile.ParseRecorded(st); which.Fresh || (err == nil && f.Spec.ResumeDisabled) {
+func resumingTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, request sweeps.Rerun) ([]*sweeps.Trial, error) {
+	if f, err := sweepfile.ParseRecorded(st); request.Fresh || (err == nil && f.Spec.ResumeDisabled) {
 		return nil, nil
 	}
 	kept, err := cl.Checkpoints(ctx, string(st.ID), "")
@@ -34,8 +34,8 @@ func resumingTrials(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 		if !hasOwnCheckpoint || !t.State.Terminal() || t.Outcome.Class.FinishesTrial() {
 			return true
 		}
-		isSelectedAsFailed := which.Failed && t.State == sweeps.TrialFailed
-		if isSelectedAsFailed || slices.Contains(which.Indices, t.Index) {
+		isSelectedAsFailed := request.Failed && t.State == sweeps.TrialFailed
+		if isSelectedAsFailed || slices.Contains(request.Indices, t.Index) {
 			resuming = append(resuming, t)
 		}
 		return true
@@ -69,8 +69,8 @@ func (a *commands) printResumePoints(st *sweeps.SweepStatus, resuming []*sweeps.
 	}
 }
 
-// replacedDirs returns the newest directory of replaced files for each trial that has one. It only serves a note, so it ignores errors.
-func replacedDirs(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, which sweeps.Rerun) map[int64]string {
+// replacedArtifactDirs returns the newest directory of replaced files for each trial that has one. It only serves a note, so it ignores errors.
+func replacedArtifactDirs(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, which sweeps.Rerun) map[int64]string {
 	if which.Failed {
 		return nil
 	}

@@ -97,8 +97,8 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 // removeSavedFunctions removes what the Python module saved in the home to call the functions of removed sweeps. A function stays while
 // another sweep calls it, and an array while another function has it.
 func (a *commands) removeSavedFunctions(ctx context.Context, cl *home.Client, removed []*sweeps.SweepStatus) error {
-	all := filepath.Join(a.Config.Home, "functions")
-	programs, err := filepath.Glob(filepath.Join(all, "*", "trial.py"))
+	functionsDir := filepath.Join(a.Config.Home, "functions")
+	programs, err := filepath.Glob(filepath.Join(functionsDir, "*", "trial.py"))
 	if err != nil || a.Config.Coordinator != "" || cl.OverSSH() { // another coordinator does not know all sweeps that use these functions
 		return err
 	}
@@ -120,16 +120,16 @@ func (a *commands) removeSavedFunctions(ctx context.Context, cl *home.Client, re
 	}
 
 	// A function's array-* files are links to the files in arrays/.
-	var arrays []os.FileInfo
+	var removedArrays []os.FileInfo
 	for _, program := range unused {
-		arrays = append(arrays, statGlob(filepath.Join(filepath.Dir(program), "array-*"))...)
+		removedArrays = append(removedArrays, statGlob(filepath.Join(filepath.Dir(program), "array-*"))...)
 		err = errors.Join(err, fileio.RemoveTree(filepath.Dir(program)))
 	}
-	shared := statGlob(filepath.Join(all, "*", "array-*"))
-	for _, kept := range statGlob(filepath.Join(all, "arrays", "*")) {
+	arraysInUse := statGlob(filepath.Join(functionsDir, "*", "array-*"))
+	for _, kept := range statGlob(filepath.Join(functionsDir, "arrays", "*")) {
 		same := func(other os.FileInfo) bool { return os.SameFile(kept, other) }
-		if slices.ContainsFunc(arrays, same) && !slices.ContainsFunc(shared, same) {
-			err = errors.Join(err, os.Remove(filepath.Join(all, "arrays", kept.Name())))
+		if slices.ContainsFunc(removedArrays, same) && !slices.ContainsFunc(arraysInUse, same) {
+			err = errors.Join(err, os.Remove(filepath.Join(functionsDir, "arrays", kept.Name())))
 		}
 	}
 	return err

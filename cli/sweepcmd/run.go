@@ -147,18 +147,18 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 }
 
 // beginRun submits the sweep, or resumes it. gpuNote is a note on the GPUs that trials use, or empty.
-func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.File, target localrun.Target, gpus string, reuse *bool) error {
+func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.File, target localrun.Target, gpuNote string, reuse *bool) error {
 	if target.Resumed {
 		if err := a.local.Resume(ctx, cl, f, target); err != nil {
 			return err
 		}
 	} else {
-		away := a.local.SendsFiles(ctx, cl, f)
-		st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: target.ID, Name: target.Name, Reuse: reuse, MayRunRemotely: away})
+		sendsFiles := a.local.SendsFiles(ctx, cl, f)
+		st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: target.ID, Name: target.Name, Reuse: reuse, MayRunRemotely: sendsFiles})
 		if err != nil {
 			return err
 		}
-		if away {
+		if sendsFiles {
 			a.files.ReportCodeSent(st)
 		}
 		a.warnOfMissingChannels(ctx, cl, f, target.ID)
@@ -174,8 +174,8 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 		}
 		a.Note("%s", plan)
 	}
-	if gpus != "" && (!a.JSON || strings.HasPrefix(gpus, "warning: ")) {
-		a.Note("%s", gpus)
+	if gpuNote != "" && (!a.JSON || strings.HasPrefix(gpuNote, "warning: ")) {
+		a.Note("%s", gpuNote)
 	}
 	return nil
 }

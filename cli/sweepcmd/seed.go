@@ -45,7 +45,7 @@ func (a *commands) chooseSeedDestination(ctx context.Context, cl *home.Client, s
 		normalize := func(name string) string { return strings.ReplaceAll(strings.TrimLeft(name, "-"), "-", "_") }
 		i := slices.IndexFunc(names, func(other string) bool { return normalize(other) == normalize(name) })
 		if i < 0 {
-			return "", fmt.Errorf("%q is not a seed that can be chosen\nhint: %s", name, seedChoices(names))
+			return "", fmt.Errorf("%q is not a seed that can be chosen\nhint: %s", name, seedChoicesHint(names))
 		}
 		name = names[i]
 		err := cl.SetSeedName(ctx, string(st.ID), name, found.Candidates[i].Default)
@@ -74,7 +74,7 @@ func (a *commands) reportSeedDestination(found sweepfile.SeedSearch) {
 	}
 }
 
-func seedChoices(names []string) string {
+func seedChoicesHint(names []string) string {
 	if len(names) == 0 {
 		return "omit --seed-name, or list the seed under `parameters` in a new sweep"
 	}

@@ -48,7 +48,7 @@ func (a *commands) statusCommand() *cobra.Command {
 		Args:    app.ExactArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if source {
-				return a.printSource(cmd.Context(), args[0])
+				return a.printSweepFile(cmd.Context(), args[0])
 			}
 			return a.runStatus(cmd.Context(), args[0])
 		},
@@ -59,7 +59,7 @@ func (a *commands) statusCommand() *cobra.Command {
 	return cmd
 }
 
-func (a *commands) printSource(ctx context.Context, sweep string) error {
+func (a *commands) printSweepFile(ctx context.Context, sweep string) error {
 	cl, st, err := a.Config.ConnectToSweep(ctx, home.ToRead, sweep)
 	if err != nil {
 		return err
@@ -195,13 +195,13 @@ func describeConstraintViolations(ctx context.Context, cl *home.Client, st *swee
 // failures are the errors of failed trials.
 func (a *commands) printStatus(
 	st *sweeps.SweepStatus, workers []sweeps.WorkerStatus, timeLeft string, best *progress.BestTrial, summary *analysis.Conclusion, violations, lastAction string,
-	why, failures []string,
+	waitReasons, failures []string,
 ) {
 	w := tabwriter.NewWriter(a.Stdout, 0, 0, 2, ' ', 0)
 	const keyWidth = 14
 	width, _ := console.TerminalWidth(a.Stdout)
 	width = max(width-keyWidth, 0)
-	row := func(key, format string, args ...any) {
+	printRow := func(key, format string, args ...any) {
 		for line := range strings.SplitSeq(a.WithConnFlags(sweeps.MessageLines(fmt.Sprintf(format, args...))), "\n") { // a hint has its own line
 			for _, part := range tabular.Wrap(tabular.Clean(line), width) {
 				fmt.Fprintf(w, "%s\t%s\n", key, part)
@@ -209,83 +209,83 @@ func (a *commands) printStatus(
 			}
 		}
 	}
-	rows := func(key string, lines []string) {
+	printRows := func(key string, lines []string) {
 		for _, line := range lines {
-			row(key, "%s", line)
+			printRow(key, "%s", line)
 			key = ""
 		}
 	}
 
-	row("sweep", "%s (%s)", st.Name, st.ID)
+	printRow("sweep", "%s (%s)", st.Name, st.ID)
 	state := string(st.State)
 	if st.Reason != "" {
 		state += ": " + st.Reason
 	}
-	row("state", "%s", state)
+	printRow("state", "%s", state)
 	stopped := ""
 	if summary != nil && summary.StoppedEarly > 0 {
 		stopped = fmt.Sprintf(" (%d stopped early)", summary.StoppedEarly)
 	}
-	row("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d to retry",
+	printRow("trials", "%s ended: %d finished%s, %d failed, %d cancelled; %d running, %d to retry",
 		console.EndedOfTotal(st), st.Counts.Finished, stopped, st.Counts.Failed, st.Counts.Cancelled, st.Begun, st.Counts.Retrying)
-	rows("failed", failures)
+	printRows("failed", failures)
 	if st.ReusedTrials > 0 {
-		row("reused", "%s reused the result of an identical trial of another sweep", console.TrialCount(st.ReusedTrials))
+		printRow("reused", "%s reused the result of an identical trial of another sweep", console.TrialCount(st.ReusedTrials))
 	}
 	if st.ExcludedTrials > 0 {
 		by := "by constraints or when"
 		if len(st.Versions) > 0 {
 			by = "by constraints or when, or because they had started before an edit"
 		}
-		row("excluded", "%d configurations, %s", st.ExcludedTrials, by)
+		printRow("excluded", "%d configurations, %s", st.ExcludedTrials, by)
 	}
-	row("created", "%s", st.Created.Local().Format(time.DateTime))
+	printRow("created", "%s", st.Created.Local().Format(time.DateTime))
 	if st.By != "" {
-		row("submitted by", "%s", st.By)
+		printRow("submitted by", "%s", st.By)
 	}
 	if n := len(st.Versions); n > 0 {
-		row("edited", "%s: version %d of the file applies", st.Versions[n-1].EditedAt.Local().Format(time.DateTime), n+1)
+		printRow("edited", "%s: version %d of the file applies", st.Versions[n-1].EditedAt.Local().Format(time.DateTime), n+1)
 	}
 	if !st.Ended.IsZero() {
-		row("ended", "%s, after %s", st.Ended.Local().Format(time.DateTime), console.Duration(st.Ended.Sub(st.Created)))
+		printRow("ended", "%s, after %s", st.Ended.Local().Format(time.DateTime), console.Duration(st.Ended.Sub(st.Created)))
 	}
 	if lastAction != "" {
-		row("last action", "%s", lastAction)
+		printRow("last action", "%s", lastAction)
 	}
 	if timeLeft != "" {
-		row("time", "%s", timeLeft)
+		printRow("time", "%s", timeLeft)
 	}
 
 	hasSeveralWinners := summary != nil && (len(summary.ParetoFront) > 0 || summary.Parts != nil)
 	if best.Trial != nil && !st.MayBe.WithholdWinner() && !hasSeveralWinners {
-		row("best", "%s:%s", best, best.FormatParameters())
+		printRow("best", "%s:%s", best, best.FormatParameters())
 	}
 	if summary != nil && summary.Answer != "" {
-		row("summary", "%s", summary.LeadSentence())
+		printRow("summary", "%s", summary.LeadSentence())
 		if summary.Table != nil {
-			rows("", summary.Table.Lines(width))
+			printRows("", summary.Table.Lines(width))
 		}
 		for _, line := range summary.Lines() {
-			row(line.Label, "%s", line.Text)
+			printRow(line.Label, "%s", line.Text)
 		}
-		rows("note", summary.MinorNotes())
-		rows("scores", summary.OtherMetricLines())
-		rows("effects", summary.MainEffects())
+		printRows("note", summary.MinorNotes())
+		printRows("scores", summary.OtherMetricLines())
+		printRows("effects", summary.MainEffects())
 		if settings := summary.PrintedSettings(); settings != "" {
-			row("settings", "%s", settings)
+			printRow("settings", "%s", settings)
 		}
 	}
 	if violations != "" {
-		row("constraints", "%s", violations)
+		printRow("constraints", "%s", violations)
 	}
 	if st.ReadFrom != nil {
-		row("metric", "%s", progress.MetricSourceNote(st.ReadFrom, st.BestLine))
+		printRow("metric", "%s", progress.MetricSourceNote(st.ReadFrom, st.BestLine))
 		others := st.ReadFrom.Others
 		if summary != nil {
 			others = slices.DeleteFunc(slices.Clone(others), func(name string) bool { return !summary.Catalog.Kind(name).IsMeasured() })
 		}
 		if len(others) > 0 {
-			row("others", "the script also prints %s", plural.List(others))
+			printRow("others", "the script also prints %s", plural.List(others))
 		}
 	}
 
@@ -295,18 +295,18 @@ func (a *commands) printStatus(
 			slots += x.Slots
 		}
 	}
-	row("workers", "%d, with %s", len(workers), plural.Count(slots, "slot"))
+	printRow("workers", "%d, with %s", len(workers), plural.Count(slots, "slot"))
 	notes := st.AllWarnings.Notes()
 	for _, remark := range st.AllWarnings.WithoutKind(sweeps.WarnAmbiguous) {
 		if remark.Kind.Level() >= sweeps.LevelWarning {
-			row("warning", "%s", remark)
+			printRow("warning", "%s", remark)
 		} else {
-			row("note", "%s", remark)
+			printRow("note", "%s", remark)
 		}
 	}
-	for _, sentence := range why {
+	for _, sentence := range waitReasons {
 		if !slices.Contains(notes, sentence) {
-			row("next trial", "%s", sentence)
+			printRow("next trial", "%s", sentence)
 		}
 	}
 	_ = w.Flush() // errors are ignored, as for all prints to standard output

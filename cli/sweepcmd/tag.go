@@ -86,17 +86,17 @@ func (a *commands) tag(ctx context.Context, args []string, opt tagOptions) error
 			return fmt.Errorf("%w: no trial of %s matches --where '%s', so none was tagged", sweeps.ErrNotFound, sweep, opt.where)
 		}
 	}
-	m := sweeps.AnnotationChange{Sweep: sweeps.SweepID(sweep), Indices: indices, Add: args[firstTag:]}
+	change := sweeps.AnnotationChange{Sweep: sweeps.SweepID(sweep), Indices: indices, Add: args[firstTag:]}
 	if opt.remove {
-		m.Add, m.Remove = nil, m.Add
+		change.Add, change.Remove = nil, change.Add
 	}
 	if opt.hasNote {
-		m.Note = &opt.note
+		change.Note = &opt.note
 	}
-	if err := m.Check(); err != nil {
+	if err := change.Check(); err != nil {
 		return fmt.Errorf("tag: %w", err)
 	}
-	if err := cl.Annotate(ctx, m); err != nil {
+	if err := cl.Annotate(ctx, change); err != nil {
 		return err
 	}
 	return a.printResult(struct {
@@ -105,5 +105,5 @@ func (a *commands) tag(ctx context.Context, args []string, opt tagOptions) error
 		Added   []string `json:"added,omitempty"`
 		Removed []string `json:"removed,omitempty"`
 		Note    *string  `json:"note,omitempty"`
-	}{sweep, indices, m.Add, m.Remove, m.Note}, "%s: %s", sweep, m)
+	}{sweep, indices, change.Add, change.Remove, change.Note}, "%s: %s", sweep, change)
 }

@@ -53,7 +53,7 @@ func (a *commands) watch(ctx context.Context, sweep string, opt watchOptions) er
 	if opt.timeout < 0 {
 		return fmt.Errorf("--timeout must not be negative, got %s", opt.timeout)
 	}
-	cl, st, err := a.connectWithin(ctx, sweep, opt.timeout)
+	cl, st, err := a.connectToWatchWithin(ctx, sweep, opt.timeout)
 	if err != nil {
 		return err
 	}
@@ -76,8 +76,8 @@ func (a *commands) watch(ctx context.Context, sweep string, opt watchOptions) er
 // minConnectTime is the time that the first request gets even with a shorter --timeout, so that the results of an ended sweep are printed.
 const minConnectTime = 5 * time.Second
 
-// connectWithin is connectToWatch with a time limit, unless timeout is 0.
-func (a *commands) connectWithin(ctx context.Context, sweep string, timeout time.Duration) (*home.Client, *sweeps.SweepStatus, error) {
+// connectToWatchWithin is connectToWatch with a time limit, unless timeout is 0.
+func (a *commands) connectToWatchWithin(ctx context.Context, sweep string, timeout time.Duration) (*home.Client, *sweeps.SweepStatus, error) {
 	if timeout == 0 {
 		return a.connectToWatch(ctx, sweep)
 	}

@@ -11,9 +11,9 @@ import (
 	"swath/worker/code"
 )
 
-// withDefaults returns a sweep file whose baseline has the defaults that can be read from the script, and which requests
+// withInferredDefaults returns a sweep file whose baseline has the defaults that can be read from the script, and which requests
 // the GPU that its device needs.
-func withDefaults(source []byte, file string) []byte {
+func withInferredDefaults(source []byte, file string) []byte {
 	return spec.WithBaselineDefaults(spec.WithTrainerGPU(source, file), file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s) })
 }
 
@@ -32,31 +32,31 @@ func scriptDefaults(file string, s *spec.Spec) map[string]string {
 	}
 	read := code.Reader(f.WorkDir)
 
-	var fixed []string        // as name=value; one of them may select a config file
-	params := sweeps.Params{} // only the names matter
+	var constants []string          // as name=value; one of them may select a config file
+	placeholders := sweeps.Params{} // only the names matter
 	for _, p := range s.Space.Parameters() {
-		params[p.Name] = int64(0)
+		placeholders[p.Name] = int64(0)
 		if p.Distribution == spec.Constant {
-			fixed = append(fixed, p.Name+"="+p.Text)
+			constants = append(constants, p.Name+"="+p.Text)
 		}
 	}
 	if program.ConfigFlag() != "" && s.Command != nil {
 		return nil // the command may name a config file with other defaults
 	}
 
-	offered, config := program.TunableOptions(nil, read)
-	delivery, _ := f.planDelivery(params) // Read reports the error
-	var keys []command.Declaration
+	options, defaultConfig := program.TunableOptions(nil, read)
+	delivery, _ := f.planDelivery(placeholders) // Read reports the error
+	var configKeys []command.Declaration
 	for _, edited := range delivery.Files {
-		keys = append(keys, command.ConfigKeys(edited.Path, read)...)
+		configKeys = append(configKeys, command.ConfigKeys(edited.Path, read)...)
 	}
-	if len(delivery.Files) > 0 && config != "" { // the script may not read its default config file
-		offered = program.Declarations()
+	if len(delivery.Files) > 0 && defaultConfig != "" { // the script may not read its default config file
+		options = program.Declarations()
 	}
 
 	// Of several defaults for one parameter, the last one wins.
 	defaults := map[string]string{}
-	for _, o := range slices.Concat(keys, offered, program.FrameworkOptions(s.Program, fixed, read)) {
+	for _, o := range slices.Concat(configKeys, options, program.FrameworkOptions(s.Program, constants, read)) {
 		defaults[o.Parameter] = cmp.Or(o.DefaultYAML(), defaults[o.Parameter])
 	}
 	return defaults

@@ -108,9 +108,9 @@ func (f *File) rejectionErrors(r rejectedTrials) spec.FileErrors {
 	case r.total == 1:
 		which = "in the sweep's only trial"
 	case r.count == r.total:
-		which = fmt.Sprintf("in trial %d; none of the %s%s trials can run", r.index, f.samplePrefix(), console.Thousands(r.total))
+		which = fmt.Sprintf("in trial %d; none of the %s%s trials can run", r.index, f.firstTrialsQualifier(), console.Thousands(r.total))
 	case r.count > 1:
-		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, console.Thousands(r.count), f.samplePrefix(), console.Thousands(r.total))
+		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, console.Thousands(r.count), f.firstTrialsQualifier(), console.Thousands(r.total))
 	}
 	return f.withParameterPositions(r.first, which)
 }
@@ -141,11 +141,11 @@ func (c *metricCheck) add(params map[string]any) error {
 }
 
 // check returns an error if no trial reports the objective. sawAllTrials says whether every trial of the sweep was added.
-func (c *metricCheck) check(all bool) error {
+func (c *metricCheck) check(sawAllTrials bool) error {
 	if c.name == "" || c.found || len(c.metrics) == 0 {
 		return nil
 	}
-	return c.trainer.CheckMetric(c.name, c.metrics, all)
+	return c.trainer.CheckMetric(c.name, c.metrics, sawAllTrials)
 }
 
 // checkContinue returns an error unless the trainer's trials can continue each other.
@@ -176,8 +176,8 @@ func (f *File) checkAdjustableParams(t trainer.Trainer) error {
 	return nil
 }
 
-// samplePrefix is part of a message, and says that only the first trials were checked.
-func (f *File) samplePrefix() string {
+// firstTrialsQualifier is part of a message, and says that only the first trials were checked.
+func (f *File) firstTrialsQualifier() string {
 	if f.Plan.Size() > maxCheckedTrials {
 		return "first "
 	}

@@ -27,19 +27,19 @@ func (f *File) DescribeCost(trial time.Duration, slots int) string {
 	if limit := f.Spec.MaxConcurrentTrials; limit > 0 {
 		slots = min(slots, limit)
 	}
-	each := trial.Seconds()
+	trialSeconds := trial.Seconds()
 	var b strings.Builder
 	fmt.Fprintf(&b, "trials of %s, %d at a time: ", console.FineDuration(trial), slots)
 	if f.Count.Bounded && f.Count.Exact {
-		work := each * float64(f.Count.Trials)
+		totalSeconds := trialSeconds * float64(f.Count.Trials)
 		rounds := math.Ceil(float64(f.Count.Trials) / float64(slots))
 		take := "take"
 		if f.Count.Trials == 1 {
 			take = "takes"
 		}
-		fmt.Fprintf(&b, "%s %s %s", console.TrialCount(f.Count.Trials), take, console.Duration(SecondsToDuration(rounds*each)))
-		if gpus := f.MeanGPUs(); work*gpus >= 180 { // less would print as 0.0 hours
-			fmt.Fprintf(&b, " and %.1f GPU hours", work*gpus/3600)
+		fmt.Fprintf(&b, "%s %s %s", console.TrialCount(f.Count.Trials), take, console.Duration(SecondsToDuration(rounds*trialSeconds)))
+		if gpus := f.MeanGPUs(); totalSeconds*gpus >= 180 { // less would print as 0.0 hours
+			fmt.Fprintf(&b, " and %.1f GPU hours", totalSeconds*gpus/3600)
 		}
 	} else {
 		fmt.Fprintf(&b, "a day is enough for %s", console.TrialCount(f.trialsWithin(24*time.Hour, trial, slots)))
@@ -62,8 +62,8 @@ func (f *File) trialsWithin(limit, trial time.Duration, slots int) int64 {
 // epochParamNames are the names of parameters that say for how many epochs a program trains.
 var epochParamNames = []string{"epochs", "num_epochs", "n_epochs", "max_epochs", "num_train_epochs", "nepochs"}
 
-// epochs returns for how many epochs a trial trains; 0 if nothing tells.
-func (f *File) epochs(p sweeps.Params) float64 {
+// epochCount returns for how many epochs a trial trains; 0 if nothing tells.
+func (f *File) epochCount(p sweeps.Params) float64 {
 	for _, name := range epochParamNames {
 		v, has := p[name]
 		if !has {
@@ -100,7 +100,7 @@ func (f *File) numericDefault(name string) any {
 // ExpectedValueCount returns how many values of the objective a running trial will report, if it reports one per epoch, and otherwise 0.
 func (f *File) ExpectedValueCount(t *sweeps.Trial) int64 {
 	s := t.Metrics[f.Spec.Objective.Name]
-	all := int64(math.Ceil(f.epochs(t.Params)))
+	all := int64(math.Ceil(f.epochCount(t.Params)))
 	isPerEpoch := s.Count > 2 && (s.LastStep == s.Count || s.LastStep == s.Count-1) // a program may print more often than once an epoch
 	if s.Count > all || (f.Spec.Trainer == "" && !isPerEpoch) {
 		return 0

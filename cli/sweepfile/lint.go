@@ -33,7 +33,7 @@ const maxLintedTrials = 20
 
 // lintParameters compares the parameters with what the program takes.
 // A parameter that does not reach the program usually ends the checks, because later warnings would have the same cause.
-func (f *File) lintParameters() (all []lintWarning) {
+func (f *File) lintParameters() (warnings []lintWarning) {
 	task := f.Spec.Task()
 	if task.Trainer != "" {
 		return nil
@@ -50,45 +50,45 @@ func (f *File) lintParameters() (all []lintWarning) {
 	program := code.MacroValues(f.WorkDir, task).Program
 	programName := cmp.Or(f.Spec.Program, "the program")
 	warn := func(severe bool, name, format string, args ...any) {
-		all = append(all, lintWarning{FileError: f.Spec.ErrorAt(name, format, args...), isSevere: severe})
+		warnings = append(warnings, lintWarning{FileError: f.Spec.ErrorAt(name, format, args...), isSevere: severe})
 	}
 
-	all = append(f.lintJoinedOptions(task, program), f.lintLiteralReferences(task, program, values)...)
+	warnings = append(f.lintJoinedOptions(task, program), f.lintLiteralReferences(task, program, values)...)
 	if program.IsHydraMultirun(task, code.Script(task), params, code.Reader(f.WorkDir)) {
 		warn(true, "parameters", "%s", sweeps.MessageLines(command.MultirunWarning))
 	}
 
 	// Each parameter must reach the program, in a config file or through the command.
-	d, err := f.planDelivery(params)
+	delivery, err := f.planDelivery(params)
 	err = cmp.Or(f.deliveryError(), err)
 	if err != nil {
 		warn(errors.Is(err, sweeps.ErrInvalid) || len(task.Settings) > 0, "command", "%s", console.ErrorLine(err))
-		return all
+		return warnings
 	}
-	mustArrive := slices.DeleteFunc(slices.Clone(d.NotInFiles), func(name string) bool { return slices.Contains(task.Inputs, name) })
-	inConfig := func(names ...string) string { return code.SettingsHint(f.WorkDir, task, params, names) }
+	mustArrive := slices.DeleteFunc(slices.Clone(delivery.NotInFiles), func(name string) bool { return slices.Contains(task.Inputs, name) })
+	settingsHint := func(names ...string) string { return code.SettingsHint(f.WorkDir, task, params, names) }
 	if unknown := f.lintUnknownParameters(program, params, mustArrive); unknown != nil {
-		return append(all, unknown...)
+		return append(warnings, unknown...)
 	}
 	if unread, advice := program.UnreadParams(mustArrive); unread != nil && command.PassesParamsAsArguments(task) {
-		warn(f.variesAny(unread), unread[0], "%s seems not to read %s\nhint: %s", programName, strings.Join(unread, ", "), cmp.Or(inConfig(unread...), advice))
-		return all
+		warn(f.variesAny(unread), unread[0], "%s seems not to read %s\nhint: %s", programName, strings.Join(unread, ", "), cmp.Or(settingsHint(unread...), advice))
+		return warnings
 	}
-	if unpassed, advice := f.unpassedParameters(task, params, d.NotInFiles); unpassed != nil {
-		warn(true, unpassed[0], "the command passes %s to no program, so trials differ only by chance\nhint: %s", strings.Join(unpassed, ", "), cmp.Or(inConfig(unpassed...), advice))
-		return all
+	if unpassed, advice := f.unpassedParameters(task, params, delivery.NotInFiles); unpassed != nil {
+		warn(true, unpassed[0], "the command passes %s to no program, so trials differ only by chance\nhint: %s", strings.Join(unpassed, ", "), cmp.Or(settingsHint(unpassed...), advice))
+		return warnings
 	}
 	if file := command.CopiedConfig(task.Command, params); file.Path != "" {
-		for _, name := range d.UndeliveredParams(task) {
+		for _, name := range delivery.UndeliveredParams(task) {
 			warn(true, name, "%s has no key %s", file.Path, name)
 		}
-		return all
+		return warnings
 	}
 
 	// The parameters must match the program's options.
 	lacking := parametersWithoutOption(program, task, params, mustArrive)
 	for _, name := range lacking {
-		warn(true, name, "%s has no option for %s\nhint: %s", programName, name, cmp.Or(inConfig(name), program.UnknownOptionHint(name)))
+		warn(true, name, "%s has no option for %s\nhint: %s", programName, name, cmp.Or(settingsHint(name), program.UnknownOptionHint(name)))
 	}
 	if needed := program.MissingRequiredOptions(task.Command, names); needed != nil && command.PassesAllParams(task) {
 		warn(true, "parameters", "%s does not run without %s\nhint: add it to `parameters`", programName, strings.Join(needed, ", "))
@@ -116,7 +116,7 @@ func (f *File) lintParameters() (all []lintWarning) {
 			}
 		}
 	}
-	return all
+	return warnings
 }
 
 // lintResumeOption warns if a program saves into its checkpoint directory, but does not get the option without which it starts over.

@@ -26,15 +26,15 @@ func (f *File) lintGPUs(hasGPUs func() bool) (all []lintWarning) {
 	if task.Trainer != "" || needs.NoGPU {
 		return nil
 	}
-	if m := f.lintProcessCount(hasGPUs); m.FileError != nil {
-		all = append(all, m)
+	if warning := f.lintProcessCount(hasGPUs); warning.FileError != nil {
+		all = append(all, warning)
 	}
-	s := command.FindGPUSelection(task.Command, f.Program().Sources())
+	selection := command.FindGPUSelection(task.Command, f.Program().Sources())
 	// Without resources, hiding all GPUs or choosing one by slot is deliberate.
-	deliberate := s.Value == "" || s.Value == "-1" || strings.Contains(strings.ToLower(s.Value), "slot")
-	if s.Variable != "" && (needs.WantsGPU() || (!deliberate && hasGPUs())) {
+	deliberate := selection.Value == "" || selection.Value == "-1" || strings.Contains(strings.ToLower(selection.Value), "slot")
+	if selection.Variable != "" && (needs.WantsGPU() || (!deliberate && hasGPUs())) {
 		all = append(all, lintWarning{
-			FileError: f.Spec.ErrorAt("resources", "%s sets %s, so trials ignore the GPUs that swath assigns, and may all use the same one", s.Where, s.Variable),
+			FileError: f.Spec.ErrorAt("resources", "%s sets %s, so trials ignore the GPUs that swath assigns, and may all use the same one", selection.Where, selection.Variable),
 			hint:      "remove the assignment; each trial sees only its own GPUs, numbered from 0",
 		})
 	}
@@ -59,19 +59,19 @@ func (f *File) lintProcessCount(hasGPUs func() bool) lintWarning {
 		if processes <= 0 || processes == gpus {
 			continue
 		}
-		m := lintWarning{hint: fmt.Sprintf("set `resources: {gpus: %d}`, or start one process per GPU", processes)}
+		warning := lintWarning{hint: fmt.Sprintf("set `resources: {gpus: %d}`, or start one process per GPU", processes)}
 		if slices.Contains(f.Spec.ComputedResources(), "gpus") {
-			m.hint = "compute the number of processes and resources.gpus from the same parameter"
+			warning.hint = "compute the number of processes and resources.gpus from the same parameter"
 		}
 		if needs.WantsGPU() {
-			m.isSevere = processes > gpus
-			m.FileError = f.Spec.ErrorAt("command", "`%s` does not match `resources`, which gives a trial %d GPU(s) per machine", launch.Flag, gpus)
+			warning.isSevere = processes > gpus
+			warning.FileError = f.Spec.ErrorAt("command", "`%s` does not match `resources`, which gives a trial %d GPU(s) per machine", launch.Flag, gpus)
 		} else {
-			m.isSevere = hasGPUs()
-			m.FileError = f.Spec.ErrorAt("command", "`%s` starts %d processes, but the sweep file reserves no GPUs for them", launch.Flag, processes)
-			m.hint = fmt.Sprintf("set `resources: {gpus: %d}`, or `gpus: 0` if they train on CPUs", processes)
+			warning.isSevere = hasGPUs()
+			warning.FileError = f.Spec.ErrorAt("command", "`%s` starts %d processes, but the sweep file reserves no GPUs for them", launch.Flag, processes)
+			warning.hint = fmt.Sprintf("set `resources: {gpus: %d}`, or `gpus: 0` if they train on CPUs", processes)
 		}
-		return m
+		return warning
 	}
 	return lintWarning{}
 }

@@ -28,23 +28,23 @@ func (f *File) lintSharedOutputs() (all []lintWarning) {
 		if entries, _ := os.ReadDir(f.projectPath(o.Path)); o.MayBeInput && len(entries) > 0 {
 			continue // probably a pretrained model; the worker warns if trials write there
 		}
-		own := "${artifacts}"
+		perTrialPath := "${artifacts}"
 		if ext := filepath.Ext(o.Path); len(ext) > 1 && (ext[1] < '0' || ext[1] > '9') { // model.pt is a file, and lr0.01 a directory
-			own += "/" + filepath.Base(o.Path)
+			perTrialPath += "/" + filepath.Base(o.Path)
 		}
-		at := o.Name
+		key := o.Name
 		from := ""
-		fix := fmt.Sprintf("set the parameter `%s: {value: %q}`", o.Name, own)
+		fix := fmt.Sprintf("set the parameter `%s: {value: %q}`", o.Name, perTrialPath)
 		switch o.Source {
 		case "parameters": // the values above apply
 		case "command", "env":
-			at, fix = o.Source, "replace the path with "+own
+			key, fix = o.Source, "replace the path with "+perTrialPath
 		case "":
 			from = " by default"
 		default:
 			from = " in " + o.Source
 		}
-		problem := f.Spec.ErrorAt(at, "all trials have the same output path, so they may overwrite or load each other's files: %s is %q%s", o.Name, o.Path, from)
+		problem := f.Spec.ErrorAt(key, "all trials have the same output path, so they may overwrite or load each other's files: %s is %q%s", o.Name, o.Path, from)
 		all = append(all, lintWarning{FileError: problem, hint: fix + ", which is separate for each trial"})
 	}
 	return all

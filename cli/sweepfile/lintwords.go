@@ -44,7 +44,7 @@ func (f *File) lintJoinedOptions(task *sweeps.Task, program *command.Program) (a
 
 // lintLiteralReferences warns about ${name} of a parameter in env and in values. Expanding it would change Hydra's own interpolations.
 func (f *File) lintLiteralReferences(task *sweeps.Task, program *command.Program, values map[string][]any) (all []lintWarning) {
-	referred := func(text string) string {
+	referencedParam := func(text string) string {
 		for _, m := range reference().FindAllStringSubmatch(text, -1) {
 			dollars, name := m[1], m[2]
 			group, _, _ := strings.Cut(name, ".")
@@ -57,7 +57,7 @@ func (f *File) lintLiteralReferences(task *sweeps.Task, program *command.Program
 		return ""
 	}
 	for _, variable := range slices.Sorted(maps.Keys(task.Env)) {
-		if name := referred(task.Env[variable]); name != "" {
+		if name := referencedParam(task.Env[variable]); name != "" {
 			all = append(all, lintWarning{
 				FileError: f.Spec.ErrorAt("env", "${%s} in env.%s is passed literally", name, variable),
 				hint:      fmt.Sprintf("begin the command with [env, %q], or compute a parameter with expr", variable+"="+task.Env[variable]),
@@ -65,7 +65,7 @@ func (f *File) lintLiteralReferences(task *sweeps.Task, program *command.Program
 		}
 	}
 	for _, owner := range slices.Sorted(maps.Keys(values)) {
-		name := referred(fmt.Sprint(values[owner]))
+		name := referencedParam(fmt.Sprint(values[owner]))
 		if name == "" || program.Interpolates(task.Command) || strings.Contains(f.Program().Text(), "OmegaConf") {
 			continue
 		}

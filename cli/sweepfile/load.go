@@ -48,7 +48,7 @@ type File struct {
 	ObjectiveOpen bool
 
 	isRecorded bool  // it belongs to a sweep, whose record says where the parameters go
-	seed       *Seed // the result of newSeed
+	seed       *Seed // the result of seedForNewSweep
 }
 
 // Options are the flags of the commands that read a sweep file.
@@ -138,7 +138,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 			return nil, err
 		}
 	}
-	source = withDefaults(source, file)
+	source = withInferredDefaults(source, file)
 	written := source
 	source = spec.WithInferredGoal(source)
 
@@ -194,7 +194,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	f.seed = opt.seed
 	f.chooseWorkDir()
-	if err := f.checkView(); err != nil {
+	if err := f.checkViewIsPossible(); err != nil {
 		return nil, err
 	}
 	if err := a.lint(f, opt); err != nil {
@@ -206,24 +206,24 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 // lint prints the warnings that come from comparing the file with its program. With --strict, the severe ones are errors.
 func (a *Loader) lint(f *File, opt Options) error {
 	var severe spec.FileErrors
-	for _, m := range slices.Concat(f.lintParameters(), f.lintConfigOutsideView(), f.lintUnlistedConfig(), f.lintSharedOutputs(), f.lintGPUs(a.hasGPUs), f.lintContainer(),
+	for _, warning := range slices.Concat(f.lintParameters(), f.lintConfigOutsideView(), f.lintUnlistedConfig(), f.lintSharedOutputs(), f.lintGPUs(a.hasGPUs), f.lintContainer(),
 		f.lintSeeds(), f.lintResumeOption(), f.lintBudget(), f.lintUnrestoredOutputs()) {
-		if opt.strict && m.isSevere {
-			if m.hint != "" {
-				m.Message += ": " + m.hint
+		if opt.strict && warning.isSevere {
+			if warning.hint != "" {
+				warning.Message += ": " + warning.hint
 			}
-			severe = append(severe, m.FileError)
+			severe = append(severe, warning.FileError)
 			continue
 		}
-		if m.hint != "" {
-			m.Message += "\nhint: " + m.hint
+		if warning.hint != "" {
+			warning.Message += "\nhint: " + warning.hint
 		}
-		a.Note("%s: warning: %s", a.ErrorPosition(m.FileError), m.Message)
+		a.Note("%s: warning: %s", a.ErrorPosition(warning.FileError), warning.Message)
 	}
 	if severe != nil {
 		return severe
 	}
-	if f.seedAddingKey() != "" && f.FindSeed().IsLost {
+	if f.keyThatAddsSeeds() != "" && f.FindSeed().IsLost {
 		a.Note("note: %s", LostSeedNote)
 	}
 	if note := f.hiddenFilesNote(); note != "" {
@@ -329,7 +329,7 @@ func (f *File) checkProgram() error {
 	if err != nil {
 		return err
 	}
-	if err := f.seedError(planned.Params); err != nil {
+	if err := f.ambiguousSeedError(planned.Params); err != nil {
 		return err
 	}
 	if err := f.deliveryError(); err != nil && (len(f.Spec.Settings) > 0 || errors.Is(err, code.ErrMissingKey)) {

@@ -14,8 +14,8 @@ import (
 	"swath/worker/view"
 )
 
-// checkView returns an error if the file has keys that need a view, but its trials cannot have one.
-func (f *File) checkView() error {
+// checkViewIsPossible returns an error if the file has keys that need a view, but its trials cannot have one.
+func (f *File) checkViewIsPossible() error {
 	if len(f.Spec.Settings) > 0 && f.savedFunctionDir() != "" {
 		return f.Spec.ErrorAt("settings", "settings does not apply to a Python function, which gets its parameters as arguments")
 	}
@@ -69,7 +69,7 @@ func (f *File) OutputsNote(home string) string {
 	}
 	note := fmt.Sprintf("outputs: each trial has its own %s, stored as its checkpoint; %s", strings.Join(s.Outputs, ", "), interrupted)
 	for _, pattern := range s.Outputs {
-		if link, target := f.linkOutside(pattern); link != "" {
+		if link, target := f.findLinkOutsideProject(pattern); link != "" {
 			note += fmt.Sprintf("\n%s is a link to %s, but outputs are stored in the swath home, here %s\nhint: if that disk is too small, choose another with --home", link, target, home)
 		}
 	}
@@ -84,8 +84,8 @@ func (f *File) OutputsNote(home string) string {
 	return note + "\nhint: to keep those of all trials, set `checkpoints: {keep_last: 1}`"
 }
 
-// linkOutside returns the part of a path that is a link out of the working directory, with its target; empty for none.
-func (f *File) linkOutside(name string) (link, target string) {
+// findLinkOutsideProject returns the part of a path that is a link out of the working directory, with its target; empty for none.
+func (f *File) findLinkOutsideProject(name string) (link, target string) {
 	project, _ := filepath.EvalSymlinks(f.WorkDir) // without it, no link is found either
 	for ; name != "."; name = path.Dir(name) {
 		if _, err := os.Readlink(filepath.Join(f.WorkDir, name)); err != nil {

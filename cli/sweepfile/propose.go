@@ -46,8 +46,8 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 		Program: filepath.ToSlash(program), Assignments: set, Result: script.UnnamedMetric(),
 		Subcommand: script.TrainSubcommand(), ModuleDir: code.UnreachableModuleDir(dir, program), SavedPaths: savedPaths(dir, program),
 	}
-	named := code.ConfigCandidates(dir, &sweeps.Task{Command: append([]string{program}, set...)}, nil, false)
-	draft.Options, draft.Config = script.TunableOptions(named, os.ReadFile)
+	configFiles := code.ConfigCandidates(dir, &sweeps.Task{Command: append([]string{program}, set...)}, nil, false)
+	draft.Options, draft.Config = script.TunableOptions(configFiles, os.ReadFile)
 	if slices.ContainsFunc(set, command.IsConfigFile) && !strings.Contains(strings.Join(set, " "), draft.Config) {
 		draft.Config = "" // the user has chosen another file
 	}
@@ -94,15 +94,15 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 	}
 	needsManualEdit := change.advice != "" && change.diffLines == nil
 	if !canPrompt || len(missing) > 0 || needsManualEdit {
-		fill := ""
+		manualSteps := ""
 		if len(missing) > 0 {
-			fill = ", fill in " + strings.Join(missing, ", ")
+			manualSteps = ", fill in " + strings.Join(missing, ", ")
 		}
 		if change.advice != "" {
-			fill = fmt.Sprintf(", let the program read the parameters (%s)", change.advice)
+			manualSteps = fmt.Sprintf(", let the program read the parameters (%s)", change.advice)
 		}
 		return "", nil, fmt.Errorf("%w: %s is a program, not a sweep file\nhint: save the proposed sweep file as %s%s, and start the sweep with `swath run %s`",
-			sweeps.ErrInvalid, program, file, fill, command.ShellQuote(file))
+			sweeps.ErrInvalid, program, file, manualSteps, command.ShellQuote(file))
 	}
 
 	question := fmt.Sprintf("write this to %s, and start the sweep?", file)
@@ -256,7 +256,7 @@ func (c programEdit) apply() error {
 // ReadOriginal returns the text of the sweep file, and reports whether it still gives the sweep that was read.
 func (f *File) ReadOriginal() (text []byte, unchanged bool) {
 	text, err := os.ReadFile(f.Path)
-	return text, err == nil && bytes.Equal(withDefaults(text, f.Path), f.Source)
+	return text, err == nil && bytes.Equal(withInferredDefaults(text, f.Path), f.Source)
 }
 
 // ChooseObjective sets the objective of a sweep that specifies none, once a trial has finished. It picks the most

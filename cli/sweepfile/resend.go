@@ -61,55 +61,55 @@ func (a *Loader) RefreshSnapshot(ctx context.Context, cl *home.Client, st *sweep
 // Resend gives a sweep a snapshot of the file's code as it is now, unless the file pins the code. It also uploads the data, unless that
 // was done before.
 func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *File) (err error) {
-	e := sweeps.Edit{Source: st.Source, File: st.File, BaseVersion: len(st.Versions) + 1, Resumes: true}
+	edit := sweeps.Edit{Source: st.Source, File: st.File, BaseVersion: len(st.Versions) + 1, Resumes: true}
 	unsent := f.HasUnsentFiles(st.Sweep)
 	if hasUnsentData(st.Sweep) || (unsent && f.savedFunctionDir() != "") {
-		if e.Data, err = a.sendData(ctx, cl, st.ID, f, true); err != nil {
+		if edit.Data, err = a.sendData(ctx, cl, st.ID, f, true); err != nil {
 			return err
 		}
 	}
 	if !f.Spec.CodeSnapshot && f.canSnapshot() {
-		e.Code, err = a.sendCode(ctx, cl, st.ID, f, true)
+		edit.Code, err = a.sendCode(ctx, cl, st.ID, f, true)
 		if st.Code.Digest != "" && !fileio.Exists(f.WorkDir) { // it was moved meanwhile, so the sweep's snapshot is the only complete one
-			e.Code, err = sweeps.Code{}, nil
+			edit.Code, err = sweeps.Code{}, nil
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if e.Code != (sweeps.Code{}) {
-		e.Text = f.sourceText()
-		e.Code.Sources = e.Text.ID
+	if edit.Code != (sweeps.Code{}) {
+		edit.Text = f.sourceText()
+		edit.Code.Sources = edit.Text.ID
 	}
 
 	// Keep the sweep's snapshot if the new one makes no difference.
-	sent, _ := cl.SourceText(ctx, st.ID) // an older coordinator has none
-	onlyOutputsDiffer := st.Code.Digest != "" && sent.ID != "" && sent.ID == e.Text.ID && !sent.Partial && st.Failed == 0
-	isUnchanged := e.Code.Digest == st.Code.Digest && e.Code.Version == st.Code.Version
+	storedText, _ := cl.SourceText(ctx, st.ID) // an older coordinator has none
+	onlyOutputsDiffer := st.Code.Digest != "" && storedText.ID != "" && storedText.ID == edit.Text.ID && !storedText.Partial && st.Failed == 0
+	isUnchanged := edit.Code.Digest == st.Code.Digest && edit.Code.Version == st.Code.Version
 	if onlyOutputsDiffer || isUnchanged {
-		e.Code, e.Text = sweeps.Code{}, sweeps.SourceText{}
+		edit.Code, edit.Text = sweeps.Code{}, sweeps.SourceText{}
 	}
-	if e.Code == (sweeps.Code{}) && len(e.Data) == 0 {
+	if edit.Code == (sweeps.Code{}) && len(edit.Data) == 0 {
 		return nil
 	}
 
-	now, _, err := cl.Edit(ctx, string(st.ID), e)
+	updated, _, err := cl.Edit(ctx, string(st.ID), edit)
 	if err != nil {
 		return err
 	}
-	if !sweeps.SameCode(now.Code.Version, st.Code.Version) {
+	if !sweeps.SameCode(updated.Code.Version, st.Code.Version) {
 		a.Note("%s: the program has changed, and trials run the new version from now on", st.Name)
-	} else if st.Code.Digest != "" && e.Code.Digest != "" {
+	} else if st.Code.Digest != "" && edit.Code.Digest != "" {
 		a.Note("%s: workers get the project's files as they are now", st.Name)
 	}
 
-	dataWasIgnored := len(now.Data) < len(e.Data) || hasUnsentData(now.Sweep)
+	dataWasIgnored := len(updated.Data) < len(edit.Data) || hasUnsentData(updated.Sweep)
 	switch {
 	// Compatibility: needed for releases up to ea8ae682.
 	case dataWasIgnored:
 		a.Warn("other machines cannot get the data of %s, because the coordinator is older than this swath\nhint: upgrade the coordinator", st.Name)
 	case unsent:
-		a.ReportCodeSent(now)
+		a.ReportCodeSent(updated)
 	}
 	return nil
 }

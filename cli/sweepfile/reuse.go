@@ -113,14 +113,14 @@ func (a *Loader) PlanReuse(ctx context.Context, f *File) error {
 	}
 	defer cl.Close()
 	code := sweeps.Code{Version: f.codeVersion(), Config: f.configRule(), SeedName: f.SeedName()}
-	n, of, err := cl.FindReusable(ctx, sweeps.Submission{Source: f.Source, File: f.Path, Program: f.ProgramDigest(), Code: code})
+	reusable, checked, err := cl.FindReusable(ctx, sweeps.Submission{Source: f.Source, File: f.Path, Program: f.ProgramDigest(), Code: code})
 	if err != nil {
 		return err
 	}
 	which := "trials"
-	if of < f.Count.Trials || !f.Count.Bounded {
+	if checked < f.Count.Trials || !f.Count.Bounded {
 		which = "first trials"
 	}
-	a.Note("reuse: %s of the %s %s would reuse an existing result", console.Thousands(n), console.Thousands(of), which)
+	a.Note("reuse: %s of the %s %s would reuse an existing result", console.Thousands(reusable), console.Thousands(checked), which)
 	return nil
 }

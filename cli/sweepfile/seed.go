@@ -73,8 +73,8 @@ func (f *File) FindSeed() (found SeedSearch) {
 	}
 
 	// No candidate is needed if the parameter reaches the program by its own name.
-	seeded := withParameter(params, sweeps.SeedParam)
-	delivery, err := f.planDeliveryAsNamed(seeded)
+	seeded := withPlaceholderParam(params, sweeps.SeedParam)
+	delivery, err := f.planDeliveryWithoutRenamingSeed(seeded)
 	isVariable := len(values.ParamEnvVars(task.Command, sweeps.Params{sweeps.SeedParam: int64(0)})) > 0
 	if isVariable || program.OptionFor(task, sweeps.SeedParam) != "" || slices.Contains(found.Names(), sweeps.SeedParam) {
 		return SeedSearch{Default: found.Default}
@@ -126,8 +126,8 @@ func (f *File) seedOptions(program *command.Program) (seeds []Seed) {
 	return seeds
 }
 
-// withParameter returns the parameters with one more, whose value does not matter.
-func withParameter(params sweeps.Params, name string) sweeps.Params {
+// withPlaceholderParam returns the parameters with one more, whose value does not matter.
+func withPlaceholderParam(params sweeps.Params, name string) sweeps.Params {
 	more := sweeps.Params{name: int64(0)}
 	maps.Copy(more, params)
 	return more
@@ -142,7 +142,7 @@ func (f *File) seedKeys(program *command.Program, params sweeps.Params) (seeds [
 			if !spec.IsSeed(key, config.Values[key]) {
 				continue
 			}
-			if delivery, err := f.planDeliveryAsNamed(withParameter(params, key)); err == nil && !slices.Contains(delivery.NotInFiles, key) {
+			if delivery, err := f.planDeliveryWithoutRenamingSeed(withPlaceholderParam(params, key)); err == nil && !slices.Contains(delivery.NotInFiles, key) {
 				seeds = append(seeds, Seed{key, sweeps.FormatValue(cmp.Or(config.Values[key], any("")))})
 			}
 		}
@@ -150,8 +150,8 @@ func (f *File) seedKeys(program *command.Program, params sweeps.Params) (seeds [
 	return seeds
 }
 
-// newSeed returns the [sweeps.Code.SeedName] and the default seed for a new sweep of the file.
-func (f *File) newSeed() Seed {
+// seedForNewSweep returns the [sweeps.Code.SeedName] and the default seed for a new sweep of the file.
+func (f *File) seedForNewSweep() Seed {
 	if f.seed == nil {
 		found := f.FindSeed()
 		f.seed = &Seed{Default: found.Default}
@@ -167,7 +167,7 @@ func (f *File) SeedName() string {
 	if f.isRecorded {
 		return f.Spec.SeedName
 	}
-	return f.newSeed().Name
+	return f.seedForNewSweep().Name
 }
 
 // withSeedName returns parameters as the program gets them.
@@ -178,8 +178,8 @@ func (f *File) withSeedName(params sweeps.Params) sweeps.Params {
 	return sweeps.WithSeedName(params, f.SeedName())
 }
 
-// seedAddingKey returns the key by which the file repeats trials with other seeds; empty for none.
-func (f *File) seedAddingKey() string {
+// keyThatAddsSeeds returns the key by which the file repeats trials with other seeds; empty for none.
+func (f *File) keyThatAddsSeeds() string {
 	switch {
 	case f.Spec.Repeat > 1:
 		return "repeat"
@@ -191,7 +191,7 @@ func (f *File) seedAddingKey() string {
 
 // lintSeeds warns if the seeds of repeat or settle have several possible destinations.
 func (f *File) lintSeeds() []lintWarning {
-	key := f.seedAddingKey()
+	key := f.keyThatAddsSeeds()
 	if key == "" {
 		return nil
 	}
@@ -211,10 +211,10 @@ func (f *File) lintSeeds() []lintWarning {
 	return []lintWarning{{FileError: f.Spec.ErrorAt(key, "the script has several seeds (%s), and %s %s", strings.Join(names, ", "), key, effect), hint: hint}}
 }
 
-// seedError returns an error if the trials of repeat or settle could not start, because seed matches several keys.
-func (f *File) seedError(params sweeps.Params) error {
+// ambiguousSeedError returns an error if the trials of repeat or settle could not start, because seed matches several keys.
+func (f *File) ambiguousSeedError(params sweeps.Params) error {
 	for _, m := range f.lintSeeds() {
-		if _, err := f.planDelivery(withParameter(params, sweeps.SeedParam)); err != nil {
+		if _, err := f.planDelivery(withPlaceholderParam(params, sweeps.SeedParam)); err != nil {
 			m.Message += "\nhint: " + m.hint
 			return m.FileError
 		}

@@ -26,7 +26,7 @@ const maxSnapshotSize = 256 << 20
 // snapshot. Without such a request, a directory that cannot be copied is only reported, because the workers may have
 // it.
 func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, mayRunRemotely bool) (sweeps.Code, error) {
-	seed := f.newSeed().Default
+	seed := f.seedForNewSweep().Default
 	if f.Spec.Trainer != "" {
 		return sweeps.Code{Seed: seed}, nil
 	}
@@ -74,11 +74,11 @@ func (f *File) codeVersion() string {
 	if f.Spec.Trainer != "" {
 		return ""
 	}
-	return strings.TrimSpace(f.Program().Version().Digest + code.NamedFilesVersion(f.WorkDir, f.inputValues(), ""))
+	return strings.TrimSpace(f.Program().Version().Digest + code.NamedFilesVersion(f.WorkDir, f.possibleInputFiles(), ""))
 }
 
-// inputValues returns the values that may name files which belong to the version of the program.
-func (f *File) inputValues() []any {
+// possibleInputFiles returns the values that may name files which belong to the version of the program.
+func (f *File) possibleInputFiles() []any {
 	var names []string
 	for _, p := range f.Spec.Space.Parameters() {
 		if p.When == "" { // where a parameter does not exist, the option has its default
@@ -118,7 +118,7 @@ func (f *File) canSnapshot() bool {
 // snapshotTree chooses the files of the program's copy. They do not include the data.
 func (f *File) snapshotTree(ctx context.Context) (code.Tree, error) {
 	if f.savedFunctionDir() != "" {
-		return f.functionTree(ctx)
+		return f.prepareFunctionSnapshot(ctx)
 	}
 	own := f.Program().Files()
 	for _, file := range f.Spec.Settings { // git may ignore it

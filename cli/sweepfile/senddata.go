@@ -107,13 +107,13 @@ func (a *Loader) sendData(ctx context.Context, cl *home.Client, id sweeps.SweepI
 // uploadDirectory describes a directory, and uploads what the coordinator lacks. The coordinator may read the directory at source itself,
 // unless that is empty.
 func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps.SweepID, d *DataDir, source string, note func(string, ...any)) error {
-	read := a.startProgressMeter("reading "+d.Path, d.Data.Size)
-	m, err := d.BuildManifest(ctx, chunk.DigestCachePath(filepath.Join(a.Config.Home, "code"), d.Root), read.add)
-	read.end()
+	readMeter := a.startProgressMeter("reading "+d.Path, d.Data.Size)
+	manifest, err := d.BuildManifest(ctx, chunk.DigestCachePath(filepath.Join(a.Config.Home, "code"), d.Root), readMeter.add)
+	readMeter.end()
 	if err != nil {
 		return err
 	}
-	text := m.Encode()
+	text := manifest.Encode()
 	d.Digest = chunk.Digest(text)
 	send := func(digest string, data []byte, moved func(int64)) error {
 		return a.retryWhileUnavailable(ctx, func() error {
@@ -153,7 +153,7 @@ func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps
 		missing := found.MissingChunks
 		size := int64(0)
 		for _, i := range missing {
-			size += m.Pieces[i].Size
+			size += manifest.Pieces[i].Size
 		}
 		switch {
 		case len(missing) == 0 && announced:
@@ -166,16 +166,16 @@ func (a *Loader) uploadDirectory(ctx context.Context, cl *home.Client, id sweeps
 			announced = true
 		}
 
-		sent := a.startProgressMeter(d.Path, size)
+		uploadMeter := a.startProgressMeter(d.Path, size)
 		err = chunk.ForEachParallel(ctx, len(missing), func(i int, buf []byte) error {
 			n := int(missing[i])
-			data, err := m.ReadPiece(d.Root, n, buf)
+			data, err := manifest.ReadPiece(d.Root, n, buf)
 			if err != nil {
 				return err
 			}
-			return send(m.Pieces[n].Digest, data, sent.add)
+			return send(manifest.Pieces[n].Digest, data, uploadMeter.add)
 		})
-		sent.end()
+		uploadMeter.end()
 		if err != nil {
 			return err
 		}

@@ -28,8 +28,8 @@ sys.path = sys.path[1:] + json.loads((saved / "how.json").read_bytes())["path"]
 from swath._travel import equip
 equip(saved, sys.argv[2:])`
 
-// functionTree prepares a saved function for other machines, and lists its files except the arrays.
-func (f *File) functionTree(ctx context.Context) (code.Tree, error) {
+// prepareFunctionSnapshot prepares a saved function for other machines, and lists its files except the arrays.
+func (f *File) prepareFunctionSnapshot(ctx context.Context) (code.Tree, error) {
 	tree := code.Tree{Root: f.savedFunctionDir(), Dir: "."}
 	python := exec.CommandContext(ctx, f.Spec.Command[0], append([]string{"-c", equipScript, tree.Root}, f.Spec.Setup...)...)
 	python.Dir = f.WorkDir

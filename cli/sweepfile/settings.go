@@ -20,11 +20,11 @@ import (
 
 // planDelivery says how a worker would give parameters to the program.
 func (f *File) planDelivery(params sweeps.Params) (*code.Delivery, error) {
-	return f.planDeliveryAsNamed(f.withSeedName(params))
+	return f.planDeliveryWithoutRenamingSeed(f.withSeedName(params))
 }
 
-// planDeliveryAsNamed is planDelivery for parameters whose seed keeps its name.
-func (f *File) planDeliveryAsNamed(params sweeps.Params) (*code.Delivery, error) {
+// planDeliveryWithoutRenamingSeed is planDelivery for parameters whose seed keeps its name.
+func (f *File) planDeliveryWithoutRenamingSeed(params sweeps.Params) (*code.Delivery, error) {
 	task := f.Spec.Task()
 	rule := sweeps.ConfigExact
 	if f.isRecorded {
@@ -79,7 +79,7 @@ func (f *File) deliveryError() error {
 func (f *File) configRule() sweeps.ConfigRule {
 	needsExactRule := func(params sweeps.Params) bool {
 		if f.Spec.Settle != nil {
-			params = withParameter(params, sweeps.SeedParam)
+			params = withPlaceholderParam(params, sweeps.SeedParam)
 		}
 		return code.NeedsExactRule(f.WorkDir, f.Spec.Task(), f.withSeedName(params))
 	}
@@ -275,7 +275,7 @@ func (f *File) isShortName(short, full string) bool {
 		return false
 	}
 	isInFile := func(params sweeps.Params) bool {
-		d, err := f.planDeliveryAsNamed(params)
+		d, err := f.planDeliveryWithoutRenamingSeed(params)
 		return err == nil && !slices.Contains(d.NotInFiles, short)
 	}
 

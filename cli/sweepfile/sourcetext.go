@@ -24,7 +24,7 @@ func (f *File) sourceText() (text sweeps.SourceText) {
 		text = code.Open(f.savedFunctionDir(), code.CommandWords(f.WorkDir, &task)).Record(code.RecordOptions{Task: &task})
 		text.Files = slices.DeleteFunc(text.Files, func(file sweeps.SourceFile) bool { return !file.InVersion() })
 	case f.Spec.Trainer == "":
-		text = f.Program().Record(code.RecordOptions{Task: &task, Values: f.inputValues(), Snapshot: f.uploadedTree})
+		text = f.Program().Record(code.RecordOptions{Task: &task, Values: f.possibleInputFiles(), Snapshot: f.uploadedTree})
 	}
 	for _, d := range data {
 		text.Files = append(text.Files, sweeps.SourceFile{Path: d.Path, Digest: d.Data.Stamp, Role: sweeps.FileOfData, Omitted: true})

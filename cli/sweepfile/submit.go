@@ -31,7 +31,7 @@ func (a *Loader) Submit(ctx context.Context, cl *home.Client, f *File, s Submiss
 	}
 	code.Config = f.configRule()
 	code.SeedName = f.SeedName()
-	renamesSeeds := code.SeedName != "" && f.seedAddingKey() != ""
+	renamesSeeds := code.SeedName != "" && f.keyThatAddsSeeds() != ""
 	if renamesSeeds || code.Config == sweeps.ConfigExactOnly {
 		if err := cl.RequireFeatures(ctx, []sweeps.Feature{sweeps.FeatureDestinations}); err != nil {
 			return nil, err

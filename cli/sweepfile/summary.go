@@ -130,19 +130,19 @@ func (f *File) Summary(name string) string {
 		fmt.Fprintf(&b, "%s%s trials", about, console.Thousands(f.Count.Trials))
 	}
 
-	var over []string
+	var sweptParams []string
 	for _, p := range f.Spec.Space.Parameters() {
 		if p.Distribution == spec.Constant || p.Size == 1 {
 			continue
 		}
-		over = append(over, fmt.Sprintf("%s (%s)", p.Name, abbreviateValues(p.Text, p.Size)))
+		sweptParams = append(sweptParams, fmt.Sprintf("%s (%s)", p.Name, abbreviateValues(p.Text, p.Size)))
 	}
 	if f.Spec.DefineByRun {
-		over = append(over, "the parameters that the trials define")
+		sweptParams = append(sweptParams, "the parameters that the trials define")
 	}
 	fmt.Fprintf(&b, ", %s", f.Spec.Method)
-	if len(over) > 0 {
-		fmt.Fprintf(&b, " over %s", strings.Join(over, ", "))
+	if len(sweptParams) > 0 {
+		fmt.Fprintf(&b, " over %s", strings.Join(sweptParams, ", "))
 	}
 	if f.Spec.Repeat > 1 {
 		fmt.Fprintf(&b, ", each with %d seeds", f.Spec.Repeat)
