@@ -62,7 +62,11 @@ func MarkReady() {
 // Grid Engine then frees the job's resources, but leaves its processes running. The function returns false outside such a job.
 func AwaitOrphaned(ctx context.Context) bool {
 	job, is := strings.CutSuffix(os.Getenv(readyVariable), ".ready")
-	for supervisor := 0; is; {
+	if !is {
+		return false
+	}
+	supervisor := 0 // its PID, once it is known
+	for {
 		// Until the job has a record, its parent may be the adapter's submit command, which is about to exit.
 		if supervisor == 0 {
 			if fileio.Exists(job + ".json") {
@@ -77,7 +81,6 @@ func AwaitOrphaned(ctx context.Context) bool {
 		case <-time.After(200 * time.Millisecond):
 		}
 	}
-	return false
 }
 
 // adapterTimeout limits a call of the adapter, because a scheduler's commands can hang while its server is down.

@@ -81,7 +81,7 @@ func parseMachine(out string) Machine {
 		case key == "disk":
 			for i, word := range words { // the names of the device and the mount point may contain spaces
 				if i > 0 && strings.HasSuffix(word, "%") {
-					free, err := strconv.ParseInt(words[i-1], 10, 54)
+					free, err := strconv.ParseInt(words[i-1], 10, 54) // KiB, so that the bytes fit in 64 bits
 					// A mounted bucket may report a size of 0.
 					if err == nil && word != "0%" {
 						m.free = free << 10

@@ -46,7 +46,8 @@ func (k Kubernetes) manifest(id string, n Need, withToken bool) object {
 	labels[homeLabel] = k.Name
 	annotations := map[string]string{}
 	maps.Copy(annotations, k.Pod.Annotations)
-	annotations[needAnnotation], annotations[templateAnnotation] = string(need), k.Template()
+	annotations[needAnnotation] = string(need)
+	annotations[templateAnnotation] = k.Template()
 	return object{
 		"apiVersion": "batch/v1", "kind": "Job",
 		"metadata": object{"name": id, "labels": labels, "annotations": annotations},

@@ -105,7 +105,7 @@ func (p *kubernetesPod) state(warnings warningEvents) (State, string) {
 	}
 	for _, c := range p.Status.ContainerStatuses {
 		switch {
-		case c.Name != workerContainer:
+		case c.Name != workerContainer: // a sidecar does not decide the state
 		case c.State.Terminated != nil && slices.ContainsFunc(p.Status.ContainerStatuses, func(o containerStatus) bool { return o.State.Terminated == nil }):
 			return Exited, ""
 		case c.State.Terminated != nil, c.State.Running != nil:
@@ -136,13 +136,14 @@ func (p *kubernetesPod) failure() *termination {
 	for i, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		t := c.State.Terminated
 		switch {
-		case t == nil:
+		case t == nil: // it has not ended
 		case t.ExitCode == 0 && t.Reason != "OOMKilled":
 			if c.Name == workerContainer {
 				return nil // sidecars are killed afterward
 			}
 		case c.Name == workerContainer, i < len(p.Status.InitContainerStatuses):
-			t.container, end = c.Name, t
+			t.container = c.Name
+			end = t
 		}
 	}
 	return end

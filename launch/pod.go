@@ -63,7 +63,8 @@ func ParsePod(text []byte) (pod Pod, ignored []string, err error) {
 	}
 	pod.Spec = top
 	if spec, given := top["spec"]; given {
-		if delete(top, "spec"); len(top) > 0 {
+		delete(top, "spec")
+		if len(top) > 0 {
 			return pod, nil, fmt.Errorf("unknown field %q\nhint: move it under spec", slices.Min(slices.Collect(maps.Keys(top))))
 		}
 		pod.Spec, given = spec.(object)
@@ -130,7 +131,7 @@ func (p Pod) requestsGPUs(resource string) (named, other bool) {
 	for _, key := range []string{"limits", "requests"} {
 		for name, amount := range copyObject(resources[key]) {
 			switch {
-			case fmt.Sprint(amount) == "0":
+			case fmt.Sprint(amount) == "0": // requests nothing
 			case name == resource:
 				named = true
 			case gpuResource().MatchString(name) && !gpuAccessory().MatchString(name):
@@ -187,6 +188,7 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 	} else if privileged := copyObject(worker["securityContext"])["privileged"] == true; !privileged && !k.Pod.selectsGPUs() {
 		add(worker, "env", object{"name": assignedVariable, "value": "1"}) // a privileged container sees all GPUs of its node
 	}
+
 	// The default of 30 seconds applies to evictions, drains and the deadline. The template may allow more time than the sweep needs.
 	given, has := pod["terminationGracePeriodSeconds"].(float64)
 	if pod["terminationGracePeriodSeconds"] == nil || (has && n.Grace > 0) {
@@ -201,11 +203,12 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 	if seconds > 0 {
 		command = append(command, "--time-left", fmt.Sprintf("%.0fs", seconds))
 	}
+
 	if !mounted("/dev/shm") && pod["hostIPC"] != true { // the default of 64 MiB is too small for PyTorch's DataLoader
 		mount("swath-shm", "/dev/shm", object{"medium": "Memory"})
 	}
 	switch {
-	case indexByField(listAt(worker, "env"), "name", "SWATH_HOME") >= 0:
+	case indexByField(listAt(worker, "env"), "name", "SWATH_HOME") >= 0: // the template chooses the home
 	case mounted("/tmp"), mounted("/tmp/swath"):
 		command = append(command, "--home", "/tmp/swath")
 	default: // the image may have no directory that the pod's user can write to
@@ -215,6 +218,7 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 	if withToken {
 		add(worker, "env", object{"name": "SWATH_JOIN", "valueFrom": object{"secretKeyRef": object{"name": k.secretName(), "key": "join"}}})
 	}
+
 	command = append(command, "--name", n.WorkerNamePrefix("kubernetes")+id)
 	if worker["command"] != nil { // its arguments are not worker flags
 		if k.KeepEntrypoint {
@@ -230,8 +234,10 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 	} else {
 		worker["command"] = command
 	}
-	worker["name"], worker["image"] = workerContainer, k.Image
-	pod["restartPolicy"], pod["containers"] = "Never", append([]any{worker}, others...)
+	worker["name"] = workerContainer
+	worker["image"] = k.Image
+	pod["restartPolicy"] = "Never"
+	pod["containers"] = append([]any{worker}, others...)
 	return pod
 }
 
@@ -253,10 +259,12 @@ func (k Kubernetes) setResources(worker object, n Need) (flags []string) {
 	// Without a request, all pods could land on one node, and each worker would offer all of the node's CPUs.
 	if limits["cpu"] == nil && requests["cpu"] == nil {
 		cpus := strconv.Itoa(cmp.Or(k.Slots, 1))
-		requests["cpu"], flags = cpus, []string{"--cpus", cpus}
+		requests["cpu"] = cpus
+		flags = []string{"--cpus", cpus}
 	}
 	for key, amounts := range map[string]object{"limits": limits, "requests": requests} {
-		if delete(resources, key); len(amounts) > 0 {
+		delete(resources, key)
+		if len(amounts) > 0 {
 			resources[key] = amounts
 		}
 	}

@@ -81,7 +81,8 @@ func (p Policy) Decide(demands []Demand, jobs []ObservedJob) Plan {
 		}
 		if i := spareStuckJob(kept); i >= 0 && len(kept) <= p.Limit {
 			plan.Cancel[kept[i].ID] = Yielded
-			kept, plan.Submit = slices.Delete(kept, i, i+1), append(plan.Submit, d)
+			kept = slices.Delete(kept, i, i+1)
+			plan.Submit = append(plan.Submit, d)
 		}
 	}
 	return plan
@@ -101,7 +102,7 @@ func (j ObservedJob) readinessRank() int {
 // cancelCause returns why a job is to be canceled, or "" to keep it.
 func (p Policy) cancelCause(j ObservedJob, needed bool) Cause {
 	switch {
-	case j.Present, j.Foreign:
+	case j.Present, j.Foreign: // in use, or not this launcher's to cancel
 	case j.State == Exited:
 		return WorkerExited
 	case j.State == Running:

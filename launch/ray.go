@@ -79,7 +79,8 @@ func (r Ray) submitRequest(id string, n Need, join string) ([]byte, error) {
 	}
 	env := map[string]any{}
 	maps.Copy(env, r.RuntimeEnv.fields)
-	env["env_vars"], env["working_dir"] = variables, "gcs://"+rayPackage(r.Program)
+	env["env_vars"] = variables
+	env["working_dir"] = "gcs://" + rayPackage(r.Program)
 
 	n = n.withCPUs(r.Slots) // Ray would run a job without resources on the head node
 	worker := slices.Concat([]string{"./swath"}, r.Worker, []string{"--grace", r.Grace.String()})

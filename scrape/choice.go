@@ -253,7 +253,8 @@ func (c *Choice) recordValue(points []protocol.Point, s *Source, v *Value) []pro
 	}
 	counts, anew := s.acceptValue(v)
 	s.Entry = kept // even if the series has restarted
-	if s.recordRivals(v, counts); !counts {
+	s.recordRivals(v, counts)
+	if !counts {
 		return points
 	}
 	if anew {
@@ -274,7 +275,8 @@ func (c *Choice) makePoint(s *Source, v *Value, anew bool) protocol.Point {
 	}
 	rewound := v.Step.Says != noStep && s.Values > 0 && v.Step.N < s.Step
 	s.Values++
-	s.Step, s.Guess = v.Step.N, s.Guess || v.isGuess
+	s.Step = v.Step.N
+	s.Guess = s.Guess || v.isGuess
 	p := protocol.Point{Metric: v.Metric, Step: v.Step.N, Value: convertUnit(v.Number, v.Unit, s.Unit), Anew: anew, Partial: v.Partial || v.isGuess}
 	if s.Kind == Logged { // a logger has steps of its own
 		return p
@@ -368,7 +370,8 @@ func (s *Source) acceptValue(v *Value) (counts, anew bool) {
 	case order > 0:
 		return true, s.restartSeries(v, s.Summary.Place)
 	case !labelsConflict(s.Label, v.Label): // the series continues
-		s.Label, s.Best = cmp.Or(s.Label, v.Label), false
+		s.Label = cmp.Or(s.Label, v.Label)
+		s.Best = false
 		return true, false
 	case v.isPair(), v.hasLooseLabel && (v.Step.Says == noStep || v.Step.N != s.Step): // one value for each step, whatever the words say
 		s.Label = cmp.Or(v.Label, s.Label)
@@ -486,9 +489,10 @@ func (s *Source) replaceWithMean(v *Value) {
 		v.Number, v.Unit = convertUnit(v.Number, v.Unit, s.Unit), s.Unit
 	}
 	i := slices.IndexFunc(s.Parts, func(p foldValue) bool { return v.Label != "" && p.Label == v.Label })
-	s.Parts = slices.Clone(s.Parts)
-	if i < 0 { // positions share them
-		i, s.Parts = len(s.Parts), append(s.Parts, foldValue{})
+	s.Parts = slices.Clone(s.Parts) // saved reader positions share the list
+	if i < 0 {
+		i = len(s.Parts)
+		s.Parts = append(s.Parts, foldValue{})
 	}
 	s.Parts[i] = foldValue{v.Label, math.Float64bits(v.Number)}
 	sum := 0.0

@@ -32,14 +32,11 @@ var (
 // separateCJKWords returns a line with spaces around the metrics' names, around data splits, and between scripts.
 func (s *Scanner) separateCJKWords(line string) string {
 	var b []byte
-	gap := func() {
-		if last, _ := utf8.DecodeLastRune(b); isWordRune(last) {
-			b = append(b, ' ')
-		}
-	}
-	for ends := false; line != ""; { // ends says that a word ends here
+	followsWord := false
+	for line != "" {
 		r, size := utf8.DecodeRuneInString(line)
-		text, isWord := line[:size], false
+		text := line[:size]
+		isWord := false
 		if name := s.cjkNameAt(line); name != "" {
 			text = name
 			size = len(name)
@@ -48,7 +45,9 @@ func (s *Scanner) separateCJKWords(line string) string {
 			if mark, is := cjkMarks[r]; is {
 				text = mark
 			} else if m := cjkPhase.FindStringSubmatch(line); m != nil {
-				text, size, isWord = m[1], len(m[0]), true
+				text = m[1]
+				size = len(m[0])
+				isWord = true
 			} else if m := cjkCopula.FindStringSubmatch(line); m != nil {
 				text, size = ": ", len(m[0])-len(m[1])
 			}
@@ -56,13 +55,13 @@ func (s *Scanner) separateCJKWords(line string) string {
 		last, _ := utf8.DecodeLastRune(b)
 		first, _ := utf8.DecodeRuneInString(text)
 		changesScript := isCJK(first) != isCJK(last)
-		beginsCJKWord := isCJK(first) && (isWord || ends)
-		if isWordRune(first) && (changesScript || beginsCJKWord) {
-			gap()
+		beginsCJKWord := isCJK(first) && (isWord || followsWord)
+		if isWordRune(last) && isWordRune(first) && (changesScript || beginsCJKWord) {
+			b = append(b, ' ')
 		}
 		b = append(b, text...)
 		line = line[size:]
-		ends = isWord
+		followsWord = isWord
 	}
 	return string(b)
 }

@@ -39,24 +39,13 @@ func (s *Scanner) discoverNames(line []byte) {
 		return
 	}
 	for _, m := range labeledValue.FindAllStringSubmatchIndex(text, -1) {
-		sign, value := text[m[4]], text[m[5]:]
-		from := m[2]
-		if (sign != ':' && sign != ' ') || strings.TrimSpace(text[m[4]:m[5]]) == "=" { // only the last word is the name
-			from += strings.LastIndexByte(text[m[2]:m[3]], ' ') + 1
-		}
-		from += strings.LastIndex(text[from:m[3]], "..") + 1
-		for from < m[3] && text[from] == '.' { // Evaluating...epoch:20
-			from++
-		}
-		to := m[3]
-		if sign == ':' && !isStepName(text[from:to]) {
-			if of := phraseHead.FindStringSubmatchIndex(text[:to]); of != nil && of[2] < from && !quantifiers[strings.ToLower(text[of[2]:of[3]])] {
-				from, to = of[2], of[3] // the label is longer than a name
-			}
-		}
+		labelStart, labelEnd := m[2], m[3]
+		delimiter := text[m[4]:m[5]]
+		value := text[m[5]:]
+		from, to := nameSpanInLabel(text, labelStart, labelEnd, delimiter)
 		rest := text[:from]
 		for _, name := range expandSlashedLabel(text[from:to], value) {
-			if sign == ' ' {
+			if delimiter[0] == ' ' {
 				name = connectingWords.ReplaceAllString(connectingWords.ReplaceAllString(name, ""), "")
 			}
 			name = s.newNameFor(name)
@@ -66,9 +55,9 @@ func (s *Scanner) discoverNames(line []byte) {
 			marks := s.state.DecimalMark
 			_, end, r := readValue(value, &marks)
 			isTime := r == validNumber && (strings.HasPrefix(value[end:], ":") || strings.HasPrefix(value[end:], "it [")) // 12:30, or Validating: 3it [00:01
-			aligned := m[5]-m[4] > 1 && strings.TrimSpace(rest) == ""                                                     // a row of a table, with the number in its column
+			aligned := len(delimiter) > 1 && strings.TrimSpace(rest) == ""                                                // a row of a table, with the number in its column
 			inSentence := false
-			if hasNoSign := strings.TrimSpace(text[m[4]:m[5]]) == ""; hasNoSign {
+			if hasNoSign := strings.TrimSpace(delimiter) == ""; hasNoSign {
 				inSentence = !strings.Contains(value[:end], ".") || aligned || (!endsPhrase(rest) && !isAmongPairs(text, from))
 			}
 			if r != validNumber || isTime || inSentence {
@@ -83,6 +72,26 @@ func (s *Scanner) discoverNames(line []byte) {
 	for _, m := range atStep.FindAllStringSubmatch(text, -1) {
 		s.addDiscoveredName(s.newNameFor(connectingWords.ReplaceAllString(m[1], "")))
 	}
+}
+
+// nameSpanInLabel returns where the metric's name is, given the words before a value and the delimiter that follows them.
+func nameSpanInLabel(text string, labelStart, labelEnd int, delimiter string) (from, to int) {
+	sign := delimiter[0]
+	from = labelStart
+	if (sign != ':' && sign != ' ') || strings.TrimSpace(delimiter) == "=" { // only the last word is the name
+		from += strings.LastIndexByte(text[labelStart:labelEnd], ' ') + 1
+	}
+	from += strings.LastIndex(text[from:labelEnd], "..") + 1
+	for from < labelEnd && text[from] == '.' { // Evaluating...epoch:20
+		from++
+	}
+	to = labelEnd
+	if sign == ':' && !isStepName(text[from:to]) {
+		if of := phraseHead.FindStringSubmatchIndex(text[:to]); of != nil && of[2] < from && !quantifiers[strings.ToLower(text[of[2]:of[3]])] {
+			from, to = of[2], of[3] // the label is longer than a name
+		}
+	}
+	return from, to
 }
 
 // discoverTable finds the names above the numbers of a table, when its first row is printed. It reports whether the line is such a row.
@@ -116,7 +125,7 @@ func (s *Scanner) discoverTable(line string) bool {
 		}
 	}
 	switch {
-	case strings.Trim(line, ruleMarks) == "":
+	case strings.Trim(line, ruleMarks) == "": // a rule may separate the headings from the first row
 	case len(line) > maxRow, !strings.Contains(line, "  ") && !strings.ContainsAny(line, "\t|,"):
 		*above = ""
 	default:
@@ -165,7 +174,7 @@ func (t *table) discoverValueName(s *Scanner, line string, cells []Cell) bool {
 	return true
 }
 
-// newMetricName returns the name of a metric for words on a line; empty if it can be none, or is known.
+// newNameFor returns the name of a metric for words on a line; empty if it can be none, or is known.
 func (s *Scanner) newNameFor(words string) string {
 	name := words
 	isPlainWord := len(name) > 1 && strings.Trim(name[1:], "abcdefghijklmnopqrstuvwxyz") == ""

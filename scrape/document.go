@@ -43,8 +43,10 @@ func (s *Scanner) readDocumentLine(line []byte) (before int) {
 	text := string(PlainText(line))
 	if d.Syntax.Open != "" {
 		end, ok := d.Syntax.advance(text)
-		if ok = ok && d.Size < maxDocument; ok && end > 0 {
-			d.Lines, d.Size = append(d.Lines, text[:end]), d.Size+end
+		ok = ok && d.Size < maxDocument
+		if ok && end > 0 {
+			d.Lines = append(d.Lines, text[:end])
+			d.Size = d.Size + end
 		}
 		if !ok || d.Syntax.Open == "" {
 			root := parseDocument(strings.Join(d.Lines, "\n"))
@@ -78,7 +80,8 @@ func (s *Scanner) readInlineDocument(line string, step Step) {
 	}
 	var x syntax
 	if end, ok := x.advance(line[at[0]:]); ok && x.Open == "" {
-		root, byName := parseDocument(line[at[0]:at[0]+end]), slices.Clone(s.found)
+		root := parseDocument(line[at[0] : at[0]+end])
+		byName := slices.Clone(s.found)
 		s.found = s.found[:0]
 		s.addDocumentValues(&root, step, s.phaseAt(at[0]), true)
 		byName = slices.DeleteFunc(byName, func(v Value) bool {
@@ -156,7 +159,8 @@ func walkFields(n *node, f field, visit func(field)) {
 		var labels []segment
 		for _, c := range n.children {
 			if label := c.asLabel(); label != "" && len(labels) < maxLabels {
-				labels, f.phase = append(labels, segment{label, true}), cmp.Or(Phase(label), f.phase)
+				labels = append(labels, segment{label, true})
+				f.phase = cmp.Or(Phase(label), f.phase)
 			}
 		}
 		for i := range n.children {
@@ -166,7 +170,8 @@ func walkFields(n *node, f field, visit func(field)) {
 				child = below(append(slices.Clip(labels), segment{text: c.key})...)
 			} else if m := numberedStep.FindStringSubmatch(c.key); m != nil {
 				step, _ := readStep(m[1])
-				child.path[len(f.path)].optional, child.record = true, recordPosition{step: Step{N: step, Says: stepLabeled}, isKnown: true}
+				child.path[len(f.path)].optional = true
+				child.record = recordPosition{step: Step{N: step, Says: stepLabeled}, isKnown: true}
 			}
 			if !c.isScalar() {
 				child.phase = cmp.Or(phaseOf(c.key), f.phase)
@@ -200,7 +205,8 @@ func recordPositions(list *node, path []segment) []recordPosition {
 	isHistory := slices.ContainsFunc(path, func(s segment) bool { return strings.Contains(strings.ToLower(s.text), "history") })
 	records := make([]recordPosition, len(list.children))
 	for i, child := range list.children {
-		r, rank := recordPosition{isKnown: isHistory}, len(stepLabels)-1 // the last label may be a length
+		r := recordPosition{isKnown: isHistory}
+		rank := len(stepLabels) - 1 // the last label may be a length
 		for _, c := range child.children {
 			at := slices.Index(stepLabels[:len(stepLabels)-1], strings.ToLower(c.key))
 			if at < 0 {
@@ -212,7 +218,8 @@ func recordPositions(list *node, path []segment) []recordPosition {
 				r.epoch = number
 			}
 			if n, integral := protocol.Integral(number); ok && integral && at < rank {
-				r.step, rank = Step{N: n, Says: stepLabeled}, at
+				r.step = Step{N: n, Says: stepLabeled}
+				rank = at
 			}
 		}
 		records[i] = r
@@ -248,7 +255,8 @@ func labelKeys(list *node, records []recordPosition) (keys []string, distinct bo
 			continue
 		}
 		if more := count(append(keys, key)); more > groups {
-			keys, groups = append(keys, key), more
+			keys = append(keys, key)
+			groups = more
 		}
 	}
 	return keys, groups == len(records) && (keys != nil || len(records) == 1)
@@ -266,6 +274,7 @@ type fieldValue struct {
 
 // addDocumentValues adds the values of a document, which has a step and a phase from what precedes it.
 func (s *Scanner) addDocumentValues(root *node, step Step, phase Kind, inline bool) {
+	// Each field is scanned like a line of its own, so the real line's state is saved and restored.
 	found := slices.Clone(s.found)
 	saved := s.state
 	phases := s.phases
@@ -298,6 +307,7 @@ func (s *Scanner) addDocumentValues(root *node, step Step, phase Kind, inline bo
 			matches[v.Metric] = append(matches[v.Metric], v)
 		}
 	})
+
 	saved.DecimalMark, saved.AmbiguousLine = s.state.DecimalMark, s.state.AmbiguousLine
 	s.found = found
 	s.state = saved
@@ -315,7 +325,8 @@ func (s *Scanner) addDocumentValues(root *node, step Step, phase Kind, inline bo
 
 // fieldValues returns the values that a field has for the metrics. Its key is matched like a name on a line, and its path by segments.
 func (s *Scanner) fieldValues(f field, step Step) (values []fieldValue) {
-	key, absent := f.path[len(f.path)-1].text, slices.Contains(missingMarks, f.text) || f.text == "None"
+	key := f.path[len(f.path)-1].text
+	absent := slices.Contains(missingMarks, f.text) || f.text == "None"
 	if absent {
 		f.text = "nan"
 	}
@@ -355,7 +366,7 @@ func (s *Scanner) fieldValues(f field, step Step) (values []fieldValue) {
 			v.Line = f.name() + ": " + f.text
 			v.At = 0
 			v.path = []string{f.name()}
-			values = append(values, fieldValue{v, f, how, len(segments) > 1 && f.name() == n.text, absent, byPath})
+			values = append(values, fieldValue{Value: v, field: f, fit: how, exact: len(segments) > 1 && f.name() == n.text, absent: absent, byPath: byPath})
 		}
 	}
 	return values
@@ -377,8 +388,11 @@ func bestFieldValues(all []fieldValue) (values []Value) {
 	}
 	top := slices.MaxFunc(all, better)
 	all = slices.DeleteFunc(all, func(v fieldValue) bool { return better(v, top) < 0 })
+
+	// Of the best matches, the shortest path counts.
 	first := slices.MinFunc(all, func(a, b fieldValue) int { return cmp.Compare(len(a.segments()), len(b.segments())) })
-	name, parent := first.name(), first.segments()
+	name := first.name()
+	parent := first.segments()
 	parent = parent[:len(parent)-1]
 	var rivals [][]string
 	differs := false
@@ -397,12 +411,14 @@ func bestFieldValues(all []fieldValue) (values []Value) {
 		case len(other) > depth+1 && slices.Equal(other[:depth], parent): // a breakdown of the value
 		case v.Kind == Mean && depth > 0 && len(other) == depth+1 && slices.Equal(other[:depth-1], parent[:depth-1]): // another average
 		default:
-			rivals, differs = append(rivals, v.Value.path), differs || v.Number != first.Number
+			rivals = append(rivals, v.Value.path)
+			differs = differs || v.Number != first.Number
 		}
 	}
 	for _, v := range absent {
 		if better(v, top) == 0 && len(v.segments()) == len(parent)+1 && v.name() != name && v.Kind != Mean && !v.isAveraged && !v.keepsLast {
-			rivals, differs = append(rivals, v.Value.path), true
+			rivals = append(rivals, v.Value.path)
+			differs = true
 		}
 	}
 	if differs {

@@ -144,7 +144,8 @@ func (s *Source) wouldAccept(v *Value) (counts, continues bool) {
 // countValue counts a value, and reports whether its step now has more values than any earlier step. last is the last recorded number.
 func (p *cadence) countValue(v *Value, last float64) (isExtra bool) {
 	now, before := v.stage, p.Stage
-	hadStep, hasStep := before.isKnown() || p.Step.Says != noStep, now.isKnown() || v.Step.Says != noStep
+	hadStep := before.isKnown() || p.Step.Says != noStep
+	hasStep := now.isKnown() || v.Step.Says != noStep
 	repeatsEpoch := float64(v.Step.N+1) == before.Epoch
 	hasLaterStep := p.Step.Says != noStep && v.Step.N > p.Step.N && !repeatsEpoch
 	advanced := now.isAfter(before) || hasLaterStep
@@ -156,7 +157,8 @@ func (p *cadence) countValue(v *Value, last float64) (isExtra bool) {
 		if hadStep {
 			p.MaxPerStep = max(p.MaxPerStep, p.Current)
 		}
-		p.Current, p.Overflowed = 0, false
+		p.Current = 0
+		p.Overflowed = false
 	}
 	p.Current++
 	p.Stage = now
@@ -168,9 +170,11 @@ func (p *cadence) countValue(v *Value, last float64) (isExtra bool) {
 // forResume returns the cadence for an attempt that resumes. A longer run does not have the final values at that place. Only in an
 // interrupted first epoch, an unlabeled value is more likely its second evaluation.
 func (p cadence) forResume(finished bool) cadence {
-	p.Stage.Test, p.Resumed = 0, true
+	p.Stage.Test = 0
+	p.Resumed = true
 	if finished || p.MaxPerStep > 0 || p.hasDeferredTest() {
-		p.Current, p.DeferredValues = max(1, p.Current-len(p.DeferredValues)), nil
+		p.Current = max(1, p.Current-len(p.DeferredValues))
+		p.DeferredValues = nil
 	}
 	return p
 }
@@ -181,7 +185,8 @@ func (p cadence) forResume(finished bool) cadence {
 func (s *Source) inferCadence() {
 	p := cadence{Stage: stage{Epoch: s.ExactEpoch}, Current: 1, MaxPerStep: 1, Resumed: true}
 	if s.ExactEpoch == 0 && s.Stepped {
-		p.Stage.Epoch, p.Step = float64(s.Step+1), Step{N: s.Step, Says: stepMentioned}
+		p.Stage.Epoch = float64(s.Step + 1)
+		p.Step = Step{N: s.Step, Says: stepMentioned}
 	}
 	isUnknown := !s.Cadence.Stage.isKnown() && s.Cadence.Step.Says == noStep
 	if isUnknown && p.Stage.Epoch > 0 && math.Abs(float64(s.Values)-p.Stage.Epoch) <= 1 {

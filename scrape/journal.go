@@ -103,7 +103,8 @@ func (j *journal) flushBlock(offset int64, state scanState) error {
 	if err != nil {
 		return err
 	}
-	b.unwrittenData, b.Page = slices.Concat(header, []byte("\n"), content), scanState{}
+	b.unwrittenData = slices.Concat(header, []byte("\n"), content)
+	b.Page = scanState{}
 	b.end = j.blockBefore(len(j.blocks)).end + int64(len(b.unwrittenData))
 	j.blocks = append(j.blocks, b)
 	j.lastBlockResults = j.recent

@@ -29,14 +29,15 @@ func nextToken(text string, from int) (token string, end int, ok bool) {
 	if strings.IndexByte("{}[],:", first) >= 0 {
 		return text[from : from+1], from + 1, true
 	}
-	quoted, depth := first == '"' || first == '\'', 0
+	quoted := first == '"' || first == '\''
+	depth := 0
 	for end = from; end < len(text) && text[end] != '\n'; end++ {
 		switch c := text[end]; {
 		case quoted && c == '\\':
 			end++
 		case quoted && c == first && end > from:
 			return text[from : end+1], end + 1, true
-		case quoted:
+		case quoted: // marks mean nothing in a string
 		case c == '(' || c == '<':
 			depth++
 		case c == ')' || c == '>':
@@ -68,31 +69,38 @@ func (x *syntax) advance(line string) (end int, ok bool) {
 		if token == "" || !ok {
 			return next, ok
 		}
-		c, inObject := token[0], strings.HasSuffix(x.Open, "{")
+		c := token[0]
+		inObject := strings.HasSuffix(x.Open, "{")
 		isKey := inObject && (x.Last == '{' || x.Last == ',')
 		isElement := !inObject && (x.Last == 0 || x.Last == '[' || x.Last == ',')
 		isValue := x.Last == ':' || isElement
 		complete := x.Last == 'v' || x.Last == '"'
 		switch c {
 		case '{', '[':
-			ok, x.Open = isValue && len(x.Open) < maxDepth, x.Open+token
+			ok = isValue && len(x.Open) < maxDepth
+			x.Open = x.Open + token
 		case '}', ']':
-			if ok = x.Open != "" && inObject == (c == '}') && x.Last != 'k' && x.Last != ':'; ok {
-				x.Open, c = x.Open[:len(x.Open)-1], 'v'
+			ok = x.Open != "" && inObject == (c == '}') && x.Last != 'k' && x.Last != ':'
+			if ok {
+				x.Open = x.Open[:len(x.Open)-1]
+				c = 'v'
 			}
 		case ',':
 			ok = complete
 		case ':':
 			ok = x.Last == 'k'
 		case '"', '\'':
-			ok, c = isKey || isValue || x.Last == '"', '"' // Python continues a long string on the next line
+			ok = isKey || isValue || x.Last == '"'
+			c = '"' // Python continues a long string on the next line
 		default:
-			ok, c = isValue || (isKey && !isLetter(c)), 'v'
+			ok = isValue || (isKey && !isLetter(c))
+			c = 'v'
 		}
 		if isKey && token != "}" {
 			c = 'k'
 		}
-		x.Last, end = c, next
+		x.Last = c
+		end = next
 		if !ok || x.Open == "" {
 			return end, ok
 		}
@@ -101,36 +109,47 @@ func (x *syntax) advance(line string) (end int, ok bool) {
 
 // parseDocument returns the document whose tokens [syntax.advance] has accepted. Brackets that are still open at the end count as closed.
 func parseDocument(text string) node {
-	at := 0
-	next := func() (token string) {
-		token, at, _ = nextToken(text, at)
-		return token
+	p := documentParser{text: text}
+	return p.parseValue(p.takeToken())
+}
+
+type documentParser struct {
+	text   string
+	offset int
+}
+
+func (p *documentParser) takeToken() (token string) {
+	token, p.offset, _ = nextToken(p.text, p.offset)
+	return token
+}
+
+// parseValue parses the value whose first token was just taken.
+func (p *documentParser) parseValue(first string) node {
+	if first != "{" && first != "[" {
+		return parseScalar(first)
 	}
-	var value func(token string) node
-	value = func(token string) (n node) {
-		if token != "{" && token != "[" {
-			return parseScalar(token)
-		}
-		n.kind = token[0]
-		for key, due := "", true; ; {
-			switch token = next(); {
-			case token == "" || token == "}" || token == "]":
-				return n
-			case token == ",":
-				due = true
-			case !due: // the rest of a string
-			case n.kind == '{':
-				key, _ = parseScalar(token).text, next()
-				token = next()
-				fallthrough
-			default:
-				child := value(token)
-				child.key, due = key, false
-				n.children = append(n.children, child)
+	n := node{kind: first[0]}
+	expectsMember := true
+	for {
+		switch token := p.takeToken(); {
+		case token == "" || token == "}" || token == "]":
+			return n
+		case token == ",":
+			expectsMember = true
+		case !expectsMember: // the rest of a string
+		default:
+			key := ""
+			if n.kind == '{' {
+				key = parseScalar(token).text
+				p.takeToken() // the colon
+				token = p.takeToken()
 			}
+			child := p.parseValue(token)
+			child.key = key
+			n.children = append(n.children, child)
+			expectsMember = false
 		}
 	}
-	return value(next())
 }
 
 func parseScalar(token string) node {

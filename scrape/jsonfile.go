@@ -30,14 +30,14 @@ func withHistories(n node, parent string) node {
 		n.key += "/" + parent // a metric's name has the split first: {accuracy: {test: 0.9}}
 	}
 	switch {
-	case isCurve && n.key != "":
+	case isCurve && n.key != "": // loss: [3, 2] becomes history: [{loss: 3}, {loss: 2}]
 		for i, value := range n.children {
 			value.key = n.key
 			n.children[i] = node{kind: '{', children: []node{value}}
 		}
 		n.key = "history"
 		return n
-	case n.kind == '[' && isUnlabelled(&n):
+	case n.kind == '[' && isUnlabelled(&n): // runs: [{…}, {…}] becomes runs: {history: [{…}, {…}]}
 		key := n.key
 		n.key = "history"
 		n = node{key: key, kind: '{', children: []node{n}}
@@ -79,7 +79,8 @@ func (n *node) write(b *strings.Builder) {
 			if i > 0 {
 				b.WriteByte(',')
 			}
-			if b.WriteByte('\n'); n.kind == '{' {
+			b.WriteByte('\n')
+			if n.kind == '{' {
 				quote(n.children[i].key)
 				b.WriteString(": ")
 			}

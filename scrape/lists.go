@@ -32,7 +32,8 @@ func valueInParallelLists(line string, p nameMatch) (from int) {
 	if m == nil {
 		return 0
 	}
-	behind, gaps := line[p.end:][m[2]:m[3]], separators.FindAllStringIndex(line[p.end:][m[4]:m[5]], -1)
+	behind := line[p.end:][m[2]:m[3]]
+	gaps := separators.FindAllStringIndex(line[p.end:][m[4]:m[5]], -1)
 	first := len(gaps) - strings.Count(behind, ",") // how many numbers stand before that of the name
 	if first < 0 || first > len(separators.FindAllString(namesBefore.FindString(line[:p.start]), -1)) {
 		return 0
@@ -70,7 +71,8 @@ func expandSlashedLabel(label, numbers string) (names []string) {
 		count = strings.Count(numbersInSlashes.FindString(numbers), "/")
 	}
 	for word := range strings.FieldsSeq(label) {
-		parts, phases := strings.Split(word, "/"), 0
+		parts := strings.Split(word, "/")
+		phases := 0
 		for _, part := range parts {
 			if Phase(part) != 0 {
 				phases++
@@ -92,11 +94,13 @@ func ValueInSlashedList(line string, start, end int) (at, names int) {
 	if !strings.HasPrefix(line[end:], "/") && !strings.HasSuffix(line[:start], "/") {
 		return 0, 0
 	}
-	before, m := slashesBefore.FindString(line[:start]), slashesBehind.FindStringSubmatchIndex(line[end:])
+	before := slashesBefore.FindString(line[:start])
+	m := slashesBehind.FindStringSubmatchIndex(line[end:])
 	if m == nil || phaseIn(before+line[end:][m[2]:m[3]]) != 0 {
 		return 0, 0
 	}
-	index, numbers := strings.Count(before, "/"), strings.Split(line[end:][m[4]:m[5]], "/")
+	index := strings.Count(before, "/")
+	numbers := strings.Split(line[end:][m[4]:m[5]], "/")
 	if index+strings.Count(line[end:][m[2]:m[3]], "/")+1 != len(numbers) {
 		return 0, 0
 	}
@@ -113,14 +117,16 @@ type phasedNumber struct {
 // PhaseListStart returns where several phases begin that stand before a name or begin it: Train/Val accuracy. It returns the name's end if there are
 // fewer.
 func PhaseListStart(line string, start, end int) (from int) {
-	from, n := start, 0
+	from = start
+	n := 0
 	for {
 		before := strings.TrimRight(line[:from], " /,&|")
 		word := trailingName(before)
 		if word == "" || Phase(word) == 0 {
 			break
 		}
-		from, n = len(before)-len(word), n+1
+		from = len(before) - len(word)
+		n++
 	}
 	if n == 1 {
 		if _, stop := nextWord(line, start); Phase(line[start:stop]) != 0 {
@@ -137,20 +143,21 @@ func PhaseListStart(line string, start, end int) (from int) {
 // returns nothing unless each number has a phase.
 func (s *Scanner) numbersWithPhases(line string, p nameMatch) []phasedNumber {
 	const gap = 8 // characters between two words
-	phases, numbers, listed := 0, 0, 0
+	phases, numbers := 0, 0
+	listed := 0 // how many phases precede the first number
 	for at := PhaseListStart(line, p.start, p.end); ; {
 		start, end := nextWord(line, at)
 		word := normalizeWord(line[start:end])
 		kind := Phase(word)
 		switch {
-		case kind == 0 && start >= p.start && start < p.end:
+		case kind == 0 && start >= p.start && start < p.end: // the metric's name
 			end = p.end
-		case start == end, start-at > gap, kind == 0 && !phaseConnectors[word] && !isDigit(line[start]):
+		case start == end, start-at > gap, kind == 0 && !phaseConnectors[word] && !isDigit(line[start]): // the list ends
 			if phases < 2 || phases != numbers {
 				return nil
 			}
 			return s.phasedNumbers[:phases]
-		case phases == len(s.phasedNumbers) && kind != 0, numbers == len(s.phasedNumbers) && isDigit(line[start]):
+		case phases == len(s.phasedNumbers) && kind != 0, numbers == len(s.phasedNumbers) && isDigit(line[start]): // too many
 			return nil
 		case isDigit(line[start]):
 			for start > at && strings.IndexByte("-+.", line[start-1]) >= 0 {
@@ -163,7 +170,8 @@ func (s *Scanner) numbersWithPhases(line string, p nameMatch) []phasedNumber {
 			if numbers == 0 {
 				listed = phases
 			}
-			s.phasedNumbers[numbers].at, end = start, start+length
+			s.phasedNumbers[numbers].at = start
+			end = start + length
 			numbers++
 			if listed > 1 && numbers == listed {
 				return s.phasedNumbers[:phases]
@@ -211,7 +219,8 @@ func (s *Scanner) addHistoryValues(n *metricName, line *printedLine, p nameMatch
 	if kind == 0 {
 		return true
 	}
-	form, at := Named, p.end+m[2]
+	form := Named
+	at := p.end + m[2]
 	if p.isSimilar {
 		form = Similar
 	}

@@ -12,7 +12,7 @@ import (
 // metric that the program prints, [loggerCurve.isBetterSource] decides between the two sources.
 //
 // A value counts for the name that the program gave to the logger. It also counts for a metric of a rule that
-// has a similar name, as val_acc for Accuracy/var. The names are compared as on a printed line.
+// has a similar name, as val_acc for Accuracy/val. The names are compared as on a printed line.
 type LoggerReader struct {
 	// History returns all values that were recorded under a name, including the one that is being taken. It is called when a logger's
 	// curve replaces printed values.
@@ -45,11 +45,12 @@ func (r *LoggerReader) SelectPoints(p protocol.Point) []protocol.Point {
 	values := make([]Value, 0, len(known))
 	var replayed []protocol.Point
 	for _, v := range known {
-		v.Number, v.Step = p.Value, StepAt(p.Step)
+		v.Number = p.Value
+		v.Step = StepAt(p.Step)
 		s := r.choice.source(v.Metric)
 		s.Logger.add(&v)
 		switch {
-		case s.Kind == Reported:
+		case s.Kind == Reported: // the report file takes precedence
 		case s.Kind <= Logged && !s.Continued:
 			values = append(values, v)
 		case s.Logger.Name == p.Metric && s.Logger.Values <= maxReplayed && s.Logger.isBetterSource(v.Metric, s, false):
@@ -76,7 +77,8 @@ func (r *LoggerReader) replaceWithLoggerCurve(s *Source, v *Value) []protocol.Po
 		return nil
 	}
 	for i := range points {
-		points[i].Metric, points[i].Anew = v.Metric, i == 0
+		points[i].Metric = v.Metric
+		points[i].Anew = i == 0
 	}
 	printed := *s
 	*s = Source{Kind: Logged, Form: v.Form, Label: v.Label, First: v.place(), Values: int64(len(points)), Logger: s.Logger, PrintedSource: &printed}
@@ -143,13 +145,14 @@ func (l *loggerCurve) add(v *Value) {
 		*l = loggerCurve{Name: v.Label, Form: v.Form, First: math.Float64bits(v.Number)}
 	}
 	if v.Label == l.Name {
-		l.Values, l.Last = l.Values+1, math.Float64bits(v.Number)
+		l.Values++
+		l.Last = math.Float64bits(v.Number)
 	}
 }
 
 // isBetterSource reports whether the logger's curve is a better source of a metric than its printed values. A logger has every value
 // with all digits, but it may have the loss of each batch under the name that is printed for each epoch. So the curve wins only over
-// prints that are a part of it. holds says that it has won before: prints that are ahead of the logger's file do not change that.
+// prints that are a part of it. hasWon says that it has won before: prints that are ahead of the logger's file do not change that.
 func (l *loggerCurve) isBetterSource(metric string, printed *Source, holds bool) bool {
 	shown := printed.PrintedCurve
 	if l.Values < 2 || shown.Values == 0 || shown.Chosen || printed.Kind > Whole {
@@ -186,6 +189,7 @@ func roundsTo(number, printed float64) bool {
 
 // valuesOf returns the metrics that a recorded name stands for.
 func (r *LoggerReader) valuesOf(recorded string) []Value {
+	// A logger's values have no printed form, so Form ranks how well the name matches. The exact name ranks highest.
 	all := []Value{{Metric: recorded, Line: recorded, Kind: Logged, Form: Form(Reported), Label: recorded}}
 	spelled := []string{recorded, strings.ToLower(recorded)}
 	if i := strings.LastIndexByte(recorded, '/'); i > 0 && Phase(recorded[i+1:]) != 0 {
@@ -197,7 +201,8 @@ func (r *LoggerReader) valuesOf(recorded string) []Value {
 		}
 	}
 	for i := range r.names {
-		n, kind := &r.names[i], Kind(0)
+		n := &r.names[i]
+		kind := Kind(0)
 		if n.text == recorded {
 			continue
 		}

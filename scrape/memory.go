@@ -65,7 +65,8 @@ func SaveMemory(readers [2]*Reader, rules []Rule, finished bool) (m Memory, clos
 		if finished && s.Summary != nil && s.Summary.endsRun() {
 			s.Summary = nil
 		}
-		s.Entry, s.Cadence = s.Entry.withoutProcessTags(), s.Cadence.forResume(finished)
+		s.Entry = s.Entry.withoutProcessTags()
+		s.Cadence = s.Cadence.forResume(finished)
 		s.ClosingPoint, s.OtherStream = nil, otherStream{} // only the attempt that printed a point can withhold it
 		m.Metrics[metric] = savedSource{s, rulesFingerprint(rules, metric)}
 	}
@@ -81,7 +82,7 @@ func RestoreMemory(readers [2]*Reader, rules []Rule, m Memory) {
 	for metric, saved := range m.Metrics {
 		s := readers[0].choice.sources[metric]
 		switch {
-		case s == nil, s.Kind == Reported, saved.Rules != rulesFingerprint(rules, metric):
+		case s == nil, s.Kind == Reported, saved.Rules != rulesFingerprint(rules, metric): // the saved source no longer applies
 		case s.Kind == Logged && saved.Kind == Logged:
 			s.PrintedSource = saved.PrintedSource
 		case s.Kind == Logged: // the logger's late values have replaced the printed ones

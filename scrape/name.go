@@ -15,9 +15,9 @@ import (
 // metricName is a metric that is looked for by its name.
 type metricName struct {
 	text           string
-	words          []string // of text, as normalizeWord returns them
-	keywords       []string // those that tell the name apart
-	suffixes       [][]byte
+	words          []string    // of text, as normalizeWord returns them
+	keywords       []string    // those that tell the name apart
+	suffixes       [][]byte    // a line with the name contains one of these
 	lastPartOffset int         // offset of the last part of a name such as rollout/reward; 0 if the name has one part
 	mayBeUnit      bool        // it may be the unit behind a number, as ns/op and tokens per second
 	phase          Kind        // that the first word means, as val does in val_loss; 0 if it means none
@@ -245,9 +245,11 @@ func (n *metricName) appendMatches(line, section string, all []nameMatch) []name
 			kind = kindFromNamespace(line[:start])
 		}
 		if kind != 0 {
-			all = append(all, nameMatch{start, end, similar, false, kind})
+			all = append(all, nameMatch{start: start, end: end, isSimilar: similar, kind: kind})
 		}
 	}
+
+	// The exact name takes precedence over similar ones.
 	for from := 0; ; {
 		i := strings.Index(line[from:], n.text)
 		if i < 0 {

@@ -63,11 +63,12 @@ func readDuration(v float64, rest string) (seconds float64, n int, is bool) {
 		return 0, 0, false
 	}
 	number := func(text string) float64 { n, _ := protocol.ParseNumber(text); return n }
-	if m[3] != "" {
-		return number(m[3]), len(m[0]), true
+	minutesAfterHours, totalSeconds := m[1], m[3]
+	if totalSeconds != "" {
+		return number(totalSeconds), len(m[0]), true
 	}
-	if m[1] != "" {
-		v = 60*v + number(m[1])
+	if minutesAfterHours != "" {
+		v = 60*v + number(minutesAfterHours)
 	}
 	return 60*v + number(m[2]), len(m[0]), true
 }

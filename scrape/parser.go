@@ -16,9 +16,9 @@ type lineResult struct {
 	// Restarted says that the file was truncated, so that offsets count from zero again.
 	Restarted bool
 	Blank     bool
-	Redrawn   bool // see [Scanner.mayBeRedrawn]
-	Text      bool // see [scanState.HasText]
-	Reached   float64
+	Redrawn   bool    // see [Scanner.mayBeRedrawn]
+	Text      bool    // see [scanState.HasText]
+	Reached   float64 // see [scanState.ExactEpoch]
 	Habits    streamConventions
 
 	values []Value
@@ -112,8 +112,10 @@ func (p *Parser) parseLine() error {
 	if len(f.values) == 0 && !mayEndBar && f.Habits == p.previous.Habits {
 		return nil
 	}
-	f.values, p.previous = slices.Clone(f.values), f
-	if p.journal.add(f); p.journal.isFull() {
+	p.previous = f
+	f.values = slices.Clone(f.values)
+	p.journal.add(f)
+	if p.journal.isFull() {
 		_ = p.journal.flushBlock(p.lines.Offset(), p.scanner.saveState()) // the block stays in memory, and Save reports the error
 	}
 	return nil

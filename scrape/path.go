@@ -33,6 +33,8 @@ func (n *metricName) matchPath(path []segment, needsLast bool) (how pathFit, omi
 	if len(path) > maxSegments || len(n.words) == 0 {
 		return noFit, nil
 	}
+
+	// Backtrack over the segments that could spell the name's words in order. Failed attempts are remembered, which bounds the time.
 	type attempt struct{ word, segment int }
 	var failed []attempt
 	var used [maxSegments]bool
@@ -171,7 +173,8 @@ func (s Source) MatchingNames(metric string) (names []string) {
 	if s.Path == nil {
 		return nil
 	}
-	paths, n := append([][]string{s.Path}, s.Rivals...), newMetricName(metric)
+	paths := append([][]string{s.Path}, s.Rivals...)
+	n := newMetricName(metric)
 	needless := func(text string) bool { // all paths have it, and the metric's name does not
 		words := newMetricName(text).words
 		return len(paths) > 1 && len(words) > 0 && !slices.Contains(n.words, words[0]) && text != s.Path[len(s.Path)-1] &&

@@ -21,7 +21,7 @@ const (
 func isAllDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
 
 // classifyBar returns the kind of progress bar on a line. Keras writes 100/100 ━━━ 2s - loss: 0.3 for the whole epoch, and a
-// line like it for each part that is done. For a whole epoch, all is the number of its batches.
+// line like it for each part that is done. For a whole epoch, total is the number of its batches.
 func classifyBar(line string) (kind barKind, all string) {
 	done, rest, _ := strings.Cut(strings.TrimLeft(line, " "), "/")
 	all, behind, _ := strings.Cut(rest, " ")
@@ -35,8 +35,10 @@ func classifyBar(line string) (kind barKind, all string) {
 		}
 		return barNone, all
 	}
-	beginsWithPercent := strings.Contains(line, "%]") && strings.HasPrefix(strings.TrimLeft(line, " [0123456789."), "%]")
-	if strings.Contains(line, "%|") || strings.Contains(line, "━") || beginsWithPercent {
+	if strings.Contains(line, "%|") || strings.Contains(line, "━") {
+		return barLive, ""
+	}
+	if strings.Contains(line, "%]") && strings.HasPrefix(strings.TrimLeft(line, " [0123456789."), "%]") { // [ 45%]
 		return barLive, ""
 	}
 	if before, _, is := strings.Cut(line, "it ["); is && hasDigit(before[max(0, len(before)-1):]) {
@@ -63,7 +65,7 @@ type Passes int64
 func (p *Passes) Phase(line string, epoch int64) Kind {
 	done, all, is := trailingBarCount(line)
 	switch {
-	case !is || epoch == 0:
+	case !is || epoch == 0: // no such bar, or no epoch that it could belong to
 	case *p == Passes(epoch):
 		return Test
 	case done == all:
@@ -204,6 +206,8 @@ func messageAfterBar(line []byte) int {
 			return 0
 		}
 	}
+
+	// Skip the brackets with the times: [00:01<00:09, 8.1it/s]
 	open := bytes.Index(line[at:], []byte(" ["))
 	at += open + len(" [")
 	if open < 0 || at+2 >= len(line) || !isDigit(line[at]) || bytes.IndexByte(line[at:min(at+4, len(line))], ':') < 0 {

@@ -16,7 +16,7 @@ type Reader struct {
 
 	lookahead  []lineResult // fetched, but not read yet
 	number     int          // of the line result after those
-	from       int64        // findings before this offset are skipped
+	from       int64        // line results before this offset are skipped
 	last       lineResult   // that was read
 	offset     int64        // behind the last line whose values were returned
 	heldBack   heldValues
@@ -54,7 +54,8 @@ func (r *Reader) Next() ([]protocol.Point, error) {
 				r.nextValues = append([]Value{}, now...)
 				r.offset = r.last.End
 			}
-			r.last, r.lookahead = *f, r.lookahead[1:]
+			r.last = *f
+			r.lookahead = r.lookahead[1:]
 		}
 		if r.nextValues == nil && len(r.heldBack) == 0 {
 			r.offset = r.last.End
@@ -91,15 +92,15 @@ func (r *Reader) peek() (f *lineResult, parsed int64, err error) {
 func (r *Reader) flushAtEnd(next *lineResult, parsed int64) ([]protocol.Point, error) {
 	var values []Value
 	switch isLimited := r.limit < math.MaxInt64; {
-	case r.final && isLimited:
+	case r.final && isLimited: // after TruncateAt
 		values = r.heldBack
 		r.heldBack = nil
 		r.offset = r.limit
-	case r.final, !isLimited && len(r.heldBack) == 0:
+	case r.final, !isLimited && len(r.heldBack) == 0: // at the end of the file
 		values = r.heldBack
 		r.heldBack = nil
 		r.offset = max(parsed, r.from)
-	case isLimited:
+	case isLimited: // after StopAfter
 		// A script may save right after it has drawn a full bar, so its values count even if no line shows that the bar is over.
 		values = slices.DeleteFunc(slices.Clone(r.heldBack), func(v Value) bool { return v.Partial })
 		if next != nil {
@@ -107,7 +108,8 @@ func (r *Reader) flushAtEnd(next *lineResult, parsed int64) ([]protocol.Point, e
 				values = earlier
 			}
 		}
-		r.offset, r.stopped = r.last.End, true
+		r.offset = r.last.End
+		r.stopped = true
 	}
 	if points := r.choice.SelectPoints(values); len(points) > 0 {
 		return points, nil

@@ -62,7 +62,7 @@ func (r *flatRecord) add(key, text string, at int, nested bool) {
 	word = strings.ToLower(word)
 	bare := strings.Trim(text, `"'`)
 	switch {
-	case bare == "":
+	case bare == "": // neither a number nor a tag
 	case len(bare) >= len("2026-03-01T12:30") && isDigit(bare[0]) && strings.Contains(bare, ":"): // a timestamp skips the slow checks
 	case counterKeys[word] && hasDigit(bare):
 		r.hasStep = true
@@ -70,7 +70,7 @@ func (r *flatRecord) add(key, text string, at int, nested bool) {
 		r.numbers = append(r.numbers, numberField{key, text, at})
 	case hasDigit(bare) && numberedText.MatchString(bare):
 		r.hasStep = true
-	case nested, len(r.tags) == maxTags, len(bare) > 64, incidentalKeys[word], incidentalTexts[normalizeWord(bare)], phaseOf(bare) != 0:
+	case nested, len(r.tags) == maxTags, len(bare) > 64, incidentalKeys[word], incidentalTexts[normalizeWord(bare)], phaseOf(bare) != 0: // no tag
 	case !strings.ContainsAny(bare, `0123456789/.~\!? `) || !incidentalForm.MatchString(bare):
 		r.tags = append(r.tags, tag{key, bare})
 	}
@@ -104,7 +104,9 @@ func parseRecord(line string) (r flatRecord) {
 	if open < 0 {
 		return parseKeyValuePairs(line)
 	}
-	depth, key, previous := 0, "", ""
+	depth := 0
+	key := ""
+	previous := ""
 	for at := open; ; {
 		token, end, ok := nextToken(line, at)
 		switch {
@@ -119,7 +121,8 @@ func parseRecord(line string) (r flatRecord) {
 		case previous == ":":
 			r.add(key, token, end-len(token), depth > 1)
 		}
-		at, previous = end, token
+		at = end
+		previous = token
 		if depth == 0 {
 			if strings.Contains(line[end:], "{") { // a list of objects is a document
 				return flatRecord{}
@@ -137,7 +140,8 @@ func parseKeyValuePairs(line string) (r flatRecord) {
 			return r
 		}
 		key := line[at : at+i]
-		key, at = key[strings.LastIndexAny(key, " \t,;:|([")+1:], at+i+1
+		key = key[strings.LastIndexAny(key, " \t,;:|([")+1:]
+		at = at + i + 1
 		length := strings.IndexAny(line[at:], " \t,;|")
 		if length < 0 {
 			length = len(line) - at
@@ -172,14 +176,18 @@ func (s *Scanner) readRecordLine(line, words string, step Step) {
 	if !r.hasStep && step.Says >= stepMentioned {
 		r.hasStep = step.Says > stepMentioned || s.state.Epoch == 0 || mayHaveEpoch([]byte(line))
 	}
+
+	// First find the names that include a tag, such as sums/acc, and then the others as on any line.
 	all := s.names
 	var full []Value
 	var short []metricName
 	for i := range all {
-		if s.addByFullName(&all[i], &r, line, step); len(s.found) == 0 {
+		s.addByFullName(&all[i], &r, line, step)
+		if len(s.found) == 0 {
 			short = append(short, all[i])
 		}
-		full, s.found = append(full, s.found...), s.found[:0]
+		full = append(full, s.found...)
+		s.found = s.found[:0]
 	}
 	s.names = short // a full name must not take the number away from a short one
 	s.addByName(words, step)
@@ -289,7 +297,8 @@ func (e *recordIdentity) withoutProcessTags() *recordIdentity {
 func (e *recordIdentity) differsFrom(other *recordIdentity) (differs, total bool) {
 	for _, t := range e.Tags {
 		if i := slices.IndexFunc(other.Tags, func(o tag) bool { return o.Key == t.Key }); i >= 0 && !slices.Contains(other.Tags, t) {
-			differs, total = true, total || meanWords[normalizeWord(t.Text)]
+			differs = true
+			total = total || meanWords[normalizeWord(t.Text)]
 		}
 	}
 	return differs, total
@@ -313,7 +322,8 @@ func (s *Source) admitRecord(v *Value) (admitted bool, kept *recordIdentity) {
 	}
 	_, isTotal := s.Entry.differsFrom(own)
 	if total && !isTotal && v.Kind == s.Kind {
-		own.Several, v.restarts = true, true
+		own.Several = true
+		v.restarts = true
 		return true, own
 	}
 	first := *s.Entry

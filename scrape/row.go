@@ -57,7 +57,8 @@ func (t *table) labelRow(line string, cells []Cell, index string) tableRow {
 		texts[i] = c.Text
 		add(c.Text, i == 0 && len(margin) == 0)
 	}
-	t.Margin, t.PreviousRow = margin, texts
+	t.Margin = margin
+	t.PreviousRow = texts
 	return r
 }
 
@@ -95,17 +96,20 @@ func (r *tableRow) names() (texts []string) {
 func (s *Scanner) classifyByLabels(v *Value, omitted []string) {
 	kind := Whole
 	if s.state.Table.HasSteps {
-		kind, v.hasLooseLabel = cmp.Or(lastPhase(omitted), Whole), true // a label may be a status that changes from step to step
+		kind = cmp.Or(lastPhase(omitted), Whole)
+		v.hasLooseLabel = true // a label may be a status that changes from step to step
 	} else if len(omitted) > 0 {
 		kind = cmp.Or(kindIn(omitted[0]), lastPhase(omitted), Single)
 	}
-	v.Kind, v.Label = combineKinds(kind, s.phaseAt(0), v.Step), strings.Join(omitted, " ")
+	v.Kind = combineKinds(kind, s.phaseAt(0), v.Step)
+	v.Label = strings.Join(omitted, " ")
 }
 
 // addCell adds the value in a cell of a row.
 func (s *Scanner) addCell(r *tableRow, column int, v Value) {
 	headings := s.state.Table.Headings
-	v.At, v.Unit = r.cells[column].at, cmp.Or(timeUnitIn(headings[column].Text), timeUnitIn(headings[0].Text))
+	v.At = r.cells[column].at
+	v.Unit = cmp.Or(timeUnitIn(headings[column].Text), timeUnitIn(headings[0].Text))
 	if t := &s.state.Table; v.Kind == Single && v.path != nil && !v.isAveraged && !v.keepsLast {
 		if r.isMissing(column) && t.Gaps[v.Metric] == nil {
 			t.Gaps = maps.Clone(t.Gaps) // positions share it
@@ -131,7 +135,8 @@ func (s *Scanner) addRowValue(n *metricName, r *tableRow, v Value) {
 // addByColumn adds the values under headings that are the metric's name, and reports whether there is such a heading.
 func (s *Scanner) addByColumn(n *metricName, r *tableRow, v Value) bool {
 	labels := r.names()
-	if s.classifyByLabels(&v, labels); labels == nil && r.index != "" && !s.state.Table.HasSteps {
+	s.classifyByLabels(&v, labels)
+	if labels == nil && r.index != "" && !s.state.Table.HasSteps {
 		v.Kind = Single
 		v.Label = strings.Trim(r.index, "0123456789.,%/ ") // rows that are numbered are one series
 	}
@@ -166,7 +171,8 @@ func (s *Scanner) addByRowAndColumn(n *metricName, r *tableRow, v Value) bool {
 	}
 	before := len(s.found)
 	for i, h := range slices.Backward(s.state.Table.Headings) {
-		column, v := []segment{{text: h.Text}}, v
+		column := []segment{{text: h.Text}}
+		v := v
 		how, omitted := n.matchPath(slices.Concat(r.labels, column), true)
 		reversed := how == noFit
 		if reversed {
@@ -174,7 +180,8 @@ func (s *Scanner) addByRowAndColumn(n *metricName, r *tableRow, v Value) bool {
 		}
 		switch {
 		case how != noFit:
-			if s.classifyByLabels(&v, omitted); reversed && s.state.Table.hasColumn(r.index) {
+			s.classifyByLabels(&v, omitted)
+			if reversed && s.state.Table.hasColumn(r.index) {
 				v.Kind = Training // in a confusion matrix, another cell has the name in the usual order
 			}
 		case n.isMadeOf(r.index, h.Text):
@@ -201,29 +208,33 @@ func (s *Scanner) addByRowLabel(n *metricName, r *tableRow, v Value) {
 		return
 	}
 	s.classifyByLabels(&v, omitted)
-	headings, before := s.state.Table.Headings, len(s.found)
+	headings := s.state.Table.Headings
+	before := len(s.found)
 	at := func(i int) []string { return append(r.names(), headings[i].Text) }
 	var columns []int // that may have the value
 	for i, h := range slices.Backward(headings) {
 		v := v
 		switch kind := kindIn(h.Text); {
-		case !isNumber(r.cells[i].Text) && !r.isMissing(i), isStepName(h.Text):
+		case !isNumber(r.cells[i].Text) && !r.isMissing(i), isStepName(h.Text): // a label or the step
 		case isValueKey(h.Text):
 			v.path = r.names()
 			s.addCell(r, i, v)
 		case kind != 0: // the column says of which data the value is
-			v.Kind, v.path = kind, at(i)
+			v.Kind = kind
+			v.path = at(i)
 			s.addCell(r, i, v)
 		case !r.isMissing(i) && !isAuxiliaryHeading(h.Text) && (i > 0 || r.cells[0].Text != r.labels[0].text):
 			columns = slices.Insert(columns, 0, i)
 		}
 	}
-	if mean, first := meanOfFolds(headings, r.cells); first >= 0 {
-		v.At, v.path = first, r.names() // a printed mean is better
+	if mean, first := meanOfFolds(headings, r.cells); first >= 0 { // a printed mean is better
+		v.At = first
+		v.path = r.names()
 		s.addValue(v, strconv.FormatFloat(mean, 'g', 12, 64))
 	}
 	if len(s.found) == before && len(columns) > 0 && r.hasLabelsFirst() {
-		v.Form, v.path = Named|s.stream, at(columns[0])
+		v.Form = Named | s.stream
+		v.path = at(columns[0])
 		for _, i := range columns[1:] {
 			v.rivals = append(v.rivals, at(i))
 		}
@@ -272,21 +283,26 @@ func (t *table) sortByStep(row []Value) []Value {
 	for _, v := range row {
 		repeats := func(e earlierValue) bool { return e.Metric == v.Metric && e.Step == v.Step.N }
 		if len(t.EarlierValues) == maxEarlier || slices.ContainsFunc(t.EarlierValues, repeats) {
-			t.EarlierValues, t.Unsortable = nil, true
+			t.EarlierValues = nil
+			t.Unsortable = true
 			return row
 		}
 		at := slices.IndexFunc(t.EarlierValues, func(e earlierValue) bool { return e.Step > v.Step.N })
 		late := at >= 0
 		if !late {
-			at, all = len(t.EarlierValues), append(all, v)
+			at = len(t.EarlierValues)
+			all = append(all, v)
 		}
 		// Positions share the list.
 		t.EarlierValues = slices.Insert(slices.Clip(t.EarlierValues), at, earlierValue{v.Metric, v.Step.N, math.Float64bits(v.Number), v.Unit})
 		v.reorders = true
 		for _, e := range t.EarlierValues {
 			if late && e.Metric == v.Metric {
-				v.Step.N, v.Number, v.Unit = e.Step, math.Float64frombits(e.Bits), e.Unit
-				all, v.reorders = append(all, v), false
+				v.Step.N = e.Step
+				v.Number = math.Float64frombits(e.Bits)
+				v.Unit = e.Unit
+				all = append(all, v)
+				v.reorders = false
 			}
 		}
 	}

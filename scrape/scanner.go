@@ -150,7 +150,8 @@ func (s *Scanner) findValues(line []byte) []Value {
 			s.discoverNames(line)
 		}
 		found = s.withTestNames(append(found, s.discovery.findByRules(line)...))
-		s.found, s.mayBeRedrawn = found, s.mayBeRedrawn || s.discovery.mayBeRedrawn
+		s.found = found
+		s.mayBeRedrawn = s.mayBeRedrawn || s.discovery.mayBeRedrawn
 		if len(s.names)+len(s.patterns) == 0 {
 			reached = s.discovery.state.ExactEpoch
 		}
@@ -177,7 +178,7 @@ func (s *Scanner) findByRules(line []byte) []Value {
 	s.found = s.found[:0]
 	s.claimedCount = 0
 	s.mayBeRedrawn = false
-	before := -1
+	before := -1 // the length of the text before a document; -1 if the line is no part of one
 	if len(s.names) > 0 || s.isDiscovery {
 		before = s.readDocumentLine(line)
 	}
@@ -194,7 +195,8 @@ func (s *Scanner) findByRules(line []byte) []Value {
 		return append(found, s.findOnLine(line, s.patterns)...)
 	}
 	text := PlainText(line)
-	s.state.HasText, s.state.Table = true, (table{})
+	s.state.HasText = true
+	s.state.Table = table{}
 	if before > 0 {
 		s.findOnLine(text[:before], nil)
 	}
@@ -226,6 +228,8 @@ func (s *Scanner) findOnLine(line []byte, patterns []pattern) []Value {
 	if len(s.patterns) == 0 && len(s.state.Table.Headings) == 0 && !titled && begin != '|' && begin != boxDrawing && !mayHaveEpoch(line) && !mayBeHeadings(line) {
 		return nil
 	}
+
+	// Update the context: the title, the progress bar, the step and the phase.
 	text := string(PlainText(line))
 	block := ""
 	if titled {
@@ -242,8 +246,8 @@ func (s *Scanner) findOnLine(line []byte, patterns []pattern) []Value {
 	}
 	s.state.updateSection(text)
 	switch {
-	case len(s.names) > 0 && s.readTableLine(text, step):
-	case !named || isExceptionLine(text):
+	case len(s.names) > 0 && s.readTableLine(text, step): // the table has added the values
+	case !named || isExceptionLine(text): // only patterns can find a value
 	case hasCJK(text):
 		words := s.separateCJKWords(text)
 		s.readRecordLine(text, words, s.readStepAndPhases(words))

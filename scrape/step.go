@@ -47,9 +47,11 @@ var stepLabels = []string{"step", "epoch", "global_step", "global step", "iterat
 func (s *Scanner) readStepAndPhases(line string) Step {
 	p := &s.state
 	s.phases, s.partOffsets = s.phases[:0], s.partOffsets[:0]
-	best, rank := Step{}, len(stepLabels) // rank is the index in labels of the label of best
-	epoch, hasEpoch := int64(-1), false   // an epoch with a fraction or in quotes is no step
-	reached := 0.0
+	best := Step{}
+	rank := len(stepLabels) // the index in stepLabels of the label of best
+	epoch := int64(-1)      // the first one on the line that can be a step; -1 for none
+	hasEpoch := false       // also for one with a fraction or in quotes, which is no step
+	reached := 0.0          // the line's exact epoch plus one; 0 for none
 	for start, end := nextWord(line, 0); start < end; start, end = nextWord(line, end) {
 		kind := phaseWord(line, start, end)
 		if kind == 0 && len(s.phases) > 0 {
@@ -59,7 +61,7 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 			s.phases = append(s.phases, phase{start, kind})
 		}
 		isCounter := end < len(line) && line[end] == '/' && isDigit(line[start])
-		if strings.IndexByte("bcfBCF", line[start]) >= 0 || isCounter {
+		if strings.IndexByte("bcfBCF", line[start]) >= 0 || isCounter { // the initials of numberedPart
 			s.partOffsets = append(s.partOffsets, start)
 		}
 		i := stepLabelAt(line, start)
@@ -105,6 +107,8 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 	if best.Says != noStep || hasEpoch {
 		p.Phase = 0 // no line of a block about an evaluation has a step of its own
 	}
+
+	// The line's own step wins. Otherwise, its values get the latest epoch.
 	if best.Says > stepMentioned || (best.Says == stepMentioned && epoch < 0) {
 		if rank < len(stepLabels) && stepLabels[rank] != "epoch" {
 			best.LineEpoch = reached
@@ -127,10 +131,10 @@ var resumeWords = regexp.MustCompile(`(?i)\b(?:resum\w+|restor\w+|(?:re)?load(?:
 // quotedNumber matches what follows the key of a number that is printed as a string: {'epoch': '0.25'}.
 var quotedNumber = regexp.MustCompile(`^['"]: ?['"]\d`)
 
-// stepLabelAt returns the index in labels of the label that begins at a word; -1 for none.
+// stepLabelAt returns the index in stepLabels of the label that begins at a word; -1 for none.
 func stepLabelAt(line string, start int) int {
 	switch line[start] | 0x20 {
-	case 's', 'e', 'g', 'i', 'r':
+	case 's', 'e', 'g', 'i', 'r': // the initials of stepLabels
 	default:
 		return -1
 	}

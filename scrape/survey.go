@@ -52,14 +52,16 @@ type Curve struct {
 func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units map[string]string) ([]Curve, error) {
 	s := &survey{step: step, choice: &Choice{units: units}, rules: rules, curveIndex: map[string]int{}, printedMetrics: map[string]bool{}}
 	var places []Place
-	onStdout, epochs := 0, 0
+	onStdout := 0
+	epochs := 0
 	s.choice.onPoint = func(p protocol.Point, v *Value) {
 		if len(rules) > 0 && p.Metric == rules[0].Name {
 			places = append(places, v.place())
 		}
 	}
 	for _, stream := range []Form{OnStdout, 0} {
-		known, placed := len(s.curves), len(places)
+		known := len(s.curves)
+		placed := len(places)
 		s.hasRuleValue = false
 		if err := s.readStream(stream, func() io.Reader { return open(stream != OnStdout) }); err != nil {
 			return nil, err
@@ -75,7 +77,8 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 	for i := range s.curves {
 		c := &s.curves[i]
 		c.Epochs = epochs
-		c.Source, c.Startup = *s.choice.source(c.Metric), c.Startup && len(c.Points) == 1
+		c.Source = *s.choice.source(c.Metric)
+		c.Startup = c.Startup && len(c.Points) == 1
 		_, hasTestName := s.curveIndex[testPrefix+c.Metric]
 		if !c.Startup {
 			c.ValuesAfter = 0
@@ -83,7 +86,8 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 		c.Renamed = hasTestName && !s.printedMetrics[testPrefix+c.Metric] && c.Source.Kind == Test && !s.hasRule(c.Metric)
 		if len(rules) > 0 && c.Metric == rules[0].Name {
 			replaced := len(places) - len(c.Points)
-			c.Places, c.OnStdout = places[replaced:], max(onStdout-replaced, 0)
+			c.Places = places[replaced:]
+			c.OnStdout = max(onStdout-replaced, 0)
 		}
 	}
 	return withFinals(slices.DeleteFunc(s.curves, s.isDuplicate)), nil
@@ -158,14 +162,19 @@ func (s *survey) readStream(stream Form, open func() io.Reader) (err error) {
 	s.shapes = map[uint64]*lineShape{}
 	s.list = nil
 	s.holder = &lineShape{}
+
+	// The first pass counts the lines of each shape.
 	var shapes []uint16 // of each line, as indices in s.list
 	err = eachLine(open(), func(line []byte, _, _ int64) {
 		sh := s.shapeOf(line)
-		sh.total, shapes = sh.total+1, append(shapes, sh.index)
+		sh.total++
+		shapes = append(shapes, sh.index)
 	})
 	if err != nil || len(shapes) == 0 {
 		return err
 	}
+
+	// The second pass parses the sample.
 	number := 0
 	err = eachLine(open(), func(line []byte, start, end int64) {
 		if number == len(shapes) { // the output has grown
@@ -184,7 +193,7 @@ func (s *survey) readStream(stream Form, open func() io.Reader) (err error) {
 		}
 		sh.latest = append(sh.latest[:0], line...)
 		sh.number = number
-		sh.skippedLines = sh.skippedLines + 1
+		sh.skippedLines++
 	})
 	s.recordValues(s.holder, s.heldBack)
 	s.heldBack = nil
@@ -197,7 +206,8 @@ func (s *survey) shapeOf(line []byte) *lineShape {
 	sh := s.shapes[key]
 	if sh == nil {
 		sh = &lineShape{index: uint16(len(s.list))}
-		s.shapes[key], s.list = sh, append(s.list, sh)
+		s.shapes[key] = sh
+		s.list = append(s.list, sh)
 	}
 	return sh
 }
@@ -242,11 +252,13 @@ func hashLabels(line []byte) uint64 {
 			if !inWord {
 				word = 0
 			}
-			word, inWord = (word^uint64(c))*hashPrime, true
+			word = (word ^ uint64(c)) * hashPrime
+			inWord = true
 		case !isDigit(c):
 			inWord = false
 		case !inWord && word != 0:
-			h, word = (h^word)*hashPrime, 0
+			h = (h ^ word) * hashPrime
+			word = 0
 		}
 	}
 	return h
@@ -301,14 +313,17 @@ func (s *survey) recordValues(sh *lineShape, values []Value) {
 	for _, p := range points {
 		at, known := s.curveIndex[p.Metric]
 		if !known {
-			at, s.curves = len(s.curves), append(s.curves, Curve{Metric: p.Metric, Startup: !s.hasRuleValue})
+			at = len(s.curves)
+			s.curves = append(s.curves, Curve{Metric: p.Metric, Startup: !s.hasRuleValue})
 			s.curveIndex[p.Metric] = at
 		}
 		c := &s.curves[at]
 		if p.Anew {
-			c.Points, p.Anew = c.Points[:0], false
+			c.Points = c.Points[:0]
+			p.Anew = false
 		}
-		c.Points, sh.metrics = append(c.Points, p), append(sh.metrics, p.Metric)
+		c.Points = append(c.Points, p)
+		sh.metrics = append(sh.metrics, p.Metric)
 	}
 	if len(points) > 0 && sh.seenLines > sh.lastSeen {
 		step := points[0].Step

@@ -66,6 +66,8 @@ func (s *Scanner) readTableLine(line string, step Step) bool {
 	if isRule {
 		return len(t.Headings) > 0
 	}
+
+	// Blank out a logger's prefix, so that the cells keep their positions.
 	inner := trimTableBorders(line)
 	indent := max(strings.LastIndex(inner, ": "), strings.LastIndex(inner, "] ")) + len(": ")
 	if indent < len(": ") || (indent != t.Indent && standaloneNumber.MatchString(inner[indent:])) {
@@ -80,6 +82,8 @@ func (s *Scanner) readTableLine(line string, step Step) bool {
 			return true // the headings of the labels, as pandas prints them
 		}
 	}
+
+	// A row with missing numbers may look like headings, so it is tried first.
 	found, known := s.parseHeadings(inner)
 	found.Indent = indent
 	if len(t.Headings) > 0 {
@@ -87,6 +91,7 @@ func (s *Scanner) readTableLine(line string, step Step) bool {
 			return s.readTableRow(line, inner, cells, label, step)
 		}
 	}
+
 	continued := found.Lined && t.Lined && !t.HasRows && len(found.Headings) == len(t.Headings) && !standaloneNumber.MatchString(inner)
 	if continued || known {
 		for i := 0; continued && i < len(t.Headings); i++ {
@@ -127,11 +132,14 @@ func (s *Scanner) readTableRow(line, inner string, cells []Cell, label string, s
 	for i, h := range t.Headings {
 		if isStepName(h.Text) {
 			if n, _, ok := stepAfter(cells[i].Text); ok {
-				step, counters = Step{N: n, Says: stepLabeled}, counters+1
+				step = Step{N: n, Says: stepLabeled}
+				counters++
 			}
 		}
 	}
-	row, before := t.labelRow(inner, cells, label), len(s.found)
+
+	row := t.labelRow(inner, cells, label)
+	before := len(s.found)
 	s.claimedCount = 0
 	for i := range s.names {
 		s.addRowValue(&s.names[i], &row, Value{Step: step, Line: line, Form: Column | s.stream})
@@ -147,8 +155,10 @@ func mayBeHeadings(line []byte) bool {
 	if bytes.IndexByte(line, '=') >= 0 || bytes.IndexByte(line, ':') >= 0 || bytes.IndexByte(line, '.') >= 0 {
 		return false
 	}
-	mayBeCSV := bytes.IndexByte(line, ',') >= 0 && bytes.IndexByte(line, ' ') < 0
-	return bytes.Contains(line, []byte("  ")) || bytes.ContainsAny(line, "\t|") || mayBeCSV
+	if bytes.Contains(line, []byte("  ")) || bytes.ContainsAny(line, "\t|") {
+		return true
+	}
+	return bytes.IndexByte(line, ',') >= 0 && bytes.IndexByte(line, ' ') < 0 // CSV
 }
 
 // standaloneNumber matches a number that is no part of a name such as AP50.
@@ -212,7 +222,7 @@ func Cells(line string) []Cell {
 	return cells
 }
 
-// cellsOf returns what may be the cells of a line, and its words if no marks stand between the cells. They are tight if single spaces stand
+// cellsOf returns what may be the cells of a line, and its words if no marks stand between the cells. isSingleSpaced says that single spaces stand
 // between the cells, or between the words of a sentence.
 func cellsOf(line string) (cells, words []Cell, tight bool) {
 	cells = splitCells(line)
@@ -226,8 +236,8 @@ func cellsOf(line string) (cells, words []Cell, tight bool) {
 	return cells, words, false
 }
 
-// parseHeadings returns the table that begins with the line. known says that one of its headings is a
-// metric's name or a part of it. Headings are words without numbers.
+// parseHeadings returns the table that begins with the line. It has no headings if the line cannot begin one. mayHaveMetrics says that
+// a heading has a metric's name (epoch | loss), or that the headings suggest such names in the rows (metric | train | test).
 func (s *Scanner) parseHeadings(line string) (t table, known bool) {
 	if alone := trimTitleFrame(line); s.isMetric(alone) { // a table of one column
 		return table{Headings: []Cell{{Text: alone}}}, true
@@ -241,18 +251,15 @@ func (s *Scanner) parseHeadings(line string) (t table, known bool) {
 	if len(cells) > maxColumns || slices.ContainsFunc(cells, func(h Cell) bool { return nameWithNonFinite.MatchString(h.Text) }) {
 		return t, false
 	}
-	texts, phases := 0, 0
+
+	texts := 0
+	phases := 0 // headings such as train, value or fold 1
 	for _, h := range cells {
 		if h.Text == "" {
 			continue
 		}
 		named := s.isMetric(h.Text)
-		number := isDigit((strings.TrimLeft(h.Text, "(") + " ")[0]) || isNumber(h.Text)
-		if quantile := strings.HasSuffix(h.Text, "%") && !tight; quantile && (!t.Lined || hasThreeNames(cells)) {
-			number = false
-		}
-		isSentence := tight && strings.ContainsAny(h.Text, ",;")
-		if !named && (number || strings.Contains(h.Text, "  ") || isSentence) {
+		if !named && isUnlikeHeading(h.Text, cells, t.Lined, tight) {
 			return t, false
 		}
 		known = known || named
@@ -269,7 +276,9 @@ func (s *Scanner) parseHeadings(line string) (t table, known bool) {
 			}
 		}
 	}
-	isMetric, isValue := func(h Cell) bool { return s.isMetric(h.Text) }, func(h Cell) bool { return isNumber(h.Text) }
+
+	isMetric := func(h Cell) bool { return s.isMetric(h.Text) }
+	isValue := func(h Cell) bool { return isNumber(h.Text) }
 	if !known && texts > 1 && slices.ContainsFunc(words, isMetric) && !slices.ContainsFunc(words, isValue) {
 		cells, known = words, true // some of the headings have single spaces between them
 	}
@@ -283,6 +292,14 @@ func (s *Scanner) parseHeadings(line string) (t table, known bool) {
 		t.Headings = cells
 	}
 	return t, known
+}
+
+// isUnlikeHeading reports whether the text of one of a line's cells is a number, several cells, or a part of a sentence.
+func isUnlikeHeading(text string, cells []Cell, isLined, isSingleSpaced bool) bool {
+	isNumeric := isDigit((strings.TrimLeft(text, "(") + " ")[0]) || isNumber(text)
+	isQuantile := strings.HasSuffix(text, "%") && !isSingleSpaced && (!isLined || hasThreeNames(cells))
+	isSentence := isSingleSpaced && strings.ContainsAny(text, ",;")
+	return (isNumeric && !isQuantile) || strings.Contains(text, "  ") || isSentence
 }
 
 // nameWithNonFinite matches a name with a value that has no digits, which only looks like a heading.
@@ -473,7 +490,7 @@ func (n *metricName) kindUnderHeading(heading string) Kind {
 	return 0
 }
 
-// hasPart reports whether all telling words of a text are words of the metric's name, and not the whole name.
+// hasPart reports whether all distinctive words of a text are words of the metric's name, and not the whole name.
 func (n *metricName) hasPart(text string) bool {
 	if len(n.keywords) < 2 || len(text) > 64 {
 		return false
@@ -483,7 +500,7 @@ func (n *metricName) hasPart(text string) bool {
 		!slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(n.keywords, word) })
 }
 
-// isMadeOf reports whether a row and a column have the telling words of the metric's name between them, and no others.
+// isMadeOf reports whether a row and a column have the distinctive words of the metric's name between them, and no others.
 func (n *metricName) isMadeOf(row, column string) bool {
 	return n.hasPart(row) && n.hasPart(column) && slices.Equal(distinctiveWords(row+" "+column), n.keywords)
 }

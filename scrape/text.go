@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// manyValues is from how many values on a line on nothing more is read about each of them.
+// manyValues is the number of values on a line after which the costly searches for each value's phase and label are skipped.
 const manyValues = 16
 
 // printedLine is a line with what it says about all of its values.
@@ -46,6 +46,8 @@ func (s *Scanner) addValueAt(n *metricName, line *printedLine, p nameMatch) {
 		return
 	}
 	v := Value{Metric: n.text, Line: line.text, Step: line.step}
+
+	// The number precedes the name: 0.98 accuracy with a deviation of 0.02
 	if at := NumberBefore(line.text, p.start, p.end); at >= 0 && !n.mayBeUnit && !p.lacksPhase && s.bar == barNone {
 		v.At = at
 		v.Kind = Other
@@ -53,6 +55,8 @@ func (s *Scanner) addValueAt(n *metricName, line *printedLine, p nameMatch) {
 		s.addValue(v, line.text[at:])
 		return
 	}
+
+	// Locate the number after the name, also in lists such as "loss, acc: 0.3, 0.9" and "Loss/Acc: 0.3/0.9". Offset 0 means none.
 	from, form, between := valueAfter(line.text, p)
 	hasSeveralNumbers := from > 0 && startsWithTwoNumbers(line.text[from:])
 	if hasSeveralNumbers || strings.HasPrefix(line.text[p.end:], ",") {
@@ -60,40 +64,61 @@ func (s *Scanner) addValueAt(n *metricName, line *printedLine, p nameMatch) {
 			from, form, between = at, Named, ""
 		}
 	}
-	at, names := ValueInSlashedList(line.text, p.start, p.end)
-	if at > 0 {
-		from, form, between = at, Named, ""
-		p.start, p.kind = names, Whole
+	slashedAt, names := ValueInSlashedList(line.text, p.start, p.end)
+	if slashedAt > 0 {
+		from, form, between = slashedAt, Named, ""
+		p.start = names
+		p.kind = Whole
 		if before := strings.TrimRight(line.text[:names], " "); Phase(trailingName(before)) != 0 { // of Train Loss/Acc, also the second one is of the training
-			between, p.start = trailingName(before), len(before)
+			between = trailingName(before)
+			p.start = len(before)
 		}
 	}
+
+	// The name is a unit: 215 kb/s
 	if from == 0 || (form == Spaced && n.mayBeUnit) {
 		if at := numberBeforeUnit(line.text, n, p); at >= 0 {
 			s.addValueBeforeUnit(n, v, at)
 			return
 		}
 	}
+
+	// Several numbers follow, each for another data split.
 	if s.bar == barNone && len(s.found) < manyValues {
-		for _, b := range s.numbersWithPhases(line.text, p) {
-			from = 0
-			if n.phase != 0 && b.kind != n.phase {
-				continue
-			}
-			v.At, v.Form = b.at, Similar|s.stream
-			if kind, label := s.kindFromPrecedingWord(line.text, p, Named); kind == Other { // the absolute error is not the squared one
-				v.Label = label
-			}
-			s.classifyAndAdd(n, line, p, &v, b.kind, Whole, firstSlashedNumber(line.text[b.at:]))
+		if numbers := s.numbersWithPhases(line.text, p); len(numbers) > 0 {
+			s.addPhasedNumbers(n, line, p, v, numbers)
+			return
 		}
 	}
+
 	if from == 0 || (form != Assigned && s.bar == barPart) {
 		return
 	}
 	text := line.text[from:]
-	if at > 0 {
+	if slashedAt > 0 {
 		text = firstSlashedNumber(text)
 	}
+	v.At = from
+	s.addValueAfterName(n, line, p, v, form, between, text)
+}
+
+// addPhasedNumbers adds a value for each number whose data split fits the metric's name.
+func (s *Scanner) addPhasedNumbers(n *metricName, line *printedLine, p nameMatch, v Value, numbers []phasedNumber) {
+	for _, b := range numbers {
+		if n.phase != 0 && b.kind != n.phase {
+			continue
+		}
+		v.At, v.Form = b.at, Similar|s.stream
+		if kind, label := s.kindFromPrecedingWord(line.text, p, Named); kind == Other { // the absolute error is not the squared one
+			v.Label = label
+		}
+		s.classifyAndAdd(n, line, p, &v, b.kind, Whole, firstSlashedNumber(line.text[b.at:]))
+	}
+}
+
+// addValueAfterName gives the value at v.At its form, label and phase, and adds it unless the words around it rule it out.
+// between has the words between the name and the number, and text begins with the number.
+func (s *Scanner) addValueAfterName(n *metricName, line *printedLine, p nameMatch, v Value, form Form, between, text string) {
 	kind, label := s.kindFromPrecedingWord(line.text, p, form)
 	if kind == 0 || (form == Spaced && !isStandaloneValue(text)) {
 		return
@@ -101,19 +126,21 @@ func (s *Scanner) addValueAt(n *metricName, line *printedLine, p nameMatch) {
 	if s.bar == barLive && initialWords[label] {
 		return
 	}
-	v.At = from
+
 	v.Form = form | s.stream
 	v.Label = label
 	v.hasKindWord = kind >= Mean
 	if p.isSimilar || (n.mayBeUnit && form == Named) { // frame P: kb/s: 376 is less than 215 kb/s
 		v.Form = min(form, Similar) | s.stream
 	}
-	if p.lacksPhase && n.hasSynonymIn(line.text[:from]) {
+	if p.lacksPhase && n.hasSynonymIn(line.text[:v.At]) {
 		v.Form = Synonym | s.stream
 	}
 	if kind == Whole && line.text[p.end] == '@' {
 		kind = Other // mAP@0.5 is not mAP
 	}
+
+	// The words before the number may name its data split or its unit. Any others become its label.
 	phase := phaseIn(between)
 	if _, of := splitUnitPrefix(strings.TrimSpace(between)); between != "" && (of == "s" || of == "B/s" || of == "b/s") {
 		v.Unit, between = strings.TrimSpace(between), "" // bw (KiB/s): 376
@@ -127,8 +154,9 @@ func (s *Scanner) addValueAt(n *metricName, line *printedLine, p nameMatch) {
 		if v.Label == "" && phase == 0 && line.step.Says <= stepMentioned && len(s.found) < manyValues {
 			if over := meanOver.FindStringSubmatch(text[:min(len(text), maxExcerpt/2)]); over != nil {
 				v.Label = over[1]
-			} else if row := RowLabel(line.text[:from]); row != "" {
-				v.Label, kind = row, min(kind, Single)
+			} else if row := RowLabel(line.text[:v.At]); row != "" {
+				v.Label = row
+				kind = min(kind, Single)
 			} else {
 				v.Label = subjectOf(line.text[:p.start])
 				v.hasLooseLabel = v.Label != ""

@@ -14,7 +14,7 @@ const titleFrame = "=*-#~─━"
 const titleStarts = titleFrame + "$tvedbcfTVEDBCF"
 
 // readTitle reads the title of a block, which says what the next lines are about. It reports whether the line is one.
-func (s *Scanner) readTitle(line string) bool {
+func (s *Scanner) readTitle(line string) (isTitle bool) {
 	if len(line) > maxExcerpt {
 		return false
 	}
@@ -28,7 +28,8 @@ func (s *Scanner) readTitle(line string) bool {
 			return false
 		}
 		s.readStepAndPhases(line) // the title may have an epoch
-		s.state.Phase, s.state.TitledMetrics = phaseIn(on[1]), nil
+		s.state.Phase = phaseIn(on[1])
+		s.state.TitledMetrics = nil
 		return true
 	}
 	trimmed := strings.TrimSpace(line)
@@ -47,7 +48,8 @@ func (s *Scanner) readTitle(line string) bool {
 	if inputTitleWords[strings.ToLower(trailingName(text))] {
 		phase = 0
 	}
-	s.state.Phase, s.state.TitledMetrics = phase, nil
+	s.state.Phase = phase
+	s.state.TitledMetrics = nil
 	return true
 }
 
@@ -83,7 +85,7 @@ var inputTitleWords = setOf("example sample prompt config configuration args arg
 
 // markTitled notes that only the current title makes a value the metric's, as "Validation:" makes loss val_loss. It reports whether
 // the title did so before. An evaluation prints its title each time, so further values are probably those of the training.
-func (p *scanState) markTitled(metric string) bool {
+func (p *scanState) markTitled(metric string) (wasMarked bool) {
 	if slices.Contains(p.TitledMetrics, metric) {
 		return true
 	}
@@ -95,7 +97,7 @@ func (p *scanState) markTitled(metric string) bool {
 // behind it: Evaluating the model on the sts-dev dataset in epoch 0 after 100 steps:
 var phaseTitleEnd = regexp.MustCompile(`(?i)\b(?:on|for) (?:the )?(?:\w+-)?((?:train|val|test|dev|eval)[a-z]*) ?(?:data ?set|data|set)(?: (?:in|at|after) (?:epoch|step|iteration).*)?:?$`)
 
-// endsInData reports whether a line may end like this. It is fast, because it runs for every line.
+// endsInData reports whether a line may match phaseTitleEnd. It is fast, because it runs for every line.
 func endsInData(line []byte) bool {
 	return bytes.HasSuffix(line, []byte("data")) || bytes.HasSuffix(line, []byte("set"))
 }

@@ -25,12 +25,12 @@ func readUnit(number float64, text string, end int) (float64, string) {
 	}
 	rest := text[end:]
 	word := strings.TrimLeft(rest, " [")
-	end = 0
-	for end < len(word) && (isLetter(word[end]) || word[end] == '%' || word[end] == '/' || word[end] >= 0x80) {
-		end++
+	length := 0
+	for length < len(word) && (isLetter(word[length]) || word[length] == '%' || word[length] == '/' || word[length] >= 0x80) {
+		length++
 	}
-	unit := word[:end]
-	if end == 1 && len(word) == len(rest) && strings.IndexByte("kKMGT", unit[0]) >= 0 { // 10.5k
+	unit := word[:length]
+	if length == 1 && len(word) == len(rest) && strings.IndexByte("kKMGT", unit[0]) >= 0 { // 10.5k
 		return number * unitPrefixes[rune(unit[0])] / 1e9, ""
 	}
 	return number, unit

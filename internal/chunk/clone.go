@@ -23,7 +23,7 @@ func (m *Manifest) Clone(ctx context.Context, original, dir string) error {
 		from, to := filepath.Join(original, filepath.FromSlash(e.Path)), filepath.Join(dir, filepath.FromSlash(e.Path))
 		err := ctx.Err()
 		switch {
-		case err != nil:
+		case err != nil: // returned below
 		case e.Mode.IsDir():
 			err = os.Mkdir(to, 0o755)
 		case e.isFile():

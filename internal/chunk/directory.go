@@ -68,7 +68,8 @@ func (m *Manifest) StatIn(root string) (*Directory, error) {
 		if err != nil {
 			return nil, err
 		}
-		e.Mode, e.Size = info.Mode().Type()|e.Mode.Perm(), 0
+		e.Mode = info.Mode().Type() | e.Mode.Perm()
+		e.Size = 0
 		if e.isFile() {
 			e.Size = info.Size()
 		}
@@ -254,7 +255,8 @@ const timestampResolution = 2 * time.Second
 // pieceCacheKey identifies the content of a piece by what the system says of its files. settled is false if they changed so recently
 // that a further change might not show.
 func (f *Directory) pieceCacheKey(m *Manifest, piece int, now time.Time) (key string, settled bool) {
-	h, settled := sha256.New(), true
+	h := sha256.New()
+	settled = true
 	for _, s := range m.spans(piece) {
 		info := f.infos[s.index]
 		id := fileIdentity(info)
@@ -277,7 +279,8 @@ type identity struct {
 // checkUnchanged returns an error if a file of the piece is not as it was listed.
 func (f *Directory) checkUnchanged(m *Manifest, piece int) error {
 	for _, s := range m.spans(piece) {
-		file, listed := filepath.Join(f.Root, filepath.FromSlash(s.Path)), f.infos[s.index]
+		file := filepath.Join(f.Root, filepath.FromSlash(s.Path))
+		listed := f.infos[s.index]
 		now, err := os.Stat(file)
 		if err != nil || now.Size() != listed.Size() || !now.ModTime().Equal(listed.ModTime()) || fileIdentity(now) != fileIdentity(listed) {
 			return fmt.Errorf("%s: %w; hint: try again when nothing is writing to the data", file, ErrChanged)

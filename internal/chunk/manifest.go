@@ -103,6 +103,8 @@ func endsPiece(e Entry, mean int64) bool {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(e.Path)) // never fails
 	const odd = 0x9e3779b97f4a7c15 // spreads the low bits, in which similar names differ
+
+	// The top 24 bits of the hash are below this bound with probability e.Size/mean.
 	return int64(h.Sum64()*odd>>40) < e.Size<<24/mean
 }
 
@@ -232,7 +234,7 @@ func (m *Manifest) parseLine(line string) error {
 		return errors.New("expected a path inside the directory")
 	}
 	switch kind {
-	case "file":
+	case "file": // its mode is 0
 	case "exec":
 		e.Mode = 0o111
 	case "dir":

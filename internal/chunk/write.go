@@ -45,8 +45,8 @@ func (m *Manifest) Write(ctx context.Context, dir string, get func(context.Conte
 		}
 	}
 	order := rand.Perm(len(m.Pieces))
-	err = ForEachParallel(ctx, len(m.Pieces), func(i int, buf []byte) error {
-		i = order[i]
+	err = ForEachParallel(ctx, len(m.Pieces), func(turn int, buf []byte) error {
+		i := order[turn]
 		p := m.Pieces[i]
 		if _, err := m.ReadPiece(dir, i, buf); err != nil {
 			data, err := get(ctx, p)
@@ -79,7 +79,7 @@ func createSparseFile(root *os.Root, e Entry) error {
 	return errors.Join(f.Truncate(e.Size), f.Close())
 }
 
-// openFile opens a file to be written, also one that was sealed.
+// openFile opens a file to be written, also one that was made read-only.
 func openFile(root *os.Root, e Entry) (*os.File, error) {
 	name := filepath.FromSlash(e.Path)
 	f, err := root.OpenFile(name, os.O_CREATE|os.O_WRONLY, 0o644)

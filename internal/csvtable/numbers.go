@@ -96,7 +96,8 @@ func (t *Table) normalizeNumbers(delimiter rune, numeric func(name string) bool)
 		mustBeNumeric := delimiter == ';' || (numeric != nil && numeric(name))
 		looksNumeric := !e.lists && (e.numeric || e.points)
 		e.numeric = mustBeNumeric || looksNumeric
-		columns[i], points = e, points || e.points
+		columns[i] = e
+		points = points || e.points
 	}
 	for _, e := range columns {
 		hasFractions := e.fraction && !e.lists && !points
@@ -125,26 +126,28 @@ func (t *Table) normalizeColumn(column int, e notationEvidence, points, commas b
 		if !mayBeNumber(cell) || (!commas && !strings.Contains(cell, ",")) {
 			continue
 		}
-		grouped, decimal := commaGroups().MatchString(cell), decimalComma().MatchString(cell)
+		grouped := commaGroups().MatchString(cell)
+		decimal := decimalComma().MatchString(cell)
 		asInteger, asFraction := strings.ReplaceAll(cell, ",", ""), strings.Replace(cell, ",", ".", 1)
 		switch {
-		case pointGroups().MatchString(cell) && ((commas && !points) || strings.Contains(cell, ",")):
+		case pointGroups().MatchString(cell) && ((commas && !points) || strings.Contains(cell, ",")): // 10.000 or 1.234,5
 			cell = strings.Replace(strings.ReplaceAll(cell, ".", ""), ",", ".", 1)
 		case !grouped && !decimal:
 			continue
 		case !e.numeric:
 			if !warned && !e.lists && (grouped || !points) {
 				warned = true
+				suggestion := asFraction
 				if grouped {
-					asFraction = asInteger
+					suggestion = asInteger
 				}
 				t.warn("line %d has %q in column %q, which is read as a string\nhint: write %s for a number, or '%s to keep the string without this warning",
-					t.Lines[i], cell, t.Names[column], asFraction, cell)
+					t.Lines[i], cell, t.Names[column], suggestion, cell)
 			}
 			continue
-		case !grouped, decimal && commas && !points:
+		case !grouped, decimal && commas && !points: // 0,5
 			cell = asFraction
-		case !decimal, points && !commas:
+		case !decimal, points && !commas: // 10,000
 			cell = asInteger
 		default:
 			return fmt.Errorf("line %d has %q, in which the comma may be a thousands separator or a decimal comma\nhint: write %s or %s",

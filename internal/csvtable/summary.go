@@ -59,7 +59,8 @@ func (p columnProfile) isNumeric() bool { return len(p.numbers) > 0 && p.strings
 
 // skipSummaries removes the rows that are not data, with a warning for each.
 func (t *Table) skipSummaries() {
-	columns, labels := make([]columnProfile, len(t.Names)), map[string]int{}
+	columns := make([]columnProfile, len(t.Names))
+	labels := map[string]int{}
 	for i, row := range t.Rows {
 		if at, _ := findSummaryLabel(row); at >= 0 {
 			labels[row[at]]++
@@ -96,14 +97,15 @@ func (t *Table) skipSummaries() {
 // isSummary reports whether a row with a summary label in the given column has at least two more signs of a summary.
 func isSummary(row []string, label int, s statistic, columns []columnProfile) bool {
 	styled := row[label] != strings.ToLower(row[label]) || strings.ToLower(row[label]) == strings.ToUpper(row[label])
-	gaps, computed, contradicted := false, false, false
+	var gaps, computed, contradicted bool
 	for i, p := range columns {
 		f, ok := parseNumber(row[i])
 		isFullColumn := p.empty == 0 && len(p.numbers)+p.strings > 0
 		gaps = gaps || (row[i] == "" && isFullColumn)
 		if ok && len(p.numbers) > 1 && slices.Min(p.numbers) != slices.Max(p.numbers) {
 			agrees := s.matchesValue(f, p.numbers) && (styled || s != extreme)
-			computed, contradicted = computed || agrees, contradicted || !agrees
+			computed = computed || agrees
+			contradicted = contradicted || !agrees
 		}
 	}
 	signs := 0
@@ -124,7 +126,7 @@ func (s statistic) matchesValue(value float64, numbers []float64) bool {
 	switch s {
 	case mean:
 		total /= float64(len(numbers))
-	case sum:
+	case sum: // the total is the statistic
 	default:
 		return s == extreme && slices.Contains(numbers, value)
 	}

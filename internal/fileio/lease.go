@@ -37,7 +37,7 @@ type DirLease struct {
 // Holder identifies the process that holds a lease.
 type Holder struct {
 	Machine string `json:"machine"`
-	Place   string `json:"place"` // the boot of the machine, and the container
+	Place   string `json:"place"` // the [BootID] of the process: the boot of its machine, and its container
 	PID     int    `json:"pid"`
 	Process string `json:"process"` // the start of the process
 	// Device and Node identify the lease file. A copy of the directory has a different file, which is never renewed.
@@ -45,7 +45,7 @@ type Holder struct {
 	Node   uint64 `json:"node"`
 	// Locked means that the process holds the file's lock for as long as it lives.
 	Locked bool `json:"locked,omitempty"`
-	copied bool
+	copied bool // the lease file is such a copy
 }
 
 // HeldError reports that another process holds the lease.
@@ -103,7 +103,7 @@ func (h Holder) hasExited() bool {
 		return errors.Is(err, os.ErrProcessDone)
 	}
 	command, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", h.PID))
-	return err == nil && len(command) == 0 // it has ended, and nobody has asked how
+	return err == nil && len(command) == 0 // a zombie
 }
 
 // bootID identifies the running kernel of the process's machine, which containers share. It is empty if it is not known.
@@ -144,8 +144,9 @@ func leaseNumbers(dir string) (list []int) {
 
 func leaseFile(dir string, n int) string { return filepath.Join(dir, leasePrefix+strconv.Itoa(n)) }
 
-// readLease returns the holder of a lease file and its last heartbeat, which is zero if the holder has ended. It opens the file,
-// because network file systems answer a plain stat from their cache.
+// readLease returns the holder of a lease file and its last heartbeat. Without an error, a zero time means that the lease is free:
+// the file is missing or released, its holder has certainly ended, or it was copied from another directory on this machine.
+// It opens the file, because network file systems answer a plain stat from their cache.
 func readLease(path string) (h Holder, renewed time.Time, err error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -184,7 +185,7 @@ func CheckNotHeld(dir string) error {
 	if err != nil || renewed.IsZero() || h.copied || time.Since(renewed).Abs() > staleBeats*heartbeat {
 		return err
 	}
-	return &HeldError{h, !IsLocked(path)}
+	return &HeldError{Holder: h, MaybeDead: !IsLocked(path)}
 }
 
 // LastHolder returns the process that holds the lease, or that ended without releasing it. Otherwise, it returns the zero value.
@@ -204,11 +205,14 @@ func LiveHolder(dir string) (h Holder, isAlive bool) {
 	}
 	path := leaseFile(dir, list[len(list)-1])
 	h, first, _ := readLease(path) // an unreadable lease has no heartbeat
-	for began, last := time.Now(), first; !last.IsZero() && time.Since(began) < StaleAfter(); time.Sleep(heartbeat / 10) {
+	began := time.Now()
+	last := first
+	for !last.IsZero() && time.Since(began) < StaleAfter() {
 		if IsLocked(path) || !last.Equal(first) {
 			return h, true
 		}
 		_, last, _ = readLease(path)
+		time.Sleep(heartbeat / 10)
 	}
 	return h, false
 }
@@ -232,24 +236,19 @@ func AcquireLease(dir string, onWait func(Holder)) (*DirLease, error) {
 		if onWait != nil {
 			onWait(h)
 		}
-		const polls = 4 // per heartbeat
-		for range timeoutBeats * polls {
-			time.Sleep(heartbeat / polls)
-			now, next, err := readLease(leaseFile(dir, last))
-			if err != nil {
-				return nil, err
-			}
-			if next.IsZero() {
-				return AcquireLease(dir, nil) // it has ended, or another process was faster
-			}
-			if !next.Equal(renewed) {
-				return nil, &HeldError{Holder: now}
-			}
+		hasExpired, err := waitForExpiry(leaseFile(dir, last), renewed)
+		if err != nil {
+			return nil, err
+		}
+		if !hasExpired {
+			return AcquireLease(dir, nil) // the holder has ended, or another process was faster
 		}
 		// A machine of the same name that has rebooted since cannot continue.
 		rebooted := h.Machine == MachineName() && h.Place != "" && BootID() != "" && !h.IsLocal()
 		l.Forced = !rebooted
 	}
+
+	// Of all processes that get here, only one can create the next file.
 	f, err := os.OpenFile(l.path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		h, _, _ := readLease(l.path)
@@ -265,19 +264,48 @@ func AcquireLease(dir string, onWait func(Holder)) (*DirLease, error) {
 	}
 	mine.Locked = lockExclusively(f)    // the lease is valid without the lock,
 	_ = json.NewEncoder(f).Encode(mine) // and without its content
-	for _, n := range leaseNumbers(dir) {
-		if n > last+1 { // other processes took and released the lease meanwhile
-			h, _, _ := readLease(leaseFile(dir, n))
-			return nil, errors.Join(&HeldError{Holder: h}, f.Close(), os.Remove(l.path))
-		}
-		if n <= last {
-			if err := os.Remove(leaseFile(dir, n)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return nil, errors.Join(err, f.Close(), os.Remove(l.path))
-			}
-		}
+
+	if err := removeOlderLeases(dir, last+1); err != nil {
+		return nil, errors.Join(err, f.Close(), os.Remove(l.path))
 	}
 	l.done.Go(l.renew)
 	return l, nil
+}
+
+// waitForExpiry watches a lease file for LeaseTimeout. It returns early with a HeldError at a new heartbeat, and with false if the
+// file no longer has a holder.
+func waitForExpiry(path string, lastHeartbeat time.Time) (hasExpired bool, err error) {
+	const pollsPerBeat = 4
+	for range timeoutBeats * pollsPerBeat {
+		time.Sleep(heartbeat / pollsPerBeat)
+		holder, renewed, err := readLease(path)
+		if err != nil {
+			return false, err
+		}
+		if renewed.IsZero() {
+			return false, nil
+		}
+		if !renewed.Equal(lastHeartbeat) {
+			return false, &HeldError{Holder: holder}
+		}
+	}
+	return true, nil
+}
+
+// removeOlderLeases removes the lease files before this process's own. It returns a HeldError if there is a later one.
+func removeOlderLeases(dir string, ownNumber int) error {
+	for _, n := range leaseNumbers(dir) {
+		if n > ownNumber { // other processes took and released the lease meanwhile
+			holder, _, _ := readLease(leaseFile(dir, n))
+			return &HeldError{Holder: holder}
+		}
+		if n < ownNumber {
+			if err := os.Remove(leaseFile(dir, n)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // IsLocked reports whether a process holds the lock of a file. Network file systems only lock a file that is open for writing.

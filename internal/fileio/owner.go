@@ -30,7 +30,9 @@ func OwnedHere(file string) bool {
 }
 
 // ClaimOwnership makes an owner file name this machine, unless it names another one. It reports whether this machine is the owner.
-func ClaimOwnership(file string) (bool, error) { return identityAt(file).claimOwnership(file) }
+func ClaimOwnership(file string) (isOwner bool, err error) {
+	return identityAt(file).claimOwnership(file)
+}
 
 // Disown removes an owner file, so that any machine may own the directory.
 func Disown(file string) error {
@@ -42,7 +44,7 @@ func Disown(file string) error {
 	return nil
 }
 
-func (id identity) claimOwnership(file string) (bool, error) {
+func (id identity) claimOwnership(file string) (isOwner bool, _ error) {
 	// On some network file systems, locks hold for only one machine. An exclusive creation holds for all.
 	f, err := os.OpenFile(file, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err == nil {

@@ -88,7 +88,8 @@ func (s *Store) Write(n Namespace, worker string, r io.Reader, size int64) (*Par
 }
 
 func (s *Store) copyHashed(f *os.File, r io.Reader, size int64) (digest string, err error) {
-	hash, buf := sha256.New(), make([]byte, min(size, 4<<20))
+	hash := sha256.New()
+	buf := make([]byte, min(size, 4<<20))
 	for size > 0 {
 		block := buf[:min(size, int64(len(buf)))]
 		if _, err := io.ReadFull(r, block); err != nil {
@@ -104,7 +105,8 @@ func (s *Store) copyHashed(f *os.File, r io.Reader, size int64) (digest string, 
 			}
 			return f.Sync()
 		})
-		if hashing.Wait(); err != nil {
+		hashing.Wait()
+		if err != nil {
 			return "", withoutPath(err)
 		}
 	}

@@ -138,7 +138,7 @@ func parseRecord(message []byte) (r Record) {
 			r.Kind = kind
 			eachField(value, func(field protowire.Number, value []byte, _ uint64) {
 				switch field {
-				case 4:
+				case 4: // the run's config
 					r.Items = parseItems(value)
 				case 8:
 					r.Name = string(value)

@@ -311,13 +311,15 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, miss
 		}
 		if err != nil {
 			k.revokeToken(ctx, token.ID)
-			refused[d.Need], last = err, fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
+			refused[d.Need] = err
+			last = fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
 			continue
 		}
 		k.Jobs[id] = &jobState{Sweep: d.Sweep}
 		k.recordToken(token.ID, id)
 		jobs = append(jobs, launch.ObservedJob{Job: launch.Job{ID: id, Need: d.Need, State: launch.Waiting}})
-		if k.options.Note("job %s is queued for %s", id, d.Sweep); d.Note != "" {
+		k.options.Note("job %s is queued for %s", id, d.Sweep)
+		if d.Note != "" {
 			k.printOnce("%s: %s", d.Sweep, d.Note)
 		}
 		if d.MayUseGPU && !k.options.OwnGPUs && !slices.Contains(k.NoGPU, d.Sweep) {

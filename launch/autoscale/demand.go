@@ -39,13 +39,15 @@ func Demands(
 		if err != nil {
 			continue // no trial of the sweep starts, and status says why
 		}
+
+		// A sweep that waits for another one needs no workers yet.
 		if slices.ContainsFunc(all, func(other *sweeps.SweepStatus) bool {
 			return !other.State.Terminal() && (slices.Contains(s.After, other.Name) || slices.Contains(s.After, string(other.ID)))
 		}) {
 			continue
 		}
 		left := full.Total - full.Counts.Ended() - full.Begun
-		if full.Total < 0 {
+		if full.Total < 0 { // the number of trials is unknown
 			left = math.MaxInt32
 		}
 		if limit := int64(s.MaxConcurrentTrials); limit > 0 {
@@ -101,7 +103,8 @@ func demandsAfterOOM(ctx context.Context, cl Coordinator, queue launch.Queue, al
 				note = "no machine has more"
 			}
 			note = "a trial ran out of memory: " + note
-			i, list = len(list), append(list, launch.Demand{Need: need, Sweep: all.Sweep, Note: note})
+			i = len(list)
+			list = append(list, launch.Demand{Need: need, Sweep: all.Sweep, Note: note})
 		}
 		list[i].WaitingTrials++
 		left--

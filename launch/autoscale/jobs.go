@@ -21,7 +21,7 @@ type jobState struct {
 	Token        string    `json:"token,omitempty"`       // only in the files of earlier versions; see tokens.go
 	Canceled     bool      `json:"canceled,omitempty"`    // the scheduler may list it for a while longer
 	AbsentSince  time.Time `json:"absent_since,omitzero"` // when it was first seen running without its worker
-	foreign      bool
+	foreign      bool      // another launcher manages it
 }
 
 // observeJobs matches the queue's jobs with the coordinator's workers, and updates the jobs' histories.
@@ -41,7 +41,8 @@ func (k *Autoscaler) observeJobs(listed []launch.Job, workers []sweeps.WorkerSta
 		o := launch.ObservedJob{Job: j, Foreign: job.foreign}
 		for _, w := range workers {
 			if isWorkerOfJob(w, j.ID) {
-				o.Present, o.Busy = true, o.Busy || w.Running > 0
+				o.Present = true
+				o.Busy = o.Busy || w.Running > 0
 			}
 		}
 		job.WasConnected = job.WasConnected || o.Present
@@ -86,7 +87,8 @@ func (k *Autoscaler) reapEndedJobs(ctx context.Context, listed []launch.Job, wor
 		}
 		job := k.Jobs[id]
 		k.warnOfKilled(id, workers)
-		if delete(k.Jobs, id); job.Canceled || job.foreign {
+		delete(k.Jobs, id)
+		if job.Canceled || job.foreign {
 			continue
 		}
 		if err := k.recordJobEnd(ctx, id, job, k.queue.Result(ctx, id)); err != nil {
@@ -113,7 +115,8 @@ func (k *Autoscaler) recordJobEnd(ctx context.Context, id string, job *jobState,
 	}
 	job.WasConnected = job.WasConnected || result.Connected
 	if result.OutOfMemory {
-		k.OOMJobs, k.KilledSweeps[id] = appendRecent(k.OOMJobs, id), job.Sweep
+		k.OOMJobs = appendRecent(k.OOMJobs, id)
+		k.KilledSweeps[id] = job.Sweep
 	}
 	switch {
 	case job.WasConnected && result.Failed && !result.Forgotten:

@@ -12,6 +12,8 @@ import (
 	"swath/sweeps"
 )
 
+// The terms reading, sign and outcome are defined in doc.go.
+
 // Signs are the facts about a reading that count, each with its weight. There is no other rule. A chance falls by e^weight. The weights
 // were fitted to the outputs of testdata and others.
 const (
@@ -133,7 +135,7 @@ func (k readingKey) compare(o readingKey) int {
 	return cmp.Or(cmp.Compare(rank(k), rank(o)), cmp.Compare(k.slot, o.slot), strings.Compare(k.words, o.words), cmp.Compare(k.data, o.data), cmp.Compare(k.name, o.name), strings.Compare(k.part, o.part))
 }
 
-func equalOrBothNaN(a, b float64) bool { return a == b || (a != a && b != b) }
+func equalOrBothNaN(a, b float64) bool { return a == b || (math.IsNaN(a) && math.IsNaN(b)) }
 
 // newCandidate returns a reading from its series in each trial; nil if too few trials have one. The best value of a trial counts. Of a
 // count that only grows against the goal, and if all trials have the same best value, the last one counts.
@@ -187,9 +189,9 @@ func winnerIndices(values []float64, goal sweeps.Goal) string {
 	all := 0
 	for i, v := range values {
 		switch {
-		case v != v:
+		case math.IsNaN(v):
 			continue
-		case best != best || goal.Better(v, best):
+		case math.IsNaN(best) || goal.Better(v, best):
 			best, out = v, []rune{rune(i)}
 		case v == best:
 			out = append(out, rune(i))
@@ -220,7 +222,8 @@ func rankOutcomes(all []*candidate, asked scrape.Kind) (out []*outcome) {
 		r.chance /= sum
 		i := slices.IndexFunc(out, func(o *outcome) bool { return o.winner == r.winner })
 		if i < 0 {
-			i, out = len(out), append(out, &outcome{winner: r.winner, best: r})
+			i = len(out)
+			out = append(out, &outcome{winner: r.winner, best: r})
 		}
 		o := out[i]
 		o.chance += r.chance
@@ -276,6 +279,7 @@ func InputCandidates(metric string, goal sweeps.Goal, trials []Trial) []sweeps.O
 	return findCandidates(metric, goal, trials, true)
 }
 
+// findCandidates implements [Candidates] and, with byValue, [InputCandidates].
 func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue bool) (list []sweeps.ObjectiveCandidate) {
 	const maxCandidates = 3
 	trials = slices.DeleteFunc(slices.Clone(trials), Trial.hidesResult)
@@ -285,10 +289,11 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	recorded := make([]float64, len(trials))
 	for i := range trials {
 		t := &trials[i]
-		t.Text, recorded[i] = strings.ReplaceAll(string(scrape.PlainText([]byte(t.Text))), "\r", "\n"), t.RecordedValue
+		recorded[i] = t.RecordedValue
+		t.Text = strings.ReplaceAll(string(scrape.PlainText([]byte(t.Text))), "\r", "\n")
 		t.Text = scrape.WithoutSanityCheck(scrape.BreakLinesAfterBars(t.Text))
 	}
-	hasRecorded := slices.ContainsFunc(recorded, func(v float64) bool { return v == v })
+	hasRecorded := slices.ContainsFunc(recorded, func(v float64) bool { return !math.IsNaN(v) })
 	curve := stripFinalValues(metric, goal, trials)
 	isCurve := hasRecorded && curve.IsCurve()
 	if list, decided := candidatesByPath(metric, goal, trials, recorded, byValue); decided {
@@ -297,37 +302,13 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 		}
 		return list
 	}
+
 	recordedWinner := winnerIndices(recorded, goal)
-	var all []*candidate
-	asked := scrape.Kind(0) // of data
-	// search finds the readings of a name. What is equal in all trials says nothing, unless it is recorded.
-	search := func(name string, nameless bool) (printed bool) {
-		scans := scanTrials(name, trials, nameless)
-		if isCurve && curve.Values > 1 {
-			dropNonRivals(metric, scans, curve)
-		}
-		all, asked = collectCandidates(scans, goal), scans[0].data
-		// If the metric's own number ties, as a saturated one does, that is no evidence for another name or for its last value.
-		tied := hasRecorded && recordedWinner == "" && slices.ContainsFunc(all, func(r *candidate) bool { return r.isRecordedMetric(recorded) })
-		all = slices.DeleteFunc(all, func(r *candidate) bool {
-			isSubset := hasRecorded && r.isPartOf(recorded)
-			isConstant := r.winner == "" && !(hasRecorded && recordedWinner == "" && equalUpToUnit(r.values, recorded))
-			onlyBreaksTie := tied && (r.foreign || r.name == partialName || (r.isRecordedMetric(recorded) && !r.onlyWorsens))
-			return isSubset || isConstant || onlyBreaksTie
-		})
-		return slices.ContainsFunc(scans, func(s *scanner) bool { return s.sawName })
-	}
-	if !search(metric, false) && !hasRecorded {
-		for _, part := range subphrases(metric) {
-			if scanTrials(part, trials[:1], false)[0].sawName && search(part, false) && len(all) > 0 {
-				break
-			}
-		}
-	}
-	if !hasRecorded && len(all) == 0 {
-		search(metric, true)
-	}
-	outcomes := rankOutcomes(all, asked)
+	search := readingSearch{metric: metric, goal: goal, trials: trials, recorded: recorded, hasRecorded: hasRecorded, curve: curve}
+	readings := search.findWithFallbacks()
+	outcomes := rankOutcomes(readings.candidates, readings.askedSplit)
+
+	// The user is not asked if the likeliest reading confirms the recorded winner.
 	isEven := len(outcomes) > 1 && outcomes[1].chance > 0.99*outcomes[0].chance
 	if len(outcomes) == 0 || (len(outcomes) == 1 && outcomes[0].winner == "") {
 		return nil
@@ -338,6 +319,7 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	if agrees && !isTotal {
 		return nil
 	}
+
 	for _, o := range outcomes {
 		// Beside a curve, a line that finds more than its candidate would mix training, validation and test scores.
 		if r, values := o.best.toReading(trials, goal, isCurve); values != nil && len(list) < maxCandidates {
@@ -349,12 +331,14 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 			list = append(list, r)
 		}
 	}
+
+	// The recorded values are always among the choices.
 	own := winningReading(trials, recorded, goal)
 	own.Recorded = true
 	switch {
 	case isCurve && !byValue && !isTotal && !outcomes[0].best.mean && recordedWinner != "":
 		list = withCurveFirst(own, list, maxCandidates)
-	case !hasRecorded || slices.ContainsFunc(list, func(r sweeps.ObjectiveCandidate) bool { return r.Recorded }):
+	case !hasRecorded || slices.ContainsFunc(list, func(r sweeps.ObjectiveCandidate) bool { return r.Recorded }): // nothing to add
 	case len(list) > 0: // it is a choice, too
 		list = append(list[:min(len(list), maxCandidates-1)], own)
 	}
@@ -362,6 +346,67 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 		return nil
 	}
 	return list
+}
+
+// readingSearch finds the readings of a metric in the output of trials.
+type readingSearch struct {
+	metric      string
+	goal        sweeps.Goal
+	trials      []Trial
+	recorded    []float64 // the recorded result of each trial; NaN for none
+	hasRecorded bool      // at least one trial has one
+	curve       scrape.Source
+}
+
+// nameReadings is the result of searching for one name.
+type nameReadings struct {
+	candidates []*candidate
+	askedSplit scrape.Kind // the data split in the name; 0 for none
+	isPrinted  bool        // some trial prints the name
+}
+
+// findWithFallbacks searches for the metric's name. If nothing is recorded, it falls back to parts of the name, then to unnamed numbers.
+func (s readingSearch) findWithFallbacks() nameReadings {
+	found := s.find(s.metric, false)
+	if s.hasRecorded {
+		return found
+	}
+	if !found.isPrinted {
+		for _, part := range subphrases(s.metric) {
+			if !scanTrials(part, s.trials[:1], false)[0].sawName {
+				continue
+			}
+			found = s.find(part, false)
+			if found.isPrinted && len(found.candidates) > 0 {
+				break
+			}
+		}
+	}
+	if len(found.candidates) == 0 {
+		return s.find(s.metric, true)
+	}
+	return found
+}
+
+// find returns the readings of a name. What is equal in all trials says nothing, unless it is recorded.
+func (s readingSearch) find(name string, readsUnnamed bool) nameReadings {
+	scans := scanTrials(name, s.trials, readsUnnamed)
+	if s.hasRecorded && s.curve.IsCurve() && s.curve.Values > 1 {
+		dropNonRivals(s.metric, scans, s.curve)
+	}
+	all := collectCandidates(scans, s.goal)
+
+	// If the metric's own number ties, as a saturated one does, that is no evidence for another name or for its last value.
+	recordedTies := s.hasRecorded && winnerIndices(s.recorded, s.goal) == ""
+	metricTies := recordedTies && slices.ContainsFunc(all, func(r *candidate) bool { return r.isRecordedMetric(s.recorded) })
+	all = slices.DeleteFunc(all, func(r *candidate) bool {
+		isSubset := s.hasRecorded && r.isPartOf(s.recorded)
+		isConstant := r.winner == "" && !(recordedTies && equalUpToUnit(r.values, s.recorded))
+		onlyBreaksTie := metricTies && (r.foreign || r.name == partialName || (r.isRecordedMetric(s.recorded) && !r.onlyWorsens))
+		return isSubset || isConstant || onlyBreaksTie
+	})
+	isPrinted := slices.ContainsFunc(scans, func(scan *scanner) bool { return scan.sawName })
+	return nameReadings{candidates: all, askedSplit: scans[0].data, isPrinted: isPrinted}
 }
 
 // isPartOf reports whether the reading repeats the recorded values, but only some trials print it, like a message about stopping early.
@@ -422,15 +467,15 @@ func equalUpToUnit(a, b []float64) bool {
 	ratio := math.NaN()
 	for i := range a {
 		switch r := a[i] / b[i]; {
-		case equalOrBothNaN(a[i], b[i]):
-		case ratio != ratio:
+		case equalOrBothNaN(a[i], b[i]): // equal values say nothing about the ratio
+		case math.IsNaN(ratio):
 			ratio = r
 		case math.Abs(r/ratio-1) > 1e-6:
 			return false
 		}
 	}
 	isPowerOfTen := ratio > 0 && math.Abs(math.Log10(ratio)-math.Round(math.Log10(ratio))) < 1e-9
-	return ratio != ratio || isPowerOfTen
+	return math.IsNaN(ratio) || isPowerOfTen
 }
 
 // toReading returns a reading in display form, with the shortest part of its line that finds its values, and the results that this part gives.

@@ -40,6 +40,7 @@ func lastAndBestCandidates(metric string, goal sweeps.Goal, trials []Trial) []sw
 	if !restarts && !mayBeFolds {
 		return nil
 	}
+
 	values := lastValues(scrape.Rule{Name: metric, Last: true, Unit: source.Unit}, trials)
 	last := winningReading(trials, values, goal)
 	changesWinner := best.Trial >= 0 && goal.Better(last.Value, values[winner])

@@ -30,14 +30,19 @@ func candidatesByPath(metric string, goal sweeps.Goal, trials []Trial, recorded 
 	if len(names) == 1 && hasRecorded { // a name with a path selects one value, whatever else is printed with its last word
 		return nil, !strings.Contains(trials[0].Text, metric)
 	}
-	columns, ambiguous := make([][]float64, len(names)), make([]bool, len(names))
+	columns := make([][]float64, len(names))
+	ambiguous := make([]bool, len(names))
 	for _, t := range trials {
 		best, sources := readBestValues(names, goal, t)
 		for i, name := range names {
-			columns[i], ambiguous[i] = append(columns[i], best[i]), ambiguous[i] || sources[name].Rivals != nil
+			columns[i] = append(columns[i], best[i])
+			ambiguous[i] = ambiguous[i] || sources[name].Rivals != nil
 		}
 	}
-	recordedWinner, agree := winnerIndices(recorded, goal), hasRecorded
+
+	// Each unambiguous name with a value is a candidate. The first name is the recorded one.
+	recordedWinner := winnerIndices(recorded, goal)
+	agree := hasRecorded
 	for i, name := range names {
 		values := columns[i]
 		first := slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) })

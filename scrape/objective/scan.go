@@ -9,6 +9,9 @@ import (
 	"swath/scrape"
 )
 
+// This file finds the readings in the output of one trial. A reading is a position at which a number is printed with the name. For
+// acc, the line "val acc: 0.91 best: 0.93" has two: slot 1, and slot 2, which has a name of its own.
+
 // A readingKey names a reading: which of the numbers that are printed with the name. It holds no number of a single trial.
 type readingKey struct {
 	words   string // around the name, without numbers: they tell readings with one name apart
@@ -47,8 +50,8 @@ type series struct {
 	n               int
 	sum             float64
 	last, min, max  float64
-	at              int // the line of the last value
-	rises, falls    bool
+	at              int    // the line of the last value
+	rises, falls    bool   // it has never decreased; it has never increased
 	line            string // of the last value
 	from, to, value int    // where the name begins and ends there, and where the number begins
 }
@@ -90,7 +93,7 @@ type scanner struct {
 	title         scrape.Kind // that the latest title names
 	table         table
 	part          string            // that the latest title names, such as fold
-	parts         map[string]string // by their word, the numbers of the repetitions
+	parts         map[string]string // the first number after each word such as fold; empty once another number has followed it
 	epoch         int64             // the latest one, plus one
 	passes        scrape.Passes
 	pass          scrape.Kind // of the line's progress bar
@@ -138,7 +141,8 @@ func newScanner(name string) *scanner {
 		s.words = append(s.words, t.text)
 	}
 	if len(s.words) == 0 {
-		s.words, s.data = []string{strings.ToLower(name)}, 0
+		s.words = []string{strings.ToLower(name)}
+		s.data = 0
 	}
 	_, per, isRatio := strings.Cut(strings.ToLower(name), "/")
 	s.nameIsUnit = isRatio && slices.Contains(rateDenominators, per)
@@ -170,7 +174,8 @@ func matchWord(asked, printed string) (nameMatch, bool) {
 func (s *scanner) findName(text string, ts []token, i int) (from, to int, how nameMatch) {
 next:
 	for from = i; from+len(s.words) <= len(ts); from++ {
-		how, to = sameWords, from+len(s.words)
+		how = sameWords
+		to = from + len(s.words)
 		for j, w := range s.words {
 			h, like := matchWord(w, ts[from+j].text)
 			if !like {
@@ -219,7 +224,8 @@ func findScatteredName(words []string, ts []token) int {
 // readLine reads a line.
 func (s *scanner) readLine(line string) {
 	s.lines++
-	s.text, s.tokens = line, tokenize(line, s.tokens)
+	s.text = line
+	s.tokens = tokenize(line, s.tokens)
 	if from, to := scrape.BarSpan(line); to > 0 && !s.nameIsUnit {
 		s.tokens = slices.DeleteFunc(s.tokens, func(t token) bool { return t.start >= from && t.start < to })
 	}
@@ -246,7 +252,8 @@ func (s *scanner) readLine(line string) {
 	if len(s.found) == 0 {
 		s.firstRowLabel = row
 	}
-	s.bar, s.isOtherRow = s.numbers > 0 && scrape.HasUnfinishedBar(line), row != "" && row != s.firstRowLabel && !strings.EqualFold(row, s.exact)
+	s.bar = s.numbers > 0 && scrape.HasUnfinishedBar(line)
+	s.isOtherRow = row != "" && row != s.firstRowLabel && !strings.EqualFold(row, s.exact)
 	named, found := false, false
 	for i := 0; ; {
 		from, to, how := s.findName(line, s.tokens, i)
@@ -261,7 +268,7 @@ func (s *scanner) readLine(line string) {
 	plain := strings.TrimSpace(line)
 	isTitle := len(s.tokens) <= 8 && s.numbers <= 2 && !found && !strings.Contains(line, "=") && !(s.numbers > 0 && strings.Contains(line, ": "))
 	switch {
-	case found:
+	case found: // the name has its numbers on this line, so no table is needed
 	case named && (s.numbers == 0 || areInDifferentCells(plain, 0, len(plain))): // (44.8% saved) is no heading
 		s.recordHeadings()
 	case s.table.headings != nil && s.numbers > 0:
@@ -270,7 +277,8 @@ func (s *scanner) readLine(line string) {
 		s.table = table{} // the headings of another one
 	}
 	if isTitle {
-		s.title, s.part = cmp.Or(splitIn(s.tokens), s.title), cmp.Or(s.trackRepetition(s.tokens), s.part)
+		s.title = cmp.Or(splitIn(s.tokens), s.title)
+		s.part = cmp.Or(s.trackRepetition(s.tokens), s.part)
 	}
 }
 
@@ -282,16 +290,8 @@ func (s *scanner) recordNumbersAround(from, to int, how nameMatch) (found bool) 
 	if !behindValue && scrape.IsList(s.text[ts[to-1].end:]) {
 		return true // no single element is the result
 	}
-	words := ""
-	for i, n := from-1, 0; i >= 0 && n < 2 && !ts[i].number; i-- {
-		if splitIn(ts[i:i+1]) == 0 {
-			words = ts[i].text + " " + words
-			n++
-		}
-	}
-	if from > 2 && !ts[0].number && splitIn(ts[:1]) == 0 {
-		words = strings.TrimRight(ts[0].text, "0123456789") + " " + words
-	}
+
+	words := wordsBeforeName(ts, from)
 	split := splitIn(ts[:from])
 	part := cmp.Or(s.trackRepetition(ts[:from]), s.part)
 	k := readingKey{words: words, data: cmp.Or(split, s.title, s.pass), name: how, slot: maxSlots + 1, bar: s.bar, part: part}
@@ -306,6 +306,8 @@ func (s *scanner) recordNumbersAround(from, to int, how nameMatch) (found bool) 
 			slotSplits = append(slotSplits, splitIn(ts[i:i+1]))
 		}
 	}
+
+	// Each of the next numbers is a reading. It is foreign if another name, cell or list item claims it.
 	between := ""
 	hasOwnName := false
 	near := false
@@ -350,6 +352,8 @@ func (s *scanner) recordNumbersAround(from, to int, how nameMatch) (found bool) 
 		between = ""
 		hasOwnName = false
 	}
+
+	// A number before the name is a reading too.
 	if before := slices.IndexFunc(ts[:from], func(t token) bool { return t.number }); from > 0 && ts[from-1].number {
 		next := to
 		for next < len(ts)-1 && splitIn(ts[next:next+1]) != 0 { // acc_val
@@ -367,6 +371,21 @@ func (s *scanner) recordNumbersAround(from, to int, how nameMatch) (found bool) 
 	return found
 }
 
+// wordsBeforeName returns up to two words before the token at from, and the first word of a longer line. It leaves out data splits.
+func wordsBeforeName(ts []token, from int) string {
+	words := ""
+	for i, n := from-1, 0; i >= 0 && n < 2 && !ts[i].number; i-- {
+		if splitIn(ts[i:i+1]) == 0 {
+			words = ts[i].text + " " + words
+			n++
+		}
+	}
+	if from > 2 && !ts[0].number && splitIn(ts[:1]) == 0 {
+		words = strings.TrimRight(ts[0].text, "0123456789") + " " + words
+	}
+	return words
+}
+
 // recordUnnamedNumbers keeps the fractions without a unit on a line that has no words: [1m 20s (500 25%) 2.7313]
 func (s *scanner) recordUnnamedNumbers() {
 	for i, t := range s.tokens {
@@ -378,14 +397,16 @@ func (s *scanner) recordUnnamedNumbers() {
 
 // recordHeadings remembers a line that has the name and no number for it.
 func (s *scanner) recordHeadings() {
-	t, buf := table{headings: scrape.Cells(s.text)}, []token(nil)
+	t := table{headings: scrape.Cells(s.text)}
+	buf := []token(nil)
 	for i, c := range t.headings {
 		buf = tokenize(c.Text, buf)
 		from, _, how := s.findName(c.Text, buf, 0)
 		if from < 0 || len(buf) > len(s.words)+3 {
 			continue
 		}
-		t.nameColumns, t.names = append(t.nameColumns, i), append(t.names, how)
+		t.nameColumns = append(t.nameColumns, i)
+		t.names = append(t.names, how)
 	}
 	if t.nameColumns != nil {
 		s.table = t
@@ -416,7 +437,10 @@ func (s *scanner) recordRow() {
 	}
 	for k, i := range t.nameColumns {
 		h := t.headings[i]
-		hit, near := -1, 4
+
+		// Take the number that is best aligned with the heading.
+		hit := -1
+		near := 4
 		for j, n := range s.tokens {
 			d := min(abs(n.end-h.To), abs(n.start-h.From))
 			if inCells && n.start >= row[i].From-1 && n.end <= row[i].To {

@@ -43,9 +43,11 @@ func tokenize(s string, into []token) []token {
 			t := token{text: strings.ToLower(s[start:end]), start: start, end: end}
 			switch t.text {
 			case "nan", "inf", "infinity":
-				t.number, t.value = start > 0 && strings.IndexByte(" =:[(-", s[start-1]) >= 0, math.NaN()
+				t.number = start > 0 && strings.IndexByte(" =:[(-", s[start-1]) >= 0
+				t.value = math.NaN()
 			}
-			out, at = append(out, t), end
+			out = append(out, t)
+			at = end
 			continue
 		}
 		for (start > at+1 || start == 1) && strings.IndexByte("-+.", s[start-1]) >= 0 { // 3-5 has no sign

@@ -248,7 +248,7 @@ func appendText(p []byte, s string) []byte {
 	return append(binary.AppendUvarint(p, uint64(len(s))), s...)
 }
 
-// decodeHeads reads what encode wrote after the length.
+// decodeHeads reads what appendHeads wrote after the length.
 func (b *Batch) decodeHeads(p []byte) error {
 	d := decoder{p: p}
 	b.rows = int(d.uvarint())

@@ -191,7 +191,8 @@ func (b *Builder) metricIndex(name string) int {
 // Add adds a trial's record.
 func (b *Builder) Add(t *sweeps.Trial) {
 	b.BeginRow(t.Index, []byte(t.ID))
-	worker, message := cmp.Or(t.WorkerName, string(t.Worker)), t.Outcome.Message
+	worker := cmp.Or(t.WorkerName, string(t.Worker))
+	message := t.Outcome.Message
 	if t.Outcome.Class == sweeps.ClassStopped {
 		message = "" // it says why the trial was stopped early, which is no error
 	}

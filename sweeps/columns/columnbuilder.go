@@ -10,6 +10,9 @@ import (
 	"swath/sweeps"
 )
 
+// A token is the text of a value: the JSON of a parameter, or the string of a field. A column begins as a dictionary of tokens, with a
+// code for each trial. A parameter whose numbers are mostly distinct is then converted to plain numbers.
+
 // columnBuilder is a column of strings, of JSON, or of integers, while the batch is built.
 type columnBuilder struct {
 	key         Key
@@ -66,6 +69,8 @@ func (e *columnBuilder) addFast(rows int, p []byte) int {
 	if e.numericKind != 0 || len(p) < 8 {
 		return 0
 	}
+
+	// Find the first comma or closing brace in eight bytes at once: XOR makes it a zero byte, and (x-each)&^x sets the top bit of that.
 	const each = 0x0101010101010101
 	word := binary.LittleEndian.Uint64(p)
 	comma, brace := word^','*each, word^'}'*each
@@ -73,7 +78,7 @@ func (e *columnBuilder) addFast(rows int, p []byte) int {
 	if n == 8 {
 		return 0
 	}
-	short := word&(1<<(8*n)-1) | uint64(n)<<56
+	short := word&(1<<(8*n)-1) | uint64(n)<<56 // as in packShortToken
 	code := 0
 	for i, s := range e.shortTokens { // no early exit: a mispredicted branch takes more time than the other comparisons
 		if s == short {

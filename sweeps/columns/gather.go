@@ -25,6 +25,8 @@ func Gather(batches []*Batch, places []Place, rows int, wanted func(Key) bool, m
 	for from := 0; from < len(places); from += rows {
 		g.parts = append(g.parts, outputBatch{from: from, to: min(from+rows, len(places)), out: Batch{last: -1}}) // an empty range, because the indices are in a column
 	}
+
+	// List the wanted columns, and estimate their size.
 	var keys []Head
 	width := int64(0) // of a trial, in bytes
 	known := map[Key]bool{}
@@ -175,7 +177,8 @@ func (g *gatherer) gatherColumn(h Head) error {
 				}
 			}
 			same = same && (first || other.encoding == format)
-			format, first = other.encoding, false
+			format = other.encoding
+			first = false
 			h.Kinds |= other.Kinds
 		}
 	}
@@ -189,7 +192,7 @@ func (g *gatherer) gatherColumn(h Head) error {
 	}
 }
 
-// gatherNumbers gathers numbers.
+// gatherNumbers gathers a column that has floats in all batches, or integers in all.
 func (g *gatherer) gatherNumbers(h Head, format encoding) error {
 	none := int64(noNumber)
 	if format == ints {
@@ -240,7 +243,7 @@ func (g *gatherer) gatherCodes(h Head) error {
 		}
 	}, func(at uint32, c *Column, row int) {
 		switch {
-		case !c.Has(row):
+		case !c.Has(row): // its code stays 0
 		case c.encoding == codes:
 			if code := c.Code(row); code < len(newCodes) {
 				e.codes[at] = newCodes[code]
@@ -249,6 +252,8 @@ func (g *gatherer) gatherCodes(h Head) error {
 			e.codes[at] = e.internToken(dictionaryToken(h.Space, c.Value(row)))
 		}
 	})
+
+	// Each output batch gets a dictionary of only its own values.
 	local := make([]uint32, len(e.tokens)+1) // the codes within a part
 	g.writeColumn(h, func(h *Head, to []byte, from, end int) []byte {
 		clear(local)

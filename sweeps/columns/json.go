@@ -28,7 +28,8 @@ func (b *Builder) setFlatParams(p []byte) bool {
 	for p = p[1:]; len(p) > 1; {
 		next := b.predictedParam(p)
 		if next != nil {
-			if n := len(next.jsonPrefix) + next.addFast(len(b.indices), p[len(next.jsonPrefix):]); n > len(next.jsonPrefix) && n < len(p) {
+			valueLength := next.addFast(len(b.indices), p[len(next.jsonPrefix):])
+			if n := len(next.jsonPrefix) + valueLength; valueLength > 0 && n < len(p) {
 				b.nextParam++
 				p = p[n+1:]
 				continue
@@ -96,7 +97,7 @@ func jsonValueEnd(p []byte) int {
 	switch p[0] {
 	case '"':
 		return jsonStringEnd(p)
-	case '[':
+	case '[': // a list is scanned below
 	default: // a number, true, false or null
 		for i, c := range p {
 			if c == ',' || c == '}' {

@@ -47,7 +47,9 @@ func (p *Program) ConfigFiles(task *sweeps.Task, script string, parameters []str
 		files = append(files, copied)
 	}
 	files = slices.Concat(files, task.Settings, p.loadedConfigs)
-	words, values := Words(task.Command), p.optionValues(task.Command)
+
+	words := Words(task.Command)
+	values := p.optionValues(task.Command)
 	isGiven := func(o *Option) bool {
 		return slices.ContainsFunc(parameters, func(name string) bool { return p.option(name) == o }) ||
 			slices.ContainsFunc(words, func(word string) bool { return word == o.Name || strings.HasPrefix(word, o.Name+"=") })
@@ -66,6 +68,8 @@ func (p *Program) ConfigFiles(task *sweeps.Task, script string, parameters []str
 			files = append(files, file)
 		}
 	}
+
+	// A framework's config files are those that are read to find its options.
 	if flag := p.ConfigFlag(); flag == "" || !isGiven(p.option(flag)) {
 		p.FrameworkOptions(script, nil, func(file string) ([]byte, error) {
 			files = append(files, file)
@@ -125,7 +129,8 @@ func (p *Program) InputsHydraRejects(script string, inputs []string, params swee
 	complete := true
 	p.FrameworkOptions(script, given, func(file string) ([]byte, error) {
 		text, err := read(file)
-		complete, words = complete && err == nil, append(words, identifier().FindAllString(string(text), -1)...)
+		complete = complete && err == nil
+		words = append(words, identifier().FindAllString(string(text), -1)...)
 		return text, err
 	})
 	return slices.DeleteFunc(slices.Clone(inputs), func(name string) bool {

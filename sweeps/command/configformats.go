@@ -33,9 +33,9 @@ type configDocument struct {
 
 // valueLocation is where a value stands.
 type valueLocation struct {
-	from, to int
-	node     *yaml.Node
-	isInList bool // it is an item of a list, or inside one
+	from, to int        // byte offsets, unless the file is YAML
+	node     *yaml.Node // only in YAML
+	isInList bool       // it is an item of a list, or inside one
 }
 
 // configReaders are the readers of settings by the extensions of files.
@@ -178,7 +178,8 @@ func (s *configDocument) indexJSONMembers(group string, object []byte, at int, l
 		if err := decoder.Decode(&value); err != nil {
 			return err
 		}
-		name, end := group+key, at+int(decoder.InputOffset())
+		name := group + key
+		end := at + int(decoder.InputOffset())
 		s.locations[name] = valueLocation{from: end - len(value), to: end, isInList: listed}
 		if err := s.indexJSONMembers(name+".", value, end-len(value), listed); err != nil {
 			return err
@@ -204,7 +205,8 @@ func (s *configDocument) readTOML() error {
 	}
 	var parser unstable.Parser
 	parser.Reset(s.text)
-	group, tables := "", map[string]int{}
+	group := ""
+	tables := map[string]int{}
 	for parser.NextExpression() {
 		switch e := parser.Expression(); e.Kind {
 		case unstable.Table:
@@ -296,7 +298,7 @@ func (s *configDocument) readINI() error {
 	doubles := !lonePercent().Match(s.text)
 	s.formatValue = func(p valueLocation, v any) string { return formatINIValue(string(s.text[p.from:p.to]), v, doubles) }
 	group := ""
-	last := ""
+	last := "" // the key that an indented line would continue
 	depth := 0
 	at := 0
 	for line := range bytes.Lines(s.text) {

@@ -51,7 +51,8 @@ func (v Values) ConfigFiles(items []string, params sweeps.Params) []ConfigFile {
 // configFilesInOptions returns the files that the options of a program name, each with these keys.
 func (v Values) configFilesInOptions(items []string, params sweeps.Params, keys []string) (files []ConfigFile) {
 	p := v.program()
-	inCommand, seen := p.optionValues(items), map[string]bool{}
+	inCommand := p.optionValues(items)
+	seen := map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
 		o := p.options[name]
 		if seen[o.Name] { // an option has several names
@@ -198,9 +199,11 @@ func (f ConfigFile) ApplyParams(text []byte, params sweeps.Params) ([]byte, swee
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w: cannot read the config file %s: %w", sweeps.ErrInvalid, f.Path, err)
 	}
-	rest, values := maps.Clone(params), map[string]any{}
+	rest := maps.Clone(params)
+	values := map[string]any{}
 	for _, key := range f.Keys {
-		found, isComplete := map[string]any{}, true
+		found := map[string]any{}
+		isComplete := true
 		for name, value := range leafParams(key, params[key]) {
 			at := file.keysForParam(f, key, name, params)
 			if len(at) > 1 {

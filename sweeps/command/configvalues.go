@@ -42,7 +42,7 @@ type Config struct {
 	file   *configDocument
 }
 
-// ReadConfig parses a file whose name has a [IsConfigFile]. An invalid one has no values.
+// ReadConfig parses a file whose name satisfies [IsConfigFile]. An invalid one has no values.
 func ReadConfig(name string, text []byte) Config {
 	file, err := parseConfig(name, bytes.TrimPrefix(text, []byte("\ufeff")))
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 
 // constant is a number or a text with a name: lr = 0.1 or {"lr": 0.1}.
 type constant struct {
-	name, kind, value string
+	name, kind, value string // kind is the Python type
 	key               string // the name with what stands between it and the value
 	offset            int
 	isStatement       bool // it is set by a statement, rather than an entry of a dictionary
@@ -21,19 +21,33 @@ type constant struct {
 
 var constantAssignment = lazyregexp.New(`(?:^|[\n{(,])([ \t\r\n]*)((["']?)(\w+)["']?[ \t]*[:=][ \t]*)(?:([-+]?\d+)|([-+]?[\d.]+(?:e[-+]?\d+)?)|("[^"\n]*"|'[^'\n]*'))[ \t]*(?:[,})#\r\n]|$)`)
 
+// The groups of constantAssignment, for the entry "lr": 0.1. Only one of the last three matches.
+const (
+	constantIndentGroup = 1 + iota
+	constantKeyGroup    // "lr":
+	constantQuoteGroup  // "
+	constantNameGroup   // lr
+	constantIntGroup
+	constantFloatGroup // 0.1
+	constantStringGroup
+)
+
 // constants returns the constants of a file of Python.
 func (s *source) constants() (all []constant) {
-	depth, counted := 0, 0
+	depth := 0 // of the brackets that are open at scannedTo
+	counted := 0
 	for from := 0; ; {
 		at := constantAssignment().FindStringSubmatchIndex(s.text[from:])
 		if at == nil {
 			return all
 		}
 		part := func(i int) string { return s.text[from+max(at[2*i], 0) : from+max(at[2*i+1], 0)] }
-		c := constant{key: part(2), name: part(4), offset: from + at[4], value: part(5) + part(6) + part(7), kind: "str"}
-		if part(5) != "" {
+		keyStart, keyEnd := at[2*constantKeyGroup], at[2*constantKeyGroup+1]
+		c := constant{key: part(constantKeyGroup), name: part(constantNameGroup), offset: from + keyStart, kind: "str"}
+		c.value = part(constantIntGroup) + part(constantFloatGroup) + part(constantStringGroup)
+		if part(constantIntGroup) != "" {
 			c.kind = "int"
-		} else if part(6) != "" {
+		} else if part(constantFloatGroup) != "" {
 			c.kind = "float"
 		}
 		for ; counted < c.offset; counted++ {
@@ -44,8 +58,8 @@ func (s *source) constants() (all []constant) {
 				depth--
 			}
 		}
-		c.isStatement = depth == 0 && part(3) == "" && strings.Contains(c.key, "=")
-		c.isIndented = strings.HasSuffix(part(1), " ") || strings.HasSuffix(part(1), "\t")
+		c.isStatement = depth == 0 && part(constantQuoteGroup) == "" && strings.Contains(c.key, "=")
+		c.isIndented = strings.HasSuffix(part(constantIndentGroup), " ") || strings.HasSuffix(part(constantIndentGroup), "\t")
 		inTuple := depth == 0 && s.text[from+at[0]] == ',' // as in a, b = 1, 2
 		// A keyword argument does not count, because nothing shows whether its call is the one that trains.
 		isEntry := depth > 0 && strings.Contains(c.key, ":")
@@ -53,7 +67,7 @@ func (s *source) constants() (all []constant) {
 		if (isEntry || c.isStatement) && !inTuple && !isComment {
 			all = append(all, c)
 		}
-		from += max(at[1]-1, at[5]) // the comma also begins the next one
+		from += max(at[1]-1, keyEnd) // the comma also begins the next one
 	}
 }
 
@@ -69,12 +83,13 @@ func (c constant) envReadExpression() string {
 // planEnvVarEdits remembers how to write the constants of a file so that variables of the environment set them. In a module, only statements
 // outside of functions count: functions have parameters of their own.
 func (p *Program) planEnvVarEdits(s *source, module bool) {
-	all, times := s.constants(), map[constant]int{}
+	all := s.constants()
+	times := map[constant]int{}
 	kind := func(c constant) constant { return constant{name: c.name, isStatement: c.isStatement} }
 	for _, c := range all {
 		times[kind(c)]++
 	}
-	for _, statements := range []bool{true, false} {
+	for _, statements := range []bool{true, false} { // a statement takes precedence over an entry of the same name
 		for _, c := range all {
 			name := strings.ToLower(c.name)
 			isPlain := c.isStatement && !c.isIndented
@@ -97,7 +112,7 @@ func (p *Program) planEnvVarEdits(s *source, module bool) {
 	}
 }
 
-// addTunableConstant adds a constant to what a first sweep could vary, unless the program counts with it.
+// addTunableConstant adds a constant to what a first sweep could vary, unless it is a counter.
 func (p *Program) addTunableConstant(s *source, c constant) {
 	if strings.Trim(c.value, "0.") != "" || !strings.Contains(s.code(), c.name+" +=") {
 		p.tunables = append(p.tunables, Declaration{strings.ToLower(c.name), &Option{Name: c.name, Type: c.kind, Default: c.value, File: s.name, Line: s.lineAt(c.offset)}})
@@ -123,6 +138,8 @@ func (p *Program) readVariableDefaults(s *source) {
 			}
 			return s.text[at[2*i]:at[2*i+1]]
 		}
+
+		// In both patterns, groups 1 to 3 are the type, the variable and its default. A Makefile has the last two in groups 4 and 5.
 		variable, value := part(2)+part(4), part(3)+part(5)
 		name := strings.ToLower(variable)
 		if !slices.ContainsFunc(p.tunables, func(d Declaration) bool { return d.Parameter == name }) {

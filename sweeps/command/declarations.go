@@ -31,14 +31,23 @@ type call struct {
 func (s *source) declarationCalls() (all []call) {
 	for _, at := range declarationCall().FindAllStringSubmatchIndex(s.code(), -1) {
 		part := func(i int) string { return s.code()[max(at[2*i], 0):max(at[2*i+1], 0)] }
-		all = append(all, call{part(1), part(3), part(4), part(2) == "@" || part(3) == "click", s.parseFields(at[1]), at[1], s.lineAt(at[0])})
+		all = append(all, call{
+			variable:  part(1),
+			receiver:  part(3),
+			name:      part(4),
+			decorates: part(2) == "@" || part(3) == "click",
+			args:      s.parseFields(at[1]),
+			end:       at[1],
+			line:      s.lineAt(at[0]),
+		})
 	}
 	return all
 }
 
 // readDeclarations reads the options that a file declares. files are all files of the program. It reports whether there may be any.
 func (p *Program) readDeclarations(s *source, files []*source) (reads bool) {
-	calls, parents := s.declarationCalls(), map[string][]string{} // the subcommands that have all options of a parser
+	calls := s.declarationCalls()
+	parents := map[string][]string{} // the subcommands that have all options of a parser
 	for _, c := range calls {
 		for _, f := range c.args {
 			if c.name == "add_parser" && f.name == "parents" {
@@ -48,7 +57,9 @@ func (p *Program) readDeclarations(s *source, files []*source) (reads bool) {
 			}
 		}
 	}
-	subparsers, decorated := map[string]string{}, "" // the subcommands that options belong to
+
+	subparsers := map[string]string{} // the subcommand of each parser variable
+	decorated := ""                   // the subcommand of the latest decorator
 	hasParsers := slices.ContainsFunc(calls, func(c call) bool { return c.name == "add_parser" })
 	for _, c := range calls {
 		o := Option{File: s.name, Line: c.line}
@@ -173,7 +184,7 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 	}
 	on, off, named := optionNamesIn(args)
 	variable = cmp.Or(keywords["dest"], variable, named)
-	if kind, is := strings.CutPrefix(call, "DEFINE_"); is && len(args) > 1 {
+	if kind, is := strings.CutPrefix(call, "DEFINE_"); is && len(args) > 1 { // absl: DEFINE_float("lr", 0.1, …)
 		on = []string{"--" + variable}
 		off = []string{""}
 		variable = ""
@@ -192,6 +203,8 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 	if takesSeveral || strings.HasPrefix(o.Type, "(") {
 		o.Arity = Many
 	}
+
+	// Without a flag, the argument is positional, unless the caller has named the option.
 	if len(on) == 0 {
 		if o.Name == "" {
 			o.Name = variable
@@ -202,13 +215,17 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 		p.addOption(variable, o, sub)
 		return
 	}
-	o.Name, o.usesPythonBool = on[0], o.Type == "bool" && call == "add_argument"
+
+	o.Name = on[0]
+	o.usesPythonBool = o.Type == "bool" && call == "add_argument"
 	// These parsers would take = for a part of the value.
 	if call == "add_argument" {
 		o.valueIsSeparate = !p.isPython()
 	} else {
 		o.valueIsSeparate = len(o.Name) == 2
 	}
+
+	// A switch takes no value: its flag stands for one.
 	action, constant := keywords["action"], keywords["flag_value"]
 	if action == "store_const" { // with nargs="?", the constant is only for an option without a value
 		constant = keywords["const"]
@@ -222,6 +239,8 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 	if call != "Option" { // typer has the default in several places
 		o.null = nullFormOf(o, keywords)
 	}
+
+	// Add the option under each name. For "--gpu/--cpu", the parameter cpu has the inverse switch of gpu.
 	forOnNames, forOffNames := o, o
 	forOffNames.Switch = booleanSwitch(off[0], o.Name)
 	switch {
@@ -277,6 +296,7 @@ func (p *Program) addOption(name string, o Option, sub string) {
 	}
 	p.options[name].null = min(p.options[name].null, o.null) // subcommands may declare it differently
 	if subcommands := &p.options[name].subcommands; sub != "" && !slices.Contains(*subcommands, sub) {
-		*subcommands, p.subcommands = append(*subcommands, sub), append(p.subcommands, sub)
+		*subcommands = append(*subcommands, sub)
+		p.subcommands = append(p.subcommands, sub)
 	}
 }

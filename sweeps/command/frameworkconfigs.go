@@ -107,6 +107,8 @@ func (c *hydraComposition) load(name, group, pkg string, depth int) {
 			}
 		}
 	}
+
+	// _self_ stands for the file's own keys, which come last by default.
 	if !slices.Contains(header.Defaults, any("_self_")) {
 		header.Defaults = append(header.Defaults, "_self_")
 	}
@@ -207,6 +209,8 @@ func configDictOptions(flag string, s *source) (options []Declaration) {
 	if root == nil {
 		return nil
 	}
+	rootVariable := root[1]
+
 	type entry struct {
 		name string
 		at   field
@@ -222,7 +226,7 @@ func configDictOptions(flag string, s *source) (options []Declaration) {
 		value := field{value: s.trimmedText(at[0]+len(head), at[1]), from: at[0] + len(head), to: at[1]}
 		key := names[max(0, slices.IndexFunc(names, func(name string) bool { return strings.Contains(name, ".") }))]
 		for _, name := range append(names, value.value) {
-			if name != key && name != root[1] && identifier().FindString(name) == name {
+			if name != key && name != rootVariable && identifier().FindString(name) == name {
 				aliases[name] = key
 			}
 		}
@@ -233,14 +237,16 @@ func configDictOptions(flag string, s *source) (options []Declaration) {
 			entries = append(entries, entry{key, value})
 		}
 	}
+
+	// Resolve the aliases, and keep the entries of the config that get_config returns.
 	for _, e := range entries {
 		variable, rest, _ := strings.Cut(e.name, ".")
-		for range 8 {
-			if variable != root[1] && aliases[variable] != "" {
+		for range 8 { // aliases may form a cycle
+			if variable != rootVariable && aliases[variable] != "" {
 				variable, rest, _ = strings.Cut(joinKeys(aliases[variable], rest), ".")
 			}
 		}
-		if variable == root[1] {
+		if variable == rootVariable {
 			options = s.addKeys(options, joinKeys(flag, rest), e.at)
 		}
 	}

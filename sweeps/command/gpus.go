@@ -109,6 +109,8 @@ func gpuSelectionIn(text string, shell bool) (s GPUSelection, line int) {
 		if m == nil || ifUnset().MatchString(strings.Join(lines[max(0, i-1):i+1], "\n")) {
 			continue
 		}
+
+		// Each alternative of the pattern has two groups: the variable and its value.
 		at := 1 + slices.IndexFunc(m[1:], func(group string) bool { return group != "" })
 		if !strings.Contains(m[at+1], "_VISIBLE_DEVICES") {
 			return GPUSelection{Variable: m[at], Value: strings.Trim(m[at+1], " \t\r\"')}")}, i + 1

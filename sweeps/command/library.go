@@ -76,36 +76,7 @@ func (p *Program) detectLibraries(s *source, files []*source) (reads bool) {
 			if l.rules == nil {
 				break
 			}
-			at := len(code) - len(after)
-			given := code[at:s.expressionEnd(at, "")]
-			if l.marker[0] == '(' { // the class names the library
-				given = code[strings.LastIndexByte(code[:at], '\n')+1 : at]
-			}
-			m := optionBuilder{p, l.rules, files, 0}
-			if len(m.roots) > 0 {
-				p.trainSubcommand = l.trainSubcommand
-				if strings.Contains(strings.ReplaceAll(given, " ", ""), "run=False") {
-					p.trainSubcommand = ""
-				}
-				for i, class := range s.parseFields(at) {
-					if i < len(m.roots) {
-						m.addOptionsOf(class.value, m.roots[i])
-					}
-				}
-				continue
-			}
-			names := identifier().FindAllString(given, -1)
-			if l.rules == dataclassRules { // it takes a list of classes
-				names = s.withAssignedNames(names, at)
-			}
-			for _, name := range names {
-				m.addOptionsOf(name, "")
-			}
-			// The library's own class has no options.
-			p.importedClasses = slices.DeleteFunc(p.importedClasses, func(name string) bool { return "("+name+"):" == l.marker })
-			if given == "" { // fire takes all functions of the file
-				m.addSubcommands(s, false)
-			}
+			p.addLibraryOptions(l, s, len(code)-len(after), files)
 		}
 	}
 	for _, name := range s.customParserClasses() {
@@ -113,6 +84,40 @@ func (p *Program) detectLibraries(s *source, files []*source) (reads bool) {
 		reads = true
 	}
 	return reads
+}
+
+// addLibraryOptions makes options of the functions and classes that one use of a library names. at is the offset after its marker.
+func (p *Program) addLibraryOptions(l library, s *source, at int, files []*source) {
+	code := s.code()
+	given := code[at:s.expressionEnd(at, "")]
+	if l.marker[0] == '(' { // the class names the library
+		given = code[strings.LastIndexByte(code[:at], '\n')+1 : at]
+	}
+	m := optionBuilder{p, l.rules, files, 0}
+	if len(m.roots) > 0 {
+		p.trainSubcommand = l.trainSubcommand
+		if strings.Contains(strings.ReplaceAll(given, " ", ""), "run=False") {
+			p.trainSubcommand = ""
+		}
+		for i, class := range s.parseFields(at) {
+			if i < len(m.roots) {
+				m.addOptionsOf(class.value, m.roots[i])
+			}
+		}
+		return
+	}
+	names := identifier().FindAllString(given, -1)
+	if l.rules == dataclassRules { // it takes a list of classes
+		names = s.withAssignedNames(names, at)
+	}
+	for _, name := range names {
+		m.addOptionsOf(name, "")
+	}
+	// The library's own class has no options.
+	p.importedClasses = slices.DeleteFunc(p.importedClasses, func(name string) bool { return "("+name+"):" == l.marker })
+	if given == "" { // fire takes all functions of the file
+		m.addSubcommands(s, false)
+	}
 }
 
 // optionBuilder adds options to a program by the rules of a library.
@@ -135,8 +140,29 @@ var (
 	listType       = lazyregexp.New(`(?i)\b(?:list|sequence|set)\b`)
 )
 
+// definition is the head of a function or a class.
+type definition struct {
+	name       string
+	isFunction bool
+	isIndented bool
+	headEnd    int // the offset after the bracket or colon that follows the name
+}
+
+func (s *source) definitions() (all []definition) {
+	code := s.code()
+	for _, at := range definitionHead().FindAllStringSubmatchIndex(code, -1) {
+		all = append(all, definition{
+			isIndented: at[2] < at[3],
+			isFunction: code[at[4]:at[5]] == "def",
+			name:       code[at[6]:at[7]],
+			headEnd:    at[1],
+		})
+	}
+	return all
+}
+
 // addOptionsOf makes options of the function or the class that has a name, if the program has one. group begins the options' names.
-func (m optionBuilder) addOptionsOf(name, group string) bool {
+func (m optionBuilder) addOptionsOf(name, group string) (isDefined bool) {
 	m.depth++
 	if m.depth > 5 {
 		return false
@@ -145,15 +171,15 @@ func (m optionBuilder) addOptionsOf(name, group string) bool {
 		if !strings.Contains(s.text, " "+name) {
 			continue
 		}
-		for _, at := range definitionHead().FindAllStringSubmatchIndex(s.code(), -1) {
-			if s.code()[at[6]:at[7]] != name {
+		for _, d := range s.definitions() {
+			if d.name != name {
 				continue
 			}
-			if s.code()[at[4]:at[5]] == "def" {
-				m.addFieldOptions(s, s.parseFields(at[1]), group, "")
+			if d.isFunction {
+				m.addFieldOptions(s, s.parseFields(d.headEnd), group, "")
 				return true
 			}
-			m.addClassOptions(s, at[1], name, group)
+			m.addClassOptions(s, d.headEnd, name, group)
 			return true
 		}
 	}
@@ -178,6 +204,8 @@ func (m optionBuilder) addClassOptions(s *source, start int, name, group string)
 	if m.methods {
 		m.addSubcommands(class, true)
 	}
+
+	// Annotations that are indented differently from the first one are no fields.
 	var fields []field
 	indent := ""
 	for _, at := range annotatedField().FindAllStringSubmatchIndex(class.code(), -1) {
@@ -187,9 +215,9 @@ func (m optionBuilder) addClassOptions(s *source, start int, name, group string)
 		}
 	}
 	m.addFieldOptions(class, fields, group, "")
-	for _, at := range definitionHead().FindAllStringSubmatchIndex(class.code(), -1) {
-		if len(m.roots) > 0 && class.code()[at[6]:at[7]] == "__init__" {
-			m.addFieldOptions(class, class.parseFields(at[1]), group, "")
+	for _, d := range class.definitions() {
+		if len(m.roots) > 0 && d.name == "__init__" {
+			m.addFieldOptions(class, class.parseFields(d.headEnd), group, "")
 		}
 	}
 	if !m.optionRules.hasPositionals { // the first default counts
@@ -199,9 +227,9 @@ func (m optionBuilder) addClassOptions(s *source, start int, name, group string)
 
 // addSubcommands makes subcommands of the functions of a file, or of the methods of a class.
 func (m optionBuilder) addSubcommands(s *source, methods bool) {
-	for _, at := range definitionHead().FindAllStringSubmatchIndex(s.code(), -1) {
-		if name := s.code()[at[6]:at[7]]; (at[2] < at[3]) == methods && s.code()[at[4]:at[5]] == "def" && name[0] != '_' {
-			m.addFieldOptions(s, s.parseFields(at[1]), "", name)
+	for _, d := range s.definitions() {
+		if d.isIndented == methods && d.isFunction && d.name[0] != '_' {
+			m.addFieldOptions(s, s.parseFields(d.headEnd), "", d.name)
 		}
 	}
 }
@@ -227,13 +255,14 @@ func fieldDefault(args []field) (value string) {
 // addFieldOptions makes an option of each parameter of a function, or of each field of a class.
 func (m optionBuilder) addFieldOptions(s *source, fields []field, group, sub string) {
 	for _, f := range fields {
-		if _, args, is := strings.Cut(s.code()[f.from:f.to], "ield("); is { // field(default=0.1)
+		if _, args, is := strings.Cut(s.code()[f.from:f.to], "ield("); is { // field(default=0.1), or Field(…)
 			f.value = fieldDefault(s.parseFields(f.to - len(args)))
 			if f.value == noField {
 				continue
 			}
 		}
-		name, given := f.name, f.name != "" && f.value != ""
+		name := f.name
+		given := f.name != "" && f.value != ""
 		if name == "" { // it has neither a type nor a default
 			name = f.value
 		}

@@ -58,6 +58,8 @@ func MacroName(item string) (name string, is bool) {
 	if !strings.HasPrefix(item, "${") || !strings.HasSuffix(item, "}") || conditionalMacro.MatchString(item) {
 		return "", false
 	}
+
+	// Replace the macros that do not count with plain text.
 	item = nameMacro.ReplaceAllString(envMacro.ReplaceAllString(settingsMacro.ReplaceAllString(item, "x"), "x"), "x")
 	if hasResumeMacro(item) {
 		item = resumeMacro().ReplaceAllString(item, "x")

@@ -12,10 +12,12 @@ import (
 // This file reads the arguments that a program parses without a library.
 
 var (
-	getopts         = lazyregexp.New(`\bgetopts\s+["']?:?([A-Za-z:]+)`)
+	getopts = lazyregexp.New(`\bgetopts\s+["']?:?([A-Za-z:]+)`)
+	// shellCaseOption matches a branch of a case statement: --lr) lr=$2 or --lr=*) …
 	shellCaseOption = lazyregexp.New(`(?m)^\s*(?:-\w\s*\|\s*)?(--?[A-Za-z][\w-]*)(=\*)?\s*(?:\|\s*-\w\s*)?\)((?:[^;]|;[^;])*)`)
 	// comparedOption matches a program that compares its arguments with the name of an option; the value is the next argument.
-	comparedOption       = lazyregexp.New(`(?:===?|\beq) *["'](--?[A-Za-z][\w-]*)["']`)
+	comparedOption = lazyregexp.New(`(?:===?|\beq) *["'](--?[A-Za-z][\w-]*)["']`)
+	// positionalAssignment matches lr = sys.argv[1], lr=$1 and lr <- args[1]. Its groups are the variable, and the position in each form.
 	positionalAssignment = lazyregexp.New(`(?m)^\s*([A-Za-z_]\w*)\s*(?:=|<-)[^\n=]*?(?:\bsys\.argv\[(\d)\]|\$\{?(\d)\b|(?:\bargs|\bargv|commandArgs\([^()]*\))\[\[?(\d)\])`)
 	// forwardedArgument matches an argument of a shell's script that becomes an option of another program: --lr $1 or lr=$1.
 	forwardedArgument = lazyregexp.New(`(?:--?([A-Za-z][\w.-]*)[= \t]+|\b([A-Za-z][\w.]*)=)["']?\$\{?(\d)\b`)
@@ -47,9 +49,12 @@ func (p *Program) readComparedOptions(text string) (reads bool) {
 	}
 	for _, m := range shellCaseOption().FindAllStringSubmatch(text, -1) {
 		reads = true
-		o := newOption(m[1], m[2] != "" || strings.Contains(m[3], "$2"))
-		o.valueIsSeparate = m[2] == ""
-		p.addOption(m[1], o, "")
+		flag := m[1]
+		isJoined := m[2] != ""
+		body := m[3]
+		o := newOption(flag, isJoined || strings.Contains(body, "$2"))
+		o.valueIsSeparate = !isJoined
+		p.addOption(flag, o, "")
 	}
 	return reads
 }
@@ -90,7 +95,7 @@ func (p *Program) readPositionals(text string) (reads bool) {
 	if argumentSplitting().MatchString(text) {
 		return false
 	}
-	var names [10]string
+	var names [10]string // by position; 0 is the program
 	for _, m := range positionalAssignment().FindAllStringSubmatch(text, -1) {
 		i := (m[2] + m[3] + m[4])[0] - '0'
 		if m[4] != "" && strings.Contains(text, "sys.argv[1:]") { // without the program's name
@@ -103,15 +108,17 @@ func (p *Program) readPositionals(text string) (reads bool) {
 	isShellScript := slices.ContainsFunc(p.runner, isShell)
 	if text := awkProgram().ReplaceAllString(text, ""); isShellScript && shellPositional().MatchString(text) && !shellArgumentScope().MatchString(text) {
 		for _, m := range forwardedArgument().FindAllStringSubmatch(text, -1) {
-			if i := m[3][0] - '0'; names[i] == "" {
-				names[i] = m[1] + m[2]
+			name, position := m[1]+m[2], m[3]
+			if i := position[0] - '0'; names[i] == "" {
+				names[i] = name
 			}
 		}
 		p.hasUnnamedPositionals = names[1] == ""
 	}
 	defaults := map[string]string{}
 	for _, m := range positionalDefault().FindAllStringSubmatch(text, -1) {
-		defaults[m[1]] = m[2]
+		position, value := m[1], m[2]
+		defaults[position] = value
 	}
 	for i, name := range names[1:] {
 		if name == "" {

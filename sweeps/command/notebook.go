@@ -30,7 +30,7 @@ type notebook struct {
 // binding is a top-level assignment to a variable.
 type binding struct {
 	name, value string // value is empty if the statement assigns several variables
-	cell, end   int
+	cell, end   int    // the cell's index, and where the statement ends in it
 }
 
 // assignedVariables matches the variables that a statement assigns.
@@ -131,7 +131,8 @@ func (p *Program) readNotebook(f Source) *Program {
 	p.variables = map[string]string{}
 	p.constantChanges = map[string]sourceChange{}
 	n := parseNotebook(f.Text)
-	p.parsedNotebook, p.readsNoArguments = n, n != nil
+	p.parsedNotebook = n
+	p.readsNoArguments = n != nil
 	if n == nil {
 		return p // papermill reports what is wrong with it
 	}
@@ -140,6 +141,8 @@ func (p *Program) readNotebook(f Source) *Program {
 			p.variables[strings.ToLower(name)] = name
 		}
 	}
+
+	// A variable that a trial cannot set gets advice instead.
 	seen := map[string]bool{}
 	for i, b := range n.bindings {
 		key := strings.ToLower(b.name)
@@ -148,7 +151,8 @@ func (p *Program) readNotebook(f Source) *Program {
 		}
 		seen[key] = true
 		all := n.assignments(b.name)
-		first, advice := n.defaultIndex(all), ""
+		first := n.defaultIndex(all)
+		advice := ""
 		b = all[first]
 		again := slices.IndexFunc(all[first+1:], func(b binding) bool { return b.cell > n.parametersCell && literalType(b.value) != "" })
 		switch {

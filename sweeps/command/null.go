@@ -10,7 +10,7 @@ import (
 // This file decides how null is passed. Parsers read --name=None as a string, which is true, so the only way to pass None is to omit an
 // option whose default it is. A script that may convert the string itself keeps getting it.
 
-// nullForm says what the declaration of an option means for null.
+// nullForm says what the declaration of an option means for null. If declarations disagree, the lowest form counts.
 type nullForm int
 
 const (
@@ -28,7 +28,7 @@ var (
 	setsDefaults = lazyregexp.New(`\bset_defaults\(|\b(?:argument_default|default_map|default_config_files|is_config_file)\b`)
 )
 
-// nullFormOf returns the form for an option of a parser that does not know the string None. set has the keywords of its declaration.
+// nullFormOf returns the form for an option of a parser that does not know the string None. keywords has the keywords of its declaration.
 func nullFormOf(o Option, set map[string]string) nullForm {
 	hasConverter := !strings.HasPrefix(o.Type, "click.Choice(") &&
 		slices.ContainsFunc(identifier().FindAllString(o.Type, -1), func(name string) bool { return !slices.Contains(plainTypes, name) })

@@ -7,7 +7,8 @@ import (
 
 // optionValues returns the words that a command gives to the program's options, by [Option.Name].
 func (p *Program) optionValues(items []string) map[string][]string {
-	values, places := map[string][]string{}, p.positionals
+	values := map[string][]string{}
+	places := p.positionals
 	var current *Option // that takes the next word
 	for _, word := range scriptArguments(items) {
 		flag, value, isJoined := strings.Cut(word, "=")

@@ -28,6 +28,8 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 	}
 	var files []string
 	decided := map[string]bool{} // an earlier source overrides the later ones
+
+	// Each setting may be a shared output, or may name a config file with further settings.
 	consider := func(source, name, value string) {
 		words := nameWords(name)
 		key := strings.Join(words, "")
@@ -40,10 +42,11 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 		}
 		decided[key] = true
 	}
+
 	for _, leaf := range trials[0].Leaves() {
 		value, _ := leaf.Value.(string)
 		if slices.ContainsFunc(trials[1:], func(p sweeps.Params) bool { v, _ := p.Get(leaf.Path); s, _ := v.(string); return s != value }) {
-			value = ""
+			value = "" // it varies, so it is not shared, but it still overrides later sources
 		}
 		consider("parameters", leaf.Path, value)
 	}

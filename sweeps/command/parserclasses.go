@@ -23,7 +23,8 @@ func (s *source) customParserClasses() (classes []string) {
 		return nil
 	}
 	for _, at := range parserCall().FindAllStringSubmatchIndex(s.code(), -1) {
-		call, args := s.code()[at[4]:at[5]], s.parseFields(at[1])
+		call := s.code()[at[4]:at[5]]
+		args := s.parseFields(at[1])
 		isDefinition := at[2] >= 0
 		getsClasses := len(args) > 0 && (args[0].name == "" || args[0].name == "dataclass_types")
 		if isDefinition || !getsClasses || slices.ContainsFunc(libraries, func(l library) bool { return l.marker == call }) {
@@ -71,7 +72,7 @@ func hasExternalParser(files []*source) bool {
 		if !strings.Contains(s.text, "arser") {
 			continue // faster than the expressions, and a program may have a thousand modules
 		}
-		isOther := func(m []string) bool { return m[1]+m[2] != "argparse" }
+		isOther := func(m []string) bool { return m[1]+m[2] != "argparse" } // either group is the module
 		isUndefined := func(m []string) bool {
 			return !slices.ContainsFunc(files, func(f *source) bool { return strings.Contains(f.text, "def "+m[1]+"(") })
 		}

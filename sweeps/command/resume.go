@@ -77,7 +77,8 @@ func (v Values) ResolveResume(task *sweeps.Task, p sweeps.Params, find func(patt
 	}
 	params := r.resolveGroup("", p)
 	resolved := *task
-	resolved.Command, resolved.Env = nil, map[string]string{}
+	resolved.Command = nil
+	resolved.Env = map[string]string{}
 	for name, value := range task.Env {
 		if value, found := r.expandMacros(value, ""); found {
 			resolved.Env[name] = value
@@ -96,6 +97,7 @@ func (v Values) ResolveResume(task *sweeps.Task, p sweeps.Params, find func(patt
 		key, value, assigns := strings.Cut(word, "=")
 		switch {
 		case !found || slices.ContainsFunc(r.removedParams, func(name string) bool { return strings.Contains(item, "${"+name+"}") }):
+			// Of --ckpt ${resume}, the option is dropped too.
 			if n := len(resolved.Command); n > 1 && isValueOf(task.Command[i-1], item) && resolved.Command[n-1] == task.Command[i-1] {
 				resolved.Command = resolved.Command[:n-1]
 			}
@@ -134,12 +136,13 @@ func (r *resumeResolver) expandMacros(text, skip string) (replaced string, found
 			return m[1:]
 		}
 		parts := resumeMacro().FindStringSubmatch(m)
-		if parts[2] != "" {
-			word, complete := r.expandMacros(parts[2], skip)
+		pattern, conditionalWord := parts[1], parts[2]
+		if conditionalWord != "" {
+			word, complete := r.expandMacros(conditionalWord, skip)
 			found = found && complete && r.find(r.switchPattern) != ""
 			return word
 		}
-		at := r.find(parts[1])
+		at := r.find(pattern)
 		found = found && at != ""
 		return at
 	})
@@ -270,7 +273,8 @@ func outermostMatches(entries []Entry, isMatch func(Entry) bool) (paths []string
 // compareAge orders checkpoints from old to new: "last" is the newest and "best" the oldest, then steps, epochs and other numbers decide.
 func compareAge(a, b string) int {
 	rank := func(p string) []int {
-		name, r := strings.ToLower(path.Base(p)), []int{1}
+		name := strings.ToLower(path.Base(p))
+		r := []int{1}
 		if strings.Contains(name, "last") || strings.Contains(name, "latest") {
 			r[0] = 2
 		} else if strings.Contains(name, "best") {

@@ -66,7 +66,8 @@ func ArgsReceiver(items []string) []string {
 // ScriptWords returns the words of the commands that a shell's script or a Makefile runs; nil for any other file.
 func ScriptWords(f Source) []string {
 	p := &Program{}
-	if p.detectInterpreter(f); !slices.ContainsFunc(p.runner, func(word string) bool { return word == "make" || isShell(word) }) {
+	p.detectInterpreter(f)
+	if !slices.ContainsFunc(p.runner, func(word string) bool { return word == "make" || isShell(word) }) {
 		return nil
 	}
 	return slices.Concat(splitShellCommands(string(f.Text))...)

@@ -52,6 +52,8 @@ func (s *source) isParameter(name string, at int) bool {
 		line := s.text[strings.LastIndexByte(s.text[:at], '\n')+1:]
 		return len(line) - len(strings.TrimLeft(line, " \t"))
 	}
+
+	// Walk outward through the enclosing definitions, each of which is indented less.
 	heads := definitionHead().FindAllStringIndex(s.code()[:at], -1)
 	for i, inner := len(heads)-1, indent(at); i >= 0 && inner >= 0; i-- {
 		end := heads[i][1]
@@ -73,7 +75,8 @@ type field struct {
 
 // expressionEnd returns where the code that begins at a place ends: before one of the stops, or before the bracket that closes it.
 func (s *source) expressionEnd(at int, stops string) int {
-	code, depth := s.code(), 0
+	code := s.code()
+	depth := 0
 	for ; at < len(code); at++ {
 		switch c := code[at]; {
 		case c == '(' || c == '[' || c == '{':
@@ -106,10 +109,11 @@ var fieldName = lazyregexp.New(`^\s*\**(\w+)\s*(?:(:)|=(?:[^=]|$))`)
 func (s *source) parseField(from, to int) field {
 	f := field{value: s.trimmedText(from, to), from: from, to: to}
 	if m := fieldName().FindStringSubmatchIndex(s.code()[from:to]); m != nil {
-		f.name = s.code()[from+m[2] : from+m[3]]
-		equals := min(s.expressionEnd(from+m[3], "="), to)
-		if m[4] >= 0 {
-			f.kind = s.trimmedText(from+m[5], equals)
+		nameStart, nameEnd := from+m[2], from+m[3]
+		f.name = s.code()[nameStart:nameEnd]
+		equals := min(s.expressionEnd(nameEnd, "="), to)
+		if colonEnd := m[5]; colonEnd >= 0 {
+			f.kind = s.trimmedText(from+colonEnd, equals)
 		}
 		f.value = s.trimmedText(min(equals+1, to), to)
 	}

@@ -54,11 +54,13 @@ var (
 // ParameterizeSource returns the source of the file that is started, changed so that the program reads these parameters, and the lines that change, as
 // diff shows them. Without the parameters, the program runs as before. There are no lines if the change must be made manually.
 func (p *Program) ParameterizeSource(text string, names []string) (changed string, diff []string) {
-	lines, newline := strings.SplitAfter(text, "\n"), "\n"
+	lines := strings.SplitAfter(text, "\n")
+	newline := "\n"
 	if strings.Contains(text, "\r\n") {
 		newline = "\r\n"
 	}
-	first, needsOS := len(lines), false
+	first := len(lines)
+	needsOS := false
 	insertions := map[int]string{} // what to put before a line
 	for _, name := range names {
 		e := p.constantChanges[strings.ToLower(name)].edit
@@ -74,6 +76,8 @@ func (p *Program) ParameterizeSource(text string, names []string) (changed strin
 		at := lines[e.optionLine-1]
 		insertions[e.optionLine] += at[:len(at)-len(strings.TrimLeft(at, " \t"))] + e.option + newline
 	}
+
+	// os must be imported before the first edited line.
 	s := &source{text: text}
 	if at := importsOS().FindStringIndex(s.code()); needsOS && (at == nil || s.lineAt(at[0]) >= first) {
 		at = firstImport().FindStringIndex(s.code())
@@ -82,6 +86,7 @@ func (p *Program) ParameterizeSource(text string, names []string) (changed strin
 		}
 		insertions[s.lineAt(at[0])] = "import os" + newline
 	}
+
 	for i, before := range strings.SplitAfter(text, "\n") {
 		for line := range strings.Lines(insertions[i+1]) {
 			diff = append(diff, "+"+strings.TrimRight(line, "\r\n"))

@@ -233,7 +233,8 @@ func (d Declaration) CPUValue() string {
 // without a default is ".".
 func (d Declaration) DefaultOutputPath() string {
 	words := strings.Split(strings.ToLower(d.Parameter[strings.LastIndexByte(d.Parameter, '.')+1:]), "_")
-	last, file := words[len(words)-1], d.DefaultYAML()
+	last := words[len(words)-1]
+	file := d.DefaultYAML()
 	isOutput := strings.HasSuffix(d.Parameter, "default_root_dir") ||
 		slices.ContainsFunc([]string{"save", "output", "out", "work", "outdir", "workdir"}, func(word string) bool { return slices.Contains(words, word) })
 	defaultsToPath := strings.ContainsAny(file, "./") && slices.Contains([]string{"save", "output", "out"}, last)

@@ -67,15 +67,17 @@ func (s *source) findUnnamedMetric() (found UnnamedMetric, named bool) {
 		for i, h := range holes {
 			o := sweeps.LikelyObjective(identifier().FindAllString(h.expression, -1))
 			switch {
-			case o.Name == "":
+			case o.Name == "": // no result, such as the epoch
 			case anyLetter().MatchString(h.prefix), dictLiteral().MatchString(h.expression):
 				return UnnamedMetric{}, true
-			case at[o.Name].Pattern == "":
+			case at[o.Name].Pattern == "": // the first print of a result counts
 				after := end
 				if i+1 < len(holes) {
 					after = holes[i+1].prefix
 				}
-				names, at[o.Name] = append(names, o.Name), UnnamedMetric{o, patternForLastValue(holes[:i+1], after, i+1 == len(holes)), s.lineAt(call[0])}
+				names = append(names, o.Name)
+				pattern := patternForLastValue(holes[:i+1], after, i+1 == len(holes))
+				at[o.Name] = UnnamedMetric{Objective: o, Pattern: pattern, Line: s.lineAt(call[0])}
 			}
 		}
 	}
@@ -83,58 +85,94 @@ func (s *source) findUnnamedMetric() (found UnnamedMetric, named bool) {
 }
 
 // printedExpressions returns the values that a call of print prints, and the text behind the last one.
-func (s *source) printedExpressions(at int) (all []printedExpression, end string) {
-	text := ""
-	add := func(expression, format string) {
-		all, text = append(all, printedExpression{strings.TrimSpace(expression), strings.ReplaceAll(text, "\x00", "%"), strings.Contains(format, ".")}), ""
-	}
-	fill := func(template string, places *regexp.Regexp, values []string) {
-		template = escapes.Replace(template)
-		from := 0
-		for i, m := range places.FindAllStringSubmatchIndex(template, -1) {
-			text += template[from:m[0]]
-			from = m[1]
-			switch {
-			case i < len(values):
-				add(values[i], template[m[0]:m[1]])
-			case len(m) > 2:
-				add(template[m[2]:m[3]], template[m[0]:m[1]])
-			default:
-				add("", "")
-			}
-		}
-		text += template[from:]
-	}
-	for i, f := range s.parseFields(at) {
+// argumentsStart is the offset after the call's opening parenthesis.
+func (s *source) printedExpressions(argumentsStart int) (all []printedExpression, suffix string) {
+	var output printOutput
+	for i, f := range s.parseFields(argumentsStart) {
 		if f.name != "" { // sep, end, file or flush
 			continue
 		}
 		if i > 0 {
-			text += " "
+			output.pendingText += " "
 		}
-		if m := formatExpression().FindStringSubmatch(f.value); m != nil {
-			list, places := &source{text: m[3]}, braceField()
-			if m[2] != "" {
-				list, places = &source{text: strings.TrimSuffix(strings.TrimPrefix(m[2], "("), ")")}, percentField()
-			}
-			var values []string
-			for _, v := range list.parseFields(0) {
-				values = append(values, v.value)
-			}
-			fill(strings.ReplaceAll(m[1][1:len(m[1])-1], "%%", "\x00"), places, values)
-			text = strings.ReplaceAll(text, "\x00", "%")
-		} else if m := stringLiteral().FindStringSubmatch(f.value); m == nil {
-			add(f.value, "")
-		} else if strings.ContainsAny(m[1], "fF") {
-			fill(m[2][1:len(m[2])-1], braceField(), nil)
-		} else {
-			text += escapes.Replace(m[2][1 : len(m[2])-1])
-		}
+		output.addArgument(f.value)
 	}
-	return all, text
+	return output.expressions, output.pendingText
 }
 
-// patternForLastValue returns the expression that finds the last value in a printed line.
+// printOutput collects what a call of print prints, from left to right.
+type printOutput struct {
+	expressions []printedExpression
+	pendingText string // the literal text since the last expression
+}
+
+// escapedPercent stands for %% while a template is searched for fields.
+const escapedPercent = "\x00"
+
+// addArgument adds a positional argument of print, given as Python source.
+func (o *printOutput) addArgument(argument string) {
+	if m := formatExpression().FindStringSubmatch(argument); m != nil {
+		quoted := m[1]
+		percentOperand, formatArguments := m[2], m[3]
+		list := &source{text: formatArguments}
+		fieldPattern := braceField()
+		if percentOperand != "" {
+			list = &source{text: strings.TrimSuffix(strings.TrimPrefix(percentOperand, "("), ")")}
+			fieldPattern = percentField()
+		}
+		var values []string
+		for _, v := range list.parseFields(0) {
+			values = append(values, v.value)
+		}
+		o.addTemplate(strings.ReplaceAll(quoted[1:len(quoted)-1], "%%", escapedPercent), fieldPattern, values)
+		o.pendingText = strings.ReplaceAll(o.pendingText, escapedPercent, "%")
+		return
+	}
+
+	m := stringLiteral().FindStringSubmatch(argument)
+	if m == nil {
+		o.addExpression(argument, "")
+		return
+	}
+	stringPrefix, quoted := m[1], m[2]
+	content := quoted[1 : len(quoted)-1]
+	if strings.ContainsAny(stringPrefix, "fF") {
+		o.addTemplate(content, braceField(), nil)
+	} else {
+		o.pendingText += escapes.Replace(content)
+	}
+}
+
+// addTemplate adds a format string whose fields take the values in order.
+func (o *printOutput) addTemplate(template string, fieldPattern *regexp.Regexp, values []string) {
+	template = escapes.Replace(template)
+	from := 0
+	for i, m := range fieldPattern.FindAllStringSubmatchIndex(template, -1) {
+		start, end := m[0], m[1]
+		o.pendingText += template[from:start]
+		from = end
+		switch {
+		case i < len(values):
+			o.addExpression(values[i], template[start:end])
+		case len(m) > 2: // the field has its expression, as in {loss:.3f}
+			o.addExpression(template[m[2]:m[3]], template[start:end])
+		default: // a % field whose value is unknown
+			o.addExpression("", "")
+		}
+	}
+	o.pendingText += template[from:]
+}
+
+func (o *printOutput) addExpression(expression, format string) {
+	o.expressions = append(o.expressions, printedExpression{
+		expression: strings.TrimSpace(expression),
+		prefix:     strings.ReplaceAll(o.pendingText, escapedPercent, "%"),
+		isNumber:   strings.Contains(format, "."),
+	})
+	o.pendingText = ""
+}
+
+// patternForLastValue returns the regular expression that captures the last of the printed values. suffix is the text after it.
 func patternForLastValue(holes []printedExpression, after string, last bool) string {
 	value := `([-+.\w]+)`
 	if target := holes[len(holes)-1]; !target.isNumber && identifier().FindString(target.expression) == target.expression { // PyTorch prints 0.25 as tensor(0.25, device='cuda:0')

@@ -49,12 +49,16 @@ func (p *Program) readVariablesAndConstants(files []*source) {
 	p.readsNoArguments = true
 	p.variables = map[string]string{}
 	p.constantChanges = map[string]sourceChange{}
+
+	// A variable that names the config file is treated as the only option.
 	if p.isPython() && !slices.ContainsFunc(files, func(s *source) bool { return pythonMayRead().MatchString(s.text) }) {
 		for _, s := range files {
 			if m := fileVariable().FindStringSubmatch(s.text); m != nil {
-				p.variables = map[string]string{strings.ToLower(m[1]): m[1]}
-				p.options = map[string]*Option{strings.ToLower(m[1]): {Name: "--" + m[1], Default: strconv.Quote(m[2])}}
-				p.readsNoArguments, p.rejectsUnknown = false, true
+				variable, defaultFile := m[1], m[2]
+				p.variables = map[string]string{strings.ToLower(variable): variable}
+				p.options = map[string]*Option{strings.ToLower(variable): {Name: "--" + variable, Default: strconv.Quote(defaultFile)}}
+				p.readsNoArguments = false
+				p.rejectsUnknown = true
 				return
 			}
 		}
@@ -69,8 +73,10 @@ func (p *Program) readVariablesAndConstants(files []*source) {
 			p.planEnvVarEdits(s, i > 0)
 		}
 		for _, m := range envVariableRead().FindAllStringSubmatch(s.text, -1) {
-			if m[2] == "" || (!p.isPython() && !scriptSetsVariable(s.text, m[2])) {
-				p.variables[strings.ToLower(m[1]+m[2])] = m[1] + m[2]
+			name := m[1] + m[2]
+			hasShellSyntax := m[2] != ""
+			if !hasShellSyntax || (!p.isPython() && !scriptSetsVariable(s.text, name)) {
+				p.variables[strings.ToLower(name)] = name
 			}
 		}
 	}
@@ -135,8 +141,10 @@ func discardsUnknown(files []*source) bool {
 			return false
 		}
 		for _, m := range unknownArguments().FindAllStringSubmatch(s.text, -1) {
-			uses := slices.DeleteFunc(identifier().FindAllString(s.code(), -1), func(name string) bool { return name != m[1] })
-			if isDiscarded := m[1] == "_" || len(uses) == 1 || m[2] != ""; !isDiscarded {
+			restVariable := m[1]         // args, rest = parse_known_args()
+			takesOnlyKnown := m[2] != "" // parse_known_args()[0]
+			uses := slices.DeleteFunc(identifier().FindAllString(s.code(), -1), func(name string) bool { return name != restVariable })
+			if isDiscarded := restVariable == "_" || len(uses) == 1 || takesOnlyKnown; !isDiscarded {
 				return false
 			}
 		}
