@@ -61,8 +61,8 @@ func MarkReady() {
 // AwaitOrphaned returns true when the scheduler's process that supervises this adapter's job has died, and false when ctx is done first.
 // Grid Engine then frees the job's resources, but leaves its processes running. The function returns false outside such a job.
 func AwaitOrphaned(ctx context.Context) bool {
-	job, is := strings.CutSuffix(os.Getenv(readyVariable), ".ready")
-	if !is {
+	job, isInJob := strings.CutSuffix(os.Getenv(readyVariable), ".ready")
+	if !isInJob {
 		return false
 	}
 	supervisor := 0 // its PID, once it is known
@@ -100,7 +100,7 @@ func (a Adapter) run(ctx context.Context, env []string, stdin string, args ...st
 func (a Adapter) jobScript(name string, n Need) (env []string, text string) {
 	n = n.withCPUs(a.Slots)
 	limit := a.Time
-	stop := n.stopTime(a.Grace)
+	stop := n.shutdownDuration(a.Grace)
 	worker := slices.Clone(a.Worker)
 	left := max(limit-stop, limit/2)
 	if limit == 0 && n.Time > 0 {
@@ -152,8 +152,8 @@ func (a Adapter) Submit(ctx context.Context, n Need, join string) (_ string, err
 			filepath.Base(a.Program), strings.TrimSpace(out))
 	}
 	if err := fileio.ReplaceJSON(a.recordFile(name), adapterJob{ID: id[0], Need: n, Template: a.Template(), SubmitTime: time.Now()}); err != nil {
-		_, canceled := a.run(ctx, nil, "", "cancel", id[0])
-		return "", errors.Join(fmt.Errorf("save the record of job %s: %w", id[0], err), canceled)
+		_, cancelErr := a.run(ctx, nil, "", "cancel", id[0])
+		return "", errors.Join(fmt.Errorf("save the record of job %s: %w", id[0], err), cancelErr)
 	}
 	return name, nil
 }

@@ -140,8 +140,8 @@ func (k Kubernetes) Jobs(ctx context.Context) (list []Job, err error) {
 	slices.SortStableFunc(live, func(a, b kubernetesJob) int {
 		return cmp.Compare(a.Metadata.CreationTimestamp, b.Metadata.CreationTimestamp)
 	})
-	pods, podsErr := k.pods(ctx)
-	warnings := sync.OnceValues(func() (map[string]kubernetesEvent, error) { return k.warnings(ctx) })
+	pods, podsErr := k.latestPodByJob(ctx)
+	warnings := sync.OnceValues(func() (map[string]kubernetesEvent, error) { return k.latestWarningEvents(ctx) })
 	for _, j := range live {
 		job := Job{ID: j.Metadata.Name, Template: j.Metadata.Annotations[templateAnnotation]}
 		_ = json.Unmarshal([]byte(j.Metadata.Annotations[needAnnotation]), &job.Need) // every job of a launcher has it
@@ -160,8 +160,8 @@ func (k Kubernetes) Jobs(ctx context.Context) (list []Job, err error) {
 	return list, nil
 }
 
-// pods returns the latest pod of each job, by the name of the job.
-func (k Kubernetes) pods(ctx context.Context) (map[string]*kubernetesPod, error) {
+// latestPodByJob returns the latest pod of each job, by the name of the job.
+func (k Kubernetes) latestPodByJob(ctx context.Context) (map[string]*kubernetesPod, error) {
 	var pods struct{ Items []*kubernetesPod }
 	err := k.get(ctx, &pods, "pods", "--selector="+homeLabel+"="+k.Name)
 	byJob := map[string]*kubernetesPod{}
@@ -173,8 +173,8 @@ func (k Kubernetes) pods(ctx context.Context) (map[string]*kubernetesPod, error)
 	return byJob, err
 }
 
-// warnings returns the latest warning event of each object in the namespace, by the name of the object.
-func (k Kubernetes) warnings(ctx context.Context) (map[string]kubernetesEvent, error) {
+// latestWarningEvents returns the latest warning event of each object in the namespace, by the name of the object.
+func (k Kubernetes) latestWarningEvents(ctx context.Context) (map[string]kubernetesEvent, error) {
 	var events struct{ Items []kubernetesEvent }
 	err := k.get(ctx, &events, "events", "--field-selector=type=Warning")
 	latest := map[string]kubernetesEvent{}
@@ -196,7 +196,7 @@ func (k Kubernetes) Result(ctx context.Context, id string) Result {
 	if job.condition("Complete") != nil {
 		return Result{}
 	}
-	pods, _ := k.pods(ctx) // without permission to list them, the job's condition must do
+	pods, _ := k.latestPodByJob(ctx) // without permission to list them, the job's condition must do
 	pod := cmp.Or(pods[id], &kubernetesPod{})
 	end := pod.failure()
 	switch {

@@ -24,9 +24,9 @@ type Need struct {
 // uploadTime is how long a job may live after its trials' grace period, to upload their checkpoints.
 const uploadTime = time.Minute
 
-// stopTime returns how long a job needs between SIGTERM and SIGKILL. workerGrace applies to sweeps without a grace period of their own,
+// shutdownDuration returns how long a job needs between SIGTERM and SIGKILL. workerGrace applies to sweeps without a grace period of their own,
 // whose trials the job's worker may also get.
-func (n Need) stopTime(workerGrace time.Duration) time.Duration {
+func (n Need) shutdownDuration(workerGrace time.Duration) time.Duration {
 	return (max(n.Grace, workerGrace) + uploadTime + time.Second - 1).Truncate(time.Second)
 }
 

@@ -192,7 +192,7 @@ func (k Kubernetes) podSpec(id string, n Need, withToken bool) object {
 	// The default of 30 seconds applies to evictions, drains and the deadline. The template may allow more time than the sweep needs.
 	given, has := pod["terminationGracePeriodSeconds"].(float64)
 	if pod["terminationGracePeriodSeconds"] == nil || (has && n.Grace > 0) {
-		pod["terminationGracePeriodSeconds"] = int64(max(given, n.stopTime(0).Seconds()))
+		pod["terminationGracePeriodSeconds"] = int64(max(given, n.shutdownDuration(0).Seconds()))
 	}
 	// The deadline is the pod's, because a job's includes the time in the queue.
 	seconds, _ := pod["activeDeadlineSeconds"].(float64)

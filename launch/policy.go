@@ -132,10 +132,10 @@ func spareStuckJob(jobs []ObservedJob) int {
 // jobsToSubmit returns the jobs to submit, one element each. Jobs whose workers have yet to start, or are idle, count as available.
 func (p Policy) jobsToSubmit(waiting []Demand, jobs []ObservedJob) (missing []Demand) {
 	demands := slices.Clone(waiting)
-	open := map[Need]int64{}
+	freeSlots := map[Need]int64{}
 	for _, j := range jobs {
 		if !j.Busy {
-			open[j.Need] += int64(p.Slots)
+			freeSlots[j.Need] += int64(p.Slots)
 		}
 	}
 	room := p.Limit - len(jobs)
@@ -143,14 +143,14 @@ func (p Policy) jobsToSubmit(waiting []Demand, jobs []ObservedJob) (missing []De
 		again = false
 		for i := range demands {
 			d := &demands[i]
-			covered := min(open[d.Need], d.WaitingTrials)
-			open[d.Need] -= covered
+			covered := min(freeSlots[d.Need], d.WaitingTrials)
+			freeSlots[d.Need] -= covered
 			d.WaitingTrials -= covered
 			if d.WaitingTrials <= 0 || room <= 0 {
 				continue
 			}
 			room--
-			open[d.Need] += max(0, int64(p.Slots)-d.WaitingTrials) // another sweep can use the remaining slots
+			freeSlots[d.Need] += max(0, int64(p.Slots)-d.WaitingTrials) // another sweep can use the remaining slots
 			d.WaitingTrials -= int64(p.Slots)
 			missing = append(missing, *d)
 			again = true

@@ -72,7 +72,7 @@ func (r Ray) submitRequest(id string, n Need, join string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	variables := map[string]string{"RAY_JOB_STOP_WAIT_TIME_S": strconv.Itoa(int(n.stopTime(r.Grace).Seconds()))} // Ray's default is 3
+	variables := map[string]string{"RAY_JOB_STOP_WAIT_TIME_S": strconv.Itoa(int(n.shutdownDuration(r.Grace).Seconds()))} // Ray's default is 3
 	maps.Copy(variables, r.RuntimeEnv.variables)
 	if join != "" {
 		variables["SWATH_JOIN"] = join

@@ -171,7 +171,7 @@ func (c *Choice) Has(metric string) bool { return c.sources[metric] != nil }
 // MarkReported notes that a metric is in the report file: from now on its printed values do not
 // count. It reports whether the metric's series begins anew. With [Rule.Legacy], points that were
 // printed as name=value on standard output stay.
-func (c *Choice) MarkReported(metric string, legacy bool) (anew bool) {
+func (c *Choice) MarkReported(metric string, legacy bool) (restartsSeries bool) {
 	s := c.source(metric)
 	before := *s
 	if before.Kind == Reported {
@@ -204,16 +204,16 @@ func (c *Choice) Restore(metric string, form uint8) {
 // AddInheritedPoint notes a point that an earlier attempt printed. The points of this attempt continue that
 // series, whatever their kind. It reports whether the series begins anew, because so far only a
 // logger had the metric.
-func (c *Choice) AddInheritedPoint(earlier protocol.Point) (anew bool) {
+func (c *Choice) AddInheritedPoint(earlier protocol.Point) (restartsSeries bool) {
 	s := c.source(earlier.Metric)
-	anew = s.Kind == Logged
-	if anew {
+	restartsSeries = s.Kind == Logged
+	if restartsSeries {
 		*s = Source{Logger: s.Logger}
 	}
 	s.PrintedCurve.add(earlier)
 	c.steps.Take(earlier.Metric, earlier.Step, true)
 	s.Continued = true
-	return anew
+	return restartsSeries
 }
 
 // SelectPoints returns the values of a line that are points. The line may be one of a text, or whatever a
@@ -221,10 +221,10 @@ func (c *Choice) AddInheritedPoint(earlier protocol.Point) (anew bool) {
 func (c *Choice) SelectPoints(line []Value) []protocol.Point {
 	var points []protocol.Point
 	c.latePoints = c.latePoints[:0]
-	top := c.bestPerMetric(line)
+	bestValues := c.bestPerMetric(line)
 	for i := range line {
 		v := &line[i]
-		b := top[slices.IndexFunc(top, func(b *Value) bool { return b.Metric == v.Metric })]
+		b := bestValues[slices.IndexFunc(bestValues, func(b *Value) bool { return b.Metric == v.Metric })]
 		if v.compareRank(b.Kind, b.Form) != 0 || labelsConflict(b.Label, v.Label) || hasPlainerLabel(b, v) {
 			continue
 		}
@@ -239,37 +239,37 @@ func (c *Choice) SelectPoints(line []Value) []protocol.Point {
 
 // recordValue appends the points that a value adds to the series of a source.
 func (c *Choice) recordValue(points []protocol.Point, s *Source, v *Value) []protocol.Point {
-	if s.isAnnouncement(v) {
+	if s.repeatsPreviousValue(v) {
 		return points
 	}
 	if v.isAveraged {
 		s.replaceWithMean(v)
 	}
-	before := s.Summary
-	counts, kept := s.admitRecord(v)
-	s.Entry = kept
+	earlierSummary := s.Summary
+	counts, record := s.admitRecord(v)
+	s.Entry = record
 	if !counts {
 		return points
 	}
-	counts, anew := s.acceptValue(v)
-	s.Entry = kept // even if the series has restarted
+	counts, restartsSeries := s.acceptValue(v)
+	s.Entry = record // even if the series has restarted
 	s.recordRivals(v, counts)
 	if !counts {
 		return points
 	}
-	if anew {
+	if restartsSeries {
 		delete(c.steps, v.Metric)
 	}
-	if anew && before != nil && s.First == before.Place { // the series begins anew with what seemed to be a summary
-		points = append(points, c.makePoint(s, before.value(v.Metric, v.Kind), anew))
-		anew = false
+	if restartsSeries && earlierSummary != nil && s.First == earlierSummary.Place { // the series begins anew with what seemed to be a summary
+		points = append(points, c.makePoint(s, earlierSummary.value(v.Metric, v.Kind), restartsSeries))
+		restartsSeries = false
 	}
-	s.updateClosingPoint(v, before == nil && s.Summary != nil)
-	return append(points, c.makePoint(s, v, anew))
+	s.updateClosingPoint(v, earlierSummary == nil && s.Summary != nil)
+	return append(points, c.makePoint(s, v, restartsSeries))
 }
 
 // makePoint records a value in the series of its metric.
-func (c *Choice) makePoint(s *Source, v *Value, anew bool) protocol.Point {
+func (c *Choice) makePoint(s *Source, v *Value, restartsSeries bool) protocol.Point {
 	if s.Values == 0 {
 		s.Unit = cmp.Or(c.units[v.Metric], v.Unit)
 	}
@@ -277,7 +277,7 @@ func (c *Choice) makePoint(s *Source, v *Value, anew bool) protocol.Point {
 	s.Values++
 	s.Step = v.Step.N
 	s.Guess = s.Guess || v.isGuess
-	p := protocol.Point{Metric: v.Metric, Step: v.Step.N, Value: convertUnit(v.Number, v.Unit, s.Unit), Anew: anew, Partial: v.Partial || v.isGuess}
+	p := protocol.Point{Metric: v.Metric, Step: v.Step.N, Value: convertUnit(v.Number, v.Unit, s.Unit), Anew: restartsSeries, Partial: v.Partial || v.isGuess}
 	if s.Kind == Logged { // a logger has steps of its own
 		return p
 	}
@@ -311,9 +311,9 @@ func hasAnnouncementWord(line string) bool {
 	return false
 }
 
-// isAnnouncement reports whether a value only repeats the previous one at the same step. Without a step, words must say so: test
+// repeatsPreviousValue reports whether a value only repeats the previous one at the same step. Without a step, words must say so: test
 // loss 0.84 is the best so far. They mean nothing if the ordinary lines of the series have them as well.
-func (s *Source) isAnnouncement(v *Value) bool {
+func (s *Source) repeatsPreviousValue(v *Value) bool {
 	hasOtherStep := v.Step.Says != noStep && v.Step.N != s.Step
 	if s.Values == 0 || s.Kind < Whole || v.Kind < Whole || v.isFromPattern || hasOtherStep {
 		return false
@@ -345,7 +345,7 @@ func (v *Value) compareRank(kind Kind, form Form) int {
 
 // acceptValue reports whether a value counts, and whether the series begins anew with it. It compares how values rank, and knows no text: what a
 // value is worth is decided where it is found.
-func (s *Source) acceptValue(v *Value) (counts, anew bool) {
+func (s *Source) acceptValue(v *Value) (counts, restartsSeries bool) {
 	order := v.compareRank(s.Kind, s.Form)
 	isAtPastStep := v.Step.Says != noStep && v.Step.N <= s.Step
 	isBest := v.Kind == Other && (v.Label == optimalLabel || v.Label == bestLabel)
@@ -353,11 +353,11 @@ func (s *Source) acceptValue(v *Value) (counts, anew bool) {
 	case isBest && s.Best: // a better one
 		return true, false
 	case isBest && s.mayBeIntermediate(), isBest && v.Label == optimalLabel && s.Kind >= Other: // the result of a solver
-		anew = s.restartSeries(v, v.place())
+		restartsSeries = s.restartSeries(v, v.place())
 		s.Kind = Whole
 		s.Label = ""
 		s.Best = true
-		return true, anew
+		return true, restartsSeries
 	case order < 0: // something worse
 		return false, false
 	case v.keepsLast, v.restarts, order > 0 && s.Guess, v.Kind > s.Kind && (s.Values <= 1 || s.Kind < Whole || !s.Stepped): // of something better
@@ -381,8 +381,8 @@ func (s *Source) acceptValue(v *Value) (counts, anew bool) {
 }
 
 // restartSeries begins the series with a value of another kind. It reports whether the points so far do not count.
-func (s *Source) restartSeries(v *Value, first Place) (anew bool) {
-	anew = s.Kind > 0 && !s.Continued
+func (s *Source) restartSeries(v *Value, first Place) (discardsPoints bool) {
+	discardsPoints = s.Kind > 0 && !s.Continued
 	before := *s
 	*s = Source{
 		Kind: v.Kind, Form: v.Form, Label: v.Label, Path: v.path, First: first, Stepped: v.Step.Says != noStep,
@@ -394,10 +394,10 @@ func (s *Source) restartSeries(v *Value, first Place) (anew bool) {
 	if before.Continued {
 		s.PrintedCurve = before.PrintedCurve
 	}
-	if anew && v.compareRank(before.Kind, before.Form) > 0 {
+	if discardsPoints && v.compareRank(before.Kind, before.Form) > 0 {
 		s.ReplacedRank = rankOf(before.Kind, before.Form)
 	}
-	return anew
+	return discardsPoints
 }
 
 // mayBeIntermediate reports whether the values so far may be no more than steps towards a result that is printed as the best one. A

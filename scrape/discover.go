@@ -43,24 +43,24 @@ func (s *Scanner) discoverNames(line []byte) {
 		delimiter := text[m[4]:m[5]]
 		value := text[m[5]:]
 		from, to := nameSpanInLabel(text, labelStart, labelEnd, delimiter)
-		rest := text[:from]
+		before := text[:from]
 		for _, name := range expandSlashedLabel(text[from:to], value) {
 			if delimiter[0] == ' ' {
 				name = connectingWords.ReplaceAllString(connectingWords.ReplaceAllString(name, ""), "")
 			}
-			name = s.newNameFor(name)
-			if name == "" || endsInsideCall(rest) {
+			name = s.unknownMetricName(name)
+			if name == "" || endsInsideCall(before) {
 				continue
 			}
 			marks := s.state.DecimalMark
-			_, end, r := readValue(value, &marks)
-			isTime := r == validNumber && (strings.HasPrefix(value[end:], ":") || strings.HasPrefix(value[end:], "it [")) // 12:30, or Validating: 3it [00:01
-			aligned := len(delimiter) > 1 && strings.TrimSpace(rest) == ""                                                // a row of a table, with the number in its column
+			_, end, status := readValue(value, &marks)
+			isTime := status == validNumber && (strings.HasPrefix(value[end:], ":") || strings.HasPrefix(value[end:], "it [")) // 12:30, or Validating: 3it [00:01
+			aligned := len(delimiter) > 1 && strings.TrimSpace(before) == ""                                                   // a row of a table, with the number in its column
 			inSentence := false
 			if hasNoSign := strings.TrimSpace(delimiter) == ""; hasNoSign {
-				inSentence = !strings.Contains(value[:end], ".") || aligned || (!endsPhrase(rest) && !isAmongPairs(text, from))
+				inSentence = !strings.Contains(value[:end], ".") || aligned || (!endsPhrase(before) && !isAmongPairs(text, from))
 			}
-			if r != validNumber || isTime || inSentence {
+			if status != validNumber || isTime || inSentence {
 				break
 			}
 			s.addDiscoveredName(name)
@@ -70,7 +70,7 @@ func (s *Scanner) discoverNames(line []byte) {
 		return // most lines stop here, before the slow expression
 	}
 	for _, m := range atStep.FindAllStringSubmatch(text, -1) {
-		s.addDiscoveredName(s.newNameFor(connectingWords.ReplaceAllString(m[1], "")))
+		s.addDiscoveredName(s.unknownMetricName(connectingWords.ReplaceAllString(m[1], "")))
 	}
 }
 
@@ -96,30 +96,30 @@ func nameSpanInLabel(text string, labelStart, labelEnd int, delimiter string) (f
 
 // discoverTable finds the names above the numbers of a table, when its first row is printed. It reports whether the line is such a row.
 func (s *Scanner) discoverTable(line string) bool {
-	above := &s.state.HeadingLine
+	headingLine := &s.state.HeadingLine
 	if strings.Contains(line, "|") && hasDigit(line) { // | ep_rew_mean | 21.3 |
 		if cells := splitCells(trimTableBorders(line)); len(cells) == 2 && isNumber(cells[1].Text) && !isNumber(trailingName(cells[0].Text)) {
-			s.addDiscoveredName(s.newNameFor(cells[0].Text))
+			s.addDiscoveredName(s.unknownMetricName(cells[0].Text))
 			return true
 		}
 	}
-	if t := &s.discovery.state.Table; len(*above)+len(t.Headings) > 0 && hasDigit(line) {
+	if t := &s.discovery.state.Table; len(*headingLine)+len(t.Headings) > 0 && hasDigit(line) {
 		inner := trimTableBorders(line)
 		if t.discoverRowName(s, inner) {
 			return true
 		}
-		if *above != "" {
-			heads, _ := s.discovery.parseHeadings(trimTableBorders(*above))
+		if *headingLine != "" {
+			heads, _ := s.discovery.parseHeadings(trimTableBorders(*headingLine))
 			cells, _, isRow := heads.parseRow(inner)
 			named := isRow && heads.discoverValueName(s, inner, cells)
 			for i, h := range heads.Headings {
 				if isRow && !named && isNumber(cells[i].Text) {
-					s.addDiscoveredName(s.newNameFor(strings.Trim(h.Text, " ():#")))
+					s.addDiscoveredName(s.unknownMetricName(strings.Trim(h.Text, " ():#")))
 				}
 			}
 			if isRow {
-				s.discovery.findByRules([]byte(*above)) // the scanner did not know it for headings
-				*above = ""
+				s.discovery.findByRules([]byte(*headingLine)) // the scanner did not know it for headings
+				*headingLine = ""
 				return true
 			}
 		}
@@ -127,11 +127,11 @@ func (s *Scanner) discoverTable(line string) bool {
 	switch {
 	case strings.Trim(line, ruleMarks) == "": // a rule may separate the headings from the first row
 	case len(line) > maxRow, !strings.Contains(line, "  ") && !strings.ContainsAny(line, "\t|,"):
-		*above = ""
+		*headingLine = ""
 	default:
-		*above = ""
+		*headingLine = ""
 		if t, _ := s.discovery.parseHeadings(trimTableBorders(line)); len(t.Headings) > 1 {
-			*above = line
+			*headingLine = line
 		}
 	}
 	return false
@@ -155,7 +155,7 @@ func (t *table) discoverRowName(s *Scanner, line string) bool {
 	if !isRow || label == "" || !isLetter(label[0]) || 2*numbers > len(t.Headings) {
 		return false
 	}
-	s.addDiscoveredName(s.newNameFor(label))
+	s.addDiscoveredName(s.unknownMetricName(label))
 	return true
 }
 
@@ -170,12 +170,12 @@ func (t *table) discoverValueName(s *Scanner, line string, cells []Cell) bool {
 	if len(labels) < 2 {
 		return false
 	}
-	s.addDiscoveredName(s.newNameFor(strings.TrimLeft(labels[0], "- ") + "/" + labels[len(labels)-1]))
+	s.addDiscoveredName(s.unknownMetricName(strings.TrimLeft(labels[0], "- ") + "/" + labels[len(labels)-1]))
 	return true
 }
 
-// newNameFor returns the name of a metric for words on a line; empty if it can be none, or is known.
-func (s *Scanner) newNameFor(words string) string {
+// unknownMetricName returns the name of a metric for words on a line; empty if it can be none, or is known.
+func (s *Scanner) unknownMetricName(words string) string {
 	name := words
 	isPlainWord := len(name) > 1 && strings.Trim(name[1:], "abcdefghijklmnopqrstuvwxyz") == ""
 	if strings.Contains(name, " ") || isPlainWord {

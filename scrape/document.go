@@ -174,7 +174,7 @@ func walkFields(n *node, f field, visit func(field)) {
 				child.record = recordPosition{step: Step{N: step, Says: stepLabeled}, isKnown: true}
 			}
 			if !c.isScalar() {
-				child.phase = cmp.Or(phaseOf(c.key), f.phase)
+				child.phase = cmp.Or(phaseOfSegment(c.key), f.phase)
 			}
 			walkFields(c, child, visit)
 		}
@@ -230,7 +230,7 @@ func recordPositions(list *node, path []segment) []recordPosition {
 // labelKeys returns the keys of the labels that tell the records of a list apart, and reports whether they tell all of them apart.
 // Records of different steps need no label.
 func labelKeys(list *node, records []recordPosition) (keys []string, distinct bool) {
-	count := func(keys []string) int {
+	countGroups := func(keys []string) int {
 		type identity struct {
 			recordPosition
 			labels string
@@ -245,7 +245,7 @@ func labelKeys(list *node, records []recordPosition) (keys []string, distinct bo
 		}
 		return len(seen)
 	}
-	groups := count(nil)
+	groups := countGroups(nil)
 	candidates := []string{"name"}
 	for _, c := range list.children[0].children {
 		candidates = append(candidates, c.key)
@@ -254,7 +254,7 @@ func labelKeys(list *node, records []recordPosition) (keys []string, distinct bo
 		if groups == len(records) || len(keys) == maxLabels || slices.ContainsFunc(list.children, func(c node) bool { return c.label(key) == "" }) {
 			continue
 		}
-		if more := count(append(keys, key)); more > groups {
+		if more := countGroups(append(keys, key)); more > groups {
 			keys = append(keys, key)
 			groups = more
 		}
@@ -281,7 +281,7 @@ func (s *Scanner) addDocumentValues(root *node, step Step, phase Kind, inline bo
 	parts := s.partOffsets
 	bar := s.bar
 	batches := s.batches
-	whole := s.mayBeRedrawn
+	mayBeRedrawn := s.mayBeRedrawn
 	s.phases = nil
 	s.partOffsets = nil
 	s.bar = barNone
@@ -315,7 +315,7 @@ func (s *Scanner) addDocumentValues(root *node, step Step, phase Kind, inline bo
 	s.partOffsets = parts
 	s.bar = bar
 	s.batches = batches
-	s.mayBeRedrawn = whole
+	s.mayBeRedrawn = mayBeRedrawn
 	for _, metric := range metrics {
 		if all := matches[metric]; len(all) > 1 || !inline || all[0].byPath || all[0].record.isKnown {
 			s.found = append(s.found, bestFieldValues(all)...)
@@ -344,12 +344,12 @@ func (s *Scanner) fieldValues(f field, step Step) (values []fieldValue) {
 	segments := f.segments()
 	for i := range s.names {
 		n := &s.names[i]
-		how, omitted := n.matchPath(f.path, true)
-		if how == noFit && isValueKey(key) {
-			how, omitted = n.matchPath(f.path[:len(f.path)-1], false)
+		fit, omitted := n.matchPath(f.path, true)
+		if fit == noFit && isValueKey(key) {
+			fit, omitted = n.matchPath(f.path[:len(f.path)-1], false)
 		}
 		byPath := !slices.ContainsFunc(s.found, func(v Value) bool { return v.Metric == n.text })
-		if byPath && how != noFit {
+		if byPath && fit != noFit {
 			v := Value{Metric: n.text, Step: step, Kind: Whole, Form: Named | s.stream, Line: line}
 			if n.phase == 0 {
 				v.Kind = combineKinds(Whole, cmp.Or(lastPhase(omitted), f.phase), step)
@@ -366,7 +366,7 @@ func (s *Scanner) fieldValues(f field, step Step) (values []fieldValue) {
 			v.Line = f.name() + ": " + f.text
 			v.At = 0
 			v.path = []string{f.name()}
-			values = append(values, fieldValue{Value: v, field: f, fit: how, exact: len(segments) > 1 && f.name() == n.text, absent: absent, byPath: byPath})
+			values = append(values, fieldValue{Value: v, field: f, fit: fit, exact: len(segments) > 1 && f.name() == n.text, absent: absent, byPath: byPath})
 		}
 	}
 	return values
@@ -375,7 +375,7 @@ func (s *Scanner) fieldValues(f field, step Step) (values []fieldValue) {
 // bestFieldValues returns the values of a document that are a metric's: those of one path, in the order of their steps. If several paths match
 // equally well, it returns the values of the first, with the others as rivals.
 func bestFieldValues(all []fieldValue) (values []Value) {
-	better := func(a, b fieldValue) int {
+	compareFit := func(a, b fieldValue) int {
 		if a.exact != b.exact {
 			return cmp.Compare(boolToInt(a.exact), boolToInt(b.exact))
 		}
@@ -386,8 +386,8 @@ func bestFieldValues(all []fieldValue) (values []Value) {
 	if len(all) == 0 {
 		return nil
 	}
-	top := slices.MaxFunc(all, better)
-	all = slices.DeleteFunc(all, func(v fieldValue) bool { return better(v, top) < 0 })
+	top := slices.MaxFunc(all, compareFit)
+	all = slices.DeleteFunc(all, func(v fieldValue) bool { return compareFit(v, top) < 0 })
 
 	// Of the best matches, the shortest path counts.
 	first := slices.MinFunc(all, func(a, b fieldValue) int { return cmp.Compare(len(a.segments()), len(b.segments())) })
@@ -395,7 +395,7 @@ func bestFieldValues(all []fieldValue) (values []Value) {
 	parent := first.segments()
 	parent = parent[:len(parent)-1]
 	var rivals [][]string
-	differs := false
+	rivalsDiffer := false
 	slices.SortStableFunc(all, func(a, b fieldValue) int {
 		return cmp.Or(cmp.Compare(a.record.epoch, b.record.epoch), cmp.Compare(a.record.step.N, b.record.step.N))
 	})
@@ -412,16 +412,16 @@ func bestFieldValues(all []fieldValue) (values []Value) {
 		case v.Kind == Mean && depth > 0 && len(other) == depth+1 && slices.Equal(other[:depth-1], parent[:depth-1]): // another average
 		default:
 			rivals = append(rivals, v.Value.path)
-			differs = differs || v.Number != first.Number
+			rivalsDiffer = rivalsDiffer || v.Number != first.Number
 		}
 	}
 	for _, v := range absent {
-		if better(v, top) == 0 && len(v.segments()) == len(parent)+1 && v.name() != name && v.Kind != Mean && !v.isAveraged && !v.keepsLast {
+		if compareFit(v, top) == 0 && len(v.segments()) == len(parent)+1 && v.name() != name && v.Kind != Mean && !v.isAveraged && !v.keepsLast {
 			rivals = append(rivals, v.Value.path)
-			differs = true
+			rivalsDiffer = true
 		}
 	}
-	if differs {
+	if rivalsDiffer {
 		slices.SortStableFunc(rivals, func(a, b []string) int { return strings.Count(a[0], ".") - strings.Count(b[0], ".") })
 		values[0].rivals = rivals
 	}

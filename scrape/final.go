@@ -130,7 +130,7 @@ func (v *Value) canBeFinal() bool {
 
 // wouldAccept reports whether a value is an evaluation that would count, and whether it would continue the series instead of replacing it.
 func (s *Source) wouldAccept(v *Value) (counts, continues bool) {
-	if !v.canBeFinal() || s.isAnnouncement(v) {
+	if !v.canBeFinal() || s.repeatsPreviousValue(v) {
 		return false, false
 	}
 	source, value := *s, *v
@@ -149,11 +149,11 @@ func (p *cadence) countValue(v *Value, last float64) (isExtra bool) {
 	repeatsEpoch := float64(v.Step.N+1) == before.Epoch
 	hasLaterStep := p.Step.Says != noStep && v.Step.N > p.Step.N && !repeatsEpoch
 	advanced := now.isAfter(before) || hasLaterStep
-	retraces := p.Resumed && hasStep && (before.isAfter(now) || v.Step.N < p.Step.N || roundsTo(v.Number, last))
-	if retraces && !advanced {
+	repeatsAfterResume := p.Resumed && hasStep && (before.isAfter(now) || v.Step.N < p.Step.N || roundsTo(v.Number, last))
+	if repeatsAfterResume && !advanced {
 		p.DeferredValues = nil // the script prints them again
 	}
-	if advanced || retraces {
+	if advanced || repeatsAfterResume {
 		if hadStep {
 			p.MaxPerStep = max(p.MaxPerStep, p.Current)
 		}

@@ -94,7 +94,7 @@ func (j *journal) resultsFrom(number int) ([]lineResult, error) {
 
 // flushBlock makes a block of the recent line results, and writes all blocks that are not on disk yet.
 func (j *journal) flushBlock(offset int64, state scanState) error {
-	content, err := encodeFindings(j.recent)
+	content, err := encodeLineResults(j.recent)
 	if err != nil {
 		return err
 	}
@@ -157,14 +157,14 @@ func (j *journal) load() (last block, err error) {
 
 func (j *journal) readBlock(b block) ([]lineResult, error) {
 	if b.unwrittenData != nil {
-		return decodeFindings(bytes.NewReader(b.unwrittenData[int64(len(b.unwrittenData))-b.Bytes:]))
+		return decodeLineResults(bytes.NewReader(b.unwrittenData[int64(len(b.unwrittenData))-b.Bytes:]))
 	}
 	f, err := os.Open(j.path)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }() // opened for reading
-	return decodeFindings(io.NewSectionReader(f, b.end-b.Bytes, b.Bytes))
+	return decodeLineResults(io.NewSectionReader(f, b.end-b.Bytes, b.Bytes))
 }
 
 // storedFinding and storedValue add the unexported fields, which gob leaves out. A newer worker may adopt the attempt, so the exported
@@ -188,7 +188,7 @@ func (v *Value) flags() [11]*bool {
 	return [...]*bool{&v.hasLooseLabel, &v.keepsLast, &v.isAveraged, &v.hasKindWord, &v.isFromPattern, &v.isRenamed, &v.onBar, &v.isGuess, &v.restarts, &v.reorders, &v.mayBeDeferred}
 }
 
-func encodeFindings(found []lineResult) ([]byte, error) {
+func encodeLineResults(found []lineResult) ([]byte, error) {
 	stored := make([]storedFinding, len(found))
 	for i, f := range found {
 		stored[i].Finding = f
@@ -214,7 +214,7 @@ func encodeFindings(found []lineResult) ([]byte, error) {
 	return content.Bytes(), err
 }
 
-func decodeFindings(r io.Reader) ([]lineResult, error) {
+func decodeLineResults(r io.Reader) ([]lineResult, error) {
 	var stored []storedFinding
 	if err := gob.NewDecoder(flate.NewReader(r)).Decode(&stored); err != nil {
 		return nil, err

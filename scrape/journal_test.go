@@ -83,7 +83,7 @@ func TestTheJournalKeepsEveryField(t *testing.T) {
 		}
 	}
 	want := []lineResult{{Anchor: 1, End: 2, Habits: streamConventions{Block: "fold 1"}, values: []Value{v, v}}}
-	if got := must(decodeFindings(bytes.NewReader(must(encodeFindings(want))))); !reflect.DeepEqual(got, want) {
+	if got := must(decodeLineResults(bytes.NewReader(must(encodeLineResults(want))))); !reflect.DeepEqual(got, want) {
 		t.Errorf("decoded %+v, want %+v", got, want)
 	}
 }

@@ -69,37 +69,37 @@ func (x *syntax) advance(line string) (end int, ok bool) {
 		if token == "" || !ok {
 			return next, ok
 		}
-		c := token[0]
+		tokenKind := token[0]
 		inObject := strings.HasSuffix(x.Open, "{")
 		isKey := inObject && (x.Last == '{' || x.Last == ',')
 		isElement := !inObject && (x.Last == 0 || x.Last == '[' || x.Last == ',')
 		isValue := x.Last == ':' || isElement
-		complete := x.Last == 'v' || x.Last == '"'
-		switch c {
+		followsValue := x.Last == 'v' || x.Last == '"'
+		switch tokenKind {
 		case '{', '[':
 			ok = isValue && len(x.Open) < maxDepth
 			x.Open = x.Open + token
 		case '}', ']':
-			ok = x.Open != "" && inObject == (c == '}') && x.Last != 'k' && x.Last != ':'
+			ok = x.Open != "" && inObject == (tokenKind == '}') && x.Last != 'k' && x.Last != ':'
 			if ok {
 				x.Open = x.Open[:len(x.Open)-1]
-				c = 'v'
+				tokenKind = 'v'
 			}
 		case ',':
-			ok = complete
+			ok = followsValue
 		case ':':
 			ok = x.Last == 'k'
 		case '"', '\'':
 			ok = isKey || isValue || x.Last == '"'
-			c = '"' // Python continues a long string on the next line
+			tokenKind = '"' // Python continues a long string on the next line
 		default:
-			ok = isValue || (isKey && !isLetter(c))
-			c = 'v'
+			ok = isValue || (isKey && !isLetter(tokenKind))
+			tokenKind = 'v'
 		}
 		if isKey && token != "}" {
-			c = 'k'
+			tokenKind = 'k'
 		}
-		x.Last = c
+		x.Last = tokenKind
 		end = next
 		if !ok || x.Open == "" {
 			return end, ok

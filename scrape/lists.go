@@ -26,21 +26,21 @@ var (
 	separators  = regexp.MustCompile(`, ?|/| +|-`)
 )
 
-// valueInParallelLists returns where the number of a name begins if both stand in such lists; 0 if they do not.
-func valueInParallelLists(line string, p nameMatch) (from int) {
+// numberOffsetInParallelLists returns where the number of a name begins if both stand in such lists; 0 if they do not.
+func numberOffsetInParallelLists(line string, p nameMatch) (from int) {
 	m := listsBehind.FindStringSubmatchIndex(line[p.end:])
 	if m == nil {
 		return 0
 	}
-	behind := line[p.end:][m[2]:m[3]]
+	laterNames := line[p.end:][m[2]:m[3]]
 	gaps := separators.FindAllStringIndex(line[p.end:][m[4]:m[5]], -1)
-	first := len(gaps) - strings.Count(behind, ",") // how many numbers stand before that of the name
-	if first < 0 || first > len(separators.FindAllString(namesBefore.FindString(line[:p.start]), -1)) {
+	index := len(gaps) - strings.Count(laterNames, ",") // how many numbers stand before that of the name
+	if index < 0 || index > len(separators.FindAllString(namesBefore.FindString(line[:p.start]), -1)) {
 		return 0
 	}
 	from = p.end + m[4]
-	if first > 0 {
-		from += gaps[first-1][1]
+	if index > 0 {
+		from += gaps[index-1][1]
 	}
 	return from
 }
@@ -90,7 +90,7 @@ func expandSlashedLabel(label, numbers string) (names []string) {
 
 // ValueInSlashedList returns where the number of a name begins if names and numbers stand in such lists, and where the names begin. It returns 0 if they do
 // not. In train/acc, a slash is between the data and the name.
-func ValueInSlashedList(line string, start, end int) (at, names int) {
+func ValueInSlashedList(line string, start, end int) (numberAt, namesAt int) {
 	if !strings.HasPrefix(line[end:], "/") && !strings.HasSuffix(line[:start], "/") {
 		return 0, 0
 	}
@@ -104,8 +104,8 @@ func ValueInSlashedList(line string, start, end int) (at, names int) {
 	if index+strings.Count(line[end:][m[2]:m[3]], "/")+1 != len(numbers) {
 		return 0, 0
 	}
-	at = end + m[4] + len(strings.Join(numbers[:index], "/")) + min(index, 1)
-	return at + len(line[at:]) - len(strings.TrimLeft(line[at:], " ")), start - len(before)
+	numberAt = end + m[4] + len(strings.Join(numbers[:index], "/")) + min(index, 1)
+	return numberAt + len(line[numberAt:]) - len(strings.TrimLeft(line[numberAt:], " ")), start - len(before)
 }
 
 // phasedNumber is where a number begins that has its phase beside it, and the phase.

@@ -39,7 +39,7 @@ func NewLoggerReader(rules []Rule, choice *Choice) *LoggerReader {
 func (r *LoggerReader) SelectPoints(p protocol.Point) []protocol.Point {
 	known, ok := r.valuesByName[p.Metric]
 	if !ok {
-		known = r.valuesOf(p.Metric)
+		known = r.valueTemplatesFor(p.Metric)
 		r.valuesByName[p.Metric] = known
 	}
 	values := make([]Value, 0, len(known))
@@ -153,7 +153,7 @@ func (l *loggerCurve) add(v *Value) {
 // isBetterSource reports whether the logger's curve is a better source of a metric than its printed values. A logger has every value
 // with all digits, but it may have the loss of each batch under the name that is printed for each epoch. So the curve wins only over
 // prints that are a part of it. hasWon says that it has won before: prints that are ahead of the logger's file do not change that.
-func (l *loggerCurve) isBetterSource(metric string, printed *Source, holds bool) bool {
+func (l *loggerCurve) isBetterSource(metric string, printed *Source, hasWon bool) bool {
 	shown := printed.PrintedCurve
 	if l.Values < 2 || shown.Values == 0 || shown.Chosen || printed.Kind > Whole {
 		return false
@@ -164,7 +164,7 @@ func (l *loggerCurve) isBetterSource(metric string, printed *Source, holds bool)
 		return !shown.Varies && phaseIn(metric) > Whole && roundsTo(math.Float64frombits(l.Last), firstShown)
 	case !shown.Varies, shown.OnBar:
 		return true
-	case !holds && l.Values < shown.Values:
+	case !hasWon && l.Values < shown.Values:
 		return false
 	}
 	if roundsTo(first, firstShown) {
@@ -187,17 +187,17 @@ func roundsTo(number, printed float64) bool {
 	return math.Abs(number-printed) <= 0.5001*math.Pow10(-digits)
 }
 
-// valuesOf returns the metrics that a recorded name stands for.
-func (r *LoggerReader) valuesOf(recorded string) []Value {
+// valueTemplatesFor returns the metrics that a recorded name stands for.
+func (r *LoggerReader) valueTemplatesFor(recorded string) []Value {
 	// A logger's values have no printed form, so Form ranks how well the name matches. The exact name ranks highest.
 	all := []Value{{Metric: recorded, Line: recorded, Kind: Logged, Form: Form(Reported), Label: recorded}}
-	spelled := []string{recorded, strings.ToLower(recorded)}
+	spellings := []string{recorded, strings.ToLower(recorded)}
 	if i := strings.LastIndexByte(recorded, '/'); i > 0 && Phase(recorded[i+1:]) != 0 {
-		spelled = append(spelled, strings.ToLower(recorded[i+1:]+"/"+recorded[:i])) // val/loss for Loss/val
+		spellings = append(spellings, strings.ToLower(recorded[i+1:]+"/"+recorded[:i])) // val/loss for Loss/val
 	}
-	for _, of := range []string{"epoch_", "_epoch"} { // epoch_loss and loss_epoch are the loss of each epoch
-		if lower := strings.ToLower(recorded); strings.Contains(lower, of) {
-			spelled = append(spelled, strings.Replace(lower, of, "", 1))
+	for _, affix := range []string{"epoch_", "_epoch"} { // epoch_loss and loss_epoch are the loss of each epoch
+		if lower := strings.ToLower(recorded); strings.Contains(lower, affix) {
+			spellings = append(spellings, strings.Replace(lower, affix, "", 1))
 		}
 	}
 	for i := range r.names {
@@ -206,7 +206,7 @@ func (r *LoggerReader) valuesOf(recorded string) []Value {
 		if n.text == recorded {
 			continue
 		}
-		for _, text := range spelled {
+		for _, text := range spellings {
 			for _, p := range n.appendMatches(text, "", nil) {
 				if !p.lacksPhase && p.end == len(text) {
 					kind = max(kind, p.kind)

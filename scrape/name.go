@@ -80,9 +80,9 @@ func (n *metricName) mayMatch(line []byte) bool {
 	return false
 }
 
-// hasSynonymIn reports whether a text names the metric's phase only with another word, such as eval for val. A program that prints
+// hasPhaseSynonymIn reports whether a text names the metric's phase only with another word, such as eval for val. A program that prints
 // both words means different data by them.
-func (n *metricName) hasSynonymIn(text string) (has bool) {
+func (n *metricName) hasPhaseSynonymIn(text string) (has bool) {
 	for word := range wordsIn(text[max(0, len(text)-maxExcerpt):]) {
 		if normalizeWord(word) == n.words[0] {
 			return false
@@ -228,14 +228,14 @@ type nameMatch struct {
 // appendMatches returns the places of the metric's name on the line, from left to right, behind the places so far. In a table's
 // section, such as rollout/, the rows have the name without the section.
 func (n *metricName) appendMatches(line, section string, all []nameMatch) []nameMatch {
-	before := len(all)
+	earlierCount := len(all)
 	if n.text == "" {
 		return all
 	}
 	if n.lastPartOffset > 0 && section == n.text[:n.lastPartOffset] {
 		last := newMetricName(n.text[n.lastPartOffset:])
 		all = last.appendMatches(line, "", all)
-		if len(all) > before {
+		if len(all) > earlierCount {
 			return all
 		}
 	}
@@ -261,7 +261,7 @@ func (n *metricName) appendMatches(line, section string, all []nameMatch) []name
 			add(start, skipScoreSuffix(line, from), false)
 		}
 	}
-	if len(all) > before || len(n.words) == 0 {
+	if len(all) > earlierCount || len(n.words) == 0 {
 		return all
 	}
 	for start, end := nextWord(line, 0); start < end; start, end = nextWord(line, end) {
@@ -276,16 +276,16 @@ func (n *metricName) appendMatches(line, section string, all []nameMatch) []name
 			end = stop
 		}
 	}
-	if len(all) == before && n.phase != 0 { // loss_val for val_loss, or else loss
+	if len(all) == earlierCount && n.phase != 0 { // loss_val for val_loss, or else loss
 		all = n.withPhaseLast.appendMatches(line, "", all)
-		half := len(all) == before
-		if half {
+		lacksPhase := len(all) == earlierCount
+		if lacksPhase {
 			all = n.withoutPhase.appendMatches(line, "", all)
 		}
-		for i := range all[before:] {
-			all[before+i].isSimilar = true
-			all[before+i].lacksPhase = half
-			all[before+i].kind = Whole
+		for i := range all[earlierCount:] {
+			all[earlierCount+i].isSimilar = true
+			all[earlierCount+i].lacksPhase = lacksPhase
+			all[earlierCount+i].kind = Whole
 		}
 	}
 	return all

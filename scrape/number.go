@@ -54,7 +54,7 @@ var anotherNumber = regexp.MustCompile(`^(?:/[-+]?\d+(?:\.\d+)?)+(?:[^\d./]|$)`)
 var durationTail = regexp.MustCompile(`^(?: hours? +(\d+))?(?:m| minutes?) *(\d+(?:\.\d+)?)(?:s| seconds?)\b(?: \((\d+\.\d+) s)?`)
 
 // readDuration reads the rest of a time that begins with v hours or minutes.
-func readDuration(v float64, rest string) (seconds float64, n int, is bool) {
+func readDuration(v float64, rest string) (seconds float64, length int, ok bool) {
 	if !strings.HasPrefix(rest, "m") && !strings.HasPrefix(rest, " hour") && !strings.HasPrefix(rest, " min") {
 		return 0, 0, false
 	}
@@ -62,7 +62,7 @@ func readDuration(v float64, rest string) (seconds float64, n int, is bool) {
 	if m == nil || (rest[0] == 'm' && !strings.Contains(m[2], ".")) { // 1m30s
 		return 0, 0, false
 	}
-	number := func(text string) float64 { n, _ := protocol.ParseNumber(text); return n }
+	number := func(text string) float64 { length, _ := protocol.ParseNumber(text); return length }
 	minutesAfterHours, totalSeconds := m[1], m[3]
 	if totalSeconds != "" {
 		return number(totalSeconds), len(m[0]), true
@@ -77,7 +77,7 @@ func readDuration(v float64, rest string) (seconds float64, n int, is bool) {
 var denominator = regexp.MustCompile(`^(?: / |/)(\d+)`)
 
 // readFraction reads the denominator of a fraction. part is the numerator.
-func readFraction(rest string, part float64) (v float64, n int, is bool) {
+func readFraction(rest string, part float64) (v float64, length int, ok bool) {
 	hasSlash := strings.HasPrefix(rest, "/") || strings.HasPrefix(rest, " / ")
 	if !hasSlash || part < 0 || part != math.Trunc(part) {
 		return 0, 0, false
@@ -86,8 +86,8 @@ func readFraction(rest string, part float64) (v float64, n int, is bool) {
 	if m == nil || strings.HasPrefix(rest[len(m[0]):], "/") || !endsNumber(rest[len(m[0]):]) {
 		return 0, 0, false
 	}
-	of, _ := protocol.ParseNumber(m[1])
-	return part / of, len(m[0]), of >= part && of > 0
+	total, _ := protocol.ParseNumber(m[1])
+	return part / total, len(m[0]), total >= part && total > 0
 }
 
 // numberWrapper matches what programs and Python's libraries print before a number: quotes, and calls such as tensor(0.31) and
@@ -137,7 +137,7 @@ func readNumber(s string, m *decimalMark) (v float64, n int, r numberStatus) {
 	}
 	v, is := protocol.ParseNumber(word) // NaN or an infinity
 	if word == "" {
-		digits, r := readDigits(found[3], m)
+		digits, r := normalizeDigits(found[3], m)
 		if r != validNumber {
 			return 0, 0, r
 		}
@@ -166,20 +166,20 @@ var asciiMinus = strings.NewReplacer("−", "-", "–", "-", "﹣", "-", "－", 
 
 // readPlainNumber is the fast path for the usual case: a number as most languages print it, and behind it a character that cannot
 // belong to the number.
-func readPlainNumber(s string, m *decimalMark) (v float64, n int, is bool) {
-	v, n = protocol.ScanNumber(s)
-	hasSuffix := n < len(s) && strings.IndexByte(" )]};|%\"\t,", s[n]) < 0
-	continuesAfterComma := n+1 < len(s) && s[n] == ',' && isDigit(s[n+1])
+func readPlainNumber(s string, m *decimalMark) (v float64, length int, ok bool) {
+	v, length = protocol.ScanNumber(s)
+	hasSuffix := length < len(s) && strings.IndexByte(" )]};|%\"\t,", s[length]) < 0
+	continuesAfterComma := length+1 < len(s) && s[length] == ',' && isDigit(s[length+1])
 	if hasSuffix || continuesAfterComma {
 		return 0, 0, false
 	}
-	if point := strings.IndexByte(s[:n], '.'); point >= 0 && point+1 < n { // 5. does not show the decimal separator
+	if point := strings.IndexByte(s[:length], '.'); point >= 0 && point+1 < length { // 5. does not show the decimal separator
 		if *m == ',' {
 			return 0, 0, false
 		}
 		*m = '.'
 	}
-	return v, n, n > 0
+	return v, length, length > 0
 }
 
 var (
@@ -188,8 +188,8 @@ var (
 	separator       = regexp.MustCompile(`\D`)
 )
 
-// readDigits returns digits with separators in the syntax of strconv. It stores the decimal separator in m.
-func readDigits(s string, m *decimalMark) (digits string, r numberStatus) {
+// normalizeDigits returns digits with separators in the syntax of strconv. It stores the decimal separator in m.
+func normalizeDigits(s string, m *decimalMark) (digits string, r numberStatus) {
 	marks := separator.FindAllStringIndex(s, -1)
 	if len(marks) == 0 || strings.HasSuffix(s, ".") {
 		return s, validNumber

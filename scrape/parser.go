@@ -81,7 +81,7 @@ func (p *Parser) open() error {
 	p.scanner.restoreState(last.Page)
 	p.previous.Redrawn = last.Offset > 0 // a reader may hold values back until the next line
 	p.lines = protocol.PrintedLines(p.path, last.Offset)
-	p.lines.SplitAt(messageAfterBar)
+	p.lines.SplitAt(messageOffsetAfterBar)
 	return nil
 }
 

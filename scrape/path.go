@@ -111,8 +111,8 @@ func isValueKey(text string) bool {
 	return strings.EqualFold(text, "value") || strings.EqualFold(text, "score") || strings.EqualFold(text, "result")
 }
 
-// phaseOf returns the phase that a segment names, as test_set does. A task such as sst2_dev names none.
-func phaseOf(text string) (phase Kind) {
+// phaseOfSegment returns the phase that a segment names, as test_set does. A task such as sst2_dev names none.
+func phaseOfSegment(text string) (phase Kind) {
 	for word := range wordsIn(text) {
 		word = normalizeWord(word)
 		if kind := Phase(word); kind != 0 {
@@ -127,7 +127,7 @@ func phaseOf(text string) (phase Kind) {
 // lastPhase returns the phase that the last of several segments names; 0 if none does.
 func lastPhase(texts []string) Kind {
 	for _, text := range slices.Backward(texts) {
-		if phase := phaseOf(text); phase != 0 {
+		if phase := phaseOfSegment(text); phase != 0 {
 			return phase
 		}
 	}

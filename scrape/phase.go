@@ -16,9 +16,9 @@ type phase struct {
 	kind Kind // Validation, Test or Training
 }
 
-// phaseWord returns the kind of values that the word from start to end announces; 0 if it announces none.
+// phaseAnnouncedByWord returns the kind of values that the word from start to end announces; 0 if it announces none.
 // The word for a phase begins the line or a part of it: val Loss: 0.2 Acc: 0.9.
-func phaseWord(line string, start, end int) Kind {
+func phaseAnnouncedByWord(line string, start, end int) Kind {
 	if end-start < len("val") || end-start > len("validation") || end == len(line) || strings.IndexByte(" :|)].'\"", line[end]) < 0 {
 		return 0
 	}
@@ -27,17 +27,17 @@ func phaseWord(line string, start, end int) Kind {
 		return 0
 	}
 	before := strings.TrimRight(line[:start], " ")
-	begins := true
+	beginsClause := true
 	if strings.ContainsFunc(before, unicode.IsLetter) {
-		begins = strings.ContainsAny(before[len(before)-1:], "|:])>-([") && !endsInName(line[:start])
+		beginsClause = strings.ContainsAny(before[len(before)-1:], "|:])>-([") && !endsInName(line[:start])
 	}
-	begins = begins || logLevels[trailingName(before)]
+	beginsClause = beginsClause || logLevels[trailingName(before)]
 	if line[end] == '\'' || line[end] == '"' { // {'train': {'acc': 0.9}, 'test': {'acc': 0.8}}, or {"mode": "val", "acc": 0.8}
 		isValue := strings.HasSuffix(strings.TrimRight(strings.TrimRight(before, `'"`), " "), ":")
-		begins = isValue || strings.HasPrefix(strings.ReplaceAll(line[end+1:min(end+4, len(line))], " ", ""), ":{")
+		beginsClause = isValue || strings.HasPrefix(strings.ReplaceAll(line[end+1:min(end+4, len(line))], " ", ""), ":{")
 	}
-	titles := inlineTitle.MatchString(line[end:])
-	if !titles && (!begins || line[end] == '.') {
+	isInlineTitle := inlineTitle.MatchString(line[end:])
+	if !isInlineTitle && (!beginsClause || line[end] == '.') {
 		return 0
 	}
 	return kind

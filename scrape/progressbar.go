@@ -22,18 +22,18 @@ func isAllDigits(text string) bool { return text != "" && strings.Trim(text, "01
 
 // classifyBar returns the kind of progress bar on a line. Keras writes 100/100 ━━━ 2s - loss: 0.3 for the whole epoch, and a
 // line like it for each part that is done. For a whole epoch, total is the number of its batches.
-func classifyBar(line string) (kind barKind, all string) {
+func classifyBar(line string) (kind barKind, total string) {
 	done, rest, _ := strings.Cut(strings.TrimLeft(line, " "), "/")
-	all, behind, _ := strings.Cut(rest, " ")
-	counts := isAllDigits(done) && (isAllDigits(all) || all == "Unknown") && strings.IndexAny(strings.TrimLeft(behind, " "), "━[-") == 0
-	if !counts {
-		done, all, counts = trailingBarCount(line)
+	total, behind, _ := strings.Cut(rest, " ")
+	hasCount := isAllDigits(done) && (isAllDigits(total) || total == "Unknown") && strings.IndexAny(strings.TrimLeft(behind, " "), "━[-") == 0
+	if !hasCount {
+		done, total, hasCount = trailingBarCount(line)
 	}
-	if counts {
-		if len(done) < len(all) || (len(done) == len(all) && done < all) { // Keras may end with 27/26
+	if hasCount {
+		if len(done) < len(total) || (len(done) == len(total) && done < total) { // Keras may end with 27/26
 			return barPart, ""
 		}
-		return barNone, all
+		return barNone, total
 	}
 	if strings.Contains(line, "%|") || strings.Contains(line, "━") {
 		return barLive, ""
@@ -48,13 +48,13 @@ func classifyBar(line string) (kind barKind, all string) {
 }
 
 // trailingBarCount returns the count of a bar that prints it after its values: [==>...] Loss: 0.3 3/8
-func trailingBarCount(line string) (done, all string, is bool) {
+func trailingBarCount(line string) (done, total string, ok bool) {
 	line = strings.TrimSpace(line)
 	if !strings.HasPrefix(line, "[=") && !strings.HasPrefix(line, "[>") {
 		return "", "", false
 	}
-	done, all, _ = strings.Cut(line[strings.LastIndexByte(line, ' ')+1:], "/")
-	return done, all, isAllDigits(done) && isAllDigits(all)
+	done, total, _ = strings.Cut(line[strings.LastIndexByte(line, ' ')+1:], "/")
+	return done, total, isAllDigits(done) && isAllDigits(total)
 }
 
 // Passes tells apart the bars of an epoch that have their count at the end. Such bars have no label: the first is the training, and
@@ -81,17 +81,17 @@ func (s *Scanner) hasPartialValues(line string) bool {
 	if s.bar != barLive {
 		return s.bar != barNone
 	}
-	done, all := barProgress(line)
-	if done == all {
+	done, total := barProgress(line)
+	if done == total {
 		return false
 	}
 	if !epochBar.MatchString(line) {
 		return true
 	}
-	count := done + "/" + all
-	shown := count == s.state.LastBarCount || done == "0"
+	count := done + "/" + total
+	isRepeatedCount := count == s.state.LastBarCount || done == "0"
 	s.state.LastBarCount = count
-	return shown
+	return isRepeatedCount
 }
 
 var (
@@ -103,7 +103,7 @@ var (
 )
 
 // barProgress returns the count of a bar, such as 45 and 100. A bar that shows none is taken for full.
-func barProgress(line string) (done, all string) {
+func barProgress(line string) (done, total string) {
 	if m := barCount.FindStringSubmatch(line); m != nil {
 		return m[1], m[2]
 	}
@@ -196,9 +196,9 @@ func WithoutSanityCheck(text string) string {
 // logPrefix matches the level or the time with which a logger's messages begin.
 var logPrefix = regexp.MustCompile(`\b(?:DEBUG|INFO|WARNING)\b|\d\d:\d\d:\d\d`)
 
-// messageAfterBar returns where a message begins that continues the line of a tqdm bar; 0 if there is none. A bar has no line ending, so
+// messageOffsetAfterBar returns where a message begins that continues the line of a tqdm bar; 0 if there is none. A bar has no line ending, so
 // whatever is printed next to the same stream follows it.
-func messageAfterBar(line []byte) int {
+func messageOffsetAfterBar(line []byte) int {
 	at := bytes.Index(line, []byte("%|"))
 	if at < 0 {
 		at = bytes.Index(line, []byte("it ["))
@@ -236,7 +236,7 @@ func messageAfterBar(line []byte) int {
 func BreakLinesAfterBars(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
-		if at := messageAfterBar([]byte(strings.TrimSuffix(line, "\n"))); at > 0 {
+		if at := messageOffsetAfterBar([]byte(strings.TrimSuffix(line, "\n"))); at > 0 {
 			line = line[:at] + "\n" + line[at:]
 		}
 		b.WriteString(line)

@@ -33,7 +33,7 @@ func TestMessageAfterABarIsALineOfItsOwn(t *testing.T) {
 		}
 	}
 	for _, line := range []string{" 10%|# | 1/10 [00:05<00:20, 1.27s/it] loss=0.3", " 10%|# | 1/10 [00:05<00:20, 1.27s/it], loss=0.3", " 10%|# | 1/10 [00:05<00:20]\x1b[A", "5%| ["} {
-		if at := messageAfterBar([]byte(line)); at != 0 {
+		if at := messageOffsetAfterBar([]byte(line)); at != 0 {
 			t.Errorf("%q is split at %d", line, at)
 		}
 	}

@@ -200,7 +200,7 @@ func ReadAll(rules []Rule, stdout, stderr io.Reader) (points []protocol.Point, s
 // eachLine visits the lines of a whole stream, each with the offsets between which it lies.
 func eachLine(r io.Reader, visit func(line []byte, start, end int64)) error {
 	lines := protocol.StreamedLines(r)
-	lines.SplitAt(messageAfterBar)
+	lines.SplitAt(messageOffsetAfterBar)
 	for {
 		start := lines.Offset()
 		line, _, err := lines.Next()

@@ -55,22 +55,22 @@ var (
 
 // add adds a field. The text is as printed, and begins at an offset of the line. Only fields of the record itself can be tags.
 func (r *flatRecord) add(key, text string, at int, nested bool) {
-	word := ""
+	lastKeyWord := ""
 	for start, end := nextCamelPart(key, 0); start < end; start, end = nextCamelPart(key, end) {
-		word = key[start:end]
+		lastKeyWord = key[start:end]
 	}
-	word = strings.ToLower(word)
+	lastKeyWord = strings.ToLower(lastKeyWord)
 	bare := strings.Trim(text, `"'`)
 	switch {
 	case bare == "": // neither a number nor a tag
 	case len(bare) >= len("2026-03-01T12:30") && isDigit(bare[0]) && strings.Contains(bare, ":"): // a timestamp skips the slow checks
-	case counterKeys[word] && hasDigit(bare):
+	case counterKeys[lastKeyWord] && hasDigit(bare):
 		r.hasStep = true
 	case !isLabel(bare), strings.Contains(text, "(") && bare == text: // tensor(0.4)
 		r.numbers = append(r.numbers, numberField{key, text, at})
 	case hasDigit(bare) && numberedText.MatchString(bare):
 		r.hasStep = true
-	case nested, len(r.tags) == maxTags, len(bare) > 64, incidentalKeys[word], incidentalTexts[normalizeWord(bare)], phaseOf(bare) != 0: // no tag
+	case nested, len(r.tags) == maxTags, len(bare) > 64, incidentalKeys[lastKeyWord], incidentalTexts[normalizeWord(bare)], phaseOfSegment(bare) != 0: // no tag
 	case !strings.ContainsAny(bare, `0123456789/.~\!? `) || !incidentalForm.MatchString(bare):
 		r.tags = append(r.tags, tag{key, bare})
 	}
@@ -178,20 +178,20 @@ func (s *Scanner) readRecordLine(line, words string, step Step) {
 	}
 
 	// First find the names that include a tag, such as sums/acc, and then the others as on any line.
-	all := s.names
-	var full []Value
-	var short []metricName
-	for i := range all {
-		s.addByFullName(&all[i], &r, line, step)
+	allNames := s.names
+	var fullNameValues []Value
+	var shortNames []metricName
+	for i := range allNames {
+		s.addByFullName(&allNames[i], &r, line, step)
 		if len(s.found) == 0 {
-			short = append(short, all[i])
+			shortNames = append(shortNames, allNames[i])
 		}
-		full = append(full, s.found...)
+		fullNameValues = append(fullNameValues, s.found...)
 		s.found = s.found[:0]
 	}
-	s.names = short // a full name must not take the number away from a short one
+	s.names = shortNames // a full name must not take the number away from a short one
 	s.addByName(words, step)
-	s.names = all
+	s.names = allNames
 	for i := range s.found {
 		v := &s.found[i]
 		at := slices.IndexFunc(r.numbers, func(f numberField) bool {
@@ -204,7 +204,7 @@ func (s *Scanner) readRecordLine(line, words string, step Step) {
 			r.tagValue(v, r.numbers[at].key)
 		}
 	}
-	s.found = append(s.found, full...)
+	s.found = append(s.found, fullNameValues...)
 }
 
 // addByFullName adds the value that a name selects by a tag of the record and a key, as sums/acc does.
@@ -316,19 +316,19 @@ func (s *Source) admitRecord(v *Value) (admitted bool, kept *recordIdentity) {
 	if s.Entry == nil || rank > s.Entry.Rank || (!s.Entry.Several && v.Step.N != s.Entry.Step) {
 		return true, own
 	}
-	differs, total := own.differsFrom(s.Entry)
+	differs, newIsTotal := own.differsFrom(s.Entry)
 	if !differs {
 		return true, s.Entry
 	}
-	_, isTotal := s.Entry.differsFrom(own)
-	if total && !isTotal && v.Kind == s.Kind {
+	_, firstIsTotal := s.Entry.differsFrom(own)
+	if newIsTotal && !firstIsTotal && v.Kind == s.Kind {
 		own.Several = true
 		v.restarts = true
 		return true, own
 	}
 	first := *s.Entry
 	first.Several = true
-	if !isTotal && v.Kind == s.Kind { // otherwise neither record is in the series
+	if !firstIsTotal && v.Kind == s.Kind { // otherwise neither record is in the series
 		s.Path = first.path()
 		s.addRival(own.path())
 	}

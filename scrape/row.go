@@ -36,7 +36,7 @@ func (t *table) labelRow(line string, cells []Cell, index string) tableRow {
 		}
 	}
 	var margin []Cell // the words before the first heading
-	if t.split(line) == nil {
+	if t.splitDelimitedRow(line) == nil {
 		margin = slices.DeleteFunc(wordCells(line), func(w Cell) bool { return w.To > t.Headings[0].From || w.Text == cells[0].Text })
 	}
 	if len(margin) > 0 {
@@ -67,9 +67,9 @@ func (r *tableRow) isMissing(column int) bool {
 	return slices.Contains(missingMarks, r.cells[column].Text)
 }
 
-// hasGaps reports whether cells without a number are a row nevertheless, and not the headings of another table. Such a row names a
+// isRowWithoutNumbers reports whether cells without a number are a row nevertheless, and not the headings of another table. Such a row names a
 // group, or has marks in place of its numbers. named says that the cells have the name of a metric, as headings do.
-func (t *table) hasGaps(cells []Cell, named bool) bool {
+func (t *table) isRowWithoutNumbers(cells []Cell, named bool) bool {
 	if len(cells) < 2 || len(cells) != len(t.Headings) {
 		return false
 	}
@@ -140,7 +140,7 @@ func (s *Scanner) addByColumn(n *metricName, r *tableRow, v Value) bool {
 		v.Kind = Single
 		v.Label = strings.Trim(r.index, "0123456789.,%/ ") // rows that are numbered are one series
 	}
-	under := ""
+	labelSuffix := ""
 	for i, h := range slices.Backward(s.state.Table.Headings) {
 		kind := n.kindUnderHeading(h.Text)
 		if kind == 0 {
@@ -150,14 +150,14 @@ func (s *Scanner) addByColumn(n *metricName, r *tableRow, v Value) bool {
 		if kind != Whole && (kind < v.Kind || v.Kind >= Whole) {
 			v.Kind = kind
 		}
-		v.Label += under
+		v.Label += labelSuffix
 		if labels != nil {
 			v.path = append(slices.Clip(labels), h.Text)
 		}
 		s.addCell(r, i, v)
-		under = " (" + strconv.Itoa(i+1) + ")" // a further column with the same name
+		labelSuffix = " (" + strconv.Itoa(i+1) + ")" // a further column with the same name
 	}
-	return under != ""
+	return labelSuffix != ""
 }
 
 // addByRowAndColumn adds the value whose labels and column make up the metric's name, and reports whether there is one. The column may come
@@ -184,7 +184,7 @@ func (s *Scanner) addByRowAndColumn(n *metricName, r *tableRow, v Value) bool {
 			if reversed && s.state.Table.hasColumn(r.index) {
 				v.Kind = Training // in a confusion matrix, another cell has the name in the usual order
 			}
-		case n.isMadeOf(r.index, h.Text):
+		case n.matchesRowAndColumn(r.index, h.Text):
 			s.classifyByLabels(&v, nil)
 		default:
 			continue
@@ -210,7 +210,7 @@ func (s *Scanner) addByRowLabel(n *metricName, r *tableRow, v Value) {
 	s.classifyByLabels(&v, omitted)
 	headings := s.state.Table.Headings
 	before := len(s.found)
-	at := func(i int) []string { return append(r.names(), headings[i].Text) }
+	pathOfColumn := func(i int) []string { return append(r.names(), headings[i].Text) }
 	var columns []int // that may have the value
 	for i, h := range slices.Backward(headings) {
 		v := v
@@ -221,7 +221,7 @@ func (s *Scanner) addByRowLabel(n *metricName, r *tableRow, v Value) {
 			s.addCell(r, i, v)
 		case kind != 0: // the column says of which data the value is
 			v.Kind = kind
-			v.path = at(i)
+			v.path = pathOfColumn(i)
 			s.addCell(r, i, v)
 		case !r.isMissing(i) && !isAuxiliaryHeading(h.Text) && (i > 0 || r.cells[0].Text != r.labels[0].text):
 			columns = slices.Insert(columns, 0, i)
@@ -234,9 +234,9 @@ func (s *Scanner) addByRowLabel(n *metricName, r *tableRow, v Value) {
 	}
 	if len(s.found) == before && len(columns) > 0 && r.hasLabelsFirst() {
 		v.Form = Named | s.stream
-		v.path = at(columns[0])
+		v.path = pathOfColumn(columns[0])
 		for _, i := range columns[1:] {
-			v.rivals = append(v.rivals, at(i))
+			v.rivals = append(v.rivals, pathOfColumn(i))
 		}
 		s.addCell(r, columns[0], v)
 	}

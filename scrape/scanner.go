@@ -144,7 +144,7 @@ func (s *Scanner) HasNoRules() bool {
 // findValues finds the values on a line without its line ending. They are valid until the next call.
 func (s *Scanner) findValues(line []byte) []Value {
 	found := s.findByRules(line)
-	reached := s.state.ExactEpoch
+	exactEpoch := s.state.ExactEpoch
 	if s.discovery != nil {
 		if !s.skipsDiscovery {
 			s.discoverNames(line)
@@ -153,11 +153,11 @@ func (s *Scanner) findValues(line []byte) []Value {
 		s.found = found
 		s.mayBeRedrawn = s.mayBeRedrawn || s.discovery.mayBeRedrawn
 		if len(s.names)+len(s.patterns) == 0 {
-			reached = s.discovery.state.ExactEpoch
+			exactEpoch = s.discovery.state.ExactEpoch
 		}
 	}
 	if !s.legacy {
-		s.state.updateStage(line, reached)
+		s.state.updateStage(line, exactEpoch)
 		for i := range found {
 			found[i].stage, found[i].mayBeDeferred = s.state.Stage, true
 		}
@@ -178,11 +178,11 @@ func (s *Scanner) findByRules(line []byte) []Value {
 	s.found = s.found[:0]
 	s.claimedCount = 0
 	s.mayBeRedrawn = false
-	before := -1 // the length of the text before a document; -1 if the line is no part of one
+	documentStart := -1 // the length of the text before a document; -1 if the line is no part of one
 	if len(s.names) > 0 || s.isDiscovery {
-		before = s.readDocumentLine(line)
+		documentStart = s.readDocumentLine(line)
 	}
-	if before < 0 && len(s.found) == 0 {
+	if documentStart < 0 && len(s.found) == 0 {
 		return s.findOnLine(line, s.patterns)
 	}
 	// Names are not looked for line by line in a document, but patterns are.
@@ -191,14 +191,14 @@ func (s *Scanner) findByRules(line []byte) []Value {
 		s.state.Epochless = s.state.ExactEpoch == 0
 	}
 	s.found = s.found[:0]
-	if before < 0 {
+	if documentStart < 0 {
 		return append(found, s.findOnLine(line, s.patterns)...)
 	}
 	text := PlainText(line)
 	s.state.HasText = true
 	s.state.Table = table{}
-	if before > 0 {
-		s.findOnLine(text[:before], nil)
+	if documentStart > 0 {
+		s.findOnLine(text[:documentStart], nil)
 	}
 	if len(s.patterns) > 0 || mayHaveEpoch(text) {
 		step := s.readStepAndPhases(string(text))
@@ -217,22 +217,22 @@ func (s *Scanner) findOnLine(line []byte, patterns []pattern) []Value {
 	if !s.state.HasText && s.readBareNumber(line) {
 		return s.found
 	}
-	sanity := s.state.inSanityCheck(line)
-	named := false
+	inSanityCheck := s.state.inSanityCheck(line)
+	mayHaveName := false
 	for i := range s.names {
-		named = named || s.names[i].mayMatch(line)
+		mayHaveName = mayHaveName || s.names[i].mayMatch(line)
 	}
 	// Most of a program's output stops here, before the expensive steps.
-	begin := firstContentByte(line)
-	titled := named || strings.IndexByte(titleStarts, begin) >= 0 || endsInColon(line) || bytes.HasSuffix(line, []byte("{")) || endsInData(line)
-	if len(s.patterns) == 0 && len(s.state.Table.Headings) == 0 && !titled && begin != '|' && begin != boxDrawing && !mayHaveEpoch(line) && !mayBeHeadings(line) {
+	firstByte := firstContentByte(line)
+	mayBeTitle := mayHaveName || strings.IndexByte(titleStarts, firstByte) >= 0 || endsInColon(line) || bytes.HasSuffix(line, []byte("{")) || mayEndPhaseTitle(line)
+	if len(s.patterns) == 0 && len(s.state.Table.Headings) == 0 && !mayBeTitle && firstByte != '|' && firstByte != boxDrawing && !mayHaveEpoch(line) && !mayBeHeadings(line) {
 		return nil
 	}
 
 	// Update the context: the title, the progress bar, the step and the phase.
 	text := string(PlainText(line))
 	block := ""
-	if titled {
+	if mayBeTitle {
 		if s.readTitle(text) {
 			return s.found
 		}
@@ -247,7 +247,7 @@ func (s *Scanner) findOnLine(line []byte, patterns []pattern) []Value {
 	s.state.updateSection(text)
 	switch {
 	case len(s.names) > 0 && s.readTableLine(text, step): // the table has added the values
-	case !named || isExceptionLine(text): // only patterns can find a value
+	case !mayHaveName || isExceptionLine(text): // only patterns can find a value
 	case hasCJK(text):
 		words := s.separateCJKWords(text)
 		s.readRecordLine(text, words, s.readStepAndPhases(words))
@@ -262,7 +262,7 @@ func (s *Scanner) findOnLine(line []byte, patterns []pattern) []Value {
 	for i := range s.found {
 		v := &s.found[i]
 		v.onBar = s.bar == barLive || s.bar == barOpen
-		if sanity {
+		if inSanityCheck {
 			v.Kind = Running
 			v.Form = Column
 			v.Label = ""
@@ -336,18 +336,18 @@ type patternValue struct {
 
 // addMatch adds the value of a match.
 func (s *Scanner) addMatch(m patternValue) {
-	number, end, r := readValue(m.value, &s.state.DecimalMark)
-	if r == ambiguousNumber {
+	number, end, status := readValue(m.value, &s.state.DecimalMark)
+	if status == ambiguousNumber {
 		s.learnDecimalMark(m.line)
-		number, end, r = readValue(m.value, &s.state.DecimalMark)
-		if r == ambiguousNumber {
+		number, end, status = readValue(m.value, &s.state.DecimalMark)
+		if status == ambiguousNumber {
 			s.state.recordAmbiguousLine(m.line)
 			if s.hasWholeOutput {
 				s.ambiguousMatches = append(s.ambiguousMatches, m)
 			}
 		}
 	}
-	if r != validNumber || strings.Trim(m.value[end:], ".,;:)]}'\"*") != "" {
+	if status != validNumber || strings.Trim(m.value[end:], ".,;:)]}'\"*") != "" {
 		return
 	}
 	_, unit := splitUnitPrefix(m.unit)

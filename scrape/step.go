@@ -45,15 +45,15 @@ var stepLabels = []string{"step", "epoch", "global_step", "global step", "iterat
 // readStepAndPhases returns the step on the line. It remembers the epoch on the line for later lines, and for this one the words that
 // say of what its values are.
 func (s *Scanner) readStepAndPhases(line string) Step {
-	p := &s.state
+	state := &s.state
 	s.phases, s.partOffsets = s.phases[:0], s.partOffsets[:0]
 	best := Step{}
 	rank := len(stepLabels) // the index in stepLabels of the label of best
 	epoch := int64(-1)      // the first one on the line that can be a step; -1 for none
 	hasEpoch := false       // also for one with a fraction or in quotes, which is no step
-	reached := 0.0          // the line's exact epoch plus one; 0 for none
+	exactEpoch := 0.0       // the line's exact epoch plus one; 0 for none
 	for start, end := nextWord(line, 0); start < end; start, end = nextWord(line, end) {
-		kind := phaseWord(line, start, end)
+		kind := phaseAnnouncedByWord(line, start, end)
 		if kind == 0 && len(s.phases) > 0 {
 			kind = s.nextPhase(line, start, end)
 		}
@@ -68,19 +68,19 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 		if i < 0 {
 			continue
 		}
-		if stepLabels[i] == "epoch" && p.Epochless && resumeWords.MatchString(line[:start]) {
+		if stepLabels[i] == "epoch" && state.Epochless && resumeWords.MatchString(line[:start]) {
 			continue
 		}
 		n, how, ok := stepAfter(line[start+len(stepLabels[i]):])
 		if stepLabels[i] == "epoch" {
 			hasEpoch = hasEpoch || how > noStep || quotedNumber.MatchString(line[start+len("epoch"):])
 			isRate := strings.HasSuffix(line[:start], "/") || strings.HasSuffix(line[:start], "per ") // time/epoch: 12.5
-			if p.recordEpoch(line[start+len(stepLabels[i]):]) && reached == 0 && !isRate {
-				reached = p.ExactEpoch
+			if state.recordEpoch(line[start+len(stepLabels[i]):]) && exactEpoch == 0 && !isRate {
+				exactEpoch = state.ExactEpoch
 			}
 			// If some epochs have fractions, the integral ones are not steps either.
-			p.Fractions = p.Fractions || (!ok && how > noStep)
-			if p.Fractions {
+			state.Fractions = state.Fractions || (!ok && how > noStep)
+			if state.Fractions {
 				continue
 			}
 			if ok && epoch < 0 {
@@ -92,11 +92,11 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 			best, rank = Step{N: n, Says: how}, i
 		}
 	}
-	if epoch >= 0 && !p.Fractions {
-		p.Epoch = epoch + 1
+	if epoch >= 0 && !state.Fractions {
+		state.Epoch = epoch + 1
 	}
 	if isTimeStepHeading(line) {
-		p.Epoch = max(p.Epoch, 1) + 1
+		state.Epoch = max(state.Epoch, 1) + 1
 	}
 	if i := strings.Index(line, ".py:"); i > 0 { // logging_writer.py:48] [200] loss=0.5
 		_, line, _ = strings.Cut(line[i:], "] ")
@@ -105,23 +105,23 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 		best = Step{N: n, Says: stepMentioned}
 	}
 	if best.Says != noStep || hasEpoch {
-		p.Phase = 0 // no line of a block about an evaluation has a step of its own
+		state.Phase = 0 // no line of a block about an evaluation has a step of its own
 	}
 
 	// The line's own step wins. Otherwise, its values get the latest epoch.
 	if best.Says > stepMentioned || (best.Says == stepMentioned && epoch < 0) {
 		if rank < len(stepLabels) && stepLabels[rank] != "epoch" {
-			best.LineEpoch = reached
+			best.LineEpoch = exactEpoch
 		}
 		return best
 	}
-	if epoch >= 0 && !p.Fractions {
-		reached = 0
+	if epoch >= 0 && !state.Fractions {
+		exactEpoch = 0
 	}
-	if p.Epoch > 0 {
-		return Step{N: p.Epoch - 1, Says: stepMentioned, Reached: reached}
+	if state.Epoch > 0 {
+		return Step{N: state.Epoch - 1, Says: stepMentioned, Reached: exactEpoch}
 	}
-	return Step{Reached: reached}
+	return Step{Reached: exactEpoch}
 }
 
 // resumeWords matches the words with which a program says where it resumes. If its values have had no epoch, they do not get one from such

@@ -60,14 +60,14 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 		}
 	}
 	for _, stream := range []Form{OnStdout, 0} {
-		known := len(s.curves)
-		placed := len(places)
+		earlierCurves := len(s.curves)
+		earlierPlaces := len(places)
 		s.hasRuleValue = false
 		if err := s.readStream(stream, func() io.Reader { return open(stream != OnStdout) }); err != nil {
 			return nil, err
 		}
-		for i := known; i < len(s.curves); i++ {
-			s.curves[i].ValuesAfter = len(places) - placed
+		for i := earlierCurves; i < len(s.curves); i++ {
+			s.curves[i].ValuesAfter = len(places) - earlierPlaces
 		}
 		epochs = max(epochs, s.scanner.state.Epochs)
 		if stream == OnStdout {
@@ -149,8 +149,8 @@ type lineShape struct {
 
 func (sh *lineShape) stride() int { return (sh.total + sampledLines - 1) / sampledLines }
 
-// isDue reports whether the latest line is in the sample.
-func (sh *lineShape) isDue() bool {
+// isLatestLineSampled reports whether the latest line is in the sample.
+func (sh *lineShape) isLatestLineSampled() bool {
 	return sh.seenLines <= firstLines || sh.seenLines >= sh.total || sh.isNearStep || sh.seenLines%sh.stride() == 0
 }
 
@@ -183,7 +183,7 @@ func (s *survey) readStream(stream Form, open func() io.Reader) (err error) {
 		sh := s.list[shapes[number]]
 		number++
 		sh.seenLines++
-		if sh.isDue() {
+		if sh.isLatestLineSampled() {
 			s.replaySkipped(sh)
 			s.parse(sh, line, start, end)
 			return

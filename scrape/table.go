@@ -84,26 +84,26 @@ func (s *Scanner) readTableLine(line string, step Step) bool {
 	}
 
 	// A row with missing numbers may look like headings, so it is tried first.
-	found, known := s.parseHeadings(inner)
-	found.Indent = indent
+	newTable, mayHaveMetrics := s.parseHeadings(inner)
+	newTable.Indent = indent
 	if len(t.Headings) > 0 {
-		if cells, label, is := t.parseRow(inner); !is && t.hasGaps(cells, known) {
+		if cells, label, is := t.parseRow(inner); !is && t.isRowWithoutNumbers(cells, mayHaveMetrics) {
 			return s.readTableRow(line, inner, cells, label, step)
 		}
 	}
 
-	continued := found.Lined && t.Lined && !t.HasRows && len(found.Headings) == len(t.Headings) && !standaloneNumber.MatchString(inner)
-	if continued || known {
-		for i := 0; continued && i < len(t.Headings); i++ {
-			found.Headings[i].Text = strings.TrimSpace(t.Headings[i].Text + " " + found.Headings[i].Text)
+	continuesHeadings := newTable.Lined && t.Lined && !t.HasRows && len(newTable.Headings) == len(t.Headings) && !standaloneNumber.MatchString(inner)
+	if continuesHeadings || mayHaveMetrics {
+		for i := 0; continuesHeadings && i < len(t.Headings); i++ {
+			newTable.Headings[i].Text = strings.TrimSpace(t.Headings[i].Text + " " + newTable.Headings[i].Text)
 		}
-		found.HasSteps = found.HasSteps || (continued && t.HasSteps)
-		*t = found
+		newTable.HasSteps = newTable.HasSteps || (continuesHeadings && t.HasSteps)
+		*t = newTable
 		return true
 	}
-	if len(found.Headings) > 2 { // another table begins, whose rows may have the names
-		*t = found
-		if found.HasSteps || s.isDiscovery || slices.ContainsFunc(found.Headings, func(h Cell) bool { return nameWithValue.MatchString(h.Text) }) {
+	if len(newTable.Headings) > 2 { // another table begins, whose rows may have the names
+		*t = newTable
+		if newTable.HasSteps || s.isDiscovery || slices.ContainsFunc(newTable.Headings, func(h Cell) bool { return nameWithValue.MatchString(h.Text) }) {
 			*t = table{}
 		}
 		return false
@@ -128,26 +128,26 @@ func (s *Scanner) readTableRow(line, inner string, cells []Cell, label string, s
 	if isEmpty := func(c Cell) bool { return c.Text == "" }; !t.HasSteps && s.isMetric(label) && slices.ContainsFunc(cells, isEmpty) {
 		return false // the row has one value, that of its name: accuracy   0.91   200
 	}
-	counters := 0
+	stepColumns := 0
 	for i, h := range t.Headings {
 		if isStepName(h.Text) {
 			if n, _, ok := stepAfter(cells[i].Text); ok {
 				step = Step{N: n, Says: stepLabeled}
-				counters++
+				stepColumns++
 			}
 		}
 	}
 
 	row := t.labelRow(inner, cells, label)
-	before := len(s.found)
+	rowStart := len(s.found)
 	s.claimedCount = 0
 	for i := range s.names {
 		s.addRowValue(&s.names[i], &row, Value{Step: step, Line: line, Form: Column | s.stream})
 	}
-	if counters == 1 {
-		s.found = append(s.found[:before], t.sortByStep(s.found[before:])...)
+	if stepColumns == 1 {
+		s.found = append(s.found[:rowStart], t.sortByStep(s.found[rowStart:])...)
 	}
-	return len(s.found) > before
+	return len(s.found) > rowStart
 }
 
 // mayBeHeadings reports whether a line without lines between its cells may begin a table. It is fast, because it runs for every line.
@@ -185,8 +185,8 @@ func trimTableBorders(line string) string {
 	return line
 }
 
-// isFold reports whether a heading names one of several folds.
-func isFold(heading string) bool {
+// isFoldHeading reports whether a heading names one of several folds.
+func isFoldHeading(heading string) bool {
 	label, _ := leadingPartLabel(heading)
 	return strings.HasPrefix(label, "fold") || strings.HasPrefix(label, "cv")
 }
@@ -195,7 +195,7 @@ func isFold(heading string) bool {
 func meanOfFolds(headings, cells []Cell) (mean float64, at int) {
 	folds := 0
 	for i, h := range slices.Backward(headings) {
-		if isFold(h.Text) {
+		if isFoldHeading(h.Text) {
 			number, _, r := readValue(cells[i].Text, new(decimalMark))
 			if r != validNumber {
 				return 0, -1
@@ -224,7 +224,7 @@ func Cells(line string) []Cell {
 
 // cellsOf returns what may be the cells of a line, and its words if no marks stand between the cells. isSingleSpaced says that single spaces stand
 // between the cells, or between the words of a sentence.
-func cellsOf(line string) (cells, words []Cell, tight bool) {
+func cellsOf(line string) (cells, words []Cell, isSingleSpaced bool) {
 	cells = splitCells(line)
 	if cells == nil {
 		words = wordCells(line)
@@ -238,7 +238,7 @@ func cellsOf(line string) (cells, words []Cell, tight bool) {
 
 // parseHeadings returns the table that begins with the line. It has no headings if the line cannot begin one. mayHaveMetrics says that
 // a heading has a metric's name (epoch | loss), or that the headings suggest such names in the rows (metric | train | test).
-func (s *Scanner) parseHeadings(line string) (t table, known bool) {
+func (s *Scanner) parseHeadings(line string) (t table, mayHaveMetrics bool) {
 	if alone := trimTitleFrame(line); s.isMetric(alone) { // a table of one column
 		return table{Headings: []Cell{{Text: alone}}}, true
 	}
@@ -247,51 +247,51 @@ func (s *Scanner) parseHeadings(line string) (t table, known bool) {
 	}
 	t.Lined = strings.ContainsAny(line, lineMarks)
 	t.Commas = cellDelimiter(line) == ","
-	cells, words, tight := cellsOf(line)
+	cells, words, isSingleSpaced := cellsOf(line)
 	if len(cells) > maxColumns || slices.ContainsFunc(cells, func(h Cell) bool { return nameWithNonFinite.MatchString(h.Text) }) {
 		return t, false
 	}
 
-	texts := 0
-	phases := 0 // headings such as train, value or fold 1
+	headingCount := 0
+	valueColumnCount := 0 // headings such as train, value or fold 1
 	for _, h := range cells {
 		if h.Text == "" {
 			continue
 		}
-		named := s.isMetric(h.Text)
-		if !named && isUnlikeHeading(h.Text, cells, t.Lined, tight) {
+		namesMetric := s.isMetric(h.Text)
+		if !namesMetric && isUnlikeHeading(h.Text, cells, t.Lined, isSingleSpaced) {
 			return t, false
 		}
-		known = known || named
-		texts++
+		mayHaveMetrics = mayHaveMetrics || namesMetric
+		headingCount++
 		namesKind := !hasDigit(h.Text) && kindIn(h.Text) != 0
-		if namesKind || strings.EqualFold(h.Text, "value") || isFold(h.Text) {
-			phases++
+		if namesKind || strings.EqualFold(h.Text, "value") || isFoldHeading(h.Text) {
+			valueColumnCount++
 		}
-		isSolverTime := texts == 1 && strings.EqualFold(h.Text, "time")
+		isSolverTime := headingCount == 1 && strings.EqualFold(h.Text, "time")
 		t.HasSteps = t.HasSteps || isStepName(h.Text) || isSolverTime
 		for i := range s.names {
-			if !known && !tight {
-				known = s.names[i].hasPart(h.Text) || s.names[i].endsWith(h.Text)
+			if !mayHaveMetrics && !isSingleSpaced {
+				mayHaveMetrics = s.names[i].hasWordsOf(h.Text) || s.names[i].endsWith(h.Text)
 			}
 		}
 	}
 
 	isMetric := func(h Cell) bool { return s.isMetric(h.Text) }
 	isValue := func(h Cell) bool { return isNumber(h.Text) }
-	if !known && texts > 1 && slices.ContainsFunc(words, isMetric) && !slices.ContainsFunc(words, isValue) {
-		cells, known = words, true // some of the headings have single spaces between them
+	if !mayHaveMetrics && headingCount > 1 && slices.ContainsFunc(words, isMetric) && !slices.ContainsFunc(words, isValue) {
+		cells, mayHaveMetrics = words, true // some of the headings have single spaces between them
 	}
 	if slices.ContainsFunc(cells, func(h Cell) bool { return nameWithValue.MatchString(h.Text) }) {
-		phases = 0
+		valueColumnCount = 0
 	}
-	hasClearColumns := t.Lined || (texts > 2 && !tight)
-	rowsMayHaveNames := phases > 1 || (phases > 0 && hasClearColumns)
-	known = texts > 1 && (known || rowsMayHaveNames)
-	if known || !tight {
+	hasClearColumns := t.Lined || (headingCount > 2 && !isSingleSpaced)
+	rowsMayHaveNames := valueColumnCount > 1 || (valueColumnCount > 0 && hasClearColumns)
+	mayHaveMetrics = headingCount > 1 && (mayHaveMetrics || rowsMayHaveNames)
+	if mayHaveMetrics || !isSingleSpaced {
 		t.Headings = cells
 	}
-	return t, known
+	return t, mayHaveMetrics
 }
 
 // isUnlikeHeading reports whether the text of one of a line's cells is a number, several cells, or a part of a sentence.
@@ -318,7 +318,7 @@ func hasThreeNames(cells []Cell) bool {
 // table. Each number must stand under a heading of its own, or the line must have as many words as the
 // table has columns.
 func (t *table) parseRow(line string) (cells []Cell, label string, isRow bool) {
-	cells = t.split(line)
+	cells = t.splitDelimitedRow(line)
 	if cells == nil && len(t.Headings) == 1 {
 		cells = wordCells(trimRIndex(line))
 	} else if cells == nil {
@@ -348,7 +348,7 @@ func (t *table) parseRow(line string) (cells []Cell, label string, isRow bool) {
 	if numbers == 0 || t.Lined || 2*numbers >= filled {
 		return cells, label, numbers > 0
 	}
-	return cells, label, len(cells) > 2 && (aligned || t.split(line) != nil)
+	return cells, label, len(cells) > 2 && (aligned || t.splitDelimitedRow(line) != nil)
 }
 
 // alignToHeadings returns the cell under each heading, and the words before the first heading. It returns no cells if a word stands
@@ -406,8 +406,8 @@ func cellDelimiter(line string) string {
 // splitCells returns the cells of a line that has marks between them, and nil for any other line.
 func splitCells(line string) []Cell { return splitCellsAt(line, cellDelimiter(line)) }
 
-// split returns the cells of a row that has marks between them. Below headings with commas, the cells may have spaces.
-func (t *table) split(line string) []Cell {
+// splitDelimitedRow returns the cells of a row that has marks between them. Below headings with commas, the cells may have spaces.
+func (t *table) splitDelimitedRow(line string) []Cell {
 	if t.Commas && strings.Count(line, ",") == len(t.Headings)-1 && !strings.ContainsAny(line, "=:") {
 		return splitCellsAt(line, ",")
 	}
@@ -490,8 +490,8 @@ func (n *metricName) kindUnderHeading(heading string) Kind {
 	return 0
 }
 
-// hasPart reports whether all distinctive words of a text are words of the metric's name, and not the whole name.
-func (n *metricName) hasPart(text string) bool {
+// hasWordsOf reports whether all distinctive words of a text are words of the metric's name, and not the whole name.
+func (n *metricName) hasWordsOf(text string) bool {
 	if len(n.keywords) < 2 || len(text) > 64 {
 		return false
 	}
@@ -500,9 +500,9 @@ func (n *metricName) hasPart(text string) bool {
 		!slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(n.keywords, word) })
 }
 
-// isMadeOf reports whether a row and a column have the distinctive words of the metric's name between them, and no others.
-func (n *metricName) isMadeOf(row, column string) bool {
-	return n.hasPart(row) && n.hasPart(column) && slices.Equal(distinctiveWords(row+" "+column), n.keywords)
+// matchesRowAndColumn reports whether a row and a column have the distinctive words of the metric's name between them, and no others.
+func (n *metricName) matchesRowAndColumn(row, column string) bool {
+	return n.hasWordsOf(row) && n.hasWordsOf(column) && slices.Equal(distinctiveWords(row+" "+column), n.keywords)
 }
 
 // updateSection remembers the section of a table that the line begins. Stable-Baselines writes |

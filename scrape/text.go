@@ -41,14 +41,14 @@ func (s *Scanner) addByName(text string, step Step) {
 }
 
 // addValueAt adds the value of a metric whose name stands at a place of the line, if there is one.
-func (s *Scanner) addValueAt(n *metricName, line *printedLine, p nameMatch) {
-	if s.addHistoryValues(n, line, p) {
+func (s *Scanner) addValueAt(name *metricName, line *printedLine, match nameMatch) {
+	if s.addHistoryValues(name, line, match) {
 		return
 	}
-	v := Value{Metric: n.text, Line: line.text, Step: line.step}
+	v := Value{Metric: name.text, Line: line.text, Step: line.step}
 
 	// The number precedes the name: 0.98 accuracy with a deviation of 0.02
-	if at := NumberBefore(line.text, p.start, p.end); at >= 0 && !n.mayBeUnit && !p.lacksPhase && s.bar == barNone {
+	if at := NumberBefore(line.text, match.start, match.end); at >= 0 && !name.mayBeUnit && !match.lacksPhase && s.bar == barNone {
 		v.At = at
 		v.Kind = Other
 		v.Form = Spaced | s.stream
@@ -57,69 +57,69 @@ func (s *Scanner) addValueAt(n *metricName, line *printedLine, p nameMatch) {
 	}
 
 	// Locate the number after the name, also in lists such as "loss, acc: 0.3, 0.9" and "Loss/Acc: 0.3/0.9". Offset 0 means none.
-	from, form, between := valueAfter(line.text, p)
-	hasSeveralNumbers := from > 0 && startsWithTwoNumbers(line.text[from:])
-	if hasSeveralNumbers || strings.HasPrefix(line.text[p.end:], ",") {
-		if at := valueInParallelLists(line.text, p); at > 0 {
-			from, form, between = at, Named, ""
+	numberAt, form, between := locateValueAfterName(line.text, match)
+	hasSeveralNumbers := numberAt > 0 && startsWithTwoNumbers(line.text[numberAt:])
+	if hasSeveralNumbers || strings.HasPrefix(line.text[match.end:], ",") {
+		if at := numberOffsetInParallelLists(line.text, match); at > 0 {
+			numberAt, form, between = at, Named, ""
 		}
 	}
-	slashedAt, names := ValueInSlashedList(line.text, p.start, p.end)
+	slashedAt, namesAt := ValueInSlashedList(line.text, match.start, match.end)
 	if slashedAt > 0 {
-		from, form, between = slashedAt, Named, ""
-		p.start = names
-		p.kind = Whole
-		if before := strings.TrimRight(line.text[:names], " "); Phase(trailingName(before)) != 0 { // of Train Loss/Acc, also the second one is of the training
+		numberAt, form, between = slashedAt, Named, ""
+		match.start = namesAt
+		match.kind = Whole
+		if before := strings.TrimRight(line.text[:namesAt], " "); Phase(trailingName(before)) != 0 { // of Train Loss/Acc, also the second one is of the training
 			between = trailingName(before)
-			p.start = len(before)
+			match.start = len(before)
 		}
 	}
 
 	// The name is a unit: 215 kb/s
-	if from == 0 || (form == Spaced && n.mayBeUnit) {
-		if at := numberBeforeUnit(line.text, n, p); at >= 0 {
-			s.addValueBeforeUnit(n, v, at)
+	if numberAt == 0 || (form == Spaced && name.mayBeUnit) {
+		if at := numberOffsetBeforeUnit(line.text, name, match); at >= 0 {
+			s.addValueBeforeUnit(name, v, at)
 			return
 		}
 	}
 
 	// Several numbers follow, each for another data split.
 	if s.bar == barNone && len(s.found) < manyValues {
-		if numbers := s.numbersWithPhases(line.text, p); len(numbers) > 0 {
-			s.addPhasedNumbers(n, line, p, v, numbers)
+		if numbers := s.numbersWithPhases(line.text, match); len(numbers) > 0 {
+			s.addPhasedNumbers(name, line, match, v, numbers)
 			return
 		}
 	}
 
-	if from == 0 || (form != Assigned && s.bar == barPart) {
+	if numberAt == 0 || (form != Assigned && s.bar == barPart) {
 		return
 	}
-	text := line.text[from:]
+	text := line.text[numberAt:]
 	if slashedAt > 0 {
 		text = firstSlashedNumber(text)
 	}
-	v.At = from
-	s.addValueAfterName(n, line, p, v, form, between, text)
+	v.At = numberAt
+	s.addValueAfterName(name, line, match, v, form, between, text)
 }
 
 // addPhasedNumbers adds a value for each number whose data split fits the metric's name.
-func (s *Scanner) addPhasedNumbers(n *metricName, line *printedLine, p nameMatch, v Value, numbers []phasedNumber) {
-	for _, b := range numbers {
-		if n.phase != 0 && b.kind != n.phase {
+func (s *Scanner) addPhasedNumbers(name *metricName, line *printedLine, match nameMatch, v Value, numbers []phasedNumber) {
+	for _, number := range numbers {
+		if name.phase != 0 && number.kind != name.phase {
 			continue
 		}
-		v.At, v.Form = b.at, Similar|s.stream
-		if kind, label := s.kindFromPrecedingWord(line.text, p, Named); kind == Other { // the absolute error is not the squared one
+		v.At, v.Form = number.at, Similar|s.stream
+		if kind, label := s.kindFromPrecedingWord(line.text, match, Named); kind == Other { // the absolute error is not the squared one
 			v.Label = label
 		}
-		s.classifyAndAdd(n, line, p, &v, b.kind, Whole, firstSlashedNumber(line.text[b.at:]))
+		s.classifyAndAdd(name, line, match, &v, number.kind, Whole, firstSlashedNumber(line.text[number.at:]))
 	}
 }
 
 // addValueAfterName gives the value at v.At its form, label and phase, and adds it unless the words around it rule it out.
 // between has the words between the name and the number, and text begins with the number.
-func (s *Scanner) addValueAfterName(n *metricName, line *printedLine, p nameMatch, v Value, form Form, between, text string) {
-	kind, label := s.kindFromPrecedingWord(line.text, p, form)
+func (s *Scanner) addValueAfterName(name *metricName, line *printedLine, match nameMatch, v Value, form Form, between, text string) {
+	kind, label := s.kindFromPrecedingWord(line.text, match, form)
 	if kind == 0 || (form == Spaced && !isStandaloneValue(text)) {
 		return
 	}
@@ -130,25 +130,25 @@ func (s *Scanner) addValueAfterName(n *metricName, line *printedLine, p nameMatc
 	v.Form = form | s.stream
 	v.Label = label
 	v.hasKindWord = kind >= Mean
-	if p.isSimilar || (n.mayBeUnit && form == Named) { // frame P: kb/s: 376 is less than 215 kb/s
+	if match.isSimilar || (name.mayBeUnit && form == Named) { // frame P: kb/s: 376 is less than 215 kb/s
 		v.Form = min(form, Similar) | s.stream
 	}
-	if p.lacksPhase && n.hasSynonymIn(line.text[:v.At]) {
+	if match.lacksPhase && name.hasPhaseSynonymIn(line.text[:v.At]) {
 		v.Form = Synonym | s.stream
 	}
-	if kind == Whole && line.text[p.end] == '@' {
+	if kind == Whole && line.text[match.end] == '@' {
 		kind = Other // mAP@0.5 is not mAP
 	}
 
 	// The words before the number may name its data split or its unit. Any others become its label.
 	phase := phaseIn(between)
-	if _, of := splitUnitPrefix(strings.TrimSpace(between)); between != "" && (of == "s" || of == "B/s" || of == "b/s") {
+	if _, baseUnit := splitUnitPrefix(strings.TrimSpace(between)); between != "" && (baseUnit == "s" || baseUnit == "B/s" || baseUnit == "b/s") {
 		v.Unit, between = strings.TrimSpace(between), "" // bw (KiB/s): 376
 	}
 	if phase == 0 {
-		phase = s.phaseAt(p.start)
-		if p.lacksPhase && phase == n.phase && (len(s.phases) == 0 || s.phases[0].at >= p.start) && s.bar == barNone {
-			v.isGuess = s.state.markTitled(n.text)
+		phase = s.phaseAt(match.start)
+		if match.lacksPhase && phase == name.phase && (len(s.phases) == 0 || s.phases[0].at >= match.start) && s.bar == barNone {
+			v.isGuess = s.state.markTitled(name.text)
 		}
 		v.Label = cmp.Or(strings.TrimSpace(label+" "+between), s.batches)
 		if v.Label == "" && phase == 0 && line.step.Says <= stepMentioned && len(s.found) < manyValues {
@@ -158,12 +158,12 @@ func (s *Scanner) addValueAfterName(n *metricName, line *printedLine, p nameMatc
 				v.Label = row
 				kind = min(kind, Single)
 			} else {
-				v.Label = subjectOf(line.text[:p.start])
+				v.Label = subjectOf(line.text[:match.start])
 				v.hasLooseLabel = v.Label != ""
 			}
 		}
 	}
-	s.classifyAndAdd(n, line, p, &v, phase, kind, text)
+	s.classifyAndAdd(name, line, match, &v, phase, kind, text)
 }
 
 // addValueBeforeUnit adds the number at an offset of the value's line, whose unit is the metric's name: 215 kb/s.
@@ -272,26 +272,26 @@ func (s *Scanner) addValue(v Value, text string) {
 		}
 	}
 	text = withoutSpacedThousands(text)
-	number, end, r := readValue(text, &s.state.DecimalMark)
-	if r == noNumber && v.Label == bestLabel && strings.HasPrefix(text, "-") { // a solver has found no solution, only bounds
-		number, r = math.NaN(), validNumber
+	number, end, status := readValue(text, &s.state.DecimalMark)
+	if status == noNumber && v.Label == bestLabel && strings.HasPrefix(text, "-") { // a solver has found no solution, only bounds
+		number, status = math.NaN(), validNumber
 	}
-	if r == ambiguousNumber {
+	if status == ambiguousNumber {
 		s.learnDecimalMark(v.Line)
-		number, end, r = readValue(text, &s.state.DecimalMark)
-		if r == ambiguousNumber {
+		number, end, status = readValue(text, &s.state.DecimalMark)
+		if status == ambiguousNumber {
 			s.state.recordAmbiguousLine(v.Line)
 		}
 	}
-	if r != validNumber {
+	if status != validNumber {
 		return
 	}
 	if isSolverInfinity(number) {
 		number = math.NaN()
 	}
-	above := v.Unit
+	unitFromName := v.Unit
 	v.Number, v.Unit = readUnit(number, text, end)
-	v.Unit = cmp.Or(v.Unit, above)
+	v.Unit = cmp.Or(v.Unit, unitFromName)
 	v.keepsLast, v.isAveraged = slices.Contains(s.lastMetrics, v.Metric), slices.Contains(s.meanMetrics, v.Metric)
 	s.found = append(s.found, v)
 }
@@ -331,9 +331,9 @@ var copula = regexp.MustCompile(`^is(?: ?: ?| )`)
 // settingBefore matches the value of a setting that stands before the metric's: 15: 94.5%
 var settingBefore = regexp.MustCompile(`^\d[\d.,]*(?:: +| *= *)(?:\b|[-+.])`)
 
-// valueAfter returns the offset of the value behind a name, and the form in which it is printed. It
+// locateValueAfterName returns the offset of the value behind a name, and the form in which it is printed. It
 // returns 0 if no value can follow. Words may stand between the name and the value.
-func valueAfter(line string, p nameMatch) (from int, form Form, between string) {
+func locateValueAfterName(line string, p nameMatch) (from int, form Form, between string) {
 	rest := line[p.end:]
 	if dots := strings.TrimLeft(rest, " "); strings.HasPrefix(dots, "...") { // Objective......: 0.3
 		rest = strings.TrimLeft(dots, ".")
@@ -375,15 +375,15 @@ func valueAfter(line string, p nameMatch) (from int, form Form, between string) 
 var stepPhrase = regexp.MustCompile(`(?i)\b(?:at |after |in )?(?:epoch|step|iteration|iter|round|episode) *#?\d+|\b(?:at|after) \d+ (?:epoch|step|iteration|batche?|round|episode)s?\b`)
 
 var (
-	pair     = regexp.MustCompile(`^[A-Za-z]+[:=] *\d`)
-	meanPair = regexp.MustCompile(`(?i)\b(?:mean|average|avg|overall|total|all)[:=]`)
+	leadingNamedNumber = regexp.MustCompile(`^[A-Za-z]+[:=] *\d`)
+	meanLabel          = regexp.MustCompile(`(?i)\b(?:mean|average|avg|overall|total|all)[:=]`)
 )
 
 // skipToMean returns the text from the mean on if the text is a list that has one: R:0.64 G:0.63 All:0.63, or min=3, avg=5. It
 // returns any other text as it is.
 func skipToMean(text string) string {
-	if text != "" && isLetter(text[0]) && pair.MatchString(text) {
-		if mean := meanPair.FindStringIndex(text); mean != nil {
+	if text != "" && isLetter(text[0]) && leadingNamedNumber.MatchString(text) {
+		if mean := meanLabel.FindStringIndex(text); mean != nil {
 			return strings.TrimLeft(text[mean[1]:], " ")
 		}
 	}
@@ -394,8 +394,8 @@ func skipToMean(text string) string {
 // 4.505 ± 0.120 us/op, 99% aligned, 96% overall alignment, 120 effective words/s.
 var beforeUnit = regexp.MustCompile(`(?:^|[\s(\[,])([-+]?\.?\d[\d.,]*(?:[eE][-+]?\d+)?)(?:%| *±.*)?( [a-z]+)? {0,2}$`)
 
-// numberBeforeUnit returns where the number begins of which a metric such as ns/op is the unit; -1 if there is none.
-func numberBeforeUnit(line string, n *metricName, p nameMatch) (from int) {
+// numberOffsetBeforeUnit returns where the number begins of which a metric such as ns/op is the unit; -1 if there is none.
+func numberOffsetBeforeUnit(line string, n *metricName, p nameMatch) (from int) {
 	start, end := nextWord(line, p.end)
 	precedesWord := start == p.end+1 && end > start && line[p.end] == ' '
 	beginsPhrase := (!n.mayBeUnit || n.phase != 0) && precedesWord

@@ -69,7 +69,7 @@ func (s *Scanner) stripTitlePrefix(line string) string {
 	title := m[2]
 	word := m[3]
 	namesResults := strings.TrimRight(title, " :") != word
-	isTitle := (Phase(word) != 0 && namesResults) || phaseWord(line, len(prefix), len(prefix)+len(word)) != 0
+	isTitle := (Phase(word) != 0 && namesResults) || phaseAnnouncedByWord(line, len(prefix), len(prefix)+len(word)) != 0
 	hasMetric := slices.ContainsFunc(s.names, func(n metricName) bool { return len(n.appendMatches(line, "", nil)) > 0 }) ||
 		slices.ContainsFunc(s.patterns, func(p pattern) bool { return len(p.find(line)) > 0 })
 	start, _ := nextWord(line, 0)
@@ -97,8 +97,8 @@ func (p *scanState) markTitled(metric string) (wasMarked bool) {
 // behind it: Evaluating the model on the sts-dev dataset in epoch 0 after 100 steps:
 var phaseTitleEnd = regexp.MustCompile(`(?i)\b(?:on|for) (?:the )?(?:\w+-)?((?:train|val|test|dev|eval)[a-z]*) ?(?:data ?set|data|set)(?: (?:in|at|after) (?:epoch|step|iteration).*)?:?$`)
 
-// endsInData reports whether a line may match phaseTitleEnd. It is fast, because it runs for every line.
-func endsInData(line []byte) bool {
+// mayEndPhaseTitle reports whether a line may match phaseTitleEnd. It is fast, because it runs for every line.
+func mayEndPhaseTitle(line []byte) bool {
 	return bytes.HasSuffix(line, []byte("data")) || bytes.HasSuffix(line, []byte("set"))
 }
 

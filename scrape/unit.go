@@ -45,11 +45,11 @@ var baseUnit = regexp.MustCompile(`^(?:s|sec|[Bb]|bits?|[Bb]ytes?|[bB]ps|[Hh]z|(
 // ScalableUnit returns the unit of the values if it is one that programs print with several prefixes, or %. It is [NoUnit] otherwise, and
 // empty if there are no values.
 func (s Source) ScalableUnit() string {
-	_, of := splitUnitPrefix(s.Unit)
+	_, base := splitUnitPrefix(s.Unit)
 	switch {
 	case s.Values == 0:
 		return ""
-	case s.Unit == "%" || baseUnit.MatchString(of):
+	case s.Unit == "%" || baseUnit.MatchString(base):
 		return s.Unit
 	}
 	return NoUnit
@@ -59,11 +59,11 @@ func (s Source) ScalableUnit() string {
 // prefix. It is empty if the values are not from the source, or if they are the same in every unit.
 func (s Source) RecordedUnit(printed, recorded []float64) string {
 	unit := s.ScalableUnit()
-	_, of := splitUnitPrefix(unit)
-	candidates := []string{unit, cmp.Or(of, NoUnit), "%", "min", "h"}
-	if of != "" {
+	_, base := splitUnitPrefix(unit)
+	candidates := []string{unit, cmp.Or(base, NoUnit), "%", "min", "h"}
+	if base != "" {
 		for prefix := range strings.FieldsSeq("n u m k M G T Ki Mi Gi Ti") {
-			candidates = append(candidates, prefix+of)
+			candidates = append(candidates, prefix+base)
 		}
 	}
 	for _, number := range slices.Backward(printed) {
@@ -105,9 +105,9 @@ func ReadInBaseUnit(text string) (number float64, end int) {
 		number, end = protocol.ScanNumber(text)
 	}
 	number, unit := readUnit(number, text, end)
-	if scale, of := splitUnitPrefix(unit); len(of) < len(unit) && (of == "" || baseUnit.MatchString(of)) && unit != "%" {
+	if scale, base := splitUnitPrefix(unit); len(base) < len(unit) && (base == "" || baseUnit.MatchString(base)) && unit != "%" {
 		number *= scale / 1e9
-		if of == "" {
+		if base == "" {
 			end += len(text[end:]) - len(strings.TrimLeft(text[end:], " [")) + len(unit)
 		}
 	}
@@ -143,8 +143,8 @@ func HasValue(line string, value float64, unit string) bool {
 
 // isTimeUnit reports whether a word is a unit of time.
 func isTimeUnit(word string) bool {
-	_, of := splitUnitPrefix(word)
-	return of == "s" || of == "sec"
+	_, base := splitUnitPrefix(word)
+	return base == "s" || base == "sec"
 }
 
 // timeUnitIn returns the unit of time in brackets that a heading ends with, as in Name (time in us).

@@ -124,27 +124,27 @@ func (f *Directory) addEntry(file, name string, info fs.FileInfo, above []fs.Fil
 
 // addSymlink adds a link, or what it leads to.
 func (f *Directory) addSymlink(file string, e Entry, above []fs.FileInfo) error {
-	to, err := filepath.EvalSymlinks(file)
+	target, err := filepath.EvalSymlinks(file)
 	missing := errors.Is(err, fs.ErrNotExist)
 	if missing {
-		if to, err = os.Readlink(file); err == nil && !filepath.IsAbs(to) {
-			to = filepath.Join(f.Root, filepath.FromSlash(path.Dir(e.Path)), to)
+		if target, err = os.Readlink(file); err == nil && !filepath.IsAbs(target) {
+			target = filepath.Join(f.Root, filepath.FromSlash(path.Dir(e.Path)), target)
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("the link %s is broken (%w); hint: repair or remove it", file, err)
 	}
-	if in, err := filepath.Rel(f.Root, to); err == nil && filepath.IsLocal(in) && f.File == "" {
-		if in, err = filepath.Rel(filepath.FromSlash(path.Dir(e.Path)), in); err == nil {
-			e.Mode, e.To = fs.ModeSymlink, filepath.ToSlash(in)
+	if relative, err := filepath.Rel(f.Root, target); err == nil && filepath.IsLocal(relative) && f.File == "" {
+		if relative, err = filepath.Rel(filepath.FromSlash(path.Dir(e.Path)), relative); err == nil {
+			e.Mode, e.To = fs.ModeSymlink, filepath.ToSlash(relative)
 			f.Entries, f.infos = append(f.Entries, e), append(f.infos, nil)
 			return nil
 		}
 	}
 	if missing {
-		return fmt.Errorf("the link %s points to %s, which does not exist; hint: repair or remove it", file, to)
+		return fmt.Errorf("the link %s points to %s, which does not exist; hint: repair or remove it", file, target)
 	}
-	info, err := os.Stat(to)
+	info, err := os.Stat(target)
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (f *Directory) addSymlink(file string, e Entry, above []fs.FileInfo) error 
 			return fmt.Errorf("the link %s points to a directory that contains it; hint: remove it", file)
 		}
 	}
-	return f.addEntry(to, e.Path, info, append(slices.Clip(above), info))
+	return f.addEntry(target, e.Path, info, append(slices.Clip(above), info))
 }
 
 // Size is how many bytes the files have together.
@@ -204,14 +204,14 @@ func (f *Directory) BuildManifest(ctx context.Context, cacheFile string, onProgr
 	if err := m.computeOffsets(); err != nil {
 		return nil, err
 	}
-	before, now := map[string]string{}, map[string]string{}
-	_ = fileio.ReadJSON(cacheFile, &before) // without it everything is read
+	cachedDigests, digestsToCache := map[string]string{}, map[string]string{}
+	_ = fileio.ReadJSON(cacheFile, &cachedDigests) // without it everything is read
 	var mu sync.Mutex
 	err := ForEachParallel(ctx, len(m.Pieces), func(i int, buf []byte) error {
 		p := &m.Pieces[i]
 		spans := m.spans(i)
 		key, settled := f.pieceCacheKey(m, i, time.Now())
-		p.Digest = before[key]
+		p.Digest = cachedDigests[key]
 		if p.Digest == "" {
 			data, err := readSpans(f.Root, spans, buf)
 			if err != nil {
@@ -224,7 +224,7 @@ func (f *Directory) BuildManifest(ctx context.Context, cacheFile string, onProgr
 		}
 		if settled {
 			mu.Lock()
-			now[key] = p.Digest
+			digestsToCache[key] = p.Digest
 			mu.Unlock()
 		}
 		onProgress(p.Size)
@@ -233,9 +233,9 @@ func (f *Directory) BuildManifest(ctx context.Context, cacheFile string, onProgr
 	if err != nil {
 		return nil, err
 	}
-	if len(now) > 0 {
+	if len(digestsToCache) > 0 {
 		_ = os.MkdirAll(filepath.Dir(cacheFile), 0o755)
-		_ = fileio.ReplaceJSON(cacheFile, now) // without it the next call reads everything
+		_ = fileio.ReplaceJSON(cacheFile, digestsToCache) // without it the next call reads everything
 	}
 	return m, nil
 }

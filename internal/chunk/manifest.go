@@ -71,9 +71,9 @@ func (m *Manifest) FileCount() (n int64) {
 }
 
 // cutPieces divides the content of the entries into pieces, whose digests are not known yet.
-func cutPieces(entries []Entry, mean int64) (list []Piece) {
+func cutPieces(entries []Entry, meanSize int64) (list []Piece) {
 	size := int64(0)
-	end := func() {
+	endPiece := func() {
 		if size > 0 {
 			list = append(list, Piece{Size: size})
 		}
@@ -83,17 +83,17 @@ func cutPieces(entries []Entry, mean int64) (list []Piece) {
 		switch {
 		case e.Size == 0:
 			continue
-		case e.Size >= mean || size+e.Size > MaxPiece:
-			end()
+		case e.Size >= meanSize || size+e.Size > MaxPiece:
+			endPiece()
 		}
 		for size += e.Size; size > MaxPiece; size -= MaxPiece {
 			list = append(list, Piece{Size: MaxPiece})
 		}
-		if e.Size >= mean || endsPiece(e, mean) {
-			end()
+		if e.Size >= meanSize || endsPiece(e, meanSize) {
+			endPiece()
 		}
 	}
-	end()
+	endPiece()
 	return list
 }
 
@@ -110,22 +110,22 @@ func endsPiece(e Entry, mean int64) bool {
 
 // computeOffsets computes where files and pieces begin. It returns an error if they do not fit together.
 func (m *Manifest) computeOffsets() error {
-	at, end := int64(0), int64(0)
+	fileBytes, pieceBytes := int64(0), int64(0)
 	m.files = nil
 	m.fileOffsets = nil
 	m.pieceOffsets = nil
 	for i, e := range m.Entries {
 		if e.Size > 0 {
-			m.files, m.fileOffsets = append(m.files, i), append(m.fileOffsets, at)
-			at += min(e.Size, math.MaxInt64-at)
+			m.files, m.fileOffsets = append(m.files, i), append(m.fileOffsets, fileBytes)
+			fileBytes += min(e.Size, math.MaxInt64-fileBytes)
 		}
 	}
 	for _, p := range m.Pieces {
-		m.pieceOffsets = append(m.pieceOffsets, end)
-		end += p.Size
+		m.pieceOffsets = append(m.pieceOffsets, pieceBytes)
+		pieceBytes += p.Size
 	}
-	if at != end {
-		return fmt.Errorf("the files have %d bytes, but the chunks have %d", at, end)
+	if fileBytes != pieceBytes {
+		return fmt.Errorf("the files have %d bytes, but the chunks have %d", fileBytes, pieceBytes)
 	}
 	return nil
 }

@@ -95,21 +95,21 @@ func (t *Table) skipSummaries() {
 }
 
 // isSummary reports whether a row with a summary label in the given column has at least two more signs of a summary.
-func isSummary(row []string, label int, s statistic, columns []columnProfile) bool {
-	styled := row[label] != strings.ToLower(row[label]) || strings.ToLower(row[label]) == strings.ToUpper(row[label])
-	var gaps, computed, contradicted bool
+func isSummary(row []string, labelColumn int, s statistic, columns []columnProfile) bool {
+	isCapitalizedOrCaseless := row[labelColumn] != strings.ToLower(row[labelColumn]) || strings.ToLower(row[labelColumn]) == strings.ToUpper(row[labelColumn])
+	var hasGaps, matchesStatistic, contradicted bool
 	for i, p := range columns {
 		f, ok := parseNumber(row[i])
 		isFullColumn := p.empty == 0 && len(p.numbers)+p.strings > 0
-		gaps = gaps || (row[i] == "" && isFullColumn)
+		hasGaps = hasGaps || (row[i] == "" && isFullColumn)
 		if ok && len(p.numbers) > 1 && slices.Min(p.numbers) != slices.Max(p.numbers) {
-			agrees := s.matchesValue(f, p.numbers) && (styled || s != extreme)
-			computed = computed || agrees
+			agrees := s.matchesValue(f, p.numbers) && (isCapitalizedOrCaseless || s != extreme)
+			matchesStatistic = matchesStatistic || agrees
 			contradicted = contradicted || !agrees
 		}
 	}
 	signs := 0
-	for _, sign := range []bool{columns[label].isNumeric(), styled, gaps, computed && !contradicted} {
+	for _, sign := range []bool{columns[labelColumn].isNumeric(), isCapitalizedOrCaseless, hasGaps, matchesStatistic && !contradicted} {
 		if sign {
 			signs++
 		}

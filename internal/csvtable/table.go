@@ -51,14 +51,14 @@ func Read(text string, opt Options) (*Table, error) {
 		return nil, err
 	}
 	text, delimiter := detectDelimiter(text)
-	t, count, err := splitRows(text, delimiter, opt.MaxRows)
+	t, omittedRows, err := splitRows(text, delimiter, opt.MaxRows)
 	if err != nil {
 		return nil, err
 	}
 	if err := t.takeHeader(); err != nil {
 		return nil, err
 	}
-	if n := len(t.Rows) + count; opt.MaxRows > 0 && n > opt.MaxRows {
+	if n := len(t.Rows) + omittedRows; opt.MaxRows > 0 && n > opt.MaxRows {
 		return nil, TooManyRowsError(n)
 	}
 	if err := t.alignRows(); err != nil {
@@ -95,33 +95,33 @@ func detectDelimiter(text string) (rest string, delimiter rune) {
 		return "\n" + after, rune(line[4])
 	}
 	delimiter = ','
-	longest := 0
+	mostEqualLines := 0
 	maxCount := 0
 	sample := text[:min(len(text), 1<<20)] + "\n"
-	for _, d := range ",;\t|" {
+	for _, candidate := range ",;\t|" {
 		quoted := false
 		blank := true
-		n := 0
-		before := 0
-		run := 0
+		countOnLine := 0
+		previousCount := 0
+		equalLines := 0
 		lines := 0
 		for _, r := range sample {
 			switch {
 			case r == '"':
 				quoted = !quoted
-			case r == d && !quoted:
-				n++
+			case r == candidate && !quoted:
+				countOnLine++
 			case r == '\n' && !quoted && !blank:
-				if n != before {
-					run = 0
+				if countOnLine != previousCount {
+					equalLines = 0
 				}
-				run++
-				isBetter := run > longest || (run == longest && n > maxCount)
-				if n > 0 && isBetter {
-					delimiter, longest, maxCount = d, run, n
+				equalLines++
+				isBetter := equalLines > mostEqualLines || (equalLines == mostEqualLines && countOnLine > maxCount)
+				if countOnLine > 0 && isBetter {
+					delimiter, mostEqualLines, maxCount = candidate, equalLines, countOnLine
 				}
-				before = n
-				n = 0
+				previousCount = countOnLine
+				countOnLine = 0
 				lines++
 			}
 			blank = r == '\n'
@@ -139,7 +139,7 @@ func detectDelimiter(text string) (rest string, delimiter rune) {
 }
 
 // splitRows returns the lines that have a value, without their trailing empty cells. Lines far beyond maxRows are only counted.
-func splitRows(text string, delimiter rune, maxRows int) (t *Table, counted int, err error) {
+func splitRows(text string, delimiter rune, maxRows int) (t *Table, omittedRows int, err error) {
 	r := csv.NewReader(strings.NewReader(text))
 	r.Comma = delimiter
 	r.FieldsPerRecord = -1
@@ -150,7 +150,7 @@ func splitRows(text string, delimiter rune, maxRows int) (t *Table, counted int,
 		var syntax *csv.ParseError
 		switch {
 		case errors.Is(err, io.EOF):
-			return t, counted, nil
+			return t, omittedRows, nil
 		case errors.As(err, &syntax):
 			return nil, 0, fmt.Errorf("line %d has an unbalanced or misplaced quote\nhint: put the whole value in double quotes, and double each quote inside it", syntax.StartLine)
 		case err != nil:
@@ -166,7 +166,7 @@ func splitRows(text string, delimiter rune, maxRows int) (t *Table, counted int,
 		switch line, _ := r.FieldPos(0); {
 		case width == 0, width == 1 && strings.HasPrefix(row[0], "```"): // blank, or the fence of a pasted Markdown block
 		case maxRows > 0 && len(t.Rows) > maxRows+maxPreamble:
-			counted++
+			omittedRows++
 		default:
 			t.Rows, t.Lines = append(t.Rows, row[:width]), append(t.Lines, line)
 		}

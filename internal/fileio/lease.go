@@ -106,8 +106,8 @@ func (h Holder) hasExited() bool {
 	return err == nil && len(command) == 0 // a zombie
 }
 
-// bootID identifies the running kernel of the process's machine, which containers share. It is empty if it is not known.
-func (h Holder) bootID() string {
+// kernelBootID identifies the running kernel of the process's machine, which containers share. It is empty if it is not known.
+func (h Holder) kernelBootID() string {
 	boot, _, _ := strings.Cut(h.Place, "pid:")
 	return boot
 }
@@ -116,7 +116,7 @@ func (h Holder) bootID() string {
 // if it ran in another container. The proof needs the same kernel and the same file system instance: two mounts of a network
 // file system may not share locks.
 func (h Holder) hasLostLock(path string, device, node uint64) bool {
-	if !h.Locked || h.bootID() == "" || h.bootID() != thisProcess().bootID() || h.Process == processStart || h.Device != device || h.Node != node {
+	if !h.Locked || h.kernelBootID() == "" || h.kernelBootID() != thisProcess().kernelBootID() || h.Process == processStart || h.Device != device || h.Node != node {
 		return false
 	}
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -204,14 +204,14 @@ func LiveHolder(dir string) (h Holder, isAlive bool) {
 		return h, false
 	}
 	path := leaseFile(dir, list[len(list)-1])
-	h, first, _ := readLease(path) // an unreadable lease has no heartbeat
+	h, firstHeartbeat, _ := readLease(path) // an unreadable lease has no heartbeat
 	began := time.Now()
-	last := first
-	for !last.IsZero() && time.Since(began) < StaleAfter() {
-		if IsLocked(path) || !last.Equal(first) {
+	lastHeartbeat := firstHeartbeat
+	for !lastHeartbeat.IsZero() && time.Since(began) < StaleAfter() {
+		if IsLocked(path) || !lastHeartbeat.Equal(firstHeartbeat) {
 			return h, true
 		}
-		_, last, _ = readLease(path)
+		_, lastHeartbeat, _ = readLease(path)
 		time.Sleep(heartbeat / 10)
 	}
 	return h, false
@@ -220,23 +220,23 @@ func LiveHolder(dir string) (h Holder, isAlive bool) {
 // AcquireLease acquires the lease of a directory until Release. If the previous holder may still be alive, it calls onWait, unless it
 // is nil, and then waits up to LeaseTimeout for a heartbeat.
 func AcquireLease(dir string, onWait func(Holder)) (*DirLease, error) {
-	last := 0
+	lastNumber := 0
 	if list := leaseNumbers(dir); len(list) > 0 {
-		last = list[len(list)-1]
+		lastNumber = list[len(list)-1]
 	}
-	l := &DirLease{path: leaseFile(dir, last+1), lost: make(chan struct{}), stop: make(chan struct{})}
-	h, renewed, err := readLease(leaseFile(dir, last))
+	l := &DirLease{path: leaseFile(dir, lastNumber+1), lost: make(chan struct{}), stop: make(chan struct{})}
+	h, renewed, err := readLease(leaseFile(dir, lastNumber))
 	if err != nil {
 		return nil, err
 	}
 	if !renewed.IsZero() {
-		if IsLocked(leaseFile(dir, last)) {
+		if IsLocked(leaseFile(dir, lastNumber)) {
 			return nil, &HeldError{Holder: h}
 		}
 		if onWait != nil {
 			onWait(h)
 		}
-		hasExpired, err := waitForExpiry(leaseFile(dir, last), renewed)
+		hasExpired, err := waitForExpiry(leaseFile(dir, lastNumber), renewed)
 		if err != nil {
 			return nil, err
 		}
@@ -265,10 +265,10 @@ func AcquireLease(dir string, onWait func(Holder)) (*DirLease, error) {
 	mine.Locked = lockExclusively(f)    // the lease is valid without the lock,
 	_ = json.NewEncoder(f).Encode(mine) // and without its content
 
-	if err := removeOlderLeases(dir, last+1); err != nil {
+	if err := removeOlderLeases(dir, lastNumber+1); err != nil {
 		return nil, errors.Join(err, f.Close(), os.Remove(l.path))
 	}
-	l.done.Go(l.renew)
+	l.done.Go(l.renewUntilStopped)
 	return l, nil
 }
 
@@ -318,7 +318,7 @@ func IsLocked(path string) bool {
 	return errors.Is(TryLock(f), ErrLocked)
 }
 
-func (l *DirLease) renew() {
+func (l *DirLease) renewUntilStopped() {
 	for {
 		select {
 		case <-l.stop:

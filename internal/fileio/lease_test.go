@@ -91,7 +91,7 @@ func TestClaimOfADeadProcess(t *testing.T) {
 
 // A restarted container cannot see the previous process, but it shares that process's kernel and locks.
 func TestLeaseOfAnotherContainer(t *testing.T) {
-	if thisProcess().bootID() == "" {
+	if thisProcess().kernelBootID() == "" {
 		t.Skip("this system does not tell")
 	}
 	for name, c := range map[string]struct {
@@ -115,7 +115,7 @@ func TestLeaseOfAnotherContainer(t *testing.T) {
 			if err := ReadJSON(first.path, &h); err != nil {
 				t.Fatal(err)
 			}
-			h.Place, h.Process = thisProcess().bootID()+"pid:[1]", "another one"
+			h.Place, h.Process = thisProcess().kernelBootID()+"pid:[1]", "another one"
 			c.change(&h)
 			text, err := json.Marshal(h)
 			if err := errors.Join(err, os.WriteFile(first.path, text, 0o644)); err != nil {

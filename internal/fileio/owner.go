@@ -26,7 +26,7 @@ func identityAt(ownerFile string) identity {
 // OwnedHere reports whether an owner file names this machine, by its current name or an earlier one.
 func OwnedHere(file string) bool {
 	owner, err := os.ReadFile(file)
-	return err == nil && identityAt(file).matches(readIdentity(file, string(owner)))
+	return err == nil && identityAt(file).isSameMachine(readIdentity(file, string(owner)))
 }
 
 // ClaimOwnership makes an owner file name this machine, unless it names another one. It reports whether this machine is the owner.
@@ -59,7 +59,7 @@ func (id identity) claimOwnership(file string) (isOwner bool, _ error) {
 		return false, err
 	}
 	owner := readIdentity(file, string(name))
-	if owner.Name != "" && !id.matches(owner) {
+	if owner.Name != "" && !id.isSameMachine(owner) {
 		return false, nil
 	}
 	// A full disk must not lock the owner out, so failed updates are ignored. The previous record still matches.
@@ -81,7 +81,7 @@ func readIdentity(file, name string) identity {
 	return id
 }
 
-func (id identity) matches(other identity) bool {
+func (id identity) isSameMachine(other identity) bool {
 	sameBoot := id.Boot != "" && id.Boot == other.Boot
 	sameID := id.ID != "" && id.ID == other.ID
 	return id.Name == other.Name || sameBoot || sameID

@@ -18,11 +18,11 @@ var ErrMounted = errors.New("a file system is mounted there")
 func RemoveTree(path string) error {
 	err := os.Remove(path)
 	if !isNotEmpty(err) {
-		return removeError(path, err)
+		return wrapRemoveError(path, err)
 	}
 	parent, err := os.OpenRoot(filepath.Dir(filepath.Clean(path)))
 	if err != nil {
-		return removeError(path, err)
+		return wrapRemoveError(path, err)
 	}
 	defer func() { _ = parent.Close() }() // nothing is buffered
 	return RemoveTreeIn(parent, filepath.Base(path))
@@ -36,24 +36,24 @@ func RemoveTreeIn(parent *os.Root, name string) error {
 	path := filepath.Join(parent.Name(), name)
 	err := parent.Remove(name)
 	if !isNotEmpty(err) {
-		return removeError(path, err)
+		return wrapRemoveError(path, err)
 	}
 	_ = parent.Chmod(name, 0o700) // caches often make their directories read-only; the removal reports what remains
 	dir, err := parent.OpenRoot(name)
 	if err != nil {
-		return removeError(path, err)
+		return wrapRemoveError(path, err)
 	}
 	if err := errors.Join(removeEntries(dir), dir.Close()); err != nil {
 		return err
 	}
-	return removeError(path, parent.Remove(name))
+	return wrapRemoveError(path, parent.Remove(name))
 }
 
 // removeEntries empties a directory, and returns the first error.
 func removeEntries(dir *os.Root) error {
 	f, err := dir.Open(".")
 	if err != nil {
-		return removeError(dir.Name(), err)
+		return wrapRemoveError(dir.Name(), err)
 	}
 	names, first := f.Readdirnames(-1)
 	_ = f.Close() // opened for reading
@@ -68,7 +68,7 @@ func removeEntries(dir *os.Root) error {
 // isNotEmpty reports whether a directory could not be removed because it has entries. Go maps ENOTEMPTY to [fs.ErrExist].
 func isNotEmpty(err error) bool { return errors.Is(err, fs.ErrExist) }
 
-func removeError(path string, err error) error {
+func wrapRemoveError(path string, err error) error {
 	switch {
 	case err == nil, errors.Is(err, fs.ErrNotExist):
 		return nil

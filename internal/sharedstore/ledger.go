@@ -31,12 +31,12 @@ func (l Ledger) IsForeign(f File) bool {
 
 // WasDeleted reports whether a file is known to have been deleted. If it exists, somebody has put it back.
 func (l Ledger) WasDeleted(f File) bool {
-	_, found := l.find(f.Serial)
+	_, found := l.findDeletedRange(f.Serial)
 	return found
 }
 
-// find returns the element of DeletedRanges that has a number, or where it would be inserted.
-func (l Ledger) find(serial uint64) (int, bool) {
+// findDeletedRange returns the element of DeletedRanges that has a number, or where it would be inserted.
+func (l Ledger) findDeletedRange(serial uint64) (int, bool) {
 	i, _ := slices.BinarySearchFunc(l.DeletedRanges, serial, func(r [2]uint64, n uint64) int { return cmp.Compare(r[1], n) })
 	return i, i < len(l.DeletedRanges) && l.DeletedRanges[i][0] <= serial
 }
@@ -61,7 +61,7 @@ func (l Ledger) WithDeleted(files []File) Ledger {
 
 // WithoutDeleted returns a ledger in which a file does not count as deleted.
 func (l Ledger) WithoutDeleted(f File) Ledger {
-	i, found := l.find(f.Serial)
+	i, found := l.findDeletedRange(f.Serial)
 	if !found {
 		return l
 	}

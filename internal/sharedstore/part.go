@@ -132,7 +132,7 @@ func (p *Part) Publish(c Copy) error {
 		return errors.New("the copy may belong to the coordinator that this one has replaced")
 	}
 	s := p.Store
-	if err := s.verify(); err != nil {
+	if err := s.checkSameStore(); err != nil {
 		return err
 	}
 	if err := s.Prepare(c.Namespace, 0); err != nil {

@@ -146,8 +146,8 @@ func withoutPath(err error) error {
 	return err
 }
 
-// verify returns an error if the directory no longer has this store.
-func (s *Store) verify() error {
+// checkSameStore returns an error if the directory no longer has this store.
+func (s *Store) checkSameStore() error {
 	now, err := Open(s.dir)
 	if err == nil && now.ID != s.ID {
 		return errOtherStore
@@ -163,12 +163,12 @@ func OpenCopy(dir string, c Copy) (*Reader, error) {
 		return nil, err
 	}
 	s := &Store{ID: c.Store, dir: dir}
-	if err := s.verify(); err != nil {
+	if err := s.checkSameStore(); err != nil {
 		return nil, err
 	}
 	f, err := s.open(filepath.Join(c.Name(), c.name()))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, cmp.Or(s.verify(), ErrMissing) // the file system may have gone meanwhile
+		return nil, cmp.Or(s.checkSameStore(), ErrMissing) // the file system may have gone meanwhile
 	}
 	return f, withoutPath(err)
 }

@@ -167,8 +167,8 @@ func (k *Autoscaler) RunOnce(ctx context.Context, file string) error {
 	}
 	status, err := k.reconcile(ctx)
 	k.sendReport(ctx, status, cronReportLife)
-	if saved := fileio.ReplaceJSON(file, k.state); saved != nil {
-		err = errors.Join(err, fmt.Errorf("%w: save the job list: %w", sweeps.ErrStorage, saved))
+	if saveErr := fileio.ReplaceJSON(file, k.state); saveErr != nil {
+		err = errors.Join(err, fmt.Errorf("%w: save the job list: %w", sweeps.ErrStorage, saveErr))
 	}
 	return err
 }
@@ -299,7 +299,7 @@ func (k *Autoscaler) cancel(ctx context.Context, jobs []launch.ObservedJob, caus
 
 // submit submits jobs and appends them to the list. It records in refused why the scheduler rejected a need, and returns the last such
 // error.
-func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, missing []launch.Demand, refused map[launch.Need]error) (_ []launch.ObservedJob, last error) {
+func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, missing []launch.Demand, refused map[launch.Need]error) (_ []launch.ObservedJob, lastErr error) {
 	for _, d := range missing {
 		if refused[d.Need] != nil || len(jobs) >= k.options.Limit { // the plan assumes that all cancellations succeed
 			continue
@@ -312,7 +312,7 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, miss
 		if err != nil {
 			k.revokeToken(ctx, token.ID)
 			refused[d.Need] = err
-			last = fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
+			lastErr = fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
 			continue
 		}
 		k.Jobs[id] = &jobState{Sweep: d.Sweep}
@@ -327,7 +327,7 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, miss
 			k.options.Note("warning: %s", sweeps.NoGPUWarning(d.Sweep))
 		}
 	}
-	return jobs, last
+	return jobs, lastErr
 }
 
 // appendRecent appends to a list that keeps only its latest elements.

@@ -46,24 +46,24 @@ func Demands(
 		}) {
 			continue
 		}
-		left := full.Total - full.Counts.Ended() - full.Begun
+		waiting := full.Total - full.Counts.Ended() - full.Begun
 		if full.Total < 0 { // the number of trials is unknown
-			left = math.MaxInt32
+			waiting = math.MaxInt32
 		}
 		if limit := int64(s.MaxConcurrentTrials); limit > 0 {
-			left = min(left, limit-full.Begun)
+			waiting = min(waiting, limit-full.Begun)
 		}
-		if machines := int64(s.Resources.Machines); machines > 1 && left > 0 {
-			left = machines * max(left, int64(slots)) // a worker takes part in a trial once
+		if machines := int64(s.Resources.Machines); machines > 1 && waiting > 0 {
+			waiting = machines * max(waiting, int64(slots)) // a worker takes part in a trial once
 		}
-		if left <= 0 {
+		if waiting <= 0 {
 			continue
 		}
-		if never := s.UnsatisfiableRequirement(labels); never != "" {
-			unmet[full.Name] = fmt.Sprintf("%s gets no jobs, because it requires %s\nhint: label the workers with --label NAME=VALUE", full.Name, never)
+		if requirement := s.UnsatisfiableRequirement(labels); requirement != "" {
+			unmet[full.Name] = fmt.Sprintf("%s gets no jobs, because it requires %s\nhint: label the workers with --label NAME=VALUE", full.Name, requirement)
 			continue
 		}
-		d := launch.Demand{Need: needOf(s, full.LargestRequest, slots), WaitingTrials: left, Sweep: full.Name, MayUseGPU: !s.TrialResources().WantsGPU() && !s.TrialResources().NoGPU}
+		d := launch.Demand{Need: needOf(s, full.LargestRequest, slots), WaitingTrials: waiting, Sweep: full.Name, MayUseGPU: !s.TrialResources().WantsGPU() && !s.TrialResources().NoGPU}
 		if full.Counts.Retrying > 0 {
 			larger, err := demandsAfterOOM(ctx, cl, queue, d, oomJobs)
 			if err != nil {

@@ -31,8 +31,8 @@ var summaryWords = []string{"best", "final", "finally", "optimal", "optimum", "r
 // A candidate is a reading, with its best value in each trial.
 type candidate struct {
 	readingKey
-	last        bool // the last value counts, not the best one
-	mean        bool // the mean of the values counts
+	usesLast    bool // the last value counts, not the best one
+	usesMean    bool // the mean of the values counts
 	onlyWorsens bool // in each trial, every value is worse than the previous one or equal to it
 	values      []float64
 	bests       []float64 // the best value of each trial, whichever counts
@@ -41,14 +41,14 @@ type candidate struct {
 	chance      float64
 }
 
-// weight is the logarithm of how likely the reading is the asked one, up to a constant.
-func (r *candidate) weight(asked scrape.Kind) float64 {
+// logLikelihood is the logarithm of how likely the reading is the asked one, up to a constant.
+func (r *candidate) logLikelihood(asked scrape.Kind) float64 {
 	w := otherNameWeight * float64(r.name)
 	for _, sign := range []struct {
 		is     bool
 		weight float64
 	}{
-		{r.foreign, foreignWeight}, {r.bar, partialBarWeight}, {r.words == anyWords, mergedWeight}, {asked != 0 && r.data != asked, otherSplitWeight},
+		{r.foreign, foreignWeight}, {r.onPartialBar, partialBarWeight}, {r.words == anyWords, mergedWeight}, {asked != 0 && r.split != asked, otherSplitWeight},
 		{r.isSummary(), summaryWeight},
 	} {
 		if sign.is {
@@ -56,17 +56,17 @@ func (r *candidate) weight(asked scrape.Kind) float64 {
 		}
 	}
 	if asked == 0 {
-		w += lesserSplitWeight * splitRanks[r.data]
+		w += lesserSplitWeight * splitRanks[r.split]
 	}
 	return w
 }
 
 // isSummary reports whether the words say that the number sums others up.
 func (k readingKey) isSummary() bool {
-	return slices.ContainsFunc(strings.FieldsFunc(k.words, isGap), func(word string) bool { return slices.Contains(summaryWords, word) })
+	return slices.ContainsFunc(strings.FieldsFunc(k.words, isWordSeparator), func(word string) bool { return slices.Contains(summaryWords, word) })
 }
 
-func isGap(r rune) bool { return r == ' ' || r == '|' || r == '^' }
+func isWordSeparator(r rune) bool { return r == ' ' || r == '|' || r == '^' }
 
 // merge returns the series together with another one of the same trial.
 func (s *series) merge(o *series) *series {
@@ -74,13 +74,13 @@ func (s *series) merge(o *series) *series {
 		return o
 	}
 	sum := *s
-	sum.n, sum.sum = s.n+o.n, s.sum+o.sum
+	sum.count, sum.sum = s.count+o.count, s.sum+o.sum
 	sum.min = min(s.min, o.min)
 	sum.max = max(s.max, o.max)
 	sum.rises = false
 	sum.falls = false
-	if o.at > s.at {
-		sum.last, sum.at = o.last, o.at
+	if o.lastLineNumber > s.lastLineNumber {
+		sum.last, sum.lastLineNumber = o.last, o.lastLineNumber
 	}
 	return &sum
 }
@@ -125,14 +125,14 @@ const anyWords = "*"
 // compare orders readings: the plain ones first.
 func (k readingKey) compare(o readingKey) int {
 	rank := func(k readingKey) (n int) {
-		for i, is := range []bool{k.bar, k.foreign, k.words == anyWords} {
+		for i, is := range []bool{k.onPartialBar, k.foreign, k.words == anyWords} {
 			if is {
 				n += 1 << i
 			}
 		}
 		return n
 	}
-	return cmp.Or(cmp.Compare(rank(k), rank(o)), cmp.Compare(k.slot, o.slot), strings.Compare(k.words, o.words), cmp.Compare(k.data, o.data), cmp.Compare(k.name, o.name), strings.Compare(k.part, o.part))
+	return cmp.Or(cmp.Compare(rank(k), rank(o)), cmp.Compare(k.slot, o.slot), strings.Compare(k.words, o.words), cmp.Compare(k.split, o.split), cmp.Compare(k.name, o.name), strings.Compare(k.part, o.part))
 }
 
 func equalOrBothNaN(a, b float64) bool { return a == b || (math.IsNaN(a) && math.IsNaN(b)) }
@@ -141,7 +141,7 @@ func equalOrBothNaN(a, b float64) bool { return a == b || (math.IsNaN(a) && math
 // count that only grows against the goal, and if all trials have the same best value, the last one counts.
 // Of repetitions, such as folds, the mean counts.
 func newCandidate(perTrial []*series, goal sweeps.Goal, repeated bool) *candidate {
-	r := &candidate{mean: repeated}
+	r := &candidate{usesMean: repeated}
 	present, onlyWorsens := 0, true
 	r.bests = slices.Repeat([]float64{math.NaN()}, len(perTrial))
 	for i, s := range perTrial {
@@ -157,26 +157,26 @@ func newCandidate(perTrial []*series, goal sweeps.Goal, repeated bool) *candidat
 			r.firstSeries = s
 		}
 		worsens := (goal == sweeps.Maximize && s.falls) || (goal != sweeps.Maximize && s.rises)
-		onlyWorsens = onlyWorsens && s.n > 2 && worsens
+		onlyWorsens = onlyWorsens && s.count > 2 && worsens
 	}
 	if present < len(perTrial) && (present < 2 || 3*present < 2*len(perTrial)) {
 		return nil
 	}
 	r.onlyWorsens = onlyWorsens && r.firstSeries.min < r.firstSeries.max
-	for r.last = onlyWorsens; ; r.last = true {
+	for r.usesLast = onlyWorsens; ; r.usesLast = true {
 		r.values = r.values[:0]
 		for i, s := range perTrial {
 			switch {
-			case s != nil && r.mean:
-				r.values = append(r.values, s.sum/float64(s.n))
-			case s != nil && r.last:
+			case s != nil && r.usesMean:
+				r.values = append(r.values, s.sum/float64(s.count))
+			case s != nil && r.usesLast:
 				r.values = append(r.values, s.last)
 			default:
 				r.values = append(r.values, r.bests[i])
 			}
 		}
 		r.winner = winnerIndices(r.values, goal)
-		if r.winner != "" || r.last || r.mean {
+		if r.winner != "" || r.usesLast || r.usesMean {
 			return r
 		}
 	}
@@ -215,7 +215,7 @@ type outcome struct {
 func rankOutcomes(all []*candidate, asked scrape.Kind) (out []*outcome) {
 	sum := 0.0
 	for _, r := range all {
-		r.chance = math.Exp(r.weight(asked))
+		r.chance = math.Exp(r.logLikelihood(asked))
 		sum += r.chance
 	}
 	for _, r := range all {
@@ -309,11 +309,11 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	outcomes := rankOutcomes(readings.candidates, readings.askedSplit)
 
 	// The user is not asked if the likeliest reading confirms the recorded winner.
-	isEven := len(outcomes) > 1 && outcomes[1].chance > 0.99*outcomes[0].chance
+	isTossUp := len(outcomes) > 1 && outcomes[1].chance > 0.99*outcomes[0].chance
 	if len(outcomes) == 0 || (len(outcomes) == 1 && outcomes[0].winner == "") {
 		return nil
 	}
-	hasSameWinner := recordedWinner != "" && !isEven && strings.Contains(outcomes[0].winner, recordedWinner[:1])
+	hasSameWinner := recordedWinner != "" && !isTossUp && strings.Contains(outcomes[0].winner, recordedWinner[:1])
 	agrees := (hasRecorded && len(trials) < 2) || hasSameWinner
 	isTotal := outcomes[0].best.isRunningTotal(metric, goal, recorded)
 	if agrees && !isTotal {
@@ -322,7 +322,7 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 
 	for _, o := range outcomes {
 		// Beside a curve, a line that finds more than its candidate would mix training, validation and test scores.
-		if r, values := o.best.toReading(trials, goal, isCurve); values != nil && len(list) < maxCandidates {
+		if r, values := o.best.toObjectiveCandidate(trials, goal, isCurve); values != nil && len(list) < maxCandidates {
 			r.Chance = o.chance
 			r.Recorded = hasRecorded && equalUpToUnit(values, recorded)
 			if r.Recorded && recordedWinner != "" {
@@ -333,14 +333,14 @@ func findCandidates(metric string, goal sweeps.Goal, trials []Trial, byValue boo
 	}
 
 	// The recorded values are always among the choices.
-	own := winningReading(trials, recorded, goal)
-	own.Recorded = true
+	recordedCandidate := candidateForBestTrial(trials, recorded, goal)
+	recordedCandidate.Recorded = true
 	switch {
-	case isCurve && !byValue && !isTotal && !outcomes[0].best.mean && recordedWinner != "":
-		list = withCurveFirst(own, list, maxCandidates)
+	case isCurve && !byValue && !isTotal && !outcomes[0].best.usesMean && recordedWinner != "":
+		list = withCurveFirst(recordedCandidate, list, maxCandidates)
 	case !hasRecorded || slices.ContainsFunc(list, func(r sweeps.ObjectiveCandidate) bool { return r.Recorded }): // nothing to add
 	case len(list) > 0: // it is a choice, too
-		list = append(list[:min(len(list), maxCandidates-1)], own)
+		list = append(list[:min(len(list), maxCandidates-1)], recordedCandidate)
 	}
 	if len(list) == 1 && list[0].Recorded {
 		return nil
@@ -400,18 +400,18 @@ func (s readingSearch) find(name string, readsUnnamed bool) nameReadings {
 	recordedTies := s.hasRecorded && winnerIndices(s.recorded, s.goal) == ""
 	metricTies := recordedTies && slices.ContainsFunc(all, func(r *candidate) bool { return r.isRecordedMetric(s.recorded) })
 	all = slices.DeleteFunc(all, func(r *candidate) bool {
-		isSubset := s.hasRecorded && r.isPartOf(s.recorded)
+		isSubset := s.hasRecorded && r.repeatsRecordedWithGaps(s.recorded)
 		isConstant := r.winner == "" && !(recordedTies && equalUpToUnit(r.values, s.recorded))
 		onlyBreaksTie := metricTies && (r.foreign || r.name == partialName || (r.isRecordedMetric(s.recorded) && !r.onlyWorsens))
 		return isSubset || isConstant || onlyBreaksTie
 	})
 	isPrinted := slices.ContainsFunc(scans, func(scan *scanner) bool { return scan.sawName })
-	return nameReadings{candidates: all, askedSplit: scans[0].data, isPrinted: isPrinted}
+	return nameReadings{candidates: all, askedSplit: scans[0].askedSplit, isPrinted: isPrinted}
 }
 
-// isPartOf reports whether the reading repeats the recorded values, but only some trials print it, like a message about stopping early.
+// repeatsRecordedWithGaps reports whether the reading repeats the recorded values, but only some trials print it, like a message about stopping early.
 // It can have another best trial only because the real one is missing.
-func (r *candidate) isPartOf(recorded []float64) bool {
+func (r *candidate) repeatsRecordedWithGaps(recorded []float64) bool {
 	missing := false
 	for i, v := range r.values {
 		if math.IsNaN(v) {
@@ -425,7 +425,7 @@ func (r *candidate) isPartOf(recorded []float64) bool {
 
 // isRecordedMetric reports whether the reading has the metric's own name, and the recorded values as its best ones.
 func (r *candidate) isRecordedMetric(recorded []float64) bool {
-	return r.name <= sameWords && !r.foreign && !r.mean && r.slot <= 1 && equalUpToUnit(r.bests, recorded)
+	return r.name <= sameWords && !r.foreign && !r.usesMean && r.slot <= 1 && equalUpToUnit(r.bests, recorded)
 }
 
 // cumulativeWords are words in the names of what a program uses up.
@@ -478,37 +478,37 @@ func equalUpToUnit(a, b []float64) bool {
 	return math.IsNaN(ratio) || isPowerOfTen
 }
 
-// toReading returns a reading in display form, with the shortest part of its line that finds its values, and the results that this part gives.
+// toObjectiveCandidate returns a reading in display form, with the shortest part of its line that finds its values, and the results that this part gives.
 // Unless exact is set, a part that only finds the same best trial will do. The results are nil if there is none.
-func (r *candidate) toReading(trials []Trial, goal sweeps.Goal, exact bool) (shown sweeps.ObjectiveCandidate, values []float64) {
+func (r *candidate) toObjectiveCandidate(trials []Trial, goal sweeps.Goal, exact bool) (shown sweeps.ObjectiveCandidate, values []float64) {
 	for _, read := range r.firstSeries.lineTemplates() {
-		found := newCandidate(seriesOf(read, trials), goal, r.mean)
+		found := newCandidate(seriesMatchingTemplate(read, trials), goal, r.usesMean)
 		if found == nil || found.winner != r.winner {
 			continue
 		}
-		isExact := equalUpToUnit(found.values, r.values) && found.firstSeries.n == r.firstSeries.n
+		isExact := equalUpToUnit(found.values, r.values) && found.firstSeries.count == r.firstSeries.count
 		isCloser := values == nil || (equalUpToUnit(found.values, r.values) && !equalUpToUnit(values, r.values))
 		if !isExact && (exact || !isCloser) {
 			continue
 		}
-		shown, values = winningReading(trials, found.values, goal), found.values
-		shown.Read, shown.Mean = read, r.mean
-		shown.Last = found.last && found.winner != ""
+		shown, values = candidateForBestTrial(trials, found.values, goal), found.values
+		shown.Read, shown.Mean = read, r.usesMean
+		shown.Last = found.usesLast && found.winner != ""
 		if isExact {
 			break
 		}
 	}
 	if shown.Mean { // in what its entry would record, only the last value of each fold counts
 		means := lastValues(scrape.Rule{Name: "mean", Pattern: sweeps.LinePattern(shown.Read), Mean: true}, trials)
-		if best := winningReading(trials, means, goal); !math.IsNaN(best.Value) {
+		if best := candidateForBestTrial(trials, means, goal); !math.IsNaN(best.Value) {
 			shown.Trial, shown.Value = best.Trial, best.Value
 		}
 	}
 	return shown, values
 }
 
-// seriesOf returns what a user-written line finds in each trial.
-func seriesOf(read string, trials []Trial) []*series {
+// seriesMatchingTemplate returns what a user-written line finds in each trial.
+func seriesMatchingTemplate(read string, trials []Trial) []*series {
 	re := regexp.MustCompile("(?m)" + sweeps.LinePattern(read))
 	found := make([]*series, len(trials))
 	for i, t := range trials {
@@ -529,7 +529,7 @@ func (s *series) lineTemplates() (list []string) {
 	ts := tokenize(s.line, nil)
 	from, to := len(ts), 0
 	for i, t := range ts {
-		if t.start == s.value || (t.start >= s.from && t.end <= s.to) {
+		if t.start == s.valueStart || (t.start >= s.nameStart && t.end <= s.nameEnd) {
 			from, to = min(from, i), max(to, i+1)
 		}
 	}
@@ -541,7 +541,7 @@ func (s *series) lineTemplates() (list []string) {
 			}
 			b.WriteString(s.line[start:t.start])
 			start = t.end
-			if t.start == s.value {
+			if t.start == s.valueStart {
 				b.WriteString("{}")
 			} else {
 				b.WriteString("#")

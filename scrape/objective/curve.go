@@ -33,17 +33,17 @@ func stripFinalValues(metric string, goal sweeps.Goal, trials []Trial) (longest 
 // dropNonRivals removes the numbers that are no rivals of a recorded curve: those that no trial prints more than once, unless they are the only
 // validation scores, and any test scores beside a validation curve.
 func dropNonRivals(metric string, scans []*scanner, curve scrape.Source) {
-	isValidation := slices.Contains([]scrape.Kind{scans[0].data, scrape.Phase(metric), curve.Kind}, scrape.Validation) || curve.Kind == scrape.InValidation
+	isValidation := slices.Contains([]scrape.Kind{scans[0].askedSplit, scrape.Phase(metric), curve.Kind}, scrape.Validation) || curve.Kind == scrape.InValidation
 	repeated := map[readingKey]bool{}
 	for _, s := range scans {
 		for k, values := range s.found {
-			repeated[k] = repeated[k] || values.n > 1
+			repeated[k] = repeated[k] || values.count > 1
 		}
 	}
 	for _, s := range scans {
 		maps.DeleteFunc(s.found, func(k readingKey, _ *series) bool {
-			isAside := !repeated[k] && (k.data != scrape.Validation || isValidation)
-			return isAside || (isValidation && k.data == scrape.Test)
+			isAside := !repeated[k] && (k.split != scrape.Validation || isValidation)
+			return isAside || (isValidation && k.split == scrape.Test)
 		})
 	}
 }

@@ -25,9 +25,9 @@ func lastAndBestCandidates(metric string, goal sweeps.Goal, trials []Trial) []sw
 	for _, t := range trials {
 		recorded = append(recorded, t.RecordedValue)
 	}
-	best := winningReading(trials, recorded, goal)
+	best := candidateForBestTrial(trials, recorded, goal)
 	winner := max(0, slices.IndexFunc(trials, func(t Trial) bool { return t.Index == best.Trial }))
-	own, sources := readBestValues([]string{metric}, goal, trials[winner])
+	bestOfWinner, sources := readBestValues([]string{metric}, goal, trials[winner])
 	source := sources[metric]
 	line := source.First.Line
 	// Steps below an epoch's title may be counted within that epoch.
@@ -42,10 +42,10 @@ func lastAndBestCandidates(metric string, goal sweeps.Goal, trials []Trial) []sw
 	}
 
 	values := lastValues(scrape.Rule{Name: metric, Last: true, Unit: source.Unit}, trials)
-	last := winningReading(trials, values, goal)
+	last := candidateForBestTrial(trials, values, goal)
 	changesWinner := best.Trial >= 0 && goal.Better(last.Value, values[winner])
 	// The best mean of the folds so far is a wrong score, even if it belongs to the right trial.
-	isPartialMean := meanLabel().MatchString(line) && goal.Better(own[0], values[winner])
+	isPartialMean := meanLabel().MatchString(line) && goal.Better(bestOfWinner[0], values[winner])
 	if !restarts && !changesWinner && !isPartialMean {
 		return nil
 	}
@@ -77,8 +77,8 @@ func lastValues(rule scrape.Rule, trials []Trial) []float64 {
 	return values
 }
 
-// winningReading returns a reading with the best of the trials' values, and with its trial unless all are equal.
-func winningReading(trials []Trial, values []float64, goal sweeps.Goal) sweeps.ObjectiveCandidate {
+// candidateForBestTrial returns a reading with the best of the trials' values, and with its trial unless all are equal.
+func candidateForBestTrial(trials []Trial, values []float64, goal sweeps.Goal) sweeps.ObjectiveCandidate {
 	if best := []rune(winnerIndices(values, goal)); len(best) > 0 {
 		return sweeps.ObjectiveCandidate{Trial: trials[best[0]].Index, Value: values[best[0]]}
 	}

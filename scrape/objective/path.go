@@ -30,30 +30,30 @@ func candidatesByPath(metric string, goal sweeps.Goal, trials []Trial, recorded 
 	if len(names) == 1 && hasRecorded { // a name with a path selects one value, whatever else is printed with its last word
 		return nil, !strings.Contains(trials[0].Text, metric)
 	}
-	columns := make([][]float64, len(names))
+	valuesByName := make([][]float64, len(names))
 	ambiguous := make([]bool, len(names))
 	for _, t := range trials {
 		best, sources := readBestValues(names, goal, t)
 		for i, name := range names {
-			columns[i] = append(columns[i], best[i])
+			valuesByName[i] = append(valuesByName[i], best[i])
 			ambiguous[i] = ambiguous[i] || sources[name].Rivals != nil
 		}
 	}
 
 	// Each unambiguous name with a value is a candidate. The first name is the recorded one.
 	recordedWinner := winnerIndices(recorded, goal)
-	agree := hasRecorded
+	allAgree := hasRecorded
 	for i, name := range names {
-		values := columns[i]
+		values := valuesByName[i]
 		first := slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) })
 		complete := !hasRecorded || slices.EqualFunc(values, recorded, func(v, r float64) bool { return !math.IsNaN(v) || math.IsNaN(r) })
 		if i == 0 && hasRecorded && !(complete && equalUpToUnit(values, recorded)) { // the text lacks a part of the structure, or its labels differ between trials
 			return nil, false
 		}
 		winner := winnerIndices(values, goal)
-		isEquivalent := winner == recordedWinner && (!byValue || slices.EqualFunc(values, columns[0], equalOrBothNaN))
+		isEquivalent := winner == recordedWinner && (!byValue || slices.EqualFunc(values, valuesByName[0], equalOrBothNaN))
 		isConstantRival := winner == "" && i > 0
-		agree = agree && (isEquivalent || isConstantRival)
+		allAgree = allAgree && (isEquivalent || isConstantRival)
 		if ambiguous[i] || first < 0 {
 			continue
 		}
@@ -67,7 +67,7 @@ func candidatesByPath(metric string, goal sweeps.Goal, trials []Trial, recorded 
 	for i := range list {
 		list[i].Chance = 1 / float64(len(list))
 	}
-	if agree {
+	if allAgree {
 		return nil, true
 	}
 	return list, len(list) > 0

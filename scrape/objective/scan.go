@@ -14,13 +14,13 @@ import (
 
 // A readingKey names a reading: which of the numbers that are printed with the name. It holds no number of a single trial.
 type readingKey struct {
-	words   string // around the name, without numbers: they tell readings with one name apart
-	data    scrape.Kind
-	name    nameMatch
-	slot    int8   // the position of the number behind the name, or the column; 4 for the number before the name
-	foreign bool   // the number has a name of its own
-	bar     bool   // on a progress bar that is not full
-	part    string // the fold, episode or other repetition that has the value; empty if it has none
+	words        string // around the name, without numbers: they tell readings with one name apart
+	split        scrape.Kind
+	name         nameMatch
+	slot         int8   // the position of the number behind the name, or the column; 4 for the number before the name
+	foreign      bool   // the number has a name of its own
+	onPartialBar bool   // on a progress bar that is not full
+	part         string // the fold, episode or other repetition that has the value; empty if it has none
 }
 
 // splitRanks orders the data splits from the best to the worst. Most values do not say of which data they are.
@@ -47,18 +47,18 @@ const (
 
 // series is what is kept of a reading in one trial.
 type series struct {
-	n               int
-	sum             float64
-	last, min, max  float64
-	at              int    // the line of the last value
-	rises, falls    bool   // it has never decreased; it has never increased
-	line            string // of the last value
-	from, to, value int    // where the name begins and ends there, and where the number begins
+	count                          int
+	sum                            float64
+	last, min, max                 float64
+	lastLineNumber                 int    // the line of the last value
+	rises, falls                   bool   // it has never decreased; it has never increased
+	line                           string // of the last value
+	nameStart, nameEnd, valueStart int    // where the name begins and ends there, and where the number begins
 }
 
 func (s *series) add(v float64, line int) {
-	s.n++
-	if s.n == 1 {
+	s.count++
+	if s.count == 1 {
 		s.min = v
 		s.max = v
 		s.last = v
@@ -67,7 +67,7 @@ func (s *series) add(v float64, line int) {
 	}
 	s.rises, s.falls = s.rises && v >= s.last, s.falls && v <= s.last
 	s.last = v
-	s.at = line
+	s.lastLineNumber = line
 	s.sum = s.sum + v
 	if !math.IsNaN(v) {
 		s.min, s.max = min(s.min, v), max(s.max, v)
@@ -79,24 +79,24 @@ type scanner struct {
 	found map[readingKey]*series
 	lines int
 
-	words         []string    // of the name, without the data that it asks for
-	exact         string      // the name as asked
-	data          scrape.Kind // that the name asks for
-	split         string      // the name's word for that data
-	nameIsUnit    bool        // the name is a unit, such as ops/sec
-	text          string      // of the line
-	tokens        []token     // of the line
-	bar           bool        // the line shows a progress bar that is not full
-	numbers       int         // on the line
-	firstRowLabel string      // the thing, such as a class, of the first line with the name
-	isOtherRow    bool        // the line is about another thing
-	title         scrape.Kind // that the latest title names
-	table         table
-	part          string            // that the latest title names, such as fold
-	parts         map[string]string // the first number after each word such as fold; empty once another number has followed it
-	epoch         int64             // the latest one, plus one
-	passes        scrape.Passes
-	pass          scrape.Kind // of the line's progress bar
+	words          []string    // of the name, without the data that it asks for
+	askedName      string      // the name as asked
+	askedSplit     scrape.Kind // that the name asks for
+	askedSplitWord string      // the name's word for that data
+	nameIsUnit     bool        // the name is a unit, such as ops/sec
+	text           string      // of the line
+	tokens         []token     // of the line
+	bar            bool        // the line shows a progress bar that is not full
+	numberCount    int         // on the line
+	firstRowLabel  string      // the thing, such as a class, of the first line with the name
+	isOtherRow     bool        // the line is about another thing
+	titleSplit     scrape.Kind // that the latest title names
+	table          table
+	part           string            // that the latest title names, such as fold
+	parts          map[string]string // the first number after each word such as fold; empty once another number has followed it
+	epoch          int64             // the latest one, plus one
+	passes         scrape.Passes
+	barSplit       scrape.Kind // of the line's progress bar
 
 	sawName      bool // the name is printed
 	readsUnnamed bool // reads lines without words instead
@@ -132,17 +132,17 @@ type table struct {
 var rateDenominators = []string{"s", "sec", "second", "seconds", "op", "step", "it", "query", "token", "byte"}
 
 func newScanner(name string) *scanner {
-	s := &scanner{found: map[readingKey]*series{}, parts: map[string]string{}, exact: name, title: 0}
+	s := &scanner{found: map[readingKey]*series{}, parts: map[string]string{}, askedName: name, titleSplit: 0}
 	for _, t := range tokenize(name, nil) {
-		if data := scrape.Phase(t.text); data != 0 && s.data == 0 && len(name) > len(t.text) {
-			s.data, s.split = data, t.text
+		if data := scrape.Phase(t.text); data != 0 && s.askedSplit == 0 && len(name) > len(t.text) {
+			s.askedSplit, s.askedSplitWord = data, t.text
 			continue
 		}
 		s.words = append(s.words, t.text)
 	}
 	if len(s.words) == 0 {
 		s.words = []string{strings.ToLower(name)}
-		s.data = 0
+		s.askedSplit = 0
 	}
 	_, per, isRatio := strings.Cut(strings.ToLower(name), "/")
 	s.nameIsUnit = isRatio && slices.Contains(rateDenominators, per)
@@ -187,15 +187,15 @@ next:
 		if from > 0 && ts[from-1].end == ts[from].start-1 && !ts[from-1].number && strings.IndexByte("_-/.@", text[ts[from].start-1]) >= 0 {
 			how = partialName
 		}
-		if from > 0 && s.data != 0 && splitIn(ts[from-1:from]) == s.data {
-			if _, like := matchWord(s.split, ts[from-1].text); !like { // Eval loss for val_loss
+		if from > 0 && s.askedSplit != 0 && splitIn(ts[from-1:from]) == s.askedSplit {
+			if _, like := matchWord(s.askedSplitWord, ts[from-1].text); !like { // Eval loss for val_loss
 				how = partialName
 			}
 		}
 		// The data split is a part of the exact name: eval_loss is not a longer name than the one that was asked for.
-		before, isExact := strings.CutSuffix(text[:ts[to-1].end], s.exact)
+		before, isExact := strings.CutSuffix(text[:ts[to-1].end], s.askedName)
 		beginsName := before == "" || strings.IndexByte(" \t'\"([{|,", before[len(before)-1]) >= 0
-		if isExact && (how == sameWords || (s.data != 0 && beginsName)) {
+		if isExact && (how == sameWords || (s.askedSplit != 0 && beginsName)) {
 			how = exactName
 		}
 		return from, to, how
@@ -229,21 +229,21 @@ func (s *scanner) readLine(line string) {
 	if from, to := scrape.BarSpan(line); to > 0 && !s.nameIsUnit {
 		s.tokens = slices.DeleteFunc(s.tokens, func(t token) bool { return t.start >= from && t.start < to })
 	}
-	s.numbers = 0
+	s.numberCount = 0
 	for i, t := range s.tokens {
 		if t.number {
-			s.numbers++
+			s.numberCount++
 			if i > 0 && s.tokens[i-1].text == "epoch" {
 				s.epoch = int64(t.value) + 1
 			}
 		}
 	}
-	s.pass = s.passes.Phase(line, s.epoch)
+	s.barSplit = s.passes.Phase(line, s.epoch)
 	if len(s.tokens) == 0 {
 		return
 	}
 	if s.readsUnnamed {
-		if s.numbers == len(s.tokens) {
+		if s.numberCount == len(s.tokens) {
 			s.recordUnnamedNumbers()
 		}
 		return
@@ -252,8 +252,8 @@ func (s *scanner) readLine(line string) {
 	if len(s.found) == 0 {
 		s.firstRowLabel = row
 	}
-	s.bar = s.numbers > 0 && scrape.HasUnfinishedBar(line)
-	s.isOtherRow = row != "" && row != s.firstRowLabel && !strings.EqualFold(row, s.exact)
+	s.bar = s.numberCount > 0 && scrape.HasUnfinishedBar(line)
+	s.isOtherRow = row != "" && row != s.firstRowLabel && !strings.EqualFold(row, s.askedName)
 	named, found := false, false
 	for i := 0; ; {
 		from, to, how := s.findName(line, s.tokens, i)
@@ -266,18 +266,18 @@ func (s *scanner) readLine(line string) {
 		found = s.recordNumbersAround(from, to, how) || found
 	}
 	plain := strings.TrimSpace(line)
-	isTitle := len(s.tokens) <= 8 && s.numbers <= 2 && !found && !strings.Contains(line, "=") && !(s.numbers > 0 && strings.Contains(line, ": "))
+	isTitle := len(s.tokens) <= 8 && s.numberCount <= 2 && !found && !strings.Contains(line, "=") && !(s.numberCount > 0 && strings.Contains(line, ": "))
 	switch {
 	case found: // the name has its numbers on this line, so no table is needed
-	case named && (s.numbers == 0 || areInDifferentCells(plain, 0, len(plain))): // (44.8% saved) is no heading
+	case named && (s.numberCount == 0 || areInDifferentCells(plain, 0, len(plain))): // (44.8% saved) is no heading
 		s.recordHeadings()
-	case s.table.headings != nil && s.numbers > 0:
+	case s.table.headings != nil && s.numberCount > 0:
 		s.recordRow()
 	case s.table.rowCount > 0 && (areInDifferentCells(plain, 0, len(plain)) || strings.HasSuffix(plain, ":")):
 		s.table = table{} // the headings of another one
 	}
 	if isTitle {
-		s.title = cmp.Or(splitIn(s.tokens), s.title)
+		s.titleSplit = cmp.Or(splitIn(s.tokens), s.titleSplit)
 		s.part = cmp.Or(s.trackRepetition(s.tokens), s.part)
 	}
 }
@@ -285,41 +285,41 @@ func (s *scanner) readLine(line string) {
 // recordNumbersAround keeps the numbers around the name. It reports whether there is one.
 func (s *scanner) recordNumbersAround(from, to int, how nameMatch) (found bool) {
 	const maxSlots = 3 // numbers behind the name
-	ts := s.tokens
-	behindValue := from > 0 && ts[from-1].number && s.text[ts[from-1].end:ts[from].start] == " " // 75 MP/s [74, 76]
-	if !behindValue && scrape.IsList(s.text[ts[to-1].end:]) {
+	tokens := s.tokens
+	behindValue := from > 0 && tokens[from-1].number && s.text[tokens[from-1].end:tokens[from].start] == " " // 75 MP/s [74, 76]
+	if !behindValue && scrape.IsList(s.text[tokens[to-1].end:]) {
 		return true // no single element is the result
 	}
 
-	words := wordsBeforeName(ts, from)
-	split := splitIn(ts[:from])
-	part := cmp.Or(s.trackRepetition(ts[:from]), s.part)
-	k := readingKey{words: words, data: cmp.Or(split, s.title, s.pass), name: how, slot: maxSlots + 1, bar: s.bar, part: part}
-	if s.nameIsUnit && from > 0 && ts[from-1].number && ts[from].start-ts[from-1].end <= 1 { // 20667 ops/sec
+	words := wordsBeforeName(tokens, from)
+	split := splitIn(tokens[:from])
+	part := cmp.Or(s.trackRepetition(tokens[:from]), s.part)
+	k := readingKey{words: words, split: cmp.Or(split, s.titleSplit, s.barSplit), name: how, slot: maxSlots + 1, onPartialBar: s.bar, part: part}
+	if s.nameIsUnit && from > 0 && tokens[from-1].number && tokens[from].start-tokens[from-1].end <= 1 { // 20667 ops/sec
 		s.recordNumber(k, from-1, from, to)
 		return true
 	}
 	var slotSplits []scrape.Kind // of the numbers, in their order: accuracy (train/val): 0.93/0.84
-	first := scrape.PhaseListStart(s.text, ts[from].start, ts[to-1].end)
-	for i := range ts[:from] {
-		if ts[i].start >= first {
-			slotSplits = append(slotSplits, splitIn(ts[i:i+1]))
+	first := scrape.PhaseListStart(s.text, tokens[from].start, tokens[to-1].end)
+	for i := range tokens[:from] {
+		if tokens[i].start >= first {
+			slotSplits = append(slotSplits, splitIn(tokens[i:i+1]))
 		}
 	}
 
 	// Each of the next numbers is a reading. It is foreign if another name, cell or list item claims it.
 	between := ""
 	hasOwnName := false
-	near := false
-	listed, _ := scrape.ValueInSlashedList(s.text, ts[from].start, ts[to-1].end)
-	behind := s.text[ts[to-1].end:]
-	endsItem := from > 0 && ts[from-1].number && strings.HasPrefix(behind, ",")         // 78.07% saved, 102400 in
+	firstIsInNameCell := false
+	listItemAt, _ := scrape.ValueInSlashedList(s.text, tokens[from].start, tokens[to-1].end)
+	behind := s.text[tokens[to-1].end:]
+	endsItem := from > 0 && tokens[from-1].number && strings.HasPrefix(behind, ",")     // 78.07% saved, 102400 in
 	isStringValue := strings.HasPrefix(behind, `",`) || strings.HasPrefix(behind, "',") // {"metric": "fid", "seconds": 101}
-	endsPhrase := scrape.NumberBefore(s.text, ts[from].start, ts[to-1].end) >= 0 || endsItem || isStringValue
-	for i, slot := to, int8(0); i < len(ts) && slot < maxSlots; i++ {
-		t := ts[i]
+	endsPhrase := scrape.NumberBefore(s.text, tokens[from].start, tokens[to-1].end) >= 0 || endsItem || isStringValue
+	for i, slot := to, int8(0); i < len(tokens) && slot < maxSlots; i++ {
+		t := tokens[i]
 		if !t.number {
-			if d := splitIn(ts[i : i+1]); d != 0 && (split == 0 || slot > 0 || i == to || splitIn(ts[i-1:i]) != 0) { // MSE train: 0.03, test: 0.12
+			if d := splitIn(tokens[i : i+1]); d != 0 && (split == 0 || slot > 0 || i == to || splitIn(tokens[i-1:i]) != 0) { // MSE train: 0.03, test: 0.12
 				split = d
 				if slot == 0 {
 					slotSplits = append(slotSplits, d)
@@ -332,20 +332,20 @@ func (s *scanner) recordNumbersAround(from, to int, how nameMatch) (found bool) 
 			}
 			continue
 		}
-		if slot > 0 && isErrorBar(s.text, ts[i-1]) {
+		if slot > 0 && isErrorBar(s.text, tokens[i-1]) {
 			continue
 		}
 		slot++
-		k := readingKey{words: words + "|" + between, data: cmp.Or(split, s.title, s.pass), name: how, slot: slot, bar: s.bar, part: part}
+		k := readingKey{words: words + "|" + between, split: cmp.Or(split, s.titleSplit, s.barSplit), name: how, slot: slot, onPartialBar: s.bar, part: part}
 		if len(slotSplits) > 1 && int(slot) <= len(slotSplits) {
-			k.data = slotSplits[slot-1]
+			k.split = slotSplits[slot-1]
 		}
 		if slot == 1 {
-			near = !areInDifferentCells(s.text, ts[to-1].end, t.start)
-		} else if near && areInDifferentCells(s.text, ts[i-1].end, t.start) {
+			firstIsInNameCell = !areInDifferentCells(s.text, tokens[to-1].end, t.start)
+		} else if firstIsInNameCell && areInDifferentCells(s.text, tokens[i-1].end, t.start) {
 			hasOwnName = true
 		}
-		isOtherListItem := listed > 0 && (t.end <= listed || t.start > listed+1)
+		isOtherListItem := listItemAt > 0 && (t.end <= listItemAt || t.start > listItemAt+1)
 		k.foreign = hasOwnName || (slot == 1 && endsPhrase) || s.isOtherRow || isOtherListItem
 		s.recordNumber(k, i, from, to)
 		found = true
@@ -354,17 +354,17 @@ func (s *scanner) recordNumbersAround(from, to int, how nameMatch) (found bool) 
 	}
 
 	// A number before the name is a reading too.
-	if before := slices.IndexFunc(ts[:from], func(t token) bool { return t.number }); from > 0 && ts[from-1].number {
+	if before := slices.IndexFunc(tokens[:from], func(t token) bool { return t.number }); from > 0 && tokens[from-1].number {
 		next := to
-		for next < len(ts)-1 && splitIn(ts[next:next+1]) != 0 { // acc_val
+		for next < len(tokens)-1 && splitIn(tokens[next:next+1]) != 0 { // acc_val
 			next++
 		}
-		k.foreign = found && ts[next].number && !endsPhrase
-		if !k.foreign || !isAssigned(s.text, ts[from-1]) || !isAssigned(s.text, ts[next]) { // unlike loss: 1.3 acc: 0.4
+		k.foreign = found && tokens[next].number && !endsPhrase
+		if !k.foreign || !isAssigned(s.text, tokens[from-1]) || !isAssigned(s.text, tokens[next]) { // unlike loss: 1.3 acc: 0.4
 			s.recordNumber(k, from-1, from, to)
 		}
 		found = true
-	} else if before >= 0 && !found && s.numbers == 1 { // 0.87 = Validation score (accuracy)
+	} else if before >= 0 && !found && s.numberCount == 1 { // 0.87 = Validation score (accuracy)
 		s.recordNumber(k, before, from, to)
 		found = true
 	}
@@ -420,8 +420,8 @@ func (s *scanner) recordRow() {
 	single := len(t.headings) == 1
 	row := scrape.Cells(s.text)
 	columns := len(row)
-	if s.numbers == len(s.tokens) && !strings.ContainsAny(s.text, "|\t│┃") { // with single spaces between them, several columns are one cell
-		columns = max(columns, s.numbers)
+	if s.numberCount == len(s.tokens) && !strings.ContainsAny(s.text, "|\t│┃") { // with single spaces between them, several columns are one cell
+		columns = max(columns, s.numberCount)
 	}
 	isTooFar := single && t.rowCount > 8
 	isTooNarrow := !single && columns < max(2, len(t.headings)-1)
@@ -439,21 +439,21 @@ func (s *scanner) recordRow() {
 		h := t.headings[i]
 
 		// Take the number that is best aligned with the heading.
-		hit := -1
-		near := 4
+		nearestToken := -1
+		nearestDistance := 4
 		for j, n := range s.tokens {
-			d := min(abs(n.end-h.To), abs(n.start-h.From))
+			distance := min(abs(n.end-h.To), abs(n.start-h.From))
 			if inCells && n.start >= row[i].From-1 && n.end <= row[i].To {
-				d = 0
+				distance = 0
 			} else if n.start < h.To && n.end > h.From {
-				d = min(d, 1)
+				distance = min(distance, 1)
 			}
-			if n.number && d < near {
-				near, hit = d, j
+			if n.number && distance < nearestDistance {
+				nearestDistance, nearestToken = distance, j
 			}
 		}
-		if hit >= 0 {
-			s.recordNumber(readingKey{words: words + "^" + strings.ToLower(h.Text), data: cmp.Or(splitIn(tokenize(h.Text, nil)), s.title), name: t.names[k], slot: int8(k), bar: s.bar, part: s.part}, hit, 0, len(s.tokens))
+		if nearestToken >= 0 {
+			s.recordNumber(readingKey{words: words + "^" + strings.ToLower(h.Text), split: cmp.Or(splitIn(tokenize(h.Text, nil)), s.titleSplit), name: t.names[k], slot: int8(k), onPartialBar: s.bar, part: s.part}, nearestToken, 0, len(s.tokens))
 		}
 	}
 }
@@ -472,8 +472,8 @@ func (s *scanner) recordNumber(k readingKey, number, from, to int) {
 		s.found[k] = r
 	}
 	r.line = s.text
-	r.from = s.tokens[from].start
-	r.to = s.tokens[to-1].end
-	r.value = s.tokens[number].start
+	r.nameStart = s.tokens[from].start
+	r.nameEnd = s.tokens[to-1].end
+	r.valueStart = s.tokens[number].start
 	r.add(s.tokens[number].value, s.lines)
 }

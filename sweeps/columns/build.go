@@ -96,16 +96,16 @@ func (b *Builder) SetParent(index int64) {
 	b.fields[fieldParent].numbers = append(b.fields[fieldParent].numbers, index)
 }
 
-// nanoseconds converts a time to nanoseconds since 1970, and the zero time to noTime.
+// nanoseconds converts a time to nanoseconds since 1970, and the zero time to missingInt.
 func nanoseconds(t time.Time) int64 {
 	if t.IsZero() {
-		return noTime
+		return missingInt
 	}
 	return t.UnixNano()
 }
 
-// noTime marks a time that has not come yet, or any missing integer.
-const noTime = math.MinInt64
+// missingInt marks a time that has not come yet, or any missing integer.
+const missingInt = math.MinInt64
 
 // SetParam sets a parameter that is in no group. json is its value as canonical JSON.
 func (b *Builder) SetParam(name, json []byte) {
@@ -241,7 +241,7 @@ func (b *Builder) AppendBatch(to []byte) []byte {
 			case i < fieldState:
 				h.encoding = ints
 				e.pad(rows)
-				values = packInts(&h, values, e.numbers, noTime)
+				values = packInts(&h, values, e.numbers, missingInt)
 			default:
 				values = packCodes(&h, values, e, rows)
 			}

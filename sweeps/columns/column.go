@@ -27,8 +27,8 @@ type Column struct {
 	buf  []byte // memory for the next column that is read into this one
 }
 
-// noNumber marks a trial without a value among floats. It is a NaN with bits that no value has: see floatBits.
-const noNumber = 0x7ff8_7377_6174_6821
+// missingFloat marks a trial without a value among floats. It is a NaN with bits that no value has: see floatBits.
+const missingFloat = 0x7ff8_7377_6174_6821
 
 // Column reads a column. It returns nil if no trial has a value in the column. reuse may be a column that is no
 // longer needed: its memory is used again.
@@ -212,7 +212,7 @@ func (c *Column) Float(i int) (v float64, ok bool) {
 	if c.width != 0 {
 		bits = binary.LittleEndian.Uint64(c.data[8*i:])
 	}
-	return math.Float64frombits(bits), bits != noNumber
+	return math.Float64frombits(bits), bits != missingFloat
 }
 
 // Text reads a text of a column that has no dictionary and is not Numeric.
@@ -270,7 +270,7 @@ func (c *Column) Floats(to []float64) []float64 {
 	if c.encoding == floats && c.width == 8 {
 		to = slices.Grow(to, c.rows)
 		for p := c.data; len(p) >= 8; p = p[8:] {
-			to = append(to, math.Float64frombits(binary.LittleEndian.Uint64(p))) // noNumber is a NaN
+			to = append(to, math.Float64frombits(binary.LittleEndian.Uint64(p))) // missingFloat is a NaN
 		}
 		return to
 	}

@@ -36,7 +36,7 @@ type columnBuilder struct {
 // hardly any value came twice.
 const (
 	fewTokens  = 256
-	wideTokens = 1024
+	manyTokens = 1024
 )
 
 // add sets the value of the latest trial. rows is the number of trials so far.
@@ -50,7 +50,7 @@ func (e *columnBuilder) add(rows int, token []byte) {
 	}
 	e.setCode(rows, e.internToken(token))
 	n := len(e.tokens)
-	isMostlyDistinct := (n == wideTokens && rows < 2*n) || (n == fewTokens && rows < n+n/32)
+	isMostlyDistinct := (n == manyTokens && rows < 2*n) || (n == fewTokens && rows < n+n/32)
 	if isMostlyDistinct && e.key.Space == Param && !e.hasMixedKinds {
 		e.convertToNumbers()
 	}
@@ -159,9 +159,9 @@ func (e *columnBuilder) pad(rows int) {
 // missingMarker returns the number that marks a trial without a value.
 func missingMarker(k Kinds) int64 {
 	if k == Float {
-		return noNumber
+		return missingFloat
 	}
-	return noTime
+	return missingInt
 }
 
 // convertToNumbers replaces the tokens by numbers, if all of them are numbers of one kind.
@@ -236,7 +236,7 @@ func parseNumber(token []byte, kind Kinds) (n int64, ok bool) {
 	}
 	if kind == Int {
 		n, err := strconv.ParseInt(string(token), 10, 64)
-		return n, err == nil && n != noTime
+		return n, err == nil && n != missingInt
 	}
 	if kind != Float {
 		return 0, false

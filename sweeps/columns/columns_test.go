@@ -126,12 +126,12 @@ func TestManyNumbers(t *testing.T) {
 func TestNumbersUntilSomethingElseComes(t *testing.T) {
 	for _, other := range []any{"auto", int64(3), 0.5, nil, []any{int64(1)}} {
 		var list []sweeps.Params
-		for i := range 3 * wideTokens {
+		for i := range 3 * manyTokens {
 			p := sweeps.Params{"float": float64(i) + 0.25, "int": int64(i) * 3}
 			switch {
 			case i%7 == 3:
 				p = sweeps.Params{}
-			case i == 2*wideTokens:
+			case i == 2*manyTokens:
 				p = sweeps.Params{"float": other, "int": other}
 			}
 			list = append(list, p)

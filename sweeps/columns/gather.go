@@ -27,17 +27,17 @@ func Gather(batches []*Batch, places []Place, rows int, wanted func(Key) bool, m
 	}
 
 	// List the wanted columns, and estimate their size.
-	var keys []Head
+	var heads []Head
 	width := int64(0) // of a trial, in bytes
 	known := map[Key]bool{}
-	last := -1
+	lastBatch := -1
 	for _, at := range g.order {
-		if batch := int(places[at].Batch); batch != last {
-			last = batch
+		if batch := int(places[at].Batch); batch != lastBatch {
+			lastBatch = batch
 			for _, h := range batches[batch].heads {
 				if !known[h.Key] && wanted(h.Key) && h.Key != (Key{Field, Index}) {
 					known[h.Key] = true
-					keys = append(keys, h)
+					heads = append(heads, h)
 					width += h.size/int64(batches[batch].rows) + 1
 				}
 			}
@@ -49,7 +49,7 @@ func Gather(batches []*Batch, places []Place, rows int, wanted func(Key) bool, m
 	if err := g.gatherIndices(); err != nil {
 		return nil, err
 	}
-	for _, like := range keys {
+	for _, like := range heads {
 		if err := g.gatherColumn(Head{Key: like.Key, Path: like.Path}); err != nil {
 			return nil, err
 		}
@@ -160,14 +160,14 @@ func (g *gatherer) gatherIndices() error {
 
 // gatherColumn gathers a column. The column keeps its form if all batches have the same one.
 func (g *gatherer) gatherColumn(h Head) error {
-	same, first := true, true
+	hasOneEncoding, first := true, true
 	var format encoding
-	for at, last := 0, -1; at < len(g.order); at++ {
+	for at, lastBatch := 0, -1; at < len(g.order); at++ {
 		batch := int(g.places[g.order[at]].Batch)
-		if batch == last {
+		if batch == lastBatch {
 			continue
 		}
-		last = batch
+		lastBatch = batch
 		if i, ok := g.batches[batch].headIndex[h.Key]; ok {
 			other := g.batches[batch].heads[i]
 			if other.AsLast { // the values are in the column of last values or steps
@@ -176,16 +176,16 @@ func (g *gatherer) gatherColumn(h Head) error {
 					other.encoding = ints
 				}
 			}
-			same = same && (first || other.encoding == format)
+			hasOneEncoding = hasOneEncoding && (first || other.encoding == format)
 			format = other.encoding
 			first = false
 			h.Kinds |= other.Kinds
 		}
 	}
 	switch {
-	case same && (format == floats || format == ints):
+	case hasOneEncoding && (format == floats || format == ints):
 		return g.gatherNumbers(h, format)
-	case same && format == texts:
+	case hasOneEncoding && format == texts:
 		return g.gatherTexts(h)
 	default:
 		return g.gatherCodes(h)
@@ -194,9 +194,9 @@ func (g *gatherer) gatherColumn(h Head) error {
 
 // gatherNumbers gathers a column that has floats in all batches, or integers in all.
 func (g *gatherer) gatherNumbers(h Head, format encoding) error {
-	none := int64(noNumber)
+	none := int64(missingFloat)
 	if format == ints {
-		none = noTime
+		none = missingInt
 	}
 	all := slices.Grow(g.numbers[:0], len(g.places))[:len(g.places)]
 	g.numbers = all
@@ -234,33 +234,33 @@ func (g *gatherer) gatherTexts(h Head) error {
 }
 
 func (g *gatherer) gatherCodes(h Head) error {
-	e := &columnBuilder{codes: make([]uint32, len(g.places)), codeByToken: map[string]uint32{}}
+	merged := &columnBuilder{codes: make([]uint32, len(g.places)), codeByToken: map[string]uint32{}}
 	var newCodes []uint32 // the codes in e of the batch's codes
 	err := g.forEachRow(h.Key, func(c *Column) {
 		newCodes = newCodes[:0]
 		for _, v := range c.Dictionary {
-			newCodes = append(newCodes, e.internToken(dictionaryToken(h.Space, v)))
+			newCodes = append(newCodes, merged.internToken(dictionaryToken(h.Space, v)))
 		}
 	}, func(at uint32, c *Column, row int) {
 		switch {
 		case !c.Has(row): // its code stays 0
 		case c.encoding == codes:
 			if code := c.Code(row); code < len(newCodes) {
-				e.codes[at] = newCodes[code]
+				merged.codes[at] = newCodes[code]
 			}
 		default:
-			e.codes[at] = e.internToken(dictionaryToken(h.Space, c.Value(row)))
+			merged.codes[at] = merged.internToken(dictionaryToken(h.Space, c.Value(row)))
 		}
 	})
 
 	// Each output batch gets a dictionary of only its own values.
-	local := make([]uint32, len(e.tokens)+1) // the codes within a part
+	local := make([]uint32, len(merged.tokens)+1) // the codes within a part
 	g.writeColumn(h, func(h *Head, to []byte, from, end int) []byte {
 		clear(local)
 		own := &columnBuilder{codes: make([]uint32, end-from)}
-		for i, code := range e.codes[from:end] {
+		for i, code := range merged.codes[from:end] {
 			if code > 0 && local[code] == 0 {
-				own.tokens = append(own.tokens, e.tokens[code-1])
+				own.tokens = append(own.tokens, merged.tokens[code-1])
 				local[code] = uint32(len(own.tokens))
 			}
 			own.codes[i] = local[code]
@@ -276,7 +276,7 @@ func (g *gatherer) addExtraColumn(x Extra) {
 		g.writeColumn(Head{Key: x.Key}, func(h *Head, to []byte, from, end int) []byte {
 			all := make([]int64, end-from)
 			for i := range all {
-				all[i] = noNumber
+				all[i] = missingFloat
 				if v, ok := x.Float(from + i); ok {
 					all[i] = int64(floatBits(v))
 				}

@@ -26,18 +26,18 @@ func (b *Builder) setFlatParams(p []byte) bool {
 		return false
 	}
 	for p = p[1:]; len(p) > 1; {
-		next := b.predictedParam(p)
-		if next != nil {
-			valueLength := next.addFast(len(b.indices), p[len(next.jsonPrefix):])
-			if n := len(next.jsonPrefix) + valueLength; valueLength > 0 && n < len(p) {
+		predicted := b.predictedParam(p)
+		if predicted != nil {
+			valueLength := predicted.addFast(len(b.indices), p[len(predicted.jsonPrefix):])
+			if n := len(predicted.jsonPrefix) + valueLength; valueLength > 0 && n < len(p) {
 				b.nextParam++
 				p = p[n+1:]
 				continue
 			}
 		}
 		var name, value []byte
-		if next != nil {
-			value = p[len(next.jsonPrefix):]
+		if predicted != nil {
+			value = p[len(predicted.jsonPrefix):]
 		} else {
 			end := jsonStringEnd(p)
 			if end < 2 || end >= len(p) || p[end] != ':' || bytes.IndexByte(p[:end], '\\') >= 0 {
@@ -52,8 +52,8 @@ func (b *Builder) setFlatParams(p []byte) bool {
 		if isLast := value[end] == '}' && end == len(value)-1; value[end] != ',' && !isLast {
 			return false
 		}
-		if next != nil {
-			next.add(len(b.indices), value[:end])
+		if predicted != nil {
+			predicted.add(len(b.indices), value[:end])
 			b.nextParam++
 		} else {
 			b.SetParam(name, value[:end])

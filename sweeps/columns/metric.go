@@ -58,9 +58,9 @@ func (m *metricBuilder) pad(rows int) {
 		for at := range m.latest {
 			all = append(all, m.latest[at][i])
 		}
-		none := int64(noNumber)
+		none := int64(missingFloat)
 		if hasIntegers(Last + Space(i)) {
-			none = noTime
+			none = missingInt
 		}
 		for len(all) < rows {
 			all = append(all, none)
@@ -75,7 +75,7 @@ func (m *metricBuilder) pad(rows int) {
 
 // firstRow is the row of the first trial that has a value.
 func (m *metricBuilder) firstRow() int {
-	return slices.IndexFunc(m.numbers[Count-Last], func(n int64) bool { return n != noTime })
+	return slices.IndexFunc(m.numbers[Count-Last], func(n int64) bool { return n != missingInt })
 }
 
 // pack writes the columns of a metric. pad must have extended them to all trials.
@@ -110,7 +110,7 @@ func (m *metricBuilder) pack(values []byte, put func(h Head, end int)) []byte {
 // sameNumbers reports whether two columns have equal numbers. NaN is equal to nothing.
 func sameNumbers(a, b []int64) bool {
 	for i, bits := range a {
-		if bits != noNumber && math.Float64frombits(uint64(bits)) != math.Float64frombits(uint64(b[i])) {
+		if bits != missingFloat && math.Float64frombits(uint64(bits)) != math.Float64frombits(uint64(b[i])) {
 			return false
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// floatBits returns the bits of a number. Every NaN gets the same bits, which are not those of noNumber.
+// floatBits returns the bits of a number. Every NaN gets the same bits, which are not those of missingFloat.
 func floatBits(f float64) uint64 {
 	if math.IsNaN(f) {
 		f = math.NaN()
@@ -19,10 +19,10 @@ func floatBits(f float64) uint64 {
 func packNumbers(h *Head, to []byte, all []int64, format encoding) []byte {
 	h.encoding = format
 	if format == ints {
-		return packInts(h, to, all, noTime)
+		return packInts(h, to, all, missingInt)
 	}
 	for _, n := range all {
-		if n != noNumber {
+		if n != missingFloat {
 			h.Present++
 		}
 	}

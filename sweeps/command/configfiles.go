@@ -64,7 +64,7 @@ func (p *Program) ConfigFiles(task *sweeps.Task, script string, parameters []str
 		if !IsConfigFile(file) || isGiven(o) {
 			continue
 		}
-		if output, _ := isOutput(nameWords(name), file); configOption().MatchString(name) && !output {
+		if output, _ := isOutputPathName(nameWords(name), file); configOption().MatchString(name) && !output {
 			files = append(files, file)
 		}
 	}

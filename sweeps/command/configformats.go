@@ -77,19 +77,19 @@ func (s *configDocument) replaceValues(values map[string]any) ([]byte, error) {
 		text string
 	}
 	var changes []change
-	for at, v := range values {
-		p := s.locations[at]
-		if p.node == nil {
-			changes = append(changes, change{p, s.formatValue(p, v)})
+	for key, v := range values {
+		location := s.locations[key]
+		if location.node == nil {
+			changes = append(changes, change{location, s.formatValue(location, v)})
 			continue
 		}
 		node := yamlNode(v)
-		node.LineComment, node.Anchor = p.node.LineComment, p.node.Anchor
-		isTaggedGroup := p.node.Style&yaml.TaggedStyle != 0 && p.node.Kind != yaml.ScalarNode
-		if isTaggedGroup && p.node.Kind == node.Kind {
-			node.Tag = p.node.Tag // as in !!python/tuple
+		node.LineComment, node.Anchor = location.node.LineComment, location.node.Anchor
+		isTaggedGroup := location.node.Style&yaml.TaggedStyle != 0 && location.node.Kind != yaml.ScalarNode
+		if isTaggedGroup && location.node.Kind == node.Kind {
+			node.Tag = location.node.Tag // as in !!python/tuple
 		}
-		*p.node = *node
+		*location.node = *node
 	}
 	if s.yaml != nil {
 		return encodeYAML(s.yaml)
@@ -155,9 +155,9 @@ func (s *configDocument) readJSON() error {
 }
 
 // indexJSONMembers finds the values of a JSON object or array that begins at an offset of the file.
-func (s *configDocument) indexJSONMembers(group string, object []byte, at int, listed bool) error {
+func (s *configDocument) indexJSONMembers(group string, object []byte, at int, isInList bool) error {
 	isArray := bytes.HasPrefix(bytes.TrimSpace(object), []byte("["))
-	listed = listed || isArray
+	isInList = isInList || isArray
 	if !isArray && !bytes.HasPrefix(bytes.TrimSpace(object), []byte("{")) {
 		return nil
 	}
@@ -180,8 +180,8 @@ func (s *configDocument) indexJSONMembers(group string, object []byte, at int, l
 		}
 		name := group + key
 		end := at + int(decoder.InputOffset())
-		s.locations[name] = valueLocation{from: end - len(value), to: end, isInList: listed}
-		if err := s.indexJSONMembers(name+".", value, end-len(value), listed); err != nil {
+		s.locations[name] = valueLocation{from: end - len(value), to: end, isInList: isInList}
+		if err := s.indexJSONMembers(name+".", value, end-len(value), isInList); err != nil {
 			return err
 		}
 	}
@@ -233,23 +233,23 @@ func tomlKey(e *unstable.Node) (name string, end int) {
 	return strings.Join(parts, "."), end
 }
 
-func (s *configDocument) indexTOMLEntry(group string, e *unstable.Node, listed bool) {
+func (s *configDocument) indexTOMLEntry(group string, e *unstable.Node, isInList bool) {
 	name, at := tomlKey(e)
-	s.indexTOMLValue(group+name, e.Value(), at, listed)
+	s.indexTOMLValue(group+name, e.Value(), at, isInList)
 }
 
 // tomlGap matches what precedes a value, after its key or after the previous item of an array.
 var tomlGap = lazyregexp.New(`^(?:[\s=,]|#.*)*`)
 
 // indexTOMLValue finds the value that follows an offset, and the values inside it. It returns where the value ends.
-func (s *configDocument) indexTOMLValue(name string, value *unstable.Node, at int, listed bool) (end int) {
+func (s *configDocument) indexTOMLValue(name string, value *unstable.Node, at int, isInList bool) (end int) {
 	at += len(tomlGap().Find(s.text[at:]))
 	end = tomlValueEnd(s.text, at)
-	s.locations[name] = valueLocation{from: at, to: end, isInList: listed}
+	s.locations[name] = valueLocation{from: at, to: end, isInList: isInList}
 	at++
 	for inner, i := value.Children(), 0; inner.Next(); i++ {
 		if value.Kind == unstable.InlineTable {
-			s.indexTOMLEntry(name+".", inner.Node(), listed)
+			s.indexTOMLEntry(name+".", inner.Node(), isInList)
 		} else if value.Kind == unstable.Array {
 			at = s.indexTOMLValue(name+"."+strconv.Itoa(i), inner.Node(), at, true)
 		}
@@ -295,30 +295,32 @@ var (
 
 // readINI reads a file with a line for each key, as in lr = 0.1 or lr: 0.1. Lines that are indented further belong to the value before them.
 func (s *configDocument) readINI() error {
-	doubles := !lonePercent().Match(s.text)
-	s.formatValue = func(p valueLocation, v any) string { return formatINIValue(string(s.text[p.from:p.to]), v, doubles) }
+	escapesPercent := !lonePercent().Match(s.text)
+	s.formatValue = func(p valueLocation, v any) string {
+		return formatINIValue(string(s.text[p.from:p.to]), v, escapesPercent)
+	}
 	group := ""
-	last := "" // the key that an indented line would continue
-	depth := 0
-	at := 0
+	lastKey := "" // the key that an indented line would continue
+	lastIndent := 0
+	nextLineStart := 0
 	for line := range bytes.Lines(s.text) {
-		begin := at
-		at += len(line)
+		lineStart := nextLineStart
+		nextLineStart += len(line)
 		text := bytes.TrimLeft(line, " \t\ufeff")
 		indent := len(line) - len(text)
 		if m := iniSection().FindSubmatch(text); m != nil {
-			group, last = string(m[1])+".", ""
+			group, lastKey = string(m[1])+".", ""
 		} else if content := bytes.TrimSpace(text); len(content) == 0 || content[0] == '#' || content[0] == ';' {
 			continue
-		} else if last != "" && indent > depth {
-			p := s.locations[last]
-			p.to = begin + len(bytes.TrimRight(line, " \t\r\n"))
-			s.locations[last] = p
+		} else if lastKey != "" && indent > lastIndent {
+			p := s.locations[lastKey]
+			p.to = lineStart + len(bytes.TrimRight(line, " \t\r\n"))
+			s.locations[lastKey] = p
 		} else if m := iniEntry().FindSubmatchIndex(text); m != nil {
-			last, depth = group+string(text[m[2]:m[3]]), indent
+			lastKey, lastIndent = group+string(text[m[2]:m[3]]), indent
 			value := iniValue().FindSubmatchIndex(text[m[1]:])
-			from := begin + indent + m[1]
-			s.locations[last] = valueLocation{from: from, to: from + value[3]}
+			from := lineStart + indent + m[1]
+			s.locations[lastKey] = valueLocation{from: from, to: from + value[3]}
 		}
 	}
 	return nil

@@ -66,7 +66,7 @@ func (v Values) configFilesInOptions(items []string, params sweeps.Params, keys 
 		case inCommand[o.Name] != nil:
 			for _, word := range slices.Backward(inCommand[o.Name]) { // later files override earlier ones
 				file, _ := Line(&sweeps.Task{Command: []string{word}}, params, v) // the whole command has the same error
-				if output, _ := isOutput(nameWords(o.Name), word); len(file) == 1 && IsConfigFile(file[0]) && !output {
+				if output, _ := isOutputPathName(nameWords(o.Name), word); len(file) == 1 && IsConfigFile(file[0]) && !output {
 					files = append(files, ConfigFile{Option: name, Path: file[0], Word: word, Keys: keys})
 				}
 			}
@@ -109,16 +109,16 @@ func (p *Program) defaultConfigFile() string {
 
 // configDeclarations returns the numbers, texts and truth values in a config file, by the shortest names that are unique.
 func configDeclarations(file string, text []byte) (all []Declaration) {
-	read, err := parseConfig(file, text)
+	document, err := parseConfig(file, text)
 	if err != nil {
 		return nil
 	}
-	maps.DeleteFunc(read.locations, func(_ string, p valueLocation) bool { return p.isInList })
-	times := map[string]int{}
-	for at := range read.locations {
-		times[at[strings.LastIndexByte(at, '.')+1:]]++
+	maps.DeleteFunc(document.locations, func(_ string, p valueLocation) bool { return p.isInList })
+	keysPerName := map[string]int{}
+	for at := range document.locations {
+		keysPerName[at[strings.LastIndexByte(at, '.')+1:]]++
 	}
-	for at, p := range read.locations {
+	for at, p := range document.locations {
 		value, line := string(text[p.from:p.to]), 1+bytes.Count(text[:p.from], []byte("\n"))
 		if p.node != nil { // YAML
 			value, line = p.node.Value, p.node.Line
@@ -137,7 +137,7 @@ func configDeclarations(file string, text []byte) (all []Declaration) {
 			continue
 		}
 		o.Name = at[strings.LastIndexByte(at, '.')+1:]
-		if times[o.Name] > 1 {
+		if keysPerName[o.Name] > 1 {
 			o.Name = at
 		}
 		all = append(all, Declaration{o.Name, o})
@@ -205,15 +205,15 @@ func (f ConfigFile) ApplyParams(text []byte, params sweeps.Params) ([]byte, swee
 		found := map[string]any{}
 		isComplete := true
 		for name, value := range leafParams(key, params[key]) {
-			at := file.keysForParam(f, key, name, params)
-			if len(at) > 1 {
-				return nil, nil, fmt.Errorf("%w: parameter %s matches several keys (%s) in %s; hint: use the key's full name", sweeps.ErrInvalid, name, strings.Join(at, ", "), f.Path)
+			fullKeys := file.keysForParam(f, key, name, params)
+			if len(fullKeys) > 1 {
+				return nil, nil, fmt.Errorf("%w: parameter %s matches several keys (%s) in %s; hint: use the key's full name", sweeps.ErrInvalid, name, strings.Join(fullKeys, ", "), f.Path)
 			}
-			if len(at) == 0 {
+			if len(fullKeys) == 0 {
 				isComplete = false
 				continue
 			}
-			found[at[0]] = value
+			found[fullKeys[0]] = value
 		}
 		if isComplete || f.Partial {
 			maps.Copy(values, found)
@@ -234,19 +234,19 @@ func (f ConfigFile) ApplyParams(text []byte, params sweeps.Params) ([]byte, swee
 
 // keysForParam returns the full keys that a parameter may mean. name is the parameter itself, or the dotted name of one of its members.
 func (s *configDocument) keysForParam(f ConfigFile, parameter, name string, params sweeps.Params) []string {
-	at := s.matchingKeys(name)
+	fullKeys := s.matchingKeys(name)
 	if slices.Contains(f.Exact, parameter) {
-		at = slices.DeleteFunc(at, func(key string) bool { return key != name })
+		fullKeys = slices.DeleteFunc(fullKeys, func(key string) bool { return key != name })
 	}
-	if len(at) == 1 && s.hasLongerName(name, at[0], f.Keys, params) {
+	if len(fullKeys) == 1 && s.isKeyOfLongerParam(name, fullKeys[0], f.Keys, params) {
 		return nil
 	}
-	return at
+	return fullKeys
 }
 
-// hasLongerName reports whether another parameter names a key more fully. The shorter name must then reach the program in another way,
+// isKeyOfLongerParam reports whether another parameter names a key more fully. The shorter name must then reach the program in another way,
 // or one of the two would have no effect.
-func (s *configDocument) hasLongerName(name, path string, keys []string, params sweeps.Params) bool {
+func (s *configDocument) isKeyOfLongerParam(name, path string, keys []string, params sweeps.Params) bool {
 	for _, key := range keys {
 		for other := range leafParams(key, params[key]) {
 			if strings.HasSuffix(other, "."+name) && slices.Equal(s.matchingKeys(other), []string{path}) {
@@ -287,9 +287,9 @@ func (s *configDocument) matchingKeys(name string) []string {
 	if _, is := s.locations[name]; is {
 		return []string{name}
 	}
-	at := slices.DeleteFunc(slices.Sorted(maps.Keys(s.locations)), func(path string) bool { return !strings.HasSuffix(path, "."+name) })
-	if plain := slices.DeleteFunc(slices.Clone(at), func(path string) bool { return s.locations[path].isInList }); len(plain) > 0 {
+	fullKeys := slices.DeleteFunc(slices.Sorted(maps.Keys(s.locations)), func(path string) bool { return !strings.HasSuffix(path, "."+name) })
+	if plain := slices.DeleteFunc(slices.Clone(fullKeys), func(path string) bool { return s.locations[path].isInList }); len(plain) > 0 {
 		return plain
 	}
-	return at
+	return fullKeys
 }

@@ -35,31 +35,31 @@ const (
 // constants returns the constants of a file of Python.
 func (s *source) constants() (all []constant) {
 	depth := 0 // of the brackets that are open at scannedTo
-	counted := 0
+	scannedTo := 0
 	for from := 0; ; {
 		at := constantAssignment().FindStringSubmatchIndex(s.text[from:])
 		if at == nil {
 			return all
 		}
-		part := func(i int) string { return s.text[from+max(at[2*i], 0) : from+max(at[2*i+1], 0)] }
+		group := func(i int) string { return s.text[from+max(at[2*i], 0) : from+max(at[2*i+1], 0)] }
 		keyStart, keyEnd := at[2*constantKeyGroup], at[2*constantKeyGroup+1]
-		c := constant{key: part(constantKeyGroup), name: part(constantNameGroup), offset: from + keyStart, kind: "str"}
-		c.value = part(constantIntGroup) + part(constantFloatGroup) + part(constantStringGroup)
-		if part(constantIntGroup) != "" {
+		c := constant{key: group(constantKeyGroup), name: group(constantNameGroup), offset: from + keyStart, kind: "str"}
+		c.value = group(constantIntGroup) + group(constantFloatGroup) + group(constantStringGroup)
+		if group(constantIntGroup) != "" {
 			c.kind = "int"
-		} else if part(constantFloatGroup) != "" {
+		} else if group(constantFloatGroup) != "" {
 			c.kind = "float"
 		}
-		for ; counted < c.offset; counted++ {
-			switch s.code()[counted] {
+		for ; scannedTo < c.offset; scannedTo++ {
+			switch s.code()[scannedTo] {
 			case '(', '[', '{':
 				depth++
 			case ')', ']', '}':
 				depth--
 			}
 		}
-		c.isStatement = depth == 0 && part(constantQuoteGroup) == "" && strings.Contains(c.key, "=")
-		c.isIndented = strings.HasSuffix(part(constantIndentGroup), " ") || strings.HasSuffix(part(constantIndentGroup), "\t")
+		c.isStatement = depth == 0 && group(constantQuoteGroup) == "" && strings.Contains(c.key, "=")
+		c.isIndented = strings.HasSuffix(group(constantIndentGroup), " ") || strings.HasSuffix(group(constantIndentGroup), "\t")
 		inTuple := depth == 0 && s.text[from+at[0]] == ',' // as in a, b = 1, 2
 		// A keyword argument does not count, because nothing shows whether its call is the one that trains.
 		isEntry := depth > 0 && strings.Contains(c.key, ":")
@@ -82,23 +82,23 @@ func (c constant) envReadExpression() string {
 
 // planEnvVarEdits remembers how to write the constants of a file so that variables of the environment set them. In a module, only statements
 // outside of functions count: functions have parameters of their own.
-func (p *Program) planEnvVarEdits(s *source, module bool) {
+func (p *Program) planEnvVarEdits(s *source, isModule bool) {
 	all := s.constants()
-	times := map[constant]int{}
-	kind := func(c constant) constant { return constant{name: c.name, isStatement: c.isStatement} }
+	occurrences := map[constant]int{}
+	identity := func(c constant) constant { return constant{name: c.name, isStatement: c.isStatement} }
 	for _, c := range all {
-		times[kind(c)]++
+		occurrences[identity(c)]++
 	}
-	for _, statements := range []bool{true, false} { // a statement takes precedence over an entry of the same name
+	for _, wantsStatements := range []bool{true, false} { // a statement takes precedence over an entry of the same name
 		for _, c := range all {
 			name := strings.ToLower(c.name)
 			isPlain := c.isStatement && !c.isIndented
-			alone := times[kind(c)] == 1
-			isReplaceable := isPlain || (alone && !module)
-			if c.isStatement != statements || p.constantChanges[name].advice != "" || !isReplaceable {
+			isUnique := occurrences[identity(c)] == 1
+			isReplaceable := isPlain || (isUnique && !isModule)
+			if c.isStatement != wantsStatements || p.constantChanges[name].advice != "" || !isReplaceable {
 				continue
 			}
-			if module {
+			if isModule {
 				p.constantChanges[name] = sourceChange{advice: fmt.Sprintf("replace line %d of %s with `import os; %s = %s`", s.lineAt(c.offset), s.name, c.name, c.envReadExpression())}
 				continue
 			}
@@ -107,7 +107,7 @@ func (p *Program) planEnvVarEdits(s *source, module bool) {
 			if c.isStatement {
 				advice = fmt.Sprintf("replace line %d with `import os; %s = %s`", s.lineAt(c.offset), c.name, c.envReadExpression())
 			}
-			p.constantChanges[name] = sourceChange{advice, s.constantEdit(c, c.envReadExpression(), alone)}
+			p.constantChanges[name] = sourceChange{advice, s.constantEdit(c, c.envReadExpression(), isUnique)}
 		}
 	}
 }
@@ -153,23 +153,23 @@ var parseArgsCall = lazyregexp.New(`(?m)^[ \t]*(\w+)[ \t]*=[ \t]*(\w+)\.parse_ar
 
 // planOptionEdits remembers how to make an option of each constant that stands once behind the reading of the arguments.
 func (p *Program) planOptionEdits(s *source) {
-	read := parseArgsCall().FindStringSubmatchIndex(s.code())
-	if read == nil {
+	parseCall := parseArgsCall().FindStringSubmatchIndex(s.code())
+	if parseCall == nil {
 		return
 	}
-	args, parser := s.code()[read[2]:read[3]], s.code()[read[4]:read[5]]
+	args, parser := s.code()[parseCall[2]:parseCall[3]], s.code()[parseCall[4]:parseCall[5]]
 	p.constantChanges = map[string]sourceChange{}
 	for _, c := range s.constants() {
 		name := strings.ToLower(c.name)
-		if _, twice := p.constantChanges[name]; twice || c.offset < read[0] {
+		if _, twice := p.constantChanges[name]; twice || c.offset < parseCall[0] {
 			p.constantChanges[name] = sourceChange{}
 			continue
 		}
 		p.addTunableConstant(s, c)
 		option := fmt.Sprintf("%s.add_argument(\"--%s\", type=%s, default=%s)", parser, name, c.kind, c.value)
-		e := s.constantEdit(c, args+"."+name, s.enclosingDefinition(read[0]) < 0 || s.enclosingDefinition(read[0]) == s.enclosingDefinition(c.offset)) // another function does not know the variable
-		e.option, e.optionLine = option, s.lineAt(read[2])
-		p.constantChanges[name] = sourceChange{fmt.Sprintf("put `%s` before line %d, and write `%s` in place of %s in line %d", option, e.optionLine, e.new[len(c.key):], c.value, s.lineAt(c.offset)), e}
+		edit := s.constantEdit(c, args+"."+name, s.enclosingDefinition(parseCall[0]) < 0 || s.enclosingDefinition(parseCall[0]) == s.enclosingDefinition(c.offset)) // another function does not know the variable
+		edit.option, edit.optionLine = option, s.lineAt(parseCall[2])
+		p.constantChanges[name] = sourceChange{fmt.Sprintf("put `%s` before line %d, and write `%s` in place of %s in line %d", option, edit.optionLine, edit.new[len(c.key):], c.value, s.lineAt(c.offset)), edit}
 	}
 }
 

@@ -25,27 +25,27 @@ type call struct {
 	variable, receiver, name string // as in variable = receiver.name(…)
 	decorates                bool   // the function that follows
 	args                     []field
-	end, line                int // where the arguments begin, and the line of the call
+	argumentsStart, line     int // where the arguments begin, and the line of the call
 }
 
 func (s *source) declarationCalls() (all []call) {
 	for _, at := range declarationCall().FindAllStringSubmatchIndex(s.code(), -1) {
 		part := func(i int) string { return s.code()[max(at[2*i], 0):max(at[2*i+1], 0)] }
 		all = append(all, call{
-			variable:  part(1),
-			receiver:  part(3),
-			name:      part(4),
-			decorates: part(2) == "@" || part(3) == "click",
-			args:      s.parseFields(at[1]),
-			end:       at[1],
-			line:      s.lineAt(at[0]),
+			variable:       part(1),
+			receiver:       part(3),
+			name:           part(4),
+			decorates:      part(2) == "@" || part(3) == "click",
+			args:           s.parseFields(at[1]),
+			argumentsStart: at[1],
+			line:           s.lineAt(at[0]),
 		})
 	}
 	return all
 }
 
 // readDeclarations reads the options that a file declares. files are all files of the program. It reports whether there may be any.
-func (p *Program) readDeclarations(s *source, files []*source) (reads bool) {
+func (p *Program) readDeclarations(s *source, files []*source) (mayHaveOptions bool) {
 	calls := s.declarationCalls()
 	parents := map[string][]string{} // the subcommands that have all options of a parser
 	for _, c := range calls {
@@ -74,21 +74,21 @@ func (p *Program) readDeclarations(s *source, files []*source) (reads bool) {
 			}
 		case "option", "argument":
 			if c.decorates {
-				reads = true
+				mayHaveOptions = true
 				p.addDeclaredOption(o, "", decorated, c.name, c.args)
 			}
 		case "getopt", "gnu_getopt":
-			reads = true
+			mayHaveOptions = true
 			p.addGetoptOptions(c.args)
 		case "add": // ConfigArgParse has this name, and so have sets
 			if strings.HasPrefix(firstStringArg(c.args), "-") {
-				reads = true
+				mayHaveOptions = true
 				p.addDeclaredOption(o, "", subparsers[c.receiver], "add_argument", c.args)
 			}
 		default:
-			reads = true
+			mayHaveOptions = true
 			sub := subparsers[c.receiver]
-			o.isShared = hasParsers && s.isParameter(c.receiver, c.end)
+			o.isShared = hasParsers && s.isEnclosingFunctionParameter(c.receiver, c.argumentsStart)
 			if o.isShared {
 				sub = ""
 			}
@@ -101,24 +101,24 @@ func (p *Program) readDeclarations(s *source, files []*source) (reads bool) {
 	for _, m := range quotedOption().FindAllStringSubmatch(s.text, -1) {
 		p.mentionedOptions = append(p.mentionedOptions, withUnderscores(strings.TrimLeft(m[1], "-")))
 	}
-	return reads
+	return mayHaveOptions
 }
 
 // readDecoratedCommand returns the subcommand that a decorator of click or typer makes of a function. It is empty for a program's only command, and for
 // a group of commands. The options of typer are the function's parameters.
 func (p *Program) readDecoratedCommand(s *source, c call, files []*source) (sub string) {
-	function := definitionHead().FindStringSubmatchIndex(s.code()[c.end:])
+	function := definitionHead().FindStringSubmatchIndex(s.code()[c.argumentsStart:])
 	if function == nil {
 		return ""
 	}
-	name := strings.ReplaceAll(s.code()[c.end+function[6]:c.end+function[7]], "_", "-")
+	name := strings.ReplaceAll(s.code()[c.argumentsStart+function[6]:c.argumentsStart+function[7]], "_", "-")
 	isTyper := strings.Contains(s.code(), "typer.Typer(")
 	grouped := slices.ContainsFunc(files, func(s *source) bool { return strings.Contains(s.text, ".add_command(") })
 	if c.name == "command" && (c.receiver != "click" || grouped) && !(isTyper && strings.Count(s.code(), ".command(") == 1) {
 		sub = cmp.Or(firstStringArg(c.args), name)
 	}
 	if isTyper {
-		optionBuilder{p, typerRules, files, 0}.addFieldOptions(s, s.parseFields(c.end+function[1]), "", sub)
+		optionBuilder{p, typerRules, files, 0}.addFieldOptions(s, s.parseFields(c.argumentsStart+function[1]), "", sub)
 	}
 	return sub
 }
@@ -156,24 +156,24 @@ var listSeparators = map[string]string{"DEFINE_list": ",", "DEFINE_spaceseplist"
 
 // optionNamesIn returns the names of an option among the arguments of its declaration, the long ones first, and the names that stand for false, as
 // in "--gpu/--cpu". Any other text is the name of the variable that the option sets, or of an argument by position.
-func optionNamesIn(args []field) (on, off []string, variable string) {
+func optionNamesIn(args []field) (flags, negatedFlags []string, variable string) {
 	for _, f := range args {
 		for _, name := range stringLiterals(f.value) {
 			if yes, no, both := strings.Cut(name, "/"); f.name == "" && (both || strings.HasPrefix(name, "-")) {
-				on, off = append(on, strings.TrimSpace(yes)), append(off, strings.TrimSpace(no))
+				flags, negatedFlags = append(flags, strings.TrimSpace(yes)), append(negatedFlags, strings.TrimSpace(no))
 			} else if f.name == "" {
 				variable = cmp.Or(variable, name)
 			}
 		}
 	}
 	longer := func(a, b string) int { return countLeadingDashes(b) - countLeadingDashes(a) }
-	slices.SortStableFunc(on, longer)
-	slices.SortStableFunc(off, longer)
-	return on, off, variable
+	slices.SortStableFunc(flags, longer)
+	slices.SortStableFunc(negatedFlags, longer)
+	return flags, negatedFlags, variable
 }
 
 // addDeclaredOption adds the option that a call declares. The option is known by its own names, and by that of the variable that it sets.
-func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args []field) {
+func (p *Program) addDeclaredOption(o Option, variable, subcommand, call string, args []field) {
 	keywords := map[string]string{}
 	for _, f := range args {
 		keywords[f.name] = strings.Trim(f.value, `"'`)
@@ -182,11 +182,11 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 			o.Default = f.value
 		}
 	}
-	on, off, named := optionNamesIn(args)
-	variable = cmp.Or(keywords["dest"], variable, named)
+	flags, negatedFlags, plainName := optionNamesIn(args)
+	variable = cmp.Or(keywords["dest"], variable, plainName)
 	if kind, is := strings.CutPrefix(call, "DEFINE_"); is && len(args) > 1 { // absl: DEFINE_float("lr", 0.1, …)
-		on = []string{"--" + variable}
-		off = []string{""}
+		flags = []string{"--" + variable}
+		negatedFlags = []string{""}
 		variable = ""
 		o.Type = kind
 		o.Default = args[1].value
@@ -205,18 +205,18 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 	}
 
 	// Without a flag, the argument is positional, unless the caller has named the option.
-	if len(on) == 0 {
+	if len(flags) == 0 {
 		if o.Name == "" {
 			o.Name = variable
 			o.IsPositional = true
 			o.Required = o.Default == "" && !strings.ContainsAny(nargs, "?*") && keywords["required"] != "False"
 			p.takesRemainder = p.takesRemainder || strings.HasSuffix(nargs, "REMAINDER")
 		}
-		p.addOption(variable, o, sub)
+		p.addOption(variable, o, subcommand)
 		return
 	}
 
-	o.Name = on[0]
+	o.Name = flags[0]
 	o.usesPythonBool = o.Type == "bool" && call == "add_argument"
 	// These parsers would take = for a part of the value.
 	if call == "add_argument" {
@@ -231,34 +231,34 @@ func (p *Program) addDeclaredOption(o Option, variable, sub, call string, args [
 		constant = keywords["const"]
 	}
 	if strings.HasSuffix(action, "BooleanOptionalAction") {
-		off = []string{negateOption(o.Name)}
+		negatedFlags = []string{negateOption(o.Name)}
 	}
-	if off[0] != "" || o.Switch != nil || constant != "" || strings.HasPrefix(action, "store_") || keywords["is_flag"] == "True" {
-		o.Switch = booleanSwitch(o.Name, off[0])
+	if negatedFlags[0] != "" || o.Switch != nil || constant != "" || strings.HasPrefix(action, "store_") || keywords["is_flag"] == "True" {
+		o.Switch = booleanSwitch(o.Name, negatedFlags[0])
 	}
 	if call != "Option" { // typer has the default in several places
 		o.null = nullFormOf(o, keywords)
 	}
 
 	// Add the option under each name. For "--gpu/--cpu", the parameter cpu has the inverse switch of gpu.
-	forOnNames, forOffNames := o, o
-	forOffNames.Switch = booleanSwitch(off[0], o.Name)
+	positive, negated := o, o
+	negated.Switch = booleanSwitch(negatedFlags[0], o.Name)
 	switch {
 	case action == "store_false":
 		if variable == "" && !strings.HasPrefix(strings.TrimLeft(o.Name, "-"), "no") { // it is named for what is true without it
-			forOnNames = forOffNames
+			positive = negated
 		}
-		p.addOption(variable, forOffNames, sub)
+		p.addOption(variable, negated, subcommand)
 	case constant != "":
 		constants := o
 		constants.Switch = map[string]string{constant: o.Name}
-		p.addOption(variable, constants, sub)
+		p.addOption(variable, constants, subcommand)
 	}
-	for _, name := range append(on, variable) {
-		p.addOption(name, forOnNames, sub)
+	for _, name := range append(flags, variable) {
+		p.addOption(name, positive, subcommand)
 	}
-	for _, name := range off {
-		p.addOption(name, forOffNames, sub)
+	for _, name := range negatedFlags {
+		p.addOption(name, negated, subcommand)
 	}
 	if (o.Arity == Many || o.Arity == Repeated) && overrideOptionName().MatchString(o.Name) {
 		p.overrideOption = &o
@@ -274,7 +274,7 @@ func negateOption(option string) string {
 }
 
 // addOption adds an option by the name of a parameter. The first one by this name counts.
-func (p *Program) addOption(name string, o Option, sub string) {
+func (p *Program) addOption(name string, o Option, subcommand string) {
 	name = withUnderscores(strings.TrimLeft(name, "-"))
 	if name == "" || strings.HasSuffix(o.Name, "-") { // or it is the beginning of a computed name
 		return
@@ -295,8 +295,8 @@ func (p *Program) addOption(name string, o Option, sub string) {
 		}
 	}
 	p.options[name].null = min(p.options[name].null, o.null) // subcommands may declare it differently
-	if subcommands := &p.options[name].subcommands; sub != "" && !slices.Contains(*subcommands, sub) {
-		*subcommands = append(*subcommands, sub)
-		p.subcommands = append(p.subcommands, sub)
+	if subcommands := &p.options[name].subcommands; subcommand != "" && !slices.Contains(*subcommands, subcommand) {
+		*subcommands = append(*subcommands, subcommand)
+		p.subcommands = append(p.subcommands, subcommand)
 	}
 }

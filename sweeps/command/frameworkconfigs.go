@@ -119,9 +119,9 @@ func (c *hydraComposition) load(name, group, pkg string, depth int) {
 				c.mergeScalars(file, pkg, root, true)
 				continue
 			}
-			entry, at, _ := strings.Cut(entry, "@")
+			entry, explicitPackage, _ := strings.Cut(entry, "@")
 			dir, name := path.Split(entry)
-			c.load(name, subgroupPath(group, dir), joinKeys(pkg, cmp.Or(at, dir)), depth+1)
+			c.load(name, subgroupPath(group, dir), joinKeys(pkg, cmp.Or(explicitPackage, dir)), depth+1)
 		case map[string]any:
 			for key, option := range entry {
 				c.loadGroup(strings.TrimPrefix(key, "optional "), option, group, pkg, depth)
@@ -132,7 +132,7 @@ func (c *hydraComposition) load(name, group, pkg string, depth int) {
 
 // loadGroup merges an entry of a defaults list, such as model: small.
 func (c *hydraComposition) loadGroup(key string, option any, group, pkg string, depth int) {
-	key, at, _ := strings.Cut(key, "@")
+	key, explicitPackage, _ := strings.Cut(key, "@")
 	sub := subgroupPath(group, key)
 	if strings.HasPrefix(key, "override ") || strings.HasPrefix(sub+"/", "hydra/") {
 		return
@@ -141,7 +141,7 @@ func (c *hydraComposition) loadGroup(key string, option any, group, pkg string, 
 		option = choice
 	}
 	for _, name := range (&Program{}).formatWords(option) {
-		c.load(name, sub, joinKeys(pkg, cmp.Or(at, key)), depth+1)
+		c.load(name, sub, joinKeys(pkg, cmp.Or(explicitPackage, key)), depth+1)
 	}
 }
 
@@ -247,14 +247,14 @@ func configDictOptions(flag string, s *source) (options []Declaration) {
 			}
 		}
 		if variable == rootVariable {
-			options = s.addKeys(options, joinKeys(flag, rest), e.at)
+			options = s.appendConfigDictOptions(options, joinKeys(flag, rest), e.at)
 		}
 	}
 	return options
 }
 
-// addKeys adds a constant, or the constants of a mapping, under a key. A later value replaces an earlier one.
-func (s *source) addKeys(options []Declaration, key string, f field) []Declaration {
+// appendConfigDictOptions adds a constant, or the constants of a mapping, under a key. A later value replaces an earlier one.
+func (s *source) appendConfigDictOptions(options []Declaration, key string, f field) []Declaration {
 	if kind := literalType(f.value); kind != "" {
 		options = slices.DeleteFunc(options, func(d Declaration) bool { return d.Parameter == key })
 		return append(options, Declaration{key, &Option{Name: "--" + key, Type: kind, Default: f.value, File: s.name, Line: s.lineAt(f.from)}})
@@ -269,7 +269,7 @@ func (s *source) addKeys(options []Declaration, key string, f field) []Declarati
 			inner = field{name: name, value: s.trimmedText(colon+1, inner.to), from: colon + 1, to: inner.to}
 		}
 		if inner.name != "" || mappingStart().MatchString(inner.value) {
-			options = s.addKeys(options, joinKeys(key, inner.name), inner)
+			options = s.appendConfigDictOptions(options, joinKeys(key, inner.name), inner)
 		}
 	}
 	return options

@@ -61,17 +61,17 @@ var libraries = []library{
 }
 
 // detectLibraries finds the libraries that a file uses. files are all files of the program.
-func (p *Program) detectLibraries(s *source, files []*source) (reads bool) {
+func (p *Program) detectLibraries(s *source, files []*source) (usesLibrary bool) {
 	code := s.code()
 	for _, l := range libraries {
 		for before, after, used := strings.Cut(code, l.marker); used; before, after, used = strings.Cut(after, l.marker) {
 			if identifier().MatchString(l.marker[:1]) && endsInWord().MatchString(before) { // CLI( is no part of LightningCLI(
 				continue
 			}
-			if !reads {
+			if !usesLibrary {
 				p.style = l.style
 				p.leadingWord = l.leadingWord
-				reads = true
+				usesLibrary = true
 			}
 			if l.rules == nil {
 				break
@@ -81,42 +81,42 @@ func (p *Program) detectLibraries(s *source, files []*source) (reads bool) {
 	}
 	for _, name := range s.customParserClasses() {
 		optionBuilder{p, dataclassRules, files, 0}.addOptionsOf(name, "")
-		reads = true
+		usesLibrary = true
 	}
-	return reads
+	return usesLibrary
 }
 
 // addLibraryOptions makes options of the functions and classes that one use of a library names. at is the offset after its marker.
 func (p *Program) addLibraryOptions(l library, s *source, at int, files []*source) {
 	code := s.code()
-	given := code[at:s.expressionEnd(at, "")]
+	arguments := code[at:s.expressionEnd(at, "")]
 	if l.marker[0] == '(' { // the class names the library
-		given = code[strings.LastIndexByte(code[:at], '\n')+1 : at]
+		arguments = code[strings.LastIndexByte(code[:at], '\n')+1 : at]
 	}
-	m := optionBuilder{p, l.rules, files, 0}
-	if len(m.roots) > 0 {
+	builder := optionBuilder{p, l.rules, files, 0}
+	if len(builder.roots) > 0 {
 		p.trainSubcommand = l.trainSubcommand
-		if strings.Contains(strings.ReplaceAll(given, " ", ""), "run=False") {
+		if strings.Contains(strings.ReplaceAll(arguments, " ", ""), "run=False") {
 			p.trainSubcommand = ""
 		}
 		for i, class := range s.parseFields(at) {
-			if i < len(m.roots) {
-				m.addOptionsOf(class.value, m.roots[i])
+			if i < len(builder.roots) {
+				builder.addOptionsOf(class.value, builder.roots[i])
 			}
 		}
 		return
 	}
-	names := identifier().FindAllString(given, -1)
+	names := identifier().FindAllString(arguments, -1)
 	if l.rules == dataclassRules { // it takes a list of classes
 		names = s.withAssignedNames(names, at)
 	}
 	for _, name := range names {
-		m.addOptionsOf(name, "")
+		builder.addOptionsOf(name, "")
 	}
 	// The library's own class has no options.
 	p.importedClasses = slices.DeleteFunc(p.importedClasses, func(name string) bool { return "("+name+"):" == l.marker })
-	if given == "" { // fire takes all functions of the file
-		m.addSubcommands(s, false)
+	if arguments == "" { // fire takes all functions of the file
+		builder.addSubcommands(s, false)
 	}
 }
 
@@ -253,7 +253,7 @@ func fieldDefault(args []field) (value string) {
 }
 
 // addFieldOptions makes an option of each parameter of a function, or of each field of a class.
-func (m optionBuilder) addFieldOptions(s *source, fields []field, group, sub string) {
+func (m optionBuilder) addFieldOptions(s *source, fields []field, group, subcommand string) {
 	for _, f := range fields {
 		if _, args, is := strings.Cut(s.code()[f.from:f.to], "ield("); is { // field(default=0.1), or Field(…)
 			f.value = fieldDefault(s.parseFields(f.to - len(args)))
@@ -262,48 +262,48 @@ func (m optionBuilder) addFieldOptions(s *source, fields []field, group, sub str
 			}
 		}
 		name := f.name
-		given := f.name != "" && f.value != ""
+		hasDefault := f.name != "" && f.value != ""
 		if name == "" { // it has neither a type nor a default
 			name = f.value
 		}
-		isInternal := s.isInstalled && (name[0] == '_' || strings.Contains(f.kind, "ClassVar"))
+		isInternal := s.isInstalled && (name[0] == '_' || strings.Contains(f.annotation, "ClassVar"))
 		if name == "self" || identifier().FindString(name) != name || isInternal {
 			continue
 		}
-		if m.groups && f.kind != "" && m.addOptionsOf(f.kind, group+name+".") {
+		if m.groups && f.annotation != "" && m.addOptionsOf(f.annotation, group+name+".") {
 			continue
 		}
-		isPositional := (m.optionRules.hasPositionals && !given) || strings.Contains(f.kind, "Positional[")
-		o := Option{Name: "--" + group + name, Type: f.kind, File: s.name, Line: s.lineAt(f.from), Installed: s.isInstalled, IsPositional: isPositional, Required: !given}
+		isPositional := (m.optionRules.hasPositionals && !hasDefault) || strings.Contains(f.annotation, "Positional[")
+		o := Option{Name: "--" + group + name, Type: f.annotation, File: s.name, Line: s.lineAt(f.from), Installed: s.isInstalled, IsPositional: isPositional, Required: !hasDefault}
 		if m.hyphens {
 			o.Name = strings.ReplaceAll(o.Name, "_", "-")
 		}
-		if given {
+		if hasDefault {
 			o.Default = f.value
 		}
-		isBool := strings.Contains(f.kind, "bool") || o.Default == "True" || o.Default == "False"
+		isBool := strings.Contains(f.annotation, "bool") || o.Default == "True" || o.Default == "False"
 		switch {
-		case listType().MatchString(f.kind):
+		case listType().MatchString(f.annotation):
 			o.Arity = m.listArity
-		case m.listArity != One && strings.Contains(strings.ToLower(f.kind), "tuple["):
+		case m.listArity != One && strings.Contains(strings.ToLower(f.annotation), "tuple["):
 			o.Arity = Many
 		case isBool && m.toggles && o.Default == "True":
 			o.Switch = booleanSwitch("", o.Name)
 		case isBool && m.toggles:
 			o.Switch = booleanSwitch(o.Name, "")
-		case isBool && m.switches && given:
+		case isBool && m.switches && hasDefault:
 			o.Switch = booleanSwitch(o.Name, negateOption(o.Name))
 		}
 		code := s.code()[f.from:f.to]
-		if _, before, is := strings.Cut(code, "Option("); is && m.optionRules == typerRules {
+		if _, optionArguments, is := strings.Cut(code, "Option("); is && m.optionRules == typerRules {
 			o.IsPositional = false
-			m.addDeclaredOption(o, name, sub, "Option", s.parseFields(f.to-len(before)))
+			m.addDeclaredOption(o, name, subcommand, "Option", s.parseFields(f.to-len(optionArguments)))
 			continue
 		}
 		o.IsPositional = o.IsPositional || (m.optionRules == typerRules && strings.Contains(code, "Argument("))
 		if (m.optionRules == dataclassRules || m.optionRules == typerRules) && !strings.Contains(code, "default_factory") { // the others read None
 			o.null = nullFormOf(o, nil)
 		}
-		m.addOption(group+name, o, sub)
+		m.addOption(group+name, o, subcommand)
 	}
 }

@@ -35,20 +35,20 @@ var (
 )
 
 // readComparedOptions reads the options with whose names a script compares its arguments itself.
-func (p *Program) readComparedOptions(text string) (reads bool) {
+func (p *Program) readComparedOptions(text string) (found bool) {
 	for _, m := range comparedOption().FindAllStringSubmatch(text, -1) {
-		reads = true
+		found = true
 		p.addOption(m[1], Option{Name: m[1], Switch: booleanSwitch(m[1], ""), valueIsSeparate: true}, "")
 	}
 	if p.isPython() {
-		return reads
+		return found
 	}
 	for _, m := range getopts().FindAllStringSubmatch(text, -1) {
-		reads = true
+		found = true
 		p.addShortOptions(m[1])
 	}
 	for _, m := range shellCaseOption().FindAllStringSubmatch(text, -1) {
-		reads = true
+		found = true
 		flag := m[1]
 		isJoined := m[2] != ""
 		body := m[3]
@@ -56,7 +56,7 @@ func (p *Program) readComparedOptions(text string) (reads bool) {
 		o.valueIsSeparate = !isJoined
 		p.addOption(flag, o, "")
 	}
-	return reads
+	return found
 }
 
 // addShortOptions adds options as getopt has them: l:v are -l with a value and -v without one.
@@ -91,7 +91,7 @@ func (p *Program) readBinaryOptions(binary []byte) {
 
 // readPositionals reads the names of variables that are set from the arguments by their position. A program that expects
 // --name=value takes it apart itself.
-func (p *Program) readPositionals(text string) (reads bool) {
+func (p *Program) readPositionals(text string) (found bool) {
 	if argumentSplitting().MatchString(text) {
 		return false
 	}

@@ -104,8 +104,8 @@ func (n *notebook) assignments(name string) []binding {
 	return slices.DeleteFunc(slices.Clone(n.bindings), func(b binding) bool { return i < 0 || b.name != n.bindings[i].name })
 }
 
-// defaultIndex returns the assignment that a trial's value replaces: the first one in the tagged cell, or else the first one of all.
-func (n *notebook) defaultIndex(all []binding) int {
+// replacedAssignmentIndex returns the assignment that a trial's value replaces: the first one in the tagged cell, or else the first one of all.
+func (n *notebook) replacedAssignmentIndex(all []binding) int {
 	return max(0, slices.IndexFunc(all, func(b binding) bool { return b.cell == n.parametersCell }))
 }
 
@@ -150,16 +150,16 @@ func (p *Program) readNotebook(f Source) *Program {
 			continue
 		}
 		seen[key] = true
-		all := n.assignments(b.name)
-		first := n.defaultIndex(all)
+		assignments := n.assignments(b.name)
+		defaultAt := n.replacedAssignmentIndex(assignments)
 		advice := ""
-		b = all[first]
-		again := slices.IndexFunc(all[first+1:], func(b binding) bool { return b.cell > n.parametersCell && literalType(b.value) != "" })
+		b = assignments[defaultAt]
+		reassignment := slices.IndexFunc(assignments[defaultAt+1:], func(b binding) bool { return b.cell > n.parametersCell && literalType(b.value) != "" })
 		switch {
 		case !n.isPython && !n.isInjectable(b):
 			advice = "assign " + b.name + " in a cell that has the tag `parameters`, and use it only in later cells"
-		case again >= 0:
-			advice = fmt.Sprintf("remove the second assignment of %s, in cell %d", b.name, all[first+1+again].cell+1)
+		case reassignment >= 0:
+			advice = fmt.Sprintf("remove the second assignment of %s, in cell %d", b.name, assignments[defaultAt+1+reassignment].cell+1)
 		case literalType(b.value) != "" && (n.parametersCell < 0 || b.cell == n.parametersCell):
 			p.tunables = append(p.tunables, Declaration{b.name, &Option{Name: b.name, Type: literalType(b.value), Default: b.value, File: f.Name, Line: i}})
 		}
@@ -200,10 +200,10 @@ func (p *Program) NotebookCopy(task *sweeps.Task, params sweeps.Params) (name st
 	rest = maps.Clone(params)
 	for _, name := range UnreferencedParams(task.Command, params) {
 		all := n.assignments(name)
-		if len(all) == 0 || n.isInjectable(all[n.defaultIndex(all)]) {
+		if len(all) == 0 || n.isInjectable(all[n.replacedAssignmentIndex(all)]) {
 			continue
 		}
-		for _, b := range all[:n.defaultIndex(all)+1] {
+		for _, b := range all[:n.replacedAssignmentIndex(all)+1] {
 			b.value = pythonLiteral.format(params[name])
 			inserts = append(inserts, b)
 		}

@@ -29,13 +29,13 @@ var (
 )
 
 // nullFormOf returns the form for an option of a parser that does not know the string None. keywords has the keywords of its declaration.
-func nullFormOf(o Option, set map[string]string) nullForm {
+func nullFormOf(o Option, keywords map[string]string) nullForm {
 	hasConverter := !strings.HasPrefix(o.Type, "click.Choice(") &&
 		slices.ContainsFunc(identifier().FindAllString(o.Type, -1), func(name string) bool { return !slices.Contains(plainTypes, name) })
-	hasAction := set["callback"]+set["cls"] != "" || !slices.Contains([]string{"", "store", "append", "extend"}, set["action"])
-	hasOtherSource := set["envvar"]+set["env_var"]+set["prompt"] != ""
+	hasAction := keywords["callback"]+keywords["cls"] != "" || !slices.Contains([]string{"", "store", "append", "extend"}, keywords["action"])
+	hasOtherSource := keywords["envvar"]+keywords["env_var"]+keywords["prompt"] != ""
 	switch {
-	case hasConverter, hasAction, strings.HasPrefix(set[""], "**"), convertsNone().MatchString(o.Choices + o.Type + o.Default):
+	case hasConverter, hasAction, strings.HasPrefix(keywords[""], "**"), convertsNone().MatchString(o.Choices + o.Type + o.Default):
 		return nullConverted
 	case o.Required, hasOtherSource, o.Default != "None" && (o.Default != "" || o.Switch != nil):
 		return nullAsText

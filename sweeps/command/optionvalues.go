@@ -8,7 +8,7 @@ import (
 // optionValues returns the words that a command gives to the program's options, by [Option.Name].
 func (p *Program) optionValues(items []string) map[string][]string {
 	values := map[string][]string{}
-	places := p.positionals
+	remainingPositionals := p.positionals
 	var current *Option // that takes the next word
 	for _, word := range scriptArguments(items) {
 		flag, value, isJoined := strings.Cut(word, "=")
@@ -28,11 +28,11 @@ func (p *Program) optionValues(items []string) map[string][]string {
 			if current.Arity != Many {
 				current = nil
 			}
-		case len(places) > 0 && !slices.Contains(p.subcommands, word):
-			o := p.options[places[0]]
+		case len(remainingPositionals) > 0 && !slices.Contains(p.subcommands, word):
+			o := p.options[remainingPositionals[0]]
 			values[o.Name] = append(values[o.Name], word)
 			if o.Arity != Many {
-				places = places[1:]
+				remainingPositionals = remainingPositionals[1:]
 			}
 		}
 	}

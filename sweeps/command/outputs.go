@@ -26,19 +26,19 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 	if len(trials) < 2 {
 		return nil
 	}
-	var files []string
+	var configFiles []string
 	decided := map[string]bool{} // an earlier source overrides the later ones
 
 	// Each setting may be a shared output, or may name a config file with further settings.
-	consider := func(source, name, value string) {
+	checkSetting := func(source, name, value string) {
 		words := nameWords(name)
 		key := strings.Join(words, "")
-		output, mayBeInput := isOutput(words, value)
+		output, mayBeInput := isOutputPathName(words, value)
 		if output && !decided[key] && isFixedPath(value) {
 			shared = append(shared, SharedOutput{name, value, source, mayBeInput})
 		}
-		if !output && IsConfigFile(value) && !slices.Contains(files, value) {
-			files = append(files, value)
+		if !output && IsConfigFile(value) && !slices.Contains(configFiles, value) {
+			configFiles = append(configFiles, value)
 		}
 		decided[key] = true
 	}
@@ -48,24 +48,24 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 		if slices.ContainsFunc(trials[1:], func(p sweeps.Params) bool { v, _ := p.Get(leaf.Path); s, _ := v.(string); return s != value }) {
 			value = "" // it varies, so it is not shared, but it still overrides later sources
 		}
-		consider("parameters", leaf.Path, value)
+		checkSetting("parameters", leaf.Path, value)
 	}
 	words := Words(task.Command)
 	for i, word := range words {
 		name, value, assigns := strings.Cut(word, "=")
 		switch {
 		case assigns:
-			consider("command", name, value)
+			checkSetting("command", name, value)
 		case strings.HasPrefix(word, "-") && i+1 < len(words) && !strings.HasPrefix(words[i+1], "-"):
-			consider("command", word, words[i+1])
+			checkSetting("command", word, words[i+1])
 		case i == 0 || !strings.HasPrefix(words[i-1], "-"):
-			consider("command", "", word)
+			checkSetting("command", "", word)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(task.Env)) {
-		consider("env", name, task.Env[name])
+		checkSetting("env", name, task.Env[name])
 	}
-	for _, file := range append(slices.Concat(task.Settings, files), CopiedConfig(task.Command, nil).Path, program.defaultConfigFile()) {
+	for _, file := range append(slices.Concat(task.Settings, configFiles), CopiedConfig(task.Command, nil).Path, program.defaultConfigFile()) {
 		if !IsConfigFile(file) {
 			continue
 		}
@@ -74,13 +74,13 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 			continue // the script reports a missing file
 		}
 		for _, d := range configDeclarations(file, text) {
-			consider(file, d.Parameter, strings.Trim(d.Default, `"'`))
+			checkSetting(file, d.Parameter, strings.Trim(d.Default, `"'`))
 		}
 	}
 	// Many scripts have a default that they use only on request. Within the project, the worker sees what is really written.
 	for _, d := range program.Declarations() {
 		if value := strings.Trim(d.Default, `"'`); value != d.Default && (path.IsAbs(value) || strings.HasPrefix(value, "../") || strings.HasPrefix(value, "~/")) {
-			consider("", d.Parameter, value)
+			checkSetting("", d.Parameter, value)
 		}
 	}
 	return shared
@@ -109,8 +109,8 @@ var (
 	constantMacro     = lazyregexp.New(`\$\{sweep\}|\$\{(?:envvar:|oc\.env:)?(?:HOME|USER|SCRATCH|WORK|PWD)\}|\$(?:HOME|USER|SCRATCH|WORK|PWD)\b`)
 )
 
-// isOutput reports whether the words of a name say that its value is a path that the script writes to.
-func isOutput(words []string, value string) (output, mayBeInput bool) {
+// isOutputPathName reports whether the words of a name say that its value is a path that the script writes to.
+func isOutputPathName(words []string, value string) (output, mayBeInput bool) {
 	joined := strings.Join(words, "")
 	switch {
 	case slices.ContainsFunc(words, inputWord().MatchString):

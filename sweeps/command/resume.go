@@ -28,28 +28,28 @@ var resumeMacro = lazyregexp.New(`\$?\$\{(?:resume(?::([^+{}][^{}]*))?|if_resume
 
 // UsesResumeMacro reports whether a task's command or environment, or a parameter's value, has ${resume} or ${resume:PATTERN}.
 func UsesResumeMacro(task *sweeps.Task, p sweeps.Params) bool {
-	return anyTaskString(task, p, hasResumeMacro)
+	return anyTaskStringMatches(task, p, hasResumeMacro)
 }
 
-// anyTaskString reports whether a word of a task's command, a variable or a parameter's value matches.
-func anyTaskString(task *sweeps.Task, p sweeps.Params, matches func(string) bool) bool {
-	return slices.ContainsFunc(task.Command, matches) || slices.ContainsFunc(slices.Collect(maps.Values(task.Env)), matches) || anyString(map[string]any(p), matches)
+// anyTaskStringMatches reports whether a word of a task's command, a variable or a parameter's value matches.
+func anyTaskStringMatches(task *sweeps.Task, p sweeps.Params, matches func(string) bool) bool {
+	return slices.ContainsFunc(task.Command, matches) || slices.ContainsFunc(slices.Collect(maps.Values(task.Env)), matches) || anyStringMatches(map[string]any(p), matches)
 }
 
 func hasResumeMacro(text string) bool {
 	return strings.Contains(text, "resume") && resumeMacro().MatchString(text)
 }
 
-// anyString reports whether a value is, or contains, a string that matches.
-func anyString(v any, matches func(string) bool) bool {
+// anyStringMatches reports whether a value is, or contains, a string that matches.
+func anyStringMatches(v any, matches func(string) bool) bool {
 	switch v := v.(type) {
 	case string:
 		return matches(v)
 	case []any:
-		return slices.ContainsFunc(v, func(v any) bool { return anyString(v, matches) })
+		return slices.ContainsFunc(v, func(v any) bool { return anyStringMatches(v, matches) })
 	case map[string]any:
 		for _, v := range v {
-			if anyString(v, matches) {
+			if anyStringMatches(v, matches) {
 				return true
 			}
 		}
@@ -72,7 +72,7 @@ func (v Values) ResolveResume(task *sweeps.Task, p sweeps.Params, find func(patt
 	hydra := v.program().style == styleHydra || slices.ContainsFunc(task.Command, isHydraMacro)
 	r := resumeResolver{find: find, quotesParams: hydra && slices.Contains(task.Command, "${args_no_hyphens}")}
 	// A switch must not be passed without the path that goes with it.
-	if !anyTaskString(task, p, func(text string) bool { return strings.Contains(text, "${resume}") }) {
+	if !anyTaskStringMatches(task, p, func(text string) bool { return strings.Contains(text, "${resume}") }) {
 		r.switchPattern = WholeDirectory
 	}
 	params := r.resolveGroup("", p)
@@ -98,7 +98,7 @@ func (v Values) ResolveResume(task *sweeps.Task, p sweeps.Params, find func(patt
 		switch {
 		case !found || slices.ContainsFunc(r.removedParams, func(name string) bool { return strings.Contains(item, "${"+name+"}") }):
 			// Of --ckpt ${resume}, the option is dropped too.
-			if n := len(resolved.Command); n > 1 && isValueOf(task.Command[i-1], item) && resolved.Command[n-1] == task.Command[i-1] {
+			if n := len(resolved.Command); n > 1 && isValueOfOption(task.Command[i-1], item) && resolved.Command[n-1] == task.Command[i-1] {
 				resolved.Command = resolved.Command[:n-1]
 			}
 			continue
@@ -110,8 +110,8 @@ func (v Values) ResolveResume(task *sweeps.Task, p sweeps.Params, find func(patt
 	return &resolved, params
 }
 
-// isValueOf reports whether a word is the value of the option that precedes it.
-func isValueOf(option, word string) bool {
+// isValueOfOption reports whether a word is the value of the option that precedes it.
+func isValueOfOption(option, word string) bool {
 	before, _, _ := strings.Cut(strings.TrimPrefix(word, "${if_resume:"), "${")
 	return strings.HasPrefix(option, "-") && option != "--" && !strings.Contains(option, "=") &&
 		!strings.HasPrefix(before, "-") && !strings.Contains(before, "=")
@@ -249,7 +249,7 @@ func NewestCheckpoint(entries []Entry, pattern string) string {
 	if len(matches) == 0 {
 		return ""
 	}
-	return slices.MaxFunc(matches, compareAge)
+	return slices.MaxFunc(matches, compareCheckpointAge)
 }
 
 // outermostMatches returns the paths of the entries that match, without those inside a directory that matches.
@@ -270,30 +270,30 @@ func outermostMatches(entries []Entry, isMatch func(Entry) bool) (paths []string
 	return paths
 }
 
-// compareAge orders checkpoints from old to new: "last" is the newest and "best" the oldest, then steps, epochs and other numbers decide.
-func compareAge(a, b string) int {
-	rank := func(p string) []int {
+// compareCheckpointAge orders checkpoints from old to new: "last" is the newest and "best" the oldest, then steps, epochs and other numbers decide.
+func compareCheckpointAge(a, b string) int {
+	sortKey := func(p string) []int {
 		name := strings.ToLower(path.Base(p))
-		r := []int{1}
+		key := []int{1}
 		if strings.Contains(name, "last") || strings.Contains(name, "latest") {
-			r[0] = 2
+			key[0] = 2
 		} else if strings.Contains(name, "best") {
-			r[0] = 0
+			key[0] = 0
 		}
 		for _, counter := range progressCounters {
 			n := -1
 			if m := counter().FindStringSubmatch(name); m != nil {
 				n, _ = strconv.Atoi(m[1]) // the maximum if it overflows
 			}
-			r = append(r, n)
+			key = append(key, n)
 		}
 		for _, digits := range digitRun().FindAllString(p, -1) {
 			n, _ := strconv.Atoi(digits)
-			r = append(r, n)
+			key = append(key, n)
 		}
-		return r
+		return key
 	}
-	return cmp.Or(slices.Compare(rank(a), rank(b)), strings.Compare(a, b))
+	return cmp.Or(slices.Compare(sortKey(a), sortKey(b)), strings.Compare(a, b))
 }
 
 // IsResumeOption reports whether the option names the checkpoint that training resumes from. Switches such as --resume do not.

@@ -46,8 +46,8 @@ func (s *source) code() string {
 // lineAt returns the number of the line that a place is in.
 func (s *source) lineAt(at int) int { return s.lineOffset + 1 + strings.Count(s.text[:at], "\n") }
 
-// isParameter reports whether a name in the code at a place is a parameter of the function around it.
-func (s *source) isParameter(name string, at int) bool {
+// isEnclosingFunctionParameter reports whether a name in the code at a place is a parameter of the function around it.
+func (s *source) isEnclosingFunctionParameter(name string, at int) bool {
 	indent := func(at int) int {
 		line := s.text[strings.LastIndexByte(s.text[:at], '\n')+1:]
 		return len(line) - len(strings.TrimLeft(line, " \t"))
@@ -69,8 +69,8 @@ func (s *source) isParameter(name string, at int) bool {
 
 // field is an argument of a call, a parameter of a function, or a field of a class. An argument by position has only a value.
 type field struct {
-	name, kind, value string
-	from, to          int // where it stands
+	name, annotation, value string
+	from, to                int // where it stands
 }
 
 // expressionEnd returns where the code that begins at a place ends: before one of the stops, or before the bracket that closes it.
@@ -113,7 +113,7 @@ func (s *source) parseField(from, to int) field {
 		f.name = s.code()[nameStart:nameEnd]
 		equals := min(s.expressionEnd(nameEnd, "="), to)
 		if colonEnd := m[5]; colonEnd >= 0 {
-			f.kind = s.trimmedText(from+colonEnd, equals)
+			f.annotation = s.trimmedText(from+colonEnd, equals)
 		}
 		f.value = s.trimmedText(min(equals+1, to), to)
 	}

@@ -59,40 +59,40 @@ func (p *Program) ParameterizeSource(text string, names []string) (changed strin
 	if strings.Contains(text, "\r\n") {
 		newline = "\r\n"
 	}
-	first := len(lines)
+	firstEditedLine := len(lines)
 	needsOS := false
 	insertions := map[int]string{} // what to put before a line
 	for _, name := range names {
-		e := p.constantChanges[strings.ToLower(name)].edit
-		if e.line == 0 || e.line > len(lines) || strings.Count(lines[e.line-1], e.old) != 1 {
+		edit := p.constantChanges[strings.ToLower(name)].edit
+		if edit.line == 0 || edit.line > len(lines) || strings.Count(lines[edit.line-1], edit.old) != 1 {
 			return "", nil
 		}
-		lines[e.line-1] = strings.Replace(lines[e.line-1], e.old, e.new, 1)
-		first = min(first, e.line)
-		if e.option == "" {
+		lines[edit.line-1] = strings.Replace(lines[edit.line-1], edit.old, edit.new, 1)
+		firstEditedLine = min(firstEditedLine, edit.line)
+		if edit.option == "" {
 			needsOS = true
 			continue
 		}
-		at := lines[e.optionLine-1]
-		insertions[e.optionLine] += at[:len(at)-len(strings.TrimLeft(at, " \t"))] + e.option + newline
+		at := lines[edit.optionLine-1]
+		insertions[edit.optionLine] += at[:len(at)-len(strings.TrimLeft(at, " \t"))] + edit.option + newline
 	}
 
 	// os must be imported before the first edited line.
 	s := &source{text: text}
-	if at := importsOS().FindStringIndex(s.code()); needsOS && (at == nil || s.lineAt(at[0]) >= first) {
+	if at := importsOS().FindStringIndex(s.code()); needsOS && (at == nil || s.lineAt(at[0]) >= firstEditedLine) {
 		at = firstImport().FindStringIndex(s.code())
-		if at == nil || s.lineAt(at[0]) >= first {
+		if at == nil || s.lineAt(at[0]) >= firstEditedLine {
 			return "", nil
 		}
 		insertions[s.lineAt(at[0])] = "import os" + newline
 	}
 
-	for i, before := range strings.SplitAfter(text, "\n") {
+	for i, original := range strings.SplitAfter(text, "\n") {
 		for line := range strings.Lines(insertions[i+1]) {
 			diff = append(diff, "+"+strings.TrimRight(line, "\r\n"))
 		}
-		if lines[i] != before {
-			diff = append(diff, "-"+strings.TrimRight(before, "\r\n"), "+"+strings.TrimRight(lines[i], "\r\n"))
+		if lines[i] != original {
+			diff = append(diff, "-"+strings.TrimRight(original, "\r\n"), "+"+strings.TrimRight(lines[i], "\r\n"))
 		}
 		lines[i] = insertions[i+1] + lines[i]
 	}

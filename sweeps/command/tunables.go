@@ -41,9 +41,9 @@ func (p *Program) Declarations() (all []Declaration) {
 // the program's variables and constants. The program does not read its constants from outside: UnreadParams and HintToAddOptions say what to change.
 // named are the config files that the source names, and config is the one whose keys are offered.
 func (p *Program) TunableOptions(named []string, read func(file string) ([]byte, error)) (all []Declaration, config string) {
-	promises := func(d Declaration) bool { return d.TuningRank() >= 0 }
+	isPromising := func(d Declaration) bool { return d.TuningRank() >= 0 }
 	all = p.Declarations()
-	if slices.ContainsFunc(all, promises) {
+	if slices.ContainsFunc(all, isPromising) {
 		return all, ""
 	}
 	if p.TakesAnyKey() {
@@ -52,7 +52,7 @@ func (p *Program) TunableOptions(named []string, read func(file string) ([]byte,
 	for i, file := range append([]string{p.defaultConfigFile()}, named...) {
 		keys := ConfigKeys(file, read)
 		isDefaultConfig := i == 0 && len(keys) > 0
-		if isDefaultConfig || slices.ContainsFunc(keys, promises) || slices.ContainsFunc(keys, Declaration.IsTunable) {
+		if isDefaultConfig || slices.ContainsFunc(keys, isPromising) || slices.ContainsFunc(keys, Declaration.IsTunable) {
 			return mergeConfigKeys(all, keys), file
 		}
 	}
@@ -114,8 +114,8 @@ var evaluationWords = strings.Fields("eval evaluation test val valid validation"
 // default schedule may have no steps, and averaging may be off.
 var detailWords = strings.Fields("min warmup final end noise cycle ema sched scheduler schedule step steps epoch epochs patience factor power")
 
-// isDetail reports whether the option only adjusts a schedule or another optional feature.
-func (d Declaration) isDetail() bool {
+// isSecondarySetting reports whether the option only adjusts a schedule or another optional feature.
+func (d Declaration) isSecondarySetting() bool {
 	words := d.nameWords()
 	has := func(list ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(list, word) })
@@ -130,7 +130,7 @@ func (d Declaration) isDetail() bool {
 // affects every run, and there are values to try.
 func (d Declaration) TuningRank() int {
 	words := d.nameWords()
-	if len(d.SuggestedValues()) == 0 || d.isDetail() || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(evaluationWords, word) }) {
+	if len(d.SuggestedValues()) == 0 || d.isSecondarySetting() || slices.ContainsFunc(words, func(word string) bool { return slices.Contains(evaluationWords, word) }) {
 		return -1
 	}
 	return slices.IndexFunc(hyperparameterWords, func(word string) bool {
@@ -155,7 +155,7 @@ var setupWords = strings.Fields("seed mode phase split device backend data datas
 
 // IsTunable reports whether a first sweep could vary the option if no other one promises more: a number with a point, or one of several choices.
 func (d Declaration) IsTunable() bool {
-	if d.isDetail() || slices.ContainsFunc(d.nameWords(), func(word string) bool { return slices.Contains(setupWords, word) }) {
+	if d.isSecondarySetting() || slices.ContainsFunc(d.nameWords(), func(word string) bool { return slices.Contains(setupWords, word) }) {
 		return false
 	}
 	return len(d.SuggestedValues()) > 0 && (strings.ContainsAny(d.Default, ".") || strings.Contains(d.Type, "float") || len(stringLiterals(d.Choices)) > 1)
@@ -233,23 +233,23 @@ func (d Declaration) CPUValue() string {
 // without a default is ".".
 func (d Declaration) DefaultOutputPath() string {
 	words := strings.Split(strings.ToLower(d.Parameter[strings.LastIndexByte(d.Parameter, '.')+1:]), "_")
-	last := words[len(words)-1]
-	file := d.DefaultYAML()
+	lastWord := words[len(words)-1]
+	defaultValue := d.DefaultYAML()
 	isOutput := strings.HasSuffix(d.Parameter, "default_root_dir") ||
 		slices.ContainsFunc([]string{"save", "output", "out", "work", "outdir", "workdir"}, func(word string) bool { return slices.Contains(words, word) })
-	defaultsToPath := strings.ContainsAny(file, "./") && slices.Contains([]string{"save", "output", "out"}, last)
-	isPath := slices.Contains([]string{"dir", "folder", "path", "file", "outdir", "workdir"}, last) || defaultsToPath
-	isDir := last == "dir" || last == "folder"
+	defaultsToPath := strings.ContainsAny(defaultValue, "./") && slices.Contains([]string{"save", "output", "out"}, lastWord)
+	isPath := slices.Contains([]string{"dir", "folder", "path", "file", "outdir", "workdir"}, lastWord) || defaultsToPath
+	isDir := lastWord == "dir" || lastWord == "folder"
 	isCheckpointDir := len(words) == 2 && isDir && slices.Contains([]string{"checkpoint", "checkpoints", "ckpt"}, words[0])
-	ofCheckpoints := isCheckpointDir || (len(words) == 1 && last == "checkpoints")
+	ofCheckpoints := isCheckpointDir || (len(words) == 1 && lastWord == "checkpoints")
 	switch {
-	case ofCheckpoints && strings.HasPrefix(file, `"`): // without a default, it may name a model to load
+	case ofCheckpoints && strings.HasPrefix(defaultValue, `"`): // without a default, it may name a model to load
 	case !isOutput || !isPath:
 		return ""
-	case file == "" && isDir:
+	case defaultValue == "" && isDir:
 		return "."
-	case !strings.HasPrefix(file, `"`):
+	case !strings.HasPrefix(defaultValue, `"`):
 		return ""
 	}
-	return strings.Trim(file, `"`)
+	return strings.Trim(defaultValue, `"`)
 }

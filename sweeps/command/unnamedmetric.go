@@ -56,32 +56,32 @@ func findUnnamedMetric(files []*source) (found UnnamedMetric) {
 }
 
 // findUnnamedMetric finds the likeliest result that a file prints without a name, and whether it reports any with a name.
-func (s *source) findUnnamedMetric() (found UnnamedMetric, named bool) {
+func (s *source) findUnnamedMetric() (found UnnamedMetric, hasNamedResult bool) {
 	if metricLogging().MatchString(s.code()) {
 		return found, true
 	}
 	var names []string
-	at := map[string]UnnamedMetric{}
+	byName := map[string]UnnamedMetric{}
 	for _, call := range printCall().FindAllStringIndex(s.code(), -1) {
-		holes, end := s.printedExpressions(call[1])
-		for i, h := range holes {
-			o := sweeps.LikelyObjective(identifier().FindAllString(h.expression, -1))
+		printed, suffix := s.printedExpressions(call[1])
+		for i, value := range printed {
+			objective := sweeps.LikelyObjective(identifier().FindAllString(value.expression, -1))
 			switch {
-			case o.Name == "": // no result, such as the epoch
-			case anyLetter().MatchString(h.prefix), dictLiteral().MatchString(h.expression):
+			case objective.Name == "": // no result, such as the epoch
+			case anyLetter().MatchString(value.prefix), dictLiteral().MatchString(value.expression):
 				return UnnamedMetric{}, true
-			case at[o.Name].Pattern == "": // the first print of a result counts
-				after := end
-				if i+1 < len(holes) {
-					after = holes[i+1].prefix
+			case byName[objective.Name].Pattern == "": // the first print of a result counts
+				after := suffix
+				if i+1 < len(printed) {
+					after = printed[i+1].prefix
 				}
-				names = append(names, o.Name)
-				pattern := patternForLastValue(holes[:i+1], after, i+1 == len(holes))
-				at[o.Name] = UnnamedMetric{Objective: o, Pattern: pattern, Line: s.lineAt(call[0])}
+				names = append(names, objective.Name)
+				pattern := patternForLastValue(printed[:i+1], after, i+1 == len(printed))
+				byName[objective.Name] = UnnamedMetric{Objective: objective, Pattern: pattern, Line: s.lineAt(call[0])}
 			}
 		}
 	}
-	return at[sweeps.LikelyObjective(names).Name], false
+	return byName[sweeps.LikelyObjective(names).Name], false
 }
 
 // printedExpressions returns the values that a call of print prints, and the text behind the last one.
@@ -173,28 +173,28 @@ func (o *printOutput) addExpression(expression, format string) {
 }
 
 // patternForLastValue returns the regular expression that captures the last of the printed values. suffix is the text after it.
-func patternForLastValue(holes []printedExpression, after string, last bool) string {
+func patternForLastValue(printed []printedExpression, suffix string, endsCall bool) string {
 	value := `([-+.\w]+)`
-	if target := holes[len(holes)-1]; !target.isNumber && identifier().FindString(target.expression) == target.expression { // PyTorch prints 0.25 as tensor(0.25, device='cuda:0')
+	if target := printed[len(printed)-1]; !target.isNumber && identifier().FindString(target.expression) == target.expression { // PyTorch prints 0.25 as tensor(0.25, device='cuda:0')
 		value = `(?:tensor\()?` + value + `(?:, [^)]*\)|\))?`
 	}
 	var b strings.Builder
-	for i, h := range holes {
-		if line := strings.LastIndexByte(h.prefix, '\n'); line >= 0 {
+	for i, p := range printed {
+		if line := strings.LastIndexByte(p.prefix, '\n'); line >= 0 {
 			b.Reset()
-			h.prefix = h.prefix[line+1:]
+			p.prefix = p.prefix[line+1:]
 		}
 		if b.Len() == 0 {
 			b.WriteString("^")
 		}
-		b.WriteString(regexp.QuoteMeta(h.prefix))
-		if i+1 < len(holes) {
+		b.WriteString(regexp.QuoteMeta(p.prefix))
+		if i+1 < len(printed) {
 			b.WriteString(".*?")
 		}
 	}
-	after, _, ends := strings.Cut(after, "\n")
-	b.WriteString(value + regexp.QuoteMeta(after))
-	if ends || last {
+	suffix, _, endsLine := strings.Cut(suffix, "\n")
+	b.WriteString(value + regexp.QuoteMeta(suffix))
+	if endsLine || endsCall {
 		b.WriteString(`\s*$`)
 	}
 	return b.String()

@@ -19,13 +19,13 @@ const parameterReaders = `(?i)argv|argparse|parser\b|optparse|getopt|docopt|swat
 	`\bfire\b|plac\b|tyro|\bgin\b|sacred|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess`
 
 var (
-	// mayRead matches a source that could read parameters: from arguments or files, or by running other code. It knows the
+	// mayReadParams matches a source that could read parameters: from arguments or files, or by running other code. It knows the
 	// usual parsers of arguments, and the words that others mostly have in their names.
-	mayRead = lazyregexp.New(`(?i)argv|\bargs\b|argparse|parser|parse_|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|hydra|omegaconf|config|settings|flags|params|` +
+	mayReadParams = lazyregexp.New(`(?i)argv|\bargs\b|argparse|parser|parse_|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|hydra|omegaconf|config|settings|flags|params|` +
 		`\bcli\b|click|typer|\bfire\b|\bplac\b|tyro|gin\b|sacred|mlflow|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess|json|yaml|toml|` +
 		`commandargs|\bfor \w+(?:;|\s+do\b)|\bimport main\b|\.main\(|\$[@*#\d]|\$\{[@*#\d]`)
-	// pythonMayRead is the same for Python. A config file is no way for a parameter to arrive.
-	pythonMayRead = lazyregexp.New(parameterReaders)
+	// pythonMayReadParams is the same for Python. A config file is no way for a parameter to arrive.
+	pythonMayReadParams = lazyregexp.New(parameterReaders)
 	// fileVariable matches the name of a config file that a source takes from a variable.
 	fileVariable = lazyregexp.New(`environ\.get\(\s*["'](\w+)["']\s*,\s*["']([^"']+\.(?:ya?ml|json|toml|ini|cfg|conf))["']`)
 	// envVariableRead matches the names of variables that a source reads from its environment.
@@ -35,7 +35,7 @@ var (
 	identifier = lazyregexp.New(`[A-Za-z_]\w*`)
 	// configImport matches where Python gets settings or arguments from another module, which may be one that was not read.
 	configImport = lazyregexp.New(`(?mi)^\s*(?:from\s+\S*(?:args|arguments|config|cfg|settings|options|flags|params)\w*\s+import\s+(?-i:[a-z*])|(?:from\s+\S+\s+)?import\s.*\b(?:get_|parse_)?(?:args|config|cfg|settings|options|opts?|flags|params)\b)|\bparse_\w*(?:args|arguments|options|opts|flags|config|params)\(|\.main\(|\bimport main\b`)
-	// irrelevantCode matches what has a word of mayRead in Python, but reads nothing: comments, and the readers of other settings.
+	// irrelevantCode matches what has a word of mayReadParams in Python, but reads nothing: comments, and the readers of other settings.
 	irrelevantCode = lazyregexp.New(`(?m)#.*$|\bbasicConfig\(|(?i:configparser)`)
 	// ownParser matches how a script uses argparse, and unknownArguments what receives the arguments that it does not know.
 	ownParser        = lazyregexp.New(`(?i)argparse|\w*parser\b`)
@@ -51,7 +51,7 @@ func (p *Program) readVariablesAndConstants(files []*source) {
 	p.constantChanges = map[string]sourceChange{}
 
 	// A variable that names the config file is treated as the only option.
-	if p.isPython() && !slices.ContainsFunc(files, func(s *source) bool { return pythonMayRead().MatchString(s.text) }) {
+	if p.isPython() && !slices.ContainsFunc(files, func(s *source) bool { return pythonMayReadParams().MatchString(s.text) }) {
 		for _, s := range files {
 			if m := fileVariable().FindStringSubmatch(s.text); m != nil {
 				variable, defaultFile := m[1], m[2]
@@ -65,7 +65,7 @@ func (p *Program) readVariablesAndConstants(files []*source) {
 	}
 	p.readsNoArguments = !p.isPython() || ignoresArguments(files, nil)
 	for i, s := range files {
-		p.readsNoArguments = p.readsNoArguments && (p.isPython() || !mayRead().MatchString(s.text))
+		p.readsNoArguments = p.readsNoArguments && (p.isPython() || !mayReadParams().MatchString(s.text))
 		if i == 0 || p.isPython() {
 			p.readVariableDefaults(s)
 		}
@@ -90,8 +90,10 @@ func ignoresArguments(files []*source, known *regexp.Regexp) bool {
 		if known != nil {
 			text = known.ReplaceAllString(text, "")
 		}
-		isUnread := func(use string) bool { return !strings.HasPrefix(use, "parse_known_args") && !isDefined(use, files) }
-		if pythonMayRead().MatchString(text) {
+		isUnread := func(use string) bool {
+			return !strings.HasPrefix(use, "parse_known_args") && !namesOwnModuleOrFunction(use, files)
+		}
+		if pythonMayReadParams().MatchString(text) {
 			return false
 		}
 		if i == 0 && slices.ContainsFunc(configImport().FindAllString(text, -1), isUnread) {
@@ -108,7 +110,7 @@ func readsWandbConfig(files []*source) bool {
 // MayAskForParameters reports whether a source may get its parameters from swath or W&B, itself or in a module that was not read.
 func MayAskForParameters(text string) bool {
 	files := []*source{{text: text}}
-	isUnread := func(use string) bool { return strings.Contains(use, "import") && !isDefined(use, files) }
+	isUnread := func(use string) bool { return strings.Contains(use, "import") && !namesOwnModuleOrFunction(use, files) }
 	importsConfig := usesWandb().MatchString(text) && slices.ContainsFunc(configImport().FindAllString(text, -1), isUnread)
 	return strings.Contains(strings.ToLower(text), "swath") || readsWandbConfig(files) || importsConfig
 }
@@ -124,8 +126,8 @@ func anyFileMatches(files []*source, pattern *regexp.Regexp) bool {
 	return slices.ContainsFunc(files, func(s *source) bool { return pattern.MatchString(s.text) })
 }
 
-// isDefined reports whether a statement names one of the program's modules, or one of its functions.
-func isDefined(use string, files []*source) bool {
+// namesOwnModuleOrFunction reports whether a statement names one of the program's modules, or one of its functions.
+func namesOwnModuleOrFunction(use string, files []*source) bool {
 	return slices.ContainsFunc(identifier().FindAllString(use, -1), func(name string) bool {
 		return slices.ContainsFunc(files, func(s *source) bool {
 			isModule := s.name == name+".py" || s.name == name+"/__init__.py"
@@ -134,8 +136,8 @@ func isDefined(use string, files []*source) bool {
 	})
 }
 
-// discardsUnknown reports whether a program does nothing with the arguments that parse_known_args leaves.
-func discardsUnknown(files []*source) bool {
+// discardsUnknownArguments reports whether a program does nothing with the arguments that parse_known_args leaves.
+func discardsUnknownArguments(files []*source) bool {
 	for _, s := range files {
 		if strings.Contains(s.text, ".parse_args(") {
 			return false
