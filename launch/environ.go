@@ -22,7 +22,7 @@ func environScript(environ []string, join string) string {
 	var text strings.Builder
 	for _, variable := range environ {
 		switch name, value, _ := strings.Cut(variable, "="); {
-		case !shellName().MatchString(name) || localVariable().MatchString(name):
+		case !shellName().MatchString(name) || localVariable().MatchString(name): // not passed on
 		case searchPath().MatchString(name) && value != "":
 			fmt.Fprintf(&text, "export %[1]s=%[2]s\"${%[1]s:+:$%[1]s}\"\n", name, shellQuote(value))
 		default:

@@ -19,16 +19,18 @@ type closingPoint struct {
 // updateClosingPoint notes whether a value may close the series that it is about to continue. That is so for the first value in a better form,
 // which isSummary says, and for the first one that repeats both the epoch and the number of its predecessor.
 func (s *Source) updateClosingPoint(v *Value, isSummary bool) {
-	last, number := math.Float64frombits(s.PrintedCurve.Last), convertUnit(v.Number, v.Unit, s.Unit)
+	last := math.Float64frombits(s.PrintedCurve.Last)
+	number := convertUnit(v.Number, v.Unit, s.Unit)
 	same := roundsTo(last, number) || roundsTo(number, last)
 	repeats := same && v.Step.Reached > 0 && v.Step.Reached == s.ExactEpoch
 	s.ClosingPoint = nil
 	isRunSummary := s.Values > 0 && isSummary && s.Summary.endsRun()
 	isFirstRepeat := s.Values > 0 && repeats && !s.Repeats
 	if isRunSummary || isFirstRepeat {
-		s.ClosingPoint = &closingPoint{s.Step, s.PrintedCurve, isSummary, same && s.PrintedCurve.Varies}
+		s.ClosingPoint = &closingPoint{Step: s.Step, PrintedCurve: s.PrintedCurve, Summary: isSummary, IsCertain: same && s.PrintedCurve.Varies}
 	}
-	s.ExactEpoch, s.Repeats = v.Step.Reached, s.Repeats || repeats
+	s.ExactEpoch = v.Step.Reached
+	s.Repeats = s.Repeats || repeats
 }
 
 // endsRun reports whether a summary may be about the whole run, because its line has no step.

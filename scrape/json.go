@@ -78,7 +78,7 @@ func (x *syntax) advance(line string) (end int, ok bool) {
 		switch tokenKind {
 		case '{', '[':
 			ok = isValue && len(x.Open) < maxDepth
-			x.Open = x.Open + token
+			x.Open += token
 		case '}', ']':
 			ok = x.Open != "" && inObject == (tokenKind == '}') && x.Last != 'k' && x.Last != ':'
 			if ok {
@@ -90,8 +90,8 @@ func (x *syntax) advance(line string) (end int, ok bool) {
 		case ':':
 			ok = x.Last == 'k'
 		case '"', '\'':
-			ok = isKey || isValue || x.Last == '"'
-			tokenKind = '"' // Python continues a long string on the next line
+			ok = isKey || isValue || x.Last == '"' // Python continues a long string on the next line
+			tokenKind = '"'
 		default:
 			ok = isValue || (isKey && !isLetter(tokenKind))
 			tokenKind = 'v'

@@ -27,18 +27,19 @@ func (s *Sampler) Append(kept, text []byte) []byte {
 		switch isOverwritten := line[end-1] == '\r' && len(text) > 0; {
 		case first:
 			kept = append(kept, line...)
-		case isBlank(bytes.TrimRight(line, "\r\n")) && isOverwritten:
+		case isBlank(bytes.TrimRight(line, "\r\n")) && isOverwritten: // it only erases a bar
 		case isOverwritten && !bytes.Contains(line, []byte("100%")):
 			bar = line
 		case s.keeps(line):
-			kept, bar = append(append(kept, bar...), line...), nil
+			kept = append(append(kept, bar...), line...)
+			bar = nil
 		default:
 			s.Thinned = true
 		}
 	}
 }
 
-func (s *Sampler) keeps(line []byte) bool {
+func (s *Sampler) keeps(line []byte) (isKept bool) {
 	if s.Counts == nil {
 		s.Counts = map[uint64]int{}
 	}

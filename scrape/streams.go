@@ -34,18 +34,19 @@ func (c *Choice) recordOtherStream(points []protocol.Point, s *Source, v *Value)
 		first := len(points)
 		for _, w := range other.Values {
 			earlier := w.value(v.Metric, w.Kind)
-			earlier.stage, earlier.mayBeDeferred = other.Stage, true
+			earlier.stage = other.Stage
+			earlier.mayBeDeferred = true
 			points = c.appendPoints(points, s, earlier)
 		}
 		points[first].Anew = true
 		return c.appendPoints(points, s, v)
 	}
 	switch {
-	case other.Many:
+	case other.Many: // none of them is a final value
 	case len(other.Values) == maxDeferred, hasAdvanced:
 		s.OtherStream = otherStream{Many: true}
 	case !math.IsNaN(v.Number):
-		w := deferredValue{v.summary(), v.Kind, v.stage.Test != 0 || v.Kind == Test, v.stage.Epoch, false}
+		w := deferredValue{summary: v.summary(), Kind: v.Kind, IsTest: v.stage.Test != 0 || v.Kind == Test, Epoch: v.stage.Epoch}
 		s.OtherStream = otherStream{Values: append(slices.Clip(other.Values), w), Stage: v.stage}
 	}
 	return points

@@ -38,7 +38,7 @@ type latePoint struct {
 	place protocol.Place
 }
 
-// trainingPlace returns the place of the last point of a source, which may be nil. reached is as in [scanState].
+// trainingPlace returns the place of the last point of a source, which may be nil. exactEpoch is as in [scanState].
 func (s *Source) trainingPlace(reached float64) protocol.Place {
 	place := protocol.Place{Epoch: reached - 1, Step: -1}
 	if s != nil && (s.Stepped || s.Step != 0) {

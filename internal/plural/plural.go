@@ -24,7 +24,7 @@ func List(names []string) string {
 	return text
 }
 
-// JoinAtMost joins at most most items with commas. If there are more, the last one counts the rest: "a, b, 3 more".
+// JoinAtMost joins at most limit items with commas. If there are more, the last one counts the rest: "a, b, 3 more".
 func JoinAtMost(items []string, limit int) string {
 	if len(items) > limit {
 		items = append(items[:limit-1:limit-1], fmt.Sprintf("%d more", len(items)-limit+1))

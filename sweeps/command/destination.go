@@ -41,7 +41,7 @@ func (p *Program) ValueWithoutParam(task *sweeps.Task, o *Option) (value string,
 	return given[len(given)-1], args >= 0 && len(p.optionValues(task.Command[:args])[o.Name]) < len(given)
 }
 
-// ConfigFile returns how parameters match the keys of one of a task's config files.
+// ConfigFileFor returns how parameters match the keys of one of a task's config files.
 func (p *Program) ConfigFileFor(task *sweeps.Task, rule sweeps.ConfigRule, file string, params sweeps.Params) ConfigFile {
 	f := ConfigFile{Path: file, Keys: slices.Sorted(maps.Keys(params))}
 	isListed := slices.Contains(task.Settings, file)

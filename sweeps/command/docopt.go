@@ -22,7 +22,7 @@ var (
 )
 
 // readDocoptUsage reads the options from a program's help. It reports whether the program does so itself.
-func (p *Program) readDocoptUsage(source string) bool {
+func (p *Program) readDocoptUsage(source string) (usesDocopt bool) {
 	if !strings.Contains(source, "docopt(") {
 		return false
 	}
@@ -47,9 +47,10 @@ func (p *Program) readDocoptUsage(source string) bool {
 		sub := ""
 		for i, word := range strings.Fields(line) {
 			switch m := usageArgument().FindStringSubmatch(word); {
-			case i == 0 || strings.HasPrefix(word, "["):
+			case i == 0 || strings.HasPrefix(word, "["): // the program's name, or an optional part
 			case m != nil && len(p.positionals) < i:
-				p.addOption(m[1]+m[2], Option{Name: m[1] + m[2], IsPositional: true}, "")
+				name := m[1] + m[2] // <file> or FILE
+				p.addOption(name, Option{Name: name, IsPositional: true}, "")
 			case sub == "" && literalWord().MatchString(word):
 				sub = word
 			}

@@ -38,7 +38,8 @@ func SavedPaths(source string) (paths []SavedPath) {
 	}
 	for _, at := range saveCall().FindAllStringIndex(source, -1) {
 		m := saveCall().FindStringSubmatch(source[at[0]:at[1]])
-		parts := strings.Split(path.Clean(formatField().ReplaceAllString(m[1]+variables[m[2]], "*")), "/")
+		literal, variable := m[1], m[2] // one of them is empty
+		parts := strings.Split(path.Clean(formatField().ReplaceAllString(literal+variables[variable], "*")), "/")
 		top := max(slices.IndexFunc(parts, func(part string) bool { return part != ".." }), 0)
 		saved := SavedPath{Pattern: path.Join(parts[:top+1]...)}
 		isUnknown := parts[top] == "" || strings.ContainsAny(parts[top][:1], "*.~$") || strings.ContainsAny(saved.Pattern, `{[\:,`) || strings.Contains(saved.Pattern, "**")
