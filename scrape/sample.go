@@ -30,7 +30,7 @@ func (s *Sampler) Append(kept, text []byte) []byte {
 		case isBlank(bytes.TrimRight(line, "\r\n")) && isOverwritten: // it only erases a bar
 		case isOverwritten && !bytes.Contains(line, []byte("100%")):
 			bar = line
-		case s.keeps(line):
+		case s.sampleLine(line):
 			kept = append(append(kept, bar...), line...)
 			bar = nil
 		default:
@@ -39,7 +39,7 @@ func (s *Sampler) Append(kept, text []byte) []byte {
 	}
 }
 
-func (s *Sampler) keeps(line []byte) (isKept bool) {
+func (s *Sampler) sampleLine(line []byte) (isKept bool) {
 	if s.Counts == nil {
 		s.Counts = map[uint64]int{}
 	}

@@ -39,8 +39,8 @@ type latePoint struct {
 }
 
 // trainingPlace returns the place of the last point of a source, which may be nil. exactEpoch is as in [scanState].
-func (s *Source) trainingPlace(reached float64) protocol.Place {
-	place := protocol.Place{Epoch: reached - 1, Step: -1}
+func (s *Source) trainingPlace(exactEpoch float64) protocol.Place {
+	place := protocol.Place{Epoch: exactEpoch - 1, Step: -1}
 	if s != nil && (s.Stepped || s.Step != 0) {
 		place.Step = float64(s.Step)
 	}
