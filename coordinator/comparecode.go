@@ -132,7 +132,7 @@ func (c *Coordinator) CompareCode(nameOrID string, project sweeps.SourceText) (s
 
 // uncheckedDataNote names the data whose changes may come from the trials or from the user.
 func (h codeHistory) uncheckedDataNote(project sweeps.SourceText) (list sweeps.Warnings) {
-	if paths := sweeps.UncheckedData(project, h.states); paths != nil {
+	if paths := sweeps.UncomparedDataPaths(project, h.states); paths != nil {
 		slices.Sort(paths)
 		list.Add(sweeps.NewWarning(sweeps.WarnFilesChanged, strings.Join(paths, ", ")+
 			" was written while the trials ran, so swath cannot tell whether you have edited that data"))

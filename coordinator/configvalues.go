@@ -39,7 +39,7 @@ func (r *configReader) readValues(t *sweeps.Trial) (unswept, swept map[string]an
 		r.projects[t.Run.Code] = p
 	}
 	unswept, swept = map[string]any{}, map[string]any{}
-	task, params := r.file.Task(), sweeps.WithSeedName(t.Params, r.file.SeedName)
+	task, params := r.file.Task(), sweeps.RenameSeedParam(t.Params, r.file.SeedName)
 	for _, name := range slices.Backward(p.program.EditableConfigs(task, params)) {
 		config, isRead := p.configs[name]
 		if !isRead {

@@ -76,7 +76,7 @@ func (c *Coordinator) continuedTrialsAffectingWinner(sw *sweeps.Sweep, file *spe
 		switch {
 		case slices.ContainsFunc(winners, func(w *sweeps.Trial) bool { return w.Index == t.Index }):
 			indices = slices.Insert(indices, 0, t.Index)
-		case t.Origin.Kind == sweeps.OriginContinued, slices.ContainsFunc(winners, func(w *sweeps.Trial) bool { return file.Budget.IsEqualIn(w, t) }):
+		case t.Origin.Kind == sweeps.OriginContinued, slices.ContainsFunc(winners, func(w *sweeps.Trial) bool { return file.Budget.IsSameForTrials(w, t) }):
 			indices = append(indices, t.Index)
 		}
 	}
@@ -92,7 +92,7 @@ func withRerunHints(sw *sweeps.Sweep, file *spec.Spec, list sweeps.Warnings) swe
 	list = slices.Clone(list)
 	for i, w := range list {
 		isMisread := w.Kind == sweeps.WarnMixedReading || w.Kind == sweeps.WarnShortened || w.Kind == sweeps.WarnRepeated
-		needsPlainRun := w.Kind == sweeps.WarnNotContinued && !file.AdjustsParameters()
+		needsPlainRun := w.Kind == sweeps.WarnNotContinued && !file.ChangesParametersDuringTraining()
 		helps := isMisread || w.Kind == sweeps.WarnContinued || w.Kind == sweeps.WarnDiscontinuous || needsPlainRun
 		if !helps || w.Trial == sweeps.WholeSweep {
 			continue

@@ -220,7 +220,7 @@ func TestPiecesAreSentOnce(t *testing.T) {
 		w.connect("b", 1)
 		ask := func(worker sweeps.WorkerID, digest, want string, have ...string) {
 			t.Helper()
-			from, later := w.Files.LocateData(worker, digest, string(worker)+":1", have)
+			from, later := w.Files.FindPeerWithChunk(worker, digest, string(worker)+":1", have)
 			if later {
 				from = "later"
 			}

@@ -27,7 +27,7 @@ func TestADivisionByZeroIsReported(t *testing.T) {
 			}
 			m.exit(ref, sweeps.ClassOK)
 		}
-		list := w.sweep("s").AllWarnings.AtLeast(sweeps.LevelResults)
+		list := w.sweep("s").AllWarnings.AtLeastLevel(sweeps.LevelResults)
 		if len(list) != 1 || !strings.Contains(list[0].Problem, "infinite or NaN") || fmt.Sprint(list[0].Trial, list[0].Others) != "2 [3 4]" {
 			t.Errorf("the warnings are %#v", list)
 		}

@@ -26,9 +26,9 @@ type earlyStopper struct {
 }
 
 func earlyStopperOf(file *spec.Spec) *earlyStopper {
-	e := &earlyStopper{file: file, attempts: map[int64]attemptProgress{}, target: file.LiveTarget()}
+	e := &earlyStopper{file: file, attempts: map[int64]attemptProgress{}, target: file.TargetForRunningTrials()}
 	if file.EarlyTerminate != nil {
-		criteria := file.PrunerCriteria()
+		criteria := file.SecondaryPruningCriteria()
 		e.pruner = search.NewPruners(file.EarlyTerminate, criteria)
 		e.otherMetrics = criteria.Metrics()
 		e.curves = map[int64]*judgedCurve{}
@@ -86,7 +86,7 @@ func (in *ingester) newEarlyStopper(id sweeps.SweepID) (*earlyStopper, error) {
 		return nil, err
 	}
 	parsed, err := in.specs.get(sw)
-	if err != nil || (parsed.spec.EarlyTerminate == nil && parsed.spec.LiveTarget() == nil) {
+	if err != nil || (parsed.spec.EarlyTerminate == nil && parsed.spec.TargetForRunningTrials() == nil) {
 		return nil, nil //nolint:nilerr // a file that this version does not understand has no rules here
 	}
 	e := earlyStopperOf(parsed.spec)

@@ -36,21 +36,21 @@ type Extras struct {
 // AllColumns is like [Coordinator.Columns], with all unlisted metrics unless the sweep is large.
 func (c *Coordinator) AllColumns(sw *sweeps.Sweep) ([]*columns.Batch, error) {
 	if sw.DispatchedTrials <= maxTrialsWithUnlisted {
-		if list, err := c.ColumnsWith(sw, Extras{AllMetrics: true, settings: true}); list != nil || err != nil {
+		if list, err := c.ColumnsWithExtras(sw, Extras{AllMetrics: true, settings: true}); list != nil || err != nil {
 			return list, err
 		}
 	}
 	return c.Columns(string(sw.ID))
 }
 
-// ColumnsWith is like [Coordinator.Columns], with extras. It returns nil if the trials have none.
-func (c *Coordinator) ColumnsWith(sw *sweeps.Sweep, extras Extras) ([]*columns.Batch, error) {
+// ColumnsWithExtras is like [Coordinator.Columns], with extras. It returns nil if the trials have none.
+func (c *Coordinator) ColumnsWithExtras(sw *sweeps.Sweep, extras Extras) ([]*columns.Batch, error) {
 	if v, err := c.curves.ViewOf(sw.ID); err != nil || (!v.HasUnlisted() && extras.Config == nil) {
 		return nil, err
 	}
 	found, left := false, sampledTrials
 	list, err := results.Trials(func(fn func(*sweeps.Trial) bool) error {
-		return c.TrialsWith(sw, extras, func(t *sweeps.Trial, hasExtras bool) bool {
+		return c.TrialsWithExtras(sw, extras, func(t *sweeps.Trial, hasExtras bool) bool {
 			found = found || hasExtras
 			left--
 			return (found || left > 0 || extras.AllMetrics) && fn(t)
@@ -62,8 +62,8 @@ func (c *Coordinator) ColumnsWith(sw *sweeps.Sweep, extras Extras) ([]*columns.B
 	return list, err
 }
 
-// TrialsWith is like [Coordinator.Trials], with extras.
-func (c *Coordinator) TrialsWith(sw *sweeps.Sweep, extras Extras, fn func(t *sweeps.Trial, hasExtras bool) bool) error {
+// TrialsWithExtras is like [Coordinator.Trials], with extras.
+func (c *Coordinator) TrialsWithExtras(sw *sweeps.Sweep, extras Extras, fn func(t *sweeps.Trial, hasExtras bool) bool) error {
 	v, err := c.curves.ViewOf(sw.ID)
 	var catalog sweeps.MetricCatalog
 	if err == nil && extras.AllMetrics && !extras.settings {
@@ -122,7 +122,7 @@ func (c *Coordinator) MeasuredSeries(sw *sweeps.Sweep, fn func(*sweeps.Trial, []
 		return err
 	}
 	r := seriesReader{view: view, fn: fn, names: map[string]bool{}, wantsMore: true}
-	err = c.TrialsWith(sw, Extras{AllMetrics: true}, func(t *sweeps.Trial, _ bool) bool {
+	err = c.TrialsWithExtras(sw, Extras{AllMetrics: true}, func(t *sweeps.Trial, _ bool) bool {
 		for _, r.metric = range slices.Sorted(maps.Keys(t.Metrics)) {
 			if !r.read(t) {
 				return false

@@ -86,7 +86,7 @@ func TestAQueryReadsAtMost5MBOfLogs(t *testing.T) {
 
 			query := coordinator.New(store, metrics, logs, coordinator.Config{
 				Dispatch: dispatch.DefaultConfig(), Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
-				ReadOutput: exec.ReadOutput, SurveyOutput: exec.SurveyOutput, QuoteOutput: exec.QuoteOutput, RecordedUnits: exec.RecordedUnits,
+				ReadOutput: exec.ParsePrintedMetrics, SurveyOutput: exec.SurveyOutput, QuoteOutput: exec.QuoteOutput, RecordedUnits: exec.RecordedUnits,
 			})
 			must(query.Sweep("s"))
 			must(query.MetricCatalog(sw))

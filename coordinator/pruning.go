@@ -155,7 +155,7 @@ func (in *ingester) prune(e *earlyStopper, ref sweeps.AttemptRef, points []sweep
 			in.hooks.enqueue(dispatch.PruningDecision{Ref: ref, Pruning: curve.decision})
 		}
 	}
-	if e.pruner.AtEnd(ref.Index) {
+	if e.pruner.HasProbablyFinished(ref.Index) {
 		return ""
 	}
 	return curve.decision.Stop
@@ -188,7 +188,7 @@ func (e *earlyStopper) feedPruner(trial int64, points []sweeps.Point) string {
 			stop, values = v.Reason(goal), e.pruner.ValueCount(trial)
 		}
 	}
-	if stop != "" && !e.pruner.AtEnd(trial) {
+	if stop != "" && !e.pruner.HasProbablyFinished(trial) {
 		curve.decision.Stop, curve.decision.Values = stop, values
 	}
 	return curve.decision.Stop

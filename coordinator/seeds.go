@@ -16,7 +16,7 @@ import (
 // AddSeeds repeats the configurations of some trials with other seeds, for all folds. It returns why each new trial exists.
 func (c *Coordinator) AddSeeds(ctx context.Context, nameOrID string, request sweeps.SeedRequest) (*sweeps.SweepStatus, []string, error) {
 	return c.addTrials(ctx, nameOrID, sweeps.ContinueFresh, func(sw *sweeps.Sweep, parsed *parsedSpec) ([]*sweeps.Trial, error) {
-		if why := parsed.spec.CannotAddSeeds(); why != "" {
+		if why := parsed.spec.WhyCannotAddSeeds(); why != "" {
 			return nil, fmt.Errorf("%w: cannot add seeds to sweep %q: %s", sweeps.ErrInvalid, sw.Name, why)
 		}
 		for _, index := range request.Indices {
@@ -29,7 +29,7 @@ func (c *Coordinator) AddSeeds(ctx context.Context, nameOrID string, request swe
 			return nil, err
 		}
 		request.DefaultSeed = cmp.Or(request.DefaultSeed, sw.Code.Seed)
-		list, err := analysis.AddSeeds(parsed.spec, c.toResultRows(parsed.spec, trials), request)
+		list, err := analysis.PlanAddedSeeds(parsed.spec, c.toResultRows(parsed.spec, trials), request)
 		if err != nil {
 			return nil, err
 		}

@@ -26,7 +26,7 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 	if err != nil {
 		return nil, err
 	}
-	if why := parsed.spec.CannotSettle(); why != "" {
+	if why := parsed.spec.WhyCannotSettle(); why != "" {
 		return nil, fmt.Errorf("%w: cannot settle sweep %q: settle %s", sweeps.ErrConflict, sw.Name, why)
 	}
 	if sw.State.Terminal() && parsed.displacesGrid(sw.Next) {
@@ -90,7 +90,7 @@ func (c *Coordinator) planSettleRound(parsed *parsedSpec, index int64, trials []
 	if parsed.displacesGrid(index) { // the sweep was canceled, and only some of its trials were rerun
 		return nil, nil
 	}
-	if slices.ContainsFunc(trials, parsed.spec.ReplacedSeed) {
+	if slices.ContainsFunc(trials, parsed.spec.RanWithOtherSeed) {
 		return nil, fmt.Errorf("%w: the trials choose their own seed; hint: let them use the parameter seed that swath passes", sweeps.ErrConflict)
 	}
 	return parsed.planRepetitions(index, analysis.NextSettleRound(parsed.spec, c.toResultRows(parsed.spec, trials)))

@@ -86,5 +86,5 @@ func (c *Coordinator) AttemptSourceText(ref sweeps.AttemptRef) (text sweeps.Sour
 	if text, err = c.store.SourceText(sw.ID, run.Files.Sources); err == nil && run.Files.Texts != "" {
 		changed, err = c.store.SourceText(sw.ID, run.Files.Texts)
 	}
-	return text.Apply(run.Files.Changes, changed), run, err
+	return text.WithChanges(run.Files.Changes, changed), run, err
 }

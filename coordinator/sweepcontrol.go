@@ -33,7 +33,7 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 		reuse = *s.Reuse
 	}
 	if reuse {
-		if err := parsed.spec.CheckReuse(); err != nil {
+		if err := parsed.spec.CheckReuseAllowed(); err != nil {
 			return nil, err
 		}
 	}
@@ -43,7 +43,7 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	if err := c.checkDependencies(s.ID, parsed.spec.After); err != nil {
 		return nil, err
 	}
-	if err := c.Files.CheckData(s.ID, s.Data, s.Code); err != nil {
+	if err := c.Files.CheckDataUploaded(s.ID, s.Data, s.Code); err != nil {
 		return nil, err
 	}
 	if parsed.spec.Command != nil && s.Code.Config == sweeps.ConfigDefault {

@@ -11,7 +11,7 @@ import (
 )
 
 // targetChecker closes the sweeps whose target only a ranking can decide. A ranking reads all trials, so it runs beside the event loop. The
-// dispatcher decides the other targets; see [spec.Spec.LiveTarget].
+// dispatcher decides the other targets; see [spec.Spec.TargetForRunningTrials].
 type targetChecker struct {
 	log                 *slog.Logger
 	store               Store
@@ -41,7 +41,7 @@ func (tc *targetChecker) onCommit(changes dispatch.Changes) {
 		if sw.Closed || sw.State.Terminal() || sw.Counts.Finished == 0 {
 			continue
 		}
-		if parsed, err := tc.specs.get(sw); err == nil && parsed.spec.Target != nil && parsed.spec.LiveTarget() == nil {
+		if parsed, err := tc.specs.get(sw); err == nil && parsed.spec.Target != nil && parsed.spec.TargetForRunningTrials() == nil {
 			tc.pendingSweeps.Store(sw.ID, true)
 			signal(tc.wake)
 		}
@@ -84,5 +84,5 @@ func (c *Coordinator) targetReachedReason(sw *sweeps.Sweep, file *spec.Spec) (wh
 	if err != nil {
 		return "", err
 	}
-	return ranking.TargetReached(), nil
+	return ranking.TargetReachedMessage(), nil
 }

@@ -28,7 +28,7 @@ func TestFailingWritesAreAWarning(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return st.AllWarnings.AtLeast(sweeps.LevelWarning)
+			return st.AllWarnings.AtLeastLevel(sweeps.LevelWarning)
 		}
 		for hint, want := range map[string]string{"; hint: free some": "free some", "": "check the free space and your quota on that disk"} {
 			failure = fmt.Errorf("%w: write /h/logs: disk quota exceeded%s", sweeps.ErrStorage, hint)

@@ -153,8 +153,8 @@ func WithAllMetrics(columns []Column, fields Fields) []Column {
 	return columns
 }
 
-// SortColumns returns the keys of a --sort as the value of a --columns.
-func SortColumns(sort string) string {
+// ColumnsOfSortKeys returns the keys of a --sort as the value of a --columns.
+func ColumnsOfSortKeys(sort string) string {
 	names := splitNames(sort)
 	for i, key := range names {
 		names[i] = strings.TrimPrefix(key, "-")
@@ -208,9 +208,9 @@ func CustomColumn(name string, of func(index int64) string) Column {
 	return Column{field: field{name: name, kind: text, style: styleID, get: get}}
 }
 
-// WithCurve adds the curve of a metric to default columns, after the metric's values. The column is left out if
+// WithSparklineColumn adds the curve of a metric to default columns, after the metric's values. The column is left out if
 // no trial has a curve.
-func WithCurve(columns []Column, fields Fields, metric string) []Column {
+func WithSparklineColumn(columns []Column, fields Fields, metric string) []Column {
 	f, err := fields.lookup(CurveName(metric))
 	if err != nil || f.points == nil { // no trial has reported the metric
 		return columns

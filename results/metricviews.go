@@ -106,8 +106,8 @@ const curveView = "curve"
 // CurveName returns the name of the column that draws a metric, as ParseColumns parses it.
 func CurveName(metric string) string { return qualifiedName(nsMetrics, metric) + "." + curveView }
 
-// IsView reports whether a name is not that of a metric, but of a value of one, such as loss.mean or loss.at(best).
-func IsView(name string) bool {
+// IsMetricView reports whether a name is not that of a metric, but of a value of one, such as loss.mean or loss.at(best).
+func IsMetricView(name string) bool {
 	metric, word := splitMetricAndView(name)
 	if metric == "" || word == "" || sweeps.IsUsage(name) {
 		return false

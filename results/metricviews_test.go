@@ -139,7 +139,7 @@ func TestSeveralSweeps(t *testing.T) {
 		t.Errorf("the pivot is %s", got)
 	}
 	for _, g := range []string{"lr,sweep", "sweep,lr"} {
-		if by := PivotBy(g, "sweep"); by != "lr,sweep" {
+		if by := GroupByWithPivot(g, "sweep"); by != "lr,sweep" {
 			t.Errorf("%s with the pivot sweep groups by %s", g, by)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 // maxPivotColumns limits how many values of a parameter can become columns.
 const maxPivotColumns = 1000
 
-// PivotBy returns the GroupBy for a question whose answer Pivot can turn: the pivot comes last.
-func PivotBy(groupBy, pivot string) string {
+// GroupByWithPivot returns the GroupBy for a question whose answer Pivot can turn: the pivot comes last.
+func GroupByWithPivot(groupBy, pivot string) string {
 	names := slices.DeleteFunc(splitNames(groupBy), func(name string) bool { return name == pivot })
 	return strings.Join(append(names, pivot), ",")
 }

@@ -189,10 +189,10 @@ var formKinds = map[uint8]Kind{
 	0: 0, 2: Running, 3: Running, 6: Training, 7: Training, 8: InTest, 9: InTest, 10: InValidation, 11: InValidation, 20: Reported,
 }
 
-// Restore notes how a metric was printed, as saved by versions that had forms but no kinds. So the
+// RestoreLegacyForm notes how a metric was printed, as saved by versions that had forms but no kinds. So the
 // series continues with whatever is printed next, and never restarts.
 // Compatibility: needed for releases up to 91d8aa0.
-func (c *Choice) Restore(metric string, form uint8) {
+func (c *Choice) RestoreLegacyForm(metric string, form uint8) {
 	const continued = 1 << 7
 	kind, known := formKinds[form&^continued]
 	if !known {

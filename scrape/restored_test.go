@@ -27,7 +27,7 @@ func TestSeriesOfAReleasedWorkerContinue(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "stdout")
 		write(t, path, tc.printed)
 		choice := scrape.NewChoice(nil, map[string]int64{"loss": 6})
-		choice.Restore("loss", tc.form)
+		choice.RestoreLegacyForm("loss", tc.form)
 		r, err := scrape.NewReader(path, []scrape.Rule{tc.rule}, scrape.Position{}, choice, tc.form%2 == 0)
 		if err != nil {
 			t.Fatal(err)

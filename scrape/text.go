@@ -48,7 +48,7 @@ func (s *Scanner) addValueAt(name *metricName, line *printedLine, match nameMatc
 	v := Value{Metric: name.text, Line: line.text, Step: line.step}
 
 	// The number precedes the name: 0.98 accuracy with a deviation of 0.02
-	if at := NumberBefore(line.text, match.start, match.end); at >= 0 && !name.mayBeUnit && !match.lacksPhase && s.bar == barNone {
+	if at := NumberOffsetBeforeName(line.text, match.start, match.end); at >= 0 && !name.mayBeUnit && !match.lacksPhase && s.bar == barNone {
 		v.At = at
 		v.Kind = Other
 		v.Form = Spaced | s.stream
@@ -418,9 +418,9 @@ var (
 	otherQuantity = regexp.MustCompile(`(?i)^ (?:[^\d:=]*\b(?:std|stdev|sd|deviation|variance)\b|(?:with|and|after|in|over)\b[^:=]*$|(?:\d*\.\d+%? \pL\S* ?)+$)`)
 )
 
-// NumberBefore returns where the value begins if it stands before the name from start to end, although numbers may follow: 0.98 accuracy
+// NumberOffsetBeforeName returns where the value begins if it stands before the name from start to end, although numbers may follow: 0.98 accuracy
 // with a standard deviation of 0.02. It returns -1 otherwise.
-func NumberBefore(line string, start, end int) int {
+func NumberOffsetBeforeName(line string, start, end int) int {
 	followsNumber := start >= 2 && line[start-1] == ' ' && (isDigit(line[start-2]) || line[start-2] == '%')
 	if !followsNumber || !strings.HasPrefix(line[end:], " ") || len(line) > maxRow {
 		return -1

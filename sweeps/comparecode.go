@@ -105,9 +105,9 @@ func CompareCode(states []CodeState) (found CodeComparison) {
 	return found
 }
 
-// UncheckedData returns the data that [CompareCode] leaves out, although a user may have edited it: too few attempts have written it to
+// UncomparedDataPaths returns the data that [CompareCode] leaves out, although a user may have edited it: too few attempts have written it to
 // tell, or the project does not have it as an attempt left it. project may be empty.
-func UncheckedData(project SourceText, attempts []CodeState) []string {
+func UncomparedDataPaths(project SourceText, attempts []CodeState) []string {
 	files := newFileHistory(attempts)
 	paths := files.undecidedData
 	for _, f := range project.Files {

@@ -106,7 +106,7 @@ func TestDataThatTrialsRewriteIsNoChange(t *testing.T) {
 			t.Errorf("%s: found %+v", name, found)
 		}
 	}
-	if UncheckedData(SourceText{}, []CodeState{ran("0", "1", ""), ran("0", "1", "")}) == nil {
+	if UncomparedDataPaths(SourceText{}, []CodeState{ran("0", "1", ""), ran("0", "1", "")}) == nil {
 		t.Error("one write during all trials may be an edit")
 	}
 	edited := CodeState{Use: StateReference, Files: &RunFiles{}, Sources: &SourceText{Files: []SourceFile{{Path: "data", Digest: "1", Role: FileOfData}}}}

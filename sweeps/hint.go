@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// MessageLines formats a message for a terminal. Messages are stored, sent and logged as one line, "problem; hint: fix", which may
+// BreakMessageIntoLines formats a message for a terminal. Messages are stored, sent and logged as one line, "problem; hint: fix", which may
 // have more hints and, after "; warning: ", another problem. Each of these parts gets its own line.
-func MessageLines(message string) string { return messageBreaks.Replace(message) }
+func BreakMessageIntoLines(message string) string { return messageBreaks.Replace(message) }
 
 var messageBreaks = strings.NewReplacer("; hint: ", "\nhint: ", "; warning: ", "\nwarning: ")
 

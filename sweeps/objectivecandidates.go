@@ -11,7 +11,7 @@ import (
 // ObjectiveCandidate is a number in the output of a sweep's trials that may be the objective.
 type ObjectiveCandidate struct {
 	Name  string // the full name of a value in a table or a document; such a candidate has no line
-	Read  string // the line in user-facing syntax: see [LinePattern]; empty for the values that the name finds
+	Read  string // the line in user-facing syntax: see [ReadTemplateToPattern]; empty for the values that the name finds
 	Last  bool   // the last value of a trial counts, not the best one
 	Mean  bool   // the mean of a trial's values counts
 	Trial int64  // the index of the best trial, if this is the objective; -1 if all trials have the same value
@@ -33,7 +33,7 @@ func (r ObjectiveCandidate) Rule(metric string) MetricRule {
 	if r.Read == "" {
 		return MetricRule{Name: metric, Last: r.Last, Confirmed: !r.Last}
 	}
-	return MetricRule{Name: metric, Pattern: LinePattern(r.Read), Last: r.Last, Mean: r.Mean}
+	return MetricRule{Name: metric, Pattern: ReadTemplateToPattern(r.Read), Last: r.Last, Mean: r.Mean}
 }
 
 // SweepFileEntry returns what to add to the sweep file or to change in it, so that the candidate is recorded as a metric.
@@ -77,9 +77,9 @@ var (
 	anyLetter = lazyregexp.New(`\pL`)
 )
 
-// LinePattern returns the regular expression for a printed line, or a part of one, in which {} stands for the value and # for any other
+// ReadTemplateToPattern returns the regular expression for a printed line, or a part of one, in which {} stands for the value and # for any other
 // number. Without a word, it is the whole line. The pattern finds the value's unit, too, so that 350 ms and 1.2 s are comparable.
-func LinePattern(read string) string {
+func ReadTemplateToPattern(read string) string {
 	const (
 		number = `[-+]?(?:\d[\d.,]*|\.\d+)(?:[eE][-+]?\d+)?`
 		value  = `(?P<value>` + number + `|[-+]?(?i:nan|inf))(?P<unit>(?: ?[numkKMGTµ]?i?(?:bits/sec|bytes(?:/s)?|[Bb]/s|bps|sec|ops|Hz|B|s)|[kKMG])\b)?[\pL/%]*`

@@ -160,8 +160,8 @@ func (t *Trial) LastReplacedAttempt() int {
 // checkpoint has attempt 0, which is never retired.
 func (t *Trial) StartedOverSince(attempt int) bool { return attempt > 0 && attempt <= t.FreshAfter }
 
-// RecordFileChanges records whether an attempt found other files than the sweep has recorded. run may be nil.
-func (s *Sweep) RecordFileChanges(run *Provenance) {
+// RecordWhetherFilesVary records whether an attempt found other files than the sweep has recorded. run may be nil.
+func (s *Sweep) RecordWhetherFilesVary(run *Provenance) {
 	if run != nil && run.Files != nil {
 		s.FilesVary = s.FilesVary || run.Files.Sources != s.Code.Sources || len(run.Files.Changes) > 0 || run.Files.Mismatch != ""
 	}

@@ -123,8 +123,8 @@ const (
 	DigestOutput  = "output" // every trial writes the file, so the worker no longer reads it
 )
 
-// Apply returns the files at the start of an attempt. texts is the record that [RunFiles.Texts] names.
-func (s SourceText) Apply(changes []FileChange, texts SourceText) SourceText {
+// WithChanges returns the files at the start of an attempt. texts is the record that [RunFiles.Texts] names.
+func (s SourceText) WithChanges(changes []FileChange, texts SourceText) SourceText {
 	s.Files = slices.Clone(s.Files)
 	for _, c := range changes {
 		i := slices.IndexFunc(s.Files, func(f SourceFile) bool { return f.Path == c.Path && f.Role != FileOutside })

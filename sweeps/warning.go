@@ -25,7 +25,7 @@ const WholeSweep = -1
 
 // NewWarning returns a warning about a whole sweep from a text of the form "problem; hint: fix".
 func NewWarning(kind WarningKind, text string) Warning {
-	problem, fix, _ := strings.Cut(MessageLines(text), "\nhint: ")
+	problem, fix, _ := strings.Cut(BreakMessageIntoLines(text), "\nhint: ")
 	return Warning{Kind: kind, Trial: WholeSweep, Problem: problem, Fix: strings.ReplaceAll(fix, "\nhint: ", "\n")}
 }
 
@@ -47,7 +47,7 @@ func (w Warning) Message() string {
 	return text
 }
 
-// String returns the warning in one line, as "problem; hint: fix". [MessageLines] formats it for a terminal.
+// String returns the warning in one line, as "problem; hint: fix". [BreakMessageIntoLines] formats it for a terminal.
 func (w Warning) String() string {
 	if w.Fix == "" {
 		return w.Message()
@@ -170,8 +170,8 @@ func (l Warnings) Where(matches func(WarningKind) bool) (list Warnings) {
 	return list
 }
 
-// AtLeast returns the warnings of a level or a higher one.
-func (l Warnings) AtLeast(level Level) Warnings {
+// AtLeastLevel returns the warnings of a level or a higher one.
+func (l Warnings) AtLeastLevel(level Level) Warnings {
 	return l.Where(func(k WarningKind) bool { return k.Level() >= level })
 }
 

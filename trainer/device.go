@@ -62,7 +62,7 @@ func (o *Options) OpenDevice(choice, precision string, miniature NewMiniature) e
 	}
 	o.Device = gpu
 	if err = CheckTraining(gpu, miniature); err == nil {
-		err = CheckProducts(gpu, precision)
+		err = CheckMatrixProducts(gpu, precision)
 	}
 	if err != nil {
 		o.CloseDevice()

@@ -18,7 +18,7 @@ import (
 // amplify rounding:
 //
 //   - The model trains in float32. In bf16, rounding flips ReLUs and changes gradients by percents. The precision only
-//     selects the kernel for matrix products, and [CheckProducts] checks that kernel separately and just as strictly.
+//     selects the kernel for matrix products, and [CheckMatrixProducts] checks that kernel separately and just as strictly.
 //   - The optimizer starts from a state with history. Adam's first step is the sign of the gradient, which turns a
 //     rounding error near 0 into a full step.
 //   - Sizes, seed and learning rate are fixed, whatever the trial's are. A test ensures that no ReLU is near its kink.
@@ -43,8 +43,8 @@ type Miniature struct {
 // NewMiniature builds a miniature on a device; nil means the CPU. It shares no state with any other model.
 type NewMiniature func(nn.Device) (Miniature, error)
 
-// CheckProducts compares a GPU's matrix products in a precision with the CPU's. It leaves the GPU in that precision.
-func CheckProducts(gpu *device.Device, precision string) error {
+// CheckMatrixProducts compares a GPU's matrix products in a precision with the CPU's. It leaves the GPU in that precision.
+func CheckMatrixProducts(gpu *device.Device, precision string) error {
 	if err := setPrecision(precision, gpu); err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ func TestMiniaturesTolerateRounding(t *testing.T) {
 func TestSelfCheckAcceptsTheDevice(t *testing.T) {
 	d := devicetest.Open(t)
 	for _, precision := range append([]string{"float32"}, d.Precisions...) {
-		if err := trainer.CheckProducts(d, precision); err != nil {
+		if err := trainer.CheckMatrixProducts(d, precision); err != nil {
 			t.Error(err)
 		}
 	}

@@ -92,16 +92,16 @@ func (at *attempt) buildCommand(dirsExist bool, find func(pattern string) string
 	if err != nil {
 		return exec.Command{}, nil, err
 	}
-	task = at.delivery.Apply(task)
+	task = at.delivery.TaskWithEditedPaths(task)
 	given = at.delivery.Params
-	spec.Params = sweeps.WithSeed(spec.Params, task.Code.SeedName)
+	spec.Params = sweeps.RestoreSeedParam(spec.Params, task.Code.SeedName)
 	if len(spec.Settings) == 0 {
 		if given, err = copyNotebook(task, given, &spec, &values); err != nil {
 			return exec.Command{}, nil, err
 		}
 	}
 
-	values.RejectedParams = code.NoHydraKeys(spec.Dir, task, values.Program, given)
+	values.RejectedParams = code.InputsHydraRejects(spec.Dir, task, values.Program, given)
 	at.values = values
 	params := names.ExpandParams(given)
 	if spec.Argv, err = at.argv(task, values, params); err != nil {
@@ -109,7 +109,7 @@ func (at *attempt) buildCommand(dirsExist bool, find func(pattern string) string
 	}
 	spec.Env = at.environment(task, values.ParamEnvVars(task.Command, params))
 	if task.Trainer == "" {
-		spec.Config = a.wandb.Config(at.key()+at.secret, spec.Params) // depends on the environment
+		spec.Config = a.wandb.ClientConfigYAML(at.key()+at.secret, spec.Params) // depends on the environment
 	}
 	cmd, err := exec.Prepare(spec)
 	select {

@@ -59,7 +59,7 @@ func (dc *dirCache) unlinkClones(copyDir, gone string) {
 	}
 	trees, _ := filepath.Glob(filepath.Join(dc.dir, clonePrefix(copyDir)+"*", "tree")) // the only error is a malformed pattern
 	for _, tree := range trees {
-		_ = m.Unlink(filepath.Join(gone, "tree"), tree) // what remains expires with the clone
+		_ = m.RemoveSharedFiles(filepath.Join(gone, "tree"), tree) // what remains expires with the clone
 		dc.forgetFingerprint(filepath.Dir(tree))
 	}
 }

@@ -87,7 +87,7 @@ func (at *attempt) activateEnvironment() error {
 	c, p := at.task.Code, &at.program
 	plan := setup.Read(p.dir, at.task.Setup)
 	// Another machine may have a different environment at the same path.
-	isOriginal := code.HasPython(c.Env) && (c.Host == numberedHostname(0) || code.EnvironTime(c.Env).Equal(c.EnvTime))
+	isOriginal := code.HasPython(c.Env) && (c.Host == numberedHostname(0) || code.LastInstallTime(c.Env).Equal(c.EnvTime))
 	if plan.Installs() && !isOriginal {
 		return at.runSetup(plan)
 	}
@@ -96,23 +96,23 @@ func (at *attempt) activateEnvironment() error {
 		return err
 	}
 	if plan.SetsVariables() {
-		before := code.Python(at.inheritedEnv())
+		before := code.FindPython(at.inheritedEnv())
 		if isOriginal && strings.Contains(plan.Text(), "VIRTUAL_ENV") { // the commands may activate what they would have created
-			p.env = append(p.env, "VIRTUAL_ENV="+code.ActiveEnviron(at.inheritedEnv()))
+			p.env = append(p.env, "VIRTUAL_ENV="+code.ActivePythonEnv(at.inheritedEnv()))
 		}
 		if !isOriginal {
 			err = at.addSetupVariables(plan, plan.FullStage(), "")
 		} else if err := at.addSetupVariables(plan, plan.ReplayStage(), ""); err != nil { // a laptop needs none of a cluster's modules
 			p.warn(sweeps.WarnEnvironment, "%s, so trials may lack its variables; hint: correct the command, or append \"|| true\" if only some machines need it", err)
 		}
-		if activates := strings.Contains(strings.Join(at.task.Setup, " "), "activate"); activates || code.Python(at.inheritedEnv()) != before {
+		if activates := strings.Contains(strings.Join(at.task.Setup, " "), "activate"); activates || code.FindPython(at.inheritedEnv()) != before {
 			problem = "" // the setup has chosen the environment
 		}
 	}
 	// A saved function compares the versions of its packages instead.
 	if problem != "" && at.task.SavedFunctionDir() == "" && !isCopiedFunction(at.task) && at.usesActivePython() {
 		p.warn(sweeps.WarnEnvironment, "worker %s used %s instead of the submitted environment %s, %s",
-			at.agent.cfg.Name, cmp.Or(code.Python(at.inheritedEnv()), "no Python"), c.Env, problem)
+			at.agent.cfg.Name, cmp.Or(code.FindPython(at.inheritedEnv()), "no Python"), c.Env, problem)
 	}
 	return err
 }
@@ -124,8 +124,8 @@ func (at *attempt) activateSubmittedEnv() (problem string, err error) {
 		return "", nil
 	}
 	env := at.inheritedEnv()
-	dir := code.FindEnviron(c.Env, c.EnvInHome)
-	active := code.ActiveEnviron(env)
+	dir := code.FindPythonEnv(c.Env, c.EnvInHome)
+	active := code.ActivePythonEnv(env)
 	isChosen := active != "" && !code.IsCondaBase(env, active)
 	switch {
 	case active == c.Env || sameFile(active, dir):
@@ -137,7 +137,7 @@ func (at *attempt) activateSubmittedEnv() (problem string, err error) {
 	case isChosen && os.Getenv(environ.FromLogin) == "" && !sameFile(active, loginPythonEnvDir()):
 		return "because it was started in another one; hint: deactivate that environment before you start swath there", nil
 	}
-	at.program.env = code.Activate(env, dir)
+	at.program.env = code.ActivationEnv(env, dir)
 	if hooks := filepath.Join(dir, "etc", "conda", "activate.d"); canEnterDir(hooks) && runtime.GOOS != "windows" { // packages such as CUDA set their variables there
 		plan := setup.Read(dir, []string{"for hook in " + command.ShellQuote(hooks) + `/*.sh; do . "$hook" || true; done`})
 		err = at.addSetupVariables(plan, plan.FullStage(), "")
@@ -152,7 +152,7 @@ var loginPythonEnvDir = sync.OnceValue(func() string {
 		fresh = append(fresh, name+"="+os.Getenv(name))
 	}
 	env, _ := environ.LoginShellVariables(context.Background(), fresh, true) // then the worker's environment stays, with a warning
-	return code.ActiveEnviron(env)
+	return code.ActivePythonEnv(env)
 })
 
 var (
@@ -190,7 +190,7 @@ func (at *attempt) pythonInterpreter(program string, added []string) string {
 	case isPython(program):
 		return program
 	case at.task.Trainer == "" && at.usesActivePython():
-		return code.Python(append(os.Environ(), added...))
+		return code.FindPython(append(os.Environ(), added...))
 	}
 	return ""
 }

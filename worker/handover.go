@@ -224,7 +224,7 @@ func (a *Agent) removeHandedOverFiles(h *handover) {
 	err := errors.Join(os.Remove(a.home.idFile()), fileio.RemoveTree(filepath.Join(a.home.dir, unsentDir)))
 	for _, at := range h.attempts {
 		if a.findAttempt(at.start.Ref) == at {
-			at.uploads.Discard()
+			at.uploads.DeleteCheckpointDir()
 			err = errors.Join(err, fileio.RemoveTree(at.dir))
 			a.launcher.forget(at)
 		}

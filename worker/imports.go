@@ -47,12 +47,12 @@ func (at *attempt) findImports() (code.Imports, error) {
 	cacheEntryName, _, _ := strings.Cut(strings.TrimPrefix(dir, cache+string(filepath.Separator)), string(filepath.Separator))
 	s := code.Snapshot{Root: snapshotSourceDir(dir, task.Code), Dir: dir, Links: filepath.Join(cache, cacheEntryName, "imports"), SetupEnv: at.program.venv}
 
-	python := code.Python(env)
+	python := code.FindPython(env)
 	words := command.Words(command.ExpandMachineMacros(task, code.MacroValues(dir, task)))
 	if i := slices.IndexFunc(words, isPython); i >= 0 && filepath.Base(words[i]) != words[i] {
 		python = words[i]
 	} else if i >= 0 {
-		python = code.Python(env, words[i])
+		python = code.FindPython(env, words[i])
 	}
 	if i := slices.IndexFunc(words, func(word string) bool { return word == "-m" || filepath.Ext(word) == ".py" }); i >= 0 {
 		s.FirstImportDir = filepath.Dir(words[i]) // "." for -m

@@ -132,7 +132,7 @@ func (l *launcher) forget(at *attempt) {
 // killUnknownAttempt kills an attempt in the keeper that this agent does not know.
 func (l *launcher) killUnknownAttempt(key string) {
 	if client := l.currentKeeper(); client != nil {
-		client.Drop(key)
+		client.KillAndForget(key)
 	}
 }
 

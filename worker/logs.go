@@ -154,7 +154,7 @@ func (o *output) trim(stream string) {
 		o.log.Warn("cannot save the values of the omitted output, so it still uses disk space", "err", err)
 		return
 	}
-	end, err := exec.Trim(o.dir, exec.Stream(stream), from, min(to, parsed))
+	end, err := exec.FreeLogRange(o.dir, exec.Stream(stream), from, min(to, parsed))
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):
 		t.isUnsupported = true

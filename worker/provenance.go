@@ -162,7 +162,7 @@ func (r *provenanceCache) provenanceOf(at *attempt, cmd exec.Command, startMetho
 // It begins with env if parameters or the sweep file set variables. Values from ${envvar:NAME} are omitted, because they may be secrets.
 func (at *attempt) recordedCommand(cmd exec.Command) []string {
 	task, _ := at.values.ResolveResume(at.task, at.start.Params, command.NoCheckpoint) // the line repeats the trial from its beginning
-	task = at.delivery.Apply(task)
+	task = at.delivery.TaskWithEditedPaths(task)
 	if task.Trainer != "" {
 		return []string{filepath.Base(cmd.Path), "trainer", task.Trainer}
 	}

@@ -72,7 +72,7 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 		workDir.lastEnd = ended
 	}
 	hasResult := func(text string) bool {
-		_, forms, _, err := exec.ReadOutput(at.task.Metrics, strings.NewReader(withFileHeading("file", text)), strings.NewReader(""))
+		_, forms, _, err := exec.ParsePrintedMetrics(at.task.Metrics, strings.NewReader(withFileHeading("file", text)), strings.NewReader(""))
 		return err == nil && forms[objective].Line != ""
 	}
 

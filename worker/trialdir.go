@@ -70,7 +70,7 @@ func (a *Agent) salvageTrialDir(dir string) error {
 // claimCheckpointDir gives the attempt an empty checkpoint directory: the trial's, unless another attempt still has it. That attempt
 // may be running on another machine that shares the home. The attempt's own directory must exist.
 func (at *attempt) claimCheckpointDir() error {
-	at.uploads.Discard() // an attempt is prepared again if its script is edited while it waits
+	at.uploads.DeleteCheckpointDir() // an attempt is prepared again if its script is edited while it waits
 	dir, err := filepath.Abs(filepath.Join(at.agent.home.trialsDir(), trialFilePrefix(at.start.Ref.TrialKey)))
 	if err != nil {
 		return err

@@ -128,7 +128,7 @@ func TestWorkerThatTakesNoTime(t *testing.T) {
 func TestRefills(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var r Refills
-		s := r.Watch(newPipe(), 2)
+		s := r.WrapSession(newPipe(), 2)
 		say := func(m wire.WorkerMessage) {
 			if err := s.Send(m); err != nil {
 				t.Error(err)

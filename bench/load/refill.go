@@ -40,11 +40,11 @@ func (r *Refills) Quantile(q float64) time.Duration {
 	return r.times[min(int(q*float64(len(r.times))), len(r.times)-1)]
 }
 
-// Watch returns a session that records the refills of a worker with the given number of
+// WrapSession returns a session that records the refills of a worker with the given number of
 // slots. A slot becomes free when an attempt ends, and is taken when the next one starts. The
 // worker's messages say how long ago that was. If the worker reports the start before the end,
 // the refill took no measurable time, and counts as zero.
-func (r *Refills) Watch(s Session, slots int) Session {
+func (r *Refills) WrapSession(s Session, slots int) Session {
 	return &watchedSession{Session: s, refills: r, unusedSlots: slots}
 }
 

@@ -49,9 +49,9 @@ type SweepTiming struct {
 // measured time.
 const pollInterval = 20 * time.Millisecond
 
-// Status returns the status of a sweep. It asks for the list of sweeps, which costs the
+// SweepStatus returns the status of a sweep. It asks for the list of sweeps, which costs the
 // coordinator less than one sweep with all its running trials.
-func Status(ctx context.Context, c Client, id sweeps.SweepID) (*sweeps.SweepStatus, error) {
+func SweepStatus(ctx context.Context, c Client, id sweeps.SweepID) (*sweeps.SweepStatus, error) {
 	list, err := c.Sweeps(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("get the status of the benchmark's sweep: %w", err)
@@ -72,15 +72,15 @@ func RunSweep(ctx context.Context, c Client, s sweeps.Submission, n int, onProgr
 		return SweepTiming{}, fmt.Errorf("submit the benchmark's sweep: %w", err)
 	}
 	timing := SweepTiming{Submit: time.Since(begun)}
-	err := Wait(ctx, c, s, n, onProgress)
+	err := WaitForSweep(ctx, c, s, n, onProgress)
 	timing.Elapsed = time.Since(begun)
 	return timing, err
 }
 
-// Wait waits until all n trials of a sweep have finished.
-func Wait(ctx context.Context, c Client, s sweeps.Submission, n int, onProgress func(ended int64) error) error {
+// WaitForSweep waits until all n trials of a sweep have finished.
+func WaitForSweep(ctx context.Context, c Client, s sweeps.Submission, n int, onProgress func(ended int64) error) error {
 	for {
-		st, err := Status(ctx, c, s.ID)
+		st, err := SweepStatus(ctx, c, s.ID)
 		if err != nil {
 			return err
 		}

@@ -48,7 +48,7 @@ type Worker struct {
 // Serve works until the session ends, which is an error unless ctx is done.
 func (w *Worker) Serve(ctx context.Context, s Session) error {
 	if w.Refills != nil {
-		s = w.Refills.Watch(s, w.Slots)
+		s = w.Refills.WrapSession(s, w.Slots)
 	}
 	w.session = &lockedSession{Session: s}
 	err := w.serve(ctx)

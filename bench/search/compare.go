@@ -25,7 +25,7 @@ func builtinProposer(name string) Method {
 // bayesWithRunCap returns bayes as a sweep with this run_cap runs it.
 func bayesWithRunCap(trials int) Method {
 	return func(s search.Space, h search.History, seed uint64) search.Proposal {
-		h.InitialPoints = search.InitialPoints(int64(trials))
+		h.InitialPoints = search.InitialPointCount(int64(trials))
 		return search.Bayes(s, h, seed)
 	}
 }
@@ -198,7 +198,7 @@ func (c *comparison) runSearch(p *Problem, s searchKey) (regrets [3]float64, err
 	case propose != nil:
 		regretByTrial = Run(p, propose, s.Trials, s.Parallel, s.Seed)
 	case isSwathMethod(s.Method):
-		regretByTrial, err = RunEpochs(p, s.Method, s.Trials, s.Seed)
+		regretByTrial, err = RunWithEpochBudget(p, s.Method, s.Trials, s.Seed)
 	case c.rival == nil:
 		known := slices.DeleteFunc(spec.Methods(), func(m spec.Method) bool { return !isSwathMethod(string(m)) })
 		err = fmt.Errorf("method %q: swath has %v; a rival may have others", s.Method, known)

@@ -14,7 +14,7 @@ func TestGuardOnCrossingCurves(t *testing.T) {
 	for _, method := range []string{"bayes-full", "bayes-stop", "bayes-guard", "asha-guard"} {
 		var each []float64
 		for seed := range uint64(5) {
-			lowest, err := RunEpochs(CrossingCurvesProblem(), method, 20, seed+1)
+			lowest, err := RunWithEpochBudget(CrossingCurvesProblem(), method, 20, seed+1)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -52,9 +52,9 @@ func (p *Problem) fullRunEpochs() int {
 	return len(p.Curve(search.Random(p.Space, search.History{}, 0).Point))
 }
 
-// RunEpochs is [Run] for a method that stops trials early or begins with short training runs. The search has the epoch budget of
+// RunWithEpochBudget is [Run] for a method that stops trials early or begins with short training runs. The search has the epoch budget of
 // `trials` full training runs.
-func RunEpochs(p *Problem, method string, trials int, seed uint64) (regrets []float64, _ error) {
+func RunWithEpochBudget(p *Problem, method string, trials int, seed uint64) (regrets []float64, _ error) {
 	if p.Curve == nil {
 		return nil, fmt.Errorf("method %s: problem %s has no learning curves; the models in bench/search/models/curves have them", method, p.Name)
 	}

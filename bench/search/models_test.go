@@ -114,7 +114,7 @@ func valley() *Problem {
 func TestShortFirst(t *testing.T) {
 	testutil.E2E(t)
 	for method := range epochMethods {
-		regret, err := RunEpochs(valley(), method, 40, 1)
+		regret, err := RunWithEpochBudget(valley(), method, 40, 1)
 		if err != nil || len(regret) != 40 {
 			t.Fatalf("%s: %d values, error %v", method, len(regret), err)
 		}
@@ -122,7 +122,7 @@ func TestShortFirst(t *testing.T) {
 			t.Errorf("%s: the regret is %g at first, and %g in the end", method, regret[0], regret[39])
 		}
 	}
-	if _, err := RunEpochs(Problems()[0], "asha", 4, 1); err == nil {
+	if _, err := RunWithEpochBudget(Problems()[0], "asha", 4, 1); err == nil {
 		t.Error("asha ran on a problem without learning curves")
 	}
 }

@@ -34,7 +34,7 @@ func (e *KindError) Unwrap() error { return e.Err }
 
 // ParseMessage splits a text of the form "problem\nhint: fix", or its one-line form.
 func ParseMessage(text string) Message {
-	problem, hint, _ := strings.Cut(sweeps.MessageLines(text), "\nhint: ")
+	problem, hint, _ := strings.Cut(sweeps.BreakMessageIntoLines(text), "\nhint: ")
 	return Message{Message: problem, Hint: strings.ReplaceAll(hint, "\nhint: ", "\n")}
 }
 
@@ -75,7 +75,7 @@ func (a *App) WarningMessage(w sweeps.Warning) Message {
 }
 
 func (a *App) printMessage(kind, level, text string) {
-	text = console.Sanitize(a.WithConnFlags(sweeps.MessageLines(text)))
+	text = console.Sanitize(a.WithConnFlags(sweeps.BreakMessageIntoLines(text)))
 	console.PrintWrapped(a.Stderr, "%s", text)
 	if !a.JSON {
 		return

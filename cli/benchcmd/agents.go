@@ -102,7 +102,7 @@ func (a *commands) startInProcessAgents(ctx context.Context, opt dispatchOptions
 				if err != nil || refills == nil {
 					return s, err
 				}
-				return refills.Watch(s, opt.slots), nil
+				return refills.WrapSession(s, opt.slots), nil
 			},
 			Log:     slog.New(slog.DiscardHandler),
 			OnReady: func(sweeps.WorkerID) { ready <- struct{}{} },

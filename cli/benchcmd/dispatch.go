@@ -225,7 +225,7 @@ func (a *commands) measureThroughput(ctx context.Context, opt dispatchOptions, h
 		return err
 	})
 	for _, s := range others {
-		err = errors.Join(err, load.Wait(ctx, c, s, trialsPerUser, nil))
+		err = errors.Join(err, load.WaitForSweep(ctx, c, s, trialsPerUser, nil))
 	}
 	ran.Elapsed = time.Since(begun)
 
@@ -247,7 +247,7 @@ func (a *commands) measureThroughput(ctx context.Context, opt dispatchOptions, h
 				return err
 			}
 		}
-		err = load.Wait(ctx, c, sweep, opt.trials, nil)
+		err = load.WaitForSweep(ctx, c, sweep, opt.trials, nil)
 		ran.Elapsed = time.Since(begun)
 	}
 	if err != nil {

@@ -135,7 +135,7 @@ func (a *commands) benchIngest(ctx context.Context, opt ingestOptions) (r ingest
 	if err != nil {
 		return r, err
 	}
-	if err := load.Wait(ctx, c, sweep, r.Attempts, nil); err != nil {
+	if err := load.WaitForSweep(ctx, c, sweep, r.Attempts, nil); err != nil {
 		return r, err
 	}
 	longest := slices.Max(times)

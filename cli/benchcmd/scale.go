@@ -121,7 +121,7 @@ func (a *commands) measureScale(ctx context.Context, opt scaleOptions, c *coordi
 		if opt.trial == 0 {
 			return 0, nil
 		}
-		st, err := load.Status(ctx, c, "bench")
+		st, err := load.SweepStatus(ctx, c, "bench")
 		if err != nil {
 			return 0, err
 		}

@@ -57,7 +57,7 @@ func (a *commands) writeBackup(ctx context.Context, file string) (err error) {
 	}
 	info, err := f.Stat()
 	if err = errors.Join(err, f.Close()); err == nil {
-		err = fileio.Rename(part, file)
+		err = fileio.RenameDurably(part, file)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: write the backup %s: %w", sweeps.ErrStorage, file, err)

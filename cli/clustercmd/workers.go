@@ -68,7 +68,7 @@ func (a *commands) listWorkers(ctx context.Context) error {
 		}
 		for _, g := range x.GPUs {
 			if g.Busy != "" {
-				a.PrintWrapped("%s: GPU %d is unavailable: %s", x.Name, g.Index, sweeps.MessageLines(g.Busy))
+				a.PrintWrapped("%s: GPU %d is unavailable: %s", x.Name, g.Index, sweeps.BreakMessageIntoLines(g.Busy))
 			}
 		}
 	}
@@ -117,7 +117,7 @@ func (a *commands) drainWorker(ctx context.Context, args []string, opt drainOpti
 		return err
 	}
 	defer cl.Close()
-	w, err := cl.Admit(ctx, args[0], opt.undo)
+	w, err := cl.SetWorkerAdmitted(ctx, args[0], opt.undo)
 	if err != nil {
 		return err
 	}

@@ -119,8 +119,8 @@ func LastStart(dir string) (s StartRecord) {
 	return s
 }
 
-// SaveStart writes the record. It is private, because the address of a notification channel may be a secret.
-func SaveStart(dir string, s StartRecord) error {
+// SaveStartRecord writes the record. It is private, because the address of a notification channel may be a secret.
+func SaveStartRecord(dir string, s StartRecord) error {
 	text, err := json.Marshal(s)
 	if err != nil {
 		return err
@@ -136,5 +136,5 @@ func CurrentStart(dir string) StartRecord {
 	return StartRecord{}
 }
 
-// Launcher returns the scheduler whose jobs run the trials of a home, or "".
-func Launcher(dir string) string { return strings.Join(LastStart(dir).Flags["launch"], "") }
+// ConfiguredScheduler returns the scheduler whose jobs run the trials of a home, or "".
+func ConfiguredScheduler(dir string) string { return strings.Join(LastStart(dir).Flags["launch"], "") }

@@ -52,7 +52,7 @@ func openStores(dir string, o openOptions) (*stores, error) {
 func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordinator.Coordinator {
 	cfg.Blobs = s.Blobs
 	cfg.Artifacts = s.Artifacts
-	cfg.ReadOutput = exec.ReadOutput
+	cfg.ReadOutput = exec.ParsePrintedMetrics
 	cfg.RecordedUnits = exec.RecordedUnits
 	cfg.SurveyOutput, cfg.QuoteOutput = exec.SurveyOutput, exec.QuoteOutput
 	cfg.References, cfg.WriteError = s.References, s.WriteError

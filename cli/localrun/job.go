@@ -76,7 +76,7 @@ func (a *Runner) RunJob(ctx context.Context, j *Job) error {
 			}
 			continue
 		}
-		if home.Launcher(a.Config.Home) == "" { // otherwise, runInProcess refuses
+		if home.ConfiguredScheduler(a.Config.Home) == "" { // otherwise, runInProcess refuses
 			a.Note("the swath process that ran %s has ended; continuing in this one", j.target.Name)
 		}
 	}
@@ -103,7 +103,7 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 		if err != nil {
 			return err
 		}
-		mayPrecedeWorkers := (t.Resumed || home.Launcher(a.Config.Home) != "") && a.Config.IsLongLivedCoordinator(cl)
+		mayPrecedeWorkers := (t.Resumed || home.ConfiguredScheduler(a.Config.Home) != "") && a.Config.IsLongLivedCoordinator(cl)
 		if !mayPrecedeWorkers {
 			if err := a.awaitWorker(ctx, cl); err != nil {
 				return err
@@ -176,7 +176,7 @@ func (a *Runner) configureMachineFor(ctx context.Context, j *Job) (server.Machin
 // runInProcess works on the job with a coordinator and a worker in this process. It also waits for the other sweeps that
 // are submitted to this coordinator meanwhile. If only the sweep of another run is left, that run takes over.
 func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
-	if onComputeNode := os.Getenv("SLURMD_NODENAME") != ""; home.Launcher(a.Config.Home) != "" && !onComputeNode {
+	if onComputeNode := os.Getenv("SLURMD_NODENAME") != ""; home.ConfiguredScheduler(a.Config.Home) != "" && !onComputeNode {
 		return fmt.Errorf("%w: this swath home runs its trials in Slurm jobs, but its coordinator is not running\n"+
 			"hint: start it with `swath up`; to train on this machine instead, pass another --home", sweeps.ErrUnavailable)
 	}

@@ -74,6 +74,6 @@ func (a *Runner) applyObjectiveChoice(ctx context.Context, cl *home.Client, st *
 	}
 	best := progress.BestTrialOf(ctx, cl, st.ID, f.Spec)
 	fmt.Fprintf(a.Stdout, "best trial: %s\n", best.FormatResult())
-	fmt.Fprint(a.Stdout, analysis.FormatLines(a.progress.DescribeOutput(ctx, cl, st, f.Spec, nil)))
+	fmt.Fprint(a.Stdout, analysis.FormatLines(a.progress.DescribeWinnerOutputs(ctx, cl, st, f.Spec, nil)))
 	return err
 }

@@ -106,7 +106,7 @@ func (a *Runner) resendChangedFiles(ctx context.Context, cl *home.Client, f *swe
 	mayHaveFailed := st.Failed > 0 || len(f.Spec.Setup) > 0
 	mayBeFix := (st.Finished == 0 && mayHaveFailed) || t.change.Has("setup")
 	if (f.HasUnsentFiles(st.Sweep) || mayBeFix) && a.SendsFiles(ctx, cl, f) {
-		return a.files.Resend(ctx, cl, st, f)
+		return a.files.ResendCodeAndData(ctx, cl, st, f)
 	}
 	return a.files.RefreshSnapshot(ctx, cl, st)
 }

@@ -189,7 +189,7 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		return t, why, fmt.Errorf("%s has not ended, and this version of swath cannot read its file: %w\nhint: choose another name with --name", sw.Name, err)
 	}
 	currentFile := f.WithGoalOf(recordedSpec)
-	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.Compare(sw, recordedSpec, currentFile.Spec)}
+	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.ClassifyEdit(sw, recordedSpec, currentFile.Spec)}
 
 	hints := ""
 	if !ended {
@@ -200,10 +200,10 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		hints = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))
 	}
 
-	programOrDataChange := f.DescribeChangeSince(ctx, cl, sw)
+	programOrDataChange := f.DescribeCodeOrDataChange(ctx, cl, sw)
 	switch {
 	case t.change.NewSweepReason != "":
-		if programOrDataChange == "" && req.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuse() == nil {
+		if programOrDataChange == "" && req.Reuse == nil && !f.Spec.Reuse && f.Spec.CheckReuseAllowed() == nil {
 			hints = "\nhint: --reuse reuses the results of trials that both sweeps have" + hints
 		}
 		source := f.DisplayName()

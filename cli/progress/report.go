@@ -47,7 +47,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	if end.BestLine != nil && hasRoom {
 		opt.Output = append(opt.Output, analysis.Line{Label: "printed", Text: end.bestLineExcerpt(file.Objective.Name, width-len(tabular.LabeledLine("", "")))})
 	}
-	opt.Output = append(opt.Output, r.a.DescribeOutput(ctx, cl, &end.SweepStatus, file, winners)...)
+	opt.Output = append(opt.Output, r.a.DescribeWinnerOutputs(ctx, cl, &end.SweepStatus, file, winners)...)
 	var text bytes.Buffer
 	if err := analysis.Report(&text, end.data, end.rows, opt); err != nil {
 		return err
@@ -66,7 +66,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 		r.a.Note("%s", w.Message())
 	}
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnFinalValue || k == sweeps.WarnCheckout }) {
-		r.a.Note("note: %s", sweeps.MessageLines(w.String()))
+		r.a.Note("note: %s", sweeps.BreakMessageIntoLines(w.String()))
 	}
 	r.a.Note("")
 	lines := strings.Split(text.String(), "\n")
@@ -136,7 +136,7 @@ func (e *sweepOutcome) suggestedRankingCheck(file *spec.Spec) *analysis.SeedChec
 	if plan, err := file.Plan(); err != nil || plan.DisplacesPlannedTrial(e.Next) {
 		return nil // swath extend would refuse, because a part of the grid has not run
 	}
-	return e.ranking(file).SuggestCheck()
+	return e.ranking(file).SuggestSeedCheck()
 }
 
 // allFailuresReplaced reports whether the search has replaced every failed trial, so that there is nothing to rerun.
@@ -156,7 +156,7 @@ func (e *sweepOutcome) allFailuresReplaced(file *spec.Spec) bool {
 
 // resultWarnings returns the warnings that put the results in question, except those that follow from the user's own choices.
 func (e *sweepOutcome) resultWarnings() sweeps.Warnings {
-	return Warnings(&e.SweepStatus).AtLeast(sweeps.LevelResults).WithoutKind(sweeps.WarnContinued).WithoutKind(sweeps.WarnBetterEarlier)
+	return Warnings(&e.SweepStatus).AtLeastLevel(sweeps.LevelResults).WithoutKind(sweeps.WarnContinued).WithoutKind(sweeps.WarnBetterEarlier)
 }
 
 // firstWarningFix returns the remedy for the first of resultWarnings, which matters more than adding trials; empty for none.

@@ -14,7 +14,7 @@ import (
 
 // Warnings returns the warnings that are printed while a sweep runs. Its summary lists the candidates of an ambiguous objective.
 func Warnings(st *sweeps.SweepStatus) sweeps.Warnings {
-	list := st.AllWarnings.AtLeast(sweeps.LevelWarning).WithoutKind(sweeps.WarnAmbiguous)
+	list := st.AllWarnings.AtLeastLevel(sweeps.LevelWarning).WithoutKind(sweeps.WarnAmbiguous)
 	if st.State == sweeps.SweepRunning { // the next trial may be better
 		return list.WithoutKind(sweeps.WarnBetterEarlier).WithoutKind(sweeps.WarnContinued)
 	}

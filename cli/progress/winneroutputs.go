@@ -23,9 +23,9 @@ import (
 // maxOutputs limits the winners whose outputs are described.
 const maxOutputs = 4
 
-// DescribeOutput returns the lines that say where the outputs of a sweep's winners are, and how to fetch them. winners may be nil for a
+// DescribeWinnerOutputs returns the lines that say where the outputs of a sweep's winners are, and how to fetch them. winners may be nil for a
 // sweep with one ranking. There are no lines if the trials saved nothing, or if the coordinator does not answer: the results matter more.
-func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, winners []analysis.Winner) (lines []analysis.Line) {
+func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, winners []analysis.Winner) (lines []analysis.Line) {
 	if len(winners) == 0 {
 		winners = []analysis.Winner{{}}
 	}
@@ -57,7 +57,7 @@ func (a *Follower) DescribeOutput(ctx context.Context, cl *home.Client, sw *swee
 
 // DescribeModel says how to fetch the model of a best trial, which name selects on the command line, or why that is not possible.
 func DescribeModel(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus, file *spec.Spec, best *sweeps.Trial, name string) []string {
-	model, err := cl.FindModel(ctx, best)
+	model, err := cl.FindTrialWithModel(ctx, best)
 	if err != nil {
 		model = best
 	}
@@ -129,7 +129,7 @@ func (a *Follower) describeArtifacts(ctx context.Context, cl *home.Client, sw *s
 
 // FindModel returns the trial whose model stands for that of a best trial, and warns if it is another seed.
 func FindModel(ctx context.Context, a *app.App, cl *home.Client, best *sweeps.Trial) (*sweeps.Trial, error) {
-	t, err := cl.FindModel(ctx, best)
+	t, err := cl.FindTrialWithModel(ctx, best)
 	if err != nil || t.Index == best.Index {
 		return t, err
 	}

@@ -240,7 +240,7 @@ func (a *Runner) QueryWithStatus(ctx context.Context, cl *home.Client, st *sweep
 // QueryMetric is like [Runner.Query] for a metric that a user has named: a listed one, an unlisted one, or a value such as loss.at(best).
 // An unknown metric is no error; it is missing from the answer's fields.
 func (a *Runner) QueryMetric(ctx context.Context, cl *home.Client, sweep string, q results.Question, x, metric string) (*sweeps.SweepStatus, *results.Answer, error) {
-	if results.IsView(metric) {
+	if results.IsMetricView(metric) {
 		return a.Query(ctx, cl, sweep, q, x, metric)
 	}
 	st, found, err := a.Query(ctx, cl, sweep, q, x, "")

@@ -53,7 +53,7 @@ func (w *RowWriter) initColumns(fields results.Fields) (err error) {
 	}
 	w.layout.Edits = fields.Edits()
 	if w.Curve != "" {
-		w.layout.Columns = results.WithCurve(w.layout.Columns, fields, w.Curve)
+		w.layout.Columns = results.WithSparklineColumn(w.layout.Columns, fields, w.Curve)
 	}
 	w.layout.Columns = results.WithPinnedColumns(w.layout.Columns, fields, w.RequiredColumns)
 	for _, c := range w.layout.Columns {

@@ -291,7 +291,7 @@ func addTrialPairs(ctx context.Context, cl *home.Client, set *query.SweepSet, pa
 		return nil // too many groups to pair them
 	}
 	if err == nil {
-		c.Pairs = analysis.PairsOf(objective, c.Names, pairedParams, seeds, groups)
+		c.Pairs = analysis.PairedDifference(objective, c.Names, pairedParams, seeds, groups)
 	}
 	return err
 }

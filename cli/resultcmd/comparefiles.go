@@ -85,7 +85,7 @@ func (a *commands) changedCode(ctx context.Context, cl *home.Client, from, to *s
 // bestTrialSourceText returns the files that a sweep's best trial ran, which may have been edited after the submission, or else the submitted ones.
 func bestTrialSourceText(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) (sweeps.SourceText, error) {
 	if best, err := cl.FindTrials(ctx, string(st.ID)+"/best"); err == nil && len(best) == 1 {
-		if text, _, err := cl.AttemptText(ctx, best[0].LatestAttempt()); err == nil && !text.IsZero() {
+		if text, _, err := cl.AttemptSourceText(ctx, best[0].LatestAttempt()); err == nil && !text.IsZero() {
 			return text, nil
 		}
 	}

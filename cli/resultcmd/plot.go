@@ -113,7 +113,7 @@ func (a *commands) plot(ctx context.Context, sweep string, opt plotOptions) erro
 
 // plotSweep draws a figure. With perTrial, it shows individual trials instead of groups.
 func (a *commands) plotSweep(ctx context.Context, cl *home.Client, sweep string, opt plotOptions, style figureStyle, perTrial bool) error {
-	if results.IsView(opt.metric) { // each trial has one such value, and no curve
+	if results.IsMetricView(opt.metric) { // each trial has one such value, and no curve
 		opt.kind = cmp.Or(opt.kind, "scatter")
 		perTrial = perTrial && opt.x != ""
 	}

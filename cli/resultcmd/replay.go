@@ -119,7 +119,7 @@ func fetchTrialsWithCurves(ctx context.Context, cl *home.Client, sweep string, f
 		}
 		return true
 	})
-	for _, metric := range file.PrunerCriteria().Metrics() {
+	for _, metric := range file.SecondaryPruningCriteria().Metrics() {
 		if err != nil {
 			break
 		}

@@ -89,7 +89,7 @@ func (opt *resultsOptions) question() (q results.Question, err error) {
 	}
 	q = results.Question{Where: opt.where, Sort: opt.sort, Limit: opt.limit, GroupBy: opt.groupBy, Agg: opt.agg, Pareto: opt.pareto}
 	if opt.pivot != "" {
-		q.GroupBy = results.PivotBy(opt.groupBy, strings.TrimSpace(opt.pivot))
+		q.GroupBy = results.GroupByWithPivot(opt.groupBy, strings.TrimSpace(opt.pivot))
 		q.Limit = 0
 		if q.Sort == "" {
 			q.Sort = opt.groupBy
@@ -153,7 +153,7 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 	isDefaultTable := format == results.Table && opt.columns == ""
 	onTerminal := width > 0
 	if isDefaultTable && opt.sweeps != "" {
-		w.RequiredColumns = results.SortColumns(opt.sort)
+		w.RequiredColumns = results.ColumnsOfSortKeys(opt.sort)
 		w.DifferentConfig = true
 	}
 	if onTerminal && isDefaultTable && set.ReturnsAtMost(opt.limit, query.MaxSparklines) {
@@ -207,7 +207,7 @@ func (a *commands) queryGroups(ctx context.Context, cl *home.Client, set *query.
 	if len(set.Sweeps) == 1 && (forDisplay || hasIntervals) {
 		if summary := a.query.Summarize(ctx, cl, set.Sweeps[0], opt.where); summary != nil {
 			var note string
-			groups, note = summary.AdjustGroups(groups, analysis.GroupOptions{HasUserAggregates: hasUserAggregates, HasUserOrder: q.Sort != "", Display: forDisplay})
+			groups, note = summary.ApplyMeansToGroups(groups, analysis.GroupOptions{HasUserAggregates: hasUserAggregates, HasUserOrder: q.Sort != "", Display: forDisplay})
 			hints = append(hints, note)
 		}
 	}

@@ -79,7 +79,7 @@ func (a *commands) coordinatorCommand() *cobra.Command {
 
 // stopCoordinator stops the coordinator if swath up has started it. It leaves the home as it is.
 func (a *commands) stopCoordinator(ctx context.Context, r coordinatorRequest) (reply coordinatorReply, err error) {
-	reply.Launches = home.Launcher(a.Config.Home) != ""
+	reply.Launches = home.ConfiguredScheduler(a.Config.Home) != ""
 	if reply.Launches && r.UnlessLaunches {
 		return reply, nil
 	}

@@ -130,7 +130,7 @@ func RecordStart(a *app.App, line *pflag.FlagSet, s *home.Server) error {
 	own := coordinatorFlagSet()
 	own.String("config", "", "")
 	dir, _ := os.Getwd() // a deleted directory has no config file
-	return home.SaveStart(a.Config.Home, home.StartRecord{
+	return home.SaveStartRecord(a.Config.Home, home.StartRecord{
 		Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: givenFlags(line, own).withAbsolutePaths(), Dir: dir,
 		Address: s.Addr, ID: s.Coordinator.HomeID(),
 	})

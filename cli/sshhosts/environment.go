@@ -43,7 +43,7 @@ func readLoginEnv(ctx context.Context, stopCommand string) (env []string, report
 		report.Problems = append(report.Problems, fmt.Sprintf("--on-idle-exit reads $%s, which is not set on this host, so a rented machine may keep billing\n"+
 			"hint: write the value into the command", name))
 	}
-	report.Python = code.Python(env)
+	report.Python = code.FindPython(env)
 	return environ.Without(env, "SWATH_JOIN"), report
 }
 

@@ -153,7 +153,7 @@ func (a *commands) runUp(ctx context.Context, args []string, opt upOptions) erro
 		}
 	}
 	switch {
-	case len(hosts) > 0, server != nil, opt.coordinatorFlags.hasLauncher(), home.Launcher(a.Config.Home) != "":
+	case len(hosts) > 0, server != nil, opt.coordinatorFlags.hasLauncher(), home.ConfiguredScheduler(a.Config.Home) != "":
 		return a.startCluster(ctx, hosts, server, opt)
 	case len(stopped) > 0:
 		return fmt.Errorf("swath up needs at least one SSH host\nhint: name the hosts again; these were stopped: %s", quoteArgs(hostNames(stopped)))

@@ -128,7 +128,7 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 		return a.printResult(newEditResult(st, nil, nil), "%s is equivalent to the current file of %s: nothing to change", f.DisplayName(), st.Name)
 	}
 	if parseErr == nil { // here its errors can quote the file
-		if c := spec.Compare(st.Sweep, before.Spec, f.Spec); len(c.Errors) > 0 {
+		if c := spec.ClassifyEdit(st.Sweep, before.Spec, f.Spec); len(c.Errors) > 0 {
 			return c.Errors
 		}
 	}

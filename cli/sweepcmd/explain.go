@@ -89,7 +89,7 @@ func (a *commands) explain(ctx context.Context, trial string) error {
 		return a.PrintJSON(e)
 	}
 	for _, line := range e.Lines {
-		a.PrintWrapped("%s", sweeps.MessageLines(tabular.Clean(line)))
+		a.PrintWrapped("%s", sweeps.BreakMessageIntoLines(tabular.Clean(line)))
 	}
 	return nil
 }

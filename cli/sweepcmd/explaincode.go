@@ -53,7 +53,7 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 	}
 	ref := t.LatestAttempt()
 	ref.Attempt = cmp.Or(opt.attempt, ref.Attempt)
-	text, run, err := cl.AttemptText(ctx, ref)
+	text, run, err := cl.AttemptSourceText(ctx, ref)
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func writeConfigFiles(root, work string, task *sweeps.Task, st *sweeps.SweepStat
 	names["artifacts"] = filepath.Join(root, trialDir, "artifacts")
 	names["checkpoints"] = filepath.Join(root, trialDir, "checkpoint")
 	values := code.MacroValues(dir, task)
-	task, given := values.ResolveResume(task, sweeps.WithSeedName(t.Params, st.Code.SeedName), command.NoCheckpoint)
+	task, given := values.ResolveResume(task, sweeps.RenameSeedParam(t.Params, st.Code.SeedName), command.NoCheckpoint)
 	d, err := code.Deliver(dir, task, st.Code.Config, values, given, names.ExpandParams(given))
 	for _, f := range d.Files {
 		name := path.Join(trialDir, "artifacts", f.Artifact)

@@ -222,7 +222,7 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 		}
 		var options []string
 		for i := range changes {
-			changes[i] = f.WithParameterName(changes[i])
+			changes[i] = f.CanonicalAssignment(changes[i])
 			name, _, _ := strings.Cut(changes[i], "=")
 			if f.AcceptsParameter(name) {
 				options = append(options, name)

@@ -58,7 +58,7 @@ func (a *commands) listLibrary() error {
 		if err != nil {
 			return err
 		}
-		first, err := plan.At(plan.Skip(0))
+		first, err := plan.At(plan.NextCandidateIndex(0))
 		if err != nil {
 			return err
 		}

@@ -110,7 +110,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		reuse = &f.Spec.Reuse
 	}
 	if *reuse {
-		if err := a.files.PlanReuse(ctx, f); err != nil {
+		if err := a.files.PrintReusePreview(ctx, f); err != nil {
 			return err
 		}
 	}
@@ -246,7 +246,7 @@ func (a *commands) printPlanTable(out *bufio.Writer, f *sweepfile.File, trials [
 	d := results.NewDataset(results.Source{File: f.Spec, Batches: batches}, console.Now())
 	columns, same := d.PlanColumns()
 	for _, key := range f.Spec.ComputedResources() {
-		columns = append(columns, results.CustomColumn("resources."+key, func(index int64) string { return requests[index].Amount(key) }))
+		columns = append(columns, results.CustomColumn("resources."+key, func(index int64) string { return requests[index].FormatResource(key) }))
 	}
 	if len(same) > 0 {
 		a.Note("all trials have %s", strings.Join(same, ", "))

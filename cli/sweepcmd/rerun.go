@@ -251,7 +251,7 @@ func unstartedTrials(st *sweeps.SweepStatus, maxTrials int) (list []*sweeps.Tria
 	if limit := f.Plan.RunCap(); limit > 0 {
 		maxTrials = int(min(int64(maxTrials), limit-st.DispatchedTrials))
 	}
-	for i, looked := f.Plan.Skip(st.Next), 0; i < f.Plan.Size() && len(list) < maxTrials && looked < 100*maxTrials; i, looked = f.Plan.Skip(i+1), looked+1 {
+	for i, looked := f.Plan.NextCandidateIndex(st.Next), 0; i < f.Plan.Size() && len(list) < maxTrials && looked < 100*maxTrials; i, looked = f.Plan.NextCandidateIndex(i+1), looked+1 {
 		if p, err := f.Plan.At(i); err == nil {
 			list = append(list, &sweeps.Trial{
 				TrialKey: sweeps.TrialKey{Sweep: st.ID, Index: i}, ID: p.ID, Params: p.Params,

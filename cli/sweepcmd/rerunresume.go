@@ -49,7 +49,7 @@ func (a *commands) printResumePoints(st *sweeps.SweepStatus, resuming []*sweeps.
 	if len(resuming) == 0 {
 		return
 	}
-	code := sweepfile.CurrentCode(st)
+	code := sweepfile.CurrentCodeVersion(st)
 	var outdated []*sweeps.Trial
 	for i, t := range resuming {
 		if c := t.Checkpoints[t.ResumePoint()]; i < maxListed {

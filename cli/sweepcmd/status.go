@@ -77,7 +77,7 @@ func (a *commands) explainIdleSweep(ctx context.Context, cl *home.Client, st *sw
 		return nil, nil
 	case cl.Offline && cl.OverSSH():
 		return []string{console.ErrorLine(cl.StoppedError())}, nil
-	case cl.Offline && home.Launcher(a.Config.Home) != "":
+	case cl.Offline && home.ConfiguredScheduler(a.Config.Home) != "":
 		return []string{"no coordinator runs in this swath home; `swath up` starts it, collects the results of its jobs, and resumes the sweep"}, nil
 	case cl.Offline:
 		return []string{fmt.Sprintf("no coordinator runs in this swath home; resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
@@ -107,7 +107,7 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 		return err
 	}
 	file, parseErr := spec.Parse(st.Source, st.File) // another version of swath may have written it
-	warnings := st.AllWarnings.AtLeast(sweeps.LevelWarning)
+	warnings := st.AllWarnings.AtLeastLevel(sweeps.LevelWarning)
 	if parseErr == nil && progress.LacksObjective(ctx, cl, st, file) {
 		w := progress.NoObjectiveWarning(st, file)
 		warnings.Add(w)
@@ -202,7 +202,7 @@ func (a *commands) printStatus(
 	width, _ := console.TerminalWidth(a.Stdout)
 	width = max(width-keyWidth, 0)
 	printRow := func(key, format string, args ...any) {
-		for line := range strings.SplitSeq(a.WithConnFlags(sweeps.MessageLines(fmt.Sprintf(format, args...))), "\n") { // a hint has its own line
+		for line := range strings.SplitSeq(a.WithConnFlags(sweeps.BreakMessageIntoLines(fmt.Sprintf(format, args...))), "\n") { // a hint has its own line
 			for _, part := range tabular.Wrap(tabular.Clean(line), width) {
 				fmt.Fprintf(w, "%s\t%s\n", key, part)
 				key = ""
@@ -268,9 +268,9 @@ func (a *commands) printStatus(
 		for _, line := range summary.Lines() {
 			printRow(line.Label, "%s", line.Text)
 		}
-		printRows("note", summary.MinorNotes())
+		printRows("note", summary.LastValueWinnerNotes())
 		printRows("scores", summary.OtherMetricLines())
-		printRows("effects", summary.MainEffects())
+		printRows("effects", summary.MainEffectSentences())
 		if settings := summary.PrintedSettings(); settings != "" {
 			printRow("settings", "%s", settings)
 		}

@@ -37,7 +37,7 @@ TRIAL is SWEEP/INDEX or a trial ID. All trials must belong to the same sweep.`,
 				return err
 			}
 			defer cl.Close()
-			st, n, err := cl.Stop(cmd.Context(), sweep, indices)
+			st, n, err := cl.StopTrials(cmd.Context(), sweep, indices)
 			if err != nil {
 				return err
 			}

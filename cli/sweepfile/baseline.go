@@ -30,7 +30,7 @@ func scriptDefaults(file string, s *spec.Spec) map[string]string {
 	if program == nil {
 		return nil
 	}
-	read := code.Reader(f.WorkDir)
+	read := code.FileReaderIn(f.WorkDir)
 
 	var constants []string          // as name=value; one of them may select a config file
 	placeholders := sweeps.Params{} // only the names matter

@@ -30,8 +30,8 @@ func (f *File) CheckTrainer() error {
 	}
 	objective := metricCheck{trainer: t, name: f.Spec.WorkerObjective(), isReported: map[string]bool{}}
 	var refused rejectedTrials
-	i := f.Plan.Skip(0)
-	for n := 0; i < f.Plan.Size() && n < maxCheckedTrials; i, n = f.Plan.Skip(i+1), n+1 {
+	i := f.Plan.NextCandidateIndex(0)
+	for n := 0; i < f.Plan.Size() && n < maxCheckedTrials; i, n = f.Plan.NextCandidateIndex(i+1), n+1 {
 		// An error of one trial is counted in refused. An error of continue or budget ends the check.
 		p, err := f.Plan.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
@@ -158,7 +158,7 @@ func checkContinue(t trainer.Trainer, param string, params map[string]any) error
 
 // checkAdjustableParams returns an error if the sweep changes a parameter during a training run that must stay fixed.
 func (f *File) checkAdjustableParams(t trainer.Trainer) error {
-	if !f.Spec.AdjustsParameters() {
+	if !f.Spec.ChangesParametersDuringTraining() {
 		return nil
 	}
 	var adjustable []string

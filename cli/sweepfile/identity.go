@@ -38,10 +38,10 @@ func (f *File) hasProgramOf(sw *sweeps.Sweep) bool {
 	return sweeps.SameCode(now, sw.Code.Version) || slices.Contains(sw.CodeVersions, now)
 }
 
-// DescribeChangeSince describes what has changed since the sweep's trials ran: the program or the data. It returns "" if
+// DescribeCodeOrDataChange describes what has changed since the sweep's trials ran: the program or the data. It returns "" if
 // nothing has changed, or if an earlier release did not record it. It asks for the same comparison as [Loader.ReportFileChanges].
 // cl may be nil.
-func (f *File) DescribeChangeSince(ctx context.Context, cl *home.Client, sw *sweeps.Sweep) string {
+func (f *File) DescribeCodeOrDataChange(ctx context.Context, cl *home.Client, sw *sweeps.Sweep) string {
 	// Without records of its attempts, as from an older release, a sweep can only be compared as it was submitted.
 	hasOtherCode := !f.hasProgramOf(sw)
 	mayHaveOtherData := true

@@ -54,8 +54,8 @@ func (f *File) lintParameters() (warnings []lintWarning) {
 	}
 
 	warnings = append(f.lintJoinedOptions(task, program), f.lintLiteralReferences(task, program, values)...)
-	if program.IsHydraMultirun(task, code.Script(task), params, code.Reader(f.WorkDir)) {
-		warn(true, "parameters", "%s", sweeps.MessageLines(command.MultirunWarning))
+	if program.IsHydraMultirun(task, code.ScriptPath(task), params, code.FileReaderIn(f.WorkDir)) {
+		warn(true, "parameters", "%s", sweeps.BreakMessageIntoLines(command.MultirunWarning))
 	}
 
 	// Each parameter must reach the program, in a config file or through the command.
@@ -134,7 +134,7 @@ func (f *File) lintResumeOption() []lintWarning {
 		return nil
 	}
 	program := code.MacroValues(f.WorkDir, task).Program
-	options := append(program.Declarations(), program.FrameworkOptions(code.Script(task), nil, code.Reader(f.WorkDir))...)
+	options := append(program.Declarations(), program.FrameworkOptions(code.ScriptPath(task), nil, code.FileReaderIn(f.WorkDir))...)
 	i := slices.IndexFunc(options, command.Declaration.IsResumeOption)
 	if i < 0 {
 		return nil
@@ -247,7 +247,7 @@ func (f *File) AcceptsParameter(name string) bool {
 	}
 	task := f.Spec.Task()
 	delivery, _ := f.planDelivery(sweeps.Params{name: int64(0)}) // after an error, the name remains
-	options := code.MacroValues(f.WorkDir, task).Program.FrameworkOptions(code.Script(task), nil, code.Reader(f.WorkDir))
+	options := code.MacroValues(f.WorkDir, task).Program.FrameworkOptions(code.ScriptPath(task), nil, code.FileReaderIn(f.WorkDir))
 	return len(delivery.NotInFiles) == 0 || slices.ContainsFunc(options, func(d command.Declaration) bool { return d.Parameter == name })
 }
 

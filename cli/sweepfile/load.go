@@ -364,8 +364,8 @@ func (f *File) Argv(p sweeps.PlannedTrial) ([]string, error) {
 	values.ParamsFile = "params.json"
 	values.Names = command.NamesOf(p.ID, p.Index, f.Spec.Name)
 	d, _ := f.planDelivery(p.Params) // Read has warned, and the workers may have other files
-	values.RejectedParams = code.NoHydraKeys(f.WorkDir, f.Spec.Task(), values.Program, d.Params)
-	argv, err := command.Line(d.Apply(f.Spec.Task()), d.Params, values)
+	values.RejectedParams = code.InputsHydraRejects(f.WorkDir, f.Spec.Task(), values.Program, d.Params)
+	argv, err := command.Line(d.TaskWithEditedPaths(f.Spec.Task()), d.Params, values)
 	if err != nil {
 		return nil, f.Spec.ErrorAt("command", "%s, in trial %d", console.ErrorLine(err), p.Index)
 	}
@@ -374,7 +374,7 @@ func (f *File) Argv(p sweeps.PlannedTrial) ([]string, error) {
 
 // firstTrial is the first trial that no constraint excludes.
 func (f *File) firstTrial() (sweeps.PlannedTrial, error) {
-	for i := f.Plan.Skip(0); i < f.Plan.Size(); i = f.Plan.Skip(i + 1) {
+	for i := f.Plan.NextCandidateIndex(0); i < f.Plan.Size(); i = f.Plan.NextCandidateIndex(i + 1) {
 		p, err := f.Plan.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
 			continue
@@ -387,7 +387,7 @@ func (f *File) firstTrial() (sweeps.PlannedTrial, error) {
 // firstPlanned yields the first n points of the plan with their indices, except those that are excluded or invalid.
 func (f *File) firstPlanned(n int) iter.Seq2[int64, sweeps.PlannedTrial] {
 	return func(yield func(int64, sweeps.PlannedTrial) bool) {
-		for i, seen := f.Plan.Skip(0), 0; i < f.Plan.Size() && seen < n; i, seen = f.Plan.Skip(i+1), seen+1 {
+		for i, seen := f.Plan.NextCandidateIndex(0), 0; i < f.Plan.Size() && seen < n; i, seen = f.Plan.NextCandidateIndex(i+1), seen+1 {
 			if p, err := f.Plan.At(i); err == nil && !yield(i, p) {
 				return
 			}

@@ -22,7 +22,7 @@ func TestAnAssignmentReplacesTheParameterWithItsDestination(t *testing.T) {
 	s.SeedName = "train.random_seed"
 	f := &File{Spec: s, WorkDir: dir}
 	for given, want := range map[string]string{"train.lr": "lr", "epochs": "train.epochs", "train.random_seed": "seed", "data.lr": "data.lr", "full": "full"} {
-		if got := f.WithParameterName(given + "=5"); got != want+"=5" {
+		if got := f.CanonicalAssignment(given + "=5"); got != want+"=5" {
 			t.Errorf("%s=5 becomes %s, want %s=5", given, got, want)
 		}
 	}

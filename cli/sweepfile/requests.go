@@ -48,8 +48,8 @@ func (f *File) RequestOf(p sweeps.PlannedTrial) (request *PlannedRequest, err er
 	return request, nil
 }
 
-// Amount formats the value of a key of resources that accepts an expression.
-func (r *PlannedRequest) Amount(key string) string {
+// FormatResource formats the value of a key of resources that accepts an expression.
+func (r *PlannedRequest) FormatResource(key string) string {
 	switch key {
 	case "cpus":
 		return fmt.Sprintf("%.4g", r.CPUs)

@@ -30,7 +30,7 @@ func (a *Loader) SendUnsent(ctx context.Context, cl *home.Client, st *sweeps.Swe
 		a.Warn("other machines cannot run %s yet\nhint: repeat the call of swath.optimize", st.Name)
 		return nil
 	}
-	return a.Resend(ctx, cl, st, f)
+	return a.ResendCodeAndData(ctx, cl, st, f)
 }
 
 // isOwnSweep reports whether the sweep is this user's. Another user's sweep file must not choose what this process uploads or runs.
@@ -55,12 +55,12 @@ func (a *Loader) RefreshSnapshot(ctx context.Context, cl *home.Client, st *sweep
 	if !isSubmittedByUser(cl, st) && sweeps.SameCode(f.codeVersion(), st.Code.Version) {
 		return nil // this is probably another checkout
 	}
-	return a.Resend(ctx, cl, st, f)
+	return a.ResendCodeAndData(ctx, cl, st, f)
 }
 
-// Resend gives a sweep a snapshot of the file's code as it is now, unless the file pins the code. It also uploads the data, unless that
+// ResendCodeAndData gives a sweep a snapshot of the file's code as it is now, unless the file pins the code. It also uploads the data, unless that
 // was done before.
-func (a *Loader) Resend(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *File) (err error) {
+func (a *Loader) ResendCodeAndData(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, f *File) (err error) {
 	edit := sweeps.Edit{Source: st.Source, File: st.File, BaseVersion: len(st.Versions) + 1, Resumes: true}
 	unsent := f.HasUnsentFiles(st.Sweep)
 	if hasUnsentData(st.Sweep) || (unsent && f.savedFunctionDir() != "") {

@@ -43,7 +43,7 @@ func (f *File) CheckReuse(reuse *bool) error {
 	if reuse == nil || !*reuse {
 		return nil
 	}
-	return f.Spec.CheckReuse()
+	return f.Spec.CheckReuseAllowed()
 }
 
 // maxDigestedFileSize bounds the files of a program that are read for its digest, in bytes. The digest of a larger file covers
@@ -96,9 +96,9 @@ func digestFile(sum io.Writer, name, path string) (added bool) {
 	return true
 }
 
-// PlanReuse prints how many trials would reuse a result. If neither a coordinator nor a home directory is available, it
+// PrintReusePreview prints how many trials would reuse a result. If neither a coordinator nor a home directory is available, it
 // prints the reason and returns no error.
-func (a *Loader) PlanReuse(ctx context.Context, f *File) error {
+func (a *Loader) PrintReusePreview(ctx context.Context, f *File) error {
 	cl, err := a.Config.Connect(ctx, home.ToReadHome)
 	if errors.Is(err, sweeps.ErrUnavailable) && a.Config.IsFirstUse() {
 		a.Note("reuse: there are no results yet\nhint: first run or import the sweep to reuse")
@@ -113,7 +113,7 @@ func (a *Loader) PlanReuse(ctx context.Context, f *File) error {
 	}
 	defer cl.Close()
 	code := sweeps.Code{Version: f.codeVersion(), Config: f.configRule(), SeedName: f.SeedName()}
-	reusable, checked, err := cl.FindReusable(ctx, sweeps.Submission{Source: f.Source, File: f.Path, Program: f.ProgramDigest(), Code: code})
+	reusable, checked, err := cl.CountReusable(ctx, sweeps.Submission{Source: f.Source, File: f.Path, Program: f.ProgramDigest(), Code: code})
 	if err != nil {
 		return err
 	}

@@ -115,7 +115,7 @@ func (f *File) seedOptions(program *command.Program) (seeds []Seed) {
 	if !command.PassesAllParams(task) {
 		return nil
 	}
-	for _, o := range append(program.Declarations(), program.FrameworkOptions(code.Script(task), nil, code.Reader(f.WorkDir))...) {
+	for _, o := range append(program.Declarations(), program.FrameworkOptions(code.ScriptPath(task), nil, code.FileReaderIn(f.WorkDir))...) {
 		if o.Switch != nil || o.Type == "bool" || !spec.IsSeed(o.Parameter, nil) {
 			continue
 		}
@@ -136,7 +136,7 @@ func withPlaceholderParam(params sweeps.Params, name string) sweeps.Params {
 // seedKeys returns the seeds in the config files that a trial with these parameters could get edited.
 func (f *File) seedKeys(program *command.Program, params sweeps.Params) (seeds []Seed) {
 	for _, file := range program.EditableConfigs(f.Spec.Task(), params) {
-		text, _ := code.Reader(f.WorkDir)(file) // an unreadable file has no keys
+		text, _ := code.FileReaderIn(f.WorkDir)(file) // an unreadable file has no keys
 		config := command.ReadConfig(file, text)
 		for _, key := range config.Keys() {
 			if !spec.IsSeed(key, config.Values[key]) {
@@ -175,7 +175,7 @@ func (f *File) withSeedName(params sweeps.Params) sweeps.Params {
 	if _, hasSeed := params[sweeps.SeedParam]; !hasSeed {
 		return params
 	}
-	return sweeps.WithSeedName(params, f.SeedName())
+	return sweeps.RenameSeedParam(params, f.SeedName())
 }
 
 // keyThatAddsSeeds returns the key by which the file repeats trials with other seeds; empty for none.

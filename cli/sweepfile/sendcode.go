@@ -32,7 +32,7 @@ func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepI
 	}
 	program := f.Program()
 	c := sweeps.Code{Env: activeVirtualEnv(f.Spec), Version: f.codeVersion(), Seed: seed}
-	c.EnvTime = code.EnvironTime(c.Env)
+	c.EnvTime = code.LastInstallTime(c.Env)
 	if c.Env != "" {
 		c.Host, _ = os.Hostname() // without the host's name, workers compare the time
 		c.EnvInHome = code.RelativeToHome(c.Env)
@@ -88,8 +88,8 @@ func (f *File) possibleInputFiles() []any {
 	return code.WithConfigFiles(f.WorkDir, f.Spec.Task(), names, f.Spec.Space.PossibleInputFiles())
 }
 
-// CurrentCode returns the version of the program that the next attempts of a sweep run; empty if it is not known.
-func CurrentCode(st *sweeps.SweepStatus) string {
+// CurrentCodeVersion returns the version of the program that the next attempts of a sweep run; empty if it is not known.
+func CurrentCodeVersion(st *sweeps.SweepStatus) string {
 	f, err := ParseRecorded(st)
 	if err != nil || f.Spec.CodeSnapshot || !fileio.Exists(f.WorkDir) {
 		return st.Code.Version
@@ -100,7 +100,7 @@ func CurrentCode(st *sweeps.SweepStatus) string {
 // activeVirtualEnv returns the active virtual environment; empty for none. A worker that has it skips the installations of the sweep's
 // setup. Conda's base environment is active for everybody, so it does not count if there are setup commands.
 func activeVirtualEnv(s *spec.Spec) string {
-	active := code.ActiveEnviron(os.Environ())
+	active := code.ActivePythonEnv(os.Environ())
 	if len(s.Setup) > 0 && code.IsCondaBase(os.Environ(), active) {
 		return ""
 	}

@@ -115,7 +115,7 @@ func (f *File) lintUnknownParameters(program *command.Program, params sweeps.Par
 	}
 	var keys []string
 	for _, file := range task.Settings {
-		for _, key := range command.ConfigKeys(file, code.Reader(f.WorkDir)) {
+		for _, key := range command.ConfigKeys(file, code.FileReaderIn(f.WorkDir)) {
 			keys = append(keys, key.Parameter)
 		}
 	}
@@ -140,7 +140,7 @@ func (f *File) lintConfigOutsideView() (all []lintWarning) {
 	if len(f.Spec.Settings) == 0 {
 		return nil
 	}
-	installed := code.UnreachableModuleDir(f.WorkDir, code.Script(f.Spec.Task()))
+	installed := code.UnreachableModuleDir(f.WorkDir, code.ScriptPath(f.Spec.Task()))
 	for _, file := range f.Spec.Settings {
 		for i, source := range f.Program().Sources() {
 			has := func(text string) bool { return strings.Contains(string(source.Text), text) }
@@ -178,7 +178,7 @@ func (f *File) lintUnlistedConfig() (all []lintWarning) {
 		if isRead := isArgument || (isLiteral && !isDefault); !isRead || slices.Contains(task.Settings, file) {
 			continue
 		}
-		text, _ := code.Reader(f.WorkDir)(file) // an unreadable file has no keys
+		text, _ := code.FileReaderIn(f.WorkDir)(file) // an unreadable file has no keys
 		if keys := slices.Sorted(maps.Keys(command.ConfigFile{Path: file, Keys: names}.MatchingKeys(text))); len(keys) > 0 {
 			problem := f.Spec.ErrorAt("settings", "the script may take %s from %s, which is not listed", strings.Join(keys, ", "), file)
 			all = append(all, lintWarning{FileError: problem, hint: code.SettingsLine(task, file)})
@@ -249,9 +249,9 @@ func (f *File) parameterDestinations() (all []code.Destination) {
 	return all
 }
 
-// WithParameterName returns an assignment with the name of the parameter that already sets its config key or seed. One of the two names
+// CanonicalAssignment returns an assignment with the name of the parameter that already sets its config key or seed. One of the two names
 // may be short, as in the summary.
-func (f *File) WithParameterName(assignment string) string {
+func (f *File) CanonicalAssignment(assignment string) string {
 	var names []string
 	for _, p := range f.Spec.Space.Parameters() {
 		names = append(names, p.Name)
@@ -293,9 +293,9 @@ func applySetFlags(source []byte, file string, opt Options) (_ []byte, err error
 			f := &File{Path: file, Spec: s}
 			f.WorkDir, _ = os.Getwd() // likewise
 			f.chooseWorkDir()
-			assignment = f.WithParameterName(assignment)
+			assignment = f.CanonicalAssignment(assignment)
 		}
-		if source, err = spec.WithValue(source, assignment); err != nil {
+		if source, err = spec.WithParameterValue(source, assignment); err != nil {
 			return nil, err
 		}
 	}

@@ -90,7 +90,7 @@ func (f *File) Trials(ctx context.Context, limit int64) func(func(sweeps.Planned
 	}
 	return func(yield func(sweeps.PlannedTrial, error) bool) {
 		n := int64(0)
-		for i := f.Plan.Skip(0); i < f.Plan.Size() && n < limit; i = f.Plan.Skip(i + 1) {
+		for i := f.Plan.NextCandidateIndex(0); i < f.Plan.Size() && n < limit; i = f.Plan.NextCandidateIndex(i + 1) {
 			p, err := f.Plan.At(i)
 			if ctx.Err() != nil {
 				err = ctx.Err()

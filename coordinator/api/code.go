@@ -32,7 +32,7 @@ func (s *codeService) LocateData(ctx context.Context, r *pb.LocateDataRequest) (
 	if err := s.authorizeWorker(ctx, worker); err != nil {
 		return nil, err
 	}
-	from, later := s.c.Files.LocateData(worker, r.GetDigest(), r.GetAddress(), r.GetHave())
+	from, later := s.c.Files.FindPeerWithChunk(worker, r.GetDigest(), r.GetAddress(), r.GetHave())
 	return &pb.LocateDataResponse{Address: from, Later: later}, nil
 }
 
@@ -47,7 +47,7 @@ func (s *codeService) FindData(_ context.Context, r *pb.FindDataRequest) (*pb.Fi
 func (s *codeService) GetSourceText(_ context.Context, r *pb.GetSourceTextRequest) (*pb.GetSourceTextResponse, error) {
 	if r.GetAttempt() != nil {
 		text, run, err := s.c.AttemptSourceText(wire.RefFromProto(r.GetAttempt()))
-		return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text), Run: wire.RunToProto(run)}, err
+		return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text), Run: wire.ProvenanceToProto(run)}, err
 	}
 	text, err := s.c.SourceText(r.GetSweep())
 	return &pb.GetSourceTextResponse{Text: wire.SourceTextToProto(text)}, err

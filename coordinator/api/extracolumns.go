@@ -75,7 +75,7 @@ func (s *sweepService) queryWithExtraColumns(ctx context.Context, r *pb.QueryTri
 // selectTrials runs a query, and validates the columns that the request names.
 func selectTrials(r *pb.QueryTrialsRequest, q results.Question, data *results.Dataset, isJoint bool) (answer *results.Selection, err error) {
 	if !isJoint {
-		q, err = analysis.WithFront(q, data)
+		q, err = analysis.WithParetoFrontTrials(q, data)
 	}
 	if err == nil {
 		answer, err = data.Select(q)
@@ -112,7 +112,7 @@ func (s *sweepService) unsweptParameterHints(namesInQuery, params []string, sour
 			if datasets[i].Fields.HasColumn(fmt.Sprintf("params[%q]", name)) {
 				continue
 			}
-			if inConfig, _ := s.c.ColumnsWith(sw, coordinator.Extras{Config: []string{name}}); inConfig != nil { // it is only a hint
+			if inConfig, _ := s.c.ColumnsWithExtras(sw, coordinator.Extras{Config: []string{name}}); inConfig != nil { // it is only a hint
 				hints = append(hints, fmt.Sprintf("%s is not a parameter of all sweeps; config.%[1]s also has the values of their config files", name))
 				break
 			}
@@ -125,7 +125,7 @@ func (s *sweepService) unsweptParameterHints(namesInQuery, params []string, sour
 func (s *sweepService) addExtraColumns(data *results.Dataset, sources []results.Source, records []*sweeps.Sweep, extras coordinator.Extras) (*results.Dataset, error) {
 	added := false
 	for i, sw := range records {
-		batches, err := s.c.ColumnsWith(sw, extras)
+		batches, err := s.c.ColumnsWithExtras(sw, extras)
 		if err != nil {
 			return nil, err
 		}
@@ -158,5 +158,5 @@ func (s *sweepService) eachTrial(r *pb.ListTrialsRequest, fn func(*sweeps.Trial)
 	if err != nil {
 		return err
 	}
-	return s.c.TrialsWith(sw, coordinator.Extras{AllMetrics: true}, func(t *sweeps.Trial, _ bool) bool { return fn(t) })
+	return s.c.TrialsWithExtras(sw, coordinator.Extras{AllMetrics: true}, func(t *sweeps.Trial, _ bool) bool { return fn(t) })
 }

@@ -149,7 +149,7 @@ func (s *sweepService) FindTrials(_ context.Context, r *pb.FindTrialsRequest) (*
 			return nil, err
 		}
 		p := wire.TrialToProto(t)
-		p.Run = wire.RunToProto(t.Run)
+		p.Run = wire.ProvenanceToProto(t.Run)
 		p.Past = wire.ConvertAll(t.Past, wire.PastAttemptToProto)
 		m.Trials = append(m.Trials, p)
 	}

@@ -241,7 +241,7 @@ func restoreFile(path string, mode fs.FileMode, r io.Reader, beforeRename func(f
 		}
 	}
 	if err == nil {
-		err = fileio.Rename(f.Name(), path)
+		err = fileio.RenameDurably(f.Name(), path)
 	}
 	if err != nil {
 		return storageError("write", path, err)

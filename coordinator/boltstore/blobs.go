@@ -151,7 +151,7 @@ func (c *blobStore) Complete(digest string) (err error) {
 	if err := errors.Join(f.Sync(), f.Close()); err != nil { // Windows cannot rename an open file
 		return storageError("write", part, err)
 	}
-	if err := fileio.Rename(part, path); err != nil {
+	if err := fileio.RenameDurably(part, path); err != nil {
 		return storageError("complete", part, err)
 	}
 	return nil

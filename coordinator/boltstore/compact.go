@@ -124,7 +124,7 @@ func (f *boltFile) compact() (c Compaction, err error) {
 			return c, err
 		}
 	}
-	if err := fileio.Rename(compactCopyPath(f.path), f.path); err != nil {
+	if err := fileio.RenameDurably(compactCopyPath(f.path), f.path); err != nil {
 		return c, storageError("replace", f.path, err)
 	}
 	return c, nil

@@ -76,7 +76,7 @@ func replaceWithCopy(path string) error {
 	}
 	_, err = io.Copy(to, from)
 	if err = errors.Join(err, to.Sync(), to.Close(), from.Close()); err == nil { // Windows cannot replace an open file
-		err = fileio.Rename(compactCopyPath(path), path)
+		err = fileio.RenameDurably(compactCopyPath(path), path)
 	}
 	if err != nil {
 		_ = os.Remove(compactCopyPath(path)) // the first error tells more

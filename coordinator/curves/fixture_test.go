@@ -44,7 +44,7 @@ func newFixture(t *testing.T, isReleased bool, keys string) *fixture {
 	f.must(err)
 	f.file = file
 	cfg := curves.Config{
-		ReadOutput: exec.ReadOutput, SurveyOutput: exec.SurveyOutput, QuoteOutput: exec.QuoteOutput, RecordedUnits: exec.RecordedUnits,
+		ReadOutput: exec.ParsePrintedMetrics, SurveyOutput: exec.SurveyOutput, QuoteOutput: exec.QuoteOutput, RecordedUnits: exec.RecordedUnits,
 		Now: time.Now, Log: slog.New(slog.NewTextHandler(t.Output(), nil)),
 	}
 	f.Curves = curves.New(f.store, &f.metrics, &f.logs, cfg, curves.Hooks{
@@ -79,7 +79,7 @@ func (f *fixture) record(output string, finalValues bool) *sweeps.Trial {
 	}
 	_, err := f.logs.Append(trial.LatestAttempt(), "stdout", 0, []byte(output))
 	f.must(err)
-	points, _, _, err := exec.ReadOutput(sweeps.WithFinalValues(f.file.OutputRules(), finalValues), strings.NewReader(output), strings.NewReader(""))
+	points, _, _, err := exec.ParsePrintedMetrics(sweeps.WithFinalValues(f.file.OutputRules(), finalValues), strings.NewReader(output), strings.NewReader(""))
 	f.must(err)
 	_, err = f.metrics.Append([]curves.Batch{{Ref: trial.LatestAttempt(), Points: points}})
 	f.must(err)

@@ -57,19 +57,19 @@ func (c *Curves) RecomputeReusedResult(id sweeps.SweepID, t *sweeps.Trial) error
 	if other == nil || own.SameResults(other) {
 		return err
 	}
-	t.Metrics, err = c.ResultsIn(id, own, other, t)
+	t.Metrics, err = c.ResultsByRulesOf(id, own, other, t)
 	return err
 }
 
-// ResultsIn returns the results that a trial of a sweep with the file other has in the sweep id, whose file is own.
-func (c *Curves) ResultsIn(id sweeps.SweepID, own, other *spec.Spec, t *sweeps.Trial) (map[string]sweeps.Summary, error) {
+// ResultsByRulesOf returns the results that a trial of a sweep with the file other has in the sweep id, whose file is own.
+func (c *Curves) ResultsByRulesOf(id sweeps.SweepID, own, other *spec.Spec, t *sweeps.Trial) (map[string]sweeps.Summary, error) {
 	metrics, err := c.FinalSummaries(id, t.LatestAttempt())
 	if err != nil || len(metrics) > 0 {
 		return metrics, err
 	}
 	// The series were removed with their sweep, so nothing can be derived again.
 	metrics = maps.Clone(t.Metrics)
-	if !own.SameDerived(other) {
+	if !own.SameDerivedMetrics(other) {
 		maps.DeleteFunc(metrics, func(name string, _ sweeps.Summary) bool { return own.IsDerived(name) || other.IsDerived(name) })
 	}
 	return metrics, nil

@@ -13,7 +13,7 @@ func (s *State) reuseResult(sw *sweep, p sweeps.PlannedTrial, origin *sweeps.Tri
 	sw.Next++
 	sw.DispatchedTrials++
 	sw.ReusedTrials++
-	sw.RecordFileChanges(t.Run)
+	sw.RecordWhetherFilesVary(t.Run)
 	s.setTrialState(sw, t, sweeps.TrialFinished)
 	return t
 }

@@ -193,8 +193,8 @@ type simPlan struct {
 	numbered                                   bool // the index is a parameter
 }
 
-// Skip looks at three indices, so that both ways of it are met: a trial is found, or not yet.
-func (p simPlan) Skip(i int64) int64 {
+// NextCandidateIndex looks at three indices, so that both ways of it are met: a trial is found, or not yet.
+func (p simPlan) NextCandidateIndex(i int64) int64 {
 	for end := min(i+3, p.n); i < end && p.excluded(i); {
 		i++
 	}

@@ -395,8 +395,8 @@ type storyPlan struct {
 
 func (p storyPlan) Size() int64 { return p.n }
 
-func (p storyPlan) Skip(i int64) int64              { return i }
-func (p storyPlan) ChainPrev(i int64) (int64, bool) { return i - 1, i%p.chain > 0 }
+func (p storyPlan) NextCandidateIndex(i int64) int64 { return i }
+func (p storyPlan) ChainPrev(i int64) (int64, bool)  { return i - 1, i%p.chain > 0 }
 func (p storyPlan) ChainNext(i int64) (int64, bool) {
 	return i + 1, (i+1)%p.chain > 0 && i+1 < p.n
 }

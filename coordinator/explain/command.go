@@ -38,8 +38,8 @@ func commandLines(sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) []str
 	return lines
 }
 
-// EditedSettings says what a command needs to repeat a trial whose parameters were in config files.
-func EditedSettings(sw *sweeps.Sweep, t *sweeps.Trial, files []string) []string {
+// EditedConfigsHint says what a command needs to repeat a trial whose parameters were in config files.
+func EditedConfigsHint(sw *sweeps.Sweep, t *sweeps.Trial, files []string) []string {
 	if len(files) == 0 {
 		return nil
 	}
@@ -57,12 +57,12 @@ func trialArgument(sw *sweeps.Sweep, t *sweeps.Trial) string {
 func reproductionCommands(base string, sw *sweeps.Sweep, t *sweeps.Trial, r *sweeps.Provenance) (steps []string, artifacts string) {
 	names, params := command.NamesOf(t.ID, t.Index, sw.Name), base+"/params.json"
 	names["slot"], names["artifacts"], names["checkpoints"] = "0", base+"/artifacts", base+"/checkpoint"
-	renamed := sweeps.WithSeedName(t.Params, sw.Code.SeedName)
+	renamed := sweeps.RenameSeedParam(t.Params, sw.Code.SeedName)
 	argv, err := command.ExpandRecorded(r.Command, renamed, command.Values{ParamsFile: params, Names: names})
 	if err != nil {
 		argv = r.Command // macros that cannot be expanded are shown as they are
 	}
-	_, given := command.Values{}.ResolveResume(&sweeps.Task{}, sweeps.WithSeed(renamed, sw.Code.SeedName), command.NoCheckpoint)
+	_, given := command.Values{}.ResolveResume(&sweeps.Task{}, sweeps.RestoreSeedParam(renamed, sw.Code.SeedName), command.NoCheckpoint)
 	values := string(names.ExpandParams(given).JSON())
 	if strings.Contains(strings.Join(argv, " ")+values, names["artifacts"]) {
 		artifacts = names["artifacts"]

@@ -7,8 +7,8 @@ import (
 	"swath/sweeps"
 )
 
-// StartsOver says that a trial has no resume point, because an attempt was lost with its worker. It is empty for other trials.
-func StartsOver(t *sweeps.Trial) []string {
+// DescribeLostProgress says that a trial has no resume point, because an attempt was lost with its worker. It is empty for other trials.
+func DescribeLostProgress(t *sweeps.Trial) []string {
 	if t.State.Terminal() || len(t.Checkpoints) > 0 {
 		return nil
 	}

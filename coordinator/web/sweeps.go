@@ -239,7 +239,7 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		d.Parameters = parametersOf(file, tried)
 		d.Goals = results.GoalsOf(file)
 		d.Parameters = append(d.Parameters, defineByRunParameters(c, st.ID, file)...)
-		d.CanSettle = file.CannotSettle() == ""
+		d.CanSettle = file.WhyCannotSettle() == ""
 		d.Epochs = stepsAreEpochs(r.Context(), c, st.ID, file, st.ReadFrom)
 	}
 	if !st.State.Terminal() {

@@ -186,7 +186,7 @@ func (s *Server) analyzeSweep(r *http.Request, c *coordinator.Coordinator) (*ana
 			return nil, err
 		}
 		if where == "" && len(d.parts) == 0 { // the buttons act on one whole sweep
-			found.Check = found.Ranking().SuggestCheck()
+			found.Check = found.Ranking().SuggestSeedCheck()
 			found.MaxSettleTrials = found.Ranking().MaxSettleTrials()
 		}
 		if labelled {

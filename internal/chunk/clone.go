@@ -38,8 +38,8 @@ func (m *Manifest) Clone(ctx context.Context, original, dir string) error {
 	return nil
 }
 
-// Unlink removes the files that a clone shares with its original, so that removing the original frees their space.
-func (m *Manifest) Unlink(original, dir string) error {
+// RemoveSharedFiles removes the files that a clone shares with its original, so that removing the original frees their space.
+func (m *Manifest) RemoveSharedFiles(original, dir string) error {
 	for _, e := range m.Entries {
 		name := filepath.FromSlash(e.Path)
 		if e.isFile() && sameFile(filepath.Join(original, name), filepath.Join(dir, name)) {

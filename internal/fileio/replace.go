@@ -78,8 +78,8 @@ func replace(path string, data []byte, mode fs.FileMode, sync bool) (err error) 
 	return err
 }
 
-// Rename renames a file durably. The content of the file must have been synced before.
-func Rename(from, to string) error {
+// RenameDurably renames a file durably. The content of the file must have been synced before.
+func RenameDurably(from, to string) error {
 	if err := rename(from, to); err != nil {
 		return err
 	}

@@ -91,8 +91,8 @@ func (c *Client) SourceText(ctx context.Context, id sweeps.SweepID) (sweeps.Sour
 	return SourceTextFromProto(r.GetText()), nil
 }
 
-// AttemptText returns the files that an attempt found when it started, and what it ran.
-func (c *Client) AttemptText(ctx context.Context, ref sweeps.AttemptRef) (sweeps.SourceText, *sweeps.Provenance, error) {
+// AttemptSourceText returns the files that an attempt found when it started, and what it ran.
+func (c *Client) AttemptSourceText(ctx context.Context, ref sweeps.AttemptRef) (sweeps.SourceText, *sweeps.Provenance, error) {
 	r, err := c.code.GetSourceText(ctx, &pb.GetSourceTextRequest{Sweep: string(ref.Sweep), Attempt: RefToProto(ref)})
 	if err != nil {
 		return sweeps.SourceText{}, nil, c.translateError(err)

@@ -157,10 +157,10 @@ type Pairs struct {
 	Difference, CI float64
 }
 
-// PairsOf pairs the trials of two sweeps that agree in the shared parameters. t has the mean of the metric, grouped by sweep, the shared
+// PairedDifference pairs the trials of two sweeps that agree in the shared parameters. t has the mean of the metric, grouped by sweep, the shared
 // parameters and the seeds. A pair compares the seeds that both sweeps ran, or else all. names has the two sweeps. The result is nil
 // if no group has a counterpart in the other sweep.
-func PairsOf(metric string, names, shared, seeds []string, t sweeps.TrialGroups) *Pairs {
+func PairedDifference(metric string, names, shared, seeds []string, t sweeps.TrialGroups) *Pairs {
 	type bySeed map[string]float64
 	values := [2]map[string]bySeed{{}, {}} // by sweep, then by the shared parameters
 	for _, g := range t.Groups {

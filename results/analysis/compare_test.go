@@ -44,14 +44,14 @@ func TestPairs(t *testing.T) {
 	}{{"a", 0.1, 1}, {"b", 0.1, 2}, {"a", 0.2, 3}, {"b", 0.2, 4.5}, {"a", 0.3, math.NaN()}, {"b", 0.3, 9}, {"b", 0.4, 9}} {
 		groups.Groups = append(groups.Groups, sweeps.TrialGroup{By: sweeps.Params{"sweep": g.sweep, "lr": g.lr}, Aggregates: []float64{g.loss}})
 	}
-	p := PairsOf("loss", []string{"a", "b"}, []string{"lr"}, nil, groups)
+	p := PairedDifference("loss", []string{"a", "b"}, []string{"lr"}, nil, groups)
 	if p == nil || p.Count != 2 || p.Difference != 1.25 || p.CI < 3.17 || p.CI > 3.18 {
 		t.Fatalf("the pairs are %+v", p)
 	}
 	if got, want := p.Sentence([]string{"a", "b"}), "loss does not differ significantly: 1.25 ± 3.1766 over 2 pairs of trials with the same lr"; got != want {
 		t.Errorf("it says %q, want %q", got, want)
 	}
-	if PairsOf("loss", []string{"a", "c"}, []string{"lr"}, nil, groups) != nil {
+	if PairedDifference("loss", []string{"a", "c"}, []string{"lr"}, nil, groups) != nil {
 		t.Error("sweeps without a trial in common have pairs")
 	}
 }

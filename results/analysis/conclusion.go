@@ -179,7 +179,7 @@ func (c *Conclusion) conclude() {
 		return
 	}
 	if c.Goal != "" {
-		isPopulation := c.file.AdjustsParameters() // the values of the last round do not explain a member's result
+		isPopulation := c.file.ChangesParametersDuringTraining() // the values of the last round do not explain a member's result
 		c.setEarlyRankWarningFromBudgets()
 		if !isPopulation {
 			c.estimateEffects(valued[0])

@@ -84,7 +84,7 @@ func (p *partRanking) seedsThatCopyFoldResults(rows []results.Row, keys []string
 
 // identicalTrials returns the groups of two or more trials of a configuration that agree in the other parameters, each in order of index.
 func (p *partRanking) identicalTrials(rows []results.Row, keys, others []string) map[int][]*results.Row {
-	if p.file.AdjustsParameters() { // the result of a member of a population depends on its whole history
+	if p.file.ChangesParametersDuringTraining() { // the result of a member of a population depends on its whole history
 		return nil
 	}
 	first := make(map[[2]string]int, len(rows))

@@ -189,7 +189,7 @@ func TestATargetNeedsAllFolds(t *testing.T) {
 		var trials []*sweeps.Trial
 		for fold := range int64(3) {
 			trials = append(trials, latencyTrial(sweeps.Params{"x": int64(0), "fold": fold}, 0.96, 5, 5, 5))
-			if why := Rank(file, readings(t, file, trials)[1]).TargetReached(); (why != "") != (fold == 2) {
+			if why := Rank(file, readings(t, file, trials)[1]).TargetReachedMessage(); (why != "") != (fold == 2) {
 				t.Errorf("%s, after fold %d: %q", method, fold, why)
 			}
 		}

@@ -170,9 +170,9 @@ type GroupOptions struct {
 	Display           bool // add the intervals and the marks of leading groups for display
 }
 
-// AdjustGroups gives a table of groups the means and intervals of the summary, in place of those that each group has on its own.
+// ApplyMeansToGroups gives a table of groups the means and intervals of the summary, in place of those that each group has on its own.
 // note explains what the groups were compared on; it is empty if all have the same configurations.
-func (c *Conclusion) AdjustGroups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.TrialGroups, note string) {
+func (c *Conclusion) ApplyMeansToGroups(t sweeps.TrialGroups, opt GroupOptions) (out sweeps.TrialGroups, note string) {
 	groups := c.GroupBy(t.By)
 	if groups == nil || c.Goal == "" {
 		return t, ""

@@ -40,12 +40,12 @@ func TestGroupsForPapers(t *testing.T) {
 		t.Error("there are groups by a name that is no parameter")
 	}
 	// Formats for programs have the same intervals.
-	exact, _ := answer.AdjustGroups(a.Groups, GroupOptions{})
+	exact, _ := answer.ApplyMeansToGroups(a.Groups, GroupOptions{})
 	at := slices.Index(exact.Aggregates, "ci(best.acc)")
 	if got := exact.Groups[0].Aggregates[at]; math.Abs(got-best) > 1e-6 || a.Groups.Groups[0].Aggregates[at] == got {
 		t.Errorf("the interval for programs is ± %v, want ± %v, and the groups that were given stay", got, best)
 	}
-	shown, _ := answer.AdjustGroups(a.Groups, GroupOptions{Display: true})
+	shown, _ := answer.ApplyMeansToGroups(a.Groups, GroupOptions{Display: true})
 	pivot, err := results.Pivot(shown, "opt", results.Table)
 	if err != nil {
 		t.Fatal(err)

@@ -63,7 +63,7 @@ Best single results, which are optimistic. Best of 4 configurations each.
 			t.Errorf("%q selects %v, want trial %d", selector, found, want)
 		}
 	}
-	verdicts := ranking.JudgeModels([]int64{0, 1, 5, 11})
+	verdicts := ranking.DecideModelRetention([]int64{0, 1, 5, 11})
 	if verdicts[1] != Leads || verdicts[5] != Leads || verdicts[11] != Leads {
 		t.Errorf("each value must keep its model: %v", verdicts)
 	}

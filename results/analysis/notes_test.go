@@ -183,13 +183,13 @@ func TestGroupsAreComparedOnSharedCombinations(t *testing.T) {
 		}
 		return s.Groups
 	}
-	table, note := Conclude(file, rows).AdjustGroups(ask(""), GroupOptions{})
+	table, note := Conclude(file, rows).ApplyMeansToGroups(ask(""), GroupOptions{})
 	contains(t, note, "only 2 of 3 combinations of width have a result in all groups, and the groups are compared on these")
 	first, second := table.Groups[0].Aggregates, table.Groups[1].Aggregates // count, mean, sd, ci
 	if first[0] != 6 || second[0] != 6 || first[1] < second[1] || first[1]-second[1] > 0.003 {
 		t.Errorf("the groups are %+v", table)
 	}
-	table, note = Conclude(file, rows).AdjustGroups(ask("mean(best.acc)"), GroupOptions{HasUserAggregates: true})
+	table, note = Conclude(file, rows).ApplyMeansToGroups(ask("mean(best.acc)"), GroupOptions{HasUserAggregates: true})
 	if contains(t, note, "not directly comparable"); table.Groups[0].Aggregates[0] < 0.79 {
 		t.Errorf("a chosen aggregate was changed: %+v", table)
 	}

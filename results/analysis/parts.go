@@ -162,8 +162,8 @@ func joinFirstFew(items []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], "; "), len(items)-shown)
 }
 
-// MainEffects returns the sentences about effects, unless there are parts and so many sentences that they would bury the table.
-func (c *Conclusion) MainEffects() []string {
+// MainEffectSentences returns the sentences about effects, unless there are parts and so many sentences that they would bury the table.
+func (c *Conclusion) MainEffectSentences() []string {
 	const maxSentences = 4
 	if sentences := c.EffectSentences(); c.Table == nil || (len(sentences) <= maxSentences && c.ComparedParams() == nil) {
 		return sentences

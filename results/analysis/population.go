@@ -15,7 +15,7 @@ const memberParam = "\x00member"
 
 // rankCandidates returns what the sweep ranks: its configurations, or the members of its population.
 func (p *partRanking) rankCandidates(rows []results.Row) []*Configuration {
-	if !p.file.AdjustsParameters() {
+	if !p.file.ChangesParametersDuringTraining() {
 		return p.rankConfigurations(rows)
 	}
 	rows = slices.Clone(rows)

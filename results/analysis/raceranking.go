@@ -21,7 +21,7 @@ func (p *partRanking) extractRace(rows []results.Row) []results.Row {
 	phaseOf := p.file.PhaseClassifier()
 	kept := slices.DeleteFunc(slices.Clone(rows), func(row results.Row) bool {
 		phase := phaseOf(row.Origin, row.Params)
-		return phase == spec.Fresh || (phase == spec.Race && p.file.SettlesFinalists())
+		return phase == spec.Fresh || (phase == spec.Race && p.file.SettlesOnlyFinalists())
 	})
 	onlyAddedTrials := len(kept) == 0 // because of a filter
 	groupedBySeed := slices.ContainsFunc(seeds, func(name string) bool { return !slices.Contains(p.roles.average, name) })

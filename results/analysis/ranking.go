@@ -94,9 +94,9 @@ func (r Ranking) FrontTrials() []int64 {
 	return indices
 }
 
-// WithFront makes a question about the Pareto front of a sweep's objectives list the trials of the configurations on the front. It
+// WithParetoFrontTrials makes a question about the Pareto front of a sweep's objectives list the trials of the configurations on the front. It
 // returns other questions unchanged.
-func WithFront(q results.Question, d *results.Dataset) (results.Question, error) {
+func WithParetoFrontTrials(q results.Question, d *results.Dataset) (results.Question, error) {
 	file := d.Source().File
 	if strings.TrimSpace(q.Pareto) != results.Goals || len(file.Objectives()) < 2 {
 		return q, nil

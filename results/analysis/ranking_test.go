@@ -63,7 +63,7 @@ func TestModelsThatCanStillWinAreKept(t *testing.T) {
 				stored = append(stored, r.Index)
 			}
 		}
-		verdicts := Rank(rankedFile(t, seededGrid), rows).JudgeModels(stored)
+		verdicts := Rank(rankedFile(t, seededGrid), rows).DecideModelRetention(stored)
 		maps.DeleteFunc(verdicts, func(_ int64, v Verdict) bool { return v == Beaten })
 		kept := slices.Sorted(maps.Keys(verdicts))
 		if c.count > 0 && len(kept) != c.count || c.count == 0 && (!slices.Equal(kept[:min(len(kept), len(c.want))], c.want) || len(kept) > len(c.want)+1) {
@@ -81,13 +81,13 @@ func TestTargetIsReachedByACompleteMean(t *testing.T) {
 		{[][]float64{{480, 120, 90}, {478, 479}}, ""},
 		{[][]float64{{480, 120, 90}, {478, 479, 471}}, "the configuration of trial 4 reached a mean acc of 476 in 3 trials, the target is 475"},
 	} {
-		if got := Rank(rankedFile(t, seededGrid), seededRows(c.values...)).TargetReached(); got != c.want {
+		if got := Rank(rankedFile(t, seededGrid), seededRows(c.values...)).TargetReachedMessage(); got != c.want {
 			t.Errorf("%v: %q, want %q", c.values, got, c.want)
 		}
 	}
 	file := rankedFile(t, "method: grid\nmetric: {name: acc, goal: maximize, target: 5}\nparameters: {x: {values: [0, 1], role: separate}}\n")
 	for values, reached := range map[[2]float64]bool{{9, 4}: false, {9, 5}: true} {
-		if got := Rank(file, seededRows(values[:1], values[1:])).TargetReached(); (got != "") != reached {
+		if got := Rank(file, seededRows(values[:1], values[1:])).TargetReachedMessage(); (got != "") != reached {
 			t.Errorf("datasets with %v: %q", values, got)
 		}
 	}

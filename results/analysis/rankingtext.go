@@ -87,8 +87,8 @@ func (w Winner) Matches(selector string, file *spec.Spec) bool {
 	return true
 }
 
-// TargetReached says that a complete, feasible configuration has reached the sweep's target, in every part. It is empty otherwise.
-func (r Ranking) TargetReached() string {
+// TargetReachedMessage says that a complete, feasible configuration has reached the sweep's target, in every part. It is empty otherwise.
+func (r Ranking) TargetReachedMessage() string {
 	reached := r.configurationsAtTarget()
 	if reached == nil {
 		return ""

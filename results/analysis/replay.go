@@ -16,7 +16,7 @@ import (
 type TrialCurve struct {
 	Trial       *sweeps.Trial
 	Points      []sweeps.Point
-	OtherPoints []sweeps.Point // of the metrics of [spec.Spec.PrunerCriteria]
+	OtherPoints []sweeps.Point // of the metrics of [spec.Spec.SecondaryPruningCriteria]
 }
 
 // Replay shows what an early-stopping rule would have done to trials that ran without it.
@@ -62,7 +62,7 @@ func ReplayStops(rule spec.EarlyStop, file *spec.Spec, curves []TrialCurve) Repl
 	var reports []report
 	r := Replay{Stops: []ReplayedStop{}}
 	objective := file.Objective
-	pruner := search.NewPruners(rule, file.PrunerCriteria())
+	pruner := search.NewPruners(rule, file.SecondaryPruningCriteria())
 	for i, c := range curves {
 		n := 0
 		for _, p := range c.Points {

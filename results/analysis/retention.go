@@ -24,7 +24,7 @@ const (
 	Beaten
 )
 
-// JudgeModels decides which of the stored models of finished trials are kept. For each part, these are the best model of the winner,
+// DecideModelRetention decides which of the stored models of finished trials are kept. For each part, these are the best model of the winner,
 // or of each configuration on the Pareto front, and those of a few contenders, in this order:
 //
 //  1. the best of the configurations that have all their trials;
@@ -34,7 +34,7 @@ const (
 //  5. configurations that are not significantly worse than the winner, if seeds can be added.
 //
 // A configuration is represented by its best trial that has a stored model. An added trial without a result is never beaten.
-func (r Ranking) JudgeModels(stored []int64) map[int64]Verdict {
+func (r Ranking) DecideModelRetention(stored []int64) map[int64]Verdict {
 	verdicts := make(map[int64]Verdict, len(stored))
 	for _, index := range stored {
 		verdicts[index] = Undecided
@@ -115,7 +115,7 @@ func (p *partRanking) modelsToKeep(stored map[int64]Verdict) map[int64]Verdict {
 		keep(s.rankedTrials, Undecided)
 	}
 
-	// The contenders, in the order that JudgeModels lists.
+	// The contenders, in the order that DecideModelRetention lists.
 	limit = len(kept) + maxContenders
 	if len(complete.configurations) > 0 {
 		keep(complete.configurations[0].rankedTrials, Undecided)
@@ -171,7 +171,7 @@ func (p *partRanking) splitByCompleteness() (incomplete []*Configuration, comple
 	}
 	planned := int(p.file.TrialsPerConfiguration())
 	keys := map[string]bool{}
-	onlyAddedSeedsCount := p.race != nil && p.file.SettlesFinalists()
+	onlyAddedSeedsCount := p.race != nil && p.file.SettlesOnlyFinalists()
 	for _, s := range withResult(p.configurations) {
 		trials := slices.Concat(s.Trials, s.OtherTrials)
 		lacksTrials := len(s.Trials) < planned && !onlyAddedSeedsCount
@@ -189,5 +189,5 @@ func (p *partRanking) splitByCompleteness() (incomplete []*Configuration, comple
 
 // canAddSeeds reports whether extend or settle can repeat the sweep's configurations with other seeds.
 func (p *partRanking) canAddSeeds() bool {
-	return !p.file.Method.Promotes() && p.file.SeedParameters() != nil && p.file.CannotAddSeeds() == ""
+	return !p.file.Method.Promotes() && p.file.SeedParameters() != nil && p.file.WhyCannotAddSeeds() == ""
 }

@@ -160,7 +160,7 @@ func TestBudgetIsProgress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	groups, note := c.AdjustGroups(table.Groups, GroupOptions{})
+	groups, note := c.ApplyMeansToGroups(table.Groups, GroupOptions{})
 	if contains(t, note, "only the trials that reached epochs=9 count"); groups.Groups[0].Aggregates[0] != 3 {
 		t.Errorf("the groups are %+v, want three trials in the first", groups)
 	}

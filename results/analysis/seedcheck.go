@@ -32,8 +32,8 @@ type SeedCheck struct {
 	Indices []int64 `json:"indices"` // the trials of the configurations that it repeats
 }
 
-// SuggestCheck returns the check that all views suggest, or nil if no winner rests on a single seed, or if seeds cannot help.
-func (r Ranking) SuggestCheck() *SeedCheck {
+// SuggestSeedCheck returns the check that all views suggest, or nil if no winner rests on a single seed, or if seeds cannot help.
+func (r Ranking) SuggestSeedCheck() *SeedCheck {
 	file := r.root.file
 	canCheck := r.root.canAddSeeds() && file.ParetoObjectives() == nil && file.Settle == nil
 	if !canCheck || !slices.ContainsFunc(r.parts(), (*partRanking).needsSeedCheck) {
@@ -44,7 +44,7 @@ func (r Ranking) SuggestCheck() *SeedCheck {
 		check.Best = max(check.Best, min(part.candidateCount(), checkBest))
 	}
 	check.Indices = r.TopTrials(check.Best)
-	added, err := AddSeeds(file, r.root.rows, sweeps.SeedRequest{Indices: check.Indices, Total: checkSeeds})
+	added, err := PlanAddedSeeds(file, r.root.rows, sweeps.SeedRequest{Indices: check.Indices, Total: checkSeeds})
 	if err != nil || len(added) == 0 {
 		return nil
 	}

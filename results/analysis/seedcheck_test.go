@@ -22,7 +22,7 @@ var (
 
 func (s *settlingSweep) addSeeds(total int, indices ...int64) int {
 	s.t.Helper()
-	list, err := AddSeeds(s.file, s.rows, sweeps.SeedRequest{Indices: indices, Total: total})
+	list, err := PlanAddedSeeds(s.file, s.rows, sweeps.SeedRequest{Indices: indices, Total: total})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -69,13 +69,13 @@ func TestACheckEndsInAnAnswer(t *testing.T) {
 	}
 	t.Run("unchecked configurations stay behind", func(t *testing.T) {
 		s := search(t, 0.3, 0.2, 0.25)
-		check := Rank(s.file, s.rows).SuggestCheck()
+		check := Rank(s.file, s.rows).SuggestSeedCheck()
 		if n := s.addSeeds(check.Seeds, check.Indices...); n != 12 || check.Trials != n || check.Best != 3 {
 			t.Errorf("the check %+v added %d trials", check, n)
 		}
 		s.wantOrder("1 2 0 3? 4?")
 		s.wantSummary("is x=1, with loss", "fewer seeds rank below the winner")
-		if c := Conclude(s.file, s.rows); c.Ranking().SuggestCheck() != nil || c.lastValueWinnerNote() != "" {
+		if c := Conclude(s.file, s.rows); c.Ranking().SuggestSeedCheck() != nil || c.lastValueWinnerNote() != "" {
 			t.Errorf("the checked ranking is still in doubt: %s", c.Answer)
 		}
 	})
@@ -95,7 +95,7 @@ func TestACheckEndsInAnAnswer(t *testing.T) {
 		s := search(t, 2, 3, 0.2, 0.3, 0.1)
 		s.addSeeds(5, 0, 1)
 		s.wantOrder("2 3 4 0 1")
-		s.addSeeds(5, Rank(s.file, s.rows).SuggestCheck().Indices...)
+		s.addSeeds(5, Rank(s.file, s.rows).SuggestSeedCheck().Indices...)
 		s.wantOrder("4 2 3 0 1")
 	})
 	t.Run("a later trial can win", func(t *testing.T) {
@@ -152,7 +152,7 @@ func TestAddSeeds(t *testing.T) {
 			t.Errorf("%s would continue from another run's checkpoint", change)
 		}
 	}
-	if _, err := AddSeeds(s.file, s.rows, sweeps.SeedRequest{Indices: []int64{0}, Total: 1e8}); !errors.Is(err, sweeps.ErrInvalid) {
+	if _, err := PlanAddedSeeds(s.file, s.rows, sweeps.SeedRequest{Indices: []int64{0}, Total: 1e8}); !errors.Is(err, sweeps.ErrInvalid) {
 		t.Errorf("an absurd number gives %v", err)
 	}
 
@@ -160,7 +160,7 @@ func TestAddSeeds(t *testing.T) {
 	before := Conclude(s.file, s.rows).Configurations[0].CI
 	s.addSeeds(5, 0, 1)
 	s.wantSummary("The added seeds only repeated earlier results")
-	if c := Conclude(s.file, s.rows); c.Configurations[0].CI != before || c.Ranking().SuggestCheck() != nil {
+	if c := Conclude(s.file, s.rows); c.Configurations[0].CI != before || c.Ranking().SuggestSeedCheck() != nil {
 		t.Errorf("copies changed the interval from %v to %v, or are suggested again", before, c.Configurations[0].CI)
 	}
 }
@@ -176,7 +176,7 @@ func TestTrainingASettledWinnerLonger(t *testing.T) {
 		}
 		s.extend(last-1, "epochs=20") // it inherits a fresh seed
 		c := Conclude(s.file, s.rows)
-		if w := c.Ranking().Winner(); w.Trial.Index != last || w.FreshResult != nil || c.Ranking().JudgeModels([]int64{last - 1, last})[last] != Leads {
+		if w := c.Ranking().Winner(); w.Trial.Index != last || w.FreshResult != nil || c.Ranking().DecideModelRetention([]int64{last - 1, last})[last] != Leads {
 			t.Errorf("%s: trial %d wins, and not the longer one: %s", method, w.Trial.Index, c.Answer)
 		}
 		if next := NextSettleRound(s.file, s.rows); next != nil {
@@ -321,8 +321,8 @@ func TestAnExtensionOfAllSeedsIsComparedOnThem(t *testing.T) {
 			stored = append(stored, r.Index)
 		}
 		ranking := Rank(s.file, s.rows)
-		if wins := ranking.Winner().Trial.Index >= before; wins != (gain > 0) || ranking.JudgeModels(stored)[before] == Beaten {
-			t.Errorf("with a gain of %v, the extension wins: %t; its model's verdict is %v", gain, wins, ranking.JudgeModels(stored)[before])
+		if wins := ranking.Winner().Trial.Index >= before; wins != (gain > 0) || ranking.DecideModelRetention(stored)[before] == Beaten {
+			t.Errorf("with a gain of %v, the extension wins: %t; its model's verdict is %v", gain, wins, ranking.DecideModelRetention(stored)[before])
 		}
 	}
 }

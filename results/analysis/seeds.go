@@ -20,8 +20,8 @@ import (
 // maxAddedTrials limits one request, whose trials are committed together.
 const maxAddedTrials = 100_000
 
-// AddSeeds returns the trials that a user's request adds. The configurations take turns, so that they can be compared early.
-func AddSeeds(file *spec.Spec, rows []results.Row, request sweeps.SeedRequest) (list []spec.Repetition, err error) {
+// PlanAddedSeeds returns the trials that a user's request adds. The configurations take turns, so that they can be compared early.
+func PlanAddedSeeds(file *spec.Spec, rows []results.Row, request sweeps.SeedRequest) (list []spec.Repetition, err error) {
 	if n := cmp.Or(request.Total, request.Additional); n < 1 || n > spec.SeedLimit {
 		return nil, fmt.Errorf("%w: the number of seeds must be from 1 to %d, not %d", sweeps.ErrInvalid, spec.SeedLimit, n)
 	}

@@ -96,7 +96,7 @@ func (c *Conclusion) mainSentences() (sentences []string) {
 		c.shortLead = "Pareto front: " + plural.Count(len(c.ParetoFront), "configuration") + "."
 	case allTied(c.feasible):
 		add("No configuration is best: all %d have the same %s, %s.", len(c.feasible), metric, results.FormatNumber(float64(best.Mean)))
-	case c.file.AdjustsParameters():
+	case c.file.ChangesParametersDuringTraining():
 		sentences = c.populationSentences(extreme)
 	default:
 		subject := "The best configuration"

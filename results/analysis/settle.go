@@ -102,7 +102,7 @@ func seedMeans(seeds []*seedRun) (means []float64) {
 
 // decidingPhases returns the phases whose results decide the race.
 func (r *race) decidingPhases() []spec.Phase {
-	if !r.file.SettlesFinalists() {
+	if !r.file.SettlesOnlyFinalists() {
 		return []spec.Phase{spec.Planned, spec.Race}
 	}
 	return []spec.Phase{spec.Race}
@@ -111,7 +111,7 @@ func (r *race) decidingPhases() []spec.Phase {
 // rankAndPlanRound ranks the configurations, and plans the next round.
 func (r *race) rankAndPlanRound() {
 	candidates := r.candidates
-	if r.file.SettlesFinalists() {
+	if r.file.SettlesOnlyFinalists() {
 		candidates = r.finalists()
 	}
 	candidates = r.eligibleCandidates(candidates, spec.Planned, spec.Race)
@@ -122,7 +122,7 @@ func (r *race) rankAndPlanRound() {
 	}
 
 	// Finalists are compared only on new seeds, so each first needs two.
-	if r.file.SettlesFinalists() {
+	if r.file.SettlesOnlyFinalists() {
 		for _, e := range candidates {
 			r.addSeeds(e, spec.Race, min(2-len(seedMeans(e.seedsIn(spec.Race))), r.remainingSeeds(e)))
 		}

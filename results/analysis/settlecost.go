@@ -29,7 +29,7 @@ func MaxSettleTrials(file *spec.Spec, trials int64) int64 {
 
 // MaxSettleTrials bounds the trials that settling adds to the ranked ones. It is 0 if the sweep cannot be settled.
 func (r Ranking) MaxSettleTrials() (trials int64) {
-	if r.root.file.CannotSettle() != "" {
+	if r.root.file.WhyCannotSettle() != "" {
 		return 0
 	}
 	for _, part := range r.parts() {
@@ -46,7 +46,7 @@ func maxSettleSeeds(file *spec.Spec, configurations int64) int64 {
 		seedsPerConfiguration = int64(file.Settle.MaxSeeds)
 	}
 	switch {
-	case !file.SettlesFinalists():
+	case !file.SettlesOnlyFinalists():
 		seedsPerConfiguration-- // the configuration's own seed counts
 	case file.Baseline != nil:
 		configurations = min(configurations, maxFinalists+1)

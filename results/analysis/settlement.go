@@ -50,7 +50,7 @@ func (c *Conclusion) settlement() *Settlement {
 	}
 	leader := r.standings[0]
 	kind := "configuration"
-	if c.file.SettlesFinalists() {
+	if c.file.SettlesOnlyFinalists() {
 		kind = "finalist"
 	}
 	out.Seeds = r.seedCount(leader)
@@ -142,7 +142,7 @@ func (f *FreshResult) DescribeSample() string {
 // rankedSeedsSentence says which seeds are in the means of a settled ranking. It is empty if all are.
 func (c *Conclusion) rankedSeedsSentence() string {
 	switch {
-	case c.ranking.isRankedByRace() && c.file.SettlesFinalists():
+	case c.ranking.isRankedByRace() && c.file.SettlesOnlyFinalists():
 		return "Finalists are ranked by settling's seeds only; the best trial may have any seed."
 	case c.ranking.freshSeedRuns() != nil:
 		return "The ranking omits the winner's fresh seeds; the best trial may have any seed."

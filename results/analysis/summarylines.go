@@ -230,7 +230,7 @@ func (c *Conclusion) Lines() (lines []Line) {
 
 // MainNotes returns the notes that belong beside the winner.
 func (c *Conclusion) MainNotes() []string {
-	omitted := append(c.MinorNotes(), c.rangeEdgesNote())
+	omitted := append(c.LastValueWinnerNotes(), c.rangeEdgesNote())
 	notes := slices.DeleteFunc(slices.Clone(c.Notes), func(note string) bool { return slices.Contains(omitted, note) })
 	if edges := c.formatRangeEdges(); edges != "" {
 		notes = append(notes, "Consider a wider range: "+edges+".")
@@ -238,7 +238,7 @@ func (c *Conclusion) MainNotes() []string {
 	return notes
 }
 
-// MinorNotes returns the ranking by last values, which is the wrong advice for a script that restores its best model.
-func (c *Conclusion) MinorNotes() []string {
+// LastValueWinnerNotes returns the ranking by last values, which is the wrong advice for a script that restores its best model.
+func (c *Conclusion) LastValueWinnerNotes() []string {
 	return slices.DeleteFunc(slices.Clone(c.Notes), func(note string) bool { return !strings.Contains(note, byLastValue) })
 }

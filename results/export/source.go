@@ -26,7 +26,7 @@ type Source struct {
 
 // ResultWarnings returns the warnings that affect the exported results. That another sweep has a better result does not.
 func (s *Source) ResultWarnings() sweeps.Warnings {
-	return s.AllWarnings.AtLeast(sweeps.LevelResults).WithoutKind(sweeps.WarnBetterEarlier)
+	return s.AllWarnings.AtLeastLevel(sweeps.LevelResults).WithoutKind(sweeps.WarnBetterEarlier)
 }
 
 // forEachTrial visits the trials, each with its record and with a cursor for columns, and stops at an error of fn.

@@ -128,7 +128,7 @@ func writeFileAtomically(path string, fill func(io.Writer) error) (err error) {
 		return err
 	}
 	for _, step := range []func() error{
-		out.Flush, func() error { return f.Chmod(0o644) }, f.Close, func() error { return fileio.Rename(f.Name(), path) },
+		out.Flush, func() error { return f.Chmod(0o644) }, f.Close, func() error { return fileio.RenameDurably(f.Name(), path) },
 	} {
 		if err := step(); err != nil {
 			return fmt.Errorf("export to %s: %w", path, err)

@@ -161,7 +161,7 @@ func (d Data) metricCaption() string {
 		if rule != "last value" {
 			return "best " + d.Metric + " of each trial"
 		}
-	case results.IsView(d.Metric):
+	case results.IsMetricView(d.Metric):
 		return d.Metric + " of each trial"
 	}
 	return "last " + d.Metric + " of each trial"

@@ -80,7 +80,7 @@ func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:
 // effectSentences returns the main effects, except the plain differences that a claim measures. An effect's interval is corrected for all
 // comparisons and a claim's is not, so one difference would have two intervals.
 func (s *Sweep) effectSentences() []string {
-	list := s.labeledConclusion.MainEffects()
+	list := s.labeledConclusion.MainEffectSentences()
 	for _, e := range s.labeledConclusion.Effects {
 		isClaimed := slices.ContainsFunc(s.Claims, func(c spec.Claim) bool { return c.Parameter == e.Parameter && len(c.At) == 0 })
 		if isClaimed {

@@ -499,7 +499,7 @@ func (r *candidate) toObjectiveCandidate(trials []Trial, goal sweeps.Goal, exact
 		}
 	}
 	if shown.Mean { // in what its entry would record, only the last value of each fold counts
-		means := lastValues(scrape.Rule{Name: "mean", Pattern: sweeps.LinePattern(shown.Read), Mean: true}, trials)
+		means := lastValues(scrape.Rule{Name: "mean", Pattern: sweeps.ReadTemplateToPattern(shown.Read), Mean: true}, trials)
 		if best := candidateForBestTrial(trials, means, goal); !math.IsNaN(best.Value) {
 			shown.Trial, shown.Value = best.Trial, best.Value
 		}
@@ -509,7 +509,7 @@ func (r *candidate) toObjectiveCandidate(trials []Trial, goal sweeps.Goal, exact
 
 // seriesMatchingTemplate returns what a user-written line finds in each trial.
 func seriesMatchingTemplate(read string, trials []Trial) []*series {
-	re := regexp.MustCompile("(?m)" + sweeps.LinePattern(read))
+	re := regexp.MustCompile("(?m)" + sweeps.ReadTemplateToPattern(read))
 	found := make([]*series, len(trials))
 	for i, t := range trials {
 		for _, m := range re.FindAllStringSubmatch(t.Text, -1) {

@@ -20,7 +20,7 @@
 //     the elapsed time, because its minimum is only its first value.
 //   - An element of a list is no reading, nor is an error bar, the count or the speed of a progress bar, or the value of the pair
 //     before the metric's own.
-//   - Users see a reading as a fragment of its line; see [sweeps.LinePattern]. A reading is shown only if that fragment selects
+//   - Users see a reading as a fragment of its line; see [sweeps.ReadTemplateToPattern]. A reading is shown only if that fragment selects
 //     the same best trial, and beside a curve only if it selects the same values.
 //   - A recorded curve is the first candidate, and keeps its winner. Single values beside it, such as a test score, are none (curve.go).
 //   - If no other number is a candidate, but the recorded values may not be one curve, the user chooses the last or the best (lastorbest.go).

@@ -60,7 +60,7 @@ func averagesEpochs(r sweeps.ObjectiveCandidate, t Trial) bool {
 	if !r.Mean || !t.Restarts {
 		return false
 	}
-	rules := []scrape.Rule{{Name: "mean", Pattern: sweeps.LinePattern(r.Read), Mean: true}}
+	rules := []scrape.Rule{{Name: "mean", Pattern: sweeps.ReadTemplateToPattern(r.Read), Mean: true}}
 	_, sources, _ := scrape.ReadAll(rules, strings.NewReader(t.Text), strings.NewReader("")) // the candidate's value came from this rule
 	source := sources["mean"]
 	return len(source.UnlabeledParts()) > 0

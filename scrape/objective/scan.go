@@ -315,7 +315,7 @@ func (s *scanner) recordNumbersAround(from, to int, how nameMatch) (found bool) 
 	behind := s.text[tokens[to-1].end:]
 	endsItem := from > 0 && tokens[from-1].number && strings.HasPrefix(behind, ",")     // 78.07% saved, 102400 in
 	isStringValue := strings.HasPrefix(behind, `",`) || strings.HasPrefix(behind, "',") // {"metric": "fid", "seconds": 101}
-	endsPhrase := scrape.NumberBefore(s.text, tokens[from].start, tokens[to-1].end) >= 0 || endsItem || isStringValue
+	endsPhrase := scrape.NumberOffsetBeforeName(s.text, tokens[from].start, tokens[to-1].end) >= 0 || endsItem || isStringValue
 	for i, slot := to, int8(0); i < len(tokens) && slot < maxSlots; i++ {
 		t := tokens[i]
 		if !t.number {

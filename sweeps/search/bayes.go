@@ -29,9 +29,9 @@ const (
 // DefaultInitialPoints is how many points a search tries before it learns from results, unless [History.InitialPoints] says otherwise.
 const DefaultInitialPoints = initialPointCount
 
-// InitialPoints returns [History.InitialPoints] for a search by [Bayes] of this many configurations. A small search leaves half of them to
+// InitialPointCount returns [History.InitialPoints] for a search by [Bayes] of this many configurations. A small search leaves half of them to
 // the model. Long searches do worse with fewer than [DefaultInitialPoints].
-func InitialPoints(configurations int64) int {
+func InitialPointCount(configurations int64) int {
 	const least = 4
 	return int(min(max(configurations/2, least), DefaultInitialPoints))
 }

@@ -72,7 +72,7 @@ func (p *Pruner) judgePace(t *trialCurve) Verdict {
 // judgeDivergence stops a guarded trial if the second half of its curve so far has no finite value. Some scripts print NaN between their
 // validations, so that gap must also be longer than any of the best complete trial.
 func (p *Pruner) judgeDivergence(t *trialCurve) Verdict {
-	if p.guard == nil || len(p.guard.leaders) == 0 || p.AtEnd(t.index) {
+	if p.guard == nil || len(p.guard.leaders) == 0 || p.HasProbablyFinished(t.index) {
 		return Verdict{}
 	}
 	leader := p.guard.leaders[0].complete[0]

@@ -183,8 +183,8 @@ func (b Brackets) rungSizes(first, points int) []int {
 	return sizes
 }
 
-// Size is how many runs all brackets have together.
-func (b Brackets) Size() (n int) {
+// RunCount is how many runs all brackets have together.
+func (b Brackets) RunCount() (n int) {
 	for first := range b.Rungs {
 		for _, size := range b.rungSizes(first, b.newPointCount(first)) {
 			n += size

@@ -69,7 +69,7 @@ func TestBracketsAreThoseOfThePaper(t *testing.T) {
 			t.Errorf("the bracket that begins on rung %d has %v runs, want %v", first, got, want)
 		}
 	}
-	if n := b.Size(); n != 121+49+21+10+5 {
+	if n := b.RunCount(); n != 121+49+21+10+5 {
 		t.Errorf("%d runs in all", n)
 	}
 }
@@ -79,8 +79,8 @@ func TestBracketsPromoteTheBest(t *testing.T) {
 	b := Brackets{Rungs: 4, Eta: 3}
 	for _, workers := range []int{1, 2, 7, 30, 200} {
 		runs := promoted(t, b, workers, math.MaxInt, -1, func(line int, _ *rand.Rand) float64 { return float64(line * 37 % 101) })
-		if len(runs) != b.Size() {
-			t.Fatalf("%d workers: %d runs, want %d", workers, len(runs), b.Size())
+		if len(runs) != b.RunCount() {
+			t.Fatalf("%d workers: %d runs, want %d", workers, len(runs), b.RunCount())
 		}
 		for first := range b.Rungs {
 			for rung, size := range b.rungSizes(first, b.newPointCount(first)) {
@@ -113,7 +113,7 @@ func TestBracketsPromoteTheBest(t *testing.T) {
 		}
 		return float64(line)
 	})
-	if n := onRungs(runs, 4); n[0] != b.newPointCount(0) || n[3] == 0 || len(runs) >= b.Size() {
+	if n := onRungs(runs, 4); n[0] != b.newPointCount(0) || n[3] == 0 || len(runs) >= b.RunCount() {
 		t.Errorf("runs on the rungs: %v", n)
 	}
 }
@@ -129,7 +129,7 @@ func TestBracketsAreRepeated(t *testing.T) {
 		for i := range want {
 			want[i] *= 3
 		}
-		if got := onRungs(runs, 3); !slices.Equal(got, want) || len(runs) != three.Size() {
+		if got := onRungs(runs, 3); !slices.Equal(got, want) || len(runs) != three.RunCount() {
 			t.Errorf("%d workers: three passes have %v runs on the rungs, want %v", workers, got, want)
 		}
 		number := int64(0)

@@ -186,7 +186,7 @@ func (p *Pruner) Report(trial int64, point sweeps.Point) Verdict {
 	if p.guard != nil {
 		return p.judgeGuarded(t)
 	}
-	if v := p.rule.judge(p, t); v.Stop && !p.AtEnd(trial) {
+	if v := p.rule.judge(p, t); v.Stop && !p.HasProbablyFinished(trial) {
 		return v
 	}
 	return Verdict{}

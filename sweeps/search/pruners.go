@@ -47,8 +47,10 @@ func (p *Pruners) Report(trial int64, point sweeps.Point) Verdict {
 // ValueCount calls [Pruner.ValueCount].
 func (p *Pruners) ValueCount(trial int64) int { return p.prunerOf(trial).ValueCount(trial) }
 
-// AtEnd calls [Pruner.AtEnd].
-func (p *Pruners) AtEnd(trial int64) bool { return p.prunerOf(trial).AtEnd(trial) }
+// HasProbablyFinished calls [Pruner.HasProbablyFinished].
+func (p *Pruners) HasProbablyFinished(trial int64) bool {
+	return p.prunerOf(trial).HasProbablyFinished(trial)
+}
 
 // RestoreDecisions calls [Pruner.RestoreDecisions].
 func (p *Pruners) RestoreDecisions(trial int64, decided sweeps.Pruning) {

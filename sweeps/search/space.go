@@ -57,7 +57,7 @@ type History struct {
 	TriedPoints []Point
 	// IsExcluded reports whether a point must not be proposed; nil if all may be.
 	IsExcluded func(Point) bool
-	// InitialPoints is how many points do not depend on results; 0 for [DefaultInitialPoints].
+	// InitialPointCount is how many points do not depend on results; 0 for [DefaultInitialPoints].
 	InitialPoints int
 	// UsesTPEEarly lets TPE make a share of all proposals of a parallel search by [Bayes], as in the sweeps of earlier releases.
 	// Compatibility: needed for releases up to ea8ae682.

@@ -62,10 +62,10 @@ func (l *curveLengths) reportsOncePerEpoch() bool {
 	return isInferred && l.lacksEpochs
 }
 
-// AtEnd reports whether a trial has probably finished its training. No rule stops such a trial: that saves nothing, and loses
+// HasProbablyFinished reports whether a trial has probably finished its training. No rule stops such a trial: that saves nothing, and loses
 // what follows the last epoch, such as the test evaluation. A wrong guess is cheap, because the trial is checked again at its
 // next value.
-func (p *Pruner) AtEnd(trial int64) bool {
+func (p *Pruner) HasProbablyFinished(trial int64) bool {
 	t := p.trials[trial]
 	if t == nil {
 		return false

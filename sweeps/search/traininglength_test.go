@@ -30,7 +30,7 @@ func TestAtEnd(t *testing.T) {
 		for _, point := range falling(100, 900, 0) {
 			p.Report(0, point)
 		}
-		if got := p.AtEnd(0); got != c.want {
+		if got := p.HasProbablyFinished(0); got != c.want {
 			t.Errorf("%s: AtEnd after 9 values is %v, want %v", c.name, got, c.want)
 		}
 	}

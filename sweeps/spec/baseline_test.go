@@ -13,7 +13,7 @@ import (
 // gridTrials returns the parameters of a grid's trials from an index on. A star marks the baseline.
 func gridTrials(t *testing.T, p *Plan, from int64) (list []string) {
 	t.Helper()
-	for i := p.Skip(from); i < p.Size(); i = p.Skip(i + 1) {
+	for i := p.NextCandidateIndex(from); i < p.Size(); i = p.NextCandidateIndex(i + 1) {
 		planned, err := p.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
 			continue

@@ -64,11 +64,11 @@ func (s *Spec) TrustsContinuation() bool {
 // requestsContinuation reports whether the file explicitly asks that trials continue each other.
 func (s *Spec) requestsContinuation() bool {
 	budgetResumes := s.Budget != nil && s.Budget.Resume && s.Budget.ResumeStated
-	return s.AdjustsParameters() || s.Continue != "" || budgetResumes
+	return s.ChangesParametersDuringTraining() || s.Continue != "" || budgetResumes
 }
 
-// AdjustsParameters reports whether parameters may change in the middle of a training.
-func (s *Spec) AdjustsParameters() bool { return s.Method == PBT }
+// ChangesParametersDuringTraining reports whether parameters may change in the middle of a training.
+func (s *Spec) ChangesParametersDuringTraining() bool { return s.Method == PBT }
 
 // promoter is the rule by which the method spends the budget.
 func (s *Spec) promoter() search.Promoter {
@@ -95,7 +95,7 @@ func (b *Budget) brackets() search.Brackets {
 func (b *Budget) trialCount(m Method) int64 {
 	switch m {
 	case Hyperband:
-		return int64(b.brackets().Size())
+		return int64(b.brackets().RunCount())
 	case PBT:
 		return int64(b.Population) * int64(len(b.Rungs))
 	default:
@@ -134,8 +134,8 @@ func (b *Budget) rungOf(params sweeps.Params) (int, bool) {
 	return i, i >= 0
 }
 
-// IsEqualIn reports whether two trials have the same budget.
-func (b *Budget) IsEqualIn(x, y *sweeps.Trial) bool {
+// IsSameForTrials reports whether two trials have the same budget.
+func (b *Budget) IsSameForTrials(x, y *sweeps.Trial) bool {
 	v, _ := x.Params.Get(b.Parameter)
 	w, _ := y.Params.Get(b.Parameter)
 	return asNumber(v) == asNumber(w)

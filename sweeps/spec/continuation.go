@@ -41,8 +41,8 @@ const noReuseWithContinue = "reuse and continue cannot be combined, because a co
 
 const noReuseInSearch = "reuse cannot be combined with adaptive search, which chooses each trial from the results so far"
 
-// CheckReuse returns a [*FileError] if trials of the sweep may not take over results.
-func (s *Spec) CheckReuse() error {
+// CheckReuseAllowed returns a [*FileError] if trials of the sweep may not take over results.
+func (s *Spec) CheckReuseAllowed() error {
 	if s.Continue != "" {
 		return s.ErrorAt("continue", "%s", noReuseWithContinue)
 	}

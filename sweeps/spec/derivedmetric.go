@@ -123,14 +123,14 @@ func (s *Spec) SameObjective(other *Spec) bool {
 	return name == other.Objective.Name && maps.Equal(s.metricExpressions(name), other.metricExpressions(name))
 }
 
-// SameDerived reports whether two files define the same derived metrics.
-func (s *Spec) SameDerived(other *Spec) bool {
+// SameDerivedMetrics reports whether two files define the same derived metrics.
+func (s *Spec) SameDerivedMetrics(other *Spec) bool {
 	return maps.Equal(s.metricExpressions(s.DerivedMetrics()...), other.metricExpressions(other.DerivedMetrics()...))
 }
 
 // SameResults reports whether two files give a trial the same results for any recorded series.
 func (s *Spec) SameResults(other *Spec) bool {
-	return s.ResultRule().Equal(other.ResultRule()) && s.SameDerived(other)
+	return s.ResultRule().Equal(other.ResultRule()) && s.SameDerivedMetrics(other)
 }
 
 // compileDerivedMetrics compiles the derived metrics. The parameters must be known, because every other name is a metric.

@@ -20,6 +20,6 @@
 //
 // # Edited sweeps
 //
-// An edited sweep keeps all versions of its file. Each version owns a range of indices (see [Plan.ContinueAfter]), so a trial of an
+// An edited sweep keeps all versions of its file. Each version owns a range of indices (see [Plan.ContinueAfterVersion]), so a trial of an
 // earlier version is still computed from that version. A new version skips the configurations that the sweep already has.
 package spec

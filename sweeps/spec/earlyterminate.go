@@ -157,9 +157,9 @@ func (s *Spec) PrunerTrialInfo(index int64, params sweeps.Params, origin sweeps.
 	return e
 }
 
-// PrunerCriteria returns what a pruner must consider besides the objective. A constraint on the objective itself is left out, because a
+// SecondaryPruningCriteria returns what a pruner must consider besides the objective. A constraint on the objective itself is left out, because a
 // trial that is ahead is no further from meeting it.
-func (s *Spec) PrunerCriteria() (c search.Criteria) {
+func (s *Spec) SecondaryPruningCriteria() (c search.Criteria) {
 	c.MetricConstraints = slices.DeleteFunc(slices.Clone(s.MetricConstraints), func(l sweeps.MetricConstraint) bool { return l.Metric == s.Objective.Name })
 	c.Goals = slices.DeleteFunc(s.Objectives(), func(o sweeps.Objective) bool { return o.Name == s.Objective.Name })
 	return c

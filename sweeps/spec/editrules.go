@@ -26,12 +26,12 @@ type Change struct {
 // Has reports whether a top-level key differs.
 func (c Change) Has(key string) bool { return slices.Contains(c.Keys, key) }
 
-// Compare decides what another version of a sweep's file means for the sweep. before is the current version.
+// ClassifyEdit decides what another version of a sweep's file means for the sweep. before is the current version.
 //
 // It answers three questions for each key that differs: whether running the file makes another sweep ([Change.NewSweepReason]), whether
 // the set of trials may change ([Change.ChangesTrials]), and whether an edit of the existing sweep is refused ([Change.Errors]). They depend
 // on the key's edit rule in keytable.go. A setting is a change that keeps the configurations, such as another timeout.
-func Compare(sw *sweeps.Sweep, before, after *Spec) Change {
+func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec) Change {
 	var c Change
 	a, b := topLevelValues(before.source), topLevelValues(after.source)
 	for _, key := range keyNames {
@@ -128,7 +128,7 @@ func (s *Spec) sameSelectionMetrics(after *Spec) bool {
 		used = append(used, goal.Name)
 	}
 	if s.EarlyTerminate != nil || s.Method.Promotes() {
-		used = append(used, s.PrunerCriteria().Metrics()...)
+		used = append(used, s.SecondaryPruningCriteria().Metrics()...)
 	}
 	return slices.Equal(s.ParetoObjectives(), after.ParetoObjectives()) && maps.Equal(s.metricExpressions(used...), after.metricExpressions(used...))
 }

@@ -13,7 +13,7 @@ import (
 type FileError struct {
 	File         string
 	Line, Column int    // from 1
-	Message      string // one line; see [sweeps.MessageLines]
+	Message      string // one line; see [sweeps.BreakMessageIntoLines]
 	Kind         string // stable, for the errors and warnings that programs must recognize; otherwise empty
 	Parameter    string // the parameter that a [KindGridRange] error is about
 }

@@ -41,16 +41,16 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		s.Config, s.SeedName = sw.Code.Config, sw.Code.SeedName
 		plan.defaultSeed = sw.Code.Seed
 		if i > 0 {
-			plan.ContinueAfter(latestPlan, sw.Versions[i-1])
+			plan.ContinueAfterVersion(latestPlan, sw.Versions[i-1])
 		}
 		latestSpec, latestPlan = s, plan
 	}
 	return latestSpec, latestPlan, nil
 }
 
-// ContinueAfter lets the plan of a new version of a sweep's file continue where the plan of the previous version v ended. The plan
+// ContinueAfterVersion lets the plan of a new version of a sweep's file continue where the plan of the previous version v ended. The plan
 // must not have been used.
-func (p *Plan) ContinueAfter(before *Plan, v sweeps.Version) {
+func (p *Plan) ContinueAfterVersion(before *Plan, v sweeps.Version) {
 	p.defaultSeed = before.defaultSeed
 	p.spec.Config = before.spec.Config
 	p.spec.SeedName = before.spec.SeedName
@@ -163,7 +163,7 @@ const maxSkippedDuplicates = 200
 // nextCandidateAfterEdit is Skip for a plan that follows another one.
 func (p *Plan) nextCandidateAfterEdit(i int64) int64 {
 	if i < p.firstIndex {
-		if next := p.previousPlan.Skip(i); next < p.firstIndex {
+		if next := p.previousPlan.NextCandidateIndex(i); next < p.firstIndex {
 			return next
 		}
 		i = p.firstIndex

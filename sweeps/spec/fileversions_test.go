@@ -46,7 +46,7 @@ func TestEditedGrids(t *testing.T) {
 		for version := range 4 {
 			if version > 0 {
 				next := mustRead(t, file())
-				next.ContinueAfter(plan, sweeps.Version{Next: at, StartedTrials: int64(len(ran)), IncludeRunsFirst: true})
+				next.ContinueAfterVersion(plan, sweeps.Version{Next: at, StartedTrials: int64(len(ran)), IncludeRunsFirst: true})
 				plan = next
 			}
 			until := r.IntN(60)
@@ -54,7 +54,7 @@ func TestEditedGrids(t *testing.T) {
 				until = 1 << 30
 			}
 			count := plan.Count()
-			for at = plan.Skip(at); at < plan.Size() && until > 0; at = plan.Skip(at + 1) {
+			for at = plan.NextCandidateIndex(at); at < plan.Size() && until > 0; at = plan.NextCandidateIndex(at + 1) {
 				p, err := plan.At(at)
 				if err != nil {
 					continue
@@ -88,9 +88,9 @@ func TestEditedGrids(t *testing.T) {
 func TestReorderedVersionKeepsIndices(t *testing.T) {
 	const file = "method: grid\nprogram: t.py\nparameters:\n  a: {values: [1, 2]}\n  b: {values: [1, 2]}\n"
 	plan := mustRead(t, "method: grid\nprogram: t.py\nparameters:\n  b: {values: [1, 2]}\n  a: {values: [1, 2]}\n")
-	plan.ContinueAfter(mustRead(t, file), sweeps.Version{Next: 1, StartedTrials: 1})
+	plan.ContinueAfterVersion(mustRead(t, file), sweeps.Version{Next: 1, StartedTrials: 1})
 	var got []string
-	for i := plan.Skip(0); i < plan.Size(); i = plan.Skip(i + 1) {
+	for i := plan.NextCandidateIndex(0); i < plan.Size(); i = plan.NextCandidateIndex(i + 1) {
 		p, err := plan.At(i)
 		if err != nil {
 			t.Fatal(err)
@@ -120,7 +120,7 @@ func TestRepetitionsHaveOtherSeedsThanTheProgram(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for sw.Next = plan.Skip(sw.Next); sw.Next < plan.Size(); sw.Next = plan.Skip(sw.Next + 1) {
+			for sw.Next = plan.NextCandidateIndex(sw.Next); sw.Next < plan.Size(); sw.Next = plan.NextCandidateIndex(sw.Next + 1) {
 				p, err := plan.At(sw.Next)
 				if err != nil {
 					continue
@@ -144,7 +144,7 @@ func TestEditedDraws(t *testing.T) {
 	const file = "method: random\nprogram: t.py\nrun_cap: 10\nparameters: {a: {min: 0.0, max: 1.0}}\n"
 	first := mustRead(t, file)
 	second := mustRead(t, strings.NewReplacer("1.0", "9.0", "10", "20").Replace(file))
-	second.ContinueAfter(first, sweeps.Version{Next: 5, StartedTrials: 5})
+	second.ContinueAfterVersion(first, sweeps.Version{Next: 5, StartedTrials: 5})
 	if second.Size() != 20 || second.Count().Trials != 20 {
 		t.Errorf("%d indices, %+v", second.Size(), second.Count())
 	}
@@ -163,7 +163,7 @@ func TestEditedDraws(t *testing.T) {
 		t.Error("no draw is of the wider range")
 	}
 	third := mustRead(t, strings.Replace(file, "10", "3", 1))
-	if third.ContinueAfter(second, sweeps.Version{Next: 7, StartedTrials: 7}); third.Size() != 7 {
+	if third.ContinueAfterVersion(second, sweeps.Version{Next: 7, StartedTrials: 7}); third.Size() != 7 {
 		t.Errorf("a lower run cap leaves %d indices", third.Size())
 	}
 }

@@ -15,7 +15,7 @@ func finalTrial(t *testing.T, search string, params sweeps.Params, changes ...st
 	source, err := FinalModelFile([]byte(search), "s.yaml", params)
 	for _, change := range changes {
 		if err == nil {
-			source, err = WithValue(source, change)
+			source, err = WithParameterValue(source, change)
 		}
 	}
 	if err != nil {

@@ -41,7 +41,7 @@ func TestFirstProperties(t *testing.T) {
 		isFirst := func(trial sweeps.PlannedTrial) bool { return trial.Params[name] == chosen[name] }
 		want := slices.Concat(slices.DeleteFunc(slices.Clone(before), func(t sweeps.PlannedTrial) bool { return !isFirst(t) }), slices.DeleteFunc(slices.Clone(before), isFirst))
 		var got []sweeps.PlannedTrial
-		for i := p.Skip(0); i < p.Size(); i = p.Skip(i + 1) {
+		for i := p.NextCandidateIndex(0); i < p.Size(); i = p.NextCandidateIndex(i + 1) {
 			trial, err := p.At(i)
 			if err != nil {
 				continue

@@ -15,13 +15,13 @@ import (
 // A digit is the index of a dimension's value. The walk bisects each dimension's digits. When a range fails, its conflicts are the
 // dimensions that the failing constraints read; the walk jumps back over all others, because changing them cannot help.
 
-// maxSkipSteps limits the work of [Plan.Skip] to about a millisecond.
+// maxSkipSteps limits the work of [Plan.NextCandidateIndex] to about a millisecond.
 const maxSkipSteps = 1000
 
-// Skip returns the lowest index from i on that may have a trial: no index before it has one. Usually the returned
+// NextCandidateIndex returns the lowest index from i on that may have a trial: no index before it has one. Usually the returned
 // index has a trial. If the constraints can only be tried point by point, Skip returns how far it looked, and At says
-// whether there is a trial. Skip returns Size if no trial is left.
-func (p *Plan) Skip(i int64) int64 {
+// whether there is a trial. NextCandidateIndex returns Size if no trial is left.
+func (p *Plan) NextCandidateIndex(i int64) int64 {
 	if p.previousPlan != nil {
 		return p.nextCandidateAfterEdit(i)
 	}

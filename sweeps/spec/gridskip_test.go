@@ -85,7 +85,7 @@ func TestSkipFindsWhatLookingFinds(t *testing.T) {
 			}
 		}
 		steps := int64(0)
-		for i := p.Skip(0); i < p.Size(); i = p.Skip(i + 1) {
+		for i := p.NextCandidateIndex(0); i < p.Size(); i = p.NextCandidateIndex(i + 1) {
 			if steps++; steps > p.Size() {
 				t.Fatalf("seed %d: Skip goes back\n%s", seed, source)
 			}
@@ -134,7 +134,7 @@ constraints: `+constraints+"\n")
 			t.Errorf("%s: %+v, want %d trials", constraints, n, want)
 		}
 		found := int64(0)
-		for i := p.Skip(0); i < p.Size() && found < 100; i = p.Skip(i + 1) {
+		for i := p.NextCandidateIndex(0); i < p.Size() && found < 100; i = p.NextCandidateIndex(i + 1) {
 			if _, err := p.At(i); err == nil {
 				found++
 			} else if !errors.Is(err, sweeps.ErrExcluded) {

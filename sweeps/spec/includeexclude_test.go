@@ -14,7 +14,7 @@ import (
 func points(t *testing.T, p *Plan) map[int64]string {
 	t.Helper()
 	out := map[int64]string{}
-	for i := p.Skip(0); i < p.Size(); i = p.Skip(i + 1) {
+	for i := p.NextCandidateIndex(0); i < p.Size(); i = p.NextCandidateIndex(i + 1) {
 		planned, err := p.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {
 			continue
@@ -80,7 +80,7 @@ parameters: {a: {min: 1, max: 10000}, b: {min: 1, max: 10000}, c: {min: 1, max: 
 exclude: [{a: 1}, {a: 2}, {b: 1}]
 include: [{a: 0}, {a: 20000, b: 1, c: 7}]
 `)
-	first, err := p.At(p.Skip(0))
+	first, err := p.At(p.NextCandidateIndex(0))
 	if err != nil || string(first.Params.JSON()) != `{"a":3,"b":2,"c":1}` {
 		t.Errorf("the first point is %s, %v", first.Params.JSON(), err)
 	}
@@ -149,8 +149,8 @@ include: [{a: 100}, {b: 0}, {a: 9, b: 0}, {a: 50, b: 5}]
 		t.Errorf("%d trials, and Count says %+v", len(found), n)
 	}
 	for i := range p.Size() {
-		if p.Skip(i) < i {
-			t.Errorf("Skip(%d) is %d", i, p.Skip(i))
+		if p.NextCandidateIndex(i) < i {
+			t.Errorf("Skip(%d) is %d", i, p.NextCandidateIndex(i))
 		}
 	}
 }

@@ -257,7 +257,7 @@ func (d *decoder) decodeReadTemplate(n *yaml.Node) string {
 	if !ok {
 		return ""
 	}
-	return sweeps.LinePattern(s)
+	return sweeps.ReadTemplateToPattern(s)
 }
 
 func (d *decoder) decodePattern(n *yaml.Node) string {

@@ -178,7 +178,7 @@ func TestOnlyANewSmallSearchUsesItsModelSooner(t *testing.T) {
 				t.Fatal(err)
 			}
 			edited := mustRead(t, source)
-			edited.ContinueAfter(stored, sweeps.Version{})
+			edited.ContinueAfterVersion(stored, sweeps.Version{})
 			for _, p := range []*Plan{stored, edited} {
 				trials := searchUntil(t, p, nil, int(p.Size()), nil)
 				for _, trial := range trials[:p.TrialsKnownInAdvance()] {

@@ -59,7 +59,7 @@ func (s *Spec) RankingRules() RankingRules {
 		}
 	}
 	if s.Settle != nil {
-		rules.Settle = &RankingSettle{Within: s.Settle.Within, MaxSeeds: s.Settle.MaxSeeds, Grid: !s.SettlesFinalists()}
+		rules.Settle = &RankingSettle{Within: s.Settle.Within, MaxSeeds: s.Settle.MaxSeeds, Grid: !s.SettlesOnlyFinalists()}
 	}
 	return rules
 }

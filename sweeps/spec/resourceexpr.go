@@ -238,7 +238,7 @@ func (p *Plan) sampleTrials(yield func(sweeps.PlannedTrial) bool) {
 		if atRandom {
 			next = int64(splitMix64(uint64(try)) % uint64(p.Size()))
 		}
-		i := p.Skip(next)
+		i := p.NextCandidateIndex(next)
 		if i >= p.Size() && !atRandom {
 			return
 		}

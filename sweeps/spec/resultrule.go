@@ -30,9 +30,9 @@ func (s *Spec) ResultRule() sweeps.ResultRule {
 	return sweeps.ResultRule{Goals: s.Objectives(), MetricConstraints: s.MetricConstraints, Aggregations: s.Aggregations()}
 }
 
-// LiveTarget returns the sweep's target if a single value of a running trial reaches it, provided that the trial ends with a result.
+// TargetForRunningTrials returns the sweep's target if a single value of a running trial reaches it, provided that the trial ends with a result.
 // It is nil if only the ranking can decide, when a configuration's trials have ended.
-func (s *Spec) LiveTarget() *float64 {
+func (s *Spec) TargetForRunningTrials() *float64 {
 	if s.Target == nil {
 		return nil
 	}

@@ -87,8 +87,8 @@ func WithInferredGoal(source []byte) []byte {
 	return WithObjective(source, sweeps.Objective{Name: name.Value, Goal: sweeps.Maximize})
 }
 
-// WithValue returns a sweep file in which a parameter has one value. change is NAME=VALUE; a dotted name is that of a parameter in a group.
-func WithValue(source []byte, change string) ([]byte, error) {
+// WithParameterValue returns a sweep file in which a parameter has one value. change is NAME=VALUE; a dotted name is that of a parameter in a group.
+func WithParameterValue(source []byte, change string) ([]byte, error) {
 	name, text, ok := strings.Cut(change, "=")
 	if !ok || name == "" {
 		return nil, fmt.Errorf("%w: %q: expected NAME=VALUE, as in epochs=100", sweeps.ErrInvalid, change)

@@ -13,7 +13,7 @@ func TestWhatFilesSayCanBeReplaced(t *testing.T) {
 	source := []byte(file)
 	for _, change := range []string{"opt.lr=1e-5", "epochs=3", "tags=[a, b]", "note=x: y", "opt.name=no"} {
 		var err error
-		if source, err = WithValue(source, change); err != nil {
+		if source, err = WithParameterValue(source, change); err != nil {
 			t.Fatalf("%s: %v", change, err)
 		}
 	}

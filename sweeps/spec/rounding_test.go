@@ -21,7 +21,7 @@ func TestConstraintsIgnoreRoundingErrors(t *testing.T) {
 				t.Fatal(err)
 			}
 			walked := int64(0)
-			for at := plan.Skip(0); at < plan.Size(); at = plan.Skip(at + 1) {
+			for at := plan.NextCandidateIndex(0); at < plan.Size(); at = plan.NextCandidateIndex(at + 1) {
 				if _, err := plan.At(at); err == nil {
 					walked++
 				}

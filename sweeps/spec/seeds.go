@@ -43,8 +43,8 @@ func (s *Spec) SeedsToChange() []string {
 	return []string{seedParameter}
 }
 
-// CannotAddSeeds says why the sweep's configurations cannot be repeated with other seeds. It is empty if they can.
-func (s *Spec) CannotAddSeeds() string {
+// WhyCannotAddSeeds says why the sweep's configurations cannot be repeated with other seeds. It is empty if they can.
+func (s *Spec) WhyCannotAddSeeds() string {
 	name := s.SeedsToChange()[0]
 	isComputed := func(p *param) bool { return p.name() == name && p.isComputed() }
 	switch {
@@ -52,7 +52,7 @@ func (s *Spec) CannotAddSeeds() string {
 		return "it was imported"
 	case slices.ContainsFunc(s.Space.params, isComputed):
 		return name + " is computed from other parameters; hint: change those instead"
-	case s.Repeat < 2 && !s.CanSet(name):
+	case s.Repeat < 2 && !s.CanSetParameter(name):
 		return fmt.Sprintf("the command does not pass %s; hint: add ${%[1]s} or ${args} to it, and run the file as a new sweep", name)
 	}
 	return ""

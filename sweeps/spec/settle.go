@@ -76,13 +76,13 @@ func (s *Spec) PhaseClassifier() func(sweeps.OriginKind, sweeps.Params) Phase {
 	}
 }
 
-// SettlesFinalists reports whether only the best configurations race, and only with added seeds, because a search or early stopping has
+// SettlesOnlyFinalists reports whether only the best configurations race, and only with added seeds, because a search or early stopping has
 // selected them for their earlier results. In a plain grid, all configurations and seeds count.
-func (s *Spec) SettlesFinalists() bool { return s.Method != Grid || s.EarlyTerminate != nil }
+func (s *Spec) SettlesOnlyFinalists() bool { return s.Method != Grid || s.EarlyTerminate != nil }
 
-// ReplacedSeed reports whether a repetition ran with another seed than it was given, as a define-by-run trial may. Such a trial is not
+// RanWithOtherSeed reports whether a repetition ran with another seed than it was given, as a define-by-run trial may. Such a trial is not
 // recognized as a repetition, so settling would ask for it again and again.
-func (s *Spec) ReplacedSeed(t *sweeps.Trial) bool {
+func (s *Spec) RanWithOtherSeed(t *sweeps.Trial) bool {
 	return s.DefineByRun && t.Origin.Kind == sweeps.OriginSettled && s.PhaseClassifier()(t.Origin.Kind, t.Params) == Planned
 }
 
@@ -141,14 +141,14 @@ func (d *decoder) decodeSettle(s *Spec, n *yaml.Node) *Settle {
 		}
 	}
 	// In an imported sweep, the key only says how to rank the seeds that were added.
-	if why := s.CannotSettle(); why != "" && s.Trainer != ImportedTrainer && len(d.errs) == 0 {
+	if why := s.WhyCannotSettle(); why != "" && s.Trainer != ImportedTrainer && len(d.errs) == 0 {
 		d.errorf(n, "settle %s", why)
 	}
 	return out
 }
 
-// CannotSettle says why the file cannot have the key settle, as the rest of a sentence about it. It is empty if the file can.
-func (s *Spec) CannotSettle() string {
+// WhyCannotSettle says why the file cannot have the key settle, as the rest of a sentence about it. It is empty if the file can.
+func (s *Spec) WhyCannotSettle() string {
 	switch {
 	case s.Trainer == ImportedTrainer:
 		return "cannot run trials of an imported sweep"

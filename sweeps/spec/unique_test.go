@@ -32,7 +32,7 @@ constraints: [b != 7]
 			t.Errorf("%+v, want 66 trials", n)
 		}
 		seen, order := map[sweeps.TrialID]bool{}, ""
-		for i := p.Skip(0); i < p.Size(); i = p.Skip(i + 1) {
+		for i := p.NextCandidateIndex(0); i < p.Size(); i = p.NextCandidateIndex(i + 1) {
 			planned, err := p.At(i)
 			if errors.Is(err, sweeps.ErrExcluded) {
 				continue

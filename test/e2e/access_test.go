@@ -18,17 +18,17 @@ func TestJoin(t *testing.T) {
 	t.Parallel()
 	home, box, userHome, guest := t.TempDir(), harness.WorkerHome(t), t.TempDir(), t.TempDir()
 	c, addr, secret := harness.StartTLSCoordinator(t, home)
-	file := harness.FakeSweep(t, "joined", "method: grid\nparameters: {x: {values: [1, 2]}}")
+	file := harness.WriteFakeSweep(t, "joined", "method: grid\nparameters: {x: {values: [1, 2]}}")
 
 	// Who never joined learns how.
-	harness.Swath(t, "ls", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).Stderr(t, "not encrypted", "swath token create")
-	harness.Swath(t, "worker", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).Stderr(t, "swath token create")
+	harness.RunInProcess(t, "ls", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).WantStderr(t, "not encrypted", "swath token create")
+	harness.RunInProcess(t, "worker", "--coordinator", addr, "--home", t.TempDir()).Want(t, 2).WantStderr(t, "swath token create")
 	bad := strings.Repeat("x", 32) + secret[32:]
-	harness.Swath(t, "worker", "--join", addr+"/"+bad, "--home", t.TempDir()).Want(t, 2).Stderr(t, "no such token")
-	harness.Swath(t, "worker", "--join", addr, "--home", t.TempDir()).Want(t, 2).Stderr(t, "HOST:PORT/TOKEN")
+	harness.RunInProcess(t, "worker", "--join", addr+"/"+bad, "--home", t.TempDir()).Want(t, 2).WantStderr(t, "no such token")
+	harness.RunInProcess(t, "worker", "--join", addr, "--home", t.TempDir()).Want(t, 2).WantStderr(t, "HOST:PORT/TOKEN")
 	other := secret[:len(secret)-1] + map[bool]string{true: "b", false: "a"}[strings.HasSuffix(secret, "a")]
-	harness.Swath(t, "worker", "--join", addr+"/"+other, "--home", t.TempDir()).Want(t, 3).
-		Stderr(t, "the coordinator at this address is not the one that created the token")
+	harness.RunInProcess(t, "worker", "--join", addr+"/"+other, "--home", t.TempDir()).Want(t, 3).
+		WantStderr(t, "the coordinator at this address is not the one that created the token")
 
 	worker := func() *harness.Process {
 		w := harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", box, "--name", "box", "--slots", "1")
@@ -40,43 +40,43 @@ func TestJoin(t *testing.T) {
 		return w
 	}
 	w := worker()
-	harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0).Stdout(t, "anna is a user")
-	harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", "viewer"), "--home", guest).Want(t, 0).Stdout(t, "is a viewer")
-	harness.Swath(t, "submit", file, "--home", guest).Want(t, 2).Stderr(t, "joined as viewer")
-	harness.Swath(t, "submit", file, "--home", userHome).Want(t, 0)
-	harness.Swath(t, "watch", "joined", "--home", guest).Want(t, 0).Stdout(t, "2 trials: 2 finished")
-	harness.Swath(t, "status", "joined", "--home", home).Want(t, 0).Stdout(t, "anna")
-	harness.Swath(t, "token", "ls", "--home", userHome).Want(t, 2).Stderr(t, "joined as user")
+	harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0).WantStdout(t, "anna is a user")
+	harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "viewer"), "--home", guest).Want(t, 0).WantStdout(t, "is a viewer")
+	harness.RunInProcess(t, "submit", file, "--home", guest).Want(t, 2).WantStderr(t, "joined as viewer")
+	harness.RunInProcess(t, "submit", file, "--home", userHome).Want(t, 0)
+	harness.RunInProcess(t, "watch", "joined", "--home", guest).Want(t, 0).WantStdout(t, "2 trials: 2 finished")
+	harness.RunInProcess(t, "status", "joined", "--home", home).Want(t, 0).WantStdout(t, "anna")
+	harness.RunInProcess(t, "token", "ls", "--home", userHome).Want(t, 2).WantStderr(t, "joined as user")
 
-	harness.Swath(t, "worker", "--join", addr+"/"+secret, "--home", t.TempDir(), "--name", "spare", "--idle-exit", "1ms").Want(t, 0)
-	harness.Swath(t, "token", "revoke", "spare", "--home", home).Want(t, 0).Stdout(t, "worker spare").Stderr(t, "can join again with the token "+tokenID(t, home))
+	harness.RunInProcess(t, "worker", "--join", addr+"/"+secret, "--home", t.TempDir(), "--name", "spare", "--idle-exit", "1ms").Want(t, 0)
+	harness.RunInProcess(t, "token", "revoke", "spare", "--home", home).Want(t, 0).WantStdout(t, "worker spare").WantStderr(t, "can join again with the token "+tokenID(t, home))
 
-	harness.Swath(t, "worker", "--home", home, "--idle-exit", "1ms").Want(t, 0).Stderr(t, "can become admin")
+	harness.RunInProcess(t, "worker", "--home", home, "--idle-exit", "1ms").Want(t, 0).WantStderr(t, "can become admin")
 
 	// Whoever is revoked while she watches is told so.
-	slow := harness.FakeSweep(t, "slow", "method: grid\nparameters: {x: {values: [1]}}\nresources: {gpus: 99}")
-	harness.Swath(t, "submit", slow, "--home", userHome).Want(t, 0)
-	harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", "viewer", "--name", "carl"), "--home", guest).Want(t, 0)
+	slow := harness.WriteFakeSweep(t, "slow", "method: grid\nparameters: {x: {values: [1]}}\nresources: {gpus: 99}")
+	harness.RunInProcess(t, "submit", slow, "--home", userHome).Want(t, 0)
+	harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "viewer", "--name", "carl"), "--home", guest).Want(t, 0)
 	watching := harness.Start(t, "watch", "slow", "--home", guest)
 	testutil.WaitUntil(t, "the watch to begin", func() bool { return strings.Contains(watching.Stdout()+watching.Stderr(), "slow") })
-	harness.Swath(t, "token", "revoke", "carl", "--home", home).Want(t, 0)
-	watching.Wait().Want(t, 2).Stderr(t, "the access of carl was revoked")
-	harness.Swath(t, "cancel", "slow", "--home", home, "--yes").Want(t, 0)
+	harness.RunInProcess(t, "token", "revoke", "carl", "--home", home).Want(t, 0)
+	watching.Wait().Want(t, 2).WantStderr(t, "the access of carl was revoked")
+	harness.RunInProcess(t, "cancel", "slow", "--home", home, "--yes").Want(t, 0)
 
 	// After the coordinator is killed and restarted, all keep working at the same address and without a new token.
 	c.Kill()
 	w.Stop().Want(t, 0)
-	if tokens := harness.Swath(t, "ls", "--home", home).Want(t, 0); !strings.Contains(tokens.Out, "joined") {
+	if tokens := harness.RunInProcess(t, "ls", "--home", home).Want(t, 0); !strings.Contains(tokens.Out, "joined") {
 		t.Errorf("the home is not read without a coordinator:\n%s", tokens.Out)
 	}
 	c = harness.Start(t, "coordinator", "--home", home, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:])
 	c.AwaitStdout("coordinator ready")
-	harness.Swath(t, "token", "revoke", tokenID(t, home), "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "token", "revoke", tokenID(t, home), "--home", home).Want(t, 0)
 	w = worker()
 
-	harness.Swath(t, "token", "revoke", "box", "--home", home).Want(t, 0).Stdout(t, "worker box")
+	harness.RunInProcess(t, "token", "revoke", "box", "--home", home).Want(t, 0).WantStdout(t, "worker box")
 	testutil.WaitUntil(t, "the revoked worker to be told", func() bool { return strings.Contains(w.Stderr(), "revoked") })
-	harness.Swath(t, "workers", "--home", userHome).Want(t, 0)
+	harness.RunInProcess(t, "workers", "--home", userHome).Want(t, 0)
 	w.Stop()
 
 	// What is secret is the owner's alone.
@@ -96,7 +96,7 @@ func TestJoin(t *testing.T) {
 // tokenID is the id of the token with which workers joined first.
 func tokenID(t *testing.T, home string) string {
 	t.Helper()
-	o := harness.Swath(t, "token", "ls", "--home", home).Want(t, 0)
+	o := harness.RunInProcess(t, "token", "ls", "--home", home).Want(t, 0)
 	m := regexp.MustCompile(`(?m)^(t-\S+) .*worker .*used [12] times`).FindStringSubmatch(o.Out)
 	if m == nil {
 		t.Fatalf("no token that a worker joined with:\n%s", o.Out)
@@ -109,11 +109,11 @@ func TestRestoredMembers(t *testing.T) {
 	t.Parallel()
 	home, userHome, restored, file := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "home"), filepath.Join(t.TempDir(), "b.tar")
 	c, addr, _ := harness.StartTLSCoordinator(t, home)
-	harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", "admin"), "--home", userHome).Want(t, 0)
-	harness.Swath(t, "backup", file, "--home", userHome).Want(t, 0)
-	harness.Swath(t, "log", "--home", home).Want(t, 0).Stdout(t, "backup")
+	harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "admin"), "--home", userHome).Want(t, 0)
+	harness.RunInProcess(t, "backup", file, "--home", userHome).Want(t, 0)
+	harness.RunInProcess(t, "log", "--home", home).Want(t, 0).WantStdout(t, "backup")
 	c.Stop().Want(t, 0)
-	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0).Stderr(t, "that were revoked after 20", "swath token ls")
+	harness.RunInProcess(t, "restore", file, "--home", restored).Want(t, 0).WantStderr(t, "that were revoked after 20", "swath token ls")
 	harness.Start(t, "coordinator", "--home", restored, "--listen", "0.0.0.0:"+addr[strings.LastIndex(addr, ":")+1:]).AwaitStdout("coordinator ready")
-	harness.Swath(t, "ls", "--home", userHome).Want(t, 0).Stderr(t, "no sweeps")
+	harness.RunInProcess(t, "ls", "--home", userHome).Want(t, 0).WantStderr(t, "no sweeps")
 }

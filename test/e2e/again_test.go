@@ -79,9 +79,9 @@ func TestAgain(t *testing.T) {
 					}
 				case "failed":
 					put("fail--x=3", "")
-					harness.Swath(t, run...).Want(t, 1)
+					harness.RunInProcess(t, run...).Want(t, 1)
 				default:
-					harness.Swath(t, run...).Want(t, 0)
+					harness.RunInProcess(t, run...).Want(t, 0)
 				}
 				put("ran", "")
 				for _, e := range row.edits {
@@ -90,14 +90,14 @@ func TestAgain(t *testing.T) {
 					}
 					put(e.name, strings.Replace(get(e.name), e.old, e.new, 1))
 				}
-				o := harness.Swath(t, run...).Want(t, 0)
+				o := harness.RunInProcess(t, run...).Want(t, 0)
 				got := strings.Join(slices.Sorted(slices.Values(strings.Fields(get("ran")))), " ")
 				if strings.Contains(o.Err, "starting a new sweep, s-2") {
 					got = "new: " + got
 					if slices.Contains([]string{"parameters", "constraints", "exclude", "include"}, row.change) {
-						o.Stderr(t, "--reuse", "`swath edit s")
+						o.WantStderr(t, "--reuse", "`swath edit s")
 					}
-					o.Stderr(t, row.says, map[string]string{"interrupted": "`swath resume s", "failed": "`swath rerun s"}[state])
+					o.WantStderr(t, row.says, map[string]string{"interrupted": "`swath resume s", "failed": "`swath rerun s"}[state])
 				}
 				if got != want {
 					t.Errorf("the second command ran %q, want %q. It said\n%s", got, want, o.Err)
@@ -120,14 +120,14 @@ func TestAgainInAnotherDirectory(t *testing.T) {
 		if err := os.WriteFile(file, []byte("program: t.sh\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {value: 1}}\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stderr(t, says...)
+		harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0).WantStderr(t, says...)
 	}
 	cats, dogs := t.TempDir(), t.TempDir()
 	run(cats)
 	run(dogs, fmt.Sprintf("starting a new sweep, sweep-2, because the name sweep belongs to a sweep in %s", cats))
 	run(dogs, "sweep-2 has all trials of this file", "starting a new sweep, sweep-3")
 	run(cats, "sweep has all trials of this file", "starting a new sweep, sweep-4")
-	harness.Swath(t, "rm", "sweep-2", "--yes", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "rm", "sweep-2", "--yes", "--home", home).Want(t, 0)
 	run(dogs, "sweep-3 has all trials of this file", "starting a new sweep, sweep-2")
 }
 
@@ -136,15 +136,15 @@ func TestRerunOfAFixedProgram(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "")
 	p.Write("exp/trial.sh", "[ $SWATH_INDEX = 0 ] || exit 1; echo loss=1")
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr, "--slots", "1", "--workdir", t.TempDir())
-	harness.Swath(t, "submit", p.File, "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 1)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr, "--slots", "1", "--workdir", t.TempDir())
+	harness.RunInProcess(t, "submit", p.File, "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "watch", "travels", "--coordinator", addr).Want(t, 1)
 	p.Write("exp/trial.sh", "echo loss=2")
-	harness.Swath(t, "rerun", "travels", "--failed", "--coordinator", addr).Want(t, 0).Stdout(t, "3 trials of travels will run again").
-		Stderr(t, "the program has changed")
-	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 0)
-	o := harness.Swath(t, "results", "travels", "--coordinator", addr, "--format", "csv", "--columns", "loss", "--sort", "index").Want(t, 0)
+	harness.RunInProcess(t, "rerun", "travels", "--failed", "--coordinator", addr).Want(t, 0).WantStdout(t, "3 trials of travels will run again").
+		WantStderr(t, "the program has changed")
+	harness.RunInProcess(t, "watch", "travels", "--coordinator", addr).Want(t, 0)
+	o := harness.RunInProcess(t, "results", "travels", "--coordinator", addr, "--format", "csv", "--columns", "loss", "--sort", "index").Want(t, 0)
 	if want := "loss\n1\n2\n2\n2\n"; o.Out != want {
 		t.Errorf("the results are\n%swant\n%s", o.Out, want)
 	}

@@ -62,12 +62,12 @@ func TestAPIPage(t *testing.T) {
 	).Replace(commands.String())
 	shell := exec.Command("sh", "-ec", script, "sh", harness.TestBinary(t), userHome, repository)
 	shell.Dir = project
-	process := harness.Launch(t, shell, []string{script})
+	process := harness.StartCommand(t, shell, []string{script})
 	<-process.Done // with an empty build cache, compiling the client can take longer than Wait allows
-	process.Wait().Want(t, 0).Stdout(t, output.String())
+	process.Wait().Want(t, 0).WantStdout(t, output.String())
 
 	// Only the certificate can have told the coordinator this name.
 	for _, sweep := range []string{"over-http", "over-grpc"} {
-		harness.Swath(t, "ls", sweep, "--json", "--home", home).Want(t, 0).Stdout(t, `"anna"`)
+		harness.RunInProcess(t, "ls", sweep, "--json", "--home", home).Want(t, 0).WantStdout(t, `"anna"`)
 	}
 }

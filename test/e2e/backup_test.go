@@ -20,24 +20,24 @@ func TestBackup(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGatedSweep(t, "saved", 2, "")
 	home, file := t.TempDir(), filepath.Join(t.TempDir(), "saved.tar")
-	first, addr := harness.Coordinator(t, home)
-	harness.Worker(t, addr, "--slots", "1")
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	first, addr := harness.StartCoordinator(t, home)
+	harness.StartWorker(t, addr, "--slots", "1")
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(1)
-	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 0).Stderr(t, "wrote "+file)
-	harness.Swath(t, "backup", file, "--coordinator", addr).Want(t, 2).Stderr(t, "already exists")
+	harness.RunInProcess(t, "backup", file, "--coordinator", addr).Want(t, 0).WantStderr(t, "wrote "+file)
+	harness.RunInProcess(t, "backup", file, "--coordinator", addr).Want(t, 2).WantStderr(t, "already exists")
 	first.Kill()
 
 	restored := filepath.Join(t.TempDir(), "restored")
-	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0)
-	harness.Swath(t, "restore", file, "--home", restored).Want(t, 2).Stderr(t, "is already a swath home directory")
+	harness.RunInProcess(t, "restore", file, "--home", restored).Want(t, 0)
+	harness.RunInProcess(t, "restore", file, "--home", restored).Want(t, 2).WantStderr(t, "is already a swath home directory")
 	harness.Start(t, "coordinator", "--home", restored, "--listen", addr).AwaitStdout(`coordinator ready at (\S+)`)
 	g.ReleaseTrials()
-	harness.Swath(t, "watch", "saved", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "watch", "saved", "--coordinator", addr).Want(t, 0)
 	if n := g.StartCounts(); len(n) != 2 || n[0] != 1 {
 		t.Errorf("the trials began %v times", n)
 	}
-	o := harness.Swath(t, "series", "saved", "--metric", "loss", "--format", "csv", "--coordinator", addr).Want(t, 0)
+	o := harness.RunInProcess(t, "series", "saved", "--metric", "loss", "--format", "csv", "--coordinator", addr).Want(t, 0)
 	if n := strings.Count(o.Out, ",loss,"); n != 4 {
 		t.Errorf("%d points, want two of each trial:\n%s", n, o.Out)
 	}
@@ -48,9 +48,9 @@ func TestStandby(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGatedSweep(t, "moved", 2, "")
 	backups, standby := t.TempDir(), filepath.Join(t.TempDir(), "standby")
-	first, addr := harness.Coordinator(t, t.TempDir(), "--backup-to", backups, "--backup-every", "100ms")
-	harness.Worker(t, addr, "--slots", "1")
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	first, addr := harness.StartCoordinator(t, t.TempDir(), "--backup-to", backups, "--backup-every", "100ms")
+	harness.StartWorker(t, addr, "--slots", "1")
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(1)
 	submitted, _ := filepath.Glob(filepath.Join(backups, "*.backup"))
 	testutil.WaitUntil(t, "a backup that began after the submission", func() bool {
@@ -62,13 +62,13 @@ func TestStandby(t *testing.T) {
 	second := harness.Start(t, takeOver...)
 	second.AwaitStdout(`coordinator ready at (\S+)`)
 	g.ReleaseTrials()
-	harness.Swath(t, "watch", "moved", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "watch", "moved", "--coordinator", addr).Want(t, 0)
 	if n := g.StartCounts(); len(n) != 2 || n[0] != 1 {
 		t.Errorf("the trials began %v times", n)
 	}
 	second.Kill()
 	harness.Start(t, takeOver...).AwaitStdout(`coordinator ready at (\S+)`)
-	harness.Swath(t, "status", "moved", "--coordinator", addr).Want(t, 0).Stdout(t, "2/2 ended: 2 finished")
+	harness.RunInProcess(t, "status", "moved", "--coordinator", addr).Want(t, 0).WantStdout(t, "2/2 ended: 2 finished")
 }
 
 // A home of a release is the same after it went through a backup, and a backup that was cut
@@ -77,11 +77,11 @@ func TestBackupIsWhole(t *testing.T) {
 	t.Parallel()
 	harness.EachRelease(t, func(t *testing.T, dir, home string) {
 		file := filepath.Join(t.TempDir(), "home.tar")
-		harness.Swath(t, "backup", file, "--home", home).Want(t, 0)
+		harness.RunInProcess(t, "backup", file, "--home", home).Want(t, 0)
 		restored := filepath.Join(t.TempDir(), "restored")
-		harness.Swath(t, "restore", file, "--home", restored).Want(t, 0)
+		harness.RunInProcess(t, "restore", file, "--home", restored).Want(t, 0)
 		for command, answer := range harness.ReleasedOutputs(t, filepath.Join(dir, "answers.txt")) {
-			harness.WantCompatibleOutput(t, command, answer, harness.Swath(t, append(strings.Fields(command), "--home", restored)...).Want(t, 0), harness.CorrectedKeys[command])
+			harness.WantCompatibleOutput(t, command, answer, harness.RunInProcess(t, append(strings.Fields(command), "--home", restored)...).Want(t, 0), harness.CorrectedKeys[command])
 		}
 
 		b, err := os.ReadFile(file)
@@ -89,8 +89,8 @@ func TestBackupIsWhole(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, size := range []int{0, 512, len(b) / 2, len(b) - 64<<10} {
-			cut, none := harness.Write(t, "cut.tar", string(b[:size])), filepath.Join(t.TempDir(), "none")
-			harness.Swath(t, "restore", cut, "--home", none).Want(t, 2).Stderr(t, "truncated")
+			cut, none := harness.WriteTempFile(t, "cut.tar", string(b[:size])), filepath.Join(t.TempDir(), "none")
+			harness.RunInProcess(t, "restore", cut, "--home", none).Want(t, 2).WantStderr(t, "truncated")
 			if _, err := os.Stat(filepath.Join(none, "state.db")); err == nil {
 				t.Errorf("%d bytes of %d make a home", size, len(b))
 			}
@@ -105,9 +105,9 @@ func TestFailingBackupsAreSeen(t *testing.T) {
 	if err := os.WriteFile(nas, nil, 0o600); err != nil { // not even root can create a directory inside a file
 		t.Fatal(err)
 	}
-	settings := harness.Write(t, "settings.yaml", "channel:\n  mail: 'echo \"$SWATH_NEWS_TITLE\" >> "+told+"'\n")
-	_, addr := harness.Coordinator(t, home, "--backup-to", filepath.Join(nas, "swath"), "--backup-every", "100ms", "--config", settings)
-	harness.Swath(t, "submit", harness.FakeSweep(t, "s", "method: grid\nparameters: {x: {values: [1]}}"), "--coordinator", addr).Want(t, 0)
+	settings := harness.WriteTempFile(t, "settings.yaml", "channel:\n  mail: 'echo \"$SWATH_NEWS_TITLE\" >> "+told+"'\n")
+	_, addr := harness.StartCoordinator(t, home, "--backup-to", filepath.Join(nas, "swath"), "--backup-every", "100ms", "--config", settings)
+	harness.RunInProcess(t, "submit", harness.WriteFakeSweep(t, "s", "method: grid\nparameters: {x: {values: [1]}}"), "--coordinator", addr).Want(t, 0)
 	says := func(what string) {
 		t.Helper()
 		testutil.WaitUntil(t, "the message "+what, func() bool {
@@ -116,18 +116,18 @@ func TestFailingBackupsAreSeen(t *testing.T) {
 		})
 	}
 	says("cannot write its backups")
-	harness.Swath(t, "status", "s", "--coordinator", addr).Want(t, 0).Stdout(t, "has written no backup since", "not a directory")
-	harness.Swath(t, "doctor", "--coordinator", addr, "--home", home).Want(t, 1).Stdout(t, "has written no backup since")
-	harness.Swath(t, "log", "--coordinator", addr).Want(t, 0).Stdout(t, "fails: back up into")
+	harness.RunInProcess(t, "status", "s", "--coordinator", addr).Want(t, 0).WantStdout(t, "has written no backup since", "not a directory")
+	harness.RunInProcess(t, "doctor", "--coordinator", addr, "--home", home).Want(t, 1).WantStdout(t, "has written no backup since")
+	harness.RunInProcess(t, "log", "--coordinator", addr).Want(t, 0).WantStdout(t, "fails: back up into")
 
 	if err := os.Remove(nas); err != nil {
 		t.Fatal(err)
 	}
 	says("is writing backups again")
-	if o := harness.Swath(t, "status", "s", "--coordinator", addr).Want(t, 0); strings.Contains(o.Out+o.Err, "no backup") {
+	if o := harness.RunInProcess(t, "status", "s", "--coordinator", addr).Want(t, 0); strings.Contains(o.Out+o.Err, "no backup") {
 		t.Errorf("the backups work, and status says\n%s", o.Out)
 	}
-	harness.Swath(t, "log", "--coordinator", addr).Want(t, 0).Stdout(t, "works again")
+	harness.RunInProcess(t, "log", "--coordinator", addr).Want(t, 0).WantStdout(t, "works again")
 }
 
 // A sweep that was removed comes back whole, from a file or from the coordinator's regular backups.
@@ -148,8 +148,10 @@ func TestRemovedSweepComesBack(t *testing.T) {
 		return p, p.AwaitStdout(`coordinator ready at (\S+)`)
 	}
 	first, addr := serve(harness.ReserveAddress(t))
-	harness.Worker(t, addr, "--slots", "2")
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
+	harness.StartWorker(t, addr, "--slots", "2")
+	do := func(args ...string) harness.Outcome {
+		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
+	}
 	source := `name: whole
 method: grid
 parameters: {x: {values: [1, 2, 3]}}
@@ -162,7 +164,7 @@ command:
     echo "trial $x ends"; echo picture > "$SWATH_ARTIFACT_DIR/a.txt"; echo "$x" > "$SWATH_CHECKPOINT_DIR/state"
     printf '{"step": 1, "loss": 9}\n{"step": 2, "loss": %d}\n{"checkpoint": "state", "step": 2}\n' $x >> "$SWATH_REPORT"
 `
-	do("submit", harness.Write(t, "whole.yaml", source)).Want(t, 0)
+	do("submit", harness.WriteTempFile(t, "whole.yaml", source)).Want(t, 0)
 	do("watch", "whole").Want(t, 0)
 	do("tag", "whole/1", "good", "--note", "look here").Want(t, 0)
 	do("discard", "whole/2").Want(t, 0)
@@ -177,7 +179,7 @@ command:
 	}
 	before := answers("whole")
 	do("backup", file).Want(t, 0)
-	do("restore", file, "--sweep", "whole").Want(t, 2).Stderr(t, "was not removed")
+	do("restore", file, "--sweep", "whole").Want(t, 2).WantStderr(t, "was not removed")
 
 	same := func(sweep string) {
 		t.Helper()
@@ -188,22 +190,22 @@ command:
 		}
 	}
 	do("rm", "whole", "--yes").Want(t, 0)
-	do("restore", file, "--sweep", "whole").Want(t, 0).Stdout(t, "restored whole from the backup of 20", "finished, 3/3")
+	do("restore", file, "--sweep", "whole").Want(t, 0).WantStdout(t, "restored whole from the backup of 20", "finished, 3/3")
 	same("whole")
-	do("log", "whole").Want(t, 0).Stdout(t, "restore", "from the backup of 20")
+	do("log", "whole").Want(t, 0).WantStdout(t, "restore", "from the backup of 20")
 
 	// The name is taken, and the latest regular backup no longer has the sweep.
 	first.Kill()
 	second, _ := serve(addr)
 	do("rm", "whole", "--yes").Want(t, 0)
-	do("submit", harness.FakeSweep(t, "whole", "method: grid\nparameters: {x: {values: [1]}}")).Want(t, 0)
+	do("submit", harness.WriteFakeSweep(t, "whole", "method: grid\nparameters: {x: {values: [1]}}")).Want(t, 0)
 	do("watch", "whole").Want(t, 0)
-	do("restore", file, "--sweep", "whole").Want(t, 2).Stderr(t, "a sweep named \"whole\" already exists", "--name")
+	do("restore", file, "--sweep", "whole").Want(t, 2).WantStderr(t, "a sweep named \"whole\" already exists", "--name")
 	second.Kill()
 	serve(addr)
-	do("restore", "--sweep", "whole", "--name", "whole-old").Want(t, 0).Stdout(t, "restored whole-old")
+	do("restore", "--sweep", "whole", "--name", "whole-old").Want(t, 0).WantStdout(t, "restored whole-old")
 	same("whole-old")
-	do("restore", "--sweep", "other").Want(t, 2).Stderr(t, `has no sweep "other"`)
+	do("restore", "--sweep", "other").Want(t, 2).WantStderr(t, `has no sweep "other"`)
 }
 
 // Users restore their own sweeps, only from the coordinator's own backups: any other file could contain anything.
@@ -215,12 +217,12 @@ func TestWhoMayBringASweepBack(t *testing.T) {
 	users := map[string]string{}
 	for _, name := range []string{"anna", "ben"} {
 		users[name] = t.TempDir()
-		harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", "user", "--name", name), "--home", users[name]).Want(t, 0)
+		harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", "user", "--name", name), "--home", users[name]).Want(t, 0)
 	}
 	as := func(name string, args ...string) harness.Outcome {
-		return harness.Swath(t, append(args, "--home", users[name], "--coordinator", addr)...)
+		return harness.RunInProcess(t, append(args, "--home", users[name], "--coordinator", addr)...)
 	}
-	as("anna", "submit", harness.FakeSweep(t, "hers", "method: grid\nparameters: {x: {values: [1]}}")).Want(t, 0)
+	as("anna", "submit", harness.WriteFakeSweep(t, "hers", "method: grid\nparameters: {x: {values: [1]}}")).Want(t, 0)
 	as("anna", "watch", "hers").Want(t, 0)
 	ended := time.Now().Add(time.Second).UTC().Format("2006-01-02T15-04-05Z.backup")
 	testutil.WaitUntil(t, "a backup with the sweep", func() bool {
@@ -228,29 +230,31 @@ func TestWhoMayBringASweepBack(t *testing.T) {
 		return len(written) > 0 && filepath.Base(written[len(written)-1]) > ended
 	})
 	as("anna", "rm", "hers", "--yes").Want(t, 0)
-	as("anna", "restore", backups, "--sweep", "hers").Want(t, 2).Stderr(t, "only admins may choose a backup")
+	as("anna", "restore", backups, "--sweep", "hers").Want(t, 2).WantStderr(t, "only admins may choose a backup")
 	if o := as("ben", "restore", "--sweep", "hers"); o.Code == 0 || !strings.Contains(o.Err, "belongs to anna") {
 		t.Errorf("ben restores the sweep of anna with code %d: %s", o.Code, o.Err)
 	}
-	as("anna", "restore", "--sweep", "hers").Want(t, 0).Stdout(t, "restored hers from the backup of 20")
+	as("anna", "restore", "--sweep", "hers").Want(t, 0).WantStdout(t, "restored hers from the backup of 20")
 }
 
 // A sweep that ran when the backup was made comes back cancelled, and its trials run after resume.
 func TestSweepThatRanComesBack(t *testing.T) {
 	t.Parallel()
 	g, file := harness.NewGatedSweep(t, "half", 2, ""), filepath.Join(t.TempDir(), "half.tar")
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr, "--slots", "1")
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr, "--slots", "1")
+	do := func(args ...string) harness.Outcome {
+		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
+	}
 	do("submit", g.File).Want(t, 0)
 	g.AwaitAttempts(1)
 	do("backup", file).Want(t, 0)
 	do("cancel", "half").Want(t, 0)
 	testutil.WaitUntil(t, "the sweep to end", func() bool { return do("rm", "half", "--yes").Code == 0 })
-	do("restore", file, "--sweep", "half").Want(t, 0).Stdout(t, "cancelled").Stderr(t, "it was restored from a backup in which it was running")
+	do("restore", file, "--sweep", "half").Want(t, 0).WantStdout(t, "cancelled").WantStderr(t, "it was restored from a backup in which it was running")
 	g.ReleaseTrials()
 	do("resume", "half").Want(t, 0)
-	do("watch", "half").Want(t, 0).Stdout(t, "2 trials: 2 finished")
+	do("watch", "half").Want(t, 0).WantStdout(t, "2 trials: 2 finished")
 }
 
 // Sweeps come back from backups of released versions. One that had not ended starts nothing.
@@ -269,12 +273,12 @@ func TestSweepOfAReleaseComesBack(t *testing.T) {
 		if out, err := exec.Command("tar", tarred...).CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
-		do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
+		do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
 		do("cancel", "interrupted", "--yes").Want(t, 0)
 		do("rm", "reused", "finished", "failed", "interrupted", "--yes").Want(t, 0)
-		do("restore", file, "--sweep", "reused").Want(t, 2).Stderr(t, "which was also removed\nhint: restore that sweep first")
-		do("restore", file, "--sweep", "interrupted").Want(t, 0).Stdout(t, "cancelled, 4/4").
-			Stderr(t, "it was restored from a backup in which it was running", "`swath resume interrupted")
+		do("restore", file, "--sweep", "reused").Want(t, 2).WantStderr(t, "which was also removed\nhint: restore that sweep first")
+		do("restore", file, "--sweep", "interrupted").Want(t, 0).WantStdout(t, "cancelled, 4/4").
+			WantStderr(t, "it was restored from a backup in which it was running", "`swath resume interrupted")
 		for _, sweep := range []string{"finished", "reused", "failed"} {
 			do("restore", file, "--sweep", sweep).Want(t, 0)
 		}
@@ -290,14 +294,14 @@ func TestSweepOfAReleaseComesBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, size := range []int{0, 512, len(b) / 2} {
-			do("restore", harness.Write(t, "cut.tar", string(b[:size])), "--sweep", "reused").Want(t, 2).Stderr(t, "truncated")
+			do("restore", harness.WriteTempFile(t, "cut.tar", string(b[:size])), "--sweep", "reused").Want(t, 2).WantStderr(t, "truncated")
 		}
 		for i := range b {
 			if i%4096 > 64 {
 				b[i] ^= 0x55
 			}
 		}
-		do("restore", harness.Write(t, "bad.tar", string(b)), "--sweep", "reused").Want(t, 2).Stderr(t, "damaged")
+		do("restore", harness.WriteTempFile(t, "bad.tar", string(b)), "--sweep", "reused").Want(t, 2).WantStderr(t, "damaged")
 		do("ls").Want(t, 0)
 		if left, _ := filepath.Glob(filepath.Join(home, "restoring")); len(left) > 0 {
 			t.Errorf("%v is left", left)

@@ -17,7 +17,7 @@ func bench(t *testing.T, args ...string) map[string]any {
 	t.Helper()
 	t.Setenv(harness.AsProgram, "1") // the coordinator under load is this binary, in another process
 	home := filepath.Join(t.TempDir(), "home")
-	o := harness.Swath(t, append([]string{"bench"}, append(args, "--home", home, "--json")...)...).Want(t, 0)
+	o := harness.RunInProcess(t, append([]string{"bench"}, append(args, "--home", home, "--json")...)...).Want(t, 0)
 	var r map[string]any
 	if err := json.Unmarshal([]byte(o.Out), &r); err != nil {
 		t.Fatalf("%v in %q", err, o.Out)
@@ -87,6 +87,6 @@ func TestBenchSaysWhatIsWrong(t *testing.T) {
 		{[]string{"scale", "--workers", "0"}, "must be at least 1"},
 		{[]string{"scale", "--seconds", "0"}, "must be at least 1s"},
 	} {
-		harness.Swath(t, append([]string{"bench", "--home", t.TempDir()}, c.args...)...).Want(t, 2).Stderr(t, c.says)
+		harness.RunInProcess(t, append([]string{"bench", "--home", t.TempDir()}, c.args...)...).Want(t, 2).WantStderr(t, c.says)
 	}
 }

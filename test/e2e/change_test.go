@@ -57,13 +57,13 @@ func TestChangedFile(t *testing.T) {
 				name, again := "changed", []string{"run", g.File, "--home", home, "--slots", "1"}
 				switch command {
 				case "edit":
-					edit := harness.Swath(t, "edit", "changed", g.File, "--home", home, "--yes", "--no-check")
+					edit := harness.RunInProcess(t, "edit", "changed", g.File, "--home", home, "--yes", "--no-check")
 					if c.refused != "" {
-						edit.Want(t, 2).Stderr(t, c.refused, "run the file as a new sweep")
+						edit.Want(t, 2).WantStderr(t, c.refused, "run the file as a new sweep")
 						return
 					}
-					edit.Want(t, 0).Stdout(t, c.said...)
-					harness.Swath(t, again...).Want(t, 0)
+					edit.Want(t, 0).WantStdout(t, c.said...)
+					harness.RunInProcess(t, again...).Want(t, 0)
 				case "beside":
 					other := harness.NewGatedSweep(t, "other", 1, "")
 					first := harness.Start(t, "run", other.File, "--home", home, "--slots", "2")
@@ -71,18 +71,18 @@ func TestChangedFile(t *testing.T) {
 					defer func() { other.ReleaseTrials(); first.Wait().Want(t, 0) }()
 					fallthrough
 				default:
-					o := harness.Swath(t, again...).Want(t, 0).Stderr(t, c.said...)
+					o := harness.RunInProcess(t, again...).Want(t, 0).WantStderr(t, c.said...)
 					if c.other != "" {
 						name = "changed-2"
-						o.Stderr(t, c.other, "starting a new sweep, "+name)
+						o.WantStderr(t, c.other, "starting a new sweep, "+name)
 					}
 				}
 				best := "best trial: 0 "
 				if strings.Contains(c.new, "maximize") {
 					best = "best trial: 2 "
 				}
-				harness.Swath(t, "watch", name, "--home", home).Want(t, 0).Stdout(t, best)
-				harness.Swath(t, "status", name, "--home", home).Want(t, 0).Stdout(t, "3/3 ended")
+				harness.RunInProcess(t, "watch", name, "--home", home).Want(t, 0).WantStdout(t, best)
+				harness.RunInProcess(t, "status", name, "--home", home).Want(t, 0).WantStdout(t, "3/3 ended")
 			})
 		}
 	}
@@ -100,9 +100,9 @@ func TestGoalChangesWhileTheSweepIsFollowed(t *testing.T) {
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "2")
 	g.AwaitAttempts(2)
 	g.ReplaceInFile("{name: loss}", "{name: loss, goal: maximize}")
-	harness.Swath(t, "edit", "turned", g.File, "--home", home, "--yes").Want(t, 0)
+	harness.RunInProcess(t, "edit", "turned", g.File, "--home", home, "--yes").Want(t, 0)
 	g.ReleaseTrials()
-	run.Wait().Want(t, 0).Stdout(t, "best trial: 1 ")
+	run.Wait().Want(t, 0).WantStdout(t, "best trial: 1 ")
 }
 
 // A broken setup is fixed while the run waits for it.
@@ -113,12 +113,12 @@ func TestBrokenSetupIsFixed(t *testing.T) {
 	g.ReleaseTrials()
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
 	testutil.WaitUntil(t, "the setup to fail", func() bool {
-		o := harness.Swath(t, "explain", "broken/0", "--home", home)
+		o := harness.RunInProcess(t, "explain", "broken/0", "--home", home)
 		return strings.Contains(o.Out, "the setup of worker")
 	})
 	g.ReplaceInFile("echo no such package >&2; false", "true")
-	harness.Swath(t, "edit", "broken", g.File, "--home", home, "--yes", "--no-check").Want(t, 0).Stdout(t, "the new setup applies")
-	run.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished")
+	harness.RunInProcess(t, "edit", "broken", g.File, "--home", home, "--yes", "--no-check").Want(t, 0).WantStdout(t, "the new setup applies")
+	run.Wait().Want(t, 0).WantStdout(t, "2 trials: 2 finished")
 }
 
 // After a kill, the trials of a run may still be there. The next run changes what further trials ask for all the same.
@@ -133,12 +133,12 @@ func TestResourcesChangeAfterAKill(t *testing.T) {
 	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
 	testutil.WaitUntil(t, "the change to apply", func() bool { return strings.Contains(run.Stderr(), "trials that start from now on request cpus 0.2") })
 	testutil.WaitUntil(t, "the worker to bring the trial back", func() bool {
-		return strings.Contains(harness.Swath(t, "status", "killed", "--home", home).Want(t, 0).Out, "1, with 1 slot\n")
+		return strings.Contains(harness.RunInProcess(t, "status", "killed", "--home", home).Want(t, 0).Out, "1, with 1 slot\n")
 	})
-	harness.Swath(t, "edit", "killed", harness.Write(t, "more.yaml", "name: killed\nmethod: grid\nmetric: {name: loss}\nprogram: trial.sh\ncommand: [sh, \"${program}\", \"${args}\"]\nparameters: {x: {values: [0, 1, 2]}}\nresources: {cpus: 0.3}\n"), "--home", home, "--yes", "--no-check").
-		Want(t, 2).Stderr(t, "resources cannot change while trials of the sweep are on workers")
+	harness.RunInProcess(t, "edit", "killed", harness.WriteTempFile(t, "more.yaml", "name: killed\nmethod: grid\nmetric: {name: loss}\nprogram: trial.sh\ncommand: [sh, \"${program}\", \"${args}\"]\nparameters: {x: {values: [0, 1, 2]}}\nresources: {cpus: 0.3}\n"), "--home", home, "--yes", "--no-check").
+		Want(t, 2).WantStderr(t, "resources cannot change while trials of the sweep are on workers")
 	g.ReleaseTrials()
-	run.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
+	run.Wait().Want(t, 0).WantStdout(t, "3 trials: 3 finished")
 	if got := g.StartCounts(); got[0] != 1 {
 		t.Errorf("the trials began %v times", got)
 	}

@@ -28,7 +28,7 @@ func newEditedProject(t *testing.T, script, keys string) editedProject {
 
 func (p editedProject) swath(args ...string) harness.Outcome {
 	p.t.Helper()
-	return harness.Swath(p.t, append(args, "--home", p.home)...).Want(p.t, 0)
+	return harness.RunInProcess(p.t, append(args, "--home", p.home)...).Want(p.t, 0)
 }
 
 func (p editedProject) edit(name, text string) {
@@ -51,8 +51,8 @@ func TestWhatTrialsWriteIsNoChange(t *testing.T) {
 	}
 	p.hasNoChange("s")
 	p.edit("faces/b.csv", "2")
-	p.swath("rerun", "s/0").Stderr(t, "warning: faces changed after trials 0-2")
-	p.swath("best", "s").Stderr(t, "warning: the results mix versions of the data: faces changed after trials 1-2", "`swath rerun s/1-2 --home")
+	p.swath("rerun", "s/0").WantStderr(t, "warning: faces changed after trials 0-2")
+	p.swath("best", "s").WantStderr(t, "warning: the results mix versions of the data: faces changed after trials 1-2", "`swath rerun s/1-2 --home")
 	p.swath("discard", "s/1-2", "--yes")
 	p.hasNoChange("s")
 }
@@ -60,12 +60,12 @@ func TestWhatTrialsWriteIsNoChange(t *testing.T) {
 func TestACacheUnderDataStartsNoNewSweep(t *testing.T) {
 	t.Parallel()
 	p := newEditedProject(t, "test -e faces/cache || echo >faces/cache; test $1 != 3 -o -e fixed || exit 1", "data: faces\n")
-	harness.Swath(t, "run", p.file, "--slots", "1", "--home", p.home).Want(t, 1)
+	harness.RunInProcess(t, "run", p.file, "--slots", "1", "--home", p.home).Want(t, 1)
 	p.edit("fixed", "")
-	p.swath("run", p.file).Stderr(t, "s continues with 1 failed trial")
+	p.swath("run", p.file).WantStderr(t, "s continues with 1 failed trial")
 	p.hasNoChange("s")
 	p.edit("faces/b.csv", "2")
-	p.swath("run", p.file).Stderr(t, "starting a new sweep", "had other data in faces")
+	p.swath("run", p.file).WantStderr(t, "starting a new sweep", "had other data in faces")
 }
 
 func TestACrashChangesNoData(t *testing.T) {
@@ -79,7 +79,7 @@ func TestACrashChangesNoData(t *testing.T) {
 	first.Signal(os.Kill)
 	p.edit("go", "")
 	first.Wait()
-	p.swath("run", p.file, "--slots", "1").Stderr(t, "resuming it")
+	p.swath("run", p.file, "--slots", "1").WantStderr(t, "resuming it")
 	p.hasNoChange("s")
 }
 
@@ -92,9 +92,9 @@ func TestMixedResultsAreNotReusedByName(t *testing.T) {
 		p.edit(edited, "echo loss=5$1\n")
 		p.swath("rerun", "s/0")
 		p.swath("run", named, "--name", "named")
-		p.swath("results", "named", "--sort", "x", "--columns", "loss,reused_from", "--format", "csv").Stdout(t, "11,\n12,\n13,\n")
+		p.swath("results", "named", "--sort", "x", "--columns", "loss,reused_from", "--format", "csv").WantStdout(t, "11,\n12,\n13,\n")
 		p.swath("rerun", "s/1-2")
-		p.swath("plan", named).Stderr(t, "3 of the 3 trials would reuse")
+		p.swath("plan", named).WantStderr(t, "3 of the 3 trials would reuse")
 	}
 }
 
@@ -105,10 +105,10 @@ func TestReusedResultsOfOtherFiles(t *testing.T) {
 	p.swath("run", p.file, "--name", "same")
 	p.hasNoChange("same")
 	p.edit("models/mlp.sh", "base=22")
-	p.swath("run", p.file, "--name", "other").Stderr(t, "note: models/mlp.sh changed after trials 0-2")
+	p.swath("run", p.file, "--name", "other").WantStderr(t, "note: models/mlp.sh changed after trials 0-2")
 	p.swath("rerun", "other/0-2")
 	p.hasNoChange("other")
-	p.swath("compare", "s", "other").Stdout(t, "models/mlp.sh differ, but git does not track them")
+	p.swath("compare", "s", "other").WantStdout(t, "models/mlp.sh differ, but git does not track them")
 }
 
 func TestARerunLosesNothing(t *testing.T) {
@@ -116,8 +116,8 @@ func TestARerunLosesNothing(t *testing.T) {
 	p, out := newEditedProject(t, "echo $base >$SWATH_CHECKPOINT_DIR/model; echo $base >$SWATH_ARTIFACT_DIR/plot", ""), t.TempDir()
 	p.swath("run", p.file)
 	p.edit("models/mlp.sh", "base=22 # SECOND_TEXT \xe9\n")
-	p.swath("rerun", "s/best").Stderr(t, "note: models/mlp.sh changed after trials 0-2", "replaced/1/")
-	p.swath("explain", "s/0").Stdout(t, "replaced the result of attempt 1, loss 11;", ` "${HOME?}"`)
+	p.swath("rerun", "s/best").WantStderr(t, "note: models/mlp.sh changed after trials 0-2", "replaced/1/")
+	p.swath("explain", "s/0").WantStdout(t, "replaced the result of attempt 1, loss 11;", ` "${HOME?}"`)
 	p.swath("artifacts", "get", "s/0", "--out", out)
 	for name, want := range map[string]string{"replaced/1/checkpoint/model": "1\n", "replaced/1/plot": "1\n", "plot": "22\n"} {
 		if got, _ := os.ReadFile(filepath.Join(out, name)); string(got) != want {
@@ -126,20 +126,20 @@ func TestARerunLosesNothing(t *testing.T) {
 	}
 	p.edit("models/mlp.sh", "base=333")
 	for attempt, want := range map[string]string{"1": "loss=11\n", "2": "loss=221\n"} {
-		line := p.swath("explain", "s/0", "--code", t.TempDir(), "--attempt", attempt).Stderr(t, "not stored: table.json").Out
+		line := p.swath("explain", "s/0", "--code", t.TempDir(), "--attempt", attempt).WantStderr(t, "not stored: table.json").Out
 		if got, _ := exec.Command("sh", "-c", line).CombinedOutput(); string(got) != want {
 			t.Errorf("%s printed %q, want %q", line, got, want)
 		}
 	}
 	p.swath("clean", "s", "--checkpoints", "--yes")
-	if o := p.swath("artifacts", "s/0").Stdout(t, "replaced/1/plot"); strings.Contains(o.Out, "model") {
+	if o := p.swath("artifacts", "s/0").WantStdout(t, "replaced/1/plot"); strings.Contains(o.Out, "model") {
 		t.Errorf("clean has left %s", o.Out)
 	}
 	p.swath("rm", "s", "--yes")
 	if left, _ := exec.Command("grep", "-rlE", "FIRST_TEXT|SECOND_TEXT", p.home).Output(); len(left) > 0 {
 		t.Errorf("rm has left source text in %s", left)
 	}
-	p.swath("run", p.file).Stdout(t, "3331")
+	p.swath("run", p.file).WantStdout(t, "3331")
 }
 
 func TestAddedTrialsWithoutAResultKeepTheirModels(t *testing.T) {
@@ -162,11 +162,11 @@ func TestRunSaysWhatItCannotDecide(t *testing.T) {
 	t.Parallel()
 	p := newEditedProject(t, "test $1 != 3 || exit 1; echo $1 >>faces/a.csv", "data: faces\n")
 	run := func(flags ...string) harness.Outcome {
-		return harness.Swath(t, append([]string{"run", p.file, "--slots", "1", "--home", p.home}, flags...)...).Want(t, 1)
+		return harness.RunInProcess(t, append([]string{"run", p.file, "--slots", "1", "--home", p.home}, flags...)...).Want(t, 1)
 	}
 	run()
 	p.edit("faces/b.csv", "2")
-	run().Stderr(t, "cannot tell whether you have edited that data", "start a new sweep with --name")
+	run().WantStderr(t, "cannot tell whether you have edited that data", "start a new sweep with --name")
 	run("--name", "newer")
-	run().Stderr(t, "means the newer sweep newer", "use the name s ")
+	run().WantStderr(t, "means the newer sweep newer", "use the name s ")
 }

@@ -43,9 +43,9 @@ func TestImageDirectoryIsChecked(t *testing.T) {
 		{"{dataset: {values: [folder:pets, folder:stray]}, batch_size: {value: 8}}",
 			"stray/train contains both images (0.png) and class directories (dog)"},
 	} {
-		file := harness.Write(t, "sweep.yaml", "trainer: dcgan\nmethod: grid\nmetric: {name: swd, goal: minimize}\nparameters: "+c.parameters+"\n")
+		file := harness.WriteTempFile(t, "sweep.yaml", "trainer: dcgan\nmethod: grid\nmetric: {name: swd, goal: minimize}\nparameters: "+c.parameters+"\n")
 		home := filepath.Join(t.TempDir(), "home")
-		harness.Swath(t, "run", file, "--data", data, "--home", home).Want(t, 2).Stderr(t, c.want)
+		harness.RunInProcess(t, "run", file, "--data", data, "--home", home).Want(t, 2).WantStderr(t, c.want)
 		if _, err := os.Stat(home); err == nil {
 			t.Errorf("%s: a sweep that cannot run made a home", c.parameters)
 		}
@@ -61,11 +61,11 @@ func TestProgramThatReadsNoParametersIsFound(t *testing.T) {
 		"import sys\nlr = float(sys.argv[1][5:])":           false,
 		"lr = json.load(open('settings'))['lr']":            true,
 	} {
-		file := harness.Write(t, "sweep.yaml", "program: train.py\nmethod: grid\nmetric: {name: loss}\nparameters: {lr: {values: [1, 2]}}\n")
+		file := harness.WriteTempFile(t, "sweep.yaml", "program: train.py\nmethod: grid\nmetric: {name: loss}\nparameters: {lr: {values: [1, 2]}}\n")
 		if err := os.WriteFile(filepath.Join(filepath.Dir(file), "train.py"), []byte(source), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		o := harness.Swath(t, "plan", file).Want(t, 0)
+		o := harness.RunInProcess(t, "plan", file).Want(t, 0)
 		if strings.Contains(o.Err, warning) != deaf {
 			t.Errorf("%s: %s", source, o.Err)
 		}

@@ -41,7 +41,7 @@ func stopTrainer(t *testing.T, home string) {
 // keptSteps are the steps of the checkpoints that are kept of a sweep.
 func keptSteps(t *testing.T, sweep, addr string) []int64 {
 	t.Helper()
-	o := harness.Swath(t, "checkpoints", sweep, "--coordinator", addr, "--json").Want(t, 0)
+	o := harness.RunInProcess(t, "checkpoints", sweep, "--coordinator", addr, "--json").Want(t, 0)
 	var steps []int64
 	for line := range strings.Lines(o.Out) {
 		var k struct{ Step int64 }
@@ -57,7 +57,7 @@ func keptSteps(t *testing.T, sweep, addr string) []int64 {
 // it was.
 func points(t *testing.T, sweep string, where ...string) []string {
 	t.Helper()
-	o := harness.Swath(t, append([]string{"series", sweep, "--format", "csv"}, where...)...).Want(t, 0)
+	o := harness.RunInProcess(t, append([]string{"series", sweep, "--format", "csv"}, where...)...).Want(t, 0)
 	rows, err := csv.NewReader(strings.NewReader(o.Out)).ReadAll()
 	if err != nil || len(rows) == 0 {
 		t.Fatalf("series of %s: %v\n%s", sweep, err, o.Out)
@@ -97,22 +97,22 @@ while [ $n -lt 20 ]; do
 	fi
 done
 `, dir)
-	file := harness.Write(t, "sweep.yaml", fmt.Sprintf("name: lost\nmethod: grid\nmetric: {name: loss}\nprogram: %s\ncommand: [sh, \"${program}\"]\nparameters: {x: {values: [1]}}\n",
-		harness.Write(t, "trial.sh", script)))
-	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "2s")
+	file := harness.WriteTempFile(t, "sweep.yaml", fmt.Sprintf("name: lost\nmethod: grid\nmetric: {name: loss}\nprogram: %s\ncommand: [sh, \"${program}\"]\nparameters: {x: {values: [1]}}\n",
+		harness.WriteTempFile(t, "trial.sh", script)))
+	_, addr := harness.StartCoordinator(t, t.TempDir(), "--lease", "2s")
 	home := harness.WorkerHome(t)
 	harness.Start(t, "worker", "--coordinator", addr, "--home", home, "--checkpoint-every", "50ms").AwaitStdout("ready")
-	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", file, "--coordinator", addr).Want(t, 0)
 	testutil.WaitUntil(t, "the checkpoint of step 10", func() bool { return slices.Equal(keptSteps(t, "lost", addr), []int64{10}) })
-	harness.Swath(t, "explain", "lost/0", "--coordinator", addr).Want(t, 0).Stdout(t, "its last checkpoint is the checkpoint of step 10 of attempt 1")
+	harness.RunInProcess(t, "explain", "lost/0", "--coordinator", addr).Want(t, 0).WantStdout(t, "its last checkpoint is the checkpoint of step 10 of attempt 1")
 	out := filepath.Join(t.TempDir(), "model")
-	harness.Swath(t, "checkpoints", "get", "lost/0", "--out", out, "--coordinator", addr).Want(t, 0).Stderr(t, "checkpoint of step 10")
+	harness.RunInProcess(t, "checkpoints", "get", "lost/0", "--out", out, "--coordinator", addr).Want(t, 0).WantStderr(t, "checkpoint of step 10")
 	if b, err := os.ReadFile(filepath.Join(out, "state", "n")); err != nil || string(b) != "10\n" {
 		t.Errorf("the checkpoint that was fetched holds %q, %v", b, err)
 	}
 	harness.KillMachine(t, home)
-	harness.Worker(t, addr)
-	harness.Swath(t, "watch", "lost", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
+	harness.StartWorker(t, addr)
+	harness.RunInProcess(t, "watch", "lost", "--coordinator", addr).Want(t, 0).WantStdout(t, "1 trial: 1 finished")
 
 	if b, err := os.ReadFile(filepath.Join(dir, "began")); err != nil || string(b) != "1 0\n2 10\n" {
 		t.Errorf("attempts began at %q (%v), want the second where the first had its checkpoint", b, err)
@@ -158,29 +158,29 @@ checkpoints: {keep_last: 1, keep_best: 1}
 func TestLostMachineLeavesNoTraceInTheResults(t *testing.T) {
 	t.Parallel()
 	keeping := t.TempDir()
-	_, addr := harness.Coordinator(t, keeping, "--lease", "2s")
+	_, addr := harness.StartCoordinator(t, keeping, "--lease", "2s")
 	home := harness.WorkerHome(t)
 	harness.Start(t, "worker", "--coordinator", addr, "--home", home, "--checkpoint-every", "50ms").AwaitStdout("ready")
-	harness.Swath(t, "submit", harness.Write(t, "sweep.yaml", fmt.Sprintf(tinyViT, "interrupted", tinyEpochs)), "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "sweep.yaml", fmt.Sprintf(tinyViT, "interrupted", tinyEpochs)), "--coordinator", addr).Want(t, 0)
 	stopTrainer(t, home)
 	testutil.WaitUntil(t, "the checkpoint to be kept", func() bool {
 		kept, _ := filepath.Glob(filepath.Join(keeping, "checkpoints", strings.Repeat("?", 64)))
 		return len(kept) > 0
 	})
 	harness.KillMachine(t, home)
-	harness.Worker(t, addr)
-	harness.Swath(t, "watch", "interrupted", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
-	rows := harness.ParseRows(t, harness.Swath(t, "results", "interrupted", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
+	harness.StartWorker(t, addr)
+	harness.RunInProcess(t, "watch", "interrupted", "--coordinator", addr).Want(t, 0).WantStdout(t, "1 trial: 1 finished")
+	rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "interrupted", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
 	if len(rows) != 1 || rows[0].Attempts != 2 {
 		t.Fatalf("results %+v, want two attempts: was the machine killed too late?", rows)
 	}
-	harness.Swath(t, "logs", "interrupted/0", "--coordinator", addr).Want(t, 0).Stderr(t, "resuming from a checkpoint")
+	harness.RunInProcess(t, "logs", "interrupted/0", "--coordinator", addr).Want(t, 0).WantStderr(t, "resuming from a checkpoint")
 	if got := keptSteps(t, "interrupted", addr); !slices.Contains(got, tinyEpochs*15) {
 		t.Errorf("kept are the checkpoints of steps %v, want the last", got)
 	}
 
 	whole := t.TempDir()
-	harness.Swath(t, "run", harness.Write(t, "sweep.yaml", fmt.Sprintf(tinyViT, "whole", tinyEpochs)), "--home", whole, "--slots", "1").Want(t, 0)
+	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "sweep.yaml", fmt.Sprintf(tinyViT, "whole", tinyEpochs)), "--home", whole, "--slots", "1").Want(t, 0)
 	want, got := points(t, "whole", "--home", whole), points(t, "interrupted", "--coordinator", addr)
 	if len(want) < 4*tinyEpochs || !slices.Equal(got, want) {
 		t.Errorf("%d points differ from the %d of an uninterrupted training", len(got), len(want))
@@ -212,8 +212,8 @@ func TestChainEqualsIndependentTrials(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	for name, more := range map[string]string{"chain": "continue: epochs", "apart": ""} {
-		harness.Swath(t, "run", harness.Write(t, "sweep.yaml", fmt.Sprintf(tinyDCGAN, name, more)), "--home", home, "--slots", "2").Want(t, 0).
-			Stdout(t, name+": 6 trials: 6 finished")
+		harness.RunInProcess(t, "run", harness.WriteTempFile(t, "sweep.yaml", fmt.Sprintf(tinyDCGAN, name, more)), "--home", home, "--slots", "2").Want(t, 0).
+			WantStdout(t, name+": 6 trials: 6 finished")
 	}
 	chain, apart := points(t, "chain", "--home", home), points(t, "apart", "--home", home)
 	if len(apart) < 6*5*2 || !slices.Equal(chain, apart) {
@@ -221,12 +221,12 @@ func TestChainEqualsIndependentTrials(t *testing.T) {
 	}
 	// Indices count learning rates fastest. 4 steps an epoch.
 	for index, step := range []int{0, 0, 4, 4, 8, 8} {
-		o := harness.Swath(t, "logs", fmt.Sprintf("chain/%d", index), "--home", home).Want(t, 0)
+		o := harness.RunInProcess(t, "logs", fmt.Sprintf("chain/%d", index), "--home", home).Want(t, 0)
 		if want := fmt.Sprintf("step=%d", step); step > 0 != strings.Contains(o.Out+o.Err, "resuming from a checkpoint") || step > 0 && !strings.Contains(o.Out+o.Err, want) {
 			t.Errorf("trial %d, want it to go on from step %d:\n%s%s", index, step, o.Out, o.Err)
 		}
 	}
-	if kept := harness.Swath(t, "checkpoints", "chain", "--json", "--home", home).Want(t, 0).Out; strings.Count(kept, "\n") != 6 {
+	if kept := harness.RunInProcess(t, "checkpoints", "chain", "--json", "--home", home).Want(t, 0).Out; strings.Count(kept, "\n") != 6 {
 		t.Errorf("want only the outputs of the winner and five contenders, without the checkpoints that the chains passed on:\n%s", kept)
 	}
 }
@@ -235,10 +235,10 @@ func TestChainEqualsIndependentTrials(t *testing.T) {
 func TestTheModelOfTheBestTrial(t *testing.T) {
 	t.Parallel()
 	dir, home := t.TempDir(), t.TempDir()
-	file := harness.Write(t, "s.yaml", "method: grid\nmetric: {name: loss, goal: minimize}\ncheckpoints: {keep_best: 1}\n"+
+	file := harness.WriteTempFile(t, "s.yaml", "method: grid\nmetric: {name: loss, goal: minimize}\ncheckpoints: {keep_best: 1}\n"+
 		"command: [sh, -c, 'mkdir $2/1; echo $1 >$2/1/model; echo x >$2/config; echo loss=$1', sh, '${x}', '${checkpoints}']\nparameters: {x: {values: [3, 1, 2]}}\n")
-	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
-	harness.Swath(t, "checkpoints", "get", "s/1", "--out", filepath.Join(dir, "out"), "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
+	harness.RunInProcess(t, "checkpoints", "get", "s/1", "--out", filepath.Join(dir, "out"), "--home", home).Want(t, 0)
 	for name, want := range map[string]string{"1/model": "1\n", "config": "x\n"} {
 		if got, err := os.ReadFile(filepath.Join(dir, "out", name)); err != nil || string(got) != want {
 			t.Errorf("%s is %q, %v; want %q", name, got, err, want)
@@ -250,7 +250,7 @@ func TestTheModelOfTheBestTrial(t *testing.T) {
 func TestTheWinnersBestStoredSeedIsFetchedAndExtended(t *testing.T) {
 	t.Parallel()
 	home, out := t.TempDir(), filepath.Join(t.TempDir(), "out")
-	file := harness.Write(t, "s.yaml", `name: s
+	file := harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 metric: {name: loss, goal: minimize}
 command: [sh, -c, 'echo loss=$(($1 * 10 + $2 - $3)); echo $1 $2 $3 >>$SWATH_CHECKPOINT_DIR/model', sh, '${x}', '${seed}', '${epochs}']
@@ -258,7 +258,7 @@ parameters: {x: {values: [1, 2, 3, 4, 5, 6, 7]}, seed: {value: 0}, epochs: {valu
 `)
 	swath := func(args ...string) string {
 		t.Helper()
-		r := harness.Swath(t, append(args, "--home", home)...)
+		r := harness.RunInProcess(t, append(args, "--home", home)...)
 		r.Want(t, 0)
 		return r.Out
 	}
@@ -272,7 +272,7 @@ parameters: {x: {values: [1, 2, 3, 4, 5, 6, 7]}, seed: {value: 0}, epochs: {valu
 			t.Errorf("get printed %s, without %s", got, want)
 		}
 	}
-	harness.Swath(t, "checkpoints", "get", "s/6", "--out", out+"6", "--home", home).Want(t, 2)
+	harness.RunInProcess(t, "checkpoints", "get", "s/6", "--out", out+"6", "--home", home).Want(t, 2)
 	swath("checkpoints", "get", "s/6", "--any-seed", "--out", out+"6")
 	if got := swath("extend", "s/best", "epochs=20", "--json", "--http", "off"); !strings.Contains(got, warning) {
 		t.Errorf("extend printed %s, without %s", got, warning)

@@ -25,16 +25,16 @@ func TestTwoWorkersShareAPythonSweep(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("there is no python3 here")
 	}
-	c, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr, "--name", "first", "--slots", "1")
-	o := harness.Swath(t, "submit", "../../examples/python/sweep.yaml", "--coordinator", addr).Want(t, 0)
+	c, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr, "--name", "first", "--slots", "1")
+	o := harness.RunInProcess(t, "submit", "../../examples/python/sweep.yaml", "--coordinator", addr).Want(t, 0)
 	if o.Out != "python-logistic\n" {
 		t.Errorf("submit printed %q, want the name alone", o.Out)
 	}
-	harness.Worker(t, addr, "--name", "second", "--slots", "1")
-	harness.Swath(t, "watch", "python-logistic", "--coordinator", addr).Want(t, 0).Stdout(t, "12 trials: 12 finished", "best trial:", "learning_rate=")
+	harness.StartWorker(t, addr, "--name", "second", "--slots", "1")
+	harness.RunInProcess(t, "watch", "python-logistic", "--coordinator", addr).Want(t, 0).WantStdout(t, "12 trials: 12 finished", "best trial:", "learning_rate=")
 
-	rows := harness.ParseRows(t, harness.Swath(t, "results", "python-logistic", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
+	rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "python-logistic", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
 	by := map[string]int{}
 	for _, r := range rows {
 		by[r.Worker]++
@@ -53,14 +53,14 @@ func TestTwoWorkersShareAPythonSweep(t *testing.T) {
 func TestAWorkerOnACopiedHomeIsRefused(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGatedSweep(t, "copied-home", 1, "")
-	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "20s")
+	_, addr := harness.StartCoordinator(t, t.TempDir(), "--lease", "20s")
 	home, copied := t.TempDir(), t.TempDir()
 	begin := func(home string, more ...string) *harness.Process {
 		return harness.Start(t, append([]string{"worker", "--home", home, "--coordinator", addr, "--slots", "1"}, more...)...)
 	}
 	first := begin(home)
 	id := first.AwaitStdout(`worker (\S+) ready`)
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(1)
 	for _, name := range []string{"id", "coordinator"} {
 		b, err := os.ReadFile(filepath.Join(home, "worker", "0", name))
@@ -76,8 +76,8 @@ func TestAWorkerOnACopiedHomeIsRefused(t *testing.T) {
 	}
 	if runtime.GOOS == "linux" {
 		idFile := filepath.Join(copied, "worker", "0", "id")
-		begin(copied, "--config", harness.Write(t, "swath.yaml", "lease: 100ms\n")).Wait().Want(t, 2).
-			Stderr(t, fmt.Sprintf("process %d on host", first.Cmd.Process.Pid), "remove "+idFile)
+		begin(copied, "--config", harness.WriteTempFile(t, "swath.yaml", "lease: 100ms\n")).Wait().Want(t, 2).
+			WantStderr(t, fmt.Sprintf("process %d on host", first.Cmd.Process.Pid), "remove "+idFile)
 		if err := os.Remove(idFile); err != nil {
 			t.Fatal(err)
 		}
@@ -90,7 +90,7 @@ func TestAWorkerOnACopiedHomeIsRefused(t *testing.T) {
 		t.Errorf("the worker was %s and is %s", id, again)
 	}
 	g.ReleaseTrials()
-	harness.Swath(t, "watch", "copied-home", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
+	harness.RunInProcess(t, "watch", "copied-home", "--coordinator", addr).Want(t, 0).WantStdout(t, "1 trial: 1 finished")
 	if got := g.StartCounts(); !slices.Equal(got, []int{1}) {
 		t.Errorf("the trial began %v times", got)
 	}
@@ -102,22 +102,22 @@ func TestAnotherCoordinatorEndsNoTrainers(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGatedSweep(t, "someone-elses", 2, "")
 	home := t.TempDir()
-	c, addr := harness.Coordinator(t, home)
-	w := harness.Worker(t, addr, "--slots", "2")
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	c, addr := harness.StartCoordinator(t, home)
+	w := harness.StartWorker(t, addr, "--slots", "2")
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(2)
 	c.Kill()
 	wrong := harness.Start(t, "coordinator", "--home", t.TempDir(), "--listen", addr)
 	wrong.AwaitStdout("coordinator ready")
 	testutil.WaitUntil(t, "the worker to be refused", func() bool { return strings.Contains(w.Stderr(), "still runs 2 trials of another coordinator") })
-	idle := harness.Worker(t, addr, "--slots", "1") // one that holds nothing may serve whom it likes
+	idle := harness.StartWorker(t, addr, "--slots", "1") // one that holds nothing may serve whom it likes
 	idle.Stop().Want(t, 0)
 	wrong.Stop().Want(t, 0)
 
 	c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
 	c.AwaitStdout("coordinator ready")
 	g.ReleaseTrials()
-	harness.Swath(t, "watch", "someone-elses", "--home", home).Want(t, 0).Stdout(t, "2 trials: 2 finished")
+	harness.RunInProcess(t, "watch", "someone-elses", "--home", home).Want(t, 0).WantStdout(t, "2 trials: 2 finished")
 	if got := g.StartCounts(); !slices.Equal(got, []int{1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
@@ -127,21 +127,21 @@ func TestKilledCoordinatorLosesNothingAndRunsNothingTwice(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGatedSweep(t, "killed-coordinator", 6, "")
 	home := t.TempDir()
-	c, addr := harness.Coordinator(t, home)
-	harness.Worker(t, addr, "--name", "patient", "--slots", "2")
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	c, addr := harness.StartCoordinator(t, home)
+	harness.StartWorker(t, addr, "--name", "patient", "--slots", "2")
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(2)
 	c.Kill()
 	// What the trials do now, nobody is there to be told.
 	g.ReleaseTrials()
 	g.AwaitProcessesGone()
 	// The address of the dead coordinator is still in the home; the files answer.
-	harness.Swath(t, "status", "killed-coordinator", "--home", home).Want(t, 0).Stdout(t, "0/6 ended", "no coordinator runs")
+	harness.RunInProcess(t, "status", "killed-coordinator", "--home", home).Want(t, 0).WantStdout(t, "0/6 ended", "no coordinator runs")
 
 	c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
 	c.AwaitStdout("coordinator ready")
-	harness.Swath(t, "watch", "killed-coordinator", "--home", home).Want(t, 0).Stdout(t, "6 trials: 6 finished")
-	rows := harness.ParseRows(t, harness.Swath(t, "results", "killed-coordinator", "--home", home, "--format", "jsonl").Want(t, 0))
+	harness.RunInProcess(t, "watch", "killed-coordinator", "--home", home).Want(t, 0).WantStdout(t, "6 trials: 6 finished")
+	rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "killed-coordinator", "--home", home, "--format", "jsonl").Want(t, 0))
 	if got := harness.AttemptCounts(t, rows); !slices.Equal(got, []int{1, 1, 1, 1, 1, 1}) {
 		t.Errorf("attempts %v", got)
 	}
@@ -162,16 +162,16 @@ func TestKilledCoordinatorLosesNothingAndRunsNothingTwice(t *testing.T) {
 func TestWorkerThatIsStoppedGivesItsTrialsBack(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGatedSweep(t, "stopped-worker", 2, "retries: 0")
-	_, addr := harness.Coordinator(t, t.TempDir())
-	first := harness.Worker(t, addr, "--slots", "2")
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	first := harness.StartWorker(t, addr, "--slots", "2")
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(2)
 	first.Stop().Want(t, 0)
 	g.AwaitProcessesGone()
 	g.ReleaseTrials()
-	harness.Worker(t, addr, "--slots", "2")
-	harness.Swath(t, "watch", "stopped-worker", "--coordinator", addr).Want(t, 0)
-	rows := harness.ParseRows(t, harness.Swath(t, "results", "stopped-worker", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
+	harness.StartWorker(t, addr, "--slots", "2")
+	harness.RunInProcess(t, "watch", "stopped-worker", "--coordinator", addr).Want(t, 0)
+	rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "stopped-worker", "--coordinator", addr, "--format", "jsonl").Want(t, 0))
 	if got := harness.AttemptCounts(t, rows); !slices.Equal(got, []int{2, 2}) { // though the sweep has no retries
 		t.Errorf("attempts %v", got)
 	}
@@ -180,16 +180,16 @@ func TestWorkerThatIsStoppedGivesItsTrialsBack(t *testing.T) {
 func TestCancelStopsTheTrials(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGatedSweep(t, "cancelled", 9, "")
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr, "--slots", "2")
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr, "--slots", "2")
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(2)
 	watcher := harness.Start(t, "watch", "cancelled", "--coordinator", addr)
-	harness.Swath(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).Stdout(t, "cancelled is cancelling")
-	watcher.Wait().Want(t, 0).Stdout(t, " cancelled")
+	harness.RunInProcess(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).WantStdout(t, "cancelled is cancelling")
+	watcher.Wait().Want(t, 0).WantStdout(t, " cancelled")
 	g.AwaitProcessesGone()
-	harness.Swath(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).Stdout(t, "cancelled is cancelled")
-	harness.Swath(t, "status", "cancelled", "--coordinator", addr).Want(t, 0).Stdout(t, "cancelled", "0 running")
+	harness.RunInProcess(t, "cancel", "cancelled", "--coordinator", addr).Want(t, 0).WantStdout(t, "cancelled is cancelled")
+	harness.RunInProcess(t, "status", "cancelled", "--coordinator", addr).Want(t, 0).WantStdout(t, "cancelled", "0 running")
 	if n := len(g.StartedAttempts()); n != 2 {
 		t.Errorf("%d attempts began, want 2", n)
 	}
@@ -204,19 +204,19 @@ func TestInterruptedRunResumes(t *testing.T) {
 	// Told twice at once, as timeout(1) and other wrappers do: the end is in order.
 	run.Signal(os.Interrupt)
 	run.Signal(os.Interrupt)
-	run.Wait().Want(t, 130).Stderr(t, "interrupted", "repeat the command to resume")
+	run.Wait().Want(t, 130).WantStderr(t, "interrupted", "repeat the command to resume")
 	g.AwaitProcessesGone()
-	harness.Swath(t, "status", "interrupted", "--home", home).Want(t, 0).Stdout(t, "0/4 ended", "0 running", "no coordinator runs")
-	harness.Swath(t, "watch", "interrupted", "--home", home).Want(t, 3).Stderr(t, "has not ended")
+	harness.RunInProcess(t, "status", "interrupted", "--home", home).Want(t, 0).WantStdout(t, "0/4 ended", "0 running", "no coordinator runs")
+	harness.RunInProcess(t, "watch", "interrupted", "--home", home).Want(t, 3).WantStderr(t, "has not ended")
 	g.ReleaseTrials()
-	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "4 trials: 4 finished").Stderr(t, "resuming it")
-	rows := harness.ParseRows(t, harness.Swath(t, "results", "interrupted", "--home", home, "--format", "jsonl").Want(t, 0))
+	harness.RunInProcess(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).WantStdout(t, "4 trials: 4 finished").WantStderr(t, "resuming it")
+	rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "interrupted", "--home", home, "--format", "jsonl").Want(t, 0))
 	harness.AttemptCounts(t, rows)
 	if got := g.StartCounts(); !slices.Equal(got, []int{2, 2, 1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
 	// A sweep that has ended begins anew, under the next name.
-	harness.Swath(t, "run", g.File, "--home", home, "--slots", "4").Want(t, 0).Stdout(t, "interrupted-2: 4 trials: 4 finished")
+	harness.RunInProcess(t, "run", g.File, "--home", home, "--slots", "4").Want(t, 0).WantStdout(t, "interrupted-2: 4 trials: 4 finished")
 }
 
 // While a run runs, another terminal sees its points, and cannot take its home.
@@ -227,24 +227,24 @@ func TestSecondTerminal(t *testing.T) {
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "2")
 	g.AwaitAttempts(2)
 	testutil.WaitUntil(t, "the points of running trials", func() bool {
-		o := harness.Swath(t, "series", "live", "--metric", "loss", "--home", home, "--format", "csv")
+		o := harness.RunInProcess(t, "series", "live", "--metric", "loss", "--home", home, "--format", "csv")
 		return o.Code == 0 && strings.Count(o.Out, ",loss,1,0.1,") == 2
 	})
-	harness.Swath(t, "status", "live", "--home", home).Want(t, 0).Stdout(t, "0/3", " running", "1, with 2 slots", "x=0")
-	rows := harness.ParseRows(t, harness.Swath(t, "results", "live", "--home", home, "--format", "jsonl", "--where", `state == "running" && loss < 1`).Want(t, 0))
+	harness.RunInProcess(t, "status", "live", "--home", home).Want(t, 0).WantStdout(t, "0/3", " running", "1, with 2 slots", "x=0")
+	rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "live", "--home", home, "--format", "jsonl", "--where", `state == "running" && loss < 1`).Want(t, 0))
 	if len(rows) != 2 || rows[0].Metrics["loss"] != 0.1 {
 		t.Errorf("results of running trials: %+v", rows)
 	}
-	harness.Swath(t, "ls", "--home", home).Want(t, 0).Stdout(t, "live", "running", "0/3")
-	harness.Swath(t, "logs", "live/0", "--home", home).Want(t, 0).Stdout(t, "step=1 loss=0.1")
-	harness.Swath(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0").Want(t, 2).
-		Stderr(t, "in use by another swath process at 127.0.0.1:", "choose another home")
+	harness.RunInProcess(t, "ls", "--home", home).Want(t, 0).WantStdout(t, "live", "running", "0/3")
+	harness.RunInProcess(t, "logs", "live/0", "--home", home).Want(t, 0).WantStdout(t, "step=1 loss=0.1")
+	harness.RunInProcess(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0").Want(t, 2).
+		WantStderr(t, "in use by another swath process at 127.0.0.1:", "choose another home")
 	again := harness.Start(t, "run", g.File, "--home", home)
 	watcher := harness.Start(t, "watch", "live", "--home", home, "--json")
 	watcher.AwaitStdout(`"event":"sweep"`)
 	g.ReleaseTrials()
 	run.Wait().Want(t, 0)
-	again.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
+	again.Wait().Want(t, 0).WantStdout(t, "3 trials: 3 finished")
 	// The run leaves when its sweep has ended, and a watcher may be cut off at the last word.
 	if o := watcher.Wait(); o.Code != 0 && o.Code != 3 && o.Code != 2 {
 		t.Errorf("watch ended with %d:\n%s", o.Code, o.Err)
@@ -260,7 +260,7 @@ func TestWaitingTrialsDoNotRun(t *testing.T) {
 	g.AwaitAttempts(2)
 	states := func(args ...string) map[string]int {
 		n := map[string]int{}
-		for _, line := range strings.Fields(harness.Swath(t, append([]string{"results", "queue", "--home", home, "--format", "csv", "--columns", "state"}, args...)...).Want(t, 0).Out)[1:] {
+		for _, line := range strings.Fields(harness.RunInProcess(t, append([]string{"results", "queue", "--home", home, "--format", "csv", "--columns", "state"}, args...)...).Want(t, 0).Out)[1:] {
 			n[line]++
 		}
 		return n
@@ -272,19 +272,19 @@ func TestWaitingTrialsDoNotRun(t *testing.T) {
 	if n := states("--where", `state == "running"`); n["running"] != 2 || len(n) != 1 {
 		t.Errorf("the running trials are %v", n)
 	}
-	if rows := harness.ParseRows(t, harness.Swath(t, "results", "queue", "--home", home, "--format", "jsonl", "--where", `state == "waiting"`).Want(t, 0)); len(rows) == 0 || rows[0].State != "waiting" {
+	if rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "queue", "--home", home, "--format", "jsonl", "--where", `state == "waiting"`).Want(t, 0)); len(rows) == 0 || rows[0].State != "waiting" {
 		t.Errorf("the waiting trials are %+v", rows)
 	}
-	harness.Swath(t, "status", "queue", "--home", home).Want(t, 0).Stdout(t, "; 2 running")
-	harness.Swath(t, "ls", "--json", "--home", home).Want(t, 0).Stdout(t, `"running":2,`)
+	harness.RunInProcess(t, "status", "queue", "--home", home).Want(t, 0).WantStdout(t, "; 2 running")
+	harness.RunInProcess(t, "ls", "--json", "--home", home).Want(t, 0).WantStdout(t, `"running":2,`)
 	file, err := os.ReadFile(g.File)
 	if err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "edit", "queue", harness.Write(t, "edited.yaml", string(file)+"retries: 1\n"), "--home", home, "--yes", "--no-check").Want(t, 0).
-		Stdout(t, "queue is running: 0/6 trials ended, 2 running")
+	harness.RunInProcess(t, "edit", "queue", harness.WriteTempFile(t, "edited.yaml", string(file)+"retries: 1\n"), "--home", home, "--yes", "--no-check").Want(t, 0).
+		WantStdout(t, "queue is running: 0/6 trials ended, 2 running")
 	g.ReleaseTrials()
-	run.Wait().Want(t, 0).Stdout(t, "6 trials: 6 finished")
+	run.Wait().Want(t, 0).WantStdout(t, "6 trials: 6 finished")
 }
 
 func TestBrokenPipe(t *testing.T) {
@@ -319,7 +319,7 @@ func TestBrokenPipe(t *testing.T) {
 		t.Error("it did not end in order: its address is left in the home")
 	}
 	g.ReleaseTrials()
-	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Stdout(t, "3 finished")
+	harness.RunInProcess(t, "run", g.File, "--home", home).Want(t, 0).WantStdout(t, "3 finished")
 
 	results := exec.Command("sh", "-c", `"$0" results pipe --home "$1" --format jsonl | head -n 1`, harness.TestBinary(t), home)
 	results.Env = append(os.Environ(), harness.AsProgram+"=1")
@@ -335,23 +335,23 @@ func TestStoppedProcessesLoseNoTrial(t *testing.T) {
 	t.Parallel()
 	const lease = time.Second // the shortest that is allowed
 	g := harness.NewGatedSweep(t, "stopped", 2, "")
-	c, addr := harness.Coordinator(t, t.TempDir(), "--lease", lease.String())
-	w := harness.Worker(t, addr, "--slots", "2")
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	c, addr := harness.StartCoordinator(t, t.TempDir(), "--lease", lease.String())
+	w := harness.StartWorker(t, addr, "--slots", "2")
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(2)
 	c.Signal(syscall.SIGSTOP)
 	time.Sleep(lease * 5 / 4) // a stopped process shows nothing to wait for
 	c.Signal(syscall.SIGCONT)
 	w.Signal(syscall.SIGSTOP)
 	testutil.WaitUntil(t, "the trials to be lost", func() bool {
-		return strings.Contains(harness.Swath(t, "status", "stopped", "--coordinator", addr).Want(t, 0).Out, "0 running")
+		return strings.Contains(harness.RunInProcess(t, "status", "stopped", "--coordinator", addr).Want(t, 0).Out, "0 running")
 	})
 	w.Signal(syscall.SIGCONT)
 	testutil.WaitUntil(t, "the worker to have them again", func() bool {
-		return strings.Contains(harness.Swath(t, "status", "stopped", "--coordinator", addr).Want(t, 0).Out, "2 running")
+		return strings.Contains(harness.RunInProcess(t, "status", "stopped", "--coordinator", addr).Want(t, 0).Out, "2 running")
 	})
 	g.ReleaseTrials()
-	harness.Swath(t, "watch", "stopped", "--coordinator", addr).Want(t, 0).Stdout(t, "2 trials: 2 finished")
+	harness.RunInProcess(t, "watch", "stopped", "--coordinator", addr).Want(t, 0).WantStdout(t, "2 trials: 2 finished")
 	if got := g.StartCounts(); !slices.Equal(got, []int{1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
@@ -369,12 +369,12 @@ func TestRunBesideWhatAKilledRunLeft(t *testing.T) {
 
 	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "3")
 	b.AwaitAttempts(1)
-	harness.Swath(t, "status", "left", "--home", home).Want(t, 0).Stdout(t, "2 running")
-	harness.Swath(t, "explain", "left/2", "--home", home).Want(t, 0).Stdout(t, "the sweep is suspended")
+	harness.RunInProcess(t, "status", "left", "--home", home).Want(t, 0).WantStdout(t, "2 running")
+	harness.RunInProcess(t, "explain", "left/2", "--home", home).Want(t, 0).WantStdout(t, "the sweep is suspended")
 	a.ReleaseTrials(a.StartedAttempts()[0][0])
 	b.AwaitAttempts(2)
 	b.ReleaseTrials()
-	second.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
+	second.Wait().Want(t, 0).WantStdout(t, "3 trials: 3 finished")
 	if said := second.Stderr(); !strings.Contains(said, "left was interrupted, but some of its trials are still running (2)") {
 		t.Errorf("the second run says\n%s", said)
 	}
@@ -382,8 +382,8 @@ func TestRunBesideWhatAKilledRunLeft(t *testing.T) {
 		t.Errorf("%d attempts of the first sweep began beside the second", n)
 	}
 	a.ReleaseTrials()
-	harness.Swath(t, "run", a.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "3 trials: 3 finished")
-	rows := harness.ParseRows(t, harness.Swath(t, "results", "left", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0))
+	harness.RunInProcess(t, "run", a.File, "--home", home, "--slots", "2").Want(t, 0).WantStdout(t, "3 trials: 3 finished")
+	rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "left", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0))
 	for _, row := range rows {
 		if row.Trial == a.StartedAttempts()[0][0] && row.Attempts != 1 {
 			t.Errorf("the trial that ended beside the second run had %d attempts", row.Attempts)

@@ -39,12 +39,12 @@ print("step=1 loss=%g" % loss())
 	p.Git("commit", "-q", "-m", "in Python")
 	p.Write("lib/new.txt", "0.25") // is not committed
 	commit := p.Git("rev-parse", "HEAD")
-	_, addr := harness.Coordinator(t, t.TempDir())
-	p.Submit(addr)
-	harness.Worker(t, addr, "--slots", "1", "--workdir", t.TempDir(), "--name", "one")
-	harness.Worker(t, addr, "--slots", "1", "--workdir", t.TempDir(), "--name", "two")
-	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
-	o := harness.Swath(t, "results", "travels", "--coordinator", addr, "--format", "csv", "--columns", "worker,code,loss").Want(t, 0)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	p.SubmitAndMoveAway(addr)
+	harness.StartWorker(t, addr, "--slots", "1", "--workdir", t.TempDir(), "--name", "one")
+	harness.StartWorker(t, addr, "--slots", "1", "--workdir", t.TempDir(), "--name", "two")
+	harness.RunInProcess(t, "watch", "travels", "--coordinator", addr).Want(t, 0).WantStdout(t, "4 trials: 4 finished")
+	o := harness.RunInProcess(t, "results", "travels", "--coordinator", addr, "--format", "csv", "--columns", "worker,code,loss").Want(t, 0)
 	workers, codes := map[string]bool{}, map[string]bool{}
 	for _, line := range strings.Split(strings.TrimSpace(o.Out), "\n")[1:] {
 		fields := strings.Split(line, ",")
@@ -56,7 +56,7 @@ print("step=1 loss=%g" % loss())
 	if len(workers) != 2 || len(codes) != 1 || codes[""] {
 		t.Errorf("trials ran on %v, and their code is %v", workers, codes)
 	}
-	harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Stdout(t, commit[:7])
+	harness.RunInProcess(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).WantStdout(t, commit[:7])
 }
 
 // Sweeps that are submitted concurrently from one directory upload a single copy of it.
@@ -65,7 +65,7 @@ func TestDirectoriesAreUploadedConcurrently(t *testing.T) {
 	p := harness.NewProject(t, "")
 	p.Write("exp/table.bin", strings.Repeat("0123456789abcdef", 1<<18)) // takes a while
 	home := t.TempDir()
-	_, addr := harness.Coordinator(t, home)
+	_, addr := harness.StartCoordinator(t, home)
 	var all []*harness.Process
 	for i := range 4 {
 		all = append(all, harness.Start(t, "submit", p.File, "--name", fmt.Sprint("n", i), "--coordinator", addr))
@@ -95,11 +95,11 @@ func TestDirectoryTooLarge(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.Git("add", "-N", ".")
-	_, addr := harness.Coordinator(t, t.TempDir())
-	p.Submit(addr).Stderr(t, "exp/faces.bin (300 MiB)")
-	harness.Worker(t, addr, "--slots", "1", "--name", "bare", "--workdir", t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	p.SubmitAndMoveAway(addr).WantStderr(t, "exp/faces.bin (300 MiB)")
+	harness.StartWorker(t, addr, "--slots", "1", "--name", "bare", "--workdir", t.TempDir())
 	testutil.WaitUntil(t, "the reason", func() bool {
-		return strings.Contains(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "worker bare does not have the directory")
+		return strings.Contains(harness.RunInProcess(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "worker bare does not have the directory")
 	})
 }
 
@@ -121,7 +121,7 @@ func TestSnapshotPinsTheProgram(t *testing.T) {
 		}
 		run.Wait().Want(t, 0)
 		var got []any
-		for _, r := range harness.ParseRows(t, harness.Swath(t, "results", "travels", "--home", run.Args[3], "--format", "jsonl", "--sort", "index").Want(t, 0)) {
+		for _, r := range harness.ParseRows(t, harness.RunInProcess(t, "results", "travels", "--home", run.Args[3], "--format", "jsonl", "--sort", "index").Want(t, 0)) {
 			got = append(got, r.Metrics["loss"])
 		}
 		if !slices.Equal(got, tc.want) {
@@ -152,7 +152,7 @@ touch '%[1]s'/$(pwd | cksum | tr -d ' ')
 while [ $(ls '%[1]s' | wc -l) -lt 2 ]; do sleep 0.02; done # until both workers run one
 [ -x "$VIRTUAL_ENV/bin/python" ] && say 0.5
 `, p.Meet))
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	installed := func() int {
 		b, err := os.ReadFile(count)
 		if err != nil {
@@ -160,22 +160,22 @@ while [ $(ls '%[1]s' | wc -l) -lt 2 ]; do sleep 0.02; done # until both workers 
 		}
 		return strings.Count(string(b), "once")
 	}
-	harness.Swath(t, "submit", p.File, "--coordinator", addr).Want(t, 0)
-	harness.Worker(t, addr, "--slots", "2", "--workdir", t.TempDir())
-	harness.Worker(t, addr, "--slots", "2", "--workdir", t.TempDir())
-	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
+	harness.RunInProcess(t, "submit", p.File, "--coordinator", addr).Want(t, 0)
+	harness.StartWorker(t, addr, "--slots", "2", "--workdir", t.TempDir())
+	harness.StartWorker(t, addr, "--slots", "2", "--workdir", t.TempDir())
+	harness.RunInProcess(t, "watch", "travels", "--coordinator", addr).Want(t, 0).WantStdout(t, "4 trials: 4 finished")
 	if n := installed(); n != 2 {
 		t.Errorf("two workers were set up %d times", n)
 	}
 	var said string
 	for i := range 4 {
-		said += harness.Swath(t, "logs", fmt.Sprintf("travels/%d", i), "--coordinator", addr).Err
+		said += harness.RunInProcess(t, "logs", fmt.Sprintf("travels/%d", i), "--coordinator", addr).Err
 	}
 	if !strings.Contains(said, "+ echo once") {
 		t.Errorf("the logs of all trials say\n%s", said)
 	}
-	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "again").Want(t, 0)
-	harness.Swath(t, "watch", "again", "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
+	harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", "again").Want(t, 0)
+	harness.RunInProcess(t, "watch", "again", "--coordinator", addr).Want(t, 0).WantStdout(t, "4 trials: 4 finished")
 	if n := installed(); n != 2 {
 		t.Errorf("after a second sweep of the same program two workers were set up %d times", n)
 	}
@@ -185,14 +185,14 @@ while [ $(ls '%[1]s' | wc -l) -lt 2 ]; do sleep 0.02; done # until both workers 
 func TestSetupFails(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "setup: echo \"no package of this name\" >&2; false\n")
-	_, addr := harness.Coordinator(t, t.TempDir())
-	p.Submit(addr)
-	harness.Worker(t, addr, "--slots", "1", "--name", "bare")
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	p.SubmitAndMoveAway(addr)
+	harness.StartWorker(t, addr, "--slots", "1", "--name", "bare")
 	testutil.WaitUntil(t, "the failure", func() bool {
-		return strings.Contains(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "the setup of worker")
+		return strings.Contains(harness.RunInProcess(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out, "the setup of worker")
 	})
-	harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Stdout(t, "the setup of worker bare failed")
+	harness.RunInProcess(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).WantStdout(t, "the setup of worker bare failed")
 	testutil.WaitUntil(t, "what the setup printed", func() bool { // another attempt may have just begun
-		return strings.Contains(harness.Swath(t, "logs", "travels/0", "--coordinator", addr).Want(t, 0).Err, "no package of this name")
+		return strings.Contains(harness.RunInProcess(t, "logs", "travels/0", "--coordinator", addr).Want(t, 0).Err, "no package of this name")
 	})
 }

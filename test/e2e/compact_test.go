@@ -111,13 +111,13 @@ func TestCompact(t *testing.T) {
 		p.Kill()
 		verifyBigHome(t, home)
 	}
-	harness.Swath(t, "compact", "--home", home).Want(t, 0).Stdout(t, "state.db: ", "metrics.db: ")
+	harness.RunInProcess(t, "compact", "--home", home).Want(t, 0).WantStdout(t, "state.db: ", "metrics.db: ")
 	verifyBigHome(t, home)
 	if after := size(); after >= before {
 		t.Errorf("the file had %d bytes, and has %d", before, after)
 	}
-	_, addr := harness.Coordinator(t, home)
-	harness.Swath(t, "compact", "--home", home).Want(t, 2).Stderr(t, "in use")
-	harness.Swath(t, "ls", "--coordinator", addr).Want(t, 0).Stdout(t, "big")
-	harness.Swath(t, "compact", "--home", t.TempDir()).Want(t, 2).Stderr(t, "nothing is stored")
+	_, addr := harness.StartCoordinator(t, home)
+	harness.RunInProcess(t, "compact", "--home", home).Want(t, 2).WantStderr(t, "in use")
+	harness.RunInProcess(t, "ls", "--coordinator", addr).Want(t, 0).WantStdout(t, "big")
+	harness.RunInProcess(t, "compact", "--home", t.TempDir()).Want(t, 2).WantStderr(t, "nothing is stored")
 }

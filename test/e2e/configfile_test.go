@@ -35,9 +35,9 @@ func TestAScriptWithADefaultConfigFile(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("there is no python3")
 	}
-	home, file := t.TempDir(), harness.Write(t, "c.yaml", configuredSweep)
+	home, file := t.TempDir(), harness.WriteTempFile(t, "c.yaml", configuredSweep)
 	do := func(args ...string) harness.Outcome {
-		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 	}
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(filepath.Dir(file), name), []byte(text), 0o644); err != nil {
@@ -50,10 +50,10 @@ func TestAScriptWithADefaultConfigFile(t *testing.T) {
 
 	// The worst configuration would be pruned after its first epoch.
 	do("extend", "c/3", "train.epochs=8", "train.pause=0.1", "--fresh")
-	do("results", "c", "--where", "index == 4", "--columns", "x,loss", "--format", "csv").Stdout(t, "4,96\n")
+	do("results", "c", "--where", "index == 4", "--columns", "x,loss", "--format", "csv").WantStdout(t, "4,96\n")
 
 	write("base.json", `{"x": 0, "scale": -1, "train": {"epochs": 3, "pause": 0}}`)
-	do("run", file, "--reuse").Stderr(t, "starting a new sweep, c-2", "another version of the program")
-	do("best", "c-2").Stdout(t, "loss 93", "x: 4")
-	do("compare", "c", "c-2").Stdout(t, `+{"x": 0, "scale": -1`)
+	do("run", file, "--reuse").WantStderr(t, "starting a new sweep, c-2", "another version of the program")
+	do("best", "c-2").WantStdout(t, "loss 93", "x: 4")
+	do("compare", "c", "c-2").WantStdout(t, `+{"x": 0, "scale": -1`)
 }

@@ -36,7 +36,7 @@ func TestPromotedTrialEqualsAPlainRun(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			home := t.TempDir()
-			file := harness.Write(t, "s.yaml", `name: s
+			file := harness.WriteTempFile(t, "s.yaml", `name: s
 method: asha
 budget: {parameter: epochs, eta: 2, resume: true}
 metric: {name: loss, goal: minimize}
@@ -46,13 +46,13 @@ command:
   - -c
   - |
     `+strings.ReplaceAll(continuedScript(c.load), "\n", "\n    ")+"\n")
-			o := harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).Stderr(t, c.warning)
+			o := harness.RunInProcess(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).WantStderr(t, c.warning)
 			if c.warning == "" && strings.Contains(o.Err, "warning:") {
 				t.Errorf("a script that resumes causes a warning:\n%s", o.Transcript())
 			}
 			column := func(n int, args ...string) string {
 				var cells []string
-				for _, line := range strings.Fields(harness.Swath(t, append(args, "--home", home, "--format", "csv")...).Want(t, 0).Out)[1:] {
+				for _, line := range strings.Fields(harness.RunInProcess(t, append(args, "--home", home, "--format", "csv")...).Want(t, 0).Out)[1:] {
 					cells = append(cells, strings.Split(line, ",")[n])
 				}
 				return strings.Join(cells, " ")
@@ -63,8 +63,8 @@ command:
 			if got := column(0, "results", "s", "--columns", "attempts", "--where", "epochs > 2", "--sort", "index"); got != c.attempts {
 				t.Errorf("the promotions took %s attempts, want %s", got, c.attempts)
 			}
-			harness.Swath(t, "explain", "s/3", "--home", home).Want(t, 0).Stdout(t, c.why)
-			harness.Swath(t, "reread", "s", "--metrics", `loss=loss\D+(\d)`, "--home", home).Want(t, 0)
+			harness.RunInProcess(t, "explain", "s/3", "--home", home).Want(t, 0).WantStdout(t, c.why)
+			harness.RunInProcess(t, "reread", "s", "--metrics", `loss=loss\D+(\d)`, "--home", home).Want(t, 0)
 			if got, want := column(4, "series", "s/3", "--metric", "loss"), "9 8 7 6 5 4 3 2"; c.curve == plain && got != want {
 				t.Errorf("reread with a pattern for the first digit, the curve is %s, want %s", got, want)
 			}
@@ -76,7 +76,7 @@ func TestContinueOnlyWarnsIfTheScriptStartsOver(t *testing.T) {
 	t.Parallel()
 	for switched, warning := range map[string]bool{"${if_resume:--resume}": false, "--": true} {
 		home := t.TempDir()
-		file := harness.Write(t, "s.yaml", `name: s
+		file := harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 continue: epochs
 metric: {name: loss, goal: minimize}
@@ -89,8 +89,8 @@ command:
     `+strings.ReplaceAll(continuedScript(`[ "$1" = --resume ] && read epoch saved < $dir/last.pt`), "\n", "\n    ")+`
   - train
   - "`+switched+"\"\n")
-		run := harness.Swath(t, "run", file, "--home", home).Want(t, 0)
-		o := harness.Swath(t, "results", "s", "--home", home, "--format", "csv", "--columns", "attempts,loss.last_step", "--sort", "index").Stdout(t, "1,2\n1,3\n")
+		run := harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
+		o := harness.RunInProcess(t, "results", "s", "--home", home, "--format", "csv", "--columns", "attempts,loss.last_step", "--sort", "index").WantStdout(t, "1,2\n1,3\n")
 		if strings.Contains(run.Err, "trial 1 did not resume") != warning || strings.Contains(o.Err, "warning:") {
 			t.Errorf("with %s, want a warning, but not with the results: %t\n%s%s", switched, warning, run.Transcript(), o.Transcript())
 		}

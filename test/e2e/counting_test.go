@@ -26,10 +26,10 @@ command:
 `
 	home := t.TempDir()
 	do := func(args ...string) harness.Outcome {
-		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 	}
 	write := func(reported, printed string) string {
-		return harness.Write(t, "s.yaml", fmt.Sprintf(file, reported, printed))
+		return harness.WriteTempFile(t, "s.yaml", fmt.Sprintf(file, reported, printed))
 	}
 	check := func(after, want string) {
 		t.Helper()
@@ -49,6 +49,6 @@ command:
 	do("edit", "s", write("last: true", "last: false"), "--yes")
 	check("an edit to the default rule, by which two curves count at their last step", "7,7")
 	single := strings.Replace(fmt.Sprintf(file, "last: false", "last: false"), "name: printed, goal: minimize", "name: printed", 1)
-	do("edit", "s", harness.Write(t, "s.yaml", single), "--yes")
-	do("results", "s", "--format", "csv", "--columns", "best.reported").Stdout(t, "best.reported\n1\n")
+	do("edit", "s", harness.WriteTempFile(t, "s.yaml", single), "--yes")
+	do("results", "s", "--format", "csv", "--columns", "best.reported").WantStdout(t, "best.reported\n1\n")
 }

@@ -42,14 +42,14 @@ func TestAddedSeedsReachTheScriptsSeed(t *testing.T) {
 			t.Parallel()
 			file, seen := seedProject(t, c.options, c.config, "")
 			home := t.TempDir()
-			harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+			harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
 			seen()
 			extend := []string{"extend", "s", "--best", "1", "--seeds", "3", "--home", home}
 			if c.choice != "" {
-				harness.Swath(t, extend...).Want(t, 2).Stderr(t, "several seeds: random_seed, train.", "--seed-name")
+				harness.RunInProcess(t, extend...).Want(t, 2).WantStderr(t, "several seeds: random_seed, train.", "--seed-name")
 				extend = append(extend, "--seed-name", c.choice)
 			}
-			harness.Swath(t, extend...).Want(t, 0).Stderr(t, c.note)
+			harness.RunInProcess(t, extend...).Want(t, 0).WantStderr(t, c.note)
 			if got := seen(); got != c.want {
 				t.Errorf("the added trials had %q, want %q", got, c.want)
 			}
@@ -62,7 +62,7 @@ func TestRepeatSetsOneSeed(t *testing.T) {
 	for option, note := range map[string]string{"seed": "", "random_seed": "seed sets --random_seed"} {
 		config := map[string]string{"seed": `"seed": 7`, "random_seed": `"size": 7`}[option]
 		file, seen := seedProject(t, "p.add_argument('--"+option+"')", config, "repeat: 2\n")
-		harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stderr(t, note)
+		harness.RunInProcess(t, "run", file, "--home", t.TempDir()).Want(t, 0).WantStderr(t, note)
 		if got := seen(); got != "0 7\n1 7\n" {
 			t.Errorf("with --%s, the trials had %q", option, got)
 		}
@@ -74,11 +74,11 @@ func TestARenamedSeedStaysInTheEnvironment(t *testing.T) {
 	const options = "p.add_argument('--random_seed')\nimport os\np.add_argument('--other', default=os.environ['SWATH_' + 'SEED'])"
 	file, seen := seedProject(t, options, "", "repeat: 2\n")
 	home := t.TempDir()
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
 	if got := seen(); got != "0 0\n1 1\n" {
 		t.Errorf("the trials had %q", got)
 	}
-	harness.Swath(t, "explain", "s/1", "--home", home).Stdout(t, "--random_seed=1")
+	harness.RunInProcess(t, "explain", "s/1", "--home", home).WantStdout(t, "--random_seed=1")
 }
 
 func TestAGroupWithAMissingKeyStartsNoTrial(t *testing.T) {
@@ -87,7 +87,7 @@ func TestAGroupWithAMissingKeyStartsNoTrial(t *testing.T) {
 		"t.py": "import json\nprint('loss', json.load(open('c.json'))['opt']['lr'])\n", "c.json": `{"opt": {"lr": 1}}`,
 		"s.yaml": "program: t.py\nsettings: c.json\nmethod: grid\nparameters: {opt: {values: [{lr: 2}, {lr: 3, decay: 1}, {lr: 4}]}}\n",
 	})
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 2).Stderr(t, "opt.decay, but c.json has no such key")
+	harness.RunInProcess(t, "run", file, "--home", t.TempDir()).Want(t, 2).WantStderr(t, "opt.decay, but c.json has no such key")
 }
 
 func TestTheHintForALinkedDirectory(t *testing.T) {
@@ -96,5 +96,5 @@ func TestTheHintForALinkedDirectory(t *testing.T) {
 		"t.py": "import json, shutil\nshutil.rmtree('logs')\nprint('loss', json.load(open('c.json'))['lr'])\n", "c.json": `{"lr": 1}`, "logs/old.txt": "",
 		"s.yaml": lossOfTwo + "program: t.py\nsettings: c.json\n",
 	})
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Stderr(t, "outputs: [logs]")
+	harness.RunInProcess(t, "run", file, "--home", t.TempDir()).WantStderr(t, "outputs: [logs]")
 }

@@ -16,25 +16,25 @@ func TestWarningsFollowTheResults(t *testing.T) {
 	home, dir := t.TempDir(), t.TempDir()
 	do := func(args ...string) harness.Outcome {
 		t.Helper()
-		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 	}
 	run := func(name, reuse, models string) (reused int) {
 		t.Helper()
-		do("run", harness.Write(t, "s.yaml", "name: "+name+"\nreuse: "+reuse+"\nmethod: grid\nmetric: {name: acc, goal: maximize}\nparameters: {x: {values: [1, 2]}}\n"+
+		do("run", harness.WriteTempFile(t, "s.yaml", "name: "+name+"\nreuse: "+reuse+"\nmethod: grid\nmetric: {name: acc, goal: maximize}\nparameters: {x: {values: [1, 2]}}\n"+
 			"command: [sh, -c, 'for m in "+models+"; do echo model=$m acc=0.$x; done']\n"), "--http", "off")
 		return strings.Count(do("results", name, "--columns", "reused_from", "--format", "csv").Out, "/")
 	}
 	const warning = "matches several values"
 	run("first", "false", "small large")
-	do("results", "first").Stderr(t, warning)
+	do("results", "first").WantStderr(t, warning)
 
 	export := filepath.Join(dir, "export")
 	do("export", "first", "--format", "csv", "-o", export)
 	for name, from := range map[string]string{"directory": export, "table": filepath.Join(export, "trials.csv")} {
-		do("import", from, "--name", name).Stderr(t, warning)
-		do("results", name).Stderr(t, warning, "imported with the results")
+		do("import", from, "--name", name).WantStderr(t, warning)
+		do("results", name).WantStderr(t, warning, "imported with the results")
 	}
-	do("export", "first", "-o", filepath.Join(dir, "first.csv")).Stderr(t, "does not include the warnings")
+	do("export", "first", "-o", filepath.Join(dir, "first.csv")).WantStderr(t, "does not include the warnings")
 
 	for _, reuse := range []string{"true", "first", "directory"} {
 		if n := run("from-"+reuse, reuse, "small large"); n != 0 {
@@ -54,10 +54,10 @@ func TestTheWarningAboutAContinuedWinnerFollowsIt(t *testing.T) {
 	p.do("extend s/0 epochs=4")
 	p.do("export s -o " + export)
 	p.do("import " + export + " --name copy")
-	p.do("results copy").Stderr(t, "trial 1 continued the checkpoint of another trial")
+	p.do("results copy").WantStderr(t, "trial 1 continued the checkpoint of another trial")
 	for _, from := range []string{"s", "copy"} {
 		file := newPlainRuns(t, "method: grid\nreuse: "+from+"\nparameters: {x: {value: 1}, epochs: {values: [2, 4]}}", decaying).file
 		p.do("run " + file + " --name from-" + from)
-		p.do("results from-"+from+" --sort index --columns loss,reused_from --format csv").Stdout(t, "971,"+from+"/0#1\n901,\n")
+		p.do("results from-"+from+" --sort index --columns loss,reused_from --format csv").WantStdout(t, "971,"+from+"/0#1\n901,\n")
 	}
 }

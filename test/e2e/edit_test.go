@@ -38,23 +38,23 @@ func TestEditWhileTheSweepRuns(t *testing.T) {
 	testutil.WaitUntil(t, "a=2", func() bool { return len(ran()) == 3 })
 
 	edit := func(text string) harness.Outcome {
-		return harness.Swath(t, "edit", "g", put("edited.yaml", text), "--home", home, "--yes")
+		return harness.RunInProcess(t, "edit", "g", put("edited.yaml", text), "--home", home, "--yes")
 	}
-	edit(strings.Replace(first, "  b: {values: [1, 2]}\n", "", 1)).Want(t, 2).Stderr(t, "parameter b cannot be removed, because trials have already used it")
+	edit(strings.Replace(first, "  b: {values: [1, 2]}\n", "", 1)).Want(t, 2).WantStderr(t, "parameter b cannot be removed, because trials have already used it")
 	edit(strings.Replace(first, "t.sh", "u.sh", 1)+"repeat: 2\n").Want(t, 2)
-	edit(first+"# a remark\n").Want(t, 0).Stdout(t, "nothing to change")
+	edit(first+"# a remark\n").Want(t, 0).WantStdout(t, "nothing to change")
 	second := strings.Replace(first, "[1, 2, 3]", "[1, 4, 3]", 1) + "retries: 1\npriority: 2\n"
-	harness.Swath(t, "edit", "g", put("edited.yaml", second), "--home", home).Want(t, 2).
-		Stdout(t, "- parameters.a.values: [1, 2, 3]\n+ parameters.a.values: [1, 4, 3]\n").Stderr(t, "confirm with --yes")
-	harness.Swath(t, "status", "g", "--home", home).Want(t, 0).Stdout(t, "/6 ended")
-	edit(second).Want(t, 0).Stdout(t, "+ retries: 1\n", "are unchanged: ", "g is running")
+	harness.RunInProcess(t, "edit", "g", put("edited.yaml", second), "--home", home).Want(t, 2).
+		WantStdout(t, "- parameters.a.values: [1, 2, 3]\n+ parameters.a.values: [1, 4, 3]\n").WantStderr(t, "confirm with --yes")
+	harness.RunInProcess(t, "status", "g", "--home", home).Want(t, 0).WantStdout(t, "/6 ended")
+	edit(second).Want(t, 0).WantStdout(t, "+ retries: 1\n", "are unchanged: ", "g is running")
 
 	run.Kill()
 	put("go", "")
 	put("g.yaml", second)
-	harness.Start(t, args...).Wait().Want(t, 0).Stderr(t, "was interrupted; resuming it")
+	harness.Start(t, args...).Wait().Want(t, 0).WantStderr(t, "was interrupted; resuming it")
 	rows := func(columns string) string {
-		o := harness.Swath(t, "results", "g", "--home", home, "--format", "csv", "--sort", "a,b", "--columns", columns).Want(t, 0)
+		o := harness.RunInProcess(t, "results", "g", "--home", home, "--format", "csv", "--sort", "a,b", "--columns", columns).Want(t, 0)
 		return strings.ReplaceAll(o.Out, "\r", "")
 	}
 	// The trial behind the one that ran may have been given to the worker before the edit.
@@ -68,13 +68,13 @@ func TestEditWhileTheSweepRuns(t *testing.T) {
 	if got := rows("a,version"); !strings.HasPrefix(got, "a,version\n1,1\n1,1\n2,1\n") || !strings.HasSuffix(got, "\n4,2\n4,2\n") {
 		t.Errorf("the versions are\n%s", got)
 	}
-	harness.Swath(t, "results", "g", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0).Stdout(t, `,"version":1}`, `,"version":2}`)
-	harness.Swath(t, "explain", "g/0", "--home", home).Want(t, 0).Stdout(t, "version 1 of 2 of the sweep file")
+	harness.RunInProcess(t, "results", "g", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0).WantStdout(t, `,"version":1}`, `,"version":2}`)
+	harness.RunInProcess(t, "explain", "g/0", "--home", home).Want(t, 0).WantStdout(t, "version 1 of 2 of the sweep file")
 
 	// When nothing is running, a finished sweep is edited in the home's files, and resume continues it.
 	edit(strings.Replace(second, "[1, 4, 3]", "[1, 4, 3, 5]", 1)).Want(t, 0).
-		Stdout(t, "trials that follow: 2, for a total of ", "the sweep had finished, and is reopened").Stderr(t, "`swath resume g --home ")
-	harness.Swath(t, "resume", "g", "--home", home, "--slots", "1").Want(t, 0)
+		WantStdout(t, "trials that follow: 2, for a total of ", "the sweep had finished, and is reopened").WantStderr(t, "`swath resume g --home ")
+	harness.RunInProcess(t, "resume", "g", "--home", home, "--slots", "1").Want(t, 0)
 	if got := rows("a,version"); !strings.HasSuffix(got, "\n4,2\n4,2\n5,3\n5,3\n") {
 		t.Errorf("the versions are\n%s", got)
 	}

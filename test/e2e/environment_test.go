@@ -55,8 +55,8 @@ printf '#!/bin/sh\ncat %s/built' "$VIRTUAL_ENV" >python && chmod +x python`,
 	for _, c := range []struct{ job, version string }{{"a", "first"}, {"b", "second"}, {"c", "first"}} {
 		t.Setenv("JOB", c.job)
 		os.WriteFile("version", []byte(c.version), 0o644)
-		harness.Swath(t, "run", "s.yaml", "--home", home, "--name", c.job, "--gpus", "none").Want(t, 0)
-		harness.Swath(t, "logs", c.job+"/0", "--home", home).Stdout(t, "scratch-"+c.job+" "+c.version+" "+c.version+" file 0 [] 9")
+		harness.RunInProcess(t, "run", "s.yaml", "--home", home, "--name", c.job, "--gpus", "none").Want(t, 0)
+		harness.RunInProcess(t, "logs", c.job+"/0", "--home", home).WantStdout(t, "scratch-"+c.job+" "+c.version+" "+c.version+" file 0 [] 9")
 	}
 	if got, _ := os.ReadFile(count); string(got) != "once\n" {
 		t.Errorf("the packages were installed %q", got)
@@ -90,19 +90,19 @@ func TestWhichEnvironmentWins(t *testing.T) {
 				t.Setenv("CONDA_PREFIX", filepath.Join(dir, env))
 				t.Setenv("PATH", filepath.Join(dir, env, "bin")+":"+path)
 			}
-			_, addr := harness.Coordinator(t, t.TempDir())
+			_, addr := harness.StartCoordinator(t, t.TempDir())
 			t.Setenv("HOME", t.TempDir())
 			activate("submitted")
-			harness.Swath(t, "submit", "s.yaml", "--coordinator", addr).Want(t, 0)
+			harness.RunInProcess(t, "submit", "s.yaml", "--coordinator", addr).Want(t, 0)
 			if c.missing {
 				os.RemoveAll("submitted")
 			}
 			activate(c.worker)
-			harness.Worker(t, addr)
-			harness.Swath(t, "watch", "s", "--coordinator", addr).Want(t, 0)
-			harness.Swath(t, "logs", "s/0", "--coordinator", addr).Stdout(t, "in "+c.want+"\n")
-			harness.Swath(t, "explain", "s/0", "--coordinator", addr).Stdout(t, "Python: "+filepath.Join(dir, strings.Fields(c.want)[0]))
-			if o := harness.Swath(t, "best", "s", "--coordinator", addr).Stderr(t, c.warning); c.warning == "" && strings.Contains(o.Err, "warning") {
+			harness.StartWorker(t, addr)
+			harness.RunInProcess(t, "watch", "s", "--coordinator", addr).Want(t, 0)
+			harness.RunInProcess(t, "logs", "s/0", "--coordinator", addr).WantStdout(t, "in "+c.want+"\n")
+			harness.RunInProcess(t, "explain", "s/0", "--coordinator", addr).WantStdout(t, "Python: "+filepath.Join(dir, strings.Fields(c.want)[0]))
+			if o := harness.RunInProcess(t, "best", "s", "--coordinator", addr).WantStderr(t, c.warning); c.warning == "" && strings.Contains(o.Err, "warning") {
 				t.Errorf("a false warning: %s", o.Err)
 			}
 		})

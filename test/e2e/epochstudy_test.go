@@ -16,7 +16,7 @@ import (
 // prefix begins each line of metrics.
 func epochStudy(t *testing.T, prefix string) (do func(...string) harness.Outcome) {
 	t.Helper()
-	script := harness.Write(t, "train.sh", `dir=$SWATH_CHECKPOINT_DIR epoch=0 epochs=$1
+	script := harness.WriteTempFile(t, "train.sh", `dir=$SWATH_CHECKPOINT_DIR epoch=0 epochs=$1
 if [ -e $dir/last.pt ]; then read epoch < $dir/last.pt; fi
 while [ $epoch -lt $epochs ]; do
   epoch=$((epoch + 1))
@@ -25,7 +25,7 @@ while [ $epoch -lt $epochs ]; do
   echo "{\"checkpoint\": \"last.pt\", \"step\": $epoch}" >> $SWATH_REPORT
   if [ $epoch = 6 ]; then exit 1; fi
 done`)
-	file, home := harness.Write(t, "s.yaml", `name: s
+	file, home := harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 metric: {name: val_acc, goal: maximize}
 parameters: {epochs: {values: [2, 4, 8]}}
@@ -39,9 +39,9 @@ claims:
 `), t.TempDir()
 	do = func(args ...string) harness.Outcome {
 		t.Helper()
-		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 	}
-	do("run", file, "--slots", "1").Stdout(t, "best trial: 0 (val_acc 0.78 at step 2") // all trials tie, which is no ambiguity
+	do("run", file, "--slots", "1").WantStdout(t, "best trial: 0 (val_acc 0.78 at step 2") // all trials tie, which is no ambiguity
 	return do
 }
 
@@ -65,9 +65,9 @@ func TestRereadKeepsWhatATrialInherited(t *testing.T) {
 					t.Errorf("read from %s, the curve is %s, want %s", c[0], got, c[1])
 				}
 			}
-			last := harness.Write(t, "last.yaml", "method: grid\ncommand: [sh]\nparameters: {x: {value: 1}}\nmetrics: [{name: val_acc, last: true}]\n")
+			last := harness.WriteTempFile(t, "last.yaml", "method: grid\ncommand: [sh]\nparameters: {x: {value: 1}}\nmetrics: [{name: val_acc, last: true}]\n")
 			do("reread", "s", "--metrics", last)
-			do("results", "s", "--columns", "best.val_acc", "--sort", "index", "--format", "csv").Stdout(t, "0.78", "0.76", "0.72")
+			do("results", "s", "--columns", "best.val_acc", "--sort", "index", "--format", "csv").WantStdout(t, "0.78", "0.76", "0.72")
 		})
 	}
 }
@@ -75,7 +75,7 @@ func TestRereadKeepsWhatATrialInherited(t *testing.T) {
 func TestStudyOfAModelThatOverfits(t *testing.T) {
 	t.Parallel()
 	do, dir := epochStudy(t, "epoch=$epoch "), t.TempDir()
-	do("checkpoints", "get", "s/2", "--out", filepath.Join(dir, "last")).Stderr(t, "--best` fetches that model")
+	do("checkpoints", "get", "s/2", "--out", filepath.Join(dir, "last")).WantStderr(t, "--best` fetches that model")
 	do("checkpoints", "get", "s/2", "--best", "--out", filepath.Join(dir, "best"))
 	do("report", "s", "-o", filepath.Join(dir, "r.md"))
 	do("report", "s", "--where", "epochs < 8", "-o", filepath.Join(dir, "short.md"))
@@ -94,19 +94,19 @@ func TestStudyOfAModelThatOverfits(t *testing.T) {
 
 func TestRereadAveragesTheFoldsBeforeAResume(t *testing.T) {
 	t.Parallel()
-	script := harness.Write(t, "train.sh", `if [ -e $SWATH_CHECKPOINT_DIR/last.pt ]; then printf 'fold 3 acc=0.5\nfold 4 acc=1\n'; exit; fi
+	script := harness.WriteTempFile(t, "train.sh", `if [ -e $SWATH_CHECKPOINT_DIR/last.pt ]; then printf 'fold 3 acc=0.5\nfold 4 acc=1\n'; exit; fi
 printf 'fold 1 acc=0.25\nfold 2 acc=0.25\n'
 echo 2 > $SWATH_CHECKPOINT_DIR/last.pt
 echo '{"checkpoint": "last.pt", "step": 2}' >> $SWATH_REPORT
 exit 1`)
-	file, home := harness.Write(t, "s.yaml", `method: grid
+	file, home := harness.WriteTempFile(t, "s.yaml", `method: grid
 metric: {name: acc, goal: maximize}
 metrics: [{name: acc, mean: true}]
 parameters: {x: {value: 1}}
 retries: 1
 command: [sh, `+script+"]\n"), t.TempDir()
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "(acc 0.5 ")
-	harness.Swath(t, "reread", "s", "--home", home).Want(t, 0).Stdout(t, "nothing changed")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0).WantStdout(t, "(acc 0.5 ")
+	harness.RunInProcess(t, "reread", "s", "--home", home).Want(t, 0).WantStdout(t, "nothing changed")
 }
 
 func TestRereadKeepsAMeanIfAnEarlierLogWasShortened(t *testing.T) {
@@ -120,14 +120,14 @@ echo 8 > $SWATH_CHECKPOINT_DIR/last.pt
 echo '{"checkpoint": "last.pt", "step": 8}' >> $SWATH_REPORT
 exit 1`
 	run, swath := scripted(t, script, "metrics: [{name: acc, mean: true}]\nretries: 1\n"+strings.Replace(accOfTwo, "[1, 2]", "[1]", 1))
-	run.Stdout(t, "(acc 0.3 ")
-	rules := harness.Write(t, "rules.yaml", `method: grid
+	run.WantStdout(t, "(acc 0.3 ")
+	rules := harness.WriteTempFile(t, "rules.yaml", `method: grid
 command: [sh]
 parameters: {x: {value: 1}}
 metrics: [{name: acc, pattern: 'acc=0\.(\d+)', mean: true}]
 `)
 	swath("reread", "s", "--metrics", rules).Want(t, 0)
-	swath("best", "s").Want(t, 0).Stdout(t, "acc 0.3\n").Stderr(t, "its log was shortened")
+	swath("best", "s").Want(t, 0).WantStdout(t, "acc 0.3\n").WantStderr(t, "its log was shortened")
 }
 
 // TestRereadCountsARepeatedValueOnce has a script that prints no epochs or folds. It fails twice, each time one value after its checkpoint.
@@ -156,7 +156,7 @@ exit 1`
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			_, swath := scripted(t, script, "metrics: [{"+c.before+"}]\nretries: 2\n"+strings.Replace(accOfTwo, "[1, 2]", "[1]", 1))
-			rules := harness.Write(t, "rules.yaml", "method: grid\nmetrics: [{"+c.after+"}]\n"+accOfTwo)
+			rules := harness.WriteTempFile(t, "rules.yaml", "method: grid\nmetrics: [{"+c.after+"}]\n"+accOfTwo)
 			for range 2 { // the first reread's values must not pass for those of the worker
 				swath("reread", "s", "--metrics", rules).Want(t, 0)
 				var values []string

@@ -37,9 +37,9 @@ command:
 func TestExtend(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
-	do("run", harness.Write(t, "e.yaml", extended)).Want(t, 0)
-	do("extend", "e", "--best", "2", "epochs=4").Want(t, 0).Stdout(t,
+	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
+	do("run", harness.WriteTempFile(t, "e.yaml", extended)).Want(t, 0)
+	do("extend", "e", "--best", "2", "epochs=4").Want(t, 0).WantStdout(t,
 		"3: it extends trial 1 with epochs=4, from the checkpoint of step 2",
 		"4: it extends trial 2 with epochs=4, from the checkpoint of step 2",
 		"5 trials: 5 finished")
@@ -47,15 +47,15 @@ func TestExtend(t *testing.T) {
 	if got := do("results", "e", "--sort", "index", "--columns", "index,x,epochs,steps,loss", "--format", "csv").Want(t, 0).Out; got != want {
 		t.Errorf("the results are\n%swant\n%s", got, want)
 	}
-	do("logs", "e/3").Want(t, 0).Stdout(t, "begins after epoch 2 for 40 steps")
+	do("logs", "e/3").Want(t, 0).WantStdout(t, "begins after epoch 2 for 40 steps")
 	if got := do("series", "e/3", "--metric", "loss", "--format", "csv").Want(t, 0).Out; strings.Count(got, "\n") != 5 {
 		t.Errorf("the curve must have each of the four epochs once:\n%s", got)
 	}
-	do("explain", "e/3").Want(t, 0).Stdout(t, "it extends trial 1 with")
+	do("explain", "e/3").Want(t, 0).WantStdout(t, "it extends trial 1 with")
 
 	// No checkpoint is kept of the worst trial.
 	do("extend", "e/0", "epochs=3").Want(t, 0).
-		Stdout(t, "5: it extends trial 0 with epochs=3, from the beginning, because none of its checkpoints was kept", "6 trials: 6 finished")
+		WantStdout(t, "5: it extends trial 0 with epochs=3, from the beginning, because none of its checkpoints was kept", "6 trials: 6 finished")
 
 	for _, c := range []struct{ args, says string }{
 		{"e --best 1", "exactly one of"},
@@ -70,7 +70,7 @@ func TestExtend(t *testing.T) {
 			t.Errorf("extend %s: exit code %d, %s", c.args, o.Code, o.Err)
 		}
 	}
-	do("status", "e").Want(t, 0).Stdout(t, "6/6 ended: 6 finished")
+	do("status", "e").Want(t, 0).WantStdout(t, "6/6 ended: 6 finished")
 }
 
 // TestExtendWithoutTraining: no trial is ranked with the result of the trial that it continues.
@@ -81,12 +81,12 @@ func TestExtendWithoutTraining(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			home := t.TempDir()
-			do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
+			do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
 			changed := strings.NewReplacer("keep_best: 2", "keep_last: 1", "steps: {expr: epochs * 10}", "steps: {value: 5}")
-			do("run", harness.Write(t, "e.yaml", changed.Replace(file))).Want(t, 0)
-			do("extend", "e", "--best", "1", "epochs=1").Want(t, 0).Stdout(t, "3: it extends trial 1 with epochs=1, from the beginning, because epochs is lower")
-			do("extend", "e/1", "steps=7").Want(t, 1).Stdout(t, "reported no new result after the checkpoint of trial 1 (step 2)")
-			do("extend", "e", "--best", "1", "epochs=3").Stdout(t, "5: it extends trial 1 with epochs=3, from the checkpoint of step 2")
+			do("run", harness.WriteTempFile(t, "e.yaml", changed.Replace(file))).Want(t, 0)
+			do("extend", "e", "--best", "1", "epochs=1").Want(t, 0).WantStdout(t, "3: it extends trial 1 with epochs=1, from the beginning, because epochs is lower")
+			do("extend", "e/1", "steps=7").Want(t, 1).WantStdout(t, "reported no new result after the checkpoint of trial 1 (step 2)")
+			do("extend", "e", "--best", "1", "epochs=3").WantStdout(t, "5: it extends trial 1 with epochs=3, from the checkpoint of step 2")
 			got := do("results", "e", "--where", "index > 2", "--sort", "index", "--columns", "x,epochs,state,loss", "--format", "csv").Want(t, 0).Out
 			if want := "x,epochs,state,loss\n1,1,finished,9\n1,2,failed,8\n1,3,finished,7\n"; got != want {
 				t.Errorf("the results are\n%swant\n%s", got, want)
@@ -99,29 +99,29 @@ func TestExtendWithoutTraining(t *testing.T) {
 func TestExtendNoneThatDiverged(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
-	do("run", harness.Write(t, "d.yaml", `name: d
+	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
+	do("run", harness.WriteTempFile(t, "d.yaml", `name: d
 method: grid
 metric: {name: loss}
 parameters: {x: {values: [1, 2]}, epochs: {value: 1}}
 command: [sh, -c, 'echo "epoch=1 loss=$x"; test $x = 2 || echo "epoch=2 loss=nan"; : $epochs']
 `)).Want(t, 0)
-	do("extend", "d", "--best", "1", "epochs=2").Want(t, 0).Stdout(t, "2: it extends trial 1 with epochs=2")
+	do("extend", "d", "--best", "1", "epochs=2").Want(t, 0).WantStdout(t, "2: it extends trial 1 with epochs=2")
 }
 
 // TestExtendAHaltedGrid: further trials never take the place of points that have not begun.
 func TestExtendAHaltedGrid(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
-	file := harness.Write(t, "e.yaml", extended+"run_cap: 2\n")
+	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
+	file := harness.WriteTempFile(t, "e.yaml", extended+"run_cap: 2\n")
 	do("run", file).Want(t, 0)
 	if o := do("extend", "e/0", "epochs=4"); o.Code == 0 || !strings.Contains(o.Err, "trials that have not started") {
 		t.Errorf("exit code %d, %s", o.Code, o.Err)
 	}
-	do("edit", "e", harness.Write(t, "e.yaml", extended), "--yes").Want(t, 0)
+	do("edit", "e", harness.WriteTempFile(t, "e.yaml", extended), "--yes").Want(t, 0)
 	do("resume", "e").Want(t, 0)
-	do("extend", "e/0", "epochs=4").Want(t, 0).Stdout(t, "4 trials: 4 finished")
+	do("extend", "e/0", "epochs=4").Want(t, 0).WantStdout(t, "4 trials: 4 finished")
 }
 
 // TestSeeds repeats the best settings of a sweep whose file has no seed. The program's own seed is 0, so the repetitions have others.
@@ -135,7 +135,7 @@ func TestSeeds(t *testing.T) {
 		}
 		return path
 	}
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
+	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
 	rows := func(columns, sort string) string {
 		return do("results", "s", "--format", "csv", "--columns", columns, "--sort", sort).Want(t, 0).Out
 	}
@@ -152,11 +152,11 @@ print(f"loss={a.x + getattr(a, 'seed', 0) / 100 - a.epochs / 1000:g}")
 	file := put("s.yaml", "name: s\nprogram: seeded.py\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2, 3]}}\n")
 	do("run", file).Want(t, 0)
 	do("extend", "s", "--best", "2", "--seeds", "2").Want(t, 0).
-		Stdout(t, "new trials s/3 to 4: they repeat the selected configurations")
-	do("extend", "s", "--best", "2", "--seeds", "2").Want(t, 2).Stderr(t, "2 seeds already")
-	do("extend", "s/2", "--seeds", "2").Want(t, 0).Stdout(t, "it repeats trial 2 with seed=1")
-	do("extend", "s", "--best", "1", "epochs=101").Want(t, 0).Stdout(t, "it extends trial 0 with epochs=101")
-	do("extend", "s/0", "epoch=9").Want(t, 2).Stderr(t, `no parameter "epoch"`)
+		WantStdout(t, "new trials s/3 to 4: they repeat the selected configurations")
+	do("extend", "s", "--best", "2", "--seeds", "2").Want(t, 2).WantStderr(t, "2 seeds already")
+	do("extend", "s/2", "--seeds", "2").Want(t, 0).WantStdout(t, "it repeats trial 2 with seed=1")
+	do("extend", "s", "--best", "1", "epochs=101").Want(t, 0).WantStdout(t, "it extends trial 0 with epochs=101")
+	do("extend", "s/0", "epoch=9").Want(t, 2).WantStderr(t, `no parameter "epoch"`)
 	if got, want := rows("x,seed,epochs,loss", "index"), "x,seed,epochs,loss\n1,,,0.999\n2,,,1.999\n3,,,2.999\n1,1,,1.009\n2,1,,2.009\n3,1,,3.009\n1,,101,0.899\n1,1,101,0.909\n"; got != want {
 		t.Errorf("the results are\n%swant\n%s", got, want)
 	}
@@ -166,7 +166,7 @@ print(f"loss={a.x + getattr(a, 'seed', 0) / 100 - a.epochs / 1000:g}")
 	put("s.yaml", "name: s\nprogram: seedless.py\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2]}}\n")
 	do("run", file).Want(t, 0)
 	put("s.yaml", "name: s\nprogram: seedless.py\nrepeat: 2\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1, 2]}}\n")
-	do("run", file).Want(t, 0).Stdout(t, "4 finished").Stderr(t, "s continues with 2 additional trials")
+	do("run", file).Want(t, 0).WantStdout(t, "4 finished").WantStderr(t, "s continues with 2 additional trials")
 	if got, want := rows("x,seed", "index"), "x,seed\n1,\n2,\n1,1\n2,1\n"; got != want {
 		t.Errorf("the results are\n%swant\n%s", got, want)
 	}
@@ -177,7 +177,7 @@ print(f"loss={a.x + getattr(a, 'seed', 0) / 100 - a.epochs / 1000:g}")
 	put("s.yaml", "name: s\nprogram: one.py\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1]}}\n")
 	do("run", file).Want(t, 0)
 	put("s.yaml", "name: s\nprogram: one.py\nrepeat: 3\nmethod: grid\nmetric: {name: loss}\nparameters: {x: {values: [1]}}\n")
-	do("run", file).Want(t, 0).Stderr(t, "s continues with 2 additional trials")
+	do("run", file).Want(t, 0).WantStderr(t, "s continues with 2 additional trials")
 	if got, want := rows("seed,loss", "index"), "seed,loss\n,1.009\n0,0.999\n2,1.019\n"; got != want {
 		t.Errorf("the results are\n%swant\n%s", got, want)
 	}

@@ -38,13 +38,13 @@ func TestTheOfferedLineRepairsAFirstSweep(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			file := sweepIn(t, map[string]string{"t.py": c.script, "s.yaml": lossOfTwo + c.keys, "conf/a.json": `{"lr": 1}`, "conf/base.json": "{}"})
-			first := harness.Swath(t, "run", file, "--home", t.TempDir())
+			first := harness.RunInProcess(t, "run", file, "--home", t.TempDir())
 			line := regexp.MustCompile(`(settings|outputs): \[.*\]`).FindString(harness.JoinWrappedLines(first.Err))
 			text, _ := os.ReadFile(file)
 			if line == "" || os.WriteFile(file, append(text, line...), 0o644) != nil {
 				t.Fatalf("no line can be added:\n%s", first.Transcript())
 			}
-			second := harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stdout(t, "2 finished", "best trial: 0 (loss 0.1 ")
+			second := harness.RunInProcess(t, "run", file, "--home", t.TempDir()).Want(t, 0).WantStdout(t, "2 finished", "best trial: 0 (loss 0.1 ")
 			if strings.Contains(second.Err, "warning") {
 				t.Errorf("a warning remains:\n%s", second.Transcript())
 			}
@@ -61,7 +61,7 @@ func TestPlanChecksSettingsAndOutputs(t *testing.T) {
 	if err := os.Symlink(t.TempDir(), filepath.Join(filepath.Dir(file), "out")); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "plan", file, "--home", t.TempDir()).Want(t, 0).Stderr(t, "widht is neither a key of c.json nor an option", "did you mean width?",
+	harness.RunInProcess(t, "plan", file, "--home", t.TempDir()).Want(t, 0).WantStderr(t, "widht is neither a key of c.json nor an option", "did you mean width?",
 		"may take lr from d.json", "by an absolute path", "trial 0 runs: python t.py --widht=3", "its copy of c.json sets lr", "out is a link to", "stored in the swath home")
 }
 
@@ -71,7 +71,7 @@ func TestASnapshotShowsWhatIsAroundItsCode(t *testing.T) {
 		"t.sh": "test ! -L t.sh && test -f .git/mark && echo loss=$(cat ../data/n)", "../data/n": "7", ".git/mark": "",
 		"s.yaml": lossOfTwo + "command: [sh, t.sh, '${lr}']\ncode: snapshot\n",
 	})
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stdout(t, "2 finished", "7 at step")
+	harness.RunInProcess(t, "run", file, "--home", t.TempDir()).Want(t, 0).WantStdout(t, "2 finished", "7 at step")
 }
 
 // hydraPython is read before the harness clears swath's variables.
@@ -88,10 +88,10 @@ func TestHydrasMultirun(t *testing.T) {
 		"s.yaml": lossOfTwo + "command: [" + hydraPython + ", t.py, '${args}']\n",
 	})
 	home := t.TempDir()
-	harness.Swath(t, "plan", file, "--home", home).Stderr(t, "MULTIRUN", "hydra.mode: {value: RUN}")
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
-	harness.Swath(t, "best", "s", "--home", home).Stderr(t, "MULTIRUN")
-	if run := harness.Swath(t, "run", file, "--home", t.TempDir(), "--set", "hydra.mode=RUN").Stdout(t, "loss 5.1"); strings.Contains(run.Err, "warning") {
+	harness.RunInProcess(t, "plan", file, "--home", home).WantStderr(t, "MULTIRUN", "hydra.mode: {value: RUN}")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "best", "s", "--home", home).WantStderr(t, "MULTIRUN")
+	if run := harness.RunInProcess(t, "run", file, "--home", t.TempDir(), "--set", "hydra.mode=RUN").WantStdout(t, "loss 5.1"); strings.Contains(run.Err, "warning") {
 		t.Errorf("a warning remains:\n%s", run.Transcript())
 	}
 }

@@ -58,13 +58,13 @@ func TestGPUs(t *testing.T) {
 	if err := os.WriteFile(apps, fmt.Appendf(nil, "GPU-bbbb, %d, python, 30000\n", pid), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr, "--name", "box", "--label", "zone=lab")
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr, "--name", "box", "--label", "zone=lab")
 	at := []string{"--coordinator", addr}
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, at...)...) }
+	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, at...)...) }
 
 	do("workers").Want(t, 0).
-		Stdout(t, "2 x NVIDIA H200 (140.4 GiB), 1 unavailable", "zone=lab", fmt.Sprintf("box: GPU 1 is unavailable: used by pid %d (python), 29.3 GiB", pid))
+		WantStdout(t, "2 x NVIDIA H200 (140.4 GiB), 1 unavailable", "zone=lab", fmt.Sprintf("box: GPU 1 is unavailable: used by pid %d (python), 29.3 GiB", pid))
 	var w struct {
 		GPUs   []struct{ ID, Busy string }
 		Labels map[string]string
@@ -76,7 +76,7 @@ func TestGPUs(t *testing.T) {
 		t.Errorf("%+v", w)
 	}
 
-	do("submit", harness.Write(t, "shares.yaml", showGPUs+"resources: {gpu_memory: 60GiB}\nrequires: labels.zone == \"lab\"\n")).Want(t, 0)
+	do("submit", harness.WriteTempFile(t, "shares.yaml", showGPUs+"resources: {gpu_memory: 60GiB}\nrequires: labels.zone == \"lab\"\n")).Want(t, 0)
 	do("watch", "shares").Want(t, 0)
 	for _, trial := range []string{"shares/0", "shares/1", "shares/2"} {
 		if got := do("logs", trial).Want(t, 0).Out; got != "sees 0\n" {
@@ -89,16 +89,16 @@ func TestGPUs(t *testing.T) {
 		"attic":  {"requires: labels.zone == \"attic\"", `no worker meets requires: labels.zone == "attic" (labels seen: `},
 		"memory": {"resources: {gpu_memory: 200GiB}", "it requests gpu_memory 200 GiB, but the largest worker has 140.4 GiB on a GPU"},
 	} {
-		do("submit", harness.Write(t, name+".yaml", showGPUs+c.ask+"\n")).Want(t, 0)
-		do("status", name).Want(t, 0).Stdout(t, c.want)
-		do("explain", name+"/1").Want(t, 0).Stdout(t, c.want)
+		do("submit", harness.WriteTempFile(t, name+".yaml", showGPUs+c.ask+"\n")).Want(t, 0)
+		do("status", name).Want(t, 0).WantStdout(t, c.want)
+		do("explain", name+"/1").Want(t, 0).WantStdout(t, c.want)
 	}
 }
 
 // TestAnIdleWorkerGivesItsGPUsBack: the command ends after --idle-exit, as on a machine without GPUs.
 func TestAnIdleWorkerGivesItsGPUsBack(t *testing.T) {
 	standInGPUs(t)
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	// On a busy machine, the worker may be idle for that long before it has connected, so it may never print that it is ready.
 	harness.Start(t, "worker", "--home", harness.WorkerHome(t), "--coordinator", addr, "--idle-exit", "100ms").Wait().Want(t, 0)
 }
@@ -110,20 +110,20 @@ func TestRunRefusesWhatTheMachineHasNot(t *testing.T) {
 		"resources: {gpu_memory: 200GiB}":    "a trial needs gpu_memory 200 GiB, but this machine has 140.4 GiB on a GPU",
 		"requires: 'labels.zone == \"lab\"'": `its trials require labels.zone == "lab", which this machine does not satisfy`,
 	} {
-		file := harness.Write(t, "a.yaml", showGPUs+ask+"\n")
-		o := harness.Swath(t, "run", file, "--home", t.TempDir())
+		file := harness.WriteTempFile(t, "a.yaml", showGPUs+ask+"\n")
+		o := harness.RunInProcess(t, "run", file, "--home", t.TempDir())
 		if o.Code == 0 || !strings.Contains(o.Err, want) {
 			t.Errorf("%s: exit code %d, %s", ask, o.Code, o.Err)
 		}
 	}
-	file := harness.Write(t, "a.yaml", showGPUs+"requires: labels.zone == \"lab\"\nresources: {gpus: 2}\n")
+	file := harness.WriteTempFile(t, "a.yaml", showGPUs+"requires: labels.zone == \"lab\"\nresources: {gpus: 2}\n")
 	home := t.TempDir()
-	harness.Swath(t, "run", file, "--home", home, "--label", "zone=lab", "--slots", "2").Want(t, 0)
-	if got := harness.Swath(t, "logs", "a/2", "--home", home).Want(t, 0).Out; got != "sees 0,1\n" {
+	harness.RunInProcess(t, "run", file, "--home", home, "--label", "zone=lab", "--slots", "2").Want(t, 0)
+	if got := harness.RunInProcess(t, "logs", "a/2", "--home", home).Want(t, 0).Out; got != "sees 0,1\n" {
 		t.Errorf("the trial printed %q", got)
 	}
 	for _, args := range [][]string{{"--gpus", "3"}, {"--gpus", "many"}, {"--label", "zone"}, {"--label", "a-b=c"}} {
-		o := harness.Swath(t, append([]string{"run", file, "--home", t.TempDir()}, args...)...)
+		o := harness.RunInProcess(t, append([]string{"run", file, "--home", t.TempDir()}, args...)...)
 		if o.Code == 0 || !strings.Contains(o.Err, args[0]) {
 			t.Errorf("%v: exit code %d, %s", args, o.Code, o.Err)
 		}
@@ -135,23 +135,23 @@ func TestRunRefusesWhatTheMachineHasNot(t *testing.T) {
 func TestGPUsThatTheFileDoesNotMention(t *testing.T) {
 	standInGPUs(t)
 	together := t.TempDir() // neither ends before the other began
-	file := harness.Write(t, "plain.yaml", `
+	file := harness.WriteTempFile(t, "plain.yaml", `
 method: grid
 parameters: {i: {values: [1, 2]}}
 command: [sh, -c, 'echo "sees ${CUDA_VISIBLE_DEVICES-all}"; : > "`+together+`/$SWATH_TRIAL"; while [ $(ls "`+together+`" | wc -l) -lt 2 ]; do sleep 0.01; done']
 `)
 	seen := func(home string) string {
-		return harness.Swath(t, "logs", "plain/0", "--home", home).Want(t, 0).Out + harness.Swath(t, "logs", "plain/1", "--home", home).Want(t, 0).Out
+		return harness.RunInProcess(t, "logs", "plain/0", "--home", home).Want(t, 0).Out + harness.RunInProcess(t, "logs", "plain/1", "--home", home).Want(t, 0).Out
 	}
 	home := t.TempDir()
-	if o := harness.Swath(t, "run", file, "--home", home).Want(t, 0); !strings.Contains(o.Err, "GPUs: 2; a trial whose file does not mention GPUs gets its own GPU") {
+	if o := harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0); !strings.Contains(o.Err, "GPUs: 2; a trial whose file does not mention GPUs gets its own GPU") {
 		t.Errorf("the run says\n%s", o.Err)
 	}
 	if got := seen(home); got != "sees 0\nsees 1\n" && got != "sees 1\nsees 0\n" {
 		t.Errorf("the trials printed\n%s", got)
 	}
 	home = t.TempDir()
-	if o := harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0); !strings.Contains(o.Err, "sees all GPUs, because the number of slots is set") {
+	if o := harness.RunInProcess(t, "run", file, "--home", home, "--slots", "2").Want(t, 0); !strings.Contains(o.Err, "sees all GPUs, because the number of slots is set") {
 		t.Errorf("the run says\n%s", o.Err)
 	}
 	if got := seen(home); got != "sees all\nsees all\n" {
@@ -162,18 +162,18 @@ command: [sh, -c, 'echo "sees ${CUDA_VISIBLE_DEVICES-all}"; : > "`+together+`/$S
 // TestASweepOnTheCPUKeepsNoGPUIdle: it has taken all slots, and a sweep on GPUs runs to its end beside it.
 func TestASweepOnTheCPUKeepsNoGPUIdle(t *testing.T) {
 	standInGPUs(t)
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr)
 	free := filepath.Join(t.TempDir(), "free")
 	slow := "method: grid\nparameters: {i: {min: 1, max: 100}}\nresources: {gpus: 0}\ncommand: [sh, -c, 'while ! test -e " + free + "; do sleep 0.05; done']\n"
-	harness.Swath(t, "submit", harness.Write(t, "slow.yaml", slow), "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "slow.yaml", slow), "--coordinator", addr).Want(t, 0)
 	testutil.WaitUntil(t, "the slow trials to run", func() bool {
-		return strings.Contains(harness.Swath(t, "workers", "--coordinator", addr).Out, "busy")
+		return strings.Contains(harness.RunInProcess(t, "workers", "--coordinator", addr).Out, "busy")
 	})
-	harness.Swath(t, "submit", harness.Write(t, "quick.yaml", showGPUs), "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "watch", "quick", "--coordinator", addr).Want(t, 0).Stdout(t, "3 finished")
-	harness.Swath(t, "status", "slow", "--coordinator", addr).Want(t, 0).Stdout(t, "0/100 ended")
-	harness.Swath(t, "cancel", "slow", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "quick.yaml", showGPUs), "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "watch", "quick", "--coordinator", addr).Want(t, 0).WantStdout(t, "3 finished")
+	harness.RunInProcess(t, "status", "slow", "--coordinator", addr).Want(t, 0).WantStdout(t, "0/100 ended")
+	harness.RunInProcess(t, "cancel", "slow", "--coordinator", addr).Want(t, 0)
 }
 
 // TestTrialsWaitWhileOthersUseAllGPUs: no trial starts beside another user's program, and the run's advice for programs
@@ -185,14 +185,14 @@ func TestTrialsWaitWhileOthersUseAllGPUs(t *testing.T) {
 		t.Fatal(err)
 	}
 	home := t.TempDir()
-	run := harness.Start(t, "run", harness.Write(t, "busy.yaml", showGPUs), "--home", home)
+	run := harness.Start(t, "run", harness.WriteTempFile(t, "busy.yaml", showGPUs), "--home", home)
 	testutil.WaitUntil(t, "the run says what its trials wait for", func() bool {
 		said := run.Stderr()
 		return strings.Contains(said, "GPU 1 of worker") && strings.Contains(said, "add resources: {gpus: 0} to the file, and run `swath edit busy FILE")
 	})
-	harness.Swath(t, "edit", "busy", harness.Write(t, "busy.yaml", showGPUs+"resources: {gpus: 0}\n"), "--yes", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "edit", "busy", harness.WriteTempFile(t, "busy.yaml", showGPUs+"resources: {gpus: 0}\n"), "--yes", "--home", home).Want(t, 0)
 	run.Wait().Want(t, 0)
-	if got := harness.Swath(t, "logs", "busy/0", "--home", home).Want(t, 0).Out; got != "sees \n" {
+	if got := harness.RunInProcess(t, "logs", "busy/0", "--home", home).Want(t, 0).Out; got != "sees \n" {
 		t.Errorf("the trial printed %q", got)
 	}
 }
@@ -207,8 +207,8 @@ func TestFilesThatChooseTheirGPUs(t *testing.T) {
 		"resources: {cpus: 1}":             "sees 0\n",
 	} {
 		home := t.TempDir()
-		harness.Swath(t, "run", harness.Write(t, "a.yaml", "method: grid\nparameters: {i: {value: 1}}\ncommand: [sh, -c, 'echo \"sees $CUDA_VISIBLE_DEVICES\"']\n"+says+"\n"), "--home", home).Want(t, 0)
-		if got := harness.Swath(t, "logs", "a/0", "--home", home).Want(t, 0).Out; got != want {
+		harness.RunInProcess(t, "run", harness.WriteTempFile(t, "a.yaml", "method: grid\nparameters: {i: {value: 1}}\ncommand: [sh, -c, 'echo \"sees $CUDA_VISIBLE_DEVICES\"']\n"+says+"\n"), "--home", home).Want(t, 0)
+		if got := harness.RunInProcess(t, "logs", "a/0", "--home", home).Want(t, 0).Out; got != want {
 			t.Errorf("%s: the trial printed %q, want %q", says, got, want)
 		}
 	}
@@ -219,14 +219,14 @@ func TestBuiltInTrainersGetGPUsWhenAsked(t *testing.T) {
 	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
 	const small = "method: grid\ntrainer: vit\nmetric: {name: test_accuracy, goal: maximize}\nparameters: {dataset: {value: shapes}, train_images: {value: 10}, test_images: {value: 10}, " +
 		"batch_size: {value: 10}, encoder_layers: {value: 1}, embed_dim: {value: 12}, mlp_dim: {value: 8}, image_size: {value: 8}, epochs: {value: 1}, device: {value: "
-	file := harness.Write(t, "a.yaml", small+"auto}}\n")
-	harness.Swath(t, "run", file, "--home", t.TempDir(), "--gpus", "none").Want(t, 0)
+	file := harness.WriteTempFile(t, "a.yaml", small+"auto}}\n")
+	harness.RunInProcess(t, "run", file, "--home", t.TempDir(), "--gpus", "none").Want(t, 0)
 	standInGPUs(t)
 	for _, command := range []string{"plan", "run"} {
-		harness.Swath(t, command, file, "--home", t.TempDir()).Want(t, 0).
-			Stderr(t, "the trials train on the CPU, and leave ", "--set device=gpu")
+		harness.RunInProcess(t, command, file, "--home", t.TempDir()).Want(t, 0).
+			WantStderr(t, "the trials train on the CPU, and leave ", "--set device=gpu")
 	}
-	if o := harness.Swath(t, "plan", harness.Write(t, "b.yaml", small+"gpu}}\nresources: {gpus: 0}\n")); o.Code == 0 || !strings.Contains(o.Err, "add resources: {gpus: 1}") {
+	if o := harness.RunInProcess(t, "plan", harness.WriteTempFile(t, "b.yaml", small+"gpu}}\nresources: {gpus: 0}\n")); o.Code == 0 || !strings.Contains(o.Err, "add resources: {gpus: 1}") {
 		t.Errorf("a trial that needs a GPU and asks for none: exit code %d, %s", o.Code, o.Err)
 	}
 }
@@ -241,8 +241,8 @@ func TestGPUsThatAreNotOfferedAreHidden(t *testing.T) {
 		home, seen := t.TempDir(), filepath.Join(t.TempDir(), "seen")
 		show := `echo "[$CUDA_VISIBLE_DEVICES]" >>` + seen
 		setup := "setup: ['true create no VIRTUAL_ENV', '" + show + "']\n" // skips the slow creation of an environment
-		file := harness.Write(t, "a.yaml", "method: grid\nparameters: {i: {value: 1}}\ncommand: [sh, -c, '"+show+"']\n"+setup)
-		harness.Swath(t, "run", file, "--home", home, "--gpus", gpus, "--slots", "1").Want(t, 0)
+		file := harness.WriteTempFile(t, "a.yaml", "method: grid\nparameters: {i: {value: 1}}\ncommand: [sh, -c, '"+show+"']\n"+setup)
+		harness.RunInProcess(t, "run", file, "--home", home, "--gpus", gpus, "--slots", "1").Want(t, 0)
 		if got, _ := os.ReadFile(seen); string(got) != want+"\n"+want+"\n" {
 			t.Errorf("--gpus %s: the setup and the trial see %q, want %s", gpus, got, want)
 		}
@@ -263,17 +263,17 @@ func TestALibrarySweepTrainsOnEmulatedGPUs(t *testing.T) {
 	}
 	results := func(at []string, more ...string) []harness.Row {
 		command := map[string]string{"--home": "run", "--coordinator": "submit"}[at[0]]
-		harness.Swath(t, slices.Concat([]string{command}, run, at, more)...).Want(t, 0)
-		harness.Swath(t, append(at, "watch", "vit-heads")...).Want(t, 0)
-		return harness.ParseRows(t, harness.Swath(t, append(at, "results", "vit-heads", "--format", "jsonl", "--sort", "index")...).Want(t, 0))
+		harness.RunInProcess(t, slices.Concat([]string{command}, run, at, more)...).Want(t, 0)
+		harness.RunInProcess(t, append(at, "watch", "vit-heads")...).Want(t, 0)
+		return harness.ParseRows(t, harness.RunInProcess(t, append(at, "results", "vit-heads", "--format", "jsonl", "--sort", "index")...).Want(t, 0))
 	}
 	onCPU := results([]string{"--home", t.TempDir()})
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr)
 	for _, at := range [][]string{{"--home", t.TempDir()}, {"--coordinator", addr}} {
 		onGPU := results(at, "--set", "device=gpu")
 		for i := range 2 {
-			harness.Swath(t, append(at, "logs", fmt.Sprint("vit-heads/", i))...).Want(t, 0).Stderr(t, "training on a GPU")
+			harness.RunInProcess(t, append(at, "logs", fmt.Sprint("vit-heads/", i))...).Want(t, 0).WantStderr(t, "training on a GPU")
 			if got, want := onGPU[i].Metrics["test_loss"].(float64), onCPU[i].Metrics["test_loss"].(float64); want == 0 || math.Abs(got-want) > 1e-3 {
 				t.Errorf("trial %d has the loss %v on a GPU, and %v on the CPU", i, got, want)
 			}

@@ -28,9 +28,9 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 		_ = cmd.Run() // the exit code says it
 		return harness.Outcome{Args: args, Code: cmd.ProcessState.ExitCode(), Out: out.String(), Err: errs.String()}
 	}
-	file := harness.FakeSweep(t, "both", "method: grid\nparameters: {steps: {value: 1}}")
+	file := harness.WriteFakeSweep(t, "both", "method: grid\nparameters: {steps: {value: 1}}")
 	as("run", file, "--name", "here").Want(t, 0)
-	if o := as("results").Want(t, 0).Stderr(t, "here, the latest sweep of this directory:"); strings.Contains(o.Err, "coordinator") {
+	if o := as("results").Want(t, 0).WantStderr(t, "here, the latest sweep of this directory:"); strings.Contains(o.Err, "coordinator") {
 		t.Errorf("nobody logged in, but the answer mentions a coordinator:\n%s", o.Err)
 	}
 
@@ -38,9 +38,9 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	as("login", harness.CreateToken(t, lab, addr, "--role", "user", "--name", "anna")).Want(t, 0)
 	as("run", file).Want(t, 0)
 	as("submit", file, "--name", "there").Want(t, 0)
-	as("status", "there").Want(t, 0).Stdout(t, "there")
-	as("status").Want(t, 0).Stderr(t, "there, the latest sweep of this directory, at the coordinator "+addr)
-	if o := as("ls").Want(t, 0).Stderr(t, addr, "--home "+user); strings.Contains(o.Out, "both") || !strings.Contains(o.Out, "there") {
+	as("status", "there").Want(t, 0).WantStdout(t, "there")
+	as("status").Want(t, 0).WantStderr(t, "there, the latest sweep of this directory, at the coordinator "+addr)
+	if o := as("ls").Want(t, 0).WantStderr(t, addr, "--home "+user); strings.Contains(o.Out, "both") || !strings.Contains(o.Out, "there") {
 		t.Errorf("ls lists\n%s\nwant the sweeps of the coordinator", o.Out)
 	}
 	if o := as("ls", "--home", user).Want(t, 0); strings.Contains(o.Out, "there") || !strings.Contains(o.Out, "both") {
@@ -49,20 +49,20 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	for _, subject := range []string{"results both", "results bot*", "logs both/0", "tag both/0 good"} {
 		as(strings.Fields(subject)...).Want(t, 0)
 	}
-	as("status", "neither").Want(t, 2).Stderr(t, "neither")
+	as("status", "neither").Want(t, 2).WantStderr(t, "neither")
 
 	as("submit", file).Want(t, 0)
-	as("status", "both").Want(t, 0).Stdout(t, "0/1").Stderr(t, "both at the coordinator of the last login, "+addr, "--home "+user)
-	as("cancel", "both").Want(t, 0).Stdout(t, "both is cancelled").Stderr(t, addr)
-	as("status", "both", "--home", user).Want(t, 0).Stdout(t, "finished")
+	as("status", "both").Want(t, 0).WantStdout(t, "0/1").WantStderr(t, "both at the coordinator of the last login, "+addr, "--home "+user)
+	as("cancel", "both").Want(t, 0).WantStdout(t, "both is cancelled").WantStderr(t, addr)
+	as("status", "both", "--home", user).Want(t, 0).WantStdout(t, "finished")
 	as("run", file, "--name", "later").Want(t, 0)
-	as("results").Want(t, 0).Stderr(t, "later, the latest sweep of this directory, in the home "+user)
-	as("rm", "both", "--yes").Want(t, 0).Stdout(t, "both is removed")
-	as("status", "both").Want(t, 0).Stdout(t, "finished")
+	as("results").Want(t, 0).WantStderr(t, "later, the latest sweep of this directory, in the home "+user)
+	as("rm", "both", "--yes").Want(t, 0).WantStdout(t, "both is removed")
+	as("status", "both").Want(t, 0).WantStdout(t, "finished")
 
 	// A local run keeps running while the user works with the coordinator.
 	free := filepath.Join(dir, "free")
-	waits := harness.Write(t, "waits.yaml", "name: waits\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, \"until [ -e '"+free+"' ]; do sleep 0.1; done; echo loss=1\"]\nparameters: {x: {value: 1}}\n")
+	waits := harness.WriteTempFile(t, "waits.yaml", "name: waits\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, \"until [ -e '"+free+"' ]; do sleep 0.1; done; echo loss=1\"]\nparameters: {x: {value: 1}}\n")
 	run := harness.Start(t, "run", waits, "--home", user, "--gpus", "none")
 	testutil.WaitUntil(t, "the run to begin", func() bool { return as("status", "waits").Code == 0 })
 	as("submit", file, "--name", "meanwhile").Want(t, 0)
@@ -74,9 +74,9 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 
 	// The coordinator is off: the home still answers, and says so.
 	c.Stop()
-	as("results", "both").Want(t, 0).Stderr(t, addr+", does not respond", "using the home "+user)
-	as("results").Want(t, 0).Stderr(t, "does not respond", "later, the latest sweep")
-	as("status", "there").Want(t, 3).Stderr(t, "does not respond")
+	as("results", "both").Want(t, 0).WantStderr(t, addr+", does not respond", "using the home "+user)
+	as("results").Want(t, 0).WantStderr(t, "does not respond", "later, the latest sweep")
+	as("status", "there").Want(t, 3).WantStderr(t, "does not respond")
 
 	// A machine that accepts connections and is silent does not hold up the home for long.
 	l, err := net.Listen("tcp", addr)
@@ -85,7 +85,7 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }()
 	began := time.Now()
-	as("results", "both").Want(t, 0).Stderr(t, "does not respond")
+	as("results", "both").Want(t, 0).WantStderr(t, "does not respond")
 	t.Log("with a silent coordinator, the home answered after", time.Since(began))
 	if _, err := os.Stat(filepath.Join(user, "state.db")); err != nil {
 		t.Error(err)
@@ -96,12 +96,12 @@ func TestTheHomeAndTheLogin(t *testing.T) {
 func TestAMovedSweepDoesNotAnswerFromItsOldCopy(t *testing.T) {
 	t.Parallel()
 	laptop, server, backup := t.TempDir(), filepath.Join(t.TempDir(), "home"), filepath.Join(t.TempDir(), "all.tar")
-	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\ncommand: [echo, 'loss=${x}']\nparameters: {x: {values: [5, 6]}}\n")
+	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\ncommand: [echo, 'loss=${x}']\nparameters: {x: {values: [5, 6]}}\n")
 	onLaptop := func(args ...string) harness.Outcome {
 		t.Helper()
 		cmd := exec.Command("env", append([]string{"SWATH_HOME=" + laptop, harness.TestBinary(t)}, args...)...)
 		cmd.Dir = filepath.Dir(file)
-		return harness.Launch(t, cmd, args).Wait().Want(t, 0)
+		return harness.StartCommand(t, cmd, args).Wait().Want(t, 0)
 	}
 	onLaptop("run", file)
 	onLaptop("backup", backup)
@@ -110,14 +110,14 @@ func TestAMovedSweepDoesNotAnswerFromItsOldCopy(t *testing.T) {
 	c, addr, _ := harness.StartTLSCoordinator(t, server)
 	onLaptop("login", harness.CreateToken(t, server, addr, "--role", "user", "--name", "anna"))
 	for _, args := range [][]string{{"best", "s"}, {"best"}} {
-		onLaptop(args...).Stdout(t, "x: 3").Stderr(t, addr)
+		onLaptop(args...).WantStdout(t, "x: 3").WantStderr(t, addr)
 	}
-	onLaptop("best", "s.yaml").Stdout(t, "x: 3")
-	onLaptop("best", "s", "--home", laptop).Stdout(t, "x: 5")
+	onLaptop("best", "s.yaml").WantStdout(t, "x: 3")
+	onLaptop("best", "s", "--home", laptop).WantStdout(t, "x: 5")
 
-	own, _ := harness.Coordinator(t, laptop)
-	onLaptop("best", "s").Stdout(t, "x: 5").Stderr(t, "using s in the home")
+	own, _ := harness.StartCoordinator(t, laptop)
+	onLaptop("best", "s").WantStdout(t, "x: 5").WantStderr(t, "using s in the home")
 	own.Stop()
 	c.Stop()
-	onLaptop("best", "s").Stdout(t, "x: 5").Stderr(t, "warning: using the home")
+	onLaptop("best", "s").WantStdout(t, "x: 5").WantStderr(t, "warning: using the home")
 }

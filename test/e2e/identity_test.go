@@ -18,12 +18,12 @@ func TestTheSubmittedProgramRuns(t *testing.T) {
 	p := harness.NewProject(t, "")
 	p.Write("data/loss", "0.25")
 	p.Write("exp/trial.sh", "echo loss=$(cat ../data/loss)")
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Swath(t, "submit", p.File, "--coordinator", addr).Want(t, 0)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.RunInProcess(t, "submit", p.File, "--coordinator", addr).Want(t, 0)
 	p.Write("exp/trial.sh", "echo loss=9")
-	harness.Worker(t, addr, "--slots", "1", "--workdir", t.TempDir())
-	harness.Swath(t, "watch", "travels", "--coordinator", addr).Want(t, 0)
-	o := harness.Swath(t, "results", "travels", "--coordinator", addr, "--format", "csv", "--columns", "loss").Want(t, 0)
+	harness.StartWorker(t, addr, "--slots", "1", "--workdir", t.TempDir())
+	harness.RunInProcess(t, "watch", "travels", "--coordinator", addr).Want(t, 0)
+	o := harness.RunInProcess(t, "results", "travels", "--coordinator", addr, "--format", "csv", "--columns", "loss").Want(t, 0)
 	if want := "loss\n" + strings.Repeat("0.25\n", 4); o.Out != want {
 		t.Errorf("the results are\n%swant\n%s", o.Out, want)
 	}
@@ -49,8 +49,8 @@ func TestReuseAfterAModuleChanged(t *testing.T) {
 	put("named.yaml", "name: named\nreuse: s\nmethod: grid\nmetric: {name: loss}\nprogram: train.py\nparameters: {x: {values: [2, 3]}}\n")
 	run := func(file, name string, want string) {
 		t.Helper()
-		harness.Swath(t, "run", file, "--home", home, "--name", name, "--reuse").Want(t, 0)
-		if o := harness.Swath(t, "results", name, "--home", home, "--format", "csv", "--columns", "loss,reused_from", "--sort", "x").Want(t, 0); o.Out != "loss,reused_from\n"+want {
+		harness.RunInProcess(t, "run", file, "--home", home, "--name", name, "--reuse").Want(t, 0)
+		if o := harness.RunInProcess(t, "results", name, "--home", home, "--format", "csv", "--columns", "loss,reused_from", "--sort", "x").Want(t, 0); o.Out != "loss,reused_from\n"+want {
 			t.Errorf("the results of %s are\n%swant\n%s", name, o.Out, want)
 		}
 	}
@@ -64,15 +64,15 @@ func TestReuseAfterAModuleChanged(t *testing.T) {
 	put("model.py", "def loss(x): return x * 100\n")
 	run(script, "changed-script", "100,\n200,\n")
 	put("model.py", "def loss(x): return x * 10 # new\n")
-	harness.Swath(t, "plan", filepath.Join(dir, "named.yaml"), "--home", home).Want(t, 0).Stderr(t, "1 of the 2 trials would reuse")
+	harness.RunInProcess(t, "plan", filepath.Join(dir, "named.yaml"), "--home", home).Want(t, 0).WantStderr(t, "1 of the 2 trials would reuse")
 	run(filepath.Join(dir, "named.yaml"), "named", "2,s/1#1\n30,\n") // whoever names a sweep wants its results
 	// Nothing tells which of two results is meant if they differ in a parameter that the file does not have.
 	run(put("wide.yaml", "name: wide\nmethod: grid\nmetric: {name: loss}\nprogram: train.py\nparameters: {x: {value: 4}, y: {values: [1, 2]}}\n"), "wide", "40,\n40,\n")
 	const narrow = "reuse: wide\nmethod: grid\nmetric: {name: loss}\nprogram: train.py\nparameters: {x: {value: 4}"
 	run(put("narrow.yaml", narrow+"}\n"), "narrow", "40,\n")
 	run(put("exact.yaml", narrow+", y: {value: 2}}\n"), "exact", "40,wide/1#1\n")
-	harness.Swath(t, "run", put("unknown.yaml", "reuse: [gone]\nmethod: grid\nprogram: train.py\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 2).
-		Stderr(t, "reuse: ")
+	harness.RunInProcess(t, "run", put("unknown.yaml", "reuse: [gone]\nmethod: grid\nprogram: train.py\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 2).
+		WantStderr(t, "reuse: ")
 }
 
 // A result is of the file of settings that the trial's parameters named.
@@ -94,8 +94,8 @@ func TestReuseAfterSettingsChanged(t *testing.T) {
 	}
 	run := func(file, name, want string) {
 		t.Helper()
-		harness.Swath(t, "run", file, "--home", home, "--name", name, "--reuse", "--slots", "1").Want(t, 0)
-		if o := harness.Swath(t, "results", name, "--home", home, "--format", "csv", "--columns", "loss,reused_from", "--sort", "config").Want(t, 0); o.Out != "loss,reused_from\n"+want {
+		harness.RunInProcess(t, "run", file, "--home", home, "--name", name, "--reuse", "--slots", "1").Want(t, 0)
+		if o := harness.RunInProcess(t, "results", name, "--home", home, "--format", "csv", "--columns", "loss,reused_from", "--sort", "config").Want(t, 0); o.Out != "loss,reused_from\n"+want {
 			t.Errorf("the results of %s are\n%swant\n%s", name, o.Out, want)
 		}
 	}
@@ -111,16 +111,16 @@ func TestNameOfASweep(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	for _, name := range []string{"first", "second"} {
-		harness.Swath(t, "run", harness.FakeSweep(t, name, "method: grid\nparameters: {steps: {value: 1}}"), "--home", home).Want(t, 0)
+		harness.RunInProcess(t, "run", harness.WriteFakeSweep(t, name, "method: grid\nparameters: {steps: {value: 1}}"), "--home", home).Want(t, 0)
 	}
-	harness.Swath(t, "results", "--home", home).Want(t, 0).Stderr(t, "second, the latest sweep of this directory")
-	harness.Swath(t, "edit", "first", "--name", "second", "--home", home).Want(t, 2).Stderr(t, "choose another name")
-	harness.Swath(t, "edit", "first", "--name", "lr study", "--home", home).Want(t, 2)
-	harness.Swath(t, "edit", "first", "--name", "study", "--home", home).Want(t, 0).Stdout(t, "first is renamed to study")
-	harness.Swath(t, "results", "study", "--home", home).Want(t, 0)
-	harness.Swath(t, "results", "first", "--home", home).Want(t, 2)
-	harness.Swath(t, "log", "study", "--home", home).Want(t, 0).Stdout(t, "name: study")
-	harness.Swath(t, "rm", "--home", home, "--yes").Want(t, 2)
+	harness.RunInProcess(t, "results", "--home", home).Want(t, 0).WantStderr(t, "second, the latest sweep of this directory")
+	harness.RunInProcess(t, "edit", "first", "--name", "second", "--home", home).Want(t, 2).WantStderr(t, "choose another name")
+	harness.RunInProcess(t, "edit", "first", "--name", "lr study", "--home", home).Want(t, 2)
+	harness.RunInProcess(t, "edit", "first", "--name", "study", "--home", home).Want(t, 0).WantStdout(t, "first is renamed to study")
+	harness.RunInProcess(t, "results", "study", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "results", "first", "--home", home).Want(t, 2)
+	harness.RunInProcess(t, "log", "study", "--home", home).Want(t, 0).WantStdout(t, "name: study")
+	harness.RunInProcess(t, "rm", "--home", home, "--yes").Want(t, 2)
 }
 
 // A trial in the slots of another run sees the environment of the run that submitted it.
@@ -130,13 +130,13 @@ func TestEnvironmentOfARunBesideAnother(t *testing.T) {
 	g := harness.NewGatedSweep(t, "first", 1, "")
 	first := harness.Start(t, "run", g.File, "--home", home, "--slots", "2")
 	g.AwaitAttempts(1)
-	file := harness.Write(t, "s.yaml", "name: second\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'echo loss=$SCALE']\nparameters: {x: {value: 1}}\n")
+	file := harness.WriteTempFile(t, "s.yaml", "name: second\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'echo loss=$SCALE']\nparameters: {x: {value: 1}}\n")
 	second := exec.Command(harness.TestBinary(t), "run", file, "--home", home)
 	second.Env = append(os.Environ(), harness.AsProgram+"=1", "SCALE=7")
 	if out, err := second.CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}
-	if o := harness.Swath(t, "results", "second", "--home", home, "--format", "csv", "--columns", "loss").Want(t, 0); o.Out != "loss\n7\n" {
+	if o := harness.RunInProcess(t, "results", "second", "--home", home, "--format", "csv", "--columns", "loss").Want(t, 0); o.Out != "loss\n7\n" {
 		t.Errorf("the results are %q", o.Out)
 	}
 	if left, _ := filepath.Glob(filepath.Join(home, "code", "environ-*")); len(left) > 0 {
@@ -150,12 +150,12 @@ func TestEnvironmentOfARunBesideAnother(t *testing.T) {
 func TestRmRemovesArtifacts(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.Write(t, "s.yaml", "method: grid\ncommand: [sh, -c, 'echo $0 > $SWATH_ARTIFACT_DIR/model.pt']\nparameters: {x: {values: [1, 2]}}\n")
+	file := harness.WriteTempFile(t, "s.yaml", "method: grid\ncommand: [sh, -c, 'echo $0 > $SWATH_ARTIFACT_DIR/model.pt']\nparameters: {x: {values: [1, 2]}}\n")
 	for _, name := range []string{"one", "two"} {
-		harness.Swath(t, "run", file, "--home", home, "--name", name).Want(t, 0)
+		harness.RunInProcess(t, "run", file, "--home", home, "--name", name).Want(t, 0)
 	}
-	harness.Swath(t, "ls", "--home", home).Want(t, 0).Stdout(t, "6 bytes")
-	harness.Swath(t, "rm", "one", "--yes", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "ls", "--home", home).Want(t, 0).WantStdout(t, "6 bytes")
+	harness.RunInProcess(t, "rm", "one", "--yes", "--home", home).Want(t, 0)
 	var left []string
 	err := filepath.WalkDir(home, func(path string, _ os.DirEntry, err error) error {
 		if strings.HasSuffix(path, "model.pt") {
@@ -172,7 +172,7 @@ func TestRmRemovesArtifacts(t *testing.T) {
 func TestBestCheckpointOfATrial(t *testing.T) {
 	t.Parallel()
 	home, out := t.TempDir(), filepath.Join(t.TempDir(), "model")
-	file := harness.Write(t, "s.yaml", `name: s
+	file := harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 metric: {name: loss}
 checkpoints: {keep_last: 1, keep_best: 1}
@@ -187,8 +187,8 @@ command:
       sleep 1
     done
 `)
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
-	harness.Swath(t, "checkpoints", "get", "s/0", "--best", "--out", out, "--home", home).Want(t, 0).Stderr(t, "checkpoint of step 2")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "checkpoints", "get", "s/0", "--best", "--out", out, "--home", home).Want(t, 0).WantStderr(t, "checkpoint of step 2")
 	if b, err := os.ReadFile(filepath.Join(out, "2.pt")); err != nil || string(b) != "2\n" {
 		t.Errorf("the weights are %q, %v", b, err)
 	}

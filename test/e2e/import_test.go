@@ -30,27 +30,27 @@ const study = `number,value,params_lr,state
 
 func TestImport(t *testing.T) {
 	t.Parallel()
-	home, file := filepath.Join(t.TempDir(), "new"), harness.Write(t, "study.csv", study)
-	harness.Swath(t, "import", file, "--metric", "loss=value", "--dry-run", "--home", home).Want(t, 0).
-		Stderr(t, "10 finished, 1 failed", "parameters  lr", "minimize loss")
-	o := harness.Swath(t, "import", file, "--metric", "loss=value", "--home", home).Want(t, 0)
+	home, file := filepath.Join(t.TempDir(), "new"), harness.WriteTempFile(t, "study.csv", study)
+	harness.RunInProcess(t, "import", file, "--metric", "loss=value", "--dry-run", "--home", home).Want(t, 0).
+		WantStderr(t, "10 finished, 1 failed", "parameters  lr", "minimize loss")
+	o := harness.RunInProcess(t, "import", file, "--metric", "loss=value", "--home", home).Want(t, 0)
 	if o.Out != "study\n" {
 		t.Errorf("it prints %q", o.Out)
 	}
-	harness.Swath(t, "results", "study", "--where", "lr < 0.6", "--columns", "lr,loss", "--format", "csv", "--home", home).Want(t, 0).
-		Stdout(t, "lr,loss\n0.3,0.16\n0.1,0.36\n")
-	harness.Swath(t, "explain", "study/7", "--home", home).Want(t, 0).Stdout(t, "it failed elsewhere")
-	harness.Swath(t, "import", file, "--home", home).Want(t, 2).Stderr(t, "--name")
-	harness.Swath(t, "rerun", "study", "--failed", "--home", home).Want(t, 2).Stderr(t, "imported")
-	harness.Swath(t, "import", file+"x", "--home", home).Want(t, 2).Stderr(t, "no such file")
-	harness.SwathWith(t, strings.NewReader(study), "import", "-", "--name", "again", "--home", home).Want(t, 0).Stdout(t, "again")
+	harness.RunInProcess(t, "results", "study", "--where", "lr < 0.6", "--columns", "lr,loss", "--format", "csv", "--home", home).Want(t, 0).
+		WantStdout(t, "lr,loss\n0.3,0.16\n0.1,0.36\n")
+	harness.RunInProcess(t, "explain", "study/7", "--home", home).Want(t, 0).WantStdout(t, "it failed elsewhere")
+	harness.RunInProcess(t, "import", file, "--home", home).Want(t, 2).WantStderr(t, "--name")
+	harness.RunInProcess(t, "rerun", "study", "--failed", "--home", home).Want(t, 2).WantStderr(t, "imported")
+	harness.RunInProcess(t, "import", file+"x", "--home", home).Want(t, 2).WantStderr(t, "no such file")
+	harness.RunInProcessWithStdin(t, strings.NewReader(study), "import", "-", "--name", "again", "--home", home).Want(t, 0).WantStdout(t, "again")
 }
 
 // An export has no sweep file, but its import ranks by the same values and reaches the same verdicts.
 func TestImportOfAnExportKeepsResults(t *testing.T) {
 	t.Parallel()
 	home, dir := t.TempDir(), t.TempDir()
-	file := harness.Write(t, "sweep.yaml", `name: original
+	file := harness.WriteTempFile(t, "sweep.yaml", `name: original
 command: [sh, -c, 'for v in 1 9 8 7; do echo "loss=$((v * $0 + $1))"; done', "${x}", "${seed}"]
 method: grid
 metric: {name: loss, goal: minimize}
@@ -58,14 +58,14 @@ metrics: [{name: loss, last: 3}]
 parameters: {x: {values: [1, 5]}, seed: {values: [0, 1, 2]}, fixed: {value: a}}
 claims: [{claim: The loss is near 9., near: {loss: 9}, within: 3, at: {x: 1}}]
 `)
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
-	harness.Swath(t, "export", "original", "--format", "csv", "-o", dir, "--home", home).Want(t, 0)
-	harness.Swath(t, "import", dir, "--name", "copy", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "export", "original", "--format", "csv", "-o", dir, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "import", dir, "--name", "copy", "--home", home).Want(t, 0)
 	for _, name := range []string{"original", "copy"} {
-		harness.Swath(t, "results", name, "--where", "seed == 0", "--columns", "x,loss,best.loss", "--format", "csv", "--home", home).Want(t, 0).
-			Stdout(t, "1,8,8\n5,40,40\n")
+		harness.RunInProcess(t, "results", name, "--where", "seed == 0", "--columns", "x,loss,best.loss", "--format", "csv", "--home", home).Want(t, 0).
+			WantStdout(t, "1,8,8\n5,40,40\n")
 		path := filepath.Join(t.TempDir(), "report.md")
-		harness.Swath(t, "report", name, "--claims", file, "-o", path, "--home", home).Want(t, 0)
+		harness.RunInProcess(t, "report", name, "--claims", file, "-o", path, "--home", home).Want(t, 0)
 		report, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -82,11 +82,11 @@ claims: [{claim: The loss is near 9., near: {loss: 9}, within: 3, at: {x: 1}}]
 func TestImportTeachesASearch(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	harness.Swath(t, "import", harness.Write(t, "study.csv", study), "--metric", "loss=value", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "import", harness.WriteTempFile(t, "study.csv", study), "--metric", "loss=value", "--home", home).Want(t, 0)
 	first := func(name, more string) string {
-		file := harness.FakeSweep(t, name, "method: bayes\nrun_cap: 3\nparameters: {lr: {min: 0.0, max: 1.0}}\n"+more)
-		harness.Swath(t, "run", file, "--slots", "1", "--home", home).Want(t, 0)
-		return harness.Swath(t, "results", name, "--sort", "index", "--columns", "lr", "--where", "lr > 0.55 && lr < 0.85", "--format", "csv", "--home", home).
+		file := harness.WriteFakeSweep(t, name, "method: bayes\nrun_cap: 3\nparameters: {lr: {min: 0.0, max: 1.0}}\n"+more)
+		harness.RunInProcess(t, "run", file, "--slots", "1", "--home", home).Want(t, 0)
+		return harness.RunInProcess(t, "results", name, "--sort", "index", "--columns", "lr", "--where", "lr > 0.55 && lr < 0.85", "--format", "csv", "--home", home).
 			Want(t, 0).Out
 	}
 	if near := strings.Count(first("taught", "warm_start: study"), "\n"); near != 4 {
@@ -115,9 +115,9 @@ func TestImportLongCurves(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	harness.Swath(t, "import", dir, "--name", "long", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "import", dir, "--name", "long", "--home", home).Want(t, 0)
 	for trial, want := range map[string]int{"0": 3, "1": 45_000, "2": 1} {
-		o := harness.Swath(t, "series", "long", "--trial", trial, "--format", "csv", "--home", home).Want(t, 0)
+		o := harness.RunInProcess(t, "series", "long", "--trial", trial, "--format", "csv", "--home", home).Want(t, 0)
 		if got := strings.Count(o.Out, "\n") - 1; got != want {
 			t.Errorf("trial %s has %d points, want %d", trial, got, want)
 		}
@@ -128,22 +128,22 @@ func TestImportLongCurves(t *testing.T) {
 func TestImportOfAnExportKeepsRetries(t *testing.T) {
 	t.Parallel()
 	home, dir := t.TempDir(), t.TempDir()
-	file := harness.Write(t, "sweep.yaml", `name: original
+	file := harness.WriteTempFile(t, "sweep.yaml", `name: original
 command: [sh, -c, 'echo "loss=$0"; [ "$0$SWATH_ATTEMPT" != 11 ]', "${x}"]
 method: grid
 retries: 1
 metric: {name: loss, goal: minimize}
 parameters: {x: {values: [1, 2]}}
 `)
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
-	harness.Swath(t, "export", "original", "--format", "csv", "-o", dir, "--home", home).Want(t, 0)
-	harness.Swath(t, "import", dir, "--name", "copy", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "export", "original", "--format", "csv", "-o", dir, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "import", dir, "--name", "copy", "--home", home).Want(t, 0)
 	for _, name := range []string{"original", "copy"} {
-		harness.Swath(t, "results", name, "--columns", "index,x,attempts", "--format", "csv", "--home", home).Want(t, 0).Stdout(t, "0,1,2\n1,2,1\n")
-		harness.Swath(t, "results", name, "--pareto=loss,duration_s", "--home", home).Want(t, 0).Stderr(t, "1 of 2 trials had more than one attempt")
+		harness.RunInProcess(t, "results", name, "--columns", "index,x,attempts", "--format", "csv", "--home", home).Want(t, 0).WantStdout(t, "0,1,2\n1,2,1\n")
+		harness.RunInProcess(t, "results", name, "--pareto=loss,duration_s", "--home", home).Want(t, 0).WantStderr(t, "1 of 2 trials had more than one attempt")
 	}
 	path := filepath.Join(t.TempDir(), "report.md")
-	harness.Swath(t, "report", "copy", "-o", path, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "report", "copy", "-o", path, "--home", home).Want(t, 0)
 	report, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

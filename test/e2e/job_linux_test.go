@@ -19,7 +19,7 @@ import (
 func launchedWorker(t *testing.T, home string, args ...string) *harness.Process {
 	t.Helper()
 	args = append([]string{"SWATH_LAUNCHED=1", harness.TestBinary(t), "worker", "--home", home, "--slots", "1"}, args...)
-	p := harness.Launch(t, exec.Command("env", args...), args)
+	p := harness.StartCommand(t, exec.Command("env", args...), args)
 	p.AwaitStdout(`worker \S+ ready`)
 	return p
 }
@@ -46,10 +46,10 @@ func TestTrialsEndWithTheirJob(t *testing.T) {
 	first, join := launchedWorker(t, node, "--join", token()), token()
 	killed := launchedWorker(t, node, "--join", join, "--checkpoint-every", "1h")
 	first.Stop()
-	harness.Swath(t, "worker", "--join", join, "--home", t.TempDir(), "--idle-exit", "1s").Stderr(t, "no such token")
+	harness.RunInProcess(t, "worker", "--join", join, "--home", t.TempDir(), "--idle-exit", "1s").WantStderr(t, "no such token")
 
 	file := fmt.Sprintf("method: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q, %q]\nparameters: {x: {value: 1}}\ngrace: 1h\n", killedJobScript, dir)
-	harness.Swath(t, "submit", harness.Write(t, "s.yaml", file), "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "s.yaml", file), "--home", home).Want(t, 0)
 	var pids []string
 	testutil.WaitUntil(t, "the trial to save", func() bool {
 		text, _ := os.ReadFile(filepath.Join(dir, "pids")) // it may not exist yet
@@ -65,9 +65,9 @@ func TestTrialsEndWithTheirJob(t *testing.T) {
 	}
 
 	launchedWorker(t, node, "--join", join) // a restarted job needs no valid token
-	harness.Swath(t, "watch", "s", "--home", home).Want(t, 0).Stdout(t, "1 finished")
-	harness.Swath(t, "explain", "s/0", "--home", home).Want(t, 0).Stdout(t, "the job of its worker was killed")
-	if rows := harness.ParseRows(t, harness.Swath(t, "results", "s", "--home", home, "--format", "jsonl")); rows[0].Metrics["loss"] != 2.0 {
+	harness.RunInProcess(t, "watch", "s", "--home", home).Want(t, 0).WantStdout(t, "1 finished")
+	harness.RunInProcess(t, "explain", "s/0", "--home", home).Want(t, 0).WantStdout(t, "the job of its worker was killed")
+	if rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "s", "--home", home, "--format", "jsonl")); rows[0].Metrics["loss"] != 2.0 {
 		t.Errorf("the trial did not resume from the killed job's last checkpoint: %v", rows[0].Metrics)
 	}
 }
@@ -76,9 +76,9 @@ func TestTrialsEndWithTheirJob(t *testing.T) {
 func TestJobDoesNotAdoptTrials(t *testing.T) {
 	t.Parallel()
 	home, node := t.TempDir(), harness.WorkerHome(t)
-	_, addr := harness.Coordinator(t, home, "--http", "off")
+	_, addr := harness.StartCoordinator(t, home, "--http", "off")
 	g := harness.NewGatedSweep(t, "s", 1, "")
-	harness.Swath(t, "submit", g.File, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "submit", g.File, "--home", home).Want(t, 0)
 	earlier := harness.Start(t, "worker", "--coordinator", addr, "--home", node)
 	g.AwaitAttempts(1)
 	earlier.Kill()
@@ -93,9 +93,9 @@ func TestJobDoesNotAdoptTrials(t *testing.T) {
 // The schedulers of adapters may kill a job at its time limit without warning.
 func TestJobStopsBeforeItsTimeLimit(t *testing.T) {
 	t.Parallel()
-	_, addr := harness.Coordinator(t, t.TempDir(), "--http", "off")
+	_, addr := harness.StartCoordinator(t, t.TempDir(), "--http", "off")
 	args := []string{"SWATH_LAUNCHED=1", harness.TestBinary(t), "worker", "--home", harness.WorkerHome(t), "--coordinator", addr, "--time-left", "1s"}
-	if o := harness.Launch(t, exec.Command("env", args...), args).Wait(); strings.Contains(o.Out, "ready") { // a busy machine may not get that far
-		o.Want(t, 0).Stderr(t, "shutting down")
+	if o := harness.StartCommand(t, exec.Command("env", args...), args).Wait(); strings.Contains(o.Out, "ready") { // a busy machine may not get that far
+		o.Want(t, 0).WantStderr(t, "shutting down")
 	}
 }

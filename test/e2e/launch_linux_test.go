@@ -51,7 +51,7 @@ func TestJobsThatAreForgotten(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	harness.Start(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "off").AwaitStdout("coordinator ready")
-	harness.Swath(t, "submit", harness.Write(t, "short.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "short.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 0)
 	l := harness.Slurm{T: t, Env: standIn(t)}.Launch("--home", home)
 	testutil.WaitUntil(t, "the job's end to be told", func() bool {
 		return strings.Contains(l.Stderr(), "has ended") || strings.Contains(l.Stderr(), "ended before")
@@ -59,7 +59,7 @@ func TestJobsThatAreForgotten(t *testing.T) {
 	if strings.Contains(l.Stderr(), "ended before") {
 		t.Errorf("the job had a trial, and launch says:\n%s", l.Stderr())
 	}
-	harness.Swath(t, "status", "short", "--home", home).Want(t, 0).Stdout(t, "1 finished")
+	harness.RunInProcess(t, "status", "short", "--home", home).Want(t, 0).WantStdout(t, "1 finished")
 	l.Stop().Want(t, 0)
 }
 
@@ -67,16 +67,16 @@ func TestJobsThatAreForgotten(t *testing.T) {
 func TestMoreMemoryForATrialThatRanOut(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	_, addr := harness.Coordinator(t, home, "--http", "off")
+	_, addr := harness.StartCoordinator(t, home, "--http", "off")
 	sweep := func(name, message string) {
 		file := fmt.Sprintf("method: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'echo %q >&2; exit 1']\nretries: 9\nresources: {memory: 100MiB}\nparameters: {x: {value: 1}}\n", message)
-		harness.Swath(t, "submit", harness.Write(t, name+".yaml", file), "--home", home).Want(t, 0)
+		harness.RunInProcess(t, "submit", harness.WriteTempFile(t, name+".yaml", file), "--home", home).Want(t, 0)
 	}
 	failOn := func(worker string) {
 		w := harness.Start(t, "worker", "--coordinator", addr, "--home", harness.WorkerHome(t), "--slots", "1", "--name", worker)
 		failed := regexp.MustCompile(worker + `.*: oom:`)
 		for _, trial := range []string{"host/0", "device/0"} {
-			testutil.WaitUntil(t, trial+" to run out of memory", func() bool { return failed.MatchString(harness.Swath(t, "explain", trial, "--home", home).Out) })
+			testutil.WaitUntil(t, trial+" to run out of memory", func() bool { return failed.MatchString(harness.RunInProcess(t, "explain", trial, "--home", home).Out) })
 		}
 		w.Stop()
 	}
@@ -86,19 +86,19 @@ func TestMoreMemoryForATrialThatRanOut(t *testing.T) {
 		return harness.Slurm{T: t, Env: standIn(t)}.Launch("--home", home, "--dry-run").Wait()
 	}
 	failOn("box")
-	plan().Want(t, 0).Stdout(t, "--mem=200M", "--mem=100M", `--name "slurm-200MiB-$SLURM_JOB_ID"`).
-		Stderr(t, "host: a trial ran out of memory: its job requests 200 MiB")
+	plan().Want(t, 0).WantStdout(t, "--mem=200M", "--mem=100M", `--name "slurm-200MiB-$SLURM_JOB_ID"`).
+		WantStderr(t, "host: a trial ran out of memory: its job requests 200 MiB")
 	failOn("slurm-200MiB-7")
-	plan().Want(t, 0).Stdout(t, "--mem=400M", "--mem=100M")
+	plan().Want(t, 0).WantStdout(t, "--mem=400M", "--mem=100M")
 }
 
 // A cluster may end a whole job when its memory runs out. The worker cannot report that, and its trial counts as lost.
 func TestMoreMemoryForALostTrial(t *testing.T) {
 	t.Parallel()
 	home, s := t.TempDir(), harness.Slurm{T: t, Env: append(standIn(t), "STATE=OUT_OF_MEMORY")}
-	harness.Coordinator(t, home, "--http", "off", "--lease", "2s")
+	harness.StartCoordinator(t, home, "--http", "off", "--lease", "2s")
 	g := harness.NewGatedSweep(t, "lost", 1, "resources: {memory: 100MiB}")
-	harness.Swath(t, "submit", g.File, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "submit", g.File, "--home", home).Want(t, 0)
 	l := s.Launch("--home", home)
 	g.AwaitAttempts(1)
 	jobs, _ := filepath.Glob(filepath.Join(strings.TrimPrefix(s.Env[0], "JOBS="), "*", "pid"))
@@ -110,7 +110,7 @@ func TestMoreMemoryForALostTrial(t *testing.T) {
 		return strings.Contains(l.Stderr(), "lost: a trial ran out of memory: its job requests 200 MiB")
 	})
 	g.ReleaseTrials()
-	harness.Swath(t, "watch", "lost", "--home", home).Want(t, 0).Stdout(t, "1 finished")
+	harness.RunInProcess(t, "watch", "lost", "--home", home).Want(t, 0).WantStdout(t, "1 finished")
 	l.Stop().Want(t, 0)
 }
 
@@ -118,11 +118,11 @@ func TestMoreMemoryForALostTrial(t *testing.T) {
 func TestAWorkerWithoutAnAccount(t *testing.T) {
 	t.Parallel()
 	home, box := t.TempDir(), harness.WorkerHome(t)
-	_, addr := harness.Coordinator(t, home, "--http", "off")
-	harness.Swath(t, "submit", harness.Write(t, "caches.yaml", "method: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'mkdir ~/cache && echo loss=1']\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 0)
+	_, addr := harness.StartCoordinator(t, home, "--http", "off")
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "caches.yaml", "method: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'mkdir ~/cache && echo loss=1']\nparameters: {x: {value: 1}}\n"), "--home", home).Want(t, 0)
 	args := []string{"HOME=/", harness.TestBinary(t), "worker", "--coordinator", addr, "--home", box}
-	harness.Launch(t, exec.Command("env", args...), args)
-	harness.Swath(t, "watch", "caches", "--home", home).Want(t, 0).Stdout(t, "1 finished")
+	harness.StartCommand(t, exec.Command("env", args...), args)
+	harness.RunInProcess(t, "watch", "caches", "--home", home).Want(t, 0).WantStdout(t, "1 finished")
 	if _, err := os.Stat(filepath.Join(box, "cache")); err != nil {
 		t.Error(err)
 	}
@@ -138,16 +138,16 @@ func TestLaunchFromCron(t *testing.T) {
 	}
 	submit := func(name, more string) {
 		file := "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nparameters: {x: {value: 1}}\n" + more
-		harness.Swath(t, "submit", harness.Write(t, name+".yaml", file), "--home", home).Want(t, 0)
+		harness.RunInProcess(t, "submit", harness.WriteTempFile(t, name+".yaml", file), "--home", home).Want(t, 0)
 	}
 	submit("first", "")
 	submit("picky", `requires: labels.zone == "lab" && cpus > 0`)
-	once().Want(t, 0).Stderr(t, "for first", `picky gets no jobs, because it requires labels.zone == "lab"`)
-	harness.Swath(t, "watch", "first", "--home", home).Want(t, 0)
+	once().Want(t, 0).WantStderr(t, "for first", `picky gets no jobs, because it requires labels.zone == "lab"`)
+	harness.RunInProcess(t, "watch", "first", "--home", home).Want(t, 0)
 	testutil.WaitUntil(t, "the job to end", func() bool { return strings.Contains(once().Want(t, 0).Err, "has ended") })
-	once("--label", "zone=lab").Want(t, 0).Stderr(t, "for picky")
-	harness.Swath(t, "watch", "picky", "--home", home).Want(t, 0).Stdout(t, "1 finished")
-	if tokens := strings.Count(harness.Swath(t, "token", "ls", "--home", home).Want(t, 0).Out, "worker"); tokens > 5 {
+	once("--label", "zone=lab").Want(t, 0).WantStderr(t, "for picky")
+	harness.RunInProcess(t, "watch", "picky", "--home", home).Want(t, 0).WantStdout(t, "1 finished")
+	if tokens := strings.Count(harness.RunInProcess(t, "token", "ls", "--home", home).Want(t, 0).Out, "worker"); tokens > 5 {
 		t.Errorf("the calls made %d tokens and members", tokens)
 	}
 }
@@ -156,8 +156,8 @@ func TestLaunchFromCron(t *testing.T) {
 func TestJobsWhoseWorkersGetNoTrial(t *testing.T) {
 	t.Parallel()
 	home, s := t.TempDir(), harness.Slurm{T: t, Env: standIn(t)}
-	harness.Coordinator(t, home, "--http", "off")
-	harness.Swath(t, "submit", harness.Write(t, "large.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nparameters: {x: {value: 1}}\nrequires: labels.gpu == 'H100'\n"), "--home", home).Want(t, 0)
+	harness.StartCoordinator(t, home, "--http", "off")
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "large.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nparameters: {x: {value: 1}}\nrequires: labels.gpu == 'H100'\n"), "--home", home).Want(t, 0)
 	once := func() harness.Outcome { return s.Launch("--home", home, "--once", "--idle-exit", "2s").Wait() }
 	testutil.WaitUntil(t, "the reason to be told", func() bool { return strings.Contains(once().Err, "got no trial of large") })
 }
@@ -166,8 +166,8 @@ func TestJobsWhoseWorkersGetNoTrial(t *testing.T) {
 func TestJobsThatFailFromCron(t *testing.T) {
 	t.Parallel()
 	home, s := t.TempDir(), harness.Slurm{T: t, Env: standIn(t)}
-	harness.Coordinator(t, home, "--http", "off")
-	harness.Swath(t, "submit", harness.Write(t, "many.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nparameters: {x: {min: 1, max: 9}}\n"), "--home", home).Want(t, 0)
+	harness.StartCoordinator(t, home, "--http", "off")
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "many.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nparameters: {x: {min: 1, max: 9}}\n"), "--home", home).Want(t, 0)
 	s.Env = append(s.Env, "SWATH_GPUS=nonsense") // which the workers refuse
 	once := func() harness.Outcome { return s.Launch("--home", home, "--once", "--max", "6").Wait() }
 	testutil.WaitUntil(t, "the failures to be told", func() bool { return strings.Contains(once().Err, "ended before its worker was ready") })

@@ -21,7 +21,7 @@ func TestRunLeavesNothing(t *testing.T) {
 	run := func() {
 		home := t.TempDir()
 		file, _ := shellSweep(t, "leak", `echo loss=0.5; [ "$1" != x=2 ]`, "parameters: {x: {values: [1, 2, 3]}}")
-		harness.Swath(t, "run", file, "--home", home, "--slots", "2", "--grace", "1s").Want(t, 1).Stdout(t, "2 finished, 1 failed")
+		harness.RunInProcess(t, "run", file, "--home", home, "--slots", "2", "--grace", "1s").Want(t, 1).WantStdout(t, "2 finished, 1 failed")
 		testutil.WaitUntil(t, "the last process of the run to end", func() bool { return len(ofHome(t, home)) == 0 })
 	}
 	count := func() (goroutines, files int) {

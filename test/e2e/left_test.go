@@ -35,10 +35,10 @@ func TestTwoRunsOnOneHome(t *testing.T) {
 	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "3")
 	b.AwaitAttempts(1)
 	a.ReleaseTrials()
-	first.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "second continues in the process that submitted it")
+	first.Wait().Want(t, 0).WantStdout(t, "2 trials: 2 finished").WantStderr(t, "second continues in the process that submitted it")
 	b.AwaitAttempts(3)
 	b.ReleaseTrials()
-	second.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished").Stderr(t, "another swath process uses this home", "has ended; continuing in this one")
+	second.Wait().Want(t, 0).WantStdout(t, "3 trials: 3 finished").WantStderr(t, "another swath process uses this home", "has ended; continuing in this one")
 	if n := len(a.StartedAttempts()) + len(b.StartedAttempts()); n != 5 {
 		t.Errorf("%d attempts began for 5 trials", n)
 	}
@@ -61,7 +61,7 @@ func TestTwoRunsContinueTogether(t *testing.T) {
 	b.ReleaseTrials()
 	c.ReleaseTrials()
 	for _, run := range others {
-		run.Wait().Want(t, 0).Stdout(t, "1 trial: 1 finished")
+		run.Wait().Want(t, 0).WantStdout(t, "1 trial: 1 finished")
 	}
 }
 
@@ -74,21 +74,21 @@ func TestInterruptedRunLeavesNothingUnsaid(t *testing.T) {
 	a.AwaitAttempts(2)
 	second := harness.Start(t, "run", b.File, "--home", home, "--slots", "2", "--grace", "1s")
 	b.AwaitAttempts(2)
-	harness.Swath(t, "submit", c.File, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "submit", c.File, "--home", home).Want(t, 0)
 	first.Signal(os.Interrupt)
-	said := first.Wait().Want(t, 130).Stderr(t, "repeat the command to resume first", "third has not ended (0/2 trials ended)")
+	said := first.Wait().Want(t, 130).WantStderr(t, "repeat the command to resume first", "third has not ended (0/2 trials ended)")
 	b.AwaitAttempts(4)
 	b.ReleaseTrials()
-	second.Wait().Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "has ended; continuing in this one")
+	second.Wait().Want(t, 0).WantStdout(t, "2 trials: 2 finished").WantStderr(t, "has ended; continuing in this one")
 	c.ReleaseTrials()
-	harness.Swath(t, hinted(t, said.Err, "resume third")...).Want(t, 0).Stdout(t, "2 trials: 2 finished")
+	harness.RunInProcess(t, hinted(t, said.Err, "resume third")...).Want(t, 0).WantStdout(t, "2 trials: 2 finished")
 	for _, command := range []string{"ls", "status"} {
-		if o := harness.Swath(t, command, "first", "--home", home).Want(t, 0); !strings.Contains(o.Out, "interrupted") || strings.Contains(o.Out, "  running") {
+		if o := harness.RunInProcess(t, command, "first", "--home", home).Want(t, 0); !strings.Contains(o.Out, "interrupted") || strings.Contains(o.Out, "  running") {
 			t.Errorf("swath %s says\n%s", command, o.Out)
 		}
 	}
 	a.ReleaseTrials()
-	harness.Swath(t, "run", a.File, "--home", home).Want(t, 0).Stdout(t, "2 trials: 2 finished").Stderr(t, "resuming it")
+	harness.RunInProcess(t, "run", a.File, "--home", home).Want(t, 0).WantStdout(t, "2 trials: 2 finished").WantStderr(t, "resuming it")
 }
 
 // Where no coordinator runs on the home, what has to run runs there.
@@ -100,17 +100,17 @@ func TestCommandsWorkWithoutACoordinator(t *testing.T) {
 	g.AwaitAttempts(1)
 	run.Signal(os.Interrupt)
 	run.Wait().Want(t, 130)
-	harness.Swath(t, "pause", "alone", "--home", home).Want(t, 0).Stdout(t, "alone is paused")
-	harness.Swath(t, "cancel", "alone", "--home", home).Want(t, 0).Stdout(t, "alone is cancelled")
+	harness.RunInProcess(t, "pause", "alone", "--home", home).Want(t, 0).WantStdout(t, "alone is paused")
+	harness.RunInProcess(t, "cancel", "alone", "--home", home).Want(t, 0).WantStdout(t, "alone is cancelled")
 	g.ReleaseTrials()
-	one := harness.Swath(t, "rerun", "alone/0", "--home", home).Want(t, 0).Stdout(t, "1 trial of alone will run again", ": 1 finished")
-	harness.Swath(t, hinted(t, one.Err, "resume alone")...).Want(t, 0).Stdout(t, "4 trials: 4 finished")
+	one := harness.RunInProcess(t, "rerun", "alone/0", "--home", home).Want(t, 0).WantStdout(t, "1 trial of alone will run again", ": 1 finished")
+	harness.RunInProcess(t, hinted(t, one.Err, "resume alone")...).Want(t, 0).WantStdout(t, "4 trials: 4 finished")
 	before := len(g.StartedAttempts())
-	harness.Swath(t, "rerun", "alone/2", "--home", home).Want(t, 0).Stdout(t, "1 trial of alone will run again", "4 trials: 4 finished")
+	harness.RunInProcess(t, "rerun", "alone/2", "--home", home).Want(t, 0).WantStdout(t, "1 trial of alone will run again", "4 trials: 4 finished")
 	if n := len(g.StartedAttempts()) - before; n != 1 {
 		t.Errorf("a finished trial was to run again, and %d did", n)
 	}
-	harness.Swath(t, "rerun", "alone", "--failed", "--home", home).Want(t, 0).Stdout(t, "0 trials of alone will run again")
+	harness.RunInProcess(t, "rerun", "alone", "--failed", "--home", home).Want(t, 0).WantStdout(t, "0 trials of alone will run again")
 }
 
 // A cancelled sweep that is rerun has all its trials, if those that had not begun match as well.
@@ -118,20 +118,20 @@ func TestRerunAfterCancel(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	g := harness.NewGatedSweep(t, "taken", 5, "")
-	_, addr := harness.Coordinator(t, home)
-	harness.Worker(t, addr, "--slots", "1")
-	harness.Swath(t, "submit", g.File, "--home", home).Want(t, 0)
+	_, addr := harness.StartCoordinator(t, home)
+	harness.StartWorker(t, addr, "--slots", "1")
+	harness.RunInProcess(t, "submit", g.File, "--home", home).Want(t, 0)
 	g.AwaitAttempts(1)
 	testutil.WaitUntil(t, "the cancel to be done", func() bool {
-		return strings.Contains(harness.Swath(t, "cancel", "taken", "--home", home).Want(t, 0).Out, "taken is cancelled")
+		return strings.Contains(harness.RunInProcess(t, "cancel", "taken", "--home", home).Want(t, 0).Out, "taken is cancelled")
 	})
 	g.AwaitProcessesGone()
 	g.ReleaseTrials()
-	harness.Swath(t, "rerun", "taken", "--where", "x == 0", "--home", home).Want(t, 0).Stdout(t, "1 trial of taken will run again").
-		Stderr(t, "also has trials that never started")
-	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Stdout(t, ": 1 finished")
-	harness.Swath(t, "rerun", "taken", "--where", `state == "cancelled"`, "--home", home).Want(t, 0).Stdout(t, "the trials that never started will start")
-	harness.Swath(t, "watch", "taken", "--home", home).Want(t, 0).Stdout(t, "5 trials: 5 finished")
+	harness.RunInProcess(t, "rerun", "taken", "--where", "x == 0", "--home", home).Want(t, 0).WantStdout(t, "1 trial of taken will run again").
+		WantStderr(t, "also has trials that never started")
+	harness.RunInProcess(t, "watch", "taken", "--home", home).Want(t, 0).WantStdout(t, ": 1 finished")
+	harness.RunInProcess(t, "rerun", "taken", "--where", `state == "cancelled"`, "--home", home).Want(t, 0).WantStdout(t, "the trials that never started will start")
+	harness.RunInProcess(t, "watch", "taken", "--home", home).Want(t, 0).WantStdout(t, "5 trials: 5 finished")
 }
 
 // A file with a change that does not affect the trials resumes its sweep. A file that describes different trials starts a new sweep, and
@@ -148,12 +148,12 @@ func TestEditedFileResumes(t *testing.T) {
 	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
 	g.AwaitAttempts(2)
 	run.Signal(os.Interrupt)
-	run.Wait().Want(t, 130).Stderr(t, "edited was interrupted; resuming it", "the file's changes to description, retries apply")
+	run.Wait().Want(t, 130).WantStderr(t, "edited was interrupted; resuming it", "the file's changes to description, retries apply")
 	g.ReleaseTrials()
 	g.ReplaceInFile("[0, 1, 2]", "[0, 1, 2, 3]")
-	other := harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).
-		Stdout(t, "4 trials: 4 finished").Stderr(t, "edited has not ended", "differs from the file of edited in parameters", "starting a new sweep, edited-2", "--reuse")
-	harness.Swath(t, hinted(t, other.Err, "resume edited")...).Want(t, 0).Stdout(t, "3 trials: 3 finished")
+	other := harness.RunInProcess(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).
+		WantStdout(t, "4 trials: 4 finished").WantStderr(t, "edited has not ended", "differs from the file of edited in parameters", "starting a new sweep, edited-2", "--reuse")
+	harness.RunInProcess(t, hinted(t, other.Err, "resume edited")...).Want(t, 0).WantStdout(t, "3 trials: 3 finished")
 }
 
 // A file with reordered parameters has the same trials, so its sweep resumes. This also holds after an edit, when trials are numbered by
@@ -172,28 +172,28 @@ func TestReorderedFileResumes(t *testing.T) {
 	}
 	interrupted(1, "--slots", "1")
 	g.ReplaceInFile(inOrder, reordered)
-	harness.Swath(t, "edit", "reordered", g.File, "--home", home).Want(t, 0).Stdout(t, "nothing to change")
-	interrupted(2, "--slots", "1").Stderr(t, "reordered was interrupted; resuming it")
+	harness.RunInProcess(t, "edit", "reordered", g.File, "--home", home).Want(t, 0).WantStdout(t, "nothing to change")
+	interrupted(2, "--slots", "1").WantStderr(t, "reordered was interrupted; resuming it")
 	g.ReplaceInFile("retries: 0", "retries: 1")
-	harness.Swath(t, "edit", "reordered", g.File, "--home", home, "--yes").Want(t, 0).Stdout(t, "+ retries: 1")
+	harness.RunInProcess(t, "edit", "reordered", g.File, "--home", home, "--yes").Want(t, 0).WantStdout(t, "+ retries: 1")
 	interrupted(10, "--slots", "8")
 	g.ReplaceInFile(reordered, inOrder)
 	g.ReleaseTrials()
-	harness.Swath(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "15 trials: 15 finished")
+	harness.RunInProcess(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).WantStdout(t, "15 trials: 15 finished")
 }
 
 // A home on the command line is asked, whatever coordinator the environment names; and so it is by the
 // commands that are printed.
 func TestHomeOnTheCommandLineIsAsked(t *testing.T) {
-	_, elsewhere := harness.Coordinator(t, t.TempDir())
+	_, elsewhere := harness.StartCoordinator(t, t.TempDir())
 	t.Setenv("SWATH_COORDINATOR", elsewhere)
 	home := filepath.Join(t.TempDir(), "with space")
 	g := harness.NewGatedSweep(t, "here", 1, "")
 	g.ReleaseTrials()
-	harness.Swath(t, "run", g.File, "--home", home).Want(t, 0).Stderr(t, fmt.Sprintf("`swath ui here --home '%s'`", home))
-	harness.Swath(t, "ls", "--home", home).Want(t, 0).Stdout(t, "here")
-	harness.Swath(t, "status", "nobody", "--home", home).Want(t, 2).Stderr(t, fmt.Sprintf("`swath ls --home '%s'`", home))
-	if o := harness.Swath(t, "ls").Want(t, 0); strings.Contains(o.Out, "here") {
+	harness.RunInProcess(t, "run", g.File, "--home", home).Want(t, 0).WantStderr(t, fmt.Sprintf("`swath ui here --home '%s'`", home))
+	harness.RunInProcess(t, "ls", "--home", home).Want(t, 0).WantStdout(t, "here")
+	harness.RunInProcess(t, "status", "nobody", "--home", home).Want(t, 2).WantStderr(t, fmt.Sprintf("`swath ls --home '%s'`", home))
+	if o := harness.RunInProcess(t, "ls").Want(t, 0); strings.Contains(o.Out, "here") {
 		t.Errorf("without a home the coordinator of the environment is to be asked:\n%s", o.Out)
 	}
 }

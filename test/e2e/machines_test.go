@@ -78,13 +78,15 @@ parameters: {x: {values: [1]}}
 			return strings.Contains(string(b), what)
 		})
 	}
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 2).Stderr(t, "needs 2 machines, but swath run uses only this one")
+	harness.RunInProcess(t, "run", file, "--home", t.TempDir()).Want(t, 2).WantStderr(t, "needs 2 machines, but swath run uses only this one")
 
-	c, addr := harness.Coordinator(t, home)
-	ask := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
-	harness.Worker(t, addr, "--name", "a", "--slots", "1", "--address", "127.0.0.1")
-	ask("submit", file).Want(t, 0).Stderr(t, "only 1 of the connected workers qualify")
-	ask("explain", "together/0").Want(t, 0).Stdout(t, "it needs 2 machines at the same time, but only 1 have a suitable worker")
+	c, addr := harness.StartCoordinator(t, home)
+	ask := func(args ...string) harness.Outcome {
+		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
+	}
+	harness.StartWorker(t, addr, "--name", "a", "--slots", "1", "--address", "127.0.0.1")
+	ask("submit", file).Want(t, 0).WantStderr(t, "only 1 of the connected workers qualify")
+	ask("explain", "together/0").Want(t, 0).WantStdout(t, "it needs 2 machines at the same time, but only 1 have a suitable worker")
 	startB := func() *harness.Process {
 		p := harness.Start(t, "worker", "--home", homeB, "--coordinator", addr, "--name", "b", "--slots", "1", "--address", "127.0.0.1")
 		p.AwaitStdout(`worker \S+ ready`)
@@ -95,8 +97,8 @@ parameters: {x: {values: [1]}}
 	began("1/2")
 	testutil.WaitUntil(t, "the value of the first machine", func() bool { return strings.Contains(ask("logs", "together/0").Out, "loss=0.2") })
 	testutil.WaitUntil(t, "the output of the second machine", func() bool { return strings.Contains(ask("logs", "together/0", "--machine", "2").Out, "loss=999") })
-	ask("logs", "together/0", "--machine", "3").Want(t, 2).Stderr(t, "has no machine 3")
-	ask("explain", "together/0").Want(t, 0).Stdout(t, "machine 2 of 2, worker ", ": exit code 1: the disk is broken")
+	ask("logs", "together/0", "--machine", "3").Want(t, 2).WantStderr(t, "has no machine 3")
+	ask("explain", "together/0").Want(t, 0).WantStdout(t, "machine 2 of 2, worker ", ": exit code 1: the disk is broken")
 
 	b.Kill()
 	startB()
@@ -107,7 +109,7 @@ parameters: {x: {values: [1]}}
 	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	ask("watch", "together").Want(t, 0).Stdout(t, "1 trial: 1 finished")
+	ask("watch", "together").Want(t, 0).WantStdout(t, "1 trial: 1 finished")
 	rows := harness.ParseRows(t, ask("results", "together", "--format", "jsonl").Want(t, 0))
 	if got := harness.AttemptCounts(t, rows); len(got) != 1 || got[0] != 2 || fmt.Sprint(rows[0].Metrics["loss"]) != "0.2" {
 		t.Errorf("attempts %v, rows %+v: want the metrics of the first machine in attempt 2", got, rows)

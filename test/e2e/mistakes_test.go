@@ -31,10 +31,10 @@ func TestPlanComparesFilesWithTheirProgram(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		o := harness.Swath(t, "plan", "s.yaml", "--home", t.TempDir()).Want(t, 0).Stderr(t, c.want)
+		o := harness.RunInProcess(t, "plan", "s.yaml", "--home", t.TempDir()).Want(t, 0).WantStderr(t, c.want)
 		if c.want == "" && strings.Contains(o.Err, "warning") {
 			t.Errorf("%s: %s", c.file, o.Err)
 		}
-		harness.Swath(t, "plan", "s.yaml", "--home", t.TempDir(), "--strict").Want(t, c.strict)
+		harness.RunInProcess(t, "plan", "s.yaml", "--home", t.TempDir(), "--strict").Want(t, c.strict)
 	}
 }

@@ -20,29 +20,29 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	t.Parallel()
 	home, box, userHome := t.TempDir(), harness.WorkerHome(t), t.TempDir()
 	c, old, secret := harness.StartTLSCoordinator(t, home)
-	harness.Swath(t, "login", harness.CreateToken(t, home, old, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0)
+	harness.RunInProcess(t, "login", harness.CreateToken(t, home, old, "--role", "user", "--name", "anna"), "--home", userHome).Want(t, 0)
 	w := harness.Start(t, "worker", "--join", old+"/"+secret, "--home", box, "--name", "box")
 	w.AwaitStdout("worker .* ready")
 	w.Stop().Want(t, 0)
-	harness.Swath(t, "token", "revoke", tokenID(t, home), "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "token", "revoke", tokenID(t, home), "--home", home).Want(t, 0)
 	c.Stop()
 
 	// While it is away, nobody reads that there are no sweeps.
-	harness.Swath(t, "ls", "--home", userHome).Want(t, 3).Stderr(t, old, "does not respond")
+	harness.RunInProcess(t, "ls", "--home", userHome).Want(t, 3).WantStderr(t, old, "does not respond")
 
 	c, addr, _ := harness.StartTLSCoordinator(t, home)
 	if addr == old {
 		t.Skip("the coordinator got its old port again")
 	}
-	harness.Swath(t, "ls", "--home", userHome, "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "login", addr, "--home", userHome).Want(t, 0).Stdout(t, "anna is logged in")
-	harness.Swath(t, "ls", "--home", userHome).Want(t, 0)
+	harness.RunInProcess(t, "ls", "--home", userHome, "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "login", addr, "--home", userHome).Want(t, 0).WantStdout(t, "anna is logged in")
+	harness.RunInProcess(t, "ls", "--home", userHome).Want(t, 0)
 	for _, args := range [][]string{{"--coordinator", addr}, {"--join", addr + "/" + secret}} {
 		w = harness.Start(t, append([]string{"worker", "--home", box, "--name", "box"}, args...)...)
 		w.AwaitStdout("worker .* ready")
 		w.Stop().Want(t, 0)
 	}
-	harness.Swath(t, "login", addr, "--home", t.TempDir()).Want(t, 2)
+	harness.RunInProcess(t, "login", addr, "--home", t.TempDir()).Want(t, 2)
 
 	// A running worker follows when its home knows the new address.
 	w = harness.Start(t, "worker", "--home", box, "--name", "box", "--coordinator", addr)
@@ -50,9 +50,9 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 	c.Stop()
 	before := addr
 	c, addr, _ = harness.StartTLSCoordinator(t, home)
-	harness.Swath(t, "login", addr, "--home", box).Want(t, 0)
+	harness.RunInProcess(t, "login", addr, "--home", box).Want(t, 0)
 	testutil.WaitUntil(t, "the worker to be at "+addr+" instead of "+before, func() bool {
-		return strings.Contains(harness.Swath(t, "workers", "--home", home).Out, "idle")
+		return strings.Contains(harness.RunInProcess(t, "workers", "--home", home).Out, "idle")
 	})
 	w.Stop().Want(t, 0)
 
@@ -65,13 +65,13 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 
 	// Another coordinator is none of theirs.
 	_, other, _ := harness.StartTLSCoordinator(t, t.TempDir())
-	_, open := harness.Coordinator(t, t.TempDir())
+	_, open := harness.StartCoordinator(t, t.TempDir())
 	if other == old || other == before || open == old || open == before {
 		t.Skip("another coordinator got a port at which anna has logged in")
 	}
-	harness.Swath(t, "ls", "--home", userHome, "--coordinator", other).Want(t, 2).Stderr(t, "swath token create")
-	harness.Swath(t, "ls", "--home", userHome, "--coordinator", open).Want(t, 0)
-	harness.Swath(t, "login", open, "--home", userHome).Want(t, 2).Stderr(t, "accepts you without a login")
+	harness.RunInProcess(t, "ls", "--home", userHome, "--coordinator", other).Want(t, 2).WantStderr(t, "swath token create")
+	harness.RunInProcess(t, "ls", "--home", userHome, "--coordinator", open).Want(t, 0)
+	harness.RunInProcess(t, "login", open, "--home", userHome).Want(t, 2).WantStderr(t, "accepts you without a login")
 	c.Stop()
 }
 
@@ -79,12 +79,12 @@ func TestCoordinatorWithANewAddress(t *testing.T) {
 func TestWorkerOnTheCoordinatorsHome(t *testing.T) {
 	t.Parallel()
 	home := harness.WorkerHome(t)
-	c, _ := harness.Coordinator(t, home)
+	c, _ := harness.StartCoordinator(t, home)
 	w := harness.Start(t, "worker", "--home", home)
 	w.AwaitStdout("worker .* ready")
 	c.Stop().Want(t, 0)
-	harness.Coordinator(t, home)
-	testutil.WaitUntil(t, "the worker to be back", func() bool { return strings.Contains(harness.Swath(t, "workers", "--home", home).Out, "idle") })
+	harness.StartCoordinator(t, home)
+	testutil.WaitUntil(t, "the worker to be back", func() bool { return strings.Contains(harness.RunInProcess(t, "workers", "--home", home).Out, "idle") })
 	w.Stop().Want(t, 0)
 }
 
@@ -92,12 +92,12 @@ func TestWorkerOnTheCoordinatorsHome(t *testing.T) {
 func TestLsWhereTheCoordinatorDoesNotAnswer(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	harness.Coordinator(t, home)
+	harness.StartCoordinator(t, home)
 	if err := os.Remove(filepath.Join(home, "coordinator.addr")); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "ls", "--home", home).Want(t, 3).Stderr(t, "no coordinator responds there")
-	harness.Swath(t, "ls", "--home", t.TempDir()).Stderr(t, "no sweeps yet")
+	harness.RunInProcess(t, "ls", "--home", home).Want(t, 3).WantStderr(t, "no coordinator responds there")
+	harness.RunInProcess(t, "ls", "--home", t.TempDir()).WantStderr(t, "no sweeps yet")
 }
 
 // TestCoordinatorTellsSystemd: a service of Type=notify has started when commands reach the coordinator. Its journal has no tokens.
@@ -116,7 +116,7 @@ func TestCoordinatorTellsSystemd(t *testing.T) {
 	t.Cleanup(func() { _ = l.Close() })
 	home := t.TempDir()
 	args := []string{"coordinator", "--home", home, "--listen", "0.0.0.0:0", "--http", "0.0.0.0:0"}
-	c := harness.Launch(t, exec.Command("env", append([]string{"NOTIFY_SOCKET=" + socket, harness.TestBinary(t)}, args...)...), args)
+	c := harness.StartCommand(t, exec.Command("env", append([]string{"NOTIFY_SOCKET=" + socket, harness.TestBinary(t)}, args...)...), args)
 	message := make([]byte, 100)
 	n, _, err := l.ReadFrom(message)
 	if err != nil || string(message[:n]) != "READY=1" {
@@ -128,5 +128,5 @@ func TestCoordinatorTellsSystemd(t *testing.T) {
 	if said := c.Stdout() + c.Stderr(); regexp.MustCompile(`[a-z2-7]{32}`).MatchString(said) {
 		t.Errorf("the journal has a token:\n%s", said)
 	}
-	harness.Swath(t, "workers", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "workers", "--home", home).Want(t, 0)
 }

@@ -35,17 +35,17 @@ func TestNotifications(t *testing.T) {
 	}))
 	defer hook.Close()
 	mail := filepath.Join(t.TempDir(), "mail")
-	settings := harness.Write(t, "settings.yaml", "channel:\n  lab-chat: "+hook.URL+"\n  mail: 'echo \"$SWATH_NEWS_EVENT: $SWATH_NEWS_TITLE\" >> "+mail+"'\n")
+	settings := harness.WriteTempFile(t, "settings.yaml", "channel:\n  lab-chat: "+hook.URL+"\n  mail: 'echo \"$SWATH_NEWS_EVENT: $SWATH_NEWS_TITLE\" >> "+mail+"'\n")
 	home := t.TempDir()
 	do := func(args ...string) harness.Outcome {
-		return harness.Swath(t, append(args, "--home", home, "--config", settings)...)
+		return harness.RunInProcess(t, append(args, "--home", home, "--config", settings)...)
 	}
 
-	do("notify").Want(t, 0).Stdout(t, "lab-chat\nmail\n")
+	do("notify").Want(t, 0).WantStdout(t, "lab-chat\nmail\n")
 	if o := do("notify", "phone"); o.Code == 0 || !strings.Contains(o.Err, "no channel \"phone\"\nhint: the configured channels are lab-chat, mail") {
 		t.Errorf("exit code %d, %s", o.Code, o.Err)
 	}
-	good := harness.Write(t, "good.yaml", "method: grid\nmetric: {name: loss}\nnotify: [lab-chat, nobody]\nparameters: {x: {values: [2, 1]}}\ncommand: [sh, -c, 'echo loss=$0', '${x}']\n")
+	good := harness.WriteTempFile(t, "good.yaml", "method: grid\nmetric: {name: loss}\nnotify: [lab-chat, nobody]\nparameters: {x: {values: [2, 1]}}\ncommand: [sh, -c, 'echo loss=$0', '${x}']\n")
 	if o := do("run", good).Want(t, 0); !strings.Contains(o.Err, "the coordinator has no channel nobody") {
 		t.Errorf("the run says\n%s", o.Err)
 	}
@@ -54,8 +54,8 @@ func TestNotifications(t *testing.T) {
 		t.Errorf("heard %q", heard)
 	}
 	mu.Unlock()
-	do("run", harness.Write(t, "bad.yaml", "method: grid\nnotify: mail\nparameters: {x: {min: 1, max: 20}}\ncommand: [sh, -c, 'echo no data >&2; exit 3']\n"))
-	do("run", harness.Write(t, "half.yaml", "method: grid\nnotify: mail\nparameters: {x: {values: [1, 2]}}\ncommand: [sh, -c, 'sleep 1; exit $0', '${x}']\n"), "--slots", "1")
+	do("run", harness.WriteTempFile(t, "bad.yaml", "method: grid\nnotify: mail\nparameters: {x: {min: 1, max: 20}}\ncommand: [sh, -c, 'echo no data >&2; exit 3']\n"))
+	do("run", harness.WriteTempFile(t, "half.yaml", "method: grid\nnotify: mail\nparameters: {x: {values: [1, 2]}}\ncommand: [sh, -c, 'sleep 1; exit $0', '${x}']\n"), "--slots", "1")
 	text, err := os.ReadFile(mail)
 	if err != nil {
 		t.Fatal(err)

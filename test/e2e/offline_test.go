@@ -16,14 +16,14 @@ import (
 func TestAnOutageDiscardsNoWork(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGatedSweep(t, "outage", 2, "")
-	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "5s")
-	first, second := harness.Worker(t, addr, "--slots", "1"), harness.Worker(t, addr, "--slots", "1")
+	_, addr := harness.StartCoordinator(t, t.TempDir(), "--lease", "5s")
+	first, second := harness.StartWorker(t, addr, "--slots", "1"), harness.StartWorker(t, addr, "--slots", "1")
 	awaitStatus := func(text string) {
 		testutil.WaitUntil(t, text, func() bool {
-			return strings.Contains(harness.Swath(t, "status", "outage", "--coordinator", addr).Want(t, 0).Out, text)
+			return strings.Contains(harness.RunInProcess(t, "status", "outage", "--coordinator", addr).Want(t, 0).Out, text)
 		})
 	}
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(2)
 	awaitStatus("2 running")
 	first.Signal(syscall.SIGSTOP)
@@ -33,7 +33,7 @@ func TestAnOutageDiscardsNoWork(t *testing.T) {
 	first.Signal(syscall.SIGCONT)
 	awaitStatus("1 finished")
 	second.Signal(syscall.SIGCONT)
-	harness.Swath(t, "watch", "outage", "--coordinator", addr).Want(t, 0).Stdout(t, "2 trials: 2 finished")
+	harness.RunInProcess(t, "watch", "outage", "--coordinator", addr).Want(t, 0).WantStdout(t, "2 trials: 2 finished")
 	if got := g.StartCounts(); !slices.Equal(got, []int{1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}

@@ -28,11 +28,11 @@ func TestMetricsThatAreReportedOnceEqualThoseOfAPlainRun(t *testing.T) {
 			home := t.TempDir()
 			do := func(args ...string) string {
 				t.Helper()
-				return harness.Swath(t, append(args, "--home", home)...).Want(t, 0).Out
+				return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0).Out
 			}
 			run := func(name, keys, epochs, crash string) {
 				t.Helper()
-				do("run", harness.Write(t, "s.yaml", "name: "+name+"\n"+keys+"\nenv: {"+env+", CRASH: '"+crash+"'}\n"+
+				do("run", harness.WriteTempFile(t, "s.yaml", "name: "+name+"\n"+keys+"\nenv: {"+env+", CRASH: '"+crash+"'}\n"+
 					"metric: {name: score, goal: maximize}\nmetrics: [{name: score, expr: acc - size / 10}, {name: cost, expr: loss + size}]\n"+
 					"parameters: {x: {values: [1, 2]}, epochs: {values: "+epochs+"}}\n"+
 					"command:\n  - sh\n  - -c\n  - |\n    "+strings.ReplaceAll(overfitting, "\n", "\n    ")+"\n"), "--slots", "1", "--http", "off")

@@ -24,8 +24,8 @@ func TestOptunaExample(t *testing.T) {
 	home := t.TempDir()
 	args := []string{"run", "../../examples/optuna/sweep.yaml", "--home", home, "--slots", "2"}
 	path := "PATH=" + filepath.Dir(optuna) + string(filepath.ListSeparator) + os.Getenv("PATH")
-	harness.Launch(t, exec.Command("env", append([]string{path, harness.TestBinary(t)}, args...)...), args).Wait().Want(t, 0).Stdout(t, "12 finished", "best trial:")
-	o := harness.Swath(t, "results", "optuna-valley", "--home", home, "--format", "csv", "--columns", "optimizer,momentum,loss").Want(t, 0)
+	harness.StartCommand(t, exec.Command("env", append([]string{path, harness.TestBinary(t)}, args...)...), args).Wait().Want(t, 0).WantStdout(t, "12 finished", "best trial:")
+	o := harness.RunInProcess(t, "results", "optuna-valley", "--home", home, "--format", "csv", "--columns", "optimizer,momentum,loss").Want(t, 0)
 	for line := range strings.Lines(strings.TrimSpace(strings.ReplaceAll(o.Out, "\r", ""))) {
 		cells := strings.Split(strings.TrimSpace(line), ",")
 		if len(cells) != 3 || cells[2] == "" || (cells[0] == "sgd") != (cells[1] == "") {

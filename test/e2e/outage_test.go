@@ -22,8 +22,8 @@ func TestADiskThatGoesAway(t *testing.T) {
 		}
 	}
 	run := func(name, parameters, script string) harness.Outcome {
-		file := harness.Write(t, name+".yaml", "method: grid\nmetric: {name: loss}\n"+parameters+"\ncommand: [sh, -c, '"+script+"', sh, '${d}', '${x}']\n")
-		return harness.Swath(t, "run", file, "--home", home, "--slots", "1")
+		file := harness.WriteTempFile(t, name+".yaml", "method: grid\nmetric: {name: loss}\n"+parameters+"\ncommand: [sh, -c, '"+script+"', sh, '${d}', '${x}']\n")
+		return harness.RunInProcess(t, "run", file, "--home", home, "--slots", "1")
 	}
 	o := run("gone", "parameters: {d: {value: disk}, x: {min: 1, max: 60}}", "cat "+dir+"/$1 || exit 1; test $2 != 12 || rm "+dir+"/$1")
 	if !strings.Contains(o.Err, "paused: its last 10 trials all failed with the same error, after others had finished: ") || !strings.Contains(o.Out, "12 finished, 1") {

@@ -40,7 +40,7 @@ func (p outputsProject) write(name, text string) {
 
 func (p outputsProject) swath(args ...string) harness.Outcome {
 	p.t.Helper()
-	return harness.Swath(p.t, append(args, "--home", p.home)...)
+	return harness.RunInProcess(p.t, append(args, "--home", p.home)...)
 }
 
 func (p outputsProject) run(args ...string) harness.Outcome {
@@ -77,7 +77,7 @@ func TestEachTrialReadsItsOwnOutputs(t *testing.T) {
 			t.Parallel()
 			p := newOutputsProject(t, script, twoTrials+"outputs: [model, out]")
 			p.write("model", "the user's")
-			p.run("--slots", "2").Stderr(t, "hidden from the trials, and stay untouched: model")
+			p.run("--slots", "2").WantStderr(t, "hidden from the trials, and stay untouched: model")
 			p.check("1 2", "model", "2")
 			if got, _ := os.ReadFile(filepath.Join(p.dir, "model")); string(got) != "the user's" {
 				t.Errorf("the user's model has %q", got)
@@ -110,11 +110,11 @@ func TestOutputsThatAreNotPrivate(t *testing.T) {
 	p := newOutputsProject(t, "", twoTrials+"outputs: [model]")
 	p.write("train.sh", fmt.Sprintf(`echo $1 >'%s/model'; echo score=$1`, p.dir))
 	p.run()
-	p.swath("best", "s").Want(t, 0).Stderr(t, "changed in the project itself")
+	p.swath("best", "s").Want(t, 0).WantStderr(t, "changed in the project itself")
 
 	p = newOutputsProject(t, `echo score=$1`, twoTrials+"outputs: [modle]")
 	p.run()
-	p.swath("best", "s").Want(t, 0).Stderr(t, "finished without writing to a path of outputs (modle)")
+	p.swath("best", "s").Want(t, 0).WantStderr(t, "finished without writing to a path of outputs (modle)")
 }
 
 // countsEpochs adds its epochs to the model that it finds, so it equals a plain run only if it starts over.
@@ -161,7 +161,7 @@ func TestOneWarningForSharedFiles(t *testing.T) {
 	p := newOutputsProject(t, `mkdir -p saved; echo $1 >saved/weights; echo $1 >>log; test -e cache.pt || echo $1 >cache.pt; echo score=$1`,
 		"method: grid\ncommand: [sh, train.sh, '${x}']\nparameters: {x: {values: [1, 2, 3, 4]}}\n")
 	p.run("--slots", "1")
-	best := p.swath("best", "s").Want(t, 0).Stderr(t, "each trial overwrites saved/weights, so", `outputs: ["saved"]`)
+	best := p.swath("best", "s").Want(t, 0).WantStderr(t, "each trial overwrites saved/weights, so", `outputs: ["saved"]`)
 	if n := strings.Count(best.Err, "warning:"); n != 1 {
 		t.Errorf("there are %d warnings:\n%s", n, best.Err)
 	}

@@ -14,7 +14,7 @@ import (
 
 // TestAnotherUsersSweep: nobody stops a colleague's sweep by accident.
 func TestAnotherUsersSweep(t *testing.T) {
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	cl, err := home.Route{Home: t.TempDir()}.Dial(addr)
 	if err != nil {
 		t.Fatal(err)
@@ -26,8 +26,10 @@ func TestAnotherUsersSweep(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
-	file := harness.FakeSweep(t, "edited", "method: grid\nparameters: {x: {values: [1, 2, 3]}}")
+	do := func(args ...string) harness.Outcome {
+		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
+	}
+	file := harness.WriteFakeSweep(t, "edited", "method: grid\nparameters: {x: {values: [1, 2, 3]}}")
 	for _, line := range []string{"pause of-anna", "cancel of-anna", "resume of-anna", "rerun of-anna --failed", "reread of-anna --metrics loss"} {
 		command, _, _ := strings.Cut(line, " ")
 		if o := do(strings.Fields(line)...); o.Code == 0 || !strings.Contains(o.Err, "sweep of-anna belongs to anna: "+command+" it?") {
@@ -41,8 +43,8 @@ func TestAnotherUsersSweep(t *testing.T) {
 		t.Errorf("acts that were not confirmed are on record, or %v: %v", err, acts)
 	}
 	do("pause", "of-").Want(t, 0)
-	do("pause", "of-anna", "--yes").Want(t, 0).Stdout(t, "of-anna is paused")
-	do("resume", "of-anna", "--yes").Want(t, 0).Stdout(t, "of-anna is running")
+	do("pause", "of-anna", "--yes").Want(t, 0).WantStdout(t, "of-anna is paused")
+	do("resume", "of-anna", "--yes").Want(t, 0).WantStdout(t, "of-anna is running")
 	// A name conflict with another user's sweep is rejected only if the name was requested explicitly, not if it comes from the file.
 	same := sweeps.Submission{ID: "s0000000000000003", Source: []byte("name: of-anna\nmethod: grid\nparameters: {x: {values: [1]}}\ncommand: [\"true\"]\n"), File: "a.yaml", By: "ben"}
 	if st, err := cl.Submit(t.Context(), same); err != nil || st.Name != "of-anna-ben" {
@@ -53,10 +55,10 @@ func TestAnotherUsersSweep(t *testing.T) {
 		t.Errorf("a name that is taken: %v", err)
 	}
 	// Before she leaves, Anna gives her sweeps to Cleo.
-	do("edit", "of-anna*", "--by", "cleo").Want(t, 2).Stderr(t, "belongs to anna")
-	do("edit", "of-anna", "--by", "cleo", "--yes").Want(t, 0).Stdout(t, "of-anna belongs to cleo")
-	do("pause", "of-anna").Want(t, 2).Stderr(t, "belongs to cleo")
-	do("log", "of-anna").Want(t, 0).Stdout(t, "by: cleo")
+	do("edit", "of-anna*", "--by", "cleo").Want(t, 2).WantStderr(t, "belongs to anna")
+	do("edit", "of-anna", "--by", "cleo", "--yes").Want(t, 0).WantStdout(t, "of-anna belongs to cleo")
+	do("pause", "of-anna").Want(t, 2).WantStderr(t, "belongs to cleo")
+	do("log", "of-anna").Want(t, 0).WantStdout(t, "by: cleo")
 	// A program of an earlier version does not ask.
 	if _, err := cl.Cancel(t.Context(), "of-anna"); err != nil {
 		t.Error(err)

@@ -17,7 +17,7 @@ func TestLogNamesUsersOfTheDashboard(t *testing.T) {
 	dir := t.TempDir()
 	c := harness.Start(t, "coordinator", "--home", dir, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0")
 	addr := c.AwaitStdout(`coordinator ready at (\S+)`)
-	harness.Swath(t, "submit", harness.FakeSweep(t, "a", "method: grid\nparameters: {x: {values: [1, 2]}}"), "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", harness.WriteFakeSweep(t, "a", "method: grid\nparameters: {x: {values: [1, 2]}}"), "--coordinator", addr).Want(t, 0)
 	r, err := http.Post(strings.TrimSuffix(home.DashboardAddress(dir), "/")+"/api/sweeps/a/pause", "application/json", nil) //nolint:noctx // of this test's own server
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +25,7 @@ func TestLogNamesUsersOfTheDashboard(t *testing.T) {
 	if err := r.Body.Close(); err != nil || r.StatusCode != http.StatusOK {
 		t.Errorf("%s, %v", r.Status, err)
 	}
-	if o := harness.Swath(t, "log", "a", "--coordinator", addr).Want(t, 0); strings.Count(o.Out, home.UserName()) != 2 {
+	if o := harness.RunInProcess(t, "log", "a", "--coordinator", addr).Want(t, 0); strings.Count(o.Out, home.UserName()) != 2 {
 		t.Errorf("want %s for both acts:\n%s", home.UserName(), o.Out)
 	}
 }

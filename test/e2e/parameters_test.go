@@ -52,7 +52,7 @@ print("loss =", int("artifacts" in sys.argv[1] and "$" not in sys.argv[1]))
 		if _, err := exec.LookPath(c.needs); err != nil {
 			continue
 		}
-		file := harness.Write(t, "sweep.yaml", "name: s\nprogram: "+c.program+"\nmethod: grid\nmetric: {name: loss}\nparameters: "+c.parameters+"\n")
+		file := harness.WriteTempFile(t, "sweep.yaml", "name: s\nprogram: "+c.program+"\nmethod: grid\nmetric: {name: loss}\nparameters: "+c.parameters+"\n")
 		for name, text := range map[string]string{c.program: c.source, "small.json": `{"optimizer": {"lr": 1}, "width": 4}`, "base/params.json": `{"lr": 1}`, "small.config": "lr=1\nwidth=3"} {
 			if err := os.MkdirAll(filepath.Join(filepath.Dir(file), filepath.Dir(name)), 0o755); err != nil {
 				t.Fatal(err)
@@ -63,10 +63,10 @@ print("loss =", int("artifacts" in sys.argv[1] and "$" not in sys.argv[1]))
 		}
 		t.Run(c.name, func(t *testing.T) {
 			home := t.TempDir()
-			harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "best trial: 0 ", c.want)
-			o := harness.Swath(t, "explain", "s/0", "--home", home).Want(t, 0)
+			harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0).WantStdout(t, "best trial: 0 ", c.want)
+			o := harness.RunInProcess(t, "explain", "s/0", "--home", home).Want(t, 0)
 			o.Out = regexp.MustCompile(`/tmp/\w+-0/artifacts`).ReplaceAllString(o.Out, "ARTIFACTS")
-			o.Stdout(t, c.command)
+			o.WantStdout(t, c.command)
 		})
 	}
 }
@@ -84,7 +84,7 @@ parser.add_argument("file")
 print("loss =", json.load(open(parser.parse_args().file))["optimizer"]["lr"])
 `
 	sweep := func(command string) string {
-		file := harness.Write(t, "sweep.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\ncommand: "+command+"\nparameters: {optimizer.lr: {values: [0.5, 0.25]}}\n")
+		file := harness.WriteTempFile(t, "sweep.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\ncommand: "+command+"\nparameters: {optimizer.lr: {values: [0.5, 0.25]}}\n")
 		for name, text := range map[string]string{"train.py": program, "small.json": `{"optimizer": {"lr": 1}, "width": 4}`} {
 			if err := os.WriteFile(filepath.Join(filepath.Dir(file), name), []byte(text), 0o644); err != nil {
 				t.Fatal(err)
@@ -93,10 +93,10 @@ print("loss =", json.load(open(parser.parse_args().file))["optimizer"]["lr"])
 		return file
 	}
 	const right = `[python3, train.py, "${settings:small.json}"]`
-	harness.Swath(t, "run", sweep(`[python3, train.py, small.json, "${args}"]`), "--home", t.TempDir()).Want(t, 1).
-		Stderr(t, "To give each trial its own copy, add to the sweep file: command: "+right)
+	harness.RunInProcess(t, "run", sweep(`[python3, train.py, small.json, "${args}"]`), "--home", t.TempDir()).Want(t, 1).
+		WantStderr(t, "To give each trial its own copy, add to the sweep file: command: "+right)
 	home := t.TempDir()
-	harness.Swath(t, "run", sweep(right), "--home", home).Want(t, 0).Stdout(t, "best trial: 1 ", "loss 0.25 ")
-	harness.Swath(t, "explain", "s/1", "--home", home).Want(t, 0).Stdout(t, "python3 train.py /tmp/", "-1/artifacts/small.json", "--code DIR")
-	harness.Swath(t, "run", sweep(`[python3, train.py, "${settings:nosuch.json}"]`), "--home", t.TempDir()).Want(t, 1).Stdout(t, "nosuch.json: no such file")
+	harness.RunInProcess(t, "run", sweep(right), "--home", home).Want(t, 0).WantStdout(t, "best trial: 1 ", "loss 0.25 ")
+	harness.RunInProcess(t, "explain", "s/1", "--home", home).Want(t, 0).WantStdout(t, "python3 train.py /tmp/", "-1/artifacts/small.json", "--code DIR")
+	harness.RunInProcess(t, "run", sweep(`[python3, train.py, "${settings:nosuch.json}"]`), "--home", t.TempDir()).Want(t, 1).WantStdout(t, "nosuch.json: no such file")
 }

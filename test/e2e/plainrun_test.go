@@ -28,18 +28,18 @@ type plainRuns struct {
 func newPlainRuns(t *testing.T, keys, script string) plainRuns {
 	t.Helper()
 	source := "name: s\nmetric: {name: loss, goal: minimize}\n" + keys + "\ncommand:\n  - sh\n  - -c\n  - |\n    " + strings.ReplaceAll(script, "\n", "\n    ") + "\n"
-	return plainRuns{t, t.TempDir(), harness.Write(t, "s.yaml", source)}
+	return plainRuns{t, t.TempDir(), harness.WriteTempFile(t, "s.yaml", source)}
 }
 
 func (p plainRuns) do(line string) harness.Outcome {
 	p.t.Helper()
-	return harness.Swath(p.t, append(strings.Fields(strings.Replace(line, "FILE", p.file, 1)), "--home", p.home)...).Want(p.t, 0)
+	return harness.RunInProcess(p.t, append(strings.Fields(strings.Replace(line, "FILE", p.file, 1)), "--home", p.home)...).Want(p.t, 0)
 }
 
 // want checks the last loss of a trial, and the command that the warnings of the results suggest. An empty one stands for no warning.
 func (p plainRuns) want(index, loss, command string) {
 	p.t.Helper()
-	o := p.do("results s --format csv --columns loss.last --where index=="+index).Stdout(p.t, "\n"+loss+"\n")
+	o := p.do("results s --format csv --columns loss.last --where index=="+index).WantStdout(p.t, "\n"+loss+"\n")
 	got := ""
 	if m := regexp.MustCompile("`swath (rerun .*) --home .* --fresh`").FindStringSubmatch(o.Err); m != nil {
 		got = m[1] + " --fresh"
@@ -54,19 +54,19 @@ func TestExtendedTrialIsNotPresentedAsAPlainRun(t *testing.T) {
 	const keys = "method: grid\ncheckpoints: {keep_last: 9}\nparameters: {x: {value: 1}, epochs: {value: 2}}"
 	p := newPlainRuns(t, keys, decaying)
 	p.do("run FILE")
-	p.do("extend s/0 epochs=4").Stderr(t, "warning: trial 1 continued the checkpoint of another trial")
-	p.do("results s --json").Stdout(t, `"kind":"continued"`)
+	p.do("extend s/0 epochs=4").WantStderr(t, "warning: trial 1 continued the checkpoint of another trial")
+	p.do("results s --json").WantStdout(t, `"kind":"continued"`)
 	p.want("1", "941", "rerun s/1 --fresh")
 	p.do("rerun s/1 --fresh")
 	p.want("1", "901", "")
-	p.do("extend s/0 epochs=5 --fresh").Stdout(t, "with epochs=5, from the beginning")
+	p.do("extend s/0 epochs=5 --fresh").WantStdout(t, "with epochs=5, from the beginning")
 	p.want("2", "851", "")
 	p.do("extend s/0 epochs=3 --resume")
 	p.want("3", "961", "")
 
 	ignores := newPlainRuns(t, keys, continuedScript(":"))
 	ignores.do("run FILE")
-	ignores.do("extend s/0 epochs=3").Stderr(t, "trial 1 did not resume")
+	ignores.do("extend s/0 epochs=3").WantStderr(t, "trial 1 did not resume")
 	ignores.want("1", "701", "")
 }
 
@@ -92,7 +92,7 @@ func TestContinuedTrialIsNotReusedAsAPlainRun(t *testing.T) {
 	p.do("run FILE")
 	p.do("extend s/0 epochs=4")
 	p.do("run FILE --name longer --set epochs=4 --reuse")
-	p.do("results longer --format csv --columns loss.last").Stdout(t, "\n901\n")
+	p.do("results longer --format csv --columns loss.last").WantStdout(t, "\n901\n")
 }
 
 // The script loads its weights, and then trains the full length again.
@@ -105,7 +105,7 @@ for epoch in 1 2 3; do
   echo "{\"step\": $epoch, \"loss\": $loss, \"checkpoint\": \"last.keras\"}" >> $SWATH_REPORT
   [ $epoch$SWATH_ATTEMPT != 21 ] || exit 1
 done`)
-	if o := p.do("run FILE").Stderr(t, "trial 0 may have trained longer"); strings.Contains(o.Err, "${resume}") {
+	if o := p.do("run FILE").WantStderr(t, "trial 0 may have trained longer"); strings.Contains(o.Err, "${resume}") {
 		t.Errorf("a hint advises what the file has:\n%s", o.Transcript())
 	}
 	p.want("0", "50", "rerun s/0 --fresh")
@@ -124,6 +124,6 @@ while [ $epoch -lt $epochs ]; do
 done`)
 	p.do("run FILE")
 	p.do("extend s/0 epochs=3 --resume")
-	p.do("logs s/1").Stdout(t, "begins after 2")
+	p.do("logs s/1").WantStdout(t, "begins after 2")
 	p.want("1", "6", "")
 }

@@ -16,8 +16,8 @@ func TestRunRefusesAPrecision(t *testing.T) {
 		"tf32":    "precision: tf32 needs a GPU (in the sweep's only trial)",
 		"float16": `precision: "float16"`,
 	} {
-		file := harness.Write(t, "a.yaml", "{method: grid, trainer: vit, parameters: {dataset: {value: shapes}, precision: {value: "+precision+"}}}")
-		o := harness.Swath(t, "run", file, "--home", t.TempDir(), "--label", "bf16=") // as if there were no AMX
+		file := harness.WriteTempFile(t, "a.yaml", "{method: grid, trainer: vit, parameters: {dataset: {value: shapes}, precision: {value: "+precision+"}}}")
+		o := harness.RunInProcess(t, "run", file, "--home", t.TempDir(), "--label", "bf16=") // as if there were no AMX
 		if o.Code != 2 || !strings.Contains(o.Err, want) {
 			t.Errorf("%s: exit code %d, %s", precision, o.Code, o.Err)
 		}

@@ -17,7 +17,7 @@ import (
 // the trials match those of an uninterrupted run.
 func TestPromotionsOfAKilledCoordinator(t *testing.T) {
 	t.Parallel()
-	file := harness.Write(t, "promoted.yaml", `method: asha
+	file := harness.WriteTempFile(t, "promoted.yaml", `method: asha
 seed: 3
 metric: {name: test_accuracy, goal: maximize}
 trainer: vit
@@ -38,34 +38,34 @@ parameters:
   batch_size: {value: 20}
 `)
 	trials := func(home string) (list []string) {
-		o := harness.Swath(t, "results", "promoted", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0)
+		o := harness.RunInProcess(t, "results", "promoted", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0)
 		for _, r := range harness.ParseRows(t, o) {
 			list = append(list, fmt.Sprintf("%s: %v epochs, %v", r.Trial, r.Params["epochs"], r.Metrics["test_accuracy"]))
 		}
 		return list
 	}
 	calm, home := t.TempDir(), t.TempDir()
-	harness.Swath(t, "run", file, "--home", calm, "--slots", "1").Want(t, 0).Stdout(t, "9 trials: 9 finished")
+	harness.RunInProcess(t, "run", file, "--home", calm, "--slots", "1").Want(t, 0).WantStdout(t, "9 trials: 9 finished")
 
-	c, addr := harness.Coordinator(t, home)
-	harness.Worker(t, addr, "--slots", "1")
-	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
+	c, addr := harness.StartCoordinator(t, home)
+	harness.StartWorker(t, addr, "--slots", "1")
+	harness.RunInProcess(t, "submit", file, "--coordinator", addr).Want(t, 0)
 	for ended := range 4 {
 		testutil.WaitUntil(t, "another trial to end", func() bool {
-			list := harness.Swath(t, "results", "promoted", "--home", home, "--format", "jsonl", "--where", `state == "finished"`).Out
+			list := harness.RunInProcess(t, "results", "promoted", "--home", home, "--format", "jsonl", "--where", `state == "finished"`).Out
 			return strings.Count(list, "\n") > ended
 		})
 		c.Kill()
 		c = harness.Start(t, "coordinator", "--home", home, "--listen", addr)
 		c.AwaitStdout("coordinator ready")
 	}
-	harness.Swath(t, "watch", "promoted", "--home", home).Want(t, 0).Stdout(t, "9 trials: 9 finished")
+	harness.RunInProcess(t, "watch", "promoted", "--home", home).Want(t, 0).WantStdout(t, "9 trials: 9 finished")
 	if got, want := trials(home), trials(calm); !slices.Equal(got, want) {
 		t.Errorf("the trials are\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 	promoted := slices.IndexFunc(trials(home), func(s string) bool { return strings.Contains(s, ": 3 epochs") })
-	harness.Swath(t, "explain", "promoted/"+strconv.Itoa(promoted), "--home", home).Want(t, 0).
-		Stdout(t, "with epochs 1, was rank 1 of ", "it resumes from the checkpoint of step 10")
+	harness.RunInProcess(t, "explain", "promoted/"+strconv.Itoa(promoted), "--home", home).Want(t, 0).
+		WantStdout(t, "with epochs 1, was rank 1 of ", "it resumes from the checkpoint of step 10")
 }
 
 // When PBT explores, a built-in trainer resumes from a checkpoint that was saved with a different learning rate.
@@ -90,14 +90,14 @@ parameters:
   batch_size: {value: 20}
 `
 	home := t.TempDir()
-	harness.Swath(t, "run", harness.Write(t, "bad.yaml", fmt.Sprintf(file, "values: [8, 16]")), "--home", home).Want(t, 2).
-		Stderr(t, "changes mlp_dim during a training run, but trainer vit can change only dropout, learning_rate, weight_decay")
-	harness.Swath(t, "run", harness.Write(t, "population.yaml", fmt.Sprintf(file, "value: 8")), "--home", home, "--slots", "1").Want(t, 0).
-		Stdout(t, "12 trials: 12 finished")
+	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "bad.yaml", fmt.Sprintf(file, "values: [8, 16]")), "--home", home).Want(t, 2).
+		WantStderr(t, "changes mlp_dim during a training run, but trainer vit can change only dropout, learning_rate, weight_decay")
+	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "population.yaml", fmt.Sprintf(file, "value: 8")), "--home", home, "--slots", "1").Want(t, 0).
+		WantStdout(t, "12 trials: 12 finished")
 	explored := 0
 	for i := range 12 {
-		if o := harness.Swath(t, "explain", "population/"+strconv.Itoa(i), "--home", home); strings.Contains(o.Out, "takes its place, with learning_rate") {
-			o.Stdout(t, "it resumes from the checkpoint of step")
+		if o := harness.RunInProcess(t, "explain", "population/"+strconv.Itoa(i), "--home", home); strings.Contains(o.Out, "takes its place, with learning_rate") {
+			o.WantStdout(t, "it resumes from the checkpoint of step")
 			explored++
 		}
 	}

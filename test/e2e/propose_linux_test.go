@@ -67,14 +67,14 @@ func TestRunOfAProgram(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	harness.Swath(t, "run", "train.py", "--home", home).Want(t, 2).Stdout(t, "lr: {values: [0.01, 0.1, 1.0]}").
-		Stderr(t, "train.py is a program", "swath run train-2.yaml")
-	harness.SwathWith(t, answering(t, "n"), "run", "train.py", "--home", home).Want(t, 2).Stderr(t, "nothing was written")
+	harness.RunInProcess(t, "run", "train.py", "--home", home).Want(t, 2).WantStdout(t, "lr: {values: [0.01, 0.1, 1.0]}").
+		WantStderr(t, "train.py is a program", "swath run train-2.yaml")
+	harness.RunInProcessWithStdin(t, answering(t, "n"), "run", "train.py", "--home", home).Want(t, 2).WantStderr(t, "nothing was written")
 	if files, _ := filepath.Glob("*.yaml"); len(files) != 1 {
 		t.Fatalf("files were written: %v", files)
 	}
-	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
-		Stdout(t, "best trial: 2 ").Stderr(t, "the objective is to maximize val_acc, chosen from what train.py prints (loss, val_acc)")
+	harness.RunInProcessWithStdin(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
+		WantStdout(t, "best trial: 2 ").WantStderr(t, "the objective is to maximize val_acc, chosen from what train.py prints (loss, val_acc)")
 	written, err := os.ReadFile("train-2.yaml")
 	if err != nil || !strings.Contains(string(written), "\nmetric: {name: val_acc, goal: maximize}\n") || !strings.Contains(string(written), "width: {value: 4}") ||
 		!strings.Contains(string(written), "\nbaseline: defaults") {
@@ -83,12 +83,12 @@ func TestRunOfAProgram(t *testing.T) {
 	if mine, _ := os.ReadFile("train.yaml"); string(mine) != "mine" {
 		t.Errorf("train.yaml was overwritten: %s", mine)
 	}
-	harness.Swath(t, "run", "train-2.yaml", "--home", home, "--http", "off").Want(t, 0).Stderr(t, "has all trials of this file")
+	harness.RunInProcess(t, "run", "train-2.yaml", "--home", home, "--http", "off").Want(t, 0).WantStderr(t, "has all trials of this file")
 	const command = "method: grid\nmetric:\nmetrics: all\ncommand: [python3, train.py, '--lr=${lr}']\nparameters: {lr: {values: [0.1, 0.2]}}\n"
 	if err := os.WriteFile("own.yaml", []byte(command), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "run", "own.yaml", "--home", home, "--http", "off").Want(t, 0).Stderr(t, "chosen from what the program prints (loss, val_acc)")
+	harness.RunInProcess(t, "run", "own.yaml", "--home", home, "--http", "off").Want(t, 0).WantStderr(t, "chosen from what the program prints (loss, val_acc)")
 }
 
 // A result may stand on a line without words. Once it is called loss, swath asks whether that number is meant, and trains nothing again.
@@ -99,8 +99,8 @@ func TestRunOfAProgramWhoseResultHasNoName(t *testing.T) {
 	if err := os.WriteFile("train.py", []byte(program), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
-		Stderr(t, "train.py prints no named metric", "in train.yaml, as in `metric: {name: loss, goal: minimize}`")
+	harness.RunInProcessWithStdin(t, answering(t, "y"), "run", "train.py", "--home", home, "--set", "width=4", "--http", "off").Want(t, 0).
+		WantStderr(t, "train.py prints no named metric", "in train.yaml, as in `metric: {name: loss, goal: minimize}`")
 	proposed, err := os.ReadFile("train.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -110,8 +110,8 @@ func TestRunOfAProgramWhoseResultHasNoName(t *testing.T) {
 	if err := os.WriteFile("train.yaml", []byte("program: train.py\nmethod: grid\nmetric: {name: loss, goal: minimize}\n"+rest), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "run", "train.yaml", "--home", home, "--http", "off").Want(t, 0).
-		Stdout(t, "best trial 1   0.04", "metrics: [{name: loss, read: '[# # (# #) {}]'}]")
+	harness.RunInProcess(t, "run", "train.yaml", "--home", home, "--http", "off").Want(t, 0).
+		WantStdout(t, "best trial 1   0.04", "metrics: [{name: loss, read: '[# # (# #) {}]'}]")
 }
 
 // All trials may have ended before swath chooses the objective. It still sees that another printed number may be meant.
@@ -125,8 +125,8 @@ func TestAnObjectiveThatIsChosenLate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	harness.Swath(t, "run", "own.yaml", "--home", t.TempDir(), "--slots", "2", "--http", "off").Want(t, 0).
-		Stdout(t, "best trial: 0").Stderr(t, "trial 1 would win by final_accuracy", "chosen from what the program prints (accuracy, f1")
+	harness.RunInProcess(t, "run", "own.yaml", "--home", t.TempDir(), "--slots", "2", "--http", "off").Want(t, 0).
+		WantStdout(t, "best trial: 0").WantStderr(t, "trial 1 would win by final_accuracy", "chosen from what the program prints (accuracy, f1")
 }
 
 // A program may have constants in place of options, modules where Python does not look, and a GPU in mind that this machine lacks. It may need
@@ -146,9 +146,9 @@ func TestRunOfAProgramThatNeedsHelp(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	harness.SwathWith(t, answering(t, "faces\ny"), "run", "scripts/train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
-		Stdout(t, "baseline: defaults", "best trial: 0 ").
-		Stderr(t, "scripts/train.py needs a value for data:", "+lr = args.lr", "change scripts/train.py, write the sweep to train.yaml, and start it?")
+	harness.RunInProcessWithStdin(t, answering(t, "faces\ny"), "run", "scripts/train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
+		WantStdout(t, "baseline: defaults", "best trial: 0 ").
+		WantStderr(t, "scripts/train.py needs a value for data:", "+lr = args.lr", "change scripts/train.py, write the sweep to train.yaml, and start it?")
 	changed, err := os.ReadFile("scripts/train.py")
 	if err != nil || !strings.Contains(string(changed), `parser.add_argument("--device", type=str, default='cuda')`) {
 		t.Errorf("%v, the program is\n%s", err, changed)
@@ -173,8 +173,8 @@ func TestRunOfAProgramWithAFileOfSettings(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
-		Stdout(t, "metric: {name: loss, goal: minimize}", "best trial: 0 ", "loss 0 at", "0.00000   0.5\n", "settings: config.json")
+	harness.RunInProcessWithStdin(t, answering(t, "y"), "run", "train.py", "--home", home, "--gpus", "none", "--http", "off").Want(t, 0).
+		WantStdout(t, "metric: {name: loss, goal: minimize}", "best trial: 0 ", "loss 0 at", "0.00000   0.5\n", "settings: config.json")
 	if config, err := os.ReadFile("config.json"); err != nil || string(config) != `{"lr": 0.5, "device": "cuda"}` {
 		t.Errorf("%v, the program's own file is %s", err, config)
 	}
@@ -184,8 +184,8 @@ func TestOneTrialOfAScript(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeHere(t, "c.json", `{"lr": 0.1, "batch_size": 8, "db": "secret"}`)
 	writeHere(t, "train.py", "import json\nc = json.load(open('c.json'))\nfor e in 1, 2: print(f'epoch {e} val_loss', c['lr'] / e)\nprint('Test: accuracy 0.9')\n")
-	o := harness.SwathWith(t, answering(t, "y"), "run", "train.py", "--home", t.TempDir(), "--set", "lr=0.7", "--http", "off").Want(t, 0)
-	if o.Stdout(t, "1 trial: 1 finished", "best trial: 0 (val_loss 0.35", "test:       accuracy 0.9"); strings.Contains(o.Out, "secret") {
+	o := harness.RunInProcessWithStdin(t, answering(t, "y"), "run", "train.py", "--home", t.TempDir(), "--set", "lr=0.7", "--http", "off").Want(t, 0)
+	if o.WantStdout(t, "1 trial: 1 finished", "best trial: 0 (val_loss 0.35", "test:       accuracy 0.9"); strings.Contains(o.Out, "secret") {
 		t.Errorf("the proposal has a string of the config:\n%s", o.Out)
 	}
 }

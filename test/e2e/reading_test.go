@@ -34,32 +34,32 @@ func TestAFinalValueDoesNotRank(t *testing.T) {
 	t.Parallel()
 	const script = `for e in 1 2 3; do echo "Epoch $e"; echo "acc: 0.$((e == 2 ? 8 - $1 : 5))$e"; done >&2; echo "acc: 0.9$1" >&2`
 	run, swath := scripted(t, script, accOfTwo)
-	wantNoWarning(t, run.Stdout(t, "best trial: 0", "final_acc 0.91", "printed:    acc: 0.72").Stderr(t, "trial 1 would win by final_acc"))
-	swath("explain", "s/1").Want(t, 0).Stdout(t, "| Epoch 2", "> acc: 0.62", "| Epoch 3")
-	swath("status", "s", "--json").Want(t, 0).Stdout(t, `"best_line":{"index":0,"line":"acc: 0.72"}`)
+	wantNoWarning(t, run.WantStdout(t, "best trial: 0", "final_acc 0.91", "printed:    acc: 0.72").WantStderr(t, "trial 1 would win by final_acc"))
+	swath("explain", "s/1").Want(t, 0).WantStdout(t, "| Epoch 2", "> acc: 0.62", "| Epoch 3")
+	swath("status", "s", "--json").Want(t, 0).WantStdout(t, `"best_line":{"index":0,"line":"acc: 0.72"}`)
 
 	for _, listed := range []string{"all", "[final_acc]"} {
 		_, swath = scripted(t, script, accOfTwo+"metrics: "+listed+"\n")
-		swath("series", "s/1", "--format", "csv").Want(t, 0).Stdout(t, "final_acc,3,0.92")
+		swath("series", "s/1", "--format", "csv").Want(t, 0).WantStdout(t, "final_acc,3,0.92")
 	}
 	run, _ = scripted(t, script, accOfTwo+"metrics: [{name: acc, last: true}]\n")
-	run.Stdout(t, "best trial: 1", "printed:    acc: 0.92")
+	run.WantStdout(t, "best trial: 1", "printed:    acc: 0.92")
 }
 
 func TestADoubtAboutACurveNamesItsWinner(t *testing.T) {
 	t.Parallel()
 	const script = `for e in 1 2 3; do echo "epoch $e raw weights, acc: 0.$((8 - $1))$e"; echo "epoch $e averaged model gives acc: 0.$((4 + $1))$e"; done`
 	run, _ := scripted(t, script, accOfTwo)
-	run.Stdout(t, "best trial: 0").Stderr(t, "warning: other printed numbers", "SWATH_REPORT")
+	run.WantStdout(t, "best trial: 0").WantStderr(t, "warning: other printed numbers", "SWATH_REPORT")
 	offers := regexp.MustCompile(`best trial (\d), (\S+)\), add to the sweep file: (.*)`).FindAllStringSubmatch(run.Err, -1)
 	if len(offers) != 2 || offers[0][1] != "0" {
 		t.Fatalf("the recorded curve is not the first of two offers:\n%s", run.Err)
 	}
 	for _, offer := range offers {
 		_, swath := scripted(t, script, accOfTwo)
-		swath("best", "s").Want(t, 0).Stdout(t, "i: 1").Stderr(t, "warning")
-		swath("reread", "s", "--metrics", harness.Write(t, "s.yaml", "method: grid\n"+accOfTwo+offer[3])).Want(t, 0)
-		wantNoWarning(t, swath("best", "s").Want(t, 0).Stdout(t, fmt.Sprintf("s/%s: acc %s", offer[1], offer[2])))
+		swath("best", "s").Want(t, 0).WantStdout(t, "i: 1").WantStderr(t, "warning")
+		swath("reread", "s", "--metrics", harness.WriteTempFile(t, "s.yaml", "method: grid\n"+accOfTwo+offer[3])).Want(t, 0)
+		wantNoWarning(t, swath("best", "s").Want(t, 0).WantStdout(t, fmt.Sprintf("s/%s: acc %s", offer[1], offer[2])))
 	}
 }
 
@@ -74,18 +74,18 @@ func TestTheSweepRemembersWhichLinesCount(t *testing.T) {
 			t.Parallel()
 			home, gate := t.TempDir(), filepath.Join(t.TempDir(), "gate")
 			script := fmt.Sprintf(`for e in 1 2 3 4; do echo "epoch: $e, batch: 0, cost: 7.5"; until [ $1 != 4 ] || [ -e %s ]; do sleep 0.02; done; echo "epoch: $e, batch: 1, cost: 7.4"; %s; done`, gate, better)
-			file := harness.Write(t, "s.yaml", fmt.Sprintf("name: s\nmethod: grid\nmetric: {name: cost, goal: minimize}\nearly_terminate: {type: asha}\n"+
-				"command: [sh, %q, '${i}']\nparameters: {i: {values: [1, 2, 3, 4]}}\n", harness.Write(t, "t.sh", script)))
-			harness.Swath(t, "run", file, "--home", home, "--slots", "1", "--run-cap", "3").Want(t, 0)
+			file := harness.WriteTempFile(t, "s.yaml", fmt.Sprintf("name: s\nmethod: grid\nmetric: {name: cost, goal: minimize}\nearly_terminate: {type: asha}\n"+
+				"command: [sh, %q, '${i}']\nparameters: {i: {values: [1, 2, 3, 4]}}\n", harness.WriteTempFile(t, "t.sh", script)))
+			harness.RunInProcess(t, "run", file, "--home", home, "--slots", "1", "--run-cap", "3").Want(t, 0)
 			run := harness.Start(t, "run", file, "--home", home, "--slots", "1", "--run-cap", "4")
 			awaitReading(t, run)
 			testutil.WaitUntil(t, "the batch to be recorded", func() bool {
-				return strings.Contains(harness.Swath(t, "series", "s/3", "--format", "csv", "--home", home).Out, ",7.5")
+				return strings.Contains(harness.RunInProcess(t, "series", "s/3", "--format", "csv", "--home", home).Out, ",7.5")
 			})
 			if err := os.WriteFile(gate, nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			wantNoWarning(t, run.Wait().Want(t, 0).Stdout(t, "best trial: 3", "cost 0.55"))
+			wantNoWarning(t, run.Wait().Want(t, 0).WantStdout(t, "best trial: 3", "cost 0.55"))
 		})
 	}
 }
@@ -94,12 +94,12 @@ func TestAReportSettlesTheReading(t *testing.T) {
 	t.Parallel()
 	const script = `echo "acc=0.9$1"; [ $1 = 2 ] || echo '{"acc": 0.5}' >>"$SWATH_REPORT"`
 	run, swath := scripted(t, script, accOfTwo)
-	run.Stdout(t, "best trial: 0", "acc 0.5").Stderr(t, "trial 1: it only printed the objective", "swath rerun s/1")
+	run.WantStdout(t, "best trial: 0", "acc 0.5").WantStderr(t, "trial 1: it only printed the objective", "swath rerun s/1")
 	swath("reread", "s").Want(t, 0)
-	swath("best", "s").Want(t, 0).Stdout(t, "s/0: acc 0.5")
+	swath("best", "s").Want(t, 0).WantStdout(t, "s/0: acc 0.5")
 
 	run, _ = scripted(t, strings.Replace(script, "= 2", "= 1", 1), accOfTwo)
-	run.Stderr(t, "trial 0: it only printed the objective")
+	run.WantStderr(t, "trial 0: it only printed the objective")
 }
 
 func TestAShortenedLogChangesNoResult(t *testing.T) {
@@ -110,13 +110,13 @@ echo "epoch $e acc 0.$((e == 5 ? 9 : 5))$e test_acc 0.4$e"; done`
 	keys := strings.Replace(accOfTwo, "[1, 2]", "[1]", 1)
 	for end, isComplete := range map[string]bool{`'\r'`: true, `'\n'`: false} {
 		run, swath := scripted(t, strings.Replace(script, "END", end, 1), keys)
-		wantNoWarning(t, run.Stdout(t, "(acc 0.95", "test:       test_acc 0.45", "printed:    epoch 5 acc 0.95"))
+		wantNoWarning(t, run.WantStdout(t, "(acc 0.95", "test:       test_acc 0.45", "printed:    epoch 5 acc 0.95"))
 		wantNoWarning(t, swath("reread", "s").Want(t, 0))
 		swath("reread", "s", "--metrics", `acc=test_acc (\S+)`).Want(t, 0)
 		if best := swath("best", "s").Want(t, 0); isComplete {
-			wantNoWarning(t, best.Stdout(t, "acc 0.49"))
+			wantNoWarning(t, best.WantStdout(t, "acc 0.49"))
 		} else {
-			best.Stdout(t, "acc 0.95").Stderr(t, "its log was shortened")
+			best.WantStdout(t, "acc 0.95").WantStderr(t, "its log was shortened")
 		}
 	}
 }
@@ -126,45 +126,45 @@ func TestACheckpointsScoreIsStatedAsObserved(t *testing.T) {
 	const save = `; echo weights >"$SWATH_CHECKPOINT_DIR/model"`
 	_, swath := scripted(t, `echo "acc=0.$1 held=0.7"`+save, accOfTwo)
 	get := func() harness.Outcome { return swath("checkpoints", "get", "s/1", "--out", t.TempDir()).Want(t, 0) }
-	get().Stderr(t, "after acc 0.2 was printed")
+	get().WantStderr(t, "after acc 0.2 was printed")
 	swath("reread", "s", "--metrics", `acc=held=(\S+)`).Want(t, 0)
 	if o := get(); strings.Contains(o.Err, "acc 0.2") {
 		t.Errorf("the misread score remains: %s", o.Err)
 	}
 	_, swath = scripted(t, `true`+save+`; printf '{"step": 1, "acc": 0.%s}\n{"step": 1, "checkpoint": "model"}\n' $1 >>"$SWATH_REPORT"`, accOfTwo)
-	get().Stderr(t, "with acc 0.2")
+	get().WantStderr(t, "with acc 0.2")
 }
 
 func TestAReleasedSweepKeepsItsReadingUntilItIsReread(t *testing.T) {
 	t.Parallel()
-	home, script := t.TempDir(), harness.Write(t, "t.sh", `for e in 1 2 3; do echo "epoch=$e acc=0.$((8 - $1))$e"; done; echo "acc=0.9$1"`)
-	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\n"+strings.Replace(accOfTwo, "t.sh", script, 1))
+	home, script := t.TempDir(), harness.WriteTempFile(t, "t.sh", `for e in 1 2 3; do echo "epoch=$e acc=0.$((8 - $1))$e"; done; echo "acc=0.9$1"`)
+	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\n"+strings.Replace(accOfTwo, "t.sh", script, 1))
 	swath := func(args ...string) harness.Outcome {
-		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 	}
 	swath("run", file)
 	editRecord(t, home, func(sw *sweeps.Sweep) { sw.Features = nil })
 	swath("rerun", "s/0", "s/1")
-	swath("best", "s").Stdout(t, "s/1: acc 0.92").Stderr(t, "trial 0 would win", "swath reread s")
+	swath("best", "s").WantStdout(t, "s/1: acc 0.92").WantStderr(t, "trial 0 would win", "swath reread s")
 	swath("reread", "s")
-	wantNoWarning(t, swath("best", "s").Stdout(t, "s/0: acc 0.73"))
-	swath("rerun", "s/1").Stdout(t, "best trial: 0", "final_acc 0.91")
+	wantNoWarning(t, swath("best", "s").WantStdout(t, "s/0: acc 0.73"))
+	swath("rerun", "s/1").WantStdout(t, "best trial: 0", "final_acc 0.91")
 }
 
 func TestATrialThatIsStoppedBeforeItsValidationHasNoResult(t *testing.T) {
 	t.Parallel()
 	const script = `for e in 1 2; do echo "epoch: $e, batch: 0, acc: 0.99"; [ $1 = 1 ] || sleep 500; echo "Validation acc: 0.$e"; done`
 	home := t.TempDir()
-	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\n"+strings.Replace(accOfTwo, "t.sh", harness.Write(t, "t.sh", script), 1))
+	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\n"+strings.Replace(accOfTwo, "t.sh", harness.WriteTempFile(t, "t.sh", script), 1))
 	run := harness.Start(t, "run", file, "--home", home, "--slots", "1")
 	awaitReading(t, run)
 	testutil.WaitUntil(t, "the batch to be recorded", func() bool {
-		return strings.Contains(harness.Swath(t, "series", "s/1", "--format", "csv", "--home", home).Out, ",0.99")
+		return strings.Contains(harness.RunInProcess(t, "series", "s/1", "--format", "csv", "--home", home).Out, ",0.99")
 	})
-	harness.Swath(t, "stop", "s/1", "--home", home).Want(t, 0)
-	wantNoWarning(t, run.Wait().Want(t, 0).Stdout(t, "best trial: 0"))
-	harness.Swath(t, "reread", "s", "--home", home).Want(t, 0)
-	harness.Swath(t, "best", "s", "--home", home).Want(t, 0).Stdout(t, "s/0: acc 0.2")
+	harness.RunInProcess(t, "stop", "s/1", "--home", home).Want(t, 0)
+	wantNoWarning(t, run.Wait().Want(t, 0).WantStdout(t, "best trial: 0"))
+	harness.RunInProcess(t, "reread", "s", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "best", "s", "--home", home).Want(t, 0).WantStdout(t, "s/0: acc 0.2")
 }
 
 func TestAFinalValueThatJoinsItsCurveHasAWarning(t *testing.T) {
@@ -174,7 +174,7 @@ func TestAFinalValueThatJoinsItsCurveHasAWarning(t *testing.T) {
 		run, _ := scripted(t, script, accOfTwo)
 		wantNoWarning(t, run)
 		run, _ = scripted(t, script+"; echo acc=0.9$1", accOfTwo)
-		run.Stderr(t, "warning: acc has one value more than there are epochs")
+		run.WantStderr(t, "warning: acc has one value more than there are epochs")
 		run, _ = scripted(t, script+"; echo acc=0.9$1", accOfTwo+"metrics: [{name: acc, last: false}]\n")
 		wantNoWarning(t, run)
 	}
@@ -188,7 +188,7 @@ func TestATrialThatResumesAfterItsLastEpoch(t *testing.T) {
 fi
 echo "epoch=3 acc=0.9$1"`
 	run, swath := scripted(t, script, accOfTwo+"retries: 1\n")
-	run.Stdout(t, "best trial: 0", "final_acc 0.91", "printed:    epoch=3 acc=0.73")
+	run.WantStdout(t, "best trial: 0", "final_acc 0.91", "printed:    epoch=3 acc=0.73")
 	swath("reread", "s").Want(t, 0)
-	swath("best", "s").Want(t, 0).Stdout(t, "s/0: acc 0.73")
+	swath("best", "s").Want(t, 0).WantStdout(t, "s/0: acc 0.73")
 }

@@ -120,7 +120,7 @@ func TestReadsDoNotGrowWithTheSweep(t *testing.T) {
 	const slack = 100                // samples differ a little, because their strides are integers
 	homes := map[int64]string{small: largeHome(t, small, nil), large: largeHome(t, large, nil)}
 	for _, home := range homes {
-		harness.Swath(t, "results", "--sweeps", "large,reused", "--limit", "1", "--home", home).Want(t, 0) // completes the columns file
+		harness.RunInProcess(t, "results", "--sweeps", "large,reused", "--limit", "1", "--home", home).Want(t, 0) // completes the columns file
 	}
 	places := func(n int64) *strings.Replacer {
 		return strings.NewReplacer("LAST", fmt.Sprint(n-1), "OUT", filepath.Join(t.TempDir(), "out"))
@@ -148,7 +148,7 @@ func TestReadsDoNotGrowWithTheSweep(t *testing.T) {
 					for i := range args {
 						args[i] = places(n).Replace(args[i])
 					}
-					harness.Swath(t, append(args, "--home", homes[n])...).Want(t, 0)
+					harness.RunInProcess(t, append(args, "--home", homes[n])...).Want(t, 0)
 				}
 				return boltstore.DecodedTrialCount() - before
 			}
@@ -161,7 +161,7 @@ func TestReadsDoNotGrowWithTheSweep(t *testing.T) {
 	}
 	// Export makes a fixed number of passes. This also shows that the counter counts.
 	before := boltstore.DecodedTrialCount()
-	harness.Swath(t, "export", "large", "--format", "csv", "-o", filepath.Join(t.TempDir(), "out"), "--home", homes[small]).Want(t, 0)
+	harness.RunInProcess(t, "export", "large", "--format", "csv", "-o", filepath.Join(t.TempDir(), "out"), "--home", homes[small]).Want(t, 0)
 	if n := boltstore.DecodedTrialCount() - before; n < small || n > 5*small {
 		t.Errorf("export decodes %d records with %d trials, want each record 1 to 5 times", n, small)
 	}
@@ -175,5 +175,5 @@ func TestAmbiguousMetricInLateOutput(t *testing.T) {
 		output[i] = fmt.Sprintf("validation loss: %.3f\n", 3-float64(i-1900)/100)
 	}
 	home := largeHome(t, 2000, output)
-	harness.Swath(t, "status", "large", "--json", "--home", home).Want(t, 0).Stdout(t, "may_be")
+	harness.RunInProcess(t, "status", "large", "--json", "--home", home).Want(t, 0).WantStdout(t, "may_be")
 }

@@ -15,9 +15,9 @@ func TestFollowersOutliveTheCoordinator(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGatedSweep(t, "followed", 3, "")
 	home := t.TempDir()
-	c, addr := harness.Coordinator(t, home)
-	harness.Worker(t, addr, "--slots", "3")
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	c, addr := harness.StartCoordinator(t, home)
+	harness.StartWorker(t, addr, "--slots", "3")
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(3)
 	events := harness.Start(t, "watch", "followed", "--coordinator", addr, "--json")
 	events.AwaitStdout(`"event":"sweep"`)
@@ -35,8 +35,8 @@ func TestFollowersOutliveTheCoordinator(t *testing.T) {
 	if o := events.Wait().Want(t, 0); strings.Count(o.Out, `"event":"trial"`) != 3 || strings.Count(o.Out, `"event":"end"`) != 1 {
 		t.Errorf("want the ends of three trials and of the sweep, each once:\n%s", o.Out)
 	}
-	onHome.Wait().Want(t, 0).Stdout(t, "3 trials: 3 finished")
-	if got, want := output.Wait().Want(t, 0).Out, harness.Swath(t, "logs", "followed/0", "--home", home).Want(t, 0).Out; got != want {
+	onHome.Wait().Want(t, 0).WantStdout(t, "3 trials: 3 finished")
+	if got, want := output.Wait().Want(t, 0).Out, harness.RunInProcess(t, "logs", "followed/0", "--home", home).Want(t, 0).Out; got != want {
 		t.Errorf("the follower printed\n%s, want\n%s", got, want)
 	}
 }

@@ -38,17 +38,17 @@ func TestTheListSaysWhatChanged(t *testing.T) {
 				t.Fatal("cannot write", name)
 			}
 		}
-		harness.Swath(t, "run", "s.yaml").Want(t, 0)
-		list := harness.Swath(t, "ls").Want(t, 0).Out
+		harness.RunInProcess(t, "run", "s.yaml").Want(t, 0)
+		list := harness.RunInProcess(t, "ls").Want(t, 0).Out
 		if _, changed, _ := strings.Cut(strings.Split(list, "\n")[1], "<1h"); strings.TrimSpace(changed) != edit.want || strings.Contains(list, "secret") {
 			t.Errorf("want the change %q:\n%s", edit.want, list)
 		}
 	}
-	harness.Swath(t, "results", "--sweeps", "*", "--sort", "-loss.max").Want(t, 0).Stdout(t, "loss.max")
+	harness.RunInProcess(t, "results", "--sweeps", "*", "--sort", "-loss.max").Want(t, 0).WantStdout(t, "loss.max")
 	for _, command := range []string{"best s", "status s-2", "logs s/0"} {
-		harness.Swath(t, strings.Fields(command)...).Want(t, 0).Stderr(t, "a newer sweep, s-6")
+		harness.RunInProcess(t, strings.Fields(command)...).Want(t, 0).WantStderr(t, "a newer sweep, s-6")
 	}
-	if said := harness.Swath(t, "best", "s-6").Want(t, 0).Err; strings.Contains(said, "newer") {
+	if said := harness.RunInProcess(t, "best", "s-6").Want(t, 0).Err; strings.Contains(said, "newer") {
 		t.Errorf("the latest sweep has a successor: %s", said)
 	}
 }
@@ -62,12 +62,12 @@ func TestAnInterruptedSweepIsDeletedByItsExactName(t *testing.T) {
 		run.Signal(os.Interrupt)
 		run.Wait().Want(t, 130)
 		do := func(more ...string) harness.Outcome {
-			return harness.Swath(t, slices.Concat(strings.Fields(command), more, []string{"--home", home})...)
+			return harness.RunInProcess(t, slices.Concat(strings.Fields(command), more, []string{"--home", home})...)
 		}
 		do("s*", "--yes").Want(t, 2)
 		do("s").Want(t, 2) // not confirmed
-		harness.Swath(t, "ls", "--home", home).Want(t, 0).Stdout(t, "interrupted")
-		do("s", "--yes").Want(t, 0).Stdout(t, want)
+		harness.RunInProcess(t, "ls", "--home", home).Want(t, 0).WantStdout(t, "interrupted")
+		do("s", "--yes").Want(t, 0).WantStdout(t, want)
 	}
 }
 
@@ -91,9 +91,9 @@ parameters: {opt: {values: [1, 2]}, lr: {min: 1, max: %d}, SEED: {values: [0, 1]
 		for _, seed := range []string{"seed", "random_state"} {
 			home := t.TempDir()
 			do := func(line string) string {
-				return harness.Swath(t, append(strings.Fields(strings.ReplaceAll(line, "SEED", seed)), "--home", home)...).Want(t, 0).Out
+				return harness.RunInProcess(t, append(strings.Fields(strings.ReplaceAll(line, "SEED", seed)), "--home", home)...).Want(t, 0).Out
 			}
-			do("run " + harness.Write(t, "s.yaml", strings.ReplaceAll(file, "SEED", seed)))
+			do("run " + harness.WriteTempFile(t, "s.yaml", strings.ReplaceAll(file, "SEED", seed)))
 			do("extend s --best 1 --seeds 5")
 			for _, command := range commands {
 				got := number.FindAllString(varying.ReplaceAllString(do(command)+do(command+" --json"), ""), -1)

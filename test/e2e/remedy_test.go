@@ -34,7 +34,7 @@ func shellSweep(t *testing.T, name, script, more string) (file, dir string) {
 // column is a column of a sweep's results, by index.
 func column(t *testing.T, addr, sweep, name string) []string {
 	t.Helper()
-	o := harness.Swath(t, "results", sweep, "--coordinator", addr, "--format", "csv", "--columns", name, "--sort", "index").Want(t, 0)
+	o := harness.RunInProcess(t, "results", sweep, "--coordinator", addr, "--format", "csv", "--columns", name, "--sort", "index").Want(t, 0)
 	return strings.Split(strings.TrimSpace(o.Out), "\n")[1:]
 }
 
@@ -47,15 +47,15 @@ func TestAllFailAlike(t *testing.T) {
 	t.Parallel()
 	file, dir := shellSweep(t, "hopeless", `if [ -e "$dir/mended" ]; then exit 0; fi
 echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distribution: int_uniform, min: 1, max: 40}}")
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr, "--slots", "2")
-	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr, "--slots", "2")
+	harness.RunInProcess(t, "submit", file, "--coordinator", addr).Want(t, 0)
 	status := func() harness.Outcome {
-		return harness.Swath(t, "status", "hopeless", "--coordinator", addr).Want(t, 0)
+		return harness.RunInProcess(t, "status", "hopeless", "--coordinator", addr).Want(t, 0)
 	}
 	testutil.WaitUntil(t, "the sweep to be paused", func() bool { return strings.Contains(status().Out, "paused") })
-	status().Stdout(t, "all failed with the same error: exit code 1: ImportError: no module named torch")
-	harness.Swath(t, "explain", "hopeless/39", "--coordinator", addr).Want(t, 0).Stdout(t, "the sweep is paused", "all failed with the same error")
+	status().WantStdout(t, "all failed with the same error: exit code 1: ImportError: no module named torch")
+	harness.RunInProcess(t, "explain", "hopeless/39", "--coordinator", addr).Want(t, 0).WantStdout(t, "the sweep is paused", "all failed with the same error")
 	watcher := harness.Start(t, "watch", "hopeless", "--coordinator", addr)
 	testutil.WaitUntil(t, "the watcher to hear of it", func() bool { return strings.Contains(watcher.Stderr(), ", paused: its first") })
 	if strings.Contains(watcher.Stderr(), " left") {
@@ -75,10 +75,10 @@ echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distri
 	if err := os.WriteFile(filepath.Join(dir, "mended"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "resume", "hopeless", "--coordinator", addr).Want(t, 0)
-	watcher.Wait().Want(t, 1).Stdout(t, fmt.Sprintf("%d finished, %d failed", 40-failed, failed))
-	harness.Swath(t, "rerun", "hopeless", "--failed", "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "watch", "hopeless", "--coordinator", addr).Want(t, 0).Stdout(t, "40 trials: 40 finished")
+	harness.RunInProcess(t, "resume", "hopeless", "--coordinator", addr).Want(t, 0)
+	watcher.Wait().Want(t, 1).WantStdout(t, fmt.Sprintf("%d finished, %d failed", 40-failed, failed))
+	harness.RunInProcess(t, "rerun", "hopeless", "--failed", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "watch", "hopeless", "--coordinator", addr).Want(t, 0).WantStdout(t, "40 trials: 40 finished")
 }
 
 // A worker that fails whatever it is given, and fast, neither eats the sweep nor has it paused:
@@ -88,13 +88,13 @@ func TestBrokenWorkerIsSetAside(t *testing.T) {
 	file, dir := shellSweep(t, "one-broken", `if [ -e "$SWATH_ARTIFACT_DIR/../../../../../broken" ]; then echo "CUDA error: no device" >&2; exit 1; fi
 while [ ! -e "$dir/go" ]; do sleep 0.02; done
 echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, min: 1, max: 30}}")
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	bad := t.TempDir()
 	if err := os.WriteFile(filepath.Join(bad, "broken"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Worker(t, addr, "--slots", "1", "--name", "good")
-	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
+	harness.StartWorker(t, addr, "--slots", "1", "--name", "good")
+	harness.RunInProcess(t, "submit", file, "--coordinator", addr).Want(t, 0)
 	p := harness.Start(t, "worker", "--home", bad, "--coordinator", addr, "--slots", "2", "--name", "bad")
 	p.AwaitStdout("ready")
 	spoilt := func() int {
@@ -107,14 +107,14 @@ echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, 
 		return n
 	}
 	testutil.WaitUntil(t, "the broken worker to spoil trials", func() bool { return spoilt() >= 10 })
-	harness.Swath(t, "explain", "one-broken/29", "--coordinator", addr).Want(t, 0).Stdout(t, "worker bad gets no trials of this sweep for now")
+	harness.RunInProcess(t, "explain", "one-broken/29", "--coordinator", addr).Want(t, 0).WantStdout(t, "worker bad gets no trials of this sweep for now")
 	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "watch", "one-broken", "--coordinator", addr).Want(t, 0).Stdout(t, "30 trials: 30 finished")
-	harness.Swath(t, "status", "one-broken", "--json", "--coordinator", addr).Want(t, 0).
-		Stdout(t, `"kind":"excluded"`, "worker bad was excluded from this sweep", "CUDA error: no device")
-	if listed := harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0); strings.Contains(listed.Out, "drained") {
+	harness.RunInProcess(t, "watch", "one-broken", "--coordinator", addr).Want(t, 0).WantStdout(t, "30 trials: 30 finished")
+	harness.RunInProcess(t, "status", "one-broken", "--json", "--coordinator", addr).Want(t, 0).
+		WantStdout(t, `"kind":"excluded"`, "worker bad was excluded from this sweep", "CUDA error: no device")
+	if listed := harness.RunInProcess(t, "workers", "--coordinator", addr).Want(t, 0); strings.Contains(listed.Out, "drained") {
 		t.Errorf("one sweep drained a worker:\n%s", listed.Out)
 	}
 	if on := column(t, addr, "one-broken", "worker"); !all(on, "good") {
@@ -128,7 +128,7 @@ func TestDrainAndPriority(t *testing.T) {
 	t.Parallel()
 	low := harness.NewGatedSweep(t, "low", 3, "")
 	high := harness.NewGatedSweep(t, "high", 2, "priority: 1")
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	home := t.TempDir()
 	agent := func() *harness.Process {
 		p := harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--slots", "1", "--name", "w", "--grace", "1s")
@@ -136,26 +136,26 @@ func TestDrainAndPriority(t *testing.T) {
 		return p
 	}
 	p := agent()
-	harness.Swath(t, "submit", low.File, "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", low.File, "--coordinator", addr).Want(t, 0)
 	low.AwaitAttempts(1)
-	harness.Swath(t, "drain", "w", "--coordinator", addr).Want(t, 0).Stdout(t, "worker w is drained")
-	harness.Swath(t, "submit", high.File, "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "drain", "w", "--coordinator", addr).Want(t, 0).WantStdout(t, "worker w is drained")
+	harness.RunInProcess(t, "submit", high.File, "--coordinator", addr).Want(t, 0)
 	low.ReleaseTrials(low.StartedAttempts()[0][0])
 	testutil.WaitUntil(t, "the trial to end, and what waited behind it to be given back", func() bool {
-		return strings.Contains(harness.Swath(t, "status", "low", "--coordinator", addr).Want(t, 0).Out, "1/3 ended: 1 finished, 0 failed, 0 cancelled; 0 running")
+		return strings.Contains(harness.RunInProcess(t, "status", "low", "--coordinator", addr).Want(t, 0).Out, "1/3 ended: 1 finished, 0 failed, 0 cancelled; 0 running")
 	})
 	p.Stop().Want(t, 0)
 	agent()
-	harness.Swath(t, "workers", "--coordinator", addr).Want(t, 0).Stdout(t, "drained by a user")
-	harness.Swath(t, "explain", "high/0", "--coordinator", addr).Want(t, 0).Stdout(t, "no worker accepts trials (worker w: drained by a user)")
-	harness.Swath(t, "explain", "low/2", "--coordinator", addr).Want(t, 0).Stdout(t, "sweep high of priority 1 is served first")
-	harness.Swath(t, "drain", "w", "--undo", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "workers", "--coordinator", addr).Want(t, 0).WantStdout(t, "drained by a user")
+	harness.RunInProcess(t, "explain", "high/0", "--coordinator", addr).Want(t, 0).WantStdout(t, "no worker accepts trials (worker w: drained by a user)")
+	harness.RunInProcess(t, "explain", "low/2", "--coordinator", addr).Want(t, 0).WantStdout(t, "sweep high of priority 1 is served first")
+	harness.RunInProcess(t, "drain", "w", "--undo", "--coordinator", addr).Want(t, 0)
 	high.AwaitAttempts(1)
 	high.ReleaseTrials()
 	high.AwaitAttempts(2)
-	harness.Swath(t, "watch", "high", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "watch", "high", "--coordinator", addr).Want(t, 0)
 	low.ReleaseTrials()
-	harness.Swath(t, "watch", "low", "--coordinator", addr).Want(t, 0).Stdout(t, "3 trials: 3 finished")
+	harness.RunInProcess(t, "watch", "low", "--coordinator", addr).Want(t, 0).WantStdout(t, "3 trials: 3 finished")
 	if got := low.StartCounts(); !slices.Equal(got, []int{1, 1, 1}) {
 		t.Errorf("the trials began %v times", got)
 	}
@@ -165,19 +165,21 @@ func TestDrainAndPriority(t *testing.T) {
 func TestPauseAndTimeLimit(t *testing.T) {
 	t.Parallel()
 	g := harness.NewGatedSweep(t, "limited", 4, "time_limit: 6s")
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr, "--slots", "1")
-	harness.Swath(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr, "--slots", "1")
+	harness.RunInProcess(t, "submit", g.File, "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(1)
-	harness.Swath(t, "pause", "limited", "--coordinator", addr).Want(t, 0).Stdout(t, "limited is paused")
+	harness.RunInProcess(t, "pause", "limited", "--coordinator", addr).Want(t, 0).WantStdout(t, "limited is paused")
 	g.ReleaseTrials(g.StartedAttempts()[0][0])
-	status := func() harness.Outcome { return harness.Swath(t, "status", "limited", "--coordinator", addr).Want(t, 0) }
+	status := func() harness.Outcome {
+		return harness.RunInProcess(t, "status", "limited", "--coordinator", addr).Want(t, 0)
+	}
 	testutil.WaitUntil(t, "the running trial to finish", func() bool { return strings.Contains(status().Out, "1/4 ended: 1 finished") })
-	status().Stdout(t, "paused: by a user", "0 running")
-	harness.Swath(t, "resume", "limited", "--coordinator", addr).Want(t, 0)
+	status().WantStdout(t, "paused: by a user", "0 running")
+	harness.RunInProcess(t, "resume", "limited", "--coordinator", addr).Want(t, 0)
 	g.AwaitAttempts(2)
-	harness.Swath(t, "watch", "limited", "--coordinator", addr).Want(t, 0).Stdout(t, " cancelled")
-	status().Stdout(t, "cancelled: it reached its time limit of 6s")
+	harness.RunInProcess(t, "watch", "limited", "--coordinator", addr).Want(t, 0).WantStdout(t, " cancelled")
+	status().WantStdout(t, "cancelled: it reached its time limit of 6s")
 	g.AwaitProcessesGone()
 }
 
@@ -194,13 +196,13 @@ if [ "$1" = x=1 ]; then
 else
 	: > "$dir/runs-$$"; sleep 0.3; rm "$dir/runs-$$"
 fi`, "parameters: {x: {distribution: int_uniform, min: 1, max: 6}}")
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	if err := os.WriteFile(filepath.Join(dir, "runs-first"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Worker(t, addr, "--slots", "2")
-	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "watch", "hungry", "--coordinator", addr).Want(t, 0).Stdout(t, "6 trials: 6 finished")
+	harness.StartWorker(t, addr, "--slots", "2")
+	harness.RunInProcess(t, "submit", file, "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "watch", "hungry", "--coordinator", addr).Want(t, 0).WantStdout(t, "6 trials: 6 finished")
 	if got := column(t, addr, "hungry", "attempts"); !slices.Equal(got, []string{"2", "1", "1", "1", "1", "1"}) {
 		t.Errorf("attempts %v", got)
 	}

@@ -23,8 +23,8 @@ func TestTheExplainedCommandRepeatsTheTrial(t *testing.T) {
 		`command: [sh, -c, 'test -d "$1" && echo "$2"', sh, "${artifacts}", "${x}-${fast}"]`,
 	} {
 		home := t.TempDir()
-		file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nparameters: {x: {value: 'run-${index}'}, fast: {values: [true, false]}}\n"+rest+"\n")
-		harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0)
+		file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nparameters: {x: {value: 'run-${index}'}, fast: {values: [true, false]}}\n"+rest+"\n")
+		harness.RunInProcess(t, "run", file, "--home", home, "--slots", "1").Want(t, 0)
 		for i := range 2 {
 			trial := fmt.Sprintf("s/%d", i)
 			checkExplainedCommand(t, trial, "--home", home)
@@ -72,17 +72,17 @@ print(f"loss={installed.loss}")
 			t.Fatal(err)
 		}
 	}
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	t.Chdir(project)
-	harness.Swath(t, "submit", "s.yaml", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", "s.yaml", "--coordinator", addr).Want(t, 0)
 	t.Chdir(t.TempDir())
 	if err := os.RemoveAll(project); err != nil {
 		t.Fatal(err)
 	}
 	home := harness.WorkerHome(t)
 	t.Cleanup(func() { _ = exec.Command("chmod", "-R", "u+w", home).Run() }) // copies of data are read-only
-	harness.Worker(t, addr, "--home", home, "--gpus", "device=1")
-	harness.Swath(t, "watch", "s", "--coordinator", addr).Want(t, 0).Stdout(t, "1 finished")
+	harness.StartWorker(t, addr, "--home", home, "--gpus", "device=1")
+	harness.RunInProcess(t, "watch", "s", "--coordinator", addr).Want(t, 0).WantStdout(t, "1 finished")
 
 	checkExplainedCommand(t, "s/0", "--coordinator", addr)
 	if files, _ := exec.Command("grep", "-rl", pasted, home).Output(); len(files) > 0 { // grep fails if nothing matches
@@ -99,7 +99,7 @@ const (
 func checkExplainedCommand(t *testing.T, trial string, flags ...string) {
 	t.Helper()
 	swath := func(subcommand string) string {
-		return harness.Swath(t, append([]string{subcommand, trial}, flags...)...).Want(t, 0).Out
+		return harness.RunInProcess(t, append([]string{subcommand, trial}, flags...)...).Want(t, 0).Out
 	}
 	said := swath("explain")
 	m := regexp.MustCompile(`(?m)^  command: (.* mkdir -p (\S+)/artifacts .*)$`).FindStringSubmatch(said)

@@ -34,21 +34,21 @@ func TestRereadWhileTheSweepRuns(t *testing.T) {
 		entry, _, _ = strings.Cut(after, "\n")
 		return is && strings.Contains(after, "\n")
 	})
-	harness.Swath(t, "status", "fid", "--home", home).Want(t, 0).Stdout(t, "running", "trial 0: ", "the objective fid", `FID came to {}`, entry)
-	harness.Swath(t, "explain", "fid/0", "--home", home).Want(t, 0).Stdout(t, "without a value of the objective fid", "`swath logs fid/0")
+	harness.RunInProcess(t, "status", "fid", "--home", home).Want(t, 0).WantStdout(t, "running", "trial 0: ", "the objective fid", `FID came to {}`, entry)
+	harness.RunInProcess(t, "explain", "fid/0", "--home", home).Want(t, 0).WantStdout(t, "without a value of the objective fid", "`swath logs fid/0")
 
 	if err := os.WriteFile(file, []byte(text+entry+"\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "reread", "fid", "--home", home, "--metrics", file).Want(t, 0).Stdout(t, "the output of 1 trial again", "fid: the values changed in 1 trial")
-	if o := harness.Swath(t, "status", "fid", "--home", home).Want(t, 0); strings.Contains(o.Out, "objective") {
+	harness.RunInProcess(t, "reread", "fid", "--home", home, "--metrics", file).Want(t, 0).WantStdout(t, "the output of 1 trial again", "fid: the values changed in 1 trial")
+	if o := harness.RunInProcess(t, "status", "fid", "--home", home).Want(t, 0); strings.Contains(o.Out, "objective") {
 		t.Errorf("the note stays:\n%s", o.Out)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	run.Wait().Want(t, 0).Stdout(t, "best trial: 0 (")
-	o := harness.Swath(t, "results", "fid", "--home", home, "--format", "csv", "--sort", "index", "--columns", "x,fid").Want(t, 0)
+	run.Wait().Want(t, 0).WantStdout(t, "best trial: 0 (")
+	o := harness.RunInProcess(t, "results", "fid", "--home", home, "--format", "csv", "--sort", "index", "--columns", "x,fid").Want(t, 0)
 	if want := "x,fid\n1,1.5\n2,2.5\n3,3.5\n"; strings.ReplaceAll(o.Out, "\r", "") != want {
 		t.Errorf("results are %q, want %q", o.Out, want)
 	}
@@ -64,16 +64,16 @@ func TestReread(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := []string{"--home", home}
-	harness.Swath(t, append(at, "run", file)...).Want(t, 0)
+	harness.RunInProcess(t, append(at, "run", file)...).Want(t, 0)
 	reread := func(args ...string) harness.Outcome {
-		return harness.Swath(t, append(append(at, "reread", "s"), args...)...)
+		return harness.RunInProcess(t, append(append(at, "reread", "s"), args...)...)
 	}
-	reread().Want(t, 0).Stdout(t, "nothing changed")
-	reread("--metrics", "score").Want(t, 0).Stdout(t, "nothing changed")
-	reread("--metrics", `score=points ([0-9]+)`).Want(t, 0).Stdout(t, "score: the values changed in 2 trials")
-	reread("--metrics", `score='points ([0-9]+)'`).Want(t, 0).Stdout(t, "nothing changed")
-	reread("--metrics", `half=points ([0-9]+)`, "--json").Want(t, 0).Stdout(t, `{"sweep":"s","trials":2,"changed":{"half":2},"without":0}`)
-	o := harness.Swath(t, append(at, "series", "s", "--metric", "score", "--format", "csv")...).Want(t, 0)
+	reread().Want(t, 0).WantStdout(t, "nothing changed")
+	reread("--metrics", "score").Want(t, 0).WantStdout(t, "nothing changed")
+	reread("--metrics", `score=points ([0-9]+)`).Want(t, 0).WantStdout(t, "score: the values changed in 2 trials")
+	reread("--metrics", `score='points ([0-9]+)'`).Want(t, 0).WantStdout(t, "nothing changed")
+	reread("--metrics", `half=points ([0-9]+)`, "--json").Want(t, 0).WantStdout(t, `{"sweep":"s","trials":2,"changed":{"half":2},"without":0}`)
+	o := harness.RunInProcess(t, append(at, "series", "s", "--metric", "score", "--format", "csv")...).Want(t, 0)
 	var values []string
 	for _, m := range regexp.MustCompile(`,score,(\d+,\d+),`).FindAllStringSubmatch(o.Out, -1) {
 		values = append(values, m[1])
@@ -81,20 +81,20 @@ func TestReread(t *testing.T) {
 	if got := strings.Join(values, " "); got != "1,5 2,10 3,15 1,7 2,14 3,21" {
 		t.Errorf("steps and values are %s in\n%s", got, o.Out)
 	}
-	reread("--metrics", `nothing=nowhere ([0-9]+)`).Want(t, 0).Stdout(t, "nothing changed")
+	reread("--metrics", `nothing=nowhere ([0-9]+)`).Want(t, 0).WantStdout(t, "nothing changed")
 	// Values that a new rule does not find no longer count.
-	reread("--metrics", "score=points (7|14|21)$").Want(t, 0).Stdout(t, "score: the values changed in 1 trial", "1 trial finished without a value")
-	harness.Swath(t, append(at, "results", "s", "--columns", "best.score", "--format", "csv")...).Want(t, 0).Stdout(t, "best.score\n21\nNaN\n")
-	reread("--metrics", file).Want(t, 0).Stdout(t, "score: the values changed in 2 trials")
-	reread("--metrics", "points, score").Want(t, 0).Stdout(t, "points: the values changed in 2 trials")
-	harness.Swath(t, append(at, "results", "s", "--columns", "best.score", "--format", "csv")...).Want(t, 0).Stdout(t, "best.score\n3\n3\n")
+	reread("--metrics", "score=points (7|14|21)$").Want(t, 0).WantStdout(t, "score: the values changed in 1 trial", "1 trial finished without a value")
+	harness.RunInProcess(t, append(at, "results", "s", "--columns", "best.score", "--format", "csv")...).Want(t, 0).WantStdout(t, "best.score\n21\nNaN\n")
+	reread("--metrics", file).Want(t, 0).WantStdout(t, "score: the values changed in 2 trials")
+	reread("--metrics", "points, score").Want(t, 0).WantStdout(t, "points: the values changed in 2 trials")
+	harness.RunInProcess(t, append(at, "results", "s", "--columns", "best.score", "--format", "csv")...).Want(t, 0).WantStdout(t, "best.score\n3\n3\n")
 
 	for arg, text := range map[string]string{
 		"score=([0-9]+)": "matches any number", "score=points": "no group", "score=(": "missing closing", "none.yaml": "no such file", "score=": "no pattern",
 	} {
-		reread("--metrics", arg).Want(t, 2).Stderr(t, text)
+		reread("--metrics", arg).Want(t, 2).WantStderr(t, text)
 	}
-	harness.Swath(t, append(at, "reread", "nobody")...).Want(t, 2).Stderr(t, `no sweep "nobody"`)
+	harness.RunInProcess(t, append(at, "reread", "nobody")...).Want(t, 2).WantStderr(t, `no sweep "nobody"`)
 }
 
 // A file may name its metric only after the trials have run. They do not run again.
@@ -107,13 +107,13 @@ func TestAMetricThatIsNamedLater(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		return harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
+		return harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
 	}
-	run(text).Stderr(t, "specifies no metric", "metric: {name: val_acc, goal: maximize}")
+	run(text).WantStderr(t, "specifies no metric", "metric: {name: val_acc, goal: maximize}")
 	text += "metric: {name: val_acc, goal: maximize}\n"
-	run(text).Stdout(t, "best trial: 1 ", "val_acc 0.2 ").Stderr(t, "none runs again")
-	run(text+"metrics: [{name: depth, read: 'of {} layers'}]\n").Stdout(t, "depth").Stderr(t, "none runs again")
-	harness.Swath(t, "results", "s", "--home", home, "--columns", "val_acc,depth", "--sort", "index", "--format", "csv").Want(t, 0).Stdout(t, "0.1,1\n0.2,2\n")
+	run(text).WantStdout(t, "best trial: 1 ", "val_acc 0.2 ").WantStderr(t, "none runs again")
+	run(text+"metrics: [{name: depth, read: 'of {} layers'}]\n").WantStdout(t, "depth").WantStderr(t, "none runs again")
+	harness.RunInProcess(t, "results", "s", "--home", home, "--columns", "val_acc,depth", "--sort", "index", "--format", "csv").Want(t, 0).WantStdout(t, "0.1,1\n0.2,2\n")
 	if runs, err := os.ReadFile(filepath.Join(dir, "runs")); err != nil || len(runs) != 4 {
 		t.Errorf("the program ran with %q, %v; want two runs", runs, err)
 	}
@@ -129,16 +129,16 @@ func TestEveryMetric(t *testing.T) {
 		t.Fatal(err)
 	}
 	at := []string{"--home", home}
-	harness.Swath(t, append(at, "run", file, "--name", "later")...).Want(t, 0).Stdout(t, ", train_loss 0.1")
-	harness.Swath(t, append(at, "status", "later")...).Want(t, 0).Stdout(t, "the script also prints train_loss")
-	harness.Swath(t, append(at, "status", "later", "--json")...).Want(t, 0).Stdout(t, `"others":["train_loss"]`)
-	harness.Swath(t, append(at, "reread", "later", "--metrics", "all")...).Want(t, 0).Stdout(t, "train_loss: the values changed in 2 trials")
+	harness.RunInProcess(t, append(at, "run", file, "--name", "later")...).Want(t, 0).WantStdout(t, ", train_loss 0.1")
+	harness.RunInProcess(t, append(at, "status", "later")...).Want(t, 0).WantStdout(t, "the script also prints train_loss")
+	harness.RunInProcess(t, append(at, "status", "later", "--json")...).Want(t, 0).WantStdout(t, `"others":["train_loss"]`)
+	harness.RunInProcess(t, append(at, "reread", "later", "--metrics", "all")...).Want(t, 0).WantStdout(t, "train_loss: the values changed in 2 trials")
 	if err := os.WriteFile(file, []byte(text+"metrics: all\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, append(at, "run", file, "--name", "atonce")...).Want(t, 0)
+	harness.RunInProcess(t, append(at, "run", file, "--name", "atonce")...).Want(t, 0)
 	for _, sweep := range []string{"later", "atonce"} {
-		o := harness.Swath(t, append(at, "results", sweep, "--columns", "val_loss,train_loss", "--sort", "index", "--format", "csv")...).Want(t, 0)
+		o := harness.RunInProcess(t, append(at, "results", sweep, "--columns", "val_loss,train_loss", "--sort", "index", "--format", "csv")...).Want(t, 0)
 		if want := "val_loss,train_loss\n0.51,0.1\n0.52,0.2\n"; strings.ReplaceAll(o.Out, "\r", "") != want {
 			t.Errorf("the results of %s are %q, want %q", sweep, o.Out, want)
 		}
@@ -156,17 +156,17 @@ metric: {name: cells, goal: minimize}
 command: [sh, -c, 'echo placing; echo "cells: $((90 - x))"; echo routing; echo wires: 3; echo pins: 4; echo report of the timing; echo area: 5; echo "cells: $((90 + x))"']
 parameters: {x: {values: [1, 2]}}
 `
-	file := harness.Write(t, "chip.yaml", text)
+	file := harness.WriteTempFile(t, "chip.yaml", text)
 	advice := "metrics: [{name: cells, last: 1}]"
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
-	harness.Swath(t, "status", "chip", "--home", home).Want(t, 0).Stdout(t, advice)
-	harness.Swath(t, "results", "chip", "--home", home, "--columns", "x,best.cells", "--format", "csv").Want(t, 0).Stdout(t, "x,best.cells\n2,88\n1,89\n")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "status", "chip", "--home", home).Want(t, 0).WantStdout(t, advice)
+	harness.RunInProcess(t, "results", "chip", "--home", home, "--columns", "x,best.cells", "--format", "csv").Want(t, 0).WantStdout(t, "x,best.cells\n2,88\n1,89\n")
 	if err := os.WriteFile(file, []byte(text+advice+"\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "edit", "chip", file, "--yes", "--home", home).Want(t, 0)
-	harness.Swath(t, "reread", "chip", "--home", home).Want(t, 0)
-	harness.Swath(t, "rerun", "chip/0", "--home", home).Want(t, 0)
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
-	harness.Swath(t, "results", "chip", "--home", home, "--columns", "x,best.cells", "--format", "csv").Want(t, 0).Stdout(t, "x,best.cells\n1,91\n2,92\n")
+	harness.RunInProcess(t, "edit", "chip", file, "--yes", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "reread", "chip", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "rerun", "chip/0", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "results", "chip", "--home", home, "--columns", "x,best.cells", "--format", "csv").Want(t, 0).WantStdout(t, "x,best.cells\n1,91\n2,92\n")
 }

@@ -23,7 +23,7 @@ while [ $epoch -lt 3 ]; do
   echo $epoch $weight > "$SWATH_CHECKPOINT_DIR/last"
   echo "{\"step\": $epoch, \"loss\": $weight, \"checkpoint\": \"last\"}" >> "$SWATH_REPORT"
 done`, "parameters: {x: {values: [1, 2]}}")
-	harness.Swath(t, "run", file, "--home", home)
+	harness.RunInProcess(t, "run", file, "--home", home)
 	script, err := os.ReadFile(filepath.Join(dir, "trial.sh"))
 	if err == nil {
 		err = os.WriteFile(filepath.Join(dir, "trial.sh"), []byte(strings.Replace(string(script), "step=100", "step=1", 1)), 0o644)
@@ -31,10 +31,10 @@ done`, "parameters: {x: {values: [1, 2]}}")
 	if err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "rerun", "s/0", "--home", home).
-		Stderr(t, "trial 0 resumes from checkpoint 2 of attempt 1", "warning: the code has changed", " --fresh`", "warning: trial 0 resumed from")
-	harness.Swath(t, "rerun", "s/1", "--fresh", "--home", home).Want(t, 0)
-	harness.Swath(t, "results", "s", "--home", home, "--format", "csv", "--columns", "index,loss.last", "--sort", "index").Stdout(t, "0,201\n1,3\n")
+	harness.RunInProcess(t, "rerun", "s/0", "--home", home).
+		WantStderr(t, "trial 0 resumes from checkpoint 2 of attempt 1", "warning: the code has changed", " --fresh`", "warning: trial 0 resumed from")
+	harness.RunInProcess(t, "rerun", "s/1", "--fresh", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "results", "s", "--home", home, "--format", "csv", "--columns", "index,loss.last", "--sort", "index").WantStdout(t, "0,201\n1,3\n")
 }
 
 func TestRunWarnsIfAScriptIgnoresItsCheckpoint(t *testing.T) {
@@ -43,6 +43,6 @@ func TestRunWarnsIfAScriptIgnoresItsCheckpoint(t *testing.T) {
 	file, _ := shellSweep(t, "s", `touch "$SWATH_CHECKPOINT_DIR/last"
 for epoch in 1 2; do echo "{\"step\": $epoch, \"loss\": $SWATH_ATTEMPT, \"checkpoint\": \"last\"}" >> "$SWATH_REPORT"; done
 [ $SWATH_ATTEMPT = 2 ]`, "retries: 1\nparameters: {x: {values: [1]}}")
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stderr(t, "warning: trial 0 did not resume from its checkpoint", "\nhint: pass the checkpoint")
-	harness.Swath(t, "results", "s", "--home", home, "--format", "csv", "--columns", "loss.min").Stdout(t, "\n2\n")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0).WantStderr(t, "warning: trial 0 did not resume from its checkpoint", "\nhint: pass the checkpoint")
+	harness.RunInProcess(t, "results", "s", "--home", home, "--format", "csv", "--columns", "loss.min").WantStdout(t, "\n2\n")
 }

@@ -16,16 +16,16 @@ import (
 func TestRm(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	first := harness.FakeSweep(t, "first", "method: grid\nreuse: true\ncheckpoints: {keep_last: 1}\nparameters: {x: {values: [0.25, 0.5]}}")
+	first := harness.WriteFakeSweep(t, "first", "method: grid\nreuse: true\ncheckpoints: {keep_last: 1}\nparameters: {x: {values: [0.25, 0.5]}}")
 	at := []string{"--home", home}
 	for _, name := range []string{"first", "second", "third"} {
-		harness.Swath(t, "run", first, "--home", home, "--name", name).Want(t, 0)
+		harness.RunInProcess(t, "run", first, "--home", home, "--name", name).Want(t, 0)
 	}
-	harness.Swath(t, append(at, "rm", "first")...).Want(t, 2).Stderr(t, "--yes")
-	harness.Swath(t, append(at, "rm", "third", "nobody", "--yes")...).Want(t, 2).Stderr(t, `no sweep "nobody"`)
-	harness.Swath(t, append(at, "rm", "first", "--yes")...).Want(t, 2).Stderr(t, "the metrics and logs of results that", `"second"`, `"third"`)
-	harness.Swath(t, append(at, "rm", "third", "second", "--yes")...).Want(t, 0).Stdout(t, "third is removed, with 2 trials", "second is removed")
-	o := harness.Swath(t, append(at, "rm", "first", "--yes", "--json")...).Want(t, 0)
+	harness.RunInProcess(t, append(at, "rm", "first")...).Want(t, 2).WantStderr(t, "--yes")
+	harness.RunInProcess(t, append(at, "rm", "third", "nobody", "--yes")...).Want(t, 2).WantStderr(t, `no sweep "nobody"`)
+	harness.RunInProcess(t, append(at, "rm", "first", "--yes")...).Want(t, 2).WantStderr(t, "the metrics and logs of results that", `"second"`, `"third"`)
+	harness.RunInProcess(t, append(at, "rm", "third", "second", "--yes")...).Want(t, 0).WantStdout(t, "third is removed, with 2 trials", "second is removed")
+	o := harness.RunInProcess(t, append(at, "rm", "first", "--yes", "--json")...).Want(t, 0)
 	var gone struct {
 		Name     string
 		Finished int
@@ -33,24 +33,24 @@ func TestRm(t *testing.T) {
 	if err := json.Unmarshal([]byte(o.Out), &gone); err != nil || gone.Name != "first" || gone.Finished != 2 {
 		t.Errorf("%v: %q", err, o.Out)
 	}
-	harness.Swath(t, append(at, "results", "first")...).Want(t, 2).Stderr(t, `no sweep "first"`)
+	harness.RunInProcess(t, append(at, "results", "first")...).Want(t, 2).WantStderr(t, `no sweep "first"`)
 	for _, dir := range []string{"logs", "checkpoints"} {
 		if left, _ := os.ReadDir(filepath.Join(home, dir)); len(left) != 0 {
 			t.Errorf("left in %s: %v", dir, left)
 		}
 	}
 	// Nothing is there to be reused any more.
-	if o := harness.Swath(t, "run", first, "--home", home).Want(t, 0); o.Err != "" {
-		o.Stdout(t, "first: 2 trials: 2 finished")
+	if o := harness.RunInProcess(t, "run", first, "--home", home).Want(t, 0); o.Err != "" {
+		o.WantStdout(t, "first: 2 trials: 2 finished")
 	}
 
-	_, addr := harness.Coordinator(t, home)
+	_, addr := harness.StartCoordinator(t, home)
 	at = []string{"--coordinator", addr}
-	harness.Swath(t, append(at, "submit", first, "--name", "waits", "--no-reuse")...).Want(t, 0)
-	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 2).Stderr(t, "waits", "is still ", "cancel it first")
-	harness.Swath(t, append(at, "cancel", "waits")...).Want(t, 0)
-	harness.Swath(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 0).Stdout(t, "first is removed", "waits is removed")
-	if o := harness.Swath(t, append(at, "ls", "--json")...).Want(t, 0); o.Out != "" {
+	harness.RunInProcess(t, append(at, "submit", first, "--name", "waits", "--no-reuse")...).Want(t, 0)
+	harness.RunInProcess(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 2).WantStderr(t, "waits", "is still ", "cancel it first")
+	harness.RunInProcess(t, append(at, "cancel", "waits")...).Want(t, 0)
+	harness.RunInProcess(t, append(at, "rm", "first", "waits", "--yes")...).Want(t, 0).WantStdout(t, "first is removed", "waits is removed")
+	if o := harness.RunInProcess(t, append(at, "ls", "--json")...).Want(t, 0); o.Out != "" {
 		t.Errorf("left are\n%s", o.Out)
 	}
 }
@@ -68,14 +68,14 @@ func TestCancelWhereNoCoordinatorRuns(t *testing.T) {
 	run = harness.Start(t, "run", gone.File, "--home", home, "--slots", "2")
 	gone.AwaitAttempts(2)
 	run.Kill()
-	harness.Swath(t, "rm", "gon*", "--home", home, "--yes").Want(t, 2).Stderr(t, "cancel it first")
-	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Stdout(t, "gone is cancelled", "0 being stopped")
-	harness.Swath(t, "status", "gone", "--home", home).Want(t, 0).Stdout(t, "cancelled", "0 running")
-	harness.Swath(t, "status", "kept", "--home", home).Want(t, 0).Stdout(t, "running", "0/3 ended")
-	harness.Swath(t, "cancel", "gone", "--home", home).Want(t, 0).Stdout(t, "gone is cancelled") // which changes nothing
-	harness.Swath(t, "rm", "gone", "--home", home, "--yes").Want(t, 0).Stdout(t, "gone is removed")
+	harness.RunInProcess(t, "rm", "gon*", "--home", home, "--yes").Want(t, 2).WantStderr(t, "cancel it first")
+	harness.RunInProcess(t, "cancel", "gone", "--home", home).Want(t, 0).WantStdout(t, "gone is cancelled", "0 being stopped")
+	harness.RunInProcess(t, "status", "gone", "--home", home).Want(t, 0).WantStdout(t, "cancelled", "0 running")
+	harness.RunInProcess(t, "status", "kept", "--home", home).Want(t, 0).WantStdout(t, "running", "0/3 ended")
+	harness.RunInProcess(t, "cancel", "gone", "--home", home).Want(t, 0).WantStdout(t, "gone is cancelled") // which changes nothing
+	harness.RunInProcess(t, "rm", "gone", "--home", home, "--yes").Want(t, 0).WantStdout(t, "gone is removed")
 
 	kept.ReleaseTrials()
-	harness.Swath(t, "run", kept.File, "--home", home, "--slots", "2").Want(t, 0).Stdout(t, "3 trials: 3 finished")
+	harness.RunInProcess(t, "run", kept.File, "--home", home, "--slots", "2").Want(t, 0).WantStdout(t, "3 trials: 3 finished")
 	gone.AwaitProcessesGone()
 }

@@ -26,8 +26,8 @@ func TestRoles(t *testing.T) {
 	home, dir := t.TempDir(), t.TempDir()
 	_, addr, secret := harness.StartTLSCoordinator(t, home)
 	harness.Start(t, "worker", "--join", addr+"/"+secret, "--home", harness.WorkerHome(t), "--name", "box", "--gpus", "none").AwaitStdout("worker .* ready")
-	file, csv := harness.FakeSweep(t, "roles", "method: grid\nparameters: {x: {values: [1, 2]}}"), harness.Write(t, "runs.csv", "lr,loss\n0.1,2\n")
-	other := harness.FakeSweep(t, "other", "method: grid\nparameters: {x: {values: [1, 2]}}\npriority: 1")
+	file, csv := harness.WriteFakeSweep(t, "roles", "method: grid\nparameters: {x: {values: [1, 2]}}"), harness.WriteTempFile(t, "runs.csv", "lr,loss\n0.1,2\n")
+	other := harness.WriteFakeSweep(t, "other", "method: grid\nparameters: {x: {values: [1, 2]}}\npriority: 1")
 	arguments := map[string]string{
 		"ls": "", "status": "SWEEP", "watch": "SWEEP", "results": "SWEEP", "series": "SWEEP", "logs": "SWEEP/0", "explain": "SWEEP/0", "log": "", "usage": "", "workers": "",
 		"submit": file + " --name SWEEP-2", "edit": "SWEEP " + other, "pause": "SWEEP", "resume": "SWEEP", "cancel": "SWEEP", "stop": "SWEEP/0",
@@ -36,9 +36,9 @@ func TestRoles(t *testing.T) {
 	}
 	for i, role := range []string{"viewer", "user", "admin"} {
 		member, sweep := t.TempDir(), "of-"+role
-		harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", role, "--name", role), "--home", member).Want(t, 0)
-		harness.Swath(t, "submit", file, "--name", sweep, "--home", home).Want(t, 0)
-		harness.Swath(t, "watch", sweep, "--home", home).Want(t, 0)
+		harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", role, "--name", role), "--home", member).Want(t, 0)
+		harness.RunInProcess(t, "submit", file, "--name", sweep, "--home", home).Want(t, 0)
+		harness.RunInProcess(t, "watch", sweep, "--home", home).Want(t, 0)
 		for row := range strings.Lines(table) {
 			cells := strings.Split(row, "|")
 			may := strings.TrimSpace(cells[2+i]) == "yes"
@@ -49,16 +49,16 @@ func TestRoles(t *testing.T) {
 					t.Fatalf("the test has no arguments for %s", m[1])
 				}
 				if m[1] == "rm" {
-					harness.Swath(t, "watch", sweep, "--home", home) // its trials may still be ending
+					harness.RunInProcess(t, "watch", sweep, "--home", home) // its trials may still be ending
 				}
 				args := append([]string{m[1], "--home", member, "--coordinator", addr}, strings.Fields(strings.ReplaceAll(rest, "SWEEP", sweep))...)
 				if changes && m[1] != "submit" && m[1] != "import" {
-					if o := harness.Swath(t, args...); may && (o.Code == 0 || !strings.Contains(o.Err, "confirm with --yes")) {
+					if o := harness.RunInProcess(t, args...); may && (o.Code == 0 || !strings.Contains(o.Err, "confirm with --yes")) {
 						t.Errorf("%s changes the sweep of another person without a question: code %d, %s", m[1], o.Code, o.Err)
 					}
 					args = append(args, "--yes")
 				}
-				o := harness.Swath(t, args...)
+				o := harness.RunInProcess(t, args...)
 				if refused := strings.Contains(o.Err, "joined as "+role); refused == may {
 					t.Errorf("the manual says of %s for the role %s: %t, and it ends with code %d: %s", m[1], role, may, o.Code, o.Err)
 				}
@@ -77,12 +77,12 @@ func TestViewersDoNotSeeTheSourceText(t *testing.T) {
 	p := newOutputsProject(t, "", twoTrials)
 	for _, name := range []string{"first", "second"} {
 		p.write("train.sh", "echo score=$1 # the secret of "+name+"\n")
-		harness.Swath(t, "submit", filepath.Join(p.dir, "s.yaml"), "--name", name, "--home", home).Want(t, 0)
+		harness.RunInProcess(t, "submit", filepath.Join(p.dir, "s.yaml"), "--name", name, "--home", home).Want(t, 0)
 	}
 	for role, sees := range map[string]bool{"viewer": false, "user": true} {
 		own := t.TempDir()
-		harness.Swath(t, "login", harness.CreateToken(t, home, addr, "--role", role, "--name", role), "--home", own).Want(t, 0)
-		if o := harness.Swath(t, "compare", "first", "second", "--home", own).Want(t, 0); strings.Contains(o.Out+o.Err, "the secret of second") != sees {
+		harness.RunInProcess(t, "login", harness.CreateToken(t, home, addr, "--role", role, "--name", role), "--home", own).Want(t, 0)
+		if o := harness.RunInProcess(t, "compare", "first", "second", "--home", own).Want(t, 0); strings.Contains(o.Out+o.Err, "the secret of second") != sees {
 			t.Errorf("compare shows a %s:\n%s", role, o.Transcript())
 		}
 	}

@@ -31,11 +31,11 @@ func twinSweeps(t *testing.T, random *rand.Rand) string {
 		script += fmt.Sprintf("%d) echo val_loss=0.%d; echo test_acc=0.%d latency_ms=%d;;\n", x, 1+random.IntN(9), 1+random.IntN(9), 2+random.IntN(8))
 	}
 	file := "method: grid\nmetric: {name: val_loss}\nparameters: {x: {min: 0, max: 9}}\n" +
-		"command: [sh, " + harness.Write(t, "t.sh", script+"esac\n") + ", '${x}']\n"
+		"command: [sh, " + harness.WriteTempFile(t, "t.sh", script+"esac\n") + ", '${x}']\n"
 	home := t.TempDir()
 	for name, keys := range map[string]string{"listed": "metrics: [test_acc, latency_ms]\n", "unlisted": ""} {
-		harness.Swath(t, "run", harness.Write(t, "s.yaml", file+keys), "--name", name, "--slots", "1", "--home", home).Want(t, 1)
-		harness.Swath(t, "discard", name+"/0", "--home", home).Want(t, 0)
+		harness.RunInProcess(t, "run", harness.WriteTempFile(t, "s.yaml", file+keys), "--name", name, "--slots", "1", "--home", home).Want(t, 1)
+		harness.RunInProcess(t, "discard", name+"/0", "--home", home).Want(t, 0)
 	}
 	return home
 }
@@ -50,7 +50,7 @@ func TestListedAndUnlistedMetricsGiveTheSameRows(t *testing.T) {
 	home := twinSweeps(t, random)
 	address := strings.TrimSuffix(harness.Start(t, "ui", "--no-browser", "--home", home, "--http", "127.0.0.1:0").AwaitStdout(`(http://\S+)`), "/")
 	results := func(sweep string, flags ...string) harness.Outcome {
-		return harness.Swath(t, append([]string{"results", sweep, "--home", home, "--format=csv", "--columns", columns}, flags...)...).Want(t, 0)
+		return harness.RunInProcess(t, append([]string{"results", sweep, "--home", home, "--format=csv", "--columns", columns}, flags...)...).Want(t, 0)
 	}
 	filters := []string{"", "test_acc > 0.%d", "latency_ms <= %d", "test_acc.mean > 0.%d"}
 	orders := []string{"-test_acc", "test_acc", "latency_ms,-test_acc", "-test_acc.max"}
@@ -75,7 +75,7 @@ func TestListedAndUnlistedMetricsGiveTheSameRows(t *testing.T) {
 					t.Errorf("%s, where %q, sort %q: %s returns\n%swant\n%s", sweep, where, sort, client, got, want)
 				}
 			}
-			front := results(sweep, "--where", where, "--pareto=test_acc,latency_ms").Stderr(t, "maximizes test_acc, minimizes latency_ms")
+			front := results(sweep, "--where", where, "--pareto=test_acc,latency_ms").WantStderr(t, "maximizes test_acc, minimizes latency_ms")
 			if front.Out != wantFront {
 				t.Errorf("%s, where %q: the front is\n%swant\n%s", sweep, where, front.Out, wantFront)
 			}
@@ -87,7 +87,7 @@ func TestParetoPrefersAStatedDirection(t *testing.T) {
 	t.Parallel()
 	_, swath := scripted(t, "echo attack_acc=0.$1 val_loss=0.$1",
 		"command: [sh, t.sh, '${reward}']\nmetric: {name: attack_acc, goal: minimize}\nparameters: {reward: {values: [1, 2]}}\n")
-	swath("results", "s", "--pareto=attack_acc,-val_loss,reward").Want(t, 0).Stderr(t, "minimizes attack_acc, maximizes val_loss, minimizes reward")
+	swath("results", "s", "--pareto=attack_acc,-val_loss,reward").Want(t, 0).WantStderr(t, "minimizes attack_acc, maximizes val_loss, minimizes reward")
 }
 
 func responseText(t *testing.T, address string) string {

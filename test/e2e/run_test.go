@@ -20,8 +20,8 @@ import (
 func TestResultsSayWhatElseANameIs(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "shadow", "method: grid\nparameters: {class: {values: [a, b]}}")
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+	file := harness.WriteFakeSweep(t, "shadow", "method: grid\nparameters: {class: {values: [a, b]}}")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
 	hint := "note: class is a column that every row has; the parameter of that name is params.class\n"
 	for flags, times := range map[string]int{
 		`--where class=="ok" --sort class --columns index,class`: 1,
@@ -29,7 +29,7 @@ func TestResultsSayWhatElseANameIs(t *testing.T) {
 		`--where params.class=="a" --columns index,params.class`: 0,
 		`--format csv`: 0,
 	} {
-		o := harness.Swath(t, append([]string{"results", "shadow", "--home", home}, strings.Fields(flags)...)...).Want(t, 0)
+		o := harness.RunInProcess(t, append([]string{"results", "shadow", "--home", home}, strings.Fields(flags)...)...).Want(t, 0)
 		if strings.Count(o.Err, hint) != times || strings.Contains(o.Out, "note:") {
 			t.Errorf("results %s says\n%sand %d times\n%s", flags, o.Err, times, hint)
 		}
@@ -40,9 +40,9 @@ func TestResultsSayWhatElseANameIs(t *testing.T) {
 func TestJSONLinesOfResults(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "contract", "method: grid\nparameters: {exit_code: {values: [0, 3]}, x: {value: 0.25}}")
-	harness.Swath(t, "run", file, "--home", home).Want(t, 1)
-	o := harness.Swath(t, "results", "contract", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0)
+	file := harness.WriteFakeSweep(t, "contract", "method: grid\nparameters: {exit_code: {values: [0, 3]}, x: {value: 0.25}}")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 1)
+	o := harness.RunInProcess(t, "results", "contract", "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0)
 	want := []string{"trial", "index", "state", "params", "metrics", "best", "attempts", "worker", "duration_s"}
 	lines := strings.Split(strings.TrimSpace(o.Out), "\n")
 	if len(lines) != 2 {
@@ -81,7 +81,7 @@ func TestJSONLinesOfResults(t *testing.T) {
 	if r := rows[1]; r.State != "failed" || r.Index != 1 || r.Attempts != 1 || r.Worker == "" || r.Metrics["loss"] == nil {
 		t.Errorf("the failed trial is %+v", r)
 	}
-	o = harness.Swath(t, "results", "contract", "--home", home, "--format", "jsonl", "--columns", "index,class,error", "--where", `class == "exit"`).Want(t, 0)
+	o = harness.RunInProcess(t, "results", "contract", "--home", home, "--format", "jsonl", "--columns", "index,class,error", "--where", `class == "exit"`).Want(t, 0)
 	if o.Out != `{"index":1,"class":"exit","error":"exit code 3"}`+"\n" {
 		t.Errorf("chosen columns: %s", o.Out)
 	}
@@ -91,7 +91,7 @@ func TestJSONLinesOfResults(t *testing.T) {
 func TestRunWithFailures(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "failures", `method: grid
+	file := harness.WriteFakeSweep(t, "failures", `method: grid
 parameters:
   x: {value: 0.5}
   message: {value: goodbye}
@@ -100,12 +100,12 @@ parameters:
   crash_at: {expr: 'nested.how == "crash" ? 1 : 0'}
   diverge_at: {expr: 'nested.how == "diverge" ? 3 : 0'}
 retries: 1`)
-	o := harness.Swath(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).
-		Stdout(t, "2 finished, 2 failed", "failed (see `swath logs failures/1 --home ").Stderr(t, "next:       after fixing the cause, run `swath rerun failures --home ")
+	o := harness.RunInProcess(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).
+		WantStdout(t, "2 finished, 2 failed", "failed (see `swath logs failures/1 --home ").WantStderr(t, "next:       after fixing the cause, run `swath rerun failures --home ")
 	if strings.Contains("\n"+o.Err, "\nerror: ") {
 		t.Errorf("failed trials are told as an error of the command:\n%s", o.Err)
 	}
-	o = harness.Swath(t, "results", "failures", "--home", home, "--format", "csv", "--columns", "nested.how,state,class,attempts", "--sort", "index").Want(t, 0)
+	o = harness.RunInProcess(t, "results", "failures", "--home", home, "--format", "csv", "--columns", "nested.how,state,class,attempts", "--sort", "index").Want(t, 0)
 	want := `nested.how,state,class,attempts
 fine,finished,ok,1
 exit,failed,exit,2
@@ -116,21 +116,21 @@ diverge,failed,diverged,1
 		t.Errorf("results:\n%swant:\n%s", o.Out, want)
 	}
 	for _, args := range [][]string{{"failures/1"}, {"failures/1", "--attempt", "1"}} {
-		o := harness.Swath(t, append([]string{"logs", "--home", home}, args...)...).Want(t, 0)
+		o := harness.RunInProcess(t, append([]string{"logs", "--home", home}, args...)...).Want(t, 0)
 		if o.Out != "" || o.Err != "goodbye\n" {
 			t.Errorf("logs %v: standard output %q, error %q: want each where it was", args, o.Out, o.Err)
 		}
 	}
-	harness.Swath(t, "logs", "failures/3", "--home", home).Want(t, 0).Stderr(t, "trial failures/3 printed nothing")
+	harness.RunInProcess(t, "logs", "failures/3", "--home", home).Want(t, 0).WantStderr(t, "trial failures/3 printed nothing")
 }
 
 // A trial that would never end is ended, and one that ignores that is killed.
 func TestTimeout(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "late", "method: grid\nparameters: {hang: {value: true}, ignore_term: {values: [false, true]}}\ntimeout: 500ms")
-	harness.Swath(t, "run", file, "--home", home, "--slots", "2", "--grace", "500ms").Want(t, 1).Stdout(t, "2 failed", "stopped after its time limit of 500ms")
-	o := harness.Swath(t, "results", "late", "--home", home, "--format", "csv", "--columns", "state,class", "--sort", "index").Want(t, 0)
+	file := harness.WriteFakeSweep(t, "late", "method: grid\nparameters: {hang: {value: true}, ignore_term: {values: [false, true]}}\ntimeout: 500ms")
+	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "2", "--grace", "500ms").Want(t, 1).WantStdout(t, "2 failed", "stopped after its time limit of 500ms")
+	o := harness.RunInProcess(t, "results", "late", "--home", home, "--format", "csv", "--columns", "state,class", "--sort", "index").Want(t, 0)
 	if o.Out != "state,class\nfailed,timeout\nfailed,timeout\n" {
 		t.Errorf("results:\n%s", o.Out)
 	}
@@ -139,9 +139,9 @@ func TestTimeout(t *testing.T) {
 func TestTrainTime(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "fair", "method: grid\nparameters: {hang: {value: true}, ignore_term: {values: [false, true]}}\ntrain_time: 500ms")
-	harness.Swath(t, "run", file, "--home", home, "--slots", "2", "--grace", "500ms").Want(t, 0)
-	o := harness.Swath(t, "results", "fair", "--home", home, "--format", "csv", "--columns", "state,class,error", "--sort", "index").Want(t, 0)
+	file := harness.WriteFakeSweep(t, "fair", "method: grid\nparameters: {hang: {value: true}, ignore_term: {values: [false, true]}}\ntrain_time: 500ms")
+	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "2", "--grace", "500ms").Want(t, 0)
+	o := harness.RunInProcess(t, "results", "fair", "--home", home, "--format", "csv", "--columns", "state,class,error", "--sort", "index").Want(t, 0)
 	if o.Out != "state,class,error\nfinished,ok,\nfinished,ok,\n" {
 		t.Errorf("results:\n%s", o.Out)
 	}
@@ -149,9 +149,9 @@ func TestTrainTime(t *testing.T) {
 
 func TestRunJSONEvents(t *testing.T) {
 	t.Parallel()
-	file := harness.FakeSweep(t, "events", "method: grid\nparameters: {x: {values: [0.1, 0.2, 0.3, 0.4]}, exit_code: {expr: 'x < 0.15 ? 2 : 0'}}")
+	file := harness.WriteFakeSweep(t, "events", "method: grid\nparameters: {x: {values: [0.1, 0.2, 0.3, 0.4]}, exit_code: {expr: 'x < 0.15 ? 2 : 0'}}")
 	home := t.TempDir()
-	o := harness.Swath(t, "run", file, "--home", home, "--json").Want(t, 1)
+	o := harness.RunInProcess(t, "run", file, "--home", home, "--json").Want(t, 1)
 	type event struct {
 		Event, Name, State, Class, Error string
 		Page                             string
@@ -174,7 +174,7 @@ func TestRunJSONEvents(t *testing.T) {
 		last.State != "finished" || last.Finished != 3 || last.Failed != 1 || last.Best == nil || last.Best.Index != 3 || !strings.Contains(first.Page, "/sweep/events") {
 		t.Errorf("first %+v, last %+v", first, last)
 	}
-	if o := harness.Swath(t, "watch", "events", "--home", home, "--json").Want(t, 1); strings.Count(o.Out, `"best":{"trial":`) != 2 {
+	if o := harness.RunInProcess(t, "watch", "events", "--home", home, "--json").Want(t, 1); strings.Count(o.Out, `"best":{"trial":`) != 2 {
 		t.Errorf("the best trial is not in both the progress and the end:\n%s", o.Out)
 	}
 	var ended []int
@@ -199,8 +199,8 @@ func TestRunJSONEvents(t *testing.T) {
 func TestRunOfAShellScriptThatOnlyPrints(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	harness.Swath(t, "run", "../../examples/shell/sweep.yaml", "--home", home, "--slots", "4").Want(t, 0).Stdout(t, "8 finished", "best trial:")
-	o := harness.Swath(t, "series", "shell-descent", "--metric", "loss", "--home", home, "--trial", "0", "--format", "csv").Want(t, 0)
+	harness.RunInProcess(t, "run", "../../examples/shell/sweep.yaml", "--home", home, "--slots", "4").Want(t, 0).WantStdout(t, "8 finished", "best trial:")
+	o := harness.RunInProcess(t, "series", "shell-descent", "--metric", "loss", "--home", home, "--trial", "0", "--format", "csv").Want(t, 0)
 	if n := strings.Count(o.Out, ",0,loss,"); n != 10 {
 		t.Errorf("%d points of trial 0, want 10:\n%s", n, o.Out)
 	}
@@ -212,7 +212,7 @@ func TestAModuleBesideTheSweepFile(t *testing.T) {
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip(err)
 	}
-	file := harness.Write(t, "s.yaml", "method: grid\nmetric: {name: loss}\ncommand: [python3, -m, net.fit, '${args}']\nparameters: {lr: {values: [0.5]}}\n")
+	file := harness.WriteTempFile(t, "s.yaml", "method: grid\nmetric: {name: loss}\ncommand: [python3, -m, net.fit, '${args}']\nparameters: {lr: {values: [0.5]}}\n")
 	module := filepath.Join(filepath.Dir(file), "net", "fit.py")
 	if err := os.Mkdir(filepath.Dir(module), 0o755); err != nil {
 		t.Fatal(err)
@@ -220,7 +220,7 @@ func TestAModuleBesideTheSweepFile(t *testing.T) {
 	if err := os.WriteFile(module, []byte("import sys\nprint('loss:', sys.argv[1][5:])\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "run", file, "--home", t.TempDir(), "--http", "off").Want(t, 0).Stdout(t, "best trial: 0", "loss 0.5")
+	harness.RunInProcess(t, "run", file, "--home", t.TempDir(), "--http", "off").Want(t, 0).WantStdout(t, "best trial: 0", "loss 0.5")
 }
 
 // Metrics by a pattern, several on a line, exponents, NaN, steps by name and counted.
@@ -241,8 +241,8 @@ echo "step=9, loss=-2.5E+2"
 		t.Fatal(err)
 	}
 	home := t.TempDir()
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
-	o := harness.Swath(t, "series", "printed", "--home", home, "--format", "csv").Want(t, 0)
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
+	o := harness.RunInProcess(t, "series", "printed", "--home", home, "--format", "csv").Want(t, 0)
 	var got []string
 	for _, line := range strings.Split(strings.TrimSpace(o.Out), "\n")[1:] {
 		f := strings.Split(line, ",")
@@ -252,7 +252,7 @@ echo "step=9, loss=-2.5E+2"
 	if !slices.Equal(got, want) {
 		t.Errorf("points %q, want %q", got, want)
 	}
-	if r := harness.ParseRows(t, harness.Swath(t, "results", "printed", "--home", home, "--format", "jsonl").Want(t, 0)); r[0].Best["loss"] != -250.0 {
+	if r := harness.ParseRows(t, harness.RunInProcess(t, "results", "printed", "--home", home, "--format", "jsonl").Want(t, 0)); r[0].Best["loss"] != -250.0 {
 		t.Errorf("best %v", r[0].Best)
 	}
 }
@@ -284,9 +284,9 @@ esac
 		t.Fatal(err)
 	}
 	home := t.TempDir()
-	harness.Swath(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).Stdout(t, "9 finished, 1 failed")
+	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "4").Want(t, 1).WantStdout(t, "9 finished, 1 failed")
 	want := map[string]any{"binary": 1.0, "floods": 0.5, "longline": 2.0, "lingers": 3.0, "closes": 4.0, "reads": 5.0, "garbage": 6.0, "cleans": 7.0}
-	for _, r := range harness.ParseRows(t, harness.Swath(t, "results", "hostile", "--home", home, "--format", "jsonl").Want(t, 0)) {
+	for _, r := range harness.ParseRows(t, harness.RunInProcess(t, "results", "hostile", "--home", home, "--format", "jsonl").Want(t, 0)) {
 		how := r.Params["how"].(string)
 		if state := r.State; state != "finished" && how != "dies" || r.Metrics["loss"] != want[how] && how != "cleans" {
 			t.Errorf("%s is %s with %v", how, state, r.Metrics)
@@ -300,7 +300,7 @@ esac
 			}
 		}
 	}
-	o := harness.Swath(t, "logs", "hostile/1", "--home", home).Want(t, 0)
+	o := harness.RunInProcess(t, "logs", "hostile/1", "--home", home).Want(t, 0)
 	if len(o.Out) != 8000000 {
 		t.Errorf("logs printed %d bytes of 8000000", len(o.Out))
 	}
@@ -333,7 +333,7 @@ parameters:
 		}
 	}
 	file, home := filepath.Join(dir, "größe.yaml"), filepath.Join(dir, "home")
-	o := harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stderr(t, ":1:7: warning: the sweep is named größe-more")
+	o := harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0).WantStderr(t, ":1:7: warning: the sweep is named größe-more")
 	// The arguments of the suggested command work in a shell. They are passed to plot, because ui does not exit.
 	plot := regexp.MustCompile("`swath ui ([^`]*)`").FindStringSubmatch(o.Err)
 	if plot == nil {
@@ -344,21 +344,21 @@ parameters:
 	if b, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(b), "0.25") {
 		t.Errorf("%s: %v\n%s", plot[1], err, b)
 	}
-	harness.Swath(t, "logs", "größe-more/1", "--home", home).Want(t, 0).
-		Stdout(t, `<--empty=><--größe=ü漢字 🎉><--learning rate=it's "quoted"><--lines=one`+"\ntwo><--list=[1, {'a': None}]>")
-	harness.Swath(t, "results", "größe-more", "--home", home, "--where", `params["learning rate"] == 0.1`, "--format", "csv", "--columns", "index,größe").
-		Want(t, 0).Stdout(t, "0,ü漢字 🎉")
+	harness.RunInProcess(t, "logs", "größe-more/1", "--home", home).Want(t, 0).
+		WantStdout(t, `<--empty=><--größe=ü漢字 🎉><--learning rate=it's "quoted"><--lines=one`+"\ntwo><--list=[1, {'a': None}]>")
+	harness.RunInProcess(t, "results", "größe-more", "--home", home, "--where", `params["learning rate"] == 0.1`, "--format", "csv", "--columns", "index,größe").
+		Want(t, 0).WantStdout(t, "0,ü漢字 🎉")
 }
 
 func TestNameOfARun(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "named", "method: grid\nparameters: {x: {value: 0.5}}")
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "named: 1 trial: 1 finished")
-	harness.Swath(t, "run", file, "--home", home, "--name", "named").Want(t, 2).Stderr(t, `a sweep named "named" already exists`, "--name")
-	harness.Swath(t, "run", file, "--home", home, "--name", "other").Want(t, 0).Stdout(t, "other: 1 trial: 1 finished")
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0).Stdout(t, "named-2: 1 trial: 1 finished")
-	o := harness.Swath(t, "ls", "--home", home, "--json").Want(t, 0)
+	file := harness.WriteFakeSweep(t, "named", "method: grid\nparameters: {x: {value: 0.5}}")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0).WantStdout(t, "named: 1 trial: 1 finished")
+	harness.RunInProcess(t, "run", file, "--home", home, "--name", "named").Want(t, 2).WantStderr(t, `a sweep named "named" already exists`, "--name")
+	harness.RunInProcess(t, "run", file, "--home", home, "--name", "other").Want(t, 0).WantStdout(t, "other: 1 trial: 1 finished")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0).WantStdout(t, "named-2: 1 trial: 1 finished")
+	o := harness.RunInProcess(t, "ls", "--home", home, "--json").Want(t, 0)
 	var names []string
 	for line := range strings.Lines(o.Out) {
 		var s struct{ Name, ID, State string }
@@ -367,7 +367,7 @@ func TestNameOfARun(t *testing.T) {
 		}
 		names = append(names, s.Name)
 		// By its id a sweep is known as well as by its name.
-		harness.Swath(t, "status", s.ID, "--home", home).Want(t, 0).Stdout(t, s.Name)
+		harness.RunInProcess(t, "status", s.ID, "--home", home).Want(t, 0).WantStdout(t, s.Name)
 	}
 	if want := []string{"named-2", "other", "named"}; !slices.Equal(names, want) {
 		t.Errorf("ls has %v, want %v", names, want)
@@ -382,35 +382,35 @@ func TestSubmitRerunAndNames(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	_, addr := harness.Coordinator(t, filepath.Join(dir, "home"))
+	_, addr := harness.StartCoordinator(t, filepath.Join(dir, "home"))
 	at := []string{"--coordinator", addr}
 	run := func(code int, args ...string) harness.Outcome {
-		return harness.Swath(t, append(args, at...)...).Want(t, code)
+		return harness.RunInProcess(t, append(args, at...)...).Want(t, code)
 	}
 
 	run(0, "submit", file)
-	run(2, "submit", file).Stderr(t, "flaky.yaml", `a sweep named "flaky" already exists`, "--name")
+	run(2, "submit", file).WantStderr(t, "flaky.yaml", `a sweep named "flaky" already exists`, "--name")
 	if o := run(0, "submit", file, "--name", "flaky-again"); o.Out != "flaky-again\n" {
 		t.Errorf("submit printed %q", o.Out)
 	}
-	harness.SwathWith(t, strings.NewReader(strings.Replace(text, "method", "name: piped\nmethod", 1)), "submit", "-", "--coordinator", addr).Want(t, 0)
-	run(0, "status", "flaky").Stdout(t, "0/3")
-	run(0, "cancel", "flaky-again").Stdout(t, "flaky-again is cancelled")
+	harness.RunInProcessWithStdin(t, strings.NewReader(strings.Replace(text, "method", "name: piped\nmethod", 1)), "submit", "-", "--coordinator", addr).Want(t, 0)
+	run(0, "status", "flaky").WantStdout(t, "0/3")
+	run(0, "cancel", "flaky-again").WantStdout(t, "flaky-again is cancelled")
 	run(0, "cancel", "piped")
 
-	harness.Worker(t, addr, "--slots", "2")
-	run(1, "watch", "flaky").Stdout(t, "1 finished, 2 failed")
-	run(2, "rerun", "flaky").Stderr(t, "--failed")
+	harness.StartWorker(t, addr, "--slots", "2")
+	run(1, "watch", "flaky").WantStdout(t, "1 finished, 2 failed")
+	run(2, "rerun", "flaky").WantStderr(t, "--failed")
 	if err := os.WriteFile(filepath.Join(dir, "mended"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	run(0, "rerun", "flaky", "--failed").Stdout(t, "2 trials of flaky will run again")
-	run(0, "watch", "flaky").Stdout(t, "3 finished")
+	run(0, "rerun", "flaky", "--failed").WantStdout(t, "2 trials of flaky will run again")
+	run(0, "watch", "flaky").WantStdout(t, "3 finished")
 	if got := harness.AttemptCounts(t, harness.ParseRows(t, run(0, "results", "flaky", "--format", "jsonl"))); !slices.Equal(got, []int{1, 2, 2}) {
 		t.Errorf("attempts %v", got)
 	}
-	run(0, "rerun", "flaky", "--failed").Stdout(t, "0 trials")
-	run(2, "rerun", "nobody", "--failed").Stderr(t, `no sweep "nobody"`)
+	run(0, "rerun", "flaky", "--failed").WantStdout(t, "0 trials")
+	run(2, "rerun", "nobody", "--failed").WantStderr(t, `no sweep "nobody"`)
 }
 
 // An objective that only some trials report is one, also where they come late in a large sweep.
@@ -426,9 +426,9 @@ func TestObjectiveOfSomeTrials(t *testing.T) {
 		"large":         {"test_accuracy_layer_4", "  encoder_layers: {values: [2, 4]}\n  probe_layers: {value: true}\n  seed: {min: 1, max: 20000}\n", 0},
 		"large, absurd": {"test_accuracy_layers", "  encoder_layers: {values: [2, 4]}\n  seed: {min: 1, max: 20000}\n", 2},
 	} {
-		file := harness.Write(t, "s.yaml", fmt.Sprintf(head, c.metric)+c.parameters)
+		file := harness.WriteTempFile(t, "s.yaml", fmt.Sprintf(head, c.metric)+c.parameters)
 		t.Run(name, func(t *testing.T) {
-			harness.Swath(t, "plan", "--limit", "0", file, "--home", t.TempDir()).Want(t, c.code)
+			harness.RunInProcess(t, "plan", "--limit", "0", file, "--home", t.TempDir()).Want(t, c.code)
 		})
 	}
 }

@@ -29,7 +29,7 @@ func hide(t *testing.T, dir string) (restore func()) {
 func awaitStatus(t *testing.T, home, sweep, text string) {
 	t.Helper()
 	testutil.WaitUntil(t, "the status to have "+text, func() bool {
-		return strings.Contains(harness.JoinWrappedLines(harness.Swath(t, "status", sweep, "--home", home).Out), text)
+		return strings.Contains(harness.JoinWrappedLines(harness.RunInProcess(t, "status", sweep, "--home", home).Out), text)
 	})
 }
 
@@ -38,7 +38,7 @@ func begunLocally(t *testing.T) (p *harness.Project, home string) {
 	t.Helper()
 	p, home = harness.NewProject(t, "data: ./faces\n"), harness.WorkerHome(t)
 	// The coordinator reads data in place, so it must stay when the project is hidden.
-	if err := os.Symlink(harness.Write(t, "faces", "0.25"), filepath.Join(p.Dir, "exp", "faces")); err != nil {
+	if err := os.Symlink(harness.WriteTempFile(t, "faces", "0.25"), filepath.Join(p.Dir, "exp", "faces")); err != nil {
 		t.Fatal(err)
 	}
 	p.Write("exp/trial.sh", `. ../lib/say.sh; meet='`+p.Meet+`'
@@ -47,7 +47,7 @@ say $(cat faces); echo $SWATH_INDEX >> "$meet/trained"`)
 	run := harness.Start(t, "run", p.File, "--home", home, "--slots", "1")
 	awaitStatus(t, home, "travels", "1 finished")
 	run.Signal(os.Interrupt)
-	run.Wait().Stderr(t, "repeat the command")
+	run.Wait().WantStderr(t, "repeat the command")
 	if err := os.WriteFile(p.Meet+"/go", nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -60,9 +60,9 @@ func TestALocalSweepMovesToOtherMachines(t *testing.T) {
 		t.Run(command, func(t *testing.T) {
 			t.Parallel()
 			p, home := begunLocally(t)
-			coordinator, addr := harness.Coordinator(t, home)
+			coordinator, addr := harness.StartCoordinator(t, home)
 			restore := hide(t, p.Dir)
-			worker := harness.Worker(t, addr, "--slots", "2", "--name", "bare", "--workdir", t.TempDir())
+			worker := harness.StartWorker(t, addr, "--slots", "2", "--name", "bare", "--workdir", t.TempDir())
 			awaitStatus(t, home, "travels", "worker bare gets no trials")
 			worker.Stop()
 			restore()
@@ -74,17 +74,17 @@ func TestALocalSweepMovesToOtherMachines(t *testing.T) {
 			sender := harness.Start(t, args...)
 			testutil.WaitUntil(t, "the upload", func() bool { return strings.Contains(sender.Stderr(), "under `env`") })
 			hide(t, p.Dir)
-			harness.Worker(t, addr, "--slots", "2", "--workdir", t.TempDir())
+			harness.StartWorker(t, addr, "--slots", "2", "--workdir", t.TempDir())
 			sender.Wait().Want(t, 0)
 			harness.WantLossInAllTrials(t, addr, "travels", "0.25")
 			trained, _ := os.ReadFile(p.Meet + "/trained")
 			if got := slices.Sorted(strings.FieldsSeq(string(trained))); !slices.Equal(got, []string{"0", "1", "2", "3"}) {
 				t.Errorf("the trained trials are %q", got)
 			}
-			if o := harness.Swath(t, "status", "travels", "--home", home); strings.Contains(o.Out, "gets no trials") {
+			if o := harness.RunInProcess(t, "status", "travels", "--home", home); strings.Contains(o.Out, "gets no trials") {
 				t.Errorf("the warning remains:\n%s", o.Out)
 			}
-			coordinator.Stop().Stderr(t, "resuming the interrupted sweep travels", "swath resume travels")
+			coordinator.Stop().WantStderr(t, "resuming the interrupted sweep travels", "swath resume travels")
 		})
 	}
 }
@@ -92,8 +92,8 @@ func TestALocalSweepMovesToOtherMachines(t *testing.T) {
 func TestALocalSweepContinuesOnASharedFileSystem(t *testing.T) {
 	t.Parallel()
 	_, home := begunLocally(t)
-	_, addr := harness.Coordinator(t, home)
-	harness.Worker(t, addr)
+	_, addr := harness.StartCoordinator(t, home)
+	harness.StartWorker(t, addr)
 	harness.WantLossInAllTrials(t, addr, "travels", "0.25")
 }
 
@@ -101,25 +101,25 @@ func TestAnOldCheckoutIsNotRun(t *testing.T) {
 	t.Parallel()
 	p, home := begunLocally(t)
 	p.Write("exp/trial.sh", "echo loss=0.9")
-	_, addr := harness.Coordinator(t, home)
-	harness.Worker(t, addr)
+	_, addr := harness.StartCoordinator(t, home)
+	harness.StartWorker(t, addr)
 	awaitStatus(t, home, "travels", "does not have the submitted version of the code")
-	harness.Swath(t, "status", "travels", "--home", home).Stdout(t, "1 finished")
+	harness.RunInProcess(t, "status", "travels", "--home", home).WantStdout(t, "1 finished")
 }
 
 func TestCtrlCDetachesFromALastingCoordinator(t *testing.T) {
 	t.Parallel()
 	g, home := harness.NewGatedSweep(t, "s", 4, ""), t.TempDir()
-	_, addr := harness.Coordinator(t, home)
-	harness.Worker(t, addr, "--slots", "1")
+	_, addr := harness.StartCoordinator(t, home)
+	harness.StartWorker(t, addr, "--slots", "1")
 	run := harness.Start(t, "run", g.File, "--home", home)
 	g.AwaitAttempts(1)
 	testutil.WaitUntil(t, "the plan", func() bool { return strings.Contains(run.Stderr(), "4 trials") })
 	run.Signal(os.Interrupt)
-	if o := run.Wait().Want(t, 130).Stderr(t, "under `env`", "swath watch s", "swath cancel s"); strings.Contains(o.Err, "repeat the command") {
+	if o := run.Wait().Want(t, 130).WantStderr(t, "under `env`", "swath watch s", "swath cancel s"); strings.Contains(o.Err, "repeat the command") {
 		t.Errorf("this advice can start a duplicate:\n%s", o.Err)
 	}
-	if err := os.Rename(harness.Write(t, "edited.sh", "echo loss=0.9"), filepath.Join(g.Dir, "trial.sh")); err != nil {
+	if err := os.Rename(harness.WriteTempFile(t, "edited.sh", "echo loss=0.9"), filepath.Join(g.Dir, "trial.sh")); err != nil {
 		t.Fatal(err)
 	}
 	g.ReleaseTrials()
@@ -137,5 +137,5 @@ func TestWorkersJoinARunThatListens(t *testing.T) {
 	}
 	hide(t, p.Dir)
 	harness.Start(t, "worker", "--join", "127.0.0.1"+join[1], "--home", harness.WorkerHome(t), "--label", "site=lab", "--workdir", t.TempDir())
-	run.Wait().Want(t, 0).Stdout(t, "4 trials: 4 finished")
+	run.Wait().Want(t, 0).WantStdout(t, "4 trials: 4 finished")
 }

@@ -16,8 +16,8 @@ import (
 func logInOverSSH(t *testing.T, sh *shell) (serverHome string) {
 	t.Helper()
 	account := t.TempDir()
-	_, addr := harness.Coordinator(t, account+"/.swath")
-	harness.Worker(t, addr, "--slots", "1")
+	_, addr := harness.StartCoordinator(t, account+"/.swath")
+	harness.StartWorker(t, addr, "--slots", "1")
 	sh.write("ssh", `#!/bin/sh
 for last; do case $last in -G|-O) exit;; esac; done
 [ ! -e "$WORK/offline" ] || { echo 'ssh: connect to host server port 22: Network is unreachable' >&2; exit 255; }
@@ -33,7 +33,7 @@ func TestRunFollowsAnSSHLogin(t *testing.T) {
 	t.Parallel()
 	sh, g := newShell(t), harness.NewGatedSweep(t, "s", 2, "")
 	server := logInOverSSH(t, sh)
-	sh.run("touch offline; swath run "+g.File).Want(t, 3).Stderr(t, "--home")
+	sh.run("touch offline; swath run "+g.File).Want(t, 3).WantStderr(t, "--home")
 
 	run := sh.launch("rm offline; exec swath run " + g.File)
 	g.AwaitAttempts(1)
@@ -41,9 +41,9 @@ func TestRunFollowsAnSSHLogin(t *testing.T) {
 	sh.run("touch offline; kill -9 $(cat sessions)").Want(t, 0)
 	testutil.WaitUntil(t, "the outage", func() bool { return strings.Contains(run.Stderr(), "lost the connection") })
 	g.ReleaseTrials()
-	harness.Swath(t, "watch", "s", "--home", server).Want(t, 0)
+	harness.RunInProcess(t, "watch", "s", "--home", server).Want(t, 0)
 	sh.run("rm offline")
-	run.Wait().Want(t, 0).Stderr(t, "s runs on ssh://server; --home", "under `env`").Stdout(t, "2 trials: 2 finished")
+	run.Wait().Want(t, 0).WantStderr(t, "s runs on ssh://server; --home", "under `env`").WantStdout(t, "2 trials: 2 finished")
 	if n := len(g.StartedAttempts()); n != 2 {
 		t.Errorf("%d attempts began", n)
 	}
@@ -58,6 +58,6 @@ func TestAnUnfinishedSweepStaysLocalAfterAnSSHLogin(t *testing.T) {
 	run.Wait()
 	server := logInOverSSH(t, sh)
 	g.ReleaseTrials()
-	sh.run("swath run "+g.File).Want(t, 0).Stderr(t, "so it continues here").Stdout(t, "2 trials: 2 finished")
-	harness.Swath(t, "status", "s", "--home", server).Want(t, 2)
+	sh.run("swath run "+g.File).Want(t, 0).WantStderr(t, "so it continues here").WantStdout(t, "2 trials: 2 finished")
+	harness.RunInProcess(t, "status", "s", "--home", server).Want(t, 2)
 }

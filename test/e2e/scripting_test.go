@@ -39,7 +39,7 @@ func TestScriptingGuide(t *testing.T) {
 	sh := newShell(t)
 	sh.write("train.py", "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr', type=float)\nprint(f'loss={abs(p.parse_args().lr - 0.03):.4f}')\n")
 	last := map[string]map[string]any{} // the last JSON object of each command
-	for _, block := range regexp.MustCompile(`(?m)(^  [^{].*\n)+`).FindAllString(harness.Swath(t, "help", "scripting").Want(t, 0).Out, -1) {
+	for _, block := range regexp.MustCompile(`(?m)(^  [^{].*\n)+`).FindAllString(harness.RunInProcess(t, "help", "scripting").Want(t, 0).Out, -1) {
 		block = regexp.MustCompile(`(?m)^  `).ReplaceAllString(block, "")
 		if strings.HasPrefix(block, "name: ") {
 			sh.write("sweep.yaml", block)
@@ -63,20 +63,20 @@ func TestScriptingGuide(t *testing.T) {
 	if end := last["watch"]; end["event"] != "end" || end["finished"] != 3.0 {
 		t.Errorf("the last event after the edit is %v", end)
 	}
-	sh.run("swath results demo --limit 1 --columns lr --format csv").Want(t, 0).Stdout(t, "0.03")
+	sh.run("swath results demo --limit 1 --columns lr --format csv").Want(t, 0).WantStdout(t, "0.03")
 }
 
 // commandTree returns the help of every command and subcommand that the help lists, by name.
 func commandTree(t *testing.T) map[string]string {
 	t.Helper()
 	row := regexp.MustCompile(`(?m)^  ([a-z]+)  `)
-	listed, _, _ := strings.Cut(harness.Swath(t, "help", "all").Want(t, 0).Out, "\nHelp topics:")
+	listed, _, _ := strings.Cut(harness.RunInProcess(t, "help", "all").Want(t, 0).Out, "\nHelp topics:")
 	tree := map[string]string{}
 	var visit func(parent, list string)
 	visit = func(parent, list string) {
 		for _, m := range row.FindAllStringSubmatch(list, -1) {
 			name := strings.TrimSpace(parent + " " + m[1])
-			tree[name] = harness.Swath(t, append(strings.Fields(name), "--help")...).Want(t, 0).Out
+			tree[name] = harness.RunInProcess(t, append(strings.Fields(name), "--help")...).Want(t, 0).Out
 			_, sub, _ := strings.Cut(tree[name], "\nCommands:\n")
 			sub, _, _ = strings.Cut(sub, "\n\n")
 			visit(name, sub)
@@ -206,7 +206,7 @@ func TestEveryCommandPrintsJSON(t *testing.T) {
 		if !regexp.MustCompile(`(?m)^swath `+name+`( |$)`).MatchString(jsonSession) && failsOnly[name] == "" {
 			t.Errorf("add swath %s to jsonSession", name)
 		}
-		wantError(harness.Swath(t, append(strings.Fields(name), "--no-such-flag", "--json")...))
+		wantError(harness.RunInProcess(t, append(strings.Fields(name), "--no-such-flag", "--json")...))
 	}
 
 	sh := newShell(t)
@@ -243,7 +243,7 @@ func TestEveryCommandPrintsJSON(t *testing.T) {
 		if len(jsonValues(t, o)) == 0 {
 			t.Errorf("no output:\n%s", o.Transcript())
 		}
-		o.Stdout(t, jsonContents[line]...)
+		o.WantStdout(t, jsonContents[line]...)
 		if unknown := regexp.MustCompile(` s( |/|$)`).ReplaceAllString(line, " unknown$1"); unknown != line {
 			wantError(sh.run(unknown + " --json"))
 		}

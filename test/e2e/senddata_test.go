@@ -68,20 +68,20 @@ func TestDataTravels(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
 	first := p.MeasureLoss()
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	mine := t.TempDir()
 	submit := func(name string) harness.Outcome {
 		t.Helper()
-		return harness.Swath(t, "submit", p.File, "--coordinator", addr, "--home", mine, "--name", name).Want(t, 0)
+		return harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--home", mine, "--name", name).Want(t, 0)
 	}
-	submit("first").Stderr(t, `data in "faces": 41 files, 20.19 MiB; copying 20.19 MiB to the coordinator`)
-	submit("second").Stderr(t, "already on the coordinator")
+	submit("first").WantStderr(t, `data in "faces": 41 files, 20.19 MiB; copying 20.19 MiB to the coordinator`)
+	submit("second").WantStderr(t, "already on the coordinator")
 	p.Write("exp/faces/1/1.png", harness.RandomBytes(t, 6000))
 	second := p.MeasureLoss()
-	if o := submit("third").Stderr(t, "to the coordinator"); !regexp.MustCompile(`copying [0-9.]+ KiB`).MatchString(o.Err) {
+	if o := submit("third").WantStderr(t, "to the coordinator"); !regexp.MustCompile(`copying [0-9.]+ KiB`).MatchString(o.Err) {
 		t.Errorf("a changed file costs more than its piece:\n%s", o.Err)
 	}
-	harness.Swath(t, "pause", "third", "--coordinator", addr).Want(t, 0) // so that the versions come one after the other
+	harness.RunInProcess(t, "pause", "third", "--coordinator", addr).Want(t, 0) // so that the versions come one after the other
 	if err := os.Rename(p.Dir, p.Dir+"-away"); err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func TestDataTravels(t *testing.T) {
 	}
 	harness.WantLossInAllTrials(t, addr, "first", first)
 	harness.WantLossInAllTrials(t, addr, "second", first)
-	harness.Swath(t, "resume", "third", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "resume", "third", "--coordinator", addr).Want(t, 0)
 	harness.WantLossInAllTrials(t, addr, "third", second)
 	if n := len(copiesOf(t, home)); n != 2 {
 		t.Errorf("two versions of the data are there %d times", n)
@@ -103,7 +103,7 @@ func TestDataTravels(t *testing.T) {
 		t.Errorf("two workers on a machine fetched %d bytes for two versions of 20 MiB", n)
 	}
 	for _, name := range []string{"first", "second", "third"} {
-		harness.Swath(t, "rm", name, "--yes", "--coordinator", addr).Want(t, 0)
+		harness.RunInProcess(t, "rm", name, "--yes", "--coordinator", addr).Want(t, 0)
 	}
 }
 
@@ -112,10 +112,10 @@ func TestDataThatIsThereStays(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "")
 	home := t.TempDir()
-	harness.Swath(t, "run", p.File, "--home", home).Want(t, 0)
-	_, addr := harness.Coordinator(t, t.TempDir())
-	w := harness.Worker(t, addr, "--slots", "1")
-	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "there").Want(t, 0).Stderr(t, "which the coordinator reads in place")
+	harness.RunInProcess(t, "run", p.File, "--home", home).Want(t, 0)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	w := harness.StartWorker(t, addr, "--slots", "1")
+	harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", "there").Want(t, 0).WantStderr(t, "which the coordinator reads in place")
 	harness.WantLossInAllTrials(t, addr, "there", p.MeasureLoss())
 	if strings.Contains(w.Stderr(), "the data was copied to") || len(copiesOf(t, home)) > 0 {
 		t.Errorf("data was copied on its own machine:\n%s", w.Stderr())
@@ -127,11 +127,11 @@ func TestDataThatIsThereStays(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Stop()
-	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "elsewhere").Want(t, 0)
+	harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", "elsewhere").Want(t, 0)
 	if err := os.Rename(p.Dir, p.Dir+"-away"); err != nil {
 		t.Fatal(err)
 	}
-	other := harness.Worker(t, addr, "--slots", "1", "--data", elsewhere, "--workdir", t.TempDir())
+	other := harness.StartWorker(t, addr, "--slots", "1", "--data", elsewhere, "--workdir", t.TempDir())
 	harness.WantLossInAllTrials(t, addr, "elsewhere", loss)
 	if said := other.Stderr(); strings.Contains(said, "the data was copied to") || !strings.Contains(said, "the data is already on this machine") {
 		t.Errorf("data was copied to a machine that has it:\n%s", said)
@@ -202,8 +202,8 @@ func TestDataArrivesOverABrokenConnection(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
 	loss := p.MeasureLoss()
-	_, addr := harness.Coordinator(t, t.TempDir())
-	p.Submit(addr)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	p.SubmitAndMoveAway(addr)
 	home := sharedHome(t)
 	r := newRoad(t, addr, 4*time.Millisecond)
 	begin := func() *harness.Process {
@@ -214,7 +214,7 @@ func TestDataArrivesOverABrokenConnection(t *testing.T) {
 	arrived := func(least int) {
 		t.Helper()
 		testutil.WaitUntil(t, "the data to arrive in part", func() bool {
-			o := harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0)
+			o := harness.RunInProcess(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0)
 			m := regexp.MustCompile(`is copying the data faces: (\d+)% of 20`).FindStringSubmatch(o.Out)
 			if m == nil {
 				return false
@@ -228,7 +228,7 @@ func TestDataArrivesOverABrokenConnection(t *testing.T) {
 	arrived(1)
 	r.cut()
 	arrived(20)
-	harness.Swath(t, "status", "travels", "--coordinator", addr).Want(t, 0).Stdout(t, "is copying the data faces")
+	harness.RunInProcess(t, "status", "travels", "--coordinator", addr).Want(t, 0).WantStdout(t, "is copying the data faces")
 	w.Kill()
 	w = begin()
 	harness.WantLossInAllTrials(t, addr, "travels", loss)
@@ -244,9 +244,9 @@ func TestWorkersGiveEachOtherData(t *testing.T) {
 	loss := p.MeasureLoss()
 	home := t.TempDir()
 	_, addr, secret := harness.StartTLSCoordinator(t, home)
-	harness.Swath(t, "submit", p.File, "--home", home, "--name", "first").Want(t, 0)
-	harness.Swath(t, "submit", p.File, "--home", home, "--name", "second").Want(t, 0)
-	harness.Swath(t, "pause", "second", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "submit", p.File, "--home", home, "--name", "first").Want(t, 0)
+	harness.RunInProcess(t, "submit", p.File, "--home", home, "--name", "second").Want(t, 0)
+	harness.RunInProcess(t, "pause", "second", "--home", home).Want(t, 0)
 	if err := os.Rename(p.Dir, p.Dir+"-away"); err != nil {
 		t.Fatal(err)
 	}
@@ -256,11 +256,11 @@ func TestWorkersGiveEachOtherData(t *testing.T) {
 		return w
 	}
 	one := join("one")
-	harness.Swath(t, "watch", "first", "--home", home).Want(t, 0).Stdout(t, "4 trials: 4 finished")
-	harness.Swath(t, "drain", "one", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "watch", "first", "--home", home).Want(t, 0).WantStdout(t, "4 trials: 4 finished")
+	harness.RunInProcess(t, "drain", "one", "--home", home).Want(t, 0)
 	two := join("two")
-	harness.Swath(t, "resume", "second", "--home", home).Want(t, 0)
-	harness.Swath(t, "watch", "second", "--home", home).Want(t, 0).Stdout(t, "4 trials: 4 finished", loss[:4])
+	harness.RunInProcess(t, "resume", "second", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "watch", "second", "--home", home).Want(t, 0).WantStdout(t, "4 trials: 4 finished", loss[:4])
 	if m := regexp.MustCompile(`fetched=(\d+) from_workers=(\d+)`).FindStringSubmatch(two.Stderr()); m == nil || m[1] != m[2] || fetched(t, one) != fetched(t, two) {
 		t.Errorf("the second worker did not get all data from the first:\n%s", two.Stderr())
 	}
@@ -280,11 +280,11 @@ func TestWorkersGiveEachOtherData(t *testing.T) {
 func TestOldDataIsRemoved(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	submit := func(name string) string {
 		t.Helper()
-		harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", name).Want(t, 0)
-		harness.Swath(t, "pause", name, "--coordinator", addr).Want(t, 0)
+		harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", name).Want(t, 0)
+		harness.RunInProcess(t, "pause", name, "--coordinator", addr).Want(t, 0)
 		return p.MeasureLoss()
 	}
 	first := submit("first")
@@ -293,8 +293,8 @@ func TestOldDataIsRemoved(t *testing.T) {
 	second := submit("second")
 	p.Write("exp/faces/large.bin", harness.RandomBytes(t, 20<<20))
 	p.Write("exp/trial.sh", "touch '"+p.Meet+"/began'; while [ ! -e '"+p.Meet+"/go' ]; do sleep 0.02; done; cat faces/large.bin > /dev/null && echo loss=0.5")
-	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "long", "--run-cap", "1").Want(t, 0)
-	harness.Swath(t, "pause", "long", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", "long", "--run-cap", "1").Want(t, 0)
+	harness.RunInProcess(t, "pause", "long", "--coordinator", addr).Want(t, 0)
 	if err := os.Rename(p.Dir, p.Dir+"-away"); err != nil {
 		t.Fatal(err)
 	}
@@ -303,7 +303,7 @@ func TestOldDataIsRemoved(t *testing.T) {
 	w.AwaitStdout(`worker \S+ ready`)
 	run := func(name, loss string) {
 		t.Helper()
-		harness.Swath(t, "resume", name, "--coordinator", addr).Want(t, 0)
+		harness.RunInProcess(t, "resume", name, "--coordinator", addr).Want(t, 0)
 		harness.WantLossInAllTrials(t, addr, name, loss)
 	}
 	run("first", first)
@@ -312,13 +312,13 @@ func TestOldDataIsRemoved(t *testing.T) {
 	if now := copiesOf(t, home); len(was) != 1 || len(now) != 1 || was[0] == now[0] {
 		t.Errorf("the quota has room for one copy: the first were %q, then %q", was, now)
 	}
-	harness.Swath(t, "resume", "long", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "resume", "long", "--coordinator", addr).Want(t, 0)
 	testutil.WaitUntil(t, "a long trial", func() bool { _, err := os.Stat(p.Meet + "/began"); return err == nil })
 	run("again", first)
 	if err := os.WriteFile(p.Meet+"/go", nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "watch", "long", "--coordinator", addr).Want(t, 0).Stdout(t, "1 trial: 1 finished")
+	harness.RunInProcess(t, "watch", "long", "--coordinator", addr).Want(t, 0).WantStdout(t, "1 trial: 1 finished")
 }
 
 // A submission resumes after the connection is cut, and after the coordinator restarts.
@@ -328,7 +328,7 @@ func TestASubmissionResumes(t *testing.T) {
 	p.Write("exp/faces/more.bin", harness.RandomBytes(t, 40<<20))
 	loss := p.MeasureLoss()
 	home := t.TempDir()
-	c, addr := harness.Coordinator(t, home)
+	c, addr := harness.StartCoordinator(t, home)
 	r := newRoad(t, addr, 4*time.Millisecond)
 	s := harness.Start(t, "submit", p.File, "--coordinator", r.Addr().String(), "--home", t.TempDir())
 	arrived := func(least int) {
@@ -345,7 +345,7 @@ func TestASubmissionResumes(t *testing.T) {
 	again := harness.Start(t, "coordinator", "--home", home, "--listen", addr)
 	again.AwaitStdout("coordinator ready")
 	s.Wait().Want(t, 0)
-	harness.Worker(t, addr, "--slots", "1")
+	harness.StartWorker(t, addr, "--slots", "1")
 	harness.WantLossInAllTrials(t, addr, "travels", loss)
 }
 
@@ -357,18 +357,18 @@ func TestACopyStopsWithItsSweep(t *testing.T) {
 		p.Write(fmt.Sprintf("exp/faces/%d.bin", i), harness.RandomBytes(t, 5<<20))
 	}
 	loss := p.MeasureLoss()
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", "next").Want(t, 0)
-	harness.Swath(t, "pause", "next", "--coordinator", addr).Want(t, 0)
-	p.Submit(addr)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", "next").Want(t, 0)
+	harness.RunInProcess(t, "pause", "next", "--coordinator", addr).Want(t, 0)
+	p.SubmitAndMoveAway(addr)
 	w := harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", newRoad(t, addr, 4*time.Millisecond).Addr().String(), "--slots", "1", "--workdir", t.TempDir())
 	w.AwaitStdout(`worker \S+ ready`)
 	testutil.WaitUntil(t, "a part of the data", func() bool {
-		return regexp.MustCompile(`is copying the data faces: [1-9]`).MatchString(harness.Swath(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out)
+		return regexp.MustCompile(`is copying the data faces: [1-9]`).MatchString(harness.RunInProcess(t, "explain", "travels/0", "--coordinator", addr).Want(t, 0).Out)
 	})
-	harness.Swath(t, "cancel", "travels", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "cancel", "travels", "--coordinator", addr).Want(t, 0)
 	testutil.WaitUntil(t, "the copy to stop", func() bool { return strings.Contains(w.Stderr(), "a data transfer was interrupted") })
-	harness.Swath(t, "resume", "next", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "resume", "next", "--coordinator", addr).Want(t, 0)
 	harness.WantLossInAllTrials(t, addr, "next", loss)
 }
 
@@ -380,8 +380,8 @@ func TestDataBesideTheProgram(t *testing.T) {
 	p.Write("lists/a", "0.2\n")
 	p.Write("../shared/deep/b", "0.3\n")
 	p.Write("exp/trial.sh", `. ../lib/say.sh; say "$(cat labels.csv ../lists/a ../../shared/deep/b | awk '{n += $1} END {print n}')"`)
-	_, addr := harness.Coordinator(t, t.TempDir())
-	p.Submit(addr).Stderr(t, `data in "labels.csv": 1 file, 4 bytes`)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	p.SubmitAndMoveAway(addr).WantStderr(t, `data in "labels.csv": 1 file, 4 bytes`)
 	if err := os.Rename(filepath.Join(p.Dir, "..", "shared"), filepath.Join(p.Dir, "..", "away")); err != nil {
 		t.Fatal(err)
 	}
@@ -395,10 +395,10 @@ func TestDamagedDataIsRepaired(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
 	loss := p.MeasureLoss()
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	for _, name := range []string{"first", "second"} {
-		harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", name).Want(t, 0)
-		harness.Swath(t, "pause", name, "--coordinator", addr).Want(t, 0)
+		harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", name).Want(t, 0)
+		harness.RunInProcess(t, "pause", name, "--coordinator", addr).Want(t, 0)
 	}
 	if err := os.Rename(p.Dir, p.Dir+"-away"); err != nil {
 		t.Fatal(err)
@@ -406,7 +406,7 @@ func TestDamagedDataIsRepaired(t *testing.T) {
 	home := sharedHome(t)
 	w := harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--slots", "1", "--workdir", t.TempDir())
 	w.AwaitStdout(`worker \S+ ready`)
-	harness.Swath(t, "resume", "first", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "resume", "first", "--coordinator", addr).Want(t, 0)
 	harness.WantLossInAllTrials(t, addr, "first", loss)
 	victim := filepath.Join(copiesOf(t, home)[0], "1", "1.png")
 	if st, err := os.Stat(victim); err != nil || st.Mode()&0o222 != 0 {
@@ -416,12 +416,12 @@ func TestDamagedDataIsRepaired(t *testing.T) {
 		t.Fatal(err)
 	}
 	testutil.WaitUntil(t, "a trial to find the damage", func() bool { // the worker checks a copy at most once a second
-		harness.Swath(t, "rerun", "first/0", "--coordinator", addr).Want(t, 0)
-		harness.Swath(t, "watch", "first", "--coordinator", addr).Want(t, 0)
+		harness.RunInProcess(t, "rerun", "first/0", "--coordinator", addr).Want(t, 0)
+		harness.RunInProcess(t, "watch", "first", "--coordinator", addr).Want(t, 0)
 		content, err := os.ReadFile(victim)
 		return err == nil && string(content) != "damaged"
 	})
-	harness.Swath(t, "resume", "second", "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "resume", "second", "--coordinator", addr).Want(t, 0)
 	harness.WantLossInAllTrials(t, addr, "second", loss)
 }
 
@@ -429,7 +429,7 @@ func TestDataThatCannotTravel(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "")
 	home := t.TempDir()
-	_, addr := harness.Coordinator(t, home)
+	_, addr := harness.StartCoordinator(t, home)
 	for _, c := range []struct{ data, want string }{
 		{"./faecs", "data ./faecs: no such file or directory in"},
 		{"/srv/faces", "ln -s /srv/faces faces"},
@@ -452,21 +452,21 @@ func TestDataThatCannotTravel(t *testing.T) {
 		if err := os.WriteFile(file, bytes.Replace(text, []byte("./faces"), []byte(c.data), 1), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 2).Stderr(t, c.want)
-		harness.Swath(t, "plan", file).Want(t, 0).Stderr(t, c.want)
+		harness.RunInProcess(t, "submit", file, "--coordinator", addr).Want(t, 2).WantStderr(t, c.want)
+		harness.RunInProcess(t, "plan", file).Want(t, 0).WantStderr(t, c.want)
 	}
-	harness.Swath(t, "plan", p.File).Want(t, 0).Stderr(t, `data in "faces": 41 files, 20.19 MiB`)
+	harness.RunInProcess(t, "plan", p.File).Want(t, 0).WantStderr(t, `data in "faces": 41 files, 20.19 MiB`)
 }
 
 // Trials may add files to their data, and other sweeps do not see them.
 func TestFilesAddedToDataStayWithTheirSweep(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	losses := map[string]string{"first": "0.9", "second": "0.5"}
 	for name, loss := range losses {
 		p.Write("exp/trial.sh", `. ../lib/say.sh; [ -e faces/1/cache ] || echo `+loss+` > faces/1/cache; say "$(cat faces/1/cache)"`)
-		harness.Swath(t, "submit", p.File, "--coordinator", addr, "--name", name).Want(t, 0)
+		harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", name).Want(t, 0)
 	}
 	if err := os.Rename(p.Dir, p.Dir+"-away"); err != nil {
 		t.Fatal(err)

@@ -26,7 +26,7 @@ func newSettling(t *testing.T) settling {
 }
 
 func (s settling) file(more string) string {
-	return harness.Write(s.t, "s.yaml", fmt.Sprintf(`name: s
+	return harness.WriteTempFile(s.t, "s.yaml", fmt.Sprintf(`name: s
 method: grid
 repeat: 2
 metric: {name: loss, goal: minimize}
@@ -45,7 +45,7 @@ command:
 }
 
 func (s settling) do(args ...string) harness.Outcome {
-	return harness.Swath(s.t, append(args, "--home", s.home)...)
+	return harness.RunInProcess(s.t, append(args, "--home", s.home)...)
 }
 
 func (s settling) open() {
@@ -72,7 +72,7 @@ func TestSettle(t *testing.T) {
 	const key = "settle: {within: 1, max_seeds: 12}"
 	plain := newSettling(t)
 	plain.open()
-	plain.do("run", plain.file(key)).Want(t, 0).Stdout(t, "ettled", "3 fresh seeds")
+	plain.do("run", plain.file(key)).Want(t, 0).WantStdout(t, "ettled", "3 fresh seeds")
 	want := plain.trials()
 	if !strings.Contains(want, ",100001,") || strings.Count(want, ",20000") != 3 || strings.Contains(want, ",30,100001") {
 		t.Fatalf("want a race of the close configurations, and three fresh seeds:\n%s", want)
@@ -88,21 +88,21 @@ func TestSettle(t *testing.T) {
 		s := newSettling(t)
 		s.open()
 		s.do("run", s.file("")).Want(t, 0)
-		s.do("extend", "s/0", "--settle").Want(t, 2).Stderr(t, "takes only a sweep")
-		s.do("extend", "s", "--settle", "--max-seeds", "5000").Want(t, 2).Stderr(t, "max_seeds must be")
-		s.do("extend", "s", "--settle", "--within", "1", "--max-seeds", "12", "--json").Want(t, 0).Stdout(t, `"event":"extend"`, "3 fresh seeds")
+		s.do("extend", "s/0", "--settle").Want(t, 2).WantStderr(t, "takes only a sweep")
+		s.do("extend", "s", "--settle", "--max-seeds", "5000").Want(t, 2).WantStderr(t, "max_seeds must be")
+		s.do("extend", "s", "--settle", "--within", "1", "--max-seeds", "12", "--json").Want(t, 0).WantStdout(t, `"event":"extend"`, "3 fresh seeds")
 		same(s)
-		s.do("extend", "s", "--settle").Want(t, 0).Stdout(t, "gets no more seeds")
+		s.do("extend", "s", "--settle").Want(t, 0).WantStdout(t, "gets no more seeds")
 		s.do("rerun", "s/0").Want(t, 0)
 		same(s)
 	})
 	t.Run("edit, pause, kill and cancel", func(t *testing.T) {
 		s := newSettling(t)
-		coordinator, address := harness.Coordinator(t, s.home)
-		harness.Worker(t, address, "--slots", "1")
+		coordinator, address := harness.StartCoordinator(t, s.home)
+		harness.StartWorker(t, address, "--slots", "1")
 		s.do("submit", s.file("")).Want(t, 0)
 		s.await("finished")
-		s.do("edit", "s", s.file(key), "--yes").Want(t, 0).Stdout(t, "until the best configuration is settled")
+		s.do("edit", "s", s.file(key), "--yes").Want(t, 0).WantStdout(t, "until the best configuration is settled")
 		s.awaitRound()
 		s.do("cancel", "s").Want(t, 0)
 		s.await("cancelled")
@@ -120,7 +120,7 @@ func TestSettle(t *testing.T) {
 func TestASettledWinnerHasOneValue(t *testing.T) {
 	t.Parallel()
 	s := newSettling(t)
-	s.do("run", harness.Write(t, "s.yaml", `name: s
+	s.do("run", harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 repeat: 3
 settle: true
@@ -129,13 +129,13 @@ constraints: [metrics.size <= 1]
 parameters: {m: {values: [1, 2], role: compare}}
 command: [sh, -c, 'echo "loss=$((100 + seed / 1000 + seed % 10)) size=$m"']
 `)).Want(t, 0)
-	s.do("compare", "s", "--format", "csv").Want(t, 0).Stdout(t, "\n1,302")
-	s.do("best", "s").Want(t, 0).Stdout(t, "loss 302", "(mean of 3 fresh seeds)")
-	s.do("best", "s", "--json").Want(t, 0).Stdout(t, `"mean":101`, `"fresh":{"mean":302`)
-	s.do("checkpoints", "get", "s/best:2", "--out", filepath.Join(s.dir, "model")).Stderr(t, `no best trial for "2"`)
+	s.do("compare", "s", "--format", "csv").Want(t, 0).WantStdout(t, "\n1,302")
+	s.do("best", "s").Want(t, 0).WantStdout(t, "loss 302", "(mean of 3 fresh seeds)")
+	s.do("best", "s", "--json").Want(t, 0).WantStdout(t, `"mean":101`, `"fresh":{"mean":302`)
+	s.do("checkpoints", "get", "s/best:2", "--out", filepath.Join(s.dir, "model")).WantStderr(t, `no best trial for "2"`)
 
 	report := filepath.Join(s.dir, "r.md")
-	s.do("report", "s", "--claims", harness.Write(t, "c.yaml", "claims: [{claim: small wins, best: {m: 1}}]"), "-o", report).Want(t, 0)
+	s.do("report", "s", "--claims", harness.WriteTempFile(t, "c.yaml", "claims: [{claim: small wins, best: {m: 1}}]"), "-o", report).Want(t, 0)
 	text, err := os.ReadFile(report)
 	if err != nil || !strings.Contains(string(text), "the seeds that selected a winner") || !strings.Contains(string(text), "small wins") {
 		t.Errorf("the report is %s (%v)", text, err)

@@ -23,11 +23,11 @@ func TestSeveralCurvesAreAmbiguous(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			run, swath := scripted(t, c.script, accOfTwo)
-			run.Stdout(t, "best trial: 0").Stderr(t, "may not be one curve", "metrics: [{name: acc, last: true}]", "role: average")
-			swath("status", "s", "--json").Stdout(t, `"in_doubt":true`)
-			file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\n"+accOfTwo+"metrics: [{name: acc, last: true}]\n")
+			run.WantStdout(t, "best trial: 0").WantStderr(t, "may not be one curve", "metrics: [{name: acc, last: true}]", "role: average")
+			swath("status", "s", "--json").WantStdout(t, `"in_doubt":true`)
+			file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\n"+accOfTwo+"metrics: [{name: acc, last: true}]\n")
 			swath("reread", "s", "--metrics", file).Want(t, 0)
-			wantNoWarning(t, swath("best", "s").Stdout(t, c.last))
+			wantNoWarning(t, swath("best", "s").WantStdout(t, c.last))
 			for _, rule := range []string{"last: false", "mean: true"} {
 				run, _ = scripted(t, c.script, accOfTwo+"metrics: [{name: acc, "+rule+"}]\n")
 				wantNoWarning(t, run)
@@ -61,5 +61,5 @@ func TestAWordDoesNotSilentlyRemoveTheLastValidation(t *testing.T) {
 	t.Parallel()
 	_, swath := scripted(t, `for e in 1 2 3; do echo "Epoch $e/4"; echo "val_acc: 0.$((5 - $1))$e"; done
 echo "Epoch 4/4"; echo "Evaluating on the test set"; echo "val_acc: 0.9$1"`, strings.Replace(accOfTwo, "acc", "val_acc", 1))
-	swath("best", "s").Stderr(t, "warning: trial 1 would win by final_val_acc")
+	swath("best", "s").WantStderr(t, "warning: trial 1 would win by final_val_acc")
 }

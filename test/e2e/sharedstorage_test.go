@@ -43,20 +43,20 @@ while :; do sleep 0.1; done
 `
 
 func newSharedCluster(t *testing.T) *sharedCluster {
-	c := &sharedCluster{T: t, shared: t.TempDir(), model: harness.Write(t, "model", harness.RandomBytes(t, 5<<20))}
-	_, addr := harness.Coordinator(t, t.TempDir(), "--http", "off")
+	c := &sharedCluster{T: t, shared: t.TempDir(), model: harness.WriteTempFile(t, "model", harness.RandomBytes(t, 5<<20))}
+	_, addr := harness.StartCoordinator(t, t.TempDir(), "--http", "off")
 	c.addr = c.proxy(addr)
 	first := c.worker("first", c.shared)
-	c.swath("submit", harness.Write(t, "s.yaml", `name: s
+	c.swath("submit", harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 metric: {name: loss, goal: minimize}
 parameters: {x: {value: 1}}
 env: {MODEL: `+c.model+`}
-command: [sh, `+harness.Write(t, "train.sh", sharedScript)+`, "${x}"]
+command: [sh, `+harness.WriteTempFile(t, "train.sh", sharedScript)+`, "${x}"]
 `)).Want(t, 0)
 	testutil.WaitUntil(t, "the trial to start", func() bool { _, err := os.Stat(c.model + ".ready"); return err == nil })
 	first.Stop().Want(t, 0)
-	c.swath("checkpoints", "s").Stdout(t, "(shared storage)")
+	c.swath("checkpoints", "s").WantStdout(t, "(shared storage)")
 	return c
 }
 
@@ -96,12 +96,12 @@ func (c *sharedCluster) must(err error) {
 }
 
 func (c *sharedCluster) worker(name, shared string) *harness.Process {
-	return harness.Worker(c.T, c.addr, "--name", name, "--slots", "1", "--gpus", "none", "--grace", "1m", "--checkpoint-every", "200ms", "--shared-checkpoints", shared)
+	return harness.StartWorker(c.T, c.addr, "--name", name, "--slots", "1", "--gpus", "none", "--grace", "1m", "--checkpoint-every", "200ms", "--shared-checkpoints", shared)
 }
 
 func (c *sharedCluster) swath(args ...string) harness.Outcome {
 	c.Helper()
-	return harness.Swath(c.T, append(args, "--coordinator", c.addr)...)
+	return harness.RunInProcess(c.T, append(args, "--coordinator", c.addr)...)
 }
 
 func (c *sharedCluster) awaitStatus(text string) {
@@ -129,7 +129,7 @@ func sharedFiles(dir string) []string {
 func TestResumeFromSharedStorageBypassesTheCoordinator(t *testing.T) {
 	t.Parallel()
 	c := newSharedCluster(t)
-	c.swath("checkpoints", "get", "s/0", "--out", t.TempDir()).Stderr(t, "no connected worker has the directory", "--shared-checkpoints DIR")
+	c.swath("checkpoints", "get", "s/0", "--out", t.TempDir()).WantStderr(t, "no connected worker has the directory", "--shared-checkpoints DIR")
 	c.get("--shared-checkpoints", c.shared)
 
 	elsewhere := filepath.Join(t.TempDir(), "mount")
@@ -142,7 +142,7 @@ func TestResumeFromSharedStorageBypassesTheCoordinator(t *testing.T) {
 	}
 
 	c.get() // from the worker
-	c.swath("backup", filepath.Join(t.TempDir(), "backup.tar")).Want(t, 0).Stderr(t, "does not include", "on shared storage")
+	c.swath("backup", filepath.Join(t.TempDir(), "backup.tar")).Want(t, 0).WantStderr(t, "does not include", "on shared storage")
 	c.swath("rm", "s", "--yes").Want(t, 0)
 	testutil.WaitUntil(t, "the worker to free the shared storage", func() bool { return len(sharedFiles(c.shared)) == 0 })
 }
@@ -169,7 +169,7 @@ func TestWorkerWithoutSharedStorageIsServedThroughAnother(t *testing.T) {
 	c.swath("drain", "supplier").Want(t, 0)
 	c.swath("resume", "s").Want(t, 0)
 	c.awaitStatus(`"finished":1`)
-	c.swath("results", "s", "--columns", "worker").Stdout(t, "second")
+	c.swath("results", "s", "--columns", "worker").WantStdout(t, "second")
 }
 
 func TestDamagedOrDeletedSharedCheckpointIsReported(t *testing.T) {
@@ -182,7 +182,7 @@ func TestDamagedOrDeletedSharedCheckpointIsReported(t *testing.T) {
 			t.Parallel()
 			c := newSharedCluster(t)
 			c.must(damage(sharedFiles(c.shared)[0]))
-			c.swath("checkpoints", "get", "s/0", "--out", t.TempDir(), "--shared-checkpoints", c.shared).Stderr(t, "check the shared directory")
+			c.swath("checkpoints", "get", "s/0", "--out", t.TempDir(), "--shared-checkpoints", c.shared).WantStderr(t, "check the shared directory")
 			c.worker("second", c.shared)
 			c.awaitStatus(`"kind":"missing"`)
 		})
@@ -192,7 +192,7 @@ func TestDamagedOrDeletedSharedCheckpointIsReported(t *testing.T) {
 func TestHomesOnOneSharedDirectoryKeepEachOthersCheckpoints(t *testing.T) {
 	t.Parallel()
 	shared, one, other, restored := t.TempDir(), t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "home")
-	file := harness.Write(t, "s.yaml", `name: s
+	file := harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 metric: {name: loss, goal: minimize}
 parameters: {x: {values: [3, 1, 2]}}
@@ -200,7 +200,7 @@ command: [sh, -c, 'echo $0 >$SWATH_CHECKPOINT_DIR/model; echo loss=$0', "${x}"]
 `)
 	swath := func(home string, files int, args ...string) harness.Outcome {
 		t.Helper()
-		o := harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		o := harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 		if got := sharedFiles(shared); len(got) != files {
 			t.Fatalf("after %v, the shared files are %v, want %d", args, got, files)
 		}
@@ -209,8 +209,8 @@ command: [sh, -c, 'echo $0 >$SWATH_CHECKPOINT_DIR/model; echo loss=$0', "${x}"]
 	swath(one, 1, "run", file, "--shared-checkpoints", shared)
 	swath(other, 2, "run", file, "--shared-checkpoints", shared)
 	backup := filepath.Join(t.TempDir(), "backup.tar")
-	swath(one, 2, "backup", backup, "--json").Stdout(t, "does not include 1 checkpoint")
-	swath(restored, 2, "restore", backup, "--json").Stderr(t, "does not include 1 checkpoint").Stdout(t, "does not include 1 checkpoint")
+	swath(one, 2, "backup", backup, "--json").WantStdout(t, "does not include 1 checkpoint")
+	swath(restored, 2, "restore", backup, "--json").WantStderr(t, "does not include 1 checkpoint").WantStdout(t, "does not include 1 checkpoint")
 	swath(restored, 2, "checkpoints", "get", "s/best", "--out", t.TempDir(), "--shared-checkpoints", shared)
 	swath(restored, 3, "run", file, "--name", "later", "--set", "x=7", "--shared-checkpoints", shared)
 	swath(restored, 3, "rm", "s", "--yes")
@@ -245,7 +245,7 @@ func TestRestoredSweepUsesSharedCheckpointsThatWerePutBack(t *testing.T) {
 	shared, home, aside := t.TempDir(), t.TempDir(), t.TempDir()
 	swath := func(args ...string) harness.Outcome {
 		t.Helper()
-		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 	}
 	copyAll := func(from, to string) {
 		t.Helper()
@@ -253,7 +253,7 @@ func TestRestoredSweepUsesSharedCheckpointsThatWerePutBack(t *testing.T) {
 			t.Fatal(err, string(out))
 		}
 	}
-	swath("run", "--shared-checkpoints", shared, harness.Write(t, "s.yaml", `name: s
+	swath("run", "--shared-checkpoints", shared, harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 metric: {name: loss, goal: minimize}
 parameters: {x: {value: 1}}
@@ -270,17 +270,17 @@ command: [sh, -c, 'echo $0 >$SWATH_CHECKPOINT_DIR/model; echo loss=$0', "${x}"]
 	if files := sharedFiles(shared); len(files) > 0 {
 		t.Errorf("%v remain", files)
 	}
-	swath("restore", backup, "--sweep", "s").Stderr(t, "missing from the shared directory")
-	swath("checkpoints", "s").Stdout(t, "(missing from shared storage)").Stderr(t, "missing from the shared directory")
+	swath("restore", backup, "--sweep", "s").WantStderr(t, "missing from the shared directory")
+	swath("checkpoints", "s").WantStdout(t, "(missing from shared storage)").WantStderr(t, "missing from the shared directory")
 	copyAll(aside, shared)
 	swath("checkpoints", "get", "s/best", "--out", t.TempDir())
 
 	if err := os.Rename(filepath.Join(shared, "swath-checkpoints"), filepath.Join(aside, "unmounted")); err != nil {
 		t.Fatal(err)
 	}
-	_, addr := harness.Coordinator(t, home, "--http", "off")
-	harness.Swath(t, "doctor", "--coordinator", addr).Stdout(t, "but cannot read its shared checkpoint directory")
-	if o := harness.Swath(t, "watch", "s", "--coordinator", addr); !strings.Contains(o.Out+o.Err, "the coordinator cannot read the shared directory") {
+	_, addr := harness.StartCoordinator(t, home, "--http", "off")
+	harness.RunInProcess(t, "doctor", "--coordinator", addr).WantStdout(t, "but cannot read its shared checkpoint directory")
+	if o := harness.RunInProcess(t, "watch", "s", "--coordinator", addr); !strings.Contains(o.Out+o.Err, "the coordinator cannot read the shared directory") {
 		t.Errorf("watch printed %s%s", o.Out, o.Err)
 	}
 }

@@ -44,7 +44,7 @@ func (s *shell) launch(line string) *harness.Process {
 	s.t.Helper()
 	cmd := exec.Command("env", slices.Concat(s.env, []string{"sh", "-c", line})...)
 	cmd.Dir = s.dir
-	return harness.Launch(s.t, cmd, []string{strings.TrimPrefix(line, "swath ")})
+	return harness.StartCommand(s.t, cmd, []string{strings.TrimPrefix(line, "swath ")})
 }
 
 func (s *shell) run(line string) harness.Outcome {

@@ -29,7 +29,7 @@ type slowSave struct {
 func newSlowSave(t *testing.T) slowSave {
 	t.Helper()
 	dir := t.TempDir()
-	return slowSave{t, dir, harness.Write(t, "s.yaml", fmt.Sprintf(`name: s
+	return slowSave{t, dir, harness.WriteTempFile(t, "s.yaml", fmt.Sprintf(`name: s
 method: grid
 metric: {name: loss}
 parameters: {x: {values: [1]}}
@@ -74,7 +74,7 @@ func startSession(t *testing.T, terminal *os.File, args ...string) *harness.Proc
 	if terminal != nil {
 		cmd.Stdin, cmd.SysProcAttr.Setctty = terminal, true
 	}
-	return harness.Launch(t, cmd, args)
+	return harness.StartCommand(t, cmd, args)
 }
 
 func TestSecondSignalDoesNotEndASave(t *testing.T) {
@@ -94,9 +94,9 @@ func TestSecondSignalDoesNotEndASave(t *testing.T) {
 			save, home := newSlowSave(t), harness.WorkerHome(t)
 			args, place, code := []string{"run", save.file, "--home", home}, []string{"--home", home}, 130
 			if test.command == "worker" {
-				_, addr := harness.Coordinator(t, t.TempDir())
+				_, addr := harness.StartCoordinator(t, t.TempDir())
 				args, place, code = []string{"worker", "--home", home, "--coordinator", addr}, []string{"--coordinator", addr}, 0
-				harness.Swath(t, "submit", save.file, "--coordinator", addr).Want(t, 0)
+				harness.RunInProcess(t, "submit", save.file, "--coordinator", addr).Want(t, 0)
 			}
 			p := startSession(t, nil, args...)
 			keeper, err := strconv.Atoi(save.await("keeper"))
@@ -113,7 +113,7 @@ func TestSecondSignalDoesNotEndASave(t *testing.T) {
 			}
 			save.finish()
 			p.Wait().Want(t, code)
-			harness.Swath(t, append([]string{"checkpoints", "s", "--json"}, place...)...).Want(t, 0).Stdout(t, `"step":7`)
+			harness.RunInProcess(t, append([]string{"checkpoints", "s", "--json"}, place...)...).Want(t, 0).WantStdout(t, `"step":7`)
 			if got := save.await("signals"); got != "TERM" {
 				t.Errorf("the script received %q, want one SIGTERM", got)
 			}

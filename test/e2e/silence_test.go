@@ -12,7 +12,7 @@ import (
 // A trial that hangs is terminated after silence_timeout, and one that keeps printing is not.
 func TestSilenceTimeout(t *testing.T) {
 	t.Parallel()
-	file := harness.Write(t, "hang.yaml", `method: grid
+	file := harness.WriteTempFile(t, "hang.yaml", `method: grid
 metric: {name: loss}
 retries: 0
 silence_timeout: 2s
@@ -20,8 +20,8 @@ command: [sh, -c, 'echo loss=1; case $1 in hangs) sleep 600;; *) for i in 1 2 3 
 parameters: {x: {values: [hangs, prints]}}
 `)
 	home := t.TempDir()
-	harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 1)
-	o := harness.Swath(t, "results", "hang", "--home", home, "--columns", "x,state,class,error", "--sort", "index", "--format", "csv").Want(t, 0)
+	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "2").Want(t, 1)
+	o := harness.RunInProcess(t, "results", "hang", "--home", home, "--columns", "x,state,class,error", "--sort", "index", "--format", "csv").Want(t, 0)
 	lines := strings.Split(strings.ReplaceAll(o.Out, "\r", ""), "\n")
 	if len(lines) < 3 || !strings.HasPrefix(lines[1], "hangs,failed,timeout,") || !strings.Contains(lines[1], "it printed and reported nothing for 2s") || lines[2] != "prints,finished,ok," {
 		t.Errorf("the results are\n%s", o.Out)

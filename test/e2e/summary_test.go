@@ -19,10 +19,10 @@ parameters: {epochs: {values: [2, 4]}}
 command: [sh, -c, 'printf "distance=%s\n" 40 41 30 56 | head -n $0', "${epochs}"]
 `
 	home := t.TempDir()
-	harness.Swath(t, "run", harness.Write(t, "s.yaml", file), "--home", home).Want(t, 0).
-		Stdout(t, "best trial: 1 ")
-	harness.Swath(t, "status", "s", "--home", home).Want(t, 0).Stdout(t, "epochs=2 wins (41 vs. 56)", "`metrics: [{name: distance, last: 1}]`")
-	edited := harness.Write(t, "s.yaml", strings.Replace(file, "parameters:", "metrics: [{name: distance, last: 2}]\nparameters:", 1))
-	harness.Swath(t, "run", edited, "--name", "window", "--home", home).Want(t, 0).
-		Stdout(t, "best trial: 0 ", "A trial's result is the mean of the last 2 values.")
+	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "s.yaml", file), "--home", home).Want(t, 0).
+		WantStdout(t, "best trial: 1 ")
+	harness.RunInProcess(t, "status", "s", "--home", home).Want(t, 0).WantStdout(t, "epochs=2 wins (41 vs. 56)", "`metrics: [{name: distance, last: 1}]`")
+	edited := harness.WriteTempFile(t, "s.yaml", strings.Replace(file, "parameters:", "metrics: [{name: distance, last: 2}]\nparameters:", 1))
+	harness.RunInProcess(t, "run", edited, "--name", "window", "--home", home).Want(t, 0).
+		WantStdout(t, "best trial: 0 ", "A trial's result is the mean of the last 2 values.")
 }

@@ -40,20 +40,20 @@ func TestAPathNamesTheTrialsOfItsLatestSweep(t *testing.T) {
 		{"extend sweep.yaml/best x=2 --fresh", "s-2: 3 "},
 		{"discard sweep.yaml/best --yes && swath logs sweep.yaml/best", "loss=3"},
 	} {
-		sh.run("swath "+c[0]).Want(t, 0).Stdout(t, c[1])
+		sh.run("swath "+c[0]).Want(t, 0).WantStdout(t, c[1])
 	}
 	sh.run("swath rm sweep.yaml --yes").Want(t, 2)
-	sh.run("cp sweep.yaml other.yaml && swath logs other.yaml/0").Want(t, 2).Stderr(t, "no sweep was started from other.yaml")
+	sh.run("cp sweep.yaml other.yaml && swath logs other.yaml/0").Want(t, 2).WantStderr(t, "no sweep was started from other.yaml")
 }
 
 func TestAnOldFailureIsOnlyCounted(t *testing.T) {
 	t.Parallel()
 	sh := newCornerProject(t, "2, 3, 4, 9")
-	sh.run("swath run sweep.yaml").Want(t, 1).Stdout(t, "too wide").Stderr(t, "--failed")
-	o := sh.run("swath extend s/2 x=5 --fresh").Want(t, 1).Stdout(t, "1 failed").Stderr(t, "checks the ranking")
+	sh.run("swath run sweep.yaml").Want(t, 1).WantStdout(t, "too wide").WantStderr(t, "--failed")
+	o := sh.run("swath extend s/2 x=5 --fresh").Want(t, 1).WantStdout(t, "1 failed").WantStderr(t, "checks the ranking")
 	if strings.Contains(o.Out+o.Err, "too wide") {
 		t.Errorf("the old error is printed again:\n%s", o.Transcript())
 	}
-	sh.run("swath extend s/best x=10 --fresh").Want(t, 1).Stdout(t, "2 failed", "trial 5: ", "too wide").Stderr(t, "--failed")
-	sh.run("swath watch s").Want(t, 1).Stdout(t, "trial 3 and 1 more")
+	sh.run("swath extend s/best x=10 --fresh").Want(t, 1).WantStdout(t, "2 failed", "trial 5: ", "too wide").WantStderr(t, "--failed")
+	sh.run("swath watch s").Want(t, 1).WantStdout(t, "trial 3 and 1 more")
 }

@@ -15,18 +15,18 @@ import (
 func TestTags(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "tagged", "method: grid\nparameters: {x: {values: [1, 2, 3]}}")
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+	file := harness.WriteFakeSweep(t, "tagged", "method: grid\nparameters: {x: {values: [1, 2, 3]}}")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
 	results := func(args ...string) string {
 		t.Helper()
-		return harness.Swath(t, append([]string{"results", "tagged", "--home", home, "--sort", "index", "--format", "csv"}, args...)...).Want(t, 0).Out
+		return harness.RunInProcess(t, append([]string{"results", "tagged", "--home", home, "--sort", "index", "--format", "csv"}, args...)...).Want(t, 0).Out
 	}
 	if out := results(); strings.Contains(out, "tags") {
 		t.Errorf("without tags, csv has a column for them: %s", out)
 	}
 	tag := func(args ...string) {
 		t.Helper()
-		harness.Swath(t, append([]string{"tag", "--home", home}, args...)...).Want(t, 0)
+		harness.RunInProcess(t, append([]string{"tag", "--home", home}, args...)...).Want(t, 0)
 	}
 	tag("tagged/0", "tagged/2", "paper", "keep")
 	tag("tagged/2", "keep", "--remove", "--note", "jumps, at 4")
@@ -50,12 +50,12 @@ func TestTags(t *testing.T) {
 		t.Errorf("the table lacks the tags: %s", out)
 	}
 	for _, bad := range [][]string{{"tagged/0"}, {"tagged", "x"}, {"tagged/0", "two words"}, {"tagged/9", "x"}, {"other/0", "x"}, {"tagged/0", "x", "a/1"}} {
-		if o := harness.Swath(t, append([]string{"tag", "--home", home}, bad...)...); o.Code == 0 || o.Err == "" {
+		if o := harness.RunInProcess(t, append([]string{"tag", "--home", home}, bad...)...); o.Code == 0 || o.Err == "" {
 			t.Errorf("tag %v: exit code %d, %q", bad, o.Code, o.Err)
 		}
 	}
 	dir := t.TempDir()
-	harness.Swath(t, "export", "tagged", "--home", home, "-o", filepath.Join(dir, "t.csv")).Want(t, 0)
+	harness.RunInProcess(t, "export", "tagged", "--home", home, "-o", filepath.Join(dir, "t.csv")).Want(t, 0)
 	if b, err := os.ReadFile(filepath.Join(dir, "t.csv")); err != nil || !strings.Contains(string(b), `,paper,"jumps, at 4"`) {
 		t.Errorf("the export lacks tags and notes: %v\n%s", err, b)
 	}
@@ -64,7 +64,7 @@ func TestTags(t *testing.T) {
 		t.Errorf("tagged by a filter are %q", got)
 	}
 	for _, bad := range [][]string{{"tagged", "--where", "x > 9", "late"}, {"tagged/1", "--where", "x > 1", "late"}, {"tagged", "--where", "y > 1", "late"}, {"--where", "x > 1"}, {"tagged", "--where", "x > 1"}} {
-		if o := harness.Swath(t, append([]string{"tag", "--home", home}, bad...)...); o.Code == 0 || o.Err == "" {
+		if o := harness.RunInProcess(t, append([]string{"tag", "--home", home}, bad...)...); o.Code == 0 || o.Err == "" {
 			t.Errorf("tag %v: exit code %d, %q", bad, o.Code, o.Err)
 		}
 	}

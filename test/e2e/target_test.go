@@ -16,7 +16,7 @@ import (
 func TestNoTrialBeginsAfterTheTarget(t *testing.T) {
 	t.Parallel()
 	began := filepath.Join(t.TempDir(), "began")
-	file := harness.Write(t, "s.yaml", `name: s
+	file := harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 metric: {name: loss, target: 0.1}
 parameters: {x: {min: 0, max: 99}}
@@ -24,7 +24,7 @@ env: {BEGAN: `+began+`}
 command: [sh, -c, 'echo $SWATH_INDEX >> "$BEGAN"; test $SWATH_INDEX = 3 && echo loss=0.05 || echo loss=0.5']
 `)
 	home := t.TempDir()
-	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).Stderr(t, "trial 3 reached loss 0.05, the target is 0.1")
+	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).WantStderr(t, "trial 3 reached loss 0.05, the target is 0.1")
 	b, err := os.ReadFile(began)
 	if err != nil {
 		t.Fatal(err)
@@ -32,5 +32,5 @@ command: [sh, -c, 'echo $SWATH_INDEX >> "$BEGAN"; test $SWATH_INDEX = 3 && echo 
 	if got := strings.Join(strings.Fields(string(b)), " "); got != "0 1 2 3" {
 		t.Errorf("these trials began: %s", got)
 	}
-	harness.Swath(t, "status", "s", "--home", home).Want(t, 0).Stdout(t, "finished: trial 3 reached loss 0.05")
+	harness.RunInProcess(t, "status", "s", "--home", home).Want(t, 0).WantStdout(t, "finished: trial 3 reached loss 0.05")
 }

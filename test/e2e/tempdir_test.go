@@ -18,13 +18,13 @@ func TestEachTrialHasItsOwnTempDir(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(parent, "dataset"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	file := harness.Write(t, "s.yaml", `method: grid
+	file := harness.WriteTempFile(t, "s.yaml", `method: grid
 metric: {name: loss}
 parameters: {lr: {values: [1, 2]}}
 command: [/bin/sh, -c, 'test -d "$TMPDIR/dataset" && mkdir "$TMPDIR/cache" && echo "$TMPDIR" >> `+seen+` && echo loss=$lr']
 `)
 	t.Setenv("TMPDIR", parent)
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
 	b, _ := os.ReadFile(seen)
 	dirs := slices.Compact(strings.Fields(string(b)))
 	if len(dirs) != 2 {
@@ -43,11 +43,11 @@ command: [/bin/sh, -c, 'test -d "$TMPDIR/dataset" && mkdir "$TMPDIR/cache" && ec
 func TestSharedOutputPathIsReported(t *testing.T) {
 	t.Parallel()
 	scratch := t.TempDir()
-	file := harness.Write(t, "s.yaml", `method: grid
+	file := harness.WriteTempFile(t, "s.yaml", `method: grid
 metric: {name: loss}
 parameters: {lr: {values: [1, 2]}, output_dir: {value: /scratch/out}, store: {value: `+scratch+`}}
 command: [/bin/sh, -c, 'sleep 0.1; echo $lr $output_dir > "$store/model.pt"; echo loss=$lr']
 `)
-	harness.Swath(t, "plan", file).Want(t, 0).Stderr(t, "same output path", "/scratch/out", `output_dir: {value: "${artifacts}"}`)
-	harness.Swath(t, "run", file, "--home", t.TempDir(), "--slots", "1").Want(t, 0).Stderr(t, "same output path", "model.pt", `store: {value: "${artifacts}"}`)
+	harness.RunInProcess(t, "plan", file).Want(t, 0).WantStderr(t, "same output path", "/scratch/out", `output_dir: {value: "${artifacts}"}`)
+	harness.RunInProcess(t, "run", file, "--home", t.TempDir(), "--slots", "1").Want(t, 0).WantStderr(t, "same output path", "model.pt", `store: {value: "${artifacts}"}`)
 }

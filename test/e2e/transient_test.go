@@ -13,8 +13,8 @@ import (
 func TestReplacedTrialDoesNotRunAgain(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
-	file := harness.Write(t, "s.yaml", `name: s
+	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
+	file := harness.WriteTempFile(t, "s.yaml", `name: s
 method: bayes
 run_cap: 4
 metric: {name: loss}
@@ -22,7 +22,7 @@ command: [sh, -c, 'case $SWATH_INDEX.$SWATH_ATTEMPT in [13].1) echo "HTTP Error 
 parameters: {x: {min: 0.0, max: 1.0}}
 `)
 	first := do("run", file, "--slots", "1")
-	again := do("run", file, "--slots", "1").Stderr(t, "skipping 1 trial that failed on a transient error", "continues with 1 failed trial")
+	again := do("run", file, "--slots", "1").WantStderr(t, "skipping 1 trial that failed on a transient error", "continues with 1 failed trial")
 	for _, o := range []harness.Outcome{first, again} {
 		if strings.Contains(o.Out, "over seeds") || strings.Contains(o.Out, "NaN") || strings.Contains(o.Out, "All seeds") {
 			t.Errorf("a sweep without seeds reports some:\n%s", o.Transcript())
@@ -31,7 +31,7 @@ parameters: {x: {min: 0.0, max: 1.0}}
 	if !strings.Contains(first.Transcript(), "swath rerun s ") || strings.Contains(again.Transcript(), "swath rerun s ") {
 		t.Errorf("only the first run leaves a trial to rerun:\n%s\n%s", first.Transcript(), again.Transcript())
 	}
-	do("rerun", "s", "--failed").Stderr(t, "skipping 1 trial")
+	do("rerun", "s", "--failed").WantStderr(t, "skipping 1 trial")
 	do("results", "s", "--sort", "index", "--columns", "index,state,attempts", "--format", "csv").Want(t, 0).
-		Stdout(t, "0,finished,1\n1,failed,1\n2,finished,1\n3,finished,2\n")
+		WantStdout(t, "0,finished,1\n1,failed,1\n2,finished,1\n3,finished,2\n")
 }

@@ -41,16 +41,16 @@ func pageOf(t *testing.T, address string) (home struct {
 func TestUIOfRecords(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	harness.Swath(t, "run", harness.FakeSweep(t, "past", "method: grid\nparameters: {steps: {value: 2}}"), "--home", home, "--http", "off").Want(t, 0)
+	harness.RunInProcess(t, "run", harness.WriteFakeSweep(t, "past", "method: grid\nparameters: {steps: {value: 2}}"), "--home", home, "--http", "off").Want(t, 0)
 	ui := harness.Start(t, "ui", "past", "--no-browser", "--home", home, "--http", "127.0.0.1:0")
 	address := strings.TrimSuffix(ui.AwaitStdout(`(http://\S+)`), "/sweep/past")
 	if got := pageOf(t, address); got.Running || len(got.Sweeps) != 1 || got.Sweeps[0].State != "finished" {
 		t.Errorf("the records are shown as %+v", got)
 	}
 
-	c, _ := harness.Coordinator(t, home, "--http", "127.0.0.1:0")
+	c, _ := harness.StartCoordinator(t, home, "--http", "127.0.0.1:0")
 	testutil.WaitUntil(t, "the page to show the coordinator", func() bool { return pageOf(t, address).Running })
-	other := strings.TrimSpace(harness.Swath(t, "ui", "--no-browser", "--home", home).Want(t, 0).Out)
+	other := strings.TrimSpace(harness.RunInProcess(t, "ui", "--no-browser", "--home", home).Want(t, 0).Out)
 	if !strings.HasPrefix(other, "http://127.0.0.1:") || other == address+"/" {
 		t.Errorf("ui printed %q", other)
 	}
@@ -69,7 +69,7 @@ func TestUIOfRecords(t *testing.T) {
 func TestPageOfAKilledCoordinator(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	harness.Swath(t, "run", harness.FakeSweep(t, "past", "method: grid\nparameters: {steps: {value: 2}}"), "--home", home, "--http", "off").Want(t, 0)
+	harness.RunInProcess(t, "run", harness.WriteFakeSweep(t, "past", "method: grid\nparameters: {steps: {value: 2}}"), "--home", home, "--http", "off").Want(t, 0)
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -91,8 +91,8 @@ func TestPageOfAKilledCoordinator(t *testing.T) {
 	ui.Stop()
 
 	leave()
-	harness.Coordinator(t, home, "--http", "off")
-	harness.Swath(t, "ui", "--no-browser", "--home", home).Want(t, 3).Stderr(t, "serves no dashboard")
+	harness.StartCoordinator(t, home, "--http", "off")
+	harness.RunInProcess(t, "ui", "--no-browser", "--home", home).Want(t, 3).WantStderr(t, "serves no dashboard")
 }
 
 // A port that is taken stops no coordinator.
@@ -103,7 +103,7 @@ func TestPageOnATakenPort(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = taken.Close() }() // nobody came
-	c, _ := harness.Coordinator(t, t.TempDir(), "--http", taken.Addr().String())
+	c, _ := harness.StartCoordinator(t, t.TempDir(), "--http", taken.Addr().String())
 	testutil.WaitUntil(t, "the dashboard's address", func() bool { return strings.Contains(c.Stderr(), "dashboard: http://") })
 	_, after, _ := strings.Cut(c.Stderr(), "dashboard: ")
 	if !pageOf(t, strings.TrimSpace(after)).Running || !strings.Contains(c.Stderr(), "cannot serve the dashboard on "+taken.Addr().String()) {
@@ -118,7 +118,7 @@ func TestPageDescribesTheDirectory(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "train.sh"), []byte("true\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c, _ := harness.Coordinator(t, t.TempDir(), "--http", "127.0.0.1:0")
+	c, _ := harness.StartCoordinator(t, t.TempDir(), "--http", "127.0.0.1:0")
 	testutil.WaitUntil(t, "the dashboard's address", func() bool { return strings.Contains(c.Stderr(), "dashboard: http://") })
 	_, address, _ := strings.Cut(c.Stderr(), "dashboard: ")
 	for _, x := range []struct{ source, note, mistake string }{
@@ -154,9 +154,9 @@ func TestPageAddress(t *testing.T) {
 	for address, says := range map[string]string{
 		"7421": "expected HOST:PORT or off", "127.0.0.1:99999": "a number up to 65535",
 	} {
-		harness.Swath(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", address).Want(t, 2).Stderr(t, says)
+		harness.RunInProcess(t, "coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", address).Want(t, 2).WantStderr(t, says)
 	}
-	harness.Swath(t, "ui", "--home", home, "--no-browser").Want(t, 2).Stderr(t, "has no sweeps yet")
+	harness.RunInProcess(t, "ui", "--home", home, "--no-browser").Want(t, 2).WantStderr(t, "has no sweeps yet")
 }
 
 // Other machines reach a dashboard encrypted, and with a key. The browser of the test reaches it through loopback.
@@ -186,10 +186,10 @@ func TestPageForMembers(t *testing.T) {
 	}
 	enter(link, 200)
 	enter(strings.Replace(link, "#key=", "#key=x", 1), 401)
-	once := strings.TrimSpace(harness.Swath(t, "ui", "--home", home, "--no-browser").Want(t, 0).Out)
+	once := strings.TrimSpace(harness.RunInProcess(t, "ui", "--home", home, "--no-browser").Want(t, 0).Out)
 	enter(once, 200)
 	enter(once, 401)
-	guest := harness.Swath(t, "token", "create", "--home", home, "--role", "viewer").Want(t, 0)
+	guest := harness.RunInProcess(t, "token", "create", "--home", home, "--role", "viewer").Want(t, 0)
 	enter(links.FindString(guest.Err), 200)
-	harness.Swath(t, "ls", "--home", home).Want(t, 0) // the commands need no key on this machine
+	harness.RunInProcess(t, "ls", "--home", home).Want(t, 0) // the commands need no key on this machine
 }

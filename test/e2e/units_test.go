@@ -15,12 +15,12 @@ import (
 // their output is read again.
 func TestTrialsInOneUnit(t *testing.T) {
 	t.Parallel()
-	file := harness.Write(t, "units.yaml", "name: units\nmethod: grid\nmetric: {name: Time, goal: minimize}\n"+
+	file := harness.WriteTempFile(t, "units.yaml", "name: units\nmethod: grid\nmetric: {name: Time, goal: minimize}\n"+
 		`command: [sh, -c, 'echo "Time: $took"']`+"\nparameters: {took: {values: [350 ms, 1.2 s, 90000 us]}}\n")
 	home := t.TempDir()
 	recorded := func(milliseconds ...float64) { // or in the unit of another trial, if that one was reported first
 		t.Helper()
-		o := harness.Swath(t, "results", "units", "--home", home, "--format", "csv", "--columns", "Time", "--sort", "index").Want(t, 0)
+		o := harness.RunInProcess(t, "results", "units", "--home", home, "--format", "csv", "--columns", "Time", "--sort", "index").Want(t, 0)
 		times := strings.Fields(o.Out)[1:]
 		first, err := strconv.ParseFloat(times[0], 64)
 		for i, want := range milliseconds {
@@ -29,10 +29,10 @@ func TestTrialsInOneUnit(t *testing.T) {
 			}
 		}
 	}
-	harness.Swath(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).Stdout(t, "best trial: 2 ")
+	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "1").Want(t, 0).WantStdout(t, "best trial: 2 ")
 	recorded(350, 1200, 90)
-	harness.Swath(t, "extend", "units/0", "took=2 s", "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "extend", "units/0", "took=2 s", "--home", home).Want(t, 0)
 	recorded(350, 1200, 90, 2000)
-	harness.Swath(t, "reread", "units", "--home", home, "--metrics", "Time").Want(t, 0)
+	harness.RunInProcess(t, "reread", "units", "--home", home, "--metrics", "Time").Want(t, 0)
 	recorded(350, 1200, 90, 2000)
 }

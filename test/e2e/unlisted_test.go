@@ -20,7 +20,7 @@ func scripted(t *testing.T, script, keys string) (run harness.Outcome, swath fun
 			t.Fatal(err)
 		}
 	}
-	swath = func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
+	swath = func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
 	return swath("run", filepath.Join(dir, "s.yaml"), "--slots", "1").Want(t, 0), swath
 }
 
@@ -32,22 +32,22 @@ for e in 1 2 3; do [ $e = $1 ] && v=0.9 || v=0.8; echo "Epoch $e/3 | train_loss:
 echo "test_acc: 0.$((6 + $1))"`
 	const keys = "command: [sh, t.sh, '${seed}']\nmetric: {name: val_acc, goal: maximize}\nparameters: {seed: {values: [1, 2, 3]}}\n"
 	run, swath := scripted(t, script, keys)
-	run.Stdout(t, "test:       test_acc 0.80 ± 0.25 (mean over seeds)")
-	swath("status", "s").Stdout(t, "at the selected step, mean over seeds: test_acc 0.80 ± 0.25", "train_loss 0.20 ± 0.25")
+	run.WantStdout(t, "test:       test_acc 0.80 ± 0.25 (mean over seeds)")
+	swath("status", "s").WantStdout(t, "at the selected step, mean over seeds: test_acc 0.80 ± 0.25", "train_loss 0.20 ± 0.25")
 	for _, args := range [][]string{{"results", "s", "--format", "csv"}, {"results", "s", "--format", "json"}, {"series", "s", "--format", "csv"}} {
 		if out := swath(args...).Want(t, 0).Out; strings.Contains(out, "test_acc") {
 			t.Errorf("%v has an unlisted metric:\n%s", args, out)
 		}
 	}
 	swath("results", "s", "--where", "test_acc < 0.85", "--columns", "seed,latency,train_loss.at(best),test_acc.at(best),test_acc.at(2)", "--sort", "index", "--format", "csv").
-		Want(t, 0).Stdout(t, "1,500,0.1,0.7,0.7\n2,2000,0.2,0.8,0.8\n")
-	swath("series", "s/0", "--metric", "train_loss", "--format", "csv").Want(t, 0).Stdout(t, "train_loss,3,0.3")
-	swath("series", "s", "--metric", "seed").Want(t, 2).Stderr(t, "latency, test_acc, train_loss, val_acc")
-	swath("plot", "s", "--metric", "train_loss").Want(t, 0).Stdout(t, "train_loss")
+		Want(t, 0).WantStdout(t, "1,500,0.1,0.7,0.7\n2,2000,0.2,0.8,0.8\n")
+	swath("series", "s/0", "--metric", "train_loss", "--format", "csv").Want(t, 0).WantStdout(t, "train_loss,3,0.3")
+	swath("series", "s", "--metric", "seed").Want(t, 2).WantStderr(t, "latency, test_acc, train_loss, val_acc")
+	swath("plot", "s", "--metric", "train_loss").Want(t, 0).WantStdout(t, "train_loss")
 	swath("importance", "s", "--metric", "test_acc").Want(t, 0)
-	swath("status", "s", "--json").Want(t, 0).Stdout(t, `"others":[{"metric":"test_acc"`)
-	swath("compare", "s", "--metric", "test_ac").Want(t, 2).Stderr(t, "use one of test_acc")
-	swath("compare", "s/0", "s/1", "--metric", "test_acc").Want(t, 2).Stderr(t, "only to sweeps")
+	swath("status", "s", "--json").Want(t, 0).WantStdout(t, `"others":[{"metric":"test_acc"`)
+	swath("compare", "s", "--metric", "test_ac").Want(t, 2).WantStderr(t, "use one of test_acc")
+	swath("compare", "s/0", "s/1", "--metric", "test_acc").Want(t, 2).WantStderr(t, "only to sweeps")
 	report := filepath.Join(t.TempDir(), "report.md")
 	swath("report", "s", "-o", report).Want(t, 0)
 	if text, err := os.ReadFile(report); err != nil || !strings.Contains(string(text), "0.80 ± 0.25") {
@@ -55,8 +55,8 @@ echo "test_acc: 0.$((6 + $1))"`
 	}
 
 	_, listed := scripted(t, script, keys+"metrics: [all, {name: train_loss, last: 1}]\n")
-	listed("results", "s", "--agg", "mean(test_acc.at(best))", "--format", "csv").Want(t, 0).Stdout(t, "0.8")
-	listed("status", "s").Want(t, 0).Stdout(t, "train_loss 0.3")
+	listed("results", "s", "--agg", "mean(test_acc.at(best))", "--format", "csv").Want(t, 0).WantStdout(t, "0.8")
+	listed("status", "s").Want(t, 0).WantStdout(t, "train_loss 0.3")
 }
 
 func TestUnlistedMetricsAreBounded(t *testing.T) {
@@ -65,11 +65,11 @@ func TestUnlistedMetricsAreBounded(t *testing.T) {
   for (i = 1; i <= 80; i++) printf "option%d: %d\n", i, i
   for (i = 1; i <= 20000; i++) printf "train_loss: %d.5 val_acc: %s\n", i, i == 12345 ? "0.9" : "0.1"
   print "test_acc: 0.75" }'`, "command: [sh, t.sh]\nmetric: {name: val_acc, goal: maximize}\nparameters: {x: {value: 1}}\n")
-	run.Stdout(t, "test_acc 0.75")
+	run.WantStdout(t, "test_acc 0.75")
 	if n := strings.Count(swath("status", "s", "--json").Out, `"of":1,"text"`); n != 50 {
 		t.Errorf("the winner has %d other metrics, want 50", n)
 	}
-	series := swath("series", "s", "--metric", "train_loss", "--format", "csv").Want(t, 0).Stdout(t, ",12345,12345.5,", ",20000,20000.5,")
+	series := swath("series", "s", "--metric", "train_loss", "--format", "csv").Want(t, 0).WantStdout(t, ",12345,12345.5,", ",20000,20000.5,")
 	if n := strings.Count(series.Out, "\n") - 1; n < 900 || n > 1000 {
 		t.Errorf("the curve has %d points", n)
 	}
@@ -83,7 +83,7 @@ while [ $e -lt $1 ]; do e=$((e + 1)); [ $e = 2 ] && v=0.9 || v=0.8; echo "train_
 echo "test_acc: 0.$1"`, "command: [sh, t.sh, '${epochs}', '${checkpoints}']\nmetric: {name: val_acc, goal: maximize}\nparameters: {epochs: {value: 3}}\n")
 	swath("extend", "s/0", "epochs=6").Want(t, 0)
 	swath("results", "s", "--where", "epochs == 6", "--columns", "train_loss.points,train_loss.last_step,train_loss.at(best),test_acc.points,test_acc", "--format", "csv").
-		Want(t, 0).Stdout(t, "6,6,0.2,1,0.6")
+		Want(t, 0).WantStdout(t, "6,6,0.2,1,0.6")
 }
 
 // The line with the epoch has steps from 0, and the other line counts its values from 1.
@@ -92,8 +92,8 @@ func TestOtherMetricsOfEpochsFromZero(t *testing.T) {
 	for _, lines := range []string{`echo "epoch=$e test_acc=0.${e}5"; echo "val_acc=$v"`, `echo "epoch=$e val_acc=$v"; echo "test_acc=0.${e}5"`} {
 		run, swath := scripted(t, `e=0; for v in 0.5 0.9 0.7; do `+lines+`; e=$((e + 1)); done`,
 			"command: [sh, t.sh]\nmetric: {name: val_acc, goal: maximize}\nparameters: {x: {value: 1}}\n")
-		run.Stdout(t, "test_acc 0.15")
-		swath("results", "s", "--columns", "test_acc.at(best)", "--format", "csv").Want(t, 0).Stdout(t, "\n0.15")
+		run.WantStdout(t, "test_acc 0.15")
+		swath("results", "s", "--columns", "test_acc.at(best)", "--format", "csv").Want(t, 0).WantStdout(t, "\n0.15")
 	}
 }
 
@@ -105,6 +105,6 @@ func TestRulesUnderMetric(t *testing.T) {
 		"{name: cost, goal: minimize, expr: 'loss * 10', last: true}": "30",
 	} {
 		run, _ := scripted(t, "for v in 1 2 3; do echo loss=$v; done", "command: [sh, t.sh]\nparameters: {x: {value: 1}}\nmetric: "+metric+"\n")
-		run.Stdout(t, metric[len("{name: "):][:4]+" "+want)
+		run.WantStdout(t, metric[len("{name: "):][:4]+" "+want)
 	}
 }

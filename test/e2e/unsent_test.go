@@ -41,10 +41,10 @@ func TestModelAboveTheQuotaStaysOnTheWorker(t *testing.T) {
 	home, out := t.TempDir(), filepath.Join(t.TempDir(), "best")
 	do := func(args ...string) harness.Outcome {
 		t.Helper()
-		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 	}
-	do("run", harness.Write(t, "s.yaml", largeModels), "--slots", "1", "--config", harness.Write(t, "config.yaml", "checkpoint-quota: 100KiB\n")).
-		Stdout(t, "model: ", "only in").Stderr(t, "trial 1 has its final model only in")
+	do("run", harness.WriteTempFile(t, "s.yaml", largeModels), "--slots", "1", "--config", harness.WriteTempFile(t, "config.yaml", "checkpoint-quota: 100KiB\n")).
+		WantStdout(t, "model: ", "only in").WantStderr(t, "trial 1 has its final model only in")
 	left := filesNamed(t, home, "worker", "*", "unsent", "*", "model")
 	if len(left) != 1 {
 		t.Fatalf("the worker has %v, want only the best model", left)
@@ -62,7 +62,7 @@ func TestModelAboveTheQuotaStaysOnTheWorker(t *testing.T) {
 	do("checkpoints", "get", "s/best", "--out", out)
 	wantModel(t, out, "model 1")
 
-	_, addr := harness.Coordinator(t, home) // without the quota
+	_, addr := harness.StartCoordinator(t, home) // without the quota
 	harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--gpus", "none")
 	testutil.WaitUntil(t, "the upload", func() bool { return len(filesNamed(t, home, "worker", "*", "unsent", "*")) == 0 })
 	do("checkpoints", "get", "s/best", "--out", out+"2")
@@ -74,24 +74,24 @@ func TestModelAboveTheQuotaStaysOnTheWorker(t *testing.T) {
 
 func TestCleanAndRemoveFreeTheWorkers(t *testing.T) {
 	t.Parallel()
-	_, addr := harness.Coordinator(t, t.TempDir(), "--checkpoint-quota", "100KiB")
+	_, addr := harness.StartCoordinator(t, t.TempDir(), "--checkpoint-quota", "100KiB")
 	home := harness.WorkerHome(t)
 	start := func() *harness.Process {
 		return harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--gpus", "none")
 	}
 	do := func(args ...string) harness.Outcome {
 		t.Helper()
-		return harness.Swath(t, append(args, "--coordinator", addr)...)
+		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
 	}
 	w := start()
-	do("submit", harness.Write(t, "s.yaml", largeModels)).Want(t, 0)
+	do("submit", harness.WriteTempFile(t, "s.yaml", largeModels)).Want(t, 0)
 	do("watch", "s").Want(t, 0)
 	testutil.WaitUntil(t, "the artifacts", func() bool { return len(filesNamed(t, home, "artifacts", "s", "*", "plot")) == 3 })
-	do("clean", "s").Want(t, 2).Stderr(t, "--checkpoints")
+	do("clean", "s").Want(t, 2).WantStderr(t, "--checkpoints")
 	do("clean", "s", "--artifacts").Want(t, 2) // it needs a confirmation
-	do("clean", "s", "--artifacts", "--yes").Want(t, 0).Stdout(t, "deleted the artifacts")
+	do("clean", "s", "--artifacts", "--yes").Want(t, 0).WantStdout(t, "deleted the artifacts")
 	testutil.WaitUntil(t, "the deletion", func() bool { return len(filesNamed(t, home, "artifacts", "s")) == 0 })
-	do("results", "s").Want(t, 0).Stdout(t, "finished")
+	do("results", "s").Want(t, 0).WantStdout(t, "finished")
 	w.Stop()
 	if left := filesNamed(t, home, "worker", "*", "unsent", "*", "model"); len(left) != 1 {
 		t.Fatalf("the worker has %v, want the best model", left)

@@ -20,9 +20,9 @@ import (
 // the sweep is removed and where no coordinator runs.
 func TestUsageAndLimits(t *testing.T) {
 	dir, done := t.TempDir(), filepath.Join(t.TempDir(), "go")
-	settings := harness.Write(t, "settings.yaml", "quota:\n  everybody: slots=3\n  anna: slots=1\n")
-	c, addr := harness.Coordinator(t, dir, "--config", settings)
-	harness.Worker(t, addr, "--slots", "4", "--gpus", "none")
+	settings := harness.WriteTempFile(t, "settings.yaml", "quota:\n  everybody: slots=3\n  anna: slots=1\n")
+	c, addr := harness.StartCoordinator(t, dir, "--config", settings)
+	harness.StartWorker(t, addr, "--slots", "4", "--gpus", "none")
 	cl, err := home.Route{Home: t.TempDir()}.Dial(addr)
 	if err != nil {
 		t.Fatal(err)
@@ -32,13 +32,15 @@ func TestUsageAndLimits(t *testing.T) {
 	if _, err := cl.Submit(t.Context(), sweeps.Submission{ID: "s0000000000000001", Source: []byte(source), File: "a.yaml", Name: "a", By: "anna"}); err != nil {
 		t.Fatal(err)
 	}
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
+	do := func(args ...string) harness.Outcome {
+		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
+	}
 	const limit = "anna has 1 slot, a trial of the sweep needs 1, and the quota is 1"
 	testutil.WaitUntil(t, "the limit in status", func() bool { return strings.Contains(do("status", "a").Out, limit) })
-	do("explain", "a/2").Want(t, 0).Stdout(t, limit)
+	do("explain", "a/2").Want(t, 0).WantStdout(t, limit)
 	usage := func(args ...string) (u apijson.UserUsage) {
 		t.Helper()
-		if err := json.Unmarshal([]byte(harness.Swath(t, append([]string{"usage", "--json"}, args...)...).Want(t, 0).Out), &u); err != nil {
+		if err := json.Unmarshal([]byte(harness.RunInProcess(t, append([]string{"usage", "--json"}, args...)...).Want(t, 0).Out), &u); err != nil {
 			t.Fatal(err)
 		}
 		return u
@@ -50,7 +52,7 @@ func TestUsageAndLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	testutil.WaitUntil(t, "the end of the sweep", func() bool { return strings.Contains(do("status", "a").Out, "3/3 ended") })
-	do("usage", "--since", "today").Want(t, 0).Stdout(t, "anna  0/1")
+	do("usage", "--since", "today").Want(t, 0).WantStdout(t, "anna  0/1")
 	do("usage", "--since", "soon").Want(t, 2)
 	do("rm", "a", "--yes").Want(t, 0)
 	c.Stop()

@@ -27,7 +27,7 @@ func TestMistakesAreShown(t *testing.T) {
 			wide = append(wide, byte(unit), byte(unit>>8))
 		}
 		for _, source := range []string{text, "\ufeff" + text, string(wide)} {
-			o := harness.Swath(t, "plan", harness.Write(t, "sweep.yaml", source)).Want(t, 2)
+			o := harness.RunInProcess(t, "plan", harness.WriteTempFile(t, "sweep.yaml", source)).Want(t, 2)
 			if !strings.Contains(o.Err, c.quote) {
 				t.Errorf("%s:\n%s\nwant\n%s", c.name, o.Err, c.quote)
 			}
@@ -37,10 +37,10 @@ func TestMistakesAreShown(t *testing.T) {
 
 func TestStrict(t *testing.T) {
 	t.Parallel()
-	file := harness.Write(t, "sweep.yaml", "method: grid\nprogram: a.py\nparameters: {b: {values: [1, 2]}}\ntags: [x]\n")
-	harness.Swath(t, "plan", file).Want(t, 0).Stderr(t, `sweep.yaml:4:1: warning: unknown key "tags"`)
+	file := harness.WriteTempFile(t, "sweep.yaml", "method: grid\nprogram: a.py\nparameters: {b: {values: [1, 2]}}\ntags: [x]\n")
+	harness.RunInProcess(t, "plan", file).Want(t, 0).WantStderr(t, `sweep.yaml:4:1: warning: unknown key "tags"`)
 	for _, command := range []string{"plan", "run", "submit"} {
-		harness.Swath(t, command, file, "--strict", "--home", t.TempDir()).Want(t, 2).Stderr(t, `sweep.yaml:4:1: error: unknown key "tags"`)
+		harness.RunInProcess(t, command, file, "--strict", "--home", t.TempDir()).Want(t, 2).WantStderr(t, `sweep.yaml:4:1: error: unknown key "tags"`)
 	}
 }
 
@@ -48,10 +48,10 @@ func TestStrict(t *testing.T) {
 func TestRunCapFromOutside(t *testing.T) {
 	t.Parallel()
 	const file = "method: random\nprogram: a.py\nparameters: {b: {min: 0.0, max: 1.0}}\n"
-	harness.Swath(t, "plan", harness.Write(t, "a.yaml", file), "--run-cap", "3").Want(t, 0).Stderr(t, "3 trials")
-	harness.Swath(t, "plan", harness.Write(t, "a.json", `{"method": "random", "program": "a.py", "parameters": {"b": {"min": 0.5, "max": 1.5}}}`), "--run-cap", "3").
-		Want(t, 0).Stderr(t, "3 trials")
-	harness.Swath(t, "plan", harness.Write(t, "a.yaml", file+"run_cap: 7\n"), "--run-cap", "3", "--strict").Want(t, 0).Stderr(t, "3 trials")
+	harness.RunInProcess(t, "plan", harness.WriteTempFile(t, "a.yaml", file), "--run-cap", "3").Want(t, 0).WantStderr(t, "3 trials")
+	harness.RunInProcess(t, "plan", harness.WriteTempFile(t, "a.json", `{"method": "random", "program": "a.py", "parameters": {"b": {"min": 0.5, "max": 1.5}}}`), "--run-cap", "3").
+		Want(t, 0).WantStderr(t, "3 trials")
+	harness.RunInProcess(t, "plan", harness.WriteTempFile(t, "a.yaml", file+"run_cap: 7\n"), "--run-cap", "3", "--strict").Want(t, 0).WantStderr(t, "3 trials")
 }
 
 // A sweep of W&B Launch runs the file that its job is named after, if it is here.
@@ -67,10 +67,10 @@ func TestLaunchJob(t *testing.T) {
 		}
 	}
 	const file = "method: grid\nparameters: {b: {values: [1]}}\njob: "
-	harness.Swath(t, "plan", "--json", harness.Write(t, "a.yaml", file+"team/pro/job-source-pro-jobs_big_ones_train_it.py:v3")).Want(t, 0).
-		Stdout(t, `"jobs/big_ones/train_it.py","--b=1"`)
-	harness.Swath(t, "plan", "--strict", harness.Write(t, "a.yaml", file+"it.py")).Want(t, 0) // the job has an effect
-	elsewhere := harness.Write(t, "b.yaml", file+"team/pro/job-elsewhere:latest")
-	harness.Swath(t, "plan", elsewhere).Want(t, 0).Stderr(t, "nothing to run", "the script of the job")
-	harness.Swath(t, "submit", elsewhere, "--home", t.TempDir()).Want(t, 2).Stderr(t, "nothing to run", "--program FILE")
+	harness.RunInProcess(t, "plan", "--json", harness.WriteTempFile(t, "a.yaml", file+"team/pro/job-source-pro-jobs_big_ones_train_it.py:v3")).Want(t, 0).
+		WantStdout(t, `"jobs/big_ones/train_it.py","--b=1"`)
+	harness.RunInProcess(t, "plan", "--strict", harness.WriteTempFile(t, "a.yaml", file+"it.py")).Want(t, 0) // the job has an effect
+	elsewhere := harness.WriteTempFile(t, "b.yaml", file+"team/pro/job-elsewhere:latest")
+	harness.RunInProcess(t, "plan", elsewhere).Want(t, 0).WantStderr(t, "nothing to run", "the script of the job")
+	harness.RunInProcess(t, "submit", elsewhere, "--home", t.TempDir()).Want(t, 2).WantStderr(t, "nothing to run", "--program FILE")
 }

@@ -33,17 +33,17 @@ time.sleep(1.5)
 for step in 1, 2, 3: print("step=%d loss=%s" % (step, sys.argv[1][5:]))
 `)
 	file := "program: train.py\nmethod: grid\nmetric: {name: loss}\nparameters: {lr: {values: [1, 2, 3]}}\n"
-	harness.Swath(t, "run", write("slow.yaml", file), "--home", home, "--slots", "3").Want(t, 0).Stderr(t, "add `warm: true` to the sweep file")
-	o := harness.Swath(t, "run", write("quick.yaml", file+"warm: true\n"), "--home", home, "--slots", "1").Want(t, 0)
+	harness.RunInProcess(t, "run", write("slow.yaml", file), "--home", home, "--slots", "3").Want(t, 0).WantStderr(t, "add `warm: true` to the sweep file")
+	o := harness.RunInProcess(t, "run", write("quick.yaml", file+"warm: true\n"), "--home", home, "--slots", "1").Want(t, 0)
 	if strings.Contains(o.Err, "warm: true") {
 		t.Errorf("a sweep with warm starts is told of them:\n%s", o.Err)
 	}
 	columns := []string{"--home", home, "--format", "csv", "--columns", "lr,loss", "--sort", "index"}
-	slow, quick := harness.Swath(t, append([]string{"results", "slow"}, columns...)...), harness.Swath(t, append([]string{"results", "quick"}, columns...)...)
+	slow, quick := harness.RunInProcess(t, append([]string{"results", "slow"}, columns...)...), harness.RunInProcess(t, append([]string{"results", "quick"}, columns...)...)
 	if slow.Out != quick.Out {
 		t.Errorf("without warm starts:\n%s\nwith them:\n%s", slow.Out, quick.Out)
 	}
 	for _, trial := range []string{"quick/0", "quick/2"} {
-		harness.Swath(t, "explain", trial, "--home", home).Want(t, 0).Stdout(t, "preloading: forked from a process")
+		harness.RunInProcess(t, "explain", trial, "--home", home).Want(t, 0).WantStdout(t, "preloading: forked from a process")
 	}
 }

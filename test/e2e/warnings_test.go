@@ -55,7 +55,7 @@ func editRecord(t *testing.T, home string, edit func(*sweeps.Sweep)) {
 func TestEveryKindOfWarningReachesEveryOutput(t *testing.T) {
 	t.Parallel()
 	home, dir := t.TempDir(), t.TempDir()
-	file := harness.Write(t, "s.yaml", `name: s
+	file := harness.WriteTempFile(t, "s.yaml", `name: s
 method: grid
 metric: {name: loss, goal: minimize}
 parameters: {x: {values: [3, 1, 2]}}
@@ -64,13 +64,13 @@ notify: [c]
 `)
 	swath := func(args ...string) harness.Outcome {
 		t.Helper()
-		return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+		return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 	}
 	read := func(name string) string {
 		text, _ := os.ReadFile(filepath.Join(dir, name))
 		return string(text)
 	}
-	config := harness.Write(t, "config.yaml", "channel: {c: 'cat >>"+filepath.Join(dir, "notification")+"'}\n")
+	config := harness.WriteTempFile(t, "config.yaml", "channel: {c: 'cat >>"+filepath.Join(dir, "notification")+"'}\n")
 	swath("run", file, "--config", config)
 	swath("run", file, "--config", config, "--name", "other")
 	injectEveryKind(t, home)
@@ -112,11 +112,11 @@ notify: [c]
 		o := swath(strings.Fields(c.command)...)
 		text := o.Out + o.Err
 		if strings.Contains(c.command, "--json") {
-			text = o.Stdout(t, `"kind":"shared"`).Out
+			text = o.WantStdout(t, `"kind":"shared"`).Out
 		}
 		check(c.command, text, c.level, c.ownAmbiguity)
 	}
-	swath("status", "s").Stdout(t, "\nwarning  ")
+	swath("status", "s").WantStdout(t, "\nwarning  ")
 	for _, name := range []string{"report.md", "report.html"} {
 		swath("report", "s", "-o", filepath.Join(dir, name))
 		check(name, read(name), sweeps.LevelResults, true)

@@ -26,15 +26,15 @@ func TestGPUsOfTrialsThatWait(t *testing.T) {
 // runMeanwhile runs a sweep while the trials of an earlier one wait on the only worker.
 func runMeanwhile(t *testing.T, needs string, flags ...string) {
 	t.Helper()
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr, flags...)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr, flags...)
 	free := filepath.Join(t.TempDir(), "free")
-	slow := harness.FakeSweep(t, "slow", fmt.Sprintf("method: grid\nparameters: {x: {values: [1, 2]}}\nsetup: \"until [ -e '%s' ]; do sleep 0.1; done\"", free)+needs)
-	harness.Swath(t, "submit", slow, "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "submit", harness.FakeSweep(t, "quick", "method: grid\nparameters: {x: {values: [1, 2, 3]}}"+needs), "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "watch", "quick", "--coordinator", addr).Want(t, 0).Stdout(t, "3 trials: 3 finished")
+	slow := harness.WriteFakeSweep(t, "slow", fmt.Sprintf("method: grid\nparameters: {x: {values: [1, 2]}}\nsetup: \"until [ -e '%s' ]; do sleep 0.1; done\"", free)+needs)
+	harness.RunInProcess(t, "submit", slow, "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "submit", harness.WriteFakeSweep(t, "quick", "method: grid\nparameters: {x: {values: [1, 2, 3]}}"+needs), "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "watch", "quick", "--coordinator", addr).Want(t, 0).WantStdout(t, "3 trials: 3 finished")
 	if err := os.WriteFile(free, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "watch", "slow", "--coordinator", addr).Want(t, 0).Stdout(t, "2 trials: 2 finished")
+	harness.RunInProcess(t, "watch", "slow", "--coordinator", addr).Want(t, 0).WantStdout(t, "2 trials: 2 finished")
 }

@@ -37,16 +37,16 @@ func TestAFinalTestScoreDoesNotRank(t *testing.T) {
 	}
 	for ending, testName := range endings {
 		t.Run(ending, func(t *testing.T) {
-			script := harness.Write(t, "replay.sh",
+			script := harness.WriteTempFile(t, "replay.sh",
 				fmt.Sprintf(`cd %q; for part in training %s; do cat "$1-$part.stderr" >&2; cat "$1-$part.stdout"; done`, dir, ending))
-			file := harness.Write(t, "s.yaml", fmt.Sprintf(`name: s
+			file := harness.WriteTempFile(t, "s.yaml", fmt.Sprintf(`name: s
 command: [sh, %q, '${rate}']
 method: grid
 metric: {name: eval_loss, goal: minimize}
 parameters: {rate: {values: [%s]}}
 `, script, strings.Join(rates, ", ")))
 			home := harness.WorkerHome(t)
-			o := harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0).Stdout(t, "best trial: 1", testName)
+			o := harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, 0).WantStdout(t, "best trial: 1", testName)
 			if strings.Contains(o.Out+o.Err, "warning:") {
 				t.Errorf("the ending causes a warning:\n%s", o.Transcript())
 			}

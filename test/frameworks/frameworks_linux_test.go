@@ -131,7 +131,7 @@ func (j *job) runUninterrupted() result {
 
 func (j *job) runInterrupted() result {
 	t := j.t
-	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "5s", "--http", "off")
+	_, addr := harness.StartCoordinator(t, t.TempDir(), "--lease", "5s", "--http", "off")
 	home := harness.WorkerHome(t)
 	startWorker := func() *harness.Process {
 		return j.start("worker", "--coordinator", addr, "--home", home, "--slots", "1", "--checkpoint-every", "10ms")
@@ -156,7 +156,7 @@ func (j *job) runInterrupted() result {
 	j.release(winner, "during")
 	// The order of the trials is fixed only if the lost trial is waiting when the next worker arrives.
 	testutil.WaitUntil(t, "the lease to expire", func() bool {
-		rows := harness.ParseRows(t, harness.Swath(t, "results", j.name, "--coordinator", addr, "--format", "jsonl").Want(t, 0))
+		rows := harness.ParseRows(t, harness.RunInProcess(t, "results", j.name, "--coordinator", addr, "--format", "jsonl").Want(t, 0))
 		return slices.ContainsFunc(rows, func(r harness.Row) bool { return r.Index == winner && r.State == "pending" })
 	})
 
@@ -167,7 +167,7 @@ func (j *job) runInterrupted() result {
 		home = harness.WorkerHome(t)
 	}
 	worker = startWorker()
-	o := harness.Swath(t, "watch", j.name, "--coordinator", addr).Want(t, 0)
+	o := harness.RunInProcess(t, "watch", j.name, "--coordinator", addr).Want(t, 0)
 	worker.Stop().Want(t, 0)
 
 	// A trial that starts over would have the right curve, too.
@@ -185,8 +185,10 @@ func (j *job) runInterrupted() result {
 func (j *job) result(end harness.Outcome, where ...string) result {
 	t := j.t
 	t.Helper()
-	end.Stdout(t, "3 finished", "best trial:")
-	swath := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, where...)...).Want(t, 0) }
+	end.WantStdout(t, "3 finished", "best trial:")
+	swath := func(args ...string) harness.Outcome {
+		return harness.RunInProcess(t, append(args, where...)...).Want(t, 0)
+	}
 	r := result{model: filepath.Join(t.TempDir(), "model")}
 	swath("checkpoints", "get", j.name+"/best", "--out", r.model)
 
@@ -236,7 +238,7 @@ func (j *job) start(args ...string) *harness.Process {
 		j.t.Fatal(err)
 	}
 	env := []string{"PATH=" + filepath.Dir(j.python) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + testdata, "TEST_PAUSES=" + j.pauses}
-	return harness.Launch(j.t, exec.Command("env", slices.Concat(env, []string{harness.TestBinary(j.t)}, args)...), args)
+	return harness.StartCommand(j.t, exec.Command("env", slices.Concat(env, []string{harness.TestBinary(j.t)}, args)...), args)
 }
 
 func (j *job) path(trial int, kind string) string {
@@ -276,7 +278,7 @@ func (j *job) awaitUpload(trial int, name, addr string) {
 	out := filepath.Join(j.t.TempDir(), "checkpoint")
 	testutil.WaitUntil(j.t, "the upload of "+name, func() bool {
 		defer os.RemoveAll(out)
-		harness.Swath(j.t, "checkpoints", "get", fmt.Sprintf("%s/%d", j.name, trial), "--out", out, "--coordinator", addr)
+		harness.RunInProcess(j.t, "checkpoints", "get", fmt.Sprintf("%s/%d", j.name, trial), "--out", out, "--coordinator", addr)
 		_, err := os.Stat(filepath.Join(out, name))
 		return err == nil
 	})
@@ -299,5 +301,5 @@ func (j *job) timesWritten(trial int, glob string) (n int) {
 // describe returns what swath knows about a trial, for the message of a failure.
 func (j *job) describe(trial int, addr string) string {
 	name := fmt.Sprintf("%s/%d", j.name, trial)
-	return harness.Swath(j.t, "explain", name, "--coordinator", addr).Transcript() + harness.Swath(j.t, "logs", name, "--coordinator", addr).Transcript()
+	return harness.RunInProcess(j.t, "explain", name, "--coordinator", addr).Transcript() + harness.RunInProcess(j.t, "logs", name, "--coordinator", addr).Transcript()
 }

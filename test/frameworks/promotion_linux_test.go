@@ -36,7 +36,7 @@ func TestPromotionsDoNotChangeTheResult(t *testing.T) {
 				}
 				trial := map[string]string{"asha": fmt.Sprint("asha/", last), "plain": "plain/0"}[name]
 				model = filepath.Join(t.TempDir(), "model")
-				harness.Swath(t, "checkpoints", "get", trial, "--out", model, "--home", home).Want(t, 0)
+				harness.RunInProcess(t, "checkpoints", "get", trial, "--out", model, "--home", home).Want(t, 0)
 				return curveOf(t, trial, f.objective, "--home", home), model
 			}
 			got, gotModel := run("asha", fmt.Sprintf("method: asha\nbudget: {parameter: %s, eta: 2, resume: true}\nrun_cap: 4\n", f.length)+f.parameters("[1e-3, 1e-7]", "[1, 2, 4]"))
@@ -61,7 +61,7 @@ func (f framework) parameters(rates, lengths string) string {
 // curveOf returns a trial's curve as step:value.
 func curveOf(t *testing.T, trial, metric string, where ...string) (curve []string) {
 	t.Helper()
-	o := harness.Swath(t, append([]string{"series", trial, "--metric", metric, "--format", "csv"}, where...)...).Want(t, 0)
+	o := harness.RunInProcess(t, append([]string{"series", trial, "--metric", metric, "--format", "csv"}, where...)...).Want(t, 0)
 	rows, err := csv.NewReader(strings.NewReader(o.Out)).ReadAll()
 	if err != nil || len(rows) == 0 {
 		t.Fatalf("the series has %d rows: %v", len(rows), err)

@@ -28,7 +28,7 @@ func TestStableBaselinesResumes(t *testing.T) {
 		t.Fatal(err)
 	}
 	j := &job{framework: framework{name: "sb3"}, t: t, python: sb3Python, file: filepath.Join(dir, "sweep.yaml"), pauses: t.TempDir()}
-	_, addr := harness.Coordinator(t, t.TempDir(), "--http", "off")
+	_, addr := harness.StartCoordinator(t, t.TempDir(), "--http", "off")
 	startWorker := func() *harness.Process {
 		return j.start("worker", "--coordinator", addr, "--home", home, "--slots", "1", "--checkpoint-every", "10ms")
 	}
@@ -48,7 +48,7 @@ func TestStableBaselinesResumes(t *testing.T) {
 	j.release(0, "before")
 
 	worker = startWorker()
-	o := harness.Swath(t, "watch", j.name, "--coordinator", addr).Want(t, 0).Stdout(t, "1 finished")
+	o := harness.RunInProcess(t, "watch", j.name, "--coordinator", addr).Want(t, 0).WantStdout(t, "1 finished")
 	worker.Stop().Want(t, 0)
 	if n := j.timesWritten(0, saved); n != 1 || strings.Contains(o.Err, "warning:") {
 		t.Errorf("%s was written %d times, want once and no warning\n%s%s", saved, n, o.Transcript(), j.describe(0, addr))

@@ -22,7 +22,7 @@ func StartTLSCoordinator(t *testing.T, home string, more ...string) (p *Process,
 // CreateToken makes a token, and returns what to join with.
 func CreateToken(t *testing.T, home, addr string, args ...string) string {
 	t.Helper()
-	o := Swath(t, append([]string{"token", "create", "--home", home, "--address", addr}, args...)...).Want(t, 0)
+	o := RunInProcess(t, append([]string{"token", "create", "--home", home, "--address", addr}, args...)...).Want(t, 0)
 	words := strings.Fields(o.Out)
 	return words[len(words)-1]
 }

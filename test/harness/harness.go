@@ -1,4 +1,4 @@
-// Package harness runs swath for the black-box tests in test/smoke, test/e2e and test/system: in the test's own process ([Swath]), or
+// Package harness runs swath for the black-box tests in test/smoke, test/e2e and test/system: in the test's own process ([RunInProcess]), or
 // in a process that can be killed ([Start]). It also has the sweeps and projects that more than one of those packages uses.
 package harness
 
@@ -87,8 +87,8 @@ func runFake() int {
 	return session.Finish(fake.Run(context.Background(), session))
 }
 
-// Write makes a file in a new directory and returns its path.
-func Write(t *testing.T, name, text string) string {
+// WriteTempFile makes a file in a new directory and returns its path.
+func WriteTempFile(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
@@ -107,8 +107,8 @@ func TestBinary(t *testing.T) string {
 	return path
 }
 
-// FakeSweep writes a sweep file that runs the fake trainer; extraYAML is added to it.
-func FakeSweep(t *testing.T, name, extraYAML string) string {
+// WriteFakeSweep writes a sweep file that runs the fake trainer; extraYAML is added to it.
+func WriteFakeSweep(t *testing.T, name, extraYAML string) string {
 	t.Helper()
-	return Write(t, name+".yaml", fmt.Sprintf("name: %s\nmetric: {name: loss, goal: minimize}\ncommand: [%q, fake]\n%s\n", name, TestBinary(t), extraYAML))
+	return WriteTempFile(t, name+".yaml", fmt.Sprintf("name: %s\nmetric: {name: loss, goal: minimize}\ncommand: [%q, fake]\n%s\n", name, TestBinary(t), extraYAML))
 }

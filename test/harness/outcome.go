@@ -21,14 +21,14 @@ type Outcome struct {
 	Out, Err string
 }
 
-// Swath runs a command line in this process.
-func Swath(t *testing.T, args ...string) Outcome {
+// RunInProcess runs a command line in this process.
+func RunInProcess(t *testing.T, args ...string) Outcome {
 	t.Helper()
-	return SwathWith(t, nil, args...)
+	return RunInProcessWithStdin(t, nil, args...)
 }
 
-// SwathWith is [Swath] with standard input.
-func SwathWith(t *testing.T, stdin io.Reader, args ...string) Outcome {
+// RunInProcessWithStdin is [RunInProcess] with standard input.
+func RunInProcessWithStdin(t *testing.T, stdin io.Reader, args ...string) Outcome {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), testutil.Patience)
 	defer cancel()
@@ -52,14 +52,14 @@ func (o Outcome) Want(t *testing.T, code int) Outcome {
 	return o
 }
 
-// Stdout fails the test unless standard output contains all the texts.
-func (o Outcome) Stdout(t *testing.T, texts ...string) Outcome {
+// WantStdout fails the test unless standard output contains all the texts.
+func (o Outcome) WantStdout(t *testing.T, texts ...string) Outcome {
 	t.Helper()
 	return o.wantTexts(t, "standard output", o.Out, texts)
 }
 
-// Stderr fails the test unless standard error contains all the texts.
-func (o Outcome) Stderr(t *testing.T, texts ...string) Outcome {
+// WantStderr fails the test unless standard error contains all the texts.
+func (o Outcome) WantStderr(t *testing.T, texts ...string) Outcome {
 	t.Helper()
 	return o.wantTexts(t, "standard error", o.Err, texts)
 }

@@ -34,11 +34,11 @@ type Process struct {
 // Start starts swath as a process. It is killed at the end of the test, if it lives then.
 func Start(t *testing.T, args ...string) *Process {
 	t.Helper()
-	return Launch(t, exec.Command(TestBinary(t), args...), args)
+	return StartCommand(t, exec.Command(TestBinary(t), args...), args)
 }
 
-// Launch starts a command line that is swath with these arguments, or a program that executes it.
-func Launch(t *testing.T, cmd *exec.Cmd, args []string) *Process {
+// StartCommand starts a command line that is swath with these arguments, or a program that executes it.
+func StartCommand(t *testing.T, cmd *exec.Cmd, args []string) *Process {
 	t.Helper()
 	p := &Process{t: t, Args: args, Cmd: cmd, Done: make(chan struct{})}
 	p.Cmd.Env = append(os.Environ(), AsProgram+"=1")
@@ -146,8 +146,8 @@ func (p *Process) Stop() Outcome {
 	return p.Wait()
 }
 
-// Coordinator starts a coordinator on a home and returns its address.
-func Coordinator(t *testing.T, home string, args ...string) (_ *Process, addr string) {
+// StartCoordinator starts a coordinator on a home and returns its address.
+func StartCoordinator(t *testing.T, home string, args ...string) (_ *Process, addr string) {
 	t.Helper()
 	if runtime.GOOS != "linux" { // only Linux recognizes the user's account, and the tests' other homes have no key
 		args = append([]string{"--insecure"}, args...)
@@ -169,8 +169,8 @@ func WorkerHome(t *testing.T) string {
 	return home
 }
 
-// Worker starts a worker with a home of its own, and waits until it is accepted.
-func Worker(t *testing.T, addr string, args ...string) *Process {
+// StartWorker starts a worker with a home of its own, and waits until it is accepted.
+func StartWorker(t *testing.T, addr string, args ...string) *Process {
 	t.Helper()
 	p := Start(t, append([]string{"worker", "--home", WorkerHome(t), "--coordinator", addr, "--grace", "1s"}, args...)...)
 	p.AwaitStdout(`worker \S+ ready`)

@@ -72,10 +72,10 @@ func (p *Project) SetCommand(words string) {
 	p.Write("exp/sweep.yaml", strings.Replace(string(text), `[sh, "${program}"]`, words, 1))
 }
 
-// Submit submits the sweep and makes the directory unavailable, as if it were on another machine.
-func (p *Project) Submit(addr string) Outcome {
+// SubmitAndMoveAway submits the sweep and makes the directory unavailable, as if it were on another machine.
+func (p *Project) SubmitAndMoveAway(addr string) Outcome {
 	p.t.Helper()
-	o := Swath(p.t, "submit", p.File, "--coordinator", addr).Want(p.t, 0)
+	o := RunInProcess(p.t, "submit", p.File, "--coordinator", addr).Want(p.t, 0)
 	if err := os.Rename(p.Dir, p.Dir+"-away"); err != nil {
 		p.t.Fatal(err)
 	}
@@ -109,7 +109,7 @@ func RandomBytes(t *testing.T, n int) string {
 // MeasureLoss is what trials of the project report while the data is as it is now.
 func (p *Project) MeasureLoss() string {
 	p.t.Helper()
-	o := Swath(p.t, "run", p.File, "--home", p.t.TempDir(), "--name", "here").Want(p.t, 0)
+	o := RunInProcess(p.t, "run", p.File, "--home", p.t.TempDir(), "--name", "here").Want(p.t, 0)
 	m := regexp.MustCompile(`loss=(0\.\d+)`).FindStringSubmatch(o.Out + o.Err)
 	if m == nil {
 		p.t.Fatalf("no loss in\n%s%s", o.Out, o.Err)
@@ -120,8 +120,8 @@ func (p *Project) MeasureLoss() string {
 // WantLossInAllTrials fails the test unless all trials of a sweep have the loss.
 func WantLossInAllTrials(t *testing.T, addr, sweep, loss string) {
 	t.Helper()
-	Swath(t, "watch", sweep, "--coordinator", addr).Want(t, 0).Stdout(t, "4 trials: 4 finished")
-	o := Swath(t, "results", sweep, "--coordinator", addr, "--format", "csv", "--columns", "loss").Want(t, 0)
+	RunInProcess(t, "watch", sweep, "--coordinator", addr).Want(t, 0).WantStdout(t, "4 trials: 4 finished")
+	o := RunInProcess(t, "results", sweep, "--coordinator", addr, "--format", "csv", "--columns", "loss").Want(t, 0)
 	for _, line := range strings.Fields(o.Out)[1:] {
 		if line != strings.TrimRight(loss, "0") {
 			t.Errorf("a trial of %s read data with %s, not %s", sweep, line, loss)

@@ -30,7 +30,7 @@ func (s Slurm) Run(name string, args ...string) string {
 func (s Slurm) Launch(args ...string) *Process {
 	s.T.Helper()
 	args = append([]string{"launch", "slurm", "--idle-exit", "1s"}, args...)
-	return Launch(s.T, exec.Command("env", append(append(slices.Clone(s.Env), TestBinary(s.T)), args...)...), args)
+	return StartCommand(s.T, exec.Command("env", append(append(slices.Clone(s.Env), TestBinary(s.T)), args...)...), args)
 }
 
 // Output runs a program, and returns its standard output.

@@ -43,14 +43,14 @@ func TestFollowingTheAdvice(t *testing.T) {
 				t.Errorf("the checked winner has only %d trials", checked.Count)
 			}
 			laptop.ok("swath export lr-search -o ~/exported --format csv && swath import ~/exported --name copy")
-			laptop.ok("swath best copy --json").Stdout(t, fmt.Sprintf(`"best_trial":%d`, checked.Trial))
+			laptop.ok("swath best copy --json").WantStdout(t, fmt.Sprintf(`"best_trial":%d`, checked.Trial))
 			if c.settle {
-				laptop.followAdvice(laptop.ok("swath extend lr-search --settle --max-seeds 3").Stdout(t, "trials in all", "fresh seeds"))
+				laptop.followAdvice(laptop.ok("swath extend lr-search --settle --max-seeds 3").WantStdout(t, "trials in all", "fresh seeds"))
 				checked = laptop.winner()
 			}
 
 			before := len(laptop.trials())
-			laptop.followAdvice(laptop.ok("swath extend lr-search/best epochs=20").Stdout(t, "from the checkpoint"))
+			laptop.followAdvice(laptop.ok("swath extend lr-search/best epochs=20").WantStdout(t, "from the checkpoint"))
 			rows := laptop.trials()
 			if len(rows) != before+1 || laptop.winner().Trial != before {
 				t.Fatalf("training longer added %d trials, and the winner is %+v", len(rows)-before, laptop.winner())
@@ -76,7 +76,7 @@ func (m *machine) followAdvice(last harness.Outcome) {
 	for range 8 {
 		next := proposesTraining.FindStringSubmatch(last.Err)
 		if next == nil {
-			last.Stderr(m.t, "next:       explore")
+			last.WantStderr(m.t, "next:       explore")
 			return
 		}
 		cost, before := statedCost.FindStringSubmatch(last.Err), len(m.trials())

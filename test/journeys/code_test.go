@@ -33,24 +33,24 @@ func TestTheCodeChangesEveryDay(t *testing.T) {
 	const scores = "swath results s --columns val_acc --sort width --format csv"
 	followAdvice := func(said string) {
 		t.Helper()
-		advice := laptop.ok("swath best s").Stderr(t, said).Err
+		advice := laptop.ok("swath best s").WantStderr(t, said).Err
 		laptop.ok(strings.Trim(regexp.MustCompile("`swath rerun.*`").FindString(advice), "`") + " && swath watch s")
 		if o := laptop.ok(scores); strings.Contains(o.Err, "changed") || strings.Contains(o.Err, "warning") {
 			t.Errorf("after the advice, the results say: %s", o.Err)
 		}
 	}
 	laptop.ok("git init -q && git add . && swath up gpu1 --slots 2 --workdir " + gpu1.home() + "/clone")
-	laptop.run("swath run sweep.yaml").Want(t, 1).Stderr(t, "the checkout on worker gpu1 differs")
-	laptop.ok(scores).Stdout(t, "1\n2\n")
+	laptop.run("swath run sweep.yaml").Want(t, 1).WantStderr(t, "the checkout on worker gpu1 differs")
+	laptop.ok(scores).WantStdout(t, "1\n2\n")
 
 	laptop.write("project/models/mlp.py", "def score(w): return 10 - w\n")
-	if o := laptop.ok("swath rerun s --failed && swath watch s").Stderr(t, "models/mlp.py changed"); strings.Contains(o.Err, "typo") {
+	if o := laptop.ok("swath rerun s --failed && swath watch s").WantStderr(t, "models/mlp.py changed"); strings.Contains(o.Err, "typo") {
 		t.Errorf("the old error is printed again: %s", o.Err)
 	}
 	followAdvice("note: models/mlp.py changed after trials 0-1")
 	laptop.ok("sed -i 's/^score = /score = 2 * /' train.py && swath rerun s/3 && swath watch s")
 	followAdvice("warning: the results mix versions of the code: train.py changed after trials 0-2")
-	laptop.ok(scores).Stdout(t, "18\n16\n14\n12\n")
+	laptop.ok(scores).WantStdout(t, "18\n16\n14\n12\n")
 
 	laptop.write("project/models/mlp.py", "def score(w): return 99\n")
 	laptop.ok("swath down && swath checkpoints get s/best --out ~/best && swath explain s/best --code ~/again | sh")
@@ -79,13 +79,13 @@ func TestAFixAfterEarlyStopping(t *testing.T) {
 		"parameters: {batch: {values: [64, 16]}}\nearly_terminate: {type: asha, guard: true}\nretries: 0\n")
 	laptop.run("swath run sweep.yaml --slots 1").Want(t, 1)
 	laptop.ok("sed -i 's/^SCALE = .*/SCALE = 1/' train.py && swath rerun s --failed")
-	laptop.ok("swath explain s/1").Stdout(t, "at its present pace", "that trial 0 had by then")
-	laptop.ok("swath best s").Stderr(t, "early stopping compared trial 1 with results from before that", "`swath rerun s/0-1`")
+	laptop.ok("swath explain s/1").WantStdout(t, "at its present pace", "that trial 0 had by then")
+	laptop.ok("swath best s").WantStderr(t, "early stopping compared trial 1 with results from before that", "`swath rerun s/0-1`")
 
 	laptop.ok("swath rerun s/0")
-	laptop.ok("swath best s").Stderr(t, "train.py changed, and early stopping compared trial 1", "`swath rerun s/1`")
+	laptop.ok("swath best s").WantStderr(t, "train.py changed, and early stopping compared trial 1", "`swath rerun s/1`")
 	laptop.ok("swath rerun s/1")
-	if o := laptop.ok("swath best s").Stdout(t, "batch: 16"); strings.Contains(o.Err, "warning") {
+	if o := laptop.ok("swath best s").WantStdout(t, "batch: 16"); strings.Contains(o.Err, "warning") {
 		t.Errorf("after the advice, the results say: %s", o.Err)
 	}
 }

@@ -36,7 +36,7 @@ func TestTwoAccountsShareFourGPUs(t *testing.T) {
 	anna.write("go", "")
 	for m, run := range map[*machine]*harness.Process{anna: first, ben: second} {
 		run.Wait().Want(t, 0)
-		m.ok(`swath results lr-search --format csv --group-by state,attempts --agg 'count()'`).Stdout(t, "finished,1,16")
+		m.ok(`swath results lr-search --format csv --group-by state,attempts --agg 'count()'`).WantStdout(t, "finished,1,16")
 	}
 
 	// A crash leaves no claim behind.
@@ -49,8 +49,8 @@ func TestTwoAccountsShareFourGPUs(t *testing.T) {
 	for _, m := range []*machine{anna, ben} {
 		m.ok("ln -s /bin/true ~/bin/sbatch; ln -s /bin/true ~/bin/squeue")
 	}
-	anna.ok("swath up --launch slurm --home ~/cluster && swath down --home ~/cluster").Stderr(t, ":7420")
-	ben.ok("swath up --launch slurm").Stderr(t, ":7420")
-	anna.ok("swath up --home ~/cluster").Stderr(t, "7420 is in use", "coordinator ready")
-	anna.run("swath down --home ~/cluster; swath up --home ~/cluster --listen 0.0.0.0:7420").Stderr(t, "error: start a coordinator")
+	anna.ok("swath up --launch slurm --home ~/cluster && swath down --home ~/cluster").WantStderr(t, ":7420")
+	ben.ok("swath up --launch slurm").WantStderr(t, ":7420")
+	anna.ok("swath up --home ~/cluster").WantStderr(t, "7420 is in use", "coordinator ready")
+	anna.run("swath down --home ~/cluster; swath up --home ~/cluster --listen 0.0.0.0:7420").WantStderr(t, "error: start a coordinator")
 }

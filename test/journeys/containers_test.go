@@ -43,8 +43,8 @@ func TestTrialsInApptainer(t *testing.T) {
 	m.write("project/sweep.yaml", file)
 
 	m.ok("swath run sweep.yaml")
-	m.ok("swath results lr-search --format csv --columns gpu,device").Stdout(t, "(GPU-0000),0", "(GPU-0001),1")
-	m.ok("swath checkpoints get lr-search/best --out ~/best && cat ~/best/checkpoints/model.txt").Stdout(t, "0.1")
+	m.ok("swath results lr-search --format csv --columns gpu,device").WantStdout(t, "(GPU-0000),0", "(GPU-0001),1")
+	m.ok("swath checkpoints get lr-search/best --out ~/best && cat ~/best/checkpoints/model.txt").WantStdout(t, "0.1")
 
 	// Metrics arrive while the script runs, and canceling ends it.
 	run := m.start("swath run sweep.yaml --name long --set lr=2")
@@ -54,5 +54,5 @@ func TestTrialsInApptainer(t *testing.T) {
 	m.await("! pgrep -f '[t]rain.py'")
 
 	m.write("project/sweep.yaml", strings.Replace(file, "--nv,", "--nv, --cleanenv,", 1))
-	m.ok("swath plan sweep.yaml").Stderr(t, "--cleanenv hides a trial's variables")
+	m.ok("swath plan sweep.yaml").WantStderr(t, "--cleanenv hides a trial's variables")
 }

@@ -164,7 +164,7 @@ func (m *machine) command(line string) *exec.Cmd {
 // start runs a command line as if in another terminal.
 func (m *machine) start(line string) *harness.Process {
 	m.t.Helper()
-	p := harness.Launch(m.t, m.command(line), []string{"on " + m.name + ": " + line})
+	p := harness.StartCommand(m.t, m.command(line), []string{"on " + m.name + ": " + line})
 	m.t.Cleanup(m.powerOff) // before the harness waits for the process
 	return p
 }
@@ -201,7 +201,7 @@ func awaitMessage(t *testing.T, p *harness.Process, text string) {
 	testutil.WaitUntil(t, text, func() bool {
 		select {
 		case <-p.Done:
-			p.Wait().Stderr(t, text)
+			p.Wait().WantStderr(t, text)
 			return true
 		default:
 			return strings.Contains(p.Stderr(), text)

@@ -27,7 +27,7 @@ func TestALaptopChangesNetworks(t *testing.T) {
 	run := laptop.start("echo $$ >~/run.pid; exec swath run sweep.yaml --slots 1")
 	l.awaitStarted("lr-search", 5)
 	laptop.rename("dhcp-17.campus.example")
-	laptop.ok("swath status lr-search").Stdout(t, "running")
+	laptop.ok("swath status lr-search").WantStdout(t, "running")
 
 	// swath is killed. The next run gets the home immediately, and adopts the trial that is still running.
 	laptop.ok("kill -KILL $(cat ~/run.pid)")
@@ -39,15 +39,15 @@ func TestALaptopChangesNetworks(t *testing.T) {
 	l.checkResults("lr-search")
 
 	// The link of swath up opens the dashboard.
-	up := laptop.ok("swath up gpu1 --slots 1 --binary ~/bin/swath").Stderr(t, "dashboard: ")
+	up := laptop.ok("swath up gpu1 --slots 1 --binary ~/bin/swath").WantStderr(t, "dashboard: ")
 	laptop.write("browser.py", browser)
 	link := regexp.MustCompile(`http://\S+`).FindString(up.Err)
-	laptop.ok("python3 ~/browser.py "+link+" /api/sweeps").Stdout(t, "200 ", "lr-search")
+	laptop.ok("python3 ~/browser.py "+link+" /api/sweeps").WantStdout(t, "200 ", "lr-search")
 
 	laptop.rename("laptop.local")
 	gpu1.rename("gpu1.lab.example")
-	laptop.ok("swath up --status").Stdout(t, "idle")
-	laptop.ok("swath down").Stdout(t, "gpu1: stopped", "coordinator: stopped")
+	laptop.ok("swath up --status").WantStdout(t, "idle")
+	laptop.ok("swath down").WantStdout(t, "gpu1: stopped", "coordinator: stopped")
 	for _, m := range l.machines() {
 		m.await("! pgrep '^swath'")
 	}

@@ -29,14 +29,14 @@ func TestAHardCodedOutputPath(t *testing.T) {
 			laptop.write("project/train.py", string(script))
 			laptop.write("project/data/bias.txt", "0.8")
 
-			warned := laptop.ok("swath run sweep.yaml --slots 2 --name shared").Stderr(t, "checkpoints/net/model.json")
+			warned := laptop.ok("swath run sweep.yaml --slots 2 --name shared").WantStderr(t, "checkpoints/net/model.json")
 			line := regexp.MustCompile(`outputs: \[.*\]`).FindString(harness.JoinWrappedLines(warned.Err))
-			laptop.ok("swath results shared").Stderr(t, line)
+			laptop.ok("swath results shared").WantStderr(t, line)
 			// The pruner would stop trial 1, which the test interrupts.
 			unpruned := strings.Replace(laptop.read("project/sweep.yaml"), "early_terminate:", "# early_terminate:", 1)
 			laptop.write("project/sweep.yaml", unpruned+line+"\n"+c.more)
 			left := laptop.read("project/checkpoints/net/model.json")
-			laptop.ok("swath plan sweep.yaml").Stderr(t, "hidden from the trials", "checkpoints/net/model.json", "keep_last: 1")
+			laptop.ok("swath plan sweep.yaml").WantStderr(t, "hidden from the trials", "checkpoints/net/model.json", "keep_last: 1")
 
 			l.allow(1)
 			run := laptop.start("swath run sweep.yaml --slots 1 --checkpoint-every 200ms")
@@ -44,7 +44,7 @@ func TestAHardCodedOutputPath(t *testing.T) {
 			if c.more != "" {
 				laptop.await(`swath checkpoints lr-search --json | grep -q '"index":1,.*"step":2,'`)
 			}
-			laptop.pressCtrlC(run).Want(t, 130).Stderr(t, "hidden from the trials")
+			laptop.pressCtrlC(run).Want(t, 130).WantStderr(t, "hidden from the trials")
 
 			l.allow(allTrials)
 			laptop.ok("swath up gpu1 --slots 2")

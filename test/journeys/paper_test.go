@@ -32,8 +32,8 @@ parameters:
   lr: {values: [0.01, 0.1]}
   seed: {values: [1, 2, 3]}
 `)
-	run := laptop.ok("swath run sweep.yaml").Stdout(t, "method=[ours]: test_val_acc")
-	laptop.ok("swath status paper").Stdout(t, "method=[ours], at the selected step, mean over seeds: test_val_acc", "train_loss")
+	run := laptop.ok("swath run sweep.yaml").WantStdout(t, "method=[ours]: test_val_acc")
+	laptop.ok("swath status paper").WantStdout(t, "method=[ours], at the selected step, mean over seeds: test_val_acc", "train_loss")
 	if strings.Contains(run.Err, "warning") {
 		t.Errorf("the sweep has a warning:\n%s", run.Transcript())
 	}
@@ -66,7 +66,7 @@ parameters:
 
 	if _, err := exec.LookPath("pdflatex"); err == nil { // the cells above are checked either way
 		laptop.write("project/paper.tex", `\documentclass{article}\usepackage{booktabs}\begin{document}`+"\n"+table+`\end{document}`)
-		laptop.ok("pdflatex -halt-on-error -interaction=nonstopmode paper.tex").Stdout(t, "Output written on paper.pdf")
+		laptop.ok("pdflatex -halt-on-error -interaction=nonstopmode paper.tex").WantStdout(t, "Output written on paper.pdf")
 	}
 }
 
@@ -86,8 +86,8 @@ func checkPaperWinner(t *testing.T, laptop *machine, run harness.Outcome) {
 			}
 		}
 	}
-	run.Stdout(t, fmt.Sprint("best trial: ", index), "printed:    "+line)
-	laptop.ok("swath explain paper/best").Stdout(t, "> "+line)
+	run.WantStdout(t, fmt.Sprint("best trial: ", index), "printed:    "+line)
+	laptop.ok("swath explain paper/best").WantStdout(t, "> "+line)
 	laptop.ok("swath checkpoints get paper/best --out ~/best")
 	if got := laptop.read("best/model.txt"); got != model {
 		t.Errorf("the best model is %q, want %q", got, model)

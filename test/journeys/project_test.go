@@ -157,8 +157,8 @@ func (l *lab) checkDashboard(m *machine, sweep string, winner harness.Row) {
 	ui := m.start("swath ui --no-browser")
 	address := ui.AwaitStdout(`http://\S+`)
 	base, _, _ := strings.Cut(address, "/#")
-	m.ok("python3 ~/browser.py "+address+" /").Stdout(l.t, "200 ", "app.js")
-	m.ok("python3 ~/browser.py "+address+" /api/sweeps/"+sweep+"/best").Stdout(l.t, "200 ", fmt.Sprint(winner.Params["lr"]))
-	m.ok("python3 ~/browser.py "+base+" /api/sweeps").Stdout(l.t, "401 ")
+	m.ok("python3 ~/browser.py "+address+" /").WantStdout(l.t, "200 ", "app.js")
+	m.ok("python3 ~/browser.py "+address+" /api/sweeps/"+sweep+"/best").WantStdout(l.t, "200 ", fmt.Sprint(winner.Params["lr"]))
+	m.ok("python3 ~/browser.py "+base+" /api/sweeps").WantStdout(l.t, "401 ")
 	m.pressCtrlC(ui).Want(l.t, 0)
 }

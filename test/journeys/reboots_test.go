@@ -18,7 +18,7 @@ func TestUpgradesAndReboots(t *testing.T) {
 	const coordinator = "$(pgrep -f 'swath.* [c]oordinator --home')"
 	runs := func(m *machine, version string, flags ...string) {
 		t.Helper()
-		m.ok("/proc/"+coordinator+"/exe version; ps ww "+coordinator).Stdout(t, version).Stdout(t, flags...)
+		m.ok("/proc/"+coordinator+"/exe version; ps ww "+coordinator).WantStdout(t, version).WantStdout(t, flags...)
 	}
 
 	l.allow(2)
@@ -32,13 +32,13 @@ func TestUpgradesAndReboots(t *testing.T) {
 	}
 
 	laptop.install(nextVersion)
-	laptop.run("swath doctor").Stdout(t, "but runs version "+firstVersion)
-	laptop.ok("swath up").Stderr(t, "upgraded")
+	laptop.run("swath doctor").WantStdout(t, "but runs version "+firstVersion)
+	laptop.ok("swath up").WantStderr(t, "upgraded")
 	runs(gpu1, nextVersion, "--backup-to="+gpu1.home()+"/backups", "--channel=chat")
 
 	laptop.install(firstVersion)
-	laptop.ok("swath up --channel '' --log-quota 1GiB --http 0.0.0.0:7421").Stderr(t, "keeps version "+nextVersion)
-	laptop.run("swath up --listen 0.0.0.0:22").Want(t, 2).Stderr(t, "continues as before", "cannot listen")
+	laptop.ok("swath up --channel '' --log-quota 1GiB --http 0.0.0.0:7421").WantStderr(t, "keeps version "+nextVersion)
+	laptop.run("swath up --listen 0.0.0.0:22").Want(t, 2).WantStderr(t, "continues as before", "cannot listen")
 	runs(gpu1, nextVersion, "backups --http", "--log-quota=1GiB")
 	if started := logged("started", "lr-search", l.servers...); len(started) != 4 {
 		t.Errorf("the trials %v were started, want no interruption", started)
@@ -70,9 +70,9 @@ func TestUpgradesAndReboots(t *testing.T) {
 	laptop.ok("swath submit sweep.yaml --name local")
 	l.awaitStarted("local", 1)
 	laptop.install(nextVersion)
-	laptop.ok("swath up").Stderr(t, "upgraded")
+	laptop.ok("swath up").WantStderr(t, "upgraded")
 	laptop.install(firstVersion)
-	laptop.ok("swath up").Stderr(t, "keeps version "+nextVersion)
+	laptop.ok("swath up").WantStderr(t, "keeps version "+nextVersion)
 	runs(laptop, nextVersion, "--log-quota=2GiB")
 	l.allow(allTrials)
 	laptop.ok("swath watch local")

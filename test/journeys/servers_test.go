@@ -20,8 +20,8 @@ func TestFromALaptopToTheServers(t *testing.T) {
 
 	// The same command continues on the servers.
 	l.allow(allTrials)
-	laptop.ok("swath up gpu1 gpu2 --slots 1").Stderr(t, "this machine must stay connected", "lr-search").
-		Stdout(t, "Python: "+gpu1.home()+"/my envs/general/bin/python")
+	laptop.ok("swath up gpu1 gpu2 --slots 1").WantStderr(t, "this machine must stay connected", "lr-search").
+		WantStdout(t, "Python: "+gpu1.home()+"/my envs/general/bin/python")
 	laptop.ok("swath run sweep.yaml")
 	l.checkResults("lr-search")
 	if here := logged("trained", "lr-search", laptop); len(here) != 4 {
@@ -29,7 +29,7 @@ func TestFromALaptopToTheServers(t *testing.T) {
 	}
 
 	// The coordinator moves to a server, and the lid closes during the next sweep.
-	laptop.ok("swath up gpu1 gpu2 --slots 1 --on gpu1").Stderr(t, "commands now use ssh://gpu1", "@reboot")
+	laptop.ok("swath up gpu1 gpu2 --slots 1 --on gpu1").WantStderr(t, "commands now use ssh://gpu1", "@reboot")
 	l.allow(2)
 	run = laptop.start("swath run sweep.yaml --name overnight")
 	l.awaitStarted("overnight", 4)
@@ -39,29 +39,29 @@ func TestFromALaptopToTheServers(t *testing.T) {
 	gpu1.ok("~/.swath/bin/swath-* watch overnight")
 	awaitMessage(t, run, "lost the connection")
 	laptop.await("! pgrep -f '[s]sh: .*mux'") // commands would wait until the shared connection has timed out
-	laptop.run("swath best lr-search").Want(t, 3).Stderr(t, "ssh://gpu1", "--home "+laptop.home()+"/.swath")
+	laptop.run("swath best lr-search").Want(t, 3).WantStderr(t, "ssh://gpu1", "--home "+laptop.home()+"/.swath")
 
 	// In the morning.
 	laptop.plugIn()
-	run.Wait().Want(t, 0).Stderr(t, "ssh://gpu1", "reconnected").Stdout(t, "best trial")
+	run.Wait().Want(t, 0).WantStderr(t, "ssh://gpu1", "reconnected").WantStdout(t, "best trial")
 	rows := l.checkResults("overnight")
 	l.checkDashboard(l.laptop, "overnight", rows[0])
-	laptop.ok("swath best").Stderr(t, "overnight", "ssh://gpu1")
-	laptop.ok("swath best lr-search").Stderr(t, "on this machine")
-	laptop.ok("swath tag sweep.yaml/best paper").Stderr(t, "overnight", "ssh://gpu1")
-	laptop.ok("swath run sweep.yaml --from sweep.yaml/best").Stderr(t, "from trial overnight/")
+	laptop.ok("swath best").WantStderr(t, "overnight", "ssh://gpu1")
+	laptop.ok("swath best lr-search").WantStderr(t, "on this machine")
+	laptop.ok("swath tag sweep.yaml/best paper").WantStderr(t, "overnight", "ssh://gpu1")
+	laptop.ok("swath run sweep.yaml --from sweep.yaml/best").WantStderr(t, "from trial overnight/")
 	gpu1.ok("~/.swath/bin/swath-* checkpoints get lr-search-final/0 --out ~/final")
-	laptop.run("swath doctor").Stdout(t, "a coordinator responds at ssh://gpu1")
-	laptop.ok("swath backup ~/all.tar && swath restore ~/all.tar --home ~/copy && swath ls --home ~/copy").Stdout(t, "overnight", "asmith")
+	laptop.run("swath doctor").WantStdout(t, "a coordinator responds at ssh://gpu1")
+	laptop.ok("swath backup ~/all.tar && swath restore ~/all.tar --home ~/copy && swath ls --home ~/copy").WantStdout(t, "overnight", "asmith")
 
 	// The results outlive the cluster.
-	laptop.ok("swath down").Stdout(t, "gpu1: stopped", "gpu2: stopped", "coordinator: stopped")
+	laptop.ok("swath down").WantStdout(t, "gpu1: stopped", "gpu2: stopped", "coordinator: stopped")
 	l.checkResults("overnight")
 	l.checkDashboard(l.laptop, "overnight", rows[0])
-	laptop.run("swath run sweep.yaml").Want(t, 3).Stderr(t, "`swath up --on gpu1`")
-	laptop.ok("swath up --on gpu1 && swath down --forget").Stderr(t, "`swath login ssh://gpu1`")
-	laptop.ok("swath ls").Stdout(t, "lr-search")
-	laptop.ok("swath login ssh://gpu1 && swath ls").Stdout(t, "overnight")
+	laptop.run("swath run sweep.yaml").Want(t, 3).WantStderr(t, "`swath up --on gpu1`")
+	laptop.ok("swath up --on gpu1 && swath down --forget").WantStderr(t, "`swath login ssh://gpu1`")
+	laptop.ok("swath ls").WantStdout(t, "lr-search")
+	laptop.ok("swath login ssh://gpu1 && swath ls").WantStdout(t, "overnight")
 	for _, m := range l.machines() {
 		m.await("! pgrep '^swath'")
 	}
@@ -80,9 +80,9 @@ func TestALoginNodeBehindAJumpHost(t *testing.T) {
 	cluster.start("swath coordinator --home ~/sweeps").AwaitStdout("ready")
 	cluster.start("swath worker --home ~/sweeps --slots 1").AwaitStdout("ready")
 
-	laptop.run("swath login ssh://cluster").Want(t, 3).Stderr(t, "no coordinator is running on cluster", "--remote-home")
-	laptop.ok("swath login ssh://cluster --remote-home "+cluster.home()+"/sweeps").Stdout(t, "asmith is logged in")
-	laptop.ok("swath run sweep.yaml").Stderr(t, "ssh://cluster")
+	laptop.run("swath login ssh://cluster").Want(t, 3).WantStderr(t, "no coordinator is running on cluster", "--remote-home")
+	laptop.ok("swath login ssh://cluster --remote-home "+cluster.home()+"/sweeps").WantStdout(t, "asmith is logged in")
+	laptop.ok("swath run sweep.yaml").WantStderr(t, "ssh://cluster")
 	l.checkDashboard(l.laptop, "lr-search", l.checkResults("lr-search")[0])
 	if n := cluster.sshdLogged("Accepted publickey"); n != 1 {
 		t.Errorf("the commands logged in %d times, want once", n)
@@ -95,11 +95,11 @@ func TestALoginNodeBehindAJumpHost(t *testing.T) {
 	watch := laptop.start("swath watch second --json")
 	watch.AwaitStdout("event")
 	gateway.ok("rm ~/.ssh/authorized_keys; pkill -u asmith sshd")
-	watch.Wait().Want(t, 3).Stderr(t, "the login was rejected")
+	watch.Wait().Want(t, 3).WantStderr(t, "the login was rejected")
 	if n := gateway.sshdLogged("authenticating user asmith"); n > 1 {
 		t.Errorf("the rejected login was tried %d times", n)
 	}
-	laptop.ok("swath logout && swath ls").Stderr(t, "no sweeps yet")
+	laptop.ok("swath logout && swath ls").WantStderr(t, "no sweeps yet")
 }
 
 // The coordinator's server fails during a sweep. The user works on the other one, until the first is repaired.
@@ -111,15 +111,15 @@ func TestTheCoordinatorsServerFails(t *testing.T) {
 	laptop.ok("swath up gpu2 --slots 1 --on gpu1 && swath submit sweep.yaml")
 	l.awaitStarted("lr-search", 3)
 	gpu1.powerOff()
-	laptop.ok("swath down --forget").Stdout(t, "gpu2: stopped", "coordinator: forgotten")
+	laptop.ok("swath down --forget").WantStdout(t, "gpu2: stopped", "coordinator: forgotten")
 
 	l.allow(allTrials)
 	laptop.ok("swath up gpu2 --on gpu2 && swath run sweep.yaml --name meanwhile")
 	l.checkResults("meanwhile")
-	laptop.ok("swath down && swath down --forget && swath logout").Stdout(t, "not logged in")
+	laptop.ok("swath down && swath down --forget && swath logout").WantStdout(t, "not logged in")
 
 	gpu1.boot()
-	laptop.ok("swath up gpu2 --on gpu1 && swath watch lr-search").Stderr(t, "resuming the interrupted sweep lr-search")
+	laptop.ok("swath up gpu2 --on gpu1 && swath watch lr-search").WantStderr(t, "resuming the interrupted sweep lr-search")
 	l.checkResults("lr-search")
 }
 
@@ -135,23 +135,23 @@ func TestServersWithRestrictions(t *testing.T) {
 
 	// This stands in for logind, which needs systemd.
 	strict.write(".ssh/authorized_keys", `command="eval \"$SSH_ORIGINAL_COMMAND\"; pkill '^swath'; while pgrep '^swath' >/dev/null; do sleep 0.1; done" `+laptop.read(".ssh/id_ed25519.pub"))
-	laptop.run("swath up gpu1 --on strict").Want(t, 3).Stderr(t, "did not survive the logout")
-	laptop.ok("swath ls").Stdout(t, "lr-search")
+	laptop.run("swath up gpu1 --on strict").Want(t, 3).WantStderr(t, "did not survive the logout")
+	laptop.ok("swath ls").WantStdout(t, "lr-search")
 
 	gpu2.ip("route add unreachable " + gpu1.address)
-	laptop.run("swath up gpu1 gpu2 --on gpu1").Want(t, 1).Stdout(t, "gpu1: worker").
-		Stderr(t, "gpu2: cannot start a worker", "port 7420 of gpu1", "`swath resume lr-search --home "+laptop.home()+"/.swath`")
-	laptop.run("swath up --on gpu2").Want(t, 2).Stderr(t, "already on gpu1", "`swath down`")
+	laptop.run("swath up gpu1 gpu2 --on gpu1").Want(t, 1).WantStdout(t, "gpu1: worker").
+		WantStderr(t, "gpu2: cannot start a worker", "port 7420 of gpu1", "`swath resume lr-search --home "+laptop.home()+"/.swath`")
+	laptop.run("swath up --on gpu2").Want(t, 2).WantStderr(t, "already on gpu1", "`swath down`")
 
 	l.allow(allTrials)
-	laptop.ok("swath run sweep.yaml").Stderr(t, "began on this machine")
-	laptop.ok("swath ls").Stderr(t, "no sweeps yet")
+	laptop.ok("swath run sweep.yaml").WantStderr(t, "began on this machine")
+	laptop.ok("swath ls").WantStderr(t, "no sweeps yet")
 	laptop.ok("swath resume lr-search --home " + laptop.home() + "/.swath")
 	l.checkResults("lr-search")
 
 	gpu2.ip("route delete unreachable " + gpu1.address)
 	laptop.ok("swath up "+gpu1.address+" gpu2 --idle-exit 2s --on-idle-exit 'touch ~/stopped$POD_ID'").
-		Stderr(t, "gpu2: --on-idle-exit reads $POD_ID", "--on-idle-exit does not apply to this host")
+		WantStderr(t, "gpu2: --on-idle-exit reads $POD_ID", "--on-idle-exit does not apply to this host")
 	gpu2.await("test -e ~/stopped")
 	gpu1.await("ls ~/.swath/up/*/on/*/idle-exit.json && ! pgrep -f 'swath.* [w]orker '")
 	gpu1.ok("test ! -e ~/stopped")

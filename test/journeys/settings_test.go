@@ -43,18 +43,18 @@ func TestAConfigAtAFixedPath(t *testing.T) {
 		laptop.write(name, text)
 	}
 	laptop.ok("python3 ~/clutter.py && git init -q")
-	laptop.ok("swath plan sweep.yaml").Stderr(t, "seems not to read lr, width", `settings: ["config/train.yaml"]`)
+	laptop.ok("swath plan sweep.yaml").WantStderr(t, "seems not to read lr, width", `settings: ["config/train.yaml"]`)
 
 	const counted = "strace -f --seccomp-bpf -c -e trace=%%stat -o ~/calls swath run sweep.yaml --run-cap 2 --slots 1 --name "
 	first := laptop.start(counted + "plain")
 	awaitMessage(t, first, `outputs: ["checkpoints"]`) // while the first trial runs
 	laptop.ok("rm ~/hold")
-	first.Wait().Stderr(t, "each trial overwrites checkpoints/model.pt", "next:       if the script reads lr, width from config/train.yaml")
+	first.Wait().WantStderr(t, "each trial overwrites checkpoints/model.pt", "next:       if the script reads lr, width from config/train.yaml")
 	laptop.checkStatCalls(30_000)
 
 	left := laptop.read("project/checkpoints/model.pt")
 	laptop.write("project/sweep.yaml", strings.Replace(readmeFile(t), "# settings:", "settings:", 1))
-	laptop.ok("swath plan sweep.yaml").Stderr(t, "its copy of config/train.yaml sets lr, width")
+	laptop.ok("swath plan sweep.yaml").WantStderr(t, "its copy of config/train.yaml sets lr, width")
 	laptop.ok(counted + "local")
 	laptop.checkStatCalls(100_000)
 	laptop.ok("swath up gpu1 --slots 2 && swath run sweep.yaml --run-cap 4")

@@ -97,7 +97,7 @@ func TestSlurmFromALaptop(t *testing.T) {
 
 	// Two commands, and a logout.
 	l.allow(0)
-	laptop.ok("swath up --on login --launch slurm --max 3 --idle-exit 3s -- -p gpu").Stderr(t, "submits Slurm jobs", "-- -p gpu")
+	laptop.ok("swath up --on login --launch slurm --max 3 --idle-exit 3s -- -p gpu").WantStderr(t, "submits Slurm jobs", "-- -p gpu")
 	run := laptop.start("swath run sweep.yaml")
 	l.awaitStarted("lr-search", 2)
 	awaitMessage(t, run, "requests no GPU")
@@ -111,13 +111,13 @@ func TestSlurmFromALaptop(t *testing.T) {
 	login.await(emptyQueue)
 	node.ok("chmod -R u+w /tmp/swath-* && rm -r /tmp/swath-*")
 	login.ok("ls ~/.swath/worker/job-*/attempts/*/checkpoint/model.json")
-	login.ok("~/.swath/bin/swath-* status lr-search").Stdout(t, "`swath up`")
-	login.run("~/.swath/bin/swath-* resume lr-search").Want(t, 3).Stderr(t, "`swath up`")
-	laptop.run("swath run sweep.yaml").Want(t, 3).Stderr(t, "`swath up --on login`")
+	login.ok("~/.swath/bin/swath-* status lr-search").WantStdout(t, "`swath up`")
+	login.run("~/.swath/bin/swath-* resume lr-search").Want(t, 3).WantStderr(t, "`swath up`")
+	laptop.run("swath run sweep.yaml").Want(t, 3).WantStderr(t, "`swath up --on login`")
 
 	// The next morning. The collected trials have their models.
 	l.allow(len(logged("trained", "lr-search", login)))
-	laptop.ok("swath up --on login").Stderr(t, "-- -p gpu")
+	laptop.ok("swath up --on login").WantStderr(t, "-- -p gpu")
 	login.await("! ls ~/.swath/worker/job-*")
 	laptop.ok("swath checkpoints get lr-search/best --out ~/early && grep width ~/early/model.json")
 	l.allow(allTrials)
@@ -128,7 +128,7 @@ func TestSlurmFromALaptop(t *testing.T) {
 	l.allow(0)
 	laptop.ok("swath submit sweep.yaml --name second")
 	l.awaitStarted("second", 2)
-	laptop.ok("swath down").Stderr(t, "Slurm jobs; any trials in them are requeued").Stdout(t, "next swath up --on login")
+	laptop.ok("swath down").WantStderr(t, "Slurm jobs; any trials in them are requeued").WantStdout(t, "next swath up --on login")
 	login.ok(emptyQueue)
 
 	// The guide's job runs the coordinator instead.
@@ -158,16 +158,16 @@ func TestSlurmWithTwoLoginNodes(t *testing.T) {
 
 	// The coordinator is killed during long trials, and comes back on the other node.
 	first.ok("pkill -KILL -f '[s]wath coordinator'")
-	second.ok("swath up").Stderr(t, "coordinator ready")
+	second.ok("swath up").WantStderr(t, "coordinator ready")
 	second.await(bothBusy)
 
 	// An address that this node does not have must not cost the coordinator.
-	first.run("swath up --listen login2:7420").Want(t, 2).Stderr(t, "continues as before", "repeat this command on login2")
+	first.run("swath up --listen login2:7420").Want(t, 2).WantStderr(t, "continues as before", "repeat this command on login2")
 
 	// New options move it back, and then there again.
-	first.ok("swath up --launch slurm --max 3 -- -p gpu").Stderr(t, "restarted with the new flags")
+	first.ok("swath up --launch slurm --max 3 -- -p gpu").WantStderr(t, "restarted with the new flags")
 	first.await(bothBusy)
-	second.ok("swath up --launch slurm --max 2 -- -p gpu").Stderr(t, "restarted with the new flags")
+	second.ok("swath up --launch slurm --max 2 -- -p gpu").WantStderr(t, "restarted with the new flags")
 	second.await(bothBusy)
 	first.ok("! pgrep -f '[s]wath coordinator'")
 	l.allow(allTrials)
@@ -186,7 +186,7 @@ func TestSlurmWithTwoLoginNodes(t *testing.T) {
 	laptop.ok("swath submit sweep.yaml --name second")
 	l.awaitStarted("second", 2)
 	first.ok("cd ~/.swath/up && cp coordinator.json copy && mv copy coordinator.json")
-	first.ok("swath down").Stderr(t, "Slurm jobs; any trials in them are requeued").Stdout(t, "coordinator: stopped")
+	first.ok("swath down").WantStderr(t, "Slurm jobs; any trials in them are requeued").WantStdout(t, "coordinator: stopped")
 	first.ok("unset SQUEUE_PARTITION; " + emptyQueue)
 	second.await("! pgrep -f '[s]wath coordinator'")
 }

@@ -144,12 +144,12 @@ func follow(t *testing.T, commands, sweep string) (launcher *harness.Process) {
 		case "launch":
 			launcher = harness.Start(t, slices.Insert(args, 2, "--idle-exit=3s")...)
 		default:
-			harness.Swath(t, args...).Want(t, 0)
+			harness.RunInProcess(t, args...).Want(t, 0)
 		}
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("the launcher's output:\n%s\n%s", launcher.Stderr(), harness.Swath(t, "status", "lr-search").Out)
+			t.Logf("the launcher's output:\n%s\n%s", launcher.Stderr(), harness.RunInProcess(t, "status", "lr-search").Out)
 		}
 	})
 	return launcher
@@ -165,7 +165,7 @@ func interrupt(t *testing.T, stop func(worker string)) (gpus []string) {
 		return strings.Count(string(text), "\n") >= 2
 	})
 	results := func(args ...string) []harness.Row {
-		return harness.ParseRows(t, harness.Swath(t, append([]string{"results", "lr-search", "--format", "jsonl"}, args...)...).Want(t, 0))
+		return harness.ParseRows(t, harness.RunInProcess(t, append([]string{"results", "lr-search", "--format", "jsonl"}, args...)...).Want(t, 0))
 	}
 	var running []harness.Row
 	testutil.WaitUntil(t, "the trials to be reported", func() bool {
@@ -178,7 +178,7 @@ func interrupt(t *testing.T, stop func(worker string)) (gpus []string) {
 		return err == nil
 	})
 	write(t, "free", "")
-	harness.Start(t, "watch", "lr-search").Wait().Want(t, 0).Stdout(t, "3 finished")
+	harness.Start(t, "watch", "lr-search").Wait().Want(t, 0).WantStdout(t, "3 finished")
 	for _, row := range results() {
 		if resumed := row.Metrics["loss"] == 0.0; resumed != (row.Index == running[0].Index) {
 			t.Errorf("trial %d was stopped, and trial %d has the metrics %v", running[0].Index, row.Index, row.Metrics)
@@ -193,7 +193,7 @@ func killSupervisor(t *testing.T) {
 	t.Helper()
 	file := filepath.Join(os.Getenv("HOME"), "pid")
 	write(t, "long.yaml", fmt.Sprintf("name: long\nmethod: grid\ncommand: [sh, -c, 'echo $$ >>%s; exec sleep 900']\nparameters: {x: {value: 1}}\n", file))
-	harness.Swath(t, "submit", "long.yaml").Want(t, 0)
+	harness.RunInProcess(t, "submit", "long.yaml").Want(t, 0)
 	var trial string
 	testutil.WaitUntil(t, "the trial to start", func() bool {
 		text, _ := os.ReadFile(file) // it may not exist yet
@@ -213,21 +213,21 @@ func killSupervisor(t *testing.T) {
 		_, err := os.Stat("/proc/" + trial)
 		return err != nil
 	})
-	harness.Swath(t, "cancel", "long", "--yes").Want(t, 0)
+	harness.RunInProcess(t, "cancel", "long", "--yes").Want(t, 0)
 }
 
 // stuck submits a sweep whose job cannot start, waits for the reason in its status, and checks that the job is canceled with the sweep.
 func stuck(t *testing.T, launcher *harness.Process, hold func(job string), reason string) {
 	t.Helper()
 	write(t, "huge.yaml", "name: huge\nmethod: grid\ncommand: ['true']\nparameters: {x: {value: 1}}\nresources: {cpus: 64}\n")
-	harness.Swath(t, "submit", "huge.yaml").Want(t, 0)
+	harness.RunInProcess(t, "submit", "huge.yaml").Want(t, 0)
 	var job []string
 	testutil.WaitUntil(t, "a job to be queued", func() bool {
 		job = regexp.MustCompile(`job (\S+) is queued for huge`).FindStringSubmatch(launcher.Stderr())
 		return job != nil
 	})
 	hold(job[1])
-	testutil.WaitUntil(t, "the reason in the status", func() bool { return strings.Contains(harness.Swath(t, "status", "huge").Out, reason) })
-	harness.Swath(t, "cancel", "huge", "--yes").Want(t, 0)
+	testutil.WaitUntil(t, "the reason in the status", func() bool { return strings.Contains(harness.RunInProcess(t, "status", "huge").Out, reason) })
+	harness.RunInProcess(t, "cancel", "huge", "--yes").Want(t, 0)
 	testutil.WaitUntil(t, "the job to be canceled", func() bool { return strings.Contains(launcher.Stderr(), "cancelled job "+job[1]) })
 }

@@ -120,7 +120,7 @@ func TestRay(t *testing.T) {
 
 	// The tokens that other users can read are of no use to them, although only the node's first job needed its own.
 	var jobs []rayJob
-	checked, results := 0, harness.Swath(t, "results", "lr-search", "--format", "jsonl").Out
+	checked, results := 0, harness.RunInProcess(t, "results", "lr-search", "--format", "jsonl").Out
 	callRay(t, http.MethodGet, "", &jobs)
 	for _, job := range jobs {
 		join := job.RuntimeEnv.Variables["SWATH_JOIN"]
@@ -128,7 +128,7 @@ func TestRay(t *testing.T) {
 			continue // its worker may not have connected yet
 		}
 		checked++
-		if o := harness.Swath(t, "worker", "--join", join, "--home", t.TempDir(), "--idle-exit", "1s"); join == "" || o.Code == 0 || !strings.Contains(o.Err, "token") {
+		if o := harness.RunInProcess(t, "worker", "--join", join, "--home", t.TempDir(), "--idle-exit", "1s"); join == "" || o.Code == 0 || !strings.Contains(o.Err, "token") {
 			t.Errorf("the token of job %s is still valid:\n%s", job.ID, o.Transcript())
 		}
 	}
@@ -141,9 +141,9 @@ func TestRay(t *testing.T) {
 	launcher.Stop().Want(t, 0)
 	// With an empty Authorization header, as behind a proxy that removes it, Ray reads its own.
 	t.Setenv("RAY_JOB_HEADERS", `{"Authorization": ""}`)
-	harness.Swath(t, "launch", "ray", "http://127.0.0.1:8265", "--once").Want(t, 0)
+	harness.RunInProcess(t, "launch", "ray", "http://127.0.0.1:8265", "--once").Want(t, 0)
 	t.Setenv("RAY_AUTH_TOKEN", "")
-	if o := harness.Swath(t, "launch", "ray", "http://127.0.0.1:8265", "--once").Stderr(t, "refused access", "RAY_AUTH_TOKEN"); o.Code == 0 {
+	if o := harness.RunInProcess(t, "launch", "ray", "http://127.0.0.1:8265", "--once").WantStderr(t, "refused access", "RAY_AUTH_TOKEN"); o.Code == 0 {
 		t.Errorf("a launcher without Ray's token succeeded:\n%s", o.Transcript())
 	}
 }

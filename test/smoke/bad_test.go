@@ -112,7 +112,7 @@ func TestBadInput(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			o := harness.Swath(t, append(c.args, "--home", home)...).Want(t, c.code)
+			o := harness.RunInProcess(t, append(c.args, "--home", home)...).Want(t, c.code)
 			o.Args = c.args
 			for line := range strings.Lines(o.Err) {
 				isFile := strings.Contains(line, ".yaml:") || quoted.MatchString(line)
@@ -135,9 +135,9 @@ func TestBadInput(t *testing.T) {
 
 func TestHugeSweepFile(t *testing.T) {
 	t.Parallel()
-	huge := harness.Write(t, "huge.yaml", "method: grid\ncommand: [x]\nparameters: {a: {values: [1"+strings.Repeat(",1234567890", 1<<19)+"]}}\n")
-	harness.Swath(t, "plan", huge, "--home", t.TempDir()).Want(t, 2).Stderr(t, "too large for a sweep file")
-	harness.SwathWith(t, endless{}, "plan", "-", "--home", t.TempDir()).Want(t, 2).Stderr(t, "too large for a sweep file")
+	huge := harness.WriteTempFile(t, "huge.yaml", "method: grid\ncommand: [x]\nparameters: {a: {values: [1"+strings.Repeat(",1234567890", 1<<19)+"]}}\n")
+	harness.RunInProcess(t, "plan", huge, "--home", t.TempDir()).Want(t, 2).WantStderr(t, "too large for a sweep file")
+	harness.RunInProcessWithStdin(t, endless{}, "plan", "-", "--home", t.TempDir()).Want(t, 2).WantStderr(t, "too large for a sweep file")
 }
 
 // endless is a file without end.
@@ -157,8 +157,8 @@ func TestBadEnvironment(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(name, value)
-			harness.Swath(t, "ls", "--home", t.TempDir()).Want(t, 2).Stderr(t, value, "expected ")
-			harness.Swath(t, "version").Want(t, 0)
+			harness.RunInProcess(t, "ls", "--home", t.TempDir()).Want(t, 2).WantStderr(t, value, "expected ")
+			harness.RunInProcess(t, "version").Want(t, 0)
 		})
 	}
 }
@@ -167,7 +167,7 @@ func TestBadEnvironment(t *testing.T) {
 func TestBadHome(t *testing.T) {
 	t.Parallel()
 	fine := filepath.Join("testdata", "bad", "fine.yaml")
-	aFile := harness.Write(t, "file", "text")
+	aFile := harness.WriteTempFile(t, "file", "text")
 	damaged := t.TempDir()
 	if err := os.WriteFile(filepath.Join(damaged, "state.db"), []byte("this is no database"), 0o600); err != nil {
 		t.Fatal(err)
@@ -179,13 +179,13 @@ func TestBadHome(t *testing.T) {
 		{filepath.Join(string(os.PathSeparator), "proc", "swath"), "create the home directory"},
 	} {
 		for _, args := range [][]string{{"run", fine}, {"coordinator", "--listen", "127.0.0.1:0"}} {
-			o := harness.Swath(t, append(args, "--home", c.home)...).Want(t, 2).Stderr(t, c.says)
+			o := harness.RunInProcess(t, append(args, "--home", c.home)...).Want(t, 2).WantStderr(t, c.says)
 			if strings.Count(o.Err, "\n")-strings.Count(o.Err, "\nhint: ") != 1 || o.Out != "" {
 				t.Errorf("want one error line, and only hints after it:\n%s%s", o.Out, o.Err)
 			}
 		}
 	}
-	harness.Swath(t, "results", "x", "--home", damaged).Want(t, 2).Stderr(t, "is damaged")
+	harness.RunInProcess(t, "results", "x", "--home", damaged).Want(t, 2).WantStderr(t, "is damaged")
 }
 
 // Two coordinators cannot listen at one address; the second leaves no home behind.
@@ -197,10 +197,10 @@ func TestAddressInUse(t *testing.T) {
 	}
 	defer func() { _ = l.Close() }() // at the end of the test
 	home := filepath.Join(t.TempDir(), "home")
-	harness.Swath(t, "coordinator", "--listen", l.Addr().String(), "--home", home).Want(t, 2).Stderr(t, "address already in use", "--listen HOST:PORT")
+	harness.RunInProcess(t, "coordinator", "--listen", l.Addr().String(), "--home", home).Want(t, 2).WantStderr(t, "address already in use", "--listen HOST:PORT")
 	if _, err := os.Stat(home); err == nil {
 		t.Error("a home was made")
 	}
 	// Something else answers there: no coordinator, and no hang.
-	harness.Swath(t, "worker", "--coordinator", l.Addr().String(), "--home", home).Want(t, 3).Stderr(t, "cannot reach the coordinator")
+	harness.RunInProcess(t, "worker", "--coordinator", l.Addr().String(), "--home", home).Want(t, 3).WantStderr(t, "cannot reach the coordinator")
 }

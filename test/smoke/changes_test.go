@@ -21,7 +21,7 @@ func inProject(t *testing.T) (write func(name, text string), swath func(words st
 	}
 	return write, func(words string) harness.Outcome {
 		t.Helper()
-		return harness.Swath(t, append(strings.Fields(strings.ReplaceAll(words, "FILE", filepath.Join(dir, "s.yaml"))), "--home", home)...)
+		return harness.RunInProcess(t, append(strings.Fields(strings.ReplaceAll(words, "FILE", filepath.Join(dir, "s.yaml"))), "--home", home)...)
 	}
 }
 
@@ -37,11 +37,11 @@ func TestCompareShowsWhatChanged(t *testing.T) {
 	swath("run FILE --name b --http off").Want(t, 0)
 	write("t.sh", "neither sweep ran this\n")
 
-	o := swath("compare a b").Want(t, 0).Stdout(t, "--- a/t.sh\n+++ b/t.sh\n@@ -1,2 +1,2 @@\n-offset=1\n+offset=5\n", "+++ b/s.yaml\n", "\n+retries: 1\n")
+	o := swath("compare a b").Want(t, 0).WantStdout(t, "--- a/t.sh\n+++ b/t.sh\n@@ -1,2 +1,2 @@\n-offset=1\n+offset=5\n", "+++ b/s.yaml\n", "\n+retries: 1\n")
 	if strings.Contains(o.Out, "secret") {
 		t.Errorf("a secret is shown:\n%s", o.Out)
 	}
-	swath("compare a b --json").Want(t, 0).Stdout(t, `"kind":"code","path":"t.sh","sweep":"b"`, `"kind":"sweep_file"`)
+	swath("compare a b --json").Want(t, 0).WantStdout(t, `"kind":"code","path":"t.sh","sweep":"b"`, `"kind":"sweep_file"`)
 }
 
 func TestBestExportsTheValuesThatTheScriptReceived(t *testing.T) {
@@ -51,7 +51,7 @@ func TestBestExportsTheValuesThatTheScriptReceived(t *testing.T) {
 	write("s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\nprogram: DIR/t.py\ncommand: [echo, loss=1, '${program}', '${args}']\n"+
 		"parameters: {hidden: {values: [75.0]}, scale: {value: 2.0}}\n")
 	swath("run FILE --http off").Want(t, 0)
-	swath("best s").Want(t, 0).Stdout(t, "hidden: 75\nscale: 2.0\n")
+	swath("best s").Want(t, 0).WantStdout(t, "hidden: 75\nscale: 2.0\n")
 }
 
 func TestAHintThatTheFileFollowsBecomesARepair(t *testing.T) {
@@ -66,10 +66,10 @@ until [ -e refused ]; do sleep 0.05; done; [ $1 = 1 ] || sleep 1; echo loss=$1
 `)
 	write("s.yaml", file)
 	swath("run FILE --slots 2 --http off").Want(t, 1)
-	swath("status s").Want(t, 0).Stdout(t, "trial 1: exit code 1: OSError: Address already in use\n", "max_concurrent_trials: 1")
+	swath("status s").Want(t, 0).WantStdout(t, "trial 1: exit code 1: OSError: Address already in use\n", "max_concurrent_trials: 1")
 	write("s.yaml", file+"max_concurrent_trials: 1\n")
 	swath("edit s FILE --yes").Want(t, 0)
-	if o := swath("status s").Want(t, 0).Stdout(t, "1 trial ran without it (1)", "`swath rerun s/1 "); strings.Contains(o.Out, "file: max_concurrent_trials") {
+	if o := swath("status s").Want(t, 0).WantStdout(t, "1 trial ran without it (1)", "`swath rerun s/1 "); strings.Contains(o.Out, "file: max_concurrent_trials") {
 		t.Errorf("the hint is repeated:\n%s", o.Out)
 	}
 	swath("rerun s/1 --fresh --http off").Want(t, 0)

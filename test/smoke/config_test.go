@@ -13,13 +13,13 @@ const oneTrial = "name: one\nmethod: grid\ncommand: [echo]\nparameters: {a: {val
 // A value in a config file is kept as written: 3.10 is not parsed as a number.
 func TestSettingsAreAsWritten(t *testing.T) {
 	dir := t.TempDir()
-	sweep := harness.Write(t, "one.yaml", oneTrial)
+	sweep := harness.WriteTempFile(t, "one.yaml", oneTrial)
 	t.Chdir(dir)
 	t.Setenv("SWATH_HOME", "") // it would win
 	if err := os.WriteFile("swath.yaml", []byte("home: 3.10\nslots: 08\nlabel: {Zone: 007}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "run", sweep).Want(t, 0)
+	harness.RunInProcess(t, "run", sweep).Want(t, 0)
 	if _, err := os.Stat(filepath.Join(dir, "3.10", "state.db")); err != nil {
 		t.Error(err)
 	}
@@ -32,8 +32,8 @@ func TestASweepCalledSwath(t *testing.T) {
 	if err := os.WriteFile("swath.yaml", []byte(oneTrial), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "plan", "swath.yaml", "--home", home).Want(t, 0).Stderr(t, "1 trial")
-	harness.Swath(t, "ls", "--home", home, "--config", "swath.yaml").Want(t, 2).Stderr(t, "is a sweep file, not a config file", "swath run swath.yaml")
-	settings := harness.Write(t, "my.yaml", "slots: 2\nhome: "+home+"\n")
-	harness.Swath(t, "plan", settings, "--home", home).Want(t, 2).Stderr(t, "is a swath config file")
+	harness.RunInProcess(t, "plan", "swath.yaml", "--home", home).Want(t, 0).WantStderr(t, "1 trial")
+	harness.RunInProcess(t, "ls", "--home", home, "--config", "swath.yaml").Want(t, 2).WantStderr(t, "is a sweep file, not a config file", "swath run swath.yaml")
+	settings := harness.WriteTempFile(t, "my.yaml", "slots: 2\nhome: "+home+"\n")
+	harness.RunInProcess(t, "plan", settings, "--home", home).Want(t, 2).WantStderr(t, "is a swath config file")
 }

@@ -77,12 +77,12 @@ func TestEndingsAreShort(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			piped := harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, c.code)
+			piped := harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, c.code)
 			if c.then != nil {
-				piped = harness.Swath(t, append(c.then, "--home", home, "--http", "off")...).Want(t, c.code)
+				piped = harness.RunInProcess(t, append(c.then, "--home", home, "--http", "off")...).Want(t, c.code)
 			}
 			if name == "failures" { // users search logs for an error
-				piped.Stdout(t, "the width of a hidden layer must be a positive integer, but it is 0\n")
+				piped.WantStdout(t, "the width of a hidden layer must be a positive integer, but it is 0\n")
 			}
 			var screen, remarks bytes.Buffer
 			cli.Run(t.Context(), []string{"watch", "s", "--home", home}, strings.NewReader(""), console.NewFakeTerminal(&screen, 80, 24), &remarks)
@@ -135,7 +135,7 @@ func checkEnding(t *testing.T, kind, ending string, rows, winners int) {
 
 func TestEndingHasTheScoresAfterTheTraining(t *testing.T) {
 	t.Parallel()
-	file := harness.Write(t, "s.yaml", `method: grid
+	file := harness.WriteTempFile(t, "s.yaml", `method: grid
 metric: {name: val_acc, goal: maximize}
 parameters: {x: {values: [1, 2]}}
 command:
@@ -146,5 +146,5 @@ command:
     for e in 1 2 3; do echo "epoch=$e val_loss=0.$((9-e)) val_acc=0.$e$x"; done
     printf '%s\n' "Held-out F1: 0.8$x" "Winkler: 3.$x" "samples_per_second: 33.$x" "lr: 0.001" "num_params: 1234"
 `)
-	harness.Swath(t, "run", file, "--home", t.TempDir()).Want(t, 0).Stdout(t, "\nfinal:      held-out_f1 0.82, winkler 3.2\n")
+	harness.RunInProcess(t, "run", file, "--home", t.TempDir()).Want(t, 0).WantStdout(t, "\nfinal:      held-out_f1 0.82, winkler 3.2\n")
 }

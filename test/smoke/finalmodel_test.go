@@ -33,18 +33,18 @@ parameters: {lr: {values: [0.2, 0.1]}}`,
 		}
 	}
 	swath := func(args ...string) harness.Outcome {
-		return harness.Swath(t, append(args, "--home", filepath.Join(dir, "home"))...)
+		return harness.RunInProcess(t, append(args, "--home", filepath.Join(dir, "home"))...)
 	}
 	file := filepath.Join(dir, "s.yaml")
 	swath("run", file).Want(t, 0)
-	swath("run", file, "--from", "").Want(t, 2).Stderr(t, "needs a trial")
+	swath("run", file, "--from", "").Want(t, 2).WantStderr(t, "needs a trial")
 	final := swath("run", file, "--from", file+"/best", "--set", "full=true", "--strict").Want(t, 0)
 	if strings.Contains(final.Err, "warning") {
 		t.Error(final.Transcript())
 	}
 	swath("run", file, "--from", "s/1", "--name", "other").Want(t, 0)
 	swath("extend", "other/0", "seed=9").Want(t, 0)
-	swath("best", file).Want(t, 0).Stdout(t, "# s/2:")
+	swath("best", file).Want(t, 0).WantStdout(t, "# s/2:")
 	for trial, want := range map[string]string{"s-final/best": "0.1 5 true\n", "other/0": "0.2 6 false\n", "other/1": "0.2 9 false\n"} {
 		out := filepath.Join(t.TempDir(), "out")
 		swath("checkpoints", "get", trial, "--out", out).Want(t, 0)

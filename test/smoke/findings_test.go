@@ -32,7 +32,7 @@ func TestFindingsFollowFromTheirData(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			section, objective, home := sectionOf(t, name), objectiveOf(t, name), t.TempDir()
-			harness.Swath(t, "import", dir, "--goal", objective.goal, "--home", home).Want(t, 0)
+			harness.RunInProcess(t, "import", dir, "--goal", objective.goal, "--home", home).Want(t, 0)
 			for _, result := range resultsOf(t, name, home) {
 				cell := fmt.Sprintf(objective.format, result)
 				if !strings.Contains(section, "| "+cell+" |") && !strings.Contains(section, "| "+cell+" ±") {
@@ -45,7 +45,7 @@ func TestFindingsFollowFromTheirData(t *testing.T) {
 				return // the DCGAN baseline has no claims
 			}
 			file := filepath.Join(t.TempDir(), "report.md")
-			harness.Swath(t, "report", name, "--claims", "@"+name, "-o", file, "--home", home).Want(t, 0)
+			harness.RunInProcess(t, "report", name, "--claims", "@"+name, "-o", file, "--home", home).Want(t, 0)
 			report, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)
@@ -86,9 +86,9 @@ func resultsOf(t *testing.T, study, home string) (results []float64) {
 	t.Helper()
 	file := librarySweep(t, study)
 	if file.Settle != nil {
-		return numbersIn(t, harness.Swath(t, "compare", study, "--format", "csv", "--home", home).Want(t, 0).Out, "mean")
+		return numbersIn(t, harness.RunInProcess(t, "compare", study, "--format", "csv", "--home", home).Want(t, 0).Out, "mean")
 	}
-	for line := range strings.Lines(harness.Swath(t, "results", study, "--json", "--home", home).Want(t, 0).Out) {
+	for line := range strings.Lines(harness.RunInProcess(t, "results", study, "--json", "--home", home).Want(t, 0).Out) {
 		var trial struct {
 			State string
 			Best  map[string]float64
@@ -125,9 +125,9 @@ func TestSharedLearningRatesInFindings(t *testing.T) {
 	t.Parallel()
 	const study = "vit-patch-size-tuned"
 	section, home := sectionOf(t, study), t.TempDir()
-	harness.Swath(t, "import", "../../docs/findings/"+study, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "import", "../../docs/findings/"+study, "--home", home).Want(t, 0)
 	for _, rate := range []string{"1e-4", "1.6e-3"} {
-		table := harness.Swath(t, "results", study, "--where", "learning_rate=="+rate, "--group-by", "patch_size", "--format", "csv",
+		table := harness.RunInProcess(t, "results", study, "--where", "learning_rate=="+rate, "--group-by", "patch_size", "--format", "csv",
 			"--home", home).Want(t, 0).Out
 		sizes, means, cells := numbersIn(t, table, "patch_size"), numbersIn(t, table, "mean(best.test_accuracy)"), ""
 		for _, size := range []float64{2, 4, 8, 16} {
@@ -164,9 +164,9 @@ func TestLibraryUsesMeasuredNoise(t *testing.T) {
 func noiseOf(t *testing.T, baseline string) float64 {
 	t.Helper()
 	objective, home := objectiveOf(t, baseline), t.TempDir()
-	harness.Swath(t, "import", "../../docs/findings/"+baseline, "--goal", objective.goal, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "import", "../../docs/findings/"+baseline, "--goal", objective.goal, "--home", home).Want(t, 0)
 	var n, sum, squares float64
-	for line := range strings.Lines(harness.Swath(t, "results", baseline, "--json", "--home", home).Want(t, 0).Out) {
+	for line := range strings.Lines(harness.RunInProcess(t, "results", baseline, "--json", "--home", home).Want(t, 0).Out) {
 		var trial struct{ Best map[string]float64 }
 		if err := json.Unmarshal([]byte(line), &trial); err != nil {
 			t.Fatal(err)

@@ -30,7 +30,7 @@ func TestHelp(t *testing.T) {
 	examples := regexp.MustCompile(`(?s)Examples:\n(.*?)\n\n`)
 	for _, command := range commandNames {
 		args := append(strings.Fields(command), "--help")
-		o := harness.Swath(t, args...).Want(t, 0)
+		o := harness.RunInProcess(t, args...).Want(t, 0)
 		m := examples.FindStringSubmatch(o.Out)
 		if m == nil || !strings.Contains(m[1], "swath "+command) {
 			t.Errorf("the help of %s has no example of it:\n%s", command, o.Out)
@@ -45,23 +45,23 @@ func TestHelp(t *testing.T) {
 				t.Errorf("an example of %s has %s, which it does not have", command, flag)
 			}
 		}
-		same := harness.Swath(t, append([]string{"help"}, strings.Fields(command)...)...).Want(t, 0)
+		same := harness.RunInProcess(t, append([]string{"help"}, strings.Fields(command)...)...).Want(t, 0)
 		if same.Out != o.Out {
 			t.Errorf("swath help %s and swath %s --help differ", command, command)
 		}
 	}
-	root := harness.Swath(t, "help", "all").Want(t, 0)
+	root := harness.RunInProcess(t, "help", "all").Want(t, 0)
 	for _, command := range commandNames {
 		if name := strings.Fields(command)[0]; !strings.Contains(root.Out, "\n  "+name+" ") {
 			t.Errorf("the help lacks %s", name)
 		}
 	}
 	for _, shell := range []string{"bash", "zsh", "fish", "powershell"} {
-		if o := harness.Swath(t, "completion", shell).Want(t, 0); len(o.Out) < 500 {
+		if o := harness.RunInProcess(t, "completion", shell).Want(t, 0); len(o.Out) < 500 {
 			t.Errorf("completion for %s: %q", shell, o.Out)
 		}
 	}
-	if o := harness.Swath(t, "version").Want(t, 0); !regexp.MustCompile(`^swath \S+ go\S+ \S+/\S+\n$`).MatchString(o.Out) {
+	if o := harness.RunInProcess(t, "version").Want(t, 0); !regexp.MustCompile(`^swath \S+ go\S+ \S+/\S+\n$`).MatchString(o.Out) {
 		t.Errorf("version printed %q", o.Out)
 	}
 }
@@ -89,7 +89,7 @@ func TestPlan(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			o := harness.Swath(t, append([]string{"plan"}, c.args...)...).Want(t, 0)
+			o := harness.RunInProcess(t, append([]string{"plan"}, c.args...)...).Want(t, 0)
 			for line := range strings.Lines(o.Out) {
 				if strings.HasSuffix(c.name, "json") && !json.Valid([]byte(line)) {
 					t.Errorf("no JSON: %s", line)
@@ -104,7 +104,7 @@ func TestPlan(t *testing.T) {
 // search for the next one can be interrupted.
 func TestPlanCanBeInterrupted(t *testing.T) {
 	t.Parallel()
-	file := harness.Write(t, "sparse.yaml", "method: grid\ncommand: [x]\nparameters: {a: {min: 1, max: 1000000}, b: {min: 1, max: 1000000}}\nconstraints: [a == 1 || a == 999999]\n")
+	file := harness.WriteTempFile(t, "sparse.yaml", "method: grid\ncommand: [x]\nparameters: {a: {min: 1, max: 1000000}, b: {min: 1, max: 1000000}}\nconstraints: [a == 1 || a == 999999]\n")
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	out := &interrupting{cancel: cancel}
@@ -129,13 +129,13 @@ func (w *interrupting) Write(b []byte) (int, error) {
 // The read side, over a sweep that has ended: every format, filters, orders, columns.
 func TestReadSide(t *testing.T) {
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "reads", `method: grid
+	file := harness.WriteFakeSweep(t, "reads", `method: grid
 parameters:
   lr: {values: [0.25, 0.5, 1.5]}
   steps: {value: 4}
   exit_code: {expr: 'lr > 1 ? 3 : 0'}
   message: {value: "two\nlines, \"quoted\""}`)
-	harness.Swath(t, "run", file, "--home", home, "--name", "reads", "--slots", "1").Want(t, 1)
+	harness.RunInProcess(t, "run", file, "--home", home, "--name", "reads", "--slots", "1").Want(t, 1)
 	host, err := os.Hostname()
 	if err != nil {
 		t.Fatal(err)
@@ -209,7 +209,7 @@ parameters:
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			o := harness.Swath(t, append(c.args, "--home", home)...).Want(t, c.code)
+			o := harness.RunInProcess(t, append(c.args, "--home", home)...).Want(t, c.code)
 			o.Args = c.args
 			text := strings.ReplaceAll(o.Transcript(), " --home "+home, "") // which every hint has, as the command had it
 			text = harness.Scrub(text, host, "HOST", harness.TestBinary(t), "BINARY")
@@ -222,13 +222,13 @@ parameters:
 func TestListOfNoSweeps(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	if o := harness.Swath(t, "data", "ls", "--home", home, "--data", home).Want(t, 0); !strings.Contains(o.Out, "cifar10") || !strings.Contains(o.Out, "shapes") {
+	if o := harness.RunInProcess(t, "data", "ls", "--home", home, "--data", home).Want(t, 0); !strings.Contains(o.Out, "cifar10") || !strings.Contains(o.Out, "shapes") {
 		t.Errorf("data ls printed %s", o.Out)
 	}
-	if o := harness.Swath(t, "trainer").Want(t, 0); !strings.Contains(o.Out, "vit  ") {
+	if o := harness.RunInProcess(t, "trainer").Want(t, 0); !strings.Contains(o.Out, "vit  ") {
 		t.Errorf("trainer printed %s", o.Out)
 	}
-	harness.Swath(t, "trainer", "vit").Want(t, 0).Stdout(t, "patch_size", "heads", "PARAMETER", "DEFAULT")
+	harness.RunInProcess(t, "trainer", "vit").Want(t, 0).WantStdout(t, "patch_size", "heads", "PARAMETER", "DEFAULT")
 }
 
 // golden compares text with a file in testdata/golden.

@@ -15,12 +15,12 @@ func TestJSONResults(t *testing.T) {
 	t.Parallel()
 	home, dir := t.TempDir(), t.TempDir()
 	const source = "name: s\nmethod: grid\nmetric: {name: acc, goal: maximize}\ncommand: [echo, 'acc=${lr}']\nparameters: {lr: {values: [0.1, 0.2]}}\n"
-	file, more := harness.Write(t, "s.yaml", source), harness.Write(t, "more.yaml", strings.Replace(source, "0.2]", "0.2, 0.3]", 1))
-	table := harness.Write(t, "runs.csv", "lr,loss\n0.1,1\n0.2,2\nMean,1.5\n")
-	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
-	id := strings.Fields(harness.Swath(t, "results", "s", "--where", "index == 0", "--columns", "trial", "--format", "csv", "--home", home).Want(t, 0).Out)[1]
-	harness.Swath(t, "discard", "s", "--home", home).Want(t, 2).Stderr(t, `"s" is a sweep, not a trial`)
-	harness.Swath(t, "discard", "unknown", "--home", home).Want(t, 2).Stderr(t, `no trial "unknown"`)
+	file, more := harness.WriteTempFile(t, "s.yaml", source), harness.WriteTempFile(t, "more.yaml", strings.Replace(source, "0.2]", "0.2, 0.3]", 1))
+	table := harness.WriteTempFile(t, "runs.csv", "lr,loss\n0.1,1\n0.2,2\nMean,1.5\n")
+	harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
+	id := strings.Fields(harness.RunInProcess(t, "results", "s", "--where", "index == 0", "--columns", "trial", "--format", "csv", "--home", home).Want(t, 0).Out)[1]
+	harness.RunInProcess(t, "discard", "s", "--home", home).Want(t, 2).WantStderr(t, `"s" is a sweep, not a trial`)
+	harness.RunInProcess(t, "discard", "unknown", "--home", home).Want(t, 2).WantStderr(t, `no trial "unknown"`)
 	for _, c := range []struct {
 		args []string
 		want string
@@ -43,17 +43,17 @@ func TestJSONResults(t *testing.T) {
 		{[]string{"import", table, "--metric", "loss"}, `line 4 is skipped`},
 		{[]string{"compare", "runs", more}, `["runs","s"]`},
 	} {
-		o := harness.Swath(t, append(c.args, "--json", "--home", home)...).Want(t, 0).Stdout(t, c.want)
+		o := harness.RunInProcess(t, append(c.args, "--json", "--home", home)...).Want(t, 0).WantStdout(t, c.want)
 		for line := range strings.Lines(o.Out) {
 			if !json.Valid([]byte(line)) {
 				t.Errorf("%v prints a line that is not JSON: %s", c.args, line)
 			}
 		}
 	}
-	harness.Swath(t, "results", "s", "--json", "--format", "csv", "--home", home).Want(t, 2).Stdout(t, `"event":"error"`)
+	harness.RunInProcess(t, "results", "s", "--json", "--format", "csv", "--home", home).Want(t, 2).WantStdout(t, `"event":"error"`)
 
 	workbook := filepath.Join(dir, "results.xlsx")
-	harness.Swath(t, "export", "s", "-o", workbook, "--home", home).Want(t, 2).Stderr(t, "cannot export to a .xlsx file", "results.csv")
+	harness.RunInProcess(t, "export", "s", "-o", workbook, "--home", home).Want(t, 2).WantStderr(t, "cannot export to a .xlsx file", "results.csv")
 	if _, err := os.Stat(workbook); err == nil {
 		t.Errorf("%s was created", workbook)
 	}
@@ -63,13 +63,13 @@ func TestJSONResults(t *testing.T) {
 func TestQueriesWarnAboutAMissingObjective(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: acc}\ncommand: ['true', '${lr}']\nparameters: {lr: {values: [0.1, 0.2]}}\n")
-	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
+	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: acc}\ncommand: ['true', '${lr}']\nparameters: {lr: {values: [0.1, 0.2]}}\n")
+	harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
 	const warning = "the sweep ended without any value of its objective"
 	for name, want := range map[string]string{"results": `,"warnings":[{`, "series": `{"event":"warning",`, "importance": `{"event":"warning",`} {
-		harness.Swath(t, name, "s", "--json", "--home", home).Want(t, 0).Stdout(t, want+`"message":"`+warning)
+		harness.RunInProcess(t, name, "s", "--json", "--home", home).Want(t, 0).WantStdout(t, want+`"message":"`+warning)
 		for _, format := range []string{"table", "json", "jsonl"} {
-			if o := harness.Swath(t, name, "s", "--format", format, "--home", home).Want(t, 0).Stderr(t, "warning: "+warning); strings.Contains(o.Out, warning) {
+			if o := harness.RunInProcess(t, name, "s", "--format", format, "--home", home).Want(t, 0).WantStderr(t, "warning: "+warning); strings.Contains(o.Out, warning) {
 				t.Errorf("the warning is in the rows:\n%s", o.Transcript())
 			}
 		}
@@ -79,10 +79,10 @@ func TestQueriesWarnAboutAMissingObjective(t *testing.T) {
 // A fingerprint that is cut short matches no coordinator, and scripts get the same exit code as for any other wrong fingerprint.
 func TestTruncatedToken(t *testing.T) {
 	t.Parallel()
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	part := strings.Repeat("k3", 16)
 	for token, code := range map[string]int{part + "." + part[:20]: 3, part + ".": 3, part[:20]: 2, part[:20] + "." + part: 2} {
-		harness.Swath(t, "login", addr+"/"+token, "--home", t.TempDir()).Want(t, code).Stderr(t, "error: the token is incomplete")
-		harness.Swath(t, "worker", "--join", addr+"/"+token, "--home", t.TempDir()).Want(t, code).Stderr(t, "error: the token is incomplete")
+		harness.RunInProcess(t, "login", addr+"/"+token, "--home", t.TempDir()).Want(t, code).WantStderr(t, "error: the token is incomplete")
+		harness.RunInProcess(t, "worker", "--join", addr+"/"+token, "--home", t.TempDir()).Want(t, code).WantStderr(t, "error: the token is incomplete")
 	}
 }

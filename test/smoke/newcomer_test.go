@@ -12,8 +12,8 @@ import (
 func TestCompletion(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "complete", "method: grid\nparameters: {lr: {values: [0.25, 0.5]}, steps: {value: 2}}")
-	harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
+	file := harness.WriteFakeSweep(t, "complete", "method: grid\nparameters: {lr: {values: [0.25, 0.5]}, steps: {value: 2}}")
+	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
 	for _, c := range []struct {
 		typed []string
 		want  []string // among what is offered
@@ -31,7 +31,7 @@ func TestCompletion(t *testing.T) {
 		{[]string{"results", "complete", ""}, nil, "complete"}, // it takes one
 	} {
 		args := append([]string{"__complete", "--home", home}, c.typed...)
-		offered := strings.Split(harness.Swath(t, args...).Want(t, 0).Out, "\n")
+		offered := strings.Split(harness.RunInProcess(t, args...).Want(t, 0).Out, "\n")
 		for _, w := range c.want {
 			if !slices.Contains(offered, w) {
 				t.Errorf("%q: %q is not offered, but %q", c.typed, w, offered)
@@ -49,10 +49,10 @@ func TestOtherWords(t *testing.T) {
 	for word, command := range map[string]string{
 		"list": "ls", "kill": "cancel", "delete": "rm", "show": "status", "agent": "worker", "Tail": "logs",
 	} {
-		harness.Swath(t, word).Want(t, 2).Stderr(t, "`swath help "+command+"`")
+		harness.RunInProcess(t, word).Want(t, 2).WantStderr(t, "`swath help "+command+"`")
 	}
-	harness.Swath(t, "stop").Want(t, 2).Stderr(t, "`swath cancel SWEEP`")
-	if a, b := harness.Swath(t, "--version").Want(t, 0).Out, harness.Swath(t, "version").Want(t, 0).Out; a != b {
+	harness.RunInProcess(t, "stop").Want(t, 2).WantStderr(t, "`swath cancel SWEEP`")
+	if a, b := harness.RunInProcess(t, "--version").Want(t, 0).Out, harness.RunInProcess(t, "version").Want(t, 0).Out; a != b {
 		t.Errorf("--version prints %q, and version %q", a, b)
 	}
 }
@@ -61,8 +61,8 @@ func TestOtherWords(t *testing.T) {
 func TestHelpfulRefusals(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "helped", "method: grid\nparameters: {lr: {values: [0.25, 0.5]}, kind: {values: [l1]}, steps: {value: 2}}")
-	harness.Swath(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
+	file := harness.WriteFakeSweep(t, "helped", "method: grid\nparameters: {lr: {values: [0.25, 0.5]}, kind: {values: [l1]}, steps: {value: 2}}")
+	harness.RunInProcess(t, "run", file, "--home", home, "--slots", "2").Want(t, 0)
 	for _, c := range []struct {
 		args string
 		want string
@@ -82,7 +82,7 @@ func TestHelpfulRefusals(t *testing.T) {
 		{"results helped --columns lrate", "error: --columns: unknown name"},
 		{"series helped/0 --trial 1", "remove --trial"},
 	} {
-		harness.Swath(t, append(strings.Fields(c.args), "--home", home)...).Want(t, 2).Stderr(t, c.want)
+		harness.RunInProcess(t, append(strings.Fields(c.args), "--home", home)...).Want(t, 2).WantStderr(t, c.want)
 	}
 }
 
@@ -90,13 +90,13 @@ func TestHelpfulRefusals(t *testing.T) {
 func TestSeriesWithoutPoints(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.Write(t, "silent.yaml", "name: silent\nmethod: grid\ncommand: [echo, hello]\nparameters: {x: {values: [1, 2]}}\n")
-	harness.Swath(t, "run", file, "--home", home).Want(t, 0)
+	file := harness.WriteTempFile(t, "silent.yaml", "name: silent\nmethod: grid\ncommand: [echo, hello]\nparameters: {x: {values: [1, 2]}}\n")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
 	for _, args := range [][]string{{"silent"}, {"silent", "--trial", "1"}, {"silent/1"}, {"silent", "--metric", "loss"}} {
-		o := harness.Swath(t, append([]string{"series", "--home", home}, args...)...).Want(t, 0)
+		o := harness.RunInProcess(t, append([]string{"series", "--home", home}, args...)...).Want(t, 0)
 		if !strings.Contains(o.Out, "swath logs silent/") || strings.Contains(o.Out, "yet") {
 			t.Errorf("series %q of a sweep that has ended: %s", args, o.Out)
 		}
 	}
-	harness.Swath(t, "logs", "silent", "--home", home).Want(t, 2).Stderr(t, "silent/0")
+	harness.RunInProcess(t, "logs", "silent", "--home", home).Want(t, 2).WantStderr(t, "silent/0")
 }

@@ -11,7 +11,7 @@ import (
 func TestQuestionsAboutOddSweeps(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	odd := harness.Write(t, "odd.yaml", `name: odd
+	odd := harness.WriteTempFile(t, "odd.yaml", `name: odd
 command: [sh, -c, 'for a; do case $a in loss_is=*) echo "loss=$(echo $a | cut -d= -f2)";; esac; case $a in *=1.5) echo rare=7;; esac; done; echo "val/acc=1"', sh, "${args_no_hyphens}"]
 method: grid
 metric: {name: loss, goal: minimize}
@@ -21,9 +21,9 @@ parameters:
   weight decay: {values: [0.1, 0.2]}
   größe.höhe: {value: "a,b"}
 `)
-	broken := harness.Write(t, "broken.yaml", "name: broken\ncommand: [sh, -c, exit 3]\nmethod: grid\nmetric: {name: loss, goal: minimize}\nparameters: {n: {values: [0, 1]}}\n")
-	harness.Swath(t, "run", odd, "--home", home, "--slots", "1").Want(t, 0)
-	harness.Swath(t, "run", broken, "--home", home, "--slots", "1").Want(t, 1)
+	broken := harness.WriteTempFile(t, "broken.yaml", "name: broken\ncommand: [sh, -c, exit 3]\nmethod: grid\nmetric: {name: loss, goal: minimize}\nparameters: {n: {values: [0, 1]}}\n")
+	harness.RunInProcess(t, "run", odd, "--home", home, "--slots", "1").Want(t, 0)
+	harness.RunInProcess(t, "run", broken, "--home", home, "--slots", "1").Want(t, 1)
 	for _, c := range []struct {
 		name string
 		args []string
@@ -40,7 +40,7 @@ parameters:
 		{"broken-step", []string{"results", "broken", "--columns", "n,loss.at(3),loss.mean"}},
 		{"broken-importance", []string{"importance", "broken"}},
 	} {
-		o := harness.Swath(t, append(c.args, "--home", home)...).Want(t, 0)
+		o := harness.RunInProcess(t, append(c.args, "--home", home)...).Want(t, 0)
 		o.Args = c.args
 		golden(t, "odd-"+c.name, o.Transcript())
 	}

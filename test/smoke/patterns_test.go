@@ -10,9 +10,11 @@ import (
 // TestCommandsTakePatterns: a pattern stands for the sweeps that the command can change. Others are left as they are.
 func TestCommandsTakePatterns(t *testing.T) {
 	t.Parallel()
-	_, addr := harness.Coordinator(t, t.TempDir())
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
-	file := harness.Write(t, "s.yaml", "method: grid\ncommand: [sleep, '600']\nparameters: {i: {min: 1, max: 9}}\n")
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	do := func(args ...string) harness.Outcome {
+		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
+	}
+	file := harness.WriteTempFile(t, "s.yaml", "method: grid\ncommand: [sleep, '600']\nparameters: {i: {min: 1, max: 9}}\n")
 	for _, name := range []string{"vit-1", "vit-2", "gan"} {
 		do("submit", file, "--name", name).Want(t, 0)
 	}
@@ -26,7 +28,7 @@ func TestCommandsTakePatterns(t *testing.T) {
 			t.Errorf("ls %s lists %q, want %q", args, got, want)
 		}
 	}
-	do("pause", "vit-*").Want(t, 0).Stdout(t, "vit-1 is paused", "vit-2 is paused")
+	do("pause", "vit-*").Want(t, 0).WantStdout(t, "vit-1 is paused", "vit-2 is paused")
 	listed("vit-2 vit-1", "--state", "paused")
 	listed("gan vit-1", "gan", "*1")
 	do("resume", "*").Want(t, 0)
@@ -35,7 +37,7 @@ func TestCommandsTakePatterns(t *testing.T) {
 	if o := do("cancel", "vit-?", "gan").Want(t, 0); strings.Contains(o.Out, "vit-2") || !strings.Contains(o.Out, "vit-1 is cancelled") || !strings.Contains(o.Out, "gan is cancelled") {
 		t.Errorf("cancel says\n%s", o.Out)
 	}
-	do("rm", "vit-*", "--yes").Want(t, 0).Stdout(t, "vit-1 is removed", "vit-2 is removed")
+	do("rm", "vit-*", "--yes").Want(t, 0).WantStdout(t, "vit-1 is removed", "vit-2 is removed")
 	listed("gan")
 	if o := do("cancel", "dcgan-*"); o.Code != 2 || !strings.Contains(o.Err, "no sweep matches dcgan-*") {
 		t.Errorf("exit code %d, %s", o.Code, o.Err)

@@ -33,9 +33,9 @@ func TestProseFitsATerminal(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"s", "none", "mo"} {
-		harness.Swath(t, "run", path(name+".yaml"), "--home", home, "--http", "off").Want(t, 0)
+		harness.RunInProcess(t, "run", path(name+".yaml"), "--home", home, "--http", "off").Want(t, 0)
 	}
-	harness.Swath(t, "extend", "mo", "--best", "1", "--seeds", "4", "--home", home, "--http", "off").Want(t, 0).Stderr(t, "--best selects by val_acc")
+	harness.RunInProcess(t, "extend", "mo", "--best", "1", "--seeds", "4", "--home", home, "--http", "off").Want(t, 0).WantStderr(t, "--best selects by val_acc")
 
 	// A command, a quotation or a path is not broken, and neither is a comment in YAML or a line of a diff.
 	whole := regexp.MustCompile("^ +command: |^# |^[-+ ]\\w+: |^\\s*(`[^`]*`|\"[^\"]*\"|\\S+)\\S*$|" + regexp.QuoteMeta(dir))

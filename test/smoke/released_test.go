@@ -21,7 +21,7 @@ func TestReleasedHomeIsRead(t *testing.T) {
 	harness.EachRelease(t, func(t *testing.T, dir, home string) {
 		before := harness.ReadStateDB(t, home)
 		for command, answer := range harness.ReleasedOutputs(t, filepath.Join(dir, "answers.txt")) {
-			o := harness.Swath(t, append(strings.Fields(command), "--home", home)...).Want(t, 0)
+			o := harness.RunInProcess(t, append(strings.Fields(command), "--home", home)...).Want(t, 0)
 			harness.WantCompatibleOutput(t, command, answer, o, harness.CorrectedKeys[command])
 		}
 		if after := harness.ReadStateDB(t, home); !bytes.Equal(before, after) {
@@ -38,8 +38,8 @@ func TestReleasedHomeResumes(t *testing.T) {
 		run := func(name string) []harness.Row {
 			t.Helper()
 			file := filepath.Join(harness.ReleasedDir, "sweeps", name+".yaml")
-			harness.Swath(t, "run", file, "--home", home, "--slots", "2", "--gpus", "none").Want(t, 0)
-			rows := harness.ParseRows(t, harness.Swath(t, "results", name, "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0))
+			harness.RunInProcess(t, "run", file, "--home", home, "--slots", "2", "--gpus", "none").Want(t, 0)
+			rows := harness.ParseRows(t, harness.RunInProcess(t, "results", name, "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0))
 			for _, r := range rows {
 				if r.State != "finished" {
 					t.Errorf("%s/%d is %s", name, r.Index, r.State)
@@ -49,7 +49,7 @@ func TestReleasedHomeResumes(t *testing.T) {
 		}
 		states := func(name string) (list []string) {
 			t.Helper()
-			for _, r := range harness.ParseRows(t, harness.Swath(t, "results", name, "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0)) {
+			for _, r := range harness.ParseRows(t, harness.RunInProcess(t, "results", name, "--home", home, "--format", "jsonl", "--sort", "index").Want(t, 0)) {
 				list = append(list, r.State)
 			}
 			return list
@@ -61,9 +61,9 @@ func TestReleasedHomeResumes(t *testing.T) {
 		}
 		for trial, from := range []int{0, 4, 4, 0} {
 			name := fmt.Sprintf("interrupted/%d", trial)
-			harness.Swath(t, "logs", name, "--home", home).Want(t, 0).Stdout(t, fmt.Sprintf("began after step %d\n", from))
+			harness.RunInProcess(t, "logs", name, "--home", home).Want(t, 0).WantStdout(t, fmt.Sprintf("began after step %d\n", from))
 			var steps []string
-			points := harness.CsvRows(t, harness.Swath(t, "series", "interrupted", "--trial", fmt.Sprint(trial), "--metric", "loss", "--home", home, "--format", "csv").
+			points := harness.CsvRows(t, harness.RunInProcess(t, "series", "interrupted", "--trial", fmt.Sprint(trial), "--metric", "loss", "--home", home, "--format", "csv").
 				Want(t, 0).Out)
 			for _, p := range points {
 				steps = append(steps, fmt.Sprint(p.(map[string]any)["step"]))
@@ -89,17 +89,17 @@ func TestReleasedHomeKeepsResumesAndSettling(t *testing.T) {
 		}
 		swath := func(args ...string) harness.Outcome {
 			t.Helper()
-			return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 		}
 		// This comes first, so that the other commands read a home that the current version has written to.
 		swath("run", filepath.Join(harness.ReleasedDir, "sweeps", "tentative.yaml"), "--gpus", "none")
-		swath("logs", "tentative/0").Stdout(t, "began after step 1\n")
+		swath("logs", "tentative/0").WantStdout(t, "began after step 1\n")
 
-		swath("logs", "resumed/0").Stdout(t, "began after step 2\n")
-		swath("results", "resumed", "--columns", "index,state,attempts", "--format", "csv").Stdout(t, "0,finished,2\n")
-		swath("status", "resumed", "--json").Stdout(t, `"warnings":[`, "trial 1 did not resume from its checkpoint")
-		swath("status", "settled", "--json").Stdout(t, `"finished":10,`, `"baseline":{"trials":[0,1],`, `"settle":{"settled":true,`)
-		swath("results", "suggested", "--columns", "index,width", "--format", "csv").Stdout(t, "0,8\n", "1,8\n")
+		swath("logs", "resumed/0").WantStdout(t, "began after step 2\n")
+		swath("results", "resumed", "--columns", "index,state,attempts", "--format", "csv").WantStdout(t, "0,finished,2\n")
+		swath("status", "resumed", "--json").WantStdout(t, `"warnings":[`, "trial 1 did not resume from its checkpoint")
+		swath("status", "settled", "--json").WantStdout(t, `"finished":10,`, `"baseline":{"trials":[0,1],`, `"settle":{"settled":true,`)
+		swath("results", "suggested", "--columns", "index,width", "--format", "csv").WantStdout(t, "0,8\n", "1,8\n")
 	})
 }
 
@@ -112,7 +112,7 @@ func TestReleasedHomeKeepsComparisonsAndSharedCheckpoints(t *testing.T) {
 		}
 		swath := func(args ...string) harness.Outcome {
 			t.Helper()
-			return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 		}
 		if err := os.RemoveAll(filepath.Join(home, "worker", "0", "cached")); err != nil { // the trial must not resume from a local copy
 			t.Fatal(err)
@@ -120,7 +120,7 @@ func TestReleasedHomeKeepsComparisonsAndSharedCheckpoints(t *testing.T) {
 		// This comes first, so that the other commands read a home that the current version has written to.
 		shared := filepath.Join(filepath.Dir(home), "shared")
 		swath("run", filepath.Join(harness.ReleasedDir, "sweeps", "shared.yaml"), "--gpus", "none", "--shared-checkpoints", shared)
-		swath("logs", "shared/1").Stdout(t, "loaded the model of x 2\n")
+		swath("logs", "shared/1").WantStdout(t, "loaded the model of x 2\n")
 
 		model := filepath.Join(t.TempDir(), "model")
 		swath("checkpoints", "get", "shared/best", "--out", model, "--shared-checkpoints", shared)
@@ -128,8 +128,8 @@ func TestReleasedHomeKeepsComparisonsAndSharedCheckpoints(t *testing.T) {
 			t.Errorf("the best model is %q, error %v", got, err)
 		}
 
-		swath("best", "compared").Stdout(t, "method: b\n", "x: 2\n")
-		swath("results", "derived", "--columns", "index,loss", "--format", "csv").Stdout(t, "1,4\n", "0,5\n", "2,5\n")
+		swath("best", "compared").WantStdout(t, "method: b\n", "x: 2\n")
+		swath("results", "derived", "--columns", "index,loss", "--format", "csv").WantStdout(t, "1,4\n", "0,5\n", "2,5\n")
 	})
 }
 
@@ -142,25 +142,25 @@ func TestReleasedHomeKeepsOutputsAndPrintedMetrics(t *testing.T) {
 		}
 		swath := func(args ...string) harness.Outcome {
 			t.Helper()
-			return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 		}
 		// This comes first, so that the other commands read a home that the current version has written to.
 		swath("run", filepath.Join(harness.ReleasedDir, "sweeps", "final.yaml"), "--gpus", "none")
 		swath("results", "final", "--columns", "index,attempts,val_loss,best.val_loss,val_acc", "--format", "csv").
-			Stdout(t, "1,1,0.3,0.3,0.8\n0,1,0.6,0.41,0.4\n")
+			WantStdout(t, "1,1,0.3,0.3,0.8\n0,1,0.6,0.41,0.4\n")
 
 		model := filepath.Join(t.TempDir(), "model")
 		swath("checkpoints", "get", "private/best", "--out", model)
 		if got, err := os.ReadFile(filepath.Join(model, "out", "model")); string(got) != "model of x 1\n" {
 			t.Errorf("the best model is %q, error %v", got, err)
 		}
-		swath("checkpoints", "unclear", "--json").Stdout(t, `"unclear":true`)
-		swath("compare", "private", "edited").Stdout(t, "-last=0.2\n", "+last=0.15\n")
+		swath("checkpoints", "unclear", "--json").WantStdout(t, `"unclear":true`)
+		swath("compare", "private", "edited").WantStdout(t, "-last=0.2\n", "+last=0.15\n")
 
 		if err := os.RemoveAll(filepath.Join(home, "logs")); err != nil { // the unlisted metrics must not be parsed again
 			t.Fatal(err)
 		}
-		swath("results", "private", "--columns", "index,accuracy", "--format", "csv").Stdout(t, "0,0.71\n1,0.72\n")
+		swath("results", "private", "--columns", "index,accuracy", "--format", "csv").WantStdout(t, "0,0.71\n1,0.72\n")
 	})
 }
 
@@ -173,7 +173,7 @@ func TestReleasedHomeKeepsSettingsFinalValuesAndReplacedFiles(t *testing.T) {
 		}
 		swath := func(args ...string) harness.Outcome {
 			t.Helper()
-			return harness.Swath(t, append(args, "--home", home)...).Want(t, 0)
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
 		}
 		hasArtifacts := func(trial string, files map[string]string) {
 			t.Helper()
@@ -186,13 +186,13 @@ func TestReleasedHomeKeepsSettingsFinalValuesAndReplacedFiles(t *testing.T) {
 				}
 			}
 		}
-		swath("explain", "replaced/0").Stdout(t, "replaced the result of attempt 1, loss 0.8;")
+		swath("explain", "replaced/0").WantStdout(t, "replaced the result of attempt 1, loss 0.8;")
 		for _, trial := range []string{"configured/1", "tested/1", "replaced/0"} {
 			swath("rerun", trial, "--yes")
 		}
 
 		// The second digit is the attempt.
-		swath("results", "configured", "--columns", "index,loss", "--format", "csv").Stdout(t, "0,0.11\n1,0.22\n")
+		swath("results", "configured", "--columns", "index,loss", "--format", "csv").WantStdout(t, "0,0.11\n1,0.22\n")
 		hasArtifacts("configured/0", map[string]string{"configured.ini": "rate=1\nwidth=4\n"})
 		hasArtifacts("replaced/0", map[string]string{
 			"replaced/1/checkpoint/state": "model of attempt 1\n", "replaced/1/plot": "plot of attempt 1\n",
@@ -204,7 +204,7 @@ func TestReleasedHomeKeepsSettingsFinalValuesAndReplacedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		swath("results", "tested", "--columns", "index,attempts,loss,final_loss,test_loss", "--format", "csv").
-			Stdout(t, "0,1,0.51,0.45,0.4\n1,2,0.52,0.25,0.2\n")
+			WantStdout(t, "0,1,0.51,0.45,0.4\n1,2,0.52,0.25,0.2\n")
 	})
 }
 
@@ -250,8 +250,8 @@ func TestReleasedPrograms(t *testing.T) {
 func programs(t *testing.T, commands []string) (said []harness.Outcome) {
 	t.Helper()
 	home := t.TempDir()
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Worker(t, addr)
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.StartWorker(t, addr)
 	for _, command := range commands {
 		args := strings.Fields(command)
 		for i, arg := range args {

@@ -12,22 +12,22 @@ import (
 func TestReplay(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	harness.Swath(t, "run", harness.FakeSweep(t, "curves", "method: grid\nparameters: {x: {values: [0.1, 0.3, 0.5, 0.7, 0.9]}}"), "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "run", harness.WriteFakeSweep(t, "curves", "method: grid\nparameters: {x: {values: [0.1, 0.3, 0.5, 0.7, 0.9]}}"), "--home", home).Want(t, 0)
 	replay := func(args ...string) harness.Outcome {
-		return harness.Swath(t, append([]string{"replay", "curves", "--home", home}, args...)...)
+		return harness.RunInProcess(t, append([]string{"replay", "curves", "--home", home}, args...)...)
 	}
 	var r analysis.Replay
 	o := replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}", "--json").Want(t, 0)
 	if err := json.Unmarshal([]byte(o.Out), &r); err != nil || r.Trials != 5 || len(r.Stops) < 4 || r.Best == nil || r.Stops[0].Values != 4 {
 		t.Errorf("%v, %s", err, o.Out)
 	}
-	replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}").Want(t, 0).Stdout(t, "of 5 trials would have been stopped: ", "threshold: at step 4, ")
-	replay("--early-terminate", "{type: plateau, patience: 1000}").Want(t, 0).Stdout(t, "0 of 5 trials would have been stopped: ", "would have run to its end")
-	file := harness.FakeSweep(t, "other", "method: grid\nearly_terminate: {type: plateau, patience: 1000}\nparameters: {x: {values: [1]}}")
-	replay("--early-terminate", file).Want(t, 0).Stdout(t, "0 of 5 trials would have been stopped: ")
+	replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}").Want(t, 0).WantStdout(t, "of 5 trials would have been stopped: ", "threshold: at step 4, ")
+	replay("--early-terminate", "{type: plateau, patience: 1000}").Want(t, 0).WantStdout(t, "0 of 5 trials would have been stopped: ", "would have run to its end")
+	file := harness.WriteFakeSweep(t, "other", "method: grid\nearly_terminate: {type: plateau, patience: 1000}\nparameters: {x: {values: [1]}}")
+	replay("--early-terminate", file).Want(t, 0).WantStdout(t, "0 of 5 trials would have been stopped: ")
 
-	replay().Want(t, 2).Stderr(t, "sweep curves has no early-stopping rule\nhint: specify one")
-	replay("--early-terminate", "{type: hyperbnd}").Want(t, 2).Stderr(t, `unknown type "hyperbnd"`)
-	replay("--early-terminate", "{type: hyperband}").Want(t, 2).Stderr(t, "neither min_iter nor max_iter")
-	replay("--early-terminate", "nowhere.yaml").Want(t, 2).Stderr(t, "nowhere.yaml: no such file")
+	replay().Want(t, 2).WantStderr(t, "sweep curves has no early-stopping rule\nhint: specify one")
+	replay("--early-terminate", "{type: hyperbnd}").Want(t, 2).WantStderr(t, `unknown type "hyperbnd"`)
+	replay("--early-terminate", "{type: hyperband}").Want(t, 2).WantStderr(t, "neither min_iter nor max_iter")
+	replay("--early-terminate", "nowhere.yaml").Want(t, 2).WantStderr(t, "nowhere.yaml: no such file")
 }

@@ -36,8 +36,8 @@ func TestMissingObjectiveIsReportedInEveryFormat(t *testing.T) {
 	t.Parallel()
 	const warning = "the sweep ended without any value of its objective"
 	home := t.TempDir()
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--home", home)...) }
-	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: acuracy}\ncommand: [echo, 'score=${x}']\nparameters: {x: {values: [1, 2]}}\n")
+	do := func(args ...string) harness.Outcome { return harness.RunInProcess(t, append(args, "--home", home)...) }
+	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: acuracy}\ncommand: [echo, 'score=${x}']\nparameters: {x: {values: [1, 2]}}\n")
 	events := jsonLines(t, do("run", file, "--json", "--http", "off").Want(t, 0))
 	if !slices.ContainsFunc(events, func(e jsonLine) bool {
 		return e.Event == "warning" && e.Name == "s" && strings.Contains(e.Message, warning)
@@ -49,46 +49,48 @@ func TestMissingObjectiveIsReportedInEveryFormat(t *testing.T) {
 			t.Errorf("no warning in %+v", last)
 		}
 	}
-	do("status", "s").Want(t, 0).Stderr(t, "warning: "+warning)
+	do("status", "s").Want(t, 0).WantStderr(t, "warning: "+warning)
 	if o := do("watch", "s").Want(t, 0); strings.Count(o.Err, warning) != 1 || strings.Count(o.Err, "warning: trial ") != 1 {
 		t.Errorf("want each warning once:\n%s", o.Err)
 	}
 	do("watch", "s", "--strict").Want(t, 1)
-	do("run", file, "--strict", "--http", "off").Want(t, 1).Stderr(t, "warning: "+warning)
+	do("run", file, "--strict", "--http", "off").Want(t, 1).WantStderr(t, "warning: "+warning)
 }
 
 func TestWaitingForASweepThatCannotRun(t *testing.T) {
 	t.Parallel()
-	_, addr := harness.Coordinator(t, t.TempDir())
-	do := func(args ...string) harness.Outcome { return harness.Swath(t, append(args, "--coordinator", addr)...) }
-	file := harness.FakeSweep(t, "idle", "method: grid\nparameters: {x: {values: [1, 2]}}")
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	do := func(args ...string) harness.Outcome {
+		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
+	}
+	file := harness.WriteFakeSweep(t, "idle", "method: grid\nparameters: {x: {values: [1, 2]}}")
 	for _, o := range []harness.Outcome{do("submit", file, "--json"), do("status", "idle", "--json")} {
 		if got := jsonLines(t, o.Want(t, 0)); len(got) != 1 || got[0].Name != "idle" || !strings.Contains(strings.Join(got[0].Waiting, " "), "worker") {
 			t.Errorf("the missing worker is not reported:\n%s", o.Transcript())
 		}
 	}
-	events := jsonLines(t, do("watch", "idle", "--json", "--timeout", "100ms").Want(t, 4).Stderr(t, "error: timed out after 100ms", "hint: "))
+	events := jsonLines(t, do("watch", "idle", "--json", "--timeout", "100ms").Want(t, 4).WantStderr(t, "error: timed out after 100ms", "hint: "))
 	if last := events[len(events)-1]; last.Event != "error" {
 		t.Errorf("the last event is %+v", last)
 	}
 	do("watch", "idle", "--timeout", "-1s").Want(t, 2)
 	do("pause", "idle").Want(t, 0)
-	do("watch", "idle", "--exit-on-pause").Want(t, 1).Stderr(t, "paused: ", "`swath resume idle")
+	do("watch", "idle", "--exit-on-pause").Want(t, 1).WantStderr(t, "paused: ", "`swath resume idle")
 	do("cancel", "idle").Want(t, 0)
-	do("watch", "idle").Want(t, 1).Stderr(t, "without any value")
+	do("watch", "idle").Want(t, 1).WantStderr(t, "without any value")
 	do("watch", "idle", "--timeout", "1ns").Want(t, 1)
 }
 
 func TestRerunClearsTheRemarkAboutAFailure(t *testing.T) {
 	t.Parallel()
 	home, fixed := t.TempDir(), filepath.Join(t.TempDir(), "fixed")
-	file := harness.Write(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'echo loss=1; test -e "+fixed+"']\nparameters: {x: {values: [1]}}\n")
-	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 1).Stderr(t, "warning: trial 0: ")
+	file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, 'echo loss=1; test -e "+fixed+"']\nparameters: {x: {values: [1]}}\n")
+	harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, 1).WantStderr(t, "warning: trial 0: ")
 	if err := os.WriteFile(fixed, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{{"rerun", "s", "--failed", "--http", "off"}, {"status", "s"}} {
-		if o := harness.Swath(t, append(args, "--home", home)...).Want(t, 0); strings.Contains(o.Out+o.Err, "trial 0: it") {
+		if o := harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0); strings.Contains(o.Out+o.Err, "trial 0: it") {
 			t.Errorf("the remark remains:\n%s", o.Transcript())
 		}
 	}
@@ -98,9 +100,9 @@ func TestRerunClearsTheRemarkAboutAFailure(t *testing.T) {
 func TestNewSweepNamesTheSetFlag(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	file := harness.FakeSweep(t, "s", "method: grid\nparameters: {x: {values: [0.5]}}")
-	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
-	o := harness.Swath(t, "run", file, "--home", home, "--http", "off", "--set", "x=0.25").Want(t, 0).Stderr(t, "starting a new sweep, s-2", "with --set differs")
+	file := harness.WriteFakeSweep(t, "s", "method: grid\nparameters: {x: {values: [0.5]}}")
+	harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
+	o := harness.RunInProcess(t, "run", file, "--home", home, "--http", "off", "--set", "x=0.25").Want(t, 0).WantStderr(t, "starting a new sweep, s-2", "with --set differs")
 	if strings.Contains(o.Err, "swath edit") {
 		t.Errorf("an edit is suggested:\n%s", o.Err)
 	}

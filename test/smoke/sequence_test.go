@@ -69,7 +69,7 @@ func TestEveryCommandIsInTheSequences(t *testing.T) {
 	for _, commands := range exempt {
 		covered = append(covered, strings.Fields(commands)...)
 	}
-	for line := range strings.Lines(harness.Swath(t, "__complete", "").Want(t, 0).Out) {
+	for line := range strings.Lines(harness.RunInProcess(t, "__complete", "").Want(t, 0).Out) {
 		if name := strings.Fields(line)[0]; name[0] != ':' && !slices.Contains(covered, name) {
 			t.Errorf("add the command %s to sequenceChanges or sequenceQueries", name)
 		}
@@ -236,7 +236,7 @@ func (s *sequence) command(line string) harness.Outcome {
 	for i := range args {
 		args[i] = strings.Replace(args[i], "DIR", s.dir, 1)
 	}
-	o := harness.Swath(s.t, append(args, "--home", filepath.Join(s.dir, "home"))...)
+	o := harness.RunInProcess(s.t, append(args, "--home", filepath.Join(s.dir, "home"))...)
 	if o.Code != 0 {
 		s.history[len(s.history)-1] += fmt.Sprintf(" -> %d %.200s", o.Code, strings.TrimSpace(o.Err))
 	}
@@ -318,7 +318,7 @@ func (s *sequence) edit() {
 
 func (s *sequence) startCoordinator() {
 	listen := cmp.Or(s.address, harness.ReserveAddress(s.t)) // after a restart, the worker knows only the earlier address
-	s.coordinator, s.address = harness.Coordinator(s.t, filepath.Join(s.dir, "home"), "--listen", listen, "--http", "127.0.0.1:0", "--lease", "5s")
+	s.coordinator, s.address = harness.StartCoordinator(s.t, filepath.Join(s.dir, "home"), "--listen", listen, "--http", "127.0.0.1:0", "--lease", "5s")
 	s.started = append(s.started, s.coordinator)
 	testutil.WaitUntil(s.t, "the dashboard's address", func() bool {
 		s.dashboard = dashboardAddress.FindString(s.coordinator.Stderr())

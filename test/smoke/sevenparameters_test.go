@@ -31,8 +31,8 @@ func TestSevenParameters(t *testing.T) {
 	if err := os.CopyFS(project, os.DirFS("../../testdata/sevenparameters")); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "run", filepath.Join(project, "sweep.yaml"), "--slots", "1", "--http", "off").Want(t, 1)
-	harness.Swath(t, "extend", "finetune/best", "finetune/11", "ensemble_size=2", "--fresh", "--slots", "1", "--http", "off").Want(t, 1)
+	harness.RunInProcess(t, "run", filepath.Join(project, "sweep.yaml"), "--slots", "1", "--http", "off").Want(t, 1)
+	harness.RunInProcess(t, "extend", "finetune/best", "finetune/11", "ensemble_size=2", "--fresh", "--slots", "1", "--http", "off").Want(t, 1)
 
 	liveView := regexp.MustCompile(`(?s)^.*\x1b\[J\n?`)
 	user := regexp.MustCompile(`extend by [^,]+`)
@@ -60,7 +60,7 @@ func TestSevenParameters(t *testing.T) {
 	}
 
 	figure := filepath.Join(project, "configurations.svg")
-	harness.Swath(t, "plot", "finetune", "configurations", "-o", figure).Want(t, 0)
+	harness.RunInProcess(t, "plot", "finetune", "configurations", "-o", figure).Want(t, 0)
 	svg, err := os.ReadFile(figure)
 	if err != nil {
 		t.Fatal(err)

@@ -35,9 +35,9 @@ sleep 0.2
 			t.Fatal(err)
 		}
 	}
-	harness.Swath(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
-	harness.Swath(t, "extend", "s", "--best", "1", "epochs=10", "--slots", "1", "--home", home, "--http", "off").Want(t, 0)
-	harness.Swath(t, "checkpoints", "get", "s/best", "--out", out, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "run", file, "--home", home, "--http", "off").Want(t, 0)
+	harness.RunInProcess(t, "extend", "s", "--best", "1", "epochs=10", "--slots", "1", "--home", home, "--http", "off").Want(t, 0)
+	harness.RunInProcess(t, "checkpoints", "get", "s/best", "--out", out, "--home", home).Want(t, 0)
 	if model, err := os.ReadFile(filepath.Join(out, "model")); err != nil || string(model) != "5 200003 10" {
 		t.Errorf("the best model is %q (%v), want that of x 5, seed 200003 and 10 epochs", model, err)
 	}

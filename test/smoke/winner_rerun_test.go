@@ -21,7 +21,7 @@ func (c *contest) checkFilesAfterReruns() {
 	origin, _ := decodeLines[map[string]any](c.t, row)[0]["reused_from"].(string)
 	if source, _, isReused := strings.Cut(origin, "#"); isReused {
 		c.swath("rerun", source, "--http", "off").Want(c.t, 0)
-		c.swath("checkpoints", "get", winner, "--out", c.t.TempDir()).Stderr(c.t, "`swath artifacts get "+winner+" --out DIR`")
+		c.swath("checkpoints", "get", winner, "--out", c.t.TempDir()).WantStderr(c.t, "`swath artifacts get "+winner+" --out DIR`")
 		c.checkFetched(map[string]string{"version": "old", "new": "", "replaced/1/checkpoint/version": "old"}, "artifacts", "get", winner)
 		c.checkFetched(map[string]string{fmt.Sprint(index, "/version"): "old"}, "artifacts", "get", "s", "version")
 	}

@@ -176,7 +176,7 @@ func (c *contest) swath(args ...string) harness.Outcome {
 	if i := slices.Index(args, "s.yaml"); i >= 0 {
 		args[i] = filepath.Join(c.dir, "s.yaml")
 	}
-	return harness.Swath(c.t, append(args, "--home", filepath.Join(c.dir, "home"))...)
+	return harness.RunInProcess(c.t, append(args, "--home", filepath.Join(c.dir, "home"))...)
 }
 
 func decodeLines[T any](t *testing.T, text string) (list []T) {

@@ -47,7 +47,7 @@ func TestHomeOnABadDisk(t *testing.T) {
 		{filepath.Join(readOnly, "below"), "read-only file system"},
 	} {
 		for _, args := range [][]string{{"run", fine}, {"coordinator", "--listen", "127.0.0.1:0"}} {
-			o := harness.Swath(t, append(args, "--home", c.home)...).Want(t, 2).Stderr(t, c.says, "--home")
+			o := harness.RunInProcess(t, append(args, "--home", c.home)...).Want(t, 2).WantStderr(t, c.says, "--home")
 			if strings.Count(o.Err, "\n")-strings.Count(o.Err, "\nhint: ") != 1 || o.Out != "" {
 				t.Errorf("want one error line, and only hints after it:\n%s%s", o.Out, o.Err)
 			}
@@ -56,9 +56,9 @@ func TestHomeOnABadDisk(t *testing.T) {
 	if list, err := os.ReadDir(full); err != nil || len(list) != 1 {
 		t.Errorf("left on the full disk: %v, %v", list, err)
 	}
-	_, addr := harness.Coordinator(t, t.TempDir())
+	_, addr := harness.StartCoordinator(t, t.TempDir())
 	for _, home := range []string{full, readOnly} {
-		o := harness.Swath(t, "worker", "--coordinator", addr, "--home", home).Want(t, 2)
+		o := harness.RunInProcess(t, "worker", "--coordinator", addr, "--home", home).Want(t, 2)
 		if strings.Count(o.Err, "\n")-strings.Count(o.Err, "\nhint: ") != 1 || o.Out != "" {
 			t.Errorf("want one error line, and only hints after it:\n%s%s", o.Out, o.Err)
 		}
@@ -69,7 +69,7 @@ func TestHomeOnABadDisk(t *testing.T) {
 func TestReadOnlyHomeCanBeRead(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	harness.Swath(t, "run", harness.FakeSweep(t, "kept", "method: grid\nparameters: {x: {value: 0.5}}"), "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "run", harness.WriteFakeSweep(t, "kept", "method: grid\nparameters: {x: {value: 0.5}}"), "--home", home).Want(t, 0)
 	dir := mount(t, "size=2m")
 	if out, err := exec.Command("cp", "-r", home+"/.", dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -77,9 +77,9 @@ func TestReadOnlyHomeCanBeRead(t *testing.T) {
 	if out, err := exec.Command("mount", "-o", "remount,ro", dir).CombinedOutput(); err != nil {
 		t.Skipf("remount: %v: %s", err, out)
 	}
-	harness.Swath(t, "results", "kept", "--home", dir).Want(t, 0).Stdout(t, "finished")
-	harness.Swath(t, "series", "kept", "--metric", "loss", "--home", dir).Want(t, 0)
-	harness.Swath(t, "ls", "--home", dir).Want(t, 0).Stdout(t, "kept")
-	harness.Swath(t, "run", harness.FakeSweep(t, "more", "method: grid\nparameters: {x: {value: 0.5}}"), "--home", dir).Want(t, 2).
-		Stderr(t, "read-only file system")
+	harness.RunInProcess(t, "results", "kept", "--home", dir).Want(t, 0).WantStdout(t, "finished")
+	harness.RunInProcess(t, "series", "kept", "--metric", "loss", "--home", dir).Want(t, 0)
+	harness.RunInProcess(t, "ls", "--home", dir).Want(t, 0).WantStdout(t, "kept")
+	harness.RunInProcess(t, "run", harness.WriteFakeSweep(t, "more", "method: grid\nparameters: {x: {value: 0.5}}"), "--home", dir).Want(t, 2).
+		WantStderr(t, "read-only file system")
 }

@@ -70,7 +70,7 @@ func (a account) start(args ...string) *harness.Process {
 	cmd := exec.Command("env", append([]string{"HOME=" + a.dir, "ANNAS_KEY=sk-" + strconv.Itoa(a.id), a.self}, args...)...)
 	cmd.Dir = a.dir
 	cmd.SysProcAttr = a.credential()
-	return harness.Launch(a.t, cmd, args)
+	return harness.StartCommand(a.t, cmd, args)
 }
 
 func (a account) credential() *syscall.SysProcAttr {
@@ -197,7 +197,7 @@ func TestDoorsOfARun(t *testing.T) {
 		if o := ben.swath(append(line, "--coordinator", addr)...); o.Code == 0 {
 			t.Errorf("Ben may: swath %s\n%s", strings.Join(line, " "), o.Out)
 		} else {
-			o.Stderr(t, "belongs to the user with ID 54321", "--listen", "--insecure")
+			o.WantStderr(t, "belongs to the user with ID 54321", "--listen", "--insecure")
 		}
 	}
 	if o := ben.swath("ls", "--home", filepath.Join(anna.dir, "h")); o.Code == 0 {
@@ -236,10 +236,10 @@ func TestDoorsOfARun(t *testing.T) {
 			t.Errorf("the account %d is told %d %s", who.id, code, answer)
 		}
 	}
-	harness.Swath(t, "ls", "--coordinator", addr).Want(t, 0).Stdout(t, "hers")
+	harness.RunInProcess(t, "ls", "--coordinator", addr).Want(t, 0).WantStdout(t, "hers")
 	anna.swath("submit", anna.writes("more.yaml", strings.Replace(waiting, "hers", "more", 1)), "--coordinator", addr).Want(t, 0)
 	anna.writes("free", "")
-	run.Wait().Want(t, 0).Stdout(t, "best trial", "loss 1")
+	run.Wait().Want(t, 0).WantStdout(t, "best trial", "loss 1")
 }
 
 // TestDoorsOfALab: beside a coordinator with members, the page on loopback answers the coordinator's account, and members.
@@ -252,7 +252,7 @@ func TestDoorsOfALab(t *testing.T) {
 	_, page, _ := strings.Cut(c.Stderr(), "dashboard: ")
 	page, _, _ = strings.Cut(page, "\n")
 
-	ben.swath("submit", ben.writes("b.yaml", curious), "--coordinator", addr).Stderr(t, "requires authentication")
+	ben.swath("submit", ben.writes("b.yaml", curious), "--coordinator", addr).WantStderr(t, "requires authentication")
 	if code, answer, _ := ben.asks(page+"/api/sweeps", "", ""); code != 401 {
 		t.Errorf("Ben is told %d %s", code, answer)
 	}
@@ -260,7 +260,7 @@ func TestDoorsOfALab(t *testing.T) {
 		t.Errorf("Anna is told %d %s", code, answer)
 	}
 	o := anna.swath("token", "create", "--home", "lab", "--role", "viewer", "--name", "ben").Want(t, 0).
-		Stderr(t, "or in a browser on this machine: "+page+"/#key=")
+		WantStderr(t, "or in a browser on this machine: "+page+"/#key=")
 	_, key, _ := strings.Cut(strings.TrimSpace(o.Out), "/")
 	code, answer, set := ben.asks(page+"/api/login", `{"key": "`+key+`"}`, "")
 	if code != 200 || len(set) != 1 {
@@ -295,15 +295,15 @@ func TestDoorsWithoutAccounts(t *testing.T) {
 	args := []string{"run", file, "--home", home, "--http", "127.0.0.1:0", "--gpus", "none"}
 	cmd := exec.Command("unshare", append([]string{"--user", harness.TestBinary(t)}, args...)...)
 	cmd.Dir = dir
-	run := harness.Launch(t, cmd, args)
+	run := harness.StartCommand(t, cmd, args)
 	testutil.WaitUntil(t, "the trial to run", func() bool {
-		return strings.Contains(harness.Swath(t, "status", "hers", "--home", home, "--json").Out, `"running":1`)
+		return strings.Contains(harness.RunInProcess(t, "status", "hers", "--home", home, "--json").Out, `"running":1`)
 	})
 	address, err := os.ReadFile(filepath.Join(home, "coordinator.addr"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if o := harness.Swath(t, "ls", "--coordinator", strings.TrimSpace(string(address)), "--home", t.TempDir()); o.Code == 0 {
+	if o := harness.RunInProcess(t, "ls", "--coordinator", strings.TrimSpace(string(address)), "--home", t.TempDir()); o.Code == 0 {
 		t.Errorf("without the key, the coordinator answers\n%s", o.Out)
 	}
 	testutil.WaitUntil(t, "the dashboard's address", func() bool { return strings.Contains(run.Stderr(), "dashboard: ") })
@@ -354,7 +354,7 @@ func TestOpenCoordinator(t *testing.T) {
 		name := sweep.name
 		text := "name: " + name + "\nmethod: grid\nmetric: {name: loss, goal: minimize}\ncommand: " + sweep.command + "\nparameters: {x: {value: 1}}\n"
 		ben.swath("submit", ben.writes(name+".yaml", text), "--coordinator", addr).Want(t, 0)
-		ben.swath("watch", name, "--coordinator", addr).Want(t, 0).Stdout(t, "1 finished")
+		ben.swath("watch", name, "--coordinator", addr).Want(t, 0).WantStdout(t, "1 finished")
 	}
 	closed(t, filepath.Join(anna.dir, "w"))
 }

@@ -19,7 +19,7 @@ func TestFirstProcessLeavesNoZombies(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := harness.Write(t, "c.yaml", `method: grid
+	file := harness.WriteTempFile(t, "c.yaml", `method: grid
 metric: {name: left}
 parameters: {x: {value: 1}}
 command: [sh, -c, 'ln -s `+sleep+` swathorphan; for i in 1 2 3; do (./swathorphan 0.1 &); done; sleep 0.5; echo "left=$(cat /proc/[0-9]*/stat 2>/dev/null | grep -c "(swathorphan) Z")"']
@@ -31,9 +31,9 @@ command: [sh, -c, 'ln -s `+sleep+` swathorphan; for i in 1 2 3; do (./swathorpha
 	if err := exec.Command("unshare", "--pid", "--fork", "true").Run(); err != nil {
 		t.Skipf("no namespace of processes can be made here: %v", errors.Unwrap(err))
 	}
-	p := harness.Launch(t, cmd, args)
+	p := harness.StartCommand(t, cmd, args)
 	<-p.Done
-	if o := harness.Swath(t, "results", "c", "--home", home, "--columns", "state,left", "--format", "csv"); strings.TrimSpace(o.Out) != "state,left\nfinished,0" {
+	if o := harness.RunInProcess(t, "results", "c", "--home", home, "--columns", "state,left", "--format", "csv"); strings.TrimSpace(o.Out) != "state,left\nfinished,0" {
 		t.Errorf("results:\n%s\n%s", o.Out, o.Err)
 	}
 }

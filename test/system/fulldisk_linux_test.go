@@ -42,15 +42,15 @@ func TestRunOnADiskThatFillsUp(t *testing.T) {
 	for name, reserve := range map[string]string{"refused before it is full": "8MiB", "refused when it is": "0"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			file := harness.FakeSweep(t, "filling", "method: grid\nparameters: {x: {min: 1, max: 60}, steps: {value: 2}, step_ms: {value: 20}}")
+			file := harness.WriteFakeSweep(t, "filling", "method: grid\nparameters: {x: {min: 1, max: 60}, steps: {value: 2}, step_ms: {value: 20}}")
 			disk := mount(t, "size=32m")
 			args := []string{"run", file, "--home", filepath.Join(disk, "home"), "--disk-reserve", reserve}
 			first := harness.Start(t, append(args, "--disk-wait", "2s")...)
 			testutil.WaitUntil(t, "the first trials", func() bool {
-				return strings.Contains(harness.Swath(t, "ls", "--home", filepath.Join(disk, "home")).Out, "/60")
+				return strings.Contains(harness.RunInProcess(t, "ls", "--home", filepath.Join(disk, "home")).Out, "/60")
 			})
 			empty := fill(t, disk)
-			first.Wait().Want(t, 1).Stderr(t, "waiting for free disk space: ", "giving up after 2s", "repeat the command to resume filling")
+			first.Wait().Want(t, 1).WantStderr(t, "waiting for free disk space: ", "giving up after 2s", "repeat the command to resume filling")
 
 			empty()
 			again := harness.Start(t, args...)
@@ -61,7 +61,7 @@ func TestRunOnADiskThatFillsUp(t *testing.T) {
 			// Until the worker has seen the full disk, it blames a failure on the trial.
 			testutil.WaitUntil(t, "the worker to see the full disk", func() bool { return strings.Contains(again.Stderr(), "the disk is almost full") })
 			empty()
-			again.Wait().Want(t, 0).Stdout(t, "60 trials: 60 finished")
+			again.Wait().Want(t, 0).WantStdout(t, "60 trials: 60 finished")
 		})
 	}
 }
@@ -69,19 +69,19 @@ func TestRunOnADiskThatFillsUp(t *testing.T) {
 // Below the reserve a coordinator takes no sweep, and a worker no trial; both say why.
 func TestDiskReserve(t *testing.T) {
 	t.Parallel()
-	file := harness.FakeSweep(t, "reserved", "method: grid\nparameters: {x: {value: 0.5}}")
+	file := harness.WriteFakeSweep(t, "reserved", "method: grid\nparameters: {x: {value: 0.5}}")
 	disk := mount(t, "size=32m")
 	home := filepath.Join(disk, "home")
-	_, addr := harness.Coordinator(t, home, "--disk-reserve", "20MiB")
+	_, addr := harness.StartCoordinator(t, home, "--disk-reserve", "20MiB")
 	empty := fill(t, disk)
 	tries := 0
 	testutil.WaitUntil(t, "the coordinator to refuse", func() bool {
 		tries++ // until it looks at its disk it takes what comes
-		o := harness.Swath(t, "submit", file, "--name", fmt.Sprintf("early-%d", tries), "--coordinator", addr)
+		o := harness.RunInProcess(t, "submit", file, "--name", fmt.Sprintf("early-%d", tries), "--coordinator", addr)
 		return strings.Contains(o.Err, "less than the reserve of 20 MiB")
 	})
 	empty()
-	testutil.WaitUntil(t, "the coordinator to take it", func() bool { return harness.Swath(t, "submit", file, "--coordinator", addr).Code == 0 })
+	testutil.WaitUntil(t, "the coordinator to take it", func() bool { return harness.RunInProcess(t, "submit", file, "--coordinator", addr).Code == 0 })
 
 	small := mount(t, "size=16m")
 	w := harness.Start(t, "worker", "--home", filepath.Join(small, "w"), "--coordinator", addr, "--grace", "1s", "--disk-reserve", "90%")
@@ -90,14 +90,14 @@ func TestDiskReserve(t *testing.T) {
 	if err := os.WriteFile(ballast, make([]byte, 4<<20), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	more := harness.FakeSweep(t, "more", "method: grid\nparameters: {x: {min: 1, max: 30}, steps: {value: 1}, step_ms: {value: 100}}")
-	harness.Swath(t, "submit", more, "--coordinator", addr).Want(t, 0)
+	more := harness.WriteFakeSweep(t, "more", "method: grid\nparameters: {x: {min: 1, max: 30}, steps: {value: 1}, step_ms: {value: 100}}")
+	harness.RunInProcess(t, "submit", more, "--coordinator", addr).Want(t, 0)
 	testutil.WaitUntil(t, "the status to say what it waits for", func() bool {
-		return strings.Contains(harness.Swath(t, "status", "more", "--coordinator", addr).Out, "less than the reserve of 14.4 MiB")
+		return strings.Contains(harness.RunInProcess(t, "status", "more", "--coordinator", addr).Out, "less than the reserve of 14.4 MiB")
 	})
-	harness.Swath(t, "workers", "--coordinator", addr).Stdout(t, "less than the reserve of 14.4 MiB")
+	harness.RunInProcess(t, "workers", "--coordinator", addr).WantStdout(t, "less than the reserve of 14.4 MiB")
 	if err := os.Remove(ballast); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "watch", "more", "--coordinator", addr).Want(t, 0).Stdout(t, "30 finished")
+	harness.RunInProcess(t, "watch", "more", "--coordinator", addr).Want(t, 0).WantStdout(t, "30 finished")
 }

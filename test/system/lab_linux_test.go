@@ -48,19 +48,19 @@ func TestLab(t *testing.T) {
 	c := serve("0.0.0.0:0")
 	addr := "127.0.0.1:" + c.AwaitStdout(`coordinator ready at \S+:(\d+)`)
 	t.Cleanup(func() { b.swath("down", "--home", lab) })
-	b.swath("up", "box", "crate", "--slots", "2", "--gpus", "none", "--home", lab).Want(t, 0).Stdout(t, "box: worker ", "crate: worker ")
+	b.swath("up", "box", "crate", "--slots", "2", "--gpus", "none", "--home", lab).Want(t, 0).WantStdout(t, "box: worker ", "crate: worker ")
 
 	laptop := map[string]string{}
 	for _, name := range []string{"anna", "ben", "cleo", "dan", "eve"} {
 		laptop[name] = t.TempDir()
-		harness.Swath(t, "login", harness.CreateToken(t, lab, addr, "--role", "user", "--name", name, "--uses", "1"), "--home", laptop[name]).Want(t, 0)
+		harness.RunInProcess(t, "login", harness.CreateToken(t, lab, addr, "--role", "user", "--name", name, "--uses", "1"), "--home", laptop[name]).Want(t, 0)
 	}
 	as := func(user string, args ...string) harness.Outcome {
 		return b.swath(append(args, "--home", laptop[user])...)
 	}
 	sweep := func(name string, trials int) string { // whose trials take until the file free is there
 		script := fmt.Sprintf(`echo "$SWATH_TRIAL $SWATH_ATTEMPT" >> '%s'; until [ -e '%s' ]; do sleep 0.1; done; echo loss=1`, began, free)
-		return harness.Write(t, name+".yaml", fmt.Sprintf("name: %s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q]\nparameters: {person: {value: %s}, x: {distribution: int_uniform, min: 1, max: %d}}\n",
+		return harness.WriteTempFile(t, name+".yaml", fmt.Sprintf("name: %s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q]\nparameters: {person: {value: %s}, x: {distribution: int_uniform, min: 1, max: %d}}\n",
 			name, script, filepath.Base(t.TempDir())+name, trials))
 	}
 
@@ -69,11 +69,11 @@ func TestLab(t *testing.T) {
 	if o := as("ben", "submit", sweep("lr", 24)).Want(t, 0); strings.TrimSpace(o.Out) != "lr-ben" {
 		t.Errorf("Ben's sweep is %s", o.Out)
 	}
-	as("ben", "submit", sweep("lr", 24)).Want(t, 2).Stderr(t, "choose another name")
-	as("ben", "cancel", "lr").Want(t, 2).Stderr(t, "belongs to anna")
-	as("cleo", "rerun", "lr", "--failed").Want(t, 2).Stderr(t, "belongs to anna")
+	as("ben", "submit", sweep("lr", 24)).Want(t, 2).WantStderr(t, "choose another name")
+	as("ben", "cancel", "lr").Want(t, 2).WantStderr(t, "belongs to anna")
+	as("cleo", "rerun", "lr", "--failed").Want(t, 2).WantStderr(t, "belongs to anna")
 	as("cleo", "rm", "lr").Want(t, 2)
-	as("cleo", "drain", "box").Want(t, 2).Stderr(t, "joined as user")
+	as("cleo", "drain", "box").Want(t, 2).WantStderr(t, "joined as user")
 
 	// Cleo is on a login node, where a coordinator of somebody else has the default address.
 	node := `ip link set lo up
@@ -81,17 +81,17 @@ setpriv --reuid 54321 --inh-caps +dac_override --ambient-caps +dac_override "$0"
 until "$0" ls --coordinator ` + defaultAddress + ` --home "$2"; do sleep 0.1; done
 "$0" submit "$3" --home "$2"; code=$?
 kill $coordinator; wait; exit $code`
-	harness.Launch(t, exec.Command("unshare", "--net", "sh", "-c", node, harness.TestBinary(t), t.TempDir(), t.TempDir(), sweep("lost", 2)), []string{"submit"}).Wait().
-		Want(t, 3).Stderr(t, "the one at "+defaultAddress+" belongs to the user with ID 54321")
+	harness.StartCommand(t, exec.Command("unshare", "--net", "sh", "-c", node, harness.TestBinary(t), t.TempDir(), t.TempDir(), sweep("lost", 2)), []string{"submit"}).Wait().
+		Want(t, 3).WantStderr(t, "the one at "+defaultAddress+" belongs to the user with ID 54321")
 
 	// Dan and Eve start workers on the same machines, each for a coordinator of their own. Dan stops his.
 	for _, user := range []string{"dan", "eve"} {
 		own := t.TempDir()
 		t.Cleanup(func() { b.swath("down", "--home", own) })
-		b.swath("up", "box", "crate", "--slots", "1", "--gpus", "none", "--home", own).Want(t, 0).Stdout(t, "box: worker ", "crate: worker ")
+		b.swath("up", "box", "crate", "--slots", "1", "--gpus", "none", "--home", own).Want(t, 0).WantStdout(t, "box: worker ", "crate: worker ")
 		laptop[user+"'s own"] = own
 	}
-	as("dan's own", "down").Want(t, 0).Stdout(t, "box: stopped", "crate: stopped")
+	as("dan's own", "down").Want(t, 0).WantStdout(t, "box: stopped", "crate: stopped")
 	as("eve's own", "submit", sweep("own", 4)).Want(t, 0)
 
 	// The coordinator is restarted while trials run.
@@ -124,9 +124,9 @@ kill $coordinator; wait; exit $code`
 		time.Sleep(3 * time.Second) // the duration of the fault; what the workers report meanwhile depends on the network
 	})
 
-	as("eve's own", "watch", "own").Want(t, 0).Stdout(t, "4 trials: 4 finished")
+	as("eve's own", "watch", "own").Want(t, 0).WantStdout(t, "4 trials: 4 finished")
 	for user, name := range map[string]string{"anna": "lr", "ben": "lr-ben"} {
-		as(user, "watch", name).Want(t, 0).Stdout(t, "24 trials: 24 finished")
+		as(user, "watch", name).Want(t, 0).WantStdout(t, "24 trials: 24 finished")
 	}
 	for _, machine := range []string{"box", "crate"} {
 		if status := b.swath("up", "--status", "--home", lab).Want(t, 0).Out; !strings.Contains(status, machine) || strings.Contains(status, "away") {

@@ -44,7 +44,7 @@ func init() {
 func onMachine(t *testing.T, name string, args ...string) *harness.Process {
 	t.Helper()
 	command := []string{"--uts", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", `hostname "$0" && exec "$@"`, name, "env", withoutLocks + "=1", harness.TestBinary(t)}
-	p := harness.Launch(t, exec.Command("unshare", append(command, args...)...), args)
+	p := harness.StartCommand(t, exec.Command("unshare", append(command, args...)...), args)
 	t.Cleanup(func() { signalWithin(p, syscall.SIGKILL) })
 	return p
 }
@@ -79,11 +79,11 @@ func TestLabHome(t *testing.T) {
 	serve := []string{"coordinator", "--home", home, "--listen", "127.0.0.1:0", "--http", "off"}
 	submit := func(name, addr string) {
 		t.Helper()
-		harness.Swath(t, "submit", harness.FakeSweep(t, name, "method: grid\nparameters: {x: {values: [1, 2]}}"), "--coordinator", addr).Want(t, 0)
+		harness.RunInProcess(t, "submit", harness.WriteFakeSweep(t, name, "method: grid\nparameters: {x: {values: [1, 2]}}"), "--coordinator", addr).Want(t, 0)
 	}
 	first := onMachine(t, "laptop", serve...)
 	submit("monday", first.AwaitStdout(`coordinator ready at (\S+)`))
-	onMachine(t, "desk", serve...).Wait().Want(t, 2).Stderr(t, "in use", "on the machine laptop", "try again after")
+	onMachine(t, "desk", serve...).Wait().Want(t, 2).WantStderr(t, "in use", "on the machine laptop", "try again after")
 
 	// The laptop sleeps. Another machine takes over, and the laptop notices that when it wakes up.
 	if !signalWithin(first, syscall.SIGSTOP) {
@@ -99,7 +99,7 @@ func TestLabHome(t *testing.T) {
 		t.Errorf("the laptop ends with code %d:\n%s", o.Code, o.Err)
 	}
 	submit("wednesday", addr)
-	harness.Swath(t, "ls", "--coordinator", addr).Want(t, 0).Stdout(t, "monday", "tuesday", "wednesday")
+	harness.RunInProcess(t, "ls", "--coordinator", addr).Want(t, 0).WantStdout(t, "monday", "tuesday", "wednesday")
 }
 
 // TestLabTakeover: the machine of the coordinator dies, another one takes over from its backups, and then the first one is plugged in again.
@@ -107,7 +107,7 @@ func TestLabTakeover(t *testing.T) {
 	t.Parallel()
 	old, next, box, backups, began := t.TempDir(), filepath.Join(t.TempDir(), "home"), harness.WorkerHome(t), t.TempDir(), filepath.Join(t.TempDir(), "began")
 	sweep := func(name, day string) string {
-		return harness.Write(t, name+".yaml", fmt.Sprintf("name: %s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q]\nparameters: {day: {value: %s}, x: {values: [1, 2]}}\n",
+		return harness.WriteTempFile(t, name+".yaml", fmt.Sprintf("name: %s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q]\nparameters: {day: {value: %s}, x: {values: [1, 2]}}\n",
 			name, "echo $SWATH_TRIAL >> '"+began+"'; echo loss=1", day))
 	}
 	serve := func(home string, args ...string) (*harness.Process, string) {
@@ -119,32 +119,32 @@ func TestLabTakeover(t *testing.T) {
 	token := harness.CreateToken(t, old, addr)
 	w := harness.Start(t, "worker", "--home", box, "--join", token, "--gpus", "none")
 	w.AwaitStdout("worker .* ready")
-	harness.Swath(t, "submit", sweep("monday", "1"), "--home", old).Want(t, 0)
-	harness.Swath(t, "watch", "monday", "--home", old).Want(t, 0)
+	harness.RunInProcess(t, "submit", sweep("monday", "1"), "--home", old).Want(t, 0)
+	harness.RunInProcess(t, "watch", "monday", "--home", old).Want(t, 0)
 	ended := time.Now().UTC().Format("2006-01-02T15-04-05Z")
 	testutil.WaitUntil(t, "a backup of the results", func() bool {
 		list, _ := filepath.Glob(filepath.Join(backups, "*.backup"))
 		return len(list) > 0 && filepath.Base(list[len(list)-1]) > ended+".backup"
 	})
-	harness.Swath(t, "coordinator", "--home", t.TempDir(), "--restore", backups).Want(t, 2).Stderr(t, "is still running")
+	harness.RunInProcess(t, "coordinator", "--home", t.TempDir(), "--restore", backups).Want(t, 2).WantStderr(t, "is still running")
 	first.Kill()
 
 	_, addr = serve(next, "--restore", backups)
-	harness.Swath(t, "login", addr, "--home", box).Want(t, 0)
-	harness.Swath(t, "submit", sweep("tuesday", "2"), "--home", next).Want(t, 0)
-	harness.Swath(t, "watch", "tuesday", "--home", next).Want(t, 0)
-	harness.Swath(t, "log", "--home", next).Want(t, 0).Stdout(t, "restore", "from the backup of", "are missing")
+	harness.RunInProcess(t, "login", addr, "--home", box).Want(t, 0)
+	harness.RunInProcess(t, "submit", sweep("tuesday", "2"), "--home", next).Want(t, 0)
+	harness.RunInProcess(t, "watch", "tuesday", "--home", next).Want(t, 0)
+	harness.RunInProcess(t, "log", "--home", next).Want(t, 0).WantStdout(t, "restore", "from the backup of", "are missing")
 
 	// The first machine is back, with the directory of its backups and without it. A worker's service has the old address.
 	harness.Start(t, append([]string{"coordinator", "--home", old, "--listen", "0.0.0.0:0"}, toNAS...)...).Wait().Want(t, 3).
-		Stderr(t, "was replaced by", addr[strings.LastIndex(addr, ":"):])
+		WantStderr(t, "was replaced by", addr[strings.LastIndex(addr, ":"):])
 	first, addr = serve(old)
 	w.Stop()
 	w = harness.Start(t, "worker", "--home", box, "--coordinator", addr, "--gpus", "none")
 	if o := first.Wait(); o.Code != 3 || !strings.Contains(o.Err, "was replaced by") {
 		t.Errorf("the first coordinator ends with code %d:\n%s", o.Code, o.Err)
 	}
-	testutil.WaitUntil(t, "the worker to go to the second coordinator", func() bool { return strings.Contains(harness.Swath(t, "workers", "--home", next).Out, "idle") })
+	testutil.WaitUntil(t, "the worker to go to the second coordinator", func() bool { return strings.Contains(harness.RunInProcess(t, "workers", "--home", next).Out, "idle") })
 	w.Stop()
 	if twice := repeated(t, began); len(twice) > 0 {
 		t.Errorf("trials %v began twice", twice)

@@ -417,9 +417,9 @@ func (h *hour) happen(r *rand.Rand) {
 		h.calm.Lock()
 		defer h.calm.Unlock()
 		file := filepath.Join(h.t.TempDir(), "backup.tar")
-		harness.Swath(h.t, "backup", file, "--home", h.home).Want(h.t, 0)
+		harness.RunInProcess(h.t, "backup", file, "--home", h.home).Want(h.t, 0)
 		h.lose()
-		harness.Swath(h.t, "restore", file, "--home", h.home).Want(h.t, 0)
+		harness.RunInProcess(h.t, "restore", file, "--home", h.home).Want(h.t, 0)
 		h.serve()
 		h.swath("up", "--home", h.home).Want(h.t, 0)
 	case 9:
@@ -437,9 +437,9 @@ func (h *hour) happen(r *rand.Rand) {
 		note("%s is drained for a while", machine)
 		h.calm.RLock()
 		defer h.calm.RUnlock()
-		harness.Swath(h.t, "drain", machine, "--home", h.home).Want(h.t, 0)
+		harness.RunInProcess(h.t, "drain", machine, "--home", h.home).Want(h.t, 0)
 		time.Sleep(time.Duration(r.IntN(10)) * time.Second)
-		harness.Swath(h.t, "drain", machine, "--undo", "--home", h.home).Want(h.t, 0)
+		harness.RunInProcess(h.t, "drain", machine, "--undo", "--home", h.home).Want(h.t, 0)
 	}
 }
 
@@ -460,7 +460,7 @@ func (h *hour) move(args ...string) {
 	h.port = fmt.Sprint(freePort(h.t))
 	h.serve(args...)
 	for _, home := range h.users {
-		harness.Swath(h.t, "login", "127.0.0.1:"+h.port, "--home", home).Want(h.t, 0)
+		harness.RunInProcess(h.t, "login", "127.0.0.1:"+h.port, "--home", home).Want(h.t, 0)
 	}
 	h.swath("up", "--home", h.home).Want(h.t, 0)
 }
@@ -509,7 +509,7 @@ func (h *hour) check() {
 
 // list is the sweeps that there are.
 func (h *hour) list() (list []labListed) {
-	for line := range strings.Lines(harness.Swath(h.t, "ls", "--json", "--home", h.home).Want(h.t, 0).Out) {
+	for line := range strings.Lines(harness.RunInProcess(h.t, "ls", "--json", "--home", h.home).Want(h.t, 0).Out) {
 		var l labListed
 		if err := json.Unmarshal([]byte(line), &l); err != nil {
 			h.t.Error(err)
@@ -536,7 +536,7 @@ func (h *hour) unfair(stop chan struct{}) {
 		}
 		slots, waits := map[string]int{}, map[string]int{}
 		h.calm.RLock()
-		usage, list := harness.Swath(h.t, "usage", "--json", "--home", h.home), h.list()
+		usage, list := harness.RunInProcess(h.t, "usage", "--json", "--home", h.home), h.list()
 		h.calm.RUnlock()
 		for line := range strings.Lines(usage.Out) {
 			u := struct {
@@ -579,7 +579,7 @@ func (h *hour) play() {
 	h.serve() // with backups
 	h.acts = h.logged()
 	for _, l := range h.list() {
-		harness.Swath(h.t, "rm", l.Name, "--yes", "--home", h.home).Want(h.t, 0)
+		harness.RunInProcess(h.t, "rm", l.Name, "--yes", "--home", h.home).Want(h.t, 0)
 		h.acts["root rm "+l.Name]++
 	}
 	var users sync.WaitGroup
@@ -657,7 +657,7 @@ func (h *hour) settle() {
 // logged counts what the log has about sweeps: who did what to which. A cancelled sweep is resumed by a rerun.
 func (h *hour) logged() map[string]int {
 	acts := map[string]int{}
-	for line := range strings.Lines(harness.Swath(h.t, "log", "--json", "--limit", "0", "--home", h.home).Want(h.t, 0).Out) {
+	for line := range strings.Lines(harness.RunInProcess(h.t, "log", "--json", "--limit", "0", "--home", h.home).Want(h.t, 0).Out) {
 		a := struct{ By, Act, Sweep, Of string }{}
 		if err := json.Unmarshal([]byte(line), &a); err != nil {
 			h.t.Error(err)

@@ -22,13 +22,13 @@ func labMachines(t *testing.T, lab, addr string, as func(user string, args ...st
 			t.Fatal(err)
 		}
 		args := []string{"worker", "--join", harness.CreateToken(t, lab, addr, "--name", name), "--home", harness.WorkerHome(t), "--name", name, "--label", "kind=gpu", "--grace", "1s"}
-		p := harness.Launch(t, exec.Command("env", append([]string{"PATH=" + bin + ":" + os.Getenv("PATH"), harness.TestBinary(t)}, args...)...), args)
+		p := harness.StartCommand(t, exec.Command("env", append([]string{"PATH=" + bin + ":" + os.Getenv("PATH"), harness.TestBinary(t)}, args...)...), args)
 		p.AwaitStdout("worker .* ready")
 		return p
 	}
 	works := machine("works", `case "$1" in --query-gpu=*) echo "0, GPU-a, 00000000:01:00.0, NVIDIA H200, 143771, 0";; esac`)
 	fails := machine("fails", `echo "Failed to initialize NVML: Driver/library version mismatch"; exit 18`)
-	as("anna", "submit", harness.Write(t, "gpus.yaml", "method: grid\ncommand: [sh, -c, 'echo loss=1']\nrequires: labels.kind == \"gpu\"\nparameters: {x: {distribution: int_uniform, min: 1, max: 12}}\n")).Want(t, 0)
+	as("anna", "submit", harness.WriteTempFile(t, "gpus.yaml", "method: grid\ncommand: [sh, -c, 'echo loss=1']\nrequires: labels.kind == \"gpu\"\nparameters: {x: {distribution: int_uniform, min: 1, max: 12}}\n")).Want(t, 0)
 	as("anna", "watch", "gpus").Want(t, 0)
 	if on := as("anna", "results", "gpus", "--columns", "worker", "--format", "csv").Want(t, 0).Out; strings.Count(on, "works") != 12 {
 		t.Errorf("trainings ran where the driver fails:\n%s", on)
@@ -57,7 +57,7 @@ func labMachines(t *testing.T, lab, addr string, as func(user string, args ...st
 	args := []string{"submit", "beside.yaml", "--home", home}
 	submit := exec.Command("env", append([]string{"VIRTUAL_ENV=" + env, "PATH=" + filepath.Join(env, "bin") + ":/usr/bin:/bin", "HOME=" + anna.dir, anna.self}, args...)...)
 	submit.Dir, submit.SysProcAttr = anna.dir, anna.credential()
-	harness.Launch(t, submit, args).Wait().Want(t, 0)
+	harness.StartCommand(t, submit, args).Wait().Want(t, 0)
 	if o := anna.swath("watch", "beside", "--home", home); o.Code != 0 {
 		t.Errorf("Anna's program does not run in the lab:\n%s%s", o.Out, anna.swath("logs", "beside/0", "--home", home).Out)
 	}

@@ -172,7 +172,7 @@ i=1; while [ $i -le %d ]; do echo "step=$i loss=0.$i"; sleep 0.15; i=$((i+1)); d
 	c = coordinator()
 
 	say("all are left alone")
-	n.run("c", "watch", "network", "--coordinator", addr, "--home", home["c"]).Want(t, 0).Stdout(t, fmt.Sprintf("%d trials: %d finished", trials, trials))
+	n.run("c", "watch", "network", "--coordinator", addr, "--home", home["c"]).Want(t, 0).WantStdout(t, fmt.Sprintf("%d trials: %d finished", trials, trials))
 	if _, finished := ended(); finished != trials {
 		t.Errorf("%d of %d trials finished", finished, trials)
 	}

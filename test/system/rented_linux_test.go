@@ -86,7 +86,7 @@ func (p *provider) sh(line string) harness.Outcome {
 	cmd := exec.Command("env", "HOME="+p.laptop, "SWATH_HOME="+p.laptop+"/.swath", "SWATH_LEASE=4s", "SWATH_HTTP=off", "SSH_AUTH_SOCK=",
 		"PATH="+p.laptop+"/bin:"+os.Getenv("PATH"), "sh", "-ec", line)
 	cmd.Dir = p.laptop
-	return harness.Launch(p.t, cmd, []string{line}).Wait()
+	return harness.StartCommand(p.t, cmd, []string{line}).Wait()
 }
 
 // rent boots a container. Each connection to its port starts a real sshd in it.
@@ -206,9 +206,9 @@ func TestRentedGPUsGuide(t *testing.T) {
 	t.Cleanup(func() { p.sh("swath down --forget") })
 
 	const first = "swath up root@203.0.113.7 -p 22041 -i ~/.ssh/id_ed25519"
-	run(first).Want(t, 1).Stderr(t, "/.swath has", "but the swath binary needs", "--remote-home")
-	run(first+" --remote-home /noexec/swath").Want(t, 1).Stderr(t, "mounted noexec")
-	run(up+" --shared-checkpoints /workspace/typo").Want(t, 1).Stderr(t, "--shared-checkpoints /workspace/typo: no such file")
+	run(first).Want(t, 1).WantStderr(t, "/.swath has", "but the swath binary needs", "--remote-home")
+	run(first+" --remote-home /noexec/swath").Want(t, 1).WantStderr(t, "mounted noexec")
+	run(up+" --shared-checkpoints /workspace/typo").Want(t, 1).WantStderr(t, "--shared-checkpoints /workspace/typo: no such file")
 
 	workers := run(up+" --checkpoint-every 100ms").Want(t, 0).Out
 	run(submit).Want(t, 0)
@@ -220,22 +220,22 @@ func TestRentedGPUsGuide(t *testing.T) {
 	}
 	preempted := pods[0]
 	preempted.stop()
-	run(watch).Want(t, 0).Stdout(t, "2 finished")
+	run(watch).Want(t, 0).WantStdout(t, "2 finished")
 
 	// The replacement has an empty root disk, another port and another host name. It inherits the worker's directory.
-	run(forget).Want(t, 0).Stdout(t, "forgotten; it is unreachable").Stderr(t, "pass --remote-home /workspace/swath")
+	run(forget).Want(t, 0).WantStdout(t, "forgotten; it is unreachable").WantStderr(t, "pass --remote-home /workspace/swath")
 	pods[0] = p.rent("c", "replacement")
 	worker := regexp.MustCompile(`:` + preempted.port + `: (worker \w+) `).FindStringSubmatch(workers)[1]
-	again := run(up+" --shared-checkpoints /workspace").Want(t, 0).Stdout(t, pods[0].port+": "+worker)
+	again := run(up+" --shared-checkpoints /workspace").Want(t, 0).WantStdout(t, pods[0].port+": "+worker)
 	if strings.Contains(again.Err, "copied") {
 		t.Errorf("the binary was copied again:\n%s", again.Err)
 	}
 
 	// The hosts keep their settings after swath down.
 	run("swath down").Want(t, 0)
-	run("swath up").Want(t, 2).Stderr(t, "name the hosts again", pods[0].port)
+	run("swath up").Want(t, 2).WantStderr(t, "name the hosts again", pods[0].port)
 	again = run("swath up root@203.0.113.7 -p 22041 root@203.0.113.7 -p 22042 --idle-exit 1s").Want(t, 0).
-		Stderr(t, "using --remote-home /workspace/swath --idle-exit 1s --on-idle-exit", "--shared-checkpoints /workspace")
+		WantStderr(t, "using --remote-home /workspace/swath --idle-exit 1s --on-idle-exit", "--shared-checkpoints /workspace")
 	if strings.Contains(again.Err, "does not respond") {
 		t.Errorf("swath up waited for the coordinator that swath down had stopped:\n%s", again.Err)
 	}
@@ -246,7 +246,7 @@ func TestRentedGPUsGuide(t *testing.T) {
 
 	// The provider ignored the calls. The user learns that the machines still run, and the workers are not restarted.
 	testutil.WaitUntil(t, "the status to show both exits", func() bool { return strings.Count(run(status).Out, "billed until it is stopped") == 2 })
-	repair := harness.Launch(t, exec.Command("env", "PATH="+p.laptop+"/bin:"+os.Getenv("PATH"), harness.TestBinary(t),
+	repair := harness.StartCommand(t, exec.Command("env", "PATH="+p.laptop+"/bin:"+os.Getenv("PATH"), harness.TestBinary(t),
 		"launch", "repair", "--every", "100ms", "--home", p.laptop+"/.swath"), nil)
 	testutil.WaitUntil(t, "both exits to be recorded", func() bool { return strings.Count(run("cat ../.swath/up/*.host").Out, `"exited"`) == 2 })
 	repair.Kill()
@@ -254,7 +254,7 @@ func TestRentedGPUsGuide(t *testing.T) {
 	// The model needs no container.
 	pods[0].stop()
 	pods[1].stop()
-	run(status).Want(t, 0).Stdout(t, "was idle and exited, and the machine is now unreachable")
+	run(status).Want(t, 0).WantStdout(t, "was idle and exited, and the machine is now unreachable")
 	run(get).Want(t, 0)
 	var model []byte
 	filepath.WalkDir(filepath.Join(p.laptop, "project", "model"), func(file string, _ fs.DirEntry, _ error) error {
@@ -266,5 +266,5 @@ func TestRentedGPUsGuide(t *testing.T) {
 	if want := fmt.Sprintf("x=2 began on %s and ended on %s\n", preempted.id, pods[1].id); string(model) != want+data {
 		t.Errorf("the model has %d bytes and begins with %.40q, want %q and the data", len(model), model, want)
 	}
-	run(down).Want(t, 0).Stdout(t, "coordinator: stopped").Stderr(t, "is billed until you stop it")
+	run(down).Want(t, 0).WantStdout(t, "coordinator: stopped").WantStderr(t, "is billed until you stop it")
 }

@@ -36,11 +36,11 @@ func TestTheTimersOfTrainersAreNotLate(t *testing.T) {
 	if err := os.WriteFile(file, []byte(sweep), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	c, addr := harness.Coordinator(t, filepath.Join(dir, "home"))
-	w := harness.Worker(t, addr)
-	harness.Swath(t, "submit", file, "--coordinator", addr).Want(t, 0)
-	harness.Swath(t, "watch", "slack", "--coordinator", addr).Want(t, 0)
-	log := harness.Swath(t, "logs", "slack/0", "--coordinator", addr).Want(t, 0).Out
+	c, addr := harness.StartCoordinator(t, filepath.Join(dir, "home"))
+	w := harness.StartWorker(t, addr)
+	harness.RunInProcess(t, "submit", file, "--coordinator", addr).Want(t, 0)
+	harness.RunInProcess(t, "watch", "slack", "--coordinator", addr).Want(t, 0)
+	log := harness.RunInProcess(t, "logs", "slack/0", "--coordinator", addr).Want(t, 0).Out
 	if mine, _, _ := strings.Cut(log, "\n"); mine != "50000" {
 		t.Errorf("the trainer's timers may be late by %q ns", mine)
 	}

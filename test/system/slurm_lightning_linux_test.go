@@ -99,9 +99,9 @@ func TestLightningInSlurmJobs(t *testing.T) {
 	const sweep = "program: train.py\nmethod: grid\nmetric: {name: samples}\nretries: 0\ntimeout: 3m\nparameters: {x: {value: 1}}\n"
 	sawAll := func(name, home string) {
 		t.Helper()
-		o := harness.Swath(t, "results", name, "--home", home, "--columns", "state,samples", "--format", "csv").Want(t, 0)
+		o := harness.RunInProcess(t, "results", name, "--home", home, "--columns", "state,samples", "--format", "csv").Want(t, 0)
 		if !strings.Contains(o.Out, "finished,64") {
-			t.Errorf("the trial of %s did not finish with all 64 samples:\n%s%s", name, o.Out, harness.Swath(t, "logs", name+"/0", "--home", home).Out)
+			t.Errorf("the trial of %s did not finish with all 64 samples:\n%s%s", name, o.Out, harness.RunInProcess(t, "logs", name+"/0", "--home", home).Out)
 		}
 	}
 
@@ -114,10 +114,10 @@ func TestLightningInSlurmJobs(t *testing.T) {
 
 	// Each task of a job is a worker.
 	home = t.TempDir()
-	_, addr := harness.Coordinator(t, home, "--http", "off")
-	harness.Swath(t, "submit", write(dir, "machines.yaml", sweep+"resources: {machines: 2, gpus: 0}\n"), "--home", home).Want(t, 0)
+	_, addr := harness.StartCoordinator(t, home, "--http", "off")
+	harness.RunInProcess(t, "submit", write(dir, "machines.yaml", sweep+"resources: {machines: 2, gpus: 0}\n"), "--home", home).Want(t, 0)
 	job := fmt.Sprintf("exec srun %s worker --coordinator %s --home %s --slots 1 --address 127.0.0.1", harness.TestBinary(t), addr, harness.WorkerHome(t))
 	s.Run("sbatch", "--nodes=2", "--ntasks=2", "--output=/dev/null", "--wrap", job)
-	harness.Swath(t, "watch", "machines", "--home", home)
+	harness.RunInProcess(t, "watch", "machines", "--home", home)
 	sawAll("machines", home)
 }

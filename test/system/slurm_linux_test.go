@@ -110,7 +110,7 @@ PartitionName=closed Nodes=node1 State=DOWN Hidden=YES
 func slurmSweep(t *testing.T, dir, name, more string) string {
 	t.Helper()
 	script := fmt.Sprintf(`echo "$SWATH_TRIAL $SWATH_ATTEMPT $SLURMD_NODENAME" >> '%[1]s/%[2]s'; while ! test -e '%[1]s/free'; do sleep 0.1; done; echo loss=1`, dir, name)
-	return harness.Write(t, name+".yaml", fmt.Sprintf("name: %s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q]\n%s\n", name, script, more))
+	return harness.WriteTempFile(t, name+".yaml", fmt.Sprintf("name: %s\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q]\n%s\n", name, script, more))
 }
 
 // nodes are the machines on which trials of a sweep have begun, each as often as a trial did.
@@ -134,10 +134,10 @@ func TestLaunchSlurm(t *testing.T) {
 		slurmSweep(t, dir, "waits", "timeout: 1h\ngrace: 2m\nparameters: {x: {values: [1, 2, 3, 4, 5]}}"),
 		slurmSweep(t, dir, "huge", "resources: {cpus: 64}\nparameters: {x: {value: 1}}"),
 	} {
-		harness.Swath(t, "submit", file, "--home", home).Want(t, 0)
+		harness.RunInProcess(t, "submit", file, "--home", home).Want(t, 0)
 	}
-	harness.Swath(t, "launch", "slurm", "--home", home, "--dry-run", "--", "--comment=two words").Want(t, 0).
-		Stdout(t, "# jobs for waits: 5", "--signal=B:TERM@180", "--cpus-per-task=64", "'--comment=two words'")
+	harness.RunInProcess(t, "launch", "slurm", "--home", home, "--dry-run", "--", "--comment=two words").Want(t, 0).
+		WantStdout(t, "# jobs for waits: 5", "--signal=B:TERM@180", "--cpus-per-task=64", "'--comment=two words'")
 	if jobs := s.Run("squeue", "--noheader"); jobs != "" {
 		t.Errorf("a dry run submitted jobs:\n%s", jobs)
 	}
@@ -161,13 +161,13 @@ func TestLaunchSlurm(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "free"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	harness.Swath(t, "watch", "waits", "--home", home).Want(t, 0).Stdout(t, "5 finished")
+	harness.RunInProcess(t, "watch", "waits", "--home", home).Want(t, 0).WantStdout(t, "5 finished")
 	empty := func() bool { return s.Run("squeue", "--noheader") == "" }
 	testutil.WaitUntil(t, "the queue to be empty", empty)
 
 	// A trial on two machines gets two jobs.
-	harness.Swath(t, "submit", slurmSweep(t, dir, "pair", "resources: {machines: 2, cpus: 2}\nparameters: {x: {value: 1}}"), "--home", home).Want(t, 0)
-	harness.Swath(t, "watch", "pair", "--home", home).Want(t, 0).Stdout(t, "1 finished")
+	harness.RunInProcess(t, "submit", slurmSweep(t, dir, "pair", "resources: {machines: 2, cpus: 2}\nparameters: {x: {value: 1}}"), "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "watch", "pair", "--home", home).Want(t, 0).WantStdout(t, "1 finished")
 	// A worker may reach its short idle limit just as the trial starts. The trial then needs another attempt.
 	text, _ := os.ReadFile(filepath.Join(dir, "pair"))
 	attempts := map[string][]string{}
@@ -188,22 +188,22 @@ func TestCorrectingSlurmOptions(t *testing.T) {
 	t.Parallel()
 	s := harness.Slurm{T: t, Env: []string{startSlurm(t)}}
 	home := t.TempDir()
-	harness.Coordinator(t, home, "--http", "off")
+	harness.StartCoordinator(t, home, "--http", "off")
 	file := "method: grid\nmetric: {name: loss}\ncommand: [echo, loss=1]\nresources: {memory: 1MiB}\nparameters: {x: {value: 1}}\n"
-	harness.Swath(t, "submit", harness.Write(t, "s.yaml", file), "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "s.yaml", file), "--home", home).Want(t, 0)
 	once := func(args ...string) harness.Outcome {
 		return s.Launch(append([]string{"--home", home, "--once", "--", "--mem-per-cpu=1M"}, args...)...).Wait()
 	}
 	once("--partition=typo").Want(t, 2)
-	harness.Swath(t, "status", "s", "--home", home).Want(t, 0).Stdout(t, "the slurm launcher cannot submit a job", "nvalid partition")
-	once("--partition=closed").Want(t, 0).Stderr(t, "is queued")
+	harness.RunInProcess(t, "status", "s", "--home", home).Want(t, 0).WantStdout(t, "the slurm launcher cannot submit a job", "nvalid partition")
+	once("--partition=closed").Want(t, 0).WantStderr(t, "is queued")
 	const reason = "1 slurm job cannot start: PartitionDown (partition closed)"
 	testutil.WaitUntil(t, "the status to show the reason", func() bool {
 		once("--partition=closed").Want(t, 0)
-		return strings.Contains(harness.Swath(t, "status", "s", "--home", home, "--json").Out, `"waiting":["`+reason)
+		return strings.Contains(harness.RunInProcess(t, "status", "s", "--home", home, "--json").Out, `"waiting":["`+reason)
 	})
-	once().Want(t, 0).Stderr(t, "because it was submitted with other options", "is queued")
-	harness.Swath(t, "watch", "s", "--home", home).Want(t, 0).Stdout(t, "1 finished")
+	once().Want(t, 0).WantStderr(t, "because it was submitted with other options", "is queued")
+	harness.RunInProcess(t, "watch", "s", "--home", home).Want(t, 0).WantStdout(t, "1 finished")
 	if jobs := s.Run("squeue", "--noheader", "--all", "--partition=closed"); jobs != "" {
 		t.Errorf("the outdated job remains:\n%s", jobs)
 	}
@@ -239,16 +239,16 @@ func TestSlurmPreemption(t *testing.T) {
 				"PartitionName=low Nodes=node1 GraceTime="+c.graceTime, "PartitionName=high Nodes=node1 PriorityTier=2")
 			s := harness.Slurm{T: t, Env: []string{conf}}
 			home, dir := t.TempDir(), t.TempDir()
-			harness.Coordinator(t, home, "--http", "off")
+			harness.StartCoordinator(t, home, "--http", "off")
 			file := fmt.Sprintf("method: grid\nmetric: {name: loss}\nretries: 0\ngrace: 1m\nparameters: {x: {value: 1}}\ncommand: [sh, -c, %q, %q]\n", savesOnSIGTERM, dir)
-			harness.Swath(t, "submit", harness.Write(t, "s.yaml", file), "--home", home).Want(t, 0)
+			harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "s.yaml", file), "--home", home).Want(t, 0)
 			l := s.Launch("--home", home, "--", "--partition=low")
 			testutil.WaitUntil(t, "the trial to start", func() bool {
 				_, err := os.Stat(filepath.Join(dir, "started"))
 				return err == nil
 			})
 			s.Run("sbatch", "--partition=high", "--cpus-per-task=2", "--output=/dev/null", "--wrap=true")
-			harness.Swath(t, "watch", "s", "--home", home).Want(t, 0).Stdout(t, "1 finished")
+			harness.RunInProcess(t, "watch", "s", "--home", home).Want(t, 0).WantStdout(t, "1 finished")
 			if state, err := os.ReadFile(filepath.Join(dir, "resumed")); strings.TrimSpace(string(state)) != c.stateAtSignal {
 				t.Errorf("the trial got SIGTERM while its job was %q (%v), want %s", state, err, c.stateAtSignal)
 			}
@@ -266,24 +266,24 @@ func TestSlurmArray(t *testing.T) {
 	_, addr, secret := harness.StartTLSCoordinator(t, home)
 	job := fmt.Sprintf("%s=1 exec %s worker --join %s/%s --home %s --slots 1", harness.AsProgram, harness.TestBinary(t), addr, secret, shared)
 	s.Run("sbatch", "--array=1-4", "--time=1", "--output="+filepath.Join(dir, "%a.log"), "--wrap", job)
-	testutil.WaitUntil(t, "four workers", func() bool { return strings.Count(harness.Swath(t, "workers", "--home", home).Out, "idle") == 4 })
+	testutil.WaitUntil(t, "four workers", func() bool { return strings.Count(harness.RunInProcess(t, "workers", "--home", home).Out, "idle") == 4 })
 
-	harness.Swath(t, "submit", slurmSweep(t, dir, "cut", "parameters: {x: {values: [1, 2, 3, 4]}}"), "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "submit", slurmSweep(t, dir, "cut", "parameters: {x: {values: [1, 2, 3, 4]}}"), "--home", home).Want(t, 0)
 	testutil.WaitUntil(t, "four trials to run", func() bool { return len(nodes(dir, "cut")) == 4 })
 	if got, want := nodes(dir, "cut"), []string{"node1", "node1", "node2", "node2"}; !slices.Equal(got, want) {
 		t.Errorf("the trials run on %v, want %v", got, want)
 	}
 	testutil.WaitUntil(t, "the time limit to end the jobs", func() bool { return s.Run("squeue", "--noheader") == "" })
-	harness.Swath(t, "status", "cut", "--home", home).Want(t, 0).Stdout(t, "4 to retry")
+	harness.RunInProcess(t, "status", "cut", "--home", home).Want(t, 0).WantStdout(t, "4 to retry")
 	if err := os.WriteFile(filepath.Join(dir, "free"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	l := s.Launch("--home", home)
-	harness.Swath(t, "watch", "cut", "--home", home).Want(t, 0).Stdout(t, "4 finished")
+	harness.RunInProcess(t, "watch", "cut", "--home", home).Want(t, 0).WantStdout(t, "4 finished")
 
 	// Slurm tracks processes by their parents here, so it would lose a trial whose worker was killed.
 	g := harness.NewGatedSweep(t, "killed", 1, "")
-	harness.Swath(t, "submit", g.File, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "submit", g.File, "--home", home).Want(t, 0)
 	g.AwaitAttempts(1)
 	trial := "/proc/" + g.StartedAttempts()[0][2]
 	harness.Output(t, "sh", "-c", `parent() { awk '/^PPid/ { print $2 }' "$1/status"; }; kill -9 "$(parent "/proc/$(parent "$0")")"`, trial)
@@ -291,30 +291,30 @@ func TestSlurmArray(t *testing.T) {
 		_, err := os.Stat(trial)
 		return err != nil
 	})
-	harness.Swath(t, "cancel", "killed", "--home", home, "--yes").Want(t, 0)
+	harness.RunInProcess(t, "cancel", "killed", "--home", home, "--yes").Want(t, 0)
 	l.Stop().Want(t, 0)
 }
 
 // A worker begins no trial that takes longer than its machine is there. So it falls idle and ends, although trials wait.
 func TestNoTrialBeginsTooLate(t *testing.T) {
 	t.Parallel()
-	_, addr := harness.Coordinator(t, t.TempDir(), "--lease", "2s") // the worker says with each heartbeat whether it takes trials
-	harness.Swath(t, "submit", harness.Write(t, "short.yaml", "method: grid\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sleep, '1']\n"), "--coordinator", addr).Want(t, 0)
-	harness.Worker(t, addr, "--slots", "1", "--time-left", "5s", "--idle-exit", "1s").Wait().Want(t, 0)
-	harness.Swath(t, "status", "short", "--coordinator", addr).Want(t, 0).Stdout(t, "running", "/1000 ended", " 0 failed")
+	_, addr := harness.StartCoordinator(t, t.TempDir(), "--lease", "2s") // the worker says with each heartbeat whether it takes trials
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "short.yaml", "method: grid\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sleep, '1']\n"), "--coordinator", addr).Want(t, 0)
+	harness.StartWorker(t, addr, "--slots", "1", "--time-left", "5s", "--idle-exit", "1s").Wait().Want(t, 0)
+	harness.RunInProcess(t, "status", "short", "--coordinator", addr).Want(t, 0).WantStdout(t, "running", "/1000 ended", " 0 failed")
 }
 
 // Other workers have trained the sweep's trials, so the coordinator knows how long they take, and a new worker begins none in vain.
 func TestNewWorkersKnowHowLongTrialsTake(t *testing.T) {
 	t.Parallel()
-	_, addr := harness.Coordinator(t, t.TempDir())
-	harness.Swath(t, "submit", harness.Write(t, "short.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--coordinator", addr).Want(t, 0)
-	harness.Worker(t, addr, "--slots", "1", "--name", "first")
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "short.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--coordinator", addr).Want(t, 0)
+	harness.StartWorker(t, addr, "--slots", "1", "--name", "first")
 	testutil.WaitUntil(t, "a trial to finish", func() bool {
-		return strings.Contains(harness.Swath(t, "status", "short", "--coordinator", addr).Out, " 1 finished")
+		return strings.Contains(harness.RunInProcess(t, "status", "short", "--coordinator", addr).Out, " 1 finished")
 	})
-	harness.Worker(t, addr, "--slots", "1", "--name", "late", "--time-left", "900ms", "--idle-exit", "1s").Wait().Want(t, 0)
-	if o := harness.Swath(t, "results", "short", "--coordinator", addr, "--where", `worker == "late" && duration_s > 0`, "--format", "jsonl").Want(t, 0); o.Out != "" {
+	harness.StartWorker(t, addr, "--slots", "1", "--name", "late", "--time-left", "900ms", "--idle-exit", "1s").Wait().Want(t, 0)
+	if o := harness.RunInProcess(t, "results", "short", "--coordinator", addr, "--where", `worker == "late" && duration_s > 0`, "--format", "jsonl").Want(t, 0); o.Out != "" {
 		t.Errorf("a worker began trials that could not end:\n%s", o.Out)
 	}
 }
@@ -323,7 +323,7 @@ func TestNewWorkersKnowHowLongTrialsTake(t *testing.T) {
 func TestRunEndsWithItsAllocation(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
-	args := []string{"SWATH_TIME_LEFT=3s", harness.TestBinary(t), "run", harness.Write(t, "cut.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--slots", "1", "--home", home, "--http", "off"}
-	harness.Launch(t, exec.Command("env", args...), args).Wait().Want(t, 1).
-		Stderr(t, "stopping, because its allocation ends at", "repeat the command to resume cut")
+	args := []string{"SWATH_TIME_LEFT=3s", harness.TestBinary(t), "run", harness.WriteTempFile(t, "cut.yaml", "method: grid\nmetric: {name: loss}\nparameters: {x: {min: 1, max: 1000}}\ncommand: [sh, -c, 'sleep 1; echo loss=1']\n"), "--slots", "1", "--home", home, "--http", "off"}
+	harness.StartCommand(t, exec.Command("env", args...), args).Wait().Want(t, 1).
+		WantStderr(t, "stopping, because its allocation ends at", "repeat the command to resume cut")
 }

@@ -136,7 +136,7 @@ func newBoxesAt(t *testing.T, at map[string]place) *boxes {
 // swath runs a command line in a process, with the ssh that knows the machines.
 func (b *boxes) swath(args ...string) harness.Outcome {
 	b.t.Helper()
-	return harness.Launch(b.t, exec.Command("env", append([]string{"PATH=" + b.path, harness.TestBinary(b.t)}, args...)...), args).Wait()
+	return harness.StartCommand(b.t, exec.Command("env", append([]string{"PATH=" + b.path, harness.TestBinary(b.t)}, args...)...), args).Wait()
 }
 
 // hasProgram puts the program where up would bring it, which takes longer than all else that up does.
@@ -159,23 +159,23 @@ func TestUp(t *testing.T) {
 	t.Parallel()
 	b, home := newBoxes(t), t.TempDir()
 	t.Cleanup(func() { b.swath("down", "--home", home) })
-	b.swath("up", "--status", "--home", home).Want(t, 0).Stderr(t, "no host has a worker")
-	b.swath("down", "--home", home).Want(t, 0).Stderr(t, "nothing that swath up started is running")
+	b.swath("up", "--status", "--home", home).Want(t, 0).WantStderr(t, "no host has a worker")
+	b.swath("down", "--home", home).Want(t, 0).WantStderr(t, "nothing that swath up started is running")
 
 	o := b.swath("up", "box", "nowhere.invalid", "--slots", "1", "--label", "kind=a b", "--home", home).Want(t, 1)
-	o.Stdout(t, "box: worker ", "1 slot, through ssh").Stderr(t, "coordinator ready", "nowhere.invalid: cannot start a worker: no ssh connection to the host")
+	o.WantStdout(t, "box: worker ", "1 slot, through ssh").WantStderr(t, "coordinator ready", "nowhere.invalid: cannot start a worker: no ssh connection to the host")
 
 	// A trial keeps running while its worker is replaced by one with different flags, and while the connection is down.
 	free, began := filepath.Join(b.home, "free"), filepath.Join(b.home, "began")
 	script := fmt.Sprintf("touch '%s'; while ! test -e '%s'; do sleep 0.05; done; echo loss=1", began, free)
-	file := harness.Write(t, "remote.yaml", fmt.Sprintf("name: remote\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q]\nparameters: {x: {values: [1]}}\n", script))
+	file := harness.WriteTempFile(t, "remote.yaml", fmt.Sprintf("name: remote\nmethod: grid\nmetric: {name: loss}\ncommand: [sh, -c, %q]\nparameters: {x: {values: [1]}}\n", script))
 	b.swath("submit", file, "--home", home).Want(t, 0)
 	runs := func() bool {
 		return strings.Contains(b.swath("up", "--status", "--home", home).Out, "busy")
 	}
 	testutil.WaitUntil(t, "the trial to begin", func() bool { _, err := os.Stat(began); return err == nil })
 	testutil.WaitUntil(t, "the trial to be busy", runs)
-	b.swath("up", "box", "--slots", "2", "--home", home).Want(t, 0).Stdout(t, "2 slots")
+	b.swath("up", "box", "--slots", "2", "--home", home).Want(t, 0).WantStdout(t, "2 slots")
 	testutil.WaitUntil(t, "the trial to be taken over", runs)
 
 	connection := strings.Fields(string(harness.Output(t, "pgrep", "-P", fmt.Sprint(recorded(t, filepath.Join(home, "up", "box.link.json"))))))
@@ -192,9 +192,9 @@ func TestUp(t *testing.T) {
 		t.Errorf("want one trial that finished in its first attempt, got %+v", rows)
 	}
 
-	b.swath("up", "--status", "--home", home).Want(t, 0).Stdout(t, "box", "idle", "ssh")
-	b.swath("down", "crate", "--home", home).Want(t, 2).Stderr(t, "crate")
-	b.swath("down", "--home", home).Want(t, 0).Stdout(t, "box: stopped", "coordinator: stopped")
+	b.swath("up", "--status", "--home", home).Want(t, 0).WantStdout(t, "box", "idle", "ssh")
+	b.swath("down", "crate", "--home", home).Want(t, 2).WantStderr(t, "crate")
+	b.swath("down", "--home", home).Want(t, 0).WantStdout(t, "box: stopped", "coordinator: stopped")
 	if out, err := exec.Command("pgrep", "-f", b.home+"/.swath/bin").Output(); err == nil {
 		t.Errorf("processes %s are left on the machine", out)
 	}
@@ -212,8 +212,8 @@ func TestUpWithOtherForwardings(t *testing.T) {
 	defer func() { _ = l.Close() }() // nobody connected
 	b.set(fmt.Sprintf("LocalForward %s 127.0.0.1:1\nExitOnForwardFailure yes\nRemoteCommand exit 7\n", l.Addr()))
 	t.Cleanup(func() { b.swath("down", "--home", home) })
-	b.swath("up", "box", "--slots", "1", "--home", home).Want(t, 0).Stdout(t, "through ssh")
-	b.swath("up", "--status", "--home", home).Want(t, 0).Stdout(t, "idle")
+	b.swath("up", "box", "--slots", "1", "--home", home).Want(t, 0).WantStdout(t, "through ssh")
+	b.swath("up", "--status", "--home", home).Want(t, 0).WantStdout(t, "idle")
 }
 
 // Machines that share the user's home have a worker each, and none ends a process of another one.
@@ -227,7 +227,7 @@ func TestUpWithASharedHome(t *testing.T) {
 	b.hasProgram()
 	t.Cleanup(func() { b.swath("down", "--home", home) })
 	for range 2 { // the second time nothing is to do
-		b.swath("up", "box", "crate", "--slots", "1", "--home", home).Want(t, 0).Stdout(t, "box: worker ", "crate: worker ")
+		b.swath("up", "box", "crate", "--slots", "1", "--home", home).Want(t, 0).WantStdout(t, "box: worker ", "crate: worker ")
 	}
 	status := b.swath("up", "--status", "--home", home).Want(t, 0).Out
 	if strings.Count(status, "idle") != 2 {
@@ -257,14 +257,14 @@ func TestUpRepairs(t *testing.T) {
 	kill()
 	testutil.WaitUntil(t, "the worker to be away", func() bool { return strings.Contains(b.swath("up", "--status", "--home", home).Out, "away") })
 	args := []string{"launch", "repair", "--every", "100ms", "--home", home} // as up does, but more often
-	repair := harness.Launch(t, exec.Command("env", append([]string{"PATH=" + b.path, harness.TestBinary(t)}, args...)...), args)
+	repair := harness.StartCommand(t, exec.Command("env", append([]string{"PATH=" + b.path, harness.TestBinary(t)}, args...)...), args)
 	testutil.WaitUntil(t, "the worker to be back", func() bool { return strings.Contains(b.swath("up", "--status", "--home", home).Out, "idle") })
 	repair.Kill()
 
 	kill()
-	b.swath("up", "--home", home).Want(t, 0).Stdout(t, "box: worker ", "3 slots")
+	b.swath("up", "--home", home).Want(t, 0).WantStdout(t, "box: worker ", "3 slots")
 	b.swath("down", "--home", home).Want(t, 0)
-	b.swath("up", "--home", home).Want(t, 2).Stderr(t, "needs at least one SSH host")
+	b.swath("up", "--home", home).Want(t, 2).WantStderr(t, "needs at least one SSH host")
 }
 
 // The machine of the coordinator is lost. From a restored home, up takes over the workers that the lost one had started.
@@ -277,7 +277,7 @@ func TestUpFromABackup(t *testing.T) {
 	b.swath("up", "box", "--slots", "1", "--home", lost).Want(t, 0)
 	b.swath("submit", g.File, "--home", lost).Want(t, 0)
 	g.AwaitAttempts(1)
-	harness.Swath(t, "backup", file, "--home", lost).Want(t, 0)
+	harness.RunInProcess(t, "backup", file, "--home", lost).Want(t, 0)
 	records, err := filepath.Glob(filepath.Join(lost, "up", "*.json"))
 	if err != nil || len(records) != 3 {
 		t.Fatalf("want records of the coordinator, the connection and the repairer, got %v, %v", records, err)
@@ -286,13 +286,13 @@ func TestUpFromABackup(t *testing.T) {
 		harness.Output(t, "kill", "-9", fmt.Sprint(recorded(t, record)))
 	}
 
-	harness.Swath(t, "restore", file, "--home", restored).Want(t, 0)
-	b.swath("up", "--home", restored).Want(t, 0).Stdout(t, "box: worker ", "1 slot")
-	if list := harness.Swath(t, "workers", "--home", restored).Out; strings.Count(list, "box") != 1 {
+	harness.RunInProcess(t, "restore", file, "--home", restored).Want(t, 0)
+	b.swath("up", "--home", restored).Want(t, 0).WantStdout(t, "box: worker ", "1 slot")
+	if list := harness.RunInProcess(t, "workers", "--home", restored).Out; strings.Count(list, "box") != 1 {
 		t.Errorf("the workers are\n%s", list)
 	}
 	g.ReleaseTrials()
-	harness.Swath(t, "watch", "saved", "--home", restored).Want(t, 0)
+	harness.RunInProcess(t, "watch", "saved", "--home", restored).Want(t, 0)
 	if n := g.StartCounts(); len(n) != 1 || n[0] != 1 {
 		t.Errorf("the trials began %v times", n)
 	}
@@ -326,7 +326,7 @@ func TestUpDirectly(t *testing.T) {
 	if strings.Contains(o.Out, "through ssh") {
 		t.Errorf("the worker does not reach the coordinator directly: %s", o.Out)
 	}
-	b.swath("token", "ls", "--home", home).Want(t, 0).Stdout(t, "box", "member")
+	b.swath("token", "ls", "--home", home).Want(t, 0).WantStdout(t, "box", "member")
 	b.swath("down", "box", "--home", home).Want(t, 0)
 	if err := c.Cmd.Process.Signal(syscall.Signal(0)); err != nil {
 		t.Errorf("down stopped a coordinator that up had not started: %v", err)

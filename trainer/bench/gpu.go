@@ -96,7 +96,7 @@ func checkGPU(ctx context.Context, api string, env []string) (_ Speed, err error
 // runSelfChecks runs all self-checks, and leaves the GPU in float32.
 func runSelfChecks(gpu *device.Device) error {
 	for _, precision := range append([]string{"float32"}, gpu.Precisions...) {
-		if err := trainer.CheckProducts(gpu, precision); err != nil {
+		if err := trainer.CheckMatrixProducts(gpu, precision); err != nil {
 			return err
 		}
 	}

@@ -117,7 +117,7 @@ func (f *Dir) write(c *Checkpoint) (err error) {
 	if err = errors.Join(err, file.Close()); err != nil {
 		return err
 	}
-	return fileio.Rename(temp, name)
+	return fileio.RenameDurably(temp, name)
 }
 
 type file struct {

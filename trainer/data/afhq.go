@@ -63,7 +63,7 @@ func copyDirAtomically(root string, files fs.FS) error {
 		if fileio.IsDir(root) {
 			_ = os.Remove(root) // unless it is empty, renaming reports the error
 		}
-		err = fileio.Rename(complete, root)
+		err = fileio.RenameDurably(complete, root)
 	}
 	return errors.Join(err, os.RemoveAll(partial))
 }

@@ -44,12 +44,12 @@ func (d *Dataset) Image(s Split, i int) []uint8 {
 	return s.Images[i*n : (i+1)*n : (i+1)*n]
 }
 
-// Batch fills dst with the images idx of a split, in NCHW order, each value normalised as
+// FillNormalizedBatch fills dst with the images idx of a split, in NCHW order, each value normalised as
 // (pixel/255 - Mean) / Std of its channel. dst must hold exactly len(idx) images.
 //
 // Several goroutines may take batches at once. Batch fails if dst has another length, or if an index is outside the
 // split; dst may then be partly filled.
-func (d *Dataset) Batch(dst []float32, s Split, idx []int) error {
+func (d *Dataset) FillNormalizedBatch(dst []float32, s Split, idx []int) error {
 	n, plane := d.ImageLen(), d.Height*d.Width
 	if len(dst) != len(idx)*n {
 		return fmt.Errorf("batch of %d images of %s needs %d values, the destination has %d", len(idx), d.Name, len(idx)*n, len(dst))

@@ -32,7 +32,7 @@ func TestBatchNormalises(t *testing.T) {
 	d := toy(20, 10, 3)
 	idx := []int{3, 0, 3}
 	dst := make([]float32, len(idx)*d.ImageLen())
-	if err := d.Batch(dst, d.Train, idx); err != nil {
+	if err := d.FillNormalizedBatch(dst, d.Train, idx); err != nil {
 		t.Fatal(err)
 	}
 	for k, i := range idx {
@@ -57,7 +57,7 @@ func TestBatchRefuses(t *testing.T) {
 		{8, []int{20}, "image 20 is outside the split of 20"},
 		{8, []int{-1}, "image -1 is outside"},
 	} {
-		err := d.Batch(make([]float32, c.values), d.Train, c.idx)
+		err := d.FillNormalizedBatch(make([]float32, c.values), d.Train, c.idx)
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v: error %v, want %q", c.idx, err, c.want)
 		}
@@ -71,7 +71,7 @@ func TestBatchOfConstantChannel(t *testing.T) {
 	}
 	d.computeStats()
 	dst := make([]float32, 8)
-	if err := d.Batch(dst, d.Train, []int{0}); err != nil {
+	if err := d.FillNormalizedBatch(dst, d.Train, []int{0}); err != nil {
 		t.Fatal(err)
 	}
 	for _, v := range dst {

@@ -40,7 +40,7 @@ func (l *loader) fill(dst []float32, s data.Split, idx []int) error {
 		l.scratch = make([]float32, len(idx)*n)
 	}
 	planes := l.scratch[:len(idx)*n]
-	if err := l.data.Batch(planes, s, idx); err != nil {
+	if err := l.data.FillNormalizedBatch(planes, s, idx); err != nil {
 		return err
 	}
 	pixels := n / channels

@@ -33,7 +33,7 @@ func newAugmentation(c *Config, d *data.Dataset) (*augmentation, error) {
 	// Normalise a black image like any other image.
 	n, plane := d.ImageLen(), d.Height*d.Width
 	pixels := make([]float32, n)
-	if err := d.Batch(pixels, data.Split{Images: make([]uint8, n), Labels: []int{0}}, []int{0}); err != nil {
+	if err := d.FillNormalizedBatch(pixels, data.Split{Images: make([]uint8, n), Labels: []int{0}}, []int{0}); err != nil {
 		return nil, err
 	}
 	for ch := range d.Channels {

@@ -33,7 +33,7 @@ func TestAugmentation(t *testing.T) {
 		idx[i] = i
 	}
 	plain := make([]float32, len(d.Train.Images))
-	if err := d.Batch(plain, d.Train, idx); err != nil {
+	if err := d.FillNormalizedBatch(plain, d.Train, idx); err != nil {
 		t.Fatal(err)
 	}
 	augmented := func(kind string, seed uint64, epoch int, idx []int) []float32 {
@@ -42,7 +42,7 @@ func TestAugmentation(t *testing.T) {
 			t.Fatal(err)
 		}
 		out := make([]float32, len(idx)*n)
-		if err := d.Batch(out, d.Train, idx); err != nil {
+		if err := d.FillNormalizedBatch(out, d.Train, idx); err != nil {
 			t.Fatal(err)
 		}
 		a.apply(out, idx, epoch)

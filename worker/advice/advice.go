@@ -89,7 +89,7 @@ func (t *Trial) ambiguousMetricHint() sweeps.Hint {
 func (t *Trial) output(stream exec.Stream) []byte {
 	text, read := t.outputCache[stream]
 	if !read {
-		text = exec.Output(t.Dir, stream)
+		text = exec.ReadLogHeadAndTail(t.Dir, stream)
 		t.outputCache[stream] = text
 	}
 	return text

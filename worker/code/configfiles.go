@@ -18,8 +18,8 @@ func WithConfigFiles(dir string, task *sweeps.Task, parameters []string, values 
 		return values
 	}
 	program := MacroValues(dir, task).Program
-	script := Script(task)
-	files := program.ConfigFiles(task, script, parameters, Reader(dir))
+	script := ScriptPath(task)
+	files := program.ConfigFiles(task, script, parameters, FileReaderIn(dir))
 	if groups := program.HydraDir(script); groups != "" {
 		files = append(files, hydraGroupFiles(dir, groups, values)...)
 	}
@@ -45,22 +45,22 @@ func hydraGroupFiles(dir, groups string, values []any) (files []string) {
 	return files
 }
 
-// Script returns the path of a task's script, with slashes; empty if the command has none in Python.
-func Script(task *sweeps.Task) string {
-	words := command.ArgsReceiver(task.Command)
+// ScriptPath returns the path of a task's script, with slashes; empty if the command has none in Python.
+func ScriptPath(task *sweeps.Task) string {
+	words := command.CommandReceivingArgs(task.Command)
 	if i := slices.IndexFunc(words, func(word string) bool { return path.Ext(word) == ".py" }); task.Program == "" && i >= 0 {
 		return filepath.ToSlash(words[i])
 	}
 	return filepath.ToSlash(task.Program)
 }
 
-// Reader returns a function that reads files, with relative paths taken from a directory.
-func Reader(dir string) func(file string) ([]byte, error) {
+// FileReaderIn returns a function that reads files, with relative paths taken from a directory.
+func FileReaderIn(dir string) func(file string) ([]byte, error) {
 	return func(file string) ([]byte, error) { return os.ReadFile(pathIn(dir, file)) }
 }
 
-// NoHydraKeys is [command.Program.InputsHydraRejects] for a trial of a program in a directory.
-func NoHydraKeys(dir string, task *sweeps.Task, program *command.Program, params sweeps.Params) []string {
+// InputsHydraRejects is [command.Program.InputsHydraRejects] for a trial of a program in a directory.
+func InputsHydraRejects(dir string, task *sweeps.Task, program *command.Program, params sweeps.Params) []string {
 	isThere := func(name string) bool { return fileio.Exists(pathIn(dir, name)) }
-	return program.InputsHydraRejects(Script(task), task.Inputs, params, isThere, Reader(dir))
+	return program.InputsHydraRejects(ScriptPath(task), task.Inputs, params, isThere, FileReaderIn(dir))
 }

@@ -56,7 +56,7 @@ func TestHydraGetsNoInputThatItsConfigLacks(t *testing.T) {
 		task := &sweeps.Task{Command: []string{"python", "train.py", "${args}"}, Inputs: []string{"depth", "lr", "model", "variant"}}
 		params := sweeps.Params{"variant": "full", "lr": int64(1), "depth": int64(2), "model": "small", "noise": true}
 		values := MacroValues(f.dir, task)
-		values.RejectedParams = NoHydraKeys(f.dir, task, values.Program, params)
+		values.RejectedParams = InputsHydraRejects(f.dir, task, values.Program, params)
 		line, err := command.Line(task, params, values)
 		if err != nil || !strings.EqualFold(strings.Join(line[2:], " "), want) {
 			t.Errorf("with the defaults %s, the command is %q, %v", defaults, line, err)

@@ -237,8 +237,8 @@ func (d *Delivery) UndeliveredParams(task *sweeps.Task) []string {
 	})
 }
 
-// Apply returns a task whose command names the edited files.
-func (d *Delivery) Apply(task *sweeps.Task) *sweeps.Task {
+// TaskWithEditedPaths returns a task whose command names the edited files.
+func (d *Delivery) TaskWithEditedPaths(task *sweeps.Task) *sweeps.Task {
 	if len(d.replacements) == 0 {
 		return task
 	}

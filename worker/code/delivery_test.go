@@ -58,7 +58,7 @@ func TestDelivery(t *testing.T) {
 			}
 			continue
 		}
-		got, err := command.Line(d.Apply(task), d.Params, MacroValues(dir, task))
+		got, err := command.Line(d.TaskWithEditedPaths(task), d.Params, MacroValues(dir, task))
 		for _, f := range d.Files {
 			got = append(got, string(f.Text))
 		}

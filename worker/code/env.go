@@ -25,8 +25,8 @@ func HasPython(dir string) bool {
 	return dir != "" && (fileio.IsFile(python) || fileio.IsFile(python+".exe"))
 }
 
-// Activate returns the changes to env that activate the environment in a directory.
-func Activate(env []string, dir string) []string {
+// ActivationEnv returns the changes to env that activate the environment in a directory.
+func ActivationEnv(env []string, dir string) []string {
 	if runtime.GOOS == "windows" { // where the variable is spelled Path
 		env = append([]string{"PATH=" + os.Getenv("PATH")}, env...)
 	}
@@ -37,10 +37,10 @@ func Activate(env []string, dir string) []string {
 	return []string{path, "VIRTUAL_ENV=" + dir}
 }
 
-// ActiveEnviron returns the environment that variables activate, or "". If there are two, PATH decides.
-func ActiveEnviron(env []string) string {
+// ActivePythonEnv returns the environment that variables activate, or "". If there are two, PATH decides.
+func ActivePythonEnv(env []string) string {
 	venv, conda := environ.Get(env, "VIRTUAL_ENV"), environ.Get(env, "CONDA_PREFIX")
-	if venv != "" && conda != "" && filepath.Dir(Python(env)) == binDir(conda) {
+	if venv != "" && conda != "" && filepath.Dir(FindPython(env)) == binDir(conda) {
 		return conda
 	}
 	return cmp.Or(venv, conda)
@@ -66,8 +66,8 @@ func RelativeToHome(path string) string {
 	return ""
 }
 
-// FindEnviron returns where this machine has an environment: at the same path, or else at the same place in the user's home directory.
-func FindEnviron(dir, inHome string) string {
+// FindPythonEnv returns where this machine has an environment: at the same path, or else at the same place in the user's home directory.
+func FindPythonEnv(dir, inHome string) string {
 	if HasPython(dir) {
 		return dir
 	}
@@ -77,8 +77,8 @@ func FindEnviron(dir, inHome string) string {
 	return ""
 }
 
-// Python returns the interpreter in the PATH of env, or "". The preferred names come before python and python3.
-func Python(env []string, preferred ...string) string {
+// FindPython returns the interpreter in the PATH of env, or "". The preferred names come before python and python3.
+func FindPython(env []string, preferred ...string) string {
 	dirs := filepath.SplitList(cmp.Or(environ.Get(env, "PATH"), os.Getenv("PATH")))
 	for _, name := range append(preferred, "python", "python3") {
 		if runtime.GOOS == "windows" {
@@ -93,10 +93,10 @@ func Python(env []string, preferred ...string) string {
 	return ""
 }
 
-// EnvironTime is when packages were last installed into a virtual environment or removed from it; zero if
+// LastInstallTime is when packages were last installed into a virtual environment or removed from it; zero if
 // it has none. If a directory with the same name on another machine has the same time, it is the same
 // directory, or a copy.
-func EnvironTime(dir string) (last time.Time) {
+func LastInstallTime(dir string) (last time.Time) {
 	if dir == "" {
 		return last
 	}

@@ -82,7 +82,7 @@ func rankConfig(name, commandText, source string) int {
 func SettingsHint(dir string, task *sweeps.Task, params sweeps.Params, names []string) string {
 	var files, keys []string
 	for _, file := range ConfigCandidates(dir, task, params, true) {
-		text, _ := Reader(dir)(file) // an unreadable file has no keys
+		text, _ := FileReaderIn(dir)(file) // an unreadable file has no keys
 		found := command.ConfigFile{Path: file, Keys: names}.MatchingKeys(text)
 		if len(found) > 0 && !slices.Contains(task.Settings, file) {
 			files, keys = append(files, file), append(keys, slices.Sorted(maps.Keys(found))...)

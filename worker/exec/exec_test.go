@@ -405,7 +405,7 @@ func TestWhatCannotStartSaysWhy(t *testing.T) {
 				o, _ := p.Wait()
 				t.Fatalf("it started, and ended as %+v", o)
 			}
-			o := exec.StartOutcome(err)
+			o := exec.OutcomeOfStartError(err)
 			if o.Class != tc.class || o.ExitCode != -1 || !strings.Contains(o.Message, tc.want) || strings.Contains(o.Message, "\n") {
 				t.Errorf("outcome %+v, want class %s and a line with %q", o, tc.class, tc.want)
 			}

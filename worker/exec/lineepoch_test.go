@@ -16,7 +16,7 @@ func TestALineKeepsItsEpochBesideItsStep(t *testing.T) {
 		"step=1200 time/epoch: 12 loss=0.5":  {Step: 1200},
 		"step=1200 best epoch: 2 loss = 0.5": {Step: 1200},
 	} {
-		points, _, _, err := ReadOutput([]sweeps.MetricRule{{Name: "loss"}}, strings.NewReader(line+"\n"), strings.NewReader(""))
+		points, _, _, err := ParsePrintedMetrics([]sweeps.MetricRule{{Name: "loss"}}, strings.NewReader(line+"\n"), strings.NewReader(""))
 		if err != nil || len(points) != 1 || points[0].Step != want.Step || points[0].LineEpoch != want.LineEpoch || points[0].HasEpoch {
 			t.Errorf("%q has the points %+v (%v)", line, points, err)
 		}

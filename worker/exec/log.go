@@ -134,9 +134,9 @@ func fileTail(path string, n int64) (tail []byte, offset int64) {
 	return tail, offset
 }
 
-// Output returns what an attempt printed on a stream. A long output lacks its middle, as the metrics of a whole training stand at the
+// ReadLogHeadAndTail returns what an attempt printed on a stream. A long output lacks its middle, as the metrics of a whole training stand at the
 // beginning or at the end.
-func Output(attemptDir string, stream Stream) []byte {
+func ReadLogHeadAndTail(attemptDir string, stream Stream) []byte {
 	const part = 128 << 10
 	text, offset := fileTail(logFile(attemptDir, stream), part)
 	if offset == 0 {

@@ -48,7 +48,7 @@ func withDefaultSlack(start func()) { start() }
 // awaitEnd does nothing: the caller's p.Wait blocks until the end.
 func awaitEnd(*os.Process) {}
 
-// Trim cannot free a part of a file: the output of a chatty trainer keeps all its disk space.
-func Trim(_ string, s Stream, from, _ int64) (end int64, err error) {
+// FreeLogRange cannot free a part of a file: the output of a chatty trainer keeps all its disk space.
+func FreeLogRange(_ string, s Stream, from, _ int64) (end int64, err error) {
 	return from, fmt.Errorf("trim the attempt's %s: %w", s, errors.ErrUnsupported)
 }

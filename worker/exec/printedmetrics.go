@@ -160,9 +160,9 @@ func (f *Follower) CurveAt(metric string, then Moment, written time.Time) ([]Pla
 	return t.curves.history[metric], err
 }
 
-// ReadOutput reads the metrics from the printed output of an attempt. ambiguities has the
+// ParsePrintedMetrics reads the metrics from the printed output of an attempt. ambiguities has the
 // result of [AmbiguityHint] for the metrics that have one.
-func ReadOutput(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, ambiguities map[string]sweeps.Hint, err error) {
+func ParsePrintedMetrics(rules []sweeps.MetricRule, stdout, stderr io.Reader) (points []sweeps.Point, forms map[string]sweeps.PrintedForm, ambiguities map[string]sweeps.Hint, err error) {
 	found, sources, err := scrape.ReadAll(toScrapeRules(rules), stdout, stderr)
 	lastStep := map[string]int64{}
 	for _, p := range found {

@@ -9,11 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Trim frees the disk space of a stream's bytes from one offset to another. The bytes then
+// FreeLogRange frees the disk space of a stream's bytes from one offset to another. The bytes then
 // read as zeros, later bytes keep their offsets, and the trainer may keep writing. Trim
 // frees whole blocks only, and returns where the freed part ends. An error that wraps
 // errors.ErrUnsupported says that the file system cannot do that.
-func Trim(attemptDir string, s Stream, from, to int64) (end int64, err error) {
+func FreeLogRange(attemptDir string, s Stream, from, to int64) (end int64, err error) {
 	const block = 4096
 	from, to = (from+block-1)/block*block, to/block*block
 	if to <= from {

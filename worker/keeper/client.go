@@ -150,8 +150,8 @@ func (c *Client) Forget(key string) {
 	}
 }
 
-// Drop kills an attempt whose end nobody needs to know.
-func (c *Client) Drop(key string) {
+// KillAndForget kills an attempt whose end nobody needs to know.
+func (c *Client) KillAndForget(key string) {
 	_ = c.send(request{Kill: key, Forget: []string{key}}) // a keeper that is gone keeps nothing
 }
 

@@ -135,7 +135,7 @@ func TestWhatPackageExecSaysComesThrough(t *testing.T) {
 	if err == nil {
 		err = p.AwaitStart()
 	}
-	if o := exec.StartOutcome(err); err == nil || o.Class != sweeps.ClassSpec || !strings.Contains(o.Message, "nothing") {
+	if o := exec.OutcomeOfStartError(err); err == nil || o.Class != sweeps.ClassSpec || !strings.Contains(o.Message, "nothing") {
 		t.Errorf("error %v", err)
 	}
 	for range 100 {
@@ -183,7 +183,7 @@ func TestTheNextAgentIsTold(t *testing.T) {
 	if a.Outcome != nil || a.PID != runs.Pid() || string(a.Record) != string(record.Content) || a.Dir != runs.dir {
 		t.Fatalf("runs: %+v", a)
 	}
-	second.Drop("stranger 2")
+	second.KillAndForget("stranger 2")
 	testutil.WaitUntil(t, "the end of the stranger", func() bool { return !alive(stranger.Pid()) })
 	if err := os.WriteFile(gate, nil, 0o600); err != nil {
 		t.Fatal(err)

@@ -114,7 +114,7 @@ type exitedReply struct {
 	Started *startedReply // if it was not sent before
 }
 
-// startError is the agent's copy of the keeper's error: exec.StartOutcome turns it back into
+// startError is the agent's copy of the keeper's error: exec.OutcomeOfStartError turns it back into
 // the keeper's outcome.
 type startError struct{ outcome sweeps.Outcome }
 

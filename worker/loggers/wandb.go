@@ -36,7 +36,7 @@ func (t *trial) takeRunFiles(paths []string) (others []string) {
 		if t.isRunOwnerKnown[path] || slices.ContainsFunc(t.state.Runs, isSame) {
 			continue
 		}
-		needs, known := wandb.NeedsReading(path, t.WandbKey, exec.ArtifactDir(t.Dir))
+		needs, known := wandb.HasUnreceivedMetrics(path, t.WandbKey, exec.ArtifactDir(t.Dir))
 		if t.isRunOwnerKnown == nil {
 			t.isRunOwnerKnown = map[string]bool{}
 		}
@@ -93,14 +93,14 @@ func (t *trial) followRun(r *runFile) error {
 	}
 	for !r.Done {
 		before := r.Offset
-		lines, offset, readErr := r.reader.History(r.Path)
+		lines, offset, readErr := r.reader.ReadHistoryLines(r.Path)
 		if errors.Is(readErr, fs.ErrNotExist) { // the script has cleaned up
 			readErr = nil
 		}
 		r.Offset = offset
 		atEnd := len(lines) == 0
 		if atEnd && t.ended {
-			lines, r.Done = r.reader.Summary(), true
+			lines, r.Done = r.reader.SummaryLines(), true
 		}
 		if len(lines) > 0 {
 			if err := t.appendToReport(lines); err != nil {

@@ -9,9 +9,9 @@ import (
 	"strings"
 )
 
-// Clone copies a virtual environment, if it exists. Packages become hard links, which take no space;
+// CloneVenv copies a virtual environment, if it exists. Packages become hard links, which take no space;
 // installers replace files instead of changing them. Scripts and settings are rewritten, because they contain the environment's path.
-func Clone(from, to string) error {
+func CloneVenv(from, to string) error {
 	if _, err := os.Stat(from); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -44,13 +44,13 @@ func (at *Attempt) Release() error {
 			at.uploader.evictCached(func(d *localDir, _ int) bool { return d.Ref.TrialKey == at.Ref.TrialKey })
 		}
 	}
-	at.Discard()
+	at.DeleteCheckpointDir()
 	return nil
 }
 
-// Discard removes the checkpoint directory of an attempt whose script has not run, or whose files Release found to be dispensable.
+// DeleteCheckpointDir removes the checkpoint directory of an attempt whose script has not run, or whose files Release found to be dispensable.
 // It frees the path first, because deleting large files takes time.
-func (at *Attempt) Discard() {
+func (at *Attempt) DeleteCheckpointDir() {
 	dir := at.CheckpointDir
 	if dir == "" || os.Remove(dir) == nil {
 		return

@@ -17,9 +17,9 @@ func attemptMark(key string, served bool) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, key, served)))
 }
 
-// Config returns the file from which a trial's client reads its parameters and its mark. Call it after [Server.Environ], which
+// ClientConfigYAML returns the file from which a trial's client reads its parameters and its mark. Call it after [Server.Environ], which
 // decides where the client reports.
-func (s *Server) Config(key string, params sweeps.Params) []byte {
+func (s *Server) ClientConfigYAML(key string, params sweeps.Params) []byte {
 	marked := sweeps.Params{markKey: attemptMark(key, s.findTrial(key) != nil)}
 	maps.Copy(marked, params)
 	return encodeConfig(marked)

@@ -14,7 +14,7 @@
 //
 // # Rules
 //
-//   - The client finds its parameters in a file ([Server.Config]), and the server by its environment
+//   - The client finds its parameters in a file ([Server.ClientConfigYAML]), and the server by its environment
 //     ([Server.Environ]). If the user has set where the client reports, the server is not
 //     used.
 //   - Metrics become lines of the trial's report file, so the rest of the worker knows nothing of

@@ -24,9 +24,9 @@ func isOffline(path string) bool {
 	return strings.HasPrefix(filepath.Base(filepath.Dir(path)), "offline-run-")
 }
 
-// NeedsReading reports whether a run file has metrics of a trial that the server does not receive. key and dir are those of the [Trial].
+// HasUnreceivedMetrics reports whether a run file has metrics of a trial that the server does not receive. key and dir are those of the [Trial].
 // known is false until the client has written the run's configuration.
-func NeedsReading(path, key, dir string) (needs, known bool) {
+func HasUnreceivedMetrics(path, key, dir string) (needs, known bool) {
 	if isOffline(path) && filepath.Dir(filepath.Dir(path)) == filepath.Join(dir, "wandb") {
 		return true, true // even without a mark, which the runs of wandb.agent lack
 	}
@@ -63,8 +63,8 @@ func NewRunReader(reported int64) *RunReader {
 	}
 }
 
-// History returns up to about a megabyte of new lines, and the offset after their records. The lines are valid even with an error.
-func (r *RunReader) History(path string) (lines []byte, offset int64, err error) {
+// ReadHistoryLines returns up to about a megabyte of new lines, and the offset after their records. The lines are valid even with an error.
+func (r *RunReader) ReadHistoryLines(path string) (lines []byte, offset int64, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, r.reportedOffset, err
@@ -106,8 +106,8 @@ func (r *RunReader) convertToReportLines(record wandbfile.Record) []byte {
 	return nil
 }
 
-// Summary returns the lines for the metrics that only the summary has. Call it after the whole history was read.
-func (r *RunReader) Summary() []byte {
+// SummaryLines returns the lines for the metrics that only the summary has. Call it after the whole history was read.
+func (r *RunReader) SummaryLines() []byte {
 	metrics, time := r.run.decodeMetricsAndStep(slices.Collect(maps.Values(r.summary)))
 	return r.run.formatReportLines(r.run.takeChangedSummaryMetrics(metrics), time)
 }

@@ -105,11 +105,11 @@ func TestOfflineRunIsRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := NewRunReader(0)
-		got, _, err := r.History(filepath.Join(runDir, "run-a.wandb"))
+		got, _, err := r.ReadHistoryLines(filepath.Join(runDir, "run-a.wandb"))
 		if (err != nil) != c.bad {
 			t.Errorf("%s: error %v", name, err)
 		}
-		if got = append(got, r.Summary()...); string(got) != want {
+		if got = append(got, r.SummaryLines()...); string(got) != want {
 			t.Errorf("%s: the report has %d bytes, not %d, and begins with %.300s", name, len(got), len(want), got)
 		}
 	}
@@ -123,7 +123,7 @@ func TestOfflineRunIsRead(t *testing.T) {
 		if err := os.WriteFile(file, whole[:min(size, len(whole))], 0o644); err != nil {
 			t.Fatal(err)
 		}
-		lines, offset, err := r.History(file)
+		lines, offset, err := r.ReadHistoryLines(file)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -132,7 +132,7 @@ func TestOfflineRunIsRead(t *testing.T) {
 			r = NewRunReader(offset)
 		}
 	}
-	if got = append(got, r.Summary()...); string(got) != want {
+	if got = append(got, r.SummaryLines()...); string(got) != want {
 		t.Errorf("the growing file gives %d bytes, not %d", len(got), len(want))
 	}
 }
@@ -155,7 +155,7 @@ func TestOnlyOwnUnservedRunsNeedReading(t *testing.T) {
 		path := filepath.Join(t.TempDir(), c.runDir, "run-a.wandb")
 		os.Mkdir(filepath.Dir(path), 0o755)
 		os.WriteFile(path, c.file, 0o644)
-		if needs, known := NeedsReading(path, "mine", t.TempDir()); needs != c.needs || known != c.known {
+		if needs, known := HasUnreceivedMetrics(path, "mine", t.TempDir()); needs != c.needs || known != c.known {
 			t.Errorf("a run %s: needs reading: %v, known: %v", c.name, needs, known)
 		}
 	}

@@ -53,7 +53,7 @@ func run(names []string) (err error) {
 			if seed := *firstSeed + uint64(i); isOptuna(name) {
 				lowest, err = rival.Run(p, name, fullRuns, 1, seed)
 			} else {
-				lowest, err = bench.RunEpochs(p, name, fullRuns, seed)
+				lowest, err = bench.RunWithEpochBudget(p, name, fullRuns, seed)
 			}
 			if err != nil {
 				return err

@@ -303,7 +303,7 @@ func (d *download) verifyAndRename() error {
 			"hint: fetch again, or specify another source with --url", d.url, formatCount(d.partBytes), sum, d.file.sha256), d.removePart())
 	}
 	d.closePartOnWindows()
-	if err := fileio.Rename(d.partPath(), d.path); err != nil {
+	if err := fileio.RenameDurably(d.partPath(), d.path); err != nil {
 		return err
 	}
 	d.removeVersion()
