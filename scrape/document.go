@@ -46,7 +46,7 @@ func (s *Scanner) readDocumentLine(line []byte) (before int) {
 		ok = ok && d.Size < maxDocument
 		if ok && end > 0 {
 			d.Lines = append(d.Lines, text[:end])
-			d.Size = d.Size + end
+			d.Size += end
 		}
 		if !ok || d.Syntax.Open == "" {
 			root := parseDocument(strings.Join(d.Lines, "\n"))

@@ -147,12 +147,12 @@ func (f *File) Summary(name string) string {
 	if f.Spec.Repeat > 1 {
 		fmt.Fprintf(&b, ", each with %d seeds", f.Spec.Repeat)
 	}
-	if by := f.exclusionCause(); by != "" && f.Count.ExcludedTrials > 0 {
+	if by := f.exclusionCause(); by != "" && f.Count.Excluded > 0 {
 		points := "configurations"
-		if f.Count.ExcludedTrials == 1 {
+		if f.Count.Excluded == 1 {
 			points = "configuration"
 		}
-		fmt.Fprintf(&b, "; %s%s %s excluded by %s", about, console.Thousands(f.Count.ExcludedTrials), points, by)
+		fmt.Fprintf(&b, "; %s%s %s excluded by %s", about, console.Thousands(f.Count.Excluded), points, by)
 	}
 	if f.Spec.Settle != nil && f.Spec.Trainer != spec.ImportedTrainer {
 		fmt.Fprintf(&b, "; settling adds at most %s", console.TrialCount(analysis.MaxSettleTrials(f.Spec, f.Count.Trials)))

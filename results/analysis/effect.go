@@ -76,7 +76,7 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 	for _, name := range slices.Sorted(slices.Values(c.VaryingParams)) {
 		f := c.newFactor(name, list, false)
 		factors = append(factors, f)
-		comparisons = comparisons + len(f.Labels)*(len(f.Labels)-1)/2
+		comparisons += len(f.Labels) * (len(f.Labels) - 1) / 2
 	}
 	c.Adaptive = c.Adaptive || c.looksAdaptive(factors, tried)
 	for _, f := range factors {

@@ -233,7 +233,7 @@ func (f *Factor) Slope() Estimate {
 			if s != nil {
 				v, _ := s.Params.Get(f.Name)
 				terms = append(terms, term{s, float64(f.Level(v))})
-				levelSum = levelSum + terms[len(terms)-1].weight
+				levelSum += terms[len(terms)-1].weight
 				meanSum += float64(s.Mean)
 			}
 		}

@@ -183,14 +183,14 @@ func (n *noiseModel) fitSeedShifts(list []*Configuration, seeds int) {
 			shift += shifts.AtVec(a) / count
 		}
 		if len(s.seeds) != seeds {
-			s.Mean = s.Mean - NullFloat(shift)
-			s.lastMean = s.lastMean - shift
+			s.Mean -= NullFloat(shift)
+			s.lastMean -= shift
 		}
 		s.squares, s.freedom = 0, 0
 		for i, a := range s.seeds {
 			off := s.values[i] - float64(s.Mean) - shifts.AtVec(a)
 			s.squares += off * off
-			s.freedom = s.freedom + (1-1/sizes[a])*(1-1/count)
+			s.freedom += (1 - 1/sizes[a]) * (1 - 1/count)
 		}
 		totalFreedom += s.freedom
 	}

@@ -94,7 +94,7 @@ func (d Data) Histogram() Figure {
 	counts := make([]int, min(max(int(math.Sqrt(float64(len(values)))), 5), 40))
 	if low == high {
 		counts = counts[:1]
-		low = low - 0.5
+		low -= 0.5
 		high += 0.5
 	}
 	for _, v := range values {

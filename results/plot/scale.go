@@ -69,7 +69,7 @@ func (s *scale) chooseTicks(cells int, labelSize func(label string) int) {
 		}
 		s.ticks = []tick{{0.5, formatTick(roundToFourDigits(only), -1, true)}}
 		margin := max(math.Abs(s.low)/2, 0.5)
-		s.low = s.low - margin
+		s.low -= margin
 		s.high += margin
 		return
 	}

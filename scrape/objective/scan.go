@@ -68,7 +68,7 @@ func (s *series) add(v float64, line int) {
 	s.rises, s.falls = s.rises && v >= s.last, s.falls && v <= s.last
 	s.last = v
 	s.lastLineNumber = line
-	s.sum = s.sum + v
+	s.sum += v
 	if !math.IsNaN(v) {
 		s.min, s.max = min(s.min, v), max(s.max, v)
 	}

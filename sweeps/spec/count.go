@@ -15,10 +15,10 @@ type Count struct {
 	// Trials is what will run: at most the run cap, and math.MaxInt64 if the plan is
 	// not bounded.
 	Trials int64
-	// ExcludedTrials is how many indices of a grid a constraint excludes; always 0 for the
+	// Excluded is how many indices of a grid a constraint excludes; always 0 for the
 	// random method, which draws again.
-	ExcludedTrials int64
-	// Exact is false if Trials and ExcludedTrials are estimated from a sample, because the constraints connect too many
+	Excluded int64
+	// Exact is false if Trials and Excluded are estimated from a sample, because the constraints connect too many
 	// combinations.
 	Exact bool
 	// Bounded is false for a random sweep without run_cap, which never ends.
@@ -319,7 +319,7 @@ func (p *Plan) countGrid() Count {
 		})
 		allowedPoints = scaleByRatio(allowedPoints, allowed, visited)
 	}
-	n := Count{Trials: allowedPoints * p.repeat, ExcludedTrials: (p.pointCount - allowedPoints) * p.repeat, Exact: exact, Bounded: true}
+	n := Count{Trials: allowedPoints * p.repeat, Excluded: (p.pointCount - allowedPoints) * p.repeat, Exact: exact, Bounded: true}
 	p.countIncluded(&n)
 	if p.previousPlan != nil {
 		n = p.countAfterEdit(n)

@@ -206,8 +206,8 @@ func dimensionQuantile(d search.Dimension, u float64) float64 {
 	high := d.High
 	round := func(x float64) float64 { return x }
 	if d.Integer || d.Choices > 0 {
-		low = low - 0.5
-		high = high + 0.5
+		low -= 0.5
+		high += 0.5
 		round = math.Round
 	}
 	x := low + u*(high-low)

@@ -89,7 +89,7 @@ func (p *Plan) copyIndexRange(other *Plan) {
 // renumbersGrid reports whether the points of a grid get new indices after an edit of the file. The order of keys counts
 // here: released versions recorded trials with new indices after such an edit.
 func (p *Plan) renumbersGrid(before *Plan) bool {
-	if p.spec.Unique || p.spec.Continue != "" { // Compare allows no other points
+	if p.spec.Unique || p.spec.Continue != "" { // ClassifyEdit allows no other points
 		return false
 	}
 	a, b := topLevelValues(before.spec.source), topLevelValues(p.spec.source)
@@ -157,10 +157,10 @@ func (p *Plan) hasTrialBelow(t sweeps.PlannedTrial, below int64) bool {
 	return false
 }
 
-// maxSkippedDuplicates is how many points Skip passes over because the sweep had them before the edit.
+// maxSkippedDuplicates is how many points NextCandidateIndex passes over because the sweep had them before the edit.
 const maxSkippedDuplicates = 200
 
-// nextCandidateAfterEdit is Skip for a plan that follows another one.
+// nextCandidateAfterEdit is NextCandidateIndex for a plan that follows another one.
 func (p *Plan) nextCandidateAfterEdit(i int64) int64 {
 	if i < p.firstIndex {
 		if next := p.previousPlan.NextCandidateIndex(i); next < p.firstIndex {

@@ -19,7 +19,7 @@ import (
 const maxSkipSteps = 1000
 
 // NextCandidateIndex returns the lowest index from i on that may have a trial: no index before it has one. Usually the returned
-// index has a trial. If the constraints can only be tried point by point, Skip returns how far it looked, and At says
+// index has a trial. If the constraints can only be tried point by point, NextCandidateIndex returns how far it looked, and At says
 // whether there is a trial. NextCandidateIndex returns Size if no trial is left.
 func (p *Plan) NextCandidateIndex(i int64) int64 {
 	if p.previousPlan != nil {
@@ -28,7 +28,7 @@ func (p *Plan) NextCandidateIndex(i int64) int64 {
 	return p.nextCandidateInCurrentVersion(i)
 }
 
-// nextCandidateInCurrentVersion is Skip for this plan alone, without earlier versions of the file.
+// nextCandidateInCurrentVersion is NextCandidateIndex for this plan alone, without earlier versions of the file.
 func (p *Plan) nextCandidateInCurrentVersion(i int64) int64 {
 	if i < p.size {
 		i = p.nextCandidateInGrid(i)
@@ -43,7 +43,7 @@ func (p *Plan) nextCandidateInCurrentVersion(i int64) int64 {
 	return min(i, p.end)
 }
 
-// nextCandidateInGrid is Skip without the points of include.
+// nextCandidateInGrid is NextCandidateIndex without the points of include.
 func (p *Plan) nextCandidateInGrid(i int64) int64 {
 	if i >= p.size || len(p.spec.Space.constraints) == 0 || p.isSampled || p.shuffleKey != 0 {
 		return min(i, p.size)

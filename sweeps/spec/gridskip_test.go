@@ -61,7 +61,7 @@ constraints:
 ` + strings.Join(constraints, "")
 }
 
-// Whatever the constraints are, walking a grid by Skip finds the trials that looking at every index finds, and
+// Whatever the constraints are, walking a grid by NextCandidateIndex finds the trials that looking at every index finds, and
 // blocks are counted as points are.
 func TestSkipFindsWhatLookingFinds(t *testing.T) {
 	testutil.E2E(t)

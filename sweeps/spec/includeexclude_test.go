@@ -129,7 +129,7 @@ func TestMistakesInPoints(t *testing.T) {
 	}
 }
 
-// What Skip leaves out has no trial.
+// What NextCandidateIndex leaves out has no trial.
 func TestSkipWithInclude(t *testing.T) {
 	p := mustRead(t, `
 program: a

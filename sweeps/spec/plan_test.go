@@ -128,7 +128,7 @@ func TestPlanProperties(t *testing.T) {
 			}
 			points[i] = point
 		}
-		if c := p.Count(); c != (Count{Trials: trials, ExcludedTrials: excluded, Exact: true, Bounded: true}) {
+		if c := p.Count(); c != (Count{Trials: trials, Excluded: excluded, Exact: true, Bounded: true}) {
 			fail("count %+v, enumerated %d trials and %d excluded", c, trials, excluded)
 		}
 		for _, i := range r.Perm(len(points)) {
@@ -182,7 +182,7 @@ func TestHugeGrid(t *testing.T) {
 		t.Fatalf("size %d", p.Size())
 	}
 	want := Count{Trials: 1_000_000_000_000 / 2 / 10 * 9 / 10 * 9, Exact: true, Bounded: true}
-	want.ExcludedTrials = p.Size() - want.Trials
+	want.Excluded = p.Size() - want.Trials
 	if c := p.Count(); c != want {
 		t.Errorf("count %+v, want %+v", c, want)
 	}
@@ -207,14 +207,14 @@ func TestCountEstimates(t *testing.T) {
 	if c.Exact || !c.Bounded {
 		t.Errorf("count %+v of 10^7 combinations is not an estimate", c)
 	}
-	if half := float64(p.Size()) / 2; math.Abs(float64(c.Trials)-half) > 0.02*half || c.Trials+c.ExcludedTrials != p.Size() {
+	if half := float64(p.Size()) / 2; math.Abs(float64(c.Trials)-half) > 0.02*half || c.Trials+c.Excluded != p.Size() {
 		t.Errorf("count %+v, want about half of %d", c, p.Size())
 	}
 }
 
 func TestRunCap(t *testing.T) {
 	_, p := mustPlan(t, "method: grid\ntrainer: vit\nrun_cap: 2\nparameters: {a: {values: [1, 2, 3, 4]}}\nconstraints: [a != 1]\n")
-	if want := (Count{Trials: 2, ExcludedTrials: 1, Exact: true, Bounded: true}); p.Count() != want || p.Size() != 4 || p.RunCap() != 2 {
+	if want := (Count{Trials: 2, Excluded: 1, Exact: true, Bounded: true}); p.Count() != want || p.Size() != 4 || p.RunCap() != 2 {
 		t.Errorf("count %+v, size %d, cap %d", p.Count(), p.Size(), p.RunCap())
 	}
 }

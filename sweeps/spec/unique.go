@@ -48,7 +48,7 @@ func permute(number, count int64, key uint64) int64 {
 // checkUnique refuses constraints that leave next to nothing, because in a mixed order points are tried one by one.
 func (p *Plan) checkUnique() error {
 	const rare = 10_000
-	left := p.size - p.Count().ExcludedTrials
+	left := p.size - p.Count().Excluded
 	if left > p.size/rare {
 		return nil
 	}

@@ -39,8 +39,8 @@ func (s *LogSample) Extend(file io.WriterAt, dir string, stream Stream, to int64
 		if _, err := file.WriteAt(kept, s.Size); err != nil {
 			return err
 		}
-		s.End = s.End + int64(len(text))
-		s.Size = s.Size + int64(len(kept))
+		s.End += int64(len(text))
+		s.Size += int64(len(kept))
 	}
 	s.Thinned = s.Thinned || s.End < to
 	s.End = to
