@@ -131,8 +131,7 @@ func (at *Attempt) checkSaveEndedBeforeExit(written time.Time) bool {
 		return true
 	}
 	exitedWithoutSignal := out.ExitCode > 0 && out.ExitCode < 128
-	printedAfterWrite := !at.lastOutputTime().Before(written)
-	return wroteAfterSignal && (exitedWithoutSignal || printedAfterWrite)
+	return wroteAfterSignal && (exitedWithoutSignal || !at.lastOutputTime().Before(written))
 }
 
 // hasPointsAfter reports whether the script has reported or printed a metric after a moment, at which a file of the attempt was written.
