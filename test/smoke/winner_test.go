@@ -358,13 +358,23 @@ func numbersIn(text, pattern string, n int) (list []int64) {
 // checkModel fetches the model of a winner. If it may be missing, swath must say so, with the command that trains it again.
 func (c *contest) checkModel(name string, want contestTrial, status contestStatus, mayLack bool) {
 	out := filepath.Join(c.t.TempDir(), "model")
-	if o := c.swath("checkpoints", "get", name, "--out", out); o.Code != 0 {
+	o := c.swath("checkpoints", "get", name, "--out", out)
+	if o.Code != 0 {
 		rerun := fmt.Sprintf("swath rerun s/%d ", want.Index)
 		warned := slices.ContainsFunc(status.Warnings, func(w struct{ Kind, Message, Hint string }) bool { return w.Kind == "no-model" })
 		if !mayLack || !warned || !strings.Contains(o.Err, rerun) {
 			c.t.Errorf("the model is missing; the warnings are %v\n%s", status.Warnings, o.Transcript())
 		}
 		return
+	}
+	// The order in which trials ended decides whether another seed's model is still stored, and stands in.
+	substitutes := numbersIn(o.Err, fmt.Sprintf(`the model of trial s/%d is not kept; using trial s/(\d+)`, want.Index), 1)
+	if mayLack && len(substitutes) > 0 {
+		for _, trial := range c.trials() {
+			if trial.Index == substitutes[0] {
+				want.Params.Seed = trial.Params.Seed
+			}
+		}
 	}
 	model, _ := os.ReadFile(filepath.Join(out, "model"))
 	if p := want.Params; string(model) != fmt.Sprintf("%d %s %d %d %d\n", p.X, p.dataset(), p.Fold, p.Seed, p.Epochs) {
