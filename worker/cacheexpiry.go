@@ -17,7 +17,7 @@ const cacheExpiry = 14 * 24 * time.Hour
 
 // removeUnused removes the expired directories that can be made again.
 func (dc *dirCache) removeUnused() {
-	locks, _ := filepath.Glob(filepath.Join(dc.dir, "*.lock")) // the only error is a malformed pattern
+	locks, _ := fileio.Glob(dc.dir, "*.lock") // the only error is a malformed pattern
 	for _, lock := range locks {
 		dir := strings.TrimSuffix(lock, ".lock")
 		st, err := os.Stat(lock)
@@ -37,7 +37,7 @@ func (dc *dirCache) removeUnused() {
 	// These expire by their own modification time.
 	expiries := map[string]time.Duration{removingPrefix + "*": time.Hour, chunk.DigestCacheGlob: cacheExpiry, environPrefix + "*": cacheExpiry}
 	for pattern, expiry := range expiries {
-		left, _ := filepath.Glob(filepath.Join(dc.dir, pattern)) // likewise
+		left, _ := fileio.Glob(dc.dir, pattern) // likewise
 		for _, path := range left {
 			if st, err := os.Stat(path); err == nil && time.Since(st.ModTime()) > expiry {
 				_ = chunk.Remove(path)

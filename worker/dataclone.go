@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"swath/internal/chunk"
+	"swath/internal/fileio"
 )
 
 // Scripts often write caches beside their data, and permissions do not stop root. So each sweep and version of its code gets a clone of
@@ -57,7 +58,7 @@ func (dc *dirCache) unlinkClones(copyDir, gone string) {
 	if err != nil {
 		return // the clones expire later
 	}
-	trees, _ := filepath.Glob(filepath.Join(dc.dir, clonePrefix(copyDir)+"*", "tree")) // the only error is a malformed pattern
+	trees, _ := fileio.Glob(dc.dir, clonePrefix(copyDir)+"*", "tree") // the only error is a malformed pattern
 	for _, tree := range trees {
 		_ = m.RemoveSharedFiles(filepath.Join(gone, "tree"), tree) // what remains expires with the clone
 		dc.forgetFingerprint(filepath.Dir(tree))

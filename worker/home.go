@@ -156,7 +156,7 @@ func IDsInHome(root string) (ids []sweeps.WorkerID) {
 
 // leftoverDirs returns the entries of a subdirectory of all agents of a home, except for the empty directories of their pools.
 func leftoverDirs(root, name string) []string {
-	dirs, _ := filepath.Glob(filepath.Join(root, "worker", "*", name, "*")) // the only error is a malformed pattern
+	dirs, _ := fileio.Glob(root, "worker", "*", name, "*") // the only error is a malformed pattern
 	return slices.DeleteFunc(dirs, func(dir string) bool { return strings.HasPrefix(filepath.Base(dir), pooledPrefix) })
 }
 

@@ -81,7 +81,7 @@ type storedIdentity struct {
 
 // storedIdentities returns the identities of a home for a role that have not expired.
 func storedIdentities(dir string, role sweeps.Role) (list []storedIdentity) {
-	found, _ := filepath.Glob(filepath.Join(dir, "identities", "*.pem")) // the pattern has no mistake
+	found, _ := fileio.Glob(dir, "identities", "*.pem") // the pattern has no mistake
 	for _, file := range found {
 		if strings.HasSuffix(file, ".worker.pem") != (role == sweeps.RoleWorker) {
 			continue

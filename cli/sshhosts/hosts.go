@@ -93,7 +93,7 @@ func (a *commands) listedAndStoppedHosts() (listed, stopped []hostRecord, err er
 }
 
 func (a *commands) readHosts(pattern string) (list []hostRecord, err error) {
-	names, err := filepath.Glob(filepath.Join(a.upDir(), pattern))
+	names, err := fileio.Glob(a.upDir(), pattern)
 	if err != nil {
 		return nil, err
 	}

@@ -98,7 +98,7 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 // another sweep calls it, and an array while another function has it.
 func (a *commands) removeSavedFunctions(ctx context.Context, cl *home.Client, removed []*sweeps.SweepStatus) error {
 	functionsDir := filepath.Join(a.Config.Home, "functions")
-	programs, err := filepath.Glob(filepath.Join(functionsDir, "*", "trial.py"))
+	programs, err := fileio.Glob(functionsDir, "*", "trial.py")
 	if err != nil || a.Config.Coordinator != "" || cl.OverSSH() { // another coordinator does not know all sweeps that use these functions
 		return err
 	}

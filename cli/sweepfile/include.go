@@ -14,7 +14,7 @@ type includeResolver string
 func (file includeResolver) list(pattern string) (names []string, err error) {
 	if names, err = filepath.Glob(pattern); err == nil && names == nil {
 		dir := filepath.Dir(string(file))
-		names, err = filepath.Glob(filepath.Join(dir, pattern))
+		names, err = fileio.Glob(dir, pattern)
 		for i, name := range names {
 			if names[i], err = filepath.Rel(dir, name); err != nil {
 				return nil, err

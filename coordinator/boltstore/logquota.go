@@ -57,7 +57,7 @@ func (l *logStore) Shorten(id sweeps.SweepID, spared func(index int64) bool) (fr
 		if err != nil || spared(index) {
 			continue // not a trial directory, or the trial's output stays
 		}
-		streams, _ := filepath.Glob(filepath.Join(dir, trial.Name(), "*", "*")) // the pattern has no mistake
+		streams, _ := fileio.Glob(dir, trial.Name(), "*", "*") // the pattern has no mistake
 		for _, path := range streams {
 			n, err := l.removeMiddleOfLog(dir, path)
 			freed += n

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -238,7 +239,7 @@ func (g *shortLogFile) read(key streamKey, offset int64, limit int) ([]byte, err
 
 // backUpShortLogs adds the files with short output to a backup, without the output of attempts that the backup does not know.
 func backUpShortLogs(add func(name string, f *os.File) error, home string, known attemptCounts) error {
-	list, err := filepath.Glob(filepath.Join(home, "logs", "*", shortLogPrefix+"*"))
+	list, err := fileio.Glob(home, "logs", "*", shortLogPrefix+"*")
 	for _, path := range list {
 		content, e := os.ReadFile(path)
 		if errors.Is(e, fs.ErrNotExist) {

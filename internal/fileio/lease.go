@@ -132,7 +132,7 @@ func lockExclusively(f *os.File) bool { return TryLock(f) == nil && IsLocked(f.N
 
 // leaseNumbers returns the numbers of the lease files in a directory, in ascending order.
 func leaseNumbers(dir string) (list []int) {
-	found, _ := filepath.Glob(filepath.Join(dir, leasePrefix+"*")) // the pattern has no mistake
+	found, _ := Glob(dir, leasePrefix+"*") // the pattern has no mistake
 	for _, path := range found {
 		if n, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(path), leasePrefix)); err == nil {
 			list = append(list, n)

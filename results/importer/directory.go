@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -24,12 +25,12 @@ func fromDirectory(dir string) (*table, error) {
 		}
 	}
 	for _, pattern := range []string{"run-*.wandb", "*/run-*.wandb", "wandb/*/run-*.wandb"} {
-		if files, _ := filepath.Glob(filepath.Join(dir, pattern)); len(files) > 0 { // Glob fails only for malformed patterns
+		if files, _ := fileio.Glob(dir, pattern); len(files) > 0 { // Glob fails only for malformed patterns
 			return fromWandb(slices.DeleteFunc(files, func(f string) bool { return filepath.Base(filepath.Dir(f)) == "latest-run" }))
 		}
 	}
 	for _, pattern := range []string{"*/meta.yaml", "*/*/meta.yaml", "mlruns/*/*/meta.yaml"} {
-		files, _ := filepath.Glob(filepath.Join(dir, pattern))
+		files, _ := fileio.Glob(dir, pattern)
 		files = slices.DeleteFunc(files, func(f string) bool { return readMLflowMeta(f)["run_id"] == "" })
 		if len(files) > 0 {
 			return fromMLflow(files)

@@ -111,7 +111,7 @@ func LastInstallTime(dir string) (last time.Time) {
 // sitePackagesIn returns the directories of the packages that are installed into an environment, or with the system's Python.
 func sitePackagesIn(dir string) (dirs []string) {
 	for _, pattern := range []string{"lib/python*/site-packages", "Lib/site-packages", "lib/python3/dist-packages", "local/lib/python*/dist-packages"} {
-		names, _ := filepath.Glob(filepath.Join(dir, filepath.FromSlash(pattern))) // the only error is a malformed pattern
+		names, _ := fileio.Glob(dir, filepath.FromSlash(pattern)) // the only error is a malformed pattern
 		dirs = append(dirs, names...)
 	}
 	return dirs

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/worker/exec"
 )
 
@@ -78,7 +79,7 @@ func (t *trial) moveLoggedArtifacts() error {
 	var errs []error
 	for _, c := range clients() {
 		for _, pattern := range c.artifactGlobs {
-			found, _ := filepath.Glob(filepath.Join(t.Dir, filepath.FromSlash(pattern))) // the pattern is valid
+			found, _ := fileio.Glob(t.Dir, filepath.FromSlash(pattern)) // the pattern is valid
 			for _, dir := range found {
 				if os.Remove(dir) == nil {
 					continue // it was empty

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/trainer/protocol"
 )
 
@@ -46,7 +47,7 @@ func mlflowDir(attemptDir string) string { return filepath.Join(attemptDir, "mlr
 
 // addMLflowFiles adds the metrics of MLflow's runs to the trial's files.
 func (t *trial) addMLflowFiles() {
-	found, _ := filepath.Glob(filepath.Join(mlflowDir(t.Dir), "*", "*", "metrics")) // the pattern is valid
+	found, _ := fileio.Glob(mlflowDir(t.Dir), "*", "*", "metrics") // the pattern is valid
 	began := func(metrics string) int64 {
 		st, err := os.Stat(filepath.Join(filepath.Dir(metrics), "tags", "mlflow.user")) // written first, and once
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/trainer/protocol"
 )
 
@@ -34,7 +35,7 @@ func trackioDir(attemptDir string) string { return filepath.Join(attemptDir, "tr
 
 // addTrackioDirs adds the directories of the client's processes to the trial's files.
 func (t *trial) addTrackioDirs() {
-	found, _ := filepath.Glob(filepath.Join(trackioDir(t.Dir), "inbox", "*")) // the pattern is valid
+	found, _ := fileio.Glob(trackioDir(t.Dir), "inbox", "*") // the pattern is valid
 	for _, dir := range found {
 		if !t.state.hasFile(dir) {
 			t.state.Files = append(t.state.Files, &file{Tool: "trackio", Path: dir})

@@ -19,6 +19,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"swath/internal/fileio"
 )
 
 // artifacts has what a trial's script logs with log_artifact, log_model and the like. Version 3 of the artifact
@@ -228,7 +230,7 @@ func (a *artifacts) answerQuery(operation string, q query, project object, urlOf
 
 // answerIDMapping answers a query for the server's ID of a version. It returns nil if no version has the client's ID.
 func (a *artifacts) answerIDMapping(q query) object {
-	found, _ := filepath.Glob(filepath.Join(a.dir, "*", "v*.json")) // the pattern is valid
+	found, _ := fileio.Glob(a.dir, "*", "v*.json") // the pattern is valid
 	for _, file := range found {
 		for _, v := range a.versions(filepath.Base(filepath.Dir(file))) {
 			if v.Client == q.firstString("clientID") {

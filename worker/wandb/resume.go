@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 
+	"swath/internal/fileio"
 	"swath/internal/wandbfile"
 	"swath/trainer/protocol"
 )
@@ -71,7 +71,7 @@ func lastLoggedStep(dir string) int64 {
 	if dir == "" {
 		return last
 	}
-	files, _ := filepath.Glob(filepath.Join(dir, "wandb", "run-*", "run-*.wandb")) // the pattern is valid
+	files, _ := fileio.Glob(dir, "wandb", "run-*", "run-*.wandb") // the pattern is valid
 	for _, file := range files {
 		_ = forEachRecord(file, func(r wandbfile.Record) error { // up to the first damaged record
 			for _, it := range r.Items {

@@ -7,13 +7,15 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"swath/internal/fileio"
 )
 
 // receiveSavedFile receives a file of a run. The run's directory lies in the trial's artifacts, and has the file already. But
 // what a script saves with wandb.save is only a link there, perhaps to a file that is gone after the trial.
 func (t *trial) receiveSavedFile(w http.ResponseWriter, r *http.Request) {
 	file := r.PathValue("file")
-	runDirs, _ := filepath.Glob(filepath.Join(t.dir, "wandb", "run-*-"+r.PathValue("run"))) // the run's id has letters and digits
+	runDirs, _ := fileio.Glob(t.dir, "wandb", "run-*-"+r.PathValue("run")) // the run's id has letters and digits
 	for _, runDir := range runDirs {
 		link, err := os.Lstat(filepath.Join(runDir, "files", filepath.FromSlash(file)))
 		if err != nil || link.Mode()&fs.ModeSymlink == 0 {
@@ -38,7 +40,7 @@ func (t *trial) findSavedFile(file string) string {
 		dirs = append(dirs, t.earlierArtifactDir())
 	}
 	for _, dir := range dirs {
-		runs, _ := filepath.Glob(filepath.Join(dir, "wandb", "run-*")) // sorted by date
+		runs, _ := fileio.Glob(dir, "wandb", "run-*") // sorted by date
 		for _, run := range slices.Backward(runs) {
 			for _, part := range []string{"saved", "files"} {
 				found := filepath.Join(run, part, filepath.FromSlash(file))

@@ -3,10 +3,10 @@ package wandb
 import (
 	"errors"
 	"os"
-	"path/filepath"
 	"strconv"
 	"time"
 
+	"swath/internal/fileio"
 	"swath/internal/wandbfile"
 )
 
@@ -63,7 +63,7 @@ var errStopReading = errors.New("enough was read")
 // may have to wait for a moment. Clients before 0.31 write the file too late.
 func readStepAxes(dir, id string) stepAxes {
 	s := stepAxes{}
-	files, _ := filepath.Glob(filepath.Join(dir, "wandb", "run-*-"+id, "run-"+id+".wandb")) // the id has letters and digits
+	files, _ := fileio.Glob(dir, "wandb", "run-*-"+id, "run-"+id+".wandb") // the id has letters and digits
 	for _, file := range files {
 		for range 20 {
 			clear(s)
