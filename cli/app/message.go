@@ -106,10 +106,14 @@ func (a *App) Warn(format string, args ...any) { a.Note("warning: "+format, args
 func (a *App) StreamWarnings(emit func(Message)) {
 	a.warnings.mu.Lock()
 	defer a.warnings.mu.Unlock()
+	a.warnings.stream = emit
+	if emit == nil {
+		return
+	}
 	for _, m := range a.warnings.pending {
 		emit(m)
 	}
-	a.warnings.pending, a.warnings.stream = nil, emit
+	a.warnings.pending = nil
 }
 
 // AddJSONFlag adds --json, which sets a.JSON.

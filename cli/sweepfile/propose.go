@@ -234,7 +234,10 @@ func (c programEdit) apply() error {
 		return fmt.Errorf("change the program: %w", err)
 	}
 	now, err := os.ReadFile(path)
-	if err == nil && string(now) != c.oldText {
+	if err != nil {
+		return fmt.Errorf("change the program: %w", err)
+	}
+	if string(now) != c.oldText {
 		return fmt.Errorf("%w: %s has changed since it was read\nhint: repeat the command", sweeps.ErrConflict, c.program)
 	}
 	st, err := os.Stat(path)
