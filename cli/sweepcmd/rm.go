@@ -122,11 +122,11 @@ func (a *commands) removeSavedFunctions(ctx context.Context, cl *home.Client, re
 	// A function's array-* files are links to the files in arrays/.
 	var removedArrays []os.FileInfo
 	for _, program := range unused {
-		removedArrays = append(removedArrays, statGlob(filepath.Join(filepath.Dir(program), "array-*"))...)
+		removedArrays = append(removedArrays, statGlob(filepath.Dir(program), "array-*")...)
 		err = errors.Join(err, fileio.RemoveTree(filepath.Dir(program)))
 	}
-	arraysInUse := statGlob(filepath.Join(functionsDir, "*", "array-*"))
-	for _, kept := range statGlob(filepath.Join(functionsDir, "arrays", "*")) {
+	arraysInUse := statGlob(functionsDir, "*", "array-*")
+	for _, kept := range statGlob(functionsDir, "arrays", "*") {
 		same := func(other os.FileInfo) bool { return os.SameFile(kept, other) }
 		if slices.ContainsFunc(removedArrays, same) && !slices.ContainsFunc(arraysInUse, same) {
 			err = errors.Join(err, os.Remove(filepath.Join(functionsDir, "arrays", kept.Name())))
@@ -143,8 +143,8 @@ func callsSavedFunction(st *sweeps.SweepStatus, program string) bool {
 }
 
 // statGlob describes the files that match a pattern.
-func statGlob(pattern string) (list []os.FileInfo) {
-	paths, _ := filepath.Glob(pattern) // the pattern is valid
+func statGlob(dir string, pattern ...string) (list []os.FileInfo) {
+	paths, _ := fileio.Glob(dir, pattern...) // the pattern is valid
 	for _, path := range paths {
 		if info, err := os.Stat(path); err == nil { // else it has gone meanwhile
 			list = append(list, info)
