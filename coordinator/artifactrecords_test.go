@@ -24,9 +24,9 @@ func TestArtifactRecordsNeedALiveAttemptAndAValidName(t *testing.T) {
 		if sizes, err := w.Files.Sizes(); err != nil || sizes["s"] != 10 {
 			w.Errorf("the sizes are %v, %v", sizes, err)
 		}
-		must(w.T, w.Files.Artifacts.Forget("another worker", sweeps.Artifact{Ref: ref, Name: "old.pt"}))
+		must(w.T, w.Files.Artifacts.ForgetDeletedFile("another worker", sweeps.Artifact{Ref: ref, Name: "old.pt"}))
 		w.wantLeft("s", "", "0 old.pt 10")
-		must(w.T, w.Files.Artifacts.Forget("a", sweeps.Artifact{Ref: ref, Name: "old.pt"}))
+		must(w.T, w.Files.Artifacts.ForgetDeletedFile("a", sweeps.Artifact{Ref: ref, Name: "old.pt"}))
 		w.wantLeft("s", "", "")
 	})
 }

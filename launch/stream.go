@@ -19,7 +19,7 @@ import (
 // greetingMark precedes the first message of the remote command. A shell's start-up files may print anything before it.
 const greetingMark = outputMark + "greeting "
 
-// WriteGreeting writes the first message of a command that [SSH.Stream] or [SSH.Call] has started.
+// WriteGreeting writes the first message of a command that [SSH.DialCommand] or [SSH.Call] has started.
 func WriteGreeting(w io.Writer, greeting any) error {
 	text, err := json.Marshal(greeting)
 	if err == nil {
@@ -41,9 +41,9 @@ func (s SSH) Call(ctx context.Context, remote string, request, reply any, args .
 	return readGreeting(bufio.NewReader(strings.NewReader(out)), reply)
 }
 
-// Stream runs a binary on the host, decodes its greeting, and returns a connection to its standard input and output. ctx limits only the
+// DialCommand runs a binary on the host, decodes its greeting, and returns a connection to its standard input and output. ctx limits only the
 // wait for the greeting. Closing the connection ends ssh.
-func (s SSH) Stream(ctx context.Context, remote string, greeting any, args ...string) (net.Conn, error) {
+func (s SSH) DialCommand(ctx context.Context, remote string, receivedGreeting any, args ...string) (net.Conn, error) {
 	running, kill := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, kill)()
 	cmd := s.command(running, noForwardings, programLine(remote, args))
@@ -62,7 +62,7 @@ func (s SSH) Stream(ctx context.Context, remote string, greeting any, args ...st
 	// The master of a shared connection also has the pipes, so the end of ssh does not close them.
 	context.AfterFunc(running, func() { _, _ = in.Close(), out.Close() })
 	output := bufio.NewReader(out)
-	if err := readGreeting(output, greeting); err != nil {
+	if err := readGreeting(output, receivedGreeting); err != nil {
 		defer kill()
 		_ = in.Close() // a command that waits for input must end
 		failure := sshError(ctx, cmd.Wait(), "", messages.String())

@@ -146,8 +146,8 @@ func (p *Parser) resultsFrom(number int) (found []lineResult, parsed int64, err 
 	return found, p.lines.Offset(), err
 }
 
-// seek returns the number of a line result that is not after the first one at an offset.
-func (p *Parser) seek(offset int64) (int, error) {
+// resultIndexAtOrBefore returns the number of a line result that is not after the first one at an offset.
+func (p *Parser) resultIndexAtOrBefore(offset int64) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	err := p.open()

@@ -29,7 +29,7 @@ type Reader struct {
 
 // NewReader returns a reader that continues at a position. The readers of standard output and of standard error share a choice.
 func (p *Parser) NewReader(from Position, choice *Choice) (*Reader, error) {
-	number, err := p.seek(from.Offset)
+	number, err := p.resultIndexAtOrBefore(from.Offset)
 	return &Reader{parser: p, choice: choice, number: number, from: from.Offset, offset: from.Offset, limit: math.MaxInt64}, err
 }
 

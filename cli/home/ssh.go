@@ -65,7 +65,7 @@ func (l *Link) open(ctx context.Context, unattended bool) (net.Conn, error) {
 	ssh := l.remote.SSH()
 	g := Greeting{}
 	ssh.Unattended = unattended
-	conn, err := ssh.Stream(ctx, l.remote.Program, &g, l.remote.Args("launch", "relay", string(l.service))...)
+	conn, err := ssh.DialCommand(ctx, l.remote.Program, &g, l.remote.Args("launch", "relay", string(l.service))...)
 	switch addr := l.remote.Address(); {
 	case err == nil && g.Stopped:
 		_ = conn.Close() // the relay has ended

@@ -45,7 +45,7 @@ func (s *artifactService) UploadArtifacts(stream grpc.BidiStreamingServer[pb.Upl
 		case m.GetOffer() != nil:
 			accepted, err = s.answerOffer(stream, worker, a, m.GetOffer())
 		case m.GetRemoved():
-			err = s.c.Files.Artifacts.Forget(worker, a)
+			err = s.c.Files.Artifacts.ForgetDeletedFile(worker, a)
 		default:
 			err = s.c.Files.Artifacts.Put(worker, a, content, a == accepted)
 		}

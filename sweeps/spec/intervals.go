@@ -21,8 +21,10 @@ var unknownInterval = interval{lo: math.NaN()}
 
 func (s interval) isKnown() bool { return s.lo <= s.hi }
 
-// isExact reports whether the ends are exact: integers above 2^53 were rounded.
-func (s interval) isExact() bool { return !s.isInteger || (s.lo >= -maxExact && s.hi <= maxExact) }
+// hasUnroundedBounds reports whether the ends are exact: integers above 2^53 were rounded.
+func (s interval) hasUnroundedBounds() bool {
+	return !s.isInteger || (s.lo >= -maxExact && s.hi <= maxExact)
+}
 
 const maxExact = 1 << 53
 
@@ -30,7 +32,7 @@ const maxExact = 1 << 53
 // corners bound everything between them.
 func enclosingInterval(isInteger bool, corners ...float64) interval {
 	s := interval{slices.Min(corners), slices.Max(corners), isInteger} // NaN if a corner is NaN
-	if math.IsInf(s.lo, 0) || math.IsInf(s.hi, 0) || !s.isExact() {
+	if math.IsInf(s.lo, 0) || math.IsInf(s.hi, 0) || !s.hasUnroundedBounds() {
 		return unknownInterval // the expression may fail there
 	}
 	return s
@@ -99,7 +101,7 @@ func (b *gridRegion) estimateNumber(n ast.Node) interval {
 			return x
 		}
 	case *ast.BinaryNode:
-		if x, y := b.estimateNumber(n.Left), b.estimateNumber(n.Right); x.isKnown() && y.isKnown() && x.isExact() && y.isExact() {
+		if x, y := b.estimateNumber(n.Left), b.estimateNumber(n.Right); x.isKnown() && y.isKnown() && x.hasUnroundedBounds() && y.hasUnroundedBounds() {
 			return intervalArithmetic(n.Operator, x, y)
 		}
 	case *ast.ConditionalNode:
@@ -154,7 +156,7 @@ func intervalArithmetic(operator string, x, y interval) interval {
 
 // roundInterval estimates the functions that convert or round a number.
 func roundInterval(function string, x interval) interval {
-	if !x.isKnown() || !x.isExact() {
+	if !x.isKnown() || !x.hasUnroundedBounds() {
 		return unknownInterval
 	}
 	switch function {
@@ -209,7 +211,7 @@ func compareIntervals(operator string, x, y interval) possibleResults {
 		return anyResult
 	}
 	below, above := x.hi < y.lo, x.lo > y.hi
-	exact := x.isExact() && y.isExact()
+	exact := x.hasUnroundedBounds() && y.hasUnroundedBounds()
 	switch operator {
 	case "<":
 		return possibleResults{mayBeTrue: !above && !(exact && x.lo >= y.hi), mayBeFalse: !below}

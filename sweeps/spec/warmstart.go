@@ -45,8 +45,10 @@ func (k priorTrials) withValues(values map[string]any) priorTrials {
 	return part
 }
 
-// hasFixedSchedule reports whether the method has a fixed number of trials, so that none of them can be replaced.
-func (p *Plan) hasFixedSchedule() bool { return p.spec.Method == Hyperband || p.spec.Method == PBT }
+// hasBracketsOrPopulation reports whether the method has a fixed number of trials, so that none of them can be replaced.
+func (p *Plan) hasBracketsOrPopulation() bool {
+	return p.spec.Method == Hyperband || p.spec.Method == PBT
+}
 
 // separatePriorTrials separates the trials that count as the sweep's own from the prior. The configuration of index next stays, because its
 // remaining repetitions are copied from it.
@@ -83,7 +85,7 @@ func (p *Plan) separatePriorTrials(trials []*sweeps.Trial, sources []WarmStartSo
 // edited or a user extended the trial. Another seed is only a repetition.
 func (p *Plan) outdatedParameters(t *sweeps.Trial) []string {
 	isOfCurrentFile := t.Index/p.repeat*p.repeat >= p.firstIndex && t.Origin.Kind == ""
-	if isOfCurrentFile || p.hasFixedSchedule() {
+	if isOfCurrentFile || p.hasBracketsOrPopulation() {
 		return nil
 	}
 	seeds := p.spec.SeedParameters()

@@ -173,7 +173,7 @@ func (m *Model) Step() (Result, error) {
 	}
 	r, err := m.train.result()
 	if err == nil && !finite {
-		err = m.train.divergenceError(r)
+		err = m.train.newDivergenceError(r)
 	}
 	return r, err
 }
@@ -183,7 +183,7 @@ func (m *Model) Step() (Result, error) {
 func (m *Model) Evaluate() (Result, error) {
 	r, err := m.eval.run()
 	if err == nil && !r.isFinite() {
-		err = m.eval.divergenceError(r)
+		err = m.eval.newDivergenceError(r)
 	}
 	return r, err
 }
@@ -225,8 +225,8 @@ func (m *Model) attentionMap(l, i int) []float32 {
 // isFinite reports whether the loss is neither NaN nor infinite.
 func (r Result) isFinite() bool { return !math.IsNaN(r.Loss) && !math.IsInf(r.Loss, 0) }
 
-// divergenceError returns the error of a run whose loss or gradients are not finite.
-func (w *network) divergenceError(r Result) error {
+// newDivergenceError returns the error of a run whose loss or gradients are not finite.
+func (w *network) newDivergenceError(r Result) error {
 	first := w.program.DescribeFirstNonFinite()
 	if first == "" { // the tensors are finite, but their sum is not
 		first = "every tensor is finite"
