@@ -12,6 +12,10 @@ import (
 // A curve ends with its training. Many scripts then evaluate once more, often on the test set and with the function that printed the curve.
 // So a value that may come from after the training is deferred. If the curve continues, the value is recorded late. Otherwise it is a final
 // value, which has another name, and so neither ranks nor prunes a trial. Only the end of a curve can be set aside in this way.
+//
+//	epoch 1: acc 0.80    recorded
+//	epoch 2: acc 0.90    recorded
+//	acc 0.88             deferred, because epoch 1 had only one value; final_acc unless epoch 3 follows
 
 // finalPrefix begins the name of a final value that nothing announces as a test score.
 const finalPrefix = "final_"
@@ -61,36 +65,65 @@ func (c *Choice) appendPoints(points []protocol.Point, s *Source, v *Value) []pr
 		p = s.Cadence
 	}
 	wasResumed := p.Resumed
-	followsTestWord := v.stage.Test != 0 && v.stage.Test != p.Stage.Test
-	isExtra := p.countValue(v, math.Float64frombits(s.PrintedCurve.Last)) // overwrites p.Resumed and p.Stage
+	signs := p.observe(v, math.Float64frombits(s.PrintedCurve.Last))
 
-	isTest := followsTestWord && !p.TestsAlways
-	isValidation := !followsTestWord && len(p.DeferredValues) == 0 && isFinalValidation(v.Line)
-	hasDiverged := math.IsNaN(v.Number) || math.IsInf(v.Number, 0)
-	mayBeFinal := continues && (isExtra || isTest) && !isValidation && !hasDiverged
-	if mayBeFinal && p.canDefer(followsTestWord) {
-		p.DeferredValues = append(slices.Clip(p.DeferredValues), deferredValue{
-			summary:         v.summary(),
-			Kind:            v.Kind,
-			IsTest:          isTest,
-			Epoch:           v.stage.Epoch,
-			MayBeValidation: !isExtra && p.Current <= max(p.MaxPerStep, 1),
-		})
-		s.Cadence = p
-		return points
+	if continues && signs.mayBeFinal() && p.canDefer(signs.followsTestWord) {
+		p.deferValue(v, signs)
+	} else {
+		deferred := p.continueCurve(signs, s.Values)
+		points = c.recordDeferred(points, s, v.Metric, deferred, wasResumed)
+		points = c.recordValue(points, s, v)
 	}
-
-	// The curve continues, so the deferred values were not final.
-	if isExtra && !isValidation {
-		p.Overflowed = true
-	}
-	hadTestWords := p.TestsAlways && s.Values > 1 // before its first value, a script describes its data
-	p.TestsAlways = followsTestWord || hadTestWords || p.hasDeferredTest()
-	points = c.recordDeferred(points, s, v.Metric, p.DeferredValues, wasResumed)
-	points = c.recordValue(points, s, v)
-	p.DeferredValues = nil
 	s.Cadence = p
 	return points
+}
+
+// finalSigns are the evidence for and against a value being from after the training.
+type finalSigns struct {
+	followsTestWord bool // the word "test" was printed since the previous value
+	isTest          bool // it follows that word, and the points of the curve do not
+	isExtra         bool // its step now has more values than any earlier step
+	isValidation    bool // its line says "final validation", so it belongs to the curve
+	hasDiverged     bool
+}
+
+func (f finalSigns) mayBeFinal() bool {
+	return (f.isExtra || f.isTest) && !f.isValidation && !f.hasDiverged
+}
+
+// observe advances the cadence to a value, and returns its signs. last is the last recorded number.
+func (p *cadence) observe(v *Value, last float64) finalSigns {
+	followsTestWord := v.stage.Test != 0 && v.stage.Test != p.Stage.Test
+	isExtra := p.countValue(v, last) // overwrites p.Stage, and may drop deferred values
+	return finalSigns{
+		followsTestWord: followsTestWord,
+		isTest:          followsTestWord && !p.TestsAlways,
+		isExtra:         isExtra,
+		isValidation:    !followsTestWord && len(p.DeferredValues) == 0 && isFinalValidation(v.Line),
+		hasDiverged:     math.IsNaN(v.Number) || math.IsInf(v.Number, 0),
+	}
+}
+
+func (p *cadence) deferValue(v *Value, signs finalSigns) {
+	p.DeferredValues = append(slices.Clip(p.DeferredValues), deferredValue{
+		summary:         v.summary(),
+		Kind:            v.Kind,
+		IsTest:          signs.isTest,
+		Epoch:           v.stage.Epoch,
+		MayBeValidation: !signs.isExtra && p.Current <= max(p.MaxPerStep, 1),
+	})
+}
+
+// continueCurve removes and returns the deferred values, which were not final after all. It remembers which signs were misleading.
+func (p *cadence) continueCurve(signs finalSigns, recordedValues int64) []deferredValue {
+	if signs.isExtra && !signs.isValidation {
+		p.Overflowed = true
+	}
+	hadTestWords := p.TestsAlways && recordedValues > 1 // before its first value, a script describes its data
+	p.TestsAlways = signs.followsTestWord || hadTestWords || p.hasDeferredTest()
+	deferred := p.DeferredValues
+	p.DeferredValues = nil
+	return deferred
 }
 
 // canDefer reports whether there is room for another deferred value.
