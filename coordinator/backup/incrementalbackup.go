@@ -80,10 +80,10 @@ func WriteIncremental(dir string, by Writer, snapshot Snapshot, now time.Time) (
 	builder := &manifestBuilder{chunker: c, text: bytes.NewBufferString(manifestHeader)}
 	err = snapshot(func(name string, f *os.File) error {
 		h, modified, err := writeTarHeader(out, name, f)
-		stats.TotalBytes += h.Size
 		if err != nil {
 			return err
 		}
+		stats.TotalBytes += h.Size
 		if h.Size < minLargeFileSize {
 			_, err = io.CopyN(out, f, h.Size)
 			return err
