@@ -199,7 +199,7 @@ weight\_decay & acc & count() \\
 }
 
 // Markdown shows texts as they are; the source stays readable.
-func TestPlainMarkdown(t *testing.T) {
+func TestEscapeMarkdown(t *testing.T) {
 	for s, want := range map[string]string{
 		"learning_rate, [64,32], a & b, 0.5": "learning_rate, [64,32], a & b, 0.5",
 		"a|b `c` *d* __init__":               "a\\|b \\`c\\` \\*d\\* \\_\\_init\\_\\_",
@@ -207,7 +207,7 @@ func TestPlainMarkdown(t *testing.T) {
 		`C:\data\_x ~~y~~ $HOME`:             `C:\\data\\\_x \~\~y\~\~ \$HOME`,
 	} {
 		if got := EscapeMarkdown(s); got != want {
-			t.Errorf("PlainMarkdown(%q) = %q, want %q", s, got, want)
+			t.Errorf("EscapeMarkdown(%q) = %q, want %q", s, got, want)
 		}
 	}
 }

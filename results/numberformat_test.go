@@ -61,7 +61,7 @@ func TestHumanSeconds(t *testing.T) {
 		3599.6: "1h00m", 3723: "1h02m", 86399: "1d00h", 97200: "1d03h",
 	} {
 		if got := formatSeconds(s); got != want {
-			t.Errorf("humanSeconds(%v) = %s, want %s", s, got, want)
+			t.Errorf("formatSeconds(%v) = %s, want %s", s, got, want)
 		}
 	}
 }

@@ -15,12 +15,12 @@ func TestPastedToken(t *testing.T) {
 		join[:40] + "\n  " + join[40:], join[:40] + "\u200b" + join[40:], "swath login " + join, "swath worker --join " + join + "\n",
 	} {
 		if gotAddr, got, err := splitAddressAndToken(text); err != nil || gotAddr != addr || got != token {
-			t.Errorf("splitJoin(%q) = %q, %q, %v", text, gotAddr, got, err)
+			t.Errorf("splitAddressAndToken(%q) = %q, %q, %v", text, gotAddr, got, err)
 		}
 	}
 	for _, text := range []string{join[:len(join)-1], join + "x", addr + "/" + token[1:], addr + "/" + token[:32], addr + "/", join[:len(join)-1] + "1"} {
 		if _, _, err := splitAddressAndToken(text); err == nil || !strings.Contains(err.Error(), "the token is incomplete") || strings.Contains(err.Error(), "k3k3") {
-			t.Errorf("splitJoin(%q): error %v, want one about the token that does not quote it", text, err)
+			t.Errorf("splitAddressAndToken(%q): error %v, want one about the token that does not quote it", text, err)
 		}
 	}
 }

@@ -139,7 +139,7 @@ func (c *component) drawCoefficients(residuals []float64, noise float64, random 
 		gain := 0.0
 		for j, fit := range fits {
 			spread := 1 + ratio*c.squares[j]
-			determinant = determinant * spread
+			determinant *= spread
 			gain += fit * fit / spread
 		}
 		odds[i] = (gain*ratio/noise - math.Log(determinant)) / 2

@@ -231,7 +231,7 @@ func expectedBestCurve(part *analysis.Conclusion) (points []plot.Point) {
 		for i, v := range means[:total-n+1] {
 			drawn := float64(n) / float64(total-i)
 			expected += missed * drawn * v
-			missed = missed * (1 - drawn)
+			missed *= 1 - drawn
 		}
 		points = append(points, plot.Point{X: float64(n), Y: expected})
 	}

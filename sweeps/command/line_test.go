@@ -148,10 +148,10 @@ func TestWordsOfScripts(t *testing.T) {
 	if got, want := strings.Join(Words(items), " "), "/bin/sh -c . env.sh python ../src/my prep.py python ../src/t.py --lr=$lr ../src/${args} c"; got != want {
 		t.Errorf("the words are %s, want %s", got, want)
 	}
-	if got := CommandReceivingArgs([]string{"sh", "-c", "cd x ${args}"}); len(got) != 0 {
+	if got := ProgramReceivingArgs([]string{"sh", "-c", "cd x ${args}"}); len(got) != 0 {
 		t.Errorf("cd is taken for the program: %s", got)
 	}
-	if got, want := strings.Join(CommandReceivingArgs(items), " "), "python ../src/t.py --lr=$lr"; got != want {
+	if got, want := strings.Join(ProgramReceivingArgs(items), " "), "python ../src/t.py --lr=$lr"; got != want {
 		t.Errorf("the parameters go to %s, want %s", got, want)
 	}
 }

@@ -49,8 +49,8 @@ func Words(items []string) (words []string) {
 	return words
 }
 
-// CommandReceivingArgs returns the words of the program that gets the parameters. In a script for a shell, this is the program before ${args}.
-func CommandReceivingArgs(items []string) []string {
+// ProgramReceivingArgs returns the words of the program that gets the parameters. In a script for a shell, this is the program before ${args}.
+func ProgramReceivingArgs(items []string) []string {
 	for i, item := range items {
 		if IsShellScript(items, i) && hasArgsMacro(item) {
 			before, _, _ := strings.Cut(item, "${args}")
@@ -122,7 +122,7 @@ func hasArgsMacro(script string) bool {
 
 // expandArgsInScript returns a script with the parameters in place of ${args}.
 func (p *Program) expandArgsInScript(items []string, i int, params sweeps.Params) string {
-	args := ShellQuote(p.expandArgs(CommandReceivingArgs(items), params, slices.Sorted(maps.Keys(params)))...)
+	args := ShellQuote(p.expandArgs(ProgramReceivingArgs(items), params, slices.Sorted(maps.Keys(params)))...)
 	return strings.ReplaceAll(items[i], "${args}", args)
 }
 

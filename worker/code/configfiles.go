@@ -47,7 +47,7 @@ func hydraGroupFiles(dir, groups string, values []any) (files []string) {
 
 // ScriptPath returns the path of a task's script, with slashes; empty if the command has none in Python.
 func ScriptPath(task *sweeps.Task) string {
-	words := command.CommandReceivingArgs(task.Command)
+	words := command.ProgramReceivingArgs(task.Command)
 	if i := slices.IndexFunc(words, func(word string) bool { return path.Ext(word) == ".py" }); task.Program == "" && i >= 0 {
 		return filepath.ToSlash(words[i])
 	}

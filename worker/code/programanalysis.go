@@ -76,7 +76,7 @@ func analyzeProgram(dir string, task *sweeps.Task) *command.Program {
 func findSource(dir string, task *sweeps.Task) *knownSource {
 	s := &knownSource{parse: readProgram, lastCheck: time.Now()}
 	name := task.Program
-	words := command.CommandReceivingArgs(task.Command)
+	words := command.ProgramReceivingArgs(task.Command)
 	for i, word := range words {
 		switch {
 		case name != "": // already found
