@@ -21,6 +21,17 @@ type Checkpoint struct {
 	Reports []Report
 	// Tensors have distinct names.
 	Tensors []Tensor
+	// Dataset is set for classifiers, except by releases up to 59db5252. Resuming does not need it.
+	Dataset *Dataset
+}
+
+// Dataset has what another program needs to classify images with the weights.
+type Dataset struct {
+	// Classes are the names of the model's first outputs. The model may have more outputs than the dataset has classes.
+	Classes []string `json:"classes"`
+	// Mean and Std have a value for each channel. The model's input is (pixel/255 - mean) / std, where a std below 1e-6 counts as 1.
+	Mean []float64 `json:"mean"`
+	Std  []float64 `json:"std"`
 }
 
 // Identity says which training a checkpoint belongs to.

@@ -21,6 +21,7 @@ func sample(step int64) *Checkpoint {
 		Identity: identity(4),
 		Step:     step,
 		State:    json.RawMessage(`{"epoch":3,"loss_sum":0.1}`),
+		Dataset:  &Dataset{Classes: []string{"cat", "dog"}, Mean: []float64{0.4}, Std: []float64{0.2}},
 		Reports: []Report{
 			{Step: 50, Metrics: map[string]float64{"loss": 2.3}},
 			{Step: 1, Metrics: map[string]float64{"train_loss": 2.1, "test_loss": math.Inf(1), "x": math.NaN()}},

@@ -28,9 +28,12 @@
 //	uint32     version of the format, 1
 //	uint32     length of the header
 //	header     JSON: identity, step, the trainer's state; the name and shape of each
-//	           tensor; the names of the metrics, and the length of the reports in bytes
+//	           tensor; the names of the metrics, and the length of the reports in bytes;
+//	           a classifier's class names and normalization
 //	reports    for each: step (varint), number of metrics (uvarint), and for each
 //	           metric the index of its name (uvarint) and its value (float64)
 //	tensors    the elements of each, float32, in the header's order
 //	32 bytes   SHA-256 of all before
+//
+// examples/builtin/checkpoint.py also reads this format.
 package checkpoint

@@ -30,6 +30,7 @@ type header struct {
 	Metrics     []string        `json:"metrics,omitempty"` // the names that reports refer to by index
 	ReportBytes int             `json:"report_bytes,omitempty"`
 	Tensors     []tensorHeader  `json:"tensors,omitempty"`
+	Dataset     *Dataset        `json:"dataset,omitempty"`
 }
 
 type tensorHeader struct {
@@ -47,7 +48,7 @@ var (
 
 // Write writes a checkpoint in the file's format.
 func Write(w io.Writer, c *Checkpoint) error {
-	head := header{Identity: c.Identity, Step: c.Step, State: c.State}
+	head := header{Identity: c.Identity, Step: c.Step, State: c.State, Dataset: c.Dataset}
 	names := map[string]bool{}
 	for _, t := range c.Tensors {
 		if n := elementCount(t.Shape); n != len(t.Data) {
@@ -152,7 +153,7 @@ func parse(b []byte) (*Checkpoint, error) {
 	if head.Step < 0 || head.ReportBytes < 0 || head.ReportBytes > len(b) {
 		return nil, fmt.Errorf("the header has an impossible step (%d) or length of reports (%d bytes)", head.Step, head.ReportBytes)
 	}
-	c := &Checkpoint{Identity: head.Identity, Step: head.Step, State: head.State}
+	c := &Checkpoint{Identity: head.Identity, Step: head.Step, State: head.State, Dataset: head.Dataset}
 	var err error
 	if c.Reports, err = decodeReports(b[:head.ReportBytes], head.Metrics); err != nil {
 		return nil, err

@@ -80,6 +80,7 @@ type state struct {
 func (r *run) checkpoint(at trainer.Position) (*checkpoint.Checkpoint, error) {
 	m := r.model
 	c := &checkpoint.Checkpoint{Step: at.Steps(r.perEpoch), Reports: r.history.Reports()}
+	c.Dataset = &checkpoint.Dataset{Classes: r.data.Classes, Mean: r.data.Mean, Std: r.data.Std}
 	steps, err := trainer.SaveWeights(c, m.Params, m.learner)
 	if err != nil {
 		return nil, err

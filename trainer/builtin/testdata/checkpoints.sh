@@ -21,4 +21,5 @@ record() { # the fixture's name, the trainer, and its parameters
 gan='"latent_dim": 6, "generator_features": 2, "discriminator_features": 2, "mapping_depth": 2, "mapping_width": 8, "swd_images": 8, "report_every": 3'
 record vit vit '"test_images": 20, "patch_size": 4, "embed_dim": 6, "heads": 2, "encoder_layers": 2, "mlp_dim": 8'
 record dcgan dcgan "$gan"
+record dcgan-adain dcgan "$gan"', "generator": "adain"'
 record dcgan-style dcgan "$gan"', "generator": "style"'
