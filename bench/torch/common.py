@@ -10,8 +10,12 @@ import math
 import statistics
 import sys
 import time
+from pathlib import Path
 
 import torch
+
+# The package `models` is part of the examples, so that their directory works when it is copied.
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "examples" / "builtin"))
 
 WARMUP = 2  # steps before the measured ones, as in swath's trainer/bench
 

@@ -10,6 +10,7 @@ import torch.nn.functional as F
 from torch import nn
 
 import common
+from models.generators import GENERATORS, LEAK, SMALLEST, features, mapping_size, sizes
 
 # Parameters of the trainer that change the work of a step.
 DEFAULTS = {
@@ -17,130 +18,8 @@ DEFAULTS = {
     "mapping_depth": 0, "mapping_width": 0, "learning_rate": 2e-4, "beta1": 0.5, "batch_size": 128,
 }
 
-SMALLEST = 4  # size of the smallest feature maps
-LEAK = 0.2  # slope of the leaky ReLUs
 STYLE_RATE = 5  # the style generator's base rate as a multiple of the learning rate
 MAPPING_RATE = 0.01  # the mapping network's share of the base rate
-
-
-def features(p, network, size):
-    """Feature maps of a network ("generator", "discriminator") at an image size."""
-    return p[network + "_features"] * p["image_size"] // 2 // size
-
-
-def sizes(p):
-    """The sizes of images from the smallest feature maps to the image."""
-    size = SMALLEST
-    while size <= p["image_size"]:
-        yield size
-        size *= 2
-
-
-def mapping_size(p: dict) -> tuple[int, int]:
-    """Depth and width of the mapping network. 0 selects the generator's default."""
-    depth, width = (4, 100) if p["generator"] == "adain" else (8, 512)
-    return p["mapping_depth"] or depth, p["mapping_width"] or width
-
-
-class Generator(nn.Module):
-    """Radford, Metz and Chintala 2016: transposed convolutions, batch norm, ReLU; tanh at the end."""
-
-    def __init__(self, p):
-        super().__init__()
-        *inner, _ = sizes(p)
-        maps = [features(p, "generator", s) for s in inner]
-        self.project = nn.ConvTranspose2d(p["latent_dim"], maps[0], SMALLEST, bias=False)
-        self.enlarge = nn.ModuleList(nn.ConvTranspose2d(a, b, 4, 2, 1, bias=False) for a, b in zip(maps, maps[1:]))
-        self.norms = nn.ModuleList(nn.BatchNorm2d(m) for m in maps)
-        self.image = nn.ConvTranspose2d(maps[-1], 3, 4, 2, 1, bias=False)
-
-    def forward(self, z):
-        x = z[:, :, None, None]
-        for layer, norm in zip([self.project, *self.enlarge], self.norms):
-            x = F.relu(norm(layer(x)), inplace=True)
-        return torch.tanh(self.image(x))
-
-
-class AdaINGenerator(nn.Module):
-    """The DCGAN's generator with a mapping network, a standardized w, and noise and AdaIN in place of batch norm."""
-
-    def __init__(self, p: dict) -> None:
-        super().__init__()
-        depth, width = mapping_size(p)
-        maps = [features(p, "generator", s) for s in sizes(p)][:-1]
-        self.mapping = nn.ModuleList(
-            nn.Linear(width if i else p["latent_dim"], width, bias=i < depth - 1) for i in range(depth))
-        self.standardize = nn.BatchNorm1d(width, affine=False)
-        self.project = nn.ConvTranspose2d(width, maps[0], SMALLEST, bias=False)
-        self.enlarge = nn.ModuleList(nn.ConvTranspose2d(a, b, 4, 2, 1, bias=False) for a, b in zip(maps, maps[1:]))
-        self.strengths = nn.ParameterList(torch.zeros(m) for m in maps)
-        self.styles = nn.ModuleList(nn.Linear(width, 2 * m) for m in maps)
-        self.image = nn.ConvTranspose2d(maps[-1], 3, 4, 2, 1, bias=False)
-
-    def forward(self, z: torch.Tensor, noises: list[torch.Tensor] | None = None) -> torch.Tensor:
-        """noises are the layers' noise images, batch × 1 × size × size; drawn if not given."""
-        *hidden, last = self.mapping
-        for layer in hidden:
-            z = F.leaky_relu(layer(z), LEAK)
-        w = self.standardize(last(z))
-        x = w[:, :, None, None]
-        for i, layer in enumerate([self.project, *self.enlarge]):
-            x = layer(x)
-            noise = noises[i] if noises else torch.randn_like(x[:, :1])
-            x = F.instance_norm(x + self.strengths[i][:, None, None] * noise)
-            scale, shift = self.styles[i](w)[:, :, None, None].chunk(2, 1)
-            x = F.relu((1 + scale) * x + shift, inplace=True)
-        return torch.tanh(self.image(x))
-
-
-class StyleLayer(nn.Module):
-    """The end of a layer of StyleGAN's synthesis network: noise, leaky ReLU, AdaIN (figure 1b)."""
-
-    def __init__(self, p, maps):
-        super().__init__()
-        self.strength = nn.Parameter(torch.zeros(maps))
-        self.bias = nn.Parameter(torch.zeros(maps))
-        self.style = nn.Linear(mapping_size(p)[1], 2 * maps)
-
-    def forward(self, x, w, noise):
-        if noise is None:
-            noise = torch.randn(x.shape[0], 1, *x.shape[2:], dtype=x.dtype)
-        x = x + self.strength[:, None, None] * noise + self.bias[:, None, None]
-        x = F.instance_norm(F.leaky_relu(x, LEAK, inplace=True), eps=1e-8)
-        scale, shift = self.style(w)[:, :, None, None].chunk(2, 1)
-        return (1 + scale) * x + shift
-
-
-class StyleGenerator(nn.Module):
-    """Karras, Laine and Aila 2019, figure 1b, without growing; with a tanh at the end."""
-
-    def __init__(self, p):
-        super().__init__()
-        (depth, width), all_sizes = mapping_size(p), list(sizes(p))
-        maps = [features(p, "generator", s) for s in all_sizes]
-        self.mapping = nn.ModuleList(
-            nn.Linear(p["latent_dim"] if i == 0 else width, width) for i in range(depth))
-        self.constant = nn.Parameter(torch.randn(1, maps[0], SMALLEST, SMALLEST))
-        self.convolutions, self.layers = nn.ModuleList(), nn.ModuleList([StyleLayer(p, maps[0])])
-        for i, out in enumerate(maps):
-            for into in [maps[max(i - 1, 0)], out] if i > 0 else [out]:
-                self.convolutions.append(nn.Conv2d(into, out, 3, padding=1, bias=False))
-                self.layers.append(StyleLayer(p, out))
-        self.image = nn.Conv2d(maps[-1], 3, 1)
-
-    def forward(self, z, noises=None):
-        """noises are the layers' noise images, batch × 1 × size × size; drawn if not given."""
-        noises = iter(noises or [None] * len(self.layers))
-        w = z * torch.rsqrt(z.square().mean(1, keepdim=True) + 1e-8)
-        for layer in self.mapping:
-            w = F.leaky_relu(layer(w), LEAK, inplace=True)
-        x = self.constant.expand(len(z), -1, -1, -1)
-        x = self.layers[0](x, w, next(noises))
-        for i, (convolution, layer) in enumerate(zip(self.convolutions, self.layers[1:])):
-            if i % 2 == 1:  # the first of a size's two
-                x = F.interpolate(x, scale_factor=2, mode="bilinear", align_corners=False)
-            x = layer(convolution(x), w, next(noises))
-        return torch.tanh(self.image(x))
 
 
 class Discriminator(nn.Module):
@@ -162,7 +41,7 @@ class Discriminator(nn.Module):
 
 def build(p):
     """The two networks."""
-    return {"dcgan": Generator, "adain": AdaINGenerator, "style": StyleGenerator}[p["generator"]](p), Discriminator(p)
+    return GENERATORS[p["generator"]](p), Discriminator(p)
 
 
 def rate_factor(p: dict, name: str, weight: torch.Tensor) -> float:

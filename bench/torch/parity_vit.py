@@ -22,36 +22,6 @@ PARAMS = {
 }
 
 
-def names(model):
-    """Yields (swath's name, PyTorch's parameter, how its layout becomes swath's).
-
-    swath keeps a linear layer's matrix as inputs × outputs, PyTorch as its transpose.
-    """
-    def same(t):
-        return t
-
-    def matrix(name, linear):
-        yield name + ".weight", linear.weight, torch.t
-        yield name + ".bias", linear.bias, same
-
-    def norm(name, layer):
-        yield name + ".gamma", layer.weight, same
-        yield name + ".beta", layer.bias, same
-
-    yield from matrix("embed", model.embed)
-    yield "embed.class", model.class_token, torch.flatten
-    yield "embed.position", model.position, torch.squeeze
-    for i, layer in enumerate(model.layers, 1):
-        yield from norm(f"encoder.{i}.norm1", layer.norm1)
-        yield from matrix(f"encoder.{i}.qkv", layer.attention.qkv)
-        yield from matrix(f"encoder.{i}.projection", layer.projection)
-        yield from norm(f"encoder.{i}.norm2", layer.norm2)
-        yield from matrix(f"encoder.{i}.mlp1", layer.mlp1)
-        yield from matrix(f"encoder.{i}.mlp2", layer.mlp2)
-    yield from norm("norm", model.norm)
-    yield from matrix("head", model.head)
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("file", help="where to write")
@@ -60,7 +30,7 @@ def main():
     random = golden.generator(1)
     params = {**vit.DEFAULTS, **{k: v for k, v in PARAMS.items() if k in vit.DEFAULTS}}
     model = vit.ViT(params, fused=False, all_tokens=True).double().train()
-    weights = list(names(model))
+    weights = list(model.swath_weights())
     if len(weights) != len(list(model.parameters())):
         raise ValueError("a parameter of the model has no name")
     out = golden.Writer(f"parity_vit.py, PyTorch {torch.__version__}, double precision", PARAMS, STEPS)

@@ -67,7 +67,7 @@ func compareStep(t *testing.T, golden *paritytest.File, m *Model, stepName strin
 	}
 	golden.Compare(t, "latents", stepName+"/latents", m.generator.input())
 	if t.Failed() {
-		t.Fatal("the trainer draws other latents than bench/torch/swathrandom.py: bring it up to date and make the files anew")
+		t.Fatal("the trainer draws other latents than examples/builtin/models/swathrandom.py: bring it up to date and make the files anew")
 	}
 	golden.CompareScalar(t, "losses", stepName+"/loss_d", result.LossD)
 	golden.CompareScalar(t, "losses", stepName+"/loss_g", result.LossG)

@@ -1,4 +1,4 @@
-"""swath's random numbers (trainer/nn/rand.go), for the parity tests of what draws some.
+"""swath's random numbers (trainer/nn/rand.go).
 
 They are counter-based: a number is a function of a seed and coordinates (step, layer,
 pixel, ...), so that PyTorch can be given the same latents and noise.
@@ -11,14 +11,14 @@ MASK = (1 << 64) - 1
 GOLDEN = 0x9E3779B97F4A7C15
 
 
-def mix(x):
+def mix(x: int) -> int:
     """SplitMix64's output function."""
     x = (x ^ x >> 30) * 0xBF58476D1CE4E5B9 & MASK
     x = (x ^ x >> 27) * 0x94D049BB133111EB & MASK
     return x ^ x >> 31
 
 
-def key(seed, *coordinates):
+def key(seed: int, *coordinates: int) -> int:
     """Hashes a seed and coordinates into one word."""
     k = mix(seed + GOLDEN & MASK)
     for c in coordinates:
@@ -26,7 +26,7 @@ def key(seed, *coordinates):
     return k
 
 
-def hash_string(text):
+def hash_string(text: str) -> int:
     """64-bit FNV-1a."""
     h = 0xCBF29CE484222325
     for byte in text.encode():
@@ -34,7 +34,7 @@ def hash_string(text):
     return h
 
 
-def normals(state, n):
+def normals(state: int, n: int) -> list[float]:
     """The first n normally distributed numbers of a key, as float32 (Box and Muller)."""
     numbers = []
     for _ in range(n):
