@@ -30,7 +30,7 @@ apptainer=1.4.5
 conda=25.9.1
 kubernetes=1.34.3
 ray=2.61.0
-release=ba2a8d1e # the newest release of swath, from which the step upgrade starts
+release=59db5252 # the newest release of swath, from which the step upgrade starts
 
 cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/swath-tools
 
@@ -145,7 +145,7 @@ frameworks_python() {
 	if [[ ! -f $dir/done ]]; then
 		conda_forge "$dir" python=3.11 pip "pytorch=$pytorch=cpu*" &&
 			"$dir/bin/python" -m pip install --quiet "transformers==$transformers" "accelerate==$accelerate" "lightning==$lightning" \
-				"tensorboard==$tensorboard" && touch "$dir/done"
+				"tensorboard==$tensorboard" pillow safetensors && touch "$dir/done"
 	fi >&2 || cannot_install "PyTorch, transformers and Lightning: they need micromamba, conda-forge and PyPI" || return
 	say "$dir/bin/python"
 }

@@ -2,11 +2,15 @@
 
 step_pylint() {
 	local bin linted=(python test/macos test/wine worker/code bench/search bench/checkpoints.py docs/hooks.py)
+	local pytorch_sources=(examples/builtin test/frameworks/testdata/builtin)
+	linted+=("${pytorch_sources[@]}")
 	bin=$(linters_python)
 	"$bin" -m ruff check "${linted[@]}"
 	"$bin" -m ruff format --check "${linted[@]}"
 	"$bin" -m mypy python/swath python/build_swath.py worker/code/snapshot.py test/macos
 	"$bin" -m mypy --ignore-missing-imports bench/search bench/checkpoints.py
+	# PyTorch is too large to install for this step, so its classes are unknown.
+	"$bin" -m mypy --ignore-missing-imports --allow-subclassing-any "${pytorch_sources[@]}"
 	mkdir "$scratch/examples"
 	awk -v dir="$scratch/examples" '/^```/ { n++; copy = $0 == "```python"; next } copy { print >(dir "/example" n ".py") }' \
 		README.md docs/guides/{python,migrate-from-optuna}.md
@@ -52,7 +56,7 @@ step_optuna() {
 	"$new/bin/python" -I python/test_optimize.py Versions LikeOptuna Resume
 }
 
-# Interrupts and resumes sweeps of the real Hugging Face Trainer, Lightning and Stable-Baselines3.
+# Interrupts and resumes sweeps of the real Hugging Face Trainer, Lightning and Stable-Baselines3, and runs examples/builtin.
 step_frameworks() {
 	SWATH_FRAMEWORKS=$(frameworks_python)
 	SWATH_SB3=$(base=$SWATH_FRAMEWORKS python_with "stable-baselines3==$sb3")

@@ -1,0 +1,223 @@
+//go:build e2e
+
+package frameworks_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"image"
+	"image/draw"
+	"image/png"
+	"math"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+	"swath/trainer/checkpoint"
+)
+
+const (
+	builtinExamples     = "../../examples/builtin"
+	classifyScript      = builtinExamples + "/classify.py"
+	generateScript      = builtinExamples + "/generate.py"
+	releasedCheckpoints = "../../trainer/builtin/testdata/59db5252"
+)
+
+// The fetched ViT has, in PyTorch, the loss that `checkpoints get` shows and the accuracy that the trial reported.
+func TestClassifyMatchesTheTrainer(t *testing.T) {
+	data := t.TempDir()
+	runBuiltinScript(t, "testdata/builtin/write_datasets.py", data).Want(t, 0)
+	// The models overfit, so their loss is sensitive to the pixels.
+	const tiny = "image_size=8 patch_size=2 heads=2 encoder_layers=2 mlp_dim=8 batch_size=4 epochs=30 learning_rate=0.003 "
+	for _, tc := range []struct{ name, images, params string }{
+		{"more outputs than classes", "pets", "dataset=folder:pets"},
+		{"other options", "pets", "dataset=folder:pets classes=3 embed_dim=12 crop=none class_token_layer=1 dropout=0 " +
+			"probe_layers=true schedule=cosine optimizer=adamw weight_decay=0.1 augment=flip"},
+		{"grayscale", "fashion-mnist", "dataset=fashion-mnist"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			model := trainAndFetchBuiltin(t, "vit", "test_loss", tiny+tc.params, data)
+			images, _ := filepath.Glob(filepath.Join(data, tc.images, "test", "*", "*"))
+			exported := filepath.Join(t.TempDir(), "vit.safetensors")
+			classified := runBuiltinScript(t, append([]string{classifyScript, model.Path, "--safetensors", exported}, images...)...).Want(t, 0)
+			evaluated := runBuiltinScript(t, append([]string{"testdata/builtin/evaluate.py", model.Path, exported}, images...)...).Want(t, 0)
+			var torch struct {
+				Loss          float64
+				Probabilities []float64
+			}
+			if err := json.Unmarshal([]byte(evaluated.Out), &torch); err != nil {
+				t.Fatal(err)
+			}
+			t.Logf("the loss is %v in PyTorch and %v in swath", torch.Loss, model.Objective)
+			if math.Abs(torch.Loss-model.Objective) > 1e-5 {
+				t.Error("want losses that differ by at most 1e-5")
+			}
+
+			lines := strings.Split(strings.TrimSpace(classified.Out), "\n")
+			if len(lines) != len(images) {
+				t.Fatalf("want a line for each of %d images, got:\n%s", len(images), classified.Out)
+			}
+			correct := 0.0
+			for i, line := range lines {
+				class, text, _ := strings.Cut(strings.TrimPrefix(line, images[i]+"\t"), "\t")
+				probability, err := strconv.ParseFloat(text, 64)
+				if err != nil || math.Abs(probability-torch.Probabilities[i]) > 1e-4 {
+					t.Errorf("got %q, want %s, a class and %.4f", line, images[i], torch.Probabilities[i])
+				}
+				if class == filepath.Base(filepath.Dir(images[i])) {
+					correct++
+				}
+			}
+			rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "tiny", "--json", "--home", model.home).Want(t, 0))
+			if got, want := correct/float64(len(images)), rows[0].Metrics["test_accuracy"]; got != want {
+				t.Errorf("the printed classes have an accuracy of %v, want %v", got, want)
+			}
+		})
+	}
+}
+
+func TestGenerateMatchesTheTrainer(t *testing.T) {
+	skipWithoutPyTorch(t)
+	const tiny = "dataset=shapes train_images=64 image_size=32 latent_dim=6 generator_features=4 discriminator_features=2 " +
+		"batch_size=4 epochs=2 learning_rate=0.01 swd_images=8 "
+	for name, params := range map[string]string{
+		"dcgan": "seed=-3",
+		"adain": "generator=adain",
+		"style": "generator=style mapping_depth=2 mapping_width=8 seed=5",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			model := trainAndFetchBuiltin(t, "dcgan", "swd", tiny+params, t.TempDir())
+			artifacts, out := t.TempDir(), filepath.Join(t.TempDir(), "new")
+			harness.RunInProcess(t, "artifacts", "get", "tiny/best", "--out", artifacts, "--home", model.home).Want(t, 0)
+			exported := filepath.Join(out, "generator.safetensors")
+			runBuiltinScript(t, generateScript, model.Path, "--out", out, "--safetensors", exported).Want(t, 0)
+			wantSamePixels(t, filepath.Join(out, "samples.png"), filepath.Join(artifacts, "samples-epoch-002.png"))
+			wantSamePixels(t, filepath.Join(out, "interpolation.png"), filepath.Join(artifacts, "interpolation-z-linear.png"))
+			const list = "import sys, safetensors.numpy; print(*safetensors.numpy.load_file(sys.argv[1]))"
+			runBuiltinScript(t, "-c", list, exported).Want(t, 0).WantStdout(t, "image.weight")
+		})
+	}
+}
+
+// A released generator works. A released ViT can be exported, but would misclassify without its normalization.
+func TestExamplesWithReleasedCheckpoints(t *testing.T) {
+	t.Parallel()
+	out := t.TempDir()
+	runBuiltinScript(t, generateScript, releasedCheckpoints+"/dcgan-adain/checkpoint", "--out", out).Want(t, 0)
+	vit := releasedCheckpoints + "/vit/checkpoint"
+	runBuiltinScript(t, classifyScript, vit, "--safetensors", filepath.Join(out, "vit.safetensors")).Want(t, 0)
+	runBuiltinScript(t, classifyScript, vit, filepath.Join(out, "samples.png")).Want(t, 1).WantStderr(t, "no class names or normalization", "hint:")
+}
+
+func TestExamplesRejectUnusableCheckpoints(t *testing.T) {
+	t.Parallel()
+	original, err := os.ReadFile(filepath.Join(releasedCheckpoints, "dcgan", "checkpoint", checkpoint.FileName(3)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	withParam := func(name, value string) string {
+		c, err := checkpoint.Read(original)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.Identity.Params[name] = value
+		dir := checkpoint.Dir{Path: t.TempDir(), Identity: c.Identity}
+		if err := dir.Save(c); err != nil {
+			t.Fatal(err)
+		}
+		return dir.Path
+	}
+	truncated := harness.WriteTempFile(t, checkpoint.FileName(3), string(original[:len(original)/2]))
+	for message, dir := range map[string]string{
+		"is not a directory with a checkpoint": t.TempDir(),
+		"incomplete or damaged":                filepath.Dir(truncated),
+		"of vit, not of dcgan":                 releasedCheckpoints + "/vit/checkpoint",
+		"unknown hyperparameters: activation":  withParam("activation", "gelu"),
+		`unknown generator "resnet"`:           withParam("generator", "resnet"),
+		`no "generator.project.weight"`:        withParam("latent_dim", "7"),
+	} {
+		runBuiltinScript(t, generateScript, dir, "--out", t.TempDir()).Want(t, 1).WantStderr(t, message, "hint:")
+	}
+}
+
+func skipWithoutPyTorch(t *testing.T) {
+	t.Helper()
+	if python == "" {
+		t.Skip("no Python with PyTorch, Pillow and safetensors: set SWATH_FRAMEWORKS to one")
+	}
+}
+
+// runBuiltinScript runs Python with the examples' modules on its path.
+func runBuiltinScript(t *testing.T, args ...string) harness.Outcome {
+	t.Helper()
+	skipWithoutPyTorch(t)
+	cmd := exec.Command("env", append([]string{"PYTHONPATH=" + builtinExamples, python}, args...)...)
+	return harness.StartCommand(t, cmd, args).Wait()
+}
+
+// fetchedBuiltin is the output of `checkpoints get --json`, and the home that has the sweep.
+type fetchedBuiltin struct {
+	Path      string
+	Objective float64
+	home      string
+}
+
+// trainAndFetchBuiltin runs the sweep "tiny" with one trial. params has words of the form name=value.
+func trainAndFetchBuiltin(t *testing.T, trainer, objective, params, data string) fetchedBuiltin {
+	t.Helper()
+	sweep := fmt.Sprintf("name: tiny\ntrainer: %s\nmethod: grid\nmetric: {name: %s, goal: minimize}\nparameters:\n", trainer, objective)
+	for param := range strings.FieldsSeq(params + " device=cpu threads=1") {
+		name, value, _ := strings.Cut(param, "=")
+		sweep += fmt.Sprintf("  %s:\n    value: %s\n", name, value)
+	}
+	model := fetchedBuiltin{home: t.TempDir()}
+	harness.Start(t, "run", harness.WriteTempFile(t, "sweep.yaml", sweep), "--home", model.home, "--data", data).Wait().Want(t, 0)
+	o := harness.RunInProcess(t, "checkpoints", "get", "tiny/best", "--out", t.TempDir(), "--json", "--home", model.home).Want(t, 0)
+	if err := json.Unmarshal([]byte(o.Out), &model); err != nil {
+		t.Fatal(err)
+	}
+	return model
+}
+
+// wantSamePixels allows only differences of rounding: one level, in at most 1% of the values.
+func wantSamePixels(t *testing.T, gotPath, wantPath string) {
+	t.Helper()
+	got, want := decodeRGBA(t, gotPath), decodeRGBA(t, wantPath)
+	if got.Rect != want.Rect {
+		t.Fatalf("%s has the bounds %v, want %v", gotPath, got.Rect, want.Rect)
+	}
+	different := 0
+	for i, w := range want.Pix {
+		difference := max(got.Pix[i], w) - min(got.Pix[i], w)
+		if difference > 1 {
+			t.Fatalf("value %d of %s is %d, want %d", i, gotPath, got.Pix[i], w)
+		}
+		different += int(difference)
+	}
+	t.Logf("%d of %d values of %s differ", different, len(want.Pix), filepath.Base(gotPath))
+	if different > len(want.Pix)/100 {
+		t.Error("want at most 1% of the values to differ")
+	}
+}
+
+func decodeRGBA(t *testing.T, path string) *image.RGBA {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	decoded, err := png.Decode(bytes.NewReader(content))
+	if err != nil {
+		t.Fatal(err)
+	}
+	rgba := image.NewRGBA(decoded.Bounds())
+	draw.Draw(rgba, rgba.Rect, decoded, image.Point{}, draw.Src)
+	return rgba
+}
