@@ -76,7 +76,7 @@ func TestCUDA(t *testing.T) {
 		return
 	}
 	t.Run("without tensor cores", func(t *testing.T) {
-		t.Setenv("SWATH_CUDA_CAPABILITY", "75")
+		t.Setenv("SWATH_CUDA_CAPABILITY", "70") // a V100
 		d := open(t)
 		testMatrices(t, d)
 		for _, p := range []string{"tf32", "bf16"} {
@@ -88,7 +88,7 @@ func TestCUDA(t *testing.T) {
 	// A GPU that cannot be used is named with the reason.
 	for _, c := range []struct{ variable, value, want string }{
 		{"SWATH_CUDA_NONE", "1", "finds no GPU"},
-		{"SWATH_CUDA_CAPABILITY", "61", "stand-in has compute capability 6.1, and at least 7.5 is needed"},
+		{"SWATH_CUDA_CAPABILITY", "52", "stand-in has compute capability 5.2, and at least 6.0 is needed"},
 		{"SWATH_CUDA_OLD", "1", "compiling the kernels"},
 	} {
 		t.Run(c.variable, func(t *testing.T) {

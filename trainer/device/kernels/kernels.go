@@ -37,16 +37,16 @@ func Source() string {
 	return s.String()
 }
 
-//go:embed ptx-75.gz
-var ptx75 []byte
+//go:embed ptx-60.gz
+var ptx60 []byte
 
 //go:embed ptx-80.gz
 var ptx80 []byte
 
-// PTX returns all kernels for CUDA, by the lowest compute capability of a GPU that can run them: 75 is 7.5.
+// PTX returns all kernels for CUDA, by the lowest compute capability of a GPU that can run them: 60 is 6.0.
 func PTX() (map[int]string, error) {
 	all := map[int]string{}
-	for capability, packed := range map[int][]byte{75: ptx75, 80: ptx80} {
+	for capability, packed := range map[int][]byte{60: ptx60, 80: ptx80} {
 		text, err := unpack(packed)
 		if err != nil {
 			return nil, fmt.Errorf("unpacking the kernels for CUDA: %w", err)

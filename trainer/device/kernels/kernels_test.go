@@ -14,7 +14,7 @@ import (
 // TestPTXIsOfTheSource: whoever changes a kernel compiles it for CUDA, too.
 func TestPTXIsOfTheSource(t *testing.T) {
 	want := fmt.Sprintf("%x", sha256.Sum256([]byte(Source())))
-	for name, packed := range map[string][]byte{"ptx-75.gz": ptx75, "ptx-80.gz": ptx80} {
+	for name, packed := range map[string][]byte{"ptx-60.gz": ptx60, "ptx-80.gz": ptx80} {
 		z, err := gzip.NewReader(bytes.NewReader(packed))
 		if err != nil {
 			t.Fatal(err)

@@ -1,4 +1,4 @@
-"""Compiles the kernels for CUDA: ptx.py FOLDER writes FOLDER/ptx-75.gz and FOLDER/ptx-80.gz.
+"""Compiles the kernels for CUDA: ptx.py FOLDER writes FOLDER/ptx-60.gz and FOLDER/ptx-80.gz.
 
 The same source gives the same bytes, and the files' headers name its SHA-256. With --assemble it also
 translates the PTX for each kind of GPU, as a driver would, and fails if a kernel runs out of registers.
@@ -17,7 +17,7 @@ import tempfile
 from pathlib import Path
 
 # For each compute capability that PTX is made for, those of the GPUs that take it.
-TARGETS = {75: [75], 80: [80, 86, 89, 90, 100, 120]}
+TARGETS = {60: [60, 61, 70, 75], 80: [80, 86, 89, 90, 100, 120]}
 
 
 def package(name: str) -> Path:

@@ -49,7 +49,7 @@ type Answer struct {
 // Code is the kernels in each form that a device may take.
 type Code struct {
 	Source string         // OpenCL C
-	PTX    map[int]string // for CUDA, by the lowest compute capability that it needs: 75, 80
+	PTX    map[int]string // for CUDA, by the lowest compute capability that it needs: 60, 80
 }
 
 // Device describes a device.
