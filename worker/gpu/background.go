@@ -98,10 +98,10 @@ func (h *deviceHistory) observeMemory(d Device, harmless, large int64) {
 	h.freeMemory = h.freeMemory / memoryStep * memoryStep
 }
 
-// foreignProcesses returns the processes on a device that have memory, and are not known to belong to a trial.
+// foreignProcesses returns the processes on a device that may have memory, and are not known to belong to a trial.
 func (r Reading) foreignProcesses(id string, trials []Trial) (list []Process) {
 	for _, p := range r.Processes {
-		if p.GPU != id || p.Memory < negligibleMemory {
+		if p.GPU != id || p.isNegligible() {
 			continue
 		}
 		if owner, _ := owningTrial(p.PID, trials); owner == nil {
@@ -116,7 +116,9 @@ func (d Device) splitHarmlessProcesses(all []Process, hasTrial bool) (harmless, 
 	isQuiet := hasTrial || (d.Use != nil && *d.Use < desktopUse)
 	for _, p := range all {
 		isIdleContext := isQuiet && p.Memory < maxContextMemory
-		if !d.Exclusive && (isIdleContext || isAncestorOfWorker(p.PID)) {
+		// WSL reports no memory for processes, and may report no utilization. The device's used memory then decides.
+		isUnmeasured := p.Memory == 0 && d.Use == nil
+		if !d.Exclusive && (isIdleContext || isUnmeasured || isAncestorOfWorker(p.PID)) {
 			harmless = append(harmless, p)
 		} else {
 			rest = append(rest, p)
