@@ -128,7 +128,7 @@ func TestFindsWhatMayBeUsed(t *testing.T) {
 		{"old", "two", "unset", "error: expected all, none, a number"},
 		{"old", "-1", "unset", "error: expected all, none, a number"},
 		{"mig", "", mig2 + ",1", "22"},
-		{"mig", "", "0", ""}, // a divided GPU is no device
+		{"mig", "device=0", "unset", "1"},
 	} {
 		standIn(t, c.recording)
 		set, err := Find(t.Context(), c.want, func(name string) (string, bool) {
@@ -184,6 +184,8 @@ func TestNumbersWhereTheyAreUnambiguous(t *testing.T) {
 		{"two", "1", "1"}, // not 0: the worker's own variable is replaced
 		{"two", gpu2, "1"},
 		{"mig", "unset", mig1 + "," + mig2 + "," + gpu2},
+		{"mig", "0", mig1}, // as in CUDA, a number selects the first instance
+		{"mig", "1,0", gpu2 + "," + mig1},
 		{"mig-empty", "unset", gpu2}, // CUDA may count without the first, or with it
 		{"lost", "unset", gpu1},
 	} {
