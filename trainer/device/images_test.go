@@ -92,6 +92,21 @@ func TestManyPixels(t *testing.T) {
 	})
 }
 
+// TestBatchInChunks: a weight's gradient sums all chunks of a batch whose columns do not fit into memory together.
+func TestBatchInChunks(t *testing.T) {
+	const batch, size, channels = 21, 65, 32 // chunks of 19 and 2 images
+	var in, targets *nn.Tensor
+	devicetest.Compare(t, devicetest.Open(t), func(n *nn.Net) devicetest.Net {
+		in = n.Input("images", batch, size, size, channels)
+		logits := n.Conv(in, "op", nn.ConvSpec{Out: 1, Kernel: 5, Stride: 1, Pad: 2})
+		targets = n.Input("targets", batch*size*size)
+		return devicetest.Net{Loss: n.BinaryCrossEntropy(logits, targets, "loss")}
+	}, func(p *nn.Program, step int) {
+		devicetest.FillWithNoise(p.InputBuffer(in), step)
+		alternate(p.InputBuffer(targets), step)
+	})
+}
+
 func alternate(x []float32, from int) {
 	for i := range x {
 		x[i] = float32((i + from) % 2)

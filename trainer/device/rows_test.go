@@ -55,6 +55,23 @@ func TestOperations(t *testing.T) {
 	}
 }
 
+// TestPatchesInLongSums: weight gradients are split into 5 parts. The 164 rows leave a remainder, and the columns of the class token have
+// fewer rows than there are parts.
+func TestPatchesInLongSums(t *testing.T) {
+	const batch, size, patch, dim = 2, 18, 2, 12
+	tokens := nn.TokenCount(size, size, patch)
+	var in, labels *nn.Tensor
+	devicetest.Compare(t, devicetest.Open(t), func(n *nn.Net) devicetest.Net {
+		in = n.Input("images", batch, 3, size, size)
+		qkv := n.Linear(n.PatchEmbed(in, "embed", patch, dim), "qkv", 3*dim, nn.ClassColumns(dim, tokens))
+		labels = n.Labels("labels", batch)
+		return devicetest.Net{Loss: n.CrossEntropy(n.ClassAttention(qkv, "attention", tokens, 3), labels, "loss")}
+	}, func(p *nn.Program, step int) {
+		devicetest.FillWithNoise(p.InputBuffer(in), step)
+		copy(p.LabelBuffer(labels), []int32{3, 7})
+	})
+}
+
 // TestPatches: the images get no gradient, so that nothing stands in front.
 func TestPatches(t *testing.T) {
 	const batch, size, patch = 3, 12, 4
