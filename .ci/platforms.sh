@@ -70,6 +70,7 @@ step_gpu() {
 	debian pocl-opencl-icd ocl-icd-libopencl1 gcc libc6-dev
 	missing+=" tags" # the step slow runs the slow tests, which use no device
 	SWATH_DEVICE_TESTS=1 gotest ./trainer ./trainer/device/... ./trainer/vit ./trainer/dcgan
+	SWATH_DEVICE_TESTS=1 gotest -run FullSize ./trainer/bench
 	SWATH_DEVICE_TESTS=1 gotest -run SelfCheck ./cli/clustercmd
 	SWATH_DEVICE_TESTS=1 gotest -tags "$tags" -run EmulatedGPUs ./test/e2e
 	# The same training runs as on an NVIDIA GPU: a strict interpreter runs the committed PTX.

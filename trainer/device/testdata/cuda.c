@@ -61,7 +61,7 @@ int cuModuleGetFunction(kernel **k, const char *m, const char *name) {
 int cuMemAlloc_v2(void **p, size_t bytes) {
 	if (!current) return NO_CONTEXT;
 	if (!bytes) return INVALID;
-	if (bytes > 1 << 30) return NO_MEMORY;
+	if (bytes > 1 << 30 && !ptx_bounds_only()) return NO_MEMORY;
 	*p = ptx_allocate(bytes);
 	return *p ? OK : NO_MEMORY;
 }
@@ -69,7 +69,7 @@ int cuMemGetInfo_v2(size_t *left, size_t *all) { *left = *all = 1 << 30; return 
 int cuMemsetD8Async(void *p, unsigned char value, size_t bytes, void *stream) {
 	CHECK(stream);
 	if (capturing) return CAPTURING;
-	memset(p, value, bytes);
+	if (!ptx_bounds_only()) memset(p, value, bytes);
 	return OK;
 }
 int cuMemcpyHtoDAsync_v2(void *to, const void *from, size_t bytes, void *stream) {
