@@ -35,7 +35,7 @@ func TestMissingDataIsFetched(t *testing.T) {
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) {
 		cfg.Binary, cfg.DataDir, cfg.Slots = binary, dir, 2
-		cfg.MissingDataset = func(string, sweeps.Params) (string, error) {
+		cfg.MissingDataset = func(string, string, sweeps.Params) (string, error) {
 			if fileio.IsFile(set) {
 				return "", nil
 			}
@@ -67,7 +67,7 @@ func TestMissingDirectoryIsNamed(t *testing.T) {
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) {
 		cfg.Binary, cfg.Name = "/usr/bin/false", "bare"
-		cfg.MissingDataset = func(string, sweeps.Params) (string, error) { return "", errors.New("no folder pets") }
+		cfg.MissingDataset = func(string, string, sweeps.Params) (string, error) { return "", errors.New("no folder pets") }
 	}))
 	m := trains(0)
 	c.start(m)

@@ -219,7 +219,7 @@ func (f *File) CheckData(ctx context.Context, dir string, note func(format strin
 		set, ok := found[name]
 		if !ok {
 			var err error
-			if set, err = data.Find(ctx, name, dir); err != nil {
+			if set, err = data.Find(ctx, name, dir, f.WorkDir); err != nil {
 				return f.Spec.ErrorAt("dataset", "%s", console.ErrorLine(err))
 			}
 			for _, n := range set.Notes {
@@ -250,25 +250,28 @@ func datasetOf(t builtin.Trainer, p sweeps.Params) string {
 
 // MissingDatasetFinder returns the function that tells a worker which dataset is missing for a trial; see [worker.Config]. It
 // caches the datasets that it found.
-func MissingDatasetFinder(dir string) func(trainer string, p sweeps.Params) (dataset string, err error) {
+func MissingDatasetFinder(dir string) func(trainer, workDir string, p sweeps.Params) (fetchable string, err error) {
 	var found sync.Map
-	return func(trainer string, p sweeps.Params) (string, error) {
+	return func(trainer, workDir string, p sweeps.Params) (string, error) {
 		t, ok := builtin.Lookup(trainer)
 		if !ok {
 			return "", nil // the trainer reports the error
 		}
 		name := datasetOf(t, p)
-		if _, there := found.Load(name); there || name == "" {
+		key := [2]string{name, workDir}
+		if _, there := found.Load(key); there || name == "" {
 			return "", nil
 		}
-		_, err := data.Find(context.Background(), name, dir)
+		_, err := data.Find(context.Background(), name, dir, workDir)
 		var missing *data.MissingError
 		switch {
 		case !errors.As(err, &missing):
-			found.Store(name, true) // the trainer reports any other error of the dataset
+			found.Store(key, true) // the trainer reports any other error of the dataset
 			return "", nil
 		case missing.Fetchable:
 			return name, nil
+		case missing.ProjectPath != "":
+			return "", fmt.Errorf("%w; hint: to copy it from your project to the workers, add `data: [%q]` to the sweep file", err, missing.ProjectPath)
 		}
 		return "", err
 	}

@@ -12,6 +12,7 @@ type MissingError struct {
 	Set           string   // the set's name
 	SearchedPaths []string // what was looked for, each as "FILE in DIRECTORY" or a path; empty if no directory was given
 	Fetchable     bool     // whether `swath data fetch` can download the set
+	ProjectPath   string   // the path of an image directory, if it can be inside a project
 
 	PartialDownload string // the part file of an interrupted download; empty if there is none
 }

@@ -1,9 +1,12 @@
 package data
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
 
 	"swath/internal/fileio"
 )
@@ -12,15 +15,16 @@ import (
 // all images. If the files are missing, the error is a [*MissingError]. For a wrong name, or an image directory with
 // unusable contents, it returns the same error as Open.
 //
-// For an image directory, the notes name images that cannot be read, if checking them is fast.
-func Find(ctx context.Context, name, dir string) (Set, error) {
+// For an image directory, the notes name images that cannot be read, if checking them is fast. workDir is the working directory
+// of the process that will call Open, or empty for the current one.
+func Find(ctx context.Context, name, dir, workDir string) (Set, error) {
 	set, root, err := resolveName(name, dir)
 	switch {
 	case err != nil:
 		return Set{}, err
 	case set == nil:
-		if !fileio.IsDir(root) {
-			return Set{}, &MissingError{Set: name, SearchedPaths: []string{"the directory " + root}}
+		if root, err = locateImageDir(name, root, dir, workDir); err != nil {
+			return Set{}, err
 		}
 		listing, err := scanImageDir(root)
 		if err != nil {
@@ -43,4 +47,26 @@ func Find(ctx context.Context, name, dir string) (Set, error) {
 		}
 	}
 	return set.Set, nil
+}
+
+// locateImageDir looks for a relative path in the data directory, and then in the working directory.
+func locateImageDir(name, path, dataDir, workDir string) (string, error) {
+	candidates := []string{path}
+	if !filepath.IsAbs(path) {
+		candidates = slices.Compact([]string{filepath.Join(cmp.Or(dataDir, workDir), path), filepath.Join(workDir, path)})
+	}
+	missing := &MissingError{Set: name}
+	for _, dir := range candidates {
+		if fileio.IsDir(dir) {
+			return dir, nil
+		}
+		missing.SearchedPaths = append(missing.SearchedPaths, "the directory "+dir)
+	}
+	if i := slices.IndexFunc(candidates, fileio.IsFile); i >= 0 {
+		return candidates[i], nil // scanning it explains the mistake
+	}
+	if filepath.IsLocal(path) {
+		missing.ProjectPath = path
+	}
+	return "", missing
 }

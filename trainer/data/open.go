@@ -116,6 +116,9 @@ func Open(ctx context.Context, name, dir string, opts Options) (*Dataset, error)
 		return nil, unsupportedSizeError(name, opts.Size, 1, maxSize)
 	}
 	if set == nil {
+		if root, err = locateImageDir(name, root, dir, ""); err != nil {
+			return nil, err
+		}
 		return openImageDir(ctx, root, opts)
 	}
 	if set.synthetic && opts.Class == "" {
@@ -153,9 +156,6 @@ func resolveName(name, dir string) (set *builtinSet, root string, err error) {
 		return nil, "", fmt.Errorf("dataset %q has no path; hint: write folder:PATH", name)
 	}
 	if explicit || strings.ContainsAny(name, `/\`) || name == "." || name == ".." {
-		if under := filepath.Join(dir, root); dir != "" && !filepath.IsAbs(root) && (fileio.IsDir(under) || !fileio.IsDir(root)) {
-			root = under
-		}
 		return nil, root, nil
 	}
 	hint := ""

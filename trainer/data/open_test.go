@@ -146,13 +146,13 @@ func TestFind(t *testing.T) {
 	writeClasses(t, filepath.Join(dir, "pets", "val"), 1, "cat")
 	writeFiles(t, filepath.Join(dir, "hollow", "train"), nil)
 	for _, name := range []string{"shapes", "cifar10"} {
-		found, err := Find(t.Context(), name, dir)
+		found, err := Find(t.Context(), name, dir, "")
 		known, _ := Lookup(name)
 		if err != nil || !slices.Equal(found.Train, known.Train) {
 			t.Errorf("%s is found as %+v, %v", name, found, err)
 		}
 	}
-	found, err := Find(t.Context(), "folder:dogs", dir)
+	found, err := Find(t.Context(), "folder:dogs", dir, "")
 	if err != nil || found.Name != "folder:dogs" || !slices.Equal(found.Classes, []string{"dog", "puppy"}) || !slices.Equal(found.Train, []int{3, 2}) || !slices.Equal(found.Test, []int{1, 0}) {
 		t.Errorf("the folder is found as %+v, %v", found, err)
 	}
@@ -163,7 +163,7 @@ func TestFind(t *testing.T) {
 		"folder:pets":   {filepath.Join(dir, "pets", "val", "cat"), "a class without training images (the classes are dog)"},
 		"cifar100":      {`did you mean "cifar10"?`},
 	} {
-		_, err := Find(t.Context(), name, dir)
+		_, err := Find(t.Context(), name, dir, "")
 		wantMessage(t, err, want...)
 	}
 }

@@ -2,7 +2,6 @@ package data
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"image"
 	"io/fs"
@@ -80,9 +79,6 @@ func (f *imageDir) filterClass(class string) error {
 // images.
 func scanImageDir(root string) (*imageDir, error) {
 	info, err := os.Stat(root)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, &MissingError{Set: imageDirPrefix + root, SearchedPaths: []string{"the directory " + root}}
-	}
 	if err != nil {
 		return nil, fmt.Errorf("read image directory: %w", err)
 	}

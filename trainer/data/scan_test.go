@@ -71,7 +71,7 @@ func TestNothingVanishes(t *testing.T) {
 			if got := strings.Join(d.Classes, " "); got != c.classes || d.Train.Len() != c.train || d.Test.Len() != c.test {
 				t.Errorf("classes %q, %d and %d images, want %q, %d and %d", got, d.Train.Len(), d.Test.Len(), c.classes, c.train, c.test)
 			}
-			found, err := Find(t.Context(), "folder:"+root, "")
+			found, err := Find(t.Context(), "folder:"+root, "", "")
 			if err != nil || !slices.Equal(found.Notes, d.Notes) {
 				t.Errorf("Find notes %q (%v), Open %q", found.Notes, err, d.Notes)
 			}
@@ -101,7 +101,7 @@ func TestAccents(t *testing.T) {
 	root := t.TempDir()
 	writeClasses(t, filepath.Join(root, "train"), 3, apart, "dog")
 	writeClasses(t, filepath.Join(root, "val"), 1, composed)
-	set, err := Find(t.Context(), "folder:"+root, "")
+	set, err := Find(t.Context(), "folder:"+root, "", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +171,7 @@ func TestBrokenImagesAreFoundFirst(t *testing.T) {
 		"d.jpg": []byte("\x00\x00\x00\x18ftypheic\x00\x00\x00\x00mif1heic"), "e.jpg": []byte("version https://git-lfs.github.com/spec/v1\n"),
 		"f.jpg": []byte("nonsense"), "g.jpg": []byte("nonsense"),
 	})
-	set, err := Find(t.Context(), "folder:"+root, "")
+	set, err := Find(t.Context(), "folder:"+root, "", "")
 	if err != nil {
 		t.Fatal(err)
 	}

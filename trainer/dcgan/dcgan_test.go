@@ -650,7 +650,7 @@ func TestOpen(t *testing.T) {
 		{map[string]any{"train_images": 0, "batch_size": 5, "image_class": "dog"}, "no held-out images"},
 	} {
 		c.params["dataset"] = "folder:pets"
-		set, err := data.Find(t.Context(), "folder:pets", dir)
+		set, err := data.Find(t.Context(), "folder:pets", dir, "")
 		if err != nil {
 			t.Fatal(err)
 		}
