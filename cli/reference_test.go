@@ -542,7 +542,7 @@ func (p *page) docstring(text string) {
 
 func (p *page) trainers() {
 	p.add("Select a built-in trainer with the sweep file's [`trainer`](sweep-file.md#trainer) key. `swath trainer NAME` prints its parameters\n" +
-		"and metrics. A trainer uses a GPU only if [`resources`](sweep-file.md#resources) requests one.")
+		"and metrics. By default, it [trains on a GPU](../how-it-works/built-in-trainers.md#training-on-a-gpu) if the worker has one.")
 	for _, name := range builtin.Names() {
 		tr, _ := builtin.Lookup(name)
 		var params, metrics [][]string

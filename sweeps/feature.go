@@ -52,6 +52,9 @@ const (
 	FeatureHandover Feature = "job-handover"
 	// FeatureDestinations is [ConfigExact] in a worker, and [Code.SeedName] in a coordinator.
 	FeatureDestinations Feature = "parameter-destinations"
+	// FeatureOptionalGPU lets a built-in trainer use a GPU that its file does not request; see [Resources.OptionalGPU]. Unless both the sweep
+	// and the worker have it, such a trial trains on the CPU.
+	FeatureOptionalGPU Feature = "optional-gpu"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -88,7 +91,7 @@ var releaseHistory = []struct {
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
 		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
-		FeatureDestinations)
+		FeatureDestinations, FeatureOptionalGPU)
 }
 
 // Releases returns the releases that do not list their features, newest first.

@@ -160,3 +160,8 @@ func UnusedGPUHint(needs Resources) Hint {
 	}
 	return Hint{WarnGPUUnneeded, text + "; hint: if it needs no GPU, add resources: {gpus: 0} to the sweep file"}
 }
+
+// GPUFallbackHint is the hint for a built-in trainer that cannot use its optional GPU.
+func GPUFallbackHint(reason string) Hint {
+	return Hintf(WarnGPUFallback, "training fell back to the CPU %s; hint: to skip the GPU, add resources: {gpus: 0} to the sweep file", reason)
+}

@@ -26,6 +26,7 @@ const (
 	WarnGPUUnused   WarningKind = "gpu-unused"
 	WarnGPUUnneeded WarningKind = "gpu-unneeded"
 	WarnGPUCrowded  WarningKind = "gpu-crowded"
+	WarnGPUFallback WarningKind = "gpu-fallback"
 	WarnTimeLimit   WarningKind = "time-limit"
 	WarnNoGPU       WarningKind = "no-gpu"
 
@@ -48,6 +49,7 @@ const (
 	WarnMissing     WarningKind = "missing"
 	WarnUnsaved     WarningKind = "unsaved"
 	WarnOldCode     WarningKind = "old-code"
+	WarnOtherDevice WarningKind = "other-device"
 	WarnUnrestored  WarningKind = "unrestored"
 	WarnUnsent      WarningKind = "unsent"
 	WarnUnprotected WarningKind = "unprotected"
@@ -153,6 +155,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnGPUUnused:   {LevelWarning, ByRerun, "a trial did not use the GPU that the sweep file requests", false, false},
 	WarnGPUUnneeded: {LevelNote, ByRerun, "a trial did not use the GPU that it got by default", false, false},
 	WarnGPUCrowded:  {LevelNote, ByRetry | ByRerun, "a trial ran out of GPU memory beside another program, and runs again without using a retry", false, false},
+	WarnGPUFallback: {LevelWarning, ByRerun, "a built-in trainer used the CPU, because the GPU that it got by default is unusable", false, false},
 	WarnTimeLimit:   {LevelWarning, ByRetry | ByRerun, "a trial used a whole job without finishing or making progress", false, false},
 	WarnNoGPU:       {LevelWarning, 0, "the sweep file does not mention GPUs, so its Slurm jobs have none", false, false},
 
@@ -174,6 +177,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnMissing:     {LevelWarning, ByRerun, "the stored checkpoint is missing or corrupt", true, false},
 	WarnUnsaved:     {LevelWarning, ByRerun, "an attempt ended before a save was known to be complete", true, false},
 	WarnOldCode:     {LevelResults, ByRerun, "another version of the script wrote the checkpoint", true, false},
+	WarnOtherDevice: {LevelResults, ByRerun, "a built-in trainer trained partly on a GPU and partly on the CPU", false, false},
 	WarnUnrestored:  {LevelWarning, ByRerun, "a trial waits for a worker that can restore its checkpoint", true, false},
 	WarnUnsent:      {LevelWarning, 0, "a resume point or a final model is only on a worker", true, false},
 	WarnUnprotected: {LevelWarning, 0, "a running trial has files, but no recent resume point", true, false},

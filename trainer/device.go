@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 
 	"swath/trainer/checkpoint"
@@ -46,19 +47,40 @@ func CheckDevice(params map[string]any, gpu bool) error {
 const EnvStandIn = "SWATH_GPU_STANDIN"
 
 // OpenDevice makes the training compute on the device that the parameter device asks for, with products in the parameter
-// precision. The caller calls CloseDevice at the end. If the trial was given a GPU that cannot be used, or that computes the
-// miniature of its model wrongly, OpenDevice fails. A silent fallback to the CPU would only show as a slow training run.
+// precision. The caller calls CloseDevice at the end. If a requested GPU cannot be used, or computes the miniature of its model
+// wrongly, OpenDevice fails. An optional GPU is replaced by the CPU, with a report: a silent fallback would only show as a slow run.
 func (o *Options) OpenDevice(choice, precision string, miniature NewMiniature) error {
 	api := assignedGPUAPI()
+	isOptional := choice == deviceAuto && os.Getenv(protocol.EnvGPUOptional) != ""
+	if isOptional && precision != float32Precision { // an added trial may have a precision that its sweep file does not have
+		api = ""
+	}
 	if choice == deviceCPU || (choice == deviceAuto && api == "") {
 		return setPrecision(precision, nil)
 	}
 	if api == "" && protocol.Attempted() {
 		return fmt.Errorf("%w: device gpu: the trial was assigned no GPU; hint: add resources: {gpus: 1} to the sweep file, or use device auto", protocol.ErrSpec)
 	}
+	err := o.openCheckedGPU(api, precision, miniature)
+	if err == nil || errors.Is(err, protocol.ErrSpec) {
+		return err
+	}
+	if !isOptional {
+		return fmt.Errorf("%w; hint: run `swath doctor` on that machine, or train with device: cpu", err)
+	}
+	o.Log.Warn("training on the CPU", "reason", err)
+	host, _ := os.Hostname() // the reason is useful without it
+	if err := o.reportDevice(protocol.DeviceReport{Fallback: fmt.Sprintf("on %s: %v", host, err)}); err != nil {
+		return err
+	}
+	return setPrecision(precision, nil)
+}
+
+// openCheckedGPU sets o.Device to the trial's GPU if that passes the self-check.
+func (o *Options) openCheckedGPU(api, precision string, miniature NewMiniature) error {
 	gpu, err := OpenGPU(context.Background(), api, nil)
 	if err != nil {
-		return fmt.Errorf("device %s: %w; hint: device cpu trains on the CPU", choice, err)
+		return err
 	}
 	o.Device = gpu
 	if err = CheckTraining(gpu, miniature); err == nil {
@@ -69,10 +91,17 @@ func (o *Options) OpenDevice(choice, precision string, miniature NewMiniature) e
 		if errors.Is(err, protocol.ErrSpec) {
 			return err
 		}
-		return fmt.Errorf("the GPU %s failed its self-check: %w; hint: run `swath doctor` on that machine, or train with device: cpu", gpu.Name, err)
+		return fmt.Errorf("the GPU %s failed its self-check: %w", gpu.Name, err)
 	}
 	o.Log.Info("training on a GPU", "gpu", gpu.Name, "api", gpu.API, "self_check", "passed")
 	return nil
+}
+
+func (o Options) reportDevice(report protocol.DeviceReport) error {
+	if o.OnDeviceReport == nil {
+		return nil
+	}
+	return o.OnDeviceReport(report)
 }
 
 // CloseDevice closes the GPU that OpenDevice opened, if any.
@@ -141,10 +170,11 @@ func (o Options) withDevice(i checkpoint.Identity) checkpoint.Identity {
 	return i
 }
 
-// deviceChangeWarning returns a warning if a training resumes on another kind of device; empty if it does not.
-func deviceChangeWarning(from, now checkpoint.Identity) string {
+// reportDeviceChange warns if a training run resumes on another kind of device.
+func (o Options) reportDeviceChange(log *slog.Logger, from, now checkpoint.Identity) error {
 	if from.Params[deviceKey] == now.Params[deviceKey] {
-		return ""
+		return nil
 	}
-	return "training resumes on another kind of device, so its results will differ slightly from those of a run on one device"
+	log.Warn("training resumes on another kind of device, so its results will differ slightly from those of a run on one device")
+	return o.reportDevice(protocol.DeviceReport{Changed: true})
 }

@@ -34,6 +34,8 @@ type Options struct {
 	// OnCheckpoint is called for every complete checkpoint, with its file name and the optimiser's step. Nil: it is not
 	// called.
 	OnCheckpoint func(name string, step int64) error
+	// OnDeviceReport is called after a fallback to the CPU or a change of devices, unless it is nil.
+	OnDeviceReport func(protocol.DeviceReport) error
 }
 
 // EnableCheckpoints makes the loop save checkpoints in o.CheckpointDir and start from the latest one there. If o.CheckpointDir is
@@ -59,8 +61,8 @@ func (l *Loop) EnableCheckpoints(o Options, identity checkpoint.Identity, restor
 			return fmt.Errorf("resuming from the checkpoint of step %d in %s: %w", saved.Step, o.CheckpointDir, err)
 		}
 		log.Info("resuming from a checkpoint", "epoch", l.From.Epoch, "step", saved.Step)
-		if note := deviceChangeWarning(saved.Identity, identity); note != "" {
-			log.Warn(note)
+		if err := o.reportDeviceChange(log, saved.Identity, identity); err != nil {
+			return err
 		}
 	}
 	l.Checkpoint = func(at Position) error {
@@ -104,5 +106,6 @@ func SetUpProcess(session *protocol.Session, name string, params []Param) (Value
 	return values, Options{
 		CheckpointDir: session.CheckpointDir, ArtifactDir: session.ArtifactDir,
 		Log: slog.New(slog.NewTextHandler(os.Stderr, nil)), OnCheckpoint: session.Checkpoint, AlreadyReported: session.Reported(), AdjustedParams: adjusted,
+		OnDeviceReport: session.ReportDevice,
 	}, nil
 }

@@ -91,6 +91,9 @@ func (at *attempt) gpuEnv(othersUseGPUs bool) []string {
 	if at.task.SetsVisibleGPUs && len(at.start.GPUs) == 0 {
 		return nil
 	}
+	if at.task.Resources.OptionalGPU {
+		return at.optionalGPUEnv(othersUseGPUs)
+	}
 	env := at.agent.gpus.env(at.start.GPUs, othersUseGPUs || at.task.Resources.NoGPU)
 	if len(at.start.GPUs) != 1 || at.start.GPUs[0].Part == sweeps.WholeGPU {
 		return env

@@ -44,7 +44,10 @@ func (a *Agent) sampleGPUUse(began time.Time) {
 }
 
 // unusedGPUHint returns the hint for a finished attempt that has never used its GPUs.
-func (at *attempt) unusedGPUHint() (hint sweeps.Hint) {
+func (at *attempt) unusedGPUHint(read exec.Position) (hint sweeps.Hint) {
+	if reason := at.gpuFallbackReason(read); reason != "" {
+		return sweeps.GPUFallbackHint(reason)
+	}
 	if at.idleSamples.Load() >= unusedAtEnd {
 		hint = sweeps.UnusedGPUHint(at.task.Resources)
 	}

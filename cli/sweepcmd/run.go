@@ -152,6 +152,9 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 		if err := a.local.Resume(ctx, cl, f, target); err != nil {
 			return err
 		}
+		if f.Spec.TrialResources().OptionalGPU { // the note describes a new sweep, but one of an earlier release stays on the CPU
+			gpuNote = ""
+		}
 	} else {
 		sendsFiles := a.local.SendsFiles(ctx, cl, f)
 		st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: target.ID, Name: target.Name, Reuse: reuse, MayRunRemotely: sendsFiles})

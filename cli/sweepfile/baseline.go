@@ -14,7 +14,7 @@ import (
 // withInferredDefaults returns a sweep file whose baseline has the defaults that can be read from the script, and which requests
 // the GPU that its device needs.
 func withInferredDefaults(source []byte, file string) []byte {
-	return spec.WithBaselineDefaults(spec.WithTrainerGPU(source, file), file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s) })
+	return spec.WithBaselineDefaults(spec.WithTrainerGPU(source, file, false), file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s) })
 }
 
 // scriptDefaults returns the default values that the source of a sweep's script declares, by parameter, as YAML.

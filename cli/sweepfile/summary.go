@@ -15,13 +15,20 @@ import (
 	"swath/sweeps/spec"
 )
 
-// IdleGPUsNote returns a warning that a built-in trainer leaves GPUs idle because the file requests none. It returns ""
-// if the file specifies GPUs.
+// IdleGPUsNote returns a warning that a built-in trainer leaves this machine's GPUs idle, or "".
 func (f *File) IdleGPUsNote(gpus int) string {
+	if f.Spec.TrialResources().OptionalGPU {
+		return ""
+	}
+	return f.describeIdleGPUs(gpus)
+}
+
+// describeIdleGPUs returns the warning about GPUs that a built-in trainer uses only on request. It returns "" if the file chooses a device.
+func (f *File) describeIdleGPUs(gpus int) string {
 	if gpus == 0 || f.Spec.Trainer == "" || f.Spec.GivesGPU() || f.Spec.Resources.NoGPU || f.Spec.FixedDevice() == "cpu" {
 		return ""
 	}
-	return fmt.Sprintf("warning: the trials train on the CPU, and leave %d GPU(s) idle\nhint: add `--set device=gpu` to give each trial a GPU", gpus)
+	return fmt.Sprintf("warning: trials will train on the CPU beside %d idle GPU(s)\nhint: add `--set device=gpu` to give each trial a GPU", gpus)
 }
 
 // IdleClusterGPUsNote is like [File.IdleGPUsNote] for the workers of a coordinator.
@@ -32,11 +39,12 @@ func (f *File) IdleClusterGPUsNote(ctx context.Context, cl *home.Client) string 
 	}
 	gpus := 0
 	for _, w := range workers {
-		if w.Connected {
+		givesGPU := f.Spec.TrialResources().OptionalGPU && w.HasFeature(sweeps.FeatureOptionalGPU)
+		if w.Connected && !givesGPU {
 			gpus += len(w.GPUs)
 		}
 	}
-	return f.IdleGPUsNote(gpus)
+	return f.describeIdleGPUs(gpus)
 }
 
 // MultiNodeNote describes whether the workers can run a multi-node trial of the sweep.

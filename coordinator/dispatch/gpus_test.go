@@ -562,3 +562,14 @@ func TestNothingWaitsForAWorkerThatCannotCome(t *testing.T) {
 		t.Errorf("given were %+v", next)
 	}
 }
+
+// A released worker would reserve the GPU, and train on the CPU.
+func TestOnlyNewWorkersAssignAnOptionalGPU(t *testing.T) {
+	for want, features := range [][]sweeps.Feature{nil, sweeps.Features()} {
+		w := sweeps.Worker{ID: "w", Name: "host", Slots: 4, OwnGPU: true, GPUs: twoSizes().GPUs[:2], Features: features}
+		s, _ := gpuCluster(t, Policy{Resources: sweeps.Resources{OptionalGPU: true}}, w)
+		if got := len(startsOf(s)[0].GPUs); got != want {
+			t.Errorf("with the features %v, a trial has %d GPUs, want %d", features, got, want)
+		}
+	}
+}

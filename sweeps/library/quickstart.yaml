@@ -11,6 +11,7 @@ name: quickstart
 trainer: vit
 method: grid
 repeat: 3
+resources: {gpus: 0} # the models are too small to gain from a GPU
 metric:
   name: test_accuracy
   goal: maximize

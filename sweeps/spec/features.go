@@ -66,8 +66,17 @@ func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 	}
 	if s.Trainer == "" {
 		list = append(list, sweeps.FeatureFinalValues)
+	} else {
+		list = append(list, sweeps.FeatureOptionalGPU)
 	}
 	return list
+}
+
+// UseRulesOf selects the rules that a stored sweep has recorded as features.
+func (s *Spec) UseRulesOf(sw *sweeps.Sweep) {
+	s.legacySearch = !slices.Contains(sw.Features, sweeps.FeatureSearch2)
+	s.legacyReading = !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
+	s.legacyDevice = !slices.Contains(sw.Features, sweeps.FeatureOptionalGPU)
 }
 
 // findRequiredFeatures returns the features that a decoded file needs. given returns the value of a key that has an effect.
@@ -226,7 +235,7 @@ func PinFeatures(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinn
 		pinned = sw.Clone()
 	}
 	pinned.Features = featuresOf(pinned)
-	for _, f := range []sweeps.Feature{sweeps.FeatureSearch2, sweeps.FeatureRounding, sweeps.FeatureFinalValues} { // no file shows them
+	for _, f := range []sweeps.Feature{sweeps.FeatureSearch2, sweeps.FeatureRounding, sweeps.FeatureFinalValues, sweeps.FeatureOptionalGPU} { // no file shows them
 		if slices.Contains(sw.Features, f) {
 			pinned.Features = append(pinned.Features, f)
 		}

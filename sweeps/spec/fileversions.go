@@ -36,8 +36,7 @@ func ReadSweep(sw *sweeps.Sweep) (*Spec, *Plan, error) {
 		if sw.Name != "" { // --name, a rename or an edit with another file makes it differ from the file's name
 			s.Name = sw.Name
 		}
-		s.legacySearch = !slices.Contains(sw.Features, sweeps.FeatureSearch2)
-		s.legacyReading = !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
+		s.UseRulesOf(sw)
 		s.Config, s.SeedName = sw.Code.Config, sw.Code.SeedName
 		plan.defaultSeed = sw.Code.Seed
 		if i > 0 {
@@ -54,7 +53,6 @@ func (p *Plan) ContinueAfterVersion(before *Plan, v sweeps.Version) {
 	p.defaultSeed = before.defaultSeed
 	p.spec.Config = before.spec.Config
 	p.spec.SeedName = before.spec.SeedName
-	p.spec.legacySearch, p.spec.legacyReading = before.spec.legacySearch, before.spec.legacyReading
 	for _, q := range append([]*Plan{p}, p.subplans...) {
 		q.spec.Space.comparesExactly = before.spec.Space.comparesExactly
 	}

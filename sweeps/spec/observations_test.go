@@ -178,6 +178,7 @@ func TestOnlyANewSmallSearchUsesItsModelSooner(t *testing.T) {
 				t.Fatal(err)
 			}
 			edited := mustRead(t, source)
+			edited.spec.UseRulesOf(&sweeps.Sweep{Features: features})
 			edited.ContinueAfterVersion(stored, sweeps.Version{})
 			for _, p := range []*Plan{stored, edited} {
 				trials := searchUntil(t, p, nil, int(p.Size()), nil)

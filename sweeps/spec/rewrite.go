@@ -20,14 +20,17 @@ func WithProgram(source []byte, program string) []byte {
 }
 
 // WithTrainerGPU returns the file with a request for one GPU, if all trials of a built-in trainer have device: gpu and the file says
-// nothing else about GPUs.
-func WithTrainerGPU(source []byte, file string) []byte {
+// nothing else about GPUs. With overridesFile, the device comes from the command line, so it also replaces gpus: 0.
+func WithTrainerGPU(source []byte, file string, overridesFile bool) []byte {
 	keys := topLevelValues(source)
 	if keys["trainer"] == nil {
 		return source
 	}
 	s, err := Parse(source, file)
-	if err != nil || s.FixedDevice() != "gpu" || s.GivesGPU() || s.Resources.NoGPU {
+	if err != nil || s.FixedDevice() != "gpu" || s.GivesGPU() {
+		return source
+	}
+	if s.Resources.NoGPU && !overridesFile {
 		return source
 	}
 	resources := flowStyleCopy(keys["resources"])

@@ -214,23 +214,6 @@ func TestFilesThatChooseTheirGPUs(t *testing.T) {
 	}
 }
 
-// TestBuiltInTrainersGetGPUsWhenAsked: a trial that asked for none trains on the CPU, whatever the worker itself sees.
-func TestBuiltInTrainersGetGPUsWhenAsked(t *testing.T) {
-	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
-	const small = "method: grid\ntrainer: vit\nmetric: {name: test_accuracy, goal: maximize}\nparameters: {dataset: {value: shapes}, train_images: {value: 10}, test_images: {value: 10}, " +
-		"batch_size: {value: 10}, encoder_layers: {value: 1}, embed_dim: {value: 12}, mlp_dim: {value: 8}, image_size: {value: 8}, epochs: {value: 1}, device: {value: "
-	file := harness.WriteTempFile(t, "a.yaml", small+"auto}}\n")
-	harness.RunInProcess(t, "run", file, "--home", t.TempDir(), "--gpus", "none").Want(t, 0)
-	standInGPUs(t)
-	for _, command := range []string{"plan", "run"} {
-		harness.RunInProcess(t, command, file, "--home", t.TempDir()).Want(t, 0).
-			WantStderr(t, "the trials train on the CPU, and leave ", "--set device=gpu")
-	}
-	if o := harness.RunInProcess(t, "plan", harness.WriteTempFile(t, "b.yaml", small+"gpu}}\nresources: {gpus: 0}\n")); o.Code == 0 || !strings.Contains(o.Err, "add resources: {gpus: 1}") {
-		t.Errorf("a trial that needs a GPU and asks for none: exit code %d, %s", o.Code, o.Err)
-	}
-}
-
 // A trial without an assigned GPU, and the sweep's setup, must not inherit GPUs that --gpus excludes.
 func TestGPUsThatAreNotOfferedAreHidden(t *testing.T) {
 	standInGPUs(t)
@@ -267,7 +250,7 @@ func TestALibrarySweepTrainsOnEmulatedGPUs(t *testing.T) {
 		harness.RunInProcess(t, append(at, "watch", "vit-heads")...).Want(t, 0)
 		return harness.ParseRows(t, harness.RunInProcess(t, append(at, "results", "vit-heads", "--format", "jsonl", "--sort", "index")...).Want(t, 0))
 	}
-	onCPU := results([]string{"--home", t.TempDir()})
+	onCPU := results([]string{"--home", t.TempDir()}, "--set", "device=cpu")
 	_, addr := harness.StartCoordinator(t, t.TempDir())
 	harness.StartWorker(t, addr)
 	for _, at := range [][]string{{"--home", t.TempDir()}, {"--coordinator", addr}} {

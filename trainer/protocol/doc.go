@@ -30,6 +30,7 @@
 //	SWATH_SEED            The parameter `seed`, if the trial has one.
 //	SWATH_CPUS            The number of CPU cores that the trial may use. It is unset if there is no limit.
 //	SWATH_ADJUSTED        `1` if the checkpoint may have been saved with other parameter values (`method: pbt`).
+//	SWATH_GPU_OPTIONAL    `1` if a built-in trainer has a GPU that the sweep file does not request.
 //	SWATH_SLOT            The trial's slot on its worker, from 0. Concurrent trials have different slots.
 //	SWATH_PORT            A free TCP port, which no concurrent trial on the worker gets.
 //	MASTER_PORT           The same as `SWATH_PORT`, for PyTorch, unless it is already set.
@@ -80,6 +81,7 @@
 //	printed     Like `metrics`, but written only by the worker: values that were printed before a checkpoint.
 //	logged      Like `metrics`, but written only by the worker: values from a logger such as TensorBoard. They are
 //	            used for metrics that the script does not report, unless it prints better values.
+//	_device     Only for the built-in trainers: why the trial fell back to the CPU, or that it changed devices.
 //
 // A line without `metrics`, `suggest`, `end` and `error` is flat: every top-level number is a metric, except for `step`, `epoch`, `time`,
 // `timestamp`, `progress` and keys that begin with an underscore. Nested objects are read as in `metrics`. Other values are ignored.

@@ -21,6 +21,7 @@ const (
 	EnvIndex         = "SWATH_INDEX"
 	EnvSlot          = "SWATH_SLOT"
 	EnvAdjusted      = "SWATH_ADJUSTED"
+	EnvGPUOptional   = "SWATH_GPU_OPTIONAL"
 	EnvPort          = "SWATH_PORT"
 	// EnvKernel chooses the kernel set of the built-in trainers; package kernel reads it. It is the
 	// only variable with the prefix that trainers inherit from the worker. So a worker that is held

@@ -39,6 +39,8 @@ type Position struct {
 	Steps map[string]int64 `json:"steps,omitempty"`
 	// Suggested has the objects of the key suggest so far, one per line.
 	Suggested string `json:"suggested,omitempty"`
+	// Device merges the device reports so far.
+	Device DeviceReport `json:"device,omitzero"`
 	// Page is the state that earlier lines leave for later ones.
 	Page parserState `json:"page,omitzero"`
 }

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,6 +17,7 @@ type Reader struct {
 	skippedLines int64
 	count        stepCounter
 	suggestions  string
+	device       DeviceReport
 }
 
 // maxSuggested bounds the suggestions of an attempt, which are sent in one message.
@@ -29,6 +31,7 @@ func NewReader(path string, from Position) *Reader {
 		line:         from.Line,
 		skippedLines: from.Skipped,
 		suggestions:  from.Suggested,
+		device:       from.Device,
 		count:        stepCounter{maps.Clone(from.Steps), from.Page.Fractions},
 	}
 }
@@ -69,6 +72,9 @@ func (r *Reader) Next() (Record, error) {
 		} else if rec.Suggest != "" {
 			r.suggestions += rec.Suggest + "\n"
 		}
+		if rec.Device != "" {
+			_ = json.Unmarshal([]byte(rec.Device), &r.device) // a script may use the key for anything else
+		}
 		if rec.Warning != "" {
 			rec.Warning = fmt.Sprintf("report line %d: %s", r.line, rec.Warning)
 		}
@@ -101,7 +107,7 @@ func (r *Reader) Until(offset int64) { r.lines.Until(offset) }
 func (r *Reader) Position() Position {
 	return Position{
 		Offset: r.lines.offset, Line: r.line, Skipped: r.skippedLines, Steps: maps.Clone(r.count.Steps),
-		Page: parserState{Fractions: r.count.hasFractionalEpochs}, Suggested: r.suggestions,
+		Page: parserState{Fractions: r.count.hasFractionalEpochs}, Suggested: r.suggestions, Device: r.device,
 	}
 }
 

@@ -39,6 +39,8 @@ type Record struct {
 	Error string
 	// Suggest is the JSON object that defines a parameter, or empty.
 	Suggest string
+	// Device is the JSON object of a [DeviceReport], or empty.
+	Device string
 	// Warning says which parts of the line were skipped and why, with the line's number.
 	// It is empty for a good line.
 	Warning string
@@ -166,7 +168,8 @@ func parseRecord(line []byte, counter *stepCounter) (Record, error) {
 		r.Place = statedPlace(fields, step, hasStep)
 	}
 
-	hasProtocolKey := !flat || hasProgress || hasCheckpoint
+	r.Device = string(fields[deviceKey])
+	hasProtocolKey := !flat || hasProgress || hasCheckpoint || r.Device != ""
 	if !hasProtocolKey && len(r.Points) == 0 && len(warnings) == 0 {
 		return Record{}, errNotRecord
 	}

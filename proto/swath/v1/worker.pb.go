@@ -2406,6 +2406,7 @@ type Points struct {
 	Kind          *LineKind              `protobuf:"bytes,5,opt,name=kind,proto3" json:"kind,omitempty"`                                   // of the objective, after these points
 	SavedModel    string                 `protobuf:"bytes,6,opt,name=saved_model,json=savedModel,proto3" json:"saved_model,omitempty"`     // advice about a model that the trial has written into its project; comes once, without points
 	GpuUnused     *bool                  `protobuf:"varint,7,opt,name=gpu_unused,json=gpuUnused,proto3,oneof" json:"gpu_unused,omitempty"` // whether the running trial has left its GPUs unused for minutes; comes when that changes, without points
+	GpuFallback   string                 `protobuf:"bytes,8,opt,name=gpu_fallback,json=gpuFallback,proto3" json:"gpu_fallback,omitempty"`  // why a built-in trainer trains on the CPU instead of its optional GPU; comes without points
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2487,6 +2488,13 @@ func (x *Points) GetGpuUnused() bool {
 		return *x.GpuUnused
 	}
 	return false
+}
+
+func (x *Points) GetGpuFallback() string {
+	if x != nil {
+		return x.GpuFallback
+	}
+	return ""
 }
 
 // PointsAck says that all points with numbers below next are recorded.
@@ -3095,7 +3103,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\tR\x05after\x12\x14\n" +
-	"\x05grown\x18\x04 \x01(\tR\x05grown\"\x9b\x02\n" +
+	"\x05grown\x18\x04 \x01(\tR\x05grown\"\xbe\x02\n" +
 	"\x06Points\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12'\n" +
@@ -3105,7 +3113,8 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\vsaved_model\x18\x06 \x01(\tR\n" +
 	"savedModel\x12\"\n" +
 	"\n" +
-	"gpu_unused\x18\a \x01(\bH\x00R\tgpuUnused\x88\x01\x01B\r\n" +
+	"gpu_unused\x18\a \x01(\bH\x00R\tgpuUnused\x88\x01\x01\x12!\n" +
+	"\fgpu_fallback\x18\b \x01(\tR\vgpuFallbackB\r\n" +
 	"\v_gpu_unused\"G\n" +
 	"\tPointsAck\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12\x12\n" +
