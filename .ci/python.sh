@@ -61,6 +61,7 @@ step_frameworks() {
 	SWATH_FRAMEWORKS=$(frameworks_python)
 	SWATH_SB3=$(base=$SWATH_FRAMEWORKS python_with "stable-baselines3==$sb3")
 	export SWATH_FRAMEWORKS SWATH_SB3
+	needs cc gcc libc6-dev # for the emulated GPU
 	check_offline
 	tests_of frameworks -exec "$(printf "'%s' " "${offline[@]}")"
 }
