@@ -19,7 +19,7 @@ func TestSelfCheckOfDoctor(t *testing.T) {
 		{"GPU-a", "", "86", "passed", "on the CPU"},
 		{"GPU-a", "product_bf16 1.01", "86", "wrong", "a matrix product in bf16"},
 		{"GPU-a", "fold 1.01", "75", "wrong", "dcgan with generator"},
-		{"GPU-a", "", "61", "unusable", "at least 7.5 is needed"},
+		{"GPU-a", "", "52", "unusable", "at least 6.0 is needed"},
 		{"GPU-hangs", "", "86", "timeout", "did not finish"},
 		{"GPU-hangs", "", "86", "timeout", "did not finish"},
 		{"GPU-a", "", "86", "skipped", "does not respond"},
