@@ -208,6 +208,33 @@ func TestReleasedHomeKeepsSettingsFinalValuesAndReplacedFiles(t *testing.T) {
 	})
 }
 
+// A final model is kept after an upgrade, and new seeds still reach the config key that the release chose for them.
+func TestReleasedHomeKeepsFinalModelsAndSeedNames(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "seeded") {
+			return // a release before 59db5252
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		swath("extend", "seeded/0", "--seeds", "3")
+		swath("extend", "seeded-final/0", "--seeds", "2")
+
+		// The second digit is the script's random_seed.
+		swath("results", "seeded", "--columns", "seed,loss", "--format", "csv").WantStdout(t, "0,0.1\n1,0.11\n2,0.12\n")
+		for seed := range 2 {
+			out := filepath.Join(t.TempDir(), "final")
+			swath("checkpoints", "get", fmt.Sprintf("seeded-final/%d", seed), "--out", out)
+			want := fmt.Sprintf("rate 1, 8 epochs, seed %d\n", seed)
+			if got, err := os.ReadFile(filepath.Join(out, "model")); string(got) != want {
+				t.Errorf("the final model is %q, want %q; error %v", got, want, err)
+			}
+		}
+	})
+}
+
 // What a program reads and what a trainer is given is as the release had it: the keys of JSON and
 // CSV, the trials and command lines that a sweep file means, the variables and the report.
 func TestReleasedPrograms(t *testing.T) {

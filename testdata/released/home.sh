@@ -7,12 +7,13 @@ here=$(cd "$(dirname "$0")" && pwd)
 to=$here/$2
 work=/tmp/swath-home # a path that says nothing of the machine
 rm -rf "$work"
-mkdir "$work" "$work/one" "$work/shared" "$work/project" "$work/settings"
+mkdir "$work" "$work/one" "$work/shared" "$work/project" "$work/settings" "$work/seeds"
 swath=$work/swath # the home records the program's path
 cp "$1" "$swath"
 cp "$here"/sweeps/*.yaml "$work"
 cp "$here"/sweeps/private.* "$work/project"
 cp "$here"/sweeps/configured.* "$work/settings"
+cp "$here"/sweeps/seeded.* "$work/seeds"
 cd "$work"
 export SWATH_HOME=$work/home PATH=/usr/bin:/bin HOME=$work
 echo "name: desk" >swath.yaml # the worker of a run; it would have the name of the machine
@@ -60,6 +61,9 @@ done
 "$swath" watch replaced >>log 2>&1
 (cd settings && "$swath" submit configured.yaml)
 "$swath" watch configured >>log 2>&1
+(cd seeds && "$swath" submit seeded.yaml)
+"$swath" watch seeded >>log 2>&1
+(cd seeds && "$swath" run seeded.yaml --from seeded/best --set epochs=8) >>log 2>&1
 "$swath" submit cancelled.yaml
 await '"running":2' "$swath" status cancelled --json
 "$swath" cancel cancelled
@@ -112,14 +116,15 @@ rm -f home/worker/0/{keeper.log,keeper.sock,machine.json} home/coordinator.machi
 mkdir -p "$to"
 tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared | gzip -9n >"$to/home.tar.gz"
 rm -rf shared # the tests unpack it at another path, so the answers must not depend on it
-rm -r project settings # the source text must come from the home
+rm -r project settings seeds # the source text must come from the home
 ask() {
 	echo "$ swath $*"
 	if [[ $1 == logs ]]; then "$swath" "$@" 2>&1; else "$swath" "$@" 2>>log; fi # notes and warnings are no part of JSON or CSV
+	rm -rf NEW_DIR
 }
 {
 	ask ls --json
-	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured cancelled paused tentative shared resting interrupted; do
+	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final cancelled paused tentative shared resting interrupted; do
 		ask status $name --json
 		ask results $name --format json
 		ask results $name --format csv
@@ -144,6 +149,8 @@ ask() {
 	ask artifacts replaced --json
 	ask artifacts get replaced/0 --out NEW_DIR --json
 	ask artifacts configured --json
+	ask best seeded --json
+	ask checkpoints get seeded-final/0 --out NEW_DIR --json
 	ask logs final/1
 	ask logs failed/1 --attempt 1
 	ask logs failed/1
