@@ -55,6 +55,15 @@ func (v Values) IsSet(name string) bool {
 	return ok
 }
 
+// Operand returns an integer parameter for a constraint. A constraint can read only the parameters of the sweep file, so any other
+// is written as its default.
+func (v Values) Operand(name string) string {
+	if v.IsSet(name) {
+		return name
+	}
+	return strconv.Itoa(v.Int(name))
+}
+
 // Int returns an integer parameter.
 func (v Values) Int(name string) int { return v.values[name].(int) }
 

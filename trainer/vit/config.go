@@ -3,6 +3,7 @@ package vit
 import (
 	"fmt"
 	"math"
+	"strconv"
 
 	"swath/trainer"
 	"swath/trainer/data"
@@ -15,6 +16,11 @@ const Name = "vit"
 // maxTokens bounds the number of tokens of an image. Attention needs a matrix of tokens²
 // for each thread: 1 GiB at this limit.
 const maxTokens = 16384
+
+const (
+	colorChannels = 3
+	embedFactor   = 5 // see defaultEmbedDim
+)
 
 // Params returns the trainer's hyperparameters.
 func Params() []trainer.Param {
@@ -127,12 +133,29 @@ func configFromValues(v trainer.Values) (Config, error) {
 	if c.ClassTokenLayer == 0 {
 		c.ClassTokenLayer = c.EncoderLayers
 	}
-	return c, c.check()
+	return c, c.check(v)
 }
 
 // defaultEmbedDim returns five times the number of values in a patch, as in the report whose
 // experiments the library's sweeps repeat.
-func (c *Config) defaultEmbedDim() int { return c.PatchSize * c.PatchSize * c.Channels * 5 }
+func (c *Config) defaultEmbedDim() int { return c.PatchSize * c.PatchSize * c.Channels * embedFactor }
+
+// embedDimExpression returns the embedding dimension in terms of the parameters that the trial sets. A constraint applies to the
+// sweep's other trials as well, and must exclude none that can run.
+func (c *Config) embedDimExpression(v trainer.Values) string {
+	if v.Int("embed_dim") != 0 {
+		return "embed_dim"
+	}
+	perPixel := strconv.Itoa(colorChannels * embedFactor)
+	if c.Channels != colorChannels {
+		perPixel = fmt.Sprintf("(dataset == %q ? %d : %s)", c.Dataset, c.Channels*embedFactor, perPixel)
+	}
+	byDefault := fmt.Sprintf("%[1]s * %[1]s * %[2]s", v.Operand("patch_size"), perPixel)
+	if v.IsSet("embed_dim") {
+		return "(embed_dim > 0 ? embed_dim : " + byDefault + ")"
+	}
+	return "(" + byDefault + ")"
+}
 
 // channelCount returns the number of channels of a dataset's images. It must not open the set,
 // because the default of embed_dim depends on the number when parameters are checked.
@@ -140,11 +163,11 @@ func channelCount(dataset string) int {
 	if set, err := data.Lookup(dataset); err == nil {
 		return set.Channels
 	}
-	return 3 // the name of the set is wrong, which check reports
+	return colorChannels // the name of the set is wrong, which check reports
 }
 
 // check returns an error for parameters that do not fit together.
-func (c *Config) check() error {
+func (c *Config) check(v trainer.Values) error {
 	var errs []error
 	add := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if set, err := data.Lookup(c.Dataset); err != nil {
@@ -153,12 +176,14 @@ func (c *Config) check() error {
 		errs = append(errs, c.checkData(set)...)
 	}
 	if c.ImageSize%c.PatchSize != 0 {
-		add("patch_size: %d does not divide image_size %d (use a divisor of %d, or add the constraint 'image_size %% patch_size == 0')", c.PatchSize, c.ImageSize, c.ImageSize)
+		add("patch_size: %d does not divide image_size %d (use a divisor of %d, or add the constraint '%s %% %s == 0')",
+			c.PatchSize, c.ImageSize, c.ImageSize, v.Operand("image_size"), v.Operand("patch_size"))
 	} else if n := c.Tokens(); n > maxTokens {
 		add("patch_size: %d on images of %d gives %d tokens, more than the %d that fit into memory (use a larger patch_size)", c.PatchSize, c.ImageSize, n, maxTokens)
 	}
 	if c.EmbedDim%c.Heads != 0 {
-		add("heads: %d does not divide embed_dim %d (use a divisor of %d, or add the constraint 'embed_dim %% heads == 0')", c.Heads, c.EmbedDim, c.EmbedDim)
+		add("heads: %d does not divide embed_dim %d (use a divisor of %d, or add the constraint '%s %% %s == 0')",
+			c.Heads, c.EmbedDim, c.EmbedDim, c.embedDimExpression(v), v.Operand("heads"))
 	}
 	if c.ClassTokenLayer > c.EncoderLayers {
 		add("class_token_layer: there is no encoder layer %d to read after (use at most encoder_layers, which is %d)", c.ClassTokenLayer, c.EncoderLayers)
