@@ -42,7 +42,7 @@ interface Described {
 }
 
 // Gallery shows a picture of each trial. It is hidden until one of the trials has a picture.
-export function Gallery(p: { sweep: string; trials: Described[]; stamp: unknown; more?: number; showMore?(): void; hover?(index: number): void; hovered?: number }) {
+export function Gallery(p: { sweep: string; trials: Described[]; stamp: unknown; ranked?: boolean; more?: number; showMore?(): void; hover?(index: number): void; hovered?: number }) {
   const all = useArtifacts(p.sweep, p.trials.map((t) => t.index), p.stamp)
   const [chosen, choose] = useView('img', '')
   const [at, setAt] = useView('at', '')
@@ -83,13 +83,13 @@ export function Gallery(p: { sweep: string; trials: Described[]; stamp: unknown;
               <Link to={`/sweep/${encodeURIComponent(p.sweep)}/${t.index}`}>trial {t.index}</Link>
               {t.value && <b>{t.value}</b>}
             </p>
-            <p class="quiet" title={t.text}>{[t.late && `at ${unit} ${whole(t.picture.step)}`, t.text].filter(Boolean).join(', ')}</p>
+            <p class="quiet">{[t.late && `at ${unit} ${whole(t.picture.step)}`, t.text].filter(Boolean).join(', ')}</p>
           </li>
         ))}
       </ul>
       {tiles.length === 0 && <p class="empty">None of these trials has an image yet.</p>}
       <p class="note">
-        {p.more ? `The best ${whole(p.trials.length)} of ${plural(p.trials.length + p.more, 'trial')}. ` : ''}
+        {p.more ? `${p.ranked ? 'The best ' : ''}${whole(p.trials.length)} of ${plural(p.trials.length + p.more, 'trial')}. ` : ''}
         {without > 0 && tiles.length > 0 ? `Not shown: ${plural(without, 'trial')} without an image. ` : ''}
         {p.more && p.showMore ? <button class="quiet" onClick={p.showMore}>show more</button> : null}
       </p>
@@ -111,7 +111,7 @@ export function Gallery(p: { sweep: string; trials: Described[]; stamp: unknown;
 
 // SweepGallery shows the pictures of the best trials that pass the filter.
 export function SweepGallery({ model, important }: { model: Model; important: string[] }) {
-  const [most, setMost] = useState(innerWidth < 640 ? 8 : 24)
+  const [most, setMost] = useState(innerWidth < 640 ? 4 : 16) // about two rows, because the table of trials comes below
   useChanges(model, ['data', 'filter', 'hover'])
   const told = byImportance(model.parameters, important).slice(0, 3)
   const ranked = model.ranked()
@@ -125,6 +125,7 @@ export function SweepGallery({ model, important }: { model: Model; important: st
       sweep={model.sweep}
       trials={trials}
       stamp={model.dataVersion}
+      ranked={model.judged}
       more={Math.max(0, ranked.length - most)}
       showMore={() => setMost(most * 2)}
       hover={(index) => model.setHover(model.row(index))}

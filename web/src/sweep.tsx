@@ -258,6 +258,7 @@ export function Figures({ model, important, running, alive, warnings = [], scatt
       </div>
       {failures}
       <div class="views alone first">
+        {!isJoint(model.sweep) && <SweepGallery model={model} important={important} />}
         {curves.some((m) => m !== 'epoch' && m !== model.result.label) && <SweepMetrics model={model} metrics={curves} />}
         <Table model={model} important={order} alive={alive} />
       </div>
@@ -268,7 +269,6 @@ export function Figures({ model, important, running, alive, warnings = [], scatt
         {measured && several && parallelAxes(model).length > 1 && <Parallel model={model} important={order} />}
         {measured && model.rows > 2 && model.axes.length > 1 && <Slices model={model} important={important} />}
         {several && model.columns.some((c) => c.of === 'start' && c.values.some((v) => v > 0)) && <Timeline model={model} />}
-        {!isJoint(model.sweep) && <SweepGallery model={model} important={important} />}
       </div>
     </>
   )

@@ -193,6 +193,13 @@ test('an expression filters as on the command line, and a wrong name is explaine
   await until('all trials', async () => !(await filtered()))
 })
 
+test('the images come before the other metrics and the trials', async () => {
+  const top = async (locator) => (await locator.boundingBox()).y
+  const images = await top(page.getByRole('region', { name: 'Images' }))
+  assert.ok(images < (await top(page.getByRole('region', { name: 'Metrics' }))), 'expected the images above the metrics')
+  assert.ok(images < (await top(rows().first())), 'expected the images above the trials')
+})
+
 test('one slider moves the pictures of all trials', async () => {
   const gallery = page.getByRole('region', { name: 'Images' })
   const slider = gallery.getByRole('slider')
