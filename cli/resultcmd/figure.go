@@ -139,7 +139,7 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 	case "importance":
 		return d.Importance(), nil
 	case "images":
-		return a.imagesFigure(ctx, cl, st, d, opt)
+		return a.imagesFigure(ctx, cl, st, d, by, opt)
 	default: // curves, or no kind
 		if opt.x != "" {
 			return scatter()
@@ -152,8 +152,11 @@ func (a *commands) buildFigure(ctx context.Context, cl *home.Client, st *sweeps.
 	}
 }
 
+// defaultImageLimit is the number of configurations whose images fit on a page.
+const defaultImageLimit = 12
+
 // imagesFigure shows the images whose names match the user's patterns; by default the first series of images.
-func (a *commands) imagesFigure(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, opt plotOptions) (figures.Figure, error) {
+func (a *commands) imagesFigure(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, d figures.Data, by []string, opt plotOptions) (figures.Figure, error) {
 	files, err := matchingArtifacts(ctx, cl, st, d.Rows, app.SplitList(opt.images))
 	if err != nil {
 		return figures.Figure{}, err
@@ -169,7 +172,7 @@ func (a *commands) imagesFigure(ctx context.Context, cl *home.Client, st *sweeps
 	if len(others) > 0 {
 		a.Note("hint: to draw other images, pass %s", strings.Join(others, " or "))
 	}
-	return d.Images(albums[0], artifactReader(ctx, cl))
+	return d.Images(albums[0], figures.ImageSelection{By: by, Limit: cmp.Or(opt.limit, defaultImageLimit)}, artifactReader(ctx, cl))
 }
 
 func errNothingVaries(sweep, remedy string) error {

@@ -68,17 +68,24 @@ their seed are averaged. A file is sized for one column of a two-column paper, a
 			}
 			return app.ExactArgs(1, "one sweep, by name or id, and optionally the kind of figure")(cmd, args)
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return a.plot(cmd.Context(), args[0], opt) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			for _, flag := range []string{"x", "y", "metric", "band"} {
+				if opt.kind == "images" && cmd.Flags().Changed(flag) {
+					a.Warn("--%s has no effect on the images figure\nhint: choose its configurations with --by, --where or --limit", flag)
+				}
+			}
+			return a.plot(cmd.Context(), args[0], opt)
+		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&opt.x, "x", "", "`parameter` on the x axis of a scatter plot or heat map")
 	f.Var(&opt.metrics, "metric", "`metric` to plot, or a value such as loss.at(best); may be repeated (default the objective)")
 	f.StringVar(&opt.sweeps, "sweeps", "", "comma-separated `sweeps` to add to the figure")
 	f.StringVar(&opt.where, "where", "", "plot only the trials that match this `filter`")
-	f.IntVar(&opt.limit, "limit", 0, "plot only this many of the best trials (default 5 curves, or all dots)")
+	f.IntVar(&opt.limit, "limit", 0, "plot only this many of the best trials (default 5 curves, all dots, or images of 12 configurations)")
 	f.StringVarP(&opt.out, "out", "o", "", "output `file`, ending in .svg, .png or .pdf")
 	f.StringVar(&opt.y, "y", "", "`parameter` on the y axis of a heat map")
-	f.StringVar(&opt.by, "by", "", "comma-separated `parameters` to group by; trials are averaged over the others")
+	f.StringVar(&opt.by, "by", "", "comma-separated `parameters` to group by; a group shows its mean, or the images of one trial")
 	f.StringVar(&opt.images, "images", "*", "comma-separated names or `patterns` of the images to show")
 	f.StringVar(&opt.band, "band", string(figures.Deviation), "error band: sd, ci (95% confidence interval), range, or quartiles (around the median)")
 	f.StringVar(&opt.title, "title", "", "title above the figure")
@@ -120,6 +127,9 @@ func (a *commands) plotSweep(ctx context.Context, cl *home.Client, sweep string,
 	q := results.Question{Where: opt.where, Limit: opt.limit}
 	if perTrial && opt.limit == 0 && opt.x == "" {
 		q.Limit = 5
+	}
+	if opt.kind == "images" { // its limit counts configurations that have images
+		q.Limit = 0
 	}
 	st, d, err := a.figureData(ctx, cl, sweep, q, opt, style)
 	if err != nil {

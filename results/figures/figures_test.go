@@ -297,9 +297,52 @@ func TestCaptionTellsWhichPicturesWereChosen(t *testing.T) {
 		for _, r := range d.Rows {
 			files = append(files, figures.File{Index: r.Index, Artifact: sweeps.Artifact{Name: name, Kept: true}})
 		}
-		f, err := d.Images(figures.Albums(files)[0], func(figures.File) ([]byte, error) { return nil, nil })
+		f, err := d.Images(figures.Albums(files)[0], figures.ImageSelection{}, func(figures.File) ([]byte, error) { return nil, nil })
 		if want := name + " of 2 of 6 configurations: the best for each opt."; err != nil || f.Caption != want {
 			t.Errorf("caption %q, error %v; want %q", f.Caption, err, want)
+		}
+	}
+}
+
+func TestImageSelection(t *testing.T) {
+	for _, c := range []struct {
+		by              string
+		limit           int
+		noObjective     bool
+		labels, caption string
+	}{
+		{by: "lr", labels: "lr=1 width=8; lr=2 width=8; lr=3 width=8", caption: " of 3 of 6 configurations: the best for each lr"},
+		{by: "lr", noObjective: true, labels: "lr=1 width=4; lr=2 width=4; lr=3 width=4", caption: " of 3 of 6 configurations: the first for each lr"},
+		{by: "lr", limit: 2, labels: "lr=2 width=8; lr=3 width=8", caption: " of 2 of 6 configurations: the best for 2 of the 3 values of lr"},
+		{by: "width", labels: "width=4 lr=3; width=8 lr=3", caption: " of 2 of 6 configurations: the best for each width"},
+		{by: "seed", labels: "seed=0 lr=3 width=8; seed=1 lr=3 width=8", caption: " of 2 of 12 configurations: the best for each seed"},
+		{limit: 2, labels: "lr=2 width=8; lr=3 width=8", caption: " of 2 of 6 configurations: the best"},
+		{limit: 2, noObjective: true, labels: "lr=1 width=4; lr=1 width=8", caption: " of 2 of 6 configurations: the first"},
+		{limit: 6, labels: "lr=1 width=4; lr=1 width=8; lr=2 width=4; lr=2 width=8; lr=3 width=4; lr=3 width=8"},
+	} {
+		const space = "repeat: 2\nparameters: {lr: {values: [1, 2, 3]}, width: {values: [4, 8]}}\n"
+		d := data(t, space, func(p sweeps.Params) float64 { return 1 / float64(p["lr"].(int64)+p["width"].(int64)) })
+		if c.noObjective {
+			file, err := spec.Parse([]byte("trainer: fake\nmethod: grid\n"+space), "test.yaml")
+			if err != nil {
+				t.Fatal(err)
+			}
+			d.File = file
+		}
+		var files []figures.File
+		for _, r := range d.Rows {
+			files = append(files, figures.File{Index: r.Index, Artifact: sweeps.Artifact{Name: "map.png", Kept: true}})
+		}
+		selection := figures.ImageSelection{By: strings.Fields(c.by), Limit: c.limit}
+		f, err := d.Images(figures.Albums(files)[0], selection, func(figures.File) ([]byte, error) { return nil, nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.ReplaceAll(strings.Join(f.Drawing.(plot.Images).Columns, "; "), "\n", " "); got != c.labels {
+			t.Errorf("%+v shows %q, want %q", selection, got, c.labels)
+		}
+		if want := "map.png" + c.caption + "."; f.Caption != want {
+			t.Errorf("%+v has the caption %q, want %q", selection, f.Caption, want)
 		}
 	}
 }
@@ -317,7 +360,7 @@ func TestImagesOfContinuedTrialsShareARow(t *testing.T) {
 		t.Fatal(err)
 	}
 	seeds := map[any]int{}
-	f, err := d.Images(figures.Albums(files)[0], func(f figures.File) ([]byte, error) {
+	f, err := d.Images(figures.Albums(files)[0], figures.ImageSelection{}, func(f figures.File) ([]byte, error) {
 		seeds[d.Rows[f.Index].Params["seed"]]++
 		return pixel.Bytes(), nil
 	})
@@ -344,7 +387,7 @@ func TestImagesOfPromotedTrials(t *testing.T) {
 			files = append(files, figures.File{Index: r.Index, Artifact: sweeps.Artifact{Name: name, Kept: true}})
 		}
 		var shown []any
-		_, err := d.Images(figures.Albums(files)[0], func(f figures.File) ([]byte, error) {
+		_, err := d.Images(figures.Albums(files)[0], figures.ImageSelection{}, func(f figures.File) ([]byte, error) {
 			shown = append(shown, d.Rows[f.Index].Params["epochs"])
 			return pixel.Bytes(), nil
 		})

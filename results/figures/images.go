@@ -52,23 +52,24 @@ func Albums(files []File) []Album {
 }
 
 const (
-	maxImageGroups = 4       // whose pictures are shown
-	maxImageSteps  = 5       // epochs or steps for which they are shown
-	maxPixels      = 1 << 25 // of a picture: a larger one is left out
+	maxImageColumns = 4       // configurations side by side
+	maxImageSteps   = 5       // epochs or steps whose pictures are shown
+	maxPixels       = 1 << 25 // of a picture: a larger one is left out
 )
 
 // Images shows the pictures of an album: a row for each configuration, and a column for each epoch or step. If the
-// file names have no epoch or step, there is a column for each configuration. The first trial with pictures
+// file names have no epoch or step, the configurations are side by side. The first trial with pictures
 // represents its configuration. read returns the content of a file.
-func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, error) {
-	by := d.VaryingParams()
+func (d Data) Images(album Album, selection ImageSelection, read func(File) ([]byte, error)) (Figure, error) {
+	others := slices.DeleteFunc(d.VaryingParams(), func(name string) bool { return slices.Contains(selection.By, name) })
+	by := slices.Concat(selection.By, others)
 	ofTrial := map[int64][]File{}
 	for _, f := range album.Files {
 		if f.Kept {
 			ofTrial[f.Index] = append(ofTrial[f.Index], f)
 		}
 	}
-	d.mergeContinuedTrials(ofTrial, strings.Contains(album.Name, "*"))
+	d.mergeContinuedTrials(ofTrial, selection.By, strings.Contains(album.Name, "*"))
 	var groups []trialGroup
 	for _, s := range d.sortedGroups(by) {
 		if i := slices.IndexFunc(s.rows, func(r *results.Row) bool { return len(ofTrial[r.Index]) > 0 }); i >= 0 {
@@ -76,8 +77,7 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 			groups = append(groups, s)
 		}
 	}
-	all := len(groups)
-	groups = d.representativeGroups(groups, maxImageGroups)
+	groups, selectionCaption := d.selectImageGroups(groups, by, selection)
 
 	var unit string // such as "epoch"
 	var steps []int64
@@ -93,19 +93,17 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 	steps = results.EvenlySpaced(slices.Compact(steps), maxImageSteps)
 
 	var f plot.Images
+	var sideBySide []image.Image
 	for i, s := range groups {
-		name := s.multilineLabel(by)
+		name := d.multilineLabel(s, by)
 		files := ofTrial[s.rows[0].Index]
 		if len(steps) < 2 {
-			if i == 0 {
-				f.Cells = [][]image.Image{make([]image.Image, len(groups))}
-			}
 			img, err := readImage(files[0], read)
 			if err != nil {
 				return Figure{}, err
 			}
 			f.Columns = append(f.Columns, name)
-			f.Cells[0][i] = img
+			sideBySide = append(sideBySide, img)
 			continue
 		}
 		f.Rows = append(f.Rows, name)
@@ -123,6 +121,10 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 			f.Cells[i][at] = img
 		}
 	}
+	if count := len(sideBySide); count > 0 { // in rows of about equal length
+		rows := (count + maxImageColumns - 1) / maxImageColumns
+		f.Cells = slices.Collect(slices.Chunk(sideBySide, (count+rows-1)/rows))
+	}
 	if len(steps) > 1 {
 		for _, n := range steps {
 			f.Columns = append(f.Columns, fmt.Sprintf("%s %d", unit, n))
@@ -133,16 +135,13 @@ func (d Data) Images(album Album, read func(File) ([]byte, error)) (Figure, erro
 	if len(steps) == 1 { // no column shows the step
 		caption = ofTrial[groups[0].rows[0].Index][0].Name
 	}
-	if len(groups) < all {
-		caption += fmt.Sprintf(" of %d of %d configurations: the best for each %s", len(groups), all, d.ParamsByImportance()[0])
-	}
-	return Figure{f, caption + "."}, nil
+	return Figure{f, caption + selectionCaption + "."}, nil
 }
 
 // mergeContinuedTrials gives the files of trials that continue each other to the longest of them. In a series over time, each has only the images
 // of the epochs that it added, so together they fill one row. Otherwise, the longest trial of a multi-fidelity search represents its
-// configuration, as in the summary.
-func (d Data) mergeContinuedTrials(ofTrial map[int64][]File, isTimeSeries bool) {
+// configuration, as in the summary. Trials stay apart if by has the parameter for their length.
+func (d Data) mergeContinuedTrials(ofTrial map[int64][]File, by []string, isTimeSeries bool) {
 	lengthParam := d.File.Continue
 	var derived []string
 	switch {
@@ -154,6 +153,9 @@ func (d Data) mergeContinuedTrials(ofTrial map[int64][]File, isTimeSeries bool) 
 			}
 		}
 	case lengthParam == "" || !isTimeSeries:
+		return
+	}
+	if slices.Contains(by, lengthParam) {
 		return
 	}
 	chains := map[string][]*results.Row{}
@@ -182,31 +184,12 @@ func (d Data) mergeContinuedTrials(ofTrial map[int64][]File, isTimeSeries bool) 
 }
 
 // multilineLabel formats the parameters of a configuration, one in each line.
-func (s trialGroup) multilineLabel(by []string) string {
+func (d Data) multilineLabel(s trialGroup, by []string) string {
 	var lines []string
 	for i, name := range by {
-		lines = append(lines, sweeps.ParamText(name, s.values[i]))
+		lines = append(lines, sweeps.ParamText(name, s.values[i], d.distinctValues(name)...))
 	}
 	return strings.Join(lines, "\n")
-}
-
-// representativeGroups limits the configurations: it keeps the best one for each value of the most important parameter.
-func (d Data) representativeGroups(groups []trialGroup, limit int) []trialGroup {
-	if len(groups) <= limit {
-		return groups
-	}
-	var kept []trialGroup
-	first := slices.Index(d.VaryingParams(), d.ParamsByImportance()[0])
-	seen := map[string]bool{}
-	for _, s := range d.sortBestFirst(groups, d.VaryingParams()) {
-		if k := valueKey(s.values[first]); !seen[k] && len(kept) < limit {
-			seen[k] = true
-			kept = append(kept, s)
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(groups), func(s trialGroup) bool {
-		return !slices.ContainsFunc(kept, func(f trialGroup) bool { return valueKey(f.values) == valueKey(s.values) })
-	})
 }
 
 // readImage reads a picture; nil if the file is not a picture, or a huge one.

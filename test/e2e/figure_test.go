@@ -96,6 +96,8 @@ command: [/bin/sh, -c, 'cd "$SWATH_ARTIFACT_DIR"; for e in 5 10; do cp %s sample
 	if n := strings.Count(string(b), "<image"); err != nil || n != 6 || !strings.Contains(string(b), ">epoch 10</text>") {
 		t.Errorf("%d images, want those of 3 trials at 2 epochs: %v", n, err)
 	}
+	harness.RunInProcess(t, "plot", "dogs", "images", "--limit", "2", "--x", "lr", "-o", out, "--home", home).Want(t, 0).
+		WantStderr(t, "of 2 of 3 configurations: the first.", "--x has no effect")
 	harness.RunInProcess(t, "plot", "dogs", "images", "--images", "cats", "-o", out, "--home", home).Want(t, 2).WantStderr(t, "have no images", "swath artifacts dogs")
 	harness.RunInProcess(t, "plot", "dogs", "images", "--home", home).Want(t, 2).WantStderr(t, "-o images.svg")
 }
