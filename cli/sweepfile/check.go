@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"swath/cli/console"
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 	"swath/trainer"
@@ -112,8 +113,21 @@ func (f *File) rejectionErrors(r rejectedTrials) spec.FileErrors {
 	case r.count > 1:
 		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, console.Thousands(r.count), f.firstTrialsQualifier(), console.Thousands(r.total))
 	}
-	return f.withParameterPositions(r.first, which)
+	mistakes := f.withParameterPositions(r.first, which)
+	for _, m := range mistakes {
+		suggestion := suggestedConstraint().FindString(m.Message)
+		readsConditional := slices.ContainsFunc(f.Spec.Space.Parameters(), func(p spec.ParameterInfo) bool {
+			return p.When != "" && strings.Contains(suggestion, p.Name)
+		})
+		if readsConditional || r.count == r.total { // the constraint would be rejected, or leave no trial
+			m.Message = strings.Replace(m.Message, suggestion, "", 1)
+		}
+	}
+	return mistakes
 }
+
+// suggestedConstraint matches the part of a trainer's error that suggests a constraint. The trainer sees only one trial.
+var suggestedConstraint = lazyregexp.New(`, or add the constraint '[^']*'`)
 
 // metricCheck looks for the objective among the metrics that trials report.
 type metricCheck struct {
