@@ -55,6 +55,14 @@ func (v Values) IsSet(name string) bool {
 	return ok
 }
 
+// CombinationError is an error of parameters that do not fit together.
+type CombinationError struct {
+	Message    string
+	Constraint string // the expression that valid combinations satisfy
+}
+
+func (e *CombinationError) Error() string { return e.Message }
+
 // Operand returns an integer parameter for a constraint. A constraint can read only the parameters of the sweep file, so any other
 // is written as its default.
 func (v Values) Operand(name string) string {

@@ -10,7 +10,6 @@ import (
 	"sync"
 
 	"swath/cli/console"
-	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 	"swath/trainer"
@@ -113,21 +112,23 @@ func (f *File) rejectionErrors(r rejectedTrials) spec.FileErrors {
 	case r.count > 1:
 		which = fmt.Sprintf("in trial %d; %s of the %s%s trials cannot run", r.index, console.Thousands(r.count), f.firstTrialsQualifier(), console.Thousands(r.total))
 	}
-	mistakes := f.withParameterPositions(r.first, which)
-	for _, m := range mistakes {
-		suggestion := suggestedConstraint().FindString(m.Message)
-		readsConditional := slices.ContainsFunc(f.Spec.Space.Parameters(), func(p spec.ParameterInfo) bool {
-			return p.When != "" && strings.Contains(suggestion, p.Name)
-		})
-		if readsConditional || r.count == r.total { // the constraint would be rejected, or leave no trial
-			m.Message = strings.Replace(m.Message, suggestion, "", 1)
-		}
-	}
-	return mistakes
+	return f.withParameterPositions(r, which)
 }
 
-// suggestedConstraint matches the part of a trainer's error that suggests a constraint. The trainer sees only one trial.
-var suggestedConstraint = lazyregexp.New(`, or add the constraint '[^']*'`)
+// constraintHint suggests the constraint that excludes the trials with an error, unless the file could not have that constraint.
+func (f *File) constraintHint(err error) string {
+	var combination *trainer.CombinationError
+	if !errors.As(err, &combination) {
+		return ""
+	}
+	readsConditional := slices.ContainsFunc(f.Spec.Space.Parameters(), func(p spec.ParameterInfo) bool {
+		return p.When != "" && strings.Contains(combination.Constraint, p.Name)
+	})
+	if readsConditional {
+		return ""
+	}
+	return "; hint: to skip such trials, add the constraint '" + combination.Constraint + "'"
+}
 
 // metricCheck looks for the objective among the metrics that trials report.
 type metricCheck struct {
@@ -200,15 +201,18 @@ func (f *File) firstTrialsQualifier() string {
 
 // withParameterPositions adds the position in the file to the errors of a trainer. Each error begins with the parameter's name
 // and a colon.
-func (f *File) withParameterPositions(err error, which string) spec.FileErrors {
-	list := []error{err}
+func (f *File) withParameterPositions(r rejectedTrials, which string) spec.FileErrors {
+	list := []error{r.first}
 	var several interface{ Unwrap() []error }
-	if errors.As(err, &several) {
+	if errors.As(r.first, &several) {
 		list = several.Unwrap()
 	}
 	out := make(spec.FileErrors, len(list))
 	for i, e := range list {
 		text := console.ErrorLine(e)
+		if r.count < r.total { // otherwise a constraint would leave no trial
+			text += f.constraintHint(e)
+		}
 		name, _, _ := strings.Cut(text, ":")
 		problem, _, _ := strings.Cut(text, "; hint: ")
 		out[i] = f.Spec.ErrorAt(name, "%s (%s)%s", problem, which, text[len(problem):])

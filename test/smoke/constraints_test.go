@@ -40,3 +40,14 @@ func TestSuggestedConstraintsWork(t *testing.T) {
 		})
 	}
 }
+
+func TestNoConstraintIsSuggestedThatCannotWork(t *testing.T) {
+	t.Parallel()
+	for _, parameters := range []string{"heads: {value: 7}", "epochs: {values: [1, 2]}, heads: {values: [4, 7], when: epochs == 1}"} {
+		file := harness.WriteTempFile(t, "vit.yaml", "trainer: vit\nmethod: grid\nparameters: {"+parameters+"}\n")
+		o := harness.RunInProcess(t, "plan", file, "--home", t.TempDir()).Want(t, 2).WantStderr(t, "7 does not divide")
+		if strings.Contains(o.Err, "add the constraint") {
+			t.Errorf("%s: want no constraint, got %s", parameters, o.Err)
+		}
+	}
+}

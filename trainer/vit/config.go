@@ -176,14 +176,18 @@ func (c *Config) check(v trainer.Values) error {
 		errs = append(errs, c.checkData(set)...)
 	}
 	if c.ImageSize%c.PatchSize != 0 {
-		add("patch_size: %d does not divide image_size %d (use a divisor of %d, or add the constraint '%s %% %s == 0')",
-			c.PatchSize, c.ImageSize, c.ImageSize, v.Operand("image_size"), v.Operand("patch_size"))
+		errs = append(errs, &trainer.CombinationError{
+			Message:    fmt.Sprintf("patch_size: %d does not divide image_size %d (use a divisor of %[2]d)", c.PatchSize, c.ImageSize),
+			Constraint: fmt.Sprintf("%s %% %s == 0", v.Operand("image_size"), v.Operand("patch_size")),
+		})
 	} else if n := c.Tokens(); n > maxTokens {
 		add("patch_size: %d on images of %d gives %d tokens, more than the %d that fit into memory (use a larger patch_size)", c.PatchSize, c.ImageSize, n, maxTokens)
 	}
 	if c.EmbedDim%c.Heads != 0 {
-		add("heads: %d does not divide embed_dim %d (use a divisor of %d, or add the constraint '%s %% %s == 0')",
-			c.Heads, c.EmbedDim, c.EmbedDim, c.embedDimExpression(v), v.Operand("heads"))
+		errs = append(errs, &trainer.CombinationError{
+			Message:    fmt.Sprintf("heads: %d does not divide embed_dim %d (use a divisor of %[2]d)", c.Heads, c.EmbedDim),
+			Constraint: fmt.Sprintf("%s %% %s == 0", c.embedDimExpression(v), v.Operand("heads")),
+		})
 	}
 	if c.ClassTokenLayer > c.EncoderLayers {
 		add("class_token_layer: there is no encoder layer %d to read after (use at most encoder_layers, which is %d)", c.ClassTokenLayer, c.EncoderLayers)
