@@ -163,5 +163,5 @@ func UnusedGPUHint(needs Resources) Hint {
 
 // GPUFallbackHint is the hint for a built-in trainer that cannot use its optional GPU.
 func GPUFallbackHint(reason string) Hint {
-	return Hintf(WarnGPUFallback, "training fell back to the CPU %s; hint: to skip the GPU, add resources: {gpus: 0} to the sweep file", reason)
+	return Hintf(WarnGPUFallback, "training fell back to the CPU %s; hint: to run as many trials as the CPUs allow, add resources: {gpus: 0} to the sweep file", reason)
 }

@@ -28,9 +28,9 @@ type Job struct {
 	File *sweepfile.File
 	// Choose finds the sweep, or decides on a new one. There is no client if the home does not exist.
 	Choose func(context.Context, *home.Client) (Target, error)
-	// Begin submits the sweep, or makes trials of it run again. gpus is a note on the GPUs that trials use.
+	// Begin submits the sweep, or makes trials of it run again. After that, gpuNote describes the GPUs that trials use.
 	// Begin reports whether there are trials to wait for.
-	Begin        func(ctx context.Context, cl *home.Client, t Target, gpus string) (hasTrials bool, err error)
+	Begin        func(ctx context.Context, cl *home.Client, t Target, gpuNote func() string) (hasTrials bool, err error)
 	AsJSON       bool
 	Strict       bool            // see progress.Options
 	WholeFile    bool            // the job runs the trials of the file, and not only some that the user chose
@@ -116,7 +116,7 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 		if err := worker.SaveEnviron(a.Config.Home, t.ID); err != nil {
 			return fmt.Errorf("save the environment of %s: %w", t.Name, err)
 		}
-		hasTrials, err := j.Begin(ctx, cl, t, j.File.IdleClusterGPUsNote(ctx, cl))
+		hasTrials, err := j.Begin(ctx, cl, t, func() string { return j.File.IdleClusterGPUsNote(ctx, cl) })
 		j.target = &t
 		if err != nil || !hasTrials {
 			return err
@@ -209,7 +209,7 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	if err != nil {
 		return err
 	}
-	target.Slots = a.Config.Slots
+	target.Slots = m.MaxConcurrentTrials(j.File, a.Config.Slots)
 	cl, err := s.Client()
 	if err != nil {
 		return errors.Join(err, s.Stop())
@@ -237,15 +237,16 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	ctx, stopWatching := a.watchDiskAndAllocation(ctx, s, *target, agent)
 	err = a.reportTrialsOfOtherSweeps(ctx, cl, target.ID, ready)
 	hasTrials := true
+	gpuNote := func() string { return m.GPUNote(j.File) }
 	switch {
 	case err != nil: // it is returned after the shutdown
 	case begun:
 		_, err = cl.Resume(ctx, string(target.ID))
 		if errors.Is(err, sweeps.ErrNotFound) { // the other process ended before it recorded the sweep
-			hasTrials, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
+			hasTrials, err = j.Begin(ctx, cl, *target, gpuNote)
 		}
 	default:
-		hasTrials, err = j.Begin(ctx, cl, *target, m.GPUNote(j.File))
+		hasTrials, err = j.Begin(ctx, cl, *target, gpuNote)
 	}
 	j.target = target
 	if err == nil && hasTrials {
@@ -398,7 +399,7 @@ func (a *Runner) ApplyAndRun(ctx context.Context, sweep string, asJSON bool, req
 		Choose: func(context.Context, *home.Client) (Target, error) {
 			return Target{ID: st.ID, Name: st.Name, Resumed: true}, nil
 		},
-		Begin: func(ctx context.Context, cl *home.Client, _ Target, _ string) (bool, error) {
+		Begin: func(ctx context.Context, cl *home.Client, _ Target, _ func() string) (bool, error) {
 			st, err := request(ctx, cl)
 			return err == nil && st.State != sweeps.SweepPaused && !st.State.Terminal(), err
 		},

@@ -80,7 +80,7 @@ func (a *Runner) RunAtLogin(ctx context.Context, j *Job) error {
 	if err := a.applyFileChanges(ctx, cl, j.File, t); err != nil {
 		return err
 	}
-	if runs, err := j.Begin(ctx, cl, t, j.File.IdleClusterGPUsNote(ctx, cl)); err != nil || !runs {
+	if runs, err := j.Begin(ctx, cl, t, func() string { return j.File.IdleClusterGPUsNote(ctx, cl) }); err != nil || !runs {
 		return err
 	}
 	j.target = &t

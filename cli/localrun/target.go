@@ -27,7 +27,7 @@ type Target struct {
 	ID      sweeps.SweepID
 	Name    string
 	Resumed bool
-	Slots   int  // of this process's worker; 0 if another process runs the trials
+	Slots   int  // that the sweep can use on this process's worker; 0 if another process runs the trials
 	ended   bool // it is resumed although it had ended
 	// Of a sweep that is there: its file, the number of the file's version, and what the user's file changes.
 	source          []byte
@@ -43,6 +43,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 	if err != nil {
 		return err
 	}
+	f.Spec.UseRulesOf(st.Sweep)
 	failed := st.Counts.Failed
 	more := st.Total - st.Counts.Ended()
 	if t.ended || st.State == sweeps.SweepPaused {

@@ -101,6 +101,14 @@ func (m Machine) SlotsToFillGPUs(needs sweeps.Resources) int {
 	return min(shares/needs.GPUCount(), int(m.total.CPUs))
 }
 
+// MaxConcurrentTrials returns the number of slots, or of GPUs if each trial of the sweep gets its own by default.
+func (m Machine) MaxConcurrentTrials(f *sweepfile.File, slots int) int {
+	if needs := f.Spec.TrialResources(); !m.ownGPU || needs.NoGPU || needs.WantsGPU() {
+		return slots
+	}
+	return len(m.GPUs.Devices)
+}
+
 // asWorker returns the machine as the dispatcher would see it, with this number of slots.
 func (m Machine) asWorker(slots int) sweeps.Worker {
 	w := sweeps.Worker{Slots: slots, Total: m.total, Labels: m.labels, Features: sweeps.Features()}

@@ -131,8 +131,8 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 		Choose: func(ctx context.Context, cl *home.Client) (localrun.Target, error) {
 			return a.local.ChooseTarget(ctx, cl, request, f)
 		},
-		Begin: func(ctx context.Context, cl *home.Client, t localrun.Target, gpus string) (bool, error) {
-			return true, a.beginRun(ctx, cl, f, t, gpus, reuse)
+		Begin: func(ctx context.Context, cl *home.Client, t localrun.Target, gpuNote func() string) (bool, error) {
+			return true, a.beginRun(ctx, cl, f, t, gpuNote, reuse)
 		},
 	}
 	if a.Config.SSHLoginAddress() != "" {
@@ -146,14 +146,11 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 	return a.local.RunJob(ctx, job)
 }
 
-// beginRun submits the sweep, or resumes it. gpuNote is a note on the GPUs that trials use, or empty.
-func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.File, target localrun.Target, gpuNote string, reuse *bool) error {
+// beginRun submits the sweep, or resumes it. gpuNote returns a note on the GPUs that trials use, or "".
+func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.File, target localrun.Target, gpuNote func() string, reuse *bool) error {
 	if target.Resumed {
 		if err := a.local.Resume(ctx, cl, f, target); err != nil {
 			return err
-		}
-		if f.Spec.TrialResources().OptionalGPU { // the note describes a new sweep, but one of an earlier release stays on the CPU
-			gpuNote = ""
 		}
 	} else {
 		sendsFiles := a.local.SendsFiles(ctx, cl, f)
@@ -177,8 +174,8 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 		}
 		a.Note("%s", plan)
 	}
-	if gpuNote != "" && (!a.JSON || strings.HasPrefix(gpuNote, "warning: ")) {
-		a.Note("%s", gpuNote)
+	if note := gpuNote(); note != "" && (!a.JSON || strings.HasPrefix(note, "warning: ")) {
+		a.Note("%s", note)
 	}
 	return nil
 }

@@ -298,9 +298,9 @@ func applySetFlags(source []byte, file string, opt Options) (_ []byte, err error
 		if source, err = spec.WithParameterValue(source, assignment); err != nil {
 			return nil, err
 		}
-		if strings.HasPrefix(assignment, "device=") {
-			source = spec.WithTrainerGPU(source, file, true)
-		}
+	}
+	if slices.Contains(opt.set, "device=gpu") {
+		source = spec.WithTrainerGPU(source, file, true)
 	}
 	return source, nil
 }

@@ -52,7 +52,12 @@ func attemptLine(a sweeps.PastAttempt, now time.Time) string {
 	default:
 		s += ", ran for " + formatDuration(a.Ended.Sub(a.Started))
 	}
-	s += ", ended " + a.Ended.UTC().Format("2006-01-02 15:04:05 UTC") + ": " + string(a.Outcome.Class)
+	s += ", ended " + a.Ended.UTC().Format("2006-01-02 15:04:05 UTC")
+	// A worker that cannot start a trial reports it as lost, although the worker is still there.
+	if isStartFailure := a.Started.IsZero() && a.Outcome.Class == sweeps.ClassLost; isStartFailure {
+		return s + ": " + a.Outcome.Describe()
+	}
+	s += ": " + string(a.Outcome.Class)
 	if a.Outcome.Message != "" {
 		s += ": " + a.Outcome.Message
 	}

@@ -43,6 +43,7 @@ func TestOnlyAnOptionalGPUFallsBackToTheCPU(t *testing.T) {
 		{flags: "--gpus none"},
 		{flags: "--set device=cpu"},
 		{keys: "resources: {gpus: 0}"},
+		{flags: "--set device=gpu --set device=cpu --gpus none"},
 		{keys: "resources: {gpus: 1}", exitCode: 1},
 		{flags: "--set device=gpu", exitCode: 1},
 		{keys: "resources: {gpus: 0}", flags: "--set device=gpu", exitCode: 1},
@@ -55,6 +56,8 @@ func TestOnlyAnOptionalGPUFallsBackToTheCPU(t *testing.T) {
 			t.Errorf("%+v: warning of a fallback: %t, want %t\n%s", c, got, c.fallsBack, status.Out)
 		}
 	}
+	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "a.yaml", oneStepViT+"repeat: 2\n"), "--home", t.TempDir(), "--gpus", "1", "--cpus", "8").
+		Want(t, 0).WantStderr(t, "1 at a time")
 	contradiction := strings.Replace(oneStepViT, "{dataset", "{device: {value: gpu}, dataset", 1) + "resources: {gpus: 0}\n"
 	harness.RunInProcess(t, "plan", harness.WriteTempFile(t, "a.yaml", contradiction)).Want(t, 2).WantStderr(t, "add resources: {gpus: 1}")
 	harness.RunInProcess(t, "plan", harness.WriteTempFile(t, "a.yaml", oneStepViT), "--set", "precision=bf16").Want(t, 0).

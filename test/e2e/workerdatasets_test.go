@@ -31,7 +31,7 @@ func TestAWorkerLooksForImagesInTheTrialsDirectory(t *testing.T) {
 	host, _ := os.Hostname()
 	results := harness.RunInProcess(t, "results", "missing", "--format", "csv", "--columns", "error").
 		WantStdout(t, "dataset folder:pets is missing", "on host "+host, filepath.Join(empty, "pets"), "add `data: ")
-	if strings.Contains(results.Out, "lost") {
-		t.Errorf("the error blames a lost worker: %s", results.Out)
+	if text := results.Out + harness.RunInProcess(t, "explain", "missing/0").Out; strings.Contains(text, "lost") {
+		t.Errorf("the error blames a lost worker: %s", text)
 	}
 }
