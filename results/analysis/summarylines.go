@@ -52,6 +52,9 @@ func (c *Conclusion) bestTrialLinesAndNotes(b *bytes.Buffer, d *results.Dataset,
 	names := slices.DeleteFunc(slices.Clone(d.VaryingParams()), func(name string) bool { return slices.Contains(separate, name) })
 	addWinner := func(part *Conclusion, summary results.Summary, problem string) bool {
 		if why := part.whyNoWinner(d.Objective.Name, summary); why != "" {
+			if problem != "" {
+				why = "for " + tabular.Clean(problem) + ", " + why
+			}
 			b.WriteString(why + "\n")
 			return false
 		}

@@ -26,8 +26,9 @@ func TestAWorkerLooksForImagesInTheTrialsDirectory(t *testing.T) {
 
 	empty := t.TempDir()
 	t.Chdir(empty)
-	harness.RunInProcess(t, "submit", file, "--name", "missing").Want(t, 0)
-	harness.RunInProcess(t, "watch", "missing").Want(t, 1)
+	twoDatasets := strings.Replace(oneStepViT, "{value: shapes}", "{values: ['folder:pets', shapes]}, heads: {values: [2, 4]}", 1)
+	harness.RunInProcess(t, "submit", harness.WriteTempFile(t, "b.yaml", twoDatasets), "--name", "missing").Want(t, 0)
+	harness.RunInProcess(t, "watch", "missing").Want(t, 1).WantStdout(t, "for dataset=folder:pets, no trial reported")
 	host, _ := os.Hostname()
 	results := harness.RunInProcess(t, "results", "missing", "--format", "csv", "--columns", "error").
 		WantStdout(t, "dataset folder:pets is missing", "on host "+host, filepath.Join(empty, "pets"), "add `data: ")
