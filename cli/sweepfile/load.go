@@ -162,9 +162,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		}
 	}
 	if err == nil {
-		if w := plan.DuplicateDrawsWarning(); w != nil {
-			warnings = append(warnings, w)
-		}
+		warnings = append(warnings, plan.Warnings()...)
 	}
 	if opt.strict && len(warnings) > 0 && (err == nil || s != nil) {
 		return nil, warnings

@@ -58,8 +58,8 @@ func (p *Plan) checkUnique() error {
 // maxDrawsCompared is how many draws are compared to find repeated points.
 const maxDrawsCompared = 1000
 
-// DuplicateDrawsWarning warns of a random sweep over so few points that it draws some of them again; nil for none.
-func (p *Plan) DuplicateDrawsWarning() *FileError {
+// duplicateDrawsWarning warns of a random sweep over so few points that it draws some of them again; nil for none.
+func (p *Plan) duplicateDrawsWarning() *FileError {
 	if p.spec.Method != Random || !p.isSampled || p.roleGrid != nil || p.spec.DefineByRun || !p.spec.Space.isEnumerable(1) {
 		return nil
 	}

@@ -72,7 +72,7 @@ func TestRepeatsAreTold(t *testing.T) {
 		"run_cap: 20\nunique: true\nparameters: {x: {values: [1, 2, 3]}}": "",
 	} {
 		_, p := mustPlan(t, "method: random\nprogram: a.py\n"+file)
-		w := p.DuplicateDrawsWarning()
+		w := p.duplicateDrawsWarning()
 		if (w == nil) != (want == "") || w != nil && !strings.Contains(w.Message, want) {
 			t.Errorf("%s: %v, want %q", file, w, want)
 		}
