@@ -46,6 +46,12 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	if err := c.Files.CheckDataUploaded(s.ID, s.Data, s.Code); err != nil {
 		return nil, err
 	}
+	var warnings sweeps.Warnings
+	isUnprepared := s.Code.Config == sweeps.ConfigDefault
+	isScriptMissing := parsed.spec.Program != "" && s.Program == ""
+	if isUnprepared || isScriptMissing {
+		warnings = parsed.spec.UnreadScriptWarnings()
+	}
 	if parsed.spec.Command != nil && s.Code.Config == sweeps.ConfigDefault {
 		s.Code.Config = sweeps.ConfigNamed
 	}
@@ -54,8 +60,11 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	c.cacheSourceList(s.ID, s.Text)
 	submit := func(name string) error {
 		return c.applyEvent(ctx, dispatch.Submit{
-			Sweep: &sweeps.Sweep{ID: s.ID, Name: name, Source: s.Source, File: s.File, WorkDir: s.WorkDir, By: s.By, Code: s.Code, Data: s.Data, Reuse: reuse, ReuseKey: parsed.spec.SweepReuseKey(s.Program), Features: parsed.spec.NewSweepFeatures()},
-			Plan:  parsed.plan, Policy: parsed.policy(),
+			Sweep: &sweeps.Sweep{
+				ID: s.ID, Name: name, Source: s.Source, File: s.File, WorkDir: s.WorkDir, By: s.By, Code: s.Code, Data: s.Data,
+				Reuse: reuse, ReuseKey: parsed.spec.SweepReuseKey(s.Program), Features: parsed.spec.NewSweepFeatures(), Warnings: warnings,
+			},
+			Plan: parsed.plan, Policy: parsed.policy(),
 		})
 	}
 	err = submit(name)

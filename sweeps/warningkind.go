@@ -85,6 +85,8 @@ const (
 	WarnMixedReading WarningKind = "mixed-reading"
 	WarnUnchecked    WarningKind = "unchecked"
 
+	WarnUnreadScript WarningKind = "unread-script"
+
 	WarnEarlier       WarningKind = "earlier"
 	WarnBetterEarlier WarningKind = "better-earlier"
 
@@ -211,6 +213,8 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnOldReading:   {LevelResults, 0, "the sweep keeps the reading of an older release, and `reread` would change its winner", false, false},
 	WarnMixedReading: {LevelResults, ByRerun, "the objective of a trial was not read like that of the others", false, false},
 	WarnUnchecked:    {LevelResults, 0, "the winner's result may be a final test score, and its log is too long for a query to check that", false, false},
+
+	WarnUnreadScript: {LevelWarning, 0, "the submitter did not read the script, so the seeds or the baseline's defaults are unchecked", false, false},
 
 	WarnEarlier:       {LevelNote, 0, "how many earlier trials a search uses as results, and how many as estimates", false, false},
 	WarnBetterEarlier: {LevelResults, 0, "a sweep of `warm_start` has a better result, which the search does not repeat", false, false},

@@ -20,7 +20,6 @@ import (
 	"swath/coordinator/access"
 	"swath/coordinator/web"
 	"swath/sweeps"
-	"swath/sweeps/spec"
 )
 
 // DefaultDashboardAddress is the default address of the dashboard. If the port is taken, any free port is used.
@@ -158,7 +157,7 @@ func (p *Dashboard) buildServers(members *access.Authority, open func(context.Co
 	p.authority = members
 	p.url = "http://" + at
 	p.server = web.New(web.Options{
-		Open: open, IdleHome: p.idleHome, Public: p.publicURL, Prepare: prepareSubmission, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
+		Open: open, IdleHome: p.idleHome, Public: p.publicURL, Prepare: sweepfile.PrepareRequest, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
 		OwnAccount: !p.usesTLS() && !p.Insecure,
 	})
 	p.http = p.server.HTTPServer()
@@ -244,32 +243,4 @@ func (p *Dashboard) Close() {
 	p.server.DrainOpenPages()
 	p.server.Close()
 	_ = p.http.Close() // nothing is lost with an answer that was not read
-}
-
-// prepareSubmission checks a submission from the dashboard, as submit does. Unlike submit, the dashboard uploads no copy of the
-// program's directory, and its user is told so.
-func prepareSubmission(sub *sweeps.Submission) (notes []string, err error) {
-	s, plan, err := spec.Read(sub.Source, sub.File)
-	if err != nil {
-		return nil, err
-	}
-	if len(s.SubmitErrors) > 0 {
-		return nil, s.SubmitErrors
-	}
-	if s.CodeSnapshot {
-		return nil, s.ErrorAt("code", "code: snapshot: the dashboard cannot copy the script's directory\nhint: use `swath submit FILE`")
-	}
-	f := &sweepfile.File{Path: sub.File, Source: sub.Source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: sub.WorkDir}
-	if err := f.Check(); err != nil {
-		return nil, err
-	}
-	sub.Program = f.ProgramDigest()
-	if _, err := f.ScanData(); err != nil {
-		return nil, err
-	}
-	hasLocalProgram := s.Trainer == "" && f.Program().IsRelocatable()
-	if hasLocalProgram || len(s.Data) > 0 {
-		notes = append(notes, fmt.Sprintf("Only machines that have the directory %s can run the sweep. Unlike `swath submit`, the dashboard does not copy it.", sub.WorkDir))
-	}
-	return notes, nil
 }

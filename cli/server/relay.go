@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"swath/cli/home"
+	"swath/cli/sweepfile"
 	"swath/coordinator/web"
 	"swath/launch"
 	"swath/sweeps"
@@ -68,7 +69,7 @@ func (a *Host) relayDashboard(ctx context.Context) error {
 	}
 	records := home.NewRecords(dir)
 	defer records.Close()
-	stored := web.New(web.Options{Open: records.Open, Prepare: prepareSubmission, Home: dir, WorkDir: a.Config.WorkDir, Version: a.Version})
+	stored := web.New(web.Options{Open: records.Open, Prepare: sweepfile.PrepareRequest, Home: dir, WorkDir: a.Config.WorkDir, Version: a.Version})
 	defer stored.Close()
 	if err := launch.WriteGreeting(a.Stdout, g); err != nil {
 		return err

@@ -2,7 +2,6 @@ package sweepfile
 
 import (
 	"cmp"
-	"os"
 	"slices"
 
 	"swath/sweeps"
@@ -13,19 +12,21 @@ import (
 
 // withInferredDefaults returns a sweep file whose baseline has the defaults that can be read from the script, and which requests
 // the GPU that its device needs.
-func withInferredDefaults(source []byte, file string) []byte {
-	return spec.WithBaselineDefaults(spec.WithTrainerGPU(source, file, false), file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s) })
+func withInferredDefaults(source []byte, file string, opt Options) []byte {
+	source = spec.WithTrainerGPU(source, file, false)
+	if opt.hidesFiles {
+		return source
+	}
+	return spec.WithBaselineDefaults(source, file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s, opt) })
 }
 
 // scriptDefaults returns the default values that the source of a sweep's script declares, by parameter, as YAML.
 // They come from the config files that trials get, the script's own options, and the options of its framework.
-func scriptDefaults(file string, s *spec.Spec) map[string]string {
-	cwd, err := os.Getwd()
-	if err != nil || s.Trainer != "" {
+func scriptDefaults(file string, s *spec.Spec, opt Options) map[string]string {
+	f := &File{Path: file, Spec: s}
+	if err := f.setWorkDir(opt); err != nil || s.Trainer != "" {
 		return nil
 	}
-	f := &File{Path: file, Spec: s, WorkDir: cwd}
-	f.chooseWorkDir()
 	program := code.MacroValues(f.WorkDir, s.Task()).Program
 	if program == nil {
 		return nil

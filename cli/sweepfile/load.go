@@ -63,6 +63,9 @@ type Options struct {
 
 	sourceTrial *sweeps.Trial // its configuration replaces the file's search
 	seed        *Seed         // the destination of that trial's seed
+
+	workDir    string // only an HTTP request has one
+	hidesFiles bool   // its sender may not read this machine's files
 }
 
 // AddFlags adds the options to a command's flags.
@@ -138,13 +141,19 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 			return nil, err
 		}
 	}
-	source = withInferredDefaults(source, file)
+	return a.prepare(file, source, warnings, opt)
+}
+
+// prepare completes a sweep file with what can be inferred, parses it, and reports the earlier warnings and its own. It serves the
+// command line and HTTP, so that a file means the same for both.
+func (a *Loader) prepare(file string, source []byte, warnings spec.FileErrors, opt Options) (*File, error) {
+	source = withInferredDefaults(source, file, opt)
 	written := source
 	source = spec.WithInferredGoal(source)
 
 	// The warnings are printed even if the file is invalid, so err is returned only after them.
 	s, plan, err := spec.Read(source, file)
-	if err == nil && len(s.SubmitErrors) > 0 {
+	if isRequest := opt.workDir != ""; err == nil && len(s.SubmitErrors) > 0 && !isRequest {
 		if program := wandbJobProgram(s.Job); program != "" {
 			a.Note("the job runs %s; to run another file, pass --program", program)
 			source = spec.WithProgram(source, program)
@@ -169,7 +178,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	for _, w := range warnings {
 		if !slices.Contains(opt.mutedWarnings, w.Kind) {
-			a.PrintFileWarning(w)
+			a.reportWarning(w)
 		}
 	}
 	if err != nil {
@@ -182,20 +191,20 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	if _, err := plan.ResourceRequests(); err != nil {
 		return nil, err
 	}
-	cwd, err := os.Getwd()
-	if err != nil {
-		return nil, fmt.Errorf("working directory: %w", err)
-	}
-	f := &File{Path: file, Call: opt.call, Source: source, Spec: s, Plan: plan, Count: plan.Count(), WorkDir: cwd, ObjectiveOpen: spec.HasEmptyMetricKey(source)}
+	f := &File{Path: file, Call: opt.call, Source: source, Spec: s, Plan: plan, Count: plan.Count(), ObjectiveOpen: spec.HasEmptyMetricKey(source)}
 	if !bytes.Equal(source, written) && s.Objective.Goal == sweeps.Maximize {
 		f.sourceWithoutGoal = written
 	}
 	f.seed = opt.seed
-	f.chooseWorkDir()
+	if err := f.setWorkDir(opt); err != nil {
+		return nil, err
+	}
 	if err := f.checkViewIsPossible(); err != nil {
 		return nil, err
 	}
-	if err := a.lint(f, opt); err != nil {
+	if opt.hidesFiles {
+		a.lintWithoutQuotingFiles(f)
+	} else if err := a.lint(f, opt); err != nil {
 		return nil, err
 	}
 	return f, nil
@@ -216,18 +225,22 @@ func (a *Loader) lint(f *File, opt Options) error {
 		if warning.hint != "" {
 			warning.Message += "\nhint: " + warning.hint
 		}
-		a.Note("%s: warning: %s", a.ErrorPosition(warning.FileError), warning.Message)
+		a.reportWarning(warning.FileError)
 	}
 	if severe != nil {
 		return severe
 	}
-	if f.keyThatAddsSeeds() != "" && f.FindSeed().IsLost {
-		a.Note("note: %s", LostSeedNote)
-	}
+	a.reportLostSeed(f)
 	if note := f.hiddenFilesNote(); note != "" {
-		a.Note("%s", note)
+		a.reportNote(note)
 	}
 	return nil
+}
+
+func (a *Loader) reportLostSeed(f *File) {
+	if f.keyThatAddsSeeds() != "" && f.FindSeed().IsLost {
+		a.reportNote("note: " + LostSeedNote)
+	}
 }
 
 // WithGoalOf returns the file for a sweep that has already started. If the file specifies no goal for its objective,
@@ -246,6 +259,19 @@ func (f *File) WithGoalOf(before *spec.Spec) *File {
 	kept.Plan = plan
 	kept.sourceWithoutGoal = nil
 	return &kept
+}
+
+// setWorkDir sets the directory that a request names, or else chooses one.
+func (f *File) setWorkDir(opt Options) (err error) {
+	f.WorkDir = opt.workDir
+	if f.WorkDir != "" {
+		return nil
+	}
+	if f.WorkDir, err = os.Getwd(); err != nil {
+		return fmt.Errorf("working directory: %w", err)
+	}
+	f.chooseWorkDir()
+	return nil
 }
 
 // chooseWorkDir chooses the current directory, as W&B's agent does. If the program, or the data of a command that names no

@@ -259,7 +259,7 @@ func (c programEdit) apply() error {
 // ReadOriginal returns the text of the sweep file, and reports whether it still gives the sweep that was read.
 func (f *File) ReadOriginal() (text []byte, unchanged bool) {
 	text, err := os.ReadFile(f.Path)
-	return text, err == nil && bytes.Equal(withInferredDefaults(text, f.Path), f.Source)
+	return text, err == nil && bytes.Equal(withInferredDefaults(text, f.Path, Options{}), f.Source)
 }
 
 // ChooseObjective sets the objective of a sweep that specifies none, once a trial has finished. It picks the most

@@ -21,6 +21,7 @@ import (
 	"swath/coordinator/files"
 	"swath/internal/panics"
 	"swath/sweeps"
+	"swath/sweeps/spec"
 )
 
 //go:embed static openapi.json
@@ -32,9 +33,9 @@ type Options struct {
 	Open func(context.Context) (*coordinator.Coordinator, func(), error)
 	// IdleHome is nil, unless Open returns a coordinator that only reads, and the dashboard may change the home.
 	IdleHome IdleHome
-	// Prepare checks and completes a submission, as `swath submit` does before it sends one. It returns notes for the
-	// submitter.
-	Prepare func(*sweeps.Submission) (notes []string, err error)
+	// Prepare checks and completes a submission, as `swath submit` does before it sends one. Unless mayReadFiles is set,
+	// neither the submission nor the messages get values from this machine's files.
+	Prepare func(sub *sweeps.Submission, mayReadFiles bool) (warnings spec.FileErrors, notes []string, err error)
 	Home    string // the directory of the records, for display
 	WorkDir string // the directory of programs, unless a submission names another
 	Version string

@@ -1,0 +1,71 @@
+package sweepfile
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"swath/cli/app"
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// PrepareRequest checks and completes a submission that came over HTTP, as submit does. It uploads nothing, and expands no globs or
+// tables, which would read the server's files. mayReadFiles says that the sender may see the contents of the script and its config files.
+func PrepareRequest(sub *sweeps.Submission, mayReadFiles bool) (warnings spec.FileErrors, notes []string, err error) {
+	loader := &Loader{
+		App:           &app.App{Stderr: io.Discard, LastFile: app.SweepSource{Lines: spec.Lines(sub.Source)}},
+		reportWarning: func(w *spec.FileError) { warnings = append(warnings, w) },
+		reportNote:    func(note string) { notes = append(notes, strings.TrimPrefix(note, "note: ")) },
+	}
+	f, err := loader.prepare(sub.File, sub.Source, nil, Options{workDir: cmp.Or(sub.WorkDir, "."), hidesFiles: !mayReadFiles})
+	if err != nil {
+		return warnings, notes, err
+	}
+	sub.Source = f.Source
+	if err := f.checkRequest(); err != nil {
+		return warnings, notes, err
+	}
+	sub.Program = f.ProgramDigest()
+	f.recordDelivery(&sub.Code)
+	if !mayReadFiles {
+		sub.Code.Seed = ""
+	}
+	hasLocalProgram := f.Spec.Trainer == "" && f.Program().IsRelocatable()
+	if hasLocalProgram || len(f.Spec.Data) > 0 {
+		notes = append(notes, fmt.Sprintf("Only machines that have the directory %s can run the sweep. Unlike `swath submit`, the dashboard does not copy it.", sub.WorkDir))
+	}
+	return warnings, notes, nil
+}
+
+// checkRequest returns an error if the sweep cannot run without an upload.
+func (f *File) checkRequest() error {
+	if len(f.Spec.SubmitErrors) > 0 {
+		return f.Spec.SubmitErrors
+	}
+	if f.Spec.CodeSnapshot {
+		return f.Spec.ErrorAt("code", "code: snapshot: the dashboard cannot copy the script's directory\nhint: use `swath submit FILE`")
+	}
+	if err := f.Check(); err != nil {
+		return err
+	}
+	_, err := f.ScanData()
+	return err
+}
+
+// lintWithoutQuotingFiles checks only the seed, because the other warnings may quote a script or a config file.
+func (a *Loader) lintWithoutQuotingFiles(f *File) {
+	if f.Spec.Trainer != "" {
+		return
+	}
+	for _, w := range f.lintSeeds() {
+		w.Message += "\nhint: " + w.hint
+		a.reportWarning(w.FileError)
+	}
+	if text := f.Spec.UncheckedBaselineWarning(); text != "" {
+		a.reportWarning(f.Spec.ErrorAt("baseline", "%s", text))
+	}
+	a.reportLostSeed(f)
+	a.reportNote("The parameters were not compared with the script, because only admins may read the server's files.")
+}
