@@ -2,6 +2,7 @@ package resultcmd
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -62,7 +63,7 @@ configuration is then a YAML document, or a line of JSON. Of a compared paramete
 type jsonBest struct {
 	Sweep  string                        `json:"sweep"`
 	For    string                        `json:"for,omitempty"`
-	Params sweeps.Params                 `json:"params"`
+	Params json.RawMessage               `json:"params"` // encoding/json would print 1.0 as 1
 	Metric string                        `json:"metric"`
 	Mean   analysis.NullFloat            `json:"mean"`
 	CI     analysis.NullFloat            `json:"ci"`
@@ -72,6 +73,7 @@ type jsonBest struct {
 	// FreshResult is the unbiased result of a settled winner. Mean, CI and Count are from the seeds that selected it.
 	FreshResult *analysis.FreshResult `json:"fresh,omitempty"`
 
+	params        sweeps.Params
 	configuration *analysis.Configuration
 	label         string // of the part
 }
@@ -120,7 +122,7 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 	}
 	program := sweepfile.ProgramOf(ctx, cl, st, file)
 	for i, best := range list {
-		best.Params = program.CoerceParams(best.Params)
+		best.params = program.CoerceParams(best.params)
 		if s := best.configuration; s.Count < len(s.Trials) && s.MissingTrialsText() != "" {
 			a.Warn("the mean of trial %d's configuration has only %s trials (%s), so it may be too good\nhint: `swath status %s` has the details",
 				best.Trial, s.TrialCountText(), s.MissingTrialsText(), command.ShellQuote(st.Name))
@@ -159,7 +161,7 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 		}
 		for _, s := range configurations {
 			best := jsonBest{
-				Sweep: st.Name, For: w.PartName, Params: s.Params, Metric: goals[0].Name,
+				Sweep: st.Name, For: w.PartName, params: s.Params, Metric: goals[0].Name,
 				Mean: s.Mean, CI: s.CI, Count: s.Count, Goals: s.Goals, Trial: *s.BestTrial,
 				configuration: s, label: w.Label,
 			}
@@ -183,17 +185,18 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 
 func (a *commands) printConfiguration(best jsonBest, format string, needsSeparator bool) error {
 	if a.JSON {
+		best.Params = best.params.JSON()
 		return a.PrintJSON(best)
 	}
 	if format != "parameters" { // a script cannot expand the macros for a trial's own directories
-		best.Params = maps.Clone(best.Params)
-		maps.DeleteFunc(best.Params, func(_ string, v any) bool { text, _ := v.(string); return trialMacro().MatchString(text) })
+		best.params = maps.Clone(best.params)
+		maps.DeleteFunc(best.params, func(_ string, v any) bool { text, _ := v.(string); return trialMacro().MatchString(text) })
 	}
 	if format == "json" {
-		_, err := fmt.Fprintf(a.Stdout, "%s\n", best.Params.JSON())
+		_, err := fmt.Fprintf(a.Stdout, "%s\n", best.params.JSON())
 		return err
 	}
-	text, err := command.ParamsYAML(best.Params, format == "parameters")
+	text, err := command.ParamsYAML(best.params, format == "parameters")
 	if err != nil {
 		return err
 	}
