@@ -21,7 +21,7 @@ func InlineExternalValues(source []byte, file string, list func(pattern string) 
 	expanded []byte, warnings FileErrors, err error,
 ) {
 	text := DecodeText(source)
-	if !strings.Contains(text, "glob:") && !strings.Contains(text, ".csv") && !strings.Contains(text, ".tsv") {
+	if !strings.Contains(text, "glob") && !strings.Contains(text, ".csv") && !strings.Contains(text, ".tsv") {
 		return source, warnings, nil
 	}
 	keys := topLevelValues(source)

@@ -17,6 +17,9 @@ var trainingKeys = []string{
 	"train_time", "timeout", "silence_timeout", "grace", "retries", "retry_on", "retry_delay", "priority", "notify", "define_by_run",
 }
 
+// placeholderCondition is the condition of a parameter that has no value until --set gives it one.
+const placeholderCondition = "false"
+
 // FinalModelFile returns a sweep file that trains one configuration once, in the way that the file of a search trains its trials.
 // It has no objective, because a run on all data has no validation score, and it keeps the model of every trial.
 func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, error) {
@@ -75,7 +78,7 @@ func (s *Spec) singleConfigurationSpace(params sweeps.Params) *yaml.Node {
 		case p.dist == Constant && (p.when == nil || !isComputed):
 			definition["value"] = p.values[0]
 		default: // the command or the resources may still mention it
-			definition["value"], definition["when"] = int64(0), "false"
+			definition["value"], definition["when"] = int64(0), placeholderCondition
 		}
 		setParameter(space, p.path, definition)
 	}

@@ -1,7 +1,7 @@
 package spec
 
 import (
-	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -90,30 +90,6 @@ func WithInferredGoal(source []byte) []byte {
 	return WithObjective(source, sweeps.Objective{Name: name.Value, Goal: sweeps.Maximize})
 }
 
-// WithParameterValue returns a sweep file in which a parameter has one value. change is NAME=VALUE; a dotted name is that of a parameter in a group.
-func WithParameterValue(source []byte, change string) ([]byte, error) {
-	name, text, ok := strings.Cut(change, "=")
-	if !ok || name == "" {
-		return nil, fmt.Errorf("%w: %q: expected NAME=VALUE, as in epochs=100", sweeps.ErrInvalid, change)
-	}
-	if _, err := parseValue(text); err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", sweeps.ErrInvalid, change, err)
-	}
-	all := flowStyleCopy(topLevelValues(source)["parameters"])
-	within := all
-	for group, rest, dotted := strings.Cut(name, "."); dotted; group, rest, dotted = strings.Cut(name, ".") {
-		inner := mappingValue(mappingValue(within, group), "parameters")
-		if inner == nil {
-			break // the name itself has a dot
-		}
-		within, name = inner, rest
-	}
-	value := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}
-	setEntry(value, "value", flowStyleCopy(parseNode(text)))
-	setEntry(within, name, value)
-	return withTopLevelKey(source, "parameters", marshalNode(all)), nil
-}
-
 // withTopLevelKey returns a file with another value of a top-level key. All other lines keep their numbers, so that messages name the lines of the
 // author's file: the value replaces the one that is there, or comes at the end.
 func withTopLevelKey(source []byte, key, value string) []byte {
@@ -121,7 +97,7 @@ func withTopLevelKey(source []byte, key, value string) []byte {
 	text := DecodeText(source)
 	inner, endsWithBrace := strings.CutSuffix(strings.TrimRightFunc(text, unicode.IsSpace), "}")
 	if endsWithBrace && strings.HasPrefix(strings.TrimSpace(text), "{") { // the file is one flow mapping, as in JSON
-		return []byte(strings.TrimRight(inner, ", \t\r\n") + ", " + newLine + "}\n")
+		return withoutOverriddenEntry([]byte(strings.TrimRight(inner, ", \t\r\n")+", "+newLine+"}\n"), key)
 	}
 	lines := Lines(source)
 
@@ -146,11 +122,39 @@ func withTopLevelKey(source []byte, key, value string) []byte {
 				lines[i] = ""
 			}
 		}
-		if changed := []byte(strings.Join(lines, "\n")); topLevelValues(changed)[key] != nil { // else another key has an alias of the old value
+		if changed := []byte(strings.Join(lines, "\n")); topLevelWithNulls(changed)[key] != nil { // else another key has an alias of the old value
 			return changed
 		}
 	}
 	return []byte(text + "\n" + newLine + "\n")
+}
+
+// withoutOverriddenEntry removes the earlier of a key's two entries from a file that is one flow mapping. It keeps the line breaks.
+func withoutOverriddenEntry(source []byte, key string) []byte {
+	d := &decoder{}
+	text, _ := d.joinSurrogates(string(source)) // columns refer to the joined text; Read reports an error
+	root := d.parseDocument([]byte(text))
+	for i := 0; root != nil && i+2 < len(root.Content); i += 2 {
+		from, to := root.Content[i], root.Content[i+2]
+		if from.Value != key {
+			continue
+		}
+		var kept strings.Builder
+		for n, line := range d.lines {
+			for k, r := range []rune(line) {
+				at := []int{n + 1, k + 1}
+				if slices.Compare(at, []int{from.Line, from.Column}) < 0 || slices.Compare(at, []int{to.Line, to.Column}) >= 0 {
+					kept.WriteRune(r)
+				}
+			}
+			kept.WriteByte('\n')
+		}
+		changed := []byte(strings.TrimSuffix(kept.String(), "\n"))
+		if maps.EqualFunc(topLevelValues(changed), topLevelValues(source), sameNode) { // else another key has an alias of the old value
+			return changed
+		}
+	}
+	return source
 }
 
 // flowStyleCopy returns a copy of a value that can be written in one line; an empty mapping for nil.
@@ -164,6 +168,8 @@ func flowStyleCopy(n *yaml.Node) *yaml.Node {
 		out.Style = yaml.FlowStyle
 	} else if from.Style != out.Style {
 		out.Style = yaml.DoubleQuotedStyle
+	} else if isNull(from) && from.Value == "" { // flow style would write an empty string
+		out.Value = "null"
 	}
 	for _, inner := range from.Content {
 		out.Content = append(out.Content, flowStyleCopy(inner))
@@ -185,7 +191,7 @@ func mappingValue(n *yaml.Node, key string) *yaml.Node {
 	if n == nil || n.Kind != yaml.MappingNode {
 		return nil
 	}
-	for i := 0; i+1 < len(n.Content); i += 2 {
+	for i := len(n.Content) - 2; i >= 0; i -= 2 { // the last of duplicate keys counts
 		if n.Content[i].Value == key {
 			return n.Content[i+1]
 		}
