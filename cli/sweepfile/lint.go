@@ -33,7 +33,8 @@ const maxLintedTrials = 20
 
 // lintParameters compares the parameters with what the program takes.
 // A parameter that does not reach the program usually ends the checks, because later warnings would have the same cause.
-func (f *File) lintParameters() (warnings []lintWarning) {
+// assigned are the names of --set, which must reach the program although they do not vary.
+func (f *File) lintParameters(assigned ...string) (warnings []lintWarning) {
 	task := f.Spec.Task()
 	if task.Trainer != "" {
 		return nil
@@ -74,8 +75,12 @@ func (f *File) lintParameters() (warnings []lintWarning) {
 		warn(f.variesAny(unread), unread[0], "%s seems not to read %s\nhint: %s", programName, strings.Join(unread, ", "), cmp.Or(settingsHint(unread...), advice))
 		return warnings
 	}
-	if unpassed, advice := f.unpassedParameters(task, params, delivery.NotInFiles); unpassed != nil {
-		warn(true, unpassed[0], "the command passes %s to no program, so trials differ only by chance\nhint: %s", strings.Join(unpassed, ", "), cmp.Or(settingsHint(unpassed...), advice))
+	if unpassed, advice := f.unpassedParameters(task, params, delivery.NotInFiles, assigned); unpassed != nil {
+		effect := "--set does not reach the script"
+		if f.variesAny(unpassed) {
+			effect = "trials differ only by chance"
+		}
+		warn(true, unpassed[0], "the command passes %s to no program, so %s\nhint: %s", strings.Join(unpassed, ", "), effect, cmp.Or(settingsHint(unpassed...), advice))
 		return warnings
 	}
 	if file := command.CopiedConfig(task.Command, params); file.Path != "" {
@@ -181,9 +186,9 @@ func parametersWithoutOption(program *command.Program, task *sweeps.Task, params
 	})
 }
 
-// unpassedParameters returns the parameters that the sweep varies, but that the command neither names nor passes together with all others, and says
+// unpassedParameters returns the parameters that the sweep varies or --set assigns, but that the command neither names nor passes together with all others, and says
 // what to do. Programs that ask swath or W&B for the parameters get them anyway.
-func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsideFiles []string) (names []string, advice string) {
+func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsideFiles, assigned []string) (names []string, advice string) {
 	if command.PassesAllParams(task) || command.CopiedConfig(task.Command, params).Path != "" {
 		return nil, ""
 	}
@@ -198,7 +203,7 @@ func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsi
 		group, _, _ := strings.Cut(name, ".")
 		return slices.Contains(task.Inputs, name) || slices.Contains(task.Inputs, group)
 	}
-	names = slices.DeleteFunc(results.SweptParams(f.Spec), isPassed)
+	names = slices.DeleteFunc(append(results.SweptParams(f.Spec), assigned...), isPassed)
 	if slices.ContainsFunc(names, isInput) { // then what is computed from them must be passed
 		for _, p := range f.Spec.Space.Parameters() {
 			if p.Distribution == spec.Derived && !isPassed(p.Name) {

@@ -213,7 +213,9 @@ func (a *Loader) prepare(file string, source []byte, warnings spec.FileErrors, o
 // lint prints the warnings that come from comparing the file with its program. With --strict, the severe ones are errors.
 func (a *Loader) lint(f *File, opt Options) error {
 	var severe spec.FileErrors
-	for _, warning := range slices.Concat(f.lintParameters(), f.lintConfigOutsideView(), f.lintUnlistedConfig(), f.lintSharedOutputs(), f.lintGPUs(a.hasGPUs), f.lintContainer(),
+	assigned := f.assignedNames(opt.set)
+	for _, warning := range slices.Concat(f.lintParameters(assigned...), f.lintOverriddenValues(assigned), f.lintQuotedFalse(),
+		f.lintConfigOutsideView(), f.lintUnlistedConfig(), f.lintSharedOutputs(), f.lintGPUs(a.hasGPUs), f.lintContainer(),
 		f.lintSeeds(), f.lintResumeOption(), f.lintBudget(), f.lintUnrestoredOutputs()) {
 		if opt.strict && warning.isSevere {
 			if warning.hint != "" {

@@ -188,7 +188,8 @@ func configCopyName(file string) string {
 func PassesParam(items []string, name string) bool {
 	return slices.ContainsFunc(items, func(item string) bool {
 		macro, _ := MacroName(item)
-		return strings.HasPrefix(macro, "args") || strings.Contains(item, "${"+name+"}") || strings.Contains(item, "${"+name+":+") || strings.Contains(item, "$"+name)
+		isCondition := strings.Contains(item, "${"+name+":+") || strings.Contains(item, "${"+name+"?")
+		return strings.HasPrefix(macro, "args") || strings.Contains(item, "${"+name+"}") || isCondition || strings.Contains(item, "$"+name)
 	})
 }
 

@@ -57,6 +57,12 @@ func ReadConfig(name string, text []byte) Config {
 	return c
 }
 
+// NeedsBoolean reports whether a key has a boolean, in a format that distinguishes false from "false".
+func (c Config) NeedsBoolean(key string) bool {
+	_, isBool := c.Values[key].(bool)
+	return isBool && (c.file.yaml != nil || c.file.formatValue(c.file.locations[key], "false") != "false")
+}
+
 // Keys returns the full keys outside of lists, in order.
 func (c Config) Keys() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.file.locations)), func(key string) bool { return c.file.locations[key].isInList })

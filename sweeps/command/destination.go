@@ -41,6 +41,53 @@ func (p *Program) ValueWithoutParam(task *sweeps.Task, o *Option) (value string,
 	return given[len(given)-1], args >= 0 && len(p.optionValues(task.Command[:args])[o.Name]) < len(given)
 }
 
+// OverridingArgument returns the argument of a task's command that overrides a parameter's value; empty for none.
+func (p *Program) OverridingArgument(task *sweeps.Task, name string, v any) string {
+	if args := slices.IndexFunc(task.Command, func(item string) bool { return strings.HasPrefix(item, "${args") }); args >= 0 && p.TakesAnyKey() {
+		for _, item := range task.Command[args:] {
+			if value, isSameKey := strings.CutPrefix(strings.TrimLeft(item, "+-"), name+"="); isSameKey && p.isOtherValue(value, v) {
+				return item
+			}
+		}
+	}
+	o := p.option(name)
+	if o == nil || o.IsPositional || o.Arity == Repeated {
+		return ""
+	}
+	if on, isBool := v.(bool); isBool && o.Switch[FormatPython(on)] == "" { // no argument can undo the opposite flag
+		if opposite := o.Switch[FormatPython(!on)]; opposite != "" && slices.Contains(scriptArguments(task.Command), opposite) {
+			return opposite
+		}
+	}
+	value, isFixed := p.ValueWithoutParam(task, o)
+	if !isFixed || !p.isOtherValue(value, v) {
+		return ""
+	}
+	return o.Name + " " + value
+}
+
+// isOtherValue reports whether a word of the command is a literal other than v.
+func (p *Program) isOtherValue(word string, v any) bool {
+	return !strings.Contains(word, "$") && !strings.EqualFold(word, p.formatValue(v))
+}
+
+// BooleanDestination returns the macro or option that needs a boolean for a parameter, and misreads this string; empty for none.
+func (p *Program) BooleanDestination(task *sweeps.Task, name, text string) string {
+	for _, item := range task.Command {
+		if m := conditionalMacro.FindStringSubmatch(item); m != nil && m[1] == name {
+			return item
+		}
+	}
+	o := p.optionForFlag(p.OptionFor(task, name))
+	_, isFlag := o.Switch["False"]
+	_, acceptsText := o.Switch[text]
+	mayTakeValue := o.valueIsSeparate || !p.isPython() // flags of hand-written parsers and binaries are guesses
+	if o.usesPythonBool || (isFlag && !acceptsText && !mayTakeValue) {
+		return o.Name
+	}
+	return ""
+}
+
 // ConfigFileFor returns how parameters match the keys of one of a task's config files.
 func (p *Program) ConfigFileFor(task *sweeps.Task, rule sweeps.ConfigRule, file string, params sweeps.Params) ConfigFile {
 	f := ConfigFile{Path: file, Keys: slices.Sorted(maps.Keys(params))}
