@@ -88,11 +88,6 @@ linters:
     generated: strict
     presets: []
     rules:
-      # The parser of sweep files quotes W&B's messages word for word, with capitals and
-      # full stops: people search for them.
-      - path: ^sweeps/
-        linters: [staticcheck]
-        text: ST1005
       # Fields of the system's structures have other types on other systems, so a conversion
       # that is needless on one system is needed on another.
       - path: _(unix|linux)\.go$

@@ -346,7 +346,8 @@ class Run(InDirectory):
         with self.assertRaisesRegex(TypeError, "train needs lr"):
             swath.run(train, {}, home=self.home)
         with self.assertRaisesRegex(
-            swath.Error, r"^swath.run\(train, …\): lr: min 2 is not less than max 1\nhint: [^\n]*$"
+            swath.Error,
+            r'^swath.run\(train, …\): parameter "lr" needs a min below its max, but has 2 and 1\nhint: [^\n]*$',
         ):
             swath.run(train, {"lr": {"min": 2, "max": 1}}, home=self.home)
         with self.assertRaisesRegex(swath.Error, "train.py: no such file"):

@@ -221,6 +221,14 @@ func (d *decoder) decodeBudget(s *Spec, n *yaml.Node) *Budget {
 	return b
 }
 
+// sampler returns the method that chooses new points.
+func (s *Spec) sampler() Method {
+	if s.Budget != nil {
+		return s.Budget.Sampler
+	}
+	return s.Method
+}
+
 func (d *decoder) decodeSampler(n *yaml.Node) Method {
 	samplers := []string{string(Random), string(Bayes), string(TPE)}
 	name, ok := d.decodeString(n, "budget.sampler")

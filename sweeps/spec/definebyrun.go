@@ -48,10 +48,9 @@ func (d *decoder) decodeDefineByRun(s *Spec, given keyLookup) {
 // proposeDefineByRun computes a trial with a new configuration. number counts the configurations, and rung selects the budget, if any.
 func (p *Plan) proposeDefineByRun(index, number int64, rung int, trials []*sweeps.Trial, earlier priorTrials) (sweeps.PlannedTrial, error) {
 	e := newEvaluator(p.spec.Space)
-	method := p.spec.Method
+	method := p.spec.sampler()
 	if b := p.spec.Budget; b != nil {
 		e.set(b.param, b.Rungs[rung])
-		method = b.Sampler
 	}
 	propose := adaptiveMethods[method]
 	if method == Random && p.spec.Unique {

@@ -17,7 +17,6 @@ const (
 	Weighted      Distribution = "categorical_w_probabilities"
 	QUniform      Distribution = "q_uniform"
 	roundedPrefix              = "q_"
-	exponentNote               = "%s: uses %s, where min/max specify base-e exponents. Use %s_values to specify limit values."
 )
 
 // A continuousDistribution is a distribution of real numbers, given by its inverse cumulative distribution function.
@@ -122,7 +121,7 @@ func (d *decoder) decodeContinuous(p *param, dist Distribution, keys map[string]
 	name := p.name()
 	switch {
 	case slices.Equal(def.keys, boundKeys) && p.lo >= p.hi:
-		d.errorf(keys["min"].value, "%s: min %s is not less than max %s", name, arguments["min"].text, arguments["max"].text)
+		d.reportUnorderedBounds(keys["min"].value, name, arguments["min"], arguments["max"])
 		return
 	case strings.HasSuffix(string(dist), "_values") && p.lo <= 0:
 		d.errorf(keys["min"].value, "%s: min %s of %s must be greater than 0", name, arguments["min"].text, dist)
@@ -132,7 +131,7 @@ func (d *decoder) decodeContinuous(p *param, dist Distribution, keys map[string]
 		return
 	}
 	if strings.HasSuffix(string(dist), "log_uniform") {
-		d.warnf(keys["distribution"].value, exponentNote, name, dist, dist)
+		d.warnf(keys["distribution"].value, "%s treats min and max of parameter %q as exponents of e; hint: if they are the bounds of the value itself, use %s_values", dist, name, dist)
 	}
 	p.dist, p.kind = dist, kindFloat
 	if isRounded && p.q.isInt {

@@ -68,6 +68,8 @@ func (d *decoder) decodePartialPoint(s *Spec, n *yaml.Node, group, key string) (
 	return point, ok
 }
 
+const unmatchedExclude = "exclude: no trial has %s = %s"
+
 // decodeExclude makes a constraint of each point that must not run.
 func (d *decoder) decodeExclude(s *Spec, n *yaml.Node) {
 	points, at := d.decodePartialPoints(s, n, "exclude")
@@ -83,8 +85,10 @@ func (d *decoder) decodeExclude(s *Spec, n *yaml.Node) {
 			if p.when != nil {
 				x.inputParams = append(x.inputParams, p.when.inputParams...)
 			}
-			if !p.mayHaveValue(g.value) {
-				d.warnf(g.node, "exclude: no trial has %s = %s", p.name(), shorten(sweeps.FormatValue(g.value)))
+			if p.isComputed() || p.isQuantized() {
+				p.excludeValues = append(p.excludeValues, g)
+			} else if !p.mayHaveValue(g.value) {
+				d.warnf(g.node, unmatchedExclude, p.name(), shorten(sweeps.FormatValue(g.value)))
 			}
 		}
 		x.source = "{" + strings.Join(texts, ", ") + "}"
@@ -236,6 +240,8 @@ func (p *Plan) subplanIndex(i int64) int {
 	return sort.Search(len(p.subplans), func(k int) bool { return i < p.subplans[k].shift+p.subplans[k].size })
 }
 
+var errOnlyDerivedDiffers = fmt.Errorf("%w: the grid already has this configuration, apart from derived values", sweeps.ErrExcluded)
+
 // includedTrialAt computes a trial that include adds. The trial is excluded if the grid, or an earlier item of include, has
 // its point.
 func (p *Plan) includedTrialAt(i int64) (sweeps.PlannedTrial, error) {
@@ -255,7 +261,10 @@ func (p *Plan) includedTrialAt(i int64) (sweeps.PlannedTrial, error) {
 			earlierPlan = p.subplans[earlierItem]
 		}
 		if number, ok := earlierPlan.findGridPoint(planned.Params); ok {
-			if _, err := earlierPlan.baseTrialAt(number*earlierPlan.repeat + i%earlierPlan.repeat); err == nil {
+			if earlier, err := earlierPlan.baseTrialAt(number*earlierPlan.repeat + i%earlierPlan.repeat); err == nil {
+				if earlier.ID != planned.ID {
+					return planned, fmt.Errorf("trial %d of sweep %s: %w", i, p.spec.Name, errOnlyDerivedDiffers)
+				}
 				return planned, fmt.Errorf("trial %d of sweep %s: %w: the grid already has this configuration", i, p.spec.Name, sweeps.ErrExcluded)
 			}
 		}

@@ -56,7 +56,8 @@ type param struct {
 
 	omitted bool // a constant of the baseline's plan that trials do not get
 
-	includeValues []any // values that include adds
+	includeValues []any        // values that include adds
+	excludeValues []paramValue // values that exclude gives a computed or quantized parameter
 
 	lo, hi       float64 // bounds of uniform and log_uniform_values
 	intLo, intHi int64   // bounds of int_uniform
@@ -79,6 +80,9 @@ func (p *param) isAllowedInGrid() bool {
 
 // isComputed reports whether the file gives the parameter an expr. Zipped parameters are also Derived, but have listed values.
 func (p *param) isComputed() bool { return p.dist == Derived && p.zipRow == nil }
+
+// isQuantized reports whether the distribution rounds to multiples of q.
+func (p *param) isQuantized() bool { return strings.HasPrefix(string(p.dist), roundedPrefix) }
 
 // isChosenByMethod reports whether the search method chooses the parameter's value.
 func (p *param) isChosenByMethod() bool { return p.dist != Constant && p.dist != Derived }

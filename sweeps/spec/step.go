@@ -32,7 +32,7 @@ func (d *decoder) decodeSteppedRange(p *param, dist Distribution, minimum, maxim
 		d.errorf(step.value, "step of parameter %q must be greater than 0, not %s", name, stepSize.text)
 		return
 	case lo.f >= hi.f:
-		d.errorf(minimum, "%s: min %s is not less than max %s", name, lo.text, hi.text)
+		d.reportUnorderedBounds(minimum, name, lo, hi)
 		return
 	}
 	from := lo.rational()

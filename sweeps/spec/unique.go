@@ -82,3 +82,27 @@ func (p *Plan) duplicateDrawsWarning() *FileError {
 	}
 	return p.spec.errorAt(p.spec.positions.keys["method"], "%d of the first %d draws repeat an earlier configuration; hint: add unique: true to try each configuration once", duplicates, draws)
 }
+
+// uniqueWarning warns of a sweep that may repeat a configuration despite unique. Grids and adaptive methods repeat none.
+func (p *Plan) uniqueWarning() *FileError {
+	s := p.spec
+	if !s.Unique || s.Method == Grid || s.sampler().IsAdaptive() {
+		return nil
+	}
+	at := s.positions.keys["unique"]
+	if s.sampler() != Random {
+		return s.errorAt(at, "unique has no effect with method %s; hint: remove it, or use method: random", s.Method)
+	}
+	var warning *FileError
+	for _, q := range s.Space.params {
+		if q.gridSize() > 0 || s.DefineByRun {
+			continue
+		}
+		isContinuous := q.dist != Weighted && !q.isQuantized()
+		if isContinuous && q.when == nil { // no two draws are equal
+			return nil
+		}
+		warning = s.errorAt(at, "unique has no effect, because parameter %q has distribution %s; hint: give the parameter a plain list of values, or remove unique", q.name(), q.dist)
+	}
+	return warning
+}
