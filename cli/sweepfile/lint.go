@@ -197,7 +197,8 @@ func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsi
 		group, _, _ := strings.Cut(name, ".")
 		isRead := func(v string) bool { return strings.HasPrefix(strings.ToLower(v), strings.ToLower(name)+"=") }
 		isInFile := len(task.Settings) > 0 && !slices.Contains(outsideFiles, name) && !slices.Contains(outsideFiles, group)
-		return isInFile || name == sweeps.SeedParam || command.PassesParam(task.Command, name) || command.PassesParam(task.Command, group) || slices.ContainsFunc(read, isRead)
+		isLeftToSeedCheck := name == sweeps.SeedParam && (!slices.Contains(assigned, name) || f.SeedName() != "")
+		return isInFile || isLeftToSeedCheck || command.PassesParam(task.Command, name) || command.PassesParam(task.Command, group) || slices.ContainsFunc(read, isRead)
 	}
 	isInput := func(name string) bool {
 		group, _, _ := strings.Cut(name, ".")

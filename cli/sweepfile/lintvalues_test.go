@@ -25,6 +25,7 @@ func TestWarningsAboutValuesThatDoNotArrive(t *testing.T) {
 	for _, c := range []struct{ command, more, set, want string }{
 		{all, "", "epochs=5", ""},
 		{"t.py", "", "epochs=5", "passes epochs to no program, so --set"},
+		{"t.py", "", "seed=5", "passes seed to no program"},
 		{all + ", --epochs, 2", "", "epochs=5", "`--epochs 2` in the command overrides"},
 		{all + ", --epochs, '${epochs}'", "", "epochs=5", ""},
 		{"t.py, --epochs, 2, '${args}'", "", "epochs=5", ""},
