@@ -271,6 +271,8 @@ func (p *Plan) withFilePosition(err error) error {
 	switch {
 	case errors.As(err, &failed):
 		return p.spec.errorAt(failed.x.at, "%v; hint: exclude such configurations with a constraint, or change the values", failed)
+	case errors.Is(err, errNoneAllowed):
+		return p.spec.errorAt(p.spec.positions.keys["method"], "%v", errNoneAllowed)
 	case errors.As(err, &exhausted):
 		return p.spec.errorAt(exhausted.constraint.at, "%v", exhausted)
 	default:
