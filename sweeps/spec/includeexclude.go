@@ -68,7 +68,7 @@ func (d *decoder) decodePartialPoint(s *Spec, n *yaml.Node, group, key string) (
 	return point, ok
 }
 
-const unmatchedExclude = "exclude: no trial has %s = %s"
+const unmatchedExclude = "exclude: the search space does not contain %s = %s"
 
 // decodeExclude makes a constraint of each point that must not run.
 func (d *decoder) decodeExclude(s *Spec, n *yaml.Node) {

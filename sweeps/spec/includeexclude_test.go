@@ -124,7 +124,7 @@ func TestMistakesInPoints(t *testing.T) {
 		}
 	}
 	s, err := Parse([]byte(base+"exclude: [{a: 7}]"), "f.yaml")
-	if err != nil || len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0].Message, "no trial has a = 7") {
+	if err != nil || len(s.Warnings) != 1 || !strings.Contains(s.Warnings[0].Message, "does not contain a = 7") {
 		t.Errorf("%v, %+v", err, s)
 	}
 }

@@ -48,7 +48,7 @@ func TestKeysWithoutEffectGetAWarning(t *testing.T) {
 		{"random", "m: {value: 1, when: y > 0.9999999}" + other, ""},
 		{"bayes", "k: {min: 1, max: 1000000}, m: {value: 1, when: k == 777777}", ""},
 		{"grid, exclude: [{lr: 0.0003}]", derived, "does not match"},
-		{"grid, exclude: [{lr: 0.0002}]", derived, "no trial has"},
+		{"grid, exclude: [{lr: 0.0002}]", derived, "does not contain"},
 		{"grid, exclude: [{lr: 0.0001}]", derived, ""},
 		{"grid, exclude: [{x: 0.3}]", tenths, "does not match"},
 		{"bayes, exclude: [{x: 0.3}]", tenths, "does not match"},
