@@ -30,7 +30,8 @@ func (c *Coordinator) answerProposal(ctx context.Context, q dispatch.Propose) {
 			return
 		}
 		c.cfg.Log.Error("cannot read the trials of a search; retrying", "sweep", q.Sweep, "err", err)
-		if !sleep(ctx, lookupRetryDelay) {
+		sleep(ctx, lookupRetryDelay)
+		if ctx.Err() != nil {
 			return
 		}
 	}
