@@ -33,6 +33,8 @@ type sweepSummary struct {
 	Labels           labels   `json:"labels,omitempty"`
 	WorkDir          string   `json:"work_dir"`         // the project
 	VariedParameters []string `json:"varied,omitempty"` // the hyperparameters
+	// HasSnapshot says that trials may run a copy of the code, which the dashboard cannot update.
+	HasSnapshot bool `json:"snapshot,omitempty"`
 	// OutOfTime says that the sweep is cancelled because it used up its time limit, which is no failure.
 	OutOfTime bool `json:"out_of_time,omitempty"`
 }
@@ -55,7 +57,7 @@ func labelsOf(file *spec.Spec) labels {
 }
 
 func summaryOf(st *sweeps.SweepStatus) sweepSummary {
-	s := sweepSummary{Sweep: apijson.FromSweep(st), WaitingTrials: st.Counts.Pending(), WorkDir: st.WorkDir}
+	s := sweepSummary{Sweep: apijson.FromSweep(st), WaitingTrials: st.Counts.Pending(), WorkDir: st.WorkDir, HasSnapshot: st.Code.Digest != ""}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		s.Metric = file.Objective.Name
 		s.Goal = string(file.Objective.Goal)

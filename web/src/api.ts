@@ -25,6 +25,7 @@ export interface Sweep {
   metric?: string
   goal?: 'minimize' | 'maximize'
   work_dir: string // the project
+  snapshot?: boolean // whether trials may run a copy of the code
   varied?: string[]
   labels?: Labels
   read_from?: { metric: string; index: number; line: string; values: number; logger?: string } // where the objective is printed

@@ -18,6 +18,7 @@ import { Kind, Model } from './model'
 import { Parallel, parallelAxes } from './parallel'
 import { Pace, rest, usePaced } from './pace'
 import { Ask, Page, Problem, Progress, SweepState, took, useChanges, useClock } from './parts'
+import { Rerun } from './rerun'
 import { SweepGallery } from './pictures'
 import { SearchProgress } from './progress'
 import { Prose } from './prose'
@@ -319,7 +320,7 @@ function Actions({ sweep: s }: { sweep: SweepDetails }) {
       {s.state === 'running' && s.alive && <Ask by={s.by} title="Pause" action="Pause" text={`No new trials will start.${s.running ? ` The ${plural(s.running, 'running trial')} can finish.` : ''}`} run={act('pause')} />}
       {(s.state === 'paused' || (s.state === 'running' && !s.alive)) && <Ask by={s.by} title="Resume" action="Resume" text={`${rest} can start again.`} run={act('resume')} />}
       {!over && s.alive && <Ask by={s.by} title="Cancel" danger action="Cancel the sweep" text={`${s.running ? `This stops ${plural(s.running, 'running trial')}. ` : ''}${rest} will not start, unless you resume the sweep. Finished trials keep their results.`} run={act('cancel')} />}
-      {s.failed > 0 && <Ask by={s.by} title="Rerun failed" action="Rerun" text={`This runs ${plural(s.failed, 'failed trial')} again with the same parameters.`} run={act('rerun', { failed: true })} />}
+      {s.failed > 0 && <Rerun sweep={s.id} title="Rerun failed" text={`This runs ${plural(s.failed, 'failed trial')} again with the same parameters.`} run={act('rerun', { failed: true })} />}
       {/* The total of a cancelled sweep counts only the trials that started, so the number of remaining trials is unknown. */}
       {s.state === 'cancelled' && <Ask by={s.by} title="Resume" action="Resume" text={`${s.cancelled > 0 ? `This runs ${plural(s.cancelled, 'stopped trial')} again. ` : ''}Any remaining trials can start.`} run={act('resume')} />}
       {over && s.running === 0 && <Ask by={s.by} title="Remove" danger action="Remove permanently" text={`This deletes ${s.name} and its ${plural(ended, 'trial')}, with all results, output, checkpoints and artifacts. It cannot be undone.`} run={() => remove(sweepPath(s.id)).then(() => go('/'))} />}

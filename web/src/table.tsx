@@ -8,7 +8,8 @@ import { duration, plural, whole } from './format'
 import { Link } from './link'
 import { Star } from './marks'
 import { Kind, type Model } from './model'
-import { Ask, useChanges } from './parts'
+import { useChanges } from './parts'
+import { Rerun } from './rerun'
 import { rooted } from './root'
 import { useView } from './view'
 
@@ -202,9 +203,9 @@ function Selection({ model, alive }: { model: Model; alive: boolean }) {
       {list.length === 1 && <Link class="button" to={trialPath(model.sweep, list[0]!)}>Open</Link>}
       <button onClick={() => model.hide(list)}>Hide</button>
       {alive && !isJoint(model.sweep) && (
-        <Ask
+        <Rerun
+          sweep={model.sweep}
           title="Rerun"
-          action="Rerun"
           text={`${list.length === 1 ? `Trial ${list[0]} runs` : `The ${plural(list.length, 'trial')} run`} again with the same parameters. The new results replace the old ones.`}
           run={() => post(`${sweepPath(model.sweep)}/rerun`, { indices: list }).then(() => model.select([]))}
         />

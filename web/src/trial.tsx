@@ -9,6 +9,7 @@ import { Marks, Star } from './marks'
 import { Machine, Metrics } from './metrics'
 import { rest, usePaced } from './pace'
 import { Ask, Page, Pairs, Problem, useClock } from './parts'
+import { Rerun } from './rerun'
 import { Files } from './pictures'
 import { rooted } from './root'
 import { State } from './table'
@@ -70,7 +71,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
       live={live}
       actions={live.link === 'live' && mayChange() && state && !over ? (
         <Ask by={owner} title="Stop" action="Stop" text={state === 'running' ? `Trial ${index} stops now, and keeps the metrics that it has reported. The sweep keeps running.` : `Trial ${index} has not started yet, and will not start. The sweep keeps running.`} run={() => post(`${sweepPath(sweep)}/stop`, { indices: [index] }).then(load)} />
-      ) : over && marks && <Ask by={owner} title="Rerun" action="Rerun" text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`} run={() => post(`${sweepPath(sweep)}/rerun`, { indices: [index] }).then(load)} />}
+      ) : over && marks && <Rerun sweep={sweep} title="Rerun" text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`} run={() => post(`${sweepPath(sweep)}/rerun`, { indices: [index] }).then(load)} />}
     >
       <section class="status">
         <h1>Trial {index}</h1>
