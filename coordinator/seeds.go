@@ -19,6 +19,9 @@ func (c *Coordinator) AddSeeds(ctx context.Context, nameOrID string, request swe
 		if why := parsed.spec.WhyCannotAddSeeds(); why != "" {
 			return nil, fmt.Errorf("%w: cannot add seeds to sweep %q: %s", sweeps.ErrInvalid, sw.Name, why)
 		}
+		if err := checkSeedIsChosen(sw, parsed.spec); err != nil {
+			return nil, err
+		}
 		for _, index := range request.Indices {
 			if _, err := c.endedTrial(sw, index); err != nil {
 				return nil, err
@@ -40,6 +43,19 @@ func (c *Coordinator) AddSeeds(ctx context.Context, nameOrID string, request swe
 	})
 }
 
+// checkSeedIsChosen returns an error if added seeds have several possible destinations, because the trials could be exact copies.
+func checkSeedIsChosen(sw *sweeps.Sweep, file *spec.Spec) error {
+	if !file.NeedsSeedChoice(sw.Code) {
+		return nil
+	}
+	return fmt.Errorf("%w: the script has several seeds: %s; hint: choose one with `swath extend %s --best 3 --seeds 5 --seed-name NAME`",
+		sweeps.ErrConflict, sw.Code.SeedChoices, sw.Name)
+}
+
+func hasAddedSeed(t *sweeps.Trial) bool {
+	return t.Origin.Kind == sweeps.OriginRepeated || t.Origin.Kind == sweeps.OriginSettled
+}
+
 // SetSeedName chooses the option or config key that gets a sweep's added seeds. It fails if trials have had their seeds elsewhere,
 // because a rerun would then change their results.
 func (c *Coordinator) SetSeedName(ctx context.Context, nameOrID, name, defaultSeed string) (*sweeps.SweepStatus, error) {
@@ -53,7 +69,7 @@ func (c *Coordinator) SetSeedName(ctx context.Context, nameOrID, name, defaultSe
 	}
 	hasSeed := func(t *sweeps.Trial) bool {
 		_, has := t.Params[sweeps.SeedParam]
-		return has && t.State != sweeps.TrialFailed
+		return (has || hasAddedSeed(t)) && t.State != sweeps.TrialFailed
 	}
 	if name != sw.Code.SeedName && slices.ContainsFunc(trials, hasSeed) {
 		return nil, fmt.Errorf("%w: trials of sweep %q already have seeds that did not set %s; hint: run its file as a new sweep, with --name",

@@ -29,6 +29,9 @@ func (c *Coordinator) Settle(ctx context.Context, nameOrID string, options spec.
 	if why := parsed.spec.WhyCannotSettle(); why != "" {
 		return nil, fmt.Errorf("%w: cannot settle sweep %q: settle %s", sweeps.ErrConflict, sw.Name, why)
 	}
+	if err := checkSeedIsChosen(sw, parsed.spec); err != nil {
+		return nil, err
+	}
 	if sw.State.Terminal() && parsed.displacesGrid(sw.Next) {
 		return nil, fmt.Errorf("%w: cannot settle sweep %q, because a part of its grid has not run; hint: finish it with `swath resume %[2]s`", sweeps.ErrConflict, sw.Name)
 	}

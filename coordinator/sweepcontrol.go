@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"swath/coordinator/dispatch"
+	"swath/internal/panics"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -17,7 +18,11 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	if s.ID == "" {
 		return nil, fmt.Errorf("%w: a submission needs an id", sweeps.ErrInvalid)
 	}
-	parsed, err := parseNewSpec(s.Source, s.File)
+	var parsed *parsedSpec
+	err := panics.Query(c.cfg.Log, "planning the sweep file", func() (err error) {
+		parsed, err = parseNewSpec(s.Source, s.File)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +213,9 @@ func (c *Coordinator) rerunLocked(ctx context.Context, sw *sweeps.Sweep, parsed 
 	}
 	err := c.store.Trials(sw.ID, 0, func(t *sweeps.Trial) bool {
 		isSelectedAsFailed := t.State == sweeps.TrialFailed && which.Failed && !replaced[t.Index]
-		isSelectedByIndex := chosen[t.Index] && t.State.Terminal() && (which.Finished || t.State != sweeps.TrialFinished)
+		// API clients and released versions resume a sweep by listing all its canceled trials, including the discarded ones.
+		hasResult := t.State == sweeps.TrialFinished || (which.Unstarted && t.IsDiscarded())
+		isSelectedByIndex := chosen[t.Index] && t.State.Terminal() && (which.Finished || !hasResult)
 		switch {
 		case isSelectedAsFailed || isSelectedByIndex:
 			event.Trials = append(event.Trials, t)

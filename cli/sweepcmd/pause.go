@@ -81,12 +81,7 @@ func (a *commands) resume(ctx context.Context, cl *home.Client, sweep string) (*
 	}
 	if st.Closed { // by a cancel
 		rerun := sweeps.Rerun{Unstarted: true}
-		err := cl.Trials(ctx, sweep, func(t *sweeps.Trial) bool {
-			if t.State == sweeps.TrialCancelled {
-				rerun.Indices = append(rerun.Indices, t.Index)
-			}
-			return true
-		})
+		err := cl.Trials(ctx, sweep, rerun.AddIfResumable)
 		if err != nil {
 			return nil, err
 		}

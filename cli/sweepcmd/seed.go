@@ -19,7 +19,7 @@ func (a *commands) chooseSeedDestination(ctx context.Context, cl *home.Client, s
 	if err != nil {
 		return "", err
 	}
-	found := f.FindSeed()
+	found := findRecordedSeed(f, st.Code)
 	names := found.Names()
 	hasSeeds := f.Spec.Repeat > 0 || f.Spec.Settle != nil
 	isChosen := name != ""
@@ -57,8 +57,27 @@ func (a *commands) chooseSeedDestination(ctx context.Context, cl *home.Client, s
 			return "", err
 		}
 	}
-	a.Note("seed sets %s", name)
+	if name != sweeps.SeedParam {
+		a.Note("seed sets %s", name)
+	}
 	return "", nil
+}
+
+// findRecordedSeed reconciles the script's current seeds with those that were recorded at submission.
+func findRecordedSeed(f *sweepfile.File, code sweeps.Code) sweepfile.SeedSearch {
+	found := f.FindSeed()
+	needsChoice := f.Spec.NeedsSeedChoice(code)
+	switch {
+	case !needsChoice && f.Spec.SeedsToChange()[0] != sweeps.SeedParam: // the sweep changes a seed of its file
+		return sweepfile.SeedSearch{Default: found.Default}
+	case needsChoice && found.IsExact: // the script has gained the option
+		found.Candidates = []sweepfile.Seed{{Name: sweeps.SeedParam, Default: found.Default}}
+	case needsChoice && found.Candidates == nil: // the script is on another machine
+		for name := range strings.SplitSeq(code.SeedChoices, ", ") {
+			found.Candidates = append(found.Candidates, sweepfile.Seed{Name: name})
+		}
+	}
+	return found
 }
 
 // reportSeedDestination says what the parameter seed does under its own name, unless it is simply the script's seed.

@@ -25,6 +25,8 @@ type SeedSearch struct {
 	Candidates []Seed
 	// SuffixMatch is the candidate that the parameter sets as its unique suffix, such as data.seed; mostly empty.
 	SuffixMatch string
+	// IsExact says that the program takes the parameter under its own name.
+	IsExact bool
 	// IsLost says that the parameter reaches nothing, and that there is no candidate.
 	IsLost bool
 	// Default is the value that the parameter replaces, if it reaches the program.
@@ -42,12 +44,30 @@ func (s SeedSearch) Names() (names []string) {
 // LostSeedNote announces trials whose seeds reach nothing.
 const LostSeedNote = "swath found no option or config key for the seed, so repeated trials are exact copies unless the script chooses its own seed"
 
-// FindSeed looks for the destination of the seed that swath adds. It finds nothing if the sweep file has a seed of its own.
-func (f *File) FindSeed() (found SeedSearch) {
+// FindSeed looks for the destination of the seed that swath adds. It finds nothing if the sweep file varies a seed, or pins all.
+func (f *File) FindSeed() SeedSearch {
+	_, pinned := f.Spec.OwnSeeds()
+	found := f.findProgramSeeds(pinned)
+	isFree := func(name string) bool { return !slices.Contains(pinned, name) }
+	if pinned != nil && !slices.ContainsFunc(found.Names(), isFree) {
+		return SeedSearch{Default: found.Default, IsExact: found.IsExact}
+	}
+	for _, name := range pinned {
+		if !slices.Contains(found.Names(), name) {
+			found.Candidates = append(found.Candidates, Seed{Name: name})
+		}
+	}
+	return found
+}
+
+// findProgramSeeds searches the program's options and config keys. pinned are the seeds to which the sweep file gives one value.
+func (f *File) findProgramSeeds(pinned []string) (found SeedSearch) {
 	found.Default, _ = f.ParameterDefault(sweeps.SeedParam)
 	task := f.Spec.Task()
 	first, err := f.firstTrial()
-	hasOwnSeed := slices.ContainsFunc(f.Spec.Space.Parameters(), func(p spec.ParameterInfo) bool { return spec.IsSeed(p.Name, nil) })
+	hasOwnSeed := slices.ContainsFunc(f.Spec.Space.Parameters(), func(p spec.ParameterInfo) bool {
+		return p.Name == sweeps.SeedParam || (spec.IsSeed(p.Name, nil) && !slices.Contains(pinned, p.Name))
+	})
 	isNamed := strings.Contains(strings.Join(task.Command, " "), "${seed") || strings.Contains(strings.Join(task.Command, " "), "$seed")
 	passesJSON := command.PassesAllParams(task) && !command.PassesParamsAsArguments(task)
 	if err != nil || task.Trainer != "" || f.savedFunctionDir() != "" || f.Spec.DefineByRun || hasOwnSeed || isNamed || passesJSON {
@@ -77,7 +97,7 @@ func (f *File) FindSeed() (found SeedSearch) {
 	delivery, err := f.planDeliveryWithoutRenamingSeed(seeded)
 	isVariable := len(values.ParamEnvVars(task.Command, sweeps.Params{sweeps.SeedParam: int64(0)})) > 0
 	if isVariable || program.OptionFor(task, sweeps.SeedParam) != "" || slices.Contains(found.Names(), sweeps.SeedParam) {
-		return SeedSearch{Default: found.Default}
+		return SeedSearch{Default: found.Default, IsExact: true}
 	}
 
 	// It may also set a longer key, such as data.seed.
@@ -158,6 +178,9 @@ func (f *File) seedForNewSweep() Seed {
 		if len(found.Candidates) == 1 && found.SuffixMatch == "" {
 			f.seed = &found.Candidates[0]
 		}
+		if found.IsExact && f.Spec.SeedsToChange()[0] != sweeps.SeedParam { // a pinned seed would change instead
+			f.seed.Name = sweeps.SeedParam
+		}
 	}
 	return *f.seed
 }
@@ -168,6 +191,14 @@ func (f *File) SeedName() string {
 		return f.Spec.SeedName
 	}
 	return f.seedForNewSweep().Name
+}
+
+// seedChoices returns the [sweeps.Code.SeedChoices] for a new sweep of the file.
+func (f *File) seedChoices() string {
+	if names := f.FindSeed().Names(); len(names) > 1 {
+		return strings.Join(names, ", ")
+	}
+	return ""
 }
 
 // withSeedName returns parameters as the program gets them.

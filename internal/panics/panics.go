@@ -1,7 +1,8 @@
 // Package panics decides what a panic does to a long-running process.
 //
-// A panic in a read-only query fails that query ([Query]), because the query has changed nothing. Any other panic ends the
-// process immediately ([Fatal]): the state in memory can no longer be trusted, and a restart recovers from the disk.
+// A panic in a read-only query fails that query ([Query]), because the query has changed nothing. Planning a submitted
+// or edited sweep file is such a query. Any other panic ends the process immediately ([Fatal]): the state in memory
+// can no longer be trusted, and a restart recovers from the disk.
 package panics
 
 import (

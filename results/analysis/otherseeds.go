@@ -15,7 +15,7 @@ func (r Ranking) OtherSeeds(index int64) (indices []int64) {
 	if trial == nil {
 		return nil
 	}
-	configurations, seeds := p.file.Configurations(), p.file.SeedParameters()
+	configurations, seeds := p.file.Configurations(), changedSeeds(p.file, p.rows)
 	foldAndLength := slices.DeleteFunc(slices.Concat(configurations.AveragedParams, configurations.BudgetParams), func(name string) bool {
 		return slices.Contains(seeds, name) || slices.Contains(seeds, p.file.RoleOf(name).Follows)
 	})

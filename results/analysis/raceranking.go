@@ -17,7 +17,7 @@ func (p *partRanking) extractRace(rows []results.Row) []results.Row {
 	if p.file.Settle == nil || p.metric != p.file.Objective.Name {
 		return rows
 	}
-	seeds := p.file.SeedParameters()
+	seeds := changedSeeds(p.file, rows)
 	phaseOf := p.file.PhaseClassifier()
 	kept := slices.DeleteFunc(slices.Clone(rows), func(row results.Row) bool {
 		phase := phaseOf(row.Origin, row.Params)

@@ -64,7 +64,7 @@ func (p *partRanking) needsSeedCheck() bool {
 		return false
 	}
 	winner := p.feasible[0]
-	seedNames := p.file.SeedsToChange()
+	seedNames := changedSeeds(p.file, p.rows)
 	first := rowAt(p.rows, winner.Trials[0])
 	hasOtherSeed := func(index int64) bool {
 		return paramValuesKey(rowAt(p.rows, index).Params, seedNames...) != paramValuesKey(first.Params, seedNames...)

@@ -44,6 +44,17 @@ func PlanAddedSeeds(file *spec.Spec, rows []results.Row, request sweeps.SeedRequ
 	return list, nil
 }
 
+// changedSeeds returns the parameters in which the repetitions among the rows differ. Queries parse the file without the sweep's
+// record, so only the rows show that repetitions kept a pinned seed.
+func changedSeeds(file *spec.Spec, rows []results.Row) []string {
+	names := file.SeedsToChange()
+	_, pinned := file.OwnSeeds()
+	if slices.Contains(pinned, names[0]) && !paramVaries(rows, names[0]) {
+		return []string{sweeps.SeedParam}
+	}
+	return names
+}
+
 // seedTable has the trials of one part of a sweep, by configuration and seed.
 type seedTable struct {
 	file        *spec.Spec
@@ -107,6 +118,7 @@ func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map
 
 	// The folds come from all trials, and the candidates only from the selected ones.
 	candidates := map[string]*candidate{}
+	changed := changedSeeds(file, rows)
 	phaseOf := file.PhaseClassifier()
 	for _, row := range sorted {
 		f := fold{paramValuesKey(row.Params, keyNames...), map[string]any{}}
@@ -129,7 +141,7 @@ func newSeedTable(file *spec.Spec, rows []results.Row, roles roles, selected map
 			candidates[key] = e
 			t.candidates = append(t.candidates, e)
 		}
-		e.addTrial(row, paramValuesKey(row.Params, t.seedNames...), phaseOf(row.Origin, row.Params), file.Objective.Name)
+		e.addTrial(row, paramValuesKey(row.Params, changed...), phaseOf(row.Origin, row.Params), file.Objective.Name)
 		e.folds = appendFoldIfNew(e.folds, f)
 	}
 	return t

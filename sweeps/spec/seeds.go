@@ -8,27 +8,44 @@ import (
 	"swath/sweeps"
 )
 
-// SeedParameters returns the parameters that a repetition changes: the seeds that the file varies, or else a constant seed, or else
-// the parameter that repeat would add. It is empty if the file has a parameter seed that cannot be changed.
-func (s *Spec) SeedParameters() (names []string) {
-	if s.Repeat > 0 {
-		names = append(names, seedParameter)
-	}
-	constant := ""
+// OwnSeeds returns the seeds that the file lists as parameters, and that a repetition could change.
+func (s *Spec) OwnSeeds() (varied, pinned []string) {
 	for _, p := range s.Space.params {
 		switch {
 		case p.isComputed(), p.zipMembers != nil, !isSeedName(p.name()), s.Space.roleOf(p).Role != Average: // no seed that can be changed
-		case p.dist != Constant:
-			names = append(names, p.name())
-		case constant == "" || p.name() == seedParameter:
-			constant = p.name()
+		case p.dist == Constant:
+			pinned = append(pinned, p.name())
+		default:
+			varied = append(varied, p.name())
 		}
 	}
+	return varied, pinned
+}
+
+// NeedsSeedChoice reports whether a user must choose one of the program's seeds before the sweep can get more.
+func (s *Spec) NeedsSeedChoice(code sweeps.Code) bool {
+	varied, _ := s.OwnSeeds()
+	addsSeeds := s.Repeat > 0 || s.Settle != nil
+	listsSeeds := varied != nil || !s.Space.lacksParameter(seedParameter)
+	isUndecided := code.SeedChoices != "" && code.SeedName == ""
+	return isUndecided && !addsSeeds && !listsSeeds
+}
+
+// SeedParameters returns the parameters that a repetition changes: the seeds that the file varies, or else the parameter that repeat
+// would add. A pinned seed changes only if SeedName names no other. It is empty if the file has a parameter seed that cannot be changed.
+func (s *Spec) SeedParameters() []string {
+	varied, pinned := s.OwnSeeds()
 	switch {
-	case names != nil:
-		return names
-	case constant != "":
-		return []string{constant}
+	case s.Repeat > 0:
+		return append([]string{seedParameter}, varied...)
+	case varied != nil:
+		return varied
+	case slices.Contains(pinned, seedParameter):
+		return []string{seedParameter}
+	case slices.Contains(pinned, s.SeedName):
+		return []string{s.SeedName}
+	case pinned != nil && s.SeedName == "":
+		return pinned[:1]
 	case s.Space.lacksParameter(seedParameter):
 		return []string{seedParameter}
 	}

@@ -58,18 +58,20 @@ func (p Phase) Seed(n int) (seed int64, ok bool) {
 // PhaseClassifier returns a function that gives the phase of a trial. Its origin says whether settling added it, and its seed in which phase.
 // Earlier releases neither sent nor exported origins, so the seed alone decides for their coordinators and for imported trials.
 func (s *Spec) PhaseClassifier() func(sweeps.OriginKind, sweeps.Params) Phase {
-	seedName := s.SeedsToChange()[0]
+	seedNames := []string{s.SeedsToChange()[0], seedParameter} // a query does not know whether a pinned seed changes
 	return func(origin sweeps.OriginKind, params sweeps.Params) Phase {
 		// Compatibility: needed for releases up to ea8ae682.
 		lacksOrigin := origin == sweeps.OriginUnknown || (origin == "" && s.Trainer == ImportedTrainer)
 		if s.Settle == nil || (origin != sweeps.OriginSettled && !lacksOrigin) {
 			return Planned
 		}
-		v, _ := params.Get(seedName)
-		seed, _ := sweeps.IntIfIntegral(v).(int64)
-		for _, p := range []Phase{Race, Fresh} {
-			if first, _ := p.Seed(0); seed >= first && seed < first+seedsPerPhase {
-				return p
+		for _, name := range seedNames {
+			v, _ := params.Get(name)
+			seed, _ := sweeps.IntIfIntegral(v).(int64)
+			for _, p := range []Phase{Race, Fresh} {
+				if first, _ := p.Seed(0); seed >= first && seed < first+seedsPerPhase {
+					return p
+				}
 			}
 		}
 		return Planned

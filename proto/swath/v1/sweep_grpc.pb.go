@@ -84,7 +84,8 @@ type SweepServiceClient interface {
 	CancelSweep(ctx context.Context, in *CancelSweepRequest, opts ...grpc.CallOption) (*CancelSweepResponse, error)
 	// PauseSweep hands out no more trials until ResumeSweep; the running ones go on, unless the request says now.
 	PauseSweep(ctx context.Context, in *PauseSweepRequest, opts ...grpc.CallOption) (*PauseSweepResponse, error)
-	// ResumeSweep ends a pause, whether a user or the dispatcher paused the sweep.
+	// ResumeSweep ends a pause, whether a user or the dispatcher paused the sweep. To resume a cancelled sweep, call
+	// RerunSweep with unbegun and the indices of its cancelled trials; discarded trials stay discarded.
 	ResumeSweep(ctx context.Context, in *ResumeSweepRequest, opts ...grpc.CallOption) (*ResumeSweepResponse, error)
 	// StopTrials ends single trials of a sweep. A trial that trains is finished with the metrics that it has
 	// reported; a trial that waits is cancelled. Repeating it is harmless. If a trial has not begun:
@@ -551,7 +552,8 @@ type SweepServiceServer interface {
 	CancelSweep(context.Context, *CancelSweepRequest) (*CancelSweepResponse, error)
 	// PauseSweep hands out no more trials until ResumeSweep; the running ones go on, unless the request says now.
 	PauseSweep(context.Context, *PauseSweepRequest) (*PauseSweepResponse, error)
-	// ResumeSweep ends a pause, whether a user or the dispatcher paused the sweep.
+	// ResumeSweep ends a pause, whether a user or the dispatcher paused the sweep. To resume a cancelled sweep, call
+	// RerunSweep with unbegun and the indices of its cancelled trials; discarded trials stay discarded.
 	ResumeSweep(context.Context, *ResumeSweepRequest) (*ResumeSweepResponse, error)
 	// StopTrials ends single trials of a sweep. A trial that trains is finished with the metrics that it has
 	// reported; a trial that waits is cancelled. Repeating it is harmless. If a trial has not begun:
