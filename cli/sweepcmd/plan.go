@@ -28,6 +28,7 @@ type planOptions struct {
 	limit        int64
 	trialTime    time.Duration
 	asJSON       bool
+	strict       bool
 	reuse        sweepfile.ReuseOptions
 	hasLimit     bool // --limit was given
 	hasTrialTime bool // --trial-time was given
@@ -40,7 +41,7 @@ func (a *commands) planCommand() *cobra.Command {
 		Short: "Check a sweep file and preview its trials",
 		Long: `Check a sweep file and list its trials, without running anything. For an adaptive search, only the first trials are known.
 A summary, with the number of configurations that constraints exclude, goes to standard error. If resources depend on
-the parameters, each trial's request is listed.
+the parameters, each trial's request is listed. What swath run would reject, such as a missing script, gets a warning.
 
 With --trial-time, or if an earlier sweep has the same name, the command estimates the sweep's duration. For a sweep that
 reuses results, it counts the results that already exist.`,
@@ -51,9 +52,11 @@ reuses results, it counts the results that already exist.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt.hasLimit = cmd.Flags().Changed("limit")
 			opt.hasTrialTime = cmd.Flags().Changed("trial-time")
+			opt.strict, _ = cmd.Flags().GetBool("strict") // the flag exists
 			return a.plan(cmd.Context(), args[0], opt)
 		},
 	}
+	opt.file.AddFromFlag(cmd.Flags())
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())
 	cmd.Flags().BoolVar(&opt.asJSON, "json", false, "print each trial as a line of JSON, with index, id, params and argv")
@@ -71,20 +74,11 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 	if opt.hasTrialTime && opt.trialTime <= 0 {
 		return fmt.Errorf("--trial-time must be a positive duration such as 90s or 12m, not %s", opt.trialTime)
 	}
-	reuse, err := opt.reuse.Override()
+	f, reuse, err := a.files.ReadNew(ctx, file, opt.file, opt.reuse)
 	if err != nil {
 		return err
 	}
-	f, err := a.files.Read(file, opt.file)
-	if err != nil {
-		return err
-	}
-	for _, e := range f.Spec.SubmitErrors {
-		a.Note("%s: warning: %s", a.ErrorPosition(e), e.Message)
-	}
-	if err := f.CheckReuse(reuse); err != nil {
-		return err
-	}
+	a.warnOfErrors(f.Spec.SubmitErrors)
 
 	if !opt.hasLimit {
 		opt.limit = math.MaxInt64
@@ -114,10 +108,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 			return err
 		}
 	}
-	if f.Spec.Trainer != "" {
-		return f.CheckTrainer() // reports the mistakes that run would report
-	}
-	return nil
+	return a.reportRejections(ctx, f, opt.strict)
 }
 
 // printPlanNotes prints the estimated duration, and notes on the GPUs, the data, the command and the outputs.
@@ -132,10 +123,7 @@ func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt pl
 			a.Note("%s", idle)
 		}
 	}
-	data, err := f.ScanData()
-	if err != nil { // as with the program, the data may be where the sweep is submitted
-		a.Warn("%s", err)
-	}
+	data, _ := f.ScanData() // reportRejections has the error
 	for _, d := range data {
 		a.Note("%s", d.Summary())
 	}

@@ -19,7 +19,6 @@ import (
 type runOptions struct {
 	file    sweepfile.Options
 	reuse   sweepfile.ReuseOptions
-	from    string
 	strict  bool
 	hasSet  bool // --set was given
 	noCheck bool
@@ -61,9 +60,6 @@ login over SSH, where --home selects this machine.`,
 			if cmd.Flags().Changed("coordinator") {
 				return errors.New("run starts its own coordinator, so it does not take --coordinator\nhint: omit the flag, or use `swath submit FILE`")
 			}
-			if cmd.Flags().Changed("from") && opt.from == "" { // an unset shell variable must not start a search
-				return errors.New("--from needs a trial, such as SWEEP/best")
-			}
 			if opt.locate {
 				where, err := a.local.LocateTrials(cmd.Context())
 				if err != nil {
@@ -79,7 +75,7 @@ login over SSH, where --home selects this machine.`,
 	a.local.AddFlags(cmd.Flags())
 	a.local.AddListenFlag(cmd.Flags())
 	cmd.Flags().String("name", "", "name of the sweep (default from the file)")
-	cmd.Flags().StringVar(&opt.from, "from", "", "train only the configuration of this `trial`, instead of searching")
+	opt.file.AddFromFlag(cmd.Flags())
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())
 	cmd.Flags().Lookup("strict").Usage += ", and exit with code 1 if the objective never gets a value"
@@ -91,28 +87,13 @@ login over SSH, where --home selects this machine.`,
 }
 
 func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
-	reuse, err := opt.reuse.Override()
-	if err != nil {
-		return err
-	}
 	a.Yes = true // whoever can write to the home may resume its sweeps
-	var f *sweepfile.File
-	if opt.from == "" {
-		f, err = a.files.Load(file, opt.file)
-	} else {
-		f, err = a.files.LoadFinalModel(ctx, file, opt.from, opt.file)
-		reuse = new(false)
-	}
+	f, reuse, err := a.files.ReadNew(ctx, file, opt.file, opt.reuse)
 	if err != nil {
 		return err
 	}
-	if err := f.CheckReuse(reuse); err != nil {
+	if err := f.CheckSubmission(opt.noCheck); err != nil {
 		return err
-	}
-	if !opt.noCheck {
-		if err := f.Check(); err != nil {
-			return err
-		}
 	}
 	name := f.Spec.Name
 	if opt.hasName {
@@ -139,7 +120,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 		return a.local.RunAtLogin(ctx, job)
 	}
 	if !opt.noCheck {
-		if err := f.CheckData(ctx, a.Config.Data, a.Note); err != nil {
+		if err := f.CheckData(ctx, a.Config.Data, false, a.Note); err != nil {
 			return err
 		}
 	}

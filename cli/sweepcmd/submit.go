@@ -36,6 +36,7 @@ func (a *commands) submitCommand() *cobra.Command {
 		},
 	}
 	cmd.Flags().String("name", "", "name of the sweep (default from the file)")
+	opt.file.AddFromFlag(cmd.Flags())
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())
 	a.AddJSONFlag(cmd.Flags(), "print the sweep's status and any warnings as one JSON object, instead of its name")
@@ -67,21 +68,15 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 			return err
 		}
 	}
-	reuse, err := opt.reuse.Override()
+	f, reuse, err := a.files.ReadNew(ctx, file, opt.file, opt.reuse)
 	if err != nil {
 		return err
 	}
-	f, err := a.files.Load(file, opt.file)
-	if err != nil {
-		return err
-	}
-	if err := f.CheckReuse(reuse); err != nil {
+	if err := f.CheckSubmission(opt.noCheck); err != nil {
 		return err
 	}
 	if !opt.noCheck {
-		if err := f.Check(); err != nil {
-			return err
-		}
+		a.warnOfErrors(f.CheckData(ctx, a.Config.Data, true, a.Note))
 	}
 	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {

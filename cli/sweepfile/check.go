@@ -221,8 +221,8 @@ func (f *File) withParameterPositions(r rejectedTrials, which string) spec.FileE
 }
 
 // CheckData checks that this machine has the datasets of a built-in trainer's trials, and that they contain what the
-// trials need. It passes warnings to note.
-func (f *File) CheckData(ctx context.Context, dir string, note func(format string, args ...any)) error {
+// trials need. It passes warnings to note. With skipsMissing, it checks only the datasets that are here, because workers may have others.
+func (f *File) CheckData(ctx context.Context, dir string, skipsMissing bool, note func(format string, args ...any)) error {
 	t, ok := builtin.Lookup(f.Spec.Trainer)
 	if !ok {
 		return nil
@@ -237,7 +237,11 @@ func (f *File) CheckData(ctx context.Context, dir string, note func(format strin
 		set, ok := found[name]
 		if !ok {
 			var err error
-			if set, err = data.Find(ctx, name, dir, f.WorkDir); err != nil {
+			set, err = data.Find(ctx, name, dir, f.WorkDir)
+			if missing := new(*data.MissingError); skipsMissing && errors.As(err, missing) {
+				continue
+			}
+			if err != nil {
 				return f.Spec.ErrorAt("dataset", "%s", console.ErrorLine(err))
 			}
 			for _, n := range set.Notes {

@@ -2,13 +2,45 @@ package sweepfile
 
 import (
 	"context"
+	"errors"
+
+	"github.com/spf13/pflag"
 
 	"swath/cli/home"
 	"swath/sweeps/spec"
 )
 
-// LoadFinalModel is Load for a sweep that trains the configuration of a trial once; see [spec.FinalModelFile].
-func (a *Loader) LoadFinalModel(ctx context.Context, file, trial string, opt Options) (*File, error) {
+// AddFromFlag adds --from, for the commands that call [Loader.ReadNew].
+func (opt *Options) AddFromFlag(f *pflag.FlagSet) {
+	f.String("from", "", "train only the configuration of this `trial`, instead of searching")
+	opt.from = f.Lookup("from")
+}
+
+// ReadNew is Read for a new sweep. It also returns whether the flags override the file's reuse, or nil.
+func (a *Loader) ReadNew(ctx context.Context, file string, opt Options, flags ReuseOptions) (f *File, reuse *bool, err error) {
+	if reuse, err = flags.Override(); err != nil {
+		return nil, nil, err
+	}
+	if opt.from != nil && opt.from.Changed {
+		if flags.reuse {
+			a.Warn("--reuse has no effect with --from, which always trains the model again")
+		}
+		reuse = new(false)
+		f, err = a.readFinalModel(ctx, file, opt.from.Value.String(), opt)
+	} else {
+		f, err = a.Read(file, opt)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return f, reuse, f.CheckReuse(reuse)
+}
+
+// readFinalModel is Read for a sweep that trains the configuration of a trial once; see [spec.FinalModelFile].
+func (a *Loader) readFinalModel(ctx context.Context, file, trial string, opt Options) (*File, error) {
+	if trial == "" { // an unset shell variable must not start a search
+		return nil, errors.New("--from needs a trial, such as SWEEP/best")
+	}
 	cl, err := a.Config.Connect(ctx, home.ToRead, trial)
 	if err != nil {
 		return nil, err
@@ -30,7 +62,7 @@ func (a *Loader) LoadFinalModel(ctx context.Context, file, trial string, opt Opt
 	a.ReportFileChanges(ctx, cl, search, "; the final model uses the current files")
 	opt.sourceTrial = t
 	opt.seed = &Seed{search.Code.SeedName, search.Code.Seed}
-	f, err := a.Load(file, opt)
+	f, err := a.Read(file, opt)
 	if err != nil {
 		return nil, err
 	}

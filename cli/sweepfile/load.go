@@ -61,6 +61,7 @@ type Options struct {
 	call          string
 	mutedWarnings []string // kinds of warnings
 
+	from        *pflag.Flag   // nil if the command has no --from
 	sourceTrial *sweeps.Trial // its configuration replaces the file's search
 	seed        *Seed         // the destination of that trial's seed
 
@@ -334,6 +335,17 @@ func (f *File) programFiles() []string {
 		}
 	}
 	return names
+}
+
+// CheckSubmission returns an error if the sweep cannot be submitted. With noCheck, the program may be missing here.
+func (f *File) CheckSubmission(noCheck bool) error {
+	switch {
+	case len(f.Spec.SubmitErrors) > 0:
+		return f.Spec.SubmitErrors
+	case noCheck:
+		return nil
+	}
+	return f.Check()
 }
 
 // Check finds errors that would make every trial fail, before anything is recorded: a missing trainer or program, or

@@ -41,13 +41,10 @@ func PrepareRequest(sub *sweeps.Submission, mayReadFiles bool) (warnings spec.Fi
 
 // checkRequest returns an error if the sweep cannot run without an upload.
 func (f *File) checkRequest() error {
-	if len(f.Spec.SubmitErrors) > 0 {
-		return f.Spec.SubmitErrors
-	}
 	if f.Spec.CodeSnapshot {
 		return f.Spec.ErrorAt("code", "code: snapshot: the dashboard cannot copy the script's directory\nhint: use `swath submit FILE`")
 	}
-	if err := f.Check(); err != nil {
+	if err := f.CheckSubmission(false); err != nil {
 		return err
 	}
 	_, err := f.ScanData()

@@ -26,12 +26,11 @@ const maxSnapshotSize = 256 << 20
 // snapshot. Without such a request, a directory that cannot be copied is only reported, because the workers may have
 // it.
 func (a *Loader) sendCode(ctx context.Context, cl *home.Client, id sweeps.SweepID, f *File, mayRunRemotely bool) (sweeps.Code, error) {
-	seed := f.seedForNewSweep().Default
 	if f.Spec.Trainer != "" {
-		return sweeps.Code{Seed: seed}, nil
+		return sweeps.Code{}, nil
 	}
 	program := f.Program()
-	c := sweeps.Code{Env: activeVirtualEnv(f.Spec), Version: f.codeVersion(), Seed: seed}
+	c := sweeps.Code{Env: activeVirtualEnv(f.Spec), Version: f.codeVersion()}
 	c.EnvTime = code.LastInstallTime(c.Env)
 	if c.Env != "" {
 		c.Host, _ = os.Hostname() // without the host's name, workers compare the time

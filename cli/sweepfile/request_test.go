@@ -1,0 +1,38 @@
+package sweepfile
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"swath/sweeps"
+)
+
+func TestOnlyAnAdminsRequestGetsValuesFromFiles(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{"train.sh": "cat config.yaml\n", "config.yaml": "password: hunter2\nmanual_seed: 987654\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const file = "command: [sh, train.sh]\nsettings: config.yaml\nmethod: grid\nrepeat: 2\nbaseline: defaults\nmetric: {name: accuracy}\nparameters:\n  password: "
+	for _, isAdmin := range []bool{false, true} {
+		sub := &sweeps.Submission{Source: []byte(file + "{values: [a, b]}\n"), File: "a.yaml", WorkDir: dir}
+		warnings, notes, err := PrepareRequest(sub, isAdmin)
+		if err != nil {
+			t.Fatal(err)
+		}
+		visible := fmt.Sprint(string(sub.Source), sub.Code, warnings, notes)
+		for text, want := range map[string]bool{"hunter2": isAdmin, "987654": isAdmin, "unchecked": !isAdmin, "manual_seed": true, "maximize": true} {
+			if got := strings.Contains(visible, text); got != want {
+				t.Errorf("admin %t: the answer has %q: %t, want %t\n%s", isAdmin, text, got, want, visible)
+			}
+		}
+		sub.Source = fmt.Appendf(nil, "%s{glob: %q}\n", file, filepath.Join(dir, "*"))
+		if _, _, err := PrepareRequest(sub, isAdmin); err == nil {
+			t.Errorf("admin %t: a glob was accepted: %s", isAdmin, sub.Source)
+		}
+	}
+}
