@@ -249,15 +249,20 @@ func (a *Loader) reportLostSeed(f *File) {
 // WithGoalOf returns the file for a sweep that has already started. If the file specifies no goal for its objective,
 // the sweep keeps its current goal.
 func (f *File) WithGoalOf(before *spec.Spec) *File {
-	if f.sourceWithoutGoal == nil || before.Objective.Name != f.Spec.Objective.Name || before.Objective.Goal == f.Spec.Objective.Goal {
+	if before.Objective.Name != f.Spec.Objective.Name || before.Objective.Goal == f.Spec.Objective.Goal {
 		return f
 	}
-	s, plan, err := spec.Read(f.sourceWithoutGoal, f.Path)
+	source := f.sourceWithoutGoal
+	if source == nil {
+		source = f.Source
+	}
+	source = spec.WithGoalOf(source, before)
+	s, plan, err := spec.Read(source, f.Path)
 	if err != nil {
 		return f
 	}
 	kept := *f
-	kept.Source = f.sourceWithoutGoal
+	kept.Source = source
 	kept.Spec = s
 	kept.Plan = plan
 	kept.sourceWithoutGoal = nil
