@@ -366,7 +366,7 @@ func (f *File) Check() error {
 func (f *File) checkProgram() error {
 	if p := f.Spec.Task().Program; p != "" && !fileio.IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && fileio.IsFile(p)) && !isOnPath(p) {
 		return f.Spec.ErrorAt("program", "program %s: no such file in %s or beside the sweep file\n"+
-			"hint: run swath where the program is, or pass --no-check if only the workers have it", p, f.WorkDir)
+			"hint: run swath where the program is, or run it with --no-check if only the workers have it", p, f.WorkDir)
 	}
 	planned, err := f.firstTrial()
 	if err != nil {
@@ -386,12 +386,12 @@ func (f *File) checkProgram() error {
 	if strings.ContainsRune(name, filepath.Separator) {
 		path := f.projectPath(name)
 		if !fileio.IsFile(path) {
-			return f.Spec.ErrorAt("command", "program %s: no such file\nhint: correct the command, or pass --no-check if only the workers have it", path)
+			return f.Spec.ErrorAt("command", "program %s: no such file\nhint: correct the command, or run it with --no-check if only the workers have it", path)
 		}
 		return nil
 	}
 	if _, err := exec.LookPath(name); err != nil && name != "python" && !fileio.IsFile(filepath.Join(f.WorkDir, name)) {
-		return f.Spec.ErrorAt("command", "program %q is not on the PATH\nhint: install it or correct the command, or pass --no-check if only the workers have it", name)
+		return f.Spec.ErrorAt("command", "program %q is not on the PATH\nhint: install it or correct the command, or run it with --no-check if only the workers have it", name)
 	}
 	return nil
 }
@@ -417,6 +417,9 @@ func (f *File) Argv(p sweeps.PlannedTrial) ([]string, error) {
 
 // firstTrial is the first trial that no constraint excludes.
 func (f *File) firstTrial() (sweeps.PlannedTrial, error) {
+	if f.Plan == nil { // flags and defaults are still being applied
+		return sweeps.PlannedTrial{}, errors.New("the sweep file has no plan yet")
+	}
 	for i := f.Plan.NextCandidateIndex(0); i < f.Plan.Size(); i = f.Plan.NextCandidateIndex(i + 1) {
 		p, err := f.Plan.At(i)
 		if errors.Is(err, sweeps.ErrExcluded) {

@@ -36,3 +36,10 @@ func TestOnlyAnAdminsRequestGetsValuesFromFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestABaselineMayOmitAParameterBesideASeed(t *testing.T) {
+	const file = "command: [echo, '${args}']\nmethod: grid\nbaseline: {n: 2}\nparameters: {n: {values: [1, 2]}, m: {values: [1, 2]}, seed: {values: [1, 2]}}\n"
+	if _, _, err := PrepareRequest(&sweeps.Submission{Source: []byte(file), File: "a.yaml", WorkDir: t.TempDir()}, true); err != nil {
+		t.Fatal(err)
+	}
+}

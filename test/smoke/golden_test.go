@@ -89,13 +89,15 @@ func TestPlan(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
-			o := harness.RunInProcess(t, append([]string{"plan"}, c.args...)...).Want(t, 0)
+			home := t.TempDir()
+			o := harness.RunInProcess(t, append([]string{"plan", "--home", home, "--data", home}, c.args...)...).Want(t, 0)
 			for line := range strings.Lines(o.Out) {
 				if strings.HasSuffix(c.name, "json") && !json.Valid([]byte(line)) {
 					t.Errorf("no JSON: %s", line)
 				}
 			}
-			golden(t, "plan-"+c.name, o.Transcript())
+			cwd, _ := os.Getwd()
+			golden(t, "plan-"+c.name, harness.Scrub(o.Transcript(), cwd, "$PWD", home, "$HOME"))
 		})
 	}
 }
