@@ -55,6 +55,8 @@ const (
 	// FeatureOptionalGPU lets a built-in trainer use a GPU that its file does not request; see [Resources.OptionalGPU]. Unless both the sweep
 	// and the worker have it, such a trial trains on the CPU.
 	FeatureOptionalGPU Feature = "optional-gpu"
+	// FeaturePinnedSeeds keeps a seed with one value constant in added trials, if [Code.SeedName] names another one.
+	FeaturePinnedSeeds Feature = "pinned-seeds"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -91,7 +93,7 @@ var releaseHistory = []struct {
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
 		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
-		FeatureDestinations, FeatureOptionalGPU)
+		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds)
 }
 
 // Releases returns the releases that do not list their features, newest first.

@@ -204,7 +204,8 @@ func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsi
 		group, _, _ := strings.Cut(name, ".")
 		return slices.Contains(task.Inputs, name) || slices.Contains(task.Inputs, group)
 	}
-	names = slices.DeleteFunc(append(results.SweptParams(f.Spec), assigned...), isPassed)
+	forScript := slices.DeleteFunc(slices.Clone(assigned), f.Spec.Space.IsConstrained) // the others may only bound the search
+	names = slices.DeleteFunc(append(results.SweptParams(f.Spec), forScript...), isPassed)
 	if slices.ContainsFunc(names, isInput) { // then what is computed from them must be passed
 		for _, p := range f.Spec.Space.Parameters() {
 			if p.Distribution == spec.Derived && !isPassed(p.Name) {

@@ -21,11 +21,17 @@ func (f *File) assignedNames(assignments []string) (names []string) {
 	return names
 }
 
-// lintOverriddenValues warns if the baseline or the command takes precedence over --set.
+// lintOverriddenValues warns if a condition, the baseline or the command takes precedence over --set.
 func (f *File) lintOverriddenValues(assigned []string) (all []lintWarning) {
 	task := f.Spec.Task()
 	for _, name := range assigned {
 		value := f.Spec.Space.ListedValues(name)[0]
+		if f.Plan.NeverHas(name) {
+			all = append(all, lintWarning{
+				FileError: f.Spec.ErrorAt("parameters", "--set %s has no effect, because its `when` is false in every trial", name),
+				hint:      "also set the parameters that the condition reads",
+			})
+		}
 		if f.Spec.Baseline.Overrides(name, value) {
 			all = append(all, lintWarning{
 				FileError: f.Spec.ErrorAt("baseline", "--set does not change the value of %s in the baseline", name),

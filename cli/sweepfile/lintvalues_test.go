@@ -32,6 +32,9 @@ func TestWarningsAboutValuesThatDoNotArrive(t *testing.T) {
 		{"t.py, --full, '${args}'", "", "full=false", "`--full` in the command overrides"},
 		{"t.py, '${full?--full:}'", "", "full=true", ""},
 		{"h.py, '${args}', mode=a", "", "mode=b", "`mode=a` in the command overrides"},
+		{all + ", --epochs, '1e1'", "", "epochs=10", ""},
+		{"t.py, --epochs, '${epochs}'", "parameters: {epochs: {values: [1, 9]}}\nconstraints: [epochs < limit]", "limit=5", ""},
+		{all, "parameters: {full: {value: false}, epochs: {value: 1, when: full}}", "epochs=5", "--set epochs has no effect"},
 		{all, "baseline: {epochs: 300}", "epochs=5", "epochs in the baseline"},
 		{all, "baseline: {epochs: 5}", "epochs=5", ""},
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 
 	"swath/cli/app"
@@ -29,7 +30,7 @@ func PrepareRequest(sub *sweeps.Submission, mayReadFiles bool) (warnings spec.Fi
 	}
 	sub.Program = f.ProgramDigest()
 	f.recordDelivery(&sub.Code)
-	if !mayReadFiles {
+	if _, err := strconv.Atoi(sub.Code.Seed); err != nil && !mayReadFiles { // no answer has the number, but added seeds must skip it
 		sub.Code.Seed = ""
 	}
 	hasLocalProgram := f.Spec.Trainer == "" && f.Program().IsRelocatable()

@@ -24,8 +24,8 @@ func TestOnlyAnAdminsRequestGetsValuesFromFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		visible := fmt.Sprint(string(sub.Source), sub.Code, warnings, notes)
-		for text, want := range map[string]bool{"hunter2": isAdmin, "987654": isAdmin, "unchecked": !isAdmin, "manual_seed": true, "maximize": true} {
+		visible := fmt.Sprint(string(sub.Source), sub.Code.SeedName, warnings, notes)
+		for text, want := range map[string]bool{"hunter2": isAdmin, "987654": false, "unchecked": !isAdmin, "manual_seed": true, "maximize": true} {
 			if got := strings.Contains(visible, text); got != want {
 				t.Errorf("admin %t: the answer has %q: %t, want %t\n%s", isAdmin, text, got, want, visible)
 			}

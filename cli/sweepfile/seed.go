@@ -27,6 +27,8 @@ type SeedSearch struct {
 	SuffixMatch string
 	// IsExact says that the program takes the parameter under its own name.
 	IsExact bool
+	// IsPinned says that the program has seeds, but the sweep file gives each one a single value.
+	IsPinned bool
 	// IsLost says that the parameter reaches nothing, and that there is no candidate.
 	IsLost bool
 	// Default is the value that the parameter replaces, if it reaches the program.
@@ -50,7 +52,7 @@ func (f *File) FindSeed() SeedSearch {
 	found := f.findProgramSeeds(pinned)
 	isFree := func(name string) bool { return !slices.Contains(pinned, name) }
 	if pinned != nil && !slices.ContainsFunc(found.Names(), isFree) {
-		return SeedSearch{Default: found.Default, IsExact: found.IsExact}
+		return SeedSearch{Default: found.Default, IsExact: found.IsExact, IsPinned: found.Candidates != nil}
 	}
 	for _, name := range pinned {
 		if !slices.Contains(found.Names(), name) {
@@ -220,7 +222,7 @@ func (f *File) keyThatAddsSeeds() string {
 	return ""
 }
 
-// lintSeeds warns if the seeds of repeat or settle have several possible destinations.
+// lintSeeds warns if the seeds of repeat or settle have several possible destinations, or only pinned ones.
 func (f *File) lintSeeds() []lintWarning {
 	key := f.keyThatAddsSeeds()
 	if key == "" {
@@ -228,12 +230,21 @@ func (f *File) lintSeeds() []lintWarning {
 	}
 	found := f.FindSeed()
 	names := found.Names()
+	if _, pinned := f.Spec.OwnSeeds(); found.IsPinned && key == "repeat" {
+		return []lintWarning{{
+			FileError: f.Spec.ErrorAt(key, "all repetitions have the same seed, because %s has only one value", pinned[0]),
+			isSevere:  true, hint: "remove that parameter, or `repeat`",
+		}}
+	}
 	effect := "sets only " + found.SuffixMatch
 	if len(names) < 2 {
 		return nil
 	}
 	if found.SuffixMatch == "" {
 		effect = "does not know which one to set"
+	}
+	if changed := f.Spec.SeedsToChange()[0]; changed != sweeps.SeedParam {
+		effect = "changes only " + changed
 	}
 	hint := fmt.Sprintf("list the seeds under `parameters`, as in %s: {values: [0, 1, 2]}", names[0])
 	if key == "repeat" {
@@ -245,6 +256,9 @@ func (f *File) lintSeeds() []lintWarning {
 // ambiguousSeedError returns an error if the trials of repeat or settle could not start, because seed matches several keys.
 func (f *File) ambiguousSeedError(params sweeps.Params) error {
 	for _, m := range f.lintSeeds() {
+		if f.FindSeed().IsPinned {
+			return nil
+		}
 		if _, err := f.planDelivery(withPlaceholderParam(params, sweeps.SeedParam)); err != nil {
 			m.Message += "\nhint: " + m.hint
 			return m.FileError

@@ -262,7 +262,8 @@ func (f *File) CanonicalAssignment(assignment string) string {
 	}
 	for _, name := range names {
 		isRenamedSeed := name == sweeps.SeedParam && given == f.Spec.SeedName
-		if isRenamedSeed || f.isShortName(given, name) || f.isShortName(name, given) {
+		isOtherSpelling := strings.ReplaceAll(given, "-", "_") == strings.ReplaceAll(name, "-", "_")
+		if isRenamedSeed || isOtherSpelling || f.isShortName(given, name) || f.isShortName(name, given) {
 			return name + "=" + value
 		}
 	}

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -70,6 +71,17 @@ func (s *Server) prepare(r *http.Request, sub *sweeps.Submission) (findings, err
 		return err
 	})
 	return found, err
+}
+
+// prepareEdit completes and checks a new version of a sweep's file. It leaves errors to the edit, because the script may be elsewhere.
+func (s *Server) prepareEdit(r *http.Request, sw *sweeps.Sweep, source []byte) ([]byte, []fileError) {
+	sub := &sweeps.Submission{Source: source, File: sw.File, WorkDir: sw.WorkDir}
+	found, _ := s.prepare(r, sub)
+	infersGoal := !bytes.Equal(spec.WithInferredGoal(source), source) // an edit keeps the sweep's goal instead
+	if infersGoal {
+		return source, found.Warnings
+	}
+	return sub.Source, found.Warnings
 }
 
 type plannedTrial struct {

@@ -49,7 +49,8 @@ func PlanAddedSeeds(file *spec.Spec, rows []results.Row, request sweeps.SeedRequ
 func changedSeeds(file *spec.Spec, rows []results.Row) []string {
 	names := file.SeedsToChange()
 	_, pinned := file.OwnSeeds()
-	if slices.Contains(pinned, names[0]) && !paramVaries(rows, names[0]) {
+	hasAddedSeed := func(row results.Row) bool { return row.Params[sweeps.SeedParam] != nil }
+	if slices.Contains(pinned, names[0]) && slices.ContainsFunc(rows, hasAddedSeed) {
 		return []string{sweeps.SeedParam}
 	}
 	return names

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"swath/sweeps"
@@ -68,7 +69,13 @@ func (p *Program) OverridingArgument(task *sweeps.Task, name string, v any) stri
 
 // isOtherValue reports whether a word of the command is a literal other than v.
 func (p *Program) isOtherValue(word string, v any) bool {
-	return !strings.Contains(word, "$") && !strings.EqualFold(word, p.formatValue(v))
+	text := p.formatValue(v)
+	x, wordErr := strconv.ParseFloat(word, 64)
+	y, valueErr := strconv.ParseFloat(text, 64)
+	if wordErr == nil && valueErr == nil {
+		return x != y
+	}
+	return !strings.Contains(word, "$") && !strings.EqualFold(word, text)
 }
 
 // BooleanDestination returns the macro or option that needs a boolean for a parameter, and misreads this string; empty for none.

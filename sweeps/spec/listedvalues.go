@@ -20,3 +20,10 @@ func (b *Baseline) Overrides(name string, v any) bool {
 	own, isNamed := b.values[name]
 	return isNamed && !equalValues(own, v)
 }
+
+// IsConstrained reports whether a constraint reads a parameter.
+func (s *Space) IsConstrained(name string) bool {
+	return slices.ContainsFunc(s.constraints, func(x *expression) bool {
+		return slices.ContainsFunc(x.inputParams, func(i int) bool { return s.params[i].name() == name })
+	})
+}

@@ -62,7 +62,7 @@ func (p *Plan) quantizationWarning(q *param) *FileError {
 
 // conditionWarning warns of a when that is provably never true.
 func (p *Plan) conditionWarning(q *param) *FileError {
-	if q.when == nil || p.spec.IncludeParams != nil {
+	if q.when == nil || q.when.source == placeholderCondition || p.spec.IncludeParams != nil {
 		return nil
 	}
 	for _, i := range p.spec.Space.transitiveInputs(q.when) {
@@ -70,11 +70,7 @@ func (p *Plan) conditionWarning(q *param) *FileError {
 			return nil
 		}
 	}
-	plans := append([]*Plan{p}, p.subplans...)
-	if p.previousPlan != nil { // a grid's baseline
-		plans = append(plans, p.previousPlan)
-	}
-	if slices.ContainsFunc(plans, func(plan *Plan) bool { return plan.mayHaveParameter(q.name()) }) {
+	if !p.NeverHas(q.name()) {
 		return nil
 	}
 	return p.spec.errorAt(q.when.at, "%s is never true, so the parameter is left out; hint: check %s against the values of the parameters that it reads", q.when.subject, q.when.source)

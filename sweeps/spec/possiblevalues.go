@@ -69,6 +69,15 @@ func (p *Plan) visitCombinations(x *expression, visit func(*evaluator)) bool {
 	return true
 }
 
+// NeverHas reports whether a parameter's condition is provably false in all trials.
+func (p *Plan) NeverHas(name string) bool {
+	plans := append([]*Plan{p}, p.subplans...)
+	if p.previousPlan != nil { // a grid's baseline
+		plans = append(plans, p.previousPlan)
+	}
+	return !slices.ContainsFunc(plans, func(plan *Plan) bool { return plan.mayHaveParameter(name) })
+}
+
 // mayHaveParameter reports whether a parameter's condition may be true at a point of the plan, without its subplans.
 func (p *Plan) mayHaveParameter(name string) bool {
 	region := gridRegion{space: p.spec.Space}

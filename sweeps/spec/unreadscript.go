@@ -12,8 +12,12 @@ func (s *Spec) UnreadScriptWarnings() (list sweeps.Warnings) {
 	if s.Trainer != "" {
 		return nil
 	}
-	addsSeeds := s.Repeat > 1 || s.Settle != nil
-	namesSeed := slices.ContainsFunc(s.Command, func(word string) bool { return strings.Contains(word, "${seed") })
+	varied, pinned := s.OwnSeeds()
+	settleAddsSeed := s.Settle != nil && len(varied)+len(pinned) == 0
+	addsSeeds := s.Repeat > 1 || settleAddsSeed
+	namesSeed := slices.ContainsFunc(s.Command, func(word string) bool {
+		return strings.Contains(word, "${seed") || strings.Contains(word, "SWATH_SEED")
+	})
 	if addsSeeds && !namesSeed {
 		list.Add(sweeps.NewWarning(sweeps.WarnUnreadScript, "the seeds of repeat and settle are unchecked, because swath has not read the script; "+
 			"hint: unless the script takes the parameter seed, pass ${seed} in command, or repeated trials all have the same seed"))

@@ -195,14 +195,17 @@ func (s paritySweep) checkRerun() {
 
 func (s paritySweep) checkEdit() {
 	s.finish("[1]", "")
-	source := s.writeFile("[1, 2]", "")
-	_, err := s.request([]string{"edit", s.name, "s.yaml", "--yes"}, "/"+s.name+"/edit", map[string]any{"source": source}, func() error {
+	source := s.writeFile("[1, 2]", "exclude: [{x: 3}]\n")
+	body, err := s.request([]string{"edit", s.name, "s.yaml", "--yes"}, "/"+s.name+"/edit", map[string]any{"source": source}, func() error {
 		_, _, err := s.grpc.Edit(s.t.Context(), s.name, sweeps.Edit{Source: []byte(source), File: "s.yaml"})
 		return err
 	})
 	s.must(err)
 	s.wantResults(142, 242)
 	s.swath("best", s.name).WantStdout(s.t, "x: 2")
+	if s.client == "http" && !strings.Contains(body, "warning: exclude") {
+		s.t.Errorf("the answer is %s, want a warning about exclude", body)
+	}
 }
 
 func (s paritySweep) checkResume() {

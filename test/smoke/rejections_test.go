@@ -36,12 +36,25 @@ func TestAFinalModelIsPlannedAndSubmitted(t *testing.T) {
 	swath := func(args ...string) harness.Outcome {
 		return harness.RunInProcess(t, append(args, "--coordinator", addr)...)
 	}
-	file := harness.WriteTempFile(t, "a.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, 'loss=${x}', '${args}']\nparameters: {x: {values: [2, 1]}}\n")
+	file := harness.WriteTempFile(t, "a.yaml", "method: grid\nmetric: {name: loss}\ncommand: [echo, 'loss=${x}', '${args}']\nparameters: {x: {values: [2, 1]}, y: {values: [3, 4], when: x == 2}}\n")
 	swath("submit", file).Want(t, 0)
 	swath("watch", "a").Want(t, 0)
-	swath("plan", file, "--from", "a/best", "--set", "epochs=9", "--json").Want(t, 0).WantStdout(t, `"params":{"epochs":9,"x":1}`)
+	swath("plan", file, "--from", "a/best", "--set", "epochs=9", "--json", "--strict").Want(t, 0).WantStdout(t, `"params":{"epochs":9,"x":1}`)
 	swath("submit", file, "--from", "").Want(t, 2)
 	swath("submit", file, "--from", "a/best", "--set", "epochs=9").Want(t, 0).WantStdout(t, "a-final")
 	swath("watch", "a-final").Want(t, 0)
 	swath("logs", "a-final/0").WantStdout(t, "loss=1 --epochs=9 --x=1")
+}
+
+func TestSetAcceptsTheOptionsSpelling(t *testing.T) {
+	t.Parallel()
+	file := harness.WriteTempFile(t, "a.yaml", "method: grid\ncommand: [echo, '${args}']\nparameters: {max_steps: {value: 11}}\n")
+	harness.RunInProcess(t, "plan", file, "--set", "max-steps=5", "--json").Want(t, 0).WantStdout(t, `"params":{"max_steps":5}`)
+}
+
+func TestRepeatWarnsIfTheOnlySeedIsPinned(t *testing.T) {
+	t.Parallel()
+	script := harness.WriteTempFile(t, "t.py", "import argparse\np = argparse.ArgumentParser()\np.add_argument('--random_seed', type=int)\np.parse_args()\n")
+	file := harness.WriteTempFile(t, "a.yaml", "method: grid\nrepeat: 2\nparameters: {random_seed: {value: 7}}\nprogram: "+script+"\n")
+	harness.RunInProcess(t, "plan", file).Want(t, 0).WantStderr(t, "all repetitions have the same seed")
 }
