@@ -39,7 +39,7 @@ const (
 func (c AnnotationChange) Check() error {
 	for _, tag := range append(slices.Clone(c.Add), c.Remove...) {
 		if tag == "" || strings.ContainsFunc(tag, isInvalidInTag) || utf8.RuneCountInString(tag) > maxTagLength {
-			return fmt.Errorf("%w: invalid tag %q; hint: use at most %d letters, digits and the characters -_.:", ErrInvalid, tag, maxTagLength)
+			return fmt.Errorf("%w: invalid tag %q; hint: use at most %d letters, digits, hyphens, underscores, dots and colons", ErrInvalid, tag, maxTagLength)
 		}
 	}
 	if c.Note != nil && (len(*c.Note) > maxNoteBytes || !utf8.ValidString(*c.Note)) {

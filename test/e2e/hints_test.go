@@ -277,6 +277,7 @@ var notProvoked = map[string]string{
 	"to request another machine":          "needs Slurm",
 	"`swath data fetch cifar10`":          "downloads from the internet",
 	"on a machine with internet access":   "downloads from the internet",
+	"--seeds 5 --seed-name NAME":          "only API clients get it; TestAllClientsGetTheSameTrials follows it",
 	"start your own with":                 "needs a second account",
 	"its owner can enable authentication": "needs a second account",
 	"if the script needs no GPU":          "needs a GPU that another process uses",

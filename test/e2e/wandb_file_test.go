@@ -47,7 +47,7 @@ func TestStrict(t *testing.T) {
 // A bound for a sweep without end need not be in the file: W&B's agent takes it on the command line.
 func TestRunCapFromOutside(t *testing.T) {
 	t.Parallel()
-	const file = "method: random\nprogram: a.py\nparameters: {b: {min: 0.0, max: 1.0}}\n"
+	const file = "method: random\ncommand: [echo, '${args}']\nparameters: {b: {min: 0.0, max: 1.0}}\n"
 	harness.RunInProcess(t, "plan", harness.WriteTempFile(t, "a.yaml", file), "--run-cap", "3").Want(t, 0).WantStderr(t, "3 trials")
 	harness.RunInProcess(t, "plan", harness.WriteTempFile(t, "a.json", `{"method": "random", "program": "a.py", "parameters": {"b": {"min": 0.5, "max": 1.5}}}`), "--run-cap", "3").
 		Want(t, 0).WantStderr(t, "3 trials")
