@@ -64,6 +64,7 @@ nav:
       - guides/disk-space.md
   - Scaling:
       - guides/gpus.md
+      - guides/vit-and-dcgan.md
       - guides/ssh.md
       - guides/environments.md
       - guides/containers.md

@@ -20,6 +20,7 @@ swath run sweep.yaml >~/second.log || [ $? -eq 1 ]
 swath extend sweep.yaml --best 1 --seeds 3 >~/seeds.log 2>&1 || [ $? -eq 1 ]
 swath best sweep.yaml --json >~/winner.json
 
+swath plan sweep.yaml --from sweep.yaml/best --set full=true --strict --json 2>~/plan.log | grep -q '"full":true'
 swath run sweep.yaml --from sweep.yaml/best --set full=true
 swath checkpoints get lr-search-final/0 --out ~/final
 swath checkpoints get sweep.yaml/best --out ~/second
