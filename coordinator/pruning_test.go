@@ -206,6 +206,7 @@ func TestAReplacedResultStopsNoTrial(t *testing.T) {
 		a := w.connect("a", 1)
 		a.run(at("s", 0, 1), sweeps.ClassOK, 2, 2, 2)
 		a.run(at("s", 1, 1), sweeps.ClassOK, 1, 1, 1)
+		a.said() // waits for the commit of that end, because Rerun skips a running trial
 		if _, _, err := w.Rerun(w.Context(), "s", sweeps.Rerun{Indices: []int64{0, 1}, Finished: true}); err != nil {
 			t.Fatal(err)
 		}
