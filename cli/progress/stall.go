@@ -2,6 +2,7 @@ package progress
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"swath/cli/console"
@@ -40,9 +41,11 @@ func (s *stallDetector) explainWait(ctx context.Context, cl *home.Client, p *swe
 	if err != nil {
 		return sweeps.WaitReason{} // the answer only helps to understand the wait
 	}
-	if wait.Starting {
-		wait.Sentences = wait.PreparationSentences
+	var obstacles []string
+	if !wait.Starting {
+		obstacles = slices.DeleteFunc(wait.Sentences, func(sentence string) bool { return slices.Contains(wait.PreparationSentences, sentence) })
 	}
+	wait.Sentences = append(groupPreparations(wait.PreparationSentences), obstacles...)
 	return wait
 }
 
