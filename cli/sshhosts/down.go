@@ -86,7 +86,7 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 	if err != nil {
 		return err
 	}
-	var wg sync.WaitGroup
+	var toStop []hostRecord
 	var remainingHosts sync.Map
 	rented := false
 	promptLock := passwordPromptLock{hosts: len(listed)}
@@ -99,22 +99,22 @@ func (a *commands) runDown(ctx context.Context, args []string, opt downOptions) 
 			h.SSH = named[i].SSH
 		}
 		rented = rented || h.RemoteHome != "" || exitsWhenIdle(h.Args)
-		wg.Go(func() {
-			release := promptLock.acquire(ctx, h)
-			defer release()
-			reached, err := a.stopHost(ctx, h, opt.forget)
-			switch {
-			case err != nil:
-				remainingHosts.Store(h.Host, true)
-				a.reportHostError(h, "cannot stop the worker", err)
-			case reached:
-				_ = a.PrintResult(jsonObject{"host": h.Host, "state": "stopped"}, "%s: stopped", h.Host) // the exit code is about the workers
-			default:
-				_ = a.PrintResult(jsonObject{"host": h.Host, "state": "forgotten"}, "%s: forgotten; it is unreachable, so its worker may still be running", h.Host)
-			}
-		})
+		toStop = append(toStop, h)
 	}
-	wg.Wait()
+	forEachHost(toStop, func(_ int, h hostRecord) {
+		release := promptLock.acquire(ctx, h)
+		defer release()
+		reached, err := a.stopHost(ctx, h, opt.forget)
+		switch {
+		case err != nil:
+			remainingHosts.Store(h.Host, true)
+			a.reportHostError(h, "cannot stop the worker", err)
+		case reached:
+			_ = a.PrintResult(jsonObject{"host": h.Host, "state": "stopped"}, "%s: stopped", h.Host) // the exit code is about the workers
+		default:
+			_ = a.PrintResult(jsonObject{"host": h.Host, "state": "forgotten"}, "%s: forgotten; it is unreachable, so its worker may still be running", h.Host)
+		}
+	})
 	if rented {
 		a.Note("note: a rented machine is billed until you stop it at its provider")
 	}
@@ -187,7 +187,7 @@ func (a *commands) stopHost(ctx context.Context, h hostRecord, forget bool) (rea
 	if _, err := a.tunnelProcess(h.Host).Stop(ctx, syscall.SIGTERM); err != nil {
 		return reached, err
 	}
-	hasNoSettings := h.SSH == nil && h.keptSettings() == nil
+	hasNoSettings := h.SSH == nil && h.RemoteHome == "" && len(h.Args) == 0 // the next up names the flags that it drops
 	if forget || hasNoSettings {
 		err = a.discardHost(h, a.hostFile(h.Host))
 	} else {

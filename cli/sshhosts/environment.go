@@ -22,8 +22,9 @@ import (
 
 // loginReport is what the user learns about a worker's environment.
 type loginReport struct {
-	Python   string   `json:"python,omitempty"`
-	Problems []string `json:"problems,omitempty"` // warnings for the user
+	Python        string   `json:"python,omitempty"`
+	PythonVersion string   `json:"python_version,omitempty"` // such as 3.12; empty if unknown
+	Problems      []string `json:"problems,omitempty"`       // warnings for the user
 }
 
 // loginReportFile keeps the report for as long as the worker runs.

@@ -1,6 +1,7 @@
 package sshhosts
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -17,6 +18,7 @@ import (
 
 	"swath/cli/app"
 	"swath/cli/home"
+	"swath/internal/environ"
 	"swath/internal/fileio"
 	"swath/internal/sharedstore"
 	"swath/launch"
@@ -208,9 +210,17 @@ func ensureLocalWorker(ctx context.Context, process launch.Background, layout wo
 	if err != nil {
 		return reply, fmt.Errorf("find the swath binary: %w", err)
 	}
+	exitFile := filepath.Join(layout.home, idleExitFile)
+	var exit IdleExit
+	exited := fileio.ReadJSON(exitFile, &exit) == nil
+	if exited && r.Repair {
+		return workerReply{IdleExit: &exit}, nil
+	}
+
+	login, report := readLoginEnv(ctx, flagValue(r.Worker, "on-idle-exit"))
 	command := slices.Concat([]string{program, "worker", "--home", layout.home, "--coordinator", r.Coordinator, "--json"}, layout.flags, r.Worker)
-	if os.Getenv("SWATH_DATA") == "" && !slices.Contains(r.Worker, "--data") {
-		command = append(command, "--data", filepath.Join(layout.root, "data"))
+	if !slices.Contains(r.Worker, "--data") {
+		command = append(command, "--data", cmp.Or(environ.Get(login, "SWATH_DATA"), filepath.Join(layout.root, "data")))
 	}
 	if r.Key != "" || layout.home != process.Dir {
 		command = append(command, "--exclusive")
@@ -218,15 +228,9 @@ func ensureLocalWorker(ctx context.Context, process launch.Background, layout wo
 	if r.CoordinatorID != "" {
 		command = append(command, "--coordinator-id", r.CoordinatorID)
 	}
-	exitFile := filepath.Join(layout.home, idleExitFile)
 	command = append(command, "--idle-exit-file", exitFile)
 
-	// Leave the worker alone if a repair finds that it was idle, or if it already runs as requested.
-	var exit IdleExit
-	exited := fileio.ReadJSON(exitFile, &exit) == nil
-	if exited && r.Repair {
-		return workerReply{IdleExit: &exit}, nil
-	}
+	// Leave the worker alone if it already runs as requested.
 	current, running, err := process.RunningProcess()
 	if err != nil {
 		return reply, fmt.Errorf("check for a running worker: %w", err)
@@ -238,7 +242,7 @@ func ensureLocalWorker(ctx context.Context, process launch.Background, layout wo
 	}
 
 	// Stop the previous worker, if any, and start the new one.
-	login, report := readLoginEnv(ctx, flagValue(r.Worker, "on-idle-exit"))
+	report.PythonVersion = pythonVersion(ctx, report.Python, login)
 	reply.loginReport = report
 	signal := syscall.SIGKILL // its trials keep running, and the next worker adopts them
 	previous := flagValue(current.Command, "coordinator-id")

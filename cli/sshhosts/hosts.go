@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"swath/cli/app"
@@ -40,6 +39,8 @@ type hostRecord struct {
 	IdleExit *IdleExit `json:"exited,omitempty"` // set once the worker is known to have exited because it was idle
 
 	ForServer bool `json:"for_server,omitempty"` // its coordinator is that of --on
+
+	PythonVersion string `json:"python_version,omitempty"` // as in loginReport
 }
 
 func (h hostRecord) ssh() launch.SSH {
@@ -178,11 +179,7 @@ func (a *commands) printHostStatuses(ctx context.Context, names []string) error 
 		}
 	}
 	statuses := make([]hostStatus, len(list))
-	var wg sync.WaitGroup
-	for i, h := range list {
-		wg.Go(func() { statuses[i] = a.hostStatus(ctx, h, workers, connectErr) })
-	}
-	wg.Wait()
+	forEachHost(list, func(i int, h hostRecord) { statuses[i] = a.hostStatus(ctx, h, workers, connectErr) })
 	if a.JSON {
 		return app.PrintJSONLines(a.App, statuses, func(s hostStatus) hostStatus { return s })
 	}

@@ -18,7 +18,7 @@ func addBinaryFlag(f *pflag.FlagSet, file *string) {
 	f.StringVar(file, "binary", "", "`FILE` with the swath binary for hosts that cannot run this one (default swath-OS-ARCH next to this binary)")
 }
 
-// installBinary copies program to the host, or binary if program cannot run there.
+// installBinary copies program to the host, or binary if program cannot run there. m describes the host before the copy.
 func (a *commands) installBinary(ctx context.Context, ssh launch.SSH, program, binary string) (p launch.Program, m launch.Machine, err error) {
 	if p, err = launch.ReadProgram(program); err != nil {
 		return p, m, err
@@ -51,6 +51,5 @@ func (a *commands) installBinary(ctx context.Context, ssh launch.SSH, program, b
 	if err := ssh.Copy(ctx, p); err != nil {
 		return p, m, fmt.Errorf("copy swath to the host: %w", err)
 	}
-	a.Note("%s: copied the swath binary", ssh.Host)
 	return p, m, nil
 }

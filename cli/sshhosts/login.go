@@ -144,13 +144,16 @@ func (a *commands) installOn(ctx context.Context, m home.Remote, binary string) 
 	if err != nil {
 		return m, fmt.Errorf("find the swath binary: %w", err)
 	}
-	p, _, err := a.installBinary(ctx, m.SSH(), program, m.Binary)
+	p, machine, err := a.installBinary(ctx, m.SSH(), program, m.Binary)
 	if errors.Is(err, launch.ErrUnreachable) {
 		hint := cmp.Or(hostRecord{Host: m.Host, SSH: m.Options}.sshFailureHint(), "check that `ssh "+m.SSHArgs()+"` works")
 		return m, fmt.Errorf("%w: %s: %w\nhint: %s", sweeps.ErrUnavailable, m.Host, err, hint)
 	}
 	if err != nil {
 		return m, fmt.Errorf("%s: %w", m.Host, err)
+	}
+	if !machine.HasBinary {
+		a.Note("%s: copied the swath binary", m.Host)
 	}
 	m.Program = m.SSH().Path(p)
 	return m, nil

@@ -1,13 +1,13 @@
 package sshhosts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -82,6 +82,7 @@ swath down HOST --forget. With HOST, all other worker flags return to their defa
 			if len(args) > 0 && strings.HasPrefix(args[0], "-") {
 				return fmt.Errorf("%s is not a host\nhint: to pass options to sbatch, add --launch slurm before --", args[0])
 			}
+			a.reportUnusedFlags(cmd.Flags(), opt.status)
 			opt.workerFlags = workerArgs(cmd.Flags())
 			opt.coordinatorFlags = givenFlags(cmd.Flags(), coordinatorFlagSet())
 			if opt.on == "" {
@@ -118,6 +119,9 @@ func (a *commands) runUp(ctx context.Context, args []string, opt upOptions) erro
 	if err := opt.check(len(named) > 0); err != nil {
 		return err
 	}
+	if len(named) == 0 {
+		a.warnOfUnusedWorkerFlags(opt)
+	}
 	if opt.remoteHome, err = cleanRemoteHome(opt.remoteHome); err != nil {
 		return err
 	}
@@ -126,6 +130,7 @@ func (a *commands) runUp(ctx context.Context, args []string, opt upOptions) erro
 	if err != nil {
 		return err
 	}
+	notes := hostGroups{}
 	for i, h := range named {
 		h.Binary = opt.binary
 		h.Args = opt.workerFlags
@@ -135,9 +140,12 @@ func (a *commands) runUp(ctx context.Context, args []string, opt upOptions) erro
 			return ErrNoIdleExit
 		}
 		if len(dropped) > 0 {
-			a.Note("note: %s: no longer using %s", h.Host, quoteArgs(dropped))
+			notes.add(h, "no longer using "+quoteArgs(dropped))
 		}
 		named[i] = h
+	}
+	for _, line := range notes.lines() {
+		a.Note("note: %s", line)
 	}
 
 	server, err := a.chooseServer(opt, named, known)
@@ -149,6 +157,7 @@ func (a *commands) runUp(ctx context.Context, args []string, opt upOptions) erro
 		movesToServer := server != nil && !h.ForServer
 		affected := movesToServer || len(opt.coordinatorFlags) > 0 // its coordinator may get another address
 		if len(named) == 0 || (affected && !slices.Contains(hostNames(named), h.Host)) {
+			h.Binary = cmp.Or(opt.binary, h.Binary)
 			hosts = append(hosts, h)
 		}
 	}
@@ -192,6 +201,7 @@ func flagValue(args []string, name string) string {
 func workerArgs(f *pflag.FlagSet) (args []string) {
 	own := pflag.NewFlagSet("worker", pflag.ContinueOnError)
 	addWorkerFlags(own)
+	own.String("data", "", "") // a global flag
 	for _, arg := range givenFlags(f, own).args() {
 		flag, value, _ := strings.Cut(arg, "=")
 		args = append(args, flag, value)
@@ -240,24 +250,23 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 		commands: a, cl: cl, name: name, program: program, hosts: slices.Concat(known, hosts),
 		replace: coordinator.Change == coordinatorReconfigured,
 	}
-	var wg sync.WaitGroup
+	workers := make([]startedWorker, len(hosts))
 	startErrs := make([]error, len(hosts))
 	promptLock := passwordPromptLock{hosts: len(hosts)}
-	for i, host := range hosts {
-		wg.Go(func() {
-			release := promptLock.acquire(ctx, host)
-			defer release()
-			began := console.Now()
-			started, err := s.startWorker(ctx, host, false)
-			startErrs[i] = err
-			if err != nil {
-				a.reportHostError(host, "cannot start a worker", err)
-				return
-			}
-			a.printWorkerReady(host, started, began)
-		})
-	}
-	wg.Wait()
+	forEachHost(hosts, func(i int, host hostRecord) {
+		release := promptLock.acquire(ctx, host)
+		defer release()
+		began := console.Now()
+		started, err := s.startWorker(ctx, host, false)
+		startErrs[i] = err
+		if err != nil {
+			a.reportHostError(host, "cannot start a worker", err)
+			return
+		}
+		workers[i] = started
+		a.printWorkerReady(host, started, began)
+	})
+	a.reportHostSetup(hosts, workers)
 	if err := ctx.Err(); err != nil {
 		return app.ErrInterrupted
 	}
@@ -276,9 +285,12 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 	}
 	anyStarted := slices.Contains(startErrs, nil)
 	if len(hosts) == 0 || anyStarted {
-		if err := s.reportWorkerDependencies(); err != nil {
+		listed, err := a.listedHosts()
+		if err != nil {
 			return err
 		}
+		a.reportPythonVersions(listed)
+		s.reportWorkerDependencies(listed)
 	}
 	if anyStarted {
 		if slices.ContainsFunc(hosts, func(h hostRecord) bool { return exitsWhenIdle(h.Args) && flagValue(h.Args, "on-idle-exit") == "" }) {
@@ -294,7 +306,7 @@ func (a *commands) startCluster(ctx context.Context, hosts []hostRecord, on *hom
 	return nil
 }
 
-// printWorkerReady reports a started worker, and the settings that its host keeps.
+// printWorkerReady reports a started worker.
 func (a *commands) printWorkerReady(host hostRecord, started startedWorker, began time.Time) {
 	through, python := "", ""
 	if started.Python != "" {
@@ -307,26 +319,38 @@ func (a *commands) printWorkerReady(host hostRecord, started startedWorker, bega
 		"%s: worker %s ready: %s%s (%s)%s", host.Host, started.Worker, plural.Count(started.Slots, "slot"),
 		through, console.Now().Sub(began).Round(100*time.Millisecond), python)
 	if started.OnServer && flagValue(host.Args, "on-idle-exit") != "" {
-		host.Args = withoutStopCommand(host.Args)
 		a.Warn("%s: --on-idle-exit does not apply to this host, because it runs the coordinator; a rented machine is billed until you stop it", host.Host)
 	}
-	if kept := host.keptSettings(); len(kept) > 0 {
-		a.Note("%s: using %s", host.Host, quoteArgs(kept))
+}
+
+// reportHostSetup says which hosts got the binary, and which settings they keep. workers[i] is empty if hosts[i] has failed.
+func (a *commands) reportHostSetup(hosts []hostRecord, workers []startedWorker) {
+	notes := hostGroups{}
+	for i, h := range hosts {
+		if workers[i].copiedBinary {
+			notes.add(h, "copied the swath binary")
+		}
+		if workers[i].OnServer {
+			h.Args = withoutStopCommand(h.Args)
+		}
+		if kept := h.keptSettings(); len(kept) > 0 && workers[i].Worker != "" {
+			notes.add(h, "using "+quoteArgs(kept))
+		}
+	}
+	for _, line := range notes.lines() {
+		a.Note("%s", line)
 	}
 }
 
 // reportWorkerDependencies says what the new workers depend on.
-func (s *upSession) reportWorkerDependencies() error {
-	hosts, err := s.commands.listedHosts()
+func (s *upSession) reportWorkerDependencies(hosts []hostRecord) {
 	tunneled := slices.ContainsFunc(hosts, func(h hostRecord) bool { return h.Through == throughSSH })
 	switch {
-	case err != nil: // returned below
 	case s.cl.OverSSH():
 		s.Note("sweeps continue while this machine is off. For reboots, add this line to `crontab -e` on each host:\n  %s", crontabLine)
 	case tunneled || s.cl.Addr == home.Address(s.Config.Home):
 		s.Note("note: this machine must stay connected, or the workers get no new trials; --on HOST runs the coordinator on a server instead")
 	}
-	return err
 }
 
 // ensureLocalCoordinator returns a client of the coordinator when there is no server. If that is the home's own, ensureLocalCoordinator starts or upgrades it.

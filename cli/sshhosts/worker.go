@@ -32,7 +32,8 @@ type upSession struct {
 // startedWorker is the outcome of starting a worker.
 type startedWorker struct {
 	workerReply
-	through string // as in hostRecord
+	through      string // as in hostRecord
+	copiedBinary bool
 }
 
 // startWorker starts a worker on a host, and records the host. With repair, a worker that has exited because it was idle is not restarted.
@@ -43,6 +44,7 @@ func (s *upSession) startWorker(ctx context.Context, h hostRecord, repair bool) 
 	if err != nil {
 		return w, err
 	}
+	w.copiedBinary = !machine.HasBinary
 	request := workerRequest{Name: s.name, Key: h.Key, Worker: append([]string{"--name", h.Host}, h.Args...), Repair: repair, JSON: true, Move: moves, Replace: s.replace}
 	for _, other := range s.hosts {
 		request.ListedOwners = append(request.ListedOwners, other.ownerID())
@@ -87,6 +89,7 @@ func (s *upSession) startWorker(ctx context.Context, h hostRecord, repair bool) 
 	}
 	h.Worker = cmp.Or(w.Worker, h.Worker)
 	h.IdleExit = w.IdleExit
+	h.PythonVersion = w.PythonVersion
 	h.Through = w.through
 	h.Program = h.ssh().Path(program)
 	return w, s.saveHost(h)

@@ -6,6 +6,23 @@ import (
 	"sync"
 )
 
+// maxLogins is below the ten pending logins at which sshd, such as that of a jump host, starts to drop connections (MaxStartups).
+const maxLogins = 8
+
+// forEachHost calls visit concurrently for the hosts, at most maxLogins at a time, and waits for all calls.
+func forEachHost(hosts []hostRecord, visit func(i int, h hostRecord)) {
+	var wg sync.WaitGroup
+	logins := make(chan struct{}, maxLogins)
+	for i, h := range hosts {
+		logins <- struct{}{}
+		wg.Go(func() {
+			visit(i, h)
+			<-logins
+		})
+	}
+	wg.Wait()
+}
+
 // passwordPromptLock lets the hosts that ask for a password take turns. Concurrent prompts would restore each other's terminal settings, and echo it.
 type passwordPromptLock struct {
 	mu    sync.Mutex
