@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -112,14 +113,35 @@ func (a *commands) createToken(ctx context.Context, opt tokenCreateOptions) erro
 		return err
 	}
 	a.Note("for %s, until %s", a.describeTokenUses(t), t.Expires.Local().Format(time.DateTime))
-	if page := home.DashboardAddress(a.Config.Home); cl.Addr == home.Address(a.Config.Home) && t.Role != sweeps.RoleWorker && page != "" {
-		where := ""
-		if strings.HasPrefix(page, "http:") {
-			where = " on this machine"
-		}
-		a.Note("or in a browser%s: %s/%s%s", where, page, server.TokenFragment, secret)
+	if t.Role != sweeps.RoleWorker {
+		a.printDashboardLink(ctx, cl, addr, secret)
 	}
 	return nil
+}
+
+// printDashboardLink prints the link with a token, for a user who reaches the coordinator at addr.
+func (a *commands) printDashboardLink(ctx context.Context, cl *home.Client, addr, secret string) {
+	host := ""
+	if !server.IsLoopbackAddress(addr) { // the dashboard may be shared even if the coordinator is not
+		host, _, _ = net.SplitHostPort(addr)
+	}
+	page, _, err := cl.Dashboard(ctx, host)
+	isLocal := cl.Addr == home.Address(a.Config.Home)
+	if err != nil && isLocal { // Compatibility: needed for releases up to 59db5252.
+		page, err = home.DashboardAddress(a.Config.Home), nil
+	}
+	link := page + "/" + server.TokenFragment + secret
+	switch {
+	case err != nil:
+		a.Note("note: there is no link to the dashboard, because %s", console.ErrorLine(err))
+	case page == "": // the dashboard is off
+	case !server.IsLoopbackURL(page):
+		a.Note("or in a browser: %s", link)
+	case isLocal:
+		a.Note("or in a browser on this machine: %s", link)
+	default:
+		a.Note("or in a browser on the coordinator's machine: %s\nhint: to share the dashboard, restart the coordinator with --http 0.0.0.0:7421", link)
+	}
 }
 
 func (a *commands) describeTokenUses(t sweeps.JoinToken) string {

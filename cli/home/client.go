@@ -106,6 +106,9 @@ func (c *Client) PeerTLSConfig() *tls.Config {
 	return c.identity.WorkerPeerTLS()
 }
 
+// DashboardTLSConfig returns the configuration of connections to the dashboard. The client must be a member.
+func (c *Client) DashboardTLSConfig() *tls.Config { return c.identity.DashboardTLS() }
+
 // RenewCertificateIfDue renews the member's certificate if it is due. An error does not matter yet, because the next call tries
 // again.
 func (c *Client) RenewCertificateIfDue(ctx context.Context) error {

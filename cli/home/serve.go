@@ -57,6 +57,7 @@ type Options struct {
 
 // Dashboard is the HTTP server that runs with a coordinator.
 type Dashboard interface {
+	api.Dashboard
 	// Listen opens the port.
 	Listen() error
 	// RequiresAuthentication reports whether browsers may need a key.
@@ -165,7 +166,7 @@ func Serve(dir string, o Options) (*Server, error) {
 		return nil, errors.Join(err, stores.Close())
 	}
 
-	s.grpc = api.NewServer(s.Coordinator, o.Log, api.Options{Access: apiAuthority, DashboardAccess: dashboardAuthority, OwnAccount: !o.Insecure})
+	s.grpc = api.NewServer(s.Coordinator, o.Log, api.Options{Access: apiAuthority, DashboardAccess: dashboardAuthority, Dashboard: o.Dashboard, OwnAccount: !o.Insecure})
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel
 	go func() { s.exitErrs <- s.Coordinator.Run(ctx) }()

@@ -1,8 +1,8 @@
 package resultcmd
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	osexec "os/exec"
@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/server"
 	"swath/sweeps"
@@ -31,7 +32,7 @@ func (a *commands) uiCommand() *cobra.Command {
 the recorded sweeps until you stop it. You can tag, annotate and remove sweeps there. If you add seeds, or rerun or resume
 trials, it runs that sweep as swath resume does. Other commands can use the home meanwhile, and the page shows their sweeps.
 
-After swath up --on or swath login ssh://HOST, it serves that server's dashboard on a local port until you stop it. The printed
+After swath up --on or swath login, it serves that server's dashboard on a local port until you stop it. The printed
 address ends in a secret, without which other users of this machine cannot open it.`,
 		Example: `  swath ui
   swath ui quickstart
@@ -58,10 +59,6 @@ address ends in a secret, without which other users of this machine cannot open 
 }
 
 func (a *commands) openDashboard(ctx context.Context, path string, opt uiOptions) error {
-	if a.Config.Coordinator != "" && !a.Config.HomeFirst && !home.IsSSH(a.Config.Coordinator) {
-		return fmt.Errorf("the coordinator at %s serves the dashboard on its own machine, at the address that it printed\n"+
-			"hint: reach it with a tunnel, as in `ssh -L 7421:%s HOST`, and open http://127.0.0.1:7421", a.Config.Coordinator, server.DefaultDashboardAddress)
-	}
 	show := func(base, key string) {
 		if a.JSON {
 			_ = a.PrintJSON(map[string]string{"url": base + path + key}) // the dashboard works without the output
@@ -73,15 +70,15 @@ func (a *commands) openDashboard(ctx context.Context, path string, opt uiOptions
 		}
 	}
 	remote, err := a.remoteHomeForDashboard(ctx)
-	switch login := a.Config.TokenLoginAddress(); {
+	switch addr := cmp.Or(a.Config.Coordinator, a.Config.LoginAddress()); {
 	case err != nil:
 		return err
-	case remote != nil && a.Config.HTTP == server.NoDashboard:
-		return errNoDashboard
 	case remote != nil:
 		return a.host.ProxyRemoteDashboard(ctx, *remote, show)
-	case login != "" && !a.Config.HomeFirst && login != home.Address(a.Config.Home):
-		a.Note("using the home %s. The coordinator of the last login, %s, serves its own dashboard", a.Config.Home, login)
+	case addr != "" && !home.IsSSH(addr) && !a.Config.HomeFirst:
+		if isRemote, err := a.openMemberDashboard(ctx, show); isRemote {
+			return err
+		}
 	}
 	if home.InUse(a.Config.Home) {
 		base := home.DashboardAddress(a.Config.Home)
@@ -104,12 +101,10 @@ func (a *commands) openDashboard(ctx context.Context, path string, opt uiOptions
 		return fmt.Errorf("%w: the home directory %s has no sweeps yet\nhint: try `swath run @quickstart`", sweeps.ErrNotFound, a.Config.Home)
 	}
 	if a.Config.HTTP == server.NoDashboard {
-		return errNoDashboard
+		return server.ErrNoDashboard
 	}
 	return a.host.ServeOfflineDashboard(ctx, opt.configFile, show)
 }
-
-var errNoDashboard = errors.New("swath ui cannot serve the dashboard with --http off\nhint: add --http 127.0.0.1:7421")
 
 // remoteHomeForDashboard returns the home of the SSH login, or nil if there is none or the command names a sweep of this machine.
 func (a *commands) remoteHomeForDashboard(ctx context.Context) (*home.Remote, error) {
@@ -129,6 +124,25 @@ func (a *commands) remoteHomeForDashboard(ctx context.Context) (*home.Remote, er
 	}
 	m, err := a.Config.LoadRemote(login)
 	return &m, err
+}
+
+// openMemberDashboard shows the dashboard of a token login or of --coordinator. It returns false if the home's dashboard is to be shown instead.
+func (a *commands) openMemberDashboard(ctx context.Context, show func(url, key string)) (isRemote bool, err error) {
+	cl, err := a.Config.Connect(ctx, home.ToRead)
+	if err != nil {
+		return true, err
+	}
+	defer cl.Close()
+	if cl.Offline || cl.Role() == sweeps.RoleOwner || home.IsOwnAddress(a.Config.Home, cl.Addr) {
+		return false, nil
+	}
+	err = a.host.ShowMemberDashboard(ctx, cl, show)
+	homeMayStandIn := a.Config.Subject == "" && a.Config.Coordinator == "" && home.Exists(a.Config.Home)
+	if err != nil && homeMayStandIn {
+		a.Warn("showing the home %s instead, because %s", a.Config.Home, console.ErrorLine(err))
+		return false, nil
+	}
+	return true, err
 }
 
 // openBrowser asks the system to open an address. Errors are ignored, because the address was printed.

@@ -28,6 +28,9 @@ const DefaultDashboardAddress = "127.0.0.1:7421"
 // NoDashboard is the value of --http that disables the dashboard.
 const NoDashboard = "off"
 
+// ErrNoDashboard is the error of `swath ui --http off`.
+var ErrNoDashboard = errors.New("swath ui cannot serve the dashboard with --http off\nhint: add --http 127.0.0.1:7421")
+
 // AddDashboardFlag adds --http and --http-url, the addresses of the dashboard.
 func AddDashboardFlag(f *pflag.FlagSet) {
 	f.String("http", "", "serve the dashboard at `HOST:PORT`, or off (SWATH_HTTP; default "+DefaultDashboardAddress+", or any free port)")
@@ -204,6 +207,22 @@ func (p *Dashboard) Address(path string) string {
 		path = cmp.Or(path, "/")
 	}
 	return p.baseURL() + path + key
+}
+
+// Locate implements [home.Dashboard]. It may be called as soon as Listen has returned.
+func (p *Dashboard) Locate(host string) (address string, acceptsCertificates bool) {
+	if p.publicURL != nil {
+		return p.publicURL.String(), false
+	}
+	at := p.listener.Addr().String()
+	ip, port, _ := net.SplitHostPort(at) // a listener's address is valid
+	if host != "" && net.ParseIP(ip).IsUnspecified() {
+		at = net.JoinHostPort(host, port)
+	}
+	if p.usesTLS() {
+		return "https://" + ReachableAddress(at), true
+	}
+	return "http://" + ReachableAddress(at), false
 }
 
 // baseURL is the address at which the user's browser reaches the dashboard.

@@ -135,6 +135,9 @@ func newReverseProxy(to *url.URL, transport http.RoundTripper) *httputil.Reverse
 
 // listenLocally opens the port at which swath ui shows the dashboard of another machine.
 func (a *Host) listenLocally() (*Dashboard, error) {
+	if a.Config.HTTP == NoDashboard {
+		return nil, ErrNoDashboard
+	}
 	p := a.newDashboard(a.Logger(a.Stderr, slog.LevelWarn))
 	if a.Config.HTTPURL != "" {
 		return nil, fmt.Errorf("%w: --http-url does not apply to the dashboard of another machine\nhint: start the coordinator with it instead", sweeps.ErrInvalid)

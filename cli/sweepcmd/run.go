@@ -1,6 +1,7 @@
 package sweepcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -123,6 +124,11 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 		if err := f.CheckData(ctx, a.Config.Data, false, a.Note); err != nil {
 			return err
 		}
+	}
+	remote := cmp.Or(a.Config.Coordinator, a.Config.TokenLoginAddress())
+	trainsHere := !home.InUse(a.Config.Home) || home.ServedByRun(a.Config.Home) // otherwise, the home's coordinator gets the sweep
+	if remote != "" && !a.Config.HomeFirst && trainsHere {
+		a.Note("note: swath run trains on this machine, not at the coordinator %s\nhint: to use its workers, run `swath submit` with the same file", remote)
 	}
 	return a.local.RunJob(ctx, job)
 }

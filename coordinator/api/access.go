@@ -17,8 +17,15 @@ import (
 // accessService lets machines and users join, and manages tokens and members.
 type accessService struct {
 	pb.UnimplementedAccessServiceServer
-	c      *coordinator.Coordinator
-	access *access.Authority // nil if the coordinator serves only its own machine
+	c         *coordinator.Coordinator
+	access    *access.Authority // nil if the coordinator serves only its own machine
+	dashboard Dashboard         // nil if there is none
+}
+
+// Dashboard is the HTTP server of a coordinator.
+type Dashboard interface {
+	// Locate returns its address for a client that reaches this machine at host. An empty host is detected.
+	Locate(host string) (url string, acceptsCertificates bool)
 }
 
 // requireAuthority returns the authority, or an error if the coordinator has no members.
@@ -84,4 +91,12 @@ func (s *accessService) Revoke(ctx context.Context, r *pb.RevokeRequest) (*pb.Re
 		err = s.c.RecordAuditEntry(ctx, "token revoke", r.GetName(), "")
 	}
 	return &pb.RevokeResponse{Tokens: wire.ConvertAll(tokens, wire.JoinTokenToProto), Members: wire.ConvertAll(members, wire.MemberToProto)}, err
+}
+
+func (s *accessService) GetDashboard(_ context.Context, r *pb.GetDashboardRequest) (*pb.GetDashboardResponse, error) {
+	var reply pb.GetDashboardResponse
+	if s.dashboard != nil {
+		reply.Url, reply.AcceptsCertificates = s.dashboard.Locate(r.GetHost())
+	}
+	return &reply, nil
 }

@@ -92,6 +92,8 @@ var allowedRoles = map[string]Roles{
 	pb.AccessService_ListAccess_FullMethodName:  Admin,
 	pb.AccessService_Revoke_FullMethodName:      Admin,
 
+	pb.AccessService_GetDashboard_FullMethodName: readers,
+
 	healthpb.Health_Check_FullMethodName:                              readers | Worker | Anyone,
 	healthpb.Health_List_FullMethodName:                               readers | Worker,
 	healthpb.Health_Watch_FullMethodName:                              readers | Worker,

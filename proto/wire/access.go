@@ -37,6 +37,13 @@ func (c *Client) Revoke(ctx context.Context, name string) ([]sweeps.JoinToken, [
 	return ConvertAll(r.GetTokens(), joinTokenFromProto), ConvertAll(r.GetMembers(), memberFromProto), nil
 }
 
+// Dashboard returns the dashboard's address, which is empty if there is none. If the dashboard listens on all interfaces, the address has
+// the given host, or else a detected one.
+func (c *Client) Dashboard(ctx context.Context, host string) (url string, acceptsCertificates bool, err error) {
+	r, err := c.access.GetDashboard(ctx, &pb.GetDashboardRequest{Host: host})
+	return r.GetUrl(), r.GetAcceptsCertificates(), c.translateError(err)
+}
+
 // ConvertAll converts every element of a list. An empty list becomes nil.
 func ConvertAll[A, B any](list []A, convert func(A) B) []B {
 	if len(list) == 0 {

@@ -740,6 +740,104 @@ func (x *RevokeResponse) GetMembers() []*Member {
 	return nil
 }
 
+// GetDashboardRequest asks for the dashboard's address.
+type GetDashboardRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Host          string                 `protobuf:"bytes,1,opt,name=host,proto3" json:"host,omitempty"` // the host to use if the dashboard listens on all interfaces; empty to detect it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetDashboardRequest) Reset() {
+	*x = GetDashboardRequest{}
+	mi := &file_swath_v1_access_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetDashboardRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetDashboardRequest) ProtoMessage() {}
+
+func (x *GetDashboardRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_access_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetDashboardRequest.ProtoReflect.Descriptor instead.
+func (*GetDashboardRequest) Descriptor() ([]byte, []int) {
+	return file_swath_v1_access_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *GetDashboardRequest) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
+// GetDashboardResponse has the dashboard's address.
+type GetDashboardResponse struct {
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	Url                 string                 `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`                                                             // empty if the coordinator serves no dashboard
+	AcceptsCertificates bool                   `protobuf:"varint,2,opt,name=accepts_certificates,json=acceptsCertificates,proto3" json:"accepts_certificates,omitempty"` // a member's certificate authenticates requests to url
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *GetDashboardResponse) Reset() {
+	*x = GetDashboardResponse{}
+	mi := &file_swath_v1_access_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetDashboardResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetDashboardResponse) ProtoMessage() {}
+
+func (x *GetDashboardResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_swath_v1_access_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetDashboardResponse.ProtoReflect.Descriptor instead.
+func (*GetDashboardResponse) Descriptor() ([]byte, []int) {
+	return file_swath_v1_access_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *GetDashboardResponse) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *GetDashboardResponse) GetAcceptsCertificates() bool {
+	if x != nil {
+		return x.AcceptsCertificates
+	}
+	return false
+}
+
 var File_swath_v1_access_proto protoreflect.FileDescriptor
 
 const file_swath_v1_access_proto_rawDesc = "" +
@@ -790,14 +888,20 @@ const file_swath_v1_access_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"i\n" +
 	"\x0eRevokeResponse\x12+\n" +
 	"\x06tokens\x18\x01 \x03(\v2\x13.swath.v1.JoinTokenR\x06tokens\x12*\n" +
-	"\amembers\x18\x02 \x03(\v2\x10.swath.v1.MemberR\amembers2\xd2\x02\n" +
+	"\amembers\x18\x02 \x03(\v2\x10.swath.v1.MemberR\amembers\")\n" +
+	"\x13GetDashboardRequest\x12\x12\n" +
+	"\x04host\x18\x01 \x01(\tR\x04host\"[\n" +
+	"\x14GetDashboardResponse\x12\x10\n" +
+	"\x03url\x18\x01 \x01(\tR\x03url\x121\n" +
+	"\x14accepts_certificates\x18\x02 \x01(\bR\x13acceptsCertificates2\xa1\x03\n" +
 	"\rAccessService\x125\n" +
 	"\x04Join\x12\x15.swath.v1.JoinRequest\x1a\x16.swath.v1.JoinResponse\x128\n" +
 	"\x05Renew\x12\x16.swath.v1.RenewRequest\x1a\x17.swath.v1.RenewResponse\x12J\n" +
 	"\vCreateToken\x12\x1c.swath.v1.CreateTokenRequest\x1a\x1d.swath.v1.CreateTokenResponse\x12G\n" +
 	"\n" +
 	"ListAccess\x12\x1b.swath.v1.ListAccessRequest\x1a\x1c.swath.v1.ListAccessResponse\x12;\n" +
-	"\x06Revoke\x12\x17.swath.v1.RevokeRequest\x1a\x18.swath.v1.RevokeResponseB\x1eZ\x1cswath/proto/swath/v1;swathv1b\x06proto3"
+	"\x06Revoke\x12\x17.swath.v1.RevokeRequest\x1a\x18.swath.v1.RevokeResponse\x12M\n" +
+	"\fGetDashboard\x12\x1d.swath.v1.GetDashboardRequest\x1a\x1e.swath.v1.GetDashboardResponseB\x1eZ\x1cswath/proto/swath/v1;swathv1b\x06proto3"
 
 var (
 	file_swath_v1_access_proto_rawDescOnce sync.Once
@@ -811,7 +915,7 @@ func file_swath_v1_access_proto_rawDescGZIP() []byte {
 	return file_swath_v1_access_proto_rawDescData
 }
 
-var file_swath_v1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_swath_v1_access_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_swath_v1_access_proto_goTypes = []any{
 	(*JoinRequest)(nil),           // 0: swath.v1.JoinRequest
 	(*JoinResponse)(nil),          // 1: swath.v1.JoinResponse
@@ -825,15 +929,17 @@ var file_swath_v1_access_proto_goTypes = []any{
 	(*ListAccessResponse)(nil),    // 9: swath.v1.ListAccessResponse
 	(*RevokeRequest)(nil),         // 10: swath.v1.RevokeRequest
 	(*RevokeResponse)(nil),        // 11: swath.v1.RevokeResponse
-	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
+	(*GetDashboardRequest)(nil),   // 12: swath.v1.GetDashboardRequest
+	(*GetDashboardResponse)(nil),  // 13: swath.v1.GetDashboardResponse
+	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
 }
 var file_swath_v1_access_proto_depIdxs = []int32{
 	6,  // 0: swath.v1.CreateTokenResponse.token:type_name -> swath.v1.JoinToken
-	12, // 1: swath.v1.JoinToken.created:type_name -> google.protobuf.Timestamp
-	12, // 2: swath.v1.JoinToken.expires:type_name -> google.protobuf.Timestamp
-	12, // 3: swath.v1.Member.joined:type_name -> google.protobuf.Timestamp
-	12, // 4: swath.v1.Member.expires:type_name -> google.protobuf.Timestamp
-	12, // 5: swath.v1.Member.revoked:type_name -> google.protobuf.Timestamp
+	14, // 1: swath.v1.JoinToken.created:type_name -> google.protobuf.Timestamp
+	14, // 2: swath.v1.JoinToken.expires:type_name -> google.protobuf.Timestamp
+	14, // 3: swath.v1.Member.joined:type_name -> google.protobuf.Timestamp
+	14, // 4: swath.v1.Member.expires:type_name -> google.protobuf.Timestamp
+	14, // 5: swath.v1.Member.revoked:type_name -> google.protobuf.Timestamp
 	6,  // 6: swath.v1.ListAccessResponse.tokens:type_name -> swath.v1.JoinToken
 	7,  // 7: swath.v1.ListAccessResponse.members:type_name -> swath.v1.Member
 	6,  // 8: swath.v1.RevokeResponse.tokens:type_name -> swath.v1.JoinToken
@@ -843,13 +949,15 @@ var file_swath_v1_access_proto_depIdxs = []int32{
 	4,  // 12: swath.v1.AccessService.CreateToken:input_type -> swath.v1.CreateTokenRequest
 	8,  // 13: swath.v1.AccessService.ListAccess:input_type -> swath.v1.ListAccessRequest
 	10, // 14: swath.v1.AccessService.Revoke:input_type -> swath.v1.RevokeRequest
-	1,  // 15: swath.v1.AccessService.Join:output_type -> swath.v1.JoinResponse
-	3,  // 16: swath.v1.AccessService.Renew:output_type -> swath.v1.RenewResponse
-	5,  // 17: swath.v1.AccessService.CreateToken:output_type -> swath.v1.CreateTokenResponse
-	9,  // 18: swath.v1.AccessService.ListAccess:output_type -> swath.v1.ListAccessResponse
-	11, // 19: swath.v1.AccessService.Revoke:output_type -> swath.v1.RevokeResponse
-	15, // [15:20] is the sub-list for method output_type
-	10, // [10:15] is the sub-list for method input_type
+	12, // 15: swath.v1.AccessService.GetDashboard:input_type -> swath.v1.GetDashboardRequest
+	1,  // 16: swath.v1.AccessService.Join:output_type -> swath.v1.JoinResponse
+	3,  // 17: swath.v1.AccessService.Renew:output_type -> swath.v1.RenewResponse
+	5,  // 18: swath.v1.AccessService.CreateToken:output_type -> swath.v1.CreateTokenResponse
+	9,  // 19: swath.v1.AccessService.ListAccess:output_type -> swath.v1.ListAccessResponse
+	11, // 20: swath.v1.AccessService.Revoke:output_type -> swath.v1.RevokeResponse
+	13, // 21: swath.v1.AccessService.GetDashboard:output_type -> swath.v1.GetDashboardResponse
+	16, // [16:22] is the sub-list for method output_type
+	10, // [10:16] is the sub-list for method input_type
 	10, // [10:10] is the sub-list for extension type_name
 	10, // [10:10] is the sub-list for extension extendee
 	0,  // [0:10] is the sub-list for field type_name
@@ -866,7 +974,7 @@ func file_swath_v1_access_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_swath_v1_access_proto_rawDesc), len(file_swath_v1_access_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

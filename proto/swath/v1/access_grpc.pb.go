@@ -21,11 +21,12 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	AccessService_Join_FullMethodName        = "/swath.v1.AccessService/Join"
-	AccessService_Renew_FullMethodName       = "/swath.v1.AccessService/Renew"
-	AccessService_CreateToken_FullMethodName = "/swath.v1.AccessService/CreateToken"
-	AccessService_ListAccess_FullMethodName  = "/swath.v1.AccessService/ListAccess"
-	AccessService_Revoke_FullMethodName      = "/swath.v1.AccessService/Revoke"
+	AccessService_Join_FullMethodName         = "/swath.v1.AccessService/Join"
+	AccessService_Renew_FullMethodName        = "/swath.v1.AccessService/Renew"
+	AccessService_CreateToken_FullMethodName  = "/swath.v1.AccessService/CreateToken"
+	AccessService_ListAccess_FullMethodName   = "/swath.v1.AccessService/ListAccess"
+	AccessService_Revoke_FullMethodName       = "/swath.v1.AccessService/Revoke"
+	AccessService_GetDashboard_FullMethodName = "/swath.v1.AccessService/GetDashboard"
 )
 
 // AccessServiceClient is the client API for AccessService service.
@@ -45,6 +46,8 @@ type AccessServiceClient interface {
 	ListAccess(ctx context.Context, in *ListAccessRequest, opts ...grpc.CallOption) (*ListAccessResponse, error)
 	// Revoke ends a token or a member at once, by id or name. NOT_FOUND: there is none.
 	Revoke(ctx context.Context, in *RevokeRequest, opts ...grpc.CallOption) (*RevokeResponse, error)
+	// GetDashboard returns the dashboard's address, even if the coordinator has no members. It grants no access.
+	GetDashboard(ctx context.Context, in *GetDashboardRequest, opts ...grpc.CallOption) (*GetDashboardResponse, error)
 }
 
 type accessServiceClient struct {
@@ -105,6 +108,16 @@ func (c *accessServiceClient) Revoke(ctx context.Context, in *RevokeRequest, opt
 	return out, nil
 }
 
+func (c *accessServiceClient) GetDashboard(ctx context.Context, in *GetDashboardRequest, opts ...grpc.CallOption) (*GetDashboardResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetDashboardResponse)
+	err := c.cc.Invoke(ctx, AccessService_GetDashboard_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AccessServiceServer is the server API for AccessService service.
 // All implementations must embed UnimplementedAccessServiceServer
 // for forward compatibility.
@@ -122,6 +135,8 @@ type AccessServiceServer interface {
 	ListAccess(context.Context, *ListAccessRequest) (*ListAccessResponse, error)
 	// Revoke ends a token or a member at once, by id or name. NOT_FOUND: there is none.
 	Revoke(context.Context, *RevokeRequest) (*RevokeResponse, error)
+	// GetDashboard returns the dashboard's address, even if the coordinator has no members. It grants no access.
+	GetDashboard(context.Context, *GetDashboardRequest) (*GetDashboardResponse, error)
 	mustEmbedUnimplementedAccessServiceServer()
 }
 
@@ -146,6 +161,9 @@ func (UnimplementedAccessServiceServer) ListAccess(context.Context, *ListAccessR
 }
 func (UnimplementedAccessServiceServer) Revoke(context.Context, *RevokeRequest) (*RevokeResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Revoke not implemented")
+}
+func (UnimplementedAccessServiceServer) GetDashboard(context.Context, *GetDashboardRequest) (*GetDashboardResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetDashboard not implemented")
 }
 func (UnimplementedAccessServiceServer) mustEmbedUnimplementedAccessServiceServer() {}
 func (UnimplementedAccessServiceServer) testEmbeddedByValue()                       {}
@@ -258,6 +276,24 @@ func _AccessService_Revoke_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AccessService_GetDashboard_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetDashboardRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccessServiceServer).GetDashboard(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AccessService_GetDashboard_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccessServiceServer).GetDashboard(ctx, req.(*GetDashboardRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // AccessService_ServiceDesc is the grpc.ServiceDesc for AccessService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -284,6 +320,10 @@ var AccessService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Revoke",
 			Handler:    _AccessService_Revoke_Handler,
+		},
+		{
+			MethodName: "GetDashboard",
+			Handler:    _AccessService_GetDashboard_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},
