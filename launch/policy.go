@@ -9,7 +9,7 @@ import (
 type ObservedJob struct {
 	Job
 	Present    bool          // the worker is connected, or still has a lease on trials
-	Busy       bool          // the worker is running trials
+	Busy       bool          // the worker is running trials, or is drained
 	WasPresent bool          // the worker has been present
 	AbsentFor  time.Duration // how long the job has been running without its worker being present
 	Foreign    bool          // another launcher, with other options, is managing the job
@@ -38,6 +38,9 @@ const (
 	WorkerExited Cause = "its worker has exited"
 	WorkerLost   Cause = "its worker is not connected to the coordinator"
 )
+
+// OutdatedJobReason is why the coordinator gives no trials to the worker of an outdated job.
+const OutdatedJobReason = "its job has other options or an older version than new jobs"
 
 // Plan is what brings a queue in line with the waiting trials.
 type Plan struct {

@@ -84,13 +84,26 @@ func (a *commands) serveCoordinator(ctx context.Context, membersOnly bool, flags
 	if err != nil {
 		return err
 	}
+	start, startErr := sshhosts.ThisStart(a.App, flags)
+	var outdated sshhosts.OutdatedJobs
+	if launcher != nil { // before serving, or a reconnecting worker could take a trial
+		outdated = sshhosts.FindOutdatedJobs(ctx, a.Config.Home, start)
+		a.host.DrainReason = outdated.DrainReason
+	}
+	for _, problem := range outdated.Problems {
+		a.Warn("%s", problem)
+	}
 	log := a.Logger(a.Stderr, slog.LevelInfo)
 	a.host.ServesLoginNodes = launcher != nil && membersOnly
 	s, dashboard, err := a.host.Serve(a.Config.Listen, membersOnly, log, nil)
 	if err != nil {
 		return err
 	}
-	if err := sshhosts.RecordStart(a.App, flags, s); err != nil {
+	if err := outdated.Save(a.Config.Home); err != nil {
+		a.Warn("cannot record the outdated jobs, so they would take trials after a restart: %v", err)
+	}
+	start.Address, start.ID = s.Addr, s.Coordinator.HomeID()
+	if err := errors.Join(startErr, home.SaveStartRecord(a.Config.Home, start)); err != nil {
 		a.Warn("cannot record the coordinator's flags, so swath up would start it without them: %v", err)
 	}
 	ctx, err = s.WatchStopFile(ctx)

@@ -347,6 +347,7 @@ func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue
 		Now:      console.Now, Note: a.Note, Message: console.ErrorLine,
 	}
 	if opt.server != nil {
+		options.StopWorker = launch.Slurm{Args: opt.args}.StopWorker
 		a.autoscaleWithRestarts(ctx, c, queue, options)
 		return nil
 	}

@@ -39,6 +39,8 @@ type Options struct {
 	Dormant  func(*sweeps.Sweep) bool // selects the sweeps that a run's coordinator leaves alone; nil for a coordinator that stays
 	DiskFull func() string            // why nothing new should begin; empty if there is room
 
+	DrainReason func(sweeps.Worker) string // see coordinator.Config
+
 	Standalone bool // no worker can join besides the one of this process
 
 	Quotas           map[string]sweeps.Quota // quotas by user name
@@ -151,7 +153,8 @@ func Serve(dir string, o Options) (*Server, error) {
 	s = &Server{
 		Addr: listener.Addr().String(), Authority: apiAuthority, dir: dir, stores: stores,
 		Coordinator: newCoordinator(stores, o.BackupTo, coordinator.Config{
-			Dispatch: dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer),
+			DrainReason: o.DrainReason,
+			Dispatch:    dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer),
 			OnReplaced: func(by sweeps.Generation) { s.stepDownIfReplaced(by) },
 			IsDormant:  o.Dormant, DiskFullReason: o.DiskFull,
 			Channels: slices.Sorted(maps.Keys(o.Channels)), MaxCommitDelay: coordinator.DefaultMaxCommitDelay,

@@ -1,6 +1,9 @@
 package server
 
-import "swath/cli/app"
+import (
+	"swath/cli/app"
+	"swath/sweeps"
+)
 
 // Host starts servers in this process.
 type Host struct {
@@ -14,7 +17,8 @@ type Host struct {
 	Standalone       bool   // see home.Options
 	inRun            bool   // the worker is in its coordinator's process
 
-	CoordinatorID string // see worker.Config
+	CoordinatorID string                     // see worker.Config
+	DrainReason   func(sweeps.Worker) string // see coordinator.Config
 }
 
 // NewHost returns the Host of an invocation.

@@ -52,7 +52,7 @@ func (a *Host) Serve(listen string, membersOnly bool, log *slog.Logger, dormant 
 	app.GCBallast()
 	o := home.Options{
 		Listen: listen, Advertise: a.Advertise, MembersOnly: membersOnly, Insecure: a.Insecure, Lease: a.Config.Lease, Log: log, Dormant: dormant, DiskFull: a.DiskReserveCheck(),
-		BackupTo: a.Config.BackupTo, BackupEvery: a.Config.BackupEvery, RestoreSource: a.RestoreSource, Standalone: a.Standalone,
+		BackupTo: a.Config.BackupTo, BackupEvery: a.Config.BackupEvery, RestoreSource: a.RestoreSource, Standalone: a.Standalone, DrainReason: a.DrainReason,
 		Channels: a.Config.Channels, Quotas: a.Config.Quotas, SharedPriorities: a.Config.SharedPriorities, CheckpointQuota: a.Config.CheckpointQuota,
 		ArtifactQuota: a.Config.ArtifactQuota, LogQuota: a.Config.LogQuota, SharedCheckpoints: a.Config.SharedCheckpoints,
 	}

@@ -12,6 +12,7 @@ import (
 
 	"swath/cli/home"
 	"swath/internal/fileio"
+	"swath/internal/plural"
 	"swath/launch"
 )
 
@@ -45,6 +46,7 @@ type coordinatorReply struct {
 	Problems     []string `json:"problems,omitempty"`
 	Launches     bool     `json:"launches,omitempty"` // it has a launcher
 	CanceledJobs int      `json:"canceled,omitempty"` // the number of the launcher's jobs
+	OutdatedJobs int      `json:"outdated,omitempty"` // the number of jobs that it drains, if it has just started
 	Python       string   `json:"python,omitempty"`   // that the jobs find, if it has just been read
 }
 
@@ -199,9 +201,14 @@ func (a *commands) ensureCoordinator(ctx context.Context, r coordinatorRequest) 
 		reply.Problems = append(reply.Problems, report.Problems...)
 	}
 	if !running {
-		return reply, a.startCoordinator(ctx, next, loginEnv)
+		err = a.startCoordinator(ctx, next, loginEnv)
+	} else {
+		err = a.replaceCoordinator(ctx, process, last, next, loginEnv)
 	}
-	return reply, a.replaceCoordinator(ctx, process, last, next, loginEnv)
+	outdated := loadOutdatedJobs(dir)
+	reply.OutdatedJobs = len(outdated.Options)
+	reply.Problems = append(reply.Problems, outdated.Problems...)
+	return reply, err
 }
 
 // describeUnmanagedCoordinator says how to stop a coordinator that swath up has not started.
@@ -303,6 +310,9 @@ func (a *commands) reportCoordinatorChange(reply coordinatorReply, addr, dir str
 	}
 	if reply.Launches && reply.Python != "" {
 		a.Note("Python of the jobs, unless the sweep file has a setup: %s", reply.Python)
+	}
+	if reply.OutdatedJobs > 0 {
+		a.Note("draining %s with other options or an older version; new trials run in new jobs", plural.Count(reply.OutdatedJobs, "Slurm job"))
 	}
 	a.reportCanceledJobs(reply)
 }

@@ -68,7 +68,7 @@ func (v flagValues) withOverrides(given flagValues) flagValues {
 // withAbsolutePaths makes the flags independent of the working directory.
 func (v flagValues) withAbsolutePaths() flagValues {
 	v = maps.Clone(v)
-	for _, name := range []string{"backup-to", "shared-checkpoints", "config"} {
+	for _, name := range []string{"backup-to", "shared-checkpoints", "config", "data"} {
 		if value := v.value(name); value != "" {
 			v[name] = []string{absolutePath(value)}
 		}
@@ -121,19 +121,14 @@ func (v flagValues) String() string {
 	return quoteArgs(words)
 }
 
-// RecordStart records how the coordinator in this process was started.
-func RecordStart(a *app.App, line *pflag.FlagSet, s *home.Server) error {
+// ThisStart describes how the coordinator in this process was started, except for its address and its home's id.
+func ThisStart(a *app.App, line *pflag.FlagSet) (home.StartRecord, error) {
 	program, err := os.Executable()
-	if err != nil {
-		return err
-	}
 	own := coordinatorFlagSet()
 	own.String("config", "", "")
+	own.String("data", "", "")
 	dir, _ := os.Getwd() // a deleted directory has no config file
-	return home.SaveStartRecord(a.Config.Home, home.StartRecord{
-		Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: givenFlags(line, own).withAbsolutePaths(), Dir: dir,
-		Address: s.Addr, ID: s.Coordinator.HomeID(),
-	})
+	return home.StartRecord{Build: home.ThisBuild(a.Version), Binary: home.BinaryAt(program), Flags: givenFlags(line, own).withAbsolutePaths(), Dir: dir}, err
 }
 
 // servesOtherMachines reports whether a coordinator that listens on addr uses TLS, and can be reached by workers.

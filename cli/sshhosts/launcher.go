@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -85,14 +86,14 @@ func (opt *upOptions) applyLauncher(hasHosts bool) error {
 	v := opt.coordinatorFlags
 	switch _, given := v[launchFlag]; {
 	case given && !v.hasLauncher(): // an empty --launch removes the launcher and its settings
-		v[maxFlag], v[launchArgFlag], v[launchWorkerFlag] = nil, nil, nil
+		v[maxFlag], v[launchArgFlag], v[launchWorkerFlag], v["data"] = nil, nil, nil, nil
 	case given && !hasHosts:
 		for pair := range slices.Chunk(opt.workerFlags, 2) {
 			switch pair[0] {
 			case "--slots", "--idle-exit", "--label", "--workdir":
 				v[launchWorkerFlag] = append(v[launchWorkerFlag], pair[0]+"="+pair[1])
-			case "--shared-checkpoints":
-				v["shared-checkpoints"] = pair[1:]
+			case "--shared-checkpoints", "--data": // jobs get these from the coordinator
+				v[strings.TrimPrefix(pair[0], "--")] = pair[1:]
 			default:
 				return fmt.Errorf("%s needs a HOST\nhint: jobs get the resources in the sweep file, and the sbatch options after --", pair[0])
 			}
@@ -140,14 +141,19 @@ func (a *commands) suspendLauncher(ctx context.Context, r coordinatorRequest, re
 	return func() { LauncherStopping.Set(a.Config.Home, false) }
 }
 
+// lastSlurmQueue returns the queue that has the jobs of a home's last coordinator.
+func lastSlurmQueue(dir string) (launch.Slurm, error) {
+	name, err := home.LoadOrCreateName(filepath.Join(dir, slurm, "name"))
+	return launch.Slurm{Name: name, Args: home.LastStart(dir).Flags[launchArgFlag]}, err
+}
+
 // cancelSlurmJobs cancels the launcher's jobs, and waits while their trials upload their checkpoints. It returns how many there were.
 func (a *commands) cancelSlurmJobs(ctx context.Context) (count int, _ error) {
 	const timeout = 3 * time.Minute // Slurm kills a job after KillWait, but may list it for much longer
-	name, err := home.LoadOrCreateName(filepath.Join(a.Config.Home, slurm, "name"))
+	queue, err := lastSlurmQueue(a.Config.Home)
 	if err != nil {
 		return 0, err
 	}
-	queue := launch.Slurm{Name: name, Args: home.LastStart(a.Config.Home).Flags[launchArgFlag]}
 	canceled := map[string]bool{}
 	for began := time.Now(); ; time.Sleep(time.Second) {
 		jobs, err := queue.Jobs(ctx)

@@ -56,7 +56,7 @@ TLS, on port 7420 if that is free. The host needs no worker of its own.
 
 With --launch slurm, the coordinator submits a job for each worker that waiting trials need. Name the
 cluster's login node with --on, or run the command there. Arguments after -- go to sbatch. Without HOST,
---slots, --idle-exit, --label and --workdir apply to the jobs.
+--slots, --idle-exit, --label, --data and --workdir apply to the jobs.
 
 Run the command again to restart or upgrade the coordinator and the workers; trials keep running. A newer
 coordinator is never downgraded. It keeps its flags, such as --listen and --backup-to, until you pass new

@@ -22,6 +22,7 @@ type Coordinator interface {
 	Sweep(ctx context.Context, name string) (*sweeps.SweepStatus, error)
 	Workers(ctx context.Context) ([]sweeps.WorkerStatus, error)
 	QueryTrials(ctx context.Context, sweep, where, sort string, limit int, fn func(*sweeps.Trial) bool) (sweeps.TrialNames, []string, error)
+	UnsentCheckpoints(ctx context.Context, sweep, trial string) ([]sweeps.UnsentCheckpoint, error)
 	ReportLauncher(ctx context.Context, r sweeps.LauncherReport) error
 	Revoke(ctx context.Context, name string) ([]sweeps.JoinToken, []sweeps.Member, error)
 }
@@ -47,6 +48,8 @@ type Options struct {
 	Note     func(format string, args ...any)
 	// InCoordinator says that nobody reads the notes, and that the launcher is restarted after it has given up.
 	InCoordinator bool
+	// StopWorker asks the worker of a job to exit. If it is nil, drained workers stay until their idle exit.
+	StopWorker func(ctx context.Context, job string) error
 	// Message formats an error as one line.
 	Message func(error) string
 }
@@ -201,6 +204,7 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 		jobs = k.observeJobs(listed, workers)
 		failure = k.reapEndedJobs(ctx, listed, workers) // before Demands, which needs the jobs that ran out of memory
 		defer k.revokeUnneededTokens(ctx, tokens)       // after jobs were canceled
+		k.stopDrainedWorkers(ctx, workers)
 	}
 	demands, unmet, err := Demands(ctx, k.client, k.queue, k.options.Slots, k.options.Labels, k.OOMJobs)
 	if err != nil {

@@ -24,6 +24,7 @@ type cluster struct {
 
 	sweep   sweeps.SweepStatus
 	workers []sweeps.WorkerStatus
+	unsent  []sweeps.UnsentCheckpoint
 	during  func() // happens in the middle of a pass, after the workers were listed
 	down    error  // of the coordinator
 	old     bool   // the coordinator accepts no reports
@@ -58,6 +59,10 @@ func (c *cluster) Workers(context.Context) ([]sweeps.WorkerStatus, error)     { 
 
 func (c *cluster) QueryTrials(context.Context, string, string, string, int, func(*sweeps.Trial) bool) (sweeps.TrialNames, []string, error) {
 	return sweeps.TrialNames{}, nil, nil
+}
+
+func (c *cluster) UnsentCheckpoints(context.Context, string, string) ([]sweeps.UnsentCheckpoint, error) {
+	return c.unsent, nil
 }
 
 func (c *cluster) ReportLauncher(_ context.Context, r sweeps.LauncherReport) error {
@@ -345,5 +350,39 @@ func TestJobsGrowWithTheLargestRequest(t *testing.T) {
 		if got := c.jobs[i].Need; got != want {
 			t.Errorf("job %s requests %+v, want %+v", c.jobs[i].ID, got, want)
 		}
+	}
+}
+
+func TestOutdatedJobIsStoppedAfterItsTrials(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		running          int
+		checkpointHolder sweeps.WorkerID
+		want             []string
+	}{
+		"idle":              {0, "other", []string{"1"}},
+		"busy":              {1, "other", nil},
+		"unsent checkpoint": {0, "w", nil},
+	} {
+		c := newCluster(t, 1, "")
+		c.pass("1", "1 test job is waiting")
+		c.jobs[0].State = launch.Running
+		c.workers = []sweeps.WorkerStatus{{Worker: sweeps.Worker{ID: "w", Name: "test-1"}, Connected: true, Running: test.running, NoTrials: launch.OutdatedJobReason}}
+		c.unsent = []sweeps.UnsentCheckpoint{{Worker: test.checkpointHolder}}
+		var stopped []string
+		k := c.autoscaler()
+		k.options.StopWorker = func(_ context.Context, id string) error {
+			stopped = append(stopped, id)
+			return nil
+		}
+		for range 2 {
+			if _, err := k.reconcile(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if !slices.Equal(stopped, test.want) {
+			t.Errorf("%s: the stopped jobs are %v, want %v", name, stopped, test.want)
+		}
+		c.pass("1 2", "1 test job is waiting")
 	}
 }

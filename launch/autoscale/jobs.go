@@ -22,6 +22,7 @@ type jobState struct {
 	Canceled     bool      `json:"canceled,omitempty"`    // the scheduler may list it for a while longer
 	AbsentSince  time.Time `json:"absent_since,omitzero"` // when it was first seen running without its worker
 	foreign      bool      // another launcher manages it
+	isDrained    bool      // it is outdated, and had no trials in the latest pass
 }
 
 // observeJobs matches the queue's jobs with the coordinator's workers, and updates the jobs' histories.
@@ -42,7 +43,7 @@ func (k *Autoscaler) observeJobs(listed []launch.Job, workers []sweeps.WorkerSta
 		for _, w := range workers {
 			if isWorkerOfJob(w, j.ID) {
 				o.Present = true
-				o.Busy = o.Busy || w.Running > 0
+				o.Busy = o.Busy || w.Running > 0 || w.NoTrials == launch.OutdatedJobReason
 			}
 		}
 		job.WasConnected = job.WasConnected || o.Present
