@@ -57,7 +57,7 @@ step_seeds() {
 
 # Simulates clusters whose workers, coordinator and store fail.
 step_sim() { each_seed sim 3000; }
-seeds_sim() { gotest -tags "$tags" ./coordinator/dispatch -count=1 -timeout 20m -run 'TestSimulation$' -sim.first "$1" -sim.seeds "$2"; }
+seeds_sim() { gotest -tags "$tags" ./coordinator/dispatch -count=1 -timeout 20m -run 'TestSimulation(WithBadHosts)?$' -sim.first "$1" -sim.seeds "$2"; }
 
 # Runs random sequences of commands against a real coordinator and worker.
 step_sequences() { each_seed sequences 18; }

@@ -14,6 +14,8 @@ type Exclusion struct {
 	Error    string   `json:"error"` // of the last failure
 	// NoFiles says that no trial has failed: see [Outcome.NoFiles].
 	NoFiles bool `json:"no_files,omitempty"`
+	// StartFailed says that the worker could not start the script, for example because the setup failed.
+	StartFailed bool `json:"start_failed,omitempty"`
 }
 
 // ExclusionWarning describes some of the sweep's exclusions, of which there must be at least one.
@@ -27,8 +29,12 @@ func (s *Sweep) ExclusionWarning(list []Exclusion) Warning {
 		w.Fix = fmt.Sprintf("to send the code and data, run `swath resume %s` on the machine that started the sweep", QuoteIfNeeded(s.Name))
 		return w
 	}
-	text := fmt.Sprintf("worker %s was excluded from this sweep%s, and its trials were moved, after %s failed there: %s",
-		x.Name, others, plural.Count(x.Failures, "trial"), x.Error)
+	failed := "failed"
+	if x.StartFailed {
+		failed = "failed to start"
+	}
+	text := fmt.Sprintf("worker %s was excluded from this sweep%s, and its trials were moved, after %s %s there: %s",
+		x.Name, others, plural.Count(x.Failures, "trial"), failed, x.Error)
 	w := Warning{Kind: WarnExcluded, Trial: WholeSweep, Problem: text}
 	if !s.State.Terminal() {
 		w.Fix = fmt.Sprintf("repair the worker, and run `swath resume %s` to use it again", QuoteIfNeeded(s.Name))

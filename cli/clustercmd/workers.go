@@ -63,6 +63,9 @@ func (a *commands) listWorkers(ctx context.Context) error {
 		return err
 	}
 	for _, x := range list {
+		for _, exclusion := range x.Exclusions {
+			a.PrintWrapped("%s", sweeps.BreakMessageIntoLines(exclusion))
+		}
 		if x.GPUNote != "" {
 			a.PrintWrapped("%s: %s", x.Name, x.GPUNote)
 		}

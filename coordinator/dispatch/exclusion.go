@@ -19,25 +19,33 @@ func (sw *sweep) exclusionIndex(w *worker) int {
 	return slices.IndexFunc(sw.Exclusions, func(x sweeps.Exclusion) bool { return x.Worker == w.ID })
 }
 
+// describeExclusion explains a worker's exclusion to someone who does not know the sweep.
+func (sw *sweep) describeExclusion(w *worker) string {
+	i := sw.exclusionIndex(w)
+	return "sweep " + sw.Name + ": " + sw.ExclusionWarning(sw.Exclusions[i:i+1]).String()
+}
+
 // excludeWorker gives the worker no more trials of the sweep, and runs the trials of its streak again.
 func (s *State) excludeWorker(now time.Time, sw *sweep, w *worker) {
 	st := sw.streaks[w]
-	sw.Exclusions = append(slices.Clip(sw.Exclusions), sweeps.Exclusion{Worker: w.ID, Name: w.Name, Failures: st.length, Error: st.lastError})
-	s.markDirty(sw)
-	s.recallQueued(w, func(q *queuedTrial) bool { return q.trial.Sweep == sw.ID })
+	s.addExclusion(sw, w, sweeps.Exclusion{Failures: st.length, Error: st.lastError, StartFailed: sw.repeatedStartFailures[w] != nil})
 	for _, t := range st.trials {
 		s.refundRetry(now, sw, w, t)
 	}
-	sw.clearStreak(w)
 }
 
 // excludeWithoutFiles gives no more trials of the sweep to a worker that cannot get its code or data. This says nothing about the
 // worker's health.
 func (s *State) excludeWithoutFiles(sw *sweep, w *worker, why string) {
-	if sw.excludes(w) {
-		return
+	if !sw.excludes(w) {
+		s.addExclusion(sw, w, sweeps.Exclusion{Error: why, NoFiles: true})
 	}
-	sw.Exclusions = append(slices.Clip(sw.Exclusions), sweeps.Exclusion{Worker: w.ID, Name: w.Name, Error: why, NoFiles: true})
+}
+
+func (s *State) addExclusion(sw *sweep, w *worker, x sweeps.Exclusion) {
+	x.Worker, x.Name = w.ID, w.Name
+	sw.Exclusions = append(slices.Clip(sw.Exclusions), x)
+	s.newExclusions = append(s.newExclusions, sw.describeExclusion(w))
 	s.markDirty(sw)
 	s.recallQueued(w, func(q *queuedTrial) bool { return q.trial.Sweep == sw.ID })
 	sw.clearStreak(w)

@@ -18,6 +18,11 @@ type workerHealth struct {
 
 	successfulWorkers map[sweeps.WorkerID]bool // the workers on which a trial finished
 	ownErrors         map[string]bool          // errors on those workers, which are therefore the trials' own; at most maxStreakTrials
+
+	unpreparedWorkers     map[sweeps.WorkerID]bool  // they began to prepare a trial, and have started none since
+	repeatedStartFailures map[*worker]*sweeps.Trial // a trial of the worker's streak that twice failed to start
+	// startDependsOnTrial says that a trial could not start on any worker that starts others, as when it names a dataset that nobody has.
+	startDependsOnTrial bool
 }
 
 // failureStreak is a worker's failures in a row, of different trials of one sweep.
@@ -39,12 +44,19 @@ type failureStreak struct {
 // nothing finishes anywhere.
 const maxStreakTrials = 100
 
-// recordSuccess records a trial that finished.
-func (r *workerHealth) recordSuccess(w *worker, t *sweeps.Trial) {
+func (r *workerHealth) addSuccessfulWorker(id sweeps.WorkerID) {
 	if r.successfulWorkers == nil {
 		r.successfulWorkers, r.ownErrors = map[sweeps.WorkerID]bool{}, map[string]bool{}
 	}
-	r.successfulWorkers[w.ID] = true
+	r.successfulWorkers[id] = true
+}
+
+// recordSuccess records a trial that finished.
+func (r *workerHealth) recordSuccess(w *worker, t *sweeps.Trial) {
+	r.addSuccessfulWorker(w.ID)
+	if !w.isPreparing(t.Sweep) { // the start of a short trial is not reported
+		delete(r.unpreparedWorkers, w.ID)
+	}
 	if st := r.streaks[w]; st != nil {
 		r.sporadicFailures += st.length
 		for _, failed := range st.trials {
@@ -67,6 +79,7 @@ func (r *workerHealth) recordTrialError(t *sweeps.Trial) {
 func (r *workerHealth) clearStreak(w *worker) {
 	st := r.streaks[w]
 	delete(r.streaks, w)
+	delete(r.repeatedStartFailures, w)
 	if st != nil && st.suspect {
 		r.suspects = slices.DeleteFunc(r.suspects, func(other *worker) bool { return other == w })
 	}

@@ -26,6 +26,10 @@ func (s *State) onPreparing(e AttemptPreparing) {
 		}
 		w.preparingTrials[t] = true
 		s.preparingCount++
+		if sw.unpreparedWorkers == nil {
+			sw.unpreparedWorkers = map[sweeps.WorkerID]bool{}
+		}
+		sw.unpreparedWorkers[w.ID] = true
 		w.excessQueued = max(w.excessQueued, len(w.preparingTrials))
 		if w.gpuShares[t.TrialKey] != nil && w.holdsGPUWhilePreparing(sw, t) {
 			s.send(Recall{w.ID, e.Ref})
@@ -49,6 +53,9 @@ func (s *State) clearPreparing(w *worker, t *sweeps.Trial) {
 	if w.preparingTrials[t] {
 		delete(w.preparingTrials, t)
 		s.preparingCount--
+	}
+	if w.recalledPreparingTrial == t {
+		w.recalledPreparingTrial = nil
 	}
 }
 
@@ -121,13 +128,16 @@ func (w *worker) startableQueueLength() (n int) {
 
 // mayUseLentSlot reports whether the worker may queue a trial of the sweep for a slot that another sweep's trial has lent.
 func (w *worker) mayUseLentSlot(sw *sweep) bool {
-	if len(w.preparingTrials) == 0 || w.startableQueueLength() >= w.lentSlots() {
-		return false
-	}
+	hasLentSlot := len(w.preparingTrials) > 0 && w.startableQueueLength() < w.lentSlots()
+	return hasLentSlot && !w.isPreparing(sw.ID) // otherwise it would wait for the same data
+}
+
+// isPreparing reports whether a trial of the sweep waits for its data or setup on the worker.
+func (w *worker) isPreparing(id sweeps.SweepID) bool {
 	for t := range w.preparingTrials {
-		if t.Sweep == sw.ID {
-			return false // it would wait for the same data
+		if t.Sweep == id {
+			return true
 		}
 	}
-	return true
+	return false
 }

@@ -26,6 +26,7 @@ func (s *State) recordWorkerOutcome(now time.Time, sw *sweep, w *worker, t *swee
 	if t.Outcome.OK() {
 		health.recordSuccess(w, t)
 		w.unfit = unfitEvidence{}
+		s.excludeForStartFailures(now, sw)
 		for _, other := range slices.Clone(health.suspects) {
 			s.excludeIfBlamed(now, sw, other)
 		}
@@ -42,6 +43,9 @@ func (s *State) recordWorkerOutcome(now time.Time, sw *sweep, w *worker, t *swee
 	}
 	if w.blamed || sw.excludes(w) {
 		s.refundRetry(now, sw, w, t) // the trial was already on the worker
+		return
+	}
+	if lostBeforeStart(t) && s.recordStartFailure(now, sw, w, t) {
 		return
 	}
 	if health.successfulWorkers[w.ID] {

@@ -44,7 +44,8 @@ func (w *pendingTrials) push(t *sweeps.Trial) {
 		w.byIndex = map[int64]*pendingEntry{}
 	}
 	_, hasFloor := w.memoryFloors[t.Index]
-	p := &pendingEntry{Trial: t, restrictsWorkers: hasFloor || lostBeforeStart(t) || t.Silent || needsNewRestoreFeatures(t) || len(w.restoreFailures[t.Index]) > 0}
+	neverStarted := lostBeforeStart(t) || wasReturned(t)
+	p := &pendingEntry{Trial: t, restrictsWorkers: hasFloor || neverStarted || t.Silent || needsNewRestoreFeatures(t) || len(w.restoreFailures[t.Index]) > 0}
 	w.byIndex[t.Index] = p
 	heap.Push(w.queueOf(p), p)
 }
@@ -133,7 +134,9 @@ func (q retryQueue) nextDueTime(ticked time.Time) (at time.Time) {
 
 // lostBeforeStart reports whether the trial's last attempt was lost with its worker before it
 // began.
-func lostBeforeStart(t *sweeps.Trial) bool { return t.Losses > 0 && t.Started.IsZero() }
+func lostBeforeStart(t *sweeps.Trial) bool {
+	return t.Losses > 0 && t.Started.IsZero() && !wasReturned(t)
+}
 
 // Len, Less, Swap, Push and Pop implement heap.Interface.
 func (q retryQueue) Len() int { return len(q) }

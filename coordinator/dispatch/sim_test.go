@@ -95,13 +95,14 @@ type sim struct {
 	disk    disk
 	witness witness
 
-	workers []*simWorker
-	users   []string                // who submit sweeps
-	halt    string                  // why the coordinator hands out no trials
-	dormant map[sweeps.SweepID]bool // that this coordinator leaves alone
-	session uint64
-	mail    []letter // in flight, both ways
-	calm    bool     // no more faults: the cluster must come to an end
+	workers    []*simWorker
+	users      []string                // who submit sweeps
+	halt       string                  // why the coordinator hands out no trials
+	dormant    map[sweeps.SweepID]bool // that this coordinator leaves alone
+	session    uint64
+	mail       []letter // in flight, both ways
+	calm       bool     // no more faults: the cluster must come to an end
+	unattended bool     // no user resumes sweeps or repairs workers
 	// survivors are the attempts that their workers must still have when they return from an outage.
 	survivors map[sweeps.AttemptRef]bool
 	steps     int
@@ -307,7 +308,7 @@ func (s *sim) step() {
 	s.now = s.now.Add(time.Duration(1+s.rng.IntN(400)) * time.Millisecond)
 	if !s.calm {
 		s.fault()
-	} else {
+	} else if !s.unattended {
 		s.relent()
 	}
 	for _, w := range s.workers {
@@ -494,6 +495,11 @@ func (s *sim) restart() {
 			}
 		}
 		s.state.Restore(s.now, sub, live)
+		for _, t := range s.disk.rows(id) {
+			if t.State == sweeps.TrialFinished && !t.IsReused() {
+				s.state.RestoreSuccessfulWorker(id, t.Worker)
+			}
+		}
 	}
 	if s.halt != "" {
 		_ = s.state.Step(s.now, Halt{s.halt}) // the loop looks before it does anything

@@ -25,6 +25,7 @@ type simWorker struct {
 	flaw      sweeps.Class // how all others end there; lost for those that cannot even begin. None: in any way
 	// Every attempt on brokenGPU fails with gpuError.
 	brokenGPU, gpuError string
+	setupEnd            time.Time // until then, all attempts are preparing
 }
 
 type simAttempt struct {
@@ -232,8 +233,8 @@ func (s *sim) receive(l letter) {
 		if e.From.Digest != "" {
 			a.done = e.From.Step
 		}
-		if s.rng.IntN(12) == 0 {
-			a.data = s.now.Add(time.Duration(s.rng.IntN(10_000)) * time.Millisecond)
+		if s.rng.IntN(12) == 0 || w.setupEnd.After(s.now) {
+			a.data = maxTime(w.setupEnd, s.now.Add(time.Duration(s.rng.IntN(10_000))*time.Millisecond))
 			s.post(w, AttemptPreparing{w.ID, e.Ref, true})
 		}
 		w.held[e.Ref] = a
@@ -429,6 +430,9 @@ func (s *sim) connect(w *simWorker) {
 	for _, ref := range h.Attempts {
 		t := s.disk.trials[ref.TrialKey]
 		mine := t != nil && t.State == sweeps.TrialRunning && t.Attempt == ref.Attempt && t.RunsOn(w.ID)
+		if mine && w.setupEnd.After(s.now) {
+			s.post(w, AttemptPreparing{w.ID, ref, true})
+		}
 		if !mine && !forgets[ref] {
 			s.failf("%s came with %v, which is over, and is not told so", w.ID, ref)
 		}

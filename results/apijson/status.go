@@ -117,7 +117,9 @@ type Worker struct {
 	Labels  map[string]string `json:"labels"`
 	Reason  string            `json:"reason,omitempty"` // why it gets no trials
 	GPUNote string            `json:"gpu_note,omitempty"`
-	Version string            `json:"version,omitempty"` // of its program
+	// Exclusions has one message for each active sweep that excludes the worker.
+	Exclusions []string `json:"exclusions,omitempty"`
+	Version    string   `json:"version,omitempty"` // of its program
 }
 
 // GPU is a GPU of a worker.
@@ -134,6 +136,7 @@ func FromWorker(w sweeps.WorkerStatus) Worker {
 	j := Worker{
 		Name: w.Name, ID: string(w.ID), State: workerState(w), Slots: w.Slots, Running: w.Running,
 		CPUs: w.Total.CPUs, GPUs: []GPU{}, Memory: w.Total.Memory, Labels: w.Labels, Reason: w.NoTrials, GPUNote: w.GPUNote, Version: w.Version,
+		Exclusions: w.Exclusions,
 	}
 	for _, g := range w.GPUs {
 		j.GPUs = append(j.GPUs, GPU{g.Index, g.ID, g.Model, g.Memory, g.Busy})

@@ -1,0 +1,95 @@
+package dispatch
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"swath/sweeps"
+)
+
+// One healthy worker, whose setup may be slow, finishes every trial without a user's help. The other workers either cannot start any
+// trial, or prepare forever.
+func TestSimulationWithBadHosts(t *testing.T) {
+	first, count := *simFirst, max(20, *simSeeds/10)
+	var trace func(string, ...any)
+	if *simSeed != 0 {
+		first, count, trace = *simSeed, 1, t.Logf
+	}
+	for seed := first; seed < first+count; seed++ {
+		s := newSimWithBadHosts(seed, trace)
+		restartStep := s.rng.IntN(1000)
+		for ; !s.finished() && len(s.errs) == 0; s.steps++ {
+			if s.steps == restartStep {
+				s.restart()
+			}
+			s.step()
+			if err := s.state.Check(); err != nil {
+				s.errs = append(s.errs, err)
+			}
+			if s.steps == 20_000 {
+				s.failf("the sweeps do not end")
+			}
+		}
+		if len(s.errs) == 0 {
+			s.checkBadHostResults()
+		}
+		if err := errors.Join(s.errs...); err != nil {
+			t.Fatalf("seed %d, step %d: %v", seed, s.steps, err)
+		}
+	}
+}
+
+func newSimWithBadHosts(seed uint64, trace func(string, ...any)) *sim {
+	s := newSim(seed, trace)
+	s.calm, s.unattended = true, true
+	s.cfg = DefaultConfig()
+	s.state, s.mail = New(s.cfg), nil
+	clear(s.subs)
+	for range 1 + s.rng.IntN(4) {
+		s.addWorker()
+	}
+	// A trial only moves to a worker that has finished one. So a sweep has more trials than the hanging workers can hold.
+	minTrials := 1
+	for i, w := range s.workers {
+		w.luck, w.flaw, w.brokenGPU = 10, "", ""
+		switch {
+		case i == 0:
+			w.setupEnd = s.now.Add(time.Duration(s.rng.IntN(3)) * time.Minute)
+		case s.rng.IntN(3) == 0:
+			w.setupEnd = s.now.AddDate(1, 0, 0)
+			minTrials += 2*w.Slots + w.Prefetch + len(w.GPUs)
+		default:
+			w.luck, w.flaw = 0, sweeps.ClassLost
+		}
+	}
+	for i := range 1 + s.rng.IntN(2) {
+		id := sweeps.SweepID(fmt.Sprintf("s%d", i))
+		s.plans[id] = simPlan{n: int64(minTrials + s.rng.IntN(20)), chain: 1, stride: 1}
+		policy := Policy{NoPrefetch: s.rng.IntN(3) == 0, Resources: []sweeps.Resources{{}, {GPUs: 1}, {NoGPU: true}}[s.rng.IntN(3)]}
+		s.subs[id] = Submit{Sweep: &sweeps.Sweep{ID: id, Name: string(id)}, Plan: s.plans[id], Policy: policy}
+		s.post(nil, s.subs[id])
+	}
+	return s
+}
+
+func (s *sim) checkBadHostResults() {
+	starts := map[sweeps.TrialKey]int{}
+	for attempt := range s.witness.began {
+		starts[attempt.TrialKey]++
+	}
+	// A trial may fail twice on each worker, and again after the restart. A recall may precede each of these attempts.
+	maxAttempts := 8 * len(s.workers)
+	for key, t := range s.disk.trials {
+		if t.State != sweeps.TrialFinished {
+			s.failf("trial %v is %s, want finished: %s", key, t.State, t.Outcome.Message)
+		}
+		if starts[key] != 1 {
+			s.failf("the script of trial %v started %d times, want once", key, starts[key])
+		}
+		if t.Attempt > maxAttempts {
+			s.failf("trial %v had %d attempts, want at most %d", key, t.Attempt, maxAttempts)
+		}
+	}
+}

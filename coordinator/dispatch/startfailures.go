@@ -1,0 +1,103 @@
+package dispatch
+
+import (
+	"slices"
+	"time"
+
+	"swath/sweeps"
+)
+
+// A worker may be unable to start a sweep's trials, for example because the setup fails there. After one trial has failed to start twice,
+// the sweep prefers its other workers. As soon as one of them has started a trial, the failing worker is excluded. If they all fail,
+// so do the trials.
+
+// recordStartFailure handles an attempt that a connected worker could not start. It reports whether the worker is now excluded.
+func (s *State) recordStartFailure(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) bool {
+	streak := sw.streaks[w]
+	failedElsewhere := slices.ContainsFunc(t.Past, func(p sweeps.PastAttempt) bool { return isStartFailure(p) && p.WorkerName != w.Name })
+	switch {
+	case sw.startDependsOnTrial:
+	case failedElsewhere && sw.hasStartedOn(w) && !sw.couldStartElsewhere(t, w):
+		sw.startDependsOnTrial = true
+		s.liftExclusions(sw, func(x sweeps.Exclusion) bool { return x.StartFailed })
+		sw.repeatedStartFailures = nil
+	case streak != nil && slices.Contains(streak.trials, t) && failedToStartOn(t, w):
+		if sw.repeatedStartFailures == nil {
+			sw.repeatedStartFailures = map[*worker]*sweeps.Trial{}
+		}
+		sw.repeatedStartFailures[w] = t
+		streak.lastError = t.Outcome.Describe()
+		s.excludeForStartFailures(now, sw)
+	}
+	return sw.excludes(w)
+}
+
+// excludeForStartFailures excludes the workers that repeatedly fail to start a trial, while others start theirs.
+func (s *State) excludeForStartFailures(now time.Time, sw *sweep) {
+	if len(sw.repeatedStartFailures) == 0 {
+		return
+	}
+	for _, w := range s.sortedWorkers {
+		if t := sw.repeatedStartFailures[w]; t != nil && sw.couldStartElsewhere(t, w) {
+			s.excludeWorker(now, sw, w)
+			s.nothingToAssign = false
+		}
+	}
+}
+
+// couldStartElsewhere reports whether another worker has started trials of the sweep, and has not failed to start this one.
+func (sw *sweep) couldStartElsewhere(t *sweeps.Trial, w *worker) bool {
+	return sw.requestOf(t).suitableWorkers.firstMatch(func(other *worker) bool {
+		isAvailable := other != w && !sw.excludes(other)
+		return isAvailable && sw.hasStartedOn(other) && !failedToStartOn(t, other)
+	}) != nil
+}
+
+// hasStartedOn reports whether the worker runs or has finished a trial of the sweep.
+func (sw *sweep) hasStartedOn(w *worker) bool {
+	for _, t := range w.running {
+		if t.Sweep == sw.ID && !t.Started.IsZero() {
+			return true
+		}
+	}
+	return sw.successfulWorkers[w.ID]
+}
+
+// avoidsAfterStartFailures reports whether the worker gets no trials until another one has tried to start some.
+func (s *State) avoidsAfterStartFailures(sw *sweep, w *worker) bool {
+	return sw.repeatedStartFailures[w] != nil &&
+		sw.request.suitableWorkers.firstMatch(func(other *worker) bool { return s.mayStillStartTrials(sw, other) }) != nil
+}
+
+func (s *State) mayStillStartTrials(sw *sweep, w *worker) bool {
+	return sw.repeatedStartFailures[w] == nil && (!s.avoidsWorker(sw, w) || w.holdsGPUWhilePreparing(sw, nil))
+}
+
+// deservesAnotherWorker reports whether a trial that w could not start must not fail yet, because another worker has started or is preparing
+// other trials. Otherwise, a few broken workers would use up its attempts.
+func (s *State) deservesAnotherWorker(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) bool {
+	tracksStartFailures := s.cfg.Quarantine > 0 && len(t.Machines) == 0 && !sw.startDependsOnTrial
+	if !tracksStartFailures || !lostBeforeStart(t) || !w.leaseEnd.After(now) {
+		return false
+	}
+	return sw.request.suitableWorkers.firstMatch(func(other *worker) bool {
+		isUntried := other != w && !failedToStartOn(t, other)
+		return isUntried && s.mayStillStartTrials(sw, other) && (sw.hasStartedOn(other) || other.isPreparing(sw.ID))
+	}) != nil
+}
+
+// mayRetryStartOn reports whether a trial may return to the worker that has just failed to start it. It does so once, rather than wait for a
+// busy worker: the second attempt shows whether the worker is broken.
+func (s *State) mayRetryStartOn(sw *sweep, w *worker, t *sweeps.Trial) bool {
+	return sw.streaks[w] != nil && !failedToStartOn(t, w) &&
+		sw.request.freeWorkers.firstMatch(func(other *worker) bool { return other != w && !s.avoidsWorker(sw, other) }) == nil
+}
+
+// failedToStartOn reports whether the worker could not start an attempt of the trial, other than the latest.
+func failedToStartOn(t *sweeps.Trial, w *worker) bool {
+	return slices.ContainsFunc(t.Past, func(p sweeps.PastAttempt) bool { return isStartFailure(p) && p.WorkerName == w.Name })
+}
+
+func isStartFailure(p sweeps.PastAttempt) bool {
+	return p.Outcome.Class == sweeps.ClassLost && p.Started.IsZero()
+}
