@@ -20,6 +20,10 @@ func (s *State) onPreparing(e AttemptPreparing) {
 	}
 	w := s.workers[e.Worker]
 	s.clearPreparing(w, t)
+	if e.Waits && w.isStartPresumed(t) {
+		t.Started = time.Time{}
+		s.dirtyTrials[t.TrialKey] = t
+	}
 	if e.Waits && t.Started.IsZero() && sw.machinesPerTrial() == 1 {
 		if w.preparingTrials == nil {
 			w.preparingTrials = map[*sweeps.Trial]bool{}

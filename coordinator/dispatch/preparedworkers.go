@@ -19,12 +19,20 @@ func (sw *sweep) isPrepared(w *worker) bool {
 
 // hasFreePreparedWorker reports whether a prepared worker could start the trial now.
 func (s *State) hasFreePreparedWorker(sw *sweep, t *sweeps.Trial) bool {
-	return len(sw.successfulWorkers) > 0 && sw.requestOf(t).freeWorkers.firstMatch(func(w *worker) bool {
-		if !sw.isPrepared(w) || !s.mayAssignTo(w, sw) {
+	if len(sw.successfulWorkers) == 0 {
+		return false
+	}
+	r, candidates := sw.request, &sw.request.freeWorkers
+	if sw.hasVaryingRequests() { // the trial's own request is not in the index
+		r = &request{needs: sw.requestedResources(t), requires: r.requires, avoidedGPUs: r.avoidedGPUs, fits: map[*worker]workerFit{}}
+		candidates = &sw.base.suitableWorkers
+	}
+	return candidates.firstMatch(func(w *worker) bool {
+		if !sw.isPrepared(w) || w.exclusiveTrial != nil || !w.fitsNow(r) {
 			return false
 		}
-		hasRoom := sw.hasEnoughMemoryOn(t, w) && (!t.Alone || len(w.running) == 0)
-		return hasRoom && s.mayRestoreOn(sw, t, w)
+		hasMemory := sw.hasEnoughMemoryOn(t, w) && (!t.Alone || len(w.running) == 0)
+		return hasMemory && s.mayAssignTo(w, sw) && s.mayRestoreOn(sw, t, w)
 	}) != nil
 }
 

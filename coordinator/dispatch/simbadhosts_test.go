@@ -3,13 +3,14 @@ package dispatch
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"swath/sweeps"
 )
 
-// One healthy worker, whose setup may be slow, finishes every trial without a user's help. The other workers either cannot start any
+// One healthy worker, whose setup may be slow, ends every sweep without a user's help. The other workers either cannot start any
 // trial, or prepare forever.
 func TestSimulationWithBadHosts(t *testing.T) {
 	first, count := *simFirst, max(20, *simSeeds/10)
@@ -29,7 +30,9 @@ func TestSimulationWithBadHosts(t *testing.T) {
 				s.errs = append(s.errs, err)
 			}
 			if s.steps == 20_000 {
-				s.failf("the sweeps do not end")
+				for _, sw := range s.state.sweepOrder {
+					s.failf("sweep %s does not end: %+v, %+v", sw.ID, sw.Counts, sw.workerHealth)
+				}
 			}
 		}
 		if len(s.errs) == 0 {
@@ -82,10 +85,14 @@ func (s *sim) checkBadHostResults() {
 	// A trial may fail twice on each worker, and again after the restart. A recall may precede each of these attempts.
 	maxAttempts := 8 * len(s.workers)
 	for key, t := range s.disk.trials {
-		if t.State != sweeps.TrialFinished {
+		// Until the healthy worker has a trial of the sweep, nothing shows that the other workers are at fault.
+		mustFinish := slices.ContainsFunc(s.disk.rows(key.Sweep), func(other *sweeps.Trial) bool {
+			return other.State == sweeps.TrialFinished && other.Assigned.Before(t.Ended)
+		})
+		if mustFinish && t.State != sweeps.TrialFinished {
 			s.failf("trial %v is %s, want finished: %s", key, t.State, t.Outcome.Message)
 		}
-		if starts[key] != 1 {
+		if starts[key] > 1 {
 			s.failf("the script of trial %v started %d times, want once", key, starts[key])
 		}
 		if t.Attempt > maxAttempts {

@@ -47,7 +47,7 @@ func (s *State) excludeForStartFailures(now time.Time, sw *sweep) {
 
 // couldStartElsewhere reports whether another worker has started trials of the sweep, and has not failed to start this one.
 func (sw *sweep) couldStartElsewhere(t *sweeps.Trial, w *worker) bool {
-	return sw.requestOf(t).suitableWorkers.firstMatch(func(other *worker) bool {
+	return sw.request.suitableWorkers.firstMatch(func(other *worker) bool {
 		isAvailable := other != w && !sw.excludes(other)
 		return isAvailable && sw.hasStartedOn(other) && !failedToStartOn(t, other)
 	}) != nil
@@ -56,7 +56,7 @@ func (sw *sweep) couldStartElsewhere(t *sweeps.Trial, w *worker) bool {
 // hasStartedOn reports whether the worker runs or has finished a trial of the sweep.
 func (sw *sweep) hasStartedOn(w *worker) bool {
 	for _, t := range w.running {
-		if t.Sweep == sw.ID && !t.Started.IsZero() {
+		if t.Sweep == sw.ID && !t.Started.IsZero() && !w.isStartPresumed(t) {
 			return true
 		}
 	}
@@ -73,16 +73,20 @@ func (s *State) mayStillStartTrials(sw *sweep, w *worker) bool {
 	return sw.repeatedStartFailures[w] == nil && (!s.avoidsWorker(sw, w) || w.holdsGPUWhilePreparing(sw, nil))
 }
 
-// deservesAnotherWorker reports whether a trial that w could not start must not fail yet, because another worker has started or is preparing
+// deservesAnotherWorker reports whether a trial that w could not start must not fail yet, because another worker holds or has finished
 // other trials. Otherwise, a few broken workers would use up its attempts.
 func (s *State) deservesAnotherWorker(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) bool {
 	tracksStartFailures := s.cfg.Quarantine > 0 && len(t.Machines) == 0 && !sw.startDependsOnTrial
 	if !tracksStartFailures || !lostBeforeStart(t) || !w.leaseEnd.After(now) {
 		return false
 	}
+	hasTrial := map[sweeps.WorkerID]bool{}
+	for _, other := range sw.running {
+		hasTrial[other.Worker] = true
+	}
 	return sw.request.suitableWorkers.firstMatch(func(other *worker) bool {
 		isUntried := other != w && !failedToStartOn(t, other)
-		return isUntried && s.mayStillStartTrials(sw, other) && (sw.hasStartedOn(other) || other.isPreparing(sw.ID))
+		return isUntried && s.mayStillStartTrials(sw, other) && (sw.successfulWorkers[other.ID] || hasTrial[other.ID])
 	}) != nil
 }
 
