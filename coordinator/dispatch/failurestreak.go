@@ -54,9 +54,7 @@ func (r *workerHealth) addSuccessfulWorker(id sweeps.WorkerID) {
 // recordSuccess records a trial that finished.
 func (r *workerHealth) recordSuccess(w *worker, t *sweeps.Trial) {
 	r.addSuccessfulWorker(w.ID)
-	if !w.isPreparing(t.Sweep) { // the start of a short trial is not reported
-		delete(r.unpreparedWorkers, w.ID)
-	}
+	delete(r.unpreparedWorkers, w.ID) // the start of a short trial is not reported
 	if st := r.streaks[w]; st != nil {
 		r.sporadicFailures += st.length
 		for _, failed := range st.trials {

@@ -14,7 +14,7 @@ func (s *State) RestoreSuccessfulWorker(id sweeps.SweepID, w sweeps.WorkerID) {
 
 // isPrepared reports whether the worker has finished a trial of the sweep, and has not had to prepare again since its last start.
 func (sw *sweep) isPrepared(w *worker) bool {
-	return sw.successfulWorkers[w.ID] && !sw.unpreparedWorkers[w.ID]
+	return sw.successfulWorkers[w.ID] && !sw.unpreparedWorkers[w.ID] && !w.isPreparing(sw.ID)
 }
 
 // hasFreePreparedWorker reports whether a prepared worker could start the trial now.
@@ -58,7 +58,7 @@ func (s *State) recallPreparingTrials() {
 		for t := range w.preparingTrials {
 			sw := s.sweeps[t.Sweep]
 			mustLeave := w.cordonReason != "" || sw.excludes(w)
-			canMove := !hasRecall[sw.ID] && s.isDispatching(sw) && !sw.isPrepared(w) && s.hasFreePreparedWorker(sw, t)
+			canMove := !hasRecall[sw.ID] && s.isDispatching(sw) && s.hasFreePreparedWorker(sw, t)
 			if (mustLeave || canMove) && (first == nil || compareKeys(t.TrialKey, first.TrialKey) < 0) {
 				first = t
 			}

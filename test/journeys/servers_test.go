@@ -157,3 +157,25 @@ func TestServersWithRestrictions(t *testing.T) {
 	gpu1.ok("test ! -e ~/stopped")
 	laptop.ok("swath workers")
 }
+
+// The setup fails on one server, and hangs on another.
+func TestUnevenServers(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, "good", "failing", "hanging")
+	l.servers[0].write("install.sh", "true\n")
+	l.servers[1].write("install.sh", "echo 'ERROR: no matching distribution' >&2; exit 1\n")
+	l.servers[2].write("install.sh", "sleep 3600\n")
+	laptop := l.laptop
+	laptop.write("project/sweep.yaml", laptop.read("project/sweep.yaml")+"\nsetup: sh ~/install.sh\n")
+	laptop.ok("swath up good failing hanging --slots 1")
+
+	l.allow(0)
+	run := laptop.start("swath run sweep.yaml")
+	awaitMessage(t, run, "failed to start there")
+	for _, command := range []string{"swath status lr-search 2>&1", "swath workers", "cat ~/.swath/up/coordinator.log"} {
+		laptop.ok(command).WantStdout(t, "worker failing", "no matching distribution", "swath resume lr-search")
+	}
+	l.allow(allTrials)
+	run.Wait().Want(t, 0)
+	l.checkResults("lr-search")
+}
