@@ -54,12 +54,20 @@ type cacheEntry struct {
 	inProgress atomic.Bool   // the directory was not ready, and is being made
 	done       chan struct{} // closed when err and endTime are set
 	err        error
+	isRetry    bool // the previous try failed
+	startTime  time.Time
 	endTime    time.Time
 	lastUsed   time.Time // when its use was last noted on disk
 }
 
-// retryAfter is how long a failure is returned without another try.
-const retryAfter = 30 * time.Second
+// retryDelay is how long a failure is returned without another try. The first failure may be transient, and a quick one is cheap to
+// repeat, so that a repair takes effect at once.
+func (e *cacheEntry) retryDelay() time.Duration {
+	if !e.isRetry {
+		return 0
+	}
+	return min(30*time.Second, 5*e.endTime.Sub(e.startTime))
+}
 
 // contains reports whether a directory is inside the cache.
 func (dc *dirCache) contains(dir string) bool {
@@ -99,10 +107,12 @@ func (dc *dirCache) ensure(at *attempt, name string, ready func(dir string) bool
 func (dc *dirCache) entryFor(a *Agent, dir string, ready func(dir string) bool, create func(ctx context.Context, dir string) error) *cacheEntry {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()
+	isRetry := false
 	if entry := dc.entries[dir]; entry != nil {
 		select {
 		case <-entry.done:
-			failedRecently := entry.err != nil && !errors.Is(entry.err, errUnwanted) && time.Since(entry.endTime) < retryAfter
+			isRetry = entry.err != nil && !errors.Is(entry.err, errUnwanted)
+			failedRecently := isRetry && time.Since(entry.endTime) < entry.retryDelay()
 			isReady := entry.err == nil && ready(dir)
 			if isReady || failedRecently {
 				return entry
@@ -111,7 +121,7 @@ func (dc *dirCache) entryFor(a *Agent, dir string, ready func(dir string) bool, 
 			return entry
 		}
 	}
-	entry := &cacheEntry{done: make(chan struct{})}
+	entry := &cacheEntry{done: make(chan struct{}), isRetry: isRetry, startTime: time.Now()}
 	if dc.entries == nil {
 		dc.entries = map[string]*cacheEntry{}
 	}

@@ -19,7 +19,7 @@ type workerHealth struct {
 	successfulWorkers map[sweeps.WorkerID]bool // the workers on which a trial finished
 	ownErrors         map[string]bool          // errors on those workers, which are therefore the trials' own; at most maxStreakTrials
 
-	unpreparedWorkers     map[sweeps.WorkerID]bool  // they began to prepare a trial, and have started none since
+	unpreparedWorkers     map[sweeps.WorkerID]bool  // they gave back a preparing trial, and have started none since
 	repeatedStartFailures map[*worker]*sweeps.Trial // a trial of the worker's streak that twice failed to start
 	// startDependsOnTrial says that a trial could not start on any worker that starts others, as when it names a dataset that nobody has.
 	startDependsOnTrial bool
@@ -44,16 +44,12 @@ type failureStreak struct {
 // nothing finishes anywhere.
 const maxStreakTrials = 100
 
-func (r *workerHealth) addSuccessfulWorker(id sweeps.WorkerID) {
+// recordSuccess records a trial that finished.
+func (r *workerHealth) recordSuccess(w *worker, t *sweeps.Trial) {
 	if r.successfulWorkers == nil {
 		r.successfulWorkers, r.ownErrors = map[sweeps.WorkerID]bool{}, map[string]bool{}
 	}
-	r.successfulWorkers[id] = true
-}
-
-// recordSuccess records a trial that finished.
-func (r *workerHealth) recordSuccess(w *worker, t *sweeps.Trial) {
-	r.addSuccessfulWorker(w.ID)
+	r.successfulWorkers[w.ID] = true
 	delete(r.unpreparedWorkers, w.ID) // the start of a short trial is not reported
 	if st := r.streaks[w]; st != nil {
 		r.sporadicFailures += st.length

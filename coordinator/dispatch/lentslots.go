@@ -30,10 +30,6 @@ func (s *State) onPreparing(e AttemptPreparing) {
 		}
 		w.preparingTrials[t] = true
 		s.preparingCount++
-		if sw.unpreparedWorkers == nil {
-			sw.unpreparedWorkers = map[sweeps.WorkerID]bool{}
-		}
-		sw.unpreparedWorkers[w.ID] = true
 		w.excessQueued = max(w.excessQueued, len(w.preparingTrials))
 		if w.gpuShares[t.TrialKey] != nil && w.holdsGPUWhilePreparing(sw, t) {
 			s.send(Recall{w.ID, e.Ref})

@@ -1,25 +1,35 @@
 package dispatch
 
-import "swath/sweeps"
+import (
+	"slices"
+
+	"swath/sweeps"
+)
 
 // A worker may prepare forever: its setup hangs, or the data does not fit on its disk. So a trial that waits for this is recalled when a prepared
 // worker is free. The worker's setup continues, and a partial copy resumes with its next trial.
 
-// RestoreSuccessfulWorker records that a worker finished a trial of a restored sweep before the coordinator restarted.
-func (s *State) RestoreSuccessfulWorker(id sweeps.SweepID, w sweeps.WorkerID) {
-	if sw := s.sweeps[id]; sw != nil {
-		sw.addSuccessfulWorker(w)
+// maxStoredWorkers bounds [sweeps.Sweep.PreparedWorkers], because the sweep's record is written with every commit.
+const maxStoredWorkers = 8
+
+// storePreparedWorker remembers across restarts and reruns that a worker has finished a trial.
+func (s *State) storePreparedWorker(sw *sweep, w *worker) {
+	if !sw.successfulWorkers[w.ID] && !slices.Contains(sw.PreparedWorkers, w.ID) {
+		kept := sw.PreparedWorkers[max(0, len(sw.PreparedWorkers)+1-maxStoredWorkers):]
+		sw.PreparedWorkers = append(slices.Clip(kept), w.ID)
+		s.markDirty(sw)
 	}
 }
 
-// isPrepared reports whether the worker has finished a trial of the sweep, and has not had to prepare again since its last start.
+// isPrepared reports whether the worker has finished a trial of the sweep, and does not have to prepare again, as after an edit.
 func (sw *sweep) isPrepared(w *worker) bool {
-	return sw.successfulWorkers[w.ID] && !sw.unpreparedWorkers[w.ID] && !w.isPreparing(sw.ID)
+	hasFinishedTrial := sw.successfulWorkers[w.ID] || slices.Contains(sw.PreparedWorkers, w.ID)
+	return hasFinishedTrial && !sw.unpreparedWorkers[w.ID] && !w.isPreparing(sw.ID)
 }
 
 // hasFreePreparedWorker reports whether a prepared worker could start the trial now.
 func (s *State) hasFreePreparedWorker(sw *sweep, t *sweeps.Trial) bool {
-	if len(sw.successfulWorkers) == 0 {
+	if len(sw.PreparedWorkers) == 0 {
 		return false
 	}
 	r, candidates := sw.request, &sw.request.freeWorkers
@@ -57,7 +67,7 @@ func (s *State) recallPreparingTrials() {
 		var first *sweeps.Trial
 		for t := range w.preparingTrials {
 			sw := s.sweeps[t.Sweep]
-			mustLeave := w.cordonReason != "" || sw.excludes(w)
+			mustLeave := w.cordonReason != "" || w.unschedulableReason != "" || sw.excludes(w)
 			canMove := !hasRecall[sw.ID] && s.isDispatching(sw) && s.hasFreePreparedWorker(sw, t)
 			if (mustLeave || canMove) && (first == nil || compareKeys(t.TrialKey, first.TrialKey) < 0) {
 				first = t
@@ -65,6 +75,11 @@ func (s *State) recallPreparingTrials() {
 		}
 		if first != nil {
 			w.recalledPreparingTrial, hasRecall[first.Sweep] = first, true
+			sw := s.sweeps[first.Sweep]
+			if sw.unpreparedWorkers == nil {
+				sw.unpreparedWorkers = map[sweeps.WorkerID]bool{}
+			}
+			sw.unpreparedWorkers[w.ID] = true
 			s.send(Recall{w.ID, latestAttemptRef(first)})
 		}
 	}

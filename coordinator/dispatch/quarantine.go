@@ -24,6 +24,7 @@ func (s *State) recordWorkerOutcome(now time.Time, sw *sweep, w *worker, t *swee
 	}
 	health := &sw.workerHealth
 	if t.Outcome.OK() {
+		s.storePreparedWorker(sw, w)
 		health.recordSuccess(w, t)
 		w.unfit = unfitEvidence{}
 		s.excludeForStartFailures(now, sw)

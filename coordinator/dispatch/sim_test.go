@@ -495,11 +495,6 @@ func (s *sim) restart() {
 			}
 		}
 		s.state.Restore(s.now, sub, live)
-		for _, t := range s.disk.rows(id) {
-			if t.State == sweeps.TrialFinished && !t.IsReused() {
-				s.state.RestoreSuccessfulWorker(id, t.Worker)
-			}
-		}
 	}
 	if s.halt != "" {
 		_ = s.state.Step(s.now, Halt{s.halt}) // the loop looks before it does anything

@@ -57,7 +57,7 @@ func TestSimulationCallsEveryMethod(t *testing.T) {
 	called := []string{
 		"CountTrialsOnWorkers", "CurrentUsage", "Explain", "ExplainNext", "HaltReason", "IsCurrentAttempt", "IsIdle", "IsStarting",
 		"QuotaReasons", "RunTime", "StartedTrialCounts", "Workers", // by query
-		"Assign", "Check", "HasMoreWork", "NextWake", "RegisterName", "Restore", "RestoreCordons", "RestoreSuccessfulWorker", "Step", "TakeChanges", "TakeEffects",
+		"Assign", "Check", "HasMoreWork", "NextWake", "RegisterName", "Restore", "RestoreCordons", "Step", "TakeChanges", "TakeEffects",
 		"RestoreUsage", // the simulation has no quotas of hours
 	}
 	for method := range reflect.TypeFor[*State]().Methods() {

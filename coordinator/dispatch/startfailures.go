@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -67,6 +68,11 @@ func (sw *sweep) hasStartedOn(w *worker) bool {
 func (s *State) avoidsAfterStartFailures(sw *sweep, w *worker) bool {
 	return sw.repeatedStartFailures[w] != nil &&
 		sw.request.suitableWorkers.firstMatch(func(other *worker) bool { return s.mayStillStartTrials(sw, other) }) != nil
+}
+
+func (sw *sweep) describeStartFailure(w *worker) string {
+	return fmt.Sprintf("worker %s gets no trials of %s until another worker has tried to start one, or you resume the sweep: %s",
+		w.Name, sw.Name, sw.streaks[w].lastError)
 }
 
 func (s *State) mayStillStartTrials(sw *sweep, w *worker) bool {

@@ -162,8 +162,8 @@ func TestServersWithRestrictions(t *testing.T) {
 func TestUnevenServers(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, "good", "failing", "hanging")
-	l.servers[0].write("install.sh", "true\n")
-	l.servers[1].write("install.sh", "echo 'ERROR: no matching distribution' >&2; exit 1\n")
+	l.servers[0].write("install.sh", `cp ~/"my envs"/project/lib/*/site-packages/* "$VIRTUAL_ENV"/lib/*/site-packages/`)
+	l.servers[1].write("install.sh", "echo run >>~/runs; echo 'ERROR: no matching distribution' >&2; exit 1\n")
 	l.servers[2].write("install.sh", "sleep 3600\n")
 	laptop := l.laptop
 	laptop.write("project/sweep.yaml", laptop.read("project/sweep.yaml")+"\nsetup: sh ~/install.sh\n")
@@ -174,6 +174,9 @@ func TestUnevenServers(t *testing.T) {
 	awaitMessage(t, run, "failed to start there")
 	for _, command := range []string{"swath status lr-search 2>&1", "swath workers", "cat ~/.swath/up/coordinator.log"} {
 		laptop.ok(command).WantStdout(t, "worker failing", "no matching distribution", "swath resume lr-search")
+	}
+	if runs := l.servers[1].read("runs"); runs != "run\nrun\n" {
+		t.Errorf("the failing setup logged %q, want two runs before the exclusion", runs)
 	}
 	l.allow(allTrials)
 	run.Wait().Want(t, 0)
