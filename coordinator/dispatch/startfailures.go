@@ -99,7 +99,8 @@ func (s *State) deservesAnotherWorker(now time.Time, sw *sweep, w *worker, t *sw
 // mayRetryStartOn reports whether a trial may return to the worker that has just failed to start it. It does so once, rather than wait for a
 // busy worker: the second attempt shows whether the worker is broken.
 func (s *State) mayRetryStartOn(sw *sweep, w *worker, t *sweeps.Trial) bool {
-	return sw.streaks[w] != nil && !failedToStartOn(t, w) &&
+	isFirstFailure := sw.streaks[w] != nil && !failedToStartOn(t, w)
+	return isFirstFailure && w.fitsNow(sw.request) &&
 		sw.request.freeWorkers.firstMatch(func(other *worker) bool { return other != w && !s.avoidsWorker(sw, other) }) == nil
 }
 
