@@ -3,6 +3,7 @@ package results
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/expr-lang/expr/ast"
@@ -174,4 +175,14 @@ func startLocation(n ast.Node) file.Location {
 	default:
 		return n.Location()
 	}
+}
+
+// JoinFilters returns a filter for the trials that match all of these. An empty filter matches every trial.
+func JoinFilters(filters []string) string {
+	filters = slices.DeleteFunc(slices.Clone(filters), func(f string) bool { return strings.TrimSpace(f) == "" })
+	joined := strings.Join(filters, ") && (")
+	if len(filters) > 1 {
+		return "(" + joined + ")"
+	}
+	return joined
 }

@@ -37,6 +37,7 @@ type stringListFlag []string
 func (r *stringListFlag) String() string     { return strings.Join(*r, ", ") }
 func (r *stringListFlag) Set(s string) error { *r = append(*r, s); return nil }
 func (r *stringListFlag) Type() string       { return "string" }
+func (r *stringListFlag) Repeatable()        {}
 
 func (a *commands) plotCommand() *cobra.Command {
 	var opt plotOptions

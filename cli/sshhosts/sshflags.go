@@ -35,6 +35,7 @@ type sshFlag func(string) error
 func (f sshFlag) Set(value string) error { return f(value) }
 func (sshFlag) String() string           { return "" }
 func (sshFlag) Type() string             { return "string" }
+func (sshFlag) Repeatable()              {}
 
 func (s *sshFlags) addFlags(f *pflag.FlagSet) {
 	for _, flag := range []struct{ name, short, usage string }{

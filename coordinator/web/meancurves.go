@@ -39,7 +39,7 @@ func (s *Server) serveMeanCurves(w http.ResponseWriter, r *http.Request, c *coor
 	if err != nil {
 		return err
 	}
-	rows, matching, err := d.Sample(r.FormValue("where"), maxTrialsForMeans)
+	rows, matching, err := d.Sample(requestedFilter(r), maxTrialsForMeans)
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func (s *Server) serveTrials(w http.ResponseWriter, r *http.Request, c *coordina
 	if err != nil {
 		return err
 	}
-	found, err := d.Select(results.Question{Where: r.FormValue("where"), Sort: r.FormValue("sort"), Limit: limit})
+	found, err := d.Select(results.Question{Where: requestedFilter(r), Sort: r.FormValue("sort"), Limit: limit})
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func (s *Server) serveMatchingIndices(w http.ResponseWriter, r *http.Request, c 
 	if err != nil {
 		return err
 	}
-	found, sweepNames, err := d.MatchingTrials(r.FormValue("where"))
+	found, sweepNames, err := d.MatchingTrials(requestedFilter(r))
 	if err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (s *Server) analyzeSweep(r *http.Request, c *coordinator.Coordinator) (*ana
 	if err != nil {
 		return nil, err
 	}
-	where := r.FormValue("where")
+	where := requestedFilter(r)
 	labelled := r.FormValue("labelled") == "true"
 	return memoize(d, fmt.Sprint("answer ", labelled, where), func() (*analysis.Conclusion, error) {
 		found, err := analysis.ConcludeDataset(d.Dataset, where)
@@ -252,7 +252,7 @@ func (s *Server) serveImportance(w http.ResponseWriter, r *http.Request, c *coor
 	if err != nil {
 		return err
 	}
-	where := r.FormValue("where")
+	where := requestedFilter(r)
 	out, err := memoize(d, "importance "+where, func() (importances, error) {
 		found, total, err := analysis.SampledImportances(d.Dataset, d.file, where, maxImportanceTrials)
 		return importances{
@@ -425,3 +425,6 @@ func (s *Server) serveLog(w http.ResponseWriter, r *http.Request, c *coordinator
 		return err == nil
 	})
 }
+
+// requestedFilter combines the request's parameters called where, like the flags of the command line.
+func requestedFilter(r *http.Request) string { return results.JoinFilters(r.URL.Query()["where"]) }

@@ -34,7 +34,7 @@ func (s *Server) serveWinners(w http.ResponseWriter, r *http.Request, c *coordin
 	if len(d.parts) > 0 {
 		return fmt.Errorf("%w: each sweep has its own winner\nhint: name one sweep", sweeps.ErrInvalid)
 	}
-	where := r.FormValue("where")
+	where := requestedFilter(r)
 	list, err := memoize(d, "best "+where, func() ([]winner, error) { return d.winners(where) })
 	if err != nil {
 		return err

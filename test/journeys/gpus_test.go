@@ -104,5 +104,5 @@ func TestOneBrokenGPU(t *testing.T) {
 		t.Errorf("the repaired GPU is still out of service:\n%s", listed)
 	}
 	m.ok("swath run sweep.yaml --name repaired --set model=small")
-	m.ok(`swath results repaired --format csv --where 'gpu contains "GPU-0001"' --columns state,device`).WantStdout(t, "finished,1")
+	m.ok(`swath results repaired --format csv --where 'gpu contains "GPU-0001"' --where 'state == "finished"' --columns state,device`).WantStdout(t, "finished,1")
 }
