@@ -31,5 +31,11 @@ func (file includeResolver) read(name string) ([]byte, error) {
 	if !filepath.IsAbs(name) && !fileio.Exists(name) {
 		name = filepath.Join(filepath.Dir(string(file)), name)
 	}
-	return os.ReadFile(name)
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }() // opened for reading
+	const maxTableSize = 64 << 20    // its values are submitted in one message
+	return fileio.ReadLimited(f, maxTableSize)
 }

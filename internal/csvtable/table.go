@@ -29,6 +29,8 @@ type Options struct {
 	MaxRows int
 	// KeepSummaries keeps rows such as totals and means.
 	KeepSummaries bool
+	// Verbatim leaves cells and rows as they are, for a table that no spreadsheet has formatted.
+	Verbatim bool
 }
 
 // ErrNoHeader means that the file has no line of column names.
@@ -63,6 +65,9 @@ func Read(text string, opt Options) (*Table, error) {
 	}
 	if err := t.alignRows(); err != nil {
 		return nil, err
+	}
+	if opt.Verbatim {
+		return t, nil
 	}
 	if err := t.normalizeNumbers(delimiter, opt.Numeric); err != nil {
 		return nil, err

@@ -63,6 +63,7 @@ func writeTables[R writer[results.Cursor], P writer[results.SeriesRow]](
 	}
 	rules := s.Spec.RankingRules()
 	rules.Origins = map[int64]sweeps.OriginKind{}
+	rules.Params = map[int64]json.RawMessage{}
 	rules.Warnings = s.ResultWarnings()
 	err = writeFileAtomically(path, func(w io.Writer) error {
 		out, err := trials(w, results.ExportColumns(fields))
@@ -71,6 +72,9 @@ func writeTables[R writer[results.Cursor], P writer[results.SeriesRow]](
 		}
 		err = s.forEachTrial(func(t *sweeps.Trial, at results.Cursor) error {
 			n.Trials++
+			if !isSingleTable && n.Trials <= sweeps.MaxImportedTrials { // only an import reads them, and they stay in memory
+				rules.Params[t.Index] = t.Params.JSON()
+			}
 			if kind := t.Origin.Kind; kind.AddsSeed() || kind.Extends() {
 				rules.Origins[t.Index] = kind
 			}

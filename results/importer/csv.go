@@ -7,16 +7,20 @@ import (
 	"strings"
 
 	"swath/internal/csvtable"
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
+// exportedHeader matches the start of a table that swath wrote, in which "0,1" is a string and no decimal number.
+var exportedHeader = lazyregexp.New(`^trial,index,(state|metric),.*,(ended|time)\n`)
+
 // fromCSV reads a CSV file. metrics are the columns that the user named with --metric.
-func fromCSV(text string, metrics []string) (*table, error) {
+func fromCSV(text string, maxRows int, metrics []string) (*table, error) {
 	numeric := func(name string) bool {
 		r := classifyByPrefix(name).role
 		return r == roleMetric || r == roleBest || slices.ContainsFunc(metrics, func(m string) bool { return normalizeName(m) == normalizeName(name) || strings.HasSuffix(m, "="+name) })
 	}
-	cells, err := csvtable.Read(text, csvtable.Options{Numeric: numeric, MaxRows: sweeps.MaxImportedTrials})
+	cells, err := csvtable.Read(text, csvtable.Options{Numeric: numeric, MaxRows: maxRows, Verbatim: exportedHeader().MatchString(text)})
 	var rows csvtable.TooManyRowsError
 	switch {
 	case errors.As(err, &rows):

@@ -41,14 +41,14 @@ func fromDirectory(dir string) (*table, error) {
 
 // fromExport reads what `swath export` wrote: the trials, and their points.
 func fromExport(dir, extension string) (*table, error) {
-	t, err := readTable(filepath.Join(dir, "trials"+extension), nil)
+	t, err := readTable(filepath.Join(dir, "trials"+extension), nil, runLimits)
 	if err != nil {
 		return nil, err
 	}
 	if t.rules, err = readRankingRules(dir); err != nil {
 		return nil, err
 	}
-	series, err := readTable(filepath.Join(dir, "series"+extension), nil)
+	series, err := readTable(filepath.Join(dir, "series"+extension), nil, seriesLimits)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errNoRuns) {
 		return t, nil
 	}

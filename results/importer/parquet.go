@@ -14,13 +14,13 @@ import (
 )
 
 // fromParquet reads the columns that have a single value in each row.
-func fromParquet(source []byte) (*table, error) {
+func fromParquet(source []byte, maxRows int) (*table, error) {
 	file, err := parquet.OpenFile(bytes.NewReader(source), int64(len(source)))
 	if err != nil {
 		return nil, fmt.Errorf("read Parquet: %w", err)
 	}
-	if err := checkRunCount(file.NumRows()); err != nil {
-		return nil, err
+	if maxRows > 0 && file.NumRows() > int64(maxRows) {
+		return nil, checkRunCount(file.NumRows())
 	}
 	t, place := &table{}, map[int]int{} // from a column's index in the file to its index in the table
 	units := make([]time.Duration, len(file.Schema().Columns()))

@@ -14,7 +14,7 @@ import (
 //
 //  1. a prefix, as in params.lr (rolePrefixes);
 //  2. the columns of a recognized tool (toolColumns), and those of many tools (commonColumns);
-//  3. the position, in a table that swath wrote;
+//  3. the position, in a table that swath wrote, which overrides the conventions of other tools;
 //  4. a column with curves is a metric;
 //  5. the flags --param and --metric, which override the rules above;
 //  6. the name and the values of a remaining column (inferRemainingRoles).
@@ -140,6 +140,7 @@ func (o Options) classifyColumns(t *table) (columns []column, objective string, 
 			c.role = roleOmitted // W&B's summaries have texts, too
 		}
 	}
+	t.resetUserColumns(columns)
 	objective = classifyByPosition(columns)
 	for i := range columns {
 		if c := &columns[i]; c.role == roleUnknown && t.hasCurves(c.name) {
@@ -191,6 +192,23 @@ func classifyByPrefix(name string) column {
 		}
 	}
 	return column{name: name}
+}
+
+// swathPrefix matches the prefixes that swath writes.
+var swathPrefix = lazyregexp.New(`^(params|metrics|best)[.[]`)
+
+// resetUserColumns undoes the conventions of other tools in a full table of swath. The user has named the columns between state and attempts,
+// so name or data.path is a parameter or a metric there.
+func (t *table) resetUserColumns(columns []column) {
+	header := strings.Join(t.names, ",")
+	if !strings.HasPrefix(header, "trial,index,state,") || !strings.Contains(header, ",attempts,worker,duration_s,") {
+		return
+	}
+	for i := slices.Index(t.names, "state") + 1; i < slices.Index(t.names, "attempts"); i++ {
+		if name := t.names[i]; !swathPrefix().MatchString(name) {
+			columns[i] = column{index: i, name: name, unprefixedName: name}
+		}
+	}
 }
 
 // classifyByPosition finds the metrics in a table of swath. They stand between the parameters and the best value of the

@@ -40,7 +40,7 @@ type Sweep struct {
 
 // Read makes a sweep from a file; "-" is stdin. The caller sets the sweep's id.
 func (o Options) Read(path string, stdin io.Reader) (*Sweep, error) {
-	t, err := readTable(path, stdin, o.Metrics...)
+	t, err := readTable(path, stdin, runLimits, o.Metrics...)
 	var f *Sweep
 	if err == nil {
 		t.exportWarnings = readExportWarnings(path)
@@ -98,6 +98,7 @@ func (o Options) sweepFromTable(t *table) (*Sweep, error) {
 	if t.rules != nil {
 		for index, position := range positions {
 			sweep.Trials[position].Origin = t.rules.Origins[int64(index)]
+			restoreParams(sweep.Trials[position].Params, columns, t.rules.Params[int64(index)])
 		}
 		t.exportWarnings = t.rules.Warnings
 	}

@@ -23,6 +23,11 @@ func generateSweepFile(f *Sweep) []byte {
 	if settle != nil && settle.Grid {
 		method = spec.Grid
 	}
+	budget := f.rules.Budget
+	hasBudget := budget != nil && f.Objective.Name != "" && slices.Contains(f.Params, budget.Parameter)
+	if hasBudget {
+		method = budget.Method
+	}
 	fmt.Fprintf(&b, "# These trials ran elsewhere, and were imported.\nname: %s\ntrainer: %s\nmethod: %s\nrun_cap: %d\n", strconv.Quote(f.Name), spec.ImportedTrainer, method, len(f.Trials))
 	objective := f.Objective.Name
 	if f.rules.Front {
@@ -32,9 +37,15 @@ func generateSweepFile(f *Sweep) []byte {
 		fmt.Fprintf(&b, "metric: {name: %s, goal: %s}\n", strconv.Quote(objective), f.Objective.Goal)
 	}
 	writeMetricsSection(&b, f, objective)
+	if hasBudget {
+		fmt.Fprintf(&b, "budget: %q\n", budget.Parameter)
+	}
 	b.WriteString("parameters:\n")
 	for _, name := range f.Params {
 		values := paramValuesYAML(f.Trials, name, method == spec.Grid)
+		if hasBudget && name == budget.Parameter {
+			values = fmt.Sprintf("{values: %s}", budget.Rungs)
+		}
 		if role, stated := f.rules.Roles[name]; stated {
 			values = fmt.Sprintf("{role: %q, %s", role, strings.TrimPrefix(values, "{"))
 		}

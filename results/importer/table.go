@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"swath/internal/csvtable"
+	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -28,6 +30,17 @@ type table struct {
 	exportWarnings sweeps.Warnings    // the warnings of the sweep that the table was exported from
 	warnings       []string
 }
+
+// limits bound the size of a file.
+type limits struct {
+	rows  int // 0 for any number
+	bytes int64
+}
+
+var (
+	runLimits    = limits{sweeps.MaxImportedTrials, 1 << 30} // 10 KiB for each run
+	seriesLimits = limits{bytes: math.MaxInt64 - 1}          // curves may have any length
+)
 
 var errNoRuns = errors.New("the file has no runs")
 
@@ -55,7 +68,7 @@ func databaseFileError(path string, source []byte) error {
 }
 
 // readTable reads a table from a file or a directory; "-" is stdin. metrics are the columns that the user named with --metric.
-func readTable(path string, stdin io.Reader, metrics ...string) (*table, error) {
+func readTable(path string, stdin io.Reader, limit limits, metrics ...string) (*table, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return fromDirectory(path)
 	}
@@ -67,7 +80,10 @@ func readTable(path string, stdin io.Reader, metrics ...string) (*table, error) 
 		defer func() { _ = f.Close() }() // opened for reading
 		stdin = f
 	}
-	source, err := io.ReadAll(stdin)
+	if filepath.Ext(path) == ".wandb" { // the curves of one run
+		limit = seriesLimits
+	}
+	source, err := fileio.ReadLimited(stdin, limit.bytes)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +96,7 @@ func readTable(path string, stdin io.Reader, metrics ...string) (*table, error) 
 		return nil, databaseFileError(path, source)
 	}
 	if bytes.HasPrefix(source, []byte("PAR1")) {
-		return fromParquet(source)
+		return fromParquet(source, limit.rows)
 	}
 	text := spec.DecodeText(source)
 	if strings.HasPrefix(text, ":W&B") {
@@ -92,7 +108,7 @@ func readTable(path string, stdin io.Reader, metrics ...string) (*table, error) 
 	if begin := strings.TrimSpace(text); strings.HasPrefix(begin, "{") || strings.HasPrefix(begin, "[") || strings.HasPrefix(strings.ToLower(filepath.Ext(path)), ".json") {
 		return fromJSON(begin)
 	}
-	return fromCSV(text, metrics)
+	return fromCSV(text, limit.rows, metrics)
 }
 
 // checkRunCount returns an error if a table has more runs than a sweep can have. It is asked before the rest of the work.

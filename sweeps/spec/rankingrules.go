@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"encoding/json"
 	"strings"
 
 	"swath/sweeps"
@@ -16,6 +17,9 @@ type RankingRules struct {
 	Constraints []RankingConstraint `json:"constraints,omitempty"`
 	Roles       map[string]Role     `json:"roles,omitempty"` // those that the file states, by parameter
 	Settle      *RankingSettle      `json:"settle,omitempty"`
+	Budget      *RankingBudget      `json:"budget,omitempty"`
+	// Params has the parameters of each trial with their types, by index; see [sweeps.Params.JSON].
+	Params map[int64]json.RawMessage `json:"params,omitempty"`
 	// Origins has the trials that a user or settling added, by index.
 	Origins map[int64]sweeps.OriginKind `json:"origins,omitempty"`
 	// Warnings are those that affect the results.
@@ -27,6 +31,13 @@ type RankingSettle struct {
 	Within   float64 `json:"within,omitempty"`
 	MaxSeeds int     `json:"max_seeds"`
 	Grid     bool    `json:"grid,omitempty"` // the planned trials count in the race, because no search selected them
+}
+
+// RankingBudget is the budget of a multi-fidelity search, which ranks only its longest training runs; see [Budget].
+type RankingBudget struct {
+	Method    Method          `json:"method"`
+	Parameter string          `json:"parameter"`
+	Rungs     json.RawMessage `json:"rungs"`
 }
 
 // RankingGoal is an objective.
@@ -60,6 +71,9 @@ func (s *Spec) RankingRules() RankingRules {
 	}
 	if s.Settle != nil {
 		rules.Settle = &RankingSettle{Within: s.Settle.Within, MaxSeeds: s.Settle.MaxSeeds, Grid: !s.SettlesOnlyFinalists()}
+	}
+	if s.Budget != nil {
+		rules.Budget = &RankingBudget{s.Method, s.Budget.Parameter, sweeps.AppendJSON(nil, s.Budget.Rungs)}
 	}
 	return rules
 }

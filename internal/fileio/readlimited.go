@@ -1,0 +1,22 @@
+package fileio
+
+import (
+	"fmt"
+	"io"
+	"os"
+)
+
+// ReadLimited reads all of r, unless it has more than limit bytes. A regular file that is too large is not read at all.
+func ReadLimited(r io.Reader, limit int64) ([]byte, error) {
+	tooLarge := fmt.Errorf("the file is larger than the limit of %d MiB\nhint: check that it is the right file, or split it", limit>>20)
+	if f, ok := r.(*os.File); ok {
+		if info, err := f.Stat(); err == nil && info.Size() > limit {
+			return nil, tooLarge
+		}
+	}
+	content, err := io.ReadAll(io.LimitReader(r, limit+1))
+	if int64(len(content)) > limit {
+		return nil, tooLarge
+	}
+	return content, err
+}
