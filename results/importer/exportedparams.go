@@ -25,6 +25,9 @@ func cellShows(cell, value any) bool {
 	if y, ok := asNumber(value); ok && isNumeric && x == y {
 		return true
 	}
+	if cell == any(string(sweeps.AppendNormalizedJSON(nil, value))) { // a list, in which 1.0 is written as 1
+		return true
+	}
 	words := func(v any) []string { return strings.Fields(textOf(parseCell(strings.TrimSpace(textOf(v))))) }
 	return slices.Equal(words(cell), words(value))
 }

@@ -1,4 +1,4 @@
-package export
+package resultcmd_test
 
 import (
 	"os"
@@ -9,13 +9,29 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"swath/results/export"
 	"swath/results/importer"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
+// exportedSearch is a multi-fidelity search whose first trial has a curve.
+func exportedSearch(t *testing.T, method string, trials []*sweeps.Trial, curve []sweeps.Point) *export.Source {
+	t.Helper()
+	file, err := spec.Parse([]byte("method: "+method+"\nprogram: x\nrun_cap: 20\nbudget: epochs\nmetric: {name: loss}\n"+
+		"parameters: {name: {values: [a, b]}, epochs: {min: 1, max: 9}}\n"), "s.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &export.Source{SweepStatus: &sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s"}}}
+	s.Spec = file
+	s.Trials = func(fn func(*sweeps.Trial) bool) error { slices.Values(trials)(fn); return nil }
+	s.Series = func(fn func(int64, []sweeps.Point) bool) error { fn(0, curve); return nil }
+	return s
+}
+
 func TestExportImportsWhole(t *testing.T) {
-	values := []any{"3.10", 1.0, int64(1), []any{int64(64), 0.5}, nil, "", " a ", "0,1", "1,000", "True", "mean", "a\r\nb", "'1"}
+	values := []any{"3.10", 1.0, int64(1), []any{int64(64), 1.0}, nil, "", " a ", "0,1", "1,000", "True", "mean", "a\r\nb", "'1"}
 	curve := make([]sweeps.Point, sweeps.MaxImportedTrials+1)
 	for i := range curve {
 		curve[i] = sweeps.Point{Metric: "loss", Step: int64(i), Value: 1}
@@ -28,17 +44,9 @@ func TestExportImportsWhole(t *testing.T) {
 			Metrics: map[string]sweeps.Summary{"loss": sweeps.Summary{}.Add(curve[0])},
 		})
 	}
-	for method, write := range map[string]func(*Source, string) (Count, error){"asha": CSV, "hyperband": Parquet, "pbt": Parquet} {
+	for method, write := range map[string]func(*export.Source, string) (export.Count, error){"asha": export.CSV, "hyperband": export.Parquet, "pbt": export.Parquet} {
 		t.Run(method, func(t *testing.T) {
-			file, err := spec.Parse([]byte("method: "+method+"\nprogram: x\nrun_cap: 20\nbudget: epochs\nmetric: {name: loss}\n"+
-				"parameters: {name: {values: [a, b]}, epochs: {min: 1, max: 9}}\n"), "s.yaml")
-			if err != nil {
-				t.Fatal(err)
-			}
-			s := source(t)
-			s.Spec = file
-			s.Trials = func(fn func(*sweeps.Trial) bool) error { slices.Values(trials)(fn); return nil }
-			s.Series = func(fn func(int64, []sweeps.Point) bool) error { fn(0, curve); return nil }
+			s := exportedSearch(t, method, trials, curve)
 			dir := t.TempDir()
 			if _, err := write(s, dir); err != nil {
 				t.Fatal(err)
@@ -65,7 +73,7 @@ func TestExportImportsWhole(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(file.RankingRules(), imported.RankingRules()); diff != "" {
+			if diff := cmp.Diff(s.Spec.RankingRules(), imported.RankingRules()); diff != "" {
 				t.Errorf("ranking rules (-want +got):\n%s", diff)
 			}
 		})
@@ -74,7 +82,8 @@ func TestExportImportsWhole(t *testing.T) {
 
 func TestImportKeepsAnEditedCell(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := CSV(source(t), dir); err != nil {
+	trials := []*sweeps.Trial{{State: sweeps.TrialFinished, Params: sweeps.Params{"kind": "a"}, Metrics: map[string]sweeps.Summary{"loss": sweeps.Summary{}.Add(sweeps.Point{Value: 1})}}}
+	if _, err := export.CSV(exportedSearch(t, "asha", trials, nil), dir); err != nil {
 		t.Fatal(err)
 	}
 	path := filepath.Join(dir, "trials.csv")
