@@ -14,17 +14,17 @@ func pluralize[N int | int64 | float64](n N, unit string) string {
 	return fmt.Sprintf("%v %ss", n, unit)
 }
 
-// formatDuration formats a duration, with about three digits.
+// formatDuration formats a duration, with about three digits. No line can break before a unit.
 func formatDuration(d time.Duration) string {
 	switch {
 	case d <= 0:
 		return "–"
 	case d < time.Minute:
-		return fmt.Sprintf("%.1f s", d.Seconds())
+		return fmt.Sprintf("%.1f\u00a0s", d.Seconds())
 	case d < time.Hour:
-		return fmt.Sprintf("%d min %d s", int(d.Minutes()), int(d.Seconds())%60)
+		return fmt.Sprintf("%d\u00a0min %d\u00a0s", int(d.Minutes()), int(d.Seconds())%60)
 	default:
-		return fmt.Sprintf("%d h %d min", int(d.Hours()), int(d.Minutes())%60)
+		return fmt.Sprintf("%d\u00a0h %d\u00a0min", int(d.Hours()), int(d.Minutes())%60)
 	}
 }
 

@@ -3,6 +3,7 @@ package report
 import (
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestHTMLMarksBackquotesAsCode(t *testing.T) {
@@ -13,5 +14,17 @@ func TestHTMLMarksBackquotesAsCode(t *testing.T) {
 	}
 	if strings.Count(out.String(), want) != 3 {
 		t.Errorf("the paragraph, the list and the caption should contain %q:\n%s", want, &out)
+	}
+}
+
+func TestHTMLKeepsANumberWithItsUnit(t *testing.T) {
+	const want = "11.3\u00a0s"
+	var out strings.Builder
+	table := Table{Rows: [][]string{{"Time", formatDuration(11300 * time.Millisecond)}}}
+	if err := (Document{Blocks: []any{table}}).HTML(&out); err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(out.String(), want) {
+		t.Errorf("the cell should contain %q:\n%s", want, &out)
 	}
 }
