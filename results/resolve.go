@@ -95,7 +95,7 @@ var builtinFields = []field{
 	{name: columns.Index, kind: integer, get: func(c Cursor) value { return intValue(c.Index) }},
 	builtinTextField(columns.State, styleID),
 	storedField(columns.Attempts, integer, styleParam, columns.Key{Name: columns.Attempts}),
-	builtinTextField(columns.Worker, styleParam),
+	builtinTextField(columns.Worker, styleID),
 	{name: "duration_s", kind: float, get: durationOf, isDuration: true},
 	{name: "duration", kind: float, style: styleDuration, get: durationOf, isDuration: true},
 	builtinTextField(columns.Error, styleParam),

@@ -9,7 +9,7 @@ import (
 )
 
 // droppableColumns are the heads of the columns that are dropped if the terminal is too narrow, the last one first.
-var droppableColumns = []string{"CREATED", "CPUS", "MEMORY", "GPUS", "LABELS", "ID"}
+var droppableColumns = []string{"CREATED", "GPUS", "ID", "CPUS", "MEMORY", "LABELS"}
 
 // PrintTable prints a table that fits the terminal, and omits empty columns. The optional columns are dropped after droppableColumns.
 func (a *App) PrintTable(heads []string, rows [][]string, optional ...string) error {
@@ -17,7 +17,7 @@ func (a *App) PrintTable(heads []string, rows [][]string, optional ...string) er
 		return !slices.ContainsFunc(c.Cells, func(s string) bool { return s != "" })
 	})
 	for i := range columns {
-		if at := slices.Index(slices.Concat(optional, droppableColumns), columns[i].Head); at >= 0 {
+		if at := slices.Index(slices.Concat(optional, droppableColumns), columns[i].Head); at >= 0 && i > 0 {
 			columns[i].Rank = 2 + at
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/analysis"
+	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -41,7 +42,7 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 			prefix = w.Label + ": "
 		}
 		if found, err := cl.FindTrials(ctx, string(sw.ID)+selector); err == nil && len(found) == 1 {
-			name := command.ShellQuote(sw.Name + selector)
+			name := tabular.CleanCommand(command.ShellQuote(sw.Name + selector))
 			model := DescribeModel(ctx, cl, sw, file, found[0], name)
 			add("model", prefix, model...)
 			add("files", prefix, a.describeArtifacts(ctx, cl, sw, file, found[0], name, model != nil)...)

@@ -148,7 +148,7 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 	var validSelectors []string
 	for _, w := range ranking.Winners() {
 		if w.Configuration != nil && w.Feasible {
-			validSelectors = append(validSelectors, "--for "+command.ShellQuote(strings.TrimPrefix(w.Selector(), ":")))
+			validSelectors = append(validSelectors, "--for "+tabular.CleanCommand(command.ShellQuote(strings.TrimPrefix(w.Selector(), ":"))))
 		}
 	}
 	for _, w := range ranking.SelectWinners(selector) {

@@ -46,6 +46,9 @@ With --code, write the scripts and configs that the trial ran into a new directo
 	return cmd
 }
 
+// commandLabel starts the line with a trial's command. Its values must not be edited like prose.
+const commandLabel = "  command: "
+
 // explanation is the output of `explain --json`.
 type explanation struct {
 	Trial *results.Row `json:"trial"` // as `results --json` prints it; null if the trial has not started
@@ -64,7 +67,9 @@ func (a *commands) explain(ctx context.Context, trial string) error {
 		return err
 	}
 	for i, line := range e.Lines {
-		e.Lines[i] = a.WithConnFlags(line)
+		if !strings.HasPrefix(line, commandLabel) {
+			e.Lines[i] = a.WithConnFlags(line)
+		}
 	}
 	if found, err := cl.FindTrials(ctx, trial); err == nil && len(found) == 1 { // a trial that has not started has no record
 		t := found[0]
@@ -89,7 +94,11 @@ func (a *commands) explain(ctx context.Context, trial string) error {
 		return a.PrintJSON(e)
 	}
 	for _, line := range e.Lines {
-		a.PrintWrapped("%s", sweeps.BreakMessageIntoLines(tabular.Clean(line)))
+		if strings.HasPrefix(line, commandLabel) {
+			a.PrintWrapped("%s", tabular.CleanCommand(line))
+		} else {
+			a.PrintWrapped("%s", sweeps.BreakMessageIntoLines(tabular.Clean(line)))
+		}
 	}
 	return nil
 }

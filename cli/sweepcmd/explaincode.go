@@ -12,12 +12,14 @@ import (
 	"slices"
 	"strings"
 
+	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/coordinator/explain"
 	"swath/internal/chunk"
 	"swath/internal/fileio"
 	"swath/internal/plural"
+	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/worker/code"
@@ -91,6 +93,9 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 		return a.PrintJSON(out)
 	}
 	a.Note("to repeat the trial, run:")
+	if width, _ := console.TerminalWidth(a.Stdout); width > 0 { // a pipe may lead to sh, which need not support $'\n'
+		out.Command = tabular.CleanCommand(out.Command)
+	}
 	_, err = fmt.Fprintln(a.Stdout, out.Command)
 	return err
 }

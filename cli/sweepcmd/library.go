@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"swath/cli/app"
+	"swath/cli/console"
 	"swath/cli/sweepfile"
 	"swath/sweeps/library"
 	"swath/sweeps/spec"
@@ -68,6 +69,12 @@ func (a *commands) listLibrary() error {
 	}
 	if a.JSON {
 		return app.PrintJSONLines(a.App, list, func(s librarySweep) librarySweep { return s })
+	}
+	const fullTableWidth = 120 // below it, the question needs the room
+	if width, _ := console.TerminalWidth(a.Stdout); width > 0 && width < fullTableWidth {
+		for _, row := range rows {
+			clear(row[1:3]) // omits TRIALS and TAKES
+		}
 	}
 	return a.PrintTable([]string{"NAME", "TRIALS", "TAKES", "DATA", "QUESTION"}, rows)
 }

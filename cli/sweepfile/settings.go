@@ -12,6 +12,7 @@ import (
 
 	"swath/internal/suggest"
 	"swath/results"
+	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -197,7 +198,7 @@ func (f *File) CommandNote() string {
 	if err != nil || strings.Contains(strings.Join(f.Spec.Command, " "), "${envvar:") { // a variable may be a secret
 		return ""
 	}
-	note := fmt.Sprintf("trial %d runs: %s", first.Index, strings.TrimPrefix(command.ShellQuote(argv...), "/usr/bin/env "))
+	note := fmt.Sprintf("trial %d runs: %s", first.Index, strings.TrimPrefix(tabular.CleanCommand(command.ShellQuote(argv...)), "/usr/bin/env "))
 	var files []string
 	byFile := map[string][]string{}
 	for _, d := range f.parameterDestinations() {

@@ -2,6 +2,7 @@ package tabular
 
 import (
 	"io"
+	"slices"
 	"strings"
 )
 
@@ -19,7 +20,10 @@ type Column struct {
 	dropped bool // left out
 }
 
-// Columns makes columns from rows of any text. The first column always stays. Short texts, such as ids and
+// identifierHeads are the heads of the columns whose cells users pass to other commands.
+var identifierHeads = []string{"NAME", "ID", "TRIAL", "WORKER", "HOST", "TARGET"}
+
+// Columns makes columns from rows of any text. The first column and the names always stay. Identifiers and short texts, such as
 // times, are never shortened.
 func Columns(heads []string, rows [][]string) []Column {
 	const short = 20
@@ -30,7 +34,10 @@ func Columns(heads []string, rows [][]string) []Column {
 			c.Cells = append(c.Cells, Clean(row[i]))
 		}
 		c.measure()
-		c.NeverShorten = c.width <= short
+		c.NeverShorten = c.width <= short || slices.Contains(identifierHeads, h)
+		if h == "NAME" {
+			c.Rank = 0
+		}
 		columns[i] = c
 	}
 	return columns
@@ -40,7 +47,7 @@ func Columns(heads []string, rows [][]string) []Column {
 const gap = "  "
 
 // Write prints a table, at most limit cells wide unless limit is 0. It shortens texts to make the table fit. If
-// that is not enough, it leaves out columns, and names them below the table.
+// that is not enough, it leaves out columns, and names them below the table. Only columns of rank 0 can exceed the limit.
 func Write(w io.Writer, columns []Column, limit int) error {
 	lines, dropped := Lines(columns, limit)
 	if len(dropped) > 0 {
@@ -81,11 +88,7 @@ func Lines(columns []Column, limit int) (lines, dropped []string) {
 				line.WriteString(c.pad(c.Cells[row]))
 			}
 		}
-		text := strings.TrimRight(line.String(), " ")
-		if limit > 0 {
-			text = Cut(text, limit)
-		}
-		lines = append(lines, text)
+		lines = append(lines, strings.TrimRight(line.String(), " "))
 	}
 	return lines, dropped
 }

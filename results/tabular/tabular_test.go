@@ -100,9 +100,9 @@ columns that do not fit:
   trial, path, 层, speed
 `},
 		{8, `
-index  …
-    0  …
-   12  …
+index  loss
+    0  0.25
+   12  1.50
 columns that do not fit:
   trial, path, 层, speed
 `},
@@ -154,6 +154,16 @@ func TestLongTextsShowWhereTheyDiffer(t *testing.T) {
 	for i, want := range []string{"Think step", "Answer with", "Solve", "brief", "polite"} {
 		if !strings.Contains(got[i], want) || Width(got[i]) > 40 {
 			t.Errorf("%q lacks %q, or is too wide", got[i], want)
+		}
+	}
+}
+
+func TestNamesStayWhole(t *testing.T) {
+	const name = "samples/generator-interpolation-epoch-0100.png"
+	for _, width := range []int{20, 60, 80} {
+		lines, _ := Lines(Columns([]string{"TRIAL", "NAME", "DETAILS"}, [][]string{{"3", name, strings.Repeat("text ", 20)}}), width)
+		if !strings.Contains(lines[1], name) {
+			t.Errorf("at width %d, the row is %q, want it to contain %q", width, lines[1], name)
 		}
 	}
 }

@@ -33,7 +33,13 @@ func LabeledLine(label, text string) string {
 // too wide: text in backquotes, quotes, braces or brackets, and everything after two spaces, such as the columns of a table.
 // So does the rest of a line from an entry for the sweep file on.
 func Wrap(line string, width int) []string {
-	if width <= 0 || Width(line) <= width || verbatim().MatchString(line) {
+	if width <= 0 || Width(line) <= width {
+		return []string{line}
+	}
+	if trialCommand().MatchString(line) {
+		return wrapCommand(line, width)
+	}
+	if verbatim().MatchString(line) {
 		return []string{line}
 	}
 	rest := strings.TrimLeft(line, " ")

@@ -38,7 +38,7 @@ func TestProseFitsATerminal(t *testing.T) {
 	harness.RunInProcess(t, "extend", "mo", "--best", "1", "--seeds", "4", "--home", home, "--http", "off").Want(t, 0).WantStderr(t, "--best selects by val_acc")
 
 	// A command, a quotation or a path is not broken, and neither is a comment in YAML or a line of a diff.
-	whole := regexp.MustCompile("^ +command: |^# |^[-+ ]\\w+: |^\\s*(`[^`]*`|\"[^\"]*\"|\\S+)\\S*$|" + regexp.QuoteMeta(dir))
+	whole := regexp.MustCompile("^ +(\\S+|'.*') \\\\$|^# |^[-+ ]\\w+: |^\\s*(`[^`]*`|\"[^\"]*\"|\\S+)\\S*$|" + regexp.QuoteMeta(dir))
 	for command, want := range map[string]string{
 		"ls": "infeasible", "status s": "", "status none": "", "status mo": "extend by ", "log s": "", "best s": "", "best none": "no winner",
 		"results s": "", "results none": "", "results mo --pareto": "", "results s --group-by lr": "", "results s --pivot lr": "lr=1e-5",
