@@ -176,7 +176,9 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 		return err
 	}
 	if w.Summary != nil && w.Summary.Answer != "" {
-		a.Note("%s", tabular.Clean(w.Summary.Answer))
+		for _, note := range w.Summary.MainNotes() {
+			a.Note("note: %s", tabular.Clean(note))
+		}
 	}
 	return nil
 }

@@ -89,6 +89,10 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 		}
 	}
 
+	rejection := a.reportRejections(ctx, f, opt.strict)
+	if rejection != nil && !opt.asJSON {
+		return rejection
+	}
 	if err := a.printPlan(ctx, f, opt); err != nil {
 		return err
 	}
@@ -108,7 +112,7 @@ func (a *commands) plan(ctx context.Context, file string, opt planOptions) error
 			return err
 		}
 	}
-	return a.reportRejections(ctx, f, opt.strict)
+	return rejection
 }
 
 // printPlanNotes prints the estimated duration, and notes on the GPUs, the data, the command and the outputs.

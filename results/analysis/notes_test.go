@@ -124,7 +124,9 @@ func TestSummaryNamesTheRule(t *testing.T) {
 	contains(t, conclusionOf(t, "method: grid\nmetrics: [{name: acc, mean: true}]\n", rows).Answer, "A trial's result is the mean of all values.")
 	contains(t, conclusionOf(t, "method: grid\nmetrics: [{name: acc, last: 5}]\n", rows).Answer, "A trial's result is the mean of the last 5 values.")
 	rows[0].Metrics = map[string]float64{"acc": 0.85}
-	contains(t, conclusionOf(t, "method: grid\n", rows).Answer, "A trial's result is its best value.")
+	if got := conclusionOf(t, "method: grid\n", rows).Answer; strings.Contains(got, "A trial's result") {
+		t.Errorf("got %q, want no note about the default rule", got)
+	}
 }
 
 func TestWinnerContradictsTheAverage(t *testing.T) {

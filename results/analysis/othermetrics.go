@@ -207,23 +207,8 @@ func (c *Conclusion) PrintedSettings() string {
 // OtherMetricLines returns a line with the most relevant other metrics for each winner. Of many winners, only the first gets one, so that the
 // summary fits on a screen.
 func (c *Conclusion) OtherMetricLines() (lines []string) {
-	const maxWinners = 3
-	winners := c.PartsOrSelf()
-	if len(winners) > maxWinners {
-		winners = winners[:1]
-	}
-	for _, part := range winners {
-		each := part.formatOtherMetrics(OtherMetric.isMeasured)
-		head := "at the selected step"
-		if part.Label != "" {
-			head = part.Label + ", " + head
-		}
-		if len(part.winnerMetrics.trials) > 1 {
-			head += ", mean over " + part.averagedOverLabel()
-		}
-		if each != nil {
-			lines = append(lines, tabular.Clean(head+": "+plural.JoinAtMost(each, maxOtherMetrics+1)))
-		}
+	for _, line := range c.metricLines("", maxOtherMetrics, OtherMetric.isMeasured) {
+		lines = append(lines, tabular.Clean(line.Text))
 	}
 	return lines
 }

@@ -123,7 +123,7 @@ func (c *Conclusion) mainSentences() (sentences []string) {
 // rankingRuleSentences returns the sentences about which values count.
 func (c *Conclusion) rankingRuleSentences() (sentences []string) {
 	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
-	if c.Goal != "" && (c.bestDiffersFromLast || c.Rule != bestValue) {
+	if c.Goal != "" && c.Rule != bestValue {
 		add("%s", c.resultRuleSentence())
 	}
 	if c.ranking.budget > 0 && slices.ContainsFunc(c.rows, func(r results.Row) bool { return c.IsUnpromoted(&r) }) {

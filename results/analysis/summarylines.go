@@ -156,17 +156,17 @@ func (c *Conclusion) bestTrialLines(objective string, summary results.Summary, n
 // ScoreLines returns the test scores of the winners, and their other single scores unless the text above has them.
 func (c *Conclusion) ScoreLines(above string) []Line {
 	isNewScore := func(o OtherMetric) bool { return o.isFinalScore() && !strings.Contains(above, o.Label+" "+o.Text) }
-	return slices.Concat(c.metricLines("test", OtherMetric.isTestScore), c.metricLines("final", isNewScore))
+	return slices.Concat(c.metricLines("test", maxScores, OtherMetric.isTestScore), c.metricLines("final", maxScores, isNewScore))
 }
 
 // metricLines returns a line with some metrics for each winner. Of many winners, only the first gets one.
-func (c *Conclusion) metricLines(label string, wanted func(OtherMetric) bool) (lines []Line) {
+func (c *Conclusion) metricLines(label string, limit int, wanted func(OtherMetric) bool) (lines []Line) {
 	winners := c.PartsOrSelf()
 	if len(winners) > maxBestTrials {
 		winners = winners[:1]
 	}
 	for _, part := range winners {
-		text := plural.JoinAtMost(part.formatOtherMetrics(wanted), maxScores+1)
+		text := plural.JoinAtMost(part.formatOtherMetrics(wanted), limit+1)
 		if text == "" {
 			continue
 		}
@@ -201,9 +201,6 @@ func bestTrialNotes(objective string, summary results.Summary) (notes []Line) {
 // noteLines returns the main notes, after those of some remarks that the rest of the summary does not already show.
 func (c *Conclusion) noteLines(remarks []string) (lines []Line) {
 	omitted := append(c.savingSentences(), c.rankedSeedsSentence(), c.excludedStoppedTrialsSentence())
-	if c.Rule == bestValue {
-		omitted = append(omitted, c.resultRuleSentence())
-	}
 	if c.Table == nil {
 		omitted = append(omitted, oneSeedSentence)
 	}

@@ -33,7 +33,7 @@ echo "test_acc: 0.$((6 + $1))"`
 	const keys = "command: [sh, t.sh, '${seed}']\nmetric: {name: val_acc, goal: maximize}\nparameters: {seed: {values: [1, 2, 3]}}\n"
 	run, swath := scripted(t, script, keys)
 	run.WantStdout(t, "test:       test_acc 0.80 ± 0.25 (mean over seeds)")
-	swath("status", "s").WantStdout(t, "at the selected step, mean over seeds: test_acc 0.80 ± 0.25", "train_loss 0.20 ± 0.25")
+	swath("status", "s").WantStdout(t, "(mean over seeds)", "test_acc 0.80 ± 0.25", "train_loss 0.20 ± 0.25")
 	for _, args := range [][]string{{"results", "s", "--format", "csv"}, {"results", "s", "--format", "json"}, {"series", "s", "--format", "csv"}} {
 		if out := swath(args...).Want(t, 0).Out; strings.Contains(out, "test_acc") {
 			t.Errorf("%v has an unlisted metric:\n%s", args, out)

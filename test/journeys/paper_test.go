@@ -33,7 +33,7 @@ parameters:
   seed: {values: [1, 2, 3]}
 `)
 	run := laptop.ok("swath run sweep.yaml").WantStdout(t, "method=[ours]: test_val_acc")
-	laptop.ok("swath status paper").WantStdout(t, "method=[ours], at the selected step, mean over seeds: test_val_acc", "train_loss")
+	laptop.ok("swath status paper").WantStdout(t, "method=[ours]: test_val_acc", "(mean over seeds)", "train_loss")
 	if strings.Contains(run.Err, "warning") {
 		t.Errorf("the sweep has a warning:\n%s", run.Transcript())
 	}

@@ -2,7 +2,6 @@
 
 import { useState } from 'preact/hooks'
 import { type OtherMetric, isMeasured } from './api'
-import { stepName } from './labels'
 
 export const fewOthers = 4
 
@@ -13,7 +12,7 @@ export function OtherMetrics({ others }: { others: OtherMetric[] }) {
   return (
     <div class="others">
       <table>
-        <caption>Other metrics at the selected {stepName()}</caption>
+        <caption>Other metrics</caption>
         <tbody>{(all ? list : list.slice(0, fewOthers)).map((m) => <tr key={m.metric}><th scope="row">{m.label}</th><td>{m.text}</td></tr>)}</tbody>
       </table>
       {list.length > fewOthers && <button class="quiet" onClick={() => setAll(!all)}>{all ? 'show fewer' : `show all ${list.length}`}</button>}

@@ -3,7 +3,7 @@
 import { type ComponentChildren } from 'preact'
 import { type PartRow, type PartsTable, trialPath, isMeasured } from './api'
 import { telling, within } from './format'
-import { called, stepName } from './labels'
+import { called } from './labels'
 import { Link } from './link'
 import { fewOthers } from './others'
 import { Prose } from './prose'
@@ -27,7 +27,7 @@ export function Parts({ sweep, table, metric, notes = [], children }: { sweep: s
               {compared && <th>{heading(table.compared)}</th>}
               <th>{called(metric)}</th>
               {compared && <><th>difference</th><th>verdict</th></>}
-              {others.map(([name, label]) => <th key={name} title={`${label} at the selected ${stepName()}`}>{label}</th>)}
+              {others.map(([name, label]) => <th key={name}>{label}</th>)}
               <th>trial</th>
               <th>best configuration</th>
             </tr>

@@ -77,7 +77,7 @@ test('a page keeps the final state of a run, and continues with ui and with the 
     await tab.getByRole('status').filter({ hasText: 'swath ui' }).waitFor()
     await tab.locator('.headline', { hasText: /0\.32.*trial 2/ }).waitFor()
     await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('listitem').first().filter({ hasText: 'x=3' }).waitFor()
-    assert.match(await tab.getByRole('table', { name: 'Other metrics at the selected epoch' }).innerText(), /test_acc\s+0\.35/)
+    assert.match(await tab.getByRole('table', { name: 'Other metrics' }).innerText(), /test_acc\s+0\.35/)
     await tab.getByRole('region', { name: 'Metrics' }).getByRole('img', { name: /^loss over the epochs of 3 trials/ }).waitFor()
     assert.match(await tab.locator('.status').innerText(), /finished\s+3 of 3/)
     assert.equal(await tab.getByRole('alert').count(), 0)
