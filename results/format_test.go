@@ -89,7 +89,7 @@ func TestTableFits(t *testing.T) {
 			if strings.HasPrefix(line, "columns that do not fit:") && limit < 40 {
 				break
 			}
-			if w := tabular.Width(strings.TrimRight(line, "\n")); w > limit {
+			if w := tabular.Width(strings.TrimRight(line, "\n")); w > max(limit, len("index")) { // the index is never cut
 				t.Errorf("a line of a table of width %d is %d wide: %q", limit, w, line)
 			}
 		}
