@@ -100,6 +100,7 @@ nav:
       - how-it-works/fault-tolerance.md
       - how-it-works/statistics.md
       - how-it-works/editing-and-reuse.md
+      - how-it-works/limits.md
       - how-it-works/preloaded-imports.md
       - how-it-works/built-in-trainers.md
   - Help:

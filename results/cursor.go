@@ -2,7 +2,6 @@ package results
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"swath/sweeps"
@@ -27,7 +26,8 @@ type batchReader struct {
 	objectives  Objectives
 	now         time.Time
 	openColumns []openColumn
-	next        int // index in openColumns of the column that is probably read next: all rows are read in the same order of columns
+	columnIndex map[columns.Key]int // in openColumns
+	next        int                 // index in openColumns of the column that is probably read next: all rows are read in the same order of columns
 	err         error
 }
 
@@ -99,11 +99,7 @@ const (
 // column returns a column of the current batch, and loads it on first use.
 func (c *batchReader) column(k columns.Key) *openColumn {
 	if c.next >= len(c.openColumns) || c.openColumns[c.next].key != k {
-		c.next = slices.IndexFunc(c.openColumns, func(o openColumn) bool { return o.key == k })
-		if c.next < 0 {
-			c.next = len(c.openColumns)
-			c.openColumns = append(c.openColumns, openColumn{key: k, batchNumber: -1})
-		}
+		c.next = c.indexOf(k)
 	}
 	o := &c.openColumns[c.next]
 	c.next++
@@ -111,6 +107,25 @@ func (c *batchReader) column(k columns.Key) *openColumn {
 		c.loadColumn(o)
 	}
 	return o
+}
+
+// indexOf returns the index of a column in openColumns, and adds it if it is new.
+func (c *batchReader) indexOf(k columns.Key) int {
+	const maxScanned = 16 // comparing a few keys is faster than hashing one
+	for i := range min(len(c.openColumns), maxScanned) {
+		if c.openColumns[i].key == k {
+			return i
+		}
+	}
+	if i, has := c.columnIndex[k]; has {
+		return i
+	}
+	if c.columnIndex == nil {
+		c.columnIndex = map[columns.Key]int{}
+	}
+	c.columnIndex[k] = len(c.openColumns)
+	c.openColumns = append(c.openColumns, openColumn{key: k, batchNumber: -1})
+	return c.columnIndex[k]
 }
 
 // loadColumn reads a column of the batch.

@@ -14,8 +14,9 @@ import (
 // loss 0.3 acc 0.9, and the columns of tables.
 const Everything = "*"
 
-// maxDiscovered bounds the metrics that are found without a rule of their own.
-const maxDiscovered = 100
+// MaxDiscovered bounds the metrics of a stream that are found without a rule of their own. Scripts may print hundreds of settings before
+// their first metric.
+const MaxDiscovered = 300
 
 // labeledValue matches a name of up to four words, perhaps with its unit or its data in brackets, the sign or the space behind it, and the beginning of a
 // value.
@@ -87,8 +88,10 @@ func nameSpanInLabel(text string, labelStart, labelEnd int, delimiter string) (f
 	}
 	to = labelEnd
 	if sign == ':' && !isStepName(text[from:to]) {
-		if of := phraseHead.FindStringSubmatchIndex(text[:to]); of != nil && of[2] < from && !quantifiers[strings.ToLower(text[of[2]:of[3]])] {
-			from, to = of[2], of[3] // the label is longer than a name
+		start := max(0, strings.LastIndexAny(text[:to], ",;:|([{>")) // a phrase has none of these, and the line may be long
+		phrase := text[start:to]
+		if of := phraseHead.FindStringSubmatchIndex(phrase); of != nil && start+of[2] < from && !quantifiers[strings.ToLower(phrase[of[2]:of[3]])] {
+			from, to = start+of[2], start+of[3] // the label is longer than a name
 		}
 	}
 	return from, to
@@ -184,7 +187,7 @@ func (s *Scanner) unknownMetricName(words string) string {
 	if !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
 		return "" // it is no text
 	}
-	if name == "" || len(s.discovery.state.Names) >= s.maxNames || len(name) > protocol.MaxName/4 || isStepName(name) || s.discovery.hasName(name) || s.hasName(name) {
+	if name == "" || s.state.TooManyNames || len(name) > protocol.MaxName/4 || isStepName(name) || s.discovery.hasName(name) || s.hasName(name) {
 		return ""
 	}
 	return name
@@ -193,6 +196,10 @@ func (s *Scanner) unknownMetricName(words string) string {
 // addDiscoveredName gives a metric a rule from this line on. An empty name is none.
 func (s *Scanner) addDiscoveredName(name string) {
 	if name == "" {
+		return
+	}
+	if len(s.discovery.state.Names) >= MaxDiscovered {
+		s.state.TooManyNames = true
 		return
 	}
 	if rest := &s.discovery.state; len(rest.Names) == 0 { // without a name, it has not followed the epochs

@@ -152,3 +152,43 @@ func TestWithoutAnObjectiveOnlyPrintedNamesAreFound(t *testing.T) {
 		t.Errorf("read %q, error %v", got, err)
 	}
 }
+
+func TestLimitOfDiscoveredNames(t *testing.T) {
+	for _, count := range []int{scrape.MaxDiscovered, scrape.MaxDiscovered + 1} {
+		var text []byte
+		for i := range count {
+			text = fmt.Appendf(text, "iou_c%d=0.5\n", i)
+		}
+		path := filepath.Join(t.TempDir(), "stdout")
+		if err := os.WriteFile(path, text, 0o644); err != nil {
+			t.Fatal(err)
+		}
+		parser, err := scrape.NewParser(path, []scrape.Rule{{Name: scrape.Everything}}, false, func() scrape.Memory { return scrape.Memory{} })
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := parser.Save(int64(len(text))); err != nil {
+			t.Fatal(err)
+		}
+		reader, err := parser.NewReader(scrape.Position{}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := reader.Position().TooManyNames, count > scrape.MaxDiscovered; got != want {
+			t.Errorf("%d names: TooManyNames is %v, want %v", count, got, want)
+		}
+	}
+}
+
+// The search for a value's label reads the line up to the value, and allocates.
+func TestValuesOfAnotherSplitAreNotLabeled(t *testing.T) {
+	s, err := scrape.NewLineScanner([]scrape.Rule{{Name: "val_loss"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const values = 500
+	line := bytes.Repeat([]byte("step 1 loss: 0.5 "), values)
+	if got := testing.AllocsPerRun(1, func() { s.Line(line) }); got > 5*values {
+		t.Errorf("%d values take %.0f allocations, want at most 5 each", values, got)
+	}
+}

@@ -195,11 +195,11 @@ func (p *Parser) finish() {
 	p.finished = true
 }
 
-// ambiguousLine returns the first line with an ambiguous number; empty for none.
-func (p *Parser) ambiguousLine() string {
+// positionAt returns the position of a reader at an offset, with what the parser has skipped so far.
+func (p *Parser) positionAt(offset int64) Position {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.scanner.state.AmbiguousLine
+	return Position{Offset: offset, AmbiguousLine: p.scanner.state.AmbiguousLine, TooManyNames: p.scanner.state.TooManyNames}
 }
 
 // closeFile closes the file until it is read again.

@@ -146,12 +146,14 @@ type Position struct {
 	Steps map[string]int64 `json:"steps,omitempty"`
 	// AmbiguousLine is the first line with an ambiguous number.
 	AmbiguousLine string `json:"doubt,omitempty"`
+	// TooManyNames says that a name was ignored because of [MaxDiscovered].
+	TooManyNames bool `json:"too_many_names,omitempty"`
 }
 
 // Position returns how far the file has been read: up to the first line whose values are held back. It leaves out the state of
 // the choice, which two readers share.
 func (r *Reader) Position() Position {
-	return Position{Offset: r.offset, AmbiguousLine: r.parser.ambiguousLine()}
+	return r.parser.positionAt(r.offset)
 }
 
 // Close closes the file. Other readers of the parser open it again.

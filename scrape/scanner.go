@@ -43,7 +43,6 @@ type Scanner struct {
 	meanMetrics      []string       // those of which the mean counts
 	discovery        *Scanner       // finds the metrics that have no rule; nil if nobody wants them
 	isDiscovery      bool           // it is such a scanner
-	maxNames         int            // how many names discovery may get
 	skipsDiscovery   bool           // the line is like earlier ones, so it has no new names
 	hasWholeOutput   bool           // the whole output is there, so that later numbers can make earlier ones clear
 	ambiguousMatches []patternValue // numbers that wait for that
@@ -97,12 +96,14 @@ type scanState struct {
 	HeadingLine string     `json:"above,omitempty"`
 	Names       []string   `json:"names,omitempty"`
 	Discovery   *scanState `json:"rest,omitempty"`
+	// TooManyNames says that a name was ignored because of [MaxDiscovered].
+	TooManyNames bool `json:"too_many_names,omitempty"`
 }
 
 // NewScanner returns a scanner for the rules of a stream: [OnStdout], or 0 for standard error. The error names the rule that
 // cannot work, and why.
 func NewScanner(rules []Rule, stream Form) (*Scanner, error) {
-	s := &Scanner{stream: stream, maxNames: maxDiscovered, legacy: IsLegacy(rules)}
+	s := &Scanner{stream: stream, legacy: IsLegacy(rules)}
 	named := map[string]bool{}
 	for _, r := range rules {
 		if r.Last {

@@ -17,8 +17,6 @@ import (
 const (
 	// sampledLines is about how many lines of a frequent shape are parsed.
 	sampledLines = 1000
-	// surveyNames bounds the names that are found. Scripts may print hundreds of settings before their first metric.
-	surveyNames = 300
 	// firstLines is how many lines of each shape are parsed without a gap, and searched for new names.
 	firstLines = 20
 	// maxShapes bounds the shapes that are told apart by all their letters. As many again are told apart by the words before numbers.
@@ -44,6 +42,8 @@ type Curve struct {
 	Places []Place
 	// OnStdout says how many of them are on standard output. The others follow.
 	OnStdout int
+	// TooManyNames says that its stream has more than [MaxDiscovered] names.
+	TooManyNames bool
 }
 
 // Survey finds all metrics in an output, with and without a rule, in the order in which they first appear. A long curve is a sample, which
@@ -68,6 +68,7 @@ func Survey(rules []Rule, open func(stderr bool) io.Reader, step int64, units ma
 		}
 		for i := earlierCurves; i < len(s.curves); i++ {
 			s.curves[i].ValuesAfter = len(places) - earlierPlaces
+			s.curves[i].TooManyNames = s.scanner.state.TooManyNames
 		}
 		epochs = max(epochs, s.scanner.state.Epochs)
 		if stream == OnStdout {
@@ -158,7 +159,6 @@ func (s *survey) readStream(stream Form, open func() io.Reader) (err error) {
 	if s.scanner, err = NewScanner(append(slices.Clip(s.rules), Rule{Name: Everything}), stream); err != nil {
 		return err
 	}
-	s.scanner.maxNames = surveyNames
 	s.shapes = map[uint64]*lineShape{}
 	s.list = nil
 	s.holder = &lineShape{}

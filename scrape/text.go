@@ -119,6 +119,9 @@ func (s *Scanner) addPhasedNumbers(name *metricName, line *printedLine, match na
 // addValueAfterName gives the value at v.At its form, label and phase, and adds it unless the words around it rule it out.
 // between has the words between the name and the number, and text begins with the number.
 func (s *Scanner) addValueAfterName(name *metricName, line *printedLine, match nameMatch, v Value, form Form, between, text string) {
+	if match.lacksPhase && cmp.Or(phaseIn(between), s.phaseAt(match.start)) != name.phase {
+		return // before the searches of the line, because manyValues counts only the values that are added
+	}
 	kind, label := s.kindFromPrecedingWord(line.text, match, form)
 	if kind == 0 || (form == Spaced && !isStandaloneValue(text)) {
 		return
@@ -147,7 +150,7 @@ func (s *Scanner) addValueAfterName(name *metricName, line *printedLine, match n
 	}
 	if phase == 0 {
 		phase = s.phaseAt(match.start)
-		if match.lacksPhase && phase == name.phase && (len(s.phases) == 0 || s.phases[0].at >= match.start) && s.bar == barNone {
+		if match.lacksPhase && (len(s.phases) == 0 || s.phases[0].at >= match.start) && s.bar == barNone {
 			v.isGuess = s.state.markTitled(name.text)
 		}
 		v.Label = cmp.Or(strings.TrimSpace(label+" "+between), s.batches)

@@ -26,6 +26,7 @@ type PrintedCurve struct {
 	// BeforeObjective says that its only value precedes all values of the objective on its stream.
 	BeforeObjective bool
 	Counted         bool // as in [PrintedForm]
+	TooManyNames    bool // the output has more names than a survey finds
 }
 
 // PrintedLine is a point, and where it was printed.

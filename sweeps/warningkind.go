@@ -87,6 +87,8 @@ const (
 
 	WarnUnreadScript WarningKind = "unread-script"
 
+	WarnLimit WarningKind = "limit"
+
 	WarnEarlier       WarningKind = "earlier"
 	WarnBetterEarlier WarningKind = "better-earlier"
 
@@ -215,6 +217,8 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnUnchecked:    {LevelResults, 0, "the winner's result may be a final test score, and its log is too long for a query to check that", false, false},
 
 	WarnUnreadScript: {LevelWarning, 0, "the submitter did not read the script, so the seeds or the baseline's defaults are unchecked", false, false},
+
+	WarnLimit: {LevelResults, ByRerun, "metrics or artifacts of a trial exceed a limit, and are not recorded", false, false},
 
 	WarnEarlier:       {LevelNote, 0, "how many earlier trials a search uses as results, and how many as estimates", false, false},
 	WarnBetterEarlier: {LevelResults, 0, "a sweep of `warm_start` has a better result, which the search does not repeat", false, false},

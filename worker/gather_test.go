@@ -105,7 +105,7 @@ func TestTooManyArtifacts(t *testing.T) {
 	c, _ := g.setup(t)
 	next := filepath.Join(t.TempDir(), "next")
 	m := shell(3, fmt.Sprintf(`cd "$SWATH_ARTIFACT_DIR"; seq -w %d | xargs touch -t 202001010000
-until [ -e %s ]; do sleep 0.01; done; echo changed > 00001; echo new > 00000`, upload.MaxArtifacts+1, next))
+until [ -e %s ]; do sleep 0.01; done; echo changed > 00001; echo new > 99999`, upload.MaxArtifacts+1, next))
 	c.start(m)
 	arrived := func() int { return len(strings.Fields(g.has())) }
 	testutil.WaitUntil(t, "the first artifacts", func() bool { return arrived() == upload.MaxArtifacts })

@@ -1,7 +1,9 @@
 package worker
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -26,6 +28,9 @@ import (
 // The trial's private directories are searched first, and then the working directory, which trials share. If trials overlapped there, a
 // file counts only if it is the trial's "own": its path has the trial's parameter values, as lr-0.1/result.json has.
 
+// maxResultFile is the size in bytes above which no result is read from a file.
+const maxResultFile = 256 << 10
+
 // resultFiles remembers the files with results in the directories of programs.
 type resultFiles struct {
 	mu     sync.Mutex
@@ -39,6 +44,8 @@ type resultDir struct {
 	lastNamePattern string              // that had the last result, with # for numbers
 	// isPrivate says that only one trial writes there. That does not hold where its links lead.
 	isPrivate bool
+	// oversized has the paths of the latest trial's files that exceed maxResultFile.
+	oversized []string
 
 	// The last result file that concurrent trials wrote, and their sweep. Only the first trial to end sees that the file has changed.
 	contestedFile  string
@@ -78,11 +85,13 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 
 	var file, text string
 	own := true
+	workDir.oversized = nil
 	for _, dir := range at.privateDirs() {
 		if file == "" {
 			private := &resultDir{files: map[string]seenFile{}, lastNamePattern: workDir.lastNamePattern, isPrivate: true}
 			file, text, _ = private.findResultFile(dir, all.clocks.Offset, began, ended, at.paramsForPaths(), nil, hasResult)
 			workDir.lastNamePattern = private.lastNamePattern
+			workDir.oversized = append(workDir.oversized, private.oversized...)
 		}
 	}
 	if file == "" {
@@ -93,7 +102,7 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 	}
 	switch {
 	case file == "":
-		return false, hint
+		return false, oversizedFileHint(workDir.oversized, objective)
 	case overlapped && !own:
 		workDir.contestedFile, workDir.contestedSweep = file, at.start.Ref.Sweep
 		return false, sweeps.Hintf(sweeps.WarnShared, "it ended without a value of the objective %s. The file %s has one, but concurrent trials overwrite this file, so the value may be another trial's; "+
@@ -109,6 +118,24 @@ func (at *attempt) appendResultFile(read exec.Position) (added bool, hint sweeps
 		at.log.Warn("cannot append a result file to the output", "file", file, "err", err)
 	}
 	return err == nil, hint
+}
+
+// oversizedFileHint returns a warning if one of the files is text that names the objective.
+func oversizedFileHint(paths []string, objective string) sweeps.Hint {
+	const maxSearched = 16 << 20
+	for _, path := range paths {
+		f, err := os.Open(path)
+		if err != nil {
+			continue
+		}
+		head, _ := io.ReadAll(io.LimitReader(f, maxSearched)) // a part is enough
+		_ = f.Close()                                         // opened for reading
+		if bytes.IndexByte(head, 0) < 0 && bytes.Contains(head, []byte(objective)) {
+			return sweeps.Hintf(sweeps.WarnLimit, "the objective %s was not read from %s, because the file exceeds the limit of %d KiB; "+
+				"hint: print the value, or write it to a smaller file", objective, filepath.Base(path), maxResultFile>>10)
+		}
+	}
+	return sweeps.Hint{}
 }
 
 // withFileHeading returns a file's text as it is added to the output. There, a file with only a number, such as a counter, is no result.
@@ -145,7 +172,6 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 	hasResult func(string) bool,
 ) (file, text string, own bool) {
 	const (
-		maxSize = 256 << 10
 		tick    = 10 * time.Millisecond // the clock of a file system may be late
 		maxSkew = 24 * time.Hour
 	)
@@ -159,7 +185,7 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 	consider := func(path string, entry fs.DirEntry) {
 		name, _ := filepath.Rel(dir, path)
 		st, err := entry.Info()
-		if err != nil || !st.Mode().IsRegular() || st.Size() > maxSize || isOwnStdoutOrStderr(st) {
+		if err != nil || !st.Mode().IsRegular() || isOwnStdoutOrStderr(st) {
 			return
 		}
 		if began.Sub(st.ModTime()) > maxSkew { // measuring a clock writes to the directory, which may be a linked dataset
@@ -167,6 +193,10 @@ func (r *resultDir) findResultFile(dir string, clockOffset func(dir string) time
 		}
 		modified := st.ModTime().Add(-clockOffset(filepath.Dir(path)))
 		if modified.Before(began.Add(-tick)) || modified.After(ended.Add(tick)) {
+			return
+		}
+		if st.Size() > maxResultFile {
+			r.oversized = append(r.oversized, path)
 			return
 		}
 

@@ -106,3 +106,15 @@ func TestResultIsFoundAlthoughTheServersClockIsOff(t *testing.T) {
 		}
 	}
 }
+
+func TestOversizedResultFileIsNamed(t *testing.T) {
+	for text, want := range map[string]bool{"acc: 0.9": true, "\x00acc": false, "other: 1": false} {
+		dir := t.TempDir()
+		putFile(t, filepath.Join(dir, "result.txt"), strings.Repeat("\n", maxResultFile)+text)
+		r := &resultDir{files: map[string]seenFile{}}
+		r.findResultFile(dir, sameClock, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), nil, nil, nil)
+		if hint := oversizedFileHint(r.oversized, "acc"); strings.Contains(hint.Text, "result.txt") != want {
+			t.Errorf("%q: the hint is %q, want one that names the file: %v", text, hint.Text, want)
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"swath/coordinator/curves"
+	"swath/internal/memo"
 	"swath/sweeps"
 )
 
@@ -44,7 +45,11 @@ const (
 )
 
 // metricStore is the coordinator.MetricStore in metrics.db.
-type metricStore struct{ f *boltFile }
+type metricStore struct {
+	f *boltFile
+	// numbers has results of seriesNumbers, so that reading each metric in turn does not decode all series each time.
+	numbers memo.Cache[string, map[string]uint32]
+}
 
 func attemptKey(number uint32, ref sweeps.AttemptRef) string {
 	return string(binary.BigEndian.AppendUint32(rowKey(number, ref.Index), uint32(ref.Attempt)))
@@ -329,26 +334,41 @@ func (s *metricStore) Summaries(ref sweeps.AttemptRef) (map[string]sweeps.Summar
 	return out, nil
 }
 
+// seriesNumbers returns the numbers of an attempt's series by name. They stay valid between transactions, because a series never changes
+// its number. The map is shared.
+func (s *metricStore) seriesNumbers(ref sweeps.AttemptRef) (numbers map[string]uint32, err error) {
+	err = s.viewAttempt(ref, func(tx *bbolt.Tx, key string) error {
+		version := key + string(tx.Bucket(attemptsBucket).Get([]byte(key))) // a new series raises the count of points
+		numbers, _ = s.numbers.Get(version)
+		if numbers != nil {
+			return nil
+		}
+		list, err := s.seriesOf(tx, key)
+		if err != nil {
+			return err
+		}
+		numbers = make(map[string]uint32, len(list))
+		for _, r := range list {
+			numbers[r.name] = r.number
+		}
+		s.numbers.Put(version, numbers)
+		return nil
+	})
+	return numbers, err
+}
+
 // Read implements coordinator.MetricStore.
 func (s *metricStore) Read(ref sweeps.AttemptRef, metric string, fn func(sweeps.Point) bool) error {
-	// The numbers of the wanted series, by name. They stay valid between transactions,
-	// because a series never changes its number.
-	var names []string
-	numbers := map[string]uint32{}
-	err := s.viewAttempt(ref, func(tx *bbolt.Tx, key string) error {
-		list, err := s.seriesOf(tx, key)
-		for _, r := range list {
-			if metric == "" || metric == r.name {
-				names = append(names, r.name)
-				numbers[r.name] = r.number
-			}
-		}
-		return err
-	})
+	numbers, err := s.seriesNumbers(ref)
 	if err != nil {
 		return err
 	}
-	slices.Sort(names)
+	var names []string
+	if metric == "" {
+		names = slices.Sorted(maps.Keys(numbers))
+	} else if _, has := numbers[metric]; has {
+		names = []string{metric}
+	}
 	for _, name := range names {
 		if more, err := s.readSeries(ref, name, numbers[name], fn); err != nil || !more {
 			return err

@@ -106,7 +106,7 @@ func Open(dir string, opts Options) (*Stores, error) {
 		f.residentLimiter = resident
 	}
 
-	s.Metrics = &metricStore{s.metricsFile()}
+	s.Metrics = &metricStore{f: s.metricsFile()}
 	s.columns = openColumnCache(dir, s.stateFile(), id, opts)
 	state := &stateStore{f: s.stateFile(), columns: s.columns}
 	state.runs.MaxEntries = 4096

@@ -96,7 +96,7 @@ func (f *fixture) record(output string, finalValues bool) *sweeps.Trial {
 func (f *fixture) finish(output string) *sweeps.Trial {
 	f.Helper()
 	trial := f.record(output, f.file.ReadsFinalValues())
-	_, err := f.StoreUnlistedMetrics(trial.LatestAttempt(), trial.Metrics)
+	_, _, err := f.StoreUnlistedMetrics(trial.LatestAttempt(), trial.Metrics)
 	f.must(err)
 	return trial
 }

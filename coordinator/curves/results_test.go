@@ -21,7 +21,7 @@ func TestTheFinalValueOfAReleasedWorkerIsNoResult(t *testing.T) {
 	}
 
 	trial.Metrics = metrics
-	_, err = f.StoreUnlistedMetrics(trial.LatestAttempt(), metrics)
+	_, _, err = f.StoreUnlistedMetrics(trial.LatestAttempt(), metrics)
 	f.must(err)
 	unlisted, err := f.View(f.file).UnlistedSummaries(trial)
 	if err != nil || len(unlisted) != 1 || unlisted["final_acc"].Last != 0.9 {

@@ -64,29 +64,30 @@ func (v View) selectedStep(metrics map[string]sweeps.Summary) int64 {
 	return step
 }
 
-// StoreUnlistedMetrics records the unlisted metrics and the marks of an attempt that has ended with these results. It returns the names of the metrics.
-func (c *Curves) StoreUnlistedMetrics(ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) (names []string, err error) {
+// StoreUnlistedMetrics records the unlisted metrics and the marks of an attempt that has ended with these results. It returns the names of the metrics,
+// and a warning if a limit has dropped some.
+func (c *Curves) StoreUnlistedMetrics(ref sweeps.AttemptRef, metrics map[string]sweeps.Summary) (names []string, warning sweeps.Hint, err error) {
 	size := c.outputSize(ref)
 	if size == 0 {
-		return nil, nil
+		return nil, warning, nil
 	}
 	isShort := size < parsedExcerptBytes // parsing it again is cheaper than a commit
 	v, err := c.ViewOf(ref.Sweep)
 	if err != nil || !v.canSurvey() || (isShort && !v.HasUnlisted()) {
-		return nil, err
+		return nil, warning, err
 	}
 	value, step := metrics[v.file.Objective.Name].Best(v.file.Objective.Goal)
 	found, err := v.surveyAttempt(ref, step)
 	if err != nil {
-		return nil, err
+		return nil, warning, err
 	}
 	m := outputMarks{isParsed: v.HasUnlisted(), selectedStep: step, result: value, place: findValueLine(found, value, step), surplus: countSurplusValues(found)}
 	if !m.isParsed {
-		return nil, c.storeMarks(ref, m, nil)
+		return nil, warning, c.storeMarks(ref, m, nil)
 	}
 	curves, err := v.unlistedFromSurvey(found, ref, step)
 	if err != nil || (isShort && len(curves) == 0) {
-		return nil, err
+		return nil, warning, err
 	}
 	for _, curve := range found {
 		if curves[curve.Metric] != nil {
@@ -96,7 +97,21 @@ func (c *Curves) StoreUnlistedMetrics(ref sweeps.AttemptRef, metrics map[string]
 	for _, points := range curves {
 		m.isThinned = m.isThinned || len(points) >= longCurve
 	}
-	return names, c.storeMarks(ref, m, curves)
+	return names, unlistedLimitHint(found, curves, metrics), c.storeMarks(ref, m, curves)
+}
+
+// unlistedLimitHint returns a warning if a script prints more metrics than are kept. Echoed settings are not worth one.
+func unlistedLimitHint(found []sweeps.PrintedCurve, kept curveSet, recorded map[string]sweeps.Summary) sweeps.Hint {
+	measured := 0
+	for _, curve := range found {
+		if curve.Kind != sweeps.MetricSetting && recorded[curve.Metric].Count == 0 {
+			measured++
+		}
+		if curve.TooManyNames || (measured > sweeps.MaxUnlisted && len(kept) >= sweeps.MaxUnlisted) {
+			return sweeps.Hintf(sweeps.WarnLimit, "the script prints too many unlisted metrics, so only %d are recorded; hint: list the ones that you need under `metrics`", len(kept))
+		}
+	}
+	return sweeps.Hint{}
 }
 
 // replacementPoints returns the points that replace the recorded series of these metrics.

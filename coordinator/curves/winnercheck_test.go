@@ -109,7 +109,7 @@ func TestASurplusValueInALongLog(t *testing.T) {
 	winner := f.record(output(0.1, 0.2, 0.3, 0.9), true) // release ba2a8d1e stored no marks for this sweep
 	f.wantWarning(sweeps.WarnUnchecked, "not checked")
 
-	_, err := f.StoreUnlistedMetrics(winner.LatestAttempt(), winner.Metrics)
+	_, _, err := f.StoreUnlistedMetrics(winner.LatestAttempt(), winner.Metrics)
 	f.must(err)
 	f.ForgetWinner("s")
 	f.wantWarning(sweeps.WarnOtherCurve, "one value more than there are epochs")

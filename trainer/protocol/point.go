@@ -35,6 +35,8 @@ type Position struct {
 	Line   int64 `json:"line"`   // the number of lines up to there
 	// Skipped counts the lines that were garbage or too long.
 	Skipped int64 `json:"skipped,omitempty"`
+	// OverLimit describes the last line that was dropped because of a size limit.
+	OverLimit string `json:"over_limit,omitempty"`
 	// Steps holds the last step of each metric. A point without a step gets the next one.
 	Steps map[string]int64 `json:"steps,omitempty"`
 	// Suggested has the objects of the key suggest so far, one per line.

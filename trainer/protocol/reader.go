@@ -17,6 +17,7 @@ type Reader struct {
 	skippedLines int64
 	count        stepCounter
 	suggestions  string
+	overLimit    string
 	device       DeviceReport
 }
 
@@ -30,6 +31,7 @@ func NewReader(path string, from Position) *Reader {
 		lines:        newLines(path, "\n", from.Offset),
 		line:         from.Line,
 		skippedLines: from.Skipped,
+		overLimit:    from.OverLimit,
 		suggestions:  from.Suggested,
 		device:       from.Device,
 		count:        stepCounter{maps.Clone(from.Steps), from.Page.Fractions},
@@ -65,10 +67,13 @@ func (r *Reader) Next() (Record, error) {
 			rec.End, rec.Error = parseTruncatedEnd(r.lines.head)
 			if rec.End != nil || rec.Error != "" {
 				rec.Warning = fmt.Sprintf("truncated: %v", err)
+			} else {
+				r.overLimit = fmt.Sprintf("a report %v was skipped", err)
 			}
 		}
 		if rec.Suggest != "" && len(r.suggestions)+len(rec.Suggest) >= maxSuggested {
 			rec.Warning = fmt.Sprintf("the parameter is not recorded, because the trial's suggestions exceed %d bytes", maxSuggested)
+			r.overLimit = rec.Warning
 		} else if rec.Suggest != "" {
 			r.suggestions += rec.Suggest + "\n"
 		}
@@ -107,7 +112,7 @@ func (r *Reader) Until(offset int64) { r.lines.Until(offset) }
 func (r *Reader) Position() Position {
 	return Position{
 		Offset: r.lines.offset, Line: r.line, Skipped: r.skippedLines, Steps: maps.Clone(r.count.Steps),
-		Page: parserState{Fractions: r.count.hasFractionalEpochs}, Suggested: r.suggestions, Device: r.device,
+		Page: parserState{Fractions: r.count.hasFractionalEpochs}, Suggested: r.suggestions, Device: r.device, OverLimit: r.overLimit,
 	}
 }
 

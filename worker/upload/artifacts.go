@@ -3,6 +3,7 @@ package upload
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -37,8 +38,10 @@ const (
 	// batchFiles and batchBytes are roughly how much is uploaded in one call.
 	batchFiles = 1000
 	batchBytes = 16 << 20
-	// MaxArtifacts is how many files of a trial are uploaded at most.
+	// MaxArtifacts is how many files of a trial are uploaded, whatever their kind.
 	MaxArtifacts = 10_000
+	// reservedPerKind is how many files of each artifactKind are uploaded beyond that limit, up to twice the limit in total.
+	reservedPerKind = 100
 	// unsupportedPause is the pause before artifacts are offered again to a coordinator that is too old to
 	// accept them.
 	// Compatibility: needed for releases up to 026a5fd.
@@ -61,13 +64,21 @@ type sentFile struct {
 	uploads int // how often it was uploaded
 }
 
+// artifactKind groups similar files, so that thousands of samples do not displace a model.
+type artifactKind struct {
+	depth      int
+	extension  string
+	isNumbered bool
+}
+
 // artifactBatch are an attempt's new files.
 type artifactBatch struct {
-	attempt  *Attempt
-	final    bool // the attempt has ended, and its end waits for them
-	files    []wire.ArtifactFile
-	state    []sentFile // what to remember of each of the files after the upload
-	newFiles int        // how many of the files are uploaded for the first time
+	attempt    *Attempt
+	final      bool // the attempt has ended, and its end waits for them
+	files      []wire.ArtifactFile
+	state      []sentFile           // what to remember of each of the files after the upload
+	newFiles   int                  // how many of the files are uploaded for the first time
+	kindCounts map[artifactKind]int // of the files that the scan has seen
 }
 
 // uploadArtifacts uploads artifacts until ctx is done.
@@ -132,6 +143,7 @@ func (g *artifactBatch) findChangedFiles() {
 	if !g.final && began.Before(s.nextScan) {
 		return
 	}
+	g.kindCounts = map[artifactKind]int{}
 	dir := exec.ArtifactDir(at.Dir)
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, _ error) error { // what cannot be read is left out
 		switch {
@@ -171,6 +183,8 @@ func (g *artifactBatch) addRemoved(dir string) {
 // written.
 func (g *artifactBatch) addIfChanged(dir, path string, info fs.FileInfo, now time.Time) {
 	name, err := filepath.Rel(dir, path)
+	kind := artifactKind{strings.Count(name, string(filepath.Separator)), filepath.Ext(name), strings.ContainsAny(name, "0123456789")}
+	g.kindCounts[kind]++
 	previous := g.attempt.artifacts.sentFiles[filepath.ToSlash(name)]
 	sent := previous.uploads > 0 && previous.size == info.Size() && previous.modTime.Equal(info.ModTime())
 	var offer *wire.ArtifactOffer
@@ -184,9 +198,14 @@ func (g *artifactBatch) addIfChanged(dir, path string, info fs.FileInfo, now tim
 		return
 	}
 	if previous.uploads == 0 {
-		if s := &g.attempt.artifacts; len(s.sentFiles)+g.newFiles >= MaxArtifacts {
+		limit := MaxArtifacts
+		if g.kindCounts[kind] <= reservedPerKind {
+			limit *= 2
+		}
+		if s := &g.attempt.artifacts; len(s.sentFiles)+g.newFiles >= limit {
 			if !s.isOverLimit {
-				g.attempt.Log.Warn("the attempt has too many artifacts; the rest remain in this worker's home directory", "uploaded", MaxArtifacts)
+				g.attempt.warn(sweeps.WarnLimit, fmt.Sprintf("artifacts beyond the limit of %d files are only in the worker's home directory", MaxArtifacts),
+					"save fewer files, or put them into an archive")
 			}
 			s.isOverLimit = true
 			return

@@ -2,6 +2,7 @@ package upload
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -70,9 +71,16 @@ func TestArtifactsBeyondTheLimitStayOnTheWorker(t *testing.T) {
 	for i := range MaxArtifacts - 1 {
 		at.artifacts.sentFiles[string(rune(0x100+i))] = sentFile{uploads: 1}
 	}
-	f.write(exec.ArtifactDir(at.Dir), "a", "x")
-	f.write(exec.ArtifactDir(at.Dir), "b", "x")
-	f.gather(at, true, "a")
+	var samples []string
+	for i := range reservedPerKind + 1 {
+		samples = append(samples, fmt.Sprintf("%03d.pt", i))
+		f.write(exec.ArtifactDir(at.Dir), samples[i], "x")
+	}
+	f.write(exec.ArtifactDir(at.Dir), "model.pt", "x")
+	f.gather(at, true, append(samples[:reservedPerKind], "model.pt")...)
+	if !sweeps.Warnings(at.warnings).Has(sweeps.WarnLimit) {
+		t.Errorf("the warnings are %v, want one about the limit", at.warnings)
+	}
 }
 
 func TestEndWaitsForArtifacts(t *testing.T) {
