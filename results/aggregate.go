@@ -190,7 +190,7 @@ func (g *grouping) weighConfigurationsEqually(q query, s *Selection, agg *aggreg
 		return cmp.Or(readErr, err)
 	}
 	if agg.useConfigurationMeans(byConfiguration.groups) {
-		s.Hints = append(s.Hints, "some configurations have more seeds than others, so each counts once, with the mean of its seeds")
+		s.Hints = append(s.Hints, "some configurations have more seeds than others, so each counts once, with the mean of its seeds, except in count, min and max")
 	}
 	return nil
 }
@@ -219,6 +219,7 @@ func (a *aggregator) useConfigurationMeans(configurations []*groupState) (uneven
 				}
 			}
 			if minSeeds < maxSeeds {
+				means.low, means.high = group.numbers[i].low, group.numbers[i].high // min and max remain those of trials
 				group.numbers[i] = means
 				uneven = true
 			}

@@ -74,8 +74,12 @@ func newParetoFront(goals []sweeps.Objective) *paretoFront {
 	return f
 }
 
-// addIfEligible adds a trial that has all numbers and satisfies the constraints. Other trials cannot be on the front, and add reports false.
+// addIfEligible adds a trial that has all numbers and satisfies the constraints, unless it failed or was cancelled. It reports whether
+// it added the trial.
 func (f *paretoFront) addIfEligible(c Cursor) bool {
+	if c.isFailedOrCancelled() {
+		return false
+	}
 	if c.objectives.MetricConstraints.Violation(c.lastValue) > 0 {
 		if len(c.violatedConstraints()) > 0 {
 			f.infeasibleCount++

@@ -165,7 +165,7 @@ func (s *Configuration) addMember(member *Configuration, isInMean bool) {
 
 // GroupOptions describes a table of groups.
 type GroupOptions struct {
-	HasUserAggregates bool // the user chose the aggregates, so they remain plain statistics of all trials
+	HasUserAggregates bool // the user chose the aggregates, so the summary's means do not replace them
 	HasUserOrder      bool // the user chose the order
 	Display           bool // add the intervals and the marks of leading groups for display
 }
