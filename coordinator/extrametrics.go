@@ -130,7 +130,7 @@ func (c *Coordinator) MeasuredSeries(sw *sweeps.Sweep, fn func(*sweeps.Trial, []
 		}
 		return true
 	})
-	return cmp.Or(r.err, err)
+	return cmp.Or(r.err, err, c.checkNotRemoved(sw.ID))
 }
 
 // mentionsName reports whether a text has a name that is not a part of a longer one. "best.acc > 0.9" mentions acc,

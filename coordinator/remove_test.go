@@ -42,6 +42,26 @@ func (w *world) wantGone(id sweeps.SweepID) {
 	w.wantFiles(0)
 }
 
+func TestRemovalBetweenTrialsFailsAReadOfSeries(t *testing.T) {
+	bubble(t, func(w *world) {
+		m := w.connect("a", 2)
+		w.submit("s", 2, "")
+		m.run(at("s", 0, 1), sweeps.ClassOK, 10)
+		m.run(at("s", 1, 1), sweeps.ClassOK, 10)
+		synctest.Wait()
+		err := w.Series("s", "loss", "", func(trial *sweeps.Trial, _ []sweeps.Point) bool {
+			if trial.Index == 0 {
+				w.remove("s", "")
+				w.wantGone("s")
+			}
+			return true
+		})
+		if !errors.Is(err, sweeps.ErrNotFound) {
+			w.Errorf("the read ended with %v, want %v", err, sweeps.ErrNotFound)
+		}
+	})
+}
+
 func TestRemove(t *testing.T) {
 	bubble(t, func(w *world) {
 		m := w.connect("a", 1)

@@ -179,6 +179,7 @@ func (s *batchScanner) readBatches(indices *trialRange) ([]*columns.Batch, error
 			err = s.addRunningSummaries()
 		}
 		if err != nil {
+			s.builder = columns.Builder{} // or the next range would begin with these rows
 			s.store.columns.endScan()
 			return nil, err
 		}

@@ -254,3 +254,17 @@ func TestColumnsAreMadeOnce(t *testing.T) {
 		t.Errorf("the file grew from %d to %d bytes", end, s.columns.end)
 	}
 }
+
+func TestAFailedScanLeavesNoRowsForTheNextRange(t *testing.T) {
+	dir := t.TempDir()
+	seed(t, dir) // trial 0 is running, and there is no other
+	scan := &batchScanner{store: openHome(t, dir, quick).State.(*stateStore), sweep: "s1"}
+	scan.summaries = func(sweeps.AttemptRef) (map[string]sweeps.Summary, error) { return nil, sweeps.ErrStorage }
+	if _, err := scan.readBatches(&trialRange{sweepNumber: 1, to: 1}); !errors.Is(err, sweeps.ErrStorage) {
+		t.Fatalf("the scan ended with %v, want %v", err, sweeps.ErrStorage)
+	}
+	batches, err := scan.readBatches(&trialRange{sweepNumber: 1, from: 1, to: 2})
+	if err != nil || len(batches) != 0 {
+		t.Errorf("an empty range has %d batches and the error %v, want neither", len(batches), err)
+	}
+}

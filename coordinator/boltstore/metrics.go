@@ -385,9 +385,14 @@ func (s *metricStore) readSeries(ref sweeps.AttemptRef, name string, number uint
 	next := uint32(0) // the next full block to read
 	for done := false; !done; {
 		var blocks [][]byte
-		err := s.viewAttempt(ref, func(tx *bbolt.Tx, attempt string) error {
-			key := seriesKey(attempt, number)
-			r, err := decodeSeries(tx.Bucket(seriesBucket).Get(key))
+		err := s.f.view(func(tx *bbolt.Tx) error {
+			sweep := sweepNumberOf(tx.Bucket(sweepNumbersBucket), ref.Sweep)
+			key := seriesKey(attemptKey(sweep, ref), number)
+			record := tx.Bucket(seriesBucket).Get(key)
+			if record == nil {
+				return fmt.Errorf("%w: the sweep was removed while its metrics were being read", sweeps.ErrNotFound)
+			}
+			r, err := decodeSeries(record)
 			if err == nil {
 				blocks, err = s.readBlocksFrom(tx, key, r, next)
 			}

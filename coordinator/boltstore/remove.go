@@ -182,8 +182,9 @@ func (s *metricStore) Remove(id sweeps.SweepID) error {
 				done = true
 				return errUnchanged
 			}
+			// Series come first, because a reader takes a series without its chunks for damage.
 			// Attempts come last, because they say how many points are recorded.
-			for _, name := range [][]byte{chunksBucket, seriesBucket, attemptsBucket} {
+			for _, name := range [][]byte{seriesBucket, chunksBucket, attemptsBucket} {
 				if deleted, err := deleteKeyBatch(tx.Bucket(name), number); err != nil || deleted > 0 {
 					return err
 				}

@@ -10,6 +10,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
 )
@@ -107,5 +108,23 @@ func TestRemoveNamesADirectory(t *testing.T) {
 		if err := s.Logs.Remove(id); !errors.Is(err, sweeps.ErrInvalid) {
 			t.Errorf("%q: %v", id, err)
 		}
+	}
+}
+
+func TestRemovingASweepEndsItsReader(t *testing.T) {
+	s := openHome(t, t.TempDir(), quick)
+	ref := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s"}, Attempt: 1}
+	batch := curves.Batch{Ref: ref, Points: []sweeps.Point{{Metric: "acc"}, {Metric: "loss"}}}
+	if _, err := s.Metrics.Append([]curves.Batch{batch}); err != nil {
+		t.Fatal(err)
+	}
+	err := s.Metrics.Read(ref, "", func(sweeps.Point) bool {
+		if err := s.Metrics.Remove("s"); err != nil {
+			t.Fatal(err)
+		}
+		return true
+	})
+	if !errors.Is(err, sweeps.ErrNotFound) {
+		t.Errorf("the read ended with %v, want %v", err, sweeps.ErrNotFound)
 	}
 }
