@@ -18,6 +18,7 @@ type metricName struct {
 	words          []string    // of text, as normalizeWord returns them
 	keywords       []string    // those that tell the name apart
 	suffixes       [][]byte    // a line with the name contains one of these
+	digits         string      // that end the name in every spelling; they tell acc_17 from hundreds of similar names quickly
 	lastPartOffset int         // offset of the last part of a name such as rollout/reward; 0 if the name has one part
 	mayBeUnit      bool        // it may be the unit behind a number, as ns/op and tokens per second
 	phase          Kind        // that the first word means, as val does in val_loss; 0 if it means none
@@ -35,6 +36,7 @@ func newMetricName(text string) metricName {
 		n.words = append(n.words, normalizeWord(text[start:end]))
 		from = end
 	}
+	n.digits = strings.TrimSuffix(text[len(strings.TrimRight(text, "0123456789")):], "2") // R²
 	n.keywords = distinctiveWords(text)
 	// A line without the end of the last word cannot have the metric. The tail leaves out the
 	// first letter, which may be a capital.
@@ -229,7 +231,7 @@ type nameMatch struct {
 // section, such as rollout/, the rows have the name without the section.
 func (n *metricName) appendMatches(line, section string, all []nameMatch) []nameMatch {
 	earlierCount := len(all)
-	if n.text == "" {
+	if n.text == "" || !strings.Contains(line, n.digits) {
 		return all
 	}
 	if n.lastPartOffset > 0 && section == n.text[:n.lastPartOffset] {
