@@ -91,8 +91,20 @@ func (a *commands) printImportance(ctx context.Context, sweep string, opt import
 	a.printQueryWarnings(ctx, cl, &query.SweepSet{Sweeps: []*sweeps.SweepStatus{st}, Files: []*spec.Spec{file}})
 	a.query.PrintHints(found.Hints)
 
+	var summary *analysis.Conclusion
+	if slices.Index(objectives, metric) == 0 {
+		summary = a.query.Summarize(ctx, cl, st, opt.where)
+	} else {
+		summary = analysis.ConcludeFor(metric, file, found.Rows)
+	}
+	var list analysis.Importances
+	if summary != nil && summary.Metric == metric && summary.Trials > 0 {
+		list = summary.Importances()
+	} else {
+		list = analysis.ImportancesFor(metric, file, found.Rows)
+	}
+
 	width, out := console.SanitizingWriter(a.Stdout)
-	list := analysis.ImportancesFor(metric, file, found.Rows)
 	unit := analysis.UnitNoun(list.Unit)
 	shares := list.Parameters
 	empty := fmt.Sprintf("no parameter varies in the %d %ss of %s that have a value of %s", list.Trials, unit, st.Name, metric)
@@ -112,17 +124,7 @@ func (a *commands) printImportance(ctx context.Context, sweep string, opt import
 	if opt.metric == "" && len(objectives) > 1 {
 		a.Note("note: this is for %s, the first of %d objectives; for another, pass --metric %s", metric, len(objectives), strings.Join(objectives[1:], " or --metric "))
 	}
-	if opt.pairs {
-		return nil
-	}
-
-	var summary *analysis.Conclusion
-	if slices.Index(objectives, metric) == 0 {
-		summary = a.query.Summarize(ctx, cl, st, opt.where)
-	} else {
-		summary = analysis.ConcludeFor(metric, file, found.Rows)
-	}
-	if summary != nil {
+	if summary != nil && !opt.pairs {
 		for _, effect := range summary.EffectSentences() {
 			a.Note("%s", tabular.Clean(effect))
 		}

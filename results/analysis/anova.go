@@ -9,6 +9,8 @@ import (
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/mat"
 	"gonum.org/v1/gonum/stat/distuv"
+
+	"swath/results"
 )
 
 // This file is a Bayesian functional analysis of variance. The standardized objective is a sum of components, normal noise and
@@ -132,7 +134,7 @@ func (c *component) drawCoefficients(residuals []float64, noise float64, random 
 		fits[j] = floats.Dot(column, residuals) + c.squares[j]*c.coefficients[j]
 	}
 	// The size is drawn first, with the coefficients integrated out. The last entry stands for an absent component.
-	var odds [len(effectSizes) + 1]float64
+	var odds, determinants [len(effectSizes) + 1]float64
 	for i, size := range effectSizes {
 		ratio := size * size / noise
 		determinant := 1.0
@@ -142,11 +144,12 @@ func (c *component) drawCoefficients(residuals []float64, noise float64, random 
 			determinant *= spread
 			gain += fit * fit / spread
 		}
-		odds[i] = (gain*ratio/noise - math.Log(determinant)) / 2
+		odds[i] = gain * ratio / noise / 2
+		determinants[i] = determinant
 	}
 	largest := floats.Max(odds[:])
 	for i := range effectSizes {
-		odds[i] = math.Exp(odds[i]-largest) * c.prior / float64(len(effectSizes))
+		odds[i] = math.Exp(odds[i]-largest) / math.Sqrt(determinants[i]) * c.prior / float64(len(effectSizes))
 	}
 	odds[len(effectSizes)] = math.Exp(-largest) * (1 - c.prior)
 	chosen := 0
@@ -200,39 +203,65 @@ func drawOutliers(outliers, residuals []float64, noise float64, random *rand.Ran
 // sampleVarianceShares returns draws of the share of the variance of y that each component has, by draw and then by component. The noise has the rest.
 // y has mean 0 and variance 1.
 func sampleVarianceShares(components []*component, y []float64, random *rand.Rand) (draws [][]float64) {
-	// A few trials allow many explanations, so they need several long chains. Many trials allow one, and each step takes longer.
+	// A few trials allow many explanations, and a chain seldom leaves the one that it has found. So chains are added until their mean is
+	// precise. Many trials allow one explanation, and each step takes longer.
+	minChains := min(max(240/len(y), 2), 8)
+	maxChains := min(max(1920/len(y), 1), 3*len(y), 64) // the intervals of very few trials are far wider than this error
+	chainMeans := make([][]float64, len(components))
+	for chains := 1; chains <= maxChains; chains++ {
+		chain := sampleChain(components, y, random)
+		draws = append(draws, chain...)
+		for i := range components {
+			sum := 0.0
+			for _, shares := range chain {
+				sum += shares[i]
+			}
+			chainMeans[i] = append(chainMeans[i], sum/float64(len(chain)))
+		}
+		if chains >= minChains && !slices.ContainsFunc(chainMeans, isImprecise) {
+			break
+		}
+	}
+	return draws
+}
+
+// isImprecise reports whether the 95% interval of a share's mean over the chains is wider than ±0.03.
+func isImprecise(chainMeans []float64) bool {
+	_, _, margin := results.MeanWithInterval(chainMeans)
+	return margin > 0.03
+}
+
+// sampleChain returns the draws of one chain after its warm-up.
+func sampleChain(components []*component, y []float64, random *rand.Rand) (draws [][]float64) {
 	const work, priorNoise = 60_000, 0.05
 	n := float64(len(y))
-	steps := min(max(work/len(y), 80), 1000)
-	chains := max(steps/250, 1)
-	warmUp := steps / chains / 3
-	for range chains {
-		residuals := slices.Clone(y)
-		outliers := make([]float64, len(y))
-		noise := 1.0
-		for _, c := range components {
-			clear(c.coefficients)
+	steps := min(max(work/len(y), 80), 250)
+	warmUp := steps / 3
+	residuals := slices.Clone(y)
+	outliers := make([]float64, len(y))
+	noise := 1.0
+	for _, c := range components {
+		clear(c.coefficients)
+	}
+	for step := range steps {
+		shares := make([]float64, len(components))
+		for i, c := range components {
+			squares := c.drawCoefficients(residuals, noise, random)
+			if !c.nuisance {
+				shares[i] = squares / (n - 1)
+			}
 		}
-		for step := range steps / chains {
-			shares := make([]float64, len(components))
-			for i, c := range components {
-				squares := c.drawCoefficients(residuals, noise, random)
-				if !c.nuisance {
-					shares[i] = squares / (n - 1)
-				}
-			}
-			unexplained := drawOutliers(outliers, residuals, noise, random) / n
-			noise = (priorNoise + floats.Dot(residuals, residuals)) / distuv.ChiSquared{K: n + 1, Src: random}.Rand()
-			if step < warmUp { // with little noise, a chain would keep the first explanation that it finds
-				noise = max(noise, 0.3*math.Pow(0.03, float64(step)/float64(warmUp)))
-				continue
-			}
-			floats.Scale(1/(floats.Sum(shares)+noise+unexplained), shares)
-			draws = append(draws, shares)
-			for _, c := range components {
-				if c.a == c.b && !c.nuisance {
-					c.recordOptimum()
-				}
+		unexplained := drawOutliers(outliers, residuals, noise, random) / n
+		noise = (priorNoise + floats.Dot(residuals, residuals)) / distuv.ChiSquared{K: n + 1, Src: random}.Rand()
+		if step < warmUp { // much noise lets a chain forget its start, so that chains find different explanations
+			noise = max(noise, 2*math.Pow(0.005, float64(step)/float64(warmUp)))
+			continue
+		}
+		floats.Scale(1/(floats.Sum(shares)+noise+unexplained), shares)
+		draws = append(draws, shares)
+		for _, c := range components {
+			if c.a == c.b && !c.nuisance {
+				c.recordOptimum()
 			}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 
 	"swath/results"
 	"swath/sweeps"
@@ -68,6 +69,8 @@ type Conclusion struct {
 	Goals []sweeps.Objective `json:"-"` // the objectives, if there are several
 	// Catalog tells scores from settings. Set it before [Conclusion.AddOtherMetrics]; without it, all numbers count as scores.
 	Catalog sweeps.MetricCatalog `json:"-"`
+	// Importances returns the importances for Metric. The first call fits the model, and copies of the summary share it.
+	Importances func() Importances `json:"-"`
 
 	ranking             partRanking // what the summary describes, in the units of the trials
 	namer               namer
@@ -149,6 +152,7 @@ func newConclusion(p *partRanking, n namer) *Conclusion {
 		Trials: len(p.rows), StoppedEarly: p.stoppedCount, AllStoppedEarly: p.allStopped, IdenticalSeeds: p.noise.hasIdenticalSeeds(),
 		ranking: *p, namer: n, file: file, rows: p.rows, roles: p.roles, feasible: p.feasible, bestDiffersFromLast: p.bestDiffersFromLast,
 		constraints: file.MetricConstraints.String(), isGrid: file.Method == spec.Grid,
+		Importances: sync.OnceValue(func() Importances { return ImportancesFor(p.metric, file, p.rows) }),
 	}
 	if c.Goal != "" {
 		c.Rule = ResultRuleName(file, c.Metric)
@@ -271,6 +275,7 @@ func (c *Conclusion) TruncateForJSON() *Conclusion {
 	short.Configurations, short.ParetoFront = c.Configurations[:min(len(c.Configurations), maxListed)], c.ParetoFront[:min(len(c.ParetoFront), maxListed)]
 	short.feasible = nil
 	short.rows = nil
+	short.Importances = func() Importances { return Importances{} }
 	short.Parts = nil
 	// The result may be cached, so its ranking must not hold on to all trials either.
 	p := &short.ranking

@@ -128,20 +128,22 @@ func ImportancesOf(file *spec.Spec, rows []results.Row) Importances {
 // ImportancesFor is like [ImportancesOf] for any metric. Of a metric without a goal, the last values count, and diverged trials are
 // excluded, because no value is the worst.
 func ImportancesFor(metric string, file *spec.Spec, rows []results.Row) Importances {
+	return fitImportances(metric, file, rows, rand.New(rand.NewPCG(1, 1)))
+}
+
+func fitImportances(metric string, file *spec.Spec, rows []results.Row, random *rand.Rand) Importances {
 	trials, names, unit := importanceSample(metric, file, rows)
 	out := Importances{Trials: len(trials), Unit: unit, DivergedCount: count(trials, func(t trialCost) bool { return math.IsInf(t.cost, 0) })}
 	if len(trials) < MinImportanceTrials || len(names) == 0 {
 		return out
 	}
-	random := rand.New(rand.NewPCG(1, 1))
-	slices.SortFunc(trials, func(a, b trialCost) int { return cmp.Compare(a.row.Index, b.row.Index) })
 	if len(trials) > maxModeled {
 		random.Shuffle(len(trials), func(i, j int) { trials[i], trials[j] = trials[j], trials[i] })
 		trials = trials[:maxModeled]
 	}
 	// Each dataset has its own scale. Separate parameters are in the model, because the best values may depend on them, but get no share.
 	roles := rolesOf(file, rows)
-	separate := roles.separate
+	separate := slices.Sorted(slices.Values(roles.separate))
 	out.ShortCount, out.CompleteFilter = countShortTrials(metric, roles, rows)
 	parts := groupBy(trials, func(t trialCost) string { return paramValuesKey(t.row.Params, separate...) })
 	var y []float64
@@ -315,6 +317,15 @@ func importanceSample(metric string, file *spec.Spec, rows []results.Row) (trial
 			trials = append(trials, trialCost{row: r, cost: math.Inf(1)})
 		}
 	}
+	// The draws depend on the order of parameters, trials and categories, so that order must follow from their values alone.
+	names = results.ParamsOf(rows)
+	slices.Sort(names)
+	slices.SortFunc(trials, func(a, b trialCost) int {
+		if a.cost != b.cost {
+			return cmp.Compare(a.cost, b.cost)
+		}
+		return compareParams(a.row.Params, b.row.Params, names)
+	})
 	omitted := slices.Concat(roles.separate, roles.budgetParams)
 	for _, p := range file.Space.Parameters() {
 		if p.Distribution == spec.Derived {
@@ -326,7 +337,7 @@ func importanceSample(metric string, file *spec.Spec, rows []results.Row) (trial
 			return slices.ContainsFunc(groups, func(group string) bool { return name == group || strings.HasPrefix(name, group+".") })
 		}
 	}
-	names = slices.DeleteFunc(results.ParamsOf(rows), func(name string) bool {
+	names = slices.DeleteFunc(names, func(name string) bool {
 		if within(omitted)(name) || len(trials) == 0 {
 			return true
 		}
@@ -345,7 +356,7 @@ func importanceSample(metric string, file *spec.Spec, rows []results.Row) (trial
 		return trials, names, "trial"
 	}
 	if file.Method == spec.Grid && !slices.ContainsFunc(roles.namesWithRole(spec.Average), roles.isNotSeed) {
-		return capGroupsAtMedianSize(groups), names, "trial"
+		return capGroupsAtMedianSize(groups, roles.average), names, "trial"
 	}
 	trials = nil
 	for _, group := range groups {
@@ -359,15 +370,15 @@ func importanceSample(metric string, file *spec.Spec, rows []results.Row) (trial
 }
 
 // capGroupsAtMedianSize returns the trials of the groups, but of each at most as many as the median group has. Seeds that were added to the best
-// configurations would otherwise outweigh the rest of the grid.
-func capGroupsAtMedianSize(groups [][]trialCost) (trials []trialCost) {
+// configurations would otherwise outweigh the rest of the grid. It keeps the lowest seeds.
+func capGroupsAtMedianSize(groups [][]trialCost, seeds []string) (trials []trialCost) {
 	counts := make([]int, len(groups))
 	for i, group := range groups {
 		counts[i] = len(group)
 	}
 	slices.Sort(counts)
 	for _, group := range groups {
-		slices.SortFunc(group, func(a, b trialCost) int { return cmp.Compare(a.row.Index, b.row.Index) })
+		slices.SortFunc(group, func(a, b trialCost) int { return compareParams(a.row.Params, b.row.Params, seeds) })
 		trials = append(trials, group[:min(len(group), counts[len(counts)/2])]...)
 	}
 	return trials

@@ -216,3 +216,41 @@ func TestSortKeepsTheOrderOfTiedImportances(t *testing.T) {
 		t.Errorf("got %v, want %v", names, want)
 	}
 }
+
+func TestImportancesDoNotDependOnOrder(t *testing.T) {
+	file, rows := surface(t, 30, func(p sweeps.Params) float64 { return math.Round(3 * at(p, "x")) })
+	for i, r := range rows {
+		r.Params["kind"] = []string{"a", "b", "c"}[i%3]
+		if i%2 == 0 {
+			delete(r.Params, "five")
+		}
+	}
+	want := ImportancesOf(file, rows).Parameters
+	slices.Reverse(rows)
+	for i := range rows {
+		rows[i].Index = int64(i)
+	}
+	if got := ConcludeFor("loss", file, rows).Importances().Parameters; !slices.Equal(got, want) {
+		t.Errorf("reversed trials give %v, want %v", got, want)
+	}
+}
+
+// Either of two nearly equal parameters explains the loss, so single chains disagree.
+func TestImportancesAgreeBetweenSamplerSeeds(t *testing.T) {
+	file, rows := surface(t, 20, func(p sweeps.Params) float64 {
+		p["y"] = at(p, "x") + 0.02*at(p, "y")
+		return at(p, "x") + at(p, "y")
+	})
+	for _, r := range rows {
+		delete(r.Params, "five")
+		delete(r.Params, "two")
+	}
+	var shares []float64
+	for seed := range uint64(6) {
+		found := fitImportances("loss", file, rows, rand.New(rand.NewPCG(seed, 1)))
+		shares = append(shares, byName(found.Parameters)["x"].Share)
+	}
+	if slices.Max(shares)-slices.Min(shares) > 0.2 {
+		t.Errorf("the shares of x are %v, want them within 0.2", shares)
+	}
+}

@@ -233,7 +233,21 @@ func TestEdgesWithLeadersOnTheBoundAreInOrderOfImportance(t *testing.T) {
 	}
 	file := "method: bayes\nrun_cap: 24\nparameters: {a: {min: 1.0, max: 2.0}, b: {min: 1.0, max: 2.0}, c: {min: 1.0, max: 2.0}}\n"
 	edges := Conclude(sweepFileFor(t, file, rows), rows).rangeEdges
-	if want := []rangeEdge{{"b", "lower", 1.0}, {"a", "upper", 2.0}}; !slices.Equal(edges, want) {
+	if want := []rangeEdge{{"b", "lower", 1.0, 1.0}, {"a", "upper", 2.0, 2.0}}; !slices.Equal(edges, want) {
 		t.Errorf("at an edge are %+v, want %+v", edges, want)
+	}
+}
+
+func TestRangeAdviceNeedsAWinnerNearTheBound(t *testing.T) {
+	for winner, want := range map[float64]string{1.7: "", 1.9: "x=1.9 (upper end: 2)", 2: "x=2 (upper end)"} {
+		rows := []results.Row{finishedRow(2.1, "x", winner)}
+		for i := range 37 {
+			x := 1 + float64(i)/37
+			rows = append(rows, finishedRow(x, "x", x))
+		}
+		file := sweepFileFor(t, "method: random\nrun_cap: 38\nparameters: {x: {min: 1.0, max: 2.0}}\n", rows)
+		if got := Conclude(file, rows).formatRangeEdges(); got != want {
+			t.Errorf("the advice for the winner %v is %q, want %q", winner, got, want)
+		}
 	}
 }

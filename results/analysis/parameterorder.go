@@ -28,7 +28,7 @@ func (c *Conclusion) ParameterOrder() []string {
 		}
 	}
 	if len(tuned) > 1 {
-		ImportancesFor(c.Metric, c.file, c.rows).Sort(tuned)
+		c.Importances().Sort(tuned)
 	}
 	return append(separate, tuned...)
 }

@@ -20,6 +20,7 @@ type rangeEdge struct {
 	name  string
 	end   string // "lower" or "upper"
 	value any
+	bound any // of the range in the sweep file, or else the outermost value that was tried
 }
 
 // findRangeEdges returns the parameters for which the results still improve at an end of the range. Those of a search are in
@@ -42,15 +43,19 @@ func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
 		position := c.rangeNormalizer(name, values)
 		bestNumber, _ := results.AsNumber(best)
 		bestPosition := position(best)
+		low, high, bounded := c.file.Space.Bounds(name)
 		end := "upper"
+		var bound any = high
 		distance := func(v any) float64 { return 1 - position(v) }
 		if bestPosition < 0.5 {
 			end = "lower"
+			bound = low
 			distance = position
 		}
 		// Zero is a natural bound, as for dropout. With seeds, an effect must be significant to matter.
 		isInsignificant := !c.Adaptive && c.ranking.noise.freedom > 0 && slices.Contains(c.UnclearParams, name)
-		if !(distance(best) <= 0.4) || bestNumber == 0 || isInsignificant {
+		winnerIsNear := distance(best) <= 0.25 && c.isNearBound(name, best, end, 0.25)
+		if !winnerIsNear || bestNumber == 0 || isInsignificant {
 			continue
 		}
 		if end == "upper" && c.isTrainingLength(name, c.feasible[0]) && c.lastValueWinnerNote() != "" {
@@ -63,8 +68,13 @@ func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
 		// One of two values always wins at an end, so that is no trend.
 		hasInnerValue := slices.ContainsFunc(values, func(v any) bool { return distance(v) > 0 && distance(v) < 1 })
 		modelPrefersEnd := hasInnerValue && optimaAtEnd > len(model.optima[name])*3/5
+		for _, v := range values {
+			if !bounded && distance(v) == 0 {
+				bound = v
+			}
+		}
 		if leadersAtEnd || modelPrefersEnd {
-			found = append(found, rangeEdge{name, end, best})
+			found = append(found, rangeEdge{name, end, best, bound})
 		}
 	}
 	return found
@@ -76,7 +86,7 @@ func (c *Conclusion) influentialParams() (names []string, model Importances) {
 	// A search varies all parameters at once, so only a model tells which of them made the leaders good.
 	const minModeled, minShare = 12, 0.03
 	if !c.isGrid && c.ComparedParams() == nil && len(c.feasible) >= minModeled {
-		model = ImportancesFor(c.Metric, c.file, c.rows)
+		model = c.Importances()
 		names = nil
 		for _, p := range model.Parameters {
 			isLikely := c.Adaptive && p.Share >= 0.1 // a narrowed parameter has a wide interval
@@ -169,7 +179,11 @@ func (c *Conclusion) rangeEdgesNote() string {
 func (c *Conclusion) formatRangeEdges() string {
 	var each []string
 	for _, e := range c.rangeEdges {
-		each = append(each, fmt.Sprintf("%s (%s end)", sweeps.ParamText(c.namer.displayName(e.name), e.value), e.end))
+		place := e.end + " end"
+		if bound := sweeps.ValueText(e.bound); bound != sweeps.ValueText(e.value) {
+			place += ": " + bound
+		}
+		each = append(each, fmt.Sprintf("%s (%s)", sweeps.ParamText(c.namer.displayName(e.name), e.value), place))
 	}
 	return strings.Join(each, ", ")
 }

@@ -59,5 +59,8 @@ func (d Data) goal() sweeps.Goal {
 
 // Importances returns the importance of each parameter for the objective.
 func (d Data) Importances() analysis.Importances {
+	if c := d.Conclusion; c != nil && c.Metric == d.File.Objective.Name {
+		return c.Importances()
+	}
 	return memoize(d.validCache().importances, nil, func() analysis.Importances { return analysis.ImportancesOf(d.File, d.Rows) })
 }
