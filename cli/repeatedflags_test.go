@@ -11,6 +11,8 @@ import (
 func TestRepeatedFlags(t *testing.T) {
 	for _, c := range []struct{ line, filter, warning string }{
 		{"results s --where a||b --where=c", "(a||b) && (c)", ""},
+		{"results s --where a)||(b --where c", "a)||(b", ""},
+		{"results s --where a//b --where c", "(a//b\n) && (c)", ""},
 		{"rerun s --where a --where=", "a", ""},
 		{"tag s --where a --where a x", "a", ""},
 		{"results s --sort a --sort b", "", "--sort"},

@@ -180,9 +180,16 @@ func startLocation(n ast.Node) file.Location {
 // JoinFilters returns a filter for the trials that match all of these. An empty filter matches every trial.
 func JoinFilters(filters []string) string {
 	filters = slices.DeleteFunc(slices.Clone(filters), func(f string) bool { return strings.TrimSpace(f) == "" })
-	joined := strings.Join(filters, ") && (")
-	if len(filters) > 1 {
-		return "(" + joined + ")"
+	if len(filters) < 2 {
+		return strings.Join(filters, "")
 	}
-	return joined
+	for i, filter := range filters {
+		if _, err := parseExpression(filter); err != nil {
+			return filter // its error then quotes what the user wrote
+		}
+		if strings.Contains(filter, "//") {
+			filters[i] += "\n" // ends a comment
+		}
+	}
+	return "(" + strings.Join(filters, ") && (") + ")"
 }

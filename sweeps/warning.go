@@ -104,9 +104,9 @@ func (w Warning) namesTrial(trial int64) bool {
 }
 
 // MayAffectResultOf reports whether a warning that affects results may be about a trial, even if it does not name it.
-// A limit does not count, because another run would exceed it too.
+// The limit of unlisted metrics does not count, because a reused trial inherits that warning.
 func (l Warnings) MayAffectResultOf(trial int64) bool {
-	return slices.ContainsFunc(l.WithoutKind(WarnLimit), func(w Warning) bool {
+	return slices.ContainsFunc(l.WithoutKind(WarnUnlistedLimit), func(w Warning) bool {
 		return w.Kind.Level() == LevelResults && (w.namesTrial(trial) || w.Trial == WholeSweep || w.Truncated || w.Kind.Info().sampled)
 	})
 }

@@ -87,7 +87,8 @@ const (
 
 	WarnUnreadScript WarningKind = "unread-script"
 
-	WarnLimit WarningKind = "limit"
+	WarnLimit         WarningKind = "limit"
+	WarnUnlistedLimit WarningKind = "unlisted-limit"
 
 	WarnEarlier       WarningKind = "earlier"
 	WarnBetterEarlier WarningKind = "better-earlier"
@@ -218,7 +219,8 @@ var warningKinds = map[WarningKind]KindInfo{
 
 	WarnUnreadScript: {LevelWarning, 0, "the submitter did not read the script, so the seeds or the baseline's defaults are unchecked", false, false},
 
-	WarnLimit: {LevelResults, ByRerun, "metrics or artifacts of a trial exceed a limit, and are not recorded", false, false},
+	WarnLimit:         {LevelResults, ByRerun, "metrics or artifacts of a trial exceed a limit, and are not recorded", false, false},
+	WarnUnlistedLimit: {LevelResults, ByRerun | ByReread, "a trial prints more unlisted metrics than are recorded", false, false},
 
 	WarnEarlier:       {LevelNote, 0, "how many earlier trials a search uses as results, and how many as estimates", false, false},
 	WarnBetterEarlier: {LevelResults, 0, "a sweep of `warm_start` has a better result, which the search does not repeat", false, false},

@@ -12,7 +12,7 @@ func TestDroppedUnlistedMetricsAreReported(t *testing.T) {
 	for _, c := range []struct {
 		settings, scores int
 		want             sweeps.WarningKind
-	}{{0, 50, ""}, {0, 51, sweeps.WarnLimit}, {100, 1, ""}, {300, 1, sweeps.WarnLimit}} {
+	}{{0, 50, ""}, {0, 51, sweeps.WarnUnlistedLimit}, {100, 1, ""}, {300, 1, sweeps.WarnUnlistedLimit}} {
 		var output strings.Builder
 		for i := range c.settings {
 			fmt.Fprintf(&output, "%c%c_width=4\n", 'a'+i/26, 'a'+i%26)

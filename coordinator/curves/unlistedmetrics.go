@@ -107,8 +107,11 @@ func unlistedLimitHint(found []sweeps.PrintedCurve, kept curveSet, recorded map[
 		if curve.Kind != sweeps.MetricSetting && recorded[curve.Metric].Count == 0 {
 			measured++
 		}
-		if curve.TooManyNames || (measured > sweeps.MaxUnlisted && len(kept) >= sweeps.MaxUnlisted) {
-			return sweeps.Hintf(sweeps.WarnLimit, "the script prints too many unlisted metrics, so only %d are recorded; hint: list the ones that you need under `metrics`", len(kept))
+		switch {
+		case curve.TooManyNames:
+			return sweeps.Hintf(sweeps.WarnUnlistedLimit, "the script prints too many names, so the later ones are recorded only if `metrics` lists them")
+		case measured > sweeps.MaxUnlisted && len(kept) >= sweeps.MaxUnlisted:
+			return sweeps.Hintf(sweeps.WarnUnlistedLimit, "the script prints too many unlisted metrics, so only %d are recorded; hint: set `metrics: all`, or reread the sweep with --metrics all", len(kept))
 		}
 	}
 	return sweeps.Hint{}

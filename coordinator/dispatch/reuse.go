@@ -14,6 +14,9 @@ func (s *State) reuseResult(sw *sweep, p sweeps.PlannedTrial, origin *sweeps.Tri
 	sw.DispatchedTrials++
 	sw.ReusedTrials++
 	sw.RecordWhetherFilesVary(t.Run)
+	if hint := t.Outcome.Hint; hint.Kind == sweeps.WarnUnlistedLimit {
+		s.warn(sw, t, sweeps.NewWarning(hint.Kind, hint.Text))
+	}
 	s.setTrialState(sw, t, sweeps.TrialFinished)
 	return t
 }

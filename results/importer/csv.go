@@ -14,13 +14,30 @@ import (
 // exportedHeader matches the start of a table that swath wrote, in which "0,1" is a string and no decimal number.
 var exportedHeader = lazyregexp.New(`^trial,index,(state|metric),.*,(ended|time)\n`)
 
+// hasDecimalCommas reports whether a spreadsheet has rewritten the numbers of an exported table.
+func hasDecimalCommas(names []string, rows [][]string) bool {
+	for i, name := range names {
+		isSeriesValue := name == "value" && names[2] == "metric"
+		isNumeric := isSeriesValue || name == "duration_s" || classifyByPrefix(name).role == roleBest
+		if isNumeric && slices.ContainsFunc(rows, func(row []string) bool { return strings.Contains(row[i], ",") }) {
+			return true
+		}
+	}
+	return false
+}
+
 // fromCSV reads a CSV file. metrics are the columns that the user named with --metric.
 func fromCSV(text string, maxRows int, metrics []string) (*table, error) {
 	numeric := func(name string) bool {
 		r := classifyByPrefix(name).role
 		return r == roleMetric || r == roleBest || slices.ContainsFunc(metrics, func(m string) bool { return normalizeName(m) == normalizeName(name) || strings.HasSuffix(m, "="+name) })
 	}
-	cells, err := csvtable.Read(text, csvtable.Options{Numeric: numeric, MaxRows: maxRows, Verbatim: exportedHeader().MatchString(text)})
+	options := csvtable.Options{Numeric: numeric, MaxRows: maxRows, Verbatim: exportedHeader().MatchString(text)}
+	cells, err := csvtable.Read(text, options)
+	if err == nil && options.Verbatim && hasDecimalCommas(cells.Names, cells.Rows) {
+		options.Verbatim = false
+		cells, err = csvtable.Read(text, options)
+	}
 	var rows csvtable.TooManyRowsError
 	switch {
 	case errors.As(err, &rows):
