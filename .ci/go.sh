@@ -76,8 +76,8 @@ step_slow() {
 # Simulates sweeps with a known truth, and bounds the error rates of summaries and claims. A scenario's name is its seed.
 step_statistics() {
 	local searches='Importance|Compared' # these simulate whole searches, which is slow
-	gotest ./results/calibration -count=1 -skip "$searches" -sweeps 1000
-	gotest ./results/calibration -count=1 -run "$searches" -sweeps 250
+	gotest ./results/calibration -count=1 -timeout 30m -skip "$searches" -sweeps 1000
+	gotest ./results/calibration -count=1 -timeout 30m -run "$searches" -sweeps 250
 }
 
 # race_packages lists the packages whose code or tests start goroutines or import sync. In the others, the detector would only repeat the

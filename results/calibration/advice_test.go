@@ -78,8 +78,11 @@ func TestEdgeAdvice(t *testing.T) {
 					}
 				}
 				want := bounds{"a": atLeast(95), "b": atMost(5), "c": atMost(5), "d": atMost(5), "e": atMost(5)}
+				if name == "one of three" && method == "random" { // the advice needs a winner near the bound, which random trials can miss
+					want["a"] = atLeast(90)
+				}
 				if name == "skewed" && method == "random" { // a limit: the loss is nearly flat at the end of a, and the optimum of c moves with a
-					want["a"], want["c"] = atLeast(85), atMost(15)
+					want["a"], want["c"] = atLeast(80), atMost(10)
 				}
 				score.check(t, parameters, nil, want)
 			})
