@@ -1,13 +1,15 @@
 package advice
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
-	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -45,20 +47,38 @@ func (t *Trial) missingConfigSiblingHint() string {
 
 // linkedDirectoryHint returns advice if the script failed on a directory that is a link in its view.
 func (t *Trial) linkedDirectoryHint() string {
-	if !t.Task.NeedsView() || !linkError().MatchString(t.Outcome.Message) {
-		return ""
+	directory := ""
+	switch message := t.Outcome.Message; {
+	case linkError().MatchString(message):
+		const tail = 4 << 10
+		printed := t.output(exec.Stderr)
+		directory = cmp.Or(t.lastQuotedDirectory(string(printed[max(0, len(printed)-tail):])), "DIRECTORY")
+	case strings.Contains(message, "File exists"): // the script may have ignored that it could not delete the link
+		directory = t.lastQuotedDirectory(message)
 	}
-	const tail = 4 << 10
-	printed := t.output(exec.Stderr)
-	directory := "DIRECTORY" // a placeholder, unless the error quotes a directory of the project
-	for _, m := range quotedPath().FindAllStringSubmatch(string(printed[max(0, len(printed)-tail):]), -1) {
-		name := filepath.Clean(m[1])
-		if info, err := os.Stat(filepath.Join(t.Task.WorkDir, name)); err == nil && info.IsDir() && filepath.IsLocal(name) && name != "." {
-			directory = filepath.ToSlash(name)
-		}
+	if directory == "" || !t.Task.NeedsView() {
+		return ""
 	}
 	return fmt.Sprintf("the project's directories are links in the trial's view, so the script cannot delete or replace them; "+
 		"hint: give each trial its own, with outputs: [%s]", strings.Join(append(slices.Clone(t.Task.Outputs), directory), ", "))
+}
+
+// lastQuotedDirectory returns the last directory of the project that a text quotes, other than outputs; empty for none.
+func (t *Trial) lastQuotedDirectory(text string) string {
+	for _, m := range slices.Backward(quotedPath().FindAllStringSubmatch(text, -1)) {
+		name := path.Clean(m[1])
+		isInView := strings.Contains(name, "/worker/views/")
+		for name != "" && name != "." {
+			if filepath.IsLocal(name) && fileio.IsDir(filepath.Join(t.Task.WorkDir, name)) && !t.Task.Outputs.Covers(name) {
+				return name
+			}
+			if !isInView {
+				break
+			}
+			_, name, _ = strings.Cut(name, "/") // a path in the view ends with the path in the project
+		}
+	}
+	return ""
 }
 
 var (
