@@ -45,7 +45,7 @@ func scriptDefaults(file string, s *spec.Spec, opt Options) map[string]string {
 		return nil // the command may name a config file with other defaults
 	}
 
-	options, defaultConfig := program.TunableOptions(nil, read)
+	options, defaultConfig := program.TunableOptions(nil, code.ConfigReader(f.WorkDir, s.Task(), nil))
 	delivery, _ := f.planDelivery(placeholders) // Read reports the error
 	var configKeys []command.Declaration
 	for _, edited := range delivery.Files {

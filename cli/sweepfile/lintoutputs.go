@@ -20,7 +20,10 @@ func (f *File) lintSharedOutputs() (all []lintWarning) {
 	for _, p := range f.firstPlanned(maxLintedTrials) {
 		trials = append(trials, p.Params)
 	}
-	read := func(file string) ([]byte, error) { return os.ReadFile(f.projectPath(file)) }
+	if len(trials) == 0 {
+		return nil
+	}
+	read := code.ConfigReader(f.WorkDir, task, trials[0])
 	for _, o := range command.SharedOutputs(task, code.MacroValues(f.WorkDir, task).Program, trials, read) {
 		if f.Spec.Outputs.Covers(filepath.ToSlash(filepath.Clean(o.Path))) {
 			continue

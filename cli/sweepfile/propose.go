@@ -47,7 +47,7 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 		Subcommand: script.TrainSubcommand(), ModuleDir: code.UnreachableModuleDir(dir, program), SavedPaths: savedPaths(dir, program),
 	}
 	configFiles := code.ConfigCandidates(dir, &sweeps.Task{Command: append([]string{program}, set...)}, nil, false)
-	draft.Options, draft.Config = script.TunableOptions(configFiles, os.ReadFile)
+	draft.Options, draft.Config = script.TunableOptions(configFiles, code.ConfigReader(dir, &sweeps.Task{Program: program}, nil))
 	if slices.ContainsFunc(set, command.IsConfigFile) && !strings.Contains(strings.Join(set, " "), draft.Config) {
 		draft.Config = "" // the user has chosen another file
 	}

@@ -158,7 +158,7 @@ func withPlaceholderParam(params sweeps.Params, name string) sweeps.Params {
 // seedKeys returns the seeds in the config files that a trial with these parameters could get edited.
 func (f *File) seedKeys(program *command.Program, params sweeps.Params) (seeds []Seed) {
 	for _, file := range program.EditableConfigs(f.Spec.Task(), params) {
-		text, _ := code.FileReaderIn(f.WorkDir)(file) // an unreadable file has no keys
+		text, _ := code.ConfigReader(f.WorkDir, f.Spec.Task(), params)(file) // an unreadable file has no keys
 		config := command.ReadConfig(file, text)
 		for _, key := range config.Keys() {
 			if !spec.IsSeed(key, config.Values[key]) {

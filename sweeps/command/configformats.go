@@ -29,6 +29,7 @@ type configDocument struct {
 	yaml        []*yaml.Node                    // the documents of a YAML file
 	text        []byte                          // of any other file
 	formatValue func(valueLocation, any) string // a value in the file's format
+	isGin       bool
 }
 
 // valueLocation is where a value stands.
@@ -41,6 +42,7 @@ type valueLocation struct {
 // configReaders are the readers of settings by the extensions of files.
 var configReaders = map[string]func(*configDocument) error{
 	".yaml": (*configDocument).readYAML, ".yml": (*configDocument).readYAML, ".json": (*configDocument).readJSON, ".toml": (*configDocument).readTOML,
+	".gin": (*configDocument).readGin,
 	".ini": (*configDocument).readINI, ".cfg": (*configDocument).readINI, ".conf": (*configDocument).readINI, ".config": (*configDocument).readINI, ".properties": (*configDocument).readINI,
 }
 
@@ -79,6 +81,9 @@ func (s *configDocument) replaceValues(values map[string]any) ([]byte, error) {
 	var changes []change
 	for key, v := range values {
 		location := s.locations[key]
+		if s.isGin && !isWholeGinValue(string(s.text[location.from:location.to])) {
+			return nil, fmt.Errorf("%w: cannot tell where the value of %s ends; hint: write it on one line", sweeps.ErrInvalid, key)
+		}
 		if location.node == nil {
 			changes = append(changes, change{location, s.formatValue(location, v)})
 			continue
@@ -308,7 +313,7 @@ func (s *configDocument) readINI() error {
 		nextLineStart += len(line)
 		text := bytes.TrimLeft(line, " \t\ufeff")
 		indent := len(line) - len(text)
-		if m := iniSection().FindSubmatch(text); m != nil {
+		if m := iniSection().FindSubmatch(text); m != nil && !s.isGin {
 			group, lastKey = string(m[1])+".", ""
 		} else if content := bytes.TrimSpace(text); len(content) == 0 || content[0] == '#' || content[0] == ';' {
 			continue
@@ -344,4 +349,35 @@ func formatINIValue(old string, v any, escapesPercent bool) string {
 		return quote + text + quote
 	}
 	return text
+}
+
+// readGin reads the bindings of a gin file, which is like an INI file without sections.
+func (s *configDocument) readGin() error {
+	s.isGin = true
+	err := s.readINI()
+	s.formatValue = func(_ valueLocation, v any) string { return formatGin(v) }
+	return err
+}
+
+// formatGin writes a value as a Python literal, unless it is a reference such as @Adam or %RATE.
+func formatGin(v any) string {
+	if text, _ := v.(string); strings.IndexAny(text, "@%") == 0 {
+		return text
+	}
+	return pythonLiteral.format(v)
+}
+
+// isWholeGinValue reports whether a value is on one line, and closes its brackets and quotes.
+func isWholeGinValue(value string) bool {
+	unquoted := quotedText().ReplaceAllString(value, "")
+	depth := 0
+	for _, c := range unquoted {
+		switch c {
+		case '(', '[', '{':
+			depth++
+		case ')', ']', '}':
+			depth--
+		}
+	}
+	return depth == 0 && !strings.ContainsAny(unquoted, "\n\\\"'")
 }

@@ -35,6 +35,11 @@ func TestFilesOfSettingsKeepTheirFormat(t *testing.T) {
 		{"keys that are indented alike", "a.cfg", "[a]\n  lr = 0.1\n  n = 10%\n", sweeps.Params{"lr": 0.5, "n": "20%"}, "[a]\n  lr = 0.5\n  n = 20%\n"},
 		{"YAML's documents and anchors", "a.yaml", "lr: &lr 0.1 # rate\nsame: *lr\ntext: 010\n---\nother: 😀\n", sweeps.Params{"lr": 0.5}, "lr: &lr 0.5 # rate\nsame: *lr\ntext: 010\n---\nother: \"\\U0001F600\"\n"},
 		{"YAML with a tab", "a.yaml", "opt:\n\tlr: 0.1\n", sweeps.Params{"lr": 0.5}, "a.yaml: line 2 is indented with a tab; hint: indent with spaces"},
+		{"gin", "a.gin", "import a.b\nf.name = None # why\nf.on = 0\nf.opt = @SGD\neval/f.n=(1, 2)\n", sweeps.Params{"name": "5%", "on": true, "opt": "@Adam", "eval/f.n": nil},
+			"import a.b\nf.name = '5%' # why\nf.on = True\nf.opt = @Adam\neval/f.n=None\n"},
+		{"gin has no sections", "a.gin", "f.n = 1\nf.m = [\n  [1],\n]\nf.n = 2\n", sweeps.Params{"f.n": 0.5}, "f.n = 1\nf.m = [\n  [1],\n]\nf.n = 0.5\n"},
+		{"gin with an open bracket", "a.gin", "f.n = (1,\n2)\n", sweeps.Params{"n": 0.5}, "cannot tell where the value of f.n ends"},
+		{"gin with an open string", "a.gin", "f.n = \"\"\"a\nb\"\"\"\n", sweeps.Params{"n": 0.5}, "cannot tell where the value of f.n ends"},
 		{"Latin-1", "a.yaml", "lr: 0.1\nname: caf\xe9\n", sweeps.Params{"lr": 0.5}, "a.yaml: line 2 is not valid UTF-8"},
 		{"UTF-16", "a.json", "\xff\xfe{\x00}\x00", sweeps.Params{"lr": 0.5}, "a.json: it is encoded in UTF-16"},
 	} {
@@ -49,5 +54,12 @@ func TestFilesOfSettingsKeepTheirFormat(t *testing.T) {
 		if string(got) != c.want || len(rest) > 0 {
 			t.Errorf("%s: rest %v, file\n%s\nwant\n%s", c.name, rest, got, c.want)
 		}
+	}
+}
+
+func TestConfigOptionsComeFirst(t *testing.T) {
+	const text = "p = argparse.ArgumentParser()\np.add_argument('--classes', default='a.json')\np.add_argument('--config', default='b.yaml')\np.parse_args()\n"
+	if got := ReadProgram([]Source{{Name: "t.py", Text: []byte(text)}}).defaultConfigFile(); got != "b.yaml" {
+		t.Errorf("the default config is %q, want b.yaml", got)
 	}
 }

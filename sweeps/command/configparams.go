@@ -37,6 +37,19 @@ type ConfigFile struct {
 	Partial bool
 }
 
+// IsGuessed reports whether only the extension suggests a config, because the file belongs to an option such as --data.
+func (f ConfigFile) IsGuessed() bool {
+	return f.Option != "" && !configOption().MatchString(withUnderscores(f.Option))
+}
+
+// NamesAsConfig reports whether settings, ${settings:FILE} or an option such as --config names a file.
+func (v Values) NamesAsConfig(task *sweeps.Task, params sweeps.Params, file string) bool {
+	if slices.Contains(task.Settings, file) || CopiedConfig(task.Command, nil).Path == file {
+		return true
+	}
+	return slices.ContainsFunc(v.configFilesInOptions(task.Command, params, nil), func(f ConfigFile) bool { return f.Path == file && !f.IsGuessed() })
+}
+
 // ConfigFiles returns the config files that a program reads with a command and these parameters. There are none if all parameters are
 // options, or may be.
 func (v Values) ConfigFiles(items []string, params sweeps.Params) []ConfigFile {
@@ -98,13 +111,17 @@ func (p *Program) TakesAnyKey() bool {
 }
 
 // defaultConfigFile returns the config file that a program reads if nobody names another one; empty if the source shows none.
-func (p *Program) defaultConfigFile() string {
+// An option such as --config takes precedence.
+func (p *Program) defaultConfigFile() (first string) {
 	for _, name := range slices.Sorted(maps.Keys(p.options)) {
 		if file := strings.Trim(p.options[name].Default, `"'`); p.rejectsUnknown && p.overrideOption == nil && IsConfigFile(file) {
-			return file
+			if configOption().MatchString(name) {
+				return file
+			}
+			first = cmp.Or(first, file)
 		}
 	}
-	return ""
+	return first
 }
 
 // configDeclarations returns the numbers, texts and truth values in a config file, by the shortest names that are unique.

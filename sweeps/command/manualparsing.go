@@ -15,6 +15,8 @@ var (
 	getopts = lazyregexp.New(`\bgetopts\s+["']?:?([A-Za-z:]+)`)
 	// shellCaseOption matches a branch of a case statement: --lr) lr=$2 or --lr=*) …
 	shellCaseOption = lazyregexp.New(`(?m)^\s*(?:-\w\s*\|\s*)?(--?[A-Za-z][\w-]*)(=\*)?\s*(?:\|\s*-\w\s*)?\)((?:[^;]|;[^;])*)`)
+	// shellCaseAssignment matches a case statement that recognizes an argument by its name: case $1 in lr=0.1) …
+	shellCaseAssignment = lazyregexp.New(`\bcase\s+"?\$\{?\d\S*\s+in\s+[("'*]*[\w.-]+=`)
 	// comparedOption matches a program that compares its arguments with the name of an option; the value is the next argument.
 	comparedOption = lazyregexp.New(`(?:===?|\beq) *["'](--?[A-Za-z][\w-]*)["']`)
 	// positionalAssignment matches lr = sys.argv[1], lr=$1 and lr <- args[1]. Its groups are the variable, and the position in each form.
@@ -113,7 +115,7 @@ func (p *Program) readPositionals(text string) (found bool) {
 				names[i] = name
 			}
 		}
-		p.hasUnnamedPositionals = names[1] == ""
+		p.hasUnnamedPositionals = names[1] == "" && !shellCaseAssignment().MatchString(text)
 	}
 	defaults := map[string]string{}
 	for _, m := range positionalDefault().FindAllStringSubmatch(text, -1) {

@@ -16,7 +16,7 @@ import (
 // not at all.
 
 const parameterReaders = `(?i)argv|argparse|parser\b|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|hydra|from_cli|absl|\bflags\b|(?:^|[^-\w])cli\b|click|typer|` +
-	`\bfire\b|plac\b|tyro|\bgin\b|sacred|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess`
+	`\bfire\b|plac\b|tyro|simple_parsing|draccus|pyrallis|\bgin\b|sacred|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess`
 
 var (
 	// mayReadParams matches a source that could read parameters: from arguments or files, or by running other code. It knows the

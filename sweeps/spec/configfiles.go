@@ -35,7 +35,7 @@ func (d *decoder) decodeSettings(s *Spec, given keyLookup) {
 		case strings.Contains(file, "${"), strings.Contains(file, "*"), strings.Contains(file, ", "):
 			d.errorf(item, "settings: %q is read as the name of one file; hint: list each file, as in settings: [a.yaml, b.yaml]", shorten(text))
 		case !command.IsConfigFile(file):
-			d.errorf(item, "settings: %q is not a YAML, JSON, TOML or INI file", shorten(text))
+			d.errorf(item, "settings: %q is not a YAML, JSON, TOML, INI or gin file", shorten(text))
 		default:
 			s.Settings = append(s.Settings, file)
 		}

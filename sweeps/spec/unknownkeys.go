@@ -80,7 +80,7 @@ func (c *keyChecker) acceptSwathKey(e entry) bool {
 		c.warnOfKey(e, "resume has no effect without outputs; hint: for promoted trials, set resume under budget; to chain trials, use continue")
 	case e.key == "settings" && !namesConfigFiles(e.value):
 		if !isTemplate(e) {
-			c.warnOfKey(e, "settings has no effect; hint: give it the path of a YAML, JSON, TOML or INI file, or a list of them")
+			c.warnOfKey(e, "settings has no effect; hint: give it the path of a YAML, JSON, TOML, INI or gin file, or a list of them")
 		}
 	case mayBeForeign && e.key == "data" && e.value.Kind == yaml.MappingNode:
 		c.unknownKeys = append(c.unknownKeys, e)

@@ -224,3 +224,46 @@ func TestScriptsInStringsCount(t *testing.T) {
 		}
 	}
 }
+
+func TestMainFileOfAPackage(t *testing.T) {
+	f := testProject{t, t.TempDir()}
+	task := &sweeps.Task{Command: []string{"python", "-m", "fit", "${args}"}}
+	f.write("fit/__init__.py", "tool = 'a.py'\n")
+	f.write("a.py", "")
+	f.write("b.py", "")
+	released := Open(f.dir, task.Command).Digest() // earlier releases did not read __main__.py
+	f.write("fit/__main__.py", "import a, b, argparse\np = argparse.ArgumentParser()\np.add_argument('--lr')\n")
+	current := Open(f.dir, task.Command).Digest()
+	if !sweeps.SameCode(released, current) {
+		t.Errorf("version %q, want one that agrees with %q", current, released)
+	}
+	if !MacroValues(f.dir, task).Program.HasOption("lr") {
+		t.Error("want the option lr from __main__.py")
+	}
+	f.write("b.py", "edited = True\n")
+	if edited := Open(f.dir, task.Command).Digest(); sweeps.SameCode(current, edited) {
+		t.Errorf("version %q after an edit, want one that differs from %q", edited, current)
+	}
+}
+
+func TestLargeJSONIsOnlyReadIfNamedAsAConfig(t *testing.T) {
+	f := testProject{t, t.TempDir()}
+	f.write("t.py", "p = argparse.ArgumentParser()\np.add_argument('--data', default='data.json')\np.add_argument('--config', default='option.json')\np.parse_args()\n")
+	task := &sweeps.Task{Command: []string{"python", "t.py", "${args}"}, Settings: []string{"listed.json"}}
+	for file, want := range map[string]bool{"data.json": false, "option.json": true, "listed.json": true} {
+		f.write(file, "{}"+strings.Repeat(" ", 1<<20))
+		if text, err := ConfigReader(f.dir, task, nil)(file); err != nil || (len(text) > 0) != want {
+			t.Errorf("%s: read %d bytes, error %v; want it read: %v", file, len(text), err, want)
+		}
+	}
+}
+
+func TestOutputsAreNoConfigCandidates(t *testing.T) {
+	f := testProject{t, t.TempDir()}
+	f.write("config.yaml", "")
+	f.write("old/config.yaml", "")
+	task := &sweeps.Task{Command: []string{"fit", "config.yaml"}, Outputs: sweeps.Outputs{"old"}}
+	if got := strings.Join(ConfigCandidates(f.dir, task, nil, true), " "); got != "config.yaml" {
+		t.Errorf("candidates %q, want config.yaml", got)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"swath/internal/fileio"
 	"swath/sweeps"
@@ -63,4 +64,21 @@ func FileReaderIn(dir string) func(file string) ([]byte, error) {
 func InputsHydraRejects(dir string, task *sweeps.Task, program *command.Program, params sweeps.Params) []string {
 	isThere := func(name string) bool { return fileio.Exists(pathIn(dir, name)) }
 	return program.InputsHydraRejects(ScriptPath(task), task.Inputs, params, isThere, FileReaderIn(dir))
+}
+
+// ConfigReader is [FileReaderIn] for files that may be configs of a task. A dataset is returned as empty, without being read.
+func ConfigReader(dir string, task *sweeps.Task, params sweeps.Params) func(file string) ([]byte, error) {
+	return func(file string) ([]byte, error) {
+		if isLargeJSON(dir, file) && !MacroValues(dir, task).NamesAsConfig(task, params, file) {
+			return nil, nil
+		}
+		return FileReaderIn(dir)(file)
+	}
+}
+
+// isLargeJSON reports whether a file is more likely a dataset than a config.
+func isLargeJSON(dir, file string) bool {
+	const maxGuessedSize = 1 << 20
+	info, err := os.Stat(pathIn(dir, file))
+	return err == nil && info.Size() > maxGuessedSize && strings.EqualFold(filepath.Ext(file), ".json")
 }

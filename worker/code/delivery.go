@@ -100,7 +100,7 @@ func commandNamesParameter(task *sweeps.Task, parameter string) bool {
 
 // addEditedFile adds a file, and returns nil if it has none of the parameters.
 func (d *Delivery) addEditedFile(dir string, f command.ConfigFile, params sweeps.Params) (*EditedFile, error) {
-	path, original, err := readConfig(dir, f.Path)
+	path, original, err := readConfig(dir, f)
 	if original == nil || err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all b
 	Search{Roots: []string{dir, RepositoryOf(dir)}, Since: time.Now(), OnlyNew: true}.Run(func(l Listing) {
 		for _, e := range l.Files {
 			name, err := filepath.Rel(dir, filepath.Join(l.Dir, e.Name()))
-			if err != nil || !command.IsConfigFile(name) || strings.Contains(name, "wandb") {
+			if err != nil || !command.IsConfigFile(name) || strings.Contains(name, "wandb") || task.Outputs.Covers(filepath.ToSlash(name)) {
 				continue
 			}
 			name = filepath.ToSlash(name)

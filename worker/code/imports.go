@@ -107,6 +107,11 @@ func moduleFiles(roots []string, name string) (paths []string) {
 	return nil
 }
 
+// mainModuleFiles returns the files that python -m runs. The last one is the program.
+func mainModuleFiles(roots []string, name string) []string {
+	return moduleFiles(roots, name+".__main__")
+}
+
 // UnreachableModuleDir returns the directory in which a Python script's own modules are, relative to the directory in which the script is started, if
 // Python does not look there: it looks beside the script. It is empty if all are found, or none.
 func UnreachableModuleDir(dir, script string) string {

@@ -90,7 +90,7 @@ func findSource(dir string, task *sweeps.Task) *knownSource {
 		case command.IsSourceFile(word, nil) && !fileMayContain(filepath.Join(dir, word), "python"): // else it may pass the words on to Python
 			s.program = command.NonPythonProgram()
 		case i > 0 && words[i-1] == "-m": // a module of Python, behind its packages
-			if files := moduleFiles([]string{dir}, word); len(files) > 0 {
+			if files := mainModuleFiles([]string{dir}, word); len(files) > 0 {
 				name = files[len(files)-1]
 			}
 		}
