@@ -102,6 +102,7 @@ func sortStatesNewestFirst(all []datedCodeState) (states []sweeps.CodeState) {
 // codeStateOf returns the role of an attempt in the comparison. resumes says that interrupted trials get their checkpoints back.
 func codeStateOf(t *sweeps.Trial, a sweeps.PastAttempt, resumes bool) sweeps.CodeState {
 	s := sweeps.CodeState{Trial: t.Index, Version: a.Run.Code, Files: a.Run.Files, Completed: !a.Ended.IsZero() && a.Outcome.Class == sweeps.ClassOK}
+	s.Began, s.Ended = a.Started, a.Ended
 	wasInterrupted := a.Outcome.Class == sweeps.ClassPreempted || a.Outcome.Class == sweeps.ClassLost
 	switch {
 	case a.Attempt == t.Attempt && t.State == sweeps.TrialRunning:
@@ -200,7 +201,7 @@ func (c *Coordinator) mixedCodeWarnings(sw *sweeps.Sweep) (sweeps.Warnings, erro
 
 // changeWarnings returns a line for each kind of difference. If there is a lead, it precedes the subject of those that affect results.
 func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, lead string) (list sweeps.Warnings) {
-	add := func(kind sweeps.WarningKind, subject string, o sweeps.OutdatedResults) {
+	add := func(kind sweeps.WarningKind, subject, verb string, o sweeps.OutdatedResults) {
 		all := slices.Sorted(slices.Values(slices.Concat(o.Trials, o.StoppedTrials)))
 		if len(all) == 0 {
 			return
@@ -209,7 +210,7 @@ func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, l
 		if len(o.Files) > 0 {
 			files = plural.List(o.Files)
 		}
-		w := sweeps.Warning{Kind: kind, Trial: sweeps.WholeSweep, Problem: files + " changed"}
+		w := sweeps.Warning{Kind: kind, Trial: sweeps.WholeSweep, Problem: files + " " + verb}
 		which := "the old " + trialNoun(all)
 		if len(o.Trials) > 0 {
 			w.Problem += fmt.Sprintf(" after %s %s had started", trialNoun(o.Trials), plural.List(indexRanges(o.Trials)))
@@ -233,9 +234,10 @@ func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, l
 		}
 		list = append(list, w)
 	}
-	add(sweeps.WarnCodeChanged, "code", found.Version)
-	add(sweeps.WarnDataChanged, "data", found.Data)
-	add(sweeps.WarnFilesChanged, "", found.OtherFiles)
+	add(sweeps.WarnCodeChanged, "code", "changed", found.Version)
+	add(sweeps.WarnDataChanged, "data", "changed", found.Data)
+	add(sweeps.WarnFilesChanged, "", "changed", found.OtherFiles)
+	add(sweeps.WarnFilesChanged, "", "(data that trials also write) may have been edited", found.RewrittenData)
 	return list
 }
 

@@ -11,7 +11,8 @@ import (
 //
 //  1. newFileHistory collects the paths whose digests vary, and drops those that trials write themselves.
 //  2. CompareCode goes back from the newest state. The first digest that it meets for a path is current, and a result with another is outdated.
-//  3. addStoppedTrials adds the trials that early stopping ended while an outdated result competed with them.
+//  3. changedBetweenAttempts checks the data that trials write, which only changes between attempts can put in doubt.
+//  4. addStoppedTrials adds the trials that early stopping ended while an outdated result competed with them.
 //
 // Data has grown if it has only gained files, as a cache does. That does not count as a change.
 
@@ -23,6 +24,8 @@ type CodeState struct {
 	Files     *RunFiles   // nil if they are not known
 	Sources   *SourceText // the record that Files refers to
 	Completed bool        // the script ran to its end
+	// Began and Ended are the times of the attempt. Ended is zero while it runs.
+	Began, Ended time.Time
 	// Pruner is nil unless early stopping has compared the attempt's result with others.
 	Pruner *PruningHistory
 }
@@ -61,7 +64,8 @@ type outdatedCompetitor struct {
 }
 
 // CodeComparison has the outdated results by what has changed: the code version, only other files, or the data.
-type CodeComparison struct{ Version, OtherFiles, Data OutdatedResults }
+// RewrittenData is data that trials also write, so an edit cannot be told from a cache that another run of the script has rewritten.
+type CodeComparison struct{ Version, OtherFiles, Data, RewrittenData OutdatedResults }
 
 // CompareCode is the one comparison of code and data. The states are ordered from the newest to the oldest.
 func CompareCode(states []CodeState) (found CodeComparison) {
@@ -97,7 +101,8 @@ func CompareCode(states []CodeState) (found CodeComparison) {
 			found.Data.addResult(s, changed.data)
 		}
 	}
-	for _, o := range []*OutdatedResults{&found.Version, &found.OtherFiles, &found.Data} {
+	found.RewrittenData = history.changedBetweenAttempts(states)
+	for _, o := range []*OutdatedResults{&found.Version, &found.OtherFiles, &found.Data, &found.RewrittenData} {
 		slices.Sort(o.Trials)
 		o.Trials = slices.Compact(o.Trials)
 		o.addStoppedTrials(states)
@@ -298,4 +303,32 @@ func (h *fileHistory) changedSince(s CodeState) changedFiles {
 	}
 	h.changeCache[s.Files] = changed
 	return changed
+}
+
+// changedBetweenAttempts returns the results from before a time without attempts, after which data that trials write was not as any had left it.
+func (h *fileHistory) changedBetweenAttempts(states []CodeState) (found OutdatedResults) {
+	isKnown := map[string]bool{DigestOutput: true}
+	lastToEnd := CodeState{Files: &RunFiles{}}
+	for i, s := range slices.Backward(states) {
+		if s.Files == nil {
+			continue
+		}
+		followsPause := s.Began.After(lastToEnd.Ended) && !lastToEnd.Files.WritesUnknown
+		for _, c := range s.Files.Changes {
+			isRewrittenData := h.isData[c.Path] && slices.Contains(h.outputs, c.Path)
+			if followsPause && isRewrittenData && !isKnown[c.Digest] {
+				for _, older := range states[i+1:] {
+					found.addResult(older, []string{c.Path})
+				}
+			}
+			isKnown[c.Digest], isKnown[c.DigestAfter], isKnown[c.GrownDigest] = true, true, true
+		}
+		if s.Ended.IsZero() && s.Files.WritesUnknown {
+			break // it still runs, so no pause follows
+		}
+		if s.Ended.After(lastToEnd.Ended) {
+			lastToEnd = s
+		}
+	}
+	return found
 }
