@@ -119,8 +119,9 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 		}
 	}
 
-	// Resume the latest sweep that allows it, and otherwise keep the most informative reason against that.
+	// Resume the latest sweep that allows it, and otherwise give the reason of the latest one, unless an earlier one has this file.
 	var why newSweepReason
+	hasOwnReason := false // why is about a sweep of this directory
 	taken := map[string]bool{}
 	for _, sw := range all { // the latest first
 		taken[sw.Name] = true
@@ -146,8 +147,10 @@ func findTarget(ctx context.Context, cl *home.Client, req Request, f *sweepfile.
 			}
 			return t, newSweepReason{}, err
 		}
-		if candidate.isFinal || (why.hints == "" && !why.sameFile) {
+		saysMore := candidate.sameFile && !why.sameFile && why.hints == ""
+		if !hasOwnReason || candidate.isFinal || saysMore {
 			why = candidate
+			hasOwnReason = why.text != ""
 		}
 	}
 
@@ -190,7 +193,8 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		return t, why, fmt.Errorf("%s has not ended, and this version of swath cannot read its file: %w\nhint: choose another name with --name", sw.Name, err)
 	}
 	currentFile := f.WithGoalOf(recordedSpec)
-	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.ClassifyEdit(sw, recordedSpec, currentFile.Spec)}
+	trials := func(visit func(*sweeps.Trial) bool) error { return cl.Trials(ctx, string(sw.ID), visit) }
+	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.ClassifyEdit(sw, recordedSpec, currentFile.Spec, trials)}
 
 	hints := ""
 	if !ended {

@@ -147,3 +147,18 @@ func TestEditIsPrintedAsADiff(t *testing.T) {
 		t.Errorf("printed %q, want %q", out.String(), want)
 	}
 }
+
+func TestAnEditedFileIsComparedWithItsLatestSweep(t *testing.T) {
+	f, sw := project(t, gridFile+"seed: 7\nreuse: true\n") // with these keys, the reason has no hint
+	sw.State = sweeps.SweepCancelled
+	cl := homeWith(t, sw)
+	if _, err := cl.Submit(t.Context(), sweeps.Submission{ID: "id2", Name: "s-2", Source: sw.Source, File: sw.File, WorkDir: sw.WorkDir, Code: sw.Code}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := cl.Cancel(t.Context(), "s-2"); err != nil {
+		t.Fatal(err)
+	}
+	if _, why, err := findTarget(t.Context(), cl, Request{Name: "s"}, f); !strings.Contains(why.text, "the file of s-2") {
+		t.Errorf("the reason is %q (%v), want a comparison with s-2", why.text, err)
+	}
+}

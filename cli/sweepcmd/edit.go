@@ -128,7 +128,8 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 		return a.printResult(newEditResult(st, nil, nil), "%s is equivalent to the current file of %s: nothing to change", f.DisplayName(), st.Name)
 	}
 	if parseErr == nil { // here its errors can quote the file
-		if c := spec.ClassifyEdit(st.Sweep, before.Spec, f.Spec); len(c.Errors) > 0 {
+		trials := func(visit func(*sweeps.Trial) bool) error { return cl.Trials(ctx, string(st.ID), visit) }
+		if c := spec.ClassifyEdit(st.Sweep, before.Spec, f.Spec, trials); len(c.Errors) > 0 {
 			return c.Errors
 		}
 	}

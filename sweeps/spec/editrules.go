@@ -26,12 +26,17 @@ type Change struct {
 // Has reports whether a top-level key differs.
 func (c Change) Has(key string) bool { return slices.Contains(c.Keys, key) }
 
+// TrialScan visits the trials of a sweep until visit returns false.
+type TrialScan func(visit func(*sweeps.Trial) bool) error
+
 // ClassifyEdit decides what another version of a sweep's file means for the sweep. before is the current version.
 //
 // It answers three questions for each key that differs: whether running the file makes another sweep ([Change.NewSweepReason]), whether
 // the set of trials may change ([Change.ChangesTrials]), and whether an edit of the existing sweep is refused ([Change.Errors]). They depend
 // on the key's edit rule in keytable.go. A setting is a change that keeps the configurations, such as another timeout.
-func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec) Change {
+//
+// trials is called only if the objective changes. If it is nil or fails, finished trials are assumed to have values.
+func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Change {
 	var c Change
 	a, b := topLevelValues(before.source), topLevelValues(after.source)
 	for _, key := range keyNames {
@@ -78,6 +83,10 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec) Change {
 			refusal = "the sweep's trials continue each other"
 		case key == "metric" && before.Objective != after.Objective, (key == "metric" || key == "metrics") && !before.sameSelectionMetrics(after):
 			refusal = before.describeObjectiveUse(sw.Counts.Finished)
+			if refusal != "" && trials != nil && before.objectiveHasNoValue(trials) {
+				refusal = ""
+				c.ChangesTrials = true // the search may have ended because it had no trial to promote
+			}
 		}
 		if refusal == "" {
 			continue
@@ -145,4 +154,18 @@ func (s *Spec) describeObjectiveUse(finished int64) string {
 		return "early_terminate has used it to compare trials"
 	}
 	return ""
+}
+
+// objectiveHasNoValue reports whether no trial can have been compared with another, as when a metric's name is mistyped.
+func (s *Spec) objectiveHasNoValue(trials TrialScan) bool {
+	needed := s.ParetoObjectives()
+	if needed == nil || s.EarlyTerminate != nil {
+		needed = []sweeps.Objective{s.Objective}
+	}
+	isMissing := true
+	err := trials(func(t *sweeps.Trial) bool {
+		isMissing = slices.ContainsFunc(needed, func(o sweeps.Objective) bool { return t.Metrics[o.Name].Count == 0 })
+		return isMissing
+	})
+	return err == nil && isMissing
 }

@@ -24,7 +24,7 @@ func TestChangedKeys(t *testing.T) {
 		{file + "env: {A: b}", "[env]", "env, which changes the trials"},
 		{"x: &x {values: [1, 2]}\nmethod: grid\nprogram: t.py\nparameters:\n  a: *x\n  b: {value: x}\nretries: 1\n", "[]", ""},
 	} {
-		c := ClassifyEdit(&sweeps.Sweep{DispatchedTrials: 1}, mustRead(t, file).spec, mustRead(t, test.after).spec)
+		c := ClassifyEdit(&sweeps.Sweep{DispatchedTrials: 1}, mustRead(t, file).spec, mustRead(t, test.after).spec, nil)
 		if got := fmt.Sprint(c.Keys); got != test.keys || c.NewSweepReason != test.another {
 			t.Errorf("%s\ndiffers in %s, and is another sweep for %q; want %s, %q", test.after, got, c.NewSweepReason, test.keys, test.another)
 		}
@@ -81,7 +81,7 @@ func TestCompare(t *testing.T) {
 		{chain, "loss", "loss, target: 0.1", 1, "sweep.yaml:3:1: metric cannot change, because the sweep's trials continue each other", "metric, which cannot change, because the sweep's trials continue each other"},
 	} {
 		after := strings.Replace(c.before, c.old, c.new, 1)
-		got, impossible := ClassifyEdit(&sweeps.Sweep{DispatchedTrials: c.begun, Counts: sweeps.Counts{Finished: max(0, c.begun-1)}}, mustRead(t, c.before).spec, mustRead(t, after).spec), ""
+		got, impossible := ClassifyEdit(&sweeps.Sweep{DispatchedTrials: c.begun, Counts: sweeps.Counts{Finished: max(0, c.begun-1)}}, mustRead(t, c.before).spec, mustRead(t, after).spec, nil), ""
 		if len(got.Errors) > 0 {
 			impossible = got.Errors.Error()
 		}
@@ -107,10 +107,31 @@ func TestAChangedExpressionIsAChangedMetric(t *testing.T) {
 		for i, expression := range []string{"acc - gap", "a * 2", "b * 3", "c * 4"} {
 			before, after := mustRead(t, file+method).spec, mustRead(t, strings.Replace(file, expression, expression+" + 1", 1)+method).spec
 			for finished := range int64(2) {
-				c := ClassifyEdit(&sweeps.Sweep{DispatchedTrials: 1, Counts: sweeps.Counts{Finished: finished}}, before, after)
+				c := ClassifyEdit(&sweeps.Sweep{DispatchedTrials: 1, Counts: sweeps.Counts{Finished: finished}}, before, after, nil)
 				if want := i < used && finished > 0; (c.NewSweepReason != "") != want || (len(c.Errors) > 0) != want {
 					t.Errorf("%swith %d finished trials, a change of %s gives %q and %v", method, finished, expression, c.NewSweepReason, c.Errors)
 				}
+			}
+		}
+	}
+}
+
+func TestAMetricWithoutValuesCanBeCorrected(t *testing.T) {
+	const common = "program: t.py\nparameters: {w: {min: 0.1, max: 1.0}}\n"
+	sw := &sweeps.Sweep{DispatchedTrials: 1, Counts: sweeps.Counts{Finished: 1}}
+	for _, file := range []string{
+		"method: bayes\nmetric: {name: lss, goal: minimize}\n",
+		"method: random\nearly_terminate: {type: median}\nmetric: {name: lss, goal: minimize}\n",
+		"method: nsga2\nmetrics: [{name: size, goal: minimize}, {name: lss, goal: minimize}]\n",
+	} {
+		before, after := mustRead(t, common+file).spec, mustRead(t, common+strings.Replace(file, "lss", "loss", 1)).spec
+		for reported, wantRefusal := range map[string]bool{"loss": false, "lss": true} {
+			c := ClassifyEdit(sw, before, after, func(visit func(*sweeps.Trial) bool) error {
+				visit(&sweeps.Trial{Metrics: map[string]sweeps.Summary{reported: {Count: 1}, "size": {Count: 1}}})
+				return nil
+			})
+			if (c.Errors != nil) != wantRefusal {
+				t.Errorf("%swith values of %s: the errors are %v, want a refusal: %v", file, reported, c.Errors, wantRefusal)
 			}
 		}
 	}

@@ -101,7 +101,7 @@ func TestEditedLimits(t *testing.T) {
 		"constraints: [acc > 0]":                           true,
 		"constraints: [lr < 3]\nmetric_constraints: a < 1": false,
 	} {
-		c := ClassifyEdit(sw, before, read(more))
+		c := ClassifyEdit(sw, before, read(more), nil)
 		if c.ChangesTrials != reshapes || len(c.Errors) > 0 || (c.NewSweepReason != "") != reshapes {
 			t.Errorf("%s: %+v, want reshapes %v", more, c, reshapes)
 		}

@@ -154,7 +154,7 @@ func TestEditOfARole(t *testing.T) {
 	for method, possible := range map[string]bool{"grid": true, "bayes": false} {
 		before, _ := mustPlan(t, searchHead+fmt.Sprintf(file, method, ""))
 		after, _ := mustPlan(t, searchHead+fmt.Sprintf(file, method, ", role: average"))
-		if c := ClassifyEdit(&sweeps.Sweep{DispatchedTrials: 1}, before, after); (c.Errors == nil) != possible || (c.NewSweepReason == "") != possible {
+		if c := ClassifyEdit(&sweeps.Sweep{DispatchedTrials: 1}, before, after, nil); (c.Errors == nil) != possible || (c.NewSweepReason == "") != possible {
 			t.Errorf("%s: %+v", method, c)
 		}
 	}

@@ -39,7 +39,7 @@ func (s SubmittedSweep) ChangedSince(before SubmittedSweep) []string {
 	}
 	parameters := changedKeys("", ranges(before), ranges(s))
 	names = slices.Concat(names, changedKeys("", data(before), data(s)), parameters)
-	for _, key := range ClassifyEdit(before.Sweep, before.Spec, s.Spec).Keys {
+	for _, key := range ClassifyEdit(before.Sweep, before.Spec, s.Spec, nil).Keys {
 		if key != "name" && (key != "parameters" || parameters == nil) {
 			names = append(names, key)
 		}
