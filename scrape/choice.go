@@ -319,6 +319,9 @@ func (s *Source) repeatsPreviousValue(v *Value) bool {
 		return false
 	}
 	last, number := math.Float64frombits(s.PrintedCurve.Last), convertUnit(v.Number, v.Unit, s.Unit)
+	if roundsTo(last, v.Number) || roundsTo(v.Number, last) { // one of the lines may omit the unit
+		number = v.Number
+	}
 	if !roundsTo(last, number) && !roundsTo(number, last) {
 		return false
 	}
@@ -373,11 +376,16 @@ func (s *Source) acceptValue(v *Value) (counts, restartsSeries bool) {
 		s.Label = cmp.Or(s.Label, v.Label)
 		s.Best = false
 		return true, false
-	case v.isPair(), v.hasLooseLabel && (v.Step.Says == noStep || v.Step.N != s.Step): // one value for each step, whatever the words say
+	case v.isPair(), v.hasLooseLabel && (v.Step.Says == noStep || v.Step.N != s.Step || s.isFirstStep(v)): // one value for each step, whatever the words say
 		s.Label = cmp.Or(v.Label, s.Label)
 		return true, false
 	}
 	return false, false
+}
+
+// isFirstStep reports whether a value has a step, and follows only an evaluation before the training. That one is stored at step 0, but is not epoch 0.
+func (s *Source) isFirstStep(v *Value) bool {
+	return s.Values == 1 && !s.Stepped && v.Step.Says != noStep
 }
 
 // restartSeries begins the series with a value of another kind. It reports whether the points so far do not count.

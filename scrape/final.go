@@ -95,6 +95,10 @@ func (f finalSigns) mayBeFinal() bool {
 func (p *cadence) observe(v *Value, last float64) finalSigns {
 	followsTestWord := v.stage.Test != 0 && v.stage.Test != p.Stage.Test
 	isExtra := p.countValue(v, last) // overwrites p.Stage, and may drop deferred values
+	isDue := v.stage.isKnown() && !isExtra
+	if followsTestWord && isDue {
+		followsTestWord = !remarkAfterValidation().MatchString(v.Line)
+	}
 	return finalSigns{
 		followsTestWord: followsTestWord,
 		isTest:          followsTestWord && !p.TestsAlways,
@@ -226,6 +230,9 @@ func (s *Source) inferCadence() {
 		s.Cadence = p
 	}
 }
+
+// remarkAfterValidation matches a line whose word "test" is no label: val_loss 0.3 | writing test predictions.
+var remarkAfterValidation = lazyregexp.New(`(?i)\b(?:val|valid|validation|dev)[\W_].*\d\.\d.*[-|,;(*].*\btest(?:ing| \pL)`)
 
 var finalValidation = lazyregexp.New(`(?i)\bfinal\W+(?:val|valid|validation|dev)[\W_]`)
 

@@ -23,10 +23,12 @@ type streamConventions struct {
 	Epochless bool        `json:"epochless,omitempty"`
 	Marks     decimalMark `json:"marks,omitempty"`
 	Block     string      `json:"block,omitempty"`
+	// FoldErrorBars says that single folds print a deviation.
+	FoldErrorBars bool `json:"fold_error_bars,omitempty"`
 }
 
 func (p *scanState) conventions() streamConventions {
-	return streamConventions{p.Fractions, p.Epochless, p.DecimalMark, p.Block}
+	return streamConventions{p.Fractions, p.Epochless, p.DecimalMark, p.Block, p.FoldErrorBars}
 }
 
 func (p *scanState) restoreConventions(h streamConventions) {
@@ -34,6 +36,7 @@ func (p *scanState) restoreConventions(h streamConventions) {
 	p.Epochless = h.Epochless
 	p.DecimalMark = h.Marks
 	p.Block = h.Block
+	p.FoldErrorBars = h.FoldErrorBars
 }
 
 func (m Memory) conventions(stderr bool) streamConventions {

@@ -32,6 +32,15 @@ func TestOnlyMeasurementsAreRecorded(t *testing.T) {
 			[]float64{0.7123, 0.8049, 0.5}},
 		{"a plateau, with the best on each line", "acc", "acc: 0.7 best: 0.7\nacc: 0.7 best: 0.7\n", []float64{0.7, 0.7}},
 		{"a plateau, saved at a later epoch", "acc", "epoch 1 acc: 0.7\nepoch 2 acc: 0.7 saving\n", []float64{0.7, 0.7}},
+		{"an announcement without the percent sign", "val_acc", "Epoch 1 ValAcc=60.94%\nSaved (epoch=1, val_acc=60.9415)\n" +
+			"Epoch 2 ValAcc=65.50%\nSaved (epoch=2, val_acc=65.5)\nEpoch 3 ValAcc=70.10%\n", []float64{60.94, 65.5, 70.1}},
+		{"epoch 0 after an initial value", "rmse", "Initial: head: Default, loss=5.5, rmse=  9.5\n" +
+			"Epoch 0: head: Default, loss=1.5, rmse=  2.5\nEpoch 1: head: Default, loss=2.5, rmse=  5.5\n", []float64{9.5, 2.5, 5.5}},
+		{"epoch 0 after an initial record", "acc", "model=base acc=0.1\nEpoch 0\nmodel=tuned acc=0.9\nEpoch 1\nmodel=tuned acc=0.5\n", []float64{0.1, 0.9, 0.5}},
+		{"a remark about a test", "val_loss", "epoch 1 val_loss 0.6\nepoch 2 val_loss 0.7\nepoch 3 val_loss 0.3 | writing test predictions\n", []float64{0.6, 0.7, 0.3}},
+		{"a test after the last validation", "val_loss", "epoch 1 val_loss 0.6\nepoch 2 val_loss 0.7\nepoch 2 val_loss 0.3 (test set)\n", []float64{0.6, 0.7}},
+		{"a mean after folds", "f1", "Fold 1 Results:\nf1: 0.8\nFold 2 Results:\nf1: 0.6\nSummary\nf1: 0.7 ± 0.1\n", []float64{0.7}},
+		{"folds with error bars", "f1", "Fold 1\nf1: 0.8 ± 0.1\nFold 2\nf1: 0.9 ± 0.1\n", []float64{0.8}},
 
 		{"a row with a remark", "RMSE (testset)", foldColumns, []float64{0.9008}},
 		{"a row without its remark", "rmse", foldColumns, []float64{0.9008}},

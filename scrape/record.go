@@ -313,7 +313,11 @@ func (s *Source) admitRecord(v *Value) (admitted bool, kept *recordIdentity) {
 		return true, s.Entry
 	}
 	own := &recordIdentity{Tags: v.entry.Tags, Key: v.entry.Key, Rank: rank, Step: v.Step.N}
-	if s.Entry == nil || rank > s.Entry.Rank || (!s.Entry.Several && v.Step.N != s.Entry.Step) {
+	if s.Entry == nil || rank > s.Entry.Rank {
+		return true, own
+	}
+	hasOtherStep := v.Step.N != s.Entry.Step || s.isFirstStep(v)
+	if hasOtherStep && !s.Entry.Several {
 		return true, own
 	}
 	differs, newIsTotal := own.differsFrom(s.Entry)

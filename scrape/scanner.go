@@ -98,6 +98,8 @@ type scanState struct {
 	Discovery   *scanState `json:"rest,omitempty"`
 	// TooManyNames says that a name was ignored because of [MaxDiscovered].
 	TooManyNames bool `json:"too_many_names,omitempty"`
+	// FoldErrorBars says that single folds print a deviation.
+	FoldErrorBars bool `json:"fold_error_bars,omitempty"`
 }
 
 // NewScanner returns a scanner for the rules of a stream: [OnStdout], or 0 for standard error. The error names the rule that

@@ -217,7 +217,7 @@ func (s *Scanner) classifyAndAdd(n *metricName, line *printedLine, p nameMatch, 
 		if line.maxKind < v.Kind {
 			v.Kind, v.Label = line.maxKind, cmp.Or(line.partLabel, v.Label)
 		}
-		if kind != Mean {
+		if kind != Mean && !s.state.readFoldSummary(text) {
 			s.state.labelByBlock(v)
 		}
 	}

@@ -124,6 +124,22 @@ func trimRIndex(text string) string {
 	return strings.TrimLeft(text, " ")
 }
 
+// withErrorBar matches a text that begins with a number and its deviation.
+var withErrorBar = regexp.MustCompile(`^[-+.\deE]+%? *\(?(?:±|\+/?-)`)
+
+// readFoldSummary reports whether a text begins with the mean of the folds above: 0.76 ± 0.03. Nothing else ends the last fold's block.
+// If the first fold has an error bar of its own, error bars say nothing.
+func (p *scanState) readFoldSummary(text string) bool {
+	fold, isFold := strings.CutPrefix(p.Block, "fold ")
+	if !isFold || !withErrorBar.MatchString(text) {
+		return false
+	}
+	if strings.TrimLeft(fold, "0") == "1" || fold == "0" {
+		p.FoldErrorBars = true
+	}
+	return !p.FoldErrorBars
+}
+
 // labelByBlock notes whose value it is, if the title of the block names a fold or a class.
 func (p *scanState) labelByBlock(v *Value) {
 	if hasDigit(p.Block) && v.Kind != Single {

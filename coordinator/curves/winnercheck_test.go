@@ -121,3 +121,10 @@ func TestAFinalValueThatWouldChooseAnotherWinner(t *testing.T) {
 	f.finish(training(filler(300), 0.1, 0.2, 0.3) + "acc=0.9\n")
 	f.wantWarning(sweeps.WarnFinalValue, "trial 1 would win by final_acc")
 }
+
+func TestARivalWhoseLastValidationMentionsATest(t *testing.T) {
+	f := newFixture(t, false, "")
+	f.finish(training("", 0.4, 0.5, 0.6))
+	f.finish(training("", 0.1, 0.2) + "epoch=3 acc=0.9 | writing test predictions\n")
+	f.wantWarning(sweeps.WarnOtherCurve, "trial 1 would win by final_acc")
+}
