@@ -20,37 +20,49 @@ type objectiveAmbiguity struct {
 }
 
 // ObjectiveCandidates returns the printed numbers that could be a sweep's objective, if the choice among them changes the best
-// trial. The objective is not ambiguous if the program reports it or if a rule specifies where it is printed. While the sweep
+// trial. If a report, a logger or a pattern selects the values, only a curve that begins again is ambiguous. While the sweep
 // runs, the output is read again whenever the number of finished trials has quadrupled. The candidates of a derived objective are those
 // of its first ambiguous input.
 func (c *Checks) ObjectiveCandidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.ObjectiveCandidates {
 	if file.IsDerived(file.Objective.Name) && file.ParetoObjectives() == nil {
 		return c.findAmbiguousInputs(sw, file).candidates
 	}
-	if sw.CountedLines.Reported {
-		return nil
-	}
 	known, _ := c.ambiguities.Get(sw.ID)
 	finished := sw.Counts.Finished
 	if isCheckUpToDate(sw, known.trials) {
 		return known.candidates
 	}
-	if file.Trainer != "" || file.Objective.Name == "" || file.ParetoObjectives() != nil || !mayBePrinted(sw.MetricSource) {
+	if file.Trainer != "" || file.Objective.Name == "" || file.ParetoObjectives() != nil || file.DefineByRun {
 		return nil
 	}
 	metric := file.Objective
-	if slices.ContainsFunc(append(file.MetricRules(), sw.Reread...), func(r sweeps.MetricRule) bool {
-		return (r.Name == metric.Name || r.Name == "") && r.IsExplicit()
-	}) {
-		return nil
+	isPrinted := !sw.CountedLines.Reported && mayBePrinted(sw.MetricSource)
+	isFoundByName := isPrinted
+	for _, r := range append(file.MetricRules(), sw.Reread...) {
+		if r.Name != metric.Name && r.Name != "" {
+			continue
+		}
+		if r.Confirmed || !r.Aggregation().UsesBestValue() {
+			return nil
+		}
+		isFoundByName = isFoundByName && r.Pattern == ""
+	}
+	var texts map[int64]objective.Trial
+	if isPrinted {
+		texts = map[int64]objective.Trial{}
 	}
 	selectsStep := len(file.MetricConstraints) > 0 || len(file.Objectives()) > 1
-	trials, err := c.outputsOfFirstTrials(sw, file, metric, selectsStep, map[int64]objective.Trial{})
+	trials, err := c.outputsOfFirstTrials(sw, file, metric, selectsStep, texts)
 	if err != nil { // the rest of the status does not depend on it
 		c.Log.Warn("cannot read what the trials printed", "sweep", sw.Name, "err", err)
 		return nil
 	}
-	known = objectiveAmbiguity{finished, objective.Candidates(metric.Name, metric.Goal, trials)}
+	known.trials = finished
+	if isFoundByName {
+		known.candidates = objective.Candidates(metric.Name, metric.Goal, trials)
+	} else {
+		known.candidates = objective.RestartCandidates(metric.Goal, trials, sw.MetricSource.Line)
+	}
 	c.ambiguities.Put(sw.ID, known)
 	return known.candidates
 }
@@ -81,7 +93,7 @@ func (c *Checks) IsAmbiguous(sw *sweeps.Sweep, file *spec.Spec) bool {
 const MaxComparedOutputs = 20
 
 // outputsOfFirstTrials returns the output of the first finished trials that have any. Its cost is bounded even if no trial prints anything.
-// texts keeps the outputs by index, so that a caller with several metrics reads each only once.
+// texts keeps the outputs by index, so that a caller with several metrics reads each only once. If it is nil, no output is read.
 func (c *Checks) outputsOfFirstTrials(sw *sweeps.Sweep, file *spec.Spec, metric sweeps.Objective, selectsStep bool, texts map[int64]objective.Trial) (trials []objective.Trial, err error) {
 	// Compatibility: needed for releases up to 59b84696.
 	isLegacy := !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
@@ -97,7 +109,7 @@ func (c *Checks) outputsOfFirstTrials(sw *sweeps.Sweep, file *spec.Spec, metric 
 		if t == nil || t.State != sweeps.TrialFinished { // changed since the columns were read
 			continue
 		}
-		if _, isRead := texts[index]; !isRead {
+		if _, isRead := texts[index]; !isRead && texts != nil {
 			texts[index], err = c.outputOf(t, file)
 			if err != nil {
 				return nil, err
@@ -113,8 +125,10 @@ func (c *Checks) outputsOfFirstTrials(sw *sweeps.Sweep, file *spec.Spec, metric 
 				return nil, err
 			}
 		}
+		trial.LastValue = math.NaN()
 		if values, has := summaries[metric.Name]; has {
 			recorded, _ = values.Best(metric.Goal)
+			trial.LastValue = values.Last
 		}
 		trial.Index, trial.RecordedValue = t.Index, recorded
 		trial.Legacy = isLegacy

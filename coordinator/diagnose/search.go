@@ -91,7 +91,7 @@ func (c *Checks) earlyTerminateWarnings(sw *sweeps.Sweep, file *spec.Spec) ([]sw
 		}
 		curves = append(curves, curve)
 	}
-	return slices.Concat(tooFewValuesWarnings(file, curves), unevenStepsWarnings(file, curves)), nil
+	return slices.Concat(tooFewValuesWarnings(sw, file, curves), unevenStepsWarnings(file, curves)), nil
 }
 
 // sampledCurve is a finished trial with its first values: up to one more than the early-stopping rule needs.
@@ -101,13 +101,20 @@ type sampledCurve struct {
 }
 
 // tooFewValuesWarnings warns if no trial has any training left when the rule can first judge it.
-func tooFewValuesWarnings(file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
+func tooFewValuesWarnings(sw *sweeps.Sweep, file *spec.Spec, curves []sampledCurve) []sweeps.Warning {
 	needs := file.EarlyTerminate.MinValues()
 	if len(curves) == 0 || slices.ContainsFunc(curves, func(c sampledCurve) bool { return len(c.points) > needs || !c.trial.Outcome.OK() }) {
 		return nil
 	}
 	if file.DefineByRun && len(curves[0].points) == 0 {
 		return nil // the rule is a default, and the objective does not call should_prune
+	}
+	if file.MetricRules()[0].Last && mayBePrinted(sw.MetricSource) {
+		return []sweeps.Warning{{
+			Kind: sweeps.WarnFewValues, Trial: sweeps.WholeSweep,
+			Problem: "early_terminate cannot stop a trial, because `last: true` records only one value of " + file.Objective.Name,
+			Fix:     "use `last: 1`, which keeps the curve",
+		}}
 	}
 	reported := fmt.Sprintf("%d times", len(curves[0].points))
 	if len(curves[0].points) <= 1 {

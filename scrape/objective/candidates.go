@@ -239,6 +239,7 @@ func rankOutcomes(all []*candidate, asked scrape.Kind) (out []*outcome) {
 type Trial struct {
 	Index         int64
 	RecordedValue float64 // the best recorded value of the objective; NaN if there is none
+	LastValue     float64 // likewise, the last one
 	Text          string  // what the trial printed
 	Legacy        bool    // see [scrape.Rule]
 	IsCut         bool    // Text lacks the middle of the output

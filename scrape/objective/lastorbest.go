@@ -14,6 +14,8 @@ var (
 	epochLabel = lazyregexp.New(`(?i)\bepoch\W+\d+`)
 	stepLabel  = lazyregexp.New(`(?i)\b(step|iter|iteration)\W+\d`)
 	meanLabel  = lazyregexp.New(`(?i)(\b|_)(mean|avg|average)(\b|_)`)
+	// evaluationEpisode matches a line whose count begins again with each evaluation, and not with another run.
+	evaluationEpisode = lazyregexp.New(`(?i)\b(eval|test|val)\w*\W*episode`)
 )
 
 // maxFolds is the length up to which a series without steps may be one of folds. A longer one is a curve.
@@ -30,11 +32,7 @@ func lastAndBestCandidates(metric string, goal sweeps.Goal, trials []Trial) []sw
 	bestOfWinner, sources := readBestValues([]string{metric}, goal, trials[winner])
 	source := sources[metric]
 	line := source.First.Line
-	// Steps below an epoch's title may be counted within that epoch.
-	titles := slices.Compact(epochLabel().FindAllString(trials[winner].Text, -1))
-	hasOneRun := len(titles) > 0 && !slices.Contains(titles[1:], titles[0])
-	isWithinEpoch := hasOneRun && stepLabel().MatchString(line) && !epochLabel().MatchString(line)
-	restarts := !isWithinEpoch && slices.ContainsFunc(trials, func(t Trial) bool { return t.Restarts })
+	restarts := hasSeveralCurves(trials, trials[winner].Text, line)
 	hasSteps := source.Stepped || source.Step > 0 || source.ExactEpoch > 0 || source.Cadence.MaxPerStep > 0
 	mayBeFolds := !hasSteps && source.Values > 1 && source.Values <= maxFolds
 	if !restarts && !mayBeFolds {
@@ -49,6 +47,33 @@ func lastAndBestCandidates(metric string, goal sweeps.Goal, trials []Trial) []sw
 	if !restarts && !changesWinner && !isPartialMean {
 		return nil
 	}
+	return lastOrBest(last, best)
+}
+
+// RestartCandidates is [Candidates] for values that a report, a logger or a pattern has selected. line is where one is printed, if any.
+func RestartCandidates(goal sweeps.Goal, trials []Trial, line string) []sweeps.ObjectiveCandidate {
+	if len(trials) == 0 || !hasSeveralCurves(trials, trials[0].Text, line) {
+		return nil
+	}
+	var last, best []float64
+	for _, t := range trials {
+		last = append(last, t.LastValue)
+		best = append(best, t.RecordedValue)
+	}
+	return lastOrBest(candidateForBestTrial(trials, last, goal), candidateForBestTrial(trials, best, goal))
+}
+
+// hasSeveralCurves reports whether the training begins again in some trial. text is a trial's output, and line has one of its values.
+func hasSeveralCurves(trials []Trial, text, line string) bool {
+	// Steps below an epoch's title may be counted within that epoch.
+	titles := slices.Compact(epochLabel().FindAllString(text, -1))
+	hasOneRun := len(titles) > 0 && !slices.Contains(titles[1:], titles[0])
+	isWithinEpoch := hasOneRun && stepLabel().MatchString(line) && !epochLabel().MatchString(line)
+	return !isWithinEpoch && slices.ContainsFunc(trials, func(t Trial) bool { return t.Restarts })
+}
+
+// lastOrBest returns the choice between the last and the best value of the recorded curve.
+func lastOrBest(last, best sweeps.ObjectiveCandidate) []sweeps.ObjectiveCandidate {
 	last.Last, last.Curve = true, true
 	best.Recorded, best.Curve = true, true
 	last.Chance, best.Chance = 0.5, 0.5
@@ -63,7 +88,7 @@ func averagesEpochs(r sweeps.ObjectiveCandidate, t Trial) bool {
 	rules := []scrape.Rule{{Name: "mean", Pattern: sweeps.ReadTemplateToPattern(r.Read), Mean: true}}
 	_, sources, _ := scrape.ReadAll(rules, strings.NewReader(t.Text), strings.NewReader("")) // the candidate's value came from this rule
 	source := sources["mean"]
-	return len(source.UnlabeledParts()) > 0
+	return len(source.UnlabeledParts()) > 0 && !evaluationEpisode().MatchString(source.First.Line)
 }
 
 // lastValues returns the last value that a rule records in each trial, or NaN.

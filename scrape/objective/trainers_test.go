@@ -51,3 +51,28 @@ func TestTrainersLeaveNoDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestSelectedValuesThatBeginAgain(t *testing.T) {
+	const text = "Epoch 1\nstep 1 acc 0.9\nEpoch 2\nstep 1 acc 0.7\n"
+	trials := []Trial{{RecordedValue: 0.9, LastValue: 0.7, Restarts: true, Text: text}, {Index: 1, RecordedValue: 0.8, LastValue: 0.8}}
+	if list := RestartCandidates(sweeps.Maximize, trials, ""); len(list) != 2 || list[0].Trial != 1 {
+		t.Errorf("the candidates are %+v, want the last value of trial 1, then the best value", list)
+	}
+	if list := RestartCandidates(sweeps.Maximize, trials, "step 1 acc 0.9"); list != nil {
+		t.Errorf("steps within epochs have the candidates %+v, want none", list)
+	}
+}
+
+func TestEvaluationEpisodesOfferTheirMean(t *testing.T) {
+	var trials []Trial
+	for i, returns := range [][]float64{{20, 25, 18, 12, 93, 15}, {30, 35, 28, 58, 62, 60}} {
+		var b strings.Builder
+		for n, r := range returns {
+			fmt.Fprintf(&b, "evaluation episode %d length:200 R:%.1f\n", n%3, r)
+		}
+		trials = append(trials, Trial{Index: int64(i), RecordedValue: returns[4], Text: b.String(), Restarts: true})
+	}
+	if list := Candidates("R", sweeps.Maximize, trials); len(list) == 0 || !list[0].Mean {
+		t.Errorf("the candidates are %+v, want the mean first", list)
+	}
+}
