@@ -36,9 +36,14 @@ func (c *Checks) ObjectiveCandidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.O
 		return nil
 	}
 	metric := file.Objective
-	isPrinted := !sw.CountedLines.Reported && mayBePrinted(sw.MetricSource)
-	isFoundByName := isPrinted
-	for _, r := range append(file.MetricRules(), sw.Reread...) {
+	rules := file.MetricRules()
+	var texts map[int64]objective.Trial
+	isFoundByName := PrintsObjective(sw)
+	if isFoundByName {
+		rules = append(rules, sw.Reread...) // they change only printed values
+		texts = map[int64]objective.Trial{}
+	}
+	for _, r := range rules {
 		if r.Name != metric.Name && r.Name != "" {
 			continue
 		}
@@ -46,10 +51,6 @@ func (c *Checks) ObjectiveCandidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.O
 			return nil
 		}
 		isFoundByName = isFoundByName && r.Pattern == ""
-	}
-	var texts map[int64]objective.Trial
-	if isPrinted {
-		texts = map[int64]objective.Trial{}
 	}
 	selectsStep := len(file.MetricConstraints) > 0 || len(file.Objectives()) > 1
 	trials, err := c.outputsOfFirstTrials(sw, file, metric, selectsStep, texts)
@@ -71,6 +72,11 @@ func (c *Checks) ObjectiveCandidates(sw *sweeps.Sweep, file *spec.Spec) sweeps.O
 func isCheckUpToDate(sw *sweeps.Sweep, checkedTrials int64) bool {
 	finished := sw.Counts.Finished
 	return finished == checkedTrials || (!sw.State.Terminal() && finished < 4*checkedTrials)
+}
+
+// PrintsObjective reports whether a sweep's objective may be read from printed output.
+func PrintsObjective(sw *sweeps.Sweep) bool {
+	return !sw.CountedLines.Reported && mayBePrinted(sw.MetricSource)
 }
 
 // mayBePrinted reports whether a metric may be read from printed output, and not from a report or a logger.

@@ -109,7 +109,7 @@ func tooFewValuesWarnings(sw *sweeps.Sweep, file *spec.Spec, curves []sampledCur
 	if file.DefineByRun && len(curves[0].points) == 0 {
 		return nil // the rule is a default, and the objective does not call should_prune
 	}
-	if file.MetricRules()[0].Last && mayBePrinted(sw.MetricSource) {
+	if file.MetricRules()[0].Last && PrintsObjective(sw) {
 		return []sweeps.Warning{{
 			Kind: sweeps.WarnFewValues, Trial: sweeps.WholeSweep,
 			Problem: "early_terminate cannot stop a trial, because `last: true` records only one value of " + file.Objective.Name,
