@@ -12,10 +12,11 @@ import (
 // and are no worse in the other objectives. Other trials that are ahead of it are left out of the comparison. Those that are behind it
 // stay, because a ranking of only the trials that survived long enough to report every metric would be far stricter than the rule.
 
-// Criteria are what decides a sweep's result besides its objective.
+// Criteria are what decides a sweep's result besides the values of its objective.
 type Criteria struct {
 	MetricConstraints sweeps.MetricConstraints
 	Goals             []sweeps.Objective
+	Aggregation       sweeps.Aggregation // of the objective
 }
 
 // Metrics returns the names of the metrics that a pruner needs besides the objective.

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"swath/sweeps"
@@ -104,6 +105,44 @@ func TestGuardAllowsForALongerTraining(t *testing.T) {
 		curve := sampled(int(epochs), func(share float64) float64 { return 7 - 0.1*share*float64(epochs) })
 		if got := train(p, 1, TrialInfo{Configuration: "long", Lengths: map[string]int64{"epochs": epochs}}, curve); got != want {
 			t.Errorf("with %d epochs, the trial was stopped at step %d, want %d", epochs, got, want)
+		}
+	}
+}
+
+func TestGuardAllowsForScriptsThatStopThemselves(t *testing.T) {
+	flat := func(float64) float64 { return 1 }
+	slow := sampled(40, func(share float64) float64 { return 4 * math.Exp(-4*share) })
+	for secondLength, wantStop := range map[int]bool{12: true, 9: false} {
+		p := NewPruner(guardedASHA)
+		train(p, 0, named("first"), sampled(12, flat))
+		train(p, 1, named("second"), sampled(secondLength, flat))
+		if step := train(p, 2, named("slow"), slow); (step > 0) != wantStop {
+			t.Errorf("after trials of 12 and %d steps, the slow one was stopped at step %d; want a stop: %t", secondLength, step, wantStop)
+		}
+	}
+}
+
+func TestGuardComparesWithTheResultThatIsRanked(t *testing.T) {
+	for last, want := range map[int]string{
+		0:                "the 1 that trial 0 had by then",
+		1:                "the 8.5 that trial 1 had as a result",
+		3:                "the 7.6875 that trial 1 had as a result",
+		sweeps.AllValues: "the 5 that trial 0 had as a result",
+	} {
+		p := NewPruner(guardedASHA)
+		p.criteria.Aggregation.Last = last
+		train(p, 0, named("overfitting"), straight(1, 9))
+		train(p, 1, TrialInfo{Configuration: "milder", Exempt: true}, straight(2, 8.5))
+		p.Begin(2, named("stuck"))
+		stuck := straight(20, 20)
+		p.Report(2, stuck[0])
+		if got := p.Report(2, stuck[1]).Reason(sweeps.Minimize); !strings.HasSuffix(got, want) {
+			t.Errorf("last %d: the reason is %q, want it to end in %q", last, got, want)
+		}
+		p.Drop(2)
+		wantStop := last == 0
+		if step := train(p, 3, named("regularized"), straight(4, 4)); (step > 0) != wantStop {
+			t.Errorf("last %d: the regularized trial was stopped at step %d; want a stop: %t", last, step, wantStop)
 		}
 	}
 }

@@ -55,7 +55,11 @@ func (p *Pruner) judgePace(t *trialCurve) Verdict {
 			target.add(then.best)
 		}
 	}
-	if projected.value() <= target.value() {
+	needed, when := target.value(), "by then"
+	if leader.result > needed { // it is ranked by its last values, and got worse
+		needed, when = leader.result, "as a result"
+	}
+	if projected.value() <= needed {
 		return Verdict{}
 	}
 	subject, rival := "its best value", "trial"
@@ -65,8 +69,8 @@ func (p *Pruner) judgePace(t *trialCurve) Verdict {
 	if best.count > 1 {
 		subject = fmt.Sprintf("the mean best value of %d seeds", best.count)
 	}
-	return stopVerdict("at %s, %s is %.6g, and at its present pace it would end at %.6g, short of the %.6g that %s %d had by then",
-		p.describePosition(t, at), subject, cost(best.value()), cost(projected.value()), cost(target.value()), rival, leader.complete[0].index)
+	return stopVerdict("at %s, %s is %.6g, and at its present pace it would end at %.6g, short of the %.6g that %s %d had %s",
+		p.describePosition(t, at), subject, cost(best.value()), cost(projected.value()), cost(needed), rival, leader.complete[0].index, when)
 }
 
 // judgeDivergence stops a guarded trial if the second half of its curve so far has no finite value. Some scripts print NaN between their
@@ -146,7 +150,8 @@ func (p *Pruner) extrapolate(change float64, half, now sample, end float64) floa
 }
 
 // expectedLastStep returns the step at which a trial's present curve may end: where the longest complete one did, or later if its length parameter is
-// larger than that of the leader. A trial that has outlasted these may run as long again.
+// larger than that of the leader. A trial that has outlasted these may run as long again. So may any trial if the complete ones differ
+// in length: a script with its own early stopping ends fast learners first, and their lengths do not bound that of a slow one.
 func (p *Pruner) expectedLastStep(t, leader *trialCurve, at position) float64 {
 	end := p.endOfCurve(at.curve)
 	for name, length := range t.Lengths {
@@ -154,8 +159,9 @@ func (p *Pruner) expectedLastStep(t, leader *trialCurve, at position) float64 {
 			end = max(end, p.lastStep(leader, at.curve)*float64(length)/float64(theirs))
 		}
 	}
-	if end <= at.step {
-		return 2 * at.step
+	lengthsVary := len(p.lengths.complete) > 1
+	if end <= at.step || lengthsVary {
+		return max(end, 2*at.step)
 	}
 	return end
 }

@@ -83,6 +83,8 @@ type trialCurve struct {
 	band             sample // at the last band that the current curve has reached
 	// lastImprovement is the last value that Plateau counted as an improvement.
 	lastImprovement sample
+	// averagedValues are the values whose mean is the trial's result. There are none if its best value counts.
+	averagedValues []float64
 
 	ended bool
 	seeds *seedGroup // nil without a guard
@@ -219,6 +221,10 @@ func (p *Pruner) recordPoint(t *trialCurve, point sweeps.Point) (isNewFiniteValu
 		return false
 	}
 	t.gap = 0
+	t.averagedValues = append(t.averagedValues, point.Value)
+	if len(t.averagedValues) == p.criteria.Aggregation.Last+1 { // never with sweeps.AllValues
+		t.averagedValues = slices.Delete(t.averagedValues, 0, 1)
+	}
 	p.addSample(t, point)
 	return true
 }

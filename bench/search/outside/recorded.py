@@ -9,6 +9,8 @@ such as {"params": {"lr": 0.001}, "curve": [3.1, 2.9]}. Smaller values are bette
               commit 7bd0a402
     vision    validation error at 25 epochs, from output/ and stepback/records/ of github.com/fabian-sp/step-back at
               commit 6d033ec9
+
+The family "patience" is trained on demand by patience.py.
 """
 
 from __future__ import annotations
@@ -23,11 +25,12 @@ from typing import Any
 
 import numpy as np
 import optuna
+from patience import train_grids
 from run import Optuna, Server, Swath
 from space import Parameter, data
 from tasks import Task
 
-LONGEST = 27  # values of a curve
+LONGEST = 27  # values of a recorded curve
 GRID_SIZE = 32
 SLOTS = 4
 FULL_RUNS = 10  # the compute of a search
@@ -60,7 +63,7 @@ def advance(search: Swath | Optuna, index: int, curve: Curve, step: int) -> bool
 
 def replay_grid(server: Server, runs: list[Any], method: str, seed: int) -> dict[str, float]:
     """Run a random sample of the configurations. Return whether its best run wins, and the share of the compute."""
-    curves = [runs[i]["curve"][:LONGEST] for i in np.random.default_rng(seed).permutation(len(runs))[:GRID_SIZE]]
+    curves = [runs[i]["curve"] for i in np.random.default_rng(seed).permutation(len(runs))[:GRID_SIZE]]
     search = start(server, [Parameter("curve", values=list(range(len(curves))))], method, seed)
     steps: list[int] = []
     running: deque[int] = deque()
@@ -84,7 +87,7 @@ def replay_search(server: Server, runs: list[Any], method: str, seed: int) -> di
     axes = {name: sorted({run["params"][name] for run in runs}) for name in runs[0]["params"]}
     axes = {name: values for name, values in axes.items() if len(values) > 1}
     cells = np.array([[values.index(run["params"][name]) for name, values in axes.items()] for run in runs])
-    curves = [run["curve"][:LONGEST] for run in runs]
+    curves = [run["curve"] for run in runs]
     space = [
         Parameter(name, values=list(map(str, range(len(values)))))
         if isinstance(values[0], str)
@@ -122,6 +125,11 @@ def main() -> None:
     grids: dict[str, Any] = {}
     for file in sorted(data("curves").glob("*.json.gz")):
         grids |= json.loads(gzip.decompress(file.read_bytes()))
+    for runs in grids.values():
+        for run in runs:
+            del run["curve"][LONGEST:]
+    if "patience" in args.families:
+        grids |= train_grids()
     for family in args.families:
         for method in args.methods:
             by_grid = [
