@@ -60,6 +60,9 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 	if maxWidth > 0 {
 		arrange(shown)
 	}
+	if d.isSingleRun() {
+		fmt.Fprintln(w, tabular.Clean(d.sweep.File.Description))
+	}
 	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty, Brief: true})
 	if omitted := total - s.Count(); omitted > 0 && err == nil {
 		_, err = fmt.Fprintf(w, "... and %d more\n", omitted)
@@ -76,18 +79,26 @@ func EvenlySpaced[T any](list []T, n int) []T {
 	return sample
 }
 
+// isSingleRun reports whether the sweep searches nothing, and has a description to show in place of its constants, as a final model does.
+func (d *Dataset) isSingleRun() bool {
+	file := d.sweep.File
+	return file.Objectives() == nil && SweptParams(file) == nil && file.Description != ""
+}
+
 // leaderboardColumns returns the trial, the objective, the state unless all listed trials ran to their end, the parameters, and the other
-// metrics that the sweep file names.
+// metrics that the sweep file names. A single run keeps those metrics and its test scores in a narrow table.
 func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.MetricCatalog) (list []Column) {
 	objective := d.Objective.Name
 	varied := SweptParams(d.sweep.File)
+	isSingleRun := d.isSingleRun()
 	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.IsStoppedEarly() })
 	hasObjective := slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has })
 	for _, c := range DefaultColumns(fields, d.Objective) {
 		metric := c.field.metricName()
 		isNamed := slices.ContainsFunc(d.sweep.File.MetricRules(), func(m sweeps.MetricRule) bool { return m.Name == metric })
+		isTestScore := metric != "" && (sweeps.IsTestScore(metric) || catalog.Info(metric).OnTest)
 		switch param, isParam := c.ParamName(); {
-		case isParam && fields.rows == 1 && varied != nil && !slices.Contains(varied, param): // one trial does not show what varies
+		case isParam && fields.rows == 1 && (varied != nil || isSingleRun) && !slices.Contains(varied, param): // one trial does not show what varies
 		case isParam:
 			if short := d.ShortName(param, catalog); short != param {
 				c.field.name = short
@@ -100,6 +111,13 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 			if c.rank == rankObjective { // otherwise, it is the last value
 				list = slices.Insert(list, 1, c)
 			}
+		case isSingleRun && isNamed:
+			c.rank = rankObjective
+			list = slices.Insert(list, 1, c)
+		case isSingleRun && catalog.Kind(metric) == sweeps.MetricSetting: // an argument that the script prints
+		case isSingleRun && isTestScore:
+			c.rank = rankParam
+			list = append(list, c)
 		case metric != "" && hasObjective && !isNamed: // without the objective, the other metrics are all there is
 		case c.Name() == columns.State && allComplete, c.field.isDuration, c.field.key == columns.Key{Name: columns.Code}: // left out for brevity
 		default:

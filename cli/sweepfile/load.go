@@ -120,7 +120,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 		return nil, err
 	}
 	if opt.sourceTrial != nil {
-		if source, err = spec.FinalModelFile(source, file, opt.sourceTrial.Params); err != nil {
+		if source, err = spec.FinalModelFile(source, file, opt.sourceTrial.Params, opt.set); err != nil {
 			return nil, err
 		}
 		opt.call = file + " --from"

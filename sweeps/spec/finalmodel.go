@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -22,15 +23,17 @@ const placeholderCondition = "false"
 
 // FinalModelFile returns a sweep file that trains one configuration once, in the way that the file of a search trains its trials.
 // It has no objective, because a run on all data has no validation score, and it keeps the model of every trial.
-func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, error) {
+// Its description lists changes, the assignments of --set, which the caller applies.
+func FinalModelFile(search []byte, file string, params sweeps.Params, changes []string) ([]byte, error) {
 	s, err := Parse(search, file)
 	if err != nil {
 		return nil, err
 	}
 	values := topLevelValues(search)
-	values["metrics"] = metricParsingRules(values["metrics"])
-	source := fmt.Appendf(nil, "name: %q\nmethod: grid\ncheckpoints: {keep_last: %d}\nparameters: %s\n",
-		s.Name+"-final", max(s.CheckpointRetention.Last, 1), marshalNode(s.singleConfigurationSpace(params)))
+	values["metrics"] = s.finalModelMetrics(values["metrics"])
+	description := strings.Join(append([]string{"Final model of " + s.Name}, changes...), ", ")
+	source := fmt.Appendf(nil, "name: %q\ndescription: %q\nmethod: grid\ncheckpoints: {keep_last: %d}\nparameters: %s\n",
+		s.Name+"-final", description, max(s.CheckpointRetention.Last, 1), marshalNode(s.singleConfigurationSpace(params)))
 	for _, key := range trainingKeys {
 		if value := values[key]; value != nil {
 			source = fmt.Appendf(source, "%s: %s\n", key, marshalNode(flowStyleCopy(value)))
@@ -39,17 +42,20 @@ func FinalModelFile(search []byte, file string, params sweeps.Params) ([]byte, e
 	return source, nil
 }
 
-// metricParsingRules reduces the key metrics to the entries that say how to read a value. The others may need a validation score.
-func metricParsingRules(metrics *yaml.Node) *yaml.Node {
-	rules := parseNode("[]")
+// finalModelMetrics lists all printed metrics, the entries of metrics that say how to read a value, and the objectives without their goals.
+// Derived metrics are left out, because they may need a validation score.
+func (s *Spec) finalModelMetrics(metrics *yaml.Node) *yaml.Node {
+	rules := parseNode("[all]")
 	for _, metric := range flowStyleCopy(metrics).Content {
 		if mappingValue(metric, "read") != nil || mappingValue(metric, "pattern") != nil {
 			setEntry(metric, "goal", parseNode("null"))
 			rules.Content = append(rules.Content, metric)
 		}
 	}
-	if len(rules.Content) == 0 {
-		return parseNode("all")
+	for _, rule := range s.MetricRules() {
+		if rule.Goal != "" && rule.Pattern == "" && !s.IsDerived(rule.Name) {
+			rules.Content = append(rules.Content, parseNode(strconv.Quote(rule.Name)))
+		}
 	}
 	return rules
 }

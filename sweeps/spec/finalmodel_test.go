@@ -12,7 +12,7 @@ import (
 
 func finalTrial(t *testing.T, search string, params sweeps.Params, changes ...string) (*Spec, sweeps.Params) {
 	t.Helper()
-	source, err := FinalModelFile([]byte(search), "s.yaml", params)
+	source, err := FinalModelFile([]byte(search), "s.yaml", params, changes)
 	for _, change := range changes {
 		if err == nil {
 			source, err = WithParameterValue(source, change)

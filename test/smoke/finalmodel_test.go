@@ -53,3 +53,25 @@ parameters: {lr: {values: [0.2, 0.1]}}`,
 		}
 	}
 }
+
+func TestFinalModelSummaryShowsScoresInsteadOfConstants(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "s.yaml")
+	const search = `command: [sh, -c, 'echo batch_size=64; for e in 1 2 3; do echo epoch=$e 16_l2=0.37$e; done; echo took 7; echo test_acc=0.9169', sh, "${args}"]
+method: grid
+metric: {name: 16_l2, goal: minimize}
+metrics: [{name: latency, read: 'took {}'}]
+parameters: {dropout: {value: 0.1}}`
+	if err := os.WriteFile(file, []byte(search), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	home := filepath.Join(dir, "home")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
+	final := harness.RunInProcess(t, "run", file, "--home", home, "--from", "s/best", "--set", "full=true").Want(t, 0)
+	for text, want := range map[string]bool{"0.373": true, "0.9169": true, "full=true": true, "dropout": false, "batch_size": false} {
+		if strings.Contains(final.Out, text) != want {
+			t.Errorf("want %q in the summary: %t\n%s", text, want, final.Transcript())
+		}
+	}
+}
