@@ -201,7 +201,7 @@ func (c *Coordinator) mixedCodeWarnings(sw *sweeps.Sweep) (sweeps.Warnings, erro
 
 // changeWarnings returns a line for each kind of difference. If there is a lead, it precedes the subject of those that affect results.
 func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, lead string) (list sweeps.Warnings) {
-	add := func(kind sweeps.WarningKind, subject, verb string, o sweeps.OutdatedResults) {
+	add := func(kind sweeps.WarningKind, subject, predicate string, o sweeps.OutdatedResults) {
 		all := slices.Sorted(slices.Values(slices.Concat(o.Trials, o.StoppedTrials)))
 		if len(all) == 0 {
 			return
@@ -210,7 +210,7 @@ func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, l
 		if len(o.Files) > 0 {
 			files = plural.List(o.Files)
 		}
-		w := sweeps.Warning{Kind: kind, Trial: sweeps.WholeSweep, Problem: files + " " + verb}
+		w := sweeps.Warning{Kind: kind, Trial: sweeps.WholeSweep, Problem: files + " " + predicate}
 		which := "the old " + trialNoun(all)
 		if len(o.Trials) > 0 {
 			w.Problem += fmt.Sprintf(" after %s %s had started", trialNoun(o.Trials), plural.List(indexRanges(o.Trials)))

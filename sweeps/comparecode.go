@@ -11,7 +11,7 @@ import (
 //
 //  1. newFileHistory collects the paths whose digests vary, and drops those that trials write themselves.
 //  2. CompareCode goes back from the newest state. The first digest that it meets for a path is current, and a result with another is outdated.
-//  3. changedBetweenAttempts checks the data that trials write, which only changes between attempts can put in doubt.
+//  3. changedBetweenAttempts checks the data that trials write, for changes between attempts.
 //  4. addStoppedTrials adds the trials that early stopping ended while an outdated result competed with them.
 //
 // Data has grown if it has only gained files, as a cache does. That does not count as a change.
@@ -307,16 +307,19 @@ func (h *fileHistory) changedSince(s CodeState) changedFiles {
 
 // changedBetweenAttempts returns the results from before a time without attempts, after which data that trials write was not as any had left it.
 func (h *fileHistory) changedBetweenAttempts(states []CodeState) (found OutdatedResults) {
+	const minPause = 100 * time.Millisecond // a worker starts the next trial while it still scans the files of the last one
 	isKnown := map[string]bool{DigestOutput: true}
 	lastToEnd := CodeState{Files: &RunFiles{}}
 	for i, s := range slices.Backward(states) {
 		if s.Files == nil {
 			continue
 		}
-		followsPause := s.Began.After(lastToEnd.Ended) && !lastToEnd.Files.WritesUnknown
+		followsPause := s.Began.Sub(lastToEnd.Ended) > minPause && !lastToEnd.Files.WritesUnknown
 		for _, c := range s.Files.Changes {
 			isRewrittenData := h.isData[c.Path] && slices.Contains(h.outputs, c.Path)
-			if followsPause && isRewrittenData && !isKnown[c.Digest] {
+			wasScanned := !slices.Contains(lastToEnd.Files.Changes, FileChange{Path: c.Path, Digest: DigestOutput, DigestAfter: DigestOutput})
+			hasChanged := wasScanned && !isKnown[c.Digest]
+			if followsPause && isRewrittenData && hasChanged {
 				for _, older := range states[i+1:] {
 					found.addResult(older, []string{c.Path})
 				}

@@ -116,7 +116,7 @@ func TestDataThatTrialsRewriteIsNoChange(t *testing.T) {
 	}
 }
 
-func TestDataThatChangesBetweenAttemptsPutsOlderResultsInDoubt(t *testing.T) {
+func TestDataThatChangesBetweenAttemptsNamesOlderResults(t *testing.T) {
 	sources := &SourceText{Files: []SourceFile{{Path: "data", Digest: "0", Role: FileOfData}}}
 	ran := func(trial int64, start, after string) CodeState {
 		return CodeState{
@@ -128,13 +128,14 @@ func TestDataThatChangesBetweenAttemptsPutsOlderResultsInDoubt(t *testing.T) {
 		change func(second *CodeState)
 		want   []int64
 	}{
-		"an edit":              {func(*CodeState) {}, []int64{0, 1}},
-		"only a cache":         {func(s *CodeState) { *s = ran(1, "1", "3") }, nil},
-		"no longer scanned":    {func(s *CodeState) { *s = ran(1, DigestOutput, DigestOutput) }, []int64{0, 1}},
-		"a concurrent attempt": {func(s *CodeState) { s.Ended = time.Unix(22, 0) }, nil},
-		"a running attempt":    {func(s *CodeState) { s.Ended, s.Files.WritesUnknown = time.Time{}, true }, nil},
-		"a crash":              {func(s *CodeState) { s.Files.WritesUnknown = true }, nil},
-		"a replaced result":    {func(s *CodeState) { s.Use = StateEvidence }, []int64{0}},
+		"an edit":                        {func(*CodeState) {}, []int64{0, 1}},
+		"only a cache":                   {func(s *CodeState) { *s = ran(1, "1", "3") }, nil},
+		"not scanned by an older worker": {func(s *CodeState) { *s = ran(1, DigestOutput, DigestOutput) }, nil},
+		"no pause":                       {func(s *CodeState) { s.Ended = time.Unix(20, -1e6) }, nil},
+		"a concurrent attempt":           {func(s *CodeState) { s.Ended = time.Unix(22, 0) }, nil},
+		"a running attempt":              {func(s *CodeState) { s.Ended, s.Files.WritesUnknown = time.Time{}, true }, nil},
+		"a crash":                        {func(s *CodeState) { s.Files.WritesUnknown = true }, nil},
+		"a replaced result":              {func(s *CodeState) { s.Use = StateEvidence }, []int64{0}},
 	} {
 		states := []CodeState{ran(2, "3", "4"), ran(1, "1", "2"), ran(0, "0", "1")}
 		c.change(&states[1])

@@ -20,6 +20,12 @@ type Request struct {
 	HasName      bool  // the name was given with --name
 	HasOverrides bool  // --set overrides parameters of the file
 	Reuse        *bool // nil for the sweep file's own setting
+	IsFinalModel bool  // --from has generated the file
+}
+
+// isUserKey reports whether a change of the key is the user's edit. For a final model, swath writes some keys itself.
+func (r Request) isUserKey(key string) bool {
+	return !r.IsFinalModel || (key != "description" && key != "metrics")
 }
 
 // Target is the sweep that a run works on.
@@ -224,7 +230,7 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		why = newSweepReason{text: sw.Name + " has reached its time limit", hints: "\nhint: to continue it instead, raise `time_limit` or --time-limit", isFinal: true}
 	case sw.State == sweeps.SweepCancelled && !recordedSpec.OutOfTime(sw):
 		why = newSweepReason{text: sw.Name + " was cancelled", hints: fmt.Sprintf("\nhint: resume it with `swath resume %s`", sw.Name), isFinal: true}
-	case ended && (sw.Counts.Failed == 0 || sw.TargetReached) && len(t.change.Keys) == 0:
+	case ended && (sw.Counts.Failed == 0 || sw.TargetReached) && !slices.ContainsFunc(t.change.Keys, req.isUserKey):
 		hint := ""
 		if f.Spec.Method != spec.Grid { // random configurations are the same in every sweep of the file
 			hint = "\nhint: raise `run_cap` to add trials, or change `seed` to sample other configurations"

@@ -22,6 +22,7 @@ type runOptions struct {
 	reuse   sweepfile.ReuseOptions
 	strict  bool
 	hasSet  bool // --set was given
+	hasFrom bool // --from was given
 	noCheck bool
 	locate  bool
 	hasName bool // --name was given
@@ -69,6 +70,7 @@ login over SSH, where --home selects this machine.`,
 				return a.PrintJSON(where)
 			}
 			opt.hasName, opt.hasSet = cmd.Flags().Changed("name"), cmd.Flags().Changed("set")
+			opt.hasFrom = cmd.Flags().Changed("from")
 			opt.strict, _ = cmd.Flags().GetBool("strict") // the flag exists
 			return a.run(cmd.Context(), args[0], opt)
 		},
@@ -104,7 +106,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 			return err
 		}
 	}
-	request := localrun.Request{Name: name, HasName: opt.hasName, HasOverrides: opt.hasSet, Reuse: reuse}
+	request := localrun.Request{Name: name, HasName: opt.hasName, HasOverrides: opt.hasSet, Reuse: reuse, IsFinalModel: opt.hasFrom}
 	if err := a.local.PreferUnfinishedLocalSweep(ctx, request, f); err != nil {
 		return err
 	}

@@ -323,11 +323,11 @@ func first(trial advice.Trial) sweeps.Hint { return cmp.Or(advice.Hints(trial)..
 
 func TestHintsForAnInstalledCommand(t *testing.T) {
 	for complaint, want := range map[string]string{
-		"x: error: unrecognized arguments: --max_lr=0.1":            "write max-lr in the sweep file instead",
-		"x: error: argument --layers: invalid int value: '[0, 1]'":  `[x, fit, "${args_rest}", --layers, "${layers}"]`,
-		"FileExistsError: [Errno 17] File exists: 'samples'":        "outputs: [out, samples]",
+		"x: error: unrecognized arguments: --max_lr=0.1":                         "write max-lr in the sweep file instead",
+		"x: error: argument --layers: invalid int value: '[0, 1]'":               `[x, fit, "${args_rest}", --layers, "${layers}"]`,
+		"FileExistsError: [Errno 17] File exists: 'samples'":                     "outputs: [out, samples]",
 		"FileExistsError: [Errno 17] File exists: '/h/worker/views/1/p/samples'": "outputs: [out, samples]",
-		"FileExistsError: [Errno 17] File exists: '/other/samples'": "",
+		"FileExistsError: [Errno 17] File exists: '/other/samples'":              "",
 	} {
 		trial := printing(t, "usage: x [-h] {fit,test} ...\n")
 		if err := errors.Join(os.Mkdir(filepath.Join(trial.Dir, "samples"), 0o700), os.WriteFile(filepath.Join(trial.Dir, "stderr"), []byte(complaint), 0o600)); err != nil {

@@ -295,8 +295,8 @@ func (v *Visit) End(completed bool) []sweeps.FileChange {
 				w.writers++
 			}
 			isAlwaysWritten := w.writers == c.completedAttempts && min(w.writers, w.writes) >= sweeps.SampledTrials
-			// From then on, the attempts can share one record again.
-			if isAlwaysWritten && !IsScript(w.submitted.Path) {
+			// From then on, the attempts can share one record again. Data keeps its digest, which shows a later edit.
+			if isAlwaysWritten && !IsScript(w.submitted.Path) && w.submitted.Role != sweeps.FileOfData {
 				w.isOutput = true
 			}
 		}
