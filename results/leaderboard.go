@@ -61,7 +61,7 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 		arrange(shown)
 	}
 	if d.isSingleRun() {
-		fmt.Fprintln(w, tabular.Clean(d.sweep.File.Description))
+		fmt.Fprintln(w, tabular.Clean(d.sweep.File.Description), "(last values)")
 	}
 	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty, Brief: true})
 	if omitted := total - s.Count(); omitted > 0 && err == nil {
