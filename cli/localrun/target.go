@@ -24,8 +24,8 @@ type Request struct {
 }
 
 // isUserKey reports whether a change of the key is the user's edit. For a final model, swath writes some keys itself.
-func (r Request) isUserKey(key string) bool {
-	return !r.IsFinalModel || (key != "description" && key != "metrics")
+func (req Request) isUserKey(key string) bool {
+	return !req.IsFinalModel || (key != "description" && key != "metrics")
 }
 
 // Target is the sweep that a run works on.
