@@ -152,9 +152,16 @@ func (c *Checks) outputsOfFirstTrials(sw *sweeps.Sweep, file *spec.Spec, metric 
 // curveRestarts reports whether a second curve begins among the first values of a metric. Unlike the output that is read, the recorded
 // series has its middle, and lacks the epochs that were repeated after resuming.
 func (c *Checks) curveRestarts(ref sweeps.AttemptRef, metric string) (found bool, err error) {
-	remaining, wentBack := 50_000, false
+	epochs, err := c.reportedEpochs(ref, metric)
+	if err != nil {
+		return false, err
+	}
+	remaining, wentBack := maxCurvePoints, false
 	var previous sweeps.Point
 	err = c.Metrics.Read(ref, metric, func(p sweeps.Point) bool {
+		if len(epochs) > 0 {
+			p.LineEpoch, epochs = epochs[0]+1, epochs[1:]
+		}
 		found = wentBack // a single value is no curve: it may repeat the best epoch
 		wentBack = search.BeginsCurve(p, previous)
 		previous = p
@@ -162,6 +169,22 @@ func (c *Checks) curveRestarts(ref sweeps.AttemptRef, metric string) (found bool
 		return !found && remaining > 0
 	})
 	return found, err
+}
+
+// maxCurvePoints bounds the cost of checking one trial's curve.
+const maxCurvePoints = 50_000
+
+// reportedEpochs returns the epochs of a metric's first values, if each has one in a metric of that name, as from swath.report(epoch=...).
+func (c *Checks) reportedEpochs(ref sweeps.AttemptRef, metric string) (epochs []float64, err error) {
+	summaries, err := c.Metrics.Summaries(ref)
+	if err != nil || summaries["epoch"].Count != summaries[metric].Count {
+		return nil, err
+	}
+	err = c.Metrics.Read(ref, "epoch", func(p sweeps.Point) bool {
+		epochs = append(epochs, p.Value)
+		return len(epochs) < maxCurvePoints
+	})
+	return epochs, err
 }
 
 // sampleFinished yields the indices of the first 200 finished trials, then of at most 200 more that are spread evenly over the rest.

@@ -36,6 +36,20 @@ func TestSeveralCurvesAreAmbiguous(t *testing.T) {
 	}
 }
 
+func TestSeveralCurvesAreAmbiguousFromEverySource(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ output, rules string }{
+		"report":          {`"{\"epoch\": $e, \"acc\": $v}" >>"$SWATH_REPORT"`, ""},
+		"epoch as metric": {`"{\"metrics\": {\"epoch\": $e, \"acc\": $v}}" >>"$SWATH_REPORT"`, ""},
+		"pattern":         {`"epoch=$e got $v"`, "metrics: [{name: acc, pattern: 'epoch=(?P<step>[0-9]+) got (?P<value>[0-9.]+)'}]\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run, _ := scripted(t, `for top in 9 5; do for e in 1 2 3; do v=0.$((top - $1))$e; echo `+c.output+"; done; done", accOfTwo+c.rules)
+			run.WantStderr(t, "may not be one curve")
+		})
+	}
+}
+
 func TestOneCurveIsNotAmbiguous(t *testing.T) {
 	t.Parallel()
 	for name, script := range map[string]string{
@@ -45,6 +59,10 @@ func TestOneCurveIsNotAmbiguous(t *testing.T) {
 		"steps below a title":  `for e in 1 2; do echo "Epoch $e"; for s in 1 2 3; do echo "step=$s acc=0.$1$e$s"; done; done`,
 		"steps on other lines": `for s in 1 2; do echo "step ${s}00"; echo "acc: 0.$((9 - $1))$s"; done; echo "step 300"; echo "acc: 0.$1"`,
 		"best epoch again":     `for e in 1 2 3 2; do echo "epoch=$e acc=0.$1$((9 - e % 2))"; done`,
+		"reported steps of an epoch": `for e in 0 1; do for s in 1 2 3; do
+echo "{\"step\": $s, \"metrics\": {\"epoch\": $e, \"acc\": 0.$1$e$s}}"; done; done >>"$SWATH_REPORT"`,
+		"resumed reports": `for e in $(seq $SWATH_ATTEMPT 4); do echo "{\"epoch\": $e, \"acc\": 0.$1$e}"; done >>"$SWATH_REPORT"
+echo weights >"$SWATH_CHECKPOINT_DIR/model"; echo '{"step": 1, "checkpoint": "model"}' >>"$SWATH_REPORT"; [ $SWATH_ATTEMPT = 2 ]`,
 		"resumption": `for e in $(seq $SWATH_ATTEMPT 4); do echo "Epoch $e/4 acc=0.$1$e"; done
 echo weights >"$SWATH_CHECKPOINT_DIR/model"; echo '{"step": 4, "checkpoint": "model"}' >>"$SWATH_REPORT"; [ $SWATH_ATTEMPT = 2 ]`,
 	} {
