@@ -319,7 +319,8 @@ func (s *Source) repeatsPreviousValue(v *Value) bool {
 		return false
 	}
 	last, number := math.Float64frombits(s.PrintedCurve.Last), convertUnit(v.Number, v.Unit, s.Unit)
-	if roundsTo(last, v.Number) || roundsTo(v.Number, last) { // one of the lines may omit the unit
+	omitsUnit := v.Unit == "" || s.Unit == ""
+	if omitsUnit && (roundsTo(last, v.Number) || roundsTo(v.Number, last)) {
 		number = v.Number
 	}
 	if !roundsTo(last, number) && !roundsTo(number, last) {
