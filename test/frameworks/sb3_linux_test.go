@@ -29,12 +29,12 @@ func TestStableBaselinesResumes(t *testing.T) {
 	}
 	j := &job{framework: framework{name: "sb3"}, t: t, python: sb3Python, file: filepath.Join(dir, "sweep.yaml"), pauses: t.TempDir()}
 	_, addr := harness.StartCoordinator(t, t.TempDir(), "--http", "off")
-	startWorker := func() *harness.Process {
-		return j.start("worker", "--coordinator", addr, "--home", home, "--slots", "1", "--checkpoint-every", "10ms")
+	startWorker := func(checkpointInterval string) *harness.Process {
+		return j.start("worker", "--coordinator", addr, "--home", home, "--slots", "1", "--checkpoint-every", checkpointInterval)
 	}
 	j.pauseAt(0, "during", "rl_model_256_steps.zip")
 	j.pauseAt(0, "before", next)
-	worker := startWorker()
+	worker := startWorker("10ms")
 	j.start("submit", j.file, "--coordinator", addr).Wait().Want(t, 0)
 	j.awaitPause(0, addr)
 	// The script prints a rollout's value just after it saves. A worker normally waits a second for that, but this one waits a
@@ -47,7 +47,7 @@ func TestStableBaselinesResumes(t *testing.T) {
 	worker.Stop().Want(t, 0)
 	j.release(0, "before")
 
-	worker = startWorker()
+	worker = startWorker("10s") // a short interval would also make a slow rollout count as an overdue upload
 	o := harness.RunInProcess(t, "watch", j.name, "--coordinator", addr).Want(t, 0).WantStdout(t, "1 finished")
 	worker.Stop().Want(t, 0)
 	if n := j.timesWritten(0, saved); n != 1 || strings.Contains(o.Err, "warning:") {
