@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"swath/trainer/data"
+	"swath/internal/suggest"
 )
 
 // Param is one hyperparameter of a trainer.
@@ -216,7 +216,7 @@ func suggestName(name string, known []string) string {
 	best, distance := "", 1+max(2, len(name)/3)
 	var abbreviated []string
 	for _, k := range known {
-		if d := data.EditDistance(name, k); d < distance && d < len(name) {
+		if d := suggest.EditDistance(name, k); d < distance && d < len(name) {
 			best, distance = k, d
 		}
 		words, initials := strings.Split(k, "_"), ""

@@ -3,6 +3,8 @@ package data
 import (
 	"strconv"
 	"strings"
+
+	"swath/internal/suggest"
 )
 
 // formatCount formats a count with commas between thousands.
@@ -25,30 +27,9 @@ func nearestName(name string, known []string) string {
 		if len(name) >= 3 && strings.Contains(k, strings.ToLower(name)) {
 			return k
 		}
-		if dist := EditDistance(strings.ToLower(name), k); dist < least {
+		if dist := suggest.EditDistance(strings.ToLower(name), k); dist < least {
 			best, least = k, dist
 		}
 	}
 	return best
-}
-
-// EditDistance returns the Levenshtein distance: the number of insertions, deletions and replacements.
-func EditDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := diagonal
-			if a[i] != b[j] {
-				cost++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(cost, row[j]+1, row[j+1]+1)
-		}
-	}
-	return row[len(b)]
 }
