@@ -14,8 +14,8 @@ import (
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/internal/fileio"
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // readOnlyCommands are the commands that only read a sweep.
@@ -131,9 +131,9 @@ func (a *invocation) findLatestSweep(ctx context.Context, origin string, matches
 		switch { // the other place may have a sweep of this name, too
 		case overSSH && atLogin: // commands prefer that coordinator anyway
 		case place != "" && atLogin:
-			a.ConnFlags = " --coordinator " + command.ShellQuote(login)
+			a.ConnFlags = " --coordinator " + shell.Quote(login)
 		case place != "":
-			a.ConnFlags = " --home " + command.ShellQuote(a.Config.Home)
+			a.ConnFlags = " --home " + shell.Quote(a.Config.Home)
 		}
 		a.Note("%s, the latest sweep of %s%s:", latest.Name, origin, place)
 		return latest.Name, nil

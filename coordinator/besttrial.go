@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/shell"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -102,7 +102,7 @@ func selectWinner(sw *sweeps.Sweep, ranking analysis.Ranking, selector string) (
 	}
 	var names []string
 	for _, w := range winners[:min(len(winners), 8)] {
-		names = append(names, command.ShellQuote(sw.Name+"/"+sweeps.BestTrial+w.Selector()))
+		names = append(names, shell.Quote(sw.Name+"/"+sweeps.BestTrial+w.Selector()))
 	}
 	return analysis.Winner{}, fmt.Errorf("%w: sweep %q has %s for %q\nhint: use %s", class, sw.Name, problem, selector, strings.Join(names, " or "))
 }
@@ -139,7 +139,7 @@ func (c *Coordinator) missingModelWarnings(st *sweeps.SweepStatus, file *spec.Sp
 		if c.lacksModel(t, file) && !isReported {
 			list.Add(sweeps.Warning{
 				Kind: sweeps.WarnNoModel, Trial: t.Index, Problem: "is the best trial of a winning configuration, but its model has been deleted",
-				Fix: fmt.Sprintf("`swath rerun %s` trains it again", command.ShellQuote(fmt.Sprintf("%s/%d", st.Name, t.Index))),
+				Fix: fmt.Sprintf("`swath rerun %s` trains it again", shell.Quote(fmt.Sprintf("%s/%d", st.Name, t.Index))),
 			})
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"swath/internal/plural"
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // The warnings about changed code and data are computed from the current results, so they disappear when those are rerun or discarded.
@@ -226,7 +226,7 @@ func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, l
 		if slices.ContainsFunc(all, func(i int64) bool { return h.continuedTrials[i] }) {
 			rerun = append(rerun, "--fresh")
 		}
-		w.Fix = "repeat " + which + " with `" + command.ShellQuote(rerun...) + "`"
+		w.Fix = "repeat " + which + " with `" + shell.Quote(rerun...) + "`"
 		if subject == "" {
 			w.Fix = "if that affects training, " + w.Fix
 		} else if lead != "" {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -99,7 +99,7 @@ func withRerunHints(sw *sweeps.Sweep, file *spec.Spec, list sweeps.Warnings) swe
 		}
 		var names []string
 		for _, index := range append([]int64{w.Trial}, w.Others...) {
-			names = append(names, command.ShellQuote(fmt.Sprintf("%s/%d", sw.Name, index)))
+			names = append(names, shell.Quote(fmt.Sprintf("%s/%d", sw.Name, index)))
 		}
 		rerun := sweeps.Warning{Fix: fmt.Sprintf("to train from the beginning, run `swath rerun %s --fresh`", strings.Join(names, " "))}
 		list[i].Fix = strings.TrimSpace(rerun.Fix + "\n" + w.Fix)

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"swath/coordinator/files"
+	"swath/internal/shell"
 	"swath/results"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -33,7 +33,7 @@ func (c *Coordinator) preserveFilesBeforeRerun(ctx context.Context, sw *sweeps.S
 	for _, t := range trials {
 		if err := c.Files.PreserveResultFiles(t, all); err != nil {
 			return fmt.Errorf("nothing was rerun, because the files of trial %d cannot be kept: %w; hint: to give them up, run `swath clean %s --checkpoints --artifacts`",
-				t.Index, err, command.ShellQuote(sw.Name))
+				t.Index, err, shell.Quote(sw.Name))
 		}
 	}
 	return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/expr-lang/expr/parser"
 
 	"swath/internal/lazyregexp"
+	"swath/internal/shell"
 	"swath/results/tabular"
-	"swath/sweeps/command"
 )
 
 // maxExpression limits the length of an expression, and so the depth of the parser's recursion.
@@ -130,7 +130,7 @@ func (c *compiler) parseError(err error) error {
 	if spaced := c.suggestNameWithSpaces(); spaced != "" {
 		hint = "\nhint: write " + spaced
 	} else if fixed, why := c.suggestRepair(); fixed != "" {
-		hint = fmt.Sprintf("\nhint: %s, so write %s", why, command.ShellQuote(fixed))
+		hint = fmt.Sprintf("\nhint: %s, so write %s", why, shell.Quote(fixed))
 	}
 	return c.errorAt(e.Location, "%s%s", problem, hint)
 }

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 func repairFields() Fields {
@@ -22,7 +22,7 @@ func TestFilterHintsAreValidFilters(t *testing.T) {
 		`optimizer = "a=1,2" or lr = acc`:    `optimizer == "a=1,2" or lr == acc`,
 		`optimizer <> “sgd” and index%2 = 0`: `optimizer != "sgd" and index%2 == 0`,
 	} {
-		if _, err := Compile(source, fields); err == nil || !strings.HasSuffix(err.Error(), "so write "+command.ShellQuote(want)) {
+		if _, err := Compile(source, fields); err == nil || !strings.HasSuffix(err.Error(), "so write "+shell.Quote(want)) {
 			t.Errorf("%s: got %v, want a hint with %s", source, err, want)
 		}
 		if _, err := Compile(want, fields); err != nil {

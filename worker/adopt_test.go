@@ -41,7 +41,7 @@ const half = 700
 func newOutlived(t *testing.T, index int64, code int) outlived {
 	o := outlived{gate: newGate(t), code: code, made: time.Now()}
 	o.pidFile = o.gate.path + ".pid"
-	o.Start = shell(index, fmt.Sprintf(`
+	o.Start = shellTrial(index, fmt.Sprintf(`
 for i in $(seq 1 %d); do echo loss=$i; echo "{\"acc\": $i}" >> $SWATH_REPORT; done
 echo $$ >> %s
 while [ ! -e %s ]; do sleep 0.01; done
@@ -152,7 +152,7 @@ func TestTrainersOutliveTheirAgent(t *testing.T) {
 		gone(t, attemptPath(r.Agent, o.Start))
 	}
 	// The keeper keeps running for this agent.
-	more := shell(3, "exit 4")
+	more := shellTrial(3, "exit 4")
 	c.start(more)
 	if out := c.ended(more.Ref); out.ExitCode != 4 {
 		t.Errorf("outcome is %+v", out)
@@ -234,7 +234,7 @@ func TestAdoptedTrainersAreStopped(t *testing.T) {
 	t.Parallel()
 	c, home, o, pid := leftBehind(t)
 	run(t, newAgent(t, c, home, func(cfg *Config) { cfg.Slots = 1; cfg.Binary = self(t) }))
-	next := shell(1, fmt.Sprintf("! kill -0 %d", pid))
+	next := shellTrial(1, fmt.Sprintf("! kill -0 %d", pid))
 	c.start(next) // waits: the slot is taken
 	c.until("a second session", func() bool { return len(c.hellos) > 1 })
 	c.stop(o.Ref)
@@ -359,7 +359,7 @@ func TestKeeperKilledAlone(t *testing.T) {
 		t.Errorf("outcome is %+v", out)
 	}
 	gonePid(t, pid)
-	next := shell(1, "exit 6")
+	next := shellTrial(1, "exit 6")
 	c.start(next)
 	if out := c.ended(next.Ref); out.ExitCode != 6 {
 		t.Errorf("with another keeper, outcome is %+v", out)
@@ -382,7 +382,7 @@ func TestWaitingTrialsOfAKilledAgentAreSentAgain(t *testing.T) {
 		o.pid()
 	}
 	count := filepath.Join(t.TempDir(), "count")
-	waiting := shell(4, "echo run >> "+count)
+	waiting := shellTrial(4, "echo run >> "+count)
 	c.start(waiting)
 	time.Sleep(20 * time.Millisecond) // most likely it has arrived; if not, so much the better
 	first.signal(syscall.SIGKILL)
@@ -436,7 +436,7 @@ func TestWandbTakesValuesOnlyFromTheTrial(t *testing.T) {
 	first := startFar(t, home, c.listen())
 	trials := []wire.Start{}
 	for i := range 2 {
-		m := shell(int64(i), fmt.Sprintf(`cd %s; echo "$WANDB_BASE_URL" > %d.part; mv %d.part %d; until [ -e go ]; do sleep 0.05; done`, dir, i, i, i))
+		m := shellTrial(int64(i), fmt.Sprintf(`cd %s; echo "$WANDB_BASE_URL" > %d.part; mv %d.part %d; until [ -e go ]; do sleep 0.05; done`, dir, i, i, i))
 		trials = append(trials, m)
 		c.start(m)
 	}

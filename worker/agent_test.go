@@ -30,7 +30,7 @@ func TestTrialRunsAndIsReported(t *testing.T) {
 		cfg.DataDir = "/some/data"
 		cfg.OnReady = func(id sweeps.WorkerID) { ready = id }
 	}))
-	m := shell(7, `
+	m := shellTrial(7, `
 echo '{"loss": 0.5, "step": 1}' >> $SWATH_REPORT
 echo '{"loss": 0.25, "step": 2}' >> $SWATH_REPORT
 echo made > $SWATH_ARTIFACT_DIR/model.bin
@@ -76,7 +76,7 @@ func TestStartIsAnsweredOnce(t *testing.T) {
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
 	count := filepath.Join(t.TempDir(), "runs")
-	m := shell(0, "echo run >> "+count+"\nwhile [ ! -e "+count+".go ]; do sleep 0.01; done")
+	m := shellTrial(0, "echo run >> "+count+"\nwhile [ ! -e "+count+".go ]; do sleep 0.01; done")
 	c.start(m)
 	c.start(m)
 	awaitFile(t, count)
@@ -121,7 +121,7 @@ func TestBrokenConnectionsLoseAndRepeatNoPoint(t *testing.T) {
 		return pass
 	}
 	run(t, newAgent(t, c, t.TempDir(), nil))
-	m := shell(1, fmt.Sprintf(`
+	m := shellTrial(1, fmt.Sprintf(`
 i=0
 while [ $i -lt 1500 ] || [ ! -e %s ]; do
   echo "loss=$i"
@@ -162,7 +162,7 @@ func TestTrainersContinueWithoutCoordinator(t *testing.T) {
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
 	dir := t.TempDir()
-	m := shell(2, "echo begun > "+dir+"/a\nwhile [ ! -e "+dir+"/go ]; do sleep 0.01; done\n"+
+	m := shellTrial(2, "echo begun > "+dir+"/a\nwhile [ ! -e "+dir+"/go ]; do sleep 0.01; done\n"+
 		"seq 1 30000 | sed 's/^/loss=/'\necho over > "+dir+"/b")
 	c.start(m)
 	awaitFile(t, dir+"/a")
@@ -192,7 +192,7 @@ func TestCoordinatorThatForgotIsToldAgain(t *testing.T) {
 		c := newCoordinator(t)
 		run(t, newAgent(t, c, t.TempDir(), nil))
 		dir := t.TempDir()
-		m := shell(3, fmt.Sprintf("seq 1 2500 | sed 's/^/loss=/'\nwhile [ ! -e %s/go ]; do sleep 0.01; done\nseq 2501 %d | sed 's/^/loss=/'", dir, total))
+		m := shellTrial(3, fmt.Sprintf("seq 1 2500 | sed 's/^/loss=/'\nwhile [ ! -e %s/go ]; do sleep 0.01; done\nseq 2501 %d | sed 's/^/loss=/'", dir, total))
 		c.start(m)
 		c.until("all points and output", func() bool {
 			return len(c.points[m.Ref]) == 2500 && strings.Contains(c.logs[m.Ref][wire.Stdout], "loss=2500\n")
@@ -230,7 +230,7 @@ func TestSilentCoordinatorIsGreetedAgain(t *testing.T) {
 	a := newAgent(t, c, t.TempDir(), nil)
 	a.timeouts.ackTimeout = 30 * time.Millisecond
 	run(t, a)
-	m := shell(4, "echo loss=1")
+	m := shellTrial(4, "echo loss=1")
 	c.start(m)
 	c.ended(m.Ref)
 	if got := c.values(m.Ref, "loss"); !slices.Equal(got, []float64{1}) {
@@ -256,7 +256,7 @@ func TestForgetKills(t *testing.T) {
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
 	pidFile := filepath.Join(t.TempDir(), "pid")
-	m := shell(5, "trap '' TERM\necho $$ > "+pidFile+"\nwhile :; do sleep 0.05; done")
+	m := shellTrial(5, "trap '' TERM\necho $$ > "+pidFile+"\nwhile :; do sleep 0.05; done")
 	c.start(m)
 	pid, err := strconv.Atoi(awaitFile(t, pidFile))
 	if err != nil {
@@ -279,7 +279,7 @@ func TestStopEscalates(t *testing.T) {
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Grace = time.Second })) // enough for a shell on a busy machine
 	mark := filepath.Join(t.TempDir(), "mark")
-	m := shell(6, "trap 'echo asked' TERM\necho ready > "+mark+"\nwhile :; do sleep 0.05; done")
+	m := shellTrial(6, "trap 'echo asked' TERM\necho ready > "+mark+"\nwhile :; do sleep 0.05; done")
 	c.start(m)
 	awaitFile(t, mark)
 	c.stop(m.Ref)
@@ -298,7 +298,7 @@ func TestStopSaysWhy(t *testing.T) {
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), nil))
 	mark := filepath.Join(t.TempDir(), "mark")
-	m := shell(6, "echo loss=9\necho ready > "+mark+"\nexec sleep 1000")
+	m := shellTrial(6, "echo loss=9\necho ready > "+mark+"\nexec sleep 1000")
 	c.start(m)
 	awaitFile(t, mark)
 	c.do(func() { c.stops[m.Ref] = true }, wire.Stop{Ref: m.Ref, Class: sweeps.ClassStopped, Message: "hopeless"})
@@ -313,7 +313,7 @@ func TestShutdownGivesTrialsBack(t *testing.T) {
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
 	dir := t.TempDir()
-	m := shell(8, "trap 'echo loss=9; exit 0' TERM\necho ready > "+dir+"/ready\nwhile :; do sleep 0.01; done")
+	m := shellTrial(8, "trap 'echo loss=9; exit 0' TERM\necho ready > "+dir+"/ready\nwhile :; do sleep 0.01; done")
 	c.start(m)
 	awaitFile(t, dir+"/ready")
 	r.stop()
@@ -333,12 +333,12 @@ func TestShutdownGivesTrialsBack(t *testing.T) {
 
 func TestWhatCannotStartIsReported(t *testing.T) {
 	t.Parallel()
-	missing := shell(0, "true")
+	missing := shellTrial(0, "true")
 	missing.Sweep.Source = []byte(strings.Replace(string(missing.Sweep.Source), "/bin/sh", "./no-such-program", 1))
 	missing.Sweep.WorkDir = "/no/such/directory"
-	unknown := shell(1, "true")
+	unknown := shellTrial(1, "true")
 	unknown.Sweep.Source = []byte("nonsense: true\n")
-	builtin := shell(2, "true")
+	builtin := shellTrial(2, "true")
 	builtin.Sweep.Source = []byte("method: grid\ntrainer: vit\nparameters: {lr: {value: 1}}\n")
 	for _, tt := range []struct {
 		name  string
@@ -376,7 +376,7 @@ func TestBuiltInTrainerIsTheBinary(t *testing.T) {
 	}
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Binary = binary }))
-	m := shell(0, "true")
+	m := shellTrial(0, "true")
 	m.Sweep.Source = []byte("method: grid\ntrainer: vit\nparameters: {lr: {value: 1}}\n")
 	c.start(m)
 	if out := c.ended(m.Ref); !out.OK() {
@@ -395,7 +395,7 @@ func TestEndSurvivesTheAgent(t *testing.T) {
 	a := newAgent(t, c, home, nil)
 	a.timeouts.leaveTimeout = time.Millisecond
 	r := run(t, a)
-	m := shell(9, "seq 1 3000 | sed 's/^/loss=/'\nexit 3")
+	m := shellTrial(9, "seq 1 3000 | sed 's/^/loss=/'\nexit 3")
 	c.start(m)
 	c.until("the points", func() bool { return len(c.points[m.Ref]) == 3000 })
 	<-a.findAttempt(m.Ref).done
@@ -429,7 +429,7 @@ func TestTrainerOfAKilledAgentIsLost(t *testing.T) {
 	}
 	c := newCoordinator(t)
 	a := newAgent(t, c, t.TempDir(), nil)
-	m := shell(10, "unused")
+	m := shellTrial(10, "unused")
 	dir := attemptPath(a, m)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)

@@ -152,7 +152,7 @@ func TestAgentKeepsArtifactsOfEarlierAttempts(t *testing.T) {
 	r := run(t, newAgent(t, c, t.TempDir(), func(*Config) {}))
 	root := filepath.Join(r.home.root, "artifacts", "tests", "7")
 	for attempt, script := range []string{"cd $SWATH_ARTIFACT_DIR; echo 1 > early; echo 1 > model; exit 3", "cd $SWATH_ARTIFACT_DIR; echo 2 > model; echo 2 > late"} {
-		m := shell(7, script)
+		m := shellTrial(7, script)
 		m.Ref.Attempt = attempt + 1
 		c.start(m)
 		c.ended(m.Ref)

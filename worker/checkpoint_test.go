@@ -121,7 +121,7 @@ func TestCheckpointsAreBroughtAndFetched(t *testing.T) {
 	t.Parallel()
 	d := &depot{down: 3}
 	c, r := d.setup(t, t.TempDir())
-	first := shell(0, saves+"step; say '{\"checkpoint\": \"x1\"}'; step; cp /dev/null $dir/x; echo 2 > $dir/2.new; mv $dir/2.new $dir/x2; say '{\"checkpoint\": \"x2\", \"step\": 2}'; step; exit 3")
+	first := shellTrial(0, saves+"step; say '{\"checkpoint\": \"x1\"}'; step; cp /dev/null $dir/x; echo 2 > $dir/2.new; mv $dir/2.new $dir/x2; say '{\"checkpoint\": \"x2\", \"step\": 2}'; step; exit 3")
 	c.start(first)
 	if out := c.ended(first.Ref); out.ExitCode != 3 {
 		t.Fatalf("ended as %+v", out)
@@ -143,7 +143,7 @@ func TestCheckpointsAreBroughtAndFetched(t *testing.T) {
 		if w.c == nil {
 			w.c, _ = d.setup(t, t.TempDir())
 		}
-		next := shell(0, saves+"step; step; ls $dir")
+		next := shellTrial(0, saves+"step; step; ls $dir")
 		next.Ref.Attempt, next.From = 2+i, &from
 		w.c.start(next)
 		if out := w.c.ended(next.Ref); !out.OK() {
@@ -199,7 +199,7 @@ step() { n=$((n + 1)); echo "step=$n loss=$n"; }
 		"step; save; exit 3", // it is not known whether this one is
 		"step",
 	} {
-		m := shell(0, holds+resumes+script)
+		m := shellTrial(0, holds+resumes+script)
 		m.Ref.Attempt, m.From = attempt+1, from
 		c.start(m)
 		for range strings.Count(script, "hold") {
@@ -224,7 +224,7 @@ func TestAProgramFindsItsWholeDirectory(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, r := d.setup(t, t.TempDir())
-	first := shell(0, holds+"for i in 1 2 3; do f=$SWATH_CHECKPOINT_DIR/fold-$i; echo $i > $f; hold $f; echo loss=$i; done; exit 3")
+	first := shellTrial(0, holds+"for i in 1 2 3; do f=$SWATH_CHECKPOINT_DIR/fold-$i; echo $i > $f; hold $f; echo loss=$i; done; exit 3")
 	c.start(first)
 	for range 3 {
 		releaseWhenAnnounced(t, attemptPath(r.Agent, first))
@@ -233,7 +233,7 @@ func TestAProgramFindsItsWholeDirectory(t *testing.T) {
 	d.mu.Lock()
 	last := d.last
 	d.mu.Unlock()
-	second := shell(0, "ls $SWATH_CHECKPOINT_DIR")
+	second := shellTrial(0, "ls $SWATH_CHECKPOINT_DIR")
 	second.Ref.Attempt, second.From = 2, &last
 	c.start(second)
 	c.ended(second.Ref)
@@ -249,7 +249,7 @@ func TestAProgramThatSavesAllTheTime(t *testing.T) {
 	c, r := d.setup(t, t.TempDir())
 	// The sleeps only set the rate of the saves, which continue until the worker has announced one. On a busy machine, each may be
 	// overwritten before it is packed, so the last one waits for the worker.
-	m := shell(0, holds+`f=$SWATH_CHECKPOINT_DIR/last
+	m := shellTrial(0, holds+`f=$SWATH_CHECKPOINT_DIR/last
 i=1
 while [ $i -lt 30 ] || [ ! -e ${SWATH_REPORT%/*}/checkpoint.json ]; do echo $i > $f; sleep 0.01; echo loss=$i; sleep 0.01; i=$((i + 1)); done
 echo $i > $f; hold $f; echo loss=$i; exit 3`)
@@ -275,7 +275,7 @@ func TestWhatWasPrintedBelongsToTheCheckpoint(t *testing.T) {
 		"metrics; save; metrics; exit 3",
 		"echo went on from $n; metrics",
 	} {
-		m := shell(0, prints+script)
+		m := shellTrial(0, prints+script)
 		m.Sweep.Source = append(m.Sweep.Source, "metrics: [acc, both]\n"...)
 		m.Ref.Attempt, m.From = attempt+1, from
 		c.start(m)
@@ -307,7 +307,7 @@ func TestCheckpointThatIsGone(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
-	m := shell(0, saves+"step")
+	m := shellTrial(0, saves+"step")
 	m.From = &sweeps.Checkpoint{Step: 9, Digest: strings.Repeat("0", 64), Size: 1}
 	c.start(m)
 	if out := c.ended(m.Ref); !out.OK() || fmt.Sprint(c.values(m.Ref, "loss")) != "[1]" {
@@ -320,7 +320,7 @@ func TestCheckpointsThatAreNotBrought(t *testing.T) {
 	t.Parallel()
 	d := &depot{refuses: "the disk is full"}
 	c, r := d.setup(t, t.TempDir())
-	failing := shell(0, saves+"step; save; exit 1")
+	failing := shellTrial(0, saves+"step; save; exit 1")
 	c.start(failing)
 	c.ended(failing.Ref)
 	d.with(func() { d.refuses = "" })
@@ -330,7 +330,7 @@ func TestCheckpointsThatAreNotBrought(t *testing.T) {
 		"step; say '{\"checkpoint\": \"../x\"}'; exit 1", // it is none
 		"exit 1", // there never was one
 	} {
-		m := shell(int64(1+i), saves+script)
+		m := shellTrial(int64(1+i), saves+script)
 		c.start(m)
 		c.ended(m.Ref)
 		if got := d.steps(m.Ref); i > 0 && got != "[]" {
@@ -352,7 +352,7 @@ func TestLastCheckpointOfACancelledTrialIsBrought(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
-	m := shell(0, saves+"trap 'step; save; exit 1' TERM; echo ready; while :; do sleep 0.01; done")
+	m := shellTrial(0, saves+"trap 'step; save; exit 1' TERM; echo ready; while :; do sleep 0.01; done")
 	c.start(m)
 	c.until("the trap", func() bool { return c.logs[m.Ref]["stdout"] == "ready\n" })
 	c.stop(m.Ref)
@@ -366,7 +366,7 @@ func TestFinalCheckpointIsBroughtIfItIsKept(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
-	m := shell(0, saves+"step; save; step; save")
+	m := shellTrial(0, saves+"step; save; step; save")
 	m.Sweep.Source = append(m.Sweep.Source, "checkpoints: {keep_last: 1}\n"...)
 	c.start(m)
 	c.ended(m.Ref)
@@ -395,7 +395,7 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	d := &depot{}
 	c, r := d.setup(t, t.TempDir())
 	const waits = "step; save; step; save; while [ ! -e ${SWATH_REPORT%/*}/end ]; do sleep 0.01; done; "
-	m := shell(0, saves+"i=0; while [ $i -lt 5 ]; do i=$((i + 1)); step; save; sleep 0.05; done; "+waits+"exit 1")
+	m := shellTrial(0, saves+"i=0; while [ $i -lt 5 ]; do i=$((i + 1)); step; save; sleep 0.05; done; "+waits+"exit 1")
 	c.start(m)
 	testutil.WaitUntil(t, "the last checkpoint", func() bool { return strings.HasSuffix(d.steps(m.Ref), "7]") })
 	if got := cached(t, r.Agent); got != "" || d.steps(m.Ref) == "[7]" {
@@ -416,7 +416,7 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	d.mu.Lock()
 	last := d.last
 	d.mu.Unlock()
-	next := shell(0, saves+waits)
+	next := shellTrial(0, saves+waits)
 	next.Ref.Attempt, next.From = 2, &last
 	c.start(next)
 	testutil.WaitUntil(t, "its own checkpoint", func() bool { return d.steps(next.Ref) == "[9]" })
@@ -432,7 +432,7 @@ func TestLaunchedWorkerEmptiesItsCacheWhenItExits(t *testing.T) {
 	t.Cleanup(c.check)
 	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Transfer, cfg.InJob = d, true })
 	r := run(t, a)
-	m := shell(0, saves+"step; save; exit 1")
+	m := shellTrial(0, saves+"step; save; exit 1")
 	c.start(m)
 	c.ended(m.Ref)
 	testutil.WaitUntil(t, "the checkpoint to be cached", func() bool { return cached(t, a) != "" })
@@ -463,7 +463,7 @@ func TestCacheGivesWay(t *testing.T) {
 	a.uploads.CheckpointPoll, a.timeouts.disk = 5*time.Millisecond, 5*time.Millisecond
 	r := run(t, a)
 	for i, low := range []*atomic.Bool{&short, &full} {
-		m := shell(int64(i), saves+"step; save; exit 1")
+		m := shellTrial(int64(i), saves+"step; save; exit 1")
 		c.start(m)
 		c.ended(m.Ref)
 		testutil.WaitUntil(t, "a cached checkpoint", func() bool { return cached(t, a) != "" })

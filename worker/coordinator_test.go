@@ -406,8 +406,8 @@ func (r *running) stop() {
 	r.over = nil
 }
 
-// shell is a Start of a trial that runs a shell script.
-func shell(index int64, script string) wire.Start {
+// shellTrial is a Start of a trial that runs a shell script.
+func shellTrial(index int64, script string) wire.Start {
 	var file strings.Builder
 	file.WriteString("name: tests\nmethod: grid\nmetric: {name: loss, goal: minimize}\nparameters: {lr: {value: 0.1}}\n")
 	file.WriteString("command:\n  - /bin/sh\n  - -c\n  - |\n")

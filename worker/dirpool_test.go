@@ -14,7 +14,7 @@ import (
 
 // tour is a trial that shows what it finds in its directory.
 func tour(index int64) wire.Start {
-	return shell(index, `cd $(dirname $SWATH_PARAMS); find . -mindepth 1 | sort | tr '\n' ' '; cat $SWATH_PARAMS stdout; `+
+	return shellTrial(index, `cd $(dirname $SWATH_PARAMS); find . -mindepth 1 | sort | tr '\n' ' '; cat $SWATH_PARAMS stdout; `+
 		`ls -ld $SWATH_CHECKPOINT_DIR artifacts | cut -c 1-10; ls -A $SWATH_CHECKPOINT_DIR`)
 }
 
@@ -31,7 +31,7 @@ func TestEveryAttemptFindsAnUntouchedDirectory(t *testing.T) {
 	} {
 		c := newCoordinator(t)
 		r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots = 1 }))
-		for _, m := range []wire.Start{shell(0, before), shell(1, before), tour(2)} {
+		for _, m := range []wire.Start{shellTrial(0, before), shellTrial(1, before), tour(2)} {
 			c.start(m)
 			c.ended(m.Ref)
 			gone(t, attemptPath(r.Agent, m))
@@ -60,7 +60,7 @@ func TestSparesAreUsed(t *testing.T) {
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
 	for i := range int64(5) {
-		m := shell(i, "true")
+		m := shellTrial(i, "true")
 		c.start(m)
 		c.ended(m.Ref)
 		gone(t, attemptPath(r.Agent, m))
@@ -89,7 +89,7 @@ func TestLeftoverProcessCannotWriteToTheNextAttempt(t *testing.T) {
 		"setsid sh -c '" + leftover + "' & while [ ! -e GATE.left ]; do sleep 0.01; done",
 		"touch GATE; for i in $(seq 500); do [ -e GATE.done ] && break; sleep 0.01; done",
 	} {
-		last = shell(int64(i), strings.ReplaceAll(script, "GATE", g.path))
+		last = shellTrial(int64(i), strings.ReplaceAll(script, "GATE", g.path))
 		c.start(last)
 		c.ended(last.Ref)
 		gone(t, attemptPath(r.Agent, last))

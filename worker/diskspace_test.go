@@ -34,7 +34,7 @@ func TestFailureWhileTheDiskWasFull(t *testing.T) {
 	failing := func(index int64, before string) sweeps.Outcome {
 		full.Store(before == "full")
 		began, end := filepath.Join(dir, before+".began"), filepath.Join(dir, before+".end")
-		m := shell(index, "echo > "+began+"; while [ ! -e "+end+" ]; do sleep 0.01; done; exit 3")
+		m := shellTrial(index, "echo > "+began+"; while [ ! -e "+end+" ]; do sleep 0.01; done; exit 3")
 		c.start(m)
 		awaitFile(t, began)
 		if before == "full" {
@@ -75,9 +75,9 @@ func TestNothingBeginsOnAFullDisk(t *testing.T) {
 		r := run(t, a)
 		dir := t.TempDir()
 		began, end := filepath.Join(dir, "began"), filepath.Join(dir, "end")
-		m := shell(0, "echo > "+began+"; while [ ! -e "+end+" ]; do sleep 0.01; done; exit 3")
+		m := shellTrial(0, "echo > "+began+"; while [ ! -e "+end+" ]; do sleep 0.01; done; exit 3")
 		if !starts { // its directory cannot be made
-			before := shell(1, "true")
+			before := shellTrial(1, "true")
 			c.start(before)
 			c.ended(before.Ref) // the agent has looked at the directory that is removed below
 			full.Store(true)

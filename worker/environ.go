@@ -13,6 +13,7 @@ import (
 
 	"swath/internal/environ"
 	"swath/internal/lazyregexp"
+	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/trainer/protocol"
@@ -139,7 +140,7 @@ func (at *attempt) activateSubmittedEnv() (problem string, err error) {
 	}
 	at.program.env = code.ActivationEnv(env, dir)
 	if hooks := filepath.Join(dir, "etc", "conda", "activate.d"); canEnterDir(hooks) && runtime.GOOS != "windows" { // packages such as CUDA set their variables there
-		plan := setup.Read(dir, []string{"for hook in " + command.ShellQuote(hooks) + `/*.sh; do . "$hook" || true; done`})
+		plan := setup.Read(dir, []string{"for hook in " + shell.Quote(hooks) + `/*.sh; do . "$hook" || true; done`})
 		err = at.addSetupVariables(plan, plan.FullStage(), "")
 	}
 	return "", err

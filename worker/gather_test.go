@@ -79,7 +79,7 @@ func TestArtifactsAreGathered(t *testing.T) {
 	g := &gallery{fails: []error{sweeps.ErrUnavailable, errors.New("it failed")}}
 	c, r := g.setup(t)
 	go_ := filepath.Join(t.TempDir(), "go")
-	m := shell(3, `cd "$SWATH_ARTIFACT_DIR"; mkdir maps; echo 1 > maps/epoch-1; touch -t 202001010000 maps/epoch-1
+	m := shellTrial(3, `cd "$SWATH_ARTIFACT_DIR"; mkdir maps; echo 1 > maps/epoch-1; touch -t 202001010000 maps/epoch-1
 echo half > log; touch -t 203712310000 log; echo 0 > .hidden; ln -s /etc/passwd elsewhere
 until [ -e `+go_+` ]; do sleep 0.01; done; echo whole > log; echo 2 > maps/epoch-2`)
 	c.start(m)
@@ -104,7 +104,7 @@ func TestTooManyArtifacts(t *testing.T) {
 	g := &gallery{}
 	c, _ := g.setup(t)
 	next := filepath.Join(t.TempDir(), "next")
-	m := shell(3, fmt.Sprintf(`cd "$SWATH_ARTIFACT_DIR"; seq -w %d | xargs touch -t 202001010000
+	m := shellTrial(3, fmt.Sprintf(`cd "$SWATH_ARTIFACT_DIR"; seq -w %d | xargs touch -t 202001010000
 until [ -e %s ]; do sleep 0.01; done; echo changed > 00001; echo new > 99999`, upload.MaxArtifacts+1, next))
 	c.start(m)
 	arrived := func() int { return len(strings.Fields(g.has())) }
@@ -127,7 +127,7 @@ func TestArtifactsThatNobodyTakes(t *testing.T) {
 	} {
 		g := &gallery{fails: fails}
 		c, _ := g.setup(t)
-		m := shell(3, `echo 1 > "$SWATH_ARTIFACT_DIR/epoch-1"`)
+		m := shellTrial(3, `echo 1 > "$SWATH_ARTIFACT_DIR/epoch-1"`)
 		c.start(m)
 		c.ended(m.Ref)
 		if g.has() != "" || g.calls != len(fails) {

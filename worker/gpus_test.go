@@ -39,7 +39,7 @@ func TestAttemptsSeeTheGPUsTheyWereGiven(t *testing.T) {
 	c, g := newCoordinator(t), newGate(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GPUs, cfg.Slots = twoGPUs(""), 4 }))
 	show := func(index int64, script string) wire.Start {
-		return shell(index, `echo "$CUDA_DEVICE_ORDER [$CUDA_VISIBLE_DEVICES]"`+"\n"+script)
+		return shellTrial(index, `echo "$CUDA_DEVICE_ORDER [$CUDA_VISIBLE_DEVICES]"`+"\n"+script)
 	}
 	wait := "while [ ! -e " + g.path + " ]; do sleep 0.01; done"
 	for _, x := range []struct {
@@ -59,7 +59,7 @@ func TestAttemptsSeeTheGPUsTheyWereGiven(t *testing.T) {
 	}
 	g.open()
 	for i := range int64(4) {
-		c.ended(shell(i, "").Ref)
+		c.ended(shellTrial(i, "").Ref)
 	}
 	c.check()
 }
@@ -213,7 +213,7 @@ func TestFrameworksDoNotPreallocateASharedGPU(t *testing.T) {
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GPUs = twoGPUs(gpu.NVIDIA) }))
 	for part, want := range map[int]string{halfGPU: "true mine\n", sweeps.WholeGPU: "mine\n"} {
-		m := given(shell(int64(part), "echo $TF_FORCE_GPU_ALLOW_GROWTH $XLA_PYTHON_CLIENT_PREALLOCATE"), sweeps.GPUShare{GPU: "GPU-a", Part: part})
+		m := given(shellTrial(int64(part), "echo $TF_FORCE_GPU_ALLOW_GROWTH $XLA_PYTHON_CLIENT_PREALLOCATE"), sweeps.GPUShare{GPU: "GPU-a", Part: part})
 		c.start(m)
 		if c.ended(m.Ref); c.log(m.Ref, wire.Stdout) != want {
 			t.Errorf("a trial with %d parts printed %q, want %q", part, c.log(m.Ref, wire.Stdout), want)
@@ -227,7 +227,7 @@ func TestAStrangerThatHasJustArrivedIsBlamedForALackOfMemory(t *testing.T) {
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.GPUs = twoGPUs(gpu.NVIDIA) }))
 	for _, mib := range []int64{50, 20000} {
 		script := fmt.Sprintf("echo GPU-a, %d, python, %d >%s; echo 'RuntimeError: CUDA out of memory' >&2; exit 1", os.Getpid(), mib, d.apps)
-		m := given(shell(mib, script), sweeps.GPUShare{GPU: "GPU-a", Part: sweeps.WholeGPU})
+		m := given(shellTrial(mib, script), sweeps.GPUShare{GPU: "GPU-a", Part: sweeps.WholeGPU})
 		c.start(m)
 		if out := c.ended(m.Ref); out.Class != sweeps.ClassOOM || out.Crowded != (mib > 1024) {
 			t.Errorf("beside %d MiB, the trial ended as %+v", mib, out)

@@ -27,7 +27,7 @@ func TestAJobExitsOnlyAfterItHasCopiedItsResults(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	m := shell(0, `echo loss=2; until test -e `+gate+`; do sleep 0.02; done; echo weights >$SWATH_CHECKPOINT_DIR/model; echo loss=1`)
+	m := shellTrial(0, `echo loss=2; until test -e `+gate+`; do sleep 0.02; done; echo weights >$SWATH_CHECKPOINT_DIR/model; echo loss=1`)
 	c.start(m)
 	a.lastAttemptChange = time.Now().Add(time.Hour) // the trial arrives before the idle timeout
 	ended := make(chan error, 1)

@@ -31,7 +31,7 @@ func TestIdleExitWaitsForTheOnlyCopyOfACheckpoint(t *testing.T) {
 	t.Parallel()
 	d, c, home := &sleepingDepot{depot: &depot{refuses: "the disk is full", order: sweeps.DispositionUpload}}, newCoordinator(t), t.TempDir()
 	first := run(t, newAgent(t, c, home, func(cfg *Config) { cfg.Transfer = d }))
-	m := shell(0, "echo weights > $SWATH_CHECKPOINT_DIR/model; echo loss=1")
+	m := shellTrial(0, "echo weights > $SWATH_CHECKPOINT_DIR/model; echo loss=1")
 	c.start(m)
 	c.ended(m.Ref)
 	first.stop()

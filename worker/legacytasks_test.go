@@ -17,7 +17,7 @@ func TestReleasedCoordinatorSendsFiles(t *testing.T) {
 	c.released = true
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.ReadTask = spec.ReadTask }))
 	for i := range int64(2) {
-		m := shell(i, "echo loss=$SWATH_INDEX; echo $0 $NAME")
+		m := shellTrial(i, "echo loss=$SWATH_INDEX; echo $0 $NAME")
 		m.Sweep.Source = append(m.Sweep.Source, "  - ${sweep}/${index}\nenv: {NAME: \"${sweep}\"}\n"...)
 		c.start(m)
 		if out := c.ended(m.Ref); !out.OK() {

@@ -40,7 +40,7 @@ func TestEventFilesAreRecorded(t *testing.T) {
 		{`echo '{"loss": 0.25}' >> "$SWATH_REPORT"`, []float64{0.25}, "the report file"},
 		{"true", nil, ""},
 	} {
-		m := shell(int64(index), tc.script)
+		m := shellTrial(int64(index), tc.script)
 		c.start(m)
 		if strings.Contains(tc.script, g.path) {
 			testutil.WaitUntil(t, "the logger's values arrive", func() bool { return slices.Contains(c.values(m.Ref, "loss"), 0.25) })
@@ -75,7 +75,7 @@ func TestEventFilesOfNobodyAreNamed(t *testing.T) {
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.WorkDir, cfg.Slots = t.TempDir(), 2 }))
 	var trials []wire.Start
 	for i := range int64(2) {
-		m := shell(i, "echo loss=0.5; while [ ! -e "+g.path+" ]; do sleep 0.01; done; sleep 0.2; echo x > events.out.tfevents.$(date +%s).$(hostname).mine"+strconv.FormatInt(i, 10))
+		m := shellTrial(i, "echo loss=0.5; while [ ! -e "+g.path+" ]; do sleep 0.01; done; sleep 0.2; echo x > events.out.tfevents.$(date +%s).$(hostname).mine"+strconv.FormatInt(i, 10))
 		trials = append(trials, m)
 		c.start(m)
 	}
@@ -120,7 +120,7 @@ func TestMLflowScriptRunsWithoutNetwork(t *testing.T) {
 	}
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), nil))
-	m := shell(0, "exec unshare -rn "+python+" "+script)
+	m := shellTrial(0, "exec unshare -rn "+python+" "+script)
 	c.start(m)
 	if out := c.ended(m.Ref); !out.OK() {
 		t.Fatalf("outcome is %+v\n%s", out, c.log(m.Ref, "stderr"))
@@ -148,7 +148,7 @@ func TestLoggedMetricsOutliveTheAgent(t *testing.T) {
 	gates := []gate{newGate(t), newGate(t)}
 	var trials []wire.Start
 	for i, g := range gates {
-		trials = append(trials, shell(int64(i), `run=${MLFLOW_TRACKING_URI#file://}/0/r/metrics; mkdir -p $run; echo 1700000000000 1 1 >> $run/acc
+		trials = append(trials, shellTrial(int64(i), `run=${MLFLOW_TRACKING_URI#file://}/0/r/metrics; mkdir -p $run; echo 1700000000000 1 1 >> $run/acc
 while [ ! -e `+g.path+` ]; do sleep 0.01; done
 echo 1700000000001 2 2 >> $run/acc; echo > `+g.path+`.done`))
 		c.start(trials[i])

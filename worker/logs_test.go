@@ -24,7 +24,7 @@ const (
 // chatty is a trial that prints and complains far more than is kept, waits for its gate,
 // and prints a little more.
 func chatty(g gate, index int64) wire.Start {
-	return shell(index, fmt.Sprintf(`
+	return shellTrial(index, fmt.Sprintf(`
 pad=$(printf '%%0200d' 0)
 i=0
 while [ $i -lt %d ]; do i=$((i+1)); echo "$pad loss=$i"; echo "$pad $i" >&2; done
@@ -146,14 +146,14 @@ func TestOutputAtTheLimitIsWhole(t *testing.T) {
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.LogLimit = 1000 }))
 	for i, n := range []int{499, 500, 501, 999, 1000} {
-		m := shell(int64(i), fmt.Sprintf("printf '%%0%dd' 7", n))
+		m := shellTrial(int64(i), fmt.Sprintf("printf '%%0%dd' 7", n))
 		c.start(m)
 		c.ended(m.Ref)
 		if text := c.log(m.Ref, wire.Stdout); len(text) != n || strings.Trim(text, "0") != "7" {
 			t.Errorf("of %d bytes, %d arrived", n, len(text))
 		}
 	}
-	m := shell(9, "printf '%01001d' 7")
+	m := shellTrial(9, "printf '%01001d' 7")
 	c.start(m)
 	c.ended(m.Ref)
 	if text, want := c.log(m.Ref, wire.Stdout), strings.Repeat("0", 500)+logLimit(1000).omissionNote()+sweeps.SampleHeading(false)+strings.Repeat("0", 500)+"7"; text != want {

@@ -29,7 +29,7 @@ func (g gate) open() {
 
 // trial is one that waits for the gate.
 func (g gate) trial(index int64) wire.Start {
-	return shell(index, fmt.Sprintf("while [ ! -e %s ]; do sleep 0.01; done", g.path))
+	return shellTrial(index, fmt.Sprintf("while [ ! -e %s ]; do sleep 0.01; done", g.path))
 }
 
 // everywhere runs a test with trials that the agent starts, and with trials that its keeper starts.
@@ -65,7 +65,7 @@ func testPrefetchedTrialsWaitForASlotInOrder(t *testing.T, binary string) {
 	order := filepath.Join(t.TempDir(), "order")
 	var trials []wire.Start
 	for _, i := range []int64{3, 1, 2} {
-		trials = append(trials, shell(i, fmt.Sprintf("echo %d >> %s", i, order)))
+		trials = append(trials, shellTrial(i, fmt.Sprintf("echo %d >> %s", i, order)))
 	}
 	c, r, g := oneSlot(t, binary, trials...)
 	g.open()
@@ -93,12 +93,12 @@ func testPrefetchedTrialsTakeTurnsByPriority(t *testing.T, binary string) {
 	order := filepath.Join(t.TempDir(), "order")
 	var trials []wire.Start
 	for i, priority := range []int{0, -1, 5, 0, 7, 5} {
-		m := shell(int64(i+1), fmt.Sprintf("echo %d >> %s", i+1, order))
+		m := shellTrial(int64(i+1), fmt.Sprintf("echo %d >> %s", i+1, order))
 		m.Sweep.Source = append(fmt.Appendf(nil, "priority: %d\n", priority), m.Sweep.Source...)
 		trials = append(trials, m)
 	}
 	c, r, g := oneSlot(t, binary, trials...)
-	back := shell(9, "true") // when it has come back, all of them have come where they wait
+	back := shellTrial(9, "true") // when it has come back, all of them have come where they wait
 	c.start(back)
 	c.recall(back.Ref)
 	c.until("the last one to be given back", func() bool { return c.returned[back.Ref] == 1 })
@@ -120,7 +120,7 @@ func TestASlotFallsFreeWithTheProcess(t *testing.T) {
 	c.keepEnds = true
 	g := newGate(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots = 1 }))
-	one, two := shell(0, "true"), g.trial(1)
+	one, two := shellTrial(0, "true"), g.trial(1)
 	c.until("the session", func() bool { return len(c.hellos) == 1 })
 	if w := c.lastGreeting().Worker; w.Prefetch != 1 || w.Burst <= 1 {
 		t.Errorf("without a word on it, Hello says prefetch %d, burst %d", w.Prefetch, w.Burst)
@@ -140,7 +140,7 @@ func TestWaitingTrialsAreRecalled(t *testing.T) { everywhere(t, testWaitingTrial
 
 func testWaitingTrialsAreRecalled(t *testing.T, binary string) {
 	ran := filepath.Join(t.TempDir(), "ran")
-	one, two := shell(1, "echo once >> "+ran), shell(2, "true")
+	one, two := shellTrial(1, "echo once >> "+ran), shellTrial(2, "true")
 	c, r, g := oneSlot(t, binary, one, two)
 	c.recall(one.Ref)
 	c.until("the trial to be given back", func() bool { return c.returned[one.Ref] == 1 })
@@ -172,7 +172,7 @@ func TestWaitingTrialsAreListedAndForgotten(t *testing.T) {
 }
 
 func testWaitingTrialsAreListedAndForgotten(t *testing.T, binary string) {
-	one, two := shell(1, "true"), shell(2, "true")
+	one, two := shellTrial(1, "true"), shellTrial(2, "true")
 	c, r, g := oneSlot(t, binary, one, two)
 	c.do(func() { delete(c.starts, one.Ref) })
 	c.disconnect(false)
@@ -193,7 +193,7 @@ func testWaitingTrialsAreListedAndForgotten(t *testing.T, binary string) {
 func TestWaitingTrialsAreStopped(t *testing.T) { everywhere(t, testWaitingTrialsAreStopped) }
 
 func testWaitingTrialsAreStopped(t *testing.T, binary string) {
-	one := shell(1, "true")
+	one := shellTrial(1, "true")
 	c, r, g := oneSlot(t, binary, one)
 	c.stop(one.Ref)
 	if out := c.ended(one.Ref); out.Class != sweeps.ClassCancelled {
@@ -213,7 +213,7 @@ func TestShutdownGivesWaitingTrialsBack(t *testing.T) {
 }
 
 func testShutdownGivesWaitingTrialsBack(t *testing.T, binary string) {
-	one := shell(1, "true")
+	one := shellTrial(1, "true")
 	c, r, _ := oneSlot(t, binary, one)
 	r.stop()
 	if out := c.ended(one.Ref); out.Class != sweeps.ClassPreempted {
@@ -256,10 +256,10 @@ func TestNoSpawn(t *testing.T) {
 	c := newCoordinator(t)
 	r := run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.NoSpawn, cfg.Slots = true, 2 }))
 	for i := range int64(20) {
-		c.start(shell(i, "exit 7"))
+		c.start(shellTrial(i, "exit 7"))
 	}
 	for i := range int64(20) {
-		m := shell(i, "exit 7")
+		m := shellTrial(i, "exit 7")
 		if out := c.ended(m.Ref); !out.OK() {
 			t.Errorf("outcome is %+v", out)
 		}

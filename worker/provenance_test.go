@@ -29,7 +29,7 @@ func TestWhatRanIsReported(t *testing.T) {
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots = 1 }))
 	trial := func(i int64) wire.Exited {
-		m := shell(i, "")
+		m := shellTrial(i, "")
 		m.Sweep.WorkDir = dir
 		m.Sweep.Source = []byte("method: grid\nparameters: {lr: {value: 0.1}}\ncommand: [/usr/bin/env, sh, train.sh, \"${args}\", \"--out=${index}\"]\n")
 		c.start(m)
@@ -102,7 +102,7 @@ func TestEditsDuringATrialAreRecorded(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		m := shell(int64(i), "")
+		m := shellTrial(int64(i), "")
 		m.Sweep.WorkDir = dir
 		m.Sweep.Source = []byte("method: grid\nparameters: {lr: {value: 0.1}}\ncommand: [sh, train.sh, data.txt]\n")
 		submitted := code.Open(dir, []string{"sh", "train.sh", "data.txt"}).Digest()

@@ -17,7 +17,7 @@ import (
 func (d *depot) resumed(m wire.Start, script string) wire.Start {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	next, from := shell(m.Ref.Index, script), d.last
+	next, from := shellTrial(m.Ref.Index, script), d.last
 	from.Attempt = m.Ref.Attempt
 	next.Ref.Attempt, next.From = m.Ref.Attempt+1, &from
 	return next
@@ -44,7 +44,7 @@ func TestCheckpointDirectoryKeepsItsPath(t *testing.T) {
 	c, r := d.setup(t, home)
 	sameMachine, _ := d.setup(t, home)
 	otherMachine, _ := d.setup(t, t.TempDir())
-	m, path := shell(0, script), ""
+	m, path := shellTrial(0, script), ""
 	for i, c := range []*coordinator{c, c, sameMachine, otherMachine} {
 		c.start(m)
 		got, want := observed(c.ended(m.Ref)), ""
@@ -71,7 +71,7 @@ func TestContinuedTrialBorrowsItsParentsPath(t *testing.T) {
 	d, c := &depot{}, newCoordinator(t)
 	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Transfer = d })
 	run(t, a)
-	parent := shell(0, script+"; exit 1")
+	parent := shellTrial(0, script+"; exit 1")
 	c.start(parent)
 	c.ended(parent.Ref)
 	path := c.log(parent.Ref, wire.Stdout)
@@ -102,10 +102,10 @@ func TestTwoAttemptsNeverShareADirectory(t *testing.T) {
 	a := newAgent(t, c, t.TempDir(), nil)
 	a.timeouts.handOver = 0
 	run(t, a)
-	first := shell(0, "echo $SWATH_CHECKPOINT_DIR; while :; do sleep 0.01; done")
+	first := shellTrial(0, "echo $SWATH_CHECKPOINT_DIR; while :; do sleep 0.01; done")
 	c.start(first)
 	c.until("the first attempt", func() bool { return c.logs[first.Ref][wire.Stdout] != "" })
-	second := shell(0, "cd $SWATH_CHECKPOINT_DIR && echo $SWATH_CHECKPOINT_DIR")
+	second := shellTrial(0, "cd $SWATH_CHECKPOINT_DIR && echo $SWATH_CHECKPOINT_DIR")
 	second.Ref.Attempt++
 	c.start(second)
 	if out := c.ended(second.Ref); !out.OK() || c.log(second.Ref, wire.Stdout) == c.log(first.Ref, wire.Stdout) {
@@ -129,7 +129,7 @@ func TestSaveAtSIGTERM(t *testing.T) {
 			t.Parallel()
 			d, c := &depot{}, newCoordinator(t)
 			run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Transfer, cfg.CheckpointEvery, cfg.Grace = d, time.Hour, time.Millisecond }))
-			m := shell(0, "dir=$SWATH_CHECKPOINT_DIR; "+want.script)
+			m := shellTrial(0, "dir=$SWATH_CHECKPOINT_DIR; "+want.script)
 			m.Sweep.Source = append(m.Sweep.Source, "grace: "+want.grace+"\n"...)
 			c.start(m)
 			c.until("the script", func() bool { return c.logs[m.Ref][wire.Stdout] != "" })
@@ -145,7 +145,7 @@ func TestWorkerChecksThatTheScriptResumed(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
-	first := shell(0, saves+"step; step; echo 'many bytes of weights' > $dir/weights; say '{\"checkpoint\": \"weights\"}'; exit 1")
+	first := shellTrial(0, saves+"step; step; echo 'many bytes of weights' > $dir/weights; say '{\"checkpoint\": \"weights\"}'; exit 1")
 	c.start(first)
 	c.ended(first.Ref)
 	for i, want := range []struct{ script, observed string }{
@@ -175,7 +175,7 @@ say "{\"checkpoint\": \"last\", \"step\": $i}"
 done`
 			d, c := &depot{}, newCoordinator(t)
 			run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Transfer, cfg.CheckpointEvery = d, time.Hour }))
-			first := shell(0, script)
+			first := shellTrial(0, script)
 			c.start(first)
 			c.ended(first.Ref)
 			second := d.resumed(first, script)

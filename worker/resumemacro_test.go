@@ -15,7 +15,7 @@ echo 7 > $dir/state; say '{"checkpoint": "state", "step": 7}'; exit 3`
 	d := &depot{}
 	for attempt, want := range []string{"", "--from\n7\n"} {
 		c, _ := d.setup(t, t.TempDir())
-		m := shell(0, script)
+		m := shellTrial(0, script)
 		m.Sweep.Source = append(bytes.Clone(m.Sweep.Source), "  - sh\n  - --from\n  - ${resume}\n"...)
 		if m.Ref.Attempt += attempt; attempt > 0 {
 			from := d.last

@@ -27,7 +27,7 @@ func testTrialsHaveASlotAndAPort(t *testing.T, binary string) {
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots, cfg.Prefetch, cfg.Binary = 2, 2, binary }))
 	dir := t.TempDir()
 	trial := func(i int64) wire.Start {
-		m := shell(i, "")
+		m := shellTrial(i, "")
 		m.Sweep.Source = fmt.Appendf(nil, `
 method: grid
 parameters: {x: {value: 1}}

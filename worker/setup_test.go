@@ -19,7 +19,7 @@ import (
 
 // trains is a trial of a built-in trainer.
 func trains(index int64) wire.Start {
-	m := shell(index, "true")
+	m := shellTrial(index, "true")
 	m.Sweep.Source = []byte("method: grid\ntrainer: vit\nparameters: {dataset: {value: faces}}\n")
 	return m
 }
@@ -82,7 +82,7 @@ func TestSetupThatCannotStart(t *testing.T) {
 	t.Parallel()
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.WorkDir = filepath.Join(t.TempDir(), "gone") }))
-	m := shell(0, "true")
+	m := shellTrial(0, "true")
 	m.Sweep.WorkDir = ""
 	m.Sweep.Source = []byte("method: grid\ncommand: [sh, -c, \"true\"]\nsetup: \"true\"\nparameters: {x: {value: 1}}\n")
 	c.start(m)
@@ -112,7 +112,7 @@ func TestSetupInstallsIntoTheTrialsEnvironment(t *testing.T) {
 		}
 		home := t.TempDir()
 		run(t, newAgent(t, c, home, nil))
-		m := shell(0, `python3 -c 'import sys; print("environment", sys.prefix)'`)
+		m := shellTrial(0, `python3 -c 'import sys; print("environment", sys.prefix)'`)
 		m.Sweep.WorkDir = dir
 		m.Sweep.Source = append(m.Sweep.Source, "setup: "+setup+"\n"...)
 		c.start(m)
@@ -135,7 +135,7 @@ func TestStopDuringSetup(t *testing.T) {
 	c := newCoordinator(t)
 	dir := t.TempDir()
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.WorkDir = dir }))
-	m := shell(0, "true")
+	m := shellTrial(0, "true")
 	m.Sweep.WorkDir = dir
 	m.Sweep.Source = fmt.Appendf(nil, "method: grid\ncommand: [sh, -c, \"true\"]\nsetup: echo yes > %[1]s/begun; until [ -e %[1]s/go ]; do sleep 0.01; done\nparameters: {x: {value: 1}}\n", dir)
 	c.start(m)

@@ -36,7 +36,7 @@ func TestRefusedModelStaysAndIsRetried(t *testing.T) {
 	t.Parallel()
 	d, home := &depot{refuses: "the disk is full", order: sweeps.DispositionUpload}, t.TempDir()
 	c, r := d.setup(t, home)
-	m := shell(0, "cd $SWATH_CHECKPOINT_DIR; mkdir 002; echo weights > 002/model; ln -s $PWD/002 last; echo loss=1")
+	m := shellTrial(0, "cd $SWATH_CHECKPOINT_DIR; mkdir 002; echo weights > 002/model; ln -s $PWD/002 last; echo loss=1")
 	c.start(m)
 	c.ended(m.Ref)
 	list := d.reported()
@@ -60,7 +60,7 @@ func TestOnlyTheCoordinatorsOrderDeletesAnUnsentDirectory(t *testing.T) {
 	t.Parallel()
 	d := &depot{order: "a future order"}
 	c, r := d.setup(t, t.TempDir())
-	m := shell(0, "echo loss=1; sleep 0.1; echo half > $SWATH_CHECKPOINT_DIR/shard-1; exit 1")
+	m := shellTrial(0, "echo loss=1; sleep 0.1; echo half > $SWATH_CHECKPOINT_DIR/shard-1; exit 1")
 	c.start(m)
 	if got := observed(c.ended(m.Ref)); got != "unsaved" {
 		t.Errorf("reported %q, want a warning that the trial has no resume point", got)
@@ -82,7 +82,7 @@ func TestAttemptResumesFromItsUnsentCheckpoint(t *testing.T) {
 	t.Parallel()
 	d := &depot{refuses: "the disk is full"}
 	c, _ := d.setup(t, t.TempDir())
-	first := shell(0, saves+"step; step; save; exit 1")
+	first := shellTrial(0, saves+"step; step; save; exit 1")
 	c.start(first)
 	c.ended(first.Ref)
 	for i, want := range []struct {
@@ -95,7 +95,7 @@ func TestAttemptResumesFromItsUnsentCheckpoint(t *testing.T) {
 		{"it cannot be loaded", "exit 1", 1, "[1 2]", "stalled"},
 		{"it has failed before", "step", 1, "[1]", ""},
 	} {
-		m := shell(0, saves+want.script)
+		m := shellTrial(0, saves+want.script)
 		m.Ref.Attempt, m.LocalSince = 2+i, want.since
 		c.start(m)
 		out := c.ended(m.Ref)
@@ -110,7 +110,7 @@ func TestSupersededAttemptKeepsItsCheckpoint(t *testing.T) {
 	t.Parallel()
 	d := &depot{down: 1 << 30}
 	c, _ := d.setup(t, t.TempDir())
-	m := shell(0, saves+"step; step; save; echo saved; sleep 1000")
+	m := shellTrial(0, saves+"step; step; save; echo saved; sleep 1000")
 	c.start(m)
 	c.until("the checkpoint", func() bool { return c.logs[m.Ref][wire.Stdout] != "" })
 	c.do(func() { delete(c.starts, m.Ref) }, wire.Forget{Ref: m.Ref})
@@ -141,7 +141,7 @@ func TestFailedRestoreDoesNotStartTheScript(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
-	first := shell(0, saves+"step; save; exit 1")
+	first := shellTrial(0, saves+"step; save; exit 1")
 	c.start(first)
 	c.ended(first.Ref)
 	other, _ := d.setup(t, t.TempDir())
@@ -170,7 +170,7 @@ func TestGrowingLogDoesNotBlockCheckpoints(t *testing.T) {
 	d := &depot{}
 	c, _ := d.setup(t, t.TempDir())
 	// The model is saved once, after the log is recognized. On a busy machine, repeated saves would outdate every snapshot.
-	m := shell(0, `cd $SWATH_CHECKPOINT_DIR
+	m := shellTrial(0, `cd $SWATH_CHECKPOINT_DIR
 while :; do
   n=$((n + 1)); echo "9.0,$n" >> 0.monitor.csv
   [ $((n % 20)) = 0 ] && echo "step=$n loss=1"
@@ -197,7 +197,7 @@ func TestFinalCheckpointHasAllFiles(t *testing.T) {
 	} {
 		d := &depot{}
 		c, r := d.setup(t, t.TempDir())
-		m := shell(0, script)
+		m := shellTrial(0, script)
 		c.start(m)
 		testutil.WaitUntil(t, "a checkpoint", func() bool { return d.steps(m.Ref) != "[]" })
 		if err := os.WriteFile(filepath.Join(attemptPath(r.Agent, m), "end"), nil, 0o600); err != nil {
@@ -218,7 +218,7 @@ func TestWorkerExitsWhileTheCoordinatorIsAway(t *testing.T) {
 	a := newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Transfer = unreachable{d} })
 	a.uploads.CheckpointPoll, a.timeouts.leaveTimeout = time.Millisecond, 100*time.Millisecond
 	r := run(t, a)
-	m := shell(0, saves+"step; save; echo saved; sleep 1000")
+	m := shellTrial(0, saves+"step; save; echo saved; sleep 1000")
 	c.start(m)
 	c.until("the checkpoint", func() bool { return c.logs[m.Ref][wire.Stdout] != "" })
 	r.stop()

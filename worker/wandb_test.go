@@ -121,11 +121,11 @@ func TestWandbScriptRunsWithoutNetwork(t *testing.T) {
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
-		others = append(others, shell(int64(i)+1, "exec "+python+" "+file))
+		others = append(others, shellTrial(int64(i)+1, "exec "+python+" "+file))
 		c.start(others[i])
 	}
 	agent, keeps := others[0], others[1]
-	m := shell(0, "exec "+python+" "+script+" "+seen)
+	m := shellTrial(0, "exec "+python+" "+script+" "+seen)
 	m.Params = sweeps.Params{"lr": 1e-7, "model": map[string]any{"name": "größe"}}
 	c.start(m)
 	c.until("the first metric, or the end", func() bool {
@@ -187,7 +187,7 @@ func TestQuietOfflineRunIsRecorded(t *testing.T) {
 	c := newCoordinator(t)
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Binary = self(t) }))
 	for index, script := range []string{"true", `mkdir -p "$WANDB_DIR/wandb/offline-run-1-a"; cp ` + file + ` "$WANDB_DIR/wandb/offline-run-1-a"`} {
-		m := shell(int64(index), script)
+		m := shellTrial(int64(index), script)
 		c.start(m)
 		if out := c.ended(m.Ref); !out.OK() {
 			t.Fatalf("outcome is %+v", out)
@@ -239,7 +239,7 @@ func TestWandbCurvesWithUsersDestination(t *testing.T) {
 	run(t, newAgent(t, c, t.TempDir(), func(cfg *Config) { cfg.Slots = 3 }))
 	var trials []wire.Start
 	for i, how := range []struct{ env, dir string }{{}, {env: "WANDB_MODE=offline"}, {"WANDB_MODE=offline WANDB_SILENT=true", elsewhere}} {
-		m := shell(int64(i), fmt.Sprintf("cd '%s' && %s %s train.py '%s'", project, how.env, python, how.dir))
+		m := shellTrial(int64(i), fmt.Sprintf("cd '%s' && %s %s train.py '%s'", project, how.env, python, how.dir))
 		m.Params = sweeps.Params{"x": float64(i) + 0.123456789}
 		c.start(m)
 		trials = append(trials, m)

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"swath/cli/config"
-	"swath/sweeps/command"
+	"swath/internal/shell"
 )
 
 // commandInHint matches a command that a message has the reader type: in backquotes, or at the end of a
@@ -57,9 +57,9 @@ func (a *App) WithConnFlags(text string) string {
 func ConnFlags(flags *pflag.FlagSet, cfg config.Config) string {
 	switch {
 	case flags.Changed("coordinator"):
-		return " --coordinator " + command.ShellQuote(cmp.Or(cfg.Coordinator, flags.Lookup("coordinator").Value.String()))
+		return " --coordinator " + shell.Quote(cmp.Or(cfg.Coordinator, flags.Lookup("coordinator").Value.String()))
 	case flags.Changed("home"):
-		return " --home " + command.ShellQuote(cmp.Or(cfg.Home, flags.Lookup("home").Value.String()))
+		return " --home " + shell.Quote(cmp.Or(cfg.Home, flags.Lookup("home").Value.String()))
 	}
 	return ""
 }

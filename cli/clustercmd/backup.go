@@ -16,9 +16,9 @@ import (
 	"swath/cli/home"
 	"swath/internal/bytesize"
 	"swath/internal/fileio"
+	"swath/internal/shell"
 	"swath/results/apijson"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 func (a *commands) backupCommand() *cobra.Command {
@@ -67,7 +67,7 @@ func (a *commands) writeBackup(ctx context.Context, file string) (err error) {
 	} else if login := a.Config.TokenLoginAddress(); login != "" && login != cl.Addr && a.ConnFlags == "" && a.Config.Coordinator == "" {
 		a.Note("the backup has the sweeps of the home %s. For the coordinator of the last login, add --coordinator %s", a.Config.Home, login)
 	}
-	a.Note("wrote %s (%s)\nhint: to restore it, run `swath restore %s --home DIR`", file, bytesize.Format(info.Size()), command.ShellQuote(file))
+	a.Note("wrote %s (%s)\nhint: to restore it, run `swath restore %s --home DIR`", file, bytesize.Format(info.Size()), shell.Quote(file))
 	a.warnOfSharedCheckpoints(home.CountSharedCheckpoints(file), "back up the directory of --shared-checkpoints separately")
 	if a.JSON {
 		return a.PrintJSON(jsonObject{"file": file, "bytes": info.Size()})
@@ -130,7 +130,7 @@ func (a *commands) restoreBackup(ctx context.Context, args []string, opt restore
 	if err := a.restoreHome(home.Restore, args[0]); err != nil {
 		return err
 	}
-	a.Note("restored the home %s\nhint: to resume its sweeps, run `swath coordinator --home %s`", a.Config.Home, command.ShellQuote(a.Config.Home))
+	a.Note("restored the home %s\nhint: to resume its sweeps, run `swath coordinator --home %s`", a.Config.Home, shell.Quote(a.Config.Home))
 	if a.JSON {
 		return a.PrintJSON(jsonObject{"home": a.Config.Home})
 	}

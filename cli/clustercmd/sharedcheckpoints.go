@@ -9,8 +9,8 @@ import (
 	"swath/internal/bytesize"
 	"swath/internal/plural"
 	"swath/internal/sharedstore"
+	"swath/internal/shell"
 	"swath/proto/wire"
-	"swath/sweeps/command"
 )
 
 // warnOfSharedCheckpoints says that a backup has only references to some checkpoints.
@@ -24,7 +24,7 @@ func (a *commands) warnOfSharedCheckpoints(n int, advice string) {
 func (a *commands) warnOfUnrestoredCheckpoints(ctx context.Context, cl *home.Client, sweep string) {
 	list, err := cl.Checkpoints(ctx, sweep, "")
 	const hint = "hint: backups do not include shared storage; if you have a copy of that directory, put the files back"
-	sweep = command.ShellQuote(sweep)
+	sweep = shell.Quote(sweep)
 	switch {
 	case err != nil:
 		a.Warn("cannot check whether %s had checkpoints on shared storage, which backups do not include: %v", sweep, err)

@@ -21,8 +21,8 @@ import (
 	"swath/coordinator"
 	"swath/coordinator/notify"
 	"swath/internal/bytesize"
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -430,7 +430,7 @@ func readConfigFile(v *viper.Viper, flags *pflag.FlagSet) error {
 	}
 	if v.InConfig("method") || v.InConfig("parameters") {
 		if named {
-			return fmt.Errorf("--config %s is a sweep file, not a config file\nhint: run it with `swath run %s`", file, command.ShellQuote(file))
+			return fmt.Errorf("--config %s is a sweep file, not a config file\nhint: run it with `swath run %s`", file, shell.Quote(file))
 		}
 		return v.ReadConfig(strings.NewReader("")) // a sweep file may be named swath.yaml
 	}

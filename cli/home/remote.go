@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"swath/internal/fileio"
+	"swath/internal/shell"
 	"swath/launch"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // SSHScheme begins the address of a coordinator that is reached through ssh.
@@ -44,7 +44,7 @@ func (m Remote) SSH() launch.SSH {
 
 // SSHArgs returns what the user types after ssh to reach the machine.
 func (m Remote) SSHArgs() string {
-	return command.ShellQuote(append(slices.Clip(m.Options), m.Host)...)
+	return shell.Quote(append(slices.Clip(m.Options), m.Host)...)
 }
 
 // Args returns the arguments of a command that uses the home on that machine.

@@ -11,10 +11,10 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 
+	"swath/internal/shell"
 	"swath/launch"
 	"swath/proto/wire"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // This file connects to a coordinator through ssh. The other end is in relay.go.
@@ -96,7 +96,7 @@ func stoppedError(m Remote, dir string) error {
 	if m.RemoteHome != "" {
 		place = append(place, "--remote-home", m.RemoteHome)
 	}
-	return fmt.Errorf("%w: %w on %s (home %s)\nhint: start it with `swath up --on %s`", sweeps.ErrUnavailable, ErrStopped, m.Host, dir, command.ShellQuote(place...))
+	return fmt.Errorf("%w: %w on %s (home %s)\nhint: start it with `swath up --on %s`", sweeps.ErrUnavailable, ErrStopped, m.Host, dir, shell.Quote(place...))
 }
 
 // Dial returns a connection to the relay. If it is too early for another login, it returns the error of the last one.
@@ -187,7 +187,7 @@ func (r Route) WithLocalHint(err error) error {
 	if !errors.Is(err, sweeps.ErrUnavailable) || r.Coordinator != "" {
 		return err
 	}
-	return fmt.Errorf("%w\nhint: to use this machine instead, add --home %s", err, command.ShellQuote(r.Home))
+	return fmt.Errorf("%w\nhint: to use this machine instead, add --home %s", err, shell.Quote(r.Home))
 }
 
 // connectSSH is Connect after an SSH login. The home is used only for a sweep that the server is known not to have. It never stands in for
@@ -218,9 +218,9 @@ func (r Route) connectSSH(ctx context.Context, purpose Purpose, sweep []string) 
 	}
 	switch mayMeanHome := r.Subject == "" && r.Coordinator == "" && Exists(r.Home); {
 	case inHome:
-		r.printNote("using %s at %s. For the one on this machine, add --home %s", r.Subject, c.Addr, command.ShellQuote(r.Home))
+		r.printNote("using %s at %s. For the one on this machine, add --home %s", r.Subject, c.Addr, shell.Quote(r.Home))
 	case mayMeanHome && purpose != ToReadHome: // those callers name the place themselves
-		r.printNote("using %s. For the sweeps on this machine, add --home %s", c.Addr, command.ShellQuote(r.Home))
+		r.printNote("using %s. For the sweeps on this machine, add --home %s", c.Addr, shell.Quote(r.Home))
 	}
 	return c, nil
 }

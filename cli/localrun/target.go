@@ -9,8 +9,8 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -221,7 +221,7 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		if req.HasOverrides { // the file alone may have nothing to add
 			source += " with --set"
 		} else if programOrDataChange == "" && t.change.Errors == nil && f.Path != "-" {
-			hints += fmt.Sprintf("\nhint: `swath edit %s %s` adds the new trials to %[1]s instead", sw.Name, command.ShellQuote(f.Path))
+			hints += fmt.Sprintf("\nhint: `swath edit %s %s` adds the new trials to %[1]s instead", sw.Name, shell.Quote(f.Path))
 		}
 		why = newSweepReason{text: fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.NewSweepReason), hints: hints}
 	case programOrDataChange != "" && sw.Counts.Finished > 0:

@@ -14,11 +14,11 @@ import (
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/internal/lazyregexp"
+	"swath/internal/shell"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/tabular"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -35,9 +35,9 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	opt := analysis.ReportOptions{MaxWidth: cmp.Or(width, pipeWidth), Conclusion: end.summary, ObjectiveCandidates: end.MayBe, Derived: file.IsDerived(file.Objective.Name)}
 	opt.ErrorsSince = r.errors.since
 	opt.LogsCommand = func(trial int64) string {
-		return r.a.WithConnFlags(fmt.Sprintf("`swath logs %s`", command.ShellQuote(fmt.Sprintf("%s/%d", end.Name, trial))))
+		return r.a.WithConnFlags(fmt.Sprintf("`swath logs %s`", shell.Quote(fmt.Sprintf("%s/%d", end.Name, trial))))
 	}
-	opt.CompareCommand = r.a.WithConnFlags(fmt.Sprintf("`swath compare %s`", command.ShellQuote(end.Name)))
+	opt.CompareCommand = r.a.WithConnFlags(fmt.Sprintf("`swath compare %s`", shell.Quote(end.Name)))
 	if end.Created.After(r.a.StartTime) && end.State.Terminal() { // an older sweep may have been idle for days
 		opt.Duration = console.Duration(end.Sweep.Ended.Sub(end.Created))
 	}
@@ -163,7 +163,7 @@ func (e *sweepOutcome) resultWarnings() sweeps.Warnings {
 func (e *sweepOutcome) firstWarningFix() string {
 	for _, w := range e.resultWarnings() {
 		if strings.Contains(w.Fix, "\n") {
-			return fmt.Sprintf("follow the hints of that warning, which `swath status %s` repeats", command.ShellQuote(e.Name))
+			return fmt.Sprintf("follow the hints of that warning, which `swath status %s` repeats", shell.Quote(e.Name))
 		} else if w.Fix != "" {
 			return w.Fix
 		}
@@ -173,7 +173,7 @@ func (e *sweepOutcome) firstWarningFix() string {
 
 // nextStep returns the most useful thing to do next; empty if there is none.
 func (e *sweepOutcome) nextStep(file *spec.Spec) string {
-	name := command.ShellQuote(e.Name)
+	name := shell.Quote(e.Name)
 	canRunTrials := file.Trainer != spec.ImportedTrainer
 	hasFailures := slices.ContainsFunc(e.rows, func(r results.Row) bool {
 		refused := r.Attempts == 0 && len(file.ComputedResources()) > 0 // a rerun would make the same request

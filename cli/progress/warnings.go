@@ -6,9 +6,9 @@ import (
 	"math"
 
 	"swath/cli/home"
+	"swath/internal/shell"
 	"swath/results"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -56,7 +56,7 @@ func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 func NoObjectiveWarning(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warning {
 	w := sweeps.NewWarning(sweeps.WarnNoObjective, fmt.Sprintf("the sweep ended without any value of its objective, %q", file.Objective.Name))
 	if st.Counts.Finished > 0 && st.AllWarnings.Hint().Text == "" && !st.MayBe.WithholdWinner() && !st.AllWarnings.Has(sweeps.WarnDerived) { // otherwise another warning has a better hint
-		w.Fix = fmt.Sprintf("compare metric.name with what the program prints: `swath logs %s`", command.ShellQuote(st.Name+"/0"))
+		w.Fix = fmt.Sprintf("compare metric.name with what the program prints: `swath logs %s`", shell.Quote(st.Name+"/0"))
 	}
 	return w
 }

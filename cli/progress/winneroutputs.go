@@ -11,6 +11,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/shell"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/analysis"
@@ -42,7 +43,7 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 			prefix = w.Label + ": "
 		}
 		if found, err := cl.FindTrials(ctx, string(sw.ID)+selector); err == nil && len(found) == 1 {
-			name := tabular.CleanCommand(command.ShellQuote(sw.Name + selector))
+			name := tabular.CleanCommand(shell.Quote(sw.Name + selector))
 			model := DescribeModel(ctx, cl, sw, file, found[0], name)
 			add("model", prefix, model...)
 			add("files", prefix, a.describeArtifacts(ctx, cl, sw, file, found[0], name, model != nil)...)
@@ -50,7 +51,7 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 	}
 	if len(lines) == 0 || len(winners) > maxOutputs {
 		if checkpoints, _ := cl.Checkpoints(ctx, string(sw.ID), ""); len(checkpoints) > 0 {
-			add("models", "", "`swath checkpoints "+command.ShellQuote(sw.Name)+"`")
+			add("models", "", "`swath checkpoints "+shell.Quote(sw.Name)+"`")
 		}
 	}
 	return lines
@@ -123,7 +124,7 @@ func (a *Follower) describeArtifacts(ctx context.Context, cl *home.Client, sw *s
 	// A large file there may be a hard link to the stored one, so saving over it would change the only copy.
 	isLinked := func(x wire.ListedArtifact) bool { return x.Kept && x.Size >= sweeps.MinLinkedArtifact }
 	if dir := worker.ArtifactsDirIncluding(a.Config.Home, sw.Name, best.LatestAttempt()); dir != "" && !slices.ContainsFunc(artifacts, isLinked) {
-		where = command.ShellQuote(dir)
+		where = shell.Quote(dir)
 	}
 	return []string{fmt.Sprintf("%s (%s)", where, console.ByteSize(size))}
 }

@@ -15,6 +15,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/sweepfile"
 	"swath/internal/lazyregexp"
+	"swath/internal/shell"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/tabular"
@@ -125,7 +126,7 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 		best.params = program.CoerceParams(best.params)
 		if s := best.configuration; s.Count < len(s.Trials) && s.MissingTrialsText() != "" {
 			a.Warn("the mean of trial %d's configuration has only %s trials (%s), so it may be too good\nhint: `swath status %s` has the details",
-				best.Trial, s.TrialCountText(), s.MissingTrialsText(), command.ShellQuote(st.Name))
+				best.Trial, s.TrialCountText(), s.MissingTrialsText(), shell.Quote(st.Name))
 		}
 		if err := a.printConfiguration(best, opt.format, i > 0); err != nil {
 			return err
@@ -143,12 +144,12 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 		return nil, fmt.Errorf("%w: sweep %q has no objective\nhint: set `metric` in the sweep file", sweeps.ErrNotFound, st.Name)
 	case st.MayBe.WithholdWinner():
 		return nil, fmt.Errorf("%w: sweep %q has no winner, because its objective is ambiguous\nhint: `swath status %s` lists the candidates",
-			sweeps.ErrNotFound, st.Name, command.ShellQuote(st.Name))
+			sweeps.ErrNotFound, st.Name, shell.Quote(st.Name))
 	}
 	var validSelectors []string
 	for _, w := range ranking.Winners() {
 		if w.Configuration != nil && w.Feasible {
-			validSelectors = append(validSelectors, "--for "+tabular.CleanCommand(command.ShellQuote(strings.TrimPrefix(w.Selector(), ":"))))
+			validSelectors = append(validSelectors, "--for "+tabular.CleanCommand(shell.Quote(strings.TrimPrefix(w.Selector(), ":"))))
 		}
 	}
 	for _, w := range ranking.SelectWinners(selector) {
@@ -180,7 +181,7 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 		return nil, fmt.Errorf("%w: sweep %q has no winner for %q\nhint: use %s", sweeps.ErrNotFound, st.Name, selector, strings.Join(validSelectors[:min(len(validSelectors), 8)], " or "))
 	}
 	return nil, fmt.Errorf("%w: sweep %q has no winner, because no feasible configuration has a result\nhint: `swath results %s` lists the trials",
-		sweeps.ErrNotFound, st.Name, command.ShellQuote(st.Name))
+		sweeps.ErrNotFound, st.Name, shell.Quote(st.Name))
 }
 
 func (a *commands) printConfiguration(best jsonBest, format string, needsSeparator bool) error {

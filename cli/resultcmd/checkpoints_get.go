@@ -22,9 +22,9 @@ import (
 	"swath/cli/sweepfile"
 	"swath/internal/fileio"
 	"swath/internal/sharedstore"
+	"swath/internal/shell"
 	"swath/proto/wire"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 	"swath/worker/bundle"
 	"swath/worker/upload"
@@ -165,7 +165,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	case found.ValueAmbiguous:
 		a.Note("its score is unknown, because %s\nhint: %s", unclearScoreReason(file), unclearScoreHint)
 	default:
-		if note := progress.BestStepNote(file, t, *found, uploaded, command.ShellQuote(trial)); note != "" {
+		if note := progress.BestStepNote(file, t, *found, uploaded, shell.Quote(trial)); note != "" {
 			a.Note("%s", note)
 		}
 	}
@@ -277,7 +277,7 @@ func missedBestStepWarning(file *spec.Spec, t *sweeps.Trial, k sweeps.Checkpoint
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
 func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.UnsentCheckpoint, artifacts []wire.ListedArtifact, hasLast bool) error {
-	trial := command.ShellQuote(fmt.Sprintf("%s/%d", sweep, t.Index))
+	trial := shell.Quote(fmt.Sprintf("%s/%d", sweep, t.Index))
 	wasDeleted := t.ResumePoint() >= 0
 	kind := kindNoCheckpoint
 	hint := "`swath checkpoints SWEEP` lists the kept checkpoints. A script must save its model in ${checkpoints}, or at a path under outputs; `swath artifacts get` fetches ${artifacts}"

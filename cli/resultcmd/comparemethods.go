@@ -9,11 +9,11 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/internal/shell"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/tabular"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -108,7 +108,7 @@ func checkComparable(st *sweeps.SweepStatus, file *spec.Spec, summary *analysis.
 			return err
 		}
 		example := slices.MinFunc(listed, func(a, b spec.ParameterInfo) int { return cmp.Compare(a.Size, b.Size) })
-		return fmt.Errorf("%w\nhint: give a parameter the role, as in `swath edit %s --role %s --yes`", err, command.ShellQuote(st.Name), command.ShellQuote(example.Name+"=compare"))
+		return fmt.Errorf("%w\nhint: give a parameter the role, as in `swath edit %s --role %s --yes`", err, shell.Quote(st.Name), shell.Quote(example.Name+"=compare"))
 	}
 	return fmt.Errorf("%w: sweep %q has no results of two values to compare", sweeps.ErrNotFound, st.Name)
 }

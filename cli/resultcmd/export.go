@@ -17,12 +17,12 @@ import (
 	"swath/cli/home"
 	"swath/cli/query"
 	"swath/internal/fileio"
+	"swath/internal/shell"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/export"
 	"swath/sweeps"
 	"swath/sweeps/columns"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -89,22 +89,22 @@ func checkExportPath(sweep string, opt exportOptions) error {
 	if kind == opt.format || fileio.IsDir(opt.out) {
 		return nil
 	}
-	sweep, out, stem := command.ShellQuote(sweep), command.ShellQuote(opt.out), strings.TrimSuffix(opt.out, ext)
+	sweep, out, stem := shell.Quote(sweep), shell.Quote(opt.out), strings.TrimSuffix(opt.out, ext)
 	var hint string
 	switch kind {
 	case "csv", "parquet":
 		return fmt.Errorf("--format %s does not match the extension of %s\nhint: run `swath export %s -o %s`", opt.format, opt.out, sweep, out)
 	case "xlsx", "xls", "xlsm", "ods", "numbers", "tsv", "txt":
-		hint = fmt.Sprintf("spreadsheets open CSV files: `swath export %s -o %s`", sweep, command.ShellQuote(stem+".csv"))
+		hint = fmt.Sprintf("spreadsheets open CSV files: `swath export %s -o %s`", sweep, shell.Quote(stem+".csv"))
 	case "json", "jsonl", "ndjson", "md", "tex":
 		format := cmp.Or(map[string]string{"ndjson": "jsonl", "md": "markdown", "tex": "latex"}[kind], kind)
 		hint = fmt.Sprintf("run `swath results %s --format %s > %s`", sweep, format, out)
 	case "html", "htm", "pdf", "docx":
-		hint = fmt.Sprintf("for a report, run `swath report %s -o %s`", sweep, command.ShellQuote(stem+".html"))
+		hint = fmt.Sprintf("for a report, run `swath report %s -o %s`", sweep, shell.Quote(stem+".html"))
 	case "png", "svg":
 		hint = fmt.Sprintf("for a figure, run `swath plot %s -o %s`", sweep, out)
 	case "zip", "tar", "gz", "tgz", "db", "sqlite", "pkl", "pickle", "feather", "arrow", "h5", "hdf5", "npz", "pq", "yaml", "yml", "xml":
-		hint = fmt.Sprintf("data tools read Parquet files: `swath export %s -o %s`", sweep, command.ShellQuote(stem+".parquet"))
+		hint = fmt.Sprintf("data tools read Parquet files: `swath export %s -o %s`", sweep, shell.Quote(stem+".parquet"))
 	default:
 		return nil
 	}

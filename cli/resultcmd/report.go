@@ -17,6 +17,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/progress"
 	"swath/cli/query"
+	"swath/internal/shell"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/claims"
@@ -25,7 +26,6 @@ import (
 	"swath/results/report"
 	"swath/results/tabular"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -142,7 +142,7 @@ func (a *commands) collectReportData(ctx context.Context, cl *home.Client, name,
 	// Compatibility: needed for releases up to 59b84696.
 	s.Catalog, _ = cl.Catalog(ctx, st.ID) // an older coordinator has none
 	if best, err := cl.FindTrials(ctx, string(st.ID)+"/"+sweeps.BestTrial); err == nil && where == "" {
-		s.Model = progress.DescribeModel(ctx, cl, st, file, best[0], command.ShellQuote(st.Name+"/"+sweeps.BestTrial))
+		s.Model = progress.DescribeModel(ctx, cl, st, file, best[0], shell.Quote(st.Name+"/"+sweeps.BestTrial))
 	}
 	s.ResourceUsage = func(trials []int64) ([]sweeps.ResourceUsage, error) {
 		points := map[int64][]sweeps.Point{}

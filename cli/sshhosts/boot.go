@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 
 	"swath/internal/fileio"
+	"swath/internal/shell"
 	"swath/launch"
-	"swath/sweeps/command"
 )
 
 // This file lets cron restart a server's processes after a reboot, while the user's own machine is off. Each process has a script that
@@ -59,7 +59,7 @@ func saveBootScript(b launch.Background, request any, words ...string) error {
 		}
 	}
 	if err == nil {
-		script := fmt.Sprintf(processBootScript, command.ShellQuote(os.Getenv("SHELL")), command.ShellQuote(string(text)), quoteArgs(words))
+		script := fmt.Sprintf(processBootScript, shell.Quote(os.Getenv("SHELL")), shell.Quote(string(text)), quoteArgs(words))
 		err = fileio.ReplacePrivateDurably(processScript, []byte(script))
 	}
 	if err != nil {

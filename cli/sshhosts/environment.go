@@ -13,8 +13,8 @@ import (
 	"swath/internal/environ"
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
+	"swath/internal/shell"
 	"swath/launch"
-	"swath/sweeps/command"
 	"swath/worker/code"
 )
 
@@ -93,15 +93,15 @@ func undefinedVariablesIn(line string, env []string) (names []string) {
 // startWithLoginEnv starts a process with the variables of a login, and those of added.
 func startWithLoginEnv(ctx context.Context, b launch.Background, words, login, added []string) ([]byte, error) {
 	env := slices.Concat(added, login, []string{environ.FromLogin + "=1"})
-	shell := os.Getenv("SHELL")
-	if !slices.Contains([]string{"sh", "bash", "dash", "ksh", "zsh"}, filepath.Base(shell)) {
+	shellPath := os.Getenv("SHELL")
+	if !slices.Contains([]string{"sh", "bash", "dash", "ksh", "zsh"}, filepath.Base(shellPath)) {
 		return b.Start(ctx, words, env)
 	}
 	// A login shell also sets limits and the umask. It may reset PATH, so a script restores the variables. Some are read-only.
 	var restore strings.Builder
 	for _, entry := range login {
 		if name, value, _ := strings.Cut(entry, "="); shellName().MatchString(name) {
-			fmt.Fprintf(&restore, "[ \"${%[1]s-}\" = %[2]s ] || ! (%[1]s=) 2>/dev/null || export %[1]s=%[2]s\n", name, command.ShellQuote(value))
+			fmt.Fprintf(&restore, "[ \"${%[1]s-}\" = %[2]s ] || ! (%[1]s=) 2>/dev/null || export %[1]s=%[2]s\n", name, shell.Quote(value))
 		}
 	}
 	file := filepath.Join(b.Dir, "login.sh")
@@ -110,5 +110,5 @@ func startWithLoginEnv(ctx context.Context, b launch.Background, words, login, a
 	}
 	defer func() { _ = os.Remove(file) }() // only this user can read it
 	// The echo ends a line that the start-up files may have left incomplete.
-	return b.Start(ctx, append([]string{shell, "-l", "-c", "echo; . " + command.ShellQuote(file) + `; exec "$0" "$@"`}, words...), env)
+	return b.Start(ctx, append([]string{shellPath, "-l", "-c", "echo; . " + shell.Quote(file) + `; exec "$0" "$@"`}, words...), env)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"swath/sweeps/command"
+	"swath/internal/shell"
 )
 
 // This file decides which settings a host keeps from one swath up to the next.
@@ -68,7 +68,7 @@ func quoteArgs(args []string) string {
 	for i, arg := range args {
 		words[i] = arg
 		if !strings.HasPrefix(arg, "--") {
-			words[i] = command.ShellQuote(arg)
+			words[i] = shell.Quote(arg)
 		}
 	}
 	return strings.Join(words, " ")

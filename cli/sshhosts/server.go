@@ -13,9 +13,9 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/internal/fileio"
+	"swath/internal/shell"
 	"swath/launch"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // This file manages the server: the host on which `swath up --on` runs the coordinator.
@@ -203,7 +203,7 @@ func (a *commands) retireLocalCoordinator(ctx context.Context, g home.Greeting) 
 	for _, sw := range all {
 		if own.Offline && !sw.State.Terminal() {
 			a.Note("note: %s is unfinished (%s trials ended), and stays on this machine\nhint: finish it here with `swath resume %s --home %s`",
-				sw.Name, console.EndedOfTotal(sw), command.ShellQuote(sw.Name), command.ShellQuote(a.Config.Home))
+				sw.Name, console.EndedOfTotal(sw), shell.Quote(sw.Name), shell.Quote(a.Config.Home))
 		}
 	}
 	return err

@@ -19,6 +19,7 @@ import (
 	"swath/internal/chunk"
 	"swath/internal/fileio"
 	"swath/internal/plural"
+	"swath/internal/shell"
 	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -69,7 +70,7 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 	}
 	task := f.Spec.Task()
 	if text.IsZero() || task.Trainer != "" || task.SavedFunctionDir() != "" {
-		return fmt.Errorf("%w: the code of trial %s is not stored\nhint: `swath explain %s` shows its command and git commit", sweeps.ErrNotFound, trial, command.ShellQuote(trial))
+		return fmt.Errorf("%w: the code of trial %s is not stored\nhint: `swath explain %s` shows its command and git commit", sweeps.ErrNotFound, trial, shell.Quote(trial))
 	}
 
 	root, err := filepath.Abs(opt.dir)
@@ -84,7 +85,7 @@ func (a *commands) restoreCode(ctx context.Context, trial string, opt codeOption
 		return fmt.Errorf("write the code to %s: %w", opt.dir, err)
 	}
 	if err := writeConfigFiles(root, text.Dir, task, st, t); err != nil {
-		a.Warn("the trial's parameters are not in the restored config: %s\nhint: `swath artifacts get %s --out DIR` fetches the edited copy", err, command.ShellQuote(trial))
+		a.Warn("the trial's parameters are not in the restored config: %s\nhint: `swath artifacts get %s --out DIR` fetches the edited copy", err, shell.Quote(trial))
 	}
 	out.Command = explain.CommandIn(filepath.ToSlash(filepath.Join(root, trialDir)), st.Sweep, t, withRestoredPaths(run, root, out, text))
 	a.Note("wrote %s of trial %s/%d to %s", plural.Count(len(out.Files), "file"), st.Name, ref.Index, opt.dir)

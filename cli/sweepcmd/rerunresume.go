@@ -10,8 +10,8 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // resumingTrials returns the trials that a rerun selects and that will resume from a checkpoint of their own.
@@ -92,5 +92,5 @@ func (a *commands) printReplacedFiles(st *sweeps.SweepStatus, before, now map[in
 	}
 	first := slices.Min(slices.Collect(maps.Keys(now)))
 	a.Note("the old files of %s are kept: `swath artifacts get %s --out DIR` fetches them into DIR/%s",
-		console.TrialCount(int64(len(now))), command.ShellQuote(fmt.Sprintf("%s/%d", st.Name, first)), now[first])
+		console.TrialCount(int64(len(now))), shell.Quote(fmt.Sprintf("%s/%d", st.Name, first)), now[first])
 }

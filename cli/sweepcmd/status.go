@@ -19,6 +19,7 @@ import (
 	"swath/cli/query"
 	"swath/cli/sweepfile"
 	"swath/internal/plural"
+	"swath/internal/shell"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/results/analysis"
@@ -26,7 +27,6 @@ import (
 	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/columns"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -81,7 +81,7 @@ func (a *commands) explainIdleSweep(ctx context.Context, cl *home.Client, st *sw
 		return []string{"no coordinator runs in this swath home; `swath up` starts it, collects the results of its jobs, and resumes the sweep"}, nil
 	case cl.Offline:
 		return []string{fmt.Sprintf("no coordinator runs in this swath home; resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
-			command.ShellQuote(st.Name))}, nil
+			shell.Quote(st.Name))}, nil
 	case st.Counts.Running == 0:
 		return cl.Explain(ctx, string(st.ID)+"/next")
 	}

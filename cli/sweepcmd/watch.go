@@ -14,8 +14,8 @@ import (
 	"swath/cli/home"
 	"swath/cli/progress"
 	"swath/cli/sweepfile"
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // watchOptions are the flags of `swath watch`.
@@ -106,7 +106,7 @@ func (a *commands) connectToWatch(ctx context.Context, sweep string) (cl *home.C
 		}
 		err = fmt.Errorf("%w: sweep %q has not ended, and no coordinator runs in %s\n"+
 			"hint: resume the sweep with `swath resume %s`, or start `swath coordinator` and `swath worker`",
-			sweeps.ErrUnavailable, st.Name, a.Config.Home, command.ShellQuote(st.Name))
+			sweeps.ErrUnavailable, st.Name, a.Config.Home, shell.Quote(st.Name))
 		return a.Config.MayRestart()
 	})
 	return cl, st, err
@@ -123,5 +123,5 @@ func (a *commands) timeoutError(ctx context.Context, cl *home.Client, st *sweeps
 			state += "; " + strings.Join(why, "; ")
 		}
 	}
-	return fmt.Errorf("%w after %s: sweep %q %s\nhint: to keep waiting, run `swath watch %s`", app.ErrTimeout, timeout, st.Name, state, command.ShellQuote(st.Name))
+	return fmt.Errorf("%w after %s: sweep %q %s\nhint: to keep waiting, run `swath watch %s`", app.ErrTimeout, timeout, st.Name, state, shell.Quote(st.Name))
 }

@@ -8,8 +8,8 @@ import (
 
 	"swath/cli/home"
 	"swath/internal/fileio"
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 	"swath/sweeps/spec"
 )
 
@@ -43,7 +43,7 @@ func (a *Loader) WarnOfEdits(cl *home.Client, st *sweeps.SweepStatus) {
 		path, _ = filepath.Rel(cwd, path) // it is below cwd
 	}
 	a.Warn("%s keeps its submitted settings, so your edits to %s (%s) do not apply\nhint: to use them, run `swath run %s`",
-		st.Name, path, strings.Join(keys, ", "), command.ShellQuote(path))
+		st.Name, path, strings.Join(keys, ", "), shell.Quote(path))
 }
 
 // editedKeys returns the keys in which an edited file differs from its sweep.

@@ -23,6 +23,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/internal/fileio"
+	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -85,7 +86,7 @@ func (opt *Options) AddFlags(f *pflag.FlagSet) {
 func OneFileArg(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
 		if len(args) > 1 && command.IsSourceFile(arg, nil) && fileio.IsFile(arg) { // as in python train.py
-			return fmt.Errorf("%s takes one file, without an interpreter or arguments\nhint: run `%[1]s %s`", cmd.CommandPath(), command.ShellQuote(arg))
+			return fmt.Errorf("%s takes one file, without an interpreter or arguments\nhint: run `%[1]s %s`", cmd.CommandPath(), shell.Quote(arg))
 		}
 	}
 	return app.ExactArgs(1, "one sweep file")(cmd, args)

@@ -16,6 +16,7 @@ import (
 	"swath/cli/home"
 	"swath/internal/fileio"
 	"swath/internal/plural"
+	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -102,7 +103,7 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 			manualSteps = fmt.Sprintf(", let the program read the parameters (%s)", change.advice)
 		}
 		return "", nil, fmt.Errorf("%w: %s is a program, not a sweep file\nhint: save the proposed sweep file as %s%s, and start the sweep with `swath run %s`",
-			sweeps.ErrInvalid, program, file, manualSteps, command.ShellQuote(file))
+			sweeps.ErrInvalid, program, file, manualSteps, shell.Quote(file))
 	}
 
 	question := fmt.Sprintf("write this to %s, and start the sweep?", file)
@@ -311,7 +312,7 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 		return false
 	}
 	a.Note("the objective is to %s %s, chosen from what %s prints (%s). To use another one, change `metric` in %s, and repeat `swath run %s`", o.Goal, o.Name, program,
-		plural.List(printed), f.Path, command.ShellQuote(f.Path))
+		plural.List(printed), f.Path, shell.Quote(f.Path))
 	current, err := ParseRecorded(st)
 	if err != nil {
 		return false

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/shell"
 	"swath/internal/suggest"
 	"swath/results"
 	"swath/results/tabular"
@@ -198,7 +199,7 @@ func (f *File) CommandNote() string {
 	if err != nil || strings.Contains(strings.Join(f.Spec.Command, " "), "${envvar:") { // a variable may be a secret
 		return ""
 	}
-	note := fmt.Sprintf("trial %d runs: %s", first.Index, strings.TrimPrefix(tabular.CleanCommand(command.ShellQuote(argv...)), "/usr/bin/env "))
+	note := fmt.Sprintf("trial %d runs: %s", first.Index, strings.TrimPrefix(tabular.CleanCommand(shell.Quote(argv...)), "/usr/bin/env "))
 	var files []string
 	byFile := map[string][]string{}
 	for _, d := range f.parameterDestinations() {

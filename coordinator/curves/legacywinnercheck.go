@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // A final value, such as a test score, is printed after the end of a curve. Older releases recorded it as the curve's last point (the old
@@ -27,7 +27,7 @@ func (w *winnerCheck) oldReadingWarnings() (sweeps.Warnings, error) {
 	if err != nil || (own.series == nil && own.isChecked) {
 		return nil, err
 	}
-	fix := fmt.Sprintf("`swath reread %s` ranks by the curve without final test scores", command.ShellQuote(w.sweep.Name))
+	fix := fmt.Sprintf("`swath reread %s` ranks by the curve without final test scores", shell.Quote(w.sweep.Name))
 	if !own.isChecked {
 		if other, err := w.alternativeWinner(w.withoutLastValue); other == nil {
 			return nil, err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/sweeps/command"
 )
@@ -49,7 +50,7 @@ func EditedConfigsHint(sw *sweeps.Sweep, t *sweeps.Trial, files []string) []stri
 
 // trialArgument names a trial on a command line.
 func trialArgument(sw *sweeps.Sweep, t *sweeps.Trial) string {
-	return command.ShellQuote(fmt.Sprintf("%s/%d", sw.Name, t.Index))
+	return shell.Quote(fmt.Sprintf("%s/%d", sw.Name, t.Index))
 }
 
 // reproductionCommands returns the shell commands that repeat an attempt on its worker. Paths in base replace the attempt's own files, so that
@@ -76,11 +77,11 @@ func reproductionCommands(base string, sw *sweeps.Sweep, t *sweeps.Trial, r *swe
 		argv = argv[1:]
 	}
 	if r.Dir != "" {
-		steps = append(steps, "cd "+command.ShellQuote(r.Dir))
+		steps = append(steps, "cd "+shell.Quote(r.Dir))
 	}
 	return append(steps,
-		"mkdir -p "+command.ShellQuote(names["artifacts"], names["checkpoints"]),
-		`printf '%s\n' `+command.ShellQuote(values)+" >"+command.ShellQuote(params), // echo interprets backslashes in some shells
+		"mkdir -p "+shell.Quote(names["artifacts"], names["checkpoints"]),
+		`printf '%s\n' `+shell.Quote(values)+" >"+shell.Quote(params), // echo interprets backslashes in some shells
 		strings.Join(words, " ")+" "+command.ShellLine(argv),
 	), artifacts
 }

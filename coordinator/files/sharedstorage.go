@@ -13,8 +13,8 @@ import (
 
 	"swath/internal/plural"
 	"swath/internal/sharedstore"
+	"swath/internal/shell"
 	"swath/sweeps"
-	"swath/sweeps/command"
 )
 
 // The coordinator may not see the directory that workers share. So workers report what they see there, the coordinator says which files
@@ -217,7 +217,7 @@ func (sh *SharedStorage) Warnings() (list sweeps.Warnings) {
 		problem += fmt.Sprintf(" (and similarly %s)", plural.Count(len(faulty)-1, "other worker"))
 	}
 	if w.Unmarked {
-		fix = fmt.Sprintf("mount the directory; if it is mounted and new, confirm that by creating the directory %s", command.ShellQuote(path.Join(w.Dir, sharedstore.RootName)))
+		fix = fmt.Sprintf("mount the directory; if it is mounted and new, confirm that by creating the directory %s", shell.Quote(path.Join(w.Dir, sharedstore.RootName)))
 	}
 	add(problem, fix)
 	return list

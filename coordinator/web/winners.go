@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"swath/coordinator"
+	"swath/internal/shell"
 	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -132,7 +133,7 @@ func findModel(r *http.Request, c *coordinator.Coordinator) (m modelInfo, err er
 		m.Kept = !checkpoint.Missing
 		missing = checkpoint.Missing
 	}
-	rerun := "swath rerun " + command.ShellQuote(fmt.Sprintf("%s/%d", sw.Name, t.Index))
+	rerun := "swath rerun " + shell.Quote(fmt.Sprintf("%s/%d", sw.Name, t.Index))
 	newerUnsent := slices.IndexFunc(unsent, func(u sweeps.UnsentCheckpoint) bool {
 		return u.Complete && t.HasNoNewerCheckpoint(u.Ref.Attempt, u.Step)
 	})

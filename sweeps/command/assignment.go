@@ -1,6 +1,10 @@
 package command
 
-import "strings"
+import (
+	"strings"
+
+	"swath/internal/shell"
+)
 
 // UsesEnvVar reports whether a text has the macro ${envvar:NAME}.
 func UsesEnvVar(text string) bool { return envMacro.MatchString(text) }
@@ -12,11 +16,11 @@ func ShellAssignment(entry string, names Names) string {
 	for rest := names.expandText(entry); rest != ""; {
 		m := envMacro.FindStringSubmatchIndex(rest)
 		if m == nil {
-			word.WriteString(ShellQuote(rest))
+			word.WriteString(shell.Quote(rest))
 			break
 		}
 		if m[0] > 0 {
-			word.WriteString(ShellQuote(rest[:m[0]]))
+			word.WriteString(shell.Quote(rest[:m[0]]))
 		}
 		word.WriteString(`"${` + rest[m[2]:m[3]] + `?}"`)
 		rest = rest[m[1]:]
@@ -27,11 +31,11 @@ func ShellAssignment(entry string, names Names) string {
 // KeepEnvVar is a [Values.LookupEnv] that leaves the macros in a command, because their values may be secrets.
 func KeepEnvVar(name string) (string, bool) { return "${envvar:" + name + "}", true }
 
-// ShellLine is [ShellQuote] for a command that still has ${envvar:NAME}, which becomes a reference as in [ShellAssignment].
+// ShellLine is [shell.Quote] for a command that still has ${envvar:NAME}, which becomes a reference as in [ShellAssignment].
 func ShellLine(argv []string) string {
 	words := make([]string, len(argv))
 	for i, word := range argv {
-		words[i] = ShellQuote(word)
+		words[i] = shell.Quote(word)
 		if UsesEnvVar(word) {
 			words[i] = ShellAssignment(word, nil)
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"swath/internal/lazyregexp"
+	"swath/internal/shell"
 	"swath/sweeps"
 )
 
@@ -34,7 +35,6 @@ var (
 	// ownArgs matches a script that has a variable by the name of the macro ${args}.
 	ownArgs   = lazyregexp.New(`\bargs\+?=|\bread\b.*\bargs\b|\bfor\s+args\b`)
 	shellWord = lazyregexp.New(`(?:"[^"]*"|'[^']*'|[^\s"'])+`)
-	plainWord = lazyregexp.New(`^[A-Za-z0-9_./:@%+,=-]+$`)
 )
 
 // Words returns the words of a command. In place of a script for a shell, it has the words of the script.
@@ -122,17 +122,6 @@ func hasArgsMacro(script string) bool {
 
 // expandArgsInScript returns a script with the parameters in place of ${args}.
 func (p *Program) expandArgsInScript(items []string, i int, params sweeps.Params) string {
-	args := ShellQuote(p.expandArgs(ProgramReceivingArgs(items), params, slices.Sorted(maps.Keys(params)))...)
+	args := shell.Quote(p.expandArgs(ProgramReceivingArgs(items), params, slices.Sorted(maps.Keys(params)))...)
 	return strings.ReplaceAll(items[i], "${args}", args)
-}
-
-// ShellQuote returns words as a shell reads them, with quotes where they need them.
-func ShellQuote(words ...string) string {
-	quoted := slices.Clone(words)
-	for i, word := range words {
-		if !plainWord().MatchString(word) {
-			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(quoted, " ")
 }

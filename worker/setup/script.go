@@ -10,7 +10,7 @@ import (
 
 	"swath/internal/environ"
 	"swath/internal/lazyregexp"
-	"swath/sweeps/command"
+	"swath/internal/shell"
 	"swath/trainer/protocol"
 )
 
@@ -41,15 +41,15 @@ func (p *Plan) ReplayStage() Stage { return Stage{start: len(p.steps), end: len(
 // To replay a step is to run it for its variables only: a DEBUG trap of bash skips what would install something. The script saves the
 // environment before and after the steps. Its other swath_ functions are in functions.sh.
 func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
-	shell, err := exec.LookPath("bash")
+	shellPath, err := exec.LookPath("bash")
 	hasBash := err == nil
 	lines := []string{"exec >&2 9>&2", functions}
 	if !hasBash {
-		shell = "/bin/sh"
+		shellPath = "/bin/sh"
 		lines[1], _, _ = strings.Cut(functions, "# A replay") // the functions from that comment on need bash
 	}
 	add := func(more ...string) { lines = append(lines, more...) }
-	add("swath_out="+command.ShellQuote(out), "swath_venv="+command.ShellQuote(venv),
+	add("swath_out="+shell.Quote(out), "swath_venv="+shell.Quote(venv),
 		`swath_save() { `+environ.Dump+` >|"$swath_out/$1"; }`)
 	if p.SetsVariables() {
 		add("swath_define_conda", "swath_define_module")
@@ -84,20 +84,20 @@ func (p *Plan) Command(stage Stage, venv, out string) ([]string, error) {
 		}
 		switch {
 		case !replays:
-			add("swath_announce "+command.ShellQuote(s.text), s.text)
+			add("swath_announce "+shell.Quote(s.text), s.text)
 		case hasBash && !mentionsVariables().MatchString(s.text): // it may change the directory, but its failure does not matter
 			add("swath_step=", s.text)
 		case hasBash || s.effect == setsVariables:
-			add("swath_step="+command.ShellQuote(s.text), s.text)
+			add("swath_step="+shell.Quote(s.text), s.text)
 		case mentionsVariables().MatchString(s.text):
-			add("echo " + command.ShellQuote(s.text+" (needs bash)") + ` >>"$swath_out/failed"`)
+			add("echo " + shell.Quote(s.text+" (needs bash)") + ` >>"$swath_out/failed"`)
 		}
 	}
 	add("swath_status=$?", "swath_save after") // the commands may have replaced the trap
 	if stage.start < stage.end {
 		add(`exit "$swath_status"`)
 	}
-	return []string{shell, "-c", strings.Join(lines, "\n"), "setup"}, os.WriteFile(filepath.Join(out, "text"), []byte(p.text), 0o600)
+	return []string{shellPath, "-c", strings.Join(lines, "\n"), "setup"}, os.WriteFile(filepath.Join(out, "text"), []byte(p.text), 0o600)
 }
 
 // Result is what a stage leaves besides files.

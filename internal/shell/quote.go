@@ -1,0 +1,23 @@
+// Package shell writes words for a POSIX shell.
+package shell
+
+import (
+	"slices"
+	"strings"
+
+	"swath/internal/lazyregexp"
+)
+
+// plainWord matches a word that needs no quotes.
+var plainWord = lazyregexp.New(`^[A-Za-z0-9_./:@%+,=-]+$`)
+
+// Quote returns words as a shell reads them, with quotes where they need them.
+func Quote(words ...string) string {
+	quoted := slices.Clone(words)
+	for i, word := range words {
+		if !plainWord().MatchString(word) {
+			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+		}
+	}
+	return strings.Join(quoted, " ")
+}
