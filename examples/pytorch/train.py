@@ -4,9 +4,9 @@
 An example of a trainer for swath on GPU machines. It reads these environment variables of
 swath, and also runs by hand without them:
 
-    SWATH_DATA            the folder that contains cifar-10-batches-bin
+    SWATH_DATA            the directory that contains cifar-10-batches-bin
     SWATH_REPORT          the file to which it appends metrics as JSON lines
-    SWATH_CHECKPOINT_DIR  the folder where it saves its state after each epoch, to resume from it
+    SWATH_CHECKPOINT_DIR  the directory where it saves its state after each epoch, to resume from it
 
 swath also sets CUDA_VISIBLE_DEVICES, so PyTorch sees only the GPU that the trial was given.
 
@@ -24,11 +24,11 @@ from torch import nn
 RECORD = 1 + 3 * 32 * 32  # CIFAR-10's binary version: a label, then the planes R, G, B
 
 
-def read_cifar(folder, names, count):
+def read_cifar(directory, names, count):
     """Read count images, the same number from each file, or all if count is 0. Return normalized floats, and labels."""
     images, labels = [], []
     for name in names:
-        with open(os.path.join(folder, "cifar-10-batches-bin", name), "rb") as f:
+        with open(os.path.join(directory, "cifar-10-batches-bin", name), "rb") as f:
             records = torch.frombuffer(bytearray(f.read()), dtype=torch.uint8).view(-1, RECORD)
         if count:
             records = records[: count // len(names)]
@@ -118,7 +118,7 @@ def main():
         model.load_state_dict(state["model"])
         optimizer.load_state_dict(state["optimizer"])
         done = state["epoch"]
-        print(f"going on after epoch {done}", flush=True)
+        print(f"resuming after epoch {done}", flush=True)
 
     for epoch in range(done + 1, args.epochs + 1):
         start = time.monotonic()

@@ -451,7 +451,7 @@ func (x *JoinToken) GetBy() string {
 	return ""
 }
 
-// Member is a machine or a person that joined.
+// Member is a machine or a user that joined.
 type Member struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`

@@ -33,14 +33,14 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// AccessService manages the members of a coordinator: machines and people. A coordinator that only
+// AccessService manages the members of a coordinator: machines and users. A coordinator that only
 // serves its own machine has no members, and answers FAILED_PRECONDITION.
 type AccessServiceClient interface {
 	// Join exchanges a token for a certificate. It is the only call that needs no certificate.
 	Join(ctx context.Context, in *JoinRequest, opts ...grpc.CallOption) (*JoinResponse, error)
 	// Renew gives the caller a certificate that ends later.
 	Renew(ctx context.Context, in *RenewRequest, opts ...grpc.CallOption) (*RenewResponse, error)
-	// CreateToken makes a token with which machines or people join.
+	// CreateToken makes a token with which machines or users join.
 	CreateToken(ctx context.Context, in *CreateTokenRequest, opts ...grpc.CallOption) (*CreateTokenResponse, error)
 	// ListAccess lists tokens and members.
 	ListAccess(ctx context.Context, in *ListAccessRequest, opts ...grpc.CallOption) (*ListAccessResponse, error)
@@ -122,14 +122,14 @@ func (c *accessServiceClient) GetDashboard(ctx context.Context, in *GetDashboard
 // All implementations must embed UnimplementedAccessServiceServer
 // for forward compatibility.
 //
-// AccessService manages the members of a coordinator: machines and people. A coordinator that only
+// AccessService manages the members of a coordinator: machines and users. A coordinator that only
 // serves its own machine has no members, and answers FAILED_PRECONDITION.
 type AccessServiceServer interface {
 	// Join exchanges a token for a certificate. It is the only call that needs no certificate.
 	Join(context.Context, *JoinRequest) (*JoinResponse, error)
 	// Renew gives the caller a certificate that ends later.
 	Renew(context.Context, *RenewRequest) (*RenewResponse, error)
-	// CreateToken makes a token with which machines or people join.
+	// CreateToken makes a token with which machines or users join.
 	CreateToken(context.Context, *CreateTokenRequest) (*CreateTokenResponse, error)
 	// ListAccess lists tokens and members.
 	ListAccess(context.Context, *ListAccessRequest) (*ListAccessResponse, error)

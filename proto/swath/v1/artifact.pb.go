@@ -28,7 +28,7 @@ const (
 type Artifact struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ref           *AttemptRef            `protobuf:"bytes,1,opt,name=ref,proto3" json:"ref,omitempty"`       // the attempt that wrote it last
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`     // path in the artifact folder, with slashes
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`     // path in the artifact directory, with slashes
 	Size          int64                  `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`    // in bytes
 	Saved         *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=saved,proto3" json:"saved,omitempty"`   // when the coordinator recorded it
 	Worker        string                 `protobuf:"bytes,5,opt,name=worker,proto3" json:"worker,omitempty"` // name of the worker that has the file in its home

@@ -82,7 +82,7 @@ type SweepServiceClient interface {
 	// CancelSweep hands out no more trials and stops the running ones. Repeating it, or
 	// cancelling a sweep that has ended, is harmless.
 	CancelSweep(ctx context.Context, in *CancelSweepRequest, opts ...grpc.CallOption) (*CancelSweepResponse, error)
-	// PauseSweep hands out no more trials until ResumeSweep; the running ones go on, unless the request says now.
+	// PauseSweep hands out no more trials until ResumeSweep; the running ones continue, unless the request says now.
 	PauseSweep(ctx context.Context, in *PauseSweepRequest, opts ...grpc.CallOption) (*PauseSweepResponse, error)
 	// ResumeSweep ends a pause, whether a user or the dispatcher paused the sweep. To resume a cancelled sweep, call
 	// RerunSweep with unbegun and the indices of its cancelled trials; discarded trials stay discarded.
@@ -130,15 +130,15 @@ type SweepServiceClient interface {
 	ReadLog(ctx context.Context, in *ReadLogRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReadLogResponse], error)
 	// ListWorkers lists the workers that are connected or hold trials.
 	ListWorkers(ctx context.Context, in *ListWorkersRequest, opts ...grpc.CallOption) (*ListWorkersResponse, error)
-	// AdmitWorker says whether a worker may get new trials. Its running trials go on either
+	// AdmitWorker says whether a worker may get new trials. Its running trials continue either
 	// way.
 	AdmitWorker(ctx context.Context, in *AdmitWorkerRequest, opts ...grpc.CallOption) (*AdmitWorkerResponse, error)
 	// ReportLauncher replaces a launcher's account of why sweeps are waiting for its jobs. GetSweep
 	// and ExplainTrial repeat it until it expires. It does not survive a restart of the coordinator.
 	ReportLauncher(ctx context.Context, in *ReportLauncherRequest, opts ...grpc.CallOption) (*ReportLauncherResponse, error)
-	// ListPeople says what each person uses of the workers now, and used in a span of days.
+	// ListPeople says what each user uses of the workers now, and used in a span of days.
 	ListPeople(ctx context.Context, in *ListPeopleRequest, opts ...grpc.CallOption) (*ListPeopleResponse, error)
-	// ListActs lists what people did to sweeps, workers and members, the latest act first.
+	// ListActs returns the audit log: what users did to sweeps, workers and members, the latest entry first.
 	ListActs(ctx context.Context, in *ListActsRequest, opts ...grpc.CallOption) (*ListActsResponse, error)
 	// ExplainTrial says why a trial is where it is, and what it waits for.
 	ExplainTrial(ctx context.Context, in *ExplainTrialRequest, opts ...grpc.CallOption) (*ExplainTrialResponse, error)
@@ -550,7 +550,7 @@ type SweepServiceServer interface {
 	// CancelSweep hands out no more trials and stops the running ones. Repeating it, or
 	// cancelling a sweep that has ended, is harmless.
 	CancelSweep(context.Context, *CancelSweepRequest) (*CancelSweepResponse, error)
-	// PauseSweep hands out no more trials until ResumeSweep; the running ones go on, unless the request says now.
+	// PauseSweep hands out no more trials until ResumeSweep; the running ones continue, unless the request says now.
 	PauseSweep(context.Context, *PauseSweepRequest) (*PauseSweepResponse, error)
 	// ResumeSweep ends a pause, whether a user or the dispatcher paused the sweep. To resume a cancelled sweep, call
 	// RerunSweep with unbegun and the indices of its cancelled trials; discarded trials stay discarded.
@@ -598,15 +598,15 @@ type SweepServiceServer interface {
 	ReadLog(*ReadLogRequest, grpc.ServerStreamingServer[ReadLogResponse]) error
 	// ListWorkers lists the workers that are connected or hold trials.
 	ListWorkers(context.Context, *ListWorkersRequest) (*ListWorkersResponse, error)
-	// AdmitWorker says whether a worker may get new trials. Its running trials go on either
+	// AdmitWorker says whether a worker may get new trials. Its running trials continue either
 	// way.
 	AdmitWorker(context.Context, *AdmitWorkerRequest) (*AdmitWorkerResponse, error)
 	// ReportLauncher replaces a launcher's account of why sweeps are waiting for its jobs. GetSweep
 	// and ExplainTrial repeat it until it expires. It does not survive a restart of the coordinator.
 	ReportLauncher(context.Context, *ReportLauncherRequest) (*ReportLauncherResponse, error)
-	// ListPeople says what each person uses of the workers now, and used in a span of days.
+	// ListPeople says what each user uses of the workers now, and used in a span of days.
 	ListPeople(context.Context, *ListPeopleRequest) (*ListPeopleResponse, error)
-	// ListActs lists what people did to sweeps, workers and members, the latest act first.
+	// ListActs returns the audit log: what users did to sweeps, workers and members, the latest entry first.
 	ListActs(context.Context, *ListActsRequest) (*ListActsResponse, error)
 	// ExplainTrial says why a trial is where it is, and what it waits for.
 	ExplainTrial(context.Context, *ExplainTrialRequest) (*ExplainTrialResponse, error)

@@ -727,13 +727,13 @@ func (x *Hello) GetFeatures() []string {
 // same identity. The second is refused while the lease of the first lasts.
 type Agent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// place identifies the folder with the worker's identity. Successive processes that hold the
-	// folder's lock have the same place, until the machine reboots. A copy of the folder has another
+	// place identifies the directory with the worker's identity. Successive processes that hold the
+	// directory's lock have the same place, until the machine reboots. A copy of the directory has another
 	// place. If place is empty, no process is refused.
 	Place         string `protobuf:"bytes,1,opt,name=place,proto3" json:"place,omitempty"`
-	File          string `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"` // the file with the identity; for people
-	Host          string `protobuf:"bytes,3,opt,name=host,proto3" json:"host,omitempty"` // for people
-	Pid           int64  `protobuf:"varint,4,opt,name=pid,proto3" json:"pid,omitempty"`  // for people
+	File          string `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"` // the file with the identity; for users
+	Host          string `protobuf:"bytes,3,opt,name=host,proto3" json:"host,omitempty"` // for users
+	Pid           int64  `protobuf:"varint,4,opt,name=pid,proto3" json:"pid,omitempty"`  // for users
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -850,7 +850,7 @@ func (x *Held) GetGpus() []*GpuShare {
 }
 
 // Offer replaces the list of devices in Hello. It is sent when processes that are no trials
-// begin or cease to use a device. Trials on a device that is no longer offered go on.
+// begin or cease to use a device. Trials on a device that is no longer offered continue.
 type Offer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Gpus          []*Gpu                 `protobuf:"bytes,1,rep,name=gpus,proto3" json:"gpus,omitempty"`
@@ -1805,7 +1805,7 @@ type Stop struct {
 	// cancelled. Older workers ignore both fields and report cancelled, too.
 	Class   string `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	// wait is how long the attempt may still end by itself. It is set if the attempt has ended on another of its machines:
+	// wait is how long the attempt may still end without a signal. It is set if the attempt has ended on another of its machines:
 	// how it fails here may then show the cause. Older workers ignore it.
 	Wait          *durationpb.Duration `protobuf:"bytes,4,opt,name=wait,proto3" json:"wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2085,7 +2085,7 @@ type Run struct {
 	Dirty     bool     `protobuf:"varint,7,opt,name=dirty,proto3" json:"dirty,omitempty"`    // files of the repository differ from the commit
 	Host      string   `protobuf:"bytes,8,opt,name=host,proto3" json:"host,omitempty"`
 	Gpus      []string `protobuf:"bytes,9,rep,name=gpus,proto3" json:"gpus,omitempty"`            // descriptions of the attempt's devices
-	Processor string   `protobuf:"bytes,10,opt,name=processor,proto3" json:"processor,omitempty"` // the model of the host's processor; empty from older workers
+	Processor string   `protobuf:"bytes,10,opt,name=processor,proto3" json:"processor,omitempty"` // the model of the host's CPU; empty from older workers
 	Cores     float64  `protobuf:"fixed64,11,opt,name=cores,proto3" json:"cores,omitempty"`       // number of cores that the worker had for its trials
 	Warm      string   `protobuf:"bytes,12,opt,name=warm,proto3" json:"warm,omitempty"`           // how the process was started, and why so, if the task says warm
 	// env has the variables that the command needs in a fresh shell, as NAME=value. Values may have
