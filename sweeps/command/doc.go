@@ -1,4 +1,6 @@
-// Package command builds the command line and the environment of a trial's process.
+// Package command has two jobs. Most of it is a static analyzer of scripts: [ReadProgram] finds their options, defaults and seeds by
+// regular expressions, without running them. The rest uses that analysis to pass the parameters: it builds the command line and
+// the environment of a trial's process, and sets values in the text of config files.
 //
 // # Vocabulary
 //
