@@ -555,7 +555,7 @@ func TestPointsAreCountedOnce(t *testing.T) {
 }
 
 // Heartbeats renew a lease indefinitely; silence ends it.
-func TestLease(t *testing.T) {
+func TestRenewLease(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.submit("s", 1, "")
 		a := w.connect("a", 1)

@@ -214,7 +214,7 @@ func TestDataIsReadFromItsSource(t *testing.T) {
 }
 
 // Each piece is sent to one worker, and the others get it there.
-func TestPiecesAreSentOnce(t *testing.T) {
+func TestChunksAreSentOnce(t *testing.T) {
 	bubble(t, func(w *world) {
 		a := w.connect("a", 1)
 		w.connect("b", 1)

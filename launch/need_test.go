@@ -6,7 +6,7 @@ import (
 )
 
 // A trial that ran out of memory gets a job with twice as much, within bounds.
-func TestOutgrown(t *testing.T) {
+func TestWithMoreMemory(t *testing.T) {
 	t.Parallel()
 	const gib = 1 << 30
 	for _, c := range []struct {

@@ -167,7 +167,7 @@ func TestLabelsOfATable(t *testing.T) {
 	}
 }
 
-func TestLatex(t *testing.T) {
+func TestLatexFormat(t *testing.T) {
 	groups := sweeps.TrialGroups{By: []string{"weight_decay"}, Aggregates: []string{"mean(acc)", "sd(acc)", "count()"}, Groups: []sweeps.TrialGroup{
 		{By: sweeps.Params{"weight_decay": 0.1}, Aggregates: []float64{0.94123, 0.0213, 3}},
 		{By: sweeps.Params{"weight_decay": nil}, Aggregates: []float64{0.9, math.NaN(), 1}},
@@ -224,7 +224,7 @@ func TestParseFormat(t *testing.T) {
 	wantInvalid(t, err, `unknown format "xml" (known: table, csv, json, jsonl, markdown, latex)`)
 }
 
-func TestColumns(t *testing.T) {
+func TestColumnSelection(t *testing.T) {
 	names := func(columns []Column) (list []string) {
 		for _, c := range columns {
 			list = append(list, c.Name())

@@ -55,7 +55,7 @@ func TestDecimals(t *testing.T) {
 	}
 }
 
-func TestHumanSeconds(t *testing.T) {
+func TestFormatSeconds(t *testing.T) {
 	for s, want := range map[float64]string{
 		0: "0s", 0.12: "0.12s", 12.34: "12.3s", 59.94: "59.9s", 59.97: "1m00s", 83.4: "1m23s",
 		3599.6: "1h00m", 3723: "1h02m", 86399: "1d00h", 97200: "1d03h",
@@ -79,7 +79,7 @@ func TestSuggest(t *testing.T) {
 }
 
 // Files have the fewest digits that read as the number again, whichever way they are printed.
-func TestFullFloat(t *testing.T) {
+func TestFormatExactFloat(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for i := range 200_000 {
 		f := math.Pow(10, float64(r.IntN(22)-6)) * r.Float64()

@@ -7,7 +7,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-func TestSummarise(t *testing.T) {
+func TestSummarize(t *testing.T) {
 	d := Summarize(sampleRows(), accuracy, new(spec.Spec).Configurations(), nil, nil)
 	if want := (sweeps.Counts{Running: 1, Finished: 2, Failed: 2}); d.Counts != want || d.Total != 5 {
 		t.Errorf("counts %+v of %d, want %+v", d.Counts, d.Total, want)

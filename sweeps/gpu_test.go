@@ -9,7 +9,7 @@ var lab = Worker{
 	Labels: map[string]string{"gpu": "NVIDIA H100 80GB HBM3", "zone": "lab"},
 }
 
-func TestLacks(t *testing.T) {
+func TestMissingResources(t *testing.T) {
 	const gib = 1 << 30
 	for _, c := range []struct {
 		needs      Resources

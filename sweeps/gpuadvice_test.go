@@ -16,7 +16,7 @@ func usedBy(cores, gpus, busy, memory float64) ResourceUsage {
 	return SummarizeUsage(points)
 }
 
-func TestAdvise(t *testing.T) {
+func TestGPUUsageAdvice(t *testing.T) {
 	const loads = "the GPUs are idle 80 % of the time while the CPU is busy; hint: use more data loader workers, or do less preprocessing per step"
 	fits := func(n, share string) string {
 		return "trials use 3.0 of a GPU's 24 GiB, at 20 % utilization, so " + n + " would fit on one GPU; hint: set `resources: {gpus: " + share + "}` in the sweep file, and give the workers enough slots"

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestEvidenceOfMetric(t *testing.T) {
+func TestClassifyName(t *testing.T) {
 	for want, names := range map[NameEvidence]string{
 		NamesSetting:  "loss_weight grad_acc_steps train_batch_size eval_steps val_split lambda_loss max_error target_reward loss_scale learning_rate iou_threshold",
 		NamesNothing:  "width momentum heads",

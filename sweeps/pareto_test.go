@@ -30,7 +30,7 @@ func slowFronts(costs [][]float64) (fronts [][]int) {
 	return fronts
 }
 
-func TestFronts(t *testing.T) {
+func TestParetoFronts(t *testing.T) {
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		costs := make([][]float64, r.IntN(40))

@@ -38,7 +38,7 @@ func TestFollowRemembersAttempts(t *testing.T) {
 	}
 }
 
-func TestNoteCode(t *testing.T) {
+func TestRecordCodeVersion(t *testing.T) {
 	s := &Sweep{}
 	for i, want := range []bool{false, true, false, true} {
 		if got := s.RecordCodeVersion([]string{"", "a", "a", "b"}[i]); got != want {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestJoinShortened(t *testing.T) {
+func TestBlankTruncationNotes(t *testing.T) {
 	for _, c := range []struct {
 		heading, want string
 		omits         Omission

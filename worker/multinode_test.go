@@ -8,7 +8,7 @@ import (
 	"swath/sweeps"
 )
 
-func TestGroupEnv(t *testing.T) {
+func TestRendezvousEnv(t *testing.T) {
 	if env := rendezvousEnv(nil, 1, "127.0.0.1"); env != nil {
 		t.Errorf("an attempt on one machine gets %q", env)
 	}
@@ -34,7 +34,7 @@ func TestGroupEnv(t *testing.T) {
 }
 
 // A port that another program uses is not one where processes can meet. Only the first machine needs it.
-func TestPortTaken(t *testing.T) {
+func TestIsPortTaken(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", ":0")
 	if err != nil {

@@ -241,7 +241,7 @@ func TestIngestDistrustsTheCoordinator(t *testing.T) {
 }
 
 // The sweep of a benchmark has as many trials as it says.
-func TestSweep(t *testing.T) {
+func TestNewSubmission(t *testing.T) {
 	for _, n := range []int{1, 2, 1000} {
 		s := NewSubmission("bench", n, "sleep", "0.1")
 		_, plan, err := spec.Read(s.Source, s.File)

@@ -10,7 +10,7 @@ import (
 )
 
 // An interrupted comparison takes the searches that it had from its record.
-func TestRecord(t *testing.T) {
+func TestCompareResumesFromItsCache(t *testing.T) {
 	testutil.E2E(t)
 	t.Setenv("SWATH_TEST_RIVAL", "1")
 	path := filepath.Join(t.TempDir(), "searches.jsonl")

@@ -34,7 +34,7 @@ func TestForest(t *testing.T) {
 }
 
 // Every recorded model can be read, and regret 1 is that of a typical random trial.
-func TestModels(t *testing.T) {
+func TestLoadModelProblems(t *testing.T) {
 	paths, err := filepath.Glob("models/*.json.gz")
 	if err != nil || len(paths) < 10 {
 		t.Fatalf("%d recorded models (%v), want at least 10", len(paths), err)

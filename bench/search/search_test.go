@@ -115,7 +115,7 @@ func TestRivalGetsTheSameScales(t *testing.T) {
 }
 
 // At a recorded training the problem has its loss, between two of them a value between theirs.
-func TestRecorded(t *testing.T) {
+func TestRecordedViTProblem(t *testing.T) {
 	p := recordedViTProblem()
 	low, high := p.Loss(search.Point{0.001, 0.01, 0, 1}), p.Loss(search.Point{0.003, 0.01, 0, 1})
 	if math.Abs(low-1.8802) > 1e-4 || math.Abs(high-1.9200) > 1e-4 {

@@ -8,7 +8,7 @@ import (
 	"swath/sweeps/spec"
 )
 
-func TestMissedBestStep(t *testing.T) {
+func TestMissedBestStepWarning(t *testing.T) {
 	o := sweeps.Objective{Name: "loss", Goal: sweeps.Minimize}
 	trial := &sweeps.Trial{Metrics: map[string]sweeps.Summary{"loss": sweeps.Summary{}.Add(sweeps.Point{Step: 1, Value: 2}).Add(sweeps.Point{Step: 2, Value: 3})}}
 	if got := missedBestStepWarning(&spec.Spec{Objective: o}, trial, sweeps.Checkpoint{Step: 1, Value: 2}); got != "" {

@@ -165,7 +165,7 @@ func TestMembers(t *testing.T) {
 	refused(t, err, sweeps.ErrUnauthenticated, "another coordinator")
 }
 
-func TestSpeakFor(t *testing.T) {
+func TestAuthorizeWorker(t *testing.T) {
 	dir, c := t.TempDir(), &clock{time.Now()}
 	a := open(t, dir, c)
 	_, secret := create(t, a, sweeps.JoinToken{Role: sweeps.RoleWorker})

@@ -71,8 +71,8 @@ func (h home) same(archive string) {
 	}
 }
 
-// TestOnlyChangesTravel: after a change, a backup writes little, and all backups that are kept can be read.
-func TestOnlyChangesTravel(t *testing.T) {
+// TestOnlyChangesAreCopied: after a change, a backup writes little, and all backups that are kept can be read.
+func TestOnlyChangesAreCopied(t *testing.T) {
 	testutil.E2E(t)
 	h, dir := home{t, t.TempDir()}, filepath.Join(t.TempDir(), "backups")
 	random := rand.NewChaCha8([32]byte{1})

@@ -60,7 +60,7 @@ func reclaimed(t *testing.T, dir string) (done []Compaction, errs []error) {
 
 // A coordinator that begins has a file compacted of which much is free, also if the one before
 // was killed while it did that; and leaves the others alone.
-func TestReclaim(t *testing.T) {
+func TestCompactionAtStartup(t *testing.T) {
 	dir := t.TempDir()
 	seed(t, dir)
 	waste(t, dir, 50)

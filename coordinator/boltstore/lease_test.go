@@ -32,7 +32,7 @@ func TestLostHome(t *testing.T) {
 }
 
 // What a process still writes into files that it had open does not reach the home after detach.
-func TestDetach(t *testing.T) {
+func TestReplaceWithCopy(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "state.db")
 	if err := os.WriteFile(path, []byte("records"), 0o640); err != nil {
 		t.Fatal(err)

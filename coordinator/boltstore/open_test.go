@@ -325,7 +325,7 @@ func TestUpgrade(t *testing.T) {
 }
 
 // A home has a name of its own, which stays; one of an earlier version is given one.
-func TestIdentity(t *testing.T) {
+func TestHomeIdentity(t *testing.T) {
 	seen := map[string]bool{}
 	for range 2 {
 		dir := t.TempDir()

@@ -21,7 +21,7 @@ func TestTrialRecordIsCompact(t *testing.T) {
 	}
 }
 
-func TestTrialHead(t *testing.T) {
+func TestDecodeIDAndState(t *testing.T) {
 	trial := benchTrial(7, sweeps.TrialPending)
 	id, state, err := decodeIDAndState(appendTrial(nil, trial))
 	if err != nil || string(id) != string(trial.ID) || string(state) != "pending" {

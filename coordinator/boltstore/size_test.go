@@ -8,7 +8,7 @@ import (
 	"swath/sweeps"
 )
 
-func TestSizes(t *testing.T) {
+func TestDatabaseSizes(t *testing.T) {
 	s := openHome(t, filepath.Join(t.TempDir(), "home"), Options{NoSync: true})
 	before, err := s.DatabaseSizes()
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // A sweep whose trial has a slot is not blocked, however long its worker takes to start it.
-func TestStarting(t *testing.T) {
+func TestIsStarting(t *testing.T) {
 	s, now := New(DefaultConfig()), time.Unix(1_700_000_000, 0)
 	check := func(ev Event, id sweeps.SweepID, want bool) {
 		t.Helper()

@@ -83,7 +83,7 @@ func TestFaultMetricsAndLogs(t *testing.T) {
 	}
 }
 
-func TestFault(t *testing.T) {
+func TestFaultStore(t *testing.T) {
 	verdict := storetest.Pass
 	f := &storetest.FaultStore{Store: storetest.NewMem(), Decide: func(dispatch.Changes) storetest.FaultMode { return verdict }}
 	commit := func(name string) error {

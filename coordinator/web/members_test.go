@@ -18,7 +18,7 @@ import (
 )
 
 // Where other machines reach the dashboard, it answers members, and each as its role allows.
-func TestMembers(t *testing.T) {
+func TestDashboardEnforcesRoles(t *testing.T) {
 	members, err := access.Open(t.TempDir(), time.Now)
 	if err != nil {
 		t.Fatal(err)

@@ -10,7 +10,7 @@ import (
 )
 
 // Prometheus's own parser reads the metrics.
-func TestMetrics(t *testing.T) {
+func TestPrometheusMetrics(t *testing.T) {
 	t.Parallel()
 	server, _ := site(t)
 	status, body := call(t, server, http.MethodGet, "/metrics", "", nil)

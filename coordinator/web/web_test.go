@@ -414,7 +414,7 @@ func TestBehindAProxy(t *testing.T) {
 }
 
 // The addresses of the dashboard answer with its page, which may run nothing but its own files.
-func TestPages(t *testing.T) {
+func TestStaticPages(t *testing.T) {
 	server, _ := site(t)
 	for _, path := range []string{"/", "/sweep/shapes", "/sweep/shapes/3", "/app.js", "/openapi.json"} {
 		answer, err := http.Get(server.URL + path) //nolint:noctx // of this test's own server
@@ -446,7 +446,7 @@ func numbers(t *testing.T, b []byte, header any) []float64 {
 	return out
 }
 
-func TestColumns(t *testing.T) {
+func TestColumnsEndpoint(t *testing.T) {
 	server, _ := site(t)
 	_, body := call(t, server, http.MethodGet, "/api/sweeps/shapes/columns", "", nil)
 	var header struct {
@@ -507,7 +507,7 @@ func TestSeveralSweeps(t *testing.T) {
 }
 
 // Curves are thinned, and no extreme is lost.
-func TestCurves(t *testing.T) {
+func TestCurvesEndpoint(t *testing.T) {
 	server, _ := site(t)
 	_, body := call(t, server, http.MethodGet, "/api/sweeps/shapes/curves?metric=loss&trials=1,3-4&points=50", "", nil)
 	var header struct {
@@ -525,7 +525,7 @@ func TestCurves(t *testing.T) {
 }
 
 // Files that trials left are shown or saved; nothing in them runs, and none passes for a page of the dashboard.
-func TestArtifacts(t *testing.T) {
+func TestArtifactEndpoints(t *testing.T) {
 	server, _ := site(t)
 	var list []struct {
 		Index, Step int
@@ -603,7 +603,7 @@ func TestOtherMetricsAtTheBestStep(t *testing.T) {
 }
 
 // A tab is told of what moves: here, of a sweep that is submitted and cancelled, and of what a trial printed.
-func TestEvents(t *testing.T) {
+func TestEventStream(t *testing.T) {
 	server, c := site(t)
 	if _, err := c.Submit(t.Context(), sweeps.Submission{ID: "s2", Source: []byte(file), File: "f.yaml", Name: "moves"}); err != nil {
 		t.Fatal(err)

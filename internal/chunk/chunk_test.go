@@ -78,7 +78,7 @@ func travel(t *testing.T, m *Manifest, from, to string) (taken int) {
 	return len(got)
 }
 
-func TestADirectoryTravelsWhole(t *testing.T) {
+func TestADirectoryIsCopiedCompletely(t *testing.T) {
 	outside := lay(t, map[string]string{"a/b": "from outside", "one": "a file"})
 	names := map[string]string{
 		"plain.txt": "x", "sub/deeper/file": "text", "empty": "", "none/": "", "new\nline \"quoted\"": "y",
@@ -190,7 +190,7 @@ func TestACopyIsCompletedAndRepaired(t *testing.T) {
 }
 
 // What changes costs the pieces that it is in, and the rest is not even read.
-func TestAChangeCostsItsPiece(t *testing.T) {
+func TestAChangeCostsItsChunk(t *testing.T) {
 	files := map[string]string{}
 	r := rand.New(rand.NewPCG(1, 2))
 	for i := range 2000 {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestSpace(t *testing.T) {
+func TestDiskSpace(t *testing.T) {
 	if runtime.GOOS != "linux" && runtime.GOOS != "darwin" {
 		t.Skip("not known on this system")
 	}

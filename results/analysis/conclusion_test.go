@@ -190,7 +190,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-func TestStanding(t *testing.T) {
+func TestDescribeStanding(t *testing.T) {
 	c := conclusionOf(t, "method: grid\n", gridRows())
 	for index, want := range map[int64]string{
 		33: "augmentation=randaugment, lr=0.1 reaches acc 0.8995 ± 0.0080 (mean of 3 trials, 95% confidence interval), the best of all configurations",

@@ -20,7 +20,7 @@ func rowsAroundMean(mean float64, params ...any) (rows []results.Row) {
 	return rows
 }
 
-func TestNotes(t *testing.T) {
+func TestEffectSentences(t *testing.T) {
 	single := func(values ...float64) (rows []results.Row) {
 		for i, v := range values {
 			rows = append(rows, finishedRow(v, "x", int64(i+1)))

@@ -56,7 +56,7 @@ func lossOf(p sweeps.Params) float64 {
 	return lr
 }
 
-func TestVarying(t *testing.T) {
+func TestVaryingParams(t *testing.T) {
 	d := data(t, grid, lossOf)
 	if diff := cmp.Diff([]string{"lr", "opt"}, d.VaryingParams()); diff != "" {
 		t.Errorf("the seed, constants and what is computed do not count (-want +got):\n%s", diff)
@@ -434,7 +434,7 @@ func TestEveryKindDrawsEverySweep(t *testing.T) {
 }
 
 // The settings stand one above the other with their intervals, and those that may be the best are apart from the others.
-func TestSettings(t *testing.T) {
+func TestConfigurationMeans(t *testing.T) {
 	seeds := map[int64]float64{}
 	d := data(t, "repeat: 3\nparameters: {lr: {values: [1, 2, 8]}, opt: {values: [adam, sgd]}}\n", func(p sweeps.Params) float64 {
 		seed := p["seed"].(int64)
@@ -457,7 +457,7 @@ func TestSettings(t *testing.T) {
 }
 
 // The line of a front does not promise what nobody has measured.
-func TestFront(t *testing.T) {
+func TestParetoFront(t *testing.T) {
 	d := data(t, "metrics: [{name: time, goal: minimize}]\nparameters: {size: {values: [1, 2, 3, 4]}}\n", func(p sweeps.Params) float64 { return 0 })
 	for i, at := range []plot.Point{{X: 1, Y: 9}, {X: 2, Y: 5}, {X: 3, Y: 6}, {X: 4, Y: 1}} {
 		d.Rows[i].Best = map[string]float64{"time": at.X, "loss": at.Y}
@@ -491,7 +491,7 @@ func TestAnInfeasibleConfigurationIsNotDominated(t *testing.T) {
 }
 
 // A setting keeps its colour in all parts of a figure, and each part has its own kind of line.
-func TestTogether(t *testing.T) {
+func TestOverlay(t *testing.T) {
 	line := func(labels ...string) (f plot.Figure) {
 		for _, l := range labels {
 			f.Series = append(f.Series, plot.Series{Label: l, Line: true})

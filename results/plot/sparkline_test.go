@@ -7,7 +7,7 @@ import (
 	"swath/results/plot"
 )
 
-func TestSpark(t *testing.T) {
+func TestSparkline(t *testing.T) {
 	curve := func(values ...float64) (points []plot.Point) {
 		for i, v := range values {
 			points = append(points, plot.Point{X: float64(10 * i), Y: v})

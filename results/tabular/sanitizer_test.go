@@ -6,7 +6,7 @@ import (
 )
 
 // What a terminal is sent is the same wherever the pieces of the output begin and end.
-func TestHarmless(t *testing.T) {
+func TestSanitizer(t *testing.T) {
 	for s, want := range map[string]string{
 		"plain\ttext, größer 学习率\r\n":                   "plain\ttext, größer 学习率\r\n",
 		" 10%\r 20%\b\b\b30%\n":                         " 10%\r 20%\b\b\b30%\n",

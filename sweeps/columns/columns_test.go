@@ -187,7 +187,7 @@ func FuzzOpen(f *testing.F) {
 }
 
 // The columns that are chosen of a batch have the values that they had.
-func TestChoose(t *testing.T) {
+func TestSelectColumns(t *testing.T) {
 	b := batchOf(t, sweeps.Params{"lr": 0.1, "optimizer": "adam"}, sweeps.Params{"lr": 0.2}, sweeps.Params{"lr": 0.25, "optimizer": "sgd"})
 	for _, keys := range [][]Key{
 		{{Param, "lr"}, {Param, "optimizer"}, {Field, State}, {Field, Trial}},
@@ -225,7 +225,7 @@ func TestChoose(t *testing.T) {
 }
 
 // Parameters that are read from their JSON are those that were written, whatever their neighbours are.
-func TestParamsJSON(t *testing.T) {
+func TestSetParamsJSON(t *testing.T) {
 	values := []any{
 		int64(1), int64(12), int64(-1), 1.5, 0.1, 1e-9, 1e22, 0.0, true, false, nil, "", "a", "a,b", "a}", `a"`, `a\`, `",`, "1", "longer than a word",
 		[]any{}, []any{int64(1)}, []any{int64(1), "x}"}, map[string]any{}, map[string]any{"in": int64(1)},

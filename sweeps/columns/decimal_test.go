@@ -10,7 +10,7 @@ import (
 )
 
 // A number is the one that strconv reads, to the last bit.
-func TestDecimal(t *testing.T) {
+func TestParseDecimal(t *testing.T) {
 	read := func(token string) (ok bool) {
 		got, n := parseDecimal([]byte(token))
 		ok = n == len(token)

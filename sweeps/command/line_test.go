@@ -57,7 +57,7 @@ func TestLine(t *testing.T) {
 }
 
 // A sweep file's command without a macro that no version has is as W&B runs it.
-func TestItems(t *testing.T) {
+func TestTaskCommand(t *testing.T) {
 	for _, c := range []struct{ command, want []string }{
 		{nil, []string{"${env}", "${interpreter}", "${program}", "${args}"}},
 		{[]string{"x", "${oops}", "$${oops}", "a${oops}", "${args}"}, []string{"x", "$${oops}", "a${oops}", "${args}"}},

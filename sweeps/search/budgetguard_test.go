@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestSpares(t *testing.T) {
+func TestGuardPromotes(t *testing.T) {
 	for _, c := range []struct {
 		early []float64 // the best complete trial first
 		value float64

@@ -337,7 +337,7 @@ func TestGradients(t *testing.T) {
 	}, []float64{0.31, 0.62})
 }
 
-func TestMinimise(t *testing.T) {
+func TestMinimizeLBFGS(t *testing.T) {
 	x := []float64{-1.2, 1}
 	minimizeLBFGS(func(x, g []float64) float64 { // Rosenbrock's valley, its bottom at (1, 1)
 		a, b := 1-x[0], x[1]-x[0]*x[0]

@@ -6,7 +6,7 @@ import (
 	"swath/sweeps"
 )
 
-func TestAtEnd(t *testing.T) {
+func TestHasProbablyFinished(t *testing.T) {
 	for _, c := range []struct {
 		name      string
 		params    sweeps.Params

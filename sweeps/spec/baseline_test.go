@@ -91,7 +91,7 @@ func TestBaselineRunsWithEveryAveragedValue(t *testing.T) {
 	}
 }
 
-func TestWithDefaults(t *testing.T) {
+func TestWithBaselineDefaults(t *testing.T) {
 	const file = "program: a\nmethod: grid\nbaseline: %s\nparameters: {lr: {values: [1, 2]}, batch-size: {values: [8]}, unknown: {values: [1, 2]}, epochs: {value: 3}}\n"
 	defaults := func(*Spec) map[string]string {
 		return map[string]string{"lr": "0.01", "batch_size": "64", "epochs": "10"}
@@ -181,7 +181,7 @@ func TestPatience(t *testing.T) {
 	}
 }
 
-func TestHistory(t *testing.T) {
+func TestHistoryCoverage(t *testing.T) {
 	earlier := runTrials(t, mustRead(t, "program: a\nmethod: random\nparameters: {lr: {min: 0.5, max: 1.0}}"), 4)
 	for keys, want := range map[string]HistoryCoverage{
 		"metric: {name: loss}\nparameters: {lr: {min: 0.0, max: 1.0}}":                         {4, 4, ""},

@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestComment(t *testing.T) {
+func TestLeadingComment(t *testing.T) {
 	for source, want := range map[string][]string{
 		"# Which rate?\n# Takes a minute.\n#\n#   swath run x.yaml\n#\n# Small ones are slow.\nname: x\n# not this\n": {"Which rate?\nTakes a minute.", "Small ones are slow."},
 		"\uFEFF\r\n# Which rate?\r\nname: x\r\n":                           {"Which rate?"},

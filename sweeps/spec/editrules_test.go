@@ -32,7 +32,7 @@ func TestChangedKeys(t *testing.T) {
 }
 
 // What a sweep cannot take is an error for an edit, and another sweep for a run.
-func TestCompare(t *testing.T) {
+func TestClassifyEdit(t *testing.T) {
 	const (
 		grid   = "method: grid\nmetric: {name: loss, target: 0.1}\nprogram: t.py\nparameters:\n  a: {values: [1, 2]}\n"
 		bayes  = "method: bayes\nmetric: {name: loss}\nprogram: t.py\nparameters: {lr: {min: 0.1, max: 1.0}}\n"

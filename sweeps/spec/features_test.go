@@ -45,7 +45,7 @@ func TestFeaturesOfFile(t *testing.T) {
 	}
 }
 
-func TestPin(t *testing.T) {
+func TestPinFeatures(t *testing.T) {
 	const (
 		head  = "program: t.py\nmetric: {name: loss}\nparameters: {x: {values: [1, 2, 3]}}\n"
 		grid  = head + "method: grid\n"

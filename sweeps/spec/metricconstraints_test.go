@@ -9,7 +9,7 @@ import (
 
 const limited = "method: grid\nprogram: a.py\nmetric: {name: acc, goal: maximize}\nparameters: {lr: {values: [1, 2, 3]}, val_size: {value: 2}}\n"
 
-func TestLimits(t *testing.T) {
+func TestMetricConstraints(t *testing.T) {
 	for _, c := range []struct{ more, want string }{
 		{"constraints: [lr < 3, metrics.latency_ms <= 10]", "latency_ms <= 10"},
 		{"constraints: metrics.latency_ms < 1.5 * 1000", "latency_ms < 1500"},

@@ -39,7 +39,7 @@ func TestRequirements(t *testing.T) {
 }
 
 // What depends on the machine may be met, by a job that a cluster has yet to start.
-func TestNeverMet(t *testing.T) {
+func TestUnsatisfiableRequirement(t *testing.T) {
 	for formula, want := range map[string]string{
 		`labels.zone == "lab"`:                            "",
 		`labels.zone == "hall"`:                           `labels.zone == "hall"`,
@@ -58,7 +58,7 @@ func TestNeverMet(t *testing.T) {
 }
 
 // A job of a cluster asks for what its worker must have.
-func TestLeast(t *testing.T) {
+func TestMinWorkerResources(t *testing.T) {
 	for formula, want := range map[string]sweeps.Resources{
 		`memory >= 40 * GiB && cpus > 3`:      {CPUs: 4, Memory: 40 << 30},
 		`64 * GiB < memory`:                   {Memory: 64<<30 + 1<<20},

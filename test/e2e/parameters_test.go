@@ -73,7 +73,7 @@ print("loss =", int("artifacts" in sys.argv[1] and "$" not in sys.argv[1]))
 
 // A command that names a file of settings can give each trial a copy of it. If the program refuses the parameters as options, the advice
 // says so.
-func TestCopiesOfSettings(t *testing.T) {
+func TestCopiesOfConfigFiles(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("there is no Python")

@@ -162,7 +162,7 @@ func TestRunOfAProgramThatNeedsHelp(t *testing.T) {
 }
 
 // A program may read its settings from a file with a fixed name, and print its result without a name.
-func TestRunOfAProgramWithAFileOfSettings(t *testing.T) {
+func TestRunOfAProgramWithAConfigFile(t *testing.T) {
 	dir, home := t.TempDir(), t.TempDir()
 	t.Chdir(dir)
 	for name, text := range map[string]string{

@@ -64,7 +64,7 @@ func sharedHome(t *testing.T) string {
 }
 
 // Data travels once to the coordinator, and once to a machine. An edited file costs its piece.
-func TestDataTravels(t *testing.T) {
+func TestDataIsCopiedToWorkers(t *testing.T) {
 	t.Parallel()
 	p := harness.DataProject(t, "code: snapshot\n")
 	first := p.MeasureLoss()

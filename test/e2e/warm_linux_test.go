@@ -14,7 +14,7 @@ import (
 
 // A sweep whose trials are slow to begin is told of warm starts. With them, the results are the same, and explain says how
 // each trial was started.
-func TestWarmStarts(t *testing.T) {
+func TestPreloadedImports(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skip("no python3 here")

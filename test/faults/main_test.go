@@ -22,7 +22,7 @@
 //	copies_test.go     finds the copies of checkpoints on disk
 //	retention_test.go  the check after each step: which checkpoints must still exist
 //	released_test.go   upgrades from a released version during the run
-//	final_test.go      the checks after the sweep has ended
+//	outcome_test.go    the checks after the sweep has ended
 package faults_test
 
 import (

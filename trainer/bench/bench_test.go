@@ -182,7 +182,7 @@ func TestMedian(t *testing.T) {
 	}
 }
 
-func TestParams(t *testing.T) {
+func TestParseParams(t *testing.T) {
 	got, err := ParseParams(vit.Params(), []string{"patch_size=8", "dropout=0.25", "optimizer=sgd", "learning_rate=1e-3", "dataset=7", "new=x"})
 	if err != nil {
 		t.Fatal(err)

@@ -149,7 +149,7 @@ func TestSubset(t *testing.T) {
 }
 
 // A split stored class by class, like an image directory, yields images of every class. For a single class it yields the first images.
-func TestSpread(t *testing.T) {
+func TestBalancedIndices(t *testing.T) {
 	d := &Dataset{Classes: []string{"cat", "dog", "wolf"}}
 	sorted := Split{Labels: []int{0, 0, 0, 0, 1, 1, 2, 2, 2, 2}}
 	for n, want := range map[int][]int{
@@ -164,7 +164,7 @@ func TestSpread(t *testing.T) {
 	}
 }
 
-func TestOrder(t *testing.T) {
+func TestShuffledOrder(t *testing.T) {
 	a, b := ShuffledOrder(1000, 7, 3), ShuffledOrder(1000, 7, 3)
 	if !slices.Equal(a, b) {
 		t.Error("the same seed and epoch give two orders")

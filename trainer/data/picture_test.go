@@ -92,9 +92,9 @@ func TestEveryFormat(t *testing.T) {
 	}
 }
 
-// TestOrientation reads a photograph whose camera was held in each of the eight ways. Upright it is red on the left
+// TestReadImageAppliesOrientation reads a photograph whose camera was held in each of the eight ways. Upright it is red on the left
 // above, and black elsewhere.
-func TestOrientation(t *testing.T) {
+func TestReadImageAppliesOrientation(t *testing.T) {
 	const side = 32
 	// Where the red quarter lies in the file: to the right, and below.
 	for orientation, lies := range map[int][2]int{1: {0, 0}, 2: {1, 0}, 3: {1, 1}, 4: {0, 1}, 5: {0, 0}, 6: {0, 1}, 7: {1, 1}, 8: {1, 0}} {

@@ -9,7 +9,7 @@ import (
 )
 
 // What is known of a set without its files is what the set turns out to be.
-func TestKnown(t *testing.T) {
+func TestLookupDescribesTheDataset(t *testing.T) {
 	for _, name := range Names() {
 		s, err := Lookup(name)
 		if err != nil || s.Name != name || len(s.Classes) != 10 {

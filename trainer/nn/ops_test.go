@@ -224,8 +224,8 @@ func TestClassAttentionMap(t *testing.T) {
 	}
 }
 
-// TestNonFinite plants a bad number in several places and asks which tensor shows it first.
-func TestNonFinite(t *testing.T) {
+// TestDescribeFirstNonFinite plants a bad number in several places and asks which tensor shows it first.
+func TestDescribeFirstNonFinite(t *testing.T) {
 	nan, inf := float32(math.NaN()), float32(math.Inf(1))
 	for name, c := range map[string]struct {
 		plant func(x []float32, p *Params)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestPixels(t *testing.T) {
+func TestDrawImage(t *testing.T) {
 	c := New(6, 6)
 	// 2×2 pixels in three planes: red, green / blue, white.
 	c.DrawImage(1, 1, 4, []uint8{255, 0, 0, 255 /**/, 0, 255, 0, 255 /**/, 0, 0, 255, 255}, 3, 2, 2)
@@ -30,7 +30,7 @@ func TestPixels(t *testing.T) {
 	}
 }
 
-func TestHeat(t *testing.T) {
+func TestDrawHeatmap(t *testing.T) {
 	for v, want := range map[float64]color.RGBA{
 		0: viridis[0], -1: viridis[0], math.Inf(-1): viridis[0], 1: viridis[9], 5: viridis[9], math.Inf(1): viridis[9], 1.0 / 3: viridis[3],
 	} {
@@ -64,7 +64,7 @@ func ink(c *Canvas) (n int) {
 	return n
 }
 
-func TestText(t *testing.T) {
+func TestDrawText(t *testing.T) {
 	if len(alphabet) != len(font) {
 		t.Fatalf("%d characters, %d letters", len(alphabet), len(font))
 	}

@@ -118,7 +118,7 @@ func TestProbeLayers(t *testing.T) {
 	}
 }
 
-func TestSpread(t *testing.T) {
+func TestEvenlySpacedIndices(t *testing.T) {
 	for _, c := range []struct {
 		n, limit int
 		want     []int

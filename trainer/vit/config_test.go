@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestCheckSize(t *testing.T) {
+func TestOversizedModelsAreRejected(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		params map[string]any
@@ -34,8 +34,8 @@ func TestCheckSize(t *testing.T) {
 	}
 }
 
-// TestWeightParts compares the sum with a model that was built.
-func TestWeightParts(t *testing.T) {
+// TestWeightMemoryParts compares the sum with a model that was built.
+func TestWeightMemoryParts(t *testing.T) {
 	for _, params := range []map[string]any{nil, {"class_token_layer": 1}, {"embed_dim": 36, "mlp_dim": 7, "heads": 3, "encoder_layers": 3, "image_size": 16}} {
 		c := tiny(t, params)
 		m, err := NewModel(c)
@@ -55,7 +55,7 @@ func TestWeightParts(t *testing.T) {
 	}
 }
 
-func TestRate(t *testing.T) {
+func TestLearningRateAt(t *testing.T) {
 	// 10 steps an epoch, 4 epochs, 1.5 of them warm-up: 15 steps, and 25 after them.
 	rates := func(params map[string]any) (all []float64) {
 		params["learning_rate"], params["epochs"] = 0.2, 4

@@ -177,7 +177,7 @@ func TestCommit(t *testing.T) {
 }
 
 // Where a program is copied, its command has to name it relative to its directory.
-func TestLocal(t *testing.T) {
+func TestIsRelocatable(t *testing.T) {
 	dir := t.TempDir()
 	lay(t, dir, map[string]int{"train.py": 1, ".venv/bin/python": 1, "pkg/run.py": 1})
 	abs := func(name string) string { return filepath.Join(dir, filepath.FromSlash(name)) }

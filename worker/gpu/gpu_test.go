@@ -235,8 +235,8 @@ func TestDevicesOfAUserWithoutATool(t *testing.T) {
 	}
 }
 
-// TestStrangers tells real processes of trials from others.
-func TestStrangers(t *testing.T) {
+// TestBusyReasonsOfRealProcesses tells real processes of trials from others.
+func TestBusyReasonsOfRealProcesses(t *testing.T) {
 	if _, err := os.Stat("/proc/self"); err != nil {
 		t.Skip("only /proc tells which trial a process belongs to")
 	}

@@ -19,7 +19,7 @@ func counting(format string, first, last, gap int) string {
 	return out.String()
 }
 
-func TestRecounted(t *testing.T) {
+func TestFindRestartedCounter(t *testing.T) {
 	table := func(first, last int) string { return counting("|    total_timesteps | %d  |", first, last, 1024) }
 	steps := func(first, last int) string { return counting("step %d: loss 0.5", first, last, 1) }
 	params := map[string]float64{"n_timesteps": 4000, "n_steps": 32, "epochs": 4, "max_iters": 1000, "updates_per_epoch": 8}

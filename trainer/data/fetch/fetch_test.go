@@ -535,7 +535,7 @@ func TestFetchSeveralFiles(t *testing.T) {
 	}
 }
 
-func TestContentRange(t *testing.T) {
+func TestParseContentRange(t *testing.T) {
 	for _, c := range []struct {
 		header       string
 		first, total int64

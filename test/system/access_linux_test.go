@@ -173,8 +173,8 @@ command: [sh, -c, "echo I am $(id -u) and know $ANNAS_KEY; echo loss=1"]
 parameters: {x: {value: 1}}
 `
 
-// TestDoorsOfARun: Anna runs a sweep on a machine where Ben has an account, too. He tries each door. Nothing changes for her.
-func TestDoorsOfARun(t *testing.T) {
+// TestAccessToALocalRun: Anna runs a sweep on a machine where Ben has an account, too. He tries each door. Nothing changes for her.
+func TestAccessToALocalRun(t *testing.T) {
 	t.Parallel()
 	anna, ben := accounts(t)
 	run := anna.start("run", anna.writes("s.yaml", waiting), "--home", "h", "--http", "127.0.0.1:0", "--slots", "2")
@@ -242,8 +242,8 @@ func TestDoorsOfARun(t *testing.T) {
 	run.Wait().Want(t, 0).WantStdout(t, "best trial", "loss 1")
 }
 
-// TestDoorsOfALab: beside a coordinator with members, the page on loopback answers the coordinator's account, and members.
-func TestDoorsOfALab(t *testing.T) {
+// TestAccessToASharedCoordinator: beside a coordinator with members, the page on loopback answers the coordinator's account, and members.
+func TestAccessToASharedCoordinator(t *testing.T) {
 	t.Parallel()
 	anna, ben := accounts(t)
 	c := anna.start("coordinator", "--home", "lab", "--listen", "0.0.0.0:0", "--http", "127.0.0.1:0")
@@ -280,9 +280,9 @@ func TestDoorsOfALab(t *testing.T) {
 	}
 }
 
-// TestDoorsWithoutAccounts: where the system does not tell whose program connects, as in a container without accounts and on other
+// TestAccessWithoutAccounts: where the system does not tell whose program connects, as in a container without accounts and on other
 // systems, the key in the home decides.
-func TestDoorsWithoutAccounts(t *testing.T) {
+func TestAccessWithoutAccounts(t *testing.T) {
 	t.Parallel()
 	if err := exec.Command("unshare", "--user", "true").Run(); err != nil {
 		t.Skipf("containers without accounts are not allowed here: %v", err)

@@ -17,7 +17,7 @@ var curves = [3][3][3]float64{
 }
 
 // The usual lines of trainers leave no doubt: {e} is the epoch, {t} the training loss, {l} the loss on other data and {a} the accuracy.
-func TestTrainersLeaveNoDoubt(t *testing.T) {
+func TestTrainerOutputIsNotAmbiguous(t *testing.T) {
 	for _, c := range []struct{ metric, goal, lines string }{
 		{"val_loss", "minimize", "Epoch {e}/3\n100/100 ━━━━━━━━━━━━━━━━━━━━ 1s 3ms/step - accuracy: 0.9{e} - loss: {t} - val_accuracy: {a} - val_loss: {l}"},
 		{"val_accuracy", "maximize", "Epoch {e}/3\n100/100 - 1s - 3ms/step - accuracy: 0.9{e} - loss: {t} - val_accuracy: {a} - val_loss: {l}"},

@@ -46,7 +46,7 @@ func TestAFinalValueDoesNotRank(t *testing.T) {
 	run.WantStdout(t, "best trial: 1", "printed:    acc: 0.92")
 }
 
-func TestADoubtAboutACurveNamesItsWinner(t *testing.T) {
+func TestAnAmbiguousCurveNamesItsWinner(t *testing.T) {
 	t.Parallel()
 	const script = `for e in 1 2 3; do echo "epoch $e raw weights, acc: 0.$((8 - $1))$e"; echo "epoch $e averaged model gives acc: 0.$((4 + $1))$e"; done`
 	run, _ := scripted(t, script, accOfTwo)

@@ -13,8 +13,8 @@ import (
 	"swath/test/harness"
 )
 
-// TestLog: the audit log records every action with its user, even after the sweep is removed or when no coordinator is running.
-func TestLog(t *testing.T) {
+// TestAuditLog: the audit log records every action with its user, even after the sweep is removed or when no coordinator is running.
+func TestAuditLog(t *testing.T) {
 	dir := t.TempDir()
 	c, addr := harness.StartCoordinator(t, dir)
 	w := harness.StartWorker(t, addr, "--name", "box", "--gpus", "none")

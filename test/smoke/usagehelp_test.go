@@ -44,7 +44,7 @@ func TestCompletion(t *testing.T) {
 }
 
 // Command names from other tools lead to the matching swath command.
-func TestOtherWords(t *testing.T) {
+func TestCommandSynonyms(t *testing.T) {
 	t.Parallel()
 	for word, command := range map[string]string{
 		"list": "ls", "kill": "cancel", "delete": "rm", "show": "status", "agent": "worker", "Tail": "logs",

@@ -126,7 +126,7 @@ func TestRecordedOutputs(t *testing.T) {
 }
 
 // What users are asked about ambiguous output: the entry of the likeliest reading, and its best trial.
-func TestDoubts(t *testing.T) {
+func TestAmbiguousObjectives(t *testing.T) {
 	for _, c := range []struct {
 		metric string
 		goal   sweeps.Goal

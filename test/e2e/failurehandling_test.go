@@ -83,7 +83,7 @@ echo "ImportError: no module named torch" >&2; exit 1`, "parameters: {x: {distri
 
 // A worker that fails whatever it is given, and fast, neither eats the sweep nor has it paused:
 // it is excluded from the sweep, and its failed trials run elsewhere, uncharged.
-func TestBrokenWorkerIsSetAside(t *testing.T) {
+func TestBrokenWorkerIsQuarantined(t *testing.T) {
 	t.Parallel()
 	file, dir := shellSweep(t, "one-broken", `if [ -e "$SWATH_ARTIFACT_DIR/../../../../../broken" ]; then echo "CUDA error: no device" >&2; exit 1; fi
 while [ ! -e "$dir/go" ]; do sleep 0.02; done

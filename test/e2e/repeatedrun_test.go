@@ -14,9 +14,9 @@ import (
 	"swath/test/harness"
 )
 
-// TestAgain is the table of what the same command does: a row for each change since the first run, and a column for each state of its sweep. The
+// TestRepeatedRun is the table of what the same command does: a row for each change since the first run, and a column for each state of its sweep. The
 // program notes the trials that it runs. A cell says which trials run at the second command, and whether they are of a new sweep.
-func TestAgain(t *testing.T) {
+func TestRepeatedRun(t *testing.T) {
 	t.Parallel()
 	const (
 		program = "echo ${2#--x=} >> ran\n[ ! -e fail$2 ] || { rm fail$2; exit 1; }\n[ ! -e wait$2 ] || sleep 60\necho loss=${2#--x=} # 1\n"
@@ -108,7 +108,7 @@ func TestAgain(t *testing.T) {
 }
 
 // A file's sweep is the one that was run in the same directory, regardless of which names are taken.
-func TestAgainInAnotherDirectory(t *testing.T) {
+func TestRepeatedRunInAnotherDirectory(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	run := func(dir string, says ...string) {
