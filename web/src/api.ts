@@ -229,7 +229,8 @@ export interface Effect {
 // A score has one value, a setting was printed before training, and a renamed metric is shown as test_NAME.
 export type MetricKind = 'curve' | 'score' | 'setting' | 'renamed'
 
-export const isMeasured = ({ kind }: { kind?: MetricKind | undefined }): boolean => kind !== 'setting' && kind !== 'renamed'
+export const isMeasured = ({ kind }: { kind?: MetricKind | undefined }): boolean =>
+  kind !== 'setting' && kind !== 'renamed'
 
 export interface OtherMetric {
   kind?: MetricKind
@@ -350,7 +351,9 @@ async function ask(path: string, init?: RequestInit): Promise<Response> {
   try {
     r = await fetch(rooted(path), init)
   } catch {
-    throw new Error(isOffline() ? 'swath has exited. To make changes, run “swath ui”.' : 'The coordinator is not responding.')
+    throw new Error(
+      isOffline() ? 'swath has exited. To make changes, run “swath ui”.' : 'The coordinator is not responding.',
+    )
   }
   role = (r.headers.get('Swath-Role') as Role | null) ?? role
   person = decodeURIComponent(r.headers.get('Swath-Person') ?? '') || person
@@ -378,7 +381,8 @@ export interface Alive {
 }
 
 // poll asks who serves the dashboard now. Unlike get, it does not wait for a server.
-export const poll = async (signal: AbortSignal): Promise<Alive> => (await (await ask('/api/alive', { signal })).json()) as Alive
+export const poll = async (signal: AbortSignal): Promise<Alive> =>
+  (await (await ask('/api/alive', { signal })).json()) as Alive
 
 const own = { 'Content-Type': 'application/json' } // pages of other sites cannot send this: see rejectCrossSiteWrites in server.go
 
@@ -402,7 +406,7 @@ async function received(r: Response, tell?: (part: number) => void): Promise<Arr
   if (!tell || !r.body || size < large) return r.arrayBuffer()
   const all = new Uint8Array(size)
   const reader = r.body.getReader()
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const { done, value } = await reader.read()
     if (done) return all.buffer
     all.set(value, at)
@@ -412,7 +416,10 @@ async function received(r: Response, tell?: (part: number) => void): Promise<Arr
 }
 
 // numbers requests an answer that consists of a JSON header and columns of numbers.
-export async function numbers<T>(path: string, tell?: (part: number) => void): Promise<{ header: T; data: Float64Array }> {
+export async function numbers<T>(
+  path: string,
+  tell?: (part: number) => void,
+): Promise<{ header: T; data: Float64Array }> {
   const buffer = await request(async () => received(await ask(path), tell))
   const length = new DataView(buffer).getUint32(0, true)
   const header = JSON.parse(new TextDecoder().decode(new Uint8Array(buffer, 4, length))) as T
@@ -425,7 +432,10 @@ export const sweepPath = (name: string): string => '/api/sweeps/' + encodeURICom
 // sweep in the list beside its index. On the page of one sweep, the number is the index.
 const mostTrials = 2 ** 40
 export const numberOf = (place: number, index: number): number => place * mostTrials + index
-export const trialOf = (sweep: string, number: number): { sweep: string; index: number } => ({ sweep: sweep.split(',')[Math.floor(number / mostTrials)]!, index: number % mostTrials })
+export const trialOf = (sweep: string, number: number): { sweep: string; index: number } => ({
+  sweep: sweep.split(',')[Math.floor(number / mostTrials)]!,
+  index: number % mostTrials,
+})
 export const isJoint = (sweep: string): boolean => sweep.includes(',')
 
 // trialPath is the page of a trial, and trialName its name there.
@@ -439,7 +449,9 @@ export function trialName(of: string, number: number): string {
 }
 
 export const artifactPath = (sweep: string, a: Artifact): string =>
-  rooted(`${sweepPath(sweep)}/artifacts/${a.index}/${a.name.split('/').map(encodeURIComponent).join('/')}?saved=${encodeURIComponent(a.saved)}`)
+  rooted(
+    `${sweepPath(sweep)}/artifacts/${a.index}/${a.name.split('/').map(encodeURIComponent).join('/')}?saved=${encodeURIComponent(a.saved)}`,
+  )
 
 export const query = (values: Record<string, string | number | undefined>): string => {
   const p = new URLSearchParams()

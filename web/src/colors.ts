@@ -26,7 +26,13 @@ const light: Colors = {
   running: '#4686ac',
   diverged: '#c2410c',
   failed: '#b3300c',
-  ramp: [[135, 142, 148], [106, 141, 164], [62, 117, 158], [22, 82, 130], [9, 38, 78]],
+  ramp: [
+    [135, 142, 148],
+    [106, 141, 164],
+    [62, 117, 158],
+    [22, 82, 130],
+    [9, 38, 78],
+  ],
   series: ['#0072b2', '#d55e00', '#009e73', '#cc79a7', '#8a6d00', '#2e8fc4', '#4d4d4d', '#7a3db8'],
 }
 
@@ -41,7 +47,13 @@ const dark: Colors = {
   running: '#4b93bb',
   diverged: '#ff9d5c',
   failed: '#ff9075',
-  ramp: [[104, 110, 118], [88, 122, 146], [72, 148, 186], [116, 192, 226], [214, 240, 252]],
+  ramp: [
+    [104, 110, 118],
+    [88, 122, 146],
+    [72, 148, 186],
+    [116, 192, 226],
+    [214, 240, 252],
+  ],
   series: ['#56b4e9', '#e69f00', '#2fbf94', '#e39cc6', '#f0e442', '#4a90d9', '#c9c9c9', '#b48ae0'],
 }
 
@@ -83,7 +95,8 @@ export function onPaper(draw: () => void): void {
 export function rampAt(part: number): [number, number, number] {
   const at = Math.min(1, Math.max(0, part)) * (colors.ramp.length - 1)
   const i = Math.min(Math.floor(at), colors.ramp.length - 2)
-  const mix = (k: 0 | 1 | 2) => Math.round(colors.ramp[i]![k] + (at - i) * (colors.ramp[i + 1]![k] - colors.ramp[i]![k]))
+  const mix = (k: 0 | 1 | 2) =>
+    Math.round(colors.ramp[i]![k] + (at - i) * (colors.ramp[i + 1]![k] - colors.ramp[i]![k]))
   return [mix(0), mix(1), mix(2)]
 }
 
@@ -95,7 +108,11 @@ export function hueAt(category: number): [number, number, number] {
 
 // onTop is the color for text on a color: black or white, whichever has more contrast.
 export function onTop(color: [number, number, number]): string {
-  const [r, g, b] = color.map((v) => (v <= 10 ? v / 3294.6 : ((v / 255 + 0.055) / 1.055) ** 2.4)) as [number, number, number]
+  const [r, g, b] = color.map((v) => (v <= 10 ? v / 3294.6 : ((v / 255 + 0.055) / 1.055) ** 2.4)) as [
+    number,
+    number,
+    number,
+  ]
   return 0.2126 * r + 0.7152 * g + 0.0722 * b > 0.179 ? '#000000' : '#ffffff'
 }
 

@@ -21,7 +21,18 @@ export interface Column {
 
 // nameOf is the name that pages show. The column's own name is for filters.
 export const nameOf = (c: Column): string =>
-  ({ index: 'trial', duration_s: 'duration' })[c.name] ?? (c.of === 'best' ? (called(c.label) === c.label ? `best ${c.label}` : called(c.label)) : c.of === 'last_step' ? `last ${stepName()}` : c.of === 'at_best' ? `${called(c.label)} at the best ${stepName()}` : c.name === `metrics.${c.label}` ? `last ${called(c.label)}` : (c.short ?? called(c.label))) // a parameter may have the name of a metric
+  ({ index: 'trial', duration_s: 'duration' })[c.name] ??
+  (c.of === 'best'
+    ? called(c.label) === c.label
+      ? `best ${c.label}`
+      : called(c.label)
+    : c.of === 'last_step'
+      ? `last ${stepName()}`
+      : c.of === 'at_best'
+        ? `${called(c.label)} at the best ${stepName()}`
+        : c.name === `metrics.${c.label}`
+          ? `last ${called(c.label)}`
+          : (c.short ?? called(c.label))) // a parameter may have the name of a metric
 
 const shown = new WeakMap<string[], string[]>()
 
@@ -35,7 +46,8 @@ export function textsOf(c: Column): string[] | undefined {
 
 // byImportance puts the parameters that matter first, and the seed last.
 export function byImportance<T extends { label: string }>(columns: T[], important: string[]): T[] {
-  const rank = (c: T) => (c.label === 'seed' ? Infinity : important.includes(c.label) ? important.indexOf(c.label) : important.length)
+  const rank = (c: T) =>
+    c.label === 'seed' ? Infinity : important.includes(c.label) ? important.indexOf(c.label) : important.length
   return [...columns].sort((a, b) => (rank(a) === rank(b) ? 0 : rank(a) - rank(b)))
 }
 
@@ -43,6 +55,7 @@ export function byImportance<T extends { label: string }>(columns: T[], importan
 // with a digit in their name come last, because there is often one for each layer.
 export function telling(metrics: string[], objective = ''): string[] {
   const end = objective.split('/').pop()!
-  const rank = (m: string) => (m === objective ? 0 : /loss/i.test(m) || (end && m.endsWith(end)) ? 1 : /\d/.test(m) || m === 'epoch' ? 3 : 2)
+  const rank = (m: string) =>
+    m === objective ? 0 : /loss/i.test(m) || (end && m.endsWith(end)) ? 1 : /\d/.test(m) || m === 'epoch' ? 3 : 2
   return [...metrics].sort((a, b) => rank(a) - rank(b))
 }

@@ -13,12 +13,14 @@ interface Part {
   texts?: string[]
 }
 
-const word = /\s*(?:(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|"([^"\\]*)"|([\p{L}_][\p{L}\p{N}_.]*(?:\["[^"\\]*"\])?|&&|\|\||[<>=!]=|[-+*/()<>!,[\]]))\s*/uy
+const word =
+  /\s*(?:(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|"([^"\\]*)"|([\p{L}_][\p{L}\p{N}_.]*(?:\["[^"\\]*"\])?|&&|\|\||[<>=!]=|[-+*/()<>!,[\]]))\s*/uy
 
 type Both = (a: number, b: number) => boolean | number
 
 // near reports whether numbers differ only by errors of rounding: 0.30000000000000004 is shown as 0.3. Whole numbers have none.
-const near = (a: number, b: number): boolean => a === b || (Math.abs(a - b) <= 4e-15 * Math.min(Math.abs(a), Math.abs(b)) && (a % 1 !== 0 || b % 1 !== 0))
+const near = (a: number, b: number): boolean =>
+  a === b || (Math.abs(a - b) <= 4e-15 * Math.min(Math.abs(a), Math.abs(b)) && (a % 1 !== 0 || b % 1 !== 0))
 
 const signs: Record<string, Both> = {
   '<': (a, b) => a < b && !near(a, b),
@@ -75,8 +77,16 @@ function compare(a: Part, sign: string, b: Part): Part {
 export const meant = (where: string, columns?: Map<string, Column>): string =>
   where
     .replace(/"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|[<>=!]=|=/g, (part) => (part === '=' ? '==' : part))
-    .replace(/"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|([\p{L}_][\p{L}\p{N}_.]*)(\s*[=!]=\s*)([\p{L}_][\p{L}\p{N}_./-]*)/gu, (all, name?: string, sign?: string, word = '') =>
-      name && columns?.get(name)?.texts?.includes(word) && !columns.has(word) && !['true', 'false', 'null', 'nil'].includes(word) ? `${name}${sign}"${word}"` : all)
+    .replace(
+      /"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|([\p{L}_][\p{L}\p{N}_.]*)(\s*[=!]=\s*)([\p{L}_][\p{L}\p{N}_./-]*)/gu,
+      (all, name?: string, sign?: string, word = '') =>
+        name &&
+        columns?.get(name)?.texts?.includes(word) &&
+        !columns.has(word) &&
+        !['true', 'false', 'null', 'nil'].includes(word)
+          ? `${name}${sign}"${word}"`
+          : all,
+    )
 
 // compared returns a 1 for each row for which the expression is true. It returns null if the page cannot evaluate the expression.
 export function compared(where: string, columns: Map<string, Column>, rows: number): Uint8Array | null {
@@ -93,8 +103,20 @@ export function compared(where: string, columns: Map<string, Column>, rows: numb
     for (let sign = take(...list); sign; sign = take(...list)) a = join(a, part(), kind, kind, both(sign))
     return a
   }
-  const either = (): Part => chain(() => chain(comparison, ['&&', 'and'], 'truth', () => (a, b) => a && b), ['||', 'or'], 'truth', () => (a, b) => a || b)
-  const sum = () => chain(() => chain(single, ['*', '/'], 'number', (s) => signs[s]!), ['+', '-'], 'number', (s) => signs[s]!)
+  const either = (): Part =>
+    chain(
+      () => chain(comparison, ['&&', 'and'], 'truth', () => (a, b) => a && b),
+      ['||', 'or'],
+      'truth',
+      () => (a, b) => a || b,
+    )
+  const sum = () =>
+    chain(
+      () => chain(single, ['*', '/'], 'number', (s) => signs[s]!),
+      ['+', '-'],
+      'number',
+      (s) => signs[s]!,
+    )
   const comparison = (): Part => {
     const a = sum()
     const sign = take('<', '<=', '>', '>=', '==', '!=', ...Object.keys(searches))

@@ -20,7 +20,13 @@ interface Header {
 export const fewPoints = 200 // of a curve, unless a part of it is enlarged
 
 // loadCurves loads the curves of trials over the steps, over the time, or over another metric, such as the number of tokens.
-export async function loadCurves(sweep: string, metric: string, trials: number[], axis: string, points = fewPoints): Promise<Curve[]> {
+export async function loadCurves(
+  sweep: string,
+  metric: string,
+  trials: number[],
+  axis: string,
+  points = fewPoints,
+): Promise<Curve[]> {
   const parts = new Map<string, number[]>() // the indices of each sweep
   for (const t of trials) {
     const { sweep: name, index } = trialOf(sweep, t)
@@ -31,8 +37,12 @@ export async function loadCurves(sweep: string, metric: string, trials: number[]
     throw e
   }
   const load = async (name: string, indices: number[]) => {
-    const ask = (metric: string) => numbers<Header>(sweepPath(name) + '/curves' + query({ metric, points, trials: ranges(indices) }))
-    const [{ header, data }, along] = await Promise.all([ask(metric), axis === 'step' || axis === 'time' ? null : ask(axis)])
+    const ask = (metric: string) =>
+      numbers<Header>(sweepPath(name) + '/curves' + query({ metric, points, trials: ranges(indices) }))
+    const [{ header, data }, along] = await Promise.all([
+      ask(metric),
+      axis === 'step' || axis === 'time' ? null : ask(axis),
+    ])
     let out = split(header, data, axis === 'time' ? 2 : 0, metric)
     if (along) {
       const of = new Map(split(along.header, along.data, 0, axis).map((c) => [c.index, c]))
@@ -51,7 +61,9 @@ function over(c: Curve, along: Curve | undefined): Curve[] {
   const at = c.x.map((step) => valueAt(along, step))
   const places = [...at.keys()].filter((i) => Number.isFinite(at[i]))
   if (places.some((p, i) => i > 0 && at[p]! < at[places[i - 1]!]!)) places.sort((a, b) => at[a]! - at[b]!)
-  return places.length > 0 ? [{ ...c, x: Float64Array.from(places, (i) => at[i]!), y: Float64Array.from(places, (i) => c.y[i]!) }] : []
+  return places.length > 0
+    ? [{ ...c, x: Float64Array.from(places, (i) => at[i]!), y: Float64Array.from(places, (i) => c.y[i]!) }]
+    : []
 }
 
 // split divides the columns of an answer into curves. Column 0 has the steps, column 1 the values, column 2 the times.
@@ -60,7 +72,12 @@ function split(header: Header, data: Float64Array, column: number, metric: strin
   let from = 0
   return header.curves.map((c) => {
     const to = from + c.points
-    const curve = bounded({ index: c.index, all: c.all, x: data.subarray(column * total + from, column * total + to), y: Float64Array.from(times(data.subarray(value * total + from, value * total + to), factorOf(metric))) })
+    const curve = bounded({
+      index: c.index,
+      all: c.all,
+      x: data.subarray(column * total + from, column * total + to),
+      y: Float64Array.from(times(data.subarray(value * total + from, value * total + to), factorOf(metric))),
+    })
     from = to
     return curve
   })
@@ -81,7 +98,7 @@ function bounded(c: Pick<Curve, 'index' | 'all' | 'x' | 'y'>): Curve {
 export function ranges(indices: number[]): string {
   const sorted = [...indices].sort((a, b) => a - b)
   const out: string[] = []
-  for (let i = 0; i < sorted.length; ) {
+  for (let i = 0; i < sorted.length;) {
     let j = i
     while (sorted[j + 1] === sorted[j]! + 1) j++
     out.push(i === j ? `${sorted[i]}` : `${sorted[i]}-${sorted[j]}`)
@@ -131,7 +148,8 @@ export function columnsOf(c: Curve, low: number, high: number, count: number, lo
     y1 = log ? Math.log(c.y[i]!) : c.y[i]!
     const slope = (y1 - y0) / (x1 - x0)
     if (slope - slope !== 0) continue // a gap: a value is NaN, infinite, or 0 on a logarithmic axis
-    for (let x = Math.max(0, Math.ceil(x0)), end = Math.min(count - 1, x1); x <= end; x++) values[x] = y0 + slope * (x - x0)
+    for (let x = Math.max(0, Math.ceil(x0)), end = Math.min(count - 1, x1); x <= end; x++)
+      values[x] = y0 + slope * (x - x0)
   }
   columns.set(c, { low, high, log, values })
   return values
@@ -182,12 +200,34 @@ export interface Means<M = Mean> {
 
 // loadMeans asks the coordinator for mean curves, which are the same in figures and reports. They are drawn over the steps, or over the mean
 // time or the mean of another metric at each step.
-export async function loadMeans(sweep: string, metric: string, axis: string, by: string[], median: boolean, where: string): Promise<Means> {
+export async function loadMeans(
+  sweep: string,
+  metric: string,
+  axis: string,
+  by: string[],
+  median: boolean,
+  where: string,
+): Promise<Means> {
   const ask = (metric: string, times = '') =>
-    numbers<Means<{ trials: number[]; count: number; points: number }>>(sweepPath(sweep) + '/means' + query({ metric, where, times, middle: median ? 'median' : '' }) + by.map((name) => `&by=${encodeURIComponent(name)}`).join(''))
-  const [{ header, data }, along] = await Promise.all([ask(metric), axis === 'step' ? null : axis === 'time' ? ask(metric, 'true') : ask(axis)])
-  const curves = ({ means }: typeof header) => ({ curves: means.map((m) => ({ index: m.trials[0]!, points: m.points, all: m.points })) })
+    numbers<Means<{ trials: number[]; count: number; points: number }>>(
+      sweepPath(sweep) +
+        '/means' +
+        query({ metric, where, times, middle: median ? 'median' : '' }) +
+        by.map((name) => `&by=${encodeURIComponent(name)}`).join(''),
+    )
+  const [{ header, data }, along] = await Promise.all([
+    ask(metric),
+    axis === 'step' ? null : axis === 'time' ? ask(metric, 'true') : ask(axis),
+  ])
+  const curves = ({ means }: typeof header) => ({
+    curves: means.map((m) => ({ index: m.trials[0]!, points: m.points, all: m.points })),
+  })
   const of = along && new Map(split(curves(along.header), along.data, 0, axis).map((c) => [c.index, c]))
-  const [mean, low, high] = [1, 2, 3].map((y) => split(curves(header), data, 0, metric, y).map((c) => (of ? over(c, of.get(c.index))[0] : c)))
-  return { ...header, means: header.means.flatMap((m, i) => (mean![i] ? { ...m, mean: mean![i]!, low: low![i]!, high: high![i]! } : [])) }
+  const [mean, low, high] = [1, 2, 3].map((y) =>
+    split(curves(header), data, 0, metric, y).map((c) => (of ? over(c, of.get(c.index))[0] : c)),
+  )
+  return {
+    ...header,
+    means: header.means.flatMap((m, i) => (mean![i] ? { ...m, mean: mean![i]!, low: low![i]!, high: high![i]! } : [])),
+  }
 }

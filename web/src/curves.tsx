@@ -3,10 +3,36 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isOver, trialName } from './api'
 import { colors } from './colors'
-import { type Curve, type Mean, type Means, columnsOf, diverged, fewPoints, loadCurves, loadMeans, smooth, valueAt } from './curvedata'
+import {
+  type Curve,
+  type Mean,
+  type Means,
+  columnsOf,
+  diverged,
+  fewPoints,
+  loadCurves,
+  loadMeans,
+  smooth,
+  valueAt,
+} from './curvedata'
 import { type Column, byImportance, nameOf } from './column'
 import { Density, pictureOf } from './density'
-import { Check, type Drag, Figure, type Frame, Over, Select, Smoothing, axes, bubble, cut, letter, noteOutside, placeOn, told } from './figure'
+import {
+  Check,
+  type Drag,
+  Figure,
+  type Frame,
+  Over,
+  Select,
+  Smoothing,
+  axes,
+  bubble,
+  cut,
+  letter,
+  noteOutside,
+  placeOn,
+  told,
+} from './figure'
 import { number, plural, whole } from './format'
 import { called, stepNameOf } from './labels'
 import { Kind, type Model, byBest } from './model'
@@ -50,50 +76,80 @@ export function Curves({ model, important, metrics }: { model: Model; important:
   const shown = useRef('') // what the loaded curves are of
   const means = useRef<Means & { by: Column[] }>({ means: [], of: 0, left: 0, by: [] })
   const [where] = useView('where', '')
-  const groupedBy = model.parameters.filter((p) => (by === bySeeds ? !model.averaged.includes(p) : p.label === by || p.label === and))
+  const groupedBy = model.parameters.filter((p) =>
+    by === bySeeds ? !model.averaged.includes(p) : p.label === by || p.label === and,
+  )
   const drawn = useRef<{ frame: Frame; x: Scale; y: Scale; curves: Curve[]; bands: Group[] } | null>(null)
 
   // Load the curves that are missing, and load those of running trials again when there is new data.
   useEffect(() => {
     const got = curves.current
     const what = [model.sweep, metric, axis, by !== ''].join()
-    if (shown.current !== what) { // else the same curves get more points
+    if (shown.current !== what) {
+      // else the same curves get more points
       got.clear()
       setLoaded(false)
     }
     shown.current = what
     const final = new Map<number, number>() // by index of the trial: the attempt whose complete curve is loaded
-    const pace = new Pace(async () => {
-      if (by) {
-        try {
-          const found = await loadMeans(model.sweep, metric, axis, groupedBy.map((p) => p.label), middle === 'median', model.expression(where))
-          if (gone) return
-          means.current = { ...found, by: groupedBy }
-          setError('')
-        } catch (e) {
-          setError((e as Error).message)
+    const pace = new Pace(
+      async () => {
+        if (by) {
+          try {
+            const found = await loadMeans(
+              model.sweep,
+              metric,
+              axis,
+              groupedBy.map((p) => p.label),
+              middle === 'median',
+              model.expression(where),
+            )
+            if (gone) return
+            means.current = { ...found, by: groupedBy }
+            setError('')
+          } catch (e) {
+            setError((e as Error).message)
+          }
+          setLoaded(true)
+          return redraw((n) => n + 1)
+        }
+        const rows =
+          model.rows <= mostDrawn
+            ? Array.from({ length: model.rows }, (_, i) => i)
+            : [...model.ranked().subarray(0, mostDrawn)]
+        const attempts = model.column('attempts').values
+        const wanted = rows.map((row) => ({
+          index: model.index(row),
+          over: isOver(model.state(row)),
+          attempt: attempts[row]!,
+        }))
+        const missing = wanted.filter((t) => !t.over || final.get(t.index) !== t.attempt) // a trial may run again
+        if (missing.length > 0 && metric) {
+          try {
+            const list = await loadCurves(
+              model.sweep,
+              metric,
+              model.having(
+                metric,
+                missing.map((t) => t.index),
+              ),
+              axis,
+              points,
+            )
+            if (gone) return
+            for (const c of list) got.set(c.index, c)
+            for (const t of missing) if (t.over) final.set(t.index, t.attempt)
+            setError('')
+          } catch (e) {
+            setError((e as Error).message)
+          }
         }
         setLoaded(true)
-        return redraw((n) => n + 1)
-      }
-      const rows = model.rows <= mostDrawn ? Array.from({ length: model.rows }, (_, i) => i) : [...model.ranked().subarray(0, mostDrawn)]
-      const attempts = model.column('attempts').values
-      const wanted = rows.map((row) => ({ index: model.index(row), over: isOver(model.state(row)), attempt: attempts[row]! }))
-      const missing = wanted.filter((t) => !t.over || final.get(t.index) !== t.attempt) // a trial may run again
-      if (missing.length > 0 && metric) {
-        try {
-          const list = await loadCurves(model.sweep, metric, model.having(metric, missing.map((t) => t.index)), axis, points)
-          if (gone) return
-          for (const c of list) got.set(c.index, c)
-          for (const t of missing) if (t.over) final.set(t.index, t.attempt)
-          setError('')
-        } catch (e) {
-          setError((e as Error).message)
-        }
-      }
-      setLoaded(true)
-      redraw((n) => n + 1)
-    }, 50, 'points')
+        redraw((n) => n + 1)
+      },
+      50,
+      'points',
+    )
     let gone = false
     void pace.run()
     const off = model.on((what) => {
@@ -120,29 +176,61 @@ export function Curves({ model, important, metrics }: { model: Model; important:
     return list.sort((a, b) => shade[model.row(a.index)]! - shade[model.row(b.index)]!).slice(-mostDrawn)
   }
 
-  const lastSteps = (by ? means.current.means.map((m) => m.mean) : [...curves.current.values()]).map((c) => c.x[c.x.length - 1] ?? 0)
+  const lastSteps = (by ? means.current.means.map((m) => m.mean) : [...curves.current.values()]).map(
+    (c) => c.x[c.x.length - 1] ?? 0,
+  )
   const steps = stepNameOf(metric === model.objective || axis !== 'step' ? 0 : Math.max(0, ...lastSteps), model.longest)
 
   const paint = useMemo(
     () => (pen: Pen, width: number, height: number) => {
       const list = by ? [] : visible().map((c) => smooth(c, Number(weight)))
       const bands = by ? groupsOf(model, means.current.means, means.current.by, Number(weight), by === bySeeds) : []
-      const { x, y, beyond } = scales(list, bands, zoom, log === 'y', range === 'full' ? null : (trial) => matters(model, model.row(trial)))
+      const { x, y, beyond } = scales(
+        list,
+        bands,
+        zoom,
+        log === 'y',
+        range === 'full' ? null : (trial) => matters(model, model.row(trial)),
+      )
       if (list.length + bands.length === 0) {
         drawn.current = null
         pen.fillStyle = colors.quiet
         pen.textAlign = 'center'
-        pen.fillText(model.rows === 0 ? 'No trial has started yet.' : !loaded ? 'Loading…' : `No values of ${cut(metric || 'a metric', 30)} yet.`, width / 2, height / 2)
+        pen.fillText(
+          model.rows === 0
+            ? 'No trial has started yet.'
+            : !loaded
+              ? 'Loading…'
+              : `No values of ${cut(metric || 'a metric', 30)} yet.`,
+          width / 2,
+          height / 2,
+        )
         return
       }
       const color = painterOf(model)
       const names = bands.length
         ? bands.filter((b) => !b.behind).map((b) => ({ ...b, end: b.mean.y }))
         : list.length > 1 && list.length <= fewNames && !narrow()
-          ? list.map((c) => ({ text: trialName(model.sweep, c.index), color: color(model.row(c.index)), dash: [], end: c.y }))
+          ? list.map((c) => ({
+              text: trialName(model.sweep, c.index),
+              color: color(model.row(c.index)),
+              dash: [],
+              end: c.y,
+            }))
           : []
-      const letters = Math.min(Math.max(0, ...names.map((n) => n.text.length)), Math.floor(width / (narrow() ? 3 : 4) / letter))
-      const frame = axes(pen, width - (letters ? letters * letter + sample + 8 : 0), height, x, y, axis === 'time' ? 'seconds since the start' : axis === 'step' ? steps : called(axis), called(metric))
+      const letters = Math.min(
+        Math.max(0, ...names.map((n) => n.text.length)),
+        Math.floor(width / (narrow() ? 3 : 4) / letter),
+      )
+      const frame = axes(
+        pen,
+        width - (letters ? letters * letter + sample + 8 : 0),
+        height,
+        x,
+        y,
+        axis === 'time' ? 'seconds since the start' : axis === 'step' ? steps : called(axis),
+        called(metric),
+      )
       drawn.current = { frame, x, y, curves: list, bands }
       pen.save()
       pen.beginPath()
@@ -153,7 +241,10 @@ export function Curves({ model, important, metrics }: { model: Model; important:
       else {
         if (list.length > fewCurves) crowd(pen, model, list, frame, x, y)
         const of = new Map(list.map((c) => [model.row(c.index), c]))
-        for (const row of backToFront(model, [...of.keys()].filter((r) => list.length <= fewCurves || standsOut(model, r)))) {
+        for (const row of backToFront(
+          model,
+          [...of.keys()].filter((r) => list.length <= fewCurves || standsOut(model, r)),
+        )) {
           const [c, front] = [of.get(row)!, standsOut(model, row)]
           pen.lineWidth = front ? 2 : list.length > 200 || model.color === byBest ? 1 : 1.5
           pen.globalAlpha = list.length > 100 && !front ? 0.7 : 1
@@ -186,7 +277,10 @@ export function Curves({ model, important, metrics }: { model: Model; important:
       return
     }
     const chosen = (index: number) => model.selected.has(index) || model.row(index) === model.hover
-    const named = [...d.curves.filter((c) => chosen(c.index)), ...d.bands.filter((b) => b.trials.some(chosen)).map((b) => b.mean)]
+    const named = [
+      ...d.curves.filter((c) => chosen(c.index)),
+      ...d.bands.filter((b) => b.trials.some(chosen)).map((b) => b.mean),
+    ]
     for (const c of named) {
       pen.strokeStyle = colors.paper
       pen.lineWidth = 5
@@ -197,7 +291,9 @@ export function Curves({ model, important, metrics }: { model: Model; important:
     }
     const c = d.curves.find((c) => model.row(c.index) === model.hover)
     if (!c || c.x.length === 0) return
-    const at = pointer.current ? Math.min(Math.max(d.x.value((pointer.current - d.frame.x) / d.frame.w), c.x[0]!), c.x[c.x.length - 1]!) : c.x[c.x.length - 1]!
+    const at = pointer.current
+      ? Math.min(Math.max(d.x.value((pointer.current - d.frame.x) / d.frame.w), c.x[0]!), c.x[c.x.length - 1]!)
+      : c.x[c.x.length - 1]!
     const v = valueAt(c, at)
     const px = d.frame.x + d.frame.w * d.x.at(at)
     const py = d.frame.y + d.frame.h * (1 - d.y.at(v))
@@ -207,7 +303,9 @@ export function Curves({ model, important, metrics }: { model: Model; important:
     pen.fill()
     bubble(pen, width, px, Math.min(Math.max(py, d.frame.y + 30), d.frame.y + d.frame.h), [
       `${trialName(model.sweep, c.index)}: ${number(v)} at ${placeOn(axis, at, steps)}`,
-      ...byImportance(model.parameters, important).slice(0, 4).map((p) => told(nameOf(p), model.text(p, model.row(c.index)))),
+      ...byImportance(model.parameters, important)
+        .slice(0, 4)
+        .map((p) => told(nameOf(p), model.text(p, model.row(c.index)))),
     ])
   }
 
@@ -239,13 +337,18 @@ export function Curves({ model, important, metrics }: { model: Model; important:
     const zoomed = pair(x(drag.x0), x(drag.x1))
     setZoom({ x: zoomed, y: pair(y(drag.y0), y(drag.y1)) })
     // The part is as detailed as the whole was.
-    if (thinned) setPoints(Math.round(Math.min((points * (d.x.high - d.x.low)) / (zoomed[1] - zoomed[0]), mostPoints / d.curves.length)))
+    if (thinned)
+      setPoints(
+        Math.round(Math.min((points * (d.x.high - d.x.low)) / (zoomed[1] - zoomed[0]), mostPoints / d.curves.length)),
+      )
   }
 
   const varying = model.parameters.map((p) => p.label)
   const named = model.parameters.map((p): [string, string] => [p.label, nameOf(p)])
   const others = by ? means.current.of - mostDrawn : model.passing - mostDrawn
-  const lost = by ? means.current.left : [...curves.current.values()].filter((c) => model.mask[model.row(c.index)] && diverged(c)).length
+  const lost = by
+    ? means.current.left
+    : [...curves.current.values()].filter((c) => model.mask[model.row(c.index)] && diverged(c)).length
   const thinned = [...curves.current.values()].some((c) => c.all > c.x.length)
   return (
     <Figure
@@ -258,33 +361,62 @@ export function Curves({ model, important, metrics }: { model: Model; important:
       over={over}
       move={move}
       leave={() => model.setHover(-1)}
-      click={() => { if (model.hover >= 0) model.toggle(model.hover) }}
+      click={() => {
+        if (model.hover >= 0) model.toggle(model.hover)
+      }}
       drop={drop}
       reset={() => setZoom(null)}
       controls={
         <>
-          {metrics.length > 1 && <Select label="metric" value={metric} options={metrics.map((m) => [m, called(m)])} choose={setMetric} />}
+          {metrics.length > 1 && (
+            <Select label="metric" value={metric} options={metrics.map((m) => [m, called(m)])} choose={setMetric} />
+          )}
           <Over axis={axis} steps={steps} metrics={metrics.filter((m) => m !== metric)} choose={setAxis} />
           {varying.length > 0 && (
             <Select
               label="mean by"
               value={grouping}
-              options={['none', ...(model.averaged.length > 0 && model.tuned.length > 0 ? [[bySeeds, 'configuration'] as [string, string]] : []), ...named]}
+              options={[
+                'none',
+                ...(model.averaged.length > 0 && model.tuned.length > 0
+                  ? [[bySeeds, 'configuration'] as [string, string]]
+                  : []),
+                ...named,
+              ]}
               choose={setBy}
             />
           )}
-          {by !== '' && by !== bySeeds && varying.length > 2 && <Select label="and" value={and} options={[['', 'nothing else'], ...named.filter(([v]) => v !== by)]} choose={setAnd} />}
-          {by !== '' && <Check label="median" value={middle === 'median'} choose={(v) => setMiddle(v ? 'median' : 'mean')} />}
+          {by !== '' && by !== bySeeds && varying.length > 2 && (
+            <Select
+              label="and"
+              value={and}
+              options={[['', 'nothing else'], ...named.filter(([v]) => v !== by)]}
+              choose={setAnd}
+            />
+          )}
+          {by !== '' && (
+            <Check label="median" value={middle === 'median'} choose={(v) => setMiddle(v ? 'median' : 'mean')} />
+          )}
           <Smoothing weight={weight} choose={setWeight} />
           <Check label="log" value={log === 'y'} choose={(v) => setLog(v ? 'y' : '')} />
           <Check label="full range" value={range === 'full'} choose={(v) => setRange(v ? 'full' : '')} />
-          {zoom && <button class="quiet" onClick={() => setZoom(null)}>reset zoom</button>}
+          {zoom && (
+            <button class="quiet" onClick={() => setZoom(null)}>
+              reset zoom
+            </button>
+          )}
         </>
       }
       note={
         error ||
-        (others <= 0 ? '' : by ? `The means are of a random sample of ${whole(mostDrawn)} of ${whole(means.current.of)} trials.` : `Only the best ${whole(mostDrawn)} of ${whole(model.passing)} trials are drawn. Use the filter to see others.`) +
-          (lost > 0 ? ` ${plural(lost, 'trial')} diverged${by ? ' or ended early (excluded from the means)' : ' (marked with a cross)'}.` : '') +
+        (others <= 0
+          ? ''
+          : by
+            ? `The means are of a random sample of ${whole(mostDrawn)} of ${whole(means.current.of)} trials.`
+            : `Only the best ${whole(mostDrawn)} of ${whole(model.passing)} trials are drawn. Use the filter to see others.`) +
+          (lost > 0
+            ? ` ${plural(lost, 'trial')} diverged${by ? ' or ended early (excluded from the means)' : ' (marked with a cross)'}.`
+            : '') +
           (thinned ? ' Long curves are downsampled, keeping their extremes.' : '')
       }
     />
@@ -299,7 +431,8 @@ function crowd(pen: Pen, model: Model, curves: Curve[], f: Frame, x: Scale, y: S
   const picture = pictureOf(layersOf(model, Int32Array.from(of.keys())), (rows) => {
     const d = new Density(Math.ceil(f.w / 2), Math.floor(f.h)) // half the width takes half the time, and looks the same
     const scale = -d.height / (high - low)
-    for (const row of rows) d.curve(columnsOf(of.get(row)!, x.low, x.high, d.width, y.log), -high * scale, scale, Math.max(0, shade[row]!))
+    for (const row of rows)
+      d.curve(columnsOf(of.get(row)!, x.low, x.high, d.width, y.log), -high * scale, scale, Math.max(0, shade[row]!))
     return d
   })
   pen.drawImage(picture, f.x, f.y, 2 * picture.width, picture.height)
@@ -321,7 +454,8 @@ function line(pen: Pen, f: Frame, x: Scale, y: Scale, xs: Float64Array, ys: Floa
   }
   pen.stroke()
   const end = ys.findLastIndex(Number.isFinite)
-  if (end >= 0 && end < ys.length - 1) { // it diverged
+  if (end >= 0 && end < ys.length - 1) {
+    // it diverged
     const [px, py] = [f.x + f.w * x.at(xs[end]!), f.y + f.h * (1 - y.at(ys[end]!))]
     pen.beginPath()
     for (const s of [1, -1]) {
@@ -353,8 +487,13 @@ function groupsOf(model: Model, means: Mean[], columns: Column[], weight: number
   const rows = means.map((m) => m.trials.map((t) => model.row(t)))
   const color = painterOf(model)
   // A configuration has the same color as its trials have in the other views.
-  const asTrial = (row: number) => ({ color: standsOut(model, row) ? color(row) : colors.quiet, dash: model.isBaseline(row) ? baselineDash : [], behind: !standsOut(model, row) })
-  const style = configurations && model.color === byBest ? (i: number) => asTrial(rows[i]![0]!) : stylesOf(model, columns, rows)
+  const asTrial = (row: number) => ({
+    color: standsOut(model, row) ? color(row) : colors.quiet,
+    dash: model.isBaseline(row) ? baselineDash : [],
+    behind: !standsOut(model, row),
+  })
+  const style =
+    configurations && model.color === byBest ? (i: number) => asTrial(rows[i]![0]!) : stylesOf(model, columns, rows)
   return means.map((m, i) => ({
     ...m,
     ...style(i),
@@ -367,17 +506,32 @@ function groupsOf(model: Model, means: Mean[], columns: Column[], weight: number
 
 // stylesOf chooses colors and dashes that tell groups apart. Up to eight groups have a color each. Of more groups, one parameter has
 // the colors and the other one the dashes. If that is not enough, the best groups have colors, and the others are gray.
-function stylesOf(model: Model, columns: Column[], groups: number[][]): (i: number) => Pick<Group, 'color' | 'dash' | 'behind'> {
+function stylesOf(
+  model: Model,
+  columns: Column[],
+  groups: number[][],
+): (i: number) => Pick<Group, 'color' | 'dash' | 'behind'> {
   const { series } = colors
   if (groups.length <= series.length) return (i) => ({ color: series[i]!, dash: [], behind: false })
-  const [hue, dash] = columns.map((c) => ({ c, of: [...new Set(groups.map(([r]) => c.values[r!]!))] })).sort((a, b) => b.of.length - a.of.length)
-  if (columns.length === 2 && groups.length <= mostStyled && hue!.of.length <= series.length && dash!.of.length <= dashes.length) {
+  const [hue, dash] = columns
+    .map((c) => ({ c, of: [...new Set(groups.map(([r]) => c.values[r!]!))] }))
+    .sort((a, b) => b.of.length - a.of.length)
+  if (
+    columns.length === 2 &&
+    groups.length <= mostStyled &&
+    hue!.of.length <= series.length &&
+    dash!.of.length <= dashes.length
+  ) {
     const place = ({ c, of }: { c: Column; of: number[] }, i: number) => of.indexOf(c.values[groups[i]![0]!]!)
     return (i) => ({ color: series[place(hue!, i)]!, dash: dashes[place(dash!, i)]!, behind: false })
   }
   const ranks = new Map([...model.ranked()].map((row, rank) => [row, rank]))
   const rank = (rows: number[]) => rows.reduce((sum, r) => sum + (ranks.get(r) ?? ranks.size), 0) / rows.length
-  const best = groups.map((rows, i) => ({ i, rank: rank(rows) })).sort((a, b) => a.rank - b.rank).slice(0, fewest).map((g) => g.i)
+  const best = groups
+    .map((rows, i) => ({ i, rank: rank(rows) }))
+    .sort((a, b) => a.rank - b.rank)
+    .slice(0, fewest)
+    .map((g) => g.i)
   return (i) => ({ color: series[best.indexOf(i)] ?? colors.quiet, dash: [], behind: !best.includes(i) })
 }
 
@@ -389,7 +543,10 @@ function drawBands(pen: Pen, f: Frame, x: Scale, y: Scale, all: Group[]): void {
     pen.fillStyle = b.color
     pen.globalAlpha = few ? 0.14 : 0.05
     pen.beginPath()
-    const edge = (xs: Float64Array, ys: Float64Array) => xs.forEach((v, k) => pen.lineTo(f.x + f.w * x.at(v), f.y + f.h * (1 - y.at(Math.max(ys[k]!, y.log ? y.low : -Infinity)))))
+    const edge = (xs: Float64Array, ys: Float64Array) =>
+      xs.forEach((v, k) =>
+        pen.lineTo(f.x + f.w * x.at(v), f.y + f.h * (1 - y.at(Math.max(ys[k]!, y.log ? y.low : -Infinity)))),
+      )
     edge(b.high.x, b.high.y)
     edge(b.low.x.slice().reverse(), b.low.y.slice().reverse())
     pen.fill()
@@ -406,9 +563,19 @@ function drawBands(pen: Pen, f: Frame, x: Scale, y: Scale, all: Group[]): void {
 }
 
 // nameEnds writes the name of each line beside its end. Names that would cover each other are moved apart.
-function nameEnds(pen: Pen, f: Frame, y: Scale, names: { text: string; color: string; dash: number[]; end: Float64Array }[], letters: number): void {
+function nameEnds(
+  pen: Pen,
+  f: Frame,
+  y: Scale,
+  names: { text: string; color: string; dash: number[]; end: Float64Array }[],
+  letters: number,
+): void {
   const most = Math.floor(f.h / lineHeight)
-  const places = names.map((n) => ({ ...n, at: f.y + f.h * (1 - y.at(n.end.findLast((v) => v - v === 0) ?? NaN)) })).filter((p) => p.at >= f.y - 1 && p.at <= f.y + f.h + 1).sort((a, b) => a.at - b.at).slice(0, most)
+  const places = names
+    .map((n) => ({ ...n, at: f.y + f.h * (1 - y.at(n.end.findLast((v) => v - v === 0) ?? NaN)) }))
+    .filter((p) => p.at >= f.y - 1 && p.at <= f.y + f.h + 1)
+    .sort((a, b) => a.at - b.at)
+    .slice(0, most)
   for (let i = 1; i < places.length; i++) places[i]!.at = Math.max(places[i]!.at, places[i - 1]!.at + lineHeight)
   let below = f.y + f.h
   for (const p of places.reverse()) {
@@ -437,7 +604,13 @@ const lineHeight = 15
 
 // scales returns axes that fit the curves. If bad or extreme curves would squeeze the good ones into a flat line, the y axis cuts them
 // off, and beyond counts them. Without isGood, nothing is cut off.
-function scales(curves: Curve[], bands: Group[], zoom: Zoom | null, log: boolean, isGood: ((trial: number) => boolean) | null): { x: Scale; y: Scale; beyond: number } {
+function scales(
+  curves: Curve[],
+  bands: Group[],
+  zoom: Zoom | null,
+  log: boolean,
+  isGood: ((trial: number) => boolean) | null,
+): { x: Scale; y: Scale; beyond: number } {
   let [x0, x1] = [Infinity, -Infinity]
   const most = Math.max(curves.length, bands.length)
   let [lows, highs, n] = [new Float64Array(most), new Float64Array(most), 0]
@@ -450,7 +623,14 @@ function scales(curves: Curve[], bands: Group[], zoom: Zoom | null, log: boolean
     lows[n] = low
     highs[n++] = high
   }
-  if (bands.length) for (const b of bands) see(b.trials.find((t) => isGood?.(t)) ?? b.trials[0]!, b.mean.x, extent(log || b.behind ? b.mean.y : b.low.y)[0], extent(b.behind ? b.mean.y : b.high.y)[1])
+  if (bands.length)
+    for (const b of bands)
+      see(
+        b.trials.find((t) => isGood?.(t)) ?? b.trials[0]!,
+        b.mean.x,
+        extent(log || b.behind ? b.mean.y : b.low.y)[0],
+        extent(b.behind ? b.mean.y : b.high.y)[1],
+      )
   else for (const c of curves) see(c.index, c.x, log ? c.positive : c.low, c.high)
   const scale = log ? logarithmic : linear
   if (n === 0) return { x: linear(0, 1), y: linear(0, 1), beyond: 0 }

@@ -87,7 +87,8 @@ export class Density {
 
   // dot adds a trial to the cell at x and y, unless the place is outside.
   dot(x: number, y: number, shade: number): void {
-    if (x >= 0 && y >= 0 && x < this.width && y < this.height) this.cells[(y | 0) * this.width + (x | 0)]! += weigh(shade)
+    if (x >= 0 && y >= 0 && x < this.width && y < this.height)
+      this.cells[(y | 0) * this.width + (x | 0)]! += weigh(shade)
   }
 
   // picture colors each cell by the mean shade of its trials. Cells with more trials are more opaque. Draw the picture at
@@ -107,7 +108,8 @@ export class Density {
     for (let k = 0; k < cells.length; k++) {
       const trials = cells[k]! / unit
       const n = trials | 0
-      pixels[k] = n === 0 ? 0 : ramp[(((trials - n) * unit * 255) / n + 0.5) | 0]! | (strength[(n * part + 1) | 0]! << 24)
+      pixels[k] =
+        n === 0 ? 0 : ramp[(((trials - n) * unit * 255) / n + 0.5) | 0]! | (strength[(n * part + 1) | 0]! << 24)
     }
     pen.putImageData(image, 0, 0)
     return canvas
@@ -123,7 +125,10 @@ export class Density {
 }
 
 // strengths has the opacity of a cell for its part of the trials of the fullest cell, in steps of 1/1023.
-const strengths = (most: number): Uint8Array => Uint8Array.from({ length: 1025 }, (_, i) => (i === 0 ? 0 : 70 + (185 * Math.log1p((i / 1023) * most)) / Math.log1p(most)))
+const strengths = (most: number): Uint8Array =>
+  Uint8Array.from({ length: 1025 }, (_, i) =>
+    i === 0 ? 0 : 70 + (185 * Math.log1p((i / 1023) * most)) / Math.log1p(most),
+  )
 
 export interface Layer {
   rows: Int32Array
@@ -152,7 +157,13 @@ export function pictureOf(layers: Layer[], fill: (rows: Int32Array) => Density):
   const strength = strengths(most)
   for (let k = 0; k < trials.length; k++) {
     const n = trials[k]!
-    pixels[k] = n === 0 ? 0 : ((blue[k]! / n) << 16) | ((green[k]! / n) << 8) | (red[k]! / n) | (strength[((n * 1023) / most + 1) | 0]! << 24)
+    pixels[k] =
+      n === 0
+        ? 0
+        : ((blue[k]! / n) << 16) |
+          ((green[k]! / n) << 8) |
+          (red[k]! / n) |
+          (strength[((n * 1023) / most + 1) | 0]! << 24)
   }
   pen.putImageData(image, 0, 0)
   return canvas

@@ -43,5 +43,12 @@ export function setOffline(offline: boolean): void {
   if (offline === isOffline()) return
   next?.tell()
   let tell = () => {}
-  next = offline ? { served: new Promise((served) => { tell = served }), tell: () => tell() } : null
+  next = offline
+    ? {
+        served: new Promise((served) => {
+          tell = served
+        }),
+        tell: () => tell(),
+      }
+    : null
 }

@@ -42,7 +42,8 @@ const frame = { at: 0, spent: 0 }
 
 const unseen = 150 // milliseconds that a drawing outside of the window waits, so that visible drawings are first
 
-export const font = (size = 12, bold = false): string => `${bold ? '600 ' : ''}${size}px system-ui, -apple-system, "Segoe UI", Roboto, "Noto Sans", sans-serif`
+export const font = (size = 12, bold = false): string =>
+  `${bold ? '600 ' : ''}${size}px system-ui, -apple-system, "Segoe UI", Roboto, "Noto Sans", sans-serif`
 
 // letter is the mean width of a letter in this font, in pixels. Measuring each text would take longer than drawing it.
 export const letter = 6.8
@@ -85,7 +86,11 @@ export function Figure(p: FigureProps) {
       fn(pen, width, height)
     }
     frame.spent += performance.now() - begun
-    performance.measure('paint ' + props.current.name, { start: begun, end: performance.now(), detail: { inView: inView.current } })
+    performance.measure('paint ' + props.current.name, {
+      start: begun,
+      end: performance.now(),
+      detail: { inView: inView.current },
+    })
   }
   const turn = (now: number) => {
     if (now !== frame.at) Object.assign(frame, { at: now, spent: 0 })
@@ -205,8 +210,12 @@ export function Figure(p: FigureProps) {
       <header>
         <h2>{p.title}</h2>
         <span class="save">
-          <button class="quiet" onClick={() => save('svg')} aria-label={`Save ${p.title} as SVG`}>SVG</button>
-          <button class="quiet" onClick={() => save('png')} aria-label={`Save ${p.title} as PNG`}>PNG</button>
+          <button class="quiet" onClick={() => save('svg')} aria-label={`Save ${p.title} as SVG`}>
+            SVG
+          </button>
+          <button class="quiet" onClick={() => save('png')} aria-label={`Save ${p.title} as PNG`}>
+            PNG
+          </button>
         </span>
       </header>
       {p.controls && <div class="controls">{p.controls}</div>}
@@ -220,7 +229,9 @@ export function Figure(p: FigureProps) {
         onPointerMove={move}
         onPointerUp={up}
         onPointerLeave={leave}
-        onPointerCancel={() => { drag.current = null }}
+        onPointerCancel={() => {
+          drag.current = null
+        }}
         onDblClick={() => props.current.reset?.()}
       >
         <canvas ref={base} />
@@ -232,14 +243,23 @@ export function Figure(p: FigureProps) {
 }
 
 // Select is a drop-down list with a label.
-export function Select(p: { label: string; value: string; options: (string | [string, string])[]; choose(v: string): void }) {
+export function Select(p: {
+  label: string
+  value: string
+  options: (string | [string, string])[]
+  choose(v: string): void
+}) {
   return (
     <label class="select">
       <span>{p.label}</span>
       <select value={p.value} onChange={(e) => p.choose(e.currentTarget.value)}>
         {p.options.map((o) => {
           const [value, text] = typeof o === 'string' ? [o, o] : o
-          return <option value={value} key={value} selected={value === p.value}>{text}</option>
+          return (
+            <option value={value} key={value} selected={value === p.value}>
+              {text}
+            </option>
+          )
         })}
       </select>
     </label>
@@ -250,17 +270,42 @@ export function Select(p: { label: string; value: string; options: (string | [st
 export function Over(p: { axis: string; metrics: string[]; steps?: string; choose(v: string): void }) {
   const steps = p.steps ?? stepName()
   const others = p.metrics.filter((m) => !['step', 'time', 'epoch'].includes(m))
-  return <Select label="over" value={p.axis} options={[['step', steps], ...(p.metrics.includes('epoch') && (steps !== 'epoch' || p.axis === 'epoch') ? ['epoch'] : []), 'time', ...others.map((m): [string, string] => [m, called(m)])]} choose={p.choose} />
+  return (
+    <Select
+      label="over"
+      value={p.axis}
+      options={[
+        ['step', steps],
+        ...(p.metrics.includes('epoch') && (steps !== 'epoch' || p.axis === 'epoch') ? ['epoch'] : []),
+        'time',
+        ...others.map((m): [string, string] => [m, called(m)]),
+      ]}
+      choose={p.choose}
+    />
+  )
 }
 
 // placeOn tells a place on such an axis.
-export const placeOn = (axis: string, at: number, steps: string): string => (axis === 'time' ? duration(at) : axis === 'step' ? `${steps} ${whole(Math.round(at))}` : `${called(axis)} ${number(at)}`)
+export const placeOn = (axis: string, at: number, steps: string): string =>
+  axis === 'time'
+    ? duration(at)
+    : axis === 'step'
+      ? `${steps} ${whole(Math.round(at))}`
+      : `${called(axis)} ${number(at)}`
 
 export function Smoothing(p: { weight: string; choose(v: string): void }) {
   return (
     <label class="select">
       <span>smooth</span>
-      <input type="range" min="0" max="0.98" step="0.02" value={p.weight} aria-label="smoothing" onInput={(e) => p.choose(e.currentTarget.value)} />
+      <input
+        type="range"
+        min="0"
+        max="0.98"
+        step="0.02"
+        value={p.weight}
+        aria-label="smoothing"
+        onInput={(e) => p.choose(e.currentTarget.value)}
+      />
     </label>
   )
 }
@@ -339,7 +384,11 @@ export function noteOutside(pen: Pen, f: Frame, curves: number): void {
 }
 
 // fitting leaves out numbers on an axis that would touch each other: a number is never cut.
-export function fitting(s: Scale, ticks: { at: number; text: string }[], width: number): { at: number; text: string }[] {
+export function fitting(
+  s: Scale,
+  ticks: { at: number; text: string }[],
+  width: number,
+): { at: number; text: string }[] {
   if (s.texts && !s.values) return ticks
   const widest = Math.max(...ticks.map((t) => t.text.length)) * letter + 6
   const every = Math.ceil((widest * ticks.length) / width)

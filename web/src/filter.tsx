@@ -36,7 +36,16 @@ export function Filter({ model }: { model: Model }) {
     told.current = where
   }, [where])
   useChanges(model, ['data', 'filter'])
-  useEffect(() => model.on((what) => { if (what === 'filter') { view.set('brush', brushText(model)); view.set('hide', [...model.hidden].join()) } }), [model])
+  useEffect(
+    () =>
+      model.on((what) => {
+        if (what === 'filter') {
+          view.set('brush', brushText(model))
+          view.set('hide', [...model.hidden].join())
+        }
+      }),
+    [model],
+  )
   // The coordinator evaluates the expression after every key, and again when there are new trials. Mistakes are shown when the
   // typing pauses.
   const complaint = useRef(0)
@@ -50,7 +59,12 @@ export function Filter({ model }: { model: Model }) {
         setError('')
         remember()
       },
-      (e: Error) => { complaint.current = window.setTimeout(() => setError(e.message.replace(/^(--where: )?(filter ".*?": )?/, '')), 800) },
+      (e: Error) => {
+        complaint.current = window.setTimeout(
+          () => setError(e.message.replace(/^(--where: )?(filter ".*?": )?/, '')),
+          800,
+        )
+      },
     )
   }
   const [moved, setMoved] = useState(0)
@@ -58,12 +72,16 @@ export function Filter({ model }: { model: Model }) {
   useLayoutEffect(() => {
     latest.current = expression
     if (model.preview(expression)) remember()
-    return () => { latest.current = null }
+    return () => {
+      latest.current = null
+    }
   }, [model, expression])
   usePaced(ask, [model, text, moved], 20, 'user')
   useEffect(() => {
     const pace = new Pace(() => Promise.resolve(setMoved((n) => n + 1)), 500)
-    const off = model.on((what) => { if (what === 'data' && told.current) pace.wish() })
+    const off = model.on((what) => {
+      if (what === 'data' && told.current) pace.wish()
+    })
     return () => {
       off()
       pace.end()
@@ -82,10 +100,14 @@ export function Filter({ model }: { model: Model }) {
 
   const offer = (value: string) => {
     const at = input.current?.selectionStart ?? value.length
-    const compared = /([\p{L}_][^\s=!"]*)\s*(?:[=!]?=|in\s*\[(?:[^\]]*,)?)\s*$/u.exec(value.slice(0, at).replace(begunWord, '')) // a name before the cursor, and what it is compared with
+    const compared = /([\p{L}_][^\s=!"]*)\s*(?:[=!]?=|in\s*\[(?:[^\]]*,)?)\s*$/u.exec(
+      value.slice(0, at).replace(begunWord, ''),
+    ) // a name before the cursor, and what it is compared with
     const begun = begunWord.exec(value.slice(0, at))?.[0] ?? ''
     const texts = compared && model.byName.get(compared[1]!)?.texts?.map((t) => JSON.stringify(t))
-    const names = (texts ?? (begun ? [...model.names, ...words] : [])).filter((n) => n !== begun && n.toLowerCase().includes(begun.replaceAll('"', '').toLowerCase()))
+    const names = (texts ?? (begun ? [...model.names, ...words] : [])).filter(
+      (n) => n !== begun && n.toLowerCase().includes(begun.replaceAll('"', '').toLowerCase()),
+    )
     setOffers(names.sort((a, b) => Number(b.startsWith(begun)) - Number(a.startsWith(begun))).slice(0, 8))
     setChosen(0)
   }
@@ -111,7 +133,10 @@ export function Filter({ model }: { model: Model }) {
   }
 
   const whole_ = model.expression(where)
-  const example = model.parameters[0] && !model.parameters[0].texts ? `${model.parameters[0].name} > ${model.text(model.parameters[0], 0)}` : 'state == "finished"'
+  const example =
+    model.parameters[0] && !model.parameters[0].texts
+      ? `${model.parameters[0].name} > ${model.text(model.parameters[0], 0)}`
+      : 'state == "finished"'
   return (
     <div class="filter">
       <label class="where">
@@ -128,31 +153,72 @@ export function Filter({ model }: { model: Model }) {
           autocomplete="off"
           placeholder={`for example ${example}`}
           value={text}
-          onInput={(e) => { clearTimeout(complaint.current); setError(''); setText(e.currentTarget.value); offer(e.currentTarget.value) }}
+          onInput={(e) => {
+            clearTimeout(complaint.current)
+            setError('')
+            setText(e.currentTarget.value)
+            offer(e.currentTarget.value)
+          }}
           onKeyDown={keys}
           onBlur={() => setTimeout(() => setOffers([]), 150)}
         />
         <ul id={list} role="listbox" hidden={offers.length === 0} aria-label="names and values">
           {offers.map((o, i) => (
-            <li key={o} id={`${list}-${i}`} role="option" aria-selected={i === chosen} onPointerDown={(e) => { e.preventDefault(); take(o) }}>{o}</li>
+            <li
+              key={o}
+              id={`${list}-${i}`}
+              role="option"
+              aria-selected={i === chosen}
+              onPointerDown={(e) => {
+                e.preventDefault()
+                take(o)
+              }}
+            >
+              {o}
+            </li>
           ))}
         </ul>
       </label>
       {[...model.brushes].map(([name, range]) => (
-        <button class="chip" key={name} onClick={() => model.brush(name, null)} aria-label={`remove the filter ${model.rangeText(name, range)}`}>
+        <button
+          class="chip"
+          key={name}
+          onClick={() => model.brush(name, null)}
+          aria-label={`remove the filter ${model.rangeText(name, range)}`}
+        >
           {model.rangeText(name, range)} ×
         </button>
       ))}
-      {model.hidden.size > 0 && <button class="chip" onClick={() => model.hide([])} aria-label="show the hidden trials">{plural(model.hidden.size, 'trial')} hidden ×</button>}
+      {model.hidden.size > 0 && (
+        <button class="chip" onClick={() => model.hide([])} aria-label="show the hidden trials">
+          {plural(model.hidden.size, 'trial')} hidden ×
+        </button>
+      )}
       <Marks model={model} />
       <Colors model={model} />
-      <span class="count" role="status">{model.passing === model.rows ? plural(model.rows, 'trial') : `${whole(model.passing)} of ${plural(model.rows, 'trial')}`}</span>
+      <span class="count" role="status">
+        {model.passing === model.rows
+          ? plural(model.rows, 'trial')
+          : `${whole(model.passing)} of ${plural(model.rows, 'trial')}`}
+      </span>
       {whole_ && (
-        <button class="quiet" title="Copy a command that lists these trials in a terminal" onClick={() => void navigator.clipboard.writeText(`swath results ${isJoint(model.sweep) ? '--sweeps ' : ''}${model.sweep} --where '${whole_.replaceAll("'", `'\\''`)}'`)}>
+        <button
+          class="quiet"
+          title="Copy a command that lists these trials in a terminal"
+          onClick={() =>
+            void navigator.clipboard.writeText(
+              `swath results ${isJoint(model.sweep) ? '--sweeps ' : ''}${model.sweep} --where '${whole_.replaceAll("'", `'\\''`)}'`,
+            )
+          }
+        >
           copy as command
         </button>
       )}
-      {error && <p class="error" role="alert">{error}</p>}
+      {error && (
+        <p class="error" role="alert">
+          {error}
+        </p>
+      )}
     </div>
   )
 }
@@ -167,22 +233,59 @@ function Colors({ model }: { model: Model }) {
   const ramp = steps(5)
   const texts = (by && textsOf(by)) ?? []
   const { multiObjective } = model
-  const best: [string, string][] = multiObjective ? [[byBest, 'Pareto front']] : model.judged ? [[byBest, 'best five']] : []
+  const best: [string, string][] = multiObjective
+    ? [[byBest, 'Pareto front']]
+    : model.judged
+      ? [[byBest, 'best five']]
+      : []
   const [low, high] = by || model.judged ? ends(model, by) : ['', '']
   return (
     <span class="colors">
-      <Select label="color" value={by || name === byRank || name === byBest ? name : byObjective} options={[...best, [byObjective, model.judged ? nameOf(model.best) : 'none'], ...(model.judged ? [[byRank, 'rank'] as [string, string]] : []), ...[...(multiObjective ? model.objectives.filter((c) => !model.judged || c !== model.best) : []), ...model.parameters].map((p): [string, string] => [p.name, nameOf(p)])]} choose={setName} />
+      <Select
+        label="color"
+        value={by || name === byRank || name === byBest ? name : byObjective}
+        options={[
+          ...best,
+          [byObjective, model.judged ? nameOf(model.best) : 'none'],
+          ...(model.judged ? [[byRank, 'rank'] as [string, string]] : []),
+          ...[
+            ...(multiObjective ? model.objectives.filter((c) => !model.judged || c !== model.best) : []),
+            ...model.parameters,
+          ].map((p): [string, string] => [p.name, nameOf(p)]),
+        ]}
+        choose={setName}
+      />
       {name === byBest && best.length > 0 ? (
         <>
-          <span class="legend">{colors.series.slice(0, multiObjective ? 1 : highlighted).map((color) => <i key={color} class="swatch" style={{ background: color }} />)}</span>
-          <span class="legend"><i class="swatch" style={{ background: colors.muted }} />others</span>
+          <span class="legend">
+            {colors.series.slice(0, multiObjective ? 1 : highlighted).map((color) => (
+              <i key={color} class="swatch" style={{ background: color }} />
+            ))}
+          </span>
+          <span class="legend">
+            <i class="swatch" style={{ background: colors.muted }} />
+            others
+          </span>
         </>
       ) : !by && !model.judged ? null : huesOf(model) > 0 ? (
-        texts.map((t, i) => <span key={t}><i class="swatch" style={{ background: css(hueAt(i)) }} />{cut(t, 14)}</span>)
+        texts.map((t, i) => (
+          <span key={t}>
+            <i class="swatch" style={{ background: css(hueAt(i)) }} />
+            {cut(t, 14)}
+          </span>
+        ))
       ) : (
-        <>{low}<i class="ramp" style={{ background: `linear-gradient(90deg, ${ramp.join()})` }} />{high}</>
+        <>
+          {low}
+          <i class="ramp" style={{ background: `linear-gradient(90deg, ${ramp.join()})` }} />
+          {high}
+        </>
       )}
-      {model.baseline.size > 0 && <span class="legend"><i class="line dashed" /> baseline</span>}
+      {model.baseline.size > 0 && (
+        <span class="legend">
+          <i class="line dashed" /> baseline
+        </span>
+      )}
     </span>
   )
 }
@@ -210,18 +313,40 @@ function Marks({ model }: { model: Model }) {
   if (names.filter((_, kind) => counts[kind]).length < 2 && early !== 'same') return null
   return (
     <span class="kinds">
-      {names.map((name, kind) => counts[kind]! > 0 && <span key={name} class={`state ${kind === Kind.short ? 'stopped' : name}`}>{name}</span>)}
-      {(counts[Kind.stopped]! > 0 || early === 'same') && <Select label="stopped early" value={early} options={[['rings', 'shown'], 'hidden', ...(isJoint(model.sweep) || counts[Kind.running] ? [] : [['same', `at the same ${stepName()}`] as [string, string]])]} choose={setEarly} />}
+      {names.map(
+        (name, kind) =>
+          counts[kind]! > 0 && (
+            <span key={name} class={`state ${kind === Kind.short ? 'stopped' : name}`}>
+              {name}
+            </span>
+          ),
+      )}
+      {(counts[Kind.stopped]! > 0 || early === 'same') && (
+        <Select
+          label="stopped early"
+          value={early}
+          options={[
+            ['rings', 'shown'],
+            'hidden',
+            ...(isJoint(model.sweep) || counts[Kind.running]
+              ? []
+              : [['same', `at the same ${stepName()}`] as [string, string]]),
+          ]}
+          choose={setEarly}
+        />
+      )}
     </span>
   )
 }
 
 // defaultColor is the color of the trials until the user chooses one. Among thousands of trials, five would be lost, so they get a scale.
 const byObjective = '-' // no column has this name
-const defaultColor = (model: Model): string => (isJoint(model.sweep) ? 'sweep' : model.multiObjective || (model.judged && model.rows <= 1000) ? byBest : byObjective)
+const defaultColor = (model: Model): string =>
+  isJoint(model.sweep) ? 'sweep' : model.multiObjective || (model.judged && model.rows <= 1000) ? byBest : byObjective
 
 // brushText has the brushes for the address, as name:low:high, separated by semicolons.
-const brushText = (model: Model): string => [...model.brushes].map(([n, r]) => [encodeURIComponent(n), r.low, r.high].join(':')).join(';')
+const brushText = (model: Model): string =>
+  [...model.brushes].map(([n, r]) => [encodeURIComponent(n), r.low, r.high].join(':')).join(';')
 
 // restore applies the brushes and the color in the address to the model.
 export function restore(model: Model): void {
@@ -231,6 +356,7 @@ export function restore(model: Model): void {
   if (hidden) model.hide(hidden.split(',').map(Number))
   for (const item of (view.get('brush') ?? '').split(';')) {
     const [name, low, high] = item.split(':')
-    if (name && model.byName.has(decodeURIComponent(name))) model.brush(decodeURIComponent(name), { low: Number(low), high: Number(high) })
+    if (name && model.byName.has(decodeURIComponent(name)))
+      model.brush(decodeURIComponent(name), { low: Number(low), high: Number(high) })
   }
 }

@@ -12,7 +12,11 @@ export function number(v: number, digits = 4): string {
   if (Number.isInteger(v) && size < 1e15) return String(v) // a seed, or a date such as 20240115
   const rounded = Number(v.toPrecision(digits))
   if ((rounded === 1 || rounded === 100) && v < rounded && digits < 10) return number(v, digits + 1)
-  if (size < 1e-4 || size >= 1e7) return v.toExponential(digits - 1).replace(/\.?0+e/, 'e').replace('e+', 'e')
+  if (size < 1e-4 || size >= 1e7)
+    return v
+      .toExponential(digits - 1)
+      .replace(/\.?0+e/, 'e')
+      .replace('e+', 'e')
   return String(rounded)
 }
 
@@ -21,9 +25,14 @@ export function number(v: number, digits = 4): string {
 export function alike(values: ArrayLike<number>, n = values.length, digits = 4): (v: number) => string {
   const sizes: number[] = []
   const step = Math.max(1, Math.floor(n / 2000)) // a sample is enough to estimate the quantiles
-  for (let i = 0; i < n; i += step) if (values[i]! - values[i]! === 0 && values[i] !== 0) sizes.push(Math.abs(values[i]!))
+  for (let i = 0; i < n; i += step)
+    if (values[i]! - values[i]! === 0 && values[i] !== 0) sizes.push(Math.abs(values[i]!))
   sizes.sort((a, b) => a - b)
-  const [low, half, high] = [0.1, 0.5, 0.9].map((part) => sizes[Math.floor(sizes.length * part)]!) as [number, number, number]
+  const [low, half, high] = [0.1, 0.5, 0.9].map((part) => sizes[Math.floor(sizes.length * part)]!) as [
+    number,
+    number,
+    number,
+  ]
   if (sizes.length === 0 || sizes.every((v) => v % 1 === 0)) return (v) => number(v, digits)
   if (high / low > 100) return acrossDecades(sizes, digits)
   const power = half < 1e-3 || half >= 1e7 ? Math.floor(Math.log10(low)) : 0
@@ -38,13 +47,17 @@ export function alike(values: ArrayLike<number>, n = values.length, digits = 4):
     const text = (v / 10 ** power).toFixed(places)
     const looksPerfect = power === 0 && [1, 100].includes(Number(text)) && v < Number(text) // 0.99996 is not 1
     const lost = v !== 0 && (Number(text) === 0 || looksPerfect)
-    return !Number.isFinite(v) || Math.abs(v) >= 1e15 || lost ? number(v, digits) : text + (power && v !== 0 ? `e${power}` : '')
+    return !Number.isFinite(v) || Math.abs(v) >= 1e15 || lost
+      ? number(v, digits)
+      : text + (power && v !== 0 ? `e${power}` : '')
   }
 }
 
 // acrossDecades is the format for positive numbers, in ascending order, of very different sizes.
 function acrossDecades(sizes: number[], digits: number): (v: number) => string {
-  const places = [1, 2, 3, 4, 5, 6].find((n) => sizes.every((v) => Number(v.toFixed(n)) === v || v * 10 ** n >= 10 ** (digits - 2)))
+  const places = [1, 2, 3, 4, 5, 6].find((n) =>
+    sizes.every((v) => Number(v.toFixed(n)) === v || v * 10 ** n >= 10 ** (digits - 2)),
+  )
   const isFixed = places !== undefined && sizes[sizes.length - 1]! < 1e4
   return (v) => {
     const text = isFixed ? v.toFixed(places) : v.toExponential(digits - 2).replace('e+', 'e')
@@ -54,10 +67,17 @@ function acrossDecades(sizes: number[], digits: number): (v: number) => string {
 }
 
 // telling is alike with as many digits as tell some of the numbers apart, from 4 to 9.
-export function telling(values: ArrayLike<number>, some: ArrayLike<number> = values, n = values.length, digits = 4): (v: number) => string {
+export function telling(
+  values: ArrayLike<number>,
+  some: ArrayLike<number> = values,
+  n = values.length,
+  digits = 4,
+): (v: number) => string {
   const different = [...new Set(Array.from(some))]
   const format = alike(values, n, digits)
-  return digits === 9 || new Set(different.map(format)).size === different.length ? format : telling(values, some, n, digits + 1)
+  return digits === 9 || new Set(different.map(format)).size === different.length
+    ? format
+    : telling(values, some, n, digits + 1)
 }
 
 // apart shortens long texts of a column by what all have in common at their beginnings and ends: /data/2026/books/train and
@@ -83,15 +103,17 @@ export function apart(texts: string[]): string[] {
 // shortNames drops the groups of parameters' names that nobody needs to tell them apart: model.encoder.layers becomes layers. A label takes the
 // place of the name.
 export function shortNames(names: string[]): Map<string, string> {
-  return new Map(names.map((name) => {
-    if (called(name) !== name) return [name, called(name)]
-    const parts = name.split('.')
-    for (let n = 1; n < parts.length; n++) {
-      const end = parts.slice(-n).join('.')
-      if (names.every((other) => other === name || (other !== end && !other.endsWith('.' + end)))) return [name, end]
-    }
-    return [name, name]
-  }))
+  return new Map(
+    names.map((name) => {
+      if (called(name) !== name) return [name, called(name)]
+      const parts = name.split('.')
+      for (let n = 1; n < parts.length; n++) {
+        const end = parts.slice(-n).join('.')
+        if (names.every((other) => other === name || (other !== end && !other.endsWith('.' + end)))) return [name, end]
+      }
+      return [name, name]
+    }),
+  )
 }
 
 // within writes a mean with its uncertainty: two digits of the uncertainty, and the mean to the same place. The uncertainty is never 0.
@@ -117,10 +139,15 @@ export function duration(s: number): string {
   return `${Math.floor(h / 24)} days`
 }
 
-const timeUnits: [string, number][] = [['days', 86_400], ['hours', 3600], ['minutes', 60]]
+const timeUnits: [string, number][] = [
+  ['days', 86_400],
+  ['hours', 3600],
+  ['minutes', 60],
+]
 
 // timeUnit returns the unit for an axis that spans a length of time, and its size in seconds.
-export const timeUnit = (seconds: number): [string, number] => timeUnits.find(([, size]) => seconds > 2 * size) ?? ['seconds', 1]
+export const timeUnit = (seconds: number): [string, number] =>
+  timeUnits.find(([, size]) => seconds > 2 * size) ?? ['seconds', 1]
 
 export function bytes(n: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
@@ -141,7 +168,8 @@ export function when(iso: string): string {
   return t.toLocaleDateString(undefined, { month: 'short', day: 'numeric', ...year }) + ' ' + time
 }
 
-export const since = (iso: string, until?: string): number => ((until ? Date.parse(until) : Date.now()) - Date.parse(iso)) / 1000
+export const since = (iso: string, until?: string): number =>
+  ((until ? Date.parse(until) : Date.now()) - Date.parse(iso)) / 1000
 
 // plural is "1 trial" or "12 trials".
 export const plural = (n: number, noun: string): string => `${whole(n)} ${noun}${n === 1 ? '' : 's'}`
@@ -165,6 +193,7 @@ export function flat(params: Record<string, unknown>, prefix = ''): [string, unk
 
 // projectName is the shortest end of a directory that none of the others has.
 export function projectName(dir: string, all: string[]): string {
-  for (let i = dir.length - 2; i > 0; i--) if (dir[i] === '/' && !all.some((d) => d !== dir && d.endsWith(dir.slice(i)))) return dir.slice(i + 1)
+  for (let i = dir.length - 2; i > 0; i--)
+    if (dir[i] === '/' && !all.some((d) => d !== dir && d.endsWith(dir.slice(i)))) return dir.slice(i + 1)
   return dir
 }

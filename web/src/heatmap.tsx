@@ -22,7 +22,11 @@ const binsOf = once((c: Column, rows: number): Bins => {
   const values = distinct(c, rows)
   if (values) {
     for (let r = 0; r < rows; r++) of[r] = values.indexOf(c.values[r]!)
-    return { texts: values.map((v) => (textsOf(c)?.[v] ?? number(v, 6))), of, range: (i) => ({ low: values[i]!, high: values[i]! }) }
+    return {
+      texts: values.map((v) => textsOf(c)?.[v] ?? number(v, 6)),
+      of,
+      range: (i) => ({ low: values[i]!, high: values[i]! }),
+    }
   }
   const s: Scale = scaleOf(c, rows)
   const n = 12
@@ -32,7 +36,7 @@ const binsOf = once((c: Column, rows: number): Bins => {
     of[r] = v - v === 0 ? Math.min(n - 1, Math.max(0, Math.floor(s.at(v) * n))) : -1
   }
   return {
-    texts: Array.from({ length: n }, (_, i) => (textsOf(c)?.[edge(i)] ?? number((edge(i) + edge(i + 1)) / 2, 2))),
+    texts: Array.from({ length: n }, (_, i) => textsOf(c)?.[edge(i)] ?? number((edge(i) + edge(i + 1)) / 2, 2)),
     of,
     range: (i) => ({ low: edge(i), high: edge(i + 1) }),
   }
@@ -58,7 +62,8 @@ function hatch(pen: Pen, x: number, y: number, w: number, h: number): void {
   if (w > 4 * letter && h > 14) pen.fillText('div.', x + w / 2, y + h / 2)
 }
 
-const partial = (model: Model, row: number): boolean => model.kinds[row] === Kind.stopped || model.kinds[row] === Kind.short
+const partial = (model: Model, row: number): boolean =>
+  model.kinds[row] === Kind.stopped || model.kinds[row] === Kind.short
 
 interface Field {
   count: number
@@ -83,7 +88,13 @@ export function HeatMap({ model, important, wide }: { model: Model; important: s
       if (!x || !y) return
       const [bx, by] = [binsOf(model, x), binsOf(model, y)]
       const [nx, ny] = [bx.texts.length, by.texts.length]
-      const fields: Field[] = Array.from({ length: nx * ny }, () => ({ count: 0, weight: 0, lost: 0, sum: 0, best: NaN }))
+      const fields: Field[] = Array.from({ length: nx * ny }, () => ({
+        count: 0,
+        weight: 0,
+        lost: 0,
+        sum: 0,
+        best: NaN,
+      }))
       const v = model.best.values
       const { barred, kinds } = model
       const counts = (r: number) => !barred[r] && (!partial(model, r) || model.levelled) && v[r]! - v[r]! === 0
@@ -107,7 +118,11 @@ export function HeatMap({ model, important, wide }: { model: Model; important: s
       const most = Math.max(...fields.map((f) => f.count))
       const ramp = model.rampOf()
       const factor = show === 'trials' ? 1 : (model.best.factor ?? 1)
-      const format = alike(fields.filter((f) => f.count).map((f) => value(f) * factor), undefined, 3)
+      const format = alike(
+        fields.filter((f) => f.count).map((f) => value(f) * factor),
+        undefined,
+        3,
+      )
       const [w, h] = [frame.w / nx, frame.h / ny]
       fields.forEach((f, k) => {
         const [left, low] = [frame.x + (k % nx) * w, frame.y + frame.h - (Math.floor(k / nx) + 1) * h]
@@ -160,15 +175,29 @@ export function HeatMap({ model, important, wide }: { model: Model; important: s
         const px = d.frame.x + ((i + 0.5) / nx) * d.frame.w
         const py = d.frame.y + (1 - (j + 0.5) / d.by.texts.length) * d.frame.h
         const shown = (v: number) => number(v * (model.best.factor ?? 1))
-        bubble(pen, width, px, py, [
-          told(nameOf(x), d.bx.texts[i]!),
-          told(nameOf(y), d.by.texts[j]!),
-          f.count ? `${plural(f.count, 'trial')}: best ${shown(f.best)}, mean ${shown(f.sum / f.weight)}` : f.lost ? '' : 'no trial',
-          f.lost ? `${plural(f.lost, 'trial')} diverged` : '',
-        ].filter(Boolean))
+        bubble(
+          pen,
+          width,
+          px,
+          py,
+          [
+            told(nameOf(x), d.bx.texts[i]!),
+            told(nameOf(y), d.by.texts[j]!),
+            f.count
+              ? `${plural(f.count, 'trial')}: best ${shown(f.best)}, mean ${shown(f.sum / f.weight)}`
+              : f.lost
+                ? ''
+                : 'no trial',
+            f.lost ? `${plural(f.lost, 'trial')} diverged` : '',
+          ].filter(Boolean),
+        )
       }}
-      move={(px, py) => { pointer.current = field(px, py) }}
-      leave={() => { pointer.current = -1 }}
+      move={(px, py) => {
+        pointer.current = field(px, py)
+      }}
+      leave={() => {
+        pointer.current = -1
+      }}
       click={(px, py) => {
         const k = field(px, py)
         const d = drawn.current

@@ -19,7 +19,8 @@ export const highlighted = 5
 // the summary ranks come first, so that the colors agree with it. If it ranks too few, the best remaining trials follow.
 export function placesOf(model: Trials, ranked: number[]): Int8Array {
   const places = new Int8Array(model.rows).fill(-1)
-  if (model.multiObjective) { // no configuration on the front is better than another, so all have one color
+  if (model.multiObjective) {
+    // no configuration on the front is better than another, so all have one color
     for (const s of model.fronts.flat()) for (const trial of s.trials) places[model.row(trial)] = 0
     return places
   }
@@ -29,7 +30,8 @@ export function placesOf(model: Trials, ranked: number[]): Int8Array {
   const take = (row: number) => {
     if (!model.mask[row] || places[row]! >= 0) return
     places[row] = next
-    if (tuned.length > 0) for (let r = 0; r < model.rows; r++) if (tuned.every((v) => Object.is(v[r], v[row]))) places[r] = next
+    if (tuned.length > 0)
+      for (let r = 0; r < model.rows; r++) if (tuned.every((v) => Object.is(v[r], v[row]))) places[r] = next
     next++
   }
   for (const index of ranked.slice(0, highlighted)) take(model.row(index))

@@ -14,7 +14,11 @@ export interface History {
 
 const byEnd = once((took, rows, m) => {
   const start = (m as Model).columns.find((c) => c.of === 'start')?.values
-  return orderOf(Float64Array.from({ length: rows }, (_, r) => (start && start[r]! > 0 ? start[r]! / 1e9 + (took.values[r]! || 0) : r)))
+  return orderOf(
+    Float64Array.from({ length: rows }, (_, r) =>
+      start && start[r]! > 0 ? start[r]! / 1e9 + (took.values[r]! || 0) : r,
+    ),
+  )
 })
 
 // historyOf includes the time of failed trials, but not their values.
@@ -23,7 +27,13 @@ export function historyOf(model: Model): History {
   const { kinds, barred, mask } = model
   const results = model.result.values
   const sign = model.maximize ? 1 : -1
-  const h: History = { timed: took.values.some((s) => s > 0), total: 0, spent: new Float64Array(model.rows).fill(NaN), records: [], since: 0 }
+  const h: History = {
+    timed: took.values.some((s) => s > 0),
+    total: 0,
+    spent: new Float64Array(model.rows).fill(NaN),
+    records: [],
+    since: 0,
+  }
   let best = -Infinity
   for (const r of byEnd(model, took)) {
     if (!mask[r] || kinds[r] === Kind.running || kinds[r] === Kind.none) continue

@@ -11,11 +11,20 @@ const mostCharted = 10
 // useImportances loads the importances among the trials that match a filter, and again when the stamp changes. A null filter loads nothing.
 export function useImportances(sweep: SweepDetails, where: string | null, stamp: string): Importances | null {
   const [found, setFound] = useState<Importances | null>(null)
-  usePaced(async () => {
-    if (!sweep.metric || !sweep.goal || where === null) return setFound(null)
-    // If the coordinator does not answer, the previous estimate stays.
-    setFound(await get<Importances>(sweepPath(sweep.id) + '/importance' + query({ where })).catch((e: Error) => { if (e instanceof Refused) return null; throw e }))
-  }, [stamp, where, sweep.metric], 2000)
+  usePaced(
+    async () => {
+      if (!sweep.metric || !sweep.goal || where === null) return setFound(null)
+      // If the coordinator does not answer, the previous estimate stays.
+      setFound(
+        await get<Importances>(sweepPath(sweep.id) + '/importance' + query({ where })).catch((e: Error) => {
+          if (e instanceof Refused) return null
+          throw e
+        }),
+      )
+    },
+    [stamp, where, sweep.metric],
+    2000,
+  )
   return found
 }
 
@@ -28,23 +37,38 @@ export function ImportanceChart({ found }: { found: Importances | null }) {
   const left = found.parameters.length - mostCharted
   return (
     <section aria-label="Parameter importance">
-      <h2>Parameter importance<span>gray: no proven effect</span></h2>
+      <h2>
+        Parameter importance<span>gray: no proven effect</span>
+      </h2>
       <table class="intervals shares">
-        <thead><tr><th>parameter</th><th>share</th><th>95% interval</th></tr></thead>
+        <thead>
+          <tr>
+            <th>parameter</th>
+            <th>share</th>
+            <th>95% interval</th>
+          </tr>
+        </thead>
         <tbody>
           {found.parameters.slice(0, mostCharted).map((p) => (
             <tr key={p.parameter} title={`${p.parameter}: ${percent(p.low)} to ${percent(p.high)}`}>
               <td>{short.get(p.parameter)}</td>
               <td class="number">{percent(p.importance)}</td>
               <td class="place">
-                <span role="img" aria-label={`${percent(p.low)} to ${percent(p.high)}`} class={p.low > 0 ? 'proven' : ''} style={{ width: `${100 * p.importance}%` }} />
+                <span
+                  role="img"
+                  aria-label={`${percent(p.low)} to ${percent(p.high)}`}
+                  class={p.low > 0 ? 'proven' : ''}
+                  style={{ width: `${100 * p.importance}%` }}
+                />
                 <u style={{ left: `${100 * p.low}%`, width: `${100 * (p.high - p.low)}%` }} />
               </td>
             </tr>
           ))}
         </tbody>
       </table>
-      <p class="quiet">The <Prose text={found.note} />.{left > 0 && ` Not shown: ${plural(left, 'less important parameter')}.`}</p>
+      <p class="quiet">
+        The <Prose text={found.note} />.{left > 0 && ` Not shown: ${plural(left, 'less important parameter')}.`}
+      </p>
     </section>
   )
 }

@@ -22,4 +22,5 @@ export const called = (name: string, of = labels): string => of[name]?.text ?? n
 export const factorOf = (metric: string, of = labels): number => of[metric]?.factor ?? 1
 
 // times multiplies numbers by the factor of their metric.
-export const times = <T extends ArrayLike<number>>(numbers: T, factor = 1): T | Float64Array => (factor === 1 ? numbers : Float64Array.from(numbers, (v) => v * factor))
+export const times = <T extends ArrayLike<number>>(numbers: T, factor = 1): T | Float64Array =>
+  factor === 1 ? numbers : Float64Array.from(numbers, (v) => v * factor)

@@ -52,7 +52,9 @@ async function seat(wait: boolean, kind = 'stream'): Promise<Seat | null> {
   if (!navigator.locks || page?.nextHopProtocol === 'h2') return { brief: false, leave: () => undefined }
   const take = (name: string, ifAvailable: boolean) =>
     new Promise<Seat | null>((found) => {
-      void navigator.locks.request(name, { ifAvailable }, (lock) => (lock ? new Promise<void>((leave) => found({ brief: !ifAvailable, leave })) : found(null)))
+      void navigator.locks.request(name, { ifAvailable }, (lock) =>
+        lock ? new Promise<void>((leave) => found({ brief: !ifAvailable, leave })) : found(null),
+      )
     })
   for (let i = 0; i < kept; i++) {
     const free = await take(`${kind} ${i}`, true)
@@ -89,7 +91,11 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
   let asked = false // for a seat
   const say = (now: Link) => {
     setOffline(now === 'ended')
-    tell({ link: (link = now), since: heard, editable: now === 'live' || (now === 'records' && served?.editable === true) })
+    tell({
+      link: (link = now),
+      since: heard,
+      editable: now === 'live' || (now === 'records' && served?.editable === true),
+    })
   }
   const lose = () => say(link === 'records' || link === 'ended' ? 'ended' : 'gone')
   // finish loads the final state. swath waits until the stream is closed.
@@ -148,18 +154,20 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
       if (missed) handlers.again?.(data)
       greeted = true
       renew(version)
-      if (running && mine?.brief) window.setTimeout(() => {
-        if (source !== s || ending) return
-        close()
-        leave()
-        later(open, between)
-      }, turn)
+      if (running && mine?.brief)
+        window.setTimeout(() => {
+          if (source !== s || ending) return
+          close()
+          leave()
+          later(open, between)
+        }, turn)
     })
     for (const [event, handle] of Object.entries({ ...handlers, end: finish })) hear(event, handle)
     hear('alive', () => undefined)
     s.onerror = () => {
       close()
-      if (link === 'records' || link === 'ended' || link === 'gone') again(wait) // without a coordinator, the stream ends after the recorded data
+      if (link === 'records' || link === 'ended' || link === 'gone')
+        again(wait) // without a coordinator, the stream ends after the recorded data
       else wait() // perhaps only this stream was refused, for example because its sweep does not exist
     }
   }
@@ -216,7 +224,9 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
     }
   }
   // Without a coordinator, no stream reports the effect of the user's change.
-  const changed = () => { if (link === 'records') online() }
+  const changed = () => {
+    if (link === 'records') online()
+  }
   const away = () => {
     close()
     leave()
@@ -245,6 +255,12 @@ export function follow(path: string, handlers: Handlers, tell: (l: Live) => void
 
 export function useLive(path: string, handlers: Handlers): Live {
   const [live, set] = useState<Live>({ link: isOffline() ? 'ended' : 'connecting', since: Date.now(), editable: false })
-  useEffect(() => follow(path, handlers, (l) => set((old) => (old.link === l.link && old.editable === l.editable && l.link !== 'gone' ? old : l))), [path])
+  useEffect(
+    () =>
+      follow(path, handlers, (l) =>
+        set((old) => (old.link === l.link && old.editable === l.editable && l.link !== 'gone' ? old : l)),
+      ),
+    [path],
+  )
   return live
 }

@@ -19,21 +19,42 @@ const login = (key: string): Promise<unknown> => post('/api/login', { key })
 export function LoginPage() {
   const [key, setKey] = useState('')
   const [error, setError] = useState('')
-  useEffect(() => { // an address that differs only in its key does not load the page again
+  useEffect(() => {
+    // an address that differs only in its key does not load the page again
     const reload = () => location.reload()
     addEventListener('hashchange', reload)
     return () => removeEventListener('hashchange', reload)
   }, [])
   const submit = (e: Event) => {
     e.preventDefault()
-    login(key.trim().replace(/^.*#key=/, '').replace(/^.*\//, '')).then(() => location.reload(), (e: Error) => setError(e.message))
+    login(
+      key
+        .trim()
+        .replace(/^.*#key=/, '')
+        .replace(/^.*\//, ''),
+    ).then(
+      () => location.reload(),
+      (e: Error) => setError(e.message),
+    )
   }
   return (
     <Page path={[]}>
       <form class="login" onSubmit={submit}>
         <h1>Log in</h1>
-        <p>This dashboard requires authentication. Open the whole address that <code>swath ui</code> prints, including the key at its end. On a shared server, ask for a token from <code>swath token create --role viewer</code>.</p>
-        <label><span>Token</span><input type="password" autocomplete="off" required value={key} onInput={(e) => setKey(e.currentTarget.value)} /></label>
+        <p>
+          This dashboard requires authentication. Open the whole address that <code>swath ui</code> prints, including
+          the key at its end. On a shared server, ask for a token from <code>swath token create --role viewer</code>.
+        </p>
+        <label>
+          <span>Token</span>
+          <input
+            type="password"
+            autocomplete="off"
+            required
+            value={key}
+            onInput={(e) => setKey(e.currentTarget.value)}
+          />
+        </label>
         {error && <Problem error={error} />}
         <button class="main">Log in</button>
       </form>

@@ -27,11 +27,18 @@ function Dashboard() {
   if (stranger) return <LoginPage />
   if (!page) return <HomePage />
   if (page === 'new') return <SubmitPage />
-  if (page === 'sweep' && name && index) return <TrialPage key={`${name}/${index}`} sweep={name} index={Number(index)} />
+  if (page === 'sweep' && name && index)
+    return <TrialPage key={`${name}/${index}`} sweep={name} index={Number(index)} />
   if (page === 'sweep' && isJoint(name)) return <SweepsPage key={name} names={name} />
   if (page === 'sweep' && name) return <SweepPage key={name} name={name} />
   if (page === 'compare' && name) return <ComparePage key={name} sweep={name} />
-  return <Page path={[]}><p class="empty">There is no such page. <Link to="/">All sweeps</Link></p></Page>
+  return (
+    <Page path={[]}>
+      <p class="empty">
+        There is no such page. <Link to="/">All sweeps</Link>
+      </p>
+    </Page>
+  )
 }
 
 theme.apply()

@@ -1,7 +1,23 @@
 // The trials of a sweep as columns of numbers, the trials that pass the filters, and the trial under the pointer.
 // All views of a page share one Model, which notifies them of changes.
 
-import { type Answer, type MetricKind, type Setting, type Num, type Parameter, type Row, isJoint, isMeasured, isOver, numberOf, numbers, plainNumber, query, sweepPath, trialOf } from './api'
+import {
+  type Answer,
+  type MetricKind,
+  type Setting,
+  type Num,
+  type Parameter,
+  type Row,
+  isJoint,
+  isMeasured,
+  isOver,
+  numberOf,
+  numbers,
+  plainNumber,
+  query,
+  sweepPath,
+  trialOf,
+} from './api'
 import { type Column, telling as important, textsOf } from './column'
 import { compared } from './comparisons'
 import { alike, flat, number, shortNames, telling } from './format'
@@ -108,7 +124,10 @@ export class Model {
     this.rows = header.rows
     this.level = null
     this.names = header.names
-    this.columns = header.columns.map((c, i) => ({ ...c, values: data.subarray(i * header.rows, (i + 1) * header.rows) }))
+    this.columns = header.columns.map((c, i) => ({
+      ...c,
+      values: data.subarray(i * header.rows, (i + 1) * header.rows),
+    }))
     for (const c of this.columns) {
       const distribution = c.of === 'parameter' ? (this.declaration(c)?.distribution ?? '') : ''
       if (distribution.startsWith('categorical')) c.choices = true
@@ -117,7 +136,8 @@ export class Model {
     }
     for (const c of this.columns) if (['metric', 'best', 'at_best'].includes(c.of)) c.factor = factorOf(c.label)
     this.relevant = header.metrics?.map((m) => m.name) ?? []
-    for (const c of this.columns) if (c.of === 'metric' || c.of === 'at_best') c.kind = header.metrics?.find((m) => m.name === c.label)?.kind
+    for (const c of this.columns)
+      if (c.of === 'metric' || c.of === 'at_best') c.kind = header.metrics?.find((m) => m.name === c.label)?.kind
     this.columns = this.columns.filter((c) => c.of !== 'at_best' || isMeasured(c))
     const short = shortNames([...this.parameters, ...this.metrics].map((c) => c.label)) // no two columns get the same heading
     for (const c of this.parameters) c.short = short.get(c.label)!
@@ -146,8 +166,16 @@ export class Model {
     const parts = found?.parts ?? (found ? [found] : [])
     // The parts take turns, so that the winner of each comes before any runner-up.
     const inTurns = (of: (part: Answer) => Setting[]) =>
-      parts.flatMap((part) => of(part).filter((s) => s.mean !== null && !s.over).map((s, place) => ({ s, place }))).sort((a, b) => a.place - b.place).map(({ s }) => s)
-    const dominated = (part: Answer) => part.settings.filter((s) => !part.tradeoffs?.some((t) => t.best_trial === s.best_trial))
+      parts
+        .flatMap((part) =>
+          of(part)
+            .filter((s) => s.mean !== null && !s.over)
+            .map((s, place) => ({ s, place })),
+        )
+        .sort((a, b) => a.place - b.place)
+        .map(({ s }) => s)
+    const dominated = (part: Answer) =>
+      part.settings.filter((s) => !part.tradeoffs?.some((t) => t.best_trial === s.best_trial))
     this.configurations = [...inTurns((part) => part.tradeoffs ?? []), ...inTurns(dominated)]
     this.winners = inTurns((part) => part.tradeoffs ?? part.settings).map((s) => s.best_trial!)
     this.fronts = parts.flatMap((part) => (part.tradeoffs ? [part.tradeoffs] : []))
@@ -162,7 +190,8 @@ export class Model {
 
   // standings has the place of each trial among the best configurations, or -1; see placesOf.
   get standings(): Int8Array {
-    if (this.podium?.version !== this.version) this.podium = { version: this.version, places: placesOf(this, this.winners) }
+    if (this.podium?.version !== this.version)
+      this.podium = { version: this.version, places: placesOf(this, this.winners) }
     return this.podium.places
   }
 
@@ -238,20 +267,32 @@ export class Model {
     if (this.ends) return this.ends
     const out = new Uint8Array(this.rows)
     const [state, ended] = [this.column('state'), this.column('class')]
-    const states = (state.texts ?? []).map((t) => (t === 'running' ? Kind.running : t === 'finished' ? Kind.finished : isOver(t) ? Kind.failed : Kind.none))
-    const classes = (ended.texts ?? []).map((t) => (t === 'stopped' ? Kind.stopped : t === 'diverged' ? Kind.diverged : Kind.finished))
+    const states = (state.texts ?? []).map((t) =>
+      t === 'running' ? Kind.running : t === 'finished' ? Kind.finished : isOver(t) ? Kind.failed : Kind.none,
+    )
+    const classes = (ended.texts ?? []).map((t) =>
+      t === 'stopped' ? Kind.stopped : t === 'diverged' ? Kind.diverged : Kind.finished,
+    )
     const [last, best, steps] = [this.last?.values, this.best.values, this.lastStep?.values]
     for (let r = 0; r < this.rows; r++) {
       let kind: number = states[state.values[r]!] ?? Kind.none
       const how = classes[ended.values[r]!] ?? Kind.finished
       if (kind === Kind.finished ? how !== Kind.finished : kind === Kind.failed && how === Kind.diverged) kind = how
-      if (kind <= Kind.stopped && last && last[r]! - last[r]! !== 0 && (best[r]! - best[r]! === 0 || (steps && steps[r]! >= 0))) kind = Kind.diverged
+      if (
+        kind <= Kind.stopped &&
+        last &&
+        last[r]! - last[r]! !== 0 &&
+        (best[r]! - best[r]! === 0 || (steps && steps[r]! >= 0))
+      )
+        kind = Kind.diverged
       out[r] = kind
     }
     const budget = this.budget?.values
     if (budget) {
       const full = out.reduce((most, kind, r) => (kind === Kind.finished && budget[r]! > most ? budget[r]! : most), 0)
-      out.forEach((kind, r) => { if (kind === Kind.finished && budget[r]! < full) out[r] = Kind.short })
+      out.forEach((kind, r) => {
+        if (kind === Kind.finished && budget[r]! < full) out[r] = Kind.short
+      })
     }
     return (this.ends = out)
   }
@@ -300,7 +341,9 @@ export class Model {
 
   // averaged has the sources of noise, such as seeds and folds.
   get averaged(): Column[] {
-    return this.parameters.filter((c) => (this.declaration(c)?.role ?? (c.label === 'seed' ? 'average' : 'tune')) === 'average')
+    return this.parameters.filter(
+      (c) => (this.declaration(c)?.role ?? (c.label === 'seed' ? 'average' : 'tune')) === 'average',
+    )
   }
 
   // configuring has the parameters that distinguish configurations, as the coordinator declares them.
@@ -317,12 +360,21 @@ export class Model {
   // tuned has the parameters that identify a configuration. A derived one may follow the budget, and adds nothing.
   get tuned(): Column[] {
     const { averaged, budget } = this
-    return this.parameters.filter((c) => !averaged.includes(c) && c !== budget && !(budget && this.declaration(c)?.distribution === 'derived'))
+    return this.parameters.filter(
+      (c) => !averaged.includes(c) && c !== budget && !(budget && this.declaration(c)?.distribution === 'derived'),
+    )
   }
 
   // repeated reports whether several configurations each run with the same few seeds.
   get repeated(): boolean {
-    return this.tuned.length > 0 && this.averaged.some((c) => c.values.subarray(0, this.rows).every((v) => v === v) && 2 * new Set(c.values.subarray(0, this.rows)).size <= this.rows)
+    return (
+      this.tuned.length > 0 &&
+      this.averaged.some(
+        (c) =>
+          c.values.subarray(0, this.rows).every((v) => v === v) &&
+          2 * new Set(c.values.subarray(0, this.rows)).size <= this.rows,
+      )
+    )
   }
 
   // axes has the parameters that are worth an axis. The budget is not, nor is a seed that was drawn at random.
@@ -334,13 +386,27 @@ export class Model {
   // metrics has the objective, and then the other measured metrics by relevance.
   get metrics(): Column[] {
     const list = this.columns.filter((c) => c.of === 'metric' && isMeasured(c))
-    const order = [this.objective, ...this.relevant, ...important(list.map((c) => c.label), this.objective)]
+    const order = [
+      this.objective,
+      ...this.relevant,
+      ...important(
+        list.map((c) => c.label),
+        this.objective,
+      ),
+    ]
     return list.sort((a, b) => order.indexOf(a.label) - order.indexOf(b.label))
   }
 
   // singleValued reports whether each trial has one value of the only objective, so that its curves would be dots.
   get singleValued(): boolean {
-    return this.last?.kind === 'score' && this.rows > 2 && !this.budget && !this.multiObjective && this.dividing.length === 0 && this.counts[Kind.stopped] === 0
+    return (
+      this.last?.kind === 'score' &&
+      this.rows > 2 &&
+      !this.budget &&
+      !this.multiObjective &&
+      this.dividing.length === 0 &&
+      this.counts[Kind.stopped] === 0
+    )
   }
 
   // limits has the metric constraints that each trial breaks, as a text; undefined if the sweep has no limits.
@@ -371,7 +437,13 @@ export class Model {
     let c = this.marked('tags')
     if (!c) {
       if (this.byName.has('tags')) return
-      c = { name: 'tags', label: 'tags', of: 'trial', texts: [''], values: new Float64Array(this.column('index').values.length) }
+      c = {
+        name: 'tags',
+        label: 'tags',
+        of: 'trial',
+        texts: [''],
+        values: new Float64Array(this.column('index').values.length),
+      }
       this.columns.push(c)
       this.byName.set(c.name, c)
       this.names.push(c.name)
@@ -394,7 +466,14 @@ export class Model {
   get barred(): Uint8Array {
     if (this.bars) return this.bars
     const [best, last, limited] = [this.best.values, this.last?.values, this.limits !== undefined] // once, not for each of a million trials
-    return (this.bars = this.failed.map((bad, row) => bad || Number((last && last[row]! - last[row]! !== 0 && best[row]! - best[row]! === 0) || (limited && this.breaks(row) !== ''))))
+    return (this.bars = this.failed.map(
+      (bad, row) =>
+        bad ||
+        Number(
+          (last && last[row]! - last[row]! !== 0 && best[row]! - best[row]! === 0) ||
+            (limited && this.breaks(row) !== ''),
+        ),
+    ))
   }
 
   // rampOf is the color scale of a column, or of the objective. That of the objective begins where a twentieth of the trials is worse,
@@ -460,7 +539,8 @@ export class Model {
     if (!places) return trials
     const known = new Set<number>()
     for (const c of this.columns) {
-      if (c.label === metric && (c.of === 'metric' || c.of === 'best')) for (let r = 0; r < this.rows; r++) if (c.values[r] === c.values[r]) known.add(places[r]!)
+      if (c.label === metric && (c.of === 'metric' || c.of === 'best'))
+        for (let r = 0; r < this.rows; r++) if (c.values[r] === c.values[r]) known.add(places[r]!)
     }
     return trials.filter((t) => known.has(places[this.row(t)]!))
   }
@@ -496,7 +576,14 @@ export class Model {
     if (c.choices) format = (v) => number(v, 6)
     else {
       const shown = times(c.values, c.factor)
-      const text = c.of === 'metric' || c.of === 'best' ? telling(shown, Array.from(this.order().subarray(0, 10), (row) => shown[row]!), this.rows) : alike(shown, this.rows)
+      const text =
+        c.of === 'metric' || c.of === 'best'
+          ? telling(
+              shown,
+              Array.from(this.order().subarray(0, 10), (row) => shown[row]!),
+              this.rows,
+            )
+          : alike(shown, this.rows)
       format = (v) => text(v * (c.factor ?? 1))
     }
     this.formats.set(c, format)
@@ -508,7 +595,11 @@ export class Model {
     const key = by ? `${down} ${by.name}` : ''
     let rows = this.orders.get(key)
     if (!rows) {
-      rows = by ? orderOf(by.values, this.rows, down) : this.objective === '' ? Int32Array.from({ length: this.rows }, (_, i) => i) : this.barredLast(orderOf(this.best.values, this.rows, this.maximize))
+      rows = by
+        ? orderOf(by.values, this.rows, down)
+        : this.objective === ''
+          ? Int32Array.from({ length: this.rows }, (_, i) => i)
+          : this.barredLast(orderOf(this.best.values, this.rows, this.maximize))
       this.orders.set(key, rows)
     }
     return rows
@@ -550,7 +641,8 @@ export class Model {
     const { header, data } = await numbers<{ rows: number }>(sweepPath(this.sweep) + '/match' + query({ where }))
     if (where !== this.wanted) return // the user has typed more in the meantime
     const found = new Uint8Array(this.rows)
-    for (let i = 0; i < header.rows; i++) found[this.row(this.places ? numberOf(data[header.rows + i]!, data[i]!) : data[i]!)] = 1
+    for (let i = 0; i < header.rows; i++)
+      found[this.row(this.places ? numberOf(data[header.rows + i]!, data[i]!) : data[i]!)] = 1
     this.pass(found)
   }
 
@@ -582,7 +674,10 @@ export class Model {
       if (!v) continue
       for (let i = 0; i < this.rows; i++) if (!(v[i]! >= low && v[i]! <= high)) mask[i] = 0
     }
-    if (this.whole) this.kinds.forEach((kind, i) => { if (kind === Kind.stopped) mask[i] = 0 })
+    if (this.whole)
+      this.kinds.forEach((kind, i) => {
+        if (kind === Kind.stopped) mask[i] = 0
+      })
     for (const t of this.hidden) if (this.row(t) >= 0) mask[this.row(t)] = 0
     let passing = 0
     for (let i = 0; i < this.rows; i++) passing += mask[i]!
@@ -612,8 +707,17 @@ export class Model {
       this.level = null
     }
     if (same) {
-      const { header, data } = await numbers<Header>(`${sweepPath(this.sweep)}/columns${query({ step: Math.min(...steps!) })}`)
-      const c: Column = { ...header.columns[0]!, label: `${called(this.objective)} at ${stepName()} ${Math.min(...steps!)}`, factor: factorOf(this.objective), values: data, goal: this.maximize ? 'maximize' : 'minimize', worst: this.maximize ? 'low' : 'high' }
+      const { header, data } = await numbers<Header>(
+        `${sweepPath(this.sweep)}/columns${query({ step: Math.min(...steps!) })}`,
+      )
+      const c: Column = {
+        ...header.columns[0]!,
+        label: `${called(this.objective)} at ${stepName()} ${Math.min(...steps!)}`,
+        factor: factorOf(this.objective),
+        values: data,
+        goal: this.maximize ? 'maximize' : 'minimize',
+        worst: this.maximize ? 'low' : 'high',
+      }
       if (header.rows !== this.rows) return // the sweep goes on
       this.columns.push((this.level = c))
       this.byName.set(c.name, c)
@@ -630,7 +734,9 @@ export class Model {
 
   // expression returns the whole filter, with its brushes and the hidden trials, in the language of the command line.
   expression(where: string): string {
-    const parts = where.trim() ? [this.brushes.size + this.hidden.size + Number(this.whole) ? `(${where.trim()})` : where.trim()] : []
+    const parts = where.trim()
+      ? [this.brushes.size + this.hidden.size + Number(this.whole) ? `(${where.trim()})` : where.trim()]
+      : []
     if (this.whole) parts.push('not (class == "stopped")')
     for (const [name, range] of this.brushes) parts.push(this.rangeText(name, range))
     const hidden = new Map<string, number[]>()
@@ -638,7 +744,10 @@ export class Model {
       const { sweep, index } = trialOf(this.sweep, t)
       hidden.set(sweep, [...(hidden.get(sweep) ?? []), index])
     }
-    for (const [sweep, list] of hidden) parts.push(`not (${isJoint(this.sweep) ? `sweep == ${JSON.stringify(sweep)} && ` : ''}index in [${list.join(', ')}])`)
+    for (const [sweep, list] of hidden)
+      parts.push(
+        `not (${isJoint(this.sweep) ? `sweep == ${JSON.stringify(sweep)} && ` : ''}index in [${list.join(', ')}])`,
+      )
     return parts.join(' && ')
   }
 
@@ -647,7 +756,10 @@ export class Model {
     if (c.texts) {
       const texts = c.texts.filter((_, i) => i >= low && i <= high)
       const empty = c.of === 'parameter' && texts[texts.length - 1] === 'null' && texts.pop() ? [`${name} == nil`] : []
-      if (texts.length > 0) empty.unshift(texts.length === 1 ? `${name} == ${JSON.stringify(texts[0])}` : `${name} in ${JSON.stringify(texts)}`)
+      if (texts.length > 0)
+        empty.unshift(
+          texts.length === 1 ? `${name} == ${JSON.stringify(texts[0])}` : `${name} in ${JSON.stringify(texts)}`,
+        )
       return empty.length > 1 ? `(${empty.join(' || ')})` : empty.join()
     }
     // Rounding must not leave out the trials at the ends.

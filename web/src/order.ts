@@ -22,7 +22,8 @@ export function orderOf(values: ArrayLike<number>, n = values.length, down = fal
     const place = words[2 * i]! & low
     out[i] = keys[i]! < 0 ? low - place : place
   }
-  const alike = (i: number, k: number) => words[2 * i + 1] === words[2 * k + 1] && ((words[2 * i]! ^ words[2 * k]!) & ~low) === 0
+  const alike = (i: number, k: number) =>
+    words[2 * i + 1] === words[2 * k + 1] && ((words[2 * i]! ^ words[2 * k]!) & ~low) === 0
   for (let from = 0, to = 1; from < numbers; from = to++) {
     let same = true
     for (; to < numbers && alike(from, to); to++) same &&= values[out[to]!] === values[out[from]!]

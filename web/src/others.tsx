@@ -13,9 +13,20 @@ export function OtherMetrics({ others }: { others: OtherMetric[] }) {
     <div class="others">
       <table>
         <caption>Other metrics</caption>
-        <tbody>{(all ? list : list.slice(0, fewOthers)).map((m) => <tr key={m.metric}><th scope="row">{m.label}</th><td>{m.text}</td></tr>)}</tbody>
+        <tbody>
+          {(all ? list : list.slice(0, fewOthers)).map((m) => (
+            <tr key={m.metric}>
+              <th scope="row">{m.label}</th>
+              <td>{m.text}</td>
+            </tr>
+          ))}
+        </tbody>
       </table>
-      {list.length > fewOthers && <button class="quiet" onClick={() => setAll(!all)}>{all ? 'show fewer' : `show all ${list.length}`}</button>}
+      {list.length > fewOthers && (
+        <button class="quiet" onClick={() => setAll(!all)}>
+          {all ? 'show fewer' : `show all ${list.length}`}
+        </button>
+      )}
     </div>
   )
 }

@@ -23,7 +23,9 @@ function categories(model: Model, hues: number): (row: number) => number {
 export function painterOf(model: Model): (row: number) => string {
   if (model.color === byBest) {
     const { standings, kinds } = model
-    return (row) => colors.series[standings[row]!] ?? (model.isBaseline(row) ? colors.ink : kinds[row] === Kind.running ? colors.quiet : colors.muted)
+    return (row) =>
+      colors.series[standings[row]!] ??
+      (model.isBaseline(row) ? colors.ink : kinds[row] === Kind.running ? colors.quiet : colors.muted)
   }
   const hues = huesOf(model)
   if (hues) {
@@ -36,15 +38,22 @@ export function painterOf(model: Model): (row: number) => string {
 }
 
 // standsOut reports whether a trial is drawn in front of the others: it is the baseline, or one of the few with a color.
-export const standsOut = (model: Model, row: number): boolean => model.isBaseline(row) || (model.color === byBest && model.standings[row]! >= 0)
+export const standsOut = (model: Model, row: number): boolean =>
+  model.isBaseline(row) || (model.color === byBest && model.standings[row]! >= 0)
 
 // matters reports whether the axes of curves must show all of a trial.
-export const matters = (model: Model, row: number): boolean => model.judged && (model.standings[row]! >= 0 || model.isBaseline(row) || model.kinds[row] === Kind.running)
+export const matters = (model: Model, row: number): boolean =>
+  model.judged && (model.standings[row]! >= 0 || model.isBaseline(row) || model.kinds[row] === Kind.running)
 
 // backToFront sorts rows in the order in which they are drawn.
 export function backToFront(model: Model, rows: Iterable<number>): number[] {
   const { shade } = model
-  const depth = (row: number) => (model.isBaseline(row) ? 2 + highlighted : standsOut(model, row) ? 1 + highlighted - model.standings[row]! : shade[row]!)
+  const depth = (row: number) =>
+    model.isBaseline(row)
+      ? 2 + highlighted
+      : standsOut(model, row)
+        ? 1 + highlighted - model.standings[row]!
+        : shade[row]!
   return [...rows].sort((a, b) => depth(a) - depth(b))
 }
 
@@ -70,7 +79,8 @@ export function baselineAcross(pen: Pen, f: Frame, at: number): void {
 
 // mark draws a trial: as a dot, as a ring if it was stopped early or is short, with a halo while it runs, as a cross if it diverged, and as a tick if it failed.
 export function mark(pen: Pen, kind: number, color: string, x: number, y: number, size: number): void {
-  if (kind === Kind.finished) { // most trials are, and thousands may be drawn
+  if (kind === Kind.finished) {
+    // most trials are, and thousands may be drawn
     pen.fillStyle = color
     pen.beginPath()
     pen.arc(x, y, size, 0, 7)
@@ -81,7 +91,14 @@ export function mark(pen: Pen, kind: number, color: string, x: number, y: number
     pen.arc(x, y, r, 0, 7)
   }
   pen.lineWidth = 1.5
-  pen.fillStyle = pen.strokeStyle = kind === Kind.running ? colors.running : kind === Kind.diverged ? colors.diverged : kind === Kind.failed ? colors.failed : color
+  pen.fillStyle = pen.strokeStyle =
+    kind === Kind.running
+      ? colors.running
+      : kind === Kind.diverged
+        ? colors.diverged
+        : kind === Kind.failed
+          ? colors.failed
+          : color
   if (kind === Kind.diverged || kind === Kind.failed) {
     const aside = kind === Kind.diverged ? size : 0
     pen.beginPath()
@@ -108,10 +125,16 @@ export function mark(pen: Pen, kind: number, color: string, x: number, y: number
 export function layersOf(model: Model, rows: Int32Array): Layer[] {
   if (model.color === byBest) {
     const { standings } = model
-    return Array.from({ length: highlighted + 1 }, (_, i) => ({ rows: rows.filter((r) => standings[r] === i - 1), hue: hueAt(i - 1) }))
+    return Array.from({ length: highlighted + 1 }, (_, i) => ({
+      rows: rows.filter((r) => standings[r] === i - 1),
+      hue: hueAt(i - 1),
+    }))
   }
   const hues = huesOf(model)
   if (!hues) return [{ rows }]
   const category = categories(model, hues)
-  return Array.from({ length: hues + 1 }, (_, i) => ({ rows: rows.filter((r) => category(r) === i), hue: hueAt(i < hues ? i : -1) }))
+  return Array.from({ length: hues + 1 }, (_, i) => ({
+    rows: rows.filter((r) => category(r) === i),
+    hue: hueAt(i < hues ? i : -1),
+  }))
 }

@@ -49,7 +49,10 @@ export function Parallel({ model, important }: { model: Model; important: string
 
   const fitting = () => Math.max(1, most() - model.objectives.length)
   // The most important parameter is beside the objective, where its effect can be seen.
-  const columnsOf = () => [...byImportance(parallelAxes(model), important).slice(0, fitting()).reverse(), ...model.objectives]
+  const columnsOf = () => [
+    ...byImportance(parallelAxes(model), important).slice(0, fitting()).reverse(),
+    ...model.objectives,
+  ]
 
   const axesOf = (width: number): Axis[] => {
     const columns = columnsOf()
@@ -57,11 +60,20 @@ export function Parallel({ model, important }: { model: Model; important: string
     const list = columns.map((column) => {
       const place = placed(model, column)
       const only = onlyValue(model, column)
-      const marks = only === undefined ? place.scale.ticks(Math.floor(bandHeight / 28)) : [{ at: place.scale.at(only), text: model.format(column, only) }]
+      const marks =
+        only === undefined
+          ? place.scale.ticks(Math.floor(bandHeight / 28))
+          : [{ at: place.scale.at(only), text: model.format(column, only) }]
       const ticks = marks.map((t) => ({ ...t, text: column.texts ? cut(t.text, letters) : t.text }))
       const incomplete = isIncomplete(model, column)
       if (incomplete) ticks.push(missing)
-      return { ...place, column, incomplete, ticks, wide: Math.max(2, ...ticks.map((t) => t.text.length)) * letter + 12 }
+      return {
+        ...place,
+        column,
+        incomplete,
+        ticks,
+        wide: Math.max(2, ...ticks.map((t) => t.text.length)) * letter + 12,
+      }
     })
     const room = (width - list.reduce((sum, a) => sum + a.wide, 0)) / (list.length - 1)
     let x = 0
@@ -111,7 +123,11 @@ export function Parallel({ model, important }: { model: Model; important: string
         pen.fillStyle = colors.ink
         pen.font = font(12, a.column.of !== 'parameter')
         const titleTop = staggered ? 1 + 14 * (i % 2) : 8
-        pen.fillText(cutName(nameOf(a.column), titleLetters(i, staggered ? 2 : 1)), i === 0 ? a.x : last ? a.end : middle, titleTop)
+        pen.fillText(
+          cutName(nameOf(a.column), titleLetters(i, staggered ? 2 : 1)),
+          i === 0 ? a.x : last ? a.end : middle,
+          titleTop,
+        )
         pen.font = font()
         pen.textAlign = 'center'
         pen.textBaseline = 'middle'
@@ -163,7 +179,11 @@ export function Parallel({ model, important }: { model: Model; important: string
       path(pen, axes, row)
     }
     const last = axes[axes.length - 1]
-    if (model.hover >= 0 && last) bubble(pen, width, last.x, y(placeOf(last, model.hover)), [trialName(model.sweep, model.index(model.hover)), told(nameOf(last.column), model.text(last.column, model.hover))])
+    if (model.hover >= 0 && last)
+      bubble(pen, width, last.x, y(placeOf(last, model.hover)), [
+        trialName(model.sweep, model.index(model.hover)),
+        told(nameOf(last.column), model.text(last.column, model.hover)),
+      ])
   }
 
   const nearest = (x: number): Axis | undefined => {
@@ -224,7 +244,9 @@ export function Parallel({ model, important }: { model: Model; important: string
       note={
         'Drag along an axis to filter. Click the range to remove it.' +
         (columnsOf().some((c) => isIncomplete(model, c)) ? ` Trials without a value are at ${missing.text}.` : '') +
-        (model.passing > fewLines ? ` All ${whole(model.passing)} trials are drawn. Denser areas have stronger colors.` : '') +
+        (model.passing > fewLines
+          ? ` All ${whole(model.passing)} trials are drawn. Denser areas have stronger colors.`
+          : '') +
         (left > 0 ? ` Not shown: ${plural(left, 'less important parameter')}.` : '')
       }
     />
@@ -246,7 +268,8 @@ const levelOf = once((c, rows, m) => {
   const { at } = placed(m, c)
   const bandLevels = (levels - 1) / (1 - missing.at)
   const out = new Int8Array(rows)
-  for (let r = 0; r < rows; r++) out[r] = Number.isFinite(at[r]) ? Math.round((1 - Math.min(1, Math.max(0, at[r]!))) * bandLevels) : levels - 1
+  for (let r = 0; r < rows; r++)
+    out[r] = Number.isFinite(at[r]) ? Math.round((1 - Math.min(1, Math.max(0, at[r]!))) * bandLevels) : levels - 1
   return out
 })
 
@@ -262,7 +285,8 @@ function crowd(model: Model, rows: Int32Array, axes: Axis[], width: number): Den
     weights.fill(0)
     for (const r of rows) weights[a[r]! * levels + b[r]!]! += weigh(shade[r]!)
     const [x0, x1] = [Math.floor(axes[i]!.end / wide), Math.floor(axes[i + 1]!.x / wide)]
-    for (let k = 0; k < weights.length; k++) if (weights[k]) d.line(x0, x1, Math.floor(k / levels) * scale, (k % levels) * scale, weights[k]!)
+    for (let k = 0; k < weights.length; k++)
+      if (weights[k]) d.line(x0, x1, Math.floor(k / levels) * scale, (k % levels) * scale, weights[k]!)
   }
   return d
 }

@@ -9,21 +9,41 @@ import { type Live } from './live'
 import { type Change, type Model } from './model'
 import { type Theme, theme } from './colors'
 
-export function Page({ path, live, actions, children }: { path: [string, string][]; live?: Live; actions?: ComponentChildren; children: ComponentChildren }) {
+export function Page({
+  path,
+  live,
+  actions,
+  children,
+}: {
+  path: [string, string][]
+  live?: Live
+  actions?: ComponentChildren
+  children: ComponentChildren
+}) {
   const last = path[path.length - 1]
   useEffect(() => {
     document.title = last ? `${path.map((p) => p[0]).join(' / ')} · swath` : 'swath'
   })
   return (
     <>
-      <a class="skip" href="#main">Skip to content</a>
+      <a class="skip" href="#main">
+        Skip to content
+      </a>
       <header class="top">
         <nav aria-label="Breadcrumb">
-          <Link to="/" class="brand">swath</Link>
+          <Link to="/" class="brand">
+            swath
+          </Link>
           {path.map(([name, to], i) => (
             <span key={to}>
               <i aria-hidden="true">/</i>
-              {i === path.length - 1 ? <span aria-current="page" title={name}>{name}</span> : <Link to={to}>{name}</Link>}
+              {i === path.length - 1 ? (
+                <span aria-current="page" title={name}>
+                  {name}
+                </span>
+              ) : (
+                <Link to={to}>{name}</Link>
+              )}
             </span>
           ))}
         </nav>
@@ -34,17 +54,21 @@ export function Page({ path, live, actions, children }: { path: [string, string]
       </header>
       {live?.link === 'gone' && (
         <p class="banner" role="alert">
-          The coordinator has not responded since {when(new Date(live.since).toISOString())}. This page shows the data from then, and reconnects automatically.
-          If the run has ended, <code>swath ui</code> shows its results.
+          The coordinator has not responded since {when(new Date(live.since).toISOString())}. This page shows the data
+          from then, and reconnects automatically. If the run has ended, <code>swath ui</code> shows its results.
         </p>
       )}
       {live?.link === 'ended' && (
         <p class="banner calm" role="status" tabIndex={-1}>
-          swath has exited, and this page shows the final state. To open other pages, explore further or make changes, run <code>swath ui</code>. The page reconnects automatically.
+          swath has exited, and this page shows the final state. To open other pages, explore further or make changes,
+          run <code>swath ui</code>. The page reconnects automatically.
         </p>
       )}
       {live?.link === 'records' && !live.editable && (
-        <p class="banner calm" role="status">No coordinator is running, so you can only view past sweeps. To start a coordinator, run <code>swath coordinator</code> or <code>swath run FILE</code>.</p>
+        <p class="banner calm" role="status">
+          No coordinator is running, so you can only view past sweeps. To start a coordinator, run{' '}
+          <code>swath coordinator</code> or <code>swath run FILE</code>.
+        </p>
       )}
       <main id="main">{children}</main>
     </>
@@ -56,7 +80,15 @@ function ThemeButton() {
   const next: Record<Theme, Theme> = { auto: 'dark', dark: 'light', light: 'auto' }
   const name = { auto: 'system', dark: 'dark', light: 'light' }[chosen]
   return (
-    <button class="quiet theme" title={`Theme: ${name}`} aria-label={`Theme: ${name}`} onClick={() => { theme.choose(next[chosen]); set(next[chosen]) }}>
+    <button
+      class="quiet theme"
+      title={`Theme: ${name}`}
+      aria-label={`Theme: ${name}`}
+      onClick={() => {
+        theme.choose(next[chosen])
+        set(next[chosen])
+      }}
+    >
       <i class={chosen} />
     </button>
   )
@@ -65,7 +97,8 @@ function ThemeButton() {
 // useChanges renders a component again after changes of a model. It lets the drawings go first, because the user looks at them.
 export function useChanges(model: Model, changes: Change[]): void {
   const [, again] = useState(0)
-  useLayoutEffect(() => { // a later subscription would miss a change that a parent makes while it mounts
+  useLayoutEffect(() => {
+    // a later subscription would miss a change that a parent makes while it mounts
     let frame = 0
     let timer = 0
     const off = model.on((what) => {
@@ -102,7 +135,13 @@ export function Pairs({ list, full }: { list: [string, string, ComponentChildren
   return (
     <dl class={long ? 'values full' : 'values'}>
       {list.map(([name, text, more]) => (
-        <div key={name}><dt title={name}>{name}</dt><dd title={text} class={text.length > 12 ? 'long' : ''}>{text}{more}</dd></div>
+        <div key={name}>
+          <dt title={name}>{name}</dt>
+          <dd title={text} class={text.length > 12 ? 'long' : ''}>
+            {text}
+            {more}
+          </dd>
+        </div>
       ))}
     </dl>
   )
@@ -127,7 +166,15 @@ export function Progress({ sweep }: { sweep: Sweep }) {
   )
 }
 
-type Asked = { title: string; text: string; action: string; danger?: boolean; main?: boolean; by?: string | undefined; run(): Promise<unknown> }
+type Asked = {
+  title: string
+  text: string
+  action: string
+  danger?: boolean
+  main?: boolean
+  by?: string | undefined
+  run(): Promise<unknown>
+}
 
 // Ask is a button that says what will happen, and asks for confirmation, before an action that may affect others.
 // by is the owner of the sweep that the action changes.
@@ -153,14 +200,31 @@ function Question({ title, text, action, danger, main, by, run }: Asked) {
   }
   return (
     <>
-      <button class={main ? 'main' : ''} onClick={() => { setError(''); dialog.current?.showModal() }}>{title}</button>
+      <button
+        class={main ? 'main' : ''}
+        onClick={() => {
+          setError('')
+          dialog.current?.showModal()
+        }}
+      >
+        {title}
+      </button>
       <dialog ref={dialog} aria-label={title}>
         <h2>{title}</h2>
-        <p>{ownerNote(by)}{text}</p>
-        {error && <p class="error" role="alert">{error}</p>}
+        <p>
+          {ownerNote(by)}
+          {text}
+        </p>
+        {error && (
+          <p class="error" role="alert">
+            {error}
+          </p>
+        )}
         <div class="buttons">
           <button onClick={() => dialog.current?.close()}>Close</button>
-          <button class={danger ? 'danger' : 'main'} disabled={busy} onClick={() => void go()}>{action}</button>
+          <button class={danger ? 'danger' : 'main'} disabled={busy} onClick={() => void go()}>
+            {action}
+          </button>
         </div>
       </dialog>
     </>
@@ -168,7 +232,8 @@ function Question({ title, text, action, danger, main, by, run }: Asked) {
 }
 
 // stateOf returns the state of a sweep. A sweep is interrupted if it has not ended, but no coordinator is running.
-export const stateOf = (s: Sweep, alive: boolean): string => (!alive && (s.state === 'running' || s.state === 'cancelling') ? 'interrupted' : s.state)
+export const stateOf = (s: Sweep, alive: boolean): string =>
+  !alive && (s.state === 'running' || s.state === 'cancelling') ? 'interrupted' : s.state
 
 export function SweepState({ sweep, alive }: { sweep: Sweep; alive: boolean }) {
   const state = stateOf(sweep, alive)
@@ -181,7 +246,10 @@ export function took(s: Sweep, alive: boolean, now = Date.now()): string {
   const seconds = since(s.created, s.ended ?? new Date(now).toISOString())
   const ended = s.finished + s.failed + s.cancelled - s.reused
   const left = s.total - s.finished - s.failed - s.cancelled
-  const rest = s.state === 'running' && s.total > 0 && ended >= 3 && left > 0 ? `, about ${duration((seconds / ended) * left)} left` : ''
+  const rest =
+    s.state === 'running' && s.total > 0 && ended >= 3 && left > 0
+      ? `, about ${duration((seconds / ended) * left)} left`
+      : ''
   return duration(seconds) + rest
 }
 
@@ -194,5 +262,8 @@ export function useClock(every = 1000): void {
   }, [every])
 }
 
-export const Problem = ({ error }: { error: string }) => <p class="error" role="alert">{error}</p>
-
+export const Problem = ({ error }: { error: string }) => (
+  <p class="error" role="alert">
+    {error}
+  </p>
+)

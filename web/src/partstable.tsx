@@ -8,13 +8,28 @@ import { Link } from './link'
 import { fewOthers } from './others'
 import { Prose } from './prose'
 
-export function Parts({ sweep, table, metric, notes = [], children }: { sweep: string; table: PartsTable; metric: string; notes: string[] | undefined; children: ComponentChildren }) {
+export function Parts({
+  sweep,
+  table,
+  metric,
+  notes = [],
+  children,
+}: {
+  sweep: string
+  table: PartsTable
+  metric: string
+  notes: string[] | undefined
+  children: ComponentChildren
+}) {
   const [compared, separate] = [table.compared.length > 0, table.separate.length > 0]
   const single = telling(table.rows.map((r) => r.mean ?? NaN))
-  const estimate = (value: number | null, ci: number | null) => (value === null ? '–' : ci === null ? single(value) : within(value, ci))
+  const estimate = (value: number | null, ci: number | null) =>
+    value === null ? '–' : ci === null ? single(value) : within(value, ci)
   const heading = (names: string[]) => names.map((n) => called(n)).join(', ')
   const remarks = (r: PartRow) => [...(r.caveats ?? []).map((c) => c.text), ...(r.notes ?? [])]
-  const others = [...new Map(table.rows.flatMap((r) => (r.others ?? []).filter(isMeasured).map((m) => [m.metric, m.label] as const)))].slice(0, fewOthers)
+  const others = [
+    ...new Map(table.rows.flatMap((r) => (r.others ?? []).filter(isMeasured).map((m) => [m.metric, m.label] as const))),
+  ].slice(0, fewOthers)
   const title = compared ? 'Comparison after tuning' : 'Best configurations'
   return (
     <section class="parts">
@@ -26,8 +41,15 @@ export function Parts({ sweep, table, metric, notes = [], children }: { sweep: s
               {separate && <th>{heading(table.separate)}</th>}
               {compared && <th>{heading(table.compared)}</th>}
               <th>{called(metric)}</th>
-              {compared && <><th>difference</th><th>verdict</th></>}
-              {others.map(([name, label]) => <th key={name}>{label}</th>)}
+              {compared && (
+                <>
+                  <th>difference</th>
+                  <th>verdict</th>
+                </>
+              )}
+              {others.map(([name, label]) => (
+                <th key={name}>{label}</th>
+              ))}
               <th>trial</th>
               <th>best configuration</th>
             </tr>
@@ -38,16 +60,36 @@ export function Parts({ sweep, table, metric, notes = [], children }: { sweep: s
                 {separate && <td>{r.problem}</td>}
                 {compared && <td>{r.method}</td>}
                 <td class="number">{estimate(r.mean, r.ci)}</td>
-                {compared && <><td class="number">{r.verdict !== 'best' && estimate(r.difference, r.difference_ci)}</td><td>{r.verdict}</td></>}
-                {others.map(([name]) => <td key={name} class="number">{r.others?.find((m) => m.metric === name)?.text ?? '–'}</td>)}
-                <td>{r.best_trial !== undefined && <Link to={trialPath(sweep, r.best_trial)}>trial {r.best_trial}</Link>}</td>
-                <td class="configuration">{r.configuration}{remarks(r).map((text) => <small key={text}>{text}</small>)}</td>
+                {compared && (
+                  <>
+                    <td class="number">{r.verdict !== 'best' && estimate(r.difference, r.difference_ci)}</td>
+                    <td>{r.verdict}</td>
+                  </>
+                )}
+                {others.map(([name]) => (
+                  <td key={name} class="number">
+                    {r.others?.find((m) => m.metric === name)?.text ?? '–'}
+                  </td>
+                ))}
+                <td>
+                  {r.best_trial !== undefined && <Link to={trialPath(sweep, r.best_trial)}>trial {r.best_trial}</Link>}
+                </td>
+                <td class="configuration">
+                  {r.configuration}
+                  {remarks(r).map((text) => (
+                    <small key={text}>{text}</small>
+                  ))}
+                </td>
               </tr>
             ))}
           </tbody>
         </table>
       </div>
-      {[table.caption, ...notes].map((note) => <p key={note} class="quiet"><Prose text={note} /></p>)}
+      {[table.caption, ...notes].map((note) => (
+        <p key={note} class="quiet">
+          <Prose text={note} />
+        </p>
+      ))}
       <p class="buttons">{children}</p>
     </section>
   )

@@ -3,9 +3,31 @@
 
 export type Pen = Pick<
   CanvasRenderingContext2D,
-  | 'fillStyle' | 'strokeStyle' | 'lineWidth' | 'globalAlpha' | 'font' | 'textAlign' | 'textBaseline' | 'lineJoin'
-  | 'beginPath' | 'moveTo' | 'lineTo' | 'closePath' | 'rect' | 'arc' | 'stroke' | 'fill' | 'fillRect' | 'strokeRect' | 'fillText'
-  | 'save' | 'restore' | 'translate' | 'rotate' | 'clip' | 'setLineDash'
+  | 'fillStyle'
+  | 'strokeStyle'
+  | 'lineWidth'
+  | 'globalAlpha'
+  | 'font'
+  | 'textAlign'
+  | 'textBaseline'
+  | 'lineJoin'
+  | 'beginPath'
+  | 'moveTo'
+  | 'lineTo'
+  | 'closePath'
+  | 'rect'
+  | 'arc'
+  | 'stroke'
+  | 'fill'
+  | 'fillRect'
+  | 'strokeRect'
+  | 'fillText'
+  | 'save'
+  | 'restore'
+  | 'translate'
+  | 'rotate'
+  | 'clip'
+  | 'setLineDash'
 > & { drawImage(image: HTMLCanvasElement | HTMLImageElement, x: number, y: number, w: number, h: number): void }
 
 interface Settings {
@@ -22,7 +44,8 @@ interface Settings {
 }
 
 const round = (v: number): string => String(Math.round(v * 100) / 100)
-const escape = (s: string): string => s.replace(/[&<>"]/g, (c) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' })[c]!)
+const escape = (s: string): string =>
+  s.replace(/[&<>"]/g, (c) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' })[c]!)
 
 export class SvgPen {
   fillStyle = '#000'
@@ -66,23 +89,33 @@ export class SvgPen {
   }
   stroke(): void {
     const dash = this.dash.length ? ` stroke-dasharray="${this.dash.join(' ')}"` : ''
-    this.add(`<path d="${this.path}" fill="none" stroke="${this.strokeStyle}" stroke-width="${round(this.lineWidth)}" stroke-linejoin="${this.lineJoin}"${dash}${this.alpha()}/>`)
+    this.add(
+      `<path d="${this.path}" fill="none" stroke="${this.strokeStyle}" stroke-width="${round(this.lineWidth)}" stroke-linejoin="${this.lineJoin}"${dash}${this.alpha()}/>`,
+    )
   }
   fill(): void {
     this.add(`<path d="${this.path}" fill="${this.fillStyle}"${this.alpha()}/>`)
   }
   fillRect(x: number, y: number, w: number, h: number): void {
-    this.add(`<rect x="${round(x)}" y="${round(y)}" width="${round(w)}" height="${round(h)}" fill="${this.fillStyle}"${this.alpha()}/>`)
+    this.add(
+      `<rect x="${round(x)}" y="${round(y)}" width="${round(w)}" height="${round(h)}" fill="${this.fillStyle}"${this.alpha()}/>`,
+    )
   }
   strokeRect(x: number, y: number, w: number, h: number): void {
-    this.add(`<rect x="${round(x)}" y="${round(y)}" width="${round(w)}" height="${round(h)}" fill="none" stroke="${this.strokeStyle}" stroke-width="${round(this.lineWidth)}"${this.alpha()}/>`)
+    this.add(
+      `<rect x="${round(x)}" y="${round(y)}" width="${round(w)}" height="${round(h)}" fill="none" stroke="${this.strokeStyle}" stroke-width="${round(this.lineWidth)}"${this.alpha()}/>`,
+    )
   }
   fillText(text: string, x: number, y: number): void {
     const anchor = { start: 'start', left: 'start', center: 'middle', end: 'end', right: 'end' }[this.textAlign]
     const size = Number(/([\d.]+)px/.exec(this.font)?.[1] ?? 12)
-    const down = { middle: 0.35, top: 0.8, hanging: 0.8, alphabetic: 0, bottom: -0.2, ideographic: -0.2 }[this.textBaseline]
+    const down = { middle: 0.35, top: 0.8, hanging: 0.8, alphabetic: 0, bottom: -0.2, ideographic: -0.2 }[
+      this.textBaseline
+    ]
     const weight = /\b(600|bold)\b/.test(this.font) ? ' font-weight="600"' : ''
-    this.add(`<text x="${round(x)}" y="${round(y + down * size)}" font-size="${size}"${weight} text-anchor="${anchor}" fill="${this.fillStyle}"${this.alpha()}>${escape(text)}</text>`)
+    this.add(
+      `<text x="${round(x)}" y="${round(y + down * size)}" font-size="${size}"${weight} text-anchor="${anchor}" fill="${this.fillStyle}"${this.alpha()}>${escape(text)}</text>`,
+    )
   }
   drawImage(image: HTMLCanvasElement | HTMLImageElement, x: number, y: number, w: number, h: number): void {
     let source = image instanceof HTMLCanvasElement ? image.toDataURL() : ''
@@ -93,14 +126,28 @@ export class SvgPen {
       copy.getContext('2d')!.drawImage(image, 0, 0)
       source = copy.toDataURL()
     }
-    this.add(`<image x="${round(x)}" y="${round(y)}" width="${round(w)}" height="${round(h)}" preserveAspectRatio="none" href="${source}"/>`)
+    this.add(
+      `<image x="${round(x)}" y="${round(y)}" width="${round(w)}" height="${round(h)}" preserveAspectRatio="none" href="${source}"/>`,
+    )
   }
   setLineDash(dash: number[]): void {
     this.dash = dash
   }
   save(): void {
-    const { fillStyle, strokeStyle, lineWidth, globalAlpha, font, textAlign, textBaseline, lineJoin, dash, groups } = this
-    this.stack.push({ fillStyle, strokeStyle, lineWidth, globalAlpha, font, textAlign, textBaseline, lineJoin, dash, groups })
+    const { fillStyle, strokeStyle, lineWidth, globalAlpha, font, textAlign, textBaseline, lineJoin, dash, groups } =
+      this
+    this.stack.push({
+      fillStyle,
+      strokeStyle,
+      lineWidth,
+      globalAlpha,
+      font,
+      textAlign,
+      textBaseline,
+      lineJoin,
+      dash,
+      groups,
+    })
     this.groups = 0
   }
   restore(): void {

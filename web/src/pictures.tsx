@@ -17,7 +17,10 @@ import { useView } from './view'
 export function useArtifacts(sweep: string, indices: number[], stamp: unknown): Artifact[] | null {
   const [list, set] = useState<Artifact[] | null>(null)
   const trials = ranges(indices)
-  usePaced(() => (trials ? get<Artifact[]>(`${sweepPath(sweep)}/artifacts${query({ trials })}`).then(set) : Promise.resolve()), [sweep, trials, stamp])
+  usePaced(
+    () => (trials ? get<Artifact[]>(`${sweepPath(sweep)}/artifacts${query({ trials })}`).then(set) : Promise.resolve()),
+    [sweep, trials, stamp],
+  )
   return list
 }
 
@@ -42,8 +45,21 @@ interface Described {
 }
 
 // Gallery shows a picture of each trial. It is hidden until one of the trials has a picture.
-export function Gallery(p: { sweep: string; trials: Described[]; stamp: unknown; ranked?: boolean; more?: number; showMore?(): void; hover?(index: number): void; hovered?: number }) {
-  const all = useArtifacts(p.sweep, p.trials.map((t) => t.index), p.stamp)
+export function Gallery(p: {
+  sweep: string
+  trials: Described[]
+  stamp: unknown
+  ranked?: boolean
+  more?: number
+  showMore?(): void
+  hover?(index: number): void
+  hovered?: number
+}) {
+  const all = useArtifacts(
+    p.sweep,
+    p.trials.map((t) => t.index),
+    p.stamp,
+  )
   const [chosen, choose] = useView('img', '')
   const [at, setAt] = useView('at', '')
   const [large, setLarge] = useState(-1)
@@ -71,8 +87,17 @@ export function Gallery(p: { sweep: string; trials: Described[]; stamp: unknown;
       <header>
         <h2>Images</h2>
         <div class="controls">
-          {kinds.length > 1 && <Select label="of" value={series} options={kinds.map((k): [string, string] => [k, seriesName(k)])} choose={choose} />}
-          {places.length > 1 && <Steps unit={unit} places={places} place={place} choose={(v) => setAt(v === last ? '' : String(v))} />}
+          {kinds.length > 1 && (
+            <Select
+              label="of"
+              value={series}
+              options={kinds.map((k): [string, string] => [k, seriesName(k)])}
+              choose={choose}
+            />
+          )}
+          {places.length > 1 && (
+            <Steps unit={unit} places={places} place={place} choose={(v) => setAt(v === last ? '' : String(v))} />
+          )}
         </div>
       </header>
       <ul class="pictures" onPointerLeave={() => p.hover?.(-1)}>
@@ -89,9 +114,15 @@ export function Gallery(p: { sweep: string; trials: Described[]; stamp: unknown;
       </ul>
       {tiles.length === 0 && <p class="empty">None of these trials has an image yet.</p>}
       <p class="note">
-        {p.more ? `${p.ranked ? 'The best ' : ''}${whole(p.trials.length)} of ${plural(p.trials.length + p.more, 'trial')}. ` : ''}
+        {p.more
+          ? `${p.ranked ? 'The best ' : ''}${whole(p.trials.length)} of ${plural(p.trials.length + p.more, 'trial')}. `
+          : ''}
         {without > 0 && tiles.length > 0 ? `Not shown: ${plural(without, 'trial')} without an image. ` : ''}
-        {p.more && p.showMore ? <button class="quiet" onClick={p.showMore}>show more</button> : null}
+        {p.more && p.showMore ? (
+          <button class="quiet" onClick={p.showMore}>
+            show more
+          </button>
+        ) : null}
       </p>
       {large >= 0 && tiles[large] && (
         <Large
@@ -102,7 +133,9 @@ export function Gallery(p: { sweep: string; trials: Described[]; stamp: unknown;
           move={(by) => setLarge((large + by + tiles.length) % tiles.length)}
           close={() => setLarge(-1)}
         >
-          {places.length > 1 && <Steps unit={unit} places={places} place={place} choose={(v) => setAt(v === last ? '' : String(v))} />}
+          {places.length > 1 && (
+            <Steps unit={unit} places={places} place={place} choose={(v) => setAt(v === last ? '' : String(v))} />
+          )}
         </Large>
       )}
     </section>
@@ -135,7 +168,17 @@ export function SweepGallery({ model, important }: { model: Model; important: st
 }
 
 // Steps is a slider over the epochs or steps that have pictures.
-function Steps({ unit, places, place, choose }: { unit: string; places: number[]; place: number; choose(step: number): void }) {
+function Steps({
+  unit,
+  places,
+  place,
+  choose,
+}: {
+  unit: string
+  places: number[]
+  place: number
+  choose(step: number): void
+}) {
   return (
     <label class="select steps">
       <span>{unit}</span>
@@ -153,16 +196,31 @@ function Steps({ unit, places, place, choose }: { unit: string; places: number[]
 }
 
 function Picture({ sweep, picture: a, open }: { sweep: string; picture: Artifact; open(): void }) {
-  if (!a.kept) return <span class="missing">{bytes(a.size)}, on {a.worker} only</span>
+  if (!a.kept)
+    return (
+      <span class="missing">
+        {bytes(a.size)}, on {a.worker} only
+      </span>
+    )
   return (
     <button class="picture" onClick={open} aria-label={`enlarge ${a.name} of trial ${a.index}`}>
-      <img src={artifactPath(sweep, a)} alt="" loading="lazy" decoding="async" onLoad={(e) => { sharpen(e.currentTarget); shape(e.currentTarget) }} />
+      <img
+        src={artifactPath(sweep, a)}
+        alt=""
+        loading="lazy"
+        decoding="async"
+        onLoad={(e) => {
+          sharpen(e.currentTarget)
+          shape(e.currentTarget)
+        }}
+      />
     </button>
   )
 }
 
 // sharpen shows the pixels of an enlarged small picture as squares instead of blurring them.
-const sharpen = (i: HTMLImageElement) => i.classList.toggle('pixels', i.naturalWidth > 0 && i.naturalWidth < i.clientWidth)
+const sharpen = (i: HTMLImageElement) =>
+  i.classList.toggle('pixels', i.naturalWidth > 0 && i.naturalWidth < i.clientWidth)
 
 // shape reserves the same space for all pictures of a list, in the shape of a loaded picture. So the page does not jump while others load.
 const shape = (i: HTMLImageElement) => {
@@ -171,7 +229,15 @@ const shape = (i: HTMLImageElement) => {
 }
 
 // Large shows one picture as large as the window allows. The arrow keys show the previous and next image.
-function Large(p: { sweep: string; picture: Artifact; title: string; text: string; move(by: number): void; close(): void; children?: ComponentChildren }) {
+function Large(p: {
+  sweep: string
+  picture: Artifact
+  title: string
+  text: string
+  move(by: number): void
+  close(): void
+  children?: ComponentChildren
+}) {
   const dialog = useRef<HTMLDialogElement>(null)
   useEffect(() => dialog.current?.showModal(), [])
   const keys = (e: KeyboardEvent) => {
@@ -181,19 +247,37 @@ function Large(p: { sweep: string; picture: Artifact; title: string; text: strin
     p.move(by)
   }
   return (
-    <dialog ref={dialog} class="large" aria-label={p.title} onClose={p.close} onKeyDown={keys} onClick={(e) => { if (e.target === dialog.current) dialog.current?.close() }}>
+    <dialog
+      ref={dialog}
+      class="large"
+      aria-label={p.title}
+      onClose={p.close}
+      onKeyDown={keys}
+      onClick={(e) => {
+        if (e.target === dialog.current) dialog.current?.close()
+      }}
+    >
       <header class="head">
         <h2>{p.title}</h2>
         <span class="quiet">{p.text}</span>
         <div class="controls">
           {p.children}
-          <button onClick={() => p.move(-1)} aria-label="previous image">←</button>
-          <button onClick={() => p.move(1)} aria-label="next image">→</button>
+          <button onClick={() => p.move(-1)} aria-label="previous image">
+            ←
+          </button>
+          <button onClick={() => p.move(1)} aria-label="next image">
+            →
+          </button>
           <button onClick={() => dialog.current?.close()}>Close</button>
         </div>
       </header>
       <img src={artifactPath(p.sweep, p.picture)} alt={p.picture.name} onLoad={(e) => sharpen(e.currentTarget)} />
-      <p class="note"><a href={artifactPath(p.sweep, p.picture)} download={p.picture.name.split('/').pop()}>{p.picture.name}</a> {bytes(p.picture.size)}</p>
+      <p class="note">
+        <a href={artifactPath(p.sweep, p.picture)} download={p.picture.name.split('/').pop()}>
+          {p.picture.name}
+        </a>{' '}
+        {bytes(p.picture.size)}
+      </p>
     </dialog>
   )
 }
@@ -226,13 +310,24 @@ export function Files({ sweep, index, stamp }: { sweep: string; index: number; s
         <ul class="files">
           {others.map((a) => (
             <li key={a.name}>
-              {a.kept ? <a href={artifactPath(sweep, a)}>{a.name}</a> : a.name} <span class="quiet">{bytes(a.size)}{a.kept ? '' : `, on ${a.worker} only`}</span>
+              {a.kept ? <a href={artifactPath(sweep, a)}>{a.name}</a> : a.name}{' '}
+              <span class="quiet">
+                {bytes(a.size)}
+                {a.kept ? '' : `, on ${a.worker} only`}
+              </span>
             </li>
           ))}
         </ul>
       )}
       {large >= 0 && ordered[large] && (
-        <Large sweep={sweep} picture={ordered[large]} title={name(ordered[large])} text="" move={(by) => setLarge((large + by + ordered.length) % ordered.length)} close={() => setLarge(-1)} />
+        <Large
+          sweep={sweep}
+          picture={ordered[large]}
+          title={name(ordered[large])}
+          text=""
+          move={(by) => setLarge((large + by + ordered.length) % ordered.length)}
+          close={() => setLarge(-1)}
+        />
       )}
     </section>
   )

@@ -25,11 +25,26 @@ export function SearchProgress({ model, height = 210 }: { model: Model; height?:
       const value = (row: number) => result.values[row]! * (result.factor ?? 1)
       // The axis covers the better half of the trials, because the first results would flatten all later improvements.
       const ranked = model.ranked().filter((r) => spent[r]! >= 0 && !model.barred[r])
-      const [low, high] = extent([...records.slice(-2).map(value), value(ranked[ranked.length >> 1]!), model.baselineResult * (result.factor ?? 1)])
+      const [low, high] = extent([
+        ...records.slice(-2).map(value),
+        value(ranked[ranked.length >> 1]!),
+        model.baselineResult * (result.factor ?? 1),
+      ])
       const y = linear(low - (high - low) * 0.08, high + (high - low) * 0.08)
       const [unit, size] = timed ? timeUnit(total) : ['', 1]
-      const f = axes(pen, width, height, linear(0, total / size), y, timed ? `total trial time (${unit})` : 'trials', nameOf(result))
-      const spot = (row: number): [number, number] => [f.x + (f.w * spent[row]!) / total, f.y + f.h * (1 - y.at(value(row)))]
+      const f = axes(
+        pen,
+        width,
+        height,
+        linear(0, total / size),
+        y,
+        timed ? `total trial time (${unit})` : 'trials',
+        nameOf(result),
+      )
+      const spot = (row: number): [number, number] => [
+        f.x + (f.w * spent[row]!) / total,
+        f.y + f.h * (1 - y.at(value(row))),
+      ]
       baselineAcross(pen, f, y.at(model.baselineResult * (result.factor ?? 1)))
       pen.save()
       pen.beginPath()
@@ -46,7 +61,9 @@ export function SearchProgress({ model, height = 210 }: { model: Model; height?:
       pen.stroke()
       pen.restore()
       const color = painterOf(model)
-      const rows = backToFront(model, ranked.length > fewDots ? records : ranked).filter((r) => value(r) >= y.low && value(r) <= y.high)
+      const rows = backToFront(model, ranked.length > fewDots ? records : ranked).filter(
+        (r) => value(r) >= y.low && value(r) <= y.high,
+      )
       spots.current = new Map(rows.map((r) => [r, spot(r)]))
       for (const [row, at] of spots.current) mark(pen, model.kinds[row]!, color(row), ...at, 3)
     },
@@ -61,12 +78,16 @@ export function SearchProgress({ model, height = 210 }: { model: Model; height?:
     pen.beginPath()
     pen.arc(...at, 6, 0, 7)
     pen.stroke()
-    bubble(pen, width, ...at, [trialName(model.sweep, model.index(model.hover)), told(nameOf(result), model.text(result, model.hover))])
+    bubble(pen, width, ...at, [
+      trialName(model.sweep, model.index(model.hover)),
+      told(nameOf(result), model.text(result, model.hover)),
+    ])
   }
 
   const move = (px: number, py: number) => {
     let [nearest, distance] = [-1, 12]
-    for (const [row, [x, y]] of spots.current) if (Math.hypot(x - px, y - py) < distance) [nearest, distance] = [row, Math.hypot(x - px, y - py)]
+    for (const [row, [x, y]] of spots.current)
+      if (Math.hypot(x - px, y - py) < distance) [nearest, distance] = [row, Math.hypot(x - px, y - py)]
     model.setHover(nearest)
   }
 
@@ -82,8 +103,14 @@ export function SearchProgress({ model, height = 210 }: { model: Model; height?:
       over={over}
       move={move}
       leave={() => model.setHover(-1)}
-      click={() => { if (model.hover >= 0) model.toggle(model.hover) }}
-      note={history.since === 0 ? 'The latest trial is the best.' : `No improvement in the last ${history.since === 1 ? 'trial' : plural(history.since, 'trial')}.`}
+      click={() => {
+        if (model.hover >= 0) model.toggle(model.hover)
+      }}
+      note={
+        history.since === 0
+          ? 'The latest trial is the best.'
+          : `No improvement in the last ${history.since === 1 ? 'trial' : plural(history.since, 'trial')}.`
+      }
     />
   )
 }

@@ -13,5 +13,7 @@ const snapshotNote =
 // Rerun asks for confirmation. The dashboard cannot upload code, so it says if a fix to the script would have no effect.
 export function Rerun({ sweep, title, text, run }: RerunProps) {
   const status = useLoaded<Sweep>(sweepPath(sweep), sweep)
-  return <Ask by={status?.by} title={title} action="Rerun" text={status?.snapshot ? text + snapshotNote : text} run={run} />
+  return (
+    <Ask by={status?.by} title={title} action="Rerun" text={status?.snapshot ? text + snapshotNote : text} run={run} />
+  )
 }

@@ -17,7 +17,8 @@ export interface Scale {
 }
 
 export function linear(low: number, high: number): Scale {
-  if (!(high > low)) [low, high] = low === high ? [low - (Math.abs(low) || 1) / 2, low + (Math.abs(low) || 1) / 2] : [0, 1]
+  if (!(high > low))
+    [low, high] = low === high ? [low - (Math.abs(low) || 1) / 2, low + (Math.abs(low) || 1) / 2] : [0, 1]
   const width = high - low
   return {
     log: false,
@@ -31,7 +32,15 @@ export function linear(low: number, high: number): Scale {
       const out = []
       for (let i = Math.ceil(low / step - 1e-9); i * step <= high + step * 1e-9; i++) {
         const v = i * step
-        out.push({ at: (v - low) / width, text: step % 1e5 === 0 && i !== 0 ? `${number(v / 1e6)}M` : places > 5 || i === 0 ? number(Number(v.toPrecision(12)), 6) : v.toFixed(places) })
+        out.push({
+          at: (v - low) / width,
+          text:
+            step % 1e5 === 0 && i !== 0
+              ? `${number(v / 1e6)}M`
+              : places > 5 || i === 0
+                ? number(Number(v.toPrecision(12)), 6)
+                : v.toFixed(places),
+        })
       }
       return out
     },
@@ -57,14 +66,18 @@ export function logarithmic(low: number, high: number): Scale {
     value: (at) => Math.exp(a + at * width),
     ticks(most) {
       const decades = width / Math.LN10
-      if (decades < 1) return linear(low, high).ticks(most).map((t) => ({ ...t, at: (Math.log(low + t.at * (high - low)) - a) / width }))
+      if (decades < 1)
+        return linear(low, high)
+          .ticks(most)
+          .map((t) => ({ ...t, at: (Math.log(low + t.at * (high - low)) - a) / width }))
       const every = Math.max(1, Math.ceil(decades / most))
       const parts = decades * 3 <= most ? [1, 2, 5] : [1]
       const out = []
       for (let p = Math.floor(Math.log10(low) / every) * every; 10 ** p <= high * 1.0001; p += every) {
         for (const n of parts) {
           const v = n * 10 ** p
-          if (v >= low * 0.9999 && v <= high * 1.0001) out.push({ at: (Math.log(v) - a) / width, text: number(Number(v.toPrecision(6))) })
+          if (v >= low * 0.9999 && v <= high * 1.0001)
+            out.push({ at: (Math.log(v) - a) / width, text: number(Number(v.toPrecision(6))) })
         }
       }
       return out
@@ -173,7 +186,8 @@ export function scaleOf(c: Column, rows: number): Scale {
   if (few && few.length > 1 && few.length <= 12) return discrete(few)
   const [low, high] = extent(c.values, rows)
   const log = (c.log ?? isGeometric(c.values, rows)) && low > 0
-  const limit = c.worst === 'low' ? fenceOf(c, rows, high, low) : c.worst && !log ? fenceOf(c, rows, low, high) : undefined // a logarithm resolves small losses
+  const limit =
+    c.worst === 'low' ? fenceOf(c, rows, high, low) : c.worst && !log ? fenceOf(c, rows, low, high) : undefined // a logarithm resolves small losses
   if (limit === undefined) return log ? logarithmic(low, high) : linear(low, high)
   return { ...(c.worst === 'low' ? linear(limit, high) : linear(low, limit)), cut: c.worst! }
 }
@@ -215,7 +229,10 @@ export const placed = once((c, rows): Placed => {
     const all = inner.ticks(most).map((t) => ({ ...t, at: from + part * t.at }))
     if (!inner.cut) return all
     const at = inner.cut === 'low' ? 0 : 1
-    const digits = Math.min(9, Math.max(2, 2 + Math.ceil(Math.log10(Math.abs(inner[inner.cut]) / (inner.high - inner.low)))))
+    const digits = Math.min(
+      9,
+      Math.max(2, 2 + Math.ceil(Math.log10(Math.abs(inner[inner.cut]) / (inner.high - inner.low)))),
+    )
     const end = { at, text: `${at ? '≥' : '≤'}${number(inner[inner.cut], digits)}` }
     const others = all.filter((t) => Math.abs(t.at - at) > 0.12)
     return at ? [...others, end] : [end, ...others]
@@ -227,7 +244,8 @@ export const placed = once((c, rows): Placed => {
     lot += 0.618034
     if (lot >= 1) lot -= 1
   }
-  if (c.worst) for (let r = 0; r < rows; r++) at[r] = at[r]! < from - 1e-6 ? 0 : at[r]! > from + part + 1e-6 ? 1 : at[r]!
+  if (c.worst)
+    for (let r = 0; r < rows; r++) at[r] = at[r]! < from - 1e-6 ? 0 : at[r]! > from + part + 1e-6 ? 1 : at[r]!
   return { scale, at }
 })
 

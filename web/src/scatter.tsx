@@ -25,7 +25,12 @@ function soFar(pen: Pen, model: Model, f: Frame, x: Placed, y: Placed): void {
   let last = -1
   for (const r of model.shown) {
     last = r
-    if (model.barred[r] || v[r]! - v[r]! !== 0 || (best >= 0 && (model.maximize ? v[r]! <= v[best]! : v[r]! >= v[best]!))) continue
+    if (
+      model.barred[r] ||
+      v[r]! - v[r]! !== 0 ||
+      (best >= 0 && (model.maximize ? v[r]! <= v[best]! : v[r]! >= v[best]!))
+    )
+      continue
     if (best >= 0) to(r, best)
     to((best = r), r)
   }
@@ -44,7 +49,9 @@ function front(pen: Pen, model: Model, f: Frame, x: Column, y: Column, px: Place
     let least = Infinity
     let before = NaN // the height of the previous one
     pen.beginPath()
-    for (const s of settings.filter((s) => Number.isFinite(cost(x, s) + cost(y, s))).sort((a, b) => cost(x, a) - cost(x, b) || cost(y, a) - cost(y, b))) {
+    for (const s of settings
+      .filter((s) => Number.isFinite(cost(x, s) + cost(y, s)))
+      .sort((a, b) => cost(x, a) - cost(x, b) || cost(y, a) - cost(y, b))) {
       if (cost(y, s) >= least) continue
       least = cost(y, s)
       const [across, up] = [f.x + f.w * px.scale.at(mean(x, s)), f.y + f.h * (1 - py.scale.at(mean(y, s)))]
@@ -56,7 +63,8 @@ function front(pen: Pen, model: Model, f: Frame, x: Column, y: Column, px: Place
 }
 
 // heightOf is the place of a trial from the top, from 0 to 1. A trial that failed, or diverged before it had a value, is at the lower edge.
-const heightOf = (kind: number, up: number): number => (kind === Kind.failed || (kind === Kind.diverged && up !== up) ? 1 : 1 - up)
+const heightOf = (kind: number, up: number): number =>
+  kind === Kind.failed || (kind === Kind.diverged && up !== up) ? 1 : 1 - up
 
 const fewDots = 2000 // up to this many trials are drawn as dots, more as a density
 
@@ -64,7 +72,12 @@ export function Scatter({ model, important, wide = false }: { model: Model; impo
   const goals = model.columns.filter((c) => c.goal)
   const first = goals.length > 1 && !model.objective ? goals[0]! : model.best
   const second = goals.find((c) => c !== first && c.label !== model.objective) // a sweep with several goals
-  const across = second ?? model.parameters.find((p) => p.label === important[0]) ?? model.tuned[0] ?? model.parameters[0] ?? model.column('index')
+  const across =
+    second ??
+    model.parameters.find((p) => p.label === important[0]) ??
+    model.tuned[0] ??
+    model.parameters[0] ??
+    model.column('index')
   const [xName, setX] = useView('sx', across.name)
   const [yName, setY] = useView('sy', first.name)
   const drawn = useRef<{ frame: Frame; x: Placed; y: Placed } | null>(null)
@@ -131,7 +144,11 @@ export function Scatter({ model, important, wide = false }: { model: Model; impo
       pen.arc(px, py, 6, 0, 7)
       pen.stroke()
       if (row === model.hover) {
-        bubble(pen, width, px, py, [trialName(model.sweep, model.index(row)), told(nameOf(x), model.text(x, row)), told(nameOf(y), model.text(y, row))])
+        bubble(pen, width, px, py, [
+          trialName(model.sweep, model.index(row)),
+          told(nameOf(x), model.text(x, row)),
+          told(nameOf(y), model.text(y, row)),
+        ])
       }
     }
   }
@@ -139,7 +156,11 @@ export function Scatter({ model, important, wide = false }: { model: Model; impo
   const move = (px: number, py: number) => {
     const d = drawn.current
     if (!d) return
-    const { frame: f, x: { at: across }, y: { at: up } } = d
+    const {
+      frame: f,
+      x: { at: across },
+      y: { at: up },
+    } = d
     const { kinds } = model
     let best = 12 ** 2
     let hit = -1
@@ -161,7 +182,9 @@ export function Scatter({ model, important, wide = false }: { model: Model; impo
     model.brush(y.name, between(d.y.scale, 1 - (drag.y0 - f.y) / f.h, 1 - (drag.y1 - f.y) / f.h))
   }
 
-  const names = model.columns.filter((c) => c.name !== 'error' && c.of !== 'start' && c !== model.marked('tags')).map((c): [string, string] => [c.name, c.of === 'metric' ? `last ${called(c.label)}` : nameOf(c)])
+  const names = model.columns
+    .filter((c) => c.name !== 'error' && c.of !== 'start' && c !== model.marked('tags'))
+    .map((c): [string, string] => [c.name, c.of === 'metric' ? `last ${called(c.label)}` : nameOf(c)])
   const without = useMemo(() => {
     let n = 0
     for (const r of model.shown) if (!(x.values[r]! - x.values[r]! + y.values[r]! - y.values[r]! === 0)) n++
@@ -179,7 +202,9 @@ export function Scatter({ model, important, wide = false }: { model: Model; impo
       over={over}
       move={move}
       leave={() => model.setHover(-1)}
-      click={() => { if (model.hover >= 0) model.toggle(model.hover) }}
+      click={() => {
+        if (model.hover >= 0) model.toggle(model.hover)
+      }}
       drop={drop}
       controls={
         <>
@@ -188,7 +213,9 @@ export function Scatter({ model, important, wide = false }: { model: Model; impo
         </>
       }
       note={
-        (model.passing > fewDots ? `All ${whole(model.passing)} trials are drawn. Denser areas have stronger colors.` : 'Drag over dots to filter.') +
+        (model.passing > fewDots
+          ? `All ${whole(model.passing)} trials are drawn. Denser areas have stronger colors.`
+          : 'Drag over dots to filter.') +
         (searches ? ' The line is the best result so far.' : tradeOff ? ' The line is the Pareto front.' : '') +
         (without > 0 ? ` Not shown: ${plural(without, 'trial')} without both values.` : '')
       }

@@ -39,11 +39,12 @@ export function Slices({ model, important }: { model: Model; important: string[]
         pen.fillRect(x0, y0, fw, fh)
         pen.globalAlpha = 0.9
         if (model.passing > fewDots) spots.push({ x: x0, y: y0, w: fw, h: fh, at: x.at })
-        else for (const r of backToFront(model, model.shown)) {
-          const px = fw * x.at[r]!
-          const py = fh * (1 - y.at[r]!)
-          if (px - px + py - py === 0) mark(pen, kinds[r]!, color(r), x0 + px, y0 + py, size)
-        }
+        else
+          for (const r of backToFront(model, model.shown)) {
+            const px = fw * x.at[r]!
+            const py = fh * (1 - y.at[r]!)
+            if (px - px + py - py === 0) mark(pen, kinds[r]!, color(r), x0 + px, y0 + py, size)
+          }
         pen.globalAlpha = 1
         pen.font = font()
         pen.textBaseline = 'top'
@@ -66,7 +67,8 @@ export function Slices({ model, important }: { model: Model; important: string[]
       if (spots.length === 0) return
       const picture = pictureOf(layersOf(model, model.shown), (rows) => {
         const d = new Density(Math.ceil(width / 2), Math.ceil(height / 2)) // a dot is 2 pixels wide
-        for (const s of spots) for (const r of rows) d.dot((s.x + s.w * s.at[r]!) / 2, (s.y + s.h * (1 - y.at[r]!)) / 2, shade[r]!)
+        for (const s of spots)
+          for (const r of rows) d.dot((s.x + s.w * s.at[r]!) / 2, (s.y + s.h * (1 - y.at[r]!)) / 2, shade[r]!)
         return d
       })
       pen.drawImage(picture, 0, 0, 2 * picture.width, 2 * picture.height)

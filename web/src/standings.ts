@@ -26,12 +26,26 @@ export function standingsOf(model: Model, most: number): Standing[] {
     if (list.some((s) => same(s.row, row))) return
     const setting = leaders.find((s) => same(best(s), row))
     if (setting) return void list.push({ row: best(setting), count: setting.count, mean: NaN, setting })
-    const seeds = model.averaged.length > 0 && !model.budget && kinds[row] === Kind.finished ? model.shown.filter((r) => kinds[r] === Kind.finished && results[r]! - results[r]! === 0 && same(r, row)) : []
-    list.push({ row, count: Math.max(1, seeds.length), mean: seeds.length > 1 ? [...seeds].reduce((sum, r) => sum + results[r]!, 0) / seeds.length : results[row]! })
+    const seeds =
+      model.averaged.length > 0 && !model.budget && kinds[row] === Kind.finished
+        ? model.shown.filter((r) => kinds[r] === Kind.finished && results[r]! - results[r]! === 0 && same(r, row))
+        : []
+    list.push({
+      row,
+      count: Math.max(1, seeds.length),
+      mean: seeds.length > 1 ? [...seeds].reduce((sum, r) => sum + results[r]!, 0) / seeds.length : results[row]!,
+    })
   }
   for (const row of [...model.baseline].map((t) => model.row(t))) if (mask[row]) add(row)
-  if (model.counts[Kind.running]) ranked.filter((r) => kinds[r] === Kind.running).subarray(0, mostRunning).forEach(add)
+  if (model.counts[Kind.running])
+    ranked
+      .filter((r) => kinds[r] === Kind.running)
+      .subarray(0, mostRunning)
+      .forEach(add)
   for (const row of [...leaders.map(best), ...ranked.subarray(0, mostSearched)]) if (list.length < most) add(row)
-  const group = (s: Standing) => (s.setting ? leaders.indexOf(s.setting) : leaders.length + Number(barred[s.row] || Number.isNaN(s.mean)))
-  return list.sort((a, b) => group(a) - group(b) || (model.judged && (model.maximize ? b.mean - a.mean : a.mean - b.mean)) || 0)
+  const group = (s: Standing) =>
+    s.setting ? leaders.indexOf(s.setting) : leaders.length + Number(barred[s.row] || Number.isNaN(s.mean))
+  return list.sort(
+    (a, b) => group(a) - group(b) || (model.judged && (model.maximize ? b.mean - a.mean : a.mean - b.mean)) || 0,
+  )
 }

@@ -26,7 +26,12 @@ export function SubmitPage() {
   const [over, setOver] = useState(false)
   const area = useRef<HTMLTextAreaElement>(null)
 
-  useEffect(() => { get<Home>('/api/home').then((h) => setDir(h.work_dir), (e: Error) => setError(e.message)) }, [])
+  useEffect(() => {
+    get<Home>('/api/home').then(
+      (h) => setDir(h.work_dir),
+      (e: Error) => setError(e.message),
+    )
+  }, [])
   useEffect(() => {
     sessionStorage.setItem('sweep', source)
     if (!source.trim()) {
@@ -35,7 +40,15 @@ export function SubmitPage() {
     }
     let late = false
     const timer = setTimeout(() => {
-      post<Plan>('/api/plan', { source, file, work_dir: dir }).then((p) => { if (!late) { setPlan(p); setError('') } }, (e: Error) => late || setError(e.message))
+      post<Plan>('/api/plan', { source, file, work_dir: dir }).then(
+        (p) => {
+          if (!late) {
+            setPlan(p)
+            setError('')
+          }
+        },
+        (e: Error) => late || setError(e.message),
+      )
     }, 250)
     return () => {
       late = true
@@ -70,7 +83,13 @@ export function SubmitPage() {
     <Page path={[['new sweep', '/new']]}>
       <div class="submit">
         <section>
-          <header class="head"><h1>New sweep</h1><label class="button">Choose a file<input type="file" accept=".yaml,.yml" onChange={(e) => void take(e.currentTarget.files?.[0])} /></label></header>
+          <header class="head">
+            <h1>New sweep</h1>
+            <label class="button">
+              Choose a file
+              <input type="file" accept=".yaml,.yml" onChange={(e) => void take(e.currentTarget.files?.[0])} />
+            </label>
+          </header>
           <textarea
             ref={area}
             class={over ? 'over' : ''}
@@ -79,30 +98,66 @@ export function SubmitPage() {
             placeholder={`Paste a sweep file or drop one here. For example:\n\n${example}`}
             value={source}
             onInput={(e) => setSource(e.currentTarget.value)}
-            onDragOver={(e) => { e.preventDefault(); setOver(true) }}
+            onDragOver={(e) => {
+              e.preventDefault()
+              setOver(true)
+            }}
             onDragLeave={() => setOver(false)}
-            onDrop={(e) => { e.preventDefault(); setOver(false); void take(e.dataTransfer?.files[0]) }}
+            onDrop={(e) => {
+              e.preventDefault()
+              setOver(false)
+              void take(e.dataTransfer?.files[0])
+            }}
           />
           <div class="fields">
-            <label><span>Name</span><input type="text" value={name} placeholder={plan?.name || 'as in the file'} onInput={(e) => setName(e.currentTarget.value)} /></label>
-            <label><span>Working directory</span><input type="text" value={dir} onInput={(e) => setDir(e.currentTarget.value)} /></label>
+            <label>
+              <span>Name</span>
+              <input
+                type="text"
+                value={name}
+                placeholder={plan?.name || 'as in the file'}
+                onInput={(e) => setName(e.currentTarget.value)}
+              />
+            </label>
+            <label>
+              <span>Working directory</span>
+              <input type="text" value={dir} onInput={(e) => setDir(e.currentTarget.value)} />
+            </label>
           </div>
         </section>
         <section aria-live="polite">
           <h2>Plan</h2>
           {!plan && !error && <p class="quiet">The plan appears here as you type. Nothing runs before you submit.</p>}
           {error && <Problem error={error} />}
-          {plan?.mistakes.map((m, i) => <Complaint key={i} mistake={m} show={show} />)}
-          {plan?.warnings.map((m, i) => <Complaint key={i} mistake={m} show={show} warning />)}
+          {plan?.mistakes.map((m, i) => (
+            <Complaint key={i} mistake={m} show={show} />
+          ))}
+          {plan?.warnings.map((m, i) => (
+            <Complaint key={i} mistake={m} show={show} warning />
+          ))}
           {fine && (
             <>
-              <p class="headline"><b>{plan.trials < 0 ? 'Unlimited' : `${plan.exact ? '' : 'about '}${whole(plan.trials)}`}</b> {plan.trials === 1 ? 'trial' : 'trials'}, {plan.method}{plan.metric && `, ${plan.goal} ${plan.metric}`}</p>
-              {plan.excluded > 0 && <p class="quiet">{plural(plan.excluded, 'configuration')} excluded by constraints.</p>}
+              <p class="headline">
+                <b>{plan.trials < 0 ? 'Unlimited' : `${plan.exact ? '' : 'about '}${whole(plan.trials)}`}</b>{' '}
+                {plan.trials === 1 ? 'trial' : 'trials'}, {plan.method}
+                {plan.metric && `, ${plan.goal} ${plan.metric}`}
+              </p>
+              {plan.excluded > 0 && (
+                <p class="quiet">{plural(plan.excluded, 'configuration')} excluded by constraints.</p>
+              )}
               <Pairs list={plan.parameters.map((p) => [p.name, p.values])} />
-              {plan.notes.map((n) => <p class="quiet" key={n}><Prose text={n} /></p>)}
-              <button class="main" disabled={busy} onClick={() => void submit()}>Submit{plan.trials > 0 ? ` ${plural(plan.trials, 'trial')}` : ''}</button>
+              {plan.notes.map((n) => (
+                <p class="quiet" key={n}>
+                  <Prose text={n} />
+                </p>
+              ))}
+              <button class="main" disabled={busy} onClick={() => void submit()}>
+                Submit{plan.trials > 0 ? ` ${plural(plan.trials, 'trial')}` : ''}
+              </button>
               <h2>First trials</h2>
-              <div class="scroll"><First plan={plan} /></div>
+              <div class="scroll">
+                <First plan={plan} />
+              </div>
             </>
           )}
         </section>
@@ -114,7 +169,12 @@ export function SubmitPage() {
 function Complaint({ mistake: m, show, warning }: { mistake: Mistake; show(m: Mistake): void; warning?: boolean }) {
   return (
     <p class={warning ? 'warning' : 'error'} role={warning ? 'status' : 'alert'}>
-      {m.line > 0 && <button class="quiet" onClick={() => show(m)}>line {m.line}</button>} <Prose text={m.message} />
+      {m.line > 0 && (
+        <button class="quiet" onClick={() => show(m)}>
+          line {m.line}
+        </button>
+      )}{' '}
+      <Prose text={m.message} />
     </p>
   )
 }
@@ -123,8 +183,27 @@ function First({ plan }: { plan: Plan }) {
   const names = plan.parameters.filter((p) => p.varies || p.distribution === 'derived').map((p) => p.name)
   return (
     <table class="list">
-      <thead><tr><th>trial</th>{names.map((n) => <th key={n}>{n}</th>)}</tr></thead>
-      <tbody>{plan.first.map((t) => { const v = new Map(flat(t.params)); return <tr key={t.index}><td>{t.index}</td>{names.map((n) => <td key={n}>{value(v.get(n))}</td>)}</tr> })}</tbody>
+      <thead>
+        <tr>
+          <th>trial</th>
+          {names.map((n) => (
+            <th key={n}>{n}</th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {plan.first.map((t) => {
+          const v = new Map(flat(t.params))
+          return (
+            <tr key={t.index}>
+              <td>{t.index}</td>
+              {names.map((n) => (
+                <td key={n}>{value(v.get(n))}</td>
+              ))}
+            </tr>
+          )
+        })}
+      </tbody>
     </table>
   )
 }

@@ -1,7 +1,17 @@
 // The page of several sweeps: the winner of each, and the views of all their trials together.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Home, type Sweep, type SweepDetails, type Warning, type Winner, get, mayChange, sweepPath, trialPath } from './api'
+import {
+  type Home,
+  type Sweep,
+  type SweepDetails,
+  type Warning,
+  type Winner,
+  get,
+  mayChange,
+  sweepPath,
+  trialPath,
+} from './api'
 import { restore } from './filter'
 import { nameOf } from './column'
 import { take } from './labels'
@@ -27,9 +37,24 @@ export function SweepsPage({ names }: { names: string }) {
       .then(async (list) => {
         const [first] = list
         const shared = list.every((s) => s.metric === first!.metric && s.goal === first!.goal) // else no trial is better than one of another sweep
-        take(Object.assign({}, ...list.map((s) => s.labels)), list.every((s) => s.epochs))
-        const m = new Model(list.map((s) => s.name).join(), shared ? (first!.metric ?? '') : '', first!.goal === 'maximize', list.flatMap((s) => s.parameters))
-        reload.current = new Pace(() => m.load().then(() => setError(''), (e: Error) => setError(e.message)), 1000)
+        take(
+          Object.assign({}, ...list.map((s) => s.labels)),
+          list.every((s) => s.epochs),
+        )
+        const m = new Model(
+          list.map((s) => s.name).join(),
+          shared ? (first!.metric ?? '') : '',
+          first!.goal === 'maximize',
+          list.flatMap((s) => s.parameters),
+        )
+        reload.current = new Pace(
+          () =>
+            m.load().then(
+              () => setError(''),
+              (e: Error) => setError(e.message),
+            ),
+          1000,
+        )
         await reload.current.run()
         restore(m)
         if (gone) return
@@ -66,41 +91,102 @@ export function SweepsPage({ names }: { names: string }) {
     <Page path={path} live={live}>
       {error && <Problem error={error} />}
       <ResultWarnings warnings={warnings} />
-      {model ? <Together model={model} sweeps={sweeps} alive={live.link === 'live'} editable={live.editable} running={running} /> : !error && <p class="empty">Loading…</p>}
+      {model ? (
+        <Together
+          model={model}
+          sweeps={sweeps}
+          alive={live.link === 'live'}
+          editable={live.editable}
+          running={running}
+        />
+      ) : (
+        !error && <p class="empty">Loading…</p>
+      )}
     </Page>
   )
 }
 
 const counts = (s: Sweep) => [s.running, s.finished, s.failed, s.cancelled]
 
-function Together({ model, sweeps, alive, editable, running }: { model: Model; sweeps: Sweep[]; alive: boolean; editable: boolean; running: boolean }) {
+function Together({
+  model,
+  sweeps,
+  alive,
+  editable,
+  running,
+}: {
+  model: Model
+  sweeps: Sweep[]
+  alive: boolean
+  editable: boolean
+  running: boolean
+}) {
   useChanges(model, ['data', 'filter'])
   const [best, setBest] = useState(new Map<string, Winner | undefined>()) // by the id of the sweep
   useEffect(() => {
     let gone = false
-    Promise.all(sweeps.map(async (s) => [s.id, (await get<Winner[]>(sweepPath(s.id) + '/best')).slice(0, 1).find((w) => w.feasible)] as const))
-      .then((list) => { if (!gone) setBest(new Map(list)) }, () => undefined) // the page reports a lost connection
-    return () => { gone = true }
+    Promise.all(
+      sweeps.map(
+        async (s) =>
+          [s.id, (await get<Winner[]>(sweepPath(s.id) + '/best')).slice(0, 1).find((w) => w.feasible)] as const,
+      ),
+    ).then(
+      (list) => {
+        if (!gone) setBest(new Map(list))
+      },
+      () => undefined,
+    ) // the page reports a lost connection
+    return () => {
+      gone = true
+    }
   }, [model.dataVersion])
   const value = (s: Sweep) => best.get(s.id)?.fresh?.mean ?? best.get(s.id)?.mean ?? NaN
   const sorted = [...sweeps].sort((a, b) => (model.maximize ? value(b) - value(a) : value(a) - value(b)) || 0)
   return (
     <>
       <section aria-label="Sweeps">
-        <header class="head"><h1>{sweeps.length} sweeps</h1>{!model.judged && <span class="quiet">They have different objectives, so no trial is the best.</span>}</header>
+        <header class="head">
+          <h1>{sweeps.length} sweeps</h1>
+          {!model.judged && <span class="quiet">They have different objectives, so no trial is the best.</span>}
+        </header>
         <div class="scroll">
           <table class="list">
-            <thead><tr><th>name</th><th>state</th><th>trials</th>{model.judged && <th>{nameOf(model.result)}</th>}{model.judged && <th>trial</th>}</tr></thead>
+            <thead>
+              <tr>
+                <th>name</th>
+                <th>state</th>
+                <th>trials</th>
+                {model.judged && <th>{nameOf(model.result)}</th>}
+                {model.judged && <th>trial</th>}
+              </tr>
+            </thead>
             <tbody>
               {sorted.map((s) => {
                 const winner = best.get(s.id)
                 return (
                   <tr key={s.id}>
-                    <td><Link to={`/sweep/${encodeURIComponent(s.name)}`}>{s.name}</Link></td>
-                    <td><SweepState sweep={s} alive={alive} /></td>
-                    <td><Progress sweep={s} /></td>
-                    {model.judged && <td>{winner && <><b>{model.format(model.result, value(s))}</b>{winner.count > 1 && <span class="quiet"> mean of {winner.count} trials</span>}</>}</td>}
-                    {model.judged && <td>{winner && <Link to={trialPath(s.name, winner.best_trial)}>{winner.best_trial}</Link>}</td>}
+                    <td>
+                      <Link to={`/sweep/${encodeURIComponent(s.name)}`}>{s.name}</Link>
+                    </td>
+                    <td>
+                      <SweepState sweep={s} alive={alive} />
+                    </td>
+                    <td>
+                      <Progress sweep={s} />
+                    </td>
+                    {model.judged && (
+                      <td>
+                        {winner && (
+                          <>
+                            <b>{model.format(model.result, value(s))}</b>
+                            {winner.count > 1 && <span class="quiet"> mean of {winner.count} trials</span>}
+                          </>
+                        )}
+                      </td>
+                    )}
+                    {model.judged && (
+                      <td>{winner && <Link to={trialPath(s.name, winner.best_trial)}>{winner.best_trial}</Link>}</td>
+                    )}
                   </tr>
                 )
               })}

@@ -59,20 +59,38 @@ export function Timeline({ model }: { model: Model }) {
     () => (pen: Pen, width: number, height: number) => {
       const found = barsOf(model)
       const many = !found
-      const { running, bars, workers, end } = found ? { ...found, running: new Float64Array(0) } : { ...atOnce(model, 500), bars: [], workers: [] }
+      const { running, bars, workers, end } = found
+        ? { ...found, running: new Float64Array(0) }
+        : { ...atOnce(model, 500), bars: [], workers: [] }
       const [unit, size] = timeUnit(end)
       const lanes = workers.reduce((n, w) => n + w.lanes, 0)
       const x = linear(0, end / size)
       let top = 0
       const names = workers.map((w) => ({ text: w.name, at: 1 - ((top += w.lanes) - w.lanes / 2) / lanes }))
-      const y: Scale = many ? linear(0, Math.max(...running)) : { ...linear(0, 1), texts: [], ticks: (most) => names.filter((_, i) => i % Math.ceil(names.length / most) === 0) }
-      const frame = axes(pen, width, height, x, y, `${unit} since the first start`, many ? 'concurrent trials' : 'machine')
+      const y: Scale = many
+        ? linear(0, Math.max(...running))
+        : {
+            ...linear(0, 1),
+            texts: [],
+            ticks: (most) => names.filter((_, i) => i % Math.ceil(names.length / most) === 0),
+          }
+      const frame = axes(
+        pen,
+        width,
+        height,
+        x,
+        y,
+        `${unit} since the first start`,
+        many ? 'concurrent trials' : 'machine',
+      )
       drawn.current = many ? null : { frame, bars, end, lanes }
       if (many) {
         pen.fillStyle = colors.running
         pen.beginPath()
         pen.moveTo(frame.x, frame.y + frame.h)
-        running.forEach((n, i) => pen.lineTo(frame.x + (i * frame.w) / (running.length - 1), frame.y + frame.h * (1 - y.at(n))))
+        running.forEach((n, i) =>
+          pen.lineTo(frame.x + (i * frame.w) / (running.length - 1), frame.y + frame.h * (1 - y.at(n))),
+        )
         pen.lineTo(frame.x + frame.w, frame.y + frame.h)
         pen.fill()
         return
@@ -81,8 +99,20 @@ export function Timeline({ model }: { model: Model }) {
       const h = frame.h / lanes
       for (const b of bars) {
         const kind = model.kinds[b.row]!
-        pen.fillStyle = pen.strokeStyle = kind === Kind.failed ? colors.failed : kind === Kind.diverged ? colors.diverged : kind === Kind.running ? colors.running : color(b.row)
-        const box = [frame.x + (frame.w * b.from) / end, frame.y + h * b.lane + h * 0.1, Math.max(1, (frame.w * (b.to - b.from)) / end - 0.5), h * 0.8] as const
+        pen.fillStyle = pen.strokeStyle =
+          kind === Kind.failed
+            ? colors.failed
+            : kind === Kind.diverged
+              ? colors.diverged
+              : kind === Kind.running
+                ? colors.running
+                : color(b.row)
+        const box = [
+          frame.x + (frame.w * b.from) / end,
+          frame.y + h * b.lane + h * 0.1,
+          Math.max(1, (frame.w * (b.to - b.from)) / end - 0.5),
+          h * 0.8,
+        ] as const
         if (kind === Kind.stopped && box[2] > 3) pen.strokeRect(...box)
         else pen.fillRect(...box)
       }
@@ -107,18 +137,27 @@ export function Timeline({ model }: { model: Model }) {
         pen.strokeStyle = colors.accent
         pen.lineWidth = 2
         pen.strokeRect(left, top, Math.max(2, (d.frame.w * (b.to - b.from)) / d.end), h)
-        bubble(pen, width, Math.max(left, pointer.current), top, [trialName(model.sweep, model.index(b.row)), duration(b.to - b.from), model.text(model.column('worker'), b.row)])
+        bubble(pen, width, Math.max(left, pointer.current), top, [
+          trialName(model.sweep, model.index(b.row)),
+          duration(b.to - b.from),
+          model.text(model.column('worker'), b.row),
+        ])
       }}
       move={(px, py) => {
         const d = drawn.current
         if (!d) return
         pointer.current = px
-        const [at, lane] = [((px - d.frame.x) / d.frame.w) * d.end, Math.floor(((py - d.frame.y) / d.frame.h) * d.lanes)]
+        const [at, lane] = [
+          ((px - d.frame.x) / d.frame.w) * d.end,
+          Math.floor(((py - d.frame.y) / d.frame.h) * d.lanes),
+        ]
         const near = (2 * d.end) / d.frame.w // two pixels
         model.setHover(d.bars.find((b) => b.lane === lane && b.from <= at + near && b.to >= at - near)?.row ?? -1)
       }}
       leave={() => model.setHover(-1)}
-      click={() => { if (model.hover >= 0) model.toggle(model.hover) }}
+      click={() => {
+        if (model.hover >= 0) model.toggle(model.hover)
+      }}
     />
   )
 }

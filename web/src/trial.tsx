@@ -1,7 +1,19 @@
 // The page of a trial: its parameters, metrics, output, artifacts and attempts, and the reasons for its state.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Progress, type Row, type TrialDetails, get, isMeasured, isOver, mayChange, plainNumber, post, query, sweepPath } from './api'
+import {
+  type Progress,
+  type Row,
+  type TrialDetails,
+  get,
+  isMeasured,
+  isOver,
+  mayChange,
+  plainNumber,
+  post,
+  query,
+  sweepPath,
+} from './api'
 import { bytes, duration, flat, number, since, value, when, whole } from './format'
 import { called, factorOf, stepName, take } from './labels'
 import { useLive } from './live'
@@ -29,14 +41,24 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const [attempt, setAttempt] = useState(0)
   const [output, setOutput] = useState<Piece[]>([])
   const [stamp, setStamp] = useState(0)
-  const load = () => get<TrialDetails>(`${sweepPath(sweep)}/trials/${index}`).then((t) => { take(t.labels, t.epochs); setTrial(t); setError('') }, (e: Error) => setError(e.message))
+  const load = () =>
+    get<TrialDetails>(`${sweepPath(sweep)}/trials/${index}`).then(
+      (t) => {
+        take(t.labels, t.epochs)
+        setTrial(t)
+        setError('')
+      },
+      (e: Error) => setError(e.message),
+    )
   const [moved, setMoved] = useState(0)
   const [owner, setOwner] = useState<string>()
   usePaced(() => load().then(() => setStamp((n) => n + 1)), [moved], 50, 'points')
   useEffect(() => setOutput([]), [sweep, index, attempt])
   const renewed = useRef(false) // whether the stream sends the output from its beginning
   const live = useLive('/api/events' + query({ sweep, log: `${sweep}/${index}`, attempt: attempt || undefined }), {
-    hello: () => { renewed.current = true },
+    hello: () => {
+      renewed.current = true
+    },
     again: () => setMoved((n) => n + 1),
     sweep: (data) => {
       const p = data as Progress
@@ -56,8 +78,16 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const t = trial?.trial
   const open = useRef(false) // whether the trial runs or waits, as far as the page knows
   open.current = t !== null && t !== undefined && !isOver(t.state)
-  const path: [string, string][] = [[sweep, `/sweep/${encodeURIComponent(sweep)}`], [`trial ${index}`, `/sweep/${encodeURIComponent(sweep)}/${index}`]]
-  if (!trial) return <Page path={path} live={live}>{error ? <Problem error={error} /> : <p class="empty">Loading…</p>}</Page>
+  const path: [string, string][] = [
+    [sweep, `/sweep/${encodeURIComponent(sweep)}`],
+    [`trial ${index}`, `/sweep/${encodeURIComponent(sweep)}/${index}`],
+  ]
+  if (!trial)
+    return (
+      <Page path={path} live={live}>
+        {error ? <Problem error={error} /> : <p class="empty">Loading…</p>}
+      </Page>
+    )
   const state = t?.state
   const objective = Object.keys(t?.best ?? {})[0]
   const over = state && isOver(state)
@@ -69,19 +99,51 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
     <Page
       path={path}
       live={live}
-      actions={live.link === 'live' && mayChange() && state && !over ? (
-        <Ask by={owner} title="Stop" action="Stop" text={state === 'running' ? `Trial ${index} stops now, and keeps the metrics that it has reported. The sweep keeps running.` : `Trial ${index} has not started yet, and will not start. The sweep keeps running.`} run={() => post(`${sweepPath(sweep)}/stop`, { indices: [index] }).then(load)} />
-      ) : over && marks && <Rerun sweep={sweep} title="Rerun" text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`} run={() => post(`${sweepPath(sweep)}/rerun`, { indices: [index] }).then(load)} />}
+      actions={
+        live.link === 'live' && mayChange() && state && !over ? (
+          <Ask
+            by={owner}
+            title="Stop"
+            action="Stop"
+            text={
+              state === 'running'
+                ? `Trial ${index} stops now, and keeps the metrics that it has reported. The sweep keeps running.`
+                : `Trial ${index} has not started yet, and will not start. The sweep keeps running.`
+            }
+            run={() => post(`${sweepPath(sweep)}/stop`, { indices: [index] }).then(load)}
+          />
+        ) : (
+          over &&
+          marks && (
+            <Rerun
+              sweep={sweep}
+              title="Rerun"
+              text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`}
+              run={() => post(`${sweepPath(sweep)}/rerun`, { indices: [index] }).then(load)}
+            />
+          )
+        )
+      }
     >
       <section class="status">
         <h1>Trial {index}</h1>
         {t && <Star sweep={sweep} index={index} tags={t.tags ?? []} change={marks ? () => void load() : undefined} />}
-        {stopped ? <span class="state stopped">stopped early</span> : state ? <State state={state} /> : <span class="quiet">not started</span>}
+        {stopped ? (
+          <span class="state stopped">stopped early</span>
+        ) : state ? (
+          <State state={state} />
+        ) : (
+          <span class="quiet">not started</span>
+        )}
         {t && t.duration_s > 0 && <span>{duration(t.duration_s)}</span>}
         {t?.worker && <span class="quiet">on {t.worker}</span>}
         {t && <code class="quiet">{t.trial}</code>}
         {stopped && !trial.error && <p class="about">{trial.attempts[0]?.message}</p>}
-        {trial.error && <p class={stopped ? 'about' : 'about bad'} title={trial.class}>{trial.error}</p>}
+        {trial.error && (
+          <p class={stopped ? 'about' : 'about bad'} title={trial.class}>
+            {trial.error}
+          </p>
+        )}
         {t && <Marks sweep={sweep} trial={t} changed={marks ? load : undefined} />}
       </section>
       <div class="answer two">
@@ -89,24 +151,56 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
           <section>
             <h2>Parameters</h2>
             <Pairs full list={flat(t.params).map(([k, v]) => [called(k), value(v)])} />
-            {settings.length > 0 && <p class="quiet">Printed settings: {settings.map((m) => `${m.name} ${number(plainNumber(m.last))}`).join(', ')}</p>}
+            {settings.length > 0 && (
+              <p class="quiet">
+                Printed settings: {settings.map((m) => `${m.name} ${number(plainNumber(m.last))}`).join(', ')}
+              </p>
+            )}
           </section>
         )}
         {t && measured.length > 0 && (
           <section>
             <h2>Results</h2>
-            <Results last={Object.fromEntries(measured.map((m) => [m.name, m.last]))} best={t.best} atBest={trial.at_best ?? {}} objective={objective ?? ''} />
-            <ModelDownload sweep={sweep} index={index} metric={Object.keys(t.best).length === 1 ? objective : undefined} stamp={`${stamp} ${state}`} />
+            <Results
+              last={Object.fromEntries(measured.map((m) => [m.name, m.last]))}
+              best={t.best}
+              atBest={trial.at_best ?? {}}
+              objective={objective ?? ''}
+            />
+            <ModelDownload
+              sweep={sweep}
+              index={index}
+              metric={Object.keys(t.best).length === 1 ? objective : undefined}
+              stamp={`${stamp} ${state}`}
+            />
           </section>
         )}
       </div>
-      <Metrics sweep={sweep} metrics={measured.filter((m) => m.kind === 'curve').map((m) => m.name)} indices={[index]} stamp={stamp} first={6} objective={objective} />
+      <Metrics
+        sweep={sweep}
+        metrics={measured.filter((m) => m.kind === 'curve').map((m) => m.name)}
+        indices={[index]}
+        stamp={stamp}
+        first={6}
+        objective={objective}
+      />
       <Machine sweep={sweep} series={trial.machine} indices={[index]} stamp={stamp} />
       <Files sweep={sweep} index={index} stamp={stamp} />
-      <Output pieces={output} attempts={trial.attempts.length} attempt={attempt} choose={setAttempt} href={`${sweepPath(sweep)}/log/${index}${query({ attempt: attempt || undefined })}`} />
+      <Output
+        pieces={output}
+        attempts={trial.attempts.length}
+        attempt={attempt}
+        choose={setAttempt}
+        href={`${sweepPath(sweep)}/log/${index}${query({ attempt: attempt || undefined })}`}
+      />
       {trial.command && (
         <section>
-          <header class="head"><h2>Command line</h2><button class="quiet" onClick={() => void navigator.clipboard.writeText(trial.command!)}>copy</button></header>
+          <header class="head">
+            <h2>Command line</h2>
+            <button class="quiet" onClick={() => void navigator.clipboard.writeText(trial.command!)}>
+              copy
+            </button>
+          </header>
           <pre>{trial.command}</pre>
         </section>
       )}
@@ -115,18 +209,46 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
         {trial.attempts.length > 0 && (
           <div class="scroll">
             <table class="list">
-              <thead><tr><th>attempt</th><th>worker</th><th>started</th><th>time</th><th>result</th></tr></thead>
+              <thead>
+                <tr>
+                  <th>attempt</th>
+                  <th>worker</th>
+                  <th>started</th>
+                  <th>time</th>
+                  <th>result</th>
+                </tr>
+              </thead>
               <tbody>
                 {trial.attempts.map((a) => (
-                  <tr key={a.attempt}><td>{a.attempt}</td><td>{a.worker}</td><td>{a.started ? when(a.started) : '–'}</td><td>{a.started ? duration(since(a.started, a.ended)) : '–'}</td><td title={a.message}>{!a.ended ? 'running' : stopped && a === trial.attempts[0] ? 'stopped early' : a.message || a.class}</td></tr>
+                  <tr key={a.attempt}>
+                    <td>{a.attempt}</td>
+                    <td>{a.worker}</td>
+                    <td>{a.started ? when(a.started) : '–'}</td>
+                    <td>{a.started ? duration(since(a.started, a.ended)) : '–'}</td>
+                    <td title={a.message}>
+                      {!a.ended
+                        ? 'running'
+                        : stopped && a === trial.attempts[0]
+                          ? 'stopped early'
+                          : a.message || a.class}
+                    </td>
+                  </tr>
                 ))}
               </tbody>
             </table>
           </div>
         )}
         <h3>History</h3>
-        <ul class="plain">{trial.explained.map((s, i) => <li key={i}>{s}</li>)}</ul>
-        {trial.checkpoints.length > 0 && <p class="quiet">Checkpoints: {trial.checkpoints.map((k) => `${stepName()} ${whole(k.step)} (${bytes(k.size)})`).join(', ')}</p>}
+        <ul class="plain">
+          {trial.explained.map((s, i) => (
+            <li key={i}>{s}</li>
+          ))}
+        </ul>
+        {trial.checkpoints.length > 0 && (
+          <p class="quiet">
+            Checkpoints: {trial.checkpoints.map((k) => `${stepName()} ${whole(k.step)} (${bytes(k.size)})`).join(', ')}
+          </p>
+        )}
       </section>
       {error && <Problem error={error} />}
     </Page>
@@ -134,7 +256,17 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
 }
 
 // Results lists the last value of each metric, its best value if that is another one, and its value where the objective was best.
-function Results({ last, best, atBest, objective }: { last: Row['metrics']; best: Row['best']; atBest: Row['best']; objective: string }) {
+function Results({
+  last,
+  best,
+  atBest,
+  objective,
+}: {
+  last: Row['metrics']
+  best: Row['best']
+  atBest: Row['best']
+  objective: string
+}) {
   const names = Object.keys(last)
   const columns = [
     { name: 'last', of: last },
@@ -144,8 +276,28 @@ function Results({ last, best, atBest, objective }: { last: Row['metrics']; best
   return (
     <div class="scroll">
       <table class="list results">
-        <thead><tr><th />{columns.map((c) => <th key={c.name} scope="col">{c.name}</th>)}</tr></thead>
-        <tbody>{names.map((m) => <tr key={m}><th scope="row" title={m}>{called(m)}</th>{columns.map((c) => <td key={c.name}>{m in c.of ? number(plainNumber(c.of[m]) * factorOf(m)) : ''}</td>)}</tr>)}</tbody>
+        <thead>
+          <tr>
+            <th />
+            {columns.map((c) => (
+              <th key={c.name} scope="col">
+                {c.name}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {names.map((m) => (
+            <tr key={m}>
+              <th scope="row" title={m}>
+                {called(m)}
+              </th>
+              {columns.map((c) => (
+                <td key={c.name}>{m in c.of ? number(plainNumber(c.of[m]) * factorOf(m)) : ''}</td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
       </table>
     </div>
   )
@@ -159,7 +311,19 @@ function trimmed(pieces: Piece[]): Piece[] {
   return pieces.slice(from)
 }
 
-function Output({ pieces, attempts, attempt, choose, href }: { pieces: Piece[]; attempts: number; attempt: number; choose(n: number): void; href: string }) {
+function Output({
+  pieces,
+  attempts,
+  attempt,
+  choose,
+  href,
+}: {
+  pieces: Piece[]
+  attempts: number
+  attempt: number
+  choose(n: number): void
+  href: string
+}) {
   const box = useRef<HTMLPreElement>(null)
   const stay = useRef(true)
   useEffect(() => {
@@ -171,10 +335,15 @@ function Output({ pieces, attempts, attempt, choose, href }: { pieces: Piece[]; 
         <h2>Output</h2>
         <div class="controls">
           {attempts > 1 && (
-            <label class="select"><span>attempt</span>
+            <label class="select">
+              <span>attempt</span>
               <select value={attempt} onChange={(e) => choose(Number(e.currentTarget.value))}>
                 <option value={0}>latest</option>
-                {Array.from({ length: attempts - 1 }, (_, i) => <option key={i} value={attempts - 1 - i}>{attempts - 1 - i}</option>)}
+                {Array.from({ length: attempts - 1 }, (_, i) => (
+                  <option key={i} value={attempts - 1 - i}>
+                    {attempts - 1 - i}
+                  </option>
+                ))}
               </select>
             </label>
           )}
@@ -184,17 +353,38 @@ function Output({ pieces, attempts, attempt, choose, href }: { pieces: Piece[]; 
       {pieces.length === 0 ? (
         <p class="empty">No output{attempts ? '' : ' yet'}.</p>
       ) : (
-        <pre class="output" ref={box} tabIndex={0} aria-label="Output" onScroll={(e) => { const b = e.currentTarget; stay.current = b.scrollHeight - b.scrollTop - b.clientHeight < 30 }}>
-          {pieces.map((p, i) => (p.stream === 'stderr' ? <span key={i} class="stderr">{plainText(p.text)}</span> : <span key={i}>{plainText(p.text)}</span>))}
+        <pre
+          class="output"
+          ref={box}
+          tabIndex={0}
+          aria-label="Output"
+          onScroll={(e) => {
+            const b = e.currentTarget
+            stay.current = b.scrollHeight - b.scrollTop - b.clientHeight < 30
+          }}
+        >
+          {pieces.map((p, i) =>
+            p.stream === 'stderr' ? (
+              <span key={i} class="stderr">
+                {plainText(p.text)}
+              </span>
+            ) : (
+              <span key={i}>{plainText(p.text)}</span>
+            ),
+          )}
         </pre>
       )}
-      {pieces.length > 0 && pieces.some((p) => p.stream === 'stderr') && <p class="note">Standard error is shown in a different color.</p>}
+      {pieces.length > 0 && pieces.some((p) => p.stream === 'stderr') && (
+        <p class="note">Standard error is shown in a different color.</p>
+      )}
     </section>
   )
 }
 
 // plainText removes the color codes of a terminal, and all states of a progress bar but the last.
 function plainText(text: string): string {
-  return text.replace(/\x1b\[[0-9;?]*[ -/]*[@-~]/g, '').replace(/\r\n/g, '\n').replace(/[^\n]*\r(?!$)/g, '')
+  return text
+    .replace(/\x1b\[[0-9;?]*[ -/]*[@-~]/g, '')
+    .replace(/\r\n/g, '\n')
+    .replace(/[^\n]*\r(?!$)/g, '')
 }
-

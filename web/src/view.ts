@@ -14,7 +14,9 @@ function write(): void {
   if (soon !== null) history.replaceState(null, '', location.pathname + soon)
   soon = null
 }
-addEventListener('popstate', () => { soon = null }) // it belonged to the previous page
+addEventListener('popstate', () => {
+  soon = null
+}) // it belonged to the previous page
 
 export const view = {
   get(key: string): string | null {

@@ -10,8 +10,20 @@ export function StatusWarnings({ warnings }: { warnings: Warning[] }) {
   const line = (w: Warning) => [w.message, ...hints(w)].join('; hint: ')
   return (
     <>
-      {warnings.filter((w) => w.level === 'warning').map((w, i) => <p class="about warning" key={i}><b>Warning:</b> <Prose text={line(w)} /></p>)}
-      {warnings.filter((w) => w.level === 'note').map((w, i) => <p class="about" key={i}><Prose text={line(w)} /></p>)}
+      {warnings
+        .filter((w) => w.level === 'warning')
+        .map((w, i) => (
+          <p class="about warning" key={i}>
+            <b>Warning:</b> <Prose text={line(w)} />
+          </p>
+        ))}
+      {warnings
+        .filter((w) => w.level === 'note')
+        .map((w, i) => (
+          <p class="about" key={i}>
+            <Prose text={line(w)} />
+          </p>
+        ))}
     </>
   )
 }
@@ -23,7 +35,18 @@ export function ResultWarnings({ warnings }: { warnings: Warning[] }) {
   return (
     <section class="result-warnings" aria-label="Warnings about the results">
       <h2>These results may be wrong</h2>
-      {shown.map((w, i) => <div key={i}><p><Prose text={w.message} /></p>{hints(w).map((hint) => <p class="quiet" key={hint}>hint: <Prose text={hint} /></p>)}</div>)}
+      {shown.map((w, i) => (
+        <div key={i}>
+          <p>
+            <Prose text={w.message} />
+          </p>
+          {hints(w).map((hint) => (
+            <p class="quiet" key={hint}>
+              hint: <Prose text={hint} />
+            </p>
+          ))}
+        </div>
+      ))}
     </section>
   )
 }

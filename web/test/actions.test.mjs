@@ -24,8 +24,14 @@ command: [sh, "\${program}", "\${args_no_hyphens}"]
 
 // Each sweep has 6 trials. The edit replaces a text of its file, and adds trials.
 const kinds = {
-  'a grid': { source: `method: grid\n${common}parameters:\n  rate: {values: [1, 2, 3, 4, 5, 6]}\n`, edit: ['5, 6]', '5, 6, 7]'] },
-  'a search': { source: `method: bayes\nrun_cap: 6\n${common}parameters:\n  rate: {min: 0.1, max: 0.9}\n`, edit: ['run_cap: 6', 'run_cap: 20'] },
+  'a grid': {
+    source: `method: grid\n${common}parameters:\n  rate: {values: [1, 2, 3, 4, 5, 6]}\n`,
+    edit: ['5, 6]', '5, 6, 7]'],
+  },
+  'a search': {
+    source: `method: bayes\nrun_cap: 6\n${common}parameters:\n  rate: {min: 0.1, max: 0.9}\n`,
+    edit: ['run_cap: 6', 'run_cap: 20'],
+  },
 }
 
 // No worker matches this sweep. It is paused and resumed to check that the coordinator accepts changes.
@@ -37,7 +43,9 @@ const withoutControl = ['DELETE /api/login']
 const sent = new Set() // the changing requests of pages that succeeded, such as "POST /api/sweeps/s1/pause"
 let browser
 
-before(async () => { browser = await launch() })
+before(async () => {
+  browser = await launch()
+})
 after(() => browser?.close())
 
 // until polls read until its result has the wanted fields.
@@ -70,8 +78,13 @@ async function open(t, http) {
   const page = await context.newPage()
   const errors = []
   page.on('pageerror', (e) => errors.push(String(e)))
-  page.on('dialog', (alert) => { errors.push(alert.message()); void alert.dismiss() })
-  page.on('response', (r) => { if (r.request().method() !== 'GET' && r.ok()) sent.add(`${r.request().method()} ${new URL(r.url()).pathname}`) })
+  page.on('dialog', (alert) => {
+    errors.push(alert.message())
+    void alert.dismiss()
+  })
+  page.on('response', (r) => {
+    if (r.request().method() !== 'GET' && r.ok()) sent.add(`${r.request().method()} ${new URL(r.url()).pathname}`)
+  })
   return { dir, home, address, page, errors }
 }
 
@@ -83,9 +96,14 @@ async function clickAll(t, { source, edit }, free) {
   writeFileSync(hold, '')
 
   async function api(path, body) {
-    const init = body ? { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) } : {}
-    const r = await fetch(`${address}/api${path}`, { ...init, signal: AbortSignal.timeout(patience) })
-      .catch((cause) => { throw new Error(`the coordinator does not answer ${path}`, { cause }) })
+    const init = body
+      ? { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) }
+      : {}
+    const r = await fetch(`${address}/api${path}`, { ...init, signal: AbortSignal.timeout(patience) }).catch(
+      (cause) => {
+        throw new Error(`the coordinator does not answer ${path}`, { cause })
+      },
+    )
     const text = await r.text()
     assert.ok(r.ok, `${path}: ${r.status} ${text}`)
     return JSON.parse(text)
@@ -111,7 +129,9 @@ async function clickAll(t, { source, edit }, free) {
   t.after(() => worker?.stop())
   async function connect() {
     worker = start(['worker', ...home, '--slots', '32', '--cpus', '32'])
-    await until(async () => ({ connected: ['idle', 'busy'].includes((await firstWorker())?.state) }), { connected: true })
+    await until(async () => ({ connected: ['idle', 'busy'].includes((await firstWorker())?.state) }), {
+      connected: true,
+    })
   }
   // finish lets all trials run to their end, with a temporary worker if there is none.
   async function finish(wanted) {
@@ -157,7 +177,9 @@ async function clickAll(t, { source, edit }, free) {
 
   await step('Submit', async () => {
     await page.goto('/new')
-    await until(async () => ({ loaded: (await page.getByLabel('Working directory').inputValue()) !== '' }), { loaded: true })
+    await until(async () => ({ loaded: (await page.getByLabel('Working directory').inputValue()) !== '' }), {
+      loaded: true,
+    })
     await page.getByLabel('Working directory').fill(dir)
     await page.getByLabel('Name').fill('clicks')
     await page.getByRole('textbox', { name: 'Sweep file' }).fill(source)
@@ -254,7 +276,10 @@ async function clickAll(t, { source, edit }, free) {
     await page.getByRole('link', { name: 'clicks' }).click()
     await confirm('Remove', 'Remove permanently')
     await page.getByRole('heading', { name: 'Sweeps' }).waitFor()
-    assert.deepEqual((await api('/sweeps')).map((s) => s.name), ['probe'])
+    assert.deepEqual(
+      (await api('/sweeps')).map((s) => s.name),
+      ['probe'],
+    )
   })
 }
 
@@ -274,11 +299,15 @@ describe('every control has its effect, and the coordinator keeps serving', { co
     await page.locator('.source summary').click()
     await page.getByRole('button', { name: 'Edit' }).click()
     const path = '/api/sweeps/probe'
-    assert.ok((await page.request.post(`${path}/edit`, { data: { source: probe.replace('value: 1', 'value: 2') } })).ok())
+    assert.ok(
+      (await page.request.post(`${path}/edit`, { data: { source: probe.replace('value: 1', 'value: 2') } })).ok(),
+    )
     run(['pause', 'probe', ...home]) // a new state makes the page load the edited sweep
     await page.getByText('a = 2').waitFor()
     const source = `${probe}priority: 7\n`
-    const preview = page.waitForResponse((r) => r.url().endsWith('/edit') && r.request().postDataJSON().source === source)
+    const preview = page.waitForResponse(
+      (r) => r.url().endsWith('/edit') && r.request().postDataJSON().source === source,
+    )
     await page.getByRole('textbox', { name: 'Sweep file' }).fill(source)
     assert.equal((await preview).status(), 409)
     await page.locator('.edit').getByRole('alert').waitFor()
@@ -289,7 +318,10 @@ describe('every control has its effect, and the coordinator keeps serving', { co
     const worker = start(['worker', ...home, '--slots', '4', '--cpus', '4'])
     t.after(() => worker.stop())
     const file = join(dir, 'close.yaml')
-    writeFileSync(file, `method: grid\nrepeat: 3\nmetric: {name: loss, goal: minimize}\nparameters: {x: {values: [1, 5]}}\ncommand: [sh, -c, 'echo loss=$((x * 100 + seed * x % 7))']\n`)
+    writeFileSync(
+      file,
+      `method: grid\nrepeat: 3\nmetric: {name: loss, goal: minimize}\nparameters: {x: {values: [1, 5]}}\ncommand: [sh, -c, 'echo loss=$((x * 100 + seed * x % 7))']\n`,
+    )
     run(['submit', file, ...home])
     const sweep = async () => (await page.request.get('/api/sweeps/close')).json()
     await until(sweep, { state: 'finished', finished: 6 })
@@ -305,7 +337,10 @@ describe('every control has its effect, and the coordinator keeps serving', { co
 
   test('logging in', async (t) => {
     const { home, page, errors } = await open(t, '0.0.0.0:0') // on loopback, the dashboard asks for no token
-    const token = run(['token', 'create', '--role', 'user', ...home]).trim().split('/').at(-1) // from "swath login HOST:PORT/TOKEN"
+    const token = run(['token', 'create', '--role', 'user', ...home])
+      .trim()
+      .split('/')
+      .at(-1) // from "swath login HOST:PORT/TOKEN"
     await page.goto('/')
     await page.getByLabel('Token').fill(token)
     await page.getByRole('button', { name: 'Log in' }).click()
@@ -317,11 +352,26 @@ describe('every control has its effect, and the coordinator keeps serving', { co
 test('the clicks cover every changing route and action of the API', () => {
   const { paths } = JSON.parse(readFileSync(new URL('../../coordinator/web/openapi.json', import.meta.url), 'utf8'))
   const routes = Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).filter(([method]) => method !== 'get').flatMap(([method, { parameters = [] }]) =>
-      parameters
-        .filter((p) => p.in === 'path' && p.schema.enum)
-        .reduce((all, p) => all.flatMap((route) => p.schema.enum.map((value) => route.replace(`{${p.name}}`, value))), [`${method.toUpperCase()} ${path}`])))
+    Object.entries(methods)
+      .filter(([method]) => method !== 'get')
+      .flatMap(([method, { parameters = [] }]) =>
+        parameters
+          .filter((p) => p.in === 'path' && p.schema.enum)
+          .reduce(
+            (all, p) => all.flatMap((route) => p.schema.enum.map((value) => route.replace(`{${p.name}}`, value))),
+            [`${method.toUpperCase()} ${path}`],
+          ),
+      ),
+  )
   const matches = (route, request) => new RegExp(`^${route.replace(/\{\w+\}/g, '[^/]+')}$`).test(request)
-  assert.deepEqual(routes.filter((route) => ![...sent].some((request) => matches(route, request))), withoutControl, 'routes that no click reached')
-  assert.deepEqual([...sent].filter((request) => !routes.some((route) => matches(route, request))), [], 'requests that openapi.json does not describe')
+  assert.deepEqual(
+    routes.filter((route) => ![...sent].some((request) => matches(route, request))),
+    withoutControl,
+    'routes that no click reached',
+  )
+  assert.deepEqual(
+    [...sent].filter((request) => !routes.some((route) => matches(route, request))),
+    [],
+    'requests that openapi.json does not describe',
+  )
 })

@@ -43,11 +43,17 @@ before(async () => {
   copyFileSync(new URL('train.sh', import.meta.url), join(dir, 'train.sh'))
   site = await serve(join(dir, 'home'), 3, { GATE: gate })
   browser = await launch()
-  const context = await newContext(browser, { viewport: { width: 1280, height: 900 }, baseURL: site.address, reducedMotion: 'reduce' })
+  const context = await newContext(browser, {
+    viewport: { width: 1280, height: 900 },
+    baseURL: site.address,
+    reducedMotion: 'reduce',
+  })
   context.setDefaultTimeout(patience)
   page = await context.newPage()
   page.on('pageerror', (e) => complaints.push(String(e)))
-  page.on('console', (m) => { if (m.type() === 'error' && !m.text().includes('status of 400')) complaints.push(m.text()) }) // a wrong filter is refused
+  page.on('console', (m) => {
+    if (m.type() === 'error' && !m.text().includes('status of 400')) complaints.push(m.text())
+  }) // a wrong filter is refused
 })
 
 after(async () => {
@@ -88,7 +94,15 @@ async function accessible(what) {
     const found = await page.evaluate(async (theme) => {
       document.documentElement.dataset.theme = theme
       const { violations } = await globalThis.axe.run(document)
-      return violations.filter((v) => ['serious', 'critical'].includes(v.impact)).map((v) => `${v.id}: ${v.nodes.map((n) => n.target.join(' ')).slice(0, 5).join(', ')}`)
+      return violations
+        .filter((v) => ['serious', 'critical'].includes(v.impact))
+        .map(
+          (v) =>
+            `${v.id}: ${v.nodes
+              .map((n) => n.target.join(' '))
+              .slice(0, 5)
+              .join(', ')}`,
+        )
     }, theme)
     assert.deepEqual(found, [], `${what}, ${theme}`)
   }
@@ -116,7 +130,13 @@ test('the page follows the sweep while it runs', async () => {
   await until('twelve trials to end and three to run', async () => {
     const states = await rows().locator('td:nth-child(2)').allInnerTexts()
     const count = (state) => states.filter((s) => s === state).length
-    return count('finished') === 9 && count('failed') === 3 && count('running') === 3 && count('waiting') > 0 && (await page.locator('.status').innerText()).includes('3 running')
+    return (
+      count('finished') === 9 &&
+      count('failed') === 3 &&
+      count('running') === 3 &&
+      count('waiting') > 0 &&
+      (await page.locator('.status').innerText()).includes('3 running')
+    )
   })
   await page.getByRole('heading', { name: 'descent' }).waitFor()
   assert.match(await page.locator('.headline').innerText(), /trial/)
@@ -145,7 +165,9 @@ test('curves are drawn over any other metric', async () => {
 test('means of curves follow the filter', async () => {
   const curves = page.getByRole('region', { name: 'Curves' })
   const lines = []
-  page.on('response', async (r) => { if (r.url().includes('/means')) lines.push((await r.body()).toString('latin1').match(/"trials"/g)?.length) })
+  page.on('response', async (r) => {
+    if (r.url().includes('/means')) lines.push((await r.body()).toString('latin1').match(/"trials"/g)?.length)
+  })
   await curves.getByRole('combobox', { name: 'mean by' }).selectOption('width')
   await until('a mean for each width', () => lines.at(-1) === 3)
   await page.getByLabel('Filter').fill('width < 64')
@@ -196,7 +218,10 @@ test('an expression filters as on the command line, and a wrong name is explaine
 test('the images come before the other metrics and the trials', async () => {
   const top = async (locator) => (await locator.boundingBox()).y
   const images = await top(page.getByRole('region', { name: 'Images' }))
-  assert.ok(images < (await top(page.getByRole('region', { name: 'Metrics' }))), 'expected the images above the metrics')
+  assert.ok(
+    images < (await top(page.getByRole('region', { name: 'Metrics' }))),
+    'expected the images above the metrics',
+  )
   assert.ok(images < (await top(rows().first())), 'expected the images above the trials')
 })
 
@@ -212,7 +237,10 @@ test('one slider moves the pictures of all trials', async () => {
   const first = gallery.locator('img').first()
   await first.scrollIntoViewIfNeeded()
   await until('the picture', () => first.evaluate((i) => i.naturalWidth === 64))
-  await gallery.getByRole('button', { name: /^enlarge/ }).first().click()
+  await gallery
+    .getByRole('button', { name: /^enlarge/ })
+    .first()
+    .click()
   const large = page.getByRole('dialog')
   assert.match(await large.locator('img').getAttribute('src'), /sample-epoch-2/)
   await accessible('a large picture')
@@ -237,7 +265,10 @@ test('trials are compared side by side', async () => {
   assert.match(await losses.nth(1).innerText(), /^[\d.]+\n\+[\d.]+$/)
   await page.getByRole('radio').nth(8).check()
   await until('differences to the last', async () => /^[\d.]+\n-[\d.]+$/.test(await losses.first().innerText()))
-  await page.getByRole('button', { name: /^remove trial/ }).first().click()
+  await page
+    .getByRole('button', { name: /^remove trial/ })
+    .first()
+    .click()
   await until('8 trials', async () => (await heads.count()) === 8)
   await page.goBack()
 })
@@ -247,7 +278,10 @@ test('a trial gets a star, a tag and a note, and the filter finds it', async () 
   await first.getByRole('button', { name: /^star of trial/ }).click()
   await first.getByRole('button', { name: /^star of trial/, pressed: true }).waitFor()
   await first.getByRole('link').click()
-  await page.locator('.status').getByRole('button', { name: /^star of trial/, pressed: true }).waitFor()
+  await page
+    .locator('.status')
+    .getByRole('button', { name: /^star of trial/, pressed: true })
+    .waitFor()
   await page.getByLabel('Tags').fill('star paper')
   await page.getByLabel('Note').fill('for the appendix')
   await button('Save').click()
@@ -299,24 +333,38 @@ test('one trial is stopped, and keeps its results', async () => {
 
 test('the sweep is cancelled, resumed, and its failures rerun', async () => {
   const state = page.locator('.status .state')
-  assert.match(await confirm('Cancel', 'Cancel the sweep'), /This stops 3 running trials\. The remaining 8 trials will not start/)
+  assert.match(
+    await confirm('Cancel', 'Cancel the sweep'),
+    /This stops 3 running trials\. The remaining 8 trials will not start/,
+  )
   await until('the end', async () => (await state.innerText()) === 'cancelled')
   writeFileSync(gate, '')
   await confirm('Resume', 'Resume')
   await until('all trials', async () => (await count()) === '24 trials' && (await state.innerText()) === 'finished')
   // With the gate open the rate of 0.9 no longer fails.
   assert.match(await confirm('Rerun failed', 'Rerun'), /This runs 3 failed trials again/)
-  await until('no failures', async () => (await state.innerText()) === 'finished' && (await page.locator('.status .bad').count()) === 0)
+  await until(
+    'no failures',
+    async () => (await state.innerText()) === 'finished' && (await page.locator('.status .bad').count()) === 0,
+  )
 })
 
 test('a trial tells what it printed, drew and was given, and runs again', async () => {
   await rows().first().getByRole('link').click()
   await page.locator('span', { hasText: 'epoch=6 loss=' }).waitFor()
   await page.getByRole('heading', { name: 'History' }).waitFor()
-  await until('six pictures', async () => (await page.getByRole('region', { name: 'Artifacts' }).locator('img').count()) === 6)
+  await until(
+    'six pictures',
+    async () => (await page.getByRole('region', { name: 'Artifacts' }).locator('img').count()) === 6,
+  )
   await accessible('a trial')
   await confirm('Rerun', 'Rerun')
-  await until('the second attempt', async () => (await page.locator('.status .state').innerText()) === 'finished' && (await page.getByRole('row', { name: /^2 / }).count()) === 1)
+  await until(
+    'the second attempt',
+    async () =>
+      (await page.locator('.status .state').innerText()) === 'finished' &&
+      (await page.getByRole('row', { name: /^2 / }).count()) === 1,
+  )
 })
 
 test('trials are selected with shift and hidden, and the table is saved as the command line prints it', async () => {
@@ -335,8 +383,27 @@ test('trials are selected with shift and hidden, and the table is saved as the c
   const [saved] = await Promise.all([page.waitForEvent('download'), link.click()])
   const csv = readFileSync(await saved.path(), 'utf8')
   const columns = 'index,state,best.loss,held,rate,width,shade,tags,note,duration_s,worker,attempts' // those of the table
-  assert.equal(csv, run(['results', 'descent', '--columns', columns, '--where', searchParams.get('where'), '--sort', searchParams.get('sort'), '--format', 'csv', '--home', join(dir, 'home')]))
-  await until('as many trials as the file has', async () => csv.trim().split('\n').length - 1 === Number((await count()).split(' ')[0]))
+  assert.equal(
+    csv,
+    run([
+      'results',
+      'descent',
+      '--columns',
+      columns,
+      '--where',
+      searchParams.get('where'),
+      '--sort',
+      searchParams.get('sort'),
+      '--format',
+      'csv',
+      '--home',
+      join(dir, 'home'),
+    ]),
+  )
+  await until(
+    'as many trials as the file has',
+    async () => csv.trim().split('\n').length - 1 === Number((await count()).split(' ')[0]),
+  )
   await page.getByRole('combobox', { name: 'Filter' }).fill('')
   await button('show the hidden trials').click()
   await until('all trials', async () => !(await filtered()))
@@ -383,8 +450,14 @@ test('the trials of two sweeps are seen together', async () => {
 
 test('the rows of the table stay in their places while the pointer is there', async () => {
   const jump = join(dir, 'jump')
-  writeFileSync(`${jump}.sh`, `case $1 in a=0) echo epoch=1 acc=0.5;; *) echo epoch=1 acc=0.1; while [ ! -e "${jump}" ]; do sleep 0.1; done; echo epoch=2 acc=0.9; while [ ! -e "${jump}.end" ]; do sleep 0.1; done;; esac`)
-  writeFileSync(`${jump}.yaml`, 'method: grid\nmetric: {name: acc, goal: maximize}\nprogram: jump.sh\ncommand: [sh, "${program}", "${args_no_hyphens}"]\nparameters: {a: {values: [0, 1]}}\n')
+  writeFileSync(
+    `${jump}.sh`,
+    `case $1 in a=0) echo epoch=1 acc=0.5;; *) echo epoch=1 acc=0.1; while [ ! -e "${jump}" ]; do sleep 0.1; done; echo epoch=2 acc=0.9; while [ ! -e "${jump}.end" ]; do sleep 0.1; done;; esac`,
+  )
+  writeFileSync(
+    `${jump}.yaml`,
+    'method: grid\nmetric: {name: acc, goal: maximize}\nprogram: jump.sh\ncommand: [sh, "${program}", "${args_no_hyphens}"]\nparameters: {a: {values: [0, 1]}}\n',
+  )
   run(['submit', `${jump}.yaml`, '--home', join(dir, 'home')])
   await page.goto('/sweep/jump')
   await until('both trials', async () => (await rows().allInnerTexts()).filter((r) => /0\.[15]/.test(r)).length === 2)
@@ -403,7 +476,10 @@ test('the rows of the table stay in their places while the pointer is there', as
 test('the settings that decide run again with other seeds, and then have intervals', async () => {
   await page.getByText('Only one seed was run').waitFor()
   assert.match(await confirm('Check the best 2 with 5 seeds', 'Run 8 trials'), /adds 8 trials/)
-  await until('the new trials', async () => (await count()) === '10 trials' && (await page.locator('.status .state').innerText()) === 'finished')
+  await until(
+    'the new trials',
+    async () => (await count()) === '10 trials' && (await page.locator('.status .state').innerText()) === 'finished',
+  )
   await until('the mean', async () => /^0\.9\d* ± .* acc 5 trials$/.test(await page.locator('.headline').innerText()))
   await page.getByRole('img', { name: 'when 10 trials ran' }).waitFor()
   await accessible('settings with seeds')
@@ -411,14 +487,26 @@ test('the settings that decide run again with other seeds, and then have interva
 
 test('outdated columns do not undo the update of a running trial', async () => {
   const slow = join(dir, 'slow')
-  writeFileSync(`${slow}.sh`, `while [ ! -e "${slow}" ]; do sleep 0.1; done; echo epoch=1 acc=0.625; while [ ! -e "${slow}.end" ]; do sleep 0.1; done`)
-  writeFileSync(`${slow}.yaml`, 'method: grid\nmetric: {name: acc, goal: maximize}\nprogram: slow.sh\ncommand: [sh, "${program}", "${args_no_hyphens}"]\nparameters: {a: {value: 1}}\n')
+  writeFileSync(
+    `${slow}.sh`,
+    `while [ ! -e "${slow}" ]; do sleep 0.1; done; echo epoch=1 acc=0.625; while [ ! -e "${slow}.end" ]; do sleep 0.1; done`,
+  )
+  writeFileSync(
+    `${slow}.yaml`,
+    'method: grid\nmetric: {name: acc, goal: maximize}\nprogram: slow.sh\ncommand: [sh, "${program}", "${args_no_hyphens}"]\nparameters: {a: {value: 1}}\n',
+  )
   run(['submit', `${slow}.yaml`, '--home', join(dir, 'home')])
   await page.goto('/sweep/slow')
   await rows().filter({ hasText: 'running' }).waitFor()
   const response = await page.request.get('/api/sweeps/slow/columns')
   let held
-  await page.route(/\/columns$/, (route) => { held = route }, { times: 1 })
+  await page.route(
+    /\/columns$/,
+    (route) => {
+      held = route
+    },
+    { times: 1 },
+  )
   await page.evaluate(() => dispatchEvent(new Event('online'))) // the page reconnects, and loads the columns again
   await until('the request', () => held)
   writeFileSync(slow, '')
@@ -433,7 +521,10 @@ test('outdated columns do not undo the update of a running trial', async () => {
 
 test('an enlarged part of a long curve has more points', async () => {
   const long = join(dir, 'long.yaml')
-  writeFileSync(long, 'method: grid\nmetric: {name: y, goal: minimize}\nparameters: {a: {value: 1}}\ncommand: [awk, "BEGIN { srand(1); for (i = 1; i <= 3000; i++) print \\"step=\\" i \\" y=\\" rand() }"]\n')
+  writeFileSync(
+    long,
+    'method: grid\nmetric: {name: y, goal: minimize}\nparameters: {a: {value: 1}}\ncommand: [awk, "BEGIN { srand(1); for (i = 1; i <= 3000; i++) print \\"step=\\" i \\" y=\\" rand() }"]\n',
+  )
   run(['submit', long, '--home', join(dir, 'home')])
   await page.goto('/sweep/long')
   const thinned = page.getByText('Long curves are downsampled')
@@ -470,21 +561,32 @@ test('a warning that affects the results is above the best configuration and the
   const work = folder()
   const home = join(work, 'home')
   // Each trial continues from the file that the previous one wrote.
-  writeFileSync(join(work, 'train.sh'), 'cat checkpoint.pt 2>/dev/null\necho saved $1 >checkpoint.pt\necho step=1 loss=9\necho step=2 loss=$1\n')
-  writeFileSync(join(work, 'shared.yaml'), `name: shared
+  writeFileSync(
+    join(work, 'train.sh'),
+    'cat checkpoint.pt 2>/dev/null\necho saved $1 >checkpoint.pt\necho step=1 loss=9\necho step=2 loss=$1\n',
+  )
+  writeFileSync(
+    join(work, 'shared.yaml'),
+    `name: shared
 method: grid
 metric: {name: loss, goal: minimize}
 program: train.sh
 command: [sh, "\${program}", "\${x}"]
 parameters: {x: {values: [3, 1, 2]}}
-`)
+`,
+  )
   run(['run', join(work, 'shared.yaml'), '--slots', '1', '--home', home], {}, work)
   const other = await serve(home, 0)
   const tab = await page.context().newPage()
   try {
-    const warnings = tab.getByRole('region', { name: 'Warnings about the results' }).filter({ hasText: 'checkpoint.pt' })
+    const warnings = tab
+      .getByRole('region', { name: 'Warnings about the results' })
+      .filter({ hasText: 'checkpoint.pt' })
     await tab.goto(new URL('/sweep/shared', other.address).href)
-    const [above, below] = [await warnings.boundingBox(), await tab.getByRole('region', { name: 'Leaderboard' }).boundingBox()]
+    const [above, below] = [
+      await warnings.boundingBox(),
+      await tab.getByRole('region', { name: 'Leaderboard' }).boundingBox(),
+    ]
     assert.ok(above.y < below.y)
     assert.doesNotMatch(await tab.locator('section.status').innerText(), /checkpoint\.pt/)
   } finally {
@@ -497,17 +599,23 @@ test('every view names the winning configuration, and its model can be downloade
   const work = folder()
   const home = join(work, 'home')
   // The best single trial is a lucky seed of x = 2.
-  writeFileSync(join(work, 'train.sh'), `case $1$2 in 10) loss=5 ;; 11) loss=4 ;; 20) loss=1 ;; *) loss=20 ;; esac
+  writeFileSync(
+    join(work, 'train.sh'),
+    `case $1$2 in 10) loss=5 ;; 11) loss=4 ;; 20) loss=1 ;; *) loss=20 ;; esac
 echo step=1 loss=$loss
 echo "weights of $1 with seed $2" >"$3/model.txt"
-`)
-  writeFileSync(join(work, 'lucky.yaml'), `name: lucky
+`,
+  )
+  writeFileSync(
+    join(work, 'lucky.yaml'),
+    `name: lucky
 method: grid
 metric: {name: loss, goal: minimize}
 program: train.sh
 command: [sh, "\${program}", "\${x}", "\${seed}", "\${checkpoints}"]
 parameters: {x: {values: [1, 2]}, seed: {values: [0, 1]}}
-`)
+`,
+  )
   run(['run', join(work, 'lucky.yaml'), '--slots', '1', '--home', home], {}, work)
   const other = await serve(home, 0)
   const tab = await page.context().newPage()
@@ -517,9 +625,18 @@ parameters: {x: {values: [1, 2]}, seed: {values: [0, 1]}}
     await tab.getByRole('link', { name: 'lucky' }).click()
     await tab.getByText('Configuration as YAML').click()
     assert.equal((await tab.locator('details[open] pre').innerText()).trim(), 'x: 1')
-    assert.match(await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('list').innerText(), /^trial \d \+1\s+x=1\s+\d[^]*trial \d \+1\s+(distant\s+)?x=2\s+1\d[^x]*$/)
-    await tab.locator('.model').filter({ hasText: /step 1, loss 4,/ }).waitFor()
-    const [download] = await Promise.all([tab.waitForEvent('download'), tab.getByRole('link', { name: 'Download model' }).click()])
+    assert.match(
+      await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('list').innerText(),
+      /^trial \d \+1\s+x=1\s+\d[^]*trial \d \+1\s+(distant\s+)?x=2\s+1\d[^x]*$/,
+    )
+    await tab
+      .locator('.model')
+      .filter({ hasText: /step 1, loss 4,/ })
+      .waitFor()
+    const [download] = await Promise.all([
+      tab.waitForEvent('download'),
+      tab.getByRole('link', { name: 'Download model' }).click(),
+    ])
     assert.match(readFileSync(await download.path(), 'utf8'), /checkpoint\/model\.txt[^]*weights of 1 with seed 1/)
     await tab.getByRole('region', { name: 'Trials' }).getByRole('link', { name: '3', exact: true }).click()
     await tab.getByText(/is not kept\. swath rerun lucky\/3 trains it again/).waitFor()
@@ -534,13 +651,16 @@ test('the table, the colors and the leaderboard of a sweep with two objectives s
   const home = join(work, 'home')
   // The nine configurations without waste are on the front. Ordered by accuracy alone, the two kinds would alternate.
   writeFileSync(join(work, 'train.sh'), 'echo accuracy=$(($1 * 10 - $2)) latency=$(($1 + $2))\n')
-  writeFileSync(join(work, 'front.yaml'), `name: front
+  writeFileSync(
+    join(work, 'front.yaml'),
+    `name: front
 method: grid
 metrics: [{name: accuracy, goal: maximize}, {name: latency, goal: minimize}]
 program: train.sh
 command: [sh, "\${program}", "\${size}", "\${waste}"]
 parameters: {size: {values: [1, 2, 3, 4, 5, 6, 7, 8, 9]}, waste: {values: [0, 1]}}
-`)
+`,
+  )
   run(['run', join(work, 'front.yaml'), '--home', home], {}, work)
   const other = await serve(home, 0)
   const tab = await page.context().newPage()
@@ -554,7 +674,10 @@ parameters: {size: {values: [1, 2, 3, 4, 5, 6, 7, 8, 9]}, waste: {values: [0, 1]
     await listed.nth(1).filter({ hasText: 'waste=0' }).waitFor()
     assert.deepEqual(await listed.first().locator('.number').allInnerTexts(), ['90', '9'])
     const colors = await listed.locator('i').evaluateAll((all) => all.map((e) => e.style.color))
-    assert.deepEqual(colors.map((c) => c === colors[0]), colors.map((_, i) => i < 9))
+    assert.deepEqual(
+      colors.map((c) => c === colors[0]),
+      colors.map((_, i) => i < 9),
+    )
   } finally {
     await tab.close()
     await other.stop()
@@ -565,14 +688,20 @@ test('compared methods have a table of their tuned results', async () => {
   const work = folder()
   const home = join(work, 'home')
   // Method a is better on average, and b when both are tuned.
-  writeFileSync(join(work, 'train.sh'), 'case $1$2 in a2) echo loss=4 ;; a*) echo loss=5 ;; b2) echo loss=1 ;; *) echo loss=20 ;; esac\n')
-  writeFileSync(join(work, 'methods.yaml'), `name: methods
+  writeFileSync(
+    join(work, 'train.sh'),
+    'case $1$2 in a2) echo loss=4 ;; a*) echo loss=5 ;; b2) echo loss=1 ;; *) echo loss=20 ;; esac\n',
+  )
+  writeFileSync(
+    join(work, 'methods.yaml'),
+    `name: methods
 method: grid
 metric: {name: loss, goal: minimize}
 program: train.sh
 command: [sh, "\${program}", "\${algorithm}", "\${x}"]
 parameters: {algorithm: {values: [a, b], role: compare}, x: {values: [1, 2, 3]}}
-`)
+`,
+  )
   run(['run', join(work, 'methods.yaml'), '--home', home], {}, work)
   const other = await serve(home, 0)
   const tab = await page.context().newPage()
@@ -580,8 +709,13 @@ parameters: {algorithm: {values: [a, b], role: compare}, x: {values: [1, 2, 3]}}
     await tab.goto(`${other.address}/sweep/methods`)
     const table = tab.getByRole('region', { name: 'Comparison after tuning' }).locator('tbody tr')
     await table.first().waitFor()
-    const cells = await table.evaluateAll((all) => all.map((row) => [...row.cells].slice(0, 4).map((cell) => cell.innerText)))
-    assert.deepEqual(cells, [['b', '1', '', 'best'], ['a', '4', '3', 'undecided']])
+    const cells = await table.evaluateAll((all) =>
+      all.map((row) => [...row.cells].slice(0, 4).map((cell) => cell.innerText)),
+    )
+    assert.deepEqual(cells, [
+      ['b', '1', '', 'best'],
+      ['a', '4', '3', 'undecided'],
+    ])
   } finally {
     await tab.close()
     await other.stop()
@@ -599,33 +733,53 @@ test('a page whose coordinator was killed says so, and comes back by itself with
   await gone.waitFor()
   assert.equal(await count(), '24 trials')
   site = await serve(join(dir, 'home'), 3, { GATE: gate }, host)
-  const attempts = () => rows().filter({ has: page.getByRole('link', { name: '1', exact: true }) }).locator('td').last().innerText()
+  const attempts = () =>
+    rows()
+      .filter({ has: page.getByRole('link', { name: '1', exact: true }) })
+      .locator('td')
+      .last()
+      .innerText()
   const before = Number(await attempts())
   run(['rerun', 'descent/1', '--home', join(dir, 'home')])
   await gone.waitFor({ state: 'detached' })
-  await until('the next attempt', async () => Number(await attempts()) === before + 1 && (await page.locator('.status .state').innerText()) === 'finished')
+  await until(
+    'the next attempt',
+    async () =>
+      Number(await attempts()) === before + 1 && (await page.locator('.status .state').innerText()) === 'finished',
+  )
 })
 
 test('an open page fills in the unlisted metrics of trials as they end', async () => {
-  writeFileSync(join(dir, 'scores.sh'), `while [ $1 != 1 ] && [ ! -e "$GATE-$1" ]; do sleep 0.1; done
+  writeFileSync(
+    join(dir, 'scores.sh'),
+    `while [ $1 != 1 ] && [ ! -e "$GATE-$1" ]; do sleep 0.1; done
 echo "val_loss=0.$1"
 echo "test_acc=0.7$1"
-`)
-  writeFileSync(join(dir, 'scores.yaml'), `name: scores
+`,
+  )
+  writeFileSync(
+    join(dir, 'scores.yaml'),
+    `name: scores
 method: grid
 metric: {name: val_loss}
 command: [sh, scores.sh, "\${x}"]
 parameters: {x: {values: [1, 2, 3, 4]}}
-`)
+`,
+  )
   const home = folder()
   const own = await serve(home, 4, { GATE: gate })
   const tab = await page.context().newPage()
   try {
     run(['submit', 'scores.yaml', '--home', home], {}, dir)
     await tab.goto(new URL('/sweep/scores', own.address).href)
-    for (const x of [1, 2, 3]) { // the fourth trial keeps the sweep running, because its end reloads the table
+    for (const x of [1, 2, 3]) {
+      // the fourth trial keeps the sweep running, because its end reloads the table
       writeFileSync(`${gate}-${x}`, '')
-      await tab.getByRole('region', { name: 'Trials' }).getByText(new RegExp(`^0\\.7${x}0*$`)).first().waitFor()
+      await tab
+        .getByRole('region', { name: 'Trials' })
+        .getByText(new RegExp(`^0\\.7${x}0*$`))
+        .first()
+        .waitFor()
     }
   } finally {
     writeFileSync(`${gate}-4`, '')

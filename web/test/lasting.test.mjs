@@ -9,19 +9,27 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { folder, launch, newContext, run, start } from './site.mjs'
 
 let browser
-before(async () => { browser = await launch(['--host-resolver-rules=MAP hub.test 127.0.0.1']) })
+before(async () => {
+  browser = await launch(['--host-resolver-rules=MAP hub.test 127.0.0.1'])
+})
 after(() => browser?.close())
 
 // project writes a sweep whose winner, x = 3, waits while the file "hold" exists.
 function project(name = 'late', dir = folder()) {
   const hold = join(dir, 'hold')
-  writeFileSync(join(dir, 'train.sh'), `export "$@"
+  writeFileSync(
+    join(dir, 'train.sh'),
+    `export "$@"
 while [ "$x" = 3 ] && [ -e "${hold}" ]; do sleep 0.1; done
 for e in 1 2; do echo "epoch=$e loss=0.$((9 - x - e)) val_acc=0.$x$e"; done
 echo "test_acc=0.\${x}5"
-`)
+`,
+  )
   const file = join(dir, `${name}.yaml`)
-  writeFileSync(file, `name: ${name}\nmethod: grid\nmetric: {name: val_acc, goal: maximize}\nprogram: train.sh\ncommand: [sh, "\${program}", "\${args_no_hyphens}"]\nparameters: {x: {values: [1, 2, 3]}}\n`)
+  writeFileSync(
+    file,
+    `name: ${name}\nmethod: grid\nmetric: {name: val_acc, goal: maximize}\nprogram: train.sh\ncommand: [sh, "\${program}", "\${args_no_hyphens}"]\nparameters: {x: {values: [1, 2, 3]}}\n`,
+  )
   return { dir, hold, file, home: ['--home', join(dir, 'home')] }
 }
 
@@ -43,10 +51,11 @@ async function confirm(page, title, action) {
   await page.getByRole('dialog').getByRole('button', { name: action }).click()
 }
 
-const setHidden = (page, hidden) => page.evaluate((hidden) => {
-  Object.defineProperty(document, 'hidden', { value: hidden, configurable: true })
-  document.dispatchEvent(new Event('visibilitychange'))
-}, hidden)
+const setHidden = (page, hidden) =>
+  page.evaluate((hidden) => {
+    Object.defineProperty(document, 'hidden', { value: hidden, configurable: true })
+    document.dispatchEvent(new Event('visibilitychange'))
+  }, hidden)
 
 test('a page keeps the final state of a run, and continues with ui and with the next run', async (t) => {
   const { dir, hold, file, home } = project()
@@ -61,7 +70,11 @@ test('a page keeps the final state of a run, and continues with ui and with the 
   const context = await open(t)
   // A page asks for the summary once for each finished trial, and may get a cached one. No further trial finishes here to correct that.
   const summary = async () => (await context.request.get(`${address.origin}/api/sweeps/late/answer`)).json()
-  for (const deadline = Date.now() + 75_000; !(await summary()).settings?.some((s) => s.mean === 0.22); await sleep(100)) {
+  for (
+    const deadline = Date.now() + 75_000;
+    !(await summary()).settings?.some((s) => s.mean === 0.22);
+    await sleep(100)
+  ) {
     assert.ok(Date.now() < deadline, 'the summary lacks the second trial')
   }
   const [page, hidden] = [await context.newPage(), await context.newPage()]
@@ -76,9 +89,17 @@ test('a page keeps the final state of a run, and continues with ui and with the 
   for (const tab of [page, hidden]) {
     await tab.getByRole('status').filter({ hasText: 'swath ui' }).waitFor()
     await tab.locator('.headline', { hasText: /0\.32.*trial 2/ }).waitFor()
-    await tab.getByRole('region', { name: 'Leaderboard' }).getByRole('listitem').first().filter({ hasText: 'x=3' }).waitFor()
+    await tab
+      .getByRole('region', { name: 'Leaderboard' })
+      .getByRole('listitem')
+      .first()
+      .filter({ hasText: 'x=3' })
+      .waitFor()
     assert.match(await tab.getByRole('table', { name: 'Other metrics' }).innerText(), /test_acc\s+0\.35/)
-    await tab.getByRole('region', { name: 'Metrics' }).getByRole('img', { name: /^loss over the epochs of 3 trials/ }).waitFor()
+    await tab
+      .getByRole('region', { name: 'Metrics' })
+      .getByRole('img', { name: /^loss over the epochs of 3 trials/ })
+      .waitFor()
     assert.match(await tab.locator('.status').innerText(), /finished\s+3 of 3/)
     assert.equal(await tab.getByRole('alert').count(), 0)
   }
@@ -127,14 +148,26 @@ for (const strips of [true, false]) {
     const proxy = createServer((from, to) => {
       if (!from.url.startsWith(`${prefix}/`)) return void to.writeHead(404).end(outside.push(from.url) && '')
       const path = strips ? from.url.slice(prefix.length) : from.url
-      const passed = request({ host: '127.0.0.1', port: behind, path, method: from.method, headers: from.headers }, (answer) => answer.pipe(to.writeHead(answer.statusCode, answer.headers)))
+      const passed = request(
+        { host: '127.0.0.1', port: behind, path, method: from.method, headers: from.headers },
+        (answer) => answer.pipe(to.writeHead(answer.statusCode, answer.headers)),
+      )
       from.pipe(passed.on('error', () => to.destroy()))
       to.on('close', () => passed.destroy())
     })
     await new Promise((ready) => proxy.listen(0, '127.0.0.1', ready))
     t.after(() => proxy.close().closeAllConnections())
     const base = `http://hub.test:${proxy.address().port}${prefix}`
-    const server = serve(t, ['coordinator', ...home, '--listen', '127.0.0.1:0', '--http', '127.0.0.1:0', '--http-url', base])
+    const server = serve(t, [
+      'coordinator',
+      ...home,
+      '--listen',
+      '127.0.0.1:0',
+      '--http',
+      '127.0.0.1:0',
+      '--http-url',
+      base,
+    ])
     const printed = await server.said(/dashboard: (http:\S+)\s/)
     const behind = new URL(readFileSync(join(dir, 'home', 'page.addr'), 'utf8')).port
     assert.ok(printed.startsWith(`${base}/#key=`), printed)
@@ -152,7 +185,10 @@ for (const strips of [true, false]) {
     await page.reload()
     await page.locator('span', { hasText: 'epoch=2 loss=0.4' }).waitFor()
     await page.getByRole('img', { name: 'val_acc over the epochs' }).waitFor()
-    const links = () => page.locator('a[href^="/"]').evaluateAll((all, base) => all.map((a) => a.href).filter((to) => !to.startsWith(`${base}/`)), base)
+    const links = () =>
+      page
+        .locator('a[href^="/"]')
+        .evaluateAll((all, base) => all.map((a) => a.href).filter((to) => !to.startsWith(`${base}/`)), base)
     assert.deepEqual(await links(), [])
 
     // ui takes the coordinator's place, and knows the browser.
@@ -163,6 +199,9 @@ for (const strips of [true, false]) {
     await page.locator('.headline', { hasText: '5 trials' }).waitFor()
     assert.deepEqual(await links(), [])
     assert.deepEqual(outside, [])
-    assert.deepEqual((await context.cookies()).map((c) => c.path), [`${prefix}/`])
+    assert.deepEqual(
+      (await context.cookies()).map((c) => c.path),
+      [`${prefix}/`],
+    )
   })
 }

@@ -11,7 +11,8 @@ const script = `export "$@"
 awk "BEGIN { for (e = 1; e <= $epochs; e++) print \\"epoch=\\" e, \\"acc=\\" (0.9 - log($rate / 0.01) ^ 2 / 100 + \${seed:-0} / 500) * (1 - 0.5 ^ e) }" |
   if [ "$optimizer" = stuck ]; then printf 'epoch=1 acc=0.1\\nepoch=2 acc=0.1\\n'; exec sleep 600; else cat; fi
 `
-const common = 'metric: {name: acc, goal: maximize}\nprogram: train.sh\ncommand: [sh, "${program}", "${args_no_hyphens}"]\n'
+const common =
+  'metric: {name: acc, goal: maximize}\nprogram: train.sh\ncommand: [sh, "${program}", "${args_no_hyphens}"]\n'
 const range = 'rate: {min: 0.0001, max: 1.0, distribution: log_uniform_values}'
 const sweeps = {
   grid: 'method: grid\nrepeat: 2\nparameters: {rate: {values: [0.0001, 0.001, 0.01]}, optimizer: {values: [adamw, sgd]}, epochs: {value: 9}}',
@@ -31,7 +32,8 @@ before(async () => {
     writeFileSync(join(dir, `${name}.yaml`), `${common}${source}\n`)
     run(['submit', join(dir, `${name}.yaml`), '--home', home])
   }
-  for (const name of Object.keys(sweeps)) assert.equal(await start(['watch', name, '--timeout', '5m', '--home', home]).ended, 0)
+  for (const name of Object.keys(sweeps))
+    assert.equal(await start(['watch', name, '--timeout', '5m', '--home', home]).ended, 0)
   browser = await launch()
 })
 
@@ -53,7 +55,11 @@ async function open(t, path, width = 1440, height = 900) {
 for (const name of Object.keys(sweeps)) {
   test(`${name}: the result, the curves and the trials are on a laptop's first screen`, async (t) => {
     const page = await open(t, `/sweep/${name}`)
-    for (const part of [page.locator('.headline'), region(page, 'Curves').getByRole('img'), region(page, 'Leaderboard').getByRole('listitem').last()]) {
+    for (const part of [
+      page.locator('.headline'),
+      region(page, 'Curves').getByRole('img'),
+      region(page, 'Leaderboard').getByRole('listitem').last(),
+    ]) {
       const { y, height } = await part.boundingBox()
       assert.ok(y + height <= 900, `${part} ends at ${y + height} px`)
     }
@@ -61,9 +67,19 @@ for (const name of Object.keys(sweeps)) {
 
   test(`${name}: nothing is cut off on a phone`, async (t) => {
     const page = await open(t, `/sweep/${name}`, 390, 844)
-    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth), 'the page scrolls sideways')
-    const clipped = await page.locator('.controls > *, .intervals, .table tr[aria-rowindex="2"] td:nth-child(2)').evaluateAll((all) =>
-      all.filter((e) => e.getBoundingClientRect().right > (e.closest('section, header.top').getBoundingClientRect().right)).map((e) => e.textContent))
+    assert.ok(
+      await page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth),
+      'the page scrolls sideways',
+    )
+    const clipped = await page
+      .locator('.controls > *, .intervals, .table tr[aria-rowindex="2"] td:nth-child(2)')
+      .evaluateAll((all) =>
+        all
+          .filter(
+            (e) => e.getBoundingClientRect().right > e.closest('section, header.top').getBoundingClientRect().right,
+          )
+          .map((e) => e.textContent),
+      )
     assert.deepEqual(clipped, [])
     assert.equal(await region(page, 'Trials').getByRole('columnheader').nth(1).innerText(), 'best acc')
     assert.doesNotMatch(await drawing(page, 'Parallel coordinates', />0\.0*1</), /\d\.?…/)
@@ -73,7 +89,12 @@ for (const name of Object.keys(sweeps)) {
 test('a grid with seeds opens on mean curves, and the list of sweeps shows the same mean', async (t) => {
   const page = await open(t, '/sweep/grid')
   await page.getByRole('img', { name: 'mean acc over epoch of 12 trials' }).waitFor()
-  assert.equal(await region(page, 'Leaderboard').getByRole('link', { name: /^trial \d+ \+1$/ }).count(), 6)
+  assert.equal(
+    await region(page, 'Leaderboard')
+      .getByRole('link', { name: /^trial \d+ \+1$/ })
+      .count(),
+    6,
+  )
   assert.ok((await region(page, 'Trials').boundingBox()).y < (await region(page, 'Scatter').boundingBox()).y)
   await page.getByRole('combobox', { name: 'Filter' }).fill('optimizer = adamw')
   await page.getByRole('combobox', { name: 'mean by' }).selectOption('none')
@@ -85,10 +106,16 @@ test('a grid with seeds opens on mean curves, and the list of sweeps shows the s
 test('a stopped search marks its baseline, colors the best five, and says what early stopping saved', async (t) => {
   const page = await open(t, '/sweep/search')
   await page.getByText(/No configuration beat the baseline \(trial 0/).waitFor()
-  await region(page, 'Parameter importance').getByRole('img', { name: /\d+% to \d+%/ }).first().waitFor({ state: 'attached' })
+  await region(page, 'Parameter importance')
+    .getByRole('img', { name: /\d+% to \d+%/ })
+    .first()
+    .waitFor({ state: 'attached' })
   await page.getByText(/saved about \d+% of the training/).waitFor()
   const listed = region(page, 'Leaderboard').getByRole('listitem')
-  await listed.first().filter({ hasText: /trial 0\s*baseline/ }).waitFor() // the list follows the summary in a later frame
+  await listed
+    .first()
+    .filter({ hasText: /trial 0\s*baseline/ })
+    .waitFor() // the list follows the summary in a later frame
   const colors = await listed.locator('i').evaluateAll((all) => all.map((e) => e.style.color))
   assert.equal(new Set(colors.slice(0, 6)).size, 6)
   assert.equal(new Set(colors.slice(5)).size, 1)
@@ -109,8 +136,14 @@ test('asha treats its budget as progress, not as a hyperparameter', async (t) =>
 
 test('single values open on their history, and settings are no scores', async (t) => {
   const [home, file] = [join(dir, 'home'), join(dir, 'single.yaml')]
-  writeFileSync(join(dir, 'single.sh'), 'echo "Train: 700 | Test: 400"; for e in 1 2; do echo epoch=$e train_loss=0.$e; done; echo val_f1=0.$1; echo "Test | acc=0.5$1"\n')
-  writeFileSync(file, 'metric: {name: val_f1, goal: maximize}\ncommand: [sh, single.sh, "${x}"]\nmethod: grid\nparameters: {x: {values: [1, 2, 3]}}\n')
+  writeFileSync(
+    join(dir, 'single.sh'),
+    'echo "Train: 700 | Test: 400"; for e in 1 2; do echo epoch=$e train_loss=0.$e; done; echo val_f1=0.$1; echo "Test | acc=0.5$1"\n',
+  )
+  writeFileSync(
+    file,
+    'metric: {name: val_f1, goal: maximize}\ncommand: [sh, single.sh, "${x}"]\nmethod: grid\nparameters: {x: {values: [1, 2, 3]}}\n',
+  )
   assert.equal(await start(['run', file, '--home', home]).ended, 0)
   const page = await open(t, '/sweep/single')
   assert.equal(await page.locator('.overview .figure h2').first().innerText(), 'Best result so far')

@@ -25,7 +25,7 @@ const ms = (v) => `${Math.round(v)} ms`
 async function painted(page, since = 0) {
   const pause = since ? 400 : 700 // between the paints of a page that opens more time may pass
   const given = Date.now() + 120_000
-  for (let before = -1; ; ) {
+  for (let before = -1; ;) {
     if (Date.now() > given) throw new Error('nothing was painted: what was done changes nothing that the views show')
     const ends = await page.evaluate((since) => {
       const paints = performance.getEntriesByType('measure').filter((m) => m.startTime >= since)
@@ -50,7 +50,8 @@ function first(paints) {
 function split(runs) {
   const of = new Map()
   for (const [name, , took] of runs.flat()) of.set(name, [...(of.get(name) ?? []), took])
-  for (const [name, times] of of) console.log(`    ${name.replace('paint finished-', '')}: ${median(times).toFixed(1)} ms`)
+  for (const [name, times] of of)
+    console.log(`    ${name.replace('paint finished-', '')}: ${median(times).toFixed(1)} ms`)
 }
 
 async function open(address, viewport = { width: 1600, height: 1000 }) {
@@ -63,14 +64,21 @@ async function open(address, viewport = { width: 1600, height: 1000 }) {
 }
 
 async function sizes() {
-  const files = ['app.js', 'app.css', 'index.html'].map((f) => readFileSync(new URL(`../../coordinator/web/static/${f}`, import.meta.url)))
-  tell('bundle, gzipped', `${(files.reduce((n, f) => n + gzipSync(f, { level: 9 }).length, 0) / 1000).toFixed(1)} KB`, 'under 100 KB')
+  const files = ['app.js', 'app.css', 'index.html'].map((f) =>
+    readFileSync(new URL(`../../coordinator/web/static/${f}`, import.meta.url)),
+  )
+  tell(
+    'bundle, gzipped',
+    `${(files.reduce((n, f) => n + gzipSync(f, { level: 9 }).length, 0) / 1000).toFixed(1)} KB`,
+    'under 100 KB',
+  )
 }
 
 // large makes a home with a sweep of 10,000 trials, once.
 function large() {
   const home = join(dir, 'ten-thousand')
-  if (!existsSync(home)) run(['bench', 'finished', '--home', home, '--trials', '10000', '--series', '2000', '--epochs', '200'])
+  if (!existsSync(home))
+    run(['bench', 'finished', '--home', home, '--trials', '10000', '--series', '2000', '--epochs', '200'])
   return home
 }
 
@@ -116,7 +124,11 @@ async function brush() {
     times.push(first(paints) - up)
     more.push(last(paints) - up)
   }
-  tell('brush to repainted views, 10,000 trials', ms(median(times)), `under 50 ms (${times.map(Math.round).join(', ')})`)
+  tell(
+    'brush to repainted views, 10,000 trials',
+    ms(median(times)),
+    `under 50 ms (${times.map(Math.round).join(', ')})`,
+  )
   tell('brush to curves that were not loaded before', ms(median(more)), '')
   split(runs)
   await page.context().close()
@@ -140,7 +152,11 @@ async function filter() {
       const key = await page.evaluate(() => performance.getEntriesByName('key').pop().startTime)
       times.push(first(await painted(page, key)) - key)
     }
-    tell(`${what}, from a key to repainted views`, ms(median(times)), `under 50 ms (${times.map(Math.round).join(', ')})`)
+    tell(
+      `${what}, from a key to repainted views`,
+      ms(median(times)),
+      `under 50 ms (${times.map(Math.round).join(', ')})`,
+    )
   }
   await page.context().close()
   await site.stop()
@@ -151,7 +167,10 @@ async function filter() {
 async function live() {
   const site = await serve(join(dir, 'live'), 1, { TIMES: join(dir, 'times') })
   writeFileSync(join(dir, 'clock.sh'), clock)
-  writeFileSync(join(dir, 'clock.yaml'), 'method: grid\nmetric: {name: i, goal: maximize}\nprogram: clock.sh\ncommand: ["${env}", sh, "${program}"]\nparameters: {a: {value: 1}}\n')
+  writeFileSync(
+    join(dir, 'clock.yaml'),
+    'method: grid\nmetric: {name: i, goal: maximize}\nprogram: clock.sh\ncommand: ["${env}", sh, "${program}"]\nparameters: {a: {value: 1}}\n',
+  )
   run(['submit', join(dir, 'clock.yaml'), '--home', join(dir, 'live')])
   await delays('from a point reported to a point seen', site.address + '/sweep/clock', 'i', 0, join(dir, 'times'))
   await site.stop()
@@ -162,9 +181,18 @@ async function liveTenThousand() {
   const home = large()
   mkdirSync(join(dir, 'bin'))
   writeFileSync(join(dir, 'bin', 'true'), '#!/bin/sh\n' + clock.replace('i=$i', 'test_accuracy=$i'), { mode: 0o755 })
-  const site = await serve(home, 1, { TIMES: join(dir, 'times-again'), PATH: join(dir, 'bin') + ':' + process.env.PATH })
+  const site = await serve(home, 1, {
+    TIMES: join(dir, 'times-again'),
+    PATH: join(dir, 'bin') + ':' + process.env.PATH,
+  })
   run(['rerun', 'finished/5000', '--home', home])
-  await delays('the same in a sweep of 10,000 trials', site.address + '/sweep/finished', 'test_accuracy', 5000, join(dir, 'times-again'))
+  await delays(
+    'the same in a sweep of 10,000 trials',
+    site.address + '/sweep/finished',
+    'test_accuracy',
+    5000,
+    join(dir, 'times-again'),
+  )
   await site.stop()
 }
 
@@ -196,11 +224,17 @@ async function delays(what, address, metric, trial, times) {
   }, trial)
   await page.goto(address)
   await sleep(25_000)
-  const { loaded, paints, origin } = await page.evaluate((metric) => ({
-    loaded: globalThis.loaded,
-    origin: performance.timeOrigin,
-    paints: performance.getEntriesByType('measure').filter((m) => m.name.endsWith('-' + metric)).map((m) => m.startTime + m.duration),
-  }), metric)
+  const { loaded, paints, origin } = await page.evaluate(
+    (metric) => ({
+      loaded: globalThis.loaded,
+      origin: performance.timeOrigin,
+      paints: performance
+        .getEntriesByType('measure')
+        .filter((m) => m.name.endsWith('-' + metric))
+        .map((m) => m.startTime + m.duration),
+    }),
+    metric,
+  )
   const reported = readFileSync(times, 'utf8').trim().split('\n').map(Number)
   const all = reported.flatMap((at, i) => {
     const arrived = loaded.find(([, newest]) => newest > i)
@@ -220,14 +254,29 @@ async function dispatch() {
   const coordinator = start(['bench', 'coordinator', '--home', home, '--http', '127.0.0.1:0', '--profile', profile])
   const at = await coordinator.said(/dashboard: (\S+)/)
   const address = await coordinator.said(/^(127\S+)/m)
-  const agents = start(['bench', 'agents', '--home', join(dir, 'agents'), '--addr', address, '--slots', '64', '--no-spawn'])
+  const agents = start([
+    'bench',
+    'agents',
+    '--home',
+    join(dir, 'agents'),
+    '--addr',
+    address,
+    '--slots',
+    '64',
+    '--no-spawn',
+  ])
   await agents.said(/ready/)
   const file = join(dir, 'busy.yaml')
-  writeFileSync(file, 'method: random\nrun_cap: 3000000\ncommand: ["true"]\nparameters: {x: {min: 0.0, max: 1.0}, y: {values: [1, 2, 3]}}\n')
+  writeFileSync(
+    file,
+    'method: random\nrun_cap: 3000000\ncommand: ["true"]\nparameters: {x: {min: 0.0, max: 1.0}, y: {values: [1, 2, 3]}}\n',
+  )
   run(['submit', file, '--coordinator', address])
   // Ten browsers would take the coordinator's cores. So there is one, and nine visitors ask all that its page asks.
   const page = await (await browser.newContext()).newPage()
-  page.on('request', (r) => { for (let i = 0; i < 9; i++) void visit(r.url()) })
+  page.on('request', (r) => {
+    for (let i = 0; i < 9; i++) void visit(r.url())
+  })
   await page.goto(`${at}/sweep/busy`)
   await sleep(15_000)
   const { finished } = await (await fetch(`${at}/api/sweeps/busy`)).json()
@@ -235,8 +284,16 @@ async function dispatch() {
   await agents.end()
   await coordinator.end()
   const serving = 'coordinator/web|net/http\\.\\(\\*conn\\)|Coordinator\\)\\.Watch|watchers'
-  const top = spawnSync('go', ['tool', 'pprof', '-top', '-nodecount=100000', '-nodefraction=0', '-focus', serving, profile], { encoding: 'utf8' }).stdout
-  tell('processor time of a coordinator that serves ten pages', `${/accounting for .*?, ([\d.]+)%/.exec(top)?.[1]} %`, `under 3 % (${finished} trials meanwhile)`)
+  const top = spawnSync(
+    'go',
+    ['tool', 'pprof', '-top', '-nodecount=100000', '-nodefraction=0', '-focus', serving, profile],
+    { encoding: 'utf8' },
+  ).stdout
+  tell(
+    'processor time of a coordinator that serves ten pages',
+    `${/accounting for .*?, ([\d.]+)%/.exec(top)?.[1]} %`,
+    `under 3 % (${finished} trials meanwhile)`,
+  )
 }
 
 // visit reads an answer to its end; a stream of events ends with the coordinator.

@@ -15,15 +15,34 @@ import { standingsOf } from '../src/standings'
 import filters from './filters.json'
 
 test('a single = in a filter means ==, except within a text', () => {
-  assert.equal(meant('a = 1 && b != 2 && c <= 3 && d == "x = y" && e = \'=\' && f="='), 'a == 1 && b != 2 && c <= 3 && d == "x = y" && e == \'=\' && f=="=')
+  assert.equal(
+    meant('a = 1 && b != 2 && c <= 3 && d == "x = y" && e = \'=\' && f="='),
+    'a == 1 && b != 2 && c <= 3 && d == "x = y" && e == \'=\' && f=="=',
+  )
 })
 
 test('numbers are sorted as a comparison of each pair sorts them, whatever they are', () => {
-  const special = [NaN, Infinity, -Infinity, 0, -0, 1, -1, 5e-324, -5e-324, 1 + 2 ** -52, 1 + 2 ** -51, -1 - 2 ** -52, Number.MAX_VALUE]
+  const special = [
+    NaN,
+    Infinity,
+    -Infinity,
+    0,
+    -0,
+    1,
+    -1,
+    5e-324,
+    -5e-324,
+    1 + 2 ** -52,
+    1 + 2 ** -51,
+    -1 - 2 ** -52,
+    Number.MAX_VALUE,
+  ]
   let seed = 1
   const random = () => (seed = (seed * 48271) % 2147483647) / 2147483647
   for (let round = 0; round < 500; round++) {
-    const values = Float64Array.from({ length: Math.floor(60 * random()) }, () => (random() < 0.6 ? special[Math.floor(special.length * random())] : random() - 0.5))
+    const values = Float64Array.from({ length: Math.floor(60 * random()) }, () =>
+      random() < 0.6 ? special[Math.floor(special.length * random())] : random() - 0.5,
+    )
     for (const down of [false, true]) {
       const before = (x, y) => (down ? x > y : x < y)
       const want = [...values.keys()].sort((a, b) => {
@@ -48,7 +67,10 @@ test('the page finds the trials of most filters as the coordinator does, and lea
   const columns = new Map([
     ['rate', numbers('rate')],
     ['width', numbers('width')],
-    ['name', { values: Float64Array.from(filters.rows, (r) => (r.name === undefined ? NaN : texts.indexOf(r.name))), texts }],
+    [
+      'name',
+      { values: Float64Array.from(filters.rows, (r) => (r.name === undefined ? NaN : texts.indexOf(r.name))), texts },
+    ],
     ['metrics["val/loss"]', numbers('loss')],
     ['best["val/loss"]', numbers('loss')],
   ])
@@ -78,8 +100,14 @@ test('a scale fits its column', () => {
 })
 
 test('numbers are written as people read them', () => {
-  assert.deepEqual([0.50834, 1635, 0.00003, 0, NaN, -Infinity].map((v) => number(v)), ['0.5083', '1635', '3e-5', '0', '–', '-∞'])
-  assert.deepEqual([0.99996, 99.9999, 0.99999999999, 1, 20240115, 2 ** 40].map((v) => number(v)), ['0.99996', '99.9999', '1', '1', '20240115', '1099511627776'])
+  assert.deepEqual(
+    [0.50834, 1635, 0.00003, 0, NaN, -Infinity].map((v) => number(v)),
+    ['0.5083', '1635', '3e-5', '0', '–', '-∞'],
+  )
+  assert.deepEqual(
+    [0.99996, 99.9999, 0.99999999999, 1, 20240115, 2 ** 40].map((v) => number(v)),
+    ['0.99996', '99.9999', '1', '1', '20240115', '1099511627776'],
+  )
   assert.deepEqual([0.44, 200, 7500, 1e6].map(duration), ['0.4 s', '3 min 20 s', '2 h 5 min', '11 days'])
   assert.equal(whole(1234567), '1,234,567')
 })
@@ -92,18 +120,32 @@ test('a column has one format for its numbers, and none is cut', () => {
   assert.deepEqual(column(2.347e-5, 9.039e-4, 0.001), ['2.35e-5', '9.04e-4', '1.00e-3'])
   assert.deepEqual(column(1e-4, 2.5e-4), ['1.0e-4', '2.5e-4'])
   assert.deepEqual(column(1e-5, 0.001234, 0.5), ['0.00001', '0.00123', '0.50000'])
-  for (const [values, want] of [[[0, 2e-5, 3e-5], '0 2e-5 3e-5'], [[0, 2e-5, 0.00012, 0.49], '0.00000 0.00002 0.00012 0.49000'], [[1.234e-9, 0.5], '1.23e-9 5.00e-1']]) {
+  for (const [values, want] of [
+    [[0, 2e-5, 3e-5], '0 2e-5 3e-5'],
+    [[0, 2e-5, 0.00012, 0.49], '0.00000 0.00002 0.00012 0.49000'],
+    [[1.234e-9, 0.5], '1.23e-9 5.00e-1'],
+  ]) {
     assert.equal(values.map(alike(values)).join(' '), want)
   } // they have no common format
   assert.deepEqual(column(0.99996, 0.5, 0.25), ['0.99996', '0.5000', '0.2500'])
-  assert.deepEqual([within(0.90236, 0.00419), within(0.9, 0), within(12.3, 4.56), within(0.5, NaN)], ['0.9024 ± 0.0042', '0.9000 ± < 1e-4', '12.3 ± 4.6', '0.5'])
+  assert.deepEqual(
+    [within(0.90236, 0.00419), within(0.9, 0), within(12.3, 4.56), within(0.5, NaN)],
+    ['0.9024 ± 0.0042', '0.9000 ± < 1e-4', '12.3 ± 4.6', '0.5'],
+  )
 })
 
 test('names and texts are shown by what tells them apart', () => {
-  const corpora = ['/mnt/corpora/2026/books-and-papers/train.parquet', '/mnt/corpora/2026/web-crawl/train.parquet', 'null']
+  const corpora = [
+    '/mnt/corpora/2026/books-and-papers/train.parquet',
+    '/mnt/corpora/2026/web-crawl/train.parquet',
+    'null',
+  ]
   assert.deepEqual(apart(corpora), ['…/books-and-papers/…', '…/web-crawl/…', 'null'])
   assert.deepEqual(apart(['adam', 'adamw']), ['adam', 'adamw'])
-  assert.deepEqual([...shortNames(['model.encoder.layers', 'a.lr', 'b.lr', 'seed', 'x.seed']).values()], ['layers', 'a.lr', 'b.lr', 'seed', 'x.seed'])
+  assert.deepEqual(
+    [...shortNames(['model.encoder.layers', 'a.lr', 'b.lr', 'seed', 'x.seed']).values()],
+    ['layers', 'a.lr', 'b.lr', 'seed', 'x.seed'],
+  )
 })
 
 test('a trial that diverged does not lead, and its curve ends, smoothed or not', () => {
@@ -117,10 +159,23 @@ test('a trial that diverged does not lead, and its curve ends, smoothed or not',
   ]
   m.byName = new Map(m.columns.map((c) => [c.name, c]))
   m.brush('index', null)
-  assert.deepEqual([0, 1].map((r) => m.text(m.best, r)), ['0.1', '0.3'])
+  assert.deepEqual(
+    [0, 1].map((r) => m.text(m.best, r)),
+    ['0.1', '0.3'],
+  )
   assert.deepEqual([...m.ranked()], [1, 2, 0])
-  assert.deepEqual([0, 1, 2].map((r) => m.diverged(r)), [true, false, false]) // the last one has no value at all
-  assert.deepEqual([[0, 1], [1, 1], [0, 0]].map(([low, high]) => m.rangeText('opt', { low, high })), ['(opt == "adam" || opt == nil)', 'opt == nil', 'opt == "adam"'])
+  assert.deepEqual(
+    [0, 1, 2].map((r) => m.diverged(r)),
+    [true, false, false],
+  ) // the last one has no value at all
+  assert.deepEqual(
+    [
+      [0, 1],
+      [1, 1],
+      [0, 0],
+    ].map(([low, high]) => m.rangeText('opt', { low, high })),
+    ['(opt == "adam" || opt == nil)', 'opt == nil', 'opt == "adam"'],
+  )
   const curve = { index: 0, all: 4, x: Float64Array.of(1, 2, 3, 4), y: Float64Array.of(3, 2, NaN, NaN) }
   assert.deepEqual([...smooth(curve, 0.5).y].map(Number.isFinite), [true, true, false, false])
   assert.ok(diverged(curve))
@@ -129,7 +184,13 @@ test('a trial that diverged does not lead, and its curve ends, smoothed or not',
 // modelOf makes a model of columns, each with its kind and its values.
 function modelOf(objective, maximize, columns) {
   const m = new Model('s', objective, maximize)
-  m.columns = columns.map(([name, of, values, texts]) => ({ name: of === 'best' ? `best.${name}` : of === 'last_step' ? `${name}.last_step` : name, label: name, of, values: Float64Array.from(values), texts }))
+  m.columns = columns.map(([name, of, values, texts]) => ({
+    name: of === 'best' ? `best.${name}` : of === 'last_step' ? `${name}.last_step` : name,
+    label: name,
+    of,
+    values: Float64Array.from(values),
+    texts,
+  }))
   m.rows = columns[0][2].length
   m.byName = new Map(m.columns.map((c) => [c.name, c]))
   m.brush('index', null)
@@ -178,7 +239,10 @@ test('without an objective, no trial is better than another', () => {
 
 test('labels name columns and scale what is shown, and filters keep the recorded names and values', () => {
   take({ acc: { text: 'Accuracy (%)', factor: 100 }, lr: { text: 'Learning rate', factor: 1 } })
-  const m = modelOf('acc', true, [['acc', 'best', [0.25, 0.5, 0.75]], ['lr', 'parameter', [0.1, 0.2, 0.3]]])
+  const m = modelOf('acc', true, [
+    ['acc', 'best', [0.25, 0.5, 0.75]],
+    ['lr', 'parameter', [0.1, 0.2, 0.3]],
+  ])
   m.best.factor = 100
   assert.deepEqual(m.columns.map(nameOf), ['Accuracy (%)', 'Learning rate'])
   assert.deepEqual([m.text(m.best, 1), m.text(m.column('lr'), 1)], ['50', '0.2'])
@@ -190,7 +254,11 @@ test('labels name columns and scale what is shown, and filters keep the recorded
 })
 
 test('the seeds of a setting weigh as much in a heat map as the single trial of another', () => {
-  const m = modelOf('acc', true, [['acc', 'best', [1, 2, 3, NaN, 5]], ['lr', 'parameter', [0.1, 0.1, 0.1, 0.1, 0.2]], ['seed', 'parameter', [0, 1, 2, 3, 0]]])
+  const m = modelOf('acc', true, [
+    ['acc', 'best', [1, 2, 3, NaN, 5]],
+    ['lr', 'parameter', [0.1, 0.1, 0.1, 0.1, 0.2]],
+    ['seed', 'parameter', [0, 1, 2, 3, 0]],
+  ])
   const seeds = seedsOf(m, (r) => m.best.values[r] === m.best.values[r])
   assert.deepEqual([0, 1, 2, 4].map(seeds), [3, 3, 3, 1])
 })
@@ -216,8 +284,14 @@ test('no trial is the best if the parameters had no effect', () => {
 })
 
 test('a filter may compare a column with one of its values without quotes', () => {
-  const columns = new Map([['opt', { texts: ['adamw', 'lr', 'true'] }], ['lr', {}]])
-  assert.equal(meant('opt = adamw && opt != lr && opt == true && opt == sgd && note == "opt == adamw"', columns), 'opt == "adamw" && opt != lr && opt == true && opt == sgd && note == "opt == adamw"')
+  const columns = new Map([
+    ['opt', { texts: ['adamw', 'lr', 'true'] }],
+    ['lr', {}],
+  ])
+  assert.equal(
+    meant('opt = adamw && opt != lr && opt == true && opt == sgd && note == "opt == adamw"', columns),
+    'opt == "adamw" && opt != lr && opt == true && opt == sgd && note == "opt == adamw"',
+  )
 })
 
 test('the summary decides which configurations have a color, and the best other trials fill the remaining places', () => {
@@ -252,12 +326,28 @@ test('axes and colors resolve the good trials, and say where they are cut', () =
   assert.ok(at[0] - at[4] > 0.2 && m.shade[0] - m.shade[4] > 0.2 && m.rampOf().beyond)
   const even = modelOf('acc', true, [['acc', 'best', [0.9, 0.8, 0.7, 0.6, 0.5, 0.4, 0.3, 0.2, 0.1]]])
   assert.equal(scaleOf({ ...even.best, worst: 'low' }, 9).cut, undefined)
-  assert.deepEqual(focus([0, 100], [[90, 96], [92, 100]]), [88, 100])
+  assert.deepEqual(
+    focus(
+      [0, 100],
+      [
+        [90, 96],
+        [92, 100],
+      ],
+    ),
+    [88, 100],
+  )
   assert.deepEqual(focus([0, 100], [[20, 100]]), [0, 100])
 })
 
 test('without a summary, the leaderboard has the mean of each configuration', () => {
-  const m = modelOf('acc', true, [['acc', 'best', [9, 1, 6, 7]], ['x', 'parameter', [1, 1, 2, 2]], ['seed', 'parameter', [0, 1, 0, 1]]])
+  const m = modelOf('acc', true, [
+    ['acc', 'best', [9, 1, 6, 7]],
+    ['x', 'parameter', [1, 1, 2, 2]],
+    ['seed', 'parameter', [0, 1, 0, 1]],
+  ])
   Object.defineProperty(m, 'kinds', { value: new Uint8Array(4).fill(Kind.finished) })
-  assert.deepEqual(standingsOf(m, 10), [{ row: 3, count: 2, mean: 6.5 }, { row: 0, count: 2, mean: 5 }])
+  assert.deepEqual(standingsOf(m, 10), [
+    { row: 3, count: 2, mean: 6.5 },
+    { row: 0, count: 2, mean: 5 },
+  ])
 })

@@ -52,7 +52,11 @@ for (const width of [1440, 390]) {
     const page = await open(t, width)
     const { bands, lines } = await parallelCoordinates(page)
     assert.equal(lines.length, 42)
-    for (const line of lines) assert.deepEqual(line.slice(1).map(([x]) => x), bands.slice(1).map(({ x }) => x))
+    for (const line of lines)
+      assert.deepEqual(
+        line.slice(1).map(([x]) => x),
+        bands.slice(1).map(({ x }) => x),
+      )
     const withoutResult = lines.filter((line) => line.at(-1)[1] > bands.at(-1).bottom)
     assert.equal(await page.locator('.status span.bad').innerText(), `${withoutResult.length} failed`)
   })
@@ -60,18 +64,26 @@ for (const width of [1440, 390]) {
   test(`${width} px: the most important parameter comes first, except in the CSV file`, async (t) => {
     const page = await open(t, width)
     assert.match(await page.locator('.overview .chips').innerText(), /^learning_rate/)
-    assert.match(await region(page, 'Leaderboard').getByRole('listitem').first().innerText(), /^trial \d+\s+learning_rate=/)
+    assert.match(
+      await region(page, 'Leaderboard').getByRole('listitem').first().innerText(),
+      /^trial \d+\s+learning_rate=/,
+    )
     assert.deepEqual((await headings(page)).slice(3, 5), ['latency_ms', 'learning_rate'])
     const csv = await page.getByRole('link', { name: 'CSV' }).evaluate(async (a) => (await fetch(a.href)).text())
     assert.match(csv, /^index,[^,]+,[^,]+,attention_dropout,batch_size,/)
-    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth), 'the page scrolls sideways')
+    assert.ok(
+      await page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth),
+      'the page scrolls sideways',
+    )
   })
 }
 
 test('a line passes below the axis of each parameter that its trial lacks', async (t) => {
   const page = await open(t, 1440)
   await page.getByRole('combobox', { name: 'Filter' }).fill('optimizer == "adamw" && state == "finished" && index < 40')
-  await region(page, 'Trials').getByText(/\d+ of 42/).waitFor()
+  await region(page, 'Trials')
+    .getByText(/\d+ of 42/)
+    .waitFor()
   const { bands, lines } = await parallelCoordinates(page)
   assert.ok(lines.length > 0)
   for (const line of lines) assert.equal(line.filter(([, y]) => y > bands[0].bottom).length, 2) // sgd_momentum and ensemble_size
@@ -88,7 +100,10 @@ test('a filter does not reorder the parameters', async (t) => {
 test("the summary has the coordinator's sentences, and the table marks infeasible trials", async (t) => {
   const page = await open(t, 1440)
   const { lines } = await get(page, 'answer?labelled=true')
-  assert.deepEqual(await page.locator('.lines dd').allTextContents(), lines.map(({ text }) => text.replaceAll('`', '')))
+  assert.deepEqual(
+    await page.locator('.lines dd').allTextContents(),
+    lines.map(({ text }) => text.replaceAll('`', '')),
+  )
   await page.getByRole('combobox', { name: 'Filter' }).fill('latency_ms > 20')
   await region(page, 'Trials').getByText('infeasible').first().waitFor()
 })

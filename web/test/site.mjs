@@ -18,7 +18,9 @@ process.setMaxListeners(0) // each child process and each directory adds an exit
 // start runs swath until stop is called. said waits for what it prints.
 export function start(args, env = {}) {
   const child = spawn(swath, args, { env: { ...process.env, ...env }, stdio: ['pipe', 'pipe', 'pipe'] }) // some verbs work until their input ends
-  process.on('exit', () => { if (child.exitCode === null) child.kill() }) // whatever ended this program
+  process.on('exit', () => {
+    if (child.exitCode === null) child.kill()
+  }) // whatever ended this program
   let out = ''
   const waiting = new Set()
   const hear = (data) => {
@@ -27,7 +29,12 @@ export function start(args, env = {}) {
   }
   child.stdout.on('data', hear)
   child.stderr.on('data', hear)
-  const ended = new Promise((done) => child.on('exit', (code) => { done(code); hear('') }))
+  const ended = new Promise((done) =>
+    child.on('exit', (code) => {
+      done(code)
+      hear('')
+    }),
+  )
   return {
     pid: child.pid,
     ended,
@@ -83,7 +90,8 @@ export async function serve(home, slots, env = {}, http = '127.0.0.1:0') {
   }
 }
 
-export const launch = (args = []) => chromium.launch({ executablePath: browserPath, args: ['--no-sandbox', '--disable-gpu', ...args] })
+export const launch = (args = []) =>
+  chromium.launch({ executablePath: browserPath, args: ['--no-sandbox', '--disable-gpu', ...args] })
 
 // newContext opens a browser context whose pages rest for at most 0.1 s, where the coordinator asks for up to 15 s. Advancing the page's
 // clock would also time out its event stream, and the reload after reconnecting would hide lost updates.
@@ -93,9 +101,12 @@ export async function newContext(browser, options) {
     globalThis.EventSource = class extends EventSource {
       constructor(...args) {
         super(...args)
-        this.addEventListener('sweep', (e) => { // runs before the page's listener
+        this.addEventListener('sweep', (e) => {
+          // runs before the page's listener
           const progress = JSON.parse(e.data)
-          Object.defineProperty(e, 'data', { value: JSON.stringify({ ...progress, rest: Math.min(progress.rest, 100) }) })
+          Object.defineProperty(e, 'data', {
+            value: JSON.stringify({ ...progress, rest: Math.min(progress.rest, 100) }),
+          })
         })
       }
     }
@@ -107,8 +118,11 @@ export const region = (page, name) => page.getByRole('region', { name, exact: tr
 
 // drawing returns a figure as SVG, once it matches a pattern.
 export async function drawing(page, title, pattern) {
-  for (const deadline = Date.now() + 60_000; ; ) {
-    const [saved] = await Promise.all([page.waitForEvent('download'), page.getByRole('button', { name: `Save ${title} as SVG` }).click()])
+  for (const deadline = Date.now() + 60_000; ;) {
+    const [saved] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: `Save ${title} as SVG` }).click(),
+    ])
     const svg = readFileSync(await saved.path(), 'utf8')
     if (pattern.test(svg)) return svg
     assert.ok(Date.now() < deadline, `${title} does not match ${pattern}: ${svg}`)
