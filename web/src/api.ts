@@ -1,8 +1,9 @@
-// Types and requests of the coordinator's HTTP API. Answers are JSON, or columns of numbers. coordinator/web is the server.
+// Types and requests of the coordinator's HTTP API. Responses are JSON, or columns of numbers. coordinator/web is the
+// server.
 
-import { isOffline, request } from './ending'
+import { isOffline, sendWhenOnline } from './offline'
 import { type Labels } from './labels'
-import { rooted } from './root'
+import { withUrlPrefix } from './urlprefix'
 
 export interface Sweep {
   name: string
@@ -28,7 +29,8 @@ export interface Sweep {
   snapshot?: boolean // whether trials may run a copy of the code
   varied?: string[]
   labels?: Labels
-  read_from?: { metric: string; index: number; line: string; values: number; logger?: string } // where the objective is printed
+  // Where the objective is printed.
+  read_from?: { metric: string; index: number; line: string; values: number; logger?: string }
 }
 
 export interface Gpu {
@@ -95,20 +97,20 @@ export interface SweepDetails extends Sweep {
   alive: boolean
   can_settle: boolean
   epochs?: boolean // whether the objective's steps are epochs
-  editable?: boolean // set by the page: see Live
+  editable?: boolean // set by the page: see Connection
 }
 
-// Num is a number, or a string for a value that JSON has no number for: "NaN", "Infinity" or "-Infinity".
-export type Num = number | string
+// JsonNumber is a number, or a string for a value that JSON has no number for: "NaN", "Infinity" or "-Infinity".
+export type JsonNumber = number | string
 
-export interface Row {
+export interface TrialRow {
   sweep?: string // of several
   trial: string
   index: number
   state: TrialState
   params: Record<string, unknown>
-  metrics: Record<string, Num>
-  best: Record<string, Num>
+  metrics: Record<string, JsonNumber>
+  best: Record<string, JsonNumber>
   breaks?: string[] // the metric constraints that the trial breaks
   attempts: number
   worker: string
@@ -123,13 +125,13 @@ export interface Row {
 // A waiting trial is on a worker, and has not started.
 export type TrialState = 'pending' | 'waiting' | 'running' | 'finished' | 'failed' | 'cancelled'
 
-export const isOver = (state: string): boolean => ['finished', 'failed', 'cancelled'].includes(state)
+export const hasEnded = (state: string): boolean => ['finished', 'failed', 'cancelled'].includes(state)
 
-export interface Progress {
+export interface ProgressUpdate {
   sweep: Sweep
-  running: Row[]
-  ended: Row[] | null // null if there were too many to send
-  more: Record<number, Partial<Row>> | null // what the rows leave out, by the trial's index
+  running: TrialRow[]
+  ended: TrialRow[] | null // null if there were too many to send
+  more: Record<number, Partial<TrialRow>> | null // what the rows leave out, by the trial's index
   warnings: Warning[]
   workers: number
   slots: number
@@ -146,14 +148,15 @@ export interface Attempt {
 }
 
 export interface TrialDetails {
-  trial: Row | null
+  trial: TrialRow | null
   class?: string
   error?: string
   explained: string[]
   command?: string
   attempts: Attempt[]
-  metrics: { name: string; count: number; kind: MetricKind; last: Num }[] // the objective, and then the most relevant first
-  at_best?: Record<string, Num> // the other metrics at the step where the objective was best
+  // The objective, and then the most relevant first.
+  metrics: { name: string; count: number; kind: MetricKind; last: JsonNumber }[]
+  at_best?: Record<string, JsonNumber> // the other metrics at the step where the objective was best
   machine: { name: string; unit: string; about: string }[] // series of what the trial used
   checkpoints: { step: number; size: number; saved: string }[]
   labels?: Labels
@@ -173,8 +176,8 @@ export interface Artifact {
   kept: boolean // whether the coordinator has the content
 }
 
-// Setting is a combination of parameters, with any seeds.
-export interface Setting {
+// Configuration is a combination of parameters, with any seeds.
+export interface Configuration {
   name: string
   label: string // "lr=0.1, width=64"
   params: Record<string, unknown>
@@ -225,13 +228,13 @@ export interface Effect {
   levels: { label: string; mean: number | null; best: number | null; count: number }[]
 }
 
-// OtherMetric is a winner's value of another metric, at the step that the objective selected.
 // A score has one value, a setting was printed before training, and a renamed metric is shown as test_NAME.
 export type MetricKind = 'curve' | 'score' | 'setting' | 'renamed'
 
 export const isMeasured = ({ kind }: { kind?: MetricKind | undefined }): boolean =>
   kind !== 'setting' && kind !== 'renamed'
 
+// OtherMetric is a winner's value of another metric, at the step that the objective selected.
 export interface OtherMetric {
   kind?: MetricKind
   metric: string
@@ -239,39 +242,41 @@ export interface OtherMetric {
   text: string // the mean, with its interval
 }
 
-// Line is a labeled sentence of the summary.
-export interface Line {
+// SummaryLine is a labeled sentence of the summary.
+export interface SummaryLine {
   label: string
   text: string
 }
 
-export interface Answer {
+export interface Conclusion {
   others?: OtherMetric[] // the most relevant first
   answer: string // in sentences; empty before there is a result
   notes?: string[] // the caveats at its end
-  lines?: Line[] // what belongs beside the winner
+  lines?: SummaryLine[] // what belongs beside the winner
   own_notes?: string[] // with parts: the notes that do not come from a part
   adaptive?: boolean // a search chose the configurations from earlier results
   identical_seeds?: boolean
-  settle?: { settled: boolean; unfinished: boolean; value: number | null; ci: number | null; text: string } // once the sweep has added seeds to settle its best configuration
-  baseline?: { trials: number[]; mean: number | null; gain: number | null; gain_ci: number | null } // gain is the lead of the best configuration
+  // Once the sweep has added seeds to settle its best configuration.
+  settle?: { settled: boolean; unfinished: boolean; value: number | null; ci: number | null; text: string }
+  // gain is the lead of the best configuration.
+  baseline?: { trials: number[]; mean: number | null; gain: number | null; gain_ci: number | null }
   check?: { best: number; seeds: number; trials: number; indices: number[] } // suggested if a winner has one seed
   max_settle_trials?: number
-  parts?: Answer[] // one for each value of the separate parameters
+  parts?: Conclusion[] // one for each value of the separate parameters
   table?: PartsTable // with parts and a single objective
   for?: string // in a part: "dataset mnist"
   label?: string // the same as text for users: "dataset=mnist"
   metric: string
   goal?: 'minimize' | 'maximize'
-  settings: Setting[] // the best first
+  settings: Configuration[] // the best first
   count: number
-  tradeoffs?: Setting[] // of several goals
+  tradeoffs?: Configuration[] // of several goals
   effects: Effect[] // the largest first
   unclear?: string[]
   trials: number
   stopped: number
   short?: boolean // all trials were stopped early
-  names: string[] // the parameters in which settings differ
+  names: string[] // the parameters in which configurations differ
 }
 
 // PartsTable has the best configuration for each value of the separate and compared parameters.
@@ -300,11 +305,12 @@ export interface PartRow {
 }
 
 export interface Importances {
-  parameters: { parameter: string; importance: number; low: number; high: number }[] // the most important first; low is 0 without a proven effect
+  // The most important first; low is 0 without a proven effect.
+  parameters: { parameter: string; importance: number; low: number; high: number }[]
   note: string // what the shares are
 }
 
-export interface Mistake {
+export interface SweepFileProblem {
   line: number
   column: number
   message: string
@@ -320,43 +326,45 @@ export interface Plan {
   excluded: number
   parameters: Parameter[]
   first: { index: number; params: Record<string, unknown> }[]
-  mistakes: Mistake[]
-  warnings: Mistake[]
+  mistakes: SweepFileProblem[]
+  warnings: SweepFileProblem[]
   notes: string[]
 }
 
-export interface Edited {
+export interface EditResult {
   differences: string[]
   effects: string[]
-  mistakes: Mistake[]
+  mistakes: SweepFileProblem[]
 }
 
-// Refused is the error of a request that the server refused, with the server's reason.
-export class Refused extends Error {}
+// RefusedError is the error of a request that the server refused, with the server's reason.
+export class RefusedError extends Error {}
 
-// Role is what the user of this page may do. The server enforces it. The page only hides actions that the server would refuse.
+// Role is what the user of this page may do. The server enforces it. The page only hides actions that the server would
+// refuse.
 export type Role = 'viewer' | 'user' | 'admin' | 'owner'
 
 export let role: Role = 'owner'
 export const mayChange = (): boolean => role !== 'viewer'
-export const mayAdmit = (): boolean => role === 'admin' || role === 'owner'
+export const isAdmin = (): boolean => role === 'admin' || role === 'owner'
 
-let person = '' // who uses this page; empty if the coordinator has no members
+let currentUser = '' // who uses this page; empty if the coordinator has no authentication
 
-// ownerNote names the owner of another person's sweep, before the user changes it.
-export const ownerNote = (by?: string): string => (by && person && by !== person ? `This sweep belongs to ${by}. ` : '')
+// otherOwnerNotice names the owner of another user's sweep, before the user changes it.
+export const otherOwnerNotice = (owner?: string): string =>
+  owner && currentUser && owner !== currentUser ? `This sweep belongs to ${owner}. ` : ''
 
-async function ask(path: string, init?: RequestInit): Promise<Response> {
+async function fetchOrThrow(path: string, init?: RequestInit): Promise<Response> {
   let r: Response
   try {
-    r = await fetch(rooted(path), init)
+    r = await fetch(withUrlPrefix(path), init)
   } catch {
     throw new Error(
       isOffline() ? 'swath has exited. To make changes, run “swath ui”.' : 'The coordinator is not responding.',
     )
   }
   role = (r.headers.get('Swath-Role') as Role | null) ?? role
-  person = decodeURIComponent(r.headers.get('Swath-Person') ?? '') || person
+  currentUser = decodeURIComponent(r.headers.get('Swath-Person') ?? '') || currentUser
   if (r.status === 401 && !path.endsWith('/login')) dispatchEvent(new Event('stranger'))
   if (!r.ok) {
     const text = await r.text()
@@ -366,100 +374,104 @@ async function ask(path: string, init?: RequestInit): Promise<Response> {
     } catch {
       // not JSON: the text itself is the reason
     }
-    throw new Refused(reason || r.statusText)
+    throw new RefusedError(reason || r.statusText)
   }
   return r
 }
 
-export const get = <T>(path: string): Promise<T> => request(async () => (await (await ask(path)).json()) as T)
+export const getJson = <T>(path: string): Promise<T> =>
+  sendWhenOnline(async () => (await (await fetchOrThrow(path)).json()) as T)
 
-export interface Alive {
+export interface ServerStatus {
   running: boolean
   version: string
   editable?: boolean
   revision?: string
 }
 
-// poll asks who serves the dashboard now. Unlike get, it does not wait for a server.
-export const poll = async (signal: AbortSignal): Promise<Alive> =>
-  (await (await ask('/api/alive', { signal })).json()) as Alive
+// fetchServerStatus asks who serves the dashboard now. Unlike getJson, it does not wait for a server.
+export const fetchServerStatus = async (signal: AbortSignal): Promise<ServerStatus> =>
+  (await (await fetchOrThrow('/api/alive', { signal })).json()) as ServerStatus
 
-const own = { 'Content-Type': 'application/json' } // pages of other sites cannot send this: see rejectCrossSiteWrites in server.go
+// Pages of other sites cannot send this: see rejectCrossSiteWrites in server.go.
+const jsonHeaders = { 'Content-Type': 'application/json' }
 
-export async function post<T>(path: string, body?: unknown): Promise<T> {
-  const init: RequestInit = { method: 'POST', headers: own }
+export async function postJson<T>(path: string, body?: unknown): Promise<T> {
+  const init: RequestInit = { method: 'POST', headers: jsonHeaders }
   if (body !== undefined) init.body = JSON.stringify(body)
-  const answer = (await (await ask(path, init)).json()) as T
+  const result = (await (await fetchOrThrow(path, init)).json()) as T
   dispatchEvent(new Event('changed'))
-  return answer
+  return result
 }
 
-export async function remove(path: string): Promise<void> {
-  await ask(path, { method: 'DELETE', headers: own })
+export async function sendDelete(path: string): Promise<void> {
+  await fetchOrThrow(path, { method: 'DELETE', headers: jsonHeaders })
 }
 
-const large = 10_000_000 // bytes; the progress of larger answers is reported
+const largeResponseBytes = 10_000_000 // bytes; the progress of larger responses is reported
 
-// received reads an answer. While it reads a large answer, it calls tell with the part that has arrived, from 0 to 1.
-async function received(r: Response, tell?: (part: number) => void): Promise<ArrayBuffer> {
-  const size = Number(r.headers.get('Content-Length'))
-  if (!tell || !r.body || size < large) return r.arrayBuffer()
+// readBody reads a response. While it reads a large response, it calls onProgress with the fraction that has arrived,
+// from 0 to 1.
+async function readBody(response: Response, onProgress?: (fraction: number) => void): Promise<ArrayBuffer> {
+  const size = Number(response.headers.get('Content-Length'))
+  if (!onProgress || !response.body || size < largeResponseBytes) return response.arrayBuffer()
   const all = new Uint8Array(size)
-  const reader = r.body.getReader()
+  const reader = response.body.getReader()
   for (let at = 0; ;) {
     const { done, value } = await reader.read()
     if (done) return all.buffer
     all.set(value, at)
     at += value.length
-    tell(at / size)
+    onProgress(at / size)
   }
 }
 
-// numbers requests an answer that consists of a JSON header and columns of numbers.
-export async function numbers<T>(
+// getBinaryColumns requests a response that consists of a JSON header and columns of numbers.
+export async function getBinaryColumns<T>(
   path: string,
-  tell?: (part: number) => void,
+  onProgress?: (fraction: number) => void,
 ): Promise<{ header: T; data: Float64Array }> {
-  const buffer = await request(async () => received(await ask(path), tell))
+  const buffer = await sendWhenOnline(async () => readBody(await fetchOrThrow(path), onProgress))
   const length = new DataView(buffer).getUint32(0, true)
   const header = JSON.parse(new TextDecoder().decode(new Uint8Array(buffer, 4, length))) as T
   return { header, data: new Float64Array(buffer, 4 + length) }
 }
 
-export const sweepPath = (name: string): string => '/api/sweeps/' + encodeURIComponent(name)
+export const sweepApiPath = (name: string): string => '/api/sweeps/' + encodeURIComponent(name)
 
-// A page may show several sweeps. Then its sweep is a list of their names with commas, and the number of a trial holds the place of its
-// sweep in the list beside its index. On the page of one sweep, the number is the index.
-const mostTrials = 2 ** 40
-export const numberOf = (place: number, index: number): number => place * mostTrials + index
-export const trialOf = (sweep: string, number: number): { sweep: string; index: number } => ({
-  sweep: sweep.split(',')[Math.floor(number / mostTrials)]!,
-  index: number % mostTrials,
+// A page may show several sweeps. Then its sweep is a list of their names with commas, and the number of a trial
+// encodes the position of its sweep in the list beside its index. On the page of one sweep, the number is the index.
+const sweepIndexStride = 2 ** 40
+export const encodeTrialNumber = (sweepPosition: number, index: number): number =>
+  sweepPosition * sweepIndexStride + index
+export const decodeTrialNumber = (sweep: string, trialNumber: number): { sweep: string; index: number } => ({
+  sweep: sweep.split(',')[Math.floor(trialNumber / sweepIndexStride)]!,
+  index: trialNumber % sweepIndexStride,
 })
-export const isJoint = (sweep: string): boolean => sweep.includes(',')
+export const isMultiSweep = (sweepNames: string): boolean => sweepNames.includes(',')
 
-// trialPath is the page of a trial, and trialName its name there.
-export function trialPath(of: string, number: number): string {
-  const { sweep, index } = trialOf(of, number)
+// trialPagePath is the page of a trial, and trialName its name there.
+export function trialPagePath(sweepNames: string, trialNumber: number): string {
+  const { sweep, index } = decodeTrialNumber(sweepNames, trialNumber)
   return `/sweep/${encodeURIComponent(sweep)}/${index}`
 }
-export function trialName(of: string, number: number): string {
-  const { sweep, index } = trialOf(of, number)
-  return isJoint(of) ? `${sweep} ${index}` : `trial ${index}`
+export function trialName(sweepNames: string, trialNumber: number): string {
+  const { sweep, index } = decodeTrialNumber(sweepNames, trialNumber)
+  return isMultiSweep(sweepNames) ? `${sweep} ${index}` : `trial ${index}`
 }
 
-export const artifactPath = (sweep: string, a: Artifact): string =>
-  rooted(
-    `${sweepPath(sweep)}/artifacts/${a.index}/${a.name.split('/').map(encodeURIComponent).join('/')}?saved=${encodeURIComponent(a.saved)}`,
+export const artifactUrl = (sweep: string, artifact: Artifact): string =>
+  withUrlPrefix(
+    `${sweepApiPath(sweep)}/artifacts/${artifact.index}/${artifact.name.split('/').map(encodeURIComponent).join('/')}?saved=${encodeURIComponent(artifact.saved)}`,
   )
 
-export const query = (values: Record<string, string | number | undefined>): string => {
+export const queryString = (values: Record<string, string | number | undefined>): string => {
   const p = new URLSearchParams()
   for (const [k, v] of Object.entries(values)) if (v !== undefined && v !== '') p.set(k, String(v))
   const s = p.toString()
   return s && '?' + s
 }
 
-// plainNumber converts a Num to a number; NaN if there is no value.
-export const plainNumber = (v: Num | undefined | null): number =>
+// parseJsonNumber converts a Num to a number; NaN if there is no value.
+export const parseJsonNumber = (v: JsonNumber | undefined | null): number =>
   typeof v === 'number' ? v : v === 'Infinity' ? Infinity : v === '-Infinity' ? -Infinity : NaN

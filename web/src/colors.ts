@@ -1,4 +1,5 @@
-// The colors of the drawings. They differ in lightness, so that color-blind people and readers of gray prints can tell them apart.
+// The colors of the drawings. They differ in lightness, so that color-blind users and readers of gray prints can tell
+// them apart.
 
 export interface Colors {
   paper: string
@@ -57,7 +58,7 @@ const dark: Colors = {
   series: ['#56b4e9', '#e69f00', '#2fbf94', '#e39cc6', '#f0e442', '#4a90d9', '#c9c9c9', '#b48ae0'],
 }
 
-const wantsDark = matchMedia('(prefers-color-scheme: dark)')
+const prefersDark = matchMedia('(prefers-color-scheme: dark)')
 
 export type Theme = 'auto' | 'light' | 'dark'
 
@@ -70,7 +71,7 @@ export const theme = {
     this.apply()
   },
   apply(): void {
-    const isDark = this.chosen === 'dark' || (this.chosen === 'auto' && wantsDark.matches)
+    const isDark = this.chosen === 'dark' || (this.chosen === 'auto' && prefersDark.matches)
     document.documentElement.dataset['theme'] = isDark ? 'dark' : 'light'
     colors = isDark ? dark : light
     dispatchEvent(new Event('theme'))
@@ -78,10 +79,10 @@ export const theme = {
 }
 
 export let colors: Colors = light
-wantsDark.addEventListener('change', () => theme.apply())
+prefersDark.addEventListener('change', () => theme.apply())
 
-// onPaper runs draw with the light colors, for files that are saved.
-export function onPaper(draw: () => void): void {
+// withLightColors runs draw with the light colors, for files that are saved.
+export function withLightColors(draw: () => void): void {
   const now = colors
   colors = light
   try {
@@ -91,24 +92,24 @@ export function onPaper(draw: () => void): void {
   }
 }
 
-// rampAt is the color at a place of the ramp, from 0 for the worst to 1 for the best.
-export function rampAt(part: number): [number, number, number] {
-  const at = Math.min(1, Math.max(0, part)) * (colors.ramp.length - 1)
+// rampColorAt is the color at a position on the ramp, from 0 for the worst to 1 for the best.
+export function rampColorAt(fraction: number): [number, number, number] {
+  const at = Math.min(1, Math.max(0, fraction)) * (colors.ramp.length - 1)
   const i = Math.min(Math.floor(at), colors.ramp.length - 2)
   const mix = (k: 0 | 1 | 2) =>
     Math.round(colors.ramp[i]![k] + (at - i) * (colors.ramp[i + 1]![k] - colors.ramp[i]![k]))
   return [mix(0), mix(1), mix(2)]
 }
 
-// hueAt is the color of a category. The colors are of one weight, so that none seems better than another.
-export function hueAt(category: number): [number, number, number] {
+// categoryColor is the color of a category. The colors are of one weight, so that none seems better than another.
+export function categoryColor(category: number): [number, number, number] {
   const hex = parseInt((colors.series[category] ?? colors.quiet).slice(1), 16)
   return [hex >> 16, (hex >> 8) & 255, hex & 255]
 }
 
-// onTop is the color for text on a color: black or white, whichever has more contrast.
-export function onTop(color: [number, number, number]): string {
-  const [r, g, b] = color.map((v) => (v <= 10 ? v / 3294.6 : ((v / 255 + 0.055) / 1.055) ** 2.4)) as [
+// contrastingTextColor is the color for text on a color: black or white, whichever has more contrast.
+export function contrastingTextColor(background: [number, number, number]): string {
+  const [r, g, b] = background.map((v) => (v <= 10 ? v / 3294.6 : ((v / 255 + 0.055) / 1.055) ** 2.4)) as [
     number,
     number,
     number,
@@ -116,9 +117,10 @@ export function onTop(color: [number, number, number]): string {
   return 0.2126 * r + 0.7152 * g + 0.0722 * b > 0.179 ? '#000000' : '#ffffff'
 }
 
-export const css = ([r, g, b]: [number, number, number]): string => `rgb(${r},${g},${b})`
+export const cssColor = ([r, g, b]: [number, number, number]): string => `rgb(${r},${g},${b})`
 
-// steps returns n colors of the ramp as CSS texts. Making a text for each of thousands of lines would take too long.
-export function steps(n = 64): string[] {
-  return Array.from({ length: n }, (_, i) => css(rampAt(i / (n - 1))))
+// rampCssColors returns count colors of the ramp as CSS strings. Making a string for each of thousands of lines would
+// take too long.
+export function rampCssColors(count = 64): string[] {
+  return Array.from({ length: count }, (_, i) => cssColor(rampColorAt(i / (count - 1))))
 }

@@ -1,8 +1,8 @@
 // The columns of the trials, their names on the pages, and the order in which they are shown.
 
 import { type MetricKind } from './api'
-import { apart } from './format'
-import { called, stepName } from './labels'
+import { elideCommonAffixes } from './format'
+import { labelOf, stepName } from './labels'
 
 export interface Column {
   name: string // as a filter spells it
@@ -10,50 +10,57 @@ export interface Column {
   of: 'parameter' | 'metric' | 'best' | 'at_best' | 'last_step' | 'start' | 'trial'
   kind?: MetricKind | undefined // of a metric
   goal?: 'minimize' | 'maximize' // of a column of best values
-  texts?: string[] // of a column of texts: its values are indices into this list
+  texts?: string[] // of a column of strings: its values are indices into this list
   short?: string // the name of a parameter without the groups that it does not need
   values: Float64Array // at least as long as there are trials
   factor?: number // by which pages multiply the values of a metric
   choices?: boolean // whether the parameter's values are from a list, not from a range
   log?: boolean // whether the parameter's distribution is logarithmic
-  worst?: 'low' | 'high' // of the objective: the bad end of its axis, where a few very bad trials must not squeeze the others
+  // The bad end of the objective's axis, where a few very bad trials must not squeeze the others.
+  worst?: 'low' | 'high'
 }
 
-// nameOf is the name that pages show. The column's own name is for filters.
-export const nameOf = (c: Column): string =>
-  ({ index: 'trial', duration_s: 'duration' })[c.name] ??
-  (c.of === 'best'
-    ? called(c.label) === c.label
-      ? `best ${c.label}`
-      : called(c.label)
-    : c.of === 'last_step'
+// columnTitle is the name that pages show. The column's own name is for filters.
+// A parameter may have the name of a metric.
+export const columnTitle = (column: Column): string =>
+  ({ index: 'trial', duration_s: 'duration' })[column.name] ??
+  (column.of === 'best'
+    ? labelOf(column.label) === column.label
+      ? `best ${column.label}`
+      : labelOf(column.label)
+    : column.of === 'last_step'
       ? `last ${stepName()}`
-      : c.of === 'at_best'
-        ? `${called(c.label)} at the best ${stepName()}`
-        : c.name === `metrics.${c.label}`
-          ? `last ${called(c.label)}`
-          : (c.short ?? called(c.label))) // a parameter may have the name of a metric
+      : column.of === 'at_best'
+        ? `${labelOf(column.label)} at the best ${stepName()}`
+        : column.name === `metrics.${column.label}`
+          ? `last ${labelOf(column.label)}`
+          : (column.short ?? labelOf(column.label)))
 
-const shown = new WeakMap<string[], string[]>()
+const labelCache = new WeakMap<string[], string[]>()
 
-// textsOf returns the texts of a column as pages show them: without what all have in common.
-export function textsOf(c: Column): string[] | undefined {
-  if (!c.texts) return undefined
-  let short = shown.get(c.texts)
-  if (short?.length !== c.texts.length) shown.set(c.texts, (short = c.of === 'parameter' ? apart(c.texts) : c.texts))
+// categoryLabels returns the texts of a column as pages show them: without what all have in common.
+export function categoryLabels(column: Column): string[] | undefined {
+  if (!column.texts) return undefined
+  let short = labelCache.get(column.texts)
+  if (short?.length !== column.texts.length)
+    labelCache.set(column.texts, (short = column.of === 'parameter' ? elideCommonAffixes(column.texts) : column.texts))
   return short
 }
 
-// byImportance puts the parameters that matter first, and the seed last.
-export function byImportance<T extends { label: string }>(columns: T[], important: string[]): T[] {
+// sortByImportance puts the parameters that matter first, and the seed last.
+export function sortByImportance<T extends { label: string }>(columns: T[], importanceOrder: string[]): T[] {
   const rank = (c: T) =>
-    c.label === 'seed' ? Infinity : important.includes(c.label) ? important.indexOf(c.label) : important.length
+    c.label === 'seed'
+      ? Infinity
+      : importanceOrder.includes(c.label)
+        ? importanceOrder.indexOf(c.label)
+        : importanceOrder.length
   return [...columns].sort((a, b) => (rank(a) === rank(b) ? 0 : rank(a) - rank(b)))
 }
 
-// telling sorts metrics by how much they tell: the objective, then losses and metrics with a similar name, then the others. Metrics
-// with a digit in their name come last, because there is often one for each layer.
-export function telling(metrics: string[], objective = ''): string[] {
+// sortByRelevance sorts metrics: first the objective, then losses and metrics with a similar name, then the others.
+// Metrics with a digit in their name come last, because there is often one for each layer.
+export function sortByRelevance(metrics: string[], objective = ''): string[] {
   const end = objective.split('/').pop()!
   const rank = (m: string) =>
     m === objective ? 0 : /loss/i.test(m) || (end && m.endsWith(end)) ? 1 : /\d/.test(m) || m === 'epoch' ? 3 : 2

@@ -1,141 +1,142 @@
 // The filter: an expression in the language of the command line, and the ranges that were brushed in the views.
 
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { isJoint } from './api'
-import { colors, css, hueAt, steps } from './colors'
-import { type Column, nameOf, textsOf } from './column'
-import { meant } from './comparisons'
-import { Select, cut } from './figure'
-import { plural, telling, whole } from './format'
-import { highlighted } from './highlight'
+import { isMultiSweep } from './api'
+import { colors, cssColor, categoryColor, rampCssColors } from './colors'
+import { type Column, columnTitle, categoryLabels } from './column'
+import { normalizeFilter } from './expression'
+import { Select, truncateMiddle } from './figure'
+import { formatCount, distinguishingFormatter, formatInteger } from './format'
+import { highlightCount } from './highlight'
 import { stepName } from './labels'
-import { Kind, type Model, byBest, byRank } from './model'
-import { Pace, usePaced } from './pace'
-import { useChanges, useTheme } from './parts'
-import { huesOf } from './paint'
-import { useView, view } from './view'
+import { TrialKind, type SweepModel, byBest, byRank } from './model'
+import { Throttle, useThrottledRequest } from './throttle'
+import { useRerenderOnChange, useRerenderOnTheme } from './components'
+import { colorCategoryCount } from './paint'
+import { useUrlParam, urlParams } from './url'
 
-const words = ['and', 'or', 'not', 'in', 'contains', 'startsWith', 'nil']
+const keywords = ['and', 'or', 'not', 'in', 'contains', 'startsWith', 'nil']
 
-const begunWord = /"[^"]*$|[\p{L}_][\p{L}\p{N}_.]*$/u // before the cursor: a name, or a text in quotes
+const partialWord = /"[^"]*$|[\p{L}_][\p{L}\p{N}_.]*$/u // before the cursor: a name, or a text in quotes
 
-export function Filter({ model }: { model: Model }) {
-  const [where, setWhere] = useView('where', '')
+export function FilterBar({ model }: { model: SweepModel }) {
+  const [where, setWhere] = useUrlParam('where', '')
   const [text, setText] = useState(where)
-  const expression = meant(text, model.byName)
+  const expression = normalizeFilter(text, model.byName)
   const [error, setError] = useState('')
-  const [offers, setOffers] = useState<string[]>([])
+  const [suggestions, setSuggestions] = useState<string[]>([])
   const [chosen, setChosen] = useState(0)
   const input = useRef<HTMLInputElement>(null)
   const list = useId()
 
   // The text changes the address. A change of the address, for example by the browser's back button, changes the text.
-  const told = useRef(where)
+  const whereInUrl = useRef(where)
   useEffect(() => {
-    if (where !== told.current) setText(where)
-    told.current = where
+    if (where !== whereInUrl.current) setText(where)
+    whereInUrl.current = where
   }, [where])
-  useChanges(model, ['data', 'filter'])
+  useRerenderOnChange(model, ['data', 'filter'])
   useEffect(
     () =>
-      model.on((what) => {
-        if (what === 'filter') {
-          view.set('brush', brushText(model))
-          view.set('hide', [...model.hidden].join())
+      model.subscribe((change) => {
+        if (change === 'filter') {
+          urlParams.set('brush', serializeBrushes(model))
+          urlParams.set('hide', [...model.hidden].join())
         }
       }),
     [model],
   )
-  // The coordinator evaluates the expression after every key, and again when there are new trials. Mistakes are shown when the
-  // typing pauses.
-  const complaint = useRef(0)
+  // The coordinator evaluates the expression after every keystroke, and again when there are new trials. Errors are
+  // shown when the typing pauses.
+  const errorTimer = useRef(0)
   const latest = useRef<string | null>(null) // the expression; null once the page is left
-  const remember = () => setWhere((told.current = expression.trim()))
-  const ask = () => {
-    clearTimeout(complaint.current)
-    return model.match(expression).then(
+  const saveToUrl = () => setWhere((whereInUrl.current = expression.trim()))
+  const applyOnServer = () => {
+    clearTimeout(errorTimer.current)
+    return model.filterOnServer(expression).then(
       () => {
         if (expression !== latest.current) return // the address belongs to a newer expression, or to another page
         setError('')
-        remember()
+        saveToUrl()
       },
       (e: Error) => {
-        complaint.current = window.setTimeout(
+        errorTimer.current = window.setTimeout(
           () => setError(e.message.replace(/^(--where: )?(filter ".*?": )?/, '')),
           800,
         )
       },
     )
   }
-  const [moved, setMoved] = useState(0)
+  const [changeCount, setChangeCount] = useState(0)
   // The address changes together with the views, because the user may follow a link before the coordinator answers.
   useLayoutEffect(() => {
     latest.current = expression
-    if (model.preview(expression)) remember()
+    if (model.tryFilterLocally(expression)) saveToUrl()
     return () => {
       latest.current = null
     }
   }, [model, expression])
-  usePaced(ask, [model, text, moved], 20, 'user')
+  useThrottledRequest(applyOnServer, [model, text, changeCount], 20, 'user')
   useEffect(() => {
-    const pace = new Pace(() => Promise.resolve(setMoved((n) => n + 1)), 500)
-    const off = model.on((what) => {
-      if (what === 'data' && told.current) pace.wish()
+    const throttle = new Throttle(() => Promise.resolve(setChangeCount((n) => n + 1)), 500)
+    const unsubscribe = model.subscribe((change) => {
+      if (change === 'data' && whereInUrl.current) throttle.schedule()
     })
     return () => {
-      off()
-      pace.end()
-      clearTimeout(complaint.current)
+      unsubscribe()
+      throttle.stop()
+      clearTimeout(errorTimer.current)
     }
   }, [model])
   useEffect(() => {
-    const slash = (e: KeyboardEvent) => {
+    const focusOnSlash = (e: KeyboardEvent) => {
       if (e.key !== '/' || e.target instanceof HTMLInputElement || e.target instanceof HTMLTextAreaElement) return
       e.preventDefault()
       input.current?.focus()
     }
-    addEventListener('keydown', slash)
-    return () => removeEventListener('keydown', slash)
+    addEventListener('keydown', focusOnSlash)
+    return () => removeEventListener('keydown', focusOnSlash)
   }, [])
 
-  const offer = (value: string) => {
+  const updateSuggestions = (value: string) => {
     const at = input.current?.selectionStart ?? value.length
+    // A name before the cursor, and what it is compared with.
     const compared = /([\p{L}_][^\s=!"]*)\s*(?:[=!]?=|in\s*\[(?:[^\]]*,)?)\s*$/u.exec(
-      value.slice(0, at).replace(begunWord, ''),
-    ) // a name before the cursor, and what it is compared with
-    const begun = begunWord.exec(value.slice(0, at))?.[0] ?? ''
-    const texts = compared && model.byName.get(compared[1]!)?.texts?.map((t) => JSON.stringify(t))
-    const names = (texts ?? (begun ? [...model.names, ...words] : [])).filter(
-      (n) => n !== begun && n.toLowerCase().includes(begun.replaceAll('"', '').toLowerCase()),
+      value.slice(0, at).replace(partialWord, ''),
     )
-    setOffers(names.sort((a, b) => Number(b.startsWith(begun)) - Number(a.startsWith(begun))).slice(0, 8))
+    const prefix = partialWord.exec(value.slice(0, at))?.[0] ?? ''
+    const texts = compared && model.byName.get(compared[1]!)?.texts?.map((t) => JSON.stringify(t))
+    const names = (texts ?? (prefix ? [...model.names, ...keywords] : [])).filter(
+      (n) => n !== prefix && n.toLowerCase().includes(prefix.replaceAll('"', '').toLowerCase()),
+    )
+    setSuggestions(names.sort((a, b) => Number(b.startsWith(prefix)) - Number(a.startsWith(prefix))).slice(0, 8))
     setChosen(0)
   }
-  const take = (name: string) => {
+  const acceptSuggestion = (name: string) => {
     const at = input.current?.selectionStart ?? text.length
-    const before = text.slice(0, at).replace(begunWord, '')
+    const before = text.slice(0, at).replace(partialWord, '')
     setText(before + name + text.slice(at))
-    setOffers([])
+    setSuggestions([])
     input.current?.focus()
   }
-  const keys = (e: KeyboardEvent) => {
+  const onKeyDown = (e: KeyboardEvent) => {
     if (e.key === 'Escape') {
-      if (offers.length) setOffers([])
+      if (suggestions.length) setSuggestions([])
       else setText('')
       return
     }
-    if (!offers.length) return
-    if (e.key === 'ArrowDown') setChosen((chosen + 1) % offers.length)
-    else if (e.key === 'ArrowUp') setChosen((chosen + offers.length - 1) % offers.length)
-    else if (e.key === 'Tab' || e.key === 'Enter') take(offers[chosen]!)
+    if (!suggestions.length) return
+    if (e.key === 'ArrowDown') setChosen((chosen + 1) % suggestions.length)
+    else if (e.key === 'ArrowUp') setChosen((chosen + suggestions.length - 1) % suggestions.length)
+    else if (e.key === 'Tab' || e.key === 'Enter') acceptSuggestion(suggestions[chosen]!)
     else return
     e.preventDefault()
   }
 
-  const whole_ = model.expression(where)
+  const fullExpression = model.fullFilterExpression(where)
   const example =
     model.parameters[0] && !model.parameters[0].texts
-      ? `${model.parameters[0].name} > ${model.text(model.parameters[0], 0)}`
+      ? `${model.parameters[0].name} > ${model.formatCell(model.parameters[0], 0)}`
       : 'state == "finished"'
   return (
     <div class="filter">
@@ -145,25 +146,25 @@ export function Filter({ model }: { model: Model }) {
           ref={input}
           type="text"
           role="combobox"
-          aria-expanded={offers.length > 0}
+          aria-expanded={suggestions.length > 0}
           aria-controls={list}
-          aria-activedescendant={offers.length ? `${list}-${chosen}` : undefined}
+          aria-activedescendant={suggestions.length ? `${list}-${chosen}` : undefined}
           aria-invalid={error !== ''}
           spellcheck={false}
           autocomplete="off"
           placeholder={`for example ${example}`}
           value={text}
           onInput={(e) => {
-            clearTimeout(complaint.current)
+            clearTimeout(errorTimer.current)
             setError('')
             setText(e.currentTarget.value)
-            offer(e.currentTarget.value)
+            updateSuggestions(e.currentTarget.value)
           }}
-          onKeyDown={keys}
-          onBlur={() => setTimeout(() => setOffers([]), 150)}
+          onKeyDown={onKeyDown}
+          onBlur={() => setTimeout(() => setSuggestions([]), 150)}
         />
-        <ul id={list} role="listbox" hidden={offers.length === 0} aria-label="names and values">
-          {offers.map((o, i) => (
+        <ul id={list} role="listbox" hidden={suggestions.length === 0} aria-label="names and values">
+          {suggestions.map((o, i) => (
             <li
               key={o}
               id={`${list}-${i}`}
@@ -171,7 +172,7 @@ export function Filter({ model }: { model: Model }) {
               aria-selected={i === chosen}
               onPointerDown={(e) => {
                 e.preventDefault()
-                take(o)
+                acceptSuggestion(o)
               }}
             >
               {o}
@@ -183,31 +184,31 @@ export function Filter({ model }: { model: Model }) {
         <button
           class="chip"
           key={name}
-          onClick={() => model.brush(name, null)}
-          aria-label={`remove the filter ${model.rangeText(name, range)}`}
+          onClick={() => model.setBrush(name, null)}
+          aria-label={`remove the filter ${model.rangeExpression(name, range)}`}
         >
-          {model.rangeText(name, range)} ×
+          {model.rangeExpression(name, range)} ×
         </button>
       ))}
       {model.hidden.size > 0 && (
         <button class="chip" onClick={() => model.hide([])} aria-label="show the hidden trials">
-          {plural(model.hidden.size, 'trial')} hidden ×
+          {formatCount(model.hidden.size, 'trial')} hidden ×
         </button>
       )}
-      <Marks model={model} />
-      <Colors model={model} />
+      <MarkerLegend model={model} />
+      <ColorLegend model={model} />
       <span class="count" role="status">
-        {model.passing === model.rows
-          ? plural(model.rows, 'trial')
-          : `${whole(model.passing)} of ${plural(model.rows, 'trial')}`}
+        {model.shownCount === model.rows
+          ? formatCount(model.rows, 'trial')
+          : `${formatInteger(model.shownCount)} of ${formatCount(model.rows, 'trial')}`}
       </span>
-      {whole_ && (
+      {fullExpression && (
         <button
           class="quiet"
           title="Copy a command that lists these trials in a terminal"
           onClick={() =>
             void navigator.clipboard.writeText(
-              `swath results ${isJoint(model.sweep) ? '--sweeps ' : ''}${model.sweep} --where '${whole_.replaceAll("'", `'\\''`)}'`,
+              `swath results ${isMultiSweep(model.sweep) ? '--sweeps ' : ''}${model.sweep} --where '${fullExpression.replaceAll("'", `'\\''`)}'`,
             )
           }
         >
@@ -223,42 +224,42 @@ export function Filter({ model }: { model: Model }) {
   )
 }
 
-// Colors chooses the column that colors the trials in all views, and shows a legend.
-function Colors({ model }: { model: Model }) {
-  const [name, setName] = useView('colour', defaultColor(model))
+// ColorLegend chooses the column that colors the trials in all views, and shows a legend.
+function ColorLegend({ model }: { model: SweepModel }) {
+  const [name, setName] = useUrlParam('colour', defaultColorMode(model))
   useEffect(() => model.colorBy(name), [model, name])
-  useTheme()
-  if (!model.judged && model.parameters.length === 0) return null
-  const by = model.byName.get(name)
-  const ramp = steps(5)
-  const texts = (by && textsOf(by)) ?? []
+  useRerenderOnTheme()
+  if (!model.isRankable && model.parameters.length === 0) return null
+  const colorColumn = model.byName.get(name)
+  const ramp = rampCssColors(5)
+  const texts = (colorColumn && categoryLabels(colorColumn)) ?? []
   const { multiObjective } = model
   const best: [string, string][] = multiObjective
     ? [[byBest, 'Pareto front']]
-    : model.judged
+    : model.isRankable
       ? [[byBest, 'best five']]
       : []
-  const [low, high] = by || model.judged ? ends(model, by) : ['', '']
+  const [low, high] = colorColumn || model.isRankable ? colorScaleEndLabels(model, colorColumn) : ['', '']
   return (
     <span class="colors">
       <Select
         label="color"
-        value={by || name === byRank || name === byBest ? name : byObjective}
+        value={colorColumn || name === byRank || name === byBest ? name : byObjective}
         options={[
           ...best,
-          [byObjective, model.judged ? nameOf(model.best) : 'none'],
-          ...(model.judged ? [[byRank, 'rank'] as [string, string]] : []),
+          [byObjective, model.isRankable ? columnTitle(model.best) : 'none'],
+          ...(model.isRankable ? [[byRank, 'rank'] as [string, string]] : []),
           ...[
-            ...(multiObjective ? model.objectives.filter((c) => !model.judged || c !== model.best) : []),
+            ...(multiObjective ? model.objectives.filter((c) => !model.isRankable || c !== model.best) : []),
             ...model.parameters,
-          ].map((p): [string, string] => [p.name, nameOf(p)]),
+          ].map((p): [string, string] => [p.name, columnTitle(p)]),
         ]}
-        choose={setName}
+        onChange={setName}
       />
       {name === byBest && best.length > 0 ? (
         <>
           <span class="legend">
-            {colors.series.slice(0, multiObjective ? 1 : highlighted).map((color) => (
+            {colors.series.slice(0, multiObjective ? 1 : highlightCount).map((color) => (
               <i key={color} class="swatch" style={{ background: color }} />
             ))}
           </span>
@@ -267,11 +268,11 @@ function Colors({ model }: { model: Model }) {
             others
           </span>
         </>
-      ) : !by && !model.judged ? null : huesOf(model) > 0 ? (
+      ) : !colorColumn && !model.isRankable ? null : colorCategoryCount(model) > 0 ? (
         texts.map((t, i) => (
           <span key={t}>
-            <i class="swatch" style={{ background: css(hueAt(i)) }} />
-            {cut(t, 14)}
+            <i class="swatch" style={{ background: cssColor(categoryColor(i)) }} />
+            {truncateMiddle(t, 14)}
           </span>
         ))
       ) : (
@@ -290,73 +291,79 @@ function Colors({ model }: { model: Model }) {
   )
 }
 
-// ends are the texts at the ends of the color scale.
-function ends(model: Model, by: Column | undefined): [string, string] {
-  const texts = by && textsOf(by)
+// colorScaleEndLabels are the texts at the ends of the color scale.
+function colorScaleEndLabels(model: SweepModel, colorColumn: Column | undefined): [string, string] {
+  const texts = colorColumn && categoryLabels(colorColumn)
   if (texts) return [texts[0]!, texts[texts.length - 1]!]
   if (model.color === byRank) return ['worst', 'best']
-  const { from: low, to: high, beyond } = model.rampOf(by)
-  const [from, to] = [low, high].map((v) => v * ((by ?? model.best).factor ?? 1)) as [number, number]
-  const format = telling([from, to], undefined, 2, 3)
+  const { from: low, to: high, beyond } = model.colorRampOf(colorColumn)
+  const [from, to] = [low, high].map((v) => v * ((colorColumn ?? model.best).factor ?? 1)) as [number, number]
+  const format = distinguishingFormatter([from, to], undefined, 2, 3)
   return [(beyond ? (model.maximize ? '≤ ' : '≥ ') : '') + format(from), format(to)]
 }
 
-// Marks explains the marks of the trials, if they have several, and can leave out those that were stopped early.
-function Marks({ model }: { model: Model }) {
-  const [early, setEarly] = useView('stopped', 'rings')
+// MarkerLegend explains the marks of the trials, if they have several, and can leave out those that were stopped early.
+function MarkerLegend({ model }: { model: SweepModel }) {
+  const [early, setEarly] = useUrlParam('stopped', 'rings')
   useEffect(() => {
-    model.leaveStopped(early === 'hidden')
-    void model.compareAt(early === 'same').catch(() => undefined) // then the rings stay
+    model.setHideStopped(early === 'hidden')
+    void model.compareAtCommonStep(early === 'same').catch(() => undefined) // then the rings stay
   }, [model, early])
   const names = ['finished', 'stopped early', 'running', 'diverged', 'failed', 'smaller budget']
-  const { counts } = model
+  const { countsByKind: counts } = model
   if (names.filter((_, kind) => counts[kind]).length < 2 && early !== 'same') return null
   return (
     <span class="kinds">
       {names.map(
         (name, kind) =>
           counts[kind]! > 0 && (
-            <span key={name} class={`state ${kind === Kind.short ? 'stopped' : name}`}>
+            <span key={name} class={`state ${kind === TrialKind.short ? 'stopped' : name}`}>
               {name}
             </span>
           ),
       )}
-      {(counts[Kind.stopped]! > 0 || early === 'same') && (
+      {(counts[TrialKind.stopped]! > 0 || early === 'same') && (
         <Select
           label="stopped early"
           value={early}
           options={[
             ['rings', 'shown'],
             'hidden',
-            ...(isJoint(model.sweep) || counts[Kind.running]
+            ...(isMultiSweep(model.sweep) || counts[TrialKind.running]
               ? []
               : [['same', `at the same ${stepName()}`] as [string, string]]),
           ]}
-          choose={setEarly}
+          onChange={setEarly}
         />
       )}
     </span>
   )
 }
 
-// defaultColor is the color of the trials until the user chooses one. Among thousands of trials, five would be lost, so they get a scale.
 const byObjective = '-' // no column has this name
-const defaultColor = (model: Model): string =>
-  isJoint(model.sweep) ? 'sweep' : model.multiObjective || (model.judged && model.rows <= 1000) ? byBest : byObjective
 
-// brushText has the brushes for the address, as name:low:high, separated by semicolons.
-const brushText = (model: Model): string =>
+// defaultColorMode is the color of the trials until the user chooses one. Among thousands of trials, five would be
+// lost, so they get a scale.
+const defaultColorMode = (model: SweepModel): string =>
+  isMultiSweep(model.sweep)
+    ? 'sweep'
+    : model.multiObjective || (model.isRankable && model.rows <= 1000)
+      ? byBest
+      : byObjective
+
+// serializeBrushes has the brushes for the address, as name:low:high, separated by semicolons.
+const serializeBrushes = (model: SweepModel): string =>
   [...model.brushes].map(([n, r]) => [encodeURIComponent(n), r.low, r.high].join(':')).join(';')
 
-// restore applies the brushes and the color in the address to the model.
-export function restore(model: Model): void {
-  model.colorBy(view.get('colour') ?? defaultColor(model))
-  model.leaveStopped(view.get('stopped') === 'hidden')
-  const hidden = view.get('hide')
+// restoreViewFromUrl applies the brushes and the color in the address to the model.
+export function restoreViewFromUrl(model: SweepModel): void {
+  model.colorBy(urlParams.get('colour') ?? defaultColorMode(model))
+  model.setHideStopped(urlParams.get('stopped') === 'hidden')
+  const hidden = urlParams.get('hide')
   if (hidden) model.hide(hidden.split(',').map(Number))
-  for (const item of (view.get('brush') ?? '').split(';')) {
+  for (const item of (urlParams.get('brush') ?? '').split(';')) {
     const [name, low, high] = item.split(':')
     if (name && model.byName.has(decodeURIComponent(name)))
-      model.brush(decodeURIComponent(name), { low: Number(low), high: Number(high) })
+      model.setBrush(decodeURIComponent(name), { low: Number(low), high: Number(high) })
   }
 }

@@ -1,21 +1,49 @@
 // The first page: the sweeps with their progress, and the workers.
 
 import { useEffect, useState } from 'preact/hooks'
-import { type Home, type Sweep, type Worker, get, mayAdmit, mayChange, post, query, sweepPath } from './api'
+import {
+  type Home,
+  type Sweep,
+  type Worker,
+  getJson,
+  isAdmin,
+  mayChange,
+  postJson,
+  queryString,
+  sweepApiPath,
+} from './api'
 import { Select } from './figure'
-import { bytes, duration, number, plural, projectName, since, when, whole } from './format'
-import { called, factorOf } from './labels'
+import {
+  formatBytes,
+  formatDuration,
+  formatNumber,
+  formatCount,
+  uniquePathSuffix,
+  secondsSince,
+  formatTimestamp,
+  formatInteger,
+} from './format'
+import { labelOf, displayFactorOf } from './labels'
 import { Link } from './link'
-import { useLive } from './live'
-import { Ask, Page, Problem, Progress, SweepState, stateOf, took, useClock } from './parts'
-import { useView } from './view'
-import { useLoaded, useWinners } from './winner'
+import { useEventStream } from './events'
+import {
+  ConfirmButton,
+  Page,
+  ErrorMessage,
+  ProgressBar,
+  SweepState,
+  displayedSweepState,
+  formatElapsedAndRemaining,
+  useRerenderOnInterval,
+} from './components'
+import { useUrlParam } from './url'
+import { useFetchedJson, useWinners } from './winner'
 
 export function HomePage() {
   const [home, setHome] = useState<Home | null>(null)
   const [error, setError] = useState('')
   const load = () =>
-    get<Home>('/api/home').then(
+    getJson<Home>('/api/home').then(
       (h) => {
         setHome(h)
         setError('')
@@ -23,22 +51,22 @@ export function HomePage() {
       (e: Error) => setError(e.message),
     )
   useEffect(() => void load(), [])
-  const live = useLive('/api/events', { home: (h) => setHome(h as Home), again: () => void load() })
-  useClock()
-  const running = home?.running === true && live.link !== 'ended'
+  const connection = useEventStream('/api/events', { home: (h) => setHome(h as Home), again: () => void load() })
+  useRerenderOnInterval()
+  const running = home?.running === true && connection.state !== 'ended'
   if (!home)
     return (
-      <Page path={[]} live={live}>
-        {error ? <Problem error={error} /> : <p class="empty">Loading…</p>}
+      <Page breadcrumbs={[]} connection={connection}>
+        {error ? <ErrorMessage error={error} /> : <p class="empty">Loading…</p>}
       </Page>
     )
   return (
     <Page
-      path={[]}
-      live={live}
+      breadcrumbs={[]}
+      connection={connection}
       actions={
         running &&
-        live.link !== 'gone' &&
+        connection.state !== 'gone' &&
         mayChange() && (
           <Link to="/new" class="button main">
             New sweep
@@ -64,13 +92,17 @@ export function HomePage() {
             <code>swath run @quickstart</code> in a terminal.
           </p>
         ) : (
-          <Sweeps sweeps={home.sweeps} alive={running} known={live.link === 'gone' ? live.since : undefined} />
+          <SweepList
+            sweeps={home.sweeps}
+            alive={running}
+            lastContact={connection.state === 'gone' ? connection.lastContact : undefined}
+          />
         )}
       </section>
       <section aria-label="Workers">
         <header class="head">
           <h1>Workers</h1>
-          {home.workers.length > 0 && <span class="quiet">{load_(home.workers)}</span>}
+          {home.workers.length > 0 && <span class="quiet">{formatSlotUsage(home.workers)}</span>}
         </header>
         {home.workers.length === 0 ? (
           <p class="empty">
@@ -113,41 +145,54 @@ export function HomePage() {
   )
 }
 
-type Key = 'name' | 'state' | 'by' | 'created'
+type SortKey = 'name' | 'state' | 'by' | 'created'
 
-// Sweeps is the list of the sweeps, which can be searched and sorted. It names the owners if there are several.
-function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; known: number | undefined }) {
-  const [find, setFind] = useView('find', '')
-  const [sort, setSort] = useView('sort', '-created')
+// SweepList is the list of the sweeps, which can be searched and sorted. It names the owners if there are several.
+function SweepList({
+  sweeps,
+  alive,
+  lastContact,
+}: {
+  sweeps: Sweep[]
+  alive: boolean
+  lastContact: number | undefined
+}) {
+  const [find, setFind] = useUrlParam('find', '')
+  const [sort, setSort] = useUrlParam('sort', '-created')
   const [chosen, setChosen] = useState<string[]>([]) // names of sweeps to see together
-  const [project, setProject] = useView('project', '')
+  const [project, setProject] = useUrlParam('project', '')
   const projects = [...new Set(sweeps.map((s) => s.work_dir))].filter(Boolean).sort()
-  const owned = new Set(sweeps.map((s) => s.by ?? '')).size > 1
+  const showOwner = new Set(sweeps.map((s) => s.by ?? '')).size > 1
   const words = find.toLowerCase().split(/\s+/)
   const shown = sweeps.filter((s) => {
-    const text = [s.name, s.by ?? '', stateOf(s, alive), ...(s.varied ?? [])].join('\n').toLowerCase()
+    const text = [s.name, s.by ?? '', displayedSweepState(s, alive), ...(s.varied ?? [])].join('\n').toLowerCase()
     return (!project || s.work_dir === project) && words.every((w) => text.includes(w))
   })
-  const key = sort.replace('-', '') as Key
-  const down = sort.startsWith('-')
-  const of = (s: Sweep): string | number =>
-    key === 'created' ? Date.parse(s.created) : key === 'state' ? stateOf(s, alive) : (s[key] ?? '')
+  const key = sort.replace('-', '') as SortKey
+  const descending = sort.startsWith('-')
+  const sortValue = (sweep: Sweep): string | number =>
+    key === 'created'
+      ? Date.parse(sweep.created)
+      : key === 'state'
+        ? displayedSweepState(sweep, alive)
+        : (sweep[key] ?? '')
   const compare = (a: Sweep, b: Sweep) => {
-    const [x, y] = [of(a), of(b)]
+    const [x, y] = [sortValue(a), sortValue(b)]
     return typeof x === 'number' ? x - Number(y) : x.localeCompare(String(y), undefined, { numeric: true })
   }
-  shown.sort((a, b) => (down ? compare(b, a) : compare(a, b)))
-  const previous = new Map<string, string | undefined>() // the ids of each sweep and its predecessor of the same project and user
+  shown.sort((a, b) => (descending ? compare(b, a) : compare(a, b)))
+  // The ids of each sweep and its predecessor of the same project and user.
+  const previous = new Map<string, string | undefined>()
   const latest = new Map<string, string>()
   for (const s of [...sweeps].sort((a, b) => Date.parse(a.created) - Date.parse(b.created))) {
     previous.set(s.id, latest.get(`${s.by} ${s.work_dir}`))
     if (s.work_dir) latest.set(`${s.by} ${s.work_dir}`, s.id)
   }
-  const head = (k: Key, label: string) => (
-    <th aria-sort={key !== k ? undefined : down ? 'descending' : 'ascending'}>
+  const renderSortHeader = (k: SortKey, label: string) => (
+    <th aria-sort={key !== k ? undefined : descending ? 'descending' : 'ascending'}>
       <button class="quiet" onClick={() => setSort(sort === k || (key !== k && k === 'created') ? '-' + k : k)}>
         {label}
-        {key === k ? (down ? ' ↓' : ' ↑') : ''}
+        {key === k ? (descending ? ' ↓' : ' ↑') : ''}
       </button>
     </th>
   )
@@ -158,7 +203,7 @@ function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; kno
           <input
             type="search"
             aria-label="Search the sweeps"
-            placeholder={`name, parameter, ${owned ? 'owner, ' : ''}state`}
+            placeholder={`name, parameter, ${showOwner ? 'owner, ' : ''}state`}
             value={find}
             onInput={(e) => setFind(e.currentTarget.value)}
           />
@@ -166,19 +211,19 @@ function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; kno
             <Select
               label="project"
               value={project}
-              options={[['', 'all'], ...projects.map((p): [string, string] => [p, projectName(p, projects)])]}
-              choose={setProject}
+              options={[['', 'all'], ...projects.map((p): [string, string] => [p, uniquePathSuffix(p, projects)])]}
+              onChange={setProject}
             />
           )}
           {chosen.length > 1 && (
             <Link class="button main" to={`/sweep/${encodeURIComponent(chosen.join())}`}>
-              Compare {plural(chosen.length, 'sweep')}
+              Compare {formatCount(chosen.length, 'sweep')}
             </Link>
           )}
           {chosen.length < 2 && <span class="quiet">Select sweeps to compare their trials.</span>}
           {shown.length < sweeps.length && (
             <span class="quiet" role="status">
-              {whole(shown.length)} of {plural(sweeps.length, 'sweep')}
+              {formatInteger(shown.length)} of {formatCount(sweeps.length, 'sweep')}
             </span>
           )}
         </p>
@@ -187,30 +232,30 @@ function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; kno
         <table class="list sweeps">
           <thead>
             <tr>
-              {head('name', 'name')}
-              {head('state', 'state')}
+              {renderSortHeader('name', 'name')}
+              {renderSortHeader('state', 'state')}
               <th>trials</th>
               <th>best so far</th>
               <th>project</th>
               <th>varied</th>
               <th>time</th>
-              {head('created', 'submitted')}
+              {renderSortHeader('created', 'submitted')}
               {mayChange() && <th title="Since the previous sweep of the project">changed</th>}
-              {owned && head('by', 'owner')}
+              {showOwner && renderSortHeader('by', 'owner')}
             </tr>
           </thead>
           <tbody>
             {shown.map((s) => (
               <SweepRow
                 sweep={s}
-                previous={previous.get(s.id)}
-                project={projectName(s.work_dir, projects)}
+                previousSweepId={previous.get(s.id)}
+                project={uniquePathSuffix(s.work_dir, projects)}
                 alive={alive}
-                known={known}
-                owned={owned}
+                lastContact={lastContact}
+                showOwner={showOwner}
                 key={s.id}
                 chosen={sweeps.length > 1 ? chosen.includes(s.name) : undefined}
-                choose={() =>
+                onToggle={() =>
                   setChosen(chosen.includes(s.name) ? chosen.filter((n) => n !== s.name) : [...chosen, s.name])
                 }
               />
@@ -222,10 +267,10 @@ function Sweeps({ sweeps, alive, known }: { sweeps: Sweep[]; alive: boolean; kno
   )
 }
 
-const load_ = (workers: Worker[]): string => {
-  const here = workers.filter((w) => w.state !== 'away')
-  const sum = (of: (w: Worker) => number) => here.reduce((n, w) => n + of(w), 0)
-  return `${sum((w) => w.running)} of ${plural(
+const formatSlotUsage = (workers: Worker[]): string => {
+  const connected = workers.filter((w) => w.state !== 'away')
+  const sum = (countOf: (w: Worker) => number) => connected.reduce((n, w) => n + countOf(w), 0)
+  return `${sum((w) => w.running)} of ${formatCount(
     sum((w) => w.slots),
     'slot',
   )} in use`
@@ -233,33 +278,33 @@ const load_ = (workers: Worker[]): string => {
 
 function SweepRow({
   sweep: s,
-  previous,
+  previousSweepId,
   project,
   alive,
-  known,
-  owned,
+  lastContact,
+  showOwner,
   chosen,
-  choose,
+  onToggle,
 }: {
   sweep: Sweep
-  previous: string | undefined
+  previousSweepId: string | undefined
   project: string
   alive: boolean
-  known: number | undefined
-  owned: boolean
+  lastContact: number | undefined
+  showOwner: boolean
   chosen: boolean | undefined
-  choose(): void
+  onToggle(): void
 }) {
   const [best] = useWinners(s.metric && s.finished > 0 ? s.id : '', `${s.finished} ${s.ended}`)
-  const changed = useLoaded<string[]>(
-    previous && mayChange() ? `${sweepPath(s.id)}/changes${query({ since: previous })}` : '',
+  const changed = useFetchedJson<string[]>(
+    previousSweepId && mayChange() ? `${sweepApiPath(s.id)}/changes${queryString({ since: previousSweepId })}` : '',
     s.ended,
   )?.join(', ')
   return (
     <tr>
       <td>
         {chosen !== undefined && (
-          <input type="checkbox" checked={chosen} onChange={choose} aria-label={`Compare ${s.name}`} />
+          <input type="checkbox" checked={chosen} onChange={onToggle} aria-label={`Compare ${s.name}`} />
         )}
         <Link to={`/sweep/${encodeURIComponent(s.name)}`} title={s.name}>
           {s.name}
@@ -275,7 +320,7 @@ function SweepRow({
         )}
       </td>
       <td>
-        <Progress sweep={s} />
+        <ProgressBar sweep={s} />
         {s.failed > 0 && <span class="bad"> {s.failed} failed</span>}
       </td>
       <td>
@@ -285,9 +330,9 @@ function SweepRow({
           <span class="quiet">no configuration meets the constraints</span>
         ) : (
           <>
-            <b>{number((best.fresh?.mean ?? best.mean) * factorOf(s.metric!, s.labels))}</b>{' '}
+            <b>{formatNumber((best.fresh?.mean ?? best.mean) * displayFactorOf(s.metric!, s.labels))}</b>{' '}
             <span class="quiet">
-              {called(s.metric!, s.labels)},{' '}
+              {labelOf(s.metric!, s.labels)},{' '}
               {best.fresh
                 ? 'mean of fresh seeds'
                 : best.count > 1
@@ -304,9 +349,9 @@ function SweepRow({
       <td class="varied" title={s.varied?.join(', ')}>
         {s.varied?.join(', ')}
       </td>
-      <td>{took(s, alive, known)}</td>
-      <td title={when(s.created)}>
-        {duration(Math.max(0, Math.round(since(s.created))))
+      <td>{formatElapsedAndRemaining(s, alive, lastContact)}</td>
+      <td title={formatTimestamp(s.created)}>
+        {formatDuration(Math.max(0, Math.round(secondsSince(s.created))))
           .split(' ', 2)
           .join(' ')}{' '}
         ago
@@ -316,7 +361,7 @@ function SweepRow({
           {changed}
         </td>
       )}
-      {owned && <td class="owner">{s.by}</td>}
+      {showOwner && <td class="owner">{s.by}</td>}
     </tr>
   )
 }
@@ -344,8 +389,8 @@ function WorkerRow({ worker: w }: { worker: Worker }) {
         </span>{' '}
         {w.running} of {w.slots}
       </td>
-      <td>{number(w.cpus)}</td>
-      <td>{bytes(w.memory)}</td>
+      <td>{formatNumber(w.cpus)}</td>
+      <td>{formatBytes(w.memory)}</td>
       <td title={w.gpu_note}>
         {w.gpus.length === 0
           ? '–'
@@ -358,19 +403,19 @@ function WorkerRow({ worker: w }: { worker: Worker }) {
       </td>
       <td>{labels.map(([k, v]) => `${k}=${v}`).join(', ')}</td>
       <td class="end">
-        {!mayAdmit() ? null : drained ? (
-          <Ask
+        {!isAdmin() ? null : drained ? (
+          <ConfirmButton
             title="Admit"
             text={`${w.name} gets new trials again.`}
             action="Admit"
-            run={() => post(`/api/workers/${encodeURIComponent(w.id)}/admit`)}
+            run={() => postJson(`/api/workers/${encodeURIComponent(w.id)}/admit`)}
           />
         ) : (
-          <Ask
+          <ConfirmButton
             title="Drain"
-            text={`${w.name} gets no new trials. ${w.running ? `Its ${plural(w.running, 'running trial')} can finish.` : 'No trial is running there.'}`}
+            text={`${w.name} gets no new trials. ${w.running ? `Its ${formatCount(w.running, 'running trial')} can finish.` : 'No trial is running there.'}`}
             action="Drain"
-            run={() => post(`/api/workers/${encodeURIComponent(w.id)}/drain`)}
+            run={() => postJson(`/api/workers/${encodeURIComponent(w.id)}/drain`)}
           />
         )}
       </td>

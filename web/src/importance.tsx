@@ -1,40 +1,43 @@
 // Which parameters matter: each one's share of the objective's variance, with its interval.
 
 import { useState } from 'preact/hooks'
-import { type Importances, Refused, type SweepDetails, get, query, sweepPath } from './api'
-import { plural, shortNames } from './format'
-import { usePaced } from './pace'
-import { Prose } from './prose'
+import { type Importances, RefusedError, type SweepDetails, getJson, queryString, sweepApiPath } from './api'
+import { formatCount, shortestUniqueNames } from './format'
+import { useThrottledRequest } from './throttle'
+import { TextWithCode } from './textwithcode'
 
-const mostCharted = 10
+const maxBars = 10
 
-// useImportances loads the importances among the trials that match a filter, and again when the stamp changes. A null filter loads nothing.
-export function useImportances(sweep: SweepDetails, where: string | null, stamp: string): Importances | null {
-  const [found, setFound] = useState<Importances | null>(null)
-  usePaced(
+// useImportances loads the importances among the trials that match a filter, and again when reloadKey changes. A null
+// filter loads nothing.
+export function useImportances(sweep: SweepDetails, where: string | null, reloadKey: string): Importances | null {
+  const [importances, setImportances] = useState<Importances | null>(null)
+  useThrottledRequest(
     async () => {
-      if (!sweep.metric || !sweep.goal || where === null) return setFound(null)
-      // If the coordinator does not answer, the previous estimate stays.
-      setFound(
-        await get<Importances>(sweepPath(sweep.id) + '/importance' + query({ where })).catch((e: Error) => {
-          if (e instanceof Refused) return null
-          throw e
-        }),
+      if (!sweep.metric || !sweep.goal || where === null) return setImportances(null)
+      // If the coordinator does not respond, the previous estimate stays.
+      setImportances(
+        await getJson<Importances>(sweepApiPath(sweep.id) + '/importance' + queryString({ where })).catch(
+          (e: Error) => {
+            if (e instanceof RefusedError) return null
+            throw e
+          },
+        ),
       )
     },
-    [stamp, where, sweep.metric],
+    [reloadKey, where, sweep.metric],
     2000,
   )
-  return found
+  return importances
 }
 
-const percent = (share: number) => `${Math.round(100 * share)}%`
+const formatPercent = (share: number) => `${Math.round(100 * share)}%`
 
 // ImportanceChart draws a bar for each parameter. A single parameter has nothing to be compared with.
-export function ImportanceChart({ found }: { found: Importances | null }) {
-  if (!found || found.parameters.length < 2) return null
-  const short = shortNames(found.parameters.map((p) => p.parameter))
-  const left = found.parameters.length - mostCharted
+export function ImportanceChart({ importances }: { importances: Importances | null }) {
+  if (!importances || importances.parameters.length < 2) return null
+  const short = shortestUniqueNames(importances.parameters.map((p) => p.parameter))
+  const left = importances.parameters.length - maxBars
   return (
     <section aria-label="Parameter importance">
       <h2>
@@ -49,14 +52,14 @@ export function ImportanceChart({ found }: { found: Importances | null }) {
           </tr>
         </thead>
         <tbody>
-          {found.parameters.slice(0, mostCharted).map((p) => (
-            <tr key={p.parameter} title={`${p.parameter}: ${percent(p.low)} to ${percent(p.high)}`}>
+          {importances.parameters.slice(0, maxBars).map((p) => (
+            <tr key={p.parameter} title={`${p.parameter}: ${formatPercent(p.low)} to ${formatPercent(p.high)}`}>
               <td>{short.get(p.parameter)}</td>
-              <td class="number">{percent(p.importance)}</td>
+              <td class="number">{formatPercent(p.importance)}</td>
               <td class="place">
                 <span
                   role="img"
-                  aria-label={`${percent(p.low)} to ${percent(p.high)}`}
+                  aria-label={`${formatPercent(p.low)} to ${formatPercent(p.high)}`}
                   class={p.low > 0 ? 'proven' : ''}
                   style={{ width: `${100 * p.importance}%` }}
                 />
@@ -67,7 +70,8 @@ export function ImportanceChart({ found }: { found: Importances | null }) {
         </tbody>
       </table>
       <p class="quiet">
-        The <Prose text={found.note} />.{left > 0 && ` Not shown: ${plural(left, 'less important parameter')}.`}
+        The <TextWithCode text={importances.note} />.
+        {left > 0 && ` Not shown: ${formatCount(left, 'less important parameter')}.`}
       </p>
     </section>
   )

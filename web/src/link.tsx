@@ -1,7 +1,7 @@
 import { type ComponentChildren } from 'preact'
-import { isOffline } from './ending'
-import { rooted } from './root'
-import { go } from './view'
+import { isOffline } from './offline'
+import { withUrlPrefix } from './urlprefix'
+import { navigate } from './url'
 
 // Link is a link inside the dashboard: it changes the page without loading it again.
 export function Link({
@@ -16,14 +16,14 @@ export function Link({
 }) {
   return (
     <a
-      href={rooted(to)}
+      href={withUrlPrefix(to)}
       {...rest}
       onClick={(e) => {
         if (e.metaKey || e.ctrlKey || e.shiftKey || e.button !== 0) return
         e.preventDefault()
         if (isOffline())
           document.querySelector<HTMLElement>('.banner')?.focus() // the other page would be empty, and this one lost
-        else go(to)
+        else navigate(to)
       }}
     >
       {children}

@@ -1,20 +1,21 @@
-// On an address that other machines can reach, the dashboard answers only members. A token makes a browser a member.
+// On an address that other machines can reach, the dashboard requires authentication. A browser logs in with a token.
 
 import { useEffect, useState } from 'preact/hooks'
-import { get, mayAdmit, post } from './api'
-import { Page, Problem } from './parts'
+import { getJson, isAdmin, postJson } from './api'
+import { Page, ErrorMessage } from './components'
 
-// enter logs in with the token in the address, unless this browser already has the rights of an admin. It removes the token
-// from the address, so that nobody shares it by accident.
-export async function enter(): Promise<void> {
+// loginFromUrl logs in with the token in the address, unless this browser already has the rights of an admin. It
+// removes the token from the address, so that nobody shares it by accident.
+export async function loginFromUrl(): Promise<void> {
   const key = /^#key=(.+)$/.exec(location.hash)?.[1]
   if (!key) return
   history.replaceState(null, '', location.pathname + location.search)
-  const known = await get('/api/alive').then(mayAdmit, () => false)
-  if (!known) await login(key).catch(() => undefined) // if the browser is no member either, the page asks for a token
+  const known = await getJson('/api/alive').then(isAdmin, () => false)
+  // If the browser is not authenticated either, the page asks for a token.
+  if (!known) await login(key).catch(() => undefined)
 }
 
-const login = (key: string): Promise<unknown> => post('/api/login', { key })
+const login = (key: string): Promise<unknown> => postJson('/api/login', { key })
 
 export function LoginPage() {
   const [key, setKey] = useState('')
@@ -38,7 +39,7 @@ export function LoginPage() {
     )
   }
   return (
-    <Page path={[]}>
+    <Page breadcrumbs={[]}>
       <form class="login" onSubmit={submit}>
         <h1>Log in</h1>
         <p>
@@ -55,7 +56,7 @@ export function LoginPage() {
             onInput={(e) => setKey(e.currentTarget.value)}
           />
         </label>
-        {error && <Problem error={error} />}
+        {error && <ErrorMessage error={error} />}
         <button class="main">Log in</button>
       </form>
     </Page>

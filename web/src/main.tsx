@@ -2,38 +2,38 @@
 
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { isJoint } from './api'
+import { isMultiSweep } from './api'
 import { theme } from './colors'
 import { ComparePage } from './compare'
 import { HomePage } from './home'
 import { Link } from './link'
-import { claim } from './live'
-import { LoginPage, enter } from './login'
-import { Page } from './parts'
+import { acquireInitialStreamLock } from './events'
+import { LoginPage, loginFromUrl } from './login'
+import { Page } from './components'
 import { SubmitPage } from './submit'
 import { SweepPage } from './sweep'
-import { SweepsPage } from './sweeps'
+import { MultiSweepPage } from './multisweep'
 import { TrialPage } from './trial'
-import { usePath } from './view'
+import { usePath } from './url'
 
 function Dashboard() {
   const [page, name = '', index] = usePath().split('/').slice(1).map(decodeURIComponent)
-  const [stranger, setStranger] = useState(false)
+  const [needsLogin, setNeedsLogin] = useState(false)
   useEffect(() => {
-    const refused = () => setStranger(true)
-    addEventListener('stranger', refused)
-    return () => removeEventListener('stranger', refused)
+    const onUnauthorized = () => setNeedsLogin(true)
+    addEventListener('stranger', onUnauthorized)
+    return () => removeEventListener('stranger', onUnauthorized)
   }, [])
-  if (stranger) return <LoginPage />
+  if (needsLogin) return <LoginPage />
   if (!page) return <HomePage />
   if (page === 'new') return <SubmitPage />
   if (page === 'sweep' && name && index)
     return <TrialPage key={`${name}/${index}`} sweep={name} index={Number(index)} />
-  if (page === 'sweep' && isJoint(name)) return <SweepsPage key={name} names={name} />
+  if (page === 'sweep' && isMultiSweep(name)) return <MultiSweepPage key={name} names={name} />
   if (page === 'sweep' && name) return <SweepPage key={name} name={name} />
   if (page === 'compare' && name) return <ComparePage key={name} sweep={name} />
   return (
-    <Page path={[]}>
+    <Page breadcrumbs={[]}>
       <p class="empty">
         There is no such page. <Link to="/">All sweeps</Link>
       </p>
@@ -42,5 +42,5 @@ function Dashboard() {
 }
 
 theme.apply()
-await Promise.all([enter(), claim()])
+await Promise.all([loginFromUrl(), acquireInitialStreamLock()])
 render(<Dashboard />, document.getElementById('app')!)

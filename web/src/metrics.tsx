@@ -3,53 +3,63 @@
 import { useMemo, useRef, useState } from 'preact/hooks'
 import { trialName } from './api'
 import { colors } from './colors'
-import { telling } from './column'
-import { type Curve, loadCurves, smooth, valueAt } from './curvedata'
-import { Figure, type Frame, Over, Smoothing, axes, bubble, cut, noteOutside, placeOn } from './figure'
-import { number, plural, whole } from './format'
-import { called, stepName, stepNameOf } from './labels'
-import { type Model } from './model'
-import { usePaced } from './pace'
-import { useChanges } from './parts'
-import { matters, painterOf, standsOut } from './paint'
+import { sortByRelevance } from './column'
+import { type Curve, loadCurves, smoothCurve, interpolateAt } from './curvedata'
+import {
+  Figure,
+  type PlotArea,
+  XAxisSelect,
+  SmoothingSlider,
+  drawAxes,
+  drawTooltip,
+  truncateMiddle,
+  drawClippedCurvesNote,
+  formatXValue,
+} from './figure'
+import { formatNumber, formatCount, formatInteger } from './format'
+import { labelOf, stepName, metricStepName } from './labels'
+import { type SweepModel } from './model'
+import { useThrottledRequest } from './throttle'
+import { useRerenderOnChange } from './components'
+import { mustFitInAxes, rowColorLookup, isHighlighted } from './paint'
 import { type Pen } from './pen'
-import { type Scale, extent, focus, linear, logarithmic } from './scale'
-import { useView } from './view'
+import { type Scale, finiteExtent, zoomToGoodRanges, linearScale, logScale } from './scale'
+import { useUrlParam } from './url'
 
-const mostCompared = 100 // trials of a sweep, the best first: more curves could not be told apart
+const maxTrials = 100 // trials of a sweep, the best first: more curves could not be told apart
 
-interface Props {
+interface MetricChartsProps {
   sweep: string
   metrics: string[]
   indices: number[]
-  stamp: unknown
-  first: number // how many metrics are shown until the user asks for all
-  pointed?: number | undefined // of many trials that are compared, the one whose curve has a color
+  reloadKey: unknown
+  initialCount: number // how many metrics are shown until the user asks for all
+  hoveredTrial?: number | undefined // of many trials that are compared, the one whose curve has a color
 }
 
-// seriesOf gives each of a few trials a color. More trials could not be told apart.
-export const seriesOf =
+// seriesColorPicker gives each of a few trials a color. More trials could not be told apart.
+export const seriesColorPicker =
   (indices: number[]) =>
   (index: number): string | undefined =>
     indices.length <= colors.series.length ? colors.series[indices.indexOf(index)] : undefined
 
-export function Metrics({
+export function MetricCharts({
   metrics,
-  first,
+  initialCount,
   objective,
   model,
   ...p
-}: Props & { objective?: string | undefined; model?: Model }) {
-  const [part, setPart] = useView('metrics', '')
-  const [weight, setWeight] = useView('smooth', '0')
-  const [axis, setAxis] = useView('x', 'step')
+}: MetricChartsProps & { objective?: string | undefined; model?: SweepModel }) {
+  const [part, setPart] = useUrlParam('metrics', '')
+  const [smoothing, setSmoothing] = useUrlParam('smooth', '0')
+  const [axis, setAxis] = useUrlParam('x', 'step')
   const [all, setAll] = useState(false)
-  const [longest, setLongest] = useState(0) // the objective's last step
-  const found = telling(
+  const [objectiveLastStep, setObjectiveLastStep] = useState(0) // the objective's last step
+  const found = sortByRelevance(
     metrics.filter((m) => m !== 'epoch'),
     objective,
   ).filter((m) => m.toLowerCase().includes(part.toLowerCase()))
-  const shown = all ? found : found.slice(0, first)
+  const shown = all ? found : found.slice(0, initialCount)
   if (metrics.length === 0) return null
   return (
     <section class="figure wide" aria-label="Metrics">
@@ -65,30 +75,30 @@ export function Metrics({
               onInput={(e) => setPart(e.currentTarget.value)}
             />
           )}
-          {!model && <Over axis={axis} metrics={metrics} choose={setAxis} />}
-          {!model && <Smoothing weight={weight} choose={setWeight} />}
+          {!model && <XAxisSelect axis={axis} metrics={metrics} onChange={setAxis} />}
+          {!model && <SmoothingSlider weight={smoothing} onChange={setSmoothing} />}
         </div>
       </header>
       <div class="views small">
         {shown.map((m) => (
-          <SmallCurve
+          <MetricChart
             key={m}
             {...p}
             metric={m}
             axis={axis === m ? 'step' : axis}
-            weight={Number(weight)}
+            smoothing={Number(smoothing)}
             model={model}
-            longest={model?.longest ?? longest}
-            {...(m === objective && { tell: setLongest })}
+            objectiveLastStep={model?.maxStep ?? objectiveLastStep}
+            {...(m === objective && { onLastStep: setObjectiveLastStep })}
           />
         ))}
       </div>
       <p class="note">
         {found.length === 0 && 'No metric name contains this text. '}
-        {model && model.passing > mostCompared && `Only the best ${mostCompared} trials are drawn. `}
-        {found.length > first && (
+        {model && model.shownCount > maxTrials && `Only the best ${maxTrials} trials are drawn. `}
+        {found.length > initialCount && (
           <button class="quiet" onClick={() => setAll(!all)}>
-            {all ? 'show fewer' : `show all ${whole(found.length)}`}
+            {all ? 'show fewer' : `show all ${formatInteger(found.length)}`}
           </button>
         )}
       </p>
@@ -97,30 +107,30 @@ export function Metrics({
 }
 
 // SweepMetrics shows the metrics of the best trials that pass the filter.
-export function SweepMetrics({ model, metrics }: { model: Model; metrics: string[] }) {
-  useChanges(model, ['data', 'filter'])
-  const indices = Array.from(model.ranked().subarray(0, mostCompared), (row) => model.index(row))
+export function SweepMetrics({ model, metrics }: { model: SweepModel; metrics: string[] }) {
+  useRerenderOnChange(model, ['data', 'filter'])
+  const indices = Array.from(model.sortedRows().subarray(0, maxTrials), (row) => model.trialNumber(row))
   return (
-    <Metrics
+    <MetricCharts
       sweep={model.sweep}
       metrics={metrics.filter((m) => m !== model.objective)}
       indices={indices}
-      stamp={model.dataVersion}
-      first={innerWidth < 600 ? 3 : 6}
+      reloadKey={model.dataVersion}
+      initialCount={innerWidth < 600 ? 3 : 6}
       objective={model.objective}
       model={model}
     />
   )
 }
 
-// Machine shows what a trial used of its machine, over the seconds since its start.
-export function Machine({
+// SystemUsageCharts shows what a trial used of its machine, over the seconds since its start.
+export function SystemUsageCharts({
   series,
   ...p
 }: {
   sweep: string
   indices: number[]
-  stamp: unknown
+  reloadKey: unknown
   series: { name: string; unit: string; about: string }[]
 }) {
   if (series.length === 0) return null
@@ -131,79 +141,82 @@ export function Machine({
       </header>
       <div class="views small">
         {series.map((s) => (
-          <SmallCurve key={s.name} {...p} metric={s.name} axis="time" weight={0} used={s} />
+          <MetricChart key={s.name} {...p} metric={s.name} axis="time" smoothing={0} systemMetric={s} />
         ))}
       </div>
     </section>
   )
 }
 
-const lastOf = (curves: Curve[]): number => Math.max(0, ...curves.map((c) => c.x[c.x.length - 1] ?? 0))
+const maxX = (curves: Curve[]): number => Math.max(0, ...curves.map((c) => c.x[c.x.length - 1] ?? 0))
 
-function SmallCurve({
+function MetricChart({
   sweep,
   metric,
   axis,
   indices,
-  stamp,
-  weight,
+  reloadKey,
+  smoothing,
   model,
-  used,
-  pointed,
-  longest = 0,
-  tell,
-}: Omit<Props, 'metrics' | 'first'> & {
+  systemMetric,
+  hoveredTrial,
+  objectiveLastStep = 0,
+  onLastStep,
+}: Omit<MetricChartsProps, 'metrics' | 'initialCount'> & {
   metric: string
   axis: string
-  weight: number
-  model?: Model | undefined
-  used?: { unit: string; about: string }
-  longest?: number
-  tell?(last: number): void
+  smoothing: number
+  model?: SweepModel | undefined
+  systemMetric?: { unit: string; about: string }
+  objectiveLastStep?: number
+  onLastStep?(last: number): void
 }) {
   const [loaded, set] = useState<Curve[] | null>(null)
-  const drawn = useRef<{ frame: Frame; x: Scale; y: Scale } | null>(null)
+  const drawn = useRef<{ frame: PlotArea; x: Scale; y: Scale } | null>(null)
   const pointer = useRef(-1)
-  const having = model?.having(metric, indices) ?? indices
-  usePaced(
+  const trialsWithMetric = model?.trialsOfSweepsWithMetric(metric, indices) ?? indices
+  useThrottledRequest(
     () =>
-      having.length
-        ? loadCurves(sweep, metric, having, used ? 'step' : axis).then((list) => {
+      trialsWithMetric.length
+        ? loadCurves(sweep, metric, trialsWithMetric, systemMetric ? 'step' : axis).then((list) => {
             set(list)
-            if (axis === 'step') tell?.(lastOf(list))
+            if (axis === 'step') onLastStep?.(maxX(list))
           })
         : Promise.resolve(),
-    [sweep, metric, axis, having.join(), stamp],
+    [sweep, metric, axis, trialsWithMetric.join(), reloadKey],
     model ? 500 : 50,
     model ? 'all' : 'points',
   )
-  const curves = useMemo(() => (loaded ?? []).map((c) => smooth(c, weight)), [loaded, weight])
-  const steps = tell ? stepName() : stepNameOf(lastOf(curves), longest)
-  const shade = (c: Curve) =>
-    model ? model.shade[model.row(c.index)]! + 2 * Number(standsOut(model, model.row(c.index))) : 0
-  const painted = useMemo(() => model && painterOf(model), [model, model?.version, model?.color, colors])
-  const color = (c: Curve) =>
-    painted
-      ? painted(model!.row(c.index))
-      : c.index === pointed
+  const curves = useMemo(() => (loaded ?? []).map((c) => smoothCurve(c, smoothing)), [loaded, smoothing])
+  const steps = onLastStep ? stepName() : metricStepName(maxX(curves), objectiveLastStep)
+  const shade = (curve: Curve) =>
+    model
+      ? model.shade[model.rowOfTrial(curve.index)]! + 2 * Number(isHighlighted(model, model.rowOfTrial(curve.index)))
+      : 0
+  const rowColor = useMemo(() => model && rowColorLookup(model), [model, model?.version, model?.color, colors])
+  const color = (curve: Curve) =>
+    rowColor
+      ? rowColor(model!.rowOfTrial(curve.index))
+      : curve.index === hoveredTrial
         ? colors.accent
-        : (seriesOf(indices)(c.index) ?? colors.quiet)
-  const line = (
+        : (seriesColorPicker(indices)(curve.index) ?? colors.quiet)
+  const drawCurve = (
     pen: Pen,
-    { frame, x, y }: { frame: Frame; x: Scale; y: Scale },
-    c: Curve,
+    { frame, x, y }: { frame: PlotArea; x: Scale; y: Scale },
+    curve: Curve,
     color: string,
     width: number,
   ) => {
     pen.strokeStyle = pen.fillStyle = color
     pen.lineWidth = width
     pen.beginPath()
-    c.x.forEach((v, k) => {
-      if (c.y[k]! - c.y[k]! === 0) pen.lineTo(frame.x + frame.w * x.at(v), frame.y + frame.h * (1 - y.at(c.y[k]!)))
+    curve.x.forEach((v, k) => {
+      if (curve.y[k]! - curve.y[k]! === 0)
+        pen.lineTo(frame.x + frame.w * x.at(v), frame.y + frame.h * (1 - y.at(curve.y[k]!)))
     })
     pen.stroke()
-    if (c.x.length === 1)
-      pen.fillRect(frame.x + frame.w * x.at(c.x[0]!) - 2, frame.y + frame.h * (1 - y.at(c.y[0]!)) - 2, 4, 4)
+    if (curve.x.length === 1)
+      pen.fillRect(frame.x + frame.w * x.at(curve.x[0]!) - 2, frame.y + frame.h * (1 - y.at(curve.y[0]!)) - 2, 4, 4)
   }
   const draw = useMemo(
     () => (pen: Pen, width: number, height: number) => {
@@ -215,59 +228,63 @@ function SmallCurve({
       }
       const [xs, ys] = [
         curves.flatMap((c) => [c.x[0] ?? 0, c.x[c.x.length - 1] ?? 1]),
-        curves.flatMap((c) => extent(c.y)),
+        curves.flatMap((c) => finiteExtent(c.y)),
       ]
-      const good = model && curves.length >= 8 ? curves.filter((c) => matters(model, model.row(c.index))) : []
-      const [low, high] = focus(
-        extent(used ? [0, ...ys] : ys),
+      const good =
+        model && curves.length >= 8 ? curves.filter((c) => mustFitInAxes(model, model.rowOfTrial(c.index))) : []
+      const [low, high] = zoomToGoodRanges(
+        finiteExtent(systemMetric ? [0, ...ys] : ys),
         good.map((c) => [c.low, c.high]),
       )
-      const x = linear(Math.min(...xs), Math.max(...xs))
+      const x = linearScale(Math.min(...xs), Math.max(...xs))
       const y =
-        !used && low > 0 && high / low > 100
-          ? logarithmic(low, high)
-          : linear(low - (high - low) * 0.04, high + (high - low) * 0.04)
+        !systemMetric && low > 0 && high / low > 100
+          ? logScale(low, high)
+          : linearScale(low - (high - low) * 0.04, high + (high - low) * 0.04)
       const d = (drawn.current = {
-        frame: axes(
+        frame: drawAxes(
           pen,
           width,
           height,
           x,
           y,
-          axis === 'time' ? 'seconds' : axis === 'step' ? steps : called(axis),
-          used?.unit ?? '',
+          axis === 'time' ? 'seconds' : axis === 'step' ? steps : labelOf(axis),
+          systemMetric?.unit ?? '',
         ),
         x,
         y,
       })
-      const above = (c: Curve) => (c.index === pointed ? Infinity : shade(c))
+      const zOrder = (curve: Curve) => (curve.index === hoveredTrial ? Infinity : shade(curve))
       pen.save()
       pen.beginPath()
       pen.rect(d.frame.x - 4, d.frame.y - 2, d.frame.w + 8, d.frame.h + 4)
       pen.clip()
-      for (const c of [...curves].sort((a, b) => above(a) - above(b)))
-        line(pen, d, c, color(c), c.index === pointed ? 2.4 : 1.6) // the best above the others
+      // The best curves are drawn above the others.
+      for (const c of [...curves].sort((a, b) => zOrder(a) - zOrder(b)))
+        drawCurve(pen, d, c, color(c), c.index === hoveredTrial ? 2.4 : 1.6)
       pen.restore()
-      noteOutside(pen, d.frame, curves.filter((c) => c.low < low || c.high > high).length)
+      drawClippedCurvesNote(pen, d.frame, curves.filter((c) => c.low < low || c.high > high).length)
     },
-    [curves, painted, indices.join(), pointed, steps],
+    [curves, rowColor, indices.join(), hoveredTrial, steps],
   )
-  if (model && loaded?.length && loaded.every((c) => c.all <= 1)) return null // a final score is no curve, and the table has it
+  // A final score is no curve, and the table has it.
+  if (model && loaded?.length && loaded.every((c) => c.all <= 1)) return null
   return (
     <Figure
-      title={called(metric)}
+      title={labelOf(metric)}
       name={`${sweep}-${metric}`}
-      note={used?.about}
-      label={`${metric} over ${axis === 'step' ? `the ${steps}s` : axis}${model ? ` of ${plural(curves.length, 'trial')}` : ''}`}
+      note={systemMetric?.about}
+      label={`${metric} over ${axis === 'step' ? `the ${steps}s` : axis}${model ? ` of ${formatCount(curves.length, 'trial')}` : ''}`}
       height={model?.rows === 1 ? 260 : 170}
-      {...(model && { model, changes: [] })} // no changes: after a filter, new curves are loaded, which draws the figure again
+      // No changes: after a filter, new curves are loaded, which draws the figure again.
+      {...(model && { model, changes: [] })}
       draw={draw}
-      over={(pen, width) => {
+      drawOverlay={(pen, width) => {
         const d = drawn.current
         if (!d || curves.length === 0) return
-        const hovered = model && curves.find((c) => model.row(c.index) === model.hover)
+        const hovered = model && curves.find((c) => model.rowOfTrial(c.index) === model.hover)
         for (const c of model ? curves.filter((c) => c === hovered || model.selected.has(c.index)) : [])
-          line(pen, d, c, colors.accent, 2.2)
+          drawCurve(pen, d, c, colors.accent, 2.2)
         if (pointer.current < d.frame.x || (model && !hovered)) return
         const step = d.x.value((pointer.current - d.frame.x) / d.frame.w)
         pen.strokeStyle = colors.quiet
@@ -276,31 +293,38 @@ function SmallCurve({
         pen.moveTo(pointer.current, d.frame.y)
         pen.lineTo(pointer.current, d.frame.y + d.frame.h)
         pen.stroke()
-        const told = hovered ? [hovered] : curves.filter((c) => pointed === undefined || c.index === pointed)
-        bubble(pen, width, pointer.current, d.frame.y + 60, [
-          placeOn(axis, step, steps),
-          ...told
-            .map((c) => `${indices.length > 1 ? `${trialName(sweep, c.index)}: ` : ''}${number(valueAt(c, step))}`)
+        const inTooltip = hovered
+          ? [hovered]
+          : curves.filter((c) => hoveredTrial === undefined || c.index === hoveredTrial)
+        drawTooltip(pen, width, pointer.current, d.frame.y + 60, [
+          formatXValue(axis, step, steps),
+          ...inTooltip
+            .map(
+              (c) =>
+                `${indices.length > 1 ? `${trialName(sweep, c.index)}: ` : ''}${formatNumber(interpolateAt(c, step))}`,
+            )
             .slice(0, 6)
-            .map((t) => cut(t, 40)),
+            .map((t) => truncateMiddle(t, 40)),
         ])
       }}
-      move={(px, py) => {
+      onMove={(px, py) => {
         pointer.current = px
         const d = drawn.current
         if (!model || !d) return
         const step = d.x.value((px - d.frame.x) / d.frame.w)
-        const away = (c: Curve) => Math.abs(d.frame.y + d.frame.h * (1 - d.y.at(valueAt(c, step))) - py)
+        const distanceTo = (curve: Curve) =>
+          Math.abs(d.frame.y + d.frame.h * (1 - d.y.at(interpolateAt(curve, step))) - py)
         let [nearest, distance] = [-1, 20]
-        for (const c of curves) if (away(c) < distance) [nearest, distance] = [model.row(c.index), away(c)]
+        for (const c of curves)
+          if (distanceTo(c) < distance) [nearest, distance] = [model.rowOfTrial(c.index), distanceTo(c)]
         model.setHover(nearest)
       }}
-      leave={() => {
+      onLeave={() => {
         pointer.current = -1
         model?.setHover(-1)
       }}
-      click={() => {
-        if (model && model.hover >= 0) model.toggle(model.hover)
+      onClick={() => {
+        if (model && model.hover >= 0) model.toggleSelection(model.hover)
       }}
     />
   )

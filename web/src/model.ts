@@ -1,48 +1,54 @@
 // The trials of a sweep as columns of numbers, the trials that pass the filters, and the trial under the pointer.
-// All views of a page share one Model, which notifies them of changes.
+// All views of a page share one SweepModel, which notifies them of changes.
 
 import {
-  type Answer,
+  type Conclusion,
   type MetricKind,
-  type Setting,
-  type Num,
+  type Configuration,
+  type JsonNumber,
   type Parameter,
-  type Row,
-  isJoint,
+  type TrialRow,
+  isMultiSweep,
   isMeasured,
-  isOver,
-  numberOf,
-  numbers,
-  plainNumber,
-  query,
-  sweepPath,
-  trialOf,
+  hasEnded,
+  encodeTrialNumber,
+  getBinaryColumns,
+  parseJsonNumber,
+  queryString,
+  sweepApiPath,
+  decodeTrialNumber,
 } from './api'
-import { type Column, telling as important, textsOf } from './column'
-import { compared } from './comparisons'
-import { alike, flat, number, shortNames, telling } from './format'
-import { placesOf } from './highlight'
-import { called, factorOf, stepName, times } from './labels'
-import { orderOf } from './order'
-import { distinct, extent, fence, isGeometric, once } from './scale'
+import { type Column, sortByRelevance, categoryLabels } from './column'
+import { evaluateFilter } from './expression'
+import {
+  uniformFormatter,
+  flattenParameters,
+  formatNumber,
+  shortestUniqueNames,
+  distinguishingFormatter,
+} from './format'
+import { highlightRanksByRow } from './highlight'
+import { labelOf, displayFactorOf, stepName, multiplyAll } from './labels'
+import { sortedIndices } from './order'
+import { discreteValues, finiteExtent, outlierThreshold, suitsLogScale, memoizePerColumn } from './scale'
 
-interface Header {
+interface ColumnsHeader {
   rows: number
   columns: Omit<Column, 'values'>[]
   names: string[]
   metrics?: { name: string; kind: MetricKind }[] // the most relevant first
 }
 
-// Range has the values that a brush lets pass, from low to high inclusive. For a column of texts, low and high are indices
-// into its list.
+// Range has the values that a brush lets pass, from low to high inclusive. For a column of strings, low and high are
+// indices into its list.
 export interface Range {
   low: number
   high: number
 }
 
-// Kind says how a trial ended. It chooses the trial's mark in all views. A short trial of a multi-fidelity search finished with
-// a smaller budget than others.
-export const Kind = { finished: 0, stopped: 1, running: 2, diverged: 3, failed: 4, short: 5, none: 6 } as const
+// TrialKind says how a trial ended. It chooses the trial's mark in all views. A short trial of a multi-fidelity search
+// finished with a smaller budget than others.
+export const TrialKind = { finished: 0, stopped: 1, running: 2, diverged: 3, failed: 4, short: 5, none: 6 } as const
 
 // byRank is the color of trials by their rank, instead of a column.
 export const byRank = '-rank' // no column has this name
@@ -50,17 +56,17 @@ export const byRank = '-rank' // no column has this name
 // byBest colors only the best configurations, or those on the Pareto front.
 export const byBest = '-best'
 
-// Ramp is the color scale of the trials: the values that have its palest and its strongest color.
-export interface Ramp {
+// ColorRamp is the color scale of the trials: the values that have its palest and its strongest color.
+export interface ColorRamp {
   from: number
   to: number
   beyond: boolean // whether worse values have the palest color, too
   at(v: number): number // from 0 for the palest to 1
 }
 
-export type Change = 'data' | 'filter' | 'hover' | 'select'
+export type ModelChange = 'data' | 'filter' | 'hover' | 'select'
 
-export class Model {
+export class SweepModel {
   rows = 0
   columns: Column[] = []
   names: string[] = [] // that expressions may use
@@ -76,25 +82,28 @@ export class Model {
   color = '' // the column that colors the trials, byRank or byBest; empty for the objective
   baseline = new Set<number>() // numbers of the trials that run the baseline
   baselineResult = NaN // their mean; NaN if there is none, or one for each dataset
-  fronts: Setting[][] = [] // the Pareto front of each part of the summary
+  fronts: Configuration[][] = [] // the Pareto front of each part of the summary
   private relevant: string[] = [] // the metrics, the most relevant first
   private winners: number[] = [] // the best trial of each configuration that the summary ranks, the best first
-  private configurations: Setting[] = [] // the feasible ones that the summary ranks: the Pareto front, and then the best first
-  private podium: { version: number; places: Int8Array } | null = null
-  whole = false // whether the views leave out trials that were stopped early
-  private level: Column | null = null // has the objective at a step that all trials reached, while the views compare them there
+  // The feasible configurations that the summary ranks: the Pareto front, and then the best first.
+  private configurations: Configuration[] = []
+  private highlightCache: { version: number; places: Int8Array } | null = null
+  hidesStopped = false // whether the views leave out trials that were stopped early
+  // Has the objective at a step that all trials reached, while the views compare them there.
+  private commonStepColumn: Column | null = null
   private matched: Uint8Array | null = null // 1 for the rows that match the expression; null if all match
-  private wanted = '' // the latest expression that was typed
+  private latestFilter = '' // the latest expression that was typed
   private rowOf: Map<number, number> | null = null // from the number of a trial to its row; null while both are equal
-  private places: Float64Array | null = null // of each trial's sweep among several
-  private rankings = new Map<string, { version: number; rows: Int32Array }>() // the rows that pass, by sort column and direction
-  private shades: Float32Array | null = null
-  private ends: Uint8Array | null = null
+  private sweepPositions: Float64Array | null = null // of each trial's sweep among several
+  // The rows that pass, by sort column and direction.
+  private rankings = new Map<string, { version: number; rows: Int32Array }>()
+  private shadeCache: Float32Array | null = null
+  private kindCache: Uint8Array | null = null
   private orders = new Map<string, Int32Array>() // all rows, by sort column and direction
   private formats = new Map<Column, (v: number) => string>()
-  private fails: Uint8Array | null = null
-  private bars: Uint8Array | null = null
-  private listeners = new Set<(what: Change) => void>()
+  private failedCache: Uint8Array | null = null
+  private ineligibleCache: Uint8Array | null = null
+  private listeners = new Set<(change: ModelChange) => void>()
 
   constructor(
     readonly sweep: string, // or several, with commas
@@ -103,26 +112,26 @@ export class Model {
     private declared: Parameter[] = [], // the parameters in the sweep file
   ) {}
 
-  on(listener: (what: Change) => void): () => void {
+  subscribe(listener: (change: ModelChange) => void): () => void {
     this.listeners.add(listener)
     return () => this.listeners.delete(listener)
   }
 
-  private tell(what: Change): void {
-    if (what === 'data') {
-      this.shades = this.fails = this.bars = this.ends = null
+  private notify(change: ModelChange): void {
+    if (change === 'data') {
+      this.shadeCache = this.failedCache = this.ineligibleCache = this.kindCache = null
       this.orders.clear()
       this.formats.clear()
       this.dataVersion++
     }
-    if (what === 'data' || what === 'filter') this.version++
-    for (const l of this.listeners) l(what)
+    if (change === 'data' || change === 'filter') this.version++
+    for (const l of this.listeners) l(change)
   }
 
-  async load(tell?: (part: number) => void): Promise<void> {
-    const { header, data } = await numbers<Header>(sweepPath(this.sweep) + '/columns', tell)
+  async load(onProgress?: (part: number) => void): Promise<void> {
+    const { header, data } = await getBinaryColumns<ColumnsHeader>(sweepApiPath(this.sweep) + '/columns', onProgress)
     this.rows = header.rows
-    this.level = null
+    this.commonStepColumn = null
     this.names = header.names
     this.columns = header.columns.map((c, i) => ({
       ...c,
@@ -134,74 +143,75 @@ export class Model {
       if (distribution.includes('log')) c.log = true
       if (c.label === this.objective && c.of !== 'parameter') c.worst = this.maximize ? 'low' : 'high'
     }
-    for (const c of this.columns) if (['metric', 'best', 'at_best'].includes(c.of)) c.factor = factorOf(c.label)
+    for (const c of this.columns) if (['metric', 'best', 'at_best'].includes(c.of)) c.factor = displayFactorOf(c.label)
     this.relevant = header.metrics?.map((m) => m.name) ?? []
     for (const c of this.columns)
       if (c.of === 'metric' || c.of === 'at_best') c.kind = header.metrics?.find((m) => m.name === c.label)?.kind
     this.columns = this.columns.filter((c) => c.of !== 'at_best' || isMeasured(c))
-    const short = shortNames([...this.parameters, ...this.metrics].map((c) => c.label)) // no two columns get the same heading
+    // No two columns get the same heading.
+    const short = shortestUniqueNames([...this.parameters, ...this.metrics].map((c) => c.label))
     for (const c of this.parameters) c.short = short.get(c.label)!
     this.byName = new Map(this.columns.map((c) => [c.name, c]))
-    if (isJoint(this.sweep)) {
+    if (isMultiSweep(this.sweep)) {
       const c = this.column('sweep')
       c.of = 'parameter' // it divides the trials as a parameter does
       const names = this.sweep.split(',')
-      this.places = c.values.map((v) => names.indexOf(c.texts![v]!))
+      this.sweepPositions = c.values.map((v) => names.indexOf(c.texts![v]!))
     }
     this.rowOf = null
     let i = 0
-    while (i < this.rows && this.index(i) === i) i++
-    if (i < this.rows) this.rowOf = this.numbered()
-    this.ends = null
-    this.sift()
-    this.tell('data')
+    while (i < this.rows && this.trialNumber(i) === i) i++
+    if (i < this.rows) this.rowOf = this.buildRowIndex()
+    this.kindCache = null
+    this.updateShownRows()
+    this.notify('data')
   }
 
-  private declaration(c: Column): Parameter | undefined {
-    return this.declared.find((p) => p.name === c.label)
+  private declaration(column: Column): Parameter | undefined {
+    return this.declared.find((p) => p.name === column.label)
   }
 
-  // summarize takes the best configurations and the baseline from the sweep's summary.
-  summarize(found: Answer | null): void {
-    const parts = found?.parts ?? (found ? [found] : [])
+  // applyConclusion takes the best configurations and the baseline from the sweep's summary.
+  applyConclusion(conclusion: Conclusion | null): void {
+    const parts = conclusion?.parts ?? (conclusion ? [conclusion] : [])
     // The parts take turns, so that the winner of each comes before any runner-up.
-    const inTurns = (of: (part: Answer) => Setting[]) =>
+    const interleave = (configurationsOf: (part: Conclusion) => Configuration[]) =>
       parts
         .flatMap((part) =>
-          of(part)
+          configurationsOf(part)
             .filter((s) => s.mean !== null && !s.over)
             .map((s, place) => ({ s, place })),
         )
         .sort((a, b) => a.place - b.place)
         .map(({ s }) => s)
-    const dominated = (part: Answer) =>
+    const dominated = (part: Conclusion) =>
       part.settings.filter((s) => !part.tradeoffs?.some((t) => t.best_trial === s.best_trial))
-    this.configurations = [...inTurns((part) => part.tradeoffs ?? []), ...inTurns(dominated)]
-    this.winners = inTurns((part) => part.tradeoffs ?? part.settings).map((s) => s.best_trial!)
+    this.configurations = [...interleave((part) => part.tradeoffs ?? []), ...interleave(dominated)]
+    this.winners = interleave((part) => part.tradeoffs ?? part.settings).map((s) => s.best_trial!)
     this.fronts = parts.flatMap((part) => (part.tradeoffs ? [part.tradeoffs] : []))
-    this.baseline = new Set((found?.parts ?? [found]).flatMap((part) => part?.baseline?.trials ?? []))
-    this.baselineResult = found?.baseline?.mean ?? NaN
-    this.tell('filter')
+    this.baseline = new Set((conclusion?.parts ?? [conclusion]).flatMap((part) => part?.baseline?.trials ?? []))
+    this.baselineResult = conclusion?.baseline?.mean ?? NaN
+    this.notify('filter')
   }
 
   isBaseline(row: number): boolean {
-    return this.baseline.size > 0 && this.baseline.has(this.index(row))
+    return this.baseline.size > 0 && this.baseline.has(this.trialNumber(row))
   }
 
-  // standings has the place of each trial among the best configurations, or -1; see placesOf.
-  get standings(): Int8Array {
-    if (this.podium?.version !== this.version)
-      this.podium = { version: this.version, places: placesOf(this, this.winners) }
-    return this.podium.places
+  // highlightRanks has the rank of each trial among the best configurations, or -1; see highlightRanksByRow.
+  get highlightRanks(): Int8Array {
+    if (this.highlightCache?.version !== this.version)
+      this.highlightCache = { version: this.version, places: highlightRanksByRow(this, this.winners) }
+    return this.highlightCache.places
   }
 
-  private numbered(): Map<number, number> {
+  private buildRowIndex(): Map<number, number> {
     const out = new Map<number, number>()
-    for (let i = 0; i < this.rows; i++) out.set(this.index(i), i)
+    for (let i = 0; i < this.rows; i++) out.set(this.trialNumber(i), i)
     return out
   }
 
-  get passing(): number {
+  get shownCount(): number {
     return this.shown.length
   }
 
@@ -211,95 +221,117 @@ export class Model {
 
   // best is the column that ranks the trials in the views.
   get best(): Column {
-    return this.level ?? this.result
+    return this.commonStepColumn ?? this.result
   }
 
   // objectives has the results that decide which trials are good: one column for each goal.
   get objectives(): Column[] {
-    const goals = this.columns.filter((c) => c.goal && c !== this.level)
-    return goals.length > 1 && !this.levelled ? goals : [this.best]
+    const goals = this.columns.filter((c) => c.goal && c !== this.commonStepColumn)
+    return goals.length > 1 && !this.comparesAtCommonStep ? goals : [this.best]
   }
 
   // multiObjective reports whether the best trials are those on a Pareto front. Several sweeps have no common front.
   get multiObjective(): boolean {
-    return this.objectives.length > 1 && !isJoint(this.sweep)
+    return this.objectives.length > 1 && !isMultiSweep(this.sweep)
   }
 
-  // levelled reports whether the views compare all trials at the same step.
-  get levelled(): boolean {
-    return this.level !== null
+  // comparesAtCommonStep reports whether the views compare all trials at the same step.
+  get comparesAtCommonStep(): boolean {
+    return this.commonStepColumn !== null
   }
 
-  // leaders returns the configurations that the summary ranks, the best first, if their best trial passes.
-  leaders(): Setting[] {
-    return this.levelled ? [] : this.configurations.filter((s) => this.mask[this.row(s.best_trial!)]) // the summary compares results, not the values at one step
+  // rankedConfigurations returns the configurations that the summary ranks, the best first, if their best trial passes.
+  rankedConfigurations(): Configuration[] {
+    // The summary compares results, not the values at one step.
+    return this.comparesAtCommonStep ? [] : this.configurations.filter((s) => this.mask[this.rowOfTrial(s.best_trial!)])
   }
 
-  // result has the results of the trials. Without an objective it is the first metric, which the views show, but which ranks nothing.
+  // result has the results of the trials. Without an objective it is the first metric, which the views show, but which
+  // ranks nothing.
   get result(): Column {
-    const of = (kind: Column['of']) => this.columns.find((c) => c.of === kind && c.label === this.objective)
-    return of('best') ?? of('metric') ?? this.columns.find((c) => c.of === 'metric') ?? this.column('index')
+    const objectiveColumn = (kind: Column['of']) =>
+      this.columns.find((c) => c.of === kind && c.label === this.objective)
+    return (
+      objectiveColumn('best') ??
+      objectiveColumn('metric') ??
+      this.columns.find((c) => c.of === 'metric') ??
+      this.column('index')
+    )
   }
 
-  // judged reports whether any trial has a value by which it can be ranked.
-  get judged(): boolean {
-    return this.objective !== '' && this.measured
+  // isRankable reports whether any trial has a value by which it can be ranked.
+  get isRankable(): boolean {
+    return this.objective !== '' && this.hasResults
   }
 
-  // measured reports whether any trial has a value for the views.
-  get measured(): boolean {
+  // hasResults reports whether any trial has a value for the views.
+  get hasResults(): boolean {
     return this.best.name !== 'index' && this.best.values.some((v) => v - v === 0)
   }
 
-  // last has the last values of the objective, if it was recorded.
-  private get last(): Column | undefined {
+  // lastObjectiveColumn has the last values of the objective, if it was recorded.
+  private get lastObjectiveColumn(): Column | undefined {
     return this.columns.find((c) => c.of === 'metric' && c.label === this.objective)
   }
 
-  // diverged reports whether the objective's last value is no number, though it had a best one.
-  diverged(row: number): boolean {
-    const last = this.last
+  // hasDiverged reports whether the objective's last value is no number, though it had a best one.
+  hasDiverged(row: number): boolean {
+    const last = this.lastObjectiveColumn
     return last !== undefined && !Number.isFinite(last.values[row]) && Number.isFinite(this.best.values[row])
   }
 
-  // kinds has the Kind of each trial. A trial of which no finite value was recorded diverged.
+  // kinds has the TrialKind of each trial. A trial of which no finite value was recorded diverged.
   get kinds(): Uint8Array {
-    if (this.ends) return this.ends
+    if (this.kindCache) return this.kindCache
     const out = new Uint8Array(this.rows)
     const [state, ended] = [this.column('state'), this.column('class')]
     const states = (state.texts ?? []).map((t) =>
-      t === 'running' ? Kind.running : t === 'finished' ? Kind.finished : isOver(t) ? Kind.failed : Kind.none,
+      t === 'running'
+        ? TrialKind.running
+        : t === 'finished'
+          ? TrialKind.finished
+          : hasEnded(t)
+            ? TrialKind.failed
+            : TrialKind.none,
     )
     const classes = (ended.texts ?? []).map((t) =>
-      t === 'stopped' ? Kind.stopped : t === 'diverged' ? Kind.diverged : Kind.finished,
+      t === 'stopped' ? TrialKind.stopped : t === 'diverged' ? TrialKind.diverged : TrialKind.finished,
     )
-    const [last, best, steps] = [this.last?.values, this.best.values, this.lastStep?.values]
+    const [last, best, steps] = [this.lastObjectiveColumn?.values, this.best.values, this.lastStep?.values]
     for (let r = 0; r < this.rows; r++) {
-      let kind: number = states[state.values[r]!] ?? Kind.none
-      const how = classes[ended.values[r]!] ?? Kind.finished
-      if (kind === Kind.finished ? how !== Kind.finished : kind === Kind.failed && how === Kind.diverged) kind = how
+      let kind: number = states[state.values[r]!] ?? TrialKind.none
+      const how = classes[ended.values[r]!] ?? TrialKind.finished
       if (
-        kind <= Kind.stopped &&
+        kind === TrialKind.finished
+          ? how !== TrialKind.finished
+          : kind === TrialKind.failed && how === TrialKind.diverged
+      )
+        kind = how
+      if (
+        kind <= TrialKind.stopped &&
         last &&
         last[r]! - last[r]! !== 0 &&
         (best[r]! - best[r]! === 0 || (steps && steps[r]! >= 0))
       )
-        kind = Kind.diverged
+        kind = TrialKind.diverged
       out[r] = kind
     }
     const budget = this.budget?.values
     if (budget) {
-      const full = out.reduce((most, kind, r) => (kind === Kind.finished && budget[r]! > most ? budget[r]! : most), 0)
+      const full = out.reduce(
+        (most, kind, r) => (kind === TrialKind.finished && budget[r]! > most ? budget[r]! : most),
+        0,
+      )
       out.forEach((kind, r) => {
-        if (kind === Kind.finished && budget[r]! < full) out[r] = Kind.short
+        if (kind === TrialKind.finished && budget[r]! < full) out[r] = TrialKind.short
       })
     }
-    return (this.ends = out)
+    return (this.kindCache = out)
   }
 
-  // counts has the number of trials of each Kind.
-  get counts(): number[] {
-    const out = Object.values(Kind).map(() => 0)
+  // countsByKind has the number of trials of each TrialKind.
+  get countsByKind(): number[] {
+    const out = Object.values(TrialKind).map(() => 0)
     for (const kind of this.kinds) out[kind]!++
     return out
   }
@@ -309,23 +341,23 @@ export class Model {
     return this.columns.find((c) => c.of === 'last_step')
   }
 
-  // longest is the last step of the objective in any trial.
-  get longest(): number {
-    return extent(this.lastStep?.values ?? [], this.rows)[1]
+  // maxStep is the last step of the objective in any trial.
+  get maxStep(): number {
+    return finiteExtent(this.lastStep?.values ?? [], this.rows)[1]
   }
 
-  // alike reports whether all finished trials have the same result to the last digit, though their parameters differ.
-  // Then no trial is the best.
-  get alike(): boolean {
-    const results = this.last ? [this.best, this.last] : [this.best]
-    const settings = this.parameters.filter((c) => c.label !== 'seed')
+  // hasIdenticalResults reports whether all finished trials have the same result to the last digit, though their
+  // parameters differ. Then no trial is the best.
+  get hasIdenticalResults(): boolean {
+    const results = this.lastObjectiveColumn ? [this.best, this.lastObjectiveColumn] : [this.best]
+    const parameters = this.parameters.filter((c) => c.label !== 'seed')
     let first = -1
     let varied = false
     for (let r = 0; r < this.rows; r++) {
       if (this.state(r) !== 'finished') continue
       if (first < 0) first = r
       else if (results.some((c) => c.values[r] !== c.values[first])) return false
-      else varied ||= settings.some((c) => !Object.is(c.values[r], c.values[first]))
+      else varied ||= parameters.some((c) => !Object.is(c.values[r], c.values[first]))
     }
     return varied
   }
@@ -334,42 +366,47 @@ export class Model {
     return this.columns.filter((c) => c.of === 'parameter')
   }
 
-  // budget is the parameter that a multi-fidelity search raises, such as the epochs. It measures progress, and is no hyperparameter.
+  // budget is the parameter that a multi-fidelity search raises, such as the epochs. It measures progress, and is no
+  // hyperparameter.
   get budget(): Column | undefined {
     return this.parameters.find((c) => this.declaration(c)?.role === 'budget')
   }
 
-  // averaged has the sources of noise, such as seeds and folds.
-  get averaged(): Column[] {
+  // averagedParameters has the sources of noise, such as seeds and folds.
+  get averagedParameters(): Column[] {
     return this.parameters.filter(
       (c) => (this.declaration(c)?.role ?? (c.label === 'seed' ? 'average' : 'tune')) === 'average',
     )
   }
 
-  // configuring has the parameters that distinguish configurations, as the coordinator declares them.
-  get configuring(): Column[] {
-    const { averaged, budget } = this
-    return this.parameters.filter((c) => !averaged.includes(c) && c !== budget && !this.declaration(c)?.output)
-  }
-
-  // dividing has the separate and compared parameters, whose values each have their own winner.
-  get dividing(): Column[] {
-    return this.parameters.filter((c) => ['separate', 'compare'].includes(this.declaration(c)?.role ?? ''))
-  }
-
-  // tuned has the parameters that identify a configuration. A derived one may follow the budget, and adds nothing.
-  get tuned(): Column[] {
-    const { averaged, budget } = this
+  // configurationParameters has the parameters that distinguish configurations, as the coordinator declares them.
+  get configurationParameters(): Column[] {
+    const { averagedParameters, budget } = this
     return this.parameters.filter(
-      (c) => !averaged.includes(c) && c !== budget && !(budget && this.declaration(c)?.distribution === 'derived'),
+      (c) => !averagedParameters.includes(c) && c !== budget && !this.declaration(c)?.output,
     )
   }
 
-  // repeated reports whether several configurations each run with the same few seeds.
-  get repeated(): boolean {
+  // partitionParameters has the separate and compared parameters, whose values each have their own winner.
+  get partitionParameters(): Column[] {
+    return this.parameters.filter((c) => ['separate', 'compare'].includes(this.declaration(c)?.role ?? ''))
+  }
+
+  // tunedParameters has the parameters that identify a configuration. A derived one may follow the budget, and adds
+  // nothing.
+  get tunedParameters(): Column[] {
+    const { averagedParameters, budget } = this
+    return this.parameters.filter(
+      (c) =>
+        !averagedParameters.includes(c) && c !== budget && !(budget && this.declaration(c)?.distribution === 'derived'),
+    )
+  }
+
+  // hasRepeatedSeeds reports whether several configurations each run with the same few seeds.
+  get hasRepeatedSeeds(): boolean {
     return (
-      this.tuned.length > 0 &&
-      this.averaged.some(
+      this.tunedParameters.length > 0 &&
+      this.averagedParameters.some(
         (c) =>
           c.values.subarray(0, this.rows).every((v) => v === v) &&
           2 * new Set(c.values.subarray(0, this.rows)).size <= this.rows,
@@ -377,10 +414,13 @@ export class Model {
     )
   }
 
-  // axes has the parameters that are worth an axis. The budget is not, nor is a seed that was drawn at random.
-  get axes(): Column[] {
+  // axisParameters has the parameters that are worth an axis. The budget is not, nor is a seed that was drawn at
+  // random.
+  get axisParameters(): Column[] {
     const { parameters: all, budget } = this
-    return all.length > 1 ? all.filter((c) => c !== budget && (c.label !== 'seed' || distinct(c, this.rows))) : all
+    return all.length > 1
+      ? all.filter((c) => c !== budget && (c.label !== 'seed' || discreteValues(c, this.rows)))
+      : all
   }
 
   // metrics has the objective, and then the other measured metrics by relevance.
@@ -389,7 +429,7 @@ export class Model {
     const order = [
       this.objective,
       ...this.relevant,
-      ...important(
+      ...sortByRelevance(
         list.map((c) => c.label),
         this.objective,
       ),
@@ -400,41 +440,42 @@ export class Model {
   // singleValued reports whether each trial has one value of the only objective, so that its curves would be dots.
   get singleValued(): boolean {
     return (
-      this.last?.kind === 'score' &&
+      this.lastObjectiveColumn?.kind === 'score' &&
       this.rows > 2 &&
       !this.budget &&
       !this.multiObjective &&
-      this.dividing.length === 0 &&
-      this.counts[Kind.stopped] === 0
+      this.partitionParameters.length === 0 &&
+      this.countsByKind[TrialKind.stopped] === 0
     )
   }
 
-  // limits has the metric constraints that each trial breaks, as a text; undefined if the sweep has no limits.
-  get limits(): Column | undefined {
+  // violationsColumn has the metric constraints that each trial breaks, as a string; undefined if the sweep has no
+  // constraints.
+  get violationsColumn(): Column | undefined {
     const c = this.byName.get('breaks')
     return c?.of === 'trial' ? c : undefined // a parameter may have the name
   }
 
-  // breaks names the limits that a trial breaks; empty if it keeps them.
-  breaks(row: number): string {
-    const c = this.limits
+  // violatedConstraints names the metric constraints that a trial violates; empty if it meets them.
+  violatedConstraints(row: number): string {
+    const c = this.violationsColumn
     return c?.texts?.[c.values[row]!] ?? ''
   }
 
-  // marked has the tags or the notes of the trials; undefined if no trial has any.
-  marked(name: 'tags' | 'note'): Column | undefined {
+  // annotationColumn has the tags or the notes of the trials; undefined if no trial has any.
+  annotationColumn(name: 'tags' | 'note'): Column | undefined {
     const c = this.byName.get(name)
     return c?.of === 'trial' ? c : undefined // a parameter may have the name
   }
 
   tags(row: number): string[] {
-    const c = this.marked('tags')
+    const c = this.annotationColumn('tags')
     return (c?.texts?.[c.values[row]!] ?? '').split(' ').filter(Boolean)
   }
 
-  // tag shows other tags of a trial, once they are recorded. The first tag of a sweep makes the column.
-  readonly tag = (index: number, tags: string[]): void => {
-    let c = this.marked('tags')
+  // setTags shows the new tags of a trial, once they are recorded. The first tag of a sweep makes the column.
+  readonly setTags = (index: number, tags: string[]): void => {
+    let c = this.annotationColumn('tags')
     if (!c) {
       if (this.byName.has('tags')) return
       c = {
@@ -448,75 +489,81 @@ export class Model {
       this.byName.set(c.name, c)
       this.names.push(c.name)
     }
-    c.values[this.row(index)] = place(c, tags.join(' '))
-    this.tell('data')
+    c.values[this.rowOfTrial(index)] = encodeColumnValue(c, tags.join(' '))
+    this.notify('data')
   }
 
   // failed has a 1 for each trial that failed or was cancelled.
   get failed(): Uint8Array {
-    if (this.fails) return this.fails
+    if (this.failedCache) return this.failedCache
     const out = new Uint8Array(this.rows)
     const { texts = [], values } = this.column('state')
     const bad = texts.map((t) => Number(t === 'failed' || t === 'cancelled'))
     if (bad.includes(1)) for (let r = 0; r < this.rows; r++) out[r] = bad[values[r]!] ?? 0
-    return (this.fails = out)
+    return (this.failedCache = out)
   }
 
-  // barred has a 1 for each trial that is never among the best, whatever its value: it failed, diverged, or breaks a metric constraint.
-  get barred(): Uint8Array {
-    if (this.bars) return this.bars
-    const [best, last, limited] = [this.best.values, this.last?.values, this.limits !== undefined] // once, not for each of a million trials
-    return (this.bars = this.failed.map(
+  // ineligible has a 1 for each trial that is never among the best, whatever its value: it failed, diverged, or breaks
+  // a metric constraint.
+  get ineligible(): Uint8Array {
+    if (this.ineligibleCache) return this.ineligibleCache
+    // Looked up once, not for each of a million trials.
+    const [best, last, limited] = [
+      this.best.values,
+      this.lastObjectiveColumn?.values,
+      this.violationsColumn !== undefined,
+    ]
+    return (this.ineligibleCache = this.failed.map(
       (bad, row) =>
         bad ||
         Number(
           (last && last[row]! - last[row]! !== 0 && best[row]! - best[row]! === 0) ||
-            (limited && this.breaks(row) !== ''),
+            (limited && this.violatedConstraints(row) !== ''),
         ),
     ))
   }
 
-  // rampOf is the color scale of a column, or of the objective. That of the objective begins where a twentieth of the trials is worse,
-  // or at their fence: otherwise a few very bad trials would make all others look alike.
-  rampOf(by?: Column): Ramp {
-    const c = by ?? this.best
+  // colorRampOf is the color scale of a column, or of the objective. That of the objective begins where a twentieth of
+  // the trials is worse, or at the outlier threshold: otherwise a few very bad trials would make all others look alike.
+  colorRampOf(column?: Column): ColorRamp {
+    const c = column ?? this.best
     const v = c.values
-    let [from, to] = extent(v, this.rows)
+    let [from, to] = finiteExtent(v, this.rows)
     let beyond = false
-    if (!by) {
-      const { barred } = this
-      const good = this.order().filter((r) => v[r]! - v[r]! === 0 && barred[r] === 0)
+    if (!column) {
+      const { ineligible } = this
+      const good = this.sortAllRows().filter((r) => v[r]! - v[r]! === 0 && ineligible[r] === 0)
       from = v[good[Math.ceil(good.length * 0.95) - 1]!]!
       to = v[good[0]!]!
-      const limit = fence(Float64Array.from(good, (r) => v[r]!))
+      const limit = outlierThreshold(Float64Array.from(good, (r) => v[r]!))
       if (limit !== undefined && Math.abs(limit - to) < Math.abs(from - to)) from = limit
       beyond = from !== v[good[good.length - 1]!]
     }
-    const log = from > 0 && to > 0 && (c.log ?? (Math.max(from / to, to / from) >= 10 && isGeometric(v, this.rows)))
-    const on = (x: number) => (log ? Math.log(x) : x)
-    const [low, width] = [on(from), on(to) - on(from)]
-    return { from, to, beyond, at: (x) => (width === 0 ? 1 : Math.min(1, Math.max(0, (on(x) - low) / width))) }
+    const log = from > 0 && to > 0 && (c.log ?? (Math.max(from / to, to / from) >= 10 && suitsLogScale(v, this.rows)))
+    const transform = (x: number) => (log ? Math.log(x) : x)
+    const [low, width] = [transform(from), transform(to) - transform(from)]
+    return { from, to, beyond, at: (x) => (width === 0 ? 1 : Math.min(1, Math.max(0, (transform(x) - low) / width))) }
   }
 
-  // shade has the place of each row on the color scale, from 0 to 1; -1 if the trial has no value or is barred.
+  // shade has the position of each row on the color scale, from 0 to 1; -1 if the trial has no value or is ineligible.
   get shade(): Float32Array {
-    if (this.shades) return this.shades
+    if (this.shadeCache) return this.shadeCache
     const out = new Float32Array(this.rows).fill(-1)
-    const by = this.byName.get(this.color)
-    if (!by && this.objective === '') return (this.shades = out.fill(0.6)) // no trial is better than another
-    if (by?.texts) {
-      const last = Math.max(1, by.texts.length - 1)
-      for (let r = 0; r < this.rows; r++) if (by.values[r]! >= 0) out[r] = by.values[r]! / last
-      return (this.shades = out)
+    const column = this.byName.get(this.color)
+    if (!column && this.objective === '') return (this.shadeCache = out.fill(0.6)) // no trial is better than another
+    if (column?.texts) {
+      const last = Math.max(1, column.texts.length - 1)
+      for (let r = 0; r < this.rows; r++) if (column.values[r]! >= 0) out[r] = column.values[r]! / last
+      return (this.shadeCache = out)
     }
-    const v = (by ?? this.best).values
-    const left = by ? new Uint8Array(this.rows) : this.barred
+    const v = (column ?? this.best).values
+    const left = column ? new Uint8Array(this.rows) : this.ineligible
     if (this.color !== byRank) {
-      const { at } = this.rampOf(by)
+      const { at } = this.colorRampOf(column)
       for (let r = 0; r < this.rows; r++) if (v[r]! - v[r]! === 0 && left[r] === 0) out[r] = at(v[r]!)
-      return (this.shades = out)
+      return (this.shadeCache = out)
     }
-    const sorted = this.order()
+    const sorted = this.sortAllRows()
     let last = -1
     for (let r = 0; r < this.rows; r++) if (v[r]! - v[r]! === 0 && left[r] === 0) last++
     let before = NaN
@@ -530,28 +577,28 @@ export class Model {
       before = now
       i++
     }
-    return (this.shades = out)
+    return (this.shadeCache = out)
   }
 
-  // having leaves out the trials of sweeps in which no trial has the metric.
-  having(metric: string, trials: number[]): number[] {
-    const places = this.places
+  // trialsOfSweepsWithMetric leaves out the trials of sweeps in which no trial has the metric.
+  trialsOfSweepsWithMetric(metric: string, trials: number[]): number[] {
+    const places = this.sweepPositions
     if (!places) return trials
     const known = new Set<number>()
     for (const c of this.columns) {
       if (c.label === metric && (c.of === 'metric' || c.of === 'best'))
         for (let r = 0; r < this.rows; r++) if (c.values[r] === c.values[r]) known.add(places[r]!)
     }
-    return trials.filter((t) => known.has(places[this.row(t)]!))
+    return trials.filter((t) => known.has(places[this.rowOfTrial(t)]!))
   }
 
-  // index is the number of a trial on this page.
-  index(row: number): number {
+  // trialNumber is the number of a trial on this page.
+  trialNumber(row: number): number {
     const i = this.column('index').values[row]!
-    return this.places ? numberOf(this.places[row]!, i) : i
+    return this.sweepPositions ? encodeTrialNumber(this.sweepPositions[row]!, i) : i
   }
 
-  row(index: number): number {
+  rowOfTrial(index: number): number {
     return this.rowOf ? (this.rowOf.get(index) ?? -1) : index < this.rows ? index : -1
   }
 
@@ -560,125 +607,130 @@ export class Model {
     return c.texts?.[c.values[row]!] ?? ''
   }
 
-  text(c: Column, row: number): string {
-    return this.format(c, c.values[row]!)
+  formatCell(column: Column, row: number): string {
+    return this.format(column, column.values[row]!)
   }
 
-  format(c: Column, v: number): string {
-    return c.texts ? (textsOf(c)![v] ?? '–') : this.formatOf(c)(v)
+  format(column: Column, v: number): string {
+    return column.texts ? (categoryLabels(column)![v] ?? '–') : this.formatterOf(column)(v)
   }
 
-  // formatOf is the format of a column's numbers. Choices are written as in the sweep file, and results with as many digits as tell the
-  // best ten trials apart.
-  private formatOf(c: Column): (v: number) => string {
-    let format = this.formats.get(c)
+  // formatterOf is the format of a column's numbers. Choices are written as in the sweep file, and results with as many
+  // digits as tell the best ten trials apart.
+  private formatterOf(column: Column): (v: number) => string {
+    let format = this.formats.get(column)
     if (format) return format
-    if (c.choices) format = (v) => number(v, 6)
+    if (column.choices) format = (v) => formatNumber(v, 6)
     else {
-      const shown = times(c.values, c.factor)
+      const shown = multiplyAll(column.values, column.factor)
       const text =
-        c.of === 'metric' || c.of === 'best'
-          ? telling(
+        column.of === 'metric' || column.of === 'best'
+          ? distinguishingFormatter(
               shown,
-              Array.from(this.order().subarray(0, 10), (row) => shown[row]!),
+              Array.from(this.sortAllRows().subarray(0, 10), (row) => shown[row]!),
               this.rows,
             )
-          : alike(shown, this.rows)
-      format = (v) => text(v * (c.factor ?? 1))
+          : uniformFormatter(shown, this.rows)
+      format = (v) => text(v * (column.factor ?? 1))
     }
-    this.formats.set(c, format)
+    this.formats.set(column, format)
     return format
   }
 
-  // order returns all rows, sorted by a column. Without a column, the best trials are first and barred trials last.
-  private order(by?: Column, down = false): Int32Array {
-    const key = by ? `${down} ${by.name}` : ''
+  // sortAllRows returns all rows, sorted by a column. Without a column, the best trials are first and ineligible trials
+  // last.
+  private sortAllRows(column?: Column, descending = false): Int32Array {
+    const key = column ? `${descending} ${column.name}` : ''
     let rows = this.orders.get(key)
     if (!rows) {
-      rows = by
-        ? orderOf(by.values, this.rows, down)
+      rows = column
+        ? sortedIndices(column.values, this.rows, descending)
         : this.objective === ''
           ? Int32Array.from({ length: this.rows }, (_, i) => i)
-          : this.barredLast(orderOf(this.best.values, this.rows, this.maximize))
+          : this.moveIneligibleLast(sortedIndices(this.best.values, this.rows, this.maximize))
       this.orders.set(key, rows)
     }
     return rows
   }
 
-  private barredLast(rows: Int32Array): Int32Array {
-    const barred = this.barred
-    if (!barred.includes(1)) return rows
+  private moveIneligibleLast(rows: Int32Array): Int32Array {
+    const ineligible = this.ineligible
+    if (!ineligible.includes(1)) return rows
     const out = new Int32Array(rows.length)
     let n = 0
-    for (const bad of [0, 1]) for (const row of rows) if (barred[row] === bad) out[n++] = row
+    for (const bad of [0, 1]) for (const row of rows) if (ineligible[row] === bad) out[n++] = row
     return out
   }
 
-  // ranked returns the rows that pass, sorted by a column. Without a column, the best trials are first.
-  ranked(by?: Column, down = false): Int32Array {
-    const key = by ? `${down} ${by.name}` : ''
+  // sortedRows returns the rows that pass, sorted by a column. Without a column, the best trials are first.
+  sortedRows(column?: Column, descending = false): Int32Array {
+    const key = column ? `${descending} ${column.name}` : ''
     const old = this.rankings.get(key)
     if (old?.version === this.version) return old.rows
-    const rows = new Int32Array(this.passing)
+    const rows = new Int32Array(this.shownCount)
     let n = 0
-    for (const row of this.order(by, down)) if (this.mask[row]) rows[n++] = row
+    for (const row of this.sortAllRows(column, descending)) if (this.mask[row]) rows[n++] = row
     this.rankings.set(key, { version: this.version, rows })
     return rows
   }
 
-  // preview applies an expression at once if the page can evaluate it, and reports whether it could.
-  preview(where: string): boolean {
-    this.wanted = where
-    const found = where.trim() === '' ? null : compared(where, this.byName, this.rows)
+  // tryFilterLocally applies an expression immediately if the page can evaluate it, and reports whether it could.
+  tryFilterLocally(where: string): boolean {
+    this.latestFilter = where
+    const found = where.trim() === '' ? null : evaluateFilter(where, this.byName, this.rows)
     if (!found && where.trim() !== '') return false
-    this.pass(found)
+    this.setMatches(found)
     return true
   }
 
-  // match lets the coordinator evaluate an expression, and applies the result. If the expression is wrong, the error says why.
-  async match(where: string): Promise<void> {
-    if (where.trim() === '') return this.pass(null)
-    const { header, data } = await numbers<{ rows: number }>(sweepPath(this.sweep) + '/match' + query({ where }))
-    if (where !== this.wanted) return // the user has typed more in the meantime
+  // filterOnServer lets the coordinator evaluate an expression, and applies the result. If the expression is wrong, the
+  // error says why.
+  async filterOnServer(where: string): Promise<void> {
+    if (where.trim() === '') return this.setMatches(null)
+    const { header, data } = await getBinaryColumns<{ rows: number }>(
+      sweepApiPath(this.sweep) + '/match' + queryString({ where }),
+    )
+    if (where !== this.latestFilter) return // the user has typed more in the meantime
     const found = new Uint8Array(this.rows)
     for (let i = 0; i < header.rows; i++)
-      found[this.row(this.places ? numberOf(data[header.rows + i]!, data[i]!) : data[i]!)] = 1
-    this.pass(found)
+      found[this.rowOfTrial(this.sweepPositions ? encodeTrialNumber(data[header.rows + i]!, data[i]!) : data[i]!)] = 1
+    this.setMatches(found)
   }
 
-  private pass(found: Uint8Array | null): void {
+  private setMatches(matches: Uint8Array | null): void {
     const old = this.matched
-    if (old === found || (old?.length === found?.length && old?.every((v, i) => v === found![i]))) return
-    this.matched = found
+    if (old === matches || (old?.length === matches?.length && old?.every((v, i) => v === matches![i]))) return
+    this.matched = matches
     this.refilter()
   }
 
-  brush(name: string, range: Range | null): void {
+  setBrush(name: string, range: Range | null): void {
     if (range) this.brushes.set(name, range)
     else this.brushes.delete(name)
     this.refilter()
   }
 
   private refilter(): void {
-    this.sift()
-    this.tell('filter')
+    this.updateShownRows()
+    this.notify('filter')
   }
 
-  private sift(): void {
+  private updateShownRows(): void {
     if (this.mask.length < this.rows) this.mask = new Uint8Array(this.rows)
     const mask = this.mask
     mask.fill(this.matched ? 0 : 1, 0, this.rows)
-    if (this.matched) mask.set(this.matched.subarray(0, this.rows)) // newer rows do not pass until the coordinator has evaluated them
+    // Newer rows do not pass until the coordinator has evaluated them.
+    if (this.matched) mask.set(this.matched.subarray(0, this.rows))
     for (const [name, { low, high }] of this.brushes) {
       const v = this.byName.get(name)?.values
       if (!v) continue
       for (let i = 0; i < this.rows; i++) if (!(v[i]! >= low && v[i]! <= high)) mask[i] = 0
     }
-    if (this.whole)
+    if (this.hidesStopped)
       this.kinds.forEach((kind, i) => {
-        if (kind === Kind.stopped) mask[i] = 0
+        if (kind === TrialKind.stopped) mask[i] = 0
       })
-    for (const t of this.hidden) if (this.row(t) >= 0) mask[this.row(t)] = 0
+    for (const t of this.hidden) if (this.rowOfTrial(t) >= 0) mask[this.rowOfTrial(t)] = 0
     let passing = 0
     for (let i = 0; i < this.rows; i++) passing += mask[i]!
     this.shown = new Int32Array(passing)
@@ -695,63 +747,65 @@ export class Model {
     this.refilter()
   }
 
-  // compareAt lets the views compare all trials at the last step that all have reached, or again by their best values.
-  async compareAt(same: boolean): Promise<void> {
-    if (same === (this.level !== null)) return
+  // compareAtCommonStep lets the views compare all trials at the last step that all have reached, or again by their
+  // best values.
+  async compareAtCommonStep(enabled: boolean): Promise<void> {
+    if (enabled === (this.commonStepColumn !== null)) return
     const steps = this.lastStep?.values.subarray(0, this.rows).filter((v) => v >= 0)
-    if (same && !steps?.length) return
-    if (this.level) {
-      this.columns.splice(this.columns.indexOf(this.level), 1)
-      this.byName.delete(this.level.name)
-      this.brush(this.level.name, null)
-      this.level = null
+    if (enabled && !steps?.length) return
+    if (this.commonStepColumn) {
+      this.columns.splice(this.columns.indexOf(this.commonStepColumn), 1)
+      this.byName.delete(this.commonStepColumn.name)
+      this.setBrush(this.commonStepColumn.name, null)
+      this.commonStepColumn = null
     }
-    if (same) {
-      const { header, data } = await numbers<Header>(
-        `${sweepPath(this.sweep)}/columns${query({ step: Math.min(...steps!) })}`,
+    if (enabled) {
+      const { header, data } = await getBinaryColumns<ColumnsHeader>(
+        `${sweepApiPath(this.sweep)}/columns${queryString({ step: Math.min(...steps!) })}`,
       )
       const c: Column = {
         ...header.columns[0]!,
-        label: `${called(this.objective)} at ${stepName()} ${Math.min(...steps!)}`,
-        factor: factorOf(this.objective),
+        label: `${labelOf(this.objective)} at ${stepName()} ${Math.min(...steps!)}`,
+        factor: displayFactorOf(this.objective),
         values: data,
         goal: this.maximize ? 'maximize' : 'minimize',
         worst: this.maximize ? 'low' : 'high',
       }
-      if (header.rows !== this.rows) return // the sweep goes on
-      this.columns.push((this.level = c))
+      if (header.rows !== this.rows) return // the sweep is still running
+      this.columns.push((this.commonStepColumn = c))
       this.byName.set(c.name, c)
     }
-    this.tell('data')
+    this.notify('data')
   }
 
-  // leaveStopped says whether the views leave out trials that were stopped early.
-  leaveStopped(out: boolean): void {
-    if (out === this.whole) return
-    this.whole = out
+  // setHideStopped says whether the views leave out trials that were stopped early.
+  setHideStopped(hide: boolean): void {
+    if (hide === this.hidesStopped) return
+    this.hidesStopped = hide
     this.refilter()
   }
 
-  // expression returns the whole filter, with its brushes and the hidden trials, in the language of the command line.
-  expression(where: string): string {
+  // fullFilterExpression returns the whole filter, with its brushes and the hidden trials, in the language of the
+  // command line.
+  fullFilterExpression(where: string): string {
     const parts = where.trim()
-      ? [this.brushes.size + this.hidden.size + Number(this.whole) ? `(${where.trim()})` : where.trim()]
+      ? [this.brushes.size + this.hidden.size + Number(this.hidesStopped) ? `(${where.trim()})` : where.trim()]
       : []
-    if (this.whole) parts.push('not (class == "stopped")')
-    for (const [name, range] of this.brushes) parts.push(this.rangeText(name, range))
+    if (this.hidesStopped) parts.push('not (class == "stopped")')
+    for (const [name, range] of this.brushes) parts.push(this.rangeExpression(name, range))
     const hidden = new Map<string, number[]>()
     for (const t of this.hidden) {
-      const { sweep, index } = trialOf(this.sweep, t)
+      const { sweep, index } = decodeTrialNumber(this.sweep, t)
       hidden.set(sweep, [...(hidden.get(sweep) ?? []), index])
     }
     for (const [sweep, list] of hidden)
       parts.push(
-        `not (${isJoint(this.sweep) ? `sweep == ${JSON.stringify(sweep)} && ` : ''}index in [${list.join(', ')}])`,
+        `not (${isMultiSweep(this.sweep) ? `sweep == ${JSON.stringify(sweep)} && ` : ''}index in [${list.join(', ')}])`,
       )
     return parts.join(' && ')
   }
 
-  rangeText(name: string, { low, high }: Range): string {
+  rangeExpression(name: string, { low, high }: Range): string {
     const c = this.column(name)
     if (c.texts) {
       const texts = c.texts.filter((_, i) => i >= low && i <= high)
@@ -763,55 +817,55 @@ export class Model {
       return empty.length > 1 ? `(${empty.join(' || ')})` : empty.join()
     }
     // Rounding must not leave out the trials at the ends.
-    const least = (v = Number(low.toPrecision(6))) => (v <= low ? v : low)
-    const most = (v = Number(high.toPrecision(6))) => (v >= high ? v : high)
+    const roundedLow = (v = Number(low.toPrecision(6))) => (v <= low ? v : low)
+    const roundedHigh = (v = Number(high.toPrecision(6))) => (v >= high ? v : high)
     if (low === high) return `${name} == ${low}`
-    if (low === -Infinity) return `${name} <= ${most()}`
-    if (high === Infinity) return `${name} >= ${least()}`
-    return `${name} >= ${least()} && ${name} <= ${most()}`
+    if (low === -Infinity) return `${name} <= ${roundedHigh()}`
+    if (high === Infinity) return `${name} >= ${roundedLow()}`
+    return `${name} >= ${roundedLow()} && ${name} <= ${roundedHigh()}`
   }
 
   colorBy(name: string): void {
     if (name === this.color) return
     this.color = name
-    this.shades = null
-    this.tell('filter')
+    this.shadeCache = null
+    this.notify('filter')
   }
 
   setHover(row: number): void {
     if (row === this.hover) return
     this.hover = row
-    this.tell('hover')
+    this.notify('hover')
   }
 
-  toggle(row: number): void {
-    const index = this.index(row)
+  toggleSelection(row: number): void {
+    const index = this.trialNumber(row)
     if (!this.selected.delete(index)) this.selected.add(index)
-    this.tell('select')
+    this.notify('select')
   }
 
   select(indices: number[]): void {
     this.selected = new Set(indices)
-    this.tell('select')
+    this.notify('select')
   }
 
-  // update replaces or adds rows. It returns false if a row has a metric without a column, or ended with values that only the coordinator
-  // knows. Then the columns have to be loaded again.
-  update(rows: Row[]): boolean {
+  // upsertRows replaces or adds rows. It returns false if a row has a metric without a column, or ended with values
+  // that only the coordinator knows. Then the columns have to be loaded again.
+  upsertRows(rows: TrialRow[]): boolean {
     if (rows.length === 0) return true
-    let whole = this.columns.length > 0
-    for (const r of rows) whole = this.put(r) && whole
-    this.ends = null
-    this.sift()
-    this.tell('data')
-    return whole
+    let complete = this.columns.length > 0
+    for (const r of rows) complete = this.upsertRow(r) && complete
+    this.kindCache = null
+    this.updateShownRows()
+    this.notify('data')
+    return complete
   }
 
-  private put(r: Row): boolean {
-    let at = this.row(r.index)
+  private upsertRow(r: TrialRow): boolean {
+    let at = this.rowOfTrial(r.index)
     if (at < 0) {
       at = this.rows++
-      if (!this.rowOf && at !== r.index) this.rowOf = this.numbered()
+      if (!this.rowOf && at !== r.index) this.rowOf = this.buildRowIndex()
       this.rowOf?.set(r.index, at)
       for (const c of this.columns) {
         if (c.values.length >= this.rows) continue
@@ -820,39 +874,39 @@ export class Model {
         c.values = longer
       }
     }
-    const params = new Map(flat(r.params))
-    let whole = true
+    const params = new Map(flattenParameters(r.params))
+    let complete = true
     const trial: Record<string, unknown> = { ...r }
     for (const c of this.columns) {
       let v: unknown
       if (c.of === 'parameter') v = params.get(c.label)
-      else if (c.of === 'metric') v = known(r.metrics[c.label])
-      else if (c.of === 'best') v = known(r.best[c.label])
+      else if (c.of === 'metric') v = parseOptionalNumber(r.metrics[c.label])
+      else if (c.of === 'best') v = parseOptionalNumber(r.best[c.label])
       else if (c.of === 'at_best') {
-        whole &&= !isOver(r.state) || !(c.label in r.metrics) // only the coordinator knows the value
+        complete &&= !hasEnded(r.state) || !(c.label in r.metrics) // only the coordinator knows the value
         continue
-      } else if (c === this.limits) v = (r.breaks ?? []).join(', ')
+      } else if (c === this.violationsColumn) v = (r.breaks ?? []).join(', ')
       else if (c.of === 'last_step' || c.of === 'start') v = r[c.of]
       else if (c.name in trial) v = trial[c.name]
       else continue
-      c.values[at] = place(c, v)
+      c.values[at] = encodeColumnValue(c, v)
     }
-    return whole && Object.keys(r.metrics).every((m) => this.columns.some((c) => c.of === 'metric' && c.label === m))
+    return complete && Object.keys(r.metrics).every((m) => this.columns.some((c) => c.of === 'metric' && c.label === m))
   }
 
-  // ended counts the trials that have ended. If the coordinator has another count, the page has missed an update.
-  ended(): number {
+  // countEnded counts the trials that have ended. If the coordinator has another count, the page has missed an update.
+  countEnded(): number {
     const c = this.column('state')
-    const over = (c.texts ?? []).map((t) => Number(isOver(t)))
+    const isEnded = (c.texts ?? []).map((t) => Number(hasEnded(t)))
     let n = 0
-    for (let i = 0; i < this.rows; i++) n += over[c.values[i]!] ?? 0
+    for (let i = 0; i < this.rows; i++) n += isEnded[c.values[i]!] ?? 0
     return n
   }
 }
 
-// configurationsOf numbers the configurations of the trials.
-const configurationsOf = once((_: Column, rows: number, m): Int32Array => {
-  const others = (m as Model).configuring
+// configurationIdsByRow numbers the configurations of the trials.
+const configurationIdsByRow = memoizePerColumn((_: Column, rows: number, m): Int32Array => {
+  const others = (m as SweepModel).configurationParameters
   const known = new Map<string, number>()
   return Int32Array.from({ length: rows }, (_, r) => {
     const key = others.map((p) => p.values[r]).join()
@@ -861,23 +915,24 @@ const configurationsOf = once((_: Column, rows: number, m): Int32Array => {
   })
 })
 
-// seedsOf returns how many of the trials that count have the configuration of a trial.
-export function seedsOf(model: Model, counts: (row: number) => boolean): (row: number) => number {
-  const seed = model.averaged[0]
+// seedCountLookup returns how many of the trials that count have the configuration of a trial.
+export function seedCountLookup(model: SweepModel, isCounted: (row: number) => boolean): (row: number) => number {
+  const seed = model.averagedParameters[0]
   if (!seed) return () => 1
-  const settings = configurationsOf(model, seed)
+  const configurationIds = configurationIdsByRow(model, seed)
   const seeds = new Int32Array(model.rows)
-  for (const r of model.shown) if (counts(r)) seeds[settings[r]!]!++
-  return (row) => seeds[settings[row]!]!
+  for (const r of model.shown) if (isCounted(r)) seeds[configurationIds[r]!]!++
+  return (row) => seeds[configurationIds[row]!]!
 }
 
-const known = (v: Num | undefined): number | undefined => (v === undefined ? undefined : plainNumber(v))
+const parseOptionalNumber = (v: JsonNumber | undefined): number | undefined =>
+  v === undefined ? undefined : parseJsonNumber(v)
 
-// place converts a value to the number that a column stores.
-function place(c: Column, v: unknown): number {
-  if (v === undefined || (v === null && !(c.texts && c.of === 'parameter'))) return NaN
-  if (!c.texts) return typeof v === 'number' ? v : NaN
+// encodeColumnValue converts a value to the number that a column stores.
+function encodeColumnValue(column: Column, v: unknown): number {
+  if (v === undefined || (v === null && !(column.texts && column.of === 'parameter'))) return NaN
+  if (!column.texts) return typeof v === 'number' ? v : NaN
   const text = typeof v === 'string' ? v : JSON.stringify(v)
-  const i = c.texts.indexOf(text)
-  return i >= 0 ? i : c.texts.push(text) - 1
+  const i = column.texts.indexOf(text)
+  return i >= 0 ? i : column.texts.push(text) - 1
 }

@@ -1,21 +1,31 @@
-// Parallel coordinates: an axis for each parameter and each objective, and a line for each trial. Dragging along an axis
-// filters the trials whose lines cross the axis there.
+// Parallel coordinates: an axis for each parameter and each objective, and a line for each trial. Dragging along an
+// axis filters the trials whose lines cross the axis there.
 
 import { useMemo, useRef } from 'preact/hooks'
 import { trialName } from './api'
 import { colors } from './colors'
-import { type Column, byImportance, nameOf } from './column'
-import { Density, pictureOf, weigh } from './density'
-import { type Drag, Figure, bubble, cut, cutName, font, letter, told } from './figure'
-import { plural, whole } from './format'
-import { type Model } from './model'
-import { backToFront, layersOf, painterOf } from './paint'
+import { type Column, sortByImportance, columnTitle } from './column'
+import { DensityGrid, renderDensityLayers, trialWeight } from './density'
+import {
+  type Drag,
+  Figure,
+  drawTooltip,
+  truncateMiddle,
+  truncateStart,
+  cssFont,
+  characterWidth,
+  formatTooltipLine,
+} from './figure'
+import { formatCount, formatInteger } from './format'
+import { type SweepModel } from './model'
+import { sortBackToFront, splitIntoColorLayers, rowColorLookup } from './paint'
 import { type Pen } from './pen'
-import { type Placed, between, extent, once, placed } from './scale'
+import { type AxisPositions, valueRangeBetween, finiteExtent, memoizePerColumn, axisPositionsOf } from './scale'
 
-// An axis is a band, and the names of its values are inside. Lines end at its left edge and go on at its right edge, so that they cross
-// no text. A trial without a value passes through a box below the band, because any place in the band would suggest a value.
-interface Axis extends Placed {
+// An axis is a band, and the names of its values are inside. Lines end at its left edge and continue at its right edge,
+// so that they cross no text. A trial without a value passes through a box below the band, because any place in the
+// band would suggest a value.
+interface Axis extends AxisPositions {
   column: Column
   x: number
   end: number
@@ -26,53 +36,55 @@ interface Axis extends Placed {
 const top = 34
 const bandHeight = 222
 const missing = { at: -0.12, text: 'n/a', height: 18 } // the box for trials without a value
-const most = () => (innerWidth < 600 ? 4 : 12) // axes that fit beside each other
-const fewLines = 1200 // up to this many trials are drawn as lines, more as a density
-const wide = 3 // width of a cell of the density in pixels; the height is one pixel
+const maxAxes = () => (innerWidth < 600 ? 4 : 12) // axes that fit beside each other
+const maxLines = 1200 // up to this many trials are drawn as lines, more as a density
+const cellWidth = 3 // width of a cell of the density in pixels; the height is one pixel
 
-const y = (at: number) => top + bandHeight * (1 - at)
-const placeAt = (py: number) => 1 - (py - top) / bandHeight
-const placeOf = (a: Axis, row: number) => (Number.isFinite(a.at[row]) ? a.at[row]! : missing.at)
-const isIncomplete = once((c, _rows, m) => !placed(m, c).at.every(Number.isFinite))
+const positionToY = (at: number) => top + bandHeight * (1 - at)
+const yToPosition = (py: number) => 1 - (py - top) / bandHeight
+const positionOnAxis = (axis: Axis, row: number) => (Number.isFinite(axis.at[row]) ? axis.at[row]! : missing.at)
+const hasMissingValues = memoizePerColumn((c, _rows, m) => !axisPositionsOf(m, c).at.every(Number.isFinite))
 
-// onlyValue is the value of a column that has no other, such as an option that an extension added.
-const onlyValue = once((c, rows) => {
-  const [low, high] = extent(c.values, rows)
+// constantValueOf is the value of a column that has no other, such as an option that an extension added.
+const constantValueOf = memoizePerColumn((c, rows) => {
+  const [low, high] = finiteExtent(c.values, rows)
   return low === high && !c.texts ? low : undefined
 })
 
 // parallelAxes omits seeds, which explain nothing.
-export const parallelAxes = (model: Model): Column[] => model.axes.filter((c) => !model.averaged.includes(c))
+export const parallelAxes = (model: SweepModel): Column[] =>
+  model.axisParameters.filter((c) => !model.averagedParameters.includes(c))
 
-export function Parallel({ model, important }: { model: Model; important: string[] }) {
+export function ParallelCoordinates({ model, importanceOrder }: { model: SweepModel; importanceOrder: string[] }) {
   const shown = useRef<Axis[]>([])
 
-  const fitting = () => Math.max(1, most() - model.objectives.length)
+  const maxParameterAxes = () => Math.max(1, maxAxes() - model.objectives.length)
   // The most important parameter is beside the objective, where its effect can be seen.
-  const columnsOf = () => [
-    ...byImportance(parallelAxes(model), important).slice(0, fitting()).reverse(),
+  const shownColumns = () => [
+    ...sortByImportance(parallelAxes(model), importanceOrder).slice(0, maxParameterAxes()).reverse(),
     ...model.objectives,
   ]
 
-  const axesOf = (width: number): Axis[] => {
-    const columns = columnsOf()
-    const letters = Math.max(4, Math.floor(width / columns.length / 2 / letter)) // of a value's name: at most half of the width is for names
+  const layOutAxes = (width: number): Axis[] => {
+    const columns = shownColumns()
+    // The maximum length of a value's name. At most half of the width is for names.
+    const letters = Math.max(4, Math.floor(width / columns.length / 2 / characterWidth))
     const list = columns.map((column) => {
-      const place = placed(model, column)
-      const only = onlyValue(model, column)
+      const place = axisPositionsOf(model, column)
+      const only = constantValueOf(model, column)
       const marks =
         only === undefined
           ? place.scale.ticks(Math.floor(bandHeight / 28))
           : [{ at: place.scale.at(only), text: model.format(column, only) }]
-      const ticks = marks.map((t) => ({ ...t, text: column.texts ? cut(t.text, letters) : t.text }))
-      const incomplete = isIncomplete(model, column)
+      const ticks = marks.map((t) => ({ ...t, text: column.texts ? truncateMiddle(t.text, letters) : t.text }))
+      const incomplete = hasMissingValues(model, column)
       if (incomplete) ticks.push(missing)
       return {
         ...place,
         column,
         incomplete,
         ticks,
-        wide: Math.max(2, ...ticks.map((t) => t.text.length)) * letter + 12,
+        wide: Math.max(2, ...ticks.map((t) => t.text.length)) * characterWidth + 12,
       }
     })
     const room = (width - list.reduce((sum, a) => sum + a.wide, 0)) / (list.length - 1)
@@ -86,82 +98,89 @@ export function Parallel({ model, important }: { model: Model; important: string
 
   const paint = useMemo(
     () => (pen: Pen, width: number) => {
-      const axes = axesOf(width)
+      const axes = layOutAxes(width)
       shown.current = axes
-      const lines = model.passing
-      if (lines <= fewLines) {
-        const rows = backToFront(model, model.shown)
-        const color = painterOf(model)
+      const lines = model.shownCount
+      if (lines <= maxLines) {
+        const rows = sortBackToFront(model, model.shown)
+        const color = rowColorLookup(model)
         pen.lineWidth = lines > 200 ? 1 : 1.4
         pen.globalAlpha = lines > 400 ? 0.5 : lines > 60 ? 0.75 : 1
         for (const row of rows) {
           pen.strokeStyle = color(row)
-          path(pen, axes, row)
+          drawTrialLine(pen, axes, row)
         }
         pen.globalAlpha = 1
       } else {
-        const picture = pictureOf(layersOf(model, model.shown), (rows) => crowd(model, rows, axes, width))
-        pen.drawImage(picture, 0, top, picture.width * wide, picture.height)
+        const image = renderDensityLayers(splitIntoColorLayers(model, model.shown), (rows) =>
+          buildLineDensity(model, rows, axes, width),
+        )
+        pen.drawImage(image, 0, top, image.width * cellWidth, image.height)
       }
-      pen.font = font()
+      pen.font = cssFont()
       // Titles that do not fit beside each other alternate between two rows.
-      const titleLetters = (i: number, rows: number) => {
+      const maxTitleLength = (i: number, rows: number) => {
         const outer = i === 0 || i === axes.length - 1
-        return Math.floor(((outer ? (rows + 0.6) / 2 : rows) * width) / axes.length / letter) - 1
+        return Math.floor(((outer ? (rows + 0.6) / 2 : rows) * width) / axes.length / characterWidth) - 1
       }
-      const staggered = axes.some((a, i) => nameOf(a.column).length > titleLetters(i, 1))
+      const staggered = axes.some((a, i) => columnTitle(a.column).length > maxTitleLength(i, 1))
       axes.forEach((a, i) => {
         const last = i === axes.length - 1
         const middle = (a.x + a.end) / 2
         pen.fillStyle = colors.faint
         pen.globalAlpha = 0.6
         pen.fillRect(a.x, top, a.end - a.x, bandHeight)
-        if (a.incomplete) pen.fillRect(a.x, y(missing.at) - missing.height / 2, a.end - a.x, missing.height)
+        if (a.incomplete) pen.fillRect(a.x, positionToY(missing.at) - missing.height / 2, a.end - a.x, missing.height)
         pen.globalAlpha = 1
         pen.textBaseline = 'top'
         pen.textAlign = i === 0 ? 'left' : last ? 'right' : 'center'
         pen.fillStyle = colors.ink
-        pen.font = font(12, a.column.of !== 'parameter')
+        pen.font = cssFont(12, a.column.of !== 'parameter')
         const titleTop = staggered ? 1 + 14 * (i % 2) : 8
         pen.fillText(
-          cutName(nameOf(a.column), titleLetters(i, staggered ? 2 : 1)),
+          truncateStart(columnTitle(a.column), maxTitleLength(i, staggered ? 2 : 1)),
           i === 0 ? a.x : last ? a.end : middle,
           titleTop,
         )
-        pen.font = font()
+        pen.font = cssFont()
         pen.textAlign = 'center'
         pen.textBaseline = 'middle'
         pen.fillStyle = colors.quiet
-        for (const t of a.ticks) pen.fillText(t.text, middle, y(t.at))
+        for (const t of a.ticks) pen.fillText(t.text, middle, positionToY(t.at))
         const brush = model.brushes.get(a.column.name)
         if (brush) {
-          const [low, high] = brushPlaces(a, brush.low, brush.high)
+          const [low, high] = brushPositions(a, brush.low, brush.high)
           pen.strokeStyle = colors.accent
           pen.fillStyle = colors.accent
           pen.globalAlpha = 0.18
-          pen.fillRect(a.x, y(high), a.end - a.x, y(low) - y(high))
+          pen.fillRect(a.x, positionToY(high), a.end - a.x, positionToY(low) - positionToY(high))
           pen.globalAlpha = 1
-          pen.strokeRect(a.x + 0.5, Math.round(y(high)) + 0.5, a.end - a.x - 1, Math.round(y(low) - y(high)))
+          pen.strokeRect(
+            a.x + 0.5,
+            Math.round(positionToY(high)) + 0.5,
+            a.end - a.x - 1,
+            Math.round(positionToY(low) - positionToY(high)),
+          )
         }
       })
     },
-    [model, important.join()],
+    [model, importanceOrder.join()],
   )
 
-  const path = (pen: Pen, axes: Axis[], row: number) => {
+  const drawTrialLine = (pen: Pen, axes: Axis[], row: number) => {
     pen.beginPath()
     for (let i = 1; i < axes.length; i++) {
       const [from, to] = [axes[i - 1]!, axes[i]!]
-      pen.moveTo(from.end, y(placeOf(from, row)))
-      pen.lineTo(to.x, y(placeOf(to, row)))
+      pen.moveTo(from.end, positionToY(positionOnAxis(from, row)))
+      pen.lineTo(to.x, positionToY(positionOnAxis(to, row)))
     }
     pen.stroke()
   }
 
-  const over = (pen: Pen, width: number, _height: number, drag: Drag | null) => {
+  const drawOverlay = (pen: Pen, width: number, _height: number, drag: Drag | null) => {
     const axes = shown.current
     if (drag) {
-      const a = nearest(drag.x0)
+      const a = nearestAxis(drag.x0)
       if (!a) return
       pen.fillStyle = colors.accent
       pen.globalAlpha = 0.25
@@ -169,103 +188,106 @@ export function Parallel({ model, important }: { model: Model; important: string
       pen.globalAlpha = 1
       return
     }
-    for (const row of [...[...model.selected].map((i) => model.row(i)), model.hover]) {
+    for (const row of [...[...model.selected].map((i) => model.rowOfTrial(i)), model.hover]) {
       if (row < 0) continue
       pen.strokeStyle = colors.paper
       pen.lineWidth = 5
-      path(pen, axes, row)
+      drawTrialLine(pen, axes, row)
       pen.strokeStyle = colors.accent
       pen.lineWidth = 2.2
-      path(pen, axes, row)
+      drawTrialLine(pen, axes, row)
     }
     const last = axes[axes.length - 1]
     if (model.hover >= 0 && last)
-      bubble(pen, width, last.x, y(placeOf(last, model.hover)), [
-        trialName(model.sweep, model.index(model.hover)),
-        told(nameOf(last.column), model.text(last.column, model.hover)),
+      drawTooltip(pen, width, last.x, positionToY(positionOnAxis(last, model.hover)), [
+        trialName(model.sweep, model.trialNumber(model.hover)),
+        formatTooltipLine(columnTitle(last.column), model.formatCell(last.column, model.hover)),
       ])
   }
 
-  const nearest = (x: number): Axis | undefined => {
+  const nearestAxis = (x: number): Axis | undefined => {
     const axes = shown.current
-    const away = (a: Axis) => Math.abs((a.x + a.end) / 2 - x)
-    return [...axes].sort((a, b) => away(a) - away(b))[0]
+    const distance = (axis: Axis) => Math.abs((axis.x + axis.end) / 2 - x)
+    return [...axes].sort((a, b) => distance(a) - distance(b))[0]
   }
 
-  // move finds the line under the pointer, between the two axes beside it.
-  const move = (px: number, py: number) => {
+  // onMove finds the line under the pointer, between the two axes beside it.
+  const onMove = (px: number, py: number) => {
     const axes = shown.current
     const i = Math.max(0, Math.min(axes.length - 2, axes.filter((a) => a.x <= px).length - 1))
     const [a, b] = [axes[i], axes[i + 1]]
     if (!a || !b) return
     const part = Math.min(1, Math.max(0, (px - a.end) / (b.x - a.end)))
-    const wanted = placeAt(py)
+    const wanted = yToPosition(py)
     let best = 8 / bandHeight
     let row = -1
     for (const r of model.shown) {
-      const away = Math.abs(placeOf(a, r) * (1 - part) + placeOf(b, r) * part - wanted)
-      if (away < best) {
-        best = away
+      const distance = Math.abs(positionOnAxis(a, r) * (1 - part) + positionOnAxis(b, r) * part - wanted)
+      if (distance < best) {
+        best = distance
         row = r
       }
     }
     model.setHover(row)
   }
 
-  const drop = (d: Drag) => {
-    const a = nearest(d.x0)
-    const belowBand = Math.min(d.y0, d.y1) > y(0)
+  const onDragEnd = (d: Drag) => {
+    const a = nearestAxis(d.x0)
+    const belowBand = Math.min(d.y0, d.y1) > positionToY(0)
     if (!a || belowBand) return
-    model.brush(a.column.name, between(a.scale, placeAt(d.y0), placeAt(d.y1)))
+    model.setBrush(a.column.name, valueRangeBetween(a.scale, yToPosition(d.y0), yToPosition(d.y1)))
   }
 
-  const left = parallelAxes(model).length - fitting()
+  const left = parallelAxes(model).length - maxParameterAxes()
   return (
     <Figure
       wide
       title="Parallel coordinates"
       name={`${model.sweep}-parallel`}
-      label={`${plural(model.passing, 'trial')} over ${model.parameters.map((p) => p.label).join(', ')}`}
-      height={Math.ceil(y(missing.at) + missing.height / 2)}
+      label={`${formatCount(model.shownCount, 'trial')} over ${model.parameters.map((p) => p.label).join(', ')}`}
+      height={Math.ceil(positionToY(missing.at) + missing.height / 2)}
       model={model}
       draw={paint}
-      over={over}
-      move={move}
-      leave={() => model.setHover(-1)}
-      click={(x, y) => {
-        const a = nearest(x)
-        if (a && x >= a.x && x <= a.end && model.brushes.has(a.column.name)) model.brush(a.column.name, null)
+      drawOverlay={drawOverlay}
+      onMove={onMove}
+      onLeave={() => model.setHover(-1)}
+      onClick={(x, y) => {
+        const a = nearestAxis(x)
+        if (a && x >= a.x && x <= a.end && model.brushes.has(a.column.name)) model.setBrush(a.column.name, null)
         else {
-          move(x, y)
-          if (model.hover >= 0) model.toggle(model.hover)
+          onMove(x, y)
+          if (model.hover >= 0) model.toggleSelection(model.hover)
         }
       }}
-      drop={drop}
+      onDragEnd={onDragEnd}
       note={
         'Drag along an axis to filter. Click the range to remove it.' +
-        (columnsOf().some((c) => isIncomplete(model, c)) ? ` Trials without a value are at ${missing.text}.` : '') +
-        (model.passing > fewLines
-          ? ` All ${whole(model.passing)} trials are drawn. Denser areas have stronger colors.`
+        (shownColumns().some((c) => hasMissingValues(model, c))
+          ? ` Trials without a value are at ${missing.text}.`
           : '') +
-        (left > 0 ? ` Not shown: ${plural(left, 'less important parameter')}.` : '')
+        (model.shownCount > maxLines
+          ? ` All ${formatInteger(model.shownCount)} trials are drawn. Denser areas have stronger colors.`
+          : '') +
+        (left > 0 ? ` Not shown: ${formatCount(left, 'less important parameter')}.` : '')
       }
     />
   )
 }
 
-function brushPlaces(a: Axis, low: number, high: number): [number, number] {
-  if (a.scale.texts) {
-    const half = 0.5 / a.scale.texts.length
-    return [a.scale.at(low) - half, a.scale.at(high) + half]
+function brushPositions(axis: Axis, low: number, high: number): [number, number] {
+  if (axis.scale.texts) {
+    const half = 0.5 / axis.scale.texts.length
+    return [axis.scale.at(low) - half, axis.scale.at(high) + half]
   }
-  return [low === -Infinity ? 0 : a.scale.at(low), high === Infinity ? 1 : a.scale.at(high)]
+  return [low === -Infinity ? 0 : axis.scale.at(low), high === Infinity ? 1 : axis.scale.at(high)]
 }
 
 const levels = 83 // different heights in a density, from the top of a band to the box below it
 
-// levelOf returns the height of each trial on an axis, as a level. Trials without a value have the last level.
-const levelOf = once((c, rows, m) => {
-  const { at } = placed(m, c)
+// heightLevelsByRow returns the height of each trial on an axis, as a level. Trials without a value have the last
+// level.
+const heightLevelsByRow = memoizePerColumn((c, rows, m) => {
+  const { at } = axisPositionsOf(m, c)
   const bandLevels = (levels - 1) / (1 - missing.at)
   const out = new Int8Array(rows)
   for (let r = 0; r < rows; r++)
@@ -273,20 +295,20 @@ const levelOf = once((c, rows, m) => {
   return out
 })
 
-// crowd draws the lines of thousands of trials as a density. Between two axes, a line depends only on its two levels. So trials
-// with the same two levels are added up first, and drawn as one line.
-function crowd(model: Model, rows: Int32Array, axes: Axis[], width: number): Density {
-  const d = new Density(Math.ceil(width / wide), Math.ceil(y(missing.at) - top))
+// buildLineDensity draws the lines of thousands of trials as a density. Between two axes, a line depends only on its
+// two levels. So trials with the same two levels are added up first, and drawn as one line.
+function buildLineDensity(model: SweepModel, rows: Int32Array, axes: Axis[], width: number): DensityGrid {
+  const d = new DensityGrid(Math.ceil(width / cellWidth), Math.ceil(positionToY(missing.at) - top))
   const { shade } = model
   const weights = new Float64Array(levels * levels)
   const scale = (d.height - 1) / (levels - 1)
   for (let i = 0; i + 1 < axes.length; i++) {
-    const [a, b] = [levelOf(model, axes[i]!.column), levelOf(model, axes[i + 1]!.column)]
+    const [a, b] = [heightLevelsByRow(model, axes[i]!.column), heightLevelsByRow(model, axes[i + 1]!.column)]
     weights.fill(0)
-    for (const r of rows) weights[a[r]! * levels + b[r]!]! += weigh(shade[r]!)
-    const [x0, x1] = [Math.floor(axes[i]!.end / wide), Math.floor(axes[i + 1]!.x / wide)]
+    for (const r of rows) weights[a[r]! * levels + b[r]!]! += trialWeight(shade[r]!)
+    const [x0, x1] = [Math.floor(axes[i]!.end / cellWidth), Math.floor(axes[i + 1]!.x / cellWidth)]
     for (let k = 0; k < weights.length; k++)
-      if (weights[k]) d.line(x0, x1, Math.floor(k / levels) * scale, (k % levels) * scale, weights[k]!)
+      if (weights[k]) d.addLine(x0, x1, Math.floor(k / levels) * scale, (k % levels) * scale, weights[k]!)
   }
   return d
 }

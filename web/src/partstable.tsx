@@ -1,14 +1,14 @@
 // The summary of a sweep with separate or compared parameters: the best configuration for each of their values.
 
 import { type ComponentChildren } from 'preact'
-import { type PartRow, type PartsTable, trialPath, isMeasured } from './api'
-import { telling, within } from './format'
-import { called } from './labels'
+import { type PartRow, type PartsTable, trialPagePath, isMeasured } from './api'
+import { distinguishingFormatter, formatInterval } from './format'
+import { labelOf } from './labels'
 import { Link } from './link'
-import { fewOthers } from './others'
-import { Prose } from './prose'
+import { initialOtherMetrics } from './othermetrics'
+import { TextWithCode } from './textwithcode'
 
-export function Parts({
+export function PartWinnersTable({
   sweep,
   table,
   metric,
@@ -22,14 +22,14 @@ export function Parts({
   children: ComponentChildren
 }) {
   const [compared, separate] = [table.compared.length > 0, table.separate.length > 0]
-  const single = telling(table.rows.map((r) => r.mean ?? NaN))
-  const estimate = (value: number | null, ci: number | null) =>
-    value === null ? '–' : ci === null ? single(value) : within(value, ci)
-  const heading = (names: string[]) => names.map((n) => called(n)).join(', ')
+  const formatMean = distinguishingFormatter(table.rows.map((r) => r.mean ?? NaN))
+  const formatEstimate = (value: number | null, ci: number | null) =>
+    value === null ? '–' : ci === null ? formatMean(value) : formatInterval(value, ci)
+  const heading = (names: string[]) => names.map((n) => labelOf(n)).join(', ')
   const remarks = (r: PartRow) => [...(r.caveats ?? []).map((c) => c.text), ...(r.notes ?? [])]
   const others = [
     ...new Map(table.rows.flatMap((r) => (r.others ?? []).filter(isMeasured).map((m) => [m.metric, m.label] as const))),
-  ].slice(0, fewOthers)
+  ].slice(0, initialOtherMetrics)
   const title = compared ? 'Comparison after tuning' : 'Best configurations'
   return (
     <section class="parts">
@@ -40,7 +40,7 @@ export function Parts({
             <tr>
               {separate && <th>{heading(table.separate)}</th>}
               {compared && <th>{heading(table.compared)}</th>}
-              <th>{called(metric)}</th>
+              <th>{labelOf(metric)}</th>
               {compared && (
                 <>
                   <th>difference</th>
@@ -59,10 +59,10 @@ export function Parts({
               <tr key={r.for} title={r.label} class={r.verdict === 'best' ? 'best' : ''}>
                 {separate && <td>{r.problem}</td>}
                 {compared && <td>{r.method}</td>}
-                <td class="number">{estimate(r.mean, r.ci)}</td>
+                <td class="number">{formatEstimate(r.mean, r.ci)}</td>
                 {compared && (
                   <>
-                    <td class="number">{r.verdict !== 'best' && estimate(r.difference, r.difference_ci)}</td>
+                    <td class="number">{r.verdict !== 'best' && formatEstimate(r.difference, r.difference_ci)}</td>
                     <td>{r.verdict}</td>
                   </>
                 )}
@@ -72,7 +72,9 @@ export function Parts({
                   </td>
                 ))}
                 <td>
-                  {r.best_trial !== undefined && <Link to={trialPath(sweep, r.best_trial)}>trial {r.best_trial}</Link>}
+                  {r.best_trial !== undefined && (
+                    <Link to={trialPagePath(sweep, r.best_trial)}>trial {r.best_trial}</Link>
+                  )}
                 </td>
                 <td class="configuration">
                   {r.configuration}
@@ -87,7 +89,7 @@ export function Parts({
       </div>
       {[table.caption, ...notes].map((note) => (
         <p key={note} class="quiet">
-          <Prose text={note} />
+          <TextWithCode text={note} />
         </p>
       ))}
       <p class="buttons">{children}</p>

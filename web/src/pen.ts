@@ -30,7 +30,7 @@ export type Pen = Pick<
   | 'setLineDash'
 > & { drawImage(image: HTMLCanvasElement | HTMLImageElement, x: number, y: number, w: number, h: number): void }
 
-interface Settings {
+interface PenState {
   fillStyle: string
   strokeStyle: string
   lineWidth: number
@@ -43,8 +43,8 @@ interface Settings {
   groups: number // open groups that restore has to close
 }
 
-const round = (v: number): string => String(Math.round(v * 100) / 100)
-const escape = (s: string): string =>
+const formatCoordinate = (v: number): string => String(Math.round(v * 100) / 100)
+const escapeXml = (s: string): string =>
   s.replace(/[&<>"]/g, (c) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' })[c]!)
 
 export class SvgPen {
@@ -60,7 +60,7 @@ export class SvgPen {
   private groups = 0
   private path = ''
   private out: string[] = []
-  private stack: Settings[] = []
+  private stack: PenState[] = []
   private clips = 0
 
   constructor(
@@ -72,38 +72,38 @@ export class SvgPen {
     this.path = ''
   }
   moveTo(x: number, y: number): void {
-    this.path += `M${round(x)} ${round(y)}`
+    this.path += `M${formatCoordinate(x)} ${formatCoordinate(y)}`
   }
   lineTo(x: number, y: number): void {
-    this.path += `${this.path ? 'L' : 'M'}${round(x)} ${round(y)}`
+    this.path += `${this.path ? 'L' : 'M'}${formatCoordinate(x)} ${formatCoordinate(y)}`
   }
   closePath(): void {
     this.path += 'Z'
   }
   rect(x: number, y: number, w: number, h: number): void {
-    this.path += `M${round(x)} ${round(y)}h${round(w)}v${round(h)}h${round(-w)}Z`
+    this.path += `M${formatCoordinate(x)} ${formatCoordinate(y)}h${formatCoordinate(w)}v${formatCoordinate(h)}h${formatCoordinate(-w)}Z`
   }
   // arc always draws a whole circle: the views need no other arcs.
   arc(x: number, y: number, r: number): void {
-    this.path += `M${round(x - r)} ${round(y)}a${round(r)} ${round(r)} 0 1 0 ${round(2 * r)} 0a${round(r)} ${round(r)} 0 1 0 ${round(-2 * r)} 0`
+    this.path += `M${formatCoordinate(x - r)} ${formatCoordinate(y)}a${formatCoordinate(r)} ${formatCoordinate(r)} 0 1 0 ${formatCoordinate(2 * r)} 0a${formatCoordinate(r)} ${formatCoordinate(r)} 0 1 0 ${formatCoordinate(-2 * r)} 0`
   }
   stroke(): void {
     const dash = this.dash.length ? ` stroke-dasharray="${this.dash.join(' ')}"` : ''
     this.add(
-      `<path d="${this.path}" fill="none" stroke="${this.strokeStyle}" stroke-width="${round(this.lineWidth)}" stroke-linejoin="${this.lineJoin}"${dash}${this.alpha()}/>`,
+      `<path d="${this.path}" fill="none" stroke="${this.strokeStyle}" stroke-width="${formatCoordinate(this.lineWidth)}" stroke-linejoin="${this.lineJoin}"${dash}${this.opacityAttribute()}/>`,
     )
   }
   fill(): void {
-    this.add(`<path d="${this.path}" fill="${this.fillStyle}"${this.alpha()}/>`)
+    this.add(`<path d="${this.path}" fill="${this.fillStyle}"${this.opacityAttribute()}/>`)
   }
   fillRect(x: number, y: number, w: number, h: number): void {
     this.add(
-      `<rect x="${round(x)}" y="${round(y)}" width="${round(w)}" height="${round(h)}" fill="${this.fillStyle}"${this.alpha()}/>`,
+      `<rect x="${formatCoordinate(x)}" y="${formatCoordinate(y)}" width="${formatCoordinate(w)}" height="${formatCoordinate(h)}" fill="${this.fillStyle}"${this.opacityAttribute()}/>`,
     )
   }
   strokeRect(x: number, y: number, w: number, h: number): void {
     this.add(
-      `<rect x="${round(x)}" y="${round(y)}" width="${round(w)}" height="${round(h)}" fill="none" stroke="${this.strokeStyle}" stroke-width="${round(this.lineWidth)}"${this.alpha()}/>`,
+      `<rect x="${formatCoordinate(x)}" y="${formatCoordinate(y)}" width="${formatCoordinate(w)}" height="${formatCoordinate(h)}" fill="none" stroke="${this.strokeStyle}" stroke-width="${formatCoordinate(this.lineWidth)}"${this.opacityAttribute()}/>`,
     )
   }
   fillText(text: string, x: number, y: number): void {
@@ -114,7 +114,7 @@ export class SvgPen {
     ]
     const weight = /\b(600|bold)\b/.test(this.font) ? ' font-weight="600"' : ''
     this.add(
-      `<text x="${round(x)}" y="${round(y + down * size)}" font-size="${size}"${weight} text-anchor="${anchor}" fill="${this.fillStyle}"${this.alpha()}>${escape(text)}</text>`,
+      `<text x="${formatCoordinate(x)}" y="${formatCoordinate(y + down * size)}" font-size="${size}"${weight} text-anchor="${anchor}" fill="${this.fillStyle}"${this.opacityAttribute()}>${escapeXml(text)}</text>`,
     )
   }
   drawImage(image: HTMLCanvasElement | HTMLImageElement, x: number, y: number, w: number, h: number): void {
@@ -127,7 +127,7 @@ export class SvgPen {
       source = copy.toDataURL()
     }
     this.add(
-      `<image x="${round(x)}" y="${round(y)}" width="${round(w)}" height="${round(h)}" preserveAspectRatio="none" href="${source}"/>`,
+      `<image x="${formatCoordinate(x)}" y="${formatCoordinate(y)}" width="${formatCoordinate(w)}" height="${formatCoordinate(h)}" preserveAspectRatio="none" href="${source}"/>`,
     )
   }
   setLineDash(dash: number[]): void {
@@ -155,22 +155,22 @@ export class SvgPen {
     Object.assign(this, this.stack.pop())
   }
   translate(x: number, y: number): void {
-    this.group(`transform="translate(${round(x)} ${round(y)})"`)
+    this.openGroup(`transform="translate(${formatCoordinate(x)} ${formatCoordinate(y)})"`)
   }
   rotate(angle: number): void {
-    this.group(`transform="rotate(${round((angle * 180) / Math.PI)})"`)
+    this.openGroup(`transform="rotate(${formatCoordinate((angle * 180) / Math.PI)})"`)
   }
   clip(): void {
     const id = `clip${this.clips++}`
     this.add(`<clipPath id="${id}"><path d="${this.path}"/></clipPath>`)
-    this.group(`clip-path="url(#${id})"`)
+    this.openGroup(`clip-path="url(#${id})"`)
   }
-  private group(attributes: string): void {
+  private openGroup(attributes: string): void {
     this.out.push(`<g ${attributes}>`)
     this.groups++
   }
-  private alpha(): string {
-    return this.globalAlpha === 1 ? '' : ` opacity="${round(this.globalAlpha)}"`
+  private opacityAttribute(): string {
+    return this.globalAlpha === 1 ? '' : ` opacity="${formatCoordinate(this.globalAlpha)}"`
   }
   private add(element: string): void {
     this.out.push(element)

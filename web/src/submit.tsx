@@ -1,11 +1,11 @@
-// The page for a new sweep: paste or drop a file, see its plan and its mistakes, and submit it.
+// The page for a new sweep: paste or drop a file, see its plan and its errors, and submit it.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Home, type Mistake, type Plan, type Sweep, get, post } from './api'
-import { flat, plural, value, whole } from './format'
-import { Page, Pairs, Problem } from './parts'
-import { Prose } from './prose'
-import { go } from './view'
+import { type Home, type SweepFileProblem, type Plan, type Sweep, getJson, postJson } from './api'
+import { flattenParameters, formatCount, formatValue, formatInteger } from './format'
+import { Page, NameValueList, ErrorMessage } from './components'
+import { TextWithCode } from './textwithcode'
+import { navigate } from './url'
 
 const example = `program: train.py
 method: grid
@@ -23,11 +23,11 @@ export function SubmitPage() {
   const [plan, setPlan] = useState<Plan | null>(null)
   const [error, setError] = useState('')
   const [busy, setBusy] = useState(false)
-  const [over, setOver] = useState(false)
+  const [draggingOver, setDraggingOver] = useState(false)
   const area = useRef<HTMLTextAreaElement>(null)
 
   useEffect(() => {
-    get<Home>('/api/home').then(
+    getJson<Home>('/api/home').then(
       (h) => setDir(h.work_dir),
       (e: Error) => setError(e.message),
     )
@@ -38,25 +38,25 @@ export function SubmitPage() {
       setPlan(null)
       return
     }
-    let late = false
+    let stale = false
     const timer = setTimeout(() => {
-      post<Plan>('/api/plan', { source, file, work_dir: dir }).then(
+      postJson<Plan>('/api/plan', { source, file, work_dir: dir }).then(
         (p) => {
-          if (!late) {
+          if (!stale) {
             setPlan(p)
             setError('')
           }
         },
-        (e: Error) => late || setError(e.message),
+        (e: Error) => stale || setError(e.message),
       )
     }, 250)
     return () => {
-      late = true
+      stale = true
       clearTimeout(timer)
     }
   }, [source, file, dir])
 
-  const take = async (f: File | undefined) => {
+  const loadFile = async (f: File | undefined) => {
     if (!f) return
     setFile(f.name)
     setSource(await f.text())
@@ -64,35 +64,35 @@ export function SubmitPage() {
   const submit = async () => {
     setBusy(true)
     try {
-      const s = await post<Sweep>('/api/sweeps', { source, file, name, work_dir: dir })
+      const s = await postJson<Sweep>('/api/sweeps', { source, file, name, work_dir: dir })
       sessionStorage.removeItem('sweep')
-      go(`/sweep/${encodeURIComponent(s.name)}`)
+      navigate(`/sweep/${encodeURIComponent(s.name)}`)
     } catch (e) {
       setError((e as Error).message)
     }
     setBusy(false)
   }
-  const show = (m: Mistake) => {
+  const selectInEditor = (problem: SweepFileProblem) => {
     const lines = source.split('\n')
-    const from = lines.slice(0, m.line - 1).reduce((n, l) => n + l.length + 1, 0)
+    const from = lines.slice(0, problem.line - 1).reduce((n, l) => n + l.length + 1, 0)
     area.current?.focus()
-    area.current?.setSelectionRange(from + m.column - 1, from + (lines[m.line - 1]?.length ?? 0))
+    area.current?.setSelectionRange(from + problem.column - 1, from + (lines[problem.line - 1]?.length ?? 0))
   }
-  const fine = plan && plan.mistakes.length === 0
+  const isValid = plan && plan.mistakes.length === 0
   return (
-    <Page path={[['new sweep', '/new']]}>
+    <Page breadcrumbs={[['new sweep', '/new']]}>
       <div class="submit">
         <section>
           <header class="head">
             <h1>New sweep</h1>
             <label class="button">
               Choose a file
-              <input type="file" accept=".yaml,.yml" onChange={(e) => void take(e.currentTarget.files?.[0])} />
+              <input type="file" accept=".yaml,.yml" onChange={(e) => void loadFile(e.currentTarget.files?.[0])} />
             </label>
           </header>
           <textarea
             ref={area}
-            class={over ? 'over' : ''}
+            class={draggingOver ? 'over' : ''}
             spellcheck={false}
             aria-label="Sweep file"
             placeholder={`Paste a sweep file or drop one here. For example:\n\n${example}`}
@@ -100,13 +100,13 @@ export function SubmitPage() {
             onInput={(e) => setSource(e.currentTarget.value)}
             onDragOver={(e) => {
               e.preventDefault()
-              setOver(true)
+              setDraggingOver(true)
             }}
-            onDragLeave={() => setOver(false)}
+            onDragLeave={() => setDraggingOver(false)}
             onDrop={(e) => {
               e.preventDefault()
-              setOver(false)
-              void take(e.dataTransfer?.files[0])
+              setDraggingOver(false)
+              void loadFile(e.dataTransfer?.files[0])
             }}
           />
           <div class="fields">
@@ -128,35 +128,35 @@ export function SubmitPage() {
         <section aria-live="polite">
           <h2>Plan</h2>
           {!plan && !error && <p class="quiet">The plan appears here as you type. Nothing runs before you submit.</p>}
-          {error && <Problem error={error} />}
-          {plan?.mistakes.map((m, i) => (
-            <Complaint key={i} mistake={m} show={show} />
+          {error && <ErrorMessage error={error} />}
+          {plan?.mistakes.map((problem, i) => (
+            <ProblemMessage key={i} problem={problem} onLocate={selectInEditor} />
           ))}
-          {plan?.warnings.map((m, i) => (
-            <Complaint key={i} mistake={m} show={show} warning />
+          {plan?.warnings.map((problem, i) => (
+            <ProblemMessage key={i} problem={problem} onLocate={selectInEditor} warning />
           ))}
-          {fine && (
+          {isValid && (
             <>
               <p class="headline">
-                <b>{plan.trials < 0 ? 'Unlimited' : `${plan.exact ? '' : 'about '}${whole(plan.trials)}`}</b>{' '}
+                <b>{plan.trials < 0 ? 'Unlimited' : `${plan.exact ? '' : 'about '}${formatInteger(plan.trials)}`}</b>{' '}
                 {plan.trials === 1 ? 'trial' : 'trials'}, {plan.method}
                 {plan.metric && `, ${plan.goal} ${plan.metric}`}
               </p>
               {plan.excluded > 0 && (
-                <p class="quiet">{plural(plan.excluded, 'configuration')} excluded by constraints.</p>
+                <p class="quiet">{formatCount(plan.excluded, 'configuration')} excluded by constraints.</p>
               )}
-              <Pairs list={plan.parameters.map((p) => [p.name, p.values])} />
+              <NameValueList list={plan.parameters.map((p) => [p.name, p.values])} />
               {plan.notes.map((n) => (
                 <p class="quiet" key={n}>
-                  <Prose text={n} />
+                  <TextWithCode text={n} />
                 </p>
               ))}
               <button class="main" disabled={busy} onClick={() => void submit()}>
-                Submit{plan.trials > 0 ? ` ${plural(plan.trials, 'trial')}` : ''}
+                Submit{plan.trials > 0 ? ` ${formatCount(plan.trials, 'trial')}` : ''}
               </button>
               <h2>First trials</h2>
               <div class="scroll">
-                <First plan={plan} />
+                <FirstTrialsTable plan={plan} />
               </div>
             </>
           )}
@@ -166,20 +166,28 @@ export function SubmitPage() {
   )
 }
 
-function Complaint({ mistake: m, show, warning }: { mistake: Mistake; show(m: Mistake): void; warning?: boolean }) {
+function ProblemMessage({
+  problem,
+  onLocate,
+  warning,
+}: {
+  problem: SweepFileProblem
+  onLocate(problem: SweepFileProblem): void
+  warning?: boolean
+}) {
   return (
     <p class={warning ? 'warning' : 'error'} role={warning ? 'status' : 'alert'}>
-      {m.line > 0 && (
-        <button class="quiet" onClick={() => show(m)}>
-          line {m.line}
+      {problem.line > 0 && (
+        <button class="quiet" onClick={() => onLocate(problem)}>
+          line {problem.line}
         </button>
       )}{' '}
-      <Prose text={m.message} />
+      <TextWithCode text={problem.message} />
     </p>
   )
 }
 
-function First({ plan }: { plan: Plan }) {
+function FirstTrialsTable({ plan }: { plan: Plan }) {
   const names = plan.parameters.filter((p) => p.varies || p.distribution === 'derived').map((p) => p.name)
   return (
     <table class="list">
@@ -193,12 +201,12 @@ function First({ plan }: { plan: Plan }) {
       </thead>
       <tbody>
         {plan.first.map((t) => {
-          const v = new Map(flat(t.params))
+          const v = new Map(flattenParameters(t.params))
           return (
             <tr key={t.index}>
               <td>{t.index}</td>
               {names.map((n) => (
-                <td key={n}>{value(v.get(n))}</td>
+                <td key={n}>{formatValue(v.get(n))}</td>
               ))}
             </tr>
           )

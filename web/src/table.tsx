@@ -1,100 +1,109 @@
 // The table of the trials. Only the visible rows are in the page, so large tables are fast.
 
 import { useMemo, useRef, useState } from 'preact/hooks'
-import { isJoint, post, query, sweepPath, trialPath } from './api'
-import { type Column, byImportance, nameOf } from './column'
-import { meant } from './comparisons'
-import { duration, plural, whole } from './format'
+import { isMultiSweep, postJson, queryString, sweepApiPath, trialPagePath } from './api'
+import { type Column, sortByImportance, columnTitle } from './column'
+import { normalizeFilter } from './expression'
+import { formatDuration, formatCount, formatInteger } from './format'
 import { Link } from './link'
-import { Star } from './marks'
-import { Kind, type Model } from './model'
-import { useChanges } from './parts'
-import { Rerun } from './rerun'
-import { rooted } from './root'
-import { useView } from './view'
+import { StarButton } from './tags'
+import { TrialKind, type SweepModel } from './model'
+import { useRerenderOnChange } from './components'
+import { RerunButton } from './rerun'
+import { withUrlPrefix } from './urlprefix'
+import { useUrlParam } from './url'
 
 const rowHeight = 25
-const ahead = 5 // extra rows above and below the visible rows
-const mostRows = 500_000 // browsers limit the height of an element
+const overscanRows = 5 // extra rows above and below the visible rows
+const maxRows = 500_000 // browsers limit the height of an element
 
-export function Table({ model, important, alive }: { model: Model; important: string[]; alive: boolean }) {
-  const [sort, setSort] = useView('sort', '')
+export function TrialTable({
+  model,
+  importanceOrder,
+  editable,
+}: {
+  model: SweepModel
+  importanceOrder: string[]
+  editable: boolean
+}) {
+  const [sort, setSort] = useUrlParam('sort', '')
   const box = useRef<HTMLDivElement>(null)
   const [top, setTop] = useState(0)
-  const [where] = useView('where', '')
+  const [where] = useUrlParam('where', '')
   const inside = useRef(new Set<'pointer' | 'focus'>())
   const [, redraw] = useState(0)
   const from = useRef(-1) // the row that was clicked last: a click with shift selects all trials from there
 
-  useChanges(model, ['data', 'filter', 'hover', 'select'])
+  useRerenderOnChange(model, ['data', 'filter', 'hover', 'select'])
 
   const csvColumns = useMemo(() => {
     const best = model.best
     const failed = model.column('error')
-    const limits = model.limits
-    const marks = (['tags', 'note'] as const)
-      .map((name) => model.marked(name))
+    const violations = model.violationsColumn
+    const annotations = (['tags', 'note'] as const)
+      .map((name) => model.annotationColumn(name))
       .filter((c) => c?.texts?.some(Boolean)) as Column[]
     const hidden = new Set(['index', 'state', 'attempts', 'worker', 'duration_s', 'class', 'error'])
     const rest = model.columns.filter((c) => !hidden.has(c.name) && c !== best && c.of !== 'best')
-    const last = model.judged ? model.metrics.find((m) => m.label === best.label) : undefined
+    const last = model.isRankable ? model.metrics.find((m) => m.label === best.label) : undefined
     const parameters = rest.filter((c) => c.of === 'parameter')
-    const metrics = model.metrics.filter((c) => c !== last && !(model.judged && c === best))
+    const metrics = model.metrics.filter((c) => c !== last && !(model.isRankable && c === best))
     const tail = ['duration_s', 'worker', 'attempts']
       .map((n) => model.column(n))
-      .filter((c) => c.name !== 'attempts' || many(c, model.rows))
-    const outcome = [model.column('state'), ...(model.judged ? [best] : [])]
+      .filter((c) => c.name !== 'attempts' || hasValueAboveOne(c, model.rows))
+    const outcome = [model.column('state'), ...(model.isRankable ? [best] : [])]
     if (innerWidth < 600) outcome.reverse() // the result must be visible without scrolling
     return [
       model.column('index'),
       ...outcome,
       ...parameters,
       ...metrics,
-      ...marks,
+      ...annotations,
       ...tail,
-      ...(limits?.texts?.some(Boolean) ? [limits] : []),
+      ...(violations?.texts?.some(Boolean) ? [violations] : []),
       ...(failed.texts?.some(Boolean) ? [failed] : []),
     ]
   }, [model, model.dataVersion])
   // The important parameters are visible without scrolling. Like the rows, the columns do not move away from a click.
-  const parameterOrder = useRef(important)
-  if (inside.current.size === 0) parameterOrder.current = important
-  const parameters = byImportance(
+  const parameterOrder = useRef(importanceOrder)
+  if (inside.current.size === 0) parameterOrder.current = importanceOrder
+  const parameters = sortByImportance(
     csvColumns.filter((c) => c.of === 'parameter'),
     parameterOrder.current,
   )
   // The metric of a violated constraint explains the ranking, so it stands beside the result.
-  const violationWords = model.limits?.texts?.flatMap((text) => text.split(/[\s,()<>=!"]+/)) ?? []
+  const violationWords = model.violationsColumn?.texts?.flatMap((text) => text.split(/[\s,()<>=!"]+/)) ?? []
   const constrained = csvColumns.filter((c) => c.of === 'metric' && violationWords.includes(c.label))
-  const leading = csvColumns.slice(0, model.judged ? 3 : 2) // the index, the state and the result
+  const leading = csvColumns.slice(0, model.isRankable ? 3 : 2) // the index, the state and the result
   const columns = [...new Set([...leading, ...constrained, ...parameters, ...csvColumns])]
 
   const key = sort.replace(/^-/, '')
   const by = columns.find((c) => c.name === key)
-  const [all, changed] = useOrder(
+  const [all, applyLatestOrder] = useFrozenRowOrder(
     model,
-    model.ranked(by, sort.startsWith('-')),
-    `${sort} ${model.expression(where)}`,
+    model.sortedRows(by, sort.startsWith('-')),
+    `${sort} ${model.fullFilterExpression(where)}`,
     inside.current.size > 0,
   )
-  const enter = (what: 'pointer' | 'focus') => () => {
-    inside.current.add(what)
+  const enterHandler = (source: 'pointer' | 'focus') => () => {
+    inside.current.add(source)
   }
-  const leave = (what: 'pointer' | 'focus') => () => {
-    if (inside.current.delete(what) && inside.current.size === 0) redraw((n) => n + 1)
+  const leaveHandler = (source: 'pointer' | 'focus') => () => {
+    if (inside.current.delete(source) && inside.current.size === 0) redraw((n) => n + 1)
   }
-  const rows = all.subarray(0, mostRows)
+  const rows = all.subarray(0, maxRows)
 
   const widths = useMemo(
-    () => columns.map((c) => widthOf(model, c)),
+    () => columns.map((c) => columnWidthInCharacters(model, c)),
     [columns.map((c) => c.name).join(), model.rows >> 6],
   )
-  const first = Math.max(0, Math.floor(top / rowHeight) - ahead)
-  const shown = [...rows.subarray(first, first + 18 + 2 * ahead)]
-  const order = (c: Column) => setSort(sort === c.name ? '-' + c.name : sort === '-' + c.name ? '' : c.name)
+  const first = Math.max(0, Math.floor(top / rowHeight) - overscanRows)
+  const shown = [...rows.subarray(first, first + 18 + 2 * overscanRows)]
+  const cycleSort = (column: Column) =>
+    setSort(sort === column.name ? '-' + column.name : sort === '-' + column.name ? '' : column.name)
 
   // The arrow keys move through the rows, Enter opens a trial and space selects it.
-  const keys = (e: KeyboardEvent) => {
+  const onKeyDown = (e: KeyboardEvent) => {
     const at = rows.indexOf(model.hover)
     const to = {
       ArrowDown: at + 1,
@@ -112,7 +121,7 @@ export function Table({ model, important, alive }: { model: Model; important: st
       if (y < b.scrollTop) b.scrollTop = y
       else if (y > b.scrollTop + b.clientHeight - 3 * rowHeight) b.scrollTop = y - b.clientHeight + 3 * rowHeight
     } else if (e.key === ' ' && at >= 0) {
-      model.toggle(rows[at]!)
+      model.toggleSelection(rows[at]!)
     } else if (e.key === 'Enter' && at >= 0) {
       box.current!.querySelector<HTMLAnchorElement>('tr.hover a')?.click()
     } else {
@@ -121,15 +130,15 @@ export function Table({ model, important, alive }: { model: Model; important: st
     e.preventDefault()
   }
 
-  const click = (e: MouseEvent, row: number) => {
+  const onRowClick = (e: MouseEvent, row: number) => {
     if (e.target instanceof HTMLAnchorElement) return
     const [a, b] = [rows.indexOf(from.current), rows.indexOf(row)]
     if (e.shiftKey && a >= 0)
       model.select([
         ...model.selected,
-        ...Array.from(rows.subarray(Math.min(a, b), Math.max(a, b) + 1), (r) => model.index(r)),
+        ...Array.from(rows.subarray(Math.min(a, b), Math.max(a, b) + 1), (r) => model.trialNumber(r)),
       ])
-    else model.toggle(row)
+    else model.toggleSelection(row)
     from.current = row
   }
 
@@ -138,29 +147,31 @@ export function Table({ model, important, alive }: { model: Model; important: st
       class="figure wide"
       id="trials"
       aria-label="Trials"
-      onPointerEnter={enter('pointer')}
-      onPointerLeave={leave('pointer')}
-      onFocusIn={enter('focus')}
-      onFocusOut={leave('focus')}
+      onPointerEnter={enterHandler('pointer')}
+      onPointerLeave={leaveHandler('pointer')}
+      onFocusIn={enterHandler('focus')}
+      onFocusOut={leaveHandler('focus')}
     >
       <header>
         <h2>Trials</h2>
         <span class="quiet">
-          {model.passing === model.rows ? whole(model.rows) : `${whole(model.passing)} of ${whole(model.rows)}`},{' '}
-          {by ? `by ${nameOf(by)}` : model.judged ? 'best first' : 'by index'}
+          {model.shownCount === model.rows
+            ? formatInteger(model.rows)
+            : `${formatInteger(model.shownCount)} of ${formatInteger(model.rows)}`}
+          , {by ? `by ${columnTitle(by)}` : model.isRankable ? 'best first' : 'by index'}
           {all.length > rows.length &&
-            `; only the first ${whole(rows.length)} are listed, use the filter to see others`}
+            `; only the first ${formatInteger(rows.length)} are listed, use the filter to see others`}
         </span>
-        {changed && (
-          <button class="quiet" onClick={changed}>
+        {applyLatestOrder && (
+          <button class="quiet" onClick={applyLatestOrder}>
             The order has changed: sort again
           </button>
         )}
         <a
           class="save"
           download={`${model.sweep}.csv`}
-          href={rooted(
-            `${sweepPath(model.sweep)}/trials${query({ format: 'csv', columns: csvColumns.map((c) => (c === model.best ? model.result : c).name).join(), where: model.expression(meant(where)), sort: by ? sort : '' })}`,
+          href={withUrlPrefix(
+            `${sweepApiPath(model.sweep)}/trials${queryString({ format: 'csv', columns: csvColumns.map((c) => (c === model.best ? model.result : c).name).join(), where: model.fullFilterExpression(normalizeFilter(where)), sort: by ? sort : '' })}`,
           )}
         >
           CSV
@@ -173,7 +184,7 @@ export function Table({ model, important, alive }: { model: Model; important: st
         role="region"
         aria-label="Trials, navigable with the arrow keys"
         onScroll={(e) => setTop(e.currentTarget.scrollTop)}
-        onKeyDown={keys}
+        onKeyDown={onKeyDown}
       >
         <table
           aria-rowcount={rows.length + 1}
@@ -192,8 +203,8 @@ export function Table({ model, important, alive }: { model: Model; important: st
                   class={c.texts ? '' : 'number'}
                   aria-sort={by === c ? (sort.startsWith('-') ? 'descending' : 'ascending') : 'none'}
                 >
-                  <button onClick={() => order(c)} title={c.name}>
-                    {nameOf(c)}
+                  <button onClick={() => cycleSort(c)} title={c.name}>
+                    {columnTitle(c)}
                     {by === c ? (sort.startsWith('-') ? ' ↓' : ' ↑') : ''}
                   </button>
                 </th>
@@ -206,25 +217,28 @@ export function Table({ model, important, alive }: { model: Model; important: st
               <tr
                 key={i} // scrolling reuses the rows for other trials
                 aria-rowindex={first + i + 2}
-                aria-selected={model.selected.has(model.index(r))}
-                class={(r === model.hover ? 'hover ' : '') + (model.selected.has(model.index(r)) ? 'selected' : '')}
+                aria-selected={model.selected.has(model.trialNumber(r))}
+                class={
+                  (r === model.hover ? 'hover ' : '') + (model.selected.has(model.trialNumber(r)) ? 'selected' : '')
+                }
                 onPointerEnter={() => model.setHover(r)}
+                // A shift-click must not select text.
                 onMouseDown={(e) => {
                   if (e.shiftKey) e.preventDefault()
-                }} // no text is selected
-                onClick={(e) => click(e, r)}
+                }}
+                onClick={(e) => onRowClick(e, r)}
               >
                 {columns.map((c) => (
                   <td key={c.name} class={c.texts ? '' : 'number'} title={c.texts ? c.texts[c.values[r]!] : undefined}>
                     {c.name === 'index' && (
-                      <Star
+                      <StarButton
                         sweep={model.sweep}
-                        index={model.index(r)}
+                        index={model.trialNumber(r)}
                         tags={model.tags(r)}
-                        change={alive ? model.tag : undefined}
+                        onChange={editable ? model.setTags : undefined}
                       />
                     )}
-                    {cell(model, c, r)}
+                    {renderCell(model, c, r)}
                   </td>
                 ))}
               </tr>
@@ -238,89 +252,97 @@ export function Table({ model, important, alive }: { model: Model; important: st
           <p class="empty">{model.rows === 0 ? 'No trial has started yet.' : 'No trial matches the filter.'}</p>
         )}
       </div>
-      <Selection model={model} alive={alive} />
+      <SelectionActions model={model} editable={editable} />
     </section>
   )
 }
 
-// useOrder keeps the order of the rows while the pointer or the focus is in the table, so that no row moves away from a click. New rows come
-// last. It returns the rows, and if the order has changed, a function that takes the new one.
-function useOrder(
-  model: Model,
-  now: Int32Array,
-  question: string,
-  inside: boolean,
+// useFrozenRowOrder keeps the order of the rows while the pointer or the focus is in the table, so that no row moves
+// away from a click. New rows come last. It returns the rows, and if the order has changed, a function that takes the
+// new one.
+function useFrozenRowOrder(
+  model: SweepModel,
+  latestRows: Int32Array,
+  sortAndFilter: string,
+  frozen: boolean,
 ): [Int32Array, (() => void) | undefined] {
-  const kept = useRef({ question: '', rows: now })
+  const kept = useRef({ question: '', rows: latestRows })
   const [, redraw] = useState(0)
-  if (!inside || kept.current.question !== question) kept.current = { question, rows: now }
-  else if (kept.current.rows !== now) {
+  if (!frozen || kept.current.question !== sortAndFilter) kept.current = { question: sortAndFilter, rows: latestRows }
+  else if (kept.current.rows !== latestRows) {
     const old = new Uint8Array(model.rows)
     for (const r of kept.current.rows) old[r] = 1
     const left = kept.current.rows.filter((r) => model.mask[r])
-    const rows = new Int32Array(now.length)
+    const rows = new Int32Array(latestRows.length)
     rows.set(left)
     rows.set(
-      now.filter((r) => !old[r]),
+      latestRows.filter((r) => !old[r]),
       left.length,
     )
     kept.current.rows = rows
   }
   const { rows } = kept.current
-  const again = () => {
-    kept.current.rows = now
+  const applyLatestOrder = () => {
+    kept.current.rows = latestRows
     redraw((n) => n + 1)
   }
-  return [rows, rows !== now && rows.some((r, i) => r !== now[i]) ? again : undefined]
+  return [rows, rows !== latestRows && rows.some((r, i) => r !== latestRows[i]) ? applyLatestOrder : undefined]
 }
 
-const many = (c: Column, rows: number) => {
-  for (let i = 0; i < rows; i++) if (c.values[i]! > 1) return true
+const hasValueAboveOne = (column: Column, rows: number) => {
+  for (let i = 0; i < rows; i++) if (column.values[i]! > 1) return true
   return false
 }
 
-function cell(model: Model, c: Column, row: number) {
-  const v = c.values[row]!
-  if (c.name === 'index') return <Link to={trialPath(model.sweep, model.index(row))}>{v}</Link>
-  if (c.name === 'state' && model.isBaseline(row) && model.kinds[row] === Kind.finished)
+function renderCell(model: SweepModel, column: Column, row: number) {
+  const v = column.values[row]!
+  if (column.name === 'index') return <Link to={trialPagePath(model.sweep, model.trialNumber(row))}>{v}</Link>
+  if (column.name === 'state' && model.isBaseline(row) && model.kinds[row] === TrialKind.finished)
     return <span class="state finished">baseline</span>
-  if (c.name === 'state' && model.breaks(row) && model.kinds[row] === Kind.finished)
+  if (column.name === 'state' && model.violatedConstraints(row) && model.kinds[row] === TrialKind.finished)
     return (
-      <span class="state" title={`Violates ${model.breaks(row)}`}>
+      <span class="state" title={`Violates ${model.violatedConstraints(row)}`}>
         infeasible
       </span>
     )
-  if (c.name === 'state')
+  if (column.name === 'state')
     return (
-      <State
-        state={model.kinds[row] === Kind.diverged ? 'diverged' : model.state(row)}
-        at={model.kinds[row] === Kind.stopped ? model.lastStep?.values[row] : undefined}
+      <TrialStateBadge
+        state={model.kinds[row] === TrialKind.diverged ? 'diverged' : model.state(row)}
+        stoppedAtStep={model.kinds[row] === TrialKind.stopped ? model.lastStep?.values[row] : undefined}
       />
     )
-  if (c.name === 'duration_s') return duration(v)
-  return model.text(c, row)
+  if (column.name === 'duration_s') return formatDuration(v)
+  return model.formatCell(column, row)
 }
 
-// widthOf is the width of a column in digits. The page sets it, because a browser takes long to compute it, and columns would jump when
-// rows are added.
-function widthOf(model: Model, c: Column): number {
-  let longest = Math.max(Math.min(nameOf(c).length, 24), c.texts || c.name === 'index' ? 0 : 8) // a new trial may have a longer number
+// columnWidthInCharacters is the width of a column in digits. The page sets it, because a browser takes long to compute
+// it, and columns would jump when rows are added.
+function columnWidthInCharacters(model: SweepModel, column: Column): number {
+  // A new trial may have a longer number.
+  let longest = Math.max(Math.min(columnTitle(column).length, 24), column.texts || column.name === 'index' ? 0 : 8)
   const step = Math.max(1, Math.floor(model.rows / 200))
   for (let r = 0; r < model.rows; r += step) {
     const text =
-      c.name === 'state' ? 'stopped at 100' : c.name === 'duration_s' ? duration(c.values[r]!) : model.text(c, r)
+      column.name === 'state'
+        ? 'stopped at 100'
+        : column.name === 'duration_s'
+          ? formatDuration(column.values[r]!)
+          : model.formatCell(column, r)
     longest = Math.max(longest, text.length)
   }
-  return Math.min(32, longest + (c.name === 'index' ? 3 : 0)) // for the star
+  return Math.min(32, longest + (column.name === 'index' ? 3 : 0)) // for the star
 }
 
-// State shows the state of a trial. at is the last step of a trial that was stopped early.
-export const State = ({ state, at }: { state: string; at?: number | undefined }) => (
-  <span class={`state ${at === undefined ? state : 'stopped'}`}>{at === undefined ? state : `stopped at ${at}`}</span>
+// TrialStateBadge shows the state of a trial. stoppedAtStep is the last step of a trial that was stopped early.
+export const TrialStateBadge = ({ state, stoppedAtStep }: { state: string; stoppedAtStep?: number | undefined }) => (
+  <span class={`state ${stoppedAtStep === undefined ? state : 'stopped'}`}>
+    {stoppedAtStep === undefined ? state : `stopped at ${stoppedAtStep}`}
+  </span>
 )
 
-// Selection has the actions for the selected trials.
-function Selection({ model, alive }: { model: Model; alive: boolean }) {
+// SelectionActions has the actions for the selected trials.
+function SelectionActions({ model, editable }: { model: SweepModel; editable: boolean }) {
   if (model.selected.size === 0)
     return (
       <p class="note">
@@ -330,24 +352,24 @@ function Selection({ model, alive }: { model: Model; alive: boolean }) {
   const list = [...model.selected].sort((a, b) => a - b)
   return (
     <p class="note selection">
-      {plural(list.length, 'trial')} selected:{' '}
+      {formatCount(list.length, 'trial')} selected:{' '}
       {list.length > 1 && (
         <Link class="button" to={`/compare/${encodeURIComponent(model.sweep)}?trials=${list.join()}`}>
           Compare
         </Link>
       )}
       {list.length === 1 && (
-        <Link class="button" to={trialPath(model.sweep, list[0]!)}>
+        <Link class="button" to={trialPagePath(model.sweep, list[0]!)}>
           Open
         </Link>
       )}
       <button onClick={() => model.hide(list)}>Hide</button>
-      {alive && !isJoint(model.sweep) && (
-        <Rerun
+      {editable && !isMultiSweep(model.sweep) && (
+        <RerunButton
           sweep={model.sweep}
           title="Rerun"
-          text={`${list.length === 1 ? `Trial ${list[0]} runs` : `The ${plural(list.length, 'trial')} run`} again with the same parameters. The new results replace the old ones.`}
-          run={() => post(`${sweepPath(model.sweep)}/rerun`, { indices: list }).then(() => model.select([]))}
+          text={`${list.length === 1 ? `Trial ${list[0]} runs` : `The ${formatCount(list.length, 'trial')} run`} again with the same parameters. The new results replace the old ones.`}
+          run={() => postJson(`${sweepApiPath(model.sweep)}/rerun`, { indices: list }).then(() => model.select([]))}
         />
       )}
       <button onClick={() => model.select([])}>Clear</button>

@@ -2,107 +2,120 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks'
 import {
-  type Progress,
-  type Row,
+  type ProgressUpdate,
+  type TrialRow,
   type TrialDetails,
-  get,
+  getJson,
   isMeasured,
-  isOver,
+  hasEnded,
   mayChange,
-  plainNumber,
-  post,
-  query,
-  sweepPath,
+  parseJsonNumber,
+  postJson,
+  queryString,
+  sweepApiPath,
 } from './api'
-import { bytes, duration, flat, number, since, value, when, whole } from './format'
-import { called, factorOf, stepName, take } from './labels'
-import { useLive } from './live'
-import { Marks, Star } from './marks'
-import { Machine, Metrics } from './metrics'
-import { rest, usePaced } from './pace'
-import { Ask, Page, Pairs, Problem, useClock } from './parts'
-import { Rerun } from './rerun'
-import { Files } from './pictures'
-import { rooted } from './root'
-import { State } from './table'
+import {
+  formatBytes,
+  formatDuration,
+  flattenParameters,
+  formatNumber,
+  secondsSince,
+  formatValue,
+  formatTimestamp,
+  formatInteger,
+} from './format'
+import { labelOf, displayFactorOf, stepName, setLabels } from './labels'
+import { useEventStream } from './events'
+import { TagsAndNoteForm, StarButton } from './tags'
+import { SystemUsageCharts, MetricCharts } from './metrics'
+import { delayBackgroundRequests, useThrottledRequest } from './throttle'
+import { ConfirmButton, Page, NameValueList, ErrorMessage, useRerenderOnInterval } from './components'
+import { RerunButton } from './rerun'
+import { TrialArtifacts } from './artifacts'
+import { withUrlPrefix } from './urlprefix'
+import { TrialStateBadge } from './table'
 import { ModelDownload } from './winner'
 
-interface Piece {
+interface OutputChunk {
   attempt: number
   stream: string
   text: string
 }
 
-const mostOutput = 2_000_000 // characters that are kept in the page
+const maxOutputLength = 2_000_000 // characters that are kept in the page
 
 export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const [trial, setTrial] = useState<TrialDetails | null>(null)
   const [error, setError] = useState('')
   const [attempt, setAttempt] = useState(0)
-  const [output, setOutput] = useState<Piece[]>([])
-  const [stamp, setStamp] = useState(0)
+  const [output, setOutput] = useState<OutputChunk[]>([])
+  const [reloadKey, setReloadKey] = useState(0)
   const load = () =>
-    get<TrialDetails>(`${sweepPath(sweep)}/trials/${index}`).then(
+    getJson<TrialDetails>(`${sweepApiPath(sweep)}/trials/${index}`).then(
       (t) => {
-        take(t.labels, t.epochs)
+        setLabels(t.labels, t.epochs)
         setTrial(t)
         setError('')
       },
       (e: Error) => setError(e.message),
     )
-  const [moved, setMoved] = useState(0)
+  const [changeCount, setChangeCount] = useState(0)
   const [owner, setOwner] = useState<string>()
-  usePaced(() => load().then(() => setStamp((n) => n + 1)), [moved], 50, 'points')
+  useThrottledRequest(() => load().then(() => setReloadKey((n) => n + 1)), [changeCount], 50, 'points')
   useEffect(() => setOutput([]), [sweep, index, attempt])
   const renewed = useRef(false) // whether the stream sends the output from its beginning
-  const live = useLive('/api/events' + query({ sweep, log: `${sweep}/${index}`, attempt: attempt || undefined }), {
-    hello: () => {
-      renewed.current = true
+  const connection = useEventStream(
+    '/api/events' + queryString({ sweep, log: `${sweep}/${index}`, attempt: attempt || undefined }),
+    {
+      hello: () => {
+        renewed.current = true
+      },
+      again: () => setChangeCount((n) => n + 1),
+      sweep: (data) => {
+        const p = data as ProgressUpdate
+        delayBackgroundRequests(p.rest, p.ended)
+        setOwner(p.sweep.by)
+        const mine = [...p.running, ...(p.ended ?? [])].some((r) => r.index === index)
+        // The page may have missed the message with its end.
+        if (mine || !p.ended || open.current) setChangeCount((n) => n + 1)
+      },
+      log: (data) => {
+        const first = renewed.current
+        renewed.current = false
+        setOutput((old) => trimOldestOutput([...(first ? [] : old), data as OutputChunk]))
+      },
     },
-    again: () => setMoved((n) => n + 1),
-    sweep: (data) => {
-      const p = data as Progress
-      rest(p.rest, p.ended)
-      setOwner(p.sweep.by)
-      const mine = [...p.running, ...(p.ended ?? [])].some((r) => r.index === index)
-      if (mine || !p.ended || open.current) setMoved((n) => n + 1) // the page may have missed the message with its end
-    },
-    log: (data) => {
-      const first = renewed.current
-      renewed.current = false
-      setOutput((old) => trimmed([...(first ? [] : old), data as Piece]))
-    },
-  })
-  useClock()
+  )
+  useRerenderOnInterval()
 
   const t = trial?.trial
   const open = useRef(false) // whether the trial runs or waits, as far as the page knows
-  open.current = t !== null && t !== undefined && !isOver(t.state)
+  open.current = t !== null && t !== undefined && !hasEnded(t.state)
   const path: [string, string][] = [
     [sweep, `/sweep/${encodeURIComponent(sweep)}`],
     [`trial ${index}`, `/sweep/${encodeURIComponent(sweep)}/${index}`],
   ]
   if (!trial)
     return (
-      <Page path={path} live={live}>
-        {error ? <Problem error={error} /> : <p class="empty">Loading…</p>}
+      <Page breadcrumbs={path} connection={connection}>
+        {error ? <ErrorMessage error={error} /> : <p class="empty">Loading…</p>}
       </Page>
     )
   const state = t?.state
   const objective = Object.keys(t?.best ?? {})[0]
-  const over = state && isOver(state)
+  const ended = state && hasEnded(state)
   const stopped = state === 'finished' && trial.class === 'stopped'
   const measured = trial.metrics.filter(isMeasured)
   const settings = trial.metrics.filter((m) => m.kind === 'setting')
-  const marks = live.editable && mayChange()
+  const editable = connection.editable && mayChange()
   return (
     <Page
-      path={path}
-      live={live}
+      breadcrumbs={path}
+      connection={connection}
       actions={
-        live.link === 'live' && mayChange() && state && !over ? (
-          <Ask
-            by={owner}
+        connection.state === 'live' && mayChange() && state && !ended ? (
+          <ConfirmButton
+            owner={owner}
             title="Stop"
             action="Stop"
             text={
@@ -110,16 +123,16 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
                 ? `Trial ${index} stops now, and keeps the metrics that it has reported. The sweep keeps running.`
                 : `Trial ${index} has not started yet, and will not start. The sweep keeps running.`
             }
-            run={() => post(`${sweepPath(sweep)}/stop`, { indices: [index] }).then(load)}
+            run={() => postJson(`${sweepApiPath(sweep)}/stop`, { indices: [index] }).then(load)}
           />
         ) : (
-          over &&
-          marks && (
-            <Rerun
+          ended &&
+          editable && (
+            <RerunButton
               sweep={sweep}
               title="Rerun"
               text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`}
-              run={() => post(`${sweepPath(sweep)}/rerun`, { indices: [index] }).then(load)}
+              run={() => postJson(`${sweepApiPath(sweep)}/rerun`, { indices: [index] }).then(load)}
             />
           )
         )
@@ -127,15 +140,22 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
     >
       <section class="status">
         <h1>Trial {index}</h1>
-        {t && <Star sweep={sweep} index={index} tags={t.tags ?? []} change={marks ? () => void load() : undefined} />}
+        {t && (
+          <StarButton
+            sweep={sweep}
+            index={index}
+            tags={t.tags ?? []}
+            onChange={editable ? () => void load() : undefined}
+          />
+        )}
         {stopped ? (
           <span class="state stopped">stopped early</span>
         ) : state ? (
-          <State state={state} />
+          <TrialStateBadge state={state} />
         ) : (
           <span class="quiet">not started</span>
         )}
-        {t && t.duration_s > 0 && <span>{duration(t.duration_s)}</span>}
+        {t && t.duration_s > 0 && <span>{formatDuration(t.duration_s)}</span>}
         {t?.worker && <span class="quiet">on {t.worker}</span>}
         {t && <code class="quiet">{t.trial}</code>}
         {stopped && !trial.error && <p class="about">{trial.attempts[0]?.message}</p>}
@@ -144,16 +164,19 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
             {trial.error}
           </p>
         )}
-        {t && <Marks sweep={sweep} trial={t} changed={marks ? load : undefined} />}
+        {t && <TagsAndNoteForm sweep={sweep} trial={t} onSaved={editable ? load : undefined} />}
       </section>
       <div class="answer two">
         {t && (
           <section>
             <h2>Parameters</h2>
-            <Pairs full list={flat(t.params).map(([k, v]) => [called(k), value(v)])} />
+            <NameValueList
+              untruncated
+              list={flattenParameters(t.params).map(([k, v]) => [labelOf(k), formatValue(v)])}
+            />
             {settings.length > 0 && (
               <p class="quiet">
-                Printed settings: {settings.map((m) => `${m.name} ${number(plainNumber(m.last))}`).join(', ')}
+                Printed settings: {settings.map((m) => `${m.name} ${formatNumber(parseJsonNumber(m.last))}`).join(', ')}
               </p>
             )}
           </section>
@@ -161,7 +184,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
         {t && measured.length > 0 && (
           <section>
             <h2>Results</h2>
-            <Results
+            <TrialResultsTable
               last={Object.fromEntries(measured.map((m) => [m.name, m.last]))}
               best={t.best}
               atBest={trial.at_best ?? {}}
@@ -171,27 +194,27 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
               sweep={sweep}
               index={index}
               metric={Object.keys(t.best).length === 1 ? objective : undefined}
-              stamp={`${stamp} ${state}`}
+              reloadKey={`${reloadKey} ${state}`}
             />
           </section>
         )}
       </div>
-      <Metrics
+      <MetricCharts
         sweep={sweep}
         metrics={measured.filter((m) => m.kind === 'curve').map((m) => m.name)}
         indices={[index]}
-        stamp={stamp}
-        first={6}
+        reloadKey={reloadKey}
+        initialCount={6}
         objective={objective}
       />
-      <Machine sweep={sweep} series={trial.machine} indices={[index]} stamp={stamp} />
-      <Files sweep={sweep} index={index} stamp={stamp} />
-      <Output
-        pieces={output}
+      <SystemUsageCharts sweep={sweep} series={trial.machine} indices={[index]} reloadKey={reloadKey} />
+      <TrialArtifacts sweep={sweep} index={index} reloadKey={reloadKey} />
+      <TrialOutput
+        chunks={output}
         attempts={trial.attempts.length}
         attempt={attempt}
-        choose={setAttempt}
-        href={`${sweepPath(sweep)}/log/${index}${query({ attempt: attempt || undefined })}`}
+        onAttemptChange={setAttempt}
+        href={`${sweepApiPath(sweep)}/log/${index}${queryString({ attempt: attempt || undefined })}`}
       />
       {trial.command && (
         <section>
@@ -223,8 +246,8 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
                   <tr key={a.attempt}>
                     <td>{a.attempt}</td>
                     <td>{a.worker}</td>
-                    <td>{a.started ? when(a.started) : '–'}</td>
-                    <td>{a.started ? duration(since(a.started, a.ended)) : '–'}</td>
+                    <td>{a.started ? formatTimestamp(a.started) : '–'}</td>
+                    <td>{a.started ? formatDuration(secondsSince(a.started, a.ended)) : '–'}</td>
                     <td title={a.message}>
                       {!a.ended
                         ? 'running'
@@ -246,32 +269,34 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
         </ul>
         {trial.checkpoints.length > 0 && (
           <p class="quiet">
-            Checkpoints: {trial.checkpoints.map((k) => `${stepName()} ${whole(k.step)} (${bytes(k.size)})`).join(', ')}
+            Checkpoints:{' '}
+            {trial.checkpoints.map((k) => `${stepName()} ${formatInteger(k.step)} (${formatBytes(k.size)})`).join(', ')}
           </p>
         )}
       </section>
-      {error && <Problem error={error} />}
+      {error && <ErrorMessage error={error} />}
     </Page>
   )
 }
 
-// Results lists the last value of each metric, its best value if that is another one, and its value where the objective was best.
-function Results({
+// TrialResultsTable lists the last value of each metric, its best value if that is another one, and its value where the
+// objective was best.
+function TrialResultsTable({
   last,
   best,
   atBest,
   objective,
 }: {
-  last: Row['metrics']
-  best: Row['best']
-  atBest: Row['best']
+  last: TrialRow['metrics']
+  best: TrialRow['best']
+  atBest: TrialRow['best']
   objective: string
 }) {
   const names = Object.keys(last)
   const columns = [
     { name: 'last', of: last },
     { name: 'best', of: Object.fromEntries(Object.entries(best).filter(([k, v]) => v !== last[k])) },
-    { name: `at the best ${called(objective)}`, of: atBest },
+    { name: `at the best ${labelOf(objective)}`, of: atBest },
   ].filter((c) => Object.keys(c.of).length > 0)
   return (
     <div class="scroll">
@@ -290,10 +315,10 @@ function Results({
           {names.map((m) => (
             <tr key={m}>
               <th scope="row" title={m}>
-                {called(m)}
+                {labelOf(m)}
               </th>
               {columns.map((c) => (
-                <td key={c.name}>{m in c.of ? number(plainNumber(c.of[m]) * factorOf(m)) : ''}</td>
+                <td key={c.name}>{m in c.of ? formatNumber(parseJsonNumber(c.of[m]) * displayFactorOf(m)) : ''}</td>
               ))}
             </tr>
           ))}
@@ -303,32 +328,32 @@ function Results({
   )
 }
 
-// trimmed drops the beginning of an output that is too long for a page. A link leads to the whole output.
-function trimmed(pieces: Piece[]): Piece[] {
-  let size = pieces.reduce((n, p) => n + p.text.length, 0)
+// trimOldestOutput drops the beginning of an output that is too long for a page. A link leads to the whole output.
+function trimOldestOutput(chunks: OutputChunk[]): OutputChunk[] {
+  let size = chunks.reduce((n, p) => n + p.text.length, 0)
   let from = 0
-  while (size > mostOutput && from < pieces.length - 1) size -= pieces[from++]!.text.length
-  return pieces.slice(from)
+  while (size > maxOutputLength && from < chunks.length - 1) size -= chunks[from++]!.text.length
+  return chunks.slice(from)
 }
 
-function Output({
-  pieces,
+function TrialOutput({
+  chunks,
   attempts,
   attempt,
-  choose,
+  onAttemptChange,
   href,
 }: {
-  pieces: Piece[]
+  chunks: OutputChunk[]
   attempts: number
   attempt: number
-  choose(n: number): void
+  onAttemptChange(n: number): void
   href: string
 }) {
   const box = useRef<HTMLPreElement>(null)
   const stay = useRef(true)
   useEffect(() => {
     if (stay.current && box.current) box.current.scrollTop = box.current.scrollHeight
-  }, [pieces])
+  }, [chunks])
   return (
     <section>
       <header class="head">
@@ -337,7 +362,7 @@ function Output({
           {attempts > 1 && (
             <label class="select">
               <span>attempt</span>
-              <select value={attempt} onChange={(e) => choose(Number(e.currentTarget.value))}>
+              <select value={attempt} onChange={(e) => onAttemptChange(Number(e.currentTarget.value))}>
                 <option value={0}>latest</option>
                 {Array.from({ length: attempts - 1 }, (_, i) => (
                   <option key={i} value={attempts - 1 - i}>
@@ -347,10 +372,10 @@ function Output({
               </select>
             </label>
           )}
-          <a href={rooted(href)}>Download</a>
+          <a href={withUrlPrefix(href)}>Download</a>
         </div>
       </header>
-      {pieces.length === 0 ? (
+      {chunks.length === 0 ? (
         <p class="empty">No output{attempts ? '' : ' yet'}.</p>
       ) : (
         <pre
@@ -363,26 +388,26 @@ function Output({
             stay.current = b.scrollHeight - b.scrollTop - b.clientHeight < 30
           }}
         >
-          {pieces.map((p, i) =>
+          {chunks.map((p, i) =>
             p.stream === 'stderr' ? (
               <span key={i} class="stderr">
-                {plainText(p.text)}
+                {stripTerminalCodes(p.text)}
               </span>
             ) : (
-              <span key={i}>{plainText(p.text)}</span>
+              <span key={i}>{stripTerminalCodes(p.text)}</span>
             ),
           )}
         </pre>
       )}
-      {pieces.length > 0 && pieces.some((p) => p.stream === 'stderr') && (
+      {chunks.length > 0 && chunks.some((p) => p.stream === 'stderr') && (
         <p class="note">Standard error is shown in a different color.</p>
       )}
     </section>
   )
 }
 
-// plainText removes the color codes of a terminal, and all states of a progress bar but the last.
-function plainText(text: string): string {
+// stripTerminalCodes removes the color codes of a terminal, and all states of a progress bar but the last.
+function stripTerminalCodes(text: string): string {
   return text
     .replace(/\x1b\[[0-9;?]*[ -/]*[@-~]/g, '')
     .replace(/\r\n/g, '\n')

@@ -1,27 +1,27 @@
 // The warnings about a sweep. Their level decides where they are shown.
 
 import { type Warning } from './api'
-import { Prose } from './prose'
+import { TextWithCode } from './textwithcode'
 
-const hints = (w: Warning): string[] => w.hint?.split('\n') ?? []
+const hintLines = (w: Warning): string[] => w.hint?.split('\n') ?? []
 
 // StatusWarnings shows the warnings and notes that do not affect the results.
 export function StatusWarnings({ warnings }: { warnings: Warning[] }) {
-  const line = (w: Warning) => [w.message, ...hints(w)].join('; hint: ')
+  const formatWarning = (w: Warning) => [w.message, ...hintLines(w)].join('; hint: ')
   return (
     <>
       {warnings
         .filter((w) => w.level === 'warning')
         .map((w, i) => (
           <p class="about warning" key={i}>
-            <b>Warning:</b> <Prose text={line(w)} />
+            <b>Warning:</b> <TextWithCode text={formatWarning(w)} />
           </p>
         ))}
       {warnings
         .filter((w) => w.level === 'note')
         .map((w, i) => (
           <p class="about" key={i}>
-            <Prose text={line(w)} />
+            <TextWithCode text={formatWarning(w)} />
           </p>
         ))}
     </>
@@ -38,11 +38,11 @@ export function ResultWarnings({ warnings }: { warnings: Warning[] }) {
       {shown.map((w, i) => (
         <div key={i}>
           <p>
-            <Prose text={w.message} />
+            <TextWithCode text={w.message} />
           </p>
-          {hints(w).map((hint) => (
+          {hintLines(w).map((hint) => (
             <p class="quiet" key={hint}>
-              hint: <Prose text={hint} />
+              hint: <TextWithCode text={hint} />
             </p>
           ))}
         </div>

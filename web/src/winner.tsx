@@ -1,37 +1,41 @@
-// What a user takes away from a sweep: the winning configuration as YAML, and a trial's model. The coordinator decides who wins.
+// What a user takes away from a sweep: the winning configuration as YAML, and a trial's model. The coordinator decides
+// who wins.
 
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { type StoredModel, type Winner, get, query, sweepPath } from './api'
-import { bytes, number } from './format'
-import { called, factorOf, stepName } from './labels'
-import { Prose } from './prose'
-import { rooted } from './root'
+import { type StoredModel, type Winner, getJson, queryString, sweepApiPath } from './api'
+import { formatBytes, formatNumber } from './format'
+import { labelOf, displayFactorOf, stepName } from './labels'
+import { TextWithCode } from './textwithcode'
+import { withUrlPrefix } from './urlprefix'
 
-// useLoaded loads a path, and again when the stamp changes. It keeps the last answer for the path until the next one arrives.
-export function useLoaded<T>(path: string, stamp: unknown): T | undefined {
+// useFetchedJson loads a path, and again when reloadKey changes. It keeps the last response for the path until the next
+// one arrives.
+export function useFetchedJson<T>(path: string, reloadKey: unknown): T | undefined {
   const [loaded, setLoaded] = useState<{ path: string; value: T }>()
   useLayoutEffect(() => {
-    let gone = false
+    let unmounted = false
+    // Errors are ignored, because the page reports a lost connection.
     if (path)
-      get<T>(path).then(
+      getJson<T>(path).then(
         (value) => {
-          if (!gone) setLoaded({ path, value })
+          if (!unmounted) setLoaded({ path, value })
         },
         () => undefined,
-      ) // the page reports a lost connection
+      )
     return () => {
-      gone = true
+      unmounted = true
     }
-  }, [path, stamp])
+  }, [path, reloadKey])
   return loaded?.path === path ? loaded.value : undefined
 }
 
-// useWinners returns the winners among the trials that match a filter, beginning with SWEEP/best. Without a sweep, there are none.
-export const useWinners = (sweep: string, stamp: unknown, where = ''): Winner[] =>
-  useLoaded<Winner[]>(sweep && `${sweepPath(sweep)}/best${query({ where })}`, stamp) ?? []
+// useWinners returns the winners among the trials that match a filter, beginning with SWEEP/best. Without a sweep,
+// there are none.
+export const useWinners = (sweep: string, reloadKey: unknown, where = ''): Winner[] =>
+  useFetchedJson<Winner[]>(sweep && `${sweepApiPath(sweep)}/best${queryString({ where })}`, reloadKey) ?? []
 
-// Configuration shows the winner's parameters as `swath best` prints them.
-export function Configuration({ winner }: { winner: Winner }) {
+// ConfigurationYaml shows the winner's parameters as `swath best` prints them.
+export function ConfigurationYaml({ winner }: { winner: Winner }) {
   return (
     <details>
       <summary>Configuration as YAML</summary>
@@ -41,39 +45,41 @@ export function Configuration({ winner }: { winner: Winner }) {
   )
 }
 
-// ModelDownload offers a trial's checkpoint with its own step and score, which may differ from the trial's result. It shows nothing
-// if the trial never saved one. With anySeed, another seed stands in if the model is gone.
+// ModelDownload offers a trial's checkpoint with its own step and score, which may differ from the trial's result. It
+// shows nothing if the trial never saved one. With anySeed, another seed stands in if the model is gone.
 export function ModelDownload({
   sweep,
   index,
   metric,
-  stamp,
+  reloadKey,
   anySeed,
 }: {
   sweep: string
   index: number
   metric: string | undefined
-  stamp: unknown
+  reloadKey: unknown
   anySeed?: boolean
 }) {
-  const path = `${sweepPath(sweep)}/models`
-  const m = useLoaded<StoredModel>(`${path}/${index}${anySeed ? '?any_seed=true' : ''}`, stamp)
+  const path = `${sweepApiPath(sweep)}/models`
+  const m = useFetchedJson<StoredModel>(`${path}/${index}${anySeed ? '?any_seed=true' : ''}`, reloadKey)
   if (!m || (!m.kept && !m.note)) return null
   return (
     <p class="model">
       {m.kept && (
         <>
-          <a href={rooted(`${path}/${m.index}/archive`)} download>
+          <a href={withUrlPrefix(`${path}/${m.index}/archive`)} download>
             Download model
           </a>{' '}
           <span class="quiet">
             trial {m.index}, {stepName()} {m.step}
-            {metric && m.value !== null && `, ${called(metric)} ${number(m.value * factorOf(metric))}`}, {bytes(m.size)}
+            {metric &&
+              m.value !== null &&
+              `, ${labelOf(metric)} ${formatNumber(m.value * displayFactorOf(metric))}`}, {formatBytes(m.size)}
           </span>{' '}
         </>
       )}
       {m.index !== index && `This is another seed, because the model of trial ${index} is not kept. `}
-      {m.note && <Prose text={`${m.note[0]!.toUpperCase()}${m.note.slice(1)}.`} />}
+      {m.note && <TextWithCode text={`${m.note[0]!.toUpperCase()}${m.note.slice(1)}.`} />}
       {m.rerun && (
         <>
           {' '}

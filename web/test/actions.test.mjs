@@ -1,15 +1,16 @@
-// Clicks every control of the dashboard that changes something: for a grid and for a search, with a free worker and without any.
-// After each click, the test checks the effect, and that the coordinator still answers queries and accepts changes.
-// The last test compares the requests of the pages with the routes in openapi.json, so a new route needs a click here.
+// Clicks every control of the dashboard that changes something: for a grid and for a search, with a free worker and
+// without any. After each click, the test checks the effect, and that the coordinator still answers queries and accepts
+// changes. The last test compares the requests of the pages with the routes in openapi.json, so a new route needs a
+// click here.
 
 import assert from 'node:assert/strict'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { folder, launch, newContext, run, start } from './site.mjs'
+import { makeTempDir, launchBrowser, newContext, runSwath, startSwath } from './harness.mjs'
 
-const patience = 60_000 // milliseconds; only a failing test waits this long
+const timeout = 60_000 // milliseconds; only a failing test waits this long
 
 // A trial keeps running while the file "hold" exists. Trial 0 fails while the file "fail" exists.
 const script = (dir) => `echo "epoch=1 loss=$((SWATH_INDEX + 1))"
@@ -44,13 +45,13 @@ const sent = new Set() // the changing requests of pages that succeeded, such as
 let browser
 
 before(async () => {
-  browser = await launch()
+  browser = await launchBrowser()
 })
 after(() => browser?.close())
 
-// until polls read until its result has the wanted fields.
-async function until(read, wanted) {
-  const deadline = Date.now() + patience
+// waitForFields polls read until its result has the wanted fields.
+async function waitForFields(read, wanted) {
+  const deadline = Date.now() + timeout
   for (;;) {
     const all = await read()
     const got = Object.fromEntries(Object.keys(wanted).map((key) => [key, all?.[key]]))
@@ -64,17 +65,18 @@ async function until(read, wanted) {
   }
 }
 
-// open starts a coordinator with a home of its own, and opens a page that records its changing requests in sent.
-async function open(t, http) {
-  const dir = folder()
+// openDashboard starts a coordinator with a home of its own, and opens a page that records its changing requests in
+// sent.
+async function openDashboard(t, http) {
+  const dir = makeTempDir()
   const home = ['--home', join(dir, 'home')]
-  const coordinator = start(['coordinator', ...home, '--listen', '127.0.0.1:0', '--http', http])
+  const coordinator = startSwath(['coordinator', ...home, '--listen', '127.0.0.1:0', '--http', http])
   t.after(() => coordinator.stop('SIGKILL')) // a frozen coordinator ignores SIGTERM
-  const { protocol, port } = new URL(await coordinator.said(/dashboard: (https?:\S+)\s/))
+  const { protocol, port } = new URL(await coordinator.waitForOutput(/dashboard: (https?:\S+)\s/))
   const address = `${protocol}//127.0.0.1:${port}`
   const context = await newContext(browser, { baseURL: address, ignoreHTTPSErrors: true, reducedMotion: 'reduce' })
   t.after(() => context.close())
-  context.setDefaultTimeout(patience)
+  context.setDefaultTimeout(timeout)
   const page = await context.newPage()
   const errors = []
   page.on('pageerror', (e) => errors.push(String(e)))
@@ -88,9 +90,10 @@ async function open(t, http) {
   return { dir, home, address, page, errors }
 }
 
-// clickAll takes a sweep from its submission to its removal. If free is false, no worker is connected during the clicks on the sweep.
-async function clickAll(t, { source, edit }, free) {
-  const { dir, home, address, page, errors } = await open(t, '127.0.0.1:0')
+// clickAllControls takes a sweep from its submission to its removal. If hasFreeWorker is false, no worker is connected
+// during the clicks on the sweep.
+async function clickAllControls(t, { source, edit }, hasFreeWorker) {
+  const { dir, home, address, page, errors } = await openDashboard(t, '127.0.0.1:0')
   const [hold, fail] = [join(dir, 'hold'), join(dir, 'fail')]
   writeFileSync(join(dir, 'train.sh'), script(dir))
   writeFileSync(hold, '')
@@ -99,11 +102,9 @@ async function clickAll(t, { source, edit }, free) {
     const init = body
       ? { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) }
       : {}
-    const r = await fetch(`${address}/api${path}`, { ...init, signal: AbortSignal.timeout(patience) }).catch(
-      (cause) => {
-        throw new Error(`the coordinator does not answer ${path}`, { cause })
-      },
-    )
+    const r = await fetch(`${address}/api${path}`, { ...init, signal: AbortSignal.timeout(timeout) }).catch((cause) => {
+      throw new Error(`the coordinator does not answer ${path}`, { cause })
+    })
     const text = await r.text()
     assert.ok(r.ok, `${path}: ${r.status} ${text}`)
     return JSON.parse(text)
@@ -128,28 +129,28 @@ async function clickAll(t, { source, edit }, free) {
   let worker
   t.after(() => worker?.stop())
   async function connect() {
-    worker = start(['worker', ...home, '--slots', '32', '--cpus', '32'])
-    await until(async () => ({ connected: ['idle', 'busy'].includes((await firstWorker())?.state) }), {
+    worker = startSwath(['worker', ...home, '--slots', '32', '--cpus', '32'])
+    await waitForFields(async () => ({ connected: ['idle', 'busy'].includes((await firstWorker())?.state) }), {
       connected: true,
     })
   }
   // finish lets all trials run to their end, with a temporary worker if there is none.
   async function finish(wanted) {
     rmSync(hold)
-    if (!free) await connect()
-    await until(sweep, { state: 'finished', ...wanted })
-    if (!free) await worker.stop()
+    if (!hasFreeWorker) await connect()
+    await waitForFields(sweep, { state: 'finished', ...wanted })
+    if (!hasFreeWorker) await worker.stop()
     writeFileSync(hold, '')
   }
   // active is the status of a sweep with n trials that can start.
-  const active = (n) => ({ state: 'running', running: free ? n : 0 })
-  const started = { state: free ? 'running' : 'pending' }
+  const active = (n) => ({ state: 'running', running: hasFreeWorker ? n : 0 })
+  const started = { state: hasFreeWorker ? 'running' : 'pending' }
 
   const button = (name, within = page) => within.getByRole('button', { name, exact: true })
   const rows = page.getByRole('region', { name: 'Trials' }).locator('tbody tr[aria-rowindex]')
   const link = (index) => page.getByRole('link', { name: String(index), exact: true })
   const row = (index) => rows.filter({ has: link(index) })
-  const shows = (state) => page.locator('.status .state', { hasText: new RegExp(`^${state}$`) }).waitFor()
+  const waitForState = (state) => page.locator('.status .state', { hasText: new RegExp(`^${state}$`) }).waitFor()
   async function confirm(title, action = title) {
     await button(title).click()
     const dialog = page.getByRole('dialog', { name: title })
@@ -166,26 +167,26 @@ async function clickAll(t, { source, edit }, free) {
     ]) {
       await step(`${title} with ${what}`, async () => {
         await confirm(title, action)
-        await until(sweep, wanted)
-        await shows(wanted.state)
+        await waitForFields(sweep, wanted)
+        await waitForState(wanted.state)
       })
     }
   }
 
   await api('/sweeps', { name: 'probe', source: probe })
-  if (free) await connect()
+  if (hasFreeWorker) await connect()
 
   await step('Submit', async () => {
     await page.goto('/new')
-    await until(async () => ({ loaded: (await page.getByLabel('Working directory').inputValue()) !== '' }), {
+    await waitForFields(async () => ({ loaded: (await page.getByLabel('Working directory').inputValue()) !== '' }), {
       loaded: true,
     })
     await page.getByLabel('Working directory').fill(dir)
     await page.getByLabel('Name').fill('clicks')
     await page.getByRole('textbox', { name: 'Sweep file' }).fill(source)
     await button('Submit 6 trials').click()
-    await until(async () => (await api('/sweeps')).find((s) => s.name === 'clicks'), { total: 6, ...active(6) })
-    await shows('running')
+    await waitForFields(async () => (await api('/sweeps')).find((s) => s.name === 'clicks'), { total: 6, ...active(6) })
+    await waitForState('running')
   })
   await interrupt('the first trials', 6)
 
@@ -194,8 +195,8 @@ async function clickAll(t, { source, edit }, free) {
     await finish({ finished: 5, failed: 1 })
     rmSync(fail)
     await confirm('Rerun failed', 'Rerun')
-    await until(sweep, { failed: 0, ...active(1) })
-    await until(trial(0), started)
+    await waitForFields(sweep, { failed: 0, ...active(1) })
+    await waitForFields(trial(0), started)
   })
   await step('Rerun of selected trials', async () => {
     await page.goto('/sweep/clicks?sort=index') // sorted by result, the rows could move just before a click
@@ -204,13 +205,13 @@ async function clickAll(t, { source, edit }, free) {
     await row(2).locator('td:nth-child(2)').click()
     await page.getByText('2 trials selected').waitFor()
     await confirm('Rerun')
-    await until(sweep, { finished: 3, ...active(3) })
-    for (const index of [1, 2]) await until(trial(index), started)
+    await waitForFields(sweep, { finished: 3, ...active(3) })
+    for (const index of [1, 2]) await waitForFields(trial(index), started)
   })
   for (const tags of [['star'], undefined]) {
     await step(`the star in the table, ${tags ? 'on' : 'off'}`, async () => {
       await row(1).getByRole('button', { name: 'star of trial 1', pressed: !tags }).click()
-      await until(trial(1), { tags })
+      await waitForFields(trial(1), { tags })
     })
   }
 
@@ -218,30 +219,31 @@ async function clickAll(t, { source, edit }, free) {
   await step('Rerun of a trial', async () => {
     await page.getByRole('heading', { name: 'Trial 3' }).waitFor()
     await confirm('Rerun')
-    await until(trial(3), started)
+    await waitForFields(trial(3), started)
   })
   await step('the star of a trial', async () => {
     await button('star of trial 3').click()
-    await until(trial(3), { tags: ['star'] })
+    await waitForFields(trial(3), { tags: ['star'] })
     await page.getByRole('button', { name: 'star of trial 3', pressed: true }).waitFor()
   })
   await step('Save of tags and a note', async () => {
     await page.getByLabel('Tags').fill('paper')
     await page.getByLabel('Note').fill('for the appendix')
     await button('Save').click()
-    await until(trial(3), { tags: ['paper'], note: 'for the appendix' })
+    await waitForFields(trial(3), { tags: ['paper'], note: 'for the appendix' })
   })
   await step('Stop', async () => {
-    if (free) await page.getByText('loss=4').first().waitFor() // a stopped trial needs a result to count as finished
+    // A stopped trial needs a result to count as finished.
+    if (hasFreeWorker) await page.getByText('loss=4').first().waitFor()
     await confirm('Stop')
-    await until(trial(3), { state: free ? 'finished' : 'cancelled' })
+    await waitForFields(trial(3), { state: hasFreeWorker ? 'finished' : 'cancelled' })
   })
 
   await step('Check the best 3 with 5 seeds', async () => {
-    await finish({ failed: 0, finished: free ? 6 : 5 })
+    await finish({ failed: 0, finished: hasFreeWorker ? 6 : 5 })
     await page.goto('/sweep/clicks') // an open page may delay its summary by 15 s
     await confirm('Check the best 3 with 5 seeds', 'Run 12 trials')
-    await until(sweep, { total: 18, ...active(12) })
+    await waitForFields(sweep, { total: 18, ...active(12) })
   })
   await interrupt('additional seeds', 12)
 
@@ -251,28 +253,28 @@ async function clickAll(t, { source, edit }, free) {
     await button('Edit').click()
     await page.getByRole('textbox', { name: 'Sweep file' }).fill(source.replace(...edit))
     await button('Apply changes').click()
-    const changed = await until(sweep, { edition: edition + 1, state: 'running' })
+    const changed = await waitForFields(sweep, { edition: edition + 1, state: 'running' })
     assert.ok(changed.source.includes(edit[1]) && changed.total > 18, JSON.stringify(changed))
     await button('Edit').waitFor()
   })
 
   // A worker must be connected to be listed. When it is drained, no worker is free.
   await page.getByRole('link', { name: 'swath', exact: true }).click()
-  if (!free) await connect()
+  if (!hasFreeWorker) await connect()
   await step('Drain', async () => {
     await confirm('Drain')
-    await until(firstWorker, { state: 'drained' })
+    await waitForFields(firstWorker, { state: 'drained' })
   })
   await step('Admit', async () => {
     await confirm('Admit')
-    await until(firstWorker, { state: 'busy' })
+    await waitForFields(firstWorker, { state: 'busy' })
   })
 
   await step('Remove', async () => {
     rmSync(hold)
     const { total } = await sweep()
-    await until(sweep, { state: 'finished', finished: total })
-    if (!free) await worker.stop()
+    await waitForFields(sweep, { state: 'finished', finished: total })
+    if (!hasFreeWorker) await worker.stop()
     await page.getByRole('link', { name: 'clicks' }).click()
     await confirm('Remove', 'Remove permanently')
     await page.getByRole('heading', { name: 'Sweeps' }).waitFor()
@@ -286,15 +288,15 @@ async function clickAll(t, { source, edit }, free) {
 // Most of the time is spent waiting for pages to update, so the tests run concurrently.
 describe('every control has its effect, and the coordinator keeps serving', { concurrency: true }, () => {
   for (const [name, kind] of Object.entries(kinds)) {
-    test(`${name} with a free worker`, (t) => clickAll(t, kind, true))
-    test(`${name} without a worker`, (t) => clickAll(t, kind, false))
+    test(`${name} with a free worker`, (t) => clickAllControls(t, kind, true))
+    test(`${name} without a worker`, (t) => clickAllControls(t, kind, false))
   }
 
   test('an edit does not overwrite a concurrent edit', async (t) => {
-    const { dir, home, page } = await open(t, '127.0.0.1:0')
+    const { dir, home, page } = await openDashboard(t, '127.0.0.1:0')
     const file = join(dir, 'probe.yaml')
     writeFileSync(file, probe)
-    run(['submit', file, ...home])
+    runSwath(['submit', file, ...home])
     await page.goto('/sweep/probe')
     await page.locator('.source summary').click()
     await page.getByRole('button', { name: 'Edit' }).click()
@@ -302,7 +304,7 @@ describe('every control has its effect, and the coordinator keeps serving', { co
     assert.ok(
       (await page.request.post(`${path}/edit`, { data: { source: probe.replace('value: 1', 'value: 2') } })).ok(),
     )
-    run(['pause', 'probe', ...home]) // a new state makes the page load the edited sweep
+    runSwath(['pause', 'probe', ...home]) // a new state makes the page load the edited sweep
     await page.getByText('a = 2').waitFor()
     const source = `${probe}priority: 7\n`
     const preview = page.waitForResponse(
@@ -314,21 +316,21 @@ describe('every control has its effect, and the coordinator keeps serving', { co
   })
 
   test('settling the winner', async (t) => {
-    const { dir, home, page, errors } = await open(t, '127.0.0.1:0')
-    const worker = start(['worker', ...home, '--slots', '4', '--cpus', '4'])
+    const { dir, home, page, errors } = await openDashboard(t, '127.0.0.1:0')
+    const worker = startSwath(['worker', ...home, '--slots', '4', '--cpus', '4'])
     t.after(() => worker.stop())
     const file = join(dir, 'close.yaml')
     writeFileSync(
       file,
       `method: grid\nrepeat: 3\nmetric: {name: loss, goal: minimize}\nparameters: {x: {values: [1, 5]}}\ncommand: [sh, -c, 'echo loss=$((x * 100 + seed * x % 7))']\n`,
     )
-    run(['submit', file, ...home])
+    runSwath(['submit', file, ...home])
     const sweep = async () => (await page.request.get('/api/sweeps/close')).json()
-    await until(sweep, { state: 'finished', finished: 6 })
+    await waitForFields(sweep, { state: 'finished', finished: 6 })
     await page.goto('/sweep/close')
     await page.getByRole('button', { name: 'Settle the winner' }).click()
     await page.getByRole('dialog').getByRole('button', { name: 'Add seeds' }).click()
-    await until(sweep, { state: 'finished', finished: 9 })
+    await waitForFields(sweep, { state: 'finished', finished: 9 })
     await page.reload() // an open page may delay its summary by 15 s
     await page.getByText(/Settled after 3 seeds.*3 fresh seeds/).waitFor()
     assert.equal(await page.getByRole('button', { name: 'Settle the winner' }).count(), 0)
@@ -336,11 +338,12 @@ describe('every control has its effect, and the coordinator keeps serving', { co
   })
 
   test('logging in', async (t) => {
-    const { home, page, errors } = await open(t, '0.0.0.0:0') // on loopback, the dashboard asks for no token
-    const token = run(['token', 'create', '--role', 'user', ...home])
+    const { home, page, errors } = await openDashboard(t, '0.0.0.0:0') // on loopback, the dashboard asks for no token
+    // The output is "swath login HOST:PORT/TOKEN".
+    const token = runSwath(['token', 'create', '--role', 'user', ...home])
       .trim()
       .split('/')
-      .at(-1) // from "swath login HOST:PORT/TOKEN"
+      .at(-1)
     await page.goto('/')
     await page.getByLabel('Token').fill(token)
     await page.getByRole('button', { name: 'Log in' }).click()

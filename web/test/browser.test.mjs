@@ -1,13 +1,13 @@
-// A person at the dashboard, in a real browser: submits a sweep, watches it run, brushes, filters, looks at pictures,
+// A user at the dashboard, in a real browser: submits a sweep, watches it run, brushes, filters, looks at images,
 // cancels, resumes and reruns. The sweep is real, and runs meanwhile.
 
 import assert from 'node:assert/strict'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { after, before, test as one } from 'node:test'
+import { after, before, test as nodeTest } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import axe from 'axe-core'
-import { folder, launch, newContext, run, serve } from './site.mjs'
+import { makeTempDir, launchBrowser, newContext, runSwath, startDashboard } from './harness.mjs'
 
 const file = `method: grid
 metric: {name: loss, goal: minimize}
@@ -20,40 +20,41 @@ parameters:
   rate: {values: [0.1, 0.3, 0.5, 0.9]}
 `
 
-// test is a step of one story: those after one that failed are left out.
+// test is a step of one scenario: the steps after a failed one are skipped.
 let broken = false
 const test = (name, act) =>
-  one(name, async (t) => {
+  nodeTest(name, async (t) => {
     if (broken) return t.skip('a step before it failed')
     broken = true
     await act()
     broken = false
   })
 
-// patience is the timeout of every wait, in milliseconds. While a sweep runs, the coordinator's cache can be 15 s behind.
-// A page that missed a change hears of it within a minute.
-const patience = 75_000
+// timeout is the timeout of every wait, in milliseconds. While a sweep runs, the coordinator's cache can be 15 s
+// behind. A page that missed a change hears of it within a minute.
+const timeout = 75_000
 
-const dir = folder()
+const dir = makeTempDir()
 const gate = join(dir, 'gate')
-const complaints = [] // of the browser: errors of the page, and what its policy refused
+const browserErrors = [] // of the browser: errors of the page, and what its policy refused
 let site, browser, page
 
 before(async () => {
   copyFileSync(new URL('train.sh', import.meta.url), join(dir, 'train.sh'))
-  site = await serve(join(dir, 'home'), 3, { GATE: gate })
-  browser = await launch()
+  site = await startDashboard(join(dir, 'home'), 3, { GATE: gate })
+  browser = await launchBrowser()
   const context = await newContext(browser, {
     viewport: { width: 1280, height: 900 },
     baseURL: site.address,
     reducedMotion: 'reduce',
   })
-  context.setDefaultTimeout(patience)
+  context.setDefaultTimeout(timeout)
   page = await context.newPage()
-  page.on('pageerror', (e) => complaints.push(String(e)))
+  page.on('pageerror', (e) => browserErrors.push(String(e)))
+  // A wrong filter is refused.
   page.on('console', (m) => {
-    if (m.type() === 'error' && !m.text().includes('status of 400')) complaints.push(m.text())
-  }) // a wrong filter is refused
+    if (m.type() === 'error' && !m.text().includes('status of 400')) browserErrors.push(m.text())
+  })
 })
 
 after(async () => {
@@ -62,22 +63,22 @@ after(async () => {
 })
 
 const button = (name) => page.getByRole('button', { name, exact: true })
-const count = () => page.locator('.count').innerText() // as in 24 trials, or 3 of 24 trials
-const filtered = async () => (await count()).includes(' of ')
+const trialCountText = () => page.locator('.count').innerText() // as in 24 trials, or 3 of 24 trials
+const isFiltered = async () => (await trialCountText()).includes(' of ')
 const rows = () => page.getByRole('region', { name: 'Trials' }).locator('tbody tr[aria-rowindex]')
 
-// until waits for what a sweep that runs will show.
-async function until(what, holds) {
-  const given = Date.now() + patience
+// waitUntil polls a condition until it holds, and returns its value.
+async function waitUntil(what, condition) {
+  const deadline = Date.now() + timeout
   for (;;) {
-    const now = await holds()
+    const now = await condition()
     if (now) return now
-    assert.ok(Date.now() < given, `waited in vain for ${what}`)
+    assert.ok(Date.now() < deadline, `waited in vain for ${what}`)
     await sleep(50)
   }
 }
 
-// confirm answers the question that a button asks, and returns what the question says will happen.
+// confirm clicks a button, confirms its dialog, and returns the dialog's text.
 async function confirm(title, action) {
   await button(title).click()
   const dialog = page.getByRole('dialog', { name: title })
@@ -87,8 +88,8 @@ async function confirm(title, action) {
   return text
 }
 
-// accessible holds a page to the rules that axe knows, in both themes.
-async function accessible(what) {
+// assertAccessible checks a page with axe's rules, in both themes.
+async function assertAccessible(what) {
   await page.evaluate(axe.source)
   for (const theme of ['light', 'dark']) {
     const found = await page.evaluate(async (theme) => {
@@ -108,10 +109,10 @@ async function accessible(what) {
   }
 }
 
-test('a sweep file is planned as it is typed, its mistakes are shown, and it is submitted', async () => {
+test('a sweep file is planned as it is typed, its errors are shown, and it is submitted', async () => {
   await page.goto('/')
   await page.getByText('No sweeps yet').waitFor()
-  await accessible('an empty home')
+  await assertAccessible('an empty home')
   await page.getByRole('link', { name: 'New sweep' }).click()
   const editor = page.getByRole('textbox', { name: 'Sweep file' })
   await editor.fill(file.replace('method: grid', 'method: grit'))
@@ -120,14 +121,15 @@ test('a sweep file is planned as it is typed, its mistakes are shown, and it is 
   await page.getByLabel('Name').fill('descent')
   await page.getByLabel('Working directory').fill(dir)
   await button('Submit 24 trials').waitFor()
-  await accessible('a new sweep')
+  await assertAccessible('a new sweep')
   await button('Submit 24 trials').click()
   await page.waitForURL('**/sweep/descent')
 })
 
 test('the page follows the sweep while it runs', async () => {
-  // Nine of the first twelve trials finish, three fail, and the next three wait for the gate. Others wait for their slots.
-  await until('twelve trials to end and three to run', async () => {
+  // Nine of the first twelve trials finish, three fail, and the next three wait for the gate. Others wait for their
+  // slots.
+  await waitUntil('twelve trials to end and three to run', async () => {
     const states = await rows().locator('td:nth-child(2)').allInnerTexts()
     const count = (state) => states.filter((s) => s === state).length
     return (
@@ -142,7 +144,7 @@ test('the page follows the sweep while it runs', async () => {
   assert.match(await page.locator('.headline').innerText(), /trial/)
   await page.getByText('3 failed', { exact: true }).waitFor()
   await page.getByRole('columnheader', { name: 'best loss' }).waitFor() // no trial had a loss when the page was opened
-  await accessible('a sweep')
+  await assertAccessible('a sweep')
 })
 
 test('metrics beside the objective have small figures, on the pages of the sweep and of a trial', async () => {
@@ -169,12 +171,12 @@ test('means of curves follow the filter', async () => {
     if (r.url().includes('/means')) lines.push((await r.body()).toString('latin1').match(/"trials"/g)?.length)
   })
   await curves.getByRole('combobox', { name: 'mean by' }).selectOption('width')
-  await until('a mean for each width', () => lines.at(-1) === 3)
+  await waitUntil('a mean for each width', () => lines.at(-1) === 3)
   await page.getByLabel('Filter').fill('width < 64')
-  await until('two means', () => lines.at(-1) === 2)
+  await waitUntil('two means', () => lines.at(-1) === 2)
   await page.getByLabel('Filter').fill('')
   await curves.getByRole('combobox', { name: 'mean by' }).selectOption('none')
-  await until('all trials', async () => !(await filtered()))
+  await waitUntil('all trials', async () => !(await isFiltered()))
 })
 
 test('brushing an axis filters all views, and the address holds it', async () => {
@@ -187,13 +189,13 @@ test('brushing an axis filters all views, and the address holds it', async () =>
   await page.mouse.down()
   await page.mouse.move(x, box.y + box.height - 5, { steps: 4 })
   await page.mouse.up()
-  const brushed = await until('the brush to filter', async () => /^(\d+) of /.exec(await count())?.[1])
-  await until('the brushed rows', async () => (await rows().count()) === Number(brushed))
+  const brushed = await waitUntil('the brush to filter', async () => /^(\d+) of /.exec(await trialCountText())?.[1])
+  await waitUntil('the brushed rows', async () => (await rows().count()) === Number(brushed))
   await page.waitForURL(/brush=/) // the address changes after the views
   await page.reload()
-  await until('the brush after a reload', async () => (await count()).startsWith(`${brushed} of `))
+  await waitUntil('the brush after a reload', async () => (await trialCountText()).startsWith(`${brushed} of `))
   await page.getByRole('button', { name: /^remove the filter/ }).click()
-  await until('all trials', async () => !(await filtered()))
+  await waitUntil('all trials', async () => !(await isFiltered()))
 })
 
 test('an expression filters as on the command line, and a wrong name is explained', async () => {
@@ -202,17 +204,17 @@ test('an expression filters as on the command line, and a wrong name is explaine
   await page.getByRole('listbox').getByRole('option', { name: 'rate', exact: true }).click()
   await filter.press('End')
   await filter.pressSequentially(' = 0.5 && width < 64')
-  await until('the expression to filter', async () => filtered())
-  await until('the matching rows', async () => (await rows().allInnerTexts()).every((r) => r.includes('0.5')))
+  await waitUntil('the expression to filter', async () => isFiltered())
+  await waitUntil('the matching rows', async () => (await rows().allInnerTexts()).every((r) => r.includes('0.5')))
   await filter.fill('')
-  await until('all trials', async () => !(await filtered()))
+  await waitUntil('all trials', async () => !(await isFiltered()))
   await filter.pressSequentially('held = ') // then its values are offered
   await page.getByRole('listbox').getByRole('option', { name: '"yes"' }).click()
-  await until('the value to filter', async () => filtered())
+  await waitUntil('the value to filter', async () => isFiltered())
   await filter.fill('ratt == 0.5')
   await page.getByRole('alert').filter({ hasText: 'did you mean' }).waitFor()
   await filter.fill('')
-  await until('all trials', async () => !(await filtered()))
+  await waitUntil('all trials', async () => !(await isFiltered()))
 })
 
 test('the images come before the other metrics and the trials', async () => {
@@ -225,25 +227,25 @@ test('the images come before the other metrics and the trials', async () => {
   assert.ok(images < (await top(rows().first())), 'expected the images above the trials')
 })
 
-test('one slider moves the pictures of all trials', async () => {
+test('one slider moves the images of all trials', async () => {
   const gallery = page.getByRole('region', { name: 'Images' })
   const slider = gallery.getByRole('slider')
   await slider.focus()
   await slider.press('Home')
   const sources = () => gallery.locator('img').evaluateAll((all) => all.map((i) => i.getAttribute('src')))
-  await until('the first epoch', async () => (await sources()).every((s) => s.includes('sample-epoch-1.svg')))
+  await waitUntil('the first epoch', async () => (await sources()).every((s) => s.includes('sample-epoch-1.svg')))
   await slider.press('ArrowRight')
-  await until('the second epoch', async () => (await sources()).every((s) => s.includes('sample-epoch-2.svg')))
+  await waitUntil('the second epoch', async () => (await sources()).every((s) => s.includes('sample-epoch-2.svg')))
   const first = gallery.locator('img').first()
   await first.scrollIntoViewIfNeeded()
-  await until('the picture', () => first.evaluate((i) => i.naturalWidth === 64))
+  await waitUntil('the picture', () => first.evaluate((i) => i.naturalWidth === 64))
   await gallery
     .getByRole('button', { name: /^enlarge/ })
     .first()
     .click()
   const large = page.getByRole('dialog')
   assert.match(await large.locator('img').getAttribute('src'), /sample-epoch-2/)
-  await accessible('a large picture')
+  await assertAccessible('a large picture')
   await page.keyboard.press('Escape')
   await large.waitFor({ state: 'detached' })
 })
@@ -254,22 +256,22 @@ test('trials are compared side by side', async () => {
   await page.getByRole('link', { name: 'Compare' }).click()
   await page.getByRole('heading', { name: 'Trial comparison' }).waitFor()
   await page.getByRole('img', { name: 'loss over the epochs' }).waitFor()
-  await accessible('two trials')
+  await assertAccessible('two trials')
   // Others are added, and the differences are to the trial that is chosen.
   const heads = page.locator('.compare thead th')
   for (let n = 3; n <= 9; n++) {
     await button('Add the next best').click()
-    await until(`${n} trials`, async () => (await heads.count()) === n)
+    await waitUntil(`${n} trials`, async () => (await heads.count()) === n)
   }
   const losses = page.getByRole('row', { name: /^best loss/ }).locator('td')
   assert.match(await losses.nth(1).innerText(), /^[\d.]+\n\+[\d.]+$/)
   await page.getByRole('radio').nth(8).check()
-  await until('differences to the last', async () => /^[\d.]+\n-[\d.]+$/.test(await losses.first().innerText()))
+  await waitUntil('differences to the last', async () => /^[\d.]+\n-[\d.]+$/.test(await losses.first().innerText()))
   await page
     .getByRole('button', { name: /^remove trial/ })
     .first()
     .click()
-  await until('8 trials', async () => (await heads.count()) === 8)
+  await waitUntil('8 trials', async () => (await heads.count()) === 8)
   await page.goBack()
 })
 
@@ -286,15 +288,15 @@ test('a trial gets a star, a tag and a note, and the filter finds it', async () 
   await page.getByLabel('Note').fill('for the appendix')
   await button('Save').click()
   await button('Save').waitFor({ state: 'detached' })
-  await accessible('a trial with a star')
+  await assertAccessible('a trial with a star')
   await page.goBack()
   for (const where of ['"paper" in tags and "star" in tags', 'note contains "appendix"']) {
     await page.getByRole('combobox', { name: 'Filter' }).fill(where)
     await page.waitForURL((url) => url.searchParams.get('where') === where) // the previous filter has the same count
-    await until('the trial', async () => (await count()).startsWith('1 of '))
+    await waitUntil('the trial', async () => (await trialCountText()).startsWith('1 of '))
   }
   await page.getByRole('combobox', { name: 'Filter' }).fill('')
-  await until('all trials', async () => !(await filtered()))
+  await waitUntil('all trials', async () => !(await isFiltered()))
 })
 
 test('a cleared filter stays cleared, even if the page is left before the coordinator answers', async () => {
@@ -304,9 +306,9 @@ test('a cleared filter stays cleared, even if the page is left before the coordi
   const held = []
   await page.route(/\/match\?/, (route) => held.push(route))
   await filter.fill('note contains "appendix"')
-  await until('the request', () => held.length > 0)
+  await waitUntil('the request', () => held.length > 0)
   await filter.fill('')
-  await until('all trials', async () => !(await filtered()))
+  await waitUntil('all trials', async () => !(await isFiltered()))
   await rows().first().getByRole('link').click()
   await page.getByRole('heading', { name: 'History' }).waitFor()
   for (const route of held) await route.continue()
@@ -318,17 +320,17 @@ test('a cleared filter stays cleared, even if the page is left before the coordi
 test('one trial is stopped, and keeps its results', async () => {
   await rows().filter({ hasText: 'running' }).first().getByRole('link').click()
   assert.match(await confirm('Stop', 'Stop'), /keeps the metrics that it has reported/)
-  await until('the end', async () => (await page.locator('.status .state').innerText()) === 'stopped early')
+  await waitUntil('the end', async () => (await page.locator('.status .state').innerText()) === 'stopped early')
   await page.locator('.status').getByText('stopped by a user').waitFor()
   await page.getByRole('heading', { name: 'Results' }).waitFor()
   await page.goBack()
   await rows().filter({ hasText: 'stopped at 3' }).waitFor() // until then, the stopped trial may count as running
-  await until('the next trial', async () => (await rows().filter({ hasText: 'running' }).count()) === 3)
+  await waitUntil('the next trial', async () => (await rows().filter({ hasText: 'running' }).count()) === 3)
   await page.getByLabel('stopped early').selectOption('hidden')
-  await until('the others', async () => filtered())
+  await waitUntil('the others', async () => isFiltered())
   await rows().filter({ hasText: 'stopped at 3' }).waitFor({ state: 'detached' })
   await page.getByLabel('stopped early').selectOption('rings') // while trials run, they have no step in common
-  await until('all trials', async () => !(await filtered()))
+  await waitUntil('all trials', async () => !(await isFiltered()))
 })
 
 test('the sweep is cancelled, resumed, and its failures rerun', async () => {
@@ -337,29 +339,32 @@ test('the sweep is cancelled, resumed, and its failures rerun', async () => {
     await confirm('Cancel', 'Cancel the sweep'),
     /This stops 3 running trials\. The remaining 8 trials will not start/,
   )
-  await until('the end', async () => (await state.innerText()) === 'cancelled')
+  await waitUntil('the end', async () => (await state.innerText()) === 'cancelled')
   writeFileSync(gate, '')
   await confirm('Resume', 'Resume')
-  await until('all trials', async () => (await count()) === '24 trials' && (await state.innerText()) === 'finished')
+  await waitUntil(
+    'all trials',
+    async () => (await trialCountText()) === '24 trials' && (await state.innerText()) === 'finished',
+  )
   // With the gate open the rate of 0.9 no longer fails.
   assert.match(await confirm('Rerun failed', 'Rerun'), /This runs 3 failed trials again/)
-  await until(
+  await waitUntil(
     'no failures',
     async () => (await state.innerText()) === 'finished' && (await page.locator('.status .bad').count()) === 0,
   )
 })
 
-test('a trial tells what it printed, drew and was given, and runs again', async () => {
+test('the page of a trial shows its output, history and images, and reruns it', async () => {
   await rows().first().getByRole('link').click()
   await page.locator('span', { hasText: 'epoch=6 loss=' }).waitFor()
   await page.getByRole('heading', { name: 'History' }).waitFor()
-  await until(
+  await waitUntil(
     'six pictures',
     async () => (await page.getByRole('region', { name: 'Artifacts' }).locator('img').count()) === 6,
   )
-  await accessible('a trial')
+  await assertAccessible('a trial')
   await confirm('Rerun', 'Rerun')
-  await until(
+  await waitUntil(
     'the second attempt',
     async () =>
       (await page.locator('.status .state').innerText()) === 'finished' &&
@@ -375,17 +380,18 @@ test('trials are selected with shift and hidden, and the table is saved as the c
   await cell(4).click({ modifiers: ['Shift'] })
   await page.getByText('4 trials selected').waitFor()
   await button('Hide').click()
-  await until('the others', async () => (await count()) === '20 of 24 trials')
+  await waitUntil('the others', async () => (await trialCountText()) === '20 of 24 trials')
   await page.getByRole('combobox', { name: 'Filter' }).fill('rate = 0.1 or width > 16')
   const link = page.getByRole('link', { name: 'CSV' })
-  await until('the filter', async () => (await link.getAttribute('href')).includes('width+%3E+16'))
+  await waitUntil('the filter', async () => (await link.getAttribute('href')).includes('width+%3E+16'))
   const { searchParams } = new URL(await link.getAttribute('href'), site.address)
   const [saved] = await Promise.all([page.waitForEvent('download'), link.click()])
   const csv = readFileSync(await saved.path(), 'utf8')
-  const columns = 'index,state,best.loss,held,rate,width,shade,tags,note,duration_s,worker,attempts' // those of the table
+  // The columns of the table.
+  const columns = 'index,state,best.loss,held,rate,width,shade,tags,note,duration_s,worker,attempts'
   assert.equal(
     csv,
-    run([
+    runSwath([
       'results',
       'descent',
       '--columns',
@@ -400,13 +406,13 @@ test('trials are selected with shift and hidden, and the table is saved as the c
       join(dir, 'home'),
     ]),
   )
-  await until(
+  await waitUntil(
     'as many trials as the file has',
-    async () => csv.trim().split('\n').length - 1 === Number((await count()).split(' ')[0]),
+    async () => csv.trim().split('\n').length - 1 === Number((await trialCountText()).split(' ')[0]),
   )
   await page.getByRole('combobox', { name: 'Filter' }).fill('')
   await button('show the hidden trials').click()
-  await until('all trials', async () => !(await filtered()))
+  await waitUntil('all trials', async () => !(await isFiltered()))
 })
 
 test('seven tabs stay live', async () => {
@@ -415,20 +421,20 @@ test('seven tabs stay live', async () => {
   for (const tab of tabs) await tab.goto('/')
   const runs = join(dir, 'runs.csv')
   writeFileSync(runs, 'rate,loss\n0.1,3\n0.2,2\n')
-  run(['import', runs, '--name', 'ascent', '--metric', 'loss', '--goal', 'minimize', '--home', join(dir, 'home')])
+  runSwath(['import', runs, '--name', 'ascent', '--metric', 'loss', '--goal', 'minimize', '--home', join(dir, 'home')])
   for (const tab of [page, ...tabs]) await tab.getByRole('link', { name: 'ascent' }).waitFor()
   for (const tab of tabs) await tab.close()
 })
 
 test('the sweeps of a home are searched and sorted', async () => {
   const names = async () => (await page.locator('.sweeps tbody td:first-child').allInnerTexts()).join()
-  await until('both sweeps, the newest first', async () => (await names()) === 'ascent,descent')
+  await waitUntil('both sweeps, the newest first', async () => (await names()) === 'ascent,descent')
   await page.getByRole('button', { name: /^name/ }).click()
   await page.getByRole('button', { name: /^name/ }).click()
-  await until('the names in descending order', async () => (await names()) === 'descent,ascent')
+  await waitUntil('the names in descending order', async () => (await names()) === 'descent,ascent')
   const search = page.getByRole('searchbox', { name: 'Search the sweeps' })
   await search.fill('finished ASC')
-  await until('the sweep that has all words', async () => (await names()) === 'ascent')
+  await waitUntil('the sweep that has all words', async () => (await names()) === 'ascent')
   await page.waitForURL(/find=finished/)
   await search.fill('')
 })
@@ -437,12 +443,13 @@ test('the trials of two sweeps are seen together', async () => {
   await page.getByRole('checkbox', { name: 'Compare descent' }).check()
   await page.getByRole('checkbox', { name: 'Compare ascent' }).check()
   await page.getByRole('link', { name: 'Compare 2 sweeps' }).click()
-  await until('the trials of both', async () => (await count()) === '26 trials')
-  await accessible('two sweeps')
+  await waitUntil('the trials of both', async () => (await trialCountText()) === '26 trials')
+  await assertAccessible('two sweeps')
   await page.getByRole('combobox', { name: 'Filter' }).fill('sweep == "ascent" or abs(rate - 0.5) < 0.01')
-  await until('some trials of both', async () => (await count()) === '8 of 26 trials')
-  await page.getByRole('combobox', { name: 'Filter' }).fill('abs(loss - 2) < 0.01') // the coordinator evaluates it, and names the trial's sweep
-  await until('a trial of the second', async () => (await rows().count()) === 1)
+  await waitUntil('some trials of both', async () => (await trialCountText()) === '8 of 26 trials')
+  // The coordinator evaluates it, and names the trial's sweep.
+  await page.getByRole('combobox', { name: 'Filter' }).fill('abs(loss - 2) < 0.01')
+  await waitUntil('a trial of the second', async () => (await rows().count()) === 1)
   assert.match(await rows().innerText(), /ascent/)
   await rows().getByRole('link').click()
   await page.waitForURL('**/sweep/ascent/1')
@@ -458,9 +465,12 @@ test('the rows of the table stay in their places while the pointer is there', as
     `${jump}.yaml`,
     'method: grid\nmetric: {name: acc, goal: maximize}\nprogram: jump.sh\ncommand: [sh, "${program}", "${args_no_hyphens}"]\nparameters: {a: {values: [0, 1]}}\n',
   )
-  run(['submit', `${jump}.yaml`, '--home', join(dir, 'home')])
+  runSwath(['submit', `${jump}.yaml`, '--home', join(dir, 'home')])
   await page.goto('/sweep/jump')
-  await until('both trials', async () => (await rows().allInnerTexts()).filter((r) => /0\.[15]/.test(r)).length === 2)
+  await waitUntil(
+    'both trials',
+    async () => (await rows().allInnerTexts()).filter((r) => /0\.[15]/.test(r)).length === 2,
+  )
   const first = rows().first().getByRole('link')
   assert.equal(await first.innerText(), '0')
   await first.hover()
@@ -469,20 +479,23 @@ test('the rows of the table stay in their places while the pointer is there', as
   await again.waitFor()
   assert.equal(await first.innerText(), '0')
   await again.click()
-  await until('the new order', async () => (await first.innerText()) === '1')
+  await waitUntil('the new order', async () => (await first.innerText()) === '1')
   writeFileSync(`${jump}.end`, '') // not earlier, because the new summary would move the table away from the pointer
 })
 
-test('the settings that decide run again with other seeds, and then have intervals', async () => {
+test('the best configurations run again with other seeds, and then have intervals', async () => {
   await page.getByText('Only one seed was run').waitFor()
   assert.match(await confirm('Check the best 2 with 5 seeds', 'Run 8 trials'), /adds 8 trials/)
-  await until(
+  await waitUntil(
     'the new trials',
-    async () => (await count()) === '10 trials' && (await page.locator('.status .state').innerText()) === 'finished',
+    async () =>
+      (await trialCountText()) === '10 trials' && (await page.locator('.status .state').innerText()) === 'finished',
   )
-  await until('the mean', async () => /^0\.9\d* ± .* acc 5 trials$/.test(await page.locator('.headline').innerText()))
+  await waitUntil('the mean', async () =>
+    /^0\.9\d* ± .* acc 5 trials$/.test(await page.locator('.headline').innerText()),
+  )
   await page.getByRole('img', { name: 'when 10 trials ran' }).waitFor()
-  await accessible('settings with seeds')
+  await assertAccessible('configurations with seeds')
 })
 
 test('outdated columns do not undo the update of a running trial', async () => {
@@ -495,7 +508,7 @@ test('outdated columns do not undo the update of a running trial', async () => {
     `${slow}.yaml`,
     'method: grid\nmetric: {name: acc, goal: maximize}\nprogram: slow.sh\ncommand: [sh, "${program}", "${args_no_hyphens}"]\nparameters: {a: {value: 1}}\n',
   )
-  run(['submit', `${slow}.yaml`, '--home', join(dir, 'home')])
+  runSwath(['submit', `${slow}.yaml`, '--home', join(dir, 'home')])
   await page.goto('/sweep/slow')
   await rows().filter({ hasText: 'running' }).waitFor()
   const response = await page.request.get('/api/sweeps/slow/columns')
@@ -508,7 +521,7 @@ test('outdated columns do not undo the update of a running trial', async () => {
     { times: 1 },
   )
   await page.evaluate(() => dispatchEvent(new Event('online'))) // the page reconnects, and loads the columns again
-  await until('the request', () => held)
+  await waitUntil('the request', () => held)
   writeFileSync(slow, '')
   const updated = rows().filter({ hasText: '0.625' })
   await updated.waitFor()
@@ -525,7 +538,7 @@ test('an enlarged part of a long curve has more points', async () => {
     long,
     'method: grid\nmetric: {name: y, goal: minimize}\nparameters: {a: {value: 1}}\ncommand: [awk, "BEGIN { srand(1); for (i = 1; i <= 3000; i++) print \\"step=\\" i \\" y=\\" rand() }"]\n',
   )
-  run(['submit', long, '--home', join(dir, 'home')])
+  runSwath(['submit', long, '--home', join(dir, 'home')])
   await page.goto('/sweep/long')
   const thinned = page.getByText('Long curves are downsampled')
   await thinned.waitFor()
@@ -541,16 +554,16 @@ test('a worker is drained and admitted', async () => {
   await page.getByRole('link', { name: 'swath', exact: true }).click()
   await confirm('Drain', 'Drain')
   await button('Admit').waitFor()
-  await accessible('the home')
+  await assertAccessible('the home')
   await confirm('Admit', 'Admit')
   await button('Drain').waitFor()
 })
 
-test('an open question closes when it no longer applies, and does not become another question', async () => {
+test('a confirmation dialog closes when it no longer applies, and does not become another dialog', async () => {
   await button('Drain').click()
   await page.getByRole('dialog', { name: 'Drain' }).waitFor()
   const home = ['--home', join(dir, 'home')]
-  run(['drain', JSON.parse(run(['workers', '--json', ...home])).id, ...home])
+  runSwath(['drain', JSON.parse(runSwath(['workers', '--json', ...home])).id, ...home])
   await button('Admit').first().waitFor()
   assert.equal(await page.getByRole('dialog').count(), 0)
   await confirm('Admit', 'Admit')
@@ -558,7 +571,7 @@ test('an open question closes when it no longer applies, and does not become ano
 })
 
 test('a warning that affects the results is above the best configuration and the leaderboard', async () => {
-  const work = folder()
+  const work = makeTempDir()
   const home = join(work, 'home')
   // Each trial continues from the file that the previous one wrote.
   writeFileSync(
@@ -575,8 +588,8 @@ command: [sh, "\${program}", "\${x}"]
 parameters: {x: {values: [3, 1, 2]}}
 `,
   )
-  run(['run', join(work, 'shared.yaml'), '--slots', '1', '--home', home], {}, work)
-  const other = await serve(home, 0)
+  runSwath(['run', join(work, 'shared.yaml'), '--slots', '1', '--home', home], {}, work)
+  const other = await startDashboard(home, 0)
   const tab = await page.context().newPage()
   try {
     const warnings = tab
@@ -596,7 +609,7 @@ parameters: {x: {values: [3, 1, 2]}}
 })
 
 test('every view names the winning configuration, and its model can be downloaded', async () => {
-  const work = folder()
+  const work = makeTempDir()
   const home = join(work, 'home')
   // The best single trial is a lucky seed of x = 2.
   writeFileSync(
@@ -616,8 +629,8 @@ command: [sh, "\${program}", "\${x}", "\${seed}", "\${checkpoints}"]
 parameters: {x: {values: [1, 2]}, seed: {values: [0, 1]}}
 `,
   )
-  run(['run', join(work, 'lucky.yaml'), '--slots', '1', '--home', home], {}, work)
-  const other = await serve(home, 0)
+  runSwath(['run', join(work, 'lucky.yaml'), '--slots', '1', '--home', home], {}, work)
+  const other = await startDashboard(home, 0)
   const tab = await page.context().newPage()
   try {
     await tab.goto(other.address)
@@ -647,7 +660,7 @@ parameters: {x: {values: [1, 2]}, seed: {values: [0, 1]}}
 })
 
 test('the table, the colors and the leaderboard of a sweep with two objectives show its whole Pareto front', async () => {
-  const work = folder()
+  const work = makeTempDir()
   const home = join(work, 'home')
   // The nine configurations without waste are on the front. Ordered by accuracy alone, the two kinds would alternate.
   writeFileSync(join(work, 'train.sh'), 'echo accuracy=$(($1 * 10 - $2)) latency=$(($1 + $2))\n')
@@ -661,8 +674,8 @@ command: [sh, "\${program}", "\${size}", "\${waste}"]
 parameters: {size: {values: [1, 2, 3, 4, 5, 6, 7, 8, 9]}, waste: {values: [0, 1]}}
 `,
   )
-  run(['run', join(work, 'front.yaml'), '--home', home], {}, work)
-  const other = await serve(home, 0)
+  runSwath(['run', join(work, 'front.yaml'), '--home', home], {}, work)
+  const other = await startDashboard(home, 0)
   const tab = await page.context().newPage()
   try {
     await tab.goto(`${other.address}/sweep/front`)
@@ -685,7 +698,7 @@ parameters: {size: {values: [1, 2, 3, 4, 5, 6, 7, 8, 9]}, waste: {values: [0, 1]
 })
 
 test('compared methods have a table of their tuned results', async () => {
-  const work = folder()
+  const work = makeTempDir()
   const home = join(work, 'home')
   // Method a is better on average, and b when both are tuned.
   writeFileSync(
@@ -702,8 +715,8 @@ command: [sh, "\${program}", "\${algorithm}", "\${x}"]
 parameters: {algorithm: {values: [a, b], role: compare}, x: {values: [1, 2, 3]}}
 `,
   )
-  run(['run', join(work, 'methods.yaml'), '--home', home], {}, work)
-  const other = await serve(home, 0)
+  runSwath(['run', join(work, 'methods.yaml'), '--home', home], {}, work)
+  const other = await startDashboard(home, 0)
   const tab = await page.context().newPage()
   try {
     await tab.goto(`${other.address}/sweep/methods`)
@@ -722,17 +735,17 @@ parameters: {algorithm: {values: [a, b], role: compare}, x: {values: [1, 2, 3]}}
   }
 })
 
-test('a page whose coordinator was killed says so, and comes back by itself with what happened meanwhile', async () => {
+test('a page whose coordinator was killed says so, and comes back automatically with what happened meanwhile', async () => {
   await page.getByRole('link', { name: 'descent' }).click()
-  await until('the trials', async () => (await count()) === '24 trials')
-  assert.deepEqual(complaints, [])
+  await waitUntil('the trials', async () => (await trialCountText()) === '24 trials')
+  assert.deepEqual(browserErrors, [])
   const { host } = new URL(site.address)
   await site.stop('SIGKILL')
   site = null
   const gone = page.getByRole('alert').filter({ hasText: 'has not responded since' })
   await gone.waitFor()
-  assert.equal(await count(), '24 trials')
-  site = await serve(join(dir, 'home'), 3, { GATE: gate }, host)
+  assert.equal(await trialCountText(), '24 trials')
+  site = await startDashboard(join(dir, 'home'), 3, { GATE: gate }, host)
   const attempts = () =>
     rows()
       .filter({ has: page.getByRole('link', { name: '1', exact: true }) })
@@ -740,9 +753,9 @@ test('a page whose coordinator was killed says so, and comes back by itself with
       .last()
       .innerText()
   const before = Number(await attempts())
-  run(['rerun', 'descent/1', '--home', join(dir, 'home')])
+  runSwath(['rerun', 'descent/1', '--home', join(dir, 'home')])
   await gone.waitFor({ state: 'detached' })
-  await until(
+  await waitUntil(
     'the next attempt',
     async () =>
       Number(await attempts()) === before + 1 && (await page.locator('.status .state').innerText()) === 'finished',
@@ -766,11 +779,11 @@ command: [sh, scores.sh, "\${x}"]
 parameters: {x: {values: [1, 2, 3, 4]}}
 `,
   )
-  const home = folder()
-  const own = await serve(home, 4, { GATE: gate })
+  const home = makeTempDir()
+  const own = await startDashboard(home, 4, { GATE: gate })
   const tab = await page.context().newPage()
   try {
-    run(['submit', 'scores.yaml', '--home', home], {}, dir)
+    runSwath(['submit', 'scores.yaml', '--home', home], {}, dir)
     await tab.goto(new URL('/sweep/scores', own.address).href)
     for (const x of [1, 2, 3]) {
       // the fourth trial keeps the sweep running, because its end reloads the table

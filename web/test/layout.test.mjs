@@ -4,7 +4,16 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { drawing, folder, launch, newContext, region, run, serve, start } from './site.mjs'
+import {
+  waitForFigureSvg,
+  makeTempDir,
+  launchBrowser,
+  newContext,
+  region,
+  runSwath,
+  startDashboard,
+  startSwath,
+} from './harness.mjs'
 
 // The accuracy approaches 0.9 for a rate of 0.01, and less for others. A trial with a low accuracy waits to be stopped.
 const script = `export "$@"
@@ -21,20 +30,20 @@ parameters: {${range}, optimizer: {values: [adamw, sgd, stuck]}, epochs: {value:
   asha: `method: asha\nrun_cap: 13\nbudget: {parameter: epochs, resume: true}\nparameters: {epochs: {values: [1, 3, 9]}, ${range}, optimizer: {values: [adamw, sgd]}}`,
 }
 
-const dir = folder()
+const dir = makeTempDir()
 let site, browser
 
 before(async () => {
   const home = join(dir, 'home')
-  site = await serve(home, 2)
+  site = await startDashboard(home, 2)
   writeFileSync(join(dir, 'train.sh'), script)
   for (const [name, source] of Object.entries(sweeps)) {
     writeFileSync(join(dir, `${name}.yaml`), `${common}${source}\n`)
-    run(['submit', join(dir, `${name}.yaml`), '--home', home])
+    runSwath(['submit', join(dir, `${name}.yaml`), '--home', home])
   }
   for (const name of Object.keys(sweeps))
-    assert.equal(await start(['watch', name, '--timeout', '5m', '--home', home]).ended, 0)
-  browser = await launch()
+    assert.equal(await startSwath(['watch', name, '--timeout', '5m', '--home', home]).ended, 0)
+  browser = await launchBrowser()
 })
 
 after(async () => {
@@ -42,7 +51,7 @@ after(async () => {
   await site?.stop()
 })
 
-async function open(t, path, width = 1440, height = 900) {
+async function openPage(t, path, width = 1440, height = 900) {
   const context = await newContext(browser, { viewport: { width, height }, baseURL: site.address })
   t.after(() => context.close())
   context.setDefaultTimeout(60_000)
@@ -54,7 +63,7 @@ async function open(t, path, width = 1440, height = 900) {
 
 for (const name of Object.keys(sweeps)) {
   test(`${name}: the result, the curves and the trials are on a laptop's first screen`, async (t) => {
-    const page = await open(t, `/sweep/${name}`)
+    const page = await openPage(t, `/sweep/${name}`)
     for (const part of [
       page.locator('.headline'),
       region(page, 'Curves').getByRole('img'),
@@ -66,7 +75,7 @@ for (const name of Object.keys(sweeps)) {
   })
 
   test(`${name}: nothing is cut off on a phone`, async (t) => {
-    const page = await open(t, `/sweep/${name}`, 390, 844)
+    const page = await openPage(t, `/sweep/${name}`, 390, 844)
     assert.ok(
       await page.evaluate(() => document.documentElement.scrollWidth <= document.documentElement.clientWidth),
       'the page scrolls sideways',
@@ -82,12 +91,12 @@ for (const name of Object.keys(sweeps)) {
       )
     assert.deepEqual(clipped, [])
     assert.equal(await region(page, 'Trials').getByRole('columnheader').nth(1).innerText(), 'best acc')
-    assert.doesNotMatch(await drawing(page, 'Parallel coordinates', />0\.0*1</), /\d\.?…/)
+    assert.doesNotMatch(await waitForFigureSvg(page, 'Parallel coordinates', />0\.0*1</), /\d\.?…/)
   })
 }
 
 test('a grid with seeds opens on mean curves, and the list of sweeps shows the same mean', async (t) => {
-  const page = await open(t, '/sweep/grid')
+  const page = await openPage(t, '/sweep/grid')
   await page.getByRole('img', { name: 'mean acc over epoch of 12 trials' }).waitFor()
   assert.equal(
     await region(page, 'Leaderboard')
@@ -104,7 +113,7 @@ test('a grid with seeds opens on mean curves, and the list of sweeps shows the s
 })
 
 test('a stopped search marks its baseline, colors the best five, and says what early stopping saved', async (t) => {
-  const page = await open(t, '/sweep/search')
+  const page = await openPage(t, '/sweep/search')
   await page.getByText(/No configuration beat the baseline \(trial 0/).waitFor()
   await region(page, 'Parameter importance')
     .getByRole('img', { name: /\d+% to \d+%/ })
@@ -112,25 +121,26 @@ test('a stopped search marks its baseline, colors the best five, and says what e
     .waitFor({ state: 'attached' })
   await page.getByText(/saved about \d+% of the training/).waitFor()
   const listed = region(page, 'Leaderboard').getByRole('listitem')
+  // The list follows the summary in a later frame.
   await listed
     .first()
     .filter({ hasText: /trial 0\s*baseline/ })
-    .waitFor() // the list follows the summary in a later frame
+    .waitFor()
   const colors = await listed.locator('i').evaluateAll((all) => all.map((e) => e.style.color))
   assert.equal(new Set(colors.slice(0, 6)).size, 6)
   assert.equal(new Set(colors.slice(5)).size, 1)
-  await drawing(page, 'Curves', /stroke-dasharray/)
-  assert.match(await drawing(page, 'Best result so far', />baseline</), /total trial time/)
+  await waitForFigureSvg(page, 'Curves', /stroke-dasharray/)
+  assert.match(await waitForFigureSvg(page, 'Best result so far', />baseline</), /total trial time/)
   const stopped = /\d+/.exec(await listed.filter({ hasText: 'stopped' }).first().innerText())[0]
   await page.goto(`/compare/search?trials=0,${stopped}`)
   await page.getByRole('row', { name: 'state finished stopped early' }).waitFor()
 })
 
 test('asha treats its budget as progress, not as a hyperparameter', async (t) => {
-  const page = await open(t, '/sweep/asha')
+  const page = await openPage(t, '/sweep/asha')
   await page.getByText(/Only configurations that reached epochs=[39] are ranked/).waitFor()
   assert.match(await region(page, 'Scatter').getByRole('combobox').first().inputValue(), /^(rate|optimizer)$/)
-  assert.doesNotMatch(await drawing(page, 'Parallel coordinates', />rate</), /epochs/)
+  assert.doesNotMatch(await waitForFigureSvg(page, 'Parallel coordinates', />rate</), /epochs/)
   await page.locator('.kinds').getByText('smaller budget').waitFor()
 })
 
@@ -144,8 +154,8 @@ test('single values open on their history, and settings are no scores', async (t
     file,
     'metric: {name: val_f1, goal: maximize}\ncommand: [sh, single.sh, "${x}"]\nmethod: grid\nparameters: {x: {values: [1, 2, 3]}}\n',
   )
-  assert.equal(await start(['run', file, '--home', home]).ended, 0)
-  const page = await open(t, '/sweep/single')
+  assert.equal(await startSwath(['run', file, '--home', home]).ended, 0)
+  const page = await openPage(t, '/sweep/single')
   assert.equal(await page.locator('.overview .figure h2').first().innerText(), 'Best result so far')
   assert.deepEqual(await page.locator('.others th').allInnerTexts(), ['test_acc', 'train_loss'])
   const csv = await page.getByRole('link', { name: 'CSV' }).evaluate(async (a) => (await fetch(a.href)).text())

@@ -1,6 +1,7 @@
 // Measures the dashboard in headless Chromium:
 //
-//   go build -o /tmp/swath . && SWATH_BIN=/tmp/swath node web/test/measure.mjs [sizes] [tenThousand] [brush] [filter] [live] [liveTenThousand] [dispatch] [million]
+//   go build -o /tmp/swath . && SWATH_BIN=/tmp/swath node web/test/measure.mjs \
+//     [sizes] [tenThousand] [brush] [filter] [live] [liveTenThousand] [dispatch] [million]
 //
 // Times are from the page's own clock: a view marks when it has been painted. Each is the median of several.
 
@@ -9,24 +10,24 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gzipSync } from 'node:zlib'
-import { folder, launch, run, serve, start } from './site.mjs'
+import { makeTempDir, launchBrowser, runSwath, startDashboard, startSwath } from './harness.mjs'
 
-const dir = folder()
-const browser = await launch()
+const dir = makeTempDir()
+const browser = await launchBrowser()
 const table = []
-const tell = (what, found, bar) => {
-  table.push([what, found, bar])
-  console.log(`${what.padEnd(52)} ${found.padStart(10)}   ${bar}`)
+const report = (what, found, target) => {
+  table.push([what, found, target])
+  console.log(`${what.padEnd(52)} ${found.padStart(10)}   ${target}`)
 }
 const median = (list) => list.sort((a, b) => a - b)[list.length >> 1]
 const ms = (v) => `${Math.round(v)} ms`
 
-// painted waits until no view has been painted for a while, and returns when each was painted last.
-async function painted(page, since = 0) {
+// waitForPaints waits until no view has been painted for a while, and returns when each was painted last.
+async function waitForPaints(page, since = 0) {
   const pause = since ? 400 : 700 // between the paints of a page that opens more time may pass
-  const given = Date.now() + 120_000
+  const deadline = Date.now() + 120_000
   for (let before = -1; ;) {
-    if (Date.now() > given) throw new Error('nothing was painted: what was done changes nothing that the views show')
+    if (Date.now() > deadline) throw new Error('nothing was painted: what was done changes nothing that the views show')
     const ends = await page.evaluate((since) => {
       const paints = performance.getEntriesByType('measure').filter((m) => m.startTime >= since)
       return paints.map((m) => [m.name, m.startTime + m.duration, m.duration, m.detail.inView])
@@ -37,24 +38,25 @@ async function painted(page, since = 0) {
   }
 }
 
-const last = (paints) => Math.max(...paints.map((p) => p[1]))
+const lastPaintTime = (paints) => Math.max(...paints.map((p) => p[1]))
 
-// first is when every view in the window had been painted once. The others follow while the eye is on these.
-function first(paints) {
+// visibleViewsPaintTime is when every view in the window had been painted once. The others follow while the eye is on
+// these.
+function visibleViewsPaintTime(paints) {
   const ends = new Map()
   for (const [name, end, , inView] of paints) if (inView && !ends.has(name)) ends.set(name, end)
   return Math.max(...ends.values())
 }
 
-// split tells how long each view takes to paint.
-function split(runs) {
+// printPaintTimes tells how long each view takes to paint.
+function printPaintTimes(runs) {
   const of = new Map()
   for (const [name, , took] of runs.flat()) of.set(name, [...(of.get(name) ?? []), took])
   for (const [name, times] of of)
     console.log(`    ${name.replace('paint finished-', '')}: ${median(times).toFixed(1)} ms`)
 }
 
-async function open(address, viewport = { width: 1600, height: 1000 }) {
+async function openPage(address, viewport = { width: 1600, height: 1000 }) {
   const context = await browser.newContext({ viewport })
   const page = await context.newPage()
   page.setDefaultTimeout(300_000)
@@ -67,44 +69,44 @@ async function sizes() {
   const files = ['app.js', 'app.css', 'index.html'].map((f) =>
     readFileSync(new URL(`../../coordinator/web/static/${f}`, import.meta.url)),
   )
-  tell(
+  report(
     'bundle, gzipped',
     `${(files.reduce((n, f) => n + gzipSync(f, { level: 9 }).length, 0) / 1000).toFixed(1)} KB`,
     'under 100 KB',
   )
 }
 
-// large makes a home with a sweep of 10,000 trials, once.
-function large() {
+// homeWithLargeSweep makes a home with a sweep of 10,000 trials, once.
+function homeWithLargeSweep() {
   const home = join(dir, 'ten-thousand')
   if (!existsSync(home))
-    run(['bench', 'finished', '--home', home, '--trials', '10000', '--series', '2000', '--epochs', '200'])
+    runSwath(['bench', 'finished', '--home', home, '--trials', '10000', '--series', '2000', '--epochs', '200'])
   return home
 }
 
 async function tenThousand() {
-  const site = await serve(large(), 0)
+  const site = await startDashboard(homeWithLargeSweep(), 0)
   const begun = []
   const all = []
   const curves = []
   for (let i = 0; i < 5; i++) {
-    const page = await open(site.address + '/sweep/finished')
-    const paints = await painted(page)
+    const page = await openPage(site.address + '/sweep/finished')
+    const paints = await waitForPaints(page)
     begun.push(await page.evaluate(() => performance.getEntriesByName('first-contentful-paint')[0].startTime))
-    all.push(last(paints))
+    all.push(lastPaintTime(paints))
     curves.push(Math.max(...paints.filter((p) => p[0].endsWith('-test_accuracy')).map((p) => p[2])))
     await page.context().close()
   }
-  tell('10,000 trials: first paint', ms(median(begun)), 'under 500 ms')
-  tell('10,000 trials: all views', ms(median(all)), 'under 2 s')
-  tell('2,000 curves of 200 points', ms(median(curves)), 'under 150 ms')
+  report('10,000 trials: first paint', ms(median(begun)), 'under 500 ms')
+  report('10,000 trials: all views', ms(median(all)), 'under 2 s')
+  report('2,000 curves of 200 points', ms(median(curves)), 'under 150 ms')
   await site.stop()
 }
 
 async function brush() {
-  const site = await serve(large(), 0)
-  const page = await open(site.address + '/sweep/finished')
-  await painted(page)
+  const site = await startDashboard(homeWithLargeSweep(), 0)
+  const page = await openPage(site.address + '/sweep/finished')
+  await waitForPaints(page)
   await page.evaluate(() => addEventListener('pointerup', () => performance.mark('up'), true))
   const axes = page.getByRole('img', { name: /trials over / })
   await axes.scrollIntoViewIfNeeded()
@@ -119,26 +121,26 @@ async function brush() {
     await page.mouse.move(x, box.y + 120 + 10 * i, { steps: 3 })
     await page.mouse.up()
     const up = await page.evaluate(() => performance.getEntriesByName('up').pop().startTime)
-    const paints = await painted(page, up)
+    const paints = await waitForPaints(page, up)
     runs.push(paints)
-    times.push(first(paints) - up)
-    more.push(last(paints) - up)
+    times.push(visibleViewsPaintTime(paints) - up)
+    more.push(lastPaintTime(paints) - up)
   }
-  tell(
+  report(
     'brush to repainted views, 10,000 trials',
     ms(median(times)),
     `under 50 ms (${times.map(Math.round).join(', ')})`,
   )
-  tell('brush to curves that were not loaded before', ms(median(more)), '')
-  split(runs)
+  report('brush to curves that were not loaded before', ms(median(more)), '')
+  printPaintTimes(runs)
   await page.context().close()
   await site.stop()
 }
 
 async function filter() {
-  const site = await serve(large(), 0)
-  const page = await open(site.address + '/sweep/finished')
-  await painted(page)
+  const site = await startDashboard(homeWithLargeSweep(), 0)
+  const page = await openPage(site.address + '/sweep/finished')
+  await waitForPaints(page)
   await page.evaluate(() => addEventListener('input', () => performance.mark('key'), true))
   // Each lets other trials pass than the one before.
   for (const [what, write] of [
@@ -150,9 +152,9 @@ async function filter() {
     for (let i = 1; i < 10; i++) {
       await page.getByRole('combobox', { name: 'Filter' }).fill(write(i))
       const key = await page.evaluate(() => performance.getEntriesByName('key').pop().startTime)
-      times.push(first(await painted(page, key)) - key)
+      times.push(visibleViewsPaintTime(await waitForPaints(page, key)) - key)
     }
-    tell(
+    report(
       `${what}, from a key to repainted views`,
       ms(median(times)),
       `under 50 ms (${times.map(Math.round).join(', ')})`,
@@ -165,28 +167,35 @@ async function filter() {
 // live measures how long a point takes from the trainer to the screen. The trainer notes when it reported each; the
 // page notes how many points it has when it paints.
 async function live() {
-  const site = await serve(join(dir, 'live'), 1, { TIMES: join(dir, 'times') })
+  const site = await startDashboard(join(dir, 'live'), 1, { TIMES: join(dir, 'times') })
   writeFileSync(join(dir, 'clock.sh'), clock)
   writeFileSync(
     join(dir, 'clock.yaml'),
     'method: grid\nmetric: {name: i, goal: maximize}\nprogram: clock.sh\ncommand: ["${env}", sh, "${program}"]\nparameters: {a: {value: 1}}\n',
   )
-  run(['submit', join(dir, 'clock.yaml'), '--home', join(dir, 'live')])
-  await delays('from a point reported to a point seen', site.address + '/sweep/clock', 'i', 0, join(dir, 'times'))
+  runSwath(['submit', join(dir, 'clock.yaml'), '--home', join(dir, 'live')])
+  await measureDisplayDelays(
+    'from a point reported to a point seen',
+    site.address + '/sweep/clock',
+    'i',
+    0,
+    join(dir, 'times'),
+  )
   await site.stop()
 }
 
-// liveTenThousand runs one trial again of a sweep of 10,000. Its program is `true`: the worker finds another one by that name.
+// liveTenThousand runs one trial again of a sweep of 10,000. Its program is `true`: the worker finds another one by
+// that name.
 async function liveTenThousand() {
-  const home = large()
+  const home = homeWithLargeSweep()
   mkdirSync(join(dir, 'bin'))
   writeFileSync(join(dir, 'bin', 'true'), '#!/bin/sh\n' + clock.replace('i=$i', 'test_accuracy=$i'), { mode: 0o755 })
-  const site = await serve(home, 1, {
+  const site = await startDashboard(home, 1, {
     TIMES: join(dir, 'times-again'),
     PATH: join(dir, 'bin') + ':' + process.env.PATH,
   })
-  run(['rerun', 'finished/5000', '--home', home])
-  await delays(
+  runSwath(['rerun', 'finished/5000', '--home', home])
+  await measureDisplayDelays(
     'the same in a sweep of 10,000 trials',
     site.address + '/sweep/finished',
     'test_accuracy',
@@ -198,14 +207,14 @@ async function liveTenThousand() {
 
 const clock = 'for i in $(seq 1 40); do echo "i=$i now=$(date +%s%3N)"; date +%s%3N >>"$TIMES"; sleep 0.7; done\n'
 
-async function delays(what, address, metric, trial, times) {
+async function measureDisplayDelays(what, address, metric, trial, times) {
   const context = await browser.newContext({ viewport: { width: 1600, height: 1000 } })
   const page = await context.newPage()
   await page.addInitScript((trial) => {
     globalThis.loaded = []
-    const ask = fetch
+    const originalFetch = fetch
     globalThis.fetch = async (...args) => {
-      const r = await ask(...args)
+      const r = await originalFetch(...args)
       if (String(args[0]).includes('/curves?')) {
         const b = await r.clone().arrayBuffer()
         const header = JSON.parse(new TextDecoder().decode(new Uint8Array(b, 4, new DataView(b).getUint32(0, true))))
@@ -242,19 +251,29 @@ async function delays(what, address, metric, trial, times) {
     return seen && at > origin + 3000 ? [origin + seen - at] : []
   })
   const inOrder = all.map(Math.round).join(', ')
-  tell(what, ms(median(all)), `under 500 ms (${inOrder})`)
+  report(what, ms(median(all)), `under 500 ms (${inOrder})`)
   await context.close()
 }
 
-// dispatch tells which part of a coordinator's processor time serves ten open pages, while it hands out trials as fast as it can. A
-// profile tells that to a tenth of a percent. Two sweeps, one of them watched, differ by far more than that on their own.
+// dispatch tells which part of a coordinator's CPU time serves ten open pages, while it hands out trials as fast as it
+// can. A profile tells that to a tenth of a percent. Two sweeps, one of them watched, differ by far more than that on
+// their own.
 async function dispatch() {
   const home = join(dir, 'dispatch')
   const profile = join(dir, 'dispatch.prof')
-  const coordinator = start(['bench', 'coordinator', '--home', home, '--http', '127.0.0.1:0', '--profile', profile])
-  const at = await coordinator.said(/dashboard: (\S+)/)
-  const address = await coordinator.said(/^(127\S+)/m)
-  const agents = start([
+  const coordinator = startSwath([
+    'bench',
+    'coordinator',
+    '--home',
+    home,
+    '--http',
+    '127.0.0.1:0',
+    '--profile',
+    profile,
+  ])
+  const at = await coordinator.waitForOutput(/dashboard: (\S+)/)
+  const address = await coordinator.waitForOutput(/^(127\S+)/m)
+  const agents = startSwath([
     'bench',
     'agents',
     '--home',
@@ -265,17 +284,17 @@ async function dispatch() {
     '64',
     '--no-spawn',
   ])
-  await agents.said(/ready/)
+  await agents.waitForOutput(/ready/)
   const file = join(dir, 'busy.yaml')
   writeFileSync(
     file,
     'method: random\nrun_cap: 3000000\ncommand: ["true"]\nparameters: {x: {min: 0.0, max: 1.0}, y: {values: [1, 2, 3]}}\n',
   )
-  run(['submit', file, '--coordinator', address])
+  runSwath(['submit', file, '--coordinator', address])
   // Ten browsers would take the coordinator's cores. So there is one, and nine visitors ask all that its page asks.
   const page = await (await browser.newContext()).newPage()
   page.on('request', (r) => {
-    for (let i = 0; i < 9; i++) void visit(r.url())
+    for (let i = 0; i < 9; i++) void drainResponse(r.url())
   })
   await page.goto(`${at}/sweep/busy`)
   await sleep(15_000)
@@ -289,15 +308,15 @@ async function dispatch() {
     ['tool', 'pprof', '-top', '-nodecount=100000', '-nodefraction=0', '-focus', serving, profile],
     { encoding: 'utf8' },
   ).stdout
-  tell(
-    'processor time of a coordinator that serves ten pages',
+  report(
+    'CPU time of a coordinator that serves ten pages',
     `${/accounting for .*?, ([\d.]+)%/.exec(top)?.[1]} %`,
     `under 3 % (${finished} trials meanwhile)`,
   )
 }
 
-// visit reads an answer to its end; a stream of events ends with the coordinator.
-const visit = async (url) => {
+// drainResponse reads a response to its end; a stream of events ends with the coordinator.
+const drainResponse = async (url) => {
   try {
     for await (const _ of (await fetch(url)).body);
   } catch {
@@ -307,11 +326,11 @@ const visit = async (url) => {
 
 async function million() {
   const home = join(dir, 'million')
-  run(['bench', 'finished', '--home', home, '--trials', '1000000', '--series', '1000'])
-  const site = await serve(home, 0)
+  runSwath(['bench', 'finished', '--home', home, '--trials', '1000000', '--series', '1000'])
+  const site = await startDashboard(home, 0)
   for (const when of ['right after a start', 'again']) {
-    const page = await open(site.address + '/sweep/finished')
-    tell(`1,000,000 trials: all views, ${when}`, ms(last(await painted(page))), 'opens')
+    const page = await openPage(site.address + '/sweep/finished')
+    report(`1,000,000 trials: all views, ${when}`, ms(lastPaintTime(await waitForPaints(page))), 'opens')
     if (when === 'again') for (const note of await page.locator('.note').allInnerTexts()) console.log('  says:', note)
     await page.context().close()
   }

@@ -2,26 +2,43 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { compared, meant } from '../src/comparisons'
-import { columnsOf, diverged, smooth } from '../src/curvedata'
-import { alike, apart, duration, number, shortNames, whole, within } from '../src/format'
-import { historyOf } from '../src/history'
-import { Kind, Model, seedsOf } from '../src/model'
-import { nameOf } from '../src/column'
-import { take } from '../src/labels'
-import { orderOf } from '../src/order'
-import { between, discrete, distinct, focus, linear, logarithmic, placed, scaleOf } from '../src/scale'
-import { standingsOf } from '../src/standings'
+import { evaluateFilter, normalizeFilter } from '../src/expression'
+import { sampleAtPixels, hasDiverged, smoothCurve } from '../src/curvedata'
+import {
+  uniformFormatter,
+  elideCommonAffixes,
+  formatDuration,
+  formatNumber,
+  shortestUniqueNames,
+  formatInteger,
+  formatInterval,
+} from '../src/format'
+import { bestSoFarHistory } from '../src/history'
+import { TrialKind, SweepModel, seedCountLookup } from '../src/model'
+import { columnTitle } from '../src/column'
+import { setLabels } from '../src/labels'
+import { sortedIndices } from '../src/order'
+import {
+  valueRangeBetween,
+  discreteScale,
+  discreteValues,
+  zoomToGoodRanges,
+  linearScale,
+  logScale,
+  axisPositionsOf,
+  chooseScale,
+} from '../src/scale'
+import { leaderboardEntries } from '../src/leaderboardentries'
 import filters from './filters.json'
 
 test('a single = in a filter means ==, except within a text', () => {
   assert.equal(
-    meant('a = 1 && b != 2 && c <= 3 && d == "x = y" && e = \'=\' && f="='),
+    normalizeFilter('a = 1 && b != 2 && c <= 3 && d == "x = y" && e = \'=\' && f="='),
     'a == 1 && b != 2 && c <= 3 && d == "x = y" && e == \'=\' && f=="=',
   )
 })
 
-test('numbers are sorted as a comparison of each pair sorts them, whatever they are', () => {
+test('sortedIndices agrees with a comparison sort, including for special values', () => {
   const special = [
     NaN,
     Infinity,
@@ -50,18 +67,18 @@ test('numbers are sorted as a comparison of each pair sorts them, whatever they 
         if (x !== x || y !== y) return Number(x !== x) - Number(y !== y) || a - b
         return before(x, y) ? -1 : before(y, x) ? 1 : a - b
       })
-      assert.deepEqual([...orderOf(values, values.length, down)], want, `${[...values]}, down: ${down}`)
+      assert.deepEqual([...sortedIndices(values, values.length, down)], want, `${[...values]}, down: ${down}`)
     }
   }
 })
 
-test('a curve of one point is seen among thousands', () => {
+test('a curve of one point is visible in a density', () => {
   const one = { index: 0, all: 1, x: Float64Array.of(1), y: Float64Array.of(0.5), low: 0.5, high: 0.5, positive: 0.5 }
-  assert.deepEqual([...columnsOf(one, 0, 2, 5, false)], [NaN, 0.5, 0.5, 0.5, NaN])
+  assert.deepEqual([...sampleAtPixels(one, 0, 2, 5, false)], [NaN, 0.5, 0.5, 0.5, NaN])
 })
 
 // The coordinator's tests read the same table: results/page_test.go.
-test('the page finds the trials of most filters as the coordinator does, and leaves it the others', () => {
+test('evaluateFilter agrees with the coordinator, and returns null for unsupported filters', () => {
   const texts = [...new Set(filters.rows.flatMap((r) => r.name ?? []))]
   const numbers = (name) => ({ values: Float64Array.from(filters.rows, (r) => r[name] ?? NaN) })
   const columns = new Map([
@@ -74,82 +91,83 @@ test('the page finds the trials of most filters as the coordinator does, and lea
     ['metrics["val/loss"]', numbers('loss')],
     ['best["val/loss"]', numbers('loss')],
   ])
-  const found = (where) => compared(where, columns, filters.rows.length)?.join('') ?? null
+  const found = (where) => evaluateFilter(where, columns, filters.rows.length)?.join('') ?? null
   for (const [where, want] of Object.entries(filters.known)) assert.equal(found(where), want, where)
   for (const where of [...Object.keys(filters.other), ...filters.wrong]) assert.equal(found(where), null, where)
 })
 
 test('a brush takes what lies between its ends', () => {
-  assert.deepEqual(between(linear(0, 10), 0.25, 0.5), { low: 2.5, high: 5 })
-  assert.deepEqual(between(linear(0, 10), 0.5, -1), { low: -Infinity, high: 5 })
-  const sizes = discrete([2, 4, 8, 16]) // each has a quarter of the axis, and its value is in the middle
-  assert.deepEqual(between(sizes, 0.3, 0.7), { low: 4, high: 8 })
-  assert.equal(between(sizes, 0.2, 0.3), null)
+  assert.deepEqual(valueRangeBetween(linearScale(0, 10), 0.25, 0.5), { low: 2.5, high: 5 })
+  assert.deepEqual(valueRangeBetween(linearScale(0, 10), 0.5, -1), { low: -Infinity, high: 5 })
+  const sizes = discreteScale([2, 4, 8, 16]) // each has a quarter of the axis, and its value is in the middle
+  assert.deepEqual(valueRangeBetween(sizes, 0.3, 0.7), { low: 4, high: 8 })
+  assert.equal(valueRangeBetween(sizes, 0.2, 0.3), null)
 })
 
 test('a scale fits its column', () => {
   const column = (of, values, more) => ({ name: 'x', label: 'x', of, values: Float64Array.from(values), ...more })
   const rates = Array.from({ length: 100 }, (_, i) => 10 ** (-5 + i / 25))
-  assert.ok(scaleOf(column('parameter', rates), 100).log)
-  assert.deepEqual(scaleOf(column('parameter', [16, 2, NaN, 2, 8], { choices: true }), 5).values, [2, 8, 16])
-  assert.equal(distinct(column('parameter', rates), 100), null)
+  assert.ok(chooseScale(column('parameter', rates), 100).log)
+  assert.deepEqual(chooseScale(column('parameter', [16, 2, NaN, 2, 8], { choices: true }), 5).values, [2, 8, 16])
+  assert.equal(discreteValues(column('parameter', rates), 100), null)
   // The first trials of a random search have few values, but these are no steps of the axis.
-  const first = scaleOf(column('parameter', [0.05, 0.002, 0.9], { log: true }), 3)
+  const first = chooseScale(column('parameter', [0.05, 0.002, 0.9], { log: true }), 3)
   assert.deepEqual([first.log, first.texts], [true, undefined])
-  assert.ok(Math.abs(logarithmic(1, 100).at(10) - 0.5) < 1e-12)
+  assert.ok(Math.abs(logScale(1, 100).at(10) - 0.5) < 1e-12)
 })
 
-test('numbers are written as people read them', () => {
+test('numbers and durations are formatted for display', () => {
   assert.deepEqual(
-    [0.50834, 1635, 0.00003, 0, NaN, -Infinity].map((v) => number(v)),
+    [0.50834, 1635, 0.00003, 0, NaN, -Infinity].map((v) => formatNumber(v)),
     ['0.5083', '1635', '3e-5', '0', '–', '-∞'],
   )
   assert.deepEqual(
-    [0.99996, 99.9999, 0.99999999999, 1, 20240115, 2 ** 40].map((v) => number(v)),
+    [0.99996, 99.9999, 0.99999999999, 1, 20240115, 2 ** 40].map((v) => formatNumber(v)),
     ['0.99996', '99.9999', '1', '1', '20240115', '1099511627776'],
   )
-  assert.deepEqual([0.44, 200, 7500, 1e6].map(duration), ['0.4 s', '3 min 20 s', '2 h 5 min', '11 days'])
-  assert.equal(whole(1234567), '1,234,567')
+  assert.deepEqual([0.44, 200, 7500, 1e6].map(formatDuration), ['0.4 s', '3 min 20 s', '2 h 5 min', '11 days'])
+  assert.equal(formatInteger(1234567), '1,234,567')
 })
 
 test('a column has one format for its numbers, and none is cut', () => {
-  const column = (...values) => values.map(alike(values))
+  const column = (...values) => values.map(uniformFormatter(values))
   assert.deepEqual(column(0.935, 0.9351, NaN), ['0.9350', '0.9351', '–'])
   assert.deepEqual(column(8.004e-4, 17.69e-4, 9e-4), ['8.004e-4', '17.690e-4', '9.000e-4'])
   assert.deepEqual(column(1, 20, 20240115), ['1', '20', '20240115'])
   assert.deepEqual(column(2.347e-5, 9.039e-4, 0.001), ['2.35e-5', '9.04e-4', '1.00e-3'])
   assert.deepEqual(column(1e-4, 2.5e-4), ['1.0e-4', '2.5e-4'])
   assert.deepEqual(column(1e-5, 0.001234, 0.5), ['0.00001', '0.00123', '0.50000'])
+  // Zero, and numbers that span decades.
   for (const [values, want] of [
     [[0, 2e-5, 3e-5], '0 2e-5 3e-5'],
     [[0, 2e-5, 0.00012, 0.49], '0.00000 0.00002 0.00012 0.49000'],
     [[1.234e-9, 0.5], '1.23e-9 5.00e-1'],
   ]) {
-    assert.equal(values.map(alike(values)).join(' '), want)
-  } // they have no common format
+    assert.equal(values.map(uniformFormatter(values)).join(' '), want)
+  }
   assert.deepEqual(column(0.99996, 0.5, 0.25), ['0.99996', '0.5000', '0.2500'])
   assert.deepEqual(
-    [within(0.90236, 0.00419), within(0.9, 0), within(12.3, 4.56), within(0.5, NaN)],
+    [formatInterval(0.90236, 0.00419), formatInterval(0.9, 0), formatInterval(12.3, 4.56), formatInterval(0.5, NaN)],
     ['0.9024 ± 0.0042', '0.9000 ± < 1e-4', '12.3 ± 4.6', '0.5'],
   )
 })
 
-test('names and texts are shown by what tells them apart', () => {
+test('names and strings are shortened to their distinguishing parts', () => {
   const corpora = [
     '/mnt/corpora/2026/books-and-papers/train.parquet',
     '/mnt/corpora/2026/web-crawl/train.parquet',
     'null',
   ]
-  assert.deepEqual(apart(corpora), ['…/books-and-papers/…', '…/web-crawl/…', 'null'])
-  assert.deepEqual(apart(['adam', 'adamw']), ['adam', 'adamw'])
+  assert.deepEqual(elideCommonAffixes(corpora), ['…/books-and-papers/…', '…/web-crawl/…', 'null'])
+  assert.deepEqual(elideCommonAffixes(['adam', 'adamw']), ['adam', 'adamw'])
   assert.deepEqual(
-    [...shortNames(['model.encoder.layers', 'a.lr', 'b.lr', 'seed', 'x.seed']).values()],
+    [...shortestUniqueNames(['model.encoder.layers', 'a.lr', 'b.lr', 'seed', 'x.seed']).values()],
     ['layers', 'a.lr', 'b.lr', 'seed', 'x.seed'],
   )
 })
 
 test('a trial that diverged does not lead, and its curve ends, smoothed or not', () => {
-  const m = new Model('s', 'loss', false)
+  const m = new SweepModel('s', 'loss', false)
   m.rows = 3
   m.columns = [
     { name: 'index', label: 'index', of: 'trial', values: Float64Array.of(0, 1, 2) },
@@ -158,32 +176,33 @@ test('a trial that diverged does not lead, and its curve ends, smoothed or not',
     { name: 'opt', label: 'opt', of: 'parameter', values: Float64Array.of(0, 1, 1), texts: ['adam', 'null'] },
   ]
   m.byName = new Map(m.columns.map((c) => [c.name, c]))
-  m.brush('index', null)
+  m.setBrush('index', null)
   assert.deepEqual(
-    [0, 1].map((r) => m.text(m.best, r)),
+    [0, 1].map((r) => m.formatCell(m.best, r)),
     ['0.1', '0.3'],
   )
-  assert.deepEqual([...m.ranked()], [1, 2, 0])
+  assert.deepEqual([...m.sortedRows()], [1, 2, 0])
+  // The last one has no value at all.
   assert.deepEqual(
-    [0, 1, 2].map((r) => m.diverged(r)),
+    [0, 1, 2].map((r) => m.hasDiverged(r)),
     [true, false, false],
-  ) // the last one has no value at all
+  )
   assert.deepEqual(
     [
       [0, 1],
       [1, 1],
       [0, 0],
-    ].map(([low, high]) => m.rangeText('opt', { low, high })),
+    ].map(([low, high]) => m.rangeExpression('opt', { low, high })),
     ['(opt == "adam" || opt == nil)', 'opt == nil', 'opt == "adam"'],
   )
   const curve = { index: 0, all: 4, x: Float64Array.of(1, 2, 3, 4), y: Float64Array.of(3, 2, NaN, NaN) }
-  assert.deepEqual([...smooth(curve, 0.5).y].map(Number.isFinite), [true, true, false, false])
-  assert.ok(diverged(curve))
+  assert.deepEqual([...smoothCurve(curve, 0.5).y].map(Number.isFinite), [true, true, false, false])
+  assert.ok(hasDiverged(curve))
 })
 
 // modelOf makes a model of columns, each with its kind and its values.
 function modelOf(objective, maximize, columns) {
-  const m = new Model('s', objective, maximize)
+  const m = new SweepModel('s', objective, maximize)
   m.columns = columns.map(([name, of, values, texts]) => ({
     name: of === 'best' ? `best.${name}` : of === 'last_step' ? `${name}.last_step` : name,
     label: name,
@@ -193,7 +212,7 @@ function modelOf(objective, maximize, columns) {
   }))
   m.rows = columns[0][2].length
   m.byName = new Map(m.columns.map((c) => [c.name, c]))
-  m.brush('index', null)
+  m.setBrush('index', null)
   return m
 }
 
@@ -203,7 +222,7 @@ test('colours are by value: results that hardly differ look alike, and a few ver
   const losses = Array.from({ length: 40 }, (_, i) => 1 + i / 100)
   losses[7] = 5000
   const m = modelOf('loss', false, [['loss', 'best', losses]])
-  const { from, to, beyond } = m.rampOf()
+  const { from, to, beyond } = m.colorRampOf()
   assert.deepEqual([from, to, beyond, m.shade[7], m.shade[0]], [1.38, 1, true, 0, 1])
   assert.ok(Math.abs(m.shade[19] - 0.5) < 0.01)
   m.colorBy('-rank')
@@ -219,53 +238,57 @@ test('trials that were stopped, diverged, failed or never began have different m
     ['state', 'trial', [0, 0, 0, 0, 1, 2, 3, 0], states],
     ['class', 'trial', [0, 1, 0, 0, 2, NaN, NaN, 0], ['ok', 'stopped', 'exit']],
   ])
-  const { finished, stopped, diverged, failed, running, none } = Kind
-  assert.deepEqual([...m.kinds], [finished, stopped, diverged, diverged, failed, running, none, finished]) // the last one never reported a loss
-  m.leaveStopped(true)
-  assert.deepEqual([m.passing, m.expression('loss < 9')], [7, '(loss < 9) && not (class == "stopped")'])
+  const { finished, stopped, diverged, failed, running, none } = TrialKind
+  // The last one never reported a loss.
+  assert.deepEqual([...m.kinds], [finished, stopped, diverged, diverged, failed, running, none, finished])
+  m.setHideStopped(true)
+  assert.deepEqual([m.shownCount, m.fullFilterExpression('loss < 9')], [7, '(loss < 9) && not (class == "stopped")'])
 })
 
 test('without an objective, no trial is better than another', () => {
-  const m = new Model('s', '', false)
+  const m = new SweepModel('s', '', false)
   m.rows = 3
   m.columns = [
     { name: 'index', label: 'index', of: 'trial', values: Float64Array.of(0, 1, 2) },
     { name: 'x', label: 'x', of: 'metric', values: Float64Array.of(3, 1, 2) },
   ]
   m.byName = new Map(m.columns.map((c) => [c.name, c]))
-  m.brush('index', null)
-  assert.deepEqual([m.judged, m.measured, [...m.ranked()], new Set(m.shade).size], [false, true, [0, 1, 2], 1])
+  m.setBrush('index', null)
+  assert.deepEqual(
+    [m.isRankable, m.hasResults, [...m.sortedRows()], new Set(m.shade).size],
+    [false, true, [0, 1, 2], 1],
+  )
 })
 
 test('labels name columns and scale what is shown, and filters keep the recorded names and values', () => {
-  take({ acc: { text: 'Accuracy (%)', factor: 100 }, lr: { text: 'Learning rate', factor: 1 } })
+  setLabels({ acc: { text: 'Accuracy (%)', factor: 100 }, lr: { text: 'Learning rate', factor: 1 } })
   const m = modelOf('acc', true, [
     ['acc', 'best', [0.25, 0.5, 0.75]],
     ['lr', 'parameter', [0.1, 0.2, 0.3]],
   ])
   m.best.factor = 100
-  assert.deepEqual(m.columns.map(nameOf), ['Accuracy (%)', 'Learning rate'])
-  assert.deepEqual([m.text(m.best, 1), m.text(m.column('lr'), 1)], ['50', '0.2'])
-  const s = scaleOf(m.best, 3)
+  assert.deepEqual(m.columns.map(columnTitle), ['Accuracy (%)', 'Learning rate'])
+  assert.deepEqual([m.formatCell(m.best, 1), m.formatCell(m.column('lr'), 1)], ['50', '0.2'])
+  const s = chooseScale(m.best, 3)
   assert.deepEqual([s.at(0.25), s.at(0.75), s.value(0.5)], [0, 1, 0.5])
   assert.ok(s.ticks(5).some((t) => t.text === '50' && t.at === 0.5))
-  assert.equal(m.rangeText('best.acc', { low: 0.5, high: 0.75 }), 'best.acc >= 0.5 && best.acc <= 0.75')
-  take()
+  assert.equal(m.rangeExpression('best.acc', { low: 0.5, high: 0.75 }), 'best.acc >= 0.5 && best.acc <= 0.75')
+  setLabels()
 })
 
-test('the seeds of a setting weigh as much in a heat map as the single trial of another', () => {
+test('the seeds of a configuration weigh as much in a heat map as the single trial of another', () => {
   const m = modelOf('acc', true, [
     ['acc', 'best', [1, 2, 3, NaN, 5]],
     ['lr', 'parameter', [0.1, 0.1, 0.1, 0.1, 0.2]],
     ['seed', 'parameter', [0, 1, 2, 3, 0]],
   ])
-  const seeds = seedsOf(m, (r) => m.best.values[r] === m.best.values[r])
+  const seeds = seedCountLookup(m, (r) => m.best.values[r] === m.best.values[r])
   assert.deepEqual([0, 1, 2, 4].map(seeds), [3, 3, 3, 1])
 })
 
 test('no trial is the best if the parameters had no effect', () => {
-  const alike = (losses, rates, states = losses.map(() => 0)) => {
-    const m = new Model('s', 'loss', false)
+  const hasIdenticalResults = (losses, rates, states = losses.map(() => 0)) => {
+    const m = new SweepModel('s', 'loss', false)
     m.rows = losses.length
     m.columns = [
       { name: 'lr', label: 'lr', of: 'parameter', values: Float64Array.from(rates) },
@@ -273,14 +296,14 @@ test('no trial is the best if the parameters had no effect', () => {
       { name: 'best.loss', label: 'loss', of: 'best', values: Float64Array.from(losses) },
     ]
     m.byName = new Map(m.columns.map((c) => [c.name, c]))
-    return m.alike
+    return m.hasIdenticalResults
   }
-  assert.ok(alike([0.5, 0.5, 0.5], [1, 2, 3]))
-  assert.ok(alike([0.5, 0.5, 0.1], [1, 2, 3], [0, 0, 1]))
-  assert.ok(!alike([0.5, 0.5, 0.4], [1, 2, 3]))
-  assert.ok(!alike([0.5, 0.5], [1, 1]), 'repeats of one setting')
-  assert.ok(!alike([0.5], [1]))
-  assert.ok(!alike([NaN, NaN], [1, 2]), 'no results')
+  assert.ok(hasIdenticalResults([0.5, 0.5, 0.5], [1, 2, 3]))
+  assert.ok(hasIdenticalResults([0.5, 0.5, 0.1], [1, 2, 3], [0, 0, 1]))
+  assert.ok(!hasIdenticalResults([0.5, 0.5, 0.4], [1, 2, 3]))
+  assert.ok(!hasIdenticalResults([0.5, 0.5], [1, 1]), 'repeats of one configuration')
+  assert.ok(!hasIdenticalResults([0.5], [1]))
+  assert.ok(!hasIdenticalResults([NaN, NaN], [1, 2]), 'no results')
 })
 
 test('a filter may compare a column with one of its values without quotes', () => {
@@ -289,7 +312,7 @@ test('a filter may compare a column with one of its values without quotes', () =
     ['lr', {}],
   ])
   assert.equal(
-    meant('opt = adamw && opt != lr && opt == true && opt == sgd && note == "opt == adamw"', columns),
+    normalizeFilter('opt = adamw && opt != lr && opt == true && opt == sgd && note == "opt == adamw"', columns),
     'opt == "adamw" && opt != lr && opt == true && opt == sgd && note == "opt == adamw"',
   )
 })
@@ -301,9 +324,9 @@ test('the summary decides which configurations have a color, and the best other 
     ['seed', 'parameter', [0, 1, 0, 1, 0, 0, 0, 0]],
     ['acc', 'best', [0.9, 0.1, 0.8, 0.8, 0.2, 0.5, 0.4, 0.3]],
   ])
-  assert.deepEqual([...m.standings], [0, 0, 1, 1, -1, 2, 3, 4])
-  m.summarize({ settings: [{ mean: 0.8, trials: [2, 3], best_trial: 2 }], baseline: { trials: [4], mean: 0.2 } })
-  assert.deepEqual([...m.standings], [1, 1, 0, 0, -1, 2, 3, 4])
+  assert.deepEqual([...m.highlightRanks], [0, 0, 1, 1, -1, 2, 3, 4])
+  m.applyConclusion({ settings: [{ mean: 0.8, trials: [2, 3], best_trial: 2 }], baseline: { trials: [4], mean: 0.2 } })
+  assert.deepEqual([...m.highlightRanks], [1, 1, 0, 0, -1, 2, 3, 4])
   assert.deepEqual([m.isBaseline(4), m.isBaseline(0), m.baselineResult], [true, false, 0.2])
 })
 
@@ -314,20 +337,20 @@ test('the best result so far follows the order in which trials ended, and failed
     ['duration_s', 'trial', [10, 2, 3, 4, 1]],
     ['loss', 'best', [0.3, 0.5, 0.1, 0.4, 0.2]],
   ])
-  const { spent, records, total, since } = historyOf(m)
+  const { spent, records, total, since } = bestSoFarHistory(m)
   assert.deepEqual([[...spent], records, total, since], [[15, 2, 5, 19, NaN], [1, 0], 19, 1])
 })
 
 test('axes and colors resolve the good trials, and say where they are cut', () => {
   const m = modelOf('acc', true, [['acc', 'best', [0.99, 0.98, 0.975, 0.97, 0.965, 0.96, 0.95, 0.8, 0.5, 0.1]]])
   m.best.worst = 'low'
-  const { scale, at } = placed(m, m.best)
+  const { scale, at } = axisPositionsOf(m, m.best)
   assert.deepEqual([scale.ticks(5)[0], at[7], at[9]], [{ at: 0, text: '≤0.9' }, 0, 0])
-  assert.ok(at[0] - at[4] > 0.2 && m.shade[0] - m.shade[4] > 0.2 && m.rampOf().beyond)
+  assert.ok(at[0] - at[4] > 0.2 && m.shade[0] - m.shade[4] > 0.2 && m.colorRampOf().beyond)
   const even = modelOf('acc', true, [['acc', 'best', [0.9, 0.8, 0.7, 0.6, 0.5, 0.4, 0.3, 0.2, 0.1]]])
-  assert.equal(scaleOf({ ...even.best, worst: 'low' }, 9).cut, undefined)
+  assert.equal(chooseScale({ ...even.best, worst: 'low' }, 9).cut, undefined)
   assert.deepEqual(
-    focus(
+    zoomToGoodRanges(
       [0, 100],
       [
         [90, 96],
@@ -336,7 +359,7 @@ test('axes and colors resolve the good trials, and say where they are cut', () =
     ),
     [88, 100],
   )
-  assert.deepEqual(focus([0, 100], [[20, 100]]), [0, 100])
+  assert.deepEqual(zoomToGoodRanges([0, 100], [[20, 100]]), [0, 100])
 })
 
 test('without a summary, the leaderboard has the mean of each configuration', () => {
@@ -345,8 +368,8 @@ test('without a summary, the leaderboard has the mean of each configuration', ()
     ['x', 'parameter', [1, 1, 2, 2]],
     ['seed', 'parameter', [0, 1, 0, 1]],
   ])
-  Object.defineProperty(m, 'kinds', { value: new Uint8Array(4).fill(Kind.finished) })
-  assert.deepEqual(standingsOf(m, 10), [
+  Object.defineProperty(m, 'kinds', { value: new Uint8Array(4).fill(TrialKind.finished) })
+  assert.deepEqual(leaderboardEntries(m, 10), [
     { row: 3, count: 2, mean: 6.5 },
     { row: 0, count: 2, mean: 5 },
   ])

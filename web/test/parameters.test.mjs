@@ -4,19 +4,27 @@ import assert from 'node:assert/strict'
 import { cpSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
-import { drawing, folder, launch, newContext, region, serve, start } from './site.mjs'
+import {
+  waitForFigureSvg,
+  makeTempDir,
+  launchBrowser,
+  newContext,
+  region,
+  startDashboard,
+  startSwath,
+} from './harness.mjs'
 
 let site, browser
 
 before(async () => {
-  const dir = folder()
-  const home = join(folder(), 'home')
+  const dir = makeTempDir()
+  const home = join(makeTempDir(), 'home')
   cpSync(new URL('../../testdata/sevenparameters', import.meta.url), dir, { recursive: true })
-  const swath = (...args) => start([...args, '--slots', '1', '--home', home]).ended
+  const swath = (...args) => startSwath([...args, '--slots', '1', '--home', home]).ended
   assert.equal(await swath('run', join(dir, 'sweep.yaml')), 1) // some trials fail
   await swath('extend', 'finetune/best', 'finetune/11', 'ensemble_size=2', '--fresh')
-  site = await serve(home, 0)
-  browser = await launch()
+  site = await startDashboard(home, 0)
+  browser = await launchBrowser()
 })
 
 after(async () => {
@@ -24,7 +32,7 @@ after(async () => {
   await site?.stop()
 })
 
-async function open(t, width) {
+async function openSweepPage(t, width) {
   const context = await newContext(browser, { viewport: { width, height: 900 }, baseURL: site.address })
   t.after(() => context.close())
   context.setDefaultTimeout(60_000)
@@ -39,7 +47,7 @@ const headings = (page) => region(page, 'Trials').getByRole('columnheader').allI
 
 // parallelCoordinates returns the bands of the axes, and for each line its point on each axis.
 async function parallelCoordinates(page) {
-  const svg = await drawing(page, 'Parallel coordinates', />learning_rate</)
+  const svg = await waitForFigureSvg(page, 'Parallel coordinates', />learning_rate</)
   const numbers = (text, pattern) => [...text.matchAll(pattern)].map((match) => match.slice(1).map(Number))
   const boxes = numbers(svg, /<rect x="(\S+)" y="(\S+)" width="\S+" height="(\S+)" fill="[^"]+" opacity/g)
   const bands = boxes.filter(([, y]) => y === boxes[0][1]).map(([x, y, height]) => ({ x, bottom: y + height }))
@@ -49,7 +57,7 @@ async function parallelCoordinates(page) {
 
 for (const width of [1440, 390]) {
   test(`${width} px: every line reaches the objective, and failed trials end below its values`, async (t) => {
-    const page = await open(t, width)
+    const page = await openSweepPage(t, width)
     const { bands, lines } = await parallelCoordinates(page)
     assert.equal(lines.length, 42)
     for (const line of lines)
@@ -62,7 +70,7 @@ for (const width of [1440, 390]) {
   })
 
   test(`${width} px: the most important parameter comes first, except in the CSV file`, async (t) => {
-    const page = await open(t, width)
+    const page = await openSweepPage(t, width)
     assert.match(await page.locator('.overview .chips').innerText(), /^learning_rate/)
     assert.match(
       await region(page, 'Leaderboard').getByRole('listitem').first().innerText(),
@@ -79,18 +87,19 @@ for (const width of [1440, 390]) {
 }
 
 test('a line passes below the axis of each parameter that its trial lacks', async (t) => {
-  const page = await open(t, 1440)
+  const page = await openSweepPage(t, 1440)
   await page.getByRole('combobox', { name: 'Filter' }).fill('optimizer == "adamw" && state == "finished" && index < 40')
   await region(page, 'Trials')
     .getByText(/\d+ of 42/)
     .waitFor()
   const { bands, lines } = await parallelCoordinates(page)
   assert.ok(lines.length > 0)
-  for (const line of lines) assert.equal(line.filter(([, y]) => y > bands[0].bottom).length, 2) // sgd_momentum and ensemble_size
+  // These trials have neither sgd_momentum nor ensemble_size.
+  for (const line of lines) assert.equal(line.filter(([, y]) => y > bands[0].bottom).length, 2)
 })
 
 test('a filter does not reorder the parameters', async (t) => {
-  const page = await open(t, 1440)
+  const page = await openSweepPage(t, 1440)
   const order = await headings(page)
   await page.getByRole('combobox', { name: 'Filter' }).fill('learning_rate > 0.0009 && index < 40')
   await region(page, 'Parameter importance').getByRole('row').nth(1).filter({ hasNotText: 'learning_rate' }).waitFor()
@@ -98,7 +107,7 @@ test('a filter does not reorder the parameters', async (t) => {
 })
 
 test("the summary has the coordinator's sentences, and the table marks infeasible trials", async (t) => {
-  const page = await open(t, 1440)
+  const page = await openSweepPage(t, 1440)
   const { lines } = await get(page, 'answer?labelled=true')
   assert.deepEqual(
     await page.locator('.lines dd').allTextContents(),

@@ -1,6 +1,6 @@
 #!/bin/sh
-# A trainer for the tests of the dashboard: it descends, draws each epoch, and goes on after the third epoch only when
-# the file $GATE is there, if it is told to wait. So a test sees a sweep that runs for as long as it looks.
+# A training script for the dashboard's tests: its loss falls, and it saves an image in each epoch. With held=yes, it
+# waits after the third epoch until the file $GATE exists, so that a test controls how long the sweep runs.
 set -eu
 for arg in "$@"; do
 	case $arg in

@@ -3,7 +3,7 @@
 import { useState } from 'preact/hooks'
 import { type OtherMetric, isMeasured } from './api'
 
-export const fewOthers = 4
+export const initialOtherMetrics = 4
 
 export function OtherMetrics({ others }: { others: OtherMetric[] }) {
   const list = others.filter(isMeasured)
@@ -14,7 +14,7 @@ export function OtherMetrics({ others }: { others: OtherMetric[] }) {
       <table>
         <caption>Other metrics</caption>
         <tbody>
-          {(all ? list : list.slice(0, fewOthers)).map((m) => (
+          {(all ? list : list.slice(0, initialOtherMetrics)).map((m) => (
             <tr key={m.metric}>
               <th scope="row">{m.label}</th>
               <td>{m.text}</td>
@@ -22,7 +22,7 @@ export function OtherMetrics({ others }: { others: OtherMetric[] }) {
           ))}
         </tbody>
       </table>
-      {list.length > fewOthers && (
+      {list.length > initialOtherMetrics && (
         <button class="quiet" onClick={() => setAll(!all)}>
           {all ? 'show fewer' : `show all ${list.length}`}
         </button>

@@ -1,75 +1,76 @@
-// What people note about trials: a star, tags and a text. The star is a tag, too.
+// The user's annotations of trials: a star, tags and a note. The star is a tag, too.
 
 import { useState } from 'preact/hooks'
-import { type Row, post, sweepPath, trialOf } from './api'
-import { Problem } from './parts'
+import { type TrialRow, postJson, sweepApiPath, decodeTrialNumber } from './api'
+import { ErrorMessage } from './components'
 
-const star = 'star'
+const starTag = 'star'
 
-export const starred = (tags: string[]): boolean => tags.includes(star)
+export const isStarred = (tags: string[]): boolean => tags.includes(starTag)
 
-// Star shows whether a trial starred. A click changes that, if change is given. It is called once the new tags are recorded.
-export function Star({
+// StarButton shows whether a trial is starred. A click changes that, if onChange is given. It is called once the new
+// tags are recorded.
+export function StarButton({
   sweep,
   index,
   tags,
-  change,
+  onChange,
 }: {
   sweep: string
   index: number
   tags: string[]
-  change: ((index: number, tags: string[]) => void) | undefined
+  onChange: ((index: number, tags: string[]) => void) | undefined
 }) {
-  const on = starred(tags)
-  if (!change)
+  const on = isStarred(tags)
+  if (!onChange)
     return on ? (
       <span class="star" title="starred">
         ★
       </span>
     ) : null
-  const click = (e: Event) => {
+  const toggleStar = (e: Event) => {
     e.stopPropagation() // a click on a row selects the trial
-    const now = on ? tags.filter((t) => t !== star) : [...tags, star].sort()
-    const trial = trialOf(sweep, index)
-    post(`${sweepPath(trial.sweep)}/tag`, { indices: [trial.index], [on ? 'remove' : 'add']: [star] }).then(
-      () => change(index, now),
+    const now = on ? tags.filter((t) => t !== starTag) : [...tags, starTag].sort()
+    const trial = decodeTrialNumber(sweep, index)
+    postJson(`${sweepApiPath(trial.sweep)}/tag`, { indices: [trial.index], [on ? 'remove' : 'add']: [starTag] }).then(
+      () => onChange(index, now),
       (e: Error) => alert(e.message),
     )
   }
   return (
-    <button class="star" aria-pressed={on} aria-label={`star of trial ${index}`} onClick={click}>
+    <button class="star" aria-pressed={on} aria-label={`star of trial ${index}`} onClick={toggleStar}>
       {on ? '★' : '☆'}
     </button>
   )
 }
 
-// Marks shows the tags and the note of a trial, and edits them if changed is given.
-export function Marks({
+// TagsAndNoteForm shows the tags and the note of a trial, and edits them if onSaved is given.
+export function TagsAndNoteForm({
   sweep,
   trial,
-  changed,
+  onSaved,
 }: {
   sweep: string
-  trial: Row
-  changed: (() => Promise<unknown>) | undefined
+  trial: TrialRow
+  onSaved: (() => Promise<unknown>) | undefined
 }) {
   const [draft, setDraft] = useState<{ tags: string; note: string } | null>(null) // null while nothing is edited
   const [error, setError] = useState('')
   const old = trial.tags ?? []
   const shown = draft ?? { tags: old.join(' '), note: trial.note ?? '' }
-  if (!changed)
+  if (!onSaved)
     return shown.tags || shown.note ? <p class="about">{[shown.tags, shown.note].filter(Boolean).join(' – ')}</p> : null
   const save = async (e: Event) => {
     e.preventDefault()
     const tags = shown.tags.split(/[\s,]+/).filter(Boolean)
     try {
-      await post(`${sweepPath(sweep)}/tag`, {
+      await postJson(`${sweepApiPath(sweep)}/tag`, {
         indices: [trial.index],
         add: tags,
         remove: old.filter((t) => !tags.includes(t)),
         note: shown.note,
       })
-      await changed()
+      await onSaved()
       setDraft(null)
       setError('')
     } catch (e) {
@@ -92,7 +93,7 @@ export function Marks({
         />
       </label>
       {draft && <button class="main">Save</button>}
-      {error && <Problem error={error} />}
+      {error && <ErrorMessage error={error} />}
     </form>
   )
 }

@@ -15,41 +15,44 @@ const swath = process.env.SWATH_BIN ?? ''
 
 process.setMaxListeners(0) // each child process and each directory adds an exit listener
 
-// start runs swath until stop is called. said waits for what it prints.
-export function start(args, env = {}) {
-  const child = spawn(swath, args, { env: { ...process.env, ...env }, stdio: ['pipe', 'pipe', 'pipe'] }) // some verbs work until their input ends
+// startSwath runs swath until stop is called. waitForOutput waits for what it prints.
+export function startSwath(args, env = {}) {
+  // Some commands run until their input ends.
+  const child = spawn(swath, args, { env: { ...process.env, ...env }, stdio: ['pipe', 'pipe', 'pipe'] })
+  // The child must not outlive this process.
   process.on('exit', () => {
     if (child.exitCode === null) child.kill()
-  }) // whatever ended this program
+  })
   let out = ''
   const waiting = new Set()
-  const hear = (data) => {
+  const onOutput = (data) => {
     out += data
-    for (const look of waiting) look()
+    for (const checkOutput of waiting) checkOutput()
   }
-  child.stdout.on('data', hear)
-  child.stderr.on('data', hear)
+  child.stdout.on('data', onOutput)
+  child.stderr.on('data', onOutput)
   const ended = new Promise((done) =>
     child.on('exit', (code) => {
       done(code)
-      hear('')
+      onOutput('')
     }),
   )
   return {
     pid: child.pid,
     ended,
-    said: (pattern) =>
-      new Promise((found, lost) => {
-        const look = () => {
+    waitForOutput: (pattern) =>
+      new Promise((resolve, reject) => {
+        const checkOutput = () => {
           const m = pattern.exec(out)
-          if (m || child.exitCode !== null) waiting.delete(look)
-          if (m) found(m[1] ?? m[0])
-          else if (child.exitCode !== null) lost(new Error(`swath ${args[0]} ended without saying ${pattern}: ${out}`))
+          if (m || child.exitCode !== null) waiting.delete(checkOutput)
+          if (m) resolve(m[1] ?? m[0])
+          else if (child.exitCode !== null)
+            reject(new Error(`swath ${args[0]} ended without saying ${pattern}: ${out}`))
         }
-        waiting.add(look)
-        look()
+        waiting.add(checkOutput)
+        checkOutput()
       }),
-    // end lets a verb of the benchmarks end in order.
+    // end lets a benchmark command shut down cleanly.
     async end() {
       child.stdin.end()
       await ended
@@ -61,25 +64,25 @@ export function start(args, env = {}) {
   }
 }
 
-// run runs a verb to its end.
-export function run(args, env = {}, cwd = undefined) {
+// runSwath runs a command to its end.
+export function runSwath(args, env = {}, cwd = undefined) {
   const r = spawnSync(swath, args, { cwd, env: { ...process.env, ...env }, encoding: 'utf8' })
   if (r.status !== 0) throw new Error(`swath ${args.join(' ')}: exit code ${r.status}: ${r.stderr}`)
   return r.stdout
 }
 
-// folder makes a folder that is removed when the process ends.
-export function folder() {
+// makeTempDir creates a directory that is removed when the process ends.
+export function makeTempDir() {
   const dir = mkdtempSync(join(tmpdir(), 'swath-web-'))
   process.on('exit', () => rmSync(dir, { recursive: true, force: true, maxRetries: 5 }))
   return dir
 }
 
-// serve starts a coordinator on a home and, unless slots is 0, a worker beside it.
-export async function serve(home, slots, env = {}, http = '127.0.0.1:0') {
-  const coordinator = start(['coordinator', '--home', home, '--listen', '127.0.0.1:0', '--http', http], env)
-  const address = await coordinator.said(/dashboard: (http:\S+)/)
-  const worker = slots > 0 ? start(['worker', '--home', home, '--slots', String(slots)], env) : null
+// startDashboard starts a coordinator on a home and, unless slots is 0, a worker beside it.
+export async function startDashboard(home, slots, env = {}, http = '127.0.0.1:0') {
+  const coordinator = startSwath(['coordinator', '--home', home, '--listen', '127.0.0.1:0', '--http', http], env)
+  const address = await coordinator.waitForOutput(/dashboard: (http:\S+)/)
+  const worker = slots > 0 ? startSwath(['worker', '--home', home, '--slots', String(slots)], env) : null
   return {
     address,
     pid: coordinator.pid,
@@ -90,11 +93,12 @@ export async function serve(home, slots, env = {}, http = '127.0.0.1:0') {
   }
 }
 
-export const launch = (args = []) =>
+export const launchBrowser = (args = []) =>
   chromium.launch({ executablePath: browserPath, args: ['--no-sandbox', '--disable-gpu', ...args] })
 
-// newContext opens a browser context whose pages rest for at most 0.1 s, where the coordinator asks for up to 15 s. Advancing the page's
-// clock would also time out its event stream, and the reload after reconnecting would hide lost updates.
+// newContext opens a browser context whose pages back off for at most 0.1 s, where the coordinator asks for up to 15 s.
+// Advancing the page's clock would also time out its event stream, and the reload after reconnecting would hide lost
+// updates.
 export async function newContext(browser, options) {
   const context = await browser.newContext(options)
   await context.addInitScript(() => {
@@ -116,8 +120,8 @@ export async function newContext(browser, options) {
 
 export const region = (page, name) => page.getByRole('region', { name, exact: true })
 
-// drawing returns a figure as SVG, once it matches a pattern.
-export async function drawing(page, title, pattern) {
+// waitForFigureSvg returns a figure as SVG, once it matches a pattern.
+export async function waitForFigureSvg(page, title, pattern) {
   for (const deadline = Date.now() + 60_000; ;) {
     const [saved] = await Promise.all([
       page.waitForEvent('download'),

@@ -7,47 +7,48 @@ import {
   type SweepDetails,
   type Warning,
   type Winner,
-  get,
+  getJson,
   mayChange,
-  sweepPath,
-  trialPath,
+  sweepApiPath,
+  trialPagePath,
 } from './api'
-import { restore } from './filter'
-import { nameOf } from './column'
-import { take } from './labels'
+import { restoreViewFromUrl } from './filter'
+import { columnTitle } from './column'
+import { setLabels } from './labels'
 import { Link } from './link'
-import { useLive } from './live'
-import { Model } from './model'
-import { Pace } from './pace'
-import { Page, Problem, Progress, SweepState, useChanges } from './parts'
-import { Figures } from './sweep'
+import { useEventStream } from './events'
+import { SweepModel } from './model'
+import { Throttle } from './throttle'
+import { Page, ErrorMessage, ProgressBar, SweepState, useRerenderOnChange } from './components'
+import { TrialViews } from './sweep'
 import { ResultWarnings } from './warnings'
 
-const every = 5000 // milliseconds between the requests for new points while a trial runs
+const reloadInterval = 5000 // milliseconds between the requests for new points while a trial runs
 
-export function SweepsPage({ names }: { names: string }) {
+export function MultiSweepPage({ names }: { names: string }) {
   const [sweeps, setSweeps] = useState<Sweep[]>([])
   const [warnings, setWarnings] = useState<Warning[]>([])
-  const [model, setModel] = useState<Model | null>(null)
+  const [model, setModel] = useState<SweepModel | null>(null)
   const [error, setError] = useState('')
-  const reload = useRef<Pace | null>(null)
+  const reload = useRef<Throttle | null>(null)
   useEffect(() => {
-    let gone = false
-    Promise.all([...new Set(names.split(','))].map((name) => get<SweepDetails>(sweepPath(name))))
+    let unmounted = false
+    Promise.all([...new Set(names.split(','))].map((name) => getJson<SweepDetails>(sweepApiPath(name))))
       .then(async (list) => {
         const [first] = list
-        const shared = list.every((s) => s.metric === first!.metric && s.goal === first!.goal) // else no trial is better than one of another sweep
-        take(
+        // Trials of different sweeps are comparable only if they share the objective.
+        const shared = list.every((s) => s.metric === first!.metric && s.goal === first!.goal)
+        setLabels(
           Object.assign({}, ...list.map((s) => s.labels)),
           list.every((s) => s.epochs),
         )
-        const m = new Model(
+        const m = new SweepModel(
           list.map((s) => s.name).join(),
           shared ? (first!.metric ?? '') : '',
           first!.goal === 'maximize',
           list.flatMap((s) => s.parameters),
         )
-        reload.current = new Pace(
+        reload.current = new Throttle(
           () =>
             m.load().then(
               () => setError(''),
@@ -56,25 +57,25 @@ export function SweepsPage({ names }: { names: string }) {
           1000,
         )
         await reload.current.run()
-        restore(m)
-        if (gone) return
+        restoreViewFromUrl(m)
+        if (unmounted) return
         setSweeps(list)
         setWarnings(list.flatMap((s) => s.warnings.map((w) => ({ ...w, message: `${s.name}: ${w.message}` }))))
         setModel(m)
       })
       .catch((e: Error) => setError(e.message))
     return () => {
-      gone = true
-      reload.current?.end()
+      unmounted = true
+      reload.current?.stop()
     }
   }, [names])
-  const live = useLive('/api/events', {
-    again: () => reload.current?.wish(),
+  const connection = useEventStream('/api/events', {
+    again: () => reload.current?.schedule(),
     home: (data) => {
-      const news = new Map((data as Home).sweeps.map((s) => [s.id, s]))
+      const updated = new Map((data as Home).sweeps.map((s) => [s.id, s]))
       setSweeps((old) => {
-        const now = old.map((s) => news.get(s.id) ?? s)
-        if (JSON.stringify(now.map(counts)) !== JSON.stringify(old.map(counts))) reload.current?.wish()
+        const now = old.map((s) => updated.get(s.id) ?? s)
+        if (JSON.stringify(now.map(trialCounts)) !== JSON.stringify(old.map(trialCounts))) reload.current?.schedule()
         return now
       })
     },
@@ -82,21 +83,21 @@ export function SweepsPage({ names }: { names: string }) {
   const running = sweeps.some((s) => s.running > 0)
   useEffect(() => {
     if (!running) return
-    const timer = setInterval(() => document.hidden || reload.current?.wish(), every)
+    const timer = setInterval(() => document.hidden || reload.current?.schedule(), reloadInterval)
     return () => clearInterval(timer)
   }, [running])
 
   const path: [string, string][] = [[names.replaceAll(',', ', '), `/sweep/${encodeURIComponent(names)}`]]
   return (
-    <Page path={path} live={live}>
-      {error && <Problem error={error} />}
+    <Page breadcrumbs={path} connection={connection}>
+      {error && <ErrorMessage error={error} />}
       <ResultWarnings warnings={warnings} />
       {model ? (
-        <Together
+        <MultiSweepResults
           model={model}
           sweeps={sweeps}
-          alive={live.link === 'live'}
-          editable={live.editable}
+          alive={connection.state === 'live'}
+          editable={connection.editable}
           running={running}
         />
       ) : (
@@ -106,48 +107,51 @@ export function SweepsPage({ names }: { names: string }) {
   )
 }
 
-const counts = (s: Sweep) => [s.running, s.finished, s.failed, s.cancelled]
+const trialCounts = (sweep: Sweep) => [sweep.running, sweep.finished, sweep.failed, sweep.cancelled]
 
-function Together({
+function MultiSweepResults({
   model,
   sweeps,
   alive,
   editable,
   running,
 }: {
-  model: Model
+  model: SweepModel
   sweeps: Sweep[]
   alive: boolean
   editable: boolean
   running: boolean
 }) {
-  useChanges(model, ['data', 'filter'])
+  useRerenderOnChange(model, ['data', 'filter'])
   const [best, setBest] = useState(new Map<string, Winner | undefined>()) // by the id of the sweep
   useEffect(() => {
-    let gone = false
+    let unmounted = false
+    // Errors are ignored, because the page reports a lost connection.
     Promise.all(
       sweeps.map(
         async (s) =>
-          [s.id, (await get<Winner[]>(sweepPath(s.id) + '/best')).slice(0, 1).find((w) => w.feasible)] as const,
+          [s.id, (await getJson<Winner[]>(sweepApiPath(s.id) + '/best')).slice(0, 1).find((w) => w.feasible)] as const,
       ),
     ).then(
       (list) => {
-        if (!gone) setBest(new Map(list))
+        if (!unmounted) setBest(new Map(list))
       },
       () => undefined,
-    ) // the page reports a lost connection
+    )
     return () => {
-      gone = true
+      unmounted = true
     }
   }, [model.dataVersion])
-  const value = (s: Sweep) => best.get(s.id)?.fresh?.mean ?? best.get(s.id)?.mean ?? NaN
-  const sorted = [...sweeps].sort((a, b) => (model.maximize ? value(b) - value(a) : value(a) - value(b)) || 0)
+  const bestMeanOf = (sweep: Sweep) => best.get(sweep.id)?.fresh?.mean ?? best.get(sweep.id)?.mean ?? NaN
+  const sorted = [...sweeps].sort(
+    (a, b) => (model.maximize ? bestMeanOf(b) - bestMeanOf(a) : bestMeanOf(a) - bestMeanOf(b)) || 0,
+  )
   return (
     <>
       <section aria-label="Sweeps">
         <header class="head">
           <h1>{sweeps.length} sweeps</h1>
-          {!model.judged && <span class="quiet">They have different objectives, so no trial is the best.</span>}
+          {!model.isRankable && <span class="quiet">They have different objectives, so no trial is the best.</span>}
         </header>
         <div class="scroll">
           <table class="list">
@@ -156,8 +160,8 @@ function Together({
                 <th>name</th>
                 <th>state</th>
                 <th>trials</th>
-                {model.judged && <th>{nameOf(model.result)}</th>}
-                {model.judged && <th>trial</th>}
+                {model.isRankable && <th>{columnTitle(model.result)}</th>}
+                {model.isRankable && <th>trial</th>}
               </tr>
             </thead>
             <tbody>
@@ -172,20 +176,22 @@ function Together({
                       <SweepState sweep={s} alive={alive} />
                     </td>
                     <td>
-                      <Progress sweep={s} />
+                      <ProgressBar sweep={s} />
                     </td>
-                    {model.judged && (
+                    {model.isRankable && (
                       <td>
                         {winner && (
                           <>
-                            <b>{model.format(model.result, value(s))}</b>
+                            <b>{model.format(model.result, bestMeanOf(s))}</b>
                             {winner.count > 1 && <span class="quiet"> mean of {winner.count} trials</span>}
                           </>
                         )}
                       </td>
                     )}
-                    {model.judged && (
-                      <td>{winner && <Link to={trialPath(s.name, winner.best_trial)}>{winner.best_trial}</Link>}</td>
+                    {model.isRankable && (
+                      <td>
+                        {winner && <Link to={trialPagePath(s.name, winner.best_trial)}>{winner.best_trial}</Link>}
+                      </td>
                     )}
                   </tr>
                 )
@@ -194,7 +200,7 @@ function Together({
           </table>
         </div>
       </section>
-      <Figures model={model} important={['sweep']} running={running} alive={editable && mayChange()} />
+      <TrialViews model={model} importanceOrder={['sweep']} running={running} editable={editable && mayChange()} />
     </>
   )
 }

@@ -6,16 +6,16 @@ import { createServer, request } from 'node:http'
 import { join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { folder, launch, newContext, run, start } from './site.mjs'
+import { makeTempDir, launchBrowser, newContext, runSwath, startSwath } from './harness.mjs'
 
 let browser
 before(async () => {
-  browser = await launch(['--host-resolver-rules=MAP hub.test 127.0.0.1'])
+  browser = await launchBrowser(['--host-resolver-rules=MAP hub.test 127.0.0.1'])
 })
 after(() => browser?.close())
 
-// project writes a sweep whose winner, x = 3, waits while the file "hold" exists.
-function project(name = 'late', dir = folder()) {
+// writeProject writes a sweep whose winner, x = 3, waits while the file "hold" exists.
+function writeProject(name = 'late', dir = makeTempDir()) {
   const hold = join(dir, 'hold')
   writeFileSync(
     join(dir, 'train.sh'),
@@ -33,15 +33,15 @@ echo "test_acc=0.\${x}5"
   return { dir, hold, file, home: ['--home', join(dir, 'home')] }
 }
 
-async function open(t) {
+async function openContext(t) {
   const context = await newContext(browser, { viewport: { width: 1280, height: 900 } })
   t.after(() => context.close())
   context.setDefaultTimeout(75_000)
   return context
 }
 
-function serve(t, args) {
-  const process = start(args)
+function startForTest(t, args) {
+  const process = startSwath(args)
   t.after(() => process.stop())
   return process
 }
@@ -58,17 +58,18 @@ const setHidden = (page, hidden) =>
   }, hidden)
 
 test('a page keeps the final state of a run, and continues with ui and with the next run', async (t) => {
-  const { dir, hold, file, home } = project()
+  const { dir, hold, file, home } = writeProject()
   writeFileSync(hold, '')
   // An interrupted sweep, which ui must leave alone.
-  const abandoned = serve(t, ['run', file, '--name', 'abandoned', ...home, '--http', '127.0.0.1:0'])
-  await abandoned.said(/dashboard: /)
+  const abandoned = startForTest(t, ['run', file, '--name', 'abandoned', ...home, '--http', '127.0.0.1:0'])
+  await abandoned.waitForOutput(/dashboard: /)
   await abandoned.stop()
 
-  const running = serve(t, ['run', file, ...home, '--slots', '1', '--http', '127.0.0.1:0'])
-  const address = new URL(await running.said(/dashboard: (http:\S+)\s/))
-  const context = await open(t)
-  // A page asks for the summary once for each finished trial, and may get a cached one. No further trial finishes here to correct that.
+  const running = startForTest(t, ['run', file, ...home, '--slots', '1', '--http', '127.0.0.1:0'])
+  const address = new URL(await running.waitForOutput(/dashboard: (http:\S+)\s/))
+  const context = await openContext(t)
+  // A page asks for the summary once for each finished trial, and may get a cached one. No further trial finishes here
+  // to correct that.
   const summary = async () => (await context.request.get(`${address.origin}/api/sweeps/late/answer`)).json()
   for (
     const deadline = Date.now() + 75_000;
@@ -107,25 +108,25 @@ test('a page keeps the final state of a run, and continues with ui and with the 
   await page.locator('.headline a').click()
   assert.equal(page.url(), address.href)
 
-  const ui = serve(t, ['ui', '--no-browser', ...home, '--http', address.host])
+  const ui = startForTest(t, ['ui', '--no-browser', ...home, '--http', address.host])
   await page.getByRole('button', { name: 'star of trial 2' }).click()
   await page.getByRole('button', { name: 'star of trial 2', pressed: true }).waitFor()
   assert.equal(await page.locator('.banner').count(), 0)
-  assert.equal(JSON.parse(run(['results', 'late', '--where', '"star" in tags', '--json', ...home])).index, 2)
+  assert.equal(JSON.parse(runSwath(['results', 'late', '--where', '"star" in tags', '--json', ...home])).index, 2)
 
   await confirm(page, /^Check the best/, /^Run \d+ trials/)
   await page.locator('.headline', { hasText: '5 trials' }).waitFor()
   await page.locator('.status .state', { hasText: 'finished' }).waitFor()
   assert.equal(await page.getByRole('region', { name: 'Leaderboard' }).getByRole('listitem').count(), 3)
   while (existsSync(join(dir, 'home', 'page.addr'))) await sleep(100)
-  assert.match(run(['ls', 'abandoned', ...home]), /interrupted/)
+  assert.match(runSwath(['ls', 'abandoned', ...home]), /interrupted/)
 
   await confirm(page, 'Remove', 'Remove permanently')
   await page.getByRole('row', { name: /abandoned/ }).waitFor()
   assert.equal(await page.getByRole('link', { name: 'late' }).count(), 0)
   // The idle ui does not block the home, and shows a sweep of another project.
-  const other = project('next')
-  run(['run', other.file, ...home, '--http', 'off'], {}, other.dir)
+  const other = writeProject('next')
+  runSwath(['run', other.file, ...home, '--http', 'off'], {}, other.dir)
   await page.getByRole('row', { name: /next.*finished.* x / }).waitFor()
   await page.getByRole('combobox', { name: 'project' }).selectOption(other.dir)
   await page.getByRole('row', { name: /abandoned/ }).waitFor({ state: 'detached' })
@@ -133,16 +134,17 @@ test('a page keeps the final state of a run, and continues with ui and with the 
   await ui.stop()
   await page.getByRole('status').filter({ hasText: 'swath ui' }).waitFor()
   writeFileSync(other.hold, '')
-  serve(t, ['run', other.file, '--name', 'again', ...home, '--http', address.host])
+  startForTest(t, ['run', other.file, '--name', 'again', ...home, '--http', address.host])
   await page.getByRole('row', { name: /again.*running/ }).waitFor()
   rmSync(other.hold)
 })
 
-// JupyterHub and Open OnDemand each have a route that removes the prefix, and one that passes it on. Both keep the Host.
+// JupyterHub and Open OnDemand each have a route that removes the prefix, and one that passes it on. Both keep the
+// Host.
 for (const strips of [true, false]) {
   test(`behind a proxy that ${strips ? 'removes' : 'keeps'} its prefix, the page needs a key, and works`, async (t) => {
-    const { dir, file, home } = project()
-    run(['run', file, ...home, '--http', 'off'], {}, dir)
+    const { dir, file, home } = writeProject()
+    runSwath(['run', file, ...home, '--http', 'off'], {}, dir)
     const prefix = '/user/anna/proxy/7421'
     const outside = []
     const proxy = createServer((from, to) => {
@@ -158,7 +160,7 @@ for (const strips of [true, false]) {
     await new Promise((ready) => proxy.listen(0, '127.0.0.1', ready))
     t.after(() => proxy.close().closeAllConnections())
     const base = `http://hub.test:${proxy.address().port}${prefix}`
-    const server = serve(t, [
+    const server = startForTest(t, [
       'coordinator',
       ...home,
       '--listen',
@@ -168,11 +170,11 @@ for (const strips of [true, false]) {
       '--http-url',
       base,
     ])
-    const printed = await server.said(/dashboard: (http:\S+)\s/)
+    const printed = await server.waitForOutput(/dashboard: (http:\S+)\s/)
     const behind = new URL(readFileSync(join(dir, 'home', 'page.addr'), 'utf8')).port
     assert.ok(printed.startsWith(`${base}/#key=`), printed)
 
-    const context = await open(t)
+    const context = await openContext(t)
     const page = await context.newPage()
     await page.goto(`${base}/sweep/late`)
     await page.getByRole('heading', { name: 'Log in' }).waitFor()
@@ -193,7 +195,15 @@ for (const strips of [true, false]) {
 
     // ui takes the coordinator's place, and knows the browser.
     await server.stop()
-    await serve(t, ['ui', '--no-browser', ...home, '--http', `127.0.0.1:${behind}`, '--http-url', base]).said(/#key=/)
+    await startForTest(t, [
+      'ui',
+      '--no-browser',
+      ...home,
+      '--http',
+      `127.0.0.1:${behind}`,
+      '--http-url',
+      base,
+    ]).waitForOutput(/#key=/)
     await page.goto(`${base}/sweep/late`)
     await confirm(page, /^Check the best/, /^Run \d+ trials/)
     await page.locator('.headline', { hasText: '5 trials' }).waitFor()
