@@ -9,10 +9,15 @@ bundle() {
 	cp web/src/index.html web/src/icon.svg "$1"
 }
 
-# Checks the dashboard's types, tests its computations, and checks that the committed bundle matches the sources.
+# Checks the dashboard's formatting and types, lints it, tests its computations, and compares the committed bundle with the sources.
 step_web() {
 	local file
 	node_modules
+	if ! web/node_modules/.bin/prettier --check --log-level=warn web; then
+		say "to format the dashboard, run: web/node_modules/.bin/prettier --write web"
+		return 1
+	fi
+	(cd web && node_modules/.bin/oxlint --deny-warnings src test)
 	web/node_modules/.bin/tsc -p web
 	for file in $(files_of web); do
 		"$esbuild" "$file" --bundle --platform=node --format=esm --outfile="$scratch/${file##*/}" --log-level=warning

@@ -219,11 +219,10 @@ export function ComparePage({ sweep }: { sweep: string }) {
         <div class="scroll">
           <table
             class="list compare"
-            onPointerOver={(e) =>
-              setHoveredTrial(
-                rows[((e.target as Element).closest('td, th') as HTMLTableCellElement | null)?.cellIndex! - 1]?.index,
-              )
-            }
+            onPointerOver={(e) => {
+              const cell = (e.target as Element).closest<HTMLTableCellElement>('td, th')
+              setHoveredTrial(cell ? rows[cell.cellIndex - 1]?.index : undefined)
+            }}
             onPointerLeave={() => setHoveredTrial(undefined)}
           >
             <thead>

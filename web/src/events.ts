@@ -176,9 +176,9 @@ export function subscribeToEvents(
     addHandler('alive', () => undefined)
     s.onerror = () => {
       close()
-      // With a coordinator, perhaps only this stream was refused, for example because its sweep does not exist.
-      if (state === 'records' || state === 'ended' || state === 'gone')
-        retryWithBackoff(pollServer) // without a coordinator, the stream ends after the recorded data
+      // Without a coordinator, the stream ends after the recorded data. With one, perhaps only this stream was
+      // refused, for example because its sweep does not exist.
+      if (state === 'records' || state === 'ended' || state === 'gone') retryWithBackoff(pollServer)
       else pollServer()
     }
   }

@@ -30,7 +30,7 @@ const operators: Record<string, BinaryOperation> = {
   '>': (a, b) => a > b && !nearlyEqual(a, b),
   '>=': (a, b) => a >= b || nearlyEqual(a, b),
   '==': nearlyEqual,
-  '!=': (a, b) => (a < b || a > b) && !nearlyEqual(a, b), // false if a value is missing
+  '!=': (a, b) => !Number.isNaN(a) && !Number.isNaN(b) && !nearlyEqual(a, b), // false if a value is missing
   '+': (a, b) => a + b,
   '-': (a, b) => a - b,
   '*': (a, b) => a * b,

@@ -34,7 +34,7 @@ export function uniformFormatter(values: ArrayLike<number>, count = values.lengt
     number,
     number,
   ]
-  if (sizes.length === 0 || sizes.every((v) => v % 1 === 0)) return (v) => formatNumber(v, digits)
+  if (sizes.every((v) => v % 1 === 0)) return (v) => formatNumber(v, digits)
   if (high / low > 100) return wideRangeFormatter(sizes, digits)
   const power = half < 1e-3 || half >= 1e7 ? Math.floor(Math.log10(low)) : 0
   // 100e-5 is hard to read as 0.001.

@@ -399,17 +399,18 @@ function TrialOutput({
           )}
         </pre>
       )}
-      {chunks.length > 0 && chunks.some((p) => p.stream === 'stderr') && (
-        <p class="note">Standard error is shown in a different color.</p>
-      )}
+      {chunks.some((p) => p.stream === 'stderr') && <p class="note">Standard error is shown in a different color.</p>}
     </section>
   )
 }
 
+const escapeCharacter = '\x1b'
+const ansiSequence = new RegExp(`${escapeCharacter}\\[[0-9;?]*[ -/]*[@-~]`, 'g')
+
 // stripTerminalCodes removes the color codes of a terminal, and all states of a progress bar but the last.
 function stripTerminalCodes(text: string): string {
   return text
-    .replace(/\x1b\[[0-9;?]*[ -/]*[@-~]/g, '')
+    .replace(ansiSequence, '')
     .replace(/\r\n/g, '\n')
     .replace(/[^\n]*\r(?!$)/g, '')
 }
