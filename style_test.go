@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"go/types"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -66,6 +67,65 @@ func TestDenseConditionsAreRecognized(t *testing.T) {
 		}
 		if got := denseConditions(function); len(got) != want {
 			t.Errorf("if %s: found %q, want %d problems", condition, got, want)
+		}
+	}
+}
+
+// maxCheckConditions is the number of conditions that a test may join with || before it reports a failure.
+const maxCheckConditions = 4
+
+// overloadedChecks returns the conditions of the checks that can fail for so many reasons that one message cannot say which.
+func overloadedChecks(root ast.Node) (conditions []string) {
+	for node := range ast.Preorder(root) {
+		check, ok := node.(*ast.IfStmt)
+		if !ok || countAlternatives(check.Cond) <= maxCheckConditions {
+			continue
+		}
+		if slices.ContainsFunc(check.Body.List, reportsFailure) {
+			conditions = append(conditions, types.ExprString(check.Cond))
+		}
+	}
+	return conditions
+}
+
+func countAlternatives(condition ast.Expr) int {
+	if binary, ok := ast.Unparen(condition).(*ast.BinaryExpr); ok && binary.Op == token.LOR {
+		return countAlternatives(binary.X) + countAlternatives(binary.Y)
+	}
+	return 1
+}
+
+var failureCall = regexp.MustCompile(`^[\w.]+\.(Error|Fatal)f?\(`)
+
+func reportsFailure(statement ast.Stmt) bool {
+	expression, ok := statement.(*ast.ExprStmt)
+	return ok && failureCall.MatchString(types.ExprString(expression.X))
+}
+
+func TestChecksJoinFewConditions(t *testing.T) {
+	for _, s := range sources(t) {
+		if !s.test() {
+			continue
+		}
+		for _, condition := range overloadedChecks(s.ast) {
+			t.Errorf("%s: want at most %d conditions; use cmp.Diff or separate checks for %s", s.file, maxCheckConditions, condition)
+		}
+	}
+}
+
+func TestOverloadedChecksAreRecognized(t *testing.T) {
+	for statement, want := range map[string]int{
+		"if a || b || c || d { t.Error() }":                 0,
+		"if a || b || c || d || e { t.Error() }":            1,
+		"if a || (b || c) || d || e { f(); h.t.Fatalf(x) }": 1,
+		"if a || b || c || d || e { return fmt.Errorf(x) }": 0,
+	} {
+		function, err := parser.ParseExpr("func() { " + statement + " }")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := overloadedChecks(function); len(got) != want {
+			t.Errorf("%s: found %q, want %d checks", statement, got, want)
 		}
 	}
 }

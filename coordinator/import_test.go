@@ -28,8 +28,15 @@ func TestImport(t *testing.T) {
 		w := newWorld(t)
 		defer func() { w.end() }()
 		for range 2 { // the second repeats the first, whose answer was lost
-			if st, err := w.Import(coordinator.WithUser(t.Context(), "anna"), elsewhere("a")); err != nil || st.Name != "old" || st.By != "anna" || st.Counts.Finished != 1 || st.Counts.Failed != 1 {
-				t.Fatalf("%+v, %v", st, err)
+			st, err := w.Import(coordinator.WithUser(t.Context(), "anna"), elsewhere("a"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if st.Name != "old" || st.By != "anna" {
+				t.Fatalf("imported %q by %q, want old by anna", st.Name, st.By)
+			}
+			if st.Counts.Finished != 1 || st.Counts.Failed != 1 {
+				t.Fatalf("the counts are %+v, want 1 finished and 1 failed", st.Counts)
 			}
 		}
 		if _, err := w.Import(t.Context(), elsewhere("b")); !errors.Is(err, sweeps.ErrExists) {

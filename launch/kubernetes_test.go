@@ -246,8 +246,17 @@ func TestKubernetes(t *testing.T) {
 		t.Errorf("the worker does not know when its pod ends, or needs a user's folder: %s", line)
 	}
 	jobs, err := k.Jobs(t.Context())
-	if err != nil || len(jobs) != 1 || jobs[0].ID != id || jobs[0].Need != need || jobs[0].Template != k.Template() {
-		t.Errorf("the queue has %+v, %v", jobs, err)
+	if err != nil || len(jobs) != 1 {
+		t.Fatalf("the queue has %+v (%v), want one job", jobs, err)
+	}
+	if jobs[0].ID != id {
+		t.Errorf("the job's ID is %v, want %v", jobs[0].ID, id)
+	}
+	if jobs[0].Need != need {
+		t.Errorf("the job's request is %v, want %v", jobs[0].Need, need)
+	}
+	if jobs[0].Template != k.Template() {
+		t.Errorf("the job's template is %v, want %v", jobs[0].Template, k.Template())
 	}
 
 	// A job waits for a machine that the cluster may add.

@@ -23,8 +23,14 @@ func TestFollowRemembersAttempts(t *testing.T) {
 	end(ClassLost, false)
 	copied := *tr
 	end(ClassOK, true)
-	if len(tr.Past) != 2 || tr.Past[0].Attempt != 1 || tr.Past[1].Attempt != 3 || tr.Past[0].Run.ID != "1" || tr.Run.ID != "4" {
-		t.Errorf("attempt %d remembers %+v", tr.Attempt, tr.Past)
+	if len(tr.Past) != 2 {
+		t.Fatalf("the past attempts are %+v, want two", tr.Past)
+	}
+	if tr.Past[0].Attempt != 1 || tr.Past[1].Attempt != 3 {
+		t.Errorf("the past attempts are %d and %d, want 1 and 3", tr.Past[0].Attempt, tr.Past[1].Attempt)
+	}
+	if tr.Past[0].Run.ID != "1" || tr.Run.ID != "4" {
+		t.Errorf("the first and current runs are %q and %q, want 1 and 4", tr.Past[0].Run.ID, tr.Run.ID)
 	}
 	copied.BeginAttempt()
 	if copied.Past[1].Attempt != 3 || tr.Past[1].Run.ID != "3" {

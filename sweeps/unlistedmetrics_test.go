@@ -47,8 +47,14 @@ func TestThinEvenly(t *testing.T) {
 			points = append(points, sweeps.Point{Step: step})
 		}
 		kept := sweeps.ThinEvenly(points, 777)
-		if len(kept) > sweeps.MaxUnlistedPoints || len(kept) < 990 || kept[0].Step != 0 || kept[len(kept)-1].Step != n-1 || !slices.Contains(kept, points[777]) {
-			t.Errorf("%d points are thinned to %d, or lose an end or the step", n, len(kept))
+		if len(kept) < 990 || len(kept) > sweeps.MaxUnlistedPoints {
+			t.Fatalf("%d points are thinned to %d, want 990 to %d", n, len(kept), sweeps.MaxUnlistedPoints)
+		}
+		if first, last := kept[0].Step, kept[len(kept)-1].Step; first != 0 || last != n-1 {
+			t.Errorf("kept the steps %d to %d, want 0 to %d", first, last, n-1)
+		}
+		if !slices.Contains(kept, points[777]) {
+			t.Errorf("thinning %d points dropped step 777, want it kept", n)
 		}
 	}
 }

@@ -40,8 +40,17 @@ func TestWhatRanIsReported(t *testing.T) {
 	}
 	edit("#!/bin/sh\n")
 	first := trial(0).Run
-	if first == nil || first.Dir != dir || first.Host == "" || filepath.Base(first.Program) != "sh" || len(first.Code) != 8 {
-		t.Fatalf("the first ran %+v", first)
+	if first == nil || first.Host == "" {
+		t.Fatalf("the first trial reported %+v, want a provenance with a host", first)
+	}
+	if first.Dir != dir {
+		t.Fatalf("the directory is %v, want %v", first.Dir, dir)
+	}
+	if filepath.Base(first.Program) != "sh" {
+		t.Fatalf("the program is %q, want a path to sh", first.Program)
+	}
+	if len(first.Code) != 8 {
+		t.Fatalf("the code version is %q, want 8 characters", first.Code)
 	}
 	if want := []string{"sh", "train.sh", "${args}", "--out=${index}"}; !slices.Equal(first.Command, want) {
 		t.Errorf("the command is %q, not %q", first.Command, want)

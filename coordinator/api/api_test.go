@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
@@ -129,8 +130,16 @@ func TestLifeOfASweepOverTheWire(t *testing.T) {
 	ctx := t.Context()
 	_, client := serve(t, storetest.NewMem())
 	st, err := client.Submit(ctx, submission("s", 2))
-	if err != nil || st.ID != "s" || st.Name != "name-s" || st.Total != 2 || st.State != sweeps.SweepRunning || st.WorkDir != "/somewhere" {
-		t.Fatalf("submit: %+v, %v", st, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantStatus := map[string]string{"ID": "s", "name": "name-s", "directory": "/somewhere"}
+	gotStatus := map[string]string{"ID": string(st.ID), "name": st.Name, "directory": st.WorkDir}
+	if diff := cmp.Diff(wantStatus, gotStatus); diff != "" {
+		t.Fatalf("submitted sweep (-want +got):\n%s", diff)
+	}
+	if st.Total != 2 || st.State != sweeps.SweepRunning {
+		t.Fatalf("the sweep is %v with %d trials, want running with 2", st.State, st.Total)
 	}
 	w := session(t, client, hello("w", 1))
 	if m := hear[wire.Welcome](w); m.Lease != dispatch.DefaultConfig().Lease || m.Heartbeat <= 0 || m.Heartbeat >= m.Lease {
@@ -138,9 +147,19 @@ func TestLifeOfASweepOverTheWire(t *testing.T) {
 	}
 	start := hear[wire.Start](w)
 	ref := start.Ref
-	if start.Task != 0 || start.Sweep.Name != "name-s" || string(start.Sweep.Source) != string(submission("s", 2).Source) || start.Sweep.File != "s.yaml" ||
-		start.Sweep.WorkDir != "/somewhere" || start.TrialID == "" || start.Params["x"] != int64(0) || ref.Attempt != 1 {
-		t.Errorf("start: %+v", start)
+	if start.Task != 0 {
+		t.Fatalf("the task ID is %v, want 0", start.Task)
+	}
+	wantSweep := []string{"name-s", "s.yaml", "/somewhere", string(submission("s", 2).Source)}
+	gotSweep := []string{start.Sweep.Name, start.Sweep.File, start.Sweep.WorkDir, string(start.Sweep.Source)}
+	if diff := cmp.Diff(wantSweep, gotSweep); diff != "" {
+		t.Errorf("sweep in Start (-want +got):\n%s", diff)
+	}
+	if start.TrialID == "" || ref.Attempt != 1 {
+		t.Errorf("started attempt %d of trial %q, want attempt 1 and a trial ID", ref.Attempt, start.TrialID)
+	}
+	if x := start.Params["x"]; x != int64(0) {
+		t.Errorf("x is %T(%v), want int64(0)", x, x)
 	}
 	w.say(wire.Started{Ref: ref})
 	w.say(wire.Points{Ref: ref, First: 0, Points: []sweeps.Point{{Metric: "loss", Step: 1, Value: 0.5, Time: time.Unix(1, 0)}, {Metric: "loss", Step: 2, Value: 0.25, Time: time.Unix(2, 0)}}})
@@ -156,8 +175,15 @@ func TestLifeOfASweepOverTheWire(t *testing.T) {
 	if st, err = client.Sweep(ctx, "name-s"); err != nil || len(st.Running) != 1 || st.Running[0].Metrics["loss"].Last != 0.25 {
 		t.Errorf("sweep: %+v, %v", st, err)
 	}
-	if list, err := client.Workers(ctx); err != nil || len(list) != 1 || list[0].Name != "host-w" || !list[0].Connected || list[0].Running != 1 || list[0].Version != "test" {
-		t.Errorf("workers: %+v, %v", list, err)
+	workers, err := client.Workers(ctx)
+	if err != nil || len(workers) != 1 {
+		t.Fatalf("the workers are %+v (%v), want one", workers, err)
+	}
+	if got := workers[0]; got.Name != "host-w" || got.Version != "test" {
+		t.Errorf("the worker is %q with version %q, want host-w with version test", got.Name, got.Version)
+	}
+	if got := workers[0]; !got.Connected || got.Running != 1 {
+		t.Errorf("the worker is %+v, want it connected with 1 running trial", got)
 	}
 	var progress []*sweeps.Progress
 	watched, began := make(chan error, 1), make(chan bool)

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"swath/coordinator/storetest"
 	"swath/proto/wire"
 	"swath/sweeps"
@@ -31,8 +33,13 @@ func TestATaskIsSentOnce(t *testing.T) {
 	w := session(t, client, greeting) // it has lost the task with the connection
 	hear[wire.Welcome](w)
 	task := hear[wire.Task](w)
-	if task.ID == 0 || task.Task.Sweep != "name-s" || task.Task.WorkDir != "/somewhere" || task.Task.Command[0] != "x" || task.Task.Objective != "loss" {
-		t.Errorf("task: %+v", task)
+	if task.ID == 0 {
+		t.Error("the task ID is 0, want a nonzero ID")
+	}
+	wantTask := []string{"name-s", "/somewhere", "x", "loss"}
+	gotTask := []string{task.Task.Sweep, task.Task.WorkDir, task.Task.Command[0], task.Task.Objective}
+	if diff := cmp.Diff(wantTask, gotTask); diff != "" {
+		t.Errorf("task (-want +got):\n%s", diff)
 	}
 	var start wire.Start
 	begin := func(task wire.Task) {

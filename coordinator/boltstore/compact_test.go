@@ -78,8 +78,14 @@ func TestCompactionAtStartup(t *testing.T) {
 		t.Fatal(err)
 	}
 	done, errs := reclaimed(t, dir)
-	if err := errors.Join(errs...); err != nil || len(done) != 1 || done[0].File != metricsLayout.name || done[0].SizeBefore < 70<<20 || done[0].SizeAfter > 1<<20 {
-		t.Errorf("compacted were %v, error %v", done, err)
+	if err := errors.Join(errs...); err != nil || len(done) != 1 {
+		t.Fatalf("compacted %v (%v), want one file", done, err)
+	}
+	if done[0].File != metricsLayout.name {
+		t.Errorf("the compacted file is %v, want %v", done[0].File, metricsLayout.name)
+	}
+	if got := done[0]; got.SizeBefore < 70<<20 || got.SizeAfter > 1<<20 {
+		t.Errorf("compacted %d bytes to %d, want at least 70 MiB to at most 1 MiB", got.SizeBefore, got.SizeAfter)
 	}
 	if size, err := fileSize(path); err != nil || size > 1<<20 {
 		t.Errorf("the file has %d bytes, error %v", size, err)

@@ -17,6 +17,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"swath/coordinator"
 	"swath/coordinator/curves"
 	"swath/coordinator/dispatch"
@@ -527,16 +529,18 @@ func TestCurvesEndpoint(t *testing.T) {
 // Files that trials left are shown or saved; nothing in them runs, and none passes for a page of the dashboard.
 func TestArtifactEndpoints(t *testing.T) {
 	server, _ := site(t)
-	var list []struct {
+	type artifact struct {
 		Index, Step int
 		Name, Unit  string
 		Image, Kept bool
 	}
+	var list []artifact
 	if _, body := call(t, server, http.MethodGet, "/api/sweeps/shapes/artifacts?trials=1-2,4", "", nil); json.Unmarshal(body, &list) != nil || len(list) != 4 {
 		t.Fatalf("artifacts %s", body)
 	}
-	if got := list[2]; got.Index != 2 || got.Name != "sample-epoch-1.png" || got.Unit != "epoch" || got.Step != 1 || !got.Image || !got.Kept {
-		t.Errorf("the picture is %+v", got)
+	wantImage := artifact{Index: 2, Step: 1, Name: "sample-epoch-1.png", Unit: "epoch", Image: true, Kept: true}
+	if diff := cmp.Diff(wantImage, list[2]); diff != "" {
+		t.Errorf("image (-want +got):\n%s", diff)
 	}
 	if _, body := call(t, server, http.MethodGet, "/api/sweeps/shapes/artifacts?trials=3", "", nil); strings.TrimSpace(string(body)) != "[]" {
 		t.Errorf("trial 3 left %s", body)
@@ -684,8 +688,14 @@ func TestMeansOfCurves(t *testing.T) {
 	if err := json.Unmarshal(body[4:4+length], &header); err != nil || status != http.StatusOK {
 		t.Fatal(status, err)
 	}
-	if len(header.Means) != 2 || header.Of != 4 || !slices.Equal(header.Means[1].Trials, []int64{0, 1}) || header.Means[1].Count != 2 || header.Means[0].Count != 1 {
-		t.Fatalf("the groups are %+v", header)
+	if len(header.Means) != 2 || header.Of != 4 {
+		t.Fatalf("the header is %+v, want 2 means and Of = 4", header)
+	}
+	if header.Means[0].Count != 1 {
+		t.Fatalf("the count of the first mean is %v, want 1", header.Means[0].Count)
+	}
+	if got := header.Means[1]; got.Count != 2 || !slices.Equal(got.Trials, []int64{0, 1}) {
+		t.Fatalf("the second mean is %+v, want a count of 2, and trials 0 and 1", got)
 	}
 	total := header.Means[0].Points + header.Means[1].Points
 	column := func(i, at int) float64 {

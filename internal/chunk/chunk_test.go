@@ -266,8 +266,14 @@ func TestOddDirectories(t *testing.T) {
 	}
 	one := lay(t, map[string]string{"table.csv": "1,2\n", "other": "x"})
 	f, err := Scan(filepath.Join(one, "table.csv"))
-	if err != nil || f.File != "table.csv" || len(f.Entries) != 1 || f.Size() != 4 || f.FileCount() != 1 {
-		t.Errorf("a single file is %+v, %v", f, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f.File != "table.csv" || f.Size() != 4 {
+		t.Errorf("scanned %q with %d bytes, want table.csv with 4", f.File, f.Size())
+	}
+	if len(f.Entries) != 1 || f.FileCount() != 1 {
+		t.Errorf("scanned %d entries and %d files, want one of each", len(f.Entries), f.FileCount())
 	}
 	loop := lay(t, map[string]string{"in/x": "1", "in/back": "->DIR"})
 	for name, dir := range map[string]string{

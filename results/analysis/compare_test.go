@@ -45,8 +45,14 @@ func TestPairs(t *testing.T) {
 		groups.Groups = append(groups.Groups, sweeps.TrialGroup{By: sweeps.Params{"sweep": g.sweep, "lr": g.lr}, Aggregates: []float64{g.loss}})
 	}
 	p := PairedDifference("loss", []string{"a", "b"}, []string{"lr"}, nil, groups)
-	if p == nil || p.Count != 2 || p.Difference != 1.25 || p.CI < 3.17 || p.CI > 3.18 {
-		t.Fatalf("the pairs are %+v", p)
+	if p == nil || p.Count != 2 {
+		t.Fatalf("the paired difference is %+v, want 2 pairs", p)
+	}
+	if p.Difference != 1.25 {
+		t.Fatalf("the difference is %v, want 1.25", p.Difference)
+	}
+	if p.CI < 3.17 || p.CI > 3.18 {
+		t.Fatalf("the confidence interval is ± %v, want 3.17 to 3.18", p.CI)
 	}
 	if got, want := p.Sentence([]string{"a", "b"}), "loss does not differ significantly: 1.25 ± 3.1766 over 2 pairs of trials with the same lr"; got != want {
 		t.Errorf("it says %q, want %q", got, want)

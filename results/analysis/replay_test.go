@@ -43,11 +43,27 @@ func TestReplayStops(t *testing.T) {
 		return r
 	}
 	r := replay("{type: threshold, value: 0.3, min_iter: 2}")
-	if len(r.Stops) != 1 || r.Stops[0].Index != 2 || r.Stops[0].Values != 2 || r.Stops[0].Step != 1 || r.Stops[0].Value != 0.9 || r.SavedSeconds != 118 || r.Seconds != 720 {
-		t.Errorf("threshold: %+v", r)
+	if len(r.Stops) != 1 {
+		t.Fatalf("the threshold stops %+v, want one trial", r.Stops)
 	}
-	if !r.BestStopped || r.Best.Index != 2 || r.BestWithRule.Index != 0 || r.BestWithRule.Value != 0.6 || !strings.Contains(r.Stops[0].Reason, ", 0.2 is worse than the threshold of 0.3") {
-		t.Errorf("threshold: the best is %+v, and %+v is left: %+v", r.Best, r.BestWithRule, r.Stops)
+	stop := r.Stops[0]
+	if stop.Index != 2 || stop.Value != 0.9 {
+		t.Errorf("stopped trial %d with the result %v, want trial 2 with 0.9", stop.Index, stop.Value)
+	}
+	if stop.Values != 2 || stop.Step != 1 {
+		t.Errorf("stopped after %d values at step %v, want 2 values and step 1", stop.Values, stop.Step)
+	}
+	if want := ", 0.2 is worse than the threshold of 0.3"; !strings.Contains(stop.Reason, want) {
+		t.Errorf("the reason is %q, want it to contain %q", stop.Reason, want)
+	}
+	if r.SavedSeconds != 118 || r.Seconds != 720 {
+		t.Errorf("saved %v of %v seconds, want 118 of 720", r.SavedSeconds, r.Seconds)
+	}
+	if !r.BestStopped || r.Best.Index != 2 {
+		t.Errorf("the best trial is %+v (stopped: %v), want trial 2, stopped", r.Best, r.BestStopped)
+	}
+	if r.BestWithRule.Index != 0 || r.BestWithRule.Value != 0.6 {
+		t.Errorf("the best trial with the rule is %+v, want trial 0 with 0.6", r.BestWithRule)
 	}
 	if r := replay("early_terminate: {type: plateau, patience: 5}"); len(r.Stops) != 0 || r.BestStopped || r.BestWithRule.Value != 0.9 || r.SavedSeconds != 0 {
 		t.Errorf("plateau: %+v", r)

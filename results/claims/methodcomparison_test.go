@@ -106,8 +106,15 @@ func TestAFileOfOnlyClaimsUsesTheParametersOfTheSweep(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if list := claims.FromSweepFile(file); len(list) != 1 || list[0].Text != "a" || len(list[0].Cases) != 3 || len(list[0].DerivedParams) != 1 || sweep.Claims[0].Text != "own" {
-		t.Errorf("the claims are %+v, and those of the sweep %+v", list, sweep.Claims)
+	list := claims.FromSweepFile(file)
+	if len(list) != 1 || list[0].Text != "a" {
+		t.Fatalf("the claims are %+v, want only the claim a", list)
+	}
+	if got := list[0]; len(got.Cases) != 3 || len(got.DerivedParams) != 1 {
+		t.Errorf("the claim is %+v, want 3 cases and 1 derived parameter", got)
+	}
+	if sweep.Claims[0].Text != "own" {
+		t.Errorf("the sweep's claim is %q, want %q", sweep.Claims[0].Text, "own")
 	}
 	_, err = claims.Parse([]byte("claims:\n- {claim: a, best: {mm: 1}}\n"), "c.yaml", sweep, nil)
 	if err == nil || !strings.Contains(err.Error(), "c.yaml:2") || !strings.Contains(err.Error(), `no parameter "mm"`) {

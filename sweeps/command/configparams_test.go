@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"swath/sweeps"
 )
 
@@ -52,15 +54,15 @@ func TestSettingsInJSONStayJSON(t *testing.T) {
 	f := ConfigFile{Path: "a.json", Keys: []string{"lr", "name", "on"}}
 	long := strings.Repeat("a long text ", 30)
 	got, _, err := f.ApplyParams([]byte("{\n\t\"opt\": {\"lr\": 1, \"name\": \"ü\", \"on\": false},\n\t\"text\": \""+long+"\"\n}"), sweeps.Params{"lr": 1e-05, "name": "no", "on": true})
-	var v struct {
-		Opt struct {
-			LR   float64
-			Name string
-			On   bool
-		}
-		Text string
+	var v map[string]any
+	if err != nil {
+		t.Fatal(err)
 	}
-	if err != nil || json.Unmarshal(got, &v) != nil || v.Opt.LR != 1e-05 || v.Opt.Name != "no" || !v.Opt.On || v.Text != long {
-		t.Errorf("%v: %s", err, got)
+	if err := json.Unmarshal(got, &v); err != nil {
+		t.Fatalf("want valid JSON: %v\n%s", err, got)
+	}
+	want := map[string]any{"opt": map[string]any{"lr": 1e-05, "name": "no", "on": true}, "text": long}
+	if diff := cmp.Diff(want, v); diff != "" {
+		t.Errorf("config file (-want +got):\n%s", diff)
 	}
 }

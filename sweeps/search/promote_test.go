@@ -26,8 +26,14 @@ func promoted(t *testing.T, p Promoter, workers, most, points int, value func(li
 			n := Run{Rung: turn.Rung, First: len(runs)}
 			if turn.LineageRun >= 0 {
 				of, from := runs[turn.LineageRun], runs[turn.SourceRun]
-				if !of.Ended || !from.Ended || from.hasFailed() || turn.Rung != from.Rung+1 || of.Rung != from.Rung || promotedRuns(runs)[turn.LineageRun] {
-					t.Fatalf("run %d goes on from %+v in the line of %+v", len(runs), from, of)
+				if !from.Ended || from.hasFailed() {
+					t.Fatalf("run %d continues %+v, want a run that ended successfully", len(runs), from)
+				}
+				if !of.Ended || promotedRuns(runs)[turn.LineageRun] {
+					t.Fatalf("run %d follows %+v in its lineage, want an ended run that was not yet promoted", len(runs), of)
+				}
+				if of.Rung != from.Rung || turn.Rung != from.Rung+1 {
+					t.Fatalf("run %d goes from rung %d to %d, want from %d to %d", len(runs), of.Rung, turn.Rung, from.Rung, from.Rung+1)
 				}
 				n.First = of.First
 			}

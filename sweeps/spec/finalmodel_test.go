@@ -25,8 +25,17 @@ func finalTrial(t *testing.T, search string, params sweeps.Params, changes ...st
 	if err != nil {
 		t.Fatalf("%v\n%s", err, source)
 	}
-	if s.Name != "s-final" || plan.Count().Trials != 1 || s.Objectives() != nil || s.CheckpointRetention.Last == 0 || s.Reuse || len(s.Warnings) > 0 {
-		t.Fatalf("not a single trial that keeps its model; warnings: %v\n%s", s.Warnings, source)
+	if trials := plan.Count().Trials; s.Name != "s-final" || trials != 1 {
+		t.Fatalf("the sweep is %q with %d trials, want s-final with 1\n%s", s.Name, trials, source)
+	}
+	if s.Objectives() != nil || s.Reuse {
+		t.Fatalf("the objectives are %v and reuse is %v, want neither\n%s", s.Objectives(), s.Reuse, source)
+	}
+	if s.CheckpointRetention.Last == 0 {
+		t.Fatalf("the retention is %+v, want it to keep the last checkpoint\n%s", s.CheckpointRetention, source)
+	}
+	if len(s.Warnings) > 0 {
+		t.Fatalf("the warnings are %v, want none\n%s", s.Warnings, source)
 	}
 	trial, err := plan.At(0)
 	if err != nil {

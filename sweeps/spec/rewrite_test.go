@@ -26,8 +26,20 @@ func TestWhatFilesSayCanBeReplaced(t *testing.T) {
 	if want := `{"epochs":3,"lr":0.2,"note":"x: y","opt":{"lr":0.00001,"name":false},"tags":["a","b"]}`; err != nil || string(p.Params.JSON()) != want {
 		t.Errorf("trial 1 has %s, %v; want %s", p.Params.JSON(), err, want)
 	}
-	if s.Program != "my train.py" || s.RunCap != 5 || s.Objective != (sweeps.Objective{Name: "val_accuracy", Goal: sweeps.Maximize}) || s.Target == nil || *s.Target != 0.9 || len(s.Warnings) > 0 {
-		t.Errorf("program %q, run_cap %d, %+v, warnings %v", s.Program, s.RunCap, s.Objective, s.Warnings)
+	if s.Program != "my train.py" {
+		t.Errorf("the program is %q, want %q", s.Program, "my train.py")
+	}
+	if s.RunCap != 5 {
+		t.Errorf("run_cap is %v, want 5", s.RunCap)
+	}
+	if want := (sweeps.Objective{Name: "val_accuracy", Goal: sweeps.Maximize}); s.Objective != want {
+		t.Errorf("the objective is %+v, want %+v", s.Objective, want)
+	}
+	if s.Target == nil || *s.Target != 0.9 {
+		t.Errorf("want the target 0.9 in:\n%s", source)
+	}
+	if len(s.Warnings) > 0 {
+		t.Errorf("the warnings are %v, want none", s.Warnings)
 	}
 	if lines := Lines(source); !strings.HasPrefix(lines[5], "program:") || !strings.HasPrefix(lines[6], "parameters:") || lines[2] != "  # the result" {
 		t.Errorf("lines have moved:\n%s", source)

@@ -31,8 +31,17 @@ func TestKeysAreLeftOut(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%v\n%s", err, shown)
 			}
-			if strings.Contains(string(shown), "hf_Qq") || len(names) == 0 || after.Env["OMP_NUM_THREADS"] != "2" || len(after.SubmitErrors) != len(names) || !strings.Contains(string(shown), "# a range") {
-				t.Errorf("%q are left out, and %v refused:\n%s", names, after.SubmitErrors, shown)
+			if strings.Contains(string(shown), "hf_Qq") {
+				t.Errorf("want the secret hf_Qq removed from:\n%s", shown)
+			}
+			if !strings.Contains(string(shown), "# a range") {
+				t.Errorf("want the comment \"# a range\" kept in:\n%s", shown)
+			}
+			if after.Env["OMP_NUM_THREADS"] != "2" {
+				t.Errorf("OMP_NUM_THREADS is %q, want %q", after.Env["OMP_NUM_THREADS"], "2")
+			}
+			if len(names) == 0 || len(after.SubmitErrors) != len(names) {
+				t.Errorf("redacted %q with the errors %v, want at least one name, and an error for each", names, after.SubmitErrors)
 			}
 			again := RestoreSecrets([]byte(strings.Replace(string(shown), "[1, 2]", "[1, 3]", 1)), source)
 			restored, err := Parse(again, "a.yaml")

@@ -72,8 +72,14 @@ func TestGPUs(t *testing.T) {
 	if err := json.Unmarshal([]byte(do("workers", "--json").Want(t, 0).Out), &w); err != nil {
 		t.Fatal(err)
 	}
-	if len(w.GPUs) != 2 || w.GPUs[0].Busy != "" || w.GPUs[1].Busy == "" || w.Labels["gpu"] != "NVIDIA H200" || w.Labels["zone"] != "lab" {
-		t.Errorf("%+v", w)
+	if len(w.GPUs) != 2 {
+		t.Fatalf("the GPUs are %+v, want two", w.GPUs)
+	}
+	if w.GPUs[0].Busy != "" || w.GPUs[1].Busy == "" {
+		t.Errorf("the GPUs are %+v, want only the second one busy", w.GPUs)
+	}
+	if w.Labels["gpu"] != "NVIDIA H200" || w.Labels["zone"] != "lab" {
+		t.Errorf("the labels are %v, want gpu=NVIDIA H200 and zone=lab", w.Labels)
 	}
 
 	do("submit", harness.WriteTempFile(t, "shares.yaml", showGPUs+"resources: {gpu_memory: 60GiB}\nrequires: labels.zone == \"lab\"\n")).Want(t, 0)

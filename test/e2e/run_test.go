@@ -78,8 +78,15 @@ func TestJSONLinesOfResults(t *testing.T) {
 		}
 	}
 	rows := harness.ParseRows(t, o)
-	if r := rows[1]; r.State != "failed" || r.Index != 1 || r.Attempts != 1 || r.Worker == "" || r.Metrics["loss"] == nil {
-		t.Errorf("the failed trial is %+v", r)
+	failed := rows[1]
+	if failed.Index != 1 || failed.State != "failed" {
+		t.Errorf("the second row is trial %d (%s), want trial 1 (failed)", failed.Index, failed.State)
+	}
+	if failed.Attempts != 1 {
+		t.Errorf("the number of attempts is %v, want 1", failed.Attempts)
+	}
+	if failed.Worker == "" || failed.Metrics["loss"] == nil {
+		t.Errorf("the failed trial is %+v, want it to have a worker and a loss", failed)
 	}
 	o = harness.RunInProcess(t, "results", "contract", "--home", home, "--format", "jsonl", "--columns", "index,class,error", "--where", `class == "exit"`).Want(t, 0)
 	if o.Out != `{"index":1,"class":"exit","error":"exit code 3"}`+"\n" {
@@ -170,9 +177,18 @@ func TestRunJSONEvents(t *testing.T) {
 		}
 		events = append(events, e)
 	}
-	if first, last := events[0], events[len(events)-1]; first.Event != "sweep" || last.Event != "end" ||
-		last.State != "finished" || last.Finished != 3 || last.Failed != 1 || last.Best == nil || last.Best.Index != 3 || !strings.Contains(first.Page, "/sweep/events") {
-		t.Errorf("first %+v, last %+v", first, last)
+	first, last := events[0], events[len(events)-1]
+	if first.Event != "sweep" || !strings.Contains(first.Page, "/sweep/events") {
+		t.Errorf("the first event is %q with the page %q, want sweep with /sweep/events", first.Event, first.Page)
+	}
+	if last.Event != "end" || last.State != "finished" {
+		t.Errorf("the last event is %q with the state %q, want end with finished", last.Event, last.State)
+	}
+	if last.Finished != 3 || last.Failed != 1 {
+		t.Errorf("%d trials finished and %d failed, want 3 and 1", last.Finished, last.Failed)
+	}
+	if last.Best == nil || last.Best.Index != 3 {
+		t.Errorf("the best trial is %+v, want trial 3", last.Best)
 	}
 	if o := harness.RunInProcess(t, "watch", "events", "--home", home, "--json").Want(t, 1); strings.Count(o.Out, `"best":{"trial":`) != 2 {
 		t.Errorf("the best trial is not in both the progress and the end:\n%s", o.Out)

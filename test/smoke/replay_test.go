@@ -18,8 +18,17 @@ func TestReplay(t *testing.T) {
 	}
 	var r analysis.Replay
 	o := replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}", "--json").Want(t, 0)
-	if err := json.Unmarshal([]byte(o.Out), &r); err != nil || r.Trials != 5 || len(r.Stops) < 4 || r.Best == nil || r.Stops[0].Values != 4 {
-		t.Errorf("%v, %s", err, o.Out)
+	if err := json.Unmarshal([]byte(o.Out), &r); err != nil {
+		t.Fatalf("want valid JSON: %v\n%s", err, o.Out)
+	}
+	if r.Trials != 5 || len(r.Stops) < 4 {
+		t.Fatalf("stopped %d of %d trials, want at least 4 of 5", len(r.Stops), r.Trials)
+	}
+	if r.Best == nil {
+		t.Errorf("want a best trial in %s", o.Out)
+	}
+	if r.Stops[0].Values != 4 {
+		t.Errorf("the number of values at the first stop is %v, want 4", r.Stops[0].Values)
 	}
 	replay("--early-terminate", "{type: threshold, value: 0, min_iter: 4}").Want(t, 0).WantStdout(t, "of 5 trials would have been stopped: ", "threshold: at step 4, ")
 	replay("--early-terminate", "{type: plateau, patience: 1000}").Want(t, 0).WantStdout(t, "0 of 5 trials would have been stopped: ", "would have run to its end")

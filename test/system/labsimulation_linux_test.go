@@ -497,8 +497,22 @@ func (h *hour) check() {
 			s.id = l.ID
 		}
 		cancelled := l.State == "cancelled" || l.State == "cancelling"
-		if !ok || l.By != s.owner || l.Total != s.trials && !s.cancelled || l.ID != s.id || cancelled && !s.cancelled || l.State == "paused" && !s.paused {
-			h.t.Errorf("%s: the sweep %s of %s with %d trials is %+v", time.Now().Format("15:04:05"), s.name, s.owner, s.trials, l)
+		where := time.Now().Format("15:04:05") + ": the sweep " + s.name
+		if !ok {
+			h.t.Errorf("%s is missing, want it listed", where)
+			continue
+		}
+		if l.ID != s.id || l.By != s.owner {
+			h.t.Errorf("%s has the ID %s and the owner %s, want %s and %s", where, l.ID, l.By, s.id, s.owner)
+		}
+		if l.Total != s.trials && !s.cancelled {
+			h.t.Errorf("%s has %d trials, want %d", where, l.Total, s.trials)
+		}
+		if cancelled && !s.cancelled {
+			h.t.Errorf("%s is %s, want that only after a user cancels it", where, l.State)
+		}
+		if l.State == "paused" && !s.paused {
+			h.t.Errorf("%s is paused, want that only after a user pauses it", where)
 		}
 		if l.State == "finished" && !s.whole {
 			h.whole(s)

@@ -42,8 +42,14 @@ func testTrainersModel(t *testing.T, allTokens bool) {
 	if r.Model != "vit" || r.Threads != 1 || r.Steps != 3 || r.Kernel == "" {
 		t.Errorf("result is of another run: %+v", r)
 	}
-	if r.StepMS <= 0 || r.GFLOPS <= 0 || r.PeakFraction < 0 || r.PeakFraction > 1 || r.RSSMB <= 1 {
-		t.Errorf("figures that cannot be: %+v", r)
+	if r.StepMS <= 0 || r.GFLOPS <= 0 {
+		t.Errorf("a step takes %v ms at %v GFLOPS, want both positive", r.StepMS, r.GFLOPS)
+	}
+	if r.PeakFraction < 0 || r.PeakFraction > 1 {
+		t.Errorf("the fraction of the peak is %v, want 0 to 1", r.PeakFraction)
+	}
+	if r.RSSMB <= 1 {
+		t.Errorf("the resident memory is %v MB, want more than 1", r.RSSMB)
 	}
 	if after := runtime.GOMAXPROCS(0); after != before {
 		t.Errorf("the process is left with %d processors, had %d", after, before)

@@ -12,8 +12,17 @@ func TestRegistry(t *testing.T) {
 	}
 	for _, name := range names {
 		tr, ok := Lookup(name)
-		if !ok || tr.Name != name || tr.Summary == "" || tr.Validate == nil || tr.Run == nil || len(tr.Params) == 0 || len(tr.Metrics) == 0 {
-			t.Errorf("trainer %s is incomplete: %+v", name, tr)
+		if !ok || tr.Name != name {
+			t.Fatalf("Lookup(%q) = %+v, %v; want the trainer with that name", name, tr, ok)
+		}
+		if tr.Validate == nil || tr.Run == nil {
+			t.Fatalf("trainer %s is %+v, want both Validate and Run", name, tr)
+		}
+		if tr.Summary == "" {
+			t.Errorf("trainer %s has no summary, want one", name)
+		}
+		if len(tr.Params) == 0 || len(tr.Metrics) == 0 {
+			t.Errorf("trainer %s has %d parameters and %d metrics, want some of each", name, len(tr.Params), len(tr.Metrics))
 		}
 		if err := tr.Validate(map[string]any{}); err != nil {
 			t.Errorf("the defaults of %s are not valid: %v", name, err)

@@ -11,6 +11,8 @@ import (
 	"math"
 	"path/filepath"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 // idx builds an idx file of bytes.
@@ -65,8 +67,10 @@ func TestFashionMNIST(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%s in %q: %v", name, subdir, err)
 			}
-			if d.Channels != 1 || d.Height != 4 || d.Width != 5 || d.Train.Len() != 30 || d.Test.Len() != 10 {
-				t.Errorf("%d x %d x %d, %d + %d images", d.Channels, d.Height, d.Width, d.Train.Len(), d.Test.Len())
+			wantSizes := map[string]int{"channels": 1, "height": 4, "width": 5, "train": 30, "test": 10}
+			gotSizes := map[string]int{"channels": d.Channels, "height": d.Height, "width": d.Width, "train": d.Train.Len(), "test": d.Test.Len()}
+			if diff := cmp.Diff(wantSizes, gotSizes); diff != "" {
+				t.Errorf("sizes (-want +got):\n%s", diff)
 			}
 			if !bytes.Equal(d.Train.Images, counting(600, 251)) || d.Train.Labels[13] != 3 || !bytes.Equal(d.Test.Images, counting(200, 13)) {
 				t.Error("the images or labels differ from those in the files")

@@ -123,8 +123,14 @@ func TestList(t *testing.T) {
 
 	for _, none := range []string{"", filepath.Join(dir, "nowhere")} {
 		entries, err := List(none)
-		if err != nil || len(entries) != 3 || !entries[0].Present || entries[1].Present || entries[1].Problem != "" {
-			t.Errorf("of %q: %+v, %v", none, entries, err)
+		if err != nil || len(entries) != 3 {
+			t.Fatalf("List(%q) = %+v, %v; want 3 entries", none, entries, err)
+		}
+		if !entries[0].Present {
+			t.Errorf("List(%q) has %+v, want it present", none, entries[0])
+		}
+		if entries[1].Present || entries[1].Problem != "" {
+			t.Errorf("List(%q) has %+v, want it absent, without a problem", none, entries[1])
 		}
 	}
 	if err := os.Remove(filepath.Join(dir, FashionMNISTDir, fashionFiles[0])); err != nil {
@@ -153,8 +159,17 @@ func TestFind(t *testing.T) {
 		}
 	}
 	found, err := Find(t.Context(), "folder:dogs", dir, "")
-	if err != nil || found.Name != "folder:dogs" || !slices.Equal(found.Classes, []string{"dog", "puppy"}) || !slices.Equal(found.Train, []int{3, 2}) || !slices.Equal(found.Test, []int{1, 0}) {
-		t.Errorf("the folder is found as %+v, %v", found, err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if found.Name != "folder:dogs" {
+		t.Errorf("the name is %q, want %q", found.Name, "folder:dogs")
+	}
+	if want := []string{"dog", "puppy"}; !slices.Equal(found.Classes, want) {
+		t.Errorf("the classes are %q, want %q", found.Classes, want)
+	}
+	if !slices.Equal(found.Train, []int{3, 2}) || !slices.Equal(found.Test, []int{1, 0}) {
+		t.Errorf("found %v training and %v test images, want [3 2] and [1 0]", found.Train, found.Test)
 	}
 	for name, want := range map[string][]string{
 		"fashion-mnist": {"swath data fetch fashion-mnist"},

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"swath/internal/testutil"
 )
 
@@ -39,8 +41,13 @@ func TestShapesGolden(t *testing.T) {
 
 func TestShapesForm(t *testing.T) {
 	d := openShapesFor(t, Options{Train: 105, Test: 33})
-	if d.Channels != 3 || d.Height != 32 || d.Width != 32 || len(d.Classes) != 10 || d.Train.Len() != 105 || d.Test.Len() != 33 {
-		t.Errorf("%d x %d x %d, %d classes, %d + %d images", d.Channels, d.Height, d.Width, len(d.Classes), d.Train.Len(), d.Test.Len())
+	wantSizes := map[string]int{"channels": 3, "height": 32, "width": 32, "classes": 10, "train": 105, "test": 33}
+	gotSizes := map[string]int{
+		"channels": d.Channels, "height": d.Height, "width": d.Width,
+		"classes": len(d.Classes), "train": d.Train.Len(), "test": d.Test.Len(),
+	}
+	if diff := cmp.Diff(wantSizes, gotSizes); diff != "" {
+		t.Errorf("sizes (-want +got):\n%s", diff)
 	}
 	if err := d.check(); err != nil {
 		t.Error(err)

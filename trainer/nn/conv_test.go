@@ -188,8 +188,17 @@ func TestConvThreads(t *testing.T) {
 	minimal, _ := convWindow(19, 32, 32, 16, 24, 4, 2, 1)
 	columns, _ := convWindow(19, 16, 16, 24, 60, 5, 1, 2)
 	banded, err := transposedWindow(19, 16, 16, 60, 5, 4, 2, 1)
-	if err != nil || !minimal.usesWinograd() || columns.usesWinograd() || columns.isBanded() || !banded.isBanded() {
-		t.Fatalf("the layers do not show all ways (%v)", err)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !minimal.usesWinograd() {
+		t.Fatalf("the first layer is %+v, want one that uses Winograd", minimal)
+	}
+	if columns.usesWinograd() || columns.isBanded() {
+		t.Fatalf("the second layer is %+v, want one that uses neither Winograd nor bands", columns)
+	}
+	if !banded.isBanded() {
+		t.Fatalf("the third layer is %+v, want one that uses bands", banded)
 	}
 	if bands := banded.asBanded(nil).rowsPerBand(); columns.imagesPerChunk() >= columns.batch || bands >= 19*16 {
 		t.Fatalf("columns are made for %d images, or %d rows, at a time: the test wants several parts", columns.imagesPerChunk(), bands)

@@ -36,8 +36,17 @@ func TestArtifacts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(rows) != 11 || len(rows[0]) != 13 || rows[0][1] != d.Classes[0] || rows[1][0] != d.Classes[0] || rows[0][12] != "label 11" {
-		t.Fatalf("the table begins with %v and has %d rows", rows[0], len(rows))
+	if len(rows) != 11 {
+		t.Fatalf("the number of rows is %v, want 11", len(rows))
+	}
+	if len(rows[0]) != 13 {
+		t.Fatalf("the number of columns is %v, want 13", len(rows[0]))
+	}
+	if rows[0][1] != d.Classes[0] || rows[1][0] != d.Classes[0] {
+		t.Fatalf("the first column is %q and the first row %q, want %q for both", rows[0][1], rows[1][0], d.Classes[0])
+	}
+	if rows[0][12] != "label 11" {
+		t.Fatalf("the last column is %q, want %q", rows[0][12], "label 11")
 	}
 	total, diagonal := 0, 0
 	for i, row := range rows[1:] {

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"swath/sweeps"
 )
 
@@ -17,8 +19,12 @@ func TestALineKeepsItsEpochBesideItsStep(t *testing.T) {
 		"step=1200 best epoch: 2 loss = 0.5": {Step: 1200},
 	} {
 		points, _, _, err := ParsePrintedMetrics([]sweeps.MetricRule{{Name: "loss"}}, strings.NewReader(line+"\n"), strings.NewReader(""))
-		if err != nil || len(points) != 1 || points[0].Step != want.Step || points[0].LineEpoch != want.LineEpoch || points[0].HasEpoch {
-			t.Errorf("%q has the points %+v (%v)", line, points, err)
+		if err != nil || len(points) != 1 {
+			t.Fatalf("%q has the points %+v (%v), want one", line, points, err)
+		}
+		got := sweeps.Point{Step: points[0].Step, LineEpoch: points[0].LineEpoch, HasEpoch: points[0].HasEpoch}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("%q (-want +got):\n%s", line, diff)
 		}
 	}
 }

@@ -279,7 +279,13 @@ func TestAnAttemptResumesFromAnEarlierVersionsPosition(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := mustRead(t, openTail(t, dir, []sweeps.MetricRule{{Name: "loss"}}, at), 100)
-	if len(b.Points) != 1 || b.Points[0].Step != 3 || b.Points[0].Value != 0.5 || b.Points[0].Anew || b.First != 3 {
-		t.Errorf("read %+v, want the third point, in the same series", b)
+	if len(b.Points) != 1 || b.First != 3 {
+		t.Fatalf("read %+v, want only the third point", b)
+	}
+	if p := b.Points[0]; p.Step != 3 || p.Value != 0.5 {
+		t.Errorf("read %v at step %d, want 0.5 at step 3", p.Value, p.Step)
+	}
+	if b.Points[0].Anew {
+		t.Error("the point starts a new series, want it in the same series")
 	}
 }

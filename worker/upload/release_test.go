@@ -112,8 +112,17 @@ func TestForgottenAttemptKeepsItsCheckpointWithoutAnUpload(t *testing.T) {
 	at.uploadCheckpointIfDue(t.Context())
 	f.must(at.Release())
 	rows := f.reported()
-	if f.uploads != 0 || len(rows) != 1 || !rows[0].Complete || rows[0].Step != 3 || rows[0].Value == nil || *rows[0].Value != 0.25 {
-		t.Fatalf("%d uploads, and the report has %+v", f.uploads, rows)
+	if f.uploads != 0 {
+		t.Fatalf("the number of uploads is %v, want 0", f.uploads)
+	}
+	if len(rows) != 1 || rows[0].Value == nil {
+		t.Fatalf("the report has %+v, want one checkpoint with a score", rows)
+	}
+	if !rows[0].Complete {
+		t.Fatalf("the checkpoint is %+v, want it complete", rows[0])
+	}
+	if rows[0].Step != 3 || *rows[0].Value != 0.25 {
+		t.Fatalf("the checkpoint has %v at step %d, want 0.25 at step 3", *rows[0].Value, rows[0].Step)
 	}
 	f.order = sweeps.DispositionUpload
 	f.up.reportFilesAndApplyOrders(t.Context(), true)

@@ -109,8 +109,14 @@ func TestADayHasFewPoints(t *testing.T) {
 			total += p.Value
 		}
 	}
-	if n < 200 || n > 1000 || greatest != 8 || total/float64(n) < 1 || total/float64(n) > 1.1 {
-		t.Errorf("%d points, %v cores on average, at most %v GiB", n, total/float64(n), greatest)
+	if n < 200 || n > 1000 {
+		t.Errorf("a day has %d points, want 200 to 1000", n)
+	}
+	if greatest != 8 {
+		t.Errorf("the peak memory in GiB is %v, want 8", greatest)
+	}
+	if mean := total / float64(n); mean < 1 || mean > 1.1 {
+		t.Errorf("the mean is %v cores, want 1 to 1.1", mean)
 	}
 }
 
