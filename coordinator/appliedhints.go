@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"swath/internal/plural"
+	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -92,7 +93,7 @@ func repairHint(sw *sweeps.Sweep, affected []*sweeps.Trial, all, byParameters bo
 	for _, t := range affected[:min(len(affected), maxListed)] {
 		indices = append(indices, fmt.Sprint(t.Index))
 		if t.State.Terminal() {
-			ended = append(ended, sweeps.QuoteIfNeeded(fmt.Sprintf("%s/%d", sw.Name, t.Index)))
+			ended = append(ended, shell.Quote(fmt.Sprintf("%s/%d", sw.Name, t.Index)))
 		}
 	}
 	which := strings.Join(indices, ", ")
@@ -102,7 +103,7 @@ func repairHint(sw *sweeps.Sweep, affected []*sweeps.Trial, all, byParameters bo
 	text := fmt.Sprintf("the sweep file now has the fix, but %s ran without it (%s)", plural.Count(len(affected), "trial"), which)
 	switch {
 	case byParameters:
-		return fmt.Sprintf("%s; a trial keeps its parameters, so repeat the sweep with `swath run %s --name %s`", text, sweeps.QuoteIfNeeded(sw.File), sweeps.QuoteIfNeeded(sw.Name+"-fixed"))
+		return fmt.Sprintf("%s; a trial keeps its parameters, so repeat the sweep with `swath run %s --name %s`", text, shell.Quote(sw.File), shell.Quote(sw.Name+"-fixed"))
 	case len(ended) > 0:
 		return fmt.Sprintf("%s; repair the results with `swath rerun %s --fresh`", text, strings.Join(ended, " "))
 	}

@@ -61,6 +61,9 @@ func (c Column) Text(at Cursor) string { return c.field.get(at).plainText() }
 // Hint says that a parameter or a metric has the column's name too, and how to name it; empty if there is none.
 func (c Column) Hint() string { return c.field.hint }
 
+// ColumnsErrorPrefix starts the errors of [ParseColumns]. Clients recognize it, because gRPC carries no sentinel.
+const ColumnsErrorPrefix = "--columns: "
+
 // ParseColumns parses names and expressions as --columns takes them, separated by commas. A * stands for all columns that csv has.
 func ParseColumns(s string, fields Fields) ([]Column, error) {
 	var columns []Column
@@ -71,12 +74,12 @@ func ParseColumns(s string, fields Fields) ([]Column, error) {
 		}
 		f, err := fields.resolveExpression(name)
 		if err != nil {
-			return nil, invalidf("--columns: %w", err)
+			return nil, invalidf(ColumnsErrorPrefix+"%w", err)
 		}
 		columns = append(columns, Column{field: f, isRequested: true, rank: min(len(columns), 1)})
 	}
 	if len(columns) == 0 {
-		return nil, invalidf("--columns: no column is named")
+		return nil, invalidf(ColumnsErrorPrefix + "no column is named")
 	}
 	return columns, nil
 }

@@ -273,7 +273,7 @@ func (f *Fields) resolveQualifiedName(ns, name string) (field, error) {
 		if members := f.paramsInGroup(name); len(members) > 0 {
 			return field{}, invalidf("%s is a group of parameters: %s", name, strings.Join(members, ", "))
 		}
-		return field{}, invalidf("unknown parameter %q%s", name, knownNamesHint(name, ns, f.params.list))
+		return field{}, unknownNamef("unknown parameter %q%s", name, knownNamesHint(name, ns, f.params.list))
 	}
 
 	// The other namespaces have metrics.
@@ -283,7 +283,7 @@ func (f *Fields) resolveQualifiedName(ns, name string) (field, error) {
 	// Before the first report of a sweep, a metric cannot be distinguished from a typing mistake. So a
 	// qualified name is accepted.
 	if len(f.metrics.list) > 0 && !f.metrics.has[name] {
-		return field{}, invalidf("unknown metric %q%s", name, knownNamesHint(name, ns, f.metrics.list))
+		return field{}, unknownNamef("unknown metric %q%s", name, knownNamesHint(name, ns, f.metrics.list))
 	}
 	if ns == nsMetrics {
 		resolved := metricField(name)
@@ -377,7 +377,7 @@ func (f *Fields) unknownNameError(name string) error {
 	for i, n := range all {
 		all[i] = spelled[n]
 	}
-	return invalidf("unknown name %q%s (known: %s)", name, hint, joinFirstNames(all))
+	return unknownNamef("unknown name %q%s (known: %s)", name, hint, joinFirstNames(all))
 }
 
 // knownNamesHint ends a message about an unknown name in a namespace.

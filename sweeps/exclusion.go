@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"swath/internal/plural"
+	"swath/internal/shell"
 )
 
 // Exclusion says that a worker gets no trials of one sweep, because they fail there, or cannot start.
@@ -26,7 +27,7 @@ func (s *Sweep) ExclusionWarning(list []Exclusion) Warning {
 	}
 	if x.NoFiles {
 		w := Warning{Kind: WarnExcluded, Trial: WholeSweep, Problem: fmt.Sprintf("worker %s gets no trials of this sweep%s: %s", x.Name, others, x.Error)}
-		w.Fix = fmt.Sprintf("to send the code and data, run `swath resume %s` on the machine that started the sweep", QuoteIfNeeded(s.Name))
+		w.Fix = fmt.Sprintf("to send the code and data, run `swath resume %s` on the machine that started the sweep", shell.Quote(s.Name))
 		return w
 	}
 	failed := "failed"
@@ -37,7 +38,7 @@ func (s *Sweep) ExclusionWarning(list []Exclusion) Warning {
 		x.Name, others, plural.Count(x.Failures, "trial"), failed, x.Error)
 	w := Warning{Kind: WarnExcluded, Trial: WholeSweep, Problem: text}
 	if !s.State.Terminal() {
-		w.Fix = fmt.Sprintf("repair the worker, and run `swath resume %s` to use it again", QuoteIfNeeded(s.Name))
+		w.Fix = fmt.Sprintf("repair the worker, and run `swath resume %s` to use it again", shell.Quote(s.Name))
 	}
 	return w
 }

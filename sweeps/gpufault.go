@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"swath/internal/plural"
+	"swath/internal/shell"
 )
 
 // SelfCheckFailed is in the error of a built-in trainer whose GPU computes wrong results. Released trainers print the same words.
@@ -50,7 +51,7 @@ func (f GPUFault) Describe(sweep string) string {
 
 // Fix says how the GPU returns to service.
 func (f GPUFault) Fix() string {
-	return fmt.Sprintf("when the GPU works again, run `swath drain %s --undo`", QuoteIfNeeded(f.Worker))
+	return fmt.Sprintf("when the GPU works again, run `swath drain %s --undo`", shell.Quote(f.Worker))
 }
 
 // gpuWarning describes one of the sweep's GPU faults.

@@ -31,6 +31,11 @@ func Hintf(kind WarningKind, format string, args ...any) Hint {
 	return Hint{kind, fmt.Sprintf(format, args...)}
 }
 
+// EntryHint returns a fix that proposes entries for the sweep file. Each ends its line, so that spec.ParseHintEntries finds it.
+func EntryHint(instruction string, entries ...string) string {
+	return instruction + ": " + strings.Join(entries, "; hint: and: ")
+}
+
 // Warnings returns the warnings in a hint about a trial. Released workers joined a second one to the text.
 func (h Hint) Warnings(trial int64) (list Warnings) {
 	kind := h.Kind

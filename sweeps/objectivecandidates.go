@@ -59,7 +59,7 @@ func (r ObjectiveCandidate) HintText(metric string) string {
 	if r.Name != "" {
 		return fmt.Sprintf("%s may be the value %q; hint: in the sweep file, %s", metric, r.Name, r.SweepFileEntry(metric))
 	}
-	return fmt.Sprintf("%s may be the number on the line %q; hint: add to the sweep file: %s", metric, r.Read, r.SweepFileEntry(metric))
+	return fmt.Sprintf("%s may be the number on the line %q; hint: %s", metric, r.Read, EntryHint("add to the sweep file", r.SweepFileEntry(metric)))
 }
 
 // QuoteIfNeeded returns a text as a word of a sweep file, with quotes where it needs them.

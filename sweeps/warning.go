@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"swath/internal/plural"
+	"swath/internal/shell"
 )
 
 // Warning is something that users should know about a sweep or one of its trials. Code must check its kind, never its text.
@@ -228,7 +229,7 @@ func (s *Sweep) RecordedWarnings() Warnings {
 		problem = "the trials did not run the submitted version of the code, which was changed after submission or differs between machines"
 	}
 	if problem != "" {
-		list.Add(Warning{Kind: WarnCodeChanged, Trial: WholeSweep, Problem: problem, Fix: "`swath results " + QuoteIfNeeded(s.Name) + " --columns index,code` shows the version of each trial"})
+		list.Add(Warning{Kind: WarnCodeChanged, Trial: WholeSweep, Problem: problem, Fix: "`swath results " + shell.Quote(s.Name) + " --columns index,code` shows the version of each trial"})
 	}
 	return list
 }

@@ -116,7 +116,8 @@ func (at *attempt) collisionHint(out sweeps.Outcome) (hint sweeps.Hint) {
 		return hint
 	}
 	return sweeps.Hintf(sweeps.WarnCollision, "concurrent trials seem to interfere with each other: %s; "+
-		"hint: to run one trial at a time, add to the sweep file: max_concurrent_trials: 1; hint: or let each trial use its own directory, such as ${artifacts}", out.Message)
+		"hint: %s; hint: or let each trial use its own directory, such as ${artifacts}",
+		out.Message, sweeps.EntryHint("to run one trial at a time, add to the sweep file", "max_concurrent_trials: 1"))
 }
 
 // savedModelAdvice returns advice if a trial has written a model into the project, for the first attempt that asks.

@@ -20,13 +20,20 @@ func SweepArgs(cmd *cobra.Command, args []string) error {
 // ExactArgs returns an error unless there are n arguments. what describes them in the message.
 func ExactArgs(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
-		if strings.HasPrefix(what, "one sweep, by") && len(args) == 0 {
-			return fmt.Errorf("%s needs the name of a sweep\nhint: `swath ls` lists the sweeps", cmd.CommandPath())
-		}
 		if len(args) != n {
 			return fmt.Errorf("%s takes %s, but got %s\nhint: see `swath %s`", cmd.CommandPath(), what, plural.Count(len(args), "argument"), HelpArgs(cmd))
 		}
 		return nil
+	}
+}
+
+// ExactSweepArgs is [ExactArgs] for a command whose first argument is a sweep.
+func ExactSweepArgs(n int, what string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return fmt.Errorf("%s needs the name of a sweep\nhint: `swath ls` lists the sweeps", cmd.CommandPath())
+		}
+		return ExactArgs(n, what)(cmd, args)
 	}
 }
 

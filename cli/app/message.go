@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
 	"sync"
 
@@ -46,25 +45,36 @@ type messageQueue struct {
 	notes   *[]Message    // receives the other messages while [App.PrintRows] runs
 }
 
-// warningLabel matches the start of a warning, which may follow a position in a file, as in "sweep.yaml:3:1: warning: ".
-var warningLabel = regexp.MustCompile(`^(\S.*?: )??warning: `)
-
 // PrintWrapped prints prose on standard output, and ends the line. Like all messages, it is wrapped on a terminal. A log gets whole lines, for grep.
 func (a *App) PrintWrapped(format string, args ...any) {
 	console.PrintWrapped(a.Stdout, format, args...)
 }
 
-// Note prints a message for the user on standard error. A message that starts with "warning: " is handled as by [App.Warn].
-func (a *App) Note(format string, args ...any) { a.printMessage("", "", fmt.Sprintf(format, args...)) }
+// Note prints a message for the user on standard error. For a warning, use [App.Warn].
+func (a *App) Note(format string, args ...any) {
+	text := a.formatMessage(fmt.Sprintf(format, args...))
+	console.PrintWrapped(a.Stderr, "%s", text)
+	if !a.JSON {
+		return
+	}
+	a.warnings.mu.Lock()
+	defer a.warnings.mu.Unlock()
+	if notes := a.warnings.notes; notes != nil {
+		*notes = append(*notes, ParseMessage(strings.TrimPrefix(text, "note: ")))
+	}
+}
 
 // PrintWarning prints a warning about a sweep as [App.Warn] does, and adds its kind to the JSON output. prefix precedes its text.
 func (a *App) PrintWarning(prefix string, w sweeps.Warning) {
-	a.printMessage(string(w.Kind), w.Kind.Level().String(), w.Label()+": "+prefix+w.String())
+	a.printMessage(w.Label() + ": " + prefix + w.String())
+	a.addJSONWarning(string(w.Kind), w.Kind.Level().String(), prefix+w.String())
 }
 
 // PrintFileWarning prints a warning about a place in the sweep file, and adds its kind to the JSON output.
 func (a *App) PrintFileWarning(w *spec.FileError) {
-	a.printMessage(w.Kind, "", a.ErrorPosition(w)+": warning: "+w.Message)
+	position := a.ErrorPosition(w)
+	a.printMessage(position + ": warning: " + w.Message)
+	a.addJSONWarning(w.Kind, "", position+": "+w.Message)
 }
 
 // WarningMessage returns the JSON form of a warning about a sweep.
@@ -74,21 +84,19 @@ func (a *App) WarningMessage(w sweeps.Warning) Message {
 	return m
 }
 
-func (a *App) printMessage(kind, level, text string) {
-	text = console.Sanitize(a.WithConnFlags(sweeps.BreakMessageIntoLines(text)))
-	console.PrintWrapped(a.Stderr, "%s", text)
+func (a *App) formatMessage(text string) string {
+	return console.Sanitize(a.WithConnFlags(sweeps.BreakMessageIntoLines(text)))
+}
+
+func (a *App) printMessage(text string) { console.PrintWrapped(a.Stderr, "%s", a.formatMessage(text)) }
+
+func (a *App) addJSONWarning(kind, level, text string) {
 	if !a.JSON {
 		return
 	}
 	a.warnings.mu.Lock()
 	defer a.warnings.mu.Unlock()
-	if kind == "" && !warningLabel.MatchString(text) {
-		if notes := a.warnings.notes; notes != nil {
-			*notes = append(*notes, ParseMessage(strings.TrimPrefix(text, "note: ")))
-		}
-		return
-	}
-	m := ParseMessage(warningLabel.ReplaceAllString(strings.TrimPrefix(text, "note: "), "$1"))
+	m := ParseMessage(a.formatMessage(text))
 	m.Kind, m.Level = kind, level
 	if a.warnings.stream != nil {
 		a.warnings.stream(m)
@@ -99,7 +107,11 @@ func (a *App) printMessage(kind, level, text string) {
 
 // Warn prints a warning on standard error. The text has the form "problem\nhint: fix", like the text of an error. With --json, the
 // warning is also added to the next object that [App.PrintJSON] prints.
-func (a *App) Warn(format string, args ...any) { a.Note("warning: "+format, args...) }
+func (a *App) Warn(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	a.printMessage("warning: " + text)
+	a.addJSONWarning("", "", text)
+}
 
 // StreamWarnings passes the warnings so far, and all later ones, to emit. It is for commands that print events with --json.
 // emit must not print a warning.

@@ -5,6 +5,8 @@ import (
 	"io"
 	"slices"
 	"testing"
+
+	"swath/sweeps/spec"
 )
 
 func TestWarningsInJSON(t *testing.T) {
@@ -12,9 +14,9 @@ func TestWarningsInJSON(t *testing.T) {
 	var out bytes.Buffer
 	a := New("", nil, &out, io.Discard)
 	a.JSON = true
-	a.Note("not a warning")
+	a.Note("trial 0 failed: warning: the script printed this")
 	a.Warn("first\nhint: fix it")
-	a.Note("sweep.yaml:1:2: warning: second")
+	a.PrintFileWarning(&spec.FileError{File: "sweep.yaml", Line: 1, Column: 2, Message: "second"})
 	for _, v := range []any{[]int{1}, map[string]int{"n": 1}, map[string]int{"n": 2}} {
 		if err := a.PrintJSON(v); err != nil {
 			t.Fatal(err)

@@ -326,7 +326,7 @@ func (a *commands) printPlannedJobs(ctx context.Context, cl *home.Client, queue 
 				a.Note("%s: %s", d.Sweep, d.Note)
 			}
 			if d.MayUseGPU && !opt.ownGPUs {
-				a.Note("warning: %s", sweeps.NoGPUWarning(d.Sweep))
+				a.Warn("%s", sweeps.NoGPUWarning(d.Sweep))
 			}
 			counts[d.Need] = 0
 		}
@@ -344,7 +344,7 @@ func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue
 		Kind: c.kind, Name: c.name, Slots: opt.slots, Limit: opt.maxJobs, Labels: a.Config.WorkerLabels(), OwnGPUs: opt.ownGPUs,
 		Token:    func(ctx context.Context) (autoscale.Token, error) { return c.jobToken(ctx, opt.sharedToken) },
 		TokenDir: filepath.Join(c.dir, "tokens"),
-		Now:      console.Now, Note: a.Note, Message: console.ErrorLine,
+		Now:      console.Now, Note: a.Note, Warn: a.Warn, Message: console.ErrorLine,
 	}
 	if opt.server != nil {
 		options.StopWorker = launch.Slurm{Args: opt.args}.StopWorker

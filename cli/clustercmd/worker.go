@@ -130,7 +130,9 @@ func (a *commands) runAgent(ctx context.Context) error {
 		return err
 	}
 	m.Address = cmp.Or(a.Config.Address, server.TrialAddress(addr))
-	if gpus := m.DefaultGPUNote(); gpus != "" {
+	if gpus, isWarning := m.DefaultGPUNote(); isWarning {
+		a.Warn("%s", gpus)
+	} else if gpus != "" {
 		a.Note("%s", gpus)
 	}
 	limits := a.host.AllocationLimits(ctx)

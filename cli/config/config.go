@@ -315,7 +315,7 @@ func (r *settingsReader) duration(key string) time.Duration {
 func (r *settingsReader) byteSize(key string) int64 {
 	n := parseSetting(r, key, "a size such as 20GiB or 500MB", bytesize.Parse)
 	if n > 0 && n < 1<<20 {
-		r.warnings = append(r.warnings, fmt.Sprintf("warning: %s: %s is less than 1MiB\nhint: add a unit, as in %[2]sGiB", key, r.text(key)))
+		r.warnings = append(r.warnings, fmt.Sprintf("%s: %s is less than 1MiB\nhint: add a unit, as in %[2]sGiB", key, r.text(key)))
 	}
 	return n
 }

@@ -31,6 +31,7 @@ type Route struct {
 
 	Subject string                           // the sweep or trial that the command names; may be empty
 	Notef   func(format string, args ...any) // tells the user which coordinator or home is meant; may be nil
+	Warnf   func(format string, args ...any) // like Notef, for warnings
 	// OnConnect is called with each client that Connect returns. It may be nil.
 	OnConnect func(context.Context, *Client)
 }

@@ -126,7 +126,9 @@ func (r Route) connectToLoginIfPreferred(ctx context.Context, purpose Purpose) (
 		return nil, err
 	}
 	if err != nil {
-		r.printNote("warning: using the home %s, because %s", r.Home, strings.TrimPrefix(err.Error(), sweeps.ErrUnavailable.Error()+": "))
+		if r.Warnf != nil {
+			r.Warnf("using the home %s, because %s", r.Home, strings.TrimPrefix(err.Error(), sweeps.ErrUnavailable.Error()+": "))
+		}
 		return nil, nil
 	}
 

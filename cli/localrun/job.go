@@ -19,6 +19,7 @@ import (
 	"swath/cli/progress"
 	"swath/cli/server"
 	"swath/cli/sweepfile"
+	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/worker"
 )
@@ -30,7 +31,7 @@ type Job struct {
 	Choose func(context.Context, *home.Client) (Target, error)
 	// Begin submits the sweep, or makes trials of it run again. After that, gpuNote describes the GPUs that trials use.
 	// Begin reports whether there are trials to wait for.
-	Begin        func(ctx context.Context, cl *home.Client, t Target, gpuNote func() string) (hasTrials bool, err error)
+	Begin        func(ctx context.Context, cl *home.Client, t Target, gpuNote func() (text string, isWarning bool)) (hasTrials bool, err error)
 	AsJSON       bool
 	Strict       bool            // see progress.Options
 	WholeFile    bool            // the job runs the trials of the file, and not only some that the user chose
@@ -116,7 +117,7 @@ func (a *Runner) runOnExistingCoordinator(ctx context.Context, cl *home.Client, 
 		if err := worker.SaveEnviron(a.Config.Home, t.ID); err != nil {
 			return fmt.Errorf("save the environment of %s: %w", t.Name, err)
 		}
-		hasTrials, err := j.Begin(ctx, cl, t, func() string { return j.File.IdleClusterGPUsNote(ctx, cl) })
+		hasTrials, err := j.Begin(ctx, cl, t, func() (string, bool) { return j.File.IdleClusterGPUsNote(ctx, cl), true })
 		j.target = &t
 		if err != nil || !hasTrials {
 			return err
@@ -237,7 +238,7 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	ctx, stopWatching := a.watchDiskAndAllocation(ctx, s, *target, agent)
 	err = a.reportTrialsOfOtherSweeps(ctx, cl, target.ID, ready)
 	hasTrials := true
-	gpuNote := func() string { return m.GPUNote(j.File) }
+	gpuNote := func() (string, bool) { return m.GPUNote(j.File) }
 	switch {
 	case err != nil: // it is returned after the shutdown
 	case begun:
@@ -301,7 +302,7 @@ func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error
 		return errors.Join(err, a.promptForObjective(ctx, cl, j.target.ID, j.File))
 	case errors.Is(context.Cause(ctx), ErrGaveUp), errors.Is(context.Cause(ctx), sweeps.ErrConflict): // the user is told why
 	case isLongLived && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err)):
-		a.Note("\ndetached; %s keeps running on the coordinator\nhint: follow it with `swath watch %s`, or end it with `swath cancel %[2]s`", name, sweeps.QuoteIfNeeded(name))
+		a.Note("\ndetached; %s keeps running on the coordinator\nhint: follow it with `swath watch %s`, or end it with `swath cancel %[2]s`", name, shell.Quote(name))
 	case errors.Is(err, app.ErrInterrupted):
 		a.Note("\ninterrupted; the results so far are saved\nhint: repeat the command to resume %s", name)
 	case console.IsBrokenPipe(err):
@@ -399,7 +400,7 @@ func (a *Runner) ApplyAndRun(ctx context.Context, sweep string, asJSON bool, req
 		Choose: func(context.Context, *home.Client) (Target, error) {
 			return Target{ID: st.ID, Name: st.Name, Resumed: true}, nil
 		},
-		Begin: func(ctx context.Context, cl *home.Client, _ Target, _ func() string) (bool, error) {
+		Begin: func(ctx context.Context, cl *home.Client, _ Target, _ func() (string, bool)) (bool, error) {
 			st, err := request(ctx, cl)
 			return err == nil && st.State != sweeps.SweepPaused && !st.State.Terminal(), err
 		},

@@ -15,6 +15,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/server"
 	"swath/cli/sweepfile"
+	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/worker"
 )
@@ -115,7 +116,7 @@ func (a *Runner) resendChangedFiles(ctx context.Context, cl *home.Client, f *swe
 func (a *Runner) reportWhereSweepRuns(cl *home.Client, f *sweepfile.File, name string) {
 	switch {
 	case cl.OverSSH():
-		a.Note("%s runs on %s; --home %s selects this machine instead", name, cl.Addr, sweeps.QuoteIfNeeded(a.Config.Home))
+		a.Note("%s runs on %s; --home %s selects this machine instead", name, cl.Addr, shell.Quote(a.Config.Home))
 	case a.Config.IsLongLivedCoordinator(cl):
 		a.Note("a coordinator runs in this home directory, so %s runs on its workers", name)
 	default:

@@ -7,6 +7,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/shell"
 	"swath/sweeps"
 )
 
@@ -36,7 +37,7 @@ func (a *Runner) PreferUnfinishedLocalSweep(ctx context.Context, req Request, f 
 	}
 	a.Note("%s began on this machine and has not ended, so it continues here\nhint: to start a new sweep on %s instead, add --name", t.Name, login)
 	a.Config.HomeFirst = true
-	a.ConnFlags = " --home " + sweeps.QuoteIfNeeded(a.Config.Home)
+	a.ConnFlags = " --home " + shell.Quote(a.Config.Home)
 	return nil
 }
 
@@ -60,7 +61,7 @@ func (a *Runner) reportEndedLocalSweep(ctx context.Context, cl *home.Client, t T
 		return
 	}
 	a.Note("note: %s already ran on this machine, and the new sweep on %s does not use its results (see `swath results %[1]s --home %[3]s`)",
-		a.endedLocalSweep.Name, cl.Addr, sweeps.QuoteIfNeeded(a.Config.Home))
+		a.endedLocalSweep.Name, cl.Addr, shell.Quote(a.Config.Home))
 }
 
 // RunAtLogin gives the job to the coordinator of the SSH login, and follows it. Unlike [Runner.RunJob], it never takes over.
@@ -80,7 +81,7 @@ func (a *Runner) RunAtLogin(ctx context.Context, j *Job) error {
 	if err := a.applyFileChanges(ctx, cl, j.File, t); err != nil {
 		return err
 	}
-	if runs, err := j.Begin(ctx, cl, t, func() string { return j.File.IdleClusterGPUsNote(ctx, cl) }); err != nil || !runs {
+	if runs, err := j.Begin(ctx, cl, t, func() (string, bool) { return j.File.IdleClusterGPUsNote(ctx, cl), true }); err != nil || !runs {
 		return err
 	}
 	j.target = &t

@@ -3,22 +3,16 @@ package progress
 import (
 	"slices"
 
-	"swath/internal/lazyregexp"
 	"swath/internal/plural"
+	"swath/sweeps"
 )
-
-// preparationSentence matches a worker's name, its activity, and any reason for which it waits. It skips the progress of a copy.
-var preparationSentence = lazyregexp.New(`^worker (\S+) (.*?)(?:: \d+% of [^;]*(.*))?$`)
 
 // groupPreparations keeps the first sentence about each activity, and adds the other workers' names to it. The sentences must be sorted.
 func groupPreparations(sentences []string) (lines []string) {
 	var activities []string // one for each line
 	workers := map[string][]string{}
 	for _, sentence := range sentences {
-		worker, activity := "", sentence
-		if m := preparationSentence().FindStringSubmatch(sentence); m != nil {
-			worker, activity = m[1], m[2]+m[3]
-		}
+		worker, activity := sweeps.ParsePreparation(sentence)
 		if workers[activity] == nil {
 			activities = append(activities, activity)
 			lines = append(lines, sentence)

@@ -82,7 +82,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 		r.a.Note("%s: %s", end.State, end.Reason)
 	}
 	for _, w := range end.resultWarnings() { // they may have been printed hours ago
-		r.a.Note("warning: %s", w.Message())
+		r.a.Warn("%s", w.Message())
 	}
 	if step := end.nextStep(file); step != "" {
 		r.a.Note("%s", tabular.LabeledLine("next", step))

@@ -51,7 +51,7 @@ configuration is then a YAML document, or a line of JSON. Of a compared paramete
 		Example: `  swath best quickstart > best.yaml
   swath best quickstart --format parameters >> final.yaml
   swath best tuning --for dataset=mnist --format json`,
-		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.printBest(cmd.Context(), args[0], opt) },
 	}
 	cmd.Flags().StringVar(&opt.format, "format", "yaml", "output `format`: yaml, json or parameters")

@@ -30,7 +30,7 @@ more, set checkpoints in the sweep file. To download one, use swath checkpoints 
 A checkpoint that could not be uploaded stays on its worker. The list ends with the paths of these.`,
 		Example: `  swath checkpoints quickstart
   swath checkpoints get quickstart/best --out model`,
-		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.listCheckpoints(cmd.Context(), args[0], onlyUnsent)
 		},

@@ -55,7 +55,7 @@ MLFLOW_TRACKING_PASSWORD, or MLFLOW_TRACKING_TOKEN.`,
   swath export quickstart -o quickstart.csv
   swath export quickstart --format tensorboard -o runs
   swath export quickstart --format mlflow -o http://127.0.0.1:5000`,
-		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !cmd.Flags().Changed("format") {
 				opt.format = inferExportFormat(opt.out)

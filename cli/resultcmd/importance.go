@@ -44,7 +44,7 @@ With several objectives, the first one is shown. --metric selects another object
   swath importance vit-patch-size --where 'learning_rate < 0.01'
   swath importance vit-patch-size --metric train_loss
   swath importance vit-patch-size --pairs`,
-		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.attachMessagesToJSONRows(opt.format, func() error { return a.printImportance(cmd.Context(), args[0], opt) })
 		},

@@ -67,7 +67,7 @@ their seed are averaged. A file is sized for one column of a two-column paper, a
 				}
 				args = args[:1]
 			}
-			return app.ExactArgs(1, "one sweep, by name or id, and optionally the kind of figure")(cmd, args)
+			return app.ExactSweepArgs(1, "one sweep, by name or id, and optionally the kind of figure")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, flag := range []string{"x", "y", "metric", "band"} {
@@ -159,7 +159,7 @@ func (a *commands) figureData(ctx context.Context, cl *home.Client, sweep string
 	d := figures.Data{Spread: style.spread, Page: style.page}
 	st, found, err := a.query.QueryMetric(ctx, cl, sweep, q, opt.x, opt.metric)
 	if err != nil {
-		if wrong, is := strings.CutPrefix(err.Error(), "--columns: "); is {
+		if wrong, is := strings.CutPrefix(err.Error(), results.ColumnsErrorPrefix); is {
 			flag := "--x"
 			if opt.x == "" {
 				flag = "--metric"

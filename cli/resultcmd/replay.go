@@ -37,7 +37,7 @@ stopped the best trial. Nothing runs or changes, and trials that might have star
 RULE is written like early_terminate in a sweep file, or is the path of a sweep file. The default is the sweep's own rule.`,
 		Example: `  swath replay vit-heads --early-terminate '{type: hyperband, min_iter: 3}'
   swath replay vit-heads --early-terminate other.yaml --json`,
-		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.replayEarlyStopping(cmd.Context(), args[0], opt)
 		},

@@ -60,7 +60,7 @@ gets one from its name, so accuracy is maximized. Other columns are minimized. A
 			case opt.sweeps != "" && len(args) == 0:
 				return nil
 			}
-			return app.ExactArgs(1, "one sweep, by name or id")(cmd, args)
+			return app.ExactSweepArgs(1, "one sweep, by name or id")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.attachMessagesToJSONRows(opt.format, func() error { return a.printResults(cmd.Context(), append(args, app.SplitList(opt.sweeps)...), opt) })

@@ -36,7 +36,7 @@ metrics. --metric system prints the trials' resource usage. If a trial had sever
 --points downsamples each curve without changing how it looks in a plot. The minimum and maximum are kept.`,
 		Example: `  swath series quickstart --metric test_accuracy --format csv
   swath series quickstart/3 --metric train_loss`,
-		Args: app.ExactArgs(1, "one sweep, by name or id, or one trial"),
+		Args: app.ExactSweepArgs(1, "one sweep, by name or id, or one trial"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			sweep, index, one := strings.Cut(args[0], "/")
 			if one && opt.trial != "" {

@@ -62,26 +62,26 @@ func (a *Host) findGPUs(ctx context.Context) (gpu.Set, error) {
 }
 
 // DefaultGPUNote describes which GPUs a trial sees if its file does not mention GPUs; empty if the machine has none.
-func (m Machine) DefaultGPUNote() string {
+func (m Machine) DefaultGPUNote() (text string, isWarning bool) {
 	n := len(m.GPUs.Devices)
 	switch {
 	case n == 0 && m.GPUs.Unknown:
-		return "warning: swath cannot assign GPUs, so trials may run on the CPU: " + m.GPUs.Note +
-			"\nhint: repair the driver, which often takes a reboot; if the script needs no GPU, pass --gpus none"
+		return "swath cannot assign GPUs, so trials may run on the CPU: " + m.GPUs.Note +
+			"\nhint: repair the driver, which often takes a reboot; if the script needs no GPU, pass --gpus none", true
 	case n == 0:
-		return ""
+		return "", false
 	case m.ownGPU:
 		return fmt.Sprintf("GPUs: %d; a trial whose file does not mention GPUs gets its own GPU (resources: {gpus: 0.5} lets two trials share a GPU, gpus: "+
-			"0 uses none)", n)
+			"0 uses none)", n), false
 	default:
-		return fmt.Sprintf("GPUs: %d; a trial whose file does not mention GPUs sees all GPUs, because the number of slots is set (resources: {gpus: 1} gives each trial its own GPU)", n)
+		return fmt.Sprintf("GPUs: %d; a trial whose file does not mention GPUs sees all GPUs, because the number of slots is set (resources: {gpus: 1} gives each trial its own GPU)", n), false
 	}
 }
 
 // GPUNote describes which GPUs the trials of a sweep see, unless the sweep file specifies them.
-func (m Machine) GPUNote(f *sweepfile.File) string {
+func (m Machine) GPUNote(f *sweepfile.File) (text string, isWarning bool) {
 	if needs := f.Spec.TrialResources(); needs.WantsGPU() || needs.NoGPU {
-		return f.IdleGPUsNote(len(m.GPUs.Devices))
+		return f.IdleGPUsNote(len(m.GPUs.Devices)), true
 	}
 	return m.DefaultGPUNote()
 }

@@ -6,6 +6,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/shell"
 	"swath/sweeps"
 )
 
@@ -20,7 +21,7 @@ func (a *Host) ReportResumedSweeps(ctx context.Context, cl *home.Client) {
 		if sw.State != sweeps.SweepRunning {
 			continue
 		}
-		name := sweeps.QuoteIfNeeded(sw.Name)
+		name := shell.Quote(sw.Name)
 		a.Note("resuming the interrupted sweep %s (%s trials ended); `swath cancel %s` ends it", sw.Name, console.EndedOfTotal(sw), name)
 		st, err := cl.Sweep(ctx, string(sw.ID)) // with its file
 		if err != nil {

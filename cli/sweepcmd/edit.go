@@ -46,15 +46,15 @@ The version column of swath results, and swath explain, show which version of th
   swath edit 'vit-*' --by anna`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(opt.roles) > 0 {
-				return app.ExactArgs(1, "one sweep, by name or id, and no file with --role")(cmd, args)
+				return app.ExactSweepArgs(1, "one sweep, by name or id, and no file with --role")(cmd, args)
 			}
 			if opt.by != "" && opt.name == "" {
 				return app.SweepArgs(cmd, args)
 			}
 			if opt.name != "" {
-				return app.ExactArgs(1, "one sweep, by name or id, and no file with --name")(cmd, args)
+				return app.ExactSweepArgs(1, "one sweep, by name or id, and no file with --name")(cmd, args)
 			}
-			return app.ExactArgs(2, "one sweep, by name or id, and the new version of its file")(cmd, args)
+			return app.ExactSweepArgs(2, "one sweep, by name or id, and the new version of its file")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if opt.name != "" && opt.by != "" {

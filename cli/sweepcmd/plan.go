@@ -124,7 +124,7 @@ func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt pl
 	}
 	if m, err := a.host.ThisMachine(ctx); err == nil {
 		if idle := f.IdleGPUsNote(len(m.GPUs.Devices)); idle != "" {
-			a.Note("%s", idle)
+			a.Warn("%s", idle)
 		}
 	}
 	data, _ := f.ScanData() // reportRejections has the error

@@ -27,7 +27,7 @@ func (a *commands) reportRejections(ctx context.Context, f *sweepfile.File, stri
 	}
 	a.warnOfErrors(programErr)
 	a.warnOfErrors(dataErr)
-	a.warnOfErrors(f.CheckData(ctx, a.Config.Data, a.Config.SSHLoginAddress() != "", a.Note))
+	a.warnOfErrors(f.CheckData(ctx, a.Config.Data, a.Config.SSHLoginAddress() != "", a.Warn))
 	a.warnOfErrors(a.checkFitsLocalRun(ctx, f))
 	return nil
 }

@@ -42,7 +42,7 @@ The default is the metrics of the sweep's own file. Values found by a pattern or
 objective. Repeating the command has no further effect.`,
 		Example: `  swath reread my-sweep --metrics fid='FID is ([0-9.]+)'
   swath reread my-sweep --metrics sweep.yaml`,
-		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.reread(cmd.Context(), args[0], opt)
 		},

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -115,7 +114,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 		Choose: func(ctx context.Context, cl *home.Client) (localrun.Target, error) {
 			return a.local.ChooseTarget(ctx, cl, request, f)
 		},
-		Begin: func(ctx context.Context, cl *home.Client, t localrun.Target, gpuNote func() string) (bool, error) {
+		Begin: func(ctx context.Context, cl *home.Client, t localrun.Target, gpuNote func() (string, bool)) (bool, error) {
 			return true, a.beginRun(ctx, cl, f, t, gpuNote, reuse)
 		},
 	}
@@ -123,7 +122,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 		return a.local.RunAtLogin(ctx, job)
 	}
 	if !opt.noCheck {
-		if err := f.CheckData(ctx, a.Config.Data, false, a.Note); err != nil {
+		if err := f.CheckData(ctx, a.Config.Data, false, a.Warn); err != nil {
 			return err
 		}
 	}
@@ -136,7 +135,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 }
 
 // beginRun submits the sweep, or resumes it. gpuNote returns a note on the GPUs that trials use, or "".
-func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.File, target localrun.Target, gpuNote func() string, reuse *bool) error {
+func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.File, target localrun.Target, gpuNote func() (string, bool), reuse *bool) error {
 	if target.Resumed {
 		if err := a.local.Resume(ctx, cl, f, target); err != nil {
 			return err
@@ -163,7 +162,11 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 		}
 		a.Note("%s", plan)
 	}
-	if note := gpuNote(); note != "" && (!a.JSON || strings.HasPrefix(note, "warning: ")) {
+	switch note, isWarning := gpuNote(); {
+	case note == "":
+	case isWarning:
+		a.Warn("%s", note)
+	case !a.JSON:
 		a.Note("%s", note)
 	}
 	return nil

@@ -45,7 +45,7 @@ func (a *commands) statusCommand() *cobra.Command {
 		Use:     "status SWEEP",
 		Short:   "Show a sweep's progress and its running trials",
 		Example: `  swath status quickstart`,
-		Args:    app.ExactArgs(1, "one sweep, by name or id"),
+		Args:    app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if source {
 				return a.printSweepFile(cmd.Context(), args[0])

@@ -76,7 +76,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 		return err
 	}
 	if !opt.noCheck {
-		a.warnOfErrors(f.CheckData(ctx, a.Config.Data, true, a.Note))
+		a.warnOfErrors(f.CheckData(ctx, a.Config.Data, true, a.Warn))
 	}
 	cl, err := a.Config.Connect(ctx, home.ToChange)
 	if err != nil {
@@ -99,7 +99,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 		return err
 	}
 	if idle := f.IdleClusterGPUsNote(ctx, cl); idle != "" {
-		a.Note("%s", idle)
+		a.Warn("%s", idle)
 	}
 	if !a.JSON {
 		fmt.Fprintln(a.Stdout, st.Name)

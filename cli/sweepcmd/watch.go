@@ -39,7 +39,7 @@ expired. A paused sweep may be resumed, so watch keeps waiting unless you pass -
 		Example: `  swath watch quickstart
   swath watch quickstart --timeout 2h --exit-on-pause --strict
   swath watch quickstart --json | jq 'select(.event=="trial")'`,
-		Args: app.ExactArgs(1, "one sweep, by name or id"),
+		Args: app.ExactSweepArgs(1, "one sweep, by name or id"),
 		RunE: func(cmd *cobra.Command, args []string) error { return a.watch(cmd.Context(), args[0], opt) },
 	}
 	a.AddJSONFlag(cmd.Flags(), "print events as JSON, one per line")

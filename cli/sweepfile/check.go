@@ -221,8 +221,8 @@ func (f *File) withParameterPositions(r rejectedTrials, which string) spec.FileE
 }
 
 // CheckData checks that this machine has the datasets of a built-in trainer's trials, and that they contain what the
-// trials need. It passes warnings to note. With skipsMissing, it checks only the datasets that are here, because workers may have others.
-func (f *File) CheckData(ctx context.Context, dir string, skipsMissing bool, note func(format string, args ...any)) error {
+// trials need. It passes warnings to warn. With skipsMissing, it checks only the datasets that are here, because workers may have others.
+func (f *File) CheckData(ctx context.Context, dir string, skipsMissing bool, warn func(format string, args ...any)) error {
 	t, ok := builtin.Lookup(f.Spec.Trainer)
 	if !ok {
 		return nil
@@ -245,7 +245,7 @@ func (f *File) CheckData(ctx context.Context, dir string, skipsMissing bool, not
 				return f.Spec.ErrorAt("dataset", "%s", console.ErrorLine(err))
 			}
 			for _, n := range set.Notes {
-				note("warning: dataset %s: %s", name, n)
+				warn("dataset %s: %s", name, n)
 			}
 			found[name] = set
 		}

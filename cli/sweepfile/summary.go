@@ -28,7 +28,7 @@ func (f *File) describeIdleGPUs(gpus int) string {
 	if gpus == 0 || f.Spec.Trainer == "" || f.Spec.GivesGPU() || f.Spec.Resources.NoGPU || f.Spec.FixedDevice() == "cpu" {
 		return ""
 	}
-	return fmt.Sprintf("warning: trials will train on the CPU beside %d idle GPU(s)\nhint: add `--set device=gpu` to give each trial a GPU", gpus)
+	return fmt.Sprintf("trials will train on the CPU beside %d idle GPU(s)\nhint: add `--set device=gpu` to give each trial a GPU", gpus)
 }
 
 // IdleClusterGPUsNote is like [File.IdleGPUsNote] for the workers of a coordinator.

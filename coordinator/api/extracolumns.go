@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -88,7 +89,7 @@ func selectTrials(r *pb.QueryTrialsRequest, q results.Question, data *results.Da
 
 // addUnlistedMetricsHint completes the names that an error lists as known.
 func (s *sweepService) addUnlistedMetricsHint(err error, sw *sweeps.Sweep) error {
-	if !strings.Contains(err.Error(), "(known: ") {
+	if !errors.Is(err, results.ErrUnknownName) {
 		return err
 	}
 	if catalog, _ := s.c.MetricCatalog(sw); catalog.UnlistedMetrics() != nil { // the first error matters more

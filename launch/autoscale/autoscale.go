@@ -46,6 +46,7 @@ type Options struct {
 	TokenDir string
 	Now      func() time.Time
 	Note     func(format string, args ...any)
+	Warn     func(format string, args ...any)
 	// InCoordinator says that nobody reads the notes, and that the launcher is restarted after it has given up.
 	InCoordinator bool
 	// StopWorker asks the worker of a job to exit. If it is nil, drained workers stay until their idle exit.
@@ -113,7 +114,7 @@ func (k *Autoscaler) Run(ctx context.Context) error {
 			k.sendReport(ctx, status, lastReportLife)
 			return err
 		case err != nil:
-			k.printOnce("%s", k.options.Message(err))
+			k.printOnce(k.options.Note, "%s", k.options.Message(err))
 			wait = min(2*wait, maxInterval)
 		default:
 			wait = min(interval<<k.FailureStreak, maxInterval)
@@ -177,10 +178,10 @@ func (k *Autoscaler) RunOnce(ctx context.Context, file string) error {
 }
 
 // printOnce prints a condition when it begins, and not again while it lasts.
-func (k *Autoscaler) printOnce(format string, args ...any) {
+func (k *Autoscaler) printOnce(printf func(string, ...any), format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if !slices.Contains(k.previousNotices, text) && !slices.Contains(k.currentNotices, text) {
-		k.options.Note("%s", text)
+		printf("%s", text)
 	}
 	k.currentNotices = append(k.currentNotices, text)
 }
@@ -217,7 +218,7 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 		return status, fmt.Errorf("list the queue's jobs: %w", listErr)
 	}
 	for _, sweep := range slices.Sorted(maps.Keys(unmet)) {
-		k.printOnce("warning: %s", unmet[sweep])
+		k.printOnce(k.options.Warn, "%s", unmet[sweep])
 		status[sweep] = sweeps.LaunchStatus{Text: k.options.Message(errors.New(unmet[sweep]))}
 	}
 
@@ -251,9 +252,9 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 	}
 	for _, j := range jobs {
 		if j.State == launch.Stuck && !j.Present {
-			k.printOnce("warning: jobs cannot start%s", reasonSuffix(j.Reason))
+			k.printOnce(k.options.Warn, "jobs cannot start%s", reasonSuffix(j.Reason))
 		} else if j.State == launch.Waiting && j.Reason != "" {
-			k.printOnce("jobs are waiting%s", reasonSuffix(j.Reason))
+			k.printOnce(k.options.Note, "jobs are waiting%s", reasonSuffix(j.Reason))
 		}
 	}
 	return status, failure
@@ -284,7 +285,7 @@ func (k *Autoscaler) cancel(ctx context.Context, jobs []launch.ObservedJob, caus
 			result = k.queue.Result(ctx, j.ID) // canceling may delete the job's output
 		}
 		if err := k.queue.Cancel(ctx, j.ID); err != nil {
-			k.printOnce("warning: cannot cancel job %s, although %s: %s", j.ID, cause, k.options.Message(err))
+			k.printOnce(k.options.Warn, "cannot cancel job %s, although %s: %s", j.ID, cause, k.options.Message(err))
 			left = append(left, j)
 			continue
 		}
@@ -324,11 +325,11 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, miss
 		jobs = append(jobs, launch.ObservedJob{Job: launch.Job{ID: id, Need: d.Need, State: launch.Waiting}})
 		k.options.Note("job %s is queued for %s", id, d.Sweep)
 		if d.Note != "" {
-			k.printOnce("%s: %s", d.Sweep, d.Note)
+			k.printOnce(k.options.Note, "%s: %s", d.Sweep, d.Note)
 		}
 		if d.MayUseGPU && !k.options.OwnGPUs && !slices.Contains(k.NoGPU, d.Sweep) {
 			k.NoGPU = appendRecent(k.NoGPU, d.Sweep)
-			k.options.Note("warning: %s", sweeps.NoGPUWarning(d.Sweep))
+			k.options.Warn("%s", sweeps.NoGPUWarning(d.Sweep))
 		}
 	}
 	return jobs, lastErr

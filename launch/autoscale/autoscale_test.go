@@ -110,6 +110,7 @@ func (c *cluster) Cancel(_ context.Context, id string) error {
 func (c *cluster) autoscaler() *Autoscaler {
 	return New(c, c, Options{
 		Kind: "test", Slots: 1, Limit: 2, Message: error.Error, TokenDir: c.file + "-tokens", Now: func() time.Time { return c.now },
+		Warn: func(format string, args ...any) { c.printed += fmt.Sprintf("warning: "+format+"\n", args...) },
 		Note: func(format string, args ...any) { c.printed += fmt.Sprintf(format+"\n", args...) },
 		Token: func(context.Context) (Token, error) {
 			c.tokens = append(c.tokens, fmt.Sprint("t", c.serial+1))

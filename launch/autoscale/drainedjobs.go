@@ -23,7 +23,7 @@ func (k *Autoscaler) stopDrainedWorkers(ctx context.Context, workers []sweeps.Wo
 			continue
 		}
 		if err := k.options.StopWorker(ctx, id); err != nil {
-			k.printOnce("warning: cannot stop the outdated job %s: %s", id, k.options.Message(err))
+			k.printOnce(k.options.Warn, "cannot stop the outdated job %s: %s", id, k.options.Message(err))
 		}
 	}
 }

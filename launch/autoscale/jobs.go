@@ -103,7 +103,7 @@ func (k *Autoscaler) reapEndedJobs(ctx context.Context, listed []launch.Job, wor
 func (k *Autoscaler) warnOfKilled(id string, workers []sweeps.WorkerStatus) {
 	for _, w := range workers {
 		if isWorkerOfJob(w, id) && !w.Connected {
-			k.options.Note("warning: job %s was killed before its trials could upload their latest checkpoints\n"+
+			k.options.Warn("job %s was killed before its trials could upload their latest checkpoints\n"+
 				"hint: they stay in the job's temporary directory on %s; unless the scheduler erases it, the next job there uploads them", id, cmp.Or(w.Labels["host"], "its node"))
 		}
 	}

@@ -72,6 +72,6 @@ func (k *Autoscaler) sendReport(ctx context.Context, status map[string]sweeps.La
 	// Launching works without reports, and other errors also occur in the next pass.
 	// Compatibility: needed for releases up to 6eb4e9f4.
 	if errors.Is(err, errors.ErrUnsupported) && len(status) > 0 {
-		k.printOnce("the coordinator is older than this launcher, so the status of a sweep does not show why its jobs are waiting")
+		k.printOnce(k.options.Note, "the coordinator is older than this launcher, so the status of a sweep does not show why its jobs are waiting")
 	}
 }

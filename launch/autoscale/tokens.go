@@ -23,7 +23,7 @@ func (k *Autoscaler) recordToken(id, job string) {
 		err = fileio.Replace(filepath.Join(k.options.TokenDir, id), []byte(job))
 	}
 	if err != nil {
-		k.options.Note("warning: cannot record the token %s, which stays valid if job %s does not start: %s", id, job, k.options.Message(err))
+		k.options.Warn("cannot record the token %s, which stays valid if job %s does not start: %s", id, job, k.options.Message(err))
 	}
 }
 
@@ -57,6 +57,6 @@ func (k *Autoscaler) revokeToken(ctx context.Context, id string) bool {
 	if err == nil || errors.Is(err, sweeps.ErrNotFound) {
 		return true
 	}
-	k.printOnce("warning: cannot revoke the token %s: %s", id, k.options.Message(err))
+	k.printOnce(k.options.Warn, "cannot revoke the token %s: %s", id, k.options.Message(err))
 	return false
 }

@@ -82,6 +82,7 @@ type Conclusion struct {
 	leadSentence        string           // the first sentence
 	shortLead           string           // the same without configurations; may be empty
 	remarks             []string         // the sentences between the first and the notes
+	lastValueNotes      []string         // those of Notes that rank by last values
 	feasible            []*Configuration // the feasible configurations of the ranking, in the units of the labels
 	mayOvertake         []*Configuration // those that may overtake the best one with more training
 	constraints         string           // the metric constraints

@@ -189,27 +189,36 @@ func (c *Conclusion) effectSentence(e *Effect) string {
 	default:
 		return ""
 	}
+	return sentence + c.effectCaveats(e)
+}
+
+// IsPlainDifference reports whether an effect is a difference between two levels, without caveats.
+func (c *Conclusion) IsPlainDifference(e *Effect) bool {
+	return e.Better != "" && !e.allLevelsEqual && c.effectCaveats(e) == ""
+}
+
+func (c *Conclusion) effectCaveats(e *Effect) (text string) {
 	if e.basis != "" {
-		sentence += " (across " + e.basis + ")"
+		text += " (across " + e.basis + ")"
 	}
 	if e.Step > 0 {
-		sentence += fmt.Sprintf(" at step %d, which shows only early progress", e.Step)
+		text += fmt.Sprintf(" at step %d, which shows only early progress", e.Step)
 	}
 	switch {
 	case e.winnerLevel != "" && e.Interacts:
-		sentence += " on average, but the parameters interact, and the best configuration has " + e.winnerLevel
+		text += " on average, but the parameters interact, and the best configuration has " + e.winnerLevel
 	case e.winnerLevel != "":
-		sentence += " on average, but the best configuration has " + e.winnerLevel + ", so the parameters may interact"
+		text += " on average, but the best configuration has " + e.winnerLevel + ", so the parameters may interact"
 	case e.Better != "" && e.Interacts:
-		sentence += " on average, but the parameters interact, and it is worse in some configurations"
+		text += " on average, but the parameters interact, and it is worse in some configurations"
 	}
 	if e.infeasibleCount > 0 {
-		sentence += fmt.Sprintf("; with %s, the constraint %s is violated in %d of %s", e.Better, c.constraints, e.infeasibleCount, plural.Count(e.configurationCount, "configuration"))
+		text += fmt.Sprintf("; with %s, the constraint %s is violated in %d of %s", e.Better, c.constraints, e.infeasibleCount, plural.Count(e.configurationCount, "configuration"))
 	}
 	if e.onlyInBestValues {
-		sentence += "; this holds for best values, but not for last values"
+		text += "; this holds for best values, but not for last values"
 	}
-	return sentence
+	return text
 }
 
 // EffectSentences returns the sentences about effects, and one for the parameters about which the trials show nothing.

@@ -188,8 +188,6 @@ func (c *Conclusion) failedTrialNote() string {
 		c.bestFailedTrial.Index, c.namer.displayName(c.Metric), results.FormatNumber(factor*c.bestFailedTrial.Best[c.Metric]))
 }
 
-const byLastValue = "last value instead of best value"
-
 // lastValueWinnerNote warns if the last values of the trials give another winner than their best values. A noisy curve has a better best value
 // than a smooth curve at the same level.
 func (c *Conclusion) lastValueWinnerNote() string {
@@ -208,6 +206,6 @@ func (c *Conclusion) lastValueWinnerNote() string {
 	if ahead == behind {
 		return ""
 	}
-	return fmt.Sprintf("By "+byLastValue+", %s wins (%s vs. %s). To rank by it, set `metrics: [{name: %s, last: 1}]`.",
+	return fmt.Sprintf("By last value instead of best value, %s wins (%s vs. %s). To rank by it, set `metrics: [{name: %s, last: 1}]`.",
 		c.configurationLabel(winner), ahead, behind, sweeps.QuoteIfNeeded(c.Metric))
 }

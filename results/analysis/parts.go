@@ -121,8 +121,8 @@ func (c *Conclusion) withPartPrefix(sentence string) string {
 	return "For " + c.Label + ", " + strings.ToLower(sentence[:1]) + sentence[1:]
 }
 
-// partNotes returns the notes of the parts. A note that several parts share is said once, and the table has the edges of ranges.
-func (c *Conclusion) partNotes() (notes []string) {
+// addPartNotes adds the notes of the parts. A note that several parts share is said once, and the table has the edges of ranges.
+func (c *Conclusion) addPartNotes() {
 	type note struct {
 		part *Conclusion
 		text string
@@ -137,20 +137,22 @@ func (c *Conclusion) partNotes() (notes []string) {
 	}
 	groups := groupBy(all, func(n note) string { return n.text })
 	for _, same := range groups[:min(len(groups), maxParts)] {
-		if len(same) == len(c.Parts) {
-			notes = append(notes, same[0].text)
-			continue
+		text := same[0].text
+		if len(same) != len(c.Parts) {
+			names := make([]string, len(same))
+			for i, n := range same {
+				names[i] = n.part.Label
+			}
+			text = (&Conclusion{Label: joinFirstFew(names)}).withPartPrefix(text)
 		}
-		names := make([]string, len(same))
-		for i, n := range same {
-			names[i] = n.part.Label
+		c.Notes = append(c.Notes, text)
+		if slices.Contains(same[0].part.lastValueNotes, same[0].text) {
+			c.lastValueNotes = append(c.lastValueNotes, text)
 		}
-		notes = append(notes, (&Conclusion{Label: joinFirstFew(names)}).withPartPrefix(same[0].text))
 	}
 	if more := len(groups) - maxParts; more > 0 {
-		notes = append(notes, fmt.Sprintf("The parts have %s, which `--json` lists.", plural.Count(more, "more note")))
+		c.Notes = append(c.Notes, fmt.Sprintf("The parts have %s, which `--json` lists.", plural.Count(more, "more note")))
 	}
-	return notes
 }
 
 // joinFirstFew lists the first few items, and counts the others.

@@ -22,7 +22,11 @@ func (c *Conclusion) composeText() {
 	c.remarks = sentences[1:]
 	c.Notes = c.collectNotes()
 	own := slices.Clone(c.Notes)
-	c.Notes = append(c.Notes, c.partNotes()...)
+	c.lastValueNotes = nil
+	if note := c.lastValueWinnerNote(); note != "" {
+		c.lastValueNotes = []string{note}
+	}
+	c.addPartNotes()
 	c.ConvergenceWarning = c.convergenceWarning()
 	if c.ConvergenceWarning != "" {
 		c.Notes = append(c.Notes, c.ConvergenceWarning)

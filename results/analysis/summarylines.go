@@ -50,6 +50,7 @@ func (c *Conclusion) bestTrialLinesAndNotes(b *bytes.Buffer, d *results.Dataset,
 	b.WriteString("\n")
 	separate := c.roles.namesWithRole(spec.Separate)
 	names := slices.DeleteFunc(slices.Clone(d.VaryingParams()), func(name string) bool { return slices.Contains(separate, name) })
+	var shownScores []string
 	addWinner := func(part *Conclusion, summary results.Summary, problem string) bool {
 		if why := part.whyNoWinner(d.Objective.Name, summary); why != "" {
 			if problem != "" {
@@ -58,7 +59,9 @@ func (c *Conclusion) bestTrialLinesAndNotes(b *bytes.Buffer, d *results.Dataset,
 			b.WriteString(why + "\n")
 			return false
 		}
-		lines = append(lines, part.bestTrialLines(d.Objective.Name, summary, names, problem)...)
+		partLines, scores := part.bestTrialLines(d.Objective.Name, summary, names, problem)
+		lines = append(lines, partLines...)
+		shownScores = append(shownScores, scores...)
 		notes = append(notes, bestTrialNotes(d.Objective.Name, summary)...)
 		return true
 	}
@@ -78,7 +81,7 @@ func (c *Conclusion) bestTrialLinesAndNotes(b *bytes.Buffer, d *results.Dataset,
 			addWinner(part, part.ranking.winner().summary(own, c.file), c.namer.formatParams(part.rows[0].Params, separate, c.Configurations))
 		}
 	}
-	return slices.Concat(lines, c.ScoreLines(FormatLines(lines))), append(notes, c.noteLines(c.remarks)...)
+	return slices.Concat(lines, c.ScoreLines(shownScores)), append(notes, c.noteLines(c.remarks)...)
 }
 
 // whyNoWinner returns the text that replaces the best trial; empty if there is one, or one that comes closest.
@@ -115,7 +118,7 @@ func (c *Conclusion) bestTrialLabel(summary results.Summary) string {
 
 // bestTrialLines describes the best trial, with the named parameters. With several seeds, it had the luckiest seed of the winning
 // configuration, so the mean follows. problem names the values of the separate parameters, if there are any.
-func (c *Conclusion) bestTrialLines(objective string, summary results.Summary, names []string, problem string) []Line {
+func (c *Conclusion) bestTrialLines(objective string, summary results.Summary, names []string, problem string) (lines []Line, shownScores []string) {
 	r := cmp.Or(summary.Best, summary.Nearest)
 	label := c.bestTrialLabel(summary)
 	if problem != "" {
@@ -128,7 +131,8 @@ func (c *Conclusion) bestTrialLines(objective string, summary results.Summary, n
 		facts = append(facts, parameters)
 	} else if trials, _ := c.winnerTrials(); slices.Equal(trials, []int64{r.Index}) {
 		scores := c.formatOtherMetrics(OtherMetric.isOtherScore)
-		facts = append(facts, scores[:min(len(scores), 1)]...)
+		shownScores = scores[:min(len(scores), 1)]
+		facts = append(facts, shownScores...)
 	}
 	switch {
 	case r.State != sweeps.TrialFinished:
@@ -142,7 +146,7 @@ func (c *Conclusion) bestTrialLines(objective string, summary results.Summary, n
 	if slices.Contains(c.remarks, oneSeedSentence) && !isPart {
 		facts = append(facts, "one seed")
 	}
-	lines := []Line{{label, fmt.Sprintf("%d (%s)", r.Index, strings.Join(facts, ", "))}}
+	lines = []Line{{label, fmt.Sprintf("%d (%s)", r.Index, strings.Join(facts, ", "))}}
 	if parameters != "" && !isPart {
 		lines = append(lines, Line{"parameters", parameters})
 	}
@@ -150,12 +154,12 @@ func (c *Conclusion) bestTrialLines(objective string, summary results.Summary, n
 		result, basis := c.describeResult(c.feasible[0])
 		lines = append(lines, Line{"over " + c.averagedOverLabel(), fmt.Sprintf("%s %s, %s", objective, result, basis)})
 	}
-	return lines
+	return lines, shownScores
 }
 
-// ScoreLines returns the test scores of the winners, and their other single scores unless the text above has them.
-func (c *Conclusion) ScoreLines(above string) []Line {
-	isNewScore := func(o OtherMetric) bool { return o.isFinalScore() && !strings.Contains(above, o.Label+" "+o.Text) }
+// ScoreLines returns the test scores of the winners, and their other single scores unless they are already shown.
+func (c *Conclusion) ScoreLines(shown []string) []Line {
+	isNewScore := func(o OtherMetric) bool { return o.isFinalScore() && !slices.Contains(shown, o.Label+" "+o.Text) }
 	return slices.Concat(c.metricLines("test", maxScores, OtherMetric.isTestScore), c.metricLines("final", maxScores, isNewScore))
 }
 
@@ -240,5 +244,5 @@ func (c *Conclusion) MainNotes() []string {
 
 // LastValueWinnerNotes returns the ranking by last values, which is the wrong advice for a script that restores its best model.
 func (c *Conclusion) LastValueWinnerNotes() []string {
-	return slices.DeleteFunc(slices.Clone(c.Notes), func(note string) bool { return !strings.Contains(note, byLastValue) })
+	return slices.Clone(c.lastValueNotes)
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"swath/internal/shell"
 	"swath/sweeps"
 )
 
@@ -68,7 +69,7 @@ func (t *table) objectiveForHint(columns []column) string {
 	if len(names) == 0 {
 		return "LOSS"
 	}
-	return sweeps.QuoteIfNeeded(cmp.Or(sweeps.LikelyObjective(names).Name, names[0]))
+	return shell.Quote(cmp.Or(sweeps.LikelyObjective(names).Name, names[0]))
 }
 
 // joinFirstNames joins the names of columns for a message. A table may have hundreds.

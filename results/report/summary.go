@@ -62,7 +62,7 @@ func (s *Sweep) summaryTable() (t Table) {
 		add("best trial", fmt.Sprintf("%s/%d", s.Name, s.summary.Best.Index))
 		add("parameters", c.Configurations[0].Label)
 		add("model", strings.Join(s.Model, ", "))
-		lines = append(c.ScoreLines(""), lines...)
+		lines = append(c.ScoreLines(nil), lines...)
 	}
 	for _, line := range lines {
 		add(line.Label, line.Text)
@@ -83,8 +83,8 @@ func (s *Sweep) effectSentences() []string {
 	list := s.labeledConclusion.MainEffectSentences()
 	for _, e := range s.labeledConclusion.Effects {
 		isClaimed := slices.ContainsFunc(s.Claims, func(c spec.Claim) bool { return c.Parameter == e.Parameter && len(c.At) == 0 })
-		if isClaimed {
-			list = slices.DeleteFunc(list, func(text string) bool { return text == e.Sentence && strings.HasSuffix(text, " than "+e.Worse) })
+		if isClaimed && s.labeledConclusion.IsPlainDifference(&e) {
+			list = slices.DeleteFunc(list, func(text string) bool { return text == e.Sentence })
 		}
 	}
 	return list

@@ -18,8 +18,8 @@ type HintEntries struct {
 // entryStart matches what may begin an entry within a line of text.
 var entryStart = lazyregexp.New("(?:^|[ `])([\\w.-]+: )")
 
-// ParseHintEntries finds the entries in a fix. An entry is YAML that extends to the end of its line, or to a backquote, as in
-// "add outputs: [model.pt]".
+// ParseHintEntries finds the entries in a fix. An entry is YAML that extends to the end of its line, as [sweeps.EntryHint] writes it,
+// or that is in backquotes.
 func ParseHintEntries(fix string) (a HintEntries) {
 	for line := range strings.SplitSeq(fix, "\n") {
 		for from := 0; ; {
@@ -28,7 +28,10 @@ func ParseHintEntries(fix string) (a HintEntries) {
 				break
 			}
 			keyStart, valueStart := from+at[2], from+at[3]
-			text, _, _ := strings.Cut(line[keyStart:], "`")
+			text := line[keyStart:]
+			if isInBackquotes := strings.Count(line[:keyStart], "`")%2 == 1; isInBackquotes {
+				text, _, _ = strings.Cut(text, "`")
+			}
 			from = valueStart - 1 // the space may precede the next candidate
 			if a.addIfEntry(text) {
 				break

@@ -60,7 +60,8 @@ func (t *Trial) missingMetricHint() (hint sweeps.Hint) {
 		return hint
 	}
 	return sweeps.Hintf(sweeps.WarnPattern, "the sweep has no results, because its file specifies no metric. The script prints %s; "+
-		"hint: add this to the sweep file and run it again, which reads the metric from the recorded output: metric: {name: %[1]s, goal: %s}", o.Name, o.Goal)
+		"hint: %s", o.Name, sweeps.EntryHint("add this to the sweep file and run it again, which reads the metric from the recorded output",
+		fmt.Sprintf("metric: {name: %s, goal: %s}", quoteYAML(o.Name), o.Goal)))
 }
 
 // ambiguousMetricHint returns a warning if the name of a metric matches several values of a table or a document. The objective comes first.

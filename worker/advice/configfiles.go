@@ -60,7 +60,7 @@ func (t *Trial) linkedDirectoryHint() string {
 		return ""
 	}
 	return fmt.Sprintf("the project's directories are links in the trial's view, so the script cannot delete or replace them; "+
-		"hint: give each trial its own, with outputs: [%s]", strings.Join(append(slices.Clone(t.Task.Outputs), directory), ", "))
+		"hint: %s", sweeps.EntryHint("give each trial its own, with this line in the sweep file", "outputs: "+formatYAMLList(append(slices.Clone(t.Task.Outputs), directory)...)))
 }
 
 // lastQuotedDirectory returns the last directory of the project that a text quotes, other than outputs; empty for none.

@@ -36,7 +36,7 @@ func (t *Trial) dataFileHint() string {
 		return fmt.Sprintf("the script cannot write %s, because a worker's copy of `data` is read-only; hint: write to another path, or list the file under `outputs`", file)
 	case !isData && isAbsent && notFoundPattern().MatchString(t.Outcome.Message):
 		return fmt.Sprintf("%s is not in the code snapshot, which omits files that git ignores and large files; "+
-			"hint: if it is an input, add to the sweep file: data: %s", file, formatYAMLCommand([]string{filepath.ToSlash(t.topmostMissingPath(file))}))
+			"hint: %s", file, sweeps.EntryHint("if it is an input, add to the sweep file", "data: "+formatYAMLList(filepath.ToSlash(t.topmostMissingPath(file)))))
 	}
 	return ""
 }

@@ -105,5 +105,5 @@ func SettingsLine(task *sweeps.Task, files ...string) string {
 	for _, file := range slices.Concat(task.Settings, files) {
 		quoted = append(quoted, fmt.Sprintf("%q", file))
 	}
-	return fmt.Sprintf("%s: settings: [%s]", instruction, strings.Join(quoted, ", "))
+	return sweeps.EntryHint(instruction, "settings: ["+strings.Join(quoted, ", ")+"]")
 }

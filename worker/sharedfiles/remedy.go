@@ -41,7 +41,7 @@ func (w *Watcher) Remedy(files []string, options map[string]string) string {
 	}
 	if allMoved || len(patterns) == 0 {
 		slices.Sort(entries)
-		return "to give each trial its own copy, add to `parameters` in the sweep file: " + strings.Join(slices.Compact(entries), "; hint: and: ")
+		return sweeps.EntryHint("to give each trial its own copy, add to `parameters` in the sweep file", slices.Compact(entries)...)
 	}
 	return "to give each trial its own copy, " + w.addOutputsHint(patterns...)
 }
@@ -57,7 +57,7 @@ func (w *Watcher) addOutputsHint(patterns ...string) string {
 	for _, pattern := range slices.Concat(w.Outputs, slices.Compact(patterns)) {
 		quoted = append(quoted, strconv.Quote(pattern))
 	}
-	return fmt.Sprintf("%s: outputs: [%s]", instruction, strings.Join(quoted, ", "))
+	return sweeps.EntryHint(instruction, "outputs: ["+strings.Join(quoted, ", ")+"]")
 }
 
 // ExistingPathRemedy returns the pattern of a path that must not exist when a trial starts, and the remedy; none for a path outside the project.
