@@ -839,6 +839,15 @@ class Notebook(InDirectory):
         with self.assertRaisesRegex(TypeError, "only one of goal and direction"):
             swath.run(lambda x: x, {"x": 1}, goal="minimize", direction="maximize", home=self.home)
 
+    def test_messages_call_only_the_sweep_file_a_call(self) -> None:
+        Path("c.json").write_text('{"lr": 0.1}')
+        Path("train.py").write_text("import json\nprint('loss:', json.load(open('c.json'))['lr'])\n")
+        with contextlib.redirect_stderr(io.StringIO()) as notes:
+            swath.run("train.py", {"momentum": [1]}, settings="c.json", metric="loss", home=self.home)
+        self.assertIn("add the key to the file", notes.getvalue())
+        with self.assertRaisesRegex(swath.Error, "seed, which the call already has"):
+            swath.run("train.py", {"seed": [1]}, repeat=2, home=self.home)
+
     def test_a_worker_with_an_older_module_uses_the_copy(self):
         Path("old/swath").mkdir(parents=True)
         Path("old/swath/__init__.py").touch()

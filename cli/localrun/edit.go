@@ -42,7 +42,7 @@ func (a *Runner) applyFileChanges(ctx context.Context, cl *home.Client, f *sweep
 	if err != nil {
 		return err
 	}
-	a.Note("%s: the file's changes to %s apply from now on", t.Name, strings.Join(t.change.Keys, ", "))
+	a.Note("%s: the sweep file's changes to %s apply from now on", t.Name, strings.Join(t.change.Keys, ", "))
 	a.PrintEdit(a.Stderr, spec.Differences(t.source, f.Source), effects)
 	return nil
 }

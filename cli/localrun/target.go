@@ -80,7 +80,7 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 		case st.State == sweeps.SweepCancelled:
 			outlook = "does not continue"
 		default:
-			outlook = "already has all trials of this file, so none runs again"
+			outlook = "already has all trials of this sweep file, so none runs again"
 		}
 	}
 	a.Note("%s %s (use --name to start a new sweep instead)", t.Name, outlook)
@@ -196,7 +196,7 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		return t, why, nil
 	}
 	if err != nil {
-		return t, why, fmt.Errorf("%s has not ended, and this version of swath cannot read its file: %w\nhint: choose another name with --name", sw.Name, err)
+		return t, why, fmt.Errorf("%s has not ended, and this version of swath cannot read its sweep file: %w\nhint: choose another name with --name", sw.Name, err)
 	}
 	currentFile := f.WithGoalOf(recordedSpec)
 	trials := func(visit func(*sweeps.Trial) bool) error { return cl.Trials(ctx, string(sw.ID), visit) }
@@ -223,7 +223,7 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		} else if programOrDataChange == "" && t.change.Errors == nil && f.Path != "-" {
 			hints += fmt.Sprintf("\nhint: `swath edit %s %s` adds the new trials to %[1]s instead", sw.Name, shell.Quote(f.Path))
 		}
-		why = newSweepReason{text: fmt.Sprintf("%s differs from the file of %s in %s", source, sw.Name, t.change.NewSweepReason), hints: hints}
+		why = newSweepReason{text: fmt.Sprintf("%s differs from the sweep file of %s in %s", source, sw.Name, t.change.NewSweepReason), hints: hints}
 	case programOrDataChange != "" && sw.Counts.Finished > 0:
 		why = newSweepReason{text: fmt.Sprintf("the %s of %s %s", console.TrialCount(sw.Counts.Finished), sw.Name, programOrDataChange), hints: hints, sameFile: true}
 	case recordedSpec.OutOfTime(sw) && currentFile.Spec.TimeLimit > 0 && currentFile.Spec.TimeLimit <= recordedSpec.TimeLimit:
@@ -235,7 +235,7 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 		if f.Spec.Method != spec.Grid { // random configurations are the same in every sweep of the file
 			hint = "\nhint: raise `run_cap` to add trials, or change `seed` to sample other configurations"
 		}
-		why = newSweepReason{text: fmt.Sprintf("%s has all trials of this file and program (see `swath results %[1]s`)", sw.Name), hints: hint, isFinal: true, completeSweep: t}
+		why = newSweepReason{text: fmt.Sprintf("%s has all trials of this sweep file and program (see `swath results %[1]s`)", sw.Name), hints: hint, isFinal: true, completeSweep: t}
 	default:
 		t.Resumed = true
 		*f = *currentFile

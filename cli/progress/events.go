@@ -3,6 +3,7 @@ package progress
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"sync"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 // event is a line of JSON output. Every event has the sweep's status, so that a script needs only the last one.
 type event struct {
 	apijson.Event
-	*app.Message               // of a warning event
+	*app.Message               // of a warning or note event
 	WaitReasons  []string      `json:"waiting,omitempty"`  // why no trial can start
 	Warnings     []app.Message `json:"warnings,omitempty"` // in the last event: all warnings so far
 }
@@ -27,6 +28,7 @@ type jsonView struct {
 	reporter
 	dashboardURL   string
 	started        bool
+	lastStatus     apijson.Sweep
 	printedAttempt map[int64]int // by index, the last attempt whose end was printed
 	lastPrintTime  time.Time
 	waitReasons    []string // why no trial can start
@@ -45,6 +47,7 @@ func (v *jsonView) emit(e event) {
 
 func (v *jsonView) update(p *sweeps.Progress) error {
 	sweep := apijson.FromSweep(&p.SweepStatus)
+	v.lastStatus = sweep
 	if !v.started {
 		v.started = true
 		v.emit(event{Event: apijson.Event{Event: "sweep", Sweep: sweep, Workers: p.Workers, Slots: p.Slots, Page: v.dashboardURL}})
@@ -131,6 +134,15 @@ func (v *jsonView) showWaitReasons(wait sweeps.WaitReason) {
 	v.lastPrintTime = time.Time{} // the refresh that follows prints it
 	for _, sentence := range wait.Sentences {
 		v.waitReasons = append(v.waitReasons, v.a.WithConnFlags(sentence))
+	}
+}
+
+// noteConnection also prints an event, so that the Python module can show at once why progress has stopped.
+func (v *jsonView) noteConnection(format string, args ...any) {
+	v.reporter.noteConnection(format, args...)
+	if v.started {
+		note := app.Message{Kind: "connection", Message: fmt.Sprintf(format, args...)}
+		v.emit(event{Event: apijson.Event{Event: "note", Sweep: v.lastStatus}, Message: &note})
 	}
 }
 

@@ -54,7 +54,7 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 	done := func() bool { return last != nil && (last.State.Terminal() || opt.exitsOnPause(last)) }
 	isDisconnected := func() bool { return errors.Is(err, sweeps.ErrUnavailable) || (err == nil && !done()) }
 	for opt.Reconnects && waitCtx.Err() == nil && isDisconnected() {
-		reconnected, reconnectErr := a.Reconnect(waitCtx, cl, id, cmp.Or(err, ErrStopped))
+		reconnected, reconnectErr := a.Reconnect(waitCtx, cl, id, cmp.Or(err, ErrStopped), view.noteConnection)
 		if reconnectErr != nil {
 			err = reconnectErr
 			break

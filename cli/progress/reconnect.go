@@ -17,11 +17,16 @@ import (
 // for a machine to reboot.
 const reconnectTimeout = 10 * time.Minute
 
+// noteFunc tells the user that the connection was lost or restored.
+type noteFunc func(format string, args ...any)
+
+func (r *reporter) noteConnection(format string, args ...any) { r.a.Note(format, args...) }
+
 // Reconnect waits until a coordinator serves the sweep again, or the home directory shows that the sweep has ended. previous
 // is the lost connection, which must stay open, and lost is its error. It does not wait for a coordinator that rejects the user.
-func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep string, lost error) (*home.Client, error) {
+func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep string, lost error, note noteFunc) (*home.Client, error) {
 	if previous.OverSSH() {
-		return a.reconnectSSH(ctx, previous, sweep)
+		return a.reconnectSSH(ctx, previous, sweep, note)
 	}
 	ctx = home.WithoutRetry(ctx) // this loop retries
 	announced := false
@@ -37,7 +42,7 @@ func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep s
 			var st *sweeps.SweepStatus
 			if st, err = cl.Sweep(ctx, sweep); err == nil && (!cl.Offline || st.State.Terminal()) {
 				if announced {
-					a.Note("reconnected to the coordinator")
+					note("reconnected to the coordinator")
 				}
 				return cl, nil
 			}
@@ -47,7 +52,7 @@ func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep s
 			}
 		}
 		if !announced {
-			a.Note("lost the connection to the coordinator; waiting until it is back")
+			note("lost the connection to the coordinator; waiting until it is back")
 			announced = true
 		}
 	}
@@ -56,8 +61,8 @@ func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep s
 
 // reconnectSSH waits until a client has logged in again. The time without a network does not count, because a laptop may be offline all
 // night while its sweep continues.
-func (a *Follower) reconnectSSH(ctx context.Context, cl *home.Client, sweep string) (*home.Client, error) {
-	a.Note("lost the connection to %s; waiting until it is back", cl.Addr)
+func (a *Follower) reconnectSSH(ctx context.Context, cl *home.Client, sweep string, note noteFunc) (*home.Client, error) {
+	note("lost the connection to %s; waiting until it is back", cl.Addr)
 	for end := console.Now().Add(reconnectTimeout); ; {
 		select {
 		case <-ctx.Done():
@@ -67,7 +72,7 @@ func (a *Follower) reconnectSSH(ctx context.Context, cl *home.Client, sweep stri
 		_, err := cl.Sweep(ctx, sweep)
 		switch cause := cl.Link.Err(); {
 		case err == nil:
-			a.Note("reconnected to the coordinator")
+			note("reconnected to the coordinator")
 			return cl.Borrow(), nil
 		case !errors.Is(err, sweeps.ErrUnavailable):
 			return nil, err

@@ -27,6 +27,8 @@ type view interface {
 	reloadBestTrial(ctx context.Context, cl *home.Client, id sweeps.SweepID)
 	// catchUp handles the trials that ended before the first update.
 	catchUp(ctx context.Context, cl *home.Client, id sweeps.SweepID) error
+	// noteConnection reports that the connection was lost or restored.
+	noteConnection(format string, args ...any)
 	// close ends the updates.
 	close()
 	// printResults prints the results.

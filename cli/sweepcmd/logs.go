@@ -63,7 +63,7 @@ func (a *commands) printTrialOutput(ctx context.Context, trial string, opt logsO
 		if !named {
 			break // an id does not say for which sweep to wait
 		}
-		reconnected, lost := a.progress.Reconnect(ctx, cl, sweep, err)
+		reconnected, lost := a.progress.Reconnect(ctx, cl, sweep, err, a.Note)
 		if lost != nil {
 			err = lost
 			break

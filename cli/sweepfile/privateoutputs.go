@@ -32,7 +32,7 @@ func (f *File) lintUnrestoredOutputs() []lintWarning {
 		return nil
 	}
 	return []lintWarning{{
-		FileError: f.Spec.ErrorAt("outputs", "the file passes a checkpoint to the script, but with outputs, an interrupted trial starts over"),
+		FileError: f.Spec.ErrorAt("outputs", "the sweep file passes a checkpoint to the script, but with outputs, an interrupted trial starts over"),
 		hint:      "to restore its checkpoint and outputs, add `resume: true`",
 	}}
 }

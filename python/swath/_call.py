@@ -36,7 +36,7 @@ WORDS = [  # how the command line speaks of what is an argument here
     (r"--slots (\d+)", r"slots=\1"),
     (r"--home (.+) selects", r"the argument home (\1) selects"),
     (r"--(name|slots)\b", r"the argument \1"),
-    (r"\b(the|this|its) (sweep )?file\b", r"\1 call"),
+    (r"\b(the|this|its) sweep file\b", r"\1 call"),
     (r"\b(version of the|this|in|\w+,) program\b", r"\1 function"),
 ]
 

@@ -14,8 +14,6 @@ from typing import Any
 from ._program import Error
 from ._warnings import warn
 
-_CONNECTION = re.compile(r"(?m)^(?:lost the connection|reconnected) to .*\n")  # see cli/progress/reconnect.go
-
 
 def interactive() -> bool:
     """Report whether a person types the commands, in a notebook or in a console."""
@@ -102,11 +100,9 @@ class Progress:
         top = os.path.normpath(found[1]).split(os.sep)[0]
         return f"hint: {found[1]} exists here; to send it to workers on other machines, pass data={top!r}\n"
 
-    def note_connection(self, notes: str) -> str:
-        """Show the notes about the connection, which explain why progress has stopped, and return the others."""
-        for line in _CONNECTION.findall(notes):
-            self.note("\r\x1b[K" * (sys.stderr.isatty() and not _notebook()) + line)
-        return _CONNECTION.sub("", notes)
+    def note_connection(self, line: str) -> None:
+        """Show that the connection was lost or restored, in place of the progress line."""
+        self.note("\r\x1b[K" * (sys.stderr.isatty() and not _notebook()) + line)
 
     @property
     def hopeless(self) -> bool:

@@ -28,9 +28,9 @@ func TestChangedFile(t *testing.T) {
 		{"setup", setup, setup, "setup: 'echo mended'",
 			[]string{"- setup: 'true'\n+ setup: 'echo mended'\n", "the new setup applies to attempts that start from now on"}, "", ""},
 		{"stopped", stops, goal, "metric: {name: loss, goal: maximize}", nil,
-			"metric cannot change, because early_terminate has used it to compare trials", "differs from the file of changed in metric, which cannot change, because early_terminate has used it to compare trials"},
+			"metric cannot change, because early_terminate has used it to compare trials", "differs from the sweep file of changed in metric, which cannot change, because early_terminate has used it to compare trials"},
 		{"program", "", "command: [sh,", "command: [bash,", nil,
-			"command cannot change after the sweep was submitted", "differs from the file of changed in command, which changes the trials"},
+			"command cannot change after the sweep was submitted", "differs from the sweep file of changed in command, which changes the trials"},
 	} {
 		for _, command := range []string{"edit", "run", "beside"} {
 			t.Run(c.name+"/"+command, func(t *testing.T) {

@@ -148,11 +148,11 @@ func TestEditedFileResumes(t *testing.T) {
 	run = harness.Start(t, "run", g.File, "--home", home, "--slots", "1", "--grace", "1s")
 	g.AwaitAttempts(2)
 	run.Signal(os.Interrupt)
-	run.Wait().Want(t, 130).WantStderr(t, "edited was interrupted; resuming it", "the file's changes to description, retries apply")
+	run.Wait().Want(t, 130).WantStderr(t, "edited was interrupted; resuming it", "the sweep file's changes to description, retries apply")
 	g.ReleaseTrials()
 	g.ReplaceInFile("[0, 1, 2]", "[0, 1, 2, 3]")
 	other := harness.RunInProcess(t, "run", g.File, "--home", home, "--slots", "2").Want(t, 0).
-		WantStdout(t, "4 trials: 4 finished").WantStderr(t, "edited has not ended", "differs from the file of edited in parameters", "starting a new sweep, edited-2", "--reuse")
+		WantStdout(t, "4 trials: 4 finished").WantStderr(t, "edited has not ended", "differs from the sweep file of edited in parameters", "starting a new sweep, edited-2", "--reuse")
 	harness.RunInProcess(t, hinted(t, other.Err, "resume edited")...).Want(t, 0).WantStdout(t, "3 trials: 3 finished")
 }
 

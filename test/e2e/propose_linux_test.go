@@ -83,7 +83,7 @@ func TestRunOfAProgram(t *testing.T) {
 	if mine, _ := os.ReadFile("train.yaml"); string(mine) != "mine" {
 		t.Errorf("train.yaml was overwritten: %s", mine)
 	}
-	harness.RunInProcess(t, "run", "train-2.yaml", "--home", home, "--http", "off").Want(t, 0).WantStderr(t, "has all trials of this file")
+	harness.RunInProcess(t, "run", "train-2.yaml", "--home", home, "--http", "off").Want(t, 0).WantStderr(t, "has all trials of this sweep file")
 	const command = "method: grid\nmetric:\nmetrics: all\ncommand: [python3, train.py, '--lr=${lr}']\nparameters: {lr: {values: [0.1, 0.2]}}\n"
 	if err := os.WriteFile("own.yaml", []byte(command), 0o644); err != nil {
 		t.Fatal(err)

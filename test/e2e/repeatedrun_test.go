@@ -29,22 +29,22 @@ func TestRepeatedRun(t *testing.T) {
 		interrupted, failed, finished string
 		says                          string // by all that begin a new sweep
 	}{
-		{"nothing", nil, "2 3", "3", "new: 1 2 3", "s has all trials of this file and program"},
+		{"nothing", nil, "2 3", "3", "new: 1 2 3", "s has all trials of this sweep file and program"},
 		{"a comment in the file", []edit{{"s.yaml", "name: s\n", "name: s # mine\n"}}, "2 3", "3", "new: 1 2 3", ""},
 		{"the program", []edit{{"t.sh", "# 1", "# 2"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "ran another version of the program"},
 		{"its data", []edit{{"d/a", "1", "12"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "had other data in d"},
-		{"parameters", []edit{{"s.yaml", "[1, 2, 3, 4]", "[1, 5, 3, 4]"}}, "new: 1 3 5", "new: 1 3 5", "new: 1 3 5", "s.yaml differs from the file of s in parameters"},
-		{"constraints", []edit{{"s.yaml", "run_cap", "constraints: [x != 2]\nrun_cap"}}, "new: 1 3 4", "new: 1 3 4", "new: 1 3 4", "s.yaml differs from the file of s in constraints"},
-		{"exclude", []edit{{"s.yaml", "run_cap", "exclude: [{x: 1}]\nrun_cap"}}, "new: 2 3 4", "new: 2 3 4", "new: 2 3 4", "s.yaml differs from the file of s in exclude"},
-		{"include", []edit{{"s.yaml", "run_cap: 3", "include: [{x: 5}]\nrun_cap: 5"}}, "new: 1 2 3 4 5", "new: 1 2 3 4 5", "new: 1 2 3 4 5", "s.yaml differs from the file of s in include"},
+		{"parameters", []edit{{"s.yaml", "[1, 2, 3, 4]", "[1, 5, 3, 4]"}}, "new: 1 3 5", "new: 1 3 5", "new: 1 3 5", "s.yaml differs from the sweep file of s in parameters"},
+		{"constraints", []edit{{"s.yaml", "run_cap", "constraints: [x != 2]\nrun_cap"}}, "new: 1 3 4", "new: 1 3 4", "new: 1 3 4", "s.yaml differs from the sweep file of s in constraints"},
+		{"exclude", []edit{{"s.yaml", "run_cap", "exclude: [{x: 1}]\nrun_cap"}}, "new: 2 3 4", "new: 2 3 4", "new: 2 3 4", "s.yaml differs from the sweep file of s in exclude"},
+		{"include", []edit{{"s.yaml", "run_cap: 3", "include: [{x: 5}]\nrun_cap: 5"}}, "new: 1 2 3 4 5", "new: 1 2 3 4 5", "new: 1 2 3 4 5", "s.yaml differs from the sweep file of s in include"},
 		{"a higher run_cap", []edit{{"s.yaml", "run_cap: 3", "run_cap: 4"}}, "2 3 4", "3 4", "4", ""},
 		{"a higher repeat", []edit{{"s.yaml", "repeat: 1", "repeat: 2"}, {"s.yaml", "run_cap: 3", "run_cap: 8"}}, "1 2 2 3 3 4 4", "1 2 3 3 4 4", "1 2 3 4 4", ""},
 		{"metric", []edit{{"s.yaml", "{name: loss}", "{name: loss, goal: maximize}"}}, "2 3", "3", "", ""},
 		{"a setting", []edit{{"s.yaml", "run_cap", "timeout: 100\nrun_cap"}}, "2 3", "3", "", ""},
-		{"method", []edit{{"s.yaml", "grid", "random"}}, "new: 3 3 4", "new: 3 3 4", "new: 3 3 4", "s.yaml differs from the file of s in method"},
-		{"command", []edit{{"s.yaml", "program: t.sh", "command: [sh, t.sh, \"${args}\"]"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "s.yaml differs from the file of s in program, command"},
-		{"seed", []edit{{"s.yaml", "run_cap", "seed: 7\nrun_cap"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "s.yaml differs from the file of s in seed"},
-		{"env", []edit{{"s.yaml", "run_cap", "env: {A: b}\nrun_cap"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "s.yaml differs from the file of s in env"},
+		{"method", []edit{{"s.yaml", "grid", "random"}}, "new: 3 3 4", "new: 3 3 4", "new: 3 3 4", "s.yaml differs from the sweep file of s in method"},
+		{"command", []edit{{"s.yaml", "program: t.sh", "command: [sh, t.sh, \"${args}\"]"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "s.yaml differs from the sweep file of s in program, command"},
+		{"seed", []edit{{"s.yaml", "run_cap", "seed: 7\nrun_cap"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "s.yaml differs from the sweep file of s in seed"},
+		{"env", []edit{{"s.yaml", "run_cap", "env: {A: b}\nrun_cap"}}, "new: 1 2 3", "new: 1 2 3", "new: 1 2 3", "s.yaml differs from the sweep file of s in env"},
 	} {
 		for state, want := range map[string]string{"interrupted": row.interrupted, "failed": row.failed, "finished": row.finished} {
 			t.Run(row.change+"/"+state, func(t *testing.T) {
@@ -125,10 +125,10 @@ func TestRepeatedRunInAnotherDirectory(t *testing.T) {
 	cats, dogs := t.TempDir(), t.TempDir()
 	run(cats)
 	run(dogs, fmt.Sprintf("starting a new sweep, sweep-2, because the name sweep belongs to a sweep in %s", cats))
-	run(dogs, "sweep-2 has all trials of this file", "starting a new sweep, sweep-3")
-	run(cats, "sweep has all trials of this file", "starting a new sweep, sweep-4")
+	run(dogs, "sweep-2 has all trials of this sweep file", "starting a new sweep, sweep-3")
+	run(cats, "sweep has all trials of this sweep file", "starting a new sweep, sweep-4")
 	harness.RunInProcess(t, "rm", "sweep-2", "--yes", "--home", home).Want(t, 0)
-	run(dogs, "sweep-3 has all trials of this file", "starting a new sweep, sweep-2")
+	run(dogs, "sweep-3 has all trials of this sweep file", "starting a new sweep, sweep-2")
 }
 
 // If a script is fixed after submission, the fixed version runs.
