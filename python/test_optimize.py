@@ -26,7 +26,7 @@ import swath
 import tqdm
 from cloudpickle import cloudpickle
 from optuna.trial import TrialState
-from swath import _caller, _mirror, _optuna, _program, _record
+from swath import _caller, _mirror, _objective, _optuna, _program, _record
 
 optuna.logging.set_verbosity(optuna.logging.ERROR)
 warnings.simplefilter("ignore", optuna.exceptions.ExperimentalWarning)
@@ -226,7 +226,9 @@ class Optimize(InDirectory):
         self.assertEqual(["FAIL"] * 12 + ["COMPLETE"], states(study))
 
     def test_a_lost_coordinator_does_not_hide_the_exception(self) -> None:
-        lost = unittest.mock.patch.object(_mirror.Mirror, "sync", side_effect=swath.Error("cannot reach it"))
+        lost = unittest.mock.patch.object(
+            _mirror.Mirror, "fetch_ended_trials", side_effect=swath.Error("cannot reach it")
+        )
         with lost, self.assertRaises(ZeroDivisionError):
             swath.optimize(optuna.create_study(), lambda trial: 1 / 0, 1)
 
@@ -277,7 +279,7 @@ class Optimize(InDirectory):
             self.assertIsNone(load().optimize(objective, 1))
         self.assertEqual("optuna.study.study", optuna.Study.optimize.__module__)
         third = swath.optimize(load(), objective, 1)
-        earlier = json.JSONDecoder().raw_decode("".join(third._ask("status", "--source")))[0]["warm_start"]
+        earlier = json.JSONDecoder().raw_decode("".join(third._run_command("status", "--source")))[0]["warm_start"]
         values = [row["value"] for name in earlier for row in swath.results(name, sort="index")]
         self.assertEqual([trial.value for trial in load().trials[:3]], values)
 
@@ -400,11 +402,12 @@ class Caller(InDirectory):
         self.assertEqual(first, draw())
 
     def test_concurrent_programs_do_not_share_arguments(self) -> None:
-        folder = Path("function").absolute()
-        self.assertEqual(folder, _caller.directory(folder, []))
-        other = "import pathlib, swath._caller as c; print(c.directory(pathlib.Path('function').absolute(), []))"
+        directory = Path("function").absolute()
+        self.assertEqual(directory, _caller.directory_for_argv(directory, []))
+        other = "import pathlib, swath._caller as c\n"
+        other += "print(c.directory_for_argv(pathlib.Path('function').absolute(), []))"
         chosen = subprocess.check_output([sys.executable, "-c", other, "--epochs=7"], text=True)
-        self.assertNotEqual(str(folder), chosen.strip())
+        self.assertNotEqual(str(directory), chosen.strip())
 
     def test_shared_state_of_an_imported_objective(self) -> None:
         Path("training.py").write_text(
@@ -425,6 +428,11 @@ class Caller(InDirectory):
 
 
 class Versions(unittest.TestCase):
+    def test_names_that_stored_objectives_use(self) -> None:
+        fields = ["func", "directions", "catch", "constraints", "constrained", "pruner", "always_prunes", "gates"]
+        self.assertEqual([*fields, "plan"], list(_objective.Objective.__annotations__))
+        self.assertIsInstance(_objective.current_study(), optuna.Study)
+
     def test_old_optuna_is_refused(self) -> None:
         with unittest.mock.patch.object(optuna, "__version__", "2.10.1"), self.assertRaisesRegex(swath.Error, "3.1 or"):
             swath.optimize(optuna.create_study(), parabola, 1)
@@ -468,7 +476,7 @@ class Coordinator(InDirectory):
     def test_workers_fill_the_study(self):
         def start(*args):
             with open(f"{args[0]}.log", "w") as log:
-                process = subprocess.Popen([_program.find(), *args, f"--home={args[0]}"], stdout=log, stderr=log)
+                process = subprocess.Popen([_program.find_binary(), *args, f"--home={args[0]}"], stdout=log, stderr=log)
             self.addCleanup(process.wait)
             self.addCleanup(process.terminate)
             return process
@@ -514,8 +522,10 @@ class WithoutStudy(InDirectory):
         self.assertEqual({**attrs, "model": "Ellipsis"}, swath.run(objective, n_trials=1).best.user_attrs)
 
     def test_data_keeps_its_types(self):
-        data = [(1, {2}), {1: Path("a"), _record.TAG: "x"}, numpy.array([1.5], "float32"), math.inf]
-        self.assertEqual(repr(data), repr(_record.decode(json.loads(json.dumps(_record.encode(data))))))
+        data = [(1, {2}), {1: Path("a"), _record.TYPE_TAG: "x"}, numpy.array([1.5], "float32"), math.inf]
+        self.assertEqual(
+            repr(data), repr(_record.from_tagged_json(json.loads(json.dumps(_record.to_tagged_json(data)))))
+        )
 
     def test_only_a_learning_curve_reaches_the_pruner(self):
         settings = {"declared": [], "prunes": False, "goals": ["minimize"]}

@@ -72,7 +72,7 @@ class Servers(unittest.TestCase):
         (self.project / "scale").write_text("10")
         # The home is below the working directory, as for a notebook in the user's home directory.
         own = {"ROOT": str(self.root), "SWATH_HOME": str(self.project / ".swath"), "SWATH_HTTP": "off"}
-        self.env = _program.environment() | own
+        self.env = _program.environ_with_active_python() | own
 
     def start(self, *args: str, cwd: Path | None = None) -> subprocess.Popen[str]:
         process = subprocess.Popen(
@@ -89,14 +89,14 @@ class Servers(unittest.TestCase):
 
     def up(self, *flags: str) -> None:
         """Start a coordinator, and a worker that has old data in place of the project."""
-        coordinator = self.start(_program.find(), "coordinator", "--listen=127.0.0.1:0", "--json", *flags)
+        coordinator = self.start(_program.find_binary(), "coordinator", "--listen=127.0.0.1:0", "--json", *flags)
         self.coordinator = coordinator
         assert coordinator.stdout
         address = json.loads(coordinator.stdout.readline())["address"]
         hide = 'mount -t tmpfs none project && echo 7 > project/scale && exec "$@"'
-        worker = [_program.find(), "worker", "--home=worker", "--slots=2", f"--coordinator={address}"]
+        worker = [_program.find_binary(), "worker", "--home=worker", "--slots=2", f"--coordinator={address}"]
         self.start("unshare", "-rm", "sh", "-c", hide, "sh", *worker, cwd=self.root)
-        until(lambda: "slots" in self.finish(_program.find(), "workers", "--json", *flags))
+        until(lambda: "slots" in self.finish(_program.find_binary(), "workers", "--json", *flags))
 
     def log_in(self) -> None:
         """Start the coordinator in another account's home, and reach it through a stand-in for ssh."""
@@ -104,7 +104,7 @@ class Servers(unittest.TestCase):
         (self.root / "ssh").write_text(SSH)
         (self.root / "ssh").chmod(0o755)
         self.env["PATH"] = f"{self.root}:{self.env['PATH']}"
-        self.finish(_program.find(), "login", "ssh://server")
+        self.finish(_program.find_binary(), "login", "ssh://server")
 
     def interrupt(self, script: str) -> str:
         process = self.start(sys.executable, "-c", PRELUDE + script)
@@ -126,7 +126,7 @@ class Servers(unittest.TestCase):
 
     def test_study_with_only_workers_of_its_home(self) -> None:
         for command in (["coordinator", "--listen=127.0.0.1:0"], ["worker", "--slots=2"]):
-            ready = self.start(_program.find(), *command).stdout
+            ready = self.start(_program.find_binary(), *command).stdout
             assert ready
             ready.readline()
         finished = "sum(t.state.is_finished() for t in trial.study.trials)"
@@ -162,7 +162,7 @@ class Servers(unittest.TestCase):
     def test_resume_sends_the_function(self) -> None:
         self.interrupt(FUNCTION)
         self.up()
-        self.finish(_program.find(), "resume", "train")
+        self.finish(_program.find_binary(), "resume", "train")
         self.assertEqual(self.complete('print(swath.sweep("train").wait().best["value"])'), 10)
 
     def test_files_of_setup(self) -> None:
@@ -190,10 +190,10 @@ class Servers(unittest.TestCase):
     def test_worker_flags(self) -> None:
         self.up()
         (self.project / "s.yaml").write_text(SWEEP)
-        self.finish(_program.find(), "run", "s.yaml", "--slots=1", "--grace=1s")
+        self.finish(_program.find_binary(), "run", "s.yaml", "--slots=1", "--grace=1s")
         self.assertRegex(self.notes, "--slots 1 has no effect.*\n.*max_concurrent_trials.*\n.*--grace has no effect")
         self.env |= {"SWATH_SLOTS": "1", "SWATH_GRACE": "1s"}
-        self.finish(_program.find(), "run", "s.yaml")
+        self.finish(_program.find_binary(), "run", "s.yaml")
         self.assertNotIn("no effect", self.notes)
 
     def test_stored_study_moves(self) -> None:
@@ -209,12 +209,12 @@ class Servers(unittest.TestCase):
 
     def test_ssh_names_a_finished_local_sweep(self) -> None:
         (self.project / "s.yaml").write_text(SWEEP)
-        self.finish(_program.find(), "run", "s.yaml")
+        self.finish(_program.find_binary(), "run", "s.yaml")
         self.log_in()
         for flags in (["--name=s"], []):
-            self.finish(_program.find(), "run", "s.yaml", *flags)
+            self.finish(_program.find_binary(), "run", "s.yaml", *flags)
             (command,) = re.findall("s already ran on this machine.*`swath (.*)`", self.notes)
-            self.assertIn("loss", self.finish(_program.find(), *shlex.split(command)))
+            self.assertIn("loss", self.finish(_program.find_binary(), *shlex.split(command)))
 
     def test_ssh_study(self) -> None:
         self.log_in()

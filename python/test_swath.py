@@ -5,6 +5,7 @@ The sweep is a real one, whose trainer imports the module.
 
 import ast
 import contextlib
+import hashlib
 import importlib.util
 import io
 import json
@@ -12,6 +13,7 @@ import linecache
 import math
 import os
 import pickle
+import pkgutil
 import random
 import re
 import shutil
@@ -70,18 +72,18 @@ class Sweep(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.folder = tempfile.TemporaryDirectory()
-        folder = Path(cls.folder.name)
-        (folder / "train.py").write_text(TRAINER)
-        cls.home = str(folder / "home")
-        # The environment may not be activated, so the program is taken from the interpreter's folder.
+        cls.directory = tempfile.TemporaryDirectory()
+        directory = Path(cls.directory.name)
+        (directory / "train.py").write_text(TRAINER)
+        cls.home = str(directory / "home")
+        # The environment may not be activated, so the program is taken from the interpreter's directory.
         program = Path(sys.executable).parent / "swath"
         env = {**os.environ, "PATH": f"{program.parent}{os.pathsep}{os.environ['PATH']}"}
         for name in "from-python", "again":
-            (folder / "sweep.yaml").write_text(SWEEP.replace("from-python", name))
+            (directory / "sweep.yaml").write_text(SWEEP.replace("from-python", name))
             done = subprocess.run(
                 [program, "run", "sweep.yaml", "--home", cls.home, "--slots", "2"],
-                cwd=folder,
+                cwd=directory,
                 env=env,
                 capture_output=True,
                 text=True,
@@ -91,7 +93,7 @@ class Sweep(unittest.TestCase):
 
     @classmethod
     def tearDownClass(cls):
-        cls.folder.cleanup()
+        cls.directory.cleanup()
 
     def test_results(self):
         rows = swath.results("from-python", home=self.home)
@@ -121,7 +123,7 @@ class Sweep(unittest.TestCase):
         want = [("from-python", 0.5), ("again", 0.5), ("from-python", 1), ("again", 1)]
         self.assertEqual(want, [(row["sweep"], row["lr"]) for row in rows])
 
-    def test_series_of_a_trial_that_went_on_from_its_checkpoint(self):
+    def test_series_of_a_trial_that_resumed_from_its_checkpoint(self):
         points = swath.series("from-python", "loss", trial=0, home=self.home)
         self.assertEqual([(1, 1.5), (2, 0.75), (3, 0.5)], [(p["step"], p["value"]) for p in points])
 
@@ -164,11 +166,11 @@ class InDirectory(unittest.TestCase):
     """Runs each test in a temporary directory."""
 
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
+        directory = tempfile.TemporaryDirectory()
+        self.addCleanup(directory.cleanup)
         self.addCleanup(os.chdir, os.getcwd())
-        os.chdir(folder.name)
-        self.home = str(Path(folder.name) / "home")
+        os.chdir(directory.name)
+        self.home = str(Path(directory.name) / "home")
 
 
 class Run(InDirectory):
@@ -230,7 +232,7 @@ class Run(InDirectory):
             s = swath.run(train, {"lr": [1, 2]}, home=self.home)
             self.assertEqual(best, s.best and s.best.params, value)
 
-    def test_packages_of_another_folder(self):
+    def test_packages_of_another_directory(self):
         package = Path("site-packages", "costly.py").absolute()
         package.parent.mkdir()
         package.write_text("def cost(lr):\n    return lr * 2\n")
@@ -249,11 +251,11 @@ class Run(InDirectory):
     def test_coordinator(self):
         program = Path(sys.executable).parent / "swath"
         place = {"coordinator": ""}
-        for verb, flags in {
+        for subcommand, flags in {
             "coordinator": ["--listen", "127.0.0.1:0", "--http", "off"],
             "worker": ["--slots", "2"],
         }.items():
-            command = [program, verb, *flags, "--home", f"{self.home}/{verb}"]
+            command = [program, subcommand, *flags, "--home", f"{self.home}/{subcommand}"]
             command += ["--coordinator", place["coordinator"]] if place["coordinator"] else []
             server = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
             self.addCleanup(server.communicate)
@@ -357,6 +359,19 @@ class Run(InDirectory):
 class Saved(unittest.TestCase):
     """Functions as they are saved for trials."""
 
+    def test_names_that_stored_functions_use(self) -> None:
+        called = ["_trial:run", "_travel:equip", "_caller", "_choices"]  # by trial.py and by the binary
+        pickled = ["_state:register_all", "_state:load_matrix", "_optuna:_empty_trial", "_optuna:Study"]
+        pickled += ["_optuna:Storage", "_stopping:Stop", "_sweep:Sweep", "_sweep:Trial", "_trainer:Params"]
+        for name in called + pickled:
+            with self.subTest(name):
+                self.assertIsNotNone(pkgutil.resolve_name(f"swath.{name}"))
+        self.assertEqual(["name", "_id", "_place", "_choices", "_shown"], list(vars(swath.Sweep("", "", {}))))
+
+    def test_the_trial_script_is_the_released_one(self) -> None:
+        digest = hashlib.sha256(_function.TRIAL_SCRIPT.encode()).hexdigest()[:16]
+        self.assertEqual("611bc2d371a67081", digest, "with another text, interrupted sweeps are not resumed")
+
     def test_old_cloudpickle(self):
         code = "import cloudpickle; del cloudpickle.cloudpickle.Pickler; import swath._function"
         done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=False)
@@ -368,14 +383,14 @@ class Saved(unittest.TestCase):
         class Model:
             pass
 
-        cloudpickle.dumps(Model())  # Python notes the slots of the class
+        cloudpickle.dumps(Model())  # Python caches the slots of the class
         before = cloudpickle.dumps(Model)
         with tempfile.TemporaryDirectory() as home:
             places = {_function.save(lambda lr: Model(), {"name": "f"}, {}, Path(home), False) for _ in range(2)}
             program = ast.parse((places.copy().pop() / "trial.py").read_text())
         self.assertEqual(1, len(places), "the same function has two names")
         kinds = [type(node) for node in program.body]
-        self.assertEqual([ast.Try, ast.Try, ast.Expr], kinds, "warm starts do only the imports before other code")
+        self.assertEqual([ast.Try, ast.Try, ast.Expr], kinds, "workers preload only the imports before other code")
         self.assertEqual(before, cloudpickle.dumps(Model), "other programs know the class by another id")
 
 
@@ -669,16 +684,16 @@ class Objectives(InDirectory):
         home = Path(self.home)
         how = {"name": "objective", "metric": "value", "takes": "trial", "python": sys.version_info[:2]}
         how["cwd"] = os.getcwd()
-        saved = _function.pickled(objective, None, False)
-        folder = home / "functions" / saved.digest(how)
-        folder.mkdir(parents=True)
-        saved.write(folder)
-        (folder / "how.json").write_text(json.dumps({**how, "path": sys.path, "sources": {}}))
-        (folder / "trial.py").write_text(
-            _function.PROGRAM.format(name="objective", imports="import sys", newest="_choices")
+        saved = _function.pickle_function(objective, None, False)
+        directory = home / "functions" / saved.digest(how)
+        directory.mkdir(parents=True)
+        saved.write_pickle_and_arrays(directory)
+        (directory / "how.json").write_text(json.dumps({**how, "path": sys.path, "sources": {}}))
+        (directory / "trial.py").write_text(
+            _function.TRIAL_SCRIPT.format(name="objective", imports="import sys", newest="_choices")
         )
         released = {"method": "bayes", "run_cap": 1, "metric": {"name": "value"}}
-        released |= _function.keys("objective", folder, False) | {
+        released |= _function.sweep_file_keys("objective", directory, False) | {
             "parameters": {"size": {"values": ["None", "(1, 2)"]}}
         }
         swath.run(released, home=self.home)
@@ -853,20 +868,20 @@ class Notebook(InDirectory):
         Path("old/swath/__init__.py").touch()
         Path("old/swath/_trial.py").write_text("def run(program):\n    print('old')\n")
         how = {"name": "f", "metric": "value", "takes": [], "python": sys.version_info[:2], "cwd": "."}
-        folder = _function.save(lambda: print("new"), how, {}, Path(self.home), True)
-        _travel.equip(folder, [])
+        directory = _function.save(lambda: print("new"), how, {}, Path(self.home), True)
+        _travel.equip(directory, [])
         env = {**os.environ, "PYTHONPATH": "old"}
-        done = subprocess.run([sys.executable, folder / "trial.py"], env=env, capture_output=True, text=True)
+        done = subprocess.run([sys.executable, directory / "trial.py"], env=env, capture_output=True, text=True)
         self.assertEqual("new\n", done.stdout, done.stderr)
 
     def test_large_collections_bypass_the_slow_pickler(self):
         def saved(words):
-            return _function.pickled(lambda: words, {}, False)
+            return _function.pickle_function(lambda: words, {}, False)
 
         shared, distinct = saved(["ab"] * 5000), saved(["".join("ab") for _ in range(5000)])
-        self.assertLess(len(shared.text), 5000)
+        self.assertLess(len(shared.data), 5000)
         self.assertEqual(shared.digest({}), distinct.digest({}))
-        self.assertEqual(["ab"] * 5000, pickle.loads(shared.text, buffers=shared.arrays)[0]())
+        self.assertEqual(["ab"] * 5000, pickle.loads(shared.data, buffers=shared.arrays)[0]())
 
 
 class Inputs(InDirectory):
@@ -974,12 +989,12 @@ class ByHand(unittest.TestCase):
 
     def test_path(self):
         self.assertEqual(Path("model.pt"), swath.path("model.pt"))
-        with tempfile.TemporaryDirectory() as folder:
-            env = {"SWATH_CHECKPOINT_DIR": folder, "SWATH_REPORT": f"{folder}/.report"}
+        with tempfile.TemporaryDirectory() as directory:
+            env = {"SWATH_CHECKPOINT_DIR": directory, "SWATH_REPORT": f"{directory}/.report"}
             with unittest.mock.patch.dict(os.environ, env):
                 own = swath.path("a/model.pt")
                 own.write_text("1")
-                self.assertIn(Path(folder), own.parents)
+                self.assertIn(Path(directory), own.parents)
                 self.assertIsNone(swath.latest_checkpoint(), "a file that is no checkpoint yet")
                 swath.checkpoint(own)
                 own.write_text("2")
@@ -1024,7 +1039,7 @@ class Build(unittest.TestCase):
             "darwin arm64": {"swath": b"darwin arm64", "swath-linux-amd64": b"linux amd64"},
             "windows amd64": {"swath.exe": b"windows amd64", "swath-linux-amd64": b"linux amd64"},
         }.items():
-            with tempfile.TemporaryDirectory() as directory, unittest.mock.patch.object(build_swath, "_go", go):
+            with tempfile.TemporaryDirectory() as directory, unittest.mock.patch.object(build_swath, "_run_go", go):
                 file = Path(directory, build_swath.build_wheel(directory))
                 with zipfile.ZipFile(file) as wheel:
                     executables = [entry for entry in wheel.infolist() if entry.external_attr >> 16 & 0o111]

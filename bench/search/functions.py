@@ -49,8 +49,8 @@ def work(file: str, seed: int) -> None:
 
 def with_optuna(seed: int) -> float:
     """Return the best value that Optuna finds."""
-    with tempfile.TemporaryDirectory() as folder:
-        file = os.path.join(folder, "journal")
+    with tempfile.TemporaryDirectory() as directory:
+        file = os.path.join(directory, "journal")
         study = optuna.create_study(study_name="s", storage=optuna.storages.JournalStorage(JournalFileBackend(file)))
         workers = [multiprocessing.Process(target=work, args=(file, 2 * seed + i)) for i in range(2)]
         for worker in workers:

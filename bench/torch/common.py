@@ -1,4 +1,4 @@
-"""What the PyTorch programs of this folder share: command line, clock, result.
+"""What the PyTorch programs of this directory share: command line, clock, result.
 
 The result has the form of `swath bench train --json`, with PyTorch's version and its
 matrix library in place of the kernel set, so that compare.py can read both.

@@ -58,7 +58,7 @@ AVX2 = {
 # own, they must not spin; where MKL does, with OpenMP's, a short spin may be the better.
 WAIT_POLICIES = {"passive": {"OMP_WAIT_POLICY": "PASSIVE"}, "OpenMP's default": {}}
 
-# An OpenBLAS that is older than the processor may not know it, and then takes the kernels of
+# An OpenBLAS that is older than the CPU may not know it, and then takes the kernels of
 # the oldest one it knows, which are several times slower than those it has for its like.
 CORE_TYPES = {"OpenBLAS's own kernels": {}, "SkylakeX": {"OPENBLAS_CORETYPE": "SkylakeX"}, "Haswell": {"OPENBLAS_CORETYPE": "Haswell"}}
 
@@ -87,9 +87,9 @@ def run(command, environment):
     return json.loads(done.stdout)
 
 
-def build(folder):
+def build(directory):
     """Builds swath, as a user would."""
-    program = pathlib.Path(folder) / "swath"
+    program = pathlib.Path(directory) / "swath"
     if subprocess.run(["go", "build", "-o", program, "."], cwd=ROOT, check=False).returncode != 0:
         sys.exit("building swath failed; or name a built one with --swath")
     return program
@@ -129,7 +129,7 @@ def tune(command, environment):
 
 
 def has_avx512():
-    """Whether the processor has AVX-512; False where that is not known."""
+    """Whether the CPU has AVX-512; False where that is not known."""
     try:
         return "avx512dq" in pathlib.Path("/proc/cpuinfo").read_text()
     except OSError:
@@ -238,8 +238,8 @@ def main():
 
     shapes = [("", args.model, [], STEPS[args.model])] if args.model else SHAPES
     tuned: dict[str, list[dict[str, str]]] = {}
-    with tempfile.TemporaryDirectory() as folder:
-        swath = pathlib.Path(args.swath).resolve() if args.swath else build(folder)
+    with tempfile.TemporaryDirectory() as directory:
+        swath = pathlib.Path(args.swath).resolve() if args.swath else build(directory)
         for i, (title, model, params, steps) in enumerate(shapes):
             shape = argparse.Namespace(**{**vars(args), "model": model, "param": params + args.param, "steps": args.steps or steps})
             results = compare(shape, swath, tuned)

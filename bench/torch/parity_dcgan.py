@@ -83,12 +83,12 @@ def make(kind, path, changed):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("folder", help="where to write")
-    folder = parser.parse_args().folder
-    make("dcgan", f"{folder}/dcgan.golden.gz", {})
-    make("dcgan", f"{folder}/dcgan-wide.golden.gz", WIDE)
-    make("adain", f"{folder}/adain.golden.gz", {})
-    make("style", f"{folder}/style.golden.gz", {})
+    parser.add_argument("directory", help="where to write")
+    directory = parser.parse_args().directory
+    make("dcgan", f"{directory}/dcgan.golden.gz", {})
+    make("dcgan", f"{directory}/dcgan-wide.golden.gz", WIDE)
+    make("adain", f"{directory}/adain.golden.gz", {})
+    make("style", f"{directory}/style.golden.gz", {})
 
 
 if __name__ == "__main__":

@@ -13,15 +13,34 @@ from pathlib import Path
 from typing import Any, Union
 
 from . import _caller, _choices
-from ._program import Error, answer
-from ._space import space
+from ._events import SweepStatus
+from ._manifest import FunctionManifest, ObjectiveSettings
+from ._program import Error, run_binary
+from ._space import to_spec_parameters
 from ._warnings import warn
 
 Source = Union[str, "os.PathLike[str]", Mapping[str, Any], Callable[..., Any]]
 
-ALIASES = {"n_trials": "trials", "direction": "goal", "directions": "goal", "study_name": "name", "n_jobs": "slots"}
-OWN = ("trials", "goal", "slots", "metric", "method", "name", "repeat", "seed", "resources", "early_terminate")
-INSTEAD = {
+OPTUNA_ALIASES = {
+    "n_trials": "trials",
+    "direction": "goal",
+    "directions": "goal",
+    "study_name": "name",
+    "n_jobs": "slots",
+}
+NAMED_ARGUMENTS = (
+    "trials",
+    "goal",
+    "slots",
+    "metric",
+    "method",
+    "name",
+    "repeat",
+    "seed",
+    "resources",
+    "early_terminate",
+)
+UNSUPPORTED_ARGUMENT_HINTS = {
     "sampler": 'pass method, such as method="tpe"',
     "pruner": 'pass early_terminate, such as early_terminate={"type": "median"}',
     "storage": "swath stores every sweep in its home directory",
@@ -29,7 +48,7 @@ INSTEAD = {
     "catch": "a failed trial does not end the sweep",
     "callbacks": "swath.submit returns immediately, and the sweep's results are available while it runs",
 }
-WORDS = [  # how the command line speaks of what is an argument here
+CALL_TERMS = [  # the command line's terms, and their equivalents in a call
     (r"`?run_cap: (\d+)`?", r"trials=\1"),
     (r"\brun_cap\b", "trials"),
     (r"`seed`", "seed="),
@@ -45,49 +64,62 @@ class Call:
     """A call of `run` or `submit`: `spec` is its sweep file, unless `file` names one."""
 
     def __init__(
-        self, verb: str, what: Source, parameters: Mapping[str, Any] | None, keys: dict[str, Any], home: str
+        self, command: str, source: Source, parameters: Mapping[str, Any] | None, keys: dict[str, Any], home: str
     ) -> None:
         """Check the arguments, and save a function. `keys` has only the arguments that were passed."""
-        self._verb, self._what = verb, what
+        self._command, self._source = command, source
         self._home = Path(home or os.environ.get("SWATH_HOME") or Path.home() / ".swath").absolute()
         self.file, self.is_objective = "-", False
         self.spec: dict[str, Any] = {}
-        self.choices: _choices.Table = {}
-        self.folder: str | None = None  # of a function that is copied to workers
-        self.saved: Path | None = None  # the directory of any function
-        self._settings: dict[str, Any] = {}
+        self.choices: _choices.ChoiceTable = {}
+        self.upload_dir: str | None = None  # function_dir, if the function is copied to workers
+        self.function_dir: Path | None = None
+        self._settings: _caller.ProcessSettings = {}
         self._muted = ["duplicate-key"]  # kinds of warnings; swath appends the key metric when it infers the goal
-        keys = _without_aliases(keys)
+        keys = _resolve_optuna_aliases(keys)
         self.slots = max(keys.pop("slots", 0), 0)  # Optuna's n_jobs=-1 is swath's default
-        if not isinstance(what, Mapping) and not callable(what) and parameters is None:
+        if not isinstance(source, Mapping) and not callable(source) and parameters is None:
             if keys:
-                raise TypeError(f"the sweep file {what} defines the sweep, so you cannot pass {', '.join(keys)}")
-            self.file = os.fspath(what)
+                raise TypeError(f"the sweep file {source} defines the sweep, so you cannot pass {', '.join(keys)}")
+            self.file = os.fspath(source)
             return
-        keys = _without_unknown(keys)
-        self._implicit_grid = "method" not in keys and not isinstance(what, Mapping)
+        keys = _drop_unknown_arguments(keys)
+        self._implicit_grid = "method" not in keys and not isinstance(source, Mapping)
         trials, goal = keys.pop("trials", None), keys.pop("goal", None)
-        cap = {"run_cap": _choices.scalar(trials)} if trials else {}
-        if isinstance(what, Mapping):
-            given = {"parameters": {**what.get("parameters", {}), **space(parameters)}} if parameters else {}
-            self.spec = {"name": "sweep", **what, **given, **cap, **keys}
+        cap = {"run_cap": _choices.unwrap_numpy(trials)} if trials else {}
+        if isinstance(source, Mapping):
+            given = (
+                {"parameters": {**source.get("parameters", {}), **to_spec_parameters(parameters)}} if parameters else {}
+            )
+            self.spec = {"name": "sweep", **source, **given, **cap, **keys}
             if goal:
-                self.spec |= _objectives(self.spec.get("metric") or "value", goal, self.spec.get("metrics", []))
+                self.spec |= _metric_keys_of_spec(
+                    self.spec.get("metric") or "value", goal, self.spec.get("metrics", [])
+                )
                 if isinstance(goal, (list, tuple)) and len(goal) > 1:
-                    self._search_front()
+                    self._search_pareto_front()
             return
-        objectives = _objectives(keys.pop("metric", "value"), goal, keys.get("metrics", []))
-        several = "metrics" in objectives
-        self.spec = {"method": ("nsga2" if several else "bayes") if trials else "grid", **cap, **keys, **objectives}
-        if callable(what):
-            self._function(what, parameters, several)
+        objectives = _metric_keys_of_spec(keys.pop("metric", "value"), goal, keys.get("metrics", []))
+        is_multi_objective = "metrics" in objectives
+        self.spec = {
+            "method": ("nsga2" if is_multi_objective else "bayes") if trials else "grid",
+            **cap,
+            **keys,
+            **objectives,
+        }
+        if callable(source):
+            self._save_function_into_spec(source, parameters, is_multi_objective)
         else:
-            script = {"name": Path(what).stem, "program": os.fspath(what), "parameters": space(parameters or {})}
+            script = {
+                "name": Path(source).stem,
+                "program": os.fspath(source),
+                "parameters": to_spec_parameters(parameters or {}),
+            }
             self.spec = script | self.spec
-            if several:
-                self._search_front()
+            if is_multi_objective:
+                self._search_pareto_front()
 
-    def _search_front(self) -> None:
+    def _search_pareto_front(self) -> None:
         """Make Bayesian optimization use all goals. With the key `metric`, it would optimize only the first.
 
         Early stopping and patience require that key.
@@ -95,78 +127,106 @@ class Call:
         if self.spec.get("method") == "bayes" and not (self.spec.get("early_terminate") or self.spec.get("patience")):
             del self.spec["metric"]
 
-    def _function(self, function: Callable[..., Any], parameters: Mapping[str, Any] | None, several: bool) -> None:
+    def _save_function_into_spec(
+        self, function: Callable[..., Any], parameters: Mapping[str, Any] | None, is_multi_objective: bool
+    ) -> None:
         from . import _function, _optuna, _probe, _released, _state, _travel  # training scripts need none of them
 
-        spec, travels, name = self.spec, self._verb == "submit", _function.name_of(function)
-        self.is_objective = _optuna.is_objective(function, parameters is not None)
+        spec, for_upload, name = self.spec, self._command == "submit", _function.name_of(function)
+        self.is_objective = _optuna.takes_optuna_trial(function, parameters is not None)
         if parameters is None and not self.is_objective:
             raise TypeError(
                 f"{name} has no search space\nhint: pass parameters, such as {{'lr': (0.001, 0.1)}}, "
                 "or bind all arguments except the Optuna trial with functools.partial"
             )
-        declared = space(parameters or {}, self.choices)
+        declared = to_spec_parameters(parameters or {}, self.choices)
         metric = spec["metric"]
-        goals = [m for m in spec["metrics"] if isinstance(m, Mapping) and "goal" in m] if several else [metric]
-        how: dict[str, Any] = {
+        goals = (
+            [m for m in spec["metrics"] if isinstance(m, Mapping) and "goal" in m] if is_multi_objective else [metric]
+        )
+        manifest: FunctionManifest = {
             "name": name,
             "metric": metric["name"],
-            "takes": "trial" if self.is_objective else _function.takes(function, list(declared)),
+            "takes": "trial" if self.is_objective else _function.accepted_parameters(function, list(declared)),
             "python": sys.version_info[:2],
             "cwd": os.getcwd(),
             "metrics": [goal["name"] for goal in goals],
         }
-        if spec.get("repeat", 1) > 1 and (names := _state.generators(function)):
+        if spec.get("repeat", 1) > 1 and (names := _state.random_generator_names(function)):
             warn(
                 f"every trial gets the random generator {names[0]} in the same state, so repeats may be identical\n"
                 "hint: create it inside the function, with the seed swath.params().seed"
             )
-        old = _released.find(how, lambda h: _function.pickled(function, None, travels).digest(h), self._home)
-        kept = old and not travels and _released.unfinished(old, spec.get("run_cap"), self._home)
-        if old and kept:
-            read = kept["parameters"] if self.is_objective else {}
+        released_dir = _released.find_function_dir(
+            manifest, lambda hashed: _function.pickle_function(function, None, for_upload).digest(hashed), self._home
+        )
+        stored_keys = (
+            released_dir
+            and not for_upload
+            and _released.spec_keys_of_unfinished_sweep(released_dir, spec.get("run_cap"), self._home)
+        )
+        if released_dir and stored_keys:
+            stored_parameters = stored_keys["parameters"] if self.is_objective else {}
             self.spec = (
-                _function.keys(name, old, travels) | (kept if read else {}) | {"parameters": read | declared} | spec
+                _function.sweep_file_keys(name, released_dir, for_upload)
+                | (stored_keys if stored_parameters else {})
+                | {"parameters": stored_parameters | declared}
+                | spec
             )
             self.choices = {}
             return
-        closed = self.is_objective and _probe.needs_all(spec)
-        named = _probe.names(spec, declared) if self.is_objective and not closed else []
-        if closed:
-            has_rule, settings = "early_terminate" in spec, self._objective(declared, goals)
+        needs_full_space = self.is_objective and _probe.key_needing_full_space(spec)
+        undeclared = (
+            _probe.undeclared_parameter_names(spec, declared) if self.is_objective and not needs_full_space else []
+        )
+        if needs_full_space:
+            has_rule, settings = "early_terminate" in spec, self._configure_define_by_run(declared, goals)
             del spec["define_by_run"]
-            probing = how | {"objective": settings | {"repetitions": 1}}
-            program = _function.save(function, probing, self.choices, self._home, travels) / "trial.py"
-            if not _probe.declare_all(spec, declared, program) and not has_rule:
+            probing = manifest | {"objective": settings | {"repetitions": 1}}
+            program = _function.save(function, probing, self.choices, self._home, for_upload) / "trial.py"
+            if not _probe.declare_all_parameters(spec, declared, program) and not has_rule:
                 spec.pop("early_terminate", None)
             # reuse compares programs, so the saved function must not depend on the search.
-            how["objective"] = {"goals": settings["goals"]}
+            manifest["objective"] = {"goals": settings["goals"]}
         elif self.is_objective:
-            how["objective"] = self._objective(declared, goals) | ({"probed": named} if named else {})
-        folder = _function.save(function, how, self.choices, self._home, travels)
-        self.saved, self._settings = folder, _caller.settings()
-        if named:
-            _probe.declare(spec, declared, named, folder / "trial.py")
-        self.spec = _function.keys(name, folder, travels) | {"parameters": declared or None} | spec
-        if travels:
-            _travel.equip(folder, spec.get("setup") or [])
-            self.folder = str(folder)
-        if several:
-            self._search_front()
+            manifest["objective"] = self._configure_define_by_run(declared, goals)
+            if undeclared:
+                manifest["objective"]["probed"] = undeclared
+        function_dir = _function.save(function, manifest, self.choices, self._home, for_upload)
+        self.function_dir, self._settings = function_dir, _caller.capture_seeds_and_log_levels()
+        if undeclared:
+            _probe.probe_and_declare_parameters(spec, declared, undeclared, function_dir / "trial.py")
+        self.spec = _function.sweep_file_keys(name, function_dir, for_upload) | {"parameters": declared or None} | spec
+        if for_upload:
+            _travel.equip(function_dir, spec.get("setup") or [])
+            self.upload_dir = str(function_dir)
+        if is_multi_objective:
+            self._search_pareto_front()
 
-    def _objective(self, declared: Mapping[str, Any], goals: list[Mapping[str, Any]]) -> dict[str, Any]:
+    def _configure_define_by_run(
+        self, declared_parameters: Mapping[str, Any], goals: list[Mapping[str, Any]]
+    ) -> ObjectiveSettings:
         """Make the sweep define-by-run, and return what its trials must know."""
         spec = self.spec
         if "timeout" in spec:
             warn("timeout limits each trial, and not the whole sweep as in Optuna\nhint: time_limit limits the sweep")
         if spec.get("include"):
             spec["include"] = [
-                {name: (_choices.as_json if name in declared else _choices.encode)([v])[0] for name, v in point.items()}
-                for point in spec["include"]
+                {
+                    name: (
+                        _choices.encode_keeping_structure if name in declared_parameters else _choices.encode_as_labels
+                    )([v])[0]
+                    for name, v in configuration.items()
+                }
+                for configuration in spec["include"]
             ]
-        averaged = [_size(p) for p in declared.values() if p.get("role") == "average" and spec["method"] != "grid"]
-        settings = {
-            "declared": [*declared, *["seed"] * bool(spec.get("repeat"))],
+        averaged = [
+            _count_values(p)
+            for p in declared_parameters.values()
+            if p.get("role") == "average" and spec["method"] != "grid"
+        ]
+        settings: ObjectiveSettings = {
+            "declared": [*declared_parameters, *["seed"] * bool(spec.get("repeat"))],
             "goals": [goal.get("goal", "minimize") for goal in goals],
             "prunes": bool(spec.get("early_terminate")),  # else only once the objective calls should_prune
             "grid": spec["method"] == "grid",
@@ -180,30 +240,30 @@ class Call:
             spec["early_terminate"] = {"type": "median", **({"guard": True} if repeated else {})}
         return settings
 
-    def started(self, sweep: Mapping[str, Any]) -> None:
-        """Take the status of the sweep that this call has started or resumed."""
-        if self.saved:
-            _caller.keep(self.saved, sweep["name"], sweep["id"], self._settings)
+    def store_caller_settings(self, sweep: SweepStatus) -> None:
+        """Store the caller's settings for the sweep that this call has started or resumed."""
+        if self.function_dir:
+            _caller.store_sweep_settings_once(self.function_dir, sweep["name"], sweep["id"], self._settings)
 
-    def ended(self) -> None:
-        """Note that the call was not interrupted, so that the next one is another experiment."""
-        if self.saved:
-            _caller.advance()
+    def advance_random_state(self) -> None:
+        """Advance the random generators after an uninterrupted call, so that the next call gets other seeds."""
+        if self.function_dir:
+            _caller.advance_random_generators()
 
     @property
-    def flags(self) -> list[str]:
+    def message_flags(self) -> list[str]:
         """The flags that adapt messages to this call, if the user has not written a sweep file."""
         if self.file != "-":
             return []
-        if callable(self._what):
-            given = getattr(self._what, "__name__", type(self._what).__name__)
+        if callable(self._source):
+            given = getattr(self._source, "__name__", type(self._source).__name__)
         else:
-            given = "{…}" if isinstance(self._what, Mapping) else repr(os.fspath(self._what))
-        muted = [] if isinstance(self._what, Mapping) else self._muted
-        return [f"--call=swath.{self._verb}({given}, …)", *(f"--mute={kind}" for kind in muted)]
+            given = "{…}" if isinstance(self._source, Mapping) else repr(os.fspath(self._source))
+        muted = [] if isinstance(self._source, Mapping) else self._muted
+        return [f"--call=swath.{self._command}({given}, …)", *(f"--mute={kind}" for kind in muted)]
 
     @property
-    def source(self) -> str:
+    def sweep_file_json(self) -> str:
         """The sweep file."""
         for name, value in self.spec.items():
             try:
@@ -212,56 +272,64 @@ class Call:
                 raise TypeError(f"{name}: {err}") from None
         return json.dumps(self.spec, default=_choices.json_default)
 
-    def reword(self, text: str) -> str:
-        """Make a message of the command line speak of this call's arguments."""
-        if self.file != "-" or isinstance(self._what, Mapping):
-            return text
-        for pattern, replacement in WORDS[: None if callable(self._what) else -1]:
-            text = re.sub(pattern, replacement, text)
-        return text
+    def reword_for_python(self, message: str) -> str:
+        """Rewrite a message of the command line in terms of this call's arguments."""
+        if self.file != "-" or isinstance(self._source, Mapping):
+            return message
+        for pattern, replacement in CALL_TERMS[: None if callable(self._source) else -1]:
+            message = re.sub(pattern, replacement, message)
+        return message
 
-    def error(self, error: Error) -> Error:
+    def reword_error(self, error: Error) -> Error:
         """Return an error of the command line in terms of this call's arguments."""
-        from ._state import continuous_range
+        from ._state import grid_range_message
 
         if error._event.get("kind") == "grid-range" and self.file == "-" and self._implicit_grid:
-            return Error(continuous_range(error._event["parameters"]))
-        return Error(self.reword(str(error)))
+            return Error(grid_range_message(error._event["parameters"]))
+        return Error(self.reword_for_python(str(error)))
 
 
-def _size(parameter: Mapping[str, Any]) -> int:
+def _count_values(parameter: Mapping[str, Any]) -> int:
     if "values" in parameter or "min" not in parameter:
         return len(parameter.get("values", [0]))
     return int((parameter["max"] - parameter["min"]) / parameter.get("step", 1) + 1e-9) + 1
 
 
-def _without_aliases(keys: Mapping[str, Any]) -> dict[str, Any]:
+def _resolve_optuna_aliases(arguments: Mapping[str, Any]) -> dict[str, Any]:
     """Replace Optuna's names of arguments with swath's."""
     renamed: dict[str, Any] = {}
-    for key, value in keys.items():
-        name = ALIASES.get(key, key)
+    for key, value in arguments.items():
+        name = OPTUNA_ALIASES.get(key, key)
         if name in renamed:
-            raise TypeError(f"pass only one of {' and '.join(k for k in keys if ALIASES.get(k, k) == name)}")
+            raise TypeError(
+                f"pass only one of {' and '.join(k for k in arguments if OPTUNA_ALIASES.get(k, k) == name)}"
+            )
         renamed[name] = value
     return renamed
 
 
-def _without_unknown(keys: dict[str, Any]) -> dict[str, Any]:
+def _drop_unknown_arguments(arguments: dict[str, Any]) -> dict[str, Any]:
     """Warn about arguments that are not keys of a sweep file, and drop them."""
-    if set(keys) <= set(OWN):
-        return keys
-    known = [*OWN, *json.loads(answer(["schema"])[0])["properties"]]
-    for name in keys:
+    if set(arguments) <= set(NAMED_ARGUMENTS):
+        return arguments
+    known = [*NAMED_ARGUMENTS, *json.loads(run_binary(["schema"])[0])["properties"]]
+    for name in arguments:
         if name not in known:
-            near = difflib.get_close_matches(name, [*known, *ALIASES], n=1, cutoff=0.75)
-            hint = INSTEAD.get(name) or (near and f"did you mean {near[0]}?")
+            near = difflib.get_close_matches(name, [*known, *OPTUNA_ALIASES], n=1, cutoff=0.75)
+            hint = UNSUPPORTED_ARGUMENT_HINTS.get(name) or (near and f"did you mean {near[0]}?")
             warn(f"unknown argument {name} has no effect" + (f"\nhint: {hint}" if hint else ""))
-    return {name: value for name, value in keys.items() if name in known}
+    return {name: value for name, value in arguments.items() if name in known}
 
 
-def _objectives(metric: Any, goal: Any, metrics: Any) -> dict[str, Any]:
+def _metric_keys_of_spec(metric: Any, goal: Any, other_metrics: Any) -> dict[str, Any]:
     """Return the key `metric`, and for several goals also `metrics`."""
-    goals = [_goal(g) for g in goal] if isinstance(goal, (list, tuple)) else [_goal(goal)] if goal else []
+    goals = (
+        [_normalize_goal(g) for g in goal]
+        if isinstance(goal, (list, tuple))
+        else [_normalize_goal(goal)]
+        if goal
+        else []
+    )
     if len(goals) <= 1 and isinstance(metric, (str, Mapping)):
         named = {"name": metric} if isinstance(metric, str) else metric
         return {"metric": {**named, **({"goal": goals[0]} if goals else {})}}
@@ -271,10 +339,10 @@ def _objectives(metric: Any, goal: Any, metrics: Any) -> dict[str, Any]:
     listed = [{"name": name, "goal": g} for name, g in zip(names, goals)]
     if len(listed) == 1:
         return {"metric": listed[0]}
-    return {"metric": listed[0], "metrics": [*listed, *(metrics if isinstance(metrics, list) else [])]}
+    return {"metric": listed[0], "metrics": [*listed, *(other_metrics if isinstance(other_metrics, list) else [])]}
 
 
-def _goal(goal: Any) -> str:
+def _normalize_goal(goal: Any) -> str:
     """Convert a string or one of Optuna's `StudyDirection` values."""
     text = str(getattr(goal, "name", goal)).lower()
     if not text.startswith(("min", "max")):

@@ -14,61 +14,69 @@ import json
 import os
 import random
 import sys
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
-ARGUMENTS = "arguments.json"
-LATEST = "caller.json"  # the settings of the latest call, which the snapshot of its sweep preserves
-LOCAL = ".caller"  # a directory that snapshots leave out
-READ = f"{LOCAL}/arguments-read"
+ARGV_FILE = "arguments.json"
+CALLER_FILE = "caller.json"  # the settings of the latest call, which the snapshot of its sweep preserves
+LOCAL_DIR = ".caller"  # a directory that snapshots leave out
+ARGV_READ_MARKER = f"{LOCAL_DIR}/arguments-read"
 _locks: dict[Path, int] = {}  # file descriptors
 
 
-def arguments() -> list[str]:
+class ProcessSettings(TypedDict, total=False):
+    """The state of the caller's process that trials restore."""
+
+    seeds: dict[str, str]  # a digest of the random state, by library
+    levels: dict[str, int]  # by logger
+    sweep: str  # the ID of the sweep that uses these settings
+
+
+def current_argv() -> list[str]:
     """Return the caller's command line. That of a notebook belongs to its kernel, and differs in each session."""
     is_kernel = hasattr(getattr(sys.modules.get("IPython"), "get_ipython", bool)(), "kernel")
     return [str(word) for word in sys.argv[: 1 if is_kernel else None]] or [""]
 
 
-def names_arguments(names: Collection[str]) -> bool:
+def may_read_argv(names_in_code: Collection[str]) -> bool:
     """Guess from the names in a function's code whether it reads the command line, if no trial can tell."""
     readers = ("argv", "parse_args", "parse_known_args", "from_cli", "tyro", "LightningCLI")
-    return any(name.startswith(readers) for name in names)
+    return any(name.startswith(readers) for name in names_in_code)
 
 
-def directory(folder: Path, names: Collection[str]) -> Path:
-    """Return the directory for a saved function with the caller's arguments: `folder`, unless it needs its own."""
-    mine = arguments()[1:]
-    own = folder.with_name(_digest([folder.name, mine]))
-    if own.exists():
-        return own
-    (folder / LOCAL).mkdir(parents=True, exist_ok=True)
-    is_alone = _lock(folder, exclusive=True)
+def directory_for_argv(function_dir: Path, names_in_code: Collection[str]) -> Path:
+    """Return `function_dir`, or a separate directory if its trials depend on other command-line arguments."""
+    arguments = current_argv()[1:]
+    separate_dir = function_dir.with_name(_digest([function_dir.name, arguments]))
+    if separate_dir.exists():
+        return separate_dir
+    (function_dir / LOCAL_DIR).mkdir(parents=True, exist_ok=True)
+    is_alone = _try_lock(function_dir, exclusive=True)
     if not is_alone:
-        _lock(folder, exclusive=False)  # waits until the other process has stored its arguments
-    stored = _read(folder / ARGUMENTS)
-    was_sent = (folder / "python").exists()  # trials on other machines cannot leave a note here
-    was_read = (folder / READ).exists() or (was_sent and names_arguments(names))
-    if stored is not None and stored[1:] != mine and (was_read or not is_alone):
-        os.close(_locks.pop(folder))
-        return own
-    _write(folder / ARGUMENTS, arguments())
-    _lock(folder, exclusive=False)
-    return folder
+        _try_lock(function_dir, exclusive=False)  # waits until the other process has stored its arguments
+    stored = _read_json_if_exists(function_dir / ARGV_FILE)
+    was_sent = (function_dir / "python").exists()  # trials on other machines cannot create the marker here
+    was_read = (function_dir / ARGV_READ_MARKER).exists() or (was_sent and may_read_argv(names_in_code))
+    if stored is not None and stored[1:] != arguments and (was_read or not is_alone):
+        os.close(_locks.pop(function_dir))
+        return separate_dir
+    _write_json_atomically(function_dir / ARGV_FILE, current_argv())
+    _try_lock(function_dir, exclusive=False)
+    return function_dir
 
 
-def _lock(folder: Path, exclusive: bool) -> bool:
+def _try_lock(function_dir: Path, exclusive: bool) -> bool:
     """Show other processes that this one uses a directory. Only a shared lock is waited for."""
-    if folder not in _locks:
+    if function_dir not in _locks:
         if len(_locks) >= 32:  # a loop of calls must not run out of file descriptors
             os.close(_locks.pop(next(iter(_locks))))
-        _locks[folder] = os.open(folder / LOCAL / "lock", os.O_RDWR | os.O_CREAT, 0o600)
+        _locks[function_dir] = os.open(function_dir / LOCAL_DIR / "lock", os.O_RDWR | os.O_CREAT, 0o600)
     if sys.platform != "win32":
         import fcntl
 
         try:
-            fcntl.lockf(_locks[folder], fcntl.LOCK_EX | fcntl.LOCK_NB if exclusive else fcntl.LOCK_SH)
+            fcntl.lockf(_locks[function_dir], fcntl.LOCK_EX | fcntl.LOCK_NB if exclusive else fcntl.LOCK_SH)
         except (BlockingIOError, PermissionError):
             return False
         except OSError:  # the file system has no locks
@@ -76,7 +84,7 @@ def _lock(folder: Path, exclusive: bool) -> bool:
     return True
 
 
-def settings() -> dict[str, Any]:
+def capture_seeds_and_log_levels() -> ProcessSettings:
     """Return the caller's seeds and logging levels. Each library has its own seed, because not all may be seeded."""
     states: dict[str, Any] = {"random": random.getstate()}
     if numpy := sys.modules.get("numpy.random"):
@@ -90,7 +98,7 @@ def settings() -> dict[str, Any]:
     return {"seeds": {name: _digest(state) for name, state in states.items()}, "levels": levels}
 
 
-def advance() -> None:
+def advance_random_generators() -> None:
     """Draw from the caller's generators, as trials in its process would, so that the next sweep gets other numbers."""
     random.random()
     if numpy := sys.modules.get("numpy.random"):
@@ -99,58 +107,59 @@ def advance() -> None:
         torch.rand(1, device="cpu")
 
 
-def save(folder: Path) -> None:
+def save_argv_and_settings(function_dir: Path) -> None:
     """Store the arguments and settings for the sweep that this call may start."""
-    (folder / LOCAL).mkdir(exist_ok=True)
-    _write(folder / ARGUMENTS, arguments())
-    _write(folder / LATEST, settings())
+    (function_dir / LOCAL_DIR).mkdir(exist_ok=True)
+    _write_json_atomically(function_dir / ARGV_FILE, current_argv())
+    _write_json_atomically(function_dir / CALLER_FILE, capture_seeds_and_log_levels())
 
 
-def keep(folder: Path, name: str, sweep_id: str, of_call: dict[str, Any]) -> None:
+def store_sweep_settings_once(function_dir: Path, sweep_name: str, sweep_id: str, settings: ProcessSettings) -> None:
     """Store a call's settings for its sweep, unless the call resumes it. A removed sweep may have had the same name."""
-    file = folder / LOCAL / _digest(name)
-    if (_read(file) or {}).get("sweep") != sweep_id:
-        _write(file, of_call | {"sweep": sweep_id})
+    file = function_dir / LOCAL_DIR / _digest(sweep_name)
+    if (_read_json_if_exists(file) or {}).get("sweep") != sweep_id:
+        _write_json_atomically(file, settings | {"sweep": sweep_id})
 
 
-class Arguments(list[str]):
-    """A trial's `sys.argv`, which leaves a note when more than the program's name is read."""
+class TrackedArgv(list[str]):
+    """A trial's `sys.argv`, which creates a marker when more than the program's name is read."""
 
-    note: Path | None = None
+    read_marker: Path | None = None
 
     def __reduce__(self) -> Any:
-        """Pickle a plain list without a note, because multiprocessing sends it to each process that it spawns."""
+        """Pickle a plain list, without the marker: multiprocessing sends it to each process that it spawns."""
         return list, (list.copy(self),)
 
 
-def _noting(name: str) -> Any:
-    def method(self: Arguments, *args: Any) -> Any:
-        if self.note and (name != "__getitem__" or args[0] != 0):
-            note, self.note = self.note, None
+def _list_method_that_marks_reads(method_name: str) -> Callable[..., Any]:
+    def method(self: TrackedArgv, *args: Any) -> Any:
+        if self.read_marker and (method_name != "__getitem__" or args[0] != 0):
+            marker, self.read_marker = self.read_marker, None
             with contextlib.suppress(OSError):  # a worker's copy lacks the directory
-                os.mkdir(note)
-        return NotImplemented if name == "__radd__" else getattr(list, name)(self, *args)
+                os.mkdir(marker)
+        return NotImplemented if method_name == "__radd__" else getattr(list, method_name)(self, *args)
 
     return method
 
 
 for _name in ("getitem", "iter", "reversed", "len", "contains", "eq", "ne", "add", "radd", "repr"):
-    setattr(Arguments, f"__{_name}__", _noting(f"__{_name}__"))
+    setattr(TrackedArgv, f"__{_name}__", _list_method_that_marks_reads(f"__{_name}__"))
 for _name in ("copy", "count", "index", "pop", "remove"):
-    setattr(Arguments, _name, _noting(_name))
+    setattr(TrackedArgv, _name, _list_method_that_marks_reads(_name))
 
 
-def restore_arguments(folder: Path) -> None:
+def restore_argv(function_dir: Path) -> None:
     """In a trial, set `sys.argv`. Earlier releases stored none."""
-    if stored := _read(folder / ARGUMENTS):
-        watched = Arguments(stored)
-        watched.note = folder / READ
+    if stored := _read_json_if_exists(function_dir / ARGV_FILE):
+        watched = TrackedArgv(stored)
+        watched.read_marker = function_dir / ARGV_READ_MARKER
         sys.argv = watched
 
 
-def restore_settings(folder: Path) -> None:
+def restore_seeds_and_log_levels(function_dir: Path) -> None:
     """In a trial that has imported the function's libraries, set the logging levels and seed the generators."""
-    stored = _read(folder / LOCAL / _digest(os.environ.get("SWATH_SWEEP", ""))) or _read(folder / LATEST)
+    per_sweep = function_dir / LOCAL_DIR / _digest(os.environ.get("SWATH_SWEEP", ""))
+    stored = _read_json_if_exists(per_sweep) or _read_json_if_exists(function_dir / CALLER_FILE)
     if not stored:
         return
     if logging := sys.modules.get("logging"):
@@ -171,14 +180,14 @@ def _digest(value: Any) -> str:
     return hashlib.sha256(json.dumps(value, default=lambda array: array.tolist()).encode()).hexdigest()[:16]
 
 
-def _read(file: Path) -> Any:
+def _read_json_if_exists(file: Path) -> Any:
     try:
         return json.loads(file.read_bytes())
     except FileNotFoundError:
         return None
 
 
-def _write(file: Path, value: Any) -> None:
+def _write_json_atomically(file: Path, value: Any) -> None:
     part = file.with_name(f".{file.name}.{os.urandom(4).hex()}")  # threads may save the same function
     part.write_text(json.dumps(value), encoding="utf-8")
     part.replace(file)

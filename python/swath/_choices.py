@@ -13,26 +13,27 @@ import sys
 from collections.abc import Iterable
 from typing import Any
 
-Table = dict[str, list[tuple[Any, Any]]]  # for each parameter: pairs of a JSON value and the choice that it stands for
+# For each parameter: pairs of a JSON value and the choice that it stands for.
+ChoiceTable = dict[str, list[tuple[Any, Any]]]
 MAX_LABEL = 100  # characters of an object's repr
 
 
-def encode(choices: Iterable[Any]) -> list[Any]:
+def encode_as_labels(choices: Iterable[Any]) -> list[Any]:
     """Return a distinct JSON value for each choice. Anything but plain data becomes a label in backticks."""
     encoded: list[Any] = []
     labels: set[str] = set()
-    for position, choice in enumerate(map(scalar, choices), 1):
-        if not _is_plain(choice) or is_label(choice):
-            text = _describe(choice)
+    for position, choice in enumerate(map(unwrap_numpy, choices), 1):
+        if not _survives_json(choice) or is_object_label(choice):
+            text = _stable_repr(choice)
             choice = f"`{text} <{position}>`" if text in labels else f"`{text}`"
             labels.add(text)
         encoded.append(choice)
     return encoded
 
 
-def decode(value: Any) -> Any:
+def decode_label(value: Any) -> Any:
     """Return the object of a label, or else the value itself. A label may come from a server, so nothing is run."""
-    if not is_label(value):
+    if not is_object_label(value):
         return value
     text = value[1:-1]
     if text in ("inf", "-inf", "nan"):
@@ -51,47 +52,47 @@ def decode(value: Any) -> Any:
     return value
 
 
-def is_label(value: Any) -> bool:
+def is_object_label(value: Any) -> bool:
     """Report whether a value stands for an object."""
     return isinstance(value, str) and len(value) > 2 and value[0] == value[-1] == "`"
 
 
-def scalar(value: Any) -> Any:
+def unwrap_numpy(value: Any) -> Any:
     """Convert a NumPy scalar to a Python number or string."""
     return value.item() if type(value).__module__ == "numpy" and getattr(value, "shape", None) == () else value
 
 
-def as_json(choices: Iterable[Any]) -> list[Any]:
-    """Like `encode`, but keep the structure of tuples and dicts, so that expressions can use their items."""
+def encode_keeping_structure(choices: Iterable[Any]) -> list[Any]:
+    """Like `encode_as_labels`, but keep the structure of tuples and dicts, so that expressions can use their items."""
     choices = list(choices)
     converted = []
-    for choice, label in zip(choices, encode(choices)):
+    for choice, label in zip(choices, encode_as_labels(choices)):
         try:
-            converted.append(json.loads(json.dumps(choice, allow_nan=False, default=_item)))
+            converted.append(json.loads(json.dumps(choice, allow_nan=False, default=_unwrap_numpy_or_raise)))
         except (TypeError, ValueError):
             converted.append(label)
     return converted
 
 
-def _item(value: Any) -> Any:
-    if scalar(value) is value:
+def _unwrap_numpy_or_raise(value: Any) -> Any:
+    if unwrap_numpy(value) is value:
         raise TypeError
-    return scalar(value)
+    return unwrap_numpy(value)
 
 
-def same(a: Any, b: Any) -> bool:
+def equal_with_types(a: Any, b: Any) -> bool:
     """Report whether two JSON values are equal, including their types: 1 is neither 1.0 nor True."""
     if type(a) is dict and isinstance(b, dict):
-        return a.keys() == b.keys() and all(same(a[key], b[key]) for key in a)
+        return a.keys() == b.keys() and all(equal_with_types(a[key], b[key]) for key in a)
     if type(a) is not type(b):
         return False
-    return len(a) == len(b) and all(map(same, a, b)) if type(a) is list else bool(a == b)
+    return len(a) == len(b) and all(map(equal_with_types, a, b)) if type(a) is list else bool(a == b)
 
 
-def restore(params: dict[str, Any], table: Table) -> dict[str, Any]:
+def restore_original_choices(params: dict[str, Any], table: ChoiceTable) -> dict[str, Any]:
     """Replace JSON values with the original choices."""
     return {
-        name: next((choice for sent, choice in table.get(name, ()) if same(sent, value)), value)
+        name: next((choice for sent, choice in table.get(name, ()) if equal_with_types(sent, value)), value)
         for name, value in params.items()
     }
 
@@ -100,22 +101,22 @@ def json_default(value: Any) -> Any:
     """Convert a path or a NumPy scalar for `json.dumps`."""
     if isinstance(value, os.PathLike):
         return os.fspath(value)
-    if scalar(value) is value:
+    if unwrap_numpy(value) is value:
         raise TypeError(f"expected numbers, strings, lists or dicts, and got {type(value).__name__}")
-    return scalar(value)
+    return unwrap_numpy(value)
 
 
-def _is_plain(value: Any) -> bool:
+def _survives_json(value: Any) -> bool:
     """Report whether JSON preserves a value. A dict does not count, because swath reads it as a group of parameters."""
     if type(value) is list:
-        return all(map(_is_plain, value))
+        return all(map(_survives_json, value))
     return value is None or type(value) in (str, int, bool) or (type(value) is float and math.isfinite(value))
 
 
-def _describe(choice: Any) -> str:
-    """Return a text that is the same in every process."""
+def _stable_repr(choice: Any) -> str:
+    """Return a string that is the same in every process."""
     if isinstance(choice, enum.Enum):
-        return f"{_describe(type(choice))}.{choice.name}"
+        return f"{_stable_repr(type(choice))}.{choice.name}"
     name = getattr(choice, "__qualname__", None) or getattr(choice, "__name__", None)
     if callable(choice) and isinstance(name, str):
         module = getattr(choice, "__module__", None) or type(choice).__module__

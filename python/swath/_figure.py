@@ -1,4 +1,4 @@
-"""Figures, which the program draws."""
+"""Figures, which the binary draws."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from ._program import answer, lines
+from ._program import run_binary, run_binary_for_lines
 
 
 class Figure:
@@ -21,14 +21,14 @@ class Figure:
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write an SVG, PDF or PNG file."""
-        answer(["plot", "-o", os.fspath(path), *self._words])
+        run_binary(["plot", "-o", os.fspath(path), *self._words])
 
     def _repr_svg_(self) -> str:
-        with tempfile.TemporaryDirectory() as folder:
-            path = Path(folder) / "figure.svg"
-            answer(["plot", "-o", str(path), "--width=14cm", *self._words])  # a given width comes later, and wins
+        with tempfile.TemporaryDirectory() as directory:
+            path = Path(directory) / "figure.svg"
+            run_binary(["plot", "-o", str(path), "--width=14cm", *self._words])  # a given width comes later, and wins
             return path.read_text(encoding="utf-8")
 
     def __str__(self) -> str:
         """Return the figure as text."""
-        return "\n".join(lines(["plot", *self._words]))
+        return "\n".join(run_binary_for_lines(["plot", *self._words]))

@@ -3,32 +3,35 @@
 from __future__ import annotations
 
 import datetime
-from typing import Any
 
 import optuna
-from optuna.distributions import CategoricalDistribution, FloatDistribution, IntDistribution
+from optuna.distributions import BaseDistribution, CategoricalDistribution, FloatDistribution, IntDistribution
+from optuna.trial import FrozenTrial
 
 from . import _choices, _record
 
 
-def parameter(value: float, distribution: Any) -> dict[str, Any]:
+def to_parameter_record(internal_value: float, distribution: BaseDistribution) -> _record.ParameterRecord:
     """Return a parameter of a record. `value` is Optuna's internal one: for a choice, its position."""
     if isinstance(distribution, CategoricalDistribution):
-        return {"value": value, "choices": _choices.encode(distribution.choices)}
-    bounds = {name: _choices.scalar(getattr(distribution, name)) for name in ("low", "high", "step", "log")}
-    return {"value": value, "integer": isinstance(distribution, IntDistribution), **bounds}
+        return {"value": internal_value, "choices": _choices.encode_as_labels(distribution.choices)}
+    low, high, step, log = (
+        _choices.unwrap_numpy(getattr(distribution, name)) for name in ("low", "high", "step", "log")
+    )
+    is_integer = isinstance(distribution, IntDistribution)
+    return {"value": internal_value, "integer": is_integer, "low": low, "high": high, "step": step, "log": log}
 
 
-def _distribution(p: dict[str, Any]) -> Any:
-    if "choices" not in p:
-        kind = IntDistribution if p["integer"] else FloatDistribution
-        return kind(p["low"], p["high"], log=p["log"], step=p["step"])
+def _distribution_of(parameter: _record.ParameterRecord) -> BaseDistribution:
+    if "choices" not in parameter:
+        kind = IntDistribution if parameter["integer"] else FloatDistribution
+        return kind(parameter["low"], parameter["high"], log=parameter["log"], step=parameter["step"])
     distribution = CategoricalDistribution([None])  # it would warn about objects among the choices in each trial
-    distribution.choices = tuple(map(_choices.decode, p["choices"]))
+    distribution.choices = tuple(map(_choices.decode_label, parameter["choices"]))
     return distribution
 
 
-def to_record(trial: Any) -> _record.Record:
+def to_record(trial: FrozenTrial) -> _record.TrialRecord:
     """Return the record of a `FrozenTrial`."""
     return {
         "number": trial.number,
@@ -36,19 +39,21 @@ def to_record(trial: Any) -> _record.Record:
         "values": trial.values and [float(value) for value in trial.values],
         "started": trial.datetime_start and trial.datetime_start.timestamp(),
         "ended": trial.datetime_complete and trial.datetime_complete.timestamp(),
-        "params": {n: parameter(d.to_internal_repr(trial.params[n]), d) for n, d in trial.distributions.items()},
+        "params": {
+            n: to_parameter_record(d.to_internal_repr(trial.params[n]), d) for n, d in trial.distributions.items()
+        },
         "intermediate": {str(step): float(value) for step, value in trial.intermediate_values.items()},
-        "user_attrs": {key: _record.encode(value, lenient=True) for key, value in trial.user_attrs.items()},
-        "system_attrs": {key: _record.encode(value, lenient=True) for key, value in trial.system_attrs.items()},
+        "user_attrs": {key: _record.to_tagged_json(value, lenient=True) for key, value in trial.user_attrs.items()},
+        "system_attrs": {key: _record.to_tagged_json(value, lenient=True) for key, value in trial.system_attrs.items()},
     }
 
 
-def from_record(record: _record.Record) -> Any:
+def from_record(record: _record.TrialRecord) -> FrozenTrial:
     """Return the `FrozenTrial` of a record."""
     params = record.get("params", {})
-    distributions = {name: _distribution(p) for name, p in params.items()}
-    started, ended = (record.get(key) and datetime.datetime.fromtimestamp(record[key]) for key in ("started", "ended"))
-    return optuna.trial.FrozenTrial(
+    distributions = {name: _distribution_of(p) for name, p in params.items()}
+    started, ended = (t and datetime.datetime.fromtimestamp(t) for t in (record.get("started"), record.get("ended")))
+    return FrozenTrial(
         number=record.get("number", -1),
         trial_id=-1,
         state=optuna.trial.TrialState[record["state"]],
@@ -58,7 +63,7 @@ def from_record(record: _record.Record) -> Any:
         datetime_complete=ended,
         params={name: d.to_external_repr(params[name]["value"]) for name, d in distributions.items()},
         distributions=distributions,
-        user_attrs=_record.decode(record.get("user_attrs", {})),
-        system_attrs=_record.decode(record.get("system_attrs", {})),
+        user_attrs=_record.from_tagged_json(record.get("user_attrs", {})),
+        system_attrs=_record.from_tagged_json(record.get("system_attrs", {})),
         intermediate_values={int(step): value for step, value in record.get("intermediate", {}).items()},
     )

@@ -13,13 +13,15 @@ import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from ._program import environment, find
+from ._program import environ_with_active_python, find_binary
 
 
 @contextlib.contextmanager
-def interruptible(args: list[str], **streams: Any) -> Iterator[tuple[subprocess.Popen[bytes], Callable[[], None]]]:
+def start_interruptible_binary(
+    args: list[str], **streams: Any
+) -> Iterator[tuple[subprocess.Popen[bytes], Callable[[], None]]]:
     """Run the binary. Yield its process, and a function that asks it to shut down gracefully."""
-    command, env = [find(), *args], environment()
+    command, env = [find_binary(), *args], environ_with_active_python()
     if sys.platform == "win32":
         import msvcrt
 

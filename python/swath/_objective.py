@@ -17,30 +17,34 @@ from dataclasses import dataclass
 from typing import Any
 
 import optuna
-from optuna.trial import TrialState
+from optuna.distributions import BaseDistribution
+from optuna.trial import FrozenTrial, TrialState
 
 from . import _choices, _frozen, _optuna, _record, _state, _trial
-from ._gate import Gate, plan_file
+from ._gate import Gate, Ticket, TicketPlan, ticket_plan_file
 from ._program import Error
-from ._trainer import _append, report
+from ._trainer import _append_to_report_file, report
 
-VIOLATION = "violation"  # the metric that has a trial's largest constraint value
+VIOLATION_METRIC = "violation"  # the metric that has a trial's largest constraint value
 _study = object.__new__(optuna.Study)  # the trial initializes it, after the objective was loaded
 
 
-def current_study() -> Any:
+def current_study() -> optuna.Study:
     """Return the trial's study, which replaces the caller's wherever the objective refers to that."""
     return _study
 
 
-def constraint_values(attrs: dict[str, Any]) -> list[float]:
+def constraint_values(system_attrs: dict[str, Any]) -> list[float]:
     """Return the values of `constraints_func` and `trial.set_constraint` from a trial's system attributes."""
-    return [*(attrs.get("constraints") or ()), *(v for key, v in attrs.items() if key.startswith("constraints:"))]
+    return [
+        *(system_attrs.get("constraints") or ()),
+        *(v for key, v in system_attrs.items() if key.startswith("constraints:")),
+    ]
 
 
 @dataclass
 class Objective:
-    """The function that swath saves for `swath.optimize`."""
+    """The function that swath saves for `swath.optimize`. Stored pickles have its name and those of its fields."""
 
     func: Callable[[Any], Any]
     directions: list[Any]
@@ -50,77 +54,82 @@ class Objective:
     pruner: Any  # a pruner that needs no other trials, and so runs here
     always_prunes: bool  # the user passed early_terminate, which needs no should_prune
     gates: str  # the directory of the gates, or else `plan` has the tickets
-    plan: dict[str, Any] | None
+    plan: TicketPlan | None
 
     def __post_init__(self) -> None:
         """Take the name of the user's function, for messages."""
         self.__name__ = getattr(self.func, "__name__", type(self.func).__name__)
 
-    def __call__(self, trial: Any) -> Any:
+    def __call__(self, trial: _optuna.Trial) -> Any:
         """Run the objective, and write its record."""
         trial._prunes = self.always_prunes
-        ticket, gate = self._admit(trial.number)
-        storage = self._begin(trial, ticket, gate)
-        before = _state.Snapshot(self.func)
-        end: dict[str, Any] = {"state": "FAIL"}
+        ticket, gate = self._wait_for_ticket(trial.number)
+        storage = self._create_in_memory_study(trial, ticket, gate)
+        before = _state.VariableSnapshot(self.func)
+        end: _record.TrialRecord = {"state": "FAIL"}
         try:
             try:
                 returned = self.func(optuna.Trial(_study, storage.own_id))
             except optuna.TrialPruned:
-                self._constrain(storage, TrialState.PRUNED, None)
+                self._evaluate_constraints(storage, TrialState.PRUNED, None)
                 end = {"state": "PRUNED"}
                 raise
-            values = self._values(returned)
-            self._constrain(storage, TrialState.COMPLETE, values)
+            values = self._validate_returned_values(returned)
+            self._evaluate_constraints(storage, TrialState.COMPLETE, values)
             end = {"state": "COMPLETE", "values": values}
             return values
         except _Unusable as err:  # Optuna fails such a trial, and continues
             end["unusable"] = True
             # Identical errors pause a sweep, but this one concerns only its own, infeasible configuration.
-            _append({"end": {"class": "exit", "message": f"{err} (trial {trial.number})"}})
+            _append_to_report_file({"end": {"class": "exit", "message": f"{err} (trial {trial.number})"}})
             raise
         except BaseException as err:
             if end["state"] == "FAIL" and not trial._stop.requested:
-                end["error"] = _describe(err) | {"caught": isinstance(err, self.catch)}
+                end["error"] = _to_error_record(err) | {"caught": isinstance(err, self.catch)}
             raise
         finally:
-            if changed := before.changed():
-                _optuna.warn(_state.shared_state(changed).removeprefix(_state.WARNING))
+            if changed := before.changed_variables():
+                _optuna.warn_caller(_state.shared_state_warning(changed).removeprefix(_state.WARNING_PREFIX))
             _record.append(**end, ended=time.time(), stop=_study._stop_flag, obeyed=storage.obeyed)
-            if gate and not trial._stop.requested and (file := _record.path()):  # else only swath knows the outcome
-                trial._stop.ignore()
-                gate.finish(trial.number, file)
+            # Only swath knows the outcome of a stopped trial.
+            if gate and not trial._stop.requested and (file := _record.current_trial_file()):
+                trial._stop.ignore_sigterm()
+                gate.hand_over_record(trial.number, file)
 
-    def _admit(self, index: int) -> tuple[dict[str, Any], Gate | None]:
+    def _wait_for_ticket(self, trial_index: int) -> tuple[Ticket, Gate | None]:
         """Return the trial's ticket, and the gate if the ticket came from there."""
         if self.gates:
             sweep = os.environ["SWATH_SWEEP"]
-            gate, plan = Gate(self.gates, sweep), plan_file(_trial.running, sweep)
-            if ticket := gate.wait(index, plan):
+            gate, plan = Gate(self.gates, sweep), ticket_plan_file(_trial.script_path, sweep)
+            if ticket := gate.wait_for_ticket(trial_index, plan):
                 return ticket, gate
-            return self._ticket(json.loads(plan.read_text(encoding="utf-8")), index), None
+            return self._ticket_from_plan(json.loads(plan.read_text(encoding="utf-8")), trial_index), None
         assert self.plan
-        return self._ticket(self.plan, index), None
+        return self._ticket_from_plan(self.plan, trial_index), None
 
     @staticmethod
-    def _ticket(plan: dict[str, Any], index: int) -> dict[str, Any]:
+    def _ticket_from_plan(plan: TicketPlan, trial_index: int) -> Ticket:
         tickets = plan["tickets"]
-        own = tickets[index] if index < len(tickets) else {"number": plan["next"] + index - len(tickets)}
+        own: Ticket = (
+            tickets[trial_index]
+            if trial_index < len(tickets)
+            else {"number": plan["next"] + trial_index - len(tickets)}
+        )
         return {"study": plan["study"], **own}
 
-    def _begin(self, trial: Any, ticket: dict[str, Any], gate: Gate | None) -> _Storage:
-        about = ticket["study"]
+    def _create_in_memory_study(self, trial: _optuna.Trial, ticket: Ticket, gate: Gate | None) -> _Storage:
+        info = ticket["study"]
         storage = _Storage(trial, gate)
-        study_id = storage.create_new_study(self.directions, about["name"])
-        for key, value in _record.decode(about["user_attrs"]).items():
+        study_id = storage.create_new_study(self.directions, info["name"])
+        for key, value in _record.from_tagged_json(info["user_attrs"]).items():
             storage.set_study_user_attr(study_id, key, value)
         sampler = _Sampler(trial, ticket.get("fixed", {}))
-        _study.__init__(about["name"], storage, sampler, _Pruner(trial, storage, self.pruner))
+        _study.__init__(info["name"], storage, sampler, _Pruner(trial, storage, self.pruner))
         _study._thread_local.in_optimize_loop = True  # else study.stop raises
-        storage.begin(study_id, ticket)
+        storage.create_running_trial(study_id, ticket)
         return storage
 
-    def _values(self, returned: Any) -> list[float]:
+    def _validate_returned_values(self, returned: Any) -> list[float]:
         listed = returned if isinstance(returned, Sequence) else [returned]
         try:
             values = [float(value) for value in listed]
@@ -132,7 +141,7 @@ class Objective:
             raise _Unusable("the objective returned NaN")
         return values
 
-    def _constrain(self, storage: _Storage, state: Any, values: list[float] | None) -> None:
+    def _evaluate_constraints(self, storage: _Storage, state: TrialState, values: list[float] | None) -> None:
         """Evaluate the constraints as the study's sampler would, and pass them to swath's search."""
         own = storage.get_trial(storage.own_id)
         if self.constraints:
@@ -144,9 +153,9 @@ class Objective:
             storage.set_trial_system_attr(storage.own_id, "constraints", limits)
         found = constraint_values(storage.get_trial_system_attrs(storage.own_id))
         if self.constrained:
-            report({VIOLATION: max(found, default=0)})
+            report({VIOLATION_METRIC: max(found, default=0)})
         elif found:
-            _optuna.warn(
+            _optuna.warn_caller(
                 "the search ignores trial.set_constraint, because swath did not find that call in the objective's "
                 "code; study.best_trial still respects it"
             )
@@ -156,22 +165,22 @@ class _Unusable(ValueError):
     """The objective returned something that is not a result."""
 
 
-def _describe(err: BaseException) -> dict[str, Any]:
+def _to_error_record(err: BaseException) -> _record.ErrorRecord:
     frames = err.__traceback__ and err.__traceback__.tb_next
     return {
         "types": [[kind.__module__, kind.__qualname__] for kind in type(err).__mro__],
-        "args": _record.encode(list(err.args), lenient=True),
+        "args": _record.to_tagged_json(list(err.args), lenient=True),
         "message": str(err),
         "traceback": "".join(traceback.format_exception(type(err), err, frames)),
     }
 
 
-def _data(what: str, value: Any) -> Any:
+def _encode_attribute_or_raise(description: str, value: Any) -> Any:
     try:
-        return _record.encode(value)
+        return _record.to_tagged_json(value)
     except TypeError as err:
         raise TypeError(
-            f"{what} cannot be sent to the study, because each trial is a separate process and {err}\n"
+            f"{description} cannot be sent to the study, because each trial is a separate process and {err}\n"
             "hint: save the object to a file that is named after trial.number, and store its path"
         ) from None
 
@@ -179,35 +188,41 @@ def _data(what: str, value: Any) -> Any:
 class _Sampler(optuna.samplers.RandomSampler):  # type: ignore[misc]
     """Returns swath's values."""
 
-    def __init__(self, trial: Any, fixed: dict[str, Any]) -> None:
+    def __init__(self, trial: _optuna.Trial, fixed_params: dict[str, Any]) -> None:
         super().__init__()
-        self._trial, self._fixed = trial, fixed
+        self._trial, self._fixed = trial, fixed_params
 
-    def sample_independent(self, study: Any, trial: Any, param_name: str, param_distribution: Any) -> Any:
+    def sample_independent(
+        self, study: optuna.Study, trial: FrozenTrial, param_name: str, param_distribution: BaseDistribution
+    ) -> Any:
         if param_name not in self._fixed:
             return self._trial._suggest(param_name, param_distribution)
         value, choices = self._fixed[param_name], getattr(param_distribution, "choices", ())
-        found = (choice for choice, label in zip(choices, _choices.encode(choices)) if _choices.same(label, value))
-        return next(found, _choices.decode(value))
+        found = (
+            choice
+            for choice, label in zip(choices, _choices.encode_as_labels(choices))
+            if _choices.equal_with_types(label, value)
+        )
+        return next(found, _choices.decode_label(value))
 
 
 class _Pruner(optuna.pruners.BasePruner):  # type: ignore[misc]
     """Returns the decision of swath's pruner, or of one that needs no other trials."""
 
-    def __init__(self, trial: Any, storage: _Storage, own: Any) -> None:
-        self._trial, self._storage, self._own = trial, storage, own
+    def __init__(self, trial: _optuna.Trial, storage: _Storage, local_pruner: optuna.pruners.BasePruner | None) -> None:
+        self._trial, self._storage, self._local_pruner = trial, storage, local_pruner
 
-    def prune(self, study: Any, trial: Any) -> bool:
+    def prune(self, study: optuna.Study, trial: FrozenTrial) -> bool:
         if self._trial.should_prune():
             self._storage.obeyed = True
             return True
-        return bool(self._own and self._own.prune(study, trial))
+        return bool(self._local_pruner and self._local_pruner.prune(study, trial))
 
 
 class _Storage(optuna.storages.InMemoryStorage):  # type: ignore[misc]
     """Holds the running trial, records what it writes, and reads the other trials from the gate."""
 
-    def __init__(self, trial: Any, gate: Gate | None) -> None:
+    def __init__(self, trial: _optuna.Trial, gate: Gate | None) -> None:
         super().__init__()
         self._trial, self._gate = trial, gate
         self.own_id = -1  # until the trial has begun
@@ -215,22 +230,22 @@ class _Storage(optuna.storages.InMemoryStorage):  # type: ignore[misc]
         self._enqueued = 0
         self._history: list[Any] = []
 
-    def begin(self, study_id: int, ticket: dict[str, Any]) -> None:
+    def create_running_trial(self, study_id: int, ticket: Ticket) -> None:
         """Create the trial, with the attributes that it has in the caller's study."""
         self.own_id = super().create_new_trial(study_id)
         self.get_trial(self.own_id).number = ticket["number"]  # the storage returns its own object
-        if file := _record.path():
+        if file := _record.current_trial_file():
             file.unlink(missing_ok=True)  # of an earlier attempt
         _record.append(number=ticket["number"], started=time.time())
-        for key, value in _record.decode(ticket.get("user_attrs", {})).items():
+        for key, value in _record.from_tagged_json(ticket.get("user_attrs", {})).items():
             super().set_trial_user_attr(self.own_id, key, value)
-        for key, value in _record.decode(ticket.get("system_attrs", {})).items():
+        for key, value in _record.from_tagged_json(ticket.get("system_attrs", {})).items():
             self.set_trial_system_attr(self.own_id, key, value)
 
     def set_trial_param(self, trial_id: int, name: str, value: float, distribution: Any) -> None:
         super().set_trial_param(trial_id, name, value, distribution)
-        self._trial._adopt(name, distribution.to_external_repr(value), distribution)
-        _record.append(params={name: _frozen.parameter(value, distribution)})
+        self._trial._record_value_chosen_by_optuna(name, distribution.to_external_repr(value), distribution)
+        _record.append(params={name: _frozen.to_parameter_record(value, distribution)})
 
     def set_trial_intermediate_value(self, trial_id: int, step: int, value: float) -> None:
         super().set_trial_intermediate_value(trial_id, step, value)
@@ -238,18 +253,18 @@ class _Storage(optuna.storages.InMemoryStorage):  # type: ignore[misc]
         self._trial.report(value, step)
 
     def set_trial_user_attr(self, trial_id: int, key: str, value: Any) -> None:
-        _record.append(user_attrs={key: _data(f"the user attribute {key!r}", value)})
+        _record.append(user_attrs={key: _encode_attribute_or_raise(f"the user attribute {key!r}", value)})
         super().set_trial_user_attr(trial_id, key, value)
-        if key != VIOLATION:
-            self._trial._report_attribute(key, value)
+        if key != VIOLATION_METRIC:
+            self._trial._report_as_metric_if_numeric(key, value)
 
     def set_trial_system_attr(self, trial_id: int, key: str, value: Any) -> None:
-        _record.append(system_attrs={key: _record.encode(value, lenient=True)})
+        _record.append(system_attrs={key: _record.to_tagged_json(value, lenient=True)})
         super().set_trial_system_attr(trial_id, key, value)
 
     def set_study_user_attr(self, study_id: int, key: str, value: Any) -> None:
         if self.own_id >= 0:
-            _record.append(study_attrs={key: _data(f"the study's user attribute {key!r}", value)})
+            _record.append(study_attrs={key: _encode_attribute_or_raise(f"the study's user attribute {key!r}", value)})
         super().set_study_user_attr(study_id, key, value)
 
     def create_new_trial(self, study_id: int, template_trial: Any = None) -> int:
@@ -262,7 +277,7 @@ class _Storage(optuna.storages.InMemoryStorage):  # type: ignore[misc]
     def get_all_trials(self, study_id: int, deepcopy: bool = True, states: Any = None) -> list[Any]:
         if not self._gate:
             problem = "on a coordinator, an objective cannot read the other trials of its study"
-            _optuna.warn(problem)  # in case the objective catches the error
+            _optuna.warn_caller(problem)  # in case the objective catches the error
             raise Error(f"{problem}\nhint: read them in a callback")
         lines = self._gate.history.read_text(encoding="utf-8").split("\n")[len(self._history) : -1]
         self._history += [_frozen.from_record(json.loads(line)) for line in lines]
@@ -270,5 +285,5 @@ class _Storage(optuna.storages.InMemoryStorage):  # type: ignore[misc]
         trials = [t for t in trials if states is None or t.state in states]
         return copy.deepcopy(trials) if deepcopy else trials
 
-    def get_best_trial(self, study_id: int) -> Any:
+    def get_best_trial(self, study_id: int) -> FrozenTrial:
         return optuna.storages.BaseStorage.get_best_trial(self, study_id)

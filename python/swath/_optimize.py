@@ -11,12 +11,12 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from ._program import Error
-from ._sweep import Sweep, _place
+from ._sweep import Sweep, _home_or_coordinator
 
 # The keys of a sweep file that leave one trial of the study for each trial of the sweep.
-KEYS = ["method", "early_terminate", "seed", "name", "description", "resources", "requires", "priority", "notify"]
-KEYS += ["env", "setup", "data", "retries", "retry_on", "retry_delay", "silence_timeout", "grace"]
-KEYS += ["checkpoints", "warm"]
+SPEC_KEYS = ["method", "early_terminate", "seed", "name", "description", "resources", "requires", "priority", "notify"]
+SPEC_KEYS += ["env", "setup", "data", "retries", "retry_on", "retry_delay", "silence_timeout", "grace"]
+SPEC_KEYS += ["checkpoints", "warm"]
 
 
 def optimize(
@@ -51,7 +51,7 @@ def optimize(
     Repeating the call after an interruption or a crash runs only the remaining trials. It returns the sweep, or `None`
     if there was no trial to run.
     """
-    _check(keys)
+    _reject_unknown_arguments(keys)
     if slots is not None and n_jobs is not None:
         raise TypeError("pass only one of slots and n_jobs")
     jobs = n_jobs if slots is None else slots
@@ -60,7 +60,7 @@ def optimize(
     if timeout is not None and timeout <= 0:
         n_trials = 0
 
-    _check_optuna()
+    _check_optuna_version()
     from . import _mirror, _study
 
     options = _mirror.Options(
@@ -70,8 +70,8 @@ def optimize(
         deadline=math.inf if timeout is None else time.monotonic() + timeout,
         jobs=jobs,
         retries=bool(keys.get("retries")),
-        collect=gc_after_trial,
-        place=_place(home, coordinator),
+        gc_after_trial=gc_after_trial,
+        place=_home_or_coordinator(home, coordinator),
     )
     return _study.optimize(study, func, None if n_trials is None else max(int(n_trials), 0), options, keys)
 
@@ -88,23 +88,29 @@ def patch_optuna(**arguments: Any) -> Iterator[None]:
     """
     import optuna
 
-    own = ("n_trials", "timeout", "n_jobs", "catch", "callbacks", "gc_after_trial", "show_progress_bar")
-    _check({name: value for name, value in arguments.items() if name not in (*own, "slots", "coordinator", "home")})
+    optuna_arguments = ("n_trials", "timeout", "n_jobs", "catch", "callbacks", "gc_after_trial", "show_progress_bar")
+    _reject_unknown_arguments(
+        {
+            name: value
+            for name, value in arguments.items()
+            if name not in (*optuna_arguments, "slots", "coordinator", "home")
+        }
+    )
 
-    def replacement(study: Any, func: Any, *args: Any, **given: Any) -> None:
-        given |= dict(zip(own, args))
+    def optimize_with_swath(study: Any, func: Any, *args: Any, **given: Any) -> None:
+        given |= dict(zip(optuna_arguments, args))
         if "slots" in arguments or "coordinator" in arguments:  # a library's default of 1 would idle the workers
             given.pop("n_jobs", None)
         optimize(study, func, **given | arguments)
 
-    original, optuna.Study.optimize = optuna.Study.optimize, replacement
+    original, optuna.Study.optimize = optuna.Study.optimize, optimize_with_swath
     try:
         yield
     finally:
         optuna.Study.optimize = original
 
 
-def _check_optuna() -> None:
+def _check_optuna_version() -> None:
     import optuna
 
     if [int(part) for part in re.findall(r"\d+", optuna.__version__)[:2]] < [3, 1]:
@@ -114,10 +120,10 @@ def _check_optuna() -> None:
         )
 
 
-def _check(keys: dict[str, Any]) -> None:
-    for name in keys:
-        if name not in KEYS:
-            near = difflib.get_close_matches(name, [*KEYS, "n_trials", "n_jobs", "timeout", "callbacks"], 1, 0.75)
+def _reject_unknown_arguments(arguments: dict[str, Any]) -> None:
+    for name in arguments:
+        if name not in SPEC_KEYS:
+            near = difflib.get_close_matches(name, [*SPEC_KEYS, "n_trials", "n_jobs", "timeout", "callbacks"], 1, 0.75)
             hint = f"did you mean {near[0]}?" if near else "swath.run accepts every key of a sweep file"
             if name in ("direction", "directions", "sampler", "pruner", "storage", "study_name", "load_if_exists"):
                 hint = "pass it to optuna.create_study"

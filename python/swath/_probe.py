@@ -2,7 +2,7 @@
 
 swath must know their ranges before it proposes the first trial. So the objective is started in a separate process,
 which ends as soon as it has suggested them. All other parameters stay define-by-run, unless the call needs the whole
-search space in advance: see `declare_all`.
+search space in advance: see `declare_all_parameters`.
 """
 
 from __future__ import annotations
@@ -16,55 +16,74 @@ import tempfile
 import time
 from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict
 
 from . import _choices, _optuna, _released
-from ._program import Error, environment
+from ._program import Error, environ_with_active_python
 from ._warnings import warn
 
-Suggestions = dict[str, dict[str, Any]]  # by name, in the order of the calls
+
+class Suggestion(TypedDict, total=False):
+    """A call of `trial.suggest_*`, as the report file has it."""
+
+    name: str
+    value: Any
+    choices: list[Any]
+    min: Any  # the bounds and the step are integers if `integer` is true, and otherwise floats
+    max: Any
+    step: Any
+    log: bool
+    integer: bool
+
+
+Suggestions = dict[str, Suggestion]  # by name, in the order of the calls
 
 MAX_BRANCHES = 24  # that are tried to find one name
 MAX_INTEGERS = 10  # a longer range is assumed not to select a branch
-PATIENCE = 10.0  # seconds without a suggestion, after which the objective is assumed to be training
+IDLE_SECONDS = 10.0  # seconds without a suggestion, after which the objective is assumed to be training
 TOKEN = re.compile(r"""\$env\[\s*["'](.*?)["']\s*\]|"[^"]*"|'[^']*'|(?<![\w.#$])([^\W\d]\w*)\b(?!\s*\()""")
 KEYWORDS = {"and", "or", "not", "in", "true", "false", "nil", "matches", "contains", "startsWith", "endsWith"}
 KEYWORDS |= {"let", "if", "else", "metrics", "True", "False", "None"}
 
 
-def names(spec: Mapping[str, Any], declared: Mapping[str, Any]) -> list[str]:
+def undeclared_parameter_names(spec: Mapping[str, Any], declared: Mapping[str, Any]) -> list[str]:
     """Return the names that a call uses as parameters, but does not declare."""
-    found = _read(spec, declared) + [name for point in _exclusions(spec) for name in point]
-    found += [name for group in _listed(spec.get("zip")) for name in _listed(group)] + [_budget(spec)]
+    found = _parameters_in_expressions(spec, declared) + [
+        name for configuration in _excluded_configurations(spec) for name in configuration
+    ]
+    found += [name for group in _as_list(spec.get("zip")) for name in _as_list(group)] + [_budget_parameter(spec)]
     return [n for n in dict.fromkeys(found) if n and n not in declared and n.partition(".")[0] not in declared]
 
 
-def declare(spec: dict[str, Any], declared: dict[str, Any], wanted: list[str], program: Path) -> None:
+def probe_and_declare_parameters(
+    spec: dict[str, Any], declared: dict[str, Any], wanted: list[str], trial_script: Path
+) -> None:
     """Add the wanted parameters to `declared`, and adapt the constraints and exclusions of `spec` to them."""
-    probe, read = _Probe(program, wanted, declared), _read(spec, declared)
-    missing = [name for name in wanted if probe.find(name) is None]
+    probe, read = _Probe(trial_script, wanted, declared), _parameters_in_expressions(spec, declared)
+    missing = [name for name in wanted if probe.find_run_suggesting(name) is None]
     if missing and len(probe.errors) == len(probe.runs):
         raise Error(
             f"the objective failed before it suggested {missing[0]}, whose range is needed in advance\n"
             f"{probe.errors[0]}\nhint: fix the error, or declare {missing[0]} in parameters"
         )
     for name in wanted:
-        if not (found := probe.find(name)) or name in declared:
+        if not (found := probe.find_run_suggesting(name)) or name in declared:
             continue
         suggestion = found[name]
-        parent, values = ("", []) if name in read else probe.condition(name, found)  # expressions need a value
+        # Expressions need a value.
+        parent, values = ("", []) if name in read else probe.find_parent_condition(name, found)
         if parent and parent not in declared:
-            declared[parent] = {"values": _branches(found[parent])}
-            _translate_labels(spec, parent, found[parent].get("choices", []))
-        declared[name] = _parameter(suggestion, name == _budget(spec))
+            declared[parent] = {"values": _branching_values(found[parent])}
+            _replace_choice_names_with_labels(spec, parent, found[parent].get("choices", []))
+        declared[name] = _to_spec_parameter(suggestion, name == _budget_parameter(spec))
         if parent and "when" not in declared[parent]:
-            declared[name]["when"] = _when(parent, values)
-        _translate_labels(spec, name, suggestion.get("choices", []))
+            declared[name]["when"] = _when_expression(parent, values)
+        _replace_choice_names_with_labels(spec, name, suggestion.get("choices", []))
     for name in missing:
-        constraints = [c for c in _listed(spec.get("constraints")) if name not in _names_in(c)]
-        exclude = [p for p in _listed(spec.get("exclude")) if not isinstance(p, Mapping) or name not in p]
+        constraints = [c for c in _as_list(spec.get("constraints")) if name not in _names_in(c)]
+        exclude = [p for p in _as_list(spec.get("exclude")) if not isinstance(p, Mapping) or name not in p]
         for key, kept in ("constraints", constraints), ("exclude", exclude):
-            if len(kept) < len(_listed(spec.get(key))):
+            if len(kept) < len(_as_list(spec.get(key))):
                 spec[key] = kept or None
                 warn(
                     f"the objective does not suggest {name}, so the items of {key} that name it have no effect\n"
@@ -72,15 +91,19 @@ def declare(spec: dict[str, Any], declared: dict[str, Any], wanted: list[str], p
                 )
 
 
-def needs_all(spec: Mapping[str, Any]) -> str:
+def key_needing_full_space(spec: Mapping[str, Any]) -> str:
     """Return the key of a call that needs the whole search space in advance, if it has one."""
     return next((key for key in ("continue", "first", "reuse") if spec.get(key)), "")
 
 
-def declare_all(spec: dict[str, Any], declared: dict[str, Any], program: Path) -> bool:
+def declare_all_parameters(spec: dict[str, Any], declared: dict[str, Any], trial_script: Path) -> bool:
     """Add every parameter that the objective suggests to `declared`, and report whether it calls `should_prune`."""
-    probe, read = _Probe(program, [""], declared), _read(spec, declared)  # "" is never suggested, so no run ends early
-    runs, why = probe.explore(), f"{needs_all(spec)} needs the search space in advance"
+    # "" is never suggested, so no run ends early.
+    probe, read = (
+        _Probe(trial_script, [""], declared),
+        _parameters_in_expressions(spec, declared),
+    )
+    runs, why = probe.explore_branches(), f"{key_needing_full_space(spec)} needs the search space in advance"
     if len(probe.errors) == len(runs):
         problem = f"{why}, but the objective failed on this machine\n{probe.errors[0]}"
         if not any(runs) and not declared:
@@ -89,55 +112,57 @@ def declare_all(spec: dict[str, Any], declared: dict[str, Any], program: Path) -
     for name in dict.fromkeys(name for run in runs for name in run if name not in declared):
         having = [run for run in runs if name in run]
         suggestion = having[0][name]
-        parameter = _parameter(suggestion, name == _budget(spec))
-        if any(_parameter(run[name], name == _budget(spec)) != parameter for run in having):
+        parameter = _to_spec_parameter(suggestion, name == _budget_parameter(spec))
+        if any(_to_spec_parameter(run[name], name == _budget_parameter(spec)) != parameter for run in having):
             raise Error(f"{why}, but the range of {name} differs between trials\nhint: declare {name} in parameters")
         if len(having) < len(runs) and name not in read:
-            parent, values = probe.condition(name, having[0])
+            parent, values = probe.find_parent_condition(name, having[0])
             holds = all(parent in run and run[parent]["value"] in values for run in having)
             if holds and parent in declared and "when" not in declared[parent]:
-                parameter["when"] = _when(parent, values)
+                parameter["when"] = _when_expression(parent, values)
         declared[name] = parameter
-        _translate_labels(spec, name, suggestion.get("choices", []))
+        _replace_choice_names_with_labels(spec, name, suggestion.get("choices", []))
     return probe.prunes
 
 
 class _Probe:
     """Runs an objective until it has suggested the wanted names."""
 
-    def __init__(self, program: Path, wanted: list[str], declared: Mapping[str, Any]) -> None:
-        self._program, self._wanted = program, wanted
+    def __init__(self, trial_script: Path, wanted: list[str], declared: Mapping[str, Any]) -> None:
+        self._program, self._wanted = trial_script, wanted
         self._declared = {name: dict(parameter) for name, parameter in declared.items()}
         self.runs: dict[str, Suggestions] = {}
         self.errors: list[str] = []
         self.prunes = False
 
-    def find(self, name: str) -> Suggestions | None:
+    def find_run_suggesting(self, parameter: str) -> Suggestions | None:
         """Search the branches of the objective, breadth first, for a run that suggests a name."""
         queue: list[dict[str, Any]] = [{}]
         for _ in range(MAX_BRANCHES):
             if not queue:
                 break
             fixed = queue.pop(0)
-            found = self._run(fixed)
-            if name in found:
+            found = self._run_objective_cached(fixed)
+            if parameter in found:
                 return found
             before: dict[str, Any] = {}
             for other, suggestion in found.items():
                 if other not in fixed:
-                    queue += [{**before, other: v} for v in self._values(suggestion) if v != suggestion["value"]]
+                    queue += [{**before, other: v} for v in self._values_to_try(suggestion) if v != suggestion["value"]]
                 before[other] = suggestion["value"]
         return None
 
-    def explore(self) -> list[Suggestions]:
+    def explore_branches(self) -> list[Suggestions]:
         """Run the objective until each value that may select a branch has occurred. One run tries several new ones."""
         runs: list[Suggestions] = []
         untried: dict[str, list[Any]] = {}
         fixed: dict[str, Any] = {}
         while len(runs) < MAX_BRANCHES:
-            runs.append(self._run(fixed, index=len(runs)))
+            runs.append(self._run_objective_cached(fixed, index=len(runs)))
             for name, suggestion in runs[-1].items():
-                untried[name] = [v for v in untried.get(name, self._values(suggestion)) if v != suggestion["value"]]
+                untried[name] = [
+                    v for v in untried.get(name, self._values_to_try(suggestion)) if v != suggestion["value"]
+                ]
             fixed = {name: values[0] for name, values in untried.items() if values}
             if fixed:  # the values that led to the first of these names must stay
                 name = next(iter(fixed))
@@ -148,36 +173,46 @@ class _Probe:
                 break
         return runs
 
-    def condition(self, name: str, found: Suggestions) -> tuple[str, list[Any]]:
+    def find_parent_condition(self, name: str, found: Suggestions) -> tuple[str, list[Any]]:
         """Return the first parameter that decides whether a name is suggested, and the values with which it is."""
         earlier = {other: found[other]["value"] for other in list(found)[: list(found).index(name)]}
         for parent, value in earlier.items():
-            values = self._values(found[parent])
-            having = [v for v in values if v == value or name in self._run({**earlier, parent: v}, name)]
+            values = self._values_to_try(found[parent])
+            having = [
+                v for v in values if v == value or name in self._run_objective_cached({**earlier, parent: v}, name)
+            ]
             if len(having) < len(values):
                 return parent, having
         return "", []
 
-    def _values(self, suggestion: Mapping[str, Any]) -> list[Any]:
+    def _values_to_try(self, suggestion: Suggestion) -> list[Any]:
         own = self._declared.get(suggestion["name"])
-        return _branches(suggestion) if own is None else list(own.get("values", []))
+        return _branching_values(suggestion) if own is None else list(own.get("values", []))
 
-    def _run(self, fixed: dict[str, Any], until: str = "", index: int = 0) -> Suggestions:
-        key = json.dumps([fixed, until, index], default=_choices.json_default)
+    def _run_objective_cached(
+        self, fixed_params: dict[str, Any], until_suggested: str = "", index: int = 0
+    ) -> Suggestions:
+        key = json.dumps([fixed_params, until_suggested, index], default=_choices.json_default)
         if key not in self.runs:
             firsts = {name: p.get("values") or [p.get("value", p.get("min"))] for name, p in self._declared.items()}
             params = {name: values[0] for name, values in firsts.items() if values[0] is not None}
             with tempfile.TemporaryDirectory() as directory:
-                awaited = [until] if until else self._wanted
-                self.runs[key] = self._start(Path(directory), params | fixed, awaited, index)
+                awaited = [until_suggested] if until_suggested else self._wanted
+                self.runs[key] = self._run_objective(Path(directory), params | fixed_params, awaited, index)
         return self.runs[key]
 
-    def _start(self, directory: Path, params: dict[str, Any], until: list[str], index: int) -> Suggestions:
+    def _run_objective(
+        self, directory: Path, params: dict[str, Any], until_suggested: list[str], index: int
+    ) -> Suggestions:
         given, report, log = directory / "params", directory / "report", directory / "log"
         given.write_text(json.dumps({"seed": 0} | params, default=_choices.json_default), encoding="utf-8")
         report.touch()
-        env = environment() | {"SWATH_PARAMS": str(given), "SWATH_REPORT": str(report), "SWATH_INDEX": str(index)}
-        env |= {"SWATH_CHECKPOINT_DIR": str(directory), _optuna.PROBE: json.dumps(until)}
+        env = environ_with_active_python() | {
+            "SWATH_PARAMS": str(given),
+            "SWATH_REPORT": str(report),
+            "SWATH_INDEX": str(index),
+        }
+        env |= {"SWATH_CHECKPOINT_DIR": str(directory), _optuna.PROBE_VARIABLE: json.dumps(until_suggested)}
         found: Suggestions = {}
         with open(log, "wb") as output:
             began = latest = time.monotonic()
@@ -190,7 +225,7 @@ class _Probe:
                     suggestions = [json.loads(line)["suggest"] for line in lines if line.startswith('{"suggest"')]
                     found = {suggestion["name"]: suggestion for suggestion in suggestions}
                     latest = time.monotonic() if len(found) > known else latest
-                    if code is not None or (found and time.monotonic() > latest + PATIENCE + latest - began):
+                    if code is not None or (found and time.monotonic() > latest + IDLE_SECONDS + latest - began):
                         break
                     time.sleep(0.02)
             finally:
@@ -203,7 +238,7 @@ class _Probe:
         return found
 
 
-def _branches(suggestion: Mapping[str, Any]) -> list[Any]:
+def _branching_values(suggestion: Suggestion) -> list[Any]:
     """Return the values of a parameter that may select a branch of the objective."""
     if not suggestion.get("integer"):
         return list(suggestion.get("choices", []))
@@ -211,7 +246,7 @@ def _branches(suggestion: Mapping[str, Any]) -> list[Any]:
     return list(values) if len(values) <= MAX_INTEGERS else []
 
 
-def _parameter(suggestion: Mapping[str, Any], is_budget: bool) -> dict[str, Any]:
+def _to_spec_parameter(suggestion: Suggestion, is_budget: bool) -> dict[str, Any]:
     """Return a suggested range as a parameter of a sweep file."""
     if "choices" in suggestion:
         return {"values": suggestion["choices"]}
@@ -227,40 +262,45 @@ def _parameter(suggestion: Mapping[str, Any], is_budget: bool) -> dict[str, Any]
     return {**bounds, "distribution": "log_uniform_values" if suggestion["log"] else "uniform"}
 
 
-def _translate_labels(spec: dict[str, Any], name: str, choices: list[Any]) -> None:
+def _replace_choice_names_with_labels(spec: dict[str, Any], name: str, choices: list[Any]) -> None:
     """Let other arguments refer to an object by its name or text, such as "None" or "relu"."""
-    labels = _released.labels(map(_choices.decode, choices))
+    labels = _released.legacy_choice_labels(map(_choices.decode_label, choices))
     renamed = {label: c for label, c in zip(labels, choices) if isinstance(label, str) and label not in choices}
 
-    def value(given: Any) -> Any:
-        return renamed.get(given, given) if isinstance(given, str) else _choices.encode([given])[0]
+    def translate_value(given: Any) -> Any:
+        return renamed.get(given, given) if isinstance(given, str) else _choices.encode_as_labels([given])[0]
 
-    def text(token: re.Match[str]) -> str:
+    def translate_token(token: re.Match[str]) -> str:
         is_label = token[0][0] in "\"'" and token[0][1:-1] in renamed
-        return _literal(renamed[token[0][1:-1]]) if is_label else token[0]
+        return _expression_literal(renamed[token[0][1:-1]]) if is_label else token[0]
 
-    for key in "exclude", "first", *["include"] * bool(needs_all(spec)):
+    for key in "exclude", "first", *["include"] * bool(key_needing_full_space(spec)):
         if spec.get(key):
-            points = _listed(spec[key])
-            spec[key] = [{**p, name: value(p[name])} if isinstance(p, Mapping) and name in p else p for p in points]
+            configurations = _as_list(spec[key])
+            spec[key] = [
+                {**p, name: translate_value(p[name])} if isinstance(p, Mapping) and name in p else p
+                for p in configurations
+            ]
     if renamed and spec.get("constraints"):
-        spec["constraints"] = [TOKEN.sub(text, c) if name in _names_in(c) else c for c in _listed(spec["constraints"])]
+        spec["constraints"] = [
+            TOKEN.sub(translate_token, c) if name in _names_in(c) else c for c in _as_list(spec["constraints"])
+        ]
 
 
-def _when(parent: str, values: list[Any]) -> str:
-    return f"$env[{json.dumps(parent)}] in [{', '.join(map(_literal, values))}]"
+def _when_expression(parent: str, values: list[Any]) -> str:
+    return f"$env[{json.dumps(parent)}] in [{', '.join(map(_expression_literal, values))}]"
 
 
-def _literal(value: Any) -> str:
+def _expression_literal(value: Any) -> str:
     return "nil" if value is None else json.dumps(value, ensure_ascii=False)
 
 
-def _read(spec: Mapping[str, Any], declared: Mapping[str, Any]) -> list[str]:
+def _parameters_in_expressions(spec: Mapping[str, Any], declared: Mapping[str, Any]) -> list[str]:
     """Return the names that expressions read, except for metrics and the seed of `repeat`."""
-    metrics = [spec.get("metric"), *_listed(spec.get("metrics"))]
+    metrics = [spec.get("metric"), *_as_list(spec.get("metrics"))]
     others = {str(m.get("name") if isinstance(m, Mapping) else m).partition(".")[0] for m in metrics}
     others |= {"seed"} if spec.get("repeat") else set()
-    texts = _listed(spec.get("constraints")) + [p.get(key) for p in declared.values() for key in ("expr", "when")]
+    texts = _as_list(spec.get("constraints")) + [p.get(key) for p in declared.values() for key in ("expr", "when")]
     return [name for text in texts for name in _names_in(text) if name not in others]
 
 
@@ -271,15 +311,15 @@ def _names_in(expression: Any) -> list[str]:
     return [quoted or plain for quoted, plain in TOKEN.findall(expression) if quoted or plain not in ignored]
 
 
-def _exclusions(spec: Mapping[str, Any]) -> list[Mapping[str, Any]]:
-    points: Iterable[Any] = spec["exclude"] if isinstance(spec.get("exclude"), (list, tuple)) else []
-    return [point for point in points if isinstance(point, Mapping)]
+def _excluded_configurations(spec: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+    configurations: Iterable[Any] = spec["exclude"] if isinstance(spec.get("exclude"), (list, tuple)) else []
+    return [configuration for configuration in configurations if isinstance(configuration, Mapping)]
 
 
-def _budget(spec: Mapping[str, Any]) -> str:
+def _budget_parameter(spec: Mapping[str, Any]) -> str:
     budget = spec.get("budget")
     return str((budget.get("parameter") if isinstance(budget, Mapping) else budget) or "")
 
 
-def _listed(value: Any) -> list[Any]:
+def _as_list(value: Any) -> list[Any]:
     return list(value) if isinstance(value, (list, tuple)) else [] if value is None else [value]

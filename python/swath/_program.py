@@ -1,4 +1,4 @@
-"""Finds and runs the program."""
+"""Finds and runs the swath binary."""
 
 from __future__ import annotations
 
@@ -9,63 +9,74 @@ import subprocess
 import sys
 import sysconfig
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+
+from ._events import ErrorEvent
+
+HomeOrCoordinator = Mapping[str, str]  # the values of --home and --coordinator, if the caller passed them
 
 
 class Error(RuntimeError):
     """Raised when a swath command fails. The message is the command's error message."""
 
-    _event: Mapping[str, Any] = {}  # the error event of --json, whose kind is stable, unlike the message
+    _event: ErrorEvent = ErrorEvent()  # its kind is stable, unlike the message
 
 
-def find() -> str:
-    """Return the path of the program that was installed with this module, or else of the program on the PATH."""
+def find_binary() -> str:
+    """Return the path of the binary that was installed with this module, or else of the one on the PATH."""
     name = "swath.exe" if os.name == "nt" else "swath"
     schemes = [None, "nt_user" if os.name == "nt" else "posix_user"]
     for scheme in schemes:
-        folder = sysconfig.get_path("scripts", scheme) if scheme else sysconfig.get_path("scripts")
-        if os.path.isfile(os.path.join(folder, name)):
-            return os.path.join(folder, name)
+        directory = sysconfig.get_path("scripts", scheme) if scheme else sysconfig.get_path("scripts")
+        if os.path.isfile(os.path.join(directory, name)):
+            return os.path.join(directory, name)
     found = shutil.which(name)
     if found is None:
         raise Error("cannot find the program swath in this Python environment or on the PATH: install it with pip")
     return found
 
 
-def lines(args: Sequence[str], text: str = "", folder: str | None = None) -> Iterator[str]:
-    """Run the program and return the lines of its answer. Its notes are printed on standard error."""
-    said, notes = answer(args, text, folder)
-    sys.stderr.write(notes)
-    # Not splitlines: texts in the answer may contain other line separators than a line feed.
-    return (line for line in said.split("\n") if line)
+def run_binary_for_lines(args: Sequence[str], stdin: str = "", cwd: str | None = None) -> Iterator[str]:
+    """Run the binary, pass on its standard error, and return the lines of its standard output."""
+    stdout, stderr = run_binary(args, stdin, cwd)
+    sys.stderr.write(stderr)
+    # Not splitlines: strings in the output may contain line separators other than a line feed.
+    return (line for line in stdout.split("\n") if line)
 
 
-def answer(args: Sequence[str], text: str = "", folder: str | None = None) -> tuple[str, str]:
-    """Run the program with a text as its input. Return its answer, and its notes for people."""
+def run_binary(args: Sequence[str], stdin: str = "", cwd: str | None = None) -> tuple[str, str]:
+    """Run the binary, and return its standard output and standard error. Raise `Error` if it fails."""
     done = subprocess.run(
-        [find(), *args], capture_output=True, encoding="utf-8", input=text, cwd=folder, env=environment(), check=False
+        [find_binary(), *args],
+        capture_output=True,
+        encoding="utf-8",
+        input=stdin,
+        cwd=cwd,
+        env=environ_with_active_python(),
+        check=False,
     )
     if done.returncode != 0:
         last = done.stdout.rstrip("\n").rpartition("\n")[2]
         try:
-            event = json.loads(last) if "--json" in args else {}
-        except ValueError:  # the program was killed
+            event: ErrorEvent = json.loads(last) if "--json" in args else {}
+        except ValueError:  # the binary was killed
             event = {}
-        raise failure(done.stderr, done.returncode, event)
+        raise command_error(done.stderr, done.returncode, event)
     return done.stdout, done.stderr
 
 
-def environment() -> dict[str, str]:
+def environ_with_active_python() -> dict[str, str]:
     """Return the variables with which this Python's environment is active, as after its script `activate`."""
-    folder, search = os.path.dirname(sys.executable), os.environ.get("PATH", os.defpath)
-    if os.path.dirname(shutil.which("python3") or "") != folder:
-        search = folder + os.pathsep + search
+    directory, search_path = os.path.dirname(sys.executable), os.environ.get("PATH", os.defpath)
+    if os.path.dirname(shutil.which("python3") or "") != directory:
+        search_path = directory + os.pathsep + search_path
     active = {"VIRTUAL_ENV": sys.prefix} if sys.prefix != sys.base_prefix else {}
-    return {**os.environ, **active, "PATH": search}
+    return {**os.environ, **active, "PATH": search_path}
 
 
-def failure(notes: str, code: int, event: Mapping[str, Any]) -> Error:
+def command_error(stderr: str, exit_code: int, event: ErrorEvent) -> Error:
     """Return the exception for a failed command, from its standard error, its exit code and its error event."""
-    error = Error(notes.strip().removeprefix("swath: ").removeprefix("error: ") or f"swath ended with exit code {code}")
+    error = Error(
+        stderr.strip().removeprefix("swath: ").removeprefix("error: ") or f"swath ended with exit code {exit_code}"
+    )
     error._event = event
     return error

@@ -6,35 +6,36 @@ import json
 import re
 from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
-from ._program import Error, answer
+from ._manifest import FunctionManifest, ObjectiveSettings
+from ._program import Error, run_binary
 
-HOW = ("name", "metric", "takes", "python", "cwd")  # the settings that those releases hashed
+HASHED_KEYS = ("name", "metric", "takes", "python", "cwd")  # of the manifest, in those releases
 
 
-def find(how: Mapping[str, Any], digest: Callable[[dict[str, Any]], str], home: Path) -> Path | None:
+def find_function_dir(manifest: FunctionManifest, digest: Callable[[FunctionManifest], str], home: Path) -> Path | None:
     """Return the directory in which an earlier release saved the same function."""
-    old = {key: how[key] for key in HOW}
+    old = cast(FunctionManifest, {key: dict(manifest)[key] for key in HASHED_KEYS})
     start = json.dumps(old)[:-1] + ', "path": '
     for file in home.glob("functions/*/how.json"):
         with open(file, encoding="utf-8") as f:
             if f.read(len(start)) == start:  # only then is pickling twice worth its time
-                folder = home / "functions" / digest(old)
-                return folder if (folder / "trial.py").exists() else None
+                function_dir = home / "functions" / digest(old)
+                return function_dir if (function_dir / "trial.py").exists() else None
     return None
 
 
-def unfinished(folder: Path, trials: int | None, home: Path) -> dict[str, Any] | None:
+def spec_keys_of_unfinished_sweep(function_dir: Path, trials: int | None, home: Path) -> dict[str, Any] | None:
     """Return the keys that were read from the source, for the latest sweep of a function that has trials left."""
     try:
-        listed = answer(["ls", "--json", f"--home={home}"])[0]
+        listed = run_binary(["ls", "--json", f"--home={home}"])[0]
         for sweep in sorted(map(json.loads, listed.splitlines()), key=lambda s: str(s["created"]), reverse=True):
             done = sweep["state"] == "finished" and not sweep["failed"] and (trials or 0) <= sweep["total"]
             if done or sweep["state"] == "cancelled":
                 continue
-            source = answer(["status", "--source", f"--home={home}", "--", sweep["id"]])[0]
-            if json.dumps(str(folder / "trial.py")) in source:
+            source = run_binary(["status", "--source", f"--home={home}", "--", sweep["id"]])[0]
+            if json.dumps(str(function_dir / "trial.py")) in source:
                 # swath may have appended a key in YAML, so the file as a whole need not be JSON.
                 found = {key: source.partition(f'"{key}": ')[2] for key in ("parameters", "early_terminate")}
                 return {key: json.JSONDecoder().raw_decode(rest)[0] for key, rest in found.items() if rest}
@@ -43,12 +44,12 @@ def unfinished(folder: Path, trials: int | None, home: Path) -> dict[str, Any] |
     return None
 
 
-def settings(params: Mapping[str, Any]) -> dict[str, Any]:
+def settings_for_declared_space(params: Mapping[str, Any]) -> ObjectiveSettings:
     """Return the settings of an objective whose sweep file declares all of its parameters."""
     return {"declared": list(params), "closed": True, "prunes": True, "goals": ["minimize"]}
 
 
-def labels(choices: Iterable[Any]) -> list[Any]:
+def legacy_choice_labels(choices: Iterable[Any]) -> list[Any]:
     """Return choices as such a sweep file has them: functions and classes by name, and other objects as text."""
     plain: list[Any] = []
     for choice in choices:

@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 import secrets
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from ._program import Error
+
+if TYPE_CHECKING:
+    from optuna.pruners import BasePruner
+    from optuna.samplers import BaseSampler
 
 METHODS = {
     "TPESampler": "bayes",
@@ -22,30 +26,30 @@ METHODS = {
 ADAPTIVE = ("bayes", "tpe", "cmaes", "nsga2")
 
 
-def kind(thing: Any) -> str:
+def class_name(sampler_or_pruner: BaseSampler | BasePruner) -> str:
     """Return the name of one of Optuna's classes. Any other class gets its module, because it may differ."""
-    module, name = type(thing).__module__, type(thing).__name__
+    module, name = type(sampler_or_pruner).__module__, type(sampler_or_pruner).__name__
     return name if module.partition(".")[0] in ("optuna", "optuna_integration") else f"{module}.{name}"
 
 
-def unwrap(sampler: Any) -> tuple[Any, dict[str, Any]]:
+def unwrap_partial_fixed(sampler: BaseSampler) -> tuple[BaseSampler, dict[str, Any]]:
     """Return the sampler within a `PartialFixedSampler`, and the parameters that it fixes."""
-    if kind(sampler) != "PartialFixedSampler":
+    if class_name(sampler) != "PartialFixedSampler":
         return sampler, {}
-    base, fixed = unwrap(sampler._base_sampler)
+    base, fixed = unwrap_partial_fixed(sampler._base_sampler)
     return base, {**fixed, **sampler._fixed_params}
 
 
-def method(sampler: Any, objectives: int) -> str:
+def search_method_for(sampler: BaseSampler, objective_count: int) -> str:
     """Return the method that replaces a sampler."""
-    if kind(sampler) not in METHODS:
-        raise Error(f'swath has no search method like {kind(sampler)}\nhint: choose one, such as method="bayes"')
-    found = METHODS[kind(sampler)]
+    if class_name(sampler) not in METHODS:
+        raise Error(f'swath has no search method like {class_name(sampler)}\nhint: choose one, such as method="bayes"')
+    found = METHODS[class_name(sampler)]
     # swath's nsga2 needs several objectives, and its cmaes would optimize only the first.
-    return "bayes" if found == ("nsga2" if objectives == 1 else "cmaes") else found
+    return "bayes" if found == ("nsga2" if objective_count == 1 else "cmaes") else found
 
 
-def seed(sampler: Any) -> int:
+def draw_seed(sampler: BaseSampler) -> int:
     """Draw the seed of a sweep from a sampler, so that a seeded study is reproducible and each call differs."""
     generator = getattr(sampler, "_rng", None) or getattr(sampler, "_cma_rng", None)
     if generator is not None:
@@ -54,17 +58,17 @@ def seed(sampler: Any) -> int:
     return secrets.randbelow(2**30) if own is None else int(own) % 2**30
 
 
-def is_self_contained(pruner: Any) -> bool:
+def reads_only_own_trial(pruner: BasePruner) -> bool:
     """Report whether a pruner reads only its own trial, so that it can run in the trial's process."""
-    if kind(pruner) == "PatientPruner":
-        return pruner._wrapped_pruner is None or is_self_contained(pruner._wrapped_pruner)
-    return kind(pruner) in ("ThresholdPruner", "NopPruner")
+    if class_name(pruner) == "PatientPruner":
+        return pruner._wrapped_pruner is None or reads_only_own_trial(pruner._wrapped_pruner)
+    return class_name(pruner) in ("ThresholdPruner", "NopPruner")
 
 
-def rule(pruner: Any) -> dict[str, Any] | None:
+def early_terminate_for(pruner: BasePruner) -> dict[str, Any] | None:
     """Return the value of `early_terminate` that replaces a pruner."""
-    name = kind(pruner)
-    if is_self_contained(pruner):
+    name = class_name(pruner)
+    if reads_only_own_trial(pruner):
         return None
     if name in ("MedianPruner", "PercentilePruner") and pruner._percentile == 50:
         trials, values = max(pruner._n_startup_trials, pruner._n_min_trials), pruner._n_warmup_steps + 1

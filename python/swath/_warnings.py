@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from typing import Any
 
-from ._program import answer
+from ._program import run_binary
 
 Message = Mapping[str, str]
 
@@ -20,7 +20,7 @@ _shown: ContextVar[set[str]] = ContextVar("shown")
 
 def warn(message: str) -> None:
     """Issue a warning that points to the user's line. Only a filter that names its message hides it."""
-    if _is_silenced(message):
+    if _is_hidden_by_blanket_filter(message):
         print(f"warning: {message}", file=sys.stderr)
         return
     level, frame = 2, sys._getframe(1)
@@ -29,7 +29,7 @@ def warn(message: str) -> None:
     warnings.warn(message, stacklevel=level)
 
 
-def _is_silenced(message: str) -> bool:
+def _is_hidden_by_blanket_filter(message: str) -> bool:
     """Report whether all warnings are off. Notebooks and libraries do that against noise, not against wrong results."""
     if getattr(warnings.warn, "__module__", None) not in ("_warnings", "warnings"):  # replaced, to the same end
         return True
@@ -40,7 +40,7 @@ def _is_silenced(message: str) -> bool:
 
 
 @contextlib.contextmanager
-def once(shown: set[str]) -> Iterator[None]:
+def once_per_kind(shown: set[str]) -> Iterator[None]:
     """Within the block, skip the kinds of warnings in `shown`, and add those that are issued."""
     token = _shown.set(shown)
     try:
@@ -49,34 +49,34 @@ def once(shown: set[str]) -> Iterator[None]:
         _shown.reset(token)
 
 
-def text(message: Message) -> str:
+def format_with_hints(message: Message) -> str:
     """Return a message with its hints, as the command line prints it."""
     return "\nhint: ".join([message["message"], *message.get("hint", "").splitlines()])
 
 
-def show(messages: Sequence[Message]) -> None:
+def issue_result_warnings(messages: Sequence[Message]) -> None:
     """Issue the warnings that affect results."""
     shown = _shown.get(set())
     # By kind, because the text changes as more trials are affected.
     for message in [m for m in messages if _affects_results(m) and m["kind"] not in shown]:
-        warn(text(message))  # first, so that a filter that raises an exception does so on every call
+        warn(format_with_hints(message))  # first, so that a filter that raises an exception does so on every call
         shown.add(message["kind"])
 
 
-def query(verb: str, args: Sequence[str]) -> list[dict[str, Any]]:
+def query_rows_and_warn(command: str, args: Sequence[str]) -> list[dict[str, Any]]:
     """Return the rows of a query. Issue the warnings that affect them, and print other messages on standard error."""
-    printed, notes = answer([verb, "--json", *args])
+    printed, notes = run_binary([command, "--json", *args])
     rows = [json.loads(line) for line in printed.split("\n") if line]  # splitlines would also split within strings
     messages: list[Message] = []
     while rows and rows[-1].get("event") in ("warning", "note") and "message" in rows[-1]:
         messages.insert(0, rows.pop())
     for key in ("warnings", "notes"):
-        if rows and _is_messages(rows[-1].get(key)):  # otherwise, it is a column
+        if rows and _is_message_list(rows[-1].get(key)):  # otherwise, it is a column
             messages += rows[-1].pop(key)
     for message in filter(_affects_results, messages):  # standard error has a copy
-        notes = notes.replace(f"warning: {text(message)}\n", "", 1)
+        notes = notes.replace(f"warning: {format_with_hints(message)}\n", "", 1)
     sys.stderr.write(notes)
-    show(messages)
+    issue_result_warnings(messages)
     return rows
 
 
@@ -84,5 +84,5 @@ def _affects_results(message: Message) -> bool:
     return message.get("level") == "results"
 
 
-def _is_messages(value: Any) -> bool:
+def _is_message_list(value: Any) -> bool:
     return isinstance(value, list) and bool(value) and all(isinstance(m, dict) and "message" in m for m in value)

@@ -1,11 +1,11 @@
-"""Record trainings of real models, for `swath bench search --models bench/search/models`.
+"""Record training runs of real models, for `swath bench search --models bench/search/models`.
 
     pip install scikit-learn lightgbm xgboost
     python3 bench/search/models/record.py 450 svm-moons knn-diabetes
 
 trains each of the two models 450 times, and writes svm-moons.json.gz and knn-diabetes.json.gz beside this script.
 The models whose names begin with curves/ have a loss after each of 27 epochs. No constant of a search method was chosen
-on the models whose names begin with aside/. To record another model, add it to MODELS or CURVES. The data sets come
+on the models whose names begin with aside/. To record another model, add it to MODELS or CURVES. The datasets come
 with scikit-learn: breast_cancer, diabetes, digits and wine were collected, friedman and moons are generated.
 """
 
@@ -63,7 +63,7 @@ class Parameter:
         return {"linear": lambda: v, "log": lambda: math.log(v), "logit": lambda: math.log(v / (1 - v))}[self.scale]()
 
     def ends(self) -> tuple[float, float]:
-        """Return the ends of the scale. A whole number begins and ends half a step further out."""
+        """Return the ends of the scale. An integer begins and ends half a step further out."""
         half = 0.5 if self.whole else 0
         return self.scaled(self.low - half), self.scaled(self.high + half)
 
@@ -200,7 +200,7 @@ DEEP = [
 ]
 network = partial(MLPClassifier, early_stopping=True, max_iter=25, learning_rate="invscaling")
 
-# Each model has a data set, a loss, a function that makes it, and its parameters.
+# Each model has a dataset, a loss, a function that makes it, and its parameters.
 MODELS: dict[str, tuple[str, Callable[..., float], Callable[..., Any], list[Parameter]]] = {
     "tree-breast": ("breast_cancer", log_loss, DecisionTreeClassifier, TREE),
     "tree-diabetes": ("diabetes", squares, DecisionTreeRegressor, TREE),
@@ -295,7 +295,7 @@ MODELS: dict[str, tuple[str, Callable[..., float], Callable[..., Any], list[Para
     ]),
 }
 
-# Each model has a data set, a function that trains it and returns its losses, one that makes it, and its parameters.
+# Each model has a dataset, a function that trains it and returns its losses, one that makes it, and its parameters.
 CURVES: dict[str, tuple[str, Callable[..., list[float]], Callable[..., Any], list[Parameter]]] = {
     "curves/gbt-diabetes": ("diabetes", stages, partial(GradientBoostingRegressor, n_estimators=54), [
         real("learning_rate", 1e-3, 1, "log"), whole("max_depth", 1, 8), real("subsample", 0.1, 1),
@@ -316,7 +316,7 @@ CURVES: dict[str, tuple[str, Callable[..., list[float]], Callable[..., Any], lis
 
 
 def data(name: str) -> tuple[Any, Any]:
-    """Load a data set, with at most 400 rows, or as many as its name says. Inputs and real targets are standardised."""
+    """Load a dataset, with at most 400 rows, or as many as its name says. Inputs and real targets are standardised."""
     kind = name.rstrip("0123456789")
     size = int(name[len(kind) :] or 400)
     if kind == "moons":
@@ -354,8 +354,8 @@ def losses(name: str, x: Any, y: Any, model: Any) -> list[float]:
 
 def record(name: str, trials: int) -> None:
     """Train a model at points that cover its space, then at points near the best of them, and write its file."""
-    data_set, _, make, space = CURVES[name] if name in CURVES else MODELS[name]
-    x, y = data(data_set)
+    dataset, _, make, space = CURVES[name] if name in CURVES else MODELS[name]
+    x, y = data(dataset)
     results: list[tuple[list[float], list[float]]] = []
 
     def train(positions: Any) -> None:

@@ -1,4 +1,4 @@
-"""Compiles the kernels for CUDA: ptx.py FOLDER writes FOLDER/ptx-60.gz and FOLDER/ptx-80.gz.
+"""Compiles the kernels for CUDA: ptx.py DIR writes DIR/ptx-60.gz and DIR/ptx-80.gz.
 
 The same source gives the same bytes, and the files' headers name its SHA-256. With --assemble it also
 translates the PTX for each kind of GPU, as a driver would, and fails if a kernel runs out of registers.
@@ -21,7 +21,7 @@ TARGETS = {60: [60, 61, 70, 75], 80: [80, 86, 89, 90, 100, 120]}
 
 
 def package(name: str) -> Path:
-    """The folder of one of NVIDIA's packages."""
+    """The directory of one of NVIDIA's packages."""
     import nvidia  # type: ignore[import-untyped,import-not-found,unused-ignore]
 
     return Path(next(iter(nvidia.__path__))) / name
@@ -29,8 +29,8 @@ def package(name: str) -> Path:
 
 def source() -> str:
     """All kernels as one text, as Source in kernels.go has them."""
-    folder = Path(__file__).parent
-    return "".join(f.read_text("utf-8") for f in [folder / "device.h", *sorted(folder.glob("*.cl"))])
+    directory = Path(__file__).parent
+    return "".join(f.read_text("utf-8") for f in [directory / "device.h", *sorted(directory.glob("*.cl"))])
 
 
 def compiled(text: str, capability: int) -> str:
@@ -72,7 +72,7 @@ def assemble(ptx: str, capability: int) -> list[str]:
 def main() -> None:
     """The command."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("folder", type=Path)
+    parser.add_argument("directory", type=Path)
     parser.add_argument("--assemble", action="store_true")
     args = parser.parse_args()
     text = source()
@@ -80,7 +80,7 @@ def main() -> None:
     wrong: list[str] = []
     for capability, gpus in TARGETS.items():
         ptx = compiled(text, capability)
-        packed = args.folder / f"ptx-{capability}.gz"
+        packed = args.directory / f"ptx-{capability}.gz"
         with packed.open("wb") as file, gzip.GzipFile(digest, "wb", fileobj=file, mtime=0) as z:
             z.write(ptx.encode())
         if args.assemble:
