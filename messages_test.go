@@ -157,3 +157,42 @@ func TestNamesUseStandardTerms(t *testing.T) {
 		checkTerms(t, token.Position{Filename: files[0] + ": " + name}, "name "+strings.Join(wordOfName.FindAllString(name, -1), " "))
 	}
 }
+
+// releasedTextInOtherLanguages matches the released keys and messages that keep a nonstandard term. The sentence about a "folder" is
+// in trial.py, whose text is the code version of stored sweeps.
+var releasedTextInOtherLanguages = regexp.MustCompile(`\bin_doubt\b|Swath-Person|in a folder that the caller|no Go on the PATH`)
+
+// TestOtherLanguagesUseStandardTerms checks all text of the dashboard, the Python module and the examples. In .proto files, it checks
+// only comments, because the names are released.
+func TestOtherLanguagesUseStandardTerms(t *testing.T) {
+	for _, pattern := range []string{
+		"web/src/*", "web/test/*.mjs", "python/*.py", "python/swath/*.py",
+		"examples/*.md", "examples/*/*.*", "examples/*/*/*.py", "proto/swath/v1/*.proto",
+	} {
+		files, err := filepath.Glob(pattern)
+		if err != nil || len(files) == 0 {
+			t.Errorf("%s matches no file: %v", pattern, err)
+		}
+		for _, file := range files {
+			source, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for i, line := range strings.Split(string(source), "\n") {
+				if filepath.Ext(file) == ".proto" {
+					_, line, _ = strings.Cut(line, "//")
+				} else {
+					line = splitNames(releasedTextInOtherLanguages.ReplaceAllString(line, ""))
+				}
+				checkTerms(t, token.Position{Filename: file, Line: i + 1}, line)
+			}
+		}
+	}
+}
+
+var camelCaseBoundary = regexp.MustCompile(`([a-z])([A-Z])`)
+
+// splitNames separates the words of the names in a line of code. Without colons, a typed parameter cannot pass for the prefix "folder:".
+func splitNames(line string) string {
+	return strings.NewReplacer("_", " ", ":", ";").Replace(camelCaseBoundary.ReplaceAllString(line, "$1 $2"))
+}
