@@ -1,4 +1,5 @@
-// Package shell writes words for a POSIX shell.
+// Package shell quotes words for a POSIX shell. The scripts that swath generates and the commands that its hints suggest use the same
+// rules, so a name with spaces or quotes stays one argument in both.
 package shell
 
 import (

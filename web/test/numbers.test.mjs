@@ -77,7 +77,7 @@ test('a curve of one point is visible in a density', () => {
   assert.deepEqual([...sampleAtPixels(one, 0, 2, 5, false)], [NaN, 0.5, 0.5, 0.5, NaN])
 })
 
-// The coordinator's tests read the same table: results/page_test.go.
+// The coordinator's tests read the same table: results/dashboardfilter_test.go.
 test('evaluateFilter agrees with the coordinator, and returns null for unsupported filters', () => {
   const texts = [...new Set(filters.rows.flatMap((r) => r.name ?? []))]
   const numbers = (name) => ({ values: Float64Array.from(filters.rows, (r) => r[name] ?? NaN) })
