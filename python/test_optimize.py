@@ -227,7 +227,7 @@ class Optimize(InDirectory):
 
     def test_a_lost_coordinator_does_not_hide_the_exception(self) -> None:
         lost = unittest.mock.patch.object(
-            _mirror.Mirror, "fetch_ended_trials", side_effect=swath.Error("cannot reach it")
+            _mirror.Mirror, "sync_ended_trials_to_study", side_effect=swath.Error("cannot reach it")
         )
         with lost, self.assertRaises(ZeroDivisionError):
             swath.optimize(optuna.create_study(), lambda trial: 1 / 0, 1)
@@ -279,7 +279,9 @@ class Optimize(InDirectory):
             self.assertIsNone(load().optimize(objective, 1))
         self.assertEqual("optuna.study.study", optuna.Study.optimize.__module__)
         third = swath.optimize(load(), objective, 1)
-        earlier = json.JSONDecoder().raw_decode("".join(third._run_command("status", "--source")))[0]["warm_start"]
+        earlier = json.JSONDecoder().raw_decode("".join(third._run_sweep_command("status", "--source")))[0][
+            "warm_start"
+        ]
         values = [row["value"] for name in earlier for row in swath.results(name, sort="index")]
         self.assertEqual([trial.value for trial in load().trials[:3]], values)
 
@@ -403,9 +405,9 @@ class Caller(InDirectory):
 
     def test_concurrent_programs_do_not_share_arguments(self) -> None:
         directory = Path("function").absolute()
-        self.assertEqual(directory, _caller.directory_for_argv(directory, []))
+        self.assertEqual(directory, _caller.claim_directory_for_argv(directory, []))
         other = "import pathlib, swath._caller as c\n"
-        other += "print(c.directory_for_argv(pathlib.Path('function').absolute(), []))"
+        other += "print(c.claim_directory_for_argv(pathlib.Path('function').absolute(), []))"
         chosen = subprocess.check_output([sys.executable, "-c", other, "--epochs=7"], text=True)
         self.assertNotEqual(str(directory), chosen.strip())
 

@@ -83,7 +83,7 @@ class Call:
                 raise TypeError(f"the sweep file {source} defines the sweep, so you cannot pass {', '.join(keys)}")
             self.file = os.fspath(source)
             return
-        keys = _drop_unknown_arguments(keys)
+        keys = _warn_and_drop_unknown_arguments(keys)
         self._implicit_grid = "method" not in keys and not isinstance(source, Mapping)
         trials, goal = keys.pop("trials", None), keys.pop("goal", None)
         cap = {"run_cap": _choices.unwrap_numpy(trials)} if trials else {}
@@ -93,13 +93,11 @@ class Call:
             )
             self.spec = {"name": "sweep", **source, **given, **cap, **keys}
             if goal:
-                self.spec |= _metric_keys_of_spec(
-                    self.spec.get("metric") or "value", goal, self.spec.get("metrics", [])
-                )
+                self.spec |= _build_metric_spec(self.spec.get("metric") or "value", goal, self.spec.get("metrics", []))
                 if isinstance(goal, (list, tuple)) and len(goal) > 1:
-                    self._search_pareto_front()
+                    self._make_bayes_use_all_goals()
             return
-        objectives = _metric_keys_of_spec(keys.pop("metric", "value"), goal, keys.get("metrics", []))
+        objectives = _build_metric_spec(keys.pop("metric", "value"), goal, keys.get("metrics", []))
         is_multi_objective = "metrics" in objectives
         self.spec = {
             "method": ("nsga2" if is_multi_objective else "bayes") if trials else "grid",
@@ -117,9 +115,9 @@ class Call:
             }
             self.spec = script | self.spec
             if is_multi_objective:
-                self._search_pareto_front()
+                self._make_bayes_use_all_goals()
 
-    def _search_pareto_front(self) -> None:
+    def _make_bayes_use_all_goals(self) -> None:
         """Make Bayesian optimization use all goals. With the key `metric`, it would optimize only the first.
 
         Early stopping and patience require that key.
@@ -147,7 +145,9 @@ class Call:
         manifest: FunctionManifest = {
             "name": name,
             "metric": metric["name"],
-            "takes": "trial" if self.is_objective else _function.accepted_parameters(function, list(declared)),
+            "takes": "trial"
+            if self.is_objective
+            else _function.check_and_list_accepted_parameters(function, list(declared)),
             "python": sys.version_info[:2],
             "cwd": os.getcwd(),
             "metrics": [goal["name"] for goal in goals],
@@ -157,7 +157,7 @@ class Call:
                 f"every trial gets the random generator {names[0]} in the same state, so repeats may be identical\n"
                 "hint: create it inside the function, with the seed swath.params().seed"
             )
-        released_dir = _released.find_function_dir(
+        released_dir = _released.find_legacy_function_dir(
             manifest, lambda hashed: _function.pickle_function(function, None, for_upload).digest(hashed), self._home
         )
         stored_keys = (
@@ -184,7 +184,8 @@ class Call:
             del spec["define_by_run"]
             probing = manifest | {"objective": settings | {"repetitions": 1}}
             program = _function.save(function, probing, self.choices, self._home, for_upload) / "trial.py"
-            if not _probe.declare_all_parameters(spec, declared, program) and not has_rule:
+            calls_should_prune = _probe.probe_and_declare_full_space(spec, declared, program)
+            if not calls_should_prune and not has_rule:
                 spec.pop("early_terminate", None)
             # reuse compares programs, so the saved function must not depend on the search.
             manifest["objective"] = {"goals": settings["goals"]}
@@ -201,7 +202,7 @@ class Call:
             _travel.equip(function_dir, spec.get("setup") or [])
             self.upload_dir = str(function_dir)
         if is_multi_objective:
-            self._search_pareto_front()
+            self._make_bayes_use_all_goals()
 
     def _configure_define_by_run(
         self, declared_parameters: Mapping[str, Any], goals: list[Mapping[str, Any]]
@@ -214,14 +215,16 @@ class Call:
             spec["include"] = [
                 {
                     name: (
-                        _choices.encode_keeping_structure if name in declared_parameters else _choices.encode_as_labels
+                        _choices.encode_keeping_structure
+                        if name in declared_parameters
+                        else _choices.encode_objects_as_labels
                     )([v])[0]
                     for name, v in configuration.items()
                 }
                 for configuration in spec["include"]
             ]
         averaged = [
-            _count_values(p)
+            _count_grid_values(p)
             for p in declared_parameters.values()
             if p.get("role") == "average" and spec["method"] != "grid"
         ]
@@ -240,7 +243,7 @@ class Call:
             spec["early_terminate"] = {"type": "median", **({"guard": True} if repeated else {})}
         return settings
 
-    def store_caller_settings(self, sweep: SweepStatus) -> None:
+    def store_seeds_and_log_levels(self, sweep: SweepStatus) -> None:
         """Store the caller's settings for the sweep that this call has started or resumed."""
         if self.function_dir:
             _caller.store_sweep_settings_once(self.function_dir, sweep["name"], sweep["id"], self._settings)
@@ -251,7 +254,7 @@ class Call:
             _caller.advance_random_generators()
 
     @property
-    def message_flags(self) -> list[str]:
+    def call_and_mute_flags(self) -> list[str]:
         """The flags that adapt messages to this call, if the user has not written a sweep file."""
         if self.file != "-":
             return []
@@ -282,14 +285,14 @@ class Call:
 
     def reword_error(self, error: Error) -> Error:
         """Return an error of the command line in terms of this call's arguments."""
-        from ._state import grid_range_message
+        from ._state import range_in_grid_error_message
 
         if error._event.get("kind") == "grid-range" and self.file == "-" and self._implicit_grid:
-            return Error(grid_range_message(error._event["parameters"]))
+            return Error(range_in_grid_error_message(error._event["parameters"]))
         return Error(self.reword_for_python(str(error)))
 
 
-def _count_values(parameter: Mapping[str, Any]) -> int:
+def _count_grid_values(parameter: Mapping[str, Any]) -> int:
     if "values" in parameter or "min" not in parameter:
         return len(parameter.get("values", [0]))
     return int((parameter["max"] - parameter["min"]) / parameter.get("step", 1) + 1e-9) + 1
@@ -308,7 +311,7 @@ def _resolve_optuna_aliases(arguments: Mapping[str, Any]) -> dict[str, Any]:
     return renamed
 
 
-def _drop_unknown_arguments(arguments: dict[str, Any]) -> dict[str, Any]:
+def _warn_and_drop_unknown_arguments(arguments: dict[str, Any]) -> dict[str, Any]:
     """Warn about arguments that are not keys of a sweep file, and drop them."""
     if set(arguments) <= set(NAMED_ARGUMENTS):
         return arguments
@@ -321,7 +324,7 @@ def _drop_unknown_arguments(arguments: dict[str, Any]) -> dict[str, Any]:
     return {name: value for name, value in arguments.items() if name in known}
 
 
-def _metric_keys_of_spec(metric: Any, goal: Any, other_metrics: Any) -> dict[str, Any]:
+def _build_metric_spec(metric: Any, goal: Any, other_metrics: Any) -> dict[str, Any]:
     """Return the key `metric`, and for several goals also `metrics`."""
     goals = (
         [_normalize_goal(g) for g in goal]

@@ -45,10 +45,10 @@ def may_read_argv(names_in_code: Collection[str]) -> bool:
     return any(name.startswith(readers) for name in names_in_code)
 
 
-def directory_for_argv(function_dir: Path, names_in_code: Collection[str]) -> Path:
+def claim_directory_for_argv(function_dir: Path, names_in_code: Collection[str]) -> Path:
     """Return `function_dir`, or a separate directory if its trials depend on other command-line arguments."""
     arguments = current_argv()[1:]
-    separate_dir = function_dir.with_name(_digest([function_dir.name, arguments]))
+    separate_dir = function_dir.with_name(_json_digest([function_dir.name, arguments]))
     if separate_dir.exists():
         return separate_dir
     (function_dir / LOCAL_DIR).mkdir(parents=True, exist_ok=True)
@@ -95,7 +95,7 @@ def capture_seeds_and_log_levels() -> ProcessSettings:
     if logging := sys.modules.get("logging"):
         loggers = {**logging.root.manager.loggerDict, "": logging.root}
         levels = {name: logger.level for name, logger in loggers.items() if not name or vars(logger).get("level")}
-    return {"seeds": {name: _digest(state) for name, state in states.items()}, "levels": levels}
+    return {"seeds": {name: _json_digest(state) for name, state in states.items()}, "levels": levels}
 
 
 def advance_random_generators() -> None:
@@ -116,7 +116,7 @@ def save_argv_and_settings(function_dir: Path) -> None:
 
 def store_sweep_settings_once(function_dir: Path, sweep_name: str, sweep_id: str, settings: ProcessSettings) -> None:
     """Store a call's settings for its sweep, unless the call resumes it. A removed sweep may have had the same name."""
-    file = function_dir / LOCAL_DIR / _digest(sweep_name)
+    file = function_dir / LOCAL_DIR / _json_digest(sweep_name)
     if (_read_json_if_exists(file) or {}).get("sweep") != sweep_id:
         _write_json_atomically(file, settings | {"sweep": sweep_id})
 
@@ -148,7 +148,7 @@ for _name in ("copy", "count", "index", "pop", "remove"):
     setattr(TrackedArgv, _name, _list_method_that_marks_reads(_name))
 
 
-def restore_argv(function_dir: Path) -> None:
+def restore_argv_and_track_reads(function_dir: Path) -> None:
     """In a trial, set `sys.argv`. Earlier releases stored none."""
     if stored := _read_json_if_exists(function_dir / ARGV_FILE):
         watched = TrackedArgv(stored)
@@ -158,7 +158,7 @@ def restore_argv(function_dir: Path) -> None:
 
 def restore_seeds_and_log_levels(function_dir: Path) -> None:
     """In a trial that has imported the function's libraries, set the logging levels and seed the generators."""
-    per_sweep = function_dir / LOCAL_DIR / _digest(os.environ.get("SWATH_SWEEP", ""))
+    per_sweep = function_dir / LOCAL_DIR / _json_digest(os.environ.get("SWATH_SWEEP", ""))
     stored = _read_json_if_exists(per_sweep) or _read_json_if_exists(function_dir / CALLER_FILE)
     if not stored:
         return
@@ -168,7 +168,9 @@ def restore_seeds_and_log_levels(function_dir: Path) -> None:
         if logging.lastResort:  # it writes to the trial's log, and a new handler would disable basicConfig
             logging.lastResort.setLevel(logging.NOTSET)
     index = os.environ.get("SWATH_INDEX")
-    seeds = {name: int(_digest([seed, index])[:8], 16) for name, seed in stored["seeds"].items() if name in sys.modules}
+    seeds = {
+        name: int(_json_digest([seed, index])[:8], 16) for name, seed in stored["seeds"].items() if name in sys.modules
+    }
     random.seed(seeds["random"])
     if "numpy" in seeds:
         importlib.import_module("numpy.random").seed(seeds["numpy"])
@@ -176,7 +178,7 @@ def restore_seeds_and_log_levels(function_dir: Path) -> None:
         sys.modules["torch"].manual_seed(seeds["torch"])
 
 
-def _digest(value: Any) -> str:
+def _json_digest(value: Any) -> str:
     return hashlib.sha256(json.dumps(value, default=lambda array: array.tolist()).encode()).hexdigest()[:16]
 
 

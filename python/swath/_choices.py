@@ -18,7 +18,7 @@ ChoiceTable = dict[str, list[tuple[Any, Any]]]
 MAX_LABEL = 100  # characters of an object's repr
 
 
-def encode_as_labels(choices: Iterable[Any]) -> list[Any]:
+def encode_objects_as_labels(choices: Iterable[Any]) -> list[Any]:
     """Return a distinct JSON value for each choice. Anything but plain data becomes a label in backticks."""
     encoded: list[Any] = []
     labels: set[str] = set()
@@ -63,10 +63,10 @@ def unwrap_numpy(value: Any) -> Any:
 
 
 def encode_keeping_structure(choices: Iterable[Any]) -> list[Any]:
-    """Like `encode_as_labels`, but keep the structure of tuples and dicts, so that expressions can use their items."""
+    """Like `encode_objects_as_labels`, but keep tuples and dicts, so that expressions can use their items."""
     choices = list(choices)
     converted = []
-    for choice, label in zip(choices, encode_as_labels(choices)):
+    for choice, label in zip(choices, encode_objects_as_labels(choices)):
         try:
             converted.append(json.loads(json.dumps(choice, allow_nan=False, default=_unwrap_numpy_or_raise)))
         except (TypeError, ValueError):

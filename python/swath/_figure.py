@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from ._program import run_binary, run_binary_for_lines
+from ._program import run_binary, run_binary_forwarding_stderr
 
 
 class Figure:
@@ -31,4 +31,4 @@ class Figure:
 
     def __str__(self) -> str:
         """Return the figure as text."""
-        return "\n".join(run_binary_for_lines(["plot", *self._words]))
+        return "\n".join(run_binary_forwarding_stderr(["plot", *self._words]))

@@ -12,9 +12,9 @@ from . import _choices, _record
 
 
 def to_parameter_record(internal_value: float, distribution: BaseDistribution) -> _record.ParameterRecord:
-    """Return a parameter of a record. `value` is Optuna's internal one: for a choice, its position."""
+    """Return a parameter of a record. The internal value of a choice is its position."""
     if isinstance(distribution, CategoricalDistribution):
-        return {"value": internal_value, "choices": _choices.encode_as_labels(distribution.choices)}
+        return {"value": internal_value, "choices": _choices.encode_objects_as_labels(distribution.choices)}
     low, high, step, log = (
         _choices.unwrap_numpy(getattr(distribution, name)) for name in ("low", "high", "step", "log")
     )
@@ -43,8 +43,12 @@ def to_record(trial: FrozenTrial) -> _record.TrialRecord:
             n: to_parameter_record(d.to_internal_repr(trial.params[n]), d) for n, d in trial.distributions.items()
         },
         "intermediate": {str(step): float(value) for step, value in trial.intermediate_values.items()},
-        "user_attrs": {key: _record.to_tagged_json(value, lenient=True) for key, value in trial.user_attrs.items()},
-        "system_attrs": {key: _record.to_tagged_json(value, lenient=True) for key, value in trial.system_attrs.items()},
+        "user_attrs": {
+            key: _record.to_tagged_json(value, repr_fallback=True) for key, value in trial.user_attrs.items()
+        },
+        "system_attrs": {
+            key: _record.to_tagged_json(value, repr_fallback=True) for key, value in trial.system_attrs.items()
+        },
     }
 
 

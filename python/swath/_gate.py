@@ -86,9 +86,9 @@ class Gate:
         """Let a trial start."""
         self._write_atomically(f"{trial_index}.ticket", json.dumps(ticket))
 
-    def trials_with_file(self, kind: str) -> list[int]:
-        """Return the trials that have a file of a kind: a `request` or a `record`."""
-        return sorted(int(name.partition(".")[0]) for name in os.listdir(self.directory) if name.endswith("." + kind))
+    def trials_with_file(self, suffix: str) -> list[int]:
+        """Return the trials that have a file with a suffix: a `request` or a `record`."""
+        return sorted(int(name.partition(".")[0]) for name in os.listdir(self.directory) if name.endswith("." + suffix))
 
     def pop_record(self, trial_index: int) -> _record.TrialRecord:
         """Return the record that a trial has handed over, and remove it."""
@@ -97,11 +97,11 @@ class Gate:
         file.unlink()
         return record
 
-    def remove_files(self, trial_index: int, *kinds: str) -> None:
+    def remove_files(self, trial_index: int, *suffixes: str) -> None:
         """Remove files of a trial."""
-        for kind in kinds:
+        for suffix in suffixes:
             with contextlib.suppress(FileNotFoundError, PermissionError):  # on Windows, the trial may have it open
-                (self.directory / f"{trial_index}.{kind}").unlink()
+                (self.directory / f"{trial_index}.{suffix}").unlink()
 
     def _write_atomically(self, name: str, text: str) -> None:
         part = self.directory / f"{name}.part"

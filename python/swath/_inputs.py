@@ -16,7 +16,7 @@ import sys
 import time
 from collections.abc import Collection, Iterable
 from pathlib import Path
-from typing import Any, TypedDict
+from typing import Any, NamedTuple, TypedDict
 
 from ._state import INSTALL_DIRS
 
@@ -40,6 +40,8 @@ _IGNORED_PACKAGES = (
     "tqdm",
 )
 _DISTRIBUTION = re.compile(r"([^-]+)-([^-+]+).*\.(?:dist|egg)-info")  # without a build label such as +cu121
+VersionAndMetadataDir = tuple[str, str]
+PathsByAccessPattern = dict[str, list[str]]
 
 
 class FileEntry(TypedDict, total=False):
@@ -50,9 +52,17 @@ class FileEntry(TypedDict, total=False):
     content: str | None  # a digest
 
 
-def _installed_packages() -> dict[str, tuple[str, str]]:
+class VersionChange(NamedTuple):
+    """A package whose version has changed since the function was saved."""
+
+    package: str
+    installed: str
+    saved: str
+
+
+def _installed_packages() -> dict[str, VersionAndMetadataDir]:
     """Return the version and metadata directory of each package. importlib.metadata would take longer than a trial."""
-    found: dict[str, tuple[str, str]] = {}
+    found: dict[str, VersionAndMetadataDir] = {}
     for directory in sys.path:
         with contextlib.suppress(OSError):
             for name in sorted(name for name in os.listdir(directory or ".") if name.endswith("-info")):
@@ -67,14 +77,14 @@ def package_versions() -> dict[str, str]:
     return {name: version for name, (version, _) in _installed_packages().items() if name not in _IGNORED_PACKAGES}
 
 
-def changed_package_versions(function_dir: Path, modules: Collection[str]) -> list[tuple[str, str, str]]:
-    """Return the packages of these modules whose versions differ from the saved ones: name, version, saved version."""
+def changed_package_versions(function_dir: Path, modules: Collection[str]) -> list[VersionChange]:
+    """Return the packages of these modules whose versions differ from the saved ones."""
     try:
         saved = json.loads((function_dir / PACKAGES_FILE).read_text(encoding="utf-8"))
     except OSError:  # an earlier release saved the function
         return []
     return [
-        (name, version, saved[name])
+        VersionChange(name, version, saved[name])
         for name, (version, metadata) in sorted(_installed_packages().items())
         if saved.get(name, version) != version
         and any(module in modules for module in _top_level_modules(name, metadata))
@@ -161,7 +171,7 @@ class FileTracker:
         self._ignored = (*INSTALL_DIRS, *_SYSTEM_DIRS, *(path + os.sep for path in own if path))
         self._began = time.time_ns() - CLOCK_TICK
         self._named = {
-            path: _size_and_mtime(path) for path in map(os.path.abspath, named_files) if self._is_tracked(path)
+            path: _size_and_mtime(path) for path in map(os.path.abspath, named_files) if self._should_track(path)
         }
         self._read: dict[str, list[int] | None] = {}  # as each file was when it was first read
         self._written: set[str] = set()
@@ -186,14 +196,14 @@ class FileTracker:
         )
         if audit_event == "os.rename" or (audit_event == "open" and args[2] & (os.O_WRONLY | os.O_RDWR)):
             self.may_log |= ".tfevents." in path
-            if len(self._written) < MAX_FILES and self._is_tracked(path):
+            if len(self._written) < MAX_FILES and self._should_track(path):
                 self._written.add(path)
                 if audit_event == "open" and args[2] & os.O_TRUNC:
                     self._truncated.add(path)
         elif audit_event == "sqlite3.connect":  # it may read or write
-            if self._is_tracked(path):
+            if self._should_track(path):
                 self._named.setdefault(path, _size_and_mtime(path))
-        elif path not in self._read and len(self._read) < MAX_FILES and self._is_tracked(path):
+        elif path not in self._read and len(self._read) < MAX_FILES and self._should_track(path):
             # A traceback reads the caller's script.
             is_source = audit_event == "open" and path.endswith((".py", ".pyc"))
             is_import = audit_event == "os.listdir" and sys._getframe(2).f_code.co_filename.startswith(
@@ -202,14 +212,14 @@ class FileTracker:
             if not is_source and not is_import:
                 self._read[path] = _size_and_mtime(path)
 
-    def _is_tracked(self, path: str) -> bool:
+    def _should_track(self, path: str) -> bool:
         """Exclude what is installed, the caches of libraries, and directories that hold all kinds of files."""
         if path.startswith(self._ignored) or self.cwd.startswith(path.rstrip(os.sep) + os.sep) or path in sys.path:
             return False
         own = path[len(os.path.commonpath([self.cwd, path])) :]
         return not re.search(r"/\.[^/]*/|/__pycache__|/(site|dist)-packages/", own)
 
-    def stop_and_classify_files(self, record_inputs: bool) -> dict[str, list[str]]:
+    def stop_and_classify_files(self, record_inputs: bool) -> PathsByAccessPattern:
         """Stop observing, optionally add to the function's list of inputs, and return files by what happened to them.
 
         `reread` were written during the trial and then read, `resumed` were read and then written, and `changed` are
@@ -245,7 +255,7 @@ class FileTracker:
         return found
 
 
-def write_summary_for_worker(tracker: FileTracker, function_dir: Path, returned_none: bool) -> None:
+def stop_tracker_and_write_summary(tracker: FileTracker, function_dir: Path, returned_none: bool) -> None:
     """Tell the worker what only the trial's process can know: see worker/function.go."""
     report = os.environ.get("SWATH_REPORT")
     if not report or "SWATH_PROBE" in os.environ:

@@ -15,11 +15,13 @@ from typing import Any
 
 from ._program import environ_with_active_python, find_binary
 
+SendInterrupt = Callable[[], None]
+
 
 @contextlib.contextmanager
 def start_interruptible_binary(
     args: list[str], **streams: Any
-) -> Iterator[tuple[subprocess.Popen[bytes], Callable[[], None]]]:
+) -> Iterator[tuple[subprocess.Popen[bytes], SendInterrupt]]:
     """Run the binary. Yield its process, and a function that asks it to shut down gracefully."""
     command, env = [find_binary(), *args], environ_with_active_python()
     if sys.platform == "win32":

@@ -35,15 +35,15 @@ _ENDED = ("finished", "failed", "cancelled")
 _SYNC_SECONDS = 1.0
 
 
-def sweep_and_index(trial: FrozenTrial) -> tuple[str, int]:
+def sweep_id_and_index(trial: FrozenTrial) -> tuple[str, int]:
     """Return the ID of the sweep that ran a trial of a study, and its index there. The ID is empty if there is none."""
     sweep, _, index = str(trial.system_attrs.get(ORIGIN_ATTR, "/-1")).partition("/")
     return sweep, int(index)
 
 
-def study_info(study: Study) -> StudyInfo:
+def study_name_and_attrs(study: Study) -> StudyInfo:
     """Return what a trial knows about its study."""
-    attrs = {key: _record.to_tagged_json(value, lenient=True) for key, value in study.user_attrs.items()}
+    attrs = {key: _record.to_tagged_json(value, repr_fallback=True) for key, value in study.user_attrs.items()}
     return {"name": study.study_name, "user_attrs": attrs}
 
 
@@ -56,10 +56,13 @@ def make_ticket(trial: FrozenTrial, sampler: BaseSampler) -> Ticket:
     return {
         "number": trial.number,
         "fixed": {
-            name: _choices.encode_as_labels([v])[0] for name, v in (fixed | attrs.get("fixed_params", {})).items()
+            name: _choices.encode_objects_as_labels([v])[0]
+            for name, v in (fixed | attrs.get("fixed_params", {})).items()
         },
-        "user_attrs": _record.to_tagged_json(trial.user_attrs, lenient=True),
-        "system_attrs": _record.to_tagged_json({k: v for k, v in attrs.items() if k != "fixed_params"}, lenient=True),
+        "user_attrs": _record.to_tagged_json(trial.user_attrs, repr_fallback=True),
+        "system_attrs": _record.to_tagged_json(
+            {k: v for k, v in attrs.items() if k != "fixed_params"}, repr_fallback=True
+        ),
     }
 
 
@@ -139,19 +142,19 @@ class Mirror:
             self._attach_to_sweep(event)
         if not self.sweep:
             return
-        self._collect_gate_records()
+        self._finish_trials_from_gate_records()
         if event and (row := event.get("trial")) and row["state"] in _ENDED:
             self._committed.add(row["index"])
             if row["index"] not in self.added and row["state"] != "cancelled":
-                self.fetch_ended_trials()
+                self.sync_ended_trials_to_study()
         if event and event["event"] == "end":
-            self.fetch_ended_trials()
+            self.sync_ended_trials_to_study()
             return
         self._admit_waiting_trials()
-        if self._must_stop():
+        if self._update_and_check_stopping():
             self._cancel_sweep_when_idle(progress.last)
 
-    def _must_stop(self) -> bool:
+    def _update_and_check_stopping(self) -> bool:
         began = self._granted or self.added or not self._gate  # as in Optuna, the first trial always starts
         self.stopping = (
             self.stopping or self._study._stop_flag or bool(began and time.monotonic() >= self._options.deadline)
@@ -161,7 +164,7 @@ class Mirror:
     def _attach_to_sweep(self, event: ProgressEvent) -> None:
         self.sweep = Sweep(event["name"], event["id"], self._options.place)
         for trial in self._study.get_trials(deepcopy=False):
-            sweep, index = sweep_and_index(trial)
+            sweep, index = sweep_id_and_index(trial)
             if sweep == event["id"] and trial.state.is_finished():
                 self.added.add(index)
             elif sweep == event["id"]:  # an earlier call was interrupted
@@ -175,7 +178,7 @@ class Mirror:
             shutil.rmtree(self._gate.directory, ignore_errors=True)
             self._gate.directory.mkdir(parents=True, exist_ok=True)
         if event["finished"] or event["failed"]:
-            self.fetch_ended_trials()
+            self.sync_ended_trials_to_study()
 
     def requeue_running_and_close(self) -> None:
         """Return the trials that did not end to the study's queue, so that the next call runs them."""
@@ -187,7 +190,7 @@ class Mirror:
         elif "pause" in self._sent:  # nobody else would end it
             self._run_sweep_command_once("cancel")
 
-    def _collect_gate_records(self) -> None:
+    def _finish_trials_from_gate_records(self) -> None:
         for index in self._gate.trials_with_file("record") if self._gate else []:
             assert self._gate
             record = self._gate.pop_record(index)
@@ -200,16 +203,17 @@ class Mirror:
         for index in gate.trials_with_file("request") if gate else []:
             assert gate
             if index not in self._granted:
-                self._collect_gate_records()  # the previous trial of the slot wrote its record before this request
+                # The previous trial of the slot wrote its record before this request.
+                self._finish_trials_from_gate_records()
                 if len(self._running.keys() - {index}) >= self._options.slots and not self.stopping:
-                    self.fetch_ended_trials()  # that trial was pruned, or it crashed
-                if self._must_stop():
+                    self.sync_ended_trials_to_study()  # that trial was pruned, or it crashed
+                if self._update_and_check_stopping():
                     return
                 self._append_ended_trials_to_history(gate)
                 gate.grant_ticket(
                     index,
                     make_ticket(self._get_or_create_study_trial(index), self._study.sampler)
-                    | {"study": study_info(self._study)},
+                    | {"study": study_name_and_attrs(self._study)},
                 )
                 self._granted.add(index)
             gate.remove_files(index, "request")
@@ -227,7 +231,7 @@ class Mirror:
         assert self.sweep
         if index in self.added:  # the sweep lost the trial's end, and runs it again
             return next(
-                t for t in self._study.get_trials(deepcopy=False) if sweep_and_index(t) == (self.sweep._id, index)
+                t for t in self._study.get_trials(deepcopy=False) if sweep_id_and_index(t) == (self.sweep._id, index)
             )
         for new in sorted(set(range(index + 1)) - self.added - self._running.keys()):
             trial_id = self._study._pop_waiting_trial_id()
@@ -240,7 +244,7 @@ class Mirror:
             self._storage.set_trial_system_attr(trial_id, ORIGIN_ATTR, f"{self.sweep._id}/{new}")
         return self._storage.get_trial(self._running[index])
 
-    def fetch_ended_trials(self) -> None:
+    def sync_ended_trials_to_study(self) -> None:
         """Add the trials that have ended in the sweep, and have not handed over a record."""
         assert self.sweep
         self._synced, flags = time.monotonic(), _connection_flags(self._options.place)
@@ -250,7 +254,7 @@ class Mirror:
         rows = {row["index"]: row for row in map(json.loads, printed.split("\n")[:-1]) if "index" in row}
         ended = [index for index, row in rows.items() if row["state"] in _ENDED]
         self._committed.update(ended)
-        self._collect_gate_records()
+        self._finish_trials_from_gate_records()
         # A trial that was cancelled while it waited for its ticket never began.
         ran = [i for i in ended if not self._gate or rows[i]["state"] != "cancelled" or i in self._granted]
         if not self._gate:  # the numbers were fixed in advance, so the trials must join the study in order
@@ -367,7 +371,7 @@ class Mirror:
             busy = (self._granted | self.added) - self._committed
             if busy and time.monotonic() > self._synced + _SYNC_SECONDS:
                 with contextlib.suppress(Error):  # `swath run` may be exiting, and its last event syncs again
-                    self.fetch_ended_trials()
+                    self.sync_ended_trials_to_study()
         else:
             self._run_sweep_command_once("pause")
             busy = set() if status["state"] == "paused" and not status["running"] else {0}

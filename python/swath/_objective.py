@@ -71,11 +71,11 @@ class Objective:
             try:
                 returned = self.func(optuna.Trial(_study, storage.own_id))
             except optuna.TrialPruned:
-                self._evaluate_constraints(storage, TrialState.PRUNED, None)
+                self._evaluate_and_report_constraints(storage, TrialState.PRUNED, None)
                 end = {"state": "PRUNED"}
                 raise
-            values = self._validate_returned_values(returned)
-            self._evaluate_constraints(storage, TrialState.COMPLETE, values)
+            values = self._to_objective_values(returned)
+            self._evaluate_and_report_constraints(storage, TrialState.COMPLETE, values)
             end = {"state": "COMPLETE", "values": values}
             return values
         except _Unusable as err:  # Optuna fails such a trial, and continues
@@ -92,7 +92,7 @@ class Objective:
                 _optuna.warn_caller(_state.shared_state_warning(changed).removeprefix(_state.WARNING_PREFIX))
             _record.append(**end, ended=time.time(), stop=_study._stop_flag, obeyed=storage.obeyed)
             # Only swath knows the outcome of a stopped trial.
-            if gate and not trial._stop.requested and (file := _record.current_trial_file()):
+            if gate and not trial._stop.requested and (file := _record.current_record_file()):
                 trial._stop.ignore_sigterm()
                 gate.hand_over_record(trial.number, file)
 
@@ -129,7 +129,7 @@ class Objective:
         storage.create_running_trial(study_id, ticket)
         return storage
 
-    def _validate_returned_values(self, returned: Any) -> list[float]:
+    def _to_objective_values(self, returned: Any) -> list[float]:
         listed = returned if isinstance(returned, Sequence) else [returned]
         try:
             values = [float(value) for value in listed]
@@ -141,7 +141,9 @@ class Objective:
             raise _Unusable("the objective returned NaN")
         return values
 
-    def _evaluate_constraints(self, storage: _Storage, state: TrialState, values: list[float] | None) -> None:
+    def _evaluate_and_report_constraints(
+        self, storage: _Storage, state: TrialState, values: list[float] | None
+    ) -> None:
         """Evaluate the constraints as the study's sampler would, and pass them to swath's search."""
         own = storage.get_trial(storage.own_id)
         if self.constraints:
@@ -169,7 +171,7 @@ def _to_error_record(err: BaseException) -> _record.ErrorRecord:
     frames = err.__traceback__ and err.__traceback__.tb_next
     return {
         "types": [[kind.__module__, kind.__qualname__] for kind in type(err).__mro__],
-        "args": _record.to_tagged_json(list(err.args), lenient=True),
+        "args": _record.to_tagged_json(list(err.args), repr_fallback=True),
         "message": str(err),
         "traceback": "".join(traceback.format_exception(type(err), err, frames)),
     }
@@ -200,7 +202,7 @@ class _Sampler(optuna.samplers.RandomSampler):  # type: ignore[misc]
         value, choices = self._fixed[param_name], getattr(param_distribution, "choices", ())
         found = (
             choice
-            for choice, label in zip(choices, _choices.encode_as_labels(choices))
+            for choice, label in zip(choices, _choices.encode_objects_as_labels(choices))
             if _choices.equal_with_types(label, value)
         )
         return next(found, _choices.decode_label(value))
@@ -234,7 +236,7 @@ class _Storage(optuna.storages.InMemoryStorage):  # type: ignore[misc]
         """Create the trial, with the attributes that it has in the caller's study."""
         self.own_id = super().create_new_trial(study_id)
         self.get_trial(self.own_id).number = ticket["number"]  # the storage returns its own object
-        if file := _record.current_trial_file():
+        if file := _record.current_record_file():
             file.unlink(missing_ok=True)  # of an earlier attempt
         _record.append(number=ticket["number"], started=time.time())
         for key, value in _record.from_tagged_json(ticket.get("user_attrs", {})).items():
@@ -256,10 +258,10 @@ class _Storage(optuna.storages.InMemoryStorage):  # type: ignore[misc]
         _record.append(user_attrs={key: _encode_attribute_or_raise(f"the user attribute {key!r}", value)})
         super().set_trial_user_attr(trial_id, key, value)
         if key != VIOLATION_METRIC:
-            self._trial._report_as_metric_if_numeric(key, value)
+            self._trial._try_report_as_metric(key, value)
 
     def set_trial_system_attr(self, trial_id: int, key: str, value: Any) -> None:
-        _record.append(system_attrs={key: _record.to_tagged_json(value, lenient=True)})
+        _record.append(system_attrs={key: _record.to_tagged_json(value, repr_fallback=True)})
         super().set_trial_system_attr(trial_id, key, value)
 
     def set_study_user_attr(self, study_id: int, key: str, value: Any) -> None:

@@ -2,7 +2,7 @@
 
 swath must know their ranges before it proposes the first trial. So the objective is started in a separate process,
 which ends as soon as it has suggested them. All other parameters stay define-by-run, unless the call needs the whole
-search space in advance: see `declare_all_parameters`.
+search space in advance: see `probe_and_declare_full_space`.
 """
 
 from __future__ import annotations
@@ -21,6 +21,9 @@ from typing import Any, TypedDict
 from . import _choices, _optuna, _released
 from ._program import Error, environ_with_active_python
 from ._warnings import warn
+
+CallsShouldPrune = bool
+ParentAndValues = tuple[str, list[Any]]
 
 
 class Suggestion(TypedDict, total=False):
@@ -80,7 +83,7 @@ def probe_and_declare_parameters(
             declared[name]["when"] = _when_expression(parent, values)
         _replace_choice_names_with_labels(spec, name, suggestion.get("choices", []))
     for name in missing:
-        constraints = [c for c in _as_list(spec.get("constraints")) if name not in _names_in(c)]
+        constraints = [c for c in _as_list(spec.get("constraints")) if name not in _variable_names_in(c)]
         exclude = [p for p in _as_list(spec.get("exclude")) if not isinstance(p, Mapping) or name not in p]
         for key, kept in ("constraints", constraints), ("exclude", exclude):
             if len(kept) < len(_as_list(spec.get(key))):
@@ -96,7 +99,9 @@ def key_needing_full_space(spec: Mapping[str, Any]) -> str:
     return next((key for key in ("continue", "first", "reuse") if spec.get(key)), "")
 
 
-def declare_all_parameters(spec: dict[str, Any], declared: dict[str, Any], trial_script: Path) -> bool:
+def probe_and_declare_full_space(
+    spec: dict[str, Any], declared: dict[str, Any], trial_script: Path
+) -> CallsShouldPrune:
     """Add every parameter that the objective suggests to `declared`, and report whether it calls `should_prune`."""
     # "" is never suggested, so no run ends early.
     probe, read = (
@@ -148,7 +153,9 @@ class _Probe:
             before: dict[str, Any] = {}
             for other, suggestion in found.items():
                 if other not in fixed:
-                    queue += [{**before, other: v} for v in self._values_to_try(suggestion) if v != suggestion["value"]]
+                    queue += [
+                        {**before, other: v} for v in self._branch_values_to_try(suggestion) if v != suggestion["value"]
+                    ]
                 before[other] = suggestion["value"]
         return None
 
@@ -161,7 +168,7 @@ class _Probe:
             runs.append(self._run_objective_cached(fixed, index=len(runs)))
             for name, suggestion in runs[-1].items():
                 untried[name] = [
-                    v for v in untried.get(name, self._values_to_try(suggestion)) if v != suggestion["value"]
+                    v for v in untried.get(name, self._branch_values_to_try(suggestion)) if v != suggestion["value"]
                 ]
             fixed = {name: values[0] for name, values in untried.items() if values}
             if fixed:  # the values that led to the first of these names must stay
@@ -173,11 +180,11 @@ class _Probe:
                 break
         return runs
 
-    def find_parent_condition(self, name: str, found: Suggestions) -> tuple[str, list[Any]]:
+    def find_parent_condition(self, name: str, found: Suggestions) -> ParentAndValues:
         """Return the first parameter that decides whether a name is suggested, and the values with which it is."""
         earlier = {other: found[other]["value"] for other in list(found)[: list(found).index(name)]}
         for parent, value in earlier.items():
-            values = self._values_to_try(found[parent])
+            values = self._branch_values_to_try(found[parent])
             having = [
                 v for v in values if v == value or name in self._run_objective_cached({**earlier, parent: v}, name)
             ]
@@ -185,7 +192,7 @@ class _Probe:
                 return parent, having
         return "", []
 
-    def _values_to_try(self, suggestion: Suggestion) -> list[Any]:
+    def _branch_values_to_try(self, suggestion: Suggestion) -> list[Any]:
         own = self._declared.get(suggestion["name"])
         return _branching_values(suggestion) if own is None else list(own.get("values", []))
 
@@ -268,7 +275,7 @@ def _replace_choice_names_with_labels(spec: dict[str, Any], name: str, choices: 
     renamed = {label: c for label, c in zip(labels, choices) if isinstance(label, str) and label not in choices}
 
     def translate_value(given: Any) -> Any:
-        return renamed.get(given, given) if isinstance(given, str) else _choices.encode_as_labels([given])[0]
+        return renamed.get(given, given) if isinstance(given, str) else _choices.encode_objects_as_labels([given])[0]
 
     def translate_token(token: re.Match[str]) -> str:
         is_label = token[0][0] in "\"'" and token[0][1:-1] in renamed
@@ -283,7 +290,7 @@ def _replace_choice_names_with_labels(spec: dict[str, Any], name: str, choices: 
             ]
     if renamed and spec.get("constraints"):
         spec["constraints"] = [
-            TOKEN.sub(translate_token, c) if name in _names_in(c) else c for c in _as_list(spec["constraints"])
+            TOKEN.sub(translate_token, c) if name in _variable_names_in(c) else c for c in _as_list(spec["constraints"])
         ]
 
 
@@ -301,10 +308,10 @@ def _parameters_in_expressions(spec: Mapping[str, Any], declared: Mapping[str, A
     others = {str(m.get("name") if isinstance(m, Mapping) else m).partition(".")[0] for m in metrics}
     others |= {"seed"} if spec.get("repeat") else set()
     texts = _as_list(spec.get("constraints")) + [p.get(key) for p in declared.values() for key in ("expr", "when")]
-    return [name for text in texts for name in _names_in(text) if name not in others]
+    return [name for text in texts for name in _variable_names_in(text) if name not in others]
 
 
-def _names_in(expression: Any) -> list[str]:
+def _variable_names_in(expression: Any) -> list[str]:
     if not isinstance(expression, str):
         return []
     ignored = {"", *KEYWORDS, *re.findall(r"\blet\s+(\w+)", expression)}

@@ -13,6 +13,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from ._events import ErrorEvent
 
 HomeOrCoordinator = Mapping[str, str]  # the values of --home and --coordinator, if the caller passed them
+StdoutAndStderr = tuple[str, str]
 
 
 class Error(RuntimeError):
@@ -35,7 +36,7 @@ def find_binary() -> str:
     return found
 
 
-def run_binary_for_lines(args: Sequence[str], stdin: str = "", cwd: str | None = None) -> Iterator[str]:
+def run_binary_forwarding_stderr(args: Sequence[str], stdin: str = "", cwd: str | None = None) -> Iterator[str]:
     """Run the binary, pass on its standard error, and return the lines of its standard output."""
     stdout, stderr = run_binary(args, stdin, cwd)
     sys.stderr.write(stderr)
@@ -43,7 +44,7 @@ def run_binary_for_lines(args: Sequence[str], stdin: str = "", cwd: str | None =
     return (line for line in stdout.split("\n") if line)
 
 
-def run_binary(args: Sequence[str], stdin: str = "", cwd: str | None = None) -> tuple[str, str]:
+def run_binary(args: Sequence[str], stdin: str = "", cwd: str | None = None) -> StdoutAndStderr:
     """Run the binary, and return its standard output and standard error. Raise `Error` if it fails."""
     done = subprocess.run(
         [find_binary(), *args],

@@ -36,11 +36,11 @@ class Progress:
     TRACEBACK_DELAY = 5.0  # seconds; the traceback is part of the exception if all trials fail
     TRACEBACK_LINES = 60
 
-    def __init__(self, metric: str, logs: Callable[[ProgressEvent, int], str], reads_warnings: bool) -> None:
+    def __init__(self, metric: str, read_trial_log: Callable[[ProgressEvent, int], str], reads_warnings: bool) -> None:
         """Take the objective's name, a function that returns a trial's log, and whether trials may print warnings."""
         self.error = self.traceback = ""  # of the first trial that failed
         self.last: ProgressEvent = {}
-        self._metric, self._dashboard_url, self._logs = metric, "", logs
+        self._metric, self._dashboard_url, self._logs = metric, "", read_trial_log
         self._best: TrialRow = {}
         self._seconds_left = 0.0
         self._began = self._shown_at = time.monotonic()
@@ -133,15 +133,17 @@ class Progress:
         line = ", ".join(parts)
         if self._best:
             configuration = ", ".join(
-                f"{name}={format_value(value) or value}" for name, value in self._best["params"].items()
+                f"{name}={format_table_cell(value) or value}" for name, value in self._best["params"].items()
             )
             values = self._best.get("best") or {}
             value = values.get(self._metric)
             if self._metric == "value_0" and "value_1" in values:  # with several directions, no single trial is best
-                both = ", ".join(f"{name} {format_value(v)}" for name, v in values.items() if name.startswith("value_"))
+                both = ", ".join(
+                    f"{name} {format_table_cell(v)}" for name, v in values.items() if name.startswith("value_")
+                )
                 line += f"; one of the best trade-offs is {both} with {configuration}"
             elif value not in (None, "NaN"):
-                line += f"; best {self._metric} {format_value(value)} with {configuration}"
+                line += f"; best {self._metric} {format_table_cell(value)} with {configuration}"
         elif event["event"] == "end" and event["finished"] and self._metric:
             line += f"; no trial has a value of {self._metric}"
         return line
@@ -176,12 +178,12 @@ class Progress:
 def html_table(title: str, rows: list[dict[str, Any]], columns: list[str]) -> str:
     """Return trials as a table for notebooks."""
     head = "".join(f"<th>{html.escape(name)}</th>" for name in columns)
-    cells = ("".join(f"<td>{html.escape(format_value(row.get(name)))}</td>" for name in columns) for row in rows)
+    cells = ("".join(f"<td>{html.escape(format_table_cell(row.get(name)))}</td>" for name in columns) for row in rows)
     body = "".join(f"<tr>{line}</tr>" for line in cells)
     return f"<p>{html.escape(title)}</p><table><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table>"
 
 
-def format_value(value: Any) -> str:
+def format_table_cell(value: Any) -> str:
     """Return a value with four digits, as a table shows it."""
     return f"{value:.4g}" if isinstance(value, float) else "" if value is None else str(value)
 

@@ -64,7 +64,7 @@ class TrialRecord(TypedDict, total=False):
     obeyed: bool  # should_prune returned swath's decision to stop
 
 
-def current_trial_file() -> Path | None:
+def current_record_file() -> Path | None:
     """Return the record's file in the running trial. A probe has none."""
     directory = os.environ.get("SWATH_ARTIFACT_DIR")
     return Path(directory, FILE_NAME) if directory else None
@@ -72,7 +72,7 @@ def current_trial_file() -> Path | None:
 
 def append(**fields: Any) -> None:
     """Add to the record of the running trial."""
-    if file := current_trial_file():
+    if file := current_record_file():
         with open(file, "ab") as f:
             f.write(json.dumps(fields).encode() + b"\n")
 
@@ -107,26 +107,29 @@ def download(sweep_id: str, indices: Sequence[int], connection_flags: Sequence[s
     return records
 
 
-def to_tagged_json(value: Any, lenient: bool = False) -> Any:
-    """Convert data to JSON. Any other object raises `TypeError`, or becomes its `repr` if `lenient` is true."""
+def to_tagged_json(value: Any, repr_fallback: bool = False) -> Any:
+    """Convert data to JSON. Any other object raises `TypeError`, or becomes its `repr` if `repr_fallback` is true."""
     value = unwrap_numpy(value)
     if value is None or isinstance(value, (str, int, float)):
         return value
     if isinstance(value, list):
-        return [to_tagged_json(item, lenient) for item in value]
+        return [to_tagged_json(item, repr_fallback) for item in value]
     if isinstance(value, Mapping):
         if all(isinstance(key, str) and key != TYPE_TAG for key in value):
-            return {key: to_tagged_json(item, lenient) for key, item in value.items()}
-        return {TYPE_TAG: "dict", "value": [to_tagged_json(list(pair), lenient) for pair in value.items()]}
+            return {key: to_tagged_json(item, repr_fallback) for key, item in value.items()}
+        return {TYPE_TAG: "dict", "value": [to_tagged_json(list(pair), repr_fallback) for pair in value.items()]}
     if isinstance(value, (tuple, set)):
-        return {TYPE_TAG: "tuple" if isinstance(value, tuple) else "set", "value": to_tagged_json(list(value), lenient)}
+        return {
+            TYPE_TAG: "tuple" if isinstance(value, tuple) else "set",
+            "value": to_tagged_json(list(value), repr_fallback),
+        }
     if isinstance(value, PurePath):
         return {TYPE_TAG: "path", "value": str(value)}
     if isinstance(value, datetime.datetime):
         return {TYPE_TAG: "datetime", "value": value.isoformat()}
     if type(value).__module__ == "numpy" and type(value).__name__ == "ndarray" and value.dtype.kind in "biufU":
         return {TYPE_TAG: "array", "value": [value.tolist(), value.dtype.str]}
-    if lenient:
+    if repr_fallback:
         return repr(value)
     raise TypeError(f"{type(value).__name__} is not JSON data")
 

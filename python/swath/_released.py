@@ -14,7 +14,9 @@ from ._program import Error, run_binary
 HASHED_KEYS = ("name", "metric", "takes", "python", "cwd")  # of the manifest, in those releases
 
 
-def find_function_dir(manifest: FunctionManifest, digest: Callable[[FunctionManifest], str], home: Path) -> Path | None:
+def find_legacy_function_dir(
+    manifest: FunctionManifest, digest: Callable[[FunctionManifest], str], home: Path
+) -> Path | None:
     """Return the directory in which an earlier release saved the same function."""
     old = cast(FunctionManifest, {key: dict(manifest)[key] for key in HASHED_KEYS})
     start = json.dumps(old)[:-1] + ', "path": '

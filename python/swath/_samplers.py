@@ -24,6 +24,7 @@ METHODS = {
     "GridSampler": "random",  # each trial gets its point of the grid as fixed parameters
 }
 ADAPTIVE = ("bayes", "tpe", "cmaes", "nsga2")
+SamplerAndFixedParams = tuple["BaseSampler", dict[str, Any]]
 
 
 def class_name(sampler_or_pruner: BaseSampler | BasePruner) -> str:
@@ -32,7 +33,7 @@ def class_name(sampler_or_pruner: BaseSampler | BasePruner) -> str:
     return name if module.partition(".")[0] in ("optuna", "optuna_integration") else f"{module}.{name}"
 
 
-def unwrap_partial_fixed(sampler: BaseSampler) -> tuple[BaseSampler, dict[str, Any]]:
+def unwrap_partial_fixed(sampler: BaseSampler) -> SamplerAndFixedParams:
     """Return the sampler within a `PartialFixedSampler`, and the parameters that it fixes."""
     if class_name(sampler) != "PartialFixedSampler":
         return sampler, {}

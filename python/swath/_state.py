@@ -22,9 +22,10 @@ MAX_VARIABLES = 2000
 MAX_HASHED_BYTES = 4 << 20  # of an array; hashing a larger one would slow down every trial
 INSTALL_DIRS = tuple(sysconfig.get_path(name) + os.sep for name in ("stdlib", "platstdlib", "purelib", "platlib"))
 stub_modules: set[str] = set()  # the user's modules that a trial has restored without their files
+NameAndValue = tuple[str, Any]
 
 
-def reachable_variables(function: Any) -> Iterator[tuple[str, Any]]:
+def reachable_variables(function: Any) -> Iterator[NameAndValue]:
     """Yield what a function can reach through the user's own code, with its name, nearest first."""
     queue, seen = deque(_named_members("", function)), {id(function)}
     while queue and len(seen) < MAX_VARIABLES:
@@ -35,7 +36,7 @@ def reachable_variables(function: Any) -> Iterator[tuple[str, Any]]:
             queue.extend(_named_members(name, value))
 
 
-def _named_members(name: str, value: Any) -> list[tuple[str, Any]]:
+def _named_members(name: str, value: Any) -> list[NameAndValue]:
     if isinstance(value, functools.partial):
         return [(name, value.func), *((f"args[{i}]", v) for i, v in enumerate(value.args)), *value.keywords.items()]
     if isinstance(value, MethodType):
@@ -56,7 +57,7 @@ def _named_members(name: str, value: Any) -> list[tuple[str, Any]]:
     return members if kind is value else [*members, (kind.__name__, kind)]
 
 
-def _captured_variables(function: FunctionType) -> list[tuple[str, Any]]:
+def _captured_variables(function: FunctionType) -> list[NameAndValue]:
     code, members = function.__code__, []
     for name, cell in zip(code.co_freevars, function.__closure__ or ()):
         try:
@@ -76,7 +77,7 @@ def names_in_code(code: CodeType) -> Iterator[str]:
             yield from names_in_code(constant)
 
 
-def dynamically_used_globals(function: FunctionType) -> list[tuple[str, Any]]:
+def dynamically_used_globals(function: FunctionType) -> list[NameAndValue]:
     """Return what a function may find through `globals()` or `eval`: functions, classes, and variables that it names.
 
     Other variables, such as the previous sweep, would make every call look like a changed function.
@@ -107,7 +108,7 @@ def _string_constants(constant: Any) -> Iterator[str]:
             yield from _string_constants(part)
 
 
-def find_unpicklable_variable(function: Any, dumps: Callable[[Any], Any]) -> tuple[str, Any] | None:
+def find_unpicklable_variable(function: Any, dumps: Callable[[Any], Any]) -> NameAndValue | None:
     """Return the innermost variable that cannot be pickled, and its name."""
     for name, value in reachable_variables(function):
         if _named_members(name, value) or isinstance(value, ModuleType):
@@ -139,13 +140,15 @@ class VariableSnapshot:
     def __init__(self, function: Any) -> None:
         """Remember the variables, without copying them."""
         reachable = [("", function), *reachable_variables(function)]
-        self._before = [(name, value, _named_members(name, value), _fingerprint(value)) for name, value in reachable]
+        self._before = [
+            (name, value, _named_members(name, value), _mutation_fingerprint(value)) for name, value in reachable
+        ]
 
     def changed_variables(self) -> list[str]:
         """Return the names of the variables that were assigned or modified."""
         names = []
         for name, value, members, fingerprint in self._before:
-            if _fingerprint(value) != fingerprint:
+            if _mutation_fingerprint(value) != fingerprint:
                 names.append(name)
                 continue
             before = dict(members)
@@ -155,7 +158,7 @@ class VariableSnapshot:
         return list(dict.fromkeys(names))
 
 
-def _fingerprint(value: Any) -> Any:
+def _mutation_fingerprint(value: Any) -> Any:
     if type(value) is getattr(sys.modules.get("numpy"), "ndarray", None):  # such as out-of-fold predictions
         return hash(value.tobytes()) if value.nbytes <= MAX_HASHED_BYTES else None
     return len(value) if isinstance(value, (list, set, dict, deque)) else _random_generator_state(value)
@@ -170,7 +173,7 @@ def shared_state_warning(variables: Sequence[str]) -> str:
     )
 
 
-def grid_range_message(parameters: Sequence[str]) -> str:
+def range_in_grid_error_message(parameters: Sequence[str]) -> str:
     """Return the error about a range in a grid."""
     return (
         f"a call without trials= runs every combination, and cannot enumerate the range of {', '.join(parameters)}\n"
@@ -201,7 +204,7 @@ def _is_user_code(module_name: str | None) -> bool:
     return module_name is not None and (module_name not in sys.modules or is_user_module(sys.modules[module_name]))
 
 
-def is_sent_with_functions(module: ModuleType) -> bool:
+def is_swath_or_cloudpickle(module: ModuleType) -> bool:
     """Report whether a module is copied to workers together with each function."""
     return module.__name__.partition(".")[0] in ("swath", "cloudpickle")
 
@@ -215,4 +218,4 @@ def is_installed(module: ModuleType) -> bool:
 def is_user_module(module: ModuleType) -> bool:
     """Report whether a module is the user's own, so that it may change, or be missing on other machines."""
     named = getattr(module, "__file__", None) and module.__name__ not in ("__main__", "__mp_main__")
-    return bool(named) and not is_installed(module) and not is_sent_with_functions(module)
+    return bool(named) and not is_installed(module) and not is_swath_or_cloudpickle(module)

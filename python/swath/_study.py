@@ -33,6 +33,7 @@ from ._progress import Progress
 _DEFAULT_EARLY_TERMINATE = {"type": "median", "min_trials": 5, "min_iter": 1}  # which every objective gets
 _EXIT_UNAVAILABLE = 3  # the exit code if the coordinator cannot be reached
 _announced: weakref.WeakKeyDictionary[Any, str] = weakref.WeakKeyDictionary()  # by study
+IsRemoteAndSSHLogin = tuple[bool, str]
 
 
 class _StartState(TypedDict):
@@ -68,15 +69,15 @@ def optimize(
         raise RuntimeError("a callback cannot optimize the study that is being optimized")
     plan = _SweepPlan(study, func, trials, options, keys)
     with _lock_journal_file(plan.home / "studies", plan.journal_key()) as journal:
-        entry, call = _recover_interrupted_call(plan, journal)
+        entry, call = _recover_call_or_requeue_trials(plan, journal)
         if not call:
             if optuna.storages._heartbeat.is_heartbeat_enabled(study._storage):
                 optuna.storages.fail_stale_trials(study)
-            entry = {"setup": plan.start_state(trials), "sweep": "", "ended": False}
+            entry = {"setup": plan.prepare_new_sweep(trials), "sweep": "", "ended": False}
         study._stop_flag = False
         while (wanted := entry["setup"]["keys"]["trials"]) != 0:
             if not call:
-                call = plan.build_call(entry["setup"])
+                call = plan.save_objective_and_build_call(entry["setup"])
                 entry["call"] = _digest_call(call)
                 if options.gates:  # a removed sweep of the same name may have left one
                     ticket_plan_file(call.spec["program"], call.spec["name"]).unlink(missing_ok=True)
@@ -96,7 +97,7 @@ def optimize(
                 "the search has tried every configuration, so the remaining trials repeat random ones\n"
             )
             entry = {
-                "setup": plan.start_state(wanted and wanted - len(mirror.added), "random"),
+                "setup": plan.prepare_new_sweep(wanted and wanted - len(mirror.added), "random"),
                 "sweep": "",
                 "ended": False,
             }
@@ -104,14 +105,14 @@ def optimize(
     return None
 
 
-def _recover_interrupted_call(plan: _SweepPlan, journal: Path) -> tuple[_JournalEntry, Call | None]:
+def _recover_call_or_requeue_trials(plan: _SweepPlan, journal: Path) -> tuple[_JournalEntry, Call | None]:
     """Return the journal's entry and the sweep file, if this call repeats one that did not end."""
     if not journal.exists():
         return {}, None
     entry = json.loads(journal.read_text(encoding="utf-8"))
-    status, place = plan.find_sweep(entry["sweep"])
+    status, place = plan.find_status_and_location(entry["sweep"])
     if status["state"] != "cancelled":
-        call = plan.build_call(entry["setup"]) if plan.can_resume(entry) else None
+        call = plan.save_objective_and_build_call(entry["setup"]) if plan.can_resume(entry) else None
         if call and entry["call"] == _digest_call(call):
             plan.adapt_call_for_resume(call, status, place)
             return entry | {"ended": status["state"] == "finished"}, call
@@ -136,12 +137,12 @@ def _run_and_mirror_sweep(
     study._thread_local.in_optimize_loop = True  # so that callbacks may call study.stop
     try:
         if "coordinator" not in place and not entry["ended"]:
-            return mirror, _sweep._run_with_progress(
-                _sweep._run_command_args(call, place), place, call, "raise", mirror
+            return mirror, _sweep._run_binary_with_progress(
+                _sweep._args_for_swath_run(call, place), place, call, "raise", mirror
             )
         sweep = entry["sweep"] or _sweep._submit(call, place)._id
         write_journal(sweep)
-        return mirror, _sweep._run_with_progress(
+        return mirror, _sweep._run_binary_with_progress(
             ["watch", "--json", *_sweep._connection_flags(place), "--", sweep], place, None, "raise", mirror
         )
     except Error:
@@ -180,7 +181,7 @@ class _SweepPlan:
     def _set_gates_enabled(self, enabled: bool) -> None:
         self._options.gates = str(self.home / "studies") if enabled else ""
 
-    def find_sweep(self, sweep_id: str) -> tuple[SweepStatus, HomeOrCoordinator]:
+    def find_status_and_location(self, sweep_id: str) -> tuple[SweepStatus, HomeOrCoordinator]:
         """Return the status and the place of an earlier call's sweep. A removed sweep counts as cancelled."""
         if self._login:
             with contextlib.suppress(Error):
@@ -222,7 +223,7 @@ class _SweepPlan:
     def can_resume(self, entry: _JournalEntry) -> bool:
         """Report whether this call has the arguments of an interrupted one, and a study that fits it."""
         trials = self.study.get_trials(deepcopy=False)
-        has_trials = any(_mirror.sweep_and_index(t)[0] == entry["sweep"] for t in trials)
+        has_trials = any(_mirror.sweep_id_and_index(t)[0] == entry["sweep"] for t in trials)
         start = entry["setup"]
         return bool(
             start["asked"] == self._arguments_that_must_match()
@@ -230,10 +231,10 @@ class _SweepPlan:
         )
 
     def _arguments_that_must_match(self) -> list[Any]:
-        """Return the arguments that `start_state` depends on."""
+        """Return the arguments that `prepare_new_sweep` depends on."""
         return [self._trials, self._method, self._keys.get("name"), self._keys.get("seed")]
 
-    def start_state(self, trials: int | None, method: str = "") -> _StartState:
+    def prepare_new_sweep(self, trials: int | None, method: str = "") -> _StartState:
         """Return the settings that depend on the study's state, which changes while the sweep runs."""
         study, method = self.study, method or self._method
         if self._method == "grid" and "method" not in self._keys and study.get_trials(False, [TrialState.COMPLETE]):
@@ -271,17 +272,17 @@ class _SweepPlan:
         if self._fixed and not trials:
             raise Error("on a coordinator, a PartialFixedSampler needs n_trials")
         before = study.get_trials(deepcopy=False)
-        begun = sorted((t for t in before if _mirror.sweep_and_index(t)[0] == sweep), key=_mirror.sweep_and_index)
-        waiting = [t for t in before if t.state == TrialState.WAITING and _mirror.sweep_and_index(t)[0] != sweep]
+        begun = sorted((t for t in before if _mirror.sweep_id_and_index(t)[0] == sweep), key=_mirror.sweep_id_and_index)
+        waiting = [t for t in before if t.state == TrialState.WAITING and _mirror.sweep_id_and_index(t)[0] != sweep]
         points = _mirror.remaining_grid_points(study) if self._options.grid else []
         more = points[:trials] or [{} for _ in range((trials or 0) if self._fixed else 0)]
         planned = [optuna.trial.create_trial(state=TrialState.WAITING, system_attrs=attrs) for attrs in more]
         for number, trial in enumerate(planned, len(before)):
             trial.number = number
         tickets = [_mirror.make_ticket(trial, study.sampler) for trial in [*begun, *waiting, *planned]]
-        return {"study": _mirror.study_info(study), "tickets": tickets, "next": len(before) + len(planned)}
+        return {"study": _mirror.study_name_and_attrs(study), "tickets": tickets, "next": len(before) + len(planned)}
 
-    def build_call(self, start: _StartState) -> Call:
+    def save_objective_and_build_call(self, start: _StartState) -> Call:
         """Save the objective, and return its sweep file."""
         study, options = self.study, self._options
         self._set_gates_enabled(start["plan"] is None)
@@ -304,7 +305,7 @@ class _SweepPlan:
             gates=options.gates,
             plan=start["plan"],
         )
-        with _pickled_by_reference(study):
+        with _pickled_as_current_study(study):
             command, home = "submit" if "coordinator" in options.place else "run", options.place.get("home", "")
             return Call(command, objective, None, keys, home)
 
@@ -335,7 +336,7 @@ class _SweepPlan:
             return True
         return any(key.startswith("constraints:") for trial in trials for key in trial.system_attrs)
 
-    def _find_or_import_warm_start_sweeps(self, name: str) -> list[str]:
+    def _find_or_import_warm_start_sweeps(self, name_prefix: str) -> list[str]:
         """Return sweeps that have the study's completed trials. Trials that swath did not run here are imported."""
         done, flags = self.study.get_trials(False, [TrialState.COMPLETE]), _sweep._connection_flags(self._options.place)
         if not done:
@@ -345,16 +346,18 @@ class _SweepPlan:
             names = {sweep["id"]: sweep["name"] for sweep in listed if "id" in sweep}
         except Error:  # the home has no sweeps yet
             names = {}
-        sweeps = list(dict.fromkeys(names[s] for s, _ in map(_mirror.sweep_and_index, done) if s in names))
+        sweeps = list(dict.fromkeys(names[s] for s, _ in map(_mirror.sweep_id_and_index, done) if s in names))
         rows = [
-            _to_import_row(trial) for trial in done if _mirror.sweep_and_index(trial)[0] not in names and trial.params
+            _to_import_row(trial)
+            for trial in done
+            if _mirror.sweep_id_and_index(trial)[0] not in names and trial.params
         ]
         if not rows:
             return sweeps
         # Named by content, so that repeated calls share one import.
         text = "".join(json.dumps(row) + "\n" for row in rows)
         goal = self.study.directions[0].name.lower()
-        name = f"{name}-earlier-{hashlib.sha256((goal + text).encode()).hexdigest()[:8]}"
+        name = f"{name_prefix}-earlier-{hashlib.sha256((goal + text).encode()).hexdigest()[:8]}"
         if name not in names.values():
             with tempfile.TemporaryDirectory() as directory:
                 file = Path(directory, "trials.jsonl")
@@ -366,7 +369,7 @@ class _SweepPlan:
         return [name, *sweeps]
 
 
-def _detect_remote_workers_and_login(place: HomeOrCoordinator) -> tuple[bool, str]:
+def _detect_remote_workers_and_login(place: HomeOrCoordinator) -> IsRemoteAndSSHLogin:
     """Return whether other machines may run the trials of a new sweep, and the SSH login if it applies."""
     if "coordinator" in place:
         return True, ""
@@ -380,7 +383,7 @@ def _detect_remote_workers_and_login(place: HomeOrCoordinator) -> tuple[bool, st
 def _to_import_row(trial: FrozenTrial) -> dict[str, Any]:
     """Return a completed trial as `swath import` reads it."""
     row = {
-        f"params.{name}": _choices.encode_as_labels(d.choices)[int(d.to_internal_repr(trial.params[name]))]
+        f"params.{name}": _choices.encode_objects_as_labels(d.choices)[int(d.to_internal_repr(trial.params[name]))]
         if hasattr(d, "choices")
         else _choices.unwrap_numpy(trial.params[name])
         for name, d in trial.distributions.items()
@@ -405,7 +408,7 @@ def _digest_call(call: Call) -> str:
 def _requeue_running_trials(study: optuna.Study, sweep_id: str) -> None:
     """Return the trials that a crashed call left running to the study's queue."""
     for trial in study.get_trials(False, [TrialState.RUNNING]):
-        if sweep_id and _mirror.sweep_and_index(trial)[0] == sweep_id:
+        if sweep_id and _mirror.sweep_id_and_index(trial)[0] == sweep_id:
             study._storage.set_trial_state_values(trial._trial_id, TrialState.WAITING)
 
 
@@ -431,7 +434,7 @@ def _lock_journal_file(directory: Path, identity: list[Any]) -> Iterator[Path]:
 
 
 @contextlib.contextmanager
-def _pickled_by_reference(study: optuna.Study) -> Iterator[None]:
+def _pickled_as_current_study(study: optuna.Study) -> Iterator[None]:
     """Make an objective that uses the study, for example as a global, get its trial's study and not a stale copy."""
     copyreg.pickle(type(study), lambda s: (current_study, ()) if s is study else s.__reduce_ex__(2))
     try:

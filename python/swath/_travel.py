@@ -30,16 +30,16 @@ def equip(function_dir: Path, setup_commands: str | Iterable[str]) -> None:
     """Copy this module, cloudpickle and the files that the setup commands name to a function's directory."""
     for package in (Path(__file__).parent, Path(cloudpickle.__file__).parent):
         for source in package.glob("*.py"):
-            _copy(source, function_dir / "python" / package.name / source.name)
+            _copy_with_mode(source, function_dir / "python" / package.name / source.name)
     found: set[Path] = set()
     _collect_referenced_files(
         setup_commands if isinstance(setup_commands, str) else "\n".join(setup_commands), Path(), found
     )
     for file in found:
-        _copy(file, function_dir / file)
+        _copy_with_mode(file, function_dir / file)
 
 
-def _copy(source: Path, target: Path) -> None:
+def _copy_with_mode(source: Path, target: Path) -> None:
     target.parent.mkdir(parents=True, exist_ok=True)
     write_atomically(target, source.read_bytes())
     target.chmod(source.stat().st_mode)

@@ -71,7 +71,7 @@ def query_rows_and_warn(command: str, args: Sequence[str]) -> list[dict[str, Any
     while rows and rows[-1].get("event") in ("warning", "note") and "message" in rows[-1]:
         messages.insert(0, rows.pop())
     for key in ("warnings", "notes"):
-        if rows and _is_message_list(rows[-1].get(key)):  # otherwise, it is a column
+        if rows and _is_list_of_warnings_or_notes(rows[-1].get(key)):  # otherwise, it is a column
             messages += rows[-1].pop(key)
     for message in filter(_affects_results, messages):  # standard error has a copy
         notes = notes.replace(f"warning: {format_with_hints(message)}\n", "", 1)
@@ -84,5 +84,5 @@ def _affects_results(message: Message) -> bool:
     return message.get("level") == "results"
 
 
-def _is_message_list(value: Any) -> bool:
+def _is_list_of_warnings_or_notes(value: Any) -> bool:
     return isinstance(value, list) and bool(value) and all(isinstance(m, dict) and "message" in m for m in value)
