@@ -125,7 +125,7 @@ export interface TrialRow {
 // A waiting trial is on a worker, and has not started.
 export type TrialState = 'pending' | 'waiting' | 'running' | 'finished' | 'failed' | 'cancelled'
 
-export const hasEnded = (state: string): boolean => ['finished', 'failed', 'cancelled'].includes(state)
+export const hasEnded = (trialState: string): boolean => ['finished', 'failed', 'cancelled'].includes(trialState)
 
 export interface ProgressUpdate {
   sweep: Sweep
@@ -345,7 +345,7 @@ export class RefusedError extends Error {}
 export type Role = 'viewer' | 'user' | 'admin' | 'owner'
 
 export let role: Role = 'owner'
-export const mayChange = (): boolean => role !== 'viewer'
+export const userMayEdit = (): boolean => role !== 'viewer'
 export const isAdmin = (): boolean => role === 'admin' || role === 'owner'
 
 let currentUser = '' // who uses this page; empty if the coordinator has no authentication
@@ -354,7 +354,7 @@ let currentUser = '' // who uses this page; empty if the coordinator has no auth
 export const otherOwnerNotice = (owner?: string): string =>
   owner && currentUser && owner !== currentUser ? `This sweep belongs to ${owner}. ` : ''
 
-async function fetchOrThrow(path: string, init?: RequestInit): Promise<Response> {
+async function fetchAndTrackLogin(path: string, init?: RequestInit): Promise<Response> {
   let r: Response
   try {
     r = await fetch(withUrlPrefix(path), init)
@@ -379,8 +379,8 @@ async function fetchOrThrow(path: string, init?: RequestInit): Promise<Response>
   return r
 }
 
-export const getJson = <T>(path: string): Promise<T> =>
-  sendWhenOnline(async () => (await (await fetchOrThrow(path)).json()) as T)
+export const getJsonWhenOnline = <T>(path: string): Promise<T> =>
+  sendWhenOnline(async () => (await (await fetchAndTrackLogin(path)).json()) as T)
 
 export interface ServerStatus {
   running: boolean
@@ -389,23 +389,24 @@ export interface ServerStatus {
   revision?: string
 }
 
-// fetchServerStatus asks who serves the dashboard now. Unlike getJson, it does not wait for a server.
+// fetchServerStatus asks who serves the dashboard now. Unlike getJsonWhenOnline, it does not wait for a server.
 export const fetchServerStatus = async (signal: AbortSignal): Promise<ServerStatus> =>
-  (await (await fetchOrThrow('/api/alive', { signal })).json()) as ServerStatus
+  (await (await fetchAndTrackLogin('/api/alive', { signal })).json()) as ServerStatus
 
 // Pages of other sites cannot send this: see rejectCrossSiteWrites in server.go.
 const jsonHeaders = { 'Content-Type': 'application/json' }
 
-export async function postJson<T>(path: string, body?: unknown): Promise<T> {
+// postAndDispatchChanged dispatches `changed`, on which a page without a coordinator loads its data again.
+export async function postAndDispatchChanged<T>(path: string, body?: unknown): Promise<T> {
   const init: RequestInit = { method: 'POST', headers: jsonHeaders }
   if (body !== undefined) init.body = JSON.stringify(body)
-  const result = (await (await fetchOrThrow(path, init)).json()) as T
+  const result = (await (await fetchAndTrackLogin(path, init)).json()) as T
   dispatchEvent(new Event('changed'))
   return result
 }
 
 export async function sendDelete(path: string): Promise<void> {
-  await fetchOrThrow(path, { method: 'DELETE', headers: jsonHeaders })
+  await fetchAndTrackLogin(path, { method: 'DELETE', headers: jsonHeaders })
 }
 
 const largeResponseBytes = 10_000_000 // bytes; the progress of larger responses is reported
@@ -426,37 +427,37 @@ async function readBody(response: Response, onProgress?: (fraction: number) => v
   }
 }
 
-// getBinaryColumns requests a response that consists of a JSON header and columns of numbers.
-export async function getBinaryColumns<T>(
+// getBinaryColumnsWhenOnline requests a response that consists of a JSON header and columns of numbers.
+export async function getBinaryColumnsWhenOnline<T>(
   path: string,
   onProgress?: (fraction: number) => void,
 ): Promise<{ header: T; data: Float64Array }> {
-  const buffer = await sendWhenOnline(async () => readBody(await fetchOrThrow(path), onProgress))
+  const buffer = await sendWhenOnline(async () => readBody(await fetchAndTrackLogin(path), onProgress))
   const length = new DataView(buffer).getUint32(0, true)
   const header = JSON.parse(new TextDecoder().decode(new Uint8Array(buffer, 4, length))) as T
   return { header, data: new Float64Array(buffer, 4 + length) }
 }
 
-export const sweepApiPath = (name: string): string => '/api/sweeps/' + encodeURIComponent(name)
+export const sweepApiPath = (sweepNameOrId: string): string => '/api/sweeps/' + encodeURIComponent(sweepNameOrId)
 
 // A page may show several sweeps. Then its sweep is a list of their names with commas, and the number of a trial
 // encodes the position of its sweep in the list beside its index. On the page of one sweep, the number is the index.
 const sweepIndexStride = 2 ** 40
-export const encodeTrialNumber = (sweepPosition: number, index: number): number =>
-  sweepPosition * sweepIndexStride + index
-export const decodeTrialNumber = (sweep: string, trialNumber: number): { sweep: string; index: number } => ({
-  sweep: sweep.split(',')[Math.floor(trialNumber / sweepIndexStride)]!,
+export const encodeTrialNumber = (sweepPosition: number, trialIndex: number): number =>
+  sweepPosition * sweepIndexStride + trialIndex
+export const decodeTrialNumber = (sweepNames: string, trialNumber: number): { sweep: string; index: number } => ({
+  sweep: sweepNames.split(',')[Math.floor(trialNumber / sweepIndexStride)]!,
   index: trialNumber % sweepIndexStride,
 })
 export const isMultiSweep = (sweepNames: string): boolean => sweepNames.includes(',')
 
-// trialPagePath is the page of a trial, and trialName its name there.
-export function trialPagePath(sweepNames: string, trialNumber: number): string {
-  const { sweep, index } = decodeTrialNumber(sweepNames, trialNumber)
+// trialPagePath is the page of a trial, and trialLabel its name there.
+export function trialPagePath(sweepNames: string, encodedTrialNumber: number): string {
+  const { sweep, index } = decodeTrialNumber(sweepNames, encodedTrialNumber)
   return `/sweep/${encodeURIComponent(sweep)}/${index}`
 }
-export function trialName(sweepNames: string, trialNumber: number): string {
-  const { sweep, index } = decodeTrialNumber(sweepNames, trialNumber)
+export function trialLabel(sweepNames: string, encodedTrialNumber: number): string {
+  const { sweep, index } = decodeTrialNumber(sweepNames, encodedTrialNumber)
   return isMultiSweep(sweepNames) ? `${sweep} ${index}` : `trial ${index}`
 }
 
@@ -472,6 +473,6 @@ export const queryString = (values: Record<string, string | number | undefined>)
   return s && '?' + s
 }
 
-// parseJsonNumber converts a Num to a number; NaN if there is no value.
-export const parseJsonNumber = (v: JsonNumber | undefined | null): number =>
+// parseNumberOrNaN converts a JsonNumber to a number; NaN if there is no value.
+export const parseNumberOrNaN = (v: JsonNumber | undefined | null): number =>
   typeof v === 'number' ? v : v === 'Infinity' ? Infinity : v === '-Infinity' ? -Infinity : NaN

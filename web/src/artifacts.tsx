@@ -3,35 +3,37 @@
 
 import { type ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Artifact, artifactUrl, getJson, queryString, sweepApiPath } from './api'
+import { type Artifact, artifactUrl, getJsonWhenOnline, queryString, sweepApiPath } from './api'
 import { sortByImportance, columnTitle } from './column'
 import { formatIndexRanges } from './curvedata'
 import { Select } from './figure'
-import { formatBytes, formatCount, formatInteger } from './format'
+import { formatBytes, formatCount, formatWithCommas } from './format'
 import { Link } from './link'
 import { type SweepModel } from './model'
 import { useThrottledRequest } from './throttle'
 import { useRerenderOnChange } from './components'
 import { useUrlParam } from './url'
 
+type NotLoaded = null
+
 // useArtifacts returns the artifacts of some trials; null until they are loaded. It loads them again when reloadKey
 // changes.
-export function useArtifacts(sweep: string, indices: number[], reloadKey: unknown): Artifact[] | null {
+export function useArtifacts(sweep: string, trialIndices: number[], reloadKey: unknown): Artifact[] | NotLoaded {
   const [list, set] = useState<Artifact[] | null>(null)
-  const trials = formatIndexRanges(indices)
+  const trials = formatIndexRanges(trialIndices)
   useThrottledRequest(
     () =>
       trials
-        ? getJson<Artifact[]>(`${sweepApiPath(sweep)}/artifacts${queryString({ trials })}`).then(set)
+        ? getJsonWhenOnline<Artifact[]>(`${sweepApiPath(sweep)}/artifacts${queryString({ trials })}`).then(set)
         : Promise.resolve(),
     [sweep, trials, reloadKey],
   )
   return list
 }
 
-// seriesName shortens the name of a series for display: samples-epoch-*.png becomes samples.
-const seriesName = (series: string): string =>
-  series.replace(/\.[^./]+$/, '').replace(/[-_ .]*(epoch|step|iteration|iter|ep)s?[-_= .]*\*\/?/i, '') || 'images'
+// seriesDisplayName shortens the name of a series for display: samples-epoch-*.png becomes samples.
+const seriesDisplayName = (filePattern: string): string =>
+  filePattern.replace(/\.[^./]+$/, '').replace(/[-_ .]*(epoch|step|iteration|iter|ep)s?[-_= .]*\*\/?/i, '') || 'images'
 
 // latestImageByTrial returns each trial's image at a step, or its last image before this step.
 function latestImageByTrial(seriesImages: Artifact[], maxStep: number): Map<number, Artifact> {
@@ -97,7 +99,7 @@ export function Gallery(p: {
             <Select
               label="of"
               value={series}
-              options={kinds.map((k): [string, string] => [k, seriesName(k)])}
+              options={kinds.map((k): [string, string] => [k, seriesDisplayName(k)])}
               onChange={choose}
             />
           )}
@@ -120,7 +122,7 @@ export function Gallery(p: {
               {t.value && <b>{t.value}</b>}
             </p>
             <p class="quiet">
-              {[t.late && `at ${unit} ${formatInteger(t.image.step)}`, t.text].filter(Boolean).join(', ')}
+              {[t.late && `at ${unit} ${formatWithCommas(t.image.step)}`, t.text].filter(Boolean).join(', ')}
             </p>
           </li>
         ))}
@@ -128,7 +130,7 @@ export function Gallery(p: {
       {tiles.length === 0 && <p class="empty">None of these trials has an image yet.</p>}
       <p class="note">
         {p.remaining
-          ? `${p.ranked ? 'The best ' : ''}${formatInteger(p.trials.length)} of ${formatCount(p.trials.length + p.remaining, 'trial')}. `
+          ? `${p.ranked ? 'The best ' : ''}${formatWithCommas(p.trials.length)} of ${formatCount(p.trials.length + p.remaining, 'trial')}. `
           : ''}
         {without > 0 && tiles.length > 0 ? `Not shown: ${formatCount(without, 'trial')} without an image. ` : ''}
         {p.remaining && p.showMore ? (
@@ -209,7 +211,7 @@ function StepSlider({
         aria-valuetext={`${unit} ${currentStep}`}
         onInput={(e) => onChange(steps[Number(e.currentTarget.value)]!)}
       />
-      <output>{formatInteger(currentStep)}</output>
+      <output>{formatWithCommas(currentStep)}</output>
     </label>
   )
 }
@@ -243,7 +245,7 @@ const pixelateIfEnlarged = (image: HTMLImageElement) =>
 
 // setListAspectRatio reserves the same space for all images of a list, in the shape of a loaded image. So the page does
 // not jump while others load.
-const setListAspectRatio = (image: HTMLImageElement) => {
+const setListAspectRatio = (image: HTMLImageElement): void => {
   const ratio = Math.min(4, Math.max(0.4, image.naturalWidth / image.naturalHeight))
   if (ratio) image.closest('ul')?.style.setProperty('--ratio', String(ratio))
 }
@@ -313,7 +315,9 @@ export function TrialArtifacts({ sweep, index, reloadKey }: { sweep: string; ind
   const ordered = kinds.flatMap((k) => images.filter((a) => a.series === k).sort((a, b) => a.step - b.step))
   const others = all.filter((a) => !a.image)
   const name = (artifact: Artifact) =>
-    artifact.unit ? `${seriesName(artifact.series)}, ${artifact.unit} ${formatInteger(artifact.step)}` : artifact.name
+    artifact.unit
+      ? `${seriesDisplayName(artifact.series)}, ${artifact.unit} ${formatWithCommas(artifact.step)}`
+      : artifact.name
   return (
     <section aria-label="Artifacts">
       <h2>Artifacts</h2>

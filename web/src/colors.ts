@@ -1,6 +1,8 @@
 // The colors of the drawings. They differ in lightness, so that color-blind users and readers of gray prints can tell
 // them apart.
 
+type Rgb = [red: number, green: number, blue: number]
+
 export interface Colors {
   paper: string
   ink: string
@@ -12,7 +14,7 @@ export interface Colors {
   running: string
   diverged: string
   failed: string
-  ramp: [number, number, number][] // from the worst to the best
+  ramp: Rgb[] // from the worst to the best
   series: string[] // for a few trials side by side: the colors of Okabe and Ito
 }
 
@@ -93,8 +95,8 @@ export function withLightColors(draw: () => void): void {
 }
 
 // rampColorAt is the color at a position on the ramp, from 0 for the worst to 1 for the best.
-export function rampColorAt(fraction: number): [number, number, number] {
-  const at = Math.min(1, Math.max(0, fraction)) * (colors.ramp.length - 1)
+export function rampColorAt(fractionTowardBest: number): Rgb {
+  const at = Math.min(1, Math.max(0, fractionTowardBest)) * (colors.ramp.length - 1)
   const i = Math.min(Math.floor(at), colors.ramp.length - 2)
   const mix = (k: 0 | 1 | 2) =>
     Math.round(colors.ramp[i]![k] + (at - i) * (colors.ramp[i + 1]![k] - colors.ramp[i]![k]))
@@ -102,22 +104,18 @@ export function rampColorAt(fraction: number): [number, number, number] {
 }
 
 // categoryColor is the color of a category. The colors are of one weight, so that none seems better than another.
-export function categoryColor(category: number): [number, number, number] {
-  const hex = parseInt((colors.series[category] ?? colors.quiet).slice(1), 16)
+export function categoryColor(categoryIndex: number): Rgb {
+  const hex = parseInt((colors.series[categoryIndex] ?? colors.quiet).slice(1), 16)
   return [hex >> 16, (hex >> 8) & 255, hex & 255]
 }
 
 // contrastingTextColor is the color for text on a color: black or white, whichever has more contrast.
-export function contrastingTextColor(background: [number, number, number]): string {
-  const [r, g, b] = background.map((v) => (v <= 10 ? v / 3294.6 : ((v / 255 + 0.055) / 1.055) ** 2.4)) as [
-    number,
-    number,
-    number,
-  ]
+export function contrastingTextColor(background: Rgb): string {
+  const [r, g, b] = background.map((v) => (v <= 10 ? v / 3294.6 : ((v / 255 + 0.055) / 1.055) ** 2.4)) as Rgb
   return 0.2126 * r + 0.7152 * g + 0.0722 * b > 0.179 ? '#000000' : '#ffffff'
 }
 
-export const cssColor = ([r, g, b]: [number, number, number]): string => `rgb(${r},${g},${b})`
+export const cssColor = ([r, g, b]: Rgb): string => `rgb(${r},${g},${b})`
 
 // rampCssColors returns count colors of the ramp as CSS strings. Making a string for each of thousands of lines would
 // take too long.

@@ -38,8 +38,8 @@ export const columnTitle = (column: Column): string =>
 
 const labelCache = new WeakMap<string[], string[]>()
 
-// categoryLabels returns the texts of a column as pages show them: without what all have in common.
-export function categoryLabels(column: Column): string[] | undefined {
+// shortCategoryLabels returns the texts of a column as pages show them: without what all have in common.
+export function shortCategoryLabels(column: Column): string[] | undefined {
   if (!column.texts) return undefined
   let short = labelCache.get(column.texts)
   if (short?.length !== column.texts.length)
@@ -58,9 +58,9 @@ export function sortByImportance<T extends { label: string }>(columns: T[], impo
   return [...columns].sort((a, b) => (rank(a) === rank(b) ? 0 : rank(a) - rank(b)))
 }
 
-// sortByRelevance sorts metrics: first the objective, then losses and metrics with a similar name, then the others.
-// Metrics with a digit in their name come last, because there is often one for each layer.
-export function sortByRelevance(metrics: string[], objective = ''): string[] {
+// sortMetricsByRelevance sorts metrics: first the objective, then losses and metrics with a similar name, then the
+// others. Metrics with a digit in their name come last, because there is often one for each layer.
+export function sortMetricsByRelevance(metrics: string[], objective = ''): string[] {
   const end = objective.split('/').pop()!
   const rank = (m: string) =>
     m === objective ? 0 : /loss/i.test(m) || (end && m.endsWith(end)) ? 1 : /\d/.test(m) || m === 'epoch' ? 3 : 2

@@ -8,30 +8,30 @@ import {
   type TrialRow,
   type SweepDetails,
   type TrialDetails,
-  getJson,
+  getJsonWhenOnline,
   isMultiSweep,
   encodeTrialNumber,
-  parseJsonNumber,
+  parseNumberOrNaN,
   queryString,
   sweepApiPath,
-  trialName,
+  trialLabel,
   decodeTrialNumber,
   trialPagePath,
 } from './api'
-import { sortByRelevance } from './column'
+import { sortMetricsByRelevance } from './column'
 import {
   uniformFormatter,
   elideCommonAffixes,
   formatDuration,
   flattenParameters,
   shortestUniqueNames,
-  formatValue,
+  formatParameterValue,
 } from './format'
 import { labelOf, displayFactorOf, setLabels } from './labels'
 import { Link } from './link'
 import { Checkbox } from './figure'
 import { useEventStream } from './events'
-import { MetricCharts, seriesColorPicker } from './metrics'
+import { MetricCharts, trialColorLookupIfFew } from './metrics'
 import { delayBackgroundRequests, useThrottledRequest } from './throttle'
 import { Page, ErrorMessage, useRerenderOnTheme } from './components'
 import { Gallery } from './artifacts'
@@ -39,10 +39,10 @@ import { TrialStateBadge } from './table'
 import { currentPath } from './urlprefix'
 import { useUrlParam } from './url'
 
-// filterForTrials is the filter that finds trials by their numbers on the page.
-function filterForTrials(sweep: string, trialNumbers: number[]): string {
+// filterExpressionForTrials is the filter that finds trials by their numbers on the page.
+function filterExpressionForTrials(sweep: string, encodedTrialNumbers: number[]): string {
   const indicesBySweep = new Map<string, number[]>()
-  for (const n of trialNumbers) {
+  for (const n of encodedTrialNumbers) {
     const t = decodeTrialNumber(sweep, n)
     indicesBySweep.set(t.sweep, [...(indicesBySweep.get(t.sweep) ?? []), t.index])
   }
@@ -78,24 +78,26 @@ export function ComparePage({ sweep }: { sweep: string }) {
     try {
       const found =
         numbers.length > 0
-          ? await getJson<TrialRow[]>(
-              `${sweepApiPath(sweep)}/trials${queryString({ where: filterForTrials(sweep, numbers) })}`,
+          ? await getJsonWhenOnline<TrialRow[]>(
+              `${sweepApiPath(sweep)}/trials${queryString({ where: filterExpressionForTrials(sweep, numbers) })}`,
             )
           : []
       const stopped =
         found.length > 0
-          ? await getJson<TrialRow[]>(
-              `${sweepApiPath(sweep)}/trials${queryString({ where: `(${filterForTrials(sweep, numbers)}) && class == "stopped"` })}`,
+          ? await getJsonWhenOnline<TrialRow[]>(
+              `${sweepApiPath(sweep)}/trials${queryString({ where: `(${filterExpressionForTrials(sweep, numbers)}) && class == "stopped"` })}`,
             )
           : []
       const errors = await Promise.all(
         found.map((r) =>
           r.state === 'failed'
-            ? getJson<TrialDetails>(`${sweepApiPath(r.sweep ?? sweep)}/trials/${r.index}`).then((t) => t.error ?? '')
+            ? getJsonWhenOnline<TrialDetails>(`${sweepApiPath(r.sweep ?? sweep)}/trials/${r.index}`).then(
+                (t) => t.error ?? '',
+              )
             : '',
         ),
       )
-      const all = await Promise.all(names.map((n) => getJson<SweepDetails>(sweepApiPath(n))))
+      const all = await Promise.all(names.map((n) => getJsonWhenOnline<SweepDetails>(sweepApiPath(n))))
       setLabels(
         Object.assign({}, ...all.map((s) => s.labels)),
         all.every((s) => s.epochs),
@@ -134,9 +136,9 @@ export function ComparePage({ sweep }: { sweep: string }) {
     0,
     rows.findIndex((r) => String(r.index) === reference),
   )
-  const series = seriesColorPicker(rows.map((r) => r.index))
+  const series = trialColorLookupIfFew(rows.map((r) => r.index))
   const objective = details?.metric
-  const metrics = sortByRelevance([...new Set(rows.flatMap((r) => Object.keys(r.metrics)))], objective)
+  const metrics = sortMetricsByRelevance([...new Set(rows.flatMap((r) => Object.keys(r.metrics)))], objective)
 
   const parameters = [...new Set(rows.flatMap((r) => flattenParameters(r.params).map(([k]) => k)))]
   const short = shortestUniqueNames(parameters)
@@ -169,7 +171,7 @@ export function ComparePage({ sweep }: { sweep: string }) {
   const renderMetricRow = (metric: string) => {
     const goal = details?.goals[metric]
     const values = rows.map(
-      (r) => parseJsonNumber((goal ? r.best[metric] : r.metrics[metric]) as JsonNumber) * displayFactorOf(metric),
+      (r) => parseNumberOrNaN((goal ? r.best[metric] : r.metrics[metric]) as JsonNumber) * displayFactorOf(metric),
     )
     if (!all && new Set(values).size === 1 && values.length > 1) return null
     const differences = values.map((v) => v - values[referenceColumn]!)
@@ -196,7 +198,8 @@ export function ComparePage({ sweep }: { sweep: string }) {
       </tr>
     )
   }
-  const formatParameter = (r: TrialRow, name: string) => formatValue(new Map(flattenParameters(r.params)).get(name))
+  const formatParameter = (r: TrialRow, name: string) =>
+    formatParameterValue(new Map(flattenParameters(r.params)).get(name))
   const missing = reloadKey > 0 ? numbers.filter((n) => !rows.some((r) => r.index === n)) : []
   return (
     <Page breadcrumbs={path} connection={connection}>
@@ -214,7 +217,7 @@ export function ComparePage({ sweep }: { sweep: string }) {
         </header>
         {error && <ErrorMessage error={error} />}
         {missing.length > 0 && !error && (
-          <p class="quiet">Not started: {missing.map((n) => trialName(sweep, n)).join(', ')}</p>
+          <p class="quiet">Not started: {missing.map((n) => trialLabel(sweep, n)).join(', ')}</p>
         )}
         <div class="scroll">
           <table
@@ -231,10 +234,10 @@ export function ComparePage({ sweep }: { sweep: string }) {
                 {rows.map((r) => (
                   <th key={r.index} scope="col">
                     <i class="key" style={{ background: series(r.index) ?? 'var(--quiet)' }} />
-                    <Link to={trialPagePath(sweep, r.index)}>{trialName(sweep, r.index)}</Link>
+                    <Link to={trialPagePath(sweep, r.index)}>{trialLabel(sweep, r.index)}</Link>
                     <button
                       class="quiet"
-                      aria-label={`remove ${trialName(sweep, r.index)}`}
+                      aria-label={`remove ${trialLabel(sweep, r.index)}`}
                       onClick={() => setList(numbers.filter((n) => n !== r.index).join())}
                     >
                       ×
@@ -253,7 +256,7 @@ export function ComparePage({ sweep }: { sweep: string }) {
                         type="radio"
                         name="to"
                         checked={i === referenceColumn}
-                        aria-label={`compare with ${trialName(sweep, r.index)}`}
+                        aria-label={`compare with ${trialLabel(sweep, r.index)}`}
                         onChange={() => setReference(String(r.index))}
                       />
                     </td>
@@ -318,11 +321,11 @@ function AddTrialForm({
 }: {
   sweep: string
   trialNumbers: number[]
-  onAdd(n: number): void
+  onAdd(trialNumber: number): void
 }) {
   const [text, setText] = useState('')
   const addNextBest = () =>
-    getJson<TrialRow[]>(
+    getJsonWhenOnline<TrialRow[]>(
       `${sweepApiPath(sweep)}/trials${queryString({ limit: 1, where: `state == "finished" && not (index in [${trialNumbers.join()}])` })}`,
     ).then(
       ([r]) => {

@@ -3,7 +3,7 @@
 import { type ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { type Sweep, otherOwnerNotice } from './api'
-import { formatDuration, secondsSince, formatTimestamp, formatInteger } from './format'
+import { formatDuration, secondsSince, formatTimestamp, formatWithCommas } from './format'
 import { Link } from './link'
 import { type Connection } from './events'
 import { type ModelChange, type SweepModel } from './model'
@@ -15,7 +15,7 @@ export function Page({
   actions,
   children,
 }: {
-  breadcrumbs: [string, string][]
+  breadcrumbs: [title: string, path: string][]
   connection?: Connection
   actions?: ComponentChildren
   children: ComponentChildren
@@ -136,7 +136,7 @@ export function NameValueList({
   list,
   untruncated,
 }: {
-  list: [string, string, ComponentChildren?][]
+  list: [name: string, value: string, suffix?: ComponentChildren][]
   untruncated?: boolean
 }) {
   const long = untruncated && list.some(([name, text]) => name.length + text.length > 30)
@@ -161,7 +161,9 @@ export function ProgressBar({ sweep }: { sweep: Sweep }) {
   const total = Math.max(sweep.total, ended + sweep.running, 1)
   const widthStyle = (n: number) => ({ width: `${(100 * n) / total}%` })
   const text =
-    sweep.total < 0 ? `${formatInteger(ended)} ended` : `${formatInteger(ended)} of ${formatInteger(sweep.total)}`
+    sweep.total < 0
+      ? `${formatWithCommas(ended)} ended`
+      : `${formatWithCommas(ended)} of ${formatWithCommas(sweep.total)}`
   return (
     <span class="progress" role="img" aria-label={`${text}, ${sweep.failed} failed, ${sweep.running} running`}>
       <span class="bar">
@@ -243,8 +245,8 @@ function ButtonWithDialog({ title, text, action, danger, main, owner, run }: Con
 
 // displayedSweepState returns the state of a sweep. A sweep is interrupted if it has not ended, but no coordinator is
 // running.
-export const displayedSweepState = (sweep: Sweep, alive: boolean): string =>
-  !alive && (sweep.state === 'running' || sweep.state === 'cancelling') ? 'interrupted' : sweep.state
+export const displayedSweepState = (sweep: Sweep, coordinatorIsRunning: boolean): string =>
+  !coordinatorIsRunning && (sweep.state === 'running' || sweep.state === 'cancelling') ? 'interrupted' : sweep.state
 
 export function SweepState({ sweep, alive }: { sweep: Sweep; alive: boolean }) {
   const state = displayedSweepState(sweep, alive)
@@ -252,9 +254,9 @@ export function SweepState({ sweep, alive }: { sweep: Sweep; alive: boolean }) {
 }
 
 // formatElapsedAndRemaining says how long a sweep has been running, and estimates the time that is left.
-export function formatElapsedAndRemaining(sweep: Sweep, alive: boolean, now = Date.now()): string {
-  if (!alive && !sweep.ended) return ''
-  const seconds = secondsSince(sweep.created, sweep.ended ?? new Date(now).toISOString())
+export function formatElapsedAndRemaining(sweep: Sweep, coordinatorIsRunning: boolean, nowMs = Date.now()): string {
+  if (!coordinatorIsRunning && !sweep.ended) return ''
+  const seconds = secondsSince(sweep.created, sweep.ended ?? new Date(nowMs).toISOString())
   const ended = sweep.finished + sweep.failed + sweep.cancelled - sweep.reused
   const left = sweep.total - sweep.finished - sweep.failed - sweep.cancelled
   const rest =

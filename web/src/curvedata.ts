@@ -1,7 +1,14 @@
 // Loads the curves of a metric, and computes what the figures draw: smoothed curves, values for each column of pixels,
 // and means.
 
-import { RefusedError, encodeTrialNumber, getBinaryColumns, queryString, sweepApiPath, decodeTrialNumber } from './api'
+import {
+  RefusedError,
+  encodeTrialNumber,
+  getBinaryColumnsWhenOnline,
+  queryString,
+  sweepApiPath,
+  decodeTrialNumber,
+} from './api'
 import { displayFactorOf, multiplyAll } from './labels'
 
 export interface Curve {
@@ -20,18 +27,18 @@ interface CurvesHeader {
 
 export const defaultPointCount = 200 // of a curve, unless a part of it is enlarged
 
-// loadCurves loads the curves of trials over the steps, over the time, or over another metric, such as the number of
-// tokens.
-export async function loadCurves(
-  sweep: string,
+// loadDisplayScaledCurves loads the curves of trials over the steps, over the time, or over another metric, such as the
+// number of tokens.
+export async function loadDisplayScaledCurves(
+  sweepNames: string,
   metric: string,
-  trials: number[],
-  axis: string,
-  points = defaultPointCount,
+  encodedTrialNumbers: number[],
+  xAxis: string,
+  pointsPerCurve = defaultPointCount,
 ): Promise<Curve[]> {
   const parts = new Map<string, number[]>() // the indices of each sweep
-  for (const t of trials) {
-    const { sweep: name, index } = decodeTrialNumber(sweep, t)
+  for (const t of encodedTrialNumbers) {
+    const { sweep: name, index } = decodeTrialNumber(sweepNames, t)
     parts.set(name, [...(parts.get(name) ?? []), index])
   }
   const ignoreMissingMetric = (e: unknown): Curve[] => {
@@ -40,27 +47,29 @@ export async function loadCurves(
   }
   const load = async (name: string, indices: number[]) => {
     const fetchMetric = (metric: string) =>
-      getBinaryColumns<CurvesHeader>(
-        sweepApiPath(name) + '/curves' + queryString({ metric, points, trials: formatIndexRanges(indices) }),
+      getBinaryColumnsWhenOnline<CurvesHeader>(
+        sweepApiPath(name) +
+          '/curves' +
+          queryString({ metric, points: pointsPerCurve, trials: formatIndexRanges(indices) }),
       )
     const [{ header, data }, along] = await Promise.all([
       fetchMetric(metric),
-      axis === 'step' || axis === 'time' ? null : fetchMetric(axis),
+      xAxis === 'step' || xAxis === 'time' ? null : fetchMetric(xAxis),
     ])
-    let out = splitIntoCurves(header, data, axis === 'time' ? 2 : 0, metric)
+    let out = splitIntoDisplayScaledCurves(header, data, xAxis === 'time' ? 2 : 0, metric)
     if (along) {
-      const xCurves = new Map(splitIntoCurves(along.header, along.data, 0, axis).map((c) => [c.index, c]))
-      out = out.flatMap((c) => withMetricAsXAxis(c, xCurves.get(c.index)))
+      const xCurves = new Map(splitIntoDisplayScaledCurves(along.header, along.data, 0, xAxis).map((c) => [c.index, c]))
+      out = out.flatMap((c) => withInterpolatedMetricAsX(c, xCurves.get(c.index)))
     }
-    const place = sweep.split(',').indexOf(name)
+    const place = sweepNames.split(',').indexOf(name)
     return place > 0 ? out.map((c) => ({ ...c, index: encodeTrialNumber(place, c.index) })) : out
   }
   return (await Promise.all([...parts].map(([name, indices]) => load(name, indices).catch(ignoreMissingMetric)))).flat()
 }
 
-// withMetricAsXAxis plots a curve against another metric of its trial, in ascending order. It has no points where the
-// other metric has none.
-function withMetricAsXAxis(curve: Curve, xMetric: Curve | undefined): Curve[] {
+// withInterpolatedMetricAsX plots a curve against another metric of its trial, in ascending order. It has no points
+// where the other metric has none.
+function withInterpolatedMetricAsX(curve: Curve, xMetric: Curve | undefined): Curve[] {
   if (!xMetric) return []
   const at = curve.x.map((step) => interpolateAt(xMetric, step))
   const places = [...at.keys()].filter((i) => Number.isFinite(at[i]))
@@ -70,11 +79,11 @@ function withMetricAsXAxis(curve: Curve, xMetric: Curve | undefined): Curve[] {
     : []
 }
 
-// splitIntoCurves divides the columns of a response into curves. Column 0 has the steps, column 1 the values, column 2
-// the times.
-function splitIntoCurves(
+// splitIntoDisplayScaledCurves divides the columns of a response into curves. Column 0 has the steps, column 1 the
+// values, column 2 the times.
+function splitIntoDisplayScaledCurves(
   header: CurvesHeader,
-  data: Float64Array,
+  columnData: Float64Array,
   xColumn: number,
   metric: string,
   yColumn = 1,
@@ -86,9 +95,9 @@ function splitIntoCurves(
     const curve = withValueBounds({
       index: c.index,
       all: c.all,
-      x: data.subarray(xColumn * total + from, xColumn * total + to),
+      x: columnData.subarray(xColumn * total + from, xColumn * total + to),
       y: Float64Array.from(
-        multiplyAll(data.subarray(yColumn * total + from, yColumn * total + to), displayFactorOf(metric)),
+        multiplyAll(columnData.subarray(yColumn * total + from, yColumn * total + to), displayFactorOf(metric)),
       ),
     })
     from = to
@@ -96,15 +105,15 @@ function splitIntoCurves(
   })
 }
 
-function withValueBounds(c: Pick<Curve, 'index' | 'all' | 'x' | 'y'>): Curve {
+function withValueBounds(curve: Pick<Curve, 'index' | 'all' | 'x' | 'y'>): Curve {
   let [low, high, positive] = [Infinity, -Infinity, Infinity]
-  for (const v of c.y) {
+  for (const v of curve.y) {
     if (v - v !== 0) continue
     if (v < low) low = v
     if (v > high) high = v
     if (v > 0 && v < positive) positive = v
   }
-  return { ...c, low, high, positive }
+  return { ...curve, low, high, positive }
 }
 
 // formatIndexRanges writes indices as 1,4-9.
@@ -153,27 +162,27 @@ export function sampleAtPixels(
   xLow: number,
   xHigh: number,
   pixelCount: number,
-  log: boolean,
+  logY: boolean,
 ): Float32Array {
   const old = sampleCache.get(curve)
-  if (old && old.low === xLow && old.high === xHigh && old.log === log && old.values.length === pixelCount)
+  if (old && old.low === xLow && old.high === xHigh && old.log === logY && old.values.length === pixelCount)
     return old.values
   const values = new Float32Array(pixelCount).fill(NaN)
   const across = (pixelCount - 1) / (xHigh - xLow)
   let x1 = (curve.x[0]! - xLow) * across
-  let y1 = log ? Math.log(curve.y[0]!) : curve.y[0]!
+  let y1 = logY ? Math.log(curve.y[0]!) : curve.y[0]!
   // A curve of one point is a short line.
   if (curve.x.length === 1) values.fill(y1, Math.max(0, Math.floor(x1) - 1), Math.floor(x1) + 2)
   for (let i = 1; i < curve.x.length; i++) {
     const [x0, y0] = [x1, y1]
     x1 = (curve.x[i]! - xLow) * across
-    y1 = log ? Math.log(curve.y[i]!) : curve.y[i]!
+    y1 = logY ? Math.log(curve.y[i]!) : curve.y[i]!
     const slope = (y1 - y0) / (x1 - x0)
     if (slope - slope !== 0) continue // a gap: a value is NaN, infinite, or 0 on a logarithmic axis
     for (let x = Math.max(0, Math.ceil(x0)), end = Math.min(pixelCount - 1, x1); x <= end; x++)
       values[x] = y0 + slope * (x - x0)
   }
-  sampleCache.set(curve, { low: xLow, high: xHigh, log, values })
+  sampleCache.set(curve, { low: xLow, high: xHigh, log: logY, values })
   return values
 }
 
@@ -183,8 +192,9 @@ export const hasDiverged = (curve: Curve): boolean =>
 
 const smoothedCache = new WeakMap<Curve, { weight: number; curve: Curve }>()
 
-// smoothCurve returns the exponential moving average of a curve, corrected for the bias towards 0 at the start.
-export function smoothCurve(c: Curve, weight: number): Curve {
+// exponentialMovingAverage returns the exponential moving average of a curve, corrected for the bias towards 0 at the
+// start.
+export function exponentialMovingAverage(c: Curve, weight: number): Curve {
   if (weight <= 0) return c
   const old = smoothedCache.get(c)
   if (old?.weight === weight) return old.curve
@@ -221,18 +231,18 @@ export interface MeanCurves<M = MeanCurve> {
   left: number // finished trials that count in no mean
 }
 
-// loadMeanCurves asks the coordinator for mean curves, which are the same in figures and reports. They are drawn over
-// the steps, or over the mean time or the mean of another metric at each step.
-export async function loadMeanCurves(
+// loadDisplayScaledMeans asks the coordinator for mean curves, which are the same in figures and reports. They are
+// drawn over the steps, or over the mean time or the mean of another metric at each step.
+export async function loadDisplayScaledMeans(
   sweep: string,
   metric: string,
-  axis: string,
+  xAxis: string,
   groupBy: string[],
   median: boolean,
   where: string,
 ): Promise<MeanCurves> {
   const fetchMetric = (metric: string, times = '') =>
-    getBinaryColumns<MeanCurves<{ trials: number[]; count: number; points: number }>>(
+    getBinaryColumnsWhenOnline<MeanCurves<{ trials: number[]; count: number; points: number }>>(
       sweepApiPath(sweep) +
         '/means' +
         queryString({ metric, where, times, middle: median ? 'median' : '' }) +
@@ -240,15 +250,16 @@ export async function loadMeanCurves(
     )
   const [{ header, data }, along] = await Promise.all([
     fetchMetric(metric),
-    axis === 'step' ? null : axis === 'time' ? fetchMetric(metric, 'true') : fetchMetric(axis),
+    xAxis === 'step' ? null : xAxis === 'time' ? fetchMetric(metric, 'true') : fetchMetric(xAxis),
   ])
   const curves = ({ means }: typeof header) => ({
     curves: means.map((m) => ({ index: m.trials[0]!, points: m.points, all: m.points })),
   })
-  const xCurves = along && new Map(splitIntoCurves(curves(along.header), along.data, 0, axis).map((c) => [c.index, c]))
+  const xCurves =
+    along && new Map(splitIntoDisplayScaledCurves(curves(along.header), along.data, 0, xAxis).map((c) => [c.index, c]))
   const [mean, low, high] = [1, 2, 3].map((y) =>
-    splitIntoCurves(curves(header), data, 0, metric, y).map((c) =>
-      xCurves ? withMetricAsXAxis(c, xCurves.get(c.index))[0] : c,
+    splitIntoDisplayScaledCurves(curves(header), data, 0, metric, y).map((c) =>
+      xCurves ? withInterpolatedMetricAsX(c, xCurves.get(c.index))[0] : c,
     ),
   )
   return {

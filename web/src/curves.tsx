@@ -1,7 +1,7 @@
 // Curves of a metric over the training: a curve for each trial, or the means of groups of trials with their bands.
 
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { hasEnded, trialName } from './api'
+import { hasEnded, trialLabel } from './api'
 import { colors } from './colors'
 import {
   type Curve,
@@ -10,9 +10,9 @@ import {
   sampleAtPixels,
   hasDiverged,
   defaultPointCount,
-  loadCurves,
-  loadMeanCurves,
-  smoothCurve,
+  loadDisplayScaledCurves,
+  loadDisplayScaledMeans,
+  exponentialMovingAverage,
   interpolateAt,
 } from './curvedata'
 import { type Column, sortByImportance, columnTitle } from './column'
@@ -33,8 +33,8 @@ import {
   formatXValue,
   formatTooltipLine,
 } from './figure'
-import { formatNumber, formatCount, formatInteger } from './format'
-import { labelOf, metricStepName } from './labels'
+import { formatNumber, formatCount, formatWithCommas } from './format'
+import { labelOf, stepOrEpochForMetric } from './labels'
 import { TrialKind, type SweepModel, byBest } from './model'
 import { Throttle } from './throttle'
 import {
@@ -55,7 +55,7 @@ const maxCurves = 2000
 const maxPoints = 500_000 // of all curves together
 const maxLabeledCurves = 8 // up to this many curves are named
 const byConfiguration = 'but seed' // a mean for each configuration
-const isNarrowScreen = () => innerWidth < 600
+const isNarrowScreen = (): boolean => innerWidth < 600
 const maxLines = 300 // up to this many curves are drawn as lines, more as a density
 
 interface Zoom {
@@ -113,7 +113,7 @@ export function Curves({
       async () => {
         if (by) {
           try {
-            const found = await loadMeanCurves(
+            const found = await loadDisplayScaledMeans(
               model.sweep,
               metric,
               axis,
@@ -143,7 +143,7 @@ export function Curves({
         const missing = wanted.filter((t) => !t.over || final.get(t.index) !== t.attempt) // a trial may run again
         if (missing.length > 0 && metric) {
           try {
-            const list = await loadCurves(
+            const list = await loadDisplayScaledCurves(
               model.sweep,
               metric,
               model.trialsOfSweepsWithMetric(
@@ -196,18 +196,18 @@ export function Curves({
   const lastSteps = (by ? means.current.means.map((m) => m.mean) : [...curves.current.values()]).map(
     (c) => c.x[c.x.length - 1] ?? 0,
   )
-  const steps = metricStepName(
+  const steps = stepOrEpochForMetric(
     metric === model.objective || axis !== 'step' ? 0 : Math.max(0, ...lastSteps),
     model.maxStep,
   )
 
   const paint = useMemo(
     () => (pen: Pen, width: number, height: number) => {
-      const list = by ? [] : visibleCurves().map((c) => smoothCurve(c, Number(weight)))
+      const list = by ? [] : visibleCurves().map((c) => exponentialMovingAverage(c, Number(weight)))
       const bands = by
         ? styleMeanCurves(model, means.current.means, means.current.by, Number(weight), by === byConfiguration)
         : []
-      const { x, y, beyond } = fitScales(
+      const { x, y, beyond } = fitScalesClippingOutliers(
         list,
         bands,
         zoom,
@@ -234,7 +234,7 @@ export function Curves({
         ? bands.filter((b) => !b.behind).map((b) => ({ ...b, end: b.mean.y }))
         : list.length > 1 && list.length <= maxLabeledCurves && !isNarrowScreen()
           ? list.map((c) => ({
-              text: trialName(model.sweep, c.index),
+              text: trialLabel(model.sweep, c.index),
               color: color(model.rowOfTrial(c.index)),
               dash: [],
               end: c.y,
@@ -324,7 +324,7 @@ export function Curves({
     pen.arc(px, py, 3.5, 0, 7)
     pen.fill()
     drawTooltip(pen, width, px, Math.min(Math.max(py, d.frame.y + 30), d.frame.y + d.frame.h), [
-      `${trialName(model.sweep, c.index)}: ${formatNumber(v)} at ${formatXValue(axis, at, steps)}`,
+      `${trialLabel(model.sweep, c.index)}: ${formatNumber(v)} at ${formatXValue(axis, at, steps)}`,
       ...sortByImportance(model.parameters, importanceOrder)
         .slice(0, 4)
         .map((p) => formatTooltipLine(columnTitle(p), model.formatCell(p, model.rowOfTrial(c.index)))),
@@ -434,8 +434,8 @@ export function Curves({
         (others <= 0
           ? ''
           : by
-            ? `The means are of a random sample of ${formatInteger(maxCurves)} of ${formatInteger(means.current.of)} trials.`
-            : `Only the best ${formatInteger(maxCurves)} of ${formatInteger(model.shownCount)} trials are drawn. Use the filter to see others.`) +
+            ? `The means are of a random sample of ${formatWithCommas(maxCurves)} of ${formatWithCommas(means.current.of)} trials.`
+            : `Only the best ${formatWithCommas(maxCurves)} of ${formatWithCommas(model.shownCount)} trials are drawn. Use the filter to see others.`) +
           (lost > 0
             ? ` ${formatCount(lost, 'trial')} diverged${by ? ' or ended early (excluded from the means)' : ' (marked with a cross)'}.`
             : '') +
@@ -516,7 +516,7 @@ function styleMeanCurves(
   model: SweepModel,
   means: MeanCurve[],
   groupedBy: Column[],
-  smoothing: number,
+  smoothingWeight: number,
   perConfiguration: boolean,
 ): StyledMean[] {
   const rows = means.map((m) => m.trials.map((t) => model.rowOfTrial(t)))
@@ -535,9 +535,9 @@ function styleMeanCurves(
     ...m,
     ...style(i),
     text: `${perConfiguration && model.isBaseline(rows[i]![0]!) ? 'baseline' : groupedBy.map((p) => model.formatCell(p, rows[i]![0]!)).join(', ')}${isNarrowScreen() ? '' : ` (${m.count})`}`,
-    mean: smoothCurve(m.mean, smoothing),
-    low: smoothCurve(m.low, smoothing),
-    high: smoothCurve(m.high, smoothing),
+    mean: exponentialMovingAverage(m.mean, smoothingWeight),
+    low: exponentialMovingAverage(m.low, smoothingWeight),
+    high: exponentialMovingAverage(m.high, smoothingWeight),
   }))
 }
 
@@ -547,25 +547,25 @@ function styleMeanCurves(
 function chooseGroupStyles(
   model: SweepModel,
   groupedBy: Column[],
-  groups: number[][],
-): (i: number) => Pick<StyledMean, 'color' | 'dash' | 'behind'> {
+  rowsByGroup: number[][],
+): (groupIndex: number) => Pick<StyledMean, 'color' | 'dash' | 'behind'> {
   const { series } = colors
-  if (groups.length <= series.length) return (i) => ({ color: series[i]!, dash: [], behind: false })
+  if (rowsByGroup.length <= series.length) return (i) => ({ color: series[i]!, dash: [], behind: false })
   const [hue, dash] = groupedBy
-    .map((c) => ({ c, of: [...new Set(groups.map(([r]) => c.values[r!]!))] }))
+    .map((c) => ({ c, of: [...new Set(rowsByGroup.map(([r]) => c.values[r!]!))] }))
     .sort((a, b) => b.of.length - a.of.length)
   if (
     groupedBy.length === 2 &&
-    groups.length <= maxStyledGroups &&
+    rowsByGroup.length <= maxStyledGroups &&
     hue!.of.length <= series.length &&
     dash!.of.length <= dashes.length
   ) {
-    const place = ({ c, of }: { c: Column; of: number[] }, i: number) => of.indexOf(c.values[groups[i]![0]!]!)
+    const place = ({ c, of }: { c: Column; of: number[] }, i: number) => of.indexOf(c.values[rowsByGroup[i]![0]!]!)
     return (i) => ({ color: series[place(hue!, i)]!, dash: dashes[place(dash!, i)]!, behind: false })
   }
   const ranks = new Map([...model.sortedRows()].map((row, rank) => [row, rank]))
   const rank = (rows: number[]) => rows.reduce((sum, r) => sum + (ranks.get(r) ?? ranks.size), 0) / rows.length
-  const best = groups
+  const best = rowsByGroup
     .map((rows, i) => ({ i, rank: rank(rows) }))
     .sort((a, b) => a.rank - b.rank)
     .slice(0, coloredGroups)
@@ -643,14 +643,14 @@ const legendLineWidth = 24 // pixels from the figure to the end of the line besi
 
 const lineHeight = 15
 
-// fitScales returns axes that fit the curves. If bad or extreme curves would squeeze the good ones into a flat line,
-// the y axis cuts them off, and beyond counts them. Without isGood, nothing is cut off.
-function fitScales(
+// fitScalesClippingOutliers returns axes that fit the curves. If bad or extreme curves would squeeze the good ones into
+// a flat line, the y axis cuts them off, and beyond counts them. Without mustFit, nothing is cut off.
+function fitScalesClippingOutliers(
   curves: Curve[],
   bands: StyledMean[],
   zoom: Zoom | null,
-  log: boolean,
-  isGood: ((trial: number) => boolean) | null,
+  logY: boolean,
+  mustFit: ((trial: number) => boolean) | null,
 ): { x: Scale; y: Scale; beyond: number } {
   let [x0, x1] = [Infinity, -Infinity]
   const most = Math.max(curves.length, bands.length)
@@ -658,7 +658,7 @@ function fitScales(
   const good: [number, number][] = []
   const includeCurve = (trial: number, xs: Float64Array, low: number, high: number) => {
     if (xs.length === 0 || low > high) return
-    if (isGood?.(trial)) good.push([low, high])
+    if (mustFit?.(trial)) good.push([low, high])
     x0 = Math.min(x0, xs[0]!)
     x1 = Math.max(x1, xs[xs.length - 1]!)
     lows[n] = low
@@ -667,19 +667,19 @@ function fitScales(
   if (bands.length)
     for (const b of bands)
       includeCurve(
-        b.trials.find((t) => isGood?.(t)) ?? b.trials[0]!,
+        b.trials.find((t) => mustFit?.(t)) ?? b.trials[0]!,
         b.mean.x,
-        finiteExtent(log || b.behind ? b.mean.y : b.low.y)[0],
+        finiteExtent(logY || b.behind ? b.mean.y : b.low.y)[0],
         finiteExtent(b.behind ? b.mean.y : b.high.y)[1],
       )
-  else for (const c of curves) includeCurve(c.index, c.x, log ? c.positive : c.low, c.high)
-  const scale = log ? logScale : linearScale
+  else for (const c of curves) includeCurve(c.index, c.x, logY ? c.positive : c.low, c.high)
+  const scale = logY ? logScale : linearScale
   if (n === 0) return { x: linearScale(0, 1), y: linearScale(0, 1), beyond: 0 }
   if (zoom) return { x: linearScale(...zoom.x), y: scale(...zoom.y), beyond: 0 }
   lows = lows.subarray(0, n).sort()
   highs = highs.subarray(0, n).sort()
   let [low, high] = [lows[0]!, highs[n - 1]!]
-  for (const part of n >= 20 && !log && isGood ? [0.03, 0.1, 0.2] : []) {
+  for (const part of n >= 20 && !logY && mustFit ? [0.03, 0.1, 0.2] : []) {
     const [a, b] = [lows[Math.floor(n * part)]!, highs[Math.ceil(n * (1 - part)) - 1]!]
     if (high - low <= 4 * (b - a)) continue
     const near = (b - a) / 2
@@ -687,8 +687,8 @@ function fitScales(
     if (a - low > b - a) low = lows.find((v) => v >= a - near)!
     break
   }
-  if (!log && n >= 8) [low, high] = zoomToGoodRanges([low, high], good)
+  if (!logY && n >= 8) [low, high] = zoomToGoodRanges([low, high], good)
   const beyond = highs.filter((v) => v > high).length + lows.filter((v) => v < low).length
-  const room = log ? 0 : (high - low) * 0.03
+  const room = logY ? 0 : (high - low) * 0.03
   return { x: x1 > x0 ? linearScale(x0, x1) : linearScale(x0 - 1, x0 + 1), y: scale(low - room, high + room), beyond }
 }

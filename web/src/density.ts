@@ -7,8 +7,9 @@ import { rampColorAt } from './colors'
 // addition.
 const unit = 2 ** 24
 
-// trialWeight is the number that a trial adds to a cell. For trials on the same line, the sum can be added at once.
-export const trialWeight = (shade: number): number => unit + (shade > 0 ? shade : 0)
+// packTrialCountAndShade is the number that a trial adds to a cell. For trials on the same line, the sum can be added
+// at once.
+export const packTrialCountAndShade = (shade: number): number => unit + (shade > 0 ? shade : 0)
 
 let memory = new Float64Array(0)
 
@@ -70,7 +71,7 @@ export class DensityGrid {
   addCurve(values: Float32Array, yOffset: number, yScale: number, shade: number): void {
     const { cells, width, height } = this
     // Rounded, so that sums are exact and the subtraction below leaves nothing behind.
-    const weight = trialWeight(Math.round(shade * 256) / 256)
+    const weight = packTrialCountAndShade(Math.round(shade * 256) / 256)
     const bottom = height - 1
     this.edges = true
     let before = NaN
@@ -93,7 +94,7 @@ export class DensityGrid {
   // addDot adds a trial to the cell at x and y, unless the place is outside.
   addDot(x: number, y: number, shade: number): void {
     if (x >= 0 && y >= 0 && x < this.width && y < this.height)
-      this.cells[(y | 0) * this.width + (x | 0)]! += trialWeight(shade)
+      this.cells[(y | 0) * this.width + (x | 0)]! += packTrialCountAndShade(shade)
   }
 
   // toCanvas colors each cell by the mean shade of its trials. Cells with more trials are more opaque. Draw the image
@@ -108,7 +109,7 @@ export class DensityGrid {
     let maxTrials = unit
     for (let k = 0; k < cells.length; k++) if (cells[k]! > maxTrials) maxTrials = cells[k]!
     maxTrials = Math.floor(maxTrials / unit)
-    const opacity = opacityTable(maxTrials)
+    const opacity = opacityByDensityTable(maxTrials)
     const part = 1023 / maxTrials
     for (let k = 0; k < cells.length; k++) {
       const trials = cells[k]! / unit
@@ -129,8 +130,8 @@ export class DensityGrid {
   }
 }
 
-// opacityTable has the opacity of a cell for its part of the trials of the fullest cell, in steps of 1/1023.
-const opacityTable = (maxTrials: number): Uint8Array =>
+// opacityByDensityTable has the opacity of a cell for its part of the trials of the fullest cell, in steps of 1/1023.
+const opacityByDensityTable = (maxTrials: number): Uint8Array =>
   Uint8Array.from({ length: 1025 }, (_, i) =>
     i === 0 ? 0 : 70 + (185 * Math.log1p((i / 1023) * maxTrials)) / Math.log1p(maxTrials),
   )
@@ -160,7 +161,7 @@ export function renderDensityLayers(layers: Layer[], buildGrid: (rows: Int32Arra
   const { canvas, pen, image, pixels } = reusableBitmap(width, height)
   const [red, green, blue, trials] = sums as [Float32Array, Float32Array, Float32Array, Float32Array]
   const maxTrials = trials.reduce((a, b) => Math.max(a, b), 1)
-  const opacity = opacityTable(maxTrials)
+  const opacity = opacityByDensityTable(maxTrials)
   for (let k = 0; k < trials.length; k++) {
     const n = trials[k]!
     pixels[k] =

@@ -7,7 +7,7 @@
 
 import { useEffect, useState } from 'preact/hooks'
 import { type ServerStatus, fetchServerStatus } from './api'
-import { isOffline, loadFinalState, setOffline } from './offline'
+import { isOffline, reloadFinalStateAndWait, setOffline } from './offline'
 import { withUrlPrefix } from './urlprefix'
 
 // records: no coordinator is running, so the data does not change. ended: swath has exited, and the page has its final
@@ -43,14 +43,14 @@ interface StreamLock {
 
 let heldLock: StreamLock | null = null
 
-const releaseStreamLock = () => {
+const releaseStreamLock = (): void => {
   heldLock?.release()
   heldLock = null
 }
 
-// acquireStreamLock returns a lock, or null if all are taken. If waitForTurn is set, it waits for a turn instead. Over
-// HTTP/2, all tabs share one connection, so every tab gets a lock.
-async function acquireStreamLock(waitForTurn: boolean, kind = 'stream'): Promise<StreamLock | null> {
+// tryAcquireStreamLock returns a lock, or null if all are taken. If waitForTurn is set, it waits for a turn instead.
+// Over HTTP/2, all tabs share one connection, so every tab gets a lock.
+async function tryAcquireStreamLock(waitForTurn: boolean, lockNamePrefix = 'stream'): Promise<StreamLock | null> {
   const [page] = performance.getEntriesByType('navigation') as PerformanceNavigationTiming[]
   if (!navigator.locks || page?.nextHopProtocol === 'h2') return { temporary: false, release: () => undefined }
   const requestLock = (name: string, ifAvailable: boolean) =>
@@ -60,7 +60,7 @@ async function acquireStreamLock(waitForTurn: boolean, kind = 'stream'): Promise
       )
     })
   for (let i = 0; i < permanentStreams; i++) {
-    const free = await requestLock(`${kind} ${i}`, true)
+    const free = await requestLock(`${lockNamePrefix} ${i}`, true)
     if (free) return free
   }
   return waitForTurn ? requestLock('turn', false) : null
@@ -69,7 +69,7 @@ async function acquireStreamLock(waitForTurn: boolean, kind = 'stream'): Promise
 // acquireInitialStreamLock takes a lock before the page is drawn. So its stream begins before its first requests, and
 // no change falls between them.
 export async function acquireInitialStreamLock(): Promise<void> {
-  if (!document.hidden) heldLock = await acquireStreamLock(false)
+  if (!document.hidden) heldLock = await tryAcquireStreamLock(false)
 }
 
 let version = '' // of the coordinator that served this page
@@ -81,12 +81,14 @@ function reloadIfVersionChanged(serverVersion: string): void {
   if (serverVersion !== version && !document.querySelector('textarea, dialog[open]')) location.reload()
 }
 
+type Unsubscribe = () => void
+
 // subscribeToEvents listens to events until the function that it returns is called.
 export function subscribeToEvents(
   path: string,
   handlers: EventHandlers,
-  onConnectionChange: (l: Connection) => void,
-): () => void {
+  onConnectionChange: (connection: Connection) => void,
+): Unsubscribe {
   let source: EventSource | null = null
   let lastContact = Date.now()
   let timer = 0 // for the next attempt, or for the timeout of the stream
@@ -111,7 +113,7 @@ export function subscribeToEvents(
   const onServerExit = () => {
     if (ending) return
     ending = true
-    void loadFinalState(() => (handlers.end ?? handlers.again)?.({})).then(() => {
+    void reloadFinalStateAndWait(() => (handlers.end ?? handlers.again)?.({})).then(() => {
       ending = false
       if (unsubscribed) return
       close()
@@ -134,7 +136,7 @@ export function subscribeToEvents(
     if (source || ending || awaitingLock || unsubscribed || document.hidden) return
     if (heldLock) return listen()
     awaitingLock = true
-    void acquireStreamLock(true).then((s) => {
+    void tryAcquireStreamLock(true).then((s) => {
       awaitingLock = false
       if (heldLock || unsubscribed || document.hidden) s!.release()
       else heldLock = s
@@ -225,7 +227,7 @@ export function subscribeToEvents(
     open()
   }
   const listenQuietly = async () => {
-    const lock = await acquireStreamLock(false, 'quiet')
+    const lock = await tryAcquireStreamLock(false, 'quiet')
     if (!lock || unsubscribed || closeQuietStream || !document.hidden) return lock?.release()
     const s = new EventSource(withUrlPrefix('/api/events?quiet=true&final=true'))
     s.addEventListener('end', onServerExit)

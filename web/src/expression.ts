@@ -80,9 +80,9 @@ function compareOperands(a: Operand, operator: string, b: Operand): Operand {
   return combineOperands(a, { ...b, values: b.values.fill(place) }, 'text', 'truth', operators[operator]!)
 }
 
-// normalizeFilter reads a single = as ==, which it can only mean. It also quotes a word that is a value of the column
-// it is compared with, as in optimizer = adamw. Strings in quotes stay as they are.
-export const normalizeFilter = (where: string, columns?: Map<string, Column>): string =>
+// fixEqualsAndQuoteValues reads a single = as ==, which it can only mean. It also quotes a word that is a value of the
+// column it is compared with, as in optimizer = adamw. Strings in quotes stay as they are.
+export const fixEqualsAndQuoteValues = (where: string, columns?: Map<string, Column>): string =>
   where
     .replace(/"(?:[^"\\]|\\.)*"?|'(?:[^'\\]|\\.)*'?|[<>=!]=|=/g, (part) => (part === '=' ? '==' : part))
     .replace(
@@ -96,9 +96,15 @@ export const normalizeFilter = (where: string, columns?: Map<string, Column>): s
           : all,
     )
 
-// evaluateFilter returns a 1 for each row for which the expression is true. It returns null if the page cannot evaluate
-// the expression.
-export function evaluateFilter(where: string, columns: Map<string, Column>, rowCount: number): Uint8Array | null {
+type RowMask = Uint8Array
+
+// evaluateFilterIfSupported returns a 1 for each row for which the expression is true. It returns null if the page
+// cannot evaluate the expression.
+export function evaluateFilterIfSupported(
+  where: string,
+  columns: Map<string, Column>,
+  rowCount: number,
+): RowMask | null {
   const tokens: RegExpExecArray[] = []
   for (tokenPattern.lastIndex = 0; tokenPattern.lastIndex < where.length;) {
     const w = tokenPattern.exec(where)

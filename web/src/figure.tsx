@@ -4,7 +4,7 @@
 import { type ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
 import { colors, withLightColors } from './colors'
-import { formatDuration, formatNumber, formatCount, formatInteger } from './format'
+import { formatDuration, formatNumber, formatCount, formatWithCommas } from './format'
 import { labelOf, stepName } from './labels'
 import { type ModelChange, type SweepModel } from './model'
 import { type Pen, SvgPen } from './pen'
@@ -45,8 +45,8 @@ const animationFrame = { at: 0, spent: 0 }
 // Milliseconds that a drawing outside of the window waits, so that visible drawings are first.
 const offscreenDelay = 150
 
-export const cssFont = (size = 12, bold = false): string =>
-  `${bold ? '600 ' : ''}${size}px system-ui, -apple-system, "Segoe UI", Roboto, "Noto Sans", sans-serif`
+export const cssFont = (sizePx = 12, bold = false): string =>
+  `${bold ? '600 ' : ''}${sizePx}px system-ui, -apple-system, "Segoe UI", Roboto, "Noto Sans", sans-serif`
 
 // characterWidth is the mean width of a letter in this font, in pixels. Measuring each text would take longer than
 // drawing it.
@@ -254,7 +254,7 @@ export function Figure(p: FigureProps) {
 export function Select(p: {
   label: string
   value: string
-  options: (string | [string, string])[]
+  options: (string | [value: string, text: string])[]
   onChange(v: string): void
 }) {
   return (
@@ -299,7 +299,7 @@ export const formatXValue = (axis: string, x: number, stepName: string): string 
   axis === 'time'
     ? formatDuration(x)
     : axis === 'step'
-      ? `${stepName} ${formatInteger(Math.round(x))}`
+      ? `${stepName} ${formatWithCommas(Math.round(x))}`
       : `${labelOf(axis)} ${formatNumber(x)}`
 
 export function SmoothingSlider(p: { weight: string; onChange(v: string): void }) {
@@ -404,11 +404,11 @@ export function drawClippedCurvesNote(pen: Pen, area: PlotArea, clippedCount: nu
 export function nonOverlappingTicks(
   scale: Scale,
   ticks: { at: number; text: string }[],
-  width: number,
+  axisWidthPx: number,
 ): { at: number; text: string }[] {
   if (scale.texts && !scale.values) return ticks
   const widest = Math.max(...ticks.map((t) => t.text.length)) * characterWidth + 6
-  const every = Math.ceil((widest * ticks.length) / width)
+  const every = Math.ceil((widest * ticks.length) / axisWidthPx)
   return ticks.filter((_, i) => i % every === 0)
 }
 
@@ -431,12 +431,12 @@ export const formatTooltipLine = (name: string, value: string): string =>
   `${truncateStart(name, 24)}\u200e ${truncateMiddle(value, 30)}`
 
 // drawTooltip draws lines of text beside the pointer.
-export function drawTooltip(pen: Pen, width: number, x: number, y: number, lines: string[]): void {
+export function drawTooltip(pen: Pen, canvasWidth: number, x: number, y: number, lines: string[]): void {
   pen.font = cssFont()
   // Never an SvgPen: tooltips are not saved.
   const w = Math.max(...lines.map((l) => (pen as CanvasRenderingContext2D).measureText(l).width)) + 14
   const h = lines.length * 16 + 8
-  const left = x + 12 + w > width ? Math.max(2, x - 12 - w) : x + 12
+  const left = x + 12 + w > canvasWidth ? Math.max(2, x - 12 - w) : x + 12
   const top = Math.max(2, y - h - 6)
   pen.fillStyle = colors.paper
   pen.strokeStyle = colors.quiet

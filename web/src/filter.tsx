@@ -3,16 +3,16 @@
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { isMultiSweep } from './api'
 import { colors, cssColor, categoryColor, rampCssColors } from './colors'
-import { type Column, columnTitle, categoryLabels } from './column'
-import { normalizeFilter } from './expression'
+import { type Column, columnTitle, shortCategoryLabels } from './column'
+import { fixEqualsAndQuoteValues } from './expression'
 import { Select, truncateMiddle } from './figure'
-import { formatCount, distinguishingFormatter, formatInteger } from './format'
+import { formatCount, distinguishingFormatter, formatWithCommas } from './format'
 import { highlightCount } from './highlight'
 import { stepName } from './labels'
 import { TrialKind, type SweepModel, byBest, byRank } from './model'
 import { Throttle, useThrottledRequest } from './throttle'
 import { useRerenderOnChange, useRerenderOnTheme } from './components'
-import { colorCategoryCount } from './paint'
+import { colorCategoryCountOrZero } from './paint'
 import { useUrlParam, urlParams } from './url'
 
 const keywords = ['and', 'or', 'not', 'in', 'contains', 'startsWith', 'nil']
@@ -22,7 +22,7 @@ const partialWord = /"[^"]*$|[\p{L}_][\p{L}\p{N}_.]*$/u // before the cursor: a 
 export function FilterBar({ model }: { model: SweepModel }) {
   const [where, setWhere] = useUrlParam('where', '')
   const [text, setText] = useState(where)
-  const expression = normalizeFilter(text, model.byName)
+  const expression = fixEqualsAndQuoteValues(text, model.byName)
   const [error, setError] = useState('')
   const [suggestions, setSuggestions] = useState<string[]>([])
   const [chosen, setChosen] = useState(0)
@@ -195,12 +195,12 @@ export function FilterBar({ model }: { model: SweepModel }) {
           {formatCount(model.hidden.size, 'trial')} hidden ×
         </button>
       )}
-      <MarkerLegend model={model} />
-      <ColorLegend model={model} />
+      <MarkerLegendWithStoppedFilter model={model} />
+      <ColorSelectWithLegend model={model} />
       <span class="count" role="status">
         {model.shownCount === model.rows
           ? formatCount(model.rows, 'trial')
-          : `${formatInteger(model.shownCount)} of ${formatCount(model.rows, 'trial')}`}
+          : `${formatWithCommas(model.shownCount)} of ${formatCount(model.rows, 'trial')}`}
       </span>
       {fullExpression && (
         <button
@@ -224,15 +224,15 @@ export function FilterBar({ model }: { model: SweepModel }) {
   )
 }
 
-// ColorLegend chooses the column that colors the trials in all views, and shows a legend.
-function ColorLegend({ model }: { model: SweepModel }) {
+// ColorSelectWithLegend chooses the column that colors the trials in all views, and shows a legend.
+function ColorSelectWithLegend({ model }: { model: SweepModel }) {
   const [name, setName] = useUrlParam('colour', defaultColorMode(model))
   useEffect(() => model.colorBy(name), [model, name])
   useRerenderOnTheme()
   if (!model.isRankable && model.parameters.length === 0) return null
   const colorColumn = model.byName.get(name)
   const ramp = rampCssColors(5)
-  const texts = (colorColumn && categoryLabels(colorColumn)) ?? []
+  const texts = (colorColumn && shortCategoryLabels(colorColumn)) ?? []
   const { multiObjective } = model
   const best: [string, string][] = multiObjective
     ? [[byBest, 'Pareto front']]
@@ -268,7 +268,7 @@ function ColorLegend({ model }: { model: SweepModel }) {
             others
           </span>
         </>
-      ) : !colorColumn && !model.isRankable ? null : colorCategoryCount(model) > 0 ? (
+      ) : !colorColumn && !model.isRankable ? null : colorCategoryCountOrZero(model) > 0 ? (
         texts.map((t, i) => (
           <span key={t}>
             <i class="swatch" style={{ background: cssColor(categoryColor(i)) }} />
@@ -292,8 +292,8 @@ function ColorLegend({ model }: { model: SweepModel }) {
 }
 
 // colorScaleEndLabels are the texts at the ends of the color scale.
-function colorScaleEndLabels(model: SweepModel, colorColumn: Column | undefined): [string, string] {
-  const texts = colorColumn && categoryLabels(colorColumn)
+function colorScaleEndLabels(model: SweepModel, colorColumn: Column | undefined): [palest: string, strongest: string] {
+  const texts = colorColumn && shortCategoryLabels(colorColumn)
   if (texts) return [texts[0]!, texts[texts.length - 1]!]
   if (model.color === byRank) return ['worst', 'best']
   const { from: low, to: high, beyond } = model.colorRampOf(colorColumn)
@@ -302,8 +302,9 @@ function colorScaleEndLabels(model: SweepModel, colorColumn: Column | undefined)
   return [(beyond ? (model.maximize ? '≤ ' : '≥ ') : '') + format(from), format(to)]
 }
 
-// MarkerLegend explains the marks of the trials, if they have several, and can leave out those that were stopped early.
-function MarkerLegend({ model }: { model: SweepModel }) {
+// MarkerLegendWithStoppedFilter explains the marks of the trials, if they have several, and can leave out those that
+// were stopped early.
+function MarkerLegendWithStoppedFilter({ model }: { model: SweepModel }) {
   const [early, setEarly] = useUrlParam('stopped', 'rings')
   useEffect(() => {
     model.setHideStopped(early === 'hidden')

@@ -4,17 +4,18 @@ import { labelOf } from './labels'
 
 // formatNumber prints four significant digits, as in 0.5083, 1635 or 3e-5. The text can be copied into a filter. There
 // are more digits if four would make a perfect score of a number that is less: 0.99996 is not 1.
-export function formatNumber(v: number, digits = 4): string {
+export function formatNumber(v: number, significantDigits = 4): string {
   if (Number.isNaN(v)) return '–'
   if (!Number.isFinite(v)) return v > 0 ? '∞' : '-∞'
   if (v === 0) return '0'
   const size = Math.abs(v)
   if (Number.isInteger(v) && size < 1e15) return String(v) // a seed, or a date such as 20240115
-  const rounded = Number(v.toPrecision(digits))
-  if ((rounded === 1 || rounded === 100) && v < rounded && digits < 10) return formatNumber(v, digits + 1)
+  const rounded = Number(v.toPrecision(significantDigits))
+  if ((rounded === 1 || rounded === 100) && v < rounded && significantDigits < 10)
+    return formatNumber(v, significantDigits + 1)
   if (size < 1e-4 || size >= 1e7)
     return v
-      .toExponential(digits - 1)
+      .toExponential(significantDigits - 1)
       .replace(/\.?0+e/, 'e')
       .replace('e+', 'e')
   return String(rounded)
@@ -23,10 +24,14 @@ export function formatNumber(v: number, digits = 4): string {
 // uniformFormatter returns the function that prints the numbers of a column in one format: with the same number of
 // decimals, as in 0.9350 and 0.9351, or with the same exponent, as in 8.0e-4 and 17.7e-4. Numbers that span decades get
 // the decimals that the smaller ones need, or else each its own exponent.
-export function uniformFormatter(values: ArrayLike<number>, count = values.length, digits = 4): (v: number) => string {
+export function uniformFormatter(
+  values: ArrayLike<number>,
+  valueCount = values.length,
+  significantDigits = 4,
+): (v: number) => string {
   const sizes: number[] = []
-  const step = Math.max(1, Math.floor(count / 2000)) // a sample is enough to estimate the quantiles
-  for (let i = 0; i < count; i += step)
+  const step = Math.max(1, Math.floor(valueCount / 2000)) // a sample is enough to estimate the quantiles
+  for (let i = 0; i < valueCount; i += step)
     if (values[i]! - values[i]! === 0 && values[i] !== 0) sizes.push(Math.abs(values[i]!))
   sizes.sort((a, b) => a - b)
   const [low, half, high] = [0.1, 0.5, 0.9].map((part) => sizes[Math.floor(sizes.length * part)]!) as [
@@ -34,14 +39,14 @@ export function uniformFormatter(values: ArrayLike<number>, count = values.lengt
     number,
     number,
   ]
-  if (sizes.every((v) => v % 1 === 0)) return (v) => formatNumber(v, digits)
-  if (high / low > 100) return wideRangeFormatter(sizes, digits)
+  if (sizes.every((v) => v % 1 === 0)) return (v) => formatNumber(v, significantDigits)
+  if (high / low > 100) return wideRangeFormatter(sizes, significantDigits)
   const power = half < 1e-3 || half >= 1e7 ? Math.floor(Math.log10(low)) : 0
   // 100e-5 is hard to read as 0.001.
-  if (power !== 0 && high >= 10 ** (power + 2)) return wideRangeFormatter(sizes, digits)
-  const most = Math.max(0, digits - 1 - Math.floor(Math.log10(half)) + power)
+  if (power !== 0 && high >= 10 ** (power + 2)) return wideRangeFormatter(sizes, significantDigits)
+  const most = Math.max(0, significantDigits - 1 - Math.floor(Math.log10(half)) + power)
   let places = 0
-  for (let i = 0; i < count && places < most; i++) {
+  for (let i = 0; i < valueCount && places < most; i++) {
     const v = values[i]! / 10 ** power
     while (places < most && Math.abs(v * 10 ** places - Math.round(v * 10 ** places)) > 1e-9) places++
   }
@@ -50,21 +55,21 @@ export function uniformFormatter(values: ArrayLike<number>, count = values.lengt
     const looksPerfect = power === 0 && [1, 100].includes(Number(text)) && v < Number(text) // 0.99996 is not 1
     const lost = v !== 0 && (Number(text) === 0 || looksPerfect)
     return !Number.isFinite(v) || Math.abs(v) >= 1e15 || lost
-      ? formatNumber(v, digits)
+      ? formatNumber(v, significantDigits)
       : text + (power && v !== 0 ? `e${power}` : '')
   }
 }
 
 // wideRangeFormatter is the format for positive numbers, in ascending order, of very different sizes.
-function wideRangeFormatter(sortedMagnitudes: number[], digits: number): (v: number) => string {
+function wideRangeFormatter(sortedMagnitudes: number[], significantDigits: number): (v: number) => string {
   const places = [1, 2, 3, 4, 5, 6].find((n) =>
-    sortedMagnitudes.every((v) => Number(v.toFixed(n)) === v || v * 10 ** n >= 10 ** (digits - 2)),
+    sortedMagnitudes.every((v) => Number(v.toFixed(n)) === v || v * 10 ** n >= 10 ** (significantDigits - 2)),
   )
   const isFixed = places !== undefined && sortedMagnitudes[sortedMagnitudes.length - 1]! < 1e4
   return (v) => {
-    const text = isFixed ? v.toFixed(places) : v.toExponential(digits - 2).replace('e+', 'e')
+    const text = isFixed ? v.toFixed(places) : v.toExponential(significantDigits - 2).replace('e+', 'e')
     const lost = v !== Number(text) && [0, 1, 100].includes(Number(text)) // 0.99996 is not 1
-    return !Number.isFinite(v) || lost || (v === 0 && !isFixed) ? formatNumber(v, digits) : text
+    return !Number.isFinite(v) || lost || (v === 0 && !isFixed) ? formatNumber(v, significantDigits) : text
   }
 }
 
@@ -72,14 +77,14 @@ function wideRangeFormatter(sortedMagnitudes: number[], digits: number): (v: num
 export function distinguishingFormatter(
   values: ArrayLike<number>,
   toDistinguish: ArrayLike<number> = values,
-  count = values.length,
-  digits = 4,
+  valueCount = values.length,
+  minDigits = 4,
 ): (v: number) => string {
   const different = [...new Set(Array.from(toDistinguish))]
-  const format = uniformFormatter(values, count, digits)
-  return digits === 9 || new Set(different.map(format)).size === different.length
+  const format = uniformFormatter(values, valueCount, minDigits)
+  return minDigits === 9 || new Set(different.map(format)).size === different.length
     ? format
-    : distinguishingFormatter(values, toDistinguish, count, digits + 1)
+    : distinguishingFormatter(values, toDistinguish, valueCount, minDigits + 1)
 }
 
 // elideCommonAffixes shortens long texts of a column by what all have in common at their beginnings and ends:
@@ -118,17 +123,17 @@ export function shortestUniqueNames(names: string[]): Map<string, string> {
   )
 }
 
-// formatInterval writes a mean with its uncertainty: two digits of the uncertainty, and the mean to the same place. The
-// uncertainty is never 0.
-export function formatInterval(mean: number, margin: number): string {
+// formatMeanWithMargin writes a mean with its uncertainty: two digits of the uncertainty, and the mean to the same
+// place. The uncertainty is never 0.
+export function formatMeanWithMargin(mean: number, margin: number): string {
   if (!Number.isFinite(margin)) return formatNumber(mean)
   const places = margin > 0 ? Math.min(9, Math.max(0, 1 - Math.floor(Math.log10(margin)))) : 4
   const text = margin.toFixed(places)
   return `${mean.toFixed(places)} ± ${Number(text) === 0 ? `< 1e-${places}` : text}`
 }
 
-// formatInteger prints an integer, as in 12,500.
-export const formatInteger = (v: number): string => String(v).replace(/\B(?=(\d{3})+$)/g, ',')
+// formatWithCommas prints an integer, as in 12,500.
+export const formatWithCommas = (v: number): string => String(v).replace(/\B(?=(\d{3})+$)/g, ',')
 
 // formatDuration prints a length of time in seconds, as 0.4 s, 3 min 20 s or 2 h 5 min.
 export function formatDuration(seconds: number): string {
@@ -150,17 +155,17 @@ const timeUnits: [string, number][] = [
 ]
 
 // timeUnitFor returns the unit for an axis that spans a length of time, and its size in seconds.
-export const timeUnitFor = (seconds: number): [string, number] =>
-  timeUnits.find(([, size]) => seconds > 2 * size) ?? ['seconds', 1]
+export const timeUnitFor = (spanSeconds: number): [unit: string, secondsPerUnit: number] =>
+  timeUnits.find(([, size]) => spanSeconds > 2 * size) ?? ['seconds', 1]
 
-export function formatBytes(n: number): string {
+export function formatBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
   let i = 0
-  while (n >= 1024 && i < units.length - 1) {
-    n /= 1024
+  while (bytes >= 1024 && i < units.length - 1) {
+    bytes /= 1024
     i++
   }
-  return `${n < 10 && i ? Math.round(n * 10) / 10 : Math.round(n)} ${units[i]}`
+  return `${bytes < 10 && i ? Math.round(bytes * 10) / 10 : Math.round(bytes)} ${units[i]}`
 }
 
 // formatTimestamp prints a point in time: the time of day, with the date unless it is today.
@@ -172,14 +177,15 @@ export function formatTimestamp(iso: string): string {
   return t.toLocaleDateString(undefined, { month: 'short', day: 'numeric', ...year }) + ' ' + time
 }
 
-export const secondsSince = (iso: string, until?: string): number =>
-  ((until ? Date.parse(until) : Date.now()) - Date.parse(iso)) / 1000
+export const secondsSince = (startIso: string, endIso?: string): number =>
+  ((endIso ? Date.parse(endIso) : Date.now()) - Date.parse(startIso)) / 1000
 
 // formatCount is "1 trial" or "12 trials".
-export const formatCount = (n: number, noun: string): string => `${formatInteger(n)} ${noun}${n === 1 ? '' : 's'}`
+export const formatCount = (count: number, singularNoun: string): string =>
+  `${formatWithCommas(count)} ${singularNoun}${count === 1 ? '' : 's'}`
 
-// formatValue prints a parameter's value.
-export function formatValue(v: unknown): string {
+// formatParameterValue prints a parameter's value.
+export function formatParameterValue(v: unknown): string {
   if (typeof v === 'number') return formatNumber(v, 6)
   if (typeof v === 'string') return v
   if (v === undefined || v === null) return '–'
@@ -187,7 +193,10 @@ export function formatValue(v: unknown): string {
 }
 
 // flattenParameters lists all parameters. Parameters inside groups get dotted names.
-export function flattenParameters(params: Record<string, unknown>, prefix = ''): [string, unknown][] {
+export function flattenParameters(
+  params: Record<string, unknown>,
+  prefix = '',
+): [dottedName: string, value: unknown][] {
   return Object.entries(params).flatMap(([k, v]): [string, unknown][] =>
     v !== null && typeof v === 'object' && !Array.isArray(v) && Object.keys(v).length > 0
       ? flattenParameters(v as Record<string, unknown>, prefix + k + '.')

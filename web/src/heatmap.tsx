@@ -3,12 +3,12 @@
 
 import { useMemo, useRef } from 'preact/hooks'
 import { colors, cssColor, contrastingTextColor, rampColorAt } from './colors'
-import { type Column, sortByImportance, columnTitle, categoryLabels } from './column'
+import { type Column, sortByImportance, columnTitle, shortCategoryLabels } from './column'
 import { Figure, type PlotArea, Select, drawAxes, drawTooltip, characterWidth, formatTooltipLine } from './figure'
 import { uniformFormatter, formatNumber, formatCount } from './format'
 import { TrialKind, type SweepModel, type Range, seedCountLookup } from './model'
 import { type Pen } from './pen'
-import { type Scale, categoryScale, discreteValues, memoizePerColumn, chooseScale } from './scale'
+import { type Scale, categoryScale, distinctValuesIfDiscrete, memoizePerColumn, chooseScale } from './scale'
 import { useUrlParam } from './url'
 
 // Bins are the cells along one axis. A bin is a single value, or a range if the parameter has many values.
@@ -18,13 +18,13 @@ interface Bins {
   range(i: number): Range
 }
 
-const binsOf = memoizePerColumn((column: Column, rows: number): Bins => {
+const axisBinsOf = memoizePerColumn((column: Column, rows: number): Bins => {
   const binByRow = new Int8Array(rows)
-  const values = discreteValues(column, rows)
+  const values = distinctValuesIfDiscrete(column, rows)
   if (values) {
     for (let r = 0; r < rows; r++) binByRow[r] = values.indexOf(column.values[r]!)
     return {
-      texts: values.map((v) => categoryLabels(column)?.[v] ?? formatNumber(v, 6)),
+      texts: values.map((v) => shortCategoryLabels(column)?.[v] ?? formatNumber(v, 6)),
       binByRow,
       range: (i) => ({ low: values[i]!, high: values[i]! }),
     }
@@ -39,7 +39,7 @@ const binsOf = memoizePerColumn((column: Column, rows: number): Bins => {
   return {
     texts: Array.from(
       { length: n },
-      (_, i) => categoryLabels(column)?.[edge(i)] ?? formatNumber((edge(i) + edge(i + 1)) / 2, 2),
+      (_, i) => shortCategoryLabels(column)?.[edge(i)] ?? formatNumber((edge(i) + edge(i + 1)) / 2, 2),
     ),
     binByRow,
     range: (i) => ({ low: edge(i), high: edge(i + 1) }),
@@ -99,7 +99,7 @@ export function HeatMap({
   const paint = useMemo(
     () => (pen: Pen, width: number, height: number) => {
       if (!x || !y) return
-      const [bx, by] = [binsOf(model, x), binsOf(model, y)]
+      const [bx, by] = [axisBinsOf(model, x), axisBinsOf(model, y)]
       const [nx, ny] = [bx.texts.length, by.texts.length]
       const cells: Cell[] = Array.from({ length: nx * ny }, () => ({
         count: 0,

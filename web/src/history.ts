@@ -14,7 +14,7 @@ export interface BestSoFarHistory {
   since: number // trials that have ended after the last record
 }
 
-const rowsByEndTime = memoizePerColumn((durations, rows, m) => {
+const rowsByEndTime = memoizePerColumn((durations, rows, m): Int32Array => {
   const start = (m as SweepModel).columns.find((c) => c.of === 'start')?.values
   return sortedIndices(
     Float64Array.from({ length: rows }, (_, r) =>

@@ -5,10 +5,10 @@ import {
   type Home,
   type Sweep,
   type Worker,
-  getJson,
+  getJsonWhenOnline,
   isAdmin,
-  mayChange,
-  postJson,
+  userMayEdit,
+  postAndDispatchChanged,
   queryString,
   sweepApiPath,
 } from './api'
@@ -21,7 +21,7 @@ import {
   uniquePathSuffix,
   secondsSince,
   formatTimestamp,
-  formatInteger,
+  formatWithCommas,
 } from './format'
 import { labelOf, displayFactorOf } from './labels'
 import { Link } from './link'
@@ -43,7 +43,7 @@ export function HomePage() {
   const [home, setHome] = useState<Home | null>(null)
   const [error, setError] = useState('')
   const load = () =>
-    getJson<Home>('/api/home').then(
+    getJsonWhenOnline<Home>('/api/home').then(
       (h) => {
         setHome(h)
         setError('')
@@ -67,7 +67,7 @@ export function HomePage() {
       actions={
         running &&
         connection.state !== 'gone' &&
-        mayChange() && (
+        userMayEdit() && (
           <Link to="/new" class="button main">
             New sweep
           </Link>
@@ -82,7 +82,7 @@ export function HomePage() {
         {home.sweeps.length === 0 ? (
           <p class="empty">
             No sweeps yet.{' '}
-            {home.running && mayChange() ? (
+            {home.running && userMayEdit() ? (
               <>
                 <Link to="/new">Submit a sweep here</Link>, or run
               </>
@@ -223,7 +223,7 @@ function SweepList({
           {chosen.length < 2 && <span class="quiet">Select sweeps to compare their trials.</span>}
           {shown.length < sweeps.length && (
             <span class="quiet" role="status">
-              {formatInteger(shown.length)} of {formatCount(sweeps.length, 'sweep')}
+              {formatWithCommas(shown.length)} of {formatCount(sweeps.length, 'sweep')}
             </span>
           )}
         </p>
@@ -240,7 +240,7 @@ function SweepList({
               <th>varied</th>
               <th>time</th>
               {renderSortHeader('created', 'submitted')}
-              {mayChange() && <th title="Since the previous sweep of the project">changed</th>}
+              {userMayEdit() && <th title="Since the previous sweep of the project">changed</th>}
               {showOwner && renderSortHeader('by', 'owner')}
             </tr>
           </thead>
@@ -297,7 +297,7 @@ function SweepRow({
 }) {
   const [best] = useWinners(s.metric && s.finished > 0 ? s.id : '', `${s.finished} ${s.ended}`)
   const changed = useFetchedJson<string[]>(
-    previousSweepId && mayChange() ? `${sweepApiPath(s.id)}/changes${queryString({ since: previousSweepId })}` : '',
+    previousSweepId && userMayEdit() ? `${sweepApiPath(s.id)}/changes${queryString({ since: previousSweepId })}` : '',
     s.ended,
   )?.join(', ')
   return (
@@ -356,7 +356,7 @@ function SweepRow({
           .join(' ')}{' '}
         ago
       </td>
-      {mayChange() && (
+      {userMayEdit() && (
         <td class="changed" title={changed}>
           {changed}
         </td>
@@ -408,14 +408,14 @@ function WorkerRow({ worker: w }: { worker: Worker }) {
             title="Admit"
             text={`${w.name} gets new trials again.`}
             action="Admit"
-            run={() => postJson(`/api/workers/${encodeURIComponent(w.id)}/admit`)}
+            run={() => postAndDispatchChanged(`/api/workers/${encodeURIComponent(w.id)}/admit`)}
           />
         ) : (
           <ConfirmButton
             title="Drain"
             text={`${w.name} gets no new trials. ${w.running ? `Its ${formatCount(w.running, 'running trial')} can finish.` : 'No trial is running there.'}`}
             action="Drain"
-            run={() => postJson(`/api/workers/${encodeURIComponent(w.id)}/drain`)}
+            run={() => postAndDispatchChanged(`/api/workers/${encodeURIComponent(w.id)}/drain`)}
           />
         )}
       </td>

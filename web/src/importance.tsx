@@ -1,23 +1,29 @@
 // Which parameters matter: each one's share of the objective's variance, with its interval.
 
 import { useState } from 'preact/hooks'
-import { type Importances, RefusedError, type SweepDetails, getJson, queryString, sweepApiPath } from './api'
+import { type Importances, RefusedError, type SweepDetails, getJsonWhenOnline, queryString, sweepApiPath } from './api'
 import { formatCount, shortestUniqueNames } from './format'
 import { useThrottledRequest } from './throttle'
 import { TextWithCode } from './textwithcode'
 
 const maxBars = 10
 
+type SkipLoading = null
+
 // useImportances loads the importances among the trials that match a filter, and again when reloadKey changes. A null
 // filter loads nothing.
-export function useImportances(sweep: SweepDetails, where: string | null, reloadKey: string): Importances | null {
+export function useImportances(
+  sweep: SweepDetails,
+  where: string | SkipLoading,
+  reloadKey: string,
+): Importances | null {
   const [importances, setImportances] = useState<Importances | null>(null)
   useThrottledRequest(
     async () => {
       if (!sweep.metric || !sweep.goal || where === null) return setImportances(null)
       // If the coordinator does not respond, the previous estimate stays.
       setImportances(
-        await getJson<Importances>(sweepApiPath(sweep.id) + '/importance' + queryString({ where })).catch(
+        await getJsonWhenOnline<Importances>(sweepApiPath(sweep.id) + '/importance' + queryString({ where })).catch(
           (e: Error) => {
             if (e instanceof RefusedError) return null
             throw e
@@ -31,7 +37,7 @@ export function useImportances(sweep: SweepDetails, where: string | null, reload
   return importances
 }
 
-const formatPercent = (share: number) => `${Math.round(100 * share)}%`
+const formatPercent = (share: number): string => `${Math.round(100 * share)}%`
 
 // ImportanceChart draws a bar for each parameter. A single parameter has nothing to be compared with.
 export function ImportanceChart({ importances }: { importances: Importances | null }) {

@@ -7,20 +7,21 @@ let labels: Labels = {} // of the sweep that the page shows
 
 let epochs = false // whether the steps of its objective are epochs
 
-export function setLabels(sweepLabels: Labels = {}, inEpochs = false): void {
+export function setLabels(sweepLabels: Labels = {}, stepsAreEpochs = false): void {
   labels = sweepLabels
-  epochs = inEpochs
+  epochs = stepsAreEpochs
 }
 
 // stepName is what pages call the steps of the objective.
 export const stepName = (): string => (epochs ? 'epoch' : 'step')
 
-// metricStepName is stepName for any metric, from its last step and that of the objective. A loss may be printed for
-// each batch.
-export const metricStepName = (lastStep: number, objectiveLastStep: number): string =>
+// stepOrEpochForMetric is stepName for any metric, from its last step and that of the objective. A loss may be printed
+// for each batch.
+export const stepOrEpochForMetric = (lastStep: number, objectiveLastStep: number): string =>
   lastStep <= objectiveLastStep + 1 ? stepName() : 'step'
 
-export const labelOf = (name: string, sweepLabels = labels): string => sweepLabels[name]?.text ?? name
+export const labelOf = (parameterOrMetric: string, sweepLabels = labels): string =>
+  sweepLabels[parameterOrMetric]?.text ?? parameterOrMetric
 export const displayFactorOf = (metric: string, sweepLabels = labels): number => sweepLabels[metric]?.factor ?? 1
 
 // multiplyAll multiplies numbers by the factor of their metric.

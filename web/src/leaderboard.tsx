@@ -1,6 +1,6 @@
 // A short list of the best configurations beside the curves, which is also their legend.
 
-import { trialName, trialPagePath } from './api'
+import { trialLabel, trialPagePath } from './api'
 import { type Column, sortByImportance, columnTitle } from './column'
 import { formatNumber, formatCount } from './format'
 import { labelOf } from './labels'
@@ -10,7 +10,7 @@ import { rowColorLookup } from './paint'
 import { useRerenderOnChange, useRerenderOnTheme } from './components'
 import { type LeaderboardEntry, leaderboardEntries } from './leaderboardentries'
 
-const maxEntries = () => (innerWidth < 600 ? 8 : 13)
+const maxEntriesForScreen = (): number => (innerWidth < 600 ? 8 : 13)
 
 export function Leaderboard({ model, importanceOrder }: { model: SweepModel; importanceOrder: string[] }) {
   useRerenderOnChange(model, ['data', 'filter', 'hover', 'select'])
@@ -22,7 +22,7 @@ export function Leaderboard({ model, importanceOrder }: { model: SweepModel; imp
     tuned.filter((c) => model.configurationParameters.includes(c)),
     importanceOrder,
   )
-  const list = leaderboardEntries(model, maxEntries())
+  const list = leaderboardEntries(model, maxEntriesForScreen())
   const unlisted = model.fronts
     .flat()
     .filter((s) => model.mask[model.rowOfTrial(s.best_trial!)] && !list.some((x) => x.configuration === s)).length
@@ -90,7 +90,7 @@ export function Leaderboard({ model, importanceOrder }: { model: SweepModel; imp
               to={trialPagePath(model.sweep, model.trialNumber(s.row))}
               {...(s.count > 1 && { title: `The best of this configuration's ${formatCount(s.count, 'trial')}` })}
             >
-              {trialName(model.sweep, model.trialNumber(s.row))}
+              {trialLabel(model.sweep, model.trialNumber(s.row))}
               {s.count > 1 && ` +${s.count - 1}`}
             </Link>
             <small>

@@ -1,21 +1,21 @@
 // On an address that other machines can reach, the dashboard requires authentication. A browser logs in with a token.
 
 import { useEffect, useState } from 'preact/hooks'
-import { getJson, isAdmin, postJson } from './api'
+import { getJsonWhenOnline, isAdmin, postAndDispatchChanged } from './api'
 import { Page, ErrorMessage } from './components'
 
-// loginFromUrl logs in with the token in the address, unless this browser already has the rights of an admin. It
-// removes the token from the address, so that nobody shares it by accident.
-export async function loginFromUrl(): Promise<void> {
+// consumeLoginTokenInUrl logs in with the token in the address, unless this browser already has the rights of an admin.
+// It removes the token from the address, so that nobody shares it by accident.
+export async function consumeLoginTokenInUrl(): Promise<void> {
   const key = /^#key=(.+)$/.exec(location.hash)?.[1]
   if (!key) return
   history.replaceState(null, '', location.pathname + location.search)
-  const known = await getJson('/api/alive').then(isAdmin, () => false)
+  const known = await getJsonWhenOnline('/api/alive').then(isAdmin, () => false)
   // If the browser is not authenticated either, the page asks for a token.
   if (!known) await login(key).catch(() => undefined)
 }
 
-const login = (key: string): Promise<unknown> => postJson('/api/login', { key })
+const login = (key: string): Promise<unknown> => postAndDispatchChanged('/api/login', { key })
 
 export function LoginPage() {
   const [key, setKey] = useState('')

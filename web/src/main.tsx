@@ -8,7 +8,7 @@ import { ComparePage } from './compare'
 import { HomePage } from './home'
 import { Link } from './link'
 import { acquireInitialStreamLock } from './events'
-import { LoginPage, loginFromUrl } from './login'
+import { LoginPage, consumeLoginTokenInUrl } from './login'
 import { Page } from './components'
 import { SubmitPage } from './submit'
 import { SweepPage } from './sweep'
@@ -42,5 +42,5 @@ function Dashboard() {
 }
 
 theme.apply()
-await Promise.all([loginFromUrl(), acquireInitialStreamLock()])
+await Promise.all([consumeLoginTokenInUrl(), acquireInitialStreamLock()])
 render(<Dashboard />, document.getElementById('app')!)

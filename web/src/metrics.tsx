@@ -1,10 +1,10 @@
 // A small figure for each metric: of one trial, of a few trials that are compared, or of the best trials of a sweep.
 
 import { useMemo, useRef, useState } from 'preact/hooks'
-import { trialName } from './api'
+import { trialLabel } from './api'
 import { colors } from './colors'
-import { sortByRelevance } from './column'
-import { type Curve, loadCurves, smoothCurve, interpolateAt } from './curvedata'
+import { sortMetricsByRelevance } from './column'
+import { type Curve, loadDisplayScaledCurves, exponentialMovingAverage, interpolateAt } from './curvedata'
 import {
   Figure,
   type PlotArea,
@@ -16,8 +16,8 @@ import {
   drawClippedCurvesNote,
   formatXValue,
 } from './figure'
-import { formatNumber, formatCount, formatInteger } from './format'
-import { labelOf, stepName, metricStepName } from './labels'
+import { formatNumber, formatCount, formatWithCommas } from './format'
+import { labelOf, stepName, stepOrEpochForMetric } from './labels'
 import { type SweepModel } from './model'
 import { useThrottledRequest } from './throttle'
 import { useRerenderOnChange } from './components'
@@ -37,11 +37,11 @@ interface MetricChartsProps {
   hoveredTrial?: number | undefined // of many trials that are compared, the one whose curve has a color
 }
 
-// seriesColorPicker gives each of a few trials a color. More trials could not be told apart.
-export const seriesColorPicker =
-  (indices: number[]) =>
-  (index: number): string | undefined =>
-    indices.length <= colors.series.length ? colors.series[indices.indexOf(index)] : undefined
+// trialColorLookupIfFew gives each of a few trials a color. More trials could not be told apart.
+export const trialColorLookupIfFew =
+  (trialNumbers: number[]) =>
+  (trialNumber: number): string | undefined =>
+    trialNumbers.length <= colors.series.length ? colors.series[trialNumbers.indexOf(trialNumber)] : undefined
 
 export function MetricCharts({
   metrics,
@@ -55,7 +55,7 @@ export function MetricCharts({
   const [axis, setAxis] = useUrlParam('x', 'step')
   const [all, setAll] = useState(false)
   const [objectiveLastStep, setObjectiveLastStep] = useState(0) // the objective's last step
-  const found = sortByRelevance(
+  const found = sortMetricsByRelevance(
     metrics.filter((m) => m !== 'epoch'),
     objective,
   ).filter((m) => m.toLowerCase().includes(part.toLowerCase()))
@@ -98,7 +98,7 @@ export function MetricCharts({
         {model && model.shownCount > maxTrials && `Only the best ${maxTrials} trials are drawn. `}
         {found.length > initialCount && (
           <button class="quiet" onClick={() => setAll(!all)}>
-            {all ? 'show fewer' : `show all ${formatInteger(found.length)}`}
+            {all ? 'show fewer' : `show all ${formatWithCommas(found.length)}`}
           </button>
         )}
       </p>
@@ -178,7 +178,7 @@ function MetricChart({
   useThrottledRequest(
     () =>
       trialsWithMetric.length
-        ? loadCurves(sweep, metric, trialsWithMetric, systemMetric ? 'step' : axis).then((list) => {
+        ? loadDisplayScaledCurves(sweep, metric, trialsWithMetric, systemMetric ? 'step' : axis).then((list) => {
             set(list)
             if (axis === 'step') onLastStep?.(maxX(list))
           })
@@ -187,8 +187,8 @@ function MetricChart({
     model ? 500 : 50,
     model ? 'all' : 'points',
   )
-  const curves = useMemo(() => (loaded ?? []).map((c) => smoothCurve(c, smoothing)), [loaded, smoothing])
-  const steps = onLastStep ? stepName() : metricStepName(maxX(curves), objectiveLastStep)
+  const curves = useMemo(() => (loaded ?? []).map((c) => exponentialMovingAverage(c, smoothing)), [loaded, smoothing])
+  const steps = onLastStep ? stepName() : stepOrEpochForMetric(maxX(curves), objectiveLastStep)
   const shade = (curve: Curve) =>
     model
       ? model.shade[model.rowOfTrial(curve.index)]! + 2 * Number(isHighlighted(model, model.rowOfTrial(curve.index)))
@@ -199,7 +199,7 @@ function MetricChart({
       ? rowColor(model!.rowOfTrial(curve.index))
       : curve.index === hoveredTrial
         ? colors.accent
-        : (seriesColorPicker(indices)(curve.index) ?? colors.quiet)
+        : (trialColorLookupIfFew(indices)(curve.index) ?? colors.quiet)
   const drawCurve = (
     pen: Pen,
     { frame, x, y }: { frame: PlotArea; x: Scale; y: Scale },
@@ -301,7 +301,7 @@ function MetricChart({
           ...inTooltip
             .map(
               (c) =>
-                `${indices.length > 1 ? `${trialName(sweep, c.index)}: ` : ''}${formatNumber(interpolateAt(c, step))}`,
+                `${indices.length > 1 ? `${trialLabel(sweep, c.index)}: ` : ''}${formatNumber(interpolateAt(c, step))}`,
             )
             .slice(0, 6)
             .map((t) => truncateMiddle(t, 40)),

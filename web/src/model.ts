@@ -12,14 +12,14 @@ import {
   isMeasured,
   hasEnded,
   encodeTrialNumber,
-  getBinaryColumns,
-  parseJsonNumber,
+  getBinaryColumnsWhenOnline,
+  parseNumberOrNaN,
   queryString,
   sweepApiPath,
   decodeTrialNumber,
 } from './api'
-import { type Column, sortByRelevance, categoryLabels } from './column'
-import { evaluateFilter } from './expression'
+import { type Column, sortMetricsByRelevance, shortCategoryLabels } from './column'
+import { evaluateFilterIfSupported } from './expression'
 import {
   uniformFormatter,
   flattenParameters,
@@ -30,7 +30,13 @@ import {
 import { highlightRanksByRow } from './highlight'
 import { labelOf, displayFactorOf, stepName, multiplyAll } from './labels'
 import { sortedIndices } from './order'
-import { discreteValues, finiteExtent, outlierThreshold, suitsLogScale, memoizePerColumn } from './scale'
+import {
+  distinctValuesIfDiscrete,
+  finiteExtent,
+  outlierThreshold,
+  isSpreadMoreEvenlyOnLogScale,
+  memoizePerColumn,
+} from './scale'
 
 interface ColumnsHeader {
   rows: number
@@ -129,7 +135,10 @@ export class SweepModel {
   }
 
   async load(onProgress?: (part: number) => void): Promise<void> {
-    const { header, data } = await getBinaryColumns<ColumnsHeader>(sweepApiPath(this.sweep) + '/columns', onProgress)
+    const { header, data } = await getBinaryColumnsWhenOnline<ColumnsHeader>(
+      sweepApiPath(this.sweep) + '/columns',
+      onProgress,
+    )
     this.rows = header.rows
     this.commonStepColumn = null
     this.names = header.names
@@ -419,7 +428,7 @@ export class SweepModel {
   get axisParameters(): Column[] {
     const { parameters: all, budget } = this
     return all.length > 1
-      ? all.filter((c) => c !== budget && (c.label !== 'seed' || discreteValues(c, this.rows)))
+      ? all.filter((c) => c !== budget && (c.label !== 'seed' || distinctValuesIfDiscrete(c, this.rows)))
       : all
   }
 
@@ -429,7 +438,7 @@ export class SweepModel {
     const order = [
       this.objective,
       ...this.relevant,
-      ...sortByRelevance(
+      ...sortMetricsByRelevance(
         list.map((c) => c.label),
         this.objective,
       ),
@@ -489,7 +498,7 @@ export class SweepModel {
       this.byName.set(c.name, c)
       this.names.push(c.name)
     }
-    c.values[this.rowOfTrial(index)] = encodeColumnValue(c, tags.join(' '))
+    c.values[this.rowOfTrial(index)] = encodeValueInterningText(c, tags.join(' '))
     this.notify('data')
   }
 
@@ -539,7 +548,10 @@ export class SweepModel {
       if (limit !== undefined && Math.abs(limit - to) < Math.abs(from - to)) from = limit
       beyond = from !== v[good[good.length - 1]!]
     }
-    const log = from > 0 && to > 0 && (c.log ?? (Math.max(from / to, to / from) >= 10 && suitsLogScale(v, this.rows)))
+    const log =
+      from > 0 &&
+      to > 0 &&
+      (c.log ?? (Math.max(from / to, to / from) >= 10 && isSpreadMoreEvenlyOnLogScale(v, this.rows)))
     const transform = (x: number) => (log ? Math.log(x) : x)
     const [low, width] = [transform(from), transform(to) - transform(from)]
     return { from, to, beyond, at: (x) => (width === 0 ? 1 : Math.min(1, Math.max(0, (transform(x) - low) / width))) }
@@ -612,7 +624,7 @@ export class SweepModel {
   }
 
   format(column: Column, v: number): string {
-    return column.texts ? (categoryLabels(column)![v] ?? '–') : this.formatterOf(column)(v)
+    return column.texts ? (shortCategoryLabels(column)![v] ?? '–') : this.formatterOf(column)(v)
   }
 
   // formatterOf is the format of a column's numbers. Choices are written as in the sweep file, and results with as many
@@ -677,7 +689,7 @@ export class SweepModel {
   // tryFilterLocally applies an expression immediately if the page can evaluate it, and reports whether it could.
   tryFilterLocally(where: string): boolean {
     this.latestFilter = where
-    const found = where.trim() === '' ? null : evaluateFilter(where, this.byName, this.rows)
+    const found = where.trim() === '' ? null : evaluateFilterIfSupported(where, this.byName, this.rows)
     if (!found && where.trim() !== '') return false
     this.setMatches(found)
     return true
@@ -687,7 +699,7 @@ export class SweepModel {
   // error says why.
   async filterOnServer(where: string): Promise<void> {
     if (where.trim() === '') return this.setMatches(null)
-    const { header, data } = await getBinaryColumns<{ rows: number }>(
+    const { header, data } = await getBinaryColumnsWhenOnline<{ rows: number }>(
       sweepApiPath(this.sweep) + '/match' + queryString({ where }),
     )
     if (where !== this.latestFilter) return // the user has typed more in the meantime
@@ -760,7 +772,7 @@ export class SweepModel {
       this.commonStepColumn = null
     }
     if (enabled) {
-      const { header, data } = await getBinaryColumns<ColumnsHeader>(
+      const { header, data } = await getBinaryColumnsWhenOnline<ColumnsHeader>(
         `${sweepApiPath(this.sweep)}/columns${queryString({ step: Math.min(...steps!) })}`,
       )
       const c: Column = {
@@ -889,7 +901,7 @@ export class SweepModel {
       else if (c.of === 'last_step' || c.of === 'start') v = r[c.of]
       else if (c.name in trial) v = trial[c.name]
       else continue
-      c.values[at] = encodeColumnValue(c, v)
+      c.values[at] = encodeValueInterningText(c, v)
     }
     return complete && Object.keys(r.metrics).every((m) => this.columns.some((c) => c.of === 'metric' && c.label === m))
   }
@@ -926,10 +938,10 @@ export function seedCountLookup(model: SweepModel, isCounted: (row: number) => b
 }
 
 const parseOptionalNumber = (v: JsonNumber | undefined): number | undefined =>
-  v === undefined ? undefined : parseJsonNumber(v)
+  v === undefined ? undefined : parseNumberOrNaN(v)
 
-// encodeColumnValue converts a value to the number that a column stores.
-function encodeColumnValue(column: Column, v: unknown): number {
+// encodeValueInterningText converts a value to the number that a column stores.
+function encodeValueInterningText(column: Column, v: unknown): number {
   if (v === undefined || (v === null && !(column.texts && column.of === 'parameter'))) return NaN
   if (!column.texts) return typeof v === 'number' ? v : NaN
   const text = typeof v === 'string' ? v : JSON.stringify(v)

@@ -7,8 +7,8 @@ import {
   type SweepDetails,
   type Warning,
   type Winner,
-  getJson,
-  mayChange,
+  getJsonWhenOnline,
+  userMayEdit,
   sweepApiPath,
   trialPagePath,
 } from './api'
@@ -33,7 +33,7 @@ export function MultiSweepPage({ names }: { names: string }) {
   const reload = useRef<Throttle | null>(null)
   useEffect(() => {
     let unmounted = false
-    Promise.all([...new Set(names.split(','))].map((name) => getJson<SweepDetails>(sweepApiPath(name))))
+    Promise.all([...new Set(names.split(','))].map((name) => getJsonWhenOnline<SweepDetails>(sweepApiPath(name))))
       .then(async (list) => {
         const [first] = list
         // Trials of different sweeps are comparable only if they share the objective.
@@ -107,7 +107,12 @@ export function MultiSweepPage({ names }: { names: string }) {
   )
 }
 
-const trialCounts = (sweep: Sweep) => [sweep.running, sweep.finished, sweep.failed, sweep.cancelled]
+const trialCounts = (sweep: Sweep): [running: number, finished: number, failed: number, cancelled: number] => [
+  sweep.running,
+  sweep.finished,
+  sweep.failed,
+  sweep.cancelled,
+]
 
 function MultiSweepResults({
   model,
@@ -130,7 +135,10 @@ function MultiSweepResults({
     Promise.all(
       sweeps.map(
         async (s) =>
-          [s.id, (await getJson<Winner[]>(sweepApiPath(s.id) + '/best')).slice(0, 1).find((w) => w.feasible)] as const,
+          [
+            s.id,
+            (await getJsonWhenOnline<Winner[]>(sweepApiPath(s.id) + '/best')).slice(0, 1).find((w) => w.feasible),
+          ] as const,
       ),
     ).then(
       (list) => {
@@ -200,7 +208,7 @@ function MultiSweepResults({
           </table>
         </div>
       </section>
-      <TrialViews model={model} importanceOrder={['sweep']} running={running} editable={editable && mayChange()} />
+      <TrialViews model={model} importanceOrder={['sweep']} running={running} editable={editable && userMayEdit()} />
     </>
   )
 }

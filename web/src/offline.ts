@@ -23,7 +23,7 @@ export async function sendWhenOnline<T>(send: () => Promise<T>): Promise<T> {
 }
 
 // waitForRender lets components react to the latest response. A visible page needs some frames for that.
-const waitForRender = () =>
+const waitForRender = (): Promise<unknown> =>
   new Promise((done) => {
     if (!document.hidden) return void setTimeout(done, 100)
     const { port1, port2 } = new MessageChannel()
@@ -31,8 +31,8 @@ const waitForRender = () =>
     port2.postMessage(null)
   })
 
-// loadFinalState calls reload, and waits for all requests that follow from it.
-export async function loadFinalState(reload: () => void): Promise<void> {
+// reloadFinalStateAndWait calls reload, and waits for all requests that follow from it.
+export async function reloadFinalStateAndWait(reload: () => void): Promise<void> {
   isLoadingFinalState = true
   dispatchEvent(new Event('hurry'))
   reload()

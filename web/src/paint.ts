@@ -8,9 +8,9 @@ import { highlightCount } from './highlight'
 import { TrialKind, type SweepModel, byBest } from './model'
 import { type Pen } from './pen'
 
-// colorCategoryCount is how many categories color the trials; 0 if a scale does, or if there are too many to tell
+// colorCategoryCountOrZero is how many categories color the trials; 0 if a scale does, or if there are too many to tell
 // apart.
-export function colorCategoryCount(model: SweepModel): number {
+export function colorCategoryCountOrZero(model: SweepModel): number {
   const n = model.byName.get(model.color)?.texts?.length ?? 0
   return n <= colors.series.length ? n : 0
 }
@@ -29,7 +29,7 @@ export function rowColorLookup(model: SweepModel): (row: number) => string {
       colors.series[highlightRanks[row]!] ??
       (model.isBaseline(row) ? colors.ink : kinds[row] === TrialKind.running ? colors.quiet : colors.muted)
   }
-  const categoryCount = colorCategoryCount(model)
+  const categoryCount = colorCategoryCountOrZero(model)
   if (categoryCount) {
     const category = rowCategoryLookup(model, categoryCount)
     const palette = Array.from({ length: categoryCount + 1 }, (_, i) =>
@@ -85,12 +85,19 @@ export function drawBaseline(pen: Pen, area: PlotArea, heightFraction: number): 
 
 // drawTrialMarker draws a trial: as a dot, as a ring if it was stopped early or is short, with a halo while it runs, as
 // a cross if it diverged, and as a tick if it failed.
-export function drawTrialMarker(pen: Pen, kind: number, color: string, x: number, y: number, size: number): void {
-  if (kind === TrialKind.finished) {
+export function drawTrialMarker(
+  pen: Pen,
+  trialKind: number,
+  color: string,
+  x: number,
+  y: number,
+  radius: number,
+): void {
+  if (trialKind === TrialKind.finished) {
     // most trials are, and thousands may be drawn
     pen.fillStyle = color
     pen.beginPath()
-    pen.arc(x, y, size, 0, 7)
+    pen.arc(x, y, radius, 0, 7)
     return pen.fill()
   }
   const traceCircle = (r: number) => {
@@ -99,32 +106,32 @@ export function drawTrialMarker(pen: Pen, kind: number, color: string, x: number
   }
   pen.lineWidth = 1.5
   pen.fillStyle = pen.strokeStyle =
-    kind === TrialKind.running
+    trialKind === TrialKind.running
       ? colors.running
-      : kind === TrialKind.diverged
+      : trialKind === TrialKind.diverged
         ? colors.diverged
-        : kind === TrialKind.failed
+        : trialKind === TrialKind.failed
           ? colors.failed
           : color
-  if (kind === TrialKind.diverged || kind === TrialKind.failed) {
-    const aside = kind === TrialKind.diverged ? size : 0
+  if (trialKind === TrialKind.diverged || trialKind === TrialKind.failed) {
+    const aside = trialKind === TrialKind.diverged ? radius : 0
     pen.beginPath()
-    pen.moveTo(x - aside, y - size)
-    pen.lineTo(x + aside, y + size)
-    pen.moveTo(x + aside, y - size)
-    pen.lineTo(x - aside, y + size)
+    pen.moveTo(x - aside, y - radius)
+    pen.lineTo(x + aside, y + radius)
+    pen.moveTo(x + aside, y - radius)
+    pen.lineTo(x - aside, y + radius)
     pen.stroke()
     return
   }
-  if (kind === TrialKind.running) {
+  if (trialKind === TrialKind.running) {
     const alpha = pen.globalAlpha
     pen.globalAlpha = 0.3
-    traceCircle(size * 2)
+    traceCircle(radius * 2)
     pen.fill()
     pen.globalAlpha = alpha
   }
-  traceCircle(size)
-  if (kind === TrialKind.stopped || kind === TrialKind.short) pen.stroke()
+  traceCircle(radius)
+  if (trialKind === TrialKind.stopped || trialKind === TrialKind.short) pen.stroke()
   else pen.fill()
 }
 
@@ -137,7 +144,7 @@ export function splitIntoColorLayers(model: SweepModel, rows: Int32Array): Layer
       hue: categoryColor(i - 1),
     }))
   }
-  const categoryCount = colorCategoryCount(model)
+  const categoryCount = colorCategoryCountOrZero(model)
   if (!categoryCount) return [{ rows }]
   const category = rowCategoryLookup(model, categoryCount)
   return Array.from({ length: categoryCount + 1 }, (_, i) => ({

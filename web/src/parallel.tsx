@@ -2,10 +2,10 @@
 // axis filters the trials whose lines cross the axis there.
 
 import { useMemo, useRef } from 'preact/hooks'
-import { trialName } from './api'
+import { trialLabel } from './api'
 import { colors } from './colors'
 import { type Column, sortByImportance, columnTitle } from './column'
-import { DensityGrid, renderDensityLayers, trialWeight } from './density'
+import { DensityGrid, renderDensityLayers, packTrialCountAndShade } from './density'
 import {
   type Drag,
   Figure,
@@ -16,11 +16,11 @@ import {
   characterWidth,
   formatTooltipLine,
 } from './figure'
-import { formatCount, formatInteger } from './format'
+import { formatCount, formatWithCommas } from './format'
 import { type SweepModel } from './model'
 import { sortBackToFront, splitIntoColorLayers, rowColorLookup } from './paint'
 import { type Pen } from './pen'
-import { type AxisPositions, valueRangeBetween, finiteExtent, memoizePerColumn, axisPositionsOf } from './scale'
+import { type AxisPositions, valueRangeBetween, finiteExtent, memoizePerColumn, jitteredAxisPositionsOf } from './scale'
 
 // An axis is a band, and the names of its values are inside. Lines end at its left edge and continue at its right edge,
 // so that they cross no text. A trial without a value passes through a box below the band, because any place in the
@@ -36,32 +36,35 @@ interface Axis extends AxisPositions {
 const top = 34
 const bandHeight = 222
 const missing = { at: -0.12, text: 'n/a', height: 18 } // the box for trials without a value
-const maxAxes = () => (innerWidth < 600 ? 4 : 12) // axes that fit beside each other
+const maxAxesForScreen = (): number => (innerWidth < 600 ? 4 : 12) // axes that fit beside each other
 const maxLines = 1200 // up to this many trials are drawn as lines, more as a density
 const cellWidth = 3 // width of a cell of the density in pixels; the height is one pixel
 
-const positionToY = (at: number) => top + bandHeight * (1 - at)
-const yToPosition = (py: number) => 1 - (py - top) / bandHeight
-const positionOnAxis = (axis: Axis, row: number) => (Number.isFinite(axis.at[row]) ? axis.at[row]! : missing.at)
-const hasMissingValues = memoizePerColumn((c, _rows, m) => !axisPositionsOf(m, c).at.every(Number.isFinite))
+const axisFractionToY = (axisFraction: number): number => top + bandHeight * (1 - axisFraction)
+const yToAxisFraction = (pixelY: number): number => 1 - (pixelY - top) / bandHeight
+const axisFractionOfRow = (axis: Axis, row: number): number =>
+  Number.isFinite(axis.at[row]) ? axis.at[row]! : missing.at
+const hasMissingValues = memoizePerColumn(
+  (c, _rows, m): boolean => !jitteredAxisPositionsOf(m, c).at.every(Number.isFinite),
+)
 
 // constantValueOf is the value of a column that has no other, such as an option that an extension added.
-const constantValueOf = memoizePerColumn((c, rows) => {
+const constantValueOf = memoizePerColumn((c, rows): number | undefined => {
   const [low, high] = finiteExtent(c.values, rows)
   return low === high && !c.texts ? low : undefined
 })
 
-// parallelAxes omits seeds, which explain nothing.
-export const parallelAxes = (model: SweepModel): Column[] =>
+// axisParametersWithoutSeeds omits seeds, which explain nothing.
+export const axisParametersWithoutSeeds = (model: SweepModel): Column[] =>
   model.axisParameters.filter((c) => !model.averagedParameters.includes(c))
 
 export function ParallelCoordinates({ model, importanceOrder }: { model: SweepModel; importanceOrder: string[] }) {
   const shown = useRef<Axis[]>([])
 
-  const maxParameterAxes = () => Math.max(1, maxAxes() - model.objectives.length)
+  const maxParameterAxes = () => Math.max(1, maxAxesForScreen() - model.objectives.length)
   // The most important parameter is beside the objective, where its effect can be seen.
   const shownColumns = () => [
-    ...sortByImportance(parallelAxes(model), importanceOrder).slice(0, maxParameterAxes()).reverse(),
+    ...sortByImportance(axisParametersWithoutSeeds(model), importanceOrder).slice(0, maxParameterAxes()).reverse(),
     ...model.objectives,
   ]
 
@@ -70,7 +73,7 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
     // The maximum length of a value's name. At most half of the width is for names.
     const letters = Math.max(4, Math.floor(width / columns.length / 2 / characterWidth))
     const list = columns.map((column) => {
-      const place = axisPositionsOf(model, column)
+      const place = jitteredAxisPositionsOf(model, column)
       const only = constantValueOf(model, column)
       const marks =
         only === undefined
@@ -130,7 +133,8 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
         pen.fillStyle = colors.faint
         pen.globalAlpha = 0.6
         pen.fillRect(a.x, top, a.end - a.x, bandHeight)
-        if (a.incomplete) pen.fillRect(a.x, positionToY(missing.at) - missing.height / 2, a.end - a.x, missing.height)
+        if (a.incomplete)
+          pen.fillRect(a.x, axisFractionToY(missing.at) - missing.height / 2, a.end - a.x, missing.height)
         pen.globalAlpha = 1
         pen.textBaseline = 'top'
         pen.textAlign = i === 0 ? 'left' : last ? 'right' : 'center'
@@ -146,20 +150,20 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
         pen.textAlign = 'center'
         pen.textBaseline = 'middle'
         pen.fillStyle = colors.quiet
-        for (const t of a.ticks) pen.fillText(t.text, middle, positionToY(t.at))
+        for (const t of a.ticks) pen.fillText(t.text, middle, axisFractionToY(t.at))
         const brush = model.brushes.get(a.column.name)
         if (brush) {
           const [low, high] = brushPositions(a, brush.low, brush.high)
           pen.strokeStyle = colors.accent
           pen.fillStyle = colors.accent
           pen.globalAlpha = 0.18
-          pen.fillRect(a.x, positionToY(high), a.end - a.x, positionToY(low) - positionToY(high))
+          pen.fillRect(a.x, axisFractionToY(high), a.end - a.x, axisFractionToY(low) - axisFractionToY(high))
           pen.globalAlpha = 1
           pen.strokeRect(
             a.x + 0.5,
-            Math.round(positionToY(high)) + 0.5,
+            Math.round(axisFractionToY(high)) + 0.5,
             a.end - a.x - 1,
-            Math.round(positionToY(low) - positionToY(high)),
+            Math.round(axisFractionToY(low) - axisFractionToY(high)),
           )
         }
       })
@@ -171,8 +175,8 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
     pen.beginPath()
     for (let i = 1; i < axes.length; i++) {
       const [from, to] = [axes[i - 1]!, axes[i]!]
-      pen.moveTo(from.end, positionToY(positionOnAxis(from, row)))
-      pen.lineTo(to.x, positionToY(positionOnAxis(to, row)))
+      pen.moveTo(from.end, axisFractionToY(axisFractionOfRow(from, row)))
+      pen.lineTo(to.x, axisFractionToY(axisFractionOfRow(to, row)))
     }
     pen.stroke()
   }
@@ -199,8 +203,8 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
     }
     const last = axes[axes.length - 1]
     if (model.hover >= 0 && last)
-      drawTooltip(pen, width, last.x, positionToY(positionOnAxis(last, model.hover)), [
-        trialName(model.sweep, model.trialNumber(model.hover)),
+      drawTooltip(pen, width, last.x, axisFractionToY(axisFractionOfRow(last, model.hover)), [
+        trialLabel(model.sweep, model.trialNumber(model.hover)),
         formatTooltipLine(columnTitle(last.column), model.formatCell(last.column, model.hover)),
       ])
   }
@@ -218,11 +222,11 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
     const [a, b] = [axes[i], axes[i + 1]]
     if (!a || !b) return
     const part = Math.min(1, Math.max(0, (px - a.end) / (b.x - a.end)))
-    const wanted = yToPosition(py)
+    const wanted = yToAxisFraction(py)
     let best = 8 / bandHeight
     let row = -1
     for (const r of model.shown) {
-      const distance = Math.abs(positionOnAxis(a, r) * (1 - part) + positionOnAxis(b, r) * part - wanted)
+      const distance = Math.abs(axisFractionOfRow(a, r) * (1 - part) + axisFractionOfRow(b, r) * part - wanted)
       if (distance < best) {
         best = distance
         row = r
@@ -233,19 +237,19 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
 
   const onDragEnd = (d: Drag) => {
     const a = nearestAxis(d.x0)
-    const belowBand = Math.min(d.y0, d.y1) > positionToY(0)
+    const belowBand = Math.min(d.y0, d.y1) > axisFractionToY(0)
     if (!a || belowBand) return
-    model.setBrush(a.column.name, valueRangeBetween(a.scale, yToPosition(d.y0), yToPosition(d.y1)))
+    model.setBrush(a.column.name, valueRangeBetween(a.scale, yToAxisFraction(d.y0), yToAxisFraction(d.y1)))
   }
 
-  const left = parallelAxes(model).length - maxParameterAxes()
+  const left = axisParametersWithoutSeeds(model).length - maxParameterAxes()
   return (
     <Figure
       wide
       title="Parallel coordinates"
       name={`${model.sweep}-parallel`}
       label={`${formatCount(model.shownCount, 'trial')} over ${model.parameters.map((p) => p.label).join(', ')}`}
-      height={Math.ceil(positionToY(missing.at) + missing.height / 2)}
+      height={Math.ceil(axisFractionToY(missing.at) + missing.height / 2)}
       model={model}
       draw={paint}
       drawOverlay={drawOverlay}
@@ -266,7 +270,7 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
           ? ` Trials without a value are at ${missing.text}.`
           : '') +
         (model.shownCount > maxLines
-          ? ` All ${formatInteger(model.shownCount)} trials are drawn. Denser areas have stronger colors.`
+          ? ` All ${formatWithCommas(model.shownCount)} trials are drawn. Denser areas have stronger colors.`
           : '') +
         (left > 0 ? ` Not shown: ${formatCount(left, 'less important parameter')}.` : '')
       }
@@ -274,20 +278,20 @@ export function ParallelCoordinates({ model, importanceOrder }: { model: SweepMo
   )
 }
 
-function brushPositions(axis: Axis, low: number, high: number): [number, number] {
+function brushPositions(axis: Axis, lowValue: number, highValue: number): [lowFraction: number, highFraction: number] {
   if (axis.scale.texts) {
     const half = 0.5 / axis.scale.texts.length
-    return [axis.scale.at(low) - half, axis.scale.at(high) + half]
+    return [axis.scale.at(lowValue) - half, axis.scale.at(highValue) + half]
   }
-  return [low === -Infinity ? 0 : axis.scale.at(low), high === Infinity ? 1 : axis.scale.at(high)]
+  return [lowValue === -Infinity ? 0 : axis.scale.at(lowValue), highValue === Infinity ? 1 : axis.scale.at(highValue)]
 }
 
 const levels = 83 // different heights in a density, from the top of a band to the box below it
 
 // heightLevelsByRow returns the height of each trial on an axis, as a level. Trials without a value have the last
 // level.
-const heightLevelsByRow = memoizePerColumn((c, rows, m) => {
-  const { at } = axisPositionsOf(m, c)
+const heightLevelsByRow = memoizePerColumn((c, rows, m): Int8Array => {
+  const { at } = jitteredAxisPositionsOf(m, c)
   const bandLevels = (levels - 1) / (1 - missing.at)
   const out = new Int8Array(rows)
   for (let r = 0; r < rows; r++)
@@ -297,15 +301,15 @@ const heightLevelsByRow = memoizePerColumn((c, rows, m) => {
 
 // buildLineDensity draws the lines of thousands of trials as a density. Between two axes, a line depends only on its
 // two levels. So trials with the same two levels are added up first, and drawn as one line.
-function buildLineDensity(model: SweepModel, rows: Int32Array, axes: Axis[], width: number): DensityGrid {
-  const d = new DensityGrid(Math.ceil(width / cellWidth), Math.ceil(positionToY(missing.at) - top))
+function buildLineDensity(model: SweepModel, rows: Int32Array, axes: Axis[], widthPx: number): DensityGrid {
+  const d = new DensityGrid(Math.ceil(widthPx / cellWidth), Math.ceil(axisFractionToY(missing.at) - top))
   const { shade } = model
   const weights = new Float64Array(levels * levels)
   const scale = (d.height - 1) / (levels - 1)
   for (let i = 0; i + 1 < axes.length; i++) {
     const [a, b] = [heightLevelsByRow(model, axes[i]!.column), heightLevelsByRow(model, axes[i + 1]!.column)]
     weights.fill(0)
-    for (const r of rows) weights[a[r]! * levels + b[r]!]! += trialWeight(shade[r]!)
+    for (const r of rows) weights[a[r]! * levels + b[r]!]! += packTrialCountAndShade(shade[r]!)
     const [x0, x1] = [Math.floor(axes[i]!.end / cellWidth), Math.floor(axes[i + 1]!.x / cellWidth)]
     for (let k = 0; k < weights.length; k++)
       if (weights[k]) d.addLine(x0, x1, Math.floor(k / levels) * scale, (k % levels) * scale, weights[k]!)

@@ -2,7 +2,7 @@
 
 import { type ComponentChildren } from 'preact'
 import { type PartRow, type PartsTable, trialPagePath, isMeasured } from './api'
-import { distinguishingFormatter, formatInterval } from './format'
+import { distinguishingFormatter, formatMeanWithMargin } from './format'
 import { labelOf } from './labels'
 import { Link } from './link'
 import { initialOtherMetrics } from './othermetrics'
@@ -24,7 +24,7 @@ export function PartWinnersTable({
   const [compared, separate] = [table.compared.length > 0, table.separate.length > 0]
   const formatMean = distinguishingFormatter(table.rows.map((r) => r.mean ?? NaN))
   const formatEstimate = (value: number | null, ci: number | null) =>
-    value === null ? '–' : ci === null ? formatMean(value) : formatInterval(value, ci)
+    value === null ? '–' : ci === null ? formatMean(value) : formatMeanWithMargin(value, ci)
   const heading = (names: string[]) => names.map((n) => labelOf(n)).join(', ')
   const remarks = (r: PartRow) => [...(r.caveats ?? []).map((c) => c.text), ...(r.notes ?? [])]
   const others = [

@@ -1,7 +1,7 @@
 // The figure of a search's best result so far over compute. It shows whether more trials are likely to help.
 
 import { useMemo, useRef } from 'preact/hooks'
-import { trialName } from './api'
+import { trialLabel } from './api'
 import { colors } from './colors'
 import { columnTitle } from './column'
 import { Figure, drawAxes, drawTooltip, formatTooltipLine } from './figure'
@@ -79,7 +79,7 @@ export function SearchProgress({ model, height = 210 }: { model: SweepModel; hei
     pen.arc(...at, 6, 0, 7)
     pen.stroke()
     drawTooltip(pen, width, ...at, [
-      trialName(model.sweep, model.trialNumber(model.hover)),
+      trialLabel(model.sweep, model.trialNumber(model.hover)),
       formatTooltipLine(columnTitle(result), model.formatCell(result, model.hover)),
     ])
   }

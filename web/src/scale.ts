@@ -1,7 +1,7 @@
 // Scales convert values to positions on an axis. A scale is linear or logarithmic, or has a position for each of a few
 // values.
 
-import { type Column, categoryLabels } from './column'
+import { type Column, shortCategoryLabels } from './column'
 import { formatNumber } from './format'
 import { multiplyAll } from './labels'
 
@@ -28,7 +28,7 @@ export function linearScale(low: number, high: number): Scale {
     at: (v) => (v - low) / width,
     value: (at) => low + at * width,
     ticks(maxCount) {
-      const step = niceTickStep(width / Math.max(maxCount, 1))
+      const step = roundUpToTickStep(width / Math.max(maxCount, 1))
       const places = Math.max(0, -Math.floor(Math.log10(step) + 1e-9))
       const out = []
       for (let i = Math.ceil(low / step - 1e-9); i * step <= high + step * 1e-9; i++) {
@@ -48,8 +48,8 @@ export function linearScale(low: number, high: number): Scale {
   }
 }
 
-// niceTickStep is the smallest step that is at least `minimum`, and is 1, 2 or 5 times a power of ten.
-function niceTickStep(minimum: number): number {
+// roundUpToTickStep is the smallest step that is at least `minimum`, and is 1, 2 or 5 times a power of ten.
+function roundUpToTickStep(minimum: number): number {
   const power = 10 ** Math.floor(Math.log10(minimum))
   for (const n of [1, 2, 5]) if (n * power >= minimum * (1 - 1e-9)) return n * power
   return 10 * power
@@ -113,12 +113,14 @@ export function discreteScale(values: number[]): Scale {
   }
 }
 
+type EmptyRange = null
+
 // valueRangeBetween is the range of values between two positions of an axis; null if no value is there.
 export function valueRangeBetween(
   scale: Scale,
   fromPosition: number,
   toPosition: number,
-): { low: number; high: number } | null {
+): { low: number; high: number } | EmptyRange {
   const [low, high] = [Math.max(0, Math.min(fromPosition, toPosition)), Math.min(1, Math.max(fromPosition, toPosition))]
   if (!scale.texts)
     return { low: low <= 0 ? -Infinity : scale.value(low), high: high >= 1 ? Infinity : scale.value(high) }
@@ -129,33 +131,40 @@ export function valueRangeBetween(
 }
 
 // finiteExtent is the minimum and the maximum finite value.
-export function finiteExtent(values: ArrayLike<number>, count = values.length, mask?: Uint8Array): [number, number] {
+export function finiteExtent(
+  values: ArrayLike<number>,
+  valueCount = values.length,
+  includeMask?: Uint8Array,
+): [min: number, max: number] {
   let low = Infinity
   let high = -Infinity
-  for (let i = 0; i < count; i++) {
+  for (let i = 0; i < valueCount; i++) {
     const v = values[i]!
-    if ((mask && !mask[i]) || !(v - v === 0)) continue
+    if ((includeMask && !includeMask[i]) || !(v - v === 0)) continue
     if (v < low) low = v
     if (v > high) high = v
   }
   return low <= high ? [low, high] : [0, 1]
 }
 
-// suitsLogScale reports whether values are spread more evenly on a logarithmic scale, as learning rates often are.
-export function suitsLogScale(values: ArrayLike<number>, count = values.length): boolean {
+// isSpreadMoreEvenlyOnLogScale reports whether values are spread more evenly on a logarithmic scale, as learning rates
+// often are.
+export function isSpreadMoreEvenlyOnLogScale(values: ArrayLike<number>, valueCount = values.length): boolean {
   const finite: number[] = []
-  const step = Math.max(1, Math.floor(count / 2000)) // a sample is enough to estimate the median
-  const [low, high] = finiteExtent(values, count)
+  const step = Math.max(1, Math.floor(valueCount / 2000)) // a sample is enough to estimate the median
+  const [low, high] = finiteExtent(values, valueCount)
   if (!(low > 0) || high / low < 10) return false
-  for (let i = 0; i < count; i += step) if (values[i]! - values[i]! === 0) finite.push(values[i]!)
+  for (let i = 0; i < valueCount; i += step) if (values[i]! - values[i]! === 0) finite.push(values[i]!)
   finite.sort((a, b) => a - b)
   const half = finite[finite.length >> 1]!
   return Math.abs(half - Math.sqrt(low * high)) < Math.abs(half - (low + high) / 2)
 }
 
+type NoOutliers = undefined
+
 // outlierThreshold returns the value beyond which bad results would squeeze the good half of the trials into a corner
 // of a scale; undefined if there are none. Among only a few trials, none is an outlier.
-export function outlierThreshold(bestFirst: ArrayLike<number>): number | undefined {
+export function outlierThreshold(bestFirst: ArrayLike<number>): number | NoOutliers {
   const n = bestFirst.length
   if (n < 8) return undefined
   const [best, median, worst] = [bestFirst[0]!, bestFirst[n >> 1]!, bestFirst[n - 1]!]
@@ -164,7 +173,7 @@ export function outlierThreshold(bestFirst: ArrayLike<number>): number | undefin
 }
 
 // columnOutlierThreshold is the outlier threshold of the objective's column.
-function columnOutlierThreshold(column: Column, rowCount: number, best: number, worst: number): number | undefined {
+function columnOutlierThreshold(column: Column, rowCount: number, best: number, worst: number): number | NoOutliers {
   const some: number[] = []
   const step = Math.max(1, Math.floor(rowCount / 2000))
   for (let i = 0; i < rowCount; i += step) if (column.values[i]! - column.values[i]! === 0) some.push(column.values[i]!)
@@ -172,12 +181,14 @@ function columnOutlierThreshold(column: Column, rowCount: number, best: number, 
   return outlierThreshold([best, ...some.slice(1, -1), worst])
 }
 
+type ValueRange = [low: number, high: number]
+
 // zoomToGoodRanges returns the part of the range of some curves that resolves the good ones. The good curves stay
 // whole.
-export function zoomToGoodRanges(fullRange: [number, number], goodRanges: [number, number][]): [number, number] {
+export function zoomToGoodRanges(fullRange: ValueRange, goodRanges: ValueRange[]): ValueRange {
   const [low, high] = finiteExtent(goodRanges.flat())
   if (goodRanges.length === 0 || !(high > low)) return fullRange
-  const near: [number, number] = [
+  const near: ValueRange = [
     Math.max(fullRange[0], low - (high - low) / 5),
     Math.min(fullRange[1], high + (high - low) / 5),
   ]
@@ -186,16 +197,16 @@ export function zoomToGoodRanges(fullRange: [number, number], goodRanges: [numbe
 
 // chooseScale chooses the scale that shows a column best.
 export function chooseScale(column: Column, rowCount: number): Scale {
-  if (column.texts) return categoryScale(categoryLabels(column)!)
+  if (column.texts) return categoryScale(shortCategoryLabels(column)!)
   const { factor = 1, ...plain } = column
   if (factor !== 1) {
     const s = chooseScale({ ...plain, values: multiplyAll(column.values, factor) as Float64Array }, rowCount)
     return { ...s, at: (v) => s.at(v * factor), value: (at) => s.value(at) / factor }
   }
-  const few = column.of === 'parameter' ? discreteValues(column, rowCount) : null
+  const few = column.of === 'parameter' ? distinctValuesIfDiscrete(column, rowCount) : null
   if (few && few.length > 1 && few.length <= 12) return discreteScale(few)
   const [low, high] = finiteExtent(column.values, rowCount)
-  const log = (column.log ?? suitsLogScale(column.values, rowCount)) && low > 0
+  const log = (column.log ?? isSpreadMoreEvenlyOnLogScale(column.values, rowCount)) && low > 0
   // A logarithm resolves small losses.
   const limit =
     column.worst === 'low'
@@ -233,9 +244,9 @@ export function memoizePerColumn<T>(
   }
 }
 
-// axisPositionsOf leaves a little room at both ends of the axis. It spreads trials that share one of a few values, so
-// that they do not cover each other. The same trial always has the same position.
-export const axisPositionsOf = memoizePerColumn((c, rowCount): AxisPositions => {
+// jitteredAxisPositionsOf leaves a little room at both ends of the axis. It spreads trials that share one of a few
+// values, so that they do not cover each other. The same trial always has the same position.
+export const jitteredAxisPositionsOf = memoizePerColumn((c, rowCount): AxisPositions => {
   const inner = chooseScale(c, rowCount)
   const n = inner.texts?.length ?? 0
   const [from, part] = n ? [0, 1] : [0.03, 0.94]
@@ -269,9 +280,9 @@ export const axisPositionsOf = memoizePerColumn((c, rowCount): AxisPositions => 
 
 const maxDiscreteValues = 16
 
-// discreteValues returns the different values of a column in ascending order. It returns null if there are many, or if
-// the values seem to come from a range: the first trials of a random search have few values, too.
-export function discreteValues(column: Column, rowCount: number): number[] | null {
+// distinctValuesIfDiscrete returns the different values of a column in ascending order. It returns null if there are
+// many, or if the values seem to come from a range: the first trials of a random search have few values, too.
+export function distinctValuesIfDiscrete(column: Column, rowCount: number): number[] | null {
   const seen: number[] = []
   let last = NaN
   let known = 0

@@ -1,17 +1,17 @@
 // A scatter plot of any two columns, with a dot for each trial.
 
 import { useMemo, useRef } from 'preact/hooks'
-import { type Configuration, isMultiSweep, trialName } from './api'
+import { type Configuration, isMultiSweep, trialLabel } from './api'
 import { colors } from './colors'
 import { type Column, columnTitle } from './column'
 import { DensityGrid, renderDensityLayers } from './density'
 import { type Drag, Figure, type PlotArea, Select, drawAxes, drawTooltip, formatTooltipLine } from './figure'
-import { formatCount, formatInteger } from './format'
+import { formatCount, formatWithCommas } from './format'
 import { labelOf } from './labels'
 import { TrialKind, type SweepModel } from './model'
 import { sortBackToFront, drawBaseline, splitIntoColorLayers, drawTrialMarker, rowColorLookup } from './paint'
 import { type Pen } from './pen'
-import { type AxisPositions, valueRangeBetween, axisPositionsOf } from './scale'
+import { type AxisPositions, valueRangeBetween, jitteredAxisPositionsOf } from './scale'
 import { useUrlParam } from './url'
 
 // drawBestSoFar draws the best result so far over the trials.
@@ -48,8 +48,8 @@ function drawParetoFronts(
   area: PlotArea,
   x: Column,
   y: Column,
-  px: AxisPositions,
-  py: AxisPositions,
+  xPositions: AxisPositions,
+  yPositions: AxisPositions,
 ): void {
   // The summary has the units of the labels.
   const mean = (column: Column, configuration: Configuration) =>
@@ -67,7 +67,10 @@ function drawParetoFronts(
       .sort((a, b) => cost(x, a) - cost(x, b) || cost(y, a) - cost(y, b))) {
       if (cost(y, s) >= least) continue
       least = cost(y, s)
-      const [across, up] = [area.x + area.w * px.scale.at(mean(x, s)), area.y + area.h * (1 - py.scale.at(mean(y, s)))]
+      const [across, up] = [
+        area.x + area.w * xPositions.scale.at(mean(x, s)),
+        area.y + area.h * (1 - yPositions.scale.at(mean(y, s))),
+      ]
       if (before === before) pen.lineTo(across, before)
       pen.lineTo(across, (before = up))
     }
@@ -75,10 +78,12 @@ function drawParetoFronts(
   }
 }
 
-// markerPositionFromTop is the position of a trial from the top, from 0 to 1. A trial that failed, or diverged before
+// markerFractionFromTop is the position of a trial from the top, from 0 to 1. A trial that failed, or diverged before
 // it had a value, is at the lower edge.
-const markerPositionFromTop = (kind: number, fromBottom: number): number =>
-  kind === TrialKind.failed || (kind === TrialKind.diverged && fromBottom !== fromBottom) ? 1 : 1 - fromBottom
+const markerFractionFromTop = (trialKind: number, fractionFromBottom: number): number =>
+  trialKind === TrialKind.failed || (trialKind === TrialKind.diverged && fractionFromBottom !== fractionFromBottom)
+    ? 1
+    : 1 - fractionFromBottom
 
 const maxDots = 2000 // up to this many trials are drawn as dots, more as a density
 
@@ -112,7 +117,7 @@ export function Scatter({
   const showsBestSoFar = x.name === 'index' && y === model.best && model.isRankable && !isMultiSweep(model.sweep)
   const paint = useMemo(
     () => (pen: Pen, width: number, height: number) => {
-      const [px, py] = [axisPositionsOf(model, x), axisPositionsOf(model, y)]
+      const [px, py] = [jitteredAxisPositionsOf(model, x), jitteredAxisPositionsOf(model, y)]
       const f = drawAxes(pen, width, height, px.scale, py.scale, columnTitle(x), columnTitle(y))
       drawn.current = { frame: f, x: px, y: py }
       if (y === model.result) drawBaseline(pen, f, py.scale.at(model.baselineResult))
@@ -133,7 +138,7 @@ export function Scatter({
       const { kinds } = model
       const size = model.shownCount > 300 ? 2.2 : 3.5
       for (const r of sortBackToFront(model, shown)) {
-        const [left, top] = [f.x + f.w * px.at[r]!, f.y + f.h * markerPositionFromTop(kinds[r]!, py.at[r]!)]
+        const [left, top] = [f.x + f.w * px.at[r]!, f.y + f.h * markerFractionFromTop(kinds[r]!, py.at[r]!)]
         if (left - left + top - top === 0) drawTrialMarker(pen, kinds[r]!, color(r), left, top, size)
       }
       pen.globalAlpha = 1
@@ -145,7 +150,7 @@ export function Scatter({
 
   const pointOf = (row: number): [number, number] => {
     const { frame: f, x, y } = drawn.current!
-    return [f.x + f.w * x.at[row]!, f.y + f.h * markerPositionFromTop(model.kinds[row]!, y.at[row]!)]
+    return [f.x + f.w * x.at[row]!, f.y + f.h * markerFractionFromTop(model.kinds[row]!, y.at[row]!)]
   }
 
   const drawOverlay = (pen: Pen, width: number, _: number, drag: Drag | null) => {
@@ -169,7 +174,7 @@ export function Scatter({
       pen.stroke()
       if (row === model.hover) {
         drawTooltip(pen, width, px, py, [
-          trialName(model.sweep, model.trialNumber(row)),
+          trialLabel(model.sweep, model.trialNumber(row)),
           formatTooltipLine(columnTitle(x), model.formatCell(x, row)),
           formatTooltipLine(columnTitle(y), model.formatCell(y, row)),
         ])
@@ -189,7 +194,7 @@ export function Scatter({
     let best = 12 ** 2
     let hit = -1
     for (const r of model.shown) {
-      const away = (f.x + f.w * across[r]! - px) ** 2 + (f.y + f.h * markerPositionFromTop(kinds[r]!, up[r]!) - py) ** 2
+      const away = (f.x + f.w * across[r]! - px) ** 2 + (f.y + f.h * markerFractionFromTop(kinds[r]!, up[r]!) - py) ** 2
       if (away < best) {
         best = away
         hit = r
@@ -238,7 +243,7 @@ export function Scatter({
       }
       note={
         (model.shownCount > maxDots
-          ? `All ${formatInteger(model.shownCount)} trials are drawn. Denser areas have stronger colors.`
+          ? `All ${formatWithCommas(model.shownCount)} trials are drawn. Denser areas have stronger colors.`
           : 'Drag over dots to filter.') +
         (showsBestSoFar ? ' The line is the best result so far.' : tradeOff ? ' The line is the Pareto front.' : '') +
         (without > 0 ? ` Not shown: ${formatCount(without, 'trial')} without both values.` : '')

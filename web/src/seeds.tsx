@@ -1,13 +1,13 @@
 // The buttons that add seeds to a sweep that has ended: the suggested check, and settling.
 
-import { type Conclusion, type SweepDetails, mayChange, postJson, sweepApiPath } from './api'
+import { type Conclusion, type SweepDetails, userMayEdit, postAndDispatchChanged, sweepApiPath } from './api'
 import { formatCount } from './format'
 import { ConfirmButton } from './components'
 
-export function SeedButtons({ sweep, conclusion }: { sweep: SweepDetails; conclusion: Conclusion }) {
+export function AddSeedsButtons({ sweep, conclusion }: { sweep: SweepDetails; conclusion: Conclusion }) {
   // A canceled grid must be completed first.
   const ended = sweep.state === 'finished' || (sweep.state === 'cancelled' && sweep.method !== 'grid')
-  if (!ended || !sweep.editable || !mayChange()) return null
+  if (!ended || !sweep.editable || !userMayEdit()) return null
   const { check, max_settle_trials: maxTrials = 0 } = conclusion
   const unsettled = (conclusion.parts ?? [conclusion]).some((part) => !part.settle || part.settle.unfinished)
   return (
@@ -19,7 +19,9 @@ export function SeedButtons({ sweep, conclusion }: { sweep: SweepDetails; conclu
           title={`Check the best ${check.best} with ${check.seeds} seeds`}
           action={`Run ${formatCount(check.trials, 'trial')}`}
           text={`This repeats the best configurations until each has ${check.seeds} seeds, which adds ${formatCount(check.trials, 'trial')} to the sweep. They are not stopped early.`}
-          run={() => postJson(`${sweepApiPath(sweep.id)}/repeat`, { indices: check.indices, total: check.seeds })}
+          run={() =>
+            postAndDispatchChanged(`${sweepApiPath(sweep.id)}/repeat`, { indices: check.indices, total: check.seeds })
+          }
         />
       )}
       {maxTrials > 0 && conclusion.count > 1 && unsettled && (
@@ -29,7 +31,7 @@ export function SeedButtons({ sweep, conclusion }: { sweep: SweepDetails; conclu
           title="Settle the winner"
           action="Add seeds"
           text={`This adds seeds to the best configuration and its contenders until no other can be meaningfully better, at most ${formatCount(maxTrials, 'trial')}. Three fresh seeds then give an unbiased value. Unless the sweep file sets it under “settle”, the tolerance is the standard deviation between seeds. You can cancel at any time.`}
-          run={() => postJson(`${sweepApiPath(sweep.id)}/settle`, {})}
+          run={() => postAndDispatchChanged(`${sweepApiPath(sweep.id)}/settle`, {})}
         />
       )}
     </>

@@ -9,7 +9,7 @@ import { formatCount } from './format'
 import { type SweepModel } from './model'
 import { sortBackToFront, splitIntoColorLayers, drawTrialMarker, rowColorLookup } from './paint'
 import { type Pen } from './pen'
-import { axisPositionsOf } from './scale'
+import { jitteredAxisPositionsOf } from './scale'
 
 const maxPanels = 12
 const maxDots = 1000 // up to this many trials are drawn as dots, more as a density
@@ -24,7 +24,7 @@ export function SlicePlots({ model, importanceOrder }: { model: SweepModel; impo
       const down = Math.ceil(columns.length / across)
       const left = 60 // room for a tick such as ≤0.8306
       const [w, h] = [(width - left) / across, height / down]
-      const y = axisPositionsOf(model, model.best)
+      const y = jitteredAxisPositionsOf(model, model.best)
       const color = rowColorLookup(model)
       const shade = model.shade
       const size = model.shownCount > 300 ? 1.2 : model.shownCount > 60 ? 1.8 : 2.8
@@ -34,7 +34,7 @@ export function SlicePlots({ model, importanceOrder }: { model: SweepModel; impo
       columns.forEach((c, k) => {
         const [x0, y0] = [left + (k % across) * w, Math.floor(k / across) * h + 16]
         const [fw, fh] = [w - 14, h - 36]
-        const x = axisPositionsOf(model, c)
+        const x = jitteredAxisPositionsOf(model, c)
         pen.fillStyle = colors.faint
         pen.globalAlpha = 0.5
         pen.fillRect(x0, y0, fw, fh)

@@ -1,8 +1,15 @@
 // The page for a new sweep: paste or drop a file, see its plan and its errors, and submit it.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { type Home, type SweepFileProblem, type Plan, type Sweep, getJson, postJson } from './api'
-import { flattenParameters, formatCount, formatValue, formatInteger } from './format'
+import {
+  type Home,
+  type SweepFileProblem,
+  type Plan,
+  type Sweep,
+  getJsonWhenOnline,
+  postAndDispatchChanged,
+} from './api'
+import { flattenParameters, formatCount, formatParameterValue, formatWithCommas } from './format'
 import { Page, NameValueList, ErrorMessage } from './components'
 import { TextWithCode } from './textwithcode'
 import { navigate } from './url'
@@ -27,7 +34,7 @@ export function SubmitPage() {
   const area = useRef<HTMLTextAreaElement>(null)
 
   useEffect(() => {
-    getJson<Home>('/api/home').then(
+    getJsonWhenOnline<Home>('/api/home').then(
       (h) => setDir(h.work_dir),
       (e: Error) => setError(e.message),
     )
@@ -40,7 +47,7 @@ export function SubmitPage() {
     }
     let stale = false
     const timer = setTimeout(() => {
-      postJson<Plan>('/api/plan', { source, file, work_dir: dir }).then(
+      postAndDispatchChanged<Plan>('/api/plan', { source, file, work_dir: dir }).then(
         (p) => {
           if (!stale) {
             setPlan(p)
@@ -64,7 +71,7 @@ export function SubmitPage() {
   const submit = async () => {
     setBusy(true)
     try {
-      const s = await postJson<Sweep>('/api/sweeps', { source, file, name, work_dir: dir })
+      const s = await postAndDispatchChanged<Sweep>('/api/sweeps', { source, file, name, work_dir: dir })
       sessionStorage.removeItem('sweep')
       navigate(`/sweep/${encodeURIComponent(s.name)}`)
     } catch (e) {
@@ -138,7 +145,7 @@ export function SubmitPage() {
           {isValid && (
             <>
               <p class="headline">
-                <b>{plan.trials < 0 ? 'Unlimited' : `${plan.exact ? '' : 'about '}${formatInteger(plan.trials)}`}</b>{' '}
+                <b>{plan.trials < 0 ? 'Unlimited' : `${plan.exact ? '' : 'about '}${formatWithCommas(plan.trials)}`}</b>{' '}
                 {plan.trials === 1 ? 'trial' : 'trials'}, {plan.method}
                 {plan.metric && `, ${plan.goal} ${plan.metric}`}
               </p>
@@ -206,7 +213,7 @@ function FirstTrialsTable({ plan }: { plan: Plan }) {
             <tr key={t.index}>
               <td>{t.index}</td>
               {names.map((n) => (
-                <td key={n}>{formatValue(v.get(n))}</td>
+                <td key={n}>{formatParameterValue(v.get(n))}</td>
               ))}
             </tr>
           )

@@ -20,9 +20,9 @@ import {
   formatCount,
   shortestUniqueNames,
   distinguishingFormatter,
-  formatValue,
-  formatInteger,
-  formatInterval,
+  formatParameterValue,
+  formatWithCommas,
+  formatMeanWithMargin,
 } from './format'
 import { ImportanceChart } from './importance'
 import { labelOf, displayFactorOf } from './labels'
@@ -35,11 +35,11 @@ import { SearchProgress } from './progress'
 import { TextWithCode } from './textwithcode'
 import { linearScale } from './scale'
 import { Scatter } from './scatter'
-import { SeedButtons } from './seeds'
+import { AddSeedsButtons } from './seeds'
 import { ConfigurationYaml, ModelDownload } from './winner'
 
-const summaryTitle = (conclusion: Conclusion | null, text = 'Best configuration') =>
-  conclusion?.label ? `${text} for ${conclusion.label}` : text
+const titleWithPartLabel = (conclusion: Conclusion | null, baseTitle = 'Best configuration'): string =>
+  conclusion?.label ? `${baseTitle} for ${conclusion.label}` : baseTitle
 
 // rankedConfigurations returns the configurations that have a result, the best first. It is empty if none can be called
 // the best.
@@ -58,13 +58,13 @@ interface SummaryProps {
 }
 
 // Ambiguity about a recorded curve is only a warning.
-const withholdsWinner = (sweep: SweepDetails): boolean => sweep.in_doubt && !sweep.may_be?.[0]?.curve
+const isMetricTooAmbiguousForWinner = (sweep: SweepDetails): boolean => sweep.in_doubt && !sweep.may_be?.[0]?.curve
 
 // Summary is the card with the main result.
 export function Summary({ model, sweep, conclusion, winners, importanceOrder }: SummaryProps) {
   useRerenderOnChange(model, ['data', 'filter'])
   const configurations = rankedConfigurations(conclusion)
-  if (withholdsWinner(sweep)) {
+  if (isMetricTooAmbiguousForWinner(sweep)) {
     return (
       <section>
         <h2>Best configuration</h2>
@@ -83,7 +83,7 @@ export function Summary({ model, sweep, conclusion, winners, importanceOrder }: 
         metric={conclusion.metric}
         notes={conclusion.own_notes}
       >
-        <SeedButtons sweep={sweep} conclusion={conclusion} />
+        <AddSeedsButtons sweep={sweep} conclusion={conclusion} />
       </PartWinnersTable>
     )
   if (conclusion?.parts)
@@ -102,9 +102,9 @@ export function Summary({ model, sweep, conclusion, winners, importanceOrder }: 
     return (
       <section>
         <h2>
-          {summaryTitle(conclusion, 'Pareto front')}
+          {titleWithPartLabel(conclusion, 'Pareto front')}
           <span>
-            {formatInteger(conclusion.tradeoffs.length)} of {formatCount(conclusion.count, 'configuration')}
+            {formatWithCommas(conclusion.tradeoffs.length)} of {formatCount(conclusion.count, 'configuration')}
           </span>
         </h2>
         <ParetoFrontTable model={model} conclusion={conclusion} />
@@ -124,7 +124,7 @@ export function Summary({ model, sweep, conclusion, winners, importanceOrder }: 
     )
   return (
     <section>
-      <h2>{summaryTitle(conclusion)}</h2>
+      <h2>{titleWithPartLabel(conclusion)}</h2>
       {conclusion?.answer || conclusion?.for ? (
         <p>{conclusion.answer || 'No trial has a result yet.'}</p>
       ) : (
@@ -145,7 +145,7 @@ export function SummaryDetails({
 }: SummaryProps & { importances: Importances | null }) {
   useRerenderOnChange(model, ['data', 'filter'])
   useRerenderOnTheme()
-  if (!conclusion || withholdsWinner(sweep)) return null
+  if (!conclusion || isMetricTooAmbiguousForWinner(sweep)) return null
   if (conclusion.parts) {
     const parts = conclusion.parts.map((part) => (
       <SummaryDetails
@@ -260,7 +260,7 @@ function BestConfiguration({
           mean: fresh * displayFactorOf(conclusion.metric),
           ci: conclusion.settle!.ci && conclusion.settle!.ci * displayFactorOf(conclusion.metric),
         }
-  const [mean, margin] = formatInterval(estimate.mean!, estimate.ci ?? NaN).split(' ± ')
+  const [mean, margin] = formatMeanWithMargin(estimate.mean!, estimate.ci ?? NaN).split(' ± ')
   const lost = [
     [best.diverged, 'diverged'],
     [best.failed, 'failed'],
@@ -281,13 +281,13 @@ function BestConfiguration({
       ? formatNumber(v)
       : elideCommonAffixes([
           ...new Set([
-            formatValue(v),
-            ...configurations.map((s) => formatValue(new Map(flattenParameters(s.params)).get(name))),
+            formatParameterValue(v),
+            ...configurations.map((s) => formatParameterValue(new Map(flattenParameters(s.params)).get(name))),
           ]),
         ])[0]
   return (
     <section>
-      <h2>{summaryTitle(conclusion)}</h2>
+      <h2>{titleWithPartLabel(conclusion)}</h2>
       <p class="headline">
         <b>
           {estimate.ci === null
@@ -303,7 +303,7 @@ function BestConfiguration({
       </p>
       <p class="chips">
         {chips.map(({ label: name, v }) => (
-          <span key={name} title={`${name}=${formatValue(v)}`}>
+          <span key={name} title={`${name}=${formatParameterValue(v)}`}>
             {short.get(name)} <b>{formatParameter(name, v)}</b>
           </span>
         ))}
@@ -312,7 +312,7 @@ function BestConfiguration({
       {lost.length > 0 && <p>Of its other trials, {lost.join(', ')}.</p>}
       {conclusion.lines && <SummaryLines lines={conclusion.lines} />}
       <p class="buttons">
-        <SeedButtons sweep={sweep} conclusion={conclusion} />
+        <AddSeedsButtons sweep={sweep} conclusion={conclusion} />
         <button onClick={() => void navigator.clipboard.writeText(JSON.stringify(best.params, null, 2))}>
           Copy parameters
         </button>
@@ -353,12 +353,12 @@ function SummaryLines({ lines }: { lines: SummaryLine[] }) {
 
 type ParameterValues = Map<string, unknown> // the parameters of a configuration
 
-const varyingParameters = (names: string[], configurations: ParameterValues[]) =>
-  names.filter((n) => new Set(configurations.map((k) => formatValue(k.get(n)))).size > 1)
-const formatParameterCells = (name: string, configurations: ParameterValues[]) =>
+const varyingParameters = (names: string[], configurations: ParameterValues[]): string[] =>
+  names.filter((n) => new Set(configurations.map((k) => formatParameterValue(k.get(n)))).size > 1)
+const formatParameterCells = (name: string, configurations: ParameterValues[]): string[] =>
   elideCommonAffixes(
     configurations.map((k) =>
-      typeof k.get(name) === 'number' ? formatNumber(k.get(name) as number, 3) : formatValue(k.get(name)),
+      typeof k.get(name) === 'number' ? formatNumber(k.get(name) as number, 3) : formatParameterValue(k.get(name)),
     ),
   )
 
@@ -395,7 +395,7 @@ function EffectChart({ effect, ordered }: { effect: Effect; ordered: boolean }) 
   const y = linearScale(Math.min(...means), Math.max(...means))
   const x = (i: number) => (100 * (i + 0.5)) / levels.length
   const heightPercent = (v: number) => 28 + 60 * y.at(v) // per cent of the height
-  const text = formatInterval(0, effect.ci ?? NaN).split(' ± ')[1] // means have as many places as the interval
+  const text = formatMeanWithMargin(0, effect.ci ?? NaN).split(' ± ')[1] // means have as many places as the interval
   const places = text?.includes('.') ? text.split('.')[1]!.length : -1
   return (
     <div class="levels">
@@ -428,7 +428,7 @@ function ParetoFrontTable({ model, conclusion }: { model: SweepModel; conclusion
   const cells = names.map((n) => formatParameterCells(n, frontParameters))
   const short = shortestUniqueNames(conclusion.names)
   return (
-    <div class="scroll front" role="region" aria-label={summaryTitle(conclusion, 'Pareto front')} tabIndex={0}>
+    <div class="scroll front" role="region" aria-label={titleWithPartLabel(conclusion, 'Pareto front')} tabIndex={0}>
       <table class="intervals">
         <thead>
           <tr>

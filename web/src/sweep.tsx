@@ -10,10 +10,10 @@ import {
   type TrialRow,
   type SweepDetails,
   type Warning,
-  getJson,
+  getJsonWhenOnline,
   isMultiSweep,
-  mayChange,
-  postJson,
+  userMayEdit,
+  postAndDispatchChanged,
   queryString,
   sendDelete,
   sweepApiPath,
@@ -21,7 +21,7 @@ import {
 import { SummaryDetails, Summary } from './summary'
 import { Curves } from './curves'
 import { FilterBar, restoreViewFromUrl } from './filter'
-import { formatCount, formatInteger } from './format'
+import { formatCount, formatWithCommas } from './format'
 import { HeatMap } from './heatmap'
 import { useImportances } from './importance'
 import { setLabels } from './labels'
@@ -30,7 +30,7 @@ import { Link } from './link'
 import { useEventStream } from './events'
 import { SweepMetrics } from './metrics'
 import { TrialKind, SweepModel } from './model'
-import { ParallelCoordinates, parallelAxes } from './parallel'
+import { ParallelCoordinates, axisParametersWithoutSeeds } from './parallel'
 import { Throttle, delayBackgroundRequests, useThrottledRequest } from './throttle'
 import {
   ConfirmButton,
@@ -75,7 +75,7 @@ export function SweepPage({ name }: { name: string }) {
   const latestUpdate = useRef<Partial<SweepDetails>>({})
   const running = useRef<TrialRow[]>([]) // the running trials of that update
   const loadDetails = () =>
-    getJson<SweepDetails>(sweepApiPath(name)).then((s) => {
+    getJsonWhenOnline<SweepDetails>(sweepApiPath(name)).then((s) => {
       setLabels(s.labels, s.epochs)
       setSweep({ ...s, ...latestUpdate.current })
       return s
@@ -97,7 +97,7 @@ export function SweepPage({ name }: { name: string }) {
         // The views show important parameters first.
         const conclusionLoaded =
           hasGoal(s) &&
-          getJson<Conclusion>(sweepApiPath(name) + '/answer?labelled=true').then(
+          getJsonWhenOnline<Conclusion>(sweepApiPath(name) + '/answer?labelled=true').then(
             (a) => {
               if (!unmounted) setConclusion(a)
             },
@@ -235,7 +235,7 @@ export function SweepPage({ name }: { name: string }) {
     <Page
       breadcrumbs={path}
       connection={connection}
-      actions={sweep.editable && mayChange() && <SweepActions sweep={sweep} />}
+      actions={sweep.editable && userMayEdit() && <SweepActions sweep={sweep} />}
     >
       <section class="status">
         <h1 title={sweep.name}>{sweep.name}</h1>
@@ -243,12 +243,12 @@ export function SweepPage({ name }: { name: string }) {
         <ProgressBar sweep={sweep} />
         {sweep.running > 0 && <span>{sweep.running} running</span>}
         {sweep.failed > 0 && <span class="bad">{sweep.failed} failed</span>}
-        {early > 0 && <span>{formatInteger(early)} stopped early</span>}
+        {early > 0 && <span>{formatWithCommas(early)} stopped early</span>}
         {sweep.reused > 0 && <span>{sweep.reused} reused</span>}
         <ElapsedTime sweep={sweep} lastContact={connection.state === 'gone' ? connection.lastContact : undefined} />
         {sweep.description && <p class="about">{sweep.description}</p>}
         {sweep.reason && <p class="about">{sweep.reason}</p>}
-        {sweep.read_from && <ObjectiveSource from={sweep.read_from} sweep={sweep} />}
+        {sweep.read_from && <ObjectiveSourceNote from={sweep.read_from} sweep={sweep} />}
         <StatusWarnings warnings={sweep.warnings} />
         {!sweep.alive && sweep.state === 'running' && (
           <p class="about">
@@ -270,9 +270,9 @@ export function SweepPage({ name }: { name: string }) {
   )
 }
 
-// ObjectiveSource says where the objective is read. It is folded away after a few trials, unless the metric is
+// ObjectiveSourceNote says where the objective is read. It is folded away after a few trials, unless the metric is
 // ambiguous.
-function ObjectiveSource({ from, sweep }: { from: NonNullable<SweepDetails['read_from']>; sweep: SweepDetails }) {
+function ObjectiveSourceNote({ from, sweep }: { from: NonNullable<SweepDetails['read_from']>; sweep: SweepDetails }) {
   const best = sweep.best_line
   const trialLink = (index: number) => (
     <Link to={`/sweep/${encodeURIComponent(sweep.name)}/${index}`}>trial {index}</Link>
@@ -308,7 +308,7 @@ function LoadingProgress({ trials, loadedFraction }: { trials: number; loadedFra
         : 'drawing'
   return (
     <p class="empty" role="status">
-      Loading {trials < 100_000 ? 'the trials…' : `${formatInteger(trials)} trials: ${now}`}
+      Loading {trials < 100_000 ? 'the trials…' : `${formatWithCommas(trials)} trials: ${now}`}
     </p>
   )
 }
@@ -360,12 +360,12 @@ function SweepResults({
       return
     // If the coordinator does not respond, the previous response stays.
     setConclusion(
-      await getJson<Conclusion>(sweepApiPath(model.sweep) + '/answer' + queryString({ where, labelled: 'true' })).catch(
-        (e: Error) => {
-          if (e instanceof RefusedError) return null
-          throw e
-        },
-      ),
+      await getJsonWhenOnline<Conclusion>(
+        sweepApiPath(model.sweep) + '/answer' + queryString({ where, labelled: 'true' }),
+      ).catch((e: Error) => {
+        if (e instanceof RefusedError) return null
+        throw e
+      }),
     )
   }
   useThrottledRequest(loadConclusion, [progress, where], 2000)
@@ -388,7 +388,7 @@ function SweepResults({
       warnings={warnings}
       importanceOrder={importanceOrder}
       running={sweep.running > 0}
-      editable={sweep.editable === true && mayChange()}
+      editable={sweep.editable === true && userMayEdit()}
       scatter={!conclusion?.tradeoffs}
       summary={
         <Summary
@@ -481,7 +481,7 @@ export function TrialViews({
           <Scatter model={model} importanceOrder={importanceOrder} wide={!heat} />
         )}
         {heat && <HeatMap model={model} importanceOrder={importanceOrder} wide={!scatter} />}
-        {measured && several && parallelAxes(model).length > 1 && (
+        {measured && several && axisParametersWithoutSeeds(model).length > 1 && (
           <ParallelCoordinates model={model} importanceOrder={order} />
         )}
         {measured && model.rows > 2 && model.axisParameters.length > 1 && (
@@ -541,7 +541,8 @@ function FailureReasons({ model, outOfTime }: { model: SweepModel; outOfTime: bo
 }
 
 function SweepActions({ sweep: s }: { sweep: SweepDetails }) {
-  const actionHandler = (action: string, body?: unknown) => () => postJson(`${sweepApiPath(s.id)}/${action}`, body)
+  const actionHandler = (action: string, body?: unknown) => () =>
+    postAndDispatchChanged(`${sweepApiPath(s.id)}/${action}`, body)
   const hasEnded = s.state === 'finished' || s.state === 'cancelled'
   const ended = s.finished + s.failed + s.cancelled
   const left = s.total >= 0 ? s.total - ended - s.running : -1
@@ -618,7 +619,11 @@ function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSaved(): v
   const [editResult, setEditResult] = useState<EditResult | null>(null)
   const [error, setError] = useState('')
   const edit = (preview: boolean) =>
-    postJson<EditResult>(`${sweepApiPath(sweep.id)}/edit`, { source: text, version: edition, preview }).then((e) => {
+    postAndDispatchChanged<EditResult>(`${sweepApiPath(sweep.id)}/edit`, {
+      source: text,
+      version: edition,
+      preview,
+    }).then((e) => {
       setEditResult(e)
       setError('')
       return e
@@ -648,7 +653,7 @@ function SweepFileEditor({ sweep, onSaved }: { sweep: SweepDetails; onSaved(): v
         {text === null ? (
           <>
             <pre>{sweep.source}</pre>
-            {sweep.alive && mayChange() && (
+            {sweep.alive && userMayEdit() && (
               <button
                 onClick={() => {
                   setEditResult(null)

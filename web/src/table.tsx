@@ -1,10 +1,10 @@
 // The table of the trials. Only the visible rows are in the page, so large tables are fast.
 
 import { useMemo, useRef, useState } from 'preact/hooks'
-import { isMultiSweep, postJson, queryString, sweepApiPath, trialPagePath } from './api'
+import { isMultiSweep, postAndDispatchChanged, queryString, sweepApiPath, trialPagePath } from './api'
 import { type Column, sortByImportance, columnTitle } from './column'
-import { normalizeFilter } from './expression'
-import { formatDuration, formatCount, formatInteger } from './format'
+import { fixEqualsAndQuoteValues } from './expression'
+import { formatDuration, formatCount, formatWithCommas } from './format'
 import { Link } from './link'
 import { StarButton } from './tags'
 import { TrialKind, type SweepModel } from './model'
@@ -156,11 +156,11 @@ export function TrialTable({
         <h2>Trials</h2>
         <span class="quiet">
           {model.shownCount === model.rows
-            ? formatInteger(model.rows)
-            : `${formatInteger(model.shownCount)} of ${formatInteger(model.rows)}`}
+            ? formatWithCommas(model.rows)
+            : `${formatWithCommas(model.shownCount)} of ${formatWithCommas(model.rows)}`}
           , {by ? `by ${columnTitle(by)}` : model.isRankable ? 'best first' : 'by index'}
           {all.length > rows.length &&
-            `; only the first ${formatInteger(rows.length)} are listed, use the filter to see others`}
+            `; only the first ${formatWithCommas(rows.length)} are listed, use the filter to see others`}
         </span>
         {applyLatestOrder && (
           <button class="quiet" onClick={applyLatestOrder}>
@@ -171,7 +171,7 @@ export function TrialTable({
           class="save"
           download={`${model.sweep}.csv`}
           href={withUrlPrefix(
-            `${sweepApiPath(model.sweep)}/trials${queryString({ format: 'csv', columns: csvColumns.map((c) => (c === model.best ? model.result : c).name).join(), where: model.fullFilterExpression(normalizeFilter(where)), sort: by ? sort : '' })}`,
+            `${sweepApiPath(model.sweep)}/trials${queryString({ format: 'csv', columns: csvColumns.map((c) => (c === model.best ? model.result : c).name).join(), where: model.fullFilterExpression(fixEqualsAndQuoteValues(where)), sort: by ? sort : '' })}`,
           )}
         >
           CSV
@@ -265,7 +265,7 @@ function useFrozenRowOrder(
   latestRows: Int32Array,
   sortAndFilter: string,
   frozen: boolean,
-): [Int32Array, (() => void) | undefined] {
+): [rows: Int32Array, applyLatestOrder: (() => void) | undefined] {
   const kept = useRef({ question: '', rows: latestRows })
   const [, redraw] = useState(0)
   if (!frozen || kept.current.question !== sortAndFilter) kept.current = { question: sortAndFilter, rows: latestRows }
@@ -289,8 +289,8 @@ function useFrozenRowOrder(
   return [rows, rows !== latestRows && rows.some((r, i) => r !== latestRows[i]) ? applyLatestOrder : undefined]
 }
 
-const hasValueAboveOne = (column: Column, rows: number) => {
-  for (let i = 0; i < rows; i++) if (column.values[i]! > 1) return true
+const hasValueAboveOne = (column: Column, rowCount: number): boolean => {
+  for (let i = 0; i < rowCount; i++) if (column.values[i]! > 1) return true
   return false
 }
 
@@ -369,7 +369,9 @@ function SelectionActions({ model, editable }: { model: SweepModel; editable: bo
           sweep={model.sweep}
           title="Rerun"
           text={`${list.length === 1 ? `Trial ${list[0]} runs` : `The ${formatCount(list.length, 'trial')} run`} again with the same parameters. The new results replace the old ones.`}
-          run={() => postJson(`${sweepApiPath(model.sweep)}/rerun`, { indices: list }).then(() => model.select([]))}
+          run={() =>
+            postAndDispatchChanged(`${sweepApiPath(model.sweep)}/rerun`, { indices: list }).then(() => model.select([]))
+          }
         />
       )}
       <button onClick={() => model.select([])}>Clear</button>

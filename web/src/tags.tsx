@@ -1,7 +1,7 @@
 // The user's annotations of trials: a star, tags and a note. The star is a tag, too.
 
 import { useState } from 'preact/hooks'
-import { type TrialRow, postJson, sweepApiPath, decodeTrialNumber } from './api'
+import { type TrialRow, postAndDispatchChanged, sweepApiPath, decodeTrialNumber } from './api'
 import { ErrorMessage } from './components'
 
 const starTag = 'star'
@@ -32,7 +32,10 @@ export function StarButton({
     e.stopPropagation() // a click on a row selects the trial
     const now = on ? tags.filter((t) => t !== starTag) : [...tags, starTag].sort()
     const trial = decodeTrialNumber(sweep, index)
-    postJson(`${sweepApiPath(trial.sweep)}/tag`, { indices: [trial.index], [on ? 'remove' : 'add']: [starTag] }).then(
+    postAndDispatchChanged(`${sweepApiPath(trial.sweep)}/tag`, {
+      indices: [trial.index],
+      [on ? 'remove' : 'add']: [starTag],
+    }).then(
       () => onChange(index, now),
       (e: Error) => alert(e.message),
     )
@@ -64,7 +67,7 @@ export function TagsAndNoteForm({
     e.preventDefault()
     const tags = shown.tags.split(/[\s,]+/).filter(Boolean)
     try {
-      await postJson(`${sweepApiPath(sweep)}/tag`, {
+      await postAndDispatchChanged(`${sweepApiPath(sweep)}/tag`, {
         indices: [trial.index],
         add: tags,
         remove: old.filter((t) => !tags.includes(t)),

@@ -10,9 +10,11 @@ let backoffUntil = 0 // the end of the back-off that the coordinator asked for
 let manyTrialsEnding = false // whether trials end so fast that requests for new points also have to back off
 const maxBackoff = 15_000 // milliseconds that a request backs off at most
 
+type TooManyToList = null
+
 // delayBackgroundRequests delays all requests for which no user is waiting. Requests for new points are delayed only
 // while many trials end.
-export const delayBackgroundRequests = (milliseconds: number, endedTrials: unknown[] | null): void => {
+export const delayBackgroundRequests = (milliseconds: number, endedTrials: unknown[] | TooManyToList): void => {
   backoffUntil = Date.now() + milliseconds
   manyTrialsEnding = !endedTrials || endedTrials.length > 2
 }
@@ -78,16 +80,16 @@ export class Throttle {
 // useThrottledRequest repeats a request when one of the inputs has changed.
 export function useThrottledRequest(
   request: () => Promise<unknown>,
-  inputs: unknown[],
-  minPause?: number,
+  dependencies: unknown[],
+  minPauseMs?: number,
   purpose?: RequestPurpose,
 ): void {
   const latest = useRef(request)
   latest.current = request
   const throttle = useRef<Throttle | null>(null)
   useLayoutEffect(() => {
-    const p = (throttle.current = new Throttle(() => latest.current(), minPause, purpose))
+    const p = (throttle.current = new Throttle(() => latest.current(), minPauseMs, purpose))
     return () => p.stop()
   }, [])
-  useLayoutEffect(() => throttle.current?.schedule(), inputs)
+  useLayoutEffect(() => throttle.current?.schedule(), dependencies)
 }

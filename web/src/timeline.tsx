@@ -1,7 +1,7 @@
 // When trials ran, and on which machine. Of thousands of trials it shows how many ran concurrently.
 
 import { useMemo, useRef } from 'preact/hooks'
-import { trialName } from './api'
+import { trialLabel } from './api'
 import { colors } from './colors'
 import { Figure, type PlotArea, drawAxes, drawTooltip } from './figure'
 import { formatDuration, formatCount, timeUnitFor } from './format'
@@ -21,9 +21,9 @@ interface Bar {
   lane: number
 }
 
-// layOutBars places trials that ran at the same time in different lanes. The lanes of a worker are beside each other.
-// It returns null if there are too many trials or lanes to tell them apart.
-function layOutBars(
+// layOutBarsUnlessTooMany places trials that ran at the same time in different lanes. The lanes of a worker are beside
+// each other. It returns null if there are too many trials or lanes to tell them apart.
+function layOutBarsUnlessTooMany(
   model: SweepModel,
 ): { bars: Bar[]; workers: { name: string; lanes: number }[]; end: number } | null {
   if (model.shownCount > maxBars) return null
@@ -59,7 +59,7 @@ export function Timeline({ model }: { model: SweepModel }) {
   const pointer = useRef(0)
   const paint = useMemo(
     () => (pen: Pen, width: number, height: number) => {
-      const found = layOutBars(model)
+      const found = layOutBarsUnlessTooMany(model)
       const many = !found
       const { running, bars, workers, end } = found
         ? { ...found, running: new Float64Array(0) }
@@ -140,7 +140,7 @@ export function Timeline({ model }: { model: SweepModel }) {
         pen.lineWidth = 2
         pen.strokeRect(left, top, Math.max(2, (d.frame.w * (b.to - b.from)) / d.end), h)
         drawTooltip(pen, width, Math.max(left, pointer.current), top, [
-          trialName(model.sweep, model.trialNumber(b.row)),
+          trialLabel(model.sweep, model.trialNumber(b.row)),
           formatDuration(b.to - b.from),
           model.formatCell(model.column('worker'), b.row),
         ])

@@ -5,12 +5,12 @@ import {
   type ProgressUpdate,
   type TrialRow,
   type TrialDetails,
-  getJson,
+  getJsonWhenOnline,
   isMeasured,
   hasEnded,
-  mayChange,
-  parseJsonNumber,
-  postJson,
+  userMayEdit,
+  parseNumberOrNaN,
+  postAndDispatchChanged,
   queryString,
   sweepApiPath,
 } from './api'
@@ -20,9 +20,9 @@ import {
   flattenParameters,
   formatNumber,
   secondsSince,
-  formatValue,
+  formatParameterValue,
   formatTimestamp,
-  formatInteger,
+  formatWithCommas,
 } from './format'
 import { labelOf, displayFactorOf, stepName, setLabels } from './labels'
 import { useEventStream } from './events'
@@ -51,7 +51,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const [output, setOutput] = useState<OutputChunk[]>([])
   const [reloadKey, setReloadKey] = useState(0)
   const load = () =>
-    getJson<TrialDetails>(`${sweepApiPath(sweep)}/trials/${index}`).then(
+    getJsonWhenOnline<TrialDetails>(`${sweepApiPath(sweep)}/trials/${index}`).then(
       (t) => {
         setLabels(t.labels, t.epochs)
         setTrial(t)
@@ -107,13 +107,13 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const stopped = state === 'finished' && trial.class === 'stopped'
   const measured = trial.metrics.filter(isMeasured)
   const settings = trial.metrics.filter((m) => m.kind === 'setting')
-  const editable = connection.editable && mayChange()
+  const editable = connection.editable && userMayEdit()
   return (
     <Page
       breadcrumbs={path}
       connection={connection}
       actions={
-        connection.state === 'live' && mayChange() && state && !ended ? (
+        connection.state === 'live' && userMayEdit() && state && !ended ? (
           <ConfirmButton
             owner={owner}
             title="Stop"
@@ -123,7 +123,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
                 ? `Trial ${index} stops now, and keeps the metrics that it has reported. The sweep keeps running.`
                 : `Trial ${index} has not started yet, and will not start. The sweep keeps running.`
             }
-            run={() => postJson(`${sweepApiPath(sweep)}/stop`, { indices: [index] }).then(load)}
+            run={() => postAndDispatchChanged(`${sweepApiPath(sweep)}/stop`, { indices: [index] }).then(load)}
           />
         ) : (
           ended &&
@@ -132,7 +132,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
               sweep={sweep}
               title="Rerun"
               text={`Trial ${index} runs again with the same parameters. The new results replace the old ones.`}
-              run={() => postJson(`${sweepApiPath(sweep)}/rerun`, { indices: [index] }).then(load)}
+              run={() => postAndDispatchChanged(`${sweepApiPath(sweep)}/rerun`, { indices: [index] }).then(load)}
             />
           )
         )
@@ -172,11 +172,12 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
             <h2>Parameters</h2>
             <NameValueList
               untruncated
-              list={flattenParameters(t.params).map(([k, v]) => [labelOf(k), formatValue(v)])}
+              list={flattenParameters(t.params).map(([k, v]) => [labelOf(k), formatParameterValue(v)])}
             />
             {settings.length > 0 && (
               <p class="quiet">
-                Printed settings: {settings.map((m) => `${m.name} ${formatNumber(parseJsonNumber(m.last))}`).join(', ')}
+                Printed settings:{' '}
+                {settings.map((m) => `${m.name} ${formatNumber(parseNumberOrNaN(m.last))}`).join(', ')}
               </p>
             )}
           </section>
@@ -270,7 +271,9 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
         {trial.checkpoints.length > 0 && (
           <p class="quiet">
             Checkpoints:{' '}
-            {trial.checkpoints.map((k) => `${stepName()} ${formatInteger(k.step)} (${formatBytes(k.size)})`).join(', ')}
+            {trial.checkpoints
+              .map((k) => `${stepName()} ${formatWithCommas(k.step)} (${formatBytes(k.size)})`)
+              .join(', ')}
           </p>
         )}
       </section>
@@ -318,7 +321,7 @@ function TrialResultsTable({
                 {labelOf(m)}
               </th>
               {columns.map((c) => (
-                <td key={c.name}>{m in c.of ? formatNumber(parseJsonNumber(c.of[m]) * displayFactorOf(m)) : ''}</td>
+                <td key={c.name}>{m in c.of ? formatNumber(parseNumberOrNaN(c.of[m]) * displayFactorOf(m)) : ''}</td>
               ))}
             </tr>
           ))}
@@ -346,7 +349,7 @@ function TrialOutput({
   chunks: OutputChunk[]
   attempts: number
   attempt: number
-  onAttemptChange(n: number): void
+  onAttemptChange(attempt: number): void
   href: string
 }) {
   const box = useRef<HTMLPreElement>(null)
@@ -391,10 +394,10 @@ function TrialOutput({
           {chunks.map((p, i) =>
             p.stream === 'stderr' ? (
               <span key={i} class="stderr">
-                {stripTerminalCodes(p.text)}
+                {stripAnsiAndOverwrittenText(p.text)}
               </span>
             ) : (
-              <span key={i}>{stripTerminalCodes(p.text)}</span>
+              <span key={i}>{stripAnsiAndOverwrittenText(p.text)}</span>
             ),
           )}
         </pre>
@@ -407,8 +410,8 @@ function TrialOutput({
 const escapeCharacter = '\x1b'
 const ansiSequence = new RegExp(`${escapeCharacter}\\[[0-9;?]*[ -/]*[@-~]`, 'g')
 
-// stripTerminalCodes removes the color codes of a terminal, and all states of a progress bar but the last.
-function stripTerminalCodes(text: string): string {
+// stripAnsiAndOverwrittenText removes the color codes of a terminal, and all states of a progress bar but the last.
+function stripAnsiAndOverwrittenText(text: string): string {
   return text
     .replace(ansiSequence, '')
     .replace(/\r\n/g, '\n')

@@ -7,7 +7,7 @@ import { currentPath, withUrlPrefix } from './urlprefix'
 let pendingQuery: string | null = null // the query part that the address will get next
 let timer = 0
 
-const currentQuery = () => pendingQuery ?? location.search
+const currentQuery = (): string => pendingQuery ?? location.search
 
 // flushQueryToUrl changes the address. This takes a browser a few milliseconds, so the drawings go first.
 function flushQueryToUrl(): void {
@@ -39,7 +39,7 @@ export const urlParams = {
 }
 
 // useUrlParam is like useState for a setting that is kept in the address, unless it has its default value.
-export function useUrlParam(key: string, defaultValue: string): [string, (v: string) => void] {
+export function useUrlParam(key: string, defaultValue: string): [value: string, setValue: (value: string) => void] {
   const [value, setValue] = useState(urlParams.get(key) ?? defaultValue)
   useEffect(() => {
     const onUrlChange = () => setValue(urlParams.get(key) ?? defaultValue)

@@ -3,7 +3,7 @@
 import { type Warning } from './api'
 import { TextWithCode } from './textwithcode'
 
-const hintLines = (w: Warning): string[] => w.hint?.split('\n') ?? []
+const hintLines = (warning: Warning): string[] => warning.hint?.split('\n') ?? []
 
 // StatusWarnings shows the warnings and notes that do not affect the results.
 export function StatusWarnings({ warnings }: { warnings: Warning[] }) {

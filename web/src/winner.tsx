@@ -2,21 +2,23 @@
 // who wins.
 
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { type StoredModel, type Winner, getJson, queryString, sweepApiPath } from './api'
+import { type StoredModel, type Winner, getJsonWhenOnline, queryString, sweepApiPath } from './api'
 import { formatBytes, formatNumber } from './format'
 import { labelOf, displayFactorOf, stepName } from './labels'
 import { TextWithCode } from './textwithcode'
 import { withUrlPrefix } from './urlprefix'
 
+type NotLoaded = undefined
+
 // useFetchedJson loads a path, and again when reloadKey changes. It keeps the last response for the path until the next
 // one arrives.
-export function useFetchedJson<T>(path: string, reloadKey: unknown): T | undefined {
+export function useFetchedJson<T>(path: string, reloadKey: unknown): T | NotLoaded {
   const [loaded, setLoaded] = useState<{ path: string; value: T }>()
   useLayoutEffect(() => {
     let unmounted = false
     // Errors are ignored, because the page reports a lost connection.
     if (path)
-      getJson<T>(path).then(
+      getJsonWhenOnline<T>(path).then(
         (value) => {
           if (!unmounted) setLoaded({ path, value })
         },

@@ -2,16 +2,16 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { evaluateFilter, normalizeFilter } from '../src/expression'
-import { sampleAtPixels, hasDiverged, smoothCurve } from '../src/curvedata'
+import { evaluateFilterIfSupported, fixEqualsAndQuoteValues } from '../src/expression'
+import { sampleAtPixels, hasDiverged, exponentialMovingAverage } from '../src/curvedata'
 import {
   uniformFormatter,
   elideCommonAffixes,
   formatDuration,
   formatNumber,
   shortestUniqueNames,
-  formatInteger,
-  formatInterval,
+  formatWithCommas,
+  formatMeanWithMargin,
 } from '../src/format'
 import { bestSoFarHistory } from '../src/history'
 import { TrialKind, SweepModel, seedCountLookup } from '../src/model'
@@ -21,11 +21,11 @@ import { sortedIndices } from '../src/order'
 import {
   valueRangeBetween,
   discreteScale,
-  discreteValues,
+  distinctValuesIfDiscrete,
   zoomToGoodRanges,
   linearScale,
   logScale,
-  axisPositionsOf,
+  jitteredAxisPositionsOf,
   chooseScale,
 } from '../src/scale'
 import { leaderboardEntries } from '../src/leaderboardentries'
@@ -33,7 +33,7 @@ import filters from './filters.json'
 
 test('a single = in a filter means ==, except within a text', () => {
   assert.equal(
-    normalizeFilter('a = 1 && b != 2 && c <= 3 && d == "x = y" && e = \'=\' && f="='),
+    fixEqualsAndQuoteValues('a = 1 && b != 2 && c <= 3 && d == "x = y" && e = \'=\' && f="='),
     'a == 1 && b != 2 && c <= 3 && d == "x = y" && e == \'=\' && f=="=',
   )
 })
@@ -78,7 +78,7 @@ test('a curve of one point is visible in a density', () => {
 })
 
 // The coordinator's tests read the same table: results/dashboardfilter_test.go.
-test('evaluateFilter agrees with the coordinator, and returns null for unsupported filters', () => {
+test('evaluateFilterIfSupported agrees with the coordinator, and returns null for unsupported filters', () => {
   const texts = [...new Set(filters.rows.flatMap((r) => r.name ?? []))]
   const numbers = (name) => ({ values: Float64Array.from(filters.rows, (r) => r[name] ?? NaN) })
   const columns = new Map([
@@ -91,7 +91,7 @@ test('evaluateFilter agrees with the coordinator, and returns null for unsupport
     ['metrics["val/loss"]', numbers('loss')],
     ['best["val/loss"]', numbers('loss')],
   ])
-  const found = (where) => evaluateFilter(where, columns, filters.rows.length)?.join('') ?? null
+  const found = (where) => evaluateFilterIfSupported(where, columns, filters.rows.length)?.join('') ?? null
   for (const [where, want] of Object.entries(filters.known)) assert.equal(found(where), want, where)
   for (const where of [...Object.keys(filters.other), ...filters.wrong]) assert.equal(found(where), null, where)
 })
@@ -109,7 +109,7 @@ test('a scale fits its column', () => {
   const rates = Array.from({ length: 100 }, (_, i) => 10 ** (-5 + i / 25))
   assert.ok(chooseScale(column('parameter', rates), 100).log)
   assert.deepEqual(chooseScale(column('parameter', [16, 2, NaN, 2, 8], { choices: true }), 5).values, [2, 8, 16])
-  assert.equal(discreteValues(column('parameter', rates), 100), null)
+  assert.equal(distinctValuesIfDiscrete(column('parameter', rates), 100), null)
   // The first trials of a random search have few values, but these are no steps of the axis.
   const first = chooseScale(column('parameter', [0.05, 0.002, 0.9], { log: true }), 3)
   assert.deepEqual([first.log, first.texts], [true, undefined])
@@ -126,7 +126,7 @@ test('numbers and durations are formatted for display', () => {
     ['0.99996', '99.9999', '1', '1', '20240115', '1099511627776'],
   )
   assert.deepEqual([0.44, 200, 7500, 1e6].map(formatDuration), ['0.4 s', '3 min 20 s', '2 h 5 min', '11 days'])
-  assert.equal(formatInteger(1234567), '1,234,567')
+  assert.equal(formatWithCommas(1234567), '1,234,567')
 })
 
 test('a column has one format for its numbers, and none is cut', () => {
@@ -147,7 +147,12 @@ test('a column has one format for its numbers, and none is cut', () => {
   }
   assert.deepEqual(column(0.99996, 0.5, 0.25), ['0.99996', '0.5000', '0.2500'])
   assert.deepEqual(
-    [formatInterval(0.90236, 0.00419), formatInterval(0.9, 0), formatInterval(12.3, 4.56), formatInterval(0.5, NaN)],
+    [
+      formatMeanWithMargin(0.90236, 0.00419),
+      formatMeanWithMargin(0.9, 0),
+      formatMeanWithMargin(12.3, 4.56),
+      formatMeanWithMargin(0.5, NaN),
+    ],
     ['0.9024 ± 0.0042', '0.9000 ± < 1e-4', '12.3 ± 4.6', '0.5'],
   )
 })
@@ -196,7 +201,7 @@ test('a trial that diverged does not lead, and its curve ends, smoothed or not',
     ['(opt == "adam" || opt == nil)', 'opt == nil', 'opt == "adam"'],
   )
   const curve = { index: 0, all: 4, x: Float64Array.of(1, 2, 3, 4), y: Float64Array.of(3, 2, NaN, NaN) }
-  assert.deepEqual([...smoothCurve(curve, 0.5).y].map(Number.isFinite), [true, true, false, false])
+  assert.deepEqual([...exponentialMovingAverage(curve, 0.5).y].map(Number.isFinite), [true, true, false, false])
   assert.ok(hasDiverged(curve))
 })
 
@@ -312,7 +317,7 @@ test('a filter may compare a column with one of its values without quotes', () =
     ['lr', {}],
   ])
   assert.equal(
-    normalizeFilter('opt = adamw && opt != lr && opt == true && opt == sgd && note == "opt == adamw"', columns),
+    fixEqualsAndQuoteValues('opt = adamw && opt != lr && opt == true && opt == sgd && note == "opt == adamw"', columns),
     'opt == "adamw" && opt != lr && opt == true && opt == sgd && note == "opt == adamw"',
   )
 })
@@ -344,7 +349,7 @@ test('the best result so far follows the order in which trials ended, and failed
 test('axes and colors resolve the good trials, and say where they are cut', () => {
   const m = modelOf('acc', true, [['acc', 'best', [0.99, 0.98, 0.975, 0.97, 0.965, 0.96, 0.95, 0.8, 0.5, 0.1]]])
   m.best.worst = 'low'
-  const { scale, at } = axisPositionsOf(m, m.best)
+  const { scale, at } = jitteredAxisPositionsOf(m, m.best)
   assert.deepEqual([scale.ticks(5)[0], at[7], at[9]], [{ at: 0, text: '≤0.9' }, 0, 0])
   assert.ok(at[0] - at[4] > 0.2 && m.shade[0] - m.shade[4] > 0.2 && m.colorRampOf().beyond)
   const even = modelOf('acc', true, [['acc', 'best', [0.9, 0.8, 0.7, 0.6, 0.5, 0.4, 0.3, 0.2, 0.1]]])
