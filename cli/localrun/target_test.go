@@ -158,7 +158,7 @@ func TestAnEditedFileIsComparedWithItsLatestSweep(t *testing.T) {
 	if _, err := cl.Cancel(t.Context(), "s-2"); err != nil {
 		t.Fatal(err)
 	}
-	if _, why, err := findTarget(t.Context(), cl, Request{Name: "s"}, f); !strings.Contains(why.text, "the file of s-2") {
+	if _, why, err := findTarget(t.Context(), cl, Request{Name: "s"}, f); !strings.Contains(why.text, "the sweep file of s-2") {
 		t.Errorf("the reason is %q (%v), want a comparison with s-2", why.text, err)
 	}
 }

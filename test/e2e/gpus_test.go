@@ -194,7 +194,7 @@ func TestTrialsWaitWhileOthersUseAllGPUs(t *testing.T) {
 	run := harness.Start(t, "run", harness.WriteTempFile(t, "busy.yaml", showGPUs), "--home", home)
 	testutil.WaitUntil(t, "the run says what its trials wait for", func() bool {
 		said := run.Stderr()
-		return strings.Contains(said, "GPU 1 of worker") && strings.Contains(said, "add resources: {gpus: 0} to the file, and run `swath edit busy FILE")
+		return strings.Contains(said, "GPU 1 of worker") && strings.Contains(said, "add resources: {gpus: 0} to the sweep file, and run `swath edit busy FILE")
 	})
 	harness.RunInProcess(t, "edit", "busy", harness.WriteTempFile(t, "busy.yaml", showGPUs+"resources: {gpus: 0}\n"), "--yes", "--home", home).Want(t, 0)
 	run.Wait().Want(t, 0)
