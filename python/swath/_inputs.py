@@ -137,7 +137,7 @@ def _load_recorded_reads_and_writes(function_dir: Path) -> tuple[dict[str, list[
     return {path: entries for path, entries in read.items() if path not in written}, written
 
 
-def describe_changed_input(function_dir: Path, modules: Collection[str]) -> str | None:
+def describe_changed_package_or_file(function_dir: Path, modules: Collection[str]) -> str | None:
     """Describe what has changed since trials of the saved function ran. `modules` are those that it names."""
     for name, version, saved in changed_package_versions(function_dir, modules):
         return f"{name} has changed from {saved} to {version}"

@@ -16,7 +16,7 @@ from ._program import Error
 from ._warnings import warn
 
 
-def is_interactive() -> bool:
+def is_repl_or_notebook() -> bool:
     """Report whether a user types the commands, in a notebook or in a console."""
     return hasattr(sys, "ps1") or _ipython_shell() is not None
 

@@ -68,7 +68,7 @@ def optimize(
     if study._thread_local.in_optimize_loop:
         raise RuntimeError("a callback cannot optimize the study that is being optimized")
     plan = _SweepPlan(study, func, trials, options, keys)
-    with _lock_journal_file(plan.home / "studies", plan.journal_key()) as journal:
+    with _claim_free_journal_file(plan.home / "studies", plan.journal_key()) as journal:
         entry, call = _recover_call_or_requeue_trials(plan, journal)
         if not call:
             if optuna.storages._heartbeat.is_heartbeat_enabled(study._storage):
@@ -413,7 +413,7 @@ def _requeue_running_trials(study: optuna.Study, sweep_id: str) -> None:
 
 
 @contextlib.contextmanager
-def _lock_journal_file(directory: Path, identity: list[Any]) -> Iterator[Path]:
+def _claim_free_journal_file(directory: Path, identity: list[Any]) -> Iterator[Path]:
     """Return the file that exists while a call is unfinished. Identical calls that run concurrently each get one."""
     directory.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     directory.mkdir(exist_ok=True)
