@@ -479,24 +479,27 @@ func TestFilesAddedToDataStayWithTheirSweep(t *testing.T) {
 }
 
 // A worker that shares the user's directory reads the data in place, even with code: snapshot.
-func TestEditedDataOfASnapshotGetsAWarning(t *testing.T) {
+func TestDataEditedInPlaceGetsAWarning(t *testing.T) {
 	t.Parallel()
-	for file, wantWarning := range map[string]bool{"label": true, "cache": false} {
-		p := harness.NewProject(t, "code: snapshot\ndata: ./images\n")
+	for _, c := range []struct {
+		keys, file  string
+		wantWarning bool
+	}{{"", "label", true}, {"", "cache", false}, {"code: snapshot\n", "label", true}, {"code: snapshot\n", "cache", false}} {
+		p := harness.NewProject(t, c.keys+"data: ./images\n")
 		p.Write("exp/images/label", "0.5")
-		p.Write("exp/trial.sh", "touch '"+p.Meet+"/began'; while [ ! -e '"+p.Meet+"/go' ]; do sleep 0.02; done; echo loss=$(cat images/label)")
+		p.Write("exp/trial.sh", "while [ $SWATH_INDEX = 3 ] && [ ! -e '"+p.Meet+"/go' ]; do touch '"+p.Meet+"/began'; sleep 0.02; done; echo loss=$(cat images/label)")
 		_, addr := harness.StartCoordinator(t, t.TempDir())
 		harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", addr, "--slots", "1")
 		harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", "s").Want(t, 0)
-		testutil.WaitUntil(t, "the first trial", func() bool { _, err := os.Stat(p.Meet + "/began"); return err == nil })
-		p.Write("exp/images/"+file, "0.75")
+		testutil.WaitUntil(t, "the last trial", func() bool { _, err := os.Stat(p.Meet + "/began"); return err == nil })
+		p.Write("exp/images/"+c.file, "0.75")
 		if err := os.WriteFile(p.Meet+"/go", nil, 0o644); err != nil {
 			t.Fatal(err)
 		}
 		harness.RunInProcess(t, "watch", "s", "--coordinator", addr).Want(t, 0)
 		best := harness.RunInProcess(t, "best", "s", "--coordinator", addr).Want(t, 0)
-		if got := strings.Contains(best.Err, "mix versions of the data"); got != wantWarning {
-			t.Errorf("after writing %s, the warning is %v, want %v\n%s", file, got, wantWarning, best.Transcript())
+		if got := strings.Contains(best.Err, "mix versions of the data"); got != c.wantWarning {
+			t.Errorf("%+v: the warning is %v\n%s", c, got, best.Transcript())
 		}
 	}
 }

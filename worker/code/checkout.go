@@ -60,7 +60,7 @@ func NewCheckout(dir string, task *sweeps.Task, record func() sweeps.SourceText)
 		copied := slices.IndexFunc(task.Data, func(d sweeps.Data) bool { return d.Path == f.Path && d.Digest != "" })
 		isCopiedData := f.Role == sweeps.FileOfData && copied >= 0
 		switch {
-		case isCopiedData && !c.linksToOriginal(task, task.Data[copied]): // trials always get that copy
+		case isCopiedData && !c.readsInPlace(task, task.Data[copied]): // trials always get that copy
 			c.updateFile(w, "", task.Data[copied].Stamp)
 		case f.Role == sweeps.FileOfData, record != nil && (f.Role == sweeps.FileOfVersion || f.Role == sweeps.FileOfProject):
 			c.files = append(c.files, w)
@@ -69,11 +69,11 @@ func NewCheckout(dir string, task *sweeps.Task, record func() sweeps.SourceText)
 	return c
 }
 
-// linksToOriginal reports whether pinned code reads the user's own data, as submitted. An edit of it then reaches the running trials.
-func (c *Checkout) linksToOriginal(task *sweeps.Task, d sweeps.Data) bool {
+// readsInPlace reports whether trials read the user's own data, as submitted. An edit of it then reaches those that are running.
+func (c *Checkout) readsInPlace(task *sweeps.Task, d sweeps.Data) bool {
 	used, _ := os.Stat(c.abs(d.Path)) // SameFile is false for a missing file
 	original, _ := os.Stat(filepath.Join(task.WorkDir, d.Path))
-	if !task.CodeSnapshot || !os.SameFile(used, original) {
+	if !os.SameFile(used, original) {
 		return false
 	}
 	listing, err := chunk.Scan(c.abs(d.Path))
