@@ -1,14 +1,21 @@
 package worker
 
 import (
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"swath/internal/chunk"
 	"swath/sweeps"
+	"swath/worker/bundle"
 	"swath/worker/code"
 )
 
 // checkoutKey identifies a directory and the record that it is compared with. An edit of the sweep may bring another one.
 type checkoutKey struct {
-	sources *sweeps.SourceText
-	dir     string
+	sources     *sweeps.SourceText
+	dir         string
+	dataInPlace string // after an edit, the same directory may lead to a copy instead
 }
 
 // checkout returns the comparison of a directory with the sweep's recorded files; nil if it has none.
@@ -17,10 +24,15 @@ func (at *attempt) checkout(dir string) *code.Checkout {
 	if task.Sources == nil {
 		return nil
 	}
-	return a.provenances.checkouts.GetOrCompute(checkoutKey{task.Sources, dir}, func() *code.Checkout {
+	dataInPlace := a.cache.dataReadInPlace(task, dir)
+	return a.provenances.checkouts.GetOrCompute(checkoutKey{task.Sources, dir, fmt.Sprint(dataInPlace)}, func() *code.Checkout {
+		listings := map[string]*chunk.Directory{}
+		for _, d := range dataInPlace {
+			listings[d.Path] = a.cache.listSubmittedFiles(d, filepath.Join(dir, d.Path))
+		}
 		isProject := task.Trainer == "" && task.SavedFunctionDir() == "" && !a.cache.contains(dir) && (dir == task.WorkDir || hasProgram(dir, task))
 		if !isProject {
-			return code.NewCheckout(dir, task, nil)
+			return code.NewCheckout(dir, task, listings, nil)
 		}
 		var named []any // the files that parameters name keep their text
 		for _, f := range task.Sources.Files {
@@ -28,10 +40,36 @@ func (at *attempt) checkout(dir string) *code.Checkout {
 				named = append(named, f.Path)
 			}
 		}
-		return code.NewCheckout(dir, task, func() sweeps.SourceText {
+		return code.NewCheckout(dir, task, listings, func() sweeps.SourceText {
 			return openProgram(dir, task).Record(code.RecordOptions{Task: task, Values: named})
 		})
 	})
+}
+
+// dataReadInPlace returns the uploaded data whose path in dir leads to the user's own files, not to a copy.
+func (dc *dirCache) dataReadInPlace(task *sweeps.Task, dir string) (inPlace []sweeps.Data) {
+	for _, d := range task.Data {
+		target, err := filepath.EvalSymlinks(filepath.Join(dir, d.Path))
+		cache, cacheErr := filepath.EvalSymlinks(dc.dir)
+		isCopy := cacheErr == nil && strings.HasPrefix(target, cache+string(filepath.Separator))
+		if bundle.IsDigest(d.Digest) && err == nil && !isCopy {
+			inPlace = append(inPlace, d)
+		}
+	}
+	return inPlace
+}
+
+// listSubmittedFiles lists the data at path without the files that it has gained since the submission; nil if that is not possible.
+func (dc *dirCache) listSubmittedFiles(d sweeps.Data, path string) *chunk.Directory {
+	if manifest, err := readManifest(filepath.Join(dc.dir, dataPrefix+d.Digest[:16], "manifest")); err == nil {
+		listing, _ := findDataAt(manifest, d, path)
+		return listing
+	}
+	// The manifest is fetched only if the fingerprint differs.
+	if listing, err := chunk.Scan(path); err == nil && listing.Fingerprint() == d.Stamp {
+		return listing
+	}
+	return nil
 }
 
 // codeMismatch says why a directory that is not the submitter's must not run in place of the submitted code; empty if it may.

@@ -478,21 +478,40 @@ func TestFilesAddedToDataStayWithTheirSweep(t *testing.T) {
 	}
 }
 
-// A worker that shares the user's directory reads the data in place, even with code: snapshot.
+// A worker that has the user's directory, or identical data, reads it in place, even with code: snapshot.
 func TestDataEditedInPlaceGetsAWarning(t *testing.T) {
 	t.Parallel()
+	const snapshot = "code: snapshot\n"
 	for _, c := range []struct {
-		keys, file  string
-		wantWarning bool
-	}{{"", "label", true}, {"", "cache", false}, {"code: snapshot\n", "label", true}, {"code: snapshot\n", "cache", false}} {
+		keys, edited                       string
+		hasCache, isElsewhere, wantWarning bool
+	}{
+		{edited: "label", wantWarning: true},
+		{edited: "cache"},
+		{edited: "label", hasCache: true, wantWarning: true},
+		{edited: "cache", hasCache: true},
+		{keys: snapshot, edited: "label", wantWarning: true},
+		{keys: snapshot, edited: "cache"},
+		{keys: snapshot, edited: "label", isElsewhere: true, wantWarning: true},
+		{keys: snapshot, edited: "cache", isElsewhere: true},
+	} {
 		p := harness.NewProject(t, c.keys+"data: ./images\n")
 		p.Write("exp/images/label", "0.5")
 		p.Write("exp/trial.sh", "while [ $SWATH_INDEX = 3 ] && [ ! -e '"+p.Meet+"/go' ]; do touch '"+p.Meet+"/began'; sleep 0.02; done; echo loss=$(cat images/label)")
 		_, addr := harness.StartCoordinator(t, t.TempDir())
-		harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", addr, "--slots", "1")
 		harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", "s").Want(t, 0)
+		images := "exp/images/"
+		if c.hasCache {
+			p.Write(images+"cache", "of another worker")
+		}
+		if c.isElsewhere {
+			p.Write(images+"label", "another version")
+			images = "data/images/"
+			p.Write(images+"label", "0.5")
+		}
+		harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", addr, "--slots", "1", "--data", filepath.Join(p.Dir, "data"))
 		testutil.WaitUntil(t, "the last trial", func() bool { _, err := os.Stat(p.Meet + "/began"); return err == nil })
-		p.Write("exp/images/"+c.file, "0.75")
+		p.Write(images+c.edited, "0.75")
 		if err := os.WriteFile(p.Meet+"/go", nil, 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -2,7 +2,6 @@ package code
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -50,7 +49,8 @@ type watchedFile struct {
 }
 
 // NewCheckout returns the checkout of a task in a directory. If record is nil, the directory is a snapshot, and only its data can change.
-func NewCheckout(dir string, task *sweeps.Task, record func() sweeps.SourceText) *Checkout {
+// dataInPlace lists, by path, the submitted files of data that trials read in place although the coordinator has a copy.
+func NewCheckout(dir string, task *sweeps.Task, dataInPlace map[string]*chunk.Directory, record func() sweeps.SourceText) *Checkout {
 	if resolved, err := filepath.EvalSymlinks(dir); err == nil { // paths may begin with ..
 		dir = resolved
 	}
@@ -60,24 +60,17 @@ func NewCheckout(dir string, task *sweeps.Task, record func() sweeps.SourceText)
 		copied := slices.IndexFunc(task.Data, func(d sweeps.Data) bool { return d.Path == f.Path && d.Digest != "" })
 		isCopiedData := f.Role == sweeps.FileOfData && copied >= 0
 		switch {
-		case isCopiedData && !c.readsInPlace(task, task.Data[copied]): // trials always get that copy
+		case isCopiedData:
 			c.updateFile(w, "", task.Data[copied].Stamp)
+			if listing := dataInPlace[f.Path]; listing != nil { // an edit reaches the trials that are running
+				w.listing, w.stamp = listing, listing.Fingerprint()
+				c.files = append(c.files, w)
+			}
 		case f.Role == sweeps.FileOfData, record != nil && (f.Role == sweeps.FileOfVersion || f.Role == sweeps.FileOfProject):
 			c.files = append(c.files, w)
 		}
 	}
 	return c
-}
-
-// readsInPlace reports whether trials read the user's own data, as submitted. An edit of it then reaches those that are running.
-func (c *Checkout) readsInPlace(task *sweeps.Task, d sweeps.Data) bool {
-	used, _ := os.Stat(c.abs(d.Path)) // SameFile is false for a missing file
-	original, _ := os.Stat(filepath.Join(task.WorkDir, d.Path))
-	if !os.SameFile(used, original) {
-		return false
-	}
-	listing, err := chunk.Scan(c.abs(d.Path))
-	return err == nil && listing.Fingerprint() == d.Stamp
 }
 
 func (c *Checkout) abs(name string) string { return filepath.Join(c.dir, filepath.FromSlash(name)) }
@@ -123,7 +116,7 @@ func (c *Checkout) scanCode() {
 // scanData looks for changed data. Added files do not change its digest, because they are probably the trials' caches.
 func (c *Checkout) scanData() {
 	for _, w := range c.files {
-		if w.submitted.Role != sweeps.FileOfData || w.isOutput {
+		if w.submitted.Role != sweeps.FileOfData {
 			continue
 		}
 		listing, err := chunk.Scan(c.abs(w.submitted.Path))

@@ -85,7 +85,7 @@ func TestOnlyTheSubmittersDirectoryMayDiffer(t *testing.T) {
 	task := &sweeps.Task{}
 	task.Sources = new(Open(own, []string{"train.py"}).Record(RecordOptions{Task: task, Snapshot: sent}))
 	mismatch := func(dir string) string {
-		return NewCheckout(dir, task, func() sweeps.SourceText { return sweeps.SourceText{} }).Mismatch()
+		return NewCheckout(dir, task, nil, func() sweeps.SourceText { return sweeps.SourceText{} }).Mismatch()
 	}
 	for edited, want := range map[string]string{"notes.md": "", "models/vit.py": "differs in models/vit.py", "prompt.txt": "differs in prompt.txt"} {
 		clone := t.TempDir()
