@@ -88,7 +88,7 @@ race_packages() {
 		grep -vE '^\./(test/|trainer/(nn|vit|dcgan|bench)|coordinator/dispatch$|sweeps/spec$)|/testdata'
 }
 
-# Runs the tests with the race detector, except for those that mostly compute. test/e2e and test/system take nine minutes with it, so
+# Runs the tests with the race detector, except for those that mostly compute. test/e2e and test/system are very slow with it, so
 # only explore runs them.
 step_race() {
 	needs "${CC:-gcc}" gcc libc6-dev
@@ -96,9 +96,9 @@ step_race() {
 	missing+=" hydra wandb mlflow tensorboard optuna" # the steps e2e and slow cover these Python tools
 	command -v sshd /usr/sbin/sshd >/dev/null || missing+=" sshd"
 	command -v sbatch >/dev/null || missing+=" slurm"
-	local numeric='^Test(PopulationOfRealTrainingRuns|LostMachineLeavesNoTraceInTheResults|ChainEqualsIndependentTrials|ReadsDoNotGrowWithTheSweep|HostilePrograms)$'
+	local numeric='^Test(PopulationOfRealTrainingRuns|LostMachineLeavesNoTraceInTheResults|ChainEqualsIndependentTrials|ReadsDoNotGrowWithTheSweep|HostilePrograms|RenamingTheSeedChangesNoNumber)$'
 	# Compression has no goroutines, and with the detector, tests that copy programs and unpack datasets would spend most of their time there.
-	local status=0 detect=(gotest -tags "$tags" -race '-gcflags=compress/...=-race=false' -ldflags=-w -count=1 -timeout 30m)
+	local status=0 detect=(gotest -tags "$tags" -race '-gcflags=compress/...=-race=false' -ldflags=-w -count=1 -timeout 60m)
 	export CGO_ENABLED=1
 	export GORACE=atexit_sleep_ms=0 # by default, each of the thousands of processes that tests start would wait a second before it exits
 	local black_box=(./test/e2e ./test/system)

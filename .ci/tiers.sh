@@ -11,7 +11,7 @@ plan_of() {
 	clusters) say system network lab kubernetes ray gridengine ;;
 	platforms) say build release macos wine gpu ;;
 	integrations) say e2e slow browser+statistics frameworks callbacks optuna ;;
-	explore) say network lab sim fuzz crash sequences faults upgrade race ;;
+	explore) say race network lab sim fuzz crash sequences faults upgrade ;;
 	*)
 		say "unknown group $1; the groups are: ${groups[*]}" >&2
 		return 2
