@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -72,7 +71,5 @@ func leadingSweepFile(name string) string {
 
 // wasStartedFromFile reports whether a sweep's file is the one at path.
 func wasStartedFromFile(sw *sweeps.Sweep, path string) bool {
-	want, errWant := os.Stat(path)
-	got, errGot := os.Stat(sweepfile.PathOf(sw))
-	return errWant == nil && errGot == nil && os.SameFile(got, want)
+	return fileio.SameFile(path, sweepfile.PathOf(sw))
 }

@@ -83,10 +83,13 @@ type PastAttempt struct {
 // maxPastAttempts bounds the past attempts in a trial's record: a trial that is preempted again and again has many.
 const maxPastAttempts = 50
 
+// WasReturned reports whether a worker gave back the latest attempt without starting it.
+func (t *Trial) WasReturned() bool { return t.Outcome.Class == ClassPreempted && t.Started.IsZero() }
+
 // BeginAttempt prepares the record for the next attempt. If the latest attempt has ended, it moves to Past. An attempt that was
 // returned before it started is not kept.
 func (t *Trial) BeginAttempt() {
-	if t.Attempt > 0 && !t.Ended.IsZero() && !(t.Started.IsZero() && t.Outcome.Class == ClassPreempted) {
+	if t.Attempt > 0 && !t.Ended.IsZero() && !t.WasReturned() {
 		past := t.Past[max(0, len(t.Past)+1-maxPastAttempts):]
 		t.Past = append(slices.Clip(past), PastAttempt{t.Attempt, t.WorkerName, t.Started, t.Ended, t.Outcome, t.Run})
 	}

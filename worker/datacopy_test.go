@@ -253,7 +253,7 @@ func TestCloneIsRepairedAndKeepsAddedFilesAfterEviction(t *testing.T) {
 	if err := d.manifest.Clone(t.Context(), filepath.Join(dir, "tree"), clone); err != nil {
 		t.Fatal(err)
 	}
-	if !sameFile(filepath.Join(dir, "tree", "a.png"), filepath.Join(clone, "a.png")) {
+	if !fileio.SameFile(filepath.Join(dir, "tree", "a.png"), filepath.Join(clone, "a.png")) {
 		t.Error("the clone does not share the copy's file")
 	}
 	if err := a.cache.removeUnlessUsed(dir); err != nil {

@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"swath/internal/environ"
+	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/internal/shell"
 	"swath/sweeps"
@@ -129,13 +130,13 @@ func (at *attempt) activateSubmittedEnv() (problem string, err error) {
 	active := code.ActivePythonEnv(env)
 	isChosen := active != "" && !code.IsCondaBase(env, active)
 	switch {
-	case active == c.Env || sameFile(active, dir):
+	case active == c.Env || fileio.SameFile(active, dir):
 		return "", nil
 	case dir == "":
 		return "which it does not have; hint: create the environment there, or install or activate one with setup in the sweep file", nil
 	case isChosen && c.Host != numberedHostname(0) && code.IsCondaBase(nil, dir):
 		return "which is only Conda's base; hint: submit the sweep in the project's environment, or activate one with setup in the sweep file", nil
-	case isChosen && os.Getenv(environ.FromLogin) == "" && !sameFile(active, loginPythonEnvDir()):
+	case isChosen && os.Getenv(environ.FromLogin) == "" && !fileio.SameFile(active, loginPythonEnvDir()):
 		return "because it was started in another one; hint: deactivate that environment before you start swath there", nil
 	}
 	at.program.env = code.ActivationEnv(env, dir)

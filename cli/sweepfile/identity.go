@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/hex"
-	"os"
 	"slices"
 	"strings"
 
@@ -15,9 +14,7 @@ import (
 
 // SameDirectory reports whether two paths refer to the same directory.
 func SameDirectory(a, b string) bool {
-	x, errX := os.Stat(a)
-	y, errY := os.Stat(b)
-	return a == b || (errX == nil && errY == nil && os.SameFile(x, y))
+	return a == b || fileio.SameFile(a, b)
 }
 
 // IsNumberedName reports whether name equals base, with or without a numeric suffix.

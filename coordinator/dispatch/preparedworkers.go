@@ -84,8 +84,3 @@ func (s *State) recallPreparingTrials() {
 		}
 	}
 }
-
-// wasReturned reports whether a worker gave back the trial's latest attempt without starting it.
-func wasReturned(t *sweeps.Trial) bool {
-	return t.Outcome.Class == sweeps.ClassPreempted && t.Started.IsZero()
-}

@@ -44,7 +44,7 @@ func (w *pendingTrials) push(t *sweeps.Trial) {
 		w.byIndex = map[int64]*pendingEntry{}
 	}
 	_, hasFloor := w.memoryFloors[t.Index]
-	neverStarted := lostBeforeStart(t) || wasReturned(t)
+	neverStarted := lostBeforeStart(t) || t.WasReturned()
 	p := &pendingEntry{Trial: t, restrictsWorkers: hasFloor || neverStarted || t.Silent || needsNewRestoreFeatures(t) || len(w.restoreFailures[t.Index]) > 0}
 	w.byIndex[t.Index] = p
 	heap.Push(w.queueOf(p), p)
@@ -135,7 +135,7 @@ func (q retryQueue) nextDueTime(ticked time.Time) (at time.Time) {
 // lostBeforeStart reports whether the trial's last attempt was lost with its worker before it
 // began.
 func lostBeforeStart(t *sweeps.Trial) bool {
-	return t.Losses > 0 && t.Started.IsZero() && !wasReturned(t)
+	return t.Losses > 0 && t.Started.IsZero() && !t.WasReturned()
 }
 
 // Len, Less, Swap, Push and Pop implement heap.Interface.
