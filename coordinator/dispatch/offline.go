@@ -147,6 +147,10 @@ func (s *State) reinstateAttempts(now time.Time, returning sweeps.WorkerID) {
 		sw := s.sweeps[t.Sweep]
 		portTaken := len(t.Machines) > 0 && s.usedPorts()[t.Machines[0].Port]
 		if !portTaken {
+			s.effects = slices.DeleteFunc(s.effects, func(e Effect) bool { // a late report may just have been fenced
+				forget, is := e.(Forget)
+				return is && forget.Ref == t.LatestAttempt()
+			})
 			s.undoLoss(sw, t)
 			s.restoreRunning(now, sw, t)
 			s.nothingToAssign = false
