@@ -18,9 +18,10 @@ import (
 
 // codeHistory has what the attempts of a sweep ran.
 type codeHistory struct {
-	states          []sweeps.CodeState // the newest first
-	continuedTrials map[int64]bool     // the trials that a plain rerun would start from another one's checkpoint
-	mismatch        sweeps.PastAttempt // one whose worker's checkout differs, if there is any
+	states            []sweeps.CodeState // the newest first
+	continuedTrials   map[int64]bool     // the trials that a plain rerun would start from another one's checkpoint
+	mismatch          sweeps.PastAttempt // one whose worker's checkout differs, if there is any
+	isDataOverwritten bool               // the submitted data no longer exists, so a rerun would fail
 }
 
 type datedCodeState struct {
@@ -181,7 +182,11 @@ func (c *Coordinator) mixedCodeWarnings(sw *sweeps.Sweep) (sweeps.Warnings, erro
 	}
 	found := sweeps.CompareCode(h.states)
 	if sw.Code.Digest != "" && len(found.Version.Trials) > 0 { // a rerun gets the code that was sent
-		found = sweeps.CompareCode(slices.Insert(h.states, 0, sweeps.CodeState{Use: sweeps.StateReference, Version: sw.Code.Version}))
+		found = sweeps.CompareCode(slices.Insert(slices.Clip(h.states), 0, sweeps.CodeState{Use: sweeps.StateReference, Version: sw.Code.Version}))
+	}
+	if uploaded := uploadedDataState(sw); len(found.Data.Trials) > 0 && len(uploaded.Sources.Files) > 0 { // and the data that was sent
+		found.Data = sweeps.CompareCode(slices.Insert(slices.Clip(h.states), 0, uploaded)).Data
+		h.isDataOverwritten = slices.ContainsFunc(sw.Data, func(d sweeps.Data) bool { return d.Source != "" && h.sawOverwrite(d) })
 	}
 	list := h.changeWarnings(sw.Name, found, "the results mix versions of the ")
 	if sw.State.Terminal() { // no further attempt will decide
@@ -197,6 +202,25 @@ func (c *Coordinator) mixedCodeWarnings(sw *sweeps.Sweep) (sweeps.Warnings, erro
 		})
 	}
 	return list, nil
+}
+
+// sawOverwrite reports whether an attempt began with the submitted version of the data, and ended with another.
+func (h codeHistory) sawOverwrite(d sweeps.Data) bool {
+	isOverwrite := func(c sweeps.FileChange) bool { return c.Digest == d.Stamp && c.DigestAfter != "" }
+	return slices.ContainsFunc(h.states, func(s sweeps.CodeState) bool {
+		return s.Files != nil && slices.ContainsFunc(s.Files.Changes, isOverwrite)
+	})
+}
+
+// uploadedDataState returns a reference that has only the data that was sent.
+func uploadedDataState(sw *sweeps.Sweep) sweeps.CodeState {
+	var sources sweeps.SourceText
+	for _, d := range sw.Data {
+		if d.Digest != "" {
+			sources.Files = append(sources.Files, sweeps.SourceFile{Path: d.Path, Digest: d.Stamp, Role: sweeps.FileOfData})
+		}
+	}
+	return sweeps.CodeState{Use: sweeps.StateReference, Files: &sweeps.RunFiles{}, Sources: &sources}
 }
 
 // changeWarnings returns a line for each kind of difference. If there is a lead, it precedes the subject of those that affect results.
@@ -227,6 +251,9 @@ func (h codeHistory) changeWarnings(sweep string, found sweeps.CodeComparison, l
 			rerun = append(rerun, "--fresh")
 		}
 		w.Fix = "repeat " + which + " with `" + shell.Quote(rerun...) + "`"
+		if kind == sweeps.WarnDataChanged && h.isDataOverwritten {
+			w.Fix = "start a new sweep, because there is no copy of the submitted data"
+		}
 		if subject == "" {
 			w.Fix = "if that affects training, " + w.Fix
 		} else if lead != "" {

@@ -194,6 +194,21 @@ func (f *Directory) HasAllFilesOf(earlier *Directory) bool {
 	return true
 }
 
+// WithoutAddedFiles returns the entries that an earlier scan also has.
+func (f *Directory) WithoutAddedFiles(earlier *Directory) *Directory {
+	existed := make(map[string]bool, len(earlier.Entries))
+	for _, e := range earlier.Entries {
+		existed[e.Path] = true
+	}
+	kept := &Directory{Root: f.Root, File: f.File}
+	for i, e := range f.Entries {
+		if existed[e.Path] {
+			kept.Entries, kept.infos = append(kept.Entries, e), append(kept.infos, f.infos[i])
+		}
+	}
+	return kept
+}
+
 // BuildManifest reads the directory and returns its manifest. cacheFile is a file that keeps the digests: the pieces whose files have not
 // changed since the last call are not read again. onProgress is called with the bytes that were read, or need not be.
 func (f *Directory) BuildManifest(ctx context.Context, cacheFile string, onProgress func(bytes int64)) (*Manifest, error) {

@@ -497,7 +497,7 @@ func TestDataEditedInPlaceGetsAWarning(t *testing.T) {
 	} {
 		p := harness.NewProject(t, c.keys+"data: ./images\n")
 		p.Write("exp/images/label", "0.5")
-		p.Write("exp/trial.sh", "while [ $SWATH_INDEX = 3 ] && [ ! -e '"+p.Meet+"/go' ]; do touch '"+p.Meet+"/began'; sleep 0.02; done; echo loss=$(cat images/label)")
+		p.Write("exp/trial.sh", "(cd '"+p.Meet+"'; echo >> starts; while [ $(wc -l < starts) = 4 ] && [ ! -e go ]; do touch began; sleep 0.02; done); echo loss=$(cat images/label)")
 		_, addr := harness.StartCoordinator(t, t.TempDir())
 		harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", "s").Want(t, 0)
 		images := "exp/images/"
@@ -511,6 +511,9 @@ func TestDataEditedInPlaceGetsAWarning(t *testing.T) {
 		}
 		harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", addr, "--slots", "1", "--data", filepath.Join(p.Dir, "data"))
 		testutil.WaitUntil(t, "the last trial", func() bool { _, err := os.Stat(p.Meet + "/began"); return err == nil })
+		testutil.WaitUntil(t, "the other results", func() bool {
+			return strings.Contains(harness.RunInProcess(t, "status", "s", "--coordinator", addr).Out, "3 finished")
+		})
 		p.Write(images+c.edited, "0.75")
 		if err := os.WriteFile(p.Meet+"/go", nil, 0o644); err != nil {
 			t.Fatal(err)
@@ -519,6 +522,10 @@ func TestDataEditedInPlaceGetsAWarning(t *testing.T) {
 		best := harness.RunInProcess(t, "best", "s", "--coordinator", addr).Want(t, 0)
 		if got := strings.Contains(best.Err, "mix versions of the data"); got != c.wantWarning {
 			t.Errorf("%+v: the warning is %v\n%s", c, got, best.Transcript())
+		}
+		hint := map[string]string{"": "start a new sweep", snapshot: "repeat the old trial with"}[c.keys]
+		if c.wantWarning && !strings.Contains(best.Err, hint) {
+			t.Errorf("%+v: want the hint %s\n%s", c, hint, best.Transcript())
 		}
 	}
 }

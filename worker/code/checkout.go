@@ -44,6 +44,7 @@ type watchedFile struct {
 	writers       int               // the completed attempts during which it did
 	hasChanged    bool              // it is in changedFiles
 	isOutput      bool              // every trial writes it, so it is no longer scanned
+	isUploaded    bool              // data of which only the submitted files count
 	listing       *chunk.Directory  // of data, when it got its digest
 	grownStamp    string            // of data that has only gained files since then; otherwise empty
 }
@@ -63,7 +64,7 @@ func NewCheckout(dir string, task *sweeps.Task, dataInPlace map[string]*chunk.Di
 		case isCopiedData:
 			c.updateFile(w, "", task.Data[copied].Stamp)
 			if listing := dataInPlace[f.Path]; listing != nil { // an edit reaches the trials that are running
-				w.listing, w.stamp = listing, listing.Fingerprint()
+				w.isUploaded, w.listing, w.stamp = true, listing, listing.Fingerprint()
 				c.files = append(c.files, w)
 			}
 		case f.Role == sweeps.FileOfData, record != nil && (f.Role == sweeps.FileOfVersion || f.Role == sweeps.FileOfProject):
@@ -129,6 +130,9 @@ func (c *Checkout) scanData() {
 			w.grownStamp = stamp
 			c.markChanged(w)
 		default:
+			if w.isUploaded { // otherwise, a rewritten cache would make the edit look like the trials' output
+				listing = listing.WithoutAddedFiles(w.listing)
+			}
 			w.listing, w.grownStamp = listing, ""
 			c.updateFile(w, stamp, stamp)
 		}
