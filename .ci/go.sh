@@ -93,7 +93,7 @@ race_packages() {
 step_race() {
 	needs "${CC:-gcc}" gcc libc6-dev
 	check_machine
-	missing+=" hydra wandb mlflow tensorboard optuna" # the steps e2e and slow cover these Python tools
+	missing+=" hydra wandb mlflow tensorboard optuna frameworks" # the steps e2e, slow and system cover these Python tools
 	command -v sshd /usr/sbin/sshd >/dev/null || missing+=" sshd"
 	command -v sbatch >/dev/null || missing+=" slurm"
 	local numeric='^Test(PopulationOfRealTrainingRuns|LostMachineLeavesNoTraceInTheResults|ChainEqualsIndependentTrials|ReadsDoNotGrowWithTheSweep|HostilePrograms|RenamingTheSeedChangesNoNumber)$'
