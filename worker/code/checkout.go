@@ -26,6 +26,7 @@ type Checkout struct {
 	changedFiles []*watchedFile // those that have ever differed or been written, in order of appearance
 	codeScans    throttle
 	dataScans    throttle
+	isDataStable bool // no data changed during the attempt that ended last
 
 	isOwnerKnown, isOwn bool   // isOwn caches isSubmittersDir
 	mismatch            string // among the files that are compared only once
@@ -291,13 +292,28 @@ func (v *Visit) changes() (list []sweeps.FileChange) {
 	return list
 }
 
+// hasDataChanged reports whether data was written, or has gained files, since Begin.
+func (v *Visit) hasDataChanged() bool {
+	for i, w := range v.checkout.changedFiles {
+		initial := v.fileAtStart(i)
+		hasChanged := w.writes > initial.writes || w.grownStamp != initial.grownStamp
+		if w.submitted.Role == sweeps.FileOfData && hasChanged {
+			return true
+		}
+	}
+	return false
+}
+
 // End looks at the directory again, and returns the changes with the writes since Begin. completed says that the script ran to its end.
 func (v *Visit) End(completed bool) []sweeps.FileChange {
 	c := v.checkout
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.scanCode()
-	c.dataScans.run(c.scanData)
+	if !c.dataScans.run(c.scanData) && !c.isDataStable {
+		c.scanData() // otherwise, what this trial wrote would later look like an edit
+	}
+	c.isDataStable = !v.hasDataChanged()
 	if completed {
 		c.completedAttempts++
 		for i, w := range c.changedFiles {

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"swath/internal/chunk"
 	"swath/sweeps"
@@ -34,7 +35,7 @@ func TestRewrittenCacheDoesNotHideAnEditOfUploadedData(t *testing.T) {
 		if isEdited {
 			write("label", 2)
 		}
-		checkout.dataScans = throttle{} // a slow scan would delay the next one
+		checkout.dataScans.next = time.Now().Add(time.Hour) // as after a slow scan, which must not hide what trials write
 		if changes := visit.End(true); len(changes) != 1 || (changes[0].DigestAfter != "") != isEdited {
 			t.Errorf("trial %d: got %+v, want one change, with a write: %v", trial, changes, isEdited)
 		}
