@@ -394,20 +394,33 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	t.Parallel()
 	d := &depot{}
 	c, r := d.setup(t, t.TempDir())
-	const waits = "step; save; step; save; while [ ! -e ${SWATH_REPORT%/*}/end ]; do sleep 0.01; done; "
-	m := shellTrial(0, saves+"i=0; while [ $i -lt 5 ]; do i=$((i + 1)); step; save; sleep 0.05; done; "+waits+"exit 1")
-	c.start(m)
-	testutil.WaitUntil(t, "the last checkpoint", func() bool { return strings.HasSuffix(d.steps(m.Ref), "7]") })
-	if got := cached(t, r.Agent); got != "" || d.steps(m.Ref) == "[7]" {
-		t.Errorf("cached are %q, and uploaded were %s", got, d.steps(m.Ref))
+	// The script waits after each save, because a worker skips a checkpoint that is replaced before it polls.
+	const savesTwice = saves + `await() { while [ ! -e "${SWATH_REPORT%/*}/$1" ]; do sleep 0.01; done; }
+step; save; await continue; step; save; await end
+`
+	signal := func(m wire.Start, name string) {
+		t.Helper()
+		if err := os.WriteFile(filepath.Join(attemptPath(r.Agent, m), name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	uploadTwice := func(m wire.Start, first, both string) {
+		t.Helper()
+		c.start(m)
+		testutil.WaitUntil(t, "the uploads "+first, func() bool { return d.steps(m.Ref) == first })
+		signal(m, "continue")
+		testutil.WaitUntil(t, "the uploads "+both, func() bool { return d.steps(m.Ref) == both })
 	}
 	end := func(m wire.Start) {
 		t.Helper()
-		if err := os.WriteFile(filepath.Join(attemptPath(r.Agent, m), "end"), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		signal(m, "end")
 		c.ended(m.Ref)
 		gone(t, attemptPath(r.Agent, m))
+	}
+	m := shellTrial(0, savesTwice+"exit 1")
+	uploadTwice(m, "[1]", "[1 2]")
+	if got := cached(t, r.Agent); got != "" {
+		t.Errorf("cached are %q, want none while the trial runs", got)
 	}
 	end(m)
 	if got := cached(t, r.Agent); got != "s1-0" {
@@ -416,10 +429,9 @@ func TestCacheHoldsWhatMayBeNeeded(t *testing.T) {
 	d.mu.Lock()
 	last := d.last
 	d.mu.Unlock()
-	next := shellTrial(0, saves+waits)
+	next := shellTrial(0, savesTwice)
 	next.Ref.Attempt, next.From = 2, &last
-	c.start(next)
-	testutil.WaitUntil(t, "its own checkpoint", func() bool { return d.steps(next.Ref) == "[9]" })
+	uploadTwice(next, "[3]", "[3 4]")
 	end(next)
 	if got := cached(t, r.Agent); got != "" || d.reads > 0 {
 		t.Errorf("cached are %q after %d reads, and the trial has finished", got, d.reads)
