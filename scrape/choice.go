@@ -16,6 +16,7 @@ import (
 //     anew. So the series never mixes kinds, and does not depend on which kind came first.
 //   - A summary never replaces a curve. A single value in a better form continues it.
 //     If better values come again and again, they are the curve, and the series begins anew.
+//   - The curves of folds are one series whose steps begin again. A summary of the folds replaces it.
 //   - Values with different labels are not of one series. The first label counts. If the label is no
 //     more than a guess, both count.
 //   - All values have the unit of the first one.
@@ -73,6 +74,9 @@ type Source struct {
 	Parts []foldValue `json:"parts,omitempty"`
 	// Guess says that some of the values are probably of something else, so that the first better value replaces them.
 	Guess bool `json:"guess,omitempty"`
+	// OfFolds says that the series is the curves of folds, and SummarizesFolds that it has replaced them.
+	OfFolds         bool `json:"of_folds,omitempty"`
+	SummarizesFolds bool `json:"summarizes_folds,omitempty"`
 	// ReplacedRank is the rank of the values that this series replaced.
 	ReplacedRank Rank `json:"replaced,omitempty"`
 	// PrintedCurve describes the printed values, and Logger those that a logger recorded, regardless of which are the points.
@@ -121,14 +125,19 @@ type summary struct {
 	Step  Step   `json:"step"`
 	Unit  string `json:"unit,omitempty"`
 	Bits  uint64 `json:"bits"` // of the number, because JSON has no NaN
+
+	OnFoldCurve bool `json:"on_fold_curve,omitempty"`
 }
 
 func (v *Value) summary() summary {
-	return summary{v.Form, v.place(), v.Step, v.Unit, math.Float64bits(v.Number)}
+	return summary{v.Form, v.place(), v.Step, v.Unit, math.Float64bits(v.Number), v.isOnFoldCurve}
 }
 
 func (m *summary) value(metric string, kind Kind) *Value {
-	return &Value{Metric: metric, Number: math.Float64frombits(m.Bits), Unit: m.Unit, Step: m.Step, Line: m.Place.Line, End: m.Place.End, Kind: kind, Form: m.Form}
+	return &Value{
+		Metric: metric, Number: math.Float64frombits(m.Bits), Unit: m.Unit, Step: m.Step, Line: m.Place.Line, End: m.Place.End,
+		Kind: kind, Form: m.Form, isOnFoldCurve: m.OnFoldCurve,
+	}
 }
 
 // NewChoice restores a choice from what Sources and Steps returned.
@@ -362,7 +371,11 @@ func (s *Source) acceptValue(v *Value) (counts, restartsSeries bool) {
 		s.Label = ""
 		s.Best = true
 		return true, restartsSeries
-	case order < 0: // something worse
+	case s.OfFolds && v.maySummarizeFolds():
+		restartsSeries = s.restartSeries(v, v.place())
+		s.SummarizesFolds = true
+		return true, restartsSeries
+	case order < 0, s.SummarizesFolds && v.isOnFoldCurve: // something worse
 		return false, false
 	case v.keepsLast, v.restarts, order > 0 && s.Guess, v.Kind > s.Kind && (s.Values <= 1 || s.Kind < Whole || !s.Stepped): // of something better
 		return true, s.restartSeries(v, v.place())
@@ -384,6 +397,14 @@ func (s *Source) acceptValue(v *Value) (counts, restartsSeries bool) {
 	return false, false
 }
 
+// maySummarizeFolds reports whether a value that follows the curves of folds may be the result of all of them: a mean, or CV accuracy: 0.8.
+func (v *Value) maySummarizeFolds() bool {
+	if v.Kind == Other {
+		return !hasAnnouncementWord(v.Line)
+	}
+	return v.Kind > TestedPart && !v.isOnFoldCurve
+}
+
 // isFirstStep reports whether a value has a step, and follows only an evaluation before the training. That one is stored at step 0, but is not epoch 0.
 func (s *Source) isFirstStep(v *Value) bool {
 	return s.Values == 1 && !s.Stepped && v.Step.Says != noStep
@@ -394,7 +415,7 @@ func (s *Source) restartSeries(v *Value, first Place) (discardsPoints bool) {
 	discardsPoints = s.Kind > 0 && !s.Continued
 	before := *s
 	*s = Source{
-		Kind: v.Kind, Form: v.Form, Label: v.Label, Path: v.path, First: first, Stepped: v.Step.Says != noStep,
+		Kind: v.Kind, Form: v.Form, Label: v.Label, Path: v.path, First: first, Stepped: v.Step.Says != noStep, OfFolds: v.isOnFoldCurve,
 		Continued: s.Continued, Parts: s.Parts, Logger: s.Logger, PrintedSource: s.PrintedSource, ReplacedRank: s.ReplacedRank,
 	}
 	if before.Kind == 0 { // the series takes the place of a single value

@@ -7,7 +7,8 @@
 //   - A [Value] is a number that was found for a metric. It has a step, the line that it came from, what it measures ([Kind]),
 //     and how it is printed ([Form]).
 //   - A phase is a data split: the kind [Training], [Validation] or [Test], or 0 if nothing names one.
-//   - A block is the run of lines below a title, such as "Validation:" or "Fold 1".
+//   - A block is the run of lines below a title, such as "Validation:" or "Fold 1". A fold's title labels its result, but not the
+//     points of its curve: those of all folds form one series, in which package objective sees the steps begin again.
 //   - A rival is another number of a table or a document that the metric's name matches equally well.
 //   - A point is a value that is recorded in the metric's series. [Choice] decides which values become points.
 //

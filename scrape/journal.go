@@ -184,8 +184,8 @@ type storedValue struct {
 	Stage    stage
 }
 
-func (v *Value) flags() [11]*bool {
-	return [...]*bool{&v.hasLooseLabel, &v.keepsLast, &v.isAveraged, &v.hasKindWord, &v.isFromPattern, &v.isRenamed, &v.onBar, &v.isGuess, &v.restarts, &v.reorders, &v.mayBeDeferred}
+func (v *Value) flags() [12]*bool {
+	return [...]*bool{&v.hasLooseLabel, &v.keepsLast, &v.isAveraged, &v.hasKindWord, &v.isFromPattern, &v.isRenamed, &v.onBar, &v.isGuess, &v.restarts, &v.reorders, &v.mayBeDeferred, &v.isOnFoldCurve}
 }
 
 func encodeLineResults(found []lineResult) ([]byte, error) {

@@ -217,3 +217,18 @@ func testFinalEvaluation(t *testing.T, legacy bool) {
 		}
 	}
 }
+
+func TestFoldsResumeLikeOtherRepetitions(t *testing.T) {
+	const folds = "Fold 1\nEpoch 1 auc: 0.1\nEpoch 2 auc: 0.2\nFold 2\nEpoch 1 auc: 0.3\nEpoch 2 auc: 0.4\nEpoch 3 auc: 0.5\n"
+	checkResumes(t, "auc", folds+"Mean auc: 0.35\n")
+
+	rules := [][]sweeps.MetricRule{{{Name: "auc"}}}
+	seeds := strings.ReplaceAll(folds, "Fold", "Seed")
+	for _, at := range epochStarts(folds) {
+		got := curveOf(t, rules, false, folds[:at], folds[at:])
+		want := curveOf(t, rules, false, seeds[:at], seeds[at:])
+		if got != want {
+			t.Errorf("resumed at %q, the curve is %s, but with other titles it is %s", folds[at:], got, want)
+		}
+	}
+}

@@ -37,6 +37,7 @@ type Scanner struct {
 	batches          string         // of the epoch whose bar it is
 	phases           []phase        // of the line
 	partOffsets      []int          // where the words begin that may say of what part the values are
+	lineHasStep      bool           // the line has a step or an epoch of its own
 	mayBeRedrawn     bool           // the line has the bar of a whole epoch, which may be drawn again
 	legacy           bool           // see [Rule.Legacy]
 	lastMetrics      []string       // the metrics of which only the last value counts
@@ -87,6 +88,8 @@ type scanState struct {
 	InSanityCheck bool `json:"sanity,omitempty"`
 	// Block is the title of the current block if it says whose values follow, such as Fold 1.
 	Block string `json:"block,omitempty"`
+	// BlockHasSteps says that a step or an epoch was printed in or below that title.
+	BlockHasSteps bool `json:"block_has_steps,omitempty"`
 	// HasText says that a line was printed that is more than a number.
 	HasText bool `json:"text,omitempty"`
 	// AmbiguousLine is the first line with an ambiguous number.
@@ -282,6 +285,7 @@ func (s *Scanner) findOnLine(line []byte, patterns []pattern) []Value {
 	}
 	if block != "" && len(s.found) == 0 {
 		s.state.Block = block
+		s.state.BlockHasSteps = s.lineHasStep
 	}
 	return s.found
 }

@@ -104,7 +104,9 @@ func (s *Scanner) readStepAndPhases(line string) Step {
 	if n, is := bracketedRound(line); is && best.Says == noStep {
 		best = Step{N: n, Says: stepMentioned}
 	}
-	if best.Says != noStep || hasEpoch {
+	s.lineHasStep = best.Says != noStep || hasEpoch
+	if s.lineHasStep {
+		state.BlockHasSteps = true
 		state.Phase = 0 // no line of a block about an evaluation has a step of its own
 	}
 

@@ -188,7 +188,7 @@ func trimTableBorders(line string) string {
 // isFoldHeading reports whether a heading names one of several folds.
 func isFoldHeading(heading string) bool {
 	label, _ := leadingPartLabel(heading)
-	return strings.HasPrefix(label, "fold") || strings.HasPrefix(label, "cv")
+	return isFoldLabel(label)
 }
 
 // meanOfFolds returns the mean of a row that has a column for each fold, and where the first of these cells begins; -1 for any other row.

@@ -214,10 +214,14 @@ func (s *Scanner) classifyAndAdd(n *metricName, line *printedLine, p nameMatch, 
 		if line.maxKind == 0 {
 			line.maxKind, line.partLabel = s.batchOrFoldKind(line.text, v.At, phase, line.step)
 		}
-		if line.maxKind < v.Kind {
+		isSummary := kind == Mean || s.state.readFoldSummary(text)
+		isOfBatch := line.maxKind == Part || line.maxKind == TestedPart
+		mayBeOfFold := !isSummary || line.partLabel != ""
+		v.isOnFoldCurve = mayBeOfFold && s.isOnFoldCurve(v, line.partLabel)
+		if line.maxKind < v.Kind && (isOfBatch || !v.isOnFoldCurve) {
 			v.Kind, v.Label = line.maxKind, cmp.Or(line.partLabel, v.Label)
 		}
-		if kind != Mean && !s.state.readFoldSummary(text) {
+		if !isSummary && !v.isOnFoldCurve {
 			s.state.labelByBlock(v)
 		}
 	}

@@ -147,6 +147,25 @@ func (p *scanState) labelByBlock(v *Value) {
 	}
 }
 
+// isOnFoldCurve reports whether a value is a point of a fold's curve, and not the fold's result. partLabel is the fold or class that its
+// line names, if any. An epoch from before the fold was named does not count, because results inherit the last epoch too.
+func (s *Scanner) isOnFoldCurve(v *Value, partLabel string) bool {
+	hasRuleForFolds := slices.Contains(s.lastMetrics, v.Metric) || slices.Contains(s.meanMetrics, v.Metric)
+	if s.legacy || hasRuleForFolds {
+		return false
+	}
+	if partLabel != "" {
+		return isFoldLabel(partLabel) && s.lineHasStep
+	}
+	hasStep := v.Step.Says != noStep || v.Step.Reached > 0
+	return isFoldLabel(s.state.Block) && s.state.BlockHasSteps && hasStep
+}
+
+// isFoldLabel reports whether a result of leadingPartLabel names a fold, and not a class or a benchmark.
+func isFoldLabel(label string) bool {
+	return strings.HasPrefix(label, "fold") || strings.HasPrefix(label, "cv") || strings.HasPrefix(label, "cross")
+}
+
 func hasOnlyFillers(text string) bool {
 	return !slices.ContainsFunc(strings.Fields(strings.ToLower(text)), func(word string) bool { return !fillerWords[word] })
 }

@@ -30,6 +30,7 @@ type Value struct {
 	restarts      bool // it is the first of a whole curve that is printed at once
 	reorders      bool // it is the first of a list of steps, which replaces the series if that already has the step
 	mayBeDeferred bool // it may be a final value: see final.go
+	isOnFoldCurve bool // it has a step within a fold that the program names
 
 	stage  stage
 	path   []string        // in a table or a document: see path.go
