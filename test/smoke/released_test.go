@@ -235,6 +235,59 @@ func TestReleasedHomeKeepsFinalModelsAndSeedNames(t *testing.T) {
 	})
 }
 
+// A corrected metric stays the objective after an upgrade, also for new attempts, and the warnings about the mistyped name do not return.
+func TestReleasedHomeKeepsCorrectedMetrics(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "corrected") {
+			return // a release before 40ad6954
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		swath("rerun", "corrected/0", "--yes")
+
+		if err := os.RemoveAll(filepath.Join(home, "logs")); err != nil { // the values that were reread must not be parsed again
+			t.Fatal(err)
+		}
+		swath("results", "corrected", "--columns", "index,attempts,loss", "--format", "csv").WantStdout(t, "1,1,0.51\n0,2,0.52\n")
+		swath("best", "corrected").WantStdout(t, "x: 1\n")
+		wantNoWarnings(t, home, "corrected")
+	})
+}
+
+// A cache that trials rewrite under data does not look like an edit after an upgrade, even beside the records of new attempts.
+func TestReleasedHomeDoesNotWarnAboutCaches(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "cached") {
+			return // a release before 40ad6954
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		wantNoWarnings(t, home, "cached-uploaded")
+		swath("rerun", "cached-uploaded/1", "--yes")
+
+		// The second digit comes from the data.
+		swath("results", "cached-uploaded", "--columns", "index,attempts,loss", "--format", "csv").WantStdout(t, "0,1,0.15\n1,2,0.25\n")
+		swath("results", "cached", "--columns", "index,loss", "--format", "csv").WantStdout(t, "0,0.15\n1,0.25\n2,0.35\n3,0.45\n")
+		wantNoWarnings(t, home, "cached-uploaded")
+		wantNoWarnings(t, home, "cached")
+	})
+}
+
+// wantNoWarnings checks what the comparison with answers.txt cannot, because that allows additional keys.
+func wantNoWarnings(t *testing.T, home, sweep string) {
+	t.Helper()
+	status := harness.RunInProcess(t, "status", sweep, "--json", "--home", home).Want(t, 0)
+	if warnings := harness.JSONValues(t, status.Out)[0].(map[string]any)["warnings"]; warnings != nil {
+		t.Errorf("%s has the warnings %v, want none", sweep, warnings)
+	}
+}
+
 // What a program reads and what a trainer is given is as the release had it: the keys of JSON and
 // CSV, the trials and command lines that a sweep file means, the variables and the report.
 func TestReleasedPrograms(t *testing.T) {

@@ -14,6 +14,11 @@ cp "$here"/sweeps/*.yaml "$work"
 cp "$here"/sweeps/private.* "$work/project"
 cp "$here"/sweeps/configured.* "$work/settings"
 cp "$here"/sweeps/seeded.* "$work/seeds"
+for project in local uploaded; do
+	mkdir -p "$work/$project/data"
+	cp "$here"/sweeps/cached.* "$work/$project"
+	echo 5 >"$work/$project/data/samples"
+done
 cd "$work"
 export SWATH_HOME=$work/home PATH=/usr/bin:/bin HOME=$work
 echo "name: desk" >swath.yaml # the worker of a run; it would have the name of the machine
@@ -64,6 +69,9 @@ done
 (cd seeds && "$swath" submit seeded.yaml)
 "$swath" watch seeded >>log 2>&1
 (cd seeds && "$swath" run seeded.yaml --from seeded/best --set epochs=8) >>log 2>&1
+echo "code: snapshot" >>uploaded/cached.yaml # the home gets a copy of the data
+(cd uploaded && "$swath" submit cached.yaml --name cached-uploaded)
+"$swath" watch cached-uploaded >>log 2>&1
 "$swath" submit cancelled.yaml
 await '"running":2' "$swath" status cancelled --json
 "$swath" cancel cancelled
@@ -77,6 +85,17 @@ wait "$worker" || true
 kill "$coordinator"
 wait "$coordinator" || true
 unset SWATH_COORDINATOR
+
+# A run whose metric is mistyped, and a run of the corrected file.
+sed -i 's/name: loss,/name: los,/' corrected.yaml
+"$swath" run corrected.yaml --slots 1 --gpus none >>log 2>&1 || true
+cp "$here/sweeps/corrected.yaml" .
+"$swath" run corrected.yaml --slots 1 --gpus none >>log 2>&1
+
+# The first run records the cache as an added file, and the second as a rewritten one.
+(cd local && "$swath" run cached.yaml --slots 1 --gpus none) >>log 2>&1
+sed -i 's/^run_cap: 2$/run_cap: 4/' local/cached.yaml
+(cd local && "$swath" run cached.yaml --slots 1 --gpus none) >>log 2>&1
 
 # A run that was interrupted, and whose trial saved a checkpoint without naming it.
 run tentative 1
@@ -116,7 +135,7 @@ rm -f home/worker/0/{keeper.log,keeper.sock,machine.json} home/coordinator.machi
 mkdir -p "$to"
 tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared | gzip -9n >"$to/home.tar.gz"
 rm -rf shared # the tests unpack it at another path, so the answers must not depend on it
-rm -r project settings seeds # the source text must come from the home
+rm -r project settings seeds local uploaded # the source text must come from the home
 ask() {
 	echo "$ swath $*"
 	if [[ $1 == logs ]]; then "$swath" "$@" 2>&1; else "$swath" "$@" 2>>log; fi # notes and warnings are no part of JSON or CSV
@@ -124,7 +143,7 @@ ask() {
 }
 {
 	ask ls --json
-	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final cancelled paused tentative shared resting interrupted; do
+	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final corrected cached cached-uploaded cancelled paused tentative shared resting interrupted; do
 		ask status $name --json
 		ask results $name --format json
 		ask results $name --format csv
@@ -151,6 +170,7 @@ ask() {
 	ask artifacts configured --json
 	ask best seeded --json
 	ask checkpoints get seeded-final/0 --out NEW_DIR --json
+	ask best corrected --json
 	ask logs final/1
 	ask logs failed/1 --attempt 1
 	ask logs failed/1

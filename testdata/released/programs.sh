@@ -52,4 +52,4 @@ ask() {
 	wait "$worker" || true
 	kill "$coordinator"
 	wait "$coordinator" || true
-} | sed "s/\"$host\"/\"desk\"/g" >"$to/programs.txt"
+} | sed "s/\"$host\"/\"desk\"/g; s|$work|/tmp/swath-home|g" >"$to/programs.txt"

@@ -1,0 +1,4 @@
+#!/bin/sh
+set -e
+cat data/samples >data/cache
+echo "loss=0.${1#x=}$(cat data/cache)"
