@@ -425,13 +425,7 @@ func TestAnotherKeeperIsTriedLater(t *testing.T) {
 // Only a trial itself reports through the server for W&B's client, also after its agent was replaced. A trial that a released
 // agent started keeps reporting to its old address, which has no secret.
 func TestWandbTakesValuesOnlyFromTheTrial(t *testing.T) {
-	for _, name := range []string{"WANDB_API_KEY", "WANDB_BASE_URL", "WANDB_MODE"} {
-		t.Setenv(name, "") // puts it back at the end
-		if err := os.Unsetenv(name); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Setenv("NETRC", os.DevNull) // whoever runs the test may have an account
+	useWandbServer(t)
 	c, home, dir := newCoordinator(t), t.TempDir(), t.TempDir()
 	first := startFar(t, home, c.listen())
 	trials := []wire.Start{}

@@ -1,9 +1,11 @@
 package worker
 
 import (
+	"cmp"
 	"path/filepath"
 	"time"
 
+	"swath/sweeps"
 	"swath/worker/exec"
 	"swath/worker/loggers"
 )
@@ -52,6 +54,27 @@ func (at *attempt) endLoggers(began time.Time, untouched bool) (reported bool) {
 	t.NoEventFiles = f != nil && f.NoLoggers
 	reported, at.loggerProblem = at.agent.loggers.Finish(t, untouched)
 	return reported
+}
+
+// attributeToWandbRun fails a successful attempt whose last W&B run has failed: wandb.agent catches exceptions, so the script exits with 0.
+// The process's supervisor cannot decide this, because run files are read to their end only after the exit.
+func (at *attempt) attributeToWandbRun(end exec.End) sweeps.Outcome {
+	if at.dir == "" || at.task.Trainer != "" {
+		return end.Outcome
+	}
+	run := loggers.LastWandbRunEnd(at.dir)
+	if !run.Failed {
+		return end.Outcome
+	}
+	at.pooledDir = nil // the next attempt must not find this end
+	limit := cmp.Or(at.start.Timeout, at.task.Timeout)
+	finishedAtLimit := at.start.TimeoutFinishes && end.Ended.Sub(end.Began) >= limit
+	if end.Class != sweeps.ClassOK || end.ExitCode != 0 || finishedAtLimit {
+		return end.Outcome
+	}
+	out := exec.OutcomeOfFailedRun(at.dir, run.Output)
+	out.Crowded = at.wasGPUCrowded(out)
+	return out
 }
 
 // objectiveLoggerName returns what brought the objective's values, if the program did not print them: see [sweeps.MetricSource].

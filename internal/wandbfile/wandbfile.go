@@ -21,7 +21,8 @@ type Record struct {
 	// Name and StartTime are the run's, in a record of the kind Run; Name is also a metric's.
 	Name      string
 	StartTime time.Time
-	Code      int // the run's exit code, in a record of the kind Exit
+	Code      int    // the run's exit code, in a record of the kind Exit
+	Text      string // in a record of the kind Output
 	// StepMetric is, in a record of the kind Metric, the metric whose values are the steps of the metric Name; empty for
 	// none. If Name ends with *, it stands for all metrics that begin so.
 	StepMetric string
@@ -37,6 +38,7 @@ const (
 	Summary Kind = 3  // what changes in the summary
 	Config  Kind = 5  // what changes in the configuration
 	Metric  Kind = 12 // what a call of define_metric was given
+	Output  Kind = 13 // a piece of what the script printed
 	Run     Kind = 17 // the run, and its configuration at the start
 	Exit    Kind = 18
 )
@@ -150,6 +152,13 @@ func parseRecord(message []byte) (r Record) {
 						}
 					})
 					r.StartTime = time.Unix(at[1], at[2])
+				}
+			})
+		case Output:
+			r.Kind = kind
+			eachField(value, func(field protowire.Number, value []byte, _ uint64) {
+				if field == 3 {
+					r.Text = string(value)
 				}
 			})
 		case Exit:

@@ -100,7 +100,10 @@ func (t *trial) followRun(r *runFile) error {
 		r.Offset = offset
 		atEnd := len(lines) == 0
 		if atEnd && t.ended {
-			lines, r.Done = r.reader.SummaryLines(), true
+			lines = r.reader.SummaryLines()
+			r.Done = true
+			t.state.LastRunEnd = wandb.LastRunEnd(t.state.LastRunEnd, r.reader.End())
+			t.unsaved = true
 		}
 		if len(lines) > 0 {
 			if err := t.appendToReport(lines); err != nil {
@@ -113,6 +116,12 @@ func (t *trial) followRun(r *runFile) error {
 		}
 	}
 	return nil
+}
+
+// LastWandbRunEnd returns the end of the last W&B run of the attempt in a directory, wherever the client reported it. Call it after
+// [Watcher.Finish].
+func LastWandbRunEnd(attemptDir string) wandb.RunEnd {
+	return wandb.LastRunEnd(wandb.ServedRunEnd(exec.ReportFile(attemptDir)), loadState(attemptDir).LastRunEnd)
 }
 
 // HasWandbRuns reports whether run files of the W&B client were read for the attempt in a directory.

@@ -17,8 +17,9 @@
 //   - The client finds its parameters in a file ([Server.ClientConfigYAML]), and the server by its environment
 //     ([Server.Environ]). If the user has set where the client reports, the server is not
 //     used.
-//   - Metrics become lines of the trial's report file, so the rest of the worker knows nothing of
-//     the client. Nested metrics get the names that W&B shows: a.b.
+//   - Metrics become lines of the trial's report file, so the rest of the worker reads them like any
+//     others. Nested metrics get the names that W&B shows: a.b.
+//   - How a run ended ([RunEnd]) stays out of the report file, where it would override the script's own end and the worker's stops.
 //   - Files that the script logs or saves stay with the trial's artifacts. The server gives them back to the
 //     scripts of the same trial alone.
 //   - The runs of a trial count as one if the script resumes them, as in W&B's own sweeps.

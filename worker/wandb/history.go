@@ -24,6 +24,7 @@ type trial struct {
 	params             sweeps.Params
 	paramsSent         bool // W&B's agent has received the parameters; see agent.go
 	stopped            bool // the trial should end
+	hasOpenRun         bool // the last request was not the last of its run; see runend.go
 	runs               map[string]*run
 
 	artifacts artifacts
@@ -39,6 +40,7 @@ type run struct {
 	// pendingSummary is a summary that was not processed yet. The client may send a summary before the
 	// history of the same step, which then comes with the next request.
 	pendingSummary string
+	output         []byte // the end of what the script printed during the run
 }
 
 // reportStreamedMetrics writes the metrics that a client sent to the report, and reports whether the run should end.

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"swath/internal/wandbfile"
 	"swath/trainer/protocol"
@@ -51,6 +52,8 @@ type RunReader struct {
 	summary        map[string]wandbfile.Item
 	offset         int64
 	reportedOffset int64
+	modified       time.Time // of the file, when it was read last; the script may remove it
+	failed         bool
 }
 
 // NewRunReader returns a reader for a file whose history up to an offset is in the report already. It reads that part again for the
@@ -70,6 +73,9 @@ func (r *RunReader) ReadHistoryLines(path string) (lines []byte, offset int64, e
 		return nil, r.reportedOffset, err
 	}
 	defer func() { _ = f.Close() }() // opened for reading
+	if st, err := f.Stat(); err == nil {
+		r.modified = st.ModTime()
+	}
 	err = wandbfile.ForEachRecordFrom(io.NewSectionReader(f, r.offset, math.MaxInt64), r.offset, func(record wandbfile.Record) error {
 		r.offset = record.End
 		line := r.convertToReportLines(record) // reported records also update the summary and the step axes
@@ -102,9 +108,16 @@ func (r *RunReader) convertToReportLines(record wandbfile.Record) []byte {
 		for _, it := range record.Items {
 			r.summary[strings.Join(it.Path, "\x00")] = it
 		}
+	case wandbfile.Output:
+		r.run.appendOutput(record.Text)
+	case wandbfile.Exit:
+		r.failed = record.Code != 0
 	}
 	return nil
 }
+
+// End returns how the run ended. Call it after the whole history was read.
+func (r *RunReader) End() RunEnd { return r.run.end(r.modified, r.failed) }
 
 // SummaryLines returns the lines for the metrics that only the summary has. Call it after the whole history was read.
 func (r *RunReader) SummaryLines() []byte {
