@@ -62,3 +62,44 @@ func TestSweepPausesAtMaxFailures(t *testing.T) {
 		}
 	})
 }
+
+func TestSearchPausesOnceWithoutItsObjective(t *testing.T) {
+	const search = "method: tpe\nrun_cap: 20\nparameters: {x: {min: 0.0, max: 1.0}}\n"
+	ok, stopped, failed := sweeps.ClassOK, sweeps.ClassStopped, sweeps.ClassExit
+	for _, c := range []struct {
+		name      string
+		keys      string
+		classes   []sweeps.Class
+		withValue int // the index of the only trial with a value; -1 for none
+		pausedAt  int // the index of the trial after which it pauses; -1 for none
+	}{
+		{"no value", search, []sweeps.Class{ok, ok, ok, ok, ok, ok, ok}, -1, 2},
+		{"only complete trials count", search, []sweeps.Class{ok, stopped, failed, ok, ok, ok}, -1, 4},
+		{"one value is enough", search, []sweeps.Class{ok, ok, ok, ok, ok}, 2, -1},
+		{"a constrained metric", search + "constraints: [metrics.size < 1]", []sweeps.Class{ok, ok, ok}, 0, 2},
+		{"a goal that the search ignores", search + "metrics: [{name: size, goal: minimize}]", []sweeps.Class{ok, ok, ok, ok}, 0, -1},
+		{"a random search recovers", strings.Replace(search, "tpe", "random", 1), []sweeps.Class{ok, ok, ok, ok}, -1, -1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.submitFile("s", c.keys)
+				m := w.connect("a", 1)
+				for i, class := range c.classes {
+					var losses []float64
+					if i == c.withValue {
+						losses = []float64{1}
+					}
+					m.runPrinting(at("s", int64(i), 1), class, "", losses...)
+					if isPaused := w.sweep("s").State == sweeps.SweepPaused; isPaused != (i == c.pausedAt) {
+						w.Fatalf("after trial %d, the sweep is %s", i, w.sweep("s").State)
+					}
+					_, err := w.Resume(w.Context(), "s")
+					must(w.T, err)
+					synctest.Wait()
+					w.restart() // the count must survive
+					m = w.connect("a", 1, at("s", int64(i+1), 1))
+				}
+			})
+		})
+	}
+}

@@ -72,6 +72,7 @@ const (
 	WarnAmbiguous   WarningKind = "ambiguous"
 	WarnCandidate   WarningKind = "candidate"
 	WarnNoObjective WarningKind = "no-objective"
+	WarnBlindSearch WarningKind = "blind-search"
 	WarnDerived     WarningKind = "derived"
 	WarnUnreadable  WarningKind = "unreadable"
 	WarnNoChannel   WarningKind = "no-channel"
@@ -146,7 +147,7 @@ const SampledTrials = 10
 var warningKinds = map[WarningKind]KindInfo{
 	WarnRemark:    {LevelWarning, ByRetry | ByRerun | ByReread, "advice from a trial's output, such as the cause of its failure", false, false},
 	WarnDoubt:     {LevelResults, ByRerun | ByReread, "a metric matches several printed values, or trials print the objective on different kinds of lines", false, false},
-	WarnPattern:   {LevelWarning, ByRerun | ByReread, "the objective was not found in a trial's output", false, false},
+	WarnPattern:   {LevelWarning, ByRerun | ByReread, "an objective or a constrained metric was not found in a trial's output", false, false},
 	WarnUnread:    {LevelResults, ByRerun, "the script ignores a parameter", false, true},
 	WarnShared:    {LevelResults, ByRerun, "trials write or read the same file", false, true},
 	WarnCollision: {LevelWarning, ByRerun, "a trial failed because another one held a lock or a port, or had created its directory", false, false},
@@ -204,7 +205,8 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnCodeChanged: {LevelResults, 0, "results come from several versions of the code, or none from the submitted one", false, false},
 	WarnAmbiguous:   {LevelResults, 0, "the best trial depends on which printed number is the objective", false, false},
 	WarnCandidate:   {LevelNote, 0, "a printed number that is not recorded may be the objective", false, false},
-	WarnNoObjective: {LevelWarning, 0, "the objective has no value", false, false},
+	WarnNoObjective: {LevelWarning, 0, "an objective or a constrained metric has no value", false, false},
+	WarnBlindSearch: {Level: LevelResults, Description: "an adaptive search had no results during most of its trials"},
 	WarnDerived:     {LevelResults, 0, "a derived metric has no value, or one of its inputs is ambiguous or mostly ignored", false, false},
 	WarnUnreadable:  {LevelWarning, 0, "this version of swath cannot read the sweep file", false, false},
 	WarnNoChannel:   {LevelWarning, 0, "the coordinator does not have a notification channel", false, false},

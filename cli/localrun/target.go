@@ -2,6 +2,7 @@ package localrun
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -61,7 +62,9 @@ func (a *Runner) Resume(ctx context.Context, cl *home.Client, f *sweepfile.File,
 	}
 
 	outlook := "was interrupted; resuming it"
-	if t.Slots == 0 { // another process runs the trials
+	if st.State == sweeps.SweepPaused {
+		outlook = "was paused; resuming it"
+	} else if t.Slots == 0 { // another process runs the trials
 		outlook = "has not ended; continuing it"
 	}
 	if t.ended {
@@ -201,6 +204,14 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 	currentFile := f.WithGoalOf(recordedSpec)
 	trials := func(visit func(*sweeps.Trial) bool) error { return cl.Trials(ctx, string(sw.ID), visit) }
 	t = Target{ID: sw.ID, Name: sw.Name, ended: ended, source: sw.Source, version: len(sw.Versions) + 1, change: spec.ClassifyEdit(sw, recordedSpec, currentFile.Spec, trials)}
+
+	if t.change.NewSweepReason == "" && len(t.change.CorrectedMetrics) > 0 {
+		// Only the coordinator can tell whether rereading finds values. The edit itself reports any other error.
+		_, _, err := cl.Edit(ctx, string(sw.ID), sweeps.Edit{Source: currentFile.Source, File: f.Path, Preview: true})
+		if errors.Is(err, sweeps.ErrInvalid) {
+			t.change.RefuseCorrection(currentFile.Spec, t.change.CorrectedMetrics)
+		}
+	}
 
 	hints := ""
 	if !ended {

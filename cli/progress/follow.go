@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"swath/cli/app"
@@ -20,7 +21,7 @@ import (
 type Options struct {
 	AsJSON       bool
 	DashboardURL string // the address of the sweep's dashboard page, for the first JSON event
-	// Strict makes it a failure if the sweep ends without any value of its objective.
+	// Strict makes it a failure if the sweep ends or pauses without any value of an objective or a constrained metric.
 	Strict bool
 	// ExitOnPause ends the command when the sweep is paused and none of its trials is running.
 	ExitOnPause bool
@@ -102,7 +103,7 @@ func (a *Follower) readOutcome(ctx context.Context, cl *home.Client, last *sweep
 	}
 	end := &sweepOutcome{
 		Progress: last, data: results.NewDataset(results.Source{Name: last.Name, File: f.Spec, Batches: batches}, console.Now()),
-		summary: a.query.Summarize(ctx, cl, &last.SweepStatus, ""), lacksObjective: LacksObjective(ctx, cl, &last.SweepStatus, f.Spec),
+		summary: a.query.Summarize(ctx, cl, &last.SweepStatus, ""), missingMetrics: missingMetrics(ctx, cl, &last.SweepStatus, f.Spec),
 		commandStart: a.StartTime,
 	}
 	end.rows, err = end.data.Rows()
@@ -111,10 +112,10 @@ func (a *Follower) readOutcome(ctx context.Context, cl *home.Client, last *sweep
 
 // isFailure reports whether the command must exit with code 1.
 func (e *sweepOutcome) isFailure(file *spec.Spec, opt Options) bool {
-	noResult := e.lacksObjective || (file.Objective.Name == "" && e.Counts.Finished == 0)
+	noResult := slices.Contains(e.missingMetrics, file.Objective.Name) || (file.Objective.Name == "" && e.Counts.Finished == 0)
 	cancelledWithoutResult := noResult && e.State == sweeps.SweepCancelled
 	failsByPause := opt.FailOnPause && e.State == sweeps.SweepPaused
-	return e.Counts.Failed > 0 || (e.lacksObjective && opt.Strict) || cancelledWithoutResult || failsByPause
+	return e.Counts.Failed > 0 || (len(e.missingMetrics) > 0 && opt.Strict) || cancelledWithoutResult || failsByPause
 }
 
 // showProgress shows a sweep's progress after every change, and at intervals in between, until the sweep has ended or opt

@@ -28,7 +28,7 @@ func (v *liveView) update(p *sweeps.Progress) error {
 	width, height, _ := console.TerminalSize(v.out)
 	lines := []string{progressBar(p, min(20, width/4)) + " " + v.progressLine(p, at)}
 	if p.State == sweeps.SweepPaused {
-		lines = append(lines, "  paused: "+p.Reason)
+		lines = append(lines, "  paused: "+pauseReason(p))
 	}
 	if best := v.bestSoFar().String(); best != "" && !p.MayBe.WithholdWinner() {
 		lines = append(lines, "  best so far: "+best+":"+v.best.FormatParameters())

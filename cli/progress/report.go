@@ -187,6 +187,8 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	switch {
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, raise `time_limit` or --time-limit"
+	case canRunTrials && e.State == sweeps.SweepPaused && len(e.missingMetrics) > 0:
+		return fmt.Sprintf("correct the sweep file and run it again, or continue as it is with `swath resume %s`", name)
 	case canRunTrials && e.State == sweeps.SweepPaused:
 		return fmt.Sprintf("continue with `swath resume %s`", name)
 	case canRunTrials && hasFailures && !preempted && e.Counts.Finished == 0 && canRunAgain:
@@ -199,7 +201,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 		return ""
 	case check != nil:
 		return fmt.Sprintf("`swath extend %s --best %d --seeds %d` checks the ranking (%s)", name, check.Best, check.Seeds, console.TrialCount(int64(check.Trials)))
-	case file.ParetoObjectives() != nil && !e.lacksObjective:
+	case file.ParetoObjectives() != nil && len(e.missingMetrics) == 0:
 		return fmt.Sprintf("list the whole front with `swath results %s --pareto`", name)
 	}
 	return fmt.Sprintf("explore the results with `swath ui %s`", name)

@@ -44,9 +44,13 @@ func TestExitCodeOfAnOutcome(t *testing.T) {
 		{"cancelled with a result", sweeps.SweepCancelled, sweeps.Counts{Finished: 1}, false, Options{}, false},
 		{"cancelled without a result", sweeps.SweepCancelled, sweeps.Counts{}, true, Options{}, true},
 		{"a paused run", sweeps.SweepPaused, sweeps.Counts{}, false, Options{ExitOnPause: true}, false},
+		{"paused without a value, strict", sweeps.SweepPaused, sweeps.Counts{Finished: 3}, true, Options{ExitOnPause: true, Strict: true}, true},
 		{"a paused watch", sweeps.SweepPaused, sweeps.Counts{}, false, Options{ExitOnPause: true, FailOnPause: true}, true},
 	} {
-		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: c.state, Counts: c.counts}}}, lacksObjective: c.noValue}
+		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: c.state, Counts: c.counts}}}}
+		if c.noValue {
+			e.missingMetrics = []string{"loss"}
+		}
 		if got := e.isFailure(testFile(t, "").Spec, c.opt); got != c.want {
 			t.Errorf("%s: failed is %t", c.name, got)
 		}
@@ -66,7 +70,7 @@ func TestNextStep(t *testing.T) {
 		{sweeps.SweepPaused, []results.Row{bad}, "continue with `swath resume s`"},
 		{sweeps.SweepCancelled, nil, ""},
 	} {
-		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: c.state}}}, rows: c.rows, lacksObjective: c.rows == nil}
+		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: c.state}}}, rows: c.rows}
 		e.summary = analysis.Conclude(testFile(t, "").Spec, c.rows)
 		if got := e.nextStep(testFile(t, "").Spec); got != c.want {
 			t.Errorf("the next step is %q, want %q", got, c.want)

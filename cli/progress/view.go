@@ -42,7 +42,7 @@ type sweepOutcome struct {
 	rows           []results.Row
 	summary        *analysis.Conclusion // nil if there are too many trials
 	commandStart   time.Time            // when the command started
-	lacksObjective bool                 // see LacksObjective
+	missingMetrics []string             // the objectives and constrained metrics without any value
 }
 
 func (a *Follower) newView(f *sweepfile.File, opt Options, times TrialTimes) view {
@@ -184,10 +184,16 @@ func (v *logView) update(p *sweeps.Progress) error {
 		line += fmt.Sprintf("; trial %d is at %s", p.Running[i].Index, formatLastValue(p.Running[i], v.f.Spec))
 	}
 	if paused {
-		line += ", paused: " + p.Reason
+		line += ", paused: " + pauseReason(p)
 	}
 	v.a.Note("%s %s: %s", at.Format(time.TimeOnly), p.Name, line)
 	return nil
+}
+
+// pauseReason returns why a sweep is paused, without the hints that status and the final summary add.
+func pauseReason(p *sweeps.Progress) string {
+	reason, _, _ := strings.Cut(p.Reason, "; hint: ")
+	return reason
 }
 
 // interval returns the time between two lines. It grows while no trial ends, so that hours of training do not bury the warnings.

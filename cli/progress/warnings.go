@@ -21,13 +21,24 @@ func Warnings(st *sweeps.SweepStatus) sweeps.Warnings {
 	return list
 }
 
-// LacksObjective reports whether a sweep has ended without any finite value of its objective. If the coordinator does not answer, it
-// returns false.
-func LacksObjective(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, file *spec.Spec) bool {
-	o := file.Objective
-	if o.Name == "" || !st.State.Terminal() {
-		return false
+// missingMetrics returns the objectives and constrained metrics without any finite value in a sweep that has ended or is paused.
+func missingMetrics(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, file *spec.Spec) (missing []string) {
+	hasFinishedTrials := st.Counts.Finished > 0
+	if !st.State.Terminal() && (st.State != sweeps.SweepPaused || !hasFinishedTrials) {
+		return nil
 	}
+	goals := results.GoalsOf(file)
+	for _, name := range file.RequiredMetrics() {
+		isWorthReporting := hasFinishedTrials || name == file.Objective.Name // if all trials have failed, one warning is enough
+		if isWorthReporting && lacksValue(ctx, cl, st, sweeps.Objective{Name: name, Goal: goals[name]}) {
+			missing = append(missing, name)
+		}
+	}
+	return missing
+}
+
+// lacksValue reports whether no trial has a finite value of a metric. If the coordinator does not answer, it returns false.
+func lacksValue(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, o sweeps.Objective) bool {
 	order := results.BestName(o.Name)
 	found := false
 	if o.Goal == sweeps.Maximize {
@@ -52,23 +63,32 @@ func LacksObjective(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus
 
 func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
-// NoObjectiveWarning is the warning for [LacksObjective]. The client checks that, because it may have to read all trials.
-func NoObjectiveWarning(st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warning {
-	w := sweeps.NewWarning(sweeps.WarnNoObjective, fmt.Sprintf("the sweep ended without any value of its objective, %q", file.Objective.Name))
-	if st.Counts.Finished > 0 && st.AllWarnings.Hint().Text == "" && !st.MayBe.WithholdWinner() && !st.AllWarnings.Has(sweeps.WarnDerived) { // otherwise another warning has a better hint
-		w.Fix = fmt.Sprintf("compare metric.name with what the program prints: `swath logs %s`", shell.Quote(st.Name+"/0"))
+// MissingMetricWarnings warns about each objective and constrained metric of which a sweep has ended without a value. The client checks that,
+// because it may have to read all trials.
+func MissingMetricWarnings(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus, file *spec.Spec) sweeps.Warnings {
+	return describeMissingMetrics(st, file, missingMetrics(ctx, cl, st, file))
+}
+
+func describeMissingMetrics(st *sweeps.SweepStatus, file *spec.Spec, missing []string) (list sweeps.Warnings) {
+	if !st.State.Terminal() { // the warnings about its trials say as much
+		return nil
 	}
-	return w
+	hasBetterHint := st.AllWarnings.Hint().Text != "" || st.MayBe.WithholdWinner() || st.AllWarnings.Has(sweeps.WarnDerived)
+	for _, name := range missing {
+		w := sweeps.NewWarning(sweeps.WarnNoObjective, fmt.Sprintf("the sweep ended without any value of its %s, %q", file.PurposeOfMetric(name), name))
+		if st.Counts.Finished > 0 && !hasBetterHint {
+			w.Fix = fmt.Sprintf("compare the name with what the program prints: `swath logs %s`", shell.Quote(st.Name+"/0"))
+		}
+		list = append(list, w)
+	}
+	return list
 }
 
 // warnings returns all warnings that apply at the end.
 func (e *sweepOutcome) warnings(file *spec.Spec) sweeps.Warnings {
 	list := Warnings(&e.SweepStatus)
 	list = append(list, e.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnFilesChanged })...)
-	if e.lacksObjective {
-		list.Add(NoObjectiveWarning(&e.SweepStatus, file))
-	}
-	return list
+	return append(list, describeMissingMetrics(&e.SweepStatus, file, e.missingMetrics)...)
 }
 
 // warningKey identifies a warning. The same problem of another trial is not printed again, and neither is a refusal with other numbers

@@ -148,7 +148,8 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 	}
 	var validSelectors []string
 	for _, w := range ranking.Winners() {
-		if w.Configuration != nil && w.Feasible {
+		hasEmptyFront := file.ParetoObjectives() != nil && len(w.Front) == 0
+		if w.Configuration != nil && w.Feasible && !hasEmptyFront {
 			validSelectors = append(validSelectors, "--for "+tabular.CleanCommand(shell.Quote(strings.TrimPrefix(w.Selector(), ":"))))
 		}
 	}
@@ -180,7 +181,7 @@ func bestConfigurations(st *sweeps.SweepStatus, file *spec.Spec, ranking analysi
 	case len(validSelectors) > 0:
 		return nil, fmt.Errorf("%w: sweep %q has no winner for %q\nhint: use %s", sweeps.ErrNotFound, st.Name, selector, strings.Join(validSelectors[:min(len(validSelectors), 8)], " or "))
 	}
-	return nil, fmt.Errorf("%w: sweep %q has no winner, because no feasible configuration has a result\nhint: `swath results %s` lists the trials",
+	return nil, fmt.Errorf("%w: sweep %q has no winner, because no feasible configuration has a result for every objective\nhint: `swath results %s` lists the trials",
 		sweeps.ErrNotFound, st.Name, shell.Quote(st.Name))
 }
 

@@ -68,9 +68,7 @@ func (a *commands) printQueryWarnings(ctx context.Context, cl *home.Client, set 
 			list = list.WithoutKind(sweeps.WarnAmbiguous)
 			a.Note("%s", analysis.AmbiguityText(st.Name, file.Objective.Name, file.IsDerived(file.Objective.Name), st.MayBe))
 		}
-		if progress.LacksObjective(ctx, cl, st, file) {
-			list.Add(progress.NoObjectiveWarning(st, file))
-		}
+		list = append(list, progress.MissingMetricWarnings(ctx, cl, st, file)...)
 		for _, w := range list {
 			a.PrintWarning(prefix, w)
 		}

@@ -108,11 +108,13 @@ func (a *commands) runStatus(ctx context.Context, sweep string) error {
 	}
 	file, parseErr := spec.Parse(st.Source, st.File) // another version of swath may have written it
 	warnings := st.AllWarnings.AtLeastLevel(sweeps.LevelWarning)
-	if parseErr == nil && progress.LacksObjective(ctx, cl, st, file) {
-		w := progress.NoObjectiveWarning(st, file)
-		warnings.Add(w)
+	if parseErr == nil {
+		missing := progress.MissingMetricWarnings(ctx, cl, st, file)
+		warnings = append(warnings, missing...)
 		if !a.JSON { // the other warnings are rows of the status
-			defer a.PrintWarning("", w)
+			for _, w := range slices.Backward(missing) {
+				defer a.PrintWarning("", w)
+			}
 		}
 	}
 

@@ -45,7 +45,7 @@ expired. A paused sweep may be resumed, so watch keeps waiting unless you pass -
 	a.AddJSONFlag(cmd.Flags(), "print events as JSON, one per line")
 	cmd.Flags().DurationVar(&opt.timeout, "timeout", 0, "stop waiting after this time, such as 30m, and exit with code 4 (default: no limit)")
 	cmd.Flags().BoolVar(&opt.exitOnPause, "exit-on-pause", false, "exit with code 1 when the sweep is paused, for example by max_failures, and no trial is running")
-	cmd.Flags().BoolVar(&opt.strict, "strict", false, "exit with code 1 if the sweep ends without any value of its objective")
+	cmd.Flags().BoolVar(&opt.strict, "strict", false, "exit with code 1 if the sweep ends without any value of an objective or a constrained metric")
 	return cmd
 }
 

@@ -161,7 +161,12 @@ func (c *Conclusion) WriteConfigurations(w io.Writer, d *results.Dataset, maxWid
 		interval = " ± 95%"
 	}
 	for _, goal := range c.Goals {
-		add(results.Heading{Name: mean + goal.Name, Metric: true}, func(_ int, s *Configuration) any { return float64(s.Goals[goal.Name]) })
+		add(results.Heading{Name: mean + goal.Name, Metric: true}, func(_ int, s *Configuration) any {
+			if v, has := s.Goals[goal.Name]; has {
+				return float64(v)
+			}
+			return nil
+		})
 	}
 	if c.Goals == nil {
 		if c.bestDiffersFromLast {

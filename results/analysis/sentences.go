@@ -91,6 +91,8 @@ func (c *Conclusion) mainSentences() (sentences []string) {
 		sentences = c.tableSentences()
 	case c.Parts != nil:
 		sentences = c.partSentences()
+	case c.file.ParetoObjectives() != nil && len(c.feasible) > 0 && len(c.ParetoFront) == 0:
+		add("The Pareto front is empty, because no configuration has a value of every objective.")
 	case len(c.VaryingParams) == 0:
 		add("The trials reach %s.", reached)
 	case len(c.feasible) == 0:

@@ -94,8 +94,10 @@ func (d Data) ParetoFront() (Figure, error) {
 	steps := plot.Series{Label: "Pareto front", Hue: 1, Line: true}
 	infeasible := plot.Series{Label: "violates a constraint", Hue: 3, Style: 2}
 	for _, s := range answer.Configurations {
+		_, hasX := s.Goals[x.Name]
 		switch {
-		case slices.Contains(answer.ParetoFront, s) || s.Count == 0: // drawn below, or without a result
+		case slices.Contains(answer.ParetoFront, s): // drawn below
+		case s.Count == 0 || !hasX: // without a result
 		case s.InfeasibleTrials > 0:
 			infeasible.Points = append(infeasible.Points, point(s))
 		default:

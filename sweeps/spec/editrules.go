@@ -21,6 +21,9 @@ type Change struct {
 	NewSweepReason string
 	// ChangesTrials says that the versions may differ in the trials that they have, and in their number.
 	ChangesTrials bool
+	// CorrectedMetrics are the metrics that replace an objective without values. The sweep can take the change only if its finished trials
+	// have values of them, or their output does. ClassifyEdit cannot read that, so the coordinator checks it.
+	CorrectedMetrics []string
 }
 
 // Has reports whether a top-level key differs.
@@ -49,7 +52,6 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 	}
 	var newSweepKeys, reasons []string
 	for _, key := range c.Keys {
-		const remedy = "revert the change, or run the file as a new sweep"
 		edit := keyNamed(key).edit
 		changesPoints := edit == replans && !sameNode(before.configurationPartOfKey(a, key), after.configurationPartOfKey(b, key))
 		if key == "repeat" {
@@ -71,7 +73,7 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 		refusal := ""
 		switch {
 		case !isSetting && !changesPoints && edit != editOnly:
-			refuse(key, "%s cannot change after the sweep was submitted; hint: %s", key, remedy)
+			refuse(key, "%s cannot change after the sweep was submitted; hint: %s", key, editRemedy)
 			continue
 		case changesPoints && after.Unique:
 			refusal = "with unique: true, it determines the order of all configurations"
@@ -83,17 +85,18 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 			refusal = "the sweep's trials continue each other"
 		case key == "metric" && before.Objective != after.Objective, (key == "metric" || key == "metrics") && !before.sameSelectionMetrics(after):
 			refusal = before.describeObjectiveUse(sw.Counts.Finished)
-			if refusal != "" && trials != nil && before.objectiveHasNoValue(trials) {
-				refusal = ""
-				c.ChangesTrials = true // the search may have ended because it had no trial to promote
+			if sw.Counts.Finished > 0 && trials != nil && before.objectiveHasNoValue(trials) {
+				c.ChangesTrials = c.ChangesTrials || refusal != "" // the search may have ended because it had no trial to promote
+				c.CorrectedMetrics = slices.DeleteFunc(after.objectiveInputs(), func(name string) bool { return slices.Contains(before.objectiveInputs(), name) })
+				refusal = after.describeSpentBudget(sw)
 			}
 		}
 		if refusal == "" {
 			continue
 		}
-		refuse(key, "%s cannot change, because %s; hint: %s", key, refusal, remedy)
+		c.Errors = append(c.Errors, after.editError(key, refusal))
 		if isSetting {
-			reasons = append(reasons, fmt.Sprintf("%s, which cannot change, because %s", key, refusal))
+			reasons = append(reasons, newSweepReason(key, refusal))
 		}
 	}
 	if a, b := before.Budget, after.Budget; a != nil && b != nil && !slices.EqualFunc(a.Rungs, b.Rungs, identicalValues) {
@@ -110,6 +113,27 @@ func ClassifyEdit(sw *sweeps.Sweep, before, after *Spec, trials TrialScan) Chang
 	c.NewSweepReason = strings.Join(reasons, "; and in ")
 	sortByPosition(c.Errors)
 	return c
+}
+
+const editRemedy = "revert the change, or run the file as a new sweep"
+
+func (s *Spec) editError(key, refusal string) *FileError {
+	return s.ErrorAt(key, "%s cannot change, because %s; hint: %s", key, refusal, editRemedy)
+}
+
+func newSweepReason(key, refusal string) string {
+	return fmt.Sprintf("%s, which cannot change, because %s", key, refusal)
+}
+
+// RefuseCorrection refuses the change, because rereading finds no value of some of its [Change.CorrectedMetrics].
+func (c *Change) RefuseCorrection(after *Spec, missing []string) {
+	key := "metrics"
+	if c.Has("metric") {
+		key = "metric"
+	}
+	refusal := "the finished trials and their recorded output have no value of " + strings.Join(missing, " or ")
+	c.Errors = append(c.Errors, after.editError(key, refusal))
+	c.NewSweepReason = newSweepReason(key, refusal)
 }
 
 // configurationPartOfKey returns what a top-level key says about the points of the sweep: constraints other than metric constraints, which
@@ -154,18 +178,4 @@ func (s *Spec) describeObjectiveUse(finished int64) string {
 		return "early_terminate has used it to compare trials"
 	}
 	return ""
-}
-
-// objectiveHasNoValue reports whether no trial can have been compared with another, as when a metric's name is mistyped.
-func (s *Spec) objectiveHasNoValue(trials TrialScan) bool {
-	needed := s.ParetoObjectives()
-	if needed == nil || s.EarlyTerminate != nil {
-		needed = []sweeps.Objective{s.Objective}
-	}
-	isMissing := true
-	err := trials(func(t *sweeps.Trial) bool {
-		isMissing = slices.ContainsFunc(needed, func(o sweeps.Objective) bool { return t.Metrics[o.Name].Count == 0 })
-		return isMissing
-	})
-	return err == nil && isMissing
 }

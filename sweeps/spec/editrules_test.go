@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"swath/sweeps"
 )
@@ -133,6 +134,38 @@ func TestAMetricWithoutValuesCanBeCorrected(t *testing.T) {
 			if (c.Errors != nil) != wantRefusal {
 				t.Errorf("%swith values of %s: the errors are %v, want a refusal: %v", file, reported, c.Errors, wantRefusal)
 			}
+		}
+	}
+}
+
+func TestACorrectionNeedsHalfOfTheBudget(t *testing.T) {
+	const common = "program: t.py\nmetric: {name: lss, goal: minimize}\nparameters: {w: {min: 0.1, max: 1.0}, epochs: {min: 1, max: 9}}\n"
+	withoutValues := func(visit func(*sweeps.Trial) bool) error { visit(&sweeps.Trial{}); return nil }
+	for _, c := range []struct {
+		keys       string
+		dispatched int64
+		wantKept   bool
+	}{
+		{"method: bayes\nrun_cap: 8", 4, true},
+		{"method: bayes\nrun_cap: 8", 5, false},
+		{"method: bayes", 500, true},
+		{"method: bayes\ntime_limit: 2h", 5, true},
+		{"method: bayes\ntime_limit: 90m", 5, false},
+		{"method: asha\nbudget: {parameter: epochs}\nrun_cap: 8", 8, false},
+		{"method: hyperband\nbudget: {parameter: epochs}", 17, true},
+		{"method: hyperband\nbudget: {parameter: epochs}\nrun_cap: 22", 17, true},
+		{"method: hyperband\nbudget: {parameter: epochs}\nrun_cap: 17", 17, false}, // no room is left for its promotions
+		{"method: random\nrun_cap: 8", 8, true},
+		{"method: random\nrun_cap: 8\nearly_terminate: {type: median}", 8, true},
+	} {
+		sw := &sweeps.Sweep{DispatchedTrials: c.dispatched, RunTime: time.Hour, Counts: sweeps.Counts{Finished: c.dispatched}}
+		before, after := mustRead(t, common+c.keys).spec, mustRead(t, strings.Replace(common, "lss", "loss", 1)+c.keys).spec
+		change := ClassifyEdit(sw, before, after, withoutValues)
+		if (change.Errors == nil) != c.wantKept || (change.NewSweepReason == "") != c.wantKept {
+			t.Errorf("%q after %d trials: the errors are %v, want the trials kept: %v", c.keys, c.dispatched, change.Errors, c.wantKept)
+		}
+		if got := fmt.Sprint(change.CorrectedMetrics); got != "[loss]" {
+			t.Errorf("%q: rereading must find %s, want loss", c.keys, got)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 
 	"swath/test/harness"
@@ -62,6 +63,32 @@ func TestFollowingTheAdvice(t *testing.T) {
 				t.Errorf("the model is %v, want that of %+v", model, rows[before])
 			}
 		})
+	}
+}
+
+// The README's search has a mistyped metric. It pauses, and after the correction it hands over the winner's model.
+func TestAMistypedMetric(t *testing.T) {
+	t.Parallel()
+	laptop := newLab(t).laptop
+	script, err := os.ReadFile("testdata/noisy.py")
+	must(t, err)
+	laptop.write("project/train.py", string(script))
+	file := laptop.read("project/sweep.yaml")
+	laptop.write("project/sweep.yaml", strings.Replace(file, "val_acc", "score", 1))
+	laptop.ok("swath run sweep.yaml --slots 1").WantStderr(t, "paused: the search needs score", "but reported val_acc")
+	if n := len(laptop.trials()); n != 3 {
+		t.Fatalf("%d trials ran without an objective, want 3", n)
+	}
+
+	laptop.write("project/sweep.yaml", file)
+	if o := laptop.ok("swath run sweep.yaml --slots 1").WantStderr(t, "was paused; resuming it"); strings.Contains(o.Err, "objective score") {
+		t.Errorf("the old name still has a warning:\n%s", o.Err)
+	}
+	laptop.ok("swath checkpoints get lr-search/best --out ~/best")
+	var model map[string]any
+	must(t, json.Unmarshal([]byte(laptop.read("best/model.json")), &model))
+	if winner := laptop.winner(); model["lr"] != winner.Params["lr"] {
+		t.Errorf("the model is %v, want that of %+v", model, winner)
 	}
 }
 

@@ -116,12 +116,5 @@ func (t *Trial) objectiveHint() string {
 			reported = append(reported, metric)
 		}
 	}
-	if len(reported) == 0 {
-		return fmt.Sprintf("%s: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs %s/%d`; hint: %s",
-			problem, t.Task.Sweep, t.Index, sweeps.ReportFileHint(objective))
-	}
-	slices.SortStableFunc(reported, func(a, b string) int { // those with a similar name first
-		return strings.Index(b, objective) - strings.Index(a, objective)
-	})
-	return fmt.Sprintf("%s, but reported %s; hint: set `metric` to one of these in the sweep file, or make the script report %s", problem, strings.Join(reported[:min(len(reported), 5)], ", "), objective)
+	return problem + sweeps.DescribeMissingMetric(objective, reported, fmt.Sprintf("%s/%d", t.Task.Sweep, t.Index))
 }

@@ -33,13 +33,13 @@ func printing(t *testing.T, text string) advice.Trial {
 func TestTrialsWithoutAValue(t *testing.T) {
 	for _, c := range []struct{ printed, reported, want string }{
 		{"accuracy: 0.9\n", "", ""},
-		{"nothing\n", "", "it ended without a value of the objective accuracy: no number with exactly this name is in its output or in a file that it wrote; hint: compare metric.name with the output: `swath logs s/0`; hint: " + sweeps.ReportFileHint("accuracy")},
+		{"nothing\n", "", "it ended without a value of the objective accuracy: no number with exactly this name is in its output or in a file that it wrote; hint: compare the name with the output: `swath logs s/0`; hint: " + sweeps.ReportFileHint("accuracy")},
 		{`{"a": {"accuracy": 0.9}, "b": {"accuracy": 0.7}}`, "", `the metric "accuracy" matches several values in the output, and a.accuracy is recorded; ` +
 			"hint: in the sweep file, use a full name: a.accuracy, b.accuracy; hint: " + sweeps.ReportFileHint("accuracy")},
 		{"accuracy: [0.9, 0.7]\n", "", "it ended without a value of the objective accuracy, because " +
 			"the script prints a list, which may have a value for each epoch, fold or class; hint: also print the last value or the mean"},
 		{"accuracy: 1,234\n", "", `it ended without a value of the objective accuracy: an ambiguous number was skipped on the line "accuracy: 1,234"; hint: print numbers with a decimal point and without thousands separators, ` + "or select the line with `read` under `metrics`"},
-		{"", `{"loss": 1, "test_accuracy": 2}` + "\n", "it ended without a value of the objective accuracy, but reported test_accuracy, loss; hint: set `metric` to one of these in the sweep file, or make the script report accuracy"},
+		{"", `{"loss": 1, "test_accuracy": 2}` + "\n", "it ended without a value of the objective accuracy, but reported test_accuracy, loss; hint: write one of these names in the sweep file, or make the script report accuracy"},
 	} {
 		trial := printing(t, c.printed)
 		trial.Task.Sweep, trial.Task.Objective, trial.Task.Metrics = "s", "accuracy", []sweeps.MetricRule{{Name: "accuracy"}}

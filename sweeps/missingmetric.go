@@ -1,0 +1,47 @@
+package sweeps
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"swath/internal/suggest"
+)
+
+// MissingMetrics returns those of some metrics of which the trial has no value.
+func (t *Trial) MissingMetrics(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return t.Metrics[name].Count > 0 })
+}
+
+// DurationColumn is the column of results with a trial's run time. It is no metric, because an interruption would change it.
+const DurationColumn = "duration_s"
+
+// DescribeMissingMetric continues a message that says that a metric has no value. It lists the script's other metrics that may be meant,
+// and ends with a hint. trial is the reference to a trial whose output shows what the script prints.
+func DescribeMissingMetric(metric string, others []string, trial string) string {
+	switch {
+	case metric == DurationColumn:
+		return ", which is a column of the results and no metric; hint: measure the time in the script, and print it, as in " + DurationColumn + "=12.5"
+	case len(others) == 0:
+		return fmt.Sprintf(": no number with exactly this name is in its output or in a file that it wrote; hint: compare the name with the output: `swath logs %s`; hint: %s",
+			trial, ReportFileHint(metric))
+	}
+	return fmt.Sprintf(", but reported %s; hint: write one of these names in the sweep file, or make the script report %s",
+		strings.Join(likeliestMetrics(metric, others), ", "), metric)
+}
+
+// likeliestMetrics returns the few metrics that a name most likely means: those with a similar name, and then the most relevant ones.
+func likeliestMetrics(metric string, others []string) []string {
+	const maxListed = 5
+	closest := suggest.Closest(metric, others)
+	var similar, rest []string
+	for _, name := range SortedByRelevance(others) {
+		if name == closest || strings.Contains(name, metric) {
+			similar = append(similar, name)
+		} else {
+			rest = append(rest, name)
+		}
+	}
+	all := slices.Concat(similar, rest)
+	return all[:min(len(all), maxListed)]
+}
