@@ -15,11 +15,13 @@ import (
 type Objectives struct {
 	Goals             map[string]sweeps.Goal   // as GoalsOf returns them
 	MetricConstraints sweeps.MetricConstraints // of all files; none if the files differ in them
+
+	files []*spec.Spec
 }
 
 // ObjectivesOf returns the goals and constraints of the sweep files.
 func ObjectivesOf(files ...*spec.Spec) Objectives {
-	a := Objectives{Goals: GoalsOf(files...)}
+	a := Objectives{Goals: GoalsOf(files...), files: files}
 	if len(files) > 0 && ConstraintMismatchNote(files...) == "" {
 		a.MetricConstraints = files[0].MetricConstraints
 	}

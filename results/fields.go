@@ -20,7 +20,7 @@ type Fields struct {
 	stats               map[string]*paramStat
 	rows                int
 	hasReusedTrials     bool                     // some rows are results of other sweeps
-	bestDiffersFromLast map[string]bool          // the metrics whose best value differs from the last one in some row
+	bestDiffersFromLast map[string]bool          // the metrics whose best value counts, and differs from the last one in some row
 	informativeMetrics  orderedSet               // the metrics that a table shows: a file names them, or they differ between rows
 	constantValues      map[string]constantValue // of the metrics that have been the same in all rows so far
 	codeVersions        string                   // all that the rows have, until two differ
@@ -148,7 +148,8 @@ func (f *Fields) Observe(b *columns.Batch, objectives Objectives) {
 			if goal == sweeps.Maximize {
 				space = columns.Max
 			}
-			if best, _ := b.Head(columns.Key{Space: space, Name: h.Name}); !best.AsLast {
+			best, _ := b.Head(columns.Key{Space: space, Name: h.Name})
+			if !best.AsLast && !f.bestDiffersFromLast[h.Name] && objectives.bestValueCounts(b, h.Name) {
 				if f.bestDiffersFromLast == nil {
 					f.bestDiffersFromLast = make(map[string]bool)
 				}

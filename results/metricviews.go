@@ -57,9 +57,14 @@ func (f *Fields) resolveMetricView(name string) (resolved field, isView bool, er
 		return pointsField(v, full+"."+v.String()), true, err
 	}
 	for _, v := range summaryViews {
-		if v.name == word {
-			return metricSummaryField(columns.Key{Space: v.space, Name: metric}, full+"."+word), true, nil
+		if v.name != word {
+			continue
 		}
+		key := columns.Key{Space: v.space, Name: metric}
+		if slices.Contains(extremeSpaces, v.space) {
+			return extremeField(key, full+"."+word), true, nil
+		}
+		return metricSummaryField(key, full+"."+word), true, nil
 	}
 	return field{}, true, invalidf("the metric %s has no %s: it has %s", metric, word, viewNames)
 }
@@ -238,12 +243,12 @@ func (v *pointsView) read(c Cursor) value {
 		}
 		// The two metrics may number their steps differently. That is checked only if their last steps differ by one.
 		if math.Abs(last.floatOrNaN()-c.value(columns.Key{Space: columns.LastStep, Name: v.bestOfMetric}).floatOrNaN()) == 1 {
-			step += float64(v.stepSpan(c, v.metric).OffsetFrom(v.stepSpan(c, v.bestOfMetric)))
+			step += float64(c.stepSpan(v.metric).OffsetFrom(c.stepSpan(v.bestOfMetric)))
 		}
 	case v.stepMetric != "":
 		reached := false
 		step = math.NaN()
-		v.forEachPoint(c, v.stepMetric, func(p sweeps.Point) {
+		c.forEachPoint(v.stepMetric, func(p sweeps.Point) {
 			reached = p.Value >= v.step
 			if p.Value <= v.step {
 				step = float64(p.Step)
@@ -261,7 +266,7 @@ func (v *pointsView) read(c Cursor) value {
 		return c.value(columns.Key{Space: columns.Last, Name: v.metric})
 	}
 	found := value{}
-	v.forEachPoint(c, v.metric, func(p sweeps.Point) {
+	c.forEachPoint(v.metric, func(p sweeps.Point) {
 		if float64(p.Step) <= step {
 			found = floatValue(p.Value)
 		}
@@ -270,8 +275,8 @@ func (v *pointsView) read(c Cursor) value {
 }
 
 // stepSpan returns where the points of a trial's metric lie.
-func (v *pointsView) stepSpan(c Cursor, metric string) (s sweeps.Span) {
-	v.forEachPoint(c, metric, s.Add)
+func (c Cursor) stepSpan(metric string) (s sweeps.Span) {
+	c.forEachPoint(metric, s.Add)
 	return s
 }
 
@@ -294,7 +299,7 @@ func (c Cursor) hasCurveUpTo(step float64) bool {
 func (v *pointsView) aggregatePoints(c Cursor) value {
 	sum, n := 0.0, 0
 	var all sweeps.Summary
-	v.forEachPoint(c, v.metric, func(p sweeps.Point) {
+	c.forEachPoint(v.metric, func(p sweeps.Point) {
 		all = all.Add(p)
 		if !math.IsNaN(p.Value) {
 			sum += p.Value
@@ -319,7 +324,7 @@ func (v *pointsView) aggregatePoints(c Cursor) value {
 func (v *pointsView) sparkline(c Cursor) value {
 	const width = 12
 	var points []plot.Point
-	v.forEachPoint(c, v.metric, func(p sweeps.Point) { points = append(points, plot.Point{X: float64(p.Step), Y: p.Value}) })
+	c.forEachPoint(v.metric, func(p sweeps.Point) { points = append(points, plot.Point{X: float64(p.Step), Y: p.Value}) })
 	if curve := plot.Sparkline(points, width); curve != "" {
 		return textValue(curve)
 	}
@@ -327,7 +332,7 @@ func (v *pointsView) sparkline(c Cursor) value {
 }
 
 // forEachPoint visits the points of a metric of a trial. It stores an error in the cursor.
-func (v *pointsView) forEachPoint(c Cursor, metric string, fn func(sweeps.Point)) {
+func (c Cursor) forEachPoint(metric string, fn func(sweeps.Point)) {
 	err := c.source.Points(c.Index, metric, func(p sweeps.Point) bool {
 		fn(p)
 		return true

@@ -57,6 +57,8 @@ type field struct {
 	hint string
 	// points is set if the value is computed from the points of a series.
 	points *pointsView
+	// extreme is set for an extreme of a curve or its step. It is the column that has the value for most trials.
+	extreme columns.Key
 	// excludesDiverged says that the field is the best value of a trial that did not diverge. Then the column has more values than get returns.
 	excludesDiverged bool
 	// isAnnotation says that the value is a part of the trial's annotation. No batch of the store has it.
@@ -74,11 +76,12 @@ type field struct {
 
 // metricName returns the name of the metric whose value the field has, if it has one.
 func (f *field) metricName() string {
-	switch f.key.Space {
-	case columns.Last, columns.Min, columns.Max, bestSpace:
+	switch {
+	case f.key.Space == columns.Last, f.key.Space == bestSpace:
 		return f.key.Name
-	}
-	if f.points != nil {
+	case f.extreme.Space == columns.Min, f.extreme.Space == columns.Max:
+		return f.extreme.Name
+	case f.points != nil:
 		return f.points.metric
 	}
 	return ""

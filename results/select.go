@@ -62,6 +62,9 @@ func selectionOf(sources []Source, now time.Time) Selection {
 			s.Fields.Observe(b, s.objectives)
 		}
 	}
+	if note := resultRuleMismatchNote(sources, s.Objective.Name); note != "" {
+		s.Hints = append(s.Hints, note)
+	}
 	return s
 }
 
@@ -366,7 +369,7 @@ func (s *Selection) leadingFullBatchSize(picks []columns.Place) int {
 
 // isComputed reports whether the column is in no batch.
 func (c Column) isComputed() bool {
-	return c.field.key == columns.Key{Name: columns.Sweep} || c.field.points != nil || c.field.isAnnotation
+	return c.field.key == columns.Key{Name: columns.Sweep} || c.field.points != nil || c.field.isExtreme() || c.field.isAnnotation
 }
 
 // computeColumns returns the columns in list that are in no batch.
@@ -375,7 +378,7 @@ func (s *Selection) computeColumns(list []Column, page []columns.Place) (more []
 		switch {
 		case c.field.key == columns.Key{Name: columns.Sweep}:
 			more = append(more, columns.Extra{Key: c.field.key, Text: func(at int) string { return s.sources[page[at].Batch].Name }})
-		case c.field.points != nil || c.field.isAnnotation:
+		case c.isComputed():
 			values := make([]value, len(page))
 			err = cmp.Or(err, s.forEachTrialAt(page, func(at int, in Cursor) { values[at] = c.field.get(in) }))
 			extra := columns.Extra{Key: columns.Key{Space: columns.Series, Name: c.field.name}}
@@ -389,6 +392,9 @@ func (s *Selection) computeColumns(list []Column, page []columns.Place) (more []
 			}
 			more = append(more, extra)
 		}
+	}
+	if slices.ContainsFunc(list, func(c Column) bool { return c.field.isExtreme() }) {
+		more = append(more, columns.Extra{Key: gatheredExtremes, Float: func(int) (float64, bool) { return 1, true }})
 	}
 	return more, err
 }

@@ -39,7 +39,9 @@ func (r MetricRule) Aggregation() Aggregation {
 }
 
 // Apply returns the summary in which the value that counts is the last, the minimum and the maximum, so that everything that
-// ranks trials uses it. points is the series that s summarizes; it may be nil if only the last value counts. A result that the
+// ranks trials uses it. Queries read the curve's extremes from its points.
+//
+// points is the series that s summarizes; it may be nil if only the last value counts. A result that the
 // script returned explicitly is kept. Readings of an unfinished progress bar count only if the series has nothing else.
 func (c Aggregation) Apply(s Summary, points []Point) Summary {
 	if c.UsesBestValue() || s.Count == 0 {

@@ -75,6 +75,8 @@ type TrialGroups struct {
 	By         []string // the columns whose values the trials of a group share
 	Aggregates []string // the computed columns, as in mean(loss)
 	Groups     []TrialGroup
+	// PeakedMetrics is as in TrialNames. A client sets it from the names that come with the groups.
+	PeakedMetrics []string
 }
 
 // TrialGroup is a row of TrialGroups.

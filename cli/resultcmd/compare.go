@@ -1,6 +1,7 @@
 package resultcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -137,7 +138,16 @@ func (a *commands) compareTrials(ctx context.Context, cl *home.Client, names []s
 		}
 		labels = append(labels, fmt.Sprintf("%s/%d", statuses[t.Sweep].Name, t.Index))
 	}
-	return analysis.CompareTrials(labels, trials, results.GoalsOf(files...)), nil
+	goals := results.GoalsOf(files...)
+	if !a.JSON { // a row of best values would repeat the last values or means under another name
+		maps.DeleteFunc(goals, func(metric string, goal sweeps.Goal) bool {
+			return !slices.ContainsFunc(trials, func(t *sweeps.Trial) bool {
+				best, _ := t.Metrics[metric].Best(goal)
+				return t.State.Terminal() && cmp.Compare(best, t.Metrics[metric].Last) != 0
+			})
+		})
+	}
+	return analysis.CompareTrials(labels, trials, goals), nil
 }
 
 func (a *commands) compareSweeps(ctx context.Context, cl *home.Client, names []string) (c analysis.Comparison, err error) {
@@ -263,6 +273,9 @@ func (a *commands) addMetricComparison(ctx context.Context, cl *home.Client, set
 	groups, _, err := cl.QueryGroups(ctx, set.Question(q, ""))
 	if err != nil {
 		return err
+	}
+	if !a.JSON {
+		groups.Aggregates = results.AggregateHeadings(groups.Aggregates, groups.PeakedMetrics, set.Files...)
 	}
 	for i, name := range groups.Aggregates {
 		values := make([]any, len(c.Names))

@@ -83,7 +83,7 @@ func (a *commands) replayEarlyStopping(ctx context.Context, sweep string, opt re
 	if a.JSON {
 		return a.PrintJSON(r)
 	}
-	return a.printReplay(st.Name, file.Objective, r)
+	return a.printReplay(st.Name, file, r)
 }
 
 // readEarlyStopRule reads a rule from the flag's text, or from the sweep file that the flag names.
@@ -136,14 +136,15 @@ func fetchTrialsWithCurves(ctx context.Context, cl *home.Client, sweep string, f
 	return list, err
 }
 
-func (a *commands) printReplay(sweep string, o sweeps.Objective, r analysis.Replay) error {
+func (a *commands) printReplay(sweep string, file *spec.Spec, r analysis.Replay) error {
+	o := file.Objective
 	if r.Trials == 0 {
 		a.PrintWrapped("no trial of %s has reported %s", sweep, o.Name)
 		return nil
 	}
 	width, out := console.SanitizingWriter(a.Stdout)
 	if len(r.Stops) > 0 {
-		if err := analysis.WriteReplay(out, o.Name, r, results.Layout{MaxWidth: width}); err != nil {
+		if err := analysis.WriteReplay(out, results.ResultHeading(file, o.Name), r, results.Layout{MaxWidth: width}); err != nil {
 			return err
 		}
 		fmt.Fprintln(a.Stdout)

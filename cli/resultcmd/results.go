@@ -199,11 +199,18 @@ func (a *commands) queryGroups(ctx context.Context, cl *home.Client, set *query.
 		return groups, err
 	}
 
+	hasUserAggregates := opt.agg != ""
+	peaked := groups.PeakedMetrics
+	headingsOf := func(aggregates []string) []string {
+		if hasUserAggregates || format.IsMachineReadable() {
+			return aggregates
+		}
+		return results.AggregateHeadings(aggregates, peaked, set.Files...)
+	}
 	cellsNote := ""
 	if opt.pivot != "" && len(groups.Aggregates) == 1 && len(groups.Groups) > 0 {
-		cellsNote = "the cells are " + groups.Aggregates[0]
+		cellsNote = "the cells are " + headingsOf(groups.Aggregates)[0]
 	}
-	hasUserAggregates := opt.agg != ""
 	forDisplay := !format.IsMachineReadable() && !(hasUserAggregates && format == results.Table)
 	hasIntervals := strings.Contains(strings.Join(groups.Aggregates, " "), "ci(")
 	if len(set.Sweeps) == 1 && (forDisplay || hasIntervals) {
@@ -213,6 +220,7 @@ func (a *commands) queryGroups(ctx context.Context, cl *home.Client, set *query.
 			hints = append(hints, note)
 		}
 	}
+	groups.Aggregates = headingsOf(groups.Aggregates)
 	if opt.pivot != "" {
 		if cellsNote != "" && len(groups.Aggregates) > 1 {
 			cellsNote += " with its 95% confidence interval"

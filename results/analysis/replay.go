@@ -153,10 +153,10 @@ func formatSeconds(seconds float64) string {
 	return d.Round(time.Second).String()
 }
 
-// WriteReplay prints the trials that would have been stopped.
-func WriteReplay(w io.Writer, objective string, r Replay, layout results.Layout) error {
+// WriteReplay prints the trials that would have been stopped. resultHeading is that of the objective's column.
+func WriteReplay(w io.Writer, resultHeading string, r Replay, layout results.Layout) error {
 	headings := []results.Heading{
-		{Name: "trial"}, {Name: "values"}, {Name: "step"}, {Name: "best." + objective, Metric: true},
+		{Name: "trial"}, {Name: "values"}, {Name: "step"}, {Name: resultHeading, Metric: true},
 		{Name: "saved"}, {Name: "why", Long: true},
 	}
 	rows := make([][]any, len(r.Stops))

@@ -135,7 +135,7 @@ func (d Data) TrialScatter(x string) (f plot.Figure, lacking int) {
 	axis, place := d.paramAxis(x)
 	axis.Marks = nil
 	f = plot.Figure{X: axis, Y: plot.Axis{Label: d.Metric}, Series: make([]plot.Series, 1)}
-	if d.Metric == d.File.Objective.Name {
+	if d.Metric == d.File.Objective.Name && d.showsBestValues() {
 		f.Y.Label = "best." + d.Metric
 	}
 	var values []float64
@@ -150,6 +150,14 @@ func (d Data) TrialScatter(x string) (f plot.Figure, lacking int) {
 	return f, all - len(d.Rows)
 }
 
+// showsBestValues reports whether the results of an objective are best values. Of several objectives, the last values count if they are curves.
+func (d Data) showsBestValues() bool {
+	if len(d.File.Objectives()) > 1 {
+		return results.SomeBestDiffersFromLast(d.Rows, d.Metric)
+	}
+	return d.File.Aggregation(d.Metric).UsesBestValue()
+}
+
 // metricCaption names the metric's value in a caption.
 func (d Data) metricCaption() string {
 	switch {
@@ -158,7 +166,7 @@ func (d Data) metricCaption() string {
 		if strings.HasPrefix(rule, "mean") {
 			return d.Metric + " of each trial (" + rule + ")"
 		}
-		if rule != "last value" {
+		if d.showsBestValues() {
 			return "best " + d.Metric + " of each trial"
 		}
 	case results.IsMetricView(d.Metric):

@@ -10,6 +10,7 @@ export interface Column {
   of: 'parameter' | 'metric' | 'best' | 'at_best' | 'last_step' | 'start' | 'trial'
   kind?: MetricKind | undefined // of a metric
   goal?: 'minimize' | 'maximize' // of a column of best values
+  peaked?: boolean // whether such a column differs from the last values in a trial that has ended
   texts?: string[] // of a column of strings: its values are indices into this list
   short?: string // the name of a parameter without the groups that it does not need
   values: Float64Array // at least as long as there are trials
@@ -25,7 +26,7 @@ export interface Column {
 export const columnTitle = (column: Column): string =>
   ({ index: 'trial', duration_s: 'duration' })[column.name] ??
   (column.of === 'best'
-    ? labelOf(column.label) === column.label
+    ? column.peaked && labelOf(column.label) === column.label
       ? `best ${column.label}`
       : labelOf(column.label)
     : column.of === 'last_step'

@@ -9,6 +9,7 @@ import {
   type SweepDetails,
   type TrialDetails,
   getJsonWhenOnline,
+  hasEnded,
   isMultiSweep,
   encodeTrialNumber,
   parseNumberOrNaN,
@@ -178,7 +179,10 @@ export function ComparePage({ sweep }: { sweep: string }) {
     const text = uniformFormatter(values)
     const finite = values.filter(Number.isFinite)
     const best = goal && (goal === 'maximize' ? Math.max(...finite) : Math.min(...finite))
-    const name = `${goal ? 'best' : 'last'} ${labelOf(metric)}`
+    // A result that equals the last value may be a last value or a mean.
+    const isPeaked = rows.some((r) => hasEnded(r.state) && r.best[metric] !== r.metrics[metric])
+    const prefix = goal ? (isPeaked ? 'best ' : '') : 'last '
+    const name = prefix + labelOf(metric)
     return (
       <tr key={name}>
         <th scope="row" title={name}>

@@ -171,9 +171,22 @@ export class SweepModel {
     let i = 0
     while (i < this.rows && this.trialNumber(i) === i) i++
     if (i < this.rows) this.rowOf = this.buildRowIndex()
+    this.markPeakedColumns(0, this.rows)
     this.kindCache = null
     this.updateShownRows()
     this.notify('data')
+  }
+
+  // markPeakedColumns looks in a range of rows for results that are not last values. Only those are headed "best",
+  // because a last value or a mean may rank the trials. A running trial has its best value so far under every rule.
+  private markPeakedColumns(from: number, to: number): void {
+    const state = this.column('state')
+    const isEnded = (state.texts ?? []).map(hasEnded)
+    for (const c of this.columns.filter((column) => column.of === 'best' && !column.peaked)) {
+      const last = this.columns.find((m) => m.of === 'metric' && m.label === c.label)?.values ?? []
+      for (let r = from; r < to && !c.peaked; r++)
+        c.peaked = isEnded[state.values[r]!] === true && Math.abs(c.values[r]! - last[r]!) > 0
+    }
   }
 
   private declaration(column: Column): Parameter | undefined {
@@ -903,6 +916,7 @@ export class SweepModel {
       else continue
       c.values[at] = encodeValueInterningText(c, v)
     }
+    this.markPeakedColumns(at, at + 1)
     return complete && Object.keys(r.metrics).every((m) => this.columns.some((c) => c.of === 'metric' && c.label === m))
   }
 

@@ -143,7 +143,7 @@ test('the page follows the sweep while it runs', async () => {
   await page.getByRole('heading', { name: 'descent' }).waitFor()
   assert.match(await page.locator('.headline').innerText(), /trial/)
   await page.getByText('3 failed', { exact: true }).waitFor()
-  await page.getByRole('columnheader', { name: 'best loss' }).waitFor() // no trial had a loss when the page was opened
+  await page.getByRole('columnheader', { name: /^loss/ }).waitFor() // no trial had a loss when the page was opened
   await assertAccessible('a sweep')
 })
 
@@ -263,7 +263,7 @@ test('trials are compared side by side', async () => {
     await button('Add the next best').click()
     await waitUntil(`${n} trials`, async () => (await heads.count()) === n)
   }
-  const losses = page.getByRole('row', { name: /^best loss/ }).locator('td')
+  const losses = page.getByRole('row', { name: /^loss/ }).locator('td')
   assert.match(await losses.nth(1).innerText(), /^[\d.]+\n\+[\d.]+$/)
   await page.getByRole('radio').nth(8).check()
   await waitUntil('differences to the last', async () => /^[\d.]+\n-[\d.]+$/.test(await losses.first().innerText()))

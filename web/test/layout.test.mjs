@@ -90,7 +90,7 @@ for (const name of Object.keys(sweeps)) {
           .map((e) => e.textContent),
       )
     assert.deepEqual(clipped, [])
-    assert.equal(await region(page, 'Trials').getByRole('columnheader').nth(1).innerText(), 'best acc')
+    assert.equal(await region(page, 'Trials').getByRole('columnheader').nth(1).innerText(), 'acc')
     assert.doesNotMatch(await waitForFigureSvg(page, 'Parallel coordinates', />0\.0*1</), /\d\.?…/)
   })
 }

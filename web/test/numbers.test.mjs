@@ -265,6 +265,20 @@ test('without an objective, no trial is better than another', () => {
   )
 })
 
+test('only results that differ from the last values of ended trials are headed "best"', () => {
+  const m = modelOf('acc', true, [
+    ['index', 'trial', [0]],
+    ['state', 'trial', [0], ['finished']],
+    ['acc', 'metric', [0.5]],
+    ['acc', 'best', [0.5]],
+  ])
+  const titleAfter = (state) => {
+    m.upsertRows([{ index: 1, state, params: {}, metrics: { acc: 0.6 }, best: { acc: 0.7 } }])
+    return columnTitle(m.result)
+  }
+  assert.deepEqual([titleAfter('running'), titleAfter('finished')], ['acc', 'best acc'])
+})
+
 test('labels name columns and scale what is shown, and filters keep the recorded names and values', () => {
   setLabels({ acc: { text: 'Accuracy (%)', factor: 100 }, lr: { text: 'Learning rate', factor: 1 } })
   const m = modelOf('acc', true, [
