@@ -206,7 +206,7 @@ func (v View) derivedObjectiveAt(ref sweeps.AttemptRef, ckpt sweeps.Checkpoint) 
 }
 
 // dropObjectiveAdvice drops a worker's advice that the objective has no value, if it is about an input of a derived objective.
-// DerivedWarnings reports that for every input.
+// MetricWarnings reports that for every input.
 func (c *Curves) dropObjectiveAdvice(id sweeps.SweepID, out *sweeps.Outcome, metrics map[string]sweeps.Summary) error {
 	if out.Hint.Text == "" {
 		return nil

@@ -20,24 +20,30 @@ func completeTrialsWithout(data *results.Dataset, metric string) ([]int64, error
 	return indices, err
 }
 
-// MissingMetricWarnings warns about complete trials that lack an objective or a constrained metric. It leaves the first objective to the
-// workers, which know more causes, and derived metrics to [Curves.DerivedWarnings].
-func (c *Curves) MissingMetricWarnings(sw *sweeps.Sweep, file *spec.Spec) (list sweeps.Warnings) {
-	names := slices.DeleteFunc(file.RequiredMetrics(), func(name string) bool { return name == file.WorkerObjective() || file.IsDerived(name) })
-	if sw.Counts.Finished == 0 || len(names) == 0 || file.Trainer != "" {
-		return nil
+// MetricWarnings warns about finished trials that lack a metric which the ranking needs, or whose derived metrics have a problem.
+func (c *Curves) MetricWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
+	list := c.blindSearchWarnings(sw, file)
+	// Workers check the first objective, because they know more causes. A built-in trainer's metrics are checked at submission.
+	required := slices.DeleteFunc(file.RequiredMetrics(), func(name string) bool {
+		return name == file.WorkerObjective() || file.IsDerived(name) || file.Trainer != ""
+	})
+	if sw.Counts.Finished == 0 || len(required)+len(file.DerivedMetrics()) == 0 {
+		return list
 	}
 	batches, err := c.store.Columns(sw.ID, c.metrics.Summaries)
 	if err == nil {
-		view := View{c: c, file: file}
-		list, err = view.missingMetricWarnings(sw, results.NewDataset(results.Source{Name: sw.Name, File: file, Batches: batches}, c.cfg.Now()), names)
+		view, data := View{c: c, file: file}, results.NewDataset(results.Source{Name: sw.Name, File: file, Batches: batches}, c.cfg.Now())
+		derived, derivedErr := view.derivedWarnings(sw, data)
+		missing, missingErr := view.missingMetricWarnings(sw, data, required)
+		list, err = slices.Concat(list, derived, missing), errors.Join(derivedErr, missingErr)
 	}
 	if err != nil { // the rest of the status does not depend on it
-		c.cfg.Log.Warn("cannot check for missing metrics", "sweep", sw.Name, "err", err)
+		c.cfg.Log.Warn("cannot check the metrics", "sweep", sw.Name, "err", err)
 	}
 	return list
 }
 
+// missingMetricWarnings warns about each of some metrics that a complete trial lacks.
 func (v View) missingMetricWarnings(sw *sweeps.Sweep, data *results.Dataset, names []string) (list sweeps.Warnings, err error) {
 	for _, name := range names {
 		lacking, err := completeTrialsWithout(data, name)
@@ -77,8 +83,8 @@ func hintWithoutObjective(sw *sweeps.Sweep, t *sweeps.Trial, objective string) s
 	return sweeps.Hintf(sweeps.WarnPattern, "its recorded output has no value of the objective %s", objective)
 }
 
-// BlindSearchWarnings warns if a search had no results for most of its trials, but has a winner now, as after a reread with a pattern.
-func (c *Curves) BlindSearchWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
+// blindSearchWarnings warns if a search had no results for most of its trials, but has a winner now, as after a reread with a pattern.
+func (c *Curves) blindSearchWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
 	needed := file.SearchMetrics()
 	wasMostlyBlind := sw.State.Terminal() && len(needed) > 0 && 2*sw.TrialsWithoutObjective > sw.Counts.Finished
 	isUnrecorded := func(name string) bool { return !c.HasRecordedMetric(sw.ID, name) }
@@ -91,43 +97,4 @@ func (c *Curves) BlindSearchWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.W
 			file.Method, sw.TrialsWithoutObjective, sw.Counts.Finished),
 		Fix: "to let the search continue with its results, raise `run_cap`, and run the sweep file again",
 	}}
-}
-
-// UnreadableMetrics returns those of some metrics that no finished trial has, and that rereading with another version of the file would not
-// find either. It changes nothing. If there is too much output to read, nothing is proven, and it returns none.
-func (c *Curves) UnreadableMetrics(sw *sweeps.Sweep, file *spec.Spec, names []string) (missing []string, err error) {
-	if len(names) == 0 || sw.Counts.Ended() > maxTrialsRereadByEdit {
-		return nil, nil
-	}
-	missing = names
-	var readErr error
-	err = c.Trials(sw, func(t *sweeps.Trial) bool {
-		if t.State != sweeps.TrialFinished {
-			return true
-		}
-		missing = t.MissingMetrics(missing)
-		if len(missing) > 0 && !t.IsReused() && c.canReread(sw, file) {
-			missing, readErr = c.metricsMissingFromOutput(t.LatestAttempt(), file, missing)
-		}
-		return len(missing) > 0 && readErr == nil
-	})
-	return missing, errors.Join(err, readErr)
-}
-
-// metricsMissingFromOutput returns those of some metrics that a file's rules do not find in an attempt's output, even as final values.
-func (c *Curves) metricsMissingFromOutput(ref sweeps.AttemptRef, file *spec.Spec, names []string) ([]string, error) {
-	parsed, err := c.parseTrainingOutput(ref, file.OutputRules())
-	if err != nil {
-		return nil, err
-	}
-	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return len(parsed.series[name]) > 0 })
-	if len(names) == 0 || c.cfg.SurveyOutput == nil || !file.ReadsFinalValues() {
-		return names, nil
-	}
-	err = c.withOutput(ref, func(o *recordedOutput) error {
-		found, err := c.surveyOutput(c.effectiveRules(ref.Sweep, file), o, 0, nil)
-		names = slices.DeleteFunc(names, func(name string) bool { return curveOf(found, name).Final })
-		return err
-	})
-	return names, err
 }
