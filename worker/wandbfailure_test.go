@@ -45,7 +45,7 @@ func TestFailedWandbRunFailsTrial(t *testing.T) {
 		message string
 	}{
 		{`wandb.agent(wandb.sweep({"method": "grid", "parameters": {"lr": {"values": [1]}}}), train, count=1)`, sweeps.ClassOOM, "the W&B run failed: RuntimeError: CUDA out of memory"},
-		{`run(); wandb.init().finish(exit_code=1)`, sweeps.ClassExit, "the W&B run failed"},
+		{`run(); wandb.init().finish(exit_code=1)`, sweeps.ClassExit, "the W&B run failed, and printed no error; hint: if the script has recovered from one, end it with wandb.finish()"},
 		{`run(); run(KeyError("lr"), mode="offline")`, sweeps.ClassExit, keyError},
 		{`run(mode="offline"); run(KeyError("lr"))`, sweeps.ClassExit, keyError},
 		{`run(KeyError("lr")); run(mode="offline")`, sweeps.ClassOK, ""},

@@ -57,17 +57,23 @@ func (v View) missingMetricWarnings(sw *sweeps.Sweep, data *results.Dataset, nam
 		if err != nil || rows[0] == nil {
 			return list, err
 		}
-		unlisted, err := v.UnlistedSummaries(rows[0])
+		others, err := v.otherMetrics(rows[0])
 		if err != nil {
 			return list, err
 		}
-		others := slices.AppendSeq(slices.Collect(maps.Keys(unlisted)), maps.Keys(rows[0].Metrics))
-		others = slices.DeleteFunc(others, func(other string) bool { return slices.Contains(v.file.RequiredMetrics(), other) })
 		text := fmt.Sprintf("it ended without a value of the %s %s", v.file.PurposeOfMetric(name), name) +
 			sweeps.DescribeMissingMetric(name, others, shell.Quote(fmt.Sprintf("%s/%d", sw.Name, lacking[0])))
 		list = append(list, warningForTrials(lacking, sweeps.NewWarning(sweeps.WarnPattern, text)))
 	}
 	return list, nil
+}
+
+// otherMetrics returns the metrics of a trial that the ranking does not use, including the unlisted ones.
+func (v View) otherMetrics(t *sweeps.Trial) ([]string, error) {
+	unlisted, err := v.UnlistedSummaries(t)
+	names := slices.AppendSeq(slices.Collect(maps.Keys(unlisted)), maps.Keys(t.Metrics))
+	required := v.file.RequiredMetrics()
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(required, name) }), err
 }
 
 // hintWithoutObjective returns the hint of a trial that still lacks the objective after a reread. Its worker's hint no longer applies
@@ -80,21 +86,22 @@ func hintWithoutObjective(sw *sweeps.Sweep, t *sweeps.Trial, objective string) s
 	if earlier, err := spec.Parse(sw.Versions[i].Source, sw.Versions[i].File); err != nil || earlier.WorkerObjective() == objective {
 		return t.Outcome.Hint
 	}
-	return sweeps.Hintf(sweeps.WarnPattern, "its recorded output has no value of the objective %s", objective)
+	return sweeps.Hintf(sweeps.WarnPattern, "its recorded output has no value of the objective %s; "+
+		"hint: compare the name with the output; if the script writes the value only to a file, rerun the trial", objective)
 }
 
 // blindSearchWarnings warns if a search had no results for most of its trials, but has a winner now, as after a reread with a pattern.
 func (c *Curves) blindSearchWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
-	needed := file.SearchMetrics()
+	needed := file.SearchObjectives()
 	wasMostlyBlind := sw.State.Terminal() && len(needed) > 0 && 2*sw.TrialsWithoutObjective > sw.Counts.Finished
 	isUnrecorded := func(name string) bool { return !c.HasRecordedMetric(sw.ID, name) }
-	if !wasMostlyBlind || (!sw.HasSearchResult && slices.ContainsFunc(needed, isUnrecorded)) {
+	if !wasMostlyBlind || (sw.AwaitsSearchResult && slices.ContainsFunc(needed, isUnrecorded)) {
 		return nil
 	}
 	return sweeps.Warnings{{
 		Kind: sweeps.WarnBlindSearch, Trial: sweeps.WholeSweep,
 		Problem: fmt.Sprintf("method %s had no results to learn from during %d of its %d finished trials, so the winner may be far from the best",
-			file.Method, sw.TrialsWithoutObjective, sw.Counts.Finished),
+			file.Method, min(sw.TrialsWithoutObjective, sw.Counts.Finished), sw.Counts.Finished),
 		Fix: "to let the search continue with its results, raise `run_cap`, and run the sweep file again",
 	}}
 }

@@ -15,11 +15,28 @@ func (c *Curves) PlanReread(sw *sweeps.Sweep, before, after *spec.Spec, change s
 	if err != nil {
 		return nil, err
 	}
-	if len(missing) > 0 {
+	if len(missing) > 0 && !c.canBeCorrectedAgain(sw, before) {
 		change.RefuseCorrection(after, missing)
 		return nil, change.Errors
 	}
 	return c.rereadRulesAfterEdit(sw, before, after), nil
+}
+
+// canBeCorrectedAgain reports whether a sweep's trials do not depend on its objective, and print scores that could become it. A new sweep
+// would repeat all of these trials, and if the new name is mistyped too, nothing would pause it.
+func (c *Curves) canBeCorrectedAgain(sw *sweeps.Sweep, file *spec.Spec) (hasScores bool) {
+	if file.Method.IsAdaptive() || file.EarlyTerminate != nil {
+		return false
+	}
+	err := c.Trials(sw, func(t *sweeps.Trial) bool {
+		if t.State != sweeps.TrialFinished {
+			return true
+		}
+		others, err := View{c: c, file: file}.otherMetrics(t)
+		hasScores = err == nil && sweeps.LikelyObjective(others).Name != ""
+		return false
+	})
+	return err == nil && hasScores
 }
 
 // maxTrialsRereadByEdit bounds the time for which an edit reads output, to some seconds. A larger sweep needs swath reread.

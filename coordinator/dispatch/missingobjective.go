@@ -4,42 +4,56 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"swath/internal/shell"
 	"swath/sweeps"
 )
 
-// trialsBeforeObjectivePause is how many complete trials must lack an objective before a search pauses. One or two may only have had bad
-// parameters, and each further one is lost to the search.
-const trialsBeforeObjectivePause = 3
+// trialsBeforeObjectivePause is how many complete trials must lack an objective before a search pauses: those of three configurations. One or
+// two may only have had bad parameters, and each further one is lost to the search.
+func (p *Policy) trialsBeforeObjectivePause() int64 { return 3 * max(p.TrialsPerConfiguration, 1) }
 
-// pauseIfObjectiveIsMissing counts the complete trials of a search until one has all metrics that the search uses. The count is stored, so the
-// search pauses only once, even across restarts. printed are the metrics in the trial's output that the sweep file does not name.
-func (s *State) pauseIfObjectiveIsMissing(now time.Time, sw *sweep, t *sweeps.Trial, printed []string) {
-	if len(sw.policy.SearchMetrics) == 0 || sw.HasSearchResult || t.State != sweeps.TrialFinished {
+// pauseIfObjectiveIsMissing counts the complete trials of a search until one has all objectives that the search uses. The count is stored, so the
+// search pauses only once, even across restarts. unlisted are the metrics in the trial's output that the sweep file does not name.
+func (s *State) pauseIfObjectiveIsMissing(now time.Time, sw *sweep, t *sweeps.Trial, unlisted []string) {
+	needed := sw.policy.SearchObjectives
+	isFirst := sw.Counts.Finished == 1
+	if len(needed) == 0 || t.State != sweeps.TrialFinished || (!isFirst && !sw.AwaitsSearchResult) {
 		return
 	}
-	missing := t.MissingMetrics(sw.policy.SearchMetrics)
-	if len(missing) == 0 {
-		sw.HasSearchResult = true
-		s.markDirty(sw)
-		return
-	}
-	if t.Outcome.Class == sweeps.ClassStopped { // it may not have reached its evaluation
+	missing := t.MissingMetrics(needed)
+	sw.AwaitsSearchResult = len(missing) > 0
+	s.markDirty(sw)
+	if len(missing) == 0 || t.Outcome.Class == sweeps.ClassStopped { // a stopped trial may not have reached its evaluation
 		return
 	}
 	sw.TrialsWithoutObjective++
-	s.markDirty(sw)
-	if sw.TrialsWithoutObjective != trialsBeforeObjectivePause || sw.State != sweeps.SweepRunning || !sw.hasUnvisitedIndices() {
+	if sw.TrialsWithoutObjective != sw.policy.trialsBeforeObjectivePause() || sw.State != sweeps.SweepRunning || !sw.hasUnvisitedIndices() {
 		return
 	}
-	others := slices.AppendSeq(slices.Clone(printed), maps.Keys(t.Metrics))
-	others = slices.DeleteFunc(others, func(name string) bool { return slices.Contains(sw.policy.SearchMetrics, name) })
-	reason := fmt.Sprintf("the search needs %s, and each of its first %d trials finished without a value of it", missing[0], trialsBeforeObjectivePause) +
+
+	others := slices.AppendSeq(slices.Clone(unlisted), maps.Keys(t.Metrics))
+	others = slices.DeleteFunc(others, func(name string) bool { return slices.Contains(needed, name) })
+	reason := fmt.Sprintf("each of its first %d trials finished without a value of the objective %s", sw.TrialsWithoutObjective, strings.Join(missing, " or ")) +
 		sweeps.DescribeMissingMetric(missing[0], others, shell.Quote(fmt.Sprintf("%s/%d", sw.Name, t.Index)))
 	if sw.policy.Promotes {
-		reason += "; hint: the lowest rung may end before the script's first evaluation; if so, raise the minimum of the budget parameter"
+		reason += "; hint: the lowest rung may end before the script's first evaluation; if so, raise the minimum of the budget parameter, which starts a new sweep"
 	}
 	s.pause(now, sw, reason)
+}
+
+// noteRereadObjective stops the wait for a search's first result if a reread has found one. The pause then no longer asks for a correction.
+func (sw *sweep) noteRereadObjective(updates []TrialUpdate) {
+	hasResult := func(u TrialUpdate) bool {
+		return len((&sweeps.Trial{Metrics: u.Metrics}).MissingMetrics(sw.policy.SearchObjectives)) == 0
+	}
+	if !sw.AwaitsSearchResult || !slices.ContainsFunc(updates, hasResult) {
+		return
+	}
+	sw.AwaitsSearchResult = false
+	if sw.State == sweeps.SweepPaused && sw.TrialsWithoutObjective >= sw.policy.trialsBeforeObjectivePause() {
+		sw.Reason = "its first trials had no value of the objective until their output was read again"
+	}
 }

@@ -127,7 +127,7 @@ class Progress:
         parts = [f"{event['name']}: {_count_ended_trials(event)}{total} trials"]
         parts += [f"{event.get(key)} {key}" for key in ("running", "failed", "cancelled", "reused") if event.get(key)]
         if event["state"] == "paused":
-            parts.append("paused: " + event.get("reason", ""))
+            parts.append("paused: " + event.get("reason", "").partition("; hint: ")[0])
         if self._seconds_left and event["event"] != "end":
             parts.append(f"about {_format_duration(self._seconds_left)} left")
         line = ", ".join(parts)

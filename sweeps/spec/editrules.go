@@ -131,7 +131,7 @@ func (c *Change) RefuseCorrection(after *Spec, missing []string) {
 	if c.Has("metric") {
 		key = "metric"
 	}
-	refusal := "the finished trials and their recorded output have no value of " + strings.Join(missing, " or ")
+	refusal := "reading the finished trials again finds no value of " + strings.Join(missing, " or ")
 	c.Errors = append(c.Errors, after.editError(key, refusal))
 	c.NewSweepReason = newSweepReason(key, refusal)
 }

@@ -10,14 +10,22 @@ import (
 // This file decides what it means for a sweep that its trials lack a metric, as when a name is mistyped.
 
 // RequiredMetrics returns the metrics that the ranking needs of every complete trial: all objectives, and then the constrained metrics.
-func (s *Spec) RequiredMetrics() []string { return s.withConstrainedMetrics(s.Objectives()) }
+func (s *Spec) RequiredMetrics() []string {
+	names := namesOfObjectives(s.Objectives())
+	for _, c := range s.MetricConstraints {
+		if !slices.Contains(names, c.Metric) {
+			names = append(names, c.Metric)
+		}
+	}
+	return names
+}
 
-// SearchMetrics returns the metrics without which a search wastes its budget. It returns none for a method that recovers.
-func (s *Spec) SearchMetrics() []string {
+// SearchObjectives returns the metrics without which a search wastes its budget. It returns none for a method that recovers.
+func (s *Spec) SearchObjectives() []string {
 	if s.Method.recoversFromMissingResults() {
 		return nil
 	}
-	return s.withConstrainedMetrics(s.decisiveObjectives())
+	return namesOfObjectives(s.decisiveObjectives())
 }
 
 // recoversFromMissingResults reports whether a method loses nothing if its results arrive late. Either it does not use them, or its
@@ -32,16 +40,6 @@ func (s *Spec) decisiveObjectives() []sweeps.Objective {
 		return front
 	}
 	return []sweeps.Objective{s.Objective}
-}
-
-func (s *Spec) withConstrainedMetrics(objectives []sweeps.Objective) []string {
-	names := namesOfObjectives(objectives)
-	for _, c := range s.MetricConstraints {
-		if !slices.Contains(names, c.Metric) {
-			names = append(names, c.Metric)
-		}
-	}
-	return names
 }
 
 func namesOfObjectives(objectives []sweeps.Objective) (names []string) {
@@ -90,9 +88,9 @@ func (s *Spec) describeSpentBudget(sw *sweeps.Sweep) string {
 	completesSchedule := s.Method.recoversFromMissingResults() && s.RunCap >= s.Budget.trialCount(s.Method)
 	switch {
 	case s.RunCap > 0 && 2*sw.DispatchedTrials > s.RunCap && !completesSchedule:
-		return fmt.Sprintf("method %s has chosen %d trials without results, and run_cap is %d", s.Method, sw.DispatchedTrials, s.RunCap)
+		return fmt.Sprintf("method %s has chosen %d trials without results, which is more than half of run_cap", s.Method, sw.DispatchedTrials)
 	case s.TimeLimit > 0 && 2*sw.RunTime > s.TimeLimit:
-		return fmt.Sprintf("method %s has spent most of time_limit without results", s.Method)
+		return fmt.Sprintf("method %s has spent more than half of time_limit without results", s.Method)
 	}
 	return ""
 }

@@ -81,7 +81,7 @@ func TestCorrectedObjectiveGetsAFullyTrainedWinnerOrANewSweep(t *testing.T) {
 				t.Parallel()
 				s := newMistypedSweep(t, method, c.evaluationInterval)
 				first := s.swath("run", s.file, "--strict").Want(t, 1)
-				if isPaused := strings.Contains(first.Err, "paused: the search needs valid_error"); isPaused == recovers {
+				if isPaused := strings.Contains(first.Err, "paused: each of its first 3 trials finished without a value of the objective valid_error"); isPaused == recovers {
 					t.Fatalf("paused is %t:\n%s", isPaused, first.Transcript())
 				}
 				if mentionsRung := strings.Contains(first.Err, "the lowest rung may end"); mentionsRung != (method == spec.ASHA) {
@@ -103,7 +103,7 @@ func TestCorrectedObjectiveGetsAFullyTrainedWinnerOrANewSweep(t *testing.T) {
 					t.Fatalf("a new sweep is %t:\n%s", isNew, second.Transcript())
 				}
 				if c.wantNewSweep && c.evaluationInterval > 1 {
-					second.WantStderr(t, "paused: the search needs val_loss", "the lowest rung may end")
+					second.WantStderr(t, "first 3 trials finished without a value of the objective val_loss", "the lowest rung may end")
 					return
 				}
 				if status := s.swath("status", s.file).Want(t, 0); strings.Contains(status.Out, "objective valid_error") {
@@ -144,9 +144,31 @@ parameters: {lr: {min: 0.0, max: 1.0}}
 `)}
 		s.swath("run", s.file).Want(t, 0)
 		s.replace("val_acc", "eval_accuracy")
-		const reason = "their recorded output have no value of eval_accuracy"
+		const reason = "finds no value of eval_accuracy"
 		s.swath("edit", "s", s.file, "--yes").Want(t, 2).WantStderr(t, reason)
 		s.swath("run", s.file, "--strict").Want(t, 0).WantStderr(t, "starting a new sweep, s-2", reason).WantStdout(t, "best trial: ")
+	}
+}
+
+func TestSecondTypoDoesNotRepeatARandomSearch(t *testing.T) {
+	t.Parallel()
+	s := newMistypedSweep(t, spec.Random, 1)
+	s.swath("run", s.file).Want(t, 0)
+	s.replace("valid_error", "val_los")
+	s.swath("run", s.file).Want(t, 0).WantStderr(t, "none runs again")
+	s.replace("name: val_los", "name: val_loss")
+	s.swath("run", s.file).Want(t, 0).WantStderr(t, "none runs again")
+	s.swath("best", "s").Want(t, 0).WantStdout(t, "epochs: 27")
+}
+
+func TestPauseAsksForNoCorrectionThatIsDone(t *testing.T) {
+	t.Parallel()
+	s := newMistypedSweep(t, spec.TPE, 1)
+	s.swath("run", s.file).Want(t, 0)
+	s.replace("valid_error", "val_loss")
+	s.swath("edit", "s", s.file, "--yes").Want(t, 0).WantStdout(t, "stays paused")
+	if o := s.swath("status", "s").Want(t, 0).WantStdout(t, "until their output was read again"); strings.Contains(o.Out, "valid_error") {
+		t.Errorf("the status still has the old name:\n%s", o.Out)
 	}
 }
 

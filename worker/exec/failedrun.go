@@ -36,6 +36,8 @@ func classifyFailedRun(outputs ...string) sweeps.Outcome {
 	out := sweeps.Outcome{Class: sweeps.ClassExit, Message: "the W&B run failed"}
 	if c.line != "" {
 		out.Message += ": " + c.line
+	} else {
+		out.Message += ", and printed no error; hint: if the script has recovered from one, end it with wandb.finish()"
 	}
 	if isOutOfMemory(c.text, false) {
 		out.Class = sweeps.ClassOOM

@@ -26,7 +26,7 @@ func TestClassifyFailedRun(t *testing.T) {
 		"with a prefix":       {stderr: "wandb: ERROR " + strings.ReplaceAll(traceback("KeyError: 'lr'"), "\n", "\nwandb: ERROR "), want: failure(": KeyError: 'lr'")},
 		"exception group":     {run: group, want: failure(": KeyError: 'lr'")},
 		"error message":       {run: "Error: loss is NaN\n", want: failure(": Error: loss is NaN")},
-		"no reason":           {run: "epoch 1\n", stderr: "100%|####|\n", want: failure("")},
+		"no reason":           {run: "epoch 1\n", stderr: "100%|####|\n", want: failure(", and printed no error; hint: if the script has recovered from one, end it with wandb.finish()")},
 		"exit with 1":         {run: traceback("SystemExit: 1"), want: failure(": SystemExit: 1")},
 		"after a pruned run":  {stderr: traceback("optuna.exceptions.TrialPruned") + traceback("KeyError: 'lr'"), want: failure(": KeyError: 'lr'")},
 		"before a clean exit": {run: traceback("KeyError: 'lr'"), stderr: traceback("SystemExit: 0"), want: failure(": KeyError: 'lr'")},
