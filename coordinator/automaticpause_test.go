@@ -77,6 +77,7 @@ func TestSearchPausesOnceWithoutItsObjective(t *testing.T) {
 		{"only complete trials count", search, []sweeps.Class{ok, stopped, failed, ok, ok, ok}, -1, 4},
 		{"one value is enough", search, []sweeps.Class{ok, ok, ok, ok, ok}, 2, -1},
 		{"the seeds of a configuration count once", search + "repeat: 2", []sweeps.Class{ok, ok, ok, ok, ok, ok, ok}, -1, 5},
+		{"seeds use at most half of run_cap", strings.Replace(search, "20", "10", 1) + "repeat: 5", []sweeps.Class{ok, ok, ok, ok, ok, ok}, -1, 4},
 		{"a constrained metric", search + "constraints: [metrics.size < 1]", []sweeps.Class{ok, ok, ok, ok}, 0, -1},
 		{"a goal that the search ignores", search + "metrics: [{name: size, goal: minimize}]", []sweeps.Class{ok, ok, ok, ok}, 0, -1},
 		{"a random search recovers", strings.Replace(search, "tpe", "random", 1), []sweeps.Class{ok, ok, ok, ok}, -1, -1},

@@ -13,7 +13,14 @@ import (
 
 // trialsBeforeObjectivePause is how many complete trials must lack an objective before a search pauses: those of three configurations. One or
 // two may only have had bad parameters, and each further one is lost to the search.
-func (p *Policy) trialsBeforeObjectivePause() int64 { return 3 * max(p.TrialsPerConfiguration, 1) }
+func (p *Policy) trialsBeforeObjectivePause() int64 {
+	const configurations = 3
+	trials := configurations * max(p.TrialsPerConfiguration, 1)
+	if p.RunCap > 0 { // after half of it, a correction would not keep the trials
+		trials = min(trials, max(p.RunCap/2, configurations))
+	}
+	return trials
+}
 
 // pauseIfObjectiveIsMissing counts the complete trials of a search until one has all objectives that the search uses. The count is stored, so the
 // search pauses only once, even across restarts. unlisted are the metrics in the trial's output that the sweep file does not name.
