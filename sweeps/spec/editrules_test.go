@@ -148,6 +148,7 @@ func TestACorrectionNeedsHalfOfTheBudget(t *testing.T) {
 	}{
 		{"method: bayes\nrun_cap: 8", 4, true},
 		{"method: bayes\nrun_cap: 8", 5, false},
+		{"method: bayes\nrun_cap: 3", 3, true},
 		{"method: bayes", 500, true},
 		{"method: bayes\ntime_limit: 2h", 5, true},
 		{"method: bayes\ntime_limit: 90m", 5, false},

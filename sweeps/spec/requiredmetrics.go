@@ -85,9 +85,10 @@ func (s *Spec) describeSpentBudget(sw *sweeps.Sweep) string {
 	if !s.Method.IsAdaptive() {
 		return ""
 	}
+	const leastInitialTrials = 3 // a search that has no more would have chosen the same trials with results
 	completesSchedule := s.Method.recoversFromMissingResults() && s.RunCap >= s.Budget.trialCount(s.Method)
 	switch {
-	case s.RunCap > 0 && 2*sw.DispatchedTrials > s.RunCap && !completesSchedule:
+	case s.RunCap > leastInitialTrials && 2*sw.DispatchedTrials > s.RunCap && !completesSchedule:
 		return fmt.Sprintf("method %s has chosen %d trials without results, which is more than half of run_cap", s.Method, sw.DispatchedTrials)
 	case s.TimeLimit > 0 && 2*sw.RunTime > s.TimeLimit:
 		return fmt.Sprintf("method %s has spent more than half of time_limit without results", s.Method)
