@@ -184,6 +184,11 @@ func ModelScore(file *spec.Spec, from *sweeps.MetricSource, checkpoint sweeps.Ch
 const MissedBestHint = "the checkpoint of that step was not uploaded, or was deleted when better trials were ahead. " +
 	"If epochs are short, lower --checkpoint-every or let the script report its checkpoints"
 
+// SavedOnceHint accompanies advice about the checkpoint of the best step, which may never have existed. It is a condition, because
+// the record of a trial does not say how often its script saved.
+const SavedOnceHint = "\nhint: if the script saves only at the end, rank by the last value instead: add `last: 1` under metric, and run the sweep file again. " +
+	"The new winner needs a rerun if its model was deleted"
+
 // BestStepNote says how to get the model of a trial's best step, if its checkpoint k is of another step. kept are the trial's
 // checkpoints, and name selects it on the command line.
 func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kept []wire.ListedCheckpoint, name string) string {
@@ -198,9 +203,10 @@ func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kep
 		return note + fmt.Sprintf("`swath checkpoints get %s --best` fetches that model", name)
 	}
 	if file.CheckpointRetention.Best > 0 {
-		return note + "That model is in the checkpoint only if the script keeps it, because " + MissedBestHint
+		return note + "That model is in the checkpoint only if the script keeps it, because " + MissedBestHint + SavedOnceHint
 	}
-	return note + "That model is in the checkpoint only if the script keeps it; otherwise, set `checkpoints: {keep_best: 1}` and fetch it with --best"
+	return note + "That model is in the checkpoint only if the script keeps it" +
+		"\nhint: if the script saves every epoch, set `checkpoints: {keep_best: 1}`, run the sweep file again, rerun the trial, and fetch it with --best" + SavedOnceHint
 }
 
 // compareWithBestStep reports whether a checkpoint has a worse score than its trial's result, and if so, whether a kept one has the result.

@@ -125,7 +125,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 			"hint: without --best, the command fetches the trial's last checkpoint\nhint: %s", sweeps.ErrNotFound, trial, unclearScoreReason(file), unclearScoreHint)}
 	}
 	if found == nil && len(uploaded) > 0 && file.CheckpointRetention.Best > 0 {
-		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: the checkpoint of the best step of trial %s is not kept\nhint: %s", sweeps.ErrNotFound, trial, progress.MissedBestHint)}
+		return &app.KindError{Kind: kindNoCheckpoint, Err: fmt.Errorf("%w: the checkpoint of the best step of trial %s is not kept\nhint: %s", sweeps.ErrNotFound, trial, progress.MissedBestHint+progress.SavedOnceHint)}
 	}
 	if found == nil {
 		artifacts, _ := cl.Artifacts(ctx, "", key) // only for the hint
@@ -272,7 +272,7 @@ func missedBestStepWarning(file *spec.Spec, t *sweeps.Trial, k sweeps.Checkpoint
 	}
 	return fmt.Sprintf("this is not the best step: %s was %.6g at step %d, whose checkpoint is not kept, and %.6g at %s\n"+
 		"hint: workers do not upload every checkpoint of short epochs; to upload more, pass a lower --checkpoint-every to swath run or swath worker",
-		o.Name, value, step, k.Value, progress.CheckpointStep(file, k.Step))
+		o.Name, value, step, k.Value, progress.CheckpointStep(file, k.Step)) + progress.SavedOnceHint
 }
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.

@@ -40,6 +40,8 @@ const InspectedTrials = sweeps.SampledTrials
 func Hints(t Trial) []sweeps.Hint {
 	t.outputCache = map[exec.Stream][]byte{}
 	switch {
+	case t.Outcome.Class == sweeps.ClassStopped, t.Outcome.Class == sweeps.ClassCancelled: // it did not fail, whatever it printed
+		return nil
 	case t.Outcome.OK() && t.Task.Objective == "":
 		return []sweeps.Hint{t.ignoredParamHint(), t.missingMetricHint()}
 	case t.Outcome.OK():

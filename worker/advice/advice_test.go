@@ -166,11 +166,40 @@ func TestFilesInAnotherDirectory(t *testing.T) {
 	}
 }
 
+const (
+	sttyComplaint = "stty: 'standard input': Inappropriate ioctl for device\n"
+	traceback     = "Traceback (most recent call last):\n  File \"main.py\", line 3, in <module>\n"
+	sttyTraceback = traceback + "    _, width = os.popen('stty size', 'r').read().split()\nValueError: not enough values to unpack (expected 2, got 0)\n"
+)
+
+func TestHarmlessErrorOutputGetsNoAdvice(t *testing.T) {
+	const otherTraceback = traceback + "    x, y = zip(*rows)\nValueError: not enough values to unpack (expected 2, got 0)\n"
+	for name, c := range map[string]struct {
+		class  sweeps.Class
+		stderr string
+	}{
+		"only the complaint":       {sweeps.ClassExit, sttyComplaint},
+		"another error":            {sweeps.ClassExit, sttyComplaint + otherTraceback},
+		"a handled error, another": {sweeps.ClassExit, sttyComplaint + sttyTraceback + otherTraceback},
+		"pruned":                   {sweeps.ClassStopped, sttyComplaint + sttyTraceback},
+		"cancelled":                {sweeps.ClassCancelled, sttyComplaint + sttyTraceback},
+	} {
+		trial := printing(t, "")
+		if err := os.WriteFile(filepath.Join(trial.Dir, "stderr"), []byte(c.stderr), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		trial.Task.Command, trial.Outcome = []string{"python", "main.py"}, sweeps.Outcome{Class: c.class}
+		if got := first(trial).Text; got != "" {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
 // A program can be given a terminal, or an answer, by a command that runs it in a shell.
 func TestProgramsThatExpectSomebody(t *testing.T) {
 	const source = "parser = argparse.ArgumentParser()\nparser.add_argument('--lr')\nparser.add_argument('--cuda', action='store_true')"
 	for _, c := range []struct{ message, stdout, stderr, want string }{
-		{"exit code 1: ValueError: not enough values", "", "stty: 'standard input': Inappropriate ioctl for device\n", `[script, -qec, "stty cols 120; python main.py --cuda --lr=${lr}", /dev/null]`},
+		{"exit code 1: ValueError: not enough values", "", sttyComplaint + sttyTraceback, `[script, -qec, "stty cols 120; python main.py --cuda --lr=${lr}", /dev/null]`},
 		{"exit code 1: EOFError: EOF when reading a line", "loading\nOverwrite the folder? ", "", `the script waits for input at the prompt "Overwrite the folder?"; hint: to supply an answer, add to the sweep file: command: [sh, -c, "echo ANSWER | python main.py --cuda --lr=${lr}"]`},
 	} {
 		trial := printing(t, c.stdout)
