@@ -52,7 +52,8 @@ func hasOlderRules(source, file *spec.Spec) bool {
 	hasOldReading := file.ReadsFinalValues() && !source.ReadsFinalValues()
 	hasWrongConfig := file.Config == sweeps.ConfigNamedOnly && source.Config == sweeps.ConfigDefault
 	hasWrongKeys := file.Config == sweeps.ConfigExactOnly && !source.Config.IsExact()
-	return source.Trainer == "" && (hasOldReading || hasWrongConfig || hasWrongKeys) // an import is a trainer too
+	hasSharedOutputs := file.Config == sweeps.ConfigRedirect && !source.Config.IsExact()
+	return source.Trainer == "" && (hasOldReading || hasWrongConfig || hasWrongKeys || hasSharedOutputs) // an import is a trainer too
 }
 
 // mixesVersions reports whether the results of a sweep come from several versions of the code or the data.

@@ -57,6 +57,8 @@ const (
 	FeatureOptionalGPU Feature = "optional-gpu"
 	// FeaturePinnedSeeds keeps a seed with one value constant in added trials, if [Code.SeedName] names another one.
 	FeaturePinnedSeeds Feature = "pinned-seeds"
+	// FeatureRedirect is [ConfigRedirect].
+	FeatureRedirect Feature = "redirected-outputs"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -93,7 +95,7 @@ var releaseHistory = []struct {
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
 		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
-		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds)
+		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect)
 }
 
 // Releases returns the releases that do not list their features, newest first.

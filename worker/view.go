@@ -11,6 +11,7 @@ import (
 
 	"swath/internal/environ"
 	"swath/internal/fileio"
+	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/worker/code"
@@ -51,6 +52,10 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 			project.EditedFiles = append(project.EditedFiles, f)
 		}
 	}
+	if at.task.Code.Config == sweeps.ConfigRedirect {
+		project.Paths = view.NewPathFinder(at.task.Outputs, cmd.Dir, at.task.WorkDir)
+		project.EditedFiles = append(project.EditedFiles, at.uneditedSettings(project)...)
+	}
 	v, err := view.Create(at.agent.home.viewDirOf(store), project, store, fmt.Sprintf("%s-%d", safeName(at.task.Sweep), at.start.Ref.Index))
 	if errors.Is(err, sweeps.ErrInvalid) {
 		return cmd, fmt.Errorf("%w: %w", exec.ErrSpec, err)
@@ -67,8 +72,35 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	for i, word := range cmd.Argv {
 		cmd.Argv[i] = v.SourceCopyOf(word)
 	}
+	if project.Paths != nil {
+		cmd.Argv, cmd.Env = withViewOutputs(cmd.Argv, project.Paths, v), withViewOutputs(cmd.Env, project.Paths, v)
+	}
 	cmd.Env = slices.Concat(cmd.Env, viewEnv(v, project, append(os.Environ(), cmd.Env...)))
 	return cmd, nil
+}
+
+// uneditedSettings returns the files of settings that get no parameter, but need a copy because they have absolute paths of outputs.
+func (at *attempt) uneditedSettings(p view.Project) (files []code.EditedFile) {
+	for _, name := range at.task.Settings {
+		text, _ := os.ReadFile(filepath.Join(p.Dir, name)) // the delivery has read it
+		isEdited := slices.ContainsFunc(p.EditedFiles, func(f code.EditedFile) bool { return f.Path == name })
+		if !isEdited && len(p.Paths.Find(string(text))) > 0 {
+			files = append(files, code.EditedFile{Path: name, Text: text})
+		}
+	}
+	return files
+}
+
+// withViewOutputs replaces the absolute paths of outputs with those in the view.
+func withViewOutputs(words []string, paths *view.PathFinder, v *view.View) (changed []string) {
+	for i, word := range words {
+		var quote func(...string) string
+		if command.IsShellScript(words, i) {
+			quote = shell.Quote
+		}
+		changed = append(changed, paths.Redirect(word, v.Dir(), quote))
+	}
+	return changed
 }
 
 // withViewConfigPaths replaces the absolute paths of the user's config files, here or where the sweep was submitted, with those in the view.

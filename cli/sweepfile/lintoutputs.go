@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -23,10 +24,22 @@ func (f *File) lintSharedOutputs() (all []lintWarning) {
 	if len(trials) == 0 {
 		return nil
 	}
+	absolute := f.absoluteOutputs()
+	for _, o := range absolute {
+		if o.MayBeInput && !code.IsScript(o.Path) {
+			all = append(all, lintWarning{
+				FileError: f.Spec.ErrorAt(o.key, "outputs does not protect %s: the path is absolute and exists, so it may be an input, and all trials share it", o.Path),
+				hint:      "if the script writes there, add its relative path to `outputs`; if it only reads it, list only what it writes",
+			})
+		}
+	}
 	read := code.ConfigReader(f.WorkDir, task, trials[0])
 	for _, o := range command.SharedOutputs(task, code.MacroValues(f.WorkDir, task).Program, trials, read) {
 		if f.Spec.Outputs.Covers(filepath.ToSlash(filepath.Clean(o.Path))) {
 			continue
+		}
+		if slices.ContainsFunc(absolute, func(a absoluteOutput) bool { return a.Path == o.Path }) {
+			continue // it is redirected, or has the warning above
 		}
 		if entries, _ := os.ReadDir(f.projectPath(o.Path)); o.MayBeInput && len(entries) > 0 {
 			continue // probably a pretrained model; the worker warns if trials write there

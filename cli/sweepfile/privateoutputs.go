@@ -11,6 +11,7 @@ import (
 	"swath/internal/fileio"
 	"swath/internal/plural"
 	"swath/sweeps/command"
+	"swath/worker/code"
 	"swath/worker/view"
 )
 
@@ -37,6 +38,46 @@ func (f *File) lintUnrestoredOutputs() []lintWarning {
 	}}
 }
 
+// absoluteOutput is an absolute path of an output, with the key of the sweep file that gives it to the script.
+type absoluteOutput struct {
+	view.AbsoluteOutput
+	key string
+}
+
+// absoluteOutputs returns the distinct absolute paths of outputs that the first trials get.
+func (f *File) absoluteOutputs() (all []absoluteOutput) {
+	if len(f.Spec.Outputs) == 0 {
+		return nil
+	}
+	first, err := f.firstTrial()
+	if err != nil {
+		return nil
+	}
+	finder, seen := view.NewPathFinder(f.Spec.Outputs, f.WorkDir), map[string]bool{}
+	search := func(key string, texts ...string) {
+		for _, o := range finder.Find(strings.Join(texts, "\n")) {
+			if !seen[o.Path] {
+				seen[o.Path] = true
+				all = append(all, absoluteOutput{o, key})
+			}
+		}
+	}
+	for _, p := range f.firstPlanned(maxCheckedTrials) {
+		search("parameters", string(p.Params.JSON()))
+	}
+	task := f.Spec.Task()
+	values := code.MacroValues(f.WorkDir, task)
+	values.ParamsFile = "params.json"
+	line, _ := command.Line(task, first.Params, values) // another check reports the error
+	search("command", line...)
+	search("env", command.Environ(task, nil, os.LookupEnv)...)
+	for _, file := range task.Settings {
+		text, _ := os.ReadFile(f.projectPath(file)) // another check reports the error
+		search("settings", string(text))
+	}
+	return all
+}
+
 // hiddenFilesNote names the user's files that trials do not see because of outputs; empty if there are none.
 func (f *File) hiddenFilesNote() string {
 	const maxListed = 3
@@ -54,7 +95,7 @@ func (f *File) hiddenFilesNote() string {
 	case len(files) > maxListed:
 		list += " and " + plural.Count(len(files)-maxListed, "other file")
 	}
-	return "outputs: these files of yours are hidden from the trials, and stay untouched: " + list
+	return "outputs: these files of yours are hidden from the trials, unless the script builds an absolute path to them: " + list
 }
 
 // OutputsNote says what becomes of the trials' outputs; empty if the file lists none.

@@ -88,6 +88,8 @@ func (f *File) configRule() sweeps.ConfigRule {
 	switch {
 	case f.Spec.Trainer != "":
 		return sweeps.ConfigDefault
+	case slices.ContainsFunc(f.absoluteOutputs(), func(o absoluteOutput) bool { return !o.MayBeInput }):
+		return sweeps.ConfigRedirect
 	case slices.ContainsFunc(f.representativeParams(), needsExactRule):
 		return sweeps.ConfigExactOnly
 	case f.legacyDefaultConfig() != "":

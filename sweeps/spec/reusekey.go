@@ -57,7 +57,7 @@ func (s *Spec) SweepReuseKey(program string) string {
 	if s.ReadsFinalValues() {
 		program += " " + string(sweeps.FeatureFinalValues)
 	}
-	if s.Config == sweeps.ConfigExactOnly {
+	if s.Config == sweeps.ConfigExactOnly || s.Config == sweeps.ConfigRedirect {
 		program += " " + string(s.Config)
 	}
 	if s.SeedName != "" && s.Repeat > 0 {

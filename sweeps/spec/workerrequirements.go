@@ -22,6 +22,10 @@ func (s *Spec) Requirements() []sweeps.Requirement {
 	if s.Config == sweeps.ConfigExactOnly {
 		list = append(list, workerFeature(sweeps.FeatureDestinations))
 	}
+	// Compatibility: needed for releases up to 40ad6954.
+	if s.Config == sweeps.ConfigRedirect {
+		list = append(list, workerFeature(sweeps.FeatureRedirect))
+	}
 	asks := func(p *param) bool {
 		return p.name() == "precision" && (slices.Contains(p.values, any("bf16")) || slices.Contains(p.includeValues, any("bf16")))
 	}

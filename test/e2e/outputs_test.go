@@ -77,12 +77,33 @@ func TestEachTrialReadsItsOwnOutputs(t *testing.T) {
 			t.Parallel()
 			p := newOutputsProject(t, script, twoTrials+"outputs: [model, out]")
 			p.write("model", "the user's")
-			p.run("--slots", "2").WantStderr(t, "hidden from the trials, and stay untouched: model")
+			p.run("--slots", "2").WantStderr(t, "hidden from the trials, unless the script builds an absolute path to them: model")
 			p.check("1 2", "model", "2")
 			if got, _ := os.ReadFile(filepath.Join(p.dir, "model")); string(got) != "the user's" {
 				t.Errorf("the user's model has %q", got)
 			}
 		})
+	}
+}
+
+func TestAbsolutePathsOfOutputs(t *testing.T) {
+	t.Parallel()
+	p := newOutputsProject(t, `echo $1 >"$2"; echo $1 >"$(sed 's/.*: //' c.yaml)"; echo score=$(($1 + $(cat "$3")))`, "")
+	p.write("s.yaml", fmt.Sprintf("name: s\nmetric: {name: score, goal: maximize}\nmethod: grid\nparameters: {x: {values: [1, 2]}}\n"+
+		"command: [sh, train.sh, '${x}', %[1]s/model, %[1]s/out/input]\noutputs: [model, log, out]\nsettings: c.yaml\n", p.dir))
+	p.write("c.yaml", "log: "+p.dir+"/log\n")
+	if err := os.Mkdir(filepath.Join(p.dir, "out"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"model", "log", "out/input"} {
+		p.write(name, "10")
+	}
+	p.run().WantStderr(t, "outputs does not protect "+p.dir+"/out/input")
+	p.check("11 12", "log", "2")
+	for _, name := range []string{"model", "log"} {
+		if got, _ := os.ReadFile(filepath.Join(p.dir, name)); string(got) != "10" {
+			t.Errorf("the user's %s has %q", name, got)
+		}
 	}
 }
 

@@ -11,13 +11,12 @@ import (
 	"time"
 
 	"swath/internal/fileio"
-	"swath/worker/code"
 )
 
 // writeConfigFiles puts the trial's config files in place of the links to the user's. Like source files, they are not published.
-func (v *View) writeConfigFiles(files []code.EditedFile) error {
+func (v *View) writeConfigFiles(p Project) error {
 	v.Edited = map[string][]string{}
-	for _, f := range files {
+	for _, f := range p.EditedFiles {
 		name := path.Join(v.Work, f.Path)
 		file := v.inView(name)
 		if dir, err := resolve(filepath.Dir(file)); err != nil || !fileio.Contains(v.treeDir(), dir) { // never write through a link
@@ -25,6 +24,9 @@ func (v *View) writeConfigFiles(files []code.EditedFile) error {
 		}
 		if err := fileio.RemoveTree(file); err != nil {
 			return err
+		}
+		if p.Paths != nil {
+			f.Text = []byte(p.Paths.Redirect(string(f.Text), v.Dir(), nil))
 		}
 		// It is older than the trial, so that it is no result file. Most systems record a read only if the last one precedes the write.
 		written := time.Now().Add(-2 * time.Second)

@@ -36,6 +36,7 @@ type Project struct {
 	Files       []string // the program's own files, which are copied even if a walk of the project does not reach them
 	Outputs     sweeps.Outputs
 	EditedFiles []code.EditedFile // by their paths relative to Dir
+	Paths       *PathFinder       // finds the paths that are redirected in EditedFiles; nil for none
 }
 
 // View is an attempt's view of its project. Its methods may be called by any goroutine.
@@ -108,7 +109,7 @@ func (v *View) create(dir string, p Project) (err error) {
 	if err := v.restoreOutputs(); err != nil {
 		return err
 	}
-	if err := v.writeConfigFiles(p.EditedFiles); err != nil { // last, because a checkpoint may have the config of a parent
+	if err := v.writeConfigFiles(p); err != nil { // last, because a checkpoint may have the config of a parent
 		return err
 	}
 	return v.save()

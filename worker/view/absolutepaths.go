@@ -1,0 +1,111 @@
+package view
+
+import (
+	"cmp"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"swath/sweeps"
+)
+
+// AbsoluteOutput is an absolute path in a text that leads to the user's own files at the outputs.
+type AbsoluteOutput struct {
+	Path string // as it is written
+	// MayBeInput says that the path exists and lies under an entry of the outputs. It is not redirected, because the view lacks it.
+	MayBeInput bool
+
+	offset int    // of Path in the text
+	name   string // relative to the working directory
+}
+
+// PathFinder finds the absolute paths of outputs in arguments and config files.
+type PathFinder struct {
+	outputs sweeps.Outputs
+	dirs    []string
+	pattern *regexp.Regexp
+}
+
+// NewPathFinder returns a finder for a working directory that has several locations, such as the user's and that of a snapshot.
+func NewPathFinder(outputs sweeps.Outputs, dirs ...string) *PathFinder {
+	f := &PathFinder{outputs: outputs}
+	starts := []string{"~?/"} // a space ends a path, except in these known beginnings
+	for _, dir := range slices.DeleteFunc(slices.Clone(dirs), func(dir string) bool { return dir == "" }) {
+		resolved, _ := resolve(dir) // it may be on another machine
+		resolved = cmp.Or(resolved, dir)
+		f.dirs = append(f.dirs, resolved)
+		for _, name := range append([]string{"."}, outputs...) {
+			starts = append(starts, regexp.QuoteMeta(filepath.Join(dir, name)), regexp.QuoteMeta(filepath.Join(resolved, name)))
+		}
+	}
+	f.pattern = regexp.MustCompile(`(?:^|[\s="'\[(,>])((?:` + strings.Join(starts, "|") + `)[^\s"',;&|)\]}]*)`)
+	f.pattern.Longest()
+	return f
+}
+
+// Find returns the absolute paths of outputs in a text.
+func (f *PathFinder) Find(text string) (found []AbsoluteOutput) {
+	for _, match := range f.pattern.FindAllStringSubmatchIndex(text, -1) {
+		written := text[match[2]:match[3]]
+		file := filepath.Clean(written)
+		if rest, isInHome := strings.CutPrefix(written, "~/"); isInHome {
+			home, _ := os.UserHomeDir() // without one, the path names no output
+			file = filepath.Join(home, rest)
+		}
+		name := f.outputName(file)
+		if name == "" {
+			continue
+		}
+		isEntry := slices.ContainsFunc(f.outputs, func(pattern string) bool {
+			matches, _ := path.Match(pattern, name) // the sweep file has only valid patterns
+			return matches
+		})
+		_, err := os.Lstat(file)
+		found = append(found, AbsoluteOutput{Path: written, MayBeInput: !isEntry && err == nil, offset: match[2], name: name})
+	}
+	return found
+}
+
+// outputName returns a path relative to the working directory; empty if the outputs do not cover it. It follows as few links as
+// possible, because an output may itself be a link out of the project.
+func (f *PathFinder) outputName(file string) string {
+	spellings := []string{file}
+	for parent := filepath.Dir(file); parent != filepath.Dir(parent); parent = filepath.Dir(parent) {
+		if resolved, err := resolve(parent); err == nil {
+			spellings = slices.Insert(spellings, 1, filepath.Join(resolved, relativeName(parent, file)))
+		}
+	}
+	for _, spelling := range spellings {
+		for _, dir := range f.dirs {
+			if name := relativeName(dir, spelling); f.outputs.Covers(name) {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
+// Redirect returns a text whose paths lead to the outputs of another working directory, except those that may be inputs. quote, which may
+// be nil, is applied to a path that follows no quotation mark.
+func (f *PathFinder) Redirect(text, dir string, quote func(...string) string) string {
+	for _, o := range slices.Backward(f.Find(text)) {
+		if o.MayBeInput {
+			continue
+		}
+		before, after := text[:o.offset], text[o.offset+len(o.Path):]
+		target := filepath.ToSlash(dir)
+		isQuoted := strings.HasSuffix(before, `"`) || strings.HasSuffix(before, "'")
+		if quote != nil && !isQuoted {
+			target = quote(target)
+		}
+		target += "/" + o.name
+		if strings.HasSuffix(o.Path, "/") { // scripts append file names to it
+			target += "/"
+		}
+		text = before + target + after
+	}
+	return text
+}
