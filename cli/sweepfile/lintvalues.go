@@ -51,6 +51,21 @@ func (f *File) lintOverriddenValues(assigned []string) (all []lintWarning) {
 	return all
 }
 
+// lintOverriddenParameters warns if the command fixes a value that a parameter sets. lintOverriddenValues has the parameters of --set.
+func (f *File) lintOverriddenParameters(assigned []string) []lintWarning {
+	if f.Spec.Trainer != "" || f.Spec.Command == nil {
+		return nil
+	}
+	for _, p := range f.firstPlanned(maxLintedTrials) {
+		params := f.withSeedName(p.Params).Without(assigned...)
+		delivery, _ := f.planDelivery(params) // lintParameters reports the error
+		if name, argument := delivery.OverriddenParameter(f.WorkDir, f.Spec.Task(), params); name != "" {
+			return []lintWarning{{FileError: f.Spec.ErrorAt("command", "%q in the command overrides the parameter %s", argument, name), hint: code.OverrideHint}}
+		}
+	}
+	return nil
+}
+
 // lintQuotedFalse warns about the string "false" where a boolean belongs. Converting it would change the trials of stored sweeps.
 func (f *File) lintQuotedFalse() (all []lintWarning) {
 	for _, p := range f.Spec.Space.Parameters() {

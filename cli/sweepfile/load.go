@@ -86,7 +86,8 @@ func (opt *Options) AddFlags(f *pflag.FlagSet) {
 func OneFileArg(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
 		if len(args) > 1 && command.IsSourceFile(arg, nil) && fileio.IsFile(arg) { // as in python train.py
-			return fmt.Errorf("%s takes one file, without an interpreter or arguments\nhint: run `%[1]s %s`", cmd.CommandPath(), shell.Quote(arg))
+			return fmt.Errorf("%s takes one file, without an interpreter or arguments\nhint: run `%[1]s %s`\nhint: to sweep the whole command, write it after swath run --vary NAME=VALUES --",
+				cmd.CommandPath(), shell.Quote(arg))
 		}
 	}
 	return app.ExactArgs(1, "one sweep file")(cmd, args)
@@ -109,7 +110,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	proposed := isProgram(file, source)
 	if proposed {
-		if file, source, err = a.proposeSweepFile(file, opt.set); err != nil {
+		if file, source, err = a.proposeSweepFile(file, nil, opt.set); err != nil {
 			return nil, err
 		}
 	}
@@ -149,6 +150,11 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 // prepare completes a sweep file with what can be inferred, parses it, and reports the earlier warnings and its own. It serves the
 // command line and HTTP, so that a file means the same for both.
 func (a *Loader) prepare(file string, source []byte, warnings spec.FileErrors, opt Options) (*File, error) {
+	source, lineWarnings, err := withCommandList(source, file, opt)
+	if err != nil {
+		return nil, err
+	}
+	warnings = append(warnings, lineWarnings...)
 	source = withInferredDefaults(source, file, opt)
 	written := source
 	source = spec.WithInferredGoal(source)
@@ -216,7 +222,7 @@ func (a *Loader) prepare(file string, source []byte, warnings spec.FileErrors, o
 func (a *Loader) lint(f *File, opt Options) error {
 	var severe spec.FileErrors
 	assigned := f.assignedNames(opt.set)
-	for _, warning := range slices.Concat(f.lintParameters(assigned...), f.lintOverriddenValues(assigned), f.lintQuotedFalse(),
+	for _, warning := range slices.Concat(f.lintParameters(assigned...), f.lintOverriddenValues(assigned), f.lintOverriddenParameters(assigned), f.lintQuotedFalse(),
 		f.lintConfigOutsideView(), f.lintUnlistedConfig(), f.lintSharedOutputs(), f.lintGPUs(a.hasGPUs), f.lintContainer(),
 		f.lintSeeds(), f.lintResumeOption(), f.lintBudget(), f.lintUnrestoredOutputs()) {
 		if opt.strict && warning.isSevere {
@@ -366,6 +372,9 @@ func (f *File) Check() error {
 // checkProgram looks for the program on this machine.
 func (f *File) checkProgram() error {
 	if p := f.Spec.Task().Program; p != "" && !fileio.IsFile(filepath.Join(f.WorkDir, p)) && !(filepath.IsAbs(p) && fileio.IsFile(p)) && !isOnPath(p) {
+		if words := strings.Fields(p); len(words) > 1 && fileio.IsFile(f.projectPath(words[code.ScriptIndex(words)])) {
+			return f.Spec.ErrorAt("program", "program is one file, without an interpreter or arguments\nhint: replace it with command: %s", f.lineForProgram(p))
+		}
 		return f.Spec.ErrorAt("program", "program %s: no such file in %s or beside the sweep file\n"+
 			"hint: run swath where the program is, or run it with --no-check if only the workers have it", p, f.WorkDir)
 	}

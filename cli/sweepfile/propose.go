@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"swath/cli/console"
@@ -36,25 +37,32 @@ func isProgram(file string, text []byte) bool {
 }
 
 // proposeSweepFile prints a sweep file for a program. If it is to run, and the user agrees, the file is written, and its name returned. What the program
-// needs is asked first.
-func (a *Loader) proposeSweepFile(program string, set []string) (file string, source []byte, err error) {
+// needs is asked first. typed is the command that runs the program; nil if the user has named only the program.
+func (a *Loader) proposeSweepFile(program string, typed *typedCommand, set []string) (file string, source []byte, err error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", nil, fmt.Errorf("working directory: %w", err)
 	}
-	script := code.MacroValues(dir, &sweeps.Task{Program: program}).Program
-	draft := spec.Draft{
-		Program: filepath.ToSlash(program), Assignments: set, Result: script.UnnamedMetric(),
-		Subcommand: script.TrainSubcommand(), ModuleDir: code.UnreachableModuleDir(dir, program), SavedPaths: savedPaths(dir, program),
+	task, words := &sweeps.Task{Program: program}, []string{program}
+	if typed != nil {
+		task, words = taskOfLine(typed.words), typed.words
 	}
-	configFiles := code.ConfigCandidates(dir, &sweeps.Task{Command: append([]string{program}, set...)}, nil, false)
-	draft.Options, draft.Config = script.TunableOptions(configFiles, code.ConfigReader(dir, &sweeps.Task{Program: program}, nil))
+	script := code.MacroValues(dir, task).Program
+	draft := spec.Draft{Program: filepath.ToSlash(program), Assignments: set, Result: script.UnnamedMetric(), SavedPaths: savedPaths(dir, words)}
+	configFiles := code.ConfigCandidates(dir, &sweeps.Task{Command: slices.Concat(words, set)}, nil, false)
+	draft.Options, draft.Config = script.TunableOptions(configFiles, code.ConfigReader(dir, task, nil))
 	if slices.ContainsFunc(set, command.IsConfigFile) && !strings.Contains(strings.Join(set, " "), draft.Config) {
 		draft.Config = "" // the user has chosen another file
 	}
 	draft.Options = append(draft.Options, script.FrameworkOptions(draft.Program, set, os.ReadFile)...)
 	canPrompt := a.Command == "run" && a.CanPrompt()
-	if a.Command == "run" {
+	if typed != nil { // the line already works, so it needs no other values
+		draft.Command, draft.Comment = typed.text, typed.comment
+		draft.Options = withValuesOfLine(draft.Options, script, typed.arguments)
+	} else {
+		draft.Subcommand, draft.ModuleDir = script.TrainSubcommand(), code.UnreachableModuleDir(dir, program)
+	}
+	if a.Command == "run" && typed == nil {
 		draft.Assignments = slices.Concat(a.cpuFallbackAssignments(draft.Options), outputDirAssignments(draft.Options), trainingSwitchAssignments(draft.Options), set)
 	}
 
@@ -77,8 +85,7 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 	}
 
 	// Print the proposal.
-	base := strings.TrimSuffix(filepath.Base(program), filepath.Ext(program))
-	file = unusedFileName(base, ".yaml")
+	file = unusedFileName(fileStem(program), ".yaml")
 	if a.JSON {
 		err = a.PrintJSON(map[string]string{"event": "proposed", "file": file, "source": string(source)})
 	} else {
@@ -90,7 +97,8 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 
 	// The program may need an edit to read the parameters. Nothing is written unless the sweep can then start.
 	var change programEdit
-	if proposed, err := spec.Parse(source, file); err == nil && len(missing) == 0 {
+	listed, _, _ := withCommandList(source, file, Options{}) // Read reports the error
+	if proposed, err := spec.Parse(listed, file); err == nil && len(missing) == 0 {
 		change = planProgramEdit(program, script, &File{Spec: proposed, WorkDir: dir})
 	}
 	needsManualEdit := change.advice != "" && change.diffLines == nil
@@ -102,8 +110,12 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 		if change.advice != "" {
 			manualSteps = fmt.Sprintf(", let the program read the parameters (%s)", change.advice)
 		}
-		return "", nil, fmt.Errorf("%w: %s is a program, not a sweep file\nhint: save the proposed sweep file as %s%s, and start the sweep with `swath run %s`",
-			sweeps.ErrInvalid, program, file, manualSteps, shell.Quote(file))
+		problem := program + " is a program, not a sweep file"
+		if typed != nil {
+			problem = "nothing says what to vary\nhint: add --vary NAME=VALUE,VALUE before --"
+		}
+		return "", nil, fmt.Errorf("%w: %s\nhint: save the proposed sweep file as %s%s, and start the sweep with `swath run %s`",
+			sweeps.ErrInvalid, problem, file, manualSteps, shell.Quote(file))
 	}
 
 	question := fmt.Sprintf("write this to %s, and start the sweep?", file)
@@ -118,17 +130,42 @@ func (a *Loader) proposeSweepFile(program string, set []string) (file string, so
 	if err := change.apply(); err != nil {
 		return "", nil, err
 	}
+	return file, source, writeNewFile(file, source)
+}
+
+// withValuesOfLine returns a script's options with the values of a working command line as their defaults. None is missing.
+func withValuesOfLine(options []command.Declaration, script *command.Program, arguments []string) (all []command.Declaration) {
+	for _, o := range options {
+		option := *o.Option
+		option.Required = false
+		if value, _ := script.ArgumentValue(arguments, o.Parameter); value != "" && !strings.Contains(value, "${") {
+			option.Default = value
+			if _, err := strconv.ParseFloat(value, 64); err != nil {
+				option.Default = strconv.Quote(value)
+			}
+		}
+		all = append(all, command.Declaration{Parameter: o.Parameter, Option: &option})
+	}
+	return all
+}
+
+// fileStem returns the name of a program's sweep file, without a number or an extension.
+func fileStem(program string) string {
+	return strings.TrimSuffix(filepath.Base(program), filepath.Ext(program))
+}
+
+func writeNewFile(file string, source []byte) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
-		return "", nil, fmt.Errorf("write the sweep file: %w", err)
+		return fmt.Errorf("write the sweep file: %w", err)
 	}
 	_, err = f.Write(source)
-	return file, source, errors.Join(err, f.Close())
+	return errors.Join(err, f.Close())
 }
 
 // savedPaths returns the paths to which a program saves. A directory with files may have inputs, which outputs would hide.
-func savedPaths(dir, program string) []command.SavedPath {
-	paths := command.SavedPaths(code.Open(dir, []string{program}).Text())
+func savedPaths(dir string, words []string) []command.SavedPath {
+	paths := command.SavedPaths(code.Open(dir, words).Text())
 	for i, saved := range paths {
 		entries, _, _ := code.ListDir(filepath.Join(dir, saved.Pattern), 10) // it may be a file
 		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), ".") }) {
@@ -260,7 +297,8 @@ func (c programEdit) apply() error {
 // ReadOriginal returns the text of the sweep file, and reports whether it still gives the sweep that was read.
 func (f *File) ReadOriginal() (text []byte, unchanged bool) {
 	text, err := os.ReadFile(f.Path)
-	return text, err == nil && bytes.Equal(withInferredDefaults(text, f.Path, Options{}), f.Source)
+	listed, _, _ := withCommandList(text, f.Path, Options{}) // after an error, the files differ
+	return text, err == nil && bytes.Equal(withInferredDefaults(listed, f.Path, Options{}), f.Source)
 }
 
 // ChooseObjective sets the objective of a sweep that specifies none, once a trial has finished. It picks the most
@@ -278,7 +316,7 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 		return false
 	}
 	f.ObjectiveOpen = false
-	program := cmp.Or(f.Spec.Program, "the program")
+	program := cmp.Or(code.ScriptPath(f.Spec.Task()), f.Spec.Program, "the program")
 	const nameless = "name the objective in %s, as in `metric: {name: loss, goal: minimize}`, and repeat the command, so that swath looks for the number"
 	if len(printed) == 0 {
 		a.Warn("%s prints no named metric\nhint: "+nameless, program, f.Path)

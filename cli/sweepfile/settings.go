@@ -198,7 +198,8 @@ func (f *File) CommandNote() string {
 		return ""
 	}
 	argv, err := f.Argv(first)
-	if err != nil || strings.Contains(strings.Join(f.Spec.Command, " "), "${envvar:") { // a variable may be a secret
+	mayHaveSecret := command.UsesEnvVar(strings.ReplaceAll(strings.Join(f.Spec.Command, " "), "${envvar:HOME}", "~"))
+	if err != nil || mayHaveSecret {
 		return ""
 	}
 	note := fmt.Sprintf("trial %d runs: %s", first.Index, strings.TrimPrefix(tabular.CleanCommand(shell.Quote(argv...)), "/usr/bin/env "))

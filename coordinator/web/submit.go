@@ -129,7 +129,7 @@ func (s *Server) handlePlan(w http.ResponseWriter, r *http.Request, _ *coordinat
 	out := planResponse{Parameters: []parameter{}, First: []plannedTrial{}, findings: found}
 	file, expanded, err := spec.Read(sub.Source, sub.File)
 	if err == nil && len(file.SubmitErrors) > 0 {
-		err = file.SubmitErrors
+		err = cmp.Or(prepareErr, error(file.SubmitErrors)) // a command line that could not be rewritten has both
 	}
 	if err != nil {
 		out.Mistakes = toFileErrors(err)

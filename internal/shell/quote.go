@@ -1,4 +1,4 @@
-// Package shell quotes words for a POSIX shell. The scripts that swath generates and the commands that its hints suggest use the same
+// Package shell quotes words for a POSIX shell, and splits a command line as one does. The scripts that swath generates and the commands that its hints suggest use the same
 // rules, so a name with spaces or quotes stays one argument in both.
 package shell
 

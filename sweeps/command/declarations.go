@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"swath/internal/lazyregexp"
@@ -202,6 +203,7 @@ func (p *Program) addDeclaredOption(o Option, variable, subcommand, call string,
 	takesSeveral := nargs != "" && nargs != "?"
 	if takesSeveral || strings.HasPrefix(o.Type, "(") {
 		o.Arity = Many
+		o.valueCount, _ = strconv.Atoi(nargs) // + and * are no number
 	}
 
 	// Without a flag, the argument is positional, unless the caller has named the option.

@@ -38,13 +38,13 @@ func (p *Program) ValueWithoutParam(task *sweeps.Task, o *Option) (value string,
 	if len(given) == 0 {
 		return o.Default, false
 	}
-	args := slices.IndexFunc(task.Command, func(item string) bool { return strings.HasPrefix(item, "${args") })
+	args := slices.IndexFunc(task.Command, isArgsMacro)
 	return given[len(given)-1], args >= 0 && len(p.optionValues(task.Command[:args])[o.Name]) < len(given)
 }
 
 // OverridingArgument returns the argument of a task's command that overrides a parameter's value; empty for none.
 func (p *Program) OverridingArgument(task *sweeps.Task, name string, v any) string {
-	if args := slices.IndexFunc(task.Command, func(item string) bool { return strings.HasPrefix(item, "${args") }); args >= 0 && p.TakesAnyKey() {
+	if args := slices.IndexFunc(task.Command, isArgsMacro); args >= 0 && p.TakesAnyKey() {
 		for _, item := range task.Command[args:] {
 			if value, isSameKey := strings.CutPrefix(strings.TrimLeft(item, "+-"), name+"="); isSameKey && p.isOtherValue(value, v) {
 				return item

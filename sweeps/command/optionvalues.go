@@ -13,7 +13,7 @@ func (p *Program) optionValues(items []string) map[string][]string {
 	for _, word := range scriptArguments(items) {
 		flag, value, isJoined := strings.Cut(word, "=")
 		switch {
-		case strings.HasPrefix(word, "${args"):
+		case isArgsMacro(word):
 			current = nil
 		case strings.HasPrefix(word, "-"):
 			current = p.optionForFlag(flag)

@@ -18,6 +18,8 @@ const NothingToVary = "what to vary"
 // Draft describes a program that gets its first sweep file.
 type Draft struct {
 	Program     string
+	Command     string // the line that runs the program, which then replaces it in the file; mostly empty
+	Comment     string // the file's first line, if it has a command
 	Options     []command.Declaration
 	Assignments []string              // values that are chosen, as NAME=VALUE
 	Result      command.UnnamedMetric // what the program prints without a name; mostly none
@@ -55,24 +57,23 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 	}
 
 	var b strings.Builder
-	fmt.Fprintf(&b, "program: %s\nmethod: grid\n", yamlString(f.Program))
+	f.writeProgram(&b)
 	if i := slices.IndexFunc(options, func(o command.Declaration) bool { return strings.Contains(o.Parameter, "sched") }); i >= 0 {
 		fmt.Fprintf(&b, "# For a larger search, use `method: bayes` with `early_terminate: {type: asha, guard: true}`.\n"+
 			"# `method: asha` cannot continue a schedule that depends on the total length; see %s.\n", options[i].Parameter)
 	}
 	if f.Subcommand != "" {
-		fmt.Fprintf(&b, "command: ['${env}', '${interpreter}', '${program}', %s, '${args}']\n", yamlString(f.Subcommand))
+		fmt.Fprintf(&b, "command: ['${env}', '${interpreter}', '${program}', %s, '${args}']\n", YAMLString(f.Subcommand))
 	}
-	if r := f.Result; r.Name != "" {
-		fmt.Fprintf(&b, "metric: {name: %s, goal: %s}  # printed without a name, on line %d\nmetrics: [{name: %[1]s, pattern: %[4]s}]\n", r.Name, r.Goal, r.Line, sweeps.QuoteIfNeeded(r.Pattern))
-	} else {
-		b.WriteString("metric:  # chosen from what the first trial prints, or specify it: {name: val_loss, goal: minimize}\nmetrics: all\n")
+	f.writeMetric(&b)
+	if f.Result.Name == "" {
+		b.WriteString("metrics: all\n")
 	}
 	if f.ModuleDir != "" {
-		fmt.Fprintf(&b, "env: {PYTHONPATH: %s}  # the directory of the script's modules\n", yamlString(f.ModuleDir))
+		fmt.Fprintf(&b, "env: {PYTHONPATH: %s}  # the directory of the script's modules\n", YAMLString(f.ModuleDir))
 	}
 	f.writePaths(&b)
-	if !isOneTrial && gridIncludesDefaults(options, optionToVary) {
+	if !isOneTrial && f.Command == "" && gridIncludesDefaults(options, optionToVary) {
 		b.WriteString("baseline: defaults  # runs first; the summary compares the best trial with it\n")
 	}
 	b.WriteString("parameters:\n")
@@ -124,10 +125,78 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 	return []byte(b.String()), missing
 }
 
+// GridFile returns a sweep file with a grid of some parameters, each given as NAME=VALUE,VALUE.
+func (f Draft) GridFile(varied []string) ([]byte, error) {
+	var b strings.Builder
+	f.writeProgram(&b)
+	f.writeMetric(&b)
+	f.writePaths(&b)
+	b.WriteString("parameters:\n")
+	var names []string
+	for _, assignment := range varied {
+		name, text, _ := strings.Cut(assignment, "=")
+		values := splitValues(text)
+		if name == "" || name[0] == '-' || slices.Contains(values, "") {
+			return nil, fmt.Errorf("%w: --vary %q: expected NAME=VALUE,VALUE, as in lr=0.01,0.1", sweeps.ErrInvalid, assignment)
+		}
+		if slices.Contains(names, name) {
+			return nil, fmt.Errorf("%w: --vary names %s twice\nhint: list all its values at once, separated by commas", sweeps.ErrInvalid, name)
+		}
+		names = append(names, name)
+		definition := parseNode("{values: []}")
+		for _, value := range values {
+			list := mappingValue(definition, "values")
+			list.Content = append(list.Content, flowStyleCopy(parseNode(value)))
+		}
+		fmt.Fprintf(&b, "  %s: %s\n", YAMLString(name), marshalNode(definition))
+	}
+	return []byte(b.String()), nil
+}
+
+// splitValues splits a text at the commas outside brackets and quotes, so that a value may be a list.
+func splitValues(text string) (values []string) {
+	depth, start := 0, 0
+	var quote rune
+	for i, r := range text {
+		switch {
+		case quote != 0:
+			if r == quote {
+				quote = 0
+			}
+		case (r == '"' || r == '\'') && (i == start || depth > 0):
+			quote = r
+		case r == '[' || r == '{':
+			depth++
+		case r == ']' || r == '}':
+			depth--
+		case r == ',' && depth == 0:
+			values = append(values, strings.TrimSpace(text[start:i]))
+			start = i + 1
+		}
+	}
+	return append(values, strings.TrimSpace(text[start:]))
+}
+
+func (f Draft) writeProgram(b *strings.Builder) {
+	if f.Command != "" {
+		fmt.Fprintf(b, "%s\ncommand: %s\nmethod: grid\n", f.Comment, YAMLString(f.Command))
+	} else {
+		fmt.Fprintf(b, "program: %s\nmethod: grid\n", YAMLString(f.Program))
+	}
+}
+
+func (f Draft) writeMetric(b *strings.Builder) {
+	if r := f.Result; r.Name != "" {
+		fmt.Fprintf(b, "metric: {name: %s, goal: %s}  # printed without a name, on line %d\nmetrics: [{name: %[1]s, pattern: %[4]s}]\n", r.Name, r.Goal, r.Line, sweeps.QuoteIfNeeded(r.Pattern))
+	} else {
+		b.WriteString("metric:  # chosen from what the first trial prints, or specify it: {name: val_loss, goal: minimize}\n")
+	}
+}
+
 // writePaths writes the keys settings and outputs.
 func (f Draft) writePaths(b *strings.Builder) {
 	if f.Config != "" && !absolutePath().MatchString(f.Config) {
-		fmt.Fprintf(b, "settings: %s  # each trial finds its parameters in this file\n", yamlString(f.Config))
+		fmt.Fprintf(b, "settings: %s  # each trial finds its parameters in this file\n", YAMLString(f.Config))
 	}
 	if len(f.SavedPaths) > 0 {
 		if !slices.ContainsFunc(f.SavedPaths, func(saved command.SavedPath) bool { return saved.Caveat == "" }) {
@@ -137,9 +206,9 @@ func (f Draft) writePaths(b *strings.Builder) {
 	}
 	for _, saved := range f.SavedPaths {
 		if saved.Caveat == "" {
-			fmt.Fprintf(b, "  - %s\n", yamlString(saved.Pattern))
+			fmt.Fprintf(b, "  - %s\n", YAMLString(saved.Pattern))
 		} else {
-			fmt.Fprintf(b, "  # - %s  # %s\n", yamlString(saved.Pattern), saved.Caveat)
+			fmt.Fprintf(b, "  # - %s  # %s\n", YAMLString(saved.Pattern), saved.Caveat)
 		}
 	}
 }
@@ -154,7 +223,8 @@ func gridIncludesDefaults(options []command.Declaration, vary string) bool {
 	})
 }
 
-func yamlString(text string) string {
+// YAMLString returns a text as a value of a sweep file.
+func YAMLString(text string) string {
 	return marshalNode(&yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: text})
 }
 

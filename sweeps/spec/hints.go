@@ -1,11 +1,9 @@
 package spec
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -168,41 +166,6 @@ func (d *decoder) reportMalformedParameter(name string, e entry) {
 	default:
 		d.errorf(e.value, "parameter %q must be a mapping; hint: write %s: {value: %s}", name, name, formatInline(e.value))
 	}
-}
-
-var (
-	// shellSyntax matches what only a shell understands: operators, quotes, globs, variables, assignments and built-in commands.
-	shellSyntax = lazyregexp.New("[;&|<>()*?'\"`\\\\\\n]|\\$[^{]|\\$\\{[A-Z]|(?:^| )~|^(?:\\w+=|cd |source |\\. |export )")
-	bashSyntax  = lazyregexp.New(`(?:^|[;&|\n] *)source |&>|\|&|\[\[`)
-	// argsVariant matches the macros for all parameters that swath does not expand in a shell script.
-	argsVariant = lazyregexp.New(`\$\{args_\w+\}`)
-)
-
-// commandAsYAMLList returns the YAML list that runs a command that was written as one string. program is the file's key of that name.
-func commandAsYAMLList(command, program string) string {
-	command = strings.TrimSpace(command)
-	if list := parseNode(command); strings.HasPrefix(command, "[") && list.Kind == yaml.SequenceNode {
-		return formatInline(list)
-	}
-	if shellSyntax().MatchString(command) {
-		shell, args := "sh", ""
-		if bashSyntax().MatchString(command) {
-			shell = "bash"
-		}
-		command = strings.NewReplacer("${env} ", "", "${interpreter}", "python", "${program}", cmp.Or(program, "PROGRAM")).Replace(command)
-		if macro := argsVariant().FindString(command); macro != "" {
-			command = strings.ReplaceAll(command, macro, `"$@"`)
-			args = fmt.Sprintf(", %s, %q", shell, macro)
-		}
-		return fmt.Sprintf("[%s, -c, %q%s]", shell, command, args)
-	}
-	words := strings.Fields(command)
-	for i, w := range words {
-		if strings.ContainsAny(w, "${}[]:#&*,") {
-			words[i] = strconv.Quote(w)
-		}
-	}
-	return "[" + strings.Join(words, ", ") + "]"
 }
 
 // explainNonSweepFile explains a file without any key of a sweep file; empty if there is one, or almost.

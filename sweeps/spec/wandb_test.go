@@ -28,7 +28,7 @@ func TestOddFilesOfWandb(t *testing.T) {
 		{"an odd goal", strings.Replace(plain, "minimize", `"hello world"`, 1), "read as minimize"},
 		{"an odd key of the metric", strings.Replace(plain, "name: loss", "name: loss, unit: nats", 1), "metric.unit has no effect"},
 		{"imputation", strings.Replace(plain, "name: loss", "name: loss, impute: latest", 1), "metric.impute has no effect"},
-		{"a command that is no list", plain + "command: python train.py --fast\n", "as in W&B; hint: write command: [python, train.py, --fast]"},
+		{"a command that is no list", plain + "command: python train.py --fast\n", "as in W&B; hint: delete program, and name the script in command"},
 		{"a macro for no parameter", plain + "command: [python, train.py, --lr, \"${rate}\"]\n", "${rate} is not a macro"},
 		{"a misspelt macro", plain + "command: [\"${interpereter}\", train.py, \"${args}\"]\n", `did you mean "interpreter"`},
 		{"a rule without its number", plain + "early_terminate: {type: hyperband, eta: 3}\n", "no trial is stopped early"},

@@ -28,6 +28,15 @@ func TestFromALaptopToTheServers(t *testing.T) {
 		t.Errorf("the laptop trained the trials %v, want the first four", here)
 	}
 
+	// One line sweeps a working command. Each server reads the data in its own home directory.
+	laptop.write("project/scale.py", "import argparse\np = argparse.ArgumentParser()\np.add_argument('--data')\np.add_argument('--factor', type=int)\n"+
+		"a = p.parse_args()\nprint('loss:', a.factor * int(open(a.data).read()))\n")
+	laptop.write("base.txt", "1")
+	for _, server := range l.servers {
+		server.write("base.txt", "7")
+	}
+	laptop.ok("swath run --vary factor=2,3 -- python scale.py --data ~/base.txt --factor 9").WantStdout(t, "best trial: 0 (loss 14")
+
 	// The coordinator moves to a server, and the lid closes during the next sweep.
 	laptop.ok("swath up gpu1 gpu2 --slots 1 --on gpu1").WantStderr(t, "commands now use ssh://gpu1", "@reboot")
 	l.allow(2)

@@ -144,6 +144,19 @@ func isNextWordTheScript(words []string) bool {
 	return runs
 }
 
+// ScriptIndex returns the position of the word after which a command has the arguments of its script, and no longer those of a launcher.
+// That is the script or the module, or else the -- that ends a launcher's options, or else the program itself.
+func ScriptIndex(words []string) int {
+	for i, word := range words {
+		isScript := command.IsSourceFile(word, nil) && !strings.HasPrefix(word, "-") && !strings.Contains(word, "=")
+		isModule := i > 1 && words[i-1] == "-m" && isNextWordTheScript(words[:i-1]) && !slices.Contains(launchers, word)
+		if isScript || isModule {
+			return i
+		}
+	}
+	return max(slices.Index(words, "--"), 0)
+}
+
 // readUnconfirmedProgram is readProgram for a script that may only be an argument of another program.
 func readUnconfirmedProgram(files []command.Source) *command.Program {
 	p := readProgram(files)

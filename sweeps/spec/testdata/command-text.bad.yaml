@@ -1,3 +1,3 @@
 method: grid
-command: python train.py ${args}
+command: python train.py | tee log
 parameters: {lr: {values: [0.1]}}

@@ -1,0 +1,158 @@
+package sweepfile
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"swath/internal/shell"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+	"swath/worker/code"
+)
+
+// This file rewrites a command that is one line as a list and env. Workers, the coordinator and stored sweeps know only those.
+
+// withCommandList returns a sweep file whose command is a list, in which the parameters replace the line's own values. Any other file, and
+// one with errors, stays as it is.
+func withCommandList(source []byte, file string, opt Options) (_ []byte, warnings spec.FileErrors, err error) {
+	line, isLine := spec.CommandLine(source)
+	if !isLine {
+		return source, nil, nil
+	}
+	script := code.ScriptIndex(line.Words)
+	arguments := line.Words[script+1:]
+	listed := source
+	if program := taskOfLine(line.Words).Program; program != "" {
+		listed = spec.WithProgram(listed, program)
+	}
+
+	// The file with the whole line shows where each parameter goes.
+	s, plan, err := spec.Read(spec.WithCommand(listed, append(slices.Clone(line.Words), "${args}"), line.Env), file)
+	if err != nil {
+		return source, nil, nil //nolint:nilerr // the caller reads the file, and reports its errors
+	}
+	f := &File{Path: file, Spec: s, Plan: plan, seed: opt.seed}
+	if err := f.setWorkDir(opt); err != nil {
+		return nil, nil, err
+	}
+	values := code.MacroValues(f.WorkDir, s.Task())
+	replacements := f.replacements()
+	seedName := cmp.Or(f.SeedName(), sweeps.SeedParam)
+	seed, hasSeed := values.Program.ArgumentValue(arguments, seedName)
+	if _, isParameter := replacements[seedName]; hasSeed && !isParameter && f.isOnlyInConfigFile(seedName) {
+		// Added seeds would go to the file, which the line overrides. As a parameter, the seed leaves the line.
+		if source, err = spec.WithParameterValue(source, seedName+"="+seed); err != nil {
+			return nil, nil, err
+		}
+		return withCommandList(source, file, opt)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(replacements)) {
+		if namesParameter(line.Words, name) {
+			continue
+		}
+		if arguments, err = values.Program.ReplaceArguments(arguments, replacements[name]); err != nil {
+			return nil, nil, s.ErrorAt("command", "%s", err)
+		}
+		for _, variable := range values.ParamEnvVars(line.Words, sweeps.Params{name: ""}) {
+			delete(line.Env, strings.TrimSuffix(variable, "="))
+		}
+	}
+	items := slices.Concat(line.Words[:script+1], arguments)
+	if macro := macroForOtherParameters(items, replacements, hasSeed || values.Program.HasOption(seedName)); macro != "" {
+		optionsEnd := slices.Index(append(arguments, "--"), "--")
+		items = slices.Insert(items, script+1+optionsEnd, macro)
+	}
+	return spec.WithCommand(listed, items, line.Env), environmentWarnings(s, line), nil
+}
+
+// taskOfLine returns the task that runs a line's words. swath reads the source of a script other than Python's only if it is the program.
+func taskOfLine(words []string) *sweeps.Task {
+	task := &sweeps.Task{Command: words}
+	script := words[code.ScriptIndex(words)]
+	if command.IsSourceFile(script, nil) && path.Ext(script) != ".py" && !strings.Contains(script, "${") {
+		task.Program = script
+	}
+	return task
+}
+
+// replacements describes the parameters of the file, and the members of its groups, by name.
+func (f *File) replacements() map[string]command.Replacement {
+	all := map[string]command.Replacement{}
+	isAlways := map[string]bool{}
+	for _, p := range f.Spec.Space.Parameters() {
+		isAlways[p.Name] = p.When == ""
+		all[p.Name] = command.Replacement{Parameter: p.Name, IsOptional: !isAlways[p.Name]}
+	}
+	for _, p := range f.firstPlanned(maxLintedTrials) {
+		for _, leaf := range f.withSeedName(p.Params).Leaves() {
+			all[leaf.Path] = command.Replacement{Parameter: leaf.Path, Example: leaf.Value, IsOptional: !isAlways[leaf.Path]}
+		}
+	}
+	for _, d := range f.parameterDestinations() {
+		if r, isParameter := all[d.Parameter]; isParameter && d.File != "" {
+			r.ConfigKeys = append(r.ConfigKeys, d.Key)
+			all[d.Parameter] = r
+		}
+	}
+	return all
+}
+
+// isOnlyInConfigFile reports whether a parameter of this name would be set in a config file, and not passed as an argument.
+func (f *File) isOnlyInConfigFile(name string) bool {
+	delivery, err := f.planDelivery(sweeps.Params{name: int64(0)})
+	_, isPassed := delivery.Params[name]
+	return err == nil && !isPassed
+}
+
+// namesParameter reports whether a macro for this parameter alone is among some words.
+func namesParameter(words []string, name string) bool {
+	return slices.ContainsFunc(words, func(word string) bool {
+		return !strings.HasPrefix(word, "${args") && command.PassesParam([]string{word}, name)
+	})
+}
+
+// macroForOtherParameters returns the macro that passes what a command does not pass yet, including seeds that are added later. It is
+// empty if the command needs none, or runs a shell's script, which would not get the macro's words.
+func macroForOtherParameters(items []string, parameters map[string]command.Replacement, takesSeed bool) string {
+	for i, item := range items {
+		if strings.HasPrefix(item, "${args") || command.IsShellScript(items, i) {
+			return ""
+		}
+	}
+	others := slices.DeleteFunc(slices.Collect(maps.Keys(parameters)), func(name string) bool { return namesParameter(items, name) })
+	switch {
+	case len(others) == len(parameters):
+		return "${args}"
+	case len(others) > 0 || takesSeed:
+		return "${args_rest}"
+	}
+	return ""
+}
+
+// lineForProgram returns the value of command, as YAML, for a program that was written with its arguments.
+func (f *File) lineForProgram(text string) string {
+	if first := strings.Fields(text)[0]; command.IsSourceFile(first, nil) {
+		task := &sweeps.Task{Program: first, Command: []string{"${interpreter}"}}
+		text = strings.Join(append(command.ExpandMachineMacros(task, code.MacroValues(f.WorkDir, task)), text), " ")
+	}
+	return spec.YAMLString(text)
+}
+
+// environmentWarnings warns about variables that mean something else in a sweep than in the user's shell.
+func environmentWarnings(s *spec.Spec, line shell.Line) (warnings spec.FileErrors) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(line.Variables))) {
+		if _, isSet := os.LookupEnv(name); !isSet && name != "PWD" && !strings.HasPrefix(name, "SWATH_") {
+			warnings = append(warnings, s.ErrorAt("command", "the variable %s is not set here, and trials need it on their workers\nhint: export it, or write its value", name))
+		}
+	}
+	if gpus := line.Env["CUDA_VISIBLE_DEVICES"]; gpus != "" && gpus != "-1" {
+		warnings = append(warnings, s.ErrorAt("command", "with CUDA_VISIBLE_DEVICES=%s, all trials share these GPUs\nhint: remove it, so that each trial gets its own", gpus))
+	}
+	return warnings
+}

@@ -1,0 +1,85 @@
+package spec
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"swath/internal/shell"
+	"swath/sweeps/command"
+)
+
+// This file handles a command that is written as one line. Whoever loads the file rewrites the line as a list, because that needs the
+// script's options. So stored files have only lists.
+
+const shellHint = "or run a shell, with ${args} where the parameters belong: command: [sh, -c, 'cd src && python train.py ${args}']"
+
+// isCommandLine reports whether the value of command is a line. Beside program, W&B ignores it.
+func isCommandLine(n *yaml.Node, hasProgram bool) bool {
+	return n != nil && n.Kind == yaml.ScalarNode && !isNull(n) && !hasProgram
+}
+
+// decodeCommandLine checks a line, and returns its words.
+func (d *decoder) decodeCommandLine(n *yaml.Node) []string {
+	line, err := SplitCommandLine(n.Value)
+	switch {
+	case err != nil:
+		d.errorf(n, "command cannot run without a shell, because %v; hint: %s", err, shellHint)
+	case len(line.Words) == 0:
+		d.errorf(n, "command has no program; hint: write the line that trains, as in command: python train.py")
+	default:
+		d.submitErrorf(n, "command is one line, which this route does not rewrite as a list; hint: use `swath submit FILE`, or write command: [python, train.py, \"${args}\"]")
+	}
+	return line.Words
+}
+
+// SplitCommandLine splits a line into the items of a command, with macros for its variables.
+func SplitCommandLine(text string) (shell.Line, error) {
+	return shell.Split(text, func(name string) (string, error) {
+		macro := "${envvar:" + name + "}"
+		switch {
+		case name == "PWD": // the worker's own is not the trial's
+			return ".", nil
+		case !command.UsesEnvVar(macro) || name[0] <= '9':
+			return "", fmt.Errorf("$%s is no environment variable in capitals; hint: write its value, or ${%[1]s} for a parameter", name)
+		}
+		return macro, nil
+	})
+}
+
+// CommandLine returns the command of a sweep file if it is a valid line.
+func CommandLine(source []byte) (line shell.Line, isLine bool) {
+	keys := topLevelValues(source)
+	if keys["command"] == nil || !isCommandLine(resolveAlias(keys["command"]), keys["program"] != nil) {
+		return line, false
+	}
+	line, err := SplitCommandLine(resolveAlias(keys["command"]).Value)
+	return line, err == nil && len(line.Words) > 0
+}
+
+// WithCommand returns a sweep file with a list as its command, and with these variables added to its env.
+func WithCommand(source []byte, items []string, env map[string]string) []byte {
+	text := func(value string) *yaml.Node {
+		n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: value}
+		if strings.Contains(value, "\n") { // the entry must stay in one line
+			n.Style = yaml.DoubleQuotedStyle
+		}
+		return n
+	}
+	list := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
+	for _, item := range items {
+		list.Content = append(list.Content, text(item))
+	}
+	source = withTopLevelKey(source, "command", marshalNode(list))
+	variables := flowStyleCopy(topLevelValues(source)["env"])
+	if len(env) == 0 || variables.Kind != yaml.MappingNode { // Read reports an env of another kind
+		return source
+	}
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		setEntry(variables, name, text(env[name]))
+	}
+	return withTopLevelKey(source, "env", marshalNode(variables))
+}

@@ -1,3 +1,0 @@
-method: grid
-command: python train.py
-parameters: {a: {value: 1}}

@@ -1,0 +1,37 @@
+package code
+
+import (
+	"slices"
+	"strings"
+
+	"swath/sweeps"
+	"swath/sweeps/command"
+)
+
+// OverrideHint is the remedy for the result of [Delivery.OverriddenParameter].
+const OverrideHint = "remove it from `command`, or write the command as one line, in which parameters replace such values"
+
+// OverriddenParameter returns a parameter to which the task's command gives another value, and that argument. Both are empty if there is none,
+// or if the script may ask swath or W&B for its parameters, which then win.
+func (d *Delivery) OverriddenParameter(dir string, task *sweeps.Task, params sweeps.Params) (name, argument string) {
+	program := MacroValues(dir, task).Program
+	for _, leaf := range params.Leaves() {
+		group, _, _ := strings.Cut(leaf.Path, ".")
+		_, isPassed := d.Params.Get(leaf.Path)
+		switch {
+		case commandNamesParameter(task, leaf.Path), commandNamesParameter(task, group), slices.Contains(task.Inputs, group):
+			continue
+		case isPassed && command.PassesAllParams(task):
+			if command.PassesParamsAsArguments(task) {
+				argument = program.OverridingArgument(task, leaf.Path, leaf.Value)
+			}
+		default:
+			argument = program.FixedArgument(task.Command, []string{leaf.Path, d.matches[leaf.Path].Key}, leaf.Value)
+		}
+		if argument != "" && !command.MayAskForParameters(Open(dir, CommandWords(dir, task)).Text()) {
+			return leaf.Path, argument
+		}
+		argument = ""
+	}
+	return "", ""
+}
