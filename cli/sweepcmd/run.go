@@ -61,7 +61,7 @@ Trials run on this machine, unless swath up or swath coordinator has started a c
 workers then get your code and data, and Ctrl-C leaves the sweep running. The same holds after a
 login over SSH, where --home selects this machine.`,
 		Example: `  swath run sweep.yaml
-  swath run --vary lr=1e-4,1e-3 --vary width=64,128 -- python train.py --epochs 30
+  swath run --vary lr=1e-4,1e-3 --vary width=64,128 -- python train.py
   swath run train.py                                     propose a sweep for a script
   swath run sweep.yaml --set epochs=5
   swath run sweep.yaml --from sweep.yaml/best --set full=true

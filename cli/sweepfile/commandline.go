@@ -52,19 +52,22 @@ func withCommandList(source []byte, file string, opt Options) (_ []byte, warning
 		return withCommandList(source, file, opt)
 	}
 
+	var ordered []command.Replacement
 	for _, name := range slices.Sorted(maps.Keys(replacements)) {
-		if namesParameter(line.Words, name) {
-			continue
-		}
-		if arguments, err = values.Program.ReplaceArguments(arguments, replacements[name]); err != nil {
-			return nil, nil, s.ErrorAt("command", "%s", err)
-		}
+		ordered = append(ordered, replacements[name])
 		for _, variable := range values.ParamEnvVars(line.Words, sweeps.Params{name: ""}) {
 			delete(line.Env, strings.TrimSuffix(variable, "="))
 		}
 	}
+	if arguments, err = values.Program.ReplaceArguments(arguments, ordered); err != nil {
+		return nil, nil, s.ErrorAt("command", "%s", err)
+	}
 	items := slices.Concat(line.Words[:script+1], arguments)
-	if macro := macroForOtherParameters(items, replacements, hasSeed || values.Program.HasOption(seedName)); macro != "" {
+	macro, err := f.macroForOtherParameters(items, ordered, hasSeed || values.Program.HasOption(seedName))
+	if err != nil {
+		return nil, nil, err
+	}
+	if macro != "" {
 		optionsEnd := slices.Index(append(arguments, "--"), "--")
 		items = slices.Insert(items, script+1+optionsEnd, macro)
 	}
@@ -119,20 +122,36 @@ func namesParameter(words []string, name string) bool {
 
 // macroForOtherParameters returns the macro that passes what a command does not pass yet, including seeds that are added later. It is
 // empty if the command needs none, or runs a shell's script, which would not get the macro's words.
-func macroForOtherParameters(items []string, parameters map[string]command.Replacement, takesSeed bool) string {
+func (f *File) macroForOtherParameters(items []string, parameters []command.Replacement, takesSeed bool) (string, error) {
 	for i, item := range items {
 		if strings.HasPrefix(item, "${args") || command.IsShellScript(items, i) {
-			return ""
+			return "", nil
 		}
 	}
-	others := slices.DeleteFunc(slices.Collect(maps.Keys(parameters)), func(name string) bool { return namesParameter(items, name) })
-	switch {
-	case len(others) == len(parameters):
-		return "${args}"
-	case len(others) > 0 || takesSeed:
-		return "${args_rest}"
+	var placed, mentioned []string
+	for _, r := range parameters {
+		if f.isOnlyMentioned(items, r.Parameter) {
+			mentioned = append(mentioned, r.Parameter)
+		} else if namesParameter(items, r.Parameter) {
+			placed = append(placed, r.Parameter)
+		}
 	}
-	return ""
+	switch {
+	case len(placed) == 0:
+		return "${args}", nil
+	case len(mentioned) > 0: // ${args_rest} would leave it out
+		return "", f.Spec.ErrorAt("command", "the command uses ${%s}, but does not pass it as the script's %[1]s\nhint: add its argument, as in --%[1]s ${%[1]s}", mentioned[0])
+	case len(placed) < len(parameters) || takesSeed:
+		return "${args_rest}", nil
+	}
+	return "", nil
+}
+
+// isOnlyMentioned reports whether a command uses a parameter only elsewhere, as in --tag run-${lr}, although the script has an argument for it.
+func (f *File) isOnlyMentioned(items []string, name string) bool {
+	hasMacro := slices.ContainsFunc(items, func(item string) bool { return strings.Contains(item, "${"+name+"}") })
+	_, isSet := code.MacroValues(f.WorkDir, f.Spec.Task()).Program.ArgumentValue(items[code.ScriptIndex(items)+1:], name)
+	return hasMacro && !isSet && f.AcceptsParameter(name) && !f.isOnlyInConfigFile(name)
 }
 
 // lineForProgram returns the value of command, as YAML, for a program that was written with its arguments.

@@ -86,7 +86,7 @@ func (opt *Options) AddFlags(f *pflag.FlagSet) {
 func OneFileArg(cmd *cobra.Command, args []string) error {
 	for _, arg := range args {
 		if len(args) > 1 && command.IsSourceFile(arg, nil) && fileio.IsFile(arg) { // as in python train.py
-			return fmt.Errorf("%s takes one file, without an interpreter or arguments\nhint: run `%[1]s %s`\nhint: to sweep the whole command, write it after swath run --vary NAME=VALUES --",
+			return fmt.Errorf("%s takes one file, without an interpreter or arguments\nhint: run `%[1]s %s`\nhint: to sweep the whole command, use swath run --vary NAME=VALUE,VALUE -- COMMAND",
 				cmd.CommandPath(), shell.Quote(arg))
 		}
 	}

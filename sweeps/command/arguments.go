@@ -117,7 +117,7 @@ func (p *Program) sets(a argument, name string) bool {
 		key := withUnderscores(strings.TrimLeft(a.key, "+~"))
 		return key == strings.TrimLeft(name, "+") || (p.style == styleKeyValue && strings.EqualFold(key, name))
 	}
-	if o := p.declaredOption("--" + name); o != nil && a.option != nil {
+	if o := p.option(name); o != nil && a.option != nil {
 		for _, flag := range o.Switch {
 			if flag != "" && flag == a.option.Name {
 				return true
@@ -148,11 +148,13 @@ func (p *Program) ArgumentValue(words []string, name string) (value string, isSe
 // FixedArgument returns the argument with which a command gives another value than v to one of some names; empty for none.
 func (p *Program) FixedArgument(items []string, names []string, v any) string {
 	words := scriptArguments(items)
-	for _, a := range p.argumentsFor(words, names...) {
-		_, isList := v.([]any)
-		if len(a.values) == 1 && !isList && p.isOtherValue(a.values[0], v) {
-			return strings.Join(words[a.from:a.to], " ")
-		}
+	_, isList := v.([]any)
+	all := p.argumentsFor(words, names...)
+	if len(all) == 0 || isList {
+		return ""
+	}
+	if last := all[len(all)-1]; len(last.values) == 1 && p.isOtherValue(last.values[0], v) {
+		return strings.Join(words[last.from:last.to], " ")
 	}
 	return ""
 }
@@ -165,25 +167,40 @@ type Replacement struct {
 	IsOptional bool     // some trials lack it, so a macro cannot name it
 }
 
-// ReplaceArguments returns the words after a script without the values that a parameter replaces. Most arguments are removed, so that ${args}
+// ReplaceArguments returns the words after a script without the values that parameters replace. Most arguments are removed, so that ${args}
 // passes the parameter. One that ${args} might spell or place differently stays, with the parameter's macro as its value.
-func (p *Program) ReplaceArguments(words []string, r Replacement) ([]string, error) {
-	words = slices.Clone(words)
-	for _, a := range slices.Backward(p.argumentsFor(words, append(r.ConfigKeys, r.Parameter)...)) {
-		if form := p.macroFormIfUnknown(a, r); form != "" {
-			return nil, fmt.Errorf("swath cannot tell which words after %s belong to it, so %s cannot replace them\nhint: put the parameter in their place, as in %s",
-				a.flag, r.Parameter, form)
-		}
-		staysInPlace := len(a.values) == 1 && p.needsItsPlace(words, a) && p.sets(a, r.Parameter)
-		switch {
-		case staysInPlace && !r.IsOptional:
-			words[a.to-1] = strings.TrimSuffix(words[a.to-1], a.values[0]) + "${" + r.Parameter + "}"
-		case strings.HasPrefix(a.key, "+"): // it adds the key to Hydra's config, and ${args} then overrides it
-		default:
-			words = slices.Delete(words, a.from, a.to)
+func (p *Program) ReplaceArguments(words []string, replacements []Replacement) ([]string, error) {
+	replaced := slices.Clone(words)
+	isRemoved := make([]bool, len(words))
+	for _, r := range replacements {
+		macro := "${" + r.Parameter + "}"
+		for _, a := range p.argumentsFor(words, append(r.ConfigKeys, r.Parameter)...) {
+			if slices.ContainsFunc(a.values, func(value string) bool { return strings.Contains(value, macro) }) {
+				continue // the user has placed the parameter
+			}
+			if form := p.macroFormIfUnknown(a, r); form != "" {
+				return nil, fmt.Errorf("swath cannot tell which words after %s belong to it, so %s cannot replace them\nhint: put the parameter in their place, as in %s",
+					a.flag, r.Parameter, form)
+			}
+			staysInPlace := len(a.values) == 1 && p.needsItsPlace(words, a) && p.sets(a, r.Parameter)
+			switch {
+			case staysInPlace && !r.IsOptional:
+				replaced[a.to-1] = strings.TrimSuffix(words[a.to-1], a.values[0]) + macro
+			case strings.HasPrefix(a.key, "+"): // it adds the key to Hydra's config, and ${args} then overrides it
+			default:
+				for i := a.from; i < a.to; i++ {
+					isRemoved[i] = true
+				}
+			}
 		}
 	}
-	return words, nil
+	var kept []string
+	for i, word := range replaced {
+		if !isRemoved[i] {
+			kept = append(kept, word)
+		}
+	}
+	return kept, nil
 }
 
 // macroFormIfUnknown returns how to write an undeclared option with a parameter's macro, if its extent is unknown. Otherwise it returns "".

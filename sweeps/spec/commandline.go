@@ -26,12 +26,14 @@ func isCommandLine(n *yaml.Node, hasProgram bool) bool {
 func (d *decoder) decodeCommandLine(n *yaml.Node) []string {
 	line, err := SplitCommandLine(n.Value)
 	switch {
+	case strings.HasPrefix(n.Value, "["):
+		d.errorf(n, "command is a list in quotes; hint: write command: %s", n.Value)
 	case err != nil:
 		d.errorf(n, "command cannot run without a shell, because %v; hint: %s", err, shellHint)
 	case len(line.Words) == 0:
 		d.errorf(n, "command has no program; hint: write the line that trains, as in command: python train.py")
 	default:
-		d.submitErrorf(n, "command is one line, which this route does not rewrite as a list; hint: use `swath submit FILE`, or write command: [python, train.py, \"${args}\"]")
+		d.commandLine = n
 	}
 	return line.Words
 }
@@ -57,7 +59,7 @@ func CommandLine(source []byte) (line shell.Line, isLine bool) {
 		return line, false
 	}
 	line, err := SplitCommandLine(resolveAlias(keys["command"]).Value)
-	return line, err == nil && len(line.Words) > 0
+	return line, err == nil && len(line.Words) > 0 && !strings.HasPrefix(line.Words[0], "[")
 }
 
 // WithCommand returns a sweep file with a list as its command, and with these variables added to its env.

@@ -62,12 +62,6 @@ func TestHintsCanBePasted(t *testing.T) {
 		{noMethod, "method: TPESampler", "method: tpe"},
 		{noMethod + "method: asha\n", "budget: epochs\nsampler: TPESampler", "budget: {parameter: epochs, sampler: tpe}"},
 
-		{noProgram, `command: python t.py ${args}`, `command: [python, t.py, "${args}"]`},
-		{noProgram, `command: "cd src && python t.py ${args}"`, `command: [sh, -c, "cd src && python t.py ${args}"]`},
-		{noProgram, `command: SEED=1 ${interpreter} t.py ${args}`, `command: [sh, -c, "SEED=1 python t.py ${args}"]`},
-		{noProgram, `command: python t.py --tag 'a b' ${args} | tee log`, `command: [sh, -c, "python t.py --tag 'a b' ${args} | tee log"]`},
-		{noProgram, `command: source env/bin/activate; python t.py ${args}`, `command: [bash, -c, "source env/bin/activate; python t.py ${args}"]`},
-		{noProgram, `command: python t.py ${args_no_hyphens} > log`, `command: [sh, -c, "python t.py \"$@\" > log", sh, "${args_no_hyphens}"]`},
 		{noProgram, `command: '[python, t.py, "${args}"]'`, `command: [python, t.py, "${args}"]`},
 	} {
 		got := messagesOf(t, c.rest+c.wrong+"\n")

@@ -159,7 +159,8 @@ func (c *keyChecker) guessIntendedKey(e entry) (key, message string) {
 			return "parameters", fmt.Sprintf("%q looks like a parameter; hint: indent it under parameters", e.key)
 		}
 		key = suggest.Closest(e.key, keyNames)
-		if c.isWandbFile && key != "" && !keyAccepts(key, e.value) {
+		isText := key == "command" && e.value.Kind == yaml.ScalarNode // W&B takes only a list
+		if c.isWandbFile && key != "" && (isText || !keyAccepts(key, e.value)) {
 			return "", "" // for example, "comment: some text" is not a misspelled command
 		}
 	}

@@ -39,6 +39,7 @@ type decoder struct {
 	typographyWarnings []*FileError
 	// submitErrors are mistakes that keep a new sweep from running, but the file can still be read.
 	submitErrors []*FileError
+	commandLine  *yaml.Node // the value of command, if it is a valid line
 	// keyWarnings are warnings about top-level keys without an effect. They are also shown with errors, which they may
 	// explain.
 	keyWarnings []*FileError

@@ -46,9 +46,8 @@ func (p lineProject) read(name string) string {
 func (p lineProject) swath(line string) harness.Outcome {
 	p.t.Helper()
 	args := strings.Fields(strings.ReplaceAll(line, "~", p.dir))
-	cmd := exec.Command(harness.TestBinary(p.t), args...)
+	cmd := exec.Command("env", append([]string{"HOME=" + p.dir, "SWATH_HOME=" + filepath.Join(p.dir, ".swath"), harness.TestBinary(p.t)}, args...)...)
 	cmd.Dir = p.dir
-	cmd.Env = append(os.Environ(), harness.AsProgram+"=1", "HOME="+p.dir, "SWATH_HOME="+filepath.Join(p.dir, ".swath"))
 	return harness.StartCommand(p.t, cmd, args).Wait()
 }
 

@@ -18,10 +18,14 @@ func (d *Delivery) OverriddenParameter(dir string, task *sweeps.Task, params swe
 	for _, leaf := range params.Leaves() {
 		group, _, _ := strings.Cut(leaf.Path, ".")
 		_, isPassed := d.Params.Get(leaf.Path)
+		isOmittedFromRest := slices.Contains(task.Command, "${args_rest}") && commandNamesParameter(task, leaf.Path)
+		isValue := func(item string) bool {
+			return item == "${"+leaf.Path+"}" || strings.HasSuffix(item, "=${"+leaf.Path+"}")
+		}
 		switch {
-		case commandNamesParameter(task, leaf.Path), commandNamesParameter(task, group), slices.Contains(task.Inputs, group):
+		case slices.ContainsFunc(task.Command, isValue), slices.Contains(task.Inputs, group):
 			continue
-		case isPassed && command.PassesAllParams(task):
+		case isPassed && command.PassesAllParams(task) && !isOmittedFromRest:
 			if command.PassesParamsAsArguments(task) {
 				argument = program.OverridingArgument(task, leaf.Path, leaf.Value)
 			}

@@ -3,12 +3,12 @@ package view
 import (
 	"cmp"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/sweeps"
 )
 
@@ -59,14 +59,19 @@ func (f *PathFinder) Find(text string) (found []AbsoluteOutput) {
 		if name == "" {
 			continue
 		}
-		isEntry := slices.ContainsFunc(f.outputs, func(pattern string) bool {
-			matches, _ := path.Match(pattern, name) // the sweep file has only valid patterns
-			return matches
-		})
-		_, err := os.Lstat(file)
-		found = append(found, AbsoluteOutput{Path: written, MayBeInput: !isEntry && err == nil, offset: match[2], name: name})
+		// A file that only matches a wildcard, such as a pretrained model under *.pt, is no entry.
+		isEntry := slices.Contains(f.outputs, name) || slices.Contains(f.outputs, sweeps.LiteralPattern(name))
+		found = append(found, AbsoluteOutput{Path: written, MayBeInput: !isEntry && namesExistingFile(file), offset: match[2], name: name})
 	}
 	return found
+}
+
+// namesExistingFile reports whether a path exists, is a pattern with matches, or is the part of an existing path before a space.
+func namesExistingFile(file string) bool {
+	_, err := os.Lstat(file)
+	matches, _ := fileio.Glob(file) // a malformed pattern has none
+	longer, _ := fileio.Glob(file + " *")
+	return err == nil || len(matches)+len(longer) > 0
 }
 
 // outputName returns a path relative to the working directory; empty if the outputs do not cover it. It follows as few links as
