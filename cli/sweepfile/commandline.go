@@ -54,7 +54,9 @@ func withCommandList(source []byte, file string, opt Options) (_ []byte, warning
 
 	var ordered []command.Replacement
 	for _, name := range slices.Sorted(maps.Keys(replacements)) {
-		ordered = append(ordered, replacements[name])
+		r := replacements[name]
+		r.IsNamed = namesParameter(line.Words, name)
+		ordered = append(ordered, r)
 		for _, variable := range values.ParamEnvVars(line.Words, sweeps.Params{name: ""}) {
 			delete(line.Env, strings.TrimSuffix(variable, "="))
 		}
@@ -124,7 +126,8 @@ func namesParameter(words []string, name string) bool {
 // empty if the command needs none, or runs a shell's script, which would not get the macro's words.
 func (f *File) macroForOtherParameters(items []string, parameters []command.Replacement, takesSeed bool) (string, error) {
 	for i, item := range items {
-		if strings.HasPrefix(item, "${args") || command.IsShellScript(items, i) {
+		passesAll := strings.HasPrefix(item, "${args") && item != "${args_rest}"
+		if passesAll || command.IsShellScript(items, i) {
 			return "", nil
 		}
 	}
@@ -136,12 +139,13 @@ func (f *File) macroForOtherParameters(items []string, parameters []command.Repl
 			placed = append(placed, r.Parameter)
 		}
 	}
+	hasRest := slices.Contains(items, "${args_rest}")
 	switch {
-	case len(placed) == 0:
+	case len(placed) == 0 && !hasRest:
 		return "${args}", nil
 	case len(mentioned) > 0: // ${args_rest} would leave it out
 		return "", f.Spec.ErrorAt("command", "the command uses ${%s}, but does not pass it as the script's %[1]s\nhint: add its argument, as in --%[1]s ${%[1]s}", mentioned[0])
-	case len(placed) < len(parameters) || takesSeed:
+	case !hasRest && (len(placed) < len(parameters) || takesSeed):
 		return "${args_rest}", nil
 	}
 	return "", nil
@@ -149,6 +153,10 @@ func (f *File) macroForOtherParameters(items []string, parameters []command.Repl
 
 // isOnlyMentioned reports whether a command uses a parameter only elsewhere, as in --tag run-${lr}, although the script has an argument for it.
 func (f *File) isOnlyMentioned(items []string, name string) bool {
+	position := slices.Index(items, "${"+name+"}")
+	if position > 0 && !strings.HasPrefix(items[position-1], "-") { // it is a positional argument
+		return false
+	}
 	hasMacro := slices.ContainsFunc(items, func(item string) bool { return strings.Contains(item, "${"+name+"}") })
 	_, isSet := code.MacroValues(f.WorkDir, f.Spec.Task()).Program.ArgumentValue(items[code.ScriptIndex(items)+1:], name)
 	return hasMacro && !isSet && f.AcceptsParameter(name) && !f.isOnlyInConfigFile(name)

@@ -66,7 +66,9 @@ func TestParametersReplaceTheValuesOfALine(t *testing.T) {
 		{"torchrun --nnodes 1 t.py --nnodes 2", "parameters: {nnodes: {value: 3}}", "torchrun --nnodes 1 t.py --nnodes=3"},
 		{"uv run python -m t --lr 1", lr, "uv run python -m t --learning-rate=0.1"},
 		{"python t.py -l ${lr} --seed 3", lr + "\nrepeat: 2", "python t.py -l 0.1 --seed=0"},
-		{"python t.py --lr 3 --name run-${lr}", lr, "python t.py --name run-0.1 --learning-rate=0.1"},
+		{"python t.py --lr 3 --name run-${lr}", lr, "python t.py --lr 0.1 --name run-0.1"},
+		{"python t.py --lr 3 --name run-${lr} ${args_rest}", lr, "python t.py --lr 0.1 --name run-0.1"},
+		{"python t.py --name run-${lr}", lr, "python t.py --name run-0.1 --learning-rate=0.1"},
 		{"python t.py --name folds/${fold}", "parameters: {fold: {value: 1}, lr: {value: 2}}", "python t.py --name folds/1 --learning-rate=2"},
 		{"python t.py --dims 3", "parameters: {dim: {value: 1}}", "python t.py --dims 3 --dim=1"},
 		{"python sub.py --lr 1 fit", lr, "python sub.py --lr 0.1 fit"},
@@ -93,11 +95,12 @@ func TestParametersReplaceTheValuesOfALine(t *testing.T) {
 func TestOptionOfUnknownExtentIsRefused(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"unknown --size 224 224": "--size ${size}",
-		"unknown --fast data":    "${fast:+--fast}",
-		"unknown --no-fast":      "${fast?:--no-fast}",
+		"unknown --size 224 224":               "--size ${size}",
+		"unknown --fast data":                  "${fast:+--fast}",
+		"python t.py --amp --name ${amp:+amp}": "${amp:+--amp}",
+		"unknown --no-fast":                    "${fast?:--no-fast}",
 	} {
-		if _, _, err := rewriteLine(t, line, "parameters: {size: {value: 1}, fast: {value: true}}"); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := rewriteLine(t, line, "parameters: {size: {value: 1}, fast: {value: true}, amp: {value: true}}"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: the error is %v, want one that shows %s", line, err, want)
 		}
 	}

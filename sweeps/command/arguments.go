@@ -164,6 +164,7 @@ type Replacement struct {
 	Parameter  string
 	ConfigKeys []string // the full keys that it sets in config files, which the line would override
 	Example    any      // one of its values
+	IsNamed    bool     // the command has a macro of it, so ${args_rest} leaves it out
 	IsOptional bool     // some trials lack it, so a macro cannot name it
 }
 
@@ -178,13 +179,13 @@ func (p *Program) ReplaceArguments(words []string, replacements []Replacement) (
 			if slices.ContainsFunc(a.values, func(value string) bool { return strings.Contains(value, macro) }) {
 				continue // the user has placed the parameter
 			}
-			if form := p.macroFormIfUnknown(a, r); form != "" {
-				return nil, fmt.Errorf("swath cannot tell which words after %s belong to it, so %s cannot replace them\nhint: put the parameter in their place, as in %s",
-					a.flag, r.Parameter, form)
+			if form := p.requiredMacroForm(a, r); form != "" {
+				return nil, fmt.Errorf("swath cannot tell how the parameter %s replaces %s\nhint: write its macro in the command, as in %s",
+					r.Parameter, strings.Join(words[a.from:a.to], " "), form)
 			}
-			staysInPlace := len(a.values) == 1 && p.needsItsPlace(words, a) && p.sets(a, r.Parameter)
+			prefersItsPlace := r.IsNamed || (p.needsItsPlace(words, a) && !r.IsOptional)
 			switch {
-			case staysInPlace && !r.IsOptional:
+			case prefersItsPlace && len(a.values) == 1 && p.sets(a, r.Parameter):
 				replaced[a.to-1] = strings.TrimSuffix(words[a.to-1], a.values[0]) + macro
 			case strings.HasPrefix(a.key, "+"): // it adds the key to Hydra's config, and ${args} then overrides it
 			default:
@@ -203,14 +204,16 @@ func (p *Program) ReplaceArguments(words []string, replacements []Replacement) (
 	return kept, nil
 }
 
-// macroFormIfUnknown returns how to write an undeclared option with a parameter's macro, if its extent is unknown. Otherwise it returns "".
-func (p *Program) macroFormIfUnknown(a argument, r Replacement) string {
+// requiredMacroForm returns how the user must write an option with a parameter's macro: if its extent is unknown, or if it has no single
+// value to replace, and ${args_rest} would not pass it. Otherwise it returns "".
+func (p *Program) requiredMacroForm(a argument, r Replacement) string {
 	_, isBoolean := r.Example.(bool)
 	isJoined := a.to == a.from+1 && len(a.values) == 1
 	hasOneValue := len(a.values) == 1 && (!isBoolean || booleanWord().MatchString(a.values[0]))
 	isKnownSwitch := len(a.values) == 0 && (p.guessOption(r.Parameter).Switch != nil || p.option(r.Parameter).hasKnownValues())
+	isRemovable := a.option.hasKnownValues() || isKnownSwitch
 	switch {
-	case a.flag == "", a.option.hasKnownValues(), isJoined, hasOneValue, isKnownSwitch:
+	case a.flag == "", isJoined, hasOneValue, isRemovable && !r.IsNamed:
 		return ""
 	case isBoolean && withUnderscores(strings.TrimLeft(a.flag, "-")) != withUnderscores(r.Parameter):
 		return fmt.Sprintf("${%s?:%s}", r.Parameter, a.flag)

@@ -9,7 +9,7 @@ import (
 )
 
 // OverrideHint is the remedy for the result of [Delivery.OverriddenParameter].
-const OverrideHint = "remove it from `command`, or write the command as one line, in which parameters replace such values"
+const OverrideHint = "remove that argument from `command`, and pass the parameter with ${args}"
 
 // OverriddenParameter returns a parameter to which the task's command gives another value, and that argument. Both are empty if there is none,
 // or if the script may ask swath or W&B for its parameters, which then win.
