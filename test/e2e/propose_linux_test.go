@@ -88,7 +88,7 @@ func TestRunOfAProgram(t *testing.T) {
 	if err := os.WriteFile("own.yaml", []byte(command), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	harness.RunInProcess(t, "run", "own.yaml", "--home", home, "--http", "off").Want(t, 0).WantStderr(t, "chosen from what the program prints (loss, val_acc)")
+	harness.RunInProcess(t, "run", "own.yaml", "--home", home, "--http", "off").Want(t, 0).WantStderr(t, "chosen from what train.py prints (loss, val_acc)")
 }
 
 // A result may stand on a line without words. Once it is called loss, swath asks whether that number is meant, and trains nothing again.
