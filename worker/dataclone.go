@@ -12,19 +12,24 @@ import (
 )
 
 // Scripts often write caches beside their data, and permissions do not stop root. So each sweep and version of its code gets a clone of
-// the machine's copy, made of hard links. What trials add there stays as long as what they write in a snapshot.
+// the machine's copy, in which small files are writable copies and the others are hard links. What trials write there stays as long as
+// what they write in a snapshot. Other clones and other workers only ever read from the machine's copy.
 
 // clonePrefix returns how the names of a copy's clones begin.
 func clonePrefix(copyDir string) string { return "clone-" + filepath.Base(copyDir) + "-" }
 
-// cloneData returns the attempt's clone of the data that ensureDataCopy returned.
-func (dc *dirCache) cloneData(at *attempt, tree string) (string, error) {
+// cloneData returns the attempt's clone of the data that ensureDataCopy returned. file is its name if it is a single file.
+func (dc *dirCache) cloneData(at *attempt, path, file string) (string, error) {
+	tree := path
+	if file != "" {
+		tree = filepath.Dir(path)
+	}
 	info, err := os.Lstat(tree)
 	if err != nil {
 		return "", err
 	}
-	if !info.IsDir() || at.task.Trainer != "" { // a single file, the user's own directory, or a trainer that adds nothing
-		return tree, nil
+	if !info.IsDir() || at.task.Trainer != "" { // the user's own directory, or a trainer that writes nothing
+		return path, nil
 	}
 	copyDir := filepath.Dir(tree)
 	manifest := filepath.Join(copyDir, "manifest")
@@ -33,7 +38,13 @@ func (dc *dirCache) cloneData(at *attempt, tree string) (string, error) {
 		return "", err
 	}
 	complete := func(dir string) bool {
-		found := dc.fingerprintOfTree(dir, manifest)
+		found := dc.cachedFingerprintOf(dir, func() (*chunk.Directory, error) {
+			m, err := readManifest(manifest)
+			if err != nil {
+				return nil, err
+			}
+			return m.StatClone(tree, filepath.Join(dir, "tree"))
+		})
 		return found != "" && found == dc.fingerprintOfCopy(copyDir)
 	}
 	waiting := func() { at.setWaitReason("worker " + at.agent.cfg.Name + " is linking the data") }
@@ -47,9 +58,9 @@ func (dc *dirCache) cloneData(at *attempt, tree string) (string, error) {
 	})
 	if linkErr := (*os.LinkError)(nil); errors.As(err, &linkErr) { // some file systems have no hard links
 		at.log.Info("cannot clone the data, so the trial uses the read-only copy that all sweeps share", "err", err)
-		return tree, nil
+		return path, nil
 	}
-	return filepath.Join(dir, "tree"), err
+	return filepath.Join(dir, "tree", file), err
 }
 
 // unlinkClones removes the data of an evicted copy from its clones. The copy has been moved from copyDir to gone.
@@ -60,7 +71,7 @@ func (dc *dirCache) unlinkClones(copyDir, gone string) {
 	}
 	trees, _ := fileio.Glob(dc.dir, clonePrefix(copyDir)+"*", "tree") // the only error is a malformed pattern
 	for _, tree := range trees {
-		_ = m.RemoveSharedFiles(filepath.Join(gone, "tree"), tree) // what remains expires with the clone
+		_ = m.RemoveUnchangedFiles(filepath.Join(gone, "tree"), tree) // what remains expires with the clone
 		dc.forgetFingerprint(filepath.Dir(tree))
 	}
 }

@@ -244,18 +244,14 @@ func TestChunkComesFromTheCoordinatorIfAPeerFails(t *testing.T) {
 	}
 }
 
-func TestCloneIsRepairedAndKeepsAddedFilesAfterEviction(t *testing.T) {
+func TestEvictionLeavesOnlyWhatTrialsWroteInAClone(t *testing.T) {
 	d, a := newDataset(t, "a.png", "pixels"), dataAgent(t)
 	dir := d.copyTo(t, a, t.TempDir())
 	clone := filepath.Join(a.cache.dir, clonePrefix(dir)+"s", "tree")
-	putFile(t, filepath.Join(clone, "a.png"), "PIXELS")
-	putFile(t, filepath.Join(clone, "cache"), "features")
 	if err := d.manifest.Clone(t.Context(), filepath.Join(dir, "tree"), clone); err != nil {
 		t.Fatal(err)
 	}
-	if !fileio.SameFile(filepath.Join(dir, "tree", "a.png"), filepath.Join(clone, "a.png")) {
-		t.Error("the clone does not share the copy's file")
-	}
+	putFile(t, filepath.Join(clone, "cache"), "features")
 	if err := a.cache.removeUnlessUsed(dir); err != nil {
 		t.Fatal(err)
 	}

@@ -478,6 +478,36 @@ func TestFilesAddedToDataStayWithTheirSweep(t *testing.T) {
 	}
 }
 
+func TestRewrittenDataStaysWithItsSweep(t *testing.T) {
+	t.Parallel()
+	for _, data := range []string{"./images", "./images/cache"} {
+		p := harness.NewProject(t, "code: snapshot\ndata: "+data+"\n")
+		p.Write(".gitignore", "data\nimages\n")
+		p.Write("exp/images/cache", "")
+		p.Write("exp/trial.sh", "echo >> images/cache && echo loss=$(wc -l < images/cache)")
+		_, addr := harness.StartCoordinator(t, t.TempDir())
+		sweeps := []string{"first", "second"}
+		for _, name := range sweeps {
+			harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", name).Want(t, 0)
+		}
+		if err := os.Rename(p.Dir, p.Dir+"-away"); err != nil {
+			t.Fatal(err)
+		}
+		home := sharedHome(t)
+		harness.Start(t, "worker", "--home", home, "--coordinator", addr, "--slots", "1", "--workdir", t.TempDir())
+		for _, name := range sweeps {
+			harness.RunInProcess(t, "watch", name, "--coordinator", addr).Want(t, 0)
+			o := harness.RunInProcess(t, "results", name, "--coordinator", addr, "--format", "csv", "--columns", "loss").Want(t, 0)
+			if got := strings.Join(strings.Fields(o.Out), " "); got != "loss 1 2 3 4" {
+				t.Errorf("%s: the trials of %s found %s, want only the lines that they wrote", data, name, got)
+			}
+		}
+		if content, err := os.ReadFile(filepath.Join(copiesOf(t, home)[0], "cache")); err != nil || len(content) > 0 {
+			t.Errorf("%s: the machine's copy has %q (%v), want the submitted content", data, content, err)
+		}
+	}
+}
+
 // A worker that has the user's directory, or identical data, reads it in place, even with code: snapshot.
 func TestDataEditedInPlaceGetsAWarning(t *testing.T) {
 	t.Parallel()
