@@ -8,12 +8,22 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"swath/sweeps/command"
 )
 
 // RepositoryOf returns the root of the git work tree that has a directory, or the directory itself if there is none.
 func RepositoryOf(dir string) string {
+	return nearestDir(dir, func(at string) bool {
+		_, err := os.Lstat(filepath.Join(at, ".git"))
+		return err == nil
+	})
+}
+
+// nearestDir returns the first match among a directory and its parents, or the directory itself if there is none.
+func nearestDir(dir string, matches func(dir string) bool) string {
 	for at := dir; at != filepath.Dir(at); at = filepath.Dir(at) {
-		if _, err := os.Lstat(filepath.Join(at, ".git")); err == nil {
+		if matches(at) {
 			return at
 		}
 	}
@@ -57,5 +67,5 @@ func ListDir(dir string, maxEntries int) (entries []fs.DirEntry, complete bool, 
 
 // IsScript reports whether a file's name is that of a script, which may compute paths from its own location.
 func IsScript(name string) bool {
-	return slices.Contains([]string{".py", ".sh", ".bash", ".r", ".jl", ".lua", ".pl", ".rb", ".js", ".m"}, strings.ToLower(filepath.Ext(name)))
+	return command.FileTypeOf(strings.ToLower(name)).IsScript
 }

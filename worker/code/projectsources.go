@@ -13,6 +13,7 @@ import (
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // Project lists the scripts and configs that [FindTree] would copy, and knows which may be secret. Unlike that function, it looks at no
@@ -121,7 +122,7 @@ func isConfig(name string) bool {
 }
 
 func isScriptOrConfig(name string) bool {
-	return IsScript(name) || isConfig(name) || slices.Contains([]string{".c", ".cc", ".cpp", ".cu", ".cuh", ".h", ".pyx"}, path.Ext(name))
+	return IsScript(name) || isConfig(name) || command.FileTypeOf(name).IsNative
 }
 
 var (

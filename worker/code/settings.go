@@ -55,7 +55,9 @@ func NamedFilesVersion(dir string, values []any, submitted string) (version stri
 		}
 		p := namedFiles.GetOrCompute([2]string{dir, name}, func() *Program { return Open(dir, []string{name}) })
 		// This is a single part of the version, so an additional digest would make it differ from those that earlier versions recorded.
-		if digest, _, _ := strings.Cut(p.Digest(), quotedPart); digest != "" && !strings.Contains(version, key) {
+		digest, _, _ := strings.Cut(p.Digest(), quotedPart)
+		digest, _, _ = strings.Cut(digest, compiledPart)
+		if digest != "" && !strings.Contains(version, key) {
 			version += key + strings.ReplaceAll(digest, " ", "+")
 		}
 	}

@@ -41,8 +41,14 @@ func (p *Program) Record(options RecordOptions) sweeps.SourceText {
 			programs = append(programs, Open(p.dir, []string{name}))
 		}
 	}
+	// If a stored record has no compiled sources, they would look like files that were added since.
+	// Compatibility: needed for releases up to 40ad6954.
+	skipsCompiled := options.Task.Sources != nil && !strings.Contains(" "+options.Task.Code.Version, compiledPart)
 	for _, program := range programs {
 		for _, f := range program.versionedFiles() {
+			if skipsCompiled && f.reach == reachCompiled {
+				continue
+			}
 			if name, err := filepath.Rel(p.dir, f.path); err == nil && filepath.IsLocal(filepath.Join(project.dir, name)) {
 				r.add(filepath.ToSlash(name), f.path, sweeps.FileOfVersion)
 			} else {
@@ -158,7 +164,7 @@ func (p *Program) versionedFiles() []file {
 	p.Digest()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(p.files), func(f file) bool { return f.digest == "" || slices.Contains(p.dataPaths, f.path) })
+	return slices.DeleteFunc(slices.Clone(p.files), func(f file) bool { return f.digest == "" || p.isData(f) })
 }
 
 // relativeName returns the name of a file in a version, which does not depend on where the program's directory is.

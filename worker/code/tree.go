@@ -23,7 +23,7 @@ type Tree struct {
 	Files        []string    // with slashes, in order
 	Size         int64       // of all files, in bytes
 	data         []string    // directories and files that are not copied, from Root
-	OmittedFiles []SizedFile // files that are not copied: git does not track them, and they do not look like code
+	OmittedFiles []SizedFile // files that are not copied: git does not track them, and they are neither the program's nor look like code
 }
 
 // SizedFile is a file with its size.
@@ -186,6 +186,7 @@ func (t *Tree) addOwnFilesAndCheckSize(own []string, limit int64) error {
 		name = filepath.ToSlash(name)
 		if _, is := slices.BinarySearch(listed, name); !is {
 			t.add(name, true)
+			t.OmittedFiles = slices.DeleteFunc(t.OmittedFiles, func(f SizedFile) bool { return f.Name == name })
 		}
 	}
 	slices.Sort(t.Files)
