@@ -63,6 +63,16 @@ seeds_sim() { gotest -tags "$tags" ./coordinator/dispatch -count=1 -timeout 20m 
 step_sequences() { each_seed sequences 18; }
 seeds_sequences() { gotest -tags "$tags" ./test/smoke -count=1 -run 'TestRandomSequences$' -sequence.first "$1" -sequence.count "$2"; }
 
+# Edits code and data at random while sweeps run, and compares the warnings with what the trials read.
+step_inputs() {
+	if [[ $(go env GOHOSTOS) != linux ]]; then
+		skip "random edits: the test needs Linux"
+		return
+	fi
+	each_seed inputs 36
+}
+seeds_inputs() { tests_of inputs -inputs.first "$1" -inputs.count "$2"; }
+
 # Runs sweeps under random faults, and checks that no checkpoint is lost.
 step_faults() {
 	check_faults || return 0

@@ -7,11 +7,11 @@ groups=(faults clusters platforms integrations)
 plan_of() {
 	case $1 in
 	gate) say install+quickstart tiers format scripts test lint types proto web pylint docs manual wheel journeys seeds ;;
-	faults) say race sim crash sequences faults upgrade ;;
+	faults) say race sim crash sequences inputs faults upgrade ;;
 	clusters) say system network lab kubernetes ray gridengine ;;
 	platforms) say build release macos wine gpu ;;
 	integrations) say e2e slow browser+statistics frameworks callbacks optuna ;;
-	explore) say race network lab sim fuzz crash sequences faults upgrade ;;
+	explore) say race network lab sim fuzz crash sequences inputs faults upgrade ;;
 	*)
 		say "unknown group $1; the groups are: ${groups[*]}" >&2
 		return 2
@@ -25,6 +25,7 @@ owner_of() {
 	test/e2e/*) say e2e ;;
 	test/faults/*) say faults ;;
 	test/frameworks/*) say frameworks ;;
+	test/inputs/*) say inputs ;;
 	test/journeys/reboots_*) say system ;; # it takes four minutes
 	test/journeys/slurm_* | test/journeys/containers_*) say system ;;
 	test/journeys/*) say journeys ;;

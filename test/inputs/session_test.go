@@ -1,0 +1,204 @@
+//go:build linux && system
+
+package inputs_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"testing"
+	"time"
+
+	"swath/internal/chunk"
+	"swath/internal/fileio"
+	"swath/internal/testutil"
+	"swath/test/harness"
+)
+
+// script reads its code and data before and after its gate, so it notices every edit that can reach it.
+const script = `set -e
+x=${1#--x=}
+. ./lib.sh
+before="$version $(cat data/labels.csv)"
+case $CACHE in
+once) [ -e data/features.bin ] || echo features > data/features.bin ;;
+alike) echo words > data/vocab.txt ;;
+varying) echo "words of $x" > data/vocab.txt ;;
+esac
+turn=0
+while [ -e "$GATES/started$turn" ]; do turn=$((turn + 1)); done
+: > "$GATES/started$turn"
+while [ -e "$GATES/closed$turn" ]; do sleep 0.02; done
+. ./lib.sh
+echo "$before $version $(cat data/labels.csv)" > "$GATES/read$x"
+echo "loss=$x.5"
+`
+
+const sweepFile = `name: s
+method: grid
+metric: {name: loss, goal: minimize}
+program: train.sh
+command: [sh, "${program}", "${args}"]
+data: [data]
+retries: 0
+env: {GATES: %q, CACHE: %q}
+parameters: {x: {min: 0, max: %d}}
+`
+
+// session is the state of one seed.
+type session struct {
+	scenario
+	t                    *testing.T
+	project, gates, home string
+	workerArgs           []string // nil without a worker
+	run, worker          *harness.Process
+	edits                int
+}
+
+func newSession(t *testing.T, scenario scenario) *session {
+	s := &session{scenario: scenario, t: t, home: newHome(t), project: t.TempDir(), gates: t.TempDir()}
+	sweep := fmt.Sprintf(sweepFile, s.gates, s.cache, trials-1)
+	if s.mode == snapshot {
+		sweep += "code: snapshot\n"
+	}
+	s.check(os.Mkdir(filepath.Join(s.project, "data"), 0o755))
+	yesterday := time.Now().Add(-24 * time.Hour)
+	for name, text := range map[string]string{
+		"sweep.yaml": sweep, "train.sh": script, "data/vocab.txt": "words\n", codeFile: contentOf(codeFile, 0), dataFile: contentOf(dataFile, 0),
+	} {
+		path := filepath.Join(s.project, name)
+		s.check(errors.Join(os.WriteFile(path, []byte(text), 0o644), os.Chtimes(path, yesterday, yesterday)))
+	}
+	for turn := range s.during {
+		s.check(os.WriteFile(s.gateFile("closed", turn), nil, 0o644))
+	}
+	if s.mode != local {
+		_, address := harness.StartCoordinator(t, s.home)
+		s.workerArgs = []string{"worker", "--home", newHome(t), "--coordinator", address, "--slots", "1", "--gpus", "none"}
+		s.worker = s.start(s.workerArgs...)
+	}
+	return s
+}
+
+// newHome returns a directory that may get read-only copies, and that a keeper may still write to when the test ends.
+func newHome(t *testing.T) string {
+	home := t.TempDir()
+	t.Cleanup(func() {
+		testutil.WaitUntil(t, "the removal of a home", func() bool { return chunk.Remove(home) == nil })
+	})
+	return home
+}
+
+func contentOf(file string, version int) string {
+	if file == codeFile {
+		return fmt.Sprintf("version=%d\n", version)
+	}
+	return fmt.Sprintln(version)
+}
+
+func (s *session) check(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *session) gateFile(kind string, number int) string {
+	return filepath.Join(s.gates, kind+strconv.Itoa(number))
+}
+
+func (s *session) start(args ...string) *harness.Process {
+	cmd := exec.Command(harness.TestBinary(s.t), args...)
+	cmd.Dir = s.project
+	return harness.StartCommand(s.t, cmd, args)
+}
+
+func (s *session) startRun(runCap int) {
+	args := []string{"run", "sweep.yaml", "--home", s.home, "--run-cap", strconv.Itoa(runCap)}
+	if s.mode == local {
+		args = append(args, "--slots", "1")
+	}
+	s.run = s.start(args...)
+}
+
+func (s *session) play() {
+	if s.betweenRuns != (event{}) {
+		s.startRun(firstRunTrials)
+		s.run.Wait().Want(s.t, 0)
+		s.apply(s.betweenRuns)
+	}
+	s.startRun(trials)
+	for turn := range trials {
+		e, hasEvent := s.during[turn]
+		if !hasEvent {
+			continue
+		}
+		s.awaitTurn(turn)
+		switch {
+		case !e.restart:
+			s.apply(e)
+		case s.mode == local:
+			s.run.Kill()
+			s.apply(e)
+			s.startRun(trials)
+		default:
+			s.worker.Kill()
+			s.apply(e)
+			s.worker = s.start(s.workerArgs...)
+			s.worker.AwaitStdout(`worker \S+ ready`)
+		}
+		s.check(os.Remove(s.gateFile("closed", turn)))
+	}
+	s.run.Wait().Want(s.t, 0)
+}
+
+// awaitTurn waits until a trial is at its gate, and the coordinator knows that the earlier ones have ended.
+func (s *session) awaitTurn(turn int) {
+	testutil.WaitUntil(s.t, fmt.Sprint("the trial of turn ", turn), func() bool {
+		select {
+		case <-s.run.Done:
+			s.t.Fatalf("the sweep ended before turn %d:\n%s", turn, s.run.Wait().Transcript())
+		default:
+		}
+		if !fileio.Exists(s.gateFile("started", turn)) {
+			return false
+		}
+		running := 0
+		for _, row := range s.results() {
+			if row.State == "running" {
+				running++
+			}
+		}
+		return running == 1
+	})
+}
+
+func (s *session) apply(e event) {
+	path := filepath.Join(s.project, e.file)
+	content, err := os.ReadFile(path)
+	s.check(err)
+	switch e.action {
+	case edit:
+		s.edits++
+		s.check(os.WriteFile(path, []byte(contentOf(e.file, s.edits)), 0o644))
+	case touch:
+		s.check(os.Chtimes(path, time.Time{}, time.Now()))
+	case rewrite:
+		s.check(os.WriteFile(path, content, 0o644))
+	case replace:
+		s.check(os.Rename(harness.WriteTempFile(s.t, "new", string(content)), path))
+	case nothing:
+	}
+}
+
+// query runs a command for the latest sweep.
+func (s *session) query(args ...string) harness.Outcome {
+	return s.start(append(args, "--home", s.home)...).Wait().Want(s.t, 0)
+}
+
+func (s *session) results() []harness.Row {
+	return harness.ParseRows(s.t, s.query("results", "--format", "jsonl"))
+}
