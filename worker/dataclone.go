@@ -24,11 +24,11 @@ func (dc *dirCache) cloneData(at *attempt, path, file string) (string, error) {
 	if file != "" {
 		tree = filepath.Dir(path)
 	}
-	info, err := os.Lstat(tree)
-	if err != nil {
-		return "", err
+	// The user's own directory is not reached through the link, which a copy replaces after an edit, even while trials run.
+	if usersDir, err := os.Readlink(tree); err == nil {
+		return filepath.Join(usersDir, file), nil
 	}
-	if !info.IsDir() || at.task.Trainer != "" { // the user's own directory, or a trainer that writes nothing
+	if at.task.Trainer != "" { // it writes nothing
 		return path, nil
 	}
 	copyDir := filepath.Dir(tree)

@@ -259,3 +259,16 @@ func TestEvictionLeavesOnlyWhatTrialsWroteInAClone(t *testing.T) {
 		t.Errorf("the clone has %v (%v), want only the added file", left, err)
 	}
 }
+
+func TestTrialsBypassTheLinkThatACopyMayReplace(t *testing.T) {
+	usersDir, link := t.TempDir(), filepath.Join(t.TempDir(), "tree")
+	if err := fileio.Symlink(usersDir, link); err != nil {
+		t.Skip(err)
+	}
+	for _, file := range []string{"", "labels.csv"} {
+		got, err := dataAgent(t).cache.cloneData(&attempt{task: &sweeps.Task{}}, filepath.Join(link, file), file)
+		if want := filepath.Join(usersDir, file); err != nil || got != want {
+			t.Errorf("the trial reads %s (%v), want %s", got, err, want)
+		}
+	}
+}
