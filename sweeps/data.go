@@ -1,5 +1,7 @@
 package sweeps
 
+import "slices"
+
 // Data is a directory of data, or a single file, that every trial of a sweep finds at the same path.
 type Data struct {
 	// Path is relative to the working directory of trials, with slashes.
@@ -15,4 +17,9 @@ type Data struct {
 	Source string `json:"source,omitempty"`
 	Size   int64  `json:"size,omitempty"`  // of all files, in bytes
 	Files  int64  `json:"files,omitempty"` // how many
+}
+
+// ReadsDataInPlace reports whether the coordinator serves any data from the user's own files, so that an edit leaves no copy of it.
+func (s *Sweep) ReadsDataInPlace() bool {
+	return slices.ContainsFunc(s.Data, func(d Data) bool { return d.Source != "" })
 }

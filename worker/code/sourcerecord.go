@@ -1,16 +1,12 @@
 package code
 
 import (
-	"fmt"
-	"io/fs"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
-	"swath/internal/chunk"
 	"swath/internal/fileio"
 	"swath/sweeps"
 	rules "swath/sweeps/command"
@@ -89,15 +85,15 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 	}
 	r.seen[name] = true
 	f := sweeps.SourceFile{Path: name, Role: role, Omitted: true, Tracked: r.project.isTracked[path.Join(r.project.dir, name)]}
-	info, stamp := stampOf(file)
-	content, digest := readContentAndDigest(file, info)
-	if digest == sweeps.DigestMissing {
+	info, now := stampOf(file)
+	content, current := readContentAndDigest(file, info)
+	if current == sweeps.DigestMissing {
 		return
 	}
 	if !f.InVersion() && isConfig(name) && rules.IsSweepFile(content) {
 		return
 	}
-	f.Digest, f.Stamp = digest, stamp
+	f.Digest, f.Stamp = string(current), string(now)
 	f.Executable = info.Mode()&0o100 != 0
 	isText := int64(len(content)) == info.Size() && !slices.Contains(content, 0)
 	if isText && len(content) <= r.bytesLeft && r.mayStoreText(f, file) {
@@ -126,37 +122,6 @@ func (r *recorder) mayStoreText(f sweeps.SourceFile, file string) bool {
 		}
 	}
 	return (f.InVersion() || f.Tracked || !isConfig(f.Path)) && !r.project.MayBeSecret(f.Path)
-}
-
-// stampOf describes a regular file, and returns its [sweeps.SourceFile.Stamp]; nil for anything else.
-func stampOf(file string) (fs.FileInfo, string) {
-	info, err := os.Stat(file)
-	if err != nil || !info.Mode().IsRegular() {
-		return nil, sweeps.DigestMissing
-	}
-	return info, fmt.Sprintf("%x %x %x", fileio.InodeOf(info), info.Size(), info.ModTime().UnixNano())
-}
-
-// readContentAndDigest reads a file that stampOf has described, unless it is very large.
-func readContentAndDigest(file string, info fs.FileInfo) (content []byte, digest string) {
-	if info == nil {
-		return nil, sweeps.DigestMissing
-	}
-	if info.Size() > maxRead {
-		return nil, fmt.Sprintf("%d bytes of %s", info.Size(), info.ModTime().UTC())
-	}
-	content, err := os.ReadFile(file)
-	if err != nil {
-		return nil, sweeps.DigestMissing
-	}
-	return content, chunk.Digest(content)
-}
-
-// DigestOf returns the [sweeps.SourceFile.Digest] of a file.
-func DigestOf(file string) string {
-	info, _ := stampOf(file)
-	_, digest := readContentAndDigest(file, info)
-	return digest
 }
 
 // versionedFiles returns the files that count for the version.

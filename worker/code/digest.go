@@ -1,0 +1,60 @@
+package code
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+
+	"swath/internal/chunk"
+	"swath/internal/fileio"
+	"swath/sweeps"
+)
+
+// As in git's index, content is a file's identity, and metadata only saves reading.
+type (
+	// digest identifies a file. A file has changed only if its digest has.
+	digest string
+	// stamp summarizes a file's metadata, and so changes with every write, even one of the same content.
+	stamp string
+)
+
+// stampOf describes a regular file, and returns its [sweeps.SourceFile.Stamp]; nil for anything else.
+func stampOf(file string) (fs.FileInfo, stamp) {
+	info, err := os.Stat(file)
+	if err != nil || !info.Mode().IsRegular() {
+		return nil, sweeps.DigestMissing
+	}
+	return info, stamp(fmt.Sprintf("%x %x %x", fileio.InodeOf(info), info.Size(), info.ModTime().UnixNano()))
+}
+
+// readContentAndDigest reads a file that stampOf has described. A very large one is not read, so touching it counts as an edit.
+func readContentAndDigest(file string, info fs.FileInfo) ([]byte, digest) {
+	if info == nil {
+		return nil, sweeps.DigestMissing
+	}
+	if info.Size() > maxRead {
+		return nil, digest(fmt.Sprintf("%d bytes of %s", info.Size(), info.ModTime().UTC()))
+	}
+	content, err := os.ReadFile(file)
+	if err != nil {
+		return nil, sweeps.DigestMissing
+	}
+	return content, digest(chunk.Digest(content))
+}
+
+// currentDigest returns the digest of a recorded file. Data is read only if its stamp has changed, which misses an edit that keeps
+// the inode, the size and the time.
+func currentDigest(file string, info fs.FileInfo, now stamp, recorded sweeps.SourceFile) digest {
+	if recorded.IsData() && now == stamp(recorded.Stamp) {
+		return digest(recorded.Digest)
+	}
+	_, current := readContentAndDigest(file, info)
+	return current
+}
+
+// DigestOf returns the [sweeps.SourceFile.Digest] of a file.
+func DigestOf(file string) string {
+	info, _ := stampOf(file)
+	_, current := readContentAndDigest(file, info)
+	return string(current)
+}
