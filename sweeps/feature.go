@@ -59,6 +59,8 @@ const (
 	FeaturePinnedSeeds Feature = "pinned-seeds"
 	// FeatureRedirect is [ConfigRedirect].
 	FeatureRedirect Feature = "redirected-outputs"
+	// FeatureDataFiles compares data by its files; see [FileInData]. Workers need not have it.
+	FeatureDataFiles Feature = "data-files"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -95,7 +97,7 @@ var releaseHistory = []struct {
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
 		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
-		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect)
+		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect, FeatureDataFiles)
 }
 
 // Releases returns the releases that do not list their features, newest first.

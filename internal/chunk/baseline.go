@@ -13,7 +13,7 @@ import (
 type Baseline struct {
 	Newest int64  // the last change time among the files, in nanoseconds
 	Files  string // a hash of their names, sizes and modification times
-	Added  string // a hash of the names of the files that were added since
+	Added  string // likewise, of the files that were added since
 }
 
 // String returns the form that is stored and sent.
@@ -33,17 +33,18 @@ func (f *Directory) Compare(earlier Baseline, skipped, knownAdded map[string]boo
 		added = map[string]bool{}
 		var line []byte
 		for i, e := range f.Entries {
-			line = append(append(line[:0], e.Path...), 0)
-			switch {
-			case e.Mode.IsDir(), skipped[e.Path]:
-			case knownAdded[e.Path], timeOf(f.infos[i]) > newest:
-				added[e.Path] = true
-				newFiles.Write(line)
-			default:
-				line = append(strconv.AppendInt(line, e.Size, 16), 0)
-				line = append(strconv.AppendInt(line, modificationTime(f.infos[i]), 16), 0)
-				oldFiles.Write(line)
+			if e.Mode.IsDir() || skipped[e.Path] {
+				continue
 			}
+			hash := oldFiles
+			if knownAdded[e.Path] || timeOf(f.infos[i]) > newest {
+				hash, added[e.Path] = newFiles, true
+			}
+			line = append(append(line[:0], e.Path...), 0)
+			line = append(append(line, e.To...), 0)
+			line = append(strconv.AppendInt(line, e.Size, 16), 0)
+			line = append(strconv.AppendInt(line, modificationTime(f.infos[i]), 16), 0)
+			hash.Write(line)
 		}
 		now = Baseline{Newest: newest, Files: hex.EncodeToString(oldFiles.Sum(nil)[:12]), Added: hex.EncodeToString(newFiles.Sum(nil)[:12])}
 	}
@@ -64,11 +65,17 @@ func (f *Directory) Compare(earlier Baseline, skipped, knownAdded map[string]boo
 	return now, added
 }
 
-func modificationTime(info fs.FileInfo) int64 { return info.ModTime().UnixNano() }
+// modificationTime is 0 for a link, which only its target identifies.
+func modificationTime(info fs.FileInfo) int64 {
+	if info.Mode()&fs.ModeSymlink != 0 {
+		return 0
+	}
+	return info.ModTime().UnixNano()
+}
 
 func changeTime(info fs.FileInfo) int64 {
 	if changed := fileIdentity(info).changeTime; !changed.IsZero() {
 		return changed.UnixNano()
 	}
-	return modificationTime(info)
+	return info.ModTime().UnixNano()
 }

@@ -559,3 +559,20 @@ func TestDataEditedInPlaceGetsAWarning(t *testing.T) {
 		}
 	}
 }
+
+// The trials agree with each other, so only the sweep's record shows that none has read the submitted data.
+func TestDataEditedBeforeTheFirstTrialGetsAWarning(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProject(t, "data: ./images\n")
+	p.Write("exp/images/label", "0.5")
+	p.Write("exp/trial.sh", "echo loss=$(cat images/label)")
+	_, addr := harness.StartCoordinator(t, t.TempDir())
+	harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", "s").Want(t, 0)
+	p.Write("exp/images/label", "0.75")
+	harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", addr, "--slots", "1")
+	harness.RunInProcess(t, "watch", "s", "--coordinator", addr).Want(t, 0)
+	status := harness.RunInProcess(t, "status", "s", "--coordinator", addr).Want(t, 0).Out
+	if !strings.Contains(status, "images/label changed after the submission") || strings.Contains(status, "mix versions") {
+		t.Errorf("the status is:\n%s", status)
+	}
+}

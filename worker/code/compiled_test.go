@@ -48,6 +48,14 @@ func TestCompiledSourcesCountIfTheCommandCompiles(t *testing.T) {
 	}
 }
 
+func TestAMessageAboutACompilerCompilesNothing(t *testing.T) {
+	f := newModules(t)
+	f.write("run.sh", "echo 'for the curves: go run ./tools'\n")
+	if files := Open(f.dir, []string{"sh", "run.sh"}).Files(); len(files) != 1 {
+		t.Errorf("the program's files are %v", files)
+	}
+}
+
 // Releases that know no compiled sources have recorded the version without them.
 func TestCompiledSourcesHaveTheirOwnPartOfTheVersion(t *testing.T) {
 	f := newModules(t)
