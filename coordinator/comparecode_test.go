@@ -17,7 +17,7 @@ func TestASnapshotIsOlderThanLaterEdits(t *testing.T) {
 		}
 		all = append(all, datedCodeState{sweeps.CodeState{Use: sweeps.StateResult, Trial: trial, Files: files, Sources: sources}, time.Unix(trial, 0)})
 	}
-	list := codeHistory{}.changeWarnings("s", sweeps.CompareCode(sortStatesNewestFirst(all)), "")
+	list := codeHistory{}.changeWarnings(&sweeps.Sweep{Name: "s"}, sweeps.CompareCode(sortStatesNewestFirst(all)), "")
 	if len(list) != 1 || list[0].Fix != "if that affects training, repeat the old trials with `swath rerun s/0-2 s/4`" {
 		t.Errorf("got %v", list)
 	}

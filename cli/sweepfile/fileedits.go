@@ -58,6 +58,9 @@ func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
 	if source, _, err = spec.InlineExternalValues(source, path, includeResolver(path).list, includeResolver(path).read); err != nil {
 		return nil
 	}
+	if source, _, err = withCommandList(source, path, Options{}); err != nil {
+		return nil
+	}
 	source = spec.WithInferredGoal(withInferredDefaults(source, path, Options{}))
 	if slices.ContainsFunc(sw.Versions, func(v sweeps.Version) bool { return len(spec.Differences(v.Source, source)) == 0 }) {
 		return nil // the sweep has changed, as by swath extend

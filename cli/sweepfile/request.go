@@ -37,6 +37,9 @@ func PrepareRequest(sub *sweeps.Submission, mayReadFiles bool) (warnings spec.Fi
 	if hasLocalProgram || len(f.Spec.Data) > 0 {
 		notes = append(notes, fmt.Sprintf("Only machines that have the directory %s can run the sweep. Unlike `swath submit`, the dashboard does not copy it.", sub.WorkDir))
 	}
+	if len(f.Spec.Data) > 0 {
+		notes = append(notes, "Do not edit the data while the sweep runs: swath notices that only in sweeps from the command line.")
+	}
 	return warnings, notes, nil
 }
 

@@ -553,7 +553,7 @@ func TestDataEditedInPlaceGetsAWarning(t *testing.T) {
 		if got := strings.Contains(best.Err, "mix versions of the data"); got != c.wantWarning {
 			t.Errorf("%+v: the warning is %v\n%s", c, got, best.Transcript())
 		}
-		hint := map[string]string{"": "start a new sweep", snapshot: "repeat the old trial with"}[c.keys]
+		hint := map[string]string{"": "start a new sweep", snapshot: "repeat the trial with"}[c.keys]
 		if c.wantWarning && !strings.Contains(best.Err, hint) {
 			t.Errorf("%+v: want the hint %s\n%s", c, hint, best.Transcript())
 		}
@@ -572,7 +572,7 @@ func TestDataEditedBeforeTheFirstTrialGetsAWarning(t *testing.T) {
 	harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", addr, "--slots", "1")
 	harness.RunInProcess(t, "watch", "s", "--coordinator", addr).Want(t, 0)
 	status := harness.RunInProcess(t, "status", "s", "--coordinator", addr).Want(t, 0).Out
-	if !strings.Contains(status, "images/label changed after the submission") || strings.Contains(status, "mix versions") {
+	if !strings.Contains(status, "images/label changed, so trials 0-3 read another version") || strings.Contains(status, "mix versions") {
 		t.Errorf("the status is:\n%s", status)
 	}
 }

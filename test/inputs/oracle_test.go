@@ -103,7 +103,7 @@ func trialsWithout(version int, readings []reading) (indices []int) {
 var (
 	mentionOfChange = regexp.MustCompile(`changed|edited`)
 
-	trialList  = regexp.MustCompile(`after trials? (.*) had started`)
+	trialList  = regexp.MustCompile(`trials? ([\d, and-]+) (?:had started|read another version)`)
 	trialRange = regexp.MustCompile(`(\d+)(?:-(\d+))?`)
 )
 

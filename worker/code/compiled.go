@@ -3,6 +3,7 @@ package code
 import (
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"swath/internal/fileio"
@@ -13,6 +14,17 @@ import (
 // compilerCall matches a command that compiles a module, in words that are joined by spaces. The group is the compiler. After cd in a
 // script, [command.ScriptWords] puts the directory before each word.
 var compilerCall = lazyregexp.New(`(?:^|[ /\\@])(go|cargo)(?:\.exe)? (?:-C \S+ |\S*\+\S+ |-q |--quiet )*(?:\S*/)?(?:run|build)(?: |$)`)
+
+// joinCommandWords joins the words of a script without its quoted text, which may only mention a command. The argument of sh -c stays.
+func joinCommandWords(words []string) string {
+	var kept []string
+	for i, word := range words {
+		if !strings.Contains(word, " ") || (i > 0 && slices.Contains([]string{"-c", "-lc"}, words[i-1])) {
+			kept = append(kept, word)
+		}
+	}
+	return strings.Join(kept, " ")
+}
 
 // manifests names the file at the root of each compiler's module. Lock files do not count, because the first trial may write them.
 var manifests = map[string]string{"go": "go.mod", "cargo": "Cargo.toml"}

@@ -54,6 +54,10 @@ func TestAMessageAboutACompilerCompilesNothing(t *testing.T) {
 	if files := Open(f.dir, []string{"sh", "run.sh"}).Files(); len(files) != 1 {
 		t.Errorf("the program's files are %v", files)
 	}
+	f.write("run.sh", "sh -c 'go run . --fast'\n")
+	if files := Open(f.dir, []string{"sh", "run.sh"}).Files(); len(files) == 1 {
+		t.Error("the argument of sh -c compiles nothing")
+	}
 }
 
 // Releases that know no compiled sources have recorded the version without them.
