@@ -11,6 +11,7 @@ import (
 type Exclusion struct {
 	Worker   WorkerID `json:"worker"`
 	Name     string   `json:"name"`
+	Host     string   `json:"host,omitempty"` // the worker's label `host`; empty in records of earlier versions
 	Failures int64    `json:"failures"`
 	Error    string   `json:"error"` // of the last failure
 	// NoFiles says that no trial has failed: see [Outcome.NoFiles].

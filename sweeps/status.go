@@ -89,9 +89,10 @@ type TrialGroup struct {
 type WorkerStatus struct {
 	Worker
 	Connected, Leaving bool
-	NoTrials           string   // why the worker is given no trials; empty if it may get some
-	Exclusions         []string // one message for each active sweep that excludes the worker
-	Running            int      // how many trials run on it, without those that are queued there
+	NoTrials           string    // why the worker is given no trials; empty if it may get some
+	Exclusions         []string  // one message for each active sweep that excludes the worker
+	ExcludedBy         []SweepID // the active sweeps that exclude the worker
+	Running            int       // how many trials run on it, without those that are queued there
 }
 
 // RereadResult is the result of reading the kept output of a sweep's trials again.

@@ -82,7 +82,7 @@ func TestEveryFieldOfRecords(t *testing.T) {
 		}
 		return *got, nil
 	}, cmpopts.IgnoreFields(sweeps.Sweep{}, "TargetReached", "MetricSource", "CountedLines", "PrintedResults", "Reread", "Yielding", "StoppingTrials", "ContinuedByDefault", "FilesVary"),
-		cmpopts.IgnoreFields(sweeps.Sweep{}, "Warnings", "Exclusions", "GPUFaults", "SetAside"),                 // they are sent as sentences
+		cmpopts.IgnoreFields(sweeps.Sweep{}, "Warnings", "GPUFaults", "SetAside"),                               // they are sent as sentences
 		cmpopts.IgnoreFields(sweeps.Sweep{}, "PreparedWorkers", "AwaitsSearchResult", "TrialsWithoutObjective"), // only the coordinator reads them
 		cmpopts.IgnoreFields(sweeps.Code{}, "ManifestDigest", "NoSnapshotReason", "Size", "Dir", "Env", "Host", "EnvTime", "EnvInHome", "Commit", "Dirty", "Seed", "Sources"))
 	everyField(t, func(tr *sweeps.Trial) (sweeps.Trial, error) {
