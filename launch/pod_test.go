@@ -147,3 +147,32 @@ func TestStateOfAJobWithoutAPod(t *testing.T) {
 	job.Spec.Suspend = true
 	want(Waiting, "suspended")
 }
+
+func TestTemplateRequestIsKeptUnlessItExceedsTheLimit(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		resource      string
+		kept, dropped []any
+	}{
+		{"cpu", []any{"500m", "4000m", "4", 4.0, 0.5, "many"}, []any{"4001m", "8", 4.5, "1e3", "1E3", "1k"}},
+		{"memory", []any{"16Gi", "16384Mi", "17G", 1e9, "32GB"}, []any{"32Gi", "32G", "17.2G", "16385Mi", ".5Ti", "1E", "2e10", 2e10}},
+	} {
+		for _, request := range slices.Concat(c.kept, c.dropped) {
+			requestAfter := func(n Need) any {
+				worker := object{"resources": object{"requests": object{c.resource: request}}}
+				Kubernetes{}.setResources(worker, n)
+				return copyObject(copyObject(worker["resources"])["requests"])[c.resource]
+			}
+			want := request
+			if slices.Contains(c.dropped, request) {
+				want = nil
+			}
+			if got := requestAfter(Need{CPUs: 4, Memory: 16 << 30}); got != want {
+				t.Errorf("the %s request %v became %v, want %v", c.resource, request, got, want)
+			}
+			if got := requestAfter(Need{}); got != request {
+				t.Errorf("without a limit, the %s request %v became %v", c.resource, request, got)
+			}
+		}
+	}
+}
