@@ -13,6 +13,8 @@ import (
 	"os/exec"
 	"strings"
 	"time"
+
+	"swath/internal/retry"
 )
 
 // Message is one notification.
@@ -96,7 +98,7 @@ var webhookClient = &http.Client{CheckRedirect: func(r *http.Request, via []*htt
 	return nil
 }}
 
-// Send delivers a message once.
+// Send delivers a message once. It returns a *retry.Error if another attempt may succeed.
 func (c Channel) Send(ctx context.Context, m Message) error {
 	if c.service == "" {
 		return c.runCommand(ctx, m)
@@ -115,14 +117,18 @@ func (c Channel) Send(ctx context.Context, m Message) error {
 		if errors.As(err, &urlErr) {
 			err = urlErr.Err // the URL may be a secret
 		}
-		return fmt.Errorf("cannot reach the webhook: %w", err)
+		return &retry.Error{Err: fmt.Errorf("cannot reach the webhook: %w", err)}
 	}
 	defer func() { _ = response.Body.Close() }() // it was read as far as needed
-	if response.StatusCode/100 != 2 {
-		reply, _ := io.ReadAll(io.LimitReader(response.Body, 300)) // the status counts, too
-		return fmt.Errorf("the webhook returned %s: %s", response.Status, strings.TrimSpace(string(reply)))
+	if response.StatusCode/100 == 2 {
+		return nil
 	}
-	return nil
+	reply, _ := io.ReadAll(io.LimitReader(response.Body, 300)) // the status counts, too
+	err = fmt.Errorf("the webhook returned %s: %s", response.Status, strings.TrimSpace(string(reply)))
+	if response.StatusCode == http.StatusNotFound { // services block clients that keep calling a deleted webhook
+		return err
+	}
+	return &retry.Error{Err: err, RetryAfter: response.Header.Get("Retry-After")}
 }
 
 // webhookBody returns the message in the service's form, and the form's media type. The text is plain text in every service: a
@@ -190,7 +196,7 @@ func (c Channel) runCommand(ctx context.Context, m Message) error {
 	out, err := cmd.CombinedOutput()
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
-		return fmt.Errorf("the command failed: %w: %s", err, lines[len(lines)-1])
+		return &retry.Error{Err: fmt.Errorf("the command failed: %w: %s", err, lines[len(lines)-1])}
 	}
 	return nil
 }

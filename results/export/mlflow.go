@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"swath/internal/lazyregexp"
+	"swath/internal/retry"
 	"swath/results"
 	"swath/sweeps"
 )
@@ -288,8 +289,18 @@ type mlflowError struct {
 
 func (e *mlflowError) Error() string { return e.Message + " (" + e.Code + ")" }
 
-// call sends a request to the server: POST if it has a body, otherwise GET.
+var (
+	mlflowClient      = &http.Client{Timeout: 2 * time.Minute} // as in MLflow's own client
+	mlflowRetryDelays = []time.Duration{time.Second, 5 * time.Second, 15 * time.Second, time.Minute}
+)
+
+// call sends a request to the server, and repeats it while the server is busy.
 func (m *MLflow) call(ctx context.Context, endpoint string, body, result any) error {
+	return retry.Do(ctx, mlflowRetryDelays, func() error { return m.callOnce(ctx, endpoint, body, result) })
+}
+
+// callOnce sends a request to the server: POST if it has a body, otherwise GET.
+func (m *MLflow) callOnce(ctx context.Context, endpoint string, body, result any) error {
 	method := http.MethodGet
 	content := io.Reader(nil)
 	if body != nil {
@@ -311,7 +322,7 @@ func (m *MLflow) call(ctx context.Context, endpoint string, body, result any) er
 	case m.User != "":
 		r.SetBasicAuth(m.User, m.Password)
 	}
-	response, err := http.DefaultClient.Do(r)
+	response, err := mlflowClient.Do(r)
 	if err != nil {
 		if urlErr := (*url.Error)(nil); errors.As(err, &urlErr) {
 			err = urlErr.Err // without the address, which is named below
@@ -329,7 +340,12 @@ func (m *MLflow) call(ctx context.Context, endpoint string, body, result any) er
 		if json.Unmarshal(b, serverErr) != nil || serverErr.Code == "" {
 			serverErr = &mlflowError{Code: response.Status, Message: strings.TrimSpace(string(b[:min(len(b), 200)]))}
 		}
-		return fmt.Errorf("the MLflow server refuses %s: %w", endpoint, serverErr)
+		err = fmt.Errorf("the MLflow server refuses %s: %w", endpoint, serverErr)
+		// After other failures, the request may have taken effect, and repeating it could create a second run.
+		if response.StatusCode == http.StatusTooManyRequests || response.StatusCode == http.StatusServiceUnavailable {
+			return &retry.Error{Err: err, RetryAfter: response.Header.Get("Retry-After")}
+		}
+		return err
 	}
 	if result == nil {
 		return nil
