@@ -163,5 +163,6 @@ func UnusedGPUHint(needs Resources) Hint {
 
 // GPUFallbackHint is the hint for a built-in trainer that cannot use its optional GPU.
 func GPUFallbackHint(reason string) Hint {
-	return Hintf(WarnGPUFallback, "training fell back to the CPU %s; hint: to run as many trials as the CPUs allow, add resources: {gpus: 0} to the sweep file", reason)
+	return Hintf(WarnGPUFallback, "training fell back to the CPU %s; hint: run `swath doctor` on that host to check its GPUs; "+
+		"hint: to train only on CPUs, add resources: {gpus: 0} to the sweep file", reason)
 }

@@ -161,7 +161,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnGPUUnused:   {LevelWarning, ByRerun, "a trial did not use the GPU that the sweep file requests", false, false},
 	WarnGPUUnneeded: {LevelNote, ByRerun, "a trial did not use the GPU that it got by default", false, false},
 	WarnGPUCrowded:  {LevelNote, ByRetry | ByRerun, "a trial ran out of GPU memory beside another program, and runs again without using a retry", false, false},
-	WarnGPUFallback: {LevelWarning, ByRerun, "a built-in trainer used the CPU, because the GPU that it got by default is unusable", false, false},
+	WarnGPUFallback: {LevelWarning, ByRerun, "a built-in trainer used the CPU, because its default GPU was unusable or busy", false, false},
 	WarnTimeLimit:   {LevelWarning, ByRetry | ByRerun, "a trial used a whole job without finishing or making progress", false, false},
 	WarnNoGPU:       {LevelWarning, 0, "the sweep file does not mention GPUs, so its Slurm jobs have none", false, false},
 

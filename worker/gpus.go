@@ -28,11 +28,14 @@ type gpuTracker struct {
 	claims        gpu.Claims
 	blockedShares map[string]int // by the device's ID, the share for which the claims of other workers leave no room
 
+	occupied  map[string]string            // like busyReasons, but without this worker's trials
+	borrowers map[sweeps.AttemptRef]string // the ID of the device that each attempt has borrowed
+
 	refreshMu sync.Mutex // so that no reading replaces a later one
 }
 
 func newGPUTracker(set gpu.Set) *gpuTracker {
-	g := &gpuTracker{set: set, note: set.Note, offerChanged: make(chan struct{}, 1), blockedShares: map[string]int{}}
+	g := &gpuTracker{set: set, note: set.Note, offerChanged: make(chan struct{}, 1), blockedShares: map[string]int{}, borrowers: map[sweeps.AttemptRef]string{}}
 	g.background.ClaimedParts = g.claims.PartsClaimedByOthers
 	return g
 }
@@ -92,7 +95,7 @@ func (at *attempt) gpuEnv(othersUseGPUs bool) []string {
 		return nil
 	}
 	if at.task.Resources.OptionalGPU {
-		return at.optionalGPUEnv(othersUseGPUs)
+		return at.optionalGPUEnv()
 	}
 	env := at.agent.gpus.env(at.start.GPUs, othersUseGPUs || at.task.Resources.NoGPU)
 	if len(at.start.GPUs) != 1 || at.start.GPUs[0].Part == sweeps.WholeGPU {
@@ -136,7 +139,9 @@ func (g *gpuTracker) refresh(ctx context.Context, trials func() []gpu.Trial) (be
 	}
 	// The driver's answer may include trials that ended or began while it was asked.
 	running := append(trialsBefore, trials()...)
-	busyReasons := g.set.BusyReasons(g.observeBackgroundUse(r, running), running)
+	sharing := r.WithUsedDevices(running)
+	observed := g.observeBackgroundUse(r, sharing)
+	busyReasons, occupied := g.set.BusyReasons(observed, running), g.set.BusyReasons(observed, sharing)
 	note := g.set.Note
 	if err != nil {
 		busyReasons = map[string]string{}
@@ -144,6 +149,7 @@ func (g *gpuTracker) refresh(ctx context.Context, trials func() []gpu.Trial) (be
 		for _, d := range g.set.Devices {
 			busyReasons[d.ID] = "the driver does not report which processes use it: " + err.Error()
 		}
+		occupied = busyReasons
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -152,7 +158,7 @@ func (g *gpuTracker) refresh(ctx context.Context, trials func() []gpu.Trial) (be
 		g.readAt = time.Now()
 	}
 	before = g.busyReasons
-	g.busyReasons = busyReasons
+	g.busyReasons, g.occupied = busyReasons, occupied
 	g.note = note
 	if !maps.Equal(before, busyReasons) {
 		wake(g.offerChanged)
@@ -225,11 +231,12 @@ func (a *Agent) trialsOnGPUs() (list []gpu.Trial) {
 		proc := at.proc
 		runs := at.phase == phaseRunning
 		ended := at.end != nil
+		borrowed := at.gpuChoice.Borrowed
 		at.mu.Unlock()
 		if ended {
 			continue
 		}
-		t := gpu.Trial{Report: exec.ReportFile(at.dir), Name: string(at.start.TrialID), GPUs: at.start.GPUs}
+		t := gpu.Trial{Report: exec.ReportFile(at.dir), Name: string(at.start.TrialID), GPUs: at.start.GPUs, Borrowed: borrowed}
 		if runs { // before that, the keeper may still be starting the process
 			t.PID = proc.Pid()
 		}

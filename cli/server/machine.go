@@ -74,7 +74,8 @@ func (m Machine) DefaultGPUNote() (text string, isWarning bool) {
 		return fmt.Sprintf("GPUs: %d; a trial whose file does not mention GPUs gets its own GPU (resources: {gpus: 0.5} lets two trials share a GPU, gpus: "+
 			"0 uses none)", n), false
 	default:
-		return fmt.Sprintf("GPUs: %d; a trial whose file does not mention GPUs sees all GPUs, because the number of slots is set (resources: {gpus: 1} gives each trial its own GPU)", n), false
+		return fmt.Sprintf("GPUs: %d; a script whose file does not mention GPUs sees all GPUs, because the number of slots is set; "+
+			"a built-in trainer gets the least used one that no other program occupies (resources: {gpus: 1} gives each trial its own GPU)", n), false
 	}
 }
 

@@ -185,6 +185,12 @@ func TestAGPUForEachThatDoesNotMentionThem(t *testing.T) {
 	if !strings.Contains(why, "GPU 0 of worker host is unavailable: used by pid 1") || !strings.Contains(why, "resources: {gpus: 0}") {
 		t.Errorf("explain says\n%s", why)
 	}
+	used.Features = []sweeps.Feature{sweeps.FeatureOptionalGPU}
+	trainer, now := gpuCluster(t, Policy{Resources: sweeps.Resources{OptionalGPU: true}}, used)
+	why = strings.Join(trainer.Explain(now, sweeps.TrialKey{Sweep: "s", Index: 0}), "\n")
+	if !strings.Contains(why, "`--set device=cpu`, which starts a new sweep") {
+		t.Errorf("explain says of a built-in trainer\n%s", why)
+	}
 	shared := w
 	shared.OwnGPU = false
 	if all, _ := gpuCluster(t, Policy{}, shared); len(startsOf(all)[0].GPUs) != 0 {

@@ -282,6 +282,7 @@ var notProvoked = map[string]string{
 	"start your own with":                 "needs a second account",
 	"its owner can enable authentication": "needs a second account",
 	"if the script needs no GPU":          "needs a GPU that another process uses",
+	"on that host to check its GPUs":      "needs a GPU whose driver fails",
 	"or train with device: cpu":           "needs a GPU that computes wrongly",
 	"`silence_timeout: 1h`":               "needs a trial that is silent for minutes",
 	"open the address that `swath ui`":    "only the dashboard shows it",

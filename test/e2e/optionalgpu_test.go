@@ -55,6 +55,10 @@ func TestOnlyAnOptionalGPUFallsBackToTheCPU(t *testing.T) {
 		if got := strings.Contains(status.Out, fallbackWarning); got != c.fallsBack {
 			t.Errorf("%+v: warning of a fallback: %t, want %t\n%s", c, got, c.fallsBack, status.Out)
 		}
+		results := harness.RunInProcess(t, "results", "tiny", "--columns", "index,gpu", "--format", "csv", "--home", home)
+		if c.exitCode == 0 && strings.Contains(results.Want(t, 0).Out, "H200") {
+			t.Errorf("%+v: the results of a training on the CPU name a GPU\n%s", c, results.Out)
+		}
 	}
 	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "a.yaml", oneStepViT+"repeat: 2\n"), "--home", t.TempDir(), "--gpus", "1", "--cpus", "8").
 		Want(t, 0).WantStderr(t, "1 at a time")
@@ -75,7 +79,7 @@ func TestAFallbackIsReportedWhileTheTrialRuns(t *testing.T) {
 		return strings.Contains(harness.RunInProcess(t, "status", "tiny", "--json").Out, fallbackWarning)
 	})
 	host, _ := os.Hostname()
-	harness.RunInProcess(t, "status", "tiny", "--json").WantStdout(t, "on "+host+": ", "libcuda")
+	harness.RunInProcess(t, "status", "tiny", "--json").WantStdout(t, "on "+host+": ", "libcuda", "swath doctor")
 	harness.RunInProcess(t, "cancel", "tiny").Want(t, 0)
 }
 
@@ -87,6 +91,9 @@ func TestAChangeBetweenEmulatedGPUsAndTheCPUIsReported(t *testing.T) {
 	t.Setenv("SWATH_HOME", t.TempDir())
 	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "a.yaml", oneStepViT)).Want(t, 0)
 	harness.RunInProcess(t, "logs", "tiny/0").WantStderr(t, "training on a GPU")
+
+	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "c.yaml", oneStepViT), "--name", "slots", "--slots", "2", "--set", "learning_rate=0.002").Want(t, 0)
+	harness.RunInProcess(t, "results", "slots", "--columns", "index,gpu", "--format", "csv").WantStdout(t, "H200")
 
 	faulty := harness.WriteTempFile(t, "b.yaml", oneStepViT+"env: {SWATH_CUDA_FAULT: 'adam 1.001'}\n")
 	harness.RunInProcess(t, "run", faulty, "--name", "faulty").Want(t, 0)
