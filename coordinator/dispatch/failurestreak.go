@@ -19,8 +19,9 @@ type workerHealth struct {
 	successfulWorkers map[sweeps.WorkerID]bool // the workers on which a trial finished
 	ownErrors         map[string]bool          // errors on those workers, which are therefore the trials' own; at most maxStreakTrials
 
-	unpreparedWorkers     map[sweeps.WorkerID]bool  // they gave back a preparing trial, and have started none since
-	repeatedStartFailures map[*worker]*sweeps.Trial // a trial of the worker's streak that twice failed to start
+	unpreparedWorkers     map[sweeps.WorkerID]bool      // they gave back a preparing trial, and have started none since
+	repeatedStartFailures map[*worker]*sweeps.Trial     // a trial of the worker's streak that twice failed to start
+	probations            map[sweeps.WorkerID]probation // of the workers that are excluded for failed starts
 	// startDependsOnTrial says that a trial could not start on any worker that starts others, as when it names a dataset that nobody has.
 	startDependsOnTrial bool
 }
@@ -35,6 +36,7 @@ type failureStreak struct {
 	mayBeTrialFault bool
 	trials          []*sweeps.Trial // the last of them, at most maxStreakTrials
 	lastError       string          // how the last one failed
+	hasStarted      bool            // the script of at least one has started
 	// suspect says that the worker is among workerHealth.suspects.
 	suspect bool
 }

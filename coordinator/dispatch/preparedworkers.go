@@ -67,7 +67,7 @@ func (s *State) recallPreparingTrials() {
 		var first *sweeps.Trial
 		for t := range w.preparingTrials {
 			sw := s.sweeps[t.Sweep]
-			mustLeave := w.cordonReason != "" || w.unschedulableReason != "" || sw.excludes(w)
+			mustLeave := w.cordonReason != "" || w.unschedulableReason != "" || (sw.excludes(w) && !sw.isTry(w, t))
 			canMove := !hasRecall[sw.ID] && s.isDispatching(sw) && s.hasFreePreparedWorker(sw, t)
 			if (mustLeave || canMove) && (first == nil || compareKeys(t.TrialKey, first.TrialKey) < 0) {
 				first = t

@@ -66,6 +66,7 @@ func (s *State) recordWorkerOutcome(now time.Time, sw *sweep, w *worker, t *swee
 		streak.trials = slices.Delete(streak.trials, 0, 1)
 	}
 	streak.length++
+	streak.hasStarted = streak.hasStarted || !lostBeforeStart(t)
 	streak.mayBeTrialFault = streak.mayBeTrialFault || unsure
 	streak.trials = append(streak.trials, t)
 	streak.lastError = t.Outcome.Describe()

@@ -102,6 +102,7 @@ type sim struct {
 	session    uint64
 	mail       []letter // in flight, both ways
 	calm       bool     // no more faults: the cluster must come to an end
+	recoveries int      // how often a worker finished trials of a sweep after its outage
 	unattended bool     // no user resumes sweeps or repairs workers
 	// survivors are the attempts that their workers must still have when they return from an outage.
 	survivors map[sweeps.AttemptRef]bool

@@ -25,6 +25,7 @@ type simWorker struct {
 	flaw      sweeps.Class // how all others end there; lost for those that cannot even begin. None: in any way
 	// Every attempt on brokenGPU fails with gpuError.
 	brokenGPU, gpuError string
+	outageEnd           time.Time // until then, no attempt can start
 	setupEnd            time.Time // until then, all attempts are preparing
 }
 
@@ -309,6 +310,9 @@ func (s *sim) outcome(w *simWorker) sweeps.Outcome {
 	classes := []sweeps.Class{
 		sweeps.ClassExit, sweeps.ClassSignal, sweeps.ClassDiverged, sweeps.ClassTimeout, sweeps.ClassPreempted,
 		sweeps.ClassOOM, sweeps.ClassSpec,
+	}
+	if w.outageEnd.After(s.now) {
+		return sweeps.Outcome{Class: sweeps.ClassLost, ExitCode: 1, Message: "outage"}
 	}
 	// Without a limit on losses, only a success ends a trial. On several workers that each lose nine attempts in ten, that would take
 	// more steps than the simulation has, so these workers recover when the other faults end.

@@ -9,7 +9,7 @@ import (
 )
 
 // A worker may be unable to start a sweep's trials, for example because the setup fails there. After one trial has failed to start twice,
-// the sweep prefers its other workers. As soon as one of them has started a trial, the failing worker is excluded. If they all fail,
+// the sweep prefers its other workers. As soon as one of them has started a trial, the failing worker is excluded, on probation. If they all fail,
 // so do the trials.
 
 // recordStartFailure handles an attempt that a connected worker could not start. It reports whether the worker is now excluded.

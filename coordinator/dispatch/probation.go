@@ -1,0 +1,97 @@
+package dispatch
+
+import (
+	"slices"
+	"time"
+
+	"swath/sweeps"
+)
+
+// Starts may fail only for a while, as during an outage of a package index. So a worker that is excluded for them is on probation: now and
+// then it gets one trial, as a try. A start lifts the exclusion. A try that fails is given back, so it counts toward no limit of the trial.
+
+// The delay doubles after each try. A long one leaves a repaired worker idle, and a short one delays a trial for each failed setup.
+const minTryDelay, maxTryDelay = time.Minute, time.Hour
+
+// probation is kept only in memory, so after a restart of the coordinator, a try is due at once.
+type probation struct {
+	delay time.Duration
+	since time.Time     // when the delay began; zero if the try is due regardless
+	trial *sweeps.Trial // the current try, if there is one
+}
+
+// isOnProbation reports whether the worker is excluded only until it starts a trial.
+func (sw *sweep) isOnProbation(w *worker) bool {
+	i := sw.exclusionIndex(w)
+	return i >= 0 && sw.Exclusions[i].StartFailed
+}
+
+// isTryDue reports whether an excluded worker may get one trial. A worker that has reconnected may have been repaired.
+func (s *State) isTryDue(now time.Time, sw *sweep, w *worker) bool {
+	if !sw.isOnProbation(w) || sw.request.needs.Machines > 1 || s.reservations.wholeWorker[w] || s.isRoomReserved(w, sw) {
+		return false
+	}
+	for key := range w.running {
+		if key.Sweep == sw.ID {
+			return false
+		}
+	}
+	p := sw.probations[w.ID]
+	return w.sessionStart.After(p.since) || !now.Before(p.since.Add(p.delay))
+}
+
+func (sw *sweep) setProbation(w *worker, p probation) {
+	if sw.probations == nil {
+		sw.probations = map[sweeps.WorkerID]probation{}
+	}
+	sw.probations[w.ID] = p
+}
+
+// beginTry notes that a trial is a try, if the worker that gets it is on probation.
+func (sw *sweep) beginTry(w *worker, t *sweeps.Trial) {
+	if sw.isOnProbation(w) {
+		p := sw.probations[w.ID]
+		p.trial = t
+		sw.setProbation(w, p)
+	}
+}
+
+func (sw *sweep) isTry(w *worker, t *sweeps.Trial) bool { return sw.probations[w.ID].trial == t }
+
+// endTry handles the end of an attempt on an excluded worker, and returns the outcome that counts for the trial.
+func (s *State) endTry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome) sweeps.Outcome {
+	hasStarted := out.OK() || (!t.Started.IsZero() && !w.isStartPresumed(t))
+	if hasStarted { // the start of a short trial is not reported
+		s.endProbation(sw, w)
+	}
+	if !sw.isTry(w, t) {
+		return out
+	}
+	sw.setProbation(w, probation{delay: min(max(minTryDelay, 2*sw.probations[w.ID].delay), maxTryDelay), since: now})
+	// A silent worker may have started the script, and may still return with it.
+	couldNotStart := (out.Class == sweeps.ClassLost || out.Class == sweeps.ClassSpec) && t.Started.IsZero() && w.leaseEnd.After(now)
+	if i := sw.exclusionIndex(w); couldNotStart && i >= 0 {
+		sw.Exclusions = slices.Clone(sw.Exclusions)
+		sw.Exclusions[i].Error = out.Describe()
+		out.Class = sweeps.ClassPreempted
+	}
+	return out
+}
+
+// endProbation lifts the exclusion of a worker that has started a trial.
+func (s *State) endProbation(sw *sweep, w *worker) {
+	if sw.isOnProbation(w) {
+		s.liftExclusions(sw, func(x sweeps.Exclusion) bool { return x.Worker == w.ID })
+		delete(sw.probations, w.ID)
+		s.nothingToAssign, s.workersChanged = false, true
+	}
+}
+
+// makeTriesDue follows an edit, which may have corrected the setup, or a file that it reads. The delays stay.
+func (sw *sweep) makeTriesDue() {
+	sw.repeatedStartFailures = nil
+	for id, p := range sw.probations {
+		p.since = time.Time{}
+		sw.probations[id] = p
+	}
+}
