@@ -62,6 +62,16 @@ func TestReconnectingMakesATryDueAndKeepsTheDelay(t *testing.T) {
 	}
 }
 
+func TestQueuedTrialIsRecalledForATry(t *testing.T) {
+	_, trial, wait := excludedWorker(t)
+	onGood := sweeps.AttemptRef{TrialKey: sweeps.TrialKey{Sweep: "s", Index: 1}, Attempt: 1}
+	wait(0, Hello{Worker: sweeps.Worker{ID: "good", Name: "good", Slots: 1, Prefetch: 1}, Session: 2, Attempts: []sweeps.AttemptRef{onGood}})
+	recall := Effect(Recall{"good", latestAttemptRef(trial)})
+	if got := wait(time.Second, Hello{Worker: sweeps.Worker{ID: "bad", Name: "bad", Slots: 1}, Session: 3}); !slices.Contains(got, recall) {
+		t.Errorf("got %v, want %v", got, recall)
+	}
+}
+
 func TestHangingTryIsRecalledForAFreeWorker(t *testing.T) {
 	s, trial, wait := excludedWorker(t)
 	wait(time.Minute)

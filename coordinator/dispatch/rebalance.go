@@ -80,7 +80,8 @@ func (s *State) underusedWorkers(priority int) (workers []*worker, fits map[*swe
 		for _, m := range sw.request.freeWorkers.list {
 			reservedFor := s.reservations.room[m.w]
 			isRoomReserved := reservedFor != nil && (s.reservations.spareSlot[m.w] != nil || m.w.wouldDelay(sw.request.needs, reservedFor.request.needs))
-			if isRoomReserved || s.reservations.wholeWorker[m.w] || s.avoidsWorker(sw, m.w) {
+			isAvoided := s.avoidsWorker(sw, m.w) && !s.isTryDue(s.now, sw, m.w)
+			if isRoomReserved || s.reservations.wholeWorker[m.w] || isAvoided {
 				continue
 			}
 			if seen == nil {
