@@ -19,6 +19,8 @@ type Need struct {
 	Time          time.Duration `json:"time,omitempty"`
 	Grace         time.Duration `json:"grace,omitempty"` // of the sweep file, in whole seconds
 	HasMoreMemory bool          `json:"more,omitempty"`  // Memory is more than the sweep file asks for: see [Need.WithMoreMemory]
+	// AvoidNodes lists nodes, separated by commas, that the job should not get. It is set only for [Queue.Submit].
+	AvoidNodes string `json:"-"`
 }
 
 // uploadTime is how long a job may live after its trials' grace period, to upload their checkpoints.
@@ -71,7 +73,12 @@ type Demand struct {
 	Note          string // for the user; may be empty
 	// MayUseGPU says that the sweep file does not mention GPUs, so its trials would get one on an ordinary worker.
 	MayUseGPU bool
+	// Exclusions are the workers that get no trials of the sweep.
+	Exclusions []Exclusion
 }
+
+// Exclusion identifies an excluded worker. A later job on the same node may inherit its ID, but has another name.
+type Exclusion struct{ Worker, Name string }
 
 // runTool runs a command-line tool of a cluster, with env added to its environment, and returns its standard output. The
 // error has the last lines of its standard error, because a general message often follows the reason.

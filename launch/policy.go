@@ -9,7 +9,7 @@ import (
 type ObservedJob struct {
 	Job
 	Present    bool          // the worker is connected, or still has a lease on trials
-	Busy       bool          // the worker is running trials, or is drained
+	Busy       bool          // the worker is running trials, is drained, or is excluded from the waiting sweeps
 	WasPresent bool          // the worker has been present
 	AbsentFor  time.Duration // how long the job has been running without its worker being present
 	Foreign    bool          // another launcher, with other options, is managing the job

@@ -19,6 +19,7 @@ var (
 	clustersOption  = sbatchOption{"--clusters", "-M", "SBATCH_CLUSTERS"}
 	timeOption      = sbatchOption{"--time", "-t", "SBATCH_TIMELIMIT"}
 	gresOption      = sbatchOption{"--gres", "", "SBATCH_GRES"}
+	excludeOption   = sbatchOption{"--exclude", "-x", ""}
 
 	// sbatch rejects these together with --mem.
 	memoryOptions = []sbatchOption{{"--mem-per-cpu", "", "SBATCH_MEM_PER_CPU"}, {"--mem-per-gpu", "", "SBATCH_MEM_PER_GPU"}}

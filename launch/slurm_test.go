@@ -85,6 +85,8 @@ func TestUserOptionsOfAJob(t *testing.T) {
 		{"--exclusive", Need{}, "--exclusive", hidden},
 		{"", Need{GPUs: 2}, "--gres=gpu:2", hidden},
 		{"--gres=tmp:9G", Need{GPUs: 2}, "--gres=tmp:9G,gpu:2 <<", hidden},
+		{"", Need{AvoidNodes: "a,b"}, "--exclude=a,b <<", "--gres"},
+		{"-x c", Need{AvoidNodes: "a"}, "--exclude=c,a <<", "--gres"},
 		{"-G1", Need{GPUs: 2}, "-G1", "--gres"},
 		{"", Need{GPUs: 2}, "'--gpus' '2'", hidden},
 		{"--exclusive", Need{GPUs: 2}, "--gres=gpu:2", "'--gpus'"},

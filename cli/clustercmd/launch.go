@@ -346,6 +346,9 @@ func (a *commands) autoscale(ctx context.Context, c *cluster, queue launch.Queue
 		TokenDir: filepath.Join(c.dir, "tokens"),
 		Now:      console.Now, Note: a.Note, Warn: a.Warn, Message: console.ErrorLine,
 	}
+	if slurm, isSlurm := queue.(launch.Slurm); isSlurm {
+		options.Node = slurm.Node
+	}
 	if opt.server != nil {
 		options.StopWorker = launch.Slurm{Args: opt.args}.StopWorker
 		a.autoscaleWithRestarts(ctx, c, queue, options)

@@ -51,6 +51,8 @@ type Options struct {
 	InCoordinator bool
 	// StopWorker asks the worker of a job to exit. If it is nil, drained workers stay until their idle exit.
 	StopWorker func(ctx context.Context, job string) error
+	// Node returns the node of a job, or "" if it is unknown. It is nil if the queue cannot avoid nodes.
+	Node func(job string) string
 	// Message formats an error as one line.
 	Message func(error) string
 }
@@ -65,6 +67,8 @@ type state struct {
 	Template      string               `json:"template,omitempty"` // of the jobs that failed
 	NoGPU         []string             `json:"no_gpu,omitempty"`   // sweeps about whose lack of GPUs the user was warned
 	Probes        map[string]probe     `json:"probes,omitempty"`   // by sweep; see probe.go
+	// ExcludedStreak counts consecutive jobs that ended while excluded. Unlike FailureStreak, a job that is still busy does not reset it.
+	ExcludedStreak int `json:"excluded,omitempty"`
 }
 
 // Autoscaler keeps as many jobs in a scheduler's queue as waiting trials need.
@@ -162,7 +166,7 @@ func (k *Autoscaler) RunOnce(ctx context.Context, file string) error {
 		job.Token = ""
 	}
 	if k.Template != "" && k.Template != k.queue.Template() {
-		k.FailureStreak = 0 // the user may have corrected the cause
+		k.FailureStreak, k.ExcludedStreak = 0, 0 // the user may have corrected the cause
 		clear(k.Failures)
 	}
 	k.Template = k.queue.Template()
@@ -222,6 +226,7 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 		status[sweep] = sweeps.LaunchStatus{Text: k.options.Message(errors.New(unmet[sweep]))}
 	}
 
+	k.markExcludedJobs(jobs, workers, demands)
 	plan := launch.Policy{Template: k.queue.Template(), Slots: k.options.Slots, Limit: k.options.Limit}.Decide(demands, jobs)
 	// Until a killed worker's lease has expired, its trials do not count as out of memory, and would get another job that is too small.
 	maps.DeleteFunc(k.KilledSweeps, func(id, _ string) bool {
@@ -238,7 +243,7 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 	}
 	refused := map[launch.Need]error{}
 	if failure == nil { // otherwise, back off first
-		jobs, failure = k.submit(ctx, jobs, plan.Submit, refused)
+		jobs, failure = k.submit(ctx, jobs, plan.Submit, demands, refused)
 	}
 
 	waits := func(sweep string) bool {
@@ -304,7 +309,7 @@ func (k *Autoscaler) cancel(ctx context.Context, jobs []launch.ObservedJob, caus
 
 // submit submits jobs and appends them to the list. It records in refused why the scheduler rejected a need, and returns the last such
 // error.
-func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, missing []launch.Demand, refused map[launch.Need]error) (_ []launch.ObservedJob, lastErr error) {
+func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, missing, demands []launch.Demand, refused map[launch.Need]error) (_ []launch.ObservedJob, lastErr error) {
 	for _, d := range missing {
 		if refused[d.Need] != nil || len(jobs) >= k.options.Limit { // the plan assumes that all cancellations succeed
 			continue
@@ -312,7 +317,9 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, miss
 		var id string
 		token, err := k.options.Token(ctx)
 		if err == nil {
-			id, err = k.queue.Submit(ctx, d.Need, token.Join)
+			need := d.Need
+			need.AvoidNodes = k.nodesToAvoid(ctx, d, demands)
+			id, err = k.queue.Submit(ctx, need, token.Join)
 		}
 		if err != nil {
 			k.revokeToken(ctx, token.ID)
@@ -320,7 +327,7 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, miss
 			lastErr = fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
 			continue
 		}
-		k.Jobs[id] = &jobState{Sweep: d.Sweep}
+		k.Jobs[id] = &jobState{Sweep: d.Sweep, AfterExclusion: len(d.Exclusions) > 0}
 		k.recordToken(token.ID, id)
 		jobs = append(jobs, launch.ObservedJob{Job: launch.Job{ID: id, Need: d.Need, State: launch.Waiting}})
 		k.options.Note("job %s is queued for %s", id, d.Sweep)

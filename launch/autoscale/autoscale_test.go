@@ -24,6 +24,7 @@ type cluster struct {
 
 	sweep   sweeps.SweepStatus
 	workers []sweeps.WorkerStatus
+	trial   *sweeps.Trial // that every query finds
 	unsent  []sweeps.UnsentCheckpoint
 	during  func() // happens in the middle of a pass, after the workers were listed
 	down    error  // of the coordinator
@@ -57,7 +58,10 @@ func (c *cluster) Sweeps(context.Context) ([]*sweeps.SweepStatus, error) {
 func (c *cluster) Sweep(context.Context, string) (*sweeps.SweepStatus, error) { return &c.sweep, nil }
 func (c *cluster) Workers(context.Context) ([]sweeps.WorkerStatus, error)     { return c.workers, c.down }
 
-func (c *cluster) QueryTrials(context.Context, string, string, string, int, func(*sweeps.Trial) bool) (sweeps.TrialNames, []string, error) {
+func (c *cluster) QueryTrials(_ context.Context, _, _, _ string, _ int, fn func(*sweeps.Trial) bool) (sweeps.TrialNames, []string, error) {
+	if c.trial != nil {
+		fn(c.trial)
+	}
 	return sweeps.TrialNames{}, nil, nil
 }
 

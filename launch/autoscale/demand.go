@@ -65,6 +65,9 @@ func Demands(
 			continue
 		}
 		d := launch.Demand{Need: needOf(s, full.LargestRequest, slots), WaitingTrials: waiting, Sweep: full.Name, MayUseGPU: !s.TrialResources().WantsGPU() && !s.TrialResources().NoGPU}
+		for _, x := range full.Exclusions {
+			d.Exclusions = append(d.Exclusions, launch.Exclusion{Worker: string(x.Worker), Name: x.Name})
+		}
 		if full.Counts.Retrying > 0 {
 			larger, err := demandsAfterOOM(ctx, cl, queue, d, oomJobs)
 			if err != nil {
@@ -105,7 +108,7 @@ func demandsAfterOOM(ctx context.Context, cl Coordinator, queue launch.Queue, al
 			}
 			note = "a trial ran out of memory: " + note
 			i = len(list)
-			list = append(list, launch.Demand{Need: need, Sweep: all.Sweep, Note: note})
+			list = append(list, launch.Demand{Need: need, Sweep: all.Sweep, Note: note, Exclusions: all.Exclusions})
 		}
 		list[i].WaitingTrials++
 		left--

@@ -23,6 +23,11 @@ type jobState struct {
 	AbsentSince  time.Time `json:"absent_since,omitzero"` // when it was first seen running without its worker
 	foreign      bool      // another launcher manages it
 	isDrained    bool      // it is outdated, and had no trials in the latest pass
+
+	Excluded bool `json:"excluded,omitempty"` // no waiting sweep could use its worker when that was last seen
+	// AfterExclusion says that its sweep had already excluded a worker when it was submitted. Earlier jobs do not count toward the pause:
+	// one broken node may hold many, and their replacements may avoid it.
+	AfterExclusion bool `json:"after_exclusion,omitempty"`
 }
 
 // observeJobs matches the queue's jobs with the coordinator's workers, and updates the jobs' histories.
@@ -119,7 +124,15 @@ func (k *Autoscaler) recordJobEnd(ctx context.Context, id string, job *jobState,
 		k.OOMJobs = appendRecent(k.OOMJobs, id)
 		k.KilledSweeps[id] = job.Sweep
 	}
+	if job.Busy && !job.Excluded {
+		k.ExcludedStreak = 0
+	}
 	switch {
+	case job.Excluded && job.AfterExclusion:
+		k.ExcludedStreak++
+		err = fmt.Errorf("the worker of job %s was excluded from the waiting sweeps", id)
+	case job.Excluded:
+		k.options.Note("job %s has ended, because the waiting sweeps exclude its worker", id)
 	case job.WasConnected && result.Failed && !result.Forgotten:
 		k.options.Note("job %s has failed%s", id, reasonSuffix(result.Message))
 	case job.WasConnected && !job.Busy && k.hasOnlyWaitingTrials(ctx, job.Sweep): // its replacement would be of no use either
@@ -132,7 +145,7 @@ func (k *Autoscaler) recordJobEnd(ctx context.Context, id string, job *jobState,
 		err = fmt.Errorf("job %s ended before its worker was ready: %s", id, result.Message)
 	}
 	if err != nil {
-		k.FailureStreak++
+		k.FailureStreak = max(k.FailureStreak+1, k.ExcludedStreak)
 		k.Failures[job.Sweep] = k.options.Message(err)
 	}
 	return err

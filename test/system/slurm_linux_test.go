@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"swath/internal/testutil"
+	"swath/launch"
 	"swath/test/harness"
 )
 
@@ -207,6 +208,39 @@ func TestCorrectingSlurmOptions(t *testing.T) {
 	if jobs := s.Run("squeue", "--noheader", "--all", "--partition=closed"); jobs != "" {
 		t.Errorf("the outdated job remains:\n%s", jobs)
 	}
+}
+
+// New jobs avoid a node on which the setup fails, unless the user's options require it.
+func TestSlurmJobsAvoidABrokenNode(t *testing.T) {
+	home, dir := t.TempDir(), t.TempDir()
+	prolog := filepath.Join(dir, "prolog") // with a common temporary directory, the nodes would share the result of the setup
+	if err := os.WriteFile(prolog, []byte("#!/bin/sh\necho export SLURM_TMPDIR="+dir+"/$SLURMD_NODENAME\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	conf := startSlurm(t, "TaskProlog="+prolog)
+	s := harness.Slurm{T: t, Env: []string{conf}}
+	harness.StartCoordinator(t, home, "--http", "off")
+	file := slurmSweep(t, dir, "s", "resources: {cpus: 2}\nparameters: {x: {values: [1, 2]}}\nsetup: test $SLURMD_NODENAME = node2")
+	harness.RunInProcess(t, "submit", file, "--home", home).Want(t, 0)
+	l := s.Launch("--home", home, "--idle-exit", "1h")
+	testutil.WaitUntil(t, "a job to wait for the healthy node", func() bool {
+		return s.Run("squeue", "--noheader", "--states=PENDING", "--format=%x") == "node1"
+	})
+	harness.RunInProcess(t, "status", "s", "--home", home).Want(t, 0).WantStdout(t, "failed on node1")
+	if err := os.WriteFile(filepath.Join(dir, "free"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	harness.RunInProcess(t, "watch", "s", "--home", home).Want(t, 0).WantStdout(t, "2 finished")
+	l.Stop().Want(t, 0)
+
+	s.Run("scancel", "--user=root") // the idle jobs occupy both nodes
+	t.Setenv("SLURM_CONF", strings.TrimPrefix(conf, "SLURM_CONF="))
+	queue := launch.Slurm{Dir: dir, Worker: []string{"true"}, Args: []string{"--nodelist=node1"}}
+	id, err := queue.Submit(t.Context(), launch.Need{AvoidNodes: "node1"}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	testutil.WaitUntil(t, "a job to run on the required node", func() bool { return queue.Node(id) == "node1" })
 }
 
 // savesOnSIGTERM is a trial that saves the state of its job as a checkpoint when it is stopped. The next attempt copies that to $0/resumed.
