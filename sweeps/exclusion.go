@@ -2,6 +2,7 @@ package sweeps
 
 import (
 	"fmt"
+	"strings"
 
 	"swath/internal/plural"
 	"swath/internal/shell"
@@ -20,26 +21,61 @@ type Exclusion struct {
 	StartFailed bool `json:"start_failed,omitempty"`
 }
 
+// describeWorkers names the first worker of a list of exclusions, and counts the others.
+func describeWorkers(list []Exclusion) string {
+	x := list[0]
+	text := "worker " + x.Name
+	if x.Host != "" && x.Host != x.Name {
+		text += " on host " + x.Host
+	}
+	if len(list) > 1 {
+		text += fmt.Sprintf(" (and similarly %s)", plural.Count(len(list)-1, "other worker"))
+	}
+	return text
+}
+
+// cause says what happened on the worker.
+func (x Exclusion) cause() string {
+	if x.StartFailed {
+		return "trials failed to start there"
+	}
+	return plural.Count(x.Failures, "trial") + " failed there"
+}
+
 // ExclusionWarning describes some of the sweep's exclusions, of which there must be at least one.
 func (s *Sweep) ExclusionWarning(list []Exclusion) Warning {
-	x, others := list[0], ""
-	if len(list) > 1 {
-		others = fmt.Sprintf(" (and similarly %s)", plural.Count(len(list)-1, "other worker"))
-	}
+	x, workers := list[0], describeWorkers(list)
+	w := Warning{Kind: WarnExcluded, Trial: WholeSweep}
 	if x.NoFiles {
-		w := Warning{Kind: WarnExcluded, Trial: WholeSweep, Problem: fmt.Sprintf("worker %s gets no trials of this sweep%s: %s", x.Name, others, x.Error)}
+		w.Problem = fmt.Sprintf("%s gets no trials of this sweep: %s", workers, x.Error)
 		w.Fix = fmt.Sprintf("to send the code and data, run `swath resume %s` on the machine that started the sweep", shell.Quote(s.Name))
 		return w
 	}
-	failed := "failed"
-	if x.StartFailed {
-		failed = "failed to start"
+	if s.State.Terminal() && s.Failed == 0 { // the exclusion has cost no result
+		w.Kind = WarnWasExcluded
+		w.Problem = fmt.Sprintf("%s was excluded, and its trials were moved: %s", workers, BriefError(x.Error))
+		return w
 	}
-	text := fmt.Sprintf("worker %s was excluded from this sweep%s, and its trials were moved, after %s %s there: %s",
-		x.Name, others, plural.Count(x.Failures, "trial"), failed, x.Error)
-	w := Warning{Kind: WarnExcluded, Trial: WholeSweep, Problem: text}
-	if !s.State.Terminal() {
+	w.Problem = fmt.Sprintf("%s was excluded from this sweep, and its trials were moved, after %s: %s", workers, x.cause(), x.Error)
+	if s.State.Terminal() {
+		return w
+	}
+	if x.StartFailed {
+		w.Fix = fmt.Sprintf("swath tries the worker again later; after a repair, `swath resume %s` uses it at once", shell.Quote(s.Name))
+	} else {
 		w.Fix = fmt.Sprintf("repair the worker, and run `swath resume %s` to use it again", shell.Quote(s.Name))
 	}
 	return w
+}
+
+// BriefError shortens an error to a part of a line, without its hints. It keeps both ends, because a chain of errors begins with what
+// failed, and ends with the cause.
+func BriefError(text string) string {
+	const head, tail = 35, 35
+	text, _, _ = strings.Cut(strings.Join(strings.Fields(text), " "), "; hint: ")
+	runes := []rune(text)
+	if len(runes) <= head+tail {
+		return text
+	}
+	return string(runes[:head]) + "…" + string(runes[len(runes)-tail:])
 }

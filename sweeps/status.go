@@ -1,5 +1,7 @@
 package sweeps
 
+import "time"
+
 // Submission is a sweep file with the settings that its submitter gives beside it.
 type Submission struct {
 	ID      SweepID // drawn by the submitter, so that a repeated submission is recognised
@@ -93,6 +95,8 @@ type WorkerStatus struct {
 	Exclusions         []string  // one message for each active sweep that excludes the worker
 	ExcludedBy         []SweepID // the active sweeps that exclude the worker
 	Running            int       // how many trials run on it, without those that are queued there
+	Trouble            string    // the worker's main problem, in one short line; empty if it has none
+	Lost               time.Time // when it was lost; zero except in the list of lost workers
 }
 
 // RereadResult is the result of reading the kept output of a sweep's trials again.

@@ -23,6 +23,8 @@ const (
 	WarnGPUFault  WarningKind = "gpu-fault"
 	WarnSetAside  WarningKind = "set-aside"
 
+	WarnWasExcluded WarningKind = "was-excluded"
+
 	WarnGPUUnused   WarningKind = "gpu-unused"
 	WarnGPUUnneeded WarningKind = "gpu-unneeded"
 	WarnGPUCrowded  WarningKind = "gpu-crowded"
@@ -157,6 +159,8 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnExcluded:  {LevelWarning, 0, "a worker gets no trials of the sweep, because they fail there or it cannot get the code", false, false},
 	WarnGPUFault:  {LevelWarning, 0, "a GPU is out of service, because trials failed on it that finished on another one", false, false},
 	WarnSetAside:  {LevelWarning, 0, "some trials request more than any available worker has", false, false},
+
+	WarnWasExcluded: {LevelNote, 0, "a worker was excluded from a sweep that has ended without a failed trial", false, false},
 
 	WarnGPUUnused:   {LevelWarning, ByRerun, "a trial did not use the GPU that the sweep file requests", false, false},
 	WarnGPUUnneeded: {LevelNote, ByRerun, "a trial did not use the GPU that it got by default", false, false},

@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -17,8 +18,11 @@ import (
 
 func (a *commands) workersCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:     "workers",
-		Short:   "List the workers that are connected or have trials",
+		Use:   "workers",
+		Short: "List the workers that are connected or have trials",
+		Long: `List the workers that are connected or have trials. REASON shows a worker's main problem, such as an exclusion
+from a sweep, and details follow the table. A worker that stops responding, or dies with trials, is listed as lost
+for a day, or until it returns or the coordinator restarts. --json omits lost workers.`,
 		Example: `  swath workers`,
 		Args:    app.ExactArgs(0, "no arguments"),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return a.listWorkers(cmd.Context()) },
@@ -32,7 +36,7 @@ func (a *commands) listWorkers(ctx context.Context) error {
 		return err
 	}
 	defer cl.Close()
-	list, err := cl.Workers(ctx)
+	list, lost, err := cl.WorkersWithLost(ctx)
 	if err != nil {
 		return err
 	}
@@ -41,7 +45,9 @@ func (a *commands) listWorkers(ctx context.Context) error {
 	}
 	if len(list) == 0 {
 		a.Note("no workers are connected\nhint: start one with `swath worker`, or over SSH with swath up HOST")
-		return nil
+		if len(lost) == 0 {
+			return nil
+		}
 	}
 	var rows [][]string
 	versions := map[string]bool{}
@@ -50,19 +56,26 @@ func (a *commands) listWorkers(ctx context.Context) error {
 			versions[x.Version] = true
 		}
 	}
-	for _, x := range list {
+	for _, x := range slices.Concat(list, lost) {
+		reason := cmp.Or(x.Trouble, x.NoTrials) // an older coordinator sends no trouble
+		if !x.Lost.IsZero() {
+			reason = "since " + x.Lost.Local().Format("2006-01-02 15:04")
+		}
 		version := ""
 		if len(versions) > 1 { // otherwise it says nothing
 			version = x.Version
 		}
 		rows = append(rows, app.Cells(x.Name, x.ID, apijson.FromWorker(x).State, x.Running, x.Slots, x.Total.CPUs, console.ByteSize(x.Total.Memory),
-			console.GPUSummary(x.GPUs), formatLabels(x.Labels), version, x.NoTrials))
+			console.GPUSummary(x.GPUs), formatLabels(x.Labels), version, reason))
 	}
 	err = a.PrintTable([]string{"NAME", "ID", "STATE", "RUNNING", "SLOTS", "CPUS", "MEMORY", "GPUS", "LABELS", "VERSION", "REASON"}, rows)
 	if err != nil {
 		return err
 	}
 	for _, x := range list {
+		if x.Trouble != "" && !strings.Contains(x.Trouble, x.NoTrials) { // the row has only a part of it
+			a.PrintWrapped("%s: %s", x.Name, sweeps.BreakMessageIntoLines(x.NoTrials))
+		}
 		for _, exclusion := range x.Exclusions {
 			a.PrintWrapped("%s", sweeps.BreakMessageIntoLines(exclusion))
 		}

@@ -15,6 +15,7 @@ import (
 func (s *sim) query() {
 	state := s.state
 	state.Workers()
+	state.LostWorkers(s.now)
 	state.CurrentUsage(s.now, s.now.Add(-time.Hour))
 	state.QuotaReasons()
 	state.HaltReason()
@@ -56,7 +57,7 @@ func (s *sim) query() {
 func TestSimulationCallsEveryMethod(t *testing.T) {
 	called := []string{
 		"CountTrialsOnWorkers", "CurrentUsage", "Explain", "ExplainNext", "HaltReason", "IsCurrentAttempt", "IsIdle", "IsStarting",
-		"QuotaReasons", "RunTime", "StartedTrialCounts", "Workers", // by query
+		"LostWorkers", "QuotaReasons", "RunTime", "StartedTrialCounts", "Workers", // by query
 		"Assign", "Check", "HasMoreWork", "NextWake", "RegisterName", "Restore", "RestoreCordons", "Step", "TakeChanges", "TakeEffects",
 		"RestoreUsage", // the simulation has no quotas of hours
 	}

@@ -2,9 +2,12 @@ package dispatch
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
+	"swath/internal/plural"
 	"swath/sweeps"
 )
 
@@ -12,6 +15,83 @@ import (
 type lostWorker struct {
 	sweeps.Worker
 	since time.Time
+}
+
+// Lost workers are only listed for users, so they are kept in memory, and the earliest ones make room.
+const (
+	lostWorkerRetention = 24 * time.Hour
+	maxLostWorkers      = 20
+)
+
+// recordIfLost handles a worker whose lease has expired. One that disconnected without trials is not known to be lost, because an idle
+// worker may exit before its announcement of the shutdown is sent.
+func (s *State) recordIfLost(now time.Time, w *worker) {
+	disconnectedIdle := !w.connected && len(w.running) == 0
+	if w.leaving || disconnectedIdle {
+		return
+	}
+	s.forgetLostWorker(w.Worker)
+	s.lostWorkers = append(s.lostWorkers, lostWorker{w.Worker, now})
+	if len(s.lostWorkers) > maxLostWorkers {
+		s.lostWorkers = s.lostWorkers[1:]
+	}
+}
+
+// forgetLostWorker also matches the name, because a worker that restarts in a new home has a new ID.
+func (s *State) forgetLostWorker(w sweeps.Worker) {
+	s.lostWorkers = slices.DeleteFunc(s.lostWorkers, func(lost lostWorker) bool { return lost.ID == w.ID || lost.Name == w.Name })
+}
+
+// LostWorkers lists the workers that were lost recently and are not in [State.Workers], the latest first.
+func (s *State) LostWorkers(now time.Time) (list []sweeps.WorkerStatus) {
+	for _, w := range slices.Backward(s.lostWorkers) {
+		if s.workers[w.ID] == nil && now.Sub(w.since) < lostWorkerRetention {
+			list = append(list, sweeps.WorkerStatus{Worker: w.Worker, Lost: w.since})
+		}
+	}
+	return list
+}
+
+// describeTrouble returns the problem that keeps the most trials off a worker, and counts the others.
+func (s *State) describeTrouble(w *worker) string {
+	var problems []string
+	if reason := cmp.Or(w.unschedulableReason, w.cordonReason); reason != "" {
+		problems = append(problems, sweeps.BriefError(reason))
+	}
+	for _, sw := range s.sweepOrder {
+		if i := sw.exclusionIndex(w); i >= 0 {
+			problems = append(problems, "excluded from "+sw.Name+": "+sweeps.BriefError(sw.Exclusions[i].Error))
+		} else if sw.repeatedStartFailures[w] != nil {
+			problems = append(problems, "cannot start trials of "+sw.Name+": "+sweeps.BriefError(sw.streaks[w].lastError))
+		}
+	}
+	if w.hasDriverFailure() {
+		problems = append(problems, sweeps.BriefError(w.GPUNote))
+	}
+	for _, g := range w.GPUs {
+		if s.isGPUOutOfService(w, g) {
+			problems = append(problems, fmt.Sprintf("GPU %d is out of service", g.Index))
+		}
+	}
+	switch len(problems) {
+	case 0:
+		return ""
+	case 1:
+		return problems[0]
+	}
+	return fmt.Sprintf("%s (and %s)", problems[0], plural.Count(len(problems)-1, "other problem"))
+}
+
+// hasDriverFailure reports whether the GPU note is an error of the driver: the GPUs are unknown, or unavailable for that reason.
+func (w *worker) hasDriverFailure() bool {
+	isCause := func(g sweeps.GPU) bool { return strings.Contains(g.Busy, w.GPUNote) }
+	return w.GPUNote != "" && (w.GPUsUnknown || slices.ContainsFunc(w.GPUs, isCause))
+}
+
+// isGPUOutOfService reports whether some sweeps avoid a GPU of the worker.
+func (s *State) isGPUOutOfService(w *worker, g sweeps.GPU) bool {
+	d := w.device(g.ID)
+	return describeFault(s.faults, w, d, "") != "" || slices.ContainsFunc(s.sweepOrder, func(sw *sweep) bool { return sw.hasFault(d) })
 }
 
 // Workers lists the workers, by name.
@@ -30,7 +110,7 @@ func (s *State) Workers() []sweeps.WorkerStatus {
 		}
 		list = append(list, sweeps.WorkerStatus{
 			Worker: s.workerWithGPUFaults(w), Connected: w.connected, Leaving: w.leaving, NoTrials: cmp.Or(w.unschedulableReason, w.cordonReason), Running: w.activeTrialCount(),
-			Exclusions: exclusions, ExcludedBy: excludedBy,
+			Exclusions: exclusions, ExcludedBy: excludedBy, Trouble: s.describeTrouble(w),
 		})
 	}
 	slices.SortFunc(list, func(a, b sweeps.WorkerStatus) int {

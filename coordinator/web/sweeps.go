@@ -15,12 +15,13 @@ import (
 
 // homePage is what the first page shows.
 type homePage struct {
-	Home    string           `json:"home"`
-	Version string           `json:"version"`
-	WorkDir string           `json:"work_dir"`
-	Running bool             `json:"running"` // whether a coordinator runs: without one, the records are read-only
-	Sweeps  []sweepSummary   `json:"sweeps"`
-	Workers []apijson.Worker `json:"workers"`
+	Home        string           `json:"home"`
+	Version     string           `json:"version"`
+	WorkDir     string           `json:"work_dir"`
+	Running     bool             `json:"running"` // whether a coordinator runs: without one, the records are read-only
+	Sweeps      []sweepSummary   `json:"sweeps"`
+	Workers     []apijson.Worker `json:"workers"`
+	LostWorkers []apijson.Worker `json:"lost_workers,omitempty"`
 }
 
 // sweepSummary is a sweep in a list.
@@ -82,6 +83,13 @@ func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (
 			}
 		}
 		h.Sweeps = append(h.Sweeps, one)
+	}
+	lost, err := c.LostWorkers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range lost {
+		h.LostWorkers = append(h.LostWorkers, apijson.FromWorker(w))
 	}
 	h.Workers, err = workersOf(ctx, c)
 	return h, err

@@ -108,7 +108,7 @@ type Event struct {
 type Worker struct {
 	Name    string            `json:"name"`
 	ID      string            `json:"id"`
-	State   string            `json:"state"` // away, drained, busy, idle
+	State   string            `json:"state"` // lost, away, drained, busy, idle
 	Slots   int               `json:"slots"`
 	Running int               `json:"running"`
 	CPUs    float64           `json:"cpus"`
@@ -118,8 +118,10 @@ type Worker struct {
 	Reason  string            `json:"reason,omitempty"` // why it gets no trials
 	GPUNote string            `json:"gpu_note,omitempty"`
 	// Exclusions has one message for each active sweep that excludes the worker.
-	Exclusions []string `json:"exclusions,omitempty"`
-	Version    string   `json:"version,omitempty"` // of its program
+	Exclusions []string  `json:"exclusions,omitempty"`
+	Version    string    `json:"version,omitempty"` // of its program
+	Trouble    string    `json:"trouble,omitempty"` // its main problem, in one short line
+	Lost       time.Time `json:"lost,omitzero"`
 }
 
 // GPU is a GPU of a worker.
@@ -136,7 +138,7 @@ func FromWorker(w sweeps.WorkerStatus) Worker {
 	j := Worker{
 		Name: w.Name, ID: string(w.ID), State: workerState(w), Slots: w.Slots, Running: w.Running,
 		CPUs: w.Total.CPUs, GPUs: []GPU{}, Memory: w.Total.Memory, Labels: w.Labels, Reason: w.NoTrials, GPUNote: w.GPUNote, Version: w.Version,
-		Exclusions: w.Exclusions,
+		Exclusions: w.Exclusions, Trouble: w.Trouble, Lost: w.Lost.UTC(),
 	}
 	for _, g := range w.GPUs {
 		j.GPUs = append(j.GPUs, GPU{g.Index, g.ID, g.Model, g.Memory, g.Busy})
@@ -147,6 +149,8 @@ func FromWorker(w sweeps.WorkerStatus) Worker {
 // workerState returns a worker's state in one word.
 func workerState(w sweeps.WorkerStatus) string {
 	switch {
+	case !w.Lost.IsZero():
+		return "lost"
 	case !w.Connected:
 		return "away"
 	case w.Leaving, w.NoTrials != "":

@@ -67,8 +67,12 @@ func hasKnownDuration(a sweeps.PastAttempt) bool {
 
 func (e *earlierAttempts) add(a sweeps.PastAttempt) {
 	e.count++
+	if a.Started.IsZero() {
+		e.classes.add("never started")
+		return
+	}
 	e.classes.add(string(a.Outcome.Class))
-	if !hasKnownDuration(a) && !a.Started.IsZero() {
+	if !hasKnownDuration(a) {
 		e.untimedCount++
 	}
 }

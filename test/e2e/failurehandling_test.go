@@ -112,8 +112,8 @@ echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, 
 		t.Fatal(err)
 	}
 	harness.RunInProcess(t, "watch", "one-broken", "--coordinator", addr).Want(t, 0).WantStdout(t, "30 trials: 30 finished")
-	harness.RunInProcess(t, "status", "one-broken", "--json", "--coordinator", addr).Want(t, 0).
-		WantStdout(t, `"kind":"excluded"`, "worker bad was excluded from this sweep", "CUDA error: no device")
+	harness.RunInProcess(t, "status", "one-broken", "--coordinator", addr).Want(t, 0).
+		WantStdout(t, "worker bad", "was excluded, and", "CUDA error: no device")
 	if listed := harness.RunInProcess(t, "workers", "--coordinator", addr).Want(t, 0); strings.Contains(listed.Out, "drained") {
 		t.Errorf("one sweep drained a worker:\n%s", listed.Out)
 	}

@@ -44,7 +44,7 @@ export interface Gpu {
 export interface Worker {
   name: string
   id: string
-  state: 'away' | 'drained' | 'busy' | 'idle'
+  state: 'lost' | 'away' | 'drained' | 'busy' | 'idle'
   slots: number
   running: number
   cpus: number
@@ -52,6 +52,9 @@ export interface Worker {
   memory: number
   labels: Record<string, string> | null
   reason?: string
+  trouble?: string
+  exclusions?: string[]
+  lost?: string
   gpu_note?: string
   version?: string
 }
@@ -63,6 +66,7 @@ export interface Home {
   running: boolean
   sweeps: Sweep[]
   workers: Worker[]
+  lost_workers?: Worker[]
 }
 
 export interface Parameter {

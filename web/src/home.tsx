@@ -104,7 +104,7 @@ export function HomePage() {
           <h1>Workers</h1>
           {home.workers.length > 0 && <span class="quiet">{formatSlotUsage(home.workers)}</span>}
         </header>
-        {home.workers.length === 0 ? (
+        {home.workers.length === 0 && (
           <p class="empty">
             No worker is connected
             {home.running ? (
@@ -117,7 +117,8 @@ export function HomePage() {
             )}
             .
           </p>
-        ) : (
+        )}
+        {(home.workers.length > 0 || home.lost_workers) && (
           <div class="scroll">
             <table class="list workers">
               <thead>
@@ -133,7 +134,7 @@ export function HomePage() {
                 </tr>
               </thead>
               <tbody>
-                {home.workers.map((w) => (
+                {[...home.workers, ...(home.lost_workers ?? [])].map((w) => (
                   <WorkerRow worker={w} key={w.id} />
                 ))}
               </tbody>
@@ -369,16 +370,17 @@ function SweepRow({
 function WorkerRow({ worker: w }: { worker: Worker }) {
   const labels = Object.entries(w.labels ?? {}).filter(([k]) => !['os', 'arch', 'host', 'gpu'].includes(k))
   const drained = w.state === 'drained'
+  const details = [w.reason, ...(w.exclusions ?? []), w.gpu_note].filter(Boolean).join('\n')
   return (
     <tr>
       <td title={w.id}>{w.name}</td>
       <td>
         <span class={`state ${w.state}`}>{w.state}</span>
-        {w.reason && (
-          <span class="quiet" title={w.reason}>
-            {' '}
-            {w.reason}
-          </span>
+        {w.lost && <span class="quiet"> since {formatTimestamp(w.lost)}</span>}
+        {w.trouble && (
+          <div class="trouble" title={details}>
+            {w.trouble}
+          </div>
         )}
       </td>
       <td>
@@ -397,13 +399,20 @@ function WorkerRow({ worker: w }: { worker: Worker }) {
           : w.gpus.map((g) => (
               <div key={g.id}>
                 {g.index}: {g.model ?? 'GPU'}
-                {g.busy ? <span class="quiet"> used by {g.busy}</span> : ''}
+                {g.busy ? (
+                  <span class="quiet" title={g.busy}>
+                    {' '}
+                    unavailable
+                  </span>
+                ) : (
+                  ''
+                )}
               </div>
             ))}
       </td>
       <td>{labels.map(([k, v]) => `${k}=${v}`).join(', ')}</td>
       <td class="end">
-        {!isAdmin() ? null : drained ? (
+        {!isAdmin() || w.lost ? null : drained ? (
           <ConfirmButton
             title="Admit"
             text={`${w.name} gets new trials again.`}

@@ -554,6 +554,7 @@ test('a worker is drained and admitted', async () => {
   await page.getByRole('link', { name: 'swath', exact: true }).click()
   await confirm('Drain', 'Drain')
   await button('Admit').waitFor()
+  await page.getByRole('row', { name: /drained by a user/ }).waitFor()
   await assertAccessible('the home')
   await confirm('Admit', 'Admit')
   await button('Drain').waitFor()
