@@ -61,6 +61,8 @@ const (
 	FeatureRedirect Feature = "redirected-outputs"
 	// FeatureDataFiles compares data by its files; see [FileInData]. Workers need not have it.
 	FeatureDataFiles Feature = "data-files"
+	// FeatureLeaving says that a worker announces every normal exit, even if it is idle.
+	FeatureLeaving Feature = "announced-exit"
 )
 
 // Release is the commit of a released version that does not list its features, so that they must be inferred.
@@ -97,7 +99,7 @@ var releaseHistory = []struct {
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
 		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
-		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect, FeatureDataFiles)
+		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect, FeatureDataFiles, FeatureLeaving)
 }
 
 // Releases returns the releases that do not list their features, newest first.

@@ -93,7 +93,6 @@ type WorkerStatus struct {
 	Connected, Leaving bool
 	NoTrials           string    // why the worker is given no trials; empty if it may get some
 	Exclusions         []string  // one message for each active sweep that excludes the worker
-	ExcludedBy         []SweepID // the active sweeps that exclude the worker
 	Running            int       // how many trials run on it, without those that are queued there
 	Trouble            string    // the worker's main problem, in one short line; empty if it has none
 	Lost               time.Time // when it was lost; zero except in the list of lost workers

@@ -21,7 +21,7 @@ func (a *commands) workersCommand() *cobra.Command {
 		Use:   "workers",
 		Short: "List the workers that are connected or have trials",
 		Long: `List the workers that are connected or have trials. REASON shows a worker's main problem, such as an exclusion
-from a sweep, and details follow the table. A worker that stops responding, or dies with trials, is listed as lost
+from a sweep, and details follow the table. A worker that stops responding or is killed is listed as lost
 for a day, or until it returns or the coordinator restarts. --json omits lost workers.`,
 		Example: `  swath workers`,
 		Args:    app.ExactArgs(0, "no arguments"),

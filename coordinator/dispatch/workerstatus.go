@@ -23,11 +23,11 @@ const (
 	maxLostWorkers      = 20
 )
 
-// recordIfLost handles a worker whose lease has expired. One that disconnected without trials is not known to be lost, because an idle
-// worker may exit before its announcement of the shutdown is sent.
+// recordIfLost handles a worker whose lease has expired, or that has disconnected without trials.
 func (s *State) recordIfLost(now time.Time, w *worker) {
-	disconnectedIdle := !w.connected && len(w.running) == 0
-	if w.leaving || disconnectedIdle {
+	// Compatibility: needed for releases up to 40ad6954.
+	mayHaveExited := !w.connected && len(w.running) == 0 && !w.HasFeature(sweeps.FeatureLeaving)
+	if w.leaving || mayHaveExited {
 		return
 	}
 	s.forgetLostWorker(w.Worker)
@@ -99,18 +99,16 @@ func (s *State) Workers() []sweeps.WorkerStatus {
 	list := make([]sweeps.WorkerStatus, 0, len(s.workers))
 	for _, w := range s.workers {
 		var exclusions []string
-		var excludedBy []sweeps.SweepID
 		for _, sw := range s.sweepOrder {
 			if sw.excludes(w) {
 				exclusions = append(exclusions, sw.describeExclusion(w))
-				excludedBy = append(excludedBy, sw.ID)
 			} else if s.avoidsAfterStartFailures(sw, w) {
 				exclusions = append(exclusions, sw.describeStartFailure(w))
 			}
 		}
 		list = append(list, sweeps.WorkerStatus{
 			Worker: s.workerWithGPUFaults(w), Connected: w.connected, Leaving: w.leaving, NoTrials: cmp.Or(w.unschedulableReason, w.cordonReason), Running: w.activeTrialCount(),
-			Exclusions: exclusions, ExcludedBy: excludedBy, Trouble: s.describeTrouble(w),
+			Exclusions: exclusions, Trouble: s.describeTrouble(w),
 		})
 	}
 	slices.SortFunc(list, func(a, b sweeps.WorkerStatus) int {

@@ -32,6 +32,18 @@ func TestLostWorkersAreListedSeparately(t *testing.T) {
 	}
 }
 
+func TestIdleWorkerIsLostUnlessItAnnouncedItsExit(t *testing.T) {
+	s, now := New(DefaultConfig()), time.Unix(1_700_000_000, 0)
+	step := stepper(t, s, now)
+	for i, name := range []string{"killed", "stopped"} {
+		step(Hello{Worker: sweeps.Worker{ID: sweeps.WorkerID(name), Name: name, Slots: 1, Features: sweeps.Features()}, Session: uint64(i + 1)})
+	}
+	step(WorkerDisconnected{"killed", 1}, WorkerLeaving{"stopped", 2}, WorkerDisconnected{"stopped", 2})
+	if lost := s.LostWorkers(now); len(lost) != 1 || lost[0].Name != "killed" {
+		t.Errorf("got the lost workers %v, want only the killed one", lost)
+	}
+}
+
 func TestTroubleOfAWorkerThatCannotStartTrials(t *testing.T) {
 	s, step, onBad, onGood := twoWorkers(t)
 	wantTrouble := func(want string) {
