@@ -61,7 +61,7 @@ func (s *Sweep) ExclusionWarning(list []Exclusion) Warning {
 		return w
 	}
 	if x.StartFailed {
-		w.Fix = fmt.Sprintf("swath tries the worker again later; after a repair, `swath resume %s` uses it at once", shell.Quote(s.Name))
+		w.Fix = fmt.Sprintf("swath tries the worker again later, within an hour; after a repair, `swath resume %s` uses it at once", shell.Quote(s.Name))
 	} else {
 		w.Fix = fmt.Sprintf("repair the worker, and run `swath resume %s` to use it again", shell.Quote(s.Name))
 	}
@@ -71,11 +71,18 @@ func (s *Sweep) ExclusionWarning(list []Exclusion) Warning {
 // BriefError shortens an error to a part of a line, without its hints. It keeps both ends, because a chain of errors begins with what
 // failed, and ends with the cause.
 func BriefError(text string) string {
-	const head, tail = 35, 35
+	const head, tail = 32, 38
 	text, _, _ = strings.Cut(strings.Join(strings.Fields(text), " "), "; hint: ")
 	runes := []rune(text)
 	if len(runes) <= head+tail {
 		return text
 	}
-	return string(runes[:head]) + "…" + string(runes[len(runes)-tail:])
+	start, end := string(runes[:head]), string(runes[len(runes)-tail:])
+	if i := strings.LastIndex(start, " "); i > 0 {
+		start = start[:i]
+	}
+	if _, wholeWords, found := strings.Cut(end, " "); found {
+		end = wholeWords
+	}
+	return start + " … " + end
 }

@@ -22,3 +22,10 @@ func TestExclusionIsOnlyANoteOnceAllTrialsHaveFinished(t *testing.T) {
 		t.Errorf("got the %s %q, want a short note that ends with the cause", w.Kind.Level(), w)
 	}
 }
+
+func TestBriefErrorKeepsWholeWords(t *testing.T) {
+	got := BriefError("the setup of worker bad failed on node7 (pip install -r requirements.txt): exit code 1: mirror unreachable")
+	if want := "the setup of worker bad failed … exit code 1: mirror unreachable"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

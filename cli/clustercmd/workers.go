@@ -59,7 +59,7 @@ func (a *commands) listWorkers(ctx context.Context) error {
 	for _, x := range slices.Concat(list, lost) {
 		reason := cmp.Or(x.Trouble, x.NoTrials) // an older coordinator sends no trouble
 		if !x.Lost.IsZero() {
-			reason = "since " + x.Lost.Local().Format("2006-01-02 15:04")
+			reason = "no contact since " + x.Lost.Local().Format("2006-01-02 15:04")
 		}
 		version := ""
 		if len(versions) > 1 { // otherwise it says nothing

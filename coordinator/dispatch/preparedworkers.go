@@ -68,7 +68,8 @@ func (s *State) recallPreparingTrials() {
 		for t := range w.preparingTrials {
 			sw := s.sweeps[t.Sweep]
 			mustLeave := w.cordonReason != "" || w.unschedulableReason != "" || (sw.excludes(w) && !sw.isTry(w, t))
-			canMove := !hasRecall[sw.ID] && s.isDispatching(sw) && s.hasFreePreparedWorker(sw, t)
+			hasBetterWorker := s.hasFreePreparedWorker(sw, t) || (sw.isTry(w, t) && s.hasFreeWorker(sw))
+			canMove := !hasRecall[sw.ID] && s.isDispatching(sw) && hasBetterWorker
 			if (mustLeave || canMove) && (first == nil || compareKeys(t.TrialKey, first.TrialKey) < 0) {
 				first = t
 			}

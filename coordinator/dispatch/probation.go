@@ -37,7 +37,22 @@ func (s *State) isTryDue(now time.Time, sw *sweep, w *worker) bool {
 		}
 	}
 	p := sw.probations[w.ID]
-	return w.sessionStart.After(p.since) || !now.Before(p.since.Add(p.delay))
+	hasWaited := w.sessionStart.After(p.since) || !now.Before(p.since.Add(p.delay))
+	return hasWaited && !s.hasFreeWorker(sw)
+}
+
+// hasFreeWorker reports whether a worker that is not excluded could start a trial. No trial then waits for a try, which may hang.
+func (s *State) hasFreeWorker(sw *sweep) bool {
+	return sw.request.freeWorkers.firstMatch(func(w *worker) bool { return s.mayAssignTo(w, sw) }) != nil
+}
+
+// takeBackTries ends the tries of a worker that has exited before it could start them. Its idle timeout may end together with the first delay.
+func (s *State) takeBackTries(now time.Time, w *worker) {
+	for _, key := range sortedKeys(w.running) {
+		if sw, t := s.sweeps[key.Sweep], w.running[key]; t != nil && sw.isTry(w, t) && t.Started.IsZero() {
+			s.onReturned(now, AttemptReturned{w.ID, latestAttemptRef(t)})
+		}
+	}
 }
 
 func (sw *sweep) setProbation(w *worker, p probation) {
@@ -72,7 +87,7 @@ func (s *State) endTry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, out
 	couldNotStart := (out.Class == sweeps.ClassLost || out.Class == sweeps.ClassSpec) && t.Started.IsZero() && w.leaseEnd.After(now)
 	if i := sw.exclusionIndex(w); couldNotStart && i >= 0 {
 		sw.Exclusions = slices.Clone(sw.Exclusions)
-		sw.Exclusions[i].Error = out.Describe()
+		sw.Exclusions[i].Name, sw.Exclusions[i].Error = w.Name, out.Describe() // a later job on its node has its ID
 		out.Class = sweeps.ClassPreempted
 	}
 	return out

@@ -29,8 +29,8 @@ func excludedWorker(t *testing.T) (s *State, waiting *sweeps.Trial, wait func(ti
 func TestTriesBackOffAndCountTowardNoLimit(t *testing.T) {
 	s, trial, wait := excludedWorker(t)
 	attempts, losses := trial.Attempts(), trial.Losses
-	for _, minutes := range []time.Duration{1, 2, 4, 8, 16, 32, 60, 60} {
-		wait(minutes*time.Minute - time.Second)
+	for _, minutes := range []int{1, 2, 4, 8, 16, 32, 60, 60} {
+		wait(time.Duration(minutes)*time.Minute - time.Second)
 		if trial.State != sweeps.TrialPending {
 			t.Fatalf("the trial is %s before %d minutes have passed", trial.State, minutes)
 		}
@@ -69,6 +69,25 @@ func TestQueuedTrialIsRecalledForATry(t *testing.T) {
 	recall := Effect(Recall{"good", latestAttemptRef(trial)})
 	if got := wait(time.Second, Hello{Worker: sweeps.Worker{ID: "bad", Name: "bad", Slots: 1}, Session: 3}); !slices.Contains(got, recall) {
 		t.Errorf("got %v, want %v", got, recall)
+	}
+}
+
+func TestHangingTryIsRecalledForANewWorker(t *testing.T) {
+	_, trial, wait := excludedWorker(t)
+	wait(time.Minute)
+	wait(0, AttemptPreparing{"bad", latestAttemptRef(trial), true})
+	recall := Effect(Recall{"bad", latestAttemptRef(trial)})
+	if got := wait(0, Hello{Worker: sweeps.Worker{ID: "new", Name: "new", Slots: 1}, Session: 3}); !slices.Contains(got, recall) {
+		t.Errorf("got %v, want %v", got, recall)
+	}
+}
+
+func TestWorkerThatExitsGivesBackItsTry(t *testing.T) {
+	s, trial, wait := excludedWorker(t)
+	wait(time.Minute)
+	wait(0, WorkerLeaving{"bad", 1}, WorkerDisconnected{"bad", 1})
+	if trial.State != sweeps.TrialPending || len(s.Workers()) != 1 {
+		t.Errorf("the trial is %s, and the workers are %v", trial.State, s.Workers())
 	}
 }
 

@@ -124,7 +124,7 @@ func (c Channel) Send(ctx context.Context, m Message) error {
 		return nil
 	}
 	reply, _ := io.ReadAll(io.LimitReader(response.Body, 300)) // the status counts, too
-	err = fmt.Errorf("the webhook returned %s: %s", response.Status, strings.TrimSpace(string(reply)))
+	err = errors.New(strings.TrimSuffix("the webhook returned "+response.Status+": "+strings.TrimSpace(string(reply)), ": "))
 	if response.StatusCode == http.StatusNotFound { // services block clients that keep calling a deleted webhook
 		return err
 	}
