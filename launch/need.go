@@ -78,7 +78,10 @@ type Demand struct {
 }
 
 // Exclusion identifies an excluded worker. A later job on the same node may inherit its ID, but has another name.
-type Exclusion struct{ Worker, Name string }
+type Exclusion struct {
+	Worker, Name string
+	StartFailed  bool // the cause may be temporary
+}
 
 // runTool runs a command-line tool of a cluster, with env added to its environment, and returns its standard output. The
 // error has the last lines of its standard error, because a general message often follows the reason.

@@ -35,6 +35,7 @@ const (
 	Unneeded     Cause = "no trial needs it"
 	Outdated     Cause = "it was submitted with other options"
 	Yielded      Cause = "it cannot start, and another sweep needs its place"
+	AvoidsNodes  Cause = "its replacement may try an excluded node again"
 	WorkerExited Cause = "its worker has exited"
 	WorkerLost   Cause = "its worker is not connected to the coordinator"
 )

@@ -67,8 +67,10 @@ type state struct {
 	Template      string               `json:"template,omitempty"` // of the jobs that failed
 	NoGPU         []string             `json:"no_gpu,omitempty"`   // sweeps about whose lack of GPUs the user was warned
 	Probes        map[string]probe     `json:"probes,omitempty"`   // by sweep; see probe.go
-	// ExcludedStreak counts consecutive jobs that ended while excluded. Unlike FailureStreak, a job that is still busy does not reset it.
-	ExcludedStreak int `json:"excluded,omitempty"`
+	// ExcludedStreak counts consecutive replacements that were excluded too. Unlike FailureStreak, a job that is still busy does not reset it.
+	ExcludedStreak  int                   `json:"excluded,omitempty"`
+	NextReplacement time.Time             `json:"next_replacement,omitzero"` // see limitReplacements
+	Avoidances      map[string]*avoidance `json:"avoidances,omitempty"`      // by sweep
 }
 
 // Autoscaler keeps as many jobs in a scheduler's queue as waiting trials need.
@@ -95,7 +97,7 @@ const (
 
 // New returns an autoscaler for the sweeps of a coordinator.
 func New(cl Coordinator, queue launch.Queue, options Options) *Autoscaler {
-	return &Autoscaler{client: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, KilledSweeps: map[string]string{}, Failures: map[string]string{}, Probes: map[string]probe{}}}
+	return &Autoscaler{client: cl, queue: queue, options: options, state: state{Jobs: map[string]*jobState{}, KilledSweeps: map[string]string{}, Failures: map[string]string{}, Probes: map[string]probe{}, Avoidances: map[string]*avoidance{}}}
 }
 
 // Run reconciles the queue with the waiting trials until ctx is done. It returns an error if several jobs in a row fail.
@@ -227,6 +229,8 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 	}
 
 	k.markExcludedJobs(jobs, workers, demands)
+	failure = errors.Join(failure, k.countExcludedJobs(ctx))
+	k.updateAvoidances(ctx, demands)
 	plan := launch.Policy{Template: k.queue.Template(), Slots: k.options.Slots, Limit: k.options.Limit}.Decide(demands, jobs)
 	// Until a killed worker's lease has expired, its trials do not count as out of memory, and would get another job that is too small.
 	maps.DeleteFunc(k.KilledSweeps, func(id, _ string) bool {
@@ -235,7 +239,10 @@ func (k *Autoscaler) reconcile(ctx context.Context) (map[string]sweeps.LaunchSta
 	for _, sweep := range k.KilledSweeps {
 		plan.Submit = slices.DeleteFunc(plan.Submit, func(d launch.Demand) bool { return d.Sweep == sweep && !d.HasMoreMemory })
 	}
-	plan.Submit = k.limitProbes(ctx, demands, plan.Submit)
+	if failure == nil { // otherwise, nothing is submitted
+		k.replaceAvoidingJobs(ctx, &plan, jobs, demands)
+	}
+	plan.Submit = k.limitReplacements(k.limitProbes(ctx, demands, plan.Submit))
 	k.keepConnectedJobs(ctx, plan.Cancel)
 	jobs, err = k.cancel(ctx, jobs, plan.Cancel)
 	if err != nil {
@@ -315,10 +322,11 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, miss
 			continue
 		}
 		var id string
+		isTry := k.isNodeTryDue(ctx, d, jobs, demands)
+		need := d.Need
+		need.AvoidNodes = k.nodesToAvoid(ctx, d, demands, isTry)
 		token, err := k.options.Token(ctx)
 		if err == nil {
-			need := d.Need
-			need.AvoidNodes = k.nodesToAvoid(ctx, d, demands)
 			id, err = k.queue.Submit(ctx, need, token.Join)
 		}
 		if err != nil {
@@ -327,7 +335,13 @@ func (k *Autoscaler) submit(ctx context.Context, jobs []launch.ObservedJob, miss
 			lastErr = fmt.Errorf("cannot start a worker for %s: %w", d.Sweep, err)
 			continue
 		}
-		k.Jobs[id] = &jobState{Sweep: d.Sweep, AfterExclusion: len(d.Exclusions) > 0}
+		k.Jobs[id] = &jobState{Sweep: d.Sweep, AfterExclusion: len(d.Exclusions) > 0 && !isTry, AvoidsNodes: need.AvoidNodes != "" && !isTry}
+		if isTry {
+			k.Avoidances[d.Sweep].postponeTry(k.options.Now())
+		}
+		if len(d.Exclusions) > 0 {
+			k.postponeReplacement()
+		}
 		k.recordToken(token.ID, id)
 		jobs = append(jobs, launch.ObservedJob{Job: launch.Job{ID: id, Need: d.Need, State: launch.Waiting}})
 		k.options.Note("job %s is queued for %s", id, d.Sweep)

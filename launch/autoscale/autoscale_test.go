@@ -218,6 +218,7 @@ func TestKilledJob(t *testing.T) {
 	c.sweep.Begun = 1
 	c.pass("1", "")
 	c.jobs, c.killed, c.sweep.Begun = nil, true, 0
+	c.trial = &sweeps.Trial{Started: c.now}
 	c.workers[0].Connected, c.workers[0].Labels = false, map[string]string{"host": "node7"}
 	c.pass("", "")
 	c.pass("", "")

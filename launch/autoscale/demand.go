@@ -66,7 +66,7 @@ func Demands(
 		}
 		d := launch.Demand{Need: needOf(s, full.LargestRequest, slots), WaitingTrials: waiting, Sweep: full.Name, MayUseGPU: !s.TrialResources().WantsGPU() && !s.TrialResources().NoGPU}
 		for _, x := range full.Exclusions {
-			d.Exclusions = append(d.Exclusions, launch.Exclusion{Worker: string(x.Worker), Name: x.Name})
+			d.Exclusions = append(d.Exclusions, launch.Exclusion{Worker: string(x.Worker), Name: x.Name, StartFailed: x.StartFailed})
 		}
 		if full.Counts.Retrying > 0 {
 			larger, err := demandsAfterOOM(ctx, cl, queue, d, oomJobs)

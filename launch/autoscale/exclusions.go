@@ -2,8 +2,10 @@ package autoscale
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
-	"strings"
+	"time"
 
 	"swath/launch"
 	"swath/sweeps"
@@ -36,39 +38,65 @@ func (k *Autoscaler) markExcludedJobs(jobs []launch.ObservedJob, workers []sweep
 	}
 }
 
-// nodesToAvoid returns [launch.Need.AvoidNodes] for a job. It is empty unless a trial of the sweep has started on another node, because the
-// job might otherwise wait forever.
-func (k *Autoscaler) nodesToAvoid(ctx context.Context, d launch.Demand, demands []launch.Demand) string {
-	if k.options.Node == nil {
-		return ""
-	}
-	known := map[string]string{} // nodes, by the name of a worker
-	nodeOf := func(worker string) string {
-		if _, has := known[worker]; !has && strings.HasPrefix(worker, k.options.Kind+"-") {
-			known[worker] = k.options.Node(worker[strings.LastIndex(worker, "-")+1:])
+// The delays between jobs that may get a broken node.
+const minRetryDelay, maxRetryDelay = time.Minute, time.Hour
+
+// backOffStreak is the ExcludedStreak from which replacements are delayed. The first one may only have filled the broken node.
+const backOffStreak = 2
+
+// countExcludedJobs updates ExcludedStreak with the outcomes of replacements. It returns an error if the launcher should back off.
+func (k *Autoscaler) countExcludedJobs(ctx context.Context) error {
+	for _, id := range slices.Sorted(maps.Keys(k.Jobs)) {
+		job := k.Jobs[id]
+		if !job.AfterExclusion {
+			continue
 		}
-		return known[worker]
-	}
-	var nodes []string
-	for _, exclusion := range d.Exclusions {
-		node := nodeOf(exclusion.Name)
-		isNew := node != "" && !slices.Contains(nodes, node)
-		if isNew && allExclude(demands, d.Need, func(x launch.Exclusion) bool { return nodeOf(x.Name) == node }) {
-			nodes = append(nodes, node)
+		if !job.Excluded {
+			if k.ExcludedStreak > 0 && job.Busy && k.hasStartedTrial(ctx, id) {
+				k.ExcludedStreak, job.AfterExclusion = 0, false
+			}
+			continue
 		}
+		for _, other := range k.Jobs { // jobs that were in the queue together count once
+			other.AfterExclusion = false
+		}
+		k.ExcludedStreak++
+		if k.ExcludedStreak < backOffStreak {
+			return nil
+		}
+		k.postponeReplacement()
+		err := fmt.Errorf("the worker of job %s was excluded from the waiting sweeps", id)
+		k.FailureStreak = max(k.FailureStreak, k.ExcludedStreak)
+		k.Failures[job.Sweep] = k.options.Message(err)
+		return err
 	}
-	if len(nodes) == 0 {
-		return ""
+	return nil
+}
+
+// postponeReplacement begins a delay that doubles with each excluded replacement.
+func (k *Autoscaler) postponeReplacement() {
+	if k.ExcludedStreak >= backOffStreak {
+		doublings := min(k.ExcludedStreak, maxFailed) - backOffStreak
+		k.NextReplacement = k.options.Now().Add(minRetryDelay << doublings)
 	}
-	otherWorks := false
-	// After an error, no other node is known to work.
-	_, _, _ = k.client.QueryTrials(ctx, d.Sweep, `state != "failed"`, "", 0, func(t *sweeps.Trial) bool {
-		node := nodeOf(t.WorkerName)
-		otherWorks = !t.Started.IsZero() && node != "" && !slices.Contains(nodes, node)
-		return !otherWorks
-	})
-	if !otherWorks {
-		return ""
+}
+
+func (k *Autoscaler) isReplacementDelayed() bool {
+	return k.ExcludedStreak >= backOffStreak && k.options.Now().Before(k.NextReplacement)
+}
+
+// limitReplacements allows one job per delay for sweeps with exclusions while replacements keep being excluded. Excluded jobs are left to
+// their idle exit: while they occupy a broken node, the scheduler has to choose another.
+func (k *Autoscaler) limitReplacements(submit []launch.Demand) (allowed []launch.Demand) {
+	mustWait := k.isReplacementDelayed()
+	for _, d := range submit {
+		if len(d.Exclusions) > 0 && k.ExcludedStreak >= backOffStreak {
+			if mustWait {
+				continue
+			}
+			mustWait = true
+		}
+		allowed = append(allowed, d)
 	}
-	return strings.Join(nodes, ",")
+	return allowed
 }

@@ -1,43 +1,123 @@
 package autoscale
 
 import (
+	"context"
 	"strconv"
+	"strings"
 	"testing"
+	"time"
 
 	"swath/launch"
 	"swath/sweeps"
 )
 
-// Each job inherits the exclusion of its predecessor, while a healthy job stays busy.
-func TestExcludedJobsAreNoFreeSlotsAndLeadToThePause(t *testing.T) {
+// Every new job is excluded and stays, while a healthy job is busy.
+func TestExcludedJobsAreReplacedSlowlyUntilThePause(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2, "")
 	k := c.autoscaler()
-	k.options.Limit = 3
-	pass := func() { _, _ = k.reconcile(t.Context()) } // the end of an excluded job is an error
+	k.options.Limit = 20
+	pass := func() { _, _ = k.reconcile(t.Context()) } // an excluded job is an error
 	pass()
 	c.jobs[0].State, c.sweep.Begun = launch.Running, 1
-	c.sweep.Exclusions = []sweeps.Exclusion{{Worker: "bad", Name: "test-2"}}
-	healthy := sweeps.WorkerStatus{Worker: sweeps.Worker{ID: "good", Name: "test-1"}, Connected: true, Running: 1}
-	for ended := range maxFailed + 1 { // the first job was submitted before the exclusion
-		c.jobs[1].State = launch.Running
-		c.workers = []sweeps.WorkerStatus{healthy, {Worker: sweeps.Worker{ID: "bad", Name: "test-" + strconv.Itoa(c.serial)}, Connected: true}}
+	c.workers = []sweeps.WorkerStatus{{Worker: sweeps.Worker{ID: "good", Name: "test-1"}, Connected: true, Running: 1}}
+	excludeNewest := func() {
+		name := "test-" + strconv.Itoa(c.serial)
+		c.jobs[c.serial-1].State = launch.Running
+		c.workers = append(c.workers, sweeps.WorkerStatus{Worker: sweeps.Worker{ID: sweeps.WorkerID(name), Name: name}, Connected: true})
+		c.sweep.Exclusions = append(c.sweep.Exclusions, sweeps.Exclusion{Worker: sweeps.WorkerID(name), Name: name})
 		pass()
-		if len(c.jobs) != 3 {
-			t.Fatalf("the waiting trial should get another job, but the jobs are %v", c.jobs)
+	}
+	for _, delay := range []time.Duration{0, 0, time.Minute, 2 * time.Minute, 4 * time.Minute} {
+		before := c.serial
+		excludeNewest()
+		if delay > 0 {
+			c.now = c.now.Add(delay - time.Second)
+			pass()
+			if c.serial != before {
+				t.Fatalf("job %d was replaced before %s had passed", before, delay)
+			}
+			c.now = c.now.Add(time.Second)
+			pass()
 		}
-		c.jobs, c.workers = []launch.Job{c.jobs[0], c.jobs[2]}, c.workers[:1]
-		pass()
-		if k.FailureStreak != ended {
-			t.Fatalf("%d jobs count toward the pause, want %d", k.FailureStreak, ended)
+		if c.serial != before+1 {
+			t.Fatalf("job %d was not replaced after %s", before, delay)
 		}
+	}
+	excludeNewest()
+	if k.FailureStreak != maxFailed {
+		t.Errorf("%d jobs count toward the pause, want %d", k.FailureStreak, maxFailed)
+	}
+}
+
+func TestAvoidanceExpires(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.sweep.Exclusions = []sweeps.Exclusion{{Name: "test-bad", StartFailed: true}}
+	c.trial = &sweeps.Trial{WorkerName: "test-good", Started: c.now}
+	k := c.autoscaler()
+	k.options.Limit = 1
+	k.options.Node = func(job string) string { return strings.TrimSuffix(job, "2") }
+	pass := func(after time.Duration, id, avoided string) {
+		t.Helper()
+		c.now = c.now.Add(after)
+		_, _ = k.reconcile(t.Context()) // the queue shows the result
+		if len(c.jobs) != 1 || c.jobs[0].ID != id || c.jobs[0].Need.AvoidNodes != avoided {
+			t.Fatalf("the jobs are %+v, want job %s, which avoids %q", c.jobs, id, avoided)
+		}
+	}
+	endJob := func() { c.jobs, c.connected = nil, true }
+	// A scheduler does not list the nodes that a job avoids.
+	wait := func() { c.jobs[0].Need.AvoidNodes = "" }
+	pass(0, "1", "bad")
+	wait()
+	pass(59*time.Second, "1", "")
+	pass(time.Second, "2", "")
+	endJob()
+	pass(0, "3", "bad")
+	wait()
+	pass(119*time.Second, "3", "")
+	pass(time.Second, "4", "")
+	pass(time.Hour, "4", "") // a try keeps its place in the queue
+
+	demand := launch.Demand{Sweep: "s", Exclusions: []launch.Exclusion{{Name: "test-bad", StartFailed: true}}}
+	k.client = startedTrials{c, []*sweeps.Trial{c.trial, {WorkerName: "test-bad2", Started: c.now}}}
+	if got := k.nodesToAvoid(t.Context(), demand, []launch.Demand{demand}, false); got != "" {
+		t.Errorf("jobs avoid %q, although a trial has started there", got)
+	}
+	demand.Exclusions[0].StartFailed = false
+	if got := k.nodesToAvoid(t.Context(), demand, []launch.Demand{demand}, true); got != "bad" {
+		t.Errorf("a try avoids %q, want the node on which scripts failed", got)
+	}
+}
+
+// startedTrials is a coordinator whose queries find several trials.
+type startedTrials struct {
+	*cluster
+	trials []*sweeps.Trial
+}
+
+func (s startedTrials) QueryTrials(_ context.Context, _, _, _ string, _ int, fn func(*sweeps.Trial) bool) (sweeps.TrialNames, []string, error) {
+	for _, t := range s.trials {
+		fn(t)
+	}
+	return sweeps.TrialNames{}, nil, nil
+}
+
+func TestKilledJobWithoutAStartHasNoCheckpoints(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "")
+	c.trial = &sweeps.Trial{WorkerName: "test-1"}
+	c.autoscaler().warnOfKilled(t.Context(), "1", []sweeps.WorkerStatus{{Worker: sweeps.Worker{Name: "test-1"}, Running: 1}})
+	if c.printed != "" {
+		t.Errorf("the launcher prints %q", c.printed)
 	}
 }
 
 func TestNodesToAvoid(t *testing.T) {
 	t.Parallel()
 	nodes := map[string]string{"1": "a", "2": "a", "3": "b"}
-	first := launch.Demand{Exclusions: []launch.Exclusion{{Name: "test-1"}, {Name: "test-64MiB-2"}, {Name: "desk-3"}}}
+	first := launch.Demand{Sweep: "s", Exclusions: []launch.Exclusion{{Name: "test-1"}, {Name: "test-64MiB-2"}, {Name: "desk-3"}}}
 	for name, test := range map[string]struct {
 		startedOn string
 		second    launch.Demand
@@ -53,7 +133,8 @@ func TestNodesToAvoid(t *testing.T) {
 		c.trial = &sweeps.Trial{WorkerName: test.startedOn, Started: c.now}
 		k := c.autoscaler()
 		k.options.Node = func(job string) string { return nodes[job] }
-		if got := k.nodesToAvoid(t.Context(), first, []launch.Demand{first, test.second}); got != test.want {
+		k.updateAvoidances(t.Context(), []launch.Demand{first})
+		if got := k.nodesToAvoid(t.Context(), first, []launch.Demand{first, test.second}, false); got != test.want {
 			t.Errorf("%s: the job avoids %q, want %q", name, got, test.want)
 		}
 	}

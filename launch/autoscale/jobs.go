@@ -26,8 +26,9 @@ type jobState struct {
 
 	Excluded bool `json:"excluded,omitempty"` // no waiting sweep could use its worker when that was last seen
 	// AfterExclusion says that its sweep had already excluded a worker when it was submitted. Earlier jobs do not count toward the pause:
-	// one broken node may hold many, and their replacements may avoid it.
+	// one broken node may hold many, and their replacements may avoid it. It is cleared once the job's outcome has been counted.
 	AfterExclusion bool `json:"after_exclusion,omitempty"`
+	AvoidsNodes    bool `json:"avoids_nodes,omitempty"` // it was submitted to avoid nodes, and is no try
 }
 
 // observeJobs matches the queue's jobs with the coordinator's workers, and updates the jobs' histories.
@@ -92,7 +93,7 @@ func (k *Autoscaler) reapEndedJobs(ctx context.Context, listed []launch.Job, wor
 			continue
 		}
 		job := k.Jobs[id]
-		k.warnOfKilled(id, workers)
+		k.warnOfKilled(ctx, id, workers)
 		delete(k.Jobs, id)
 		if job.Canceled || job.foreign {
 			continue
@@ -105,9 +106,9 @@ func (k *Autoscaler) reapEndedJobs(ctx context.Context, listed []launch.Job, wor
 }
 
 // warnOfKilled says where checkpoints may remain if a job has ended before its worker could hand back its trials.
-func (k *Autoscaler) warnOfKilled(id string, workers []sweeps.WorkerStatus) {
+func (k *Autoscaler) warnOfKilled(ctx context.Context, id string, workers []sweeps.WorkerStatus) {
 	for _, w := range workers {
-		if isWorkerOfJob(w, id) && !w.Connected {
+		if isWorkerOfJob(w, id) && !w.Connected && k.hasStartedTrial(ctx, id) {
 			k.options.Warn("job %s was killed before its trials could upload their latest checkpoints\n"+
 				"hint: they stay in the job's temporary directory on %s; unless the scheduler erases it, the next job there uploads them", id, cmp.Or(w.Labels["host"], "its node"))
 		}
@@ -124,13 +125,10 @@ func (k *Autoscaler) recordJobEnd(ctx context.Context, id string, job *jobState,
 		k.OOMJobs = appendRecent(k.OOMJobs, id)
 		k.KilledSweeps[id] = job.Sweep
 	}
-	if job.Busy && !job.Excluded {
+	if k.ExcludedStreak > 0 && !job.Excluded && k.hasStartedTrial(ctx, id) {
 		k.ExcludedStreak = 0
 	}
 	switch {
-	case job.Excluded && job.AfterExclusion:
-		k.ExcludedStreak++
-		err = fmt.Errorf("the worker of job %s was excluded from the waiting sweeps", id)
 	case job.Excluded:
 		k.options.Note("job %s has ended, because the waiting sweeps exclude its worker", id)
 	case job.WasConnected && result.Failed && !result.Forgotten:
@@ -158,6 +156,21 @@ func (k *Autoscaler) hasOnlyWaitingTrials(ctx context.Context, sweep string) boo
 	}
 	st, err := k.client.Sweep(ctx, sweep)
 	return err == nil && st.State == sweeps.SweepRunning && st.Counts.Running+st.Counts.Retrying == 0
+}
+
+// hasStartedTrial reports whether the worker of a job has started the script of a trial, in any sweep.
+func (k *Autoscaler) hasStartedTrial(ctx context.Context, id string) (started bool) {
+	all, _ := k.client.Sweeps(ctx) // after an error, no start is known
+	for _, sw := range all {
+		if started || sw.State.Terminal() {
+			continue
+		}
+		_, _, _ = k.client.QueryTrials(ctx, string(sw.ID), fmt.Sprintf("worker endsWith %q", "-"+id), "", 0, func(t *sweeps.Trial) bool {
+			started = !t.Started.IsZero()
+			return !started
+		})
+	}
+	return started
 }
 
 // hadTrial reports whether the worker of a job had a trial of the sweep. A worker may start and exit between two passes.
