@@ -29,16 +29,18 @@ func (sw *sweep) isPrepared(w *worker) bool {
 
 // hasFreePreparedWorker reports whether a prepared worker could start the trial now.
 func (s *State) hasFreePreparedWorker(sw *sweep, t *sweeps.Trial) bool {
-	if len(sw.PreparedWorkers) == 0 {
-		return false
-	}
+	return len(sw.PreparedWorkers) > 0 && s.hasFreeWorkerFor(sw, t, sw.isPrepared)
+}
+
+// hasFreeWorkerFor reports whether one of some workers could start the trial now.
+func (s *State) hasFreeWorkerFor(sw *sweep, t *sweeps.Trial, which func(*worker) bool) bool {
 	r, candidates := sw.request, &sw.request.freeWorkers
 	if sw.hasVaryingRequests() { // the trial's own request is not in the index
 		r = &request{needs: sw.requestedResources(t), requires: r.requires, avoidedGPUs: r.avoidedGPUs, fits: map[*worker]workerFit{}}
 		candidates = &sw.base.suitableWorkers
 	}
 	return candidates.firstMatch(func(w *worker) bool {
-		if !sw.isPrepared(w) || w.exclusiveTrial != nil || !w.fitsNow(r) {
+		if !which(w) || w.exclusiveTrial != nil || !w.fitsNow(r) {
 			return false
 		}
 		hasMemory := sw.hasEnoughMemoryOn(t, w) && (!t.Alone || len(w.running) == 0)
@@ -68,7 +70,7 @@ func (s *State) recallPreparingTrials() {
 		for t := range w.preparingTrials {
 			sw := s.sweeps[t.Sweep]
 			mustLeave := w.cordonReason != "" || w.unschedulableReason != "" || (sw.excludes(w) && !sw.isTry(w, t))
-			hasBetterWorker := s.hasFreePreparedWorker(sw, t) || (sw.isTry(w, t) && s.hasFreeWorker(sw))
+			hasBetterWorker := s.hasFreePreparedWorker(sw, t) || (sw.isTry(w, t) && s.hasFreeWorkerFor(sw, t, (*worker).acceptsTrials))
 			canMove := !hasRecall[sw.ID] && s.isDispatching(sw) && hasBetterWorker
 			if (mustLeave || canMove) && (first == nil || compareKeys(t.TrialKey, first.TrialKey) < 0) {
 				first = t

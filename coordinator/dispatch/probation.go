@@ -38,12 +38,14 @@ func (s *State) isTryDue(now time.Time, sw *sweep, w *worker) bool {
 	}
 	p := sw.probations[w.ID]
 	hasWaited := w.sessionStart.After(p.since) || !now.Before(p.since.Add(p.delay))
-	return hasWaited && !s.hasFreeWorker(sw)
+	return hasWaited && !s.hasFreeWorker(now, sw)
 }
 
-// hasFreeWorker reports whether a worker that is not excluded could start a trial. No trial then waits for a try, which may hang.
-func (s *State) hasFreeWorker(sw *sweep) bool {
-	return sw.request.freeWorkers.firstMatch(func(w *worker) bool { return s.mayAssignTo(w, sw) }) != nil
+// hasFreeWorker reports whether a worker that is not excluded could start a waiting or queued trial. None then waits for a try, which may hang.
+func (s *State) hasFreeWorker(now time.Time, sw *sweep) bool {
+	return sw.request.freeWorkers.firstMatch(func(w *worker) bool {
+		return s.mayAssignTo(w, sw) && (sw.base.queuedCount > 0 || s.hasNonExclusiveTrialFor(now, sw, w))
+	}) != nil
 }
 
 // takeBackTries ends the tries of a worker that has exited before it could start them. Its idle timeout may end together with the first delay.

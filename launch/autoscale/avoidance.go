@@ -79,16 +79,24 @@ func (k *Autoscaler) isNodeTryDue(ctx context.Context, d launch.Demand, jobs []l
 func (k *Autoscaler) replaceAvoidingJobs(ctx context.Context, plan *launch.Plan, jobs []launch.ObservedJob, demands []launch.Demand) {
 	for _, d := range demands {
 		getsJob := slices.ContainsFunc(plan.Submit, func(s launch.Demand) bool { return s.Need == d.Need })
-		if getsJob || k.isReplacementDelayed() || !k.isNodeTryDue(ctx, d, jobs, demands) {
+		if getsJob || k.isReplacementDelayed() || !slices.ContainsFunc(d.Exclusions, func(x launch.Exclusion) bool { return x.StartFailed }) {
 			continue
 		}
-		for _, j := range slices.Backward(jobs) { // the newest loses the least time in the queue
-			isUnstarted := (j.State == launch.Waiting || j.State == launch.Stuck) && !j.Present
-			if j.Need == d.Need && isUnstarted && k.Jobs[j.ID].AvoidsNodes && plan.Cancel[j.ID] == "" {
-				plan.Cancel[j.ID] = launch.AvoidsNodes
-				plan.Submit = append(plan.Submit, d)
-				break
+		usefulJobs, newest := 0, "" // the newest loses the least time in the queue
+		for _, j := range jobs {
+			if j.Need != d.Need || k.Jobs[j.ID].Excluded || plan.Cancel[j.ID] != "" {
+				continue
 			}
+			usefulJobs++
+			isUnstarted := (j.State == launch.Waiting || j.State == launch.Stuck) && !j.Present
+			if isUnstarted && k.Jobs[j.ID].AvoidsNodes {
+				newest = j.ID
+			}
+		}
+		// The only job keeps its place, or on a busy cluster, none would ever reach a healthy node.
+		if usefulJobs > 1 && newest != "" && k.isNodeTryDue(ctx, d, jobs, demands) {
+			plan.Cancel[newest] = launch.AvoidsNodes
+			plan.Submit = append(plan.Submit, d)
 		}
 	}
 }

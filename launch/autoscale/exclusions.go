@@ -52,7 +52,7 @@ func (k *Autoscaler) countExcludedJobs(ctx context.Context) error {
 			continue
 		}
 		if !job.Excluded {
-			if k.ExcludedStreak > 0 && job.Busy && k.hasStartedTrial(ctx, id) {
+			if k.ExcludedStreak > 0 && job.Busy && k.hasStartedTrial(ctx, id, job.Sweep) {
 				k.ExcludedStreak, job.AfterExclusion = 0, false
 			}
 			continue

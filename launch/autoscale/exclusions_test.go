@@ -52,33 +52,37 @@ func TestExcludedJobsAreReplacedSlowlyUntilThePause(t *testing.T) {
 
 func TestAvoidanceExpires(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, 1, "")
+	c := newCluster(t, 2, "")
 	c.sweep.Exclusions = []sweeps.Exclusion{{Name: "test-bad", StartFailed: true}}
 	c.trial = &sweeps.Trial{WorkerName: "test-good", Started: c.now}
 	k := c.autoscaler()
 	k.options.Limit = 1
 	k.options.Node = func(job string) string { return strings.TrimSuffix(job, "2") }
-	pass := func(after time.Duration, id, avoided string) {
+	pass := func(after time.Duration, want string) {
 		t.Helper()
 		c.now = c.now.Add(after)
 		_, _ = k.reconcile(t.Context()) // the queue shows the result
-		if len(c.jobs) != 1 || c.jobs[0].ID != id || c.jobs[0].Need.AvoidNodes != avoided {
-			t.Fatalf("the jobs are %+v, want job %s, which avoids %q", c.jobs, id, avoided)
+		got := ""
+		for i, j := range c.jobs {
+			got += j.ID + j.Need.AvoidNodes + " "
+			c.jobs[i].Need.AvoidNodes = "" // a scheduler does not list the nodes that a job avoids
+		}
+		if got != want+" " {
+			t.Fatalf("the jobs, with the nodes that new ones avoid, are %q, want %q", got, want)
 		}
 	}
-	endJob := func() { c.jobs, c.connected = nil, true }
-	// A scheduler does not list the nodes that a job avoids.
-	wait := func() { c.jobs[0].Need.AvoidNodes = "" }
-	pass(0, "1", "bad")
-	wait()
-	pass(59*time.Second, "1", "")
-	pass(time.Second, "2", "")
-	endJob()
-	pass(0, "3", "bad")
-	wait()
-	pass(119*time.Second, "3", "")
-	pass(time.Second, "4", "")
-	pass(time.Hour, "4", "") // a try keeps its place in the queue
+	pass(0, "1bad")
+	k.options.Limit = 2
+	pass(0, "1 2bad")
+	pass(59*time.Second, "1 2")
+	pass(time.Second, "1 3")
+	c.jobs, c.connected = c.jobs[:1], true
+	pass(0, "1 4bad")
+	pass(119*time.Second, "1 4")
+	pass(time.Second, "1 5")
+	pass(time.Hour, "1 5") // a try keeps its place in the queue
+	c.jobs, k.options.Limit = c.jobs[:1], 1
+	pass(time.Hour, "1") // and so does the only job
 
 	demand := launch.Demand{Sweep: "s", Exclusions: []launch.Exclusion{{Name: "test-bad", StartFailed: true}}}
 	k.client = startedTrials{c, []*sweeps.Trial{c.trial, {WorkerName: "test-bad2", Started: c.now}}}

@@ -108,7 +108,7 @@ func (k *Autoscaler) reapEndedJobs(ctx context.Context, listed []launch.Job, wor
 // warnOfKilled says where checkpoints may remain if a job has ended before its worker could hand back its trials.
 func (k *Autoscaler) warnOfKilled(ctx context.Context, id string, workers []sweeps.WorkerStatus) {
 	for _, w := range workers {
-		if isWorkerOfJob(w, id) && !w.Connected && k.hasStartedTrial(ctx, id) {
+		if isWorkerOfJob(w, id) && !w.Connected && k.hasStartedTrial(ctx, id, "") {
 			k.options.Warn("job %s was killed before its trials could upload their latest checkpoints\n"+
 				"hint: they stay in the job's temporary directory on %s; unless the scheduler erases it, the next job there uploads them", id, cmp.Or(w.Labels["host"], "its node"))
 		}
@@ -125,7 +125,7 @@ func (k *Autoscaler) recordJobEnd(ctx context.Context, id string, job *jobState,
 		k.OOMJobs = appendRecent(k.OOMJobs, id)
 		k.KilledSweeps[id] = job.Sweep
 	}
-	if k.ExcludedStreak > 0 && !job.Excluded && k.hasStartedTrial(ctx, id) {
+	if k.ExcludedStreak > 0 && !job.Excluded && k.hasStartedTrial(ctx, id, job.Sweep) {
 		k.ExcludedStreak = 0
 	}
 	switch {
@@ -158,11 +158,11 @@ func (k *Autoscaler) hasOnlyWaitingTrials(ctx context.Context, sweep string) boo
 	return err == nil && st.State == sweeps.SweepRunning && st.Counts.Running+st.Counts.Retrying == 0
 }
 
-// hasStartedTrial reports whether the worker of a job has started the script of a trial, in any sweep.
-func (k *Autoscaler) hasStartedTrial(ctx context.Context, id string) (started bool) {
+// hasStartedTrial reports whether the worker of a job has started the script of a trial, in its own sweep or an active one.
+func (k *Autoscaler) hasStartedTrial(ctx context.Context, id, ownSweep string) (started bool) {
 	all, _ := k.client.Sweeps(ctx) // after an error, no start is known
 	for _, sw := range all {
-		if started || sw.State.Terminal() {
+		if started || (sw.State.Terminal() && sw.Name != ownSweep) {
 			continue
 		}
 		_, _, _ = k.client.QueryTrials(ctx, string(sw.ID), fmt.Sprintf("worker endsWith %q", "-"+id), "", 0, func(t *sweeps.Trial) bool {
