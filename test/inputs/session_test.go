@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -53,6 +54,7 @@ type session struct {
 	scenario
 	t                    *testing.T
 	project, gates, home string
+	workerHome           string
 	workerArgs           []string // nil without a worker
 	run, worker          *harness.Process
 	edits                int
@@ -75,9 +77,11 @@ func newSession(t *testing.T, scenario scenario) *session {
 	for turn := range s.during {
 		s.check(os.WriteFile(s.gateFile("closed", turn), nil, 0o644))
 	}
+	s.workerHome = s.home
 	if s.mode != local {
+		s.workerHome = newHome(t)
 		_, address := harness.StartCoordinator(t, s.home)
-		s.workerArgs = []string{"worker", "--home", newHome(t), "--coordinator", address, "--slots", "1", "--gpus", "none"}
+		s.workerArgs = []string{"worker", "--home", s.workerHome, "--coordinator", address, "--slots", "1", "--gpus", "none"}
 		s.worker = s.start(s.workerArgs...)
 	}
 	return s
@@ -137,6 +141,9 @@ func (s *session) play() {
 			continue
 		}
 		s.awaitTurn(turn)
+		if e.restart {
+			s.awaitRecord()
+		}
 		switch {
 		case !e.restart:
 			s.apply(e)
@@ -173,6 +180,16 @@ func (s *session) awaitTurn(turn int) {
 			}
 		}
 		return running == 1
+	})
+}
+
+// awaitRecord waits until the worker has saved what the running trial found at its start. That takes a moment, so as not to delay the script.
+func (s *session) awaitRecord() {
+	testutil.WaitUntil(s.t, "the record of the running attempt", func() bool {
+		attempts, _ := filepath.Glob(filepath.Join(s.workerHome, "worker", "*", "attempts", "*")) // the pattern is valid
+		return slices.ContainsFunc(attempts, func(dir string) bool {
+			return fileio.Exists(filepath.Join(dir, "attempt.json")) && !fileio.Exists(filepath.Join(dir, "ended.json"))
+		})
 	})
 }
 
