@@ -75,6 +75,7 @@ nav:
       - guides/other-schedulers.md
       - guides/multi-node.md
   - Integrations:
+      - guides/go.md
       - guides/hugging-face.md
       - guides/hydra-lightning.md
       - guides/migrate-from-wandb.md
