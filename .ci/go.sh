@@ -62,6 +62,10 @@ step_journeys() {
 step_e2e() {
 	check_machine
 	manual_pythons
+	needs curl curl
+	local tool
+	tool=$(grpcurl_path)
+	PATH=${tool%/*}:$PATH
 	tests_of e2e
 }
 
@@ -93,7 +97,7 @@ race_packages() {
 step_race() {
 	needs "${CC:-gcc}" gcc libc6-dev
 	check_machine
-	missing+=" hydra wandb mlflow tensorboard optuna frameworks" # the steps e2e, slow and system cover these Python tools
+	missing+=" hydra wandb mlflow tensorboard optuna frameworks grpcurl" # the steps e2e, slow and system cover these tools
 	command -v sshd /usr/sbin/sshd >/dev/null || missing+=" sshd"
 	command -v sbatch >/dev/null || missing+=" slurm"
 	local numeric='^Test(PopulationOfRealTrainingRuns|LostMachineLeavesNoTraceInTheResults|ChainEqualsIndependentTrials|ReadsDoNotGrowWithTheSweep|HostilePrograms|RenamingTheSeedChangesNoNumber)$'

@@ -3,6 +3,7 @@
 
 golangci_lint=2.12.2
 actionlint=1.7.12
+grpcurl=1.9.3
 hydra_core=1.3.8
 typer=0.29.5
 wandb=0.31.0
@@ -98,6 +99,7 @@ go_tool() {
 
 golangci_lint_path() { go_tool github.com/golangci/golangci-lint/v2/cmd/golangci-lint "$golangci_lint"; }
 actionlint_path() { go_tool github.com/rhysd/actionlint/cmd/actionlint "$actionlint"; }
+grpcurl_path() { go_tool github.com/fullstorydev/grpcurl/cmd/grpcurl "$grpcurl"; }
 
 # node_modules installs the npm packages into web/node_modules, unless they are up to date.
 node_modules() {

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -21,6 +22,9 @@ var fencedBlock = regexp.MustCompile("(?ms)^```([a-z ]+?)(?: title=\"([^\"]+)\")
 // commands in one shell, and compares what they print with the page.
 func TestAPIPage(t *testing.T) {
 	t.Parallel()
+	if _, err := exec.LookPath("grpcurl"); err != nil {
+		t.Skip("no grpcurl here")
+	}
 	repository, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
@@ -31,6 +35,7 @@ func TestAPIPage(t *testing.T) {
 	}
 	project := t.TempDir()
 	var commands, output strings.Builder
+	var onLoopback string
 	commands.WriteString("cp /path/to/swath/go.sum .\n") // so that Go needs no checksum database
 	for _, block := range fencedBlock.FindAllStringSubmatch(string(page), -1) {
 		language, title, text := block[1], block[2], block[3]
@@ -39,6 +44,8 @@ func TestAPIPage(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(project, title), []byte(text), 0o644); err != nil {
 				t.Fatal(err)
 			}
+		case language == "sh slow" && onLoopback == "":
+			onLoopback = text
 		case language == "sh slow":
 			commands.WriteString(text)
 		case language == "text":
@@ -69,5 +76,23 @@ func TestAPIPage(t *testing.T) {
 	// Only the certificate can have told the coordinator this name.
 	for _, sweep := range []string{"over-http", "over-grpc"} {
 		harness.RunInProcess(t, "ls", sweep, "--json", "--home", home).Want(t, 0).WantStdout(t, `"anna"`)
+	}
+	if calls, _ := os.ReadFile(filepath.Join(project, "calls.txt")); !strings.Contains(string(calls), "swath.v1.SweepService.Submit") {
+		t.Errorf("grpcurl lists the calls %q", calls)
+	}
+	if runtime.GOOS == "linux" {
+		testCallsOnLoopback(t, onLoopback)
+	}
+}
+
+// testCallsOnLoopback checks that each line lists a sweep, without credentials.
+func testCallsOnLoopback(t *testing.T, lines string) {
+	dashboard := harness.ReserveAddress(t)
+	_, addr := harness.StartCoordinator(t, t.TempDir(), "--http", dashboard)
+	harness.RunInProcess(t, "submit", harness.WriteFakeSweep(t, "on-loopback", "method: grid\nparameters: {x: {values: [1]}}"), "--coordinator", addr).Want(t, 0)
+	for line := range strings.Lines(strings.NewReplacer("127.0.0.1:7420", addr, "127.0.0.1:7421", dashboard).Replace(lines)) {
+		if out := harness.Output(t, "sh", "-ec", line); !strings.Contains(string(out), `"on-loopback"`) {
+			t.Errorf("%s printed %s", line, out)
+		}
 	}
 }
