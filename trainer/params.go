@@ -15,6 +15,8 @@ import (
 // Param is one hyperparameter of a trainer.
 type Param struct {
 	Name string
+	// Abbreviation is its usual name in other programs, in lowercase. A sweep file that uses it gets Name suggested.
+	Abbreviation string
 	// Default is the value of a trial that does not name the parameter. Its type (int, float64, bool or string) is
 	// the parameter's type.
 	Default any
@@ -98,7 +100,7 @@ func Decode(trainer string, params []Param, given map[string]any) (Values, error
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		i := slices.Index(known, name)
 		if i < 0 {
-			errs = append(errs, fmt.Errorf("%s: %s has no such parameter%s", name, trainer, suggestName(name, known)))
+			errs = append(errs, fmt.Errorf("%s: %s has no such parameter%s", name, trainer, suggestName(expandAbbreviation(name, params), known)))
 			continue
 		}
 		value, err := params[i].convert(given[name])
@@ -109,6 +111,16 @@ func Decode(trainer string, params []Param, given map[string]any) (Values, error
 		v.values[name] = value
 	}
 	return v, Join(errs...)
+}
+
+// expandAbbreviation returns the name of the parameter that name abbreviates, or else name.
+func expandAbbreviation(name string, params []Param) string {
+	for _, p := range params {
+		if name != "" && strings.EqualFold(name, p.Abbreviation) {
+			return p.Name
+		}
+	}
+	return name
 }
 
 // DecodeJSON is [Decode] of a JSON object.

@@ -30,9 +30,9 @@ func Params() []trainer.Param {
 		{Name: "crop", Default: string(data.CropCenter), Choices: []string{string(data.CropCenter), string(data.CropNone)}, Help: "how the images of a folder:PATH dataset are made square: center crops the largest centered square; none resizes the whole image"},
 
 		{Name: "generator", Default: plainGenerator, Choices: []string{plainGenerator, adainGenerator, styleGenerator}, Help: "dcgan (transposed convolutions), adain (the same with a mapping network, noise and AdaIN) or style (StyleGAN's generator)"},
-		{Name: "latent_dim", Default: 100, Min: 1, Max: 65536, Help: "dimension of the latent vector z"},
-		{Name: "generator_features", Default: 64, Min: 2, Max: 4096, Help: "feature maps of the generator at half the image's size; each halving of the size doubles them; must be even"},
-		{Name: "discriminator_features", Default: 64, Min: 1, Max: 4096, Help: "feature maps of the discriminator at half the image's size; each halving of the size doubles them"},
+		{Name: "latent_dim", Abbreviation: "nz", Default: 100, Min: 1, Max: 65536, Help: "dimension of the latent vector z (NZ)"},
+		{Name: "generator_features", Abbreviation: "ngf", Default: 64, Min: 2, Max: 4096, Help: "feature maps of the generator (NGF) at half the image's size; each halving of the size doubles them; must be even"},
+		{Name: "discriminator_features", Abbreviation: "ndf", Default: 64, Min: 1, Max: 4096, Help: "feature maps of the discriminator (NDF) at half the image's size; each halving of the size doubles them"},
 		{Name: "mapping_depth", Default: 8, Min: 1, Max: 64, Help: "style and adain: layers of the mapping network from z to w; the default for adain is 4"},
 		{Name: "mapping_width", Default: 512, Min: 1, Max: 65536, Help: "style and adain: units of a layer of the mapping network, and length of w; the default for adain is 100"},
 

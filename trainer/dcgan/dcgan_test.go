@@ -138,6 +138,8 @@ func TestValidate(t *testing.T) {
 		{map[string]any{"dataset": "shapes", "image_class": "star"}, ""},
 		{map[string]any{"image_size": 48}, "image_size: 48 is not a power of two (use 32, 64 or 128)"},
 		{map[string]any{"generator": "stile"}, `generator: "stile" is not one of dcgan, adain, style; did you mean "style"?`},
+		{map[string]any{"ngf": 32}, `ngf: dcgan has no such parameter; did you mean "generator_features"?`},
+		{map[string]any{"NDF": 32}, `NDF: dcgan has no such parameter; did you mean "discriminator_features"?`},
 		{map[string]any{"generator_features": 7}, "generator_features: 7 is odd"},
 		{map[string]any{"dataset": "fashion-mnist"}, "dataset: fashion-mnist has one channel"},
 		{map[string]any{"dataset": "afhq"}, `dataset: unknown dataset "afhq"`},
