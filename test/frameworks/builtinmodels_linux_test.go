@@ -15,6 +15,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"swath/test/harness"
@@ -28,7 +29,7 @@ const (
 	releasedCheckpoints = "../../trainer/builtin/testdata/59db5252"
 )
 
-// The fetched ViT has, in PyTorch, the loss that `checkpoints get` shows and the accuracy that the trial reported.
+// The fetched ViT has, in PyTorch and in Go, the loss that `checkpoints get` shows and the accuracy that the trial reported.
 func TestClassifyMatchesTheTrainer(t *testing.T) {
 	data := t.TempDir()
 	runBuiltinScript(t, "testdata/builtin/write_datasets.py", data).Want(t, 0)
@@ -59,27 +60,36 @@ func TestClassifyMatchesTheTrainer(t *testing.T) {
 				t.Error("want losses that differ by at most 1e-5")
 			}
 
-			lines := strings.Split(strings.TrimSpace(classified.Out), "\n")
-			if len(lines) != len(images) {
-				t.Fatalf("want a line for each of %d images, got:\n%s", len(images), classified.Out)
-			}
-			correct := 0.0
-			for i, line := range lines {
-				class, text, _ := strings.Cut(strings.TrimPrefix(line, images[i]+"\t"), "\t")
-				probability, err := strconv.ParseFloat(text, 64)
-				if err != nil || math.Abs(probability-torch.Probabilities[i]) > 1e-4 {
-					t.Errorf("got %q, want %s, a class and %.4f", line, images[i], torch.Probabilities[i])
-				}
-				if class == filepath.Base(filepath.Dir(images[i])) {
-					correct++
-				}
-			}
 			rows := harness.ParseRows(t, harness.RunInProcess(t, "results", "tiny", "--json", "--home", model.home).Want(t, 0))
-			if got, want := correct/float64(len(images)), rows[0].Metrics["test_accuracy"]; got != want {
-				t.Errorf("the printed classes have an accuracy of %v, want %v", got, want)
+			classifiedInGo := runGoExample(t, "classify", append([]string{model.Path}, images...)...).Want(t, 0)
+			for language, out := range map[string]string{"Python": classified.Out, "Go": classifiedInGo.Out} {
+				if got, want := checkClasses(t, out, images, torch.Probabilities), rows[0].Metrics["test_accuracy"]; got != want {
+					t.Errorf("in %s, the printed classes have an accuracy of %v, want %v", language, got, want)
+				}
 			}
 		})
 	}
+}
+
+// checkClasses checks that the output has a line with the probability of each image, and returns the accuracy of its classes.
+func checkClasses(t *testing.T, out string, images []string, probabilities []float64) float64 {
+	t.Helper()
+	lines := strings.Split(strings.TrimSpace(out), "\n")
+	if len(lines) != len(images) {
+		t.Fatalf("want a line for each of %d images, got:\n%s", len(images), out)
+	}
+	correct := 0.0
+	for i, line := range lines {
+		class, text, _ := strings.Cut(strings.TrimPrefix(line, images[i]+"\t"), "\t")
+		probability, err := strconv.ParseFloat(text, 64)
+		if err != nil || math.Abs(probability-probabilities[i]) > 1e-4 {
+			t.Errorf("got %q, want %s, a class and %.4f", line, images[i], probabilities[i])
+		}
+		if class == filepath.Base(filepath.Dir(images[i])) {
+			correct++
+		}
+	}
+	return correct / float64(len(images))
 }
 
 func TestGenerateMatchesTheTrainer(t *testing.T) {
@@ -100,6 +110,18 @@ func TestGenerateMatchesTheTrainer(t *testing.T) {
 			runBuiltinScript(t, generateScript, model.Path, "--out", out, "--safetensors", exported).Want(t, 0)
 			wantSamePixels(t, filepath.Join(out, "samples.png"), filepath.Join(artifacts, "samples-epoch-002.png"))
 			wantSamePixels(t, filepath.Join(out, "interpolation.png"), filepath.Join(artifacts, "interpolation-z-linear.png"))
+			inGo, withOtherSeed := t.TempDir(), t.TempDir()
+			runGoExample(t, "generate", model.Path, inGo).Want(t, 0)
+			runGoExample(t, "generate", model.Path, withOtherSeed, "-8").Want(t, 0)
+			for file, artifact := range map[string]string{"samples.png": "samples-epoch-002.png", "interpolation.png": "interpolation-z-linear.png"} {
+				want := decodeRGBA(t, filepath.Join(artifacts, artifact)).Pix
+				if !bytes.Equal(decodeRGBA(t, filepath.Join(inGo, file)).Pix, want) {
+					t.Errorf("in Go, %s differs from the trial's", file)
+				}
+				if bytes.Equal(decodeRGBA(t, filepath.Join(withOtherSeed, file)).Pix, want) {
+					t.Errorf("in Go, %s does not depend on the seed", file)
+				}
+			}
 			const list = "import sys, safetensors.numpy; print(*safetensors.numpy.load_file(sys.argv[1]))"
 			runBuiltinScript(t, "-c", list, exported).Want(t, 0).WantStdout(t, "image.weight")
 		})
@@ -114,6 +136,17 @@ func TestExamplesWithReleasedCheckpoints(t *testing.T) {
 	vit := releasedCheckpoints + "/vit/checkpoint"
 	runBuiltinScript(t, classifyScript, vit, "--safetensors", filepath.Join(out, "vit.safetensors")).Want(t, 0)
 	runBuiltinScript(t, classifyScript, vit, filepath.Join(out, "samples.png")).Want(t, 1).WantStderr(t, "no class names or normalization", "hint:")
+
+	runGoExample(t, "generate", releasedCheckpoints+"/dcgan-adain/checkpoint", out).Want(t, 0)
+	runGoExample(t, "classify", vit, filepath.Join(out, "samples.png")).Want(t, 1).WantStderr(t, "no class names or normalization", "hint:")
+}
+
+func TestClassifyInGoNamesFilesThatAreNoImages(t *testing.T) {
+	t.Parallel()
+	model := trainAndFetchBuiltin(t, "vit", "test_loss", "dataset=shapes train_images=20 test_images=10 image_size=16 embed_dim=4 heads=1 mlp_dim=4 batch_size=10 epochs=1", t.TempDir())
+	text, picture := harness.WriteTempFile(t, "notes.jpg", "no image"), "../../docs/findings/dcgan-learning-rate.jpg"
+	runGoExample(t, "classify", model.Path, text, picture).Want(t, 1).WantStderr(t, text+" is not a readable image").WantStdout(t, picture+"\t")
+	runGoExample(t, "classify", model.Path).Want(t, 2).WantStderr(t, "usage:")
 }
 
 func TestExamplesRejectUnusableCheckpoints(t *testing.T) {
@@ -145,7 +178,32 @@ func TestExamplesRejectUnusableCheckpoints(t *testing.T) {
 	} {
 		runBuiltinScript(t, generateScript, dir, "--out", t.TempDir()).Want(t, 1).WantStderr(t, message, "hint:")
 	}
+	for message, dir := range map[string]string{
+		"has no checkpoint":                 t.TempDir(),
+		"incomplete or damaged":             filepath.Dir(truncated),
+		"of vit, not of dcgan":              releasedCheckpoints + "/vit/checkpoint",
+		"unknown hyperparameter activation": withParam("activation", "gelu"),
+		`"resnet" is not one of`:            withParam("generator", "resnet"),
+		"generator.project.weight":          withParam("latent_dim", "7"),
+	} {
+		runGoExample(t, "generate", dir, t.TempDir()).Want(t, 1).WantStderr(t, message)
+	}
 }
+
+// runGoExample builds a program of examples/builtin, and runs it. `go run` would hide its exit code.
+func runGoExample(t *testing.T, name string, args ...string) harness.Outcome {
+	t.Helper()
+	buildMu.Lock() // the first build fills the cache for the others
+	program := filepath.Join(t.TempDir(), name)
+	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", program, builtinExamples+"/"+name).CombinedOutput()
+	buildMu.Unlock()
+	if err != nil {
+		t.Fatalf("build %s: %v\n%s", name, err, out)
+	}
+	return harness.StartCommand(t, exec.Command(program, args...), args).Wait()
+}
+
+var buildMu sync.Mutex
 
 func skipWithoutPyTorch(t *testing.T) {
 	t.Helper()

@@ -63,6 +63,28 @@ func (f *Dir) Latest() (c *Checkpoint, skipped []error, err error) {
 	return nil, skipped, nil
 }
 
+// ReadLatest reads the newest checkpoint in a directory, and changes nothing there. Unlike [Dir.Latest], it never falls back to an
+// earlier checkpoint, which would be another model.
+func ReadLatest(dir string) (*Checkpoint, error) {
+	files, _, err := list(dir)
+	if err != nil {
+		return nil, err
+	}
+	if len(files) == 0 {
+		return nil, fmt.Errorf("%s has no checkpoint of a built-in trainer", dir)
+	}
+	path := filepath.Join(dir, files[0].name)
+	b, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	c, err := Read(b)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return c, nil
+}
+
 // Save writes a checkpoint, and then removes all but the newest ones up to its step. It also removes checkpoints of
 // later steps: the training abandoned them when it resumed from an earlier one.
 func (f *Dir) Save(c *Checkpoint) error {
@@ -127,20 +149,28 @@ type file struct {
 
 // listAndRemoveIncomplete returns the complete files of the directory, newest first. It removes the remains of interrupted writes.
 func (f *Dir) listAndRemoveIncomplete() ([]file, error) {
-	entries, err := os.ReadDir(f.Path)
-	if err != nil {
-		return nil, fmt.Errorf("looking for checkpoints: %w", err)
+	files, incomplete, err := list(f.Path)
+	for _, name := range incomplete {
+		if err := os.Remove(filepath.Join(f.Path, name)); err != nil {
+			return nil, fmt.Errorf("removing an incomplete checkpoint: %w", err)
+		}
 	}
-	var files []file
+	return files, err
+}
+
+// list returns the complete files of a directory, newest first, and the names of interrupted writes.
+func list(dir string) (files []file, incomplete []string, err error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, nil, fmt.Errorf("looking for checkpoints: %w", err)
+	}
 	for _, e := range entries {
 		middle, ours := strings.CutPrefix(e.Name(), prefix)
 		if !ours || e.IsDir() {
 			continue
 		}
 		if strings.HasSuffix(middle, suffix+tempSuffix) {
-			if err := os.Remove(filepath.Join(f.Path, e.Name())); err != nil {
-				return nil, fmt.Errorf("removing an incomplete checkpoint: %w", err)
-			}
+			incomplete = append(incomplete, e.Name())
 			continue
 		}
 		middle, complete := strings.CutSuffix(middle, suffix)
@@ -151,5 +181,5 @@ func (f *Dir) listAndRemoveIncomplete() ([]file, error) {
 		files = append(files, file{e.Name(), step})
 	}
 	slices.SortFunc(files, func(a, b file) int { return cmp.Compare(b.step, a.step) })
-	return files, nil
+	return files, incomplete, nil
 }

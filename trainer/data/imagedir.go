@@ -61,7 +61,7 @@ func readImages(ctx context.Context, files fileList, size int, crop Crop) (Split
 	n := 3 * size * size
 	s := Split{Images: make([]uint8, len(files.paths)*n), Labels: files.labels}
 	return s, parallel(ctx, len(files.paths), func(i int) error {
-		return readImage(s.Images[i*n:(i+1)*n], files.paths[i], size, crop)
+		return ReadImage(s.Images[i*n:(i+1)*n], files.paths[i], size, crop)
 	})
 }
 

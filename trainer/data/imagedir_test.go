@@ -135,7 +135,7 @@ func TestReadImageCrops(t *testing.T) {
 		name := filepath.Join(dir, "a.png")
 		writePNG(t, name, picture(c.width, c.height, 9))
 		got := make([]uint8, 3*16)
-		if err := readImage(got, name, 4, CropCenter); err != nil {
+		if err := ReadImage(got, name, 4, CropCenter); err != nil {
 			t.Fatal(err)
 		}
 		for y := range 4 {
@@ -186,7 +186,7 @@ func TestCropOfPhotographs(t *testing.T) {
 		half := image.Pt(step.X/side, step.Y/side) // (1, 0) or (0, 1)
 		for _, crop := range []Crop{CropCenter, CropNone} {
 			got := make([]uint8, 3*side*side)
-			if err := readImage(got, filepath.Join(dir, name), side, crop); err != nil {
+			if err := ReadImage(got, filepath.Join(dir, name), side, crop); err != nil {
 				t.Fatal(err)
 			}
 			apart := 0.0

@@ -22,10 +22,10 @@ import (
 
 const maxImagePixels = 1 << 27 // an image with more pixels is rejected before it is decoded
 
-// readImage decodes a picture into dst, as three planes of size x size. It crops the picture as crop says, and
+// ReadImage decodes a picture into dst, as three planes of size x size. It crops the picture as crop says, and
 // resizes it. The picture is rotated as its Exif data say. Transparent pixels are blended with black, grey becomes
 // three equal channels, and an animation is reduced to its first frame.
-func readImage(dst []uint8, name string, size int, crop Crop) error {
+func ReadImage(dst []uint8, name string, size int, crop Crop) error {
 	picture, err := decodeImage(name)
 	if err != nil {
 		return err

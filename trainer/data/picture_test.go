@@ -33,7 +33,7 @@ func TestReadImageFormats(t *testing.T) {
 	writeFiles(t, dir, map[string][]byte{"grey.jpg": b.Bytes()})
 	for name, want := range map[string]uint8{"grey.png": 77, "clear.png": 0, "grey.jpg": 77} {
 		got := make([]uint8, 3*8*8)
-		if err := readImage(got, filepath.Join(dir, name), 8, ""); err != nil {
+		if err := ReadImage(got, filepath.Join(dir, name), 8, ""); err != nil {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(got, bytes.Repeat([]byte{want}, len(got))) {
@@ -80,7 +80,7 @@ func TestEveryFormat(t *testing.T) {
 		dir := t.TempDir()
 		writeFiles(t, dir, map[string][]byte{"picture": b.Bytes()}) // the content tells the format, not the name
 		got := make([]uint8, 3*8*8)
-		if err := readImage(got, filepath.Join(dir, "picture"), 8, ""); err != nil {
+		if err := ReadImage(got, filepath.Join(dir, "picture"), 8, ""); err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
@@ -116,7 +116,7 @@ func TestReadImageAppliesOrientation(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := make([]uint8, 3*side*side)
-			if err := readImage(got, name, side, CropNone); err != nil {
+			if err := ReadImage(got, name, side, CropNone); err != nil {
 				t.Fatal(err)
 			}
 			for i, want := range []int{250, 0, 0, 0} { // the middles of the quarters

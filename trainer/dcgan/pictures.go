@@ -23,16 +23,9 @@ type pictureWriter struct {
 	dir   string
 }
 
-// writeSamples writes samples-epoch-NNN.png, a grid of generated images. The latents are the same in every epoch,
-// and for every configuration with the same seed and latent_dim.
+// writeSamples writes samples-epoch-NNN.png. The latents are the same in every epoch.
 func (p *pictureWriter) writeSamples(epoch int) error {
-	z := make([]float32, sampleRows*sampleColumns*p.model.Config.LatentDim)
-	drawLatents(z, p.model.Config.Seed, purposeSamples)
-	w, err := p.model.MapLatents(nil, z)
-	if err != nil {
-		return err
-	}
-	return p.writeGrid(fmt.Sprintf("samples-epoch-%03d.png", epoch), w, sampleColumns)
+	return p.model.WriteSamples(filepath.Join(p.dir, fmt.Sprintf("samples-epoch-%03d.png", epoch)), p.model.Config.Seed)
 }
 
 // writeInterpolations writes pictures of interpolations, with a row for each of some pairs of latents z1 and z2:
@@ -45,8 +38,7 @@ func (p *pictureWriter) writeSamples(epoch int) error {
 // The rows of all pictures begin and end with the same images.
 func (p *pictureWriter) writeInterpolations() error {
 	m := p.model
-	ends := make([]float32, 2*stripRows*m.Config.LatentDim)
-	drawLatents(ends, m.Config.Seed, purposeStrips)
+	ends := m.drawInterpolationEnds(m.Config.Seed)
 	endsW, err := m.MapLatents(nil, ends)
 	if err != nil {
 		return err
@@ -55,21 +47,37 @@ func (p *pictureWriter) writeInterpolations() error {
 		name string
 		mix  interpolator
 	}{{"linear", lerp}, {"spherical", slerp}} {
-		w, err := m.MapLatents(nil, interpolate(ends, m.Config.LatentDim, s.mix))
-		if err != nil {
-			return err
-		}
-		if err := p.writeGrid("interpolation-z-"+s.name+".png", w, stripSteps); err != nil {
+		z := interpolate(ends, m.Config.LatentDim, s.mix)
+		if err := m.writeGridOfLatents(filepath.Join(p.dir, "interpolation-z-"+s.name+".png"), z, stripSteps); err != nil {
 			return err
 		}
 		if !m.Config.hasMapping() {
 			continue
 		}
-		if err := p.writeGrid("interpolation-w-"+s.name+".png", interpolate(endsW, m.MappedLatentDim(), s.mix), stripSteps); err != nil {
+		w := interpolate(endsW, m.MappedLatentDim(), s.mix)
+		if err := m.writeGrid(filepath.Join(p.dir, "interpolation-w-"+s.name+".png"), w, stripSteps); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// WriteSamples writes a grid of generated images as a PNG. Its latents depend only on the seed and latent_dim.
+func (m *Model) WriteSamples(path string, seed uint64) error {
+	z := make([]float32, sampleRows*sampleColumns*m.Config.LatentDim)
+	drawLatents(z, seed, purposeSamples)
+	return m.writeGridOfLatents(path, z, sampleColumns)
+}
+
+// WriteInterpolation writes a PNG in which each row follows the straight line between two latents, which the seed chooses.
+func (m *Model) WriteInterpolation(path string, seed uint64) error {
+	return m.writeGridOfLatents(path, interpolate(m.drawInterpolationEnds(seed), m.Config.LatentDim, lerp), stripSteps)
+}
+
+func (m *Model) drawInterpolationEnds(seed uint64) []float32 {
+	ends := make([]float32, 2*stripRows*m.Config.LatentDim)
+	drawLatents(ends, seed, purposeStrips)
+	return ends
 }
 
 // interpolator sets dst to a point between y (a = 0) and x (a = 1).
@@ -89,13 +97,22 @@ func interpolate(ends []float32, width int, mix interpolator) []float32 {
 	return rows
 }
 
-// writeGrid generates an image from each row of w, and draws them on black with a number of columns.
-func (p *pictureWriter) writeGrid(name string, w []float32, columns int) error {
-	images, err := p.model.Synthesise(nil, w)
+// writeGridOfLatents is writeGrid for rows of z.
+func (m *Model) writeGridOfLatents(path string, z []float32, columns int) error {
+	w, err := m.MapLatents(nil, z)
 	if err != nil {
-		return fmt.Errorf("drawing %s: %w", name, err)
+		return err
 	}
-	size := p.model.Config.ImageSize
+	return m.writeGrid(path, w, columns)
+}
+
+// writeGrid generates an image from each row of w, and draws them on black with a number of columns.
+func (m *Model) writeGrid(path string, w []float32, columns int) error {
+	images, err := m.Synthesise(nil, w)
+	if err != nil {
+		return fmt.Errorf("drawing %s: %w", filepath.Base(path), err)
+	}
+	size := m.Config.ImageSize
 	step, n := size+gap, size*size*channels
 	count := len(images) / n
 	width, height := columns*step+gap, (count+columns-1)/columns*step+gap
@@ -106,7 +123,7 @@ func (p *pictureWriter) writeGrid(name string, w []float32, columns int) error {
 		toPlanes(planes, images[i*n:(i+1)*n])
 		canvas.DrawImage(gap+i%columns*step, gap+i/columns*step, size, planes, channels, size, size)
 	}
-	return canvas.Save(filepath.Join(p.dir, name))
+	return canvas.Save(path)
 }
 
 // toPlanes converts an image from NHWC order in [-1, 1] to planes of bytes.
