@@ -12,7 +12,7 @@ import (
 func (t Trainer) ReadCheckpoint(dir string) (*checkpoint.Checkpoint, map[string]any, error) {
 	c, err := checkpoint.ReadLatest(dir)
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w\nhint: fetch a model of %s with `swath checkpoints get SWEEP/best --out DIR`, and pass DIR", err, t.Name)
+		return nil, nil, fmt.Errorf("%w\nhint: pass the directory DIR of `swath checkpoints get SWEEP/best --out DIR`, for a sweep of %s", err, t.Name)
 	}
 	if c.Identity.Trainer != t.Name {
 		return nil, nil, fmt.Errorf("%s has a checkpoint of %s, not of %s", dir, c.Identity.Trainer, t.Name)

@@ -63,7 +63,7 @@ func loadCheckpoint(session *protocol.Session, m *model) (epoch int, err error) 
 	for _, w := range m.weights {
 		values, saved := w.Value().Data().([]float64), c.Weights[w.Name()]
 		if len(saved) != len(values) {
-			return 0, fmt.Errorf("the layer %s has %d weights, but the model needs %d", w.Name(), len(saved), len(values))
+			return 0, fmt.Errorf("%w: the layer %s has %d weights, but the model needs %d", protocol.ErrSpec, w.Name(), len(saved), len(values))
 		}
 		copy(values, saved)
 	}

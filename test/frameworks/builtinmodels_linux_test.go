@@ -96,14 +96,15 @@ func TestGenerateMatchesTheTrainer(t *testing.T) {
 	skipWithoutPyTorch(t)
 	const tiny = "dataset=shapes train_images=64 image_size=32 latent_dim=6 generator_features=4 discriminator_features=2 " +
 		"batch_size=4 epochs=2 learning_rate=0.01 swd_images=8 "
+	seeds := map[string]string{"dcgan": "-3", "adain": "0", "style": "5"}
 	for name, params := range map[string]string{
-		"dcgan": "seed=-3",
+		"dcgan": "",
 		"adain": "generator=adain",
-		"style": "generator=style mapping_depth=2 mapping_width=8 seed=5",
+		"style": "generator=style mapping_depth=2 mapping_width=8",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			model := trainAndFetchBuiltin(t, "dcgan", "swd", tiny+params, t.TempDir())
+			model := trainAndFetchBuiltin(t, "dcgan", "swd", tiny+params+" seed="+seeds[name], t.TempDir())
 			artifacts, out := t.TempDir(), filepath.Join(t.TempDir(), "new")
 			harness.RunInProcess(t, "artifacts", "get", "tiny/best", "--out", artifacts, "--home", model.home).Want(t, 0)
 			exported := filepath.Join(out, "generator.safetensors")
@@ -111,8 +112,8 @@ func TestGenerateMatchesTheTrainer(t *testing.T) {
 			wantSamePixels(t, filepath.Join(out, "samples.png"), filepath.Join(artifacts, "samples-epoch-002.png"))
 			wantSamePixels(t, filepath.Join(out, "interpolation.png"), filepath.Join(artifacts, "interpolation-z-linear.png"))
 			inGo, withOtherSeed := t.TempDir(), t.TempDir()
-			runGoExample(t, "generate", model.Path, inGo).Want(t, 0)
-			runGoExample(t, "generate", model.Path, withOtherSeed, "-8").Want(t, 0)
+			runGoExample(t, "generate", "--out", inGo, "--seed", seeds[name], model.Path).Want(t, 0)
+			runGoExample(t, "generate", "--out", withOtherSeed, "--seed", "8", model.Path).Want(t, 0)
 			for file, artifact := range map[string]string{"samples.png": "samples-epoch-002.png", "interpolation.png": "interpolation-z-linear.png"} {
 				want := decodeRGBA(t, filepath.Join(artifacts, artifact)).Pix
 				if !bytes.Equal(decodeRGBA(t, filepath.Join(inGo, file)).Pix, want) {
@@ -137,7 +138,7 @@ func TestExamplesWithReleasedCheckpoints(t *testing.T) {
 	runBuiltinScript(t, classifyScript, vit, "--safetensors", filepath.Join(out, "vit.safetensors")).Want(t, 0)
 	runBuiltinScript(t, classifyScript, vit, filepath.Join(out, "samples.png")).Want(t, 1).WantStderr(t, "no class names or normalization", "hint:")
 
-	runGoExample(t, "generate", releasedCheckpoints+"/dcgan-adain/checkpoint", out).Want(t, 0)
+	runGoExample(t, "generate", "--out", out, releasedCheckpoints+"/dcgan-adain/checkpoint").Want(t, 0)
 	runGoExample(t, "classify", vit, filepath.Join(out, "samples.png")).Want(t, 1).WantStderr(t, "no class names or normalization", "hint:")
 }
 
@@ -146,6 +147,7 @@ func TestClassifyInGoNamesFilesThatAreNoImages(t *testing.T) {
 	model := trainAndFetchBuiltin(t, "vit", "test_loss", "dataset=shapes train_images=20 test_images=10 image_size=16 embed_dim=4 heads=1 mlp_dim=4 batch_size=10 epochs=1", t.TempDir())
 	text, picture := harness.WriteTempFile(t, "notes.jpg", "no image"), "../../docs/findings/dcgan-learning-rate.jpg"
 	runGoExample(t, "classify", model.Path, text, picture).Want(t, 1).WantStderr(t, text+" is not a readable image").WantStdout(t, picture+"\t")
+	runGoExample(t, "classify", model.Path, model.Path).Want(t, 1).WantStderr(t, "is a directory")
 	runGoExample(t, "classify", model.Path).Want(t, 2).WantStderr(t, "usage:")
 }
 
@@ -186,7 +188,7 @@ func TestExamplesRejectUnusableCheckpoints(t *testing.T) {
 		`"resnet" is not one of`:            withParam("generator", "resnet"),
 		"generator.project.weight":          withParam("latent_dim", "7"),
 	} {
-		runGoExample(t, "generate", dir, t.TempDir()).Want(t, 1).WantStderr(t, message)
+		runGoExample(t, "generate", "--out", t.TempDir(), dir).Want(t, 1).WantStderr(t, message)
 	}
 }
 

@@ -74,6 +74,9 @@ func TestTrainInGo(t *testing.T) {
 	inModule("swath results remote --where 'val_acc > 0.95' --format jsonl | grep .")
 	inModule("swath results remote --where 'state == \"finished\"' --format jsonl | grep '\"worker\":\"gpu1'")
 
+	inModule("swath extend lines --best 1 --seeds 2")
+	inModule("swath results lines --where 'seed == 1' --format jsonl | grep .")
+
 	laptop.write("classifier/interrupt.sh", interruptions)
 	laptop.write("classifier/plain.yaml", strings.Replace(interruptedSweep, "COMMAND", "./train", 1))
 	laptop.write("classifier/interrupted.yaml", strings.Replace(interruptedSweep, "COMMAND", "sh, interrupt.sh", 1))

@@ -56,6 +56,9 @@ func decodeImage(name string) (image.Image, error) {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }() // opened for reading: closing loses nothing
+	if info, err := f.Stat(); err == nil && info.IsDir() {
+		return nil, fmt.Errorf("%s is a directory, not an image", name)
+	}
 	if err := checkImageHeader(f, name); err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"log"
 	"os"
@@ -9,23 +10,23 @@ import (
 	"swath/trainer/vit"
 )
 
-const usage = `usage: classify DIR IMAGE...
-
-DIR is the output of ` + "`swath checkpoints get SWEEP/best --out DIR`."
-
 func main() {
 	log.SetFlags(0)
 	log.SetPrefix("error: ")
-	if len(os.Args) < 3 {
-		fmt.Fprintln(os.Stderr, usage)
+	flag.Usage = func() {
+		fmt.Fprintln(os.Stderr, "usage: classify DIR IMAGE...\n\nDIR is the output of `swath checkpoints get SWEEP/best --out DIR`.")
+	}
+	flag.Parse()
+	if flag.NArg() < 2 {
+		flag.Usage()
 		os.Exit(2)
 	}
-	classifier, err := vit.Load(os.Args[1])
+	classifier, err := vit.Load(flag.Arg(0))
 	if err != nil {
 		log.Fatal(err)
 	}
 	exitCode := 0
-	for _, path := range os.Args[2:] {
+	for _, path := range flag.Args()[1:] {
 		class, probability, err := classifier.Classify(path)
 		if err != nil {
 			log.Print(err)
