@@ -256,8 +256,8 @@ func defaultOf(cmd *cobra.Command, f *pflag.Flag) string {
 }
 
 func (p *page) configuration() {
-	p.add("Each setting can be a flag, an environment variable, or a key in the config file. Flags override the environment, and the\n" +
-		"environment overrides the file.")
+	p.add("Each setting can be a flag or a key in the config file. All except " + code(strings.Join(config.KeysWithoutEnv, "`, `")) +
+		" can also be an environment variable.\nFlags override the environment, and the environment overrides the file.")
 	p.add("## Config file")
 	p.add("swath reads `swath.yaml` in the working directory if it exists, or the file given with `--config FILE`. The keys are the names of\n" +
 		"the flags. An unknown key is an error.")
