@@ -7,5 +7,5 @@ parameters:
   lr: {values: [1, 0.3, 0.01]}
   hidden: {values: [64, 8]}
   epochs: {value: 12}
-  seed: {value: 0}   # so that `swath extend --seeds` can add others
+  seed: {value: 0}   # lets `swath extend --seeds` add others; remove it to use `repeat`
 early_terminate: {type: asha, min_iter: 3}
