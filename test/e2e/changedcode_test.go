@@ -165,7 +165,7 @@ func TestRunSaysWhatItCannotDecide(t *testing.T) {
 		return harness.RunInProcess(t, append([]string{"run", p.file, "--slots", "1", "--home", p.home}, flags...)...).Want(t, 1)
 	}
 	run()
-	p.edit("faces/b.csv", "2")
+	p.edit("faces/a.csv", "2")
 	run().WantStderr(t, "cannot tell whether you have edited that data", "start a new sweep with --name")
 	run("--name", "newer")
 	run().WantStderr(t, "means the newer sweep newer", "use the name s ")

@@ -275,7 +275,7 @@ var notProvoked = map[string]string{
 	"checks the whole log":                "needs a sweep of a release with a log of several MB; package curves follows it",
 	"`swath down`":                        "needs SSH",
 	"use the join command that":           "needs SSH",
-	"swath tries the worker again later":  "needs a setup that fails on one of two machines; TestUnevenServers provokes it",
+	"pass the directory DIR of":           "only the programs in examples/builtin print it; test/frameworks follows it",
 	"to request another machine":          "needs Slurm",
 	"`swath data fetch cifar10`":          "downloads from the internet",
 	"on a machine with internet access":   "downloads from the internet",

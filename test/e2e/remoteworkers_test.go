@@ -63,7 +63,7 @@ func TestALocalSweepMovesToOtherMachines(t *testing.T) {
 			coordinator, addr := harness.StartCoordinator(t, home)
 			restore := hide(t, p.Dir)
 			worker := harness.StartWorker(t, addr, "--slots", "2", "--name", "bare", "--workdir", t.TempDir())
-			awaitStatus(t, home, "travels", "worker bare gets no trials")
+			awaitStatus(t, home, "travels", "gets no trials of this sweep")
 			worker.Stop()
 			restore()
 

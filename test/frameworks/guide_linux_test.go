@@ -3,6 +3,7 @@
 package frameworks_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -34,7 +35,7 @@ func TestTheViTAndDCGANGuide(t *testing.T) {
 		t.Fatal(err)
 	}
 	startGuideCluster(t, root)
-	enterGuideProject(t, root)
+	enterGuideProject(t)
 
 	for _, block := range regexp.MustCompile("(?s)```yaml title=\"(.*?)\"\n(.*?)```").FindAllSubmatch(guide, -1) {
 		if err := os.WriteFile(string(block[1]), block[2], 0o644); err != nil {
@@ -42,12 +43,12 @@ func TestTheViTAndDCGANGuide(t *testing.T) {
 		}
 	}
 	var printed strings.Builder
-	for _, line := range regexp.MustCompile(`(?m)^(swath|python) .*`).FindAllString(string(guide), -1) {
-		printed.WriteString(runGuideCommand(t, line))
+	for _, line := range regexp.MustCompile(`(?m)^(swath|python|go|\./\w+) .*`).FindAllString(string(guide), -1) {
+		printed.WriteString(runGuideCommand(t, strings.ReplaceAll(line, "/path/to/swath", root)))
 	}
 
-	if !regexp.MustCompile(`photo\.jpg\s+(cat|dog)\s`).MatchString(printed.String()) {
-		t.Errorf("the photo is neither a cat nor a dog:\n%s", &printed)
+	if len(regexp.MustCompile(`photo\.jpg\s+(cat|dog)\s`).FindAllString(printed.String(), -1)) != 2 {
+		t.Errorf("want the photo to be a cat or a dog, in Go and in Python:\n%s", &printed)
 	}
 	for name := range strings.FieldsSeq("curves.png report.html samples.png vit.safetensors generator.safetensors generated/samples.png generated/interpolation.png") {
 		if content, err := os.ReadFile(name); len(content) == 0 {
@@ -83,17 +84,15 @@ func startGuideCluster(t *testing.T, root string) {
 	startWorker("--name", "with-gpu", "--gpus", "1", "--join", addr+"/"+token, "--home", harness.WorkerHome(t))
 }
 
-func enterGuideProject(t *testing.T, root string) {
+func enterGuideProject(t *testing.T) {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	for dir, images := range map[string]int{"pets/cat": 10, "pets/dog": 10, "dogs": 80} {
 		datatest.WritePictures(t, dir, images)
 	}
 	cats, _ := filepath.Glob("pets/cat/*")
-	for link, target := range map[string]string{"examples": filepath.Join(root, "examples"), "photo.jpg": cats[0]} {
-		if err := os.Symlink(target, link); err != nil {
-			t.Fatal(err)
-		}
+	if err := os.Symlink(cats[0], "photo.jpg"); err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -107,6 +106,6 @@ func runGuideCommand(t *testing.T, line string) string {
 		line += " --set " + strings.ReplaceAll(smallModels[words[2]], " ", " --set ")
 	}
 	program, args, _ := strings.Cut(line, " ")
-	path := map[string]string{"swath": harness.TestBinary(t), "python": python}[program]
+	path := cmp.Or(map[string]string{"swath": harness.TestBinary(t), "python": python}[program], program)
 	return harness.StartCommand(t, exec.Command("sh", "-c", `exec "$0" `+args, path), []string{line}).Wait().Want(t, 0).Out
 }
