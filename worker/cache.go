@@ -43,6 +43,8 @@ type dirCache struct {
 	mirrors memo.Cache[[2]string, mirror.Mirror]
 	// completedSnapshots has the result of completing a snapshot, for each sweep that runs in it.
 	completedSnapshots memo.Cache[runKey, func() ([]string, error)]
+	// servedData says whether a path of data leads to the files that the coordinator serves.
+	servedData memo.Cache[servedDataKey, bool]
 
 	stateMu      sync.Mutex // guards what follows
 	fingerprints memo.Cache[string, cachedFingerprint]

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io/fs"
+	"os"
 	"strconv"
 )
 
@@ -63,6 +64,17 @@ func (f *Directory) Compare(earlier Baseline, skipped, knownAdded map[string]boo
 	}
 	splitAt(newest, changeTime)
 	return now, added
+}
+
+// LastChange returns when a file was last written, added or removed, in nanoseconds.
+func (f *Directory) LastChange() (newest int64) {
+	if root, err := os.Stat(f.Root); err == nil && f.File == "" {
+		newest = changeTime(root)
+	}
+	for _, info := range f.infos {
+		newest = max(newest, changeTime(info))
+	}
+	return newest
 }
 
 // modificationTime is 0 for a link, which only its target identifies.

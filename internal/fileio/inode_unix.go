@@ -23,3 +23,9 @@ func InodeOf(info fs.FileInfo) uint64 {
 	}
 	return 0
 }
+
+// SameDevice reports whether two directories are on one file system.
+func SameDevice(a, b string) bool {
+	var first, second unix.Stat_t
+	return unix.Stat(a, &first) == nil && unix.Stat(b, &second) == nil && first.Dev == second.Dev
+}

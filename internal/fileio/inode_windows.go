@@ -2,6 +2,7 @@ package fileio
 
 import (
 	"os"
+	"path/filepath"
 	"syscall"
 )
 
@@ -19,3 +20,6 @@ func Inode(path string) (uint64, error) {
 
 // InodeOf returns 0, because the result of os.Stat has no such number on Windows.
 func InodeOf(os.FileInfo) uint64 { return 0 }
+
+// SameDevice reports whether two directories are on one file system.
+func SameDevice(a, b string) bool { return filepath.VolumeName(a) == filepath.VolumeName(b) }
