@@ -65,7 +65,8 @@ type Layout struct {
 	// Labels are used by markdown and latex.
 	Labels spec.Labels
 
-	omitHeader bool // csv continues earlier output, and has no header
+	omitHeader       bool // csv continues earlier output, and has no header
+	omitDroppedNames bool // a table does not name the columns that do not fit
 }
 
 // Writer prints rows of one kind, one by one. It streams csv, json and jsonl. It buffers the others
@@ -258,7 +259,7 @@ func newWriter[T any](w io.Writer, format Format, s rowSchema[T], layout Layout)
 		return csvWriter(buf, s), nil
 	case Table, Markdown, LaTeX:
 		g := &tableBuffer{headings: slices.Clone(s.headings), labels: layout.Labels, brief: layout.Brief}
-		finish := func() error { return g.writeText(buf, layout.MaxWidth, s.emptyText) }
+		finish := func() error { return g.writeText(buf, layout, s.emptyText) }
 		switch format {
 		case Markdown:
 			finish = func() error { return g.writeMarkdown(buf) }

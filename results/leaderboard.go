@@ -63,7 +63,7 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 	if d.isSingleRun() {
 		fmt.Fprintln(w, tabular.Clean(d.sweep.File.Description), "(last values)")
 	}
-	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty, Brief: true})
+	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty, Brief: true, omitDroppedNames: d.isSingleRun()})
 	if omitted := total - s.Count(); omitted > 0 && err == nil {
 		_, err = fmt.Fprintf(w, "... and %d more\n", omitted)
 	}
@@ -86,16 +86,23 @@ func (d *Dataset) isSingleRun() bool {
 }
 
 // leaderboardColumns returns the trial, the objective, the state unless all listed trials ran to their end, the parameters, and the other
-// metrics that the sweep file names. A single run keeps those metrics and its test scores in a narrow table.
+// metrics that the sweep file names. A single run has those metrics first, in the file's order, and then its test scores.
 func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.MetricCatalog) (list []Column) {
 	objective := d.Objective.Name
 	varied := SweptParams(d.sweep.File)
 	isSingleRun := d.isSingleRun()
 	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.IsStoppedEarly() })
 	hasObjective := slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has })
-	for _, c := range DefaultColumns(fields, d.Objective) {
+	named := d.sweep.File.MetricRules()
+	position := func(c Column) int {
+		return slices.IndexFunc(named, func(m sweeps.MetricRule) bool { return m.Name == c.field.metricName() })
+	}
+	all := DefaultColumns(fields, d.Objective)
+	hasNamedMetric := slices.ContainsFunc(all, func(c Column) bool { return position(c) >= 0 })
+	var leading []Column // of a single run
+	for _, c := range all {
 		metric := c.field.metricName()
-		isNamed := slices.ContainsFunc(d.sweep.File.MetricRules(), func(m sweeps.MetricRule) bool { return m.Name == metric })
+		isNamed := position(c) >= 0
 		isTestScore := metric != "" && (sweeps.IsTestScore(metric) || catalog.Info(metric).OnTest)
 		switch param, isParam := c.ParamName(); {
 		case isParam && fields.rows == 1 && (varied != nil || isSingleRun) && !slices.Contains(varied, param): // one trial does not show what varies
@@ -113,18 +120,20 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 			}
 		case isSingleRun && isNamed:
 			c.rank = rankObjective
-			list = slices.Insert(list, 1, c)
+			leading = append(leading, c)
 		case isSingleRun && catalog.Kind(metric) == sweeps.MetricSetting: // an argument that the script prints
 		case isSingleRun && isTestScore:
 			c.rank = rankParam
 			list = append(list, c)
+		case metric != "" && isSingleRun && hasNamedMetric: // results shows them
 		case metric != "" && hasObjective && !isNamed: // without the objective, the other metrics are all there is
 		case c.Name() == columns.State && allComplete, c.field.isDuration, c.field.key == columns.Key{Name: columns.Code}: // left out for brevity
 		default:
 			list = append(list, c)
 		}
 	}
-	return list
+	slices.SortStableFunc(leading, func(a, b Column) int { return position(a) - position(b) })
+	return slices.Insert(list, min(len(list), 1), leading...)
 }
 
 // ShortName returns the shortest name by which a query can refer to a parameter.

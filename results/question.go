@@ -146,3 +146,11 @@ func DefaultMetric(objective sweeps.Objective, rows []Row) (first string) {
 	}
 	return first
 }
+
+// CheckpointUnit returns what the steps of a sweep's checkpoints count. A built-in trainer also saves within an epoch.
+func CheckpointUnit(file *spec.Spec) string {
+	if file.Trainer != "" {
+		return "optimizer step"
+	}
+	return sweeps.UnitStep
+}

@@ -204,8 +204,8 @@ func roundParamCells(cells []string, values []value) {
 	}
 }
 
-// writeText prints the grid aligned, at most limit cells wide unless limit is 0.
-func (g *tableBuffer) writeText(w *bufio.Writer, limit int, empty string) error {
+// writeText prints the grid aligned, within the layout's width.
+func (g *tableBuffer) writeText(w *bufio.Writer, layout Layout, empty string) error {
 	if len(g.rows) == 0 {
 		if _, err := w.WriteString(empty + "\n"); err != nil {
 			return err
@@ -216,7 +216,11 @@ func (g *tableBuffer) writeText(w *bufio.Writer, limit int, empty string) error 
 	if slices.ContainsFunc(g.headings, func(h heading) bool { return strings.Contains(h.name, LeadingPrefix) }) { // else the user chose the columns
 		columns = g.columnsWithUncertainties(markup{escape: tabular.Clean, number: "%s", plusMinus: " ± ", bold: "%s", headingSuffixes: uncertaintySuffixes})
 	}
-	if err := tabular.Write(w, columns, limit); err != nil {
+	write := tabular.Write
+	if layout.omitDroppedNames {
+		write = tabular.WriteFitting
+	}
+	if err := write(w, columns, layout.MaxWidth); err != nil {
 		return err
 	}
 	return w.Flush()

@@ -32,6 +32,8 @@ type MetricInfo struct {
 	Unlisted bool       `json:"unlisted,omitempty"`
 	// OnTest says that it is a test score, although its name does not. Scores are renamed only once a sweep has an objective.
 	OnTest bool `json:"-"`
+	// IsConstant says that it is unlisted, and has one value in all finished trials of several configurations.
+	IsConstant bool `json:"-"`
 }
 
 // MetricCatalog has the metrics of a sweep, the most relevant first.
@@ -43,6 +45,15 @@ func (c MetricCatalog) Info(metric string) MetricInfo {
 		return c[i]
 	}
 	return MetricInfo{}
+}
+
+// ByName returns the descriptions by name, for callers that look up many.
+func (c MetricCatalog) ByName() map[string]MetricInfo {
+	infos := make(map[string]MetricInfo, len(c))
+	for _, m := range c {
+		infos[m.Name] = m
+	}
+	return infos
 }
 
 // Kind returns the kind of a metric; empty if it is unknown.

@@ -39,6 +39,8 @@ type SweepStatus struct {
 	AllWarnings Warnings
 	// ReadFrom is from where the objective's values come; nil if there is none yet.
 	ReadFrom *MetricSource
+	// EpochMetrics gives the unit of each metric's steps.
+	EpochMetrics EpochMetrics
 	// BestLine is nil if the winner's result is not a single printed value, or if the sweep is large.
 	BestLine *BestLine
 	// MayBe are the numbers that may be the objective, the likeliest first, if the best trial depends on which of them it is.

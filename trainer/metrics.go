@@ -10,6 +10,8 @@ import (
 type Metric struct {
 	Name string // a K at its end stands for a number, from 1
 	Help string // one line: meaning, when it is reported, with which parameters
+	// ByEpoch says that the metric's steps count epochs. Otherwise they count optimizer steps, as those of checkpoints do.
+	ByEpoch bool
 	// Names returns the names under which a trial with these parameters reports the metric. Nil: Name, whatever the
 	// parameters are.
 	Names func(v Values) []string
@@ -41,6 +43,20 @@ func (t *Trainer) MetricNames(params map[string]any) ([]string, error) {
 		}
 	}
 	return names, nil
+}
+
+// EpochMetrics returns the names of the metrics whose steps count epochs, with a # in place of a number.
+func (t *Trainer) EpochMetrics() (names []string) {
+	for _, m := range t.Metrics {
+		name, isNumbered := strings.CutSuffix(m.Name, "K")
+		if isNumbered {
+			name += "#"
+		}
+		if m.ByEpoch {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // findMetric returns the metric to which a name belongs, whatever the parameters; nil if there is none.

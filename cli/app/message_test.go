@@ -43,3 +43,18 @@ func TestWarningsInJSON(t *testing.T) {
 		t.Errorf("the events are %v", events)
 	}
 }
+
+func TestLoggedWarningsArePrintedOnce(t *testing.T) {
+	t.Parallel()
+	var stderr bytes.Buffer
+	log := New("", nil, io.Discard, &stderr).WarningLogger()
+	log.Info("a trial has started")
+	for attempt := range 3 {
+		log.With("attempt", attempt).Warn("cannot save it; hint: free some space", "err", "disk full")
+	}
+	log.Error("cannot save it", "err", "read-only", "dir", "out")
+	const want = "warning: cannot save it: disk full (attempt 0)\nhint: free some space\nwarning: cannot save it: read-only (dir out)\n"
+	if stderr.String() != want {
+		t.Errorf("got %q, want %q", stderr.String(), want)
+	}
+}

@@ -15,6 +15,7 @@ import (
 	"swath/internal/bytesize"
 	"swath/internal/fileio"
 	"swath/sweeps"
+	"swath/trainer/builtin"
 	"swath/worker/exec"
 )
 
@@ -55,6 +56,11 @@ func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordina
 	cfg.ReadOutput = exec.ParsePrintedMetrics
 	cfg.RecordedUnits = exec.RecordedUnits
 	cfg.SurveyOutput, cfg.QuoteOutput = exec.SurveyOutput, exec.QuoteOutput
+	cfg.EpochMetrics = map[string]sweeps.EpochMetrics{}
+	for _, name := range builtin.Names() {
+		t, _ := builtin.Lookup(name)
+		cfg.EpochMetrics[name] = t.EpochMetrics()
+	}
 	cfg.References, cfg.WriteError = s.References, s.WriteError
 	cfg.Backup = func(w io.Writer) error { return backup.WriteArchive(w, s.Snapshot) }
 	cfg.FindInBackup = func(from, sweep string) (files.SweepBackup, error) {

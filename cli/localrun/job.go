@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/url"
 	"os"
 	"slices"
@@ -201,7 +200,7 @@ func (a *Runner) runInProcess(ctx context.Context, j *Job) error {
 	// Start the coordinator and the worker.
 	began := time.Now()
 	a.Config.Lease = server.DefaultLease
-	log := a.Logger(a.Stderr, slog.LevelWarn)
+	log := a.WarningLogger()
 	isDormant := func(sw *sweeps.Sweep) bool { return sw.ID != target.ID && sw.Created.Before(began) }
 	s, dashboard, err := a.startCoordinator(log, isDormant)
 	if errors.Is(err, sweeps.ErrConflict) {

@@ -149,12 +149,9 @@ func FindModel(ctx context.Context, a *app.App, cl *home.Client, best *sweeps.Tr
 	return t, nil
 }
 
-// CheckpointStep names the step of a checkpoint. Built-in trainers count it in another unit than their scores, whose step is the epoch.
+// CheckpointStep names the step of a checkpoint.
 func CheckpointStep(file *spec.Spec, step int64) string {
-	if file.Trainer != "" {
-		return fmt.Sprintf("optimizer step %d", step)
-	}
-	return fmt.Sprintf("step %d", step)
+	return fmt.Sprintf("%s %d", results.CheckpointUnit(file), step)
 }
 
 // ModelScore describes the value of the objective that goes with a checkpoint; empty for none. It is the model's own score only if the

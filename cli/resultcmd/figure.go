@@ -67,6 +67,9 @@ func (a *commands) outputFigure(sweep string, f figures.Figure, d figures.Data, 
 	if err := os.WriteFile(opt.out, []byte(b.String()), 0o644); err != nil { //nolint:gosec // a figure is for others to read
 		return fmt.Errorf("%s: cannot write the figure: %w", opt.out, console.WithoutPath(err))
 	}
+	if opt.trial != "" {
+		f.Caption = opt.trial + ": " + f.Caption
+	}
 	a.Note("%s: %s", opt.out, f.Caption)
 	return a.printIfJSON(writtenFileJSON{Path: opt.out, Caption: f.Caption})
 }

@@ -28,6 +28,8 @@ type plotOptions struct {
 	x, metric, where, sweeps string
 	metrics                  stringListFlag // metric is the one that is drawn
 	limit                    int
+	trial                    string // names the one trial that is drawn; empty for a sweep
+	hasDefaultMetrics        bool   // the user has not chosen metrics
 	figureOptions
 }
 
@@ -46,13 +48,15 @@ func (a *commands) plotCommand() *cobra.Command {
 		Short: "Plot learning curves and parameter effects",
 		Long: `Plot a sweep in the terminal, or into an SVG, PNG or PDF file. By default, the figure has the learning curves of the best
 trials. With --x, or if each trial reported only one value, it is a scatter plot of the best value against a parameter. An
-axis that spans several orders of magnitude is logarithmic.
+axis that spans several orders of magnitude is logarithmic. SWEEP may also be a trial, such as SWEEP/best. The figure
+then has the curves of the objective and of the same quantity on other data, such as training and validation loss.
 
 KIND is curves, scatter, configurations (the mean and interval of each), front (the Pareto front of two objectives),
 heatmap, histogram, parallel, importance, or images (those that trials saved). For role: compare, sensitivity shows each
 method against a hyperparameter, and tuning against the number of trials. With KIND or -o, trials that differ only in
 their seed are averaged. A file is sized for one column of a two-column paper, and the command prints a caption for it.`,
 		Example: `  swath plot quickstart
+  swath plot quickstart/best
   swath plot quickstart --metric train_loss --limit 3
   swath plot quickstart --x learning_rate
   swath plot quickstart heatmap
@@ -67,7 +71,7 @@ their seed are averaged. A file is sized for one column of a two-column paper, a
 				}
 				args = args[:1]
 			}
-			return app.ExactSweepArgs(1, "one sweep, by name or id, and optionally the kind of figure")(cmd, args)
+			return app.ExactSweepArgs(1, "one sweep or trial, and optionally the kind of figure")(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, flag := range []string{"x", "y", "metric", "band"} {
@@ -111,6 +115,11 @@ func (a *commands) plot(ctx context.Context, sweep string, opt plotOptions) erro
 		return err
 	}
 	defer cl.Close()
+	if strings.Contains(sweep, "/") {
+		if sweep, err = selectTrial(ctx, cl, sweep, &opt); err != nil {
+			return err
+		}
+	}
 	if names := append([]string{sweep}, app.SplitList(opt.sweeps)...); len(names) > 1 || len(opt.metrics) > 1 {
 		return a.plotCombined(ctx, cl, names, opt, style)
 	}
@@ -174,7 +183,7 @@ func (a *commands) figureData(ctx context.Context, cl *home.Client, sweep string
 		return st, d, err
 	}
 	a.printResultWarnings(st, st.Name+": ")
-	d.Rows = found.Rows
+	d.Rows, d.EpochMetrics = found.Rows, st.EpochMetrics
 	d.Metric = cmp.Or(opt.metric, results.DefaultMetric(found.Objective, found.Rows))
 	d.Conclusion = analysis.Conclude(d.File, found.Rows)
 	return st, d.WithCache(), nil
@@ -209,6 +218,9 @@ func (a *commands) plotCombined(ctx context.Context, cl *home.Client, names []st
 			if metricCount > 1 {
 				part.Name += " " + d.Metric
 			}
+		}
+		if opt.hasDefaultMetrics && i > 0 && !figures.CanShareAxes(append(slices.Clip(parts), part)) { // such as a loss for each batch
+			continue
 		}
 		parts = append(parts, part)
 		lastData = d
@@ -245,8 +257,8 @@ func (a *commands) drawOnTerminal(sweep string, drawing plot.Drawing, metric str
 	lines := drawn.Draw(a.canvasSize())
 	switch {
 	case len(lines) > 0:
-		if opt.title != "" {
-			lines = slices.Insert(lines, 0, tabular.Clean(opt.title))
+		if title := cmp.Or(opt.title, opt.trial); title != "" {
+			lines = slices.Insert(lines, 0, tabular.Clean(title))
 		}
 		_, err := fmt.Fprintln(a.Stdout, strings.Join(lines, "\n"))
 		return err

@@ -272,6 +272,9 @@ func (a *commands) printStatus(
 		}
 		printRows("note", summary.LastValueWinnerNotes())
 		printRows("scores", summary.OtherMetricLines())
+		for _, line := range summary.ConstantsLine() {
+			printRow("constants", "%s: %s", line.Label, line.Text)
+		}
 		printRows("effects", summary.MainEffectSentences())
 		if settings := summary.PrintedSettings(); settings != "" {
 			printRow("settings", "%s", settings)

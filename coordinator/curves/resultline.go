@@ -68,7 +68,7 @@ func findValueLine(found []sweeps.PrintedCurve, value float64, step int64) lineP
 // hasPrintedResult reports whether the result of a sweep's trials is a single printed value.
 func (v View) hasPrintedResult(sw *sweeps.Sweep) bool {
 	name := v.file.Objective.Name
-	from := v.c.MetricSource(&sweeps.SweepStatus{Sweep: sw})
+	from := v.c.metricSource(&sweeps.SweepStatus{Sweep: sw})
 	hasLines := sw.Unit != "" && sw.Logger == "" // an excerpt may lack the line, but only a printed objective has a unit
 	if from != nil {
 		hasLines = from.Line != "" && from.Logger == ""

@@ -160,6 +160,7 @@ type sweepDetails struct {
 	sweepSummary
 	Description string                 `json:"description,omitempty"`
 	Method      string                 `json:"method"`
+	Trainer     string                 `json:"trainer,omitempty"` // empty for a script
 	File        string                 `json:"file"`
 	Source      string                 `json:"source"`  // the sweep file, without keys in env
 	FileVersion int                    `json:"edition"` // the version of the file, from 1
@@ -172,7 +173,7 @@ type sweepDetails struct {
 	Alive       bool                   `json:"alive"` // whether a coordinator runs
 	// CanSettle says whether the action settle applies to the sweep's file.
 	CanSettle bool `json:"can_settle"`
-	Epochs    bool `json:"epochs,omitempty"` // whether the objective's steps are epochs
+	stepUnits
 }
 
 // parameter describes the values of a parameter.
@@ -250,7 +251,8 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		d.Goals = results.GoalsOf(file)
 		d.Parameters = append(d.Parameters, defineByRunParameters(c, st.ID, file)...)
 		d.CanSettle = file.WhyCannotSettle() == ""
-		d.Epochs = stepsAreEpochs(r.Context(), c, st.ID, file, st.ReadFrom)
+		d.stepUnits = stepUnitsOf(st, file)
+		d.Trainer = file.Trainer
 	}
 	if !st.State.Terminal() {
 		if d.WaitReasons, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {

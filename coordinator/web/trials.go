@@ -269,6 +269,7 @@ func (s *Server) serveImportance(w http.ResponseWriter, r *http.Request, c *coor
 
 // trialDetails are the data of a trial.
 type trialDetails struct {
+	stepUnits
 	Trial       *results.Row `json:"trial"` // null if it was never started
 	Class       sweeps.Class `json:"class,omitempty"`
 	Error       string       `json:"error,omitempty"`
@@ -281,7 +282,6 @@ type trialDetails struct {
 	Machine     []usageSeries             `json:"machine"`
 	Checkpoints []checkpoint              `json:"checkpoints"`
 	Labels      labels                    `json:"labels,omitempty"`
-	Epochs      bool                      `json:"epochs,omitempty"` // whether the objective's steps are epochs
 }
 
 // usageSeries is a series of what the trial used of its machine.
@@ -341,7 +341,11 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	out.Class = row.Class
 	out.Error = row.Error
 	out.Labels = labelsOf(d.file)
-	out.Epochs = stepsAreEpochs(r.Context(), c, t.Sweep, d.file, &d.sweep.MetricSource)
+	st, err := c.Sweep(string(t.Sweep))
+	if err != nil {
+		return err
+	}
+	out.stepUnits = stepUnitsOf(st, d.file)
 	if out.Command, err = c.TrialCommand(t); err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 
 // MetricInfoToProto converts the description of a metric.
 func MetricInfoToProto(m sweeps.MetricInfo) *pb.MetricInfo {
-	return &pb.MetricInfo{Name: m.Name, Kind: string(m.Kind), Unlisted: m.Unlisted, OnTest: m.OnTest}
+	return &pb.MetricInfo{Name: m.Name, Kind: string(m.Kind), Unlisted: m.Unlisted, OnTest: m.OnTest, Constant: m.IsConstant}
 }
 
 // Catalog describes the metrics of a sweep. If the coordinator is too old for that, it also ignores requests for all metrics.
@@ -19,7 +19,7 @@ func (c *Client) Catalog(ctx context.Context, id sweeps.SweepID) (sweeps.MetricC
 		return nil, c.translateError(err)
 	}
 	return ConvertAll(r.GetMetrics(), func(m *pb.MetricInfo) sweeps.MetricInfo {
-		return sweeps.MetricInfo{Name: m.GetName(), Kind: sweeps.MetricKind(m.GetKind()), Unlisted: m.GetUnlisted(), OnTest: m.GetOnTest()}
+		return sweeps.MetricInfo{Name: m.GetName(), Kind: sweeps.MetricKind(m.GetKind()), Unlisted: m.GetUnlisted(), OnTest: m.GetOnTest(), IsConstant: m.GetConstant()}
 	}), nil
 }
 

@@ -108,6 +108,24 @@ func (c *Conclusion) estimateEffects(winner *Configuration) {
 	})
 }
 
+// IsFullFactorial reports whether the results come from a grid of several parameters in which all values of a parameter have equally many
+// configurations, each trained to its end. Only then can the means of its [Level]s be compared.
+func (c *Conclusion) IsFullFactorial() bool {
+	lacksResult := slices.ContainsFunc(c.Configurations, func(s *Configuration) bool { return s.Count == 0 || s.hasSurvivorBias })
+	hasGaps := lacksResult || c.StoppedEarly > 0 || (c.file.Space != nil && len(c.file.Space.Constraints()) > 0)
+	if !c.isGrid || hasGaps || c.Parts != nil || len(c.Effects) < 2 {
+		return false
+	}
+	tried := slices.DeleteFunc(slices.Clone(c.Configurations), c.isBaselineWithScriptDefaults)
+	for _, e := range c.Effects {
+		groups := groupBy(tried, func(s *Configuration) string { return paramValuesKey(s.Params, e.Parameter) })
+		if slices.ContainsFunc(groups, func(group []*Configuration) bool { return len(group) != len(groups[0]) }) {
+			return false
+		}
+	}
+	return true
+}
+
 // setLargestDifference finds the largest significant difference between two levels, and checks whether anything contradicts it.
 func (c *Conclusion) setLargestDifference(e *Effect, f *Factor, comparisons int, winner *Configuration) {
 	var largest Estimate

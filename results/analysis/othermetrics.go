@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"swath/internal/plural"
+	"swath/results"
 	"swath/results/tabular"
 	"swath/sweeps"
 )
@@ -27,6 +28,7 @@ type OtherMetric struct {
 	Text        string            `json:"text"`  // the mean and its interval
 	Kind        sweeps.MetricKind `json:"kind,omitempty"`
 	OnTest      bool              `json:"-"`
+	IsConstant  bool              `json:"constant,omitempty"` // see [sweeps.MetricInfo]
 }
 
 // winnerMetrics has the metrics of a winner's trials.
@@ -139,11 +141,12 @@ func (c *Conclusion) MeanOfLastValues(s *Configuration, metric string, factor fl
 // setOtherMetrics sets OtherMetrics: the measured ones by relevance, and then the rest.
 func (c *Conclusion) setOtherMetrics() {
 	var measured, rest []string
+	infos := c.Catalog.ByName()
 	for _, values := range c.winnerMetrics.trials {
 		for name := range values {
 			switch {
 			case name == c.Metric: // the objective is stated separately
-			case c.Catalog.Kind(name).IsMeasured():
+			case infos[name].Kind.IsMeasured():
 				measured = append(measured, name)
 			default:
 				rest = append(rest, name)
@@ -154,7 +157,8 @@ func (c *Conclusion) setOtherMetrics() {
 	for _, name := range slices.Concat(sweeps.SortedByRelevance(measured), sweeps.SortedByRelevance(rest)) {
 		e := c.winnerMeanOf(name)
 		o := OtherMetric{Metric: name, Label: c.namer.displayName(name), Mean: NullFloat(e.Value), CI: NullFloat(e.HalfWidth(1)), Count: e.N, TotalTrials: len(c.winnerMetrics.trials)}
-		o.Kind, o.OnTest = c.Catalog.Kind(name), c.Catalog.Info(name).OnTest || sweeps.IsTestScore(name)
+		o.Kind, o.IsConstant = infos[name].Kind, infos[name].IsConstant
+		o.OnTest = infos[name].OnTest || sweeps.IsTestScore(name)
 		o.Text = MeanText(e.Value, e.HalfWidth(1))
 		if o.Count < o.TotalTrials {
 			o.Text += fmt.Sprintf(" (%d of %d trials)", o.Count, o.TotalTrials)
@@ -175,13 +179,14 @@ func (c *Conclusion) OtherMetricNames() (names []string) {
 	return sweeps.SortedByRelevance(names)
 }
 
-func (o OtherMetric) isMeasured() bool  { return o.Kind.IsMeasured() }
+func (o OtherMetric) isMeasured() bool  { return o.Kind.IsMeasured() && !o.IsConstant }
+func (o OtherMetric) isConstant() bool  { return o.Kind.IsMeasured() && o.IsConstant }
 func (o OtherMetric) isTestScore() bool { return o.isMeasured() && o.OnTest }
 
 // isFinalScore reports whether the metric was measured once, and is neither a test score nor a speed.
 func (o OtherMetric) isFinalScore() bool {
 	isSpeed := sweeps.IsSpeedMetric(o.Metric) || strings.Contains(strings.ToLower(o.Metric), "latency") // elsewhere, latency ranks as a goal
-	return o.Kind == sweeps.MetricScore && !o.OnTest && !isSpeed && !sweeps.LooksLikeSetting(o.Metric, float64(o.Mean))
+	return o.Kind == sweeps.MetricScore && !o.IsConstant && !o.OnTest && !isSpeed && !sweeps.LooksLikeSetting(o.Metric, float64(o.Mean))
 }
 
 // isOtherScore reports whether the metric is worth a place beside the objective.
@@ -202,6 +207,20 @@ func (c *Conclusion) formatOtherMetrics(wanted func(OtherMetric) bool) (texts []
 // PrintedSettings returns the numbers that a winner printed before training; empty for none.
 func (c *Conclusion) PrintedSettings() string {
 	return plural.JoinAtMost(c.formatOtherMetrics(func(o OtherMetric) bool { return o.Kind == sweeps.MetricSetting }), 2*maxOtherMetrics)
+}
+
+// ConstantsLine returns a line with the numbers that all trials have printed alike; none if there are no such numbers.
+func (c *Conclusion) ConstantsLine() []Line {
+	var texts []string
+	for _, o := range c.PartsOrSelf()[0].OtherMetrics {
+		if o.isConstant() {
+			texts = append(texts, o.Label+" "+results.FormatNumber(float64(o.Mean)))
+		}
+	}
+	if texts == nil {
+		return nil
+	}
+	return []Line{{"same in all trials", plural.JoinAtMost(texts, maxScores)}}
 }
 
 // OtherMetricLines returns a line with the most relevant other metrics for each winner. Of many winners, only the first gets one, so that the

@@ -46,6 +46,9 @@ func (c *Conclusion) Headline() string {
 // LeadSentence returns the first sentence of the headline, without the configurations that a table shows better.
 func (c *Conclusion) LeadSentence() string { return cmp.Or(c.shortLead, c.leadSentence) }
 
+// FullLeadSentence returns the first sentence of the headline, which names the winner's values.
+func (c *Conclusion) FullLeadSentence() string { return c.leadSentence }
+
 // bestValue is the default of [Conclusion.Rule].
 const bestValue = "best value"
 

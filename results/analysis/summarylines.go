@@ -157,10 +157,10 @@ func (c *Conclusion) bestTrialLines(objective string, summary results.Summary, n
 	return lines, shownScores
 }
 
-// ScoreLines returns the test scores of the winners, and their other single scores unless they are already shown.
+// ScoreLines returns the test scores of the winners, their other single scores unless they are already shown, and the constants.
 func (c *Conclusion) ScoreLines(shown []string) []Line {
 	isNewScore := func(o OtherMetric) bool { return o.isFinalScore() && !slices.Contains(shown, o.Label+" "+o.Text) }
-	return slices.Concat(c.metricLines("test", maxScores, OtherMetric.isTestScore), c.metricLines("final", maxScores, isNewScore))
+	return slices.Concat(c.metricLines("test", maxScores, OtherMetric.isTestScore), c.metricLines("final", maxScores, isNewScore), c.ConstantsLine())
 }
 
 // metricLines returns a line with some metrics for each winner. Of many winners, only the first gets one.

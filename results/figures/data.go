@@ -17,13 +17,14 @@ import (
 
 // Data has the trials of a sweep, and the metric to show.
 type Data struct {
-	File       *spec.Spec
-	Rows       []results.Row
-	Metric     string
-	Spread     Spread               // how the variation between seeds is shown
-	Page       plot.Page            // the page for the figures; by default a column of a paper
-	Parts      int                  // of how many parts the figure will be one; then it has fewer curves
-	Conclusion *analysis.Conclusion // of all rows; computed where it is needed if it is nil
+	File         *spec.Spec
+	Rows         []results.Row
+	Metric       string
+	Spread       Spread               // how the variation between seeds is shown
+	Page         plot.Page            // the page for the figures; by default a column of a paper
+	EpochMetrics sweeps.EpochMetrics  // for the axis of curves
+	Parts        int                  // of how many parts the figure will be one; then it has fewer curves
+	Conclusion   *analysis.Conclusion // of all rows; computed where it is needed if it is nil
 	// MaxTrialsPerCurve limits the trials whose series are read for one mean curve; 0 means no limit.
 	MaxTrialsPerCurve int
 

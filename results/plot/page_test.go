@@ -15,6 +15,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf16"
+
+	"gonum.org/v1/plot/vg"
 )
 
 // sampleDrawings are a figure of each kind.
@@ -319,5 +321,18 @@ func TestParallelLinePassesBelowAxisWithoutValue(t *testing.T) {
 	axis := lowest(`M[\d.]+,([\d.]+)L[^>]*stroke-width:0\.6\b`)
 	if line >= axis || math.IsInf(axis, 0) {
 		t.Errorf("the line passes at %v, and the axis begins at %v", line, axis)
+	}
+}
+
+// A larger SVG would be drawn again as a PNG, which takes very long for such a line.
+func TestNoisyLineHasFewPoints(t *testing.T) {
+	const width = 300
+	random := rand.New(rand.NewPCG(1, 1))
+	line := make([]vg.Point, 100_000)
+	for i := range line {
+		line[i] = vg.Point{X: width * vg.Length(i) / vg.Length(len(line)), Y: vg.Length(200 * random.Float64())}
+	}
+	if got := len(downsampleLine(line)); got > 4*width || got < 2*width {
+		t.Errorf("%d points remain, want 2 to 4 for each of %d points of width", got, width)
 	}
 }

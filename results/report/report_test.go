@@ -116,7 +116,7 @@ func lossOf(p sweeps.Params) float64 {
 func TestReportAnswers(t *testing.T) {
 	page, markdown := renderBothFormats(t, sweep(t, seeds, 9, reports("loss", lossOf)))
 	for _, want := range []string{
-		"# Which rate is best?\n", "**The best configuration has loss 0.93", "| Parameters | lr=0.2 |",
+		"# Which rate is best?\n", "**The best configuration is lr=0.2, with the lowest loss 0.93",
 		"| Ranking | 1 contender is not significantly worse", "| 3, contender |", "Small ones are slow.",
 		"| lr | 0.1, 0.2, 0.3 |", "| seed | 3 seeds per configuration |", "data=mnist", "![curves](pictures/curves.svg)", "\n## Results\n", "![scatter](pictures/scatter.svg)",
 		"None. Every trial finished on its first attempt", "| Program | train.py |", "| Data | mnist |", "| Machines | box |",
@@ -218,7 +218,7 @@ parameters:
   momentum: {values: [0.9, 0.99], when: optimizer == "sgd"}
 `
 	page, markdown := renderBothFormats(t, sweep(t, file, 4, reports("loss", func(p sweeps.Params) float64 { return float64(len(p)) })))
-	if !strings.Contains(markdown, "| Parameters | no momentum, optimizer=adam |") || strings.Contains(markdown+page, "null") {
+	if !strings.Contains(markdown, "configuration is no momentum, optimizer=adam, with") || strings.Contains(markdown+page, "null") {
 		t.Errorf("the report says\n%s", markdown)
 	}
 }
@@ -547,6 +547,72 @@ parameters:
 	for _, want := range []string{"\n- First\n- Second.\n- Third.\n", "5 best of 22 configurations", "20 best of 22 configurations", "\n| loss | width | trials |"} {
 		if !strings.Contains(markdown, want) {
 			t.Errorf("the report lacks %q:\n%s", want, markdown)
+		}
+	}
+}
+
+func TestMeansByValueNeedACompleteGrid(t *testing.T) {
+	const grid = "method: grid\nprogram: train.py\nmetric: {name: loss}\nparameters: {a: {values: [1, 2]}, b: {values: [10, 20, 60]}}\n"
+	sum := reports("loss", func(p sweeps.Params) float64 { return float64(p["a"].(int64) + p["b"].(int64)) })
+	const means = "| a | 1 | 31 |\n| a | 2 | 32 |\n"
+	if _, markdown := renderBothFormats(t, sweep(t, grid, 6, sum)); !strings.Contains(markdown, means) || !strings.Contains(markdown, "| b | 60 | 61.5 |") {
+		t.Errorf("the report lacks the means:\n%s", markdown)
+	}
+	for name, s := range map[string]report.Sweep{
+		"running":    sweep(t, grid, 3, sum),
+		"constraint": sweep(t, grid+"constraints: ['a * b != 20']\n", 6, sum),
+		"diverged": sweep(t, grid, 6, func(trial *sweeps.Trial) {
+			sum(trial)
+			if trial.Index == 0 {
+				reports("loss", func(sweeps.Params) float64 { return math.NaN() })(trial)
+			}
+		}),
+	} {
+		if _, markdown := renderBothFormats(t, s); strings.Contains(markdown, "| mean loss |") {
+			t.Errorf("%s: the report compares means over different configurations:\n%s", name, markdown)
+		}
+	}
+}
+
+func TestReportReadsFewCurvesOfManyMetrics(t *testing.T) {
+	s := sweep(t, seeds, 9, func(trial *sweeps.Trial) {
+		reports("loss", lossOf)(trial)
+		for i := range 1000 {
+			reports(fmt.Sprintf("norm/layer%d", i), lossOf)(trial)
+			reports(fmt.Sprintf("stage%d/norm", i), lossOf)(trial)
+		}
+	})
+	read, points := map[string]bool{}, s.Points
+	s.Points = func(metric string) func([]*results.Row) (map[int64][]plot.Point, error) {
+		read[metric] = true
+		return points(metric)
+	}
+	_, markdown := renderBothFormats(t, s)
+	const drawn = 9 + 5 // one full family, and five of one metric
+	if want := fmt.Sprintf("The figures leave out %d metrics: ", 2000-drawn); len(read) != 1+drawn || !strings.Contains(markdown, want) {
+		t.Errorf("the report read %d metrics, want %d, and it must say %q:\n%s", len(read), 1+drawn, want, markdown)
+	}
+}
+
+func TestCurvesAreNamedByTheirUnit(t *testing.T) {
+	for _, c := range []struct {
+		epochs       sweeps.EpochMetrics
+		labels, want string
+	}{
+		{sweeps.EpochMetrics{"loss", "train_loss"}, "", "*loss and train_loss by epoch"},
+		{sweeps.EpochMetrics{"loss"}, "", "*loss and train_loss by step"},
+		{sweeps.EpochMetrics{"loss"}, "", "*loss by epoch"},
+		{sweeps.EpochMetrics{"layer#"}, "", "*layer12 by epoch"},
+		{sweeps.EpochMetrics{"loss"}, "labels: {step: Round}\n", "*loss by step"},
+	} {
+		s := sweep(t, seeds+c.labels, 9, func(trial *sweeps.Trial) {
+			for _, metric := range []string{"loss", "train_loss", "layer12"} {
+				reports(metric, lossOf)(trial)
+			}
+		})
+		s.EpochMetrics = c.epochs
+		if _, markdown := renderBothFormats(t, s); !strings.Contains(markdown, c.want) {
+			t.Errorf("%+v:\n%s", c, markdown)
 		}
 	}
 }

@@ -29,6 +29,14 @@ func (s *Sweep) headline(winner string) string {
 	return fmt.Sprintf("%s The sweep is still running, and %d%s have ended.", text, ended, of)
 }
 
+// leadSentence returns the highlighted answer. It names the values of a single winner; several winners have a table.
+func (s *Sweep) leadSentence() string {
+	if s.hasOneWinner() {
+		return s.labeledConclusion.FullLeadSentence()
+	}
+	return s.labeledConclusion.LeadSentence()
+}
+
 // winnerText returns the text about the winner, or explains why there is none.
 func (s *Sweep) winnerText(winner string) string {
 	finished := int(s.summary.Counts.Finished)
@@ -60,7 +68,9 @@ func (s *Sweep) summaryTable() (t Table) {
 	lines := c.Lines()
 	if s.hasOneWinner() {
 		add("best trial", fmt.Sprintf("%s/%d", s.Name, s.summary.Best.Index))
-		add("parameters", c.Configurations[0].Label)
+		if values := c.Configurations[0].Label; !strings.Contains(s.leadSentence(), values) {
+			add("parameters", values)
+		}
 		add("model", strings.Join(s.Model, ", "))
 		lines = append(c.ScoreLines(nil), lines...)
 	}

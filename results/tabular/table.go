@@ -53,6 +53,16 @@ func Write(w io.Writer, columns []Column, limit int) error {
 	if len(dropped) > 0 {
 		lines = append(lines, Wrap(droppedLabel+" "+strings.Join(dropped, ", "), max(limit, len(droppedLabel)))...)
 	}
+	return writeLines(w, lines)
+}
+
+// WriteFitting is like [Write], but does not name the columns that it leaves out.
+func WriteFitting(w io.Writer, columns []Column, limit int) error {
+	lines, _ := Lines(columns, limit)
+	return writeLines(w, lines)
+}
+
+func writeLines(w io.Writer, lines []string) error {
 	for _, l := range lines {
 		if _, err := io.WriteString(w, l+"\n"); err != nil {
 			return err

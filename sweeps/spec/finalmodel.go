@@ -42,8 +42,8 @@ func FinalModelFile(search []byte, file string, params sweeps.Params, changes []
 	return source, nil
 }
 
-// finalModelMetrics lists all printed metrics, the entries of metrics that say how to read a value, and the objectives without their goals.
-// Derived metrics are left out, because they may need a validation score.
+// finalModelMetrics lists all printed metrics, the entries of metrics that say how to read a value, and the search's other columns without their
+// goals. Derived metrics are left out, because they may need a validation score.
 func (s *Spec) finalModelMetrics(metrics *yaml.Node) *yaml.Node {
 	rules := parseNode("[all]")
 	for _, metric := range flowStyleCopy(metrics).Content {
@@ -53,7 +53,7 @@ func (s *Spec) finalModelMetrics(metrics *yaml.Node) *yaml.Node {
 		}
 	}
 	for _, rule := range s.MetricRules() {
-		if rule.Goal != "" && rule.Pattern == "" && !s.IsDerived(rule.Name) {
+		if rule.Name != sweeps.EveryMetric && rule.Pattern == "" && !s.IsDerived(rule.Name) {
 			rules.Content = append(rules.Content, parseNode(strconv.Quote(rule.Name)))
 		}
 	}

@@ -20,7 +20,7 @@ func TestReport(t *testing.T) {
 	harness.RunInProcess(t, "report", "rates", "-o", page, "--home", home).Want(t, 0).WantStderr(t, page+": the report")
 	harness.RunInProcess(t, "report", "rates", "rates", "-o", text, "--home", home).Want(t, 0).WantStderr(t, text+": the report")
 	b, err := os.ReadFile(page)
-	if err != nil || !strings.Contains(string(b), "The best configuration has ") {
+	if err != nil || !strings.Contains(string(b), "The best configuration is lr=") {
 		t.Errorf("the page does not tell the best: %v\n%.2000s", err, b)
 	}
 	if b, err = os.ReadFile(text); err != nil || !strings.Contains(string(b), "](my%20report-figures/rates-curves.svg)") {

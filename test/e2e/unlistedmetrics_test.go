@@ -108,3 +108,49 @@ func TestRulesUnderMetric(t *testing.T) {
 		run.WantStdout(t, metric[len("{name: "):][:4]+" "+want)
 	}
 }
+
+func TestConstantsAreNoScores(t *testing.T) {
+	t.Parallel()
+	const script = `for e in 1 2; do echo "epoch=$e val_acc=0.$1$e"; done; echo "test_acc: 0.$1"; echo "test_split: 160"; echo "pdrop: 0.1"`
+	const keys = "command: [sh, t.sh, '${x}']\nmetric: {name: val_acc, goal: maximize}\n"
+	run, swath := scripted(t, script, keys+"parameters: {x: {values: [1, 2]}}\n")
+	for _, summary := range []harness.Outcome{run, swath("status", "s")} {
+		summary.WantStdout(t, "test_acc 0.2\n", "same in all trials: test_split 160")
+		if strings.Count(summary.Out, "test_split 160") != 1 || strings.Count(summary.Out, "pdrop 0.1") != 1 {
+			t.Errorf("want each constant once:\n%s", summary.Out)
+		}
+	}
+	swath("results", "s", "--all-metrics", "--format", "csv").WantStdout(t, "test_split")
+
+	// The seeds of one configuration may agree in a real score.
+	run, _ = scripted(t, script, keys+"parameters: {x: {value: 1}, seed: {values: [1, 2]}}\n")
+	if !strings.Contains(run.Out, "test_acc 0.1") || strings.Contains(run.Out, "same in all trials") {
+		t.Errorf("one configuration has constants:\n%s", run.Out)
+	}
+}
+
+func TestPlotOfATrial(t *testing.T) {
+	t.Parallel()
+	const script = `for e in 1 2 3; do echo "Epoch $e"; echo "train_acc=0.$1$e val_acc=0.$1$e lr=0.$e"; done`
+	_, swath := scripted(t, script, "command: [sh, t.sh, '${x}']\nmetric: {name: val_acc, goal: maximize}\nparameters: {x: {values: [1, 3, 2]}}\n")
+	out := filepath.Join(t.TempDir(), "f.svg")
+	swath("plot", "s/best", "-o", out).Want(t, 0).WantStderr(t, "Trial 1: val_acc and train_acc by step.")
+	swath("plot", "s/2", "--metric", "val_acc", "-o", out).Want(t, 0).WantStderr(t, "Trial 2: val_acc by epoch.")
+	swath("plot", "s/0").Want(t, 0).WantStdout(t, "Trial 0", "0.13", "train_acc")
+	swath("plot", "s/7").Want(t, 2)
+}
+
+func TestFinalModelShowsTheColumnsOfItsSearch(t *testing.T) {
+	t.Parallel()
+	const script = `for e in 1 2; do echo "epoch=$e train_loss=0.$e val_acc=0.$1$e adam_beta=0.9"; done; echo "test_acc: 0.$1"`
+	home := t.TempDir()
+	file := harness.WriteTempFile(t, "s.yaml", "method: grid\nmetric: {name: val_acc, goal: maximize}\nmetrics: [train_loss]\nparameters: {x: {values: [1, 2]}}\n"+
+		"command: [sh, -c, '"+script+"', sh, '${x}']\n")
+	harness.RunInProcess(t, "run", file, "--home", home).Want(t, 0)
+	final := harness.RunInProcess(t, "run", file, "--from", "s/best", "--home", home).Want(t, 0)
+	_, table, _ := strings.Cut(final.Out, "(last values)\n")
+	head, _, _ := strings.Cut(table, "\n")
+	if got, want := strings.Join(strings.Fields(head), " "), "trial val_acc train_loss test_acc"; got != want {
+		t.Errorf("the columns are %q, want %q:\n%s", got, want, final.Out)
+	}
+}

@@ -39,6 +39,7 @@ parameters:
 	}
 	checkPaperWinner(t, laptop, run)
 	laptop.ok("swath plot paper --metric train_loss -o ~/loss.svg")
+	laptop.ok("swath plot paper/best -o ~/winner.svg").WantStderr(t, "val_acc")
 	table := laptop.ok("swath compare paper --metric test_val_acc --format latex").Out
 
 	for _, want := range []struct {

@@ -76,7 +76,7 @@ def write_sweep(trials: int = 1, **keys: Any) -> None:
 def cli(*args: str, succeeds: bool = True) -> subprocess.CompletedProcess[str]:
     """Run swath, and check that it logs no problem."""
     done = subprocess.run(["swath", *args], input="", capture_output=True, encoding="utf-8", timeout=TIMEOUT)
-    if (done.returncode == 0) != succeeds or re.search("keeper|cannot remove|level=ERROR", done.stderr):
+    if (done.returncode == 0) != succeeds or re.search("keeper|cannot remove|warning: cannot|level=ERROR", done.stderr):
         raise AssertionError(f"swath {' '.join(args)}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
     return done
 

@@ -16,9 +16,9 @@ func Metrics() []trainer.Metric {
 		metrics = append(metrics, trainer.Metric{Name: m.name, Help: m.help + "; every report_every steps; not if report_every is 0",
 			Names: trainer.ReportedIf(m.name, func(v trainer.Values) bool { return v.Int("report_every") > 0 })})
 	}
-	return append(metrics, trainer.Metric{Name: "swd", Help: "sliced Wasserstein distance between generated and held-out images, after each epoch; not if swd_images is 0",
+	return append(metrics, trainer.Metric{Name: "swd", ByEpoch: true, Help: "sliced Wasserstein distance between generated and held-out images, after each epoch; not if swd_images is 0",
 		Names: trainer.ReportedIf("swd", func(v trainer.Values) bool { return v.Int("swd_images") > 0 })},
-		trainer.Metric{Name: "diversity", Help: "mean distance from a generated image to the nearest other one, ignoring color and contrast, relative to that of held-out images: " +
+		trainer.Metric{Name: "diversity", ByEpoch: true, Help: "mean distance from a generated image to the nearest other one, ignoring color and contrast, relative to that of held-out images: " +
 			"about 1 if they vary as much, and near 0 after mode collapse; after each epoch; not if swd_images is below 2",
 			Names: trainer.ReportedIf("diversity", func(v trainer.Values) bool { return v.Int("swd_images") > 1 })})
 }

@@ -13,11 +13,11 @@ func layerAccuracyName(layer int) string { return fmt.Sprintf("test_accuracy_lay
 // Metrics returns the metrics that [Train] reports.
 func Metrics() []trainer.Metric {
 	return []trainer.Metric{
-		{Name: "train_loss", Help: "mean loss over the steps of an epoch, measured while training: with dropout and changing weights"},
-		{Name: "train_accuracy", Help: "fraction of training images classified correctly, measured like train_loss"},
-		{Name: "test_loss", Help: "loss on the test images, after each epoch"},
-		{Name: "test_accuracy", Help: "fraction of test images classified correctly, after each epoch"},
-		{Name: "test_accuracy_layer_K", Help: "with probe_layers, after each epoch: test accuracy with the class token after encoder layer K, up to class_token_layer", Names: func(v trainer.Values) []string {
+		{Name: "train_loss", ByEpoch: true, Help: "mean loss over the steps of an epoch, measured while training: with dropout and changing weights"},
+		{Name: "train_accuracy", ByEpoch: true, Help: "fraction of training images classified correctly, measured like train_loss"},
+		{Name: "test_loss", ByEpoch: true, Help: "loss on the test images, after each epoch"},
+		{Name: "test_accuracy", ByEpoch: true, Help: "fraction of test images classified correctly, after each epoch"},
+		{Name: "test_accuracy_layer_K", ByEpoch: true, Help: "with probe_layers, after each epoch: test accuracy with the class token after encoder layer K, up to class_token_layer", Names: func(v trainer.Values) []string {
 			if !v.Bool("probe_layers") {
 				return nil
 			}
@@ -29,6 +29,6 @@ func Metrics() []trainer.Metric {
 			return names
 		}},
 		{Name: "loss", Help: "mean training loss over the last report_every steps; not if report_every is 0", Names: trainer.ReportedIf("loss", func(v trainer.Values) bool { return v.Int("report_every") > 0 })},
-		{Name: "images_per_second", Help: "training speed, without evaluation, after each epoch"},
+		{Name: "images_per_second", ByEpoch: true, Help: "training speed, without evaluation, after each epoch"},
 	}
 }

@@ -1,0 +1,36 @@
+package curves
+
+import (
+	"cmp"
+	"maps"
+
+	"swath/sweeps"
+)
+
+// markConstants sets IsConstant in a sweep's catalog. It reads only stored summaries, because parsing every trial's output would be too slow.
+// A trial without them leaves the question open, and then nothing is marked.
+func (v View) markConstants(id sweeps.SweepID, catalog sweeps.MetricCatalog) error {
+	var constants map[string]sweeps.Summary // nil until the first trial
+	var readErr error
+	configurations, seen := v.file.Configurations(), map[string]bool{}
+	err := v.c.store.Trials(id, 0, func(t *sweeps.Trial) bool {
+		if t.State != sweeps.TrialFinished || t.Outcome.Class != sweeps.ClassOK || t.IsDiscarded() {
+			return true // it may have ended before it printed its final scores
+		}
+		var stored map[string]sweeps.Summary
+		_, stored, readErr = v.c.readMarks(t.LatestAttempt())
+		if constants == nil {
+			constants = stored
+		}
+		maps.DeleteFunc(constants, func(name string, first sweeps.Summary) bool {
+			own := stored[name]
+			return own.Count == 0 || own.Min != first.Last || own.Max != first.Last
+		})
+		seen[configurations.Key(t.Params)] = true
+		return len(constants) > 0
+	})
+	for i, m := range catalog {
+		catalog[i].IsConstant = m.Unlisted && constants[m.Name].Count > 0 && len(seen) > 1
+	}
+	return cmp.Or(readErr, err)
+}
