@@ -3,7 +3,7 @@
 #
 #   swath run @dcgan-baseline --slots 1
 #
-# The DCGAN of the original report. Every 5 epochs it saves samples of the same latents as artifacts.
+# The baseline of the other DCGAN studies. Every 5 epochs it saves samples of the same latents as artifacts.
 # The metric swd is the distance between generated and held-out images, and diversity detects mode collapse.
 #
 # The images are the dogs of AFHQ. Put them in the data directory as afhq/train/dog and afhq/test/dog

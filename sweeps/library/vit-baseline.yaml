@@ -4,7 +4,7 @@
 #   swath data fetch cifar10
 #   swath run @vit-baseline --slots 1
 #
-# The baseline of the original report, in which its test accuracy was about 0.6.
+# The baseline of the other ViT studies. The hypothesis is a test accuracy of about 0.6.
 name: vit-baseline
 trainer: vit
 method: grid
