@@ -2,7 +2,7 @@
 // server.
 
 import { isOffline, sendWhenOnline } from './offline'
-import { type Labels } from './labels'
+import { type Labels, type StepUnits } from './labels'
 import { withUrlPrefix } from './urlprefix'
 
 export interface Sweep {
@@ -85,7 +85,8 @@ export interface Warning {
   hint?: string // one line for each alternative
 }
 
-export interface SweepDetails extends Sweep {
+export interface SweepDetails extends Sweep, StepUnits {
+  trainer?: string // absent for a script
   description?: string
   method: string
   file: string
@@ -100,7 +101,6 @@ export interface SweepDetails extends Sweep {
   next: string[]
   alive: boolean
   can_settle: boolean
-  epochs?: boolean // whether the objective's steps are epochs
   editable?: boolean // set by the page: see Connection
 }
 
@@ -151,7 +151,7 @@ export interface Attempt {
   message?: string
 }
 
-export interface TrialDetails {
+export interface TrialDetails extends StepUnits {
   trial: TrialRow | null
   class?: string
   error?: string
@@ -164,7 +164,6 @@ export interface TrialDetails {
   machine: { name: string; unit: string; about: string }[] // series of what the trial used
   checkpoints: { step: number; size: number; saved: string }[]
   labels?: Labels
-  epochs?: boolean
 }
 
 export interface Artifact {
@@ -244,7 +243,10 @@ export interface OtherMetric {
   metric: string
   label: string
   text: string // the mean, with its interval
+  constant?: boolean // whether all trials have printed the same value
 }
+
+export const isScore = (m: OtherMetric): boolean => isMeasured(m) && !m.constant
 
 // SummaryLine is a labeled sentence of the summary.
 export interface SummaryLine {

@@ -61,6 +61,7 @@ export function Gallery(p: {
   showMore?(): void
   onHover?(index: number): void
   hovered?: number
+  showIf?(images: Artifact[]): boolean
 }) {
   const all = useArtifacts(
     p.sweep,
@@ -72,7 +73,7 @@ export function Gallery(p: {
   const [large, setLarge] = useState(-1)
   const seen = useRef(false)
   const images = (all ?? []).filter((a) => a.image)
-  seen.current ||= images.length > 0
+  if (images.length > 0) seen.current = p.showIf?.(images) ?? true
   if (!seen.current) return null
 
   const kinds = [...new Set(images.map((a) => a.series))]
@@ -163,7 +164,15 @@ export function Gallery(p: {
 }
 
 // SweepGallery shows the images of the best trials that pass the filter.
-export function SweepGallery({ model, importanceOrder }: { model: SweepModel; importanceOrder: string[] }) {
+export function SweepGallery({
+  model,
+  importanceOrder,
+  showIf,
+}: {
+  model: SweepModel
+  importanceOrder: string[]
+  showIf(images: Artifact[]): boolean
+}) {
   // About two rows, because the table of trials comes below.
   const [limit, setLimit] = useState(innerWidth < 640 ? 4 : 16)
   useRerenderOnChange(model, ['data', 'filter', 'hover'])
@@ -180,6 +189,7 @@ export function SweepGallery({ model, importanceOrder }: { model: SweepModel; im
       trials={trials}
       reloadKey={model.dataVersion}
       ranked={model.isRankable}
+      showIf={showIf}
       remaining={Math.max(0, ranked.length - limit)}
       showMore={() => setLimit(limit * 2)}
       onHover={(index) => model.setHover(model.rowOfTrial(index))}

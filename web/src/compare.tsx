@@ -99,10 +99,7 @@ export function ComparePage({ sweep }: { sweep: string }) {
         ),
       )
       const all = await Promise.all(names.map((n) => getJsonWhenOnline<SweepDetails>(sweepApiPath(n))))
-      setLabels(
-        Object.assign({}, ...all.map((s) => s.labels)),
-        all.every((s) => s.epochs),
-      )
+      setLabels(Object.assign({}, ...all.map((s) => s.labels)), all)
       setDetails(all[0]!)
       setRows(
         found.map((r, i) => ({

@@ -34,7 +34,7 @@ import {
   formatTooltipLine,
 } from './figure'
 import { formatNumber, formatCount, formatWithCommas } from './format'
-import { labelOf, stepOrEpochForMetric } from './labels'
+import { labelOf, stepName } from './labels'
 import { TrialKind, type SweepModel, byBest } from './model'
 import { Throttle } from './throttle'
 import {
@@ -193,13 +193,7 @@ export function Curves({
     return list.sort((a, b) => shade[model.rowOfTrial(a.index)]! - shade[model.rowOfTrial(b.index)]!).slice(-maxCurves)
   }
 
-  const lastSteps = (by ? means.current.means.map((m) => m.mean) : [...curves.current.values()]).map(
-    (c) => c.x[c.x.length - 1] ?? 0,
-  )
-  const steps = stepOrEpochForMetric(
-    metric === model.objective || axis !== 'step' ? 0 : Math.max(0, ...lastSteps),
-    model.maxStep,
-  )
+  const steps = stepName(metric)
 
   const paint = useMemo(
     () => (pen: Pen, width: number, height: number) => {

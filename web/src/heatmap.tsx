@@ -66,6 +66,19 @@ function drawDivergedCell(pen: Pen, x: number, y: number, w: number, h: number):
   if (w > 4 * characterWidth && h > 14) pen.fillText('div.', x + w / 2, y + h / 2)
 }
 
+// drawRunningMark outlines a cell that has a running trial, whose early value is no result.
+function drawRunningMark(pen: Pen, x: number, y: number, w: number, h: number, isEmpty: boolean): void {
+  pen.save()
+  pen.strokeStyle = pen.fillStyle = colors.ink
+  pen.lineWidth = 1
+  pen.setLineDash([3, 3])
+  pen.beginPath()
+  pen.rect(x, y, w, h)
+  pen.stroke()
+  if (isEmpty && w > 8 * characterWidth && h > 14) pen.fillText('running', x + w / 2, y + h / 2)
+  pen.restore()
+}
+
 const isPartiallyTrained = (model: SweepModel, row: number): boolean =>
   model.kinds[row] === TrialKind.stopped || model.kinds[row] === TrialKind.short
 
@@ -73,6 +86,7 @@ interface Cell {
   count: number
   weight: number // of the trials: those of one configuration weigh as much as the single one of another
   diverged: number // trials that diverged
+  running: number
   sum: number
   best: number
 }
@@ -105,13 +119,18 @@ export function HeatMap({
         count: 0,
         weight: 0,
         diverged: 0,
+        running: 0,
         sum: 0,
         best: NaN,
       }))
       const v = model.best.values
       const { ineligible, kinds } = model
+      const isRunning = (r: number) => kinds[r] === TrialKind.running
       const isCounted = (r: number) =>
-        !ineligible[r] && (!isPartiallyTrained(model, r) || model.comparesAtCommonStep) && v[r]! - v[r]! === 0
+        !ineligible[r] &&
+        !isRunning(r) &&
+        (!isPartiallyTrained(model, r) || model.comparesAtCommonStep) &&
+        v[r]! - v[r]! === 0
       const seeds = seedCountLookup(model, isCounted)
       for (const r of model.shown) {
         const i = bx.binByRow[r]!
@@ -119,6 +138,7 @@ export function HeatMap({
         if (i < 0 || j < 0) continue
         const f = cells[j * nx + i]!
         if (kinds[r] === TrialKind.diverged) f.diverged++
+        if (isRunning(r)) f.running++
         if (!isCounted(r)) continue
         const weight = 1 / seeds(r)
         f.count++
@@ -147,8 +167,10 @@ export function HeatMap({
         3,
       )
       const [w, h] = [frame.w / nx, frame.h / ny]
+      const cornerOf = (k: number) =>
+        [frame.x + (k % nx) * w, frame.y + frame.h - (Math.floor(k / nx) + 1) * h] as const
       cells.forEach((f, k) => {
-        const [left, low] = [frame.x + (k % nx) * w, frame.y + frame.h - (Math.floor(k / nx) + 1) * h]
+        const [left, low] = cornerOf(k)
         pen.textAlign = 'center'
         pen.textBaseline = 'middle'
         if (f.count === 0) {
@@ -163,6 +185,10 @@ export function HeatMap({
           pen.fillStyle = contrastingTextColor(color)
           pen.fillText(text, left + w / 2, low + h / 2)
         }
+      })
+      cells.forEach((f, k) => {
+        const [left, low] = cornerOf(k)
+        if (f.running > 0) drawRunningMark(pen, left + 2, low + 2, w - 4, h - 4, f.count + f.diverged === 0)
       })
     },
     [model, x, y, show],
@@ -180,6 +206,7 @@ export function HeatMap({
   const early = model.comparesAtCommonStep
     ? 0
     : model.shown.reduce((n, r) => n + Number(isPartiallyTrained(model, r)), 0)
+  const running = model.shown.reduce((n, r) => n + Number(model.kinds[r] === TrialKind.running), 0)
   const { beyond, from: palest } = model.colorRampOf()
   const names = model.parameters.map((p): [string, string] => [p.name, columnTitle(p)])
   return (
@@ -210,10 +237,11 @@ export function HeatMap({
             formatTooltipLine(columnTitle(y), d.by.texts[j]!),
             f.count
               ? `${formatCount(f.count, 'trial')}: best ${formatResult(f.best)}, mean ${formatResult(f.sum / f.weight)}`
-              : f.diverged
+              : f.diverged || f.running
                 ? ''
                 : 'no trial',
             f.diverged ? `${formatCount(f.diverged, 'trial')} diverged` : '',
+            f.running ? `${formatCount(f.running, 'trial')} running` : '',
           ].filter(Boolean),
         )
       }}
@@ -237,7 +265,7 @@ export function HeatMap({
           <Select label="show" value={show} options={['best', 'mean', 'trials']} onChange={setShow} />
         </>
       }
-      note={`Click a cell to filter.${show !== 'trials' && beyond ? ` Cells ${model.maximize ? 'below' : 'above'} ${model.format(model.best, palest)} have the same color.` : ''}${early > 0 ? ` Excluded: ${formatCount(early, 'trial')} ${model.budget ? 'with a smaller budget' : 'stopped early'}.` : ''}${show !== 'trials' && model.violationsColumn?.texts?.some(Boolean) ? ' Infeasible trials are excluded.' : ''}`}
+      note={`Click a cell to filter.${running > 0 ? ` Dashed: ${formatCount(running, 'running trial')}, not counted yet.` : ''}${show !== 'trials' && beyond ? ` Cells ${model.maximize ? 'below' : 'above'} ${model.format(model.best, palest)} have the same color.` : ''}${early > 0 ? ` Excluded: ${formatCount(early, 'trial')} ${model.budget ? 'with a smaller budget' : 'stopped early'}.` : ''}${show !== 'trials' && model.violationsColumn?.texts?.some(Boolean) ? ' Infeasible trials are excluded.' : ''}`}
     />
   )
 }

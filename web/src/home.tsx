@@ -296,7 +296,7 @@ function SweepRow({
   chosen: boolean | undefined
   onToggle(): void
 }) {
-  const [best] = useWinners(s.metric && s.finished > 0 ? s.id : '', `${s.finished} ${s.ended}`)
+  const [best] = useWinners(s.metric && s.finished > 0 ? s.id : '', `${s.finished} ${s.ended}`).winners
   const changed = useFetchedJson<string[]>(
     previousSweepId && userMayEdit() ? `${sweepApiPath(s.id)}/changes${queryString({ since: previousSweepId })}` : '',
     s.ended,

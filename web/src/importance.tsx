@@ -39,9 +39,17 @@ export function useImportances(
 
 const formatPercent = (share: number): string => `${Math.round(100 * share)}%`
 
-// ImportanceChart draws a bar for each parameter. A single parameter has nothing to be compared with.
-export function ImportanceChart({ importances }: { importances: Importances | null }) {
+// ImportanceChart draws a bar for each parameter. A single parameter has nothing to be compared with. The unclear
+// parameters, for which the page says that there are too few trials, get only their interval.
+export function ImportanceChart({
+  importances,
+  unclear = [],
+}: {
+  importances: Importances | null
+  unclear?: string[]
+}) {
   if (!importances || importances.parameters.length < 2) return null
+  if (importances.parameters.every((p) => unclear.includes(p.parameter))) return null
   const short = shortestUniqueNames(importances.parameters.map((p) => p.parameter))
   const left = importances.parameters.length - maxBars
   return (
@@ -61,13 +69,13 @@ export function ImportanceChart({ importances }: { importances: Importances | nu
           {importances.parameters.slice(0, maxBars).map((p) => (
             <tr key={p.parameter} title={`${p.parameter}: ${formatPercent(p.low)} to ${formatPercent(p.high)}`}>
               <td>{short.get(p.parameter)}</td>
-              <td class="number">{formatPercent(p.importance)}</td>
+              <td class="number">{unclear.includes(p.parameter) ? '–' : formatPercent(p.importance)}</td>
               <td class="place">
                 <span
                   role="img"
                   aria-label={`${formatPercent(p.low)} to ${formatPercent(p.high)}`}
                   class={p.low > 0 ? 'proven' : ''}
-                  style={{ width: `${100 * p.importance}%` }}
+                  style={{ width: `${unclear.includes(p.parameter) ? 0 : 100 * p.importance}%` }}
                 />
                 <u style={{ left: `${100 * p.low}%`, width: `${100 * (p.high - p.low)}%` }} />
               </td>

@@ -5,20 +5,31 @@ export type Labels = Record<string, { text: string; factor: number }>
 
 let labels: Labels = {} // of the sweep that the page shows
 
-let epochs = false // whether the steps of its objective are epochs
-
-export function setLabels(sweepLabels: Labels = {}, stepsAreEpochs = false): void {
-  labels = sweepLabels
-  epochs = stepsAreEpochs
+// StepUnits says what the steps of a sweep count.
+export interface StepUnits {
+  epochs?: boolean // whether the objective's steps are epochs
+  epoch_metrics?: string[] // a # at the end of a name stands for a number
+  checkpoint_unit?: string
 }
 
-// stepName is what pages call the steps of the objective.
-export const stepName = (): string => (epochs ? 'epoch' : 'step')
+let units: StepUnits[] = [] // of the sweeps that the page shows, which must agree
 
-// stepOrEpochForMetric is stepName for any metric, from its last step and that of the objective. A loss may be printed
-// for each batch.
-export const stepOrEpochForMetric = (lastStep: number, objectiveLastStep: number): string =>
-  lastStep <= objectiveLastStep + 1 ? stepName() : 'step'
+export function setLabels(sweepLabels: Labels = {}, sweepUnits: StepUnits[] = []): void {
+  labels = sweepLabels
+  units = sweepUnits
+}
+
+// stepName is what pages call the steps of a metric, by default of the objective.
+export function stepName(metric?: string): string {
+  const countsEpochs = (u: StepUnits) =>
+    metric === undefined
+      ? u.epochs
+      : u.epoch_metrics?.some((name) => name === metric || name === metric.replace(/\d+$/, '#'))
+  return units.length > 0 && units.every(countsEpochs) ? 'epoch' : 'step'
+}
+
+// checkpointStep names the step of a checkpoint.
+export const checkpointStep = (step: number): string => `${units[0]?.checkpoint_unit ?? 'step'} ${step}`
 
 export const labelOf = (parameterOrMetric: string, sweepLabels = labels): string =>
   sweepLabels[parameterOrMetric]?.text ?? parameterOrMetric

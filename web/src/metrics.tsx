@@ -17,7 +17,7 @@ import {
   formatXValue,
 } from './figure'
 import { formatNumber, formatCount, formatWithCommas } from './format'
-import { labelOf, stepName, stepOrEpochForMetric } from './labels'
+import { labelOf, stepName } from './labels'
 import { type SweepModel } from './model'
 import { useThrottledRequest } from './throttle'
 import { useRerenderOnChange } from './components'
@@ -54,7 +54,6 @@ export function MetricCharts({
   const [smoothing, setSmoothing] = useUrlParam('smooth', '0')
   const [axis, setAxis] = useUrlParam('x', 'step')
   const [all, setAll] = useState(false)
-  const [objectiveLastStep, setObjectiveLastStep] = useState(0) // the objective's last step
   const found = sortMetricsByRelevance(
     metrics.filter((m) => m !== 'epoch'),
     objective,
@@ -88,8 +87,6 @@ export function MetricCharts({
             axis={axis === m ? 'step' : axis}
             smoothing={Number(smoothing)}
             model={model}
-            objectiveLastStep={model?.maxStep ?? objectiveLastStep}
-            {...(m === objective && { onLastStep: setObjectiveLastStep })}
           />
         ))}
       </div>
@@ -148,8 +145,6 @@ export function SystemUsageCharts({
   )
 }
 
-const maxX = (curves: Curve[]): number => Math.max(0, ...curves.map((c) => c.x[c.x.length - 1] ?? 0))
-
 function MetricChart({
   sweep,
   metric,
@@ -160,16 +155,12 @@ function MetricChart({
   model,
   systemMetric,
   hoveredTrial,
-  objectiveLastStep = 0,
-  onLastStep,
 }: Omit<MetricChartsProps, 'metrics' | 'initialCount'> & {
   metric: string
   axis: string
   smoothing: number
   model?: SweepModel | undefined
   systemMetric?: { unit: string; about: string }
-  objectiveLastStep?: number
-  onLastStep?(last: number): void
 }) {
   const [loaded, set] = useState<Curve[] | null>(null)
   const drawn = useRef<{ frame: PlotArea; x: Scale; y: Scale } | null>(null)
@@ -178,17 +169,14 @@ function MetricChart({
   useThrottledRequest(
     () =>
       trialsWithMetric.length
-        ? loadDisplayScaledCurves(sweep, metric, trialsWithMetric, systemMetric ? 'step' : axis).then((list) => {
-            set(list)
-            if (axis === 'step') onLastStep?.(maxX(list))
-          })
+        ? loadDisplayScaledCurves(sweep, metric, trialsWithMetric, systemMetric ? 'step' : axis).then(set)
         : Promise.resolve(),
     [sweep, metric, axis, trialsWithMetric.join(), reloadKey],
     model ? 500 : 50,
     model ? 'all' : 'points',
   )
   const curves = useMemo(() => (loaded ?? []).map((c) => exponentialMovingAverage(c, smoothing)), [loaded, smoothing])
-  const steps = onLastStep ? stepName() : stepOrEpochForMetric(maxX(curves), objectiveLastStep)
+  const steps = stepName(metric)
   const shade = (curve: Curve) =>
     model
       ? model.shade[model.rowOfTrial(curve.index)]! + 2 * Number(isHighlighted(model, model.rowOfTrial(curve.index)))

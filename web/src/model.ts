@@ -363,11 +363,6 @@ export class SweepModel {
     return this.columns.find((c) => c.of === 'last_step')
   }
 
-  // maxStep is the last step of the objective in any trial.
-  get maxStep(): number {
-    return finiteExtent(this.lastStep?.values ?? [], this.rows)[1]
-  }
-
   // hasIdenticalResults reports whether all finished trials have the same result to the last digit, though their
   // parameters differ. Then no trial is the best.
   get hasIdenticalResults(): boolean {

@@ -38,10 +38,7 @@ export function MultiSweepPage({ names }: { names: string }) {
         const [first] = list
         // Trials of different sweeps are comparable only if they share the objective.
         const shared = list.every((s) => s.metric === first!.metric && s.goal === first!.goal)
-        setLabels(
-          Object.assign({}, ...list.map((s) => s.labels)),
-          list.every((s) => s.epochs),
-        )
+        setLabels(Object.assign({}, ...list.map((s) => s.labels)), list)
         const m = new SweepModel(
           list.map((s) => s.name).join(),
           shared ? (first!.metric ?? '') : '',

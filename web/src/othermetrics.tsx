@@ -1,12 +1,12 @@
 // The winner's other metrics, such as its test accuracy, at the step that the objective selected.
 
 import { useState } from 'preact/hooks'
-import { type OtherMetric, isMeasured } from './api'
+import { type OtherMetric, isScore } from './api'
 
 export const initialOtherMetrics = 4
 
 export function OtherMetrics({ others }: { others: OtherMetric[] }) {
-  const list = others.filter(isMeasured)
+  const list = others.filter(isScore)
   const [all, setAll] = useState(false)
   if (list.length === 0) return null
   return (

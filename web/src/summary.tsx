@@ -173,6 +173,10 @@ export function SummaryDetails({
   const renderCard = (e: Effect) => (
     <EffectCard key={e.parameter} model={model} effect={e} name={short.get(e.parameter) ?? e.parameter} />
   )
+  // The importances have a test of their own, which may prove an effect that no pair of values shows.
+  const isProven = (name: string) => importances?.parameters.some((p) => p.parameter === name && p.low > 0)
+  const hasEffectCards = !conclusion.adaptive && configurations.length > 0
+  const unclear = hasEffectCards ? (conclusion.unclear ?? []).filter((name) => !isProven(name)) : []
   const [main, rest] = [effects.slice(0, initialEffectCards), effects.slice(initialEffectCards)]
   return (
     <>
@@ -192,7 +196,7 @@ export function SummaryDetails({
           !conclusion.for &&
           model.rows > 2 &&
           !model.singleValued && <SearchProgress model={model} />}
-        {configurations.length > 0 && <ImportanceChart importances={importances} />}
+        {configurations.length > 0 && <ImportanceChart importances={importances} unclear={unclear} />}
         {!conclusion.adaptive && main.map(renderCard)}
       </div>
       {!conclusion.adaptive && rest.length > 0 && (
@@ -204,11 +208,11 @@ export function SummaryDetails({
           <div class="answer cards">{rest.map(renderCard)}</div>
         </details>
       )}
-      {!conclusion.adaptive && configurations.length > 0 && conclusion.unclear?.length ? (
+      {unclear.length > 0 && (
         <p class="quiet unclear">
-          Too few trials to estimate the effect of {conclusion.unclear.map((n) => short.get(n) ?? n).join(', ')}.
+          Too few trials to estimate the effect of {unclear.map((n) => short.get(n) ?? n).join(', ')}.
         </p>
-      ) : null}
+      )}
     </>
   )
 }

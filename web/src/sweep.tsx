@@ -3,6 +3,7 @@
 import { type ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import {
+  type Artifact,
   type Conclusion,
   type EditResult,
   type ProgressUpdate,
@@ -62,10 +63,21 @@ const clearedFields: Partial<SweepDetails> = {
   why: undefined,
 }
 
+// progressOf identifies the state of a sweep's results. Its end counts, even if the last trial did not finish.
+const progressOf = (sweep: SweepDetails): string => `${sweep.finished} ${sweep.ended}`
+
+// LoadedConclusion is a conclusion, with the progress and the filter for which it was requested.
+interface LoadedConclusion {
+  value: Conclusion | null
+  progress: string
+  where: string
+}
+
 export function SweepPage({ name }: { name: string }) {
   const [stored, setSweep] = useState<SweepDetails | null>(null)
   const [model, setModel] = useState<SweepModel | null>(null)
-  const [conclusion, setConclusion] = useState<Conclusion | null>(null)
+  const [conclusion, setConclusion] = useState<LoadedConclusion | null>(null)
+  const [shownProgress, setShownProgress] = useState('') // the latest progress whose results were all shown
   const [loadedFraction, setLoadedFraction] = useState(0) // the part of the trials that has been received, from 0 to 1
   const [error, setError] = useState('')
   const [, redraw] = useState(0)
@@ -76,7 +88,7 @@ export function SweepPage({ name }: { name: string }) {
   const running = useRef<TrialRow[]>([]) // the running trials of that update
   const loadDetails = () =>
     getJsonWhenOnline<SweepDetails>(sweepApiPath(name)).then((s) => {
-      setLabels(s.labels, s.epochs)
+      setLabels(s.labels, [s])
       setSweep({ ...s, ...latestUpdate.current })
       return s
     })
@@ -98,8 +110,8 @@ export function SweepPage({ name }: { name: string }) {
         const conclusionLoaded =
           hasGoal(s) &&
           getJsonWhenOnline<Conclusion>(sweepApiPath(name) + '/answer?labelled=true').then(
-            (a) => {
-              if (!unmounted) setConclusion(a)
+            (value) => {
+              if (!unmounted) setConclusion({ value, progress: progressOf(s), where: '' })
             },
             () => undefined,
           )
@@ -239,7 +251,11 @@ export function SweepPage({ name }: { name: string }) {
     >
       <section class="status">
         <h1 title={sweep.name}>{sweep.name}</h1>
-        <SweepState sweep={sweep} alive={sweep.alive} />
+        {sweep.state === 'finished' && shownProgress !== progressOf(sweep) ? (
+          <span class="state pending">{connection.state === 'ended' ? 'results not loaded' : 'loading results'}</span>
+        ) : (
+          <SweepState sweep={sweep} alive={sweep.alive} />
+        )}
         <ProgressBar sweep={sweep} />
         {sweep.running > 0 && <span>{sweep.running} running</span>}
         {sweep.failed > 0 && <span class="bad">{sweep.failed} failed</span>}
@@ -263,7 +279,7 @@ export function SweepPage({ name }: { name: string }) {
       {!model ? (
         <LoadingProgress trials={sweep.finished + sweep.failed + sweep.cancelled} loadedFraction={loadedFraction} />
       ) : (
-        <SweepResults model={model} sweep={sweep} initialConclusion={conclusion} />
+        <SweepResults model={model} sweep={sweep} initialConclusion={conclusion} onShown={setShownProgress} />
       )}
       <SweepFileEditor sweep={sweep} onSaved={() => void loadDetails()} />
     </Page>
@@ -324,12 +340,15 @@ function SweepResults({
   model,
   sweep,
   initialConclusion,
+  onShown,
 }: {
   model: SweepModel
   sweep: SweepDetails
-  initialConclusion: Conclusion | null
+  initialConclusion: LoadedConclusion | null
+  onShown(progress: string): void
 }) {
-  const [conclusion, setConclusion] = useState(initialConclusion)
+  const [loaded, setLoaded] = useState(initialConclusion)
+  const conclusion = loaded?.value ?? null
   const [where, setWhere] = useState('')
   const [typed] = useUrlParam('where', '')
   useEffect(() => {
@@ -347,38 +366,40 @@ function SweepResults({
       clearTimeout(timer)
     }
   }, [model, typed])
-  // The summary of a running sweep may be out of date, so it is loaded again at the end, even if the last trial did not
-  // finish.
-  const progress = `${sweep.finished} ${sweep.ended}`
-  const begun = useRef(progress)
+  const progress = progressOf(sweep)
+  const hasCurrentConclusion = !hasGoal(sweep) || (loaded?.progress === progress && loaded.where === where)
   const loadConclusion = async () => {
-    // The first conclusion was loaded with the page.
-    if (
-      !hasGoal(sweep) ||
-      (initialConclusion && where === '' && progress === begun.current && conclusion === initialConclusion)
-    )
-      return
+    if (hasCurrentConclusion) return
     // If the coordinator does not respond, the previous response stays.
-    setConclusion(
-      await getJsonWhenOnline<Conclusion>(
-        sweepApiPath(model.sweep) + '/answer' + queryString({ where, labelled: 'true' }),
-      ).catch((e: Error) => {
-        if (e instanceof RefusedError) return null
-        throw e
-      }),
-    )
+    const value = await getJsonWhenOnline<Conclusion>(
+      sweepApiPath(model.sweep) + '/answer' + queryString({ where, labelled: 'true' }),
+    ).catch((e: Error) => {
+      if (e instanceof RefusedError) return null
+      throw e
+    })
+    setLoaded({ value, progress, where })
   }
-  useThrottledRequest(loadConclusion, [progress, where], 2000)
+  useThrottledRequest(loadConclusion, [progress, where, hasCurrentConclusion], 2000)
   // The order of the parameters ignores the filter, so that an axis stays in its place when the user drags along it.
   const overall = useImportances(sweep, '', progress)
   const filtered = useImportances(sweep, where || null, progress)
-  const effects = useRef(initialConclusion?.effects)
+  const effects = useRef(conclusion?.effects)
   if (where === '') effects.current = conclusion?.effects
   // The effects order the parameters until the importances arrive, and in a sweep that has no single objective.
   const importanceOrder = [...(overall?.parameters ?? []), ...(effects.current ?? [])].map((p) => p.parameter)
   // Before the first result, running trials change the leader without changing the summary.
-  const winners = useWinners(hasGoal(sweep) ? sweep.id : '', conclusion?.answer ? conclusion : model.dataVersion, where)
+  const { winners, isCurrent } = useWinners(
+    hasGoal(sweep) ? sweep.id : '',
+    conclusion?.answer ? conclusion : model.dataVersion,
+    where,
+  )
   useLayoutEffect(() => model.applyConclusion(conclusion), [model, conclusion])
+  // The panels load separately. The page calls the sweep finished only when they agree.
+  const hasAllTrials = model.countEnded() >= sweep.finished + sweep.failed + sweep.cancelled
+  const isComplete = hasCurrentConclusion && isCurrent && hasAllTrials
+  useLayoutEffect(() => {
+    if (isComplete) onShown(progress)
+  }, [isComplete, progress])
   // The summary already reports an ambiguous metric.
   const warnings = sweep.warnings.filter((w) => !(w.kind === 'ambiguous' && sweep.in_doubt))
   return (
@@ -390,6 +411,7 @@ function SweepResults({
       running={sweep.running > 0}
       editable={sweep.editable === true && userMayEdit()}
       scatter={!conclusion?.tradeoffs}
+      isBuiltIn={Boolean(sweep.trainer)}
       summary={
         <Summary
           model={model}
@@ -422,6 +444,7 @@ interface TrialViewsProps {
   editable: boolean
   warnings?: Warning[]
   scatter?: boolean
+  isBuiltIn?: boolean // whether a built-in trainer has saved the images
   summary?: ComponentChildren // shown beside the curves
   failures?: ComponentChildren // shown below the curves
   children?: ComponentChildren // shown below the table
@@ -436,6 +459,7 @@ export function TrialViews({
   editable,
   warnings = [],
   scatter = true,
+  isBuiltIn = false,
   summary,
   failures,
   children,
@@ -452,6 +476,9 @@ export function TrialViews({
   // A result means nothing without its separate and compared parameters.
   const order = [...model.partitionParameters.map((c) => c.label), ...importanceOrder]
   const several = model.rows > 1 // one trial has only its curves to show
+  // A built-in trainer saves generated images after each epoch, and they are its result. Its other images, such as
+  // attention maps, only explain a model.
+  const leadsPage = (images: Artifact[]) => !isBuiltIn || images.some((image) => image.unit)
   return (
     <>
       <FilterBar model={model} />
@@ -469,7 +496,9 @@ export function TrialViews({
       </div>
       {failures}
       <div class="views alone first">
-        {!isMultiSweep(model.sweep) && <SweepGallery model={model} importanceOrder={importanceOrder} />}
+        {!isMultiSweep(model.sweep) && (
+          <SweepGallery model={model} importanceOrder={importanceOrder} showIf={leadsPage} />
+        )}
         {curves.some((m) => m !== 'epoch' && m !== model.result.label) && (
           <SweepMetrics model={model} metrics={curves} />
         )}
@@ -483,6 +512,9 @@ export function TrialViews({
         {heat && <HeatMap model={model} importanceOrder={importanceOrder} wide={!scatter} />}
         {measured && several && axisParametersWithoutSeeds(model).length > 1 && (
           <ParallelCoordinates model={model} importanceOrder={order} />
+        )}
+        {isBuiltIn && (
+          <SweepGallery model={model} importanceOrder={importanceOrder} showIf={(images) => !leadsPage(images)} />
         )}
         {measured && model.rows > 2 && model.axisParameters.length > 1 && (
           <SlicePlots model={model} importanceOrder={importanceOrder} />

@@ -22,9 +22,8 @@ import {
   secondsSince,
   formatParameterValue,
   formatTimestamp,
-  formatWithCommas,
 } from './format'
-import { labelOf, displayFactorOf, stepName, setLabels } from './labels'
+import { labelOf, displayFactorOf, checkpointStep, setLabels } from './labels'
 import { useEventStream } from './events'
 import { TagsAndNoteForm, StarButton } from './tags'
 import { SystemUsageCharts, MetricCharts } from './metrics'
@@ -53,7 +52,7 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
   const load = () =>
     getJsonWhenOnline<TrialDetails>(`${sweepApiPath(sweep)}/trials/${index}`).then(
       (t) => {
-        setLabels(t.labels, t.epochs)
+        setLabels(t.labels, [t])
         setTrial(t)
         setError('')
       },
@@ -264,22 +263,32 @@ export function TrialPage({ sweep, index }: { sweep: string; index: number }) {
         )}
         <h3>History</h3>
         <ul class="plain">
-          {trial.explained.map((s, i) => (
+          {withoutRepetitions(trial.explained).map((s, i) => (
             <li key={i}>{s}</li>
           ))}
         </ul>
         {trial.checkpoints.length > 0 && (
           <p class="quiet">
-            Checkpoints:{' '}
-            {trial.checkpoints
-              .map((k) => `${stepName()} ${formatWithCommas(k.step)} (${formatBytes(k.size)})`)
-              .join(', ')}
+            Checkpoints: {trial.checkpoints.map((k) => `${checkpointStep(k.step)} (${formatBytes(k.size)})`).join(', ')}
           </p>
         )}
       </section>
       {error && <ErrorMessage error={error} />}
     </Page>
   )
+}
+
+// withoutRepetitions drops the lines of a trial's explanation that the page shows elsewhere: its attempts, and its
+// latest command. What several attempts ran differently stays under their numbers.
+function withoutRepetitions(lines: string[]): string[] {
+  const latestCommand = lines.findIndex((line) => line.startsWith('  command: '))
+  const hasSeveralRuns = lines.filter((line) => line.startsWith('  command: ')).length > 1
+  return lines.flatMap((line, i) => {
+    const attempt = /^attempt \d+/.exec(line)?.[0]
+    const isQueued = line.includes(': queued for a slot') // the table does not say so
+    if (attempt && !isQueued) return hasSeveralRuns && lines[i + 1]?.startsWith('  ') ? [`${attempt}:`] : []
+    return i === latestCommand || (line === '  ran the same' && !hasSeveralRuns) ? [] : [line]
+  })
 }
 
 // TrialResultsTable lists the last value of each metric, its best value if that is another one, and its value where the

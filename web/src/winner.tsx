@@ -2,39 +2,43 @@
 // who wins.
 
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { type StoredModel, type Winner, getJsonWhenOnline, queryString, sweepApiPath } from './api'
+import { type StoredModel, type Winner, RefusedError, getJsonWhenOnline, queryString, sweepApiPath } from './api'
 import { formatBytes, formatNumber } from './format'
-import { labelOf, displayFactorOf, stepName } from './labels'
+import { labelOf, displayFactorOf, checkpointStep } from './labels'
 import { TextWithCode } from './textwithcode'
 import { withUrlPrefix } from './urlprefix'
 
 type NotLoaded = undefined
 
-// useFetchedJson loads a path, and again when reloadKey changes. It keeps the last response for the path until the next
-// one arrives.
-export function useFetchedJson<T>(path: string, reloadKey: unknown): T | NotLoaded {
-  const [loaded, setLoaded] = useState<{ path: string; value: T }>()
+// useResponse loads a path, and again when reloadKey changes. It keeps the last response for the path until the next
+// one arrives; until then, it is not current.
+function useResponse<T>(path: string, reloadKey: unknown): { value: T | NotLoaded; isCurrent: boolean } {
+  const [loaded, setLoaded] = useState<{ path: string; reloadKey: unknown; value: T | NotLoaded }>()
   useLayoutEffect(() => {
     let unmounted = false
-    // Errors are ignored, because the page reports a lost connection.
-    if (path)
-      getJsonWhenOnline<T>(path).then(
-        (value) => {
-          if (!unmounted) setLoaded({ path, value })
-        },
-        () => undefined,
-      )
+    const keep = (value: T | NotLoaded) => {
+      if (!unmounted) setLoaded({ path, reloadKey, value })
+    }
+    // Other errors are ignored, because the page reports a lost connection.
+    if (path) getJsonWhenOnline<T>(path).then(keep, (e) => e instanceof RefusedError && keep(undefined))
     return () => {
       unmounted = true
     }
   }, [path, reloadKey])
-  return loaded?.path === path ? loaded.value : undefined
+  if (loaded?.path !== path) return { value: undefined, isCurrent: !path }
+  return { value: loaded.value, isCurrent: loaded.reloadKey === reloadKey }
 }
+
+export const useFetchedJson = <T,>(path: string, reloadKey: unknown): T | NotLoaded =>
+  useResponse<T>(path, reloadKey).value
 
 // useWinners returns the winners among the trials that match a filter, beginning with SWEEP/best. Without a sweep,
 // there are none.
-export const useWinners = (sweep: string, reloadKey: unknown, where = ''): Winner[] =>
-  useFetchedJson<Winner[]>(sweep && `${sweepApiPath(sweep)}/best${queryString({ where })}`, reloadKey) ?? []
+export function useWinners(sweep: string, reloadKey: unknown, where = ''): { winners: Winner[]; isCurrent: boolean } {
+  const path = sweep && `${sweepApiPath(sweep)}/best${queryString({ where })}`
+  const { value = [], isCurrent } = useResponse<Winner[]>(path, reloadKey)
+  return { winners: value, isCurrent }
+}
 
 // ConfigurationYaml shows the winner's parameters as `swath best` prints them.
 export function ConfigurationYaml({ winner }: { winner: Winner }) {
@@ -73,7 +77,7 @@ export function ModelDownload({
             Download model
           </a>{' '}
           <span class="quiet">
-            trial {m.index}, {stepName()} {m.step}
+            trial {m.index}, {checkpointStep(m.step)}
             {metric &&
               m.value !== null &&
               `, ${labelOf(metric)} ${formatNumber(m.value * displayFactorOf(metric))}`}, {formatBytes(m.size)}

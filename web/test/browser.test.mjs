@@ -149,9 +149,9 @@ test('the page follows the sweep while it runs', async () => {
 
 test('metrics beside the objective have small figures, on the pages of the sweep and of a trial', async () => {
   await page.getByRole('region', { name: 'Metrics' }).scrollIntoViewIfNeeded()
-  await page.getByRole('img', { name: /^shade over the epochs of \d+ trials$/ }).waitFor()
+  await page.getByRole('img', { name: /^shade over the steps of \d+ trials$/ }).waitFor()
   await rows().first().getByRole('link').click()
-  await page.getByRole('img', { name: 'shade over the epochs' }).waitFor()
+  await page.getByRole('img', { name: 'shade over the steps' }).waitFor()
   await page.goBack()
   await rows().first().waitFor()
 })
@@ -357,7 +357,9 @@ test('the sweep is cancelled, resumed, and its failures rerun', async () => {
 test('the page of a trial shows its output, history and images, and reruns it', async () => {
   await rows().first().getByRole('link').click()
   await page.locator('span', { hasText: 'epoch=6 loss=' }).waitFor()
-  await page.getByRole('heading', { name: 'History' }).waitFor()
+  const history = await page.locator('h3:text("History") + ul').innerText()
+  assert.match(history, /program: /)
+  assert.doesNotMatch(history, /attempt 1 on|command: /) // the page has both elsewhere
   await waitUntil(
     'six pictures',
     async () => (await page.getByRole('region', { name: 'Artifacts' }).locator('img').count()) === 6,
