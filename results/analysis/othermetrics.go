@@ -220,7 +220,7 @@ func (c *Conclusion) ConstantsLine() []Line {
 	if texts == nil {
 		return nil
 	}
-	return []Line{{"same in all trials", plural.JoinAtMost(texts, maxScores)}}
+	return []Line{{"constants", "same in all trials: " + plural.JoinAtMost(texts, maxScores)}}
 }
 
 // OtherMetricLines returns a line with the most relevant other metrics for each winner. Of many winners, only the first gets one, so that the

@@ -554,8 +554,8 @@ parameters:
 func TestMeansByValueNeedACompleteGrid(t *testing.T) {
 	const grid = "method: grid\nprogram: train.py\nmetric: {name: loss}\nparameters: {a: {values: [1, 2]}, b: {values: [10, 20, 60]}}\n"
 	sum := reports("loss", func(p sweeps.Params) float64 { return float64(p["a"].(int64) + p["b"].(int64)) })
-	const means = "| a | 1 | 31 |\n| a | 2 | 32 |\n"
-	if _, markdown := renderBothFormats(t, sweep(t, grid, 6, sum)); !strings.Contains(markdown, means) || !strings.Contains(markdown, "| b | 60 | 61.5 |") {
+	const means = "| a | 1 | 31.000 |\n| a | 2 | 32.000 |\n"
+	if _, markdown := renderBothFormats(t, sweep(t, grid, 6, sum)); !strings.Contains(markdown, means) || !strings.Contains(markdown, "| b | 60 | 61.500 |") {
 		t.Errorf("the report lacks the means:\n%s", markdown)
 	}
 	for name, s := range map[string]report.Sweep{
