@@ -256,8 +256,9 @@ func defaultOf(cmd *cobra.Command, f *pflag.Flag) string {
 }
 
 func (p *page) configuration() {
-	p.add("Each setting can be a flag or a key in the config file. All except " + code(strings.Join(config.KeysWithoutEnv, "`, `")) +
-		" can also be an environment variable.\nFlags override the environment, and the environment overrides the file.")
+	p.add("Each setting can be a flag or a key in the config file. All except these can also be an environment variable: " +
+		code(strings.Join(config.KeysWithoutEnv, "`, `")) +
+		".\nFlags override the environment, and the environment overrides the file.")
 	p.add("## Config file")
 	p.add("swath reads `swath.yaml` in the working directory if it exists, or the file given with `--config FILE`. The keys are the names of\n" +
 		"the flags. An unknown key is an error.")
@@ -309,7 +310,7 @@ func (p *page) environment() {
 	slices.Sort(variables)
 	p.add("## Settings")
 	p.add("Each of these variables sets the flag of the same name, so `SWATH_LOG_QUOTA` sets `--log-quota`. [Configuration](configuration.md)\n" +
-		"describes them. The settings " + code(strings.Join(config.KeysWithoutEnv, "`, `")) + " have no variable.")
+		"describes them. These settings have no variable: " + code(strings.Join(config.KeysWithoutEnv, "`, `")) + ".")
 	p.add(strings.Join(variables, ",\n"))
 	p.section("cli/config/doc.go", "Other variables")
 	p.section("trainer/protocol/doc.go", "Trial environment")

@@ -46,6 +46,6 @@ parameters:
   swd_images:
     value: 256
 claims:
-  - claim: AdaIN makes better images (our hypothesis).
+  - claim: AdaIN makes better images.
     best: {generator: adain}
     noise: 15 # the assumed standard deviation between seeds

@@ -48,11 +48,11 @@ parameters:
   epochs:
     value: 80
 claims:
-  - claim: AdaIN's swd is within 15% of the DCGAN's (our hypothesis).
+  - claim: AdaIN's swd is within 15% of the DCGAN's.
     no_effect: generator
     within: 6.3 # 15% of the mean of three seeds of dcgan-baseline
     noise: 3.2 # the standard deviation between three seeds of dcgan-baseline
-  - claim: AdaIN's diversity is between 0.85 and 1.15 (our hypothesis).
+  - claim: AdaIN's diversity is between 0.85 and 1.15.
     near: {diversity: 1}
     within: 0.15
     at: {generator: adain}

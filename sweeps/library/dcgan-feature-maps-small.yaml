@@ -46,7 +46,7 @@ parameters:
   swd_images:
     value: 256
 claims:
-  - claim: 32 maps beat 16 (our hypothesis).
+  - claim: 32 maps beat 16.
     best: {generator_features: 32}
     than: 16
     noise: 15 # the assumed standard deviation between seeds

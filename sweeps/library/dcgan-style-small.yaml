@@ -50,6 +50,6 @@ parameters:
   mapping_width:
     value: 64
 claims:
-  - claim: The style-based generator makes better images (our hypothesis).
+  - claim: The style-based generator makes better images.
     best: {generator: style}
     noise: 15 # the assumed standard deviation between seeds

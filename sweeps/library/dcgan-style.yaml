@@ -50,6 +50,6 @@ parameters:
   mapping_width:
     value: 512
 claims:
-  - claim: The style-based generator makes better images (our hypothesis).
+  - claim: The style-based generator makes better images.
     best: {generator: style}
     noise: 3.2 # the standard deviation between three seeds of dcgan-baseline

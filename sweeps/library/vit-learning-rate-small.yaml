@@ -41,6 +41,6 @@ parameters:
   classes:
     value: 10
 claims:
-  - claim: 1e-3 is the right learning rate (our hypothesis).
+  - claim: 1e-3 is the right learning rate.
     best: {learning_rate: 1e-3}
     noise: 0.01 # the assumed standard deviation between seeds

@@ -36,6 +36,6 @@ parameters:
   classes:
     value: 10
 claims:
-  - claim: 1e-4 is the right learning rate (our hypothesis).
+  - claim: 1e-4 is the right learning rate.
     best: {learning_rate: 1e-4}
     noise: 0.0043 # the standard deviation between three seeds of vit-baseline

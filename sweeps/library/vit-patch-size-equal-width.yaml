@@ -37,6 +37,6 @@ parameters:
   classes:
     value: 10
 claims:
-  - claim: Patch 4 is slightly best at equal width, too (our hypothesis).
+  - claim: Patch 4 is slightly best at equal width, too.
     best: {patch_size: 4}
     noise: 0.0043 # the standard deviation between three seeds of vit-baseline
