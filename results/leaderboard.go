@@ -86,7 +86,7 @@ func (d *Dataset) isSingleRun() bool {
 }
 
 // leaderboardColumns returns the trial, the objective, the state unless all listed trials ran to their end, the parameters, and the other
-// metrics that the sweep file names. A single run has those metrics first, in the file's order, and then its test scores.
+// metrics that the sweep file names. A single run has those metrics first, in the file's order, then its test scores, and then its other scores.
 func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.MetricCatalog) (list []Column) {
 	objective := d.Objective.Name
 	varied := SweptParams(d.sweep.File)
@@ -99,7 +99,7 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 	}
 	all := DefaultColumns(fields, d.Objective)
 	hasNamedMetric := slices.ContainsFunc(all, func(c Column) bool { return position(c) >= 0 })
-	var leading []Column // of a single run
+	var leading, trailing []Column // of a single run
 	for _, c := range all {
 		metric := c.field.metricName()
 		isNamed := position(c) >= 0
@@ -125,6 +125,8 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 		case isSingleRun && isTestScore:
 			c.rank = rankParam
 			list = append(list, c)
+		case isSingleRun && catalog.Kind(metric) == sweeps.MetricScore && !isIncidental(metric, rows):
+			trailing = append(trailing, c)
 		case metric != "" && isSingleRun && hasNamedMetric: // results shows them
 		case metric != "" && hasObjective && !isNamed: // without the objective, the other metrics are all there is
 		case c.Name() == columns.State && allComplete, c.field.isDuration, c.field.key == columns.Key{Name: columns.Code}: // left out for brevity
@@ -133,7 +135,12 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 		}
 	}
 	slices.SortStableFunc(leading, func(a, b Column) int { return position(a) - position(b) })
-	return slices.Insert(list, min(len(list), 1), leading...)
+	return append(slices.Insert(list, min(len(list), 1), leading...), trailing...)
+}
+
+// isIncidental reports whether a single value is a speed, or looks like a setting.
+func isIncidental(metric string, rows []Row) bool {
+	return sweeps.IsSpeedMetric(metric) || slices.ContainsFunc(rows, func(r Row) bool { return sweeps.LooksLikeSetting(metric, r.Metrics[metric]) })
 }
 
 // ShortName returns the shortest name by which a query can refer to a parameter.

@@ -265,6 +265,9 @@ func (a *commands) drawOnTerminal(sweep string, drawing plot.Drawing, metric str
 	case opt.kind == "importance":
 		a.PrintWrapped("too few trials of %s have a value of %s yet to be compared", sweep, metric)
 		return nil
+	case opt.trial != "":
+		a.PrintWrapped("%s of %s has no value of %s", strings.ToLower(opt.trial), sweep, tabular.Clean(metric))
+		return nil
 	default:
 		return a.reportNothingToDraw(sweep, "no value of "+metric)
 	}

@@ -1,8 +1,10 @@
 package resultcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"swath/cli/home"
 	"swath/sweeps"
@@ -12,8 +14,11 @@ import (
 // selectTrial restricts a plot to a trial, such as SWEEP/best, and returns its sweep. By default, the figure has the objective and the same
 // quantity on other data, because the gap between them shows overfitting.
 func selectTrial(ctx context.Context, cl *home.Client, trial string, opt *plotOptions) (sweep string, err error) {
-	if opt.sweeps != "" || opt.where != "" {
-		return "", fmt.Errorf("%w: %s is one trial, so --sweeps and --where do not apply\nhint: name its sweep instead", sweeps.ErrInvalid, trial)
+	drawsCurves := opt.kind == "" || opt.kind == "curves"
+	comparesTrials := cmp.Or(opt.sweeps, opt.where, opt.by, opt.x, opt.y) != "" || opt.limit != 0
+	if comparesTrials || (!drawsCurves && opt.kind != "images") {
+		return "", fmt.Errorf("%w: %s is one trial, which has only curves and images\n"+
+			"hint: name its sweep for other figures, and for --sweeps, --where, --limit, --by, --x and --y", sweeps.ErrInvalid, trial)
 	}
 	found, err := cl.FindTrials(ctx, trial)
 	if err != nil {
@@ -31,16 +36,18 @@ func selectTrial(ctx context.Context, cl *home.Client, trial string, opt *plotOp
 	if err != nil {
 		return "", err
 	}
+	catalog, _ := cl.Catalog(ctx, st.ID) // an older coordinator has none
+	curves := slices.DeleteFunc(catalog, func(m sweeps.MetricInfo) bool { return m.Kind != sweeps.MetricCurve })
 	objective := file.Objective.Name
-	drawsCurves := (opt.kind == "" || opt.kind == "curves") && opt.x == ""
+	if objective == "" && len(curves) > 0 { // as in a final model
+		objective = curves[0].Name
+	}
 	if len(opt.metrics) > 0 || objective == "" || !drawsCurves {
 		return st.Name, nil
 	}
 	opt.metrics, opt.hasDefaultMetrics = []string{objective}, true
-	catalog, _ := cl.Catalog(ctx, st.ID) // an older coordinator has none
-	for _, m := range catalog {
-		isSameQuantity := m.Name != objective && sweeps.NameWithoutSplit(m.Name) == sweeps.NameWithoutSplit(objective)
-		if isSameQuantity && m.Kind == sweeps.MetricCurve {
+	for _, m := range curves {
+		if m.Name != objective && sweeps.NameWithoutSplit(m.Name) == sweeps.NameWithoutSplit(objective) {
 			opt.metrics = append(opt.metrics, m.Name)
 		}
 	}

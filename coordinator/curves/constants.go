@@ -14,8 +14,8 @@ func (v View) markConstants(id sweeps.SweepID, catalog sweeps.MetricCatalog) err
 	var readErr error
 	configurations, seen := v.file.Configurations(), map[string]bool{}
 	err := v.c.store.Trials(id, 0, func(t *sweeps.Trial) bool {
-		if t.State != sweeps.TrialFinished || t.Outcome.Class != sweeps.ClassOK || t.IsDiscarded() {
-			return true // it may have ended before it printed its final scores
+		if t.State != sweeps.TrialFinished || t.IsDiscarded() {
+			return true
 		}
 		var stored map[string]sweeps.Summary
 		_, stored, readErr = v.c.readMarks(t.LatestAttempt())

@@ -1,52 +1,62 @@
 package curves
 
 import (
-	"slices"
+	"strconv"
 
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
-// Steps are stored without a unit, so a script's output has to tell it.
-var (
-	// numberedEpoch matches "Epoch 3/10" and "epoch=3", but not a fraction such as "epoch: 0.5".
-	numberedEpoch = lazyregexp.New(`(?i)\bepoch['"]?[ :=\[#]*\d+([^\d.]|\.\D|$)`)
-	// numberedStep matches "step 100" and "iter=5".
-	numberedStep = lazyregexp.New(`(?i)(step|iter|iteration|round|episode)s?['"]?[ :=\[#]*\d`)
-)
+// numberedEpoch matches "Epoch 3/10" and "epoch=3", but not a fraction such as "epoch: 0.5".
+var numberedEpoch = lazyregexp.New(`(?i)\bepoch['"]?[ :=\[#]*(\d+)(?:[^\d.]|\.\D|$)`)
 
-// epochMetrics returns the metrics of a sweep whose steps count epochs. A built-in trainer declares them. Of a script, only the objective's
-// line is known, and any other metric may be printed for each batch. from is the objective's source, and may be nil.
+// epochMetrics returns the metrics of a sweep whose steps count epochs. Steps are stored without a unit. A built-in trainer declares it, and
+// for a script's objective, the output has to show it. from is the objective's source, and may be nil.
 func (c *Curves) epochMetrics(id sweeps.SweepID, file *spec.Spec, from *sweeps.MetricSource) sweeps.EpochMetrics {
 	switch {
 	case file.Trainer != "":
 		return c.cfg.EpochMetrics[file.Trainer]
-	case from == nil || from.Line == "" || numberedStep().MatchString(from.Line):
-		return nil
-	case numberedEpoch().MatchString(from.Line), c.announcesEpochs(sweeps.TrialKey{Sweep: id, Index: from.Trial}):
+	case from != nil && from.Line != "" && c.countsEpochs(trialMetric{sweeps.TrialKey{Sweep: id, Index: from.Trial}, from.Metric}):
 		return sweeps.EpochMetrics{file.Objective.Name}
 	}
 	return nil
 }
 
-// announcesEpochs reports whether a trial's output numbers its epochs. Then a line without a step belongs to the epoch of an earlier line.
-func (c *Curves) announcesEpochs(key sweeps.TrialKey) bool {
-	if announces, known := c.epochHeadings.Get(key); known {
-		return announces
+// trialMetric identifies a curve.
+type trialMetric struct {
+	sweeps.TrialKey
+	metric string
+}
+
+// countsEpochs reports whether a curve ends at the last epoch that its trial has printed. A curve whose steps count batches
+// ends elsewhere. After an error, steps keep their name.
+func (c *Curves) countsEpochs(key trialMetric) bool {
+	if counts, known := c.epochCurves.Get(key); known {
+		return counts
 	}
 	trials, err := c.store.Rows(key.Sweep, []int64{key.Index})
 	if err != nil || len(trials) == 0 {
-		return false // steps keep their name
-	}
-	const maxBytes = 64 << 10
-	excerpt, err := c.readExcerpt(trials[0].LatestAttempt(), maxBytes)
-	if err != nil {
 		return false
 	}
-	announces := slices.ContainsFunc(excerpt.text[:], numberedEpoch().Match)
-	if announces || trials[0].State.Terminal() {
-		c.epochHeadings.Put(key, announces)
+	ref := trials[0].LatestAttempt()
+	const maxBytes = 64 << 10
+	excerpt, outputErr := c.readExcerpt(ref, maxBytes)
+	summaries, err := c.metrics.Summaries(ref)
+	if outputErr != nil || err != nil {
+		return false
 	}
-	return announces
+	lastEpoch := int64(-1)
+	for _, text := range excerpt.text {
+		for _, match := range numberedEpoch().FindAllSubmatch(text, -1) {
+			epoch, _ := strconv.ParseInt(string(match[1]), 10, 64) // a number that is too large becomes the largest
+			lastEpoch = max(lastEpoch, epoch)
+		}
+	}
+	offset := summaries[key.metric].LastStep - lastEpoch // epochs may count from 0, and the last one may have no value yet
+	counts := lastEpoch >= 0 && offset >= -1 && offset <= 1
+	if trials[0].State.Terminal() {
+		c.epochCurves.Put(key, counts)
+	}
+	return counts
 }

@@ -236,7 +236,8 @@ func (c *Conclusion) OtherMetricLines() (lines []string) {
 // no rows if there are no other metrics.
 func (c *Conclusion) OtherMetricTable() (head []string, rows [][]string, caption string) {
 	names := c.OtherMetricNames()
-	names = names[:min(len(names), 2*maxOtherMetrics)]
+	omitted := max(len(names)-2*maxOtherMetrics, 0)
+	names = names[:len(names)-omitted]
 	if len(names) == 0 {
 		return nil, nil, ""
 	}
@@ -258,7 +259,11 @@ func (c *Conclusion) OtherMetricTable() (head []string, rows [][]string, caption
 		}
 		rows = append(rows, row)
 	}
-	return head, rows, otherMetricsCaption(c.PartsOrSelf(), "other metrics")
+	caption = otherMetricsCaption(c.PartsOrSelf(), "other metrics")
+	if omitted > 0 {
+		caption += " Not shown: " + plural.Count(omitted, "more metric") + "."
+	}
+	return head, rows, caption
 }
 
 // otherMetricsCaption says what the other metrics of some winners are.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/internal/plural"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/sweeps"
@@ -37,6 +38,30 @@ func (s *Sweep) leadSentence() string {
 	return s.labeledConclusion.LeadSentence()
 }
 
+// finalScores returns the last values of a sweep that is one trial without an objective, such as a final model: first the metrics that its
+// file names, and then its test scores. It is empty for other sweeps.
+func (s *Sweep) finalScores() (scores []string) {
+	if s.Total != 1 || s.File.Objectives() != nil {
+		return nil
+	}
+	var names []string
+	for _, rule := range s.File.MetricRules() {
+		names = append(names, rule.Name)
+	}
+	for _, m := range s.Catalog {
+		if m.Kind.IsMeasured() && (m.OnTest || sweeps.IsTestScore(m.Name)) && !slices.Contains(names, m.Name) {
+			names = append(names, m.Name)
+		}
+	}
+	for _, name := range names {
+		if value, has := s.Rows[0].Metrics[name]; has {
+			label, factor := s.File.Labels.Of(name)
+			scores = append(scores, label+" "+results.FormatNumber(factor*value))
+		}
+	}
+	return scores
+}
+
 // winnerText returns the text about the winner, or explains why there is none.
 func (s *Sweep) winnerText(winner string) string {
 	finished := int(s.summary.Counts.Finished)
@@ -49,6 +74,8 @@ func (s *Sweep) winnerText(winner string) string {
 		return "No trial has finished yet."
 	case s.data.Metric == "":
 		return fmt.Sprintf("%s finished, and reported no metric.", pluralize(finished, "trial"))
+	case s.finalScores() != nil:
+		return "The trial ended with " + plural.JoinAtMost(s.finalScores(), maxMetrics) + "."
 	case s.MayBe.WithholdWinner():
 		return fmt.Sprintf("The metric is ambiguous: several printed numbers could be %s. The command swath results %s lists the candidates.", s.data.Metric, s.Name)
 	case s.labeledConclusion.Answer == "":
@@ -73,6 +100,8 @@ func (s *Sweep) summaryTable() (t Table) {
 		}
 		add("model", strings.Join(s.Model, ", "))
 		lines = append(c.ScoreLines(nil), lines...)
+	} else if s.Total == 1 {
+		add("model", strings.Join(s.Model, ", "))
 	}
 	for _, line := range lines {
 		add(line.Label, line.Text)

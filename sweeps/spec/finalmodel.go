@@ -45,15 +45,19 @@ func FinalModelFile(search []byte, file string, params sweeps.Params, changes []
 // finalModelMetrics lists all printed metrics, the entries of metrics that say how to read a value, and the search's other columns without their
 // goals. Derived metrics are left out, because they may need a validation score.
 func (s *Spec) finalModelMetrics(metrics *yaml.Node) *yaml.Node {
-	rules := parseNode("[all]")
+	readRules := map[string]*yaml.Node{}
 	for _, metric := range flowStyleCopy(metrics).Content {
-		if mappingValue(metric, "read") != nil || mappingValue(metric, "pattern") != nil {
+		name := mappingValue(metric, "name")
+		if name != nil && (mappingValue(metric, "read") != nil || mappingValue(metric, "pattern") != nil) {
 			setEntry(metric, "goal", parseNode("null"))
-			rules.Content = append(rules.Content, metric)
+			readRules[name.Value] = metric
 		}
 	}
-	for _, rule := range s.MetricRules() {
-		if rule.Name != sweeps.EveryMetric && rule.Pattern == "" && !s.IsDerived(rule.Name) {
+	rules := parseNode("[all]")
+	for _, rule := range s.MetricRules() { // the objective comes first
+		if entry := readRules[rule.Name]; entry != nil {
+			rules.Content = append(rules.Content, entry)
+		} else if rule.Name != sweeps.EveryMetric && rule.Pattern == "" && !s.IsDerived(rule.Name) {
 			rules.Content = append(rules.Content, parseNode(strconv.Quote(rule.Name)))
 		}
 	}

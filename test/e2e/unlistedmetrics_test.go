@@ -122,10 +122,32 @@ func TestConstantsAreNoScores(t *testing.T) {
 	}
 	swath("results", "s", "--all-metrics", "--format", "csv").WantStdout(t, "test_split")
 
+	// The trials that ran to their end agree, but one that was stopped early has another score.
+	run, _ = scripted(t, `[ $1 != 1 ] || { echo "test_acc: 0.5"; echo "epoch=1 val_acc=0.1"; echo "epoch=2 val_acc=0.1"; exec sleep 60; }
+for e in 1 2; do echo "epoch=$e val_acc=0.$1$e"; done; echo "test_acc: 0.75"`,
+		keys+"early_terminate: {type: threshold, value: 0.2, min_iter: 1}\nparameters: {x: {values: [1, 5, 6]}}\n")
+	run.WantStdout(t, "1 stopped early", "test:       test_acc 0.75")
+
 	// The seeds of one configuration may agree in a real score.
 	run, _ = scripted(t, script, keys+"parameters: {x: {value: 1}, seed: {values: [1, 2]}}\n")
 	if !strings.Contains(run.Out, "test_acc 0.1") || strings.Contains(run.Out, "same in all trials") {
 		t.Errorf("one configuration has constants:\n%s", run.Out)
+	}
+}
+
+func TestEpochsMustAgreeWithTheSteps(t *testing.T) {
+	t.Parallel()
+	for body, unit := range map[string]string{
+		`echo "Epoch $e: loss: 0.$e"`:                                   "epoch",
+		`echo "Epoch $((e - 1))"; echo "loss: 0.$e"`:                    "epoch",
+		`for b in 1 2 3; do echo "Train Epoch: $e Loss: 0.$e$b"; done`:  "epoch", // three values at each step
+		`echo "Epoch $e/6"; for b in 1 2 3; do echo "loss: 0.$b"; done`: "step",
+		`echo "Epoch $e/6"; [ $((e % 3)) != 0 ] || echo "loss: 0.$e"`:   "epoch",
+	} {
+		_, swath := scripted(t, "for e in 1 2 3 4 5 6; do "+body+"; done", "command: [sh, t.sh]\nmetric: {name: loss}\nparameters: {x: {value: 1}}\n")
+		if got := swath("plot", "s", "curves", "-o", filepath.Join(t.TempDir(), "f.svg")).Want(t, 0).Err; !strings.Contains(got, "loss by "+unit) {
+			t.Errorf("%s: want the unit %s, got %s", body, unit, got)
+		}
 	}
 }
 
@@ -138,11 +160,12 @@ func TestPlotOfATrial(t *testing.T) {
 	swath("plot", "s/2", "--metric", "val_acc", "-o", out).Want(t, 0).WantStderr(t, "Trial 2: val_acc by epoch.")
 	swath("plot", "s/0").Want(t, 0).WantStdout(t, "Trial 0", "0.13", "train_acc")
 	swath("plot", "s/7").Want(t, 2)
+	swath("plot", "s/0", "heatmap").Want(t, 2).WantStderr(t, "s/0 is one trial")
 }
 
 func TestFinalModelShowsTheColumnsOfItsSearch(t *testing.T) {
 	t.Parallel()
-	const script = `for e in 1 2; do echo "epoch=$e train_loss=0.$e val_acc=0.$1$e adam_beta=0.9"; done; echo "test_acc: 0.$1"`
+	const script = `for e in 1 2; do echo "epoch=$e train_loss=0.$e val_acc=0.$1$e adam_beta=0.9"; done; echo "test_acc: 0.$1"; echo "auc: 0.7$1"`
 	home := t.TempDir()
 	file := harness.WriteTempFile(t, "s.yaml", "method: grid\nmetric: {name: val_acc, goal: maximize}\nmetrics: [train_loss]\nparameters: {x: {values: [1, 2]}}\n"+
 		"command: [sh, -c, '"+script+"', sh, '${x}']\n")
@@ -150,7 +173,12 @@ func TestFinalModelShowsTheColumnsOfItsSearch(t *testing.T) {
 	final := harness.RunInProcess(t, "run", file, "--from", "s/best", "--home", home).Want(t, 0)
 	_, table, _ := strings.Cut(final.Out, "(last values)\n")
 	head, _, _ := strings.Cut(table, "\n")
-	if got, want := strings.Join(strings.Fields(head), " "), "trial val_acc train_loss test_acc"; got != want {
+	if got, want := strings.Join(strings.Fields(head), " "), "trial val_acc train_loss test_acc auc"; got != want {
 		t.Errorf("the columns are %q, want %q:\n%s", got, want, final.Out)
+	}
+	report := filepath.Join(t.TempDir(), "r.md")
+	harness.RunInProcess(t, "report", "s-final", "-o", report, "--home", home).Want(t, 0)
+	if text, err := os.ReadFile(report); err != nil || !strings.Contains(string(text), "**The trial ended with val_acc 0.22, train_loss 0.2, test_acc 0.2.**") {
+		t.Errorf("the report does not begin with the scores (%v):\n%s", err, text)
 	}
 }

@@ -246,8 +246,6 @@ export interface OtherMetric {
   constant?: boolean // whether all trials have printed the same value
 }
 
-export const isScore = (m: OtherMetric): boolean => isMeasured(m) && !m.constant
-
 // SummaryLine is a labeled sentence of the summary.
 export interface SummaryLine {
   label: string
@@ -387,6 +385,17 @@ async function fetchAndTrackLogin(path: string, init?: RequestInit): Promise<Res
 
 export const getJsonWhenOnline = <T>(path: string): Promise<T> =>
   sendWhenOnline(async () => (await (await fetchAndTrackLogin(path)).json()) as T)
+
+// getJsonWithRetries is for results that the page does not request again, such as those of a finished sweep.
+export async function getJsonWithRetries<T>(path: string, retries = 5): Promise<T> {
+  try {
+    return await getJsonWhenOnline<T>(path)
+  } catch (e) {
+    if (e instanceof RefusedError || retries === 0) throw e
+    await new Promise((resolve) => setTimeout(resolve, 3000))
+    return getJsonWithRetries(path, retries - 1)
+  }
+}
 
 export interface ServerStatus {
   running: boolean

@@ -109,6 +109,7 @@ export class SweepModel {
   private formats = new Map<Column, (v: number) => string>()
   private failedCache: Uint8Array | null = null
   private ineligibleCache: Uint8Array | null = null
+  private valuesWithoutColumn = new Set<string>() // of parameters, for which the columns were loaded again
   private listeners = new Set<(change: ModelChange) => void>()
 
   constructor(
@@ -869,7 +870,7 @@ export class SweepModel {
     this.notify('select')
   }
 
-  // upsertRows replaces or adds rows. It returns false if a row has a metric without a column, or ended with values
+  // upsertRows replaces or adds rows. It returns false if a row has a metric or a varying parameter without a column, or ended with values
   // that only the coordinator knows. Then the columns have to be loaded again.
   upsertRows(rows: TrialRow[]): boolean {
     if (rows.length === 0) return true
@@ -910,6 +911,16 @@ export class SweepModel {
       else if (c.name in trial) v = trial[c.name]
       else continue
       c.values[at] = encodeValueInterningText(c, v)
+    }
+    // A parameter gets a column only once it has two values, as the outer one of a grid does late. The columns may be
+    // behind a running trial, so its end counts again.
+    for (const [name, value] of params) {
+      const mayNeedColumn =
+        this.declared.some((p) => p.varies && p.name === name) && !this.parameters.some((c) => c.label === name)
+      const key = JSON.stringify([name, value, hasEnded(r.state)])
+      if (!mayNeedColumn || this.valuesWithoutColumn.has(key)) continue
+      this.valuesWithoutColumn.add(key)
+      complete = false
     }
     this.markPeakedColumns(at, at + 1)
     return complete && Object.keys(r.metrics).every((m) => this.columns.some((c) => c.of === 'metric' && c.label === m))

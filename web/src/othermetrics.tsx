@@ -1,12 +1,12 @@
 // The winner's other metrics, such as its test accuracy, at the step that the objective selected.
 
 import { useState } from 'preact/hooks'
-import { type OtherMetric, isScore } from './api'
+import { type OtherMetric, isMeasured } from './api'
 
 export const initialOtherMetrics = 4
 
 export function OtherMetrics({ others }: { others: OtherMetric[] }) {
-  const list = others.filter(isScore)
+  const list = others.filter(isMeasured).sort((a, b) => Number(a.constant ?? false) - Number(b.constant ?? false))
   const [all, setAll] = useState(false)
   if (list.length === 0) return null
   return (
@@ -17,7 +17,10 @@ export function OtherMetrics({ others }: { others: OtherMetric[] }) {
           {(all ? list : list.slice(0, initialOtherMetrics)).map((m) => (
             <tr key={m.metric}>
               <th scope="row">{m.label}</th>
-              <td>{m.text}</td>
+              <td>
+                {m.text}
+                {m.constant && <span class="quiet"> in all trials</span>}
+              </td>
             </tr>
           ))}
         </tbody>

@@ -1,7 +1,7 @@
 // The summary of a sweep with separate or compared parameters: the best configuration for each of their values.
 
 import { type ComponentChildren } from 'preact'
-import { type PartRow, type PartsTable, trialPagePath, isScore } from './api'
+import { type PartRow, type PartsTable, trialPagePath, isMeasured } from './api'
 import { distinguishingFormatter, formatMeanWithMargin } from './format'
 import { labelOf } from './labels'
 import { Link } from './link'
@@ -28,7 +28,7 @@ export function PartWinnersTable({
   const heading = (names: string[]) => names.map((n) => labelOf(n)).join(', ')
   const remarks = (r: PartRow) => [...(r.caveats ?? []).map((c) => c.text), ...(r.notes ?? [])]
   const others = [
-    ...new Map(table.rows.flatMap((r) => (r.others ?? []).filter(isScore).map((m) => [m.metric, m.label] as const))),
+    ...new Map(table.rows.flatMap((r) => (r.others ?? []).filter(isMeasured).map((m) => [m.metric, m.label] as const))),
   ].slice(0, initialOtherMetrics)
   const title = compared ? 'Comparison after tuning' : 'Best configurations'
   return (

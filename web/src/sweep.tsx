@@ -12,6 +12,7 @@ import {
   type SweepDetails,
   type Warning,
   getJsonWhenOnline,
+  getJsonWithRetries,
   isMultiSweep,
   userMayEdit,
   postAndDispatchChanged,
@@ -77,7 +78,7 @@ export function SweepPage({ name }: { name: string }) {
   const [stored, setSweep] = useState<SweepDetails | null>(null)
   const [model, setModel] = useState<SweepModel | null>(null)
   const [conclusion, setConclusion] = useState<LoadedConclusion | null>(null)
-  const [shownProgress, setShownProgress] = useState('') // the latest progress whose results were all shown
+  const [shownProgress, setShownProgress] = useState('') // the latest progress whose winner was shown
   const [loadedFraction, setLoadedFraction] = useState(0) // the part of the trials that has been received, from 0 to 1
   const [error, setError] = useState('')
   const [, redraw] = useState(0)
@@ -98,7 +99,9 @@ export function SweepPage({ name }: { name: string }) {
   }
   const shown = useRef(stored)
   shown.current = stored
-  const loaded = useRef<string | undefined>(undefined) // the time when the sweep ended, as of the loaded trials
+  const [loadedEnd, setLoadedEnd] = useState<string>() // the time when the sweep ended, as of the loaded trials
+  const loaded = useRef(loadedEnd)
+  loaded.current = loadedEnd
   const reload = useRef<Throttle | null>(null) // loads the columns again if they are incomplete
   useEffect(() => {
     let unmounted = false
@@ -121,7 +124,7 @@ export function SweepPage({ name }: { name: string }) {
           const { ended } = shown.current ?? s
           await m.load(modelRef.current ? undefined : setLoadedFraction).then(
             () => {
-              loaded.current = ended
+              setLoadedEnd(ended)
               setError('')
             },
             (e: Error) => setError(e.message),
@@ -209,6 +212,11 @@ export function SweepPage({ name }: { name: string }) {
   useEffect(() => {
     if (connection.state !== 'live') latestUpdate.current = {}
   }, [connection.state])
+  // The stream's rows lack what only the coordinator knows, so the final leaderboard comes from the columns.
+  const hasFinalTrials = stored?.ended !== undefined && stored.ended === loadedEnd
+  useEffect(() => {
+    if (model && stored?.ended && !hasFinalTrials) reload.current?.schedule()
+  }, [model, stored?.ended, hasFinalTrials])
   // Load details that the stream does not send, such as why the next trial waits.
   useThrottledRequest(
     async () => {
@@ -251,7 +259,7 @@ export function SweepPage({ name }: { name: string }) {
     >
       <section class="status">
         <h1 title={sweep.name}>{sweep.name}</h1>
-        {sweep.state === 'finished' && shownProgress !== progressOf(sweep) ? (
+        {sweep.state === 'finished' && !(hasFinalTrials && shownProgress === progressOf(sweep)) ? (
           <span class="state pending">{connection.state === 'ended' ? 'results not loaded' : 'loading results'}</span>
         ) : (
           <SweepState sweep={sweep} alive={sweep.alive} />
@@ -371,7 +379,7 @@ function SweepResults({
   const loadConclusion = async () => {
     if (hasCurrentConclusion) return
     // If the coordinator does not respond, the previous response stays.
-    const value = await getJsonWhenOnline<Conclusion>(
+    const value = await getJsonWithRetries<Conclusion>(
       sweepApiPath(model.sweep) + '/answer' + queryString({ where, labelled: 'true' }),
     ).catch((e: Error) => {
       if (e instanceof RefusedError) return null
@@ -395,8 +403,7 @@ function SweepResults({
   )
   useLayoutEffect(() => model.applyConclusion(conclusion), [model, conclusion])
   // The panels load separately. The page calls the sweep finished only when they agree.
-  const hasAllTrials = model.countEnded() >= sweep.finished + sweep.failed + sweep.cancelled
-  const isComplete = hasCurrentConclusion && isCurrent && hasAllTrials
+  const isComplete = hasCurrentConclusion && isCurrent
   useLayoutEffect(() => {
     if (isComplete) onShown(progress)
   }, [isComplete, progress])

@@ -287,7 +287,8 @@ function withoutRepetitions(lines: string[]): string[] {
     const attempt = /^attempt \d+/.exec(line)?.[0]
     const isQueued = line.includes(': queued for a slot') // the table does not say so
     if (attempt && !isQueued) return hasSeveralRuns && lines[i + 1]?.startsWith('  ') ? [`${attempt}:`] : []
-    return i === latestCommand || (line === '  ran the same' && !hasSeveralRuns) ? [] : [line]
+    const isPlainEnd = /^it finished on worker \S+( \(attempt \d+\))?$/.test(line)
+    return i === latestCommand || isPlainEnd || (line === '  ran the same' && !hasSeveralRuns) ? [] : [line]
   })
 }
 

@@ -2,7 +2,7 @@
 // who wins.
 
 import { useLayoutEffect, useState } from 'preact/hooks'
-import { type StoredModel, type Winner, RefusedError, getJsonWhenOnline, queryString, sweepApiPath } from './api'
+import { type StoredModel, type Winner, RefusedError, getJsonWithRetries, queryString, sweepApiPath } from './api'
 import { formatBytes, formatNumber } from './format'
 import { labelOf, displayFactorOf, checkpointStep } from './labels'
 import { TextWithCode } from './textwithcode'
@@ -20,7 +20,7 @@ function useResponse<T>(path: string, reloadKey: unknown): { value: T | NotLoade
       if (!unmounted) setLoaded({ path, reloadKey, value })
     }
     // Other errors are ignored, because the page reports a lost connection.
-    if (path) getJsonWhenOnline<T>(path).then(keep, (e) => e instanceof RefusedError && keep(undefined))
+    if (path) getJsonWithRetries<T>(path).then(keep, (e) => e instanceof RefusedError && keep(undefined))
     return () => {
       unmounted = true
     }

@@ -69,7 +69,10 @@ for (const path of ['answer', 'best']) {
     await page.locator('.headline', { hasText: '0.21' }).waitFor()
     let respond
     const delay = new Promise((resolve) => (respond = resolve))
-    await page.route(new RegExp(`/api/sweeps/[^/]+/${path}(\\?|$)`), (route) => delay.then(() => route.continue()))
+    let requests = 0 // the first one fails
+    await page.route(new RegExp(`/api/sweeps/[^/]+/${path}(\\?|$)`), (route) =>
+      delay.then(() => (requests++ ? route.continue() : route.abort())),
+    )
     release()
     const state = page.locator('.status .state')
     await page.locator('.status', { hasText: '4 of 4' }).waitFor()
@@ -98,6 +101,27 @@ test('a running trial is marked in the heat map, and too few trials give no impo
   await Promise.all([page.waitForResponse(/\/importance/), page.reload()])
   await page.getByText('Too few trials to estimate the effect of a, b.').waitFor()
   assert.equal(await region(page, 'Parameter importance').count(), 0)
+})
+
+test('a parameter that varies only after the page was opened joins the leaderboard', async (t) => {
+  const gate = join(dir, 'late.gate')
+  t.after(() => writeFileSync(gate, ''))
+  const script = `echo acc=0.$1$2; [ $2 = 1 ] || while [ ! -e ${gate} ]; do sleep 0.1; done`
+  const command = `command: [sh, -c, '${script}', sh, "\${a}", "\${b}"]`
+  submit(
+    'late',
+    `metric: {name: acc, goal: maximize}\n${command}\nparameters: {a: {values: [1, 2]}, b: {values: [1, 2, 3, 4]}}`,
+  )
+  const page = await newPage(t)
+  await page.goto('/sweep/late')
+  await page.locator('.headline', { hasText: '0.11' }).waitFor()
+  writeFileSync(gate, '')
+  await page.locator('.status .state', { hasText: 'finished' }).waitFor()
+  const entries = await region(page, 'Leaderboard').getByRole('listitem').allInnerTexts()
+  assert.deepEqual(
+    entries.slice(0, 5).map((text) => /0\.\d\d/.exec(text)[0]),
+    ['0.24', '0.23', '0.22', '0.21', '0.14'],
+  )
 })
 
 const top = async (page, name) => (await region(page, name).boundingBox()).y
