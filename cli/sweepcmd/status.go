@@ -273,7 +273,7 @@ func (a *commands) printStatus(
 		printRows("note", summary.LastValueWinnerNotes())
 		printRows("scores", summary.OtherMetricLines())
 		for _, line := range summary.ConstantsLine() {
-			printRow(line.Label, "%s", line.Text)
+			printRow("printed", "%s", line.Text)
 		}
 		printRows("effects", summary.MainEffectSentences())
 		if settings := summary.PrintedSettings(); settings != "" {

@@ -44,6 +44,7 @@ var hintScenarios = map[string]string{
 		! swath report s
 		! swath series s --metric loss --trial 77
 		! swath log s/0
+		! swath results s/0
 		! swath artifacts get s/0 unknown --out files
 		! swath plot s images -o images.png
 		! swath checkpoints get s/0 --out files
