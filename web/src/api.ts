@@ -386,16 +386,18 @@ async function fetchAndTrackLogin(path: string, init?: RequestInit): Promise<Res
 export const getJsonWhenOnline = <T>(path: string): Promise<T> =>
   sendWhenOnline(async () => (await (await fetchAndTrackLogin(path)).json()) as T)
 
-// getJsonWithRetries is for results that the page does not request again, such as those of a finished sweep.
-export async function getJsonWithRetries<T>(path: string, retries = 5): Promise<T> {
+// withRetries is for results that the page does not request again, such as those of a finished sweep.
+export async function withRetries<T>(request: () => Promise<T>, retries = 5): Promise<T> {
   try {
-    return await getJsonWhenOnline<T>(path)
+    return await request()
   } catch (e) {
     if (e instanceof RefusedError || retries === 0) throw e
     await new Promise((resolve) => setTimeout(resolve, 3000))
-    return getJsonWithRetries(path, retries - 1)
+    return withRetries(request, retries - 1)
   }
 }
+
+export const getJsonWithRetries = <T>(path: string): Promise<T> => withRetries(() => getJsonWhenOnline<T>(path))
 
 export interface ServerStatus {
   running: boolean

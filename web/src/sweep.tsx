@@ -19,6 +19,7 @@ import {
   queryString,
   sendDelete,
   sweepApiPath,
+  withRetries,
 } from './api'
 import { SummaryDetails, Summary } from './summary'
 import { Curves } from './curves'
@@ -122,7 +123,9 @@ export function SweepPage({ name }: { name: string }) {
         // again.
         const load = async () => {
           const { ended } = shown.current ?? s
-          await m.load(modelRef.current ? undefined : setLoadedFraction).then(
+          // The first load reports an error at once, because the user waits for it.
+          const columns = modelRef.current ? withRetries(() => m.load()) : m.load(setLoadedFraction)
+          await columns.then(
             () => {
               setLoadedEnd(ended)
               setError('')

@@ -60,8 +60,8 @@ echo epoch=1 acc=0.125; while [ ! -e "${gate}" ]; do sleep 0.1; done; echo epoch
   return () => writeFileSync(gate, '')
 }
 
-for (const path of ['answer', 'best']) {
-  test(`a sweep is not shown as finished while its ${path} is loading`, async (t) => {
+for (const path of ['answer', 'best', 'columns']) {
+  test(`a sweep is not shown as finished until /${path} has loaded`, async (t) => {
     const release = submitHeld(path)
     t.after(release)
     const page = await newPage(t)
