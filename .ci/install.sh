@@ -31,7 +31,7 @@ apptainer=1.4.5
 conda=25.9.1
 kubernetes=1.34.3
 ray=2.61.0
-release=40ad6954 # the newest release of swath, from which the step upgrade starts
+release=4cfcc04f # the newest release of swath, from which the steps upgrade and stress start
 
 cache=${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/swath-tools
 

@@ -279,6 +279,35 @@ func TestReleasedHomeDoesNotWarnAboutCaches(t *testing.T) {
 	})
 }
 
+// A one-line command, a file of --vary, a paused search and a record of data keep their meaning after an upgrade.
+func TestReleasedHomeKeepsCommandLinesPausesAndRecordsOfData(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "oneline") {
+			return // a release before 4cfcc04f
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		swath("rerun", "oneline/0", "--yes")
+		swath("logs", "oneline/0").WantStdout(t, "arguments: --x 2 --epochs 2\n")
+		swath("results", "oneline", "--columns", "index,attempts,loss", "--format", "csv").WantStdout(t, "1,1,0.13\n0,2,0.23\n")
+
+		swath("run", filepath.Join(filepath.Dir(home), "varied", "varied.yaml"), "--name", "again", "--gpus", "none")
+		for _, name := range []string{"varied", "again"} {
+			swath("logs", name+"/0").WantStdout(t, "arguments: --x 2 --epochs 2\n")
+			swath("best", name).WantStdout(t, "x: 1\n")
+		}
+
+		swath("best", "recorded").WantStderr(t, "data/samples changed")
+
+		swath("status", "blind", "--json").WantStdout(t, `"state":"paused"`, "without a value of the objective los")
+		swath("run", filepath.Join(harness.ReleasedDir, "sweeps", "blind.yaml"), "--gpus", "none")
+		swath("status", "blind", "--json").WantStdout(t, `"state":"finished"`, `"finished":12`)
+	})
+}
+
 // wantNoWarnings checks what the comparison with answers.txt cannot, because that allows additional keys.
 func wantNoWarnings(t *testing.T, home, sweep string) {
 	t.Helper()

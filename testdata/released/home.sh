@@ -7,14 +7,16 @@ here=$(cd "$(dirname "$0")" && pwd)
 to=$here/$2
 work=/tmp/swath-home # a path that says nothing of the machine
 rm -rf "$work"
-mkdir "$work" "$work/one" "$work/shared" "$work/project" "$work/settings" "$work/seeds"
+mkdir "$work" "$work/one" "$work/shared" "$work/project" "$work/settings" "$work/seeds" "$work/line" "$work/varied"
 swath=$work/swath # the home records the program's path
 cp "$1" "$swath"
 cp "$here"/sweeps/*.yaml "$work"
 cp "$here"/sweeps/private.* "$work/project"
 cp "$here"/sweeps/configured.* "$work/settings"
 cp "$here"/sweeps/seeded.* "$work/seeds"
-for project in local uploaded; do
+cp "$here"/sweeps/oneline.* "$work/line"
+cp "$here"/sweeps/oneline.sh "$work/varied/varied.sh"
+for project in local uploaded recorded; do
 	mkdir -p "$work/$project/data"
 	cp "$here"/sweeps/cached.* "$work/$project"
 	echo 5 >"$work/$project/data/samples"
@@ -69,6 +71,8 @@ done
 (cd seeds && "$swath" submit seeded.yaml)
 "$swath" watch seeded >>log 2>&1
 (cd seeds && "$swath" run seeded.yaml --from seeded/best --set epochs=8) >>log 2>&1
+(cd line && "$swath" submit oneline.yaml)
+"$swath" watch oneline >>log 2>&1
 echo "code: snapshot" >>uploaded/cached.yaml # the home gets a copy of the data
 (cd uploaded && "$swath" submit cached.yaml --name cached-uploaded)
 "$swath" watch cached-uploaded >>log 2>&1
@@ -96,6 +100,18 @@ cp "$here/sweeps/corrected.yaml" .
 (cd local && "$swath" run cached.yaml --slots 1 --gpus none) >>log 2>&1
 sed -i 's/^run_cap: 2$/run_cap: 4/' local/cached.yaml
 (cd local && "$swath" run cached.yaml --slots 1 --gpus none) >>log 2>&1
+
+# The record of the data shows that it was edited between two runs.
+(cd recorded && "$swath" run cached.yaml --name recorded --slots 1 --gpus none) >>log 2>&1
+echo 6 >recorded/data/samples
+(cd recorded && "$swath" rerun recorded/1 --yes --slots 1 --gpus none) >>log 2>&1
+
+# A sweep without a file. The archive has the file that swath saves for it.
+(cd varied && "$swath" run --vary x=2,1 --slots 1 --gpus none -- sh varied.sh --x 9 --epochs 2) >>log 2>&1
+
+# A search that pauses, because its first trials lack the objective.
+sed -i 's/name: loss,/name: los,/' blind.yaml
+"$swath" run blind.yaml --slots 1 --gpus none >>log 2>&1 || true
 
 # A run that was interrupted, and whose trial saved a checkpoint without naming it.
 run tentative 1
@@ -133,9 +149,9 @@ rm -f home/worker/0/{keeper.log,keeper.sock,machine.json} home/coordinator.machi
 : >home/worker/0/machine # the home is the machine's that opens it
 
 mkdir -p "$to"
-tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared | gzip -9n >"$to/home.tar.gz"
+tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared varied | gzip -9n >"$to/home.tar.gz"
 rm -rf shared # the tests unpack it at another path, so the answers must not depend on it
-rm -r project settings seeds local uploaded # the source text must come from the home
+rm -r project settings seeds local uploaded recorded line varied # the source text must come from the home
 ask() {
 	echo "$ swath $*"
 	if [[ $1 == logs ]]; then "$swath" "$@" 2>&1; else "$swath" "$@" 2>>log; fi # notes and warnings are no part of JSON or CSV
@@ -143,11 +159,11 @@ ask() {
 }
 {
 	ask ls --json
-	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final corrected cached cached-uploaded cancelled paused tentative shared resting interrupted; do
+	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final corrected cached cached-uploaded recorded oneline varied blind cancelled paused tentative shared resting interrupted; do
 		ask status $name --json
 		ask results $name --format json
 		ask results $name --format csv
-		[[ $name == final ]] || ask series $name --metric loss --format json
+		[[ $name == final || $name == blind ]] || ask series $name --metric loss --format json
 		ask checkpoints $name --json
 	done
 	ask results reused --columns index,trial,reused_from --format csv
@@ -171,6 +187,8 @@ ask() {
 	ask best seeded --json
 	ask checkpoints get seeded-final/0 --out NEW_DIR --json
 	ask best corrected --json
+	ask logs oneline/0
+	ask logs varied/0
 	ask logs final/1
 	ask logs failed/1 --attempt 1
 	ask logs failed/1
