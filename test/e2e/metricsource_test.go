@@ -18,7 +18,7 @@ import (
 // The line of the objective is shown from the first value on, and follows the rules by which output is read.
 func TestTheLineOfTheObjective(t *testing.T) {
 	t.Parallel()
-	g := harness.NewGatedSweep(t, "lines", 2, "")
+	g := harness.NewGatedSweep(t, "lines", 1, "")
 	home := t.TempDir()
 	run := harness.Start(t, "run", g.File, "--home", home, "--slots", "1")
 	g.AwaitAttempts(1)

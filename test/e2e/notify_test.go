@@ -55,7 +55,7 @@ func TestNotifications(t *testing.T) {
 	}
 	mu.Unlock()
 	do("run", harness.WriteTempFile(t, "bad.yaml", "method: grid\nnotify: mail\nparameters: {x: {min: 1, max: 20}}\ncommand: [sh, -c, 'echo no data >&2; exit 3']\n"))
-	do("run", harness.WriteTempFile(t, "half.yaml", "method: grid\nnotify: mail\nparameters: {x: {values: [1, 2]}}\ncommand: [sh, -c, 'sleep 1; exit $0', '${x}']\n"), "--slots", "1")
+	do("run", harness.WriteTempFile(t, "half.yaml", "method: grid\nnotify: mail\nparameters: {x: {values: [1, 0]}}\ncommand: [sh, -c, 'sleep 1; exit $0', '${x}']\n"), "--slots", "1")
 	text, err := os.ReadFile(mail)
 	if err != nil {
 		t.Fatal(err)

@@ -181,9 +181,9 @@ func TestEveryObjectiveAndConstrainedMetricIsChecked(t *testing.T) {
 	} {
 		file := harness.WriteTempFile(t, "s.yaml", "name: s\nmethod: grid\ncommand: [echo, 'accuracy=0.${x} latency_ms=${x}']\nparameters: {x: {values: [1, 2]}}\n"+c.keys)
 		s := mistypedSweep{t, t.TempDir(), file}
-		// The run warns about whichever trial finishes first.
+		// The warning names whichever trial is reported first.
 		s.swath("run", file, "--strict").Want(t, 1).WantStderr(t, ": it ended without a value of "+c.problem, c.hint, "the sweep ended without any value of its")
-		status := s.swath("status", "s").Want(t, 0).WantStdout(t, "trial 0: it ended without a value of "+c.problem)
+		status := s.swath("status", "s").Want(t, 0).WantStdout(t, ": it ended without a value of "+c.problem, "(and similarly 1 other trial)")
 		fields := strings.Join(strings.Fields(status.Out), " ")
 		if !strings.Contains(fields, " 1 0.2000 - 2 ") || strings.Contains(fields, "The best configuration") {
 			t.Errorf("want a dash for the missing metric, and no best configuration:\n%s", status.Out)
