@@ -67,7 +67,7 @@ func (c *Coordinator) TrialsWithExtras(sw *sweeps.Sweep, extras Extras, fn func(
 	v, err := c.curves.ViewOf(sw.ID)
 	var catalog sweeps.MetricCatalog
 	if err == nil && extras.AllMetrics && !extras.settings {
-		catalog, err = c.MetricCatalog(sw)
+		catalog, err = c.metricKinds(sw)
 	}
 	if err != nil {
 		return err

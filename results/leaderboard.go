@@ -56,14 +56,15 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 	if err != nil {
 		return err
 	}
-	shown := d.leaderboardColumns(fields, rows, catalog)
+	isFinalModel := IsFinalModel(d.sweep.File)
+	shown := d.leaderboardColumns(fields, rows, catalog, isFinalModel)
 	if maxWidth > 0 {
 		arrange(shown)
 	}
-	if d.isSingleRun() {
+	if isFinalModel && d.sweep.File.Description != "" {
 		fmt.Fprintln(w, tabular.Clean(d.sweep.File.Description), "(last values)")
 	}
-	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty, Brief: true, omitDroppedNames: d.isSingleRun()})
+	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty, Brief: true, omitDroppedNames: isFinalModel})
 	if omitted := total - s.Count(); omitted > 0 && err == nil {
 		_, err = fmt.Fprintf(w, "... and %d more\n", omitted)
 	}
@@ -79,33 +80,26 @@ func EvenlySpaced[T any](list []T, n int) []T {
 	return sample
 }
 
-// isSingleRun reports whether the sweep searches nothing, and has a description to show in place of its constants, as a final model does.
-func (d *Dataset) isSingleRun() bool {
-	file := d.sweep.File
-	return file.Objectives() == nil && SweptParams(file) == nil && file.Description != ""
-}
-
 // leaderboardColumns returns the trial, the objective, the state unless all listed trials ran to their end, the parameters, and the other
-// metrics that the sweep file names. A single run has those metrics first, in the file's order, then its test scores, and then its other scores.
-func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.MetricCatalog) (list []Column) {
-	objective := d.Objective.Name
-	varied := SweptParams(d.sweep.File)
-	isSingleRun := d.isSingleRun()
+// metrics that the sweep file names. A final model has its scores in place of the objective.
+func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.MetricCatalog, isFinalModel bool) (list []Column) {
+	file, objective := d.sweep.File, d.Objective.Name
+	varied := SweptParams(file)
 	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.IsStoppedEarly() })
 	hasObjective := slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has })
-	named := d.sweep.File.MetricRules()
-	position := func(c Column) int {
-		return slices.IndexFunc(named, func(m sweeps.MetricRule) bool { return m.Name == c.field.metricName() })
+	var scores []string
+	if isFinalModel && len(rows) > 0 {
+		scores = FinalScores(file, catalog, rows[0].Metrics)
 	}
-	all := DefaultColumns(fields, d.Objective)
-	hasNamedMetric := slices.ContainsFunc(all, func(c Column) bool { return position(c) >= 0 })
-	var leading, trailing []Column // of a single run
-	for _, c := range all {
+	// One trial does not show what varies. A final model's description says what is special about it.
+	hidesConstants := fields.rows == 1 && (varied != nil || (isFinalModel && file.Description != ""))
+	showsOnlyScores := slices.ContainsFunc(scores, file.NamesMetric) // results shows the other metrics
+	position := func(c Column) int { return slices.Index(scores, c.field.metricName()) }
+	var scoreColumns []Column
+	for _, c := range DefaultColumns(fields, d.Objective) {
 		metric := c.field.metricName()
-		isNamed := position(c) >= 0
-		isTestScore := metric != "" && (sweeps.IsTestScore(metric) || catalog.Info(metric).OnTest)
 		switch param, isParam := c.ParamName(); {
-		case isParam && fields.rows == 1 && (varied != nil || isSingleRun) && !slices.Contains(varied, param): // one trial does not show what varies
+		case isParam && hidesConstants && !slices.Contains(varied, param):
 		case isParam:
 			if short := d.ShortName(param, catalog); short != param {
 				c.field.name = short
@@ -118,29 +112,21 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 			if c.rank == rankObjective { // otherwise, it is the last value
 				list = slices.Insert(list, 1, c)
 			}
-		case isSingleRun && isNamed:
-			c.rank = rankObjective
-			leading = append(leading, c)
-		case isSingleRun && catalog.Kind(metric) == sweeps.MetricSetting: // an argument that the script prints
-		case isSingleRun && isTestScore:
+		case position(c) >= 0:
 			c.rank = rankParam
-			list = append(list, c)
-		case isSingleRun && catalog.Kind(metric) == sweeps.MetricScore && !isIncidental(metric, rows):
-			trailing = append(trailing, c)
-		case metric != "" && isSingleRun && hasNamedMetric: // results shows them
-		case metric != "" && hasObjective && !isNamed: // without the objective, the other metrics are all there is
+			if file.NamesMetric(metric) {
+				c.rank = rankObjective
+			}
+			scoreColumns = append(scoreColumns, c)
+		case metric != "" && isFinalModel && (showsOnlyScores || !catalog.Kind(metric).IsMeasured()):
+		case metric != "" && hasObjective && !file.NamesMetric(metric): // without the objective, the other metrics are all there is
 		case c.Name() == columns.State && allComplete, c.field.isDuration, c.field.key == columns.Key{Name: columns.Code}: // left out for brevity
 		default:
 			list = append(list, c)
 		}
 	}
-	slices.SortStableFunc(leading, func(a, b Column) int { return position(a) - position(b) })
-	return append(slices.Insert(list, min(len(list), 1), leading...), trailing...)
-}
-
-// isIncidental reports whether a single value is a speed, or looks like a setting.
-func isIncidental(metric string, rows []Row) bool {
-	return sweeps.IsSpeedMetric(metric) || slices.ContainsFunc(rows, func(r Row) bool { return sweeps.LooksLikeSetting(metric, r.Metrics[metric]) })
+	slices.SortStableFunc(scoreColumns, func(a, b Column) int { return position(a) - position(b) })
+	return slices.Insert(list, min(len(list), 1), scoreColumns...)
 }
 
 // ShortName returns the shortest name by which a query can refer to a parameter.

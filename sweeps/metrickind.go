@@ -32,19 +32,50 @@ type MetricInfo struct {
 	Unlisted bool       `json:"unlisted,omitempty"`
 	// OnTest says that it is a test score, although its name does not. Scores are renamed only once a sweep has an objective.
 	OnTest bool `json:"-"`
-	// IsConstant says that it is unlisted, and has one value in all finished trials of several configurations.
+	// IsConstant says that the sweep file does not name it, and that it has one value in all finished trials of several configurations.
 	IsConstant bool `json:"-"`
+}
+
+// DisplayRole says where summaries and reports show a metric.
+type DisplayRole int
+
+// The roles.
+const (
+	DisplayCurve      DisplayRole = iota // also a metric of an unknown kind
+	DisplayTestScore                     // measured on the test data, once or repeatedly
+	DisplayFinalScore                    // any other score that is measured once
+	DisplayIncidental                    // a single value that is a speed, or looks like a setting
+	DisplayConstant                      // equal in all trials
+	DisplayHidden                        // a setting, or a score that is shown under another name
+)
+
+// Role returns the role of the metric. value is its value in the trials that are shown.
+func (m MetricInfo) Role(value float64) DisplayRole {
+	isSpeed := IsSpeedMetric(m.Name) || strings.Contains(strings.ToLower(m.Name), "latency") // elsewhere, latency ranks as a goal
+	switch {
+	case !m.Kind.IsMeasured():
+		return DisplayHidden
+	case m.IsConstant:
+		return DisplayConstant
+	case m.OnTest || isTestScore(m.Name):
+		return DisplayTestScore
+	case m.Kind != MetricScore:
+		return DisplayCurve
+	case isSpeed || LooksLikeSetting(m.Name, value):
+		return DisplayIncidental
+	}
+	return DisplayFinalScore
 }
 
 // MetricCatalog has the metrics of a sweep, the most relevant first.
 type MetricCatalog []MetricInfo
 
-// Info describes a metric; zero if it is unknown.
+// Info describes a metric. One that is unknown has only its name.
 func (c MetricCatalog) Info(metric string) MetricInfo {
 	if i := slices.IndexFunc(c, func(m MetricInfo) bool { return m.Name == metric }); i >= 0 {
 		return c[i]
 	}
-	return MetricInfo{}
+	return MetricInfo{Name: metric}
 }
 
 // ByName returns the descriptions by name, for callers that look up many.
@@ -92,8 +123,8 @@ func IsSpeedMetric(metric string) bool {
 	return slices.ContainsFunc(words, isSpeed) && InferGoal(metric) == ""
 }
 
-// IsTestScore reports whether a metric's name is that of a score on the test data.
-func IsTestScore(metric string) bool {
+// isTestScore reports whether a metric's name is that of a score on the test data.
+func isTestScore(metric string) bool {
 	words := metricNameWords(metric)
 	return (slices.Contains(words, "test") || slices.Contains(words, "testing")) && !IsSpeedMetric(metric)
 }
@@ -104,7 +135,7 @@ func MetricRelevance(metric string) (rank int) {
 	switch {
 	case IsSpeedMetric(metric):
 		return -1
-	case IsTestScore(metric):
+	case isTestScore(metric):
 		rank = 6
 	case strings.HasPrefix(metric, FinalPrefix):
 		rank = 4

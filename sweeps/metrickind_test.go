@@ -21,3 +21,27 @@ func TestShortNamesLeadBackToTheirParameters(t *testing.T) {
 		}
 	}
 }
+
+func TestEachMetricHasOneRole(t *testing.T) {
+	for _, c := range []struct {
+		info  MetricInfo
+		value float64
+		want  DisplayRole
+	}{
+		{MetricInfo{Name: "train_loss", Kind: MetricCurve}, 0.3, DisplayCurve},
+		{MetricInfo{Name: "auc"}, 0.7, DisplayCurve},
+		{MetricInfo{Name: "test_acc", Kind: MetricCurve}, 0.9, DisplayTestScore},
+		{MetricInfo{Name: "acc", Kind: MetricScore, OnTest: true}, 0.9, DisplayTestScore},
+		{MetricInfo{Name: "auc", Kind: MetricScore}, 0.7, DisplayFinalScore},
+		{MetricInfo{Name: "test_samples_per_second", Kind: MetricScore}, 41.5, DisplayIncidental},
+		{MetricInfo{Name: "latency", Kind: MetricScore}, 0.7, DisplayIncidental},
+		{MetricInfo{Name: "shards", Kind: MetricScore}, 16, DisplayIncidental},
+		{MetricInfo{Name: "test_split", Kind: MetricScore, IsConstant: true}, 160, DisplayConstant},
+		{MetricInfo{Name: "test_size", Kind: MetricSetting, IsConstant: true}, 160, DisplayHidden},
+		{MetricInfo{Name: "acc", Kind: MetricRenamed, OnTest: true}, 0.9, DisplayHidden},
+	} {
+		if got := c.info.Role(c.value); got != c.want {
+			t.Errorf("%+v with the value %v has the role %d, want %d", c.info, c.value, got, c.want)
+		}
+	}
+}

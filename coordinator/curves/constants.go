@@ -7,20 +7,26 @@ import (
 	"swath/sweeps"
 )
 
-// markConstants sets IsConstant in a sweep's catalog. It reads only stored summaries, because parsing every trial's output would be too slow.
+// MarkConstants sets IsConstant in a sweep's catalog. It reads only stored summaries, because parsing every trial's output would be too slow.
 // A trial without them leaves the question open, and then nothing is marked.
-func (v View) markConstants(id sweeps.SweepID, catalog sweeps.MetricCatalog) error {
+func (c *Curves) MarkConstants(id sweeps.SweepID, catalog sweeps.MetricCatalog) error {
+	v, err := c.ViewOf(id)
+	if err != nil || !v.canSurvey() {
+		return err
+	}
 	var constants map[string]sweeps.Summary // nil until the first trial
 	var readErr error
-	configurations, seen := v.file.Configurations(), map[string]bool{}
-	err := v.c.store.Trials(id, 0, func(t *sweeps.Trial) bool {
+	hasUnlisted, configurations, seen := v.HasUnlisted(), v.file.Configurations(), map[string]bool{}
+	err = c.store.Trials(id, 0, func(t *sweeps.Trial) bool {
 		if t.State != sweeps.TrialFinished || t.IsDiscarded() {
 			return true
 		}
-		var stored map[string]sweeps.Summary
-		_, stored, readErr = v.c.readMarks(t.LatestAttempt())
+		stored := t.Metrics // under `metrics: all`, it has every printed number
+		if hasUnlisted {
+			_, stored, readErr = c.readMarks(t.LatestAttempt())
+		}
 		if constants == nil {
-			constants = stored
+			constants = maps.Clone(stored)
 		}
 		maps.DeleteFunc(constants, func(name string, first sweeps.Summary) bool {
 			own := stored[name]
@@ -30,7 +36,8 @@ func (v View) markConstants(id sweeps.SweepID, catalog sweeps.MetricCatalog) err
 		return len(constants) > 0
 	})
 	for i, m := range catalog {
-		catalog[i].IsConstant = m.Unlisted && constants[m.Name].Count > 0 && len(seen) > 1
+		isReported := hasUnlisted && !m.Unlisted
+		catalog[i].IsConstant = constants[m.Name].Count > 0 && len(seen) > 1 && !isReported && !v.file.NamesMetric(m.Name)
 	}
 	return cmp.Or(readErr, err)
 }

@@ -12,12 +12,12 @@ import (
 var numberedEpoch = lazyregexp.New(`(?i)\bepoch['"]?[ :=\[#]*(\d+)(?:[^\d.]|\.\D|$)`)
 
 // epochMetrics returns the metrics of a sweep whose steps count epochs. Steps are stored without a unit. A built-in trainer declares it, and
-// for a script's objective, the output has to show it. from is the objective's source, and may be nil.
-func (c *Curves) epochMetrics(id sweeps.SweepID, file *spec.Spec, from *sweeps.MetricSource) sweeps.EpochMetrics {
+// for a script's objective, the output has to show it. from is the objective's source, and may be zero.
+func (c *Curves) epochMetrics(id sweeps.SweepID, file *spec.Spec, from sweeps.MetricSource) sweeps.EpochMetrics {
 	switch {
 	case file.Trainer != "":
 		return c.cfg.EpochMetrics[file.Trainer]
-	case from != nil && from.Line != "" && c.countsEpochs(trialMetric{sweeps.TrialKey{Sweep: id, Index: from.Trial}, from.Metric}):
+	case from.Line != "" && c.countsEpochs(trialMetric{sweeps.TrialKey{Sweep: id, Index: from.Trial}, from.Metric}):
 		return sweeps.EpochMetrics{file.Objective.Name}
 	}
 	return nil

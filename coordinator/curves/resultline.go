@@ -70,7 +70,7 @@ func (v View) hasPrintedResult(sw *sweeps.Sweep) bool {
 	name := v.file.Objective.Name
 	from := v.c.metricSource(&sweeps.SweepStatus{Sweep: sw})
 	hasLines := sw.Unit != "" && sw.Logger == "" // an excerpt may lack the line, but only a printed objective has a unit
-	if from != nil {
+	if sw.Metric != "" || from.Values > 0 {
 		hasLines = from.Line != "" && from.Logger == ""
 	}
 	isPrinted := hasLines && !sw.CountedLines.Reported && v.file.Trainer == ""

@@ -47,15 +47,11 @@ type outputState struct {
 
 // HasUnlisted reports whether a sweep's trials can have unlisted metrics.
 func (v View) HasUnlisted() bool {
-	return v.canSurvey() && !v.listsMetric(sweeps.EveryMetric)
+	return v.canSurvey() && !v.file.NamesMetric(sweeps.EveryMetric)
 }
 
 func (v View) canSurvey() bool {
 	return v.c.cfg.SurveyOutput != nil && v.file != nil && v.file.Trainer == ""
-}
-
-func (v View) listsMetric(metric string) bool {
-	return slices.ContainsFunc(v.file.MetricRules(), func(r sweeps.MetricRule) bool { return r.Name == metric })
 }
 
 // selectedStep returns the step of a trial's result.
@@ -185,7 +181,7 @@ func (v View) UnlistedSummaries(t *sweeps.Trial) (map[string]sweeps.Summary, err
 
 // readUnlisted calls fn with a trial's points of an unlisted metric, until fn returns false.
 func (v View) readUnlisted(t *sweeps.Trial, metric string, fn func(sweeps.Point) bool) error {
-	if metric == "" || isMark(metric) || !v.HasUnlisted() || v.listsMetric(metric) {
+	if metric == "" || isMark(metric) || !v.HasUnlisted() || v.file.NamesMetric(metric) {
 		return nil
 	}
 	stored, err := v.storedUnlisted(t)
@@ -315,7 +311,7 @@ func (v View) selectUnlistedMetrics(found []sweeps.PrintedCurve, params sweeps.P
 		})
 	}
 	found = slices.DeleteFunc(slices.Clone(found), func(c sweeps.PrintedCurve) bool {
-		isListed := recorded[c.Metric].Count > 0 || v.listsMetric(c.Metric)
+		isListed := recorded[c.Metric].Count > 0 || v.file.NamesMetric(c.Metric)
 		return isListed || sweeps.IsUsage(c.Metric) || measurementPattern().MatchString(c.Metric) || isParameter(c.Metric)
 	})
 	if len(found) > sweeps.MaxUnlisted {

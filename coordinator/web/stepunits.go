@@ -13,10 +13,10 @@ type stepUnits struct {
 	CheckpointUnit string              `json:"checkpoint_unit,omitempty"`
 }
 
-func stepUnitsOf(st *sweeps.SweepStatus, file *spec.Spec) stepUnits {
+func stepUnitsOf(epochMetrics sweeps.EpochMetrics, file *spec.Spec) stepUnits {
 	return stepUnits{
-		Epochs:         st.EpochMetrics.StepUnit(file.Objective.Name) == sweeps.UnitEpoch,
-		EpochMetrics:   st.EpochMetrics,
+		Epochs:         epochMetrics.StepUnit(file.Objective.Name) == sweeps.UnitEpoch,
+		EpochMetrics:   epochMetrics,
 		CheckpointUnit: results.CheckpointUnit(file),
 	}
 }

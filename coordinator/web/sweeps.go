@@ -251,7 +251,7 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		d.Goals = results.GoalsOf(file)
 		d.Parameters = append(d.Parameters, defineByRunParameters(c, st.ID, file)...)
 		d.CanSettle = file.WhyCannotSettle() == ""
-		d.stepUnits = stepUnitsOf(st, file)
+		d.stepUnits = stepUnitsOf(st.EpochMetrics, file)
 		d.Trainer = file.Trainer
 	}
 	if !st.State.Terminal() {

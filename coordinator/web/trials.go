@@ -341,11 +341,7 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	out.Class = row.Class
 	out.Error = row.Error
 	out.Labels = labelsOf(d.file)
-	st, err := c.Sweep(string(t.Sweep))
-	if err != nil {
-		return err
-	}
-	out.stepUnits = stepUnitsOf(st, d.file)
+	out.stepUnits = stepUnitsOf(c.EpochMetrics(d.sweep), d.file)
 	if out.Command, err = c.TrialCommand(t); err != nil {
 		return err
 	}

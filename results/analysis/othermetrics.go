@@ -27,8 +27,8 @@ type OtherMetric struct {
 	TotalTrials int               `json:"of"`    // the trials behind the winner's result
 	Text        string            `json:"text"`  // the mean and its interval
 	Kind        sweeps.MetricKind `json:"kind,omitempty"`
-	OnTest      bool              `json:"-"`
 	IsConstant  bool              `json:"constant,omitempty"` // see [sweeps.MetricInfo]
+	role        sweeps.DisplayRole
 }
 
 // winnerMetrics has the metrics of a winner's trials.
@@ -157,8 +157,9 @@ func (c *Conclusion) setOtherMetrics() {
 	for _, name := range slices.Concat(sweeps.SortedByRelevance(measured), sweeps.SortedByRelevance(rest)) {
 		e := c.winnerMeanOf(name)
 		o := OtherMetric{Metric: name, Label: c.namer.displayName(name), Mean: NullFloat(e.Value), CI: NullFloat(e.HalfWidth(1)), Count: e.N, TotalTrials: len(c.winnerMetrics.trials)}
-		o.Kind, o.IsConstant = infos[name].Kind, infos[name].IsConstant
-		o.OnTest = infos[name].OnTest || sweeps.IsTestScore(name)
+		info := infos[name]
+		info.Name = name // the catalog may lack it
+		o.Kind, o.IsConstant, o.role = info.Kind, info.IsConstant, info.Role(e.Value)
 		o.Text = MeanText(e.Value, e.HalfWidth(1))
 		if o.Count < o.TotalTrials {
 			o.Text += fmt.Sprintf(" (%d of %d trials)", o.Count, o.TotalTrials)
@@ -179,15 +180,11 @@ func (c *Conclusion) OtherMetricNames() (names []string) {
 	return sweeps.SortedByRelevance(names)
 }
 
-func (o OtherMetric) isMeasured() bool  { return o.Kind.IsMeasured() && !o.IsConstant }
-func (o OtherMetric) isConstant() bool  { return o.Kind.IsMeasured() && o.IsConstant }
-func (o OtherMetric) isTestScore() bool { return o.isMeasured() && o.OnTest }
-
-// isFinalScore reports whether the metric was measured once, and is neither a test score nor a speed.
-func (o OtherMetric) isFinalScore() bool {
-	isSpeed := sweeps.IsSpeedMetric(o.Metric) || strings.Contains(strings.ToLower(o.Metric), "latency") // elsewhere, latency ranks as a goal
-	return o.Kind == sweeps.MetricScore && !o.IsConstant && !o.OnTest && !isSpeed && !sweeps.LooksLikeSetting(o.Metric, float64(o.Mean))
+func (o OtherMetric) isMeasured() bool {
+	return o.role != sweeps.DisplayConstant && o.role != sweeps.DisplayHidden
 }
+
+func (o OtherMetric) isTestScore() bool { return o.role == sweeps.DisplayTestScore }
 
 // isOtherScore reports whether the metric is worth a place beside the objective.
 func (o OtherMetric) isOtherScore() bool {
@@ -213,7 +210,7 @@ func (c *Conclusion) PrintedSettings() string {
 func (c *Conclusion) ConstantsLine() []Line {
 	var texts []string
 	for _, o := range c.PartsOrSelf()[0].OtherMetrics {
-		if o.isConstant() {
+		if o.role == sweeps.DisplayConstant {
 			texts = append(texts, o.Label+" "+results.FormatNumber(float64(o.Mean)))
 		}
 	}

@@ -159,7 +159,9 @@ func (c *Conclusion) bestTrialLines(objective string, summary results.Summary, n
 
 // ScoreLines returns the test scores of the winners, their other single scores unless they are already shown, and the constants.
 func (c *Conclusion) ScoreLines(shown []string) []Line {
-	isNewScore := func(o OtherMetric) bool { return o.isFinalScore() && !slices.Contains(shown, o.Label+" "+o.Text) }
+	isNewScore := func(o OtherMetric) bool {
+		return o.role == sweeps.DisplayFinalScore && !slices.Contains(shown, o.Label+" "+o.Text)
+	}
 	return slices.Concat(c.metricLines("test", maxScores, OtherMetric.isTestScore), c.metricLines("final", maxScores, isNewScore), c.ConstantsLine())
 }
 

@@ -38,33 +38,22 @@ func (s *Sweep) leadSentence() string {
 	return s.labeledConclusion.LeadSentence()
 }
 
-// finalScores returns the last values of a sweep that is one trial without an objective, such as a final model: first the metrics that its
-// file names, and then its test scores. It is empty for other sweeps.
+// finalScores returns the scores of a final model with their last values. It is empty for other sweeps, and after seeds were added.
 func (s *Sweep) finalScores() (scores []string) {
-	if s.Total != 1 || s.File.Objectives() != nil {
+	if len(s.Rows) != 1 || s.Total != 1 || !results.IsFinalModel(s.File) {
 		return nil
 	}
-	var names []string
-	for _, rule := range s.File.MetricRules() {
-		names = append(names, rule.Name)
-	}
-	for _, m := range s.Catalog {
-		if m.Kind.IsMeasured() && (m.OnTest || sweeps.IsTestScore(m.Name)) && !slices.Contains(names, m.Name) {
-			names = append(names, m.Name)
-		}
-	}
-	for _, name := range names {
-		if value, has := s.Rows[0].Metrics[name]; has {
-			label, factor := s.File.Labels.Of(name)
-			scores = append(scores, label+" "+results.FormatNumber(factor*value))
-		}
+	values := s.Rows[0].Metrics
+	for _, name := range results.FinalScores(s.File, s.Catalog, values) {
+		label, factor := s.File.Labels.Of(name)
+		scores = append(scores, label+" "+results.FormatNumber(factor*values[name]))
 	}
 	return scores
 }
 
 // winnerText returns the text about the winner, or explains why there is none.
 func (s *Sweep) winnerText(winner string) string {
-	finished := int(s.summary.Counts.Finished)
+	finished, scores := int(s.summary.Counts.Finished), s.finalScores()
 	switch {
 	case len(s.Rows) == 0:
 		return "No trial has started yet."
@@ -74,8 +63,8 @@ func (s *Sweep) winnerText(winner string) string {
 		return "No trial has finished yet."
 	case s.data.Metric == "":
 		return fmt.Sprintf("%s finished, and reported no metric.", pluralize(finished, "trial"))
-	case s.finalScores() != nil:
-		return "The trial ended with " + plural.JoinAtMost(s.finalScores(), maxMetrics) + "."
+	case scores != nil:
+		return "The trial ended with " + plural.JoinAtMost(scores, maxMetrics) + "."
 	case s.MayBe.WithholdWinner():
 		return fmt.Sprintf("The metric is ambiguous: several printed numbers could be %s. The command swath results %s lists the candidates.", s.data.Metric, s.Name)
 	case s.labeledConclusion.Answer == "":

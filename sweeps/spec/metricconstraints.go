@@ -65,7 +65,7 @@ func (s *Spec) metricNamedByPath(path []string) (name string, ok bool) {
 		return strings.Join(path[1:], "."), true
 	}
 	name = strings.Join(path, ".")
-	return name, slices.ContainsFunc(s.MetricRules(), func(m sweeps.MetricRule) bool { return m.Name == name })
+	return name, s.NamesMetric(name)
 }
 
 // parseMetricComparisons reads comparisons of metrics with numbers, joined by "and".

@@ -122,6 +122,14 @@ func TestConstantsAreNoScores(t *testing.T) {
 	}
 	swath("results", "s", "--all-metrics", "--format", "csv").WantStdout(t, "test_split")
 
+	// Under `metrics: all`, the numbers are listed, but only one that the file names is a score in any case.
+	run, _ = scripted(t, script+`; echo "before_upgrading: 1.4"; echo "test_f1: 0.5"`, keys+"metrics: [all, test_f1]\nparameters: {x: {values: [1, 2]}}\n")
+	_, constants, _ := strings.Cut(run.Out, "same in all trials: ")
+	constants, _, _ = strings.Cut(constants, "\n")
+	if !strings.Contains(constants, "before_upgrading 1.4") || strings.Count(run.Out, "before_upgrading 1.4") != 1 || strings.Contains(constants, "test_f1") {
+		t.Errorf("want before_upgrading only among the constants, and test_f1 not there:\n%s", run.Out)
+	}
+
 	// The trials that ran to their end agree, but one that was stopped early has another score.
 	run, _ = scripted(t, `[ $1 != 1 ] || { echo "test_acc: 0.5"; echo "epoch=1 val_acc=0.1"; echo "epoch=2 val_acc=0.1"; exec sleep 60; }
 for e in 1 2; do echo "epoch=$e val_acc=0.$1$e"; done; echo "test_acc: 0.75"`,
@@ -178,7 +186,7 @@ func TestFinalModelShowsTheColumnsOfItsSearch(t *testing.T) {
 	}
 	report := filepath.Join(t.TempDir(), "r.md")
 	harness.RunInProcess(t, "report", "s-final", "-o", report, "--home", home).Want(t, 0)
-	if text, err := os.ReadFile(report); err != nil || !strings.Contains(string(text), "**The trial ended with val_acc 0.22, train_loss 0.2, test_acc 0.2.**") {
+	if text, err := os.ReadFile(report); err != nil || !strings.Contains(string(text), "**The trial ended with val_acc 0.22, train_loss 0.2, test_acc 0.2, auc 0.72.**") {
 		t.Errorf("the report does not begin with the scores (%v):\n%s", err, text)
 	}
 }

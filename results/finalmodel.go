@@ -1,0 +1,37 @@
+package results
+
+import (
+	"maps"
+	"slices"
+
+	"swath/sweeps"
+	"swath/sweeps/spec"
+)
+
+// IsFinalModel reports whether a sweep trains one configuration once, and has no objective, as one of `run --from` does.
+func IsFinalModel(file *spec.Spec) bool {
+	if file.Objectives() != nil || SweptParams(file) != nil { // planning a large search takes time
+		return false
+	}
+	plan, err := file.Plan()
+	return err == nil && plan.Size() == 1
+}
+
+// FinalScores returns the metrics that stand for a final model with these values: those that its file names, in the file's order, then its
+// test scores, and then its other scores.
+func FinalScores(file *spec.Spec, catalog sweeps.MetricCatalog, values map[string]float64) (names []string) {
+	for _, rule := range file.MetricRules() {
+		if _, has := values[rule.Name]; has {
+			names = append(names, rule.Name)
+		}
+	}
+	byRelevance := sweeps.SortedByRelevance(slices.Collect(maps.Keys(values)))
+	for _, role := range []sweeps.DisplayRole{sweeps.DisplayTestScore, sweeps.DisplayFinalScore} {
+		for _, name := range byRelevance {
+			if catalog.Info(name).Role(values[name]) == role && !slices.Contains(names, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	return names
+}
