@@ -25,10 +25,7 @@ func TestAPIPage(t *testing.T) {
 	if _, err := exec.LookPath("grpcurl"); err != nil {
 		t.Skip("no grpcurl here")
 	}
-	repository, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
+	repository := harness.InCheckout(".")
 	page, err := os.ReadFile(filepath.Join(repository, "docs/reference/api.md"))
 	if err != nil {
 		t.Fatal(err)

@@ -243,7 +243,7 @@ var deviceTests = os.Getenv(devicetest.Required) // before the harness clears it
 // The step gpu runs this test.
 func TestALibrarySweepTrainsOnEmulatedGPUs(t *testing.T) {
 	t.Setenv(devicetest.Required, deviceTests)
-	devicetest.UseCUDAEmulator(t, "../../trainer/device")
+	devicetest.UseCUDAEmulator(t, harness.InCheckout("trainer/device"))
 	standInGPUs(t)
 	t.Setenv("CUDA_VISIBLE_DEVICES", "0,1")
 	run := []string{"@vit-heads", "--run-cap", "2"}

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"swath/test/harness"
 )
 
 // suggestion is a line of a message in the source that contains a swath command in backquotes.
@@ -55,7 +57,7 @@ func (s suggestion) printedAs(line string) bool {
 // findSuggestions returns the suggestions in all Go files of the program.
 func findSuggestions(t *testing.T) (list []suggestion) {
 	t.Helper()
-	const root = "../.."
+	root := harness.InCheckout(".")
 	files := token.NewFileSet()
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		switch {

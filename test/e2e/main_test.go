@@ -11,4 +11,7 @@ import (
 
 const defaultAddress = "127.0.0.1:27421"
 
-func TestMain(m *testing.M) { harness.Main(m, defaultAddress) }
+func TestMain(m *testing.M) {
+	harness.Inputs = []string{"../../examples/optuna", "../../examples/python", "../../examples/shell"}
+	harness.Main(m, defaultAddress)
+}

@@ -117,7 +117,7 @@ for row in swath.results(sweep, where=where, sort=sort, all_metrics=True, home=h
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), "python3", "-B", "-c", program, home, sweep, where, sort, columns)
-	cmd.Env = append(os.Environ(), harness.AsProgram+"=1", "PYTHONPATH=../../python", "PATH="+bin+":"+os.Getenv("PATH"))
+	cmd.Env = append(os.Environ(), harness.AsProgram+"=1", "PYTHONPATH="+harness.InCheckout("python"), "PATH="+bin+":"+os.Getenv("PATH"))
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()

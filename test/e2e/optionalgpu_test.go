@@ -86,7 +86,7 @@ func TestAFallbackIsReportedWhileTheTrialRuns(t *testing.T) {
 // The step gpu runs this test.
 func TestAChangeBetweenEmulatedGPUsAndTheCPUIsReported(t *testing.T) {
 	t.Setenv(devicetest.Required, deviceTests)
-	devicetest.UseCUDAEmulator(t, "../../trainer/device")
+	devicetest.UseCUDAEmulator(t, harness.InCheckout("trainer/device"))
 	standInGPUs(t)
 	t.Setenv("SWATH_HOME", t.TempDir())
 	harness.RunInProcess(t, "run", harness.WriteTempFile(t, "a.yaml", oneStepViT)).Want(t, 0)

@@ -15,7 +15,7 @@ import (
 // TestRoles: every role may do what the manual's table lists, and nothing else. Changing another user's sweep requires --yes.
 func TestRoles(t *testing.T) {
 	t.Parallel()
-	manual, err := os.ReadFile("../../docs/admin/authentication.md")
+	manual, err := os.ReadFile(harness.InCheckout("docs/admin/authentication.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -197,7 +197,7 @@ func runGoExample(t *testing.T, name string, args ...string) harness.Outcome {
 	t.Helper()
 	buildMu.Lock() // the first build fills the cache for the others
 	program := filepath.Join(t.TempDir(), name)
-	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", program, builtinExamples+"/"+name).CombinedOutput()
+	out, err := exec.Command("go", "build", "-C", harness.PackageDir, "-ldflags=-s -w", "-o", program, builtinExamples+"/"+name).CombinedOutput()
 	buildMu.Unlock()
 	if err != nil {
 		t.Fatalf("build %s: %v\n%s", name, err, out)

@@ -22,6 +22,7 @@ import (
 var python = os.Getenv("SWATH_FRAMEWORKS")
 
 func TestMain(m *testing.M) {
+	harness.Inputs = []string{"testdata", "../../examples", "../../docs/findings/dcgan-learning-rate.jpg", releasedCheckpoints}
 	harness.Main(m, "127.0.0.1:27429",
 		"HF_HUB_OFFLINE=1", "HF_HUB_DISABLE_TELEMETRY=1", "DO_NOT_TRACK=1",
 		"CUDA_VISIBLE_DEVICES=", "OMP_NUM_THREADS=1", "MKL_NUM_THREADS=1", // for identical results

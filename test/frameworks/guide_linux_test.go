@@ -26,10 +26,7 @@ var smallModels = map[string]string{
 // The test runs the guide's own files and commands. Both workers start outside the project, and one has an emulated GPU.
 func TestTheViTAndDCGANGuide(t *testing.T) {
 	skipWithoutPyTorch(t)
-	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
+	root := harness.InCheckout(".")
 	guide, err := os.ReadFile(filepath.Join(root, "docs/guides/vit-and-dcgan.md"))
 	if err != nil {
 		t.Fatal(err)

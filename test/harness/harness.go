@@ -33,7 +33,7 @@ var scratchDir string
 // that processes can be started and killed; and the fake trainer, if a worker started it as a trial's command.
 //
 // address replaces swath's default address, where the user's own coordinator may listen. Packages are tested concurrently, so each
-// needs its own. env has NAME=VALUE settings for all of its tests.
+// needs its own. env has NAME=VALUE settings for all of its tests. The tests run outside the checkout; see [Inputs].
 func Main(m *testing.M, address string, env ...string) {
 	home.DefaultAddress = address
 	home.RestartWait = 0 // many tests expect an unreachable coordinator; package home tests the retries
@@ -75,6 +75,9 @@ func Main(m *testing.M, address string, env ...string) {
 		}
 	}
 	testutil.Parallel(6)
+	if err := leaveCheckout(); err != nil {
+		panic(err)
+	}
 	m.Run()
 }
 

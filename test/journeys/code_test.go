@@ -19,7 +19,17 @@ os.makedirs("checkpoints", exist_ok=True)
 open("checkpoints/model.pt", "w").write(f"weights {score}")
 `
 
-// The server has an old clone. The user fixes two bugs during a sweep, moves on, and later needs the winner again.
+// largeProject adds what a project of some years has: 1,500 source and config files, and 3,000 files of old runs that git ignores.
+const largeProject = `import pathlib
+for i in range(1500):
+    for name in (f"vendor/lib{i // 50}/module{i}.{'py' if i % 5 else 'yaml'}", f"runs/{i // 10}/log{i}.txt", f"runs/{i // 10}/epoch{i}.pt"):
+        path = pathlib.Path(name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(f"# file {i}\n" * 40)
+pathlib.Path(".gitignore").write_text("runs/\n")
+`
+
+// The project is large, and the server has an old clone. The user fixes two bugs during a sweep, moves on, and later needs the winner again.
 func TestTheCodeChangesEveryDay(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, "gpu1")
@@ -39,7 +49,8 @@ func TestTheCodeChangesEveryDay(t *testing.T) {
 			t.Errorf("after the advice, the results say: %s", o.Err)
 		}
 	}
-	laptop.ok("git init -q && git add . && swath up gpu1 --slots 2 --workdir " + gpu1.home() + "/clone")
+	laptop.write("grow.py", largeProject)
+	laptop.ok("python3 ~/grow.py && git init -q && git add . && swath up gpu1 --slots 2 --workdir " + gpu1.home() + "/clone")
 	laptop.run("swath run sweep.yaml").Want(t, 1).WantStderr(t, "the checkout on worker gpu1 differs")
 	laptop.ok(scores).WantStdout(t, "1\n2\n")
 

@@ -43,8 +43,7 @@ func TestTrainInGo(t *testing.T) {
 	t.Parallel()
 	lab := newLab(t, "gpu1")
 	laptop := lab.laptop
-	repository, err := filepath.Abs("../..")
-	must(t, err)
+	repository := harness.InCheckout(".")
 	guide, err := os.ReadFile(filepath.Join(repository, "docs/guides/go.md"))
 	must(t, err)
 	blocks := commandBlock.FindAllStringSubmatch(string(guide), -1)

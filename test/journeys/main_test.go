@@ -17,7 +17,10 @@ import (
 	"swath/test/harness"
 )
 
-func TestMain(m *testing.M) { harness.Main(m, "127.0.0.1:27429") }
+func TestMain(m *testing.M) {
+	harness.Inputs = []string{"testdata", "../../README.md", "../../docs/guides"}
+	harness.Main(m, "127.0.0.1:27429")
+}
 
 // The versions of swath that journeys install. They have the same length, so that one build serves as both.
 const (
@@ -32,7 +35,7 @@ var build = sync.OnceValues(func() ([]byte, error) {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	file := filepath.Join(dir, "swath")
-	if out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w -X swath/cli.release="+firstVersion, "-o", file, "swath").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-C", harness.PackageDir, "-buildvcs=false", "-ldflags=-s -w -X swath/cli.release="+firstVersion, "-o", file, "swath").CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%w: %s", err, out)
 	}
 	return os.ReadFile(file)

@@ -21,7 +21,10 @@ import (
 // rayPython has the package ray[default]. It is read before harness.Main clears the environment.
 var rayPython = os.Getenv("SWATH_RAY")
 
-func TestMain(m *testing.M) { harness.Main(m, "127.0.0.1:7420") }
+func TestMain(m *testing.M) {
+	harness.Inputs = []string{"testdata", "../../docs/guides", "../../packaging/adapters"}
+	harness.Main(m, "127.0.0.1:7420")
+}
 
 // isolated runs a test again in its own namespaces, and reports whether this is that run. There, the scheduler can reach only loopback,
 // fixed ports are free, and all daemons end with the test. HOME and TMPDIR are a temporary directory.

@@ -11,4 +11,7 @@ import (
 
 const defaultAddress = "127.0.0.1:27422"
 
-func TestMain(m *testing.M) { harness.Main(m, defaultAddress) }
+func TestMain(m *testing.M) {
+	harness.Inputs = []string{"../smoke/testdata/bad/fine.yaml", "../../docs/guides"}
+	harness.Main(m, defaultAddress)
+}
