@@ -7,7 +7,7 @@ groups=(faults clusters platforms integrations)
 plan_of() {
 	case $1 in
 	gate) say install+quickstart tiers format scripts test lint types proto web pylint docs manual wheel journeys seeds ;;
-	faults) say race sim crash sequences inputs faults upgrade ;;
+	faults) say race stress sim crash sequences inputs faults upgrade ;;
 	clusters) say system network lab kubernetes ray gridengine ;;
 	platforms) say build release macos wine gpu ;;
 	integrations) say e2e slow browser+statistics frameworks callbacks optuna ;;
