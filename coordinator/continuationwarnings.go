@@ -41,7 +41,7 @@ func (c *Coordinator) continuedWarnings(sw *sweeps.Sweep, file *spec.Spec) sweep
 	if file.Budget != nil {
 		remedy = "set `resume: true` under `budget`"
 	}
-	return sweeps.Warnings{warningForTrials(indices, sweeps.Warning{
+	return sweeps.Warnings{sweeps.WarningForTrials(indices, sweeps.Warning{
 		Kind:    sweeps.WarnContinued,
 		Problem: "continued the checkpoint of another trial, so its result may differ from that of a plain run with its parameters",
 		Fix:     "if nothing in the script, such as a learning rate schedule, depends on the total length, " + remedy,
@@ -105,13 +105,4 @@ func withRerunHints(sw *sweeps.Sweep, file *spec.Spec, list sweeps.Warnings) swe
 		list[i].Fix = strings.TrimSpace(rerun.Fix + "\n" + w.Fix)
 	}
 	return list
-}
-
-// warningForTrials returns a warning as one about some trials.
-func warningForTrials(trials []int64, w sweeps.Warning) sweeps.Warning {
-	const maxOthers = 100
-	w.Trial = trials[0]
-	w.Others = trials[1:min(len(trials), maxOthers+1)]
-	w.Truncated = len(trials) > maxOthers+1
-	return w
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"swath/internal/fileio"
+	"swath/internal/retry"
 )
 
 // Adapter is the queue of any scheduler, through a user's program with the commands submit, list and cancel. docs/guides/other-schedulers.md
@@ -75,10 +76,8 @@ func AwaitOrphaned(ctx context.Context) bool {
 		} else if os.Getppid() != supervisor {
 			return true
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx, 200*time.Millisecond) {
 			return false
-		case <-time.After(200 * time.Millisecond):
 		}
 	}
 }

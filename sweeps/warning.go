@@ -30,6 +30,14 @@ func NewWarning(kind WarningKind, text string) Warning {
 	return Warning{Kind: kind, Trial: WholeSweep, Problem: problem, Fix: strings.ReplaceAll(fix, "\nhint: ", "\n")}
 }
 
+// WarningForTrials returns a warning as one about some trials.
+func WarningForTrials(trials []int64, w Warning) Warning {
+	w.Trial = trials[0]
+	w.Others = trials[1:min(len(trials), maxOtherTrials+1)]
+	w.Truncated = len(trials) > maxOtherTrials+1
+	return w
+}
+
 // Message returns the problem as a complete sentence, which names the trials.
 func (w Warning) Message() string {
 	if w.Trial == WholeSweep {

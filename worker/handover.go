@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"swath/internal/fileio"
+	"swath/internal/retry"
 	"swath/sweeps"
 	"swath/worker/exec"
 	"swath/worker/gpu"
@@ -55,10 +56,8 @@ func (a *Agent) handOverWhenOrphaned(ctx context.Context, stop func()) *handover
 		timeout = min(timeout, 5*a.cfg.IdleExit)
 	}
 	for active := time.Now(); ; {
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx, min(timeout/5, time.Second)) {
 			return nil
-		case <-time.After(min(timeout/5, time.Second)):
 		}
 		if a.offlineSince.Load() == nil || a.hasAttemptIn(phaseRunning) {
 			active = time.Now()

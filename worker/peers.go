@@ -14,6 +14,7 @@ import (
 
 	"swath/internal/chunk"
 	"swath/internal/panics"
+	"swath/internal/retry"
 	"swath/sweeps"
 	"swath/worker/upload"
 )
@@ -75,10 +76,8 @@ func (p *peers) getChunk(ctx context.Context, piece chunk.Piece) (data []byte, b
 			break // the coordinator has the piece, or knows nothing of other workers
 		}
 		if later {
-			select {
-			case <-ctx.Done():
+			if !retry.Wait(ctx, locateInterval) {
 				return nil, false, ctx.Err()
-			case <-time.After(locateInterval):
 			}
 			continue
 		}

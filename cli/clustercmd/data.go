@@ -15,6 +15,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/internal/fileio"
+	"swath/internal/retry"
 	"swath/trainer/data"
 	"swath/trainer/data/fetch"
 )
@@ -111,7 +112,7 @@ func (a *commands) fetchDataset(ctx context.Context, name string, opt dataFetchO
 		if !announced {
 			a.Note("another process is downloading %s; waiting for it", name)
 		}
-		sleepUnlessDone(ctx, time.Second)
+		retry.Wait(ctx, time.Second)
 		r, err = fetch.Fetch(ctx, name, a.Config.Data, o)
 	}
 	p.End()

@@ -13,6 +13,7 @@ import (
 	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sshhosts"
+	"swath/internal/retry"
 	"swath/launch"
 	"swath/launch/autoscale"
 	"swath/sweeps"
@@ -58,7 +59,7 @@ func (a *commands) startLauncher(ctx context.Context, s *home.Server, opt *queue
 				return
 			}
 			a.Warn("cannot start the launcher, and will try again: %v", err)
-			sleepUnlessDone(ctx, time.Minute)
+			retry.Wait(ctx, time.Minute)
 		}
 	}()
 	return func() {
@@ -80,22 +81,12 @@ func (a *commands) autoscaleWithRestarts(ctx context.Context, c *cluster, queue 
 		a.Warn("%v", err)
 		sshhosts.LauncherFailed.Set(a.Config.Home, true)
 		failed := console.Now()
-		for console.Now().Sub(failed) < retryAfter && sleepUnlessDone(ctx, 5*time.Second) {
+		for console.Now().Sub(failed) < retryAfter && retry.Wait(ctx, 5*time.Second) {
 			all, _ := c.cl.Sweeps(ctx) // the next pass asks again
 			if slices.ContainsFunc(all, func(sw *sweeps.SweepStatus) bool { return sw.Created.After(failed) }) {
 				break
 			}
 		}
-	}
-}
-
-// sleepUnlessDone waits, and reports whether ctx is still alive.
-func sleepUnlessDone(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"swath/cli/home"
 	"swath/cli/server"
 	"swath/internal/plural"
+	"swath/internal/retry"
 	"swath/launch"
 	"swath/sweeps"
 	"swath/worker"
@@ -192,7 +193,7 @@ func (a *commands) warnIfTrialsRunAsAdmin(ctx context.Context, addr string) {
 
 // keepCertificateRenewed keeps the worker's certificate from ending, for as long as the worker runs.
 func (a *commands) keepCertificateRenewed(ctx context.Context, cl *home.Client) {
-	for sleepUnlessDone(ctx, time.Hour) {
+	for retry.Wait(ctx, time.Hour) {
 		if err := cl.RenewCertificateIfDue(ctx); err != nil {
 			a.Logger(a.Stderr, slog.LevelInfo).Warn("cannot renew the certificate of this worker; retrying every hour", "err", err)
 		}

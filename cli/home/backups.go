@@ -12,6 +12,7 @@ import (
 	"swath/coordinator/backup"
 	"swath/internal/bytesize"
 	"swath/internal/fileio"
+	"swath/internal/retry"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -55,10 +56,8 @@ func (s *Server) backUpPeriodically(ctx context.Context, dir string, every time.
 			}
 			log.Info("backup written", "directory", dir, "home", bytesize.Format(written.TotalBytes), "new", bytesize.Format(written.StoredBytes), "took", time.Since(began).Round(time.Millisecond))
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx, every) {
 			return
-		case <-time.After(every):
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"swath/coordinator/access"
 	"swath/internal/fileio"
+	"swath/internal/retry"
 	"swath/launch"
 	"swath/proto/wire"
 	"swath/sweeps"
@@ -198,10 +199,8 @@ func (r Route) ConnectToHome(ctx context.Context, purpose Purpose, sweep ...stri
 			return nil, fmt.Errorf("%w: another swath process is using the home %s, but no coordinator responds there\nhint: try again, or give its address with --coordinator HOST:PORT",
 				sweeps.ErrUnavailable, r.Home)
 		}
-		select { // the coordinator may be starting or ending
-		case <-ctx.Done():
+		if !retry.Wait(ctx, 100*time.Millisecond) { // the coordinator may be starting or ending
 			return nil, ctx.Err()
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"swath/coordinator/access"
 	"swath/internal/fileio"
+	"swath/internal/retry"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -172,10 +173,8 @@ func (r Route) lockJoining(ctx context.Context) (*os.File, error) {
 		return nil, fmt.Errorf("%w: join a coordinator with the home %s: %w", sweeps.ErrStorage, r.Home, err)
 	}
 	for errors.Is(fileio.TryLock(f), fileio.ErrLocked) { // some file systems have no locks
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx, 20*time.Millisecond) {
 			return nil, errors.Join(ctx.Err(), f.Close())
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
 	return f, nil

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"swath/internal/retry"
 	"swath/sweeps"
 )
 
@@ -47,10 +48,8 @@ func (r Route) Retry(ctx context.Context, try func() (again bool)) {
 			announced = true
 			r.printNote("the coordinator does not respond; retrying for up to %s in case it is restarting", wait.Round(time.Second))
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx, retryInterval) {
 			return
-		case <-time.After(retryInterval):
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 
+	"swath/internal/retry"
 	"swath/internal/shell"
 	"swath/launch"
 	"swath/proto/wire"
@@ -111,10 +112,8 @@ func (l *Link) Dial(ctx context.Context) (net.Conn, error) {
 	if err := l.Err(); errors.Is(err, launch.ErrRejected) || (err != nil && untilNextLogin > 0) {
 		return nil, err
 	}
-	select { // the last connection may have ended right after its login
-	case <-ctx.Done():
+	if !retry.Wait(ctx, untilNextLogin) { // the last connection may have ended right after its login
 		return nil, ctx.Err()
-	case <-time.After(untilNextLogin):
 	}
 	if untilNextLogin < -maxRedialDelay { // this is a new outage
 		l.delay = 0

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"swath/internal/fileio"
+	"swath/internal/retry"
 	"swath/sweeps"
 )
 
@@ -78,10 +79,8 @@ func StopOnOtherMachine(ctx context.Context, dir string, h fileio.Holder) error 
 		sweeps.ErrUnavailable, h.Machine, timeout, h.PID))
 	defer cancel()
 	for fileio.LastHolder(dir).Process == h.Process {
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx, 100*time.Millisecond) {
 			return context.Cause(ctx)
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 	return nil

@@ -18,6 +18,7 @@ import (
 	"swath/cli/progress"
 	"swath/cli/server"
 	"swath/cli/sweepfile"
+	"swath/internal/retry"
 	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/worker"
@@ -348,10 +349,7 @@ func (a *Runner) waitForOtherSweeps(ctx context.Context, cl *home.Client, s *hom
 				a.Note("waiting for %s, which also runs in this process (%s trials ended); see `swath status %s`", sw.Name, console.EndedOfTotal(sw), sw.Name)
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(300 * time.Millisecond):
-		}
+		retry.Wait(ctx, 300*time.Millisecond)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/internal/retry"
 	"swath/launch"
 	"swath/sweeps"
 )
@@ -32,10 +33,8 @@ func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep s
 	announced := false
 	usesLogin := previous.Addr != "" && previous.Addr == a.Config.LoginAddress()
 	for end := console.Now().Add(reconnectTimeout); console.Now().Before(end); {
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx, time.Second) {
 			return nil, ctx.Err()
-		case <-time.After(time.Second):
 		}
 		cl, err := a.Config.SingleTarget(usesLogin).Connect(ctx, home.ToRead)
 		if err == nil {
@@ -64,10 +63,8 @@ func (a *Follower) Reconnect(ctx context.Context, previous *home.Client, sweep s
 func (a *Follower) reconnectSSH(ctx context.Context, cl *home.Client, sweep string, note noteFunc) (*home.Client, error) {
 	note("lost the connection to %s; waiting until it is back", cl.Addr)
 	for end := console.Now().Add(reconnectTimeout); ; {
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx, time.Second) {
 			return nil, ctx.Err()
-		case <-time.After(time.Second):
 		}
 		_, err := cl.Sweep(ctx, sweep)
 		switch cause := cl.Link.Err(); {

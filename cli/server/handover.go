@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"swath/cli/home"
+	"swath/internal/retry"
 	"swath/launch"
 	"swath/sweeps"
 	"swath/sweeps/spec"
@@ -47,10 +48,7 @@ func (a *Host) CollectHandovers(ctx context.Context, s *home.Server, log *slog.L
 					}
 				})
 			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(interval):
-			}
+			retry.Wait(ctx, interval)
 		}
 	})
 	return func() {

@@ -15,6 +15,7 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/internal/retry"
 	"swath/launch"
 	"swath/results/apijson"
 	"swath/sweeps"
@@ -83,10 +84,8 @@ func (a *commands) restartLostWorkers(ctx context.Context, opt repairOptions) er
 	}
 	defer disconnect()
 	for {
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx, pause) {
 			return nil
-		case <-time.After(pause):
 		}
 		list, err := a.listedHosts()
 		if err != nil || len(list) == 0 {

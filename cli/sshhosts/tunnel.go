@@ -10,6 +10,7 @@ import (
 
 	"swath/cli/home"
 	"swath/cli/server"
+	"swath/internal/retry"
 	"swath/launch"
 	"swath/sweeps"
 )
@@ -54,10 +55,8 @@ func (a *commands) keepTunnelOpen(ctx context.Context, ssh launch.SSH, socket st
 			_ = a.PrintJSON(jsonObject{"event": launch.EventNotReady}) // swath up then replaces this process instead of waiting for it
 			log.Warn("the SSH connection closed; reconnecting", "host", ssh.Host, "err", err)
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Wait(ctx, wait) {
 			return nil
-		case <-time.After(wait):
 		}
 		wait = min(2*wait, longest)
 	}
@@ -73,10 +72,7 @@ func (a *commands) runTunnel(ctx context.Context, ssh launch.SSH, socket, addr s
 				if now := home.Address(a.Config.Home); now != "" && now != addr {
 					cancel(fmt.Errorf("%w: the coordinator has moved to %s", sweeps.ErrUnavailable, now))
 				}
-				select {
-				case <-ctx.Done():
-				case <-time.After(time.Second):
-				}
+				retry.Wait(ctx, time.Second)
 			}
 		}()
 	}

@@ -19,6 +19,7 @@ import (
 	"swath/cli/home"
 	"swath/internal/bytesize"
 	"swath/internal/chunk"
+	"swath/internal/retry"
 	"swath/proto/wire"
 	"swath/sweeps"
 )
@@ -192,10 +193,7 @@ func (a *Loader) retryWhileUnavailable(ctx context.Context, call func() error) e
 		if !errors.Is(err, sweeps.ErrUnavailable) || ctx.Err() != nil || time.Now().After(end) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+		retry.Wait(ctx, time.Second)
 	}
 }
 

@@ -63,7 +63,7 @@ func (v View) missingMetricWarnings(sw *sweeps.Sweep, data *results.Dataset, nam
 		}
 		text := fmt.Sprintf("it ended without a value of the %s %s", v.file.PurposeOfMetric(name), name) +
 			sweeps.DescribeMissingMetric(name, others, shell.Quote(fmt.Sprintf("%s/%d", sw.Name, lacking[0])))
-		list = append(list, warningForTrials(lacking, sweeps.NewWarning(sweeps.WarnPattern, text)))
+		list = append(list, sweeps.WarningForTrials(lacking, sweeps.NewWarning(sweeps.WarnPattern, text)))
 	}
 	return list, nil
 }

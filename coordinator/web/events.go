@@ -13,6 +13,7 @@ import (
 
 	"swath/coordinator"
 	"swath/internal/panics"
+	"swath/internal/retry"
 	"swath/results"
 	"swath/results/apijson"
 	"swath/sweeps"
@@ -107,7 +108,7 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, c *coordina
 			return nil
 		case <-s.shutdown.signal:
 			if wantsFinalState && out.send("end", []byte(`{}`)) == nil {
-				sleep(r.Context(), shutdownTimeout)
+				retry.Wait(r.Context(), shutdownTimeout)
 			}
 			return nil
 		case data, more := <-feed:
@@ -249,19 +250,9 @@ func (s *Server) publishHomeUpdates(ctx context.Context, c *coordinator.Coordina
 			publish(b)
 			before = b
 		}
-		if !sleep(ctx, homeInterval) {
+		if !retry.Wait(ctx, homeInterval) {
 			return
 		}
-	}
-}
-
-// sleep reports whether the time has passed before ctx was done.
-func sleep(ctx context.Context, d time.Duration) (elapsed bool) {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 
@@ -320,7 +311,7 @@ func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordi
 			}
 			publish(b)
 			if len(p.EndedTrials) > maxEndedPerEvent { // trials end faster than tabs can follow: the counts are enough, once a second
-				sleep(ctx, homeInterval)
+				retry.Wait(ctx, homeInterval)
 			}
 			return nil
 		})
@@ -329,7 +320,7 @@ func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordi
 		}
 		// The sweep has ended. A rerun may revive it, and end again before the next look, so its end time is compared.
 		for now := last; now.State.Terminal() && now.Ended.Equal(last.Ended); {
-			if !sleep(ctx, homeInterval) {
+			if !retry.Wait(ctx, homeInterval) {
 				return
 			}
 			if now, err = c.SweepRecord(sw.ID); err != nil {

@@ -32,10 +32,8 @@ func Do(ctx context.Context, delays []time.Duration, attempt func() error) error
 			return err
 		}
 		requested := min(parseRetryAfter(failure.RetryAfter), slices.Max(delays))
-		select {
-		case <-ctx.Done():
+		if !Wait(ctx, max(delays[i], requested)) {
 			return err
-		case <-time.After(max(delays[i], requested)):
 		}
 	}
 }
@@ -47,4 +45,14 @@ func parseRetryAfter(header string) time.Duration {
 	}
 	seconds, _ := strconv.ParseInt(header, 10, 32) // saturates, so the product cannot overflow
 	return time.Duration(seconds) * time.Second
+}
+
+// Wait waits for a duration, and reports whether it has passed before ctx ended.
+func Wait(ctx context.Context, d time.Duration) (elapsed bool) {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"swath/internal/fileio"
+	"swath/internal/retry"
 	"swath/launch"
 	"swath/sweeps"
 )
@@ -126,10 +127,7 @@ func (k *Autoscaler) Run(ctx context.Context) error {
 			wait = min(interval<<k.FailureStreak, maxInterval)
 		}
 		k.sendReport(ctx, status, reportLife)
-		select {
-		case <-ctx.Done():
-		case <-time.After(wait):
-		}
+		retry.Wait(ctx, wait)
 	}
 	k.sendReport(context.WithoutCancel(ctx), nil, 0)
 	return nil

@@ -70,7 +70,7 @@ func (s *Spec) WhyCannotAddSeeds() string {
 	case slices.ContainsFunc(s.Space.params, isComputed):
 		return name + " is computed from other parameters; hint: change those instead"
 	case s.Repeat < 2 && !s.CanSetParameter(name):
-		return fmt.Sprintf("the command does not pass %s; hint: add ${args} to it, or declare the parameter %[1]s and pass or read it, and run the file as a new sweep", name)
+		return fmt.Sprintf(notPassedFormat, name)
 	}
 	return ""
 }

@@ -33,7 +33,7 @@ func PackTree(file, root string, names []string) (info Info, parts []chunk.Entry
 	}
 	defer func() { info, err = finish(err) }()
 	buffered := bufio.NewWriterSize(out, 1<<20)
-	counter := &countingWriter{w: buffered}
+	counter := &CountingWriter{Writer: buffered}
 	entryStart := int64(0)
 	w := tar.NewWriter(counter)
 	for _, name := range names {
@@ -50,11 +50,11 @@ func PackTree(file, root string, names []string) (info Info, parts []chunk.Entry
 		if err = cmp.Or(err, w.Flush()); err != nil {
 			return info, nil, fmt.Errorf("pack %s: %w", name, err)
 		}
-		parts = append(parts, chunk.Entry{Path: name, Size: counter.n - entryStart})
-		entryStart = counter.n
+		parts = append(parts, chunk.Entry{Path: name, Size: counter.Count - entryStart})
+		entryStart = counter.Count
 	}
 	err = cmp.Or(w.Close(), buffered.Flush())
-	return info, append(parts, chunk.Entry{Size: counter.n - entryStart}), err
+	return info, append(parts, chunk.Entry{Size: counter.Count - entryStart}), err
 }
 
 // readTreeEntry reads a file or a link. The content is read as a whole first. So its length is right

@@ -8,34 +8,21 @@ import (
 	"os"
 	"time"
 
+	"swath/internal/retry"
 	"swath/sweeps"
 	"swath/worker/bundle"
 )
 
 // download writes a file of the coordinator to w. While the coordinator cannot be reached, it retries, and continues where it stopped.
 func download(ctx context.Context, t Transfer, digest string, offset int64, w io.Writer) error {
-	counted := &countingWriter{w: w, n: offset}
+	counted := &bundle.CountingWriter{Writer: w, Count: offset}
 	for {
-		err := t.ReadCheckpoint(ctx, digest, counted.n, counted)
+		err := t.ReadCheckpoint(ctx, digest, counted.Count, counted)
 		if !errors.Is(err, sweeps.ErrUnavailable) || ctx.Err() != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+		retry.Wait(ctx, time.Second)
 	}
-}
-
-type countingWriter struct {
-	w io.Writer
-	n int64
-}
-
-func (c *countingWriter) Write(b []byte) (int, error) {
-	n, err := c.w.Write(b)
-	c.n += int64(n)
-	return n, err
 }
 
 // Fetch downloads a file from the coordinator, and verifies it. If the file exists, the download continues at its end.
