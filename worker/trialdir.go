@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"swath/internal/fileio"
+	"swath/internal/retry"
 	"swath/worker/exec"
 	"swath/worker/upload"
 )
@@ -122,10 +123,8 @@ func (at *attempt) pollUntil(timeout time.Duration, condition func() bool) bool 
 		if time.Now().After(deadline) {
 			return false
 		}
-		select {
-		case <-at.haltCtx.Done():
+		if !retry.Wait(at.haltCtx, poll) {
 			return false
-		case <-time.After(poll):
 		}
 	}
 	return true
