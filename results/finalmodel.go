@@ -10,15 +10,12 @@ import (
 
 // IsFinalModel reports whether a sweep trains one configuration once, and has no objective, as one of `run --from` does.
 func IsFinalModel(file *spec.Spec) bool {
-	if file.Objectives() != nil || SweptParams(file) != nil { // planning a large search takes time
-		return false
-	}
-	plan, err := file.Plan()
-	return err == nil && plan.Size() == 1
+	hasOnePoint := file.Method == spec.Grid && file.Include == nil && SweptParams(file) == nil
+	return file.Objectives() == nil && (hasOnePoint || file.RunCap == 1)
 }
 
 // FinalScores returns the metrics that stand for a final model with these values: those that its file names, in the file's order, then its
-// test scores, and then its other scores.
+// test scores, and then its other scores whose names are those of scores. One trial cannot show which numbers are constants.
 func FinalScores(file *spec.Spec, catalog sweeps.MetricCatalog, values map[string]float64) (names []string) {
 	for _, rule := range file.MetricRules() {
 		if _, has := values[rule.Name]; has {
@@ -28,7 +25,8 @@ func FinalScores(file *spec.Spec, catalog sweeps.MetricCatalog, values map[strin
 	byRelevance := sweeps.SortedByRelevance(slices.Collect(maps.Keys(values)))
 	for _, role := range []sweeps.DisplayRole{sweeps.DisplayTestScore, sweeps.DisplayFinalScore} {
 		for _, name := range byRelevance {
-			if catalog.Info(name).Role(values[name]) == role && !slices.Contains(names, name) {
+			isScore := role == sweeps.DisplayTestScore || sweeps.MetricRelevance(name) > 0
+			if isScore && catalog.Info(name).Role(values[name]) == role && !slices.Contains(names, name) {
 				names = append(names, name)
 			}
 		}

@@ -61,10 +61,11 @@ func (d *Dataset) WriteLeaderboard(w io.Writer, ranked []int64, limit, maxWidth 
 	if maxWidth > 0 {
 		arrange(shown)
 	}
-	if isFinalModel && d.sweep.File.Description != "" {
+	isDescribed := isFinalModel && d.sweep.File.Description != ""
+	if isDescribed {
 		fmt.Fprintln(w, tabular.Clean(d.sweep.File.Description), "(last values)")
 	}
-	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty, Brief: true, omitDroppedNames: isFinalModel})
+	err = s.Write(w, Table, Layout{Columns: shown, MaxWidth: maxWidth, Empty: empty, Brief: true, omitDroppedNames: isDescribed})
 	if omitted := total - s.Count(); omitted > 0 && err == nil {
 		_, err = fmt.Fprintf(w, "... and %d more\n", omitted)
 	}
@@ -87,10 +88,11 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 	varied := SweptParams(file)
 	allComplete := !slices.ContainsFunc(rows, func(r Row) bool { return r.State != sweeps.TrialFinished || r.IsStoppedEarly() })
 	hasObjective := slices.ContainsFunc(rows, func(r Row) bool { _, has := r.Metrics[objective]; return has })
-	var scores []string
+	var finalValues map[string]float64
 	if isFinalModel && len(rows) > 0 {
-		scores = FinalScores(file, catalog, rows[0].Metrics)
+		finalValues = rows[0].Metrics
 	}
+	scores := FinalScores(file, catalog, finalValues)
 	// One trial does not show what varies. A final model's description says what is special about it.
 	hidesConstants := fields.rows == 1 && (varied != nil || (isFinalModel && file.Description != ""))
 	showsOnlyScores := slices.ContainsFunc(scores, file.NamesMetric) // results shows the other metrics
@@ -98,6 +100,7 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 	var scoreColumns []Column
 	for _, c := range DefaultColumns(fields, d.Objective) {
 		metric := c.field.metricName()
+		role := catalog.Info(metric).Role(finalValues[metric])
 		switch param, isParam := c.ParamName(); {
 		case isParam && hidesConstants && !slices.Contains(varied, param):
 		case isParam:
@@ -118,7 +121,7 @@ func (d *Dataset) leaderboardColumns(fields Fields, rows []Row, catalog sweeps.M
 				c.rank = rankObjective
 			}
 			scoreColumns = append(scoreColumns, c)
-		case metric != "" && isFinalModel && (showsOnlyScores || !catalog.Kind(metric).IsMeasured()):
+		case metric != "" && isFinalModel && role != sweeps.DisplayFinalScore && (showsOnlyScores || role == sweeps.DisplayHidden):
 		case metric != "" && hasObjective && !file.NamesMetric(metric): // without the objective, the other metrics are all there is
 		case c.Name() == columns.State && allComplete, c.field.isDuration, c.field.key == columns.Key{Name: columns.Code}: // left out for brevity
 		default:

@@ -91,6 +91,8 @@ func (s *Sweep) summaryTable() (t Table) {
 		lines = append(c.ScoreLines(nil), lines...)
 	} else if s.Total == 1 {
 		add("model", strings.Join(s.Model, ", "))
+	} else {
+		lines = append(lines, c.ConstantsLine()...) // no table has them
 	}
 	for _, line := range lines {
 		add(line.Label, line.Text)

@@ -130,6 +130,14 @@ func TestConstantsAreNoScores(t *testing.T) {
 		t.Errorf("want before_upgrading only among the constants, and test_f1 not there:\n%s", run.Out)
 	}
 
+	// If all trials tie, the report has no winner, but it keeps the test score.
+	_, swath = scripted(t, `echo "val_acc: 0.5"; echo "test_acc: 0.75"`, keys+"metrics: all\nparameters: {x: {values: [1, 2]}}\n")
+	report := filepath.Join(t.TempDir(), "r.md")
+	swath("report", "s", "-o", report).Want(t, 0)
+	if text, err := os.ReadFile(report); err != nil || !strings.Contains(string(text), "same in all trials: test_acc 0.75") {
+		t.Errorf("the report lacks the test score (%v):\n%s", err, text)
+	}
+
 	// The trials that ran to their end agree, but one that was stopped early has another score.
 	run, _ = scripted(t, `[ $1 != 1 ] || { echo "test_acc: 0.5"; echo "epoch=1 val_acc=0.1"; echo "epoch=2 val_acc=0.1"; exec sleep 60; }
 for e in 1 2; do echo "epoch=$e val_acc=0.$1$e"; done; echo "test_acc: 0.75"`,
@@ -173,7 +181,7 @@ func TestPlotOfATrial(t *testing.T) {
 
 func TestFinalModelShowsTheColumnsOfItsSearch(t *testing.T) {
 	t.Parallel()
-	const script = `for e in 1 2; do echo "epoch=$e train_loss=0.$e val_acc=0.$1$e adam_beta=0.9"; done; echo "test_acc: 0.$1"; echo "auc: 0.7$1"`
+	const script = `for e in 1 2; do echo "epoch=$e train_loss=0.$e val_acc=0.$1$e adam_beta=0.9"; done; echo "test_acc: 0.$1"; echo "auc: 0.7$1"; echo "before_upgrading: 1.4"`
 	home := t.TempDir()
 	file := harness.WriteTempFile(t, "s.yaml", "method: grid\nmetric: {name: val_acc, goal: maximize}\nmetrics: [train_loss]\nparameters: {x: {values: [1, 2]}}\n"+
 		"command: [sh, -c, '"+script+"', sh, '${x}']\n")
@@ -181,12 +189,19 @@ func TestFinalModelShowsTheColumnsOfItsSearch(t *testing.T) {
 	final := harness.RunInProcess(t, "run", file, "--from", "s/best", "--home", home).Want(t, 0)
 	_, table, _ := strings.Cut(final.Out, "(last values)\n")
 	head, _, _ := strings.Cut(table, "\n")
-	if got, want := strings.Join(strings.Fields(head), " "), "trial val_acc train_loss test_acc auc"; got != want {
+	if got, want := strings.Join(strings.Fields(head), " "), "trial val_acc train_loss test_acc auc before_upgrading"; got != want {
 		t.Errorf("the columns are %q, want %q:\n%s", got, want, final.Out)
 	}
 	report := filepath.Join(t.TempDir(), "r.md")
 	harness.RunInProcess(t, "report", "s-final", "-o", report, "--home", home).Want(t, 0)
 	if text, err := os.ReadFile(report); err != nil || !strings.Contains(string(text), "**The trial ended with val_acc 0.22, train_loss 0.2, test_acc 0.2, auc 0.72.**") {
 		t.Errorf("the report does not begin with the scores (%v):\n%s", err, text)
+	}
+
+	drawn := harness.WriteTempFile(t, "drawn.yaml", "method: random\nrun_cap: 1\nmetrics: [auc]\nparameters: {x: {min: 1, max: 4}}\ncommand: [sh, -c, 'echo auc: 0.73']\n")
+	harness.RunInProcess(t, "run", drawn, "--home", home).Want(t, 0)
+	harness.RunInProcess(t, "report", "drawn", "-o", report, "--home", home).Want(t, 0)
+	if text, err := os.ReadFile(report); err != nil || !strings.Contains(string(text), "**The trial ended with auc 0.73.**") {
+		t.Errorf("the report of one drawn trial does not begin with its score (%v):\n%s", err, text)
 	}
 }
