@@ -67,7 +67,10 @@ func (c *Coordinator) TrialsWithExtras(sw *sweeps.Sweep, extras Extras, fn func(
 	v, err := c.curves.ViewOf(sw.ID)
 	var catalog sweeps.MetricCatalog
 	if err == nil && extras.AllMetrics && !extras.settings {
-		catalog, err = c.metricKinds(sw)
+		var typical *sweeps.Trial
+		if typical, err = c.typicalTrial(sw); err == nil {
+			catalog, err = c.curves.CatalogOf(typical, false) // finding the constants would read all trials again
+		}
 	}
 	if err != nil {
 		return err

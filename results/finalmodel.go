@@ -10,7 +10,7 @@ import (
 
 // IsFinalModel reports whether a sweep trains one configuration once, and has no objective, as one of `run --from` does.
 func IsFinalModel(file *spec.Spec) bool {
-	hasOnePoint := file.Method == spec.Grid && file.Include == nil && SweptParams(file) == nil
+	hasOnePoint := file.Method == spec.Grid && file.Include == nil && !file.DefineByRun && SweptParams(file) == nil
 	return file.Objectives() == nil && (hasOnePoint || file.RunCap == 1)
 }
 

@@ -7,23 +7,19 @@ import (
 	"swath/sweeps"
 )
 
-// MarkConstants sets IsConstant in a sweep's catalog. It reads only stored summaries, because parsing every trial's output would be too slow.
+// markConstants sets IsConstant in a sweep's catalog. It reads only stored summaries, because parsing every trial's output would be too slow.
 // A trial without them leaves the question open, and then nothing is marked.
-func (c *Curves) MarkConstants(id sweeps.SweepID, catalog sweeps.MetricCatalog) error {
-	v, err := c.ViewOf(id)
-	if err != nil || !v.canSurvey() {
-		return err
-	}
+func (v View) markConstants(id sweeps.SweepID, catalog sweeps.MetricCatalog) error {
 	var constants map[string]sweeps.Summary // nil until the first trial
 	var readErr error
 	hasUnlisted, configurations, seen := v.HasUnlisted(), v.file.Configurations(), map[string]bool{}
-	err = c.store.Trials(id, 0, func(t *sweeps.Trial) bool {
+	err := v.c.store.Trials(id, 0, func(t *sweeps.Trial) bool {
 		if t.State != sweeps.TrialFinished || t.IsDiscarded() {
 			return true
 		}
 		stored := t.Metrics // under `metrics: all`, it has every printed number
 		if hasUnlisted {
-			_, stored, readErr = c.readMarks(t.LatestAttempt())
+			_, stored, readErr = v.c.readMarks(t.LatestAttempt())
 		}
 		if constants == nil {
 			constants = maps.Clone(stored)

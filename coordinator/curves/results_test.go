@@ -44,7 +44,7 @@ func TestTheCatalogDoesNotDependOnTheLengthOfTheLog(t *testing.T) {
 			} else {
 				trial = f.record(output, true)
 			}
-			catalog, err := f.CatalogOf(trial)
+			catalog, err := f.CatalogOf(trial, false)
 			f.must(err)
 			var names []string
 			for _, m := range catalog {

@@ -341,7 +341,6 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 	out.Class = row.Class
 	out.Error = row.Error
 	out.Labels = labelsOf(d.file)
-	out.stepUnits = stepUnitsOf(c.EpochMetrics(d.sweep), d.file)
 	if out.Command, err = c.TrialCommand(t); err != nil {
 		return err
 	}
@@ -354,10 +353,11 @@ func (s *Server) serveTrialDetails(w http.ResponseWriter, r *http.Request, c *co
 		out.Attempts = append(out.Attempts, attemptOf(t.Past[i]))
 	}
 
-	all, catalog, err := c.AllMetricsOf(t)
+	all, catalog, epochMetrics, err := c.AllMetricsOf(d.sweep, t)
 	if err != nil {
 		return err
 	}
+	out.stepUnits = stepUnitsOf(epochMetrics, d.file)
 	for _, m := range catalog {
 		at := len(out.Metrics)
 		if m.Name == d.file.Objective.Name {

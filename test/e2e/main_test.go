@@ -12,6 +12,6 @@ import (
 const defaultAddress = "127.0.0.1:27421"
 
 func TestMain(m *testing.M) {
-	harness.Inputs = []string{"../../examples/optuna", "../../examples/python", "../../examples/shell", harness.ReleasedDir}
+	harness.Inputs = []string{"../../examples/optuna", "../../examples/python", "../../examples/shell", "../../testdata/released"}
 	harness.Main(m, defaultAddress)
 }
