@@ -24,6 +24,7 @@ pytorch=2.13.0
 transformers=5.27.1
 accelerate=1.16.0
 lightning=2.6.6
+datasets=5.2.0
 sb3=2.9.2
 lightgbm=4.7.0
 xgboost=3.2.0

@@ -56,11 +56,13 @@ step_optuna() {
 	"$new/bin/python" -I python/test_optimize.py Versions LikeOptuna Resume
 }
 
-# Interrupts and resumes sweeps of the real Hugging Face Trainer, Lightning and Stable-Baselines3, and runs examples/builtin.
+# Interrupts and resumes sweeps of the real Hugging Face Trainer, Lightning and Stable-Baselines3, runs examples/builtin, and loads a
+# dataset with Hugging Face's datasets.
 step_frameworks() {
 	SWATH_FRAMEWORKS=$(frameworks_python)
 	SWATH_SB3=$(base=$SWATH_FRAMEWORKS python_with "stable-baselines3==$sb3")
-	export SWATH_FRAMEWORKS SWATH_SB3
+	SWATH_DATASETS=$(python_with "datasets==$datasets")
+	export SWATH_FRAMEWORKS SWATH_SB3 SWATH_DATASETS
 	needs cc gcc libc6-dev # for the emulated GPU
 	check_offline
 	tests_of frameworks -exec "$(printf "'%s' " "${offline[@]}")"

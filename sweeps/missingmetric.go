@@ -17,17 +17,30 @@ func (t *Trial) MissingMetrics(names []string) []string {
 const DurationColumn = "duration_s"
 
 // DescribeMissingMetric continues a message that says that a metric has no value. It lists the script's other metrics that may be meant,
-// and ends with a hint. trial is the reference to a trial whose output shows what the script prints.
-func DescribeMissingMetric(metric string, others []string, trial string) string {
+// and ends with a hint. trial is the reference to a trial whose output shows what the script prints. firstHints precede the advice on names
+// if the trial has no other metric.
+func DescribeMissingMetric(metric string, others []string, trial string, firstHints ...string) string {
 	switch {
 	case metric == DurationColumn:
 		return ", which is a column of the results and no metric; hint: measure the time in the script, and print it, as in " + DurationColumn + "=12.5"
 	case len(others) == 0:
-		return fmt.Sprintf(": no number with exactly this name is in its output or in a file that it wrote; hint: compare the name with the output: `swath logs %s`; hint: %s",
-			trial, ReportFileHint(metric))
+		return fmt.Sprintf(": no number with exactly this name is in its output or in a file that it wrote; hint: %s: `swath logs %s`; hint: %s",
+			strings.Join(append(firstHints, "compare the name with the output"), "; hint: "), trial, ReportFileHint(metric))
 	}
 	return fmt.Sprintf(", but reported %s; hint: write one of these names in the sweep file, or make the script report %s",
 		strings.Join(likeliestMetrics(metric, others), ", "), metric)
+}
+
+// EarlierRunHint is the first hint about a trial that has printed no score: many scripts skip their training if they find its results.
+func EarlierRunHint(trial int64, stdout, stderr []byte) string {
+	seen := fmt.Sprintf("trial %d printed nothing", trial)
+	for _, output := range [][]byte{stderr, stdout} { // stdout takes precedence
+		text := strings.TrimSpace(string(output))
+		if line := strings.TrimSpace(text[strings.LastIndexAny(text, "\r\n")+1:]); line != "" {
+			seen = fmt.Sprintf("the last line of trial %d is %.120q", trial, line)
+		}
+	}
+	return seen + "; if the script found an earlier run and skipped its training, list the files of that run under `outputs`, which hides them"
 }
 
 // likeliestMetrics returns the few metrics that a name most likely means: those with a similar name, and then the most relevant ones.

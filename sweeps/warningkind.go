@@ -41,6 +41,9 @@ const (
 	WarnUnsearched  WarningKind = "unsearched"
 	WarnSavedModel  WarningKind = "saved-model"
 
+	WarnHiddenInput   WarningKind = "hidden-input"
+	WarnReplacedModel WarningKind = "replaced-model"
+
 	WarnFilesChanged WarningKind = "files-changed"
 	WarnDataChanged  WarningKind = "data-changed"
 	WarnCheckout     WarningKind = "checkout"
@@ -176,6 +179,9 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnLinkedData:  {LevelResults, ByRerun, "a recursive search of a large directory may miss files in a view or a snapshot", false, false},
 	WarnUnsearched:  {LevelWarning, ByRerun, "the project is too large to search completely for the files that trials write", false, false},
 	WarnSavedModel:  {LevelNote, 0, "a trial has saved a model in the project, from where swath cannot fetch it", false, false},
+
+	WarnHiddenInput:   {LevelResults, ByRerun, "a guessed line of `outputs` hides a model that may be an input", false, true},
+	WarnReplacedModel: {LevelWarning, ByRerun, "a trial has replaced or deleted a model that is older than the sweep", false, false},
 
 	WarnFilesChanged: {LevelNote, 0, "scripts or configs outside the code version differ between results; shown with the results", false, false},
 	WarnDataChanged:  {LevelResults, 0, "the files under `data` differ between results", false, false},

@@ -9,7 +9,6 @@ import (
 	"swath/internal/lazyregexp"
 	"swath/internal/plural"
 	"swath/sweeps"
-	"swath/worker/code"
 	"swath/worker/sharedfiles"
 )
 
@@ -33,7 +32,9 @@ func (at *attempt) writeWatcherFor(dir string) *sharedfiles.Watcher {
 		return keys
 	}
 	return a.writeWatchers.GetOrCompute(runKey{sweep: at.start.Ref.Sweep, dir: dir}, func() *sharedfiles.Watcher {
-		return sharedfiles.New(sharedfiles.Config{Dir: dir, Root: at.projectRoot(dir), Outputs: at.task.Outputs, RunningTrials: running})
+		return sharedfiles.New(sharedfiles.Config{
+			Dir: dir, Root: at.projectRoot(dir), Outputs: at.task.Outputs, SweepCreated: at.task.SweepCreated, RunningTrials: running,
+		})
 	})
 }
 
@@ -70,14 +71,7 @@ func (at *attempt) functionSharedFilesHint(f *functionSummary, c *sharedfiles.Co
 
 // privateCopyRemedy returns the hint that gives each trial its own copy of some files.
 func (at *attempt) privateCopyRemedy(dir string, files []string) string {
-	options := map[string]string{}
-	for _, o := range code.MacroValues(dir, at.task).Program.Declarations() {
-		options[o.Parameter] = strings.Trim(o.Default, `"'`)
-	}
-	for _, leaf := range at.start.Params.Leaves() {
-		options[leaf.Path], _ = leaf.Value.(string)
-	}
-	return at.writeWatcherFor(dir).Remedy(files, options)
+	return at.writeWatcherFor(dir).Remedy(at.outputPaths(dir), files...)
 }
 
 func describeCollision(c *sharedfiles.Collision, dir, remedy string) sweeps.Hint {
@@ -122,10 +116,15 @@ func (at *attempt) collisionHint(out sweeps.Outcome) (hint sweeps.Hint) {
 
 // savedModelAdvice returns advice if a trial has written a model into the project, for the first attempt that asks.
 func (at *attempt) savedModelAdvice() string {
-	if advice := at.fileWatch.SavedModelAdvice(); advice != "" && at.task.SavedFunctionDir() == "" {
-		return advice
+	run := at.currentProvenance()
+	if run == nil {
+		return ""
 	}
-	return ""
+	model := at.fileWatch.TakeSavedModel()
+	if model == "" || at.task.SavedFunctionDir() != "" {
+		return ""
+	}
+	return fmt.Sprintf("a trial has saved %s in the project, from where swath cannot fetch it; hint: %s", model, at.privateCopyRemedy(run.Dir, nil))
 }
 
 // incompleteSearchHint warns if swath may have missed files that the trial wrote. With outputs, the user has said where they are.

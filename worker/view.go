@@ -8,9 +8,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"swath/internal/environ"
 	"swath/internal/fileio"
+	"swath/internal/retry"
 	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/sweeps/command"
@@ -21,7 +23,7 @@ import (
 
 // An attempt of a sweep with outputs or settings runs in a view of its project. The view belongs to the attempt's checkpoint directory: it is created
 // after that directory is claimed, and removed before it is released or salvaged. So its path, which frameworks store in checkpoints, is
-// as stable as that of the checkpoint directory.
+// as stable as that of the checkpoint directory. If no attempt resumes, the script runs at the path of a slot instead; see view/slotpath.go.
 
 // viewDirOf returns the directory for the view that belongs to a checkpoint directory.
 func (h *home) viewDirOf(checkpointDir string) string {
@@ -56,6 +58,16 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 		project.Paths = view.NewPathFinder(at.task.Outputs, cmd.Dir, at.task.WorkDir)
 		project.EditedFiles = append(project.EditedFiles, at.uneditedSettings(project)...)
 	}
+	// A restored checkpoint may have paths of the view that it was saved in. Anywhere else, the script would load another trial's files from there.
+	project.Slot = at.uploads.RestoredViewSlot
+	project.AwaitSlot = func(path string) bool {
+		at.setWaitReason(fmt.Sprintf("its checkpoint was saved in %s, which another trial occupies; if that trial's worker has died, restart it", path))
+		return retry.Wait(at.haltCtx, 20*time.Millisecond)
+	}
+	defer at.setWaitReason("")
+	if at.task.ResumeDisabled && at.start.From == nil {
+		project.Slot = view.AnySlot
+	}
 	v, err := view.Create(at.agent.home.viewDirOf(store), project, store, fmt.Sprintf("%s-%d", safeName(at.task.Sweep), at.start.Ref.Index))
 	if errors.Is(err, sweeps.ErrInvalid) {
 		return cmd, fmt.Errorf("%w: %w", exec.ErrSpec, err)
@@ -63,7 +75,7 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	if err != nil {
 		return cmd, fmt.Errorf("create the trial's view of %s: %w", cmd.Dir, err)
 	}
-	at.view, at.uploads.Refresh = v, v.Sync
+	at.useView(v)
 	at.warnOfLinkedSubdirs(v.PartialDirs)
 	cmd.Argv, cmd.Env = at.withViewConfigPaths(cmd.Argv, cmd.Dir), at.withViewConfigPaths(cmd.Env, cmd.Dir)
 	cmd.Path = v.SourceCopyOf(cmd.Path)
@@ -147,8 +159,12 @@ func (at *attempt) adoptView() {
 	if v, err := view.Open(at.agent.home.viewDirOf(at.uploads.CheckpointDir)); err != nil {
 		at.log.Warn("cannot read the attempt's view of the project, so its outputs are not stored", "err", err)
 	} else if v != nil {
-		at.view, at.uploads.Refresh = v, v.Sync
+		at.useView(v)
 	}
+}
+
+func (at *attempt) useView(v *view.View) {
+	at.view, at.uploads.Refresh, at.uploads.ViewSlot = v, v.Sync, v.Slot
 }
 
 // closeView stores the outputs of an attempt whose script has ended, and warns if they were not private.
@@ -159,13 +175,16 @@ func (at *attempt) closeView(out sweeps.Outcome) {
 			file, strings.Join(keys, ", "))
 	}
 	listed := strings.Join(at.task.Outputs, ", ")
-	switch err := at.view.Close(fallbackDirIn(at.dir)); {
+	err := at.view.Close(fallbackDirIn(at.dir))
+	switch hiddenInput := at.hiddenInputHint(out); {
 	case err != nil:
 		at.program.warn(sweeps.WarnOutput, "worker %s cannot store all files that the trial wrote, and keeps them in %s: %v",
 			at.agent.cfg.Name, filepath.Dir(at.agent.home.viewDirOf(at.uploads.CheckpointDir)), err)
 	case at.view.HasLeakedOutputs():
 		at.program.warn(sweeps.WarnNotPrivate, "a path of outputs (%s) changed in the project itself while the trial ran, so trials may share it; "+
 			"hint: make the script use a relative path, or pass it ${checkpoints}", listed)
+	case hiddenInput.Text != "":
+		at.program.warn(hiddenInput.Kind, "%s", hiddenInput.Text)
 	case out.OK() && listed != "" && !at.view.HasOutputs():
 		at.program.warn(sweeps.WarnNotPrivate, "the script finished without writing to a path of outputs (%s), so its files may be shared or lost; "+
 			"hint: list the paths that it writes, relative to its working directory, or remove `outputs` if it writes none", listed)

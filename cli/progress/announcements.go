@@ -28,7 +28,7 @@ func (r *reporter) printUrgentAdvice(list sweeps.Warnings) {
 	for _, w := range list {
 		if isUrgent := w.Kind == sweeps.WarnSavedModel || w.Kind == sweeps.WarnGPUUnneeded; isUrgent && !slices.Contains(r.printedAdvice, w.Kind) {
 			r.printedAdvice = append(r.printedAdvice, w.Kind)
-			r.a.Note("note: %s", sweeps.BreakMessageIntoLines(w.String()))
+			r.a.Note("note: %s", sweeps.BreakMessageIntoLines(r.withoutRepeatedRemedy(w).String()))
 		}
 	}
 }

@@ -81,7 +81,8 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	if end.Reason != "" {
 		r.a.Note("%s: %s", end.State, end.Reason)
 	}
-	for _, w := range end.resultWarnings() { // they may have been printed hours ago
+	lostModels := end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedModel })
+	for _, w := range slices.Concat(lostModels, end.resultWarnings()) { // they may have been printed hours ago
 		r.a.Warn("%s", w.Message())
 	}
 	if step := end.nextStep(file); step != "" {

@@ -72,6 +72,7 @@ type reporter struct {
 
 	// What has been printed, so that nothing is printed twice.
 	printedWarnings   map[string]bool      // by warningKey
+	printedRemedy     string               // the last fix for shared files
 	printedAdvice     []sweeps.WarningKind // the notes that were printed
 	printedSource     *sweeps.MetricSource
 	printedWaitReason string

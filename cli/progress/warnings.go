@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"strings"
 
 	"swath/cli/home"
 	"swath/internal/shell"
@@ -109,7 +110,21 @@ func (r *reporter) printNewWarnings(list sweeps.Warnings) {
 	for _, w := range list {
 		if key := warningKey(w); !r.printedWarnings[key] {
 			r.printedWarnings[key] = true
-			r.a.PrintWarning("", w)
+			r.a.PrintWarning("", r.withoutRepeatedRemedy(w))
 		}
 	}
+}
+
+// withoutRepeatedRemedy removes the fix for shared files from a warning if the run has already printed it, as it may have before the first trial,
+// and at the first save.
+func (r *reporter) withoutRepeatedRemedy(w sweeps.Warning) sweeps.Warning {
+	if r.a.JSON || (w.Kind != sweeps.WarnShared && w.Kind != sweeps.WarnSavedModel) {
+		return w
+	}
+	remedy := strings.ReplaceAll(w.Fix, "\n", "\nhint: ")
+	if remedy == r.printedRemedy || remedy == r.f.OutputsRemedy {
+		w.Fix = ""
+	}
+	r.printedRemedy = remedy
+	return w
 }

@@ -90,7 +90,7 @@ login over SSH, where --home selects this machine.`,
 			if !opt.hasCommand(cmd, args) {
 				return a.run(cmd.Context(), args[0], opt)
 			}
-			file, err := a.files.SweepFileOfCommand(args, opt.vary, opt.file, opt.noCheck)
+			file, err := a.files.SweepFileOfCommand(cmd.Context(), args, opt.vary, opt.file, opt.noCheck)
 			if err != nil {
 				return err
 			}

@@ -1,7 +1,6 @@
 package sweepfile
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/worker/code"
+	"swath/worker/outputpaths"
 )
 
 // lintSharedOutputs warns about output paths that are the same in all trials.
@@ -17,10 +17,7 @@ func (f *File) lintSharedOutputs() (all []lintWarning) {
 	if task.Trainer != "" {
 		return nil
 	}
-	var trials []sweeps.Params
-	for _, p := range f.firstPlanned(maxLintedTrials) {
-		trials = append(trials, p.Params)
-	}
+	trials := f.firstParams()
 	if len(trials) == 0 {
 		return nil
 	}
@@ -34,9 +31,10 @@ func (f *File) lintSharedOutputs() (all []lintWarning) {
 		}
 	}
 	read := code.ConfigReader(f.WorkDir, task, trials[0])
+	var shared []command.PathSetting
 	for _, o := range command.SharedOutputs(task, code.MacroValues(f.WorkDir, task).Program, trials, read) {
-		if f.Spec.Outputs.Covers(filepath.ToSlash(filepath.Clean(o.Path))) {
-			continue
+		if name := filepath.ToSlash(filepath.Clean(o.Path)); f.Spec.Outputs.Covers(name) || (name != "." && f.Spec.Outputs.MayBeInside(name)) {
+			continue // the worker warns if trials share another file there
 		}
 		if slices.ContainsFunc(absolute, func(a absoluteOutput) bool { return a.Path == o.Path }) {
 			continue // it is redirected, or has the warning above
@@ -44,24 +42,24 @@ func (f *File) lintSharedOutputs() (all []lintWarning) {
 		if entries, _ := os.ReadDir(f.projectPath(o.Path)); o.MayBeInput && len(entries) > 0 {
 			continue // probably a pretrained model; the worker warns if trials write there
 		}
-		perTrialPath := "${artifacts}"
-		if ext := filepath.Ext(o.Path); len(ext) > 1 && (ext[1] < '0' || ext[1] > '9') { // model.pt is a file, and lr0.01 a directory
-			perTrialPath += "/" + filepath.Base(o.Path)
-		}
-		key := o.Name
-		from := ""
-		fix := fmt.Sprintf("set the parameter `%s: {value: %q}`", o.Name, perTrialPath)
+		key, from := o.Name, ""
 		switch o.Source {
 		case "parameters": // the values above apply
 		case "command", "env":
-			key, fix = o.Source, "replace the path with "+perTrialPath
+			key = o.Source
 		case "":
 			from = " by default"
 		default:
 			from = " in " + o.Source
 		}
-		problem := f.Spec.ErrorAt(key, "all trials have the same output path, so they may overwrite or load each other's files: %s is %q%s", o.Name, o.Path, from)
-		all = append(all, lintWarning{FileError: problem, hint: fix + ", which is separate for each trial"})
+		shared = append(shared, o)
+		all = append(all, lintWarning{
+			FileError: f.Spec.ErrorAt(key, "all trials have the same output path, so they may overwrite or load each other's files: %s is %q%s", o.Name, o.Path, from),
+		})
+	}
+	if shared != nil { // one hint covers all paths
+		f.OutputsRemedy = sweeps.BreakMessageIntoLines(outputpaths.Open(f.WorkDir, code.RepositoryOf(f.WorkDir), task, trials...).RemedyForOptions(shared))
+		all[len(all)-1].hint = f.OutputsRemedy
 	}
 	return all
 }

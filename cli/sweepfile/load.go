@@ -47,6 +47,8 @@ type File struct {
 	sourceWithoutGoal []byte
 	// ObjectiveOpen says that the file leaves its metric open, as a proposed file does. Then the objective comes from what the first trial prints.
 	ObjectiveOpen bool
+	// OutputsRemedy is the hint about shared output paths that was printed when the file was read; mostly empty.
+	OutputsRemedy string
 
 	isRecorded bool  // it belongs to a sweep, whose record says where the parameters go
 	seed       *Seed // the result of seedForNewSweep
@@ -110,7 +112,7 @@ func (a *Loader) Read(file string, opt Options) (*File, error) {
 	}
 	proposed := isProgram(file, source)
 	if proposed {
-		if file, source, err = a.proposeSweepFile(file, nil, opt.set); err != nil {
+		if file, source, err = a.proposeSweepFile(context.Background(), file, nil, opt.set); err != nil {
 			return nil, err
 		}
 	}

@@ -95,7 +95,14 @@ func (f *File) hiddenFilesNote() string {
 	case len(files) > maxListed:
 		list += " and " + plural.Count(len(files)-maxListed, "other file")
 	}
-	return "outputs: these files of yours are hidden from the trials, unless the script builds an absolute path to them: " + list
+	note := "outputs: these files of yours are hidden from the trials: " + list
+	for _, o := range f.absoluteOutputs() {
+		if !o.MayBeInput && fileio.Exists(o.Path) {
+			note += fmt.Sprintf("\nthe absolute path %s is redirected to the trial's own copy, so they are hidden there too", o.Path)
+		}
+	}
+	return note + "\nwhat a trial writes there, including logs, goes to its checkpoint" +
+		"\nhint: if the script needs one of these files, change `outputs` in the sweep file, or move the file"
 }
 
 // OutputsNote says what becomes of the trials' outputs; empty if the file lists none.

@@ -18,6 +18,7 @@ import (
 	"swath/internal/fileio"
 	"swath/internal/plural"
 	"swath/internal/shell"
+	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/spec"
@@ -38,7 +39,7 @@ func isProgram(file string, text []byte) bool {
 
 // proposeSweepFile prints a sweep file for a program. If it is to run, and the user agrees, the file is written, and its name returned. What the program
 // needs is asked first. typed is the command that runs the program; nil if the user has named only the program.
-func (a *Loader) proposeSweepFile(program string, typed *typedCommand, set []string) (file string, source []byte, err error) {
+func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *typedCommand, set []string) (file string, source []byte, err error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", nil, fmt.Errorf("working directory: %w", err)
@@ -48,7 +49,7 @@ func (a *Loader) proposeSweepFile(program string, typed *typedCommand, set []str
 		task, words = taskOfLine(typed.words), typed.words
 	}
 	script := code.MacroValues(dir, task).Program
-	draft := spec.Draft{Program: filepath.ToSlash(program), Assignments: set, Result: script.UnnamedMetric(), SavedPaths: savedPaths(dir, words)}
+	draft := spec.Draft{Program: filepath.ToSlash(program), Assignments: set, Result: script.UnnamedMetric()}
 	configFiles := code.ConfigCandidates(dir, &sweeps.Task{Command: slices.Concat(words, set)}, nil, false)
 	draft.Options, draft.Config = script.TunableOptions(configFiles, code.ConfigReader(dir, task, nil))
 	if slices.ContainsFunc(set, command.IsConfigFile) && !strings.Contains(strings.Join(set, " "), draft.Config) {
@@ -79,6 +80,8 @@ func (a *Loader) proposeSweepFile(program string, typed *typedCommand, set []str
 		draft.Assignments = append(draft.Assignments, missing[0]+"="+value)
 		source, missing = draft.SweepFile()
 	}
+	a.addOutputs(ctx, &draft, source, dir, typed)
+	source, missing = draft.SweepFile()
 	if unknown := script.ImportedClasses(); len(unknown) > 0 && slices.Contains(missing, spec.NothingToVary) {
 		a.Warn("%s takes options from %s, which no installed package defines\nhint: activate the program's environment, and repeat the command",
 			program, strings.Join(unknown, ", "))
@@ -161,18 +164,6 @@ func writeNewFile(file string, source []byte) error {
 	}
 	_, err = f.Write(source)
 	return errors.Join(err, f.Close())
-}
-
-// savedPaths returns the paths to which a program saves. A directory with files may have inputs, which outputs would hide.
-func savedPaths(dir string, words []string) []command.SavedPath {
-	paths := command.SavedPaths(code.Open(dir, words).Text())
-	for i, saved := range paths {
-		entries, _, _ := code.ListDir(filepath.Join(dir, saved.Pattern), 10) // it may be a file
-		if slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), ".") }) {
-			paths[i].Caveat = "unless it has inputs; without this line, trials may overwrite your files there"
-		}
-	}
-	return paths
 }
 
 // unusedFileName returns the name of a file that does not exist yet.
@@ -304,22 +295,21 @@ func (f *File) ReadOriginal() (text []byte, unchanged bool) {
 // ChooseObjective sets the objective of a sweep that specifies none, once a trial has finished. It picks the most
 // likely of the metrics that the program prints, and reports whether the file changed.
 func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, p *sweeps.Progress) bool {
-	var printed []string
-	finished := false
+	var finished *sweeps.Trial
 	for _, t := range p.EndedTrials {
 		if t.State == sweeps.TrialFinished {
-			finished = true
-			printed = slices.Sorted(maps.Keys(t.Metrics))
+			finished = t
 		}
 	}
-	if !finished {
+	if finished == nil {
 		return false
 	}
+	printed := slices.Sorted(maps.Keys(finished.Metrics))
 	f.ObjectiveOpen = false
 	program := cmp.Or(code.ScriptPath(f.Spec.Task()), f.Spec.Program, "the program")
 	const nameless = "name the objective in %s, as in `metric: {name: loss, goal: minimize}`, and repeat the command, so that swath looks for the number"
 	if len(printed) == 0 {
-		a.Warn("%s prints no named metric\nhint: "+nameless, program, f.Path)
+		a.Warn("%s prints no named metric\nhint: %s\nhint: otherwise, "+nameless, program, earlierRunHint(ctx, cl, finished), f.Path)
 		return false
 	}
 	slices.SortStableFunc(printed, func(a, b string) int {
@@ -331,8 +321,8 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 		if i := slices.IndexFunc(printed, func(name string) bool { return sweeps.ClassifyName(name) != sweeps.NamesSetting }); i >= 0 {
 			example = printed[i]
 		}
-		a.Warn("cannot tell the objective: %s prints %s\nhint: choose one with `metric: {name: %s, goal: maximize}` in %s. If it is none of them, "+nameless,
-			program, plural.List(printed), example, f.Path, f.Path)
+		a.Warn("cannot tell the objective: %s prints %s\nhint: %s\nhint: otherwise, choose one with `metric: {name: %s, goal: maximize}` in %s. If it is none of them, "+nameless,
+			program, plural.List(printed), earlierRunHint(ctx, cl, finished), example, f.Path, f.Path)
 		return false
 	}
 	edited := spec.WithObjective(f.Source, o)
@@ -355,6 +345,19 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 	if err != nil {
 		return false
 	}
+	current.OutputsRemedy = f.OutputsRemedy
 	*f = *current
 	return true
+}
+
+// earlierRunHint is [sweeps.EarlierRunHint] for a trial's recorded output.
+func earlierRunHint(ctx context.Context, cl *home.Client, t *sweeps.Trial) string {
+	const maxBytes = 4 << 10
+	tails := map[string][]byte{}
+	_ = cl.Log(ctx, fmt.Sprintf("%s/%d", t.Sweep, t.Index), 0, 0, false, func(piece wire.LogPiece) bool { // without the output, nothing is quoted
+		tail := append(tails[piece.Stream], piece.Data...)
+		tails[piece.Stream] = tail[max(len(tail)-maxBytes, 0):]
+		return true
+	})
+	return sweeps.EarlierRunHint(t.Index, tails[wire.Stdout], tails[wire.Stderr])
 }

@@ -2,6 +2,7 @@ package sweepfile
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -21,6 +22,7 @@ import (
 
 // typedCommand is the command after --.
 type typedCommand struct {
+	args      []string // as the shell has passed them
 	text      string   // as a sweep file has it
 	words     []string // without its variables
 	arguments []string // the words after the script
@@ -32,7 +34,7 @@ func parseTypedCommand(args, vary []string) (c typedCommand, err error) {
 	if len(args) == 1 && filepath.Ext(args[0]) == ".py" {
 		args = []string{"python", args[0]}
 	}
-	c.text = quoteWithHome(args)
+	c.args, c.text = args, quoteWithHome(args)
 	line, err := spec.SplitCommandLine(c.text)
 	if err != nil || len(line.Words) == 0 {
 		return c, fmt.Errorf("%w: the command after -- has no program\nhint: write the line that trains, as in -- python train.py", sweeps.ErrInvalid)
@@ -80,7 +82,7 @@ func quoteWithHome(words []string) string {
 
 // SweepFileOfCommand returns the sweep file for a command and the assignments of --vary. That is the file which the same line has saved
 // before, with its edits, or else a new one. Without assignments, the new file is a proposal.
-func (a *Loader) SweepFileOfCommand(args, vary []string, opt Options, noCheck bool) (string, error) {
+func (a *Loader) SweepFileOfCommand(ctx context.Context, args, vary []string, opt Options, noCheck bool) (string, error) {
 	if len(args) == 1 && command.IsConfigFile(args[0]) {
 		return "", fmt.Errorf("%w: --vary needs a command, not a sweep file\nhint: list the values under `parameters` in %s", sweeps.ErrInvalid, args[0])
 	}
@@ -97,7 +99,7 @@ func (a *Loader) SweepFileOfCommand(args, vary []string, opt Options, noCheck bo
 		return file, nil
 	}
 	if len(vary) == 0 {
-		file, _, err := a.proposeSweepFile(c.script, &c, opt.set)
+		file, _, err := a.proposeSweepFile(ctx, c.script, &c, opt.set)
 		return file, err
 	}
 
@@ -108,10 +110,7 @@ func (a *Loader) SweepFileOfCommand(args, vary []string, opt Options, noCheck bo
 		name, _, _ := strings.Cut(v, "=")
 		names = append(names, name)
 	}
-	draft := spec.Draft{
-		Command: c.text, Comment: c.comment, Result: program.UnnamedMetric(),
-		Config: configWithKeys(dir, task, program, names), SavedPaths: savedPaths(dir, code.CommandWords(dir, task)),
-	}
+	draft := spec.Draft{Command: c.text, Comment: c.comment, Result: program.UnnamedMetric(), Config: configWithKeys(dir, task, program, names)}
 	source, err := draft.GridFile(vary)
 	if err != nil {
 		return "", err
@@ -120,6 +119,8 @@ func (a *Loader) SweepFileOfCommand(args, vary []string, opt Options, noCheck bo
 	if err := checkVariedNames(source, file, c.script, names, noCheck); err != nil {
 		return "", err
 	}
+	a.addOutputs(ctx, &draft, source, dir, &c)
+	source, _ = draft.GridFile(vary) // it has just accepted these values
 	if err := writeNewFile(file, source); err != nil {
 		return "", err
 	}

@@ -30,3 +30,8 @@ func IsolatingContainer(command []string) string {
 	}
 	return ""
 }
+
+// RunsContainerEngine reports whether a command starts a container that sees only the directories that it mounts.
+func RunsContainerEngine(command []string) bool {
+	return containerEngine().MatchString(strings.Join(command, " "))
+}

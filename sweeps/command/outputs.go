@@ -11,59 +11,80 @@ import (
 	"swath/sweeps"
 )
 
-// SharedOutput is an output path that is the same in all trials.
-type SharedOutput struct {
+// PathSetting is a value of a trial's command that may be a path.
+type PathSetting struct {
 	Name, Path string
 	// Source is where the path is set: "parameters", "command", "env", the name of a config file, or "" for the script's default.
 	Source string
-	// MayBeInput says that scripts also use this name for a directory that they only read.
-	MayBeInput bool
+	// IsOutput says that its name is that of an output, and MayBeInput that scripts also use this name for a directory that they only read.
+	IsOutput, MayBeInput bool
+	IsSaved              bool // the source passes the option to a call that saves; see [SavedOptions]
+	varies               bool // between the trials
 }
 
-// SharedOutputs returns the output paths that the given trials have in common. It recognizes them by names such as output_dir, in the
-// parameters, the command, the environment, the config files that these name, and the script's defaults. read reads a config file.
-func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, read func(file string) ([]byte, error)) (shared []SharedOutput) {
-	if len(trials) < 2 {
-		return nil
-	}
-	var configFiles []string
-	decided := map[string]bool{} // an earlier source overrides the later ones
+// IsSureOutput reports whether the script writes to the path.
+func (s PathSetting) IsSureOutput() bool { return (s.IsOutput && !s.MayBeInput) || s.IsSaved }
 
-	// Each setting may be a shared output, or may name a config file with further settings.
-	checkSetting := func(source, name, value string) {
+// IsInput reports whether the script reads the path, if it exists. A default counts only if its name says so.
+func (s PathSetting) IsInput() bool {
+	words := nameWords(s.Name)
+	isForLogs := slices.ContainsFunc(words, func(word string) bool { return strings.HasPrefix(word, "log") })
+	return !s.IsOutput && !s.IsSaved && !isForLogs && (s.Source != "" || isInputName(s.Name))
+}
+
+// NamesDirectory reports whether the setting's name says that it is a directory.
+func (s PathSetting) NamesDirectory() bool { return directoryName().MatchString(s.Name) }
+
+// IsFixed reports whether the path has no macro or placeholder that may differ between trials.
+func (s PathSetting) IsFixed() bool {
+	return !strings.ContainsAny(constantMacro().ReplaceAllString(s.Path, ""), "${%")
+}
+
+// PathSettings returns the values in the parameters of some trials, the command, the environment, the config files that these name, and the
+// script's defaults. It leaves out a value that an earlier one of these overrides. read reads a config file.
+func PathSettings(task *sweeps.Task, program *Program, trials []sweeps.Params, read func(file string) ([]byte, error)) (settings []PathSetting) {
+	var configFiles []string
+	sources := map[string]string{} // of the first setting of each name
+
+	add := func(source, name, value string) {
 		words := nameWords(name)
 		key := strings.Join(words, "")
-		output, mayBeInput := isOutputPathName(words, value)
-		if output && !decided[key] && isFixedPath(value) {
-			shared = append(shared, SharedOutput{name, value, source, mayBeInput})
-		}
-		if !output && IsConfigFile(value) && !slices.Contains(configFiles, value) {
+		s := PathSetting{Name: name, Path: value, Source: source}
+		s.IsOutput, s.MayBeInput = isOutputPathName(words, value)
+		if !s.IsOutput && IsConfigFile(value) && !slices.Contains(configFiles, value) {
 			configFiles = append(configFiles, value)
 		}
-		decided[key] = true
+		if source == "parameters" {
+			s.varies = slices.ContainsFunc(trials, func(p sweeps.Params) bool { other, _ := p.Get(name); text, _ := other.(string); return text != value })
+		}
+		if _, isSet := sources[key]; !isSet {
+			sources[key] = source
+		}
+		if (sources[key] == source || key == "") && mayBePath(value) && !slices.Contains(settings, s) {
+			settings = append(settings, s)
+		}
 	}
 
-	for _, leaf := range trials[0].Leaves() {
-		value, _ := leaf.Value.(string)
-		if slices.ContainsFunc(trials[1:], func(p sweeps.Params) bool { v, _ := p.Get(leaf.Path); s, _ := v.(string); return s != value }) {
-			value = "" // it varies, so it is not shared, but it still overrides later sources
+	for _, params := range trials {
+		for _, leaf := range params.Leaves() {
+			value, _ := leaf.Value.(string)
+			add("parameters", leaf.Path, value)
 		}
-		checkSetting("parameters", leaf.Path, value)
 	}
 	words := Words(task.Command)
 	for i, word := range words {
 		name, value, assigns := strings.Cut(word, "=")
 		switch {
 		case assigns:
-			checkSetting("command", name, value)
+			add("command", program.LongName(name), value)
 		case strings.HasPrefix(word, "-") && i+1 < len(words) && !strings.HasPrefix(words[i+1], "-"):
-			checkSetting("command", word, words[i+1])
-		case i == 0 || !strings.HasPrefix(words[i-1], "-"):
-			checkSetting("command", "", word)
+			add("command", program.LongName(word), words[i+1])
+		case i == 0 || !strings.HasPrefix(words[i-1], "-") || strings.Contains(words[i-1], "="):
+			add("command", "", word)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(task.Env)) {
-		checkSetting("env", name, task.Env[name])
+		add("env", name, task.Env[name])
 	}
 	for _, file := range append(slices.Concat(task.Settings, configFiles), CopiedConfig(task.Command, nil).Path, program.defaultConfigFile()) {
 		if !IsConfigFile(file) {
@@ -73,17 +94,42 @@ func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, 
 		if err != nil {
 			continue // the script reports a missing file
 		}
+		add("command", "", file)
 		for _, d := range configDeclarations(file, text) {
-			checkSetting(file, d.Parameter, strings.Trim(d.Default, `"'`))
+			add(file, d.Parameter, strings.Trim(d.Default, `"'`))
 		}
 	}
-	// Many scripts have a default that they use only on request. Within the project, the worker sees what is really written.
 	for _, d := range program.Declarations() {
-		if value := strings.Trim(d.Default, `"'`); value != d.Default && (path.IsAbs(value) || strings.HasPrefix(value, "../") || strings.HasPrefix(value, "~/")) {
-			checkSetting("", d.Parameter, value)
+		if value := strings.Trim(d.Default, `"'`); value != d.Default {
+			add("", d.Parameter, value)
 		}
 	}
-	return shared
+	return settings
+}
+
+// LongName returns the long form of a short option that the program declares, such as --output for -o, and any other word as it is.
+func (p *Program) LongName(word string) string {
+	if o := p.option(strings.TrimPrefix(word, "-")); o != nil && countLeadingDashes(word) == 1 {
+		return o.Name
+	}
+	return word
+}
+
+// SharedOutputs returns the output paths that the given trials have in common. It recognizes them by names such as output_dir.
+func SharedOutputs(task *sweeps.Task, program *Program, trials []sweeps.Params, read func(file string) ([]byte, error)) []PathSetting {
+	if len(trials) < 2 {
+		return nil
+	}
+	return slices.DeleteFunc(PathSettings(task, program, trials, read), func(s PathSetting) bool {
+		// Many scripts have a default that they use only on request. Within the project, the worker sees what is really written.
+		isOutside := path.IsAbs(s.Path) || strings.HasPrefix(s.Path, "../") || strings.HasPrefix(s.Path, "~/")
+		return !s.IsOutput || s.varies || !s.IsFixed() || (s.Source == "" && !isOutside)
+	})
+}
+
+// isInputName reports whether an option's name says that the script reads its path.
+func isInputName(name string) bool {
+	return slices.ContainsFunc(nameWords(name), inputWord().MatchString) || IsDataName(name)
 }
 
 // nameWords splits the last part of a dotted name into lowercase words.
@@ -105,6 +151,7 @@ var (
 	outputPathName    = lazyregexp.New(`(?:out|outputs?|save|results?|export|work|run|exp|experiment|defaultroot)(?:dir|directory|folder|path|file)$|^dirpath$`)
 	checkpointDirName = lazyregexp.New(`^(?:checkpoints?|ckpts?|model)(?:dir|directory|folder)$`)
 	inputWord         = lazyregexp.New(`^(?:load|resume|restore|init|pretrained|input|cache|from|teacher|held|layout|dropout|rollout|holdout)$`)
+	directoryName     = lazyregexp.New(`(?i)(?:dir|directory|folder)$`)
 	pathLike          = lazyregexp.New(`/|\.[A-Za-z]\w*$`)
 	constantMacro     = lazyregexp.New(`\$\{sweep\}|\$\{(?:envvar:|oc\.env:)?(?:HOME|USER|SCRATCH|WORK|PWD)\}|\$(?:HOME|USER|SCRATCH|WORK|PWD)\b`)
 )
@@ -121,8 +168,8 @@ func isOutputPathName(words []string, value string) (output, mayBeInput bool) {
 	return checkpointDirName().MatchString(joined), true
 }
 
-// isFixedPath reports whether a value is a path without a macro or placeholder that may differ between trials.
-func isFixedPath(value string) bool {
+// mayBePath reports whether a value can name a file.
+func mayBePath(value string) bool {
 	none := slices.Contains([]string{"", "-", "none", "null", "true", "false", "???"}, strings.ToLower(value))
-	return !none && !strings.HasPrefix(value, "/dev/std") && value != "/dev/null" && !strings.ContainsAny(constantMacro().ReplaceAllString(value, ""), "${%")
+	return !none && !strings.HasPrefix(value, "/dev/std") && value != "/dev/null"
 }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,18 +12,19 @@ import (
 // SavedPath is a path in the project to which a script saves.
 type SavedPath struct {
 	Pattern string // for the key outputs
-	// Caveat says why a proposed file lists it only in a comment; mostly empty.
-	Caveat string
+	Switch  string // the option without which the script does not save it; mostly empty
 }
 
 var (
-	// saveCall matches a call that saves a model, with the literal or the variable that begins its path.
+	// saveCall matches a call that saves a model, with the literal, the variable or the option that begins its path.
 	saveCall = lazyregexp.New(`(?:(?:torch\.save|joblib\.dump|save_file)\((?:[^(){}]|\([^()]*\)|\{[^{}]*\})*?,|\.save_(?:pretrained|weights|model)\(|model\.save\(|` +
-		`\b(?:output_dir|dirpath)=|\bmakedirs\()\s*(?:os\.path\.join\(|(?:pathlib\.)?Path\()?\s*(?:f?["']([^"'\n]+)["']|(\w+)\s*[,)/])`)
+		`\b(?:output_dir|dirpath)=|\bmakedirs\()\s*(?:os\.path\.join\(|(?:pathlib\.)?Path\()?\s*(?:f?["']([^"'\n]+)["']|(\w+)\s*[,)/]|(?:\w+\.)+(\w+)\s*[,)/+])`)
 	// literalPath matches a variable that begins with a literal.
 	literalPath = lazyregexp.New(`(?m)^\s*(\w+)\s*=\s*(?:os\.path\.join\(|(?:pathlib\.)?Path\()?f?["']([^"'\n]+)["']`)
 	formatField = lazyregexp.New(`\{[^{}]*\}|%[\d.]*[sdfg]`)
-	onRequest   = lazyregexp.New(`\bif (?:args|opt|cfg)\.\w+:\s*$`)
+	onRequest   = lazyregexp.New(`\bif (?:args|opt|cfg)\.(\w+):\s*$`)
+	// optionField matches a format string that begins with an option.
+	optionField = lazyregexp.New(`^\{(?:\w+\.)+(\w+)\}`)
 	dataName    = lazyregexp.New(`(?i)cache|data|preprocess|vocab|token|corpus|download`)
 )
 
@@ -38,7 +40,7 @@ func SavedPaths(source string) (paths []SavedPath) {
 	}
 	for _, at := range saveCall().FindAllStringIndex(source, -1) {
 		m := saveCall().FindStringSubmatch(source[at[0]:at[1]])
-		literal, variable := m[1], m[2] // one of them is empty
+		literal, variable := m[1], m[2] // at most one of them is set
 		parts := strings.Split(path.Clean(formatField().ReplaceAllString(literal+variables[variable], "*")), "/")
 		top := max(slices.IndexFunc(parts, func(part string) bool { return part != ".." }), 0)
 		saved := SavedPath{Pattern: path.Join(parts[:top+1]...)}
@@ -46,10 +48,31 @@ func SavedPaths(source string) (paths []SavedPath) {
 		if isUnknown || IsDataName(saved.Pattern) || slices.ContainsFunc(paths, func(p SavedPath) bool { return p.Pattern == saved.Pattern }) {
 			continue
 		}
-		if line := strings.LastIndexByte(source[:at[0]], '\n') + 1; onRequest().MatchString(source[max(line-200, 0):line]) {
-			saved.Caveat = "if an option makes the script save it"
+		line := strings.LastIndexByte(source[:at[0]], '\n') + 1
+		if condition := onRequest().FindStringSubmatch(source[max(line-200, 0):line]); condition != nil {
+			saved.Switch = condition[1]
 		}
 		paths = append(paths, saved)
 	}
 	return paths
+}
+
+// SavesFile reports whether a line of a program's source saves a file of this name.
+func SavesFile(source, name string) bool {
+	saves := regexp.MustCompile(`(?:save|dump)\w*\(.*["'/]` + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `["']`)
+	return saves.MatchString(irrelevantCode().ReplaceAllString(source, ""))
+}
+
+// SavedOptions returns the options that begin the paths to which a program's source saves, except for those of data and other inputs.
+func SavedOptions(source string) (options []string) {
+	for _, m := range saveCall().FindAllStringSubmatch(irrelevantCode().ReplaceAllString(source, ""), -1) {
+		option := m[3]
+		if field := optionField().FindStringSubmatch(m[1]); field != nil {
+			option = field[1]
+		}
+		if option != "" && !isInputName(option) {
+			options = append(options, option)
+		}
+	}
+	return options
 }

@@ -10,12 +10,22 @@ func TestSavedPaths(t *testing.T) {
 		`torch.save({"a": net.state_dict(), "b": 1}, f"./checkpoints/{epoch}.pt")`:        "[{checkpoints }]",
 		`torch.save(net.state_dict(), "model_%d.pt" % epoch)`:                             "[{model_*.pt }]",
 		"OUT = Path('../results')\njoblib.dump(model, OUT / 'm.pkl')":                     "[{../results }]",
-		"if args.save:\n    torch.save(net, 'net.pt')":                                    "[{net.pt if an option makes the script save it}]",
+		"if args.save:\n    torch.save(net, 'net.pt')":                                    "[{net.pt save}]",
 		`os.makedirs("data"); torch.save(x, "/tmp/m.pt"); torch.save(x, f"{args.out}/m")`: "[]",
 	} {
 		if got := fmt.Sprint(SavedPaths(source)); got != want {
 			t.Errorf("%s saves %s, want %s", source, got, want)
 		}
+	}
+}
+
+func TestSavedOptions(t *testing.T) {
+	const source = `torch.save(net.state_dict(), args.model_path)
+torch.save(x, f"{self.cfg.run}/m.pt")
+os.makedirs(os.path.join(opt.logs, "a"))
+os.makedirs(args.data_dir); torch.load(args.weights)`
+	if got := fmt.Sprint(SavedOptions(source)); got != "[model_path run logs]" {
+		t.Errorf("the options are %s", got)
 	}
 }
 

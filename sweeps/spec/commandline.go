@@ -64,24 +64,13 @@ func CommandLine(source []byte) (line shell.Line, isLine bool) {
 
 // WithCommand returns a sweep file with a list as its command, and with these variables added to its env.
 func WithCommand(source []byte, items []string, env map[string]string) []byte {
-	text := func(value string) *yaml.Node {
-		n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: value}
-		if strings.Contains(value, "\n") { // the entry must stay in one line
-			n.Style = yaml.DoubleQuotedStyle
-		}
-		return n
-	}
-	list := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
-	for _, item := range items {
-		list.Content = append(list.Content, text(item))
-	}
-	source = withTopLevelKey(source, "command", marshalNode(list))
+	source = withTopLevelKey(source, "command", yamlList(items))
 	variables := flowStyleCopy(topLevelValues(source)["env"])
 	if len(env) == 0 || variables.Kind != yaml.MappingNode { // Read reports an env of another kind
 		return source
 	}
 	for _, name := range slices.Sorted(maps.Keys(env)) {
-		setEntry(variables, name, text(env[name]))
+		setEntry(variables, name, stringNode(env[name]))
 	}
 	return withTopLevelKey(source, "env", marshalNode(variables))
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"go.yaml.in/yaml/v3"
 
@@ -26,7 +27,16 @@ type Draft struct {
 	Subcommand  string                // the subcommand that trains; mostly empty
 	ModuleDir   string                // the directory where Python finds the program's modules; empty if it looks there anyway
 	Config      string                // the config file whose keys are among the options; mostly empty
-	SavedPaths  []command.SavedPath
+	Outputs     DraftOutputs
+}
+
+// DraftOutputs describes where the trials of a first sweep file save their models.
+type DraftOutputs struct {
+	Entries         sweeps.Outputs
+	Guess           string   // the model from which they are guessed; may be empty
+	OnRequest       []string // the entries that only an option would make the script write
+	IsDisabled      bool     // trials cannot have a view, so the entries are a comment
+	UsesCheckpoints bool     // an option has the value ${checkpoints}
 }
 
 // SweepFile returns a first sweep file for a program: it varies one of the options, and lists the others with their defaults. missing are the
@@ -150,6 +160,10 @@ func (f Draft) GridFile(varied []string) ([]byte, error) {
 		}
 		fmt.Fprintf(&b, "  %s: %s\n", YAMLString(name), marshalNode(definition))
 	}
+	for _, assignment := range f.Assignments {
+		name, value, _ := strings.Cut(assignment, "=")
+		fmt.Fprintf(&b, "  %s: {value: %q}\n", YAMLString(name), value)
+	}
 	return []byte(b.String()), nil
 }
 
@@ -193,24 +207,46 @@ func (f Draft) writeMetric(b *strings.Builder) {
 	}
 }
 
-// writePaths writes the keys settings and outputs.
+// writePaths writes the keys settings, outputs and checkpoints.
 func (f Draft) writePaths(b *strings.Builder) {
 	if f.Config != "" && !absolutePath().MatchString(f.Config) {
 		fmt.Fprintf(b, "settings: %s  # each trial finds its parameters in this file\n", YAMLString(f.Config))
 	}
-	if len(f.SavedPaths) > 0 {
-		if !slices.ContainsFunc(f.SavedPaths, func(saved command.SavedPath) bool { return saved.Caveat == "" }) {
+	o := f.Outputs
+	if len(o.Entries) > 0 {
+		comment := "# what the script writes; each trial gets its own"
+		if o.Guess != "" && !strings.ContainsFunc(o.Guess, unicode.IsControl) {
+			comment = guessComment + o.Guess
+		}
+		if o.IsDisabled {
 			b.WriteString("# ")
 		}
-		b.WriteString("outputs:  # what the script writes, and no inputs; each trial gets its own\n")
+		fmt.Fprintf(b, "outputs: %s  %s\n", yamlList(o.Entries), comment)
 	}
-	for _, saved := range f.SavedPaths {
-		if saved.Caveat == "" {
-			fmt.Fprintf(b, "  - %s\n", YAMLString(saved.Pattern))
-		} else {
-			fmt.Fprintf(b, "  # - %s  # %s\n", YAMLString(saved.Pattern), saved.Caveat)
-		}
+	if len(o.OnRequest) > 0 {
+		fmt.Fprintf(b, "# If an option makes the script save them, list these under outputs: %s\n", yamlList(o.OnRequest))
 	}
+	if o.UsesCheckpoints || (len(o.Entries) > 0 && !o.IsDisabled) {
+		b.WriteString("checkpoints: {keep_last: 1}  # all trials keep their outputs; without this line, only the best ones do\n")
+	}
+}
+
+// yamlList returns a list of texts in one line.
+func yamlList(texts []string) string {
+	list := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
+	for _, text := range texts {
+		list.Content = append(list.Content, stringNode(text))
+	}
+	return marshalNode(list)
+}
+
+// stringNode returns a text as a value that stays in one line.
+func stringNode(text string) *yaml.Node {
+	n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: text}
+	if strings.Contains(text, "\n") {
+		n.Style = yaml.DoubleQuotedStyle
+	}
+	return n
 }
 
 // gridIncludesDefaults reports whether the proposed grid has the script's defaults, so that a baseline adds no trial.

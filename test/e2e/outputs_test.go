@@ -77,7 +77,7 @@ func TestEachTrialReadsItsOwnOutputs(t *testing.T) {
 			t.Parallel()
 			p := newOutputsProject(t, script, twoTrials+"outputs: [model, out]")
 			p.write("model", "the user's")
-			p.run("--slots", "2").WantStderr(t, "hidden from the trials, unless the script builds an absolute path to them: model")
+			p.run("--slots", "2").WantStderr(t, "hidden from the trials: model")
 			p.check("1 2", "model", "2")
 			if got, _ := os.ReadFile(filepath.Join(p.dir, "model")); string(got) != "the user's" {
 				t.Errorf("the user's model has %q", got)

@@ -48,6 +48,6 @@ metric: {name: loss}
 parameters: {lr: {values: [1, 2]}, output_dir: {value: /scratch/out}, store: {value: `+scratch+`}}
 command: [/bin/sh, -c, 'sleep 0.1; echo $lr $output_dir > "$store/model.pt"; echo loss=$lr']
 `)
-	harness.RunInProcess(t, "plan", file).Want(t, 0).WantStderr(t, "same output path", "/scratch/out", `output_dir: {value: "${artifacts}"}`)
-	harness.RunInProcess(t, "run", file, "--home", t.TempDir(), "--slots", "1").Want(t, 0).WantStderr(t, "same output path", "model.pt", `store: {value: "${artifacts}"}`)
+	harness.RunInProcess(t, "plan", file).Want(t, 0).WantStderr(t, "same output path", "/scratch/out", `output_dir: {value: "${checkpoints}"}`)
+	harness.RunInProcess(t, "run", file, "--home", t.TempDir(), "--slots", "1").Want(t, 0).WantStderr(t, "same output path", "model.pt", `store: {value: "${checkpoints}"}`)
 }

@@ -14,6 +14,7 @@ import (
 // Keys that the worker adds to lines of the report. Readers ignore keys with an underscore unless they know them.
 const (
 	directoryKey = "_directory" // on the last line of a packed report: the path of the checkpoint directory
+	viewSlotKey  = "_slot"      // likewise: see [WithViewSlot]
 	resumedKey   = "_resumed"   // on the last line of a restored report
 	continuedKey = "_continued" // likewise: see [Record.Continued]
 	lengthsKey   = "_lengths"   // on the last line of a packed report: see [WithLengths]
@@ -101,6 +102,14 @@ func Lengths(lines []byte) (params map[string]int64) {
 
 // Directory returns the path that [WithDirectory] added to the last of a report's lines; empty for none.
 func Directory(lines []byte) string { return stringOrEmpty(fieldOfLastLine(lines, directoryKey)) }
+
+// WithViewSlot adds the slot at whose path the script ran to the last of a report's lines. A trial that continues it runs there too.
+func WithViewSlot(lines []byte, slot string) []byte {
+	return addKeyToLastLine(lines, viewSlotKey, appendJSONString(nil, slot))
+}
+
+// ViewSlot returns the slot that [WithViewSlot] added; empty for none.
+func ViewSlot(lines []byte) string { return stringOrEmpty(fieldOfLastLine(lines, viewSlotKey)) }
 
 // WithMemory adds a JSON value to the last of a report's lines; see [Record.Memory].
 func WithMemory(lines, value []byte) []byte { return addJSONToLastLine(lines, memoryKey, value) }

@@ -118,5 +118,10 @@ func (t *Trial) objectiveHint() string {
 			reported = append(reported, metric)
 		}
 	}
-	return problem + sweeps.DescribeMissingMetric(objective, reported, fmt.Sprintf("%s/%d", t.Task.Sweep, t.Index))
+	var firstHints []string
+	mayHaveSkipped := t.Index < InspectedTrials && t.Task.Trainer == "" && t.Task.SavedFunctionDir() == ""
+	if mayHaveSkipped && sweeps.LikelyObjective(exec.UnlistedMetrics(t.Dir, t.Task.Metrics, t.Params, t.ReadPosition)).Name == "" {
+		firstHints = []string{sweeps.EarlierRunHint(t.Index, t.output(exec.Stdout), t.output(exec.Stderr))}
+	}
+	return problem + sweeps.DescribeMissingMetric(objective, reported, fmt.Sprintf("%s/%d", t.Task.Sweep, t.Index), firstHints...)
 }

@@ -33,7 +33,9 @@ func printing(t *testing.T, text string) advice.Trial {
 func TestTrialsWithoutAValue(t *testing.T) {
 	for _, c := range []struct{ printed, reported, want string }{
 		{"accuracy: 0.9\n", "", ""},
-		{"nothing\n", "", "it ended without a value of the objective accuracy: no number with exactly this name is in its output or in a file that it wrote; hint: compare the name with the output: `swath logs s/0`; hint: " + sweeps.ReportFileHint("accuracy")},
+		{"nothing\n", "", "it ended without a value of the objective accuracy: no number with exactly this name is in its output or in a file that it wrote; " +
+			"hint: the last line of trial 0 is \"nothing\"; if the script found an earlier run and skipped its training, list the files of that run under `outputs`, which hides them; " +
+			"hint: compare the name with the output: `swath logs s/0`; hint: " + sweeps.ReportFileHint("accuracy")},
 		{`{"a": {"accuracy": 0.9}, "b": {"accuracy": 0.7}}`, "", `the metric "accuracy" matches several values in the output, and a.accuracy is recorded; ` +
 			"hint: in the sweep file, use a full name: a.accuracy, b.accuracy; hint: " + sweeps.ReportFileHint("accuracy")},
 		{"accuracy: [0.9, 0.7]\n", "", "it ended without a value of the objective accuracy, because " +

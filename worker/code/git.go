@@ -80,3 +80,17 @@ func gitWithTimeout(limit time.Duration, dir string, args ...string) (stdout str
 	out, err := cmd.Output()
 	return string(out), err == nil
 }
+
+// UneditedFiles returns the paths of the files below a directory that git tracks, and that have not been changed or deleted since.
+func UneditedFiles(dir string) map[string]bool {
+	out, _ := git(dir, "ls-files", "-z", "--cached", "--modified") // outside a repository, there are none
+	files := map[string]bool{}
+	for name := range strings.SplitSeq(strings.TrimSuffix(out, "\x00"), "\x00") {
+		if file := filepath.Join(dir, name); files[file] { // an edited file is listed twice
+			delete(files, file)
+		} else if name != "" {
+			files[file] = true
+		}
+	}
+	return files
+}

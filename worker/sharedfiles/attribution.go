@@ -9,27 +9,18 @@ import (
 
 	"swath/internal/lazyregexp"
 	"swath/sweeps/command"
+	"swath/worker/outputpaths"
 )
 
 // This file uses names and times to tell who wrote a file. collision.go defines a family of files.
 
 var (
-	modelName = lazyregexp.New(`(?i)model|weights|checkpoint|ckpt|best`)
-	// modelFormat matches the extensions of models, and anyFormat those that also hold other things.
-	modelFormat = lazyregexp.New(`(?i)\.(?:pt|pth|pth\.tar|ckpt|safetensors|keras|onnx|pdparams)$`)
-	anyFormat   = lazyregexp.New(`(?i)\.(?:pkl|pickle|joblib|bin|h5|hdf5|npz|zip|tar|msgpack)$`)
+	// longNumber matches a date or a time, which the next trials do not have.
+	longNumber = lazyregexp.New(`\d{6}|\d\d[:_-]\d\d[:_-]\d\d`)
 	// userFormat matches the files that users edit or draw, and that scripts write, too.
 	userFormat = lazyregexp.New(`(?i)\.(?:ya?ml|json|toml|ini|cfg|conf|txt|csv|tsv|log|out|rst|bib|aux|png|jpe?g|svg|pdf|(?:doc|xls|ppt)x|c|cc|cpp|cu|h|sbatch)$`)
 	logFormat  = lazyregexp.New(`(?i)\.(?:log|out|err)$|log\w*\.txt$`)
 )
-
-func isModel(path string) bool {
-	isNamed := modelName().MatchString(filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path))
-	if modelFormat().MatchString(path) {
-		return isNamed || !isCacheName(path)
-	}
-	return anyFormat().MatchString(path) && isNamed && !isCacheName(path)
-}
 
 // appendTimeUnlessFull keeps the first times of a series, which is enough to compare it with others.
 func appendTimeUnlessFull(times []time.Time, now time.Time) []time.Time {
@@ -47,7 +38,7 @@ func (w *Watcher) mayBeWrittenByUser(path string) bool {
 	if len(f.content) > 0 && command.IsSweepFile(f.content[0].head) {
 		return true
 	}
-	mayHaveWeights := slices.Contains([]string{".txt", ".json"}, filepath.Ext(path)) && modelName().MatchString(w.relativePath(path))
+	mayHaveWeights := slices.Contains([]string{".txt", ".json"}, filepath.Ext(path)) && outputpaths.HasModelName(w.relativePath(path))
 	if !userFormat().MatchString(path) || mayHaveWeights || len(f.writeTimes) == 0 {
 		return false
 	}

@@ -72,7 +72,11 @@ func TestAdviceAtTheFirstSave(t *testing.T) {
 		p := newProject(t, "saved/pretrained.h5")
 		trial := p.begin(0)
 		p.write(file, "weights")
-		if got := trial.SavedModelAdvice(); !strings.HasSuffix(got, want) || (got == "") != (want == "") || trial.SavedModelAdvice() != "" {
+		got := ""
+		if trial.TakeSavedModel() == file {
+			got = p.remedy(nil)
+		}
+		if !strings.HasSuffix(got, want) || (got == "") != (want == "") || trial.TakeSavedModel() != "" {
 			t.Errorf("%s: the advice is %q, want %q once", file, got, want)
 		}
 		trial.End()

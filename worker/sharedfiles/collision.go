@@ -9,7 +9,7 @@ import (
 
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
-	"swath/sweeps/command"
+	"swath/worker/outputpaths"
 )
 
 // A family is the written files whose paths differ only in numbers and parameter values: runs/lr0.1/model.pt and runs/lr0.2/model.pt are
@@ -75,15 +75,10 @@ func (t *Trial) isOtherTrialsWork(path string) bool {
 			if f.replaced && f.writes > 2 {
 				return true
 			}
-			return writer.result == t.result && !reflect.DeepEqual(writer.params, t.params) && !isCacheName(path)
+			return writer.result == t.result && !reflect.DeepEqual(writer.params, t.params) && !outputpaths.IsCacheName(path)
 		}
 	}
 	return false
-}
-
-// isCacheName reports whether a file or its directory is named like data or a cache, which trials are meant to share.
-func isCacheName(path string) bool {
-	return command.IsDataName(filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path))
 }
 
 // isShared reports whether two trials must have written a file whose content was replaced. family has the paths of its family.

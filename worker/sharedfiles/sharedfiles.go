@@ -27,6 +27,7 @@ import (
 	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/worker/code"
+	"swath/worker/outputpaths"
 )
 
 // Config says what a Watcher watches.
@@ -35,6 +36,8 @@ type Config struct {
 	Root string // the repository that has it
 	// Outputs are the paths that the sweep has made private already.
 	Outputs sweeps.Outputs
+	// SweepCreated is when the sweep was submitted. A model from before is the user's.
+	SweepCreated time.Time
 	// RunningTrials returns the trials of all sweeps that run in Dir now, including those that are not watched.
 	RunningTrials func() []sweeps.TrialKey
 }
@@ -55,6 +58,7 @@ type Watcher struct {
 	missedDir    string                     // a directory that a scan could not finish
 	model        string                     // the first one that a trial has saved
 	advised      bool                       // about that model
+	oldModels    map[string]time.Time       // when each model from before the sweep was written, by absolute path
 	now          func() time.Time
 }
 
@@ -108,7 +112,10 @@ const (
 
 // New returns a watcher that has seen no trial.
 func New(cfg Config) *Watcher {
-	return &Watcher{Config: cfg, startTime: time.Now(), now: time.Now, trials: map[sweeps.TrialKey]*Trial{}, files: map[string]*file{}, dirs: map[string]*directory{}}
+	return &Watcher{
+		Config: cfg, startTime: time.Now(), now: time.Now,
+		trials: map[sweeps.TrialKey]*Trial{}, files: map[string]*file{}, dirs: map[string]*directory{}, oldModels: map[string]time.Time{},
+	}
 }
 
 // Begin watches an attempt. Call it before the script starts.
@@ -327,6 +334,9 @@ func (w *Watcher) recordIfWritten(path string) {
 
 	running := w.runningTrials()
 	if len(running) == 0 || isOld {
+		if f.modTime.Before(w.SweepCreated) && outputpaths.IsModel(path) {
+			w.oldModels[path] = f.modTime
+		}
 		return
 	}
 	for key := range running {
@@ -349,7 +359,7 @@ func (w *Watcher) recordIfWritten(path string) {
 	f.unread = false
 	f.recordWrite(running)
 	f.writeTimes = appendTimeUnlessFull(f.writeTimes, w.now())
-	if w.model == "" && isModel(path) && fileio.Contains(w.Root, path) && !w.Outputs.Covers(w.relativePath(path)) {
+	if w.model == "" && w.isSharedModel(path) {
 		w.model = path
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"swath/internal/testutil"
 	"swath/sweeps"
+	"swath/worker/outputpaths"
 )
 
 // project is a directory in which a test plays the trials of a sweep.
@@ -49,6 +50,11 @@ func (p *project) write(name, text string) {
 func (p *project) read(name string) string {
 	b, _ := os.ReadFile(filepath.Join(p.Dir, name))
 	return string(b)
+}
+
+// remedy returns the hint about some files, for a script that has these options.
+func (p *project) remedy(options sweeps.Params, files ...string) string {
+	return p.Remedy(outputpaths.Open(p.Dir, p.Root, &sweeps.Task{Command: []string{"train.py"}, Outputs: p.Outputs}, options), files...)
 }
 
 func (p *project) begin(i int) *Trial {
@@ -95,27 +101,29 @@ func TestCollisionsAndTheirRemedy(t *testing.T) {
 	for name, c := range map[string]struct {
 		existing []string
 		script   func(p *project, trial, epoch int)
-		options  map[string]string
+		options  sweeps.Params
 		want     string // the end of the remedy; empty for no collision
 	}{
-		"any name":                {script: saves("state"), want: `outputs: ["state"]`},
-		"a constant in the path":  {script: saves("checkpoints/run_Linear/net-64.pth.tar"), want: `outputs: ["checkpoints"]`},
-		"several places":          {script: saves("model.pt", "../results/a.npy"), want: `outputs: ["../results", "model.pt"]`},
-		"a file for each epoch":   {script: saves("{e}.pkl"), want: `outputs: ["[0-9]*.pkl"]`},
-		"a time that is the same": {script: saves("model-20261222-101500.pt"), want: `outputs: ["model-[0-9]*.pt"]`},
-		"only one parameter":      {script: saves("saved/{opt}.pt"), want: `outputs: ["saved"]`},
-		"brackets":                {script: saves("m[a].pt"), want: `outputs: ["m[[]a].pt"]`},
-		"beside an input":         {existing: []string{"out/pretrained.pt"}, script: saves("out/model.pt"), want: `outputs: ["out/model.pt"]`},
-		"a directory that exists": {existing: []string{"out/a/model.pt"}, script: saves("out/a/model.pt"), want: `outputs: ["out/a"]`},
+		"any name":                  {script: saves("state"), want: `outputs: ["state"]`},
+		"a constant in the path":    {script: saves("checkpoints/run_Linear/net-64.pth.tar"), want: `outputs: ["checkpoints"]`},
+		"several places":            {script: saves("model.pt", "../results/a.npy"), want: `outputs: ["../results", "model.pt"]`},
+		"a file for each epoch":     {script: saves("{e}.pkl"), want: `outputs: ["[0-9]*.pkl"]`},
+		"a time that is the same":   {script: saves("model-20261222-101500.pt"), want: `outputs: ["model-[0-9]*.pt"]`},
+		"only one parameter":        {script: saves("saved/{opt}.pt"), want: `outputs: ["saved"]`},
+		"brackets":                  {script: saves("m[a].pt"), want: `outputs: ["m[[]a].pt"]`},
+		"beside an input":           {existing: []string{"out/pretrained.pt"}, script: saves("out/model.pt"), want: `outputs: ["out/model.pt"]`},
+		"beside an unwritten model": {existing: []string{"out/base.pt"}, script: saves("out/model.pt"), want: `outputs: ["out/model.pt"]`},
+		"models of their own":       {script: saves("log/state", "models/{t}.ckpt"), want: `outputs: ["log", "models"]`},
+		"a directory that exists":   {existing: []string{"out/a/model.pt"}, script: saves("out/a/model.pt"), want: `outputs: ["out", "out/a"]`},
 		"beside a cache": {
 			script: func(p *project, trial, epoch int) { cache(p, trial, epoch); saves("data/model.pt")(p, trial, epoch) },
 			want:   `outputs: ["data/model.pt"]`,
 		},
-		"an option":            {script: saves("out/a/m.pt"), options: map[string]string{"work_dir": "./out", "root": ".", "x": ""}, want: `work_dir: {value: "${artifacts}"}`},
-		"an option for a file": {script: saves("m.pt"), options: map[string]string{"save": "m.pt"}, want: `save: {value: "${artifacts}/m.pt"}`},
-		"an option for some":   {script: saves("out/m.pt", "r.txt"), options: map[string]string{"work_dir": "out"}, want: `outputs: ["out", "r.txt"]`},
+		"an option":            {script: saves("out/a/m.pt"), options: sweeps.Params{"work_dir": "./out", "root": ".", "x": ""}, want: `outputs: ["out"]`},
+		"an option for a file": {script: saves("m.pt"), options: sweeps.Params{"save": "m.pt"}, want: `outputs: ["m.pt"]`},
+		"an option for some":   {script: saves("out/m.pt", "r.txt"), options: sweeps.Params{"work_dir": "out"}, want: `outputs: ["out", "r.txt"]`},
 		"an option for inputs": {
-			existing: []string{"data/train.csv"}, script: saves("data/m.pt"), options: map[string]string{"data_dir": "data"}, want: `outputs: ["data/m.pt"]`,
+			existing: []string{"data/train.csv"}, script: saves("data/m.pt"), options: sweeps.Params{"data_dir": "data"}, want: `outputs: ["data/m.pt"]`,
 		},
 
 		"a name for each trial":       {script: saves("model-lr0.{t}5.pt", "runs/version_{t}/last.ckpt", "out/17000{t}_abc/m.pt", "m{t}.pt")},
@@ -130,7 +138,7 @@ func TestCollisionsAndTheirRemedy(t *testing.T) {
 		for _, slots := range []int{1, 2} {
 			p, got := newProject(t, c.existing...), ""
 			if found := p.sweep(slots, c.script); found != nil {
-				got = p.Remedy(found.Files, c.options)
+				got = p.remedy(c.options, found.Files...)
 			}
 			if !strings.HasSuffix(got, c.want) || c.want == "" && got != "" {
 				t.Errorf("%s, with %d slots: the remedy is %q, want %q", name, slots, got, c.want)
@@ -144,7 +152,7 @@ func TestListedOutputsStayInTheRemedy(t *testing.T) {
 	p := newProject(t)
 	p.Outputs = sweeps.Outputs{"out"}
 	c := p.sweep(1, saves("out/m.pt", "other.pt"))
-	if got, want := p.Remedy(c.Files, nil), `change the sweep file to: outputs: ["out", "other.pt"]`; !strings.HasSuffix(got, want) {
+	if got, want := p.remedy(nil, c.Files...), `change the sweep file to: outputs: ["out", "other.pt"]`; !strings.HasSuffix(got, want) {
 		t.Errorf("the remedy is %q, want %q", got, want)
 	}
 }

@@ -42,6 +42,7 @@ func (at *Attempt) recordRestore(from sweeps.Checkpoint, local string) error {
 	r := restoreRecord{Local: local, Inherited: from.Attempt == 0}
 	if at.Task.Trainer == "" && !at.IsLocalOnly {
 		r.Counters = savedCounters(lines)
+		at.RestoredViewSlot = protocol.ViewSlot(lines)
 		savedIn := protocol.Directory(lines)
 		if savedIn != "" && savedIn != at.CheckpointDir && at.Relocate != nil {
 			if err := at.Relocate(savedIn); err != nil {

@@ -143,6 +143,9 @@ func (at *Attempt) newSnapshot(announced *announcement, written time.Time) (*sna
 		return nil, err
 	}
 	s.report = at.withTrainingLengths(s.report)
+	if at.ViewSlot != "" {
+		s.report = protocol.WithViewSlot(s.report, at.ViewSlot)
+	}
 
 	if s.bundle, err = bundle.Open(at.CheckpointDir, announced.Name, s.report, at.isLog); err != nil {
 		return nil, err

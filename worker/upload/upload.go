@@ -128,6 +128,9 @@ type Info struct {
 	CheckpointDir string
 	// SavedIn is the path that the script knew, if CheckpointDir has moved since.
 	SavedIn string
+	// ViewSlot is the slot at whose path the script's view is, and RestoredViewSlot the one that the restored checkpoint was saved in. Both
+	// may be empty. ViewSlot must be set before Begin is called.
+	ViewSlot, RestoredViewSlot string
 	// Relocate moves the restored CheckpointDir to the path that the checkpoint was saved in, if it can. It may be nil.
 	Relocate func(saved string) error
 	// Refresh brings CheckpointDir up to date with what the script has saved elsewhere. It may be nil, and must be set before Begin is called.

@@ -13,6 +13,7 @@
 package view
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -37,6 +38,9 @@ type Project struct {
 	Outputs     sweeps.Outputs
 	EditedFiles []code.EditedFile // by their paths relative to Dir
 	Paths       *PathFinder       // finds the paths that are redirected in EditedFiles; nil for none
+	Slot        string            // the slot whose path the view should have, or [AnySlot]; empty for its own path
+	// AwaitSlot waits a moment while another view has that slot, and reports whether to try again.
+	AwaitSlot func(path string) bool
 }
 
 // View is an attempt's view of its project. Its methods may be called by any goroutine.
@@ -70,6 +74,9 @@ type state struct {
 	// Label distinguishes the attempt's files from those of other trials in the project.
 	Label  string `json:"label"`
 	Closed bool   `json:"closed"`
+	// Name is that of the view's own directory. Slot is the slot at whose path the script runs; empty for none.
+	Name string `json:"name,omitempty"`
+	Slot string `json:"slot,omitempty"`
 }
 
 // stamp tells whether a file has been written to.
@@ -88,9 +95,9 @@ func Create(dir string, p Project, store, label string) (*View, error) {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		return nil, err
 	}
-	v := &View{state: state{Copies: map[string]stamp{}, Stored: map[string]string{}, Store: store, Label: label}}
+	v := &View{state: state{Copies: map[string]stamp{}, Stored: map[string]string{}, Store: store, Label: label, Name: filepath.Base(dir)}}
 	if err := v.create(dir, p); err != nil {
-		return nil, errors.Join(err, fileio.RemoveTree(dir)) // no script has run there
+		return nil, errors.Join(err, fileio.RemoveTree(cmp.Or(v.dir, dir))) // no script has run there
 	}
 	return v, nil
 }
@@ -108,6 +115,11 @@ func (v *View) create(dir string, p Project) (err error) {
 	v.Hidden = v.hiddenSignature()
 	if err := v.restoreOutputs(); err != nil {
 		return err
+	}
+	if p.Slot != "" {
+		if err := v.enterSlot(p); err != nil {
+			return err
+		}
 	}
 	if err := v.writeConfigFiles(p); err != nil { // last, because a checkpoint may have the config of a parent
 		return err
@@ -149,6 +161,7 @@ func (s *state) chooseLayout(p Project) error {
 // Open returns the view in a directory; nil if there is none in which a script may have run.
 func Open(dir string) (*View, error) {
 	v := &View{}
+	dir = currentDir(dir)
 	err := fileio.ReadJSON(filepath.Join(dir, stateFile), &v.state)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -270,7 +283,10 @@ func Remove(dir, fallbackDir string) error {
 	v, err := Open(dir)
 	if v != nil && err == nil {
 		v.removing = true
-		if err = v.Close(fallbackDir); err == nil {
+		err = v.Close(fallbackDir)
+		v.LeaveSlot() // a half-removed view would keep the slot's path forever
+		dir = v.dir
+		if err == nil {
 			err = os.Remove(filepath.Join(dir, stateFile)) // first, or closing a half-removed view would delete stored outputs
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	durationpb "google.golang.org/protobuf/types/known/durationpb"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -1125,11 +1126,13 @@ type Task struct {
 	Warm      bool                 `protobuf:"varint,23,opt,name=warm,proto3" json:"warm,omitempty"`           // trials are forked from a process that has done the program's imports, where that is safe
 	Grace     *durationpb.Duration `protobuf:"bytes,30,opt,name=grace,proto3" json:"grace,omitempty"`          // between SIGTERM and SIGKILL; 0 for the worker's default
 	// outputs are glob patterns of the paths that are private to each trial; only for workers with the feature outputs.
-	Outputs       []string    `protobuf:"bytes,41,rep,name=outputs,proto3" json:"outputs,omitempty"`
-	StartsOver    bool        `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"`    // an interrupted trial does not resume, so its checkpoint need not be complete
-	FinalValues   bool        `protobuf:"varint,43,opt,name=final_values,json=finalValues,proto3" json:"final_values,omitempty"` // a value that is printed after the end of a curve is no point of it
-	Settings      []string    `protobuf:"bytes,44,rep,name=settings,proto3" json:"settings,omitempty"`                           // config files that have each trial's parameters; only for workers with the feature settings
-	Sources       *SourceText `protobuf:"bytes,45,opt,name=sources,proto3" json:"sources,omitempty"`                             // the record that code names, without its text
+	Outputs       []string               `protobuf:"bytes,41,rep,name=outputs,proto3" json:"outputs,omitempty"`
+	StartsOver    bool                   `protobuf:"varint,42,opt,name=starts_over,json=startsOver,proto3" json:"starts_over,omitempty"`      // an interrupted trial does not resume, so its checkpoint need not be complete
+	FinalValues   bool                   `protobuf:"varint,43,opt,name=final_values,json=finalValues,proto3" json:"final_values,omitempty"`   // a value that is printed after the end of a curve is no point of it
+	Settings      []string               `protobuf:"bytes,44,rep,name=settings,proto3" json:"settings,omitempty"`                             // config files that have each trial's parameters; only for workers with the feature settings
+	Sources       *SourceText            `protobuf:"bytes,45,opt,name=sources,proto3" json:"sources,omitempty"`                               // the record that code names, without its text
+	OutputsGuess  string                 `protobuf:"bytes,46,opt,name=outputs_guess,json=outputsGuess,proto3" json:"outputs_guess,omitempty"` // the model from which swath has guessed outputs; empty if the user has written them
+	SweepCreated  *timestamppb.Timestamp `protobuf:"bytes,47,opt,name=sweep_created,json=sweepCreated,proto3" json:"sweep_created,omitempty"` // an older model in the project is the user's
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1377,6 +1380,20 @@ func (x *Task) GetSettings() []string {
 func (x *Task) GetSources() *SourceText {
 	if x != nil {
 		return x.Sources
+	}
+	return nil
+}
+
+func (x *Task) GetOutputsGuess() string {
+	if x != nil {
+		return x.OutputsGuess
+	}
+	return ""
+}
+
+func (x *Task) GetSweepCreated() *timestamppb.Timestamp {
+	if x != nil {
+		return x.SweepCreated
 	}
 	return nil
 }
@@ -2901,7 +2918,7 @@ var File_swath_v1_worker_proto protoreflect.FileDescriptor
 
 const file_swath_v1_worker_proto_rawDesc = "" +
 	"\n" +
-	"\x15swath/v1/worker.proto\x12\bswath.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x14swath/v1/types.proto\"\x87\x04\n" +
+	"\x15swath/v1/worker.proto\x12\bswath.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x14swath/v1/types.proto\"\x87\x04\n" +
 	"\x0eSessionRequest\x12'\n" +
 	"\x05hello\x18\x01 \x01(\v2\x0f.swath.v1.HelloH\x00R\x05hello\x123\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x13.swath.v1.HeartbeatH\x00R\theartbeat\x12-\n" +
@@ -2981,7 +2998,7 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"\x05usage\x18\x01 \x03(\v2\x0f.swath.v1.UsageR\x05usage\"X\n" +
 	"\x05Usage\x12&\n" +
 	"\x03ref\x18\x01 \x01(\v2\x14.swath.v1.AttemptRefR\x03ref\x12'\n" +
-	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\xa8\b\n" +
+	"\x06points\x18\x02 \x03(\v2\x0f.swath.v1.PointR\x06points\"\x8e\t\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -3017,7 +3034,9 @@ const file_swath_v1_worker_proto_rawDesc = "" +
 	"startsOver\x12!\n" +
 	"\ffinal_values\x18+ \x01(\bR\vfinalValues\x12\x1a\n" +
 	"\bsettings\x18, \x03(\tR\bsettings\x12.\n" +
-	"\asources\x18- \x01(\v2\x14.swath.v1.SourceTextR\asources\x1a6\n" +
+	"\asources\x18- \x01(\v2\x14.swath.v1.SourceTextR\asources\x12#\n" +
+	"\routputs_guess\x18. \x01(\tR\foutputsGuess\x12?\n" +
+	"\rsweep_created\x18/ \x01(\v2\x1a.google.protobuf.TimestampR\fsweepCreated\x1a6\n" +
 	"\bEnvEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa1\x05\n" +
@@ -3157,55 +3176,56 @@ func file_swath_v1_worker_proto_rawDescGZIP() []byte {
 
 var file_swath_v1_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_swath_v1_worker_proto_goTypes = []any{
-	(*SessionRequest)(nil),      // 0: swath.v1.SessionRequest
-	(*SessionResponse)(nil),     // 1: swath.v1.SessionResponse
-	(*Hello)(nil),               // 2: swath.v1.Hello
-	(*Agent)(nil),               // 3: swath.v1.Agent
-	(*Held)(nil),                // 4: swath.v1.Held
-	(*Offer)(nil),               // 5: swath.v1.Offer
-	(*Welcome)(nil),             // 6: swath.v1.Welcome
-	(*Heartbeat)(nil),           // 7: swath.v1.Heartbeat
-	(*Usage)(nil),               // 8: swath.v1.Usage
-	(*Task)(nil),                // 9: swath.v1.Task
-	(*Start)(nil),               // 10: swath.v1.Start
-	(*RequestFileReport)(nil),   // 11: swath.v1.RequestFileReport
-	(*RequestSharedReport)(nil), // 12: swath.v1.RequestSharedReport
-	(*RequestChunk)(nil),        // 13: swath.v1.RequestChunk
-	(*Group)(nil),               // 14: swath.v1.Group
-	(*Stop)(nil),                // 15: swath.v1.Stop
-	(*Recall)(nil),              // 16: swath.v1.Recall
-	(*Returned)(nil),            // 17: swath.v1.Returned
-	(*Forget)(nil),              // 18: swath.v1.Forget
-	(*Started)(nil),             // 19: swath.v1.Started
-	(*Run)(nil),                 // 20: swath.v1.Run
-	(*RunFiles)(nil),            // 21: swath.v1.RunFiles
-	(*FileChange)(nil),          // 22: swath.v1.FileChange
-	(*Points)(nil),              // 23: swath.v1.Points
-	(*PointsAck)(nil),           // 24: swath.v1.PointsAck
-	(*LogChunk)(nil),            // 25: swath.v1.LogChunk
-	(*LogAck)(nil),              // 26: swath.v1.LogAck
-	(*Exited)(nil),              // 27: swath.v1.Exited
-	(*Hold)(nil),                // 28: swath.v1.Hold
-	(*Preparing)(nil),           // 29: swath.v1.Preparing
-	(*Drain)(nil),               // 30: swath.v1.Drain
-	nil,                         // 31: swath.v1.Hello.LabelsEntry
-	nil,                         // 32: swath.v1.Task.EnvEntry
-	(*Resources)(nil),           // 33: swath.v1.Resources
-	(*AttemptRef)(nil),          // 34: swath.v1.AttemptRef
-	(*Gpu)(nil),                 // 35: swath.v1.Gpu
-	(*GpuShare)(nil),            // 36: swath.v1.GpuShare
-	(*durationpb.Duration)(nil), // 37: google.protobuf.Duration
-	(*Point)(nil),               // 38: swath.v1.Point
-	(*Code)(nil),                // 39: swath.v1.Code
-	(*MetricRule)(nil),          // 40: swath.v1.MetricRule
-	(*Data)(nil),                // 41: swath.v1.Data
-	(*SourceText)(nil),          // 42: swath.v1.SourceText
-	(*Checkpoint)(nil),          // 43: swath.v1.Checkpoint
-	(*SharedCopy)(nil),          // 44: swath.v1.SharedCopy
-	(*MetricSource)(nil),        // 45: swath.v1.MetricSource
-	(*LineKind)(nil),            // 46: swath.v1.LineKind
-	(LogStream)(0),              // 47: swath.v1.LogStream
-	(*Outcome)(nil),             // 48: swath.v1.Outcome
+	(*SessionRequest)(nil),        // 0: swath.v1.SessionRequest
+	(*SessionResponse)(nil),       // 1: swath.v1.SessionResponse
+	(*Hello)(nil),                 // 2: swath.v1.Hello
+	(*Agent)(nil),                 // 3: swath.v1.Agent
+	(*Held)(nil),                  // 4: swath.v1.Held
+	(*Offer)(nil),                 // 5: swath.v1.Offer
+	(*Welcome)(nil),               // 6: swath.v1.Welcome
+	(*Heartbeat)(nil),             // 7: swath.v1.Heartbeat
+	(*Usage)(nil),                 // 8: swath.v1.Usage
+	(*Task)(nil),                  // 9: swath.v1.Task
+	(*Start)(nil),                 // 10: swath.v1.Start
+	(*RequestFileReport)(nil),     // 11: swath.v1.RequestFileReport
+	(*RequestSharedReport)(nil),   // 12: swath.v1.RequestSharedReport
+	(*RequestChunk)(nil),          // 13: swath.v1.RequestChunk
+	(*Group)(nil),                 // 14: swath.v1.Group
+	(*Stop)(nil),                  // 15: swath.v1.Stop
+	(*Recall)(nil),                // 16: swath.v1.Recall
+	(*Returned)(nil),              // 17: swath.v1.Returned
+	(*Forget)(nil),                // 18: swath.v1.Forget
+	(*Started)(nil),               // 19: swath.v1.Started
+	(*Run)(nil),                   // 20: swath.v1.Run
+	(*RunFiles)(nil),              // 21: swath.v1.RunFiles
+	(*FileChange)(nil),            // 22: swath.v1.FileChange
+	(*Points)(nil),                // 23: swath.v1.Points
+	(*PointsAck)(nil),             // 24: swath.v1.PointsAck
+	(*LogChunk)(nil),              // 25: swath.v1.LogChunk
+	(*LogAck)(nil),                // 26: swath.v1.LogAck
+	(*Exited)(nil),                // 27: swath.v1.Exited
+	(*Hold)(nil),                  // 28: swath.v1.Hold
+	(*Preparing)(nil),             // 29: swath.v1.Preparing
+	(*Drain)(nil),                 // 30: swath.v1.Drain
+	nil,                           // 31: swath.v1.Hello.LabelsEntry
+	nil,                           // 32: swath.v1.Task.EnvEntry
+	(*Resources)(nil),             // 33: swath.v1.Resources
+	(*AttemptRef)(nil),            // 34: swath.v1.AttemptRef
+	(*Gpu)(nil),                   // 35: swath.v1.Gpu
+	(*GpuShare)(nil),              // 36: swath.v1.GpuShare
+	(*durationpb.Duration)(nil),   // 37: google.protobuf.Duration
+	(*Point)(nil),                 // 38: swath.v1.Point
+	(*Code)(nil),                  // 39: swath.v1.Code
+	(*MetricRule)(nil),            // 40: swath.v1.MetricRule
+	(*Data)(nil),                  // 41: swath.v1.Data
+	(*SourceText)(nil),            // 42: swath.v1.SourceText
+	(*timestamppb.Timestamp)(nil), // 43: google.protobuf.Timestamp
+	(*Checkpoint)(nil),            // 44: swath.v1.Checkpoint
+	(*SharedCopy)(nil),            // 45: swath.v1.SharedCopy
+	(*MetricSource)(nil),          // 46: swath.v1.MetricSource
+	(*LineKind)(nil),              // 47: swath.v1.LineKind
+	(LogStream)(0),                // 48: swath.v1.LogStream
+	(*Outcome)(nil),               // 49: swath.v1.Outcome
 }
 var file_swath_v1_worker_proto_depIdxs = []int32{
 	2,  // 0: swath.v1.SessionRequest.hello:type_name -> swath.v1.Hello
@@ -3253,48 +3273,49 @@ var file_swath_v1_worker_proto_depIdxs = []int32{
 	41, // 42: swath.v1.Task.data:type_name -> swath.v1.Data
 	37, // 43: swath.v1.Task.grace:type_name -> google.protobuf.Duration
 	42, // 44: swath.v1.Task.sources:type_name -> swath.v1.SourceText
-	34, // 45: swath.v1.Start.ref:type_name -> swath.v1.AttemptRef
-	39, // 46: swath.v1.Start.code:type_name -> swath.v1.Code
-	36, // 47: swath.v1.Start.gpus:type_name -> swath.v1.GpuShare
-	14, // 48: swath.v1.Start.group:type_name -> swath.v1.Group
-	37, // 49: swath.v1.Start.timeout:type_name -> google.protobuf.Duration
-	37, // 50: swath.v1.Start.longest:type_name -> google.protobuf.Duration
-	43, // 51: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
-	44, // 52: swath.v1.Start.shared:type_name -> swath.v1.SharedCopy
-	44, // 53: swath.v1.RequestChunk.copy:type_name -> swath.v1.SharedCopy
-	34, // 54: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
-	37, // 55: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
-	34, // 56: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
-	34, // 57: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
-	34, // 58: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
-	34, // 59: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
-	37, // 60: swath.v1.Started.ago:type_name -> google.protobuf.Duration
-	20, // 61: swath.v1.Started.run:type_name -> swath.v1.Run
-	21, // 62: swath.v1.Run.files:type_name -> swath.v1.RunFiles
-	42, // 63: swath.v1.Run.texts:type_name -> swath.v1.SourceText
-	22, // 64: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
-	34, // 65: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
-	38, // 66: swath.v1.Points.points:type_name -> swath.v1.Point
-	45, // 67: swath.v1.Points.source:type_name -> swath.v1.MetricSource
-	46, // 68: swath.v1.Points.kind:type_name -> swath.v1.LineKind
-	34, // 69: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
-	34, // 70: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
-	47, // 71: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
-	34, // 72: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
-	47, // 73: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
-	34, // 74: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
-	48, // 75: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
-	37, // 76: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
-	37, // 77: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
-	20, // 78: swath.v1.Exited.run:type_name -> swath.v1.Run
-	34, // 79: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
-	0,  // 80: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
-	1,  // 81: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
-	81, // [81:82] is the sub-list for method output_type
-	80, // [80:81] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	43, // 45: swath.v1.Task.sweep_created:type_name -> google.protobuf.Timestamp
+	34, // 46: swath.v1.Start.ref:type_name -> swath.v1.AttemptRef
+	39, // 47: swath.v1.Start.code:type_name -> swath.v1.Code
+	36, // 48: swath.v1.Start.gpus:type_name -> swath.v1.GpuShare
+	14, // 49: swath.v1.Start.group:type_name -> swath.v1.Group
+	37, // 50: swath.v1.Start.timeout:type_name -> google.protobuf.Duration
+	37, // 51: swath.v1.Start.longest:type_name -> google.protobuf.Duration
+	44, // 52: swath.v1.Start.from:type_name -> swath.v1.Checkpoint
+	45, // 53: swath.v1.Start.shared:type_name -> swath.v1.SharedCopy
+	45, // 54: swath.v1.RequestChunk.copy:type_name -> swath.v1.SharedCopy
+	34, // 55: swath.v1.Stop.ref:type_name -> swath.v1.AttemptRef
+	37, // 56: swath.v1.Stop.wait:type_name -> google.protobuf.Duration
+	34, // 57: swath.v1.Recall.ref:type_name -> swath.v1.AttemptRef
+	34, // 58: swath.v1.Returned.ref:type_name -> swath.v1.AttemptRef
+	34, // 59: swath.v1.Forget.ref:type_name -> swath.v1.AttemptRef
+	34, // 60: swath.v1.Started.ref:type_name -> swath.v1.AttemptRef
+	37, // 61: swath.v1.Started.ago:type_name -> google.protobuf.Duration
+	20, // 62: swath.v1.Started.run:type_name -> swath.v1.Run
+	21, // 63: swath.v1.Run.files:type_name -> swath.v1.RunFiles
+	42, // 64: swath.v1.Run.texts:type_name -> swath.v1.SourceText
+	22, // 65: swath.v1.RunFiles.changes:type_name -> swath.v1.FileChange
+	34, // 66: swath.v1.Points.ref:type_name -> swath.v1.AttemptRef
+	38, // 67: swath.v1.Points.points:type_name -> swath.v1.Point
+	46, // 68: swath.v1.Points.source:type_name -> swath.v1.MetricSource
+	47, // 69: swath.v1.Points.kind:type_name -> swath.v1.LineKind
+	34, // 70: swath.v1.PointsAck.ref:type_name -> swath.v1.AttemptRef
+	34, // 71: swath.v1.LogChunk.ref:type_name -> swath.v1.AttemptRef
+	48, // 72: swath.v1.LogChunk.stream:type_name -> swath.v1.LogStream
+	34, // 73: swath.v1.LogAck.ref:type_name -> swath.v1.AttemptRef
+	48, // 74: swath.v1.LogAck.stream:type_name -> swath.v1.LogStream
+	34, // 75: swath.v1.Exited.ref:type_name -> swath.v1.AttemptRef
+	49, // 76: swath.v1.Exited.outcome:type_name -> swath.v1.Outcome
+	37, // 77: swath.v1.Exited.ran:type_name -> google.protobuf.Duration
+	37, // 78: swath.v1.Exited.ago:type_name -> google.protobuf.Duration
+	20, // 79: swath.v1.Exited.run:type_name -> swath.v1.Run
+	34, // 80: swath.v1.Preparing.ref:type_name -> swath.v1.AttemptRef
+	0,  // 81: swath.v1.WorkerService.Session:input_type -> swath.v1.SessionRequest
+	1,  // 82: swath.v1.WorkerService.Session:output_type -> swath.v1.SessionResponse
+	82, // [82:83] is the sub-list for method output_type
+	81, // [81:82] is the sub-list for method input_type
+	81, // [81:81] is the sub-list for extension type_name
+	81, // [81:81] is the sub-list for extension extendee
+	0,  // [0:81] is the sub-list for field type_name
 }
 
 func init() { file_swath_v1_worker_proto_init() }

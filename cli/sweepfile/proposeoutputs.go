@@ -1,0 +1,134 @@
+package sweepfile
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/cli/home"
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/sweeps/spec"
+	"swath/worker/code"
+	"swath/worker/outputpaths"
+)
+
+// addOutputs makes a draft give each trial its own outputs. source is the draft's file so far. typed is its command line, and may be nil.
+func (a *Loader) addOutputs(ctx context.Context, draft *spec.Draft, source []byte, dir string, typed *typedCommand) {
+	task, trials := &sweeps.Task{Program: draft.Program, Command: []string{draft.Program}}, []sweeps.Params(nil)
+	if typed != nil {
+		task = taskOfLine(typed.words)
+	}
+	listed, _, _ := withCommandList(source, "sweep.yaml", Options{}) // reading the file reports its errors
+	if s, plan, err := spec.Read(listed, "sweep.yaml"); err == nil {
+		task, trials = s.Task(), (&File{Spec: s, Plan: plan}).firstParams()
+	}
+	if command.RunsContainerEngine(task.Command) { // the container would not see the view
+		return
+	}
+	proposal := outputpaths.Open(dir, code.RepositoryOf(dir), task, trials...).Propose(a.findEarlierOutputs(ctx, dir, task))
+	draft.Outputs = spec.DraftOutputs{Entries: proposal.Entries, Guess: proposal.Guess, OnRequest: proposal.OnRequest}
+	for _, s := range proposal.Outside {
+		if moveOutput(draft, typed, s, code.MacroValues(dir, task).Program) {
+			draft.Outputs.UsesCheckpoints = true
+			a.Note("each trial writes to its own checkpoint directory instead of %s\nhint: if the script needs the files there, replace ${checkpoints} in the sweep file", s.Path)
+		}
+	}
+	if len(proposal.Entries) == 0 {
+		return
+	}
+	if err := checkLinks(a.Config.Home); err != nil {
+		draft.Outputs.IsDisabled = true
+		a.Warn("trials may overwrite your files in %s, because `outputs` cannot work here: %s", proposal.Entries[0], sweeps.BreakMessageIntoLines(err.Error()))
+	}
+}
+
+// moveOutput gives an output option a path in the trial's checkpoint directory, and reports whether it could.
+func moveOutput(draft *spec.Draft, typed *typedCommand, s command.PathSetting, program *command.Program) bool {
+	private := outputpaths.PrivatePath(s)
+	switch s.Source {
+	case "parameters": // the user has chosen it for this sweep
+		return false
+	case "command", "env":
+		before := draft.Command
+		for i, word := range typed.args { // an input may have the same path
+			followsName := s.Name == "" || (i > 0 && program.LongName(typed.args[i-1]) == s.Name)
+			if word == s.Name+"="+s.Path || (word == s.Path && followsName) {
+				typed.args[i] = strings.TrimSuffix(word, s.Path) + private
+			}
+		}
+		draft.Command = quoteWithHome(typed.args)
+		return draft.Command != before
+	case "", draft.Config:
+	default:
+		if draft.Config != "" || !filepath.IsLocal(s.Source) || program.TakesAnyKey() {
+			return false // the file gets a warning
+		}
+		draft.Config = s.Source
+	}
+	draft.Assignments = append(draft.Assignments, s.Name+"="+private)
+	return true
+}
+
+// findEarlierOutputs describes the latest sweep of a task's script in a directory whose trials have stored their models under outputs. It returns
+// nil if there is none, or if the sweeps cannot be read.
+func (a *Loader) findEarlierOutputs(ctx context.Context, dir string, task *sweeps.Task) *outputpaths.Project {
+	connect := a.Config.ConnectToHome
+	if a.Config.SSHLoginAddress() != "" {
+		connect = a.Config.Connect
+	}
+	cl, err := connect(ctx, home.ToRead)
+	if cl == nil || err != nil {
+		return nil
+	}
+	defer cl.Close()
+	script := func(t *sweeps.Task) string {
+		words := code.CommandWords(dir, t)
+		return filepath.Clean(words[code.ScriptIndex(words)])
+	}
+	list, _ := cl.Sweeps(ctx) // the latest is first
+	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return st.Counts.Finished == 0 || !SameDirectory(st.WorkDir, dir) })
+	const maxSweeps = 50
+	for _, listed := range list[:min(len(list), maxSweeps)] {
+		st, err := cl.Sweep(ctx, string(listed.ID)) // a list has no sweep files
+		if err != nil {
+			continue
+		}
+		f, err := ParseRecorded(st)
+		if err != nil || len(f.Spec.Outputs) == 0 || script(f.Spec.Task()) != script(task) {
+			continue
+		}
+		hasMissedFiles := slices.ContainsFunc([]sweeps.WarningKind{sweeps.WarnNotPrivate, sweeps.WarnHiddenInput, sweeps.WarnShared}, st.AllWarnings.Has)
+		if stored, _ := cl.Checkpoints(ctx, string(st.ID), ""); len(stored) > 0 && !hasMissedFiles {
+			project := outputpaths.Open(dir, code.RepositoryOf(dir), f.Spec.Task(), f.firstParams()...)
+			return &project
+		}
+	}
+	return nil
+}
+
+// firstParams returns the parameters of the first trials.
+func (f *File) firstParams() (trials []sweeps.Params) {
+	for _, p := range f.firstPlanned(maxLintedTrials) {
+		trials = append(trials, p.Params)
+	}
+	return trials
+}
+
+// checkLinks returns an error if the views in a swath home, which need not exist yet, cannot have symbolic links.
+func checkLinks(homeDir string) error {
+	for !fileio.IsDir(homeDir) && homeDir != filepath.Dir(homeDir) {
+		homeDir = filepath.Dir(homeDir)
+	}
+	link := filepath.Join(homeDir, ".link-"+string(NewSweepID()))
+	err := fileio.Symlink(".", link)
+	_ = os.Remove(link) // after an error, there is none
+	if errors.Is(err, fileio.ErrNoSymlinks) || errors.Is(err, fileio.ErrVolumeWithoutSymlinks) {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,120 @@
+package outputpaths
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"swath/internal/fileio"
+	"swath/internal/lazyregexp"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/worker/code"
+)
+
+var (
+	modelName = lazyregexp.New(`(?i)model|weights|checkpoint|ckpt|best`)
+	// modelFormat matches the extensions of models, and anyFormat those that also hold other things.
+	modelFormat = lazyregexp.New(`(?i)\.(?:pt|pth|pth\.tar|ckpt|safetensors|keras|onnx|pdparams|model)$`)
+	anyFormat   = lazyregexp.New(`(?i)\.(?:pkl|pickle|joblib|bin|h5|hdf5|npz|zip|tar|msgpack)$`)
+	number      = lazyregexp.New(`\d(?:[\d._:e-]*\d)?`)
+)
+
+// HasModelName reports whether a path has a word such as "model" or "best".
+func HasModelName(path string) bool { return modelName().MatchString(path) }
+
+// IsModel reports whether a file is a model, judging by its name and that of its directory.
+func IsModel(path string) bool {
+	isNamed := HasModelName(strings.TrimSuffix(nameWithDir(path), ".model")) // tokenizer.model is none
+	if modelFormat().MatchString(path) {
+		return isNamed || !IsCacheName(path)
+	}
+	return anyFormat().MatchString(path) && isNamed && !IsCacheName(path)
+}
+
+// IsCacheName reports whether a file or its directory is named like data or a cache, which trials are meant to share.
+func IsCacheName(path string) bool { return command.IsDataName(nameWithDir(path)) }
+
+func nameWithDir(path string) string {
+	return filepath.Base(filepath.Dir(path)) + "/" + filepath.Base(path)
+}
+
+// newestModel returns the newest model at or below a path, except inputs and the files of datasets; empty for none.
+func (p Project) newestModel(root string) (newest string) {
+	if IsModel(root) && fileio.IsFile(root) && !slices.Contains(p.Inputs, root) {
+		return root
+	}
+	search := code.Search{Roots: []string{root}, Links: true}
+	var tracked map[string]bool
+	if fileio.Contains(root, p.Dir) { // nothing says that the script writes a file there, and there may be datasets
+		search.Since, tracked = time.Now(), code.UneditedFiles(root)
+	}
+	search.Run(func(l code.Listing) {
+		isInputDir := l.Dir != root && slices.Contains(p.Inputs, l.Dir)
+		if isInputDir || (tracked != nil && command.IsDataName(strings.TrimPrefix(l.Dir, root))) {
+			return
+		}
+		for _, e := range l.Files {
+			file := filepath.Join(l.Dir, e.Name())
+			if IsModel(file) && !tracked[file] && !slices.Contains(p.Inputs, file) && modTime(file).After(modTime(newest)) {
+				newest = file
+			}
+		}
+	})
+	return newest
+}
+
+// modTime returns the time of a file's last change; zero if there is no such file.
+func modTime(file string) time.Time {
+	if info, err := os.Stat(file); err == nil {
+		return info.ModTime()
+	}
+	return time.Time{}
+}
+
+// differOnlyInDigits reports whether two names are equal without their numbers, as run and run2 are.
+func differOnlyInDigits(a, b string) bool {
+	return number().ReplaceAllString(a, "") == number().ReplaceAllString(b, "")
+}
+
+// HasCounterpart reports whether one of the written files takes the place of a hidden one. Its name may differ in digits, or have the value of
+// one of the trial's parameters. Among the outputs, it may be in any directory, because the name of a run may have random words.
+func (p Project) HasCounterpart(hidden string, written []string, params sweeps.Params) bool {
+	corresponds := func(own, other string) bool {
+		return differOnlyInDigits(own, other) || slices.ContainsFunc(params.Leaves(), func(leaf sweeps.Leaf) bool {
+			value, _ := leaf.Value.(string)
+			return value != "" && strings.Contains(own, value) && !strings.Contains(other, value)
+		})
+	}
+	return slices.ContainsFunc(written, func(file string) bool {
+		isAlike := filepath.Ext(file) == filepath.Ext(hidden) && corresponds(filepath.Base(file), filepath.Base(hidden))
+		return isAlike && (p.Outputs.Covers(p.name(file)) || corresponds(p.name(filepath.Dir(file)), p.name(filepath.Dir(hidden))))
+	})
+}
+
+// PossibleInput returns a hidden model that a finished trial may have needed; empty for none. The trial wrote no counterpart of it, and it gave
+// the guess, or the script or a config file has its name.
+func (p Project) PossibleInput(hidden, written []string, params sweeps.Params) string {
+	for _, model := range slices.Concat([]string{p.absolutePath(p.task.OutputsGuess)}, hidden) {
+		isNamed := p.hasName(model)
+		// The script does not compute the names that it has, so stage2.pt is no counterpart of stage1.pt.
+		candidates := slices.DeleteFunc(slices.Clone(written), func(file string) bool {
+			return isNamed && filepath.Base(file) != filepath.Base(model) && p.hasName(file)
+		})
+		isSuspect := isNamed || p.name(model) == p.task.OutputsGuess
+		if isSuspect && IsModel(model) && p.Outputs.Covers(p.name(model)) && !p.HasCounterpart(model, candidates, params) {
+			return model
+		}
+	}
+	return ""
+}
+
+// hasName reports whether the script or a config file has the name of a file.
+func (p Project) hasName(file string) bool {
+	name := filepath.Base(file)
+	isInSource := regexp.MustCompile(`["'/]` + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `["']`).MatchString(p.source)
+	return isInSource || slices.ContainsFunc(p.settings, func(s command.PathSetting) bool { return s.Source != "" && filepath.Base(s.Path) == name })
+}

@@ -1,0 +1,96 @@
+// Package outputpaths chooses the entries of a sweep file's key outputs: for a file that swath generates ([Project.Propose]), and for every
+// hint about the files that trials write ([Project.Remedy]).
+//
+// An entry hides the user's files from the trials. That protects an earlier model, but a trial must still find its inputs. So one rule turns a
+// written file into entries ([Project.Entries]), and the first trials check a guess ([Project.PossibleInput]).
+package outputpaths
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"swath/internal/fileio"
+	"swath/sweeps"
+	"swath/sweeps/command"
+	"swath/worker/code"
+)
+
+// Project describes what a sweep's command reads and writes. Paths are absolute, unless they are entries of outputs.
+type Project struct {
+	Dir     string // the working directory
+	Root    string // the repository or snapshot that has Dir
+	Outputs sweeps.Outputs
+	Inputs  []string // the existing paths that the command or its config names, except for output options
+	// IsNewDir reports whether a trial has created a directory, so that the script does not expect it to exist. It may be nil.
+	IsNewDir func(dir string) bool
+
+	task     *sweeps.Task
+	program  *command.Program
+	source   string // of the script and its modules
+	settings []command.PathSetting
+}
+
+// Open reads the script and the config files of a task. trials are the parameters of its first trials.
+func Open(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project {
+	expanded := *task
+	expanded.Command = code.CommandWords(dir, task)
+	p := Project{
+		Dir: dir, Root: root, Outputs: task.Outputs,
+		task: task, program: code.MacroValues(dir, task).Program, source: code.Open(dir, expanded.Command).Text(),
+	}
+	var first sweeps.Params
+	if len(trials) > 0 {
+		first = trials[0]
+	}
+	savedOptions := command.SavedOptions(p.source)
+	settings := command.PathSettings(&expanded, p.program, trials, code.ConfigReader(dir, task, first))
+	savedPositional := p.findSavedPositional(settings)
+	for _, s := range settings {
+		s.IsSaved = s == savedPositional || slices.Contains(savedOptions, strings.ReplaceAll(strings.TrimLeft(s.Name, "-"), "-", "_"))
+		path := p.absolutePath(s.Path)
+		p.settings = append(p.settings, s)
+		if s.IsInput() && fileio.Exists(path) && !fileio.Contains(path, dir) {
+			p.Inputs = append(p.Inputs, path)
+		}
+	}
+	return p
+}
+
+// findSavedPositional returns the positional argument whose directory has the newest model that the source saves by name. Another one with
+// such a model may be an earlier stage.
+func (p Project) findSavedPositional(settings []command.PathSetting) (saved command.PathSetting) {
+	newest := ""
+	for _, s := range settings {
+		for _, model := range filesIn(p.absolutePath(s.Path), func(file string) bool { return s.Name == "" && IsModel(file) }) {
+			if modTime(model).After(modTime(newest)) && command.SavesFile(p.source, filepath.Base(model)) {
+				saved, newest = s, model
+			}
+		}
+	}
+	return saved
+}
+
+func (p Project) absolutePath(path string) string {
+	if rest, isInHome := strings.CutPrefix(path, "~/"); isInHome {
+		home, _ := os.UserHomeDir() // without one, the path names no file
+		return filepath.Join(home, rest)
+	}
+	if filepath.IsAbs(path) {
+		return filepath.Clean(path)
+	}
+	return filepath.Join(p.Dir, path)
+}
+
+// name returns a path relative to the working directory, with slashes.
+func (p Project) name(path string) string {
+	name, _ := filepath.Rel(p.Dir, path) // it fails only for another volume, which no entry covers
+	return filepath.ToSlash(name)
+}
+
+// isOutside reports whether an option has an absolute path that no entry can make private.
+func (p Project) isOutside(s command.PathSetting) bool {
+	isAbsolute := filepath.IsAbs(s.Path) || strings.HasPrefix(s.Path, "~/")
+	return isAbsolute && !fileio.Contains(p.Root, p.absolutePath(s.Path))
+}
