@@ -58,18 +58,19 @@ func Open(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project 
 	return p
 }
 
-// findSavedPositional returns the positional argument whose directory has the newest model that the source saves by name. Another one with
-// such a model may be an earlier stage.
-func (p Project) findSavedPositional(settings []command.PathSetting) (saved command.PathSetting) {
-	newest := ""
+// findSavedPositional returns the last positional argument, except for data, if its directory has a model that the source saves by name. An
+// earlier one with such a model may be the stage that the script loads.
+func (p Project) findSavedPositional(settings []command.PathSetting) (last command.PathSetting) {
 	for _, s := range settings {
-		for _, model := range filesIn(p.absolutePath(s.Path), func(file string) bool { return s.Name == "" && IsModel(file) }) {
-			if modTime(model).After(modTime(newest)) && command.SavesFile(p.source, filepath.Base(model)) {
-				saved, newest = s, model
-			}
+		if s.Name == "" && !command.IsDataName(filepath.Base(s.Path)) && !command.IsConfigFile(s.Path) {
+			last = s
 		}
 	}
-	return saved
+	isSaved := func(model string) bool { return command.SavesFile(p.source, filepath.Base(model)) }
+	if slices.ContainsFunc(filesIn(p.absolutePath(last.Path), IsModel), isSaved) {
+		return last
+	}
+	return command.PathSetting{}
 }
 
 func (p Project) absolutePath(path string) string {
