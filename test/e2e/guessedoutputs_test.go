@@ -179,7 +179,7 @@ func TestViewPathsOfSlotsAndOfTrials(t *testing.T) {
 		return strings.Fields(string(text))
 	}
 	const script = `pwd -P >>$MARKS/paths; echo $1 >model; sleep 0.2; echo score=$1`
-	p := newOutputsProject(t, script, strings.Replace(twoTrials, "{x:", "{n: {value: 1}, x:", 1)+"outputs: [model]")
+	p := newOutputsProject(t, script, strings.Replace(twoTrials, "{x:", "{n: {value: 1}, x:", 1)+"outputs: [model]\ncheckpoints: {keep_last: 1}")
 	p.run("--slots", "1")
 	p.swath("extend", "s", "--best", "2", "n=2", "--resume", "--slots", "2").Want(t, 0)
 	if got := paths(p); len(got) != 4 || len(slices.Compact(slices.Clone(got))) != 1 {
