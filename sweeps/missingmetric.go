@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
 
 	"swath/internal/suggest"
 )
@@ -20,15 +21,34 @@ const DurationColumn = "duration_s"
 // and ends with a hint. trial is the reference to a trial whose output shows what the script prints. firstHints precede the advice on names
 // if the trial has no other metric.
 func DescribeMissingMetric(metric string, others []string, trial string, firstHints ...string) string {
-	switch {
+	switch likely := LikelyName(metric, others); {
 	case metric == DurationColumn:
 		return ", which is a column of the results and no metric; hint: measure the time in the script, and print it, as in " + DurationColumn + "=12.5"
+	case likely != "":
+		return fmt.Sprintf(", but reported %s; hint: if you mean %[1]s, write that name in the sweep file", likely)
 	case len(others) == 0:
 		return fmt.Sprintf(": no number with exactly this name is in its output or in a file that it wrote; hint: %s: `swath logs %s`; hint: %s",
 			strings.Join(append(firstHints, "compare the name with the output"), "; hint: "), trial, ReportFileHint(metric))
 	}
 	return fmt.Sprintf(", but reported %s; hint: write one of these names in the sweep file, or make the script report %s",
 		strings.Join(likeliestMetrics(metric, others), ", "), metric)
+}
+
+// LikelyName returns the name that a metric without a value probably misspells; empty unless exactly one is close. A score such as val_acc is
+// no misspelling of val_auc.
+func LikelyName(metric string, names []string) string {
+	closest := suggest.Closest(metric, names)
+	rest := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == closest })
+	runnerUp := suggest.Closest(metric, rest)
+	isTie := runnerUp != "" && suggest.EditDistance(metric, runnerUp) == suggest.EditDistance(metric, closest)
+	letters := func(name string) []rune {
+		return slices.DeleteFunc(slices.Sorted(slices.Values([]rune(strings.ToLower(name)))), func(r rune) bool { return !unicode.IsLetter(r) })
+	}
+	isAnotherScore := len(closest) == len(metric) && InferGoal(metric) != "" && !slices.Equal(letters(metric), letters(closest))
+	if isTie || isAnotherScore {
+		return ""
+	}
+	return closest
 }
 
 // EarlierRunHint is the first hint about a trial that has printed no score: many scripts skip their training if they find its results.

@@ -28,6 +28,23 @@ type ObjectiveCandidates []ObjectiveCandidate
 // WithholdWinner reports whether there is no winner until the user chooses. An ambiguity in a recorded curve is only a warning.
 func (list ObjectiveCandidates) WithholdWinner() bool { return len(list) > 0 && !list[0].Curve }
 
+// labelOfValue matches the last two words before each number in [ObjectiveCandidate.Read].
+var labelOfValue = lazyregexp.New(`(?:([A-Za-z]+) )?([\w./@-]+)['"]?\s*[=:]?\s*(?:\{\}|#)`)
+
+// LikelyName returns the printed name of a candidate that an objective without any value probably misspells; empty for none.
+func (list ObjectiveCandidates) LikelyName(objective string) string {
+	var names []string
+	for _, candidate := range list {
+		if candidate.Recorded || candidate.Curve {
+			return ""
+		}
+		for _, m := range labelOfValue().FindAllStringSubmatch(candidate.Read, -1) {
+			names = append(names, m[2], strings.TrimPrefix(m[1]+"_"+m[2], "_"))
+		}
+	}
+	return LikelyName(objective, names)
+}
+
 // Rule returns the rule that records the candidate as a metric.
 func (r ObjectiveCandidate) Rule(metric string) MetricRule {
 	if r.Read == "" {

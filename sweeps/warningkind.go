@@ -47,6 +47,7 @@ const (
 	WarnFilesChanged WarningKind = "files-changed"
 	WarnDataChanged  WarningKind = "data-changed"
 	WarnCheckout     WarningKind = "checkout"
+	WarnExtraData    WarningKind = "extra-data"
 
 	WarnRestarted   WarningKind = "restarted"
 	WarnMoved       WarningKind = "moved"
@@ -186,6 +187,7 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnFilesChanged: {LevelNote, 0, "scripts or configs outside the code version differ between results; shown with the results", false, false},
 	WarnDataChanged:  {LevelResults, 0, "the files under `data` differ between results", false, false},
 	WarnCheckout:     {LevelNote, 0, "a worker ran the snapshot, because its own checkout differs", false, false},
+	WarnExtraData:    {LevelNote, ByRerun, "a worker's own copy of the data has files that were not submitted", false, false},
 
 	WarnRestarted:   {LevelWarning, ByRerun, "the script ignored its checkpoint, or counted its remaining epochs from the beginning", true, false},
 	WarnMoved:       {LevelWarning, ByRerun, "the checkpoint directory has another path than before", true, false},

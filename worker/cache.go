@@ -45,6 +45,8 @@ type dirCache struct {
 	completedSnapshots memo.Cache[runKey, func() ([]string, error)]
 	// servedData says whether a path of data leads to the files that the coordinator serves.
 	servedData memo.Cache[servedDataKey, bool]
+	// extraFileNotes has the result of describeExtraFiles for each sweep and linked directory.
+	extraFileNotes memo.Cache[runKey, string]
 
 	stateMu      sync.Mutex // guards what follows
 	fingerprints memo.Cache[string, cachedFingerprint]

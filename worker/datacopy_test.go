@@ -84,7 +84,7 @@ func (d *dataset) copyTo(t *testing.T, a *Agent, workDir string) (dir string) {
 	t.Helper()
 	a.cfg.Transfer, a.peers.transfer = d, d
 	dir = filepath.Join(a.cache.dir, dataPrefix+d.data.Digest[:16])
-	if err := a.cache.copyData(t.Context(), a, d.data, filepath.Join(workDir, "images"), dir, awaitedCopy()); err != nil {
+	if err := a.cache.copyData(t.Context(), a, d.data, filepath.Join(workDir, "images"), dir, false, awaitedCopy()); err != nil {
 		t.Fatal(err)
 	}
 	if content, err := d.manifest.ReadPiece(filepath.Join(dir, "tree"), 0, nil); err != nil || chunk.Digest(content) != d.manifest.Pieces[0].Digest {
@@ -155,7 +155,7 @@ func TestTrialFailsWithoutItsData(t *testing.T) {
 		{sweeps.Data{Path: "images", Digest: d.data.Digest, Stamp: "other"}, "cannot download"},
 	} {
 		a := dataAgent(t)
-		_, there, err := a.cache.findOrCopyData(&attempt{agent: a, task: &sweeps.Task{Data: []sweeps.Data{c.data}}}, filepath.Dir(d.root))
+		_, there, err := a.cache.findOrCopyData(&attempt{agent: a, task: &sweeps.Task{Data: []sweeps.Data{c.data}}}, &program{dir: filepath.Dir(d.root)})
 		if there != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: found is %v, %v; want %q", c.data, there, err, c.want)
 		}

@@ -2,11 +2,15 @@ package worker
 
 import (
 	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"swath/internal/chunk"
 	"swath/internal/fileio"
+	"swath/internal/plural"
 	"swath/sweeps"
 	"swath/worker/code"
 )
@@ -29,18 +33,66 @@ func (dc *dirCache) dataPlaces(task *sweeps.Task, dir string) map[string]code.Da
 	return places
 }
 
-// isReadInPlace reports whether a path leads to the files that the coordinator serves. There is no other copy to switch to.
-// Other files are verified or replaced by a copy, so it is safe to answer no.
+// isReadInPlace reports whether there is evidence that a path leads to the files that the coordinator serves, so that there is no other copy to
+// switch to: they matched the record at the first look, or the coordinator has answered with errServedDataChanged. Other files are verified or
+// replaced by a copy, so it is safe to answer no.
 func (dc *dirCache) isReadInPlace(task *sweeps.Task, d sweeps.Data, path string) bool {
+	return mayBeServedData(task, d, path) &&
+		dc.servedData.GetOrCompute(servedDataKey{task.Sources, d.Path}, func() bool { return dc.fingerprint(path) == d.Stamp })
+}
+
+// mayBeServedData reports whether a path leads to the files that the coordinator serves, or to those of a clone of its disk, which have the
+// same inodes.
+func mayBeServedData(task *sweeps.Task, d sweeps.Data, path string) bool {
 	// An older record cannot tell a cache from an edit.
 	// Compatibility: needed for releases up to 40ad6954.
 	hasBaseline := task.Sources != nil && slices.ContainsFunc(task.Sources.Files, sweeps.SourceFile.HasBaseline)
-	if !hasBaseline || d.Source == "" || !fileio.SameFile(filepath.Join(d.Source, d.File), path) || !isInSubmittersDir(task, d.Source) {
-		return false
+	return hasBaseline && d.Source != "" && fileio.SameFile(filepath.Join(d.Source, d.File), path) && isInSubmittersDir(task, d.Source)
+}
+
+// errServedDataChanged is the coordinator's answer that it cannot send a chunk, because its own files no longer have it.
+var errServedDataChanged = errors.New("the coordinator cannot send it")
+
+// markIfServedDataChanged marks the error of a request for a chunk. Coordinators of all releases give that answer as "not found".
+func markIfServedDataChanged(err error) error {
+	if errors.Is(err, sweeps.ErrNotFound) {
+		return fmt.Errorf("%w: %w", errServedDataChanged, err)
 	}
-	// The clones of a disk image share their inodes, and have older data. The first look decides, because trials may add caches.
-	return dc.servedData.GetOrCompute(servedDataKey{task.Sources, d.Path}, func() bool {
-		return !code.IsOlderThanRecord(path, d, task.Sources.Files)
+	return err
+}
+
+// describeExtraFiles returns a note on the files that a linked directory has besides the submitted ones; empty for none. Trials may read them.
+func (dc *dirCache) describeExtraFiles(at *attempt, d sweeps.Data, tree string) string {
+	if _, err := os.Readlink(tree); err != nil || d.File != "" { // it is a copy, or one file
+		return ""
+	}
+	return dc.extraFileNotes.GetOrCompute(runKey{sweep: at.start.Ref.Sweep, dir: tree}, func() string {
+		listing, scanErr := chunk.Scan(tree)
+		manifest, err := readManifest(filepath.Join(filepath.Dir(tree), "manifest"))
+		if scanErr != nil || err != nil { // it is only a note
+			return ""
+		}
+		submitted := map[string]bool{}
+		for _, e := range manifest.Entries {
+			submitted[e.Path] = true
+		}
+		isSubmittersDir := at.task.Sources != nil && isInSubmittersDir(at.task, tree)
+		var extra []string
+		for _, e := range listing.Entries {
+			if submitted[e.Path] || e.Mode.IsDir() {
+				continue
+			}
+			// A file from before the submission shows that this is a clone. Without one, the directory may be the submitted one.
+			if info, err := os.Stat(filepath.Join(tree, e.Path)); !isSubmittersDir || (err == nil && chunk.ChangeTime(info) < at.task.SweepCreated.UnixNano()) {
+				extra = append(extra, e.Path)
+			}
+		}
+		if extra == nil {
+			return ""
+		}
+		const maxListed = 3
+		return fmt.Sprintf("worker %s uses its own copy of `%s`, which also has files that were not submitted: %s; hint: if the script reads them, remove them from %s",
+			at.agent.cfg.Name, d.Path, plural.JoinAtMost(extra, maxListed), listing.Root)
 	})
 }
 

@@ -65,7 +65,8 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnEarlier && len(file.WarmStart) > 0 }) {
 		r.a.Note("%s", w.Message())
 	}
-	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnFinalValue || k == sweeps.WarnCheckout }) {
+	notes := []sweeps.WarningKind{sweeps.WarnFinalValue, sweeps.WarnCheckout, sweeps.WarnExtraData}
+	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return slices.Contains(notes, k) }) {
 		r.a.Note("note: %s", sweeps.BreakMessageIntoLines(w.String()))
 	}
 	r.a.Note("")

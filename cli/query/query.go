@@ -92,8 +92,8 @@ func sweepsMatching(ctx context.Context, cl *home.Client, pattern string) (found
 }
 
 // ForEachSweep calls do for each named sweep. It skips sweeps that only match a pattern if appliesTo returns false for
-// their state.
-func (a *Runner) ForEachSweep(ctx context.Context, names []string, appliesTo func(sweeps.SweepState) bool, do func(sweep string) error) error {
+// them.
+func (a *Runner) ForEachSweep(ctx context.Context, names []string, appliesTo func(*sweeps.Sweep) bool, do func(sweep string) error) error {
 	for _, name := range names {
 		if !isPattern(name) {
 			if err := do(name); err != nil {
@@ -111,7 +111,7 @@ func (a *Runner) ForEachSweep(ctx context.Context, names []string, appliesTo fun
 			return err
 		}
 		n := len(found)
-		found = slices.DeleteFunc(found, func(st *sweeps.SweepStatus) bool { return !appliesTo(st.State) })
+		found = slices.DeleteFunc(found, func(st *sweeps.SweepStatus) bool { return !appliesTo(st.Sweep) })
 		if len(found) == 0 {
 			a.Note("none of the %d sweeps that match %s is left to %s", n, name, a.Command)
 		}

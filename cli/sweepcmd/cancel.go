@@ -25,7 +25,7 @@ a cancelled sweep. Cancelling a sweep that has ended has no effect. The command 
   swath cancel 'vit-*'`,
 		Args: app.SweepArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.query.ForEachSweep(cmd.Context(), args, func(s sweeps.SweepState) bool { return !s.Terminal() && s != sweeps.SweepCancelling },
+			return a.query.ForEachSweep(cmd.Context(), args, func(sw *sweeps.Sweep) bool { return !sw.State.Terminal() && sw.State != sweeps.SweepCancelling },
 				func(sweep string) error { return a.cancel(cmd.Context(), sweep) })
 		},
 	}

@@ -36,8 +36,8 @@ which frees their slots immediately. They later resume from their last checkpoin
 
 // pause pauses the sweeps in args.
 func (a *commands) pause(ctx context.Context, args []string, opt pauseOptions) error {
-	pausable := func(s sweeps.SweepState) bool {
-		return s == sweeps.SweepRunning || (opt.now && s == sweeps.SweepPaused)
+	pausable := func(sw *sweeps.Sweep) bool {
+		return sw.State == sweeps.SweepRunning || sw.PausedForObjective || (opt.now && sw.State == sweeps.SweepPaused)
 	}
 	return a.query.ForEachSweep(ctx, args, pausable, func(sweep string) error {
 		return a.changeSweepState(ctx, sweep, func(cl *home.Client) (*sweeps.SweepStatus, error) {
@@ -61,7 +61,7 @@ and the dashboard apply only in that case.`,
   swath resume 'vit-*'`,
 		Args: app.SweepArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.query.ForEachSweep(cmd.Context(), args, func(s sweeps.SweepState) bool { return s == sweeps.SweepPaused }, func(sweep string) error {
+			return a.query.ForEachSweep(cmd.Context(), args, func(sw *sweeps.Sweep) bool { return sw.State == sweeps.SweepPaused }, func(sweep string) error {
 				return a.local.ApplyAndRun(cmd.Context(), sweep, a.JSON, func(ctx context.Context, cl *home.Client) (*sweeps.SweepStatus, error) {
 					return a.resume(ctx, cl, sweep)
 				})

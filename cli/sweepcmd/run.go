@@ -118,7 +118,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := f.CheckSubmission(opt.noCheck); err != nil {
+	if err := f.CheckRun(opt.noCheck); err != nil {
 		return err
 	}
 	name := f.Spec.Name
@@ -136,7 +136,11 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 	job := &localrun.Job{
 		File: f, AsJSON: a.JSON, Strict: opt.strict, WholeFile: true,
 		Choose: func(ctx context.Context, cl *home.Client) (localrun.Target, error) {
-			return a.local.ChooseTarget(ctx, cl, request, f)
+			target, err := a.local.ChooseTarget(ctx, cl, request, f)
+			if err == nil && !target.Resumed && !opt.noCheck {
+				err = f.CheckOtherObjectives()
+			}
+			return target, err
 		},
 		Begin: func(ctx context.Context, cl *home.Client, t localrun.Target, gpuNote func() (string, bool)) (bool, error) {
 			return true, a.beginRun(ctx, cl, f, t, gpuNote, reuse)

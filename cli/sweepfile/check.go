@@ -130,6 +130,25 @@ func (f *File) constraintHint(err error) string {
 	return "; hint: to skip such trials, add the constraint '" + combination.Constraint + "'"
 }
 
+// CheckOtherObjectives returns an error if a built-in trainer does not have one of the further objectives. Released versions accepted such a file,
+// so only a new sweep is checked.
+func (f *File) CheckOtherObjectives() error {
+	t, isBuiltIn := builtin.Lookup(f.Spec.Trainer)
+	first, err := f.firstTrial()
+	if !isBuiltIn || err != nil {
+		return nil //nolint:nilerr // CheckTrainer reports it
+	}
+	reported, _ := t.MetricNames(first.Params) // they serve only for a suggestion
+	for _, o := range f.Spec.Objectives() {
+		for _, name := range f.Spec.MetricInputs(o.Name) {
+			if err := t.CheckMetric(name, reported, false); err != nil {
+				return f.Spec.ErrorAt("metrics", "metrics: %s", console.ErrorLine(err))
+			}
+		}
+	}
+	return nil
+}
+
 // metricCheck looks for the objective among the metrics that trials report.
 type metricCheck struct {
 	trainer    trainer.Trainer

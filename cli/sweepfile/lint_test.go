@@ -127,3 +127,43 @@ func TestOnlyWorkingArgumentsArePassed(t *testing.T) {
 		}
 	}
 }
+
+func TestLintGPUOverride(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		command, resources string
+		machineGPUs        int
+		want               string
+	}{
+		{"deepspeed --num_gpus 1 t.py", "{gpus: 1}", 2, "--num_gpus 1"},
+		{"deepspeed --include=localhost:0 t.py", "{}", 2, "--include=localhost:0"},
+		{"deepspeed -i localhost:0,1 t.py", "{gpus: 2}", 8, "-i localhost:0,1"},
+		{"accelerate launch --gpu-ids 0 t.py", "{gpus: 0.5}", 4, "--gpu-ids 0"},
+		{"accelerate launch --gpu_ids all t.py", "{gpus: 1}", 4, ""},
+		{"accelerate launch t.py --gpu_ids 0", "{gpus: 1}", 4, ""},
+		{"deepspeed --module t -e 3", "{gpus: 1}", 4, ""},
+		{"deepspeed --module --num_gpus 1 t", "{gpus: 1}", 4, "--num_gpus 1"},
+		{"python -m accelerate.commands.launch --gpu_ids 0 t.py", "{gpus: 1}", 4, "--gpu_ids 0"},
+		{"python t.py --strategy deepspeed --num_gpus 1", "{gpus: 1}", 4, ""},
+		{"python -m t --strategy deepspeed -e 10", "{gpus: 1}", 4, ""},
+		{"deepspeed --no_python ./t.sh -e 3", "{gpus: 1}", 4, ""},
+		{"conda run -n deepspeed python -i t.py", "{gpus: 1}", 4, ""},
+		{"deepspeed t.py", "{gpus: 1}", 2, ""},
+		{"deepspeed --num_gpus 1 t.py", "{gpus: 0}", 2, ""},
+		{"deepspeed --num_gpus 2 t.py", "{gpus: 2}", 2, ""},
+		{"deepspeed --num_gpus 1 t.py", "{gpus: 1}", 0, ""},
+	} {
+		source := "method: grid\nparameters: {n: {value: 1}}\ncommand: ['" + strings.ReplaceAll(c.command, " ", "', '") + "']\nresources: " + c.resources
+		s, plan, err := spec.Read([]byte(source), "s.yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		for _, w := range (&File{Spec: s, Plan: plan, WorkDir: t.TempDir()}).lintGPUOverride(func() int { return c.machineGPUs }) {
+			got += w.Message
+		}
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%+v: the warning is %q", c, got)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/worker/gpu"
 )
@@ -16,6 +17,56 @@ import (
 func (a *Loader) hasGPUs() bool {
 	set, err := gpu.Find(context.Background(), a.Config.GPUs, os.LookupEnv)
 	return err == nil && len(set.Devices) > 0
+}
+
+// countMachineGPUs returns how many GPUs this machine has, including those that it does not offer; 0 if it offers none.
+func (a *Loader) countMachineGPUs() int {
+	if !a.hasGPUs() {
+		return 0
+	}
+	all, _ := gpu.Find(context.Background(), "", func(string) (string, bool) { return "", false }) // the offer has been found
+	offered, _ := gpu.Find(context.Background(), a.Config.GPUs, os.LookupEnv)
+	return max(len(all.Devices), len(offered.Devices))
+}
+
+// lintGPUOverride warns if a launcher's option replaces the GPUs that swath assigns, on a machine that has more GPUs than a trial gets.
+// machineGPUs is slow, and is called only if there is such an option.
+func (f *File) lintGPUOverride(machineGPUs func() int) []lintWarning {
+	for _, planned := range f.firstPlanned(maxLintedTrials) { // the option or the request may be a parameter
+		needs, err := f.Spec.ResourcesOf(planned.Params)
+		argv, _ := f.Argv(planned) // Check reports the error
+		option := command.FindGPUOverride(argv)
+		if err != nil || option == "" || needs.NoGPU || f.Spec.SetsVisibleGPUs() {
+			continue
+		}
+		if machineGPUs() <= max(1, int(math.Ceil(needs.GPUs))) {
+			return nil
+		}
+		f.hasGPUOverrideWarning = true
+		return []lintWarning{{
+			FileError: f.Spec.ErrorAt("command", "with `%s`, the launcher ignores the GPUs that swath assigns, so trials may all use the same ones", option),
+			hint:      "remove the option, and set the number of GPUs in `resources`; each trial sees only its own",
+		}}
+	}
+	return nil
+}
+
+// warnOfGPUOverrideOnWorkers repeats lintGPUOverride for the workers of a coordinator, which may have more GPUs than this machine.
+func (a *Loader) warnOfGPUOverrideOnWorkers(f *File, listWorkers func() ([]sweeps.WorkerStatus, error)) {
+	if f.hasGPUOverrideWarning {
+		return
+	}
+	mostGPUs := func() (most int) {
+		workers, _ := listWorkers() // without them, nothing is known
+		for _, w := range workers {
+			most = max(most, len(w.GPUs))
+		}
+		return most
+	}
+	for _, w := range f.lintGPUOverride(mostGPUs) {
+		w.Message += "\nhint: " + w.hint
+		a.reportWarning(w.FileError)
+	}
 }
 
 // lintGPUs compares what the command and the program say about GPUs with the sweep's resources. hasGPUs is slow, and is called only if

@@ -50,6 +50,8 @@ type File struct {
 	// OutputsRemedy is the hint about shared output paths that was printed when the file was read; mostly empty.
 	OutputsRemedy string
 
+	hasGPUOverrideWarning bool // lintGPUOverride has warned
+
 	isRecorded bool  // it belongs to a sweep, whose record says where the parameters go
 	seed       *Seed // the result of seedForNewSweep
 }
@@ -225,7 +227,7 @@ func (a *Loader) lint(f *File, opt Options) error {
 	var severe spec.FileErrors
 	assigned := f.assignedNames(opt.set)
 	for _, warning := range slices.Concat(f.lintParameters(assigned...), f.lintOverriddenValues(assigned), f.lintOverriddenParameters(assigned), f.lintQuotedFalse(),
-		f.lintConfigOutsideView(), f.lintUnlistedConfig(), f.lintSharedOutputs(), f.lintGPUs(a.hasGPUs), f.lintContainer(),
+		f.lintConfigOutsideView(), f.lintUnlistedConfig(), f.lintSharedOutputs(), f.lintGPUs(a.hasGPUs), f.lintGPUOverride(a.countMachineGPUs), f.lintContainer(),
 		f.lintSeeds(), f.lintResumeOption(), f.lintBudget(), f.lintUnrestoredOutputs()) {
 		if opt.strict && warning.isSevere {
 			if warning.hint != "" {
@@ -351,8 +353,16 @@ func (f *File) programFiles() []string {
 	return names
 }
 
-// CheckSubmission returns an error if the sweep cannot be submitted. With noCheck, the program may be missing here.
+// CheckSubmission returns an error if the file cannot be submitted as a new sweep. With noCheck, the program may be missing here.
 func (f *File) CheckSubmission(noCheck bool) error {
+	if err := f.CheckRun(noCheck); err != nil || noCheck {
+		return err
+	}
+	return f.CheckOtherObjectives()
+}
+
+// CheckRun is like [File.CheckSubmission] for a file that may resume an earlier sweep.
+func (f *File) CheckRun(noCheck bool) error {
 	switch {
 	case len(f.Spec.SubmitErrors) > 0:
 		return f.Spec.SubmitErrors

@@ -14,7 +14,7 @@ import (
 
 // PrepareRequest checks and completes a submission that came over HTTP, as submit does. It uploads nothing, and expands no globs or
 // tables, which would read the server's files. mayReadFiles says that the sender may see the contents of the script and its config files.
-func PrepareRequest(sub *sweeps.Submission, mayReadFiles bool) (warnings spec.FileErrors, notes []string, err error) {
+func PrepareRequest(sub *sweeps.Submission, mayReadFiles bool, workers func() ([]sweeps.WorkerStatus, error)) (warnings spec.FileErrors, notes []string, err error) {
 	loader := &Loader{
 		App:           &app.App{Stderr: io.Discard, LastFile: app.SweepSource{Lines: spec.Lines(sub.Source)}},
 		reportWarning: func(w *spec.FileError) { warnings = append(warnings, w) },
@@ -28,6 +28,7 @@ func PrepareRequest(sub *sweeps.Submission, mayReadFiles bool) (warnings spec.Fi
 	if err := f.checkRequest(); err != nil {
 		return warnings, notes, err
 	}
+	loader.warnOfGPUOverrideOnWorkers(f, workers)
 	sub.Program = f.ProgramDigest()
 	f.recordDelivery(&sub.Code)
 	if _, err := strconv.Atoi(sub.Code.Seed); err != nil && !mayReadFiles { // no answer has the number, but added seeds must skip it

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,7 +21,7 @@ func TestOnlyAnAdminsRequestGetsValuesFromFiles(t *testing.T) {
 	const file = "command: [sh, train.sh]\nsettings: config.yaml\nmethod: grid\nrepeat: 2\nbaseline: defaults\nmetric: {name: accuracy}\nparameters:\n  password: "
 	for _, isAdmin := range []bool{false, true} {
 		sub := &sweeps.Submission{Source: []byte(file + "{values: [a, b]}\n"), File: "a.yaml", WorkDir: dir}
-		warnings, notes, err := PrepareRequest(sub, isAdmin)
+		warnings, notes, err := PrepareRequest(sub, isAdmin, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -31,7 +32,7 @@ func TestOnlyAnAdminsRequestGetsValuesFromFiles(t *testing.T) {
 			}
 		}
 		sub.Source = fmt.Appendf(nil, "%s{glob: %q}\n", file, filepath.Join(dir, "*"))
-		if _, _, err := PrepareRequest(sub, isAdmin); err == nil {
+		if _, _, err := PrepareRequest(sub, isAdmin, nil); err == nil {
 			t.Errorf("admin %t: a glob was accepted: %s", isAdmin, sub.Source)
 		}
 	}
@@ -39,7 +40,21 @@ func TestOnlyAnAdminsRequestGetsValuesFromFiles(t *testing.T) {
 
 func TestABaselineMayOmitAParameterBesideASeed(t *testing.T) {
 	const file = "command: [echo, '${args}']\nmethod: grid\nbaseline: {n: 2}\nparameters: {n: {values: [1, 2]}, m: {values: [1, 2]}, seed: {values: [1, 2]}}\n"
-	if _, _, err := PrepareRequest(&sweeps.Submission{Source: []byte(file), File: "a.yaml", WorkDir: t.TempDir()}, true); err != nil {
+	if _, _, err := PrepareRequest(&sweeps.Submission{Source: []byte(file), File: "a.yaml", WorkDir: t.TempDir()}, true, nil); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestARequestIsComparedWithTheGPUsOfWorkers(t *testing.T) {
+	t.Parallel()
+	const file = "method: grid\nparameters: {n: {value: 1}}\ncommand: [env, deepspeed, --num_gpus, '1', t.py]\n"
+	workers := func() ([]sweeps.WorkerStatus, error) {
+		var w sweeps.WorkerStatus
+		w.GPUs = slices.Grow(w.GPUs, 2)[:2]
+		return []sweeps.WorkerStatus{w}, nil
+	}
+	warnings, _, err := PrepareRequest(&sweeps.Submission{Source: []byte(file), File: "a.yaml", WorkDir: t.TempDir()}, false, workers)
+	if err != nil || !strings.Contains(warnings.Error(), "--num_gpus 1") {
+		t.Errorf("the warnings are %v (%v), want one about --num_gpus", warnings, err)
 	}
 }

@@ -23,9 +23,9 @@ func completeTrialsWithout(data *results.Dataset, metric string) ([]int64, error
 // MetricWarnings warns about finished trials that lack a metric which the ranking needs, or whose derived metrics have a problem.
 func (c *Curves) MetricWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
 	list := c.blindSearchWarnings(sw, file)
-	// Workers check the first objective, because they know more causes. A built-in trainer's metrics are checked at submission.
+	// Workers check the first objective, because they know more causes.
 	required := slices.DeleteFunc(file.RequiredMetrics(), func(name string) bool {
-		return name == file.WorkerObjective() || file.IsDerived(name) || file.Trainer != ""
+		return name == file.WorkerObjective() || file.IsDerived(name)
 	})
 	if sw.Counts.Finished == 0 || len(required)+len(file.DerivedMetrics()) == 0 {
 		return list

@@ -23,14 +23,19 @@ func (p *Policy) trialsBeforeObjectivePause() int64 {
 }
 
 // pauseIfObjectiveIsMissing counts the complete trials of a search until one has all objectives that the search uses. The count is stored, so the
-// search pauses only once, even across restarts. unlisted are the metrics in the trial's output that the sweep file does not name.
+// search pauses only once, even across restarts. Bad configurations may end first, so a trial that was still running can end the pause.
+// unlisted are the metrics in the trial's output that the sweep file does not name.
 func (s *State) pauseIfObjectiveIsMissing(now time.Time, sw *sweep, t *sweeps.Trial, unlisted []string) {
 	needed := sw.policy.SearchObjectives
+	missing := t.MissingMetrics(needed)
+	if sw.PausedForObjective && t.State == sweeps.TrialFinished && len(missing) == 0 {
+		s.setSweepState(sw, sweeps.SweepRunning, "")
+		s.nothingToAssign = false
+	}
 	isFirst := sw.Counts.Finished == 1
 	if len(needed) == 0 || t.State != sweeps.TrialFinished || (!isFirst && !sw.AwaitsSearchResult) {
 		return
 	}
-	missing := t.MissingMetrics(needed)
 	sw.AwaitsSearchResult = len(missing) > 0
 	s.markDirty(sw)
 	if len(missing) == 0 || t.Outcome.Class == sweeps.ClassStopped { // a stopped trial may not have reached its evaluation
@@ -48,7 +53,11 @@ func (s *State) pauseIfObjectiveIsMissing(now time.Time, sw *sweep, t *sweeps.Tr
 	if sw.policy.Promotes {
 		reason += "; hint: the lowest rung may end before the script's first evaluation; if so, raise the minimum of the budget parameter, which starts a new sweep"
 	}
+	if sw.Counts.Running > 0 && sweeps.LikelyName(missing[0], others) == "" {
+		reason += "; hint: the search continues automatically if a running trial finishes with the objective"
+	}
 	s.pause(now, sw, reason)
+	sw.PausedForObjective = sw.State == sweeps.SweepPaused // it may have ended instead
 }
 
 // noteRereadObjective stops the wait for a search's first result if a reread has found one. The pause then no longer asks for a correction.
@@ -60,7 +69,7 @@ func (sw *sweep) noteRereadObjective(updates []TrialUpdate) {
 		return
 	}
 	sw.AwaitsSearchResult = false
-	if sw.State == sweeps.SweepPaused && sw.TrialsWithoutObjective >= sw.policy.trialsBeforeObjectivePause() {
+	if sw.PausedForObjective {
 		sw.Reason = "its first trials had no value of the objective until their output was read again"
 	}
 }

@@ -295,6 +295,7 @@ func (s *sim) submit(id sweeps.SweepID) {
 	if pol.Searches = !pol.Chained && s.rng.IntN(3) == 0; pol.Searches {
 		p.excludeEvery = 0 // no search proposes what is excluded
 		pol.Promotes = s.rng.IntN(2) == 0
+		pol.SearchObjectives = []string{simObjective}
 	}
 	pol.BuiltIn = s.extra.IntN(2) == 0
 	s.varyRequests(&p, &pol)

@@ -368,7 +368,7 @@ func (s *sim) live(w *simWorker) {
 				ran = 0
 			}
 			s.post(w, AttemptExited{
-				Worker: w.ID, Ref: ref, Outcome: a.outcome, Metrics: map[string]sweeps.Summary{"attempt": {Count: 1, Last: float64(ref.Attempt)}},
+				Worker: w.ID, Ref: ref, Outcome: a.outcome, Metrics: s.metricsOf(ref),
 				Ran: ran, Ago: s.age(),
 			})
 		}

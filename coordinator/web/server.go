@@ -35,7 +35,7 @@ type Options struct {
 	IdleHome IdleHome
 	// Prepare checks and completes a submission, as `swath submit` does before it sends one. Unless mayReadFiles is set,
 	// neither the submission nor the messages get values from this machine's files.
-	Prepare func(sub *sweeps.Submission, mayReadFiles bool) (warnings spec.FileErrors, notes []string, err error)
+	Prepare func(sub *sweeps.Submission, mayReadFiles bool, workers func() ([]sweeps.WorkerStatus, error)) (warnings spec.FileErrors, notes []string, err error)
 	Home    string // the directory of the records, for display
 	WorkDir string // the directory of programs, unless a submission names another
 	Version string

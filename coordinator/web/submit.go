@@ -59,13 +59,14 @@ type findings struct {
 }
 
 // prepare completes a submission. Nothing is recorded yet, so a panic fails only the request.
-func (s *Server) prepare(r *http.Request, sub *sweeps.Submission) (findings, error) {
+func (s *Server) prepare(r *http.Request, c *coordinator.Coordinator, sub *sweeps.Submission) (findings, error) {
 	found := findings{Warnings: []fileError{}, Notes: []string{}}
 	if s.opt.Prepare == nil {
 		return found, nil
 	}
+	workers := func() ([]sweeps.WorkerStatus, error) { return c.Workers(r.Context()) }
 	err := panics.Query(s.opt.Log, r.Pattern, func() error {
-		warnings, notes, err := s.opt.Prepare(sub, s.IsAdminRequest(r))
+		warnings, notes, err := s.opt.Prepare(sub, s.IsAdminRequest(r), workers)
 		found.Warnings = toFileErrors(warnings)
 		found.Notes = append(found.Notes, notes...)
 		return err
@@ -74,9 +75,9 @@ func (s *Server) prepare(r *http.Request, sub *sweeps.Submission) (findings, err
 }
 
 // prepareEdit completes and checks a new version of a sweep's file. It leaves errors to the edit, because the script may be elsewhere.
-func (s *Server) prepareEdit(r *http.Request, sw *sweeps.Sweep, source []byte) ([]byte, []fileError) {
+func (s *Server) prepareEdit(r *http.Request, c *coordinator.Coordinator, sw *sweeps.Sweep, source []byte) ([]byte, []fileError) {
 	sub := &sweeps.Submission{Source: source, File: sw.File, WorkDir: sw.WorkDir}
-	found, _ := s.prepare(r, sub)
+	found, _ := s.prepare(r, c, sub)
 	infersGoal := !bytes.Equal(spec.WithInferredGoal(source), source) // an edit keeps the sweep's goal instead
 	if infersGoal {
 		return source, found.Warnings
@@ -120,12 +121,12 @@ func toFileErrors(err error) []fileError {
 const maxPlannedTrials = 20
 
 // handlePlan describes what a sweep file expands to. Nothing is recorded.
-func (s *Server) handlePlan(w http.ResponseWriter, r *http.Request, _ *coordinator.Coordinator) error {
+func (s *Server) handlePlan(w http.ResponseWriter, r *http.Request, c *coordinator.Coordinator) error {
 	sub, err := s.parseSubmission(r)
 	if err != nil {
 		return err
 	}
-	found, prepareErr := s.prepare(r, sub)
+	found, prepareErr := s.prepare(r, c, sub)
 	out := planResponse{Parameters: []parameter{}, First: []plannedTrial{}, findings: found}
 	file, expanded, err := spec.Read(sub.Source, sub.File)
 	if err == nil && len(file.SubmitErrors) > 0 {
@@ -180,7 +181,7 @@ func (s *Server) handleSubmit(w http.ResponseWriter, r *http.Request, c *coordin
 	if strings.TrimSpace(string(sub.Source)) == "" {
 		return fmt.Errorf("%w: the sweep file is empty", sweeps.ErrInvalid)
 	}
-	found, err := s.prepare(r, sub)
+	found, err := s.prepare(r, c, sub)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,9 @@ import (
 
 func TestAPanicInASubmissionFailsOnlyItsRequest(t *testing.T) {
 	options := optionsFor(sixTrials(t))
-	options.Prepare = func(*sweeps.Submission, bool) (spec.FileErrors, []string, error) { panic("a bug") }
+	options.Prepare = func(*sweeps.Submission, bool, func() ([]sweeps.WorkerStatus, error)) (spec.FileErrors, []string, error) {
+		panic("a bug")
+	}
 	pages := web.New(options)
 	server := httptest.NewServer(pages)
 	defer server.Close()

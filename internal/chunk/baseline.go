@@ -1,11 +1,16 @@
 package chunk
 
 import (
+	"cmp"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"io/fs"
+	"math"
 	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 )
 
@@ -50,7 +55,7 @@ func (f *Directory) Compare(earlier Baseline, skipped, knownAdded map[string]boo
 		now = Baseline{Newest: newest, Files: hex.EncodeToString(oldFiles.Sum(nil)[:12]), Added: hex.EncodeToString(newFiles.Sum(nil)[:12])}
 	}
 	// An unpacked archive has old modification times, and chmod or a copy gives new change times. A matching hash is proof in either case.
-	for _, timeOf := range []func(fs.FileInfo) int64{changeTime, modificationTime} {
+	for _, timeOf := range []func(fs.FileInfo) int64{ChangeTime, modificationTime} {
 		splitAt(earlier.Newest, timeOf)
 		if now.Files == earlier.Files {
 			return now, added
@@ -59,22 +64,11 @@ func (f *Directory) Compare(earlier Baseline, skipped, knownAdded map[string]boo
 	var newest int64
 	for i, e := range f.Entries {
 		if !e.Mode.IsDir() && !skipped[e.Path] && !knownAdded[e.Path] {
-			newest = max(newest, changeTime(f.infos[i]))
+			newest = max(newest, ChangeTime(f.infos[i]))
 		}
 	}
-	splitAt(newest, changeTime)
+	splitAt(newest, ChangeTime)
 	return now, added
-}
-
-// LastChange returns when a file was last written, added or removed, in nanoseconds.
-func (f *Directory) LastChange() (newest int64) {
-	if root, err := os.Stat(f.Root); err == nil && f.File == "" {
-		newest = changeTime(root)
-	}
-	for _, info := range f.infos {
-		newest = max(newest, changeTime(info))
-	}
-	return newest
 }
 
 // modificationTime is 0 for a link, which only its target identifies.
@@ -85,9 +79,33 @@ func modificationTime(info fs.FileInfo) int64 {
 	return info.ModTime().UnixNano()
 }
 
-func changeTime(info fs.FileInfo) int64 {
+// ChangeTime returns when a file was last written, moved or copied, in nanoseconds. Unlike its modification time, no program can set it.
+func ChangeTime(info fs.FileInfo) int64 {
 	if changed := fileIdentity(info).changeTime; !changed.IsZero() {
 		return changed.UnixNano()
 	}
 	return info.ModTime().UnixNano()
+}
+
+// FindChangedPiece returns a piece whose content differs in the directory root, and whether there is one. It reads the pieces with the latest
+// changes first, so it usually reads only one.
+func (m *Manifest) FindChangedPiece(ctx context.Context, root string) (Piece, bool) {
+	order, changes := make([]int, len(m.Pieces)), make([]int64, len(m.Pieces))
+	for i := range m.Pieces {
+		order[i] = i
+		for _, s := range m.spans(i) {
+			changed := int64(math.MaxInt64) // of a missing file
+			if info, err := os.Stat(filepath.Join(root, filepath.FromSlash(s.Path))); err == nil {
+				changed = ChangeTime(info)
+			}
+			changes[i] = max(changes[i], changed)
+		}
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(changes[b], changes[a]) })
+	for _, i := range order {
+		if _, err := m.ReadPiece(root, i, nil); err != nil || ctx.Err() != nil {
+			return m.Pieces[i], true
+		}
+	}
+	return Piece{}, false
 }

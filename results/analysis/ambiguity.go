@@ -17,6 +17,9 @@ func AmbiguityText(sweep, objective string, derived bool, candidates sweeps.Obje
 	if derived { // the candidates are those of an input, and its warning lists them
 		return fmt.Sprintf("\nbest trial: in doubt, because an input of %s is ambiguous. Choose one as the warning says, and run the file again\n", tabular.Clean(objective))
 	}
+	if name := candidates.LikelyName(objective); name != "" {
+		return fmt.Sprintf("\nbest trial: in doubt, because no trial printed %s\nhint: if you mean %s, write that name in the sweep file, and run it again\n", tabular.Clean(objective), name)
+	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "\nbest trial: in doubt, because %s is ambiguous. Candidates:\n", tabular.Clean(objective))
 	var entries strings.Builder // the recorded candidate has one too, because choosing it resolves the ambiguity

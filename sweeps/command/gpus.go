@@ -28,25 +28,55 @@ var launchers = map[string]string{
 
 // FindLauncher returns what the launcher in a command line starts. Processes is 0 if there is no launcher, or if it is given no number.
 func FindLauncher(line []string) LauncherProcesses {
-	words, flag := Words(line), ""
+	for _, o := range launcherOptions(line) {
+		flag := launchers[o.launcher]
+		if n, err := strconv.Atoi(o.value); err == nil && withUnderscores(o.name) == "__"+flag && !slices.Contains(Words(line), "--cpu") {
+			return LauncherProcesses{Flag: o.text, Processes: n, Total: flag == "num_processes"}
+		}
+	}
+	return LauncherProcesses{}
+}
+
+// FindGPUOverride returns the option, with its value, by which a launcher ignores CUDA_VISIBLE_DEVICES; empty for none.
+func FindGPUOverride(line []string) string {
+	for _, o := range launcherOptions(line) {
+		name := withUnderscores(o.name)
+		selectsGPUs := slices.Contains([]string{"__num_gpus", "__num_accelerators", "__include", "_i", "__exclude", "_e"}, name) && !strings.HasPrefix(o.value, "-")
+		if (o.launcher == "deepspeed" && selectsGPUs) || (strings.HasPrefix(o.launcher, "accelerate") && name == "__gpu_ids" && o.value != "all") {
+			return o.text
+		}
+	}
+	return ""
+}
+
+// launcherOption is an option of a launcher, with the word that may be its value.
+type launcherOption struct{ launcher, name, value, text string }
+
+// launcherOptions returns the options between a launcher and its script or module.
+func launcherOptions(line []string) (options []launcherOption) {
+	words, launcher := Words(line), ""
+	hasScriptBegun, isValue := false, false // isValue: the previous word is an option that may take this one
 	for i, word := range words {
 		name, value, joined := strings.Cut(word, "=")
+		isOption := strings.HasPrefix(word, "-")
+		isModule := i > 0 && (words[i-1] == "-m" || words[i-1] == "--module") && !isOption
 		switch {
-		case launchers[path.Base(word)] != "":
-			flag = launchers[path.Base(word)]
-		case strings.HasSuffix(word, ".py"): // the remaining options are the script's
-			flag = ""
-		case flag != "" && withUnderscores(name) == "__"+flag:
+		case launchers[path.Base(word)] != "" && (!hasScriptBegun || !isValue): // in "train.py --strategy deepspeed", it is none
+			launcher, hasScriptBegun = path.Base(word), false
+		case isModule, strings.HasSuffix(word, ".py"), strings.HasSuffix(word, ".sh"): // the remaining options are the script's
+			launcher, hasScriptBegun = "", true
+		case strings.HasPrefix(path.Base(word), "python"): // the launcher's name was that of an environment
+			launcher = ""
+		case launcher != "" && isOption:
 			if !joined && i+1 < len(words) {
 				value = words[i+1]
 				word += " " + value
 			}
-			if n, err := strconv.Atoi(value); err == nil && !slices.Contains(words, "--cpu") {
-				return LauncherProcesses{Flag: word, Processes: n, Total: flag == "num_processes"}
-			}
+			options = append(options, launcherOption{launcher, name, value, word})
 		}
+		isValue = isOption && !joined && name != "-m"
 	}
-	return LauncherProcesses{}
+	return options
 }
 
 // GPUSelection is a place that overwrites the variable by which a worker assigns GPUs.

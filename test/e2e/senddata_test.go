@@ -577,23 +577,24 @@ func TestDataEditedBeforeTheFirstTrialGetsAWarning(t *testing.T) {
 	}
 }
 
-// The clones of a disk image have the submitter's paths and inodes. Here, the submitted file is newer than anything that the worker finds.
-func TestOlderDataOfACloneIsNotReadInPlace(t *testing.T) {
+// The worker's own directory has the coordinator's inodes but other data, and its --data directory has the submitted files and one more.
+func TestAWorkersOwnCopyIsUsedWithANoteOnItsOtherFiles(t *testing.T) {
 	t.Parallel()
 	p := harness.NewProject(t, "data: ./images\n")
 	p.Write("exp/images/label", "0.5")
 	p.Write("exp/trial.sh", "echo loss=$(cat images/label)")
-	if err := os.Chtimes(filepath.Join(p.Dir, "exp/images/label"), time.Time{}, time.Now().Add(time.Hour)); err != nil {
-		t.Fatal(err)
-	}
 	_, addr := harness.StartCoordinator(t, t.TempDir())
 	harness.RunInProcess(t, "submit", p.File, "--coordinator", addr, "--name", "s").Want(t, 0)
 	p.Write("exp/images/label", "0.75")
-	p.Write("data/images/label", "0.5") // stands in for the coordinator's files, which are on another disk
+	p.Write("data/images/label", "0.5")
+	p.Write("data/images/leaked", "1")
 	harness.Start(t, "worker", "--home", sharedHome(t), "--coordinator", addr, "--slots", "1", "--data", filepath.Join(p.Dir, "data"))
 	harness.RunInProcess(t, "watch", "s", "--coordinator", addr).Want(t, 0)
 	table := harness.RunInProcess(t, "results", "s", "--coordinator", addr, "--columns", "loss", "--format", "csv").Want(t, 0)
 	if want := "loss\n" + strings.Repeat("0.5\n", 4); table.Out != want {
 		t.Errorf("want the submitted data in all trials:\n%s", table.Transcript())
+	}
+	if status := harness.RunInProcess(t, "status", "s", "--coordinator", addr); strings.Count(status.Out, "files that were not submitted: leaked") != 1 {
+		t.Errorf("want one note on the other file:\n%s", status.Out)
 	}
 }

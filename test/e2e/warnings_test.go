@@ -74,7 +74,7 @@ notify: [c]
 	swath("run", file, "--config", config)
 	swath("run", file, "--config", config, "--name", "other")
 	injectEveryKind(t, home)
-	notesOfRuns := []sweeps.WarningKind{sweeps.WarnFinalValue, sweeps.WarnSavedModel, sweeps.WarnCheckout, sweeps.WarnGPUUnneeded}
+	notesOfRuns := []sweeps.WarningKind{sweeps.WarnFinalValue, sweeps.WarnSavedModel, sweeps.WarnCheckout, sweeps.WarnExtraData, sweeps.WarnGPUUnneeded}
 	// ownAmbiguity says that the output shows an ambiguous objective with its candidates instead of the warning.
 	check := func(output, text string, level sweeps.Level, ownAmbiguity bool) {
 		t.Helper()

@@ -72,7 +72,8 @@ func ReadStateDB(t *testing.T, home string) []byte {
 
 // CorrectedKeys are the keys whose released values were wrong, by the command that told them.
 var CorrectedKeys = map[string][]string{
-	"ls --json": {"running"}, // it had trials among them that waited for a slot, which status had not
+	"status blind --json": {"warnings", "notes"}, // a misspelled objective had competing hints
+	"ls --json":           {"running"},           // it had trials among them that waited for a slot, which status had not
 }
 
 // ReleasedOutputs yields the command lines of a file, and what the release printed. In both, it replaces NEW_DIR with an empty directory.

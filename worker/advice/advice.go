@@ -118,9 +118,13 @@ func (t *Trial) objectiveHint() string {
 			reported = append(reported, metric)
 		}
 	}
+	printed := exec.UnlistedMetrics(t.Dir, t.Task.Metrics, t.Params, t.ReadPosition)
+	if likely := sweeps.LikelyName(objective, printed); likely != "" {
+		reported = append(reported, likely)
+	}
 	var firstHints []string
 	mayHaveSkipped := t.Index < InspectedTrials && t.Task.Trainer == "" && t.Task.SavedFunctionDir() == ""
-	if mayHaveSkipped && sweeps.LikelyObjective(exec.UnlistedMetrics(t.Dir, t.Task.Metrics, t.Params, t.ReadPosition)).Name == "" {
+	if mayHaveSkipped && sweeps.LikelyObjective(printed).Name == "" {
 		firstHints = []string{sweeps.EarlierRunHint(t.Index, t.output(exec.Stdout), t.output(exec.Stderr))}
 	}
 	return problem + sweeps.DescribeMissingMetric(objective, reported, fmt.Sprintf("%s/%d", t.Task.Sweep, t.Index), firstHints...)

@@ -47,24 +47,6 @@ func RecordData(name string, listing *chunk.Directory, earlier []sweeps.SourceFi
 	return entries
 }
 
-// IsOlderThanRecord reports whether the data at a path differs from the submitted data, although it has not changed since. Such files are not the
-// submitter's. All times are those of the file system, so the clocks of the machines do not matter.
-func IsOlderThanRecord(path string, d sweeps.Data, record []sweeps.SourceFile) bool {
-	listing, err := chunk.Scan(path)
-	if err != nil || listing.Fingerprint() == d.Stamp { // an error may come from a trial that writes there
-		return false
-	}
-	var newest int64
-	for _, f := range record {
-		if f.IsFileIn(d.Path) {
-			newest = max(newest, stamp(f.Stamp).modificationTime())
-		} else if f.HasBaseline() && f.Path == d.Path {
-			newest = max(newest, chunk.ParseBaseline(f.Stamp).Newest)
-		}
-	}
-	return listing.LastChange() < newest
-}
-
 // filesWithEntries returns the files of data that have their own entries in a record.
 func filesWithEntries(name string, listing *chunk.Directory, record []sweeps.SourceFile) map[string]bool {
 	hasEntry := map[string]bool{}

@@ -27,13 +27,6 @@ func stampOf(file string) (fs.FileInfo, stamp) {
 	return info, stamp(fmt.Sprintf("%x %x %x", fileio.InodeOf(info), info.Size(), info.ModTime().UnixNano()))
 }
 
-// modificationTime returns the file's time in nanoseconds; 0 if the file is missing.
-func (s stamp) modificationTime() (nanoseconds int64) {
-	var inode, size uint64
-	_, _ = fmt.Sscanf(string(s), "%x %x %x", &inode, &size, &nanoseconds)
-	return nanoseconds
-}
-
 // readContentAndDigest reads a file that stampOf has described. A very large one is not read, so touching it counts as an edit.
 func readContentAndDigest(file string, info fs.FileInfo) ([]byte, digest) {
 	if info == nil {
