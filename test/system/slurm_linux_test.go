@@ -283,7 +283,9 @@ func TestSlurmPreemption(t *testing.T) {
 			})
 			s.Run("sbatch", "--partition=high", "--cpus-per-task=2", "--output=/dev/null", "--wrap=true")
 			harness.RunInProcess(t, "watch", "s", "--home", home).Want(t, 0).WantStdout(t, "1 finished")
-			if state, err := os.ReadFile(filepath.Join(dir, "resumed")); strings.TrimSpace(string(state)) != c.stateAtSignal {
+			state, err := os.ReadFile(filepath.Join(dir, "resumed"))
+			// A running job is briefly in the state SIGNALING while Slurm delivers a signal.
+			if strings.Replace(strings.TrimSpace(string(state)), "SIGNALING", "RUNNING", 1) != c.stateAtSignal {
 				t.Errorf("the trial got SIGTERM while its job was %q (%v), want %s", state, err, c.stateAtSignal)
 			}
 			l.Stop().Want(t, 0)
