@@ -14,19 +14,25 @@ import (
 )
 
 // hasGPUs reports whether this machine offers a GPU to trials.
-func (a *Loader) hasGPUs() bool {
+func (a *Loader) hasGPUs() bool { return a.countOfferedGPUs() > 0 }
+
+// countOfferedGPUs returns how many GPUs a worker on this machine would offer.
+func (a *Loader) countOfferedGPUs() int {
 	set, err := gpu.Find(context.Background(), a.Config.GPUs, os.LookupEnv)
-	return err == nil && len(set.Devices) > 0
+	if err != nil {
+		return 0
+	}
+	return len(set.Devices)
 }
 
 // countMachineGPUs returns how many GPUs this machine has, including those that it does not offer; 0 if it offers none.
 func (a *Loader) countMachineGPUs() int {
-	if !a.hasGPUs() {
+	offered := a.countOfferedGPUs()
+	if offered == 0 {
 		return 0
 	}
 	all, _ := gpu.Find(context.Background(), "", func(string) (string, bool) { return "", false }) // the offer has been found
-	offered, _ := gpu.Find(context.Background(), a.Config.GPUs, os.LookupEnv)
-	return max(len(all.Devices), len(offered.Devices))
+	return max(len(all.Devices), offered)
 }
 
 // lintGPUOverride warns if a launcher's option replaces the GPUs that swath assigns, on a machine that has more GPUs than a trial gets.
