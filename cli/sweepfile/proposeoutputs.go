@@ -88,7 +88,7 @@ func (a *Loader) findEarlierOutputs(ctx context.Context, dir string, task *sweep
 	defer cl.Close()
 	script := func(t *sweeps.Task) string {
 		words := code.CommandWords(dir, t)
-		return filepath.Clean(words[code.ScriptIndex(words)])
+		return filepath.Clean(words[command.ScriptIndex(words)])
 	}
 	list, _ := cl.Sweeps(ctx) // the latest is first
 	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return st.Counts.Finished == 0 || !SameDirectory(st.WorkDir, dir) })
