@@ -8,6 +8,7 @@ import (
 
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/sweeps/spec"
 )
 
@@ -21,7 +22,7 @@ type configReader struct {
 type storedProject struct {
 	text    sweeps.SourceText
 	program *command.Program
-	configs map[string]command.Config // by path
+	configs map[string]configfile.Config // by path
 }
 
 // readValues returns the values of a trial's config files that no parameter replaces, and the replacements of the others.
@@ -35,7 +36,7 @@ func (r *configReader) readValues(t *sweeps.Trial) (unswept, swept map[string]an
 		if err != nil {
 			return nil, nil, ignoreNotFound(err)
 		}
-		p = &storedProject{text, command.ReadStoredProgram(text), map[string]command.Config{}}
+		p = &storedProject{text, command.ReadStoredProgram(text), map[string]configfile.Config{}}
 		r.projects[t.Run.Code] = p
 	}
 	unswept, swept = map[string]any{}, map[string]any{}
@@ -47,7 +48,7 @@ func (r *configReader) readValues(t *sweeps.Trial) (unswept, swept map[string]an
 			if i < 0 {
 				continue
 			}
-			config = command.ReadConfig(name, []byte(p.text.Files[i].Text))
+			config = configfile.Read(name, []byte(p.text.Files[i].Text))
 			p.configs[name] = config
 		}
 		maps.Copy(unswept, config.Values)

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"maps"
 	"math"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -352,4 +354,22 @@ func sortedKeys[V any](m map[string]V) []string {
 	}
 	sort.Strings(keys)
 	return keys
+}
+
+// LeafParams returns a parameter by its name, and each parameter of a group by its path, in order.
+func LeafParams(name string, v any) iter.Seq2[string, any] {
+	return func(yield func(string, any) bool) {
+		group, _ := v.(map[string]any)
+		if len(group) == 0 {
+			yield(name, v)
+			return
+		}
+		for _, key := range slices.Sorted(maps.Keys(group)) {
+			for name, v := range LeafParams(name+"."+key, group[key]) {
+				if !yield(name, v) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -18,6 +18,7 @@ import (
 	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/sweeps/spec"
 	"swath/worker"
 )
@@ -109,7 +110,7 @@ func (a *Follower) describeArtifacts(ctx context.Context, cl *home.Client, sw *s
 	if command.CopiedConfig(file.Task().Command, best.Params).Path != "" && len(artifacts) == 1 {
 		return nil // only swath's copy of the config file
 	}
-	isOnlyConfig := len(artifacts) == 1 && command.IsConfigFile(artifacts[0].Name)
+	isOnlyConfig := len(artifacts) == 1 && configfile.IsConfigFile(artifacts[0].Name)
 	if len(artifacts) == 0 || (hasModel && isOnlyConfig) {
 		return nil
 	}

@@ -20,7 +20,7 @@ import (
 	"swath/results/analysis"
 	"swath/results/tabular"
 	"swath/sweeps"
-	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/sweeps/spec"
 )
 
@@ -198,7 +198,7 @@ func (a *commands) printConfiguration(best jsonBest, format string, needsSeparat
 		_, err := fmt.Fprintf(a.Stdout, "%s\n", best.params.JSON())
 		return err
 	}
-	text, err := command.ParamsYAML(best.params, format == "parameters")
+	text, err := configfile.ParamsYAML(best.params, format == "parameters")
 	if err != nil {
 		return err
 	}

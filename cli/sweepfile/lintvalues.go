@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/worker/code"
 )
 
@@ -93,7 +94,7 @@ func (f *File) booleanDestination(name, text string) string {
 			continue
 		}
 		config, _ := code.FileReaderIn(f.WorkDir)(d.File) // an unreadable file has no keys
-		if command.IsConfigFile(d.File) && command.ReadConfig(d.File, config).NeedsBoolean(d.Key) {
+		if configfile.IsConfigFile(d.File) && configfile.Read(d.File, config).NeedsBoolean(d.Key) {
 			return d.Key + " in " + d.File
 		}
 	}

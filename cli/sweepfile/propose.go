@@ -21,6 +21,7 @@ import (
 	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/sweeps/spec"
 	"swath/worker/code"
 	"swath/worker/gpu"
@@ -52,7 +53,7 @@ func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *ty
 	draft := spec.Draft{Program: filepath.ToSlash(program), Assignments: set, Result: script.UnnamedMetric()}
 	configFiles := code.ConfigCandidates(dir, &sweeps.Task{Command: slices.Concat(words, set)}, nil, false)
 	draft.Options, draft.Config = script.TunableOptions(configFiles, code.ConfigReader(dir, task, nil))
-	if slices.ContainsFunc(set, command.IsConfigFile) && !strings.Contains(strings.Join(set, " "), draft.Config) {
+	if slices.ContainsFunc(set, configfile.IsConfigFile) && !strings.Contains(strings.Join(set, " "), draft.Config) {
 		draft.Config = "" // the user has chosen another file
 	}
 	draft.Options = append(draft.Options, script.FrameworkOptions(draft.Program, set, os.ReadFile)...)

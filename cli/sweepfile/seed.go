@@ -10,6 +10,7 @@ import (
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/sweeps/spec"
 	"swath/worker/code"
 )
@@ -159,7 +160,7 @@ func withPlaceholderParam(params sweeps.Params, name string) sweeps.Params {
 func (f *File) seedKeys(program *command.Program, params sweeps.Params) (seeds []Seed) {
 	for _, file := range program.EditableConfigs(f.Spec.Task(), params) {
 		text, _ := code.ConfigReader(f.WorkDir, f.Spec.Task(), params)(file) // an unreadable file has no keys
-		config := command.ReadConfig(file, text)
+		config := configfile.Read(file, text)
 		for _, key := range config.Keys() {
 			if !spec.IsSeed(key, config.Values[key]) {
 				continue

@@ -16,6 +16,7 @@ import (
 	"swath/results/tabular"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/sweeps/spec"
 	"swath/worker/code"
 )
@@ -55,7 +56,7 @@ func (f *File) representativeParams() (list []sweeps.Params) {
 		for _, leaf := range p.Params.Leaves() {
 			shape.WriteString(leaf.Path + "\n")
 			_, isList := leaf.Value.([]any)
-			if text, _ := leaf.Value.(string); isList || command.IsConfigFile(text) {
+			if text, _ := leaf.Value.(string); isList || configfile.IsConfigFile(text) {
 				shape.WriteString(sweeps.FormatValue(leaf.Value))
 			}
 		}
@@ -183,7 +184,7 @@ func (f *File) lintUnlistedConfig() (all []lintWarning) {
 			continue
 		}
 		text, _ := code.FileReaderIn(f.WorkDir)(file) // an unreadable file has no keys
-		if keys := slices.Sorted(maps.Keys(command.ConfigFile{Path: file, Keys: names}.MatchingKeys(text))); len(keys) > 0 {
+		if keys := slices.Sorted(maps.Keys(configfile.File{Path: file, Keys: names}.MatchingKeys(text))); len(keys) > 0 {
 			problem := f.Spec.ErrorAt("settings", "the script may take %s from %s, which is not listed", strings.Join(keys, ", "), file)
 			all = append(all, lintWarning{FileError: problem, hint: code.SettingsLine(task, file)})
 		}

@@ -11,7 +11,7 @@ import (
 	"swath/internal/shell"
 	"swath/results/analysis"
 	"swath/sweeps"
-	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 )
 
 // winner is the best configuration of a sweep, or of one value of its separate parameters.
@@ -71,7 +71,7 @@ func (d *dataset) winners(where string) ([]winner, error) {
 			out.Count = w.Configuration.Count
 			params = w.Configuration.Params
 		}
-		text, err := command.ParamsYAML(params, false)
+		text, err := configfile.ParamsYAML(params, false)
 		if err != nil {
 			return nil, err
 		}

@@ -1,11 +1,8 @@
 package command
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 
 	"swath/sweeps"
 )
@@ -50,19 +47,9 @@ func TestParametersAreSetInAFileOfSettings(t *testing.T) {
 	}
 }
 
-func TestSettingsInJSONStayJSON(t *testing.T) {
-	f := ConfigFile{Path: "a.json", Keys: []string{"lr", "name", "on"}}
-	long := strings.Repeat("a long text ", 30)
-	got, _, err := f.ApplyParams([]byte("{\n\t\"opt\": {\"lr\": 1, \"name\": \"ü\", \"on\": false},\n\t\"text\": \""+long+"\"\n}"), sweeps.Params{"lr": 1e-05, "name": "no", "on": true})
-	var v map[string]any
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := json.Unmarshal(got, &v); err != nil {
-		t.Fatalf("want valid JSON: %v\n%s", err, got)
-	}
-	want := map[string]any{"opt": map[string]any{"lr": 1e-05, "name": "no", "on": true}, "text": long}
-	if diff := cmp.Diff(want, v); diff != "" {
-		t.Errorf("config file (-want +got):\n%s", diff)
+func TestConfigOptionsComeFirst(t *testing.T) {
+	const text = "p = argparse.ArgumentParser()\np.add_argument('--classes', default='a.json')\np.add_argument('--config', default='b.yaml')\np.parse_args()\n"
+	if got := ReadProgram([]Source{{Name: "t.py", Text: []byte(text)}}).defaultConfigFile(); got != "b.yaml" {
+		t.Errorf("the default config is %q, want b.yaml", got)
 	}
 }

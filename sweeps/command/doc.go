@@ -1,6 +1,5 @@
-// Package command has two jobs. Most of it is a static analyzer of scripts: [ReadProgram] finds their options, defaults and seeds by
-// regular expressions, without running them. The rest uses that analysis to pass the parameters: it builds the command line and
-// the environment of a trial's process, and sets values in the text of config files.
+// Package command passes a trial's parameters to its script. [ReadProgram] finds the script's options, defaults and seeds by regular
+// expressions, without running it, and [Line] uses them to build the command line.
 //
 // # Vocabulary
 //
@@ -14,7 +13,7 @@
 //
 // # Rules
 //
-//   - Macros mean what they mean to W&B. So values are printed as Python prints them (python.go), or as Hydra reads
+//   - Macros mean what they mean to W&B. So values are printed as Python prints them (package pyformat), or as Hydra reads
 //     them (hydra.go).
 //   - Whoever shows a command line and whoever runs it call the same function.
 package command

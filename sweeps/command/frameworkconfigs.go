@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"swath/internal/lazyregexp"
+	"swath/sweeps/pyformat"
 )
 
 // This file reads the options that frameworks keep outside the script, in the config files of Hydra and ml_collections.
@@ -103,7 +104,7 @@ func (c *hydraComposition) load(name, group, pkg string, depth int) {
 		choice, _ := entry.(map[string]any)
 		for key, option := range choice {
 			if key, is := strings.CutPrefix(key, "override "); is && c.choices[subgroupPath(group, key)] == "" {
-				c.choices[subgroupPath(group, key)] = FormatPython(option)
+				c.choices[subgroupPath(group, key)] = pyformat.Str(option)
 			}
 		}
 	}
@@ -185,7 +186,7 @@ func (c *hydraComposition) mergeScalars(file, key string, node *yaml.Node, top b
 		case strings.Contains(value.Value, "${"):
 			continue
 		case value.Tag == "!!bool":
-			o.Default = FormatPython(strings.EqualFold(value.Value, "true"))
+			o.Default = pyformat.Str(strings.EqualFold(value.Value, "true"))
 		case value.Tag == "!!str":
 			o.Default = strconv.Quote(value.Value)
 		}

@@ -1,18 +1,16 @@
 package command
 
 import (
-	"iter"
-	"maps"
-	"slices"
-
 	"swath/internal/lazyregexp"
+	"swath/sweeps"
+	"swath/sweeps/pyformat"
 )
 
 // This file writes parameters as Hydra's overrides: +model.lr=0.1. Hydra has its own grammar for values: a,b is two
 // values, and 1 is never a text.
 
 // hydraStyle prints values so that Hydra reads them with their types.
-var hydraStyle = pyStyle{"null", "True", "False", quoteForHydra}
+var hydraStyle = pyformat.Style{Null: "null", True: "True", False: "False", Quote: quoteForHydra}
 
 var (
 	hydraWord    = lazyregexp.New(`^[A-Za-z_/.][A-Za-z0-9_/.-]*$`)
@@ -34,26 +32,8 @@ func quoteForHydra(s string) string {
 
 // hydraOverrides writes a parameter as NAME=VALUE, and each parameter of a group as GROUP.NAME=VALUE.
 func hydraOverrides(name string, v any) (words []string) {
-	for name, v := range leafParams(name, v) {
-		words = append(words, name+"="+hydraStyle.format(v))
+	for name, v := range sweeps.LeafParams(name, v) {
+		words = append(words, name+"="+hydraStyle.Format(v))
 	}
 	return words
-}
-
-// leafParams returns a parameter by its name, and each parameter of a group by its path, in order.
-func leafParams(name string, v any) iter.Seq2[string, any] {
-	return func(yield func(string, any) bool) {
-		group, _ := v.(map[string]any)
-		if len(group) == 0 {
-			yield(name, v)
-			return
-		}
-		for _, key := range slices.Sorted(maps.Keys(group)) {
-			for name, v := range leafParams(name+"."+key, group[key]) {
-				if !yield(name, v) {
-					return
-				}
-			}
-		}
-	}
 }

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"swath/sweeps/pyformat"
 )
 
 // macros are the macros that can be an item of a command. The function writes one parameter; it is nil for a macro
@@ -24,10 +26,10 @@ var macros = map[string]func(name string, value any) []string{
 	"args":           nil,
 	"args_rest":      nil,
 	"args_no_equals": func(k string, v any) []string {
-		return []string{"--" + k, FormatPython(v)}
+		return []string{"--" + k, pyformat.Str(v)}
 	},
 	"args_no_hyphens": func(k string, v any) []string {
-		return []string{k + "=" + FormatPython(v)}
+		return []string{k + "=" + pyformat.Str(v)}
 	},
 	"args_no_boolean_flags": func(k string, v any) []string {
 		if set, ok := v.(bool); ok {
@@ -36,7 +38,7 @@ var macros = map[string]func(name string, value any) []string{
 			}
 			return nil
 		}
-		return []string{"--" + k + "=" + FormatPython(v)}
+		return []string{"--" + k + "=" + pyformat.Str(v)}
 	},
 	"args_append_hydra": func(k string, v any) []string {
 		return hydraOverrides("+"+k, v)

@@ -12,6 +12,7 @@ import (
 
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
+	"swath/sweeps/pyformat"
 )
 
 // This file sets parameters in notebooks. papermill inserts them after the cell with the tag "parameters", or at the top if there is none.
@@ -183,7 +184,7 @@ func literalType(value string) string {
 	switch {
 	case value == "True" || value == "False":
 		return "bool"
-	case value != "" && quotedText().FindString(value) == value:
+	case value != "" && pyformat.StringLiteral().FindString(value) == value:
 		return "str"
 	}
 	return ""
@@ -204,7 +205,7 @@ func (p *Program) NotebookCopy(task *sweeps.Task, params sweeps.Params) (name st
 			continue
 		}
 		for _, b := range all[:n.replacedAssignmentIndex(all)+1] {
-			b.value = pythonLiteral.format(params[name])
+			b.value = pyformat.Repr.Format(params[name])
 			inserts = append(inserts, b)
 		}
 		delete(rest, name)

@@ -9,6 +9,7 @@ import (
 
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
+	"swath/sweeps/configfile"
 )
 
 // PathSetting is a value of a trial's command that may be a path.
@@ -51,7 +52,7 @@ func PathSettings(task *sweeps.Task, program *Program, trials []sweeps.Params, r
 		key := strings.Join(words, "")
 		s := PathSetting{Name: name, Path: value, Source: source}
 		s.IsOutput, s.MayBeInput = isOutputPathName(words, value)
-		if !s.IsOutput && IsConfigFile(value) && !slices.Contains(configFiles, value) {
+		if !s.IsOutput && configfile.IsConfigFile(value) && !slices.Contains(configFiles, value) {
 			configFiles = append(configFiles, value)
 		}
 		if source == "parameters" {
@@ -87,7 +88,7 @@ func PathSettings(task *sweeps.Task, program *Program, trials []sweeps.Params, r
 		add("env", name, task.Env[name])
 	}
 	for _, file := range append(slices.Concat(task.Settings, configFiles), CopiedConfig(task.Command, nil).Path, program.defaultConfigFile()) {
-		if !IsConfigFile(file) {
+		if !configfile.IsConfigFile(file) {
 			continue
 		}
 		text, err := read(file)

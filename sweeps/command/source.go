@@ -6,6 +6,7 @@ import (
 	"unicode"
 
 	"swath/internal/lazyregexp"
+	"swath/sweeps/pyformat"
 )
 
 // This file reads lists in source code: the arguments of a call, the parameters of a function, and the fields of a class. All have
@@ -126,11 +127,9 @@ func (s *source) trimmedText(from, to int) string {
 	return s.text[to-len(code) : to-len(code)+len(strings.TrimRightFunc(code, unicode.IsSpace))]
 }
 
-var quotedText = lazyregexp.New(`"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'`)
-
 // stringLiterals returns the texts that stand in a value, such as that of R: c("-d", "--max-depth").
 func stringLiterals(value string) (all []string) {
-	for _, m := range quotedText().FindAllStringSubmatch(value, -1) {
+	for _, m := range pyformat.StringLiteral().FindAllStringSubmatch(value, -1) {
 		all = append(all, m[1]+m[2])
 	}
 	return all

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"swath/internal/lazyregexp"
+	"swath/sweeps/configfile"
+	"swath/sweeps/pyformat"
 )
 
 // This file says what a program offers to a sweep: its options, and which of them a first sweep could vary.
@@ -69,7 +71,7 @@ func (p *Program) TunableOptions(named []string, read func(file string) ([]byte,
 // ConfigKeys returns the keys of a config file as options; none if it cannot be read.
 func ConfigKeys(file string, read func(file string) ([]byte, error)) []Declaration {
 	text, err := read(file)
-	if err != nil || !IsConfigFile(file) {
+	if err != nil || !configfile.IsConfigFile(file) {
 		return nil
 	}
 	return configDeclarations(file, text)
@@ -189,13 +191,13 @@ func (d Declaration) SuggestedValues() (values []string) {
 // formatShortFloat prints a number with few digits, so that a sweep file has a floating-point number.
 func formatShortFloat(n float64) string {
 	n, _ = strconv.ParseFloat(strconv.FormatFloat(n, 'g', 3, 64), 64) // it was printed a moment ago
-	return pyFloat(n)
+	return pyformat.Str(n)
 }
 
 // formatOneMinus formats 1 - less, with less rounded to one digit.
 func formatOneMinus(less float64) string {
 	less, _ = strconv.ParseFloat(strconv.FormatFloat(less, 'g', 1, 64), 64) // it was printed a moment ago
-	return pyFloat(1 - less)
+	return pyformat.Str(1 - less)
 }
 
 // DefaultYAML returns the default as text for a sweep file; empty if the source computes it, or has none.
@@ -208,7 +210,7 @@ func (d Declaration) DefaultYAML() string {
 		return strings.ToLower(d.Default)
 	case d.Switch != nil && d.Default == "": // the value of a switch that is left out
 		return strconv.FormatBool(d.Switch["False"] != "" && d.Switch["True"] == "")
-	case d.Default != "" && quotedText().FindString(d.Default) == d.Default:
+	case d.Default != "" && pyformat.StringLiteral().FindString(d.Default) == d.Default:
 		return strconv.Quote(stringLiterals(d.Default)[0])
 	}
 	return ""

@@ -11,6 +11,7 @@ import (
 
 	"swath/internal/suggest"
 	"swath/sweeps"
+	"swath/sweeps/pyformat"
 )
 
 // This file finds parameters and values that a program will refuse, as far as its source tells.
@@ -197,5 +198,5 @@ func (p *Program) ExpectedIfInvalid(name string, v any) string {
 
 // hasOnlyStrings reports whether a list in the source has nothing but texts, so that they are all of its values.
 func hasOnlyStrings(list string) bool {
-	return strings.Trim(quotedText().ReplaceAllString(list, ""), "[](){}, \t\r\n") == ""
+	return strings.Trim(pyformat.StringLiteral().ReplaceAllString(list, ""), "[](){}, \t\r\n") == ""
 }

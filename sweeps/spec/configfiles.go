@@ -5,15 +5,15 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"swath/sweeps/configfile"
 
-	"swath/sweeps/command"
+	"go.yaml.in/yaml/v3"
 )
 
 // namesConfigFiles reports whether a value of the key settings is meant for swath.
 func namesConfigFiles(n *yaml.Node) bool {
 	items := itemsOf(resolveAlias(n))
-	return isNull(n) || len(items) == 0 || slices.ContainsFunc(items, func(item *yaml.Node) bool { return command.IsConfigFile(item.Value) })
+	return isNull(n) || len(items) == 0 || slices.ContainsFunc(items, func(item *yaml.Node) bool { return configfile.IsConfigFile(item.Value) })
 }
 
 // decodeSettings decodes the config files that have each trial's parameters.
@@ -34,7 +34,7 @@ func (d *decoder) decodeSettings(s *Spec, given keyLookup) {
 			d.errorf(item, "settings: %q is an absolute path; hint: write it relative to the working directory", shorten(text))
 		case strings.Contains(file, "${"), strings.Contains(file, "*"), strings.Contains(file, ", "):
 			d.errorf(item, "settings: %q is read as the name of one file; hint: list each file, as in settings: [a.yaml, b.yaml]", shorten(text))
-		case !command.IsConfigFile(file):
+		case !configfile.IsConfigFile(file):
 			d.errorf(item, "settings: %q is not a YAML, JSON, TOML, INI or gin file", shorten(text))
 		default:
 			s.Settings = append(s.Settings, file)

@@ -15,6 +15,7 @@ import (
 	"swath/internal/testutil"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/pyformat"
 	"swath/sweeps/search"
 )
 
@@ -207,7 +208,7 @@ func (f asked) commands(t *testing.T) (compared int) {
 	for i, word := range want.Argv {
 		want.Argv[i] = parameterIn.ReplaceAllStringFunc(word, func(m string) string {
 			if v, has := params.Get(m[2 : len(m)-1]); has {
-				return command.FormatPython(v)
+				return pyformat.Str(v)
 			}
 			return m
 		})

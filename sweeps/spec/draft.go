@@ -11,6 +11,7 @@ import (
 
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 )
 
 // NothingToVary is what a proposed file lacks if nothing tells what to vary.
@@ -107,7 +108,7 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 		case o.Required:
 			missing = append(missing, o.Parameter)
 			fmt.Fprintf(&b, "  %s: {value: }  # %s; required by the script, so fill in a value\n", o.Parameter, kind)
-		case value != "" && !(o.Type == "str" && command.IsConfigFile(o.File)): // a string in a config may be a secret
+		case value != "" && !(o.Type == "str" && configfile.IsConfigFile(o.File)): // a string in a config may be a secret
 			fmt.Fprintf(&b, "  # %s: {value: %s}  # %s\n", o.Parameter, value, kind)
 		default:
 			fmt.Fprintf(&b, "  # %s: {value: }  # %s\n", o.Parameter, kind)

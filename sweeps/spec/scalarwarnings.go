@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"swath/internal/lazyregexp"
-	"swath/sweeps/command"
+	"swath/sweeps/pyformat"
 )
 
 // This file finds scalars that are read as something else than they look like. All of them are valid, so the file is
@@ -200,7 +200,7 @@ func (d *decoder) warnOfUnquotedStrings(list []*yaml.Node, values []any) {
 			d.warnf(n, "%s is read as %t, as in W&B; hint: quote it if it is meant as a string", n.Value, b)
 		}
 		if m := trailingZero().FindStringSubmatch(n.Value); m != nil && !decimals[len(m[1])] {
-			d.warnf(n, "%s is read as the number %s; hint: quote it if it is a version", n.Value, command.FormatPython(v))
+			d.warnf(n, "%s is read as the number %s; hint: quote it if it is a version", n.Value, pyformat.Str(v))
 			return
 		}
 	}

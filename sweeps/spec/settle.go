@@ -9,7 +9,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"swath/sweeps"
-	"swath/sweeps/command"
+	"swath/sweeps/pyformat"
 )
 
 // Settle is the file's settle key: after its own trials, the sweep adds seeds until its best configuration is certain enough.
@@ -101,7 +101,7 @@ func (s *Spec) withoutSettleTrials(trials []*sweeps.Trial) []*sweeps.Trial {
 func WithSettle(source []byte, s Settle) []byte {
 	var parts []string
 	if s.Within != 0 {
-		parts = append(parts, "within: "+command.FormatPython(s.Within))
+		parts = append(parts, "within: "+pyformat.Str(s.Within))
 	}
 	if s.MaxSeeds != 0 {
 		parts = append(parts, fmt.Sprint("max_seeds: ", s.MaxSeeds))

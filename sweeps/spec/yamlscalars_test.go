@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"swath/sweeps/command"
+	"swath/sweeps/pyformat"
 )
 
 // testdata/pyyaml.txt has scalars, and what PyYAML 6.0.3 makes of each: its type and its text.
@@ -33,7 +33,7 @@ func TestPlainScalarsArePyYAMLs(t *testing.T) {
 		case string:
 			kind = "str"
 		}
-		if got := kind + " " + command.FormatPython(v); got != want {
+		if got := kind + " " + pyformat.Str(v); got != want {
 			t.Errorf("%s is %s, to PyYAML %s", text, got, want)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/worker/code"
 	"swath/worker/exec"
 )
@@ -31,7 +32,7 @@ func (t *Trial) paramsOutsideConfigFiles() (names []string) {
 
 // missingConfigSiblingHint returns advice if the script looked for a file beside the copy of its config file.
 func (t *Trial) missingConfigSiblingHint() string {
-	if t.Delivery == nil || !command.IsConfigFile(t.Delivery.CopiedConfigFile()) {
+	if t.Delivery == nil || !configfile.IsConfigFile(t.Delivery.CopiedConfigFile()) {
 		return ""
 	}
 	message, file := t.Outcome.Message, t.Delivery.CopiedConfigFile()

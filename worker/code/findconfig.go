@@ -14,6 +14,7 @@ import (
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 )
 
 // This file guesses which config files a program reads. Only hints and proposals depend on it.
@@ -38,7 +39,7 @@ func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all b
 	Search{Roots: []string{dir, RepositoryOf(dir)}, Since: time.Now(), OnlyNew: true}.Run(func(l Listing) {
 		for _, e := range l.Files {
 			name, err := filepath.Rel(dir, filepath.Join(l.Dir, e.Name()))
-			if err != nil || !command.IsConfigFile(name) || strings.Contains(name, "wandb") || task.Outputs.Covers(filepath.ToSlash(name)) {
+			if err != nil || !configfile.IsConfigFile(name) || strings.Contains(name, "wandb") || task.Outputs.Covers(filepath.ToSlash(name)) {
 				continue
 			}
 			name = filepath.ToSlash(name)
@@ -83,7 +84,7 @@ func SettingsHint(dir string, task *sweeps.Task, params sweeps.Params, names []s
 	var files, keys []string
 	for _, file := range ConfigCandidates(dir, task, params, true) {
 		text, _ := FileReaderIn(dir)(file) // an unreadable file has no keys
-		found := command.ConfigFile{Path: file, Keys: names}.MatchingKeys(text)
+		found := configfile.File{Path: file, Keys: names}.MatchingKeys(text)
 		if len(found) > 0 && !slices.Contains(task.Settings, file) {
 			files, keys = append(files, file), append(keys, slices.Sorted(maps.Keys(found))...)
 			names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return found[name] != nil })

@@ -9,11 +9,12 @@ import (
 	"swath/internal/memo"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 )
 
 // EditConfigFile returns the text of a program's config file with parameters in it, and the file's name. If the path is a directory, its only file
 // counts. rest has the parameters that are no keys of the file. The name is empty if the file has none of them.
-func EditConfigFile(dir string, f command.ConfigFile, params sweeps.Params) (name string, text []byte, rest sweeps.Params, err error) {
+func EditConfigFile(dir string, f configfile.File, params sweeps.Params) (name string, text []byte, rest sweeps.Params, err error) {
 	if f.Path, text, err = readConfig(dir, f); text == nil || err != nil {
 		return "", nil, params, err
 	}
@@ -25,14 +26,14 @@ func EditConfigFile(dir string, f command.ConfigFile, params sweeps.Params) (nam
 
 // readConfig returns a config file, or the only file of a directory, with its path. The text is nil if the format is unknown, or the
 // file is a dataset.
-func readConfig(dir string, f command.ConfigFile) (string, []byte, error) {
+func readConfig(dir string, f configfile.File) (string, []byte, error) {
 	file := f.Path
 	path := pathIn(dir, file)
 	if entries, err := os.ReadDir(path); err == nil && len(entries) == 1 && entries[0].Type().IsRegular() {
 		path = filepath.Join(path, entries[0].Name())
 		file = path
 	}
-	if !command.IsConfigFile(path) || (f.IsGuessed() && isLargeJSON(dir, file)) {
+	if !configfile.IsConfigFile(path) || (command.IsGuessedConfig(f) && isLargeJSON(dir, file)) {
 		return file, nil, nil
 	}
 	text, err := os.ReadFile(path)

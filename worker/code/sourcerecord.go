@@ -9,7 +9,7 @@ import (
 
 	"swath/internal/fileio"
 	"swath/sweeps"
-	rules "swath/sweeps/command"
+	"swath/sweeps/configfile"
 )
 
 // RecordOptions says what [Program.Record] records besides the program's own files.
@@ -90,7 +90,7 @@ func (r *recorder) add(name, file string, role sweeps.FileRole) {
 	if current == sweeps.DigestMissing {
 		return
 	}
-	if !f.InVersion() && isConfig(name) && rules.IsSweepFile(content) {
+	if !f.InVersion() && isConfig(name) && configfile.IsSweepFile(content) {
 		return
 	}
 	f.Digest, f.Stamp = string(current), string(now)

@@ -14,6 +14,7 @@ import (
 	"swath/internal/fileio"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/worker/code"
 )
 
@@ -62,7 +63,7 @@ func Open(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project 
 // earlier one with such a model may be the stage that the script loads.
 func (p Project) findSavedPositional(settings []command.PathSetting) (last command.PathSetting) {
 	for _, s := range settings {
-		if s.Name == "" && !command.IsDataName(filepath.Base(s.Path)) && !command.IsConfigFile(s.Path) {
+		if s.Name == "" && !command.IsDataName(filepath.Base(s.Path)) && !configfile.IsConfigFile(s.Path) {
 			last = s
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"swath/internal/lazyregexp"
-	"swath/sweeps/command"
+	"swath/sweeps/configfile"
 	"swath/worker/outputpaths"
 )
 
@@ -35,7 +35,7 @@ func appendTimeUnlessFull(times []time.Time, now time.Time) []time.Time {
 func (w *Watcher) mayBeWrittenByUser(path string) bool {
 	const tolerance, startup = 2 * time.Second, 30 * time.Second
 	f := w.files[path]
-	if len(f.content) > 0 && command.IsSweepFile(f.content[0].head) {
+	if len(f.content) > 0 && configfile.IsSweepFile(f.content[0].head) {
 		return true
 	}
 	mayHaveWeights := slices.Contains([]string{".txt", ".json"}, filepath.Ext(path)) && outputpaths.HasModelName(w.relativePath(path))

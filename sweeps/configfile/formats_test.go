@@ -1,8 +1,13 @@
-package command
+package configfile
 
 import (
+	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"swath/sweeps"
 )
@@ -43,7 +48,7 @@ func TestFilesOfSettingsKeepTheirFormat(t *testing.T) {
 		{"Latin-1", "a.yaml", "lr: 0.1\nname: caf\xe9\n", sweeps.Params{"lr": 0.5}, "a.yaml: line 2 is not valid UTF-8"},
 		{"UTF-16", "a.json", "\xff\xfe{\x00}\x00", sweeps.Params{"lr": 0.5}, "a.json: it is encoded in UTF-16"},
 	} {
-		f := CopiedConfig([]string{"${settings:" + c.file + "}"}, c.params)
+		f := File{Path: c.file, Keys: slices.Sorted(maps.Keys(c.params))}
 		got, rest, err := f.ApplyParams([]byte(c.text), c.params)
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {
@@ -57,9 +62,19 @@ func TestFilesOfSettingsKeepTheirFormat(t *testing.T) {
 	}
 }
 
-func TestConfigOptionsComeFirst(t *testing.T) {
-	const text = "p = argparse.ArgumentParser()\np.add_argument('--classes', default='a.json')\np.add_argument('--config', default='b.yaml')\np.parse_args()\n"
-	if got := ReadProgram([]Source{{Name: "t.py", Text: []byte(text)}}).defaultConfigFile(); got != "b.yaml" {
-		t.Errorf("the default config is %q, want b.yaml", got)
+func TestSettingsInJSONStayJSON(t *testing.T) {
+	f := File{Path: "a.json", Keys: []string{"lr", "name", "on"}}
+	long := strings.Repeat("a long text ", 30)
+	got, _, err := f.ApplyParams([]byte("{\n\t\"opt\": {\"lr\": 1, \"name\": \"ü\", \"on\": false},\n\t\"text\": \""+long+"\"\n}"), sweeps.Params{"lr": 1e-05, "name": "no", "on": true})
+	var v map[string]any
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal(got, &v); err != nil {
+		t.Fatalf("want valid JSON: %v\n%s", err, got)
+	}
+	want := map[string]any{"opt": map[string]any{"lr": 1e-05, "name": "no", "on": true}, "text": long}
+	if diff := cmp.Diff(want, v); diff != "" {
+		t.Errorf("config file (-want +got):\n%s", diff)
 	}
 }

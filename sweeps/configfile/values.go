@@ -1,39 +1,17 @@
-package command
+package configfile
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"math"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
 
 	"swath/sweeps"
+	"swath/sweeps/pyformat"
 )
-
-// ReadStoredProgram returns how the script in a stored project takes its parameters.
-func ReadStoredProgram(text sweeps.SourceText) *Program {
-	var files []Source
-	for _, f := range text.Files {
-		if f.InVersion() {
-			files = append(files, Source{Name: path.Base(f.Path), Text: []byte(f.Text)})
-		}
-	}
-	return Values{Program: ReadProgram(files)}.program()
-}
-
-// EditableConfigs returns the paths of the config files in which a trial's parameters may be set. Earlier ones take precedence.
-func (p *Program) EditableConfigs(task *sweeps.Task, params sweeps.Params) []string {
-	paths := slices.Clone(task.Settings)
-	if f := CopiedConfig(task.Command, params); f.Path != "" {
-		paths = append(paths, f.Path)
-	}
-	for _, f := range (Values{Program: p}).configFilesInOptions(task.Command, params, nil) {
-		paths = append(paths, f.Path)
-	}
-	return slices.DeleteFunc(paths, func(file string) bool { return !IsConfigFile(file) })
-}
 
 // Config is a parsed config file.
 type Config struct {
@@ -42,8 +20,8 @@ type Config struct {
 	file   *configDocument
 }
 
-// ReadConfig parses a file whose name satisfies [IsConfigFile]. An invalid one has no values.
-func ReadConfig(name string, text []byte) Config {
+// Read parses a file whose name satisfies [IsConfigFile]. An invalid one has no values.
+func Read(name string, text []byte) Config {
 	file, err := parseConfig(name, bytes.TrimPrefix(text, []byte("\ufeff")))
 	if err != nil {
 		return Config{file: &configDocument{}}
@@ -69,7 +47,7 @@ func (c Config) Keys() []string {
 }
 
 // FullKeys returns the keys that the parameters of f match, by the dotted names of the parameters and of their members.
-func (c Config) FullKeys(f ConfigFile, params sweeps.Params) map[string]string {
+func (c Config) FullKeys(f File, params sweeps.Params) map[string]string {
 	keys := map[string]string{}
 	match := func(parameter, name string) {
 		if at := c.file.keysForParam(f, parameter, name, params); len(at) == 1 {
@@ -78,7 +56,7 @@ func (c Config) FullKeys(f ConfigFile, params sweeps.Params) map[string]string {
 	}
 	for _, parameter := range f.Keys {
 		match(parameter, parameter)
-		for name := range leafParams(parameter, params[parameter]) {
+		for name := range sweeps.LeafParams(parameter, params[parameter]) {
 			match(parameter, name)
 		}
 	}
@@ -86,7 +64,7 @@ func (c Config) FullKeys(f ConfigFile, params sweeps.Params) map[string]string {
 }
 
 // SweptValues returns the values that the parameters of f replace, by their full keys.
-func (c Config) SweptValues(f ConfigFile, params sweeps.Params) map[string]any {
+func (c Config) SweptValues(f File, params sweeps.Params) map[string]any {
 	swept, keys := map[string]any{}, c.FullKeys(f, params)
 	for _, leaf := range params.Leaves() {
 		if key, has := keys[leaf.Path]; has {
@@ -123,4 +101,49 @@ func (s *configDocument) scalarAt(p valueLocation) any {
 		return nil
 	}
 	return strings.Trim(text, "'")
+}
+
+// Scalar is a value of a config file, with its type and its text as Python would have them.
+type Scalar struct {
+	Name, Type, Text string
+	Line             int
+}
+
+// Scalars returns the numbers, texts and truth values in a config file, by the shortest names that are unique.
+func Scalars(file string, text []byte) (all []Scalar) {
+	document, err := parseConfig(file, text)
+	if err != nil {
+		return nil
+	}
+	maps.DeleteFunc(document.locations, func(_ string, p valueLocation) bool { return p.isInList })
+	keysPerName := map[string]int{}
+	for at := range document.locations {
+		keysPerName[at[strings.LastIndexByte(at, '.')+1:]]++
+	}
+	for at, p := range document.locations {
+		value, line := string(text[p.from:p.to]), 1+bytes.Count(text[:p.from], []byte("\n"))
+		if p.node != nil { // YAML
+			value, line = p.node.Value, p.node.Line
+			if p.node.Tag == "!!str" {
+				value = strconv.Quote(value)
+			}
+		}
+		scalar := Scalar{Type: "str", Text: value, Line: line}
+		if _, err := strconv.Atoi(value); err == nil {
+			scalar.Type = "int"
+		} else if _, err := strconv.ParseFloat(value, 64); err == nil {
+			scalar.Type = "float"
+		} else if truth := strings.ToLower(value); truth == "true" || truth == "false" {
+			scalar.Type, scalar.Text = "bool", strings.ToUpper(truth[:1])+truth[1:]
+		} else if pyformat.StringLiteral().FindString(value) != value || value == "" { // a group or a list
+			continue
+		}
+		scalar.Name = at[strings.LastIndexByte(at, '.')+1:]
+		if keysPerName[scalar.Name] > 1 {
+			scalar.Name = at
+		}
+		all = append(all, scalar)
+	}
+	slices.SortFunc(all, func(a, b Scalar) int { return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Name, b.Name)) })
+	return all
 }

@@ -1,4 +1,4 @@
-package command
+package configfile
 
 import (
 	"fmt"
@@ -67,7 +67,7 @@ func TestWritingYAMLChangesOnlyTheSweptValues(t *testing.T) {
 			params[key] = []any{map[string]any{"units": int64(16)}}
 			want[key], want[key+".0"], want[key+".0.units"] = "!!seq &", "!!map &", "!!int & 16"
 		}
-		edited, _, err := ConfigFile{Path: "a.yaml", Keys: []string{key}}.ApplyParams([]byte(text.String()), params)
+		edited, _, err := File{Path: "a.yaml", Keys: []string{key}}.ApplyParams([]byte(text.String()), params)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -88,7 +88,7 @@ func TestParamsYAMLKeepsMappingsInLists(t *testing.T) {
 
 func TestASweptListKeepsItsTag(t *testing.T) {
 	t.Parallel()
-	got, _, err := ConfigFile{Path: "a.yaml", Keys: []string{"size"}}.ApplyParams([]byte("size: !!python/tuple [1]\n"), sweeps.Params{"size": []any{int64(3)}})
+	got, _, err := File{Path: "a.yaml", Keys: []string{"size"}}.ApplyParams([]byte("size: !!python/tuple [1]\n"), sweeps.Params{"size": []any{int64(3)}})
 	if err != nil || string(got) != "size: !!python/tuple [3]\n" {
 		t.Errorf("got %q, %v", got, err)
 	}

@@ -1,4 +1,4 @@
-package command
+package configfile
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"swath/sweeps"
+	"swath/sweeps/pyformat"
 )
 
 // This file writes YAML so that Python reads the intended values.
@@ -53,7 +54,7 @@ func yamlNode(v any) *yaml.Node {
 	node := &yaml.Node{Kind: yaml.ScalarNode}
 	switch v := v.(type) {
 	case float64:
-		node.Tag, node.Value = "!!float", pyFloat(v)
+		node.Tag, node.Value = "!!float", pyformat.Str(v)
 		if digits, exponent, has := strings.Cut(node.Value, "e"); has && !strings.Contains(digits, ".") {
 			node.Value = digits + ".0e" + exponent
 		}
@@ -70,7 +71,7 @@ func yamlNode(v any) *yaml.Node {
 	case string:
 		_ = node.Encode(v) // a text can always be encoded
 	default:
-		node.Tag, node.Value = "", pyJSON(v)
+		node.Tag, node.Value = "", pyformat.JSON(v)
 	}
 	return node
 }

@@ -1,4 +1,4 @@
-package command
+package configfile
 
 import (
 	"maps"
@@ -18,15 +18,15 @@ func TestConfigValuesInEveryFormat(t *testing.T) {
 		"c.ini":  "[data]\npath = a b.csv\nsize = 64\nrate = 0.001\nshuffle = True\n",
 	} {
 		for _, text := range []string{text, "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n")} {
-			c := ReadConfig(name, []byte(text))
+			c := Read(name, []byte(text))
 			params := sweeps.Params{"rate": 0.5, "other": 1.0, "size": 1.0}
-			file := ConfigFile{Keys: slices.Collect(maps.Keys(params)), Exact: []string{"size"}}
+			file := File{Keys: slices.Collect(maps.Keys(params)), Exact: []string{"size"}}
 			if !maps.Equal(c.Values, want) || !maps.Equal(c.SweptValues(file, params), map[string]any{"data.rate": 0.5}) {
 				t.Errorf("%s %q has %v", name, text, c.Values)
 			}
 		}
-		edited, rest, err := ConfigFile{Path: name, Keys: []string{"data.rate", "rate"}}.ApplyParams([]byte(text), sweeps.Params{"data.rate": 0.1, "rate": 0.2})
-		if err != nil || ReadConfig(name, edited).Values["data.rate"] != 0.1 || !maps.Equal(rest, sweeps.Params{"rate": 0.2}) {
+		edited, rest, err := File{Path: name, Keys: []string{"data.rate", "rate"}}.ApplyParams([]byte(text), sweeps.Params{"data.rate": 0.1, "rate": 0.2})
+		if err != nil || Read(name, edited).Values["data.rate"] != 0.1 || !maps.Equal(rest, sweeps.Params{"rate": 0.2}) {
 			t.Errorf("%s: two values for one key gave %s, leaving %v: %v", name, edited, rest, err)
 		}
 	}

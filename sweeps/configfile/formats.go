@@ -1,4 +1,4 @@
-package command
+package configfile
 
 import (
 	"bytes"
@@ -18,6 +18,7 @@ import (
 
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
+	"swath/sweeps/pyformat"
 )
 
 // This file reads and writes config files by the rules of their formats. A changed value replaces only its own text, and in YAML its own
@@ -142,7 +143,7 @@ func (s *configDocument) indexYAMLNode(group string, node *yaml.Node, listed boo
 var nonFinite = lazyregexp.New(`"(?:[^"\\]|\\.)*"|\b(?:NaN|Infinity)\b`)
 
 func (s *configDocument) readJSON() error {
-	s.formatValue = func(_ valueLocation, v any) string { return pyJSON(v) }
+	s.formatValue = func(_ valueLocation, v any) string { return pyformat.JSON(v) }
 	text := bytes.TrimPrefix(s.text, []byte("\ufeff"))
 	text = nonFinite().ReplaceAllFunc(text, func(word []byte) []byte { // a number of the same length keeps all offsets
 		if word[0] == '"' {
@@ -335,7 +336,7 @@ func (s *configDocument) readINI() error {
 func formatINIValue(old string, v any, escapesPercent bool) string {
 	text := sweeps.FormatValue(v)
 	if _, is := v.(bool); is && (old == "True" || old == "False") {
-		text = FormatPython(v)
+		text = pyformat.Str(v)
 	}
 	if escapesPercent {
 		text = strings.ReplaceAll(text, "%", "%%")
@@ -355,21 +356,21 @@ func formatINIValue(old string, v any, escapesPercent bool) string {
 func (s *configDocument) readGin() error {
 	s.isGin = true
 	err := s.readINI()
-	s.formatValue = func(_ valueLocation, v any) string { return formatGin(v) }
+	s.formatValue = func(_ valueLocation, v any) string { return FormatGin(v) }
 	return err
 }
 
-// formatGin writes a value as a Python literal, unless it is a reference such as @Adam or %RATE.
-func formatGin(v any) string {
+// FormatGin writes a value as a Python literal, unless it is a reference such as @Adam or %RATE.
+func FormatGin(v any) string {
 	if text, _ := v.(string); strings.IndexAny(text, "@%") == 0 {
 		return text
 	}
-	return pythonLiteral.format(v)
+	return pyformat.Repr.Format(v)
 }
 
 // isWholeGinValue reports whether a value is on one line, and closes its brackets and quotes.
 func isWholeGinValue(value string) bool {
-	unquoted := quotedText().ReplaceAllString(value, "")
+	unquoted := pyformat.StringLiteral().ReplaceAllString(value, "")
 	depth := 0
 	for _, c := range unquoted {
 		switch c {

@@ -1,4 +1,6 @@
-package command
+// Package pyformat prints the values of parameters as Python does. W&B builds a script's arguments with Python's str and json.dumps, so scripts
+// expect these forms.
+package pyformat
 
 import (
 	"encoding/json"
@@ -10,57 +12,56 @@ import (
 	"unicode"
 	"unicode/utf16"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
-// This file prints canonical values as Python does, since W&B builds a program's
-// arguments with Python's str and json.dumps, and argument parsers out there expect
-// them so.
-
-// FormatPython prints v as Python's str(v).
-func FormatPython(v any) string {
+// Str prints v as Python's str(v).
+func Str(v any) string {
 	if s, ok := v.(string); ok {
 		return s
 	}
-	return pythonLiteral.format(v)
+	return Repr.Format(v)
 }
 
-// pyJSON prints v as Python's json.dumps(v).
-func pyJSON(v any) string {
-	return pythonJSON.format(v)
+// JSON prints v as Python's json.dumps(v).
+func JSON(v any) string {
+	return pythonJSON.Format(v)
 }
 
-// pyStyle is a way of printing nested values; both put a space after colon and comma.
-type pyStyle struct {
-	null, yes, no string
-	quote         func(string) string
+// Style is a way of printing nested values; both put a space after colon and comma.
+type Style struct {
+	Null, True, False string
+	Quote             func(string) string
 }
 
 var (
-	pythonLiteral = pyStyle{"None", "True", "False", pyQuote}
-	pythonJSON    = pyStyle{"null", "true", "false", asciiJSON}
+	// Repr prints values as Python's repr does.
+	Repr       = Style{"None", "True", "False", pyQuote}
+	pythonJSON = Style{"null", "true", "false", asciiJSON}
 )
 
-func (st pyStyle) format(v any) string {
+// Format prints a value.
+func (st Style) Format(v any) string {
 	var b strings.Builder
 	st.write(&b, v)
 	return b.String()
 }
 
-func (st pyStyle) write(b *strings.Builder, v any) {
+func (st Style) write(b *strings.Builder, v any) {
 	switch v := v.(type) {
 	case bool:
 		if v {
-			b.WriteString(st.yes)
+			b.WriteString(st.True)
 		} else {
-			b.WriteString(st.no)
+			b.WriteString(st.False)
 		}
 	case int64:
 		b.WriteString(strconv.FormatInt(v, 10))
 	case float64:
 		b.WriteString(pyFloat(v))
 	case string:
-		b.WriteString(st.quote(v))
+		b.WriteString(st.Quote(v))
 	case []any:
 		b.WriteByte('[')
 		for i, x := range v {
@@ -78,13 +79,13 @@ func (st pyStyle) write(b *strings.Builder, v any) {
 			if i > 0 {
 				b.WriteString(", ")
 			}
-			b.WriteString(st.quote(k))
+			b.WriteString(st.Quote(k))
 			b.WriteString(": ")
 			st.write(b, v[k])
 		}
 		b.WriteByte('}')
 	default:
-		b.WriteString(st.null)
+		b.WriteString(st.Null)
 	}
 }
 
@@ -147,3 +148,6 @@ func asciiJSON(s string) string {
 	}
 	return b.String()
 }
+
+// StringLiteral matches a string in double or single quotes. Each kind has a group for its content.
+var StringLiteral = lazyregexp.New(`"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'`)
