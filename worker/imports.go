@@ -54,8 +54,9 @@ func (at *attempt) findImports() (code.Imports, error) {
 	} else if i >= 0 {
 		python = code.FindPython(env, words[i])
 	}
-	if i := slices.IndexFunc(words, func(word string) bool { return word == "-m" || filepath.Ext(word) == ".py" }); i >= 0 {
-		s.FirstImportDir = filepath.Dir(words[i]) // "." for -m
+	scripts := command.Scripts(words)
+	if i := slices.IndexFunc(scripts, command.Script.IsPython); i >= 0 {
+		s.FirstImportDir = filepath.Dir(scripts[i].Name) // "." for a module
 	}
 	return s.Imports(python, env)
 }

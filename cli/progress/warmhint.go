@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"swath/internal/lazyregexp"
 	"swath/proto/wire"
 	"swath/sweeps"
+	"swath/sweeps/command"
 )
 
 // heavyImport matches an import of a package that takes seconds to load.
@@ -75,22 +77,10 @@ func (a *Follower) suggestPreloadedImports(ctx context.Context, cl *home.Client,
 
 // runsPythonScript reports whether Python itself starts a task's script. Imports cannot be preloaded through a launcher, such as torchrun.
 func runsPythonScript(task *sweeps.Task) bool {
-	python := false
-	for _, word := range task.Command {
-		if word == "${program}" {
-			word = task.Program
-		}
-		switch name := filepath.Base(word); {
-		case strings.HasSuffix(word, ".py"):
-			return python
-		case word == "${interpreter}" || strings.HasPrefix(name, "python"):
-			python = true
-		case word == "${env}" || name == "env": // it only starts the next word
-		case !python || !strings.HasPrefix(word, "-") || word == "-m" || word == "-c":
-			return false
-		}
-	}
-	return false
+	words := command.ExpandMachineMacros(task, command.Values{})
+	script := command.MainScript(words)
+	programs := slices.DeleteFunc(words[:max(script.Index, 0)], func(word string) bool { return strings.HasPrefix(word, "-") || filepath.Base(word) == "env" })
+	return filepath.Ext(script.Name) == ".py" && len(programs) == 1 && strings.HasPrefix(filepath.Base(programs[0]), "python")
 }
 
 // startupTime returns a trial's startup time: the time until its first value, minus one step. It is 0 if there is only one

@@ -17,11 +17,10 @@ import (
 
 // editOptions are the flags of `swath edit`.
 type editOptions struct {
-	file    sweepfile.Options
-	name    string
-	by      string
-	roles   []string
-	noCheck bool
+	file  sweepfile.Options
+	name  string
+	by    string
+	roles []string
 }
 
 func (a *commands) editCommand() *cobra.Command {
@@ -83,7 +82,7 @@ The version column of swath results, and swath explain, show which version of th
 	opt.file.AddFlags(cmd.Flags())
 	a.AddYesFlag(cmd.Flags())
 	a.AddJSONFlag(cmd.Flags(), "print a JSON object with the changes, their effects and the sweep")
-	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not check that the program exists on this machine")
+	cmd.Flags().BoolVar(&opt.file.NoCheck, "no-check", false, "do not check that the program exists on this machine, or that it takes the parameters")
 	return cmd
 }
 
@@ -109,7 +108,7 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 	if err != nil {
 		return err
 	}
-	if !opt.noCheck {
+	if !opt.file.NoCheck {
 		if err := f.Check(); err != nil {
 			return err
 		}
@@ -121,7 +120,7 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 	defer cl.Close()
 	before, parseErr := sweepfile.ParseRecorded(st)
 	if parseErr == nil {
-		f = f.WithGoalOf(before.Spec)
+		f = f.AsVersionOf(before.Spec)
 	}
 	differences := spec.Differences(st.Source, f.Source)
 	if len(differences) == 0 {

@@ -22,7 +22,6 @@ type runOptions struct {
 	strict  bool
 	hasSet  bool // --set was given
 	hasFrom bool // --from was given
-	noCheck bool
 	locate  bool
 	hasName bool // --name was given
 	vary    []string
@@ -31,7 +30,7 @@ type runOptions struct {
 // hasCommand reports whether the arguments are a command line. Without --vary, a single word is a file.
 func (opt runOptions) hasCommand(cmd *cobra.Command, args []string) bool {
 	followsDashes := cmd.ArgsLenAtDash() == 0
-	return (followsDashes && len(args) > 1) || (len(opt.vary) > 0 && len(args) == 1)
+	return (followsDashes && (len(args) > 1 || sweepfile.IsQuotedCommand(args))) || (len(opt.vary) > 0 && len(args) == 1)
 }
 
 func (a *commands) runCommand() *cobra.Command {
@@ -90,7 +89,7 @@ login over SSH, where --home selects this machine.`,
 			if !opt.hasCommand(cmd, args) {
 				return a.run(cmd.Context(), args[0], opt)
 			}
-			file, err := a.files.SweepFileOfCommand(cmd.Context(), args, opt.vary, opt.file, opt.noCheck)
+			file, err := a.files.SweepFileOfCommand(cmd.Context(), args, opt.vary, opt.file)
 			if err != nil {
 				return err
 			}
@@ -106,7 +105,7 @@ login over SSH, where --home selects this machine.`,
 	opt.file.AddFlags(cmd.Flags())
 	cmd.Flags().Lookup("strict").Usage += ", and exit with code 1 if an objective or a constrained metric never gets a value"
 	a.AddJSONFlag(cmd.Flags(), "print events as JSON, one per line")
-	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not check that the program and the data exist")
+	cmd.Flags().BoolVar(&opt.file.NoCheck, "no-check", false, "do not check that the program and the data exist, or that the script takes the parameters")
 	cmd.Flags().BoolVar(&opt.locate, "locate", false, "only print where the trials would run")
 	cmd.Flags().Lookup("locate").Hidden = true
 	return cmd
@@ -118,7 +117,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 	if err != nil {
 		return err
 	}
-	if err := f.CheckRun(opt.noCheck); err != nil {
+	if err := f.CheckRun(opt.file.NoCheck); err != nil {
 		return err
 	}
 	name := f.Spec.Name
@@ -137,7 +136,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 		File: f, AsJSON: a.JSON, Strict: opt.strict, WholeFile: true,
 		Choose: func(ctx context.Context, cl *home.Client) (localrun.Target, error) {
 			target, err := a.local.ChooseTarget(ctx, cl, request, f)
-			if err == nil && !target.Resumed && !opt.noCheck {
+			if err == nil && !target.Resumed && !opt.file.NoCheck {
 				err = f.CheckOtherObjectives()
 			}
 			return target, err
@@ -149,7 +148,7 @@ func (a *commands) run(ctx context.Context, file string, opt runOptions) error {
 	if a.Config.SSHLoginAddress() != "" {
 		return a.local.RunAtLogin(ctx, job)
 	}
-	if !opt.noCheck {
+	if !opt.file.NoCheck {
 		if err := f.CheckData(ctx, a.Config.Data, false, a.Warn); err != nil {
 			return err
 		}

@@ -18,7 +18,6 @@ import (
 type submitOptions struct {
 	file    sweepfile.Options
 	reuse   sweepfile.ReuseOptions
-	noCheck bool
 	hasName bool // --name was given
 }
 
@@ -40,7 +39,7 @@ func (a *commands) submitCommand() *cobra.Command {
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())
 	a.AddJSONFlag(cmd.Flags(), "print the sweep's status and any warnings as one JSON object, instead of its name")
-	cmd.Flags().BoolVar(&opt.noCheck, "no-check", false, "do not check that the program exists on this machine")
+	cmd.Flags().BoolVar(&opt.file.NoCheck, "no-check", false, "do not check that the program exists on this machine, or that it takes the parameters")
 	return cmd
 }
 
@@ -72,10 +71,10 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 	if err != nil {
 		return err
 	}
-	if err := f.CheckSubmission(opt.noCheck); err != nil {
+	if err := f.CheckSubmission(opt.file.NoCheck); err != nil {
 		return err
 	}
-	if !opt.noCheck {
+	if !opt.file.NoCheck {
 		a.warnOfErrors(f.CheckData(ctx, a.Config.Data, true, a.Warn))
 	}
 	cl, err := a.Config.Connect(ctx, home.ToChange)

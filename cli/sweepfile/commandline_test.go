@@ -11,6 +11,8 @@ import (
 	"swath/sweeps/spec"
 )
 
+const parserWithLR = "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr')\np.add_argument('--seed')\n"
+
 var commandLineProject = map[string]string{
 	"t.py": `import argparse
 p = argparse.ArgumentParser()
@@ -32,21 +34,36 @@ fit = commands.add_parser("fit")
 p.parse_args()
 `,
 	"h.py":      "import hydra\n@hydra.main(config_path='.', config_name='conf')\ndef main(cfg): pass\n",
-	"conf.yaml": "seed: 0\noptim:\n  lr: 0.5\n",
+	"conf.yaml": "ROOT: a\nseed: 0\noptim:\n  lr: 0.5\n",
+	"rest.py":   parserWithLR + "p.add_argument('opts', nargs=argparse.REMAINDER)\np.parse_args()\n",
+	"yacs.py":   parserWithLR + "p.add_argument('cfg')\np.add_argument('opts', nargs=argparse.REMAINDER)\ncfg.merge_from_list(p.parse_args().opts)\n",
+	"opts.py":   parserWithLR + "p.add_argument('-o', '--cfg-options', nargs='+')\np.parse_args()\n",
+	"f.py":      "import fire\ndef main(lr, depth=1, seed=0): pass\nfire.Fire(main)\n",
+	"fs.py":     "import fire\ndef fit(lr, depth=1): pass\ndef test(path): pass\nfire.Fire({'fit': fit, 'test': test})\n",
+	"dist.sh":   "CONFIG=$1\npython -m torch.distributed.launch \\\n  --nproc_per_node=$2 $(dirname \"$0\")/opts.py \\\n  $CONFIG ${@:3}\n",
 	"env.sh":    "echo loss=${LR:-0.5}\n",
+}
+
+func writeProject(t *testing.T, files map[string]string) (dir string) {
+	t.Helper()
+	dir = t.TempDir()
+	for name, text := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
 }
 
 // rewriteLine returns the file with a line as its command, after the rewrite, and the warnings.
 func rewriteLine(t *testing.T, line, keys string) (*File, spec.FileErrors, error) {
 	t.Helper()
-	dir := t.TempDir()
-	for name, text := range commandLineProject {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	source, warnings, err := withCommandList(fmt.Appendf(nil, "method: grid\ncommand: %s\n%s\n", line, keys), "s.yaml", Options{workDir: dir})
-	f := &File{WorkDir: dir}
+	return rewriteFile(writeProject(t, commandLineProject), fmt.Appendf(nil, "method: grid\ncommand: %s\n%s\n", line, keys))
+}
+
+func rewriteFile(dir string, source []byte) (*File, spec.FileErrors, error) {
+	source, warnings, err := withCommandList(source, "s.yaml", Options{workDir: dir})
+	f := &File{WorkDir: dir, Source: source, hasLine: true}
 	if err == nil {
 		f.Spec, f.Plan, err = spec.Read(source, "s.yaml")
 	}
@@ -56,7 +73,26 @@ func rewriteLine(t *testing.T, line, keys string) (*File, spec.FileErrors, error
 func TestParametersReplaceTheValuesOfALine(t *testing.T) {
 	t.Parallel()
 	const lr = "parameters: {lr: {values: [0.1, 0.2]}}"
+	const lrAndKey = "parameters: {lr: {value: 1}, a.b: {value: 2}}"
 	for _, c := range []struct{ line, keys, want string }{
+		{"python rest.py x=3", lrAndKey + "\nrepeat: 2", "python rest.py --lr=1 --seed=0 x=3 a.b=2"},
+		{"python rest.py inner --x 3", "parameters: {y: {value: 1}}", "python rest.py inner --x 3 --y=1"},
+		{"python yacs.py c X 3", lrAndKey, "python yacs.py --lr=1 c X 3 a.b 2"},
+		{"python yacs.py c S [3] X 3", "parameters: {lr: {value: 1}, S: {value: [4, 5]}}", "python yacs.py --lr=1 c X 3 S '[4, 5]'"},
+		{"python -m cProfile yacs.py c", lr, "python -m cProfile yacs.py --lr=0.1 c"},
+		{"python opts.py -o x=3 --lr 5", lrAndKey, "python opts.py --lr=1 --cfg-options a.b=2 x=3"},
+		{"python opts.py --cfg-options=x=3", "parameters: {a: {parameters: {b: {value: 2}}}}", "python opts.py --cfg-options a.b=2 x=3"},
+		{"python opts.py -o X 3", lrAndKey, "python opts.py -o X 3 a.b 2 --lr=1"},
+		{"bash dist.sh c 2", lrAndKey, "bash dist.sh c 2 --lr=1 --cfg-options a.b=2"},
+		{"bash dist.sh c 2 -o x=3 --lr 5", lrAndKey, "bash dist.sh c 2 -o x=3 a.b=2 --lr 1"},
+		{"python f.py 0.3 5", lr, "python f.py 5 --lr=0.1"},
+		{"python f.py 5 --lr 3", "parameters: {depth: {value: 2}}", "python f.py --lr 3 --depth=2"},
+		{"python fs.py fit 0.3", lr, "python fs.py fit --lr=0.1"},
+		{"python h.py epochs=3 --config-name conf", lr, "python h.py epochs=3 lr=0.1 --config-name conf"},
+		{"python h.py --config-name conf", lr, "python h.py --config-name conf lr=0.1"},
+		{"deepspeed --module --nnodes 1 t -l 3", "parameters: {lr: {value: 1}, nnodes: {value: 2}}", "deepspeed --module --nnodes 1 t --learning-rate=1 --nnodes=2"},
+		{"python sub.py fit", lr, "python sub.py --lr=0.1 fit"},
+		{"python t.py ${half?--name=a:--name=b}", "parameters: {half: {value: true}}", "python t.py --name=a"},
 		{`python t.py --name "a b"`, lr, "python t.py --name 'a b' --learning-rate=0.1"},
 		{"python t.py -l 1 --learning-rate=2 --learn -3 -l4 data", lr, "python t.py data --learning-rate=0.1"},
 		{"python t.py --name lr=1", lr, "python t.py --name lr=1 --learning-rate=0.1"},
@@ -97,7 +133,7 @@ func TestOptionOfUnknownExtentIsRefused(t *testing.T) {
 	for line, want := range map[string]string{
 		"unknown --size 224 224":               "--size ${size}",
 		"unknown --fast data":                  "${fast:+--fast}",
-		"python t.py --amp --name ${amp:+amp}": "${amp:+--amp}",
+		"python t.py --amp --name ${amp:+amp}": "${amp?--amp:--no-amp}",
 		"unknown --no-fast":                    "${fast?:--no-fast}",
 	} {
 		if _, _, err := rewriteLine(t, line, "parameters: {size: {value: 1}, fast: {value: true}, amp: {value: true}}"); err == nil || !strings.Contains(err.Error(), want) {
@@ -117,5 +153,69 @@ func TestVariablesOfALine(t *testing.T) {
 	}
 	if text := warnings.Error(); !strings.Contains(text, "NO_SUCH_NAME is not set") || !strings.Contains(text, "all trials share these GPUs") {
 		t.Errorf("the warnings are %s", text)
+	}
+}
+
+func TestBracedVariablesOfALine(t *testing.T) {
+	t.Setenv("ROOT", "/r")
+	t.Setenv("DATA", "/d")
+	for line, want := range map[string]string{
+		`A=${DATA}/hf run "${DATA}" -r ${LR}`:            "map[A:${envvar:DATA}/hf] [run ${envvar:DATA} -r ${LR}]",
+		`run '${DATA}' '${DATA}/x'`:                      "map[] [run $${DATA} ${DATA}/x ${args}]",
+		`sh -c "run ${DATA}"`:                            "map[] [sh -c run ${DATA}]",
+		`python h.py a=${ROOT} b=${DATA} c=${UNSET_KEY}`: "map[] [python h.py a=${ROOT} b=${envvar:DATA} c=${UNSET_KEY} ${args}]",
+		`UNSET_PATH=src:$UNSET_PATH run`:                 "map[UNSET_PATH:src:${envvar:UNSET_PATH}] [run ${args}]",
+	} {
+		f, warnings, err := rewriteLine(t, line, "parameters: {LR: {value: 1}}")
+		if err != nil || warnings != nil {
+			t.Fatalf("%s: %v, %v", line, err, warnings)
+		}
+		if got := fmt.Sprint(f.Spec.Env, f.Spec.Command); got != want {
+			t.Errorf("%s\n got %s\nwant %s", line, got, want)
+		}
+	}
+}
+
+func TestALineKeepsTheListOfItsSweepIfTheArgumentsAreEqual(t *testing.T) {
+	t.Parallel()
+	const lr = "parameters: {lr: {values: [1, 2]}}"
+	for _, c := range []struct {
+		line, stored string
+		isKept       bool
+	}{
+		{"unknown --lr 3", `[unknown, --lr, "${lr}"]`, true},
+		{"torchrun --module opts", `[torchrun, --module, opts, "${args}"]`, true},
+		{"python rest.py x=3", `[python, rest.py, x=3, "${args}"]`, false},
+	} {
+		f, _, _ := rewriteLine(t, c.line, lr)
+		before, _, _ := rewriteLine(t, c.stored, lr)
+		if spec.Differences(before.Source, f.Source) == nil {
+			t.Errorf("%s still has the list %s", c.line, c.stored)
+		}
+		if differences := spec.Differences(before.Source, f.AsVersionOf(before.Spec).Source); (differences == nil) != c.isKept {
+			t.Errorf("%s differs from %s in %v", c.line, c.stored, differences)
+		}
+	}
+}
+
+func TestListsKeepTheirOrderAndGetAWarning(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ list, name, want string }{
+		{`[python, rest.py, x=3, "${args}"]`, "lr", "opts takes all remaining arguments"},
+		{`[python, rest.py, "${args}", x=3]`, "lr", ""},
+		{`[python, opts.py, -o, x=3, "${args}"]`, "a.b", "keeps only the last one"},
+		{`[python, opts.py, --cfg-options, "${args}"]`, "a.b", ""},
+		{`[python, f.py, "0.3", "${args}"]`, "lr", "by position"},
+		{`[python, t.py, "${args}", -l, "0.9", cfg.py]`, "lr", `"-l 0.9" in the command overrides`},
+		{`[sh, env.sh, "${args}"]`, "depth", `add "$@"`},
+	} {
+		f, _, _ := rewriteLine(t, c.list, "parameters: {"+c.name+": {values: [1, 2]}}")
+		got := ""
+		for _, w := range append(f.lintParameters(), f.lintOverriddenParameters(nil)...) {
+			got += w.Message
+		}
+		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s has the warnings %q, want %q", c.list, got, c.want)
+		}
 	}
 }

@@ -58,10 +58,15 @@ func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
 	if source, _, err = spec.InlineExternalValues(source, path, includeResolver(path).list, includeResolver(path).read); err != nil {
 		return nil
 	}
-	if source, _, err = withCommandList(source, path, Options{}); err != nil {
+	_, hasLine := spec.CommandLine(source, nil)
+	if source, _, err = withCommandList(source, path, Options{NoCheck: true}); err != nil {
 		return nil
 	}
 	source = spec.WithInferredGoal(withInferredDefaults(source, path, Options{}))
+	f := (&File{Path: path, WorkDir: sw.WorkDir, hasLine: hasLine}).withSource(source)
+	if before, err := spec.Parse(sw.Source, sw.File); err == nil && f.Spec != nil {
+		source = f.AsVersionOf(before).Source
+	}
 	if slices.ContainsFunc(sw.Versions, func(v sweeps.Version) bool { return len(spec.Differences(v.Source, source)) == 0 }) {
 		return nil // the sweep has changed, as by swath extend
 	}

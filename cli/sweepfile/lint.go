@@ -49,6 +49,7 @@ func (f *File) lintParameters(assigned ...string) (warnings []lintWarning) {
 	}
 	names := slices.Sorted(maps.Keys(values))
 	program := code.MacroValues(f.WorkDir, task).Program
+	invocation := program.Parse(task.Command)
 	programName := cmp.Or(f.Spec.Program, "the program")
 	warn := func(severe bool, name, format string, args ...any) {
 		warnings = append(warnings, lintWarning{FileError: f.Spec.ErrorAt(name, format, args...), isSevere: severe})
@@ -71,7 +72,10 @@ func (f *File) lintParameters(assigned ...string) (warnings []lintWarning) {
 	if unknown := f.lintUnknownParameters(program, params, mustArrive); unknown != nil {
 		return append(warnings, unknown...)
 	}
-	if unread, advice := program.UnreadParams(mustArrive); unread != nil && command.PassesParamsAsArguments(task) {
+	if problem := delivery.DescribeMisplacedParam(f.WorkDir, task); problem != "" {
+		warn(true, "command", "%s", sweeps.BreakMessageIntoLines(problem))
+	}
+	if unread, advice := invocation.UnreadParams(mustArrive); unread != nil && command.PassesParamsAsArguments(task) {
 		warn(f.variesAny(unread), unread[0], "%s seems not to read %s\nhint: %s", programName, strings.Join(unread, ", "), cmp.Or(settingsHint(unread...), advice))
 		return warnings
 	}
@@ -95,7 +99,7 @@ func (f *File) lintParameters(assigned ...string) (warnings []lintWarning) {
 	for _, name := range lacking {
 		warn(true, name, "%s has no option for %s\nhint: %s", programName, name, cmp.Or(settingsHint(name), program.UnknownOptionHint(name)))
 	}
-	if needed := program.MissingRequiredOptions(task.Command, names); needed != nil && command.PassesAllParams(task) {
+	if needed := invocation.MissingRequiredOptions(names); needed != nil && command.PassesAllParams(task) {
 		warn(true, "parameters", "%s does not run without %s\nhint: add it to `parameters`", programName, strings.Join(needed, ", "))
 	}
 
@@ -235,7 +239,7 @@ func (f *File) unpassedParameters(task *sweeps.Task, params sweeps.Params, outsi
 			if filepath.Ext(word) != ".py" {
 				continue
 			}
-			if _, how := code.MacroValues(f.WorkDir, &sweeps.Task{Program: word}).Program.UnreadParams(names); how != "" {
+			if _, how := code.MacroValues(f.WorkDir, &sweeps.Task{Program: word}).Program.Parse(nil).UnreadParams(names); how != "" {
 				advice = "in " + word + ", " + how
 				break
 			}

@@ -22,9 +22,8 @@ func (f *File) assignedNames(assignments []string) (names []string) {
 	return names
 }
 
-// lintOverriddenValues warns if a condition, the baseline or the command takes precedence over --set.
+// lintOverriddenValues warns if a condition or the baseline takes precedence over --set.
 func (f *File) lintOverriddenValues(assigned []string) (all []lintWarning) {
-	task := f.Spec.Task()
 	for _, name := range assigned {
 		value := f.Spec.Space.ListedValues(name)[0]
 		if f.Plan.NeverHas(name) {
@@ -39,28 +38,23 @@ func (f *File) lintOverriddenValues(assigned []string) (all []lintWarning) {
 				hint:      "to change it there as well, remove " + name + " from `baseline`",
 			})
 		}
-		if task.Trainer != "" {
-			continue
-		}
-		if argument := code.MacroValues(f.WorkDir, task).Program.OverridingArgument(task, name, value); argument != "" {
-			all = append(all, lintWarning{
-				FileError: f.Spec.ErrorAt("command", "`%s` in the command overrides --set %s", argument, name),
-				isSevere:  true, hint: "move that value from `command` to `parameters`",
-			})
-		}
 	}
 	return all
 }
 
-// lintOverriddenParameters warns if the command fixes a value that a parameter sets. lintOverriddenValues has the parameters of --set.
+// lintOverriddenParameters warns if the command fixes a value that a parameter sets. assigned are the parameters of --set.
 func (f *File) lintOverriddenParameters(assigned []string) []lintWarning {
 	if f.Spec.Trainer != "" || f.Spec.Command == nil {
 		return nil
 	}
 	for _, p := range f.firstPlanned(maxLintedTrials) {
-		params := f.withSeedName(p.Params).Without(assigned...)
+		params := f.withSeedName(p.Params)
 		delivery, _ := f.planDelivery(params) // lintParameters reports the error
-		if name, argument := delivery.OverriddenParameter(f.WorkDir, f.Spec.Task(), params); name != "" {
+		switch name, argument := delivery.OverriddenParameter(f.WorkDir, f.Spec.Task(), params); {
+		case slices.Contains(assigned, name):
+			problem := f.Spec.ErrorAt("command", "`%s` in the command overrides --set %s", argument, name)
+			return []lintWarning{{FileError: problem, isSevere: true, hint: "move that value from `command` to `parameters`"}}
+		case name != "":
 			return []lintWarning{{FileError: f.Spec.ErrorAt("command", "%q in the command overrides the parameter %s", argument, name), hint: code.OverrideHint}}
 		}
 	}

@@ -61,7 +61,7 @@ func TestWarningsAboutValuesThatDoNotArrive(t *testing.T) {
 		}
 		f, got := &File{Spec: s, Plan: plan, WorkDir: dir}, ""
 		assigned := f.assignedNames([]string{c.set})
-		for _, w := range slices.Concat(f.lintParameters(assigned...), f.lintOverriddenValues(assigned), f.lintQuotedFalse()) {
+		for _, w := range slices.Concat(f.lintParameters(assigned...), f.lintOverriddenValues(assigned), f.lintOverriddenParameters(assigned), f.lintQuotedFalse()) {
 			got += w.Message + "\n"
 		}
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {

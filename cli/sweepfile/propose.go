@@ -47,7 +47,7 @@ func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *ty
 	}
 	task, words := &sweeps.Task{Program: program}, []string{program}
 	if typed != nil {
-		task, words = taskOfLine(typed.words), typed.words
+		task, words = taskOfLine(dir, typed.words), typed.words
 	}
 	script := code.MacroValues(dir, task).Program
 	draft := spec.Draft{Program: filepath.ToSlash(program), Assignments: set, Result: script.UnnamedMetric()}
@@ -60,7 +60,7 @@ func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *ty
 	canPrompt := a.Command == "run" && a.CanPrompt()
 	if typed != nil { // the line already works, so it needs no other values
 		draft.Command, draft.Comment = typed.text, typed.comment
-		draft.Options = withValuesOfLine(draft.Options, script, typed.arguments)
+		draft.Options = withValuesOfLine(draft.Options, script.Parse(typed.words))
 	} else {
 		draft.Subcommand, draft.ModuleDir = script.TrainSubcommand(), code.UnreachableModuleDir(dir, program)
 	}
@@ -101,7 +101,7 @@ func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *ty
 
 	// The program may need an edit to read the parameters. Nothing is written unless the sweep can then start.
 	var change programEdit
-	listed, _, _ := withCommandList(source, file, Options{}) // Read reports the error
+	listed, _, _ := withCommandList(source, file, Options{NoCheck: true}) // Read reports the error
 	if proposed, err := spec.Parse(listed, file); err == nil && len(missing) == 0 {
 		change = planProgramEdit(program, script, &File{Spec: proposed, WorkDir: dir})
 	}
@@ -138,11 +138,11 @@ func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *ty
 }
 
 // withValuesOfLine returns a script's options with the values of a working command line as their defaults. None is missing.
-func withValuesOfLine(options []command.Declaration, script *command.Program, arguments []string) (all []command.Declaration) {
+func withValuesOfLine(options []command.Declaration, line *command.Invocation) (all []command.Declaration) {
 	for _, o := range options {
 		option := *o.Option
 		option.Required = false
-		if value, _ := script.ArgumentValue(arguments, o.Parameter); value != "" && !strings.Contains(value, "${") {
+		if value, _ := line.Value(o.Parameter); value != "" && !strings.Contains(value, "${") {
 			option.Default = value
 			if _, err := strconv.ParseFloat(value, 64); err != nil {
 				option.Default = strconv.Quote(value)
@@ -240,7 +240,7 @@ func planProgramEdit(program string, script *command.Program, proposed *File) pr
 	delivery, _ := proposed.planDelivery(params) // Read reports the error
 	names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(delivery.NotInFiles, name) })
 	c := programEdit{program: program, backupPath: unusedFileName(program, ".orig")}
-	c.unreadParams, c.advice = script.UnreadParams(names)
+	c.unreadParams, c.advice = script.Parse(proposed.Spec.Task().Command).UnreadParams(names)
 	if c.advice == "" {
 		c.unreadParams = script.ParamsWithoutOption(names)
 		if len(c.unreadParams) > 0 {
@@ -289,7 +289,7 @@ func (c programEdit) apply() error {
 // ReadOriginal returns the text of the sweep file, and reports whether it still gives the sweep that was read.
 func (f *File) ReadOriginal() (text []byte, unchanged bool) {
 	text, err := os.ReadFile(f.Path)
-	listed, _, _ := withCommandList(text, f.Path, Options{}) // after an error, the files differ
+	listed, _, _ := withCommandList(text, f.Path, Options{NoCheck: true}) // after an error, the files differ
 	return text, err == nil && bytes.Equal(withInferredDefaults(listed, f.Path, Options{}), f.Source)
 }
 

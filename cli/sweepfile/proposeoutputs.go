@@ -21,9 +21,9 @@ import (
 func (a *Loader) addOutputs(ctx context.Context, draft *spec.Draft, source []byte, dir string, typed *typedCommand) {
 	task, trials := &sweeps.Task{Program: draft.Program, Command: []string{draft.Program}}, []sweeps.Params(nil)
 	if typed != nil {
-		task = taskOfLine(typed.words)
+		task = taskOfLine(dir, typed.words)
 	}
-	listed, _, _ := withCommandList(source, "sweep.yaml", Options{}) // reading the file reports its errors
+	listed, _, _ := withCommandList(source, "sweep.yaml", Options{NoCheck: true}) // reading the file reports its errors
 	if s, plan, err := spec.Read(listed, "sweep.yaml"); err == nil {
 		task, trials = s.Task(), (&File{Spec: s, Plan: plan}).firstParams()
 	}
@@ -87,8 +87,7 @@ func (a *Loader) findEarlierOutputs(ctx context.Context, dir string, task *sweep
 	}
 	defer cl.Close()
 	script := func(t *sweeps.Task) string {
-		words := code.CommandWords(dir, t)
-		return filepath.Clean(words[command.ScriptIndex(words)])
+		return filepath.Clean(command.MainScript(code.CommandWords(dir, t)).Name)
 	}
 	list, _ := cl.Sweeps(ctx) // the latest is first
 	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return st.Counts.Finished == 0 || !SameDirectory(st.WorkDir, dir) })

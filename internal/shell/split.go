@@ -1,6 +1,7 @@
 package shell
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -26,6 +27,11 @@ var (
 	errOpenQuote       = errors.New("a quote is not closed; hint: close it")
 )
 
+const maxLength = 1 << 20
+
+// ErrTooLong is the error of [Split] for a line that no system could run.
+var ErrTooLong = errors.New("it is longer than 1 MiB; hint: put long values into a file that the script reads")
+
 // masked stands for a character without a meaning in [splitter.syntax].
 const masked = '"'
 
@@ -34,19 +40,20 @@ var (
 	variableName = lazyregexp.New(`^(?:[A-Za-z_]\w*|[\d@*#?$!-])`)
 	// glob matches what a shell expands to file names or alternatives. Brackets at the start of a word or a value are a list, as in Hydra.
 	glob = lazyregexp.New(`[*?]|^[^=[]+\[[^=]*\][^=]*$|^[^=]*\{.*(?:,|\.\.).*\}`)
-	// homePrefix matches the part of a word after which ~ is the home directory.
-	homePrefix = lazyregexp.New(`^(?:[^=]+=(?:.*:)?)?$`)
 )
 
 // Split splits a command line into words as a shell does, but runs and expands nothing. variable returns the text that stands for $NAME, and
 // ~ stands for $HOME. It differs from a shell in these ways, so that a line can be pasted into YAML:
 //
-//   - ${…} stays as it is.
+//   - ${…} stays as it is, unless isVariable, which may be nil, accepts its content. That function also gets the words before this one.
 //   - A backslash between spaces continues the line, because YAML folds line breaks.
 //   - A backslash before a letter, a digit, a dot or an underscore stays, as in a Windows path.
 //   - ~ is also the home directory after the = of an option.
-func Split(text string, variable func(name string) (string, error)) (Line, error) {
-	s := splitter{rest: strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")), variable: variable, line: Line{Env: map[string]string{}}}
+func Split(text string, variable func(name string) (string, error), isVariable func(name string, before []string) bool) (Line, error) {
+	if len(text) > maxLength {
+		return Line{}, ErrTooLong
+	}
+	s := splitter{rest: strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")), variable: variable, isVariable: isVariable, line: Line{Env: map[string]string{}}}
 	for s.rest != "" {
 		if err := s.readPart(); err != nil {
 			return Line{}, err
@@ -57,11 +64,14 @@ func Split(text string, variable func(name string) (string, error)) (Line, error
 }
 
 type splitter struct {
-	rest     string
-	variable func(name string) (string, error)
-	line     Line
-	word     string
-	syntax   string // the word so far, with masked in place of each part that is quoted or expanded
+	rest         string
+	variable     func(name string) (string, error)
+	line         Line
+	isVariable   func(name string, before []string) bool
+	hasOpenBrace bool // a search for a closing brace has failed; repeating it would take quadratic time
+	hasValue     bool // the word has an = after its first character
+	word         []byte
+	syntax       []byte // the word so far, with masked in place of each part that is quoted or expanded
 }
 
 func (s *splitter) next() rune {
@@ -71,21 +81,26 @@ func (s *splitter) next() rune {
 }
 
 func (s *splitter) addMasked(text string) {
-	s.word += text
-	s.syntax += string(masked)
+	s.word = append(s.word, text...)
+	s.syntax = append(s.syntax, masked)
 }
 
 // readPart reads one character outside quotes, with all that it begins.
 func (s *splitter) readPart() error {
 	r := s.next()
-	isWordStart := s.syntax == ""
+	isWordStart := len(s.syntax) == 0
+	beginsPath := s.hasValue && bytes.ContainsAny(s.syntax[len(s.syntax)-1:], "=:")
 	endsName := s.rest == "" || strings.ContainsAny(s.rest[:1], "/ \t\n")
 	switch {
 	case r == '\n' && len(s.line.Words)+len(s.line.Env) == 0 && isWordStart: // after a comment
-	case r == '\n' && strings.HasPrefix(strings.TrimSpace(s.rest), "#"), r == ' ', r == '\t':
+	case r == '\n' && strings.HasPrefix(strings.TrimSpace(s.rest), "#"):
+		s.rest = strings.TrimSpace(s.rest)
+		return s.endWord()
+	case r == ' ', r == '\t':
 		return s.endWord()
 	case r == '#' && isWordStart:
-		s.rest = s.rest[strings.IndexByte(s.rest+"\n", '\n'):]
+		comment, _, _ := strings.Cut(s.rest, "\n")
+		s.rest = s.rest[len(comment):]
 	case r == '\n', r == ';', r == '&':
 		return errSeveralCommands
 	case r == '|', r == '<', r == '>':
@@ -107,11 +122,12 @@ func (s *splitter) readPart() error {
 		return s.readDoubleQuoted()
 	case r == '$':
 		return s.readDollar()
-	case r == '~' && endsName && homePrefix().MatchString(s.syntax):
+	case r == '~' && endsName && (isWordStart || beginsPath):
 		return s.addVariable("HOME")
 	default:
-		s.word += string(r)
-		s.syntax += string(r)
+		s.word = utf8.AppendRune(s.word, r)
+		s.hasValue = s.hasValue || (r == '=' && !isWordStart)
+		s.syntax = utf8.AppendRune(s.syntax, r)
 	}
 	return nil
 }
@@ -120,7 +136,7 @@ func (s *splitter) readEscape() {
 	if s.rest == "" {
 		return
 	}
-	isWordStart := s.syntax == ""
+	isWordStart := len(s.syntax) == 0
 	switch r := s.next(); {
 	case r == '\n', r == ' ' && isWordStart: // the line continues
 	case unicode.IsLetter(r), unicode.IsDigit(r), r == '.', r == '_':
@@ -145,9 +161,9 @@ func (s *splitter) readDoubleQuoted() error {
 		case r == '\\' && strings.HasPrefix(s.rest, "\n"):
 			s.next()
 		case r == '\\' && strings.IndexAny(s.rest, "$`\"\\") == 0:
-			s.word += string(s.next())
+			s.word = utf8.AppendRune(s.word, s.next())
 		default:
-			s.word += string(r)
+			s.word = utf8.AppendRune(s.word, r)
 		}
 	}
 	return errOpenQuote
@@ -158,9 +174,16 @@ func (s *splitter) readDollar() error {
 		return errSubstitution
 	}
 	if strings.HasPrefix(s.rest, "{") || strings.HasPrefix(s.rest, "${") {
-		end := endOfBraces(s.rest)
-		s.addMasked("$" + s.rest[:end])
-		s.rest = s.rest[end:]
+		braces := ""
+		if !s.hasOpenBrace {
+			braces = s.rest[:endOfBraces(s.rest)]
+		}
+		s.hasOpenBrace = braces == ""
+		s.rest = s.rest[len(braces):]
+		if name := strings.Trim(braces, "{}"); s.isVariable != nil && s.isVariable(name, s.line.Words) {
+			return s.addVariable(name)
+		}
+		s.addMasked("$" + braces)
 		return nil
 	}
 	name := variableName().FindString(s.rest)
@@ -197,8 +220,8 @@ func (s *splitter) addVariable(name string) error {
 }
 
 func (s *splitter) endWord() error {
-	word, syntax := s.word, s.syntax
-	s.word, s.syntax = "", ""
+	word, syntax := string(s.word), string(s.syntax)
+	s.word, s.syntax, s.hasValue = nil, nil, false
 	switch {
 	case syntax == "": // no word has begun
 	case s.line.Words == nil && assignment().MatchString(syntax):

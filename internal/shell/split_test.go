@@ -1,9 +1,11 @@
 package shell
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -24,7 +26,7 @@ func TestSplit(t *testing.T) {
 		`a ${resume:c-*} ${x?a:b} ${f:${g} h}`: `map[] ["a" "${resume:c-*}" "${x?a:b}" "${f:${g} h}"]`,
 		`a k=[1,2] [3] m={a:1,b:2} k[0]=1 "*"`: `map[] ["a" "k=[1,2]" "[3]" "m={a:1,b:2}" "k[0]=1" "*"]`,
 	} {
-		line, err := Split(text, markVariable)
+		line, err := Split(text, markVariable, nil)
 		if got := fmt.Sprintf("%v %q", line.Env, line.Words); got != want || err != nil {
 			t.Errorf("%s\n got %s (%v)\nwant %s", text, got, err, want)
 		}
@@ -39,7 +41,7 @@ func TestSplitRefusesWhatNeedsAShell(t *testing.T) {
 		"cd x && a": "several commands", "a; b": "several commands", "a\nb": "several commands",
 		"a k=(1,2)": "parenthesis", `a "b`: "not closed", "a 'b": "not closed",
 	} {
-		if _, err := Split(text, markVariable); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Split(text, markVariable, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: the error is %v, want %q", text, err, want)
 		}
 	}
@@ -72,7 +74,7 @@ func TestSplitAgreesWithARealShell(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	line, err := Split(text, markVariable)
+	line, err := Split(text, markVariable, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +84,24 @@ func TestSplitAgreesWithARealShell(t *testing.T) {
 			t.Fatalf("word %d is %q, but sh has %q", i, got[i], want[i])
 		}
 	}
-	if again, err := Split(Quote(want...), markVariable); len(got) != len(want) || err != nil || !slices.Equal(again.Words[1:], want[1:]) {
+	if again, err := Split(Quote(want...), markVariable, nil); len(got) != len(want) || err != nil || !slices.Equal(again.Words[1:], want[1:]) {
 		t.Errorf("%d words, but sh has %d, or quoting them does not give them back (%v)", len(got), len(want), err)
+	}
+}
+
+// Copying the text for each character would allocate gigabytes.
+func TestLongLinesAreNotCopiedRepeatedly(t *testing.T) {
+	for _, part := range []string{"a", "a ", "=~/", "${", "\n#", `"\\"`} {
+		text := "x " + strings.Repeat(part, (maxLength-2)/len(part))
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, err := Split(text, markVariable, nil)
+		runtime.ReadMemStats(&after)
+		if allocated := after.TotalAlloc - before.TotalAlloc; err != nil || allocated > 5000*maxLength {
+			t.Errorf("%q: %d bytes were allocated (%v)", part, allocated, err)
+		}
+		if _, err := Split(text+" more", markVariable, nil); !errors.Is(err, ErrTooLong) {
+			t.Errorf("%q: the error of a longer line is %v", part, err)
+		}
 	}
 }

@@ -22,7 +22,11 @@ func ShellAssignment(entry string, names Names) string {
 		if m[0] > 0 {
 			word.WriteString(shell.Quote(rest[:m[0]]))
 		}
-		word.WriteString(`"${` + rest[m[2]:m[3]] + `?}"`)
+		variable, ifUnset := rest[m[2]:m[3]], "?"
+		if value, isSelf := strings.CutPrefix(entry, variable+"="); isSelf && WithoutSelfReference(variable, value) != value {
+			ifUnset = "-"
+		}
+		word.WriteString(`"${` + variable + ifUnset + `}"`)
 		rest = rest[m[1]:]
 	}
 	return word.String()
@@ -41,4 +45,14 @@ func ShellLine(argv []string) string {
 		}
 	}
 	return strings.Join(words, " ")
+}
+
+// WithoutSelfReference returns the value of a search path without the entry for its own earlier value, as in PYTHONPATH=src:$PYTHONPATH.
+func WithoutSelfReference(name, value string) string {
+	entry := ":${envvar:" + name + "}:"
+	padded := strings.Replace(":"+value+":", entry, ":", 1)
+	if len(padded) < 2 { // it has no other entry
+		return value
+	}
+	return padded[1 : len(padded)-1]
 }

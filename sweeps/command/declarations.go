@@ -90,6 +90,7 @@ func (p *Program) readDeclarations(s *source, files []*source) (mayHaveOptions b
 			mayHaveOptions = true
 			sub := subparsers[c.receiver]
 			o.isShared = hasParsers && s.isEnclosingFunctionParameter(c.receiver, c.argumentsStart)
+			o.precedesSubcommand = sub == "" && !o.isShared && strings.Contains(s.code(), " "+c.receiver+".add_subparsers(")
 			if o.isShared {
 				sub = ""
 			}
@@ -200,6 +201,8 @@ func (p *Program) addDeclaredOption(o Option, variable, subcommand, call string,
 	o.Choices = keywords["choices"]
 	o.Required = keywords["required"] == "True"
 	nargs := keywords["nargs"] + keywords["n_args"]
+	o.action = keywords["action"]
+	o.isRemainder = strings.HasSuffix(nargs, "REMAINDER") || nargs == "..."
 	takesSeveral := nargs != "" && nargs != "?"
 	if takesSeveral || strings.HasPrefix(o.Type, "(") {
 		o.Arity = Many
@@ -213,6 +216,9 @@ func (p *Program) addDeclaredOption(o Option, variable, subcommand, call string,
 			o.IsPositional = true
 			o.Required = o.Default == "" && !strings.ContainsAny(nargs, "?*") && keywords["required"] != "False"
 			p.takesRemainder = p.takesRemainder || strings.HasSuffix(nargs, "REMAINDER")
+			if o.isRemainder {
+				p.remainder = variable
+			}
 		}
 		p.addOption(variable, o, subcommand)
 		return
@@ -235,6 +241,7 @@ func (p *Program) addDeclaredOption(o Option, variable, subcommand, call string,
 	if strings.HasSuffix(action, "BooleanOptionalAction") {
 		negatedFlags = []string{negateOption(o.Name)}
 	}
+	o.flags = slices.Concat(flags, negatedFlags)
 	if negatedFlags[0] != "" || o.Switch != nil || constant != "" || strings.HasPrefix(action, "store_") || keywords["is_flag"] == "True" {
 		o.Switch = booleanSwitch(o.Name, negatedFlags[0])
 	}

@@ -9,6 +9,8 @@
 //   - [Names] are macros that may be a part of a word: runs/${sweep}-${index}.
 //   - An [Option] is a way in which the program takes a parameter. [ReadProgram] finds the options in the program's source, whichever
 //     library declares them.
+//   - An [Invocation] is a parsed command: its launcher, script, subcommand and arguments.
+//   - A remainder is an argument that takes all following words, and an override sets a key of the script's config, as in lr=0.1.
 //   - [Line] replaces the macros. The result is what the process is started with.
 //
 // # Rules

@@ -55,7 +55,10 @@ func (p *Program) ConfigFlag() string {
 }
 
 // hydraConfig is the primary config of a Hydra program. dir is relative to the script.
-type hydraConfig struct{ dir, name string }
+type hydraConfig struct {
+	dir, name string
+	isMain    bool // Hydra parses the command line
+}
 
 // findHydraConfig reads the arguments of @hydra.main.
 func findHydraConfig(s *source) (c hydraConfig) {
@@ -64,6 +67,7 @@ func findHydraConfig(s *source) (c hydraConfig) {
 	if at < 0 {
 		return c
 	}
+	c.isMain = true
 	for i, f := range s.parseFields(at + len(mark)) {
 		value := strings.Join(stringLiterals(f.value), "/") // also for os.path.join("..", "conf")
 		switch {

@@ -55,15 +55,16 @@ type launcherOption struct{ launcher, name, value, text string }
 // launcherOptions returns the options between a launcher and its script or module.
 func launcherOptions(line []string) (options []launcherOption) {
 	words, launcher := Words(line), ""
+	script := MainScript(words).Index
 	hasScriptBegun, isValue := false, false // isValue: the previous word is an option that may take this one
 	for i, word := range words {
 		name, value, joined := strings.Cut(word, "=")
 		isOption := strings.HasPrefix(word, "-")
-		isModule := i > 0 && (words[i-1] == "-m" || words[i-1] == "--module") && !isOption
 		switch {
 		case launchers[path.Base(word)] != "" && (!hasScriptBegun || !isValue): // in "train.py --strategy deepspeed", it is none
 			launcher, hasScriptBegun = path.Base(word), false
-		case isModule, strings.HasSuffix(word, ".py"), strings.HasSuffix(word, ".sh"): // the remaining options are the script's
+			script = i + MainScript(words[i:]).Index
+		case i == script && i > 0: // the remaining options are the script's
 			launcher, hasScriptBegun = "", true
 		case strings.HasPrefix(path.Base(word), "python"): // the launcher's name was that of an environment
 			launcher = ""

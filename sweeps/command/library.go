@@ -113,6 +113,9 @@ func (p *Program) addLibraryOptions(l library, s *source, at int, files []*sourc
 	for _, name := range names {
 		builder.addOptionsOf(name, "")
 	}
+	if signature, isFunction := p.signatures[strings.TrimSpace(arguments)]; isFunction {
+		p.signatures[""] = signature
+	}
 	// The library's own class has no options.
 	p.importedClasses = slices.DeleteFunc(p.importedClasses, func(name string) bool { return "("+name+"):" == l.marker })
 	if arguments == "" { // fire takes all functions of the file
@@ -177,6 +180,7 @@ func (m optionBuilder) addOptionsOf(name, group string) (isDefined bool) {
 			}
 			if d.isFunction {
 				m.addFieldOptions(s, s.parseFields(d.headEnd), group, "")
+				m.addSignature(s, d)
 				return true
 			}
 			m.addClassOptions(s, d.headEnd, name, group)
@@ -230,6 +234,19 @@ func (m optionBuilder) addSubcommands(s *source, methods bool) {
 	for _, d := range s.definitions() {
 		if d.isIndented == methods && d.isFunction && d.name[0] != '_' {
 			m.addFieldOptions(s, s.parseFields(d.headEnd), "", d.name)
+			m.addSignature(s, d)
+		}
+	}
+}
+
+// addSignature records the parameters of a function that Fire also takes by position.
+func (m optionBuilder) addSignature(s *source, d definition) {
+	for _, f := range s.parseFields(d.headEnd) {
+		if !m.methods || strings.HasPrefix(s.trimmedText(f.from, f.to), "*") {
+			return
+		}
+		if name := cmp.Or(f.name, f.value); m.option(name) != nil {
+			m.signatures[d.name] = append(m.signatures[d.name], name)
 		}
 	}
 }

@@ -173,3 +173,10 @@ func TestSeveralMacrosInAWord(t *testing.T) {
 		}
 	}
 }
+
+func TestASearchPathMayExtendAnUnsetVariable(t *testing.T) {
+	task := &sweeps.Task{Env: map[string]string{"A": "src:${envvar:A}", "B": "${envvar:B}:x:y", "C": "${envvar:C}", "D": "${envvar:D}/x:y", "E": "x:${envvar:A}"}}
+	if got := strings.Join(Environ(task, nil, func(string) (string, bool) { return "", false }), " "); got != "A=src B=x:y" {
+		t.Errorf("the variables are %s", got)
+	}
+}

@@ -90,3 +90,10 @@ func TaskCommand(command []string, isParameter func(name string) bool) (items []
 	}
 	return items
 }
+
+// NamesParam reports whether a command has a macro for this parameter alone.
+func NamesParam(items []string, name string) bool {
+	return slices.ContainsFunc(items, func(item string) bool {
+		return strings.Contains(item, "${"+name+"}") || strings.Contains(item, "${"+name+":+") || strings.Contains(item, "${"+name+"?")
+	})
+}

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -72,16 +73,15 @@ func PathSettings(task *sweeps.Task, program *Program, trials []sweeps.Params, r
 			add("parameters", leaf.Path, value)
 		}
 	}
-	words := Words(task.Command)
-	for i, word := range words {
-		name, value, assigns := strings.Cut(word, "=")
-		switch {
-		case assigns:
-			add("command", program.LongName(name), value)
-		case strings.HasPrefix(word, "-") && i+1 < len(words) && !strings.HasPrefix(words[i+1], "-"):
-			add("command", program.LongName(word), words[i+1])
-		case i == 0 || !strings.HasPrefix(words[i-1], "-") || strings.Contains(words[i-1], "="):
-			add("command", "", word)
+	c := program.parseAllWords(task.Command)
+	for _, a := range c.arguments {
+		if a.flag == "" && a.key == "" && !a.mayBeValue {
+			add("command", "", c.text(a))
+		}
+		name := cmp.Or(a.key, program.LongName(a.flag))
+		for _, value := range a.values {
+			add("command", name, value)
+			name = "" // a later word may be an argument of its own
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(task.Env)) {

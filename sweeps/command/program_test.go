@@ -216,7 +216,7 @@ func TestProgramsThatReadNoArguments(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p := ReadProgram([]Source{{c.file, []byte(c.source)}})
-			unread, _ := p.UnreadParams([]string{"lr", "width"})
+			unread, _ := p.Parse(nil).UnreadParams([]string{"lr", "width"})
 			if got := strings.Join(unread, " "); got != c.unread {
 				t.Errorf("%q are unread, want %q", got, c.unread)
 			}
@@ -275,7 +275,7 @@ func TestConstantsOfAProgramAreReplaced(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			const module = "def fit(*args, **params):\n    return args\n" // the parameters of functions are not those of the program
-			unread, advice := ReadProgram([]Source{{c.file, []byte(c.source)}, {c.file, []byte(module)}}).UnreadParams([]string{"lr", "width"})
+			unread, advice := ReadProgram([]Source{{c.file, []byte(c.source)}, {c.file, []byte(module)}}).Parse(nil).UnreadParams([]string{"lr", "width"})
 			if got := strings.Join(unread, " "); got != c.unread || advice != c.advice {
 				t.Errorf("%q are unread: %s\nwant %q: %s", got, advice, c.unread, c.advice)
 			}

@@ -111,7 +111,7 @@ func (p *Program) argsWithMacros(common []string, params sweeps.Params, names []
 	for i, word := range words {
 		words[i] = strings.NewReplacer("'${", "${", "}'", "}").Replace(word) // removes the quotes that were added for Hydra
 	}
-	sub := cmp.Or(p.SubcommandIn(common), p.SubcommandFor(names))
+	sub := cmp.Or(p.Parse(common).Subcommand, p.SubcommandFor(names))
 	for _, name := range names {
 		if _, isBool := params[name].(bool); isBool {
 			words = p.withSwitchMacro(words, name, sub)
@@ -131,10 +131,7 @@ func (p *Program) withSwitchMacro(words []string, name, subcommand string) []str
 	if takesValue {
 		return words
 	}
-	macro := "${" + name + ":+" + strings.Join(on, " ") + "}"
-	if len(off) > 0 {
-		macro = "${" + name + "?" + strings.Join(on, " ") + ":" + off[0] + "}"
-	}
+	macro := switchMacro(name, strings.Join(on, " "), strings.Join(off[:min(len(off), 1)], ""))
 	withValue := wordsFor("${" + name + "}")
 	for i := range words {
 		if hasPrefixWords(words[i:], withValue) {

@@ -29,7 +29,7 @@ func TestAProgramIsChangedToReadItsConstants(t *testing.T) {
 				t.Errorf("%s: the program became %q", c.name, changed)
 			}
 			if c.lines != "" {
-				if unread, _ := ReadProgram([]Source{{Name: "t.py", Text: []byte(changed)}}).UnreadParams(strings.Fields(c.names)); unread != nil {
+				if unread, _ := ReadProgram([]Source{{Name: "t.py", Text: []byte(changed)}}).Parse(nil).UnreadParams(strings.Fields(c.names)); unread != nil {
 					t.Errorf("%s: the changed program does not read %s", c.name, unread)
 				}
 			}

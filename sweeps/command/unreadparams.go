@@ -23,7 +23,7 @@ var (
 	// usual parsers of arguments, and the words that others mostly have in their names.
 	mayReadParams = lazyregexp.New(`(?i)argv|\bargs\b|argparse|parser|parse_|optparse|getopt|docopt|swath|\b(?:wandb|run)\.config\b|hydra|omegaconf|config|settings|flags|params|` +
 		`\bcli\b|click|typer|\bfire\b|\bplac\b|tyro|gin\b|sacred|mlflow|optuna|\bray\b|exec\(|runpy|stdin|(?-i:\binput\()|subprocess|json|yaml|toml|` +
-		`commandargs|\bfor \w+(?:;|\s+do\b)|\bimport main\b|\.main\(|\$[@*#\d]|\$\{[@*#\d]`)
+		`commandargs|\bimport main\b|\.main\(|\$[@*#\d]|\$\{[@*#\d]`)
 	// pythonMayReadParams is the same for Python. A config file is no way for a parameter to arrive.
 	pythonMayReadParams = lazyregexp.New(parameterReaders)
 	// fileVariable matches the name of a config file that a source takes from a variable.
@@ -63,7 +63,8 @@ func (p *Program) readVariablesAndConstants(files []*source) {
 			}
 		}
 	}
-	p.readsNoArguments = !p.isPython() || ignoresArguments(files, nil)
+	isShellFile := slices.ContainsFunc(p.runner, isShell) // readWrapper decides for it
+	p.readsNoArguments = !isShellFile && (!p.isPython() || ignoresArguments(files, nil))
 	for i, s := range files {
 		p.readsNoArguments = p.readsNoArguments && (p.isPython() || !mayReadParams().MatchString(s.text))
 		if i == 0 || p.isPython() {
@@ -166,14 +167,16 @@ func scriptSetsVariable(script, name string) bool {
 }
 
 // UnreadParams returns the parameters that a program does not get, as far as its source tells, and what to do so that it does.
-func (p *Program) UnreadParams(names []string) (unread []string, advice string) {
-	isReadable := p.readsNoArguments || p.hasUnnamedPositionals || p.ignoresUnknown
+func (c *Invocation) UnreadParams(names []string) (unread []string, advice string) {
+	p := c.program
+	isDropped := c.dropsAppendedArguments(names)
+	isReadable := isDropped || p.readsNoArguments || p.hasUnnamedPositionals || p.ignoresUnknown
 	if !isReadable || p.isIncomplete {
 		return nil, ""
 	}
 	var replace []string
 	for _, name := range names {
-		if p.variables[strings.ToLower(name)] != "" || slices.Contains(p.positionals, name) {
+		if p.variables[strings.ToLower(name)] != "" || slices.Contains(p.positionals, name) || c.Mentions(name) {
 			continue
 		}
 		if p.ignoresUnknown && (p.HasOption(name) || p.isOptionAbbreviation(name, nil) || name == sweeps.SeedParam) {
@@ -187,6 +190,8 @@ func (p *Program) UnreadParams(names []string) (unread []string, advice string) 
 	switch {
 	case unread == nil:
 		return nil, ""
+	case isDropped:
+		return unread, p.closedWrapper.forwardingHint()
 	case p.hasUnnamedPositionals:
 		return unread, `it takes positional arguments, so list the parameters in their order, as in command: ["${interpreter}", "${program}", "${` + strings.Join(unread, `}", "${`) + `}"]`
 	case p.ignoresUnknown:

@@ -9,7 +9,7 @@ func TestReadersOfArgumentsCauseNoWarning(t *testing.T) {
 		"c.py": "import pyrallis\nrun = pyrallis.parse(Run)\n",
 		"d.sh": "#!/bin/sh\ncase $1 in lr=0.1) echo 1;; *) echo 2;; esac\n",
 	} {
-		if unread, _ := ReadProgram([]Source{{Name: name, Text: []byte(text)}}).UnreadParams([]string{"lr"}); unread != nil {
+		if unread, _ := ReadProgram([]Source{{Name: name, Text: []byte(text)}}).Parse(nil).UnreadParams([]string{"lr"}); unread != nil {
 			t.Errorf("%s: unread parameters %v, want none", name, unread)
 		}
 	}

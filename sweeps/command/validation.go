@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -39,6 +40,9 @@ func (p *Program) IsIncomplete() bool {
 
 // IsFullyKnown reports whether the source shows all ways in which the program takes parameters.
 func (p *Program) IsFullyKnown() bool {
+	if p.closedWrapper != nil {
+		return p.closedWrapper.isCertain
+	}
 	return !p.IsIncomplete() && (p.showsAllOptions() || p.readsNoArguments || p.ignoresUnknown)
 }
 
@@ -78,20 +82,21 @@ func (p *Program) isOptionAbbreviation(name string, params sweeps.Params) bool {
 }
 
 // MissingRequiredOptions returns the options without which the program does not run, if neither the parameters nor the words of the command give them.
-func (p *Program) MissingRequiredOptions(command, names []string) (needed []string) {
-	if p.isIncomplete {
+func (c *Invocation) MissingRequiredOptions(names []string) (needed []string) {
+	p := c.program
+	if p.isIncomplete || p.wrapper != nil { // a wrapper may give them
 		return nil
 	}
-	sub := cmp.Or(p.SubcommandIn(command), p.SubcommandFor(names))
+	sub := cmp.Or(c.Subcommand, p.SubcommandFor(names))
 	given := map[string]bool{} // by the names of options: an option has several names
-	for _, word := range slices.Concat(command, names) {
-		word, _, _ = strings.Cut(strings.TrimLeft(word, "-"), "=")
-		if o := p.option(word); o != nil {
+	for _, name := range names {
+		if o := p.option(name); o != nil {
 			given[o.Name] = true
 		}
 	}
 	for _, d := range p.Declarations() {
-		if p.rejectsUnknown && d.Required && !d.IsPositional && !given[d.Name] && (d.subcommands == nil || slices.Contains(d.subcommands, sub)) {
+		isGiven := given[d.Name] || len(c.argumentsOf(d.Option)) > 0
+		if p.rejectsUnknown && d.Required && !d.IsPositional && !isGiven && (d.subcommands == nil || slices.Contains(d.subcommands, sub)) {
 			needed = append(needed, d.Parameter)
 		}
 	}
@@ -121,6 +126,8 @@ func (p *Program) UnknownOptionHint(name string) string {
 		return "write " + best
 	case p.constantChanges[strings.ToLower(name)].advice != "":
 		return p.HintToAddOptions([]string{name})
+	case p.remainder != "":
+		return fmt.Sprintf("if it belongs in %s, write its macro there, as in %[2]s=${%[2]s}", p.remainder, name)
 	case len(all) > 10:
 		all = append(all[:10], "…")
 	}

@@ -52,7 +52,7 @@ func TestOptionsThatAProgramNeeds(t *testing.T) {
 		{click, "", "lr", "data"},
 		{click, "python t.py --data /data ${args}", "lr", ""},
 	} {
-		got := strings.Join(ReadProgram([]Source{{"t.py", []byte(c.source)}}).MissingRequiredOptions(strings.Fields(c.command), strings.Fields(c.names)), " ")
+		got := strings.Join(ReadProgram([]Source{{"t.py", []byte(c.source)}}).Parse(strings.Fields(c.command)).MissingRequiredOptions(strings.Fields(c.names)), " ")
 		if got != c.want {
 			t.Errorf("%s with %s: %q, want %q", c.command, c.names, got, c.want)
 		}

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/lazyregexp"
 	"swath/internal/shell"
 	"swath/sweeps/command"
 )
@@ -24,10 +26,12 @@ func isCommandLine(n *yaml.Node, hasProgram bool) bool {
 
 // decodeCommandLine checks a line, and returns its words.
 func (d *decoder) decodeCommandLine(n *yaml.Node) []string {
-	line, err := SplitCommandLine(n.Value)
+	line, err := SplitCommandLine(n.Value, nil)
 	switch {
 	case strings.HasPrefix(n.Value, "["):
 		d.errorf(n, "command is a list in quotes; hint: write command: %s", n.Value)
+	case errors.Is(err, shell.ErrTooLong):
+		d.errorf(n, "command cannot run, because %v", err)
 	case err != nil:
 		d.errorf(n, "command cannot run without a shell, because %v; hint: %s", err, shellHint)
 	case len(line.Words) == 0:
@@ -38,27 +42,44 @@ func (d *decoder) decodeCommandLine(n *yaml.Node) []string {
 	return line.Words
 }
 
-// SplitCommandLine splits a line into the items of a command, with macros for its variables.
-func SplitCommandLine(text string) (shell.Line, error) {
-	return shell.Split(text, func(name string) (string, error) {
-		macro := "${envvar:" + name + "}"
-		switch {
-		case name == "PWD": // the worker's own is not the trial's
-			return ".", nil
-		case !command.UsesEnvVar(macro) || name[0] <= '9':
-			return "", fmt.Errorf("$%s is no environment variable in capitals; hint: write its value, or ${%[1]s} for a parameter", name)
-		}
-		return macro, nil
+var nameInCapitals = lazyregexp.New(`^[A-Z_][A-Z0-9_]*$`)
+
+// SplitCommandLine splits a line into the items of a command, with macros for its variables. ${NAME} in capitals is a variable too, unless
+// isTaken, which may be nil, says that the name has another meaning.
+func SplitCommandLine(text string, isTaken func(name string) bool) (shell.Line, error) {
+	isFree := func(name string) bool {
+		return nameInCapitals().MatchString(name) && (isTaken == nil || !isTaken(name))
+	}
+	line, err := shell.Split(text, variableMacro, func(name string, before []string) bool {
+		return isFree(name) && !command.IsShellScript(before, len(before))
 	})
+	for i, word := range line.Words {
+		// What remains was in single quotes. Without the escape, it would be omitted as an unknown macro.
+		if name, _ := command.MacroName(word); isFree(name) && !command.IsShellScript(line.Words, i) {
+			line.Words[i] = "$" + word
+		}
+	}
+	return line, err
 }
 
-// CommandLine returns the command of a sweep file if it is a valid line.
-func CommandLine(source []byte) (line shell.Line, isLine bool) {
+// variableMacro returns the text that stands for $NAME in a command.
+func variableMacro(name string) (string, error) {
+	switch {
+	case name == "PWD": // the worker's own is not the trial's
+		return ".", nil
+	case !nameInCapitals().MatchString(name):
+		return "", fmt.Errorf("$%s is no environment variable in capitals; hint: write its value, or ${%[1]s} for a parameter", name)
+	}
+	return "${envvar:" + name + "}", nil
+}
+
+// CommandLine returns the command of a sweep file if it is a valid line. isTaken is as for [SplitCommandLine].
+func CommandLine(source []byte, isTaken func(name string) bool) (line shell.Line, isLine bool) {
 	keys := topLevelValues(source)
 	if keys["command"] == nil || !isCommandLine(resolveAlias(keys["command"]), keys["program"] != nil) {
 		return line, false
 	}
-	line, err := SplitCommandLine(resolveAlias(keys["command"]).Value)
+	line, err := SplitCommandLine(resolveAlias(keys["command"]).Value, isTaken)
 	return line, err == nil && len(line.Words) > 0 && !strings.HasPrefix(line.Words[0], "[")
 }
 
@@ -73,4 +94,12 @@ func WithCommand(source []byte, items []string, env map[string]string) []byte {
 		setEntry(variables, name, stringNode(env[name]))
 	}
 	return withTopLevelKey(source, "env", marshalNode(variables))
+}
+
+// WithCommandOf returns a sweep file with the command and the program of another version.
+func WithCommandOf(source []byte, other *Spec) []byte {
+	if topLevelValues(source)["program"] != nil && other.Program == "" {
+		source = withTopLevelKey(source, "program", "null")
+	}
+	return WithCommand(source, other.Command, nil)
 }

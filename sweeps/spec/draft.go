@@ -28,6 +28,7 @@ type Draft struct {
 	Subcommand  string                // the subcommand that trains; mostly empty
 	ModuleDir   string                // the directory where Python finds the program's modules; empty if it looks there anyway
 	Config      string                // the config file whose keys are among the options; mostly empty
+	MoreConfigs []string              // further files for settings
 	Outputs     DraftOutputs
 }
 
@@ -210,7 +211,10 @@ func (f Draft) writeMetric(b *strings.Builder) {
 
 // writePaths writes the keys settings, outputs and checkpoints.
 func (f Draft) writePaths(b *strings.Builder) {
-	if f.Config != "" && !absolutePath().MatchString(f.Config) {
+	if f.MoreConfigs != nil {
+		files := slices.DeleteFunc(append([]string{f.Config}, f.MoreConfigs...), func(file string) bool { return file == "" })
+		fmt.Fprintf(b, "settings: %s  # check that the script reads these files\n", yamlList(files))
+	} else if f.Config != "" && !absolutePath().MatchString(f.Config) {
 		fmt.Fprintf(b, "settings: %s  # each trial finds its parameters in this file\n", YAMLString(f.Config))
 	}
 	o := f.Outputs

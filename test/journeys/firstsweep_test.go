@@ -12,6 +12,7 @@ const fineTuning = `import argparse, json, os, pickle
 p = argparse.ArgumentParser()
 p.add_argument("--lr", type=float, default=0.5)
 p.add_argument("--run", default="tuned")
+p.add_argument("opts", nargs=argparse.REMAINDER)
 a = p.parse_args()
 base = pickle.load(open("zoo/base_model.pkl", "rb"))
 file = os.path.join("storage", a.run, "model.pkl")
@@ -39,9 +40,9 @@ func TestAFirstSweepAfterTrainingByHand(t *testing.T) {
 	first := laptop.ok("swath run --vary lr=0.1,0.25 -- python3 train.py --lr 0.5").WantStderr(t, "hidden from the trials", "storage/tuned/model.pkl")
 	laptop.ok("swath checkpoints get train/best --out best && "+weight+"best/storage/tuned/model.pkl").WantStdout(t, "10.25\n")
 
-	// The fetched model is now the project's newest.
+	// The fetched model is now the project's newest. This line is quoted, and ends with an override.
 	laptop.ok("swath up gpu1 --slots 2")
-	second := laptop.ok("swath run --vary lr=0.2,0.4 -- python3 train.py --lr 0.5")
+	second := laptop.ok("swath run --vary lr=0.2,0.4 -- 'PYTHONPATH=src:${PYTHONPATH} python3 train.py fit.epochs=1'")
 	laptop.ok("swath checkpoints get train-2/best --out again && "+weight+"again/storage/tuned/model.pkl").WantStdout(t, "10.2\n")
 	laptop.ok("swath checkpoints get train-2/1 --out loser && "+weight+"loser/storage/tuned/model.pkl").WantStdout(t, "10.4\n")
 	laptop.ok("swath down")

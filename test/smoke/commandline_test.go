@@ -98,3 +98,37 @@ func TestProgramWithArgumentsGetsItsLine(t *testing.T) {
 	p.write("s.yaml", "program: train.py --data data\nmethod: grid\nparameters: {lr: {values: [1]}}\n")
 	p.swath("run s.yaml").Want(t, 2).WantStderr(t, "replace it with command: python train.py --data data")
 }
+
+func TestAWrapperThatDropsItsArguments(t *testing.T) {
+	t.Parallel()
+	p := newLineProject(t)
+	p.write("w.sh", "python3 train.py --lr 1 --data data # see config.yaml\n")
+	p.swath("run --vary lr=1,2 -- sh w.sh").Want(t, 2).WantStderr(t, "w.sh does not read lr", `add "$@" after the options of train.py`)
+	p.swath("run --no-check --vary lr=1,2 -- sh w.sh").Want(t, 0)
+	p.swath("results w").Want(t, 0).WantStderr(t, "seems not to read lr")
+}
+
+func TestASeedIsAddedToALineThatHasAllVariedOptions(t *testing.T) {
+	t.Parallel()
+	p := newLineProject(t)
+	p.write("hidden.py", "exec(open('train' + '.py').read())\n")
+	p.swath("run --vary lr=1,2 -- python3 hidden.py --data data --lr 9").Want(t, 0)
+	p.swath("extend hidden --best 1 --seeds 2 --yes").Want(t, 0)
+	if rows := harness.ParseRows(t, p.swath("results hidden --format jsonl --where val_loss>101&&lr==1").Want(t, 0)); len(rows) == 0 {
+		t.Error("no trial has got another seed")
+	}
+}
+
+func TestARefusalLeadsToTheConfigFile(t *testing.T) {
+	t.Parallel()
+	p := newLineProject(t)
+	if err := os.Mkdir(filepath.Join(p.dir, "config"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	p.write("config/net.yaml", "depth: 1\n")
+	p.write("train.py", p.read("train.py")+"import glob\nprint('val_acc=' + open(glob.glob('config/*')[0]).read().split()[1])\n")
+	for range 2 { // only the file's name confirms it
+		p.swath("run --vary depth=2,3 -- python3 train.py --data data --lr 1").Want(t, 2).WantStderr(t, "config/net.yaml", "`swath run train.yaml`")
+	}
+	p.swath("run train.yaml").Want(t, 0).WantStdout(t, "best trial: 1 (val_acc 3")
+}

@@ -48,9 +48,10 @@ func hydraGroupFiles(dir, groups string, values []any) (files []string) {
 
 // ScriptPath returns the path of a task's script, with slashes; empty if the command has none in Python.
 func ScriptPath(task *sweeps.Task) string {
-	words := command.ProgramReceivingArgs(task.Command)
-	if i := slices.IndexFunc(words, func(word string) bool { return path.Ext(word) == ".py" }); task.Program == "" && i >= 0 {
-		return filepath.ToSlash(words[i])
+	for _, script := range command.Scripts(command.ProgramReceivingArgs(task.Command)) {
+		if task.Program == "" && script.IsPython() && !script.IsModule {
+			return filepath.ToSlash(script.Name)
+		}
 	}
 	return filepath.ToSlash(task.Program)
 }

@@ -83,7 +83,7 @@ func TestAParameterThatCannotArrive(t *testing.T) {
 		"from library.options import opts":                                                         "read",
 	} {
 		dir, task, got := configProject(t, script), &sweeps.Task{Command: []string{"python", "t.py", "${args}"}}, "read"
-		if names, _ := MacroValues(dir, task).Program.UnreadParams([]string{"lr"}); names != nil {
+		if names, _ := MacroValues(dir, task).Program.Parse(nil).UnreadParams([]string{"lr"}); names != nil {
 			got = "unread: " + SettingsHint(dir, task, nil, names)
 		}
 		if !strings.HasSuffix(got, want) {

@@ -77,8 +77,8 @@ func TestClaimsNeedTheWholeParserOfTheScriptThatRuns(t *testing.T) {
 		dir := writeProject(t, map[string]string{"t.py": c.source, "launch.sh": "python train.py $1"})
 		task, names := &sweeps.Task{Command: strings.Fields(c.command + " ${args}")}, []string{"lr"}
 		program := MacroValues(dir, task).Program
-		unread, _ := program.UnreadParams(names)
-		if claims := len(unread)+len(program.ParamsWithoutOption(names))+len(program.MissingRequiredOptions(task.Command, names)) > 0; claims != c.claims {
+		unread, _ := program.Parse(nil).UnreadParams(names)
+		if claims := len(unread)+len(program.ParamsWithoutOption(names))+len(program.Parse(task.Command).MissingRequiredOptions(names)) > 0; claims != c.claims {
 			t.Errorf("%s with %q: claims a mistake: %v", c.command, c.source, claims)
 		}
 	}

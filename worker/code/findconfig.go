@@ -63,6 +63,7 @@ func rankConfig(name, commandText, source string) int {
 		return slices.ContainsFunc([]string{`"`, `'`, "/", " ", "="}, func(before string) bool { return strings.Contains(text, before+file) })
 	}
 	base := path.Base(name)
+	namesDirectory := base != name && mentions(commandText+source, path.Dir(name)) // a library may read the files there
 	format := strings.Replace(path.Ext(name)[1:], "yml", "yaml", 1)
 	switch {
 	case mentions(commandText, name):
@@ -73,15 +74,14 @@ func rankConfig(name, commandText, source string) int {
 		return pathInSource
 	case mentions(commandText+source, base):
 		return nameInSource
-	case configPath().MatchString(name) && strings.Contains(source, format):
+	case configPath().MatchString(name) && (strings.Contains(source, format) || namesDirectory):
 		return formatInSource
 	}
 	return notMentioned
 }
 
-// SettingsHint returns the line for the sweep file that sets some parameters in the config files that have them; empty if none has.
-func SettingsHint(dir string, task *sweeps.Task, params sweeps.Params, names []string) string {
-	var files, keys []string
+// ConfigsWithKeys returns the unlisted config files that have some of the names as keys, the likeliest first, and those names.
+func ConfigsWithKeys(dir string, task *sweeps.Task, params sweeps.Params, names []string) (files, keys []string) {
 	for _, file := range ConfigCandidates(dir, task, params, true) {
 		text, _ := FileReaderIn(dir)(file) // an unreadable file has no keys
 		found := configfile.File{Path: file, Keys: names}.MatchingKeys(text)
@@ -90,6 +90,12 @@ func SettingsHint(dir string, task *sweeps.Task, params sweeps.Params, names []s
 			names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return found[name] != nil })
 		}
 	}
+	return files, keys
+}
+
+// SettingsHint returns the line for the sweep file that sets some parameters in the config files that have them; empty if none has.
+func SettingsHint(dir string, task *sweeps.Task, params sweeps.Params, names []string) string {
+	files, keys := ConfigsWithKeys(dir, task, params, names)
 	if files == nil {
 		return ""
 	}

@@ -1,0 +1,132 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"swath/internal/lazyregexp"
+)
+
+// This file reads wrappers: shell scripts that start the training script.
+
+// closedWrapper describes a wrapper that neither reads nor forwards the arguments after its numbered ones.
+type closedWrapper struct {
+	name, target string // of its own file, and of the last script that it runs
+	lastPosition int    // of the numbered arguments; 0 for none
+	isCertain    bool   // all scripts that it runs were read
+}
+
+var (
+	// readsAllArguments matches the shell syntax that reaches any argument.
+	readsAllArguments = lazyregexp.New(`\$\{?[@*]|\$#|\$\{#[@*]?\}|\$\{!|\b(?:getopts|shift|BASH_ARGV)\b|\$argv\b|\bfor\s+\w+\s*(?:;|\sdo\b)`)
+	numberedArgument  = lazyregexp.New(`\$\{([1-9]\d*)|\$([1-9])`)
+	// laterArguments matches "$@" and ${@:3}. Its group is the first position.
+	laterArguments = lazyregexp.New(`\$[@*]|\$\{[@*](?::(\d+))?\}`)
+	shellComment   = lazyregexp.New(`(?m)(?:^|\s)#.*$`)
+	// continuationOrSubstitution matches what does not end a command, although it has a line break or parentheses.
+	continuationOrSubstitution = lazyregexp.New(`\\\r?\n|\$\(dirname [^()]*\)`)
+)
+
+// wrapperCommands returns the commands of a shell script, each with all of its lines.
+func wrapperCommands(f Source) [][]string {
+	return splitShellCommands(continuationOrSubstitution().ReplaceAllString(string(f.Text), " "))
+}
+
+// IsShellFile reports whether a shell runs a file.
+func IsShellFile(f Source) bool {
+	p := &Program{}
+	p.detectInterpreter(f)
+	return slices.ContainsFunc(p.runner, isShell)
+}
+
+// ReadListedWrapper returns the program for a wrapper that a command lists without the key program. It gets its parameters as W&B passes
+// them, so only warnings depend on its source.
+func ReadListedWrapper(files []Source) *Program {
+	return &Program{isNative: !strings.Contains(string(files[0].Text), "python"), closedWrapper: ReadProgram(files).closedWrapper}
+}
+
+// readWrapper finds what a shell script does with its arguments. files[1:] are the files that it runs, with their modules.
+func (p *Program) readWrapper(files []Source) {
+	w := &closedWrapper{name: files[0].Name}
+	syntax := string(files[0].Text)
+	hasUnreadScript := false
+	var target *Program
+	for _, words := range wrapperCommands(files[0]) {
+		script := MainScript(words)
+		isSourced := slices.Contains(words, "source") || slices.Index(words, ".") == 0
+		inner := withFileFirst(files[1:], script)
+		switch {
+		case inner == nil:
+			hasUnreadScript = hasUnreadScript || isSourced || script.IsModule || IsSourceFile(script.Name, nil) || slices.ContainsFunc(words, isPythonLauncher)
+		case isSourced: // it has the wrapper's arguments
+			syntax += "\n" + string(inner[0].Text)
+		default:
+			w.target = script.Name
+			if !IsShellFile(inner[0]) {
+				target = ReadProgram(inner)
+				p.setWrappedProgram(target, words)
+			}
+		}
+	}
+	syntax = awkProgram().ReplaceAllString(shellComment().ReplaceAllString(syntax, ""), "")
+	if readsAllArguments().MatchString(syntax) || slices.ContainsFunc(files, func(f Source) bool { return MayAskForParameters(string(f.Text)) }) {
+		return
+	}
+	for _, m := range numberedArgument().FindAllStringSubmatch(syntax, -1) {
+		position, _ := strconv.Atoi(m[1] + m[2]) // these are digits
+		w.lastPosition = max(w.lastPosition, position)
+	}
+	w.isCertain = w.target != "" && !hasUnreadScript
+	p.closedWrapper = w
+	p.readsNoArguments = w.lastPosition == 0
+	if target != nil && p.variables != nil { // the script inherits the wrapper's environment
+		for name, variable := range target.variables {
+			if !strings.Contains(syntax, variable+"=") {
+				p.variables[name] = cmp.Or(p.variables[name], variable)
+			}
+		}
+	}
+}
+
+// setWrappedProgram records the script to which one of the wrapper's commands forwards arguments, if it does.
+func (p *Program) setWrappedProgram(target *Program, words []string) {
+	m := laterArguments().FindStringSubmatch(strings.Join(words, " "))
+	if hasOwnOptions := len(p.options) > len(p.positionals); m == nil || hasOwnOptions {
+		return
+	}
+	first, _ := strconv.Atoi(m[1]) // 0 for all arguments
+	target.isWrapped, target.wrapperArguments = true, max(first-1, len(p.positionals))
+	target.positionals, target.variables, target.signatures, target.fileName = p.positionals, p.variables, nil, ""
+	maps.Copy(target.options, p.options)
+	p.wrappedProgram = target
+}
+
+// withFileFirst returns the files with a script's own in the first place; nil if they lack it.
+func withFileFirst(files []Source, script Script) []Source {
+	i := slices.IndexFunc(files, func(f Source) bool { return script.hasFileName(f.Name) })
+	if i < 0 {
+		return nil
+	}
+	return slices.Concat(files[i:i+1], files[:i], files[i+1:])
+}
+
+// dropsAppendedArguments reports whether a wrapper reads none of the options that ${args} adds to the command.
+func (c *Invocation) dropsAppendedArguments(names []string) bool {
+	w := c.program.closedWrapper
+	placed, _ := c.program.positionalArguments(nil, names, "")
+	return w != nil && max(slices.IndexFunc(c.words, isArgsMacro), 0)+len(placed) >= w.lastPosition
+}
+
+// forwardingHint shows where a wrapper must pass its arguments on.
+func (w *closedWrapper) forwardingHint() string {
+	arguments := `"$@"`
+	if w.lastPosition > 0 {
+		arguments = fmt.Sprintf(`"${@:%d}" (which needs bash)`, w.lastPosition+1)
+	}
+	return fmt.Sprintf("in %s, add %s after the options of %s", w.name, arguments, path.Base(cmp.Or(w.target, "the command that trains")))
+}
