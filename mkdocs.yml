@@ -123,3 +123,4 @@ nav:
       - benchmarks.md
       - findings.md
       - development.md
+      - error-rates.md
