@@ -65,6 +65,7 @@ nav:
   - Scaling:
       - guides/gpus.md
       - guides/vit-and-dcgan.md
+      - guides/workers.md
       - guides/ssh.md
       - guides/environments.md
       - guides/containers.md
