@@ -95,9 +95,12 @@ nav:
       - admin/shared-storage.md
   - How it works:
       - how-it-works/search-methods.md
+      - how-it-works/pruning.md
       - how-it-works/metrics.md
       - how-it-works/parameters.md
       - how-it-works/code-and-data.md
+      - how-it-works/change-tracking.md
+      - how-it-works/private-outputs.md
       - how-it-works/scheduling.md
       - how-it-works/fault-tolerance.md
       - how-it-works/statistics.md
