@@ -1,6 +1,7 @@
 package sweepcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,9 @@ func (a *commands) chooseSeedDestination(ctx context.Context, cl *home.Client, s
 	}
 	found := findRecordedSeed(f, st.Code)
 	names := found.Names()
+	if problem := f.DescribeMisplacedParam(cmp.Or(name, sweeps.SeedParam)); problem != "" && (name != "" || len(names) < 2) {
+		return "", fmt.Errorf("%w: cannot add seeds to %s: %s", sweeps.ErrInvalid, st.Name, problem)
+	}
 	hasSeeds := f.Spec.Repeat > 0 || f.Spec.Settle != nil
 	isChosen := name != ""
 	switch {

@@ -41,7 +41,12 @@ p.parse_args()
 	"f.py":      "import fire\ndef main(lr, depth=1, seed=0): pass\nfire.Fire(main)\n",
 	"fs.py":     "import fire\ndef fit(lr, depth=1): pass\ndef test(path): pass\nfire.Fire({'fit': fit, 'test': test})\n",
 	"dist.sh":   "CONFIG=$1\npython -m torch.distributed.launch \\\n  --nproc_per_node=$2 $(dirname \"$0\")/opts.py \\\n  $CONFIG ${@:3}\n",
-	"env.sh":    "echo loss=${LR:-0.5}\n",
+	"own.sh":    "python opts.py -o x=3 \"$@\"\n",
+	"swin.py":   "import merge\n" + parserWithLR + "p.add_argument('--opts', nargs='+')\np.parse_args()\n",
+	"merge.py":  "def update(args): cfg.merge_from_list(args.opts)\n",
+	"keys.py": "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr')\np.add_argument('cfg')\n" +
+		"p.add_argument('opts', nargs=argparse.REMAINDER)\ncfg.merge_from_list(p.parse_args().opts)\n",
+	"env.sh": "echo loss=${LR:-0.5}\n",
 }
 
 func writeProject(t *testing.T, files map[string]string) (dir string) {
@@ -80,7 +85,10 @@ func TestParametersReplaceTheValuesOfALine(t *testing.T) {
 		{"python yacs.py c X 3", lrAndKey, "python yacs.py --lr=1 c X 3 a.b 2"},
 		{"python yacs.py c S [3] X 3", "parameters: {lr: {value: 1}, S: {value: [4, 5]}}", "python yacs.py --lr=1 c X 3 S '[4, 5]'"},
 		{"python -m cProfile yacs.py c", lr, "python -m cProfile yacs.py --lr=0.1 c"},
-		{"python opts.py -o x=3 --lr 5", lrAndKey, "python opts.py --lr=1 --cfg-options a.b=2 x=3"},
+		{"python opts.py -o x=3 --lr 5", lrAndKey, "python opts.py -o x=3 a.b=2 --lr=1"},
+		{"python swin.py", lrAndKey, "python swin.py --lr=1 --opts a.b 2"},
+		{"python f.py -l 0.3 5", lr, "python f.py 5 --lr=0.1"},
+		{"python rest.py inner --seed 3 --x", "repeat: 2\nparameters: {y: {value: 1}}", "python rest.py inner --seed 0 --x --y=1"},
 		{"python opts.py --cfg-options=x=3", "parameters: {a: {parameters: {b: {value: 2}}}}", "python opts.py --cfg-options a.b=2 x=3"},
 		{"python opts.py -o X 3", lrAndKey, "python opts.py -o X 3 a.b 2 --lr=1"},
 		{"bash dist.sh c 2", lrAndKey, "bash dist.sh c 2 --lr=1 --cfg-options a.b=2"},
@@ -205,8 +213,10 @@ func TestListsKeepTheirOrderAndGetAWarning(t *testing.T) {
 		{`[python, rest.py, "${args}", x=3]`, "lr", ""},
 		{`[python, opts.py, -o, x=3, "${args}"]`, "a.b", "keeps only the last one"},
 		{`[python, opts.py, --cfg-options, "${args}"]`, "a.b", ""},
-		{`[python, f.py, "0.3", "${args}"]`, "lr", "by position"},
+		{`[python, f.py, "0.3", "${args}"]`, "lr", ""},
 		{`[python, t.py, "${args}", -l, "0.9", cfg.py]`, "lr", `"-l 0.9" in the command overrides`},
+		{`bash own.sh`, "a.b", "keeps only the last one"},
+		{`bash own.sh`, "lr", ""},
 		{`[sh, env.sh, "${args}"]`, "depth", `add "$@"`},
 	} {
 		f, _, _ := rewriteLine(t, c.list, "parameters: {"+c.name+": {values: [1, 2]}}")
@@ -216,6 +226,22 @@ func TestListsKeepTheirOrderAndGetAWarning(t *testing.T) {
 		}
 		if !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s has the warnings %q, want %q", c.list, got, c.want)
+		}
+	}
+}
+
+func TestALaterSeedOverridesThatOfTheLine(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"python keys.py c seed 3":        "python keys.py --lr=1 c seed 3 a.b 2 seed 7",
+		"python opts.py -o x=3 --seed 3": "python opts.py -o x=3 a.b=2 --seed 3 --lr=1 --seed=7",
+		"python yacs.py --seed 3 c":      "python yacs.py --seed 3 --lr=1 --seed=7 c a.b 2",
+	} {
+		f, _, _ := rewriteLine(t, line, "parameters: {lr: {value: 1}, a.b: {value: 2}}")
+		trial, _ := f.firstTrial()
+		trial.Params["seed"] = int64(7)
+		if argv, err := f.Argv(trial); shell.Quote(argv...) != want || f.DescribeMisplacedParam("seed") != "" {
+			t.Errorf("%s\n runs %s (%v)\n want %s", line, shell.Quote(argv...), err, want)
 		}
 	}
 }

@@ -75,6 +75,9 @@ func (f *File) lintParameters(assigned ...string) (warnings []lintWarning) {
 	if problem := delivery.DescribeMisplacedParam(f.WorkDir, task); problem != "" {
 		warn(true, "command", "%s", sweeps.BreakMessageIntoLines(problem))
 	}
+	if f.Spec.Settle != nil && f.DescribeMisplacedParam(sweeps.SeedParam) != "" {
+		warn(true, "settle", "%s", f.DescribeMisplacedParam(sweeps.SeedParam))
+	}
 	if unread, advice := invocation.UnreadParams(mustArrive); unread != nil && command.PassesParamsAsArguments(task) {
 		warn(f.variesAny(unread), unread[0], "%s seems not to read %s\nhint: %s", programName, strings.Join(unread, ", "), cmp.Or(settingsHint(unread...), advice))
 		return warnings

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/configfile"
 	"swath/worker/code"
@@ -101,4 +102,10 @@ func (f *File) booleanDestination(name, text string) string {
 		}
 	}
 	return program.BooleanDestination(task, name, text)
+}
+
+// DescribeMisplacedParam says how the script would misread a parameter of this name, with a hint; empty if it would not.
+func (f *File) DescribeMisplacedParam(name string) string {
+	delivery, _ := f.planDelivery(sweeps.Params{name: int64(0)}) // lintParameters reports the error
+	return sweeps.BreakMessageIntoLines(delivery.DescribeMisplacedParam(f.WorkDir, f.Spec.Task()))
 }

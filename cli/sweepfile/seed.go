@@ -116,7 +116,7 @@ func (f *File) findProgramSeeds(pinned []string) (found SeedSearch) {
 		return SeedSearch{Default: found.Default}
 	}
 	usesOnlyConfigFiles := !command.PassesAllParams(task) && len(task.Settings) > 0
-	isKnown := program.IsFullyKnown() || usesOnlyConfigFiles
+	isKnown := program.IsFullyKnown() || program.RejectsSeed(sweeps.SeedParam) || usesOnlyConfigFiles
 	found.IsLost = found.Candidates == nil && isKnown
 	return found
 }

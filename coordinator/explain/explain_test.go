@@ -85,7 +85,7 @@ func TestCommandEnvironment(t *testing.T) {
 		run         sweeps.Provenance
 		want, omits string
 	}{
-		{sweeps.Provenance{Command: []string{"python"}, Program: "/old worker/python"}, `'PATH=/old worker:'"${PATH?}" python`, "envvar"},
+		{sweeps.Provenance{Command: []string{"python"}, Program: "/old worker/python"}, `'PATH=/old worker:'"${PATH-}" python`, "envvar"},
 		{sweeps.Provenance{Command: []string{"train"}, Env: []string{"A=${envvar:B}/${index} $C"}}, `A="${B?}"'/0 $C' train`, "PATH"},
 		{sweeps.Provenance{Command: []string{"swath", "trainer", "vit"}}, " SWATH_REPORT= SWATH_SWEEP=s swath trainer vit", "report.jsonl"},
 		{sweeps.Provenance{Command: []string{"env", "SWATH_OPTIMIZE=1", "python"}}, ".jsonl SWATH_OPTIMIZE=1 python", "SWATH_SWEEP"},

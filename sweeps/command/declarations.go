@@ -15,6 +15,7 @@ import (
 var (
 	// declarationCall matches a call that declares an option or a subcommand: the variable that it sets, @, what it is a method of, and its name.
 	declarationCall = lazyregexp.New(`(?:(\w+)[ \t]*=[ \t]*)?(@?)(?:\b(\w+)\.|\b)(add_parser|command|group|callback|add_argument|add|add_option|make_option|option|argument|getopt|gnu_getopt|DEFINE_\w+)[ \t]*\(`)
+	subparsersCall  = lazyregexp.New(`(\w+)\.add_subparsers\(`)
 	// quotedOption matches what may be the name of an option, however it is declared.
 	quotedOption = lazyregexp.New(`["'](--?[A-Za-z][\w-]*)["']`)
 	// overrideOptionName matches the names of options that take parameters which are no options themselves, as --set lr=0.1.
@@ -61,6 +62,7 @@ func (p *Program) readDeclarations(s *source, files []*source) (mayHaveOptions b
 
 	subparsers := map[string]string{} // the subcommand of each parser variable
 	decorated := ""                   // the subcommand of the latest decorator
+	topParser := subparsersCall().FindStringSubmatch(s.code())
 	hasParsers := slices.ContainsFunc(calls, func(c call) bool { return c.name == "add_parser" })
 	for _, c := range calls {
 		o := Option{File: s.name, Line: c.line}
@@ -90,7 +92,7 @@ func (p *Program) readDeclarations(s *source, files []*source) (mayHaveOptions b
 			mayHaveOptions = true
 			sub := subparsers[c.receiver]
 			o.isShared = hasParsers && s.isEnclosingFunctionParameter(c.receiver, c.argumentsStart)
-			o.precedesSubcommand = sub == "" && !o.isShared && strings.Contains(s.code(), " "+c.receiver+".add_subparsers(")
+			o.precedesSubcommand = sub == "" && !o.isShared && topParser != nil && c.receiver == topParser[1]
 			if o.isShared {
 				sub = ""
 			}

@@ -2,7 +2,6 @@ package command
 
 import (
 	"bytes"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -107,8 +106,7 @@ func (p *Program) readPositionals(text string) (found bool) {
 			names[i] = m[1]
 		}
 	}
-	isShellScript := slices.ContainsFunc(p.runner, isShell)
-	if text := awkProgram().ReplaceAllString(text, ""); isShellScript && shellPositional().MatchString(text) && !shellArgumentScope().MatchString(text) {
+	if text := awkProgram().ReplaceAllString(text, ""); p.isShellFile() && shellPositional().MatchString(text) && !shellArgumentScope().MatchString(text) {
 		for _, m := range forwardedArgument().FindAllStringSubmatch(text, -1) {
 			name, position := m[1]+m[2], m[3]
 			if i := position[0] - '0'; names[i] == "" {

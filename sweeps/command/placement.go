@@ -19,25 +19,32 @@ const nowhere = -1
 var dottedKey = lazyregexp.New(`^[A-Za-z_][\w.]*$`)
 
 // PlaceParameters returns a line with macros for the parameters that need their own, and the index of the macro for all others.
-// With an error, the line is the best guess.
-func (p *Program) PlaceParameters(line []string, parameters []Replacement) (_ []string, macroIndex int, err error) {
-	c := p.lineReader().parseWords(slices.Clone(line))
-	parameters = slices.DeleteFunc(slices.Clone(parameters), func(r Replacement) bool { return !r.IsArgument || p.rejectsSeed(r.Parameter) })
+// seed is the name under which ${args} would pass seeds that are added later; empty if it would not. With an error, the line is the best guess.
+func (p *Program) PlaceParameters(line []string, parameters []Replacement, seed string) (_ []string, macroIndex int, err error) {
+	c := p.Target().parseWords(slices.Clone(line))
+	parameters = slices.DeleteFunc(slices.Clone(parameters), func(r Replacement) bool { return !r.IsArgument || p.RejectsSeed(r.Parameter) })
 	list := c.overrides
 	if list != nil && list.isJoined() && slices.ContainsFunc(parameters, c.isKey) { // --opts=KEY=VALUE takes no more words
-		return p.PlaceParameters(slices.Concat(c.head, c.words[:list.from], []string{list.flag}, list.values, c.words[list.to:]), parameters)
+		return p.PlaceParameters(slices.Concat(c.head, c.words[:list.from], []string{list.flag}, list.values, c.words[list.to:]), parameters, seed)
 	}
 
-	// Seeds may be added later, so the macro stays among the options, unless a parameter needs it elsewhere.
+	// The macro goes where a later seed belongs, unless a parameter needs it elsewhere.
 	macroPosition := c.defaultPosition()
+	isSeedKey := seed != "" && !p.HasOption(seed) && c.macroWritesOverrides()
+	if isSeedKey && list.flag == "" {
+		macroPosition = list.to
+	}
+	alwaysHasKey, hasKeyInMacro := false, isSeedKey
 	for _, r := range parameters {
-		if position := c.positionOf(r); !c.canName(r) && position != nowhere && position != c.defaultPosition() {
+		if position := c.positionOf(r); !c.canName(r) && position != nowhere {
 			macroPosition = position
 		}
+		alwaysHasKey = alwaysHasKey || (c.isKey(r) && !r.IsConditional)
+		hasKeyInMacro = hasKeyInMacro || (c.isKey(r) && !c.canName(r))
 	}
 	// Directly after the option for overrides, the macro puts options before that word, and keys after it. That needs a key in every trial.
-	alwaysHasKey := slices.ContainsFunc(parameters, func(r Replacement) bool { return c.isKey(r) && !r.IsConditional })
-	joinsList := alwaysHasKey && c.macroWritesOverrides() && list.flag != ""
+	joinsList := hasKeyInMacro && alwaysHasKey && c.macroWritesOverrides() && list.flag != ""
+	hasOnlyKeys := !slices.ContainsFunc(parameters, func(r Replacement) bool { return !c.isKey(r) })
 	if joinsList {
 		macroPosition = list.from + 1
 		c.words[list.from] = list.option.Name
@@ -50,9 +57,8 @@ func (p *Program) PlaceParameters(line []string, parameters []Replacement) (_ []
 		switch {
 		case joinsList && (c.isKey(r) || position == c.optionsEnd) && !c.isPositional(r):
 		case position == nowhere, c.wouldMergeValues(r, position), !fitsMacro && !c.canName(r):
-			err = cmp.Or(err, fmt.Errorf("swath cannot add the parameter %s so that %s gets it\nhint: write its macro where it belongs in the command, as in %s",
-				r.Parameter, c.Script.Name, strings.Join(c.wordsWithMacro(r), " ")))
-		case !fitsMacro, c.canName(r) && c.prefersOwnMacro(r):
+			err = cmp.Or(err, c.placementError(r, position))
+		case !fitsMacro, c.canName(r) && c.prefersOwnMacro(r, hasOnlyKeys):
 			named[position] = append(named[position], r)
 		}
 	}
@@ -67,6 +73,20 @@ func (p *Program) PlaceParameters(line []string, parameters []Replacement) (_ []
 		line = append(append(line, options...), c.words[position:min(position+1, len(c.words))]...)
 	}
 	return line, macroIndex, err
+}
+
+// placementError says what the user can do about a parameter that swath cannot add at a position.
+func (c *Invocation) placementError(r Replacement, position int) error {
+	hint := "write its macro where it belongs in the command, as in " + strings.Join(c.wordsWithMacro(r), " ")
+	switch {
+	case c.followsOpenOption(position) && (c.isKey(r) || c.isPositional(r)):
+		hint = "the line's last option would take it for one more value, so move that option before another one"
+	case r.LacksMacro, r.IsInGroup:
+		hint = "list it under `parameters` by its full name, and without `when`"
+	case c.isKey(r) && hasExample[[]any](r):
+		hint = `write its lists as strings, as in "[1, 2]"`
+	}
+	return fmt.Errorf("swath cannot add the parameter %s so that %s gets it\nhint: %s", r.Parameter, c.Script.Name, hint)
 }
 
 // isKey reports whether a parameter is no option, and so may be a key of the script's config.
@@ -121,12 +141,17 @@ func (c *Invocation) positionOfPositional(o *Option) int {
 
 // wouldMergeValues reports whether a parameter's value would become another option's at a position, or the next word one of its own.
 func (c *Invocation) wouldMergeValues(r Replacement, position int) bool {
-	beginsList := c.isKey(r) && c.overrides == nil && c.program.overrideOption == nil && (c.program.style == stylePair || c.program.style == styleHydra)
+	beginsList := c.isKey(r) && c.overrides == nil && c.program.takesPositionalKeys()
 	if c.isPositional(r) || beginsList {
 		return c.followsOpenOption(position)
 	}
 	o := c.program.option(r.Parameter)
 	return o != nil && o.Arity == Many && o.valueCount == 0 && hasExample[[]any](r) && countValues(c.words[position:]) > 0
+}
+
+// takesPositionalKeys reports whether the script takes overrides without an option before them.
+func (p *Program) takesPositionalKeys() bool {
+	return p.overrideOption == nil && (p.style == stylePair || p.style == styleHydra || p.moduleTakesPairs)
 }
 
 // isOverrideFormKnown reports whether the source or the line shows how the line's list of overrides takes a key.
@@ -150,14 +175,16 @@ func (c *Invocation) macroWritesOverrides() bool {
 }
 
 // prefersOwnMacro reports whether ${args} might spell a parameter wrongly, or order it wrongly among the others.
-func (c *Invocation) prefersOwnMacro(r Replacement) bool {
+func (c *Invocation) prefersOwnMacro(r Replacement, hasOnlyKeys bool) bool {
 	p := c.program
 	if c.isPositional(r) {
 		all := p.positionalsOf(c.Subcommand)
 		return len(all) > 0 && len(c.argumentsOf(all[0])) > 0
 	}
 	hasList := c.overrides != nil || p.remainder != ""
-	return p.isWrapped || (hasList && (c.isKey(r) || r.IsNamed))
+	// ${args} puts pairs after the options, but sorts other keys among them.
+	endsWithKeys := p.overrideOption == nil && (p.style == stylePair || (p.style == styleHydra && hasOnlyKeys))
+	return p.isWrapped || ((hasList || p.moduleTakesPairs) && ((c.isKey(r) && !endsWithKeys) || r.IsNamed))
 }
 
 // canName reports whether a macro of its own passes all values of a parameter as the script takes them.
@@ -168,7 +195,7 @@ func (c *Invocation) canName(r Replacement) bool {
 		return false
 	}
 	if c.isKey(r) {
-		isKnown := p.overrideOption != nil || p.style == stylePair || p.style == styleHydra
+		isKnown := p.overrideOption != nil || p.takesPositionalKeys()
 		if c.overrides != nil {
 			isKnown = c.isOverrideFormKnown()
 		}
@@ -213,7 +240,7 @@ func (c *Invocation) wordsWithMacros(parameters []Replacement) (values, options 
 func (c *Invocation) wordsWithMacro(r Replacement) []string {
 	p := c.program
 	o := cmp.Or(p.option(r.Parameter), p.guessOption(r.Parameter))
-	isPair := p.style == stylePair || (c.overrides != nil && c.hasPairs(*c.overrides))
+	isPair := c.hasPairs(*cmp.Or(c.overrides, &argument{}))
 	switch {
 	case c.isKey(r) && isPair:
 		return []string{r.Parameter, r.macro()}

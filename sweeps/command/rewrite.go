@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"swath/sweeps"
 )
 
 // This file replaces the values in the line that the user runs by hand with the sweep's parameters.
@@ -27,21 +29,22 @@ func hasExample[T any](r Replacement) bool {
 	return slices.ContainsFunc(r.Examples, func(v any) bool { _, is := v.(T); return is })
 }
 
-// lineReader returns the program whose declarations describe the arguments of a line.
-func (p *Program) lineReader() *Program { return cmp.Or(p.wrappedProgram, p) }
+// Target returns the program whose declarations describe the arguments of a line: that behind a wrapper, or else p itself.
+func (p *Program) Target() *Program { return cmp.Or(p.wrappedProgram, p) }
 
 // ReplaceArguments returns a line without the values that parameters replace. Most arguments are removed, so that ${args}
 // passes the parameter. One that ${args} might spell or place differently stays, with the parameter's macro as its value.
 // With an error, the line is the best guess.
 func (p *Program) ReplaceArguments(line []string, replacements []Replacement) (_ []string, err error) {
-	c := p.lineReader().parseWords(line)
+	c := p.Target().parseWords(line)
 	replaced := slices.Collect(slices.Chunk(c.words, 1)) // what each word becomes
 	for _, r := range replacements {
 		for _, a := range c.argumentsFor(append(r.ConfigKeys, r.Parameter)...) {
 			if NamesParam(a.values, r.Parameter) {
 				continue // the user has placed the parameter
 			}
-			prefersItsPlace := r.IsNamed || (c.needsItsPlace(a, r) && !r.LacksMacro)
+			isForwardedSeed := r.Parameter == sweeps.SeedParam && a.flag != "" && a.from > c.optionsEnd && c.overrides != nil && p.HasOption(r.Parameter)
+			prefersItsPlace := r.IsNamed || (isForwardedSeed && a.option == nil) || (c.needsItsPlace(a, r) && !r.LacksMacro)
 			needsMoreWords := a.isJoined() && a.option != nil && a.option.Arity == Many && hasExample[[]any](r) && !r.IsNamed
 			switch {
 			case c.hasUnknownExtent(a, r):

@@ -63,8 +63,7 @@ func (p *Program) readVariablesAndConstants(files []*source) {
 			}
 		}
 	}
-	isShellFile := slices.ContainsFunc(p.runner, isShell) // readWrapper decides for it
-	p.readsNoArguments = !isShellFile && (!p.isPython() || ignoresArguments(files, nil))
+	p.readsNoArguments = !p.isShellFile() && (!p.isPython() || ignoresArguments(files, nil)) // readWrapper decides for a shell
 	for i, s := range files {
 		p.readsNoArguments = p.readsNoArguments && (p.isPython() || !mayReadParams().MatchString(s.text))
 		if i == 0 || p.isPython() {

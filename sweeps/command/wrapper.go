@@ -27,7 +27,8 @@ var (
 	numberedArgument  = lazyregexp.New(`\$\{([1-9]\d*)|\$([1-9])`)
 	// laterArguments matches "$@" and ${@:3}. Its group is the first position.
 	laterArguments = lazyregexp.New(`\$[@*]|\$\{[@*](?::(\d+))?\}`)
-	shellComment   = lazyregexp.New(`(?m)(?:^|\s)#.*$`)
+	// unrelatedSyntax matches comments, and the bodies of functions, which have their own arguments. Its group is a string, which has neither.
+	unrelatedSyntax = lazyregexp.New(`(?m)("[^"\n]*"|'[^'\n]*')|(?:^|\s)#.*$|\(\)\s*\{(?s:.*?)[;&\n]\s*\}`)
 	// continuationOrSubstitution matches what does not end a command, although it has a line break or parentheses.
 	continuationOrSubstitution = lazyregexp.New(`\\\r?\n|\$\(dirname [^()]*\)`)
 )
@@ -41,8 +42,10 @@ func wrapperCommands(f Source) [][]string {
 func IsShellFile(f Source) bool {
 	p := &Program{}
 	p.detectInterpreter(f)
-	return slices.ContainsFunc(p.runner, isShell)
+	return p.isShellFile()
 }
+
+func (p *Program) isShellFile() bool { return slices.ContainsFunc(p.runner, isShell) }
 
 // ReadListedWrapper returns the program for a wrapper that a command lists without the key program. It gets its parameters as W&B passes
 // them, so only warnings depend on its source.
@@ -73,7 +76,7 @@ func (p *Program) readWrapper(files []Source) {
 			}
 		}
 	}
-	syntax = awkProgram().ReplaceAllString(shellComment().ReplaceAllString(syntax, ""), "")
+	syntax = awkProgram().ReplaceAllString(unrelatedSyntax().ReplaceAllString(syntax, "$1"), "")
 	if readsAllArguments().MatchString(syntax) || slices.ContainsFunc(files, func(f Source) bool { return MayAskForParameters(string(f.Text)) }) {
 		return
 	}
@@ -86,7 +89,7 @@ func (p *Program) readWrapper(files []Source) {
 	p.readsNoArguments = w.lastPosition == 0
 	if target != nil && p.variables != nil { // the script inherits the wrapper's environment
 		for name, variable := range target.variables {
-			if !strings.Contains(syntax, variable+"=") {
+			if !strings.Contains(string(files[0].Text), variable+"=") {
 				p.variables[name] = cmp.Or(p.variables[name], variable)
 			}
 		}
@@ -98,6 +101,10 @@ func (p *Program) setWrappedProgram(target *Program, words []string) {
 	m := laterArguments().FindStringSubmatch(strings.Join(words, " "))
 	if hasOwnOptions := len(p.options) > len(p.positionals); m == nil || hasOwnOptions {
 		return
+	}
+	own := target.parseWords(words[:slices.IndexFunc(words, laterArguments().MatchString)])
+	if list := own.overrides; list != nil && !strings.HasPrefix(own.text(*list), "$") { // a variable may hold options
+		p.wrapperOverrides = list
 	}
 	first, _ := strconv.Atoi(m[1]) // 0 for all arguments
 	target.isWrapped, target.wrapperArguments = true, max(first-1, len(p.positionals))

@@ -19,6 +19,8 @@ func TestOnlyShellSyntaxShowsThatAWrapperReadsArguments(t *testing.T) {
 		"python \\\n -m t | awk '{print $3}'":            surely,
 		"GPU=$1\npython t.py --gpu $GPU":                 surely,
 		"LR=3 python environ.py":                         surely,
+		"log() { echo \"$2\"; }\npython t.py":            surely,
+		"python t.py --name \"run #1\" \"$@\"":           no,
 		"python missing.py":                              probably,
 		"yolo train cfg=a.yaml":                          probably,
 		"source venv/bin/activate\npython t.py":          probably,

@@ -126,9 +126,18 @@ func TestARefusalLeadsToTheConfigFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.write("config/net.yaml", "depth: 1\n")
-	p.write("train.py", p.read("train.py")+"import glob\nprint('val_acc=' + open(glob.glob('config/*')[0]).read().split()[1])\n")
+	p.write("train.py", p.read("train.py")+"import glob\ndepth = open(glob.glob('config/*')[0]).read().split()[1]\nprint(f'val_acc=0.{depth}')\n")
 	for range 2 { // only the file's name confirms it
 		p.swath("run --vary depth=2,3 -- python3 train.py --data data --lr 1").Want(t, 2).WantStderr(t, "config/net.yaml", "`swath run train.yaml`")
 	}
-	p.swath("run train.yaml").Want(t, 0).WantStdout(t, "best trial: 1 (val_acc 3")
+	p.swath("run train.yaml").Want(t, 0).WantStdout(t, "best trial: 1 (val_acc 0.3")
+}
+
+func TestAnAddedSeedDoesNotEraseTheOverrides(t *testing.T) {
+	t.Parallel()
+	p := newLineProject(t)
+	p.write("train.py", strings.Replace(p.read("train.py"), `"--seed", type=int, default=0)`, `"--opts", nargs="+"); p.set_defaults(seed=0)`, 1)+
+		"def merge(cfg): cfg.merge_from_list(a.opts)\n")
+	p.swath("run --vary lr=1,2 -- python3 train.py --data data --opts WEIGHTS w.pth").Want(t, 0)
+	p.swath("extend train --best 1 --seeds 2 --yes").Want(t, 2).WantStderr(t, "needs a second --opts")
 }

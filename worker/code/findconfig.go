@@ -48,8 +48,12 @@ func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all b
 			}
 		}
 	})
+	// A wrapper often takes the name of a config without its extension.
+	stemIndex := func(name string) int {
+		return slices.Index(task.Command, strings.TrimSuffix(path.Base(name), path.Ext(name)))
+	}
 	files := slices.SortedFunc(maps.Keys(ranks), func(a, b string) int {
-		return cmp.Or(cmp.Compare(ranks[a], ranks[b]), cmp.Compare(strings.Count(a, "/"), strings.Count(b, "/")), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(ranks[a], ranks[b]), cmp.Compare(stemIndex(b), stemIndex(a)), cmp.Compare(strings.Count(a, "/"), strings.Count(b, "/")), cmp.Compare(a, b))
 	})
 	return slices.DeleteFunc(files[:min(len(files), maxCandidates)], func(name string) bool {
 		info, err := os.Stat(filepath.Join(dir, name))
