@@ -343,7 +343,8 @@ func TestReleasedPrograms(t *testing.T) {
 					// Other numbers, and as many events as there is time for: the keys count.
 					now := keys(harness.JSONValues(t, o.Out))
 					for _, key := range keys(harness.JSONValues(t, answer)) {
-						if !slices.Contains(now, key) {
+						dependsOnCPU := strings.HasPrefix(key, ".labels.bf16 ")
+						if !slices.Contains(now, key) && !dependsOnCPU {
 							t.Errorf("swath %s has no key %s in\n%s", command, key, o.Out)
 						}
 					}
