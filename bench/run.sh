@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures the figures of docs/benchmarks.md, each beside its rival or the machine's limit. `make benchmarks` runs it.
+# Measures the figures of docs/benchmarks.md and docs/error-rates.md, each beside its rival or the machine's limit. `make benchmarks` runs it.
 #
 #   bench/run.sh                       all sections
 #   bench/run.sh scheduling queries    only these

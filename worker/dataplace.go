@@ -53,6 +53,9 @@ func mayBeServedData(task *sweeps.Task, d sweeps.Data, path string) bool {
 // errServedDataChanged is the coordinator's answer that it cannot send a chunk, because its own files no longer have it.
 var errServedDataChanged = errors.New("the coordinator cannot send it")
 
+// errNoRoomForGrownData says that the files have only grown since they were submitted, and that a copy of their earlier state does not fit.
+var errNoRoomForGrownData = errors.New("its files have grown, and there is no room for a copy")
+
 // markIfServedDataChanged marks the error of a request for a chunk. Coordinators of all releases give that answer as "not found".
 func markIfServedDataChanged(err error) error {
 	if errors.Is(err, sweeps.ErrNotFound) {

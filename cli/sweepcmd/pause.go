@@ -37,7 +37,7 @@ which frees their slots immediately. They later resume from their last checkpoin
 // pause pauses the sweeps in args.
 func (a *commands) pause(ctx context.Context, args []string, opt pauseOptions) error {
 	pausable := func(sw *sweeps.Sweep) bool {
-		return sw.State == sweeps.SweepRunning || sw.PausedForObjective || (opt.now && sw.State == sweeps.SweepPaused)
+		return sw.MayStartTrials() || (opt.now && sw.State == sweeps.SweepPaused)
 	}
 	return a.query.ForEachSweep(ctx, args, pausable, func(sweep string) error {
 		return a.changeSweepState(ctx, sweep, func(cl *home.Client) (*sweeps.SweepStatus, error) {

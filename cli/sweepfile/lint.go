@@ -28,6 +28,15 @@ type lintWarning struct {
 	hint     string // the fix, if the message does not have it
 }
 
+// withHint returns the warning with its hint on a line of its own.
+func (w lintWarning) withHint() *spec.FileError {
+	full := *w.FileError
+	if w.hint != "" {
+		full.Message += "\nhint: " + w.hint
+	}
+	return &full
+}
+
 // maxLintedTrials is how many trials are compared with the program's options.
 const maxLintedTrials = 20
 

@@ -70,8 +70,7 @@ func (a *Loader) warnOfGPUOverrideOnWorkers(f *File, listWorkers func() ([]sweep
 		return most
 	}
 	for _, w := range f.lintGPUOverride(mostGPUs) {
-		w.Message += "\nhint: " + w.hint
-		a.reportWarning(w.FileError)
+		a.reportWarning(w.withHint())
 	}
 }
 

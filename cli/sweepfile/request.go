@@ -62,8 +62,7 @@ func (a *Loader) lintWithoutQuotingFiles(f *File) {
 		return
 	}
 	for _, w := range f.lintSeeds() {
-		w.Message += "\nhint: " + w.hint
-		a.reportWarning(w.FileError)
+		a.reportWarning(w.withHint())
 	}
 	if text := f.Spec.UncheckedBaselineWarning(); text != "" {
 		a.reportWarning(f.Spec.ErrorAt("baseline", "%s", text))

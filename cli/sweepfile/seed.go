@@ -261,8 +261,7 @@ func (f *File) ambiguousSeedError(params sweeps.Params) error {
 			return nil
 		}
 		if _, err := f.planDelivery(withPlaceholderParam(params, sweeps.SeedParam)); err != nil {
-			m.Message += "\nhint: " + m.hint
-			return m.FileError
+			return m.withHint()
 		}
 	}
 	return nil

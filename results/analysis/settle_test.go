@@ -191,7 +191,7 @@ parameters:
 }
 
 // TestSettleErrorRate simulates sweeps with a known truth. The tolerance is the standard deviation between seeds, and a winner is wrong
-// if another configuration is better by more. The figures of docs/benchmarks.md are its log with -settle.sweeps.
+// if another configuration is better by more. The figures of docs/error-rates.md are its log with -settle.sweeps.
 func TestSettleErrorRate(t *testing.T) {
 	typical := make([]float64, 24) // one clear effect, one small effect, and one parameter without effect
 	for i := range typical {

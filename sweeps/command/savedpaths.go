@@ -57,9 +57,14 @@ func SavedPaths(source string) (paths []SavedPath) {
 	return paths
 }
 
+// QuotedFilePattern returns a regular expression for a string literal that ends with the name of a file.
+func QuotedFilePattern(name string) string {
+	return `["'/]` + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `["']`
+}
+
 // SavesFile reports whether a line of a program's source saves a file of this name.
 func SavesFile(source, name string) bool {
-	saves := regexp.MustCompile(`(?:save|dump)\w*\(.*["'/]` + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `["']`)
+	saves := regexp.MustCompile(`(?:save|dump)\w*\(.*` + QuotedFilePattern(name))
 	return saves.MatchString(irrelevantCode().ReplaceAllString(source, ""))
 }
 

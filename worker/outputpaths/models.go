@@ -115,6 +115,6 @@ func (p Project) PossibleInput(hidden, written []string, params sweeps.Params) s
 // hasName reports whether the script or a config file has the name of a file.
 func (p Project) hasName(file string) bool {
 	name := filepath.Base(file)
-	isInSource := regexp.MustCompile(`["'/]` + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `["']`).MatchString(p.source)
+	isInSource := regexp.MustCompile(command.QuotedFilePattern(name)).MatchString(p.source)
 	return isInSource || slices.ContainsFunc(p.settings, func(s command.PathSetting) bool { return s.Source != "" && filepath.Base(s.Path) == name })
 }
