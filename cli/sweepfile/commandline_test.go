@@ -46,7 +46,9 @@ p.parse_args()
 	"merge.py":  "def update(args): cfg.merge_from_list(args.opts)\n",
 	"keys.py": "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr')\np.add_argument('cfg')\n" +
 		"p.add_argument('opts', nargs=argparse.REMAINDER)\ncfg.merge_from_list(p.parse_args().opts)\n",
-	"env.sh": "echo loss=${LR:-0.5}\n",
+	"date.sh":  "python rest.py --seed `date +%s` \"$@\"\n",
+	"pairs.py": "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr')\np.add_argument('--opts', nargs='+')\ncfg.merge_from_list(p.parse_args().opts)\n",
+	"env.sh":   "echo loss=${LR:-0.5}\n",
 }
 
 func writeProject(t *testing.T, files map[string]string) (dir string) {
@@ -86,6 +88,7 @@ func TestParametersReplaceTheValuesOfALine(t *testing.T) {
 		{"python yacs.py c S [3] X 3", "parameters: {lr: {value: 1}, S: {value: [4, 5]}}", "python yacs.py --lr=1 c X 3 S '[4, 5]'"},
 		{"python -m cProfile yacs.py c", lr, "python -m cProfile yacs.py --lr=0.1 c"},
 		{"python opts.py -o x=3 --lr 5", lrAndKey, "python opts.py -o x=3 a.b=2 --lr=1"},
+		{"python t.py --lr ${LR:-1}", lr, "python t.py --learning-rate=0.1"},
 		{"python swin.py", lrAndKey, "python swin.py --lr=1 --opts a.b 2"},
 		{"python f.py -l 0.3 5", lr, "python f.py 5 --lr=0.1"},
 		{"python rest.py inner --seed 3 --x", "repeat: 2\nparameters: {y: {value: 1}}", "python rest.py inner --seed 0 --x --y=1"},
@@ -217,6 +220,7 @@ func TestListsKeepTheirOrderAndGetAWarning(t *testing.T) {
 		{`[python, t.py, "${args}", -l, "0.9", cfg.py]`, "lr", `"-l 0.9" in the command overrides`},
 		{`bash own.sh`, "a.b", "keeps only the last one"},
 		{`bash own.sh`, "lr", ""},
+		{`bash date.sh`, "lr", ""},
 		{`[sh, env.sh, "${args}"]`, "depth", `add "$@"`},
 	} {
 		f, _, _ := rewriteLine(t, c.list, "parameters: {"+c.name+": {values: [1, 2]}}")
@@ -233,9 +237,10 @@ func TestListsKeepTheirOrderAndGetAWarning(t *testing.T) {
 func TestALaterSeedOverridesThatOfTheLine(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"python keys.py c seed 3":        "python keys.py --lr=1 c seed 3 a.b 2 seed 7",
-		"python opts.py -o x=3 --seed 3": "python opts.py -o x=3 a.b=2 --seed 3 --lr=1 --seed=7",
-		"python yacs.py --seed 3 c":      "python yacs.py --seed 3 --lr=1 --seed=7 c a.b 2",
+		"python pairs.py --opts seed 3 W w": "python pairs.py --lr=1 --opts a.b 2 seed 7 W w",
+		"python keys.py c seed 3":           "python keys.py --lr=1 c seed 3 a.b 2 seed 7",
+		"python opts.py -o x=3 --seed 3":    "python opts.py -o x=3 a.b=2 --seed 3 --lr=1 --seed=7",
+		"python yacs.py --seed 3 c":         "python yacs.py --seed 3 --lr=1 --seed=7 c a.b 2",
 	} {
 		f, _, _ := rewriteLine(t, line, "parameters: {lr: {value: 1}, a.b: {value: 2}}")
 		trial, _ := f.firstTrial()

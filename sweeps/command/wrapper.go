@@ -29,13 +29,14 @@ var (
 	laterArguments = lazyregexp.New(`\$[@*]|\$\{[@*](?::(\d+))?\}`)
 	// unrelatedSyntax matches comments, and the bodies of functions, which have their own arguments. Its group is a string, which has neither.
 	unrelatedSyntax = lazyregexp.New(`(?m)("[^"\n]*"|'[^'\n]*')|(?:^|\s)#.*$|\(\)\s*\{(?s:.*?)[;&\n]\s*\}`)
-	// continuationOrSubstitution matches what does not end a command, although it has a line break or parentheses.
-	continuationOrSubstitution = lazyregexp.New(`\\\r?\n|\$\(dirname [^()]*\)`)
+	// continuation matches what does not end a command, although it has a line break or parentheses.
+	continuation = lazyregexp.New(`\\\r?\n|\$\(dirname [^()]*\)`)
+	substitution = lazyregexp.New("`[^`]*`|" + `\$\([^()]*\)`)
 )
 
 // wrapperCommands returns the commands of a shell script, each with all of its lines.
 func wrapperCommands(f Source) [][]string {
-	return splitShellCommands(continuationOrSubstitution().ReplaceAllString(string(f.Text), " "))
+	return splitShellCommands(substitution().ReplaceAllLiteralString(continuation().ReplaceAllString(string(f.Text), " "), "$result"))
 }
 
 // IsShellFile reports whether a shell runs a file.
