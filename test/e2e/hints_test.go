@@ -266,6 +266,7 @@ var placeholders = strings.NewReplacer("FILE", "sweep.yaml", "SWEEP", "s", "DIR"
 // notProvoked has a part of each hint that no scenario provokes, with the reason. The commands of these hints are only parsed.
 var notProvoked = map[string]string{
 	"`swath up HOST...`":                  "needs SSH",
+	"lists that under `settings`":         "TestARefusalLeadsToTheConfigFile follows it",
 	"start it with `swath up --on":        "needs SSH; test/journeys follows it",
 	"to train on this machine instead":    "needs Slurm; test/journeys follows it",
 	"lists the other schedulers":          "only prints help",
