@@ -11,6 +11,7 @@ import (
 
 	"swath/cli/app"
 	"swath/internal/suggest"
+	"swath/sweeps/spec"
 )
 
 // commandAliases are additional names of commands.
@@ -66,6 +67,12 @@ func flagError(cmd *cobra.Command, err error) error {
 	if args := cmd.Flags().Args(); !cmd.HasParent() && len(args) > 0 {
 		return unknownCommandError(cmd, args[0]) // the flag belongs to the command that the user meant
 	}
+	if m := unknownFlag.FindStringSubmatch(err.Error()); m != nil && cmd.Flags().Lookup("set") != nil {
+		key := strings.ReplaceAll(m[1], "-", "_")
+		if isFlag := cmd.Flags().Lookup(strings.ReplaceAll(key, "_", "-")) != nil; spec.IsKey(key) && !isFlag {
+			return fmt.Errorf("%w\nhint: `%s` is a key of the sweep file, so write it there; for an option of your script, use --set", err, key)
+		}
+	}
 	if flag := suggestFlag(cmd, err.Error()); flag != "" {
 		return fmt.Errorf("%w\nhint: %s has %s", err, cmd.CommandPath(), flag)
 	}
@@ -81,7 +88,7 @@ var flagSynonyms = map[string]string{
 	"top": "limit", "n": "limit", "head": "limit", "max": "limit", "count": "limit",
 	"by": "group-by", "filter": "where", "query": "where", "order": "sort", "order-by": "sort", "sort-by": "sort", "fields": "columns", "select": "columns",
 	"tail": "follow", "force": "yes", "y": "yes", "parallel": "slots", "jobs": "slots", "j": "slots", "workers": "slots",
-	"J": "ssh-option",
+	"J": "ssh-option", "trials": "run-cap", "n-trials": "run-cap",
 }
 
 // unknownFlag matches the flag library's message about an unknown flag.

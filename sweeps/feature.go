@@ -61,6 +61,8 @@ const (
 	FeatureRedirect Feature = "redirected-outputs"
 	// FeatureDataFiles compares data by its files; see [FileInData]. Workers need not have it.
 	FeatureDataFiles Feature = "data-files"
+	// FeatureOpenObjective runs the initial trials of an adaptive search before its objective is chosen.
+	FeatureOpenObjective Feature = "open-objective"
 	// FeatureLeaving says that a worker announces every normal exit, even if it is idle.
 	FeatureLeaving Feature = "announced-exit"
 )
@@ -98,7 +100,7 @@ var releaseHistory = []struct {
 // Features returns the features of this version. Add new ones here.
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
-		FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
+		FeatureOpenObjective, FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
 		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect, FeatureDataFiles, FeatureLeaving)
 }
 

@@ -59,13 +59,25 @@ func MetricFamily(metric string) string {
 // LikelyObjective returns the metric among some that a sweep is most likely about: the one of data that were not trained on, and rather a score than
 // a loss. Of equal metrics it is the one with the fewest words: reward, and not best_reward. It has no name if no metric's name tells its goal.
 func LikelyObjective(metrics []string) (o Objective) {
+	if likely := LikelyObjectives(metrics); likely != nil {
+		o = Objective{Name: likely[0], Goal: InferGoal(likely[0])}
+	}
+	return o
+}
+
+// LikelyObjectives returns the name of the [LikelyObjective], followed by those that are equally likely.
+func LikelyObjectives(metrics []string) (likely []string) {
 	bestPriority := 0
 	tieBreaker := func(name string) int {
 		words := metricNameWords(name)
-		if slices.Contains(words, "loss") {
-			return 100 + len(words)
+		length := 2 * len(words)
+		if slices.Contains(words, "total") { // val_total_loss comes after val_loss, and before its parts
+			length--
 		}
-		return len(words)
+		if slices.Contains(words, "loss") {
+			return 100 + length
+		}
+		return length
 	}
 	order := func(a, b string) int { return cmp.Or(cmp.Compare(tieBreaker(a), tieBreaker(b)), strings.Compare(a, b)) }
 	for _, name := range slices.SortedFunc(slices.Values(metrics), order) {
@@ -87,8 +99,10 @@ func LikelyObjective(metrics []string) (o Objective) {
 		}
 		if priority > bestPriority {
 			bestPriority = priority
-			o = Objective{Name: name, Goal: goal}
+			likely = []string{name}
+		} else if likely != nil && priority == bestPriority && tieBreaker(name) == tieBreaker(likely[0]) {
+			likely = append(likely, name)
 		}
 	}
-	return o
+	return likely
 }

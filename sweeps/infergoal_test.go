@@ -31,15 +31,17 @@ func TestMetricsOfOneFamily(t *testing.T) {
 
 func TestTheLikelyObjective(t *testing.T) {
 	for names, want := range map[string]string{
-		"epoch loss val_loss":                 "val_loss",
-		"loss acc val_loss val_acc time":      "val_acc",
-		"train_acc test_acc":                  "test_acc",
-		"train_acc loss":                      "loss",
-		"test_accuracy validation_rmse lr":    "validation_rmse",
-		"epoch time":                          "",
-		"best_reward mean_reward reward":      "reward",
-		"valid_best_wer valid_loss valid_wer": "valid_wer",
-		"new_node_val_auc val_auc":            "val_auc",
+		"epoch loss val_loss":                             "val_loss",
+		"loss acc val_loss val_acc time":                  "val_acc",
+		"train_acc test_acc":                              "test_acc",
+		"train_acc loss":                                  "loss",
+		"test_accuracy validation_rmse lr":                "validation_rmse",
+		"val_forecast_loss val_recon_loss val_total_loss": "val_total_loss",
+		"total_wer wer":                                   "wer",
+		"epoch time":                                      "",
+		"best_reward mean_reward reward":                  "reward",
+		"valid_best_wer valid_loss valid_wer":             "valid_wer",
+		"new_node_val_auc val_auc":                        "val_auc",
 	} {
 		if got := sweeps.LikelyObjective(strings.Fields(names)); got.Name != want || want != "" && got.Goal != sweeps.InferGoal(want) {
 			t.Errorf("%s: %+v, want %s", names, got, want)

@@ -14,12 +14,27 @@ import (
 type SweepSource struct {
 	Lines []string
 	Call  string // replaces the file's name and position if a program generated the file
+
+	flagsByLine map[int]string // for the lines that flags have rewritten, whose columns mean nothing to the user
+}
+
+// MarkRewrittenLines makes messages name some flags, instead of a position in a line that they have changed.
+func (s *SweepSource) MarkRewrittenLines(before, after []string, flags string) {
+	s.flagsByLine = map[int]string{}
+	for i, line := range after {
+		if i >= len(before) || line != before[i] {
+			s.flagsByLine[i+1] = flags
+		}
+	}
 }
 
 // ErrorPosition returns the location of an error: file:line:column, or the call that generated the file.
 func (a *App) ErrorPosition(e *spec.FileError) string {
 	if a.LastFile.Call != "" {
 		return a.LastFile.Call
+	}
+	if flags := a.LastFile.flagsByLine[e.Line]; flags != "" {
+		return e.File + " with " + flags
 	}
 	return fmt.Sprintf("%s:%d:%d", e.File, e.Line, e.Column)
 }
@@ -32,7 +47,7 @@ const (
 
 // SourceExcerpt shows a line of the sweep file, and a caret under the column.
 func (a *App) SourceExcerpt(line, column int) []string {
-	if line > len(a.LastFile.Lines) {
+	if line > len(a.LastFile.Lines) || a.LastFile.flagsByLine[line] != "" {
 		return nil
 	}
 	text := []rune(a.LastFile.Lines[line-1])

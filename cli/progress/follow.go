@@ -149,6 +149,11 @@ func (a *Follower) showProgress(
 			first := last == nil
 			last = p
 			choseObjective := f.ObjectiveOpen && a.files.ChooseObjective(ctx, cl, f, last)
+			if last.PausedForObjective { // the choice may have ended the pause since this message was sent
+				if st, err := cl.Sweep(ctx, id); err == nil && st.State != last.State {
+					last.State, last.Reason = sweeps.SweepRunning, ""
+				}
+			}
 			if choseObjective || f.Refresh(ctx, cl, last) || first {
 				view.reloadBestTrial(ctx, cl, last.ID)
 			}

@@ -48,6 +48,9 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 		opt.Output = append(opt.Output, analysis.Line{Label: "printed", Text: end.bestLineExcerpt(file.Objective.Name, width-len(tabular.LabeledLine("", "")))})
 	}
 	opt.Output = append(opt.Output, r.a.DescribeWinnerOutputs(ctx, cl, &end.SweepStatus, file, winners)...)
+	if text := end.describeUntriedValues(file); text != "" && len(winners) > 0 {
+		opt.Output = append(opt.Output, analysis.Line{Label: "untried", Text: r.a.WithConnFlags(text)})
+	}
 	var text bytes.Buffer
 	if err := analysis.Report(&text, end.data, end.rows, opt); err != nil {
 		return err
@@ -132,13 +135,32 @@ func (e *sweepOutcome) ranking(file *spec.Spec) analysis.Ranking {
 
 // suggestedRankingCheck returns the check that the ranking needs, or nil.
 func (e *sweepOutcome) suggestedRankingCheck(file *spec.Spec) *analysis.SeedCheck {
-	if e.State != sweeps.SweepFinished || e.MayBe.WithholdWinner() {
+	if !e.canExtend(file) {
 		return nil
 	}
-	if plan, err := file.Plan(); err != nil || plan.DisplacesPlannedTrial(e.Next) {
-		return nil // swath extend would refuse, because a part of the grid has not run
-	}
 	return e.ranking(file).SuggestSeedCheck()
+}
+
+// canExtend reports whether swath extend would accept the best trials. It refuses if a part of the grid has not run.
+func (e *sweepOutcome) canExtend(file *spec.Spec) bool {
+	plan, err := file.Plan()
+	return e.State == sweeps.SweepFinished && !e.MayBe.WithholdWinner() && err == nil && !plan.DisplacesPlannedTrial(e.Next)
+}
+
+// describeUntriedValues names the values of the user's own line if no trial has them, because they may beat the winner.
+func (e *sweepOutcome) describeUntriedValues(file *spec.Spec) string {
+	var trials []sweeps.Params
+	for _, r := range e.rows {
+		trials = append(trials, r.Params)
+	}
+	values := shell.Quote(file.UntriedLineValues(trials)...)
+	switch {
+	case values == "":
+		return ""
+	case !e.canExtend(file):
+		return "your line has " + values
+	}
+	return fmt.Sprintf("your line has %s; try that with `swath extend %s --best 1 %[1]s --fresh`", values, shell.Quote(e.Name))
 }
 
 // allFailuresReplaced reports whether the search has replaced every failed trial, so that there is nothing to rerun.
@@ -189,6 +211,8 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	switch {
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, raise `time_limit` or --time-limit"
+	case e.PausedForObjective && file.AwaitsObjective():
+		return "name the objective under `metric` in the sweep file, and run the file again"
 	case canRunTrials && e.State == sweeps.SweepPaused && len(e.missingMetrics) > 0:
 		return fmt.Sprintf("correct the sweep file and run it again, or continue as it is with `swath resume %s`", name)
 	case canRunTrials && e.State == sweeps.SweepPaused:

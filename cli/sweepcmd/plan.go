@@ -42,20 +42,26 @@ func (a *commands) planCommand() *cobra.Command {
 		Long: `Check a sweep file and list its trials, without running anything. For an adaptive search, only the first trials are known.
 A summary, with the number of configurations that constraints exclude, goes to standard error. If resources depend on
 the parameters, each trial's request is listed. What swath run would reject, such as a missing script, gets a warning.
+With --vary and a command, it previews the sweep that swath run would save, and saves nothing.
 
 With --trial-time, or if an earlier sweep has the same name, the command estimates the sweep's duration. For a sweep that
 reuses results, it counts the results that already exist.`,
 		Example: `  swath plan @vit-heads
+  swath plan --vary lr=1e-5..1e-2 -- python train.py
   swath plan sweep.yaml --json --limit 5
   swath plan sweep.yaml --trial-time 12m --slots 8`,
-		Args: sweepfile.OneFileArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt.hasLimit = cmd.Flags().Changed("limit")
 			opt.hasTrialTime = cmd.Flags().Changed("trial-time")
 			opt.strict, _ = cmd.Flags().GetBool("strict") // the flag exists
-			return a.plan(cmd.Context(), args[0], opt)
+			file, err := a.files.SweepFileOfArgs(cmd, args, &opt.file)
+			if err != nil {
+				return err
+			}
+			return a.plan(cmd.Context(), file, opt)
 		},
 	}
+	opt.file.AcceptCommand(cmd)
 	opt.file.AddFromFlag(cmd.Flags())
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())

@@ -17,7 +17,10 @@ func (a *commands) reportRejections(ctx context.Context, f *sweepfile.File, stri
 	if len(f.Spec.SubmitErrors) > 0 && !strict {
 		return nil // plan has printed them first
 	}
-	programErr := f.CheckSubmission(false)
+	programErr := f.CheckRun(false)
+	if programErr == nil {
+		programErr = f.CheckOtherObjectives()
+	}
 	if programErr != nil && f.Spec.Trainer != "" {
 		return programErr
 	}

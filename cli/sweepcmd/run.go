@@ -24,13 +24,6 @@ type runOptions struct {
 	hasFrom bool // --from was given
 	locate  bool
 	hasName bool // --name was given
-	vary    []string
-}
-
-// hasCommand reports whether the arguments are a command line. Without --vary, a single word is a file.
-func (opt runOptions) hasCommand(cmd *cobra.Command, args []string) bool {
-	followsDashes := cmd.ArgsLenAtDash() == 0
-	return (followsDashes && (len(args) > 1 || sweepfile.IsQuotedCommand(args))) || (len(opt.vary) > 0 && len(args) == 1)
 }
 
 func (a *commands) runCommand() *cobra.Command {
@@ -42,8 +35,9 @@ func (a *commands) runCommand() *cobra.Command {
 		Long: `Run a sweep, show its progress, and print the results. Given a training script
 instead of a sweep file, propose a sweep file for its options, and run it if you agree.
 
-After --, write the command that already trains, and list the values to try with --vary. swath saves
-a sweep file with their grid, and runs it. The same line runs that file again, with your edits.
+After --, write the command that already trains, and say with --vary what to try. Lists such as
+width=64,128 make a grid, and a range such as lr=1e-5..1e-2 makes a Bayesian search. swath saves the
+sweep file, and runs it. The same line runs that file again, with your edits.
 
 Repeat the command to resume an interrupted sweep, to retry failed trials, or to continue with a
 higher --run-cap or --time-limit. If all trials have finished, or the search space or the script has
@@ -60,18 +54,12 @@ Trials run on this machine, unless swath up or swath coordinator has started a c
 workers then get your code and data, and Ctrl-C leaves the sweep running. The same holds after a
 login over SSH, where --home selects this machine.`,
 		Example: `  swath run sweep.yaml
-  swath run --vary lr=1e-4,1e-3 --vary width=64,128 -- python train.py
+  swath run --vary lr=1e-5..1e-2 --vary width=64,128 -- python train.py --lr 3e-4
   swath run train.py                                     propose a sweep for a script
   swath run sweep.yaml --set epochs=5
   swath run sweep.yaml --from sweep.yaml/best --set full=true
   swath run @quickstart                                  run a built-in sweep
   swath run @vit-patch-size --data ~/datasets --slots 1`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if opt.hasCommand(cmd, args) {
-				return nil
-			}
-			return sweepfile.OneFileArg(cmd, args)
-		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("coordinator") {
 				return errors.New("run starts its own coordinator, so it does not take --coordinator\nhint: omit the flag, or use `swath submit FILE`")
@@ -86,10 +74,7 @@ login over SSH, where --home selects this machine.`,
 			opt.hasName, opt.hasSet = cmd.Flags().Changed("name"), cmd.Flags().Changed("set")
 			opt.hasFrom = cmd.Flags().Changed("from")
 			opt.strict, _ = cmd.Flags().GetBool("strict") // the flag exists
-			if !opt.hasCommand(cmd, args) {
-				return a.run(cmd.Context(), args[0], opt)
-			}
-			file, err := a.files.SweepFileOfCommand(cmd.Context(), args, opt.vary, opt.file)
+			file, err := a.files.SweepFileOfArgs(cmd, args, &opt.file)
 			if err != nil {
 				return err
 			}
@@ -99,7 +84,7 @@ login over SSH, where --home selects this machine.`,
 	a.local.AddFlags(cmd.Flags())
 	a.local.AddListenFlag(cmd.Flags())
 	cmd.Flags().String("name", "", "name of the sweep (default from the file)")
-	cmd.Flags().StringArrayVar(&opt.vary, "vary", nil, "try `NAME=VALUE,VALUE` for an option of the command after --; may be repeated")
+	opt.file.AcceptCommand(cmd)
 	opt.file.AddFromFlag(cmd.Flags())
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())

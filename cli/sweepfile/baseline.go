@@ -2,10 +2,16 @@ package sweepfile
 
 import (
 	"cmp"
+	"os"
 	"slices"
+	"strings"
 
+	"swath/internal/lazyregexp"
+	"swath/internal/shell"
 	"swath/sweeps"
 	"swath/sweeps/command"
+	"swath/sweeps/configfile"
+	"swath/sweeps/pyformat"
 	"swath/sweeps/spec"
 	"swath/worker/code"
 )
@@ -17,12 +23,12 @@ func withInferredDefaults(source []byte, file string, opt Options) []byte {
 	if opt.hidesFiles {
 		return source
 	}
-	return spec.WithBaselineDefaults(source, file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s, opt) })
+	return spec.WithBaselineDefaults(source, file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s, opt, nil) })
 }
 
 // scriptDefaults returns the default values that the source of a sweep's script declares, by parameter, as YAML.
-// They come from the config files that trials get, the script's own options, and the options of its framework.
-func scriptDefaults(file string, s *spec.Spec, opt Options) map[string]string {
+// They come from the config files that trials get, the script's own options, and the options of its framework, whose configs some overrides may select.
+func scriptDefaults(file string, s *spec.Spec, opt Options, overrides []string) map[string]string {
 	f := &File{Path: file, Spec: s}
 	if err := f.setWorkDir(opt); err != nil || s.Trainer != "" {
 		return nil
@@ -33,8 +39,8 @@ func scriptDefaults(file string, s *spec.Spec, opt Options) map[string]string {
 	}
 	read := code.FileReaderIn(f.WorkDir)
 
-	var constants []string          // as name=value; one of them may select a config file
-	placeholders := sweeps.Params{} // only the names matter
+	constants := slices.Clone(overrides) // as name=value; one of them may select a config file
+	placeholders := sweeps.Params{}      // only the names matter
 	for _, p := range s.Space.Parameters() {
 		placeholders[p.Name] = int64(0)
 		if p.Distribution == spec.Constant {
@@ -55,10 +61,69 @@ func scriptDefaults(file string, s *spec.Spec, opt Options) map[string]string {
 		options = program.Declarations()
 	}
 
+	script := s.Program
+	if overrides != nil {
+		script = code.ScriptPath(s.Task())
+	}
+
 	// Of several defaults for one parameter, the last one wins.
 	defaults := map[string]string{}
-	for _, o := range slices.Concat(configKeys, options, program.FrameworkOptions(s.Program, constants, read)) {
+	for _, o := range slices.Concat(configKeys, options, program.FrameworkOptions(script, constants, read)) {
 		defaults[o.Parameter] = cmp.Or(o.DefaultYAML(), defaults[o.Parameter])
 	}
 	return defaults
+}
+
+// valuesOfLine returns the values with which a line trains, by parameter, as YAML: its own, or else those of its config or its script.
+// It leaves out those that it cannot know. The file is one of [readWholeLine].
+func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
+	macros := code.MacroValues(f.WorkDir, f.Spec.Task())
+	var defaults map[string]string
+	if !opt.hidesFiles && !slices.ContainsFunc(line.Words, hydraConfigFlag().MatchString) {
+		defaults = scriptDefaults(f.Path, f.Spec, opt, line.Words)
+	}
+	values := map[string]string{}
+	for name, r := range f.replacements() {
+		given, isSet := macros.Program.GivenWords(line.Words, append([]string{name}, r.ConfigKeys...)...)
+		for _, variable := range macros.ParamEnvVars(line.Words, sweeps.Params{name: ""}) {
+			variable = strings.TrimSuffix(variable, "=")
+			if value := cmp.Or(line.Env[variable], os.Getenv(variable)); value != "" && !isSet && !opt.hidesFiles {
+				given, isSet = []string{value}, true
+			}
+		}
+		switch {
+		case len(given) > 0 && !strings.Contains(strings.Join(given, " "), "$"):
+			values[name] = spec.ArgumentYAML(macros.Program.Target(), name, given)
+		case !isSet && !opt.hidesFiles:
+			values[name] = f.configValue(name, cmp.Or(defaults[name], defaults[strings.ReplaceAll(name, "-", "_")]))
+		}
+	}
+	return values
+}
+
+// hydraConfigFlag matches the options that make Hydra read another config than the script names.
+var hydraConfigFlag = lazyregexp.New(`^(?:--config-(?:name|path|dir)|-c[npd])\b`)
+
+// configValue returns the value that the sweep's config files and the script's default, which may be empty, have for a parameter, as YAML.
+// If they disagree, it is empty, because only the script knows which one it uses.
+func (f *File) configValue(name, scriptDefault string) string {
+	task := f.Spec.Task()
+	value := scriptDefault
+	for _, s := range command.PathSettings(task, code.MacroValues(f.WorkDir, task).Program, nil, code.ConfigReader(f.WorkDir, task, nil)) {
+		if s.Source != "command" || s.IsOutput || !configfile.IsConfigFile(s.Path) {
+			continue
+		}
+		text, _ := code.ConfigReader(f.WorkDir, task, nil)(s.Path) // an unreadable file has no keys
+		config := configfile.Read(s.Path, text)
+		if found, has := config.Values[config.FullKeys(configfile.File{Keys: []string{name}}, nil)[name]]; has {
+			if value != "" && !spec.HasValue(value, found) {
+				return ""
+			}
+			value = pyformat.JSON(found)
+		}
+	}
+	if strings.Contains(value, "${") || value == `"???"` { // Hydra resolves it
+		return ""
+	}
+	return value
 }

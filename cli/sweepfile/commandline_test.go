@@ -70,7 +70,7 @@ func rewriteLine(t *testing.T, line, keys string) (*File, spec.FileErrors, error
 
 func rewriteFile(dir string, source []byte) (*File, spec.FileErrors, error) {
 	source, warnings, err := withCommandList(source, "s.yaml", Options{workDir: dir})
-	f := &File{WorkDir: dir, Source: source, hasLine: true}
+	f := &File{WorkDir: dir, Source: source, sourceWithLine: source}
 	if err == nil {
 		f.Spec, f.Plan, err = spec.Read(source, "s.yaml")
 	}

@@ -58,12 +58,12 @@ func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
 	if source, _, err = spec.InlineExternalValues(source, path, includeResolver(path).list, includeResolver(path).read); err != nil {
 		return nil
 	}
-	_, hasLine := spec.CommandLine(source, nil)
+	sourceWithLine := sourceIfHasLine(source)
 	if source, _, err = withCommandList(source, path, Options{NoCheck: true}); err != nil {
 		return nil
 	}
 	source = spec.WithInferredGoal(withInferredDefaults(source, path, Options{}))
-	f := (&File{Path: path, WorkDir: sw.WorkDir, hasLine: hasLine}).withSource(source)
+	f := (&File{Path: path, WorkDir: sw.WorkDir, sourceWithLine: sourceWithLine}).withSource(source)
 	if before, err := spec.Parse(sw.Source, sw.File); err == nil && f.Spec != nil {
 		source = f.AsVersionOf(before).Source
 	}

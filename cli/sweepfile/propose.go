@@ -1,24 +1,17 @@
 package sweepfile
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
-	"swath/cli/console"
-	"swath/cli/home"
 	"swath/internal/fileio"
-	"swath/internal/plural"
 	"swath/internal/shell"
-	"swath/proto/wire"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/sweeps/configfile"
@@ -284,81 +277,4 @@ func (c programEdit) apply() error {
 		return fmt.Errorf("change the program: %w", err)
 	}
 	return nil
-}
-
-// ReadOriginal returns the text of the sweep file, and reports whether it still gives the sweep that was read.
-func (f *File) ReadOriginal() (text []byte, unchanged bool) {
-	text, err := os.ReadFile(f.Path)
-	listed, _, _ := withCommandList(text, f.Path, Options{NoCheck: true}) // after an error, the files differ
-	return text, err == nil && bytes.Equal(withInferredDefaults(listed, f.Path, Options{}), f.Source)
-}
-
-// ChooseObjective sets the objective of a sweep that specifies none, once a trial has finished. It picks the most
-// likely of the metrics that the program prints, and reports whether the file changed.
-func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, p *sweeps.Progress) bool {
-	var finished *sweeps.Trial
-	for _, t := range p.EndedTrials {
-		if t.State == sweeps.TrialFinished {
-			finished = t
-		}
-	}
-	if finished == nil {
-		return false
-	}
-	printed := slices.Sorted(maps.Keys(finished.Metrics))
-	f.ObjectiveOpen = false
-	program := cmp.Or(code.ScriptPath(f.Spec.Task()), f.Spec.Program, "the program")
-	const nameless = "name the objective in %s, as in `metric: {name: loss, goal: minimize}`, and repeat the command, so that swath looks for the number"
-	if len(printed) == 0 {
-		a.Warn("%s prints no named metric\nhint: %s\nhint: otherwise, "+nameless, program, earlierRunHint(ctx, cl, finished), f.Path)
-		return false
-	}
-	slices.SortStableFunc(printed, func(a, b string) int {
-		return strings.Compare(string(sweeps.InferGoal(b)), string(sweeps.InferGoal(a)))
-	}) // metrics whose name implies a goal come first
-	o := sweeps.LikelyObjective(printed)
-	if o.Name == "" {
-		example := "NAME"
-		if i := slices.IndexFunc(printed, func(name string) bool { return sweeps.ClassifyName(name) != sweeps.NamesSetting }); i >= 0 {
-			example = printed[i]
-		}
-		a.Warn("cannot tell the objective: %s prints %s\nhint: %s\nhint: otherwise, choose one with `metric: {name: %s, goal: maximize}` in %s. If it is none of them, "+nameless,
-			program, plural.List(printed), earlierRunHint(ctx, cl, finished), example, f.Path, f.Path)
-		return false
-	}
-	edited := spec.WithObjective(f.Source, o)
-	written, unchanged := f.ReadOriginal()
-	if !unchanged {
-		a.Note("the objective may be %s\nhint: if so, write `metric: {name: %[1]s, goal: %s}` in %s, and repeat the command", o.Name, o.Goal, f.Path)
-		return false // the user has changed the file, or the command line does
-	}
-	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: edited, File: f.Path, Resumes: true})
-	if err == nil {
-		err = fileio.Replace(f.Path, spec.WithObjective(written, o))
-	}
-	if err != nil {
-		a.Warn("cannot make %s the objective: %s", o.Name, console.ErrorLine(err))
-		return false
-	}
-	a.Note("the objective is to %s %s, chosen from what %s prints (%s). To use another one, change `metric` in %s, and repeat `swath run %s`", o.Goal, o.Name, program,
-		plural.List(printed), f.Path, shell.Quote(f.Path))
-	current, err := ParseRecorded(st)
-	if err != nil {
-		return false
-	}
-	current.OutputsRemedy = f.OutputsRemedy
-	*f = *current
-	return true
-}
-
-// earlierRunHint is [sweeps.EarlierRunHint] for a trial's recorded output.
-func earlierRunHint(ctx context.Context, cl *home.Client, t *sweeps.Trial) string {
-	const maxBytes = 4 << 10
-	tails := map[string][]byte{}
-	_ = cl.Log(ctx, fmt.Sprintf("%s/%d", t.Sweep, t.Index), 0, 0, false, func(piece wire.LogPiece) bool { // without the output, nothing is quoted
-		tail := append(tails[piece.Stream], piece.Data...)
-		tails[piece.Stream] = tail[max(len(tail)-maxBytes, 0):]
-		return true
-	})
-	return sweeps.EarlierRunHint(t.Index, tails[wire.Stdout], tails[wire.Stderr])
 }

@@ -73,3 +73,12 @@ func (sw *sweep) noteRereadObjective(updates []TrialUpdate) {
 		sw.Reason = "its first trials had no value of the objective until their output was read again"
 	}
 }
+
+// pauseUntilObjectiveIsChosen pauses a search whose initial trials have ended. The edit that names its objective ends the pause.
+func (s *State) pauseUntilObjectiveIsChosen(now time.Time, sw *sweep) {
+	sw.proposal = proposal{}
+	if sw.State == sweeps.SweepRunning {
+		s.pause(now, sw, "its initial trials have ended, and it has no objective yet; hint: name one under `metric` in the sweep file, and run the file again")
+		sw.PausedForObjective = sw.State == sweeps.SweepPaused
+	}
+}

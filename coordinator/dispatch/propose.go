@@ -86,6 +86,9 @@ func (s *State) onProposed(now time.Time, e TrialProposed) {
 	}
 	var stalled *sweeps.StalledError
 	switch {
+	case errors.Is(e.Err, sweeps.ErrNotYet) && sw.policy.AwaitsObjective:
+		s.pauseUntilObjectiveIsChosen(now, sw)
+		return
 	case errors.As(e.Err, &stalled):
 		s.closeSweep(now, sw, stalled.Reason)
 	case errors.Is(e.Err, sweeps.ErrExcluded) && sw.policy.Promotes: // not closed, because the result of a rerun may deserve a promotion

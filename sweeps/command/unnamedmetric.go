@@ -34,8 +34,8 @@ var (
 	percentField     = lazyregexp.New(`%[-+ #0]*[\d.*]*[a-zA-Z]`)
 	braceField       = lazyregexp.New(`\{([^{}:!]*)[^{}]*\}`)
 	anyLetter        = lazyregexp.New(`\pL`)
-	// dictLiteral matches a dict, which is printed with its names.
-	dictLiteral = lazyregexp.New(`["']\s*:|\bdict\(`)
+	// namedValue matches an expression that prints a name itself: a dict, or "loss=" + str(loss).
+	namedValue = lazyregexp.New(`["']\s*:|\bdict\(|["'][^"']*\pL{2}[^"'()]*["']\s*\+`)
 )
 
 // escapes are what stands for blanks in texts of Python.
@@ -68,7 +68,7 @@ func (s *source) findUnnamedMetric() (found UnnamedMetric, hasNamedResult bool) 
 			objective := sweeps.LikelyObjective(identifier().FindAllString(value.expression, -1))
 			switch {
 			case objective.Name == "": // no result, such as the epoch
-			case anyLetter().MatchString(value.prefix), dictLiteral().MatchString(value.expression):
+			case anyLetter().MatchString(value.prefix), namedValue().MatchString(value.expression):
 				return UnnamedMetric{}, true
 			case byName[objective.Name].Pattern == "": // the first print of a result counts
 				after := suffix

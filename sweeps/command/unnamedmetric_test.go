@@ -32,3 +32,9 @@ func TestResultsWithoutANameAreNamedBySource(t *testing.T) {
 		t.Errorf("a module prints the accuracy by name, and the result is %s", found.Name)
 	}
 }
+
+func TestAConcatenatedNameIsAName(t *testing.T) {
+	if got := ReadProgram([]Source{{"t.py", []byte(`print("val_acc=" + str(acc))`)}}).UnnamedMetric(); got.Name != "" {
+		t.Errorf("got %+v, want no unnamed metric", got)
+	}
+}

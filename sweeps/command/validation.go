@@ -10,6 +10,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"swath/internal/lazyregexp"
 	"swath/internal/suggest"
 	"swath/sweeps"
 	"swath/sweeps/pyformat"
@@ -179,7 +180,7 @@ func (p *Program) ExpectedIfInvalid(name string, v any) string {
 	if o == nil || o.Switch != nil {
 		return ""
 	}
-	if list, is := v.([]any); is {
+	if list, is := v.([]any); is && (p.TakesList(name) || o.flags == nil || o.action != "") {
 		for _, v := range list {
 			if why := p.ExpectedIfInvalid(name, v); why != "" {
 				return why
@@ -188,7 +189,7 @@ func (p *Program) ExpectedIfInvalid(name string, v any) string {
 		return ""
 	}
 	text := p.formatValue(o.coerceValue(v))
-	_, err := strconv.ParseFloat(text, 64)
+	parsed, err := strconv.ParseFloat(text, 64)
 	number, isFloat := v.(float64)
 	hasFraction := isFloat && number != math.Trunc(number)
 	choices := stringLiterals(o.Choices)
@@ -197,11 +198,19 @@ func (p *Program) ExpectedIfInvalid(name string, v any) string {
 		return "integers"
 	case o.Type == "float" && err != nil && !slices.Contains([]string{"inf", "-inf", "nan"}, text):
 		return "numbers"
+	case numberList().MatchString(o.Choices) && (o.Type == "int" || o.Type == "float"):
+		listed := strings.FieldsFunc(o.Choices, func(r rune) bool { return strings.ContainsRune("[](){}, ", r) })
+		if !slices.ContainsFunc(listed, func(choice string) bool { return !p.isOtherValue(choice, parsed) }) {
+			return strings.Join(listed, ", ")
+		}
+	case o.Type != "" && o.Type != "str": // the choices apply to the converted value
 	case len(choices) > 0 && hasOnlyStrings(o.Choices) && !slices.Contains(choices, text):
 		return strings.Join(choices, ", ")
 	}
 	return ""
 }
+
+var numberList = lazyregexp.New(`^[[({][-\d.e, ]+[])}]$`)
 
 // hasOnlyStrings reports whether a list in the source has nothing but texts, so that they are all of its values.
 func hasOnlyStrings(list string) bool {

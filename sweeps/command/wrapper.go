@@ -104,9 +104,10 @@ func (p *Program) setWrappedProgram(target *Program, words []string) {
 		return
 	}
 	own := target.parseWords(words[:slices.IndexFunc(words, laterArguments().MatchString)])
-	if list := own.overrides; list != nil && !strings.HasPrefix(own.text(*list), "$") { // a variable may hold options
-		p.wrapperOverrides = list
+	if list := own.overrides; list != nil && strings.HasPrefix(own.text(*list), "$") { // a variable may hold options
+		own.overrides = nil
 	}
+	p.wrapperLine = *own
 	first, _ := strconv.Atoi(m[1]) // 0 for all arguments
 	target.isWrapped, target.wrapperArguments = true, max(first-1, len(p.positionals))
 	target.positionals, target.variables, target.signatures, target.fileName = p.positionals, p.variables, nil, ""

@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -132,7 +133,7 @@ func WithBaselineDefaults(source []byte, file string, defaults func(*Spec) map[s
 	known := defaults(s)
 	before := len(values.Content)
 	for _, name := range s.Baseline.omittedNames {
-		if value := known[strings.ReplaceAll(name, "-", "_")]; value != "" {
+		if value := cmp.Or(known[name], known[strings.ReplaceAll(name, "-", "_")]); value != "" {
 			setEntry(values, name, flowStyleCopy(parseNode(value)))
 		}
 	}
@@ -179,4 +180,17 @@ func (s *Spec) baselinePlan() (*Plan, error) {
 		plan.isBaseline = true
 	}
 	return plan, err
+}
+
+// HasValue reports whether a text, as YAML, has a value.
+func HasValue(text string, v any) bool { return equalValues(valueOfNode(parseNode(text)), v) }
+
+// WithBaselineOf returns a sweep file with the baseline of another one, which must have that key.
+func WithBaselineOf(source, other []byte) []byte {
+	return withTopLevelKey(source, "baseline", marshalNode(flowStyleCopy(topLevelValues(other)["baseline"])))
+}
+
+// SameBaseline reports whether two sweep files write the same baseline.
+func (s *Spec) SameBaseline(source []byte) bool {
+	return sameNode(topLevelValues(s.source)["baseline"], topLevelValues(source)["baseline"])
 }

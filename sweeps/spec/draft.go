@@ -69,7 +69,7 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 	}
 
 	var b strings.Builder
-	f.writeProgram(&b)
+	f.writeProgram(&b, Grid)
 	if i := slices.IndexFunc(options, func(o command.Declaration) bool { return strings.Contains(o.Parameter, "sched") }); i >= 0 {
 		fmt.Fprintf(&b, "# For a larger search, use `method: bayes` with `early_terminate: {type: asha, guard: true}`.\n"+
 			"# `method: asha` cannot continue a schedule that depends on the total length; see %s.\n", options[i].Parameter)
@@ -137,67 +137,11 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 	return []byte(b.String()), missing
 }
 
-// GridFile returns a sweep file with a grid of some parameters, each given as NAME=VALUE,VALUE.
-func (f Draft) GridFile(varied []string) ([]byte, error) {
-	var b strings.Builder
-	f.writeProgram(&b)
-	f.writeMetric(&b)
-	f.writePaths(&b)
-	b.WriteString("parameters:\n")
-	var names []string
-	for _, assignment := range varied {
-		name, text, _ := strings.Cut(assignment, "=")
-		values := splitValues(text)
-		if name == "" || name[0] == '-' || slices.Contains(values, "") {
-			return nil, fmt.Errorf("%w: --vary %q: expected NAME=VALUE,VALUE, as in lr=0.01,0.1", sweeps.ErrInvalid, assignment)
-		}
-		if slices.Contains(names, name) {
-			return nil, fmt.Errorf("%w: --vary names %s twice\nhint: list all its values at once, separated by commas", sweeps.ErrInvalid, name)
-		}
-		names = append(names, name)
-		definition := parseNode("{values: []}")
-		for _, value := range values {
-			list := mappingValue(definition, "values")
-			list.Content = append(list.Content, flowStyleCopy(parseNode(value)))
-		}
-		fmt.Fprintf(&b, "  %s: %s\n", YAMLString(name), marshalNode(definition))
-	}
-	for _, assignment := range f.Assignments {
-		name, value, _ := strings.Cut(assignment, "=")
-		fmt.Fprintf(&b, "  %s: {value: %q}\n", YAMLString(name), value)
-	}
-	return []byte(b.String()), nil
-}
-
-// splitValues splits a text at the commas outside brackets and quotes, so that a value may be a list.
-func splitValues(text string) (values []string) {
-	depth, start := 0, 0
-	var quote rune
-	for i, r := range text {
-		switch {
-		case quote != 0:
-			if r == quote {
-				quote = 0
-			}
-		case (r == '"' || r == '\'') && (i == start || depth > 0):
-			quote = r
-		case r == '[' || r == '{':
-			depth++
-		case r == ']' || r == '}':
-			depth--
-		case r == ',' && depth == 0:
-			values = append(values, strings.TrimSpace(text[start:i]))
-			start = i + 1
-		}
-	}
-	return append(values, strings.TrimSpace(text[start:]))
-}
-
-func (f Draft) writeProgram(b *strings.Builder) {
+func (f Draft) writeProgram(b *strings.Builder, method Method) {
 	if f.Command != "" {
-		fmt.Fprintf(b, "%s\ncommand: %s\nmethod: grid\n", f.Comment, YAMLString(f.Command))
+		fmt.Fprintf(b, "%s\ncommand: %s\nmethod: %s\n", f.Comment, YAMLString(f.Command), method)
 	} else {
-		fmt.Fprintf(b, "program: %s\nmethod: grid\n", YAMLString(f.Program))
+		fmt.Fprintf(b, "program: %s\nmethod: %s\n", YAMLString(f.Program), method)
 	}
 }
 

@@ -170,7 +170,7 @@ func (s *Spec) sameSelectionMetrics(after *Spec) bool {
 // nothing has. Both a search and early stopping need finished trials, and a trial that was stopped early is finished.
 func (s *Spec) describeObjectiveUse(finished int64) string {
 	switch {
-	case finished == 0:
+	case finished == 0, s.AwaitsObjective():
 		return ""
 	case s.Method.IsAdaptive():
 		return fmt.Sprintf("method %s has used it to choose trials", s.Method)

@@ -92,6 +92,10 @@ func (s *Spec) findRequiredFeatures(given keyLookup) (n requiredFeatures) {
 			addFeature(&n.coordinator, featureGuard)
 		}
 	}
+	if s.AwaitsObjective() {
+		addFeature(&n.coordinator, sweeps.FeatureOpenObjective)
+		addFeature(&n.worker, sweeps.FeatureTasks)
+	}
 	if len(s.resourceExprs) > 0 {
 		addFeature(&n.coordinator, sweeps.FeatureResourceExprs)
 		addFeature(&n.worker, sweeps.FeatureTasks)

@@ -106,3 +106,6 @@ var keyNames = func() (names []string) {
 
 // keyNamed returns the row of a name in keyNames.
 func keyNamed(name string) fileKey { return fileKeys[slices.Index(keyNames, name)] }
+
+// IsKey reports whether a name is a top-level key of a sweep file.
+func IsKey(name string) bool { return slices.Contains(keyNames, name) }

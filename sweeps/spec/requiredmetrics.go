@@ -28,6 +28,22 @@ func (s *Spec) SearchObjectives() []string {
 	return namesOfObjectives(s.decisiveObjectives())
 }
 
+// AwaitsObjective reports whether the sweep is an adaptive search whose file leaves its metric open. It then runs only its initial trials.
+func (s *Spec) AwaitsObjective() bool { return s.Method.IsAdaptive() && s.Objective.Name == "" }
+
+// withoutResults returns trials in which the finished ones still run, because their results cannot be judged without an objective.
+func withoutResults(trials []*sweeps.Trial) []*sweeps.Trial {
+	trials = slices.Clone(trials)
+	for i, t := range trials {
+		if t.State == sweeps.TrialFinished {
+			running := *t
+			running.State = sweeps.TrialRunning
+			trials[i] = &running
+		}
+	}
+	return trials
+}
+
 // recoversFromMissingResults reports whether a method loses nothing if its results arrive late. Either it does not use them, or its
 // schedule of promotions waits for them.
 func (m Method) recoversFromMissingResults() bool {

@@ -18,10 +18,10 @@ import (
 func WithParameterValue(source []byte, change string) ([]byte, error) {
 	name, text, ok := strings.Cut(change, "=")
 	if !ok || name == "" {
-		return nil, fmt.Errorf("%w: %q: expected NAME=VALUE, as in epochs=100", sweeps.ErrInvalid, change)
+		return nil, fmt.Errorf("%w: --set %q: expected NAME=VALUE, as in epochs=100", sweeps.ErrInvalid, change)
 	}
 	if _, err := parseValue(text); err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", sweeps.ErrInvalid, change, err)
+		return nil, fmt.Errorf("%w: --set %s: %w", sweeps.ErrInvalid, change, err)
 	}
 	value := flowStyleCopy(parseNode(text))
 	keys := topLevelValues(source)

@@ -45,6 +45,8 @@ func TestAFirstSweepAfterTrainingByHand(t *testing.T) {
 	second := laptop.ok("swath run --vary lr=0.2,0.4 -- 'PYTHONPATH=src:${PYTHONPATH} python3 train.py fit.epochs=1'")
 	laptop.ok("swath checkpoints get train-2/best --out again && "+weight+"again/storage/tuned/model.pkl").WantStdout(t, "10.2\n")
 	laptop.ok("swath checkpoints get train-2/1 --out loser && "+weight+"loser/storage/tuned/model.pkl").WantStdout(t, "10.4\n")
+	laptop.ok("swath run --run-cap 6 --vary lr=0.01..1 -- python3 train.py --lr 0.2").WantStdout(t, "6 finished", "No configuration beat the baseline")
+	laptop.ok("swath checkpoints get train-3/best --out own && "+weight+"own/storage/tuned/model.pkl").WantStdout(t, "10.2\n")
 	laptop.ok("swath down")
 
 	if said := first.Err + second.Err; strings.Contains(said, "warning") {

@@ -57,7 +57,8 @@ func TestOneLineStartsASweep(t *testing.T) {
 	const line = "run --vary lr=0.5,1e-1 -- python3 train.py --data ~/data --lr 9 --seed 3"
 	p.swath(line).Want(t, 0).WantStderr(t, "saved the sweep as train.yaml").WantStdout(t, "best trial: 1 (val_loss 103.1")
 	const want = "# swath run --vary lr=0.5,1e-1 -- python3 train.py --data ~/data --lr 9 --seed 3\n" +
-		"command: python3 train.py --data ~/data --lr 9 --seed 3\nmethod: grid\nmetric: {name: val_loss, goal: minimize}\nparameters:\n  lr: {values: [0.5, 1e-1]}\n"
+		"command: python3 train.py --data ~/data --lr 9 --seed 3\nmethod: grid\nmetric: {name: val_loss, goal: minimize}\n" +
+		"# baseline: {lr: 9}  # the values of your line, which the grid does not have\nparameters:\n  lr: {values: [0.5, 1e-1]}\n"
 	if got := p.read("train.yaml"); !strings.HasPrefix(got, want) {
 		t.Errorf("the file is\n%s\nwant\n%s", got, want)
 	}

@@ -1,0 +1,111 @@
+package sweepfile
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"swath/cli/app"
+	"swath/sweeps/spec"
+	"swath/worker/code"
+)
+
+var varyProject = map[string]string{
+	"t.py": `import argparse
+p = argparse.ArgumentParser()
+p.add_argument("-l", "--lr", type=float, default=0.5)
+p.add_argument("--layers", type=int, default=3)
+p.add_argument("--decay", default=0.0)
+p.add_argument("--depth", type=int, choices=[18, 34])
+p.add_argument("--mode", choices=["no", "fp16"], default="no")
+p.add_argument("--tag", type=str)
+p.add_argument("--size")
+p.add_argument("--names", nargs="+")
+p.add_argument("--amp", action=argparse.BooleanOptionalAction, default=True)
+p.add_argument("--cpu", dest="cuda", action="store_false")
+p.add_argument("--seed", type=int)
+p.add_argument("--config")
+p.parse_args()
+`,
+	"c.yaml": "layers: 9\nnet: {width: 64, scale: 1.0, name: small}\n",
+	"h.py":   "import hydra\n@hydra.main(config_path='.', config_name='c')\ndef main(cfg): pass\n",
+	"w.sh":   "python t.py --lr 0.25 --layers $N \"$@\"\n",
+}
+
+func TestTheFileOfVary(t *testing.T) {
+	t.Parallel()
+	dir := writeProject(t, varyProject)
+	const noBaseline = "minimize}\nparameters:"
+	for _, c := range []struct{ vary, line, want string }{
+		{"lr=1e-5..1e-2", "python t.py", "method: bayes\nrun_cap: 20 "},
+		{"lr=0..1", "python t.py", "lr: {min: 0.0, max: 1.0}"},
+		{"decay=0..1", "python t.py", "decay: {min: 0.0, max: 1.0}"},
+		{"scale=1..3", "python t.py --config c.yaml", "scale: {min: 1.0, max: 3.0}"},
+		{"layers=1..10", "python t.py", "layers: {values: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]}"},
+		{"layers=0..1e1", "python t.py", "layers: {min: 0, max: 10}"},
+		{"seed=0..11", "python t.py", "method: grid"},
+		{"lr=0..1 decay=0..1 layers=1,2 tag=a seed=0..2", "python t.py", "run_cap: 90 "},
+		{"lr=0..1 seed=0,1", "python t.py", "seed: {values: [0, 1], role: average}"},
+		{"tag=1..3", "python t.py", "tag: {values: [1..3]}"},
+
+		{"tag=true,128_128,1.10,01,0.5,7,null,None,[1,2]", "python t.py", `["true", "128_128", "1.10", "01", 0.5, 7, null, None, "[1,2]"]`},
+		{"size=1e3,8", "python t.py", `["1e3", 8]`},
+		{"names=[no,01],[2]", "python t.py", `[["no", "01"], [2]]`},
+		{"mode=no,fp16", "python t.py", `["no", fp16]`},
+		{"net.name=no,1_2", "python h.py", `["no", "1_2"]`},
+		{"x=128_128,1e-3,&a", "unknown", `["128_128", 1e-3, "&a"]`},
+		{"tag=choice(a,b)", "python t.py", "unbalanced parenthesis"},
+		{"lr=1e-4:1e-1", "python t.py", "takes numbers, not 1e-4:1e-1"},
+		{"lr=[0.1,0.2]", "python t.py", "takes numbers"},
+		{"layers=0.5..2", "python t.py", "takes integers"},
+		{"depth=18,50", "python t.py", "takes 18, 34, not 50"},
+		{"lr=2..1", "python t.py", "begins above its end"},
+
+		{"lr=0..1 layers=1,2", "python t.py -l 3e-4", "\nbaseline: {lr: 3e-4, layers: 3}"},
+		{"lr=0.1,0.5 layers=1", "python t.py", "\nbaseline: {lr: 0.5, layers: 1}"},
+		{"lr=0.1,0.5", "python t.py --lr=0.2", "# baseline: {lr: 0.2}"},
+		{"amp=true,false cuda=true,false", "python t.py --no-amp --cpu", "\nbaseline: {amp: false, cuda: false}"},
+		{"net.width=8..99", "python t.py --config c.yaml", "\nbaseline: {net.width: 64}"},
+		{"net.width=8..99 layers=1,2", "python h.py layers=4", "\nbaseline: {net.width: 64, layers: 4}"},
+		{"lr=0..1", "sh w.sh", "\nbaseline: {lr: 0.25}"},
+		{"layers=1..99", "sh w.sh", noBaseline},
+		{"layers=1..99", "python t.py --config c.yaml", noBaseline},
+		{"layers=1..99", "python h.py -cn other", noBaseline},
+		{"lr=0..1 tag=a,b", "python t.py", noBaseline},
+	} {
+		draft := spec.Draft{Command: c.line}
+		script := code.MacroValues(dir, taskOfLine(dir, strings.Fields(c.line))).Program
+		varied, err := parseVaryFlags(draft, script, "s.yaml", Options{workDir: dir, vary: strings.Fields(c.vary)})
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = string(draft.VaryFile(varied))
+			if _, _, err := rewriteFile(dir, []byte(got)); err != nil {
+				t.Errorf("--vary %s -- %s: %v", c.vary, c.line, err)
+			}
+		}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("--vary %s -- %s gives\n%s\nwant %s", c.vary, c.line, got, c.want)
+		}
+	}
+}
+
+func TestTheDefaultBaselineHasTheValuesOfTheLineOnlyInNewSweeps(t *testing.T) {
+	t.Parallel()
+	dir := writeProject(t, varyProject)
+	loader := &Loader{App: &app.App{}, reportWarning: func(*spec.FileError) {}, reportNote: func(string) {}}
+	read := func(command string) *File {
+		source := "method: grid\nmetric: loss\nbaseline: defaults\nparameters: {lr: {values: [1, 2]}, layers: {values: [1, 2]}}\ncommand: " + command
+		f, err := loader.prepare("s.yaml", []byte(source), nil, Options{workDir: dir})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return f
+	}
+	f, released := read("python t.py --lr 0.01"), read(`[python, t.py, "${args}"]`)
+	if first, _ := f.firstTrial(); string(first.Params.JSON()) != `{"layers":3,"lr":0.01}` {
+		t.Errorf("the baseline is %s", first.Params.JSON())
+	}
+	if differences := spec.Differences(released.Source, f.AsVersionOf(released.Spec).Source); differences != nil {
+		t.Errorf("the file does not resume its earlier sweep: %v", differences)
+	}
+}

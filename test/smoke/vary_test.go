@@ -1,0 +1,69 @@
+//go:build unix
+
+package smoke_test
+
+import (
+	"strings"
+	"testing"
+)
+
+// newTuningProject has a script that is best at the learning rate 0.01, and prints its score under a name.
+func newTuningProject(t *testing.T, metric string) lineProject {
+	p := lineProject{t, t.TempDir()}
+	p.write("t.sh", `lr=${LR:-0.5}
+awk -v x="$lr" 'BEGIN { d = log(x / 0.01); for (e = 1; e <= 2; e++) printf "[Valid] epoch %d `+metric+`: %.6f\n", e, d * d + 1 / e }'
+echo "[Test] `+metric+`: 7.25"
+`)
+	return p
+}
+
+func TestARangeSearchesAsWithANamedObjective(t *testing.T) {
+	t.Parallel()
+	p := newTuningProject(t, "loss")
+	const line = " --run-cap 8 --slots 1 --vary lr=1e-5..1 -- LR=0.3 sh t.sh"
+	p.swath("plan"+line).Want(t, 0).WantStdout(t, "0.3")
+	if p.read("t.yaml") != "" {
+		t.Error("plan has saved the file")
+	}
+	p.swath("run"+line).Want(t, 0).WantStderr(t, "Bayesian search", "the objective is to minimize loss").WantStdout(t, "8 finished", "better than the baseline")
+	p.swath("run --name named"+line).Want(t, 0)
+	const query = " --format csv --sort index --columns lr,loss,test_loss"
+	chosen, named := p.swath("results t"+query).Want(t, 0).Out, p.swath("results named"+query).Want(t, 0).Out
+	if chosen != named || strings.Count(chosen, ",7.25") != 8 {
+		t.Errorf("with an open metric, the trials are\n%s\nand otherwise\n%s", chosen, named)
+	}
+	p.swath("plan t.yaml --json --time-limit 1h").Want(t, 2).WantStderr(t, "has no run_cap")
+}
+
+func TestASearchWithoutAnObjectivePausesAfterItsInitialTrials(t *testing.T) {
+	t.Parallel()
+	p := newTuningProject(t, "energy")
+	const line = "run --run-cap 8 --vary lr=1e-5..1 -- sh t.sh"
+	p.swath(line).WantStderr(t, "cannot tell the objective", "it has no objective yet").WantStdout(t, "4 finished")
+	p.swath("submit t.yaml").Want(t, 2).WantStderr(t, "only swath run can choose one")
+	p.write("t.yaml", strings.Replace(p.read("t.yaml"), "\nmetric:", "\nmetric: {name: energy, goal: minimize}", 1))
+	p.swath(line).Want(t, 0).WantStdout(t, "t: 8 trials: 8 finished", "best trial")
+}
+
+func TestAGridNamesTheUntriedValuesOfItsLine(t *testing.T) {
+	t.Parallel()
+	p := newTuningProject(t, "loss")
+	const extend = "extend t --best 1 lr=0.01 --fresh"
+	p.swath("run --vary lr=0.2,0.3 -- LR=0.01 sh t.sh").Want(t, 0).WantStdout(t, "2 finished", "swath "+extend)
+	if o := p.swath(extend).Want(t, 0).WantStdout(t, "best trial: 2"); strings.Contains(o.Out, "untried") {
+		t.Errorf("the values are still called untried:\n%s", o.Out)
+	}
+}
+
+func TestErrorsNameTheirFlag(t *testing.T) {
+	t.Parallel()
+	p := newTuningProject(t, "loss")
+	for line, want := range map[string]string{
+		"plan @vit-patch-size --set patch_size=2,4":  "with --set patch_size=2,4: error",
+		"run @quickstart --vary lr=1,2":              "--vary needs a command, not a sweep file",
+		"run --metric loss --vary lr=1,2 -- sh t.sh": "`metric` is a key of the sweep file",
+		"run --vary lr=1, 2 -- sh t.sh":              "--vary takes its values in one word",
+	} {
+		p.swath(line).Want(t, 2).WantStderr(t, want)
+	}
+}
