@@ -71,7 +71,7 @@ func LikelyObjectives(metrics []string) (likely []string) {
 	tieBreaker := func(name string) int {
 		words := metricNameWords(name)
 		length := 2 * len(words)
-		if slices.Contains(words, "total") { // val_total_loss comes after val_loss, and before its parts
+		if slices.Contains(words, "total") || slices.Contains(words, "mean") { // val_total_loss comes after val_loss, and before its parts; a mean is no part
 			length--
 		}
 		if slices.Contains(words, "loss") {

@@ -38,6 +38,7 @@ func TestTheLikelyObjective(t *testing.T) {
 		"test_accuracy validation_rmse lr":                "validation_rmse",
 		"val_forecast_loss val_recon_loss val_total_loss": "val_total_loss",
 		"total_wer wer":                                   "wer",
+		"mean_reward total_reward":                        "mean_reward",
 		"epoch time":                                      "",
 		"best_reward mean_reward reward":                  "reward",
 		"valid_best_wer valid_loss valid_wer":             "valid_wer",

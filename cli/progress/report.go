@@ -212,7 +212,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, raise `time_limit` or --time-limit"
 	case e.PausedForObjective && file.AwaitsObjective():
-		return "name the objective under `metric` in the sweep file, and run the file again"
+		return "" // the reason of the pause has the step
 	case canRunTrials && e.State == sweeps.SweepPaused && len(e.missingMetrics) > 0:
 		return fmt.Sprintf("correct the sweep file and run it again, or continue as it is with `swath resume %s`", name)
 	case canRunTrials && e.State == sweeps.SweepPaused:

@@ -3,9 +3,11 @@ package sweepfile
 import (
 	"cmp"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/internal/shell"
 	"swath/sweeps"
@@ -79,9 +81,16 @@ func scriptDefaults(file string, s *spec.Spec, opt Options, overrides []string) 
 func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
 	macros := code.MacroValues(f.WorkDir, f.Spec.Task())
 	var defaults map[string]string
-	if !opt.hidesFiles && !slices.ContainsFunc(line.Words, hydraConfigFlag().MatchString) {
+	changesHydraConfig := func(word string) bool {
+		added, _, _ := strings.Cut(word, "=")
+		groups := macros.Program.HydraDir(code.ScriptPath(f.Spec.Task()))
+		addsGroup := strings.HasPrefix(added, "+") && fileio.IsDir(filepath.Join(f.WorkDir, groups, added[1:]))
+		return groups != "" && (addsGroup || hydraConfigFlag().MatchString(word))
+	}
+	if !opt.hidesFiles && !slices.ContainsFunc(line.Words, changesHydraConfig) {
 		defaults = scriptDefaults(f.Path, f.Spec, opt, line.Words)
 	}
+	changedDefaults := strings.Join(setDefaultsCall().FindAllString(f.Program().Text(), -1), " ")
 	values := map[string]string{}
 	for name, r := range f.replacements() {
 		given, isSet := macros.Program.GivenWords(line.Words, append([]string{name}, r.ConfigKeys...)...)
@@ -94,12 +103,14 @@ func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
 		switch {
 		case len(given) > 0 && !strings.Contains(strings.Join(given, " "), "$"):
 			values[name] = spec.ArgumentYAML(macros.Program.Target(), name, given)
-		case !isSet && !opt.hidesFiles:
+		case !isSet && !opt.hidesFiles && !macros.Program.MayHideValue(line.Words, name) && !strings.Contains(changedDefaults, name):
 			values[name] = f.configValue(name, cmp.Or(defaults[name], defaults[strings.ReplaceAll(name, "-", "_")]))
 		}
 	}
 	return values
 }
+
+var setDefaultsCall = lazyregexp.New(`\.set_defaults\([^)]*`)
 
 // hydraConfigFlag matches the options that make Hydra read another config than the script names.
 var hydraConfigFlag = lazyregexp.New(`^(?:--config-(?:name|path|dir)|-c[npd])\b`)

@@ -65,8 +65,12 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 		return false
 	}
 	// The user's file lacks the flags' values, and may have been edited meanwhile.
-	if written, err := os.ReadFile(f.Path); err == nil && spec.HasEmptyMetricKey(written) {
-		if err := fileio.Replace(f.Path, spec.WithObjective(written, o)); err != nil {
+	path := f.Path
+	if f.isRecorded { // this command may run in another directory
+		path = PathOf(st.Sweep)
+	}
+	if written, err := os.ReadFile(path); err == nil && spec.HasEmptyMetricKey(written) {
+		if err := fileio.Replace(path, spec.WithObjective(written, o)); err != nil {
 			a.Warn("cannot write the objective to %s: %s", f.Path, console.ErrorLine(err))
 		}
 	}
@@ -95,8 +99,8 @@ func (a *Loader) warnOfNoObjective(file, program string, printed []string, first
 	if i := slices.IndexFunc(printed, func(name string) bool { return sweeps.ClassifyName(name) != sweeps.NamesSetting }); i >= 0 {
 		example = printed[i]
 	}
-	a.Warn("cannot tell the objective: %s prints %s\nhint: %s\nhint: otherwise, choose one with `metric: {name: %s, goal: maximize}` in %s. If it is none of them, "+nameless,
-		program, plural.List(printed), firstHint, example, file, file)
+	a.Warn("cannot tell the objective: %s prints %s\nhint: %s\nhint: otherwise, choose one with `metric: {name: %s, goal: %s}` in %s. If it is none of them, "+nameless,
+		program, plural.List(printed), firstHint, example, cmp.Or(sweeps.InferGoal(example), sweeps.Maximize), file, file)
 }
 
 // earlierRunHint is [sweeps.EarlierRunHint] for a trial's recorded output.

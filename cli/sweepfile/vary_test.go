@@ -29,7 +29,18 @@ p.parse_args()
 `,
 	"c.yaml": "layers: 9\nnet: {width: 64, scale: 1.0, name: small}\n",
 	"h.py":   "import hydra\n@hydra.main(config_path='.', config_name='c')\ndef main(cfg): pass\n",
-	"w.sh":   "python t.py --lr 0.25 --layers $N \"$@\"\n",
+	"v.sh":   "out=$(python t.py $OPTIONS \"$@\")\n",
+	"sub.py": `import argparse
+p = argparse.ArgumentParser()
+p.add_argument("--lr", default=0.1)
+p.set_defaults(lr=0.2)
+commands = p.add_subparsers()
+fit = commands.add_parser("fit")
+fit.add_argument("--n", type=int, default=1, choices=[1, 2])
+tune = commands.add_parser("tune")
+tune.add_argument("--n", type=int, default=4, choices=[4, 8])
+`,
+	"w.sh": "python t.py --lr 0.25 --layers $N \"$@\"\n",
 }
 
 func TestTheFileOfVary(t *testing.T) {
@@ -49,7 +60,14 @@ func TestTheFileOfVary(t *testing.T) {
 		{"tag=1..3", "python t.py", "tag: {values: [1..3]}"},
 
 		{"tag=true,128_128,1.10,01,0.5,7,null,None,[1,2]", "python t.py", `["true", "128_128", "1.10", "01", 0.5, 7, null, None, "[1,2]"]`},
-		{"size=1e3,8", "python t.py", `["1e3", 8]`},
+		{"size=1e3,8", "python t.py", `[!!str 1e3, 8]`},
+		{"size=true,01", "python t.py --size 0.5", `["true", "01"]`},
+		{"net.name=0.50,true", "python h.py", `[0.50, true]`},
+		{"depth=18..34", "python t.py", "not a range"},
+		{"n=4,8", "python sub.py tune", noBaseline},
+		{"lr=0..1", "python sub.py tune", noBaseline},
+		{"lr=0..1", "python t.py @args.txt", noBaseline},
+		{"lr=0..1", "sh v.sh", noBaseline},
 		{"names=[no,01],[2]", "python t.py", `[["no", "01"], [2]]`},
 		{"mode=no,fp16", "python t.py", `["no", fp16]`},
 		{"net.name=no,1_2", "python h.py", `["no", "1_2"]`},

@@ -88,7 +88,7 @@ func (c *Curves) lastValueIsMean(file *spec.Spec, ref sweeps.AttemptRef, metric 
 
 // RecomputeResults computes the results of a sweep's ended trials again, after an edit changed which values count. unconverted are the metrics that
 // the edit made decisive, so trials may have them in different units. The caller keeps them from being rerun.
-// isFirstObjective also records the test scores that were held back while they could have been chosen for the objective.
+// isFirstObjective says that their workers knew no objective; see readWithObjective.
 func (c *Curves) RecomputeResults(ctx context.Context, id sweeps.SweepID, file *spec.Spec, unconverted []string, isFirstObjective bool) error {
 	sw, err := c.store.Sweep(string(id))
 	if err != nil {
@@ -101,11 +101,16 @@ func (c *Curves) RecomputeResults(ctx context.Context, id sweeps.SweepID, file *
 		if !t.State.Terminal() || len(t.Metrics) == 0 {
 			return true
 		}
+		if isFirstObjective && !t.IsReused() && file.ReadsFinalValues() && t.Index < maxTrialsRereadByEdit {
+			readErr := c.readWithObjective(t.LatestAttempt(), file)
+			_, finalsErr := c.recordListedFinals(t.LatestAttempt(), file)
+			trialErr = errors.Join(readErr, finalsErr)
+			if trialErr != nil {
+				return false
+			}
+		}
 		if !t.IsReused() {
 			_, _, trialErr = c.convertUnits(t.LatestAttempt(), file, unconverted, nil, t.Ended)
-			if trialErr == nil && isFirstObjective && file.ReadsFinalValues() && t.Index < maxTrialsRereadByEdit {
-				_, trialErr = c.recordListedFinals(t.LatestAttempt(), file)
-			}
 			if trialErr != nil {
 				return false
 			}

@@ -305,6 +305,9 @@ func (p *Program) addOption(name string, o Option, subcommand string) {
 			}
 		}
 	}
+	if first := p.options[name]; o.Switch == nil && first.Type+first.Default+first.Choices != o.Type+o.Default+o.Choices && subcommand != "" {
+		first.isAmbiguous = true
+	}
 	p.options[name].null = min(p.options[name].null, o.null) // subcommands may declare it differently
 	if subcommands := &p.options[name].subcommands; subcommand != "" && !slices.Contains(*subcommands, subcommand) {
 		*subcommands = append(*subcommands, subcommand)

@@ -177,7 +177,7 @@ func (o *Option) takesIntegers() bool {
 // ExpectedIfInvalid says what the program takes instead of a value that it refuses. It is empty if the program takes the value, or nothing tells.
 func (p *Program) ExpectedIfInvalid(name string, v any) string {
 	o := p.option(name)
-	if o == nil || o.Switch != nil {
+	if o == nil || o.Switch != nil || o.isAmbiguous {
 		return ""
 	}
 	if list, is := v.([]any); is && (p.TakesList(name) || o.flags == nil || o.action != "") {

@@ -25,13 +25,10 @@ var stringType = lazyregexp.New(`^(?:(?:Optional|[Ll]ist)\[|\w+\.)*(?:str|string
 
 // ValueKind returns the kind of a parameter's values. current is the value that the script has without the parameter; nil if that is unknown.
 func (p *Program) ValueKind(name string, current any) ValueKind {
-	_, isFloat := current.(float64)
 	_, isString := current.(string)
 	o := p.option(name)
 	if o == nil || o.Switch != nil {
 		switch {
-		case isFloat:
-			return Float
 		case isString:
 			return StringKey
 		case p.TakesAnyKey() || p.rejectsUnknown:
@@ -46,7 +43,7 @@ func (p *Program) ValueKind(name string, current any) ValueKind {
 		return Integer
 	case stringType().MatchString(o.Type), o.Type == "" && stringLiterals(o.Default+o.Choices) != nil:
 		return DeclaredString
-	case strings.Contains(strings.ToLower(o.Type), "float"), hasFloatDefault, isFloat:
+	case strings.Contains(strings.ToLower(o.Type), "float"), hasFloatDefault:
 		return Float
 	case o.Type == "" && numberErr != nil && o.Line > 0 && (o.flags != nil || o.IsPositional):
 		return UntypedString
@@ -58,4 +55,10 @@ func (p *Program) ValueKind(name string, current any) ValueKind {
 func (p *Program) TakesList(name string) bool {
 	o := p.option(name)
 	return o != nil && (o.Arity == Many || o.Arity == Repeated || o.listSeparator != "")
+}
+
+// HasChoices reports whether an option takes only some listed values.
+func (p *Program) HasChoices(name string) bool {
+	o := p.option(name)
+	return o != nil && !o.isAmbiguous && numberList().MatchString(o.Choices)
 }

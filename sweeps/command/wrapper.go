@@ -31,7 +31,7 @@ var (
 	unrelatedSyntax = lazyregexp.New(`(?m)("[^"\n]*"|'[^'\n]*')|(?:^|\s)#.*$|\(\)\s*\{(?s:.*?)[;&\n]\s*\}`)
 	// continuation matches what does not end a command, although it has a line break or parentheses.
 	continuation = lazyregexp.New(`\\\r?\n|\$\(dirname [^()]*\)`)
-	substitution = lazyregexp.New("`[^`]*`|" + `\$\([^()]*\)`)
+	substitution = lazyregexp.New("`[^`@\\n]*`|" + `\$\([^()@\n]*\)`) // except one that has "$@"
 )
 
 // wrapperCommands returns the commands of a shell script, each with all of its lines.

@@ -77,7 +77,8 @@ func (v *Variation) setRange(lowText, highText string, kind command.ValueKind) (
 	high, _ := strconv.ParseFloat(highText, 64)
 	isAveraged := InferRole(v.name, []any{low, low + 1}) == Average
 	isWhole := low == math.Trunc(low) && high == math.Trunc(high) && max(-low, high) < 1<<53
-	looksLikeIntegers := !strings.ContainsAny(lowText+highText, ".eE") && kind != command.Float
+	_, lineHasFloat := valueOfNode(v.lineValue).(float64)
+	looksLikeIntegers := !strings.ContainsAny(lowText+highText, ".eE") && kind != command.Float && !lineHasFloat
 	hasIntegers := isWhole && (looksLikeIntegers || kind == command.Integer || isAveraged)
 	switch {
 	case low > high:
@@ -120,8 +121,8 @@ func typedNode(word string, kind command.ValueKind, takesList bool) *yaml.Node {
 	switch kind {
 	case command.DeclaredString, command.UntypedString:
 		isText = true
-	case command.StringKey: // a config may also take other types there, as in find_unused: auto
-		isText = n.Kind == yaml.ScalarNode && n.Tag != "!!bool" && !strings.Contains(word, "e-")
+	case command.StringKey: // a config may also take other types there, as in lr: auto
+		isText = (isBool && n.Tag != "!!bool") || digitsWithLayout().MatchString(word)
 	case command.OtherArgument:
 		isText = digitsWithLayout().MatchString(word)
 	case command.Integer, command.Float, command.OtherKey:
@@ -129,7 +130,11 @@ func typedNode(word string, kind command.ValueKind, takesList bool) *yaml.Node {
 	if !isText || hasOwnMeaning || printsBack {
 		return n
 	}
-	return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: word, Style: yaml.DoubleQuotedStyle}
+	n = &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: word, Style: yaml.DoubleQuotedStyle}
+	if valueOfNode(n) != word { // as in W&B, "1e-3" is a number even in quotes
+		n.Style = yaml.TaggedStyle
+	}
+	return n
 }
 
 // ArgumentYAML returns the words that a line gives to a parameter as a value of a sweep file.
@@ -155,6 +160,9 @@ func valueOfNode(n *yaml.Node) any {
 
 // CheckValues returns an error if the type or the choices that a script declares reject a value.
 func (v Variation) CheckValues(script *command.Program) error {
+	if v.isRange && script.HasChoices(v.name) {
+		return varyError(v.name, "the script takes only the values of its choices, not a range")
+	}
 	for _, n := range v.values {
 		if expected := script.ExpectedIfInvalid(v.name, valueOfNode(n)); expected != "" && !isNull(n) {
 			return varyError(v.name, fmt.Sprintf("the script takes %s, not %s", expected, sweeps.FormatValue(valueOfNode(n))))

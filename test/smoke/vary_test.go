@@ -67,3 +67,27 @@ func TestErrorsNameTheirFlag(t *testing.T) {
 		p.swath(line).Want(t, 2).WantStderr(t, want)
 	}
 }
+
+func TestTheObjectiveIsChosenWhenASweepContinues(t *testing.T) {
+	t.Parallel()
+	p := newTuningProject(t, "loss")
+	p.write("t.sh", "test -e ready || exit 1\n"+p.read("t.sh"))
+	const line = "run --vary lr=0.5,0.01 -- sh t.sh"
+	p.swath(line).Want(t, 1)
+	p.write("ready", "")
+	p.write("t.yaml", p.read("t.yaml")+"# The text differs from the stored one.\n")
+	p.swath(line).Want(t, 0).WantStdout(t, "t: 2 trials", "best trial: 1")
+}
+
+func TestAStringArrivesAsTyped(t *testing.T) {
+	t.Parallel()
+	newLineProject(t).swath("plan --json --vary data=1e3,true,0_1 -- python3 train.py").Want(t, 0).WantStdout(t, `"--data=1e3"`, `"--data=true"`, `"--data=0_1"`)
+}
+
+func TestTrialsBeforeAndAfterTheChoiceOfTheObjectiveAreReadAlike(t *testing.T) {
+	t.Parallel()
+	p := lineProject{t, t.TempDir()}
+	p.write("t.sh", `sleep 0.${X:-1}; printf 'Validation:\nf1: 0.4\nTest:\nf1: 0.2\n'`)
+	p.swath("run --slots 2 --vary x=1,5,2,3,4 -- sh t.sh").Want(t, 0)
+	p.swath("results t --format csv --columns f1,test_f1").Want(t, 0).WantStdout(t, strings.Repeat("0.4,0.2\n", 5))
+}
