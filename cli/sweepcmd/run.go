@@ -54,7 +54,7 @@ Trials run on this machine, unless swath up or swath coordinator has started a c
 workers then get your code and data, and Ctrl-C leaves the sweep running. The same holds after a
 login over SSH, where --home selects this machine.`,
 		Example: `  swath run sweep.yaml
-  swath run --vary lr=1e-5..1e-2 --vary width=64,128 -- python train.py --lr 3e-4
+  swath run --vary lr=1e-5..1e-2 --vary width=64,128 -- python train.py
   swath run train.py                                     propose a sweep for a script
   swath run sweep.yaml --set epochs=5
   swath run sweep.yaml --from sweep.yaml/best --set full=true
