@@ -40,7 +40,8 @@ fit.add_argument("--n", type=int, default=1, choices=[1, 2])
 tune = commands.add_parser("tune")
 tune.add_argument("--n", type=int, default=4, choices=[4, 8])
 `,
-	"w.sh": "python t.py --lr 0.25 --layers $N \"$@\"\n",
+	"lines.sh": "python -u t.py \\\n  --tag a \\\n  --lr 0.75 \"$@\" >log\n",
+	"w.sh":     "python t.py --lr 0.25 --layers $N \"$@\"\n",
 }
 
 func TestTheFileOfVary(t *testing.T) {
@@ -85,6 +86,7 @@ func TestTheFileOfVary(t *testing.T) {
 		{"amp=true,false cuda=true,false", "python t.py --no-amp --cpu", "\nbaseline: {amp: false, cuda: false}"},
 		{"net.width=8..99", "python t.py --config c.yaml", "\nbaseline: {net.width: 64}"},
 		{"net.width=8..99 layers=1,2", "python h.py layers=4", "\nbaseline: {net.width: 64, layers: 4}"},
+		{"lr=0..1", "sh lines.sh", "\nbaseline: {lr: 0.75}"},
 		{"lr=0..1", "sh w.sh", "\nbaseline: {lr: 0.25}"},
 		{"layers=1..99", "sh w.sh", noBaseline},
 		{"layers=1..99", "python t.py --config c.yaml", noBaseline},

@@ -85,7 +85,7 @@ func (p *Program) isOptionAbbreviation(name string, params sweeps.Params) bool {
 // MissingRequiredOptions returns the options without which the program does not run, if neither the parameters nor the words of the command give them.
 func (c *Invocation) MissingRequiredOptions(names []string) (needed []string) {
 	p := c.program
-	if p.isIncomplete || p.wrapper != nil { // a wrapper may give them
+	if p.isIncomplete || p.wrapper != nil || p.isShellFile() { // a wrapper may give them
 		return nil
 	}
 	sub := cmp.Or(c.Subcommand, p.SubcommandFor(names))

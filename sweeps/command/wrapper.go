@@ -100,7 +100,7 @@ func (p *Program) readWrapper(files []Source) {
 // setWrappedProgram records the script to which one of the wrapper's commands forwards arguments, if it does.
 func (p *Program) setWrappedProgram(target *Program, words []string) {
 	m := laterArguments().FindStringSubmatch(strings.Join(words, " "))
-	if hasOwnOptions := len(p.options) > len(p.positionals); m == nil || hasOwnOptions {
+	if m == nil {
 		return
 	}
 	own := target.parseWords(words[:slices.IndexFunc(words, laterArguments().MatchString)])
@@ -108,6 +108,9 @@ func (p *Program) setWrappedProgram(target *Program, words []string) {
 		own.overrides = nil
 	}
 	p.wrapperLine = *own
+	if hasOwnOptions := len(p.options) > len(p.positionals); hasOwnOptions {
+		return
+	}
 	first, _ := strconv.Atoi(m[1]) // 0 for all arguments
 	target.isWrapped, target.wrapperArguments = true, max(first-1, len(p.positionals))
 	target.positionals, target.variables, target.signatures, target.fileName = p.positionals, p.variables, nil, ""

@@ -126,7 +126,7 @@ func TestAnObjectiveThatIsChosenLate(t *testing.T) {
 		}
 	}
 	harness.RunInProcess(t, "run", "own.yaml", "--home", t.TempDir(), "--slots", "2", "--http", "off").Want(t, 0).
-		WantStdout(t, "best trial: 0").WantStderr(t, "trial 1 would win by final_accuracy", "chosen from what the program prints (accuracy, f1")
+		WantStdout(t, "best trial: 0").WantStderr(t, "trial 1 would win by final_accuracy", "equally likely metrics that the program prints (accuracy, f1")
 }
 
 // A program may have constants in place of options, modules where Python does not look, and a GPU in mind that this machine lacks. It may need
@@ -185,7 +185,7 @@ func TestOneTrialOfAScript(t *testing.T) {
 	writeHere(t, "c.json", `{"lr": 0.1, "batch_size": 8, "db": "secret"}`)
 	writeHere(t, "train.py", "import json\nc = json.load(open('c.json'))\nfor e in 1, 2: print(f'epoch {e} val_loss', c['lr'] / e)\nprint('Test: accuracy 0.9')\n")
 	o := harness.RunInProcessWithStdin(t, answering(t, "y"), "run", "train.py", "--home", t.TempDir(), "--set", "lr=0.7", "--http", "off").Want(t, 0)
-	if o.WantStdout(t, "1 trial: 1 finished", "best trial: 0 (val_loss 0.35", "test:       accuracy 0.9"); strings.Contains(o.Out, "secret") {
+	if o.WantStdout(t, "1 trial: 1 finished", "best trial: 0 (val_loss 0.35", "test:       test_accuracy 0.9"); strings.Contains(o.Out, "secret") {
 		t.Errorf("the proposal has a string of the config:\n%s", o.Out)
 	}
 }
