@@ -18,17 +18,17 @@ var commandGroups = []struct {
 	title    string
 	commands []string
 }{
-	{"Run a sweep", []string{"run", "plan", "resume", "extend"}},
-	{"Monitor", []string{"ls", "status", "logs", "ui"}},
-	{"Analyze", []string{"results", "best", "plot", "report"}},
-	{"Manage", []string{"submit", "watch", "pause", "cancel", "stop", "edit", "rerun", "tag", "discard", "reread", "clean", "rm"}},
-	{"Inspect", []string{"explain", "series", "compare", "importance", "artifacts", "checkpoints", "replay", "export", "import"}},
-	{"Cluster", []string{"up", "down", "launch", "coordinator", "worker", "workers", "drain", "login", "logout"}},
+	{"Run a sweep", []string{"run", "plan", "submit", "watch"}},
+	{"Use other machines", []string{"coordinator", "worker", "login", "up"}},
+	{"Query results", []string{"ls", "status", "results", "best", "checkpoints", "report", "ui"}},
+	{"Manage", []string{"resume", "extend", "pause", "cancel", "stop", "edit", "rerun", "tag", "discard", "reread", "clean", "rm"}},
+	{"Inspect", []string{"logs", "plot", "explain", "series", "compare", "importance", "artifacts", "replay", "export", "import"}},
+	{"Cluster", []string{"workers", "drain", "down", "launch", "logout"}},
 	{"Admin", []string{"token", "usage", "log", "notify", "backup", "restore", "compact", "doctor"}},
 	{"Other", []string{"library", "trainer", "data", "schema", "bench", "version"}},
 }
 
-// describedGroups is the number of groups whose commands `swath --help` describes. It only names the others.
+// describedGroups is the number of groups whose commands `swath --help` describes.
 const describedGroups = 3
 
 // Without this, cobra sorts the commands of a group alphabetically.

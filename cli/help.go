@@ -16,7 +16,7 @@ import (
 	"swath/results/tabular"
 )
 
-// Help has three tiers. `swath --help` describes the commands that a new user needs and names the others, `swath help all` describes
+// Help has three tiers. `swath --help` describes the commands that a new user needs, `swath help all` describes
 // every command, and `swath help NAME` shows one command or topic.
 
 func (a *invocation) helpCommand() *cobra.Command {
@@ -115,16 +115,13 @@ func (h helpPage) writeIntro(root *cobra.Command) {
 }
 
 func (h helpPage) writeOverview(root *cobra.Command) {
-	const column = 10
+	const column = 13
 	h.writeIntro(root)
 	for _, g := range commandGroups[:describedGroups] {
 		h.startSection(g.title)
 		h.writeCommandList(column, visibleSubcommands(root, g.title))
 	}
-	h.startSection("More commands (described in `swath help all`)")
-	for _, g := range commandGroups[describedGroups:] {
-		h.writeRow(column, g.title, strings.Join(commandNames(visibleSubcommands(root, g.title)), " "))
-	}
+	h.writeText("\n`swath help all` lists the other commands, such as logs, plot, extend and cancel.")
 	h.startSection("Help topics (`swath help TOPIC`)")
 	h.writeRow(0, "", strings.Join(topicNames(), " "))
 	h.WriteString("\nTry it: swath run @quickstart\n")
@@ -154,6 +151,9 @@ func (h helpPage) writeTopic(root *cobra.Command, t topic) {
 func (h helpPage) writeCommand(cmd *cobra.Command) {
 	h.writeText(cmp.Or(cmd.Long, cmd.Short+"."))
 	h.writeText("\nUsage: " + cmd.UseLine())
+	if line := varyUseLine(cmd); line != "" {
+		h.WriteString("       " + line + "\n")
+	}
 	if len(cmd.Aliases) > 0 {
 		h.WriteString("Aliases: " + strings.Join(cmd.Aliases, ", ") + "\n")
 	}
@@ -171,6 +171,14 @@ func (h helpPage) writeCommand(cmd *cobra.Command) {
 	var global []string
 	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) { global = append(global, "--"+f.Name) })
 	h.writeText("\nGlobal flags: " + strings.Join(global, " ") + " (see `swath help environment`)")
+}
+
+// varyUseLine returns the second form of a command that takes --vary; empty for any other.
+func varyUseLine(cmd *cobra.Command) string {
+	if cmd.Flags().Lookup("vary") == nil {
+		return ""
+	}
+	return cmd.CommandPath() + " --vary NAME=VALUES [flags] -- COMMAND"
 }
 
 // visibleSubcommands returns the subcommands that are not hidden. A group that is not empty selects those of that group.

@@ -67,19 +67,21 @@ func TestHelpTiers(t *testing.T) {
 	if n := strings.Count(overview, "\n"); n > 40 {
 		t.Errorf("the overview has %d lines:\n%s", n, overview)
 	}
+	for _, want := range []string{"\n  submit ", "\n  coordinator ", "\n  worker ", "\n  login ", "\n  results ", "swath help all"} {
+		if !strings.Contains(overview, want) {
+			t.Errorf("the overview lacks %q", want)
+		}
+	}
 	described := 0
 	for _, cmd := range visibleSubcommands(fullRoot(), "") {
-		if !slices.Contains(strings.Fields(overview), cmd.Name()) {
-			t.Errorf("the overview does not name %s", cmd.Name())
-		}
 		if row := "\n  " + cmd.Name() + " "; !strings.Contains(all, row) {
 			t.Errorf("swath help all does not describe %s", cmd.Name())
 		} else if strings.Contains(overview, row+" ") {
 			described++
 		}
 	}
-	if described != 12 {
-		t.Errorf("the overview describes %d commands, want 12:\n%s", described, overview)
+	if described != 15 {
+		t.Errorf("the overview describes %d commands, want 15:\n%s", described, overview)
 	}
 	if help(t, "dashboard") != help(t, "ui") || help(t, "pruning") != help(t, "early", "stopping") {
 		t.Error("an alias shows another page than the name")

@@ -167,7 +167,7 @@ func (p *page) command(cmd *cobra.Command) {
 	}
 	p.add("### " + cmd.CommandPath())
 	p.add(plain(cmd.Short) + ".")
-	p.fence("text", cmd.UseLine())
+	p.fence("text", strings.TrimSpace(cmd.UseLine()+"\n"+varyUseLine(cmd)))
 	if len(cmd.Aliases) > 0 {
 		p.add("Aliases: " + code(strings.Join(cmd.Aliases, "`, `")))
 	}

@@ -143,8 +143,8 @@ func TestSeveralSweeps(t *testing.T) {
 			t.Errorf("%s with the pivot sweep groups by %s", g, by)
 		}
 	}
-	if _, err := (Question{Sort: "sweep"}).SelectFrom([]Source{a}, start0); err == nil {
-		t.Error("a question about one sweep has a column sweep")
+	if _, err := (Question{Sort: "sweep"}).SelectFrom([]Source{a}, start0); err != nil {
+		t.Errorf("a question about one sweep lacks the column sweep: %v", err)
 	}
 }
 

@@ -167,8 +167,7 @@ func (f *Fields) visibleBuiltinField(name string) (field, bool) {
 		resolved, ok = builtinField(name)
 	}
 	isShadowed := resolved.isShadowable && (f.params.has[name] || f.metrics.has[name])
-	applies := name != columns.Sweep || f.isMultiSweep
-	return resolved, ok && applies && !isShadowed
+	return resolved, ok && !isShadowed
 }
 
 // fileVersion is a column of sweeps whose file was edited: the version of the file that made the trial.

@@ -134,6 +134,7 @@ func (a *commands) serveCoordinator(ctx context.Context, membersOnly bool, flags
 	dashboard.PrintAddress("")
 	if join != "" && !a.JSON {
 		fmt.Fprintln(a.Stdout, join)
+		fmt.Fprintln(a.Stdout, "to submit and query from another machine, log in there with the command that `swath token create --role user` prints")
 	}
 	if err := notifySystemd("READY=1"); err != nil {
 		a.Warn("cannot notify systemd that the coordinator is ready: %s", err)

@@ -25,8 +25,9 @@ func (a *commands) loginCommand() *cobra.Command {
 swath copies its binary there and connects through your ssh command, so you need no token or open port.
 All commands then use that coordinator, including run, ui and backup. --home selects this machine.
 
-Otherwise, exchange a token from swath token create for a client certificate, which is renewed automatically.
-Commands then use this coordinator. If a sweep is not found there, they look in your local swath home.
+Otherwise, exchange a token from swath token create --role user for a client certificate, which is renewed automatically.
+Commands then use this coordinator, except that swath run still trains on this machine; swath submit uses the coordinator's workers.
+If a sweep is not found at the coordinator, commands look in your local swath home.
 --coordinator, --home, and a coordinator that is running on your swath home take precedence.
 
 If the coordinator's address changes, log in with the new address and no token. If you are already logged
@@ -50,9 +51,6 @@ in, a used-up or expired token is only a warning.`,
 			}
 			if err != nil {
 				return err
-			}
-			if i.Role() == sweeps.RoleWorker {
-				return fmt.Errorf("%w: the token is for workers\nhint: pass it to a worker's --join flag, or create a user token with `swath token create --role user`", sweeps.ErrInvalid)
 			}
 			return a.saveLogin(addr, i.Name(), i.Role())
 		},

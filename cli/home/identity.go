@@ -146,6 +146,9 @@ func (r Route) JoinWithToken(ctx context.Context, text string, role sweeps.Role,
 	if err != nil {
 		return addr, nil, err
 	}
+	if role != sweeps.RoleWorker && i.Role() == sweeps.RoleWorker { // it must not replace the user's certificate
+		return addr, nil, fmt.Errorf("%w: the token is for workers\nhint: pass it to a worker's --join flag, or create a user token with `swath token create --role user`", sweeps.ErrInvalid)
+	}
 	return addr, i, saveIdentity(file, i)
 }
 

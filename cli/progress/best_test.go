@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/sweepfile"
 	"swath/sweeps"
@@ -51,7 +52,7 @@ func TestBestTrial(t *testing.T) {
 		t.Errorf("%q leads, though the trials do not differ", got)
 	}
 	var out bytes.Buffer
-	v := &liveView{reporter: reporter{f: &sweepfile.File{Spec: file}, best: l}, out: console.NewFakeTerminal(&out, 100, 20)}
+	v := &liveView{reporter: reporter{a: NewFollower(app.New("", nil, nil, &out)), f: &sweepfile.File{Spec: file}, best: l}, out: console.NewFakeTerminal(&out, 100, 20)}
 	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Created: time.Now(), State: sweeps.SweepRunning}, Total: 8}}
 	if err := v.update(p); err != nil || !strings.Contains(out.String(), "best so far: accuracy 0.7, trial 2: heads=2\n") {
 		t.Errorf("the live view shows %v\n%s", err, &out)

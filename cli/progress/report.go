@@ -38,7 +38,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 		return r.a.WithConnFlags(fmt.Sprintf("`swath logs %s`", shell.Quote(fmt.Sprintf("%s/%d", end.Name, trial))))
 	}
 	opt.CompareCommand = r.a.WithConnFlags(fmt.Sprintf("`swath compare %s`", shell.Quote(end.Name)))
-	if end.Created.After(r.a.StartTime) && end.State.Terminal() { // an older sweep may have been idle for days
+	if r.hasSeenWholeSweep(end.Sweep) && end.State.Terminal() {
 		opt.Duration = console.Duration(end.Sweep.Ended.Sub(end.Created))
 	}
 	winners := end.ranking(file).SelectWinners("")

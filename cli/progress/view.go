@@ -142,12 +142,17 @@ func (r *reporter) progressLine(p *sweeps.Progress, at time.Time) string {
 	if p.Slots == 0 && !p.State.Terminal() {
 		b.WriteString(", waiting for a worker")
 	}
-	fmt.Fprintf(&b, ", %s", console.Duration(at.Sub(p.Created)))
+	if r.hasSeenWholeSweep(p.Sweep) {
+		fmt.Fprintf(&b, ", %s", console.Duration(at.Sub(p.Created)))
+	}
 	if o, ok := r.eta(p, at); ok {
 		fmt.Fprintf(&b, ", %s", o)
 	}
 	return b.String()
 }
+
+// hasSeenWholeSweep reports whether this command has started the sweep. An older one may have been idle for days, so its age is no duration.
+func (r *reporter) hasSeenWholeSweep(sw *sweeps.Sweep) bool { return sw.Created.After(r.a.StartTime) }
 
 // logView prints a line of progress at intervals.
 type logView struct {
@@ -164,7 +169,7 @@ func (v *logView) update(p *sweeps.Progress) error {
 	at := console.Now()
 	before := v.state
 	v.state = p.State
-	if before == "" && p.Created.After(v.a.StartTime) {
+	if before == "" && v.hasSeenWholeSweep(p.Sweep) {
 		v.lastPrintTime = at // the plan has just been printed
 	}
 	paused := p.State == sweeps.SweepPaused

@@ -11,6 +11,8 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/internal/plural"
+	"swath/internal/shell"
 	"swath/proto/wire"
 	"swath/results"
 	"swath/sweeps"
@@ -251,4 +253,36 @@ func (a *Runner) QueryMetric(ctx context.Context, cl *home.Client, sweep string,
 		}
 	}
 	return st, found, err
+}
+
+// MatchesName reports whether one of some names, ids or patterns means a sweep.
+func MatchesName(names []string, st *sweeps.SweepStatus) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		match, _ := path.Match(name, st.Name) // a name that is no valid pattern may still be equal
+		return match || name == st.Name || name == string(st.ID)
+	})
+}
+
+// NoteOmittedLocalSweeps names the matching sweeps of this machine if a command uses the coordinator of a token login. swath run still trains
+// locally after such a login, so its sweeps would seem to be lost.
+func (a *Runner) NoteOmittedLocalSweeps(ctx context.Context, cl *home.Client, matches func(*sweeps.SweepStatus) bool) {
+	if login := a.Config.TokenLoginAddress(); login == "" || cl.Addr != login || a.Config.Coordinator != "" {
+		return
+	}
+	local, err := a.Config.ConnectToHome(ctx, home.ToRead)
+	if local == nil || err != nil {
+		return // the command does not depend on the home
+	}
+	defer local.Close()
+	own, _ := local.Sweeps(ctx) // likewise
+	shown, _ := cl.Sweeps(ctx)  // a restored home has the same sweeps
+	var names []string
+	for _, st := range own {
+		if matches(st) && !slices.ContainsFunc(shown, func(other *sweeps.SweepStatus) bool { return other.ID == st.ID }) {
+			names = append(names, st.Name)
+		}
+	}
+	if names != nil {
+		a.Note("note: these sweeps are on this machine, so they are left out: %s\nhint: to see them, add --home %s", plural.List(names), shell.Quote(a.Config.Home))
+	}
 }

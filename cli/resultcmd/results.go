@@ -120,6 +120,9 @@ func (a *commands) printResults(ctx context.Context, names []string, opt results
 		return err
 	}
 	defer cl.Close()
+	if opt.sweeps != "" {
+		a.query.NoteOmittedLocalSweeps(ctx, cl, func(st *sweeps.SweepStatus) bool { return query.MatchesName(names, st) })
+	}
 	set, err := a.query.FindSweeps(ctx, cl, names)
 	if err != nil {
 		return err

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/query"
 	"swath/results"
 	"swath/results/analysis"
 	"swath/results/apijson"
@@ -58,11 +58,7 @@ type sweepFilter struct {
 }
 
 func (f sweepFilter) matches(st *sweeps.SweepStatus) bool {
-	named := func(name string) bool {
-		match, _ := path.Match(name, st.Name) // a name that is no valid pattern may still be equal
-		return match || name == st.Name || name == string(st.ID)
-	}
-	return (len(f.names) == 0 || slices.ContainsFunc(f.names, named)) &&
+	return (len(f.names) == 0 || query.MatchesName(f.names, st)) &&
 		(len(f.states) == 0 || slices.Contains(f.states, string(st.State))) && (f.by == "" || f.by == st.By) &&
 		(f.project == "" || inProject(st.WorkDir, f.project))
 }
@@ -106,6 +102,7 @@ func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 	if err != nil {
 		return err
 	}
+	a.query.NoteOmittedLocalSweeps(ctx, cl, opt.filter.matches)
 
 	all := slices.Clone(list)
 	list = slices.DeleteFunc(list, func(st *sweeps.SweepStatus) bool { return !opt.filter.matches(st) })

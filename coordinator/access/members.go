@@ -212,7 +212,7 @@ func (a *Authority) CheckMembership(c sweeps.Member) error {
 	return fmt.Errorf("%w: %s: %s", sweeps.ErrUnauthenticated, c.Name, rejoinHint)
 }
 
-const rejoinHint = "run `swath token create` on the coordinator's machine, then run the printed command here"
+const rejoinHint = "run `swath token create --role user` on the coordinator's machine (for a worker, omit the role), then run the printed command here"
 
 // checkNotRevokedOrExpired says why the record of a member no longer gives access; nil if it does.
 func (a *Authority) checkNotRevokedOrExpired(m *member) error {

@@ -56,7 +56,7 @@ func (a *Authority) findValidToken(secret string) (token, error) {
 	if known := a.tokens.byID["t-"+digest[:8]]; known != nil && subtle.ConstantTimeCompare([]byte(known.Digest), []byte(digest)) == 1 {
 		t = *known
 	}
-	const remedy = "for a new token, run `swath token create` on the coordinator's machine"
+	const remedy = "for a new token, " + rejoinHint
 	switch {
 	case t.ID == "":
 		return t, fmt.Errorf("%w: the coordinator has no such token, or it was revoked\nhint: %s", sweeps.ErrUnauthenticated, remedy)

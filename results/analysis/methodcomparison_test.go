@@ -45,7 +45,7 @@ func TestComparedValuesAreJudgedWhenTuned(t *testing.T) {
 lion     0.9300              lr=2               5      4
 adam     0.9000    -0.03000  lr=2               1      4
 sgd      0.8700    -0.06000  lr=4              11      4  lr at upper edge
-Best single results, which are optimistic. Best of 4 configurations each.
+Single results are optimistic. Each is the best of 4 configurations.
 `
 	if got := tableText(t, c, results.Table, 0); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)

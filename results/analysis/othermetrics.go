@@ -258,7 +258,7 @@ func (c *Conclusion) OtherMetricTable() (head []string, rows [][]string, caption
 	}
 	caption = otherMetricsCaption(c.PartsOrSelf(), "other metrics")
 	if omitted > 0 {
-		caption += " Not shown: " + plural.Count(omitted, "more metric") + "."
+		caption += " The table leaves out " + plural.Count(omitted, "more metric") + "."
 	}
 	return head, rows, caption
 }
@@ -270,9 +270,9 @@ func otherMetricsCaption(winners []*Conclusion, what string) string {
 		objectives = append(objectives, w.namer.displayName(w.Metric))
 	}
 	by := strings.Join(slices.Compact(slices.Sorted(slices.Values(objectives))), " or ")
-	text := fmt.Sprintf("Configurations and steps are selected by %s. Single values of %s.", by, what)
+	text := fmt.Sprintf("Configurations and steps are selected by %s. The values of %s come from one trial each.", by, what)
 	if slices.ContainsFunc(winners, func(w *Conclusion) bool { return len(w.winnerMetrics.trials) > 1 }) {
-		text = fmt.Sprintf("Configurations and steps are selected by %s. Means of %s, with 95%% confidence intervals.", by, what)
+		text = fmt.Sprintf("Configurations and steps are selected by %s. The values of %s are means, with 95%% confidence intervals.", by, what)
 	}
 	if slices.Contains(objectives, what) {
 		text += " The selection makes them optimistic."

@@ -167,7 +167,7 @@ func (c *Conclusion) tableCaption(t *PartsTable) string {
 	if slices.Min(tried) < slices.Max(tried) {
 		number = "up to " + number
 	}
-	return fmt.Sprintf("%s Best of %s configurations each.", c.meansCaption(t), number)
+	return fmt.Sprintf("%s Each is the best of %s configurations.", c.meansCaption(t), number)
 }
 
 // meansCaption says from which trials the means of the table are.
@@ -177,15 +177,15 @@ func (c *Conclusion) meansCaption(t *PartsTable) string {
 	repeated := slices.ContainsFunc(t.Rows, func(r PartRow) bool { return r.CI > 0 })
 	switch {
 	case fresh == valued:
-		return "Means of fresh seeds, with 95% confidence intervals."
+		return "The values are means of fresh seeds, with 95% confidence intervals."
 	case fresh > 0:
-		return fmt.Sprintf("Means with 95%% confidence intervals. Only %d of %d are from fresh seeds, and the others are optimistic.", fresh, valued)
+		return fmt.Sprintf("The values are means with 95%% confidence intervals. Only %d of %d are from fresh seeds, and the others are optimistic.", fresh, valued)
 	case repeated:
-		return "Means of the selected configurations, which are optimistic. The 95% confidence intervals allow for the selection."
+		return "The values are means of the selected configurations, which are optimistic. The 95% confidence intervals allow for the selection."
 	case c.hasRepeatedTrials():
-		return "Means of the selected configurations, which are optimistic."
+		return "The values are means of the selected configurations, which are optimistic."
 	}
-	return "Best single results, which are optimistic."
+	return "Single results are optimistic."
 }
 
 // maxSentenceLength limits the length of a sentence that lists winners. The table has them anyway.

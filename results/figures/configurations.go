@@ -57,7 +57,7 @@ func (d Data) ConfigurationMeans(by []string) Figure {
 	if hasIndex {
 		f.Y.Label = "trial, " + f.Y.Label
 	}
-	caption := fmt.Sprintf("The mean of the %s", d.metricCaption())
+	caption := fmt.Sprintf("The dots show the mean of the %s", d.metricCaption())
 	if all > len(list) {
 		caption += " in " + bestOfCaption(len(list), all)
 	}
@@ -120,5 +120,5 @@ func (d Data) ParetoFront() (Figure, error) {
 			f.Series = append(f.Series, others)
 		}
 	}
-	return Figure{f, fmt.Sprintf("The mean %s and %s of each configuration; the line is the Pareto front%s%s.", y.Name, x.Name, d.divergedCaption(), d.stoppedCaption())}, nil
+	return Figure{f, fmt.Sprintf("The dots show the mean %s and %s of each configuration, and the line is the Pareto front%s%s.", y.Name, x.Name, d.divergedCaption(), d.stoppedCaption())}, nil
 }

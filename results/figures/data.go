@@ -61,11 +61,11 @@ func ParseSpread(s string) (Spread, error) {
 func (s Spread) String() string {
 	switch s {
 	case Confidence:
-		return "95% confidence interval of the mean"
+		return "the 95% confidence interval of the mean"
 	case Range:
-		return "minimum to maximum"
+		return "the range from minimum to maximum"
 	case Quartiles:
-		return "first to third quartile"
+		return "the interquartile range"
 	default:
 		return "± 1 standard deviation"
 	}
@@ -121,7 +121,7 @@ func (d Data) isStoppedEarly(r *results.Row) bool {
 
 // divergedCaption says how many trials a figure leaves out because they diverged.
 func (d Data) divergedCaption() string {
-	return d.countCaption("; without %s that diverged", d.hasDiverged)
+	return d.countCaption(". The figure leaves out %s that diverged", d.hasDiverged)
 }
 
 func (d Data) hasDiverged(r *results.Row) bool {
@@ -130,7 +130,7 @@ func (d Data) hasDiverged(r *results.Row) bool {
 
 // stoppedCaption says how many trials a figure leaves out because they were stopped early.
 func (d Data) stoppedCaption() string {
-	return d.countCaption("; without %s stopped early", d.isStoppedEarly)
+	return d.countCaption(". The figure leaves out %s stopped early", d.isStoppedEarly)
 }
 
 // countCaption says how many trials are of a kind; empty for none.
@@ -202,14 +202,14 @@ func (d Data) groupMeans(by ...string) []*analysis.Configuration {
 func (d Data) meansCaveatCaption(by ...string) (text string) {
 	answer := d.conclusion()
 	if budget := d.File.Budget; budget != nil && !slices.Contains(by, budget.Parameter) {
-		text += "; means have only the trials with the largest " + budget.Parameter
+		text += ". The means include only the trials with the largest " + budget.Parameter
 	}
 	if mixed := slices.DeleteFunc(slices.Concat(answer.AveragedParams, answer.PartParams()), func(name string) bool { return slices.Contains(by, name) }); len(mixed) > 0 {
-		text += "; averaged over " + strings.Join(mixed, ", ")
+		text += ". The values are averaged over " + strings.Join(mixed, ", ")
 	}
 	if len(by) < len(answer.VaryingParams) {
 		if groups := answer.GroupBy(by); groups != nil && groups.OmitsUnmatched() {
-			text += "; means have only the combinations of other parameters that all groups share"
+			text += ". The means include only the combinations of other parameters that all groups share"
 		}
 	}
 	return text

@@ -97,7 +97,7 @@ func TestCurves(t *testing.T) {
 	if diff := cmp.Diff([]plot.Span{{X: 1, Low: 6.5/3 - sd, High: 6.5/3 + sd}, {X: 2, Low: 5, High: 5}, {X: 3, Low: 6, High: 6}}, chart.Series[0].Spread, about); diff != "" {
 		t.Errorf("band (-want +got):\n%s", diff)
 	}
-	if len(chart.Series[1].Points) != 3 || !strings.Contains(f.Caption, "mean of 3 configurations") || !strings.Contains(f.Caption, "without 2 trials that diverged") {
+	if len(chart.Series[1].Points) != 3 || !strings.Contains(f.Caption, "mean of 3 configurations") || !strings.Contains(f.Caption, "leaves out 2 trials that diverged") {
 		t.Errorf("sgd has %v; caption %q", chart.Series[1].Points, f.Caption)
 	}
 }
@@ -160,7 +160,7 @@ func TestLegendOfManyParameters(t *testing.T) {
 		by              []string
 		legend, caption string
 	}{
-		{nil, "b, c, d", "; all 5 have a=1, e=1."},
+		{nil, "b, c, d", ". All 5 have a=1, e=1."},
 		{[]string{"a", "b", "c", "d"}, "a, b, c, d", ""},
 	} {
 		f, err := d.Curves(c.by, read)
@@ -184,7 +184,7 @@ func TestLegendOfManyParameters(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if chart := f.Drawing.(plot.Figure); strings.Contains(chart.Legend, ",") || !strings.Contains(f.Caption, "; they also differ in ") {
+	if chart := f.Drawing.(plot.Figure); strings.Contains(chart.Legend, ",") || !strings.Contains(f.Caption, ". They also differ in ") {
 		t.Errorf("one parameter tells the lines apart; legend %q, caption %q", chart.Legend, f.Caption)
 	}
 }
@@ -251,10 +251,10 @@ func TestStoppedTrialsAreMarked(t *testing.T) {
 	if marks[plot.Ring] != 1 || marks[plot.Cross] != 1 || marks[plot.Full] != len(d.Rows)-2 || len(first.Series) != 2 {
 		t.Errorf("%d trials have the marks %v", len(d.Rows), marks)
 	}
-	if !strings.Contains(f.Caption, "ring: stopped early, at its last step (1 trial); cross: diverged (1 trial)") {
+	if !strings.Contains(f.Caption, "was stopped early (1 trial). A cross marks a trial that diverged (1 trial)") {
 		t.Errorf("the caption is %q", f.Caption)
 	}
-	if got := d.HeatMap("lr", "opt").Caption; !strings.Contains(got, "without 1 trial stopped early") {
+	if got := d.HeatMap("lr", "opt").Caption; !strings.Contains(got, "leaves out 1 trial stopped early") {
 		t.Errorf("the caption of the heat map is %q", got)
 	}
 }
@@ -298,7 +298,7 @@ func TestCaptionTellsWhichPicturesWereChosen(t *testing.T) {
 			files = append(files, figures.File{Index: r.Index, Artifact: sweeps.Artifact{Name: name, Kept: true}})
 		}
 		f, err := d.Images(figures.Albums(files)[0], figures.ImageSelection{}, func(figures.File) ([]byte, error) { return nil, nil })
-		if want := name + " of 2 of 6 configurations: the best for each opt."; err != nil || f.Caption != want {
+		if want := "The figure shows " + name + " of 2 of 6 configurations: the best for each opt."; err != nil || f.Caption != want {
 			t.Errorf("caption %q, error %v; want %q", f.Caption, err, want)
 		}
 	}
@@ -341,7 +341,7 @@ func TestImageSelection(t *testing.T) {
 		if got := strings.ReplaceAll(strings.Join(f.Drawing.(plot.Images).Columns, "; "), "\n", " "); got != c.labels {
 			t.Errorf("%+v shows %q, want %q", selection, got, c.labels)
 		}
-		if want := "map.png" + c.caption + "."; f.Caption != want {
+		if want := "The figure shows map.png" + c.caption + "."; f.Caption != want {
 			t.Errorf("%+v has the caption %q, want %q", selection, f.Caption, want)
 		}
 	}

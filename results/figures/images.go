@@ -135,7 +135,7 @@ func (d Data) Images(album Album, selection ImageSelection, read func(File) ([]b
 	if len(steps) == 1 { // no column shows the step
 		caption = ofTrial[groups[0].rows[0].Index][0].Name
 	}
-	return Figure{f, caption + selectionCaption + "."}, nil
+	return Figure{f, "The figure shows " + caption + selectionCaption + "."}, nil
 }
 
 // mergeContinuedTrials gives the files of trials that continue each other to the longest of them. In a series over time, each has only the images

@@ -136,15 +136,15 @@ func (m Methods) Sensitivity(param string) Figure {
 		}
 	}
 
-	caption := fmt.Sprintf("The %s against %s, for each %s%s; ", d.metricCaption(), param, m.legend, m.problemSuffix())
+	caption := fmt.Sprintf("The figure shows the %s against %s, for each %s%s. ", d.metricCaption(), param, m.legend, m.problemSuffix())
 	if continuous {
-		caption += fmt.Sprintf("a line joins the best configurations in %d ranges of %s", ranges, param)
+		caption += fmt.Sprintf("A line joins the best configurations in %d ranges of %s", ranges, param)
 		if len(yValues) <= maxDots {
 			f.Series = append(f.Series, dots...)
 			caption += ", and each dot is a configuration"
 		}
 	} else {
-		caption += "each point is the best configuration with its value of " + param
+		caption += "Each point is the best configuration with its value of " + param
 	}
 	f.Y.Log = d.needsLogScale(yValues)
 	return Figure{f, caption + m.omittedSeedsCaption() + "."}
@@ -182,9 +182,9 @@ func (m Methods) TuningCurves() Figure {
 		}
 	}
 	f.Y.Log = d.needsLogScale(yValues)
-	what := "The best result so far"
+	what := "The lines show the best result so far"
 	if unordered {
-		what = "The expected best result of configurations drawn at random"
+		what = "The lines show the expected best result of configurations drawn at random"
 	}
 	caption := fmt.Sprintf("%s, for each %s%s, by the %s", what, m.legend, m.problemSuffix(), d.metricCaption())
 	return Figure{f, caption + m.omittedSeedsCaption() + "."}
@@ -195,7 +195,7 @@ func (m Methods) omittedSeedsCaption() string {
 	if m.data.File.Settle == nil {
 		return ""
 	}
-	return "; without the seeds that settling added"
+	return ". The figure leaves out the seeds that settling added"
 }
 
 // staircase returns the corners of a staircase with a value for each count from 1.

@@ -42,7 +42,7 @@ func TestCaptionsSayThatSettlingSeedsAreOmitted(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, caption := range []string{m.Sensitivity("lr").Caption, m.TuningCurves().Caption} {
-			if strings.Contains(caption, "without the seeds that settling added") != settle {
+			if strings.Contains(caption, "leaves out the seeds that settling added") != settle {
 				t.Errorf("with settle: %v, the caption is %q", settle, caption)
 			}
 		}

@@ -80,11 +80,11 @@ func joinCaptions(captions []string, by string) string {
 		if !curves || (i > 0 && rest != shared) {
 			return strings.Join(captions, " ")
 		}
-		metrics = append(metrics, metric)
+		metrics = append(metrics, strings.Replace(metric, curvesCaptionStart, "", 1))
 		shared = rest
 	}
 	if n := len(metrics) - 1; n > 0 {
-		return strings.Join(metrics[:n], ", ") + " and " + metrics[n] + by + shared
+		return curvesCaptionStart + strings.Join(metrics[:n], ", ") + " and " + metrics[n] + by + shared
 	}
 	return strings.Join(captions, "")
 }

@@ -45,7 +45,7 @@ func (d Data) HeatMap(x, y string) Figure {
 		}
 		h.Values = append(h.Values, means)
 	}
-	return Figure{h, fmt.Sprintf("Mean of the %s, by %s and %s; %d trials, darker is better%s%s%s.", d.metricCaption(), x, y, trials, d.divergedCaption(), d.stoppedCaption(), d.meansCaveatCaption(x, y))}
+	return Figure{h, fmt.Sprintf("The cells show the mean of the %s, by %s and %s, from %d trials. Darker is better%s%s%s.", d.metricCaption(), x, y, trials, d.divergedCaption(), d.stoppedCaption(), d.meansCaveatCaption(x, y))}
 }
 
 // heatMapAxis returns an axis with a name for each value of a parameter. If it has many numbers, there is a name for
@@ -121,7 +121,7 @@ func (d Data) Histogram() Figure {
 	if len(values) > 0 {
 		f.Series = []plot.Series{s}
 	}
-	return Figure{f, fmt.Sprintf("Distribution of %s over %d trials%s.", d.Metric, len(values), d.divergedCaption())}
+	return Figure{f, fmt.Sprintf("The figure shows the distribution of %s over %d trials%s.", d.Metric, len(values), d.divergedCaption())}
 }
 
 // ParallelCoordinates shows each trial as a line through its parameters to its value of the metric. If the page has no
@@ -171,7 +171,7 @@ func (d Data) Importance() Figure {
 		bars.Shares = append(bars.Shares, p.Share)
 		bars.Intervals = append(bars.Intervals, [2]float64{p.Low, p.High})
 	}
-	caption := "Each parameter's " + list.Describe(d.File.Objective.Name) + "."
+	caption := "The bars show each parameter's " + list.Describe(d.File.Objective.Name) + "."
 	for _, effect := range d.conclusion().EffectSentences() {
 		caption += " " + effect + "."
 	}

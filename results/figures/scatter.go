@@ -109,15 +109,15 @@ func (d Data) Scatter(x, by string) Figure {
 	}
 	f.Y.Log = d.needsLogScale(values)
 
-	caption := fmt.Sprintf("The %s against %s; a dot for each trial", d.metricCaption(), x)
+	caption := fmt.Sprintf("The dots show the %s against %s", d.metricCaption(), x)
 	if discrete && repeated && len(axis.Names) == 0 {
-		caption += ", lines join the " + d.Spread.centerName() + "s"
+		caption += ", and lines join the " + d.Spread.centerName() + "s"
 	}
-	caption += d.countCaption("; ring: stopped early, at its last step (%s)", d.isStoppedEarly)
-	caption += d.countCaption("; ring: not promoted to the largest budget (%s)", func(r *results.Row) bool { return r.State == sweeps.TrialFinished && summary.IsUnpromoted(r) })
-	caption += d.countCaption("; cross: diverged (%s)", d.hasDiverged)
+	caption += d.countCaption(". A ring marks the last value of a trial that was stopped early (%s)", d.isStoppedEarly)
+	caption += d.countCaption(". A ring marks a trial that was not promoted to the largest budget (%s)", func(r *results.Row) bool { return r.State == sweeps.TrialFinished && summary.IsUnpromoted(r) })
+	caption += d.countCaption(". A cross marks a trial that diverged (%s)", d.hasDiverged)
 	if d.addBaselineLine(&f) {
-		caption += "; dashed line: baseline"
+		caption += ". The dashed line is the baseline"
 	}
 	return Figure{f, caption + "."}
 }

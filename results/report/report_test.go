@@ -119,7 +119,7 @@ func TestReportAnswers(t *testing.T) {
 		"# Which rate is best?\n", "**The best configuration is lr=0.2, with the lowest loss 0.93",
 		"| Ranking | 1 contender is not significantly worse", "| 3, contender |", "Small ones are slow.",
 		"| lr | 0.1, 0.2, 0.3 |", "| seed | 3 seeds per configuration |", "data=mnist", "![curves](pictures/curves.svg)", "\n## Results\n", "![scatter](pictures/scatter.svg)",
-		"None. Every trial finished on its first attempt", "| Program | train.py |", "| Data | mnist |", "| Machines | box |",
+		"Every trial finished on its first attempt", "| Program | train.py |", "| Data | mnist |", "| Machines | box |",
 		"2026-05-04 10:00 to 10:01 UTC; the trials took 9 min 0 s together", "repeat: 3\n",
 	} {
 		if !strings.Contains(markdown, want) {
@@ -382,7 +382,7 @@ func TestMetricsThatBelongTogetherShareAFigure(t *testing.T) {
 	}
 	_, markdown := renderBothFormats(t, s)
 	var got []string
-	for _, m := range regexp.MustCompile(`pictures/(curves.*)\.svg\)\n\n\*(.*?) by step`).FindAllStringSubmatch(markdown, -1) {
+	for _, m := range regexp.MustCompile(`pictures/(curves.*)\.svg\)\n\n\*The curves show (.*?) by step`).FindAllStringSubmatch(markdown, -1) {
 		got = append(got, m[1]+": "+m[2])
 	}
 	want := []string{
@@ -402,7 +402,7 @@ func TestTrainingAndTestOfAQuantityShareAFigure(t *testing.T) {
 		}
 	}))
 	for _, quantity := range []string{"acc_top1", "acc_top3", "acc_top5"} {
-		if caption := "*test_" + quantity + " and train_" + quantity + " by step"; !strings.Contains(markdown, caption) {
+		if caption := "*The curves show test_" + quantity + " and train_" + quantity + " by step"; !strings.Contains(markdown, caption) {
 			t.Errorf("the report lacks %q:\n%s", caption, markdown)
 		}
 	}
@@ -433,7 +433,7 @@ func TestTrainingAndTestOfTheBestSettingsShareAFigure(t *testing.T) {
 			lines = regexp.MustCompile(`\d+, \w+_loss`).FindAllString(string(p.Data), -1)
 		}
 	}
-	if got, want := captions["curves-loss"], "test_loss and train_loss by step; the 2 best of 6 configurations."; got != want {
+	if got, want := captions["curves-loss"], "The curves show test_loss and train_loss by step. The figure has the 2 best of 6 configurations."; got != want {
 		t.Errorf("the caption is %q, want %q", got, want)
 	}
 	if diff := cmp.Diff([]string{"11, test_loss", "12, test_loss", "11, train_loss", "12, train_loss"}, lines); diff != "" {
@@ -599,11 +599,11 @@ func TestCurvesAreNamedByTheirUnit(t *testing.T) {
 		epochs       sweeps.EpochMetrics
 		labels, want string
 	}{
-		{sweeps.EpochMetrics{"loss", "train_loss"}, "", "*loss and train_loss by epoch"},
-		{sweeps.EpochMetrics{"loss"}, "", "*loss and train_loss by step"},
-		{sweeps.EpochMetrics{"loss"}, "", "*loss by epoch"},
-		{sweeps.EpochMetrics{"layer#"}, "", "*layer12 by epoch"},
-		{sweeps.EpochMetrics{"loss"}, "labels: {step: Round}\n", "*loss by step"},
+		{sweeps.EpochMetrics{"loss", "train_loss"}, "", "*The curves show loss and train_loss by epoch"},
+		{sweeps.EpochMetrics{"loss"}, "", "*The curves show loss and train_loss by step"},
+		{sweeps.EpochMetrics{"loss"}, "", "*The curves show loss by epoch"},
+		{sweeps.EpochMetrics{"layer#"}, "", "*The curves show layer12 by epoch"},
+		{sweeps.EpochMetrics{"loss"}, "labels: {step: Round}\n", "*The curves show loss by step"},
 	} {
 		s := sweep(t, seeds+c.labels, 9, func(trial *sweeps.Trial) {
 			for _, metric := range []string{"loss", "train_loss", "layer12"} {

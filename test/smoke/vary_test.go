@@ -3,6 +3,7 @@
 package smoke_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -90,4 +91,14 @@ func TestTrialsBeforeAndAfterTheChoiceOfTheObjectiveAreReadAlike(t *testing.T) {
 	p.write("t.sh", `sleep 0.${X:-1}; printf 'Validation:\nf1: 0.4\nTest:\nf1: 0.2\n'`)
 	p.swath("run --slots 2 --vary x=1,5,2,3,4 -- sh t.sh").Want(t, 0)
 	p.swath("results t --format csv --columns f1,test_f1").Want(t, 0).WantStdout(t, strings.Repeat("0.4,0.2\n", 5))
+}
+
+func TestProgressOmitsTheAgeOfAResumedSweep(t *testing.T) {
+	t.Parallel()
+	p := newTuningProject(t, "loss")
+	p.write("t.sh", p.read("t.sh")+"sleep 1\n")
+	p.swath("run --run-cap 1 --vary lr=1,2 -- sh t.sh").Want(t, 0)
+	if o := p.swath("run t.yaml").Want(t, 0); regexp.MustCompile(`/2 trials(, [^,\n]*)?, [\d.]+m?s(,|\n)`).MatchString(o.Out + o.Err) {
+		t.Errorf("the progress has a duration:\n%s%s", o.Out, o.Err)
+	}
 }
