@@ -206,7 +206,7 @@ func (f *Fields) HasColumn(name string) bool {
 
 // IsShadowable reports whether a name is that of a column, but would mean an unlisted metric if there were one, as in released versions.
 func (f *Fields) IsShadowable(name string) bool {
-	return name == columns.GPU || sweeps.FullName(name, f.params.list) != name
+	return name == columns.GPU || (name == columns.Sweep && !f.isMultiSweep) || sweeps.FullName(name, f.params.list) != name
 }
 
 // unquote reads a name in double or single quotes.

@@ -41,7 +41,7 @@ var ErrStopped = errors.New("the coordinator stopped sending the sweep's progres
 // Follow shows a sweep's progress until the sweep has ended, and then its results. The error is [app.ErrTrialsFailed] if the
 // results are a failure.
 func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sweepfile.File, opt Options) error {
-	if a.Command == "resume" && f.Spec.AwaitsObjective() { // the run that would have chosen it was interrupted
+	if a.Command == "resume" && spec.HasEmptyMetricKey(f.Source) { // the run that would have chosen it was interrupted
 		f.ObjectiveOpen = true
 	}
 	view := a.newView(f, opt, TrialTimesOf(ctx, cl, sweeps.SweepID(id)))

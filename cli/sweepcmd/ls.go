@@ -113,6 +113,10 @@ func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 		a.Note("none of the %d sweeps matches", len(all))
 		return nil
 	}
+	if len(list) == 0 && cl.Addr != "" && cl.Addr == a.Config.TokenLoginAddress() {
+		a.Note("no sweeps yet at the coordinator %s", cl.Addr)
+		return nil
+	}
 	if len(list) == 0 {
 		a.Note("no sweeps yet\nhint: try `swath run @quickstart`")
 		return nil

@@ -90,7 +90,9 @@ func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
 	if !opt.hidesFiles && !slices.ContainsFunc(line.Words, changesHydraConfig) {
 		defaults = scriptDefaults(f.Path, f.Spec, opt, line.Words)
 	}
-	changedDefaults := strings.Join(setDefaultsCall().FindAllString(f.Program().Text(), -1), " ")
+	changedDefaults := strings.FieldsFunc(strings.Join(setDefaultsCall().FindAllString(f.Program().Text(), -1), " "), func(r rune) bool {
+		return strings.ContainsRune("(,= \t\r\n", r)
+	})
 	values := map[string]string{}
 	for name, r := range f.replacements() {
 		given, isSet := macros.Program.GivenWords(line.Words, append([]string{name}, r.ConfigKeys...)...)
@@ -103,7 +105,7 @@ func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
 		switch {
 		case len(given) > 0 && !strings.Contains(strings.Join(given, " "), "$"):
 			values[name] = spec.ArgumentYAML(macros.Program.Target(), name, given)
-		case !isSet && !opt.hidesFiles && !macros.Program.MayHideValue(line.Words, name) && !strings.Contains(changedDefaults, name):
+		case !isSet && !opt.hidesFiles && !macros.Program.MayHideValue(line.Words, name) && !slices.Contains(changedDefaults, name):
 			values[name] = f.configValue(name, cmp.Or(defaults[name], defaults[strings.ReplaceAll(name, "-", "_")]))
 		}
 	}

@@ -25,6 +25,7 @@ p.add_argument("--amp", action=argparse.BooleanOptionalAction, default=True)
 p.add_argument("--cpu", dest="cuda", action="store_false")
 p.add_argument("--seed", type=int)
 p.add_argument("--config")
+p.set_defaults(lr_decay=True)
 p.parse_args()
 `,
 	"c.yaml": "layers: 9\nnet: {width: 64, scale: 1.0, name: small}\n",

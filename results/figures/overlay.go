@@ -80,7 +80,10 @@ func joinCaptions(captions []string, by string) string {
 		if !curves || (i > 0 && rest != shared) {
 			return strings.Join(captions, " ")
 		}
-		metrics = append(metrics, strings.Replace(metric, curvesCaptionStart, "", 1))
+		if sweep, name, hasSweep := strings.Cut(metric, ": "+curvesCaptionStart); hasSweep {
+			metric = name + " of " + sweep
+		}
+		metrics = append(metrics, strings.TrimPrefix(metric, curvesCaptionStart))
 		shared = rest
 	}
 	if n := len(metrics) - 1; n > 0 {

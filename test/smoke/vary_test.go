@@ -102,3 +102,11 @@ func TestProgressOmitsTheAgeOfAResumedSweep(t *testing.T) {
 		t.Errorf("the progress has a duration:\n%s%s", o.Out, o.Err)
 	}
 }
+
+func TestAPrintedMetricNamedSweepPrecedesTheColumn(t *testing.T) {
+	t.Parallel()
+	p := lineProject{t, t.TempDir()}
+	p.write("s.yaml", "command: [sh, -c, 'echo loss=$x sweep=7']\nmethod: grid\nmetric: loss\nparameters: {x: {values: [1]}}\n")
+	p.swath("run s.yaml").Want(t, 0)
+	p.swath("results s --format csv --columns index,sweep").Want(t, 0).WantStdout(t, "0,7\n")
+}
