@@ -38,7 +38,7 @@ func TestReference(t *testing.T) {
 		{"configuration", "Configuration", "the settings and flags in cli/", (*page).configuration},
 		{"environment", "Environment variables", "the comments that cli/reference_test.go names", (*page).environment},
 		{"scripting", "Scripts and coding agents", "cli/topics/scripting.txt", (*page).scripting},
-		{"exit-codes", "Exit codes", "cli/app/exit.go and trainer/protocol/doc.go", (*page).exitCodes},
+		{"exit-codes", "Exit codes", "cli/app/exit.go", (*page).exitCodes},
 		{"warnings", "Warnings", "sweeps/warningkind.go", (*page).warnings},
 		{"python", "Python API", "the docstrings in python/swath/", (*page).python},
 		{"trainers", "Built-in trainers", "the parameters and metrics in trainer/", (*page).trainers},
@@ -58,7 +58,7 @@ func TestReference(t *testing.T) {
 type page struct {
 	t      *testing.T
 	blocks []string
-	// describedAt maps the row of a setting to the first command that has it, to which later commands link.
+	// describedAt maps the row of a setting, or of a flag with a long description, to the first command that has it, to which later commands link.
 	describedAt map[string]string
 }
 
@@ -229,7 +229,8 @@ func (p *page) flags(cmd *cobra.Command, flags *pflag.FlagSet) {
 			repeated[first] = append(repeated[first], code("--"+f.Name))
 			return
 		}
-		if slices.Contains(config.Keys, f.Name) {
+		const minLinkedLength = 60 // a shorter description is quicker to read than a link
+		if slices.Contains(config.Keys, f.Name) || len(description) >= minLinkedLength {
 			p.describedAt[name+description] = cmd.CommandPath()
 		}
 		rows = append(rows, []string{name, description})
@@ -313,7 +314,8 @@ func (p *page) environment() {
 		"describes them. These settings have no variable: " + code(strings.Join(config.KeysWithoutEnv, "`, `")) + ".")
 	p.add(strings.Join(variables, ",\n"))
 	p.section("cli/config/doc.go", "Other variables")
-	p.section("trainer/protocol/doc.go", "Trial environment")
+	p.add("## Trial environment")
+	p.add("The [trainer protocol](trainer-protocol.md#trial-environment) lists the variables that every trial gets.")
 	p.section("worker/multinode.go", "Multi-node trials")
 	p.section("coordinator/notify/channel.go", "Notification commands")
 }
@@ -325,7 +327,7 @@ func (p *page) exitCodes() {
 	}
 	p.add("## swath exit codes")
 	p.table(rows, "Code", "Meaning")
-	p.section("trainer/protocol/doc.go", "Trainer exit codes")
+	p.add("The exit codes of a training script are part of the [trainer protocol](trainer-protocol.md#trainer-exit-codes).")
 }
 
 func (p *page) trainerProtocol() {
