@@ -133,7 +133,8 @@ func (r Route) JoinWithToken(ctx context.Context, text string, role sweeps.Role,
 		}
 		defer func() { _ = lock.Close() }() // the lock goes with it
 		for _, m := range storedIdentities(r.Home, role) {
-			if !strings.HasSuffix(token, "."+m.Fingerprint()) {
+			// Releases up to 4cfcc04f saved the certificate of any role here.
+			if !strings.HasSuffix(token, "."+m.Fingerprint()) || m.Role() != sweeps.RoleWorker {
 				continue
 			}
 			if m.file != file { // the coordinator has a new address
@@ -146,8 +147,8 @@ func (r Route) JoinWithToken(ctx context.Context, text string, role sweeps.Role,
 	if err != nil {
 		return addr, nil, err
 	}
-	if role != sweeps.RoleWorker && i.Role() == sweeps.RoleWorker { // it must not replace the user's certificate
-		return addr, nil, fmt.Errorf("%w: the token is for workers\nhint: pass it to a worker's --join flag, or create a user token with `swath token create --role user`", sweeps.ErrInvalid)
+	if isForWorker := i.Role() == sweeps.RoleWorker; isForWorker != (role == sweeps.RoleWorker) { // it must not replace a certificate that works
+		return addr, nil, fmt.Errorf("%w: the token is for %ss\nhint: for the right one, %s", sweeps.ErrInvalid, i.Role(), access.JoinHint(role))
 	}
 	return addr, i, saveIdentity(file, i)
 }

@@ -263,10 +263,15 @@ func MatchesName(names []string, st *sweeps.SweepStatus) bool {
 	})
 }
 
+// UsesTokenLogin reports whether a client has its coordinator from the last login with a token.
+func (a *Runner) UsesTokenLogin(cl *home.Client) bool {
+	return cl.Addr != "" && cl.Addr == a.Config.TokenLoginAddress() && a.Config.Coordinator == ""
+}
+
 // NoteOmittedLocalSweeps names the matching sweeps of this machine if a command uses the coordinator of a token login. swath run still trains
 // locally after such a login, so its sweeps would seem to be lost.
 func (a *Runner) NoteOmittedLocalSweeps(ctx context.Context, cl *home.Client, matches func(*sweeps.SweepStatus) bool) {
-	if login := a.Config.TokenLoginAddress(); login == "" || cl.Addr != login || a.Config.Coordinator != "" {
+	if !a.UsesTokenLogin(cl) {
 		return
 	}
 	local, err := a.Config.ConnectToHome(ctx, home.ToRead)

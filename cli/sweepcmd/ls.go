@@ -113,7 +113,7 @@ func (a *commands) listSweeps(ctx context.Context, opt lsOptions) error {
 		a.Note("none of the %d sweeps matches", len(all))
 		return nil
 	}
-	if len(list) == 0 && cl.Addr != "" && cl.Addr == a.Config.TokenLoginAddress() {
+	if len(list) == 0 && a.query.UsesTokenLogin(cl) {
 		a.Note("no sweeps yet at the coordinator %s", cl.Addr)
 		return nil
 	}

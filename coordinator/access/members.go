@@ -212,7 +212,17 @@ func (a *Authority) CheckMembership(c sweeps.Member) error {
 	return fmt.Errorf("%w: %s: %s", sweeps.ErrUnauthenticated, c.Name, rejoinHint)
 }
 
-const rejoinHint = "run `swath token create --role user` on the coordinator's machine (for a worker, omit the role), then run the printed command here"
+// rejoinHint is [JoinHint] for a caller whose role is unknown.
+const rejoinHint = "run `swath token create --role user` on the coordinator's machine, or `swath token create` if this machine is a worker, then run the printed command here"
+
+// JoinHint says how a machine gets a token for a role.
+func JoinHint(role sweeps.Role) string {
+	create := "swath token create"
+	if role != sweeps.RoleWorker {
+		create += " --role " + string(role)
+	}
+	return "run `" + create + "` on the coordinator's machine, then run the printed command here"
+}
 
 // checkNotRevokedOrExpired says why the record of a member no longer gives access; nil if it does.
 func (a *Authority) checkNotRevokedOrExpired(m *member) error {

@@ -56,10 +56,10 @@ func (a *Authority) findValidToken(secret string) (token, error) {
 	if known := a.tokens.byID["t-"+digest[:8]]; known != nil && subtle.ConstantTimeCompare([]byte(known.Digest), []byte(digest)) == 1 {
 		t = *known
 	}
-	const remedy = "for a new token, " + rejoinHint
+	remedy := "for a new token, " + JoinHint(t.Role)
 	switch {
 	case t.ID == "":
-		return t, fmt.Errorf("%w: the coordinator has no such token, or it was revoked\nhint: %s", sweeps.ErrUnauthenticated, remedy)
+		return t, fmt.Errorf("%w: the coordinator has no such token, or it was revoked\nhint: for a new token, %s", sweeps.ErrUnauthenticated, rejoinHint)
 	case !a.now().Before(t.Expires):
 		return t, fmt.Errorf("%w: the token %s expired on %s\nhint: %s", sweeps.ErrUnauthenticated, t.ID, t.Expires.Format(time.DateTime+" MST"), remedy)
 	case t.MaxUses > 0 && t.UseCount >= t.MaxUses:
