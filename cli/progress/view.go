@@ -70,6 +70,9 @@ type reporter struct {
 	// fetchCurveTimings likewise updates trialTimes before an estimate.
 	fetchCurveTimings func(st *sweeps.SweepStatus, at time.Time)
 
+	latestProgress     *sweeps.Progress
+	latestProgressTime time.Time // when it arrived
+
 	// What has been printed, so that nothing is printed twice.
 	printedWarnings   map[string]bool      // by warningKey
 	printedRemedy     string               // the last fix for shared files
@@ -116,6 +119,9 @@ func (r *reporter) eta(p *sweeps.Progress, at time.Time) (ETA, bool) {
 
 // consumeEndedTrials updates the trial times and the best trial with the trials that ended since the last message.
 func (r *reporter) consumeEndedTrials(p *sweeps.Progress) {
+	if p != r.latestProgress {
+		r.latestProgress, r.latestProgressTime = p, console.Now()
+	}
 	for _, t := range p.EndedTrials {
 		r.trialTimes.add(t)
 		r.best.addEndedTrial(t)
@@ -142,13 +148,22 @@ func (r *reporter) progressLine(p *sweeps.Progress, at time.Time) string {
 	if p.Slots == 0 && !p.State.Terminal() {
 		b.WriteString(", waiting for a worker")
 	}
-	if r.hasSeenWholeSweep(p.Sweep) {
-		fmt.Fprintf(&b, ", %s", console.Duration(at.Sub(p.Created)))
-	}
+	fmt.Fprintf(&b, ", %s", console.Duration(r.elapsedTime(p, at)))
 	if o, ok := r.eta(p, at); ok {
 		fmt.Fprintf(&b, ", %s", o)
 	}
 	return b.String()
+}
+
+// elapsedTime returns for how long a sweep has run. Of a sweep that another command has started, only the time with running trials counts.
+func (r *reporter) elapsedTime(p *sweeps.Progress, at time.Time) time.Duration {
+	switch {
+	case r.hasSeenWholeSweep(p.Sweep):
+		return at.Sub(p.Created)
+	case p.Counts.Running == 0:
+		return p.RunTime
+	}
+	return p.RunTime + at.Sub(r.latestProgressTime)
 }
 
 // hasSeenWholeSweep reports whether this command has started the sweep. An older one may have been idle for days, so its age is no duration.

@@ -30,3 +30,16 @@ func TestLogOfALongTrial(t *testing.T) {
 		t.Errorf("after a trial ended, the interval is %s", got)
 	}
 }
+
+func TestProgressLeavesOutIdleTime(t *testing.T) {
+	r := reporter{a: NewFollower(app.New("", nil, nil, nil)), f: testFile(t, "")}
+	sw := &sweeps.Sweep{State: sweeps.SweepRunning, Created: r.a.StartTime.Add(-24 * time.Hour), RunTime: 5 * time.Minute}
+	p := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: sw}}
+	r.consumeEndedTrials(p)
+	for running, want := range []time.Duration{5 * time.Minute, 6 * time.Minute} {
+		p.Counts.Running = int64(running)
+		if got := r.elapsedTime(p, r.latestProgressTime.Add(time.Minute)); got != want {
+			t.Errorf("with %d running trials, the elapsed time is %s, want %s", running, got, want)
+		}
+	}
+}

@@ -22,10 +22,20 @@ const runTimeSaveInterval = 10 * time.Second
 
 // updateRunTime adds the time since the last call to the sweep's RunTime, if a trial of it had a slot.
 func (sw *sweep) updateRunTime(now time.Time) {
-	if len(sw.trialsWithSlot) > 0 && !sw.policy.Dormant {
-		sw.RunTime += max(0, now.Sub(sw.countedUntil))
+	sw.RunTime, sw.countedUntil = sw.runTimeAt(now), now
+}
+
+func (sw *sweep) runTimeAt(now time.Time) time.Duration {
+	if len(sw.trialsWithSlot) == 0 || sw.policy.Dormant {
+		return sw.RunTime
 	}
-	sw.countedUntil = now
+	return sw.RunTime + max(0, now.Sub(sw.countedUntil))
+}
+
+// restartRunTime gives a sweep that had ended its whole time limit again.
+func (sw *sweep) restartRunTime() {
+	sw.EarlierRunTime += sw.RunTime
+	sw.RunTime = 0
 }
 
 // setHasSlot notes whether a trial has a slot.
@@ -65,8 +75,7 @@ func (s *State) RunTime(now time.Time, id sweeps.SweepID) time.Duration {
 	if sw == nil {
 		return 0
 	}
-	sw.updateRunTime(now)
-	return sw.RunTime
+	return sw.runTimeAt(now)
 }
 
 // enforceTimeLimit cancels the sweep if its time is up.

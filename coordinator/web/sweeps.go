@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"time"
 
 	"swath/coordinator"
 	"swath/results"
@@ -38,6 +39,8 @@ type sweepSummary struct {
 	HasSnapshot bool `json:"snapshot,omitempty"`
 	// OutOfTime says that the sweep is cancelled because it used up its time limit, which is no failure.
 	OutOfTime bool `json:"out_of_time,omitempty"`
+	// IdleSeconds is the time between the sweep's creation and its end, or now, in which none of its trials ran.
+	IdleSeconds float64 `json:"idle_seconds"`
 }
 
 // labels are what pages call parameters and metrics, and by which factor they multiply values.
@@ -59,6 +62,9 @@ func labelsOf(file *spec.Spec) labels {
 
 func summaryOf(st *sweeps.SweepStatus) sweepSummary {
 	s := sweepSummary{Sweep: apijson.FromSweep(st), WaitingTrials: st.Counts.Pending(), WorkDir: st.WorkDir, HasSnapshot: st.Code.Digest != ""}
+	if ran := st.RunTime + st.EarlierRunTime; ran > 0 || !st.State.Terminal() { // an imported sweep has no run time
+		s.IdleSeconds = max(0, cmp.Or(st.Ended, time.Now()).Sub(st.Created)-ran).Seconds()
+	}
 	if file, err := spec.Parse(st.Source, st.File); err == nil {
 		s.Metric = file.Objective.Name
 		s.Goal = string(file.Objective.Goal)

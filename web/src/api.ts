@@ -20,6 +20,7 @@ export interface Sweep {
   reason?: string | undefined
   why?: string | undefined
   out_of_time?: boolean | undefined // it is cancelled because it used up its time limit
+  idle_seconds: number // the part of its age in which no trial ran
   created: string
   by?: string // who submitted it
   ended?: string | undefined

@@ -255,8 +255,10 @@ export function SweepState({ sweep, alive }: { sweep: Sweep; alive: boolean }) {
 
 // formatElapsedAndRemaining says how long a sweep has been running, and estimates the time that is left.
 export function formatElapsedAndRemaining(sweep: Sweep, coordinatorIsRunning: boolean, nowMs = Date.now()): string {
-  if (!coordinatorIsRunning && !sweep.ended) return ''
-  const seconds = secondsSince(sweep.created, sweep.ended ?? new Date(nowMs).toISOString())
+  const isIdle = !coordinatorIsRunning || (sweep.state === 'paused' && sweep.running === 0)
+  if (isIdle && !sweep.ended) return ''
+  const age = secondsSince(sweep.created, sweep.ended ?? new Date(nowMs).toISOString())
+  const seconds = Math.max(0, age - sweep.idle_seconds)
   const ended = sweep.finished + sweep.failed + sweep.cancelled - sweep.reused
   const left = sweep.total - sweep.finished - sweep.failed - sweep.cancelled
   const rest =
