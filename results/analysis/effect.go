@@ -247,7 +247,7 @@ func (c *Conclusion) EffectSentences() (sentences []string) {
 		}
 	}
 	if len(c.UnclearParams) > 0 && !c.Adaptive {
-		sentences = append(sentences, "too few trials to tell: "+c.namer.labels.OfList(strings.Join(c.UnclearParams, ", ")))
+		sentences = append(sentences, "There are too few trials to tell the effect of "+c.namer.labels.OfList(strings.Join(c.UnclearParams, ", ")))
 	}
 	return sentences
 }

@@ -58,19 +58,19 @@ func (l Importances) Describe(metric string) string {
 	text := fmt.Sprintf("share of the variance of %s over %s, with its 95%% interval; %.0f%% is unexplained",
 		metric, plural.Count(l.Trials, UnitNoun(l.Unit)), 100*(1-l.ExplainedShare))
 	if l.Trials > maxModeled {
-		text += fmt.Sprintf("; estimated from a random sample of %d", maxModeled)
+		text += fmt.Sprintf("; the estimate uses a random sample of %d", maxModeled)
 	}
 	if l.DivergedCount > 0 {
 		text += fmt.Sprintf("; divergence counts as the worst result (%s)", plural.Count(l.DivergedCount, UnitNoun(l.Unit)))
 	}
 	if l.ShortCount > 0 {
-		text += fmt.Sprintf("; includes %s that stopped early, so the shares also reflect early speed (the filter `%s` selects the complete ones)",
+		text += fmt.Sprintf("; the data include %s that stopped early, so the shares also reflect early speed (the filter `%s` selects the complete ones)",
 			plural.Count(l.ShortCount, "trial"), l.CompleteFilter)
 	}
 	const maxIndices = 5
 	if n := len(l.Outliers); n > 0 {
 		list := strings.ReplaceAll(fmt.Sprint(l.Outliers[:min(n, maxIndices)]), " ", ", ")
-		text += fmt.Sprintf("; includes %s, which may hide other effects", plural.Count(n, "extreme result"))
+		text += fmt.Sprintf("; the data include %s, which may hide other effects", plural.Count(n, "extreme result"))
 		if n <= maxIndices && l.Unit == "trial" {
 			text += fmt.Sprintf(" (the filter `index not in %s` selects the rest)", list)
 		}

@@ -160,7 +160,7 @@ func TestLegendOfManyParameters(t *testing.T) {
 		by              []string
 		legend, caption string
 	}{
-		{nil, "b, c, d", ". All 5 have a=1, e=1."},
+		{nil, "b, c, d", ". Each has a=1, e=1."},
 		{[]string{"a", "b", "c", "d"}, "a, b, c, d", ""},
 	} {
 		f, err := d.Curves(c.by, read)
