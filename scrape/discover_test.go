@@ -47,6 +47,7 @@ func TestEveryMetric(t *testing.T) {
 		{"epoch 3 loss [0.41] reward 7.5", "loss 3 0.41, reward 3 7.5"},
 		{"Loss after epoch 3 is 0.41", "loss 3 0.41"},
 		{"Loss at epoch 3: 0.41", "loss 3 0.41"},
+		{"2026-01-01 10:00:00,123 INFO     Valid MRR at step 3: 0.41", "valid_mrr 3 0.41"},
 		{"The accuracy is 0.9", "accuracy 1 0.9"},
 		{"Episode 3 finished with reward 7.5", "reward 3 7.5"},
 		{"Test accuracy of the model on the 10000 test images: 80 %", "test_accuracy 1 80"},

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -60,6 +61,14 @@ func (at *attempt) hiddenInputHint(out sweeps.Outcome) (hint sweeps.Hint) {
 // pathInMessage matches a quoted text, or a word with a slash or a dot.
 var pathInMessage = lazyregexp.New("['\"`‘]([^'\"`’]+)['\"`’]|[^\\s'\"`‘:,()]*[/.][^\\s'\"`’:,()]*")
 
+// pathsInMessage returns the parts of an error message that may be paths.
+func pathsInMessage(message string) (paths []string) {
+	for _, match := range pathInMessage().FindAllStringSubmatch(message, -1) {
+		paths = append(paths, cmp.Or(match[1], strings.TrimRight(match[0], ".")))
+	}
+	return paths
+}
+
 // hiddenPathHint says that a failed attempt's error names a path that the project has, and the view does not. The error does not tell whether the
 // script reads or writes there, so the hint has a line for each that is possible.
 func (at *attempt) hiddenPathHint(out sweeps.Outcome) (hint sweeps.Hint) {
@@ -67,11 +76,7 @@ func (at *attempt) hiddenPathHint(out sweeps.Outcome) (hint sweeps.Hint) {
 	if at.view == nil || run == nil || out.Class != sweeps.ClassExit {
 		return hint
 	}
-	for _, match := range pathInMessage().FindAllStringSubmatch(at.wholeErrorLine(out.Message), -1) {
-		name := strings.TrimRight(match[0], ".")
-		if match[1] != "" {
-			name = match[1]
-		}
+	for _, name := range pathsInMessage(at.wholeErrorLine(out.Message)) {
 		if filepath.IsAbs(name) {
 			name, _ = filepath.Rel(at.view.Dir(), name) // without a name, no entry covers it
 		}

@@ -98,11 +98,25 @@ var resourceBusyError = lazyregexp.New(`(?i)\block(?:ed|ing|s|file)?\b|temporari
 // pathExistsError matches the error of a script that insists on creating its directory.
 var pathExistsError = lazyregexp.New(`(?:FileExistsError.*|cannot create directory) ['"‘]([^'"’]+)['"’](?:$|: File exists)`)
 
+// pathThatMustBeNew returns the path that an error says must not exist; empty for none. A script's own message may be about something else,
+// such as a table, so it counts only if it names an entry of outputs.
+func (at *attempt) pathThatMustBeNew(message string) string {
+	if m := pathExistsError().FindStringSubmatch(message); m != nil {
+		return m[1]
+	}
+	for _, name := range pathsInMessage(message) {
+		if strings.Contains(message, "already exists") && slices.Contains(at.task.Outputs, filepath.ToSlash(filepath.Clean(name))) {
+			return name
+		}
+	}
+	return ""
+}
+
 // collisionHint says that an attempt failed because another trial has what it needs. It is empty if that is not the cause.
 func (at *attempt) collisionHint(out sweeps.Outcome) (hint sweeps.Hint) {
 	run := at.currentProvenance()
-	if m := pathExistsError().FindStringSubmatch(out.Message); m != nil && run != nil && at.task.SavedFunctionDir() == "" {
-		if name, remedy := at.writeWatcherFor(run.Dir).ExistingPathRemedy(m[1]); remedy != "" {
+	if path := at.pathThatMustBeNew(out.Message); path != "" && run != nil && at.task.SavedFunctionDir() == "" {
+		if name, remedy := at.writeWatcherFor(run.Dir).ExistingPathRemedy(path); remedy != "" {
 			return sweeps.Hintf(sweeps.WarnCollision, "the script cannot create %s, because another trial or an earlier run has; hint: %s", name, remedy)
 		}
 	}

@@ -73,14 +73,24 @@ func PathSettings(task *sweeps.Task, program *Program, trials []sweeps.Params, r
 			add("parameters", leaf.Path, value)
 		}
 	}
+	pairs := map[string]string{} // only the script's own parser shows that a word belongs to the key before it
+	for _, a := range program.Parse(task.Command).arguments {
+		if a.key != "" && a.to > a.from+1 {
+			add("command", a.key, a.values[0])
+			pairs[a.key] = a.values[0]
+		}
+	}
 	c := program.parseAllWords(task.Command)
+	isValueOfPair := func(i int) bool { return i > 0 && pairs[c.words[i-1]] == c.words[i] }
 	for _, a := range c.arguments {
-		if a.flag == "" && a.key == "" && !a.mayBeValue {
+		if a.flag == "" && a.key == "" && !a.mayBeValue && !isValueOfPair(a.from) {
 			add("command", "", c.text(a))
 		}
 		name := cmp.Or(a.key, program.LongName(a.flag))
-		for _, value := range a.values {
-			add("command", name, value)
+		for i, value := range a.values {
+			if !isValueOfPair(a.to - len(a.values) + i) {
+				add("command", name, value)
+			}
 			name = "" // a later word may be an argument of its own
 		}
 	}

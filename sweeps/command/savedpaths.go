@@ -68,6 +68,16 @@ func SavesFile(source, name string) bool {
 	return saves.MatchString(irrelevantCode().ReplaceAllString(source, ""))
 }
 
+var torchSavedExtension = lazyregexp.New(`torch\.save\(.*(\.\w+)["']`)
+
+// TorchSavedExtensions returns the extensions of the files that a program's source names in calls of torch.save.
+func TorchSavedExtensions(source string) (extensions []string) {
+	for _, m := range torchSavedExtension().FindAllStringSubmatch(source, -1) {
+		extensions = append(extensions, m[1])
+	}
+	return extensions
+}
+
 // SavedOptions returns the options that begin the paths to which a program's source saves, except for those of data and other inputs.
 func SavedOptions(source string) (options []string) {
 	for _, m := range saveCall().FindAllStringSubmatch(irrelevantCode().ReplaceAllString(source, ""), -1) {

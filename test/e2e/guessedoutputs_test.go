@@ -132,6 +132,12 @@ func TestAHiddenInputIsNoticed(t *testing.T) {
 	}
 }
 
+func TestAScriptThatRefusesAnExistingDirectoryGetsAHint(t *testing.T) {
+	t.Parallel()
+	p := newFirstSweepProject(t, "assert not os.path.exists('out'), 'directory `out` already exists'", "out/model.pt")
+	p.swath(varyLR).Want(t, 1).WantStderr(t, `write "out*" instead of "out"`)
+}
+
 func TestOneHintForSharedFiles(t *testing.T) {
 	t.Parallel()
 	p := newFirstSweepProject(t, "os.path.exists('out/old.pt') and os.remove('out/old.pt')\nopen(args.output_dir + '/model.pt', 'w').write(args.lr)", "out/old.pt", "out/model.pt")

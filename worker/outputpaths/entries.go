@@ -98,7 +98,7 @@ func (p Project) modelsBeside(model string) []string {
 			since = at
 		}
 	}
-	return slices.DeleteFunc(filesIn(dir, IsModel), func(other string) bool { return slices.Contains(inputs, other) || !modTime(other).After(since) })
+	return slices.DeleteFunc(filesIn(dir, p.isOwnModel), func(other string) bool { return slices.Contains(inputs, other) || !modTime(other).After(since) })
 }
 
 // filesIn returns the wanted paths that are directly in a directory.
@@ -113,15 +113,17 @@ func filesIn(dir string, isWanted func(file string) bool) (files []string) {
 }
 
 // isBinary reports whether a file is not text, by git's rule.
-func isBinary(file string) bool {
+func isBinary(file string) bool { return bytes.IndexByte(readHead(file, 8000), 0) >= 0 }
+
+// readHead returns the first bytes of a file; nil if it cannot be read.
+func readHead(file string, size int64) []byte {
 	f, err := os.Open(file)
 	if err != nil {
-		return false
+		return nil
 	}
-	defer func() { _ = f.Close() }() // opened for reading
-	const headSize = 8000
-	head, _ := io.ReadAll(io.LimitReader(f, headSize)) // a directory has none
-	return bytes.IndexByte(head, 0) >= 0
+	defer func() { _ = f.Close() }()               // opened for reading
+	head, _ := io.ReadAll(io.LimitReader(f, size)) // a directory has none
+	return head
 }
 
 // pattern returns the entry of a path with any numbers in place of its own, because other trials put their values, epochs and times there. It

@@ -1,6 +1,7 @@
 package outputpaths
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -26,13 +27,38 @@ var (
 // HasModelName reports whether a path has a word such as "model" or "best".
 func HasModelName(path string) bool { return modelName().MatchString(path) }
 
-// IsModel reports whether a file is a model, judging by its name and that of its directory.
+// IsModel reports whether a file is a model, judging by its name and that of its directory, or else by its header.
 func IsModel(path string) bool {
+	mayBeModel := anyFormat().MatchString(path) || (filepath.Ext(path) == "" && HasModelName(filepath.Base(path)))
+	return isNamedLikeModel(path) || (mayBeModel && !IsCacheName(path) && isTorchFile(path))
+}
+
+func isNamedLikeModel(path string) bool {
 	isNamed := HasModelName(strings.TrimSuffix(nameWithDir(path), ".model")) // tokenizer.model is none
 	if modelFormat().MatchString(path) {
 		return isNamed || !IsCacheName(path)
 	}
 	return anyFormat().MatchString(path) && isNamed && !IsCacheName(path)
+}
+
+// isOwnModel is [IsModel] for a file that is about to be hidden. torch.save also writes inputs, such as embeddings, so if only the header shows a
+// model, the source must save files with its extension, and must not name this one otherwise.
+func (p Project) isOwnModel(path string) bool {
+	name, extension := filepath.Base(path), filepath.Ext(path)
+	if extension == "" || isNamedLikeModel(path) {
+		return IsModel(path)
+	}
+	return slices.Contains(p.savedExtensions, extension) && IsModel(path) && (!p.hasName(path) || command.SavesFile(p.source, name))
+}
+
+// isTorchFile reports whether torch.save has written a file: an archive that begins with data.pkl, or the older pickle with its magic number.
+func isTorchFile(path string) bool {
+	if !fileio.IsFile(path) { // opening a pipe would block
+		return false
+	}
+	head := readHead(path, 512)
+	isArchive := bytes.HasPrefix(head, []byte("PK")) && bytes.Contains(head, []byte("/data.pkl"))
+	return isArchive || bytes.HasPrefix(head, []byte("\x80\x02\x8a\x0al\xfc\x9cF\xf9 j\xa8P\x19"))
 }
 
 // IsCacheName reports whether a file or its directory is named like data or a cache, which trials are meant to share.
@@ -59,7 +85,7 @@ func (p Project) newestModel(root string) (newest string) {
 		}
 		for _, e := range l.Files {
 			file := filepath.Join(l.Dir, e.Name())
-			if IsModel(file) && !tracked[file] && !slices.Contains(p.Inputs, file) && modTime(file).After(modTime(newest)) {
+			if p.isOwnModel(file) && !tracked[file] && !slices.Contains(p.Inputs, file) && modTime(file).After(modTime(newest)) {
 				newest = file
 			}
 		}

@@ -31,6 +31,8 @@ type Project struct {
 	program  *command.Program
 	source   string // of the script and its modules
 	settings []command.PathSetting
+	// savedExtensions are those of the files that the source saves with PyTorch.
+	savedExtensions []string
 }
 
 // Open reads the script and the config files of a task. trials are the parameters of its first trials.
@@ -41,6 +43,7 @@ func Open(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project 
 		Dir: dir, Root: root, Outputs: task.Outputs,
 		task: task, program: code.MacroValues(dir, task).Program, source: code.Open(dir, expanded.Command).Text(),
 	}
+	p.savedExtensions = command.TorchSavedExtensions(p.source)
 	var first sweeps.Params
 	if len(trials) > 0 {
 		first = trials[0]

@@ -14,8 +14,8 @@ import (
 	"swath/sweeps"
 )
 
-// newProject writes files from the oldest to the newest, and train.py. A name that begins with + is binary, and tracked by git. In the
-// arguments, PROJECT stands for the working directory.
+// newProject writes files from the oldest to the newest, and train.py. A name that begins with + is binary, and tracked by git. One that
+// ends with ! is a file of PyTorch. In the arguments, PROJECT stands for the working directory.
 func newProject(t *testing.T, files, source, arguments string) Project {
 	t.Helper()
 	root := t.TempDir()
@@ -35,6 +35,10 @@ func newProject(t *testing.T, files, source, arguments string) Project {
 		text := "weights\x00"
 		if filepath.Ext(name) == ".md" || filepath.Ext(name) == ".yaml" {
 			text = "init: ckpt/base.pt\n"
+		}
+		name, isOfTorch := strings.CutSuffix(name, "!")
+		if isOfTorch {
+			text = "PK\x03\x04\x00archive/data.pkl"
 		}
 		write(name, text, 100-i)
 		if isTracked {
@@ -71,6 +75,10 @@ func TestPropose(t *testing.T) {
 		"a path that it also loads":      {files: "ckpt/m.pth b/m.pt", source: "torch.load('ckpt/m.pth')\ntorch.save(net, './ckpt/m.pth')", want: "ckpt", guess: "ckpt/m.pth"},
 		"two paths of the source":        {files: "ckpt/m.pt final.pt", source: "torch.save(a, 'ckpt/m.pt')\ntorch.save(a, 'final.pt')", want: "ckpt final.pt", guess: "final.pt"},
 		"the newest model":               {files: "bert/model.bin storage/door/status.pt data/new.pt", want: "storage storage/door", guess: "storage/door/status.pt"},
+		"a pickle of PyTorch":            {files: "emb.pkl! 2.pkl! labels.pkl", source: "torch.load('emb.pkl')\ntorch.save(net, '{}.pkl'.format(epoch))", want: "[0-9]*.pkl", guess: "2.pkl"},
+		"an input of PyTorch":            {files: "emb.pkl!"},
+		"no extension":                   {files: "runs/checkpoint! tf/checkpoint", want: "runs", guess: "runs/checkpoint"},
+		"a pair among the overrides":     {files: "b/m.pt a/m.pt", source: "p.add_argument('opts', nargs=argparse.REMAINDER)\nc.merge_from_list(p.parse_args().opts)", arguments: "train.output_dir b", want: "b", guess: "b/m.pt"},
 		"the extension model":            {files: "out/fm.model tokenizer.model", want: "out", guess: "out/fm.model"},
 		"a prefix of file names":         {files: "garage/metr_1.pth", arguments: "--save garage/metr", want: "garage", guess: "garage/metr_1.pth"},
 		"runs that differ in digits":     {files: "runs/v1/m.pt runs/v2/m.pt", want: "runs runs/v2", guess: "runs/v2/m.pt"},
