@@ -45,6 +45,11 @@ func InferGoal(metric string) (goal Goal) {
 // splitPriority says what a metric is worth as an objective, by the data on which it was measured.
 var splitPriority = map[datasplit.Split]int{datasplit.Validation: 8, datasplit.Test: 6, datasplit.Train: 0}
 
+// IsValidationMetric reports whether a metric's name says that it was measured on validation data.
+func IsValidationMetric(metric string) bool {
+	return slices.ContainsFunc(metricNameWords(metric), func(word string) bool { return datasplit.Of(word) == datasplit.Validation })
+}
+
 // MetricFamily returns the first word of a metric's name that does not say on which data it was measured. Metrics with the same word belong together:
 // train_loss and test_loss, or d_x and d_g_z.
 func MetricFamily(metric string) string {
@@ -71,7 +76,8 @@ func LikelyObjectives(metrics []string) (likely []string) {
 	tieBreaker := func(name string) int {
 		words := metricNameWords(name)
 		length := 2 * len(words)
-		if slices.Contains(words, "total") || slices.Contains(words, "mean") { // val_total_loss comes after val_loss, and before its parts; a mean is no part
+		// val_total_loss comes after val_loss, and before its parts.
+		if slices.ContainsFunc(words, func(word string) bool { return word == "total" || word == "overall" || word == "mean" }) {
 			length--
 		}
 		if slices.Contains(words, "loss") {

@@ -100,7 +100,7 @@ func TestHeavyImports(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "t.py"), []byte(source), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := importsHeavyPackage(dir, &sweeps.Task{Program: "t.py"}); got != want {
+		if got := importsHeavyPackage(dir, &sweeps.Task{Command: []string{"python", "t.py"}}); got != want {
 			t.Errorf("%q: got %t", source, got)
 		}
 	}

@@ -24,18 +24,12 @@ var heavyImport = lazyregexp.New(`(?m)^[ \t]*(?:from|import(?:[ \t]+[\w. ]+,)*)[
 
 // importsHeavyPackage reports whether a task's script has a slow import. Without one, a slow start has another cause, such as a busy machine.
 func importsHeavyPackage(dir string, task *sweeps.Task) bool {
-	for _, script := range append([]string{task.Program}, task.Command...) {
-		if !strings.HasSuffix(script, ".py") {
-			continue
-		}
-		if !filepath.IsAbs(script) {
-			script = filepath.Join(dir, script)
-		}
-		if source, err := os.ReadFile(script); err == nil && heavyImport().Match(source) {
-			return true
-		}
+	script := command.MainScript(command.ExpandMachineMacros(task, command.Values{})).Name
+	if !filepath.IsAbs(script) {
+		script = filepath.Join(dir, script)
 	}
-	return false
+	source, err := os.ReadFile(script)
+	return err == nil && heavyImport().Match(source)
 }
 
 // suggestPreloadedImports suggests preloaded imports if the first trials of a Python script were slow to start.

@@ -62,6 +62,7 @@ reuses results, it counts the results that already exist.`,
 		},
 	}
 	opt.file.AcceptCommand(cmd)
+	cmd.Flags().BoolVar(&opt.file.NoCheck, "no-check", false, "list the trials even if the script seems not to take the parameters")
 	opt.file.AddFromFlag(cmd.Flags())
 	opt.reuse.AddFlags(cmd.Flags())
 	opt.file.AddFlags(cmd.Flags())

@@ -90,9 +90,6 @@ func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
 	if !opt.hidesFiles && !slices.ContainsFunc(line.Words, changesHydraConfig) {
 		defaults = scriptDefaults(f.Path, f.Spec, opt, line.Words)
 	}
-	changedDefaults := strings.FieldsFunc(strings.Join(setDefaultsCall().FindAllString(f.Program().Text(), -1), " "), func(r rune) bool {
-		return strings.ContainsRune("(,= \t\r\n", r)
-	})
 	values := map[string]string{}
 	for name, r := range f.replacements() {
 		given, isSet := macros.Program.GivenWords(line.Words, append([]string{name}, r.ConfigKeys...)...)
@@ -105,14 +102,12 @@ func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
 		switch {
 		case len(given) > 0 && !strings.Contains(strings.Join(given, " "), "$"):
 			values[name] = spec.ArgumentYAML(macros.Program.Target(), name, given)
-		case !isSet && !opt.hidesFiles && !macros.Program.MayHideValue(line.Words, name) && !slices.Contains(changedDefaults, name):
+		case !isSet && !opt.hidesFiles && !macros.Program.MayHideValue(line.Words, name):
 			values[name] = f.configValue(name, cmp.Or(defaults[name], defaults[strings.ReplaceAll(name, "-", "_")]))
 		}
 	}
 	return values
 }
-
-var setDefaultsCall = lazyregexp.New(`\.set_defaults\([^)]*`)
 
 // hydraConfigFlag matches the options that make Hydra read another config than the script names.
 var hydraConfigFlag = lazyregexp.New(`^(?:--config-(?:name|path|dir)|-c[npd])\b`)
@@ -123,7 +118,8 @@ func (f *File) configValue(name, scriptDefault string) string {
 	task := f.Spec.Task()
 	value := scriptDefault
 	for _, s := range command.PathSettings(task, code.MacroValues(f.WorkDir, task).Program, nil, code.ConfigReader(f.WorkDir, task, nil)) {
-		if s.Source != "command" || s.IsOutput || !configfile.IsConfigFile(s.Path) {
+		isOfLineOrDefault := s.Source == "command" || s.Source == ""
+		if !isOfLineOrDefault || s.IsOutput || !configfile.IsConfigFile(s.Path) {
 			continue
 		}
 		text, _ := code.ConfigReader(f.WorkDir, task, nil)(s.Path) // an unreadable file has no keys

@@ -41,6 +41,10 @@ p.parse_args()
 	"f.py":      "import fire\ndef main(lr, depth=1, seed=0): pass\nfire.Fire(main)\n",
 	"fs.py":     "import fire\ndef fit(lr, depth=1): pass\ndef test(path): pass\nfire.Fire({'fit': fit, 'test': test})\n",
 	"dist.sh":   "CONFIG=$1\npython -m torch.distributed.launch \\\n  --nproc_per_node=$2 $(dirname \"$0\")/opts.py \\\n  $CONFIG ${@:3}\n",
+	"either.sh": "if [ $1 = fit ]; then\n python rest.py \"${@:2}\"\nelse\n python t.py \"${@:2}\"\nfi\n",
+	"parsed.sh": "python opts.py \"$@\" --lr $lr\n",
+	"last.sh":   "python opts.py \"$@\" --lr 0.9\n",
+	"agent.py":  parserWithLR + "p.add_argument('opts', nargs=argparse.REMAINDER)\np.parse_args()\nimport wandb\nwandb.config.a\n",
 	"own.sh":    "python opts.py -o x=3 \"$@\"\n",
 	"swin.py":   "import merge\n" + parserWithLR + "p.add_argument('--opts', nargs='+')\np.parse_args()\n",
 	"merge.py":  "def update(args): cfg.merge_from_list(args.opts)\n",
@@ -96,6 +100,8 @@ func TestParametersReplaceTheValuesOfALine(t *testing.T) {
 		{"python opts.py -o X 3", lrAndKey, "python opts.py -o X 3 a.b 2 --lr=1"},
 		{"bash dist.sh c 2", lrAndKey, "bash dist.sh c 2 --lr=1 --cfg-options a.b=2"},
 		{"bash dist.sh c 2 -o x=3 --lr 5", lrAndKey, "bash dist.sh c 2 -o x=3 a.b=2 --lr 1"},
+		{"bash either.sh fit", lr, "bash either.sh fit --lr=0.1"},
+		{"python agent.py x=3", "parameters: {a: {parameters: {b: {value: 2}}}}", "python agent.py x=3 " + shell.Quote("--a={'b': 2}")},
 		{"python f.py 0.3 5", lr, "python f.py 5 --lr=0.1"},
 		{"python f.py 5 --lr 3", "parameters: {depth: {value: 2}}", "python f.py --lr 3 --depth=2"},
 		{"python fs.py fit 0.3", lr, "python fs.py fit --lr=0.1"},
@@ -220,6 +226,8 @@ func TestListsKeepTheirOrderAndGetAWarning(t *testing.T) {
 		{`[python, t.py, "${args}", -l, "0.9", cfg.py]`, "lr", `"-l 0.9" in the command overrides`},
 		{`bash own.sh`, "a.b", "keeps only the last one"},
 		{`bash own.sh`, "lr", ""},
+		{`bash parsed.sh`, "lr", ""},
+		{`bash last.sh`, "lr", `"--lr 0.9" in last.sh overrides`},
 		{`bash date.sh`, "lr", ""},
 		{`[sh, env.sh, "${args}"]`, "depth", `add "$@"`},
 	} {
@@ -240,6 +248,7 @@ func TestALaterSeedOverridesThatOfTheLine(t *testing.T) {
 		"python pairs.py --opts seed 3 W w": "python pairs.py --lr=1 --opts a.b 2 seed 7 W w",
 		"python keys.py c seed 3":           "python keys.py --lr=1 c seed 3 a.b 2 seed 7",
 		"python opts.py -o x=3 --seed 3":    "python opts.py -o x=3 a.b=2 --seed 3 --lr=1 --seed=7",
+		"python f.py 0.3 5 3":               "python f.py 5 --a.b=2 --lr=1 --seed=7",
 		"python yacs.py --seed 3 c":         "python yacs.py --seed 3 --lr=1 --seed=7 c a.b 2",
 	} {
 		f, _, _ := rewriteLine(t, line, "parameters: {lr: {value: 1}, a.b: {value: 2}}")
@@ -247,6 +256,17 @@ func TestALaterSeedOverridesThatOfTheLine(t *testing.T) {
 		trial.Params["seed"] = int64(7)
 		if argv, err := f.Argv(trial); shell.Quote(argv...) != want || f.DescribeMisplacedParam("seed") != "" {
 			t.Errorf("%s\n runs %s (%v)\n want %s", line, shell.Quote(argv...), err, want)
+		}
+	}
+}
+
+func TestAWrapperMayForwardNumberedArguments(t *testing.T) {
+	t.Parallel()
+	dir := writeProject(t, map[string]string{"t.py": parserWithLR, "w.sh": "python t.py $1 $2\n"})
+	for line, isRefused := range map[string]bool{"sh w.sh": false, "sh w.sh a b": true} {
+		source := "method: grid\nparameters: {lr: {values: [1, 2]}}\ncommand: " + line
+		if _, err := checkVariedNames([]byte(source), "s.yaml", "w.sh", []string{"lr"}, Options{workDir: dir}); (err != nil) != isRefused {
+			t.Errorf("%s has the error %v", line, err)
 		}
 	}
 }

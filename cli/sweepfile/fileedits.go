@@ -48,7 +48,11 @@ func (a *Loader) WarnOfEdits(cl *home.Client, st *sweeps.SweepStatus) {
 
 // editedKeys returns the keys in which an edited file differs from its sweep.
 func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
-	if info, err := os.Stat(path); err != nil || !info.ModTime().After(sw.Created) {
+	submitted := sw.Created
+	if len(sw.Versions) > 0 && spec.HasEmptyMetricKey(sw.Versions[0].Source) { // swath has written the objective into the file
+		submitted = sw.Versions[0].EditedAt
+	}
+	if info, err := os.Stat(path); err != nil || !info.ModTime().After(submitted) {
 		return nil // any difference comes from flags such as --set
 	}
 	source, err := os.ReadFile(path)

@@ -35,7 +35,9 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 	// A script may give up on a bad configuration before it prints a result, so later trials count too.
 	var finished *sweeps.Trial
 	var printed, likely []string
+	isFirstRunning := false
 	err := cl.Trials(ctx, string(p.ID), func(t *sweeps.Trial) bool {
+		isFirstRunning = isFirstRunning || (t.Index == 0 && t.State == sweeps.TrialRunning)
 		if t.State == sweeps.TrialFinished {
 			finished, printed = t, slices.Sorted(maps.Keys(t.Metrics))
 			likely = sweeps.LikelyObjectives(printed)
@@ -44,6 +46,14 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 	})
 	if err != nil || finished == nil {
 		return false // the next message tries again
+	}
+	// A search cannot change its objective later, and a trial that ends early may have given up before its validation.
+	if f.Spec.AwaitsObjective() && isFirstRunning && !slices.ContainsFunc(likely, sweeps.IsValidationMetric) {
+		if hasIdleSlots := p.Counts.Running == 1 && p.Counts.Finished > 1; hasIdleSlots && !f.hasNotedWait {
+			f.hasNotedWait = true
+			a.Note("the search waits for trial 0 before it chooses the objective; naming `metric` in %s avoids that", f.Path)
+		}
+		return false
 	}
 	slices.SortStableFunc(printed, func(a, b string) int {
 		return strings.Compare(string(sweeps.InferGoal(b)), string(sweeps.InferGoal(a)))
@@ -59,20 +69,20 @@ func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, 
 	}
 
 	o := sweeps.LikelyObjective(likely)
-	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: spec.WithObjective(f.Source, o), File: f.Path, Resumes: true})
-	if err != nil {
-		a.Warn("cannot make %s the objective: %s", o.Name, console.ErrorLine(err))
-		return false
-	}
-	// The user's file lacks the flags' values, and may have been edited meanwhile.
+	// The user's file lacks the flags' values, and may have been edited meanwhile. It changes first, so that editedKeys does not blame the user.
 	path := f.Path
 	if f.isRecorded { // this command may run in another directory
-		path = PathOf(st.Sweep)
+		path = PathOf(p.Sweep)
 	}
 	if written, err := os.ReadFile(path); err == nil && spec.HasEmptyMetricKey(written) {
 		if err := fileio.Replace(path, spec.WithObjective(written, o)); err != nil {
 			a.Warn("cannot write the objective to %s: %s", f.Path, console.ErrorLine(err))
 		}
+	}
+	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: spec.WithObjective(f.Source, o), File: f.Path, Resumes: true})
+	if err != nil {
+		a.Warn("cannot make %s the objective: %s", o.Name, console.ErrorLine(err))
+		return false
 	}
 	choice := fmt.Sprintf("chosen from what %s prints (%s)", program, plural.List(printed))
 	if len(likely) > 1 {

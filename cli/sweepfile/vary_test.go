@@ -41,6 +41,12 @@ fit.add_argument("--n", type=int, default=1, choices=[1, 2])
 tune = commands.add_parser("tune")
 tune.add_argument("--n", type=int, default=4, choices=[4, 8])
 `,
+	"outer.sh": "sh plain.sh --lr 0.25 \"$@\"\n",
+	"plain.sh": "python t.py \"$@\"\n",
+	"two.sh":   "python t.py --lr 0.25 \"$@\"\npython t.py \"$@\"\n",
+	"cfg.py":   "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr', default=0.1)\np.set_defaults(**load())\n",
+	"own.py":   "import argparse\np = argparse.ArgumentParser()\np.add_argument('--layers', default=3)\np.add_argument('--model', default='c.yaml')\n",
+	"twice.py": "import argparse\np = argparse.ArgumentParser()\nif a:\n  p.add_argument('--n', default=1, choices=[1])\nelse:\n  p.add_argument('--n', default=4, choices=[4, 8])\n",
 	"lines.sh": "python -u t.py \\\n  --tag a \\\n  --lr 0.75 \"$@\" >log\n",
 	"w.sh":     "python t.py --lr 0.25 --layers $N \"$@\"\n",
 }
@@ -79,6 +85,7 @@ func TestTheFileOfVary(t *testing.T) {
 		{"lr=[0.1,0.2]", "python t.py", "takes numbers"},
 		{"layers=0.5..2", "python t.py", "takes integers"},
 		{"depth=18,50", "python t.py", "takes 18, 34, not 50"},
+		{"lr=1e-5...1e-2", "python t.py", "a range has two dots"},
 		{"lr=2..1", "python t.py", "begins above its end"},
 
 		{"lr=0..1 layers=1,2", "python t.py -l 3e-4", "\nbaseline: {lr: 3e-4, layers: 3}"},
@@ -90,6 +97,13 @@ func TestTheFileOfVary(t *testing.T) {
 		{"lr=0..1", "sh lines.sh", "\nbaseline: {lr: 0.75}"},
 		{"lr=0..1", "sh w.sh", "\nbaseline: {lr: 0.25}"},
 		{"layers=1..99", "sh w.sh", noBaseline},
+		{"lr=0..1", "sh outer.sh", noBaseline},
+		{"lr=0..1", "sh outer.sh --lr 0.75", "\nbaseline: {lr: 0.75}"},
+		{"lr=0..1", "sh two.sh", noBaseline},
+		{"layers=1..99", "sh two.sh", "\nbaseline: {layers: 3}"},
+		{"lr=0..1", "python cfg.py", noBaseline},
+		{"layers=1..99", "python own.py", noBaseline},
+		{"n=4,8", "python twice.py", noBaseline},
 		{"layers=1..99", "python t.py --config c.yaml", noBaseline},
 		{"layers=1..99", "python h.py -cn other", noBaseline},
 		{"lr=0..1 tag=a,b", "python t.py", noBaseline},

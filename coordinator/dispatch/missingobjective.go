@@ -78,7 +78,7 @@ func (sw *sweep) noteRereadObjective(updates []TrialUpdate) {
 func (s *State) pauseUntilObjectiveIsChosen(now time.Time, sw *sweep) {
 	sw.proposal = proposal{}
 	if sw.State == sweeps.SweepRunning {
-		s.pause(now, sw, "its initial trials have ended, and it has no objective yet; hint: name one under `metric` in the sweep file, and run the file again")
+		s.pause(now, sw, "its initial trials have ended, and it has no objective yet; hint: run the sweep file again, and name its `metric` first if swath has found none")
 		sw.PausedForObjective = sw.State == sweeps.SweepPaused
 	}
 }

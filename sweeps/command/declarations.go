@@ -305,7 +305,7 @@ func (p *Program) addOption(name string, o Option, subcommand string) {
 			}
 		}
 	}
-	if first := p.options[name]; o.Switch == nil && first.Type+first.Default+first.Choices != o.Type+o.Default+o.Choices && subcommand != "" {
+	if first := p.options[name]; o.Switch == nil && first.Type+first.Default+first.Choices != o.Type+o.Default+o.Choices {
 		first.isAmbiguous = true
 	}
 	p.options[name].null = min(p.options[name].null, o.null) // subcommands may declare it differently

@@ -43,7 +43,8 @@ func nullFormOf(o Option, keywords map[string]string) nullForm {
 	return nullOmitted
 }
 
-// correctNullForms corrects the forms of options whose values or defaults the program changes outside of their declarations.
+// correctNullForms corrects the forms of options whose values or defaults the program changes outside of their declarations,
+// and records those defaults.
 func (p *Program) correctNullForms(files []*source) {
 	var converting, defaults []string // the names in such code
 	anyDefault := false
@@ -70,11 +71,15 @@ func (p *Program) correctNullForms(files []*source) {
 		}
 	}
 	forms := map[string]nullForm{} // by the option's own name, because it has an entry for each alias
+	p.changedDefaults = map[string]bool{}
 	for name, o := range p.options {
 		form := o.null
+		if anyDefault || slices.Contains(defaults, name) {
+			p.changedDefaults[o.Name] = true
+		}
 		if !p.isPython() || slices.Contains(converting, name) {
 			form = nullConverted
-		} else if anyDefault || slices.Contains(defaults, name) {
+		} else if p.changedDefaults[o.Name] {
 			form = min(form, nullAsText)
 		}
 		if earlier, has := forms[o.Name]; !has || form < earlier {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,6 +21,9 @@ type closedWrapper struct {
 	lastPosition int    // of the numbered arguments; 0 for none
 	isCertain    bool   // all scripts that it runs were read
 }
+
+// wrapperLine has what a wrapper gives to a script before and after the forwarded arguments.
+type wrapperLine struct{ before, after *Invocation }
 
 var (
 	// readsAllArguments matches the shell syntax that reaches any argument.
@@ -71,7 +75,9 @@ func (p *Program) readWrapper(files []Source) {
 			syntax += "\n" + string(inner[0].Text)
 		default:
 			w.target = script.Name
-			if !IsShellFile(inner[0]) {
+			if IsShellFile(inner[0]) {
+				p.forwardsToWrapper = true
+			} else {
 				target = ReadProgram(inner)
 				p.setWrappedProgram(target, words)
 			}
@@ -90,7 +96,7 @@ func (p *Program) readWrapper(files []Source) {
 	p.readsNoArguments = w.lastPosition == 0
 	if target != nil && p.variables != nil { // the script inherits the wrapper's environment
 		for name, variable := range target.variables {
-			if !strings.Contains(string(files[0].Text), variable+"=") {
+			if !regexp.MustCompile(`\b` + regexp.QuoteMeta(variable) + `=`).Match(files[0].Text) {
 				p.variables[name] = cmp.Or(p.variables[name], variable)
 			}
 		}
@@ -103,12 +109,16 @@ func (p *Program) setWrappedProgram(target *Program, words []string) {
 	if m == nil {
 		return
 	}
-	own := target.parseWords(words[:slices.IndexFunc(words, laterArguments().MatchString)])
+	forwarded := slices.IndexFunc(words, laterArguments().MatchString)
+	own := target.parseWords(words[:forwarded])
 	if list := own.overrides; list != nil && strings.HasPrefix(own.text(*list), "$") { // a variable may hold options
 		own.overrides = nil
 	}
-	p.wrapperLine = *own
-	if hasOwnOptions := len(p.options) > len(p.positionals); hasOwnOptions {
+	p.wrapperLines = append(p.wrapperLines, wrapperLine{own, target.parseWords(slices.Concat(own.head, words[forwarded+1:]))})
+	hasOwnOptions := len(p.options) > len(p.positionals)
+	hasSeveralScripts := slices.ContainsFunc(p.wrapperLines, func(l wrapperLine) bool { return l.before.Script.Name != own.Script.Name })
+	if hasOwnOptions || hasSeveralScripts { // only the wrapper knows which script runs
+		p.wrappedProgram = nil
 		return
 	}
 	first, _ := strconv.Atoi(m[1]) // 0 for all arguments
@@ -132,6 +142,26 @@ func (c *Invocation) dropsAppendedArguments(names []string) bool {
 	w := c.program.closedWrapper
 	placed, _ := c.program.positionalArguments(nil, names, "")
 	return w != nil && max(slices.IndexFunc(c.words, isArgsMacro), 0)+len(placed) >= w.lastPosition
+}
+
+// MayForwardByNumber reports whether the appended parameters land in a wrapper's numbered arguments, which it may pass on as they are.
+func (c *Invocation) MayForwardByNumber(names []string) bool {
+	return c.program.closedWrapper != nil && !c.dropsAppendedArguments(names)
+}
+
+// overridingWrapperOption returns the option for a parameter that all of a wrapper's commands have after the forwarded arguments; empty for none.
+func (p *Program) overridingWrapperOption(name string) (text string) {
+	for _, l := range p.wrapperLines {
+		arguments := l.after.argumentsFor(name)
+		if len(arguments) == 0 || arguments[0].flag == "" || arguments[0].option == nil || arguments[0].option.Arity == Repeated {
+			return ""
+		}
+		text = l.after.text(arguments[0])
+		if strings.Contains(text, "$") { // the wrapper may have parsed the parameter into this variable
+			return ""
+		}
+	}
+	return text
 }
 
 // forwardingHint shows where a wrapper must pass its arguments on.

@@ -29,6 +29,7 @@ func TestOnlyShellSyntaxShowsThatAWrapperReadsArguments(t *testing.T) {
 		"for a; do echo $a; done":                        no,
 		". ./options.sh\npython t.py":                    no,
 		"python agent.py":                                no,
+		"BASE_LR=3 python environ.py":                    no,
 		"python environ.py":                              no,
 		"python t.py --lr ${LR:-1}":                      no,
 	} {

@@ -8,15 +8,17 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
-// This file writes the sweep file of --vary. Two of its comments have a meaning, so that they need no keys.
+// This file writes the sweep file of --vary. Three of its comments have a meaning, so that they need no keys.
 
 const (
-	runCapComment  = "  # --run-cap or --time-limit replaces this"
-	untriedPrefix  = "# baseline: "
-	untriedComment = "  # the values of your line, which the grid does not have"
+	runCapComment   = "  # --run-cap or --time-limit replaces this"
+	baselineComment = "  # the values of your line; the summary compares the best trial with them"
+	untriedPrefix   = "# baseline: "
+	untriedComment  = "  # the values of your line, which the grid does not have"
 )
 
 // VaryFile returns a sweep file for the parameters of --vary: a Bayesian search if one is a range, and otherwise a grid.
@@ -34,7 +36,7 @@ func (f Draft) VaryFile(varied []Variation) []byte {
 	switch baseline, isInGrid := lineConfiguration(varied); {
 	case baseline == "":
 	case isSearch, isInGrid:
-		fmt.Fprintf(&b, "baseline: %s  # the values of your line; the summary compares the best trial with them\n", baseline)
+		b.WriteString("baseline: " + baseline + baselineComment + "\n")
 	default:
 		b.WriteString(untriedPrefix + baseline + untriedComment + "\n")
 	}
@@ -60,6 +62,9 @@ func (f Draft) VaryFile(varied []Variation) []byte {
 }
 
 func (v Variation) isTuned() bool { return v.role() == Tune && len(v.values) > 1 }
+
+// LacksLineValue reports whether a baseline would need the line's own value, which is unknown.
+func (v Variation) LacksLineValue() bool { return v.isTuned() && v.lineValue == nil }
 
 // suggestedRunCap returns the number of trials of a first search.
 func suggestedRunCap(varied []Variation) int {
@@ -109,6 +114,56 @@ func lineConfiguration(varied []Variation) (mapping string, isInGrid bool) {
 		return "", false
 	}
 	return marshalNode(point), isInGrid
+}
+
+// lineValues returns the baseline that --vary has written, by parameter; nil if the file has none.
+func lineValues(source []byte) map[string]*yaml.Node {
+	if !strings.Contains(DecodeText(source), baselineComment) {
+		return nil
+	}
+	_, members := mappingMembers(flowStyleCopy(topLevelValues(source)["baseline"]))
+	return members
+}
+
+// WithoutUnlistedLineValues comments out the baseline that --vary has written if a grid no longer has its values, after an edit or --set.
+// It would run a trial that the user has not requested, so the summary names its values as untried instead.
+func WithoutUnlistedLineValues(source []byte, file string) []byte {
+	values := lineValues(source)
+	if len(values) == 0 {
+		return source
+	}
+	without := []byte(baselineLine().ReplaceAllString(DecodeText(source), untriedPrefix+"${1}"+untriedComment))
+	s, err := Parse(without, file)
+	if err != nil || s.Method != Grid {
+		return source
+	}
+	for name, n := range values {
+		listed := s.Space.ListedValues(name)
+		if !slices.ContainsFunc(listed, func(v any) bool { return equalValues(v, valueOfNode(n)) }) {
+			return without
+		}
+	}
+	return source
+}
+
+var baselineLine = lazyregexp.New(`(?m)^baseline: (.*)` + baselineComment)
+
+// OutdatedLineValues returns the current values of a line, as NAME: VALUE, that differ from the baseline that --vary has written.
+// current has them as YAML, and is called only if there is such a baseline.
+func (s *Spec) OutdatedLineValues(current func() map[string]string) (entries []string) {
+	written := lineValues(s.source)
+	if len(written) == 0 {
+		return nil
+	}
+	for name, text := range current() {
+		v := Variation{values: []*yaml.Node{written[name]}, lineValue: parseNode(text)}
+		isTuned := len(s.Space.ListedValues(name)) != 1
+		if text != "" && written[name] != nil && isTuned && v.listedLineValue() == nil {
+			entries = append(entries, name+": "+text)
+		}
+	}
+	slices.Sort(entries)
+	return entries
 }
 
 // UntriedLineValues returns the values of the user's line that --vary has left out of its grid, as NAME=VALUE; nil if one of the trials has them.

@@ -29,7 +29,7 @@ type Variation struct {
 }
 
 var (
-	numberRange = lazyregexp.New(`^([-+]?\d*\.?\d+(?:[eE][-+]?\d+)?)\.\.([-+]?\d*\.?\d+(?:[eE][-+]?\d+)?)$`)
+	numberRange = lazyregexp.New(`^([-+]?\d*\.?\d+(?:[eE][-+]?\d+)?)\.\.\.?([-+]?\d*\.?\d+(?:[eE][-+]?\d+)?)$`)
 	// digitsWithLayout matches what YAML reads as an integer, although a script may use its form: 007 and 128_128.
 	digitsWithLayout = lazyregexp.New(`^(?:0\d+|\d+(?:_\d+)+)$`)
 )
@@ -47,6 +47,9 @@ func ParseVariation(assignment string, script *command.Program, lineValues map[s
 	}
 	kind := script.ValueKind(name, valueOfNode(v.lineValue))
 	if ends := numberRange().FindStringSubmatch(text); ends != nil && kind != command.DeclaredString {
+		if strings.Contains(text, "...") { // 0...5 may end at 5 or at 0.5
+			return v, varyError(assignment, "a range has two dots, and its end must begin with a digit")
+		}
 		if problem := v.setRange(ends[1], ends[2], kind); problem != "" {
 			return v, varyError(assignment, problem)
 		}

@@ -3,7 +3,6 @@
 package smoke_test
 
 import (
-	"regexp"
 	"strings"
 	"testing"
 )
@@ -85,6 +84,11 @@ func TestAStringArrivesAsTyped(t *testing.T) {
 	newLineProject(t).swath("plan --json --vary data=1e3,true,0_1 -- python3 train.py").Want(t, 0).WantStdout(t, `"--data=1e3"`, `"--data=true"`, `"--data=0_1"`)
 }
 
+func TestAMissingBaselineIsExplained(t *testing.T) {
+	t.Parallel()
+	newTuningProject(t, "loss").swath("plan --no-check --vary depth=1,2 -- sh t.sh").Want(t, 0).WantStderr(t, "cannot tell with which depth your line trains")
+}
+
 func TestTrialsBeforeAndAfterTheChoiceOfTheObjectiveAreReadAlike(t *testing.T) {
 	t.Parallel()
 	p := lineProject{t, t.TempDir()}
@@ -93,20 +97,33 @@ func TestTrialsBeforeAndAfterTheChoiceOfTheObjectiveAreReadAlike(t *testing.T) {
 	p.swath("results t --format csv --columns f1,test_f1").Want(t, 0).WantStdout(t, strings.Repeat("0.4,0.2\n", 5))
 }
 
-func TestProgressOmitsTheAgeOfAResumedSweep(t *testing.T) {
-	t.Parallel()
-	p := newTuningProject(t, "loss")
-	p.write("t.sh", p.read("t.sh")+"sleep 1\n")
-	p.swath("run --run-cap 1 --vary lr=1,2 -- sh t.sh").Want(t, 0)
-	if o := p.swath("run t.yaml").Want(t, 0); regexp.MustCompile(`/2 trials(, [^,\n]*)?, [\d.]+m?s(,|\n)`).MatchString(o.Out + o.Err) {
-		t.Errorf("the progress has a duration:\n%s%s", o.Out, o.Err)
-	}
-}
-
 func TestAPrintedMetricNamedSweepPrecedesTheColumn(t *testing.T) {
 	t.Parallel()
 	p := lineProject{t, t.TempDir()}
 	p.write("s.yaml", "command: [sh, -c, 'echo loss=$x sweep=7']\nmethod: grid\nmetric: loss\nparameters: {x: {values: [1]}}\n")
 	p.swath("run s.yaml").Want(t, 0)
 	p.swath("results s --format csv --columns index,sweep").Want(t, 0).WantStdout(t, "0,7\n")
+}
+
+func TestTheBaselineFollowsTheGridAndTheLine(t *testing.T) {
+	t.Parallel()
+	p := newTuningProject(t, "loss")
+	p.swath("run --set unused=1 --no-check --vary lr=0.2,0.3 -- LR=0.3 sh t.sh").Want(t, 0)
+	if o := p.swath("extend t --best 1 lr=0.01 --fresh").Want(t, 0); strings.Contains(o.Err, "your edits") {
+		t.Errorf("the chosen objective counts as the user's edit:\n%s", o.Err)
+	}
+	p.swath("run t.yaml --name one --set lr=0.2").Want(t, 0).WantStdout(t, "1 finished", "your line has lr=0.3")
+	p.write("t.yaml", strings.Replace(p.read("t.yaml"), "command: LR=0.3", "command: LR=0.2", 1))
+	p.swath("plan t.yaml").Want(t, 0).WantStderr(t, "now trains with lr: 0.2")
+}
+
+func TestASearchDoesNotTakeItsObjectiveFromATrialThatGaveUp(t *testing.T) {
+	t.Parallel()
+	p := lineProject{t, t.TempDir()}
+	p.write("t.sh", `echo loss=1
+test "${LR:-0.5}" = 0.5 || { touch "ended-$SWATH_INDEX"; exit; }
+until test -e ended-2; do sleep 0.05; done
+echo val_acc=0.9
+`)
+	p.swath("run --slots 2 --run-cap 3 --vary lr=1e-5..0.1 -- LR=0.5 sh t.sh").WantStderr(t, "the objective is to maximize val_acc")
 }
