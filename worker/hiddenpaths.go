@@ -61,29 +61,32 @@ func (at *attempt) hiddenInputHint(out sweeps.Outcome) (hint sweeps.Hint) {
 // pathInMessage matches a quoted text, or a word with a slash or a dot.
 var pathInMessage = lazyregexp.New("['\"`‘]([^'\"`’]+)['\"`’]|[^\\s'\"`‘:,()]*[/.][^\\s'\"`’:,()]*")
 
-// pathsInMessage returns the parts of an error message that may be paths.
-func pathsInMessage(message string) (paths []string) {
-	for _, match := range pathInMessage().FindAllStringSubmatch(message, -1) {
-		paths = append(paths, cmp.Or(match[1], strings.TrimRight(match[0], ".")))
+// outputsInMessage returns the paths among the outputs that an error message names, relative to the view.
+func (at *attempt) outputsInMessage(message string) (names []string) {
+	if at.view == nil {
+		return nil
 	}
-	return paths
+	for _, match := range pathInMessage().FindAllStringSubmatch(at.wholeErrorLine(message), -1) {
+		name := cmp.Or(match[1], strings.TrimRight(match[0], "."))
+		if filepath.IsAbs(name) {
+			name, _ = filepath.Rel(at.view.Dir(), name) // without a name, no entry covers it
+		}
+		name = filepath.ToSlash(filepath.Clean(name))
+		if at.task.Outputs.Covers(name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // hiddenPathHint says that a failed attempt's error names a path that the project has, and the view does not. The error does not tell whether the
 // script reads or writes there, so the hint has a line for each that is possible.
 func (at *attempt) hiddenPathHint(out sweeps.Outcome) (hint sweeps.Hint) {
 	run := at.currentProvenance()
-	if at.view == nil || run == nil || out.Class != sweeps.ClassExit {
+	if run == nil || out.Class != sweeps.ClassExit {
 		return hint
 	}
-	for _, name := range pathsInMessage(at.wholeErrorLine(out.Message)) {
-		if filepath.IsAbs(name) {
-			name, _ = filepath.Rel(at.view.Dir(), name) // without a name, no entry covers it
-		}
-		name = filepath.ToSlash(filepath.Clean(name))
-		if !at.task.Outputs.Covers(name) {
-			continue
-		}
+	for _, name := range at.outputsInMessage(out.Message) {
 		if fixes := at.hiddenPathFixes(run.Dir, name); fixes != nil {
 			return sweeps.RemarkHint(fmt.Sprintf("the error names %s, which `outputs` hides from the trials; hint: %s", name, strings.Join(fixes, "; hint: ")))
 		}

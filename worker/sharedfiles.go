@@ -99,15 +99,13 @@ var resourceBusyError = lazyregexp.New(`(?i)\block(?:ed|ing|s|file)?\b|temporari
 var pathExistsError = lazyregexp.New(`(?:FileExistsError.*|cannot create directory) ['"‘]([^'"’]+)['"’](?:$|: File exists)`)
 
 // pathThatMustBeNew returns the path that an error says must not exist; empty for none. A script's own message may be about something else,
-// such as a table, so it counts only if it names an entry of outputs.
+// such as a table, so it counts only if it names one of the outputs.
 func (at *attempt) pathThatMustBeNew(message string) string {
 	if m := pathExistsError().FindStringSubmatch(message); m != nil {
 		return m[1]
 	}
-	for _, name := range pathsInMessage(message) {
-		if strings.Contains(message, "already exists") && slices.Contains(at.task.Outputs, filepath.ToSlash(filepath.Clean(name))) {
-			return name
-		}
+	if names := at.outputsInMessage(message); names != nil && strings.Contains(strings.ToLower(message), "already exists") {
+		return names[0]
 	}
 	return ""
 }

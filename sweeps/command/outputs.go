@@ -81,7 +81,7 @@ func PathSettings(task *sweeps.Task, program *Program, trials []sweeps.Params, r
 		}
 	}
 	c := program.parseAllWords(task.Command)
-	isValueOfPair := func(i int) bool { return i > 0 && pairs[c.words[i-1]] == c.words[i] }
+	isValueOfPair := func(i int) bool { return i > 0 && c.words[i] != "" && pairs[c.words[i-1]] == c.words[i] }
 	for _, a := range c.arguments {
 		if a.flag == "" && a.key == "" && !a.mayBeValue && !isValueOfPair(a.from) {
 			add("command", "", c.text(a))

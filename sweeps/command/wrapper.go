@@ -23,11 +23,15 @@ type closedWrapper struct {
 }
 
 // wrapperLine has what a wrapper gives to a script before and after the forwarded arguments.
-type wrapperLine struct{ before, after *Invocation }
+type wrapperLine struct {
+	before, after *Invocation
+	mayBeParsed   bool // the wrapper takes arguments apart, so its variables may hold parameters
+}
 
 var (
 	// readsAllArguments matches the shell syntax that reaches any argument.
 	readsAllArguments = lazyregexp.New(`\$\{?[@*]|\$#|\$\{#[@*]?\}|\$\{!|\b(?:getopts|shift|BASH_ARGV)\b|\$argv\b|\bfor\s+\w+\s*(?:;|\sdo\b)`)
+	parsesArguments   = lazyregexp.New(`\b(?:getopts?|shift|case)\b`)
 	numberedArgument  = lazyregexp.New(`\$\{([1-9]\d*)|\$([1-9])`)
 	// laterArguments matches "$@" and ${@:3}. Its group is the first position.
 	laterArguments = lazyregexp.New(`\$[@*]|\$\{[@*](?::(\d+))?\}`)
@@ -79,7 +83,7 @@ func (p *Program) readWrapper(files []Source) {
 				p.forwardsToWrapper = true
 			} else {
 				target = ReadProgram(inner)
-				p.setWrappedProgram(target, words)
+				p.setWrappedProgram(target, words, parsesArguments().Match(files[0].Text))
 			}
 		}
 	}
@@ -104,7 +108,7 @@ func (p *Program) readWrapper(files []Source) {
 }
 
 // setWrappedProgram records the script to which one of the wrapper's commands forwards arguments, if it does.
-func (p *Program) setWrappedProgram(target *Program, words []string) {
+func (p *Program) setWrappedProgram(target *Program, words []string, mayBeParsed bool) {
 	m := laterArguments().FindStringSubmatch(strings.Join(words, " "))
 	if m == nil {
 		return
@@ -114,7 +118,7 @@ func (p *Program) setWrappedProgram(target *Program, words []string) {
 	if list := own.overrides; list != nil && strings.HasPrefix(own.text(*list), "$") { // a variable may hold options
 		own.overrides = nil
 	}
-	p.wrapperLines = append(p.wrapperLines, wrapperLine{own, target.parseWords(slices.Concat(own.head, words[forwarded+1:]))})
+	p.wrapperLines = append(p.wrapperLines, wrapperLine{own, target.parseWords(slices.Concat(own.head, words[forwarded+1:])), mayBeParsed})
 	hasOwnOptions := len(p.options) > len(p.positionals)
 	hasSeveralScripts := slices.ContainsFunc(p.wrapperLines, func(l wrapperLine) bool { return l.before.Script.Name != own.Script.Name })
 	if hasOwnOptions || hasSeveralScripts { // only the wrapper knows which script runs
@@ -157,7 +161,7 @@ func (p *Program) overridingWrapperOption(name string) (text string) {
 			return ""
 		}
 		text = l.after.text(arguments[0])
-		if strings.Contains(text, "$") { // the wrapper may have parsed the parameter into this variable
+		if l.mayBeParsed && strings.Contains(text, "$") {
 			return ""
 		}
 	}

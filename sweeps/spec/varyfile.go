@@ -116,23 +116,31 @@ func lineConfiguration(varied []Variation) (mapping string, isInGrid bool) {
 	return marshalNode(point), isInGrid
 }
 
-// lineValues returns the baseline that --vary has written, by parameter; nil if the file has none.
-func lineValues(source []byte) map[string]*yaml.Node {
-	if !strings.Contains(DecodeText(source), baselineComment) {
-		return nil
+// writtenLineValues matches both forms in which --vary writes the line's values: as the baseline, or in a comment. Its group is the mapping.
+var writtenLineValues = lazyregexp.New(`(?m)^(?:# )?baseline: (.*)(?:` + baselineComment + `|` + untriedComment + `)`)
+
+// lineValues returns the line's values that --vary has written, by parameter; nil if the file has none.
+func lineValues(source []byte) (names []string, values map[string]*yaml.Node) {
+	m := writtenLineValues().FindStringSubmatch(DecodeText(source))
+	if m == nil {
+		return nil, nil
 	}
-	_, members := mappingMembers(flowStyleCopy(topLevelValues(source)["baseline"]))
-	return members
+	return mappingMembers(parseNode(m[1]))
+}
+
+// WithoutLineValues returns a sweep file without the line's values that --vary has written.
+func WithoutLineValues(source []byte) []byte {
+	return []byte(writtenLineValues().ReplaceAllString(DecodeText(source), ""))
 }
 
 // WithoutUnlistedLineValues comments out the baseline that --vary has written if a grid no longer has its values, after an edit or --set.
 // It would run a trial that the user has not requested, so the summary names its values as untried instead.
 func WithoutUnlistedLineValues(source []byte, file string) []byte {
-	values := lineValues(source)
+	_, values := lineValues(source)
 	if len(values) == 0 {
 		return source
 	}
-	without := []byte(baselineLine().ReplaceAllString(DecodeText(source), untriedPrefix+"${1}"+untriedComment))
+	without := []byte(writtenLineValues().ReplaceAllString(DecodeText(source), untriedPrefix+"${1}"+untriedComment))
 	s, err := Parse(without, file)
 	if err != nil || s.Method != Grid {
 		return source
@@ -146,19 +154,18 @@ func WithoutUnlistedLineValues(source []byte, file string) []byte {
 	return source
 }
 
-var baselineLine = lazyregexp.New(`(?m)^baseline: (.*)` + baselineComment)
-
-// OutdatedLineValues returns the current values of a line, as NAME: VALUE, that differ from the baseline that --vary has written.
-// current has them as YAML, and is called only if there is such a baseline.
+// OutdatedLineValues returns the current values of a line, as NAME: VALUE, that differ from those that --vary has written.
+// current has them as YAML, and is called only if the file has such values.
 func (s *Spec) OutdatedLineValues(current func() map[string]string) (entries []string) {
-	written := lineValues(s.source)
+	_, written := lineValues(s.source)
 	if len(written) == 0 {
 		return nil
 	}
 	for name, text := range current() {
 		v := Variation{values: []*yaml.Node{written[name]}, lineValue: parseNode(text)}
-		isTuned := len(s.Space.ListedValues(name)) != 1
-		if text != "" && written[name] != nil && isTuned && v.listedLineValue() == nil {
+		listed := s.Space.ListedValues(name)
+		isFixedByVary := len(listed) == 1 && equalValues(listed[0], valueOfNode(written[name])) // it has replaced the line's value
+		if text != "" && written[name] != nil && !isFixedByVary && v.listedLineValue() == nil {
 			entries = append(entries, name+": "+text)
 		}
 	}
@@ -168,12 +175,10 @@ func (s *Spec) OutdatedLineValues(current func() map[string]string) (entries []s
 
 // UntriedLineValues returns the values of the user's line that --vary has left out of its grid, as NAME=VALUE; nil if one of the trials has them.
 func (s *Spec) UntriedLineValues(trials []sweeps.Params) (assignments []string) {
-	before, _, hasComment := strings.Cut(DecodeText(s.source), untriedComment)
-	_, mapping, _ := strings.Cut(before, untriedPrefix)
-	if !hasComment || s.Baseline != nil {
+	if s.Baseline != nil {
 		return nil
 	}
-	names, members := mappingMembers(parseNode(mapping))
+	names, members := lineValues(s.source)
 	for _, name := range names {
 		if !s.hasParameter(name) { // the user has edited the file
 			return nil

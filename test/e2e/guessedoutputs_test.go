@@ -134,7 +134,7 @@ func TestAHiddenInputIsNoticed(t *testing.T) {
 
 func TestAScriptThatRefusesAnExistingDirectoryGetsAHint(t *testing.T) {
 	t.Parallel()
-	p := newFirstSweepProject(t, "assert not os.path.exists('out'), 'directory `out` already exists'", "out/model.pt")
+	p := newFirstSweepProject(t, "assert not os.path.exists('out'), 'Already exists: %r' % os.path.abspath('out')", "out/model.pt")
 	p.swath(varyLR).Want(t, 1).WantStderr(t, `write "out*" instead of "out"`)
 }
 

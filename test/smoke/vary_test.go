@@ -115,6 +115,9 @@ func TestTheBaselineFollowsTheGridAndTheLine(t *testing.T) {
 	p.swath("run t.yaml --name one --set lr=0.2").Want(t, 0).WantStdout(t, "1 finished", "your line has lr=0.3")
 	p.write("t.yaml", strings.Replace(p.read("t.yaml"), "command: LR=0.3", "command: LR=0.2", 1))
 	p.swath("plan t.yaml").Want(t, 0).WantStderr(t, "now trains with lr: 0.2")
+	if o := p.swath("run t.yaml --name narrow --set lr=0.2").Want(t, 0); strings.Contains(o.Out+o.Err, "your line") {
+		t.Errorf("the line's former value is named:\n%s", o.Transcript())
+	}
 }
 
 func TestASearchDoesNotTakeItsObjectiveFromATrialThatGaveUp(t *testing.T) {
