@@ -26,8 +26,11 @@ var labeledValue = regexp.MustCompile(`(?:^|[^\w./@%-])([A-Za-z][\w./@%-]*(?: [A
 // the test set
 var phraseHead = regexp.MustCompile(`(?:^|[,;:|([{>-])\s*((?:[A-Za-z]\w* )?[A-Za-z]\w*)\)? (?:of|on|over|for|after) [^,;:|([{>=]*$`)
 
+// logLevel is the pattern of the level with which a logger begins a message.
+const logLevel = `\b(?:DEBUG|INFO|WARNING)`
+
 // atStep matches a phrase that says when a value was measured: Loss after epoch 3 is 0.5. It may follow a log level.
-var atStep = regexp.MustCompile(`(?:^|[,;:|([{>-]|\b(?:DEBUG|INFO|WARNING) )\s*((?:[A-Za-z]\w* )?[A-Za-z]\w*) (?:after|at|in|for|on) [A-Za-z][\w ]*\d+(?:/\d+)?(?:\s*[:=]| is| was)\s*[-+.\d]`)
+var atStep = regexp.MustCompile(`(?:^|[,;:|([{>-]|` + logLevel + ` )\s*((?:[A-Za-z]\w* )?[A-Za-z]\w*) (?:after|at|in|for|on) [A-Za-z][\w ]*\d+(?:/\d+)?(?:\s*[:=]| is| was)\s*[-+.\d]`)
 
 // connectingWords are words that stand around a name in a sentence, as in: finished with reward 3, and the accuracy is 0.9.
 var connectingWords = regexp.MustCompile(`(?i)^(?:(?:the|a|an|with|and|in|to|took|takes|seconds?|secs?|s|ms|min|minutes|finished|completed)(?: |$))+|(?:^| )(?:is|was|are)$`)

@@ -194,7 +194,7 @@ func WithoutSanityCheck(text string) string {
 }
 
 // logPrefix matches the level or the time with which a logger's messages begin.
-var logPrefix = regexp.MustCompile(`\b(?:DEBUG|INFO|WARNING)\b|\d\d:\d\d:\d\d`)
+var logPrefix = regexp.MustCompile(logLevel + `\b|\d\d:\d\d:\d\d`)
 
 // messageOffsetAfterBar returns where a message begins that continues the line of a tqdm bar; 0 if there is none. A bar has no line ending, so
 // whatever is printed next to the same stream follows it.

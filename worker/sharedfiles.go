@@ -104,7 +104,10 @@ func (at *attempt) pathThatMustBeNew(message string) string {
 	if m := pathExistsError().FindStringSubmatch(message); m != nil {
 		return m[1]
 	}
-	if names := at.outputsInMessage(message); names != nil && strings.Contains(strings.ToLower(message), "already exists") {
+	if !strings.Contains(strings.ToLower(message), "already exists") {
+		return ""
+	}
+	if names := at.outputsInMessage(message); names != nil {
 		return names[0]
 	}
 	return ""

@@ -147,7 +147,8 @@ func (r Route) JoinWithToken(ctx context.Context, text string, role sweeps.Role,
 	if err != nil {
 		return addr, nil, err
 	}
-	if isForWorker := i.Role() == sweeps.RoleWorker; isForWorker != (role == sweeps.RoleWorker) { // it must not replace a certificate that works
+	isWorkerToken, joinsAsWorker := i.Role() == sweeps.RoleWorker, role == sweeps.RoleWorker
+	if isWorkerToken != joinsAsWorker { // it must not replace a certificate that works
 		return addr, nil, fmt.Errorf("%w: the token is for %ss\nhint: for the right one, %s", sweeps.ErrInvalid, i.Role(), access.JoinHint(role))
 	}
 	return addr, i, saveIdentity(file, i)

@@ -162,10 +162,12 @@ func (s *Spec) OutdatedLineValues(current func() map[string]string) (entries []s
 		return nil
 	}
 	for name, text := range current() {
-		v := Variation{values: []*yaml.Node{written[name]}, lineValue: parseNode(text)}
-		listed := s.Space.ListedValues(name)
-		isFixedByVary := len(listed) == 1 && equalValues(listed[0], valueOfNode(written[name])) // it has replaced the line's value
-		if text != "" && written[name] != nil && !isFixedByVary && v.listedLineValue() == nil {
+		if text == "" || written[name] == nil {
+			continue
+		}
+		value, listed := valueOfNode(written[name]), s.Space.ListedValues(name)
+		isFixedByVary := len(listed) == 1 && equalValues(listed[0], value) // it has replaced the line's value
+		if !isFixedByVary && !isLineValue(value, valueOfNode(parseNode(text))) {
 			entries = append(entries, name+": "+text)
 		}
 	}

@@ -194,12 +194,16 @@ func (v Variation) role() Role {
 func (v Variation) listedLineValue() *yaml.Node {
 	own := valueOfNode(v.lineValue)
 	for _, n := range v.values {
-		value := valueOfNode(n)
-		if !v.isRange && (equalValues(value, own) || equalValues(value, []any{own}) || pyformat.Str(value) == pyformat.Str(own)) {
+		if !v.isRange && isLineValue(valueOfNode(n), own) {
 			return n
 		}
 	}
 	return nil
+}
+
+// isLineValue reports whether a script gets the same for a value of a sweep file as for the line's own.
+func isLineValue(value, own any) bool {
+	return equalValues(value, own) || equalValues(value, []any{own}) || pyformat.Str(value) == pyformat.Str(own)
 }
 
 // splitValues splits a text at the commas outside brackets and quotes, so that a value may be a list.
