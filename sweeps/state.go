@@ -82,8 +82,8 @@ type SweepState string
 const (
 	// SweepRunning hands out trials, or waits for the last ones to end.
 	SweepRunning SweepState = "running"
-	// SweepPaused hands out no more trials until a user resumes it, or a trial has the missing objective; its running trials keep
-	// running. A user paused it, or the dispatcher did, after repeated identical failures or at max_failures.
+	// SweepPaused hands out no more trials until a user resumes it, or a trial ends the pause (see [Sweep.IsPausedProvisionally]). Its
+	// running trials keep running. A user paused it, or the dispatcher did, after repeated identical failures or at max_failures.
 	SweepPaused SweepState = "paused"
 	// SweepCancelling hands out no more trials; its running trials are being stopped. When the last of them has
 	// ended, the sweep is cancelled.

@@ -2,66 +2,81 @@ package dispatch
 
 import (
 	"fmt"
-	"strings"
+	"slices"
 	"time"
 
 	"swath/sweeps"
 )
 
+// maxRepeatedFailures is how many failures in a row a sweep remembers.
+const maxRepeatedFailures = 100
+
+// repeatedFailures are the latest trials of a sweep that failed in a row with the same error.
+type repeatedFailures struct {
+	message string
+	trials  []*sweeps.Trial
+}
+
+func (r *repeatedFailures) add(t *sweeps.Trial, message string) {
+	if message != r.message {
+		*r = repeatedFailures{message: message}
+	}
+	r.remove(t) // a rerun may fail again
+	r.trials = append(r.trials[max(0, len(r.trials)+1-maxRepeatedFailures):], t)
+}
+
+func (r *repeatedFailures) remove(t *sweeps.Trial) {
+	r.trials = slices.DeleteFunc(r.trials, func(other *sweeps.Trial) bool { return other.Index == t.Index })
+}
+
 // failFast tracks whether all ended trials of a sweep failed with the same message. The cause is then probably a wrong path or a
 // missing package, which would make the remaining trials fail as well.
 type failFast struct {
-	trials   map[int64]bool // that have failed; one that was moved to another GPU may fail again
-	message  string
+	repeatedFailures
 	ruledOut bool // a trial did not fail, or failed with a different message
-	workers  map[sweeps.WorkerID]bool
+}
+
+// forgetFailure stops counting a trial's failure toward an automatic pause. It is for a trial that gets a free retry, because the
+// failure may say nothing about the script.
+func (sw *sweep) forgetFailure(t *sweeps.Trial) {
+	sw.failFast.remove(t)
+	sw.outage.remove(t)
 }
 
 // pauseIfFailing updates the failure counters after a trial ends. It pauses the sweep at max_failures, during an outage (see
-// pauseIfOutage), or if the first trials all failed with the same error on every worker that runs the sweep.
+// pauseIfOutage), or if the first trials all failed with the same error.
 func (s *State) pauseIfFailing(now time.Time, sw *sweep, t *sweeps.Trial) {
 	sw.allowExtraPromotions(t)
-	ff := &sw.failFast
 	if limit := sw.policy.MaxFailures; limit > 0 && t.State == sweeps.TrialFailed && sw.MayStartTrials() && sw.Counts.Failed-sw.failedAtResume >= limit {
 		s.pause(now, sw, fmt.Sprintf("%d trials have failed, and max_failures is %d. The last error: %s", sw.Counts.Failed, limit, t.Outcome.Message))
 		return
 	}
-	if s.cfg.FailFast == 0 {
-		return
+	if s.cfg.FailFast > 0 && t.State != sweeps.TrialPending {
+		s.pauseIfOutage(now, sw, t)
+		s.pauseIfFirstTrialsFail(now, sw, t)
 	}
-	s.pauseIfOutage(now, sw, t)
+}
+
+// pauseIfFirstTrialsFail counts a trial that has ended, and pauses the sweep if enough have failed, all with the same error.
+// Invalid configurations and broken workers fail soonest, so a trial that was still running can end the pause.
+func (s *State) pauseIfFirstTrialsFail(now time.Time, sw *sweep, t *sweeps.Trial) {
+	if sw.PausedForFailures && t.State == sweeps.TrialFinished {
+		s.endProvisionalPause(sw)
+	}
+	ff := &sw.failFast
 	if ff.ruledOut {
 		return
 	}
-	if t.State != sweeps.TrialPending {
-		message := string(t.Outcome.Class) + ": " + t.Outcome.Message
-		if t.State != sweeps.TrialFailed || sw.countFinishedWithoutReuse() > 0 || (len(ff.trials) > 0 && ff.message != message) {
-			*ff = failFast{ruledOut: true}
-			return
-		}
-		if ff.workers == nil {
-			ff.workers, ff.trials = map[sweeps.WorkerID]bool{}, map[int64]bool{}
-		}
-		ff.trials[t.Index] = true
-		ff.message = message
-		for _, m := range machinesOf(t) {
-			ff.workers[m.Worker] = true
-		}
+	message := string(t.Outcome.Class) + ": " + t.Outcome.Message
+	isOtherError := len(ff.trials) > 0 && ff.message != message
+	if t.State != sweeps.TrialFailed || sw.countFinishedWithoutReuse() > 0 || isOtherError {
+		*ff = failFast{ruledOut: true}
+		return
 	}
+	ff.add(t, message)
 	if len(ff.trials) < s.cfg.FailFast || sw.State != sweeps.SweepRunning {
 		return
 	}
-	for _, other := range sw.running {
-		if !ff.workers[other.Worker] || sw.failsOnSomeGPUs(s.workers[other.Worker]) {
-			return // it may be the fault of these workers or GPUs: a trial on another one may do better
-		}
-	}
-	_, what, _ := strings.Cut(ff.message, ": ")
-	s.pause(now, sw, fmt.Sprintf("its first %d trials all failed with the same error: %s", len(ff.trials), what))
-}
-
-// suspectsWorker reports whether the sweep's first trials all failed with the same error, including on this worker. A trial on another
-// worker will show whether the sweep or the worker is at fault. Until then, a broken worker must not fail the whole sweep.
-func (s *State) suspectsWorker(sw *sweep, w *worker) bool {
-	return s.cfg.FailFast > 0 && len(sw.failFast.trials) >= s.cfg.FailFast && sw.failFast.workers[w.ID]
+	s.pause(now, sw, fmt.Sprintf("its first %d trials all failed with the same error: %s", len(ff.trials), t.Outcome.Message))
+	sw.PausedForFailures = sw.State == sweeps.SweepPaused // it may have ended instead
 }

@@ -238,7 +238,7 @@ func (s *State) grantFreeGPURetry(now time.Time, sw *sweep, w *worker, t *sweeps
 		return
 	}
 	sw.gpus.freeRetries[t.Index]++
-	sw.outage = outage{lastGoodParams: sw.outage.lastGoodParams}
+	sw.forgetFailure(t)
 	s.refundRetry(now, sw, w, t)
 }
 

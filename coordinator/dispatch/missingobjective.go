@@ -29,8 +29,7 @@ func (s *State) pauseIfObjectiveIsMissing(now time.Time, sw *sweep, t *sweeps.Tr
 	needed := sw.policy.SearchObjectives
 	missing := t.MissingMetrics(needed)
 	if sw.PausedForObjective && t.State == sweeps.TrialFinished && len(missing) == 0 {
-		s.setSweepState(sw, sweeps.SweepRunning, "")
-		s.nothingToAssign = false
+		s.endProvisionalPause(sw)
 	}
 	isFirst := sw.Counts.Finished == 1
 	if len(needed) == 0 || t.State != sweeps.TrialFinished || (!isFirst && !sw.AwaitsSearchResult) {
