@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"swath/coordinator/dispatch"
 	"swath/sweeps"
@@ -44,6 +45,100 @@ func TestRepeatedFailuresPauseASweepUnlessAParameterExplainsThem(t *testing.T) {
 				}
 				if st := w.sweep("s"); st.State != c.want || st.Counts.Failed != int64(c.failures) {
 					w.Errorf("the sweep is %s after %d failures, want %s after %d", st.State, st.Counts.Failed, c.want, c.failures)
+				}
+			})
+		})
+	}
+}
+
+func TestAGridPostponesItsPauseWhileOneParameterExplainsTheFailures(t *testing.T) {
+	const never = -1
+	grid := func(heads, others int) string {
+		return fmt.Sprintf("method: grid\nparameters: {data: {value: d}, model: {parameters: {heads: {min: 1, max: %d}}}, x: {min: 1, max: %d}}\n", heads, others)
+	}
+	const inner = "method: grid\nrepeat: 6\nparameters: {a: {values: [1, 2]}, heads: {min: 1, max: 3}}\n"
+	for _, c := range []struct {
+		name     string
+		keys     string
+		from, to int // the indices of the failures
+		runTime  time.Duration
+		losses   []float64
+		pausedAt int // the number of failures
+	}{
+		{name: "the first value", keys: grid(2, 12), to: 12, pausedAt: never},
+		{name: "the first two values", keys: grid(3, 12), to: 24, pausedAt: never},
+		{name: "two values in the middle", keys: grid(4, 6), from: 6, to: 18, pausedAt: never},
+		{name: "an inner parameter with seeds", keys: inner, from: 6, to: 18, pausedAt: never},
+		{name: "one value after a finished trial has no limit", keys: grid(3, 110), from: 110, to: 220, pausedAt: never},
+		{name: "a value that has finished", keys: grid(4, 6), from: 7, to: 18, pausedAt: 10},
+		{name: "a third value", keys: grid(4, 12), to: 48, pausedAt: 25},
+		{name: "all values", keys: grid(2, 12), to: 24, pausedAt: 13},
+		{name: "too many failures", keys: grid(2, 110), to: 110, pausedAt: 100},
+		{name: "too much time", keys: grid(2, 20), to: 20, runTime: 2 * time.Minute, pausedAt: 15},
+		{name: "a metric", keys: grid(2, 12), to: 12, losses: []float64{1}, pausedAt: 10},
+		{name: "max_failures", keys: grid(2, 12) + "max_failures: 11", to: 12, pausedAt: 11},
+		{name: "no grid", keys: "method: random\nparameters: {x: {values: [1, 2, 3]}}", to: 12, pausedAt: 10},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				m := w.connect("a", 1)
+				w.submitFile("s", c.keys)
+				pausedAt := never
+				for i := 0; i < c.to && pausedAt == never; i++ {
+					ref, out := at("s", int64(i), 1), sweeps.Outcome{Class: sweeps.ClassOK}
+					if i >= c.from {
+						out = sweeps.Outcome{Class: sweeps.ClassExit, ExitCode: 1, Message: "no such file or directory"}
+					}
+					synctest.Wait()
+					m.OnStarted(ref, 0, nil)
+					m.points(ref, 0, c.losses...)
+					for range c.runTime / time.Second {
+						time.Sleep(time.Second)
+						m.RenewLease()
+					}
+					synctest.Wait()
+					must(w.T, m.OnExited(ref, out, 0, 0, nil))
+					if st := w.sweep("s"); st.State == sweeps.SweepPaused {
+						pausedAt = int(st.Counts.Failed)
+					}
+				}
+				if pausedAt != c.pausedAt {
+					w.Errorf("the sweep paused after %d failures, want %d", pausedAt, c.pausedAt)
+				}
+			})
+		})
+	}
+}
+
+func TestAFinishedTrialEndsOnlyThePauseForTheFirstFailures(t *testing.T) {
+	for _, c := range []struct {
+		name, keys string
+		userPauses bool
+		want       sweeps.SweepState
+	}{
+		{"automatic", "", false, sweeps.SweepRunning},
+		{"by a user", "", true, sweeps.SweepPaused},
+		{"at max_failures", "max_failures: 11", false, sweeps.SweepPaused},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				m := w.connect("a", 12)
+				w.submit("s", 50, c.keys)
+				for i := range int64(11) {
+					m.runPrinting(at("s", i+1, 1), sweeps.ClassExit, "")
+				}
+				if c.userPauses {
+					_, err := w.Pause(w.Context(), "s", false)
+					must(w.T, err)
+				}
+				w.restart()
+				m = w.connect("a", 12, at("s", 0, 1))
+				if got := w.sweep("s").State; got != sweeps.SweepPaused {
+					w.Fatalf("after the failures, the sweep is %s", got)
+				}
+				m.runPrinting(at("s", 0, 1), sweeps.ClassOK, "", 1)
+				if got := w.sweep("s").State; got != c.want {
+					w.Errorf("after a finished trial, the sweep is %s, want %s", got, c.want)
 				}
 			})
 		})

@@ -74,7 +74,7 @@ func (s *State) pauseIfFirstTrialsFail(now time.Time, sw *sweep, t *sweeps.Trial
 		return
 	}
 	ff.add(t, message)
-	if len(ff.trials) < s.cfg.FailFast || sw.State != sweeps.SweepRunning {
+	if len(ff.trials) < s.cfg.FailFast || sw.State != sweeps.SweepRunning || sw.mayHaveInvalidValues(ff.trials) {
 		return
 	}
 	s.pause(now, sw, fmt.Sprintf("its first %d trials all failed with the same error: %s", len(ff.trials), t.Outcome.Message))

@@ -11,3 +11,17 @@ func (s *Spec) VariedParameters() (names []string) {
 	}
 	return names
 }
+
+// GridSizes returns the number of values of each parameter that a grid varies, if it has at most maxSize. It is empty for other methods.
+func (s *Spec) GridSizes(maxSize int64) map[string]int64 {
+	if s.Method != Grid || s.Space == nil {
+		return nil
+	}
+	sizes := map[string]int64{}
+	for _, p := range s.Space.Parameters() {
+		if p.Size > 1 && p.Size <= maxSize {
+			sizes[p.Name] = p.Size
+		}
+	}
+	return sizes
+}
