@@ -59,8 +59,26 @@ func Failures(rows []Row, since time.Time) (list []*Failure) {
 	return list
 }
 
-// FailureLines describes the most frequent failures, one per line. Workers are named only if the sweep has several.
-func FailureLines(list []*Failure, severalWorkers bool) (lines []string) {
+// WorkerFaults has the errors that are proven to be a worker's fault. That all trials with an error ran on one worker proves nothing:
+// a worker that fails fast gets the whole block of an invalid value.
+type WorkerFaults map[workerError]bool
+
+type workerError struct{ worker, kind string }
+
+// AddFinishedTrial adds the errors that a finished trial had on other workers.
+func (w WorkerFaults) AddFinishedTrial(t *sweeps.Trial) {
+	for _, past := range t.Past {
+		if past.WorkerName != t.WorkerName {
+			w.Add(past.WorkerName, past.Outcome.Message)
+		}
+	}
+}
+
+// Add records that an error is a worker's fault.
+func (w WorkerFaults) Add(worker, message string) { w[workerError{worker, ErrorKind(message)}] = true }
+
+// FailureLines describes the most frequent failures, one per line. A line names a worker only if the error is its fault.
+func FailureLines(list []*Failure, faults WorkerFaults) (lines []string) {
 	const maxLines = 5
 	for _, f := range list[:min(len(list), maxLines)] {
 		who := fmt.Sprint("trial ", f.First.Index)
@@ -69,7 +87,7 @@ func FailureLines(list []*Failure, severalWorkers bool) (lines []string) {
 			who = fmt.Sprintf("%s and %d more", who, f.Trials-1)
 			all = "all "
 		}
-		if severalWorkers && f.Worker != "" {
+		if faults[workerError{f.Worker, ErrorKind(f.First.Error)}] {
 			who += fmt.Sprintf(", %son worker %s", all, f.Worker)
 		}
 		lines = append(lines, tabular.Clean(who+": "+cmp.Or(f.First.Error, string(f.First.Class))))
@@ -82,7 +100,7 @@ func FailureLines(list []*Failure, severalWorkers bool) (lines []string) {
 
 // WriteFailures lists the errors of [Failures], each kind once, the most frequent first. If logs is not nil, it returns the command that
 // prints a trial's output.
-func WriteFailures(b *bytes.Buffer, rows []Row, since time.Time, logs func(trial int64) string) {
+func WriteFailures(b *bytes.Buffer, rows []Row, since time.Time, faults WorkerFaults, logs func(trial int64) string) {
 	list := Failures(rows, since)
 	if len(list) == 0 {
 		return
@@ -92,13 +110,7 @@ func WriteFailures(b *bytes.Buffer, rows []Row, since time.Time, logs func(trial
 		fmt.Fprintf(b, " (see %s)", tabular.Clean(logs(list[0].First.Index)))
 	}
 	b.WriteString(":\n")
-	workers := map[string]bool{}
-	for i := range rows {
-		if rows[i].Worker != "" {
-			workers[rows[i].Worker] = true
-		}
-	}
-	for _, line := range FailureLines(list, len(workers) > 1) {
+	for _, line := range FailureLines(list, faults) {
 		b.WriteString("  " + line + "\n")
 	}
 }

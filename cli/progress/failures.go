@@ -8,7 +8,6 @@ import (
 
 	"swath/cli/console"
 	"swath/cli/home"
-	"swath/proto/wire"
 	"swath/results"
 	"swath/sweeps"
 )
@@ -16,6 +15,8 @@ import (
 const (
 	// maxFailedTrials limits the failed trials that are read to list their errors.
 	maxFailedTrials = 1000
+	// maxRetriedTrials limits the trials that are searched for proofs against workers.
+	maxRetriedTrials = 100
 	// maxErrors limits the errors that are printed while a sweep runs, because each trial may have its own.
 	maxErrors = 10
 )
@@ -26,13 +27,34 @@ func FailureLines(ctx context.Context, cl *home.Client, st *sweeps.SweepStatus) 
 		return nil
 	}
 	rows := queryFailedRows(ctx, cl, st.ID, `state == "failed"`, time.Time{})
-	q := wire.Question{Sweeps: []string{string(st.ID)}, Where: `worker != ""`, GroupBy: "worker", Agg: "count()"}
-	workers, _, err := cl.QueryGroups(ctx, q)
-	lines := results.FailureLines(results.Failures(rows, time.Time{}), err == nil && len(workers.Groups) > 1)
+	lines := results.FailureLines(results.Failures(rows, time.Time{}), queryWorkerFaults(ctx, cl, st.Sweep))
 	if len(rows) == maxFailedTrials && st.Counts.Failed > maxFailedTrials {
 		lines = append(lines, fmt.Sprintf("(of the first %s failed trials)", console.Thousands(maxFailedTrials)))
 	}
 	return lines
+}
+
+// queryWorkerFaults finds the errors of a sweep that are a worker's fault. Without an answer, no worker is blamed.
+func queryWorkerFaults(ctx context.Context, cl *home.Client, sw *sweeps.Sweep) results.WorkerFaults {
+	if sw.Counts.Failed == 0 {
+		return nil
+	}
+	faults := results.WorkerFaults{}
+	for _, x := range sw.Exclusions {
+		if x.StartFailed { // other exclusions have their proofs in the trials, or come from a release that needed none
+			faults.Add(x.Name, x.Error)
+		}
+	}
+	var names []string
+	_, _, _ = cl.QueryTrials(ctx, string(sw.ID), `state == "finished" and attempts > 1`, "index", maxRetriedTrials, func(t *sweeps.Trial) bool {
+		names = append(names, fmt.Sprintf("%s/%d", sw.ID, t.Index))
+		return true
+	})
+	retried, _ := cl.FindTrials(ctx, names...) // a query omits the past attempts
+	for _, t := range retried {
+		faults.AddFinishedTrial(t)
+	}
+	return faults
 }
 
 // queryFailedRows returns the first trials that match a filter, except those whose error a rerun has made obsolete. since is when the command began.

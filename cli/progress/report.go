@@ -34,6 +34,7 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	width, onTerminal := console.TerminalWidth(r.a.Stdout)
 	opt := analysis.ReportOptions{MaxWidth: cmp.Or(width, pipeWidth), Conclusion: end.summary, ObjectiveCandidates: end.MayBe, Derived: file.IsDerived(file.Objective.Name)}
 	opt.ErrorsSince = r.errors.since
+	opt.WorkerFaults = queryWorkerFaults(ctx, cl, end.Sweep)
 	opt.LogsCommand = func(trial int64) string {
 		return r.a.WithConnFlags(fmt.Sprintf("`swath logs %s`", shell.Quote(fmt.Sprintf("%s/%d", end.Name, trial))))
 	}

@@ -31,6 +31,8 @@ type ReportOptions struct {
 	Duration string
 	// ErrorsSince omits the errors of trials that failed earlier. They are still counted.
 	ErrorsSince time.Time
+	// WorkerFaults has the errors for which a worker is named.
+	WorkerFaults results.WorkerFaults
 	// LogsCommand returns the command that prints a trial's output; it may be nil.
 	LogsCommand func(trial int64) string
 	// CompareCommand is the command that prints the whole table of parts; it may be empty.
@@ -67,7 +69,7 @@ func Report(w io.Writer, d *results.Dataset, rows []results.Row, opt ReportOptio
 		return err
 	}
 	hasParameters := !tabular.IsAbridged(b.String())
-	results.WriteFailures(&b, rows, opt.ErrorsSince, opt.LogsCommand)
+	results.WriteFailures(&b, rows, opt.ErrorsSince, opt.WorkerFaults, opt.LogsCommand)
 	if over := summary.ViolationsSentence(); over != "" {
 		fmt.Fprintf(&b, "\n%s\n", tabular.Clean(over))
 	}
