@@ -70,3 +70,16 @@ attempt 1 on worker host-a, ran for 5s, ended TIME: exit: exit code 3
 		}
 	})
 }
+
+func TestADrainedWorkerExplainsTheWaitOfVaryingRequests(t *testing.T) {
+	bubble(t, func(w *world) {
+		w.connect("a", 1)
+		if _, err := w.SetWorkerAdmitted(w.Context(), "host-a", false); err != nil {
+			t.Fatal(err)
+		}
+		w.submit("s", 3, "resources: {cpus: {expr: x + 1}}")
+		if wait, err := w.ExplainNext(w.Context(), "s"); err != nil || !strings.Contains(strings.Join(wait.Sentences, "\n"), "no worker accepts trials") {
+			t.Errorf("the explanation is %q (%v)", wait.Sentences, err)
+		}
+	})
+}

@@ -35,6 +35,7 @@ func TestETA(t *testing.T) {
 		want              time.Duration // 0 for no estimate
 	}{
 		{"nothing is known", nil, trials{trial(5, "loss", 1)}, 3, 0},
+		{"no trial is on a worker", trials{trial(10, "loss", 10)}, nil, 3, 0},
 		{"equal trials", trials{trial(10, "loss", 10)}, trials{trial(5, "loss", 5), trial(5, "loss", 5)}, 4, 25 * time.Minute},
 		{"the last trial is much slower", trials{trial(24, "loss", 10)}, trials{trial(30, "loss", 2)}, 0, 2 * time.Hour},
 		{"the objective comes only at the end", trials{trial(24, "other", 10)}, trials{trial(30, "other", 2)}, 0, 2 * time.Hour},
@@ -49,7 +50,7 @@ func TestETA(t *testing.T) {
 			times.add(f)
 		}
 		st := &sweeps.SweepStatus{
-			Sweep: &sweeps.Sweep{State: sweeps.SweepRunning, Counts: sweeps.Counts{Finished: times.Trials}},
+			Sweep: &sweeps.Sweep{State: sweeps.SweepRunning, Counts: sweeps.Counts{Finished: times.Trials, Running: int64(len(c.running))}},
 			Total: times.Trials + int64(len(c.running)) + c.pending, Begun: int64(len(c.running)), Running: c.running,
 		}
 		if got, ok := times.ETA(st, testFile(t, ""), now); ok != (c.want > 0) || got.timeLeft.Round(time.Second) != c.want {

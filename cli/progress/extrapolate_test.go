@@ -51,6 +51,7 @@ func TestETAOfLongTrials(t *testing.T) {
 			Metrics: map[string]sweeps.Summary{metric: {Count: int64(len(c.values))}},
 		}
 		st.Total, st.Running = f.Count.Trials, []*sweeps.Trial{trial}
+		st.Counts.Running = 1
 		var reported []time.Time
 		for _, minutes := range c.values {
 			reported = append(reported, ago(minutes))

@@ -115,6 +115,14 @@ func TestOnlyABlockedSweepSaysThatNoTrialCanStart(t *testing.T) {
 	if want := "preparing the next trial:\n  copying data\nno trial can start:\n  no worker\n"; stderr.String() != want {
 		t.Errorf("printed %q, want %q", &stderr, want)
 	}
+	for state, isRepeated := range map[sweeps.TrialState]bool{sweeps.TrialFailed: false, sweeps.TrialFinished: true} {
+		stderr.Reset()
+		r.consumeEndedTrials(&sweeps.Progress{EndedTrials: []*sweeps.Trial{{State: state}}})
+		r.showWaitReasons(sweeps.WaitReason{Sentences: []string{"no worker"}})
+		if (stderr.Len() > 0) != isRepeated {
+			t.Errorf("after a %s trial, the same wait printed %q", state, &stderr)
+		}
+	}
 	s := stallDetector{workerReady: make(chan struct{}), since: time.Now().Add(-time.Hour)}
 	running := &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{State: sweeps.SweepRunning}}}
 	if wait := s.explainWait(t.Context(), nil, running); wait.Sentences != nil {

@@ -125,6 +125,9 @@ func (r *reporter) consumeEndedTrials(p *sweeps.Progress) {
 	for _, t := range p.EndedTrials {
 		r.trialTimes.add(t)
 		r.best.addEndedTrial(t)
+		if t.State == sweeps.TrialFinished {
+			r.printedWaitReason = "" // that wait is over, so the next one is explained even if it has the same cause
+		}
 	}
 	p.EndedTrials = nil // refresh may show the same message again
 }

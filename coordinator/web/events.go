@@ -286,6 +286,7 @@ func (s *Server) publishSweepProgress(ctx context.Context, c *coordinator.Coordi
 		err := c.Watch(ctx, string(sw.ID), func(p *sweeps.Progress) error {
 			now := time.Now()
 			m := progressEvent{Sweep: summaryOf(&p.SweepStatus), RunningTrials: rowsOf(p.Running, objectives, now), Workers: p.Workers, Slots: p.Slots}
+			m.Sweep.WaitReason = describeWait(ctx, c, &p.SweepStatus)
 			m.Notes = append([]string{}, p.AllWarnings.Notes()...)
 			m.Warnings = apijson.FromWarnings(p.AllWarnings)
 			if len(p.EndedTrials) <= maxEndedPerEvent && !missed {

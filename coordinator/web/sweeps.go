@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"swath/coordinator"
@@ -29,7 +30,7 @@ type homePage struct {
 type sweepSummary struct {
 	apijson.Sweep
 	WaitingTrials    int64    `json:"waiting"`       // trials that wait for another attempt
-	WaitReason       string   `json:"why,omitempty"` // why no trial runs although the sweep has not ended; on the home page only
+	WaitReason       string   `json:"why,omitempty"` // why no trial runs although the sweep has not ended; see describeWait
 	Metric           string   `json:"metric,omitempty"`
 	Goal             string   `json:"goal,omitempty"`
 	Labels           labels   `json:"labels,omitempty"`
@@ -75,6 +76,15 @@ func summaryOf(st *sweeps.SweepStatus) sweepSummary {
 	return s
 }
 
+// describeWait says why none of a sweep's trials is on a worker; empty if one is. Pages estimate no time while there is a reason.
+func describeWait(ctx context.Context, c *coordinator.Coordinator, st *sweeps.SweepStatus) string {
+	if !c.IsRunning() || st.State.Terminal() || st.Counts.Running > 0 {
+		return ""
+	}
+	wait, _ := c.ExplainNext(ctx, string(st.ID)) // the page is useful without it
+	return strings.Join(wait.Sentences, "; ")    // the first may only tell the next trial's history
+}
+
 func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (*homePage, error) {
 	list, err := c.Sweeps()
 	if err != nil {
@@ -83,11 +93,7 @@ func (s *Server) loadHomePage(ctx context.Context, c *coordinator.Coordinator) (
 	h := &homePage{Home: s.opt.Home, Version: s.opt.Version, WorkDir: s.opt.WorkDir, Running: c.IsRunning(), Sweeps: []sweepSummary{}}
 	for _, st := range list {
 		one := summaryOf(st)
-		if h.Running && !st.State.Terminal() && st.Counts.Running == 0 {
-			if why, err := c.Explain(ctx, string(st.ID)+"/next"); err == nil && len(why) > 0 {
-				one.WaitReason = why[0]
-			}
-		}
+		one.WaitReason = describeWait(ctx, c, st)
 		h.Sweeps = append(h.Sweeps, one)
 	}
 	lost, err := c.LostWorkers(ctx)
@@ -260,6 +266,7 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		d.stepUnits = stepUnitsOf(st.EpochMetrics, file)
 		d.Trainer = file.Trainer
 	}
+	d.WaitReason = describeWait(r.Context(), c, st)
 	if !st.State.Terminal() {
 		if d.WaitReasons, err = c.Explain(r.Context(), string(st.ID)+"/next"); err != nil {
 			return err

@@ -627,7 +627,7 @@ func TestEventStream(t *testing.T) {
 	hear := func(text string) {
 		t.Helper()
 		for !seen[text] && lines.Scan() {
-			for _, wanted := range []string{`"text":"hello\n"`, `"state":"running"`, `"state":"cancelled"`} {
+			for _, wanted := range []string{`"text":"hello\n"`, `"state":"running"`, `"why":"no worker`, `"state":"cancelled"`} {
 				seen[wanted] = seen[wanted] || strings.Contains(lines.Text(), wanted)
 			}
 		}
@@ -637,6 +637,10 @@ func TestEventStream(t *testing.T) {
 	}
 	hear(`"text":"hello\n"`)
 	hear(`"state":"running"`)
+	hear(`"why":"no worker`)
+	if _, details := call(t, server, http.MethodGet, "/api/sweeps/moves", "", nil); !strings.Contains(string(details), `"why":"no worker`) {
+		t.Errorf("the details do not say why the sweep waits: %s", details)
+	}
 	if _, err := c.Cancel(t.Context(), "moves"); err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ export interface Sweep {
   excluded: number
   waiting: number
   reason?: string | undefined
-  why?: string | undefined
+  why?: string | undefined // why none of its trials is on a worker
   out_of_time?: boolean | undefined // it is cancelled because it used up its time limit
   idle_seconds: number // the part of its age in which no trial ran
   created: string

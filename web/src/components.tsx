@@ -3,7 +3,7 @@
 import { type ComponentChildren } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { type Sweep, otherOwnerNotice } from './api'
-import { formatDuration, secondsSince, formatTimestamp, formatWithCommas } from './format'
+import { formatTimestamp, formatWithCommas } from './format'
 import { Link } from './link'
 import { type Connection } from './events'
 import { type ModelChange, type SweepModel } from './model'
@@ -251,21 +251,6 @@ export const displayedSweepState = (sweep: Sweep, coordinatorIsRunning: boolean)
 export function SweepState({ sweep, alive }: { sweep: Sweep; alive: boolean }) {
   const state = displayedSweepState(sweep, alive)
   return <span class={`state ${state}`}>{state}</span>
-}
-
-// formatElapsedAndRemaining says how long a sweep has been running, and estimates the time that is left.
-export function formatElapsedAndRemaining(sweep: Sweep, coordinatorIsRunning: boolean, nowMs = Date.now()): string {
-  const isIdle = !coordinatorIsRunning || (sweep.state === 'paused' && sweep.running === 0)
-  if (isIdle && !sweep.ended) return ''
-  const age = secondsSince(sweep.created, sweep.ended ?? new Date(nowMs).toISOString())
-  const seconds = Math.max(0, age - sweep.idle_seconds)
-  const ended = sweep.finished + sweep.failed + sweep.cancelled - sweep.reused
-  const left = sweep.total - sweep.finished - sweep.failed - sweep.cancelled
-  const rest =
-    sweep.state === 'running' && sweep.total > 0 && ended >= 3 && left > 0
-      ? `, about ${formatDuration((seconds / ended) * left)} left`
-      : ''
-  return formatDuration(seconds) + rest
 }
 
 // useRerenderOnInterval renders a component again every second, so that its times are up to date.

@@ -1,5 +1,6 @@
 // Formats numbers, times and amounts for display.
 
+import type { Sweep } from './api'
 import { labelOf } from './labels'
 
 // formatNumber prints four significant digits, as in 0.5083, 1635 or 3e-5. The text can be copied into a filter. There
@@ -209,4 +210,20 @@ export function uniquePathSuffix(dir: string, allDirs: string[]): string {
   for (let i = dir.length - 2; i > 0; i--)
     if (dir[i] === '/' && !allDirs.some((d) => d !== dir && d.endsWith(dir.slice(i)))) return dir.slice(i + 1)
   return dir
+}
+
+// formatElapsedAndRemaining says how long a sweep has been running, and estimates the time that is left.
+export function formatElapsedAndRemaining(sweep: Sweep, coordinatorIsRunning: boolean, nowMs = Date.now()): string {
+  const isIdle = !coordinatorIsRunning || (sweep.state === 'paused' && sweep.running === 0)
+  if (isIdle && !sweep.ended) return ''
+  const age = secondsSince(sweep.created, sweep.ended ?? new Date(nowMs).toISOString())
+  const seconds = Math.max(0, age - sweep.idle_seconds)
+  const ended = sweep.finished + sweep.failed + sweep.cancelled - sweep.reused
+  const left = sweep.total - sweep.finished - sweep.failed - sweep.cancelled
+  const isProgressing = sweep.state === 'running' && !sweep.why
+  const rest =
+    isProgressing && sweep.total > 0 && ended >= 3 && left > 0
+      ? `, about ${formatDuration((seconds / ended) * left)} left`
+      : ''
+  return formatDuration(seconds) + rest
 }

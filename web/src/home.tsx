@@ -22,6 +22,7 @@ import {
   secondsSince,
   formatTimestamp,
   formatWithCommas,
+  formatElapsedAndRemaining,
 } from './format'
 import { labelOf, displayFactorOf } from './labels'
 import { Link } from './link'
@@ -33,7 +34,6 @@ import {
   ProgressBar,
   SweepState,
   displayedSweepState,
-  formatElapsedAndRemaining,
   useRerenderOnInterval,
 } from './components'
 import { useUrlParam } from './url'

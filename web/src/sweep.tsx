@@ -24,7 +24,7 @@ import {
 import { SummaryDetails, Summary } from './summary'
 import { Curves } from './curves'
 import { FilterBar, restoreViewFromUrl } from './filter'
-import { formatCount, formatWithCommas } from './format'
+import { formatCount, formatWithCommas, formatElapsedAndRemaining } from './format'
 import { HeatMap } from './heatmap'
 import { useImportances } from './importance'
 import { setLabels } from './labels'
@@ -41,7 +41,6 @@ import {
   ErrorMessage,
   ProgressBar,
   SweepState,
-  formatElapsedAndRemaining,
   useRerenderOnChange,
   useRerenderOnInterval,
 } from './components'
@@ -254,6 +253,8 @@ export function SweepPage({ name }: { name: string }) {
         )}
       </Page>
     )
+  // `next` also explains a trial that its worker prepares, but only `why` is updated while the page is open.
+  const waitReason = sweep.why ?? sweep.next.join('; ')
   return (
     <Page
       breadcrumbs={path}
@@ -282,8 +283,8 @@ export function SweepPage({ name }: { name: string }) {
             To continue the sweep, run <code>swath resume {sweep.name}</code>.
           </p>
         )}
-        {sweep.alive && sweep.running === 0 && sweep.state === 'running' && sweep.next.length > 0 && (
-          <p class="about">The next trial is waiting: {sweep.next.join('; ')}</p>
+        {sweep.alive && sweep.running === 0 && sweep.state === 'running' && waitReason && (
+          <p class="about">The next trial is waiting: {waitReason}</p>
         )}
       </section>
       {error && <ErrorMessage error={error} />}

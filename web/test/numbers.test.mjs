@@ -8,6 +8,7 @@ import {
   uniformFormatter,
   elideCommonAffixes,
   formatDuration,
+  formatElapsedAndRemaining,
   formatNumber,
   shortestUniqueNames,
   formatWithCommas,
@@ -392,4 +393,11 @@ test('without a summary, the leaderboard has the mean of each configuration', ()
     { row: 3, count: 2, mean: 6.5 },
     { row: 0, count: 2, mean: 5 },
   ])
+})
+
+test('a sweep that waits has no estimate of the time left', () => {
+  const counts = { total: 8, finished: 4, failed: 0, cancelled: 0, reused: 0, running: 0 }
+  const sweep = { ...counts, state: 'running', created: new Date(0).toISOString(), idle_seconds: 0 }
+  assert.match(formatElapsedAndRemaining(sweep, true, 40_000), /left$/)
+  assert.doesNotMatch(formatElapsedAndRemaining({ ...sweep, why: 'no worker is connected' }, true, 40_000), /left/)
 })
