@@ -60,11 +60,7 @@ func (s *Sweep) ExclusionWarning(list []Exclusion) Warning {
 	if s.State.Terminal() {
 		return w
 	}
-	if x.StartFailed {
-		w.Fix = fmt.Sprintf("swath tries the worker again later, within an hour; after a repair, `swath resume %s` uses it at once", shell.Quote(s.Name))
-	} else {
-		w.Fix = fmt.Sprintf("repair the worker, and run `swath resume %s` to use it again", shell.Quote(s.Name))
-	}
+	w.Fix = fmt.Sprintf("swath tries the worker again later, within an hour; after a repair, `swath resume %s` uses it at once", shell.Quote(s.Name))
 	return w
 }
 

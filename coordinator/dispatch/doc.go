@@ -48,7 +48,7 @@
 // reports which devices other users have left free ([GPUOffer]), and returns a trial whose device was taken after the assignment.
 //
 // If the requests of a sweep's trials differ, they start in order (requests.go), and those that fit no worker are set aside (deferredtrials.go).
-// A GPU on which trials fail that finish on another one is taken out of service (gpuhealth.go, gpufaults.go).
+// A worker or a GPU is blamed only if trials that failed there have finished elsewhere (experiment.go).
 //
 // A multi-node trial has one attempt, which is assigned to all of its workers in one commit (multinode.go). Start gives each
 // worker its rank and the rendezvous address. The worker of rank 0 reports the trial; the others report only their output and
@@ -88,7 +88,7 @@
 //	I13 A trial that continues from another one has a record only if the other one has
 //	    ended, or is being rerun.
 //	I14 A queued trial is recalled if its worker is cordoned or refuses trials, or if its
-//	    sweep is paused or excludes the worker.
+//	    sweep is paused, or suspends or excludes the worker.
 //	I15 No trial is handed out while its sweep has as many on workers as it may have.
 //	I16 No trial waits, or begins, after its sweep has found enough.
 //	I17 An attempt on several machines is on all of them, each on another worker, until it has

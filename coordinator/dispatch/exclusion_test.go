@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"swath/sweeps"
+	"swath/trainer/protocol"
 )
 
 const noModule = "ModuleNotFoundError: No module named 'special'"
@@ -43,7 +44,7 @@ func TestOwnFailuresGetFewFreeAttempts(t *testing.T) {
 	}{
 		"one bad configuration": {"diverged", func(t sweeps.TrialKey) bool { return t.Index == 0 }, 1, 2},
 		"a bug":                 {"NameError", everyTrial, 2, 2},
-		"a misspelled import":   {noModule, everyTrial, 2, 4},
+		"a misspelled import":   {noModule, everyTrial, 2, 2 * (1 + requiredReproductions)},
 	} {
 		var machines []*machine
 		for i := range 10 {
@@ -78,21 +79,72 @@ func TestOnlySeveralUsersDrainAWorker(t *testing.T) {
 	}
 }
 
+// restoreExcluded returns a fleet whose only worker is excluded from a stored sweep.
+func restoreExcluded(t *testing.T, worker *machine, trials int64) *fleet {
+	sub := submission("s", trials, Policy{})
+	sub.Sweep.State, sub.Sweep.Exclusions = sweeps.SweepRunning, []sweeps.Exclusion{{Worker: worker.id, Name: string(worker.id), Failures: 5, Error: noModule}}
+	f := newFleet(t, worker)
+	f.state.Restore(f.now, sub, nil)
+	return f
+}
+
 func TestAnExclusionSurvivesARestartUntilItIsLifted(t *testing.T) {
 	for _, lift := range []Event{Resume{"s"}, Admit{"bad", true}} {
-		ended := newFleet(t, failing("bad", noModule, everyTrial), failing("good", "", nil)).run(submission("s", 6, Policy{}))
-		sub := submission("s", 6, Policy{})
-		sub.Sweep.State, sub.Sweep.Exclusions = sweeps.SweepRunning, ended.records["s"].Exclusions
-		f := newFleet(t, failing("bad", "", nil))
-		f.state.Restore(f.now, sub, nil)
-		f.turn()
+		f := restoreExcluded(t, failing("bad", "", nil), 6)
 		why := strings.Join(f.state.ExplainNext(f.now, "s"), "\n")
-		if len(f.rows) > 0 || !strings.Contains(why, "worker bad was excluded") || !strings.Contains(why, "swath resume") {
-			t.Fatalf("%d trials started; the explanation is %q", len(f.rows), why)
+		if !strings.Contains(why, "worker bad was excluded") || !strings.Contains(why, "swath resume") {
+			t.Fatalf("the explanation is %q", why)
 		}
 		f.step(lift)
-		if f.run(); f.records["s"].Finished != 6 || len(f.records["s"].Exclusions) > 0 {
-			t.Errorf("after %T: %+v", lift, f.records["s"])
+		if got := f.state.sweeps["s"].Exclusions; len(got) > 0 {
+			t.Errorf("after %T, the exclusions are %+v", lift, got)
+		}
+	}
+}
+
+// Earlier releases excluded healthy workers for invalid configurations.
+func TestExcludedWorkerReturnsWhenATryFinishes(t *testing.T) {
+	isInvalid := func(t sweeps.TrialKey) bool { return t.Index < 3 }
+	f := restoreExcluded(t, failing("healthy", "bad shape", isInvalid), 6).run()
+	if got := f.records["s"]; got.Finished != 3 || got.Failed != 3 || len(got.Exclusions) > 0 {
+		t.Errorf("got %+v and the exclusions %+v", got.Counts, got.Exclusions)
+	}
+}
+
+func TestFailedTriesCostNoTrial(t *testing.T) {
+	tries := 0
+	f := restoreExcluded(t, failing("bad", noModule, func(sweeps.TrialKey) bool {
+		tries++
+		return tries <= 5
+	}), 1).run()
+	if got := f.records["s"]; got.Finished != 1 || tries != 6 {
+		t.Errorf("got %+v after %d tries", got.Counts, tries)
+	}
+}
+
+// A worker may be too small for one user's trials and large enough for another's.
+func TestLimitsExcludeAWorkerButNeverDrainIt(t *testing.T) {
+	for _, class := range []sweeps.Class{sweeps.ClassTimeout, sweeps.ClassOOM} {
+		f := newFleet(t, &machine{id: "small", slots: 1, run: always(time.Second, class)}, failing("large", "", nil))
+		for _, user := range []string{"anna", "ben"} {
+			sub := submission(sweeps.SweepID(user), 30, Policy{})
+			sub.Sweep.By = user
+			f.run(sub)
+		}
+		if f.cordoned > 0 || f.failed() > 0 || len(f.records["ben"].Exclusions) != 1 {
+			t.Errorf("%s: %d workers are cordoned, %d trials failed, and the exclusions are %v", class, f.cordoned, f.failed(), f.records["ben"].Exclusions)
+		}
+	}
+}
+
+func TestSomeFailuresStartNoExperiment(t *testing.T) {
+	for _, out := range []sweeps.Outcome{{Class: sweeps.ClassDiverged}, {Class: sweeps.ClassSpec, ExitCode: protocol.ExitSpec}} {
+		fails := func(sweeps.TrialKey) (time.Duration, sweeps.Outcome) { return time.Second, out }
+		f := newFleet(t, &machine{id: "a", slots: 1, run: fails}, failing("b", "", nil)).run(submission("s", 12, Policy{}))
+		for _, row := range f.rows {
+			if row.Attempt > 1 {
+				t.Errorf("%s: trial %d had %d attempts", out.Class, row.Index, row.Attempt)
+			}
 		}
 	}
 }

@@ -2,126 +2,116 @@ package dispatch
 
 import (
 	"slices"
-	"time"
 
+	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
-// workerHealth has how a sweep's trials ended on its workers. It serves to tell a broken worker from trials that fail on
-// their own.
-type workerHealth struct {
-	streaks             map[*worker]*failureStreak // of the workers whose latest trial failed
-	suspects            []*worker                  // workers whose streak is long enough to blame them
-	successCount        int64                      // trials that finished
-	sporadicFailures    int64                      // failures on workers that finished another trial afterwards
-	lastSuccessAssigned time.Time                  // the latest time at which a trial was assigned that finished
+// streak is a sweep's failures in a row in one place: on a worker, or on one of its GPUs.
+type streak struct {
+	worker *worker
+	gpu    *sweeps.GPUFault // as it would be recorded; nil if the place is the whole worker
+	needs  sweeps.Resources // of the last trial, on a GPU
 
-	successfulWorkers map[sweeps.WorkerID]bool // the workers on which a trial finished
-	ownErrors         map[string]bool          // errors on those workers, which are therefore the trials' own; at most maxStreakTrials
+	failures     int
+	lastError    string
+	hasWorked    bool // a trial finished in the place before the streak began
+	hasMetrics   bool // a trial reported a metric before it failed
+	mayBeSmaller bool // a trial ran out of time or memory
 
-	unpreparedWorkers     map[sweeps.WorkerID]bool      // they gave back a preparing trial, and have started none since
-	repeatedStartFailures map[*worker]*sweeps.Trial     // a trial of the worker's streak that twice failed to start
-	probations            map[sweeps.WorkerID]probation // of the workers that are excluded for failed starts
-	// startDependsOnTrial says that a trial could not start on any worker that starts others, as when it names a dataset that nobody has.
-	startDependsOnTrial bool
+	// trials have failed since the last experiment. During an experiment, they are the ones that run again.
+	trials        []*sweeps.Trial
+	earlierTrials []*sweeps.Trial // of the experiments that have ended
+	suspended     bool
+	reproductions int // in how many healthy places the current experiment's trials have failed
+	proofs        int // trials of the experiments that have finished elsewhere
 }
 
-// failureStreak is a worker's failures in a row, of different trials of one sweep.
-type failureStreak struct {
-	startedAt        time.Time
-	successesAtStart int64 // workerHealth.successCount when the streak began
-	length           int64
-	// mayBeTrialFault says that the trials' parameters may explain some of the failures as well. In a
-	// grid, trials that take too long or too much memory follow each other.
-	mayBeTrialFault bool
-	trials          []*sweeps.Trial // the last of them, at most maxStreakTrials
-	lastError       string          // how the last one failed
-	hasStarted      bool            // the script of at least one has started
-	// suspect says that the worker is among workerHealth.suspects.
-	suspect bool
-}
-
-// maxStreakTrials is how many trials of a streak are remembered, to take their failures back if the
-// worker is to blame. Without a bound a streak could grow for ever: it does not end if
-// nothing finishes anywhere.
+// maxStreakTrials is how many trials of a streak are remembered. Without a bound, it would grow forever if nothing finishes anywhere.
 const maxStreakTrials = 100
 
-// recordSuccess records a trial that finished.
-func (r *workerHealth) recordSuccess(w *worker, t *sweeps.Trial) {
-	if r.successfulWorkers == nil {
-		r.successfulWorkers, r.ownErrors = map[sweeps.WorkerID]bool{}, map[string]bool{}
-	}
-	r.successfulWorkers[w.ID] = true
-	delete(r.unpreparedWorkers, w.ID) // the start of a short trial is not reported
-	if st := r.streaks[w]; st != nil {
-		r.sporadicFailures += st.length
-		for _, failed := range st.trials {
-			r.recordTrialError(failed)
+// appendTrials adds to a list the trials that it lacks, and drops the oldest ones beyond maxStreakTrials.
+func appendTrials(list []*sweeps.Trial, trials ...*sweeps.Trial) []*sweeps.Trial {
+	for _, t := range trials {
+		if !slices.Contains(list, t) {
+			list = append(list[max(0, len(list)+1-maxStreakTrials):], t)
 		}
-		r.clearStreak(w)
 	}
-	r.successCount++
-	r.lastSuccessAssigned = maxTime(r.lastSuccessAssigned, t.Assigned)
+	return list
 }
 
-// recordTrialError records the error of a trial that failed on a worker on which others finish.
-func (r *workerHealth) recordTrialError(t *sweeps.Trial) {
-	if len(r.ownErrors) < maxStreakTrials {
-		r.ownErrors[t.Outcome.Message] = true
+// addFailure adds a trial's latest attempt. Repeated failures of one trial say nothing more about the place.
+func (st *streak) addFailure(t *sweeps.Trial) {
+	st.failures++
+	st.lastError = t.Outcome.Describe()
+	st.hasMetrics = st.hasMetrics || len(t.Metrics) > 0
+	st.mayBeSmaller = st.mayBeSmaller || exceededLimit(t)
+	st.trials = appendTrials(st.trials, t)
+}
+
+// exceededLimit reports whether the trial's latest attempt ran out of time or memory.
+func exceededLimit(t *sweeps.Trial) bool {
+	return t.Outcome.Class == sweeps.ClassTimeout || t.Outcome.Class == sweeps.ClassOOM
+}
+
+// placeHealth has how a sweep's trials ended in the places of one kind: workers, or GPUs.
+type placeHealth struct {
+	streaks []*streak // of the places whose latest attempt failed
+	// sporadicFailures counts the failures in places that finished another trial afterwards, except for the trials' own errors.
+	finishedTrials, sporadicFailures int
+	refutations                      int            // experiments whose trials failed elsewhere too
+	ownErrors                        map[string]int // by errorKind: how many of them reproduced it
+}
+
+var numberPattern = lazyregexp.New(`\d+`)
+
+// errorKind is an error without its numbers, which often come from the parameters.
+func errorKind(message string) string { return numberPattern().ReplaceAllString(message, "") }
+
+// findStreak returns the streak that matches; nil if there is none.
+func (h *placeHealth) findStreak(matches func(*streak) bool) *streak {
+	if i := slices.IndexFunc(h.streaks, matches); i >= 0 {
+		return h.streaks[i]
+	}
+	return nil
+}
+
+// suspendThreshold is how many trials must fail in a place for an experiment. Let p be the rate of failures in places that also finish
+// trials. Then n + 2n·p/(1-p) failures in a row are about as improbable as n are if one trial in six fails.
+func (h *placeHealth) suspendThreshold(st *streak, n int) int {
+	if st.hasFailedSelfCheck() {
+		return 1
+	}
+	n += 2*n*h.sporadicFailures/max(h.finishedTrials, 1) + h.refutations
+	for range h.ownErrors[errorKind(st.lastError)] {
+		n = min(n*ownErrorFactor, maxStreakTrials)
+	}
+	return min(n, maxStreakTrials)
+}
+
+// allStreaks returns a copy of the list of the sweep's streaks, those of GPUs first.
+func (sw *sweep) allStreaks() []*streak { return slices.Concat(sw.gpus.streaks, sw.workers.streaks) }
+
+// dropStreaks forgets some of the sweep's streaks, and ends their suspensions.
+func (s *State) dropStreaks(sw *sweep, which func(*streak) bool) {
+	for _, h := range []*placeHealth{&sw.gpus, &sw.workers} {
+		for _, st := range h.streaks {
+			if st.suspended && which(st) {
+				s.release(sw, st)
+			}
+		}
+		h.streaks = slices.DeleteFunc(h.streaks, which)
 	}
 }
 
-// clearStreak forgets a worker's failures.
-func (r *workerHealth) clearStreak(w *worker) {
-	st := r.streaks[w]
-	delete(r.streaks, w)
-	delete(r.repeatedStartFailures, w)
-	if st != nil && st.suspect {
-		r.suspects = slices.DeleteFunc(r.suspects, func(other *worker) bool { return other == w })
-	}
-}
-
-// isWorkerAtFault reports whether a streak is the worker's fault: it has at least n failures, other
-// trials finished since it began, and it is too long for chance. Let p be the rate of
-// failures on workers that also finish trials. Then n + 2n·p/(1-p) failures in a row are as
-// improbable as n failures are if one trial in six fails, about 1 in 10,000.
-//
-// If a trial's parameters may explain some of the failures, another condition applies: a trial
-// finished that was assigned after the streak began, and so comes later in a grid.
-func (r *workerHealth) isWorkerAtFault(st *failureStreak, n int64) bool {
-	if r.successCount <= st.successesAtStart {
-		return false
-	}
-	minLength := n + 2*n*r.sporadicFailures/r.successCount
-	return st.length >= minLength && (!st.mayBeTrialFault || r.lastSuccessAssigned.After(st.startedAt))
-}
-
-// mayBeAtFault reports whether the worker may be to blame for the end of an attempt. unsure says
-// that the trial may be to blame just as well.
-func (w *worker) mayBeAtFault(now time.Time, t *sweeps.Trial, charged bool) (isFault, unsure bool) {
-	switch t.Outcome.Class {
-	case sweeps.ClassExit, sweeps.ClassSignal, sweeps.ClassSpec:
-		return true, false
-	case sweeps.ClassTimeout:
-		return true, true
-	case sweeps.ClassOOM:
-		return charged, true // if not charged, the trial ran beside others: the worker may only have too many slots
-	case sweeps.ClassLost:
-		// The worker could not even start the trial. If it fell silent, that is not known.
-		return t.Started.IsZero() && w.leaseEnd.After(now), false
-	}
-	return false, false
-}
-
-// dropFromStreaks removes trials of the sweep from all streaks. They are rerun, so their earlier
-// failures no longer count.
+// dropFromStreaks removes trials of the sweep from all streaks. They are rerun, so their earlier failures no longer count.
 func (sw *sweep) dropFromStreaks(rerun map[int64]bool) {
-	for _, st := range sw.gpus.streaks {
-		st.trials = slices.DeleteFunc(st.trials, func(t *sweeps.Trial) bool { return rerun[t.Index] })
+	isRerun := func(t *sweeps.Trial) bool { return rerun[t.Index] }
+	for _, st := range sw.allStreaks() {
+		st.trials = slices.DeleteFunc(st.trials, isRerun)
+		st.earlierTrials = slices.DeleteFunc(st.earlierTrials, isRerun)
 	}
-	for _, st := range sw.streaks {
-		before := len(st.trials)
-		st.trials = slices.DeleteFunc(st.trials, func(t *sweeps.Trial) bool { return rerun[t.Index] })
-		st.length -= int64(before - len(st.trials))
+	for _, f := range sw.startFailures {
+		f.trials = slices.DeleteFunc(f.trials, isRerun)
 	}
 }

@@ -36,8 +36,8 @@ func (s *State) updateAvoidedGPUs(sw *sweep) {
 		avoided = append(avoided, f.Device)
 	}
 	for _, st := range sw.gpus.streaks {
-		if st.suspended {
-			avoided = append(avoided, st.Device)
+		if st.suspended && !sw.isGPUTryDue {
+			avoided = append(avoided, st.gpu.Device)
 		}
 	}
 	if !slices.Equal(avoided, sw.avoidedGPUs) {
@@ -47,11 +47,11 @@ func (s *State) updateAvoidedGPUs(sw *sweep) {
 	sw.request = s.indexedRequest(sw, sw.request.needs)
 }
 
-// takeOutOfService records the fault that an experiment has shown: trials that failed on the GPU finished on another (gpuhealth.go).
-func (s *State) takeOutOfService(sw *sweep, st *gpuStreak) {
-	sw.gpus.dropStreaks(func(other *gpuStreak) bool { return other == st })
-	sw.clearStreak(st.worker)
-	s.addFault(sw, st.GPUFault)
+// takeOutOfService records the fault that an experiment has shown: trials that failed on the GPU finished on another (experiment.go).
+func (s *State) takeOutOfService(sw *sweep, st *streak) {
+	s.dropStreaks(sw, func(other *streak) bool { return other == st })
+	s.dropStreaks(sw, streakOfWorker(st.worker)) // the GPU explains its failures
+	s.addFault(sw, *st.gpu)
 	s.propagateGPUFaults(sw)
 }
 
@@ -98,7 +98,7 @@ func (s *State) returnGPUsToService(which func(sweeps.GPUFault) bool) {
 			sw.GPUFaults = slices.DeleteFunc(slices.Clone(sw.GPUFaults), which)
 			s.markDirty(sw)
 		}
-		sw.gpus.dropStreaks(func(st *gpuStreak) bool { return which(st.GPUFault) })
+		s.dropStreaks(sw, func(st *streak) bool { return st.gpu != nil && which(*st.gpu) })
 		s.updateAvoidedGPUs(sw)
 	}
 }
@@ -108,8 +108,8 @@ func (sw *sweep) gpuAvoidanceReason(w *worker, d sweeps.Device) string {
 	if why := describeFault(sw.GPUFaults, w, d, sw.Name); why != "" {
 		return why
 	}
-	if st := sw.gpus.streakOf(d); st != nil && st.suspended {
-		return fmt.Sprintf("suspended for sweep %s until the trials that failed there have run on another GPU; the last error: %s", sw.Name, st.Error)
+	if st := sw.streakOfGPU(d); st != nil && st.suspended {
+		return fmt.Sprintf("suspended for sweep %s until the trials that failed there have run on another GPU; the last error: %s", sw.Name, st.lastError)
 	}
 	return ""
 }

@@ -86,7 +86,7 @@ func TestHealthyGPUsStayInService(t *testing.T) {
 	t.Run("invalid configurations in a row", func(t *testing.T) {
 		l := lab(t).failWhen("CUDA error: device-side assert triggered", func(s Start) bool { return s.Ref.Index%40 >= 20 })
 		l.submit("s", "", 100, Policy{}).run().want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 60, Failed: 40})
-		if l.wantFaults("s"); len(l.starts) > 100+2*suspendAfter {
+		if l.wantFaults("s"); len(l.starts) > 100+2*DefaultConfig().Quarantine {
 			t.Errorf("100 trials took %d attempts", len(l.starts))
 		}
 	})
@@ -98,6 +98,18 @@ func TestHealthyGPUsStayInService(t *testing.T) {
 		l.failWhen("ValueError", func(s Start) bool { return s.Ref.Index < 5 }).submit("s", "anna", 10, Policy{}).runFor(maxStall + time.Minute)
 		l.do(Tick{})
 		l.runFor(time.Hour).want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 5, Failed: 5})
+	})
+	t.Run("a bad shape on the only free GPU", func(t *testing.T) {
+		l := lab(t)
+		brief := l.script
+		l.script = func(Start) (time.Duration, sweeps.Outcome) { return 72 * time.Hour, succeeded }
+		l.submit("long", "ben", 3, Policy{}).script = brief
+		l.failWhen("CUDA error: device-side assert triggered", func(s Start) bool { return s.Ref.Index < 5 }).submit("s", "anna", 10, Policy{})
+		for range 4 {
+			l.runFor(maxStall + time.Minute).do(Tick{})
+		}
+		l.runFor(time.Hour).want("s", sweeps.SweepFinished, sweeps.Counts{Finished: 5, Failed: 5})
+		l.wantFaults("s")
 	})
 	t.Run("a script that always fails", func(t *testing.T) {
 		l := lab(t).failWhen(eccError, func(Start) bool { return true }).submit("s", "", 100, Policy{}).run()

@@ -30,7 +30,7 @@ func (s *State) Check() error {
 		for _, q := range w.queue {
 			waits[q.trial] = true
 			sw := s.sweeps[q.trial.Sweep]
-			blockedBySweep := sw != nil && (sw.State == sweeps.SweepPaused || sw.excludes(w))
+			blockedBySweep := sw != nil && (sw.State == sweeps.SweepPaused || sw.distrusts(w))
 			isBlocked := w.cordonReason != "" || w.unschedulableReason != "" || blockedBySweep
 			if w.connected && q.isRecallable() && isBlocked {
 				bad("I14: %s waits in the queue of worker %s, is to begin no more, and is not recalled", q.trial.TrialKey, id)
@@ -218,9 +218,10 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 			bad("I10: trial %d of sweep %s is to be stopped, and does not run", i, id)
 		}
 	}
-	for w, st := range sw.streaks {
-		if s.workers[w.ID] != w || len(st.trials) > maxStreakTrials || int64(len(st.trials)) > st.length {
-			bad("I10: of %d failures in a row on worker %s, %d are kept", st.length, w.ID, len(st.trials))
+	for _, st := range sw.workers.streaks {
+		w := st.worker
+		if s.workers[w.ID] != w || len(st.trials) > min(maxStreakTrials, st.failures) || st.suspended != sw.isSuspended(w) {
+			bad("I10: worker %s has the streak %+v", w.ID, st)
 		}
 	}
 	for _, t := range sw.waiting.all() {

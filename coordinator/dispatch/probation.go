@@ -7,28 +7,42 @@ import (
 	"swath/sweeps"
 )
 
-// Starts may fail only for a while, as during an outage of a package index. So a worker that is excluded for them is on probation: now and
-// then it gets one trial, as a try. A start lifts the exclusion. A try that fails is given back, so it counts toward no limit of the trial.
+// A worker may fail only for a while, as during an outage of a package index, and a suspended one may be healthy. So a worker that is suspended
+// or excluded is on probation: now and then it gets one trial, as a try. It returns if the try finishes or, after failed starts, if it starts.
+// A try that fails counts toward no limit of the trial.
 
 // The delay doubles after each try. A long one leaves a repaired worker idle, and a short one delays a trial for each failed setup.
 const minTryDelay, maxTryDelay = time.Minute, time.Hour
 
 // probation is kept only in memory, so after a restart of the coordinator, a try is due at once.
 type probation struct {
-	delay time.Duration
-	since time.Time     // when the delay began; zero if the try is due regardless
-	trial *sweeps.Trial // the current try, if there is one
+	delay        time.Duration
+	since        time.Time     // when the delay began; zero if the try is due regardless
+	trial        *sweeps.Trial // the current try, if there is one
+	isSuspension bool          // the worker is suspended, not excluded
 }
 
-// isOnProbation reports whether the worker is excluded only until it starts a trial.
+// isOnProbation reports whether the worker gets tries.
 func (sw *sweep) isOnProbation(w *worker) bool {
+	i := sw.exclusionIndex(w)
+	return sw.isSuspended(w) || (i >= 0 && !sw.Exclusions[i].NoFiles)
+}
+
+// isExcludedForStarts reports whether the worker is excluded only until it starts a trial.
+func (sw *sweep) isExcludedForStarts(w *worker) bool {
 	i := sw.exclusionIndex(w)
 	return i >= 0 && sw.Exclusions[i].StartFailed
 }
 
-// isTryDue reports whether an excluded worker may get one trial. A worker that has reconnected may have been repaired.
+// hasWaitedForTry reports whether the delay of a worker on probation is over. A worker that has reconnected may have been repaired.
+func (sw *sweep) hasWaitedForTry(now time.Time, w *worker) bool {
+	p := sw.probations[w.ID]
+	return sw.isOnProbation(w) && (w.sessionStart.After(p.since) || !now.Before(p.since.Add(p.delay)))
+}
+
+// isTryDue reports whether a worker on probation may get one trial.
 func (s *State) isTryDue(now time.Time, sw *sweep, w *worker) bool {
-	if !sw.isOnProbation(w) || sw.request.needs.Machines > 1 || s.reservations.wholeWorker[w] || s.isRoomReserved(w, sw) {
+	if !sw.hasWaitedForTry(now, w) || sw.request.needs.Machines > 1 || s.reservations.wholeWorker[w] || s.isRoomReserved(w, sw) {
 		return false
 	}
 	for key := range w.running {
@@ -36,12 +50,10 @@ func (s *State) isTryDue(now time.Time, sw *sweep, w *worker) bool {
 			return false
 		}
 	}
-	p := sw.probations[w.ID]
-	hasWaited := w.sessionStart.After(p.since) || !now.Before(p.since.Add(p.delay))
-	return hasWaited && !s.hasFreeWorker(now, sw)
+	return !s.hasFreeWorker(now, sw)
 }
 
-// hasFreeWorker reports whether a worker that is not excluded could start a waiting or queued trial. None then waits for a try, which may hang.
+// hasFreeWorker reports whether a worker that is not on probation could start a waiting or queued trial. None then waits for a try, which may hang.
 func (s *State) hasFreeWorker(now time.Time, sw *sweep) bool {
 	return sw.request.freeWorkers.firstMatch(func(w *worker) bool {
 		return s.mayAssignTo(w, sw) && (sw.base.queuedCount > 0 || s.hasNonExclusiveTrialFor(now, sw, w))
@@ -75,16 +87,17 @@ func (sw *sweep) beginTry(w *worker, t *sweeps.Trial) {
 
 func (sw *sweep) isTry(w *worker, t *sweeps.Trial) bool { return sw.probations[w.ID].trial == t }
 
-// endTry handles the end of an attempt on an excluded worker, and returns the outcome that counts for the trial.
+// endTry handles the end of an attempt on a worker on probation, and returns the outcome that counts for the trial.
 func (s *State) endTry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, out sweeps.Outcome) sweeps.Outcome {
 	hasStarted := out.OK() || (!t.Started.IsZero() && !w.isStartPresumed(t))
-	if hasStarted { // the start of a short trial is not reported
+	if hasStarted && sw.isExcludedForStarts(w) { // the start of a short trial is not reported
 		s.endProbation(sw, w)
 	}
 	if !sw.isTry(w, t) {
 		return out
 	}
-	sw.setProbation(w, probation{delay: min(max(minTryDelay, 2*sw.probations[w.ID].delay), maxTryDelay), since: now})
+	p := sw.probations[w.ID]
+	sw.setProbation(w, probation{delay: min(max(minTryDelay, 2*p.delay), maxTryDelay), since: now, isSuspension: p.isSuspension})
 	// A silent worker may have started the script, and may still return with it.
 	couldNotStart := (out.Class == sweeps.ClassLost || out.Class == sweeps.ClassSpec) && t.Started.IsZero() && w.leaseEnd.After(now)
 	if i := sw.exclusionIndex(w); couldNotStart && i >= 0 {
@@ -95,7 +108,26 @@ func (s *State) endTry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, out
 	return out
 }
 
-// endProbation lifts the exclusion of a worker that has started a trial.
+// retryAfterTry handles a try that has not finished. If it has failed on several workers, and only workers on probation are left, it is
+// probably invalid. Its free retries are then limited, or the sweep would never end.
+func (s *State) retryAfterTry(sw *sweep, w *worker, t *sweeps.Trial) {
+	failedElsewhere := slices.ContainsFunc(t.Past, func(p sweeps.PastAttempt) bool { return p.Outcome.Class.UsesRetry() && p.WorkerName != w.Name })
+	switch {
+	case !t.Outcome.Class.UsesRetry():
+	case failedElsewhere && !s.hasOtherWorker(sw, w):
+		s.grantFreeRetry(sw, w, t)
+	default:
+		s.refundRetry(sw, w, t)
+	}
+}
+
+// prefersNewTrial reports whether the worker's next trial is a try that must finish. The pending trials may be the invalid ones.
+func (sw *sweep) prefersNewTrial(w *worker) bool {
+	isTry := sw.isGPUTryDue || (sw.isOnProbation(w) && !sw.isExcludedForStarts(w))
+	return isTry && !sw.hasVaryingRequests()
+}
+
+// endProbation lifts the exclusion of a worker whose try has succeeded.
 func (s *State) endProbation(sw *sweep, w *worker) {
 	if sw.isOnProbation(w) {
 		s.liftExclusions(sw, func(x sweeps.Exclusion) bool { return x.Worker == w.ID })
@@ -106,7 +138,7 @@ func (s *State) endProbation(sw *sweep, w *worker) {
 
 // makeTriesDue follows an edit, which may have corrected the setup, or a file that it reads. The delays stay.
 func (sw *sweep) makeTriesDue() {
-	sw.repeatedStartFailures = nil
+	sw.forgetRepeatedStartFailures()
 	for id, p := range sw.probations {
 		p.since = time.Time{}
 		sw.probations[id] = p

@@ -188,7 +188,7 @@ func TestGoodWorkersAreNotSetAside(t *testing.T) {
 			return time.Duration(1+t.Index%7) * time.Second, sweeps.Outcome{Class: sweeps.ClassOK}
 		}
 	}
-	for _, class := range []sweeps.Class{sweeps.ClassTimeout, sweeps.ClassOOM} {
+	for _, class := range []sweeps.Class{sweeps.ClassTimeout, sweeps.ClassOOM, sweeps.ClassExit, sweeps.ClassSignal} {
 		for name, fails := range map[string]func(int64) bool{
 			"all":                  func(int64) bool { return true },
 			"the second half":      func(i int64) bool { return i >= 50 },
@@ -261,12 +261,12 @@ func TestStreaksAreBounded(t *testing.T) {
 		}
 		m.running = nil
 	}
-	st := f.state.sweeps["s"].streaks[f.state.workers["w"]]
-	if len(st.trials) != maxStreakTrials || st.length < 900-4 {
-		t.Errorf("of %d failures in a row, %d are kept", st.length, len(st.trials))
+	st := f.state.sweeps["s"].workers.streaks[0]
+	if len(st.trials) != maxStreakTrials || st.failures < 900-4 {
+		t.Errorf("of %d failures in a row, %d are kept", st.failures, len(st.trials))
 	}
 	f.step(WorkerDisconnected{"w", 1})
-	if n := len(f.state.sweeps["s"].streaks); n != 0 {
+	if n := len(f.state.sweeps["s"].workers.streaks); n != 0 {
 		t.Errorf("%d streaks are kept of workers that are gone", n)
 	}
 }

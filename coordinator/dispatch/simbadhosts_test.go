@@ -35,7 +35,7 @@ func TestSimulationWithBadHosts(t *testing.T) {
 			s.checkRecovery()
 			if s.steps == 20_000 {
 				for _, sw := range s.state.sweepOrder {
-					s.failf("sweep %s does not end: %+v, %+v", sw.ID, sw.Counts, sw.workerHealth)
+					s.failf("sweep %s does not end: %+v, %+v", sw.ID, sw.Counts, sw.health)
 				}
 			}
 		}

@@ -12,44 +12,82 @@ import (
 // the sweep prefers its other workers. As soon as one of them has started a trial, the failing worker is excluded, on probation. If they all fail,
 // so do the trials.
 
-// recordStartFailure handles an attempt that a connected worker could not start. It reports whether the worker is now excluded.
-func (s *State) recordStartFailure(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) bool {
-	streak := sw.streaks[w]
+// startFailures are the trials that a worker could not start since it last finished one.
+type startFailures struct {
+	trials    []*sweeps.Trial
+	repeated  *sweeps.Trial // one that it could not start twice; nil if there is none
+	lastError string
+}
+
+// maxStartFailures is how many different trials a worker may fail to start, if they move to other workers instead of returning to it.
+const maxStartFailures = 5
+
+// hasRepeatedStartFailure reports whether one trial has failed to start twice on the worker.
+func (sw *sweep) hasRepeatedStartFailure(w *worker) bool {
+	return sw.startFailures[w] != nil && sw.startFailures[w].repeated != nil
+}
+
+func (sw *sweep) forgetRepeatedStartFailures() {
+	for _, f := range sw.startFailures {
+		f.repeated = nil
+	}
+}
+
+// recordStartFailure handles an attempt that a connected worker could not start.
+func (s *State) recordStartFailure(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
+	if w.blamed || sw.distrusts(w) {
+		s.refundRetry(sw, w, t) // the trial was already on the worker
+		return
+	}
+	f := sw.startFailures[w]
+	if f == nil {
+		f = &startFailures{}
+		sw.startFailures[w] = f
+	}
 	failedElsewhere := slices.ContainsFunc(t.Past, func(p sweeps.PastAttempt) bool { return isStartFailure(p) && p.WorkerName != w.Name })
 	switch {
 	case sw.startDependsOnTrial:
 	case failedElsewhere && sw.hasStartedOn(w) && !sw.couldStartElsewhere(t, w):
 		sw.startDependsOnTrial = true
 		s.liftExclusions(sw, func(x sweeps.Exclusion) bool { return x.StartFailed })
-		sw.repeatedStartFailures = nil
-	case streak != nil && slices.Contains(streak.trials, t) && failedToStartOn(t, w):
-		if sw.repeatedStartFailures == nil {
-			sw.repeatedStartFailures = map[*worker]*sweeps.Trial{}
-		}
-		sw.repeatedStartFailures[w] = t
-		streak.lastError = t.Outcome.Describe()
-		s.excludeForStartFailures(now, sw)
+		sw.forgetRepeatedStartFailures()
+	case slices.Contains(f.trials, t) && failedToStartOn(t, w):
+		f.repeated = t
 	}
-	return sw.excludes(w)
+	f.trials = appendTrials(f.trials, t)
+	f.lastError = t.Outcome.Describe()
+	s.excludeForStartFailures(now, sw)
 }
 
-// excludeForStartFailures excludes the workers that repeatedly fail to start a trial, while others start theirs.
+// excludeForStartFailures excludes the workers that repeatedly fail to start trials, while others start theirs.
 func (s *State) excludeForStartFailures(now time.Time, sw *sweep) {
-	if len(sw.repeatedStartFailures) == 0 {
+	if len(sw.startFailures) == 0 {
 		return
 	}
 	for _, w := range s.sortedWorkers {
-		if t := sw.repeatedStartFailures[w]; t != nil && sw.couldStartElsewhere(t, w) {
-			s.excludeWorker(now, sw, w)
-			s.nothingToAssign = false
+		f := sw.startFailures[w]
+		if f == nil {
+			continue
 		}
+		hasProof := len(f.trials) >= maxStartFailures && slices.ContainsFunc(f.trials, func(t *sweeps.Trial) bool { return t.State == sweeps.TrialFinished })
+		if !hasProof && (f.repeated == nil || !sw.couldStartElsewhere(f.repeated, w)) {
+			continue
+		}
+		s.excludeWorker(now, sw, w, sweeps.Exclusion{Failures: int64(len(f.trials)), Error: f.lastError, StartFailed: true})
+		for _, t := range f.trials {
+			s.refundRetry(sw, w, t)
+		}
+		if hasProof {
+			s.drainIfSeveralUsersBlame(sw, w, f.lastError)
+		}
+		s.nothingToAssign = false
 	}
 }
 
 // couldStartElsewhere reports whether another worker has started trials of the sweep, and has not failed to start this one.
 func (sw *sweep) couldStartElsewhere(t *sweeps.Trial, w *worker) bool {
 	return sw.request.suitableWorkers.firstMatch(func(other *worker) bool {
-		isAvailable := other != w && !sw.excludes(other)
+		isAvailable := other != w && !sw.distrusts(other)
 		return isAvailable && sw.hasStartedOn(other) && !failedToStartOn(t, other)
 	}) != nil
 }
@@ -66,17 +104,17 @@ func (sw *sweep) hasStartedOn(w *worker) bool {
 
 // avoidsAfterStartFailures reports whether the worker gets no trials until another one has tried to start some.
 func (s *State) avoidsAfterStartFailures(sw *sweep, w *worker) bool {
-	return sw.repeatedStartFailures[w] != nil &&
+	return sw.hasRepeatedStartFailure(w) &&
 		sw.request.suitableWorkers.firstMatch(func(other *worker) bool { return s.mayStillStartTrials(sw, other) }) != nil
 }
 
 func (sw *sweep) describeStartFailure(w *worker) string {
 	return fmt.Sprintf("worker %s gets no trials of %s until another worker has tried to start one, or you resume the sweep: %s",
-		w.Name, sw.Name, sw.streaks[w].lastError)
+		w.Name, sw.Name, sw.startFailures[w].lastError)
 }
 
 func (s *State) mayStillStartTrials(sw *sweep, w *worker) bool {
-	return sw.repeatedStartFailures[w] == nil && (!s.avoidsWorker(sw, w) || w.holdsGPUWhilePreparing(sw, nil))
+	return !sw.hasRepeatedStartFailure(w) && (!s.avoidsWorker(sw, w) || w.holdsGPUWhilePreparing(sw, nil))
 }
 
 // deservesAnotherWorker reports whether a trial that w could not start must not fail yet, because another worker holds or has finished
@@ -99,7 +137,7 @@ func (s *State) deservesAnotherWorker(now time.Time, sw *sweep, w *worker, t *sw
 // mayRetryStartOn reports whether a trial may return to the worker that has just failed to start it. It does so once, rather than wait for a
 // busy worker: the second attempt shows whether the worker is broken.
 func (s *State) mayRetryStartOn(sw *sweep, w *worker, t *sweeps.Trial) bool {
-	isFirstFailure := sw.streaks[w] != nil && !failedToStartOn(t, w)
+	isFirstFailure := sw.startFailures[w] != nil && !failedToStartOn(t, w)
 	return isFirstFailure && w.fitsNow(sw.request) &&
 		sw.request.freeWorkers.firstMatch(func(other *worker) bool { return other != w && !s.avoidsWorker(sw, other) }) == nil
 }

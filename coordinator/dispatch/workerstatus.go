@@ -61,8 +61,10 @@ func (s *State) describeTrouble(w *worker) string {
 	for _, sw := range s.sweepOrder {
 		if i := sw.exclusionIndex(w); i >= 0 {
 			problems = append(problems, "excluded from "+sw.Name+": "+sweeps.BriefError(sw.Exclusions[i].Error))
-		} else if sw.repeatedStartFailures[w] != nil {
-			problems = append(problems, "cannot start trials of "+sw.Name+": "+sweeps.BriefError(sw.streaks[w].lastError))
+		} else if sw.isSuspended(w) {
+			problems = append(problems, "suspended for "+sw.Name+": "+sweeps.BriefError(sw.workers.findStreak(streakOfWorker(w)).lastError))
+		} else if sw.hasRepeatedStartFailure(w) {
+			problems = append(problems, "cannot start trials of "+sw.Name+": "+sweeps.BriefError(sw.startFailures[w].lastError))
 		}
 	}
 	if w.hasDriverFailure() {
@@ -102,6 +104,8 @@ func (s *State) Workers() []sweeps.WorkerStatus {
 		for _, sw := range s.sweepOrder {
 			if sw.excludes(w) {
 				exclusions = append(exclusions, sw.describeExclusion(w))
+			} else if sw.isSuspended(w) {
+				exclusions = append(exclusions, sw.describeSuspension(w))
 			} else if s.avoidsAfterStartFailures(sw, w) {
 				exclusions = append(exclusions, sw.describeStartFailure(w))
 			}

@@ -97,17 +97,10 @@ echo "loss=0.$SWATH_TRIAL_INDEX"`, "parameters: {x: {distribution: int_uniform, 
 	harness.RunInProcess(t, "submit", file, "--coordinator", addr).Want(t, 0)
 	p := harness.Start(t, "worker", "--home", bad, "--coordinator", addr, "--slots", "2", "--name", "bad")
 	p.AwaitStdout("ready")
-	spoilt := func() int {
-		n := 0
-		for _, s := range column(t, addr, "one-broken", "state") {
-			if s == "failed" {
-				n++
-			}
-		}
-		return n
-	}
-	testutil.WaitUntil(t, "the broken worker to spoil trials", func() bool { return spoilt() >= 10 })
-	harness.RunInProcess(t, "explain", "one-broken/29", "--coordinator", addr).Want(t, 0).WantStdout(t, "worker bad gets no trials of this sweep for now")
+	testutil.WaitUntil(t, "the broken worker to be suspended", func() bool {
+		return strings.Contains(harness.RunInProcess(t, "explain", "one-broken/29", "--coordinator", addr).Out, "worker bad is suspended")
+	})
+	harness.RunInProcess(t, "workers", "--coordinator", addr).Want(t, 0).WantStdout(t, "suspended for")
 	if err := os.WriteFile(filepath.Join(dir, "go"), nil, 0o644); err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,52 @@
+package dispatch
+
+import (
+	"time"
+
+	"swath/sweeps"
+)
+
+// refundRetry undoes the charge of a failure that may be the worker's fault, and gives the trial another attempt if the failure was its last.
+func (s *State) refundRetry(sw *sweep, w *worker, t *sweeps.Trial) {
+	if t.Worker != w.ID || t.Ended.IsZero() || s.sweeps[sw.ID] != sw || sw.State == sweeps.SweepCancelling || sw.TargetReached {
+		return // it runs elsewhere by now, or nobody waits for it
+	}
+	switch t.State {
+	case sweeps.TrialPending:
+		sw.waiting.remove(t)
+	case sweeps.TrialFailed:
+		if t.Outcome.Class == sweeps.ClassTimeout && t.ResumePoint() >= 0 {
+			retireOwnCheckpoints(t) // a trial that resumed would get twice the time, and prove nothing
+			t.Trained, t.Pruning = 0, sweeps.Pruning{}
+		}
+		s.setTrialState(sw, t, sweeps.TrialPending)
+		sw.forgetFailure(t)
+	default:
+		return
+	}
+	if t.Outcome.Class.UsesRetry() && t.Charged > 0 {
+		t.Charged--
+	}
+	t.Losses = 0
+	t.NotBefore = time.Time{}
+	s.dirtyTrials[t.TrialKey] = t
+	sw.waiting.push(t)
+}
+
+// refundFailedTrials runs the trials of a list again that have finally failed on the worker.
+func (s *State) refundFailedTrials(sw *sweep, w *worker, trials []*sweeps.Trial) {
+	for _, t := range trials {
+		if t.State == sweeps.TrialFailed {
+			s.refundRetry(sw, w, t)
+		}
+	}
+}
+
+// grantFreeRetry refunds a retry at most maxFreeRetries times, so that a trial that fails everywhere does not visit every place.
+func (s *State) grantFreeRetry(sw *sweep, w *worker, t *sweeps.Trial) {
+	isAlreadyFree := t.State == sweeps.TrialPending && t.NotBefore.IsZero() // through another of its places
+	if !isAlreadyFree && t.Worker == w.ID && sw.freeRetries[t.Index] < maxFreeRetries {
+		sw.freeRetries[t.Index]++
+		s.refundRetry(sw, w, t)
+	}
+}
