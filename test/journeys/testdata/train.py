@@ -23,6 +23,10 @@ with (home / "started").open("a") as log:
     print(os.environ["SWATH_SWEEP"], index, file=log)
 while index >= int((home / "allowed").read_text() or 0):
     time.sleep(0.1)
+if args.lr <= 0:
+    raise ValueError("the learning rate must be positive")
+if (home / "breaks-at").exists() and index >= int((home / "breaks-at").read_text()):
+    raise OSError("cannot read the dataset")
 with (home / "trained").open("a") as log:
     print(os.environ["SWATH_SWEEP"], index, file=log)
 
