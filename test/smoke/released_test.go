@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"swath/internal/testutil"
 	"swath/test/harness"
 )
 
@@ -305,6 +306,132 @@ func TestReleasedHomeKeepsCommandLinesPausesAndRecordsOfData(t *testing.T) {
 		swath("status", "blind", "--json").WantStdout(t, `"state":"paused"`, "without a value of the objective los")
 		swath("run", filepath.Join(harness.ReleasedDir, "sweeps", "blind.yaml"), "--gpus", "none")
 		swath("status", "blind", "--json").WantStdout(t, `"state":"finished"`, `"finished":12`)
+	})
+}
+
+// A stored search of --vary and its saved file keep the scales of their ranges, and their baseline.
+func TestReleasedHomeKeepsRangesAndTheirBaseline(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "ranged") {
+			return // a release before 69bcef0d
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		project := filepath.Join(filepath.Dir(home), "ranged")
+		planned, err := os.ReadFile(filepath.Join(project, "plan.jsonl"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		initial := harness.JSONValues(t, string(planned)) // the release has created only the first five
+		plan := swath("plan", filepath.Join(project, "ranged.yaml"), "--limit", fmt.Sprint(len(initial)), "--json")
+		harness.WantCompatibleOutput(t, "plan ranged.yaml --json", string(planned), plan, nil)
+
+		swath("resume", "ranged")
+		swath("status", "ranged", "--json").WantStdout(t, `"state":"finished"`, `"finished":20,`, `"baseline":{"trials":[0],"mean":5000,`)
+		rows := harness.ParseRows(t, swath("results", "ranged", "--format", "jsonl", "--sort", "index"))
+		for i, trial := range initial {
+			if want := trial.(map[string]any); rows[i].Trial != want["id"] {
+				t.Errorf("trial %d is %s with %v, want %s with %v", i, rows[i].Trial, rows[i].Params, want["id"], want["params"])
+			}
+		}
+	})
+}
+
+// Guessed outputs still hide the user's model from the trials, and every trial keeps its own, in a stored sweep and in a new one of the saved file.
+func TestReleasedHomeKeepsGuessedOutputs(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "guessed") {
+			return // a release before 69bcef0d
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		wantModel := func(dir string, x int) {
+			t.Helper()
+			want := fmt.Sprintf("model of x %d\n", x)
+			if got, err := os.ReadFile(filepath.Join(dir, "out", "model.pt")); string(got) != want {
+				t.Errorf("the model in %s is %q, want %q; error %v", dir, got, want, err)
+			}
+		}
+		project := filepath.Join(filepath.Dir(home), "guessed")
+		swath("rerun", "guessed/1", "--yes")
+		swath("run", filepath.Join(project, "guessed.yaml"), "--name", "again", "--gpus", "none")
+		for _, name := range []string{"guessed", "again"} {
+			swath("status", name, "--json").WantStdout(t, `"total":2,`) // the line's x=9 is not in the grid
+			for index, x := range []int{2, 1} {
+				trial, out := fmt.Sprintf("%s/%d", name, index), filepath.Join(t.TempDir(), "model")
+				swath("logs", trial).WantStdout(t, "found no model\n")
+				swath("checkpoints", "get", trial, "--out", out)
+				wantModel(out, x)
+			}
+		}
+		wantModel(project, 9)
+	})
+}
+
+// A stored search with an open metric gets its objective when its file is run again, and keeps its initial trials.
+func TestReleasedHomeChoosesAnAwaitedObjective(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "awaiting") {
+			return // a release before 69bcef0d
+		}
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--home", home)...).Want(t, 0)
+		}
+		source, err := os.ReadFile(filepath.Join(harness.ReleasedDir, "sweeps", "awaiting.yaml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		file := harness.WriteTempFile(t, "awaiting.yaml", string(source)) // swath writes its choice to the file
+		swath("status", "awaiting", "--json").WantStdout(t, `"state":"paused"`, `"finished":6,`, "it has no objective yet")
+
+		swath("run", file, "--gpus", "none").WantStderr(t, "the objective is to minimize val_loss")
+		swath("status", "awaiting", "--json").WantStdout(t, `"state":"finished"`, `"finished":12,`, `"objective":"val_loss"`)
+		swath("results", "awaiting", "--columns", "index,attempts,worker", "--sort", "index", "--format", "csv").
+			WantStdout(t, "0,1,one\n1,1,one\n2,1,one\n3,1,one\n4,1,one\n5,1,one\n")
+		if got, err := os.ReadFile(file); !strings.Contains(string(got), "metric: {name: val_loss, goal: minimize}") {
+			t.Errorf("the file lacks the objective, error %v:\n%s", err, got)
+		}
+	})
+}
+
+// An exclusion for failures still names its worker after an upgrade. Once the sweep is resumed, that worker runs the rest, with the moved trials.
+func TestReleasedHomeKeepsAnExcludedWorker(t *testing.T) {
+	t.Parallel()
+	harness.EachRelease(t, func(t *testing.T, dir, home string) {
+		if !harness.HasSweep(t, dir, "excluded") {
+			return // a release before 69bcef0d
+		}
+		for _, name := range []string{"interrupted", "resting"} { // a coordinator would continue them
+			harness.RunInProcess(t, "pause", name, "--home", home).Want(t, 0)
+		}
+		_, addr := harness.StartCoordinator(t, home)
+		swath := func(args ...string) harness.Outcome {
+			t.Helper()
+			return harness.RunInProcess(t, append(args, "--coordinator", addr)...).Want(t, 0)
+		}
+		swath("status", "excluded", "--json").WantStdout(t, `"state":"running"`, `"finished":6,"failed":0,`, `"kind":"excluded"`)
+
+		workerHome := harness.WorkerHome(t)
+		if err := os.CopyFS(workerHome, os.DirFS(filepath.Join(filepath.Dir(home), "two"))); err != nil { // the ID of the excluded worker
+			t.Fatal(err)
+		}
+		harness.StartWorker(t, addr, "--home", workerHome, "--name", "two", "--slots", "1", "--gpus", "none")
+		swath("workers", "--json").WantStdout(t, `"exclusions":["sweep excluded: worker two `)
+
+		swath("resume", "excluded")
+		testutil.WaitUntil(t, "the end of the sweep", func() bool {
+			return strings.Contains(swath("status", "excluded", "--json").Out, `"finished":12,"failed":6,`)
+		})
+		swath("results", "excluded", "--where", "heads == 16", "--columns", "state,worker", "--format", "csv").
+			WantStdout(t, strings.Repeat("finished,two\n", 6))
 	})
 }
 

@@ -7,7 +7,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 to=$here/$2
 work=/tmp/swath-home # a path that says nothing of the machine
 rm -rf "$work"
-mkdir "$work" "$work/one" "$work/shared" "$work/project" "$work/settings" "$work/seeds" "$work/line" "$work/varied"
+mkdir "$work" "$work/one" "$work/shared" "$work/project" "$work/settings" "$work/seeds" "$work/line" "$work/varied" "$work/ranged" "$work/guessed"
 swath=$work/swath # the home records the program's path
 cp "$1" "$swath"
 cp "$here"/sweeps/*.yaml "$work"
@@ -16,6 +16,8 @@ cp "$here"/sweeps/configured.* "$work/settings"
 cp "$here"/sweeps/seeded.* "$work/seeds"
 cp "$here"/sweeps/oneline.* "$work/line"
 cp "$here"/sweeps/oneline.sh "$work/varied/varied.sh"
+cp "$here"/sweeps/ranged.sh "$work/ranged"
+cp "$here"/sweeps/guessed.sh "$work/guessed"
 for project in local uploaded recorded; do
 	mkdir -p "$work/$project/data"
 	cp "$here"/sweeps/cached.* "$work/$project"
@@ -76,6 +78,34 @@ done
 echo "code: snapshot" >>uploaded/cached.yaml # the home gets a copy of the data
 (cd uploaded && "$swath" submit cached.yaml --name cached-uploaded)
 "$swath" watch cached-uploaded >>log 2>&1
+
+# A generated file whose outputs hide a model that was trained by hand.
+(cd guessed && sh guessed.sh --x 9 && "$swath" run --vary x=2,1 -- sh guessed.sh --x 9) >>log 2>&1
+
+# A search over ranges, paused before the end of its initial trials. The archive has its file, and the trials that the release planned.
+touch hold
+(cd ranged && exec "$swath" run --vary buffer=100..1000000 --vary rate=1e-4..1e-1 -- sh ranged.sh --buffer 5000 --rate 0.01) >>log 2>&1 &
+run=$!
+await '"objective":"loss"' "$swath" status ranged --json
+await waiting "$swath" logs ranged/1
+await waiting "$swath" logs ranged/2
+"$swath" pause ranged
+rm hold
+wait "$run" || true
+await '"finished":3' "$swath" status ranged --json
+"$swath" plan ranged/ranged.yaml --limit 7 --json >plan.jsonl 2>>log
+mv plan.jsonl ranged
+
+# A search whose client detaches before it has chosen the objective.
+touch hold
+"$swath" run awaiting.yaml >>log 2>&1 &
+run=$!
+await '"running":2' "$swath" status awaiting --json
+kill -INT "$run"
+wait "$run" || true
+rm hold
+await '"state":"paused"' "$swath" status awaiting --json
+
 "$swath" submit cancelled.yaml
 await '"running":2' "$swath" status cancelled --json
 "$swath" cancel cancelled
@@ -83,9 +113,27 @@ await '"running":2' "$swath" status cancelled --json
 await '"running":2' "$swath" status paused --json
 "$swath" pause paused
 await '"finished":2' "$swath" status paused --json
+
+# The worker "two" is excluded, because "one" finishes trials while "two" fails a block of invalid ones. Nobody is left to run the rest.
+touch hold-4-{1,2} hold-10-{1..6}
+"$swath" submit excluded.yaml
+await '"running":2' "$swath" status excluded --json
 "$swath" drain one
-kill "$worker"
-wait "$worker" || true
+"$swath" worker --home two --name two --slots 1 --gpus none >>log 2>&1 &
+second=$!
+await '"finished":4' "$swath" status excluded --json
+for rate in 1 2 3 4; do # one at a time, because outcomes may be reported in another order
+	rm hold-10-$rate
+	await "\"failed\":$rate" "$swath" status excluded --json
+done
+rm hold-4-{1,2}
+await '"finished":6' "$swath" status excluded --json
+rm hold-10-5
+await 'was excluded from this sweep' "$swath" status excluded --json
+rm hold-10-6
+await '"running":0' "$swath" status excluded --json
+kill "$worker" "$second"
+wait "$worker" "$second" || true
 kill "$coordinator"
 wait "$coordinator" || true
 unset SWATH_COORDINATOR
@@ -146,12 +194,13 @@ for file in home/claim-* home/worker/0/process.json home/worker/0/attempts/*/pro
 	touch -r stamp "$file"
 done
 rm -f home/worker/0/{keeper.log,keeper.sock,machine.json} home/coordinator.machine
+rm -f home/code/environ-* # the environment of this script, which a detached run leaves for its trials
 : >home/worker/0/machine # the home is the machine's that opens it
 
 mkdir -p "$to"
-tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared varied | gzip -9n >"$to/home.tar.gz"
+tar --create --sort=name --owner=0 --group=0 --numeric-owner home shared varied ranged guessed two/worker/0/id | gzip -9n >"$to/home.tar.gz"
 rm -rf shared # the tests unpack it at another path, so the answers must not depend on it
-rm -r project settings seeds local uploaded recorded line varied # the source text must come from the home
+rm -r project settings seeds local uploaded recorded line varied ranged guessed # the source text must come from the home
 ask() {
 	echo "$ swath $*"
 	if [[ $1 == logs ]]; then "$swath" "$@" 2>&1; else "$swath" "$@" 2>>log; fi # notes and warnings are no part of JSON or CSV
@@ -159,7 +208,7 @@ ask() {
 }
 {
 	ask ls --json
-	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final corrected cached cached-uploaded recorded oneline varied blind cancelled paused tentative shared resting interrupted; do
+	for name in finished failed reused settled resumed suggested compared derived private edited final unclear tested replaced configured seeded seeded-final corrected cached cached-uploaded recorded oneline varied blind ranged guessed awaiting excluded cancelled paused tentative shared resting interrupted; do
 		ask status $name --json
 		ask results $name --format json
 		ask results $name --format csv
@@ -187,6 +236,11 @@ ask() {
 	ask best seeded --json
 	ask checkpoints get seeded-final/0 --out NEW_DIR --json
 	ask best corrected --json
+	ask best ranged --json
+	ask checkpoints get guessed/0 --out NEW_DIR --json
+	ask results excluded --columns index,state,attempts,worker --sort index --format csv
+	ask logs ranged/0
+	ask logs guessed/0
 	ask logs oneline/0
 	ask logs varied/0
 	ask logs final/1
