@@ -109,6 +109,9 @@ type sim struct {
 	steps     int
 	resumed   int // how often relent has resumed a sweep
 	errs      []error
+	// If there are scripts, they and the defects decide how attempts end, and not the workers' luck.
+	scripts map[sweeps.SweepID]simScript
+	defects []simDefect
 }
 
 // simulate runs the cluster of a seed to its end. It returns the number of steps, and what
@@ -192,7 +195,16 @@ func (s *sim) logf(format string, args ...any) {
 // that many indices that lie stride apart continue from each other.
 type simPlan struct {
 	n, excludeEvery, breakEvery, chain, stride int64
-	numbered                                   bool // the index is a parameter
+	numbered                                   bool  // the index is a parameter
+	blockSize                                  int64 // unless it is 0, the plan is a grid whose first parameter changes after so many trials
+}
+
+func gridPlan(blocks, blockSize int64) simPlan {
+	return simPlan{n: blocks * blockSize, chain: 1, stride: 1, blockSize: blockSize}
+}
+
+func (p simPlan) gridSizes() map[string]int64 {
+	return map[string]int64{"block": p.n / p.blockSize, "column": p.blockSize}
 }
 
 // NextCandidateIndex looks at three indices, so that both ways of it are met: a trial is found, or not yet.
@@ -226,6 +238,9 @@ func (p simPlan) At(i int64) (sweeps.PlannedTrial, error) {
 	planned := sweeps.PlannedTrial{Index: i, ID: simIDs[i]}
 	if p.numbered {
 		planned.Params = sweeps.Params{"i": i}
+	}
+	if p.blockSize > 0 {
+		planned.Params = sweeps.Params{"block": i / p.blockSize, "column": i % p.blockSize}
 	}
 	if p.breakEvery > 0 && i%p.breakEvery == 2 {
 		return planned, errSimBroken
@@ -509,6 +524,12 @@ func (s *sim) restart() {
 	for _, w := range s.workers {
 		w.connected = false
 	}
+}
+
+// restartWithStreams also drops the messages of the workers' streams, which end with the coordinator. restart delivers them, to test fencing.
+func (s *sim) restartWithStreams() {
+	s.mail = slices.DeleteFunc(s.mail, func(l letter) bool { return l.toWorker == nil && l.session != 0 })
+	s.restart()
 }
 
 // propose answers a question late, or finds that no point is left.

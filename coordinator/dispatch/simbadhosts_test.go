@@ -24,9 +24,7 @@ func TestSimulationWithBadHosts(t *testing.T) {
 		restartStep := s.rng.IntN(1000)
 		for ; !s.finished() && len(s.errs) == 0; s.steps++ {
 			if s.steps == restartStep {
-				// The workers' streams end with the coordinator. TestSimulation delivers their messages anyway, to test fencing.
-				s.mail = slices.DeleteFunc(s.mail, func(l letter) bool { return l.toWorker == nil && l.session != 0 })
-				s.restart()
+				s.restartWithStreams()
 			}
 			s.step()
 			if err := s.state.Check(); err != nil {

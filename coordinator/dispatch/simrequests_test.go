@@ -83,7 +83,8 @@ func (s *sim) checkRequests(begun []Effect) {
 			if share.Memory < needs.GPUMemory || float64(share.Part) < min(needs.GPUs, 1)*sweeps.WholeGPU {
 				s.failf("%v requests %v, and gets %v", start.Ref, needs, share)
 			}
-			if why := sw.gpuAvoidanceReason(w, w.device(share.GPU)); why != "" {
+			isTry := sw.isGPUTryDue && !sw.hasFault(w.device(share.GPU))
+			if why := sw.gpuAvoidanceReason(w, w.device(share.GPU)); why != "" && !isTry {
 				s.failf("%v gets %s of %s, which is %s", start.Ref, share.GPU, w.ID, why)
 			}
 		}

@@ -39,6 +39,9 @@ type simAttempt struct {
 	ended   bool
 	repeat  time.Time
 	done    int64 // steps: those of the checkpoint that it began with, and its own
+	// Only for the attempts of a script:
+	length         time.Duration
+	printsNoMetric bool
 }
 
 // addWorker adds a machine. The first is large enough for every sweep, and so are those that
@@ -227,6 +230,9 @@ func (s *sim) receive(l letter) {
 		if a.outcome.Device {
 			a.outcome.Message = gpuIsFull
 		}
+		if s.scripts != nil {
+			s.runScript(w, e.Ref, a)
+		}
 		if a.rank = e.Group.Rank; e.Group.Machines > 1 && a.rank == 0 && s.rng.IntN(20) == 0 {
 			s.post(w, AttemptReturned{w.ID, e.Ref}) // another program uses the port
 			return
@@ -239,6 +245,7 @@ func (s *sim) receive(l letter) {
 			s.post(w, AttemptPreparing{w.ID, e.Ref, true})
 		}
 		w.held[e.Ref] = a
+		s.witness.gpus[attemptOn{e.Ref, w.ID}] = e.GPUs
 		s.startQueued(w)
 	case Recall:
 		if a := w.held[e.Ref]; a != nil && a.ends.IsZero() && !a.ended {
@@ -288,10 +295,10 @@ func (s *sim) startQueued(w *simWorker) {
 			first.ended = true
 			continue
 		}
-		first.ends = s.now.Add(time.Duration(1+s.rng.IntN(8000)) * time.Millisecond)
+		first.ends = s.now.Add(cmp.Or(first.length, time.Duration(1+s.rng.IntN(8000))*time.Millisecond))
 		s.logf("%s starts %v", w.ID, next)
 		s.begins(w, next)
-		if s.rng.IntN(4) == 0 { // it ends in a moment, and that says that it was started
+		if first.length == 0 && s.rng.IntN(4) == 0 { // it ends in a moment, and that says that it was started
 			first.ends = s.now
 			continue
 		}
@@ -303,6 +310,9 @@ func (s *sim) priority(ref sweeps.AttemptRef) int { return s.subs[ref.Sweep].Pol
 
 // age is how long ago something was, as workers say; their clocks are bad.
 func (s *sim) age() time.Duration {
+	if s.scripts != nil {
+		return 0 // run times matter there
+	}
 	return time.Duration(s.rng.IntN(20000)-2000) * time.Millisecond
 }
 
@@ -363,12 +373,15 @@ func (s *sim) live(w *simWorker) {
 		}
 		if a.ended && !a.repeat.After(s.now) {
 			a.repeat = s.now.Add(time.Second)
-			ran := 1 + s.age()
+			ran, metrics := cmp.Or(a.length, 1+s.age()), s.metricsOf(ref)
+			if a.printsNoMetric {
+				metrics = nil
+			}
 			if a.ends.IsZero() {
 				ran = 0
 			}
 			s.post(w, AttemptExited{
-				Worker: w.ID, Ref: ref, Outcome: a.outcome, Metrics: s.metricsOf(ref),
+				Worker: w.ID, Ref: ref, Outcome: a.outcome, Metrics: metrics,
 				Ran: ran, Ago: s.age(),
 			})
 		}
