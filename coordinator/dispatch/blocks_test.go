@@ -68,6 +68,12 @@ func (f *fleet) advanceTo(now time.Time) {
 	f.step(Tick{})
 }
 
+// isTry reports whether the machine has got the trial on probation.
+func (f *fleet) isTry(m *machine, key sweeps.TrialKey) bool {
+	sw := f.state.sweeps[key.Sweep]
+	return sw.isTry(f.state.workers[m.id], sw.running[key.Index])
+}
+
 func equalMachines(n, slots int, run func(sweeps.TrialKey) (time.Duration, sweeps.Outcome)) (machines []*machine) {
 	for i := range n {
 		machines = append(machines, &machine{id: sweeps.WorkerID(fmt.Sprint("w", i)), slots: slots, run: run})
@@ -129,27 +135,30 @@ func TestInvalidBlocksCostNoWorker(t *testing.T) {
 	}
 }
 
+// maxBrokenAttempts is how many attempts a broken worker should take, apart from probation.
+const maxBrokenAttempts = 10
+
 func TestBrokenWorkersTakeFewAttempts(t *testing.T) {
-	const maxAttempts = 10 // on each broken worker, apart from probation
 	constant := func(int64) string { return "no kernel image is available" }
 	for _, c := range []struct {
 		name            string
 		healthy, broken int
+		slots           int
 		fromTrial       int64
 		message         func(index int64) string
 	}{
-		{"missing library", 1, 1, 0, func(int64) string { return "ModuleNotFoundError: No module named 'torch'" }},
-		{"constant error", 1, 1, 0, constant},
-		{"varying error", 1, 1, 0, func(i int64) string { return fmt.Sprintf("cannot write run %c%d", 'a'+rune(i%26), i) }},
-		{"breaks later", 1, 1, 20, constant},
-		{"3 of 4 are broken", 1, 3, 0, constant},
-		{"2 of 4 break later", 2, 2, 20, constant},
-		{"4 of 8 break later", 4, 4, 20, constant},
+		{"missing library", 1, 1, 1, 0, func(int64) string { return "ModuleNotFoundError: No module named 'torch'" }},
+		{"constant error", 1, 1, 1, 0, constant},
+		{"varying error", 1, 1, 1, 0, func(i int64) string { return fmt.Sprintf("cannot write run %c%d", 'a'+rune(i%26), i) }},
+		{"breaks later", 1, 1, 1, 20, constant},
+		{"3 of 4 are broken", 1, 3, 1, 0, constant},
+		{"2 of 4 break later", 2, 2, 1, 20, constant},
+		{"4 slots, later", 1, 1, 4, 20, constant},
 	} {
 		succeed := func(key sweeps.TrialKey) (time.Duration, sweeps.Outcome) {
 			return time.Duration(550+key.Index*37%100) * time.Second, sweeps.Outcome{Class: sweeps.ClassOK}
 		}
-		f := newFleet(t, equalMachines(c.healthy+c.broken, 1, succeed)...)
+		f := newFleet(t, equalMachines(c.healthy+c.broken, c.slots, succeed)...)
 		attempts, tries := make([]int, c.broken), 0
 		var broken []sweeps.WorkerID
 		for i, m := range f.machines[c.healthy:] {
@@ -158,7 +167,7 @@ func TestBrokenWorkersTakeFewAttempts(t *testing.T) {
 				if key.Index < c.fromTrial && attempts[i] == 0 {
 					return succeed(key)
 				}
-				if sw := f.state.sweeps[key.Sweep]; sw.isTry(f.state.workers[m.id], sw.running[key.Index]) {
+				if f.isTry(m, key) {
 					tries++
 				} else {
 					attempts[i]++
@@ -169,11 +178,50 @@ func TestBrokenWorkersTakeFewAttempts(t *testing.T) {
 		run := f.measure(gridPlan(10, testutil.Rounds[int64](5, 20)))
 		t.Logf("%-18s attempts on the broken workers %v, and %d on probation; %d trials failed, %d pauses, %v",
 			c.name, attempts, tries, f.failed(), run.pauses, run.length.Round(time.Minute))
-		if slices.Max(attempts) > maxAttempts || !slices.Equal(f.blamed, broken) {
-			t.Errorf("%s: blamed %v after %v attempts, want %v after at most %d each", c.name, f.blamed, attempts, broken, maxAttempts)
+		if slices.Max(attempts) > maxBrokenAttempts || !slices.Equal(f.blamed, broken) {
+			t.Errorf("%s: blamed %v after %v attempts, want %v after at most %d each", c.name, f.blamed, attempts, broken, maxBrokenAttempts)
 		}
 		if f.failed() > 0 || run.pauses > 0 || run.hung {
 			t.Errorf("%s: %d trials failed in %+v, want all to finish unattended", c.name, f.failed(), run)
+		}
+	}
+}
+
+// Three workers that break together may refute each other's experiments, and then take many attempts. It helps if a healthy worker gets a retry
+// in time, and if one is left at the end of the sweep.
+func TestWorkersThatBreakTogetherSeldomCostTrials(t *testing.T) {
+	testutil.E2E(t)
+	const runs, broken, maxWithFailures = 60, 3, 2
+	for _, c := range []struct{ healthy, maxMisled int }{{1, 45}, {5, 15}} {
+		misled, paused, withFailures := 0, 0, 0
+		for seed := range uint64(runs) {
+			rng := rand.New(rand.NewPCG(seed, 1))
+			succeed := func(sweeps.TrialKey) (time.Duration, sweeps.Outcome) {
+				return secondsBetween(rng, 100, 200), sweeps.Outcome{Class: sweeps.ClassOK}
+			}
+			f := newFleet(t, equalMachines(c.healthy+broken, 1, succeed)...)
+			attempts, breaksAt := make([]int, broken), f.now.Add(400*time.Second)
+			for i, m := range f.machines[c.healthy:] {
+				m.run = func(key sweeps.TrialKey) (time.Duration, sweeps.Outcome) {
+					if f.now.Before(breaksAt) {
+						return succeed(key)
+					}
+					if !f.isTry(m, key) {
+						attempts[i]++
+					}
+					return 2 * time.Second, exitWith("no kernel image is available")
+				}
+			}
+			paused += min(f.measure(gridPlan(10, int64(6+c.healthy))).pauses, 1)
+			withFailures += min(f.failed(), 1)
+			if slices.Max(attempts) > maxBrokenAttempts {
+				misled++
+			}
+		}
+		t.Logf("%d healthy: of %d sweeps, %d gave a broken worker more than %d attempts, %d paused, and %d ended with failed trials",
+			c.healthy, runs, misled, maxBrokenAttempts, paused, withFailures)
+		if misled > c.maxMisled || withFailures > maxWithFailures {
+			t.Errorf("%d healthy: %d sweeps were misled and %d have failed trials, want at most %d and %d", c.healthy, misled, withFailures, c.maxMisled, maxWithFailures)
 		}
 	}
 }
@@ -182,7 +230,7 @@ func TestBrokenWorkersTakeFewAttempts(t *testing.T) {
 func TestFailuresByChanceSeldomBlameAWorker(t *testing.T) {
 	testutil.E2E(t)
 	const runs = 100
-	for _, c := range []struct{ percent, maxBlamed int }{{10, 1}, {30, 5}, {60, 20}} {
+	for _, c := range []struct{ percent, maxBlamed int }{{10, 0}, {30, 2}, {60, 12}} {
 		blamed, attempts := 0, 0
 		plan := gridPlan(10, 10)
 		for seed := range uint64(runs) {

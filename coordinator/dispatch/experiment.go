@@ -70,12 +70,16 @@ func mayBePlaceFault(t *sweeps.Trial, charged bool) bool {
 // recordSuccess handles a trial that has finished in the places that match.
 func (s *State) recordSuccess(now time.Time, sw *sweep, h *placeHealth, t *sweeps.Trial, ranThere func(*streak) bool) {
 	h.finishedTrials++
+	endsStreak := func(st *streak) bool {
+		mayPredateFault := st.suspended && t.Started.Before(st.startedAt) // running trials often survive what keeps new ones from working
+		return ranThere(st) && !mayPredateFault
+	}
 	for _, st := range h.streaks {
-		if ranThere(st) && h.ownErrors[errorKind(st.lastError)] == 0 {
+		if endsStreak(st) && h.ownErrors[errorKind(st.lastError)] == 0 {
 			h.sporadicFailures += len(st.trials)
 		}
 	}
-	s.dropStreaks(sw, ranThere)
+	s.dropStreaks(sw, endsStreak)
 	if t.Attempt == 1 {
 		return
 	}
@@ -135,7 +139,8 @@ func (s *State) recordFailure(sw *sweep, h *placeHealth, t *sweeps.Trial, places
 				experiment.reproductions++
 			}
 			isLastPlace := !places[0].suspended && !s.hasOtherPlace(sw, places[0])
-			if isLastPlace || experiment.reproductions >= requiredReproductions {
+			isReproduced := experiment.reproductions >= requiredReproductions && !h.hasPromisingRetry(s.now, t)
+			if isLastPlace || isReproduced {
 				s.refute(sw, h, experiment, t)
 				return
 			}
@@ -154,6 +159,15 @@ func (s *State) recordFailure(sw *sweep, h *placeHealth, t *sweeps.Trial, places
 			s.suspend(sw, st)
 		}
 	}
+}
+
+// hasPromisingRetry reports whether a trial of an experiment has been running for much longer than it took another one to fail. Several places
+// may then have broken together, and their failures come before the proof.
+func (h *placeHealth) hasPromisingRetry(now time.Time, failed *sweeps.Trial) bool {
+	isPromising := func(t *sweeps.Trial) bool {
+		return t.State == sweeps.TrialRunning && !t.Started.IsZero() && now.Sub(t.Started) > 2*failed.Ended.Sub(failed.Started)
+	}
+	return h.findStreak(func(st *streak) bool { return st.suspended && slices.ContainsFunc(st.trials, isPromising) }) != nil
 }
 
 // refute ends an experiment whose trial has failed in enough other places, and the experiments that this answers too.
@@ -255,13 +269,39 @@ func (s *State) retryInOtherPlaces(now time.Time, sw *sweep) bool {
 			s.blame(now, sw, st) // so that the summary names the place
 		}
 	}
+	if sw.waiting.len() == 0 && !sw.Closed {
+		s.retestLongStreaks(sw)
+	}
 	return sw.waiting.len() > 0
+}
+
+// retestLongStreaks repeats refuted experiments once, if a worker without failures is left. Workers that break together refute each
+// other's experiments, and all their trials would stay failed. A few of them are enough for the proofs.
+func (s *State) retestLongStreaks(sw *sweep) {
+	isHealthy := func(w *worker) bool {
+		return sw.successfulWorkers[w.ID] && sw.workers.findStreak(streakOfWorker(w)) == nil && !s.avoidsWorker(sw, w)
+	}
+	if sw.hasRetested || sw.workers.refutations == 0 || sw.request.suitableWorkers.firstMatch(isHealthy) == nil {
+		return
+	}
+	sw.hasRetested = true
+	for _, st := range sw.workers.streaks {
+		older := len(st.trials) - s.cfg.Quarantine
+		if older >= 0 && !st.mayBeSmaller && !st.hasContinuedTrial() {
+			st.earlierTrials, st.trials = appendTrials(st.earlierTrials, st.trials[:older]...), st.trials[older:]
+			s.suspend(sw, st)
+		}
+	}
+}
+
+// hasContinuedTrial reports whether another trial has continued from one of the streak's, which therefore must not run again.
+func (st *streak) hasContinuedTrial() bool {
+	return slices.ContainsFunc(st.trials, func(t *sweeps.Trial) bool { return t.Continued })
 }
 
 // isSuspicious reports whether a short streak is worth an experiment at the end of the sweep.
 func (h *placeHealth) isSuspicious(st *streak) bool {
-	isContinued := slices.ContainsFunc(st.trials, func(t *sweeps.Trial) bool { return t.Continued })
-	if isContinued || len(st.trials) == 0 {
+	if st.hasContinuedTrial() || len(st.trials) == 0 {
 		return false
 	}
 	failsOnlyHere := !st.hasWorked && !st.mayBeSmaller && st.failures > 1 && h.finishedTrials > 0

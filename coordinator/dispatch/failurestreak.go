@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"slices"
+	"time"
 
 	"swath/internal/lazyregexp"
 	"swath/sweeps"
@@ -13,6 +14,7 @@ type streak struct {
 	gpu    *sweeps.GPUFault // as it would be recorded; nil if the place is the whole worker
 	needs  sweeps.Resources // of the last trial, on a GPU
 
+	startedAt    time.Time // when the first failed attempt started
 	failures     int
 	lastError    string
 	hasWorked    bool // a trial finished in the place before the streak began
@@ -42,6 +44,9 @@ func appendTrials(list []*sweeps.Trial, trials ...*sweeps.Trial) []*sweeps.Trial
 
 // addFailure adds a trial's latest attempt. Repeated failures of one trial say nothing more about the place.
 func (st *streak) addFailure(t *sweeps.Trial) {
+	if st.failures == 0 {
+		st.startedAt = t.Started
+	}
 	st.failures++
 	st.lastError = t.Outcome.Describe()
 	st.hasMetrics = st.hasMetrics || len(t.Metrics) > 0

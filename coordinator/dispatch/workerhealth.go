@@ -15,6 +15,7 @@ type health struct {
 	freeRetries       map[int64]int            // by the index of the trial
 	lastGPUAttemptEnd time.Time
 	isGPUTryDue       bool // see [State.endGPUStall]
+	hasRetested       bool // see [State.retestLongStreaks]
 
 	unpreparedWorkers map[sweeps.WorkerID]bool // they gave back a preparing trial, and have started none since
 	startFailures     map[*worker]*startFailures
@@ -48,7 +49,7 @@ func (sw *sweep) ensureWorkerStreak(w *worker) *streak {
 	return st
 }
 
-// recordWorkerSuccess handles a trial that has finished on the worker, which thereby returns from any suspension or exclusion.
+// recordWorkerSuccess handles a trial that has finished on the worker, which thereby returns from an exclusion, and usually from a suspension.
 func (s *State) recordWorkerSuccess(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
 	s.storePreparedWorker(sw, w)
 	sw.successfulWorkers[w.ID] = true
@@ -56,7 +57,9 @@ func (s *State) recordWorkerSuccess(now time.Time, sw *sweep, w *worker, t *swee
 	delete(sw.startFailures, w)
 	w.blamingUser = ""
 	s.recordSuccess(now, sw, &sw.workers, t, streakOfWorker(w))
-	s.endProbation(sw, w)
+	if !sw.isSuspended(w) {
+		s.endProbation(sw, w)
+	}
 	s.excludeForStartFailures(now, sw)
 }
 
