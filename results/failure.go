@@ -7,25 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"swath/internal/lazyregexp"
 	"swath/results/tabular"
 	"swath/sweeps"
 )
-
-// variableErrorParts matches what differs between occurrences of one error: addresses, ids, sizes, positions and durations.
-var variableErrorParts = lazyregexp.New(`\b0x[0-9a-fA-F]+\b|\b[0-9a-f]{8,}\b|\d+(?:\.\d+)?(?:e[-+]?\d+)?`)
-
-// exitCode matches the numbers that distinguish one error from another.
-var exitCode = lazyregexp.New(`(?i)\b(?:exit code|signal|errno|status|error) -?\d+`)
-
-// ErrorKind returns a key that is equal for messages of the same error, even if their numbers differ.
-func ErrorKind(message string) string {
-	key := variableErrorParts().ReplaceAllString(message, "#")
-	for _, code := range exitCode().FindAllString(message, -1) {
-		key += "\x00" + code
-	}
-	return key
-}
 
 // Failure is an error that one or more trials have.
 type Failure struct {
@@ -35,7 +19,7 @@ type Failure struct {
 }
 
 // FailureKey is equal for trials that have the same error.
-func FailureKey(r *Row) string { return string(r.Class) + ErrorKind(r.Error) }
+func FailureKey(r *Row) string { return string(r.Class) + sweeps.ErrorKind(r.Error) }
 
 // Failures groups the failed trials by their error, the most frequent first. It omits those that ended before since.
 func Failures(rows []Row, since time.Time) (list []*Failure) {
@@ -75,7 +59,9 @@ func (w WorkerFaults) AddFinishedTrial(t *sweeps.Trial) {
 }
 
 // Add records that an error is a worker's fault.
-func (w WorkerFaults) Add(worker, message string) { w[workerError{worker, ErrorKind(message)}] = true }
+func (w WorkerFaults) Add(worker, message string) {
+	w[workerError{worker, sweeps.ErrorKind(message)}] = true
+}
 
 // FailureLines describes the most frequent failures, one per line. A line names a worker only if the error is its fault.
 func FailureLines(list []*Failure, faults WorkerFaults) (lines []string) {
@@ -87,7 +73,7 @@ func FailureLines(list []*Failure, faults WorkerFaults) (lines []string) {
 			who = fmt.Sprintf("%s and %d more", who, f.Trials-1)
 			all = "all "
 		}
-		if faults[workerError{f.Worker, ErrorKind(f.First.Error)}] {
+		if faults[workerError{f.Worker, sweeps.ErrorKind(f.First.Error)}] {
 			who += fmt.Sprintf(", %son worker %s", all, f.Worker)
 		}
 		lines = append(lines, tabular.Clean(who+": "+cmp.Or(f.First.Error, string(f.First.Class))))

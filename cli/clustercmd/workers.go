@@ -115,8 +115,8 @@ func (a *commands) drainCommand() *cobra.Command {
 		Use:   "drain WORKER",
 		Short: "Stop scheduling trials on a worker; running trials continue",
 		Long: `Stop scheduling trials on a worker, for example before maintenance. Its running trials continue. The
-coordinator excludes a worker from a sweep whose trials keep failing there, and drains it if that happens to
-several users. --undo also lifts the worker's exclusions, and returns its GPUs that were taken out of service.`,
+coordinator excludes a worker from a sweep whose trials fail there and finish elsewhere, and drains it if that
+happens to several users. --undo also lifts the worker's exclusions, and returns its GPUs that were taken out of service.`,
 		Example: `  swath drain gpu-box-3
   swath drain gpu-box-3 --undo`,
 		Args: app.ExactArgs(1, "one worker, by name or ID"),

@@ -243,7 +243,7 @@ func printAddedTrials(w io.Writer, st *sweeps.SweepStatus, effects []string) {
 	omitted := 0
 	seen := map[string]bool{}
 	for i, effect := range effects {
-		kind := results.ErrorKind(effect)
+		kind := sweeps.ErrorKind(effect)
 		if i >= maxListed && seen[kind] {
 			omitted++
 		} else {

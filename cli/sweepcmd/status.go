@@ -84,6 +84,11 @@ func (a *commands) explainIdleSweep(ctx context.Context, cl *home.Client, st *sw
 			shell.Quote(st.Name))}, nil
 	case st.Counts.Running == 0:
 		return cl.Explain(ctx, string(st.ID)+"/next")
+	case st.Begun == 0: // its trials may be queued behind those of another sweep
+		wait, err := cl.ExplainNext(ctx, string(st.ID))
+		if !wait.Starting {
+			return wait.Sentences, err
+		}
 	}
 	return nil, nil
 }

@@ -24,7 +24,7 @@ func (s *State) mayBlockLaterTrials(sw *sweep, t *sweeps.Trial) bool {
 		return true
 	}
 	workersOfSweep := &s.indexedRequest(sw, sw.policy.Resources).suitableWorkers
-	return workersOfSweep.firstMatch(func(w *worker) bool { return !sw.distrusts(w) }) == nil
+	return workersOfSweep.firstMatch(func(w *worker) bool { return !sw.suspendsOrExcludes(w) }) == nil
 }
 
 // fitsAnyWorker reports whether a worker could run a trial once its other trials have ended.
@@ -35,7 +35,7 @@ func (s *State) fitsAnyWorker(sw *sweep, t *sweeps.Trial) bool {
 		if sw.ignoresMemoryFloor(t, w) {
 			r.needs = declared
 		}
-		isAvailable := !sw.distrusts(w) || sw.hasWaitedForTry(s.now, w)
+		isAvailable := !sw.suspendsOrExcludes(w) || sw.hasWaitedForTry(s.now, w)
 		return isAvailable && s.supportsCheckpoint(t, w) && r.computeFit(w).couldRun
 	}
 	return len(sw.base.suitableWorkers.appendMatches(nil, sw.machinesPerTrial(), fits)) == sw.machinesPerTrial()

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"swath/sweeps"
-	"swath/trainer/protocol"
 )
 
 const noModule = "ModuleNotFoundError: No module named 'special'"
@@ -138,7 +137,7 @@ func TestLimitsExcludeAWorkerButNeverDrainIt(t *testing.T) {
 }
 
 func TestSomeFailuresStartNoExperiment(t *testing.T) {
-	for _, out := range []sweeps.Outcome{{Class: sweeps.ClassDiverged}, {Class: sweeps.ClassSpec, ExitCode: protocol.ExitSpec}} {
+	for _, out := range []sweeps.Outcome{{Class: sweeps.ClassDiverged}, {Class: sweeps.ClassSpec, ExitCode: sweeps.ExitInvalidParameters}} {
 		fails := func(sweeps.TrialKey) (time.Duration, sweeps.Outcome) { return time.Second, out }
 		f := newFleet(t, &machine{id: "a", slots: 1, run: fails}, failing("b", "", nil)).run(submission("s", 12, Policy{}))
 		for _, row := range f.rows {
@@ -190,5 +189,43 @@ func TestAWorkerWithoutTheFilesWaitsUntilTheyAreSent(t *testing.T) {
 		if row.Attempts() != 1 {
 			t.Errorf("trial %d counts %d attempts", row.Index, row.Attempts())
 		}
+	}
+}
+
+// The trials that are pruned on the broken worker end before the step at which it fails.
+func TestPrunedTrialsDoNotClearAWorkerThatFailsLate(t *testing.T) {
+	attempts := 0
+	failsLate := func(sweeps.TrialKey) (time.Duration, sweeps.Outcome) {
+		attempts++
+		if attempts%2 == 0 {
+			return time.Second, sweeps.Outcome{Class: sweeps.ClassStopped}
+		}
+		return 5 * time.Second, exitWith("cannot write the model")
+	}
+	bad := &machine{id: "bad", slots: 1, run: failsLate, metrics: map[string]sweeps.Summary{"loss": {}}}
+	f := newFleet(t, bad, &machine{id: "good", slots: 1, run: always(10*time.Second, sweeps.ClassOK)}).run(submission("s", 80, Policy{}))
+	if got := f.records["s"]; got.Failed > 0 || len(got.Exclusions) != 1 {
+		t.Errorf("got %+v and the exclusions %+v", got.Counts, got.Exclusions)
+	}
+}
+
+// A cluster job exits when it gets no trials, and the next job on its node has its ID.
+func TestExperimentsOutlastTheirWorker(t *testing.T) {
+	bad := failing("bad", "no device", everyTrial)
+	f := newFleet(t, bad, &machine{id: "good", slots: 1, run: always(10*time.Second, sweeps.ClassOK)})
+	f.step(submission("s", 30, Policy{}))
+	for range 60 {
+		f.turn()
+		isAway := f.state.sweeps["s"].isSuspended(f.state.workers["bad"]) && len(bad.running) == 0
+		if isAway {
+			f.step(WorkerDisconnected{Worker: "bad", Session: 1})
+		}
+		f.advanceTo(f.now.Add(time.Second))
+		if isAway {
+			f.step(Hello{Worker: sweeps.Worker{ID: "bad", Name: "bad", Slots: 1}, Session: 1})
+		}
+	}
+	if !slices.Equal(f.blamed, []sweeps.WorkerID{"bad"}) || f.failed() > 0 {
+		t.Errorf("%q are blamed, and %d trials failed", f.blamed, f.failed())
 	}
 }

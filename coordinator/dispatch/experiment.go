@@ -48,21 +48,17 @@ func (s *State) recordHealth(now time.Time, sw *sweep, w *worker, t *sweeps.Tria
 	}
 }
 
-// exitInvalidParameters is the exit code with which a script says that its parameters cannot work. See package protocol.
-const exitInvalidParameters = 64
-
 // mayBePlaceFault reports whether it would say something about the place if the trial that has just failed there finished elsewhere.
 func mayBePlaceFault(t *sweeps.Trial, charged bool) bool {
 	switch t.Outcome.Class {
 	case sweeps.ClassExit, sweeps.ClassSignal:
 		return true
 	case sweeps.ClassSpec:
-		return t.Outcome.ExitCode != exitInvalidParameters
+		return t.Outcome.ExitCode != sweeps.ExitInvalidParameters
 	case sweeps.ClassOOM:
 		return charged // otherwise the next attempt has more memory
 	case sweeps.ClassTimeout:
-		continuesTraining := t.State == sweeps.TrialPending && t.ResumePoint() >= 0
-		return charged && !continuesTraining // otherwise the next attempt has more time
+		return charged && (t.ResumePoint() < 0 || canStartOver(t)) // otherwise the next attempt has more time
 	}
 	return false
 }
@@ -72,10 +68,10 @@ func (s *State) recordSuccess(now time.Time, sw *sweep, h *placeHealth, t *sweep
 	h.finishedTrials++
 	endsStreak := func(st *streak) bool {
 		mayPredateFault := st.suspended && t.Started.Before(st.startedAt) // running trials often survive what keeps new ones from working
-		return ranThere(st) && !mayPredateFault
+		return ranThere(st) && !mayPredateFault && isConclusive(t, st.hasMetrics)
 	}
 	for _, st := range h.streaks {
-		if endsStreak(st) && h.ownErrors[errorKind(st.lastError)] == 0 {
+		if endsStreak(st) && h.ownErrors[sweeps.ErrorKind(st.lastError)] == 0 {
 			h.sporadicFailures += len(st.trials)
 		}
 	}
@@ -85,9 +81,7 @@ func (s *State) recordSuccess(now time.Time, sw *sweep, h *placeHealth, t *sweep
 	}
 	for _, st := range slices.Clone(h.streaks) {
 		isUnderTest := st.suspended && slices.Contains(st.trials, t)
-		// A trial that was stopped early may not have reached the step at which it failed.
-		isConclusive := t.Outcome.OK() || !st.hasMetrics
-		if !isConclusive || (!isUnderTest && !slices.Contains(st.earlierTrials, t)) {
+		if !isConclusive(t, st.hasMetrics) || (!isUnderTest && !slices.Contains(st.earlierTrials, t)) {
 			continue
 		}
 		st.proofs++
@@ -98,10 +92,20 @@ func (s *State) recordSuccess(now time.Time, sw *sweep, h *placeHealth, t *sweep
 	}
 }
 
+// isConclusive reports whether a trial's success says something about earlier failures. If those came after a metric, a trial that was
+// stopped early may not have reached the step at which they happen.
+func isConclusive(t *sweeps.Trial, failedAfterMetric bool) bool {
+	return t.Outcome.OK() || !failedAfterMetric
+}
+
 // concludeWithProof ends an experiment after one of the streak's trials has finished elsewhere.
 func (s *State) concludeWithProof(now time.Time, sw *sweep, st *streak) {
 	if st.hasEnoughProofs() {
 		s.blame(now, sw, st)
+		isPresent := s.workers[st.worker.ID] == st.worker
+		if isPresent && st.gpu == nil && !st.mayBeSmaller {
+			s.drainIfSeveralUsersBlame(sw, st.worker, st.lastError)
+		}
 		return
 	}
 	s.refundFailedTrials(sw, st.worker, st.trials)
@@ -115,15 +119,13 @@ func (st *streak) hasEnoughProofs() bool {
 
 // blame keeps the sweep's trials off a place in which they fail, and runs them again.
 func (s *State) blame(now time.Time, sw *sweep, st *streak) {
+	trials := appendTrials(st.earlierTrials, st.trials...)
 	s.refundFailedTrials(sw, st.worker, slices.Concat(st.earlierTrials, st.trials))
 	if st.gpu != nil {
 		s.takeOutOfService(sw, st)
 		return
 	}
-	s.excludeWorker(now, sw, st.worker, sweeps.Exclusion{Failures: int64(st.failures), Error: st.lastError})
-	if !st.mayBeSmaller {
-		s.drainIfSeveralUsersBlame(sw, st.worker, st.lastError)
-	}
+	s.excludeWorker(now, sw, st.worker, sweeps.Exclusion{Failures: int64(len(trials)), Error: st.lastError})
 }
 
 // recordFailure adds a failed attempt to the streaks of its places, and begins or ends experiments.
@@ -172,14 +174,14 @@ func (h *placeHealth) hasPromisingRetry(now time.Time, failed *sweeps.Trial) boo
 
 // refute ends an experiment whose trial has failed in enough other places, and the experiments that this answers too.
 func (s *State) refute(sw *sweep, h *placeHealth, experiment *streak, t *sweeps.Trial) {
-	kind := errorKind(t.Outcome.Describe())
-	isOwnError := errorKind(experiment.lastError) == kind // otherwise, one of the places may be broken as well
+	kind := sweeps.ErrorKind(t.Outcome.Describe())
+	isOwnError := sweeps.ErrorKind(experiment.lastError) == kind // otherwise, one of the places may be broken as well
 	h.refutations++
 	if isOwnError {
 		h.ownErrors[kind]++
 	}
 	for _, st := range h.streaks {
-		hasOwnError := isOwnError && errorKind(st.lastError) == kind
+		hasOwnError := isOwnError && sweeps.ErrorKind(st.lastError) == kind
 		if st.suspended && (hasOwnError || slices.Contains(st.trials, t)) {
 			s.release(sw, st)
 		}
@@ -201,7 +203,7 @@ func (s *State) suspend(sw *sweep, st *streak) {
 	}
 	for _, t := range slices.Backward(st.trials) {
 		if st.needsRetryOf(t) {
-			s.grantFreeRetry(sw, st.worker, t)
+			s.refundRetryWithinLimit(sw, st.worker, t)
 		}
 	}
 	s.setSuspended(sw, st, true)
@@ -307,6 +309,6 @@ func (h *placeHealth) isSuspicious(st *streak) bool {
 	failsOnlyHere := !st.hasWorked && !st.mayBeSmaller && st.failures > 1 && h.finishedTrials > 0
 	lacksLibrary := !st.hasWorked && environmentErrors().MatchString(st.lastError)
 	isDeviceError := st.gpu != nil && deviceErrors().MatchString(st.lastError)
-	isOwnError := h.ownErrors[errorKind(st.lastError)] > 0
+	isOwnError := h.ownErrors[sweeps.ErrorKind(st.lastError)] > 0
 	return st.proofs > 0 || (!isOwnError && (failsOnlyHere || lacksLibrary || isDeviceError))
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
@@ -65,13 +64,8 @@ type placeHealth struct {
 	// sporadicFailures counts the failures in places that finished another trial afterwards, except for the trials' own errors.
 	finishedTrials, sporadicFailures int
 	refutations                      int            // experiments whose trials failed elsewhere too
-	ownErrors                        map[string]int // by errorKind: how many of them reproduced it
+	ownErrors                        map[string]int // by sweeps.ErrorKind: how many of them reproduced it
 }
-
-var numberPattern = lazyregexp.New(`\d+`)
-
-// errorKind is an error without its numbers, which often come from the parameters.
-func errorKind(message string) string { return numberPattern().ReplaceAllString(message, "") }
 
 // findStreak returns the streak that matches; nil if there is none.
 func (h *placeHealth) findStreak(matches func(*streak) bool) *streak {
@@ -88,7 +82,7 @@ func (h *placeHealth) suspendThreshold(st *streak, n int) int {
 		return 1
 	}
 	n += 2*n*h.sporadicFailures/max(h.finishedTrials, 1) + h.refutations
-	for range h.ownErrors[errorKind(st.lastError)] {
+	for range h.ownErrors[sweeps.ErrorKind(st.lastError)] {
 		n = min(n*ownErrorFactor, maxStreakTrials)
 	}
 	return min(n, maxStreakTrials)

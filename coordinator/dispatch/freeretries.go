@@ -15,7 +15,7 @@ func (s *State) refundRetry(sw *sweep, w *worker, t *sweeps.Trial) {
 	case sweeps.TrialPending:
 		sw.waiting.remove(t)
 	case sweeps.TrialFailed:
-		if t.Outcome.Class == sweeps.ClassTimeout && t.ResumePoint() >= 0 {
+		if t.Outcome.Class == sweeps.ClassTimeout && t.ResumePoint() >= 0 && canStartOver(t) {
 			retireOwnCheckpoints(t) // a trial that resumed would get twice the time, and prove nothing
 			t.Trained, t.Pruning = 0, sweeps.Pruning{}
 		}
@@ -33,6 +33,11 @@ func (s *State) refundRetry(sw *sweep, w *worker, t *sweeps.Trial) {
 	sw.waiting.push(t)
 }
 
+// canStartOver reports whether a trial has failed with no more progress than another attempt from the beginning would make.
+func canStartOver(t *sweeps.Trial) bool {
+	return t.State == sweeps.TrialFailed && t.Attempt == t.FreshAfter+1
+}
+
 // refundFailedTrials runs the trials of a list again that have finally failed on the worker.
 func (s *State) refundFailedTrials(sw *sweep, w *worker, trials []*sweeps.Trial) {
 	for _, t := range trials {
@@ -42,8 +47,8 @@ func (s *State) refundFailedTrials(sw *sweep, w *worker, trials []*sweeps.Trial)
 	}
 }
 
-// grantFreeRetry refunds a retry at most maxFreeRetries times, so that a trial that fails everywhere does not visit every place.
-func (s *State) grantFreeRetry(sw *sweep, w *worker, t *sweeps.Trial) {
+// refundRetryWithinLimit refunds a retry at most maxFreeRetries times, so that a trial that fails everywhere does not visit every place.
+func (s *State) refundRetryWithinLimit(sw *sweep, w *worker, t *sweeps.Trial) {
 	isAlreadyFree := t.State == sweeps.TrialPending && t.NotBefore.IsZero() // through another of its places
 	if !isAlreadyFree && t.Worker == w.ID && sw.freeRetries[t.Index] < maxFreeRetries {
 		sw.freeRetries[t.Index]++

@@ -97,7 +97,7 @@ func (sw *sweep) hasHealthyGPUs(w *worker, needs sweeps.Resources) bool {
 // failsOnSomeGPUs reports whether the sweep's trials fail on some of a worker's GPUs, and the error has not recurred on the others.
 func (sw *sweep) failsOnSomeGPUs(w *worker) bool {
 	return slices.ContainsFunc(sw.gpus.streaks, func(st *streak) bool {
-		return st.worker == w && sw.gpus.ownErrors[errorKind(st.lastError)] == 0 && sw.hasHealthyGPUs(w, st.needs)
+		return st.worker == w && sw.gpus.ownErrors[sweeps.ErrorKind(st.lastError)] == 0 && sw.hasHealthyGPUs(w, st.needs)
 	})
 }
 
@@ -119,7 +119,7 @@ func (s *State) endGPUStall(now time.Time, sw *sweep) {
 		switch {
 		case !isStalled || !st.suspended:
 		case st.gpu.Scope == sweeps.FaultForSweep:
-			sw.gpus.ownErrors[errorKind(st.lastError)]++
+			sw.gpus.ownErrors[sweeps.ErrorKind(st.lastError)]++
 			s.release(sw, st)
 		default:
 			isTryDue = true

@@ -30,7 +30,7 @@ func (s *State) Check() error {
 		for _, q := range w.queue {
 			waits[q.trial] = true
 			sw := s.sweeps[q.trial.Sweep]
-			blockedBySweep := sw != nil && (sw.State == sweeps.SweepPaused || sw.distrusts(w))
+			blockedBySweep := sw != nil && (sw.State == sweeps.SweepPaused || sw.suspendsOrExcludes(w))
 			isBlocked := w.cordonReason != "" || w.unschedulableReason != "" || blockedBySweep
 			if w.connected && q.isRecallable() && isBlocked {
 				bad("I14: %s waits in the queue of worker %s, is to begin no more, and is not recalled", q.trial.TrialKey, id)
@@ -220,7 +220,8 @@ func (s *State) checkSweep(id sweeps.SweepID, sw *sweep, held map[sweeps.TrialKe
 	}
 	for _, st := range sw.workers.streaks {
 		w := st.worker
-		if s.workers[w.ID] != w || len(st.trials) > min(maxStreakTrials, st.failures) || st.suspended != sw.isSuspended(w) {
+		isStale := s.workers[w.ID] != nil && s.workers[w.ID] != w
+		if isStale || len(st.trials) > min(maxStreakTrials, st.failures) || st.suspended != sw.isSuspended(w) {
 			bad("I10: worker %s has the streak %+v", w.ID, st)
 		}
 	}

@@ -86,7 +86,7 @@ func (s *State) swapWithUnstartedTrial(w *worker, began *sweeps.Trial) {
 	w.used = w.used.Add(sw.requestOf(began).needs).Sub(lenderSweep.requestOf(lender).needs)
 	s.setHasSlotOn(w, sw, began, true)
 	s.setHasSlotOn(w, lenderSweep, lender, false)
-	if w.cordonReason != "" || w.unschedulableReason != "" || lenderSweep.distrusts(w) || lenderSweep.State == sweeps.SweepPaused {
+	if w.cordonReason != "" || w.unschedulableReason != "" || lenderSweep.suspendsOrExcludes(w) || lenderSweep.State == sweeps.SweepPaused {
 		s.recallQueued(w, func(q *queuedTrial) bool { return q.trial == lender })
 	}
 	s.nothingToAssign = false

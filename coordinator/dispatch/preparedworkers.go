@@ -69,7 +69,7 @@ func (s *State) recallPreparingTrials() {
 		var first *sweeps.Trial
 		for t := range w.preparingTrials {
 			sw := s.sweeps[t.Sweep]
-			mustLeave := w.cordonReason != "" || w.unschedulableReason != "" || (sw.distrusts(w) && !sw.isTry(w, t))
+			mustLeave := w.cordonReason != "" || w.unschedulableReason != "" || (sw.suspendsOrExcludes(w) && !sw.isTry(w, t))
 			hasBetterWorker := s.hasFreePreparedWorker(sw, t) || (sw.isTry(w, t) && s.hasFreeWorkerFor(sw, t, (*worker).acceptsTrials))
 			canMove := !hasRecall[sw.ID] && s.isDispatching(sw) && hasBetterWorker
 			if (mustLeave || canMove) && (first == nil || compareKeys(t.TrialKey, first.TrialKey) < 0) {

@@ -20,6 +20,8 @@ type probation struct {
 	since        time.Time     // when the delay began; zero if the try is due regardless
 	trial        *sweeps.Trial // the current try, if there is one
 	isSuspension bool          // the worker is suspended, not excluded
+	// failedAfterMetric says that the worker is excluded for trials that had reported a metric; see isConclusive.
+	failedAfterMetric bool
 }
 
 // isOnProbation reports whether the worker gets tries.
@@ -97,7 +99,11 @@ func (s *State) endTry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, out
 		return out
 	}
 	p := sw.probations[w.ID]
-	sw.setProbation(w, probation{delay: min(max(minTryDelay, 2*p.delay), maxTryDelay), since: now, isSuspension: p.isSuspension})
+	p.delay, p.since, p.trial = min(max(minTryDelay, 2*p.delay), maxTryDelay), now, nil
+	if p.isSuspension { // nothing is proven, and a block of invalid configurations may be long
+		p.delay = min(p.delay, maxStall)
+	}
+	sw.setProbation(w, p)
 	// A silent worker may have started the script, and may still return with it.
 	couldNotStart := (out.Class == sweeps.ClassLost || out.Class == sweeps.ClassSpec) && t.Started.IsZero() && w.leaseEnd.After(now)
 	if i := sw.exclusionIndex(w); couldNotStart && i >= 0 {
@@ -108,23 +114,23 @@ func (s *State) endTry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, out
 	return out
 }
 
-// retryAfterTry handles a try that has not finished. If it has failed on several workers, and only workers on probation are left, it is
-// probably invalid. Its free retries are then limited, or the sweep would never end.
+// retryAfterTry handles a try that has not finished. If only workers on probation are left, its free retries are limited: it may be invalid,
+// and the sweep would never end.
 func (s *State) retryAfterTry(sw *sweep, w *worker, t *sweeps.Trial) {
-	failedElsewhere := slices.ContainsFunc(t.Past, func(p sweeps.PastAttempt) bool { return p.Outcome.Class.UsesRetry() && p.WorkerName != w.Name })
 	switch {
 	case !t.Outcome.Class.UsesRetry():
-	case failedElsewhere && !s.hasOtherWorker(sw, w):
-		s.grantFreeRetry(sw, w, t)
-	default:
+	case s.hasOtherWorker(sw, w):
 		s.refundRetry(sw, w, t)
+	default:
+		s.refundRetryWithinLimit(sw, w, t)
 	}
 }
 
 // prefersNewTrial reports whether the worker's next trial is a try that must finish. The pending trials may be the invalid ones.
 func (sw *sweep) prefersNewTrial(w *worker) bool {
 	isTry := sw.isGPUTryDue || (sw.isOnProbation(w) && !sw.isExcludedForStarts(w))
-	return isTry && !sw.hasVaryingRequests()
+	awaitsResults := sw.policy.Searches && len(sw.running) > 0 // a search should not spend its budget on tries
+	return isTry && !awaitsResults && !sw.hasVaryingRequests()
 }
 
 // endProbation lifts the exclusion of a worker whose try has succeeded.

@@ -35,7 +35,7 @@ func (sw *sweep) forgetRepeatedStartFailures() {
 
 // recordStartFailure handles an attempt that a connected worker could not start.
 func (s *State) recordStartFailure(now time.Time, sw *sweep, w *worker, t *sweeps.Trial) {
-	if w.blamed || sw.distrusts(w) {
+	if w.blamed || sw.suspendsOrExcludes(w) {
 		s.refundRetry(sw, w, t) // the trial was already on the worker
 		return
 	}
@@ -87,7 +87,7 @@ func (s *State) excludeForStartFailures(now time.Time, sw *sweep) {
 // couldStartElsewhere reports whether another worker has started trials of the sweep, and has not failed to start this one.
 func (sw *sweep) couldStartElsewhere(t *sweeps.Trial, w *worker) bool {
 	return sw.request.suitableWorkers.firstMatch(func(other *worker) bool {
-		isAvailable := other != w && !sw.distrusts(other)
+		isAvailable := other != w && !sw.suspendsOrExcludes(other)
 		return isAvailable && sw.hasStartedOn(other) && !failedToStartOn(t, other)
 	}) != nil
 }

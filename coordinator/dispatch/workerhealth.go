@@ -40,6 +40,27 @@ func streakOfWorker(w *worker) func(*streak) bool {
 	return func(st *streak) bool { return st.worker == w && st.gpu == nil }
 }
 
+// dropUntestedStreaks drops the streaks of a worker that leaves, except those with a current experiment or a proof. A cluster job that is
+// suspended soon exits for lack of trials, and the next job on its node has its ID.
+func (s *State) dropUntestedStreaks(w *worker) {
+	for _, sw := range s.sweepOrder {
+		delete(sw.startFailures, w)
+		s.dropStreaks(sw, func(st *streak) bool {
+			hasEvidence := st.gpu == nil && (st.suspended || st.proofs > 0)
+			return st.worker == w && !hasEvidence
+		})
+	}
+}
+
+// adoptStreaks gives a worker the streaks that were kept under its ID.
+func (s *State) adoptStreaks(w *worker) {
+	for _, sw := range s.sweepOrder {
+		if st := sw.workers.findStreak(func(st *streak) bool { return st.worker.ID == w.ID }); st != nil {
+			st.worker = w
+		}
+	}
+}
+
 func (sw *sweep) ensureWorkerStreak(w *worker) *streak {
 	st := sw.workers.findStreak(streakOfWorker(w))
 	if st == nil {
@@ -57,7 +78,7 @@ func (s *State) recordWorkerSuccess(now time.Time, sw *sweep, w *worker, t *swee
 	delete(sw.startFailures, w)
 	w.blamingUser = ""
 	s.recordSuccess(now, sw, &sw.workers, t, streakOfWorker(w))
-	if !sw.isSuspended(w) {
+	if !sw.isSuspended(w) && isConclusive(t, sw.probations[w.ID].failedAfterMetric) {
 		s.endProbation(sw, w)
 	}
 	s.excludeForStartFailures(now, sw)

@@ -34,7 +34,7 @@ func (c *Conclusion) failurePatternsNote() string {
 		}
 	}
 	var sentences []string
-	byError := groupBy(failed, func(s *Configuration) string { return results.ErrorKind(s.failure) })
+	byError := groupBy(failed, func(s *Configuration) string { return sweeps.ErrorKind(s.failure) })
 	for _, group := range byError {
 		if pattern := c.failurePattern(group, slices.Concat(finished, diverged), 0.05/float64(len(byError))); pattern != "" {
 			sentences = append(sentences, fmt.Sprintf("%d failed configurations have %s, and no finished one does.", len(group), pattern))

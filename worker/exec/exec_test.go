@@ -503,4 +503,7 @@ func TestClassesOfTheProtocol(t *testing.T) {
 			t.Errorf("%q is class %q, %v; want %q", word, got, err, class)
 		}
 	}
+	if protocol.ExitSpec != sweeps.ExitInvalidParameters {
+		t.Errorf("the exit codes for invalid parameters are %d and %d", protocol.ExitSpec, sweeps.ExitInvalidParameters)
+	}
 }

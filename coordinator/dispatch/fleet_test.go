@@ -28,6 +28,7 @@ type machine struct {
 	slots int
 	// run says how an attempt ends there, and after how long.
 	run     func(t sweeps.TrialKey) (time.Duration, sweeps.Outcome)
+	metrics map[string]sweeps.Summary // that every attempt reports
 	running []attempt
 }
 
@@ -79,7 +80,7 @@ func (f *fleet) run(subs ...Submit) *fleet {
 				if a.ends.After(f.now) {
 					return false
 				}
-				f.step(AttemptExited{Worker: m.id, Ref: a.ref, Outcome: a.out})
+				f.step(AttemptExited{Worker: m.id, Ref: a.ref, Outcome: a.out, Metrics: m.metrics})
 				return true
 			})
 		}
