@@ -229,3 +229,31 @@ func TestExperimentsOutlastTheirWorker(t *testing.T) {
 		t.Errorf("%q are blamed, and %d trials failed", f.blamed, f.failed())
 	}
 }
+
+func TestTrialsWaitWhileOnlyABrokenWorkerIsLeft(t *testing.T) {
+	good := &machine{id: "good", slots: 1, run: always(time.Second, sweeps.ClassOK)}
+	f := newFleet(t, failing("bad", noModule, everyTrial), good)
+	f.step(submission("s", 10, Policy{}))
+	for f.turn(); len(f.blamed) == 0; f.turn() {
+		f.advanceTo(f.now.Add(time.Second))
+	}
+	f.step(Admit{"good", false})
+	for end := f.now.Add(72 * time.Hour); f.now.Before(end); f.turn() {
+		f.advanceTo(f.now.Add(f.state.cfg.Lease / 2))
+	}
+	if got := f.records["s"]; got.Failed > 0 || got.State != sweeps.SweepRunning {
+		t.Errorf("the sweep is %s with %+v", got.State, got.Counts)
+	}
+}
+
+// A trial that resumes after a time-out has had more time, so it must start over to prove anything.
+func TestSlowWorkerIsFoundDespiteCheckpoints(t *testing.T) {
+	for _, retries := range []int{0, 1} {
+		slow := &machine{id: "slow", slots: 1, run: always(5*time.Second, sweeps.ClassTimeout), saves: true}
+		good := &machine{id: "good", slots: 1, run: always(20*time.Second, sweeps.ClassOK)}
+		f := newFleet(t, slow, good).run(submission("s", 40, Policy{Retries: retries}))
+		if !slices.Equal(f.blamed, []sweeps.WorkerID{"slow"}) || f.failed() > 0 {
+			t.Errorf("%d retries: %q are blamed, and %d trials failed", retries, f.blamed, f.failed())
+		}
+	}
+}

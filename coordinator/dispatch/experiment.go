@@ -66,6 +66,9 @@ func mayBePlaceFault(t *sweeps.Trial, charged bool) bool {
 // recordSuccess handles a trial that has finished in the places that match.
 func (s *State) recordSuccess(now time.Time, sw *sweep, h *placeHealth, t *sweeps.Trial, ranThere func(*streak) bool) {
 	h.finishedTrials++
+	if t.Outcome.OK() {
+		h.completeTrials++
+	}
 	endsStreak := func(st *streak) bool {
 		mayPredateFault := st.suspended && t.Started.Before(st.startedAt) // running trials often survive what keeps new ones from working
 		return ranThere(st) && !mayPredateFault && isConclusive(t, st.hasMetrics)
@@ -296,7 +299,7 @@ func (s *State) retestLongStreaks(sw *sweep) {
 	}
 }
 
-// hasContinuedTrial reports whether another trial has continued from one of the streak's, which therefore must not run again.
+// hasContinuedTrial reports whether another trial has continued from one of the streak's. A mere suspicion is no reason to run that one again.
 func (st *streak) hasContinuedTrial() bool {
 	return slices.ContainsFunc(st.trials, func(t *sweeps.Trial) bool { return t.Continued })
 }

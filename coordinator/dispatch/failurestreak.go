@@ -63,6 +63,7 @@ type placeHealth struct {
 	streaks []*streak // of the places whose latest attempt failed
 	// sporadicFailures counts the failures in places that finished another trial afterwards, except for the trials' own errors.
 	finishedTrials, sporadicFailures int
+	completeTrials                   int            // the finished trials that were not stopped early
 	refutations                      int            // experiments whose trials failed elsewhere too
 	ownErrors                        map[string]int // by sweeps.ErrorKind: how many of them reproduced it
 }
@@ -81,7 +82,11 @@ func (h *placeHealth) suspendThreshold(st *streak, n int) int {
 	if st.hasFailedSelfCheck() {
 		return 1
 	}
-	n += 2*n*h.sporadicFailures/max(h.finishedTrials, 1) + h.refutations
+	successes := h.finishedTrials
+	if st.hasMetrics { // only complete trials end such a streak; see isConclusive
+		successes = h.completeTrials
+	}
+	n += 2*n*h.sporadicFailures/max(successes, 1) + h.refutations
 	for range h.ownErrors[sweeps.ErrorKind(st.lastError)] {
 		n = min(n*ownErrorFactor, maxStreakTrials)
 	}

@@ -29,6 +29,7 @@ type machine struct {
 	// run says how an attempt ends there, and after how long.
 	run     func(t sweeps.TrialKey) (time.Duration, sweeps.Outcome)
 	metrics map[string]sweeps.Summary // that every attempt reports
+	saves   bool                      // every attempt saves a checkpoint
 	running []attempt
 }
 
@@ -106,6 +107,9 @@ func (f *fleet) turn() {
 		m.running = append(m.running, attempt{start.Ref, f.now.Add(d), out})
 		if out.Class != sweeps.ClassLost {
 			f.step(AttemptStarted{Worker: m.id, Ref: start.Ref})
+		}
+		if m.saves {
+			f.step(CheckpointSaved{Worker: m.id, Ref: start.Ref, Checkpoint: sweeps.Checkpoint{Step: int64(start.Ref.Attempt), Digest: fmt.Sprint(start.Ref)}})
 		}
 	}
 	changes := f.state.TakeChanges()

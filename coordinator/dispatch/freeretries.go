@@ -17,7 +17,7 @@ func (s *State) refundRetry(sw *sweep, w *worker, t *sweeps.Trial) {
 	case sweeps.TrialFailed:
 		if t.Outcome.Class == sweeps.ClassTimeout && t.ResumePoint() >= 0 && canStartOver(t) {
 			retireOwnCheckpoints(t) // a trial that resumed would get twice the time, and prove nothing
-			t.Trained, t.Pruning = 0, sweeps.Pruning{}
+			t.Trained, t.Pruning, t.Charged = 0, sweeps.Pruning{}, 0
 		}
 		s.setTrialState(sw, t, sweeps.TrialPending)
 		sw.forgetFailure(t)
@@ -33,9 +33,9 @@ func (s *State) refundRetry(sw *sweep, w *worker, t *sweeps.Trial) {
 	sw.waiting.push(t)
 }
 
-// canStartOver reports whether a trial has failed with no more progress than another attempt from the beginning would make.
+// canStartOver reports whether a trial has failed with no more progress than it would make again from the beginning, with all its retries.
 func canStartOver(t *sweeps.Trial) bool {
-	return t.State == sweeps.TrialFailed && t.Attempt == t.FreshAfter+1
+	return t.State == sweeps.TrialFailed && t.Attempt-t.FreshAfter == t.Charged
 }
 
 // refundFailedTrials runs the trials of a list again that have finally failed on the worker.

@@ -20,6 +20,7 @@ type probation struct {
 	since        time.Time     // when the delay began; zero if the try is due regardless
 	trial        *sweeps.Trial // the current try, if there is one
 	isSuspension bool          // the worker is suspended, not excluded
+	hasProof     bool          // the exclusion is not one from a stored sweep, which may be for invalid configurations
 	// failedAfterMetric says that the worker is excluded for trials that had reported a metric; see isConclusive.
 	failedAfterMetric bool
 }
@@ -114,12 +115,14 @@ func (s *State) endTry(now time.Time, sw *sweep, w *worker, t *sweeps.Trial, out
 	return out
 }
 
-// retryAfterTry handles a try that has not finished. If only workers on probation are left, its free retries are limited: it may be invalid,
-// and the sweep would never end.
+// retryAfterTry handles a try that has not finished. If only workers on probation are left and the trial may be invalid, its free
+// retries are limited, or the sweep would never end.
 func (s *State) retryAfterTry(sw *sweep, w *worker, t *sweeps.Trial) {
+	failedElsewhere := slices.ContainsFunc(t.Past, func(p sweeps.PastAttempt) bool { return p.Outcome.Class.UsesRetry() && p.WorkerName != w.Name })
+	mayBeInvalid := failedElsewhere || !sw.probations[w.ID].hasProof
 	switch {
 	case !t.Outcome.Class.UsesRetry():
-	case s.hasOtherWorker(sw, w):
+	case !mayBeInvalid, s.hasOtherWorker(sw, w):
 		s.refundRetry(sw, w, t)
 	default:
 		s.refundRetryWithinLimit(sw, w, t)
