@@ -13,7 +13,7 @@ import (
 
 // These tests measure what the rule for blame costs and saves, in simulated time. With -v, they log their figures.
 
-// sweepRun is how a sweep went on a fleet.
+// sweepRun is the outcome of a sweep on a fleet.
 type sweepRun struct {
 	pauses int
 	hung   bool
