@@ -3,6 +3,8 @@ package sweeps
 import (
 	"path"
 	"strings"
+
+	"swath/internal/lazyregexp"
 )
 
 // Outputs are the paths that are private to each trial: clean glob patterns with slashes, relative to the working directory.
@@ -35,7 +37,13 @@ func (o Outputs) matchesPrefix(name string, acceptsLength func(patternParts, nam
 	return false
 }
 
-// LiteralPattern returns the glob pattern that matches only the given path.
-func LiteralPattern(name string) string { return globEscapes.Replace(name) }
+// LiteralPattern returns the entry of outputs for a relative path. It also escapes what a sweep file would take for a list, a macro or an
+// absolute path. A backslash becomes a wildcard, because a sweep file reads it as a separator.
+func LiteralPattern(name string) string {
+	return absolutePrefix().ReplaceAllString(globEscapes.Replace(name), "[$1$2]$3")
+}
 
-var globEscapes = strings.NewReplacer("*", "[*]", "?", "[?]", "[", "[[]", `\`, `[\\]`)
+var (
+	globEscapes    = strings.NewReplacer("*", "[*]", "?", "[?]", "[", "[[]", `\`, "?", ", ", "[,] ", "${", "[$]{")
+	absolutePrefix = lazyregexp.New(`^(?:(~)|([A-Za-z])(:/))`)
+)

@@ -27,6 +27,7 @@ import (
 	"swath/sweeps"
 	"swath/sweeps/spec"
 	"swath/worker/bundle"
+	"swath/worker/outputpaths"
 	"swath/worker/upload"
 )
 
@@ -319,6 +320,7 @@ func fillEmptyDirectoryViaStaging(out string, fill func(dir string) error) (err 
 	if err := fill(staging); err != nil {
 		return err
 	}
+	outputpaths.MarkFetched(staging)
 	entries, err := os.ReadDir(staging)
 	if err != nil {
 		return err

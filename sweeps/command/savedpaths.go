@@ -7,13 +7,19 @@ import (
 	"strings"
 
 	"swath/internal/lazyregexp"
+	"swath/sweeps"
 )
 
 // SavedPath is a path in the project to which a script saves.
 type SavedPath struct {
 	Pattern string // for the key outputs
 	Switch  string // the option without which the script does not save it; mostly empty
+	// IsOnlyCreated says that only makedirs names it, as it also does for the directory of a download.
+	IsOnlyCreated bool
 }
+
+// saveFunction matches the beginning of any call that saves, wherever its path is.
+const saveFunction = `(?:save|dump)\w*\(`
 
 var (
 	// saveCall matches a call that saves a model, with the literal, the variable or the option that begins its path.
@@ -26,7 +32,29 @@ var (
 	// optionField matches a format string that begins with an option.
 	optionField = lazyregexp.New(`^\{(?:\w+\.)+(\w+)\}`)
 	dataName    = lazyregexp.New(`(?i)cache|data|preprocess|vocab|token|corpus|download`)
+	// possibleSave matches what may write a model: a call, a library's class that saves automatically, or a call of code that swath has not read.
+	possibleSave = lazyregexp.New(saveFunction + `|open\((?:.*[,=]\s*)?["'][wx][bt+]*["']|\.(?:write_bytes|write_text|to_?file|to_pickle|export\w*)\(|shutil\.(?:copy|move)|` +
+		`Trainer|(?:Runner|Saver|Checkpoint)\w*[(.]\S|LightningCLI|\.train\(\s*\w+=|subprocess|os\.system|runpy|import_module|instantiate\(`)
+	// reportWrite matches the calls of possibleSave that write results, and no model.
+	reportWrite   = lazyregexp.New(`json\.dump|savefig|open\([^,\n]*\.(?:jsonl?|csv|txt|log)["']`)
+	checkpointUse = lazyregexp.New(`SWATH_CHECKPOINT_DIR|\$\{checkpoints\}|\bswath(?:\.| import .*)(?:latest_)?checkpoint\b`)
 )
+
+// MaySaveModel reports whether a program may write a model. Only Python source can show that it does not.
+func MaySaveModel(files []Source) bool {
+	isPython := func(f Source) bool { return path.Ext(f.Name) == ".py" }
+	return !slices.ContainsFunc(files, isPython) || slices.ContainsFunc(files, func(f Source) bool {
+		return possibleSave().Match(reportWrite().ReplaceAll(irrelevantCode().ReplaceAll(f.Text, nil), nil))
+	})
+}
+
+// UsesCheckpoints reports whether a task, its parameters or its program's source use swath's checkpoint directory.
+func UsesCheckpoints(task *sweeps.Task, p sweeps.Params, source string) bool {
+	return anyTaskStringMatches(task, p, checkpointUse().MatchString) || checkpointUse().MatchString(irrelevantCode().ReplaceAllString(source, ""))
+}
+
+// onlyCreates reports whether a match of saveCall creates a directory, and writes nothing.
+func onlyCreates(call string) bool { return strings.HasPrefix(call, "makedirs") }
 
 // IsDataName reports whether a name is that of a dataset or a cache, which trials are meant to share.
 func IsDataName(name string) bool { return dataName().MatchString(name) }
@@ -43,9 +71,13 @@ func SavedPaths(source string) (paths []SavedPath) {
 		literal, variable := m[1], m[2] // at most one of them is set
 		parts := strings.Split(path.Clean(formatField().ReplaceAllString(literal+variables[variable], "*")), "/")
 		top := max(slices.IndexFunc(parts, func(part string) bool { return part != ".." }), 0)
-		saved := SavedPath{Pattern: path.Join(parts[:top+1]...)}
+		saved := SavedPath{Pattern: path.Join(parts[:top+1]...), IsOnlyCreated: onlyCreates(m[0])}
 		isUnknown := parts[top] == "" || strings.ContainsAny(parts[top][:1], "*.~$") || strings.ContainsAny(saved.Pattern, `{[\:,`) || strings.Contains(saved.Pattern, "**")
-		if isUnknown || IsDataName(saved.Pattern) || slices.ContainsFunc(paths, func(p SavedPath) bool { return p.Pattern == saved.Pattern }) {
+		if isUnknown || IsDataName(saved.Pattern) {
+			continue
+		}
+		if i := slices.IndexFunc(paths, func(p SavedPath) bool { return p.Pattern == saved.Pattern }); i >= 0 {
+			paths[i].IsOnlyCreated = paths[i].IsOnlyCreated && saved.IsOnlyCreated
 			continue
 		}
 		line := strings.LastIndexByte(source[:at[0]], '\n') + 1
@@ -64,7 +96,7 @@ func QuotedFilePattern(name string) string {
 
 // SavesFile reports whether a line of a program's source saves a file of this name.
 func SavesFile(source, name string) bool {
-	saves := regexp.MustCompile(`(?:save|dump)\w*\(.*` + QuotedFilePattern(name))
+	saves := regexp.MustCompile(saveFunction + `.*` + QuotedFilePattern(name))
 	return saves.MatchString(irrelevantCode().ReplaceAllString(source, ""))
 }
 
@@ -78,16 +110,21 @@ func TorchSavedExtensions(source string) (extensions []string) {
 	return extensions
 }
 
-// SavedOptions returns the options that begin the paths to which a program's source saves, except for those of data and other inputs.
-func SavedOptions(source string) (options []string) {
+// SavedOptions returns the options that begin the paths to which a program's source saves, and those of the directories that it creates.
+// It leaves out the options of data and other inputs.
+func SavedOptions(source string) (saved, created []string) {
 	for _, m := range saveCall().FindAllStringSubmatch(irrelevantCode().ReplaceAllString(source, ""), -1) {
 		option := m[3]
 		if field := optionField().FindStringSubmatch(m[1]); field != nil {
 			option = field[1]
 		}
-		if option != "" && !isInputName(option) {
-			options = append(options, option)
+		switch {
+		case option == "" || isInputName(option):
+		case onlyCreates(m[0]):
+			created = append(created, option)
+		default:
+			saved = append(saved, option)
 		}
 	}
-	return options
+	return saved, created
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"swath/sweeps"
 )
 
 const outputsHead = "program: t.py\nmetric: {name: loss}\nparameters: {lr: {values: [1, 2]}, epochs: {values: [1, 3]}}\n"
@@ -56,6 +58,15 @@ func TestKeysThatResembleOutputsStayWarnings(t *testing.T) {
 		s, err := Parse([]byte(outputsHead+"method: sobol\n"+key), "s.yaml")
 		if err != nil || len(s.Warnings) != 1 || s.ResumeDisabled {
 			t.Errorf("%s: %v, %+v", key, err, s)
+		}
+	}
+}
+
+func TestALiteralPatternIsAValidEntry(t *testing.T) {
+	for _, name := range []string{"runs/mlp_(64, 32)", `a\b`, "m[1]", "a**b?", "${lr}", "$HOME", "~old", "c:/m", `it's "x"`, "a: b #c", " a ", "1e3", "null"} {
+		s, err := Parse([]byte(outputsHead+"method: grid\noutputs: "+yamlList([]string{sweeps.LiteralPattern(name)})), "s.yaml")
+		if err != nil || !s.Task().Outputs.Covers(name) {
+			t.Errorf("the entry %q does not cover %q; error: %v", sweeps.LiteralPattern(name), name, err)
 		}
 	}
 }

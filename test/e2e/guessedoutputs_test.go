@@ -114,7 +114,7 @@ func TestAHiddenInputIsNoticed(t *testing.T) {
 	for name, c := range map[string]struct{ script, files, said, hint string }{
 		"a missing input is skipped": {"if os.path.exists('out/base.pt'): open('out/base.pt')" + saves, "out/base.pt out/model.pt", "outputs hides out/base.pt", "to let trials see it"},
 		"an earlier stage":           {"os.path.exists('s1.pt')\nopen('s2.pt', 'w').write(args.lr)", "s1.pt s2.pt", "outputs hides s1.pt", "to let trials see it"},
-		"the script saves nothing":   {"os.path.exists('net.pt')", "net.pt", "outputs hides net.pt", "to let trials see it"},
+		"the script skips its save":  {"os.path.exists('net.pt')\nif not args.lr: net.save(path)", "net.pt", "outputs hides net.pt", "to let trials see it"},
 		"a missing input fails":      {"open(os.path.abspath('out/a.json'))" + saves, "out/a.json out/model.pt", "the error names out/a.json", "if the script reads it"},
 		"a directory must exist":     {"open('out/logs/new.txt', 'w')" + saves, "out/logs/old.txt out/model.pt", "the error names out/logs/new.txt", "if the script writes there"},
 	} {
@@ -134,7 +134,7 @@ func TestAHiddenInputIsNoticed(t *testing.T) {
 
 func TestAScriptThatRefusesAnExistingDirectoryGetsAHint(t *testing.T) {
 	t.Parallel()
-	p := newFirstSweepProject(t, "assert not os.path.exists('out'), 'Already exists: %r' % os.path.abspath('out')", "out/model.pt")
+	p := newFirstSweepProject(t, "assert not os.path.exists('out'), 'Already exists: %r' % os.path.abspath('out')\nnet.save(path)", "out/model.pt")
 	p.swath(varyLR).Want(t, 1).WantStderr(t, `write "out*" instead of "out"`)
 }
 
@@ -197,5 +197,19 @@ func TestViewPathsOfSlotsAndOfTrials(t *testing.T) {
 	p.swath("extend", "s/1", "x=3").Want(t, 0)
 	if got := paths(p); len(got) != 3 || got[0] == got[1] || got[1] != got[2] {
 		t.Errorf("two trials that may resume, and one that continues the second, ran in %v", got)
+	}
+}
+
+func TestAFetchedModelIsNoOutput(t *testing.T) {
+	t.Parallel()
+	p := newFirstSweepProject(t, "os.makedirs(args.output_dir, exist_ok=True)\nopen(args.output_dir + '/model.pt', 'w').write(args.lr)")
+	p.swath(varyLR+" --output_dir first").Want(t, 0)
+	p.swath("checkpoints get t/best --out winner").Want(t, 0)
+	if err := os.Remove(filepath.Join(p.dir, "t.yaml")); err != nil {
+		t.Fatal(err)
+	}
+	p.swath(varyLR+" --output_dir second").Want(t, 0)
+	if file, err := os.ReadFile(filepath.Join(p.dir, "t.yaml")); err != nil || strings.Contains(string(file), "winner") {
+		t.Errorf("the sweep file lists the fetched model (%v):\n%s", err, file)
 	}
 }

@@ -85,7 +85,11 @@ func (p Project) newestModel(root string) (newest string) {
 		}
 		for _, e := range l.Files {
 			file := filepath.Join(l.Dir, e.Name())
-			if p.isOwnModel(file) && !tracked[file] && !slices.Contains(p.Inputs, file) && modTime(file).After(modTime(newest)) {
+			if !p.isOwnModel(file) || tracked[file] || slices.Contains(p.Inputs, file) {
+				continue
+			}
+			// In a place that the script names, a fetched model counts, because trials would replace it.
+			if at := modTime(file); at.After(modTime(newest)) && (tracked == nil || !isFetched(at)) {
 				newest = file
 			}
 		}

@@ -33,29 +33,35 @@ type Project struct {
 	settings []command.PathSetting
 	// savedExtensions are those of the files that the source saves with PyTorch.
 	savedExtensions []string
+	// maySaveAnywhere says that the script may have saved a model at a path that neither it nor the command shows.
+	maySaveAnywhere bool
 }
 
 // Open reads the script and the config files of a task. trials are the parameters of its first trials.
 func Open(dir, root string, task *sweeps.Task, trials ...sweeps.Params) Project {
 	expanded := *task
 	expanded.Command = code.CommandWords(dir, task)
+	script := code.Open(dir, expanded.Command)
 	p := Project{
 		Dir: dir, Root: root, Outputs: task.Outputs,
-		task: task, program: code.MacroValues(dir, task).Program, source: code.Open(dir, expanded.Command).Text(),
+		task: task, program: code.MacroValues(dir, task).Program, source: script.Text(),
 	}
 	p.savedExtensions = command.TorchSavedExtensions(p.source)
 	var first sweeps.Params
 	if len(trials) > 0 {
 		first = trials[0]
 	}
-	savedOptions := command.SavedOptions(p.source)
+	p.maySaveAnywhere = command.MaySaveModel(script.Sources()) && !command.UsesCheckpoints(task, first, p.source)
+	savedOptions, createdOptions := command.SavedOptions(p.source)
 	settings := command.PathSettings(&expanded, p.program, trials, code.ConfigReader(dir, task, first))
 	savedPositional := p.findSavedPositional(settings)
 	for _, s := range settings {
-		s.IsSaved = s == savedPositional || slices.Contains(savedOptions, strings.ReplaceAll(strings.TrimLeft(s.Name, "-"), "-", "_"))
-		path := p.absolutePath(s.Path)
+		path, option := p.absolutePath(s.Path), strings.ReplaceAll(strings.TrimLeft(s.Name, "-"), "-", "_")
+		// A directory that the script creates, with files and no model, may have a dataset or results. So it is neither an output nor an input.
+		isCreated := slices.Contains(createdOptions, option)
+		s.IsSaved = s == savedPositional || slices.Contains(savedOptions, option) || (isCreated && (!isFilledDir(path) || p.newestModel(path) != ""))
 		p.settings = append(p.settings, s)
-		if s.IsInput() && fileio.Exists(path) && !fileio.Contains(path, dir) {
+		if s.IsInput() && !isCreated && fileio.Exists(path) && !fileio.Contains(path, dir) {
 			p.Inputs = append(p.Inputs, path)
 		}
 	}

@@ -21,12 +21,12 @@ type Proposal struct {
 	Outside []command.PathSetting
 }
 
-// Propose returns the outputs of a first sweep. The command has probably run before, so its newest model shows where it saves. A model that
-// was fetched from an earlier sweep would be newer, so the outputs of that sweep come first. earlier describes it, and may be nil.
+// Propose returns the outputs of a first sweep. The command has probably run before, so its newest model shows where it saves. The outputs
+// under which an earlier sweep has stored models are surer, so they come first. earlier describes that sweep, and may be nil.
 func (p Project) Propose(earlier *Project) (proposal Proposal) {
 	var models []string
 	var spare sweeps.Outputs // for the places without a model
-	searchesProject := true
+	searchesProject := p.maySaveAnywhere
 	for _, s := range p.outputOptions() {
 		place := p.absolutePath(s.Path)
 		model := p.newestModel(place)
@@ -60,7 +60,8 @@ func (p Project) Propose(earlier *Project) (proposal Proposal) {
 				models = append(models, model)
 			}
 		}
-		if len(models) == found && !slices.ContainsFunc(places, p.hasInput) {
+		mayBeDataset := saved.IsOnlyCreated && p.hasFiles(saved.Pattern)
+		if len(models) == found && !mayBeDataset && !slices.ContainsFunc(places, p.hasInput) {
 			spare = append(spare, saved.Pattern)
 		}
 	}
@@ -137,8 +138,11 @@ func (p Project) glob(entry string) []string {
 
 // hasFiles reports whether an entry would hide a directory that is not empty.
 func (p Project) hasFiles(entry string) bool {
-	return slices.ContainsFunc(p.glob(entry), func(dir string) bool {
-		files, _, _ := code.ListDir(dir, 2) // it may be a file
-		return len(files) > 1 || (len(files) == 1 && !strings.HasPrefix(files[0].Name(), "."))
-	})
+	return slices.ContainsFunc(p.glob(entry), isFilledDir)
+}
+
+// isFilledDir reports whether a directory has more than a placeholder such as .gitkeep.
+func isFilledDir(dir string) bool {
+	files, _, _ := code.ListDir(dir, 2) // it may be a file
+	return len(files) > 1 || (len(files) == 1 && !strings.HasPrefix(files[0].Name(), "."))
 }

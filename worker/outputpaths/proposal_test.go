@@ -1,6 +1,7 @@
 package outputpaths
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -13,6 +14,9 @@ import (
 
 	"swath/sweeps"
 )
+
+// savesSomewhere is source that saves a model without showing its path.
+const savesSomewhere = "Trainer().fit(net)"
 
 // newProject writes files from the oldest to the newest, and train.py. A name that begins with + is binary, and tracked by git. One that
 // ends with ! is a file of PyTorch. In the arguments, PROJECT stands for the working directory.
@@ -97,12 +101,21 @@ func TestPropose(t *testing.T) {
 		"a new directory":                {files: "first/m.pt", arguments: "--output_dir second", want: "first second", guess: "first/m.pt"},
 		"an input like a saved path":     {files: "m_base.pt", source: "torch.save(net, f'm_{lr}.pt')", arguments: "--init m_base.pt"},
 		"a directory for each trial":     {files: "first/m.pt", arguments: "--output_dir ${artifacts}"},
-		"files without a model":          {files: "results/tree.json", source: "os.makedirs('results')", want: "results"},
-		"files beside a model":           {files: "splits/a.json ckpt/m.pt", source: "os.makedirs('splits')", want: "ckpt", guess: "ckpt/m.pt"},
+		"files without a model":          {files: "results/tree.json", source: "os.makedirs('results')"},
+		"an empty created directory":     {files: "results/.gitkeep", source: "os.makedirs('results')", want: "results"},
+		"a created and saved directory":  {files: "results/tree.json", source: "os.makedirs('results')\ntorch.save(net, 'results/m.pt')", want: "results"},
+		"a created root with files":      {files: "cifar/batch", source: "os.makedirs(args.root)", arguments: "--root cifar"},
+		"a created root with a model":    {files: "exp/m.pt", source: "os.makedirs(args.root)", arguments: "--root exp", want: "exp", guess: "exp/m.pt"},
+		"a script that only loads":       {files: "ckpt/m.pt", source: "torch.load('ckpt/m.pt')"},
+		"the checkpoint directory":       {files: "best/m.pt", source: "torch.save(net, os.environ['SWATH_CHECKPOINT_DIR'] + '/m.pt')"},
+		"a checkpoint call":              {files: "best/m.pt", source: "net.save(file)\nswath.checkpoint(file)"},
+		"an imported checkpoint call":    {files: "best/m.pt", source: "from swath import report, checkpoint\nnet.save(file)"},
+		"the checkpoint macro":           {files: "best/m.pt", arguments: "--state ${checkpoints}/m.pt"},
+		"files beside a model":           {files: "splits/a.json ckpt/m.pt", source: "os.makedirs('splits')\n" + savesSomewhere, want: "ckpt", guess: "ckpt/m.pt"},
 		"a switch that is off":           {files: "net.pt", source: savesOnRequest},
 		"a switch that is on":            {files: "net.pt", source: savesOnRequest, arguments: "--save-model", want: "net.pt", guess: "net.pt"},
 	} {
-		got := newProject(t, c.files, c.source, c.arguments).Propose(nil)
+		got := newProject(t, c.files, cmp.Or(c.source, savesSomewhere), c.arguments).Propose(nil)
 		if strings.Join(got.Entries, " ") != c.want || got.Guess != c.guess || got.Outside != nil {
 			t.Errorf("%s: the proposal is %+v, want %q, guessed from %q", name, got, c.want, c.guess)
 		}
@@ -124,7 +137,7 @@ func TestAnAbsolutePathOutsideTheProjectIsMoved(t *testing.T) {
 
 func TestAnEarlierSweepComesBeforeAFetchedModel(t *testing.T) {
 	t.Parallel()
-	earlier := newProject(t, "ckpt/m.pt best/ckpt/m.pt", "", "")
+	earlier := newProject(t, "ckpt/m.pt best/ckpt/m.pt", savesSomewhere, "")
 	earlier.Outputs = sweeps.Outputs{"ckpt"}
 	for arguments, want := range map[string]string{"--epochs 3": "ckpt", "--output_dir ckpt/new": "best best/ckpt ckpt/new", "--init ckpt/m.pt": "best best/ckpt"} {
 		p := Open(earlier.Dir, earlier.Root, &sweeps.Task{Command: strings.Fields("python train.py " + arguments)})
@@ -148,7 +161,7 @@ func TestProposalsProtectTheNewestModelAndNoNamedInput(t *testing.T) {
 			}
 		}
 		input, newest := files[random.IntN(4)], files[4]
-		entries := newProject(t, strings.Join(files, " "), "", fmt.Sprint("--init ", input)).Propose(nil).Entries
+		entries := newProject(t, strings.Join(files, " "), savesSomewhere, fmt.Sprint("--init ", input)).Propose(nil).Entries
 		if !entries.Covers(newest) || entries.Covers(input) {
 			t.Errorf("for the files %v and the input %s, the entries are %v", files, input, entries)
 		}
@@ -181,5 +194,33 @@ func TestPossibleInput(t *testing.T) {
 		if got := p.PossibleInput(hidden, paths(c.written), sweeps.Params{"optimizer": "sgd"}); got != strings.Join(paths(c.want), "") {
 			t.Errorf("%s: the possible input is %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestACreatedDatasetDirectoryIsNeitherMovedNorAnInput(t *testing.T) {
+	t.Parallel()
+	outside := newProject(t, "batch", "", "").Dir
+	p := newProject(t, "", "os.makedirs(args.root)", "--root "+outside)
+	if got := p.Propose(nil); got.Outside != nil || got.Entries != nil || slices.Contains(p.Inputs, outside) {
+		t.Errorf("the proposal is %+v, and the inputs are %v", got, p.Inputs)
+	}
+}
+
+func TestAFetchedModelIsNoEvidenceUntilItIsOverwritten(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, "own/m.pt winner/ckpt/m.pt", savesSomewhere, "")
+	MarkFetched(p.absolutePath("winner"))
+	if got := p.Propose(nil).Guess; got != "own/m.pt" {
+		t.Errorf("the guess is %q", got)
+	}
+	named := Open(p.Dir, p.Root, &sweeps.Task{Command: strings.Fields("python train.py --output_dir winner/ckpt")})
+	if got := named.Propose(nil).Guess; got != "winner/ckpt/m.pt" {
+		t.Errorf("with an output option, the guess is %q", got)
+	}
+	if err := os.WriteFile(p.absolutePath("winner/ckpt/m.pt"), []byte("new"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if got := p.Propose(nil).Guess; got != "winner/ckpt/m.pt" {
+		t.Errorf("after a run of the user, the guess is %q", got)
 	}
 }
