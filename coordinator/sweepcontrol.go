@@ -149,7 +149,16 @@ func (c *Coordinator) applyToSweep(ctx context.Context, nameOrID, what string, e
 // applyWithCurrentRecord applies an event that has the sweep's record, and returns the record that it used. If the sweep has ended since
 // its record was read, it reads the record again, and retries.
 func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Sweep, event func(*sweeps.Sweep) dispatch.Event) (*sweeps.Sweep, error) {
-	err := c.applyEvent(ctx, event(sw))
+	first := event(sw)
+	switch first.(type) {
+	case dispatch.Rerun, dispatch.Edit:
+		if c.cfg.ProjectBackups != nil && sw.State.Terminal() {
+			if err := c.cfg.ProjectBackups.Renew(ctx, sw.ID); err != nil {
+				c.cfg.Log.Warn("cannot back up the project's files again", "sweep", sw.Name, "err", err)
+			}
+		}
+	}
+	err := c.applyEvent(ctx, first)
 	if err == nil || sw.State.Terminal() {
 		return sw, err
 	}

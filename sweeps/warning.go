@@ -187,7 +187,9 @@ func (l Warnings) AtLeastLevel(level Level) Warnings {
 
 // ShownWithResults returns what is shown wherever trials are ranked. Only the user knows whether a changed file affects them.
 func (l Warnings) ShownWithResults() Warnings {
-	return l.Where(func(k WarningKind) bool { return k.Level() == LevelResults || k == WarnFilesChanged })
+	return l.Where(func(k WarningKind) bool {
+		return k.Level() == LevelResults || k == WarnFilesChanged || k == WarnReplacedFiles
+	})
 }
 
 // Label returns the word that introduces the warning in a message.

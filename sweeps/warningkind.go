@@ -43,6 +43,7 @@ const (
 
 	WarnHiddenInput   WarningKind = "hidden-input"
 	WarnReplacedModel WarningKind = "replaced-model"
+	WarnReplacedFiles WarningKind = "replaced-files"
 
 	WarnFilesChanged WarningKind = "files-changed"
 	WarnDataChanged  WarningKind = "data-changed"
@@ -182,7 +183,8 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnSavedModel:  {LevelNote, 0, "a trial has saved a model in the project, from where swath cannot fetch it", false, false},
 
 	WarnHiddenInput:   {LevelResults, ByRerun, "a guessed line of `outputs` hides a model that may be an input", false, true},
-	WarnReplacedModel: {LevelWarning, ByRerun, "a trial has replaced or deleted a model that is older than the sweep", false, false},
+	WarnReplacedModel: {LevelWarning, ByRerun, "a trial has replaced or deleted a model that is older than the sweep, and has no backup", false, false},
+	WarnReplacedFiles: {LevelNote, 0, "files of the project were replaced or deleted, and the home has their earlier versions; shown with the results", false, false},
 
 	WarnFilesChanged: {LevelNote, 0, "scripts or configs outside the code version differ between results; shown with the results", false, false},
 	WarnDataChanged:  {LevelResults, 0, "the files under `data` differ between results", false, false},

@@ -27,9 +27,11 @@ type Client struct {
 	AdvertisedAddr string
 	Link           *Link // nil unless the coordinator is reached through ssh
 
-	identity         *wire.Identity    // of a member
-	identityFile     string            // of the identity
-	embeddedListener *bufconn.Listener // of the home's files
+	home             string                   // of this user, with the backups of projects; empty if the client does not read them
+	identity         *wire.Identity           // of a member
+	identityFile     string                   // of the identity
+	embeddedListener *bufconn.Listener        // of the home's files
+	isDormant        func(*sweeps.Sweep) bool // nil unless the coordinator runs in this process
 	closers          []func()
 }
 

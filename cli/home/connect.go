@@ -72,10 +72,14 @@ func (r Route) Connect(ctx context.Context, purpose Purpose, sweep ...string) (c
 	} else {
 		c, err = r.connectWithRetry(ctx, func() (*Client, error) { return r.connect(ctx, purpose, sweep) })
 	}
-	if err == nil && r.OnConnect != nil {
+	if err != nil {
+		return c, err
+	}
+	c.home = r.Home
+	if r.OnConnect != nil {
 		r.OnConnect(ctx, c)
 	}
-	return c, err
+	return c, nil
 }
 
 // ConnectToSweep is [Route.Connect], and also returns the status of a sweep. It is not for ToEnd and ToWork.

@@ -34,7 +34,7 @@ func openEmbedded(dir string, write bool, sweepsToEnd []string) (*Client, error)
 	if write {
 		cfg.Lease = time.Millisecond
 	}
-	c := newCoordinator(stores, "", coordinator.Config{
+	c := newCoordinator(stores, dir, "", coordinator.Config{
 		Dispatch: cfg, Log: log, Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(dir)),
 		IsDormant: func(sw *sweeps.Sweep) bool {
 			return !slices.Contains(sweepsToEnd, sw.Name) && !slices.Contains(sweepsToEnd, string(sw.ID))

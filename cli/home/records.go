@@ -48,7 +48,7 @@ func (r *Records) Open(context.Context) (c *coordinator.Coordinator, release fun
 			return nil, nil, err
 		}
 		r.stores = stores
-		r.c = newCoordinator(stores, "", coordinator.Config{Dispatch: coordinator.DefaultDispatch()})
+		r.c = newCoordinator(stores, r.dir, "", coordinator.Config{Dispatch: coordinator.DefaultDispatch()})
 	}
 	r.readers++
 	return r.c, r.release, nil
@@ -63,7 +63,7 @@ func (r *Records) OpenToChange(context.Context) (c *coordinator.Coordinator, rel
 		r.accessMu.Unlock()
 		return nil, nil, err
 	}
-	c = newCoordinator(stores, "", coordinator.Config{
+	c = newCoordinator(stores, r.dir, "", coordinator.Config{
 		Dispatch: coordinator.DefaultDispatch(), Log: slog.New(slog.DiscardHandler), Home: stores.Identity, SharedMount: readLine(sharedCheckpointsFile(r.dir)),
 		IsDormant: func(*sweeps.Sweep) bool { return true },
 	})

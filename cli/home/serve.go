@@ -152,7 +152,7 @@ func Serve(dir string, o Options) (*Server, error) {
 	var s *Server // OnReplaced refers to it
 	s = &Server{
 		Addr: listener.Addr().String(), Authority: apiAuthority, dir: dir, stores: stores,
-		Coordinator: newCoordinator(stores, o.BackupTo, coordinator.Config{
+		Coordinator: newCoordinator(stores, dir, o.BackupTo, coordinator.Config{
 			DrainReason: o.DrainReason,
 			Dispatch:    dispatch, Log: o.Log, Home: stores.Identity, Generation: generationOf(writer),
 			OnReplaced: func(by sweeps.Generation) { s.stepDownIfReplaced(by) },
@@ -250,11 +250,16 @@ func (o Options) logQuota(files files.BlobStore) int64 {
 }
 
 // Client returns a client of the coordinator, for its own process.
-func (s *Server) Client() (*Client, error) {
+func (s *Server) Client() (c *Client, err error) {
 	if s.Authority == nil {
-		return dial(s.Addr)
+		c, err = dial(s.Addr)
+	} else {
+		c, err = Route{Home: s.dir}.Dial(s.Addr)
 	}
-	return Route{Home: s.dir}.Dial(s.Addr)
+	if err == nil {
+		c.isDormant = s.Coordinator.IsDormant
+	}
+	return c, err
 }
 
 // Wait serves until ctx is done, and stops then. It returns an error if the coordinator ends earlier.

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"time"
 
+	"swath/cli/projectbackup"
 	"swath/coordinator"
 	"swath/coordinator/backup"
 	"swath/coordinator/boltstore"
@@ -49,8 +50,9 @@ func openStores(dir string, o openOptions) (*stores, error) {
 	return boltstore.Open(dir, opts)
 }
 
-// newCoordinator returns a coordinator of the stores. backups is the directory of its regular backups; empty for none.
-func newCoordinator(s *stores, backups string, cfg coordinator.Config) *coordinator.Coordinator {
+// newCoordinator returns a coordinator of the stores of the home dir. backups is the directory of its regular backups; empty for none.
+func newCoordinator(s *stores, dir, backups string, cfg coordinator.Config) *coordinator.Coordinator {
+	cfg.ProjectBackups = projectbackup.Open(dir)
 	cfg.Blobs = s.Blobs
 	cfg.Artifacts = s.Artifacts
 	cfg.ReadOutput = exec.ParsePrintedMetrics

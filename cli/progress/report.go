@@ -90,6 +90,9 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	for _, w := range slices.Concat(lostModels, end.resultWarnings()) { // they may have been printed hours ago
 		r.a.Warn("%s", w.Message())
 	}
+	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedFiles }) {
+		r.a.PrintWarning("", w)
+	}
 	if step := end.nextStep(file); step != "" {
 		r.a.Note("%s", tabular.LabeledLine("next", step))
 	}

@@ -160,7 +160,8 @@ func (p *Dashboard) buildServers(members *access.Authority, open func(context.Co
 	p.authority = members
 	p.url = "http://" + at
 	p.server = web.New(web.Options{
-		Open: open, IdleHome: p.idleHome, Public: p.publicURL, Prepare: sweepfile.PrepareRequest, Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
+		Open: open, IdleHome: p.idleHome, Public: p.publicURL, Prepare: sweepfile.PrepareRequest, BackUp: sweepfile.BackUpRequest,
+		Home: p.Config.Home, WorkDir: p.Config.WorkDir, Version: p.Version, Log: p.log, Hosts: hosts, Access: members,
 		OwnAccount: !p.usesTLS() && !p.Insecure,
 	})
 	p.http = p.server.HTTPServer()

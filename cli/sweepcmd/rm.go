@@ -15,6 +15,7 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
+	"swath/cli/projectbackup"
 	"swath/cli/query"
 	"swath/internal/fileio"
 	"swath/results/apijson"
@@ -26,8 +27,8 @@ func (a *commands) rmCommand() *cobra.Command {
 		Use:     "rm SWEEP...",
 		Aliases: []string{"remove"},
 		Short:   "Delete sweeps and all their data",
-		Long: `Delete sweeps permanently, with their trials, curves, logs, checkpoints and artifacts. The command asks for confirmation
-unless you pass --yes. Only a backup can bring a sweep back (swath restore --sweep).
+		Long: `Delete sweeps permanently, with their trials, curves, logs, checkpoints and artifacts, and the earlier versions of
+project files that they replaced. The command asks for confirmation unless you pass --yes. Only a backup can bring a sweep back (swath restore --sweep).
 
 Cancel a running sweep first. An interrupted one must be named without a pattern.
 If other sweeps reused its results, delete those first. Workers
@@ -64,6 +65,11 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 		ids = append(ids, st.ID)
 		what = append(what, fmt.Sprintf("%s%s (%s trials, created %s)", st.Name, app.OtherOwnerSuffix(cl, st), console.EndedOfTotal(st), st.Created.Local().Format("2006-01-02 15:04")))
 	}
+	for _, st := range list {
+		for _, w := range st.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedFiles }) {
+			a.Note("note: %s: %s, and are deleted with the sweep", st.Name, w.Problem)
+		}
+	}
 	if !a.Yes {
 		if err := a.Confirm("remove "+strings.Join(what, ", ")+" permanently?", "nothing was removed"); err != nil {
 			return err
@@ -77,8 +83,9 @@ func (a *commands) remove(ctx context.Context, names []string) error {
 		if err != nil {
 			return err
 		}
-		if err := a.deleteLocalWorkerFiles(id, sweeps.CleanRequest{Checkpoints: true, Artifacts: true}); err != nil {
-			return fmt.Errorf("%s is removed, but not the workers' copies of its files in %s: %w", st.Name, a.Config.Home, err)
+		err = a.deleteLocalWorkerFiles(id, sweeps.CleanRequest{Checkpoints: true, Artifacts: true})
+		if err := errors.Join(err, projectbackup.Open(a.Config.Home).Remove(id)); err != nil {
+			return fmt.Errorf("%s is removed, but not all copies of its files in %s: %w", st.Name, a.Config.Home, err)
 		}
 		if a.JSON {
 			if err := a.PrintJSON(apijson.FromSweep(st)); err != nil {

@@ -185,8 +185,21 @@ func (s *Server) handleSubmit(w http.ResponseWriter, r *http.Request, c *coordin
 	if err != nil {
 		return err
 	}
+	undoBackup := func() error { return nil }
+	if s.opt.BackUp != nil && s.IsAdminRequest(r) { // the notes name files of this machine
+		isActive := func(id sweeps.SweepID) bool {
+			other, err := c.SweepRecord(id)
+			return err == nil && other.State == sweeps.SweepRunning && !c.IsDormant(other)
+		}
+		var notes []string
+		notes, undoBackup = s.opt.BackUp(r.Context(), s.opt.Home, sub, isActive)
+		found.Notes = append(found.Notes, notes...)
+	}
 	st, err := c.Submit(r.Context(), *sub)
 	if err != nil {
+		if r.Context().Err() == nil { // otherwise, the sweep may exist
+			_ = undoBackup() // the submission's error says more
+		}
 		return err
 	}
 	return writeJSON(w, struct {

@@ -58,6 +58,9 @@ func copyDir(root, from, to string) error {
 
 // CopyFile copies a file to a new path with its permissions and modification time. It removes an incomplete copy.
 func CopyFile(from, to string, durable bool) error {
+	if !durable && clone(from, to) {
+		return nil
+	}
 	in, err := os.Open(from)
 	if err != nil {
 		return err

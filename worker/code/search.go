@@ -31,6 +31,7 @@ type Listing struct {
 	Files []fs.DirEntry
 	// Complete says that these are all. An unchanged directory is listed without any series of files of one type, such as images or logs.
 	Complete bool
+	Series   []fs.DirEntry // the files that Files omits for that reason
 }
 
 const (
@@ -117,8 +118,9 @@ func (r *searcher) list(dir queuedDir, visit func(Listing)) {
 	if isTool && !dir.isRoot {
 		return
 	}
+	var series []fs.DirEntry
 	if dir.modTime.Before(r.Since) {
-		entries = withoutFileSeries(entries)
+		entries, series = splitFileSeries(entries)
 	}
 	r.budget -= listed + statCost*(1+len(entries))
 	if isDataset := len(entries) == 0 && listed > 0 && !dir.isRoot; isDataset {
@@ -130,7 +132,7 @@ func (r *searcher) list(dir queuedDir, visit func(Listing)) {
 		}
 	}
 	files := r.enqueue(dir, entries, isTool)
-	visit(Listing{Dir: dir.path, Files: files, Complete: complete && len(entries) == listed})
+	visit(Listing{Dir: dir.path, Files: files, Series: series, Complete: complete && len(entries) == listed})
 }
 
 // enqueue queues the directories among some entries, and returns the files.
@@ -170,8 +172,8 @@ func (r *searcher) enqueue(parent queuedDir, entries []fs.DirEntry, isTool bool)
 	return files
 }
 
-// withoutFileSeries removes the files of a series. A name without a digit, such as best.pt among epochs, belongs only to a series of such names.
-func withoutFileSeries(entries []fs.DirEntry) []fs.DirEntry {
+// splitFileSeries separates the files of a series. A name without a digit, such as best.pt among epochs, belongs only to a series of such names.
+func splitFileSeries(entries []fs.DirEntry) (others, series []fs.DirEntry) {
 	type kind struct {
 		extension  string
 		isNumbered bool
@@ -185,5 +187,12 @@ func withoutFileSeries(entries []fs.DirEntry) []fs.DirEntry {
 			counts[kindOf(e)]++
 		}
 	}
-	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return !e.IsDir() && counts[kindOf(e)] > collectionThreshold })
+	for _, e := range entries {
+		if !e.IsDir() && counts[kindOf(e)] > collectionThreshold {
+			series = append(series, e)
+		} else {
+			others = append(others, e)
+		}
+	}
+	return others, series
 }

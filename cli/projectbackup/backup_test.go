@@ -1,0 +1,229 @@
+package projectbackup
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"swath/internal/fileio"
+	"swath/sweeps"
+)
+
+type fixture struct {
+	*testing.T
+	Store
+	project Project
+}
+
+func newFixture(t *testing.T) *fixture {
+	return &fixture{T: t, Store: Open(t.TempDir()), project: Project{WorkDir: t.TempDir()}}
+}
+
+func (f *fixture) path(name string) string { return filepath.Join(f.project.WorkDir, name) }
+
+func (f *fixture) check(err error) {
+	f.Helper()
+	if err != nil {
+		f.Fatal(err)
+	}
+}
+
+// write writes a file that is some minutes old.
+func (f *fixture) write(name, text string, minutes int) {
+	f.check(os.MkdirAll(filepath.Dir(f.path(name)), 0o755))
+	f.check(os.WriteFile(f.path(name), []byte(text), 0o644))
+	f.check(os.Chtimes(f.path(name), time.Time{}, time.Now().Add(-time.Duration(minutes)*time.Minute)))
+}
+
+func (f *fixture) take(id sweeps.SweepID) (unprotected []string) {
+	unprotected, err := f.Take(f.Context(), id, f.project, func(sweeps.SweepID) bool { return true })
+	f.check(err)
+	return unprotected
+}
+
+// copies lists the files that have a copy, sorted.
+func (f *fixture) copies(id sweeps.SweepID) (names []string) {
+	root := copyPath(f.backupDir(id), "")
+	_ = filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
+		if err == nil && !e.IsDir() {
+			names = append(names, filepath.ToSlash(path[len(root)+1:]))
+		}
+		return nil
+	})
+	return names
+}
+
+func (f *fixture) wantCopies(id sweeps.SweepID, want ...string) {
+	f.Helper()
+	if diff := cmp.Diff(want, f.copies(id)); diff != "" {
+		f.Errorf("the copies of %s (-want +got):\n%s", id, diff)
+	}
+}
+
+func (f *fixture) status(state sweeps.SweepState, end int64, warnings ...sweeps.Warning) sweeps.Warnings {
+	sw := &sweeps.Sweep{ID: "s1", Name: "train", WorkDir: f.project.WorkDir, State: state, Ended: time.Unix(end, 0)}
+	st := &sweeps.SweepStatus{Sweep: sw, AllWarnings: warnings}
+	f.Annotate(st, state != sweeps.SweepRunning)
+	return st.AllWarnings
+}
+
+func TestTheBackupTakesWhatARunMayHaveLeft(t *testing.T) {
+	f := newFixture(t)
+	f.write("tracked.csv", "a", 1)
+	f.write("edited.csv", "a", 1)
+	for _, args := range [][]string{{"init", "-q"}, {"add", "."}} {
+		f.check(exec.CommandContext(t.Context(), "git", append([]string{"-C", f.project.WorkDir}, args...)...).Run())
+	}
+	for _, name := range []string{
+		"edited.csv", "clf.pkl", "svm.m", "eval/predictions", "train.py", "kernel.cu", ".env", ".cache/model.pt",
+		"venv/pyvenv.cfg", "venv/lib/model.pt", "inputs/table.csv",
+	} {
+		f.write(name, "text", 5)
+	}
+	for i := range 120 {
+		f.write(fmt.Sprintf("images/%d.jpg", i), "image", 1)
+		f.write(fmt.Sprintf("checkpoints/%d.pt", i), "model", 200-i)
+	}
+	f.project.Inputs = []string{"inputs"}
+	if unprotected := f.take("s1"); len(unprotected) != 119 {
+		t.Errorf("%d models are called unprotected, want the 119 older ones", len(unprotected))
+	}
+	f.wantCopies("s1", "checkpoints/119.pt", "clf.pkl", "edited.csv", "eval/predictions", "svm.m")
+
+	f.project.Outputs = sweeps.Outputs{"checkpoints"}
+	if unprotected := f.take("s2"); unprotected != nil {
+		t.Errorf("hidden models are called unprotected: %v", unprotected)
+	}
+}
+
+func TestADatasetOfSmallDirectoriesLeavesRoomForAnOlderResult(t *testing.T) {
+	f := newFixture(t)
+	f.write("result.csv", "table", 60)
+	for i := range maxFiles + 100 {
+		f.write(fmt.Sprintf("images/%d/%d.jpg", i%30, i), "image", 1)
+	}
+	f.take("s1")
+	if copies := f.copies("s1"); len(copies) != maxFilesOfType+1 || !slices.Contains(copies, "result.csv") {
+		t.Errorf("got %d copies, want %d images and the result", len(copies), maxFilesOfType)
+	}
+}
+
+func TestSweepsShareTheirCopiesAndTheLimit(t *testing.T) {
+	f := newFixture(t)
+	f.write("model.pt", "model", 5)
+	f.take("s1")
+	f.take("s2")
+	if !fileio.SameFile(copyPath(f.backupDir("s1"), "model.pt"), copyPath(f.backupDir("s2"), "model.pt")) {
+		t.Error("two sweeps have separate copies of one file")
+	}
+
+	large := manifest{Sweep: "large", Root: t.TempDir(), Files: []file{{Path: "model.pt", Version: version{Size: maxSize}}}}
+	f.check(os.Mkdir(f.backupDir("large"), 0o700))
+	f.check(large.write(f.backupDir("large")))
+	f.write("new.pt", "model", 1)
+	if unprotected := f.take("s3"); !slices.Equal(unprotected, []string{"new.pt"}) {
+		t.Errorf("beside a full backup, the unprotected models are %v", unprotected)
+	}
+	f.wantCopies("s3", "model.pt")
+
+	_, err := f.Take(t.Context(), "s4", f.project, func(id sweeps.SweepID) bool { return id != "large" })
+	f.check(err)
+	f.wantCopies("s4", "model.pt", "new.pt") // an abandoned sweep does not count
+}
+
+func TestOnlyReplacedFilesKeepTheirCopies(t *testing.T) {
+	f := newFixture(t)
+	for _, name := range []string{"same.csv", "rewritten.csv", "appended.log", "replaced.csv", "forged.csv", "runs/my model.pt"} {
+		f.write(name, "first", 5)
+	}
+	f.take("s1")
+	if notes := f.status(sweeps.SweepPaused, 0); len(notes) > 0 {
+		t.Errorf("nothing was replaced, but got %v", notes)
+	}
+	f.write("rewritten.csv", "first", 0)
+	f.write("appended.log", "first and second", 0)
+	f.write("replaced.csv", "other", 0)
+	f.check(os.Rename(f.path("runs"), f.path("old-runs")))
+	if notes := f.status(sweeps.SweepPaused, 0); len(notes) != 1 || len(f.copies("s1")) != 6 {
+		t.Errorf("a paused sweep has the notes %v and the copies %v, want one note and all copies", notes, f.copies("s1"))
+	}
+	f.check(os.Remove(f.path("forged.csv")))
+	f.check(os.Mkdir(f.path("forged.csv"), 0o755))
+
+	notes := f.status(sweeps.SweepFinished, 1)
+	f.wantCopies("s1", "forged.csv", "replaced.csv", "runs/my model.pt")
+	if len(notes) != 1 || !strings.Contains(notes[0].Problem, "3 files") || fileio.Exists(f.path("runs")) {
+		t.Fatalf("got %v, want one note about 3 files, and no restored file", notes)
+	}
+	if runtime.GOOS != "windows" {
+		f.check(exec.CommandContext(t.Context(), "sh", "-c", strings.Split(notes[0].Fix, "`")[1]).Run())
+		if text, _ := os.ReadFile(f.path("runs/my model.pt")); string(text) != "first" {
+			t.Errorf("the printed command restored %q", text)
+		}
+	}
+	f.check(f.Remove("s1"))
+	f.wantCopies("s1")
+}
+
+func TestAWarningStaysForAModelWithoutACopy(t *testing.T) {
+	f := newFixture(t)
+	f.write("out/model.pt", "first", 5)
+	f.take("s1")
+	for changes, stays := range map[string]bool{
+		"out/model.pt was replaced":                             false,
+		"model.pt was replaced":                                 true,
+		"other/out/model.pt was deleted":                        true,
+		"../big/model.pt was deleted, out/model.pt was deleted": true,
+	} {
+		w := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: " + changes}
+		if got := f.status(sweeps.SweepRunning, 0, w).Has(sweeps.WarnReplacedModel); got != stays {
+			t.Errorf("%s: the warning stays: %v, want %v", changes, got, stays)
+		}
+	}
+}
+
+func TestARerunGetsItsCopiesBack(t *testing.T) {
+	f := newFixture(t)
+	f.write("clf.pkl", "first", 5)
+	f.write("table.csv", "first", 5)
+	f.take("s1")
+	f.write("table.csv", "other", 0)
+	f.status(sweeps.SweepFinished, 1)
+	f.wantCopies("s1", "table.csv")
+
+	f.check(f.Renew(t.Context(), "s1"))
+	f.status(sweeps.SweepFinished, 1) // a query that began before the rerun
+	f.write("clf.pkl", "other", 0)
+	f.status(sweeps.SweepFinished, 2)
+	for _, name := range []string{"clf.pkl", "table.csv"} {
+		if text, _ := os.ReadFile(copyPath(f.backupDir("s1"), name)); string(text) != "first" {
+			t.Errorf("the copy of %s has %q", name, text)
+		}
+	}
+}
+
+func TestAFailedOrKilledBackupLeavesNothing(t *testing.T) {
+	f := newFixture(t)
+	f.write("model.pt", "model", 5)
+	f.check(os.MkdirAll(filepath.Join(f.dir, ".partial", "files"), 0o700))
+	f.check(os.WriteFile(filepath.Join(f.dir, ".partial", "files", "model.pt"), []byte("mo"), 0o600))
+	f.take("s1")
+	if text, _ := os.ReadFile(copyPath(f.backupDir("s1"), "model.pt")); string(text) != "model" {
+		t.Errorf("after a killed backup, the copy has %q", text)
+	}
+
+	f.check(os.WriteFile(f.backupDir("s2"), nil, 0o600)) // so the backup cannot take its place
+	unprotected, err := f.Take(t.Context(), "s2", f.project, func(sweeps.SweepID) bool { return true })
+	if err == nil || len(unprotected) != 1 || fileio.Exists(filepath.Join(f.dir, ".partial")) {
+		t.Errorf("got the error %v and the unprotected models %v, want one of each, and no partial backup", err, unprotected)
+	}
+}
