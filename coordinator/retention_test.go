@@ -76,6 +76,31 @@ func TestQuotaSparesTheBestOutput(t *testing.T) {
 	})
 }
 
+// The winner's model is the oldest, and the other trial is a contender because it leads by its last value.
+func TestQuotaEvictsTheWinnerOfAnEndedSweepLast(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		bubble(t, func(w *world) {
+			w.quota.Total = 250
+			w.restart()
+			m := w.connect("a", 1)
+			w.submit("s", 2, "")
+			m.train(0, 1, 4)
+			m.train(1, 2)
+			w.wantKept("s", "0 at 1, 1 at 1")
+			if restarts {
+				w.restart()
+				m = w.connect("a", 1)
+			}
+			w.submit("t", 1, "")
+			synctest.Wait()
+			m.OnStarted(at("t", 0, 1), 0, nil)
+			synctest.Wait()
+			must(t, w.save("a", at("t", 0, 1), 1, content("newer", 100), math.NaN()))
+			w.wantKept("s", "0 at 1")
+		})
+	}
+}
+
 func TestBestFollowsDiscardAndReuse(t *testing.T) {
 	bubble(t, func(w *world) {
 		m := w.connect("a", 1)

@@ -130,7 +130,7 @@ func (a *commands) getCheckpoint(ctx context.Context, trial string, opt checkpoi
 	}
 	if found == nil {
 		artifacts, _ := cl.Artifacts(ctx, "", key) // only for the hint
-		return errNoCheckpoint(trial, st.Name, t, unsent, artifacts, len(uploaded) > 0)
+		return errNoCheckpoint(trial, st.Name, file, t, unsent, artifacts, len(uploaded) > 0)
 	}
 	if err := a.extractCheckpoint(ctx, cl, *found, opt.out); err != nil {
 		return err
@@ -277,7 +277,7 @@ func missedBestStepWarning(file *spec.Spec, t *sweeps.Trial, k sweeps.Checkpoint
 }
 
 // errNoCheckpoint explains why a trial's checkpoint cannot be fetched. hasLast says that only the one for --best is missing.
-func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.UnsentCheckpoint, artifacts []wire.ListedArtifact, hasLast bool) error {
+func errNoCheckpoint(name, sweep string, file *spec.Spec, t *sweeps.Trial, unsent []sweeps.UnsentCheckpoint, artifacts []wire.ListedArtifact, hasLast bool) error {
 	trial := shell.Quote(fmt.Sprintf("%s/%d", sweep, t.Index))
 	wasDeleted := t.ResumePoint() >= 0
 	kind := kindNoCheckpoint
@@ -289,6 +289,8 @@ func errNoCheckpoint(name, sweep string, t *sweeps.Trial, unsent []sweeps.Unsent
 		kind, hint = kindNotUploaded, t.Outcome.Hint.Text
 	case len(unsent) > 0:
 		kind, hint = kindNotUploaded, unsent[0].Describe()
+	case wasDeleted && file.CheckpointRetention.Last > 0:
+		hint = fmt.Sprintf("it was deleted to make room, or by `swath clean`. `swath rerun %s` trains the trial again", trial)
 	case wasDeleted:
 		hint = "it was deleted for a better trial's output, for the quota or by `swath clean`. " +
 			fmt.Sprintf("`swath rerun %s` trains the trial again, and `checkpoints: {keep_last: 1}` keeps all outputs", trial)

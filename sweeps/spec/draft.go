@@ -84,7 +84,7 @@ func (f Draft) SweepFile() (file []byte, missing []string) {
 	if f.ModuleDir != "" {
 		fmt.Fprintf(&b, "env: {PYTHONPATH: %s}  # the directory of the script's modules\n", YAMLString(f.ModuleDir))
 	}
-	f.writePaths(&b)
+	f.writePaths(&b, true)
 	if !isOneTrial && f.Command == "" && gridIncludesDefaults(options, optionToVary) {
 		b.WriteString("baseline: defaults  # runs first; the summary compares the best trial with it\n")
 	}
@@ -153,8 +153,9 @@ func (f Draft) writeMetric(b *strings.Builder) {
 	}
 }
 
-// writePaths writes the keys settings, outputs and checkpoints.
-func (f Draft) writePaths(b *strings.Builder) {
+// writePaths writes the keys settings, outputs and checkpoints. Only a grid keeps the outputs of all trials: a search has many more, and with a
+// time limit, their number has no bound.
+func (f Draft) writePaths(b *strings.Builder, isGrid bool) {
 	if f.MoreConfigs != nil {
 		files := slices.DeleteFunc(append([]string{f.Config}, f.MoreConfigs...), func(file string) bool { return file == "" })
 		fmt.Fprintf(b, "settings: %s  # check that the script reads these files\n", yamlList(files))
@@ -175,7 +176,8 @@ func (f Draft) writePaths(b *strings.Builder) {
 	if len(o.OnRequest) > 0 {
 		fmt.Fprintf(b, "# If an option makes the script save them, list these under outputs: %s\n", yamlList(o.OnRequest))
 	}
-	if o.UsesCheckpoints || (len(o.Entries) > 0 && !o.IsDisabled) {
+	hasOutputs := o.UsesCheckpoints || (len(o.Entries) > 0 && !o.IsDisabled)
+	if hasOutputs && isGrid {
 		b.WriteString("checkpoints: {keep_last: 1}  # all trials keep their outputs; without this line, only the best ones do\n")
 	}
 }

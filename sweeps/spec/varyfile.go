@@ -32,7 +32,7 @@ func (f Draft) VaryFile(varied []Variation) []byte {
 		f.writeProgram(&b, Grid)
 	}
 	f.writeMetric(&b)
-	f.writePaths(&b)
+	f.writePaths(&b, !isSearch)
 	switch baseline, isInGrid := lineConfiguration(varied); {
 	case baseline == "":
 	case isSearch, isInGrid:
