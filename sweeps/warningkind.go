@@ -128,7 +128,7 @@ const (
 // String returns the name of the level in JSON.
 func (l Level) String() string { return [...]string{"note", "warning", "results"}[l] }
 
-// Remedy is an event that clears stored warnings. A kind without a remedy is not stored, and disappears with its cause.
+// Remedy is an event that clears stored warnings. A kind without a remedy disappears with its cause.
 type Remedy uint8
 
 // The remedies.

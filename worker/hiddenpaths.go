@@ -53,7 +53,12 @@ func (at *attempt) hiddenInputHint(out sweeps.Outcome) (hint sweeps.Hint) {
 		return hint
 	}
 	name, _ := filepath.Rel(run.Dir, model) // outputs covers it
-	models := append(onlyModels(written), at.writeWatcherFor(run.Dir).SavedModels()...)
+	saved, _ := at.writeWatcherFor(run.Dir).SavedFiles()
+	models := onlyModels(slices.Concat(written, saved))
+	if len(models) == 0 {
+		models = saved
+	}
+	project.IsNewDir = func(dir string) bool { return !fileio.Exists(dir) || at.writeWatcherFor(run.Dir).IsNewDir(dir) }
 	return sweeps.Hintf(sweeps.WarnHiddenInput, "outputs hides %s, and the trial saved no such model, so it may be an input that the trial lacked; "+
 		"hint: to let trials see it, %s", filepath.ToSlash(name), project.OutputsHint(project.EntriesWithout(model, models)))
 }

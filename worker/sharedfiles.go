@@ -33,7 +33,8 @@ func (at *attempt) writeWatcherFor(dir string) *sharedfiles.Watcher {
 	}
 	return a.writeWatchers.GetOrCompute(runKey{sweep: at.start.Ref.Sweep, dir: dir}, func() *sharedfiles.Watcher {
 		return sharedfiles.New(sharedfiles.Config{
-			Dir: dir, Root: at.projectRoot(dir), Outputs: at.task.Outputs, SweepCreated: at.task.SweepCreated, RunningTrials: running,
+			Dir: dir, Root: at.projectRoot(dir), Outputs: at.task.Outputs,
+			SweepLabel: safeName(at.task.Sweep), SweepCreated: at.task.SweepCreated, RunningTrials: running,
 		})
 	})
 }
@@ -140,6 +141,25 @@ func (at *attempt) savedModelAdvice() string {
 		return ""
 	}
 	return fmt.Sprintf("a trial has saved %s in the project, from where swath cannot fetch it; hint: %s", model, at.privateCopyRemedy(run.Dir, nil))
+}
+
+// addSavedFilesNote says in an outcome what the sweep's trials have saved in the project so far. Unlike a hint, the note stays out of the trial's record.
+func (at *attempt) addSavedFilesNote(out *sweeps.Outcome) {
+	run := at.currentProvenance()
+	if run == nil || at.fileWatch == nil || !out.OK() || at.task.SavedFunctionDir() != "" {
+		return
+	}
+	_, names := at.writeWatcherFor(run.Dir).SavedFiles()
+	if names == nil {
+		return
+	}
+	const maxListed = 3
+	note := sweeps.Hintf(sweeps.WarnSavedModel, "the script saves %s in the project, from where swath cannot fetch a model; hint: %s",
+		plural.JoinAtMost(names, maxListed), at.privateCopyRemedy(run.Dir, nil))
+	if out.Resumption == nil {
+		out.Resumption = &sweeps.Resumption{}
+	}
+	out.Resumption.Warnings = slices.Concat(out.Resumption.Warnings, note.Warnings(at.start.Ref.Index))
 }
 
 // incompleteSearchHint warns if swath may have missed files that the trial wrote. With outputs, the user has said where they are.

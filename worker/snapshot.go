@@ -10,13 +10,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"sync"
 
 	"swath/internal/chunk"
 	"swath/internal/fileio"
-	"swath/internal/lazyregexp"
 	"swath/sweeps"
 	"swath/sweeps/command"
 	"swath/worker/bundle"
@@ -87,23 +85,6 @@ func isSameDataset(own, original string) bool {
 		}
 		return errors.Join(errSent, errNow)
 	}) == nil
-}
-
-var recursiveSearch = lazyregexp.New(`\brglob\(|\.walk\(|\.glob\([^)]*\*\*|imagefolder|audiofolder`)
-
-// warnOfLinkedSubdirs warns if the program seems to search a directory whose subdirectories are links.
-func (at *attempt) warnOfLinkedSubdirs(partial []string) {
-	if len(partial) == 0 {
-		return
-	}
-	text := at.agent.provenances.programIn(at, at.program.dir).Text() + fmt.Sprintf("%q", at.task.Command) + string(at.start.Params.JSON())
-	for _, dir := range partial {
-		name := path.Base(dir)
-		if isNamed := regexp.MustCompile(`["'/=]` + regexp.QuoteMeta(name) + `/?["']`).MatchString(text); isNamed && recursiveSearch().MatchString(text) {
-			at.program.warn(sweeps.WarnLinkedData, "the subdirectories of %s are links in the trial's copy of the project, so os.walk and rglob do not enter them; "+
-				"hint: if the script searches that directory, move the code, config files and outputs out of it", name)
-		}
-	}
 }
 
 // fetchWorkDir returns a directory in which the program of an attempt can run: a copy of the program's directory, with links to the data at

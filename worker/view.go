@@ -77,6 +77,7 @@ func (at *attempt) enterView(cmd exec.Command) (exec.Command, error) {
 	}
 	at.useView(v)
 	at.warnOfLinkedSubdirs(v.PartialDirs)
+	at.warnOfSearchInView(cmd.Dir)
 	cmd.Argv, cmd.Env = at.withViewConfigPaths(cmd.Argv, cmd.Dir), at.withViewConfigPaths(cmd.Env, cmd.Dir)
 	cmd.Path = v.SourceCopyOf(cmd.Path)
 	cmd.Dir = v.Dir()
@@ -176,6 +177,7 @@ func (at *attempt) closeView(out sweeps.Outcome) {
 	}
 	listed := strings.Join(at.task.Outputs, ", ")
 	err := at.view.Close(fallbackDirIn(at.dir))
+	at.fileWatch.End() // only now does the project have the new files of the view
 	switch hiddenInput := at.hiddenInputHint(out); {
 	case err != nil:
 		at.program.warn(sweeps.WarnOutput, "worker %s cannot store all files that the trial wrote, and keeps them in %s: %v",

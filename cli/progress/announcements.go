@@ -26,7 +26,8 @@ func (r *reporter) printNewMessages(p *sweeps.Progress) {
 // printUrgentAdvice names the key outputs at the first save, and an unused GPU, while starting over still costs little.
 func (r *reporter) printUrgentAdvice(list sweeps.Warnings) {
 	for _, w := range list {
-		if isUrgent := w.Kind == sweeps.WarnSavedModel || w.Kind == sweeps.WarnGPUUnneeded; isUrgent && !slices.Contains(r.printedAdvice, w.Kind) {
+		isFirstSave := w.Kind == sweeps.WarnSavedModel && w.Trial == sweeps.WholeSweep // the summary has a trial's note
+		if isUrgent := isFirstSave || w.Kind == sweeps.WarnGPUUnneeded; isUrgent && !slices.Contains(r.printedAdvice, w.Kind) {
 			r.printedAdvice = append(r.printedAdvice, w.Kind)
 			r.a.Note("note: %s", sweeps.BreakMessageIntoLines(r.withoutRepeatedRemedy(w).String()))
 		}

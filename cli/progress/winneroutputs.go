@@ -37,7 +37,7 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 			lines = append(lines, analysis.Line{Label: label, Text: prefix + a.WithConnFlags(text)})
 		}
 	}
-	for _, w := range winners[:min(len(winners), maxOutputs)] {
+	for i, w := range winners[:min(len(winners), maxOutputs)] {
 		selector := "/" + sweeps.BestTrial + w.Selector()
 		prefix := ""
 		if len(winners) > 1 {
@@ -47,6 +47,9 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 			name := tabular.CleanCommand(shell.Quote(sw.Name + selector))
 			model := DescribeModel(ctx, cl, sw, file, found[0], name)
 			add("model", prefix, model...)
+			if model == nil && i == 0 { // the other winners need the same change
+				add("model", prefix, describeUnstoredModel(sw, name)...)
+			}
 			add("files", prefix, a.describeArtifacts(ctx, cl, sw, file, found[0], name, model != nil)...)
 		}
 	}
@@ -56,6 +59,20 @@ func (a *Follower) DescribeWinnerOutputs(ctx context.Context, cl *home.Client, s
 		}
 	}
 	return lines
+}
+
+// describeUnstoredModel says what the trials have saved in the project, and how to get a model of the best trial, which name selects.
+func describeUnstoredModel(sw *sweeps.SweepStatus, name string) []string {
+	i := slices.IndexFunc(sw.AllWarnings, func(w sweeps.Warning) bool { return w.Kind == sweeps.WarnSavedModel })
+	if i < 0 {
+		return nil
+	}
+	note := sw.AllWarnings[i]
+	lines := append([]string{"not stored: " + note.Problem}, strings.Split(note.Fix, "\n")...)
+	if sw.File == "-" || sw.File == "" {
+		return lines
+	}
+	return append(lines, fmt.Sprintf("then `swath run %s --from %s` trains the winner again", tabular.CleanCommand(shell.Quote(sw.File)), name))
 }
 
 // DescribeModel says how to fetch the model of a best trial, which name selects on the command line, or why that is not possible.

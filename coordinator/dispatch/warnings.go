@@ -12,6 +12,11 @@ func (s *State) recordWarnings(sw *sweep, t *sweeps.Trial, out sweeps.Outcome) {
 	if out.Resumption != nil {
 		list = out.Resumption.Warnings
 	}
+	if out.OK() && t.Index < sweeps.SampledTrials && sw.Warnings.Has(sweeps.WarnSavedModel) {
+		// The latest note rests on the most trials, which may show that a file is only a cache.
+		sw.Warnings = sw.Warnings.WithoutKind(sweeps.WarnSavedModel)
+		s.markDirty(sw)
+	}
 	for _, w := range slices.Concat(list, out.Hint.Warnings(t.Index)) {
 		s.warn(sw, t, w)
 	}

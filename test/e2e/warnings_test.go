@@ -29,7 +29,14 @@ func injectEveryKind(t *testing.T, home string) {
 	t.Helper()
 	editRecord(t, home, func(sw *sweeps.Sweep) {
 		for _, kind := range sweeps.WarningKinds() {
-			sw.Warnings.Add(sweeps.Warning{Kind: kind, Trial: 1, Problem: marker(kind), Fix: "fix it"})
+			w := sweeps.Warning{Kind: kind, Trial: 1, Problem: marker(kind), Fix: "fix it"}
+			switch kind {
+			case sweeps.WarnSavedModel: // a trial's note is only for sweeps without models
+				w.Trial = sweeps.WholeSweep
+			case sweeps.WarnHiddenInput: // any other trial with a model would refute it
+				w.Others = []int64{0, 2}
+			}
+			sw.Warnings.Add(w)
 		}
 	})
 }
@@ -75,6 +82,7 @@ notify: [c]
 	swath("run", file, "--config", config, "--name", "other")
 	injectEveryKind(t, home)
 	notesOfRuns := []sweeps.WarningKind{sweeps.WarnFinalValue, sweeps.WarnSavedModel, sweeps.WarnCheckout, sweeps.WarnExtraData, sweeps.WarnGPUUnneeded}
+	var withdrawn []sweeps.WarningKind
 	// ownAmbiguity says that the output shows an ambiguous objective with its candidates instead of the warning.
 	check := func(output, text string, level sweeps.Level, ownAmbiguity bool) {
 		t.Helper()
@@ -83,7 +91,7 @@ notify: [c]
 			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && slices.Contains(notesOfRuns, kind) {
 				want = true
 			}
-			if strings.Contains(text, marker(kind)) != want {
+			if strings.Contains(text, marker(kind)) != want && !slices.Contains(withdrawn, kind) {
 				t.Errorf("%s shows the kind %s: %v, want %v", output, kind, !want, want)
 			}
 		}
@@ -125,6 +133,7 @@ notify: [c]
 		check("Python", readInPython(t, python, home), sweeps.LevelResults, false)
 	}
 
+	withdrawn = []sweeps.WarningKind{sweeps.WarnHiddenInput, sweeps.WarnSavedModel} // by a trial that stores its model
 	o := swath("rerun", "s/0", "--config", config)
 	check("rerun", o.Err, sweeps.LevelWarning, true)
 	check("the notification", read("notification"), sweeps.LevelResults, false)

@@ -34,23 +34,50 @@ func (p Project) Entries(files ...string) (entries sweeps.Outputs) {
 				entries = append(entries, p.pattern(own))
 			}
 		default:
-			entries = append(entries, p.dirEntries(dir)...)
+			entries = append(entries, p.dirEntries(file)...)
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(entries)))
 }
 
-// dirEntries returns the entries for a directory without inputs.
-func (p Project) dirEntries(dir string) sweeps.Outputs {
+// dirEntries returns the entries for a file whose directory has no inputs.
+func (p Project) dirEntries(file string) sweeps.Outputs {
+	dir := filepath.Dir(file)
 	highest := dir
 	for isAloneInParent(highest) && !p.hasInput(filepath.Dir(highest)) {
 		highest = filepath.Dir(highest)
+	}
+	if pattern := p.patternForAllRuns(highest, file); pattern != "" {
+		return sweeps.Outputs{pattern}
 	}
 	entries := sweeps.Outputs{p.pattern(highest)}
 	if p.IsNewDir == nil || !p.IsNewDir(dir) {
 		entries = append(entries, sweeps.LiteralPattern(p.name(dir))) // a view creates a directory that is listed by name
 	}
 	return entries
+}
+
+// patternForAllRuns returns an entry such as runs/*/net.pt, if a trial has created the directory run, and the entry of that directory would miss
+// those of other trials. It is empty otherwise, and if it would hide an input.
+func (p Project) patternForAllRuns(run, file string) string {
+	if p.IsNewDir == nil || !p.IsNewDir(run) {
+		return ""
+	}
+	inRun := strings.TrimPrefix(file, run)
+	pattern := path.Join(sweeps.LiteralPattern(p.name(filepath.Dir(run))), "*", NumberWildcardPattern(filepath.ToSlash(inRun)))
+	own := p.pattern(run)
+	missesRuns := own != NumberWildcardPattern(p.name(run)) // it has kept this trial's numbers
+	for _, match := range p.glob(pattern) {
+		if slices.ContainsFunc(p.Inputs, func(input string) bool { return fileio.Contains(input, match) }) {
+			return ""
+		}
+		isOfTrial := p.IsNewDir(filepath.Dir(match))
+		missesRuns = missesRuns || (isOfTrial && !sweeps.Outputs{own}.Covers(p.name(match)))
+	}
+	if !missesRuns {
+		return ""
+	}
+	return pattern
 }
 
 // isAloneInParent reports whether a directory's siblings differ from it only in digits. Placeholders such as .gitkeep do not count.

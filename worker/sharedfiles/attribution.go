@@ -1,6 +1,7 @@
 package sharedfiles
 
 import (
+	"bytes"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"swath/internal/lazyregexp"
 	"swath/sweeps/configfile"
+	"swath/worker/code"
 	"swath/worker/outputpaths"
 )
 
@@ -39,7 +41,9 @@ func (w *Watcher) mayBeWrittenByUser(path string) bool {
 		return true
 	}
 	mayHaveWeights := slices.Contains([]string{".txt", ".json"}, filepath.Ext(path)) && outputpaths.HasModelName(w.relativePath(path))
-	if !userFormat().MatchString(path) || mayHaveWeights || len(f.writeTimes) == 0 {
+	isBinary := len(f.content) > 0 && bytes.IndexByte(f.content[0].head, 0) >= 0
+	isEditable := userFormat().MatchString(path) || (code.IsScript(path) && !isBinary)
+	if !isEditable || mayHaveWeights || len(f.writeTimes) == 0 {
 		return false
 	}
 

@@ -14,40 +14,48 @@ import (
 	"swath/worker/outputpaths"
 )
 
-// Remedy returns the fix that gives each trial its own copy of some files, and of all models that the trials have written into the project.
+// Remedy returns the fix that gives each trial its own copy of some files, and of [Watcher.SavedFiles].
 func (w *Watcher) Remedy(project outputpaths.Project, files ...string) string {
 	w.mu.Lock()
-	newDirs := map[string]bool{}
-	for path, d := range w.dirs {
-		newDirs[path] = !d.existed
-	}
 	var written, unwritten []string
 	hasWrites := map[string]bool{} // by directory
+	families, values := w.fileFamilies(), w.varyingValueMasker()
 	for _, path := range slices.Sorted(maps.Keys(w.files)) {
 		if w.files[path].writes == 0 {
 			unwritten = append(unwritten, path)
 			continue
 		}
-		written, hasWrites[filepath.Dir(path)] = append(written, path), true
+		written, hasWrites[filepath.Dir(path)] = append(written, w.withoutCopyLabel(path)), true
+	}
+	for family, paths := range families {
+		isFixed := family == w.relativePath(paths[0])
+		if isFixed && !userFormat().MatchString(family) && !slices.Contains(files, paths[0]) && w.isCache(paths) {
+			project.Inputs = append(project.Inputs, paths[0])
+		}
 	}
 	hasCompletedTrial := slices.ContainsFunc(slices.Collect(maps.Values(w.trials)), func(t *Trial) bool { return t.completed })
 	w.mu.Unlock()
 
-	project.IsNewDir = func(dir string) bool { return newDirs[dir] }
+	project.IsNewDir = w.IsNewDir
 	for _, path := range unwritten {
 		mayBeInput := outputpaths.IsModel(path) || (hasWrites[filepath.Dir(path)] && !userFormat().MatchString(path) && !strings.Contains(path, "tfevents"))
-		if hasCompletedTrial && mayBeInput && fileio.Exists(path) && !project.HasCounterpart(path, written, nil) { // a whole run has left it alone
+		if !hasCompletedTrial || !mayBeInput { // only a whole run shows that the script leaves it alone
+			continue
+		}
+		isOfEarlierRun := len(families[pathFamily(w.relativePath(path), values)]) > 1
+		if !isOfEarlierRun && fileio.Exists(path) && !project.HasCounterpart(path, written, nil) {
 			project.Inputs = append(project.Inputs, path)
 		}
 	}
-	return project.Remedy(slices.Concat(w.SavedModels(), files)...)
+	saved, _ := w.SavedFiles()
+	return project.Remedy(slices.Concat(saved, files)...)
 }
 
-// SavedModels returns the models that trials have written into the project.
-func (w *Watcher) SavedModels() []string {
+// IsNewDir reports whether a directory has appeared in the project since the first trial began.
+func (w *Watcher) IsNewDir(dir string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(w.files)), func(path string) bool { return w.files[path].writes == 0 || !w.isSharedModel(path) })
+	return w.dirs[dir] != nil && !w.dirs[dir].existed
 }
 
 // isSharedModel reports whether a file is a model in the project that outputs does not cover.

@@ -36,6 +36,8 @@ type Config struct {
 	Root string // the repository that has it
 	// Outputs are the paths that the sweep has made private already.
 	Outputs sweeps.Outputs
+	// SweepLabel is the name of the sweep as views append it to a file whose path is taken.
+	SweepLabel string
 	// SweepCreated is when the sweep was submitted. A model from before is the user's.
 	SweepCreated time.Time
 	// RunningTrials returns the trials of all sweeps that run in Dir now, including those that are not watched.
@@ -380,7 +382,8 @@ func (f *file) recordWrite(during trialSet) {
 func isIgnored(path string) bool {
 	name := strings.ToLower(filepath.Base(path))
 	hasSuffix := func(suffix string) bool { return strings.HasSuffix(name, suffix) }
-	return strings.HasPrefix(name, ".") || code.IsScript(name) ||
+	isSource := code.IsScript(name) && !hasSuffix(".m") // that also stands for "model"
+	return strings.HasPrefix(name, ".") || isSource ||
 		slices.ContainsFunc([]string{"-journal", "-wal", "-shm", ".lock", "~", ".ipynb", ".md", ".tex", ".html"}, hasSuffix)
 }
 
