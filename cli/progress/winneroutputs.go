@@ -69,7 +69,7 @@ func describeUnstoredModel(sw *sweeps.SweepStatus, name string) []string {
 	}
 	note := sw.AllWarnings[i]
 	lines := append([]string{"not stored: " + note.Problem}, strings.Split(note.Fix, "\n")...)
-	if sw.File == "-" || sw.File == "" {
+	if sweepfile.PathOf(sw.Sweep) == "" { // it may have come from standard input, or over HTTP
 		return lines
 	}
 	return append(lines, fmt.Sprintf("then `swath run %s --from %s` trains the winner again", tabular.CleanCommand(shell.Quote(sw.File)), name))

@@ -169,9 +169,21 @@ func TestOnlyReplacedFilesKeepTheirCopies(t *testing.T) {
 		if text, _ := os.ReadFile(f.path("runs/my model.pt")); string(text) != "first" {
 			t.Errorf("the printed command restored %q", text)
 		}
+		f.check(os.Remove(f.path("forged.csv")))
+		f.check(exec.CommandContext(t.Context(), "sh", "-c", strings.Split(notes[0].Fix, "`")[3]).Run())
+		lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: runs/my model.pt was deleted"}
+		if notes := f.status(sweeps.SweepFinished, 1, lost); len(notes) > 0 {
+			t.Errorf("all files are restored, but got %v", notes)
+		}
+		f.wantCopies("s1")
+		if text, _ := os.ReadFile(f.path("appended.log")); string(text) != "first and second" {
+			t.Errorf("the restore left the log with %q", text)
+		}
 	}
 	f.check(f.Remove("s1"))
-	f.wantCopies("s1")
+	if fileio.Exists(f.backupDir("s1")) {
+		t.Error("the backup was not removed")
+	}
 }
 
 func TestAWarningStaysForAModelWithoutACopy(t *testing.T) {

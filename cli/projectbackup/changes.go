@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"swath/internal/bytesize"
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
 	"swath/internal/plural"
@@ -37,31 +38,44 @@ func (s Store) Annotate(st *sweeps.SweepStatus, isIdle bool) {
 		return
 	}
 	isAboutToResume := st.Sweep.Ended.UnixMilli() == m.PrunedEnd && time.Since(m.RenewTime) < time.Minute // the status predates the request
-	if st.State.Terminal() && !m.IsPruned && !isAboutToResume {
+	if st.State.Terminal() && !isAboutToResume {
 		m.PrunedEnd = st.Sweep.Ended.UnixMilli()
 		_ = m.prune(dir) // the next query tries again
 	}
-	copies := slices.DeleteFunc(m.Files, func(f file) bool { return !fileio.Exists(copyPath(dir, f.Path)) })
-	st.AllWarnings = slices.DeleteFunc(slices.Clone(st.AllWarnings), func(w sweeps.Warning) bool {
-		return w.Kind == sweeps.WarnReplacedModel && m.hasCopiesOfModels(w.Problem, st.WorkDir, copies)
-	})
-	if !isIdle {
-		return
+	var safe, changed []file
+	for _, f := range m.Files {
+		hasCopy := fileio.Exists(copyPath(dir, f.Path))
+		if hasCopy || f.IsRestored {
+			safe = append(safe, f)
+		}
+		if hasCopy && isIdle && !m.isIntact(dir, f) {
+			changed = append(changed, f)
+		}
 	}
-	if changed := slices.DeleteFunc(copies, func(f file) bool { return m.isIntact(dir, f) }); len(changed) > 0 {
-		st.AllWarnings.Add(m.describeChanges(dir, st.Name, changed))
+	st.AllWarnings = slices.DeleteFunc(slices.Clone(st.AllWarnings), func(w sweeps.Warning) bool {
+		return w.Kind == sweeps.WarnReplacedModel && m.hasCopiesOfModels(w.Problem, st.WorkDir, safe)
+	})
+	if len(changed) > 0 {
+		st.AllWarnings.Add(m.describeChanges(dir, changed))
 	}
 }
 
-// prune drops the copies of intact files, and the directories that become empty.
+// prune drops the copies of intact files, including those that the user has restored, and the directories that become empty.
 func (m *manifest) prune(dir string) error {
-	for _, f := range m.Files {
-		if !m.isIntact(dir, f) {
+	needsWrite := !m.IsPruned
+	for i, f := range m.Files {
+		if !fileio.Exists(copyPath(dir, f.Path)) || !m.isIntact(dir, f) {
 			continue
 		}
+		info, err := os.Stat(filepath.Join(m.Root, f.Path))
+		m.Files[i].IsRestored = err == nil && versionOf(info) != f.Version
+		needsWrite = true
 		for path := copyPath(dir, f.Path); path != dir && os.Remove(path) == nil; {
 			path = filepath.Dir(path)
 		}
+	}
+	if !needsWrite {
+		return nil
 	}
 	m.IsPruned = true
 	return m.write(dir)
@@ -112,20 +126,26 @@ func (m *manifest) hasCopiesOfModels(warning, workDir string, copies []file) boo
 	return !strings.Contains(warning, " was ") && (m.HasAllModels || !moreModels().MatchString(warning))
 }
 
-func (m *manifest) describeChanges(dir, sweep string, changed []file) sweeps.Warning {
+func (m *manifest) describeChanges(dir string, changed []file) sweeps.Warning {
 	const maxListed = 6
 	var names []string
+	var size int64
 	for _, f := range changed {
 		names = append(names, f.Path)
+		size += f.Version.Size
 	}
+	problem := fmt.Sprintf("since the sweep began, a trial or you replaced or deleted %s in the project (%s); the versions from before the sweep (%s) are in %s",
+		plural.Count(len(names), "file"), plural.JoinAtMost(names, maxListed), bytesize.Format(size), copyPath(dir, ""))
+
 	original := filepath.Join(m.Root, names[0])
 	restore := shell.Quote("cp", "-p", copyPath(dir, names[0]), original)
 	if !fileio.IsDir(filepath.Dir(original)) {
 		restore = shell.Quote("mkdir", "-p", filepath.Dir(original)) + " && " + restore
 	}
-	problem := fmt.Sprintf("since the sweep began, a trial or you replaced or deleted %s in the project (%s); the earlier versions are in %s",
-		plural.Count(len(names), "file"), plural.JoinAtMost(names, maxListed), copyPath(dir, ""))
-	fix := fmt.Sprintf("to restore a file, copy it back: `%s`\n`swath rm %s` deletes these copies with the sweep", restore, shell.Quote(sweep))
+	fix := fmt.Sprintf("to restore a file, copy it back: `%s`", restore)
+	if len(names) > 1 && m.IsPruned { // before, the directory also has the beginnings of logs that have grown
+		fix += fmt.Sprintf("\nto restore all of them, even those that you edited: `%s`", shell.Quote("cp", "-R", copyPath(dir, "")+"/.", m.Root))
+	}
 	return sweeps.Warning{
 		Kind: sweeps.WarnReplacedFiles, Trial: sweeps.WholeSweep,
 		Problem: strings.ToValidUTF8(problem, "?"), Fix: strings.ToValidUTF8(fix, "?"),

@@ -44,6 +44,8 @@ type file struct {
 	Version version
 	// IsRecent says that another write could follow within the resolution of the file system's clock, so that the version proves nothing.
 	IsRecent bool
+	// IsRestored says that the copy was dropped because the file was written again with its earlier content.
+	IsRestored bool
 }
 
 type version struct{ Size, ModTime, ChangeTime int64 }

@@ -76,7 +76,7 @@ func (s Store) copyCandidates(ctx context.Context, m manifest, candidates []cand
 func (s Store) Renew(ctx context.Context, id sweeps.SweepID) error {
 	dir := s.backupDir(id)
 	if m, err := readManifest(dir); err != nil || !m.IsPruned {
-		return nil //nolint:nilerr // the sweep has no backup
+		return nil // the sweep has no backup, or still has all copies
 	}
 	c, err := s.newCopier(ctx, "", func(sweeps.SweepID) bool { return false })
 	if err != nil {

@@ -34,7 +34,7 @@ var (
 	dataName    = lazyregexp.New(`(?i)cache|data|preprocess|vocab|token|corpus|download`)
 	// possibleSave matches what may write a model: a call, a library's class that saves automatically, or a call of code that swath has not read.
 	possibleSave = lazyregexp.New(saveFunction + `|open\((?:.*[,=]\s*)?["'][wx][bt+]*["']|\.(?:write_bytes|write_text|to_?file|to_pickle|export\w*)\(|shutil\.(?:copy|move)|` +
-		`Trainer|(?:Runner|Saver|Checkpoint)\w*[(.]\S|LightningCLI|\.train\(\s*\w+=|subprocess|os\.system|runpy|import_module|instantiate\(`)
+		`Trainer|(?:Runner|Saver|Checkpoint)\w*[(.]\S|LightningCLI|\.train\(\s*(?:\w+=|\*\*)|subprocess|os\.system|runpy|import_module|instantiate\(`)
 	// reportWrite matches the calls of possibleSave that write results, and no model.
 	reportWrite   = lazyregexp.New(`json\.dump|savefig|open\([^,\n]*\.(?:jsonl?|csv|txt|log)["']`)
 	checkpointUse = lazyregexp.New(`SWATH_CHECKPOINT_DIR|\$\{checkpoints\}|\bswath(?:\.| import .*)(?:latest_)?checkpoint\b`)

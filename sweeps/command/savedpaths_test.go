@@ -43,15 +43,16 @@ func TestMaySaveModel(t *testing.T) {
 		`net = torch.load(args.checkpoint)  # from torch.save()`:                           false,
 		`p.add_argument("--save_plots", help="of a saved model"); plt.savefig(name)`:       false,
 		`json.dump(scores, open("scores.json", "w")); open(log, "a").write(json.dumps(x))`: false,
+		`YOLO("n").train(**vars(args))`:                                                    true,
 		`net.train(); open(path, "rb")`:                                                    false,
 		`p.add_argument("--ckpt", help="Checkpoint to load"); json.load(open(file))["w"]`:  false,
-		`agent.save_state(path)`:                        true,
-		`pickle.dump(clf, f)`:                           true,
-		`open(os.path.join(out, name), mode="wb")`:      true,
-		`Path(out).write_bytes(weights)`:                true,
-		`pl.Trainer().fit(net)`:                         true,
-		`net.fit(x, callbacks=[ModelCheckpoint(path)])`: true,
-		`subprocess.run(["fairseq-train"])`:             true,
+		`agent.save_state(path)`:                                                           true,
+		`pickle.dump(clf, f)`:                                                              true,
+		`open(os.path.join(out, name), mode="wb")`:                                         true,
+		`Path(out).write_bytes(weights)`:                                                   true,
+		`pl.Trainer().fit(net)`:                                                            true,
+		`net.fit(x, callbacks=[ModelCheckpoint(path)])`:                                    true,
+		`subprocess.run(["fairseq-train"])`:                                                true,
 	} {
 		files := []Source{{"run.sh", []byte("python main.py")}, {"main.py", []byte("import util")}, {"util.py", []byte(source)}}
 		if got := MaySaveModel(files); got != want {
