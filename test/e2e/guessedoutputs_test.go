@@ -145,18 +145,18 @@ func TestOneHintForSharedFiles(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(p.dir, "t.yaml"), []byte(file), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	const lost = "is lost: out/model.pt was replaced, out/old.pt was deleted"
-	run := p.swath("run t.yaml").Want(t, 0).WantStderr(t, "same output path", "each trial overwrites out/model.pt", lost)
+	const replaced = "2 files in the project (out/model.pt, out/old.pt)"
+	run := p.swath("run t.yaml").Want(t, 0).WantStderr(t, "same output path", "each trial overwrites out/model.pt", replaced)
 	progress, summary, _ := strings.Cut(run.Err, "\nnext:")
 	for _, part := range []string{progress, summary} {
 		if strings.Count(part, "outputs: [") != 1 || !strings.Contains(part, `outputs: ["out"]`) {
 			t.Errorf("want one hint during the run, and one in its summary:\n%s", run.Transcript())
 		}
 	}
-	if strings.Count(run.Err, lost) != 2 {
-		t.Errorf("the summary does not repeat the loss:\n%s", run.Transcript())
+	if strings.Count(run.Err, replaced) != 1 || strings.Contains(run.Err, "is lost") {
+		t.Errorf("want one note about the copies, and no warning of a loss:\n%s", run.Transcript())
 	}
-	p.swath("status t").WantStdout(t, "out/model.pt was replaced")
+	p.swath("status t").WantStdout(t, "replaced or deleted")
 
 	// These trials replace only the model of another trial.
 	if err := os.Remove(filepath.Join(p.dir, "out", "model.pt")); err != nil {

@@ -91,6 +91,9 @@ notify: [c]
 			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && slices.Contains(notesOfRuns, kind) {
 				want = true
 			}
+			if kind == sweeps.WarnReplacedFiles {
+				want = output != "watch s --json" // which prints no summary
+			}
 			if strings.Contains(text, marker(kind)) != want && !slices.Contains(withdrawn, kind) {
 				t.Errorf("%s shows the kind %s: %v, want %v", output, kind, !want, want)
 			}

@@ -80,8 +80,10 @@ func drawStep(rng *rand.Rand, l layout) step {
 
 func (r *run) apply(s step) {
 	r.note("--- %s", s.fault.name)
+	r.editUserFiles()
 	s.fault.apply(r, s)
 	r.sleep(s.rest)
+	r.checkUserFiles()
 }
 
 func (r *run) restart(n *node, s syscall.Signal, downtime time.Duration) {
@@ -224,10 +226,12 @@ func (r *run) removeAndRestore(step) {
 	if !r.backUp() {
 		return
 	}
+	r.stopChanges()
 	r.try("cancel s --yes")
 	for range 4 { // rm refuses a sweep whose trials are still stopping
 		r.checkRetention()
 		if r.try("rm s --yes").Code == 0 {
+			r.releaseUserFiles()
 			r.heal()
 			r.check(os.RemoveAll(r.path("backup")))
 			r.rollBack(r.restoreTo(r.path("backup")))

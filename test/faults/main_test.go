@@ -11,6 +11,9 @@
 //   - The user ran rm or rerun --fresh, or reran a finished trial.
 //   - The coordinator was restored from a backup that does not contain it.
 //
+// Trials also replace, rename and delete the user's files, and the user edits others. Until rm, each file from before the sweep must be
+// intact, or have a copy in the submitter's home. No edit may be undone.
+//
 // Full disks are small tmpfs mounts, and are left out without root. A failed run prints its seed, its history and the end of its logs,
 // and keeps its directory. The files are:
 //
@@ -21,6 +24,7 @@
 //	job_test.go        a scheduler's job, which hands its files over when it ends during an outage
 //	copies_test.go     finds the copies of checkpoints on disk
 //	retention_test.go  the check after each step: which checkpoints must still exist
+//	userfiles_test.go  the user's files in the project, their changes, and their copies
 //	released_test.go   upgrades from a released version during the run
 //	outcome_test.go    the checks after the sweep has ended
 package faults_test
@@ -72,6 +76,7 @@ type run struct {
 	*cluster
 	sweep     *sweep
 	retention retention
+	userFiles userFiles
 	rollout   *rollout
 
 	extensions int  // how often the sweep was asked to train its best trial for 10 epochs
@@ -103,7 +108,9 @@ func play(t *testing.T, seed uint64) {
 		r.limitLogs()
 	}
 	r.writeSweep()
+	r.createUserFiles(seed)
 	r.submitToJob(job)
+	r.checkUserFiles()
 	for i := range *faultSteps {
 		if job.stays && i == *faultSteps/3 { // early, because few trials are left at the end
 			r.apply(job.last)
@@ -115,5 +122,6 @@ func play(t *testing.T, seed uint64) {
 	r.completeRollout()
 	r.finish()
 	r.checkRetention()
+	r.checkReplacedFiles()
 	r.checkOutcome()
 }

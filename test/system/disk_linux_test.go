@@ -3,6 +3,8 @@
 package system_test
 
 import (
+	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -82,4 +84,45 @@ func TestReadOnlyHomeCanBeRead(t *testing.T) {
 	harness.RunInProcess(t, "ls", "--home", dir).Want(t, 0).WantStdout(t, "kept")
 	harness.RunInProcess(t, "run", harness.WriteFakeSweep(t, "more", "method: grid\nparameters: {x: {value: 0.5}}"), "--home", dir).Want(t, 2).
 		WantStderr(t, "read-only file system")
+}
+
+// The project has more data than its home can hold. The backup takes the small results, names the large model, and lets the sweep run.
+func TestBackupOfAProjectInASmallHome(t *testing.T) {
+	t.Parallel()
+	home := filepath.Join(mount(t, "size=32m"), "home")
+	file := harness.WriteTempFile(t, "s.yaml", `name: s
+method: grid
+metric: {name: loss, goal: minimize}
+parameters: {x: {values: [1, 2]}}
+command: [sh, -c, 'echo $0 >scores.csv; echo $0 >small.pt; echo $0 >large.pt; echo loss=$0', "${x}"]
+`)
+	project := filepath.Dir(file)
+	create := func(name string, size int) {
+		if err := os.WriteFile(filepath.Join(project, name), bytes.Repeat([]byte("u"), size), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const smallSize = 5000
+	create("scores.csv", smallSize)
+	create("small.pt", smallSize)
+	create("large.pt", 8<<20)
+	for i := range 40 { // these are newer than the results, and so come before them
+		create(fmt.Sprintf("features%d.dat", i), 1<<20)
+	}
+
+	args := []string{"run", file, "--home", home, "--slots", "1", "--disk-reserve", "8MiB"}
+	cmd := exec.Command(harness.TestBinary(t), args...)
+	cmd.Dir = project
+	o := harness.StartCommand(t, cmd, args).Wait().Want(t, 0).WantStdout(t, "2 finished")
+	o.Err = harness.JoinWrappedLines(o.Err)
+	o.WantStderr(t, "lacks 1 model that trials can reach: large.pt", "large.pt was replaced", "(small.pt, scores.csv)")
+	copies, err := filepath.Glob(filepath.Join(home, "originals", "*", "files", "*"))
+	if err != nil || len(copies) != 2 {
+		t.Fatalf("want copies of the two small files, got %v, %v", copies, err)
+	}
+	for _, path := range copies {
+		if text, err := os.ReadFile(path); err != nil || string(text) != strings.Repeat("u", smallSize) {
+			t.Errorf("%s is not the user's file: %.20q, %v", path, text, err)
+		}
+	}
 }

@@ -63,6 +63,16 @@ train() {
 	done
 }
 
+# change_user_file takes the next change from the test's queue, and applies it to a file of the project.
+change_user_file() {
+	for change in "$LEDGER.changes"/*.sh; do
+		if [ -f "$change" ] && mv "$change" "$change.taken" 2>/dev/null; then
+			sh "$change.taken"
+			return
+		fi
+	done
+}
+
 save() {
 	echo "$state" >"$dir/.new" || full
 	if [ "$STYLE" = link ]; then
@@ -109,6 +119,7 @@ while [ "$epoch" -lt "$epochs" ]; do
 	fi
 	state="$x $seed $epoch $hash $SWATH_INDEX $SWATH_ATTEMPT"
 	save
+	[ $((epoch % 2)) = 0 ] || change_user_file
 done
 if "$DECOYS"; then
 	echo "Evaluating on the test set" || full

@@ -1,0 +1,148 @@
+//go:build system && linux
+
+package journeys_test
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"swath/test/harness"
+)
+
+// classifier overwrites its model and its table of results, and appends to its log. It waits while ~/hold exists, and fails before it
+// saves anything while ~/broken exists.
+const classifier = `import argparse, os, pickle, time
+p = argparse.ArgumentParser()
+p.add_argument("--lr", type=float, default=0.5)
+a = p.parse_args()
+assert not os.path.exists(os.path.expanduser("~/broken")), "cannot read the dataset"
+loss = abs(a.lr - 0.2) + 1
+with open("clf.pkl", "wb") as f:
+    pickle.dump({"lr": a.lr}, f)
+with open("tables/my scores.csv", "w") as f:
+    print(a.lr, loss, sep=",", file=f)
+with open("history.log", "a") as f:
+    print(a.lr, file=f)
+while os.path.exists(os.path.expanduser("~/hold")):
+    time.sleep(0.1)
+print(f"val_loss={loss}")
+`
+
+const classifierSweep = `program: train.py
+method: grid
+metric: {name: val_loss, goal: minimize}
+parameters: {lr: {values: [0.1, 0.25]}}
+`
+
+// httpSubmission submits sweep.yaml to the coordinator of this machine.
+const httpSubmission = `import json, os, urllib.request as r
+body = {"source": open("sweep.yaml").read(), "name": "posted", "work_dir": os.getcwd()}
+r.urlopen(r.Request("http://127.0.0.1:7421/api/sweeps", json.dumps(body).encode(), {"Content-Type": "application/json"}))
+`
+
+// newClassifierProject returns a laptop whose user has trained by hand.
+func newClassifierProject(t *testing.T) *machine {
+	laptop := newLab(t).laptop
+	laptop.write("project/train.py", classifier)
+	laptop.write("project/sweep.yaml", classifierSweep)
+	laptop.write("project/tables/paper.tex", "unchanged\n")
+	laptop.ok("python3 train.py && mkdir ~/mine && cp clf.pkl tables/my* ~/mine")
+	return laptop
+}
+
+// restoreClassifier checks that a note names the model and the table. It then restores one with
+// the note's command, and both from the note's directory.
+func (m *machine) restoreClassifier(output string) {
+	m.t.Helper()
+	pattern := regexp.MustCompile("(?s)2 files in the project \\((?:clf.pkl|tables/my scores.csv|, )+\\); the earlier versions are in (\\S+).*?`(cp [^`]+)`")
+	note := pattern.FindStringSubmatch(strings.Join(strings.Fields(output), " "))
+	if note == nil || strings.Contains(output, "is lost") {
+		m.t.Fatalf("want a note about the replaced files, and no warning of a loss:\n%s", output)
+	}
+	const model, table = "cmp -s clf.pkl ~/mine/clf.pkl", "cmp -s tables/my* ~/mine/my*"
+	m.ok("! " + model + " && ! " + table) // swath itself restores nothing
+	m.ok(note[2] + " && (" + model + " || " + table + ")")
+	m.ok("cp -r " + note[1] + "/. . && " + model + " && " + table)
+}
+
+func (m *machine) wantCopiesOfReplacedFiles(home string) {
+	m.t.Helper()
+	if copies := m.listCopies(home); copies != "clf.pkl\ntables/my scores.csv\n" {
+		m.t.Errorf("want copies of only the model and the table in %s, got:\n%s", home, copies)
+	}
+}
+
+func (m *machine) listCopies(home string) string {
+	m.t.Helper()
+	return m.ok("find " + home + "/originals -type f -path '*/files/*' | sed 's#.*/files/##' | sort").Out
+}
+
+// A script overwrites the model and the results that the user made by hand. The user gets them back after each sweep.
+func TestASweepOverwritesTheUsersFiles(t *testing.T) {
+	t.Parallel()
+	laptop := newClassifierProject(t)
+	const line = "swath run --slots 1 --vary lr=0.1,0.25 -- python3 train.py"
+
+	// The resumed sweep must keep the user's versions, and not those of its first trial.
+	laptop.ok("touch ~/hold")
+	run := laptop.start(line)
+	laptop.await("test $(wc -l <history.log) = 2")
+	laptop.pressCtrlC(run).Want(t, 130)
+	laptop.ok("rm ~/hold && swath status train").WantStdout(t, "replaced or deleted")
+	laptop.restoreClassifier(laptop.ok(line).WantStderr(t, "resuming").Err)
+
+	// After the files are restored, there is nothing to report.
+	if status := laptop.ok("swath status train"); strings.Contains(status.Out, "replaced or deleted") {
+		t.Errorf("the status names restored files:\n%s", status.Out)
+	}
+	laptop.ok("swath rm train --yes")
+
+	// The trials fail before they change a file, so the sweep ends without copies. Its rerun needs new ones.
+	laptop.ok("touch ~/broken")
+	if failed := laptop.run("swath run sweep.yaml --name fixed --slots 1").Want(t, 1); strings.Contains(failed.Err, "replaced or deleted") {
+		t.Errorf("no file was replaced:\n%s", failed.Err)
+	}
+	if copies := laptop.listCopies("~/.swath"); copies != "" {
+		t.Errorf("copies of unchanged files remain:\n%s", copies)
+	}
+	laptop.restoreClassifier(laptop.ok("rm ~/broken && swath rerun fixed --failed --yes").Err)
+	laptop.wantCopiesOfReplacedFiles("~/.swath")
+
+	laptop.ok("rm clf.pkl && swath rm fixed --yes").WantStderr(t, "clf.pkl", "deleted with the sweep")
+	if copies := laptop.listCopies("~/.swath"); copies != "" {
+		t.Errorf("copies remain after rm:\n%s", copies)
+	}
+}
+
+// The same script runs on the worker of a coordinator. The copies are in the home of whoever submits.
+func TestASubmittedSweepOverwritesTheUsersFiles(t *testing.T) {
+	t.Parallel()
+	laptop := newClassifierProject(t)
+	laptop.write("submit.py", httpSubmission)
+	coordinator := laptop.start("swath coordinator")
+	coordinator.AwaitStdout("coordinator ready at")
+	worker := laptop.start("swath worker --slots 1")
+
+	const otherHome = " --home ~/other --coordinator 127.0.0.1:7420"
+	for _, c := range []struct{ sweep, submit, flags, home string }{
+		{"submitted", "swath submit sweep.yaml --name submitted", "", "~/.swath"},
+		{"other", "swath submit sweep.yaml --name other", otherHome, "~/other"},
+		{"posted", "python3 ~/submit.py", "", "~/.swath"},
+	} {
+		laptop.ok(c.submit + c.flags)
+		watched := laptop.ok("swath watch " + c.sweep + c.flags)
+		laptop.restoreClassifier(watched.Err)
+		laptop.wantCopiesOfReplacedFiles(c.home)
+
+		removed := laptop.ok("rm tables/my* && swath rm --yes " + c.sweep + c.flags + " && cp ~/mine/my* tables")
+		if !strings.Contains(harness.JoinWrappedLines(removed.Err), "(tables/my scores.csv)") {
+			t.Errorf("rm does not name the deleted table:\n%s", removed.Err)
+		}
+		if copies := laptop.listCopies(c.home); copies != "" {
+			t.Errorf("copies remain after rm %s:\n%s", c.sweep, copies)
+		}
+	}
+	laptop.pressCtrlC(worker)
+	laptop.pressCtrlC(coordinator)
+}
