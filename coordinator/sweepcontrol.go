@@ -152,11 +152,7 @@ func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Swe
 	first := event(sw)
 	switch first.(type) {
 	case dispatch.Rerun, dispatch.Edit:
-		if c.cfg.ProjectBackups != nil && sw.State.Terminal() {
-			if err := c.cfg.ProjectBackups.Renew(ctx, sw.ID); err != nil {
-				c.cfg.Log.Warn("cannot back up the project's files again", "sweep", sw.Name, "err", err)
-			}
-		}
+		defer renewProjectBackup(ctx, c, sw)()
 	}
 	err := c.applyEvent(ctx, first)
 	if err == nil || sw.State.Terminal() {
@@ -166,6 +162,23 @@ func (c *Coordinator) applyWithCurrentRecord(ctx context.Context, sw *sweeps.Swe
 		return current, c.applyEvent(ctx, event(current))
 	}
 	return sw, err
+}
+
+// renewProjectBackup renews the backup of a sweep that has ended, before an event that may add trials. Call finish after the event.
+func renewProjectBackup(ctx context.Context, c *Coordinator, sw *sweeps.Sweep) (finish func()) {
+	backups, id := c.cfg.ProjectBackups, sw.ID
+	if backups == nil || !sw.State.Terminal() {
+		return func() {}
+	}
+	if err := backups.Renew(ctx, id); err != nil {
+		c.cfg.Log.Warn("cannot back up the project's files again", "sweep", sw.Name, "err", err)
+	}
+	return func() {
+		if current, err := c.findSweep(string(id)); err == nil && current.State.Terminal() {
+			backups.EndRenewal(id)
+			backups.Annotate(&sweeps.SweepStatus{Sweep: current}, true)
+		}
+	}
 }
 
 // wakeDormantSweep ends the dormancy of a sweep, once a user's request for the sweep has been applied. wokenSweeps remembers the sweep,

@@ -45,7 +45,7 @@ func (at *attempt) warnOfLinkedSubdirs(partial []string) {
 	text := at.searchableText()
 	for _, dir := range partial {
 		name := path.Base(dir)
-		if isNamed := regexp.MustCompile(`["'/=]` + regexp.QuoteMeta(name) + `/?["']`).MatchString(text); isNamed && recursiveSearch().MatchString(text) {
+		if isNamed := regexp.MustCompile(`["'/=]` + regexp.QuoteMeta(strings.ToValidUTF8(name, "?")) + `/?["']`).MatchString(text); isNamed && recursiveSearch().MatchString(text) {
 			at.program.warn(sweeps.WarnLinkedData, "the subdirectories of %s are links in the trial's copy of the project, so os.walk and rglob do not enter them; "+
 				"hint: if the script searches that directory, move the code, config files and outputs out of it", name)
 		}
@@ -124,7 +124,7 @@ func searchesWorkDir(source string) bool {
 // expandShellVariable replaces the variables in a word by the literal values that a script assigns to them.
 func expandShellVariable(word, script string) string {
 	return os.Expand(word, func(name string) string {
-		if m := regexp.MustCompile(`\b` + regexp.QuoteMeta(name) + `=["']?([\w./-]+)`).FindStringSubmatch(script); m != nil {
+		if m := regexp.MustCompile(`\b` + regexp.QuoteMeta(strings.ToValidUTF8(name, "?")) + `=["']?([\w./-]+)`).FindStringSubmatch(script); m != nil {
 			return m[1]
 		}
 		return "$" + name

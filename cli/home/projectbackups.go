@@ -29,8 +29,14 @@ func (c *Client) Watch(ctx context.Context, nameOrID string, fn func(*sweeps.Pro
 
 // Rerun makes ended trials pending again. They may get further than before, so it first renews the project's backup.
 func (c *Client) Rerun(ctx context.Context, nameOrID string, which sweeps.Rerun) (st *sweeps.SweepStatus, changedTrials int64, err error) {
-	if st, err := c.Client.Sweep(ctx, nameOrID); err == nil && c.home != "" {
-		_ = projectbackup.Open(c.home).Renew(ctx, st.ID) // a backup never fails a sweep, and workers warn of a lost model
+	if before, err := c.Client.Sweep(ctx, nameOrID); err == nil && c.home != "" {
+		backups := projectbackup.Open(c.home)
+		_ = backups.Renew(ctx, before.ID) // a backup never fails a sweep, and workers warn of a lost model
+		defer func() {
+			if changedTrials == 0 {
+				backups.EndRenewal(before.ID)
+			}
+		}()
 	}
 	return c.Client.Rerun(ctx, nameOrID, which)
 }

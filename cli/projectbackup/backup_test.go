@@ -117,6 +117,19 @@ func TestADatasetOfSmallDirectoriesLeavesRoomForAnOlderResult(t *testing.T) {
 	}
 }
 
+func TestModelsComeFirstAndThenTheNewestFiles(t *testing.T) {
+	f := newFixture(t)
+	want := []string{"model.pt", "hidden/model.pt", "clf.pkl", "new.csv", "old.csv"}
+	for i, minutes := range []int{9, 8, 7, 1, 2} {
+		f.write(want[i], "text", minutes)
+	}
+	f.project.Outputs = sweeps.Outputs{"hidden"}
+	list, _ := f.project.findCandidates(f.project.WorkDir, "")
+	if !slices.EqualFunc(list, want, func(c candidate, name string) bool { return filepath.ToSlash(c.Path) == name }) {
+		t.Errorf("got %v, want the order %v", list, want)
+	}
+}
+
 func TestSweepsShareTheirCopiesAndTheLimit(t *testing.T) {
 	f := newFixture(t)
 	f.write("model.pt", "model", 5)
@@ -192,6 +205,7 @@ func TestAWarningStaysForAModelWithoutACopy(t *testing.T) {
 	f.take("s1")
 	for changes, stays := range map[string]bool{
 		"out/model.pt was replaced":                             false,
+		"my out/model.pt was replaced":                          true,
 		"model.pt was replaced":                                 true,
 		"other/out/model.pt was deleted":                        true,
 		"../big/model.pt was deleted, out/model.pt was deleted": true,
@@ -220,6 +234,27 @@ func TestARerunGetsItsCopiesBack(t *testing.T) {
 		if text, _ := os.ReadFile(copyPath(f.backupDir("s1"), name)); string(text) != "first" {
 			t.Errorf("the copy of %s has %q", name, text)
 		}
+	}
+}
+
+func TestARestoredFileKeepsItsCopyWhileAnotherSweepMayReplaceIt(t *testing.T) {
+	f := newFixture(t)
+	f.write("clf.pkl", "first", 5)
+	f.take("s1")
+	f.write("clf.pkl", "other", 0)
+	f.status(sweeps.SweepFinished, 1)
+	f.take("s2")
+	f.write("clf.pkl", "first", 5)
+	f.status(sweeps.SweepFinished, 1)
+	f.wantCopies("s1", "clf.pkl")
+
+	f.check(f.Remove("s2"))
+	f.status(sweeps.SweepFinished, 1)
+	f.wantCopies("s1")
+	f.write("clf.pkl", "third", 0)
+	lost := sweeps.Warning{Kind: sweeps.WarnReplacedModel, Problem: "a model from before the sweep is lost: clf.pkl was replaced"}
+	if !f.status(sweeps.SweepRunning, 0, lost).Has(sweeps.WarnReplacedModel) {
+		t.Error("the warning was withdrawn, although the file has no copy anymore")
 	}
 }
 

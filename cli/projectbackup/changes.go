@@ -38,19 +38,30 @@ func (s Store) Annotate(st *sweeps.SweepStatus, isIdle bool) {
 		return
 	}
 	isAboutToResume := st.Sweep.Ended.UnixMilli() == m.PrunedEnd && time.Since(m.RenewTime) < time.Minute // the status predates the request
-	if st.State.Terminal() && !isAboutToResume {
+	hasEnded := st.State.Terminal() && !isAboutToResume
+	if hasEnded && !m.IsPruned {
 		m.PrunedEnd = st.Sweep.Ended.UnixMilli()
 		_ = m.prune(dir) // the next query tries again
 	}
 	var safe, changed []file
+	hasIntactCopy := false
 	for _, f := range m.Files {
-		hasCopy := fileio.Exists(copyPath(dir, f.Path))
-		if hasCopy || f.IsRestored {
-			safe = append(safe, f)
-		}
-		if hasCopy && isIdle && !m.isIntact(dir, f) {
+		switch {
+		case !fileio.Exists(copyPath(dir, f.Path)):
+			if !m.isRestored(f) {
+				continue
+			}
+		case !isIdle: // the files are still changing
+		case m.isIntact(dir, f):
+			hasIntactCopy = true
+		default:
 			changed = append(changed, f)
 		}
+		safe = append(safe, f)
+	}
+	// The user has restored a file. Another sweep may have copied the wrong version before, and may replace the file again.
+	if hasEnded && hasIntactCopy && !s.hasUnendedSweep(m.Root) {
+		_ = m.prune(dir) // likewise
 	}
 	st.AllWarnings = slices.DeleteFunc(slices.Clone(st.AllWarnings), func(w sweeps.Warning) bool {
 		return w.Kind == sweeps.WarnReplacedModel && m.hasCopiesOfModels(w.Problem, st.WorkDir, safe)
@@ -60,22 +71,31 @@ func (s Store) Annotate(st *sweeps.SweepStatus, isIdle bool) {
 	}
 }
 
-// prune drops the copies of intact files, including those that the user has restored, and the directories that become empty.
+func (s Store) hasUnendedSweep(root string) bool {
+	return slices.ContainsFunc(s.unprunedManifests(), func(m manifest) bool { return m.Root == root })
+}
+
+// isRestored reports whether a file was written again with its earlier content, and is unchanged since.
+func (m *manifest) isRestored(f file) bool {
+	if f.RestoredVersion == (version{}) {
+		return false
+	}
+	info, err := os.Stat(filepath.Join(m.Root, f.Path))
+	return err == nil && versionOf(info) == f.RestoredVersion
+}
+
+// prune drops the copies of intact files, and the directories that become empty.
 func (m *manifest) prune(dir string) error {
-	needsWrite := !m.IsPruned
 	for i, f := range m.Files {
 		if !fileio.Exists(copyPath(dir, f.Path)) || !m.isIntact(dir, f) {
 			continue
 		}
-		info, err := os.Stat(filepath.Join(m.Root, f.Path))
-		m.Files[i].IsRestored = err == nil && versionOf(info) != f.Version
-		needsWrite = true
+		if info, err := os.Stat(filepath.Join(m.Root, f.Path)); err == nil && versionOf(info) != f.Version {
+			m.Files[i].RestoredVersion = versionOf(info)
+		}
 		for path := copyPath(dir, f.Path); path != dir && os.Remove(path) == nil; {
 			path = filepath.Dir(path)
 		}
-	}
-	if !needsWrite {
-		return nil
 	}
 	m.IsPruned = true
 	return m.write(dir)
@@ -121,7 +141,9 @@ var moreModels = lazyregexp.New(`, \d+ more$`)
 func (m *manifest) hasCopiesOfModels(warning, workDir string, copies []file) bool {
 	for _, f := range copies {
 		name, _ := filepath.Rel(workDir, filepath.Join(m.Root, f.Path)) // without a name, nothing matches
-		warning = strings.Replace(warning, " "+filepath.ToSlash(name)+" was ", " ", 1)
+		for _, separator := range []string{": ", ", "} {
+			warning = strings.Replace(warning, separator+strings.ToValidUTF8(filepath.ToSlash(name), "?")+" was ", separator, 1)
+		}
 	}
 	return !strings.Contains(warning, " was ") && (m.HasAllModels || !moreModels().MatchString(warning))
 }

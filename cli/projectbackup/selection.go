@@ -29,6 +29,7 @@ type priority int
 const (
 	visibleModel priority = iota
 	hiddenModel           // only an absolute path leads to it
+	possibleModel
 	otherFile
 )
 
@@ -99,6 +100,9 @@ func compareCandidates(a, b candidate) int {
 
 func (p Project) priorityOf(path string) priority {
 	if !outputpaths.IsModel(path) {
+		if outputpaths.HasModelFormat(path) {
+			return possibleModel
+		}
 		return otherFile
 	}
 	if name, err := filepath.Rel(p.WorkDir, path); err == nil && p.Outputs.Covers(filepath.ToSlash(name)) {

@@ -44,8 +44,8 @@ type file struct {
 	Version version
 	// IsRecent says that another write could follow within the resolution of the file system's clock, so that the version proves nothing.
 	IsRecent bool
-	// IsRestored says that the copy was dropped because the file was written again with its earlier content.
-	IsRestored bool
+	// RestoredVersion is set if the copy was dropped after the file had been written again with its earlier content.
+	RestoredVersion version
 }
 
 type version struct{ Size, ModTime, ChangeTime int64 }
@@ -79,6 +79,17 @@ func (m manifest) write(backupDir string) error {
 		return err
 	}
 	return fileio.Replace(filepath.Join(backupDir, "manifest"), data.Bytes())
+}
+
+// unprunedManifests describes the backups of the sweeps that are not known to have ended.
+func (s Store) unprunedManifests() (list []manifest) {
+	entries, _ := os.ReadDir(s.dir) // without the directory, there are none
+	for _, e := range entries {
+		if m, err := readManifest(filepath.Join(s.dir, e.Name())); err == nil && !m.IsPruned {
+			list = append(list, m)
+		}
+	}
+	return list
 }
 
 // Remove deletes the backup of a sweep, if it has one.

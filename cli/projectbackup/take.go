@@ -56,7 +56,7 @@ func (s Store) copyCandidates(ctx context.Context, m manifest, candidates []cand
 		if isCopied {
 			countByType[extension]++
 			m.Files = append(m.Files, f.file)
-		} else if f.priority != otherFile {
+		} else if f.priority <= hiddenModel {
 			m.HasAllModels = false
 		}
 	}
@@ -90,6 +90,10 @@ func (s Store) Renew(ctx context.Context, id sweeps.SweepID) error {
 		return err
 	}
 	c.root = m.Root
+	m.IsPruned, m.RenewTime = false, time.Now()
+	if err := m.write(dir); err != nil { // from now on, queries of other processes leave the new copies alone
+		return err
+	}
 	for i, f := range m.Files {
 		info, err := os.Stat(filepath.Join(m.Root, f.Path))
 		if err != nil || !info.Mode().IsRegular() || fileio.Exists(copyPath(dir, f.Path)) {
@@ -104,8 +108,18 @@ func (s Store) Renew(ctx context.Context, id sweeps.SweepID) error {
 			return errors.Join(err, m.prune(dir))
 		}
 	}
-	m.IsPruned, m.RenewTime = false, time.Now()
+	m.RenewTime = time.Now()
 	return m.write(dir)
+}
+
+// EndRenewal lets the next query drop the copies of [Store.Renew], because the sweep got no trials after all.
+func (s Store) EndRenewal(id sweeps.SweepID) {
+	pruneMu.Lock()
+	defer pruneMu.Unlock()
+	if m, err := readManifest(s.backupDir(id)); err == nil && !m.IsPruned {
+		m.RenewTime = time.Time{}
+		_ = m.write(s.backupDir(id)) // otherwise, the renewal expires
+	}
 }
 
 // copier fills a temporary directory. Only one exists at a time in a home, so it can remove what a killed process has left.
@@ -138,18 +152,12 @@ func (s Store) newCopier(ctx context.Context, root string, isActive func(sweeps.
 	if err := fileio.RemoveTree(c.dir); err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
-	entries, _ := os.ReadDir(s.dir) // without them, nothing is shared
 	isCounted := map[sharedFile]bool{}
-	for _, e := range entries {
-		dir := filepath.Join(s.dir, e.Name())
-		other, err := readManifest(dir)
-		if err != nil || other.IsPruned {
-			continue
-		}
+	for _, other := range s.unprunedManifests() {
 		sharesLimit := isActive(other.Sweep) // an abandoned sweep must not take the place of new ones
 		for _, f := range other.Files {
 			key := sharedFile{filepath.Join(other.Root, f.Path), f.Version}
-			c.shared[key] = copyPath(dir, f.Path)
+			c.shared[key] = copyPath(s.backupDir(other.Sweep), f.Path)
 			if sharesLimit && !isCounted[key] {
 				isCounted[key] = true
 				c.used += f.Version.Size

@@ -9,8 +9,11 @@ import (
 )
 
 func warningToProto(w sweeps.Warning) *pb.Warning {
-	return &pb.Warning{Kind: string(w.Kind), Index: w.Trial, Problem: w.Problem, Fix: w.Fix, Others: w.Others, Truncated: w.Truncated}
+	return &pb.Warning{Kind: string(w.Kind), Index: w.Trial, Problem: validText(w.Problem), Fix: validText(w.Fix), Others: w.Others, Truncated: w.Truncated}
 }
+
+// validText repairs a message that names a file in another encoding. gRPC would refuse it, and the worker would repeat it forever.
+func validText(text string) string { return strings.ToValidUTF8(text, "?") }
 
 func warningFromProto(p *pb.Warning) sweeps.Warning {
 	return sweeps.Warning{

@@ -87,12 +87,9 @@ notify: [c]
 	check := func(output, text string, level sweeps.Level, ownAmbiguity bool) {
 		t.Helper()
 		for _, kind := range sweeps.WarningKinds() {
-			want := (kind.Level() >= level || kind == sweeps.WarnFilesChanged) && !(ownAmbiguity && kind == sweeps.WarnAmbiguous)
+			want := (kind.Level() >= level || kind == sweeps.WarnFilesChanged || kind == sweeps.WarnReplacedFiles) && !(ownAmbiguity && kind == sweeps.WarnAmbiguous)
 			if hasSummary := output == "watch s" || output == "rerun"; hasSummary && slices.Contains(notesOfRuns, kind) {
 				want = true
-			}
-			if kind == sweeps.WarnReplacedFiles {
-				want = output != "watch s --json" // which prints no summary
 			}
 			if strings.Contains(text, marker(kind)) != want && !slices.Contains(withdrawn, kind) {
 				t.Errorf("%s shows the kind %s: %v, want %v", output, kind, !want, want)

@@ -130,22 +130,13 @@ func (r *run) checkUserFiles() {
 // checkReplacedFiles checks that the ended sweep keeps and names exactly the replaced files.
 func (r *run) checkReplacedFiles() {
 	replaced := r.replacedFiles()
-	var status string
-	var kept []string
-	if !r.poll(func() bool { // after a rerun that found no trials, the copies stay for a minute
-		status = strings.Join(strings.Fields(r.query("status s")), " ")
-		kept = slices.Sorted(maps.Keys(r.backedUpFiles()))
-		if slices.Equal(kept, replaced) {
-			return true
-		}
-		time.Sleep(time.Second) // each try starts a process
-		return false
-	}) {
+	status := strings.Join(strings.Fields(r.query("status s")), " ")
+	if kept := slices.Sorted(maps.Keys(r.backedUpFiles())); !slices.Equal(kept, replaced) {
 		r.t.Errorf("the home has copies of %q, want %q", kept, replaced)
 	}
 	r.checkUserFiles()
 	_, note, _ := strings.Cut(status, "replaced or deleted")
-	listed, _, _ := strings.Cut(note, "the earlier versions are in")
+	listed, _, _ := strings.Cut(note, "the versions from before the sweep")
 	for name := range r.userFiles.protected {
 		if want := slices.Contains(replaced, name); strings.Contains(listed, strings.ToValidUTF8(name, "?")) != want {
 			r.t.Errorf("the status names %q as replaced: %t, want %t\n%s", name, !want, want, status)

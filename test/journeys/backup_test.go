@@ -55,7 +55,7 @@ func newClassifierProject(t *testing.T) *machine {
 // the note's command, and both from the note's directory.
 func (m *machine) restoreClassifier(output string) {
 	m.t.Helper()
-	pattern := regexp.MustCompile("(?s)2 files in the project \\((?:clf.pkl|tables/my scores.csv|, )+\\); the earlier versions are in (\\S+).*?`(cp [^`]+)`")
+	pattern := regexp.MustCompile("(?s)2 files in the project \\((?:clf.pkl|tables/my scores.csv|, )+\\); the versions from before the sweep \\(.*?\\) are in (\\S+).*?`(cp [^`]+)`")
 	note := pattern.FindStringSubmatch(strings.Join(strings.Fields(output), " "))
 	if note == nil || strings.Contains(output, "is lost") {
 		m.t.Fatalf("want a note about the replaced files, and no warning of a loss:\n%s", output)
@@ -90,7 +90,9 @@ func TestASweepOverwritesTheUsersFiles(t *testing.T) {
 	laptop.await("test $(wc -l <history.log) = 2")
 	laptop.pressCtrlC(run).Want(t, 130)
 	laptop.ok("rm ~/hold && swath status train").WantStdout(t, "replaced or deleted")
-	laptop.restoreClassifier(laptop.ok(line).WantStderr(t, "resuming").Err)
+	resumed := laptop.ok(line).WantStderr(t, "resuming")
+	laptop.wantCopiesOfReplacedFiles("~/.swath")
+	laptop.restoreClassifier(resumed.Err)
 
 	// After the files are restored, there is nothing to report.
 	if status := laptop.ok("swath status train"); strings.Contains(status.Out, "replaced or deleted") {

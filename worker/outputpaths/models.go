@@ -33,12 +33,15 @@ func IsModel(path string) bool {
 	return isNamedLikeModel(path) || (mayBeModel && !IsCacheName(path) && isTorchFile(path))
 }
 
+// HasModelFormat reports whether a file has a format that holds models among other things, such as a pickle, and is not named like data.
+func HasModelFormat(path string) bool { return anyFormat().MatchString(path) && !IsCacheName(path) }
+
 func isNamedLikeModel(path string) bool {
 	isNamed := HasModelName(strings.TrimSuffix(nameWithDir(path), ".model")) // tokenizer.model is none
 	if modelFormat().MatchString(path) {
 		return isNamed || !IsCacheName(path)
 	}
-	return anyFormat().MatchString(path) && isNamed && !IsCacheName(path)
+	return HasModelFormat(path) && isNamed
 }
 
 // isOwnModel is [IsModel] for a file that is about to be hidden. torch.save also writes inputs, such as embeddings, so if only the header shows a
