@@ -423,10 +423,9 @@ func TestReleasedHomeKeepsAnExcludedWorker(t *testing.T) {
 		if err := os.CopyFS(workerHome, os.DirFS(filepath.Join(filepath.Dir(home), "two"))); err != nil { // the ID of the excluded worker
 			t.Fatal(err)
 		}
+		swath("status", "excluded").WantStdout(t, "worker two ")
+		swath("resume", "excluded") // first, because it depends on the age of the home whether probation gives the worker a trial
 		harness.StartWorker(t, addr, "--home", workerHome, "--name", "two", "--slots", "1", "--gpus", "none")
-		swath("workers", "--json").WantStdout(t, `"exclusions":["sweep excluded: worker two `)
-
-		swath("resume", "excluded")
 		testutil.WaitUntil(t, "the end of the sweep", func() bool {
 			return strings.Contains(swath("status", "excluded", "--json").Out, `"finished":12,"failed":6,`)
 		})
