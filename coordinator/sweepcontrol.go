@@ -176,7 +176,7 @@ func renewProjectBackup(ctx context.Context, c *Coordinator, sw *sweeps.Sweep) (
 	return func() {
 		if current, err := c.findSweep(string(id)); err == nil && current.State.Terminal() {
 			backups.EndRenewal(id)
-			backups.Annotate(&sweeps.SweepStatus{Sweep: current}, true)
+			backups.Annotate(&sweeps.SweepStatus{Sweep: current}, false)
 		}
 	}
 }

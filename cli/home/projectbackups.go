@@ -49,6 +49,6 @@ func (c *Client) IsActive(ctx context.Context, id sweeps.SweepID) bool {
 
 func (c *Client) annotate(st *sweeps.SweepStatus) {
 	if c.home != "" && !st.AllWarnings.Has(sweeps.WarnReplacedFiles) {
-		projectbackup.Open(c.home).Annotate(st, c.Offline || st.Counts.Running == 0)
+		projectbackup.Open(c.home).Annotate(st, c.Offline)
 	}
 }

@@ -72,7 +72,7 @@ func (f *fixture) wantCopies(id sweeps.SweepID, want ...string) {
 func (f *fixture) status(state sweeps.SweepState, end int64, warnings ...sweeps.Warning) sweeps.Warnings {
 	sw := &sweeps.Sweep{ID: "s1", Name: "train", WorkDir: f.project.WorkDir, State: state, Ended: time.Unix(end, 0)}
 	st := &sweeps.SweepStatus{Sweep: sw, AllWarnings: warnings}
-	f.Annotate(st, state != sweeps.SweepRunning)
+	f.Annotate(st, false)
 	return st.AllWarnings
 }
 

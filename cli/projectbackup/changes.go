@@ -24,8 +24,9 @@ import (
 var pruneMu sync.Mutex
 
 // Annotate adds the note about replaced files to a status, and withdraws the warnings about lost models that have a copy. If the sweep has
-// ended, it first drops the copies of unchanged files. isIdle says that no trial is running, so that the files are worth comparing.
-func (s Store) Annotate(st *sweeps.SweepStatus, isIdle bool) {
+// ended, it first drops the copies of unchanged files. isInterrupted says that no coordinator runs the sweep.
+func (s Store) Annotate(st *sweeps.SweepStatus, isInterrupted bool) {
+	isIdle := isInterrupted || (st.State != sweeps.SweepRunning && st.Counts.Running == 0) // otherwise, comparing would slow down the trials
 	if !isIdle && !st.AllWarnings.Has(sweeps.WarnReplacedModel) {
 		return
 	}
@@ -47,15 +48,17 @@ func (s Store) Annotate(st *sweeps.SweepStatus, isIdle bool) {
 	hasIntactCopy := false
 	for _, f := range m.Files {
 		switch {
-		case !fileio.Exists(copyPath(dir, f.Path)):
+		case !f.hasCopy(dir):
 			if !m.isRestored(f) {
 				continue
 			}
 		case !isIdle: // the files are still changing
-		case m.isIntact(dir, f):
-			hasIntactCopy = true
 		default:
-			changed = append(changed, f)
+			if _, isIntact := m.compare(dir, f); isIntact {
+				hasIntactCopy = true
+			} else {
+				changed = append(changed, f)
+			}
 		}
 		safe = append(safe, f)
 	}
@@ -87,11 +90,16 @@ func (m *manifest) isRestored(f file) bool {
 // prune drops the copies of intact files, and the directories that become empty.
 func (m *manifest) prune(dir string) error {
 	for i, f := range m.Files {
-		if !fileio.Exists(copyPath(dir, f.Path)) || !m.isIntact(dir, f) {
+		if f.IsDropped {
 			continue
 		}
-		if info, err := os.Stat(filepath.Join(m.Root, f.Path)); err == nil && versionOf(info) != f.Version {
-			m.Files[i].RestoredVersion = versionOf(info)
+		current, isIntact := m.compare(dir, f)
+		if !isIntact {
+			continue
+		}
+		m.Files[i].IsDropped = true
+		if current != f.Version {
+			m.Files[i].RestoredVersion = current
 		}
 		for path := copyPath(dir, f.Path); path != dir && os.Remove(path) == nil; {
 			path = filepath.Dir(path)
@@ -101,14 +109,15 @@ func (m *manifest) prune(dir string) error {
 	return m.write(dir)
 }
 
-// isIntact reports whether a file still begins with the whole content of its copy, as an unchanged file and an appended log do.
-func (m *manifest) isIntact(dir string, f file) bool {
+// compare reports whether a file still begins with the whole content of its copy, as an unchanged file and an appended log do.
+func (m *manifest) compare(dir string, f file) (current version, isIntact bool) {
 	path := filepath.Join(m.Root, f.Path)
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() || info.Size() < f.Version.Size {
-		return false
+		return current, false
 	}
-	return (versionOf(info) == f.Version && !f.IsRecent) || hasPrefix(path, copyPath(dir, f.Path))
+	current = versionOf(info)
+	return current, (current == f.Version && !f.IsRecent) || hasPrefix(path, copyPath(dir, f.Path))
 }
 
 func hasPrefix(path, prefixPath string) bool {

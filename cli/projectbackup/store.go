@@ -43,7 +43,8 @@ type file struct {
 	Path    string // relative to the root
 	Version version
 	// IsRecent says that another write could follow within the resolution of the file system's clock, so that the version proves nothing.
-	IsRecent bool
+	IsRecent  bool
+	IsDropped bool // its copy
 	// RestoredVersion is set if the copy was dropped after the file had been written again with its earlier content.
 	RestoredVersion version
 }
@@ -64,6 +65,11 @@ func (s Store) backupDir(id sweeps.SweepID) string {
 }
 
 func copyPath(backupDir, path string) string { return filepath.Join(backupDir, "files", path) }
+
+// hasCopy also notices a copy that the user has deleted.
+func (f file) hasCopy(backupDir string) bool {
+	return !f.IsDropped && fileio.Exists(copyPath(backupDir, f.Path))
+}
 
 func readManifest(backupDir string) (m manifest, err error) {
 	data, err := os.ReadFile(filepath.Join(backupDir, "manifest"))

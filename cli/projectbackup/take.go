@@ -3,6 +3,7 @@ package projectbackup
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -96,7 +97,7 @@ func (s Store) Renew(ctx context.Context, id sweeps.SweepID) error {
 	}
 	for i, f := range m.Files {
 		info, err := os.Stat(filepath.Join(m.Root, f.Path))
-		if err != nil || !info.Mode().IsRegular() || fileio.Exists(copyPath(dir, f.Path)) {
+		if err != nil || !info.Mode().IsRegular() || f.hasCopy(dir) {
 			continue
 		}
 		m.Files[i] = newFile(f.Path, info)
@@ -199,8 +200,11 @@ func (c *copier) copy(ctx context.Context, f file) (isCopied bool, err error) {
 	return err == nil, err
 }
 
-// placeFile creates the directory of a file, and then the file.
+// placeFile creates a file, and its directory if necessary.
 func placeFile(create func(from, to string) error, from, to string) error {
+	if err := create(from, to); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}

@@ -217,12 +217,12 @@ var hintScenarios = map[string]string{
 		! swath extend s/0 x=3
 		! swath watch s --timeout 1ms; rm wait`,
 	"excluded worker": `
-		echo 'touch "$WORK/started"; while [ -e "$WORK/wait" ] || [ $SWATH_ATTEMPT != 1 -a -e "$WORK/hold" ]; do sleep 0.05; done; echo ImportError >&2; exit 1' > train.sh
-		sed 's/1, 2/1/' sweep.yaml > one.yaml; touch wait hold
+		echo 'if mkdir "$WORK/started"; then while [ -e "$WORK/wait" ]; do sleep 0.05; done; echo ImportError >&2; exit 1; fi' > train.sh
+		echo 'while [ $SWATH_INDEX = 1 -a -e "$WORK/hold" ]; do sleep 0.05; done; echo loss=1' >> train.sh; touch wait hold
 		swath coordinator &
 		swath worker --slots 1 --name bad &
-		swath submit one.yaml; until [ -e started ]; do sleep 0.05; done
-		swath worker --slots 1 --name good &
+		swath submit sweep.yaml; until [ -e started ]; do sleep 0.05; done
+		swath worker --slots 2 --name good &
 		rm wait; until swath status s | grep excluded; do sleep 0.05; done
 		! swath status s; rm hold`,
 	"code that was not sent": interrupt + `

@@ -50,7 +50,7 @@ func TestAConfigAtAFixedPath(t *testing.T) {
 	awaitMessage(t, first, `outputs: ["checkpoints"]`) // while the first trial runs
 	laptop.ok("rm ~/hold")
 	first.Wait().WantStderr(t, "each trial overwrites checkpoints/model.pt", "next:       if the script reads lr, width from config/train.yaml")
-	laptop.checkStatCalls(30_000)
+	laptop.checkStatCalls(40_000) // with the backup of about 2,000 files
 
 	left := laptop.read("project/checkpoints/model.pt")
 	laptop.write("project/sweep.yaml", strings.Replace(readmeFile(t), "# settings:", "settings:", 1))
