@@ -217,13 +217,13 @@ var hintScenarios = map[string]string{
 		! swath extend s/0 x=3
 		! swath watch s --timeout 1ms; rm wait`,
 	"excluded worker": `
-		echo 'if mkdir "$WORK/started"; then while [ -e "$WORK/wait" ]; do sleep 0.05; done; echo ImportError >&2; exit 1; fi' > train.sh
-		echo 'while [ $SWATH_INDEX = 1 -a -e "$WORK/hold" ]; do sleep 0.05; done; echo loss=1' >> train.sh; touch wait hold
+		echo 'if [ "$BAD" ]; then mktemp "$WORK/failed/XXXX"; echo ImportError >&2; exit 1; fi' > train.sh; mkdir failed; touch hold
+		echo 'while [ $(ls "$WORK/failed" | wc -l) -lt 3 ] || [ $SWATH_INDEX = 11 -a -e "$WORK/hold" ]; do sleep 0.05; done; echo loss=1' >> train.sh
+		sed 's/1, 2/1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12/' sweep.yaml > many.yaml
 		swath coordinator &
-		swath worker --slots 1 --name bad &
-		swath submit sweep.yaml; until [ -e started ]; do sleep 0.05; done
 		swath worker --slots 2 --name good &
-		rm wait; until swath status s | grep excluded; do sleep 0.05; done
+		env BAD=1 swath worker --slots 1 --name bad &
+		swath submit many.yaml; until swath status s | grep excluded; do sleep 0.05; done
 		! swath status s; rm hold`,
 	"code that was not sent": interrupt + `
 		echo '# edited' >> train.sh

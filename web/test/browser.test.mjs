@@ -604,7 +604,7 @@ parameters: {x: {values: [3, 1, 2]}}
       await tab.getByRole('region', { name: 'Leaderboard' }).boundingBox(),
     ]
     assert.ok(above.y < below.y)
-    assert.doesNotMatch(await tab.locator('section.status').innerText(), /checkpoint\.pt/)
+    assert.doesNotMatch(await tab.locator('section.status').innerText(), /overwrite/)
   } finally {
     await tab.close()
     await other.stop()
