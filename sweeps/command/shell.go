@@ -90,14 +90,23 @@ func ForwardingTarget(f Source) []string {
 	return all[len(all)-1]
 }
 
-// splitShellCommands returns the commands of a script. After cd, paths are those that the files have from where the script begins.
+// splitShellCommands returns the commands of a script, which may be cut off or have macros. It also splits inside quotes, but the commands
+// of stored sweeps depend on its result. [wrapperCommands] parses a whole script exactly.
 func splitShellCommands(script string) (all [][]string) {
-	dir := ""
 	for _, part := range commandSeparator().Split(redirectOrComment().ReplaceAllString(script, ""), -1) {
 		words := shellWord().FindAllString(part, -1)
 		for i, word := range words {
 			words[i] = strings.Trim(strings.NewReplacer(`"`, "", "'", "").Replace(word), "`")
 		}
+		all = append(all, words)
+	}
+	return withPathsFromStart(all)
+}
+
+// withPathsFromStart removes each cd, and gives the later commands the paths that their files have from where the script begins.
+func withPathsFromStart(commands [][]string) (all [][]string) {
+	dir := ""
+	for _, words := range commands {
 		if len(words) == 2 && words[0] == "cd" && !path.IsAbs(words[1]) {
 			dir = path.Join(dir, words[1])
 			if strings.Contains(dir, "$") { // mostly the script's own

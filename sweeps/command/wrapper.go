@@ -37,15 +37,7 @@ var (
 	laterArguments = lazyregexp.New(`\$[@*]|\$\{[@*](?::(\d+))?\}`)
 	// unrelatedSyntax matches comments, and the bodies of functions, which have their own arguments. Its group is a string, which has neither.
 	unrelatedSyntax = lazyregexp.New(`(?m)("[^"\n]*"|'[^'\n]*')|(?:^|\s)#.*$|\(\)\s*\{(?s:.*?)[;&\n]\s*\}`)
-	// continuation matches what does not end a command, although it has a line break or parentheses.
-	continuation = lazyregexp.New(`\\\r?\n|\$\(dirname [^()]*\)`)
-	substitution = lazyregexp.New("`[^`@\\n]*`|" + `\$\([^()@\n]*\)`) // except one that has "$@"
 )
-
-// wrapperCommands returns the commands of a shell script, each with all of its lines.
-func wrapperCommands(f Source) [][]string {
-	return splitShellCommands(substitution().ReplaceAllLiteralString(continuation().ReplaceAllString(string(f.Text), " "), "$result"))
-}
 
 // IsShellFile reports whether a shell runs a file.
 func IsShellFile(f Source) bool {
@@ -68,7 +60,9 @@ func (p *Program) readWrapper(files []Source) {
 	syntax := string(files[0].Text)
 	hasUnreadScript := false
 	var target *Program
-	for _, words := range wrapperCommands(files[0]) {
+	commands, isComplete := wrapperCommands(files[0])
+	p.hasUnreadWrapperLine = !isComplete
+	for _, words := range commands {
 		script := MainScript(words)
 		isSourced := slices.Contains(words, "source") || slices.Index(words, ".") == 0
 		inner := withFileFirst(files[1:], script)
@@ -80,7 +74,7 @@ func (p *Program) readWrapper(files []Source) {
 		default:
 			w.target = script.Name
 			if IsShellFile(inner[0]) {
-				p.forwardsToWrapper = true
+				p.hasUnreadWrapperLine = true
 			} else {
 				target = ReadProgram(inner)
 				p.setWrappedProgram(target, words, parsesArguments().Match(files[0].Text))

@@ -49,3 +49,38 @@ func TestOnlyShellSyntaxShowsThatAWrapperReadsArguments(t *testing.T) {
 		}
 	}
 }
+
+func TestTheValuesThatAWrapperGives(t *testing.T) {
+	t.Parallel()
+	const script = "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr', default=0.1)\np.add_argument('--betas')\np.add_argument('--tokens')\n"
+	const unknown, unset = "unknown", "unset"
+	for wrapper, want := range map[string]string{
+		`python t.py --betas "(0.9, 0.98)" --lr 0.3 "$@"`:                         "0.3",
+		`python t.py --betas 'a;b|c&d #e' --lr=0.3 "$@" 2>&1 | tee log`:           "0.3",
+		"python t.py --tokens $((4 * 1024)) \\\r\n --lr 0.3 \"$@\"\r\n":           "0.3",
+		`cd "$(dirname "${BASH_SOURCE[0]}")" && X=1 python t.py --lr "0.3" "$@"`:  "0.3",
+		`if true; then python t.py --tokens $(expr $(nproc) + 1) --lr 1 "$@"; fi`: "1",
+		`python t.py --betas "(0.9, 0.98)" "$@"`:                                  unset,
+		`python t.py "$@" --tokens $((4 * 1024)) --lr 0.05`:                       "overrides with --lr 0.05",
+		"args=(--lr 0.3)\npython t.py \"${args[@]}\" \"$@\"":                      unknown,
+		"line=(python t.py --lr 0.3)\n\"${line[@]}\" \"$@\"":                      unknown,
+		"set -- --lr 0.3 \"$@\"\npython t.py \"$@\"":                              unknown,
+		"sh <<END\npython t.py --lr 0.3 $@\nEND\n":                                unknown,
+		"python t.py --lr 0.3 \"$@\"\nfi":                                         unknown,
+	} {
+		p := ReadProgram([]Source{{"w.sh", []byte(wrapper)}, {"t.py", []byte(script)}})
+		line := []string{"sh", "w.sh"}
+		got := unset
+		switch words, isSet := p.GivenWords(line, "lr"); {
+		case p.overridingWrapperOption("lr") != "":
+			got = "overrides with " + p.overridingWrapperOption("lr")
+		case isSet:
+			got = strings.Join(words, " ")
+		case p.MayHideValue(line, "lr"):
+			got = unknown
+		}
+		if got != want {
+			t.Errorf("%q: lr is %s, want %s", wrapper, got, want)
+		}
+	}
+}
