@@ -62,7 +62,8 @@ func MetricFamily(metric string) string {
 }
 
 // LikelyObjective returns the metric among some that a sweep is most likely about: the one of data that were not trained on, and rather a score than
-// a loss. Of equal metrics it is the one with the fewest words: reward, and not best_reward. It has no name if no metric's name tells its goal.
+// a loss. A [sideStatistic] ranks below its main one. Of equal metrics it is the one with the fewest words: reward, and not best_reward.
+// It has no name if no metric's name tells its goal.
 func LikelyObjective(metrics []string) (o Objective) {
 	if likely := LikelyObjectives(metrics); likely != nil {
 		o = Objective{Name: likely[0], Goal: InferGoal(likely[0])}
@@ -71,44 +72,91 @@ func LikelyObjective(metrics []string) (o Objective) {
 }
 
 // LikelyObjectives returns the name of the [LikelyObjective], followed by those that are equally likely.
-func LikelyObjectives(metrics []string) (likely []string) {
-	bestPriority := 0
-	tieBreaker := func(name string) int {
-		words := metricNameWords(name)
-		length := 2 * len(words)
-		// val_total_loss comes after val_loss, and before its parts.
-		if slices.ContainsFunc(words, func(word string) bool { return word == "total" || word == "overall" || word == "mean" }) {
-			length--
-		}
-		if slices.Contains(words, "loss") {
-			return 100 + length
-		}
-		return length
+func LikelyObjectives(metrics []string) []string {
+	likely := slices.DeleteFunc(slices.Sorted(slices.Values(metrics)), func(name string) bool { return objectivePriority(name) == 0 })
+	if len(likely) == 0 {
+		return nil
 	}
-	order := func(a, b string) int { return cmp.Or(cmp.Compare(tieBreaker(a), tieBreaker(b)), strings.Compare(a, b)) }
-	for _, name := range slices.SortedFunc(slices.Values(metrics), order) {
-		goal := InferGoal(name)
-		priority := -1
-		if goal == "" {
-			continue
-		}
-		for _, word := range metricNameWords(name) {
-			if splitRank, ok := splitPriority[datasplit.Of(word)]; ok {
-				priority = max(priority, splitRank)
-			}
-		}
-		if priority < 0 { // the name does not say on which data
-			priority = 2
-		}
-		if goal == Maximize {
-			priority++
-		}
-		if priority > bestPriority {
-			bestPriority = priority
-			likely = []string{name}
-		} else if likely != nil && priority == bestPriority && tieBreaker(name) == tieBreaker(likely[0]) {
-			likely = append(likely, name)
+	likely = withLowestRank(likely, func(name string) int { return -objectivePriority(name) })
+	for _, statistic := range sideStatistics {
+		likely = statistic.removeFrom(likely)
+	}
+	return withLowestRank(likely, nameComplexity)
+}
+
+// withLowestRank returns the names that share the lowest rank. There must be at least one name.
+func withLowestRank(names []string, rank func(string) int) []string {
+	lowest := rank(slices.MinFunc(names, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) }))
+	return slices.DeleteFunc(names, func(name string) bool { return rank(name) > lowest })
+}
+
+// objectivePriority says what a metric is worth as an objective, by its data and its goal. It is 0 for one that is never chosen:
+// a metric without a goal, or a loss on training data.
+func objectivePriority(name string) int {
+	goal := InferGoal(name)
+	if goal == "" {
+		return 0
+	}
+	priority := -1
+	for _, word := range metricNameWords(name) {
+		if splitRank, ok := splitPriority[datasplit.Of(word)]; ok {
+			priority = max(priority, splitRank)
 		}
 	}
-	return likely
+	if priority < 0 { // the name does not say on which data
+		priority = 2
+	}
+	if goal == Maximize {
+		priority++
+	}
+	return priority
+}
+
+// nameComplexity orders metrics of equal priority. The lowest value is the most likely.
+func nameComplexity(name string) int {
+	words := metricNameWords(name)
+	length := 2 * len(words)
+	// val_total_loss comes after val_loss, and before its parts.
+	if slices.ContainsFunc(words, func(word string) bool { return word == "total" || word == "overall" || word == "mean" }) {
+		length--
+	}
+	if slices.Contains(words, "loss") {
+		return 100 + length
+	}
+	return length
+}
+
+// A sideStatistic has the words for numbers that scripts print beside a main one, and the words for that main number.
+type sideStatistic struct{ side, main []string }
+
+var sideStatistics = []sideStatistic{
+	{
+		side: strings.Fields("min minimum max maximum std stdev stddev sd deviation standard var variance"),
+		main: strings.Fields("mean average avg median"),
+	},
+	{side: []string{"precision", "recall"}, main: []string{"f1"}},
+}
+
+// removeFrom returns the names without the side statistics whose main statistic is among them. That one always stays.
+func (s sideStatistic) removeFrom(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return slices.ContainsFunc(names, func(other string) bool { return s.isBeside(name, other) })
+	})
+}
+
+// isBeside reports whether name is a side statistic, and other is the main statistic of the same quantity. That requires
+// other to have the remaining words of name, so average_precision and recall_at_10 do not belong to f1.
+func (s sideStatistic) isBeside(name, other string) bool {
+	isSide := func(word string) bool { return slices.Contains(s.side, word) }
+	isMain := func(word string) bool { return slices.Contains(s.main, word) }
+	words, otherWords := metricNameWords(NameWithoutSplit(name)), metricNameWords(NameWithoutSplit(other))
+	if !slices.ContainsFunc(words, isSide) || slices.ContainsFunc(otherWords, isSide) || !slices.ContainsFunc(otherWords, isMain) {
+		return false
+	}
+	for _, word := range words {
+		if !isSide(word) && word != "score" && !slices.Contains(otherWords, word) {
+			return false
+		}
+	}
+	return true
 }

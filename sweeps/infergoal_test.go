@@ -29,6 +29,30 @@ func TestMetricsOfOneFamily(t *testing.T) {
 	}
 }
 
+func TestASideStatisticIsNotTheObjective(t *testing.T) {
+	for names, want := range map[string]string{
+		"f1_score precision recall":                     "f1_score",
+		"val/macro_f1 val/precision val/recall":         "val/macro_f1",
+		"f1 precision recall":                           "f1",
+		"macro_f1 precision_score":                      "macro_f1",
+		"max_reward median_reward min_reward":           "median_reward",
+		"returnAvg returnMax returnStd":                 "returnAvg",
+		"eval_loss_min eval_loss_median":                "eval_loss_median",
+		"max_error mean_absolute_error":                 "mean_absolute_error",
+		"precision recall":                              "precision recall",
+		"max_reward mean_loss":                          "max_reward",
+		"max_accuracy mean_episode_reward":              "max_accuracy",
+		"train_f1 val_precision":                        "val_precision",
+		"average_precision f1_score":                    "average_precision f1_score",
+		"max_mean_reward mean_max_reward":               "max_mean_reward mean_max_reward",
+		"train_mean_reward val_max_reward val_mean_len": "val_max_reward",
+	} {
+		if got := strings.Join(sweeps.LikelyObjectives(strings.Fields(names)), " "); got != want {
+			t.Errorf("%s: %s, want %s", names, got, want)
+		}
+	}
+}
+
 func TestTheLikelyObjective(t *testing.T) {
 	for names, want := range map[string]string{
 		"epoch loss val_loss":                             "val_loss",
@@ -39,6 +63,7 @@ func TestTheLikelyObjective(t *testing.T) {
 		"val_forecast_loss val_recon_loss val_total_loss": "val_total_loss",
 		"total_wer wer":                                   "wer",
 		"mean_reward total_reward":                        "mean_reward",
+		"epoch train_loss":                                "",
 		"epoch time":                                      "",
 		"best_reward mean_reward reward":                  "reward",
 		"valid_best_wer valid_loss valid_wer":             "valid_wer",
