@@ -112,6 +112,8 @@ func DescribeModel(ctx context.Context, cl *home.Client, sw *sweeps.SweepStatus,
 		lines = append(lines, score+"; add --best for the best step")
 	} else if isWorse {
 		lines = append(lines, score+", not at the best step")
+	} else if note := unscoredModelNote(file, model, checkpoint); note != "" {
+		lines = append(lines, note)
 	}
 	if checkpoint.Unseen {
 		lines = append(lines, "the coordinator cannot read the shared directory, so that command needs a connected worker that has it, "+
@@ -209,7 +211,7 @@ const SavedOnceHint = "\nhint: if the script saves only at the end, rank by the 
 func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kept []wire.ListedCheckpoint, name string) string {
 	isWorse, hasBest := compareWithBestStep(file, t, k, kept)
 	if !isWorse {
-		return ""
+		return unscoredModelNote(file, t, k)
 	}
 	o := file.Objective
 	value, step := t.Metrics[o.Name].Best(o.Goal)
@@ -222,6 +224,22 @@ func BestStepNote(file *spec.Spec, t *sweeps.Trial, k wire.ListedCheckpoint, kep
 	}
 	return note + "That model is in the checkpoint only if the script keeps it" +
 		"\nhint: if the script saves every epoch, set `checkpoints: {keep_best: 1}`, run the sweep file again, rerun the trial, and fetch it with --best" + SavedOnceHint
+}
+
+// unscoredModelNote gives a trial's last value, if that is worse than its result and may belong to a checkpoint without a score.
+// A trial that started before the objective was chosen has such a checkpoint.
+func unscoredModelNote(file *spec.Spec, t *sweeps.Trial, checkpoint wire.ListedCheckpoint) string {
+	o := file.Objective
+	curve := t.Metrics[o.Name]
+	best, _ := curve.Best(o.Goal)
+	isUnscored := math.IsNaN(checkpoint.Value) && !checkpoint.ValueAmbiguous
+	mayBeLast := checkpoint.Step == 0 || checkpoint.Step == curve.LastStep // a script may report the step itself
+	endsWorse := curve.Count > 0 && file.Aggregation(o.Name).UsesBestValue() && o.Goal.Better(best, curve.Last)
+	if !isUnscored || !mayBeLast || !endsWorse {
+		return ""
+	}
+	return fmt.Sprintf("the model may be from the last step, where %s was %s; the best value was %s",
+		o.Name, results.FormatNumber(curve.Last), results.FormatNumber(best))
 }
 
 // compareWithBestStep reports whether a checkpoint has a worse score than its trial's result, and if so, whether a kept one has the result.
