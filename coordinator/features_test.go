@@ -42,7 +42,7 @@ func TestSweepWaitsForWorkerWithFeature(t *testing.T) {
 		if _, err := w.Connect(w.Context(), dispatch.Hello{Worker: old}); err != nil {
 			t.Fatal(err)
 		}
-		if st := w.submit("s", 1, "grace: 1m"); !slices.Equal(st.Features, []sweeps.Feature{"grace", sweeps.FeatureFinalValues}) {
+		if st := w.submit("s", 1, "grace: 1m"); !slices.Equal(st.Features, []sweeps.Feature{"grace", sweeps.FeatureFinalValues, sweeps.FeatureWideOutput}) {
 			t.Errorf("the sweep lists %v", st.Features)
 		}
 		w.submit("plain", 1, "")

@@ -48,6 +48,9 @@ const (
 	// FeatureFinalValues selects the current reading of printed output: a curve ends with its training, and a report replaces all printed
 	// values. A sweep that was started without it keeps its reading until it is reread. Workers need not have it.
 	FeatureFinalValues Feature = "final-values"
+	// FeatureWideOutput gives trials [EnvDefaultColumns]. A sweep that was started without it keeps the layout of its output. Workers
+	// need not have it.
+	FeatureWideOutput Feature = "wide-output"
 	// FeatureHandover collects the results that jobs have left in the coordinator's home while they could not reach it.
 	FeatureHandover Feature = "job-handover"
 	// FeatureDestinations is [ConfigExact] in a worker, and [Code.SeedName] in a coordinator.
@@ -101,7 +104,7 @@ var releaseHistory = []struct {
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
 		FeatureOpenObjective, FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
-		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect, FeatureDataFiles, FeatureLeaving)
+		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect, FeatureWideOutput, FeatureDataFiles, FeatureLeaving)
 }
 
 // Releases returns the releases that do not list their features, newest first.

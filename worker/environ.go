@@ -26,12 +26,13 @@ import (
 // docs/guides/environments.md. What depends on the slot follows when the process starts: its GPUs and its temporary directory.
 func (at *attempt) environment(task *sweeps.Task, fromParams []string) []string {
 	env := slices.Concat(
+		at.columnsEnv(task),
 		at.submitterEnv(),
 		at.program.env,
 		at.slurmVariablesToUnset(task),
 		rendezvousEnv(at.start.Group, len(at.start.GPUs), at.agent.cfg.Address),
 		fromParams,
-		command.Environ(task, at.macroValues(), at.lookupEnv),
+		at.sweepEnv(task),
 	)
 	if roots := at.program.imports; len(roots) > 0 {
 		env = append(env, environ.Prepend(append(os.Environ(), env...), "PYTHONPATH", roots...))
@@ -43,6 +44,21 @@ func (at *attempt) environment(task *sweeps.Task, fromParams []string) []string 
 		env = slices.Concat(at.wandbEnv(env), at.loggersEnv(env), env)
 	}
 	return env
+}
+
+// columnsEnv returns the sweep's default for COLUMNS, unless the trial inherits a value.
+func (at *attempt) columnsEnv(task *sweeps.Task) []string {
+	columns := task.Env[sweeps.EnvDefaultColumns]
+	if _, isSet := at.lookupEnv("COLUMNS"); isSet || columns == "" {
+		return nil
+	}
+	return []string{"COLUMNS=" + columns}
+}
+
+// sweepEnv returns the variables of the sweep file.
+func (at *attempt) sweepEnv(task *sweeps.Task) []string {
+	env := command.Environ(task, at.macroValues(), at.lookupEnv)
+	return slices.DeleteFunc(env, func(entry string) bool { return strings.HasPrefix(entry, sweeps.EnvDefaultColumns+"=") })
 }
 
 // slurmVariablesToUnset returns the entries that unset Slurm's count and ranks of tasks, if the trial has several GPUs or machines. These
@@ -77,7 +93,7 @@ func (at *attempt) lookupEnv(name string) (string, bool) {
 
 // preparationEnv returns the added variables of the processes that prepare the trials of a sweep.
 func (at *attempt) preparationEnv() []string {
-	return slices.Concat(at.submitterEnv(), at.program.env, at.agent.gpus.set.OfferedEnv(), command.Environ(at.task, at.macroValues(), at.lookupEnv))
+	return slices.Concat(at.columnsEnv(at.task), at.submitterEnv(), at.program.env, at.agent.gpus.set.OfferedEnv(), at.sweepEnv(at.task))
 }
 
 // activateEnvironment chooses the Python environment of the attempt's program, and applies the sweep's setup.

@@ -59,3 +59,37 @@ func TestDistributedTrialsDoNotInheritSlurmTasks(t *testing.T) {
 		})
 	}
 }
+
+func TestTheDefaultWidthYieldsToEveryOtherValue(t *testing.T) {
+	for name, c := range map[string]struct {
+		worker string
+		setup  []string
+		env    map[string]string
+		want   string
+	}{
+		"new sweep":    {env: map[string]string{sweeps.EnvDefaultColumns: "250"}, want: "250"},
+		"stored sweep": {},
+		"worker":       {worker: "90", env: map[string]string{sweeps.EnvDefaultColumns: "250"}, want: "90"},
+		"setup":        {setup: []string{"COLUMNS=100"}, env: map[string]string{sweeps.EnvDefaultColumns: "250"}, want: "100"},
+		"env":          {env: map[string]string{sweeps.EnvDefaultColumns: "250", "COLUMNS": "110"}, want: "110"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("COLUMNS", c.worker)
+			if c.worker == "" {
+				if err := os.Unsetenv("COLUMNS"); err != nil {
+					t.Fatal(err)
+				}
+			}
+			task := &sweeps.Task{Trainer: "mlp", Env: c.env} // a trainer needs no servers for loggers
+			at := &attempt{agent: &Agent{home: &home{root: t.TempDir()}}, uploads: &upload.Attempt{}, task: task}
+			at.program.env = c.setup
+			env := append(os.Environ(), at.environment(task, nil)...)
+			if got, _ := environ.Lookup(env, "COLUMNS"); got != c.want {
+				t.Errorf("COLUMNS is %q, want %q", got, c.want)
+			}
+			if _, isSet := environ.Lookup(env, sweeps.EnvDefaultColumns); isSet {
+				t.Errorf("the trial has %s", sweeps.EnvDefaultColumns)
+			}
+		})
+	}
+}

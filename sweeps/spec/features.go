@@ -65,7 +65,7 @@ func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 		list = append(list, sweeps.FeatureRounding)
 	}
 	if s.Trainer == "" {
-		list = append(list, sweeps.FeatureFinalValues)
+		list = append(list, sweeps.FeatureFinalValues, sweeps.FeatureWideOutput)
 	} else {
 		list = append(list, sweeps.FeatureOptionalGPU)
 	}
@@ -239,7 +239,7 @@ func PinFeatures(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinn
 		pinned = sw.Clone()
 	}
 	pinned.Features = featuresOf(pinned)
-	for _, f := range []sweeps.Feature{sweeps.FeatureSearch2, sweeps.FeatureRounding, sweeps.FeatureFinalValues, sweeps.FeatureOptionalGPU} { // no file shows them
+	for _, f := range []sweeps.Feature{sweeps.FeatureSearch2, sweeps.FeatureRounding, sweeps.FeatureFinalValues, sweeps.FeatureWideOutput, sweeps.FeatureOptionalGPU} { // no file shows them
 		if slices.Contains(sw.Features, f) {
 			pinned.Features = append(pinned.Features, f)
 		}
