@@ -108,7 +108,10 @@ func (c *typedCommand) findSavedFile(matches func(source []byte) bool) string {
 	return ""
 }
 
-// isCommentOf reports whether a sweep file has the line's comment.
+// isCommentOf reports whether a sweep file has the line's comment, with any spacing.
 func (c *typedCommand) isCommentOf(source []byte) bool {
-	return slices.ContainsFunc(spec.Lines(source), func(line string) bool { return strings.TrimSpace(line) == c.comment })
+	return slices.ContainsFunc(spec.Lines(source), func(line string) bool {
+		text, isComment := strings.CutPrefix(strings.TrimSpace(line), "#")
+		return isComment && "# "+strings.Join(strings.Fields(text), " ") == c.comment
+	})
 }

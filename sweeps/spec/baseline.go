@@ -116,32 +116,48 @@ func (s *Spec) variesInBaseline(p *param) bool {
 
 // WithBaselineDefaults returns a sweep file whose baseline has the script's defaults for the parameters that it omits. Tables and
 // figures can then show these values, and a search can learn from them. defaults returns them by parameter, as YAML. It is
-// called only if one is needed.
+// called only if one is needed. The baseline that --vary has written is commented out if it would add a trial to a grid.
 func WithBaselineDefaults(source []byte, file string, defaults func(*Spec) map[string]string) []byte {
 	written := topLevelValues(source)["baseline"]
 	if written == nil {
 		return source
 	}
 	s, err := Parse(source, file)
-	if err != nil || s.Baseline == nil || len(s.Baseline.omittedNames) == 0 {
+	if err != nil || s.Baseline == nil {
 		return source
 	}
 	values := flowStyleCopy(nil)
 	if written.Kind == yaml.MappingNode {
 		values = flowStyleCopy(written)
 	}
-	known := defaults(s)
+	var known map[string]string
+	if len(s.Baseline.omittedNames) > 0 {
+		known = defaults(s)
+	}
 	before := len(values.Content)
 	for _, name := range s.Baseline.omittedNames {
 		if value := cmp.Or(known[name], known[strings.ReplaceAll(name, "-", "_")]); value != "" {
 			setEntry(values, name, flowStyleCopy(parseNode(value)))
 		}
 	}
-	if len(values.Content) == before {
-		return source
+	completed := source
+	if len(values.Content) > before {
+		completed = withTopLevelKey(source, "baseline", marshalNode(values))
 	}
-	return withTopLevelKey(source, "baseline", marshalNode(values))
+	if s.Method == Grid && s.marks.lineValues != "" && isBaselineOutsideGrid(completed, file) {
+		return s.marks.replaceLineValues(source, untriedBaseline(marshalNode(values)))
+	}
+	return completed
 }
+
+// isBaselineOutsideGrid reports whether a grid runs its baseline in addition to its own points.
+func isBaselineOutsideGrid(source []byte, file string) bool {
+	_, plan, err := Read(source, file)
+	return err == nil && plan.previousPlan != nil
+}
+
+// HasBaseline reports whether a sweep file has a baseline.
+func HasBaseline(source []byte) bool { return topLevelValues(source)["baseline"] != nil }
 
 // baselinePlan returns the plan of a grid that has only the baseline.
 func (s *Spec) baselinePlan() (*Plan, error) {

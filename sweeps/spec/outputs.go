@@ -45,17 +45,12 @@ func (d *decoder) decodeOutputs(s *Spec, given keyLookup) {
 	}
 }
 
-// guessComment follows a line of outputs that swath has guessed, and precedes the model that gave the guess. The first trials check such a line.
-const guessComment = "# guessed from "
-
-var guessedOutputs = lazyregexp.New(`(?m)^outputs: .*` + guessComment + `(.*?)\s*$`)
-
 // outputsGuess returns the model from which the file's outputs were guessed; empty if the user has written them.
 func (s *Spec) outputsGuess() string {
-	if m := guessedOutputs().FindStringSubmatch(DecodeText(s.source)); m != nil && len(s.Outputs) > 0 {
-		return m[1]
+	if len(s.Outputs) == 0 {
+		return ""
 	}
-	return ""
+	return s.marks.outputsGuess
 }
 
 var absolutePath = lazyregexp.New(`^(/|~|[A-Za-z]:/)`)

@@ -8,18 +8,10 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"swath/internal/lazyregexp"
 	"swath/sweeps"
 )
 
-// This file writes the sweep file of --vary. Three of its comments have a meaning, so that they need no keys.
-
-const (
-	runCapComment   = "  # --run-cap or --time-limit replaces this"
-	baselineComment = "  # the values of your line; the summary compares the best trial with them"
-	untriedPrefix   = "# baseline: "
-	untriedComment  = "  # the values of your line, which the grid does not have"
-)
+// This file writes the sweep file of --vary. marks.go reads those of its comments that have a meaning.
 
 // VaryFile returns a sweep file for the parameters of --vary: a Bayesian search if one is a range, and otherwise a grid.
 func (f Draft) VaryFile(varied []Variation) []byte {
@@ -27,7 +19,7 @@ func (f Draft) VaryFile(varied []Variation) []byte {
 	isSearch := slices.ContainsFunc(varied, func(v Variation) bool { return v.isRange })
 	if isSearch {
 		f.writeProgram(&b, Bayes)
-		fmt.Fprintf(&b, "run_cap: %d%s\n", suggestedRunCap(varied), runCapComment)
+		fmt.Fprintf(&b, "run_cap: %d  %s\n", suggestedRunCap(varied), runCapComment)
 	} else {
 		f.writeProgram(&b, Grid)
 	}
@@ -36,9 +28,9 @@ func (f Draft) VaryFile(varied []Variation) []byte {
 	switch baseline, isInGrid := lineConfiguration(varied); {
 	case baseline == "":
 	case isSearch, isInGrid:
-		b.WriteString("baseline: " + baseline + baselineComment + "\n")
+		b.WriteString("baseline: " + baseline + "  " + baselineComment + "\n")
 	default:
-		b.WriteString(untriedPrefix + baseline + untriedComment + "\n")
+		b.WriteString(untriedBaseline(baseline) + "\n")
 	}
 	b.WriteString("parameters:\n")
 	for _, v := range varied {
@@ -82,7 +74,7 @@ func suggestedRunCap(varied []Variation) int {
 
 // HasSuggestedRunCap reports whether a sweep file has the run_cap that --vary has written.
 func HasSuggestedRunCap(source []byte) bool {
-	return strings.Contains(DecodeText(source), runCapComment)
+	return marksOf(source).hasSuggestedRunCap
 }
 
 // WithoutSuggestedRunCap returns a sweep file without the run_cap that --vary has written.
@@ -116,31 +108,43 @@ func lineConfiguration(varied []Variation) (mapping string, isInGrid bool) {
 	return marshalNode(point), isInGrid
 }
 
-// writtenLineValues matches both forms in which --vary writes the line's values: as the baseline, or in a comment. Its group is the mapping.
-var writtenLineValues = lazyregexp.New(`(?m)^(?:# )?baseline: (.*)(?:` + baselineComment + `|` + untriedComment + `)`)
+// untriedBaseline returns the comment that has the line's values if a grid lacks them.
+func untriedBaseline(mapping string) string { return "# baseline: " + mapping + "  " + untriedComment }
 
-// lineValues returns the line's values that --vary has written, by parameter; nil if the file has none.
-func lineValues(source []byte) (names []string, values map[string]*yaml.Node) {
-	m := writtenLineValues().FindStringSubmatch(DecodeText(source))
-	if m == nil {
+// lineMembers returns the line's values that --vary has written, by parameter; nil if the file has none.
+func (m marks) lineMembers() (names []string, values map[string]*yaml.Node) {
+	if m.lineValues == "" {
 		return nil, nil
 	}
-	return mappingMembers(parseNode(m[1]))
+	return mappingMembers(parseNode(m.lineValues))
+}
+
+// replaceLineValues returns the marks' file with another line in place of the line's values. All other lines keep their numbers.
+func (m marks) replaceLineValues(source []byte, line string) []byte {
+	if m.lineValues == "" {
+		return source
+	}
+	if HasBaseline(source) { // it may have several lines
+		source = withTopLevelKey(source, "baseline", "")
+	}
+	lines := Lines(source)
+	lines[m.baselineLine-1] = line
+	return []byte(strings.Join(lines, "\n"))
 }
 
 // WithoutLineValues returns a sweep file without the line's values that --vary has written.
-func WithoutLineValues(source []byte) []byte {
-	return []byte(writtenLineValues().ReplaceAllString(DecodeText(source), ""))
-}
+func WithoutLineValues(source []byte) []byte { return marksOf(source).replaceLineValues(source, "") }
 
 // WithoutUnlistedLineValues comments out the baseline that --vary has written if a grid no longer has its values, after an edit or --set.
 // It would run a trial that the user has not requested, so the summary names its values as untried instead.
+// [WithBaselineDefaults] does the same once the values of added parameters are known.
 func WithoutUnlistedLineValues(source []byte, file string) []byte {
-	_, values := lineValues(source)
+	m := marksOf(source)
+	_, values := m.lineMembers()
 	if len(values) == 0 {
 		return source
 	}
-	without := []byte(writtenLineValues().ReplaceAllString(DecodeText(source), untriedPrefix+"${1}"+untriedComment))
+	without := m.replaceLineValues(source, untriedBaseline(m.lineValues))
 	s, err := Parse(without, file)
 	if err != nil || s.Method != Grid {
 		return source
@@ -157,7 +161,7 @@ func WithoutUnlistedLineValues(source []byte, file string) []byte {
 // OutdatedLineValues returns the current values of a line, as NAME: VALUE, that differ from those that --vary has written.
 // current has them as YAML, and is called only if the file has such values.
 func (s *Spec) OutdatedLineValues(current func() map[string]string) (entries []string) {
-	_, written := lineValues(s.source)
+	_, written := s.marks.lineMembers()
 	if len(written) == 0 {
 		return nil
 	}
@@ -180,7 +184,7 @@ func (s *Spec) UntriedLineValues(trials []sweeps.Params) (assignments []string) 
 	if s.Baseline != nil {
 		return nil
 	}
-	names, members := lineValues(s.source)
+	names, members := s.marks.lineMembers()
 	for _, name := range names {
 		if !s.hasParameter(name) { // the user has edited the file
 			return nil
