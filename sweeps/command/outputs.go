@@ -47,13 +47,16 @@ func (s PathSetting) IsFixed() bool {
 func PathSettings(task *sweeps.Task, program *Program, trials []sweeps.Params, read func(file string) ([]byte, error)) (settings []PathSetting) {
 	var configFiles []string
 	sources := map[string]string{} // of the first setting of each name
+	seenConfigs := map[string]bool{}
+	seenSettings := map[PathSetting]bool{}
 
 	add := func(source, name, value string) {
 		words := nameWords(name)
 		key := strings.Join(words, "")
 		s := PathSetting{Name: name, Path: value, Source: source}
 		s.IsOutput, s.MayBeInput = isOutputPathName(words, value)
-		if !s.IsOutput && configfile.IsConfigFile(value) && !slices.Contains(configFiles, value) {
+		if !s.IsOutput && configfile.IsConfigFile(value) && !seenConfigs[value] {
+			seenConfigs[value] = true
 			configFiles = append(configFiles, value)
 		}
 		if source == "parameters" {
@@ -62,7 +65,8 @@ func PathSettings(task *sweeps.Task, program *Program, trials []sweeps.Params, r
 		if _, isSet := sources[key]; !isSet {
 			sources[key] = source
 		}
-		if (sources[key] == source || key == "") && mayBePath(value) && !slices.Contains(settings, s) {
+		if (sources[key] == source || key == "") && mayBePath(value) && !seenSettings[s] {
+			seenSettings[s] = true
 			settings = append(settings, s)
 		}
 	}
