@@ -110,7 +110,8 @@ func commentsIn(n *yaml.Node) []string {
 // cutWords is [strings.CutPrefix] with any spacing around the words of the prefix.
 func cutWords(text, prefix string) (rest string, found bool) {
 	for word := range strings.FieldsSeq(prefix) {
-		if text, found = strings.CutPrefix(strings.TrimSpace(text), word); !found {
+		text, found = strings.CutPrefix(strings.TrimSpace(text), word)
+		if !found {
 			return "", false
 		}
 	}
