@@ -66,6 +66,9 @@ const (
 	FeatureDataFiles Feature = "data-files"
 	// FeatureOpenObjective runs the initial trials of an adaptive search before its objective is chosen.
 	FeatureOpenObjective Feature = "open-objective"
+	// FeatureChosenObjective lets the coordinator choose the objective of a file with an open metric. For a sweep that was started without
+	// it, the client that runs the sweep chooses.
+	FeatureChosenObjective Feature = "chosen-objective"
 	// FeatureLeaving says that a worker announces every normal exit, even if it is idle.
 	FeatureLeaving Feature = "announced-exit"
 )
@@ -104,7 +107,7 @@ var releaseHistory = []struct {
 func Features() []Feature {
 	return append(Release1d76eb9.Features(), FeatureLinks, FeatureShared, FeatureFileReports, FeatureDerived, FeatureRetryDelay, FeatureIfResume, FeatureSearch2,
 		FeatureOpenObjective, FeatureNestedIfResume, FeatureExtendFresh, FeatureOutputs, FeatureRounding, FeatureResourceExprs, FeatureFinalValues, FeatureSettings, FeatureHandover,
-		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect, FeatureWideOutput, FeatureDataFiles, FeatureLeaving)
+		FeatureDestinations, FeatureOptionalGPU, FeaturePinnedSeeds, FeatureRedirect, FeatureWideOutput, FeatureDataFiles, FeatureChosenObjective, FeatureLeaving)
 }
 
 // Releases returns the releases that do not list their features, newest first.

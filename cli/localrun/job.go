@@ -296,14 +296,13 @@ func (a *Runner) followToEnd(ctx context.Context, cl *home.Client, j *Job) error
 	isLongLived := a.Config.IsLongLivedCoordinator(cl)
 	err := a.progress.Follow(ctx, cl, string(j.target.ID), j.File, progress.Options{
 		AsJSON: j.AsJSON, Strict: j.Strict, DashboardURL: j.dashboardURL, ExitOnPause: true, WorkerReady: j.workerReady, Reconnects: cl.OverSSH(),
+		RunsSweep: true,
 	})
 	isDetached := isLongLived && (errors.Is(err, app.ErrInterrupted) || console.IsBrokenPipe(err))
 	switch {
 	case (err == nil || errors.Is(err, app.ErrTrialsFailed)) && !j.AsJSON:
 		return errors.Join(err, a.promptForObjective(ctx, cl, j.target.ID, j.File))
 	case errors.Is(context.Cause(ctx), ErrGaveUp), errors.Is(context.Cause(ctx), sweeps.ErrConflict): // the user is told why
-	case isDetached && j.File.Spec.AwaitsObjective():
-		a.Note("\ndetached; %s runs its initial trials on the coordinator, and then pauses\nhint: repeat the command, so that swath chooses the objective", name)
 	case isDetached:
 		a.Note("\ndetached; %s keeps running on the coordinator\nhint: follow it with `swath watch %s`, or end it with `swath cancel %[2]s`", name, shell.Quote(name))
 	case errors.Is(err, app.ErrInterrupted):

@@ -23,6 +23,8 @@ type Options struct {
 	DashboardURL string // the address of the sweep's dashboard page, for the first JSON event
 	// Strict makes it a failure if the sweep ends or pauses without any value of an objective or a constrained metric.
 	Strict bool
+	// RunsSweep says that the command does more than watch, so it writes a chosen objective to the user's file.
+	RunsSweep bool
 	// ExitOnPause ends the command when the sweep is paused and none of its trials is running.
 	ExitOnPause bool
 	// FailOnPause makes such a pause a failure, even if no trial has failed.
@@ -41,9 +43,7 @@ var ErrStopped = errors.New("the coordinator stopped sending the sweep's progres
 // Follow shows a sweep's progress until the sweep has ended, and then its results. The error is [app.ErrTrialsFailed] if the
 // results are a failure.
 func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sweepfile.File, opt Options) error {
-	if a.Command == "resume" && spec.HasEmptyMetricKey(f.Source) { // the run that would have chosen it was interrupted
-		f.ObjectiveOpen = true
-	}
+	objective := a.files.FollowObjective(opt.RunsSweep)
 	view := a.newView(f, opt, TrialTimesOf(ctx, cl, sweeps.SweepID(id)))
 	defer a.StreamWarnings(nil)
 	waitCtx := ctx // the deadline does not apply to the results
@@ -54,7 +54,7 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 	}
 
 	// Both closures look at the latest connection, whose outcome is in last and err.
-	last, err := a.showProgress(waitCtx, cl, id, f, view, opt)
+	last, err := a.showProgress(waitCtx, cl, id, f, objective, view, opt)
 	done := func() bool { return last != nil && (last.State.Terminal() || opt.exitsOnPause(last)) }
 	isDisconnected := func() bool { return errors.Is(err, sweeps.ErrUnavailable) || (err == nil && !done()) }
 	for opt.Reconnects && waitCtx.Err() == nil && isDisconnected() {
@@ -65,7 +65,7 @@ func (a *Follower) Follow(ctx context.Context, cl *home.Client, id string, f *sw
 		}
 		defer reconnected.Close() // one more client for each restart of the coordinator
 		cl = reconnected
-		last, err = a.showProgress(waitCtx, cl, id, f, view, opt)
+		last, err = a.showProgress(waitCtx, cl, id, f, objective, view, opt)
 	}
 	view.close()
 
@@ -117,14 +117,15 @@ func (a *Follower) readOutcome(ctx context.Context, cl *home.Client, last *sweep
 func (e *sweepOutcome) isFailure(file *spec.Spec, opt Options) bool {
 	noResult := slices.Contains(e.missingMetrics, file.Objective.Name) || (file.Objective.Name == "" && e.Counts.Finished == 0)
 	cancelledWithoutResult := noResult && e.State == sweeps.SweepCancelled
-	failsByPause := opt.FailOnPause && e.State == sweeps.SweepPaused
+	lacksObjective := e.PausedForObjective && file.AwaitsObjective()
+	failsByPause := e.State == sweeps.SweepPaused && (opt.FailOnPause || lacksObjective)
 	return e.Counts.Failed > 0 || (len(e.missingMetrics) > 0 && opt.Strict) || cancelledWithoutResult || failsByPause
 }
 
 // showProgress shows a sweep's progress after every change, and at intervals in between, until the sweep has ended or opt
 // says to leave. It returns the last progress. If the file is edited meanwhile, f becomes its current version.
 func (a *Follower) showProgress(
-	ctx context.Context, cl *home.Client, id string, f *sweepfile.File, view view, opt Options,
+	ctx context.Context, cl *home.Client, id string, f *sweepfile.File, objective *sweepfile.ObjectiveFollower, view view, opt Options,
 ) (last *sweeps.Progress, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	updates := make(chan *sweeps.Progress)
@@ -151,13 +152,7 @@ func (a *Follower) showProgress(
 		case p := <-updates:
 			first := last == nil
 			last = p
-			choseObjective := f.ObjectiveOpen && a.files.ChooseObjective(ctx, cl, f, last)
-			if last.PausedForObjective { // the choice may have ended the pause since this message was sent
-				if st, err := cl.Sweep(ctx, id); err == nil && st.State != last.State {
-					last.State, last.Reason = sweeps.SweepRunning, ""
-				}
-			}
-			if choseObjective || f.Refresh(ctx, cl, last) || first {
+			if objective.Refresh(ctx, cl, f, last) || first {
 				view.reloadBestTrial(ctx, cl, last.ID)
 			}
 			if err = view.update(last); err == nil && first {

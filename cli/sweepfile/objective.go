@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -21,96 +20,142 @@ import (
 	"swath/worker/code"
 )
 
-// This file chooses the objective of a sweep whose file leaves its metric open.
+// ObjectiveFollower tells the user about the objective of a sweep whose file leaves its metric open. It serves one command.
+type ObjectiveFollower struct {
+	loader *Loader
+	// runsSweep says that the command may change the sweep and the user's file, unlike swath watch.
+	runsSweep bool
 
-// maxTrialsForObjective is how many finished trials may lack a likely objective before swath stops looking.
-const maxTrialsForObjective = 100
+	trialsWithoutObjective int64 // the finished trials that suggested none
+	hasNotedWait           bool
+}
 
-// ChooseObjective sets the objective of a sweep that specifies none, once a trial has finished. It picks the most
-// likely of the metrics that the program prints, and reports whether the sweep changed.
-func (a *Loader) ChooseObjective(ctx context.Context, cl *home.Client, f *File, p *sweeps.Progress) bool {
-	if p.Counts.Finished <= f.trialsWithoutObjective {
+// FollowObjective returns an ObjectiveFollower. Unless the command runs the sweep, it changes nothing.
+func (a *Loader) FollowObjective(runsSweep bool) *ObjectiveFollower {
+	return &ObjectiveFollower{loader: a, runsSweep: runsSweep}
+}
+
+// Refresh is [File.Refresh]. If the sweep has got its objective, it also announces that, and writes it to the user's file.
+func (o *ObjectiveFollower) Refresh(ctx context.Context, cl *home.Client, f *File, p *sweeps.Progress) (changed bool) {
+	before := *f
+	changed = f.Refresh(ctx, cl, p)
+	if f.Spec.HasOpenMetric() && p.Counts.Finished > o.trialsWithoutObjective {
+		changed = o.checkTrials(ctx, cl, f, p) || changed
+	}
+	if before.Spec.HasOpenMetric() && f.Spec.Objective.Name != "" {
+		o.announce(ctx, cl, &before, p.ID, f.Spec.Objective)
+	}
+	if p.PausedForObjective && o.choosesFor(p) { // the choice may have ended the pause since this message was sent
+		if st, err := cl.Sweep(ctx, string(p.ID)); err == nil && st.State != p.State {
+			p.State, p.Reason = sweeps.SweepRunning, ""
+		}
+	}
+	return changed
+}
+
+// choosesFor reports whether this process must choose the objective, because the coordinator does not.
+//
+// Compatibility: needed for releases up to 69bcef0d.
+func (o *ObjectiveFollower) choosesFor(p *sweeps.Progress) bool {
+	return o.runsSweep && !slices.Contains(p.Features, sweeps.FeatureChosenObjective)
+}
+
+// checkTrials says why the sweep has no objective yet, or chooses it in place of the coordinator. It reports whether the file has changed.
+func (o *ObjectiveFollower) checkTrials(ctx context.Context, cl *home.Client, f *File, p *sweeps.Progress) bool {
+	if o.trialsWithoutObjective >= sweeps.MaxTrialsForObjective {
 		return false
 	}
-	// A script may give up on a bad configuration before it prints a result, so later trials count too.
-	var finished *sweeps.Trial
-	var printed, likely []string
-	isFirstRunning := false
-	err := cl.Trials(ctx, string(p.ID), func(t *sweeps.Trial) bool {
-		isFirstRunning = isFirstRunning || (t.Index == 0 && t.State == sweeps.TrialRunning)
-		if t.State == sweeps.TrialFinished {
-			finished, printed = t, slices.Sorted(maps.Keys(t.Metrics))
-			likely = sweeps.LikelyObjectives(printed)
+	choice, err := readObjectiveChoice(ctx, cl, p.ID, f.Spec.AwaitsObjective())
+	switch {
+	case err != nil, choice.Trial == nil: // the next message tries again
+	case choice.AwaitsFirstTrial:
+		if hasIdleSlots := p.Counts.Running == 1 && p.Counts.Finished > 1; hasIdleSlots && !o.hasNotedWait {
+			o.hasNotedWait = true
+			o.loader.Note("the search waits for trial 0 before it chooses the objective; naming `metric` in %s avoids that", f.Path)
 		}
-		return likely == nil
-	})
-	if err != nil || finished == nil {
-		return false // the next message tries again
-	}
-	// A search cannot change its objective later, and a trial that ends early may have given up before its validation.
-	if f.Spec.AwaitsObjective() && isFirstRunning && !slices.ContainsFunc(likely, sweeps.IsValidationMetric) {
-		if hasIdleSlots := p.Counts.Running == 1 && p.Counts.Finished > 1; hasIdleSlots && !f.hasNotedWait {
-			f.hasNotedWait = true
-			a.Note("the search waits for trial 0 before it chooses the objective; naming `metric` in %s avoids that", f.Path)
+	case choice.Objective.Name == "":
+		if o.trialsWithoutObjective == 0 {
+			o.loader.warnOfNoObjective(f, choice.Printed, earlierRunHint(ctx, cl, choice.Trial))
 		}
-		return false
-	}
-	slices.SortStableFunc(printed, func(a, b string) int {
-		return strings.Compare(string(sweeps.InferGoal(b)), string(sweeps.InferGoal(a)))
-	}) // metrics whose name implies a goal come first
-	program := cmp.Or(code.ScriptPath(f.Spec.Task()), f.Spec.Program, "the program")
-	f.ObjectiveOpen = likely == nil && p.Counts.Finished < maxTrialsForObjective
-	if likely == nil {
-		if f.trialsWithoutObjective == 0 {
-			a.warnOfNoObjective(f.Path, program, printed, earlierRunHint(ctx, cl, finished))
+		o.trialsWithoutObjective = p.Counts.Finished
+	case o.choosesFor(p):
+		st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: spec.WithObjective(f.Source, choice.Objective), File: f.Path, Resumes: true})
+		if err != nil {
+			o.loader.Warn("cannot make %s the objective: %s", choice.Objective.Name, console.ErrorLine(err))
+			o.trialsWithoutObjective = p.Counts.Finished
+			return false
 		}
-		f.trialsWithoutObjective = p.Counts.Finished
-		return false
+		return f.Refresh(ctx, cl, &sweeps.Progress{SweepStatus: *st})
 	}
+	return false
+}
 
-	o := sweeps.LikelyObjective(likely)
-	// The user's file lacks the flags' values, and may have been edited meanwhile. It changes first, so that editedKeys does not blame the user.
+func readObjectiveChoice(ctx context.Context, cl *home.Client, id sweeps.SweepID, isSearch bool) (sweeps.ObjectiveChoice, error) {
+	return sweeps.ChooseObjective(func(visit func(*sweeps.Trial) bool) error { return cl.Trials(ctx, string(id), visit) }, isSearch)
+}
+
+// announce names the objective that a sweep has got. f is the version of its file without one.
+func (o *ObjectiveFollower) announce(ctx context.Context, cl *home.Client, f *File, id sweeps.SweepID, objective sweeps.Objective) {
+	if o.runsSweep {
+		if err := writeObjective(ctx, cl, f, id, objective); err != nil {
+			o.loader.Warn("cannot write the objective to %s: %s", f.Path, console.ErrorLine(err))
+		}
+	}
+	reason := ""
+	choice, _ := readObjectiveChoice(ctx, cl, id, false) // without the trials, no reason is given
+	switch {
+	case choice.Objective.Name != objective.Name: // a user has named it, or an earlier trial has finished since
+	case len(choice.Likely) > 1:
+		reason = fmt.Sprintf(", the first of several equally likely metrics that %s prints (%s)", f.programName(), strings.Join(choice.Likely, ", "))
+	default:
+		slices.SortStableFunc(choice.Printed, func(a, b string) int {
+			return strings.Compare(string(sweeps.InferGoal(b)), string(sweeps.InferGoal(a)))
+		}) // metrics whose name implies a goal come first
+		reason = fmt.Sprintf(", chosen from what %s prints (%s)", f.programName(), plural.List(choice.Printed))
+	}
+	o.loader.Note("the objective is to %s %s%s. To use another one, change `metric` in %s, and repeat `swath run %s`",
+		objective.Goal, objective.Name, reason, f.Path, shell.Quote(f.Path))
+}
+
+// writeObjective puts the objective into the user's file, which lacks the flags' values, and may have been edited meanwhile.
+func writeObjective(ctx context.Context, cl *home.Client, f *File, id sweeps.SweepID, objective sweeps.Objective) error {
+	st, err := cl.Sweep(ctx, string(id))
+	if err != nil {
+		return err
+	}
 	path := f.Path
 	if f.isRecorded { // this command may run in another directory
-		path = PathOf(p.Sweep)
+		path = PathOf(st.Sweep)
 	}
-	if written, err := os.ReadFile(path); err == nil && spec.HasEmptyMetricKey(written) {
-		if err := fileio.Replace(path, spec.WithObjective(written, o)); err != nil {
-			a.Warn("cannot write the objective to %s: %s", f.Path, console.ErrorLine(err))
-		}
+	written, _ := os.ReadFile(path) // a sweep need not have a file
+	if !spec.HasEmptyMetricKey(written) || len(st.Versions) == 0 {
+		return nil
 	}
-	st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: spec.WithObjective(f.Source, o), File: f.Path, Resumes: true})
-	if err != nil {
-		a.Warn("cannot make %s the objective: %s", o.Name, console.ErrorLine(err))
-		return false
+	if err := fileio.Replace(path, spec.WithObjective(written, objective)); err != nil {
+		return err
 	}
-	choice := fmt.Sprintf("chosen from what %s prints (%s)", program, plural.List(printed))
-	if len(likely) > 1 {
-		choice = fmt.Sprintf("the first of several equally likely metrics that %s prints (%s)", program, strings.Join(likely, ", "))
-	}
-	a.Note("the objective is to %s %s, %s. To use another one, change `metric` in %s, and repeat `swath run %s`", o.Goal, o.Name, choice, f.Path, shell.Quote(f.Path))
-	current, err := ParseRecorded(st)
-	if err != nil {
-		return false
-	}
-	current.OutputsRemedy = f.OutputsRemedy
-	*f = *current
-	return true
+	chosenAt := st.Versions[0].EditedAt // with a later time, editedKeys would blame the user
+	return os.Chtimes(path, chosenAt, chosenAt)
+}
+
+func (f *File) programName() string {
+	return cmp.Or(code.ScriptPath(f.Spec.Task()), f.Spec.Program, "the program")
 }
 
 // warnOfNoObjective says what to do if none of the printed metrics has a name that implies a goal.
-func (a *Loader) warnOfNoObjective(file, program string, printed []string, firstHint string) {
-	const nameless = "name the objective in %s, as in `metric: {name: loss, goal: minimize}`, and repeat the command, so that swath looks for the number"
-	if len(printed) == 0 {
-		a.Warn("%s prints no named metric\nhint: %s\nhint: otherwise, "+nameless, program, firstHint, file)
-		return
+func (a *Loader) warnOfNoObjective(f *File, printed []string, skippedHint string) {
+	nameless := fmt.Sprintf("name the objective in %s, as in `metric: {name: loss, goal: minimize}`, and repeat the command, so that swath looks for the number", f.Path)
+	i := slices.IndexFunc(printed, func(name string) bool { return sweeps.ClassifyName(name) != sweeps.NamesSetting })
+	switch {
+	case len(printed) == 0:
+		a.Warn("%s prints no named metric\nhint: %s\nhint: otherwise, %s", f.programName(), skippedHint, nameless)
+	case i < 0:
+		a.Warn("cannot tell the objective: %s prints %s\nhint: %s\nhint: otherwise, %s", f.programName(), plural.List(printed), skippedHint, nameless)
+	default:
+		a.Warn("cannot tell the objective: %s prints %s\n"+
+			"hint: choose one with `metric: {name: %s, goal: minimize}` if lower is better, or with `goal: maximize` if higher is better\n"+
+			"hint: if it is none of them, %s\nhint: %s", f.programName(), plural.List(printed), printed[i], nameless, skippedHint)
 	}
-	example := "NAME"
-	if i := slices.IndexFunc(printed, func(name string) bool { return sweeps.ClassifyName(name) != sweeps.NamesSetting }); i >= 0 {
-		example = printed[i]
-	}
-	a.Warn("cannot tell the objective: %s prints %s\nhint: %s\nhint: otherwise, choose one with `metric: {name: %s, goal: %s}` in %s. If it is none of them, "+nameless,
-		program, plural.List(printed), firstHint, example, cmp.Or(sweeps.InferGoal(example), sweeps.Maximize), file, file)
 }
 
 // earlierRunHint is [sweeps.EarlierRunHint] for a trial's recorded output.

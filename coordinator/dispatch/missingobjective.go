@@ -75,9 +75,17 @@ func (sw *sweep) noteRereadObjective(updates []TrialUpdate) {
 
 // pauseUntilObjectiveIsChosen pauses a search whose initial trials have ended. The edit that names its objective ends the pause.
 func (s *State) pauseUntilObjectiveIsChosen(now time.Time, sw *sweep) {
+	if s.awaitsObjectiveAnswer(sw) {
+		sw.objectiveQuestion.defersPause = true
+		return
+	}
 	sw.proposal = proposal{}
+	hint := "name its `metric` in the sweep file, and run the file again"
+	if !sw.policy.ChoosesObjective {
+		hint = "run the sweep file again, and name its `metric` first if swath has found none"
+	}
 	if sw.State == sweeps.SweepRunning {
-		s.pause(now, sw, "its initial trials have ended, and it has no objective yet; hint: run the sweep file again, and name its `metric` first if swath has found none")
+		s.pause(now, sw, "its initial trials have ended, and it has no objective yet; hint: "+hint)
 		sw.PausedForObjective = sw.State == sweeps.SweepPaused
 	}
 }

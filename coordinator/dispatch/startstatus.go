@@ -15,5 +15,5 @@ func (s *State) IsStarting(id sweeps.SweepID) bool {
 		}
 	}
 	awaitsProposal := sw.proposal.question != 0 && sw.proposal.answer == nil && !sw.proposal.exhausted
-	return sw.roundQuestion != 0 || awaitsProposal
+	return sw.roundQuestion != 0 || sw.objectiveQuestion.number != 0 || awaitsProposal
 }

@@ -61,6 +61,9 @@ func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 	if s.Method.IsAdaptive() {
 		list = append(list, sweeps.FeatureSearch2)
 	}
+	if s.HasOpenMetric() {
+		list = append(list, sweeps.FeatureChosenObjective)
+	}
 	if s.Space.hasConditions() {
 		list = append(list, sweeps.FeatureRounding)
 	}
@@ -76,6 +79,7 @@ func (s *Spec) NewSweepFeatures() []sweeps.Feature {
 func (s *Spec) UseRulesOf(sw *sweeps.Sweep) {
 	s.legacySearch = !slices.Contains(sw.Features, sweeps.FeatureSearch2)
 	s.legacyReading = !slices.Contains(sw.Features, sweeps.FeatureFinalValues)
+	s.legacyChoice = !slices.Contains(sw.Features, sweeps.FeatureChosenObjective)
 	s.legacyDevice = !slices.Contains(sw.Features, sweeps.FeatureOptionalGPU)
 }
 
@@ -239,7 +243,10 @@ func PinFeatures(sw *sweeps.Sweep, trials func() ([]*sweeps.Trial, error)) (pinn
 		pinned = sw.Clone()
 	}
 	pinned.Features = featuresOf(pinned)
-	for _, f := range []sweeps.Feature{sweeps.FeatureSearch2, sweeps.FeatureRounding, sweeps.FeatureFinalValues, sweeps.FeatureWideOutput, sweeps.FeatureOptionalGPU} { // no file shows them
+	rules := []sweeps.Feature{
+		sweeps.FeatureSearch2, sweeps.FeatureRounding, sweeps.FeatureFinalValues, sweeps.FeatureWideOutput, sweeps.FeatureOptionalGPU, sweeps.FeatureChosenObjective,
+	}
+	for _, f := range rules { // no file shows them
 		if slices.Contains(sw.Features, f) {
 			pinned.Features = append(pinned.Features, f)
 		}

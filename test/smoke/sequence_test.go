@@ -105,6 +105,11 @@ type sweepKind struct {
 	grid         bool
 }
 
+// allowsOpenMetric reports whether the sweep can start without an objective.
+func (k sweepKind) allowsOpenMetric() bool {
+	return !strings.Contains(k.keys, "budget") && !strings.Contains(k.keys, "early_terminate") && !strings.Contains(k.keys, "metrics")
+}
+
 var sweepKinds = []sweepKind{
 	{"method: bayes", "{value: 3}", 12, false},
 	{"method: grid\ncontinue: epochs", "{values: [2, 4]}", 0, true},
@@ -156,6 +161,8 @@ type sequence struct {
 	rates   []float64 // of a grid
 	maxRate float64   // of a search
 	limit   string    // the sweep's time limit; empty for none
+	// hasOpenMetric says that the file leaves its metric open, and that no client follows the sweep when its objective is chosen.
+	hasOpenMetric bool
 
 	coordinator, worker *harness.Process // worker is nil while it is stopped
 	address, dashboard  string
@@ -169,6 +176,7 @@ func newSequence(t *testing.T, seed uint64) *sequence {
 		t: t, rng: rand.New(rand.NewPCG(seed, 1)), dir: t.TempDir(), workerHome: harness.WorkerHome(t),
 		kind: sweepKinds[seed%uint64(len(sweepKinds))], rates: []float64{0.1, 0.3, 0.5, 0.9}, maxRate: 0.9,
 	}
+	s.hasOpenMetric = seed%5 < 2 && s.kind.allowsOpenMetric()
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("%s\n%s\n\nreplay it with -run TestRandomSequences -sequence.count 1 -sequence.first %d", s.kind.keys, strings.Join(s.history, "\n"), seed)
@@ -283,11 +291,14 @@ func (s *sequence) writeSweep() {
 	if s.limit != "" {
 		keys += "\ntime_limit: " + s.limit
 	}
+	if s.hasOpenMetric {
+		keys += "\nmetric:"
+	} else {
+		keys += "\nmetric: {name: loss, goal: minimize}\ncheckpoints: {keep_best: 2}"
+	}
 	s.writeFile("s.yaml", fmt.Sprintf(`name: s
 program: train.sh
 command: [sh, "${program}", "${args}"]
-metric: {name: loss, goal: minimize}
-checkpoints: {keep_best: 2}
 %s
 parameters: {lr: %s, epochs: %s}
 `, keys, rate, s.kind.epochs))
@@ -346,7 +357,7 @@ func (s *sequence) toggleWorker() {
 
 // sweepStatus is the part of `swath status --json` that the sequences check.
 type sweepStatus struct {
-	State            string
+	State, Objective string
 	Finished, Failed int
 }
 
@@ -374,6 +385,9 @@ func (s *sequence) checkResults(status sweepStatus) {
 	table := s.command("results s --format csv --columns index,state,class,params.lr,params.epochs,metrics.loss.last")
 	if status.Finished == 0 && table.Code != 0 {
 		return // no trial has reported the loss, so there is no such column
+	}
+	if status.State == "finished" && status.Finished > 0 && status.Objective != "loss" {
+		s.t.Errorf("the sweep has finished with the objective %q, want loss", status.Objective)
 	}
 	rows, err := csv.NewReader(strings.NewReader(table.Want(s.t, 0).Out)).ReadAll()
 	if err != nil {

@@ -39,8 +39,7 @@ func TestASearchWithoutAnObjectivePausesAfterItsInitialTrials(t *testing.T) {
 	t.Parallel()
 	p := newTuningProject(t, "energy")
 	const line = "run --run-cap 8 --vary lr=1e-5..1 -- sh t.sh"
-	p.swath(line).WantStderr(t, "cannot tell the objective", "it has no objective yet").WantStdout(t, "4 finished")
-	p.swath("submit t.yaml").Want(t, 2).WantStderr(t, "only swath run can choose one")
+	p.swath(line).Want(t, 1).WantStderr(t, "cannot tell the objective", "{name: energy, goal: minimize}` if lower is better", "it has no objective yet").WantStdout(t, "4 finished")
 	p.write("t.yaml", strings.Replace(p.read("t.yaml"), "\nmetric:", "\nmetric: {name: energy, goal: minimize}", 1))
 	p.swath(line).Want(t, 0).WantStdout(t, "t: 8 trials: 8 finished", "best trial")
 }
