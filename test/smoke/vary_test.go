@@ -44,6 +44,18 @@ func TestASearchWithoutAnObjectivePausesAfterItsInitialTrials(t *testing.T) {
 	p.swath(line).Want(t, 0).WantStdout(t, "t: 8 trials: 8 finished", "best trial")
 }
 
+func TestResultsSayIfAnEquallyLikelyObjectivePrefersAnotherWinner(t *testing.T) {
+	t.Parallel()
+	for auc, wantsWarning := range map[string]bool{"0.$((10 - A))": true, "0.$A": false, "0.5": false} {
+		p := lineProject{t, t.TempDir()}
+		p.write("t.sh", `echo "epoch=1 val_acc=0.$A val_auc=`+auc+`"`)
+		o := p.swath("run --vary A=2,7 -- A=2 sh t.sh").Want(t, 0).WantStdout(t, "best trial: 1").WantStderr(t, "maximize val_acc")
+		if strings.Contains(o.Err, "val_auc prefers trial 0") != wantsWarning {
+			t.Errorf("with val_auc=%s, want a warning: %t\n%s", auc, wantsWarning, o.Err)
+		}
+	}
+}
+
 func TestAGridNamesTheUntriedValuesOfItsLine(t *testing.T) {
 	t.Parallel()
 	p := newTuningProject(t, "loss")
