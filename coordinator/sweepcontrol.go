@@ -66,7 +66,7 @@ func (c *Coordinator) Submit(ctx context.Context, s sweeps.Submission) (*sweeps.
 	submit := func(name string) error {
 		return c.applyEvent(ctx, dispatch.Submit{
 			Sweep: &sweeps.Sweep{
-				ID: s.ID, Name: name, Source: s.Source, File: s.File, WorkDir: s.WorkDir, By: s.By, Code: s.Code, Data: s.Data,
+				ID: s.ID, Name: name, Source: s.Source, File: s.File, Written: s.Written, WorkDir: s.WorkDir, By: s.By, Code: s.Code, Data: s.Data,
 				Reuse: reuse, ReuseKey: parsed.spec.SweepReuseKey(s.Program), Features: parsed.spec.NewSweepFeatures(), Warnings: warnings,
 			},
 			Plan: parsed.plan, Policy: parsed.policy(),

@@ -7,6 +7,7 @@ type Submission struct {
 	ID      SweepID // drawn by the submitter, so that a repeated submission is recognised
 	Source  []byte
 	File    string     // the file's name, for messages
+	Written KeyDigests // see the field of Sweep
 	Name    string     // overrides the name in the file if not empty
 	WorkDir string     // the directory that the program's path is relative to
 	Code    Code       // the copy of that directory

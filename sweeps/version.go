@@ -51,6 +51,8 @@ type Edit struct {
 	Name, By string // empty for an edit of the file; otherwise the file stays, and nothing else counts
 	Source   []byte
 	File     string // the file's name, for messages
+	// Written replaces that of the sweep. It is empty if Source does not come from the user's file.
+	Written KeyDigests
 	// BaseVersion is the number of the version that the editor started from; 0 for any.
 	BaseVersion int
 	// Preview asks what the edit would do, and changes nothing.

@@ -38,7 +38,7 @@ func (a *Runner) applyFileChanges(ctx context.Context, cl *home.Client, f *sweep
 	if err := cl.RequireFeatures(ctx, f.Spec.CoordinatorFeatures()); err != nil {
 		return err
 	}
-	_, effects, err := cl.Edit(ctx, string(t.ID), sweeps.Edit{Source: f.Source, File: f.Path, BaseVersion: t.version, Resumes: true})
+	_, effects, err := cl.Edit(ctx, string(t.ID), sweeps.Edit{Source: f.Source, File: f.Path, Written: f.Written, BaseVersion: t.version, Resumes: true})
 	if err != nil {
 		return err
 	}

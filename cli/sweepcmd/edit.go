@@ -135,7 +135,7 @@ func (a *commands) edit(ctx context.Context, sweep, file string, opt editOptions
 	if err := cl.RequireFeatures(ctx, f.Spec.CoordinatorFeatures()); err != nil {
 		return err
 	}
-	return a.applyEdit(ctx, cl, st, sweeps.Edit{Source: f.Source, File: f.Path}, differences)
+	return a.applyEdit(ctx, cl, st, sweeps.Edit{Source: f.Source, File: f.Path, Written: f.Written}, differences)
 }
 
 // editRoles states roles in the sweep's own file.

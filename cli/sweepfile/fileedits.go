@@ -1,6 +1,8 @@
 package sweepfile
 
 import (
+	"cmp"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -46,18 +48,15 @@ func (a *Loader) WarnOfEdits(cl *home.Client, st *sweeps.SweepStatus) {
 		st.Name, path, strings.Join(keys, ", "), shell.Quote(path))
 }
 
-// editedKeys returns the keys in which an edited file differs from its sweep.
+// editedKeys returns the keys that the user has edited in a sweep's file, and in which the file now differs from the sweep.
 func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
-	submitted := sw.Created
-	if len(sw.Versions) > 0 && spec.HasEmptyMetricKey(sw.Versions[0].Source) { // swath has written the objective into the file
-		submitted = sw.Versions[0].EditedAt
-	}
-	if info, err := os.Stat(path); err != nil || !info.ModTime().After(submitted) {
-		return nil // any difference comes from flags such as --set
-	}
 	source, err := os.ReadFile(path)
 	if err != nil || isProgram(path, source) {
 		return nil
+	}
+	written := spec.DigestKeys(source)
+	if maps.Equal(written, sw.Written) || (len(sw.Written) == 0 && !isNewerThanSweep(sw, path)) {
+		return nil // any difference comes from flags such as --set
 	}
 	if source, _, err = spec.InlineExternalValues(source, path, includeResolver(path).list, includeResolver(path).read); err != nil {
 		return nil
@@ -71,11 +70,38 @@ func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
 	if before, err := spec.Parse(sw.Source, sw.File); err == nil && f.Spec != nil {
 		source = f.AsVersionOf(before).Source
 	}
-	if slices.ContainsFunc(sw.Versions, func(v sweeps.Version) bool { return len(spec.Differences(v.Source, source)) == 0 }) {
+	isVersion := func(v sweeps.Version) bool { return len(spec.Differences(v.Source, source)) == 0 }
+	if len(sw.Written) == 0 && slices.ContainsFunc(sw.Versions, isVersion) {
 		return nil // the sweep has changed, as by swath extend
 	}
 	for _, d := range spec.Differences(sw.Source, source) {
-		keys = append(keys, d.Key)
+		if len(sw.Written) == 0 || isEditedByUser(sw, written, source, d.Key) {
+			keys = append(keys, d.Key)
+		}
 	}
 	return keys
+}
+
+// isEditedByUser reports whether the user has caused the difference at a key between a sweep and its file, which resolves to source.
+func isEditedByUser(sw *sweeps.Sweep, written sweeps.KeyDigests, source []byte, key string) bool {
+	topKey, _, _ := strings.Cut(key, ".")
+	if topKey == "metric" || topKey == "metrics" { // swath writes its choice into the file, and the sweep may have changed since
+		hasSameValue := func(v sweeps.Version) bool { return !spec.DigestKeys(v.Source).DifferAt(spec.DigestKeys(source), key) }
+		if len(sw.Versions) > 0 && spec.HasEmptyMetricKey(sw.Versions[0].Source) && slices.ContainsFunc(sw.Versions, hasSameValue) {
+			return false
+		}
+	}
+	seed := "parameters." + cmp.Or(sw.Code.SeedName, sweeps.SeedParam)
+	mayComeFromLine := slices.Contains([]string{"env", "baseline", "program"}, topKey) || strings.HasPrefix(key+".", seed+".")
+	return written.DifferAt(sw.Written, key) || (mayComeFromLine && written.DifferAt(sw.Written, "command"))
+}
+
+// isNewerThanSweep guesses from its time whether the file of a sweep without digests was edited.
+func isNewerThanSweep(sw *sweeps.Sweep, path string) bool {
+	submitted := sw.Created
+	if len(sw.Versions) > 0 && spec.HasEmptyMetricKey(sw.Versions[0].Source) { // swath has written the objective into the file
+		submitted = sw.Versions[0].EditedAt
+	}
+	info, err := os.Stat(path)
+	return err == nil && info.ModTime().After(submitted)
 }
