@@ -1,6 +1,7 @@
 package code
 
 import (
+	"crypto/sha256"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -8,6 +9,7 @@ import (
 
 	"swath/internal/fileio"
 	"swath/internal/lazyregexp"
+	"swath/internal/memo"
 	"swath/sweeps/command"
 )
 
@@ -21,12 +23,50 @@ const (
 	modulesGroup    = 3 // "a, b as c" of "import a, b as c"
 )
 
+// pythonNames are the modules and scripts that a Python file names. They depend only on its text, unlike the files that they stand for.
+type pythonNames struct {
+	imports [][]string // the matches of importStatement
+	scripts []string   // the paths in strings
+	modules []string   // the modules in strings
+}
+
+// scannedPython has the names in Python files, by the digest of their text. One command opens its program many times, and scanning is the
+// costly part.
+var scannedPython = memo.Cache[[sha256.Size]byte, pythonNames]{MaxEntries: 4 * maxFiles}
+
+func scanPython(source []byte) pythonNames {
+	digest := sha256.Sum256(source)
+	names, isKnown := scannedPython.Get(digest)
+	if isKnown {
+		return names
+	}
+	for _, m := range importStatement.FindAllSubmatch(source, -1) {
+		var groups []string // copies, so that the cache does not keep the text
+		for _, group := range m {
+			groups = append(groups, string(group))
+		}
+		names.imports = append(names.imports, groups)
+	}
+	for _, m := range literal().FindAllSubmatch(source, -1) {
+		for _, name := range fileName().FindAllString(string(m[1]), -1) {
+			if command.IsSourceFile(name, nil) && filepath.Ext(name) != ".ipynb" { // notebooks are often output
+				names.scripts = append(names.scripts, name)
+			}
+		}
+	}
+	for _, m := range moduleName().FindAllSubmatch(source, -1) {
+		names.modules = append(names.modules, string(m[1]))
+	}
+	scannedPython.Put(digest, names)
+	return names
+}
+
 // importedFiles returns the paths of the files that a Python file imports. Absolute names are looked up
 // below the roots. Python does the same for a script that is run, and for a directory that was
 // installed in editable mode.
-func importedFiles(source []byte, dir string, roots []string) (paths []string) {
-	for _, m := range importStatement.FindAllSubmatch(source, -1) {
-		if list := string(m[modulesGroup]); list != "" {
+func (n pythonNames) importedFiles(dir string, roots []string) (paths []string) {
+	for _, m := range n.imports {
+		if list := m[modulesGroup]; list != "" {
 			for name := range strings.SplitSeq(list, ",") {
 				if words := strings.Fields(name); len(words) > 0 { // import a.b as c
 					paths = append(paths, moduleFiles(roots, words[0])...)
@@ -34,7 +74,7 @@ func importedFiles(source []byte, dir string, roots []string) (paths []string) {
 			}
 			continue
 		}
-		module := string(m[fromModuleGroup])
+		module := m[fromModuleGroup]
 		searchRoots := roots
 		if name := strings.TrimLeft(module, "."); name != module { // relative: each dot after the first goes up one directory
 			base := dir
@@ -44,7 +84,7 @@ func importedFiles(source []byte, dir string, roots []string) (paths []string) {
 			module, searchRoots = name, []string{base}
 		}
 		paths = append(paths, moduleFiles(searchRoots, module)...)
-		for name := range strings.SplitSeq(strings.Trim(string(m[fromNamesGroup]), "() \t\r\n"), ",") {
+		for name := range strings.SplitSeq(strings.Trim(m[fromNamesGroup], "() \t\r\n"), ",") {
 			if words := strings.Fields(name); len(words) > 0 { // it may be a module, too
 				paths = append(paths, moduleFiles(searchRoots, strings.TrimPrefix(module+"."+words[0], "."))...)
 			}
@@ -64,21 +104,16 @@ var (
 
 // quotedScripts returns the scripts and modules that a Python file names in strings, as in subprocess.run(["python", "eval.py"]).
 // Scripts are looked up in dirs, and modules below the roots.
-func quotedScripts(source []byte, dirs, roots []string) (paths []string) {
-	for _, m := range literal().FindAllSubmatch(source, -1) {
-		for _, name := range fileName().FindAllString(string(m[1]), -1) {
-			if !command.IsSourceFile(name, nil) || filepath.Ext(name) == ".ipynb" { // notebooks are often output
-				continue
-			}
-			for _, dir := range dirs {
-				if path := filepath.Join(dir, name); fileio.IsFile(path) {
-					paths = append(paths, path)
-				}
+func (n pythonNames) quotedScripts(dirs, roots []string) (paths []string) {
+	for _, name := range n.scripts {
+		for _, dir := range dirs {
+			if path := filepath.Join(dir, name); fileio.IsFile(path) {
+				paths = append(paths, path)
 			}
 		}
 	}
-	for _, m := range moduleName().FindAllSubmatch(source, -1) {
-		paths = append(paths, moduleFiles(roots, string(m[1]))...)
+	for _, module := range n.modules {
+		paths = append(paths, moduleFiles(roots, module)...)
 	}
 	return paths
 }
