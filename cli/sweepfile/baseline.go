@@ -35,7 +35,7 @@ func scriptDefaults(file string, s *spec.Spec, opt Options, overrides []string) 
 	if err := f.setWorkDir(opt); err != nil || s.Trainer != "" {
 		return nil
 	}
-	program := code.MacroValues(f.WorkDir, s.Task()).Program
+	program := f.script()
 	if program == nil {
 		return nil
 	}
@@ -79,7 +79,7 @@ func scriptDefaults(file string, s *spec.Spec, opt Options, overrides []string) 
 // valuesOfLine returns the values with which a line trains, by parameter, as YAML: its own, or else those of its config or its script.
 // It leaves out those that it cannot know. The file is one of [readWholeLine].
 func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
-	macros := code.MacroValues(f.WorkDir, f.Spec.Task())
+	macros := f.macroValues()
 	var defaults map[string]string
 	changesHydraConfig := func(word string) bool {
 		added, _, _ := strings.Cut(word, "=")
@@ -117,7 +117,7 @@ var hydraConfigFlag = lazyregexp.New(`^(?:--config-(?:name|path|dir)|-c[npd])\b`
 func (f *File) configValue(name, scriptDefault string) string {
 	task := f.Spec.Task()
 	value := scriptDefault
-	for _, s := range command.PathSettings(task, code.MacroValues(f.WorkDir, task).Program, nil, code.ConfigReader(f.WorkDir, task, nil)) {
+	for _, s := range command.PathSettings(task, f.script(), nil, code.ConfigReader(f.WorkDir, task, nil)) {
 		isOfLineOrDefault := s.Source == "command" || s.Source == ""
 		if !isOfLineOrDefault || s.IsOutput || !configfile.IsConfigFile(s.Path) {
 			continue

@@ -11,7 +11,6 @@ import (
 	"swath/results"
 	"swath/sweeps"
 	"swath/trainer/builtin"
-	"swath/worker/code"
 )
 
 // SecondsToDuration converts seconds to a duration, capped at the maximum duration.
@@ -89,7 +88,7 @@ func (f *File) numericDefault(name string) any {
 		}
 		return nil
 	}
-	text, _ := code.MacroValues(f.WorkDir, f.Spec.Task()).Program.OptionDefault(name)
+	text, _ := f.script().OptionDefault(name)
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil {
 		return nil

@@ -58,17 +58,13 @@ func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
 	if maps.Equal(written, sw.Written) || (len(sw.Written) == 0 && !isNewerThanSweep(sw, path)) {
 		return nil // any difference comes from flags such as --set
 	}
-	if source, _, err = spec.InlineExternalValues(source, path, includeResolver(path).list, includeResolver(path).read); err != nil {
+	r, _ := resolve(path, source, Options{NoCheck: true}) // an invalid file has edits too
+	if source = r.Source; source == nil {
 		return nil
 	}
-	sourceWithLine := sourceIfHasLine(source)
-	if source, _, err = withCommandList(source, path, Options{NoCheck: true}); err != nil {
-		return nil
-	}
-	source = spec.WithInferredGoal(withInferredDefaults(source, path, Options{}))
-	f := (&File{Path: path, WorkDir: sw.WorkDir, sourceWithLine: sourceWithLine}).withSource(source)
-	if before, err := spec.Parse(sw.Source, sw.File); err == nil && f.Spec != nil {
-		source = f.AsVersionOf(before).Source
+	if before, err := spec.Parse(sw.Source, sw.File); err == nil && r.Spec != nil {
+		r.WorkDir = sw.WorkDir
+		source = r.AsVersionOf(before).Source
 	}
 	isVersion := func(v sweeps.Version) bool { return len(spec.Differences(v.Source, source)) == 0 }
 	if len(sw.Written) == 0 && slices.ContainsFunc(sw.Versions, isVersion) {

@@ -57,7 +57,7 @@ func (f *File) lintParameters(assigned ...string) (warnings []lintWarning) {
 		}
 	}
 	names := slices.Sorted(maps.Keys(values))
-	program := code.MacroValues(f.WorkDir, task).Program
+	program := f.script()
 	invocation := program.Parse(task.Command)
 	programName := cmp.Or(f.Spec.Program, "the program")
 	warn := func(severe bool, name, format string, args ...any) {
@@ -154,7 +154,7 @@ func (f *File) lintResumeOption() []lintWarning {
 	if !strings.Contains(passed, "${checkpoints}") {
 		return nil
 	}
-	program := code.MacroValues(f.WorkDir, task).Program
+	program := f.script()
 	options := append(program.Declarations(), program.FrameworkOptions(code.ScriptPath(task), nil, code.FileReaderIn(f.WorkDir))...)
 	i := slices.IndexFunc(options, command.Declaration.IsResumeOption)
 	if i < 0 {
@@ -270,7 +270,7 @@ func (f *File) AcceptsParameter(name string) bool {
 	}
 	task := f.Spec.Task()
 	delivery, _ := f.planDelivery(sweeps.Params{name: int64(0)}) // after an error, the name remains
-	options := code.MacroValues(f.WorkDir, task).Program.FrameworkOptions(code.ScriptPath(task), nil, code.FileReaderIn(f.WorkDir))
+	options := f.script().FrameworkOptions(code.ScriptPath(task), nil, code.FileReaderIn(f.WorkDir))
 	return len(delivery.NotInFiles) == 0 || slices.ContainsFunc(options, func(d command.Declaration) bool { return d.Parameter == name })
 }
 
@@ -283,5 +283,5 @@ func (f *File) ParameterDefault(name string) (value string, has bool) {
 		}
 		return fmt.Sprint(trainer.Params[i].Default), true
 	}
-	return code.MacroValues(f.WorkDir, f.Spec.Task()).Program.OptionDefault(name)
+	return f.script().OptionDefault(name)
 }

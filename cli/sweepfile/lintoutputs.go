@@ -32,7 +32,7 @@ func (f *File) lintSharedOutputs() (all []lintWarning) {
 	}
 	read := code.ConfigReader(f.WorkDir, task, trials[0])
 	var shared []command.PathSetting
-	for _, o := range command.SharedOutputs(task, code.MacroValues(f.WorkDir, task).Program, trials, read) {
+	for _, o := range command.SharedOutputs(task, f.script(), trials, read) {
 		if name := filepath.ToSlash(filepath.Clean(o.Path)); f.Spec.Outputs.Covers(name) || (name != "." && f.Spec.Outputs.MayBeInside(name)) {
 			continue // the worker warns if trials share another file there
 		}

@@ -94,7 +94,7 @@ func (f *File) booleanDestination(name, text string) string {
 		}
 	}
 	task := f.Spec.Task()
-	program := code.MacroValues(f.WorkDir, task).Program
+	program := f.script()
 	keepsQuotes := program.Interpolates(task.Command) && command.PassesAllParams(task) && !slices.Contains(task.Command, "${args_no_hyphens}")
 	for _, d := range program.FrameworkOptions(code.ScriptPath(task), nil, code.FileReaderIn(f.WorkDir)) {
 		if keepsQuotes && d.Parameter == name && d.Type == "bool" {

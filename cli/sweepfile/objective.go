@@ -173,6 +173,6 @@ func earlierRunHint(ctx context.Context, cl *home.Client, t *sweeps.Trial) strin
 // ReadOriginal returns the text of the sweep file, and reports whether it still gives the sweep that was read.
 func (f *File) ReadOriginal() (text []byte, unchanged bool) {
 	text, err := os.ReadFile(f.Path)
-	listed, _, _ := withCommandList(text, f.Path, Options{NoCheck: true}) // after an error, the files differ
-	return text, err == nil && bytes.Equal(withInferredDefaults(listed, f.Path, Options{}), f.Source)
+	r, resolveErr := resolve(f.Path, text, Options{NoCheck: true})
+	return text, err == nil && resolveErr == nil && bytes.Equal(r.Source, f.Source)
 }

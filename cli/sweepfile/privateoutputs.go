@@ -11,7 +11,6 @@ import (
 	"swath/internal/fileio"
 	"swath/internal/plural"
 	"swath/sweeps/command"
-	"swath/worker/code"
 	"swath/worker/view"
 )
 
@@ -66,7 +65,7 @@ func (f *File) absoluteOutputs() (all []absoluteOutput) {
 		search("parameters", string(p.Params.JSON()))
 	}
 	task := f.Spec.Task()
-	values := code.MacroValues(f.WorkDir, task)
+	values := f.macroValues()
 	values.ParamsFile = "params.json"
 	line, _ := command.Line(task, first.Params, values) // another check reports the error
 	search("command", line...)

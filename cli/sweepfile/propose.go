@@ -94,9 +94,8 @@ func (a *Loader) proposeSweepFile(ctx context.Context, program string, typed *ty
 
 	// The program may need an edit to read the parameters. Nothing is written unless the sweep can then start.
 	var change programEdit
-	listed, _, _ := withCommandList(source, file, Options{NoCheck: true}) // Read reports the error
-	if proposed, err := spec.Parse(listed, file); err == nil && len(missing) == 0 {
-		change = planProgramEdit(program, script, &File{Spec: proposed, WorkDir: dir})
+	if proposed, err := resolve(file, source, Options{NoCheck: true}); err == nil && len(missing) == 0 { // Read reports the error
+		change = planProgramEdit(program, script, &proposed.File)
 	}
 	needsManualEdit := change.advice != "" && change.diffLines == nil
 	if !canPrompt || len(missing) > 0 || needsManualEdit {

@@ -23,9 +23,8 @@ func (a *Loader) addOutputs(ctx context.Context, draft *spec.Draft, source []byt
 	if typed != nil {
 		task = taskOfLine(dir, typed.words)
 	}
-	listed, _, _ := withCommandList(source, "sweep.yaml", Options{NoCheck: true}) // reading the file reports its errors
-	if s, plan, err := spec.Read(listed, "sweep.yaml"); err == nil {
-		task, trials = s.Task(), (&File{Spec: s, Plan: plan}).firstParams()
+	if r, err := resolve("sweep.yaml", source, Options{NoCheck: true}); err == nil { // reading the file reports its errors
+		task, trials = r.Spec.Task(), r.firstParams()
 	}
 	if command.RunsContainerEngine(task.Command) { // the container would not see the view
 		return

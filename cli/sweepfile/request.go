@@ -16,11 +16,11 @@ import (
 // tables, which would read the server's files. mayReadFiles says that the sender may see the contents of the script and its config files.
 func PrepareRequest(sub *sweeps.Submission, mayReadFiles bool, workers func() ([]sweeps.WorkerStatus, error)) (warnings spec.FileErrors, notes []string, err error) {
 	loader := &Loader{
-		App:           &app.App{Stderr: io.Discard, LastFile: app.SweepSource{Lines: spec.Lines(sub.Source)}},
+		App:           &app.App{Stderr: io.Discard},
 		reportWarning: func(w *spec.FileError) { warnings = append(warnings, w) },
 		reportNote:    func(note string) { notes = append(notes, strings.TrimPrefix(note, "note: ")) },
 	}
-	f, err := loader.prepare(sub.File, sub.Source, nil, Options{workDir: cmp.Or(sub.WorkDir, "."), hidesFiles: !mayReadFiles})
+	f, err := loader.prepare(sub.File, sub.Source, Options{workDir: cmp.Or(sub.WorkDir, "."), hidesFiles: !mayReadFiles})
 	if err != nil {
 		return warnings, notes, err
 	}

@@ -76,7 +76,7 @@ func (f *File) findProgramSeeds(pinned []string) (found SeedSearch) {
 	if err != nil || task.Trainer != "" || f.savedFunctionDir() != "" || f.Spec.DefineByRun || hasOwnSeed || isNamed || passesJSON {
 		return found
 	}
-	values := code.MacroValues(f.WorkDir, task)
+	values := f.macroValues()
 	source := f.Program().Text()
 	program := values.Program
 	params := first.Params.Without(sweeps.SeedParam)

@@ -33,7 +33,7 @@ func (f *File) planDeliveryWithoutRenamingSeed(params sweeps.Params) (*code.Deli
 	if f.isRecorded {
 		rule = f.Spec.Config
 	}
-	return code.Deliver(f.WorkDir, task, rule, code.MacroValues(f.WorkDir, task), params, params)
+	return code.Deliver(f.WorkDir, task, rule, f.macroValues(), params, params)
 }
 
 // representativeParams returns the parameters of one trial for each set of names and kinds of values, because those decide which keys are set.
@@ -44,7 +44,7 @@ func (f *File) representativeParams() (list []sweeps.Params) {
 		return nil
 	}
 	task := f.Spec.Task()
-	if len(code.MacroValues(f.WorkDir, task).Program.EditableConfigs(task, first.Params)) == 0 {
+	if len(f.script().EditableConfigs(task, first.Params)) == 0 {
 		return []sweeps.Params{first.Params}
 	}
 	seen := map[string]bool{}
@@ -174,7 +174,7 @@ func (f *File) lintUnlistedConfig() (all []lintWarning) {
 	}
 	task := f.Spec.Task()
 	source := f.Program().Text()
-	program := code.MacroValues(f.WorkDir, task).Program
+	program := f.script()
 	names := slices.DeleteFunc(results.SweptParams(f.Spec), program.HasOption)
 	for _, file := range code.ConfigCandidates(f.WorkDir, task, nil, false) {
 		isDefault := slices.ContainsFunc(program.Declarations(), func(o command.Declaration) bool { return strings.Contains(o.Default, file) })
@@ -242,7 +242,7 @@ func (f *File) parameterDestinations() (all []code.Destination) {
 	for _, params := range f.representativeParams() {
 		delivery, _ := f.planDelivery(params) // Read has warned
 		_, hasSeed := params[sweeps.SeedParam]
-		for _, d := range delivery.Destinations(task, code.MacroValues(f.WorkDir, task).Program) {
+		for _, d := range delivery.Destinations(task, f.script()) {
 			if hasSeed && d.Parameter == f.SeedName() {
 				d.Parameter = sweeps.SeedParam
 			}
@@ -278,7 +278,7 @@ func (f *File) CanonicalAssignment(assignment string) string {
 
 // isShortName reports whether a parameter named short sets the config key full.
 func (f *File) isShortName(short, full string) bool {
-	if !strings.HasSuffix(full, "."+short) || code.MacroValues(f.WorkDir, f.Spec.Task()).Program.HasOption(short) {
+	if !strings.HasSuffix(full, "."+short) || f.script().HasOption(short) {
 		return false
 	}
 	isInFile := func(params sweeps.Params) bool {

@@ -130,7 +130,7 @@ func TestTheDefaultBaselineHasTheValuesOfTheLineOnlyInNewSweeps(t *testing.T) {
 	loader := &Loader{App: &app.App{}, reportWarning: func(*spec.FileError) {}, reportNote: func(string) {}}
 	read := func(command string) *File {
 		source := "method: grid\nmetric: loss\nbaseline: defaults\nparameters: {lr: {values: [1, 2]}, layers: {values: [1, 2]}}\ncommand: " + command
-		f, err := loader.prepare("s.yaml", []byte(source), nil, Options{workDir: dir})
+		f, err := loader.prepare("s.yaml", []byte(source), Options{workDir: dir})
 		if err != nil {
 			t.Fatal(err)
 		}
