@@ -42,6 +42,9 @@ func ConfigCandidates(dir string, task *sweeps.Task, params sweeps.Params, all b
 			if err != nil || !configfile.IsConfigFile(name) || strings.Contains(name, "wandb") || task.Outputs.Covers(filepath.ToSlash(name)) {
 				continue
 			}
+			if !all && !strings.Contains(given, e.Name()) && !strings.Contains(source, e.Name()) {
+				continue // nothing names it, and ranking would search the source many times
+			}
 			name = filepath.ToSlash(name)
 			if rank := rankConfig(name, given, source); rank < formatInSource || (all && rank < notMentioned) {
 				ranks[name] = rank
