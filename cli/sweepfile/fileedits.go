@@ -59,7 +59,8 @@ func editedKeys(sw *sweeps.Sweep, path string) (keys []string) {
 		return nil // any difference comes from flags such as --set
 	}
 	r, _ := resolve(path, source, Options{NoCheck: true}) // an invalid file has edits too
-	if source = r.Source; source == nil {
+	source = r.Source
+	if source == nil {
 		return nil
 	}
 	if before, err := spec.Parse(sw.Source, sw.File); err == nil && r.Spec != nil {

@@ -84,7 +84,8 @@ func (r *resolution) applyFlags(opt Options) (err error) {
 func (r *resolution) parse(isRequest bool) error {
 	s, plan, err := spec.Read(r.Source, r.Path)
 	if err == nil && len(s.SubmitErrors) > 0 && !isRequest {
-		if r.jobProgram = wandbJobProgram(s.Job); r.jobProgram != "" {
+		r.jobProgram = wandbJobProgram(s.Job)
+		if r.jobProgram != "" {
 			r.Source = spec.WithProgram(r.Source, r.jobProgram)
 			originalWarnings := s.Warnings // warnings about the file as the user wrote it, before the program was added
 			if s, plan, err = spec.Read(r.Source, r.Path); s != nil {
@@ -92,7 +93,8 @@ func (r *resolution) parse(isRequest bool) error {
 			}
 		}
 	}
-	if r.isParsed = s != nil; r.isParsed {
+	r.isParsed = s != nil
+	if r.isParsed {
 		for _, w := range s.Warnings {
 			if w.Line <= len(r.quoted.Lines) { // lines beyond the file's own come from flags
 				r.warnings = append(r.warnings, &w)
