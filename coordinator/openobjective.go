@@ -3,8 +3,12 @@ package coordinator
 import (
 	"context"
 	"errors"
+	"fmt"
+	"slices"
+	"strings"
 
 	"swath/coordinator/dispatch"
+	"swath/results/analysis"
 	"swath/sweeps"
 	"swath/sweeps/spec"
 )
@@ -50,3 +54,53 @@ func (o objectiveChooser) choose(ctx context.Context, nameOrID string) error {
 //
 // Compatibility: needed for releases up to 69bcef0d.
 func isChoiceOfClient(e sweeps.Edit) bool { return e.Resumes && e.BaseVersion == 0 }
+
+// tieWarnings warns if swath chose the objective of a sweep among equally likely metrics, and another of them prefers another winner.
+// It reads all trials, so it waits until none is running.
+func (o objectiveChooser) tieWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
+	if sw.State == sweeps.SweepRunning || len(sw.Versions) == 0 || !spec.HasEmptyMetricKey(sw.Versions[0].Source) {
+		return nil
+	}
+	visitTrials := func(visit func(*sweeps.Trial) bool) error { return o.c.curves.Trials(sw, visit) }
+	choice, err := sweeps.ChooseObjective(visitTrials, false)
+	if err != nil || len(choice.Likely) < 2 || choice.Objective != file.Objective {
+		return nil
+	}
+	var trials []*sweeps.Trial
+	if visitTrials(func(t *sweeps.Trial) bool { trials = append(trials, t); return true }) != nil {
+		return nil
+	}
+	winner := o.soleWinner(file, trials)
+	if winner == nil {
+		return nil
+	}
+	winnerTrials := slices.DeleteFunc(slices.Clone(trials), func(t *sweeps.Trial) bool { return !slices.Contains(winner.Configuration.Trials, t.Index) })
+	var preferences []string
+	for _, name := range choice.Likely[1:] {
+		other, err := spec.Parse(spec.WithObjective(sw.Source, sweeps.Objective{Name: name, Goal: sweeps.InferGoal(name)}), sw.File)
+		if err != nil {
+			continue
+		}
+		best, own := o.soleWinner(other, trials), o.soleWinner(other, winnerTrials)
+		if best != nil && own != nil && best.Configuration.Mean != own.Configuration.Mean {
+			preferences = append(preferences, fmt.Sprintf("%s prefers trial %d", name, best.Trial.Index))
+		}
+	}
+	if preferences == nil {
+		return nil
+	}
+	return sweeps.Warnings{{
+		Kind: sweeps.WarnTiedObjectives, Trial: sweeps.WholeSweep,
+		Problem: fmt.Sprintf("swath chose %s among equally likely objectives, but %s", file.Objective.Name, strings.Join(preferences, ", and ")),
+		Fix:     "to rank by another one, change `metric` in the sweep file, and run it again",
+	}}
+}
+
+// soleWinner returns the best configuration of some trials; nil unless there is exactly one.
+func (o objectiveChooser) soleWinner(file *spec.Spec, trials []*sweeps.Trial) *analysis.Winner {
+	winners := analysis.Rank(file, o.c.toResultRows(file, trials)).SelectWinners("")
+	if len(winners) != 1 || winners[0].Configuration == nil {
+		return nil
+	}
+	return &winners[0]
+}

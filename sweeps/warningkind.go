@@ -84,6 +84,8 @@ const (
 	WarnUnreadable  WarningKind = "unreadable"
 	WarnNoChannel   WarningKind = "no-channel"
 
+	WarnTiedObjectives WarningKind = "tied-objectives"
+
 	WarnFinalValue WarningKind = "final-value"
 	WarnOtherCurve WarningKind = "other-curve"
 	WarnShortened  WarningKind = "shortened"
@@ -224,6 +226,8 @@ var warningKinds = map[WarningKind]KindInfo{
 	WarnDerived:     {LevelResults, 0, "a derived metric has no value, or one of its inputs is ambiguous or mostly ignored", false, false},
 	WarnUnreadable:  {LevelWarning, 0, "this version of swath cannot read the sweep file", false, false},
 	WarnNoChannel:   {LevelWarning, 0, "the coordinator does not have a notification channel", false, false},
+
+	WarnTiedObjectives: {LevelResults, 0, "swath chose the objective among equally likely metrics, and another one prefers another winner", false, false},
 
 	WarnFinalValue:   {LevelNote, 0, "an unlabeled value after the training would choose another winner", false, false},
 	WarnOtherCurve:   {LevelResults, 0, "trials are ranked by a recorded curve, but other printed numbers could be the objective", false, false},

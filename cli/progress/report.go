@@ -93,11 +93,6 @@ func (r *reporter) printResults(ctx context.Context, cl *home.Client, end *sweep
 	for _, w := range end.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnReplacedFiles }) {
 		r.a.PrintWarning("", w)
 	}
-	if len(winners) == 1 {
-		if text := end.describeOtherWinners(file, winners[0], tiedObjectives(ctx, cl, &end.SweepStatus, file)); text != "" {
-			r.a.Warn("%s", text)
-		}
-	}
 	if step := end.nextStep(file); step != "" {
 		r.a.Note("%s", tabular.LabeledLine("next", step))
 	}

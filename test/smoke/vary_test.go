@@ -53,6 +53,9 @@ func TestResultsSayIfAnEquallyLikelyObjectivePrefersAnotherWinner(t *testing.T) 
 		if strings.Contains(o.Err, "val_auc prefers trial 0") != wantsWarning {
 			t.Errorf("with val_auc=%s, want a warning: %t\n%s", auc, wantsWarning, o.Err)
 		}
+		if o := p.swath("results t"); strings.Contains(o.Out+o.Err, "val_auc prefers trial 0") != wantsWarning {
+			t.Errorf("with val_auc=%s, want a warning with the results: %t\n%s", auc, wantsWarning, o.Transcript())
+		}
 	}
 }
 
