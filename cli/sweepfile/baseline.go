@@ -81,9 +81,9 @@ func scriptDefaults(file string, s *spec.Spec, opt Options, overrides []string) 
 func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
 	macros := f.macroValues()
 	var defaults map[string]string
+	groups := macros.Program.HydraDir(code.ScriptPath(f.Spec.Task()))
 	changesHydraConfig := func(word string) bool {
 		added, _, _ := strings.Cut(word, "=")
-		groups := macros.Program.HydraDir(code.ScriptPath(f.Spec.Task()))
 		addsGroup := strings.HasPrefix(added, "+") && fileio.IsDir(filepath.Join(f.WorkDir, groups, added[1:]))
 		return groups != "" && (addsGroup || hydraConfigFlag().MatchString(word))
 	}
