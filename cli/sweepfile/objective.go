@@ -78,7 +78,7 @@ func (o *ObjectiveFollower) checkTrials(ctx context.Context, cl *home.Client, f 
 			o.loader.warnOfNoObjective(f, choice.Printed, earlierRunHint(ctx, cl, choice.Trial))
 		}
 		o.trialsWithoutObjective = p.Counts.Finished
-	case o.choosesFor(p):
+	case o.choosesFor(p), o.runsSweep && (p.State.Terminal() || p.PausedForObjective): // if the coordinator's edit has failed, this one shows why
 		st, _, err := cl.Edit(ctx, string(p.ID), sweeps.Edit{Source: spec.WithObjective(f.Source, choice.Objective), File: f.Path, Resumes: true})
 		if err != nil {
 			o.loader.Warn("cannot make %s the objective: %s", choice.Objective.Name, console.ErrorLine(err))
