@@ -147,6 +147,10 @@ var hintScenarios = map[string]string{
 		! swath checkpoints get wide/0 --out files
 		swath clean s --checkpoints --yes
 		! swath checkpoints get wide/1 --out model`,
+	"deleted model that the file keeps": `
+		echo 'echo model > "$SWATH_CHECKPOINT_DIR/m"; echo "loss=0.$SWATH_INDEX"' > train.sh
+		echo 'checkpoints: {keep_last: 1}' >> sweep.yaml; swath run sweep.yaml; swath clean s --checkpoints --yes
+		! swath checkpoints get s/1 --out model`,
 	"continued trial": `
 		echo 'm=$SWATH_CHECKPOINT_DIR/m; echo >> "$m"; echo "step=$(wc -l < "$m") loss=0.$SWATH_INDEX"' > train.sh
 		swath run sweep.yaml
@@ -426,6 +430,7 @@ func paste(sh *shell, command string) {
 	switch words := strings.Fields(command); {
 	case slices.Contains(words, "--help"):
 		sh.run(command).Want(sh.t, 0)
+	case command == "swath clean": // the hint names it as a possible cause
 	case words[1] == "coordinator", words[1] == "worker":
 		sh.serve(command)
 	case words[1] == "ui":
