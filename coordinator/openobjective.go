@@ -58,7 +58,7 @@ func isChoiceOfClient(e sweeps.Edit) bool { return e.Resumes && e.BaseVersion ==
 // tieWarnings warns if swath chose the objective of a sweep among equally likely metrics, and another of them prefers another winner.
 // It reads all trials, so it waits until none is running.
 func (o objectiveChooser) tieWarnings(sw *sweeps.Sweep, file *spec.Spec) sweeps.Warnings {
-	if sw.State == sweeps.SweepRunning || len(sw.Versions) == 0 || !spec.HasEmptyMetricKey(sw.Versions[0].Source) {
+	if sw.State == sweeps.SweepRunning || !spec.WasEditedFromOpenMetric(sw) {
 		return nil
 	}
 	visitTrials := func(visit func(*sweeps.Trial) bool) error { return o.c.curves.Trials(sw, visit) }

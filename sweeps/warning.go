@@ -185,12 +185,13 @@ func (l Warnings) AtLeastLevel(level Level) Warnings {
 	return l.Where(func(k WarningKind) bool { return k.Level() >= level })
 }
 
-// ShownWithResults returns what is shown wherever trials are ranked. Only the user knows whether a changed file affects them.
+// ShownWithResults returns what is shown wherever trials are ranked.
 func (l Warnings) ShownWithResults() Warnings {
-	return l.Where(func(k WarningKind) bool {
-		return k.Level() == LevelResults || k == WarnFilesChanged || k == WarnReplacedFiles
-	})
+	return l.Where(func(k WarningKind) bool { return k.Level() == LevelResults || k.IsNoteOnResults() })
 }
+
+// IsNoteOnResults reports whether a kind is a note that accompanies the results. Only the user knows whether a changed file affects them.
+func (k WarningKind) IsNoteOnResults() bool { return k == WarnFilesChanged || k == WarnReplacedFiles }
 
 // Label returns the word that introduces the warning in a message.
 func (w Warning) Label() string {

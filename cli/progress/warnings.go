@@ -88,7 +88,7 @@ func describeMissingMetrics(st *sweeps.SweepStatus, file *spec.Spec, missing []s
 // warnings returns all warnings that apply at the end.
 func (e *sweepOutcome) warnings(file *spec.Spec) sweeps.Warnings {
 	list := Warnings(&e.SweepStatus)
-	list = append(list, e.AllWarnings.Where(func(k sweeps.WarningKind) bool { return k == sweeps.WarnFilesChanged || k == sweeps.WarnReplacedFiles })...)
+	list = append(list, e.AllWarnings.Where(sweeps.WarningKind.IsNoteOnResults)...)
 	return append(list, describeMissingMetrics(&e.SweepStatus, file, e.missingMetrics)...)
 }
 

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"swath/internal/fileio"
@@ -31,8 +30,12 @@ func (s Store) Take(ctx context.Context, id sweeps.SweepID, p Project, isActive 
 	if len(candidates) > 0 {
 		m.Files, err = s.copyCandidates(ctx, m, candidates, isActive)
 	}
+	isCopied := map[file]bool{}
+	for _, f := range m.Files {
+		isCopied[f] = true
+	}
 	for _, c := range candidates {
-		if c.priority == visibleModel && !slices.Contains(m.Files, c.file) {
+		if c.priority == visibleModel && !isCopied[c.file] {
 			unprotected = append(unprotected, c.Path)
 		}
 	}
@@ -74,6 +77,7 @@ func (s Store) copyCandidates(ctx context.Context, m manifest, candidates []cand
 }
 
 // Renew copies the files again whose copies were dropped at the end of a sweep, because more of its trials are about to run.
+// Other sweeps do not count toward its limit, so that it keeps the protection that the sweep had.
 func (s Store) Renew(ctx context.Context, id sweeps.SweepID) error {
 	dir := s.backupDir(id)
 	if m, err := readManifest(dir); err != nil || !m.IsPruned {
@@ -100,9 +104,10 @@ func (s Store) Renew(ctx context.Context, id sweeps.SweepID) error {
 		if err != nil || !info.Mode().IsRegular() || f.hasCopy(dir) {
 			continue
 		}
-		m.Files[i] = newFile(f.Path, info)
-		isCopied, err := c.copy(ctx, m.Files[i])
+		current := newFile(f.Path, info)
+		isCopied, err := c.copy(ctx, current)
 		if isCopied {
+			m.Files[i] = current
 			err = placeFile(os.Rename, copyPath(c.dir, f.Path), copyPath(dir, f.Path))
 		}
 		if err != nil {

@@ -84,7 +84,7 @@ func isEditedByUser(sw *sweeps.Sweep, written sweeps.KeyDigests, source []byte, 
 	topKey, _, _ := strings.Cut(key, ".")
 	if topKey == "metric" || topKey == "metrics" { // swath writes its choice into the file, and the sweep may have changed since
 		hasSameValue := func(v sweeps.Version) bool { return !spec.DigestKeys(v.Source).DifferAt(spec.DigestKeys(source), key) }
-		if len(sw.Versions) > 0 && spec.HasEmptyMetricKey(sw.Versions[0].Source) && slices.ContainsFunc(sw.Versions, hasSameValue) {
+		if spec.WasEditedFromOpenMetric(sw) && slices.ContainsFunc(sw.Versions, hasSameValue) {
 			return false
 		}
 	}
@@ -96,7 +96,7 @@ func isEditedByUser(sw *sweeps.Sweep, written sweeps.KeyDigests, source []byte, 
 // isNewerThanSweep guesses from its time whether the file of a sweep without digests was edited.
 func isNewerThanSweep(sw *sweeps.Sweep, path string) bool {
 	submitted := sw.Created
-	if len(sw.Versions) > 0 && spec.HasEmptyMetricKey(sw.Versions[0].Source) { // swath has written the objective into the file
+	if spec.WasEditedFromOpenMetric(sw) { // swath has written the objective into the file
 		submitted = sw.Versions[0].EditedAt
 	}
 	info, err := os.Stat(path)

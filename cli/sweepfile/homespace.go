@@ -9,6 +9,7 @@ import (
 	"swath/cli/home"
 	"swath/internal/bytesize"
 	"swath/internal/fileio"
+	"swath/results/analysis"
 	"swath/sweeps/spec"
 	"swath/worker/view"
 )
@@ -51,14 +52,13 @@ func (f *File) hiddenBytes() (size int64) {
 // countTrialsWithOutputs estimates how many trials have outputs at the same time: those that run, and those that keep them. A sweep without a
 // number of trials counts as if it kept only the best ones, because nothing tells how long it runs.
 func (f *File) countTrialsWithOutputs(slots int) int64 {
-	const winnerAndContenders = 6
 	s := f.Spec
 	if (s.CheckpointRetention.Last > 0 || s.Method.Promotes()) && f.Count.Bounded {
 		return f.Count.Trials
 	}
 	trials := int64(min(slots, cmp.Or(s.MaxConcurrentTrials, slots)))
 	if !s.DiscardFinalModel {
-		trials += winnerAndContenders * s.GridSize(spec.Separate)
+		trials += (1 + analysis.MaxContenders) * s.GridSize(spec.Separate)
 	}
 	return min(trials, f.Count.Trials)
 }

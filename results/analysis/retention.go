@@ -8,8 +8,8 @@ import (
 	"swath/sweeps"
 )
 
-// maxContenders is how many models of each part are kept beside the winner's.
-const maxContenders = 5
+// MaxContenders is how many models of each part are kept beside the winner's.
+const MaxContenders = 5
 
 // Verdict says what should become of a stored model.
 type Verdict int
@@ -116,7 +116,7 @@ func (p *partRanking) modelsToKeep(stored map[int64]Verdict) map[int64]Verdict {
 	}
 
 	// The contenders, in the order that DecideModelRetention lists.
-	limit = len(kept) + maxContenders
+	limit = len(kept) + MaxContenders
 	if len(complete.configurations) > 0 {
 		keep(complete.configurations[0].rankedTrials, Undecided)
 	}

@@ -65,6 +65,11 @@ func WithObjective(source []byte, o sweeps.Objective) []byte {
 	return withTopLevelKey(source, "metric", marshalNode(metric))
 }
 
+// WasEditedFromOpenMetric reports whether a sweep began with an empty key metric, and has been edited since, as the choice of its objective does.
+func WasEditedFromOpenMetric(sw *sweeps.Sweep) bool {
+	return len(sw.Versions) > 0 && HasEmptyMetricKey(sw.Versions[0].Source)
+}
+
 // HasEmptyMetricKey reports whether a sweep file has the key metric, and no value for it.
 func HasEmptyMetricKey(source []byte) bool {
 	metric, ok := topLevelWithNulls(source)["metric"]
