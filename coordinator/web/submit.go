@@ -138,7 +138,7 @@ func (s *Server) handlePlan(w http.ResponseWriter, r *http.Request, c *coordinat
 	}
 	out.Name = file.Name
 	out.Method = string(file.Method)
-	out.Parameters = parametersOf(file, file.Space.Parameters())
+	out.Parameters = parametersOf(nil, file, file.Space.Parameters())
 	out.Metric, out.Goal = file.Objective.Name, string(file.Objective.Goal)
 	count := expanded.Count()
 	out.Trials = count.Trials

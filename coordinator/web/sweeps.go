@@ -190,12 +190,13 @@ type sweepDetails struct {
 
 // parameter describes the values of a parameter.
 type parameter struct {
-	Name         string `json:"name"`
-	Distribution string `json:"distribution"`
-	Values       string `json:"values"` // the values, the bounds, or the expression
-	Varies       bool   `json:"varies"`
-	Role         string `json:"role"`             // a [spec.Role], or "budget" for the parameter that a multi-fidelity search raises
-	Output       bool   `json:"output,omitempty"` // it only says where a trial writes, so it is not part of a configuration
+	Name         string     `json:"name"`
+	Distribution string     `json:"distribution"`
+	Values       string     `json:"values"` // the values, the bounds, or the expression
+	Varies       bool       `json:"varies"`
+	Role         string     `json:"role"`             // a [spec.Role], or "budget" for the parameter that a multi-fidelity search raises
+	Output       bool       `json:"output,omitempty"` // it only says where a trial writes, so it is not part of a configuration
+	Scale        spec.Scale `json:"scale,omitempty"`  // on which the sweep searches its range
 }
 
 func parameterRole(file *spec.Spec, name string) string {
@@ -205,7 +206,8 @@ func parameterRole(file *spec.Spec, name string) string {
 	return string(file.RoleOf(name).Role)
 }
 
-func parametersOf(file *spec.Spec, described []spec.ParameterInfo) []parameter {
+// parametersOf describes the parameters of a file. sw is nil for a file that was not submitted.
+func parametersOf(sw *sweeps.Sweep, file *spec.Spec, described []spec.ParameterInfo) []parameter {
 	list := []parameter{}
 	configurations := file.Configurations()
 	for _, p := range described {
@@ -216,6 +218,7 @@ func parametersOf(file *spec.Spec, described []spec.ParameterInfo) []parameter {
 			Varies:       p.Distribution != spec.Constant && p.Size != 1,
 			Role:         parameterRole(file, p.Name),
 			Output:       configurations.IsOutputPath(p.Name, nil),
+			Scale:        spec.TriedScale(sw, file, p.Name),
 		})
 	}
 	return list
@@ -236,7 +239,10 @@ func defineByRunParameters(c *coordinator.Coordinator, id sweeps.SweepID, file *
 		return nil
 	}
 	for _, p := range file.SuggestedParameters(trials) {
-		list = append(list, parameter{Name: p.Name, Distribution: string(p.Distribution), Values: p.Text, Varies: p.Size != 1, Role: parameterRole(file, p.Name)})
+		list = append(list, parameter{
+			Name: p.Name, Distribution: string(p.Distribution), Values: p.Text, Varies: p.Size != 1, Role: parameterRole(file, p.Name),
+			Scale: file.SuggestedScale(trials, p.Name),
+		})
 	}
 	return list
 }
@@ -259,7 +265,7 @@ func (s *Server) serveSweepDetails(w http.ResponseWriter, r *http.Request, c *co
 		}
 		d.Description = file.Description
 		d.Method = string(file.Method)
-		d.Parameters = parametersOf(file, tried)
+		d.Parameters = parametersOf(st.Sweep, file, tried)
 		d.Goals = results.GoalsOf(file)
 		d.Parameters = append(d.Parameters, defineByRunParameters(c, st.ID, file)...)
 		d.CanSettle = file.WhyCannotSettle() == ""

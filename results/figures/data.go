@@ -28,7 +28,9 @@ type Data struct {
 	// MaxTrialsPerCurve limits the trials whose series are read for one mean curve; 0 means no limit.
 	MaxTrialsPerCurve int
 
-	cache *cache // see WithCache
+	sweep          *sweeps.Sweep   // see ReadRanges
+	definingTrials []*sweeps.Trial // see ReadRanges
+	cache          *cache          // see WithCache
 }
 
 // Figure is a drawing with its caption.
@@ -265,7 +267,7 @@ const maxDistinguishable = 8
 // paramAxis returns the axis of a parameter, and a function that returns the place of a value on it.
 func (d Data) paramAxis(name string) (plot.Axis, func(v any) float64) {
 	values := d.distinctValues(name)
-	axis := plot.Axis{Label: name, IntegerTicks: true}
+	axis := plot.Axis{Label: name, IntegerTicks: true, KeepsNonPositive: true}
 	var numbers []float64
 	for _, v := range values {
 		x, is := asNumber(v)
@@ -276,7 +278,7 @@ func (d Data) paramAxis(name string) (plot.Axis, func(v any) float64) {
 		axis.IntegerTicks = axis.IntegerTicks && whole
 		numbers = append(numbers, x)
 	}
-	axis.Log = len(numbers) > 0 && numbers[0] > 0 && (d.isLogDistributed(name) || isLogSpaced(numbers))
+	axis.Log = len(numbers) > 0 && d.hasLogScale(name, numbers)
 	if len(numbers) <= maxDistinguishable {
 		axis.Marks = numbers
 	}
@@ -309,14 +311,38 @@ func categoricalAxis(name string, values []any) (plot.Axis, func(v any) float64)
 	}
 }
 
-// isLogDistributed reports whether the sweep file gives the parameter a logarithmic distribution.
-func (d Data) isLogDistributed(name string) bool {
-	for _, p := range d.File.Space.Parameters() {
-		if p.Name == name {
-			return strings.Contains(string(p.Distribution), "log")
+// ReadRanges finds the ranges that File lacks, for the scales of axes: those of its earlier versions, and those that the first trials of
+// a define-by-run sweep have defined.
+func (d *Data) ReadRanges(sw *sweeps.Sweep, records func(trials []int64) ([]*sweeps.Trial, error)) (err error) {
+	d.sweep = sw
+	if !d.File.DefineByRun {
+		return nil
+	}
+	const sample = 200
+	var indices []int64
+	for i := range min(len(d.Rows), sample) {
+		indices = append(indices, d.Rows[i].Index)
+	}
+	d.definingTrials, err = records(indices)
+	return err
+}
+
+// hasLogScale reports whether the sweep searched a parameter on a log scale. For a parameter without a range, its ascending values decide.
+func (d Data) hasLogScale(name string, numbers []float64) bool {
+	if scale := cmp.Or(spec.TriedScale(d.sweep, d.File, name), d.File.SuggestedScale(d.definingTrials, name)); scale != "" {
+		return scale == spec.LogScale
+	}
+	return isLogSpaced(numbers)
+}
+
+// countNonPositive counts the first of a parameter's ascending values, which a logarithmic axis shows apart from the others.
+func countNonPositive(axis plot.Axis, values []any) (n int) {
+	for _, v := range values {
+		if x, _ := asNumber(v); axis.Log && x <= 0 {
+			n++
 		}
 	}
-	return false
+	return n
 }
 
 // isLogSpaced reports whether ascending numbers span about a decade, and are more evenly spaced on a logarithmic scale.

@@ -268,7 +268,7 @@ func TestDotsAndTrials(t *testing.T) {
 	}
 	dots := func(at ...plot.Point) []plot.Series { return []plot.Series{{Points: at}} }
 	for x, want := range map[string]plot.Figure{
-		"lr":  {X: plot.Axis{Label: "lr", Log: true}, Series: dots(plot.Point{X: 0.001, Y: 2000}, plot.Point{X: 0.01, Y: 200}, plot.Point{X: 12.5, Y: 0.16})},
+		"lr":  {X: plot.Axis{Label: "lr", Log: true, KeepsNonPositive: true}, Series: dots(plot.Point{X: 0.001, Y: 2000}, plot.Point{X: 0.01, Y: 200}, plot.Point{X: 12.5, Y: 0.16})},
 		"opt": {X: plot.Axis{Label: "opt", Names: []string{"adam", "sgd", "–"}}, Series: dots(plot.Point{X: 0, Y: 2000}, plot.Point{X: 2, Y: 200}, plot.Point{X: 1, Y: 0.16})},
 	} {
 		want.Y = plot.Axis{Label: "best.loss", Log: true}

@@ -100,10 +100,14 @@ func (m Methods) Sensitivity(param string) Figure {
 
 	// Only the best result of each bin is on the line. With few values, each is its own bin.
 	values := d.distinctValues(param)
+	values = values[countNonPositive(axis, values):]
 	continuous := len(axis.Names) == 0 && len(values) > maxCells
 	binOf := func(at float64) float64 {
 		if !continuous {
 			return at
+		}
+		if axis.Log && at <= 0 {
+			return -1
 		}
 		return binIndex(at, positionOf(values[0]), positionOf(values[len(values)-1]), ranges, axis.Log)
 	}

@@ -59,6 +59,7 @@ func Overlay(parts []Part) Figure {
 			}
 			out.Series = append(out.Series, s)
 		}
+		out.X.Log = len(out.X.Names) == 0 && (out.X.Log || f.X.Log)
 		out.Y.Log = out.Y.Log && f.Y.Log
 		captions = append(captions, part.Caption)
 	}

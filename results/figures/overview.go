@@ -53,7 +53,8 @@ func (d Data) HeatMap(x, y string) Figure {
 func (d Data) heatMapAxis(name string) (plot.Axis, func(v any) int) {
 	values := d.distinctValues(name)
 	axis, place := d.paramAxis(name)
-	if len(axis.Names) > 0 || len(values) <= maxCells {
+	apart := countNonPositive(axis, values)
+	if len(axis.Names) > 0 || len(values)-apart <= maxCells {
 		axis, place = categoricalAxis(name, values)
 		return axis, func(v any) int { return int(place(v)) }
 	}
@@ -62,15 +63,18 @@ func (d Data) heatMapAxis(name string) (plot.Axis, func(v any) int) {
 	if axis.Log {
 		scale, back = math.Log, math.Exp
 	}
-	low, high := scale(place(values[0])), scale(place(values[len(values)-1]))
-	parts := plot.Axis{Label: name}
+	low, high := scale(place(values[apart])), scale(place(values[len(values)-1]))
+	parts, placeApart := categoricalAxis(name, values[:apart])
 	for i := range maxCells {
 		middle := back(low + (high-low)*(float64(i)+0.5)/maxCells)
 		middle, _ = strconv.ParseFloat(strconv.FormatFloat(middle, 'g', 2, 64), 64) // FormatFloat wrote it
 		parts.Names = append(parts.Names, ValueLabel(middle))
 	}
 	return parts, func(v any) int {
-		return min(int((scale(place(v))-low)/(high-low)*maxCells), maxCells-1)
+		if axis.Log && place(v) <= 0 {
+			return int(placeApart(v))
+		}
+		return apart + min(int((scale(place(v))-low)/(high-low)*maxCells), maxCells-1)
 	}
 }
 

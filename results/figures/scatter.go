@@ -75,10 +75,10 @@ func (d Data) Scatter(x, by string) Figure {
 		}
 
 		for _, s := range joined {
-			v, _ := s.Params.Get(x)
+			v, has := s.Params.Get(x)
 			second, _ := s.Params.Get(f.Legend)
 			isOtherGroup := len(groups) > 1 && results.CompareValues(second, group.values[0]) != 0
-			if s.Count == 0 || isOtherGroup {
+			if !has || s.Count == 0 || isOtherGroup {
 				continue
 			}
 			at := positionOf(v) + offset

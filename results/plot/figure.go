@@ -25,8 +25,10 @@ type Figure struct {
 // Axis describes one of the axes.
 type Axis struct {
 	Label        string
-	Log          bool // a logarithmic scale; numbers that are not positive are left out
+	Log          bool // a logarithmic scale; by default, numbers that are not positive are left out
 	IntegerTicks bool // only integers get ticks
+	// KeepsNonPositive gives the numbers that are not positive a tick of their own, before a logarithmic scale begins.
+	KeepsNonPositive bool
 	// Names are the labels at 0, 1, 2 and so on, if the values are not numbers.
 	Names []string
 	// Marks are the values that get ticks if there is room for all of them. Otherwise round numbers get ticks.

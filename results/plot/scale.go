@@ -2,6 +2,7 @@ package plot
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,8 +12,9 @@ import (
 // scale maps the values of an axis to 0 … 1.
 type scale struct {
 	Axis
-	low, high float64 // of the logarithms, on a logarithmic scale
-	ticks     []tick
+	low, high   float64 // of the logarithms, on a logarithmic scale
+	ticks       []tick
+	nonPositive []float64 // see Axis.KeepsNonPositive
 }
 
 // tick is a labelled place on an axis.
@@ -25,20 +27,27 @@ func newScale(a Axis) *scale { return &scale{Axis: a, low: math.Inf(1), high: ma
 
 // canPlot reports whether the value has a place on the axis.
 func (s *scale) canPlot(v float64) bool {
-	return isFinite(v) && (!s.Log || v > 0)
+	return isFinite(v) && (!s.Log || v > 0 || s.KeepsNonPositive)
 }
 
 func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
 
 func (s *scale) coordinate(v float64) float64 {
-	if s.Log {
-		return math.Log10(v)
+	switch {
+	case !s.Log:
+		return v
+	case v <= 0 && s.KeepsNonPositive:
+		return s.low
 	}
-	return v
+	return math.Log10(v)
 }
 
 // extendTo widens the axis to the value.
 func (s *scale) extendTo(v float64) {
+	if s.Log && v <= 0 {
+		s.nonPositive = append(s.nonPositive, v)
+		return
+	}
 	c := s.coordinate(v)
 	s.low, s.high = min(s.low, c), max(s.high, c)
 }
@@ -49,6 +58,32 @@ func (s *scale) position(v float64) float64 {
 
 // chooseTicks chooses the ticks of an axis with so many cells. labelSize returns how many cells a label needs.
 func (s *scale) chooseTicks(cells int, labelSize func(label string) int) {
+	if s.nonPositive == nil {
+		s.chooseRegularTicks(cells, labelSize)
+		return
+	}
+	least, largest := slices.Min(s.nonPositive), slices.Max(s.nonPositive)
+	if s.low > s.high { // no number has a logarithm
+		s.Log, s.low, s.high = false, least, largest
+		s.chooseRegularTicks(cells, labelSize)
+		return
+	}
+	const gap = 0.15 // the share of the axis before the logarithmic scale
+	s.Marks = slices.DeleteFunc(slices.Clone(s.Marks), func(v float64) bool { return v <= 0 })
+	s.chooseRegularTicks(int(float64(cells)*(1-gap)), labelSize)
+	s.low -= (s.high - s.low) * gap / (1 - gap)
+	for i := range s.ticks {
+		s.ticks[i].at = gap + (1-gap)*s.ticks[i].at
+	}
+	label := formatTick(roundToFourDigits(largest), -1, false)
+	if least < largest {
+		label = "≤" + label
+	}
+	s.ticks = slices.Insert(s.ticks, 0, tick{0, label})
+}
+
+// chooseRegularTicks is chooseTicks for an axis that has one scale from end to end.
+func (s *scale) chooseRegularTicks(cells int, labelSize func(label string) int) {
 	if len(s.Names) > 0 {
 		s.low = -0.5
 		s.high = float64(len(s.Names)) - 0.5

@@ -77,6 +77,7 @@ export interface Parameter {
   varies: boolean
   role: 'tune' | 'average' | 'separate' | 'compare' | 'budget'
   output?: boolean // it only says where a trial writes
+  scale?: 'linear' | 'log' | 'log_from_one' // on which the sweep searches its range
 }
 
 export interface Warning {
@@ -265,7 +266,8 @@ export interface Conclusion {
   settle?: { settled: boolean; unfinished: boolean; value: number | null; ci: number | null; text: string }
   // gain is the lead of the best configuration.
   baseline?: { trials: number[]; mean: number | null; gain: number | null; gain_ci: number | null }
-  check?: { best: number; seeds: number; trials: number; indices: number[] } // suggested if a winner has one seed
+  // Suggested if a winner has one seed. baseline says that it adds seeds to the baseline, too.
+  check?: { best: number; seeds: number; trials: number; indices: number[]; baseline?: boolean }
   max_settle_trials?: number
   parts?: Conclusion[] // one for each value of the separate parameters
   table?: PartsTable // with parts and a single objective

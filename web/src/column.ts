@@ -16,7 +16,7 @@ export interface Column {
   values: Float64Array // at least as long as there are trials
   factor?: number // by which pages multiply the values of a metric
   choices?: boolean // whether the parameter's values are from a list, not from a range
-  log?: boolean // whether the parameter's distribution is logarithmic
+  log?: boolean // whether the search uses a log scale; absent for a parameter without a range
   // The bad end of the objective's axis, where a few very bad trials must not squeeze the others.
   worst?: 'low' | 'high'
 }

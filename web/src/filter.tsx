@@ -299,7 +299,7 @@ function colorScaleEndLabels(model: SweepModel, colorColumn: Column | undefined)
   const { from: low, to: high, beyond } = model.colorRampOf(colorColumn)
   const [from, to] = [low, high].map((v) => v * ((colorColumn ?? model.best).factor ?? 1)) as [number, number]
   const format = distinguishingFormatter([from, to], undefined, 2, 3)
-  return [(beyond ? (model.maximize ? '≤ ' : '≥ ') : '') + format(from), format(to)]
+  return [(beyond ? (colorColumn || model.maximize ? '≤ ' : '≥ ') : '') + format(from), format(to)]
 }
 
 // MarkerLegendWithStoppedFilter explains the marks of the trials, if they have several, and can leave out those that

@@ -32,15 +32,14 @@ const axisBinsOf = memoizePerColumn((column: Column, rows: number): Bins => {
   const s: Scale = chooseScale(column, rows)
   const n = 12
   const edge = (i: number) => s.value(i / n)
+  // The first bin of a logarithmic axis may have a baseline of 0.
+  const middle = (i: number) => (s.log && edge(i) <= 0 ? edge(i) : (edge(i) + edge(i + 1)) / 2)
   for (let r = 0; r < rows; r++) {
     const v = column.values[r]!
     binByRow[r] = v - v === 0 ? Math.min(n - 1, Math.max(0, Math.floor(s.at(v) * n))) : -1
   }
   return {
-    texts: Array.from(
-      { length: n },
-      (_, i) => shortCategoryLabels(column)?.[edge(i)] ?? formatNumber((edge(i) + edge(i + 1)) / 2, 2),
-    ),
+    texts: Array.from({ length: n }, (_, i) => shortCategoryLabels(column)?.[edge(i)] ?? formatNumber(middle(i), 2)),
     binByRow,
     range: (i) => ({ low: edge(i), high: edge(i + 1) }),
   }

@@ -35,6 +35,7 @@ import {
   finiteExtent,
   outlierThreshold,
   isSpreadMoreEvenlyOnLogScale,
+  smallestPositive,
   memoizePerColumn,
 } from './scale'
 
@@ -150,7 +151,9 @@ export class SweepModel {
     for (const c of this.columns) {
       const distribution = c.of === 'parameter' ? (this.declaration(c)?.distribution ?? '') : ''
       if (distribution.startsWith('categorical')) c.choices = true
-      if (distribution.includes('log')) c.log = true
+      // If one of several sweeps searched on a log scale, its trials need that scale.
+      const scales = this.declared.flatMap((p) => (p.name === c.label && p.scale ? [p.scale] : []))
+      if (c.of === 'parameter' && scales.length > 0) c.log = scales.includes('log')
       if (c.label === this.objective && c.of !== 'parameter') c.worst = this.maximize ? 'low' : 'high'
     }
     for (const c of this.columns) if (['metric', 'best', 'at_best'].includes(c.of)) c.factor = displayFactorOf(c.label)
@@ -557,11 +560,15 @@ export class SweepModel {
       if (limit !== undefined && Math.abs(limit - to) < Math.abs(from - to)) from = limit
       beyond = from !== v[good[good.length - 1]!]
     }
+    if (c.log && from <= 0 && to > 0) {
+      from = smallestPositive(v, this.rows)
+      beyond = true
+    }
     const log =
       from > 0 &&
       to > 0 &&
       (c.log ?? (Math.max(from / to, to / from) >= 10 && isSpreadMoreEvenlyOnLogScale(v, this.rows)))
-    const transform = (x: number) => (log ? Math.log(x) : x)
+    const transform = (x: number) => (log ? Math.log(Math.max(x, 0)) : x)
     const [low, width] = [transform(from), transform(to) - transform(from)]
     return { from, to, beyond, at: (x) => (width === 0 ? 1 : Math.min(1, Math.max(0, (transform(x) - low) / width))) }
   }

@@ -86,6 +86,31 @@ export function logScale(low: number, high: number): Scale {
   }
 }
 
+// logScaleWithGap is a logarithmic scale that also has a place for numbers that are not positive, such as a baseline of
+// 0. It begins with a short linear part, from low to the first positive value.
+function logScaleWithGap(low: number, firstPositive: number, high: number): Scale {
+  const gap = 1 / 6
+  const [before, log] = [linearScale(low, firstPositive), logScale(firstPositive, high)]
+  return {
+    log: true,
+    low,
+    high,
+    at: (v) => (v < firstPositive ? gap * before.at(v) : gap + (1 - gap) * log.at(v)),
+    value: (at) => (at < gap ? before.value(at / gap) : log.value((at - gap) / (1 - gap))),
+    ticks: (maxCount) => [
+      { at: 0, text: formatNumber(low) },
+      ...log.ticks(Math.max(maxCount, 3)).map((t) => ({ ...t, at: gap + (1 - gap) * t.at })),
+    ],
+  }
+}
+
+// smallestPositive is the smallest value above 0; Infinity if there is none.
+export function smallestPositive(values: ArrayLike<number>, valueCount: number): number {
+  let least = Infinity
+  for (let i = 0; i < valueCount; i++) if (values[i]! > 0) least = Math.min(least, values[i]!)
+  return least
+}
+
 export function categoryScale(texts: string[]): Scale {
   const n = Math.max(texts.length, 1)
   return {
@@ -206,6 +231,10 @@ export function chooseScale(column: Column, rowCount: number): Scale {
   const few = column.of === 'parameter' ? distinctValuesIfDiscrete(column, rowCount) : null
   if (few && few.length > 1 && few.length <= 12) return discreteScale(few)
   const [low, high] = finiteExtent(column.values, rowCount)
+  if (column.log && low <= 0) {
+    const firstPositive = smallestPositive(column.values, rowCount)
+    if (firstPositive < high) return logScaleWithGap(low, firstPositive, high)
+  }
   const log = (column.log ?? isSpreadMoreEvenlyOnLogScale(column.values, rowCount)) && low > 0
   // A logarithm resolves small losses.
   const limit =

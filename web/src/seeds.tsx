@@ -18,7 +18,7 @@ export function AddSeedsButtons({ sweep, conclusion }: { sweep: SweepDetails; co
           owner={sweep.by}
           title={`Check the best ${check.best} with ${check.seeds} seeds`}
           action={`Run ${formatCount(check.trials, 'trial')}`}
-          text={`This repeats the best configurations until each has ${check.seeds} seeds, which adds ${formatCount(check.trials, 'trial')} to the sweep. They are not stopped early.`}
+          text={`This repeats the best configurations${check.baseline ? ' and the baseline' : ''} until each has ${check.seeds} seeds, which adds ${formatCount(check.trials, 'trial')} to the sweep. They are not stopped early.`}
           run={() =>
             postAndDispatchChanged(`${sweepApiPath(sweep.id)}/repeat`, { indices: check.indices, total: check.seeds })
           }

@@ -117,6 +117,18 @@ test('a scale fits its column', () => {
   assert.ok(Math.abs(logScale(1, 100).at(10) - 0.5) < 1e-12)
 })
 
+test('a logarithmic axis has a place for a baseline of 0', () => {
+  const values = Float64Array.from([0, 1e-4, 1e-3, 0.06, 0.07, 0.08, 0.1, NaN])
+  const column = { name: 'lr', label: 'lr', of: 'parameter', values, log: true }
+  const s = chooseScale(column, values.length)
+  assert.deepEqual([s.at(0), s.at(0.1), s.at(NaN)], [0, 1, NaN])
+  assert.deepEqual(s.ticks(5)[0], { at: 0, text: '0' })
+  assert.ok(Math.abs(s.at(1e-3) - s.at(1e-4) - (s.at(0.1) - s.at(0.01))) < 1e-12)
+  assert.ok(Math.abs(s.value(s.at(1e-3)) - 1e-3) < 1e-12)
+  const evenInLogarithm = Float64Array.from([1e-4, 1e-3, 1e-2, 1e-1, 1])
+  assert.equal(chooseScale({ ...column, values: evenInLogarithm, log: false }, 5).log, false)
+})
+
 test('numbers and durations are formatted for display', () => {
   assert.deepEqual(
     [0.50834, 1635, 0.00003, 0, NaN, -Infinity].map((v) => formatNumber(v)),
