@@ -130,7 +130,7 @@ func (e *sweepOutcome) ranking(file *spec.Spec) analysis.Ranking {
 	if e.summary != nil {
 		return e.summary.Ranking()
 	}
-	ranking, err := analysis.RankDataset(e.data)
+	ranking, err := analysis.RankDataset(e.data, 0) // a baseline runs first
 	if err != nil {
 		return analysis.Rank(file, e.rows)
 	}
@@ -230,7 +230,11 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	case len(e.rows) == 0:
 		return ""
 	case check != nil:
-		return fmt.Sprintf("`swath extend %s --best %d --seeds %d` checks the ranking (%s)", name, check.Best, check.Seeds, console.TrialCount(int64(check.Trials)))
+		subject := "the ranking"
+		if check.Baseline {
+			subject += " and the baseline"
+		}
+		return fmt.Sprintf("`swath extend %s --best %d --seeds %d` checks %s (%s)", name, check.Best, check.Seeds, subject, console.TrialCount(int64(check.Trials)))
 	case file.ParetoObjectives() != nil && len(e.missingMetrics) == 0:
 		return fmt.Sprintf("list the whole front with `swath results %s --pareto`", name)
 	}

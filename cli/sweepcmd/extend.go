@@ -62,6 +62,7 @@ results have a warning. --fresh trains from the beginning instead, and --resume 
 
 --seeds N repeats the selected configurations with other seeds, until each has N. Each seed runs with every
 fold, and is never stopped early. If the script has several seeds, extend asks which one should vary.
+With --best and without --where, the baseline gets the seeds too.
 
 --settle adds seeds to the best configuration and its contenders until no other can be better by more than
 --within. Three fresh seeds then give an unbiased value. It adds the key settle to the sweep's stored file.
@@ -208,8 +209,9 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 		if err != nil {
 			return nil, err
 		}
+		addsBaseline := false
 		if opt.best > 0 {
-			if indices, err = a.bestTrialIndices(ctx, cl, f.Spec, sweep, opt.where, opt.best); err != nil {
+			if indices, addsBaseline, err = a.selectBestTrials(ctx, cl, f.Spec, sweep, opt); err != nil {
 				return nil, err
 			}
 		}
@@ -218,7 +220,7 @@ func (a *commands) extendTrials(ctx context.Context, args []string, opt extendOp
 			if err != nil {
 				return nil, err
 			}
-			return addSeeds(ctx, cl, out, before.ID, indices, opt.seeds, defaultSeed)
+			return addSeeds(ctx, cl, out, before.ID, indices, opt.seeds, defaultSeed, addsBaseline)
 		}
 		var options []string
 		for i := range changes {
@@ -257,37 +259,44 @@ func printAddedTrials(w io.Writer, st *sweeps.SweepStatus, effects []string) {
 }
 
 // addSeeds repeats the configurations of some trials until each has so many seeds.
-func addSeeds(ctx context.Context, cl *home.Client, out io.Writer, id sweeps.SweepID, indices []int64, total int, defaultSeed string) (*sweeps.SweepStatus, error) {
+func addSeeds(ctx context.Context, cl *home.Client, out io.Writer, id sweeps.SweepID, indices []int64, total int, defaultSeed string, addsBaseline bool) (*sweeps.SweepStatus, error) {
 	st, effects, err := cl.AddSeeds(ctx, string(id), indices, total, defaultSeed)
 	if err != nil {
 		return nil, err
 	}
+	repeated := "the selected configurations"
+	if addsBaseline {
+		repeated += " and the baseline"
+	}
 	if len(effects) == 1 {
 		printAddedTrials(out, st, effects)
 	} else {
-		console.PrintWrapped(out, "new trials %s/%d to %d: they repeat the selected configurations until each has %d seeds",
-			st.Name, st.Next-int64(len(effects)), st.Next-1, total)
+		console.PrintWrapped(out, "new trials %s/%d to %d: they repeat %s until each has %d seeds",
+			st.Name, st.Next-int64(len(effects)), st.Next-1, repeated, total)
 	}
 	return st, nil
 }
 
-// bestTrialIndices returns the trials of the best configurations among the trials that match where. Each value of a separate parameter has
-// its own best configurations.
-func (a *commands) bestTrialIndices(ctx context.Context, cl *home.Client, file *spec.Spec, sweep, where string, count int) (indices []int64, err error) {
-	_, found, err := a.query.Query(ctx, cl, sweep, results.Question{Where: where}, "", "")
+// selectBestTrials returns the trials that --best selects. Each value of a separate parameter has its own best configurations.
+func (a *commands) selectBestTrials(ctx context.Context, cl *home.Client, file *spec.Spec, sweep string, opt extendOptions) (indices []int64, addsBaseline bool, err error) {
+	_, found, err := a.query.Query(ctx, cl, sweep, results.Question{Where: opt.where}, "", "")
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	goals := file.Objectives()
 	if len(goals) == 0 {
-		return nil, fmt.Errorf("--best needs an objective, and sweep %q has none\nhint: name the trials, as in %[1]s/0", sweep)
+		return nil, false, fmt.Errorf("--best needs an objective, and sweep %q has none\nhint: name the trials, as in %[1]s/0", sweep)
 	}
-	indices = analysis.Rank(file, found.Rows).TopTrials(count)
+	ranking := analysis.Rank(file, found.Rows)
+	indices = ranking.TopTrials(opt.best)
 	if len(indices) == 0 {
-		return nil, fmt.Errorf("no trial of sweep %q has finished with a value of %q in a feasible configuration", sweep, goals[0].Name)
+		return nil, false, fmt.Errorf("no trial of sweep %q has finished with a value of %q in a feasible configuration", sweep, goals[0].Name)
 	}
 	if len(goals) > 1 {
 		a.Note("note: --best selects by %s, the first of %d objectives; to select others, name trials as SWEEP/INDEX", goals[0].Name, len(goals))
 	}
-	return indices, nil
+	if opt.seeds > 0 && opt.where == "" {
+		indices, addsBaseline = ranking.WithBaselineTrials(indices)
+	}
+	return indices, addsBaseline, nil
 }

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"swath/results"
@@ -11,25 +12,29 @@ import (
 type Baseline struct {
 	Trials []int64   `json:"trials"` // the indices of the baseline's trials, one for each seed
 	Mean   NullFloat `json:"mean"`   // null until it has a result
-	// Gain is how much better the best configuration is, and 0 if none beat the baseline. GainCI is half of its 95% confidence
-	// interval, and null without repeated seeds.
+	// Gain is the best configuration's lead, and 0 if the baseline is the best. GainCI is half of its 95% confidence interval, and null
+	// without repeated seeds. Once both have added seeds, only those count, so the gain can be negative.
 	Gain   NullFloat `json:"gain"`
 	GainCI NullFloat `json:"gain_ci"`
 
 	configuration *Configuration
+	// winnerScore and baselineScore are the means behind the gain.
+	winnerScore, baselineScore NullFloat
+	usesAddedSeeds             bool
+	isNoiseKnown               bool
 }
+
+// isSignificant reports whether the difference from the winner is more than noise.
+func (b *Baseline) isSignificant() bool {
+	return b.isNoiseKnown && math.Abs(float64(b.Gain)) > float64(b.GainCI)
+}
+
+// isUnbeaten reports whether no configuration has a better score than the baseline.
+func (b *Baseline) isUnbeaten() bool { return !b.usesAddedSeeds && !(b.Gain > 0) }
 
 // markBaseline marks the baseline among the ranked configurations. It returns nil if no trial has run it.
 func (c *Conclusion) markBaseline() *Baseline {
-	if c.file.Baseline == nil {
-		return nil
-	}
-	var found *Configuration
-	for _, s := range c.Configurations { // a baseline that was extended is another configuration, with later trials
-		if c.file.IsBaseline(s.Params) && (found == nil || s.Trials[0] < found.Trials[0]) {
-			found = s
-		}
-	}
+	found := c.ranking.findBaseline(c.Configurations)
 	if found == nil {
 		return nil
 	}
@@ -43,10 +48,33 @@ func (c *Conclusion) setGainOverBaseline() {
 	if b == nil || b.configuration.Count == 0 {
 		return
 	}
-	b.Gain, b.GainCI = b.configuration.Gap, b.configuration.GapCI
-	if b.configuration.isLeader {
+	winner, baseline := c.Configurations[0], b.configuration
+	b.Gain, b.GainCI = baseline.Gap, baseline.GapCI
+	if baseline.isLeader {
 		b.Gain = 0
+		return
 	}
+	ranked := c.ranking.rankByAddedSeeds(winner)
+	addedOfWinner, addedOfBaseline := findSubset(ranked, winner), findSubset(ranked, baseline)
+	b.usesAddedSeeds = addedOfWinner != nil && addedOfBaseline != nil && !baseline.hasSurvivorBias
+	if b.usesAddedSeeds {
+		winner, baseline = addedOfWinner, addedOfBaseline
+		b.Gain = NullFloat(c.Goal.Cost(float64(baseline.Mean)) - c.Goal.Cost(float64(winner.Mean)))
+		// The added seeds have helped to select the winner among the ranked ones, so the interval must hold for all of those.
+		b.GainCI = NullFloat(meanDifference(baseline, winner).HalfWidth(len(ranked) - 1))
+	}
+	b.winnerScore, b.baselineScore = winner.Mean, baseline.Mean
+	b.isNoiseKnown = isFinite(float64(b.GainCI)) && !winner.noise.hasIdenticalSeeds() // the script may ignore the seed
+}
+
+// findSubset returns the entry of a list that has some of a configuration's trials, or nil.
+func findSubset(list []*Configuration, whole *Configuration) *Configuration {
+	for _, s := range list {
+		if slices.Contains(whole.Trials, s.Trials[0]) {
+			return s
+		}
+	}
+	return nil
 }
 
 // isBaselineWithScriptDefaults reports whether a configuration is a baseline for which the script chose a value that swath does not know.
@@ -66,7 +94,6 @@ func (c *Conclusion) baselineSentences() []string {
 	s := b.configuration
 	_, factor := c.namer.labels.Of(c.Metric)
 	name := fmt.Sprintf("the baseline (trial %d, %s %s)", s.Trials[0], c.namer.displayName(c.Metric), results.FormatNumber(factor*float64(b.Mean)))
-	gain := PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI))
 	var sentence string
 	switch {
 	case s.Count == 0 && s.MissingTrialsText() == "":
@@ -75,12 +102,47 @@ func (c *Conclusion) baselineSentences() []string {
 		sentence = fmt.Sprintf("The baseline (trial %d) has no result: %s.", s.Trials[0], s.MissingTrialsText())
 	case s.InfeasibleTrials > 0:
 		sentence = fmt.Sprintf("A metric constraint excludes %s.", name)
-	case !(b.Gain > 0):
+	case b.isUnbeaten():
 		sentence = fmt.Sprintf("No configuration beat %s.", name)
-	case s.IsContender && isFinite(float64(b.GainCI)):
-		sentence = fmt.Sprintf("The best configuration is %s better than %s, which is not statistically significant.", gain, name)
 	default:
-		sentence = fmt.Sprintf("The best configuration is %s better than %s.", gain, name)
+		sentence = c.gainSentence()
 	}
 	return []string{sentence}
+}
+
+// gainSentence gives the scores of the winner and the baseline, and says what their difference shows.
+func (c *Conclusion) gainSentence() string {
+	b := c.Baseline
+	_, factor := c.namer.labels.Of(c.Metric)
+	subject := "The winner"
+	if b.usesAddedSeeds {
+		subject = "On the added seeds, the winner"
+	}
+	scores := fmt.Sprintf("%s has %s %s and the baseline (trial %d) has %s", subject, c.namer.displayName(c.Metric),
+		results.FormatNumber(factor*float64(b.winnerScore)), b.Trials[0], results.FormatNumber(factor*float64(b.baselineScore)))
+	difference := PlusMinus(factor*math.Abs(float64(b.Gain)), factor*float64(b.GainCI))
+	switch {
+	case !b.isNoiseKnown && b.Gain > 0:
+		return fmt.Sprintf("%s, but the best of %d configurations may be ahead by luck.", scores, len(c.Configurations))
+	case !b.isNoiseKnown:
+		return scores + ", which may be luck."
+	case !b.isSignificant():
+		return fmt.Sprintf("%s, but the difference of %s is not significant, and may be luck.", scores, difference)
+	case b.Gain > 0:
+		return fmt.Sprintf("%s, so the winner is %s better.", scores, difference)
+	}
+	return fmt.Sprintf("%s, so the winner is %s worse, and leads only because of its earlier trials.", scores, difference)
+}
+
+// gainNote is the short form of [Conclusion.gainSentence], for a table row that has the winner's score.
+func (c *Conclusion) gainNote() string {
+	b := c.Baseline
+	_, factor := c.namer.labels.Of(c.Metric)
+	switch {
+	case b.isUnbeaten():
+		return "none beat the baseline"
+	case b.isSignificant() && b.Gain > 0:
+		return PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)) + " better than the baseline"
+	}
+	return fmt.Sprintf("may lead the baseline (%s) by luck", results.FormatNumber(factor*float64(b.Mean)))
 }

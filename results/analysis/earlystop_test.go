@@ -38,7 +38,7 @@ func TestBaselineInTheSummary(t *testing.T) {
 		gain     float64
 		want     string
 	}{
-		{"baseline: {lr: 9}", sweeps.Params{"lr": int64(9)}, 0.5, 0.25, "The best configuration is 0.25 better than the baseline (trial 0, acc 0.5)."},
+		{"baseline: {lr: 9}", sweeps.Params{"lr": int64(9)}, 0.5, 0.25, "The winner has acc 0.75 and the baseline (trial 0) has 0.5, but the best of 3 configurations may be ahead by luck."},
 		{"baseline: {lr: 9}", sweeps.Params{"lr": int64(9)}, 0.75, 0, "No configuration beat the baseline (trial 0, acc 0.75)."},
 		{"baseline: defaults", sweeps.Params{}, 0.9, 0, "The best configuration is the baseline, with the highest acc 0.9"},
 	} {

@@ -145,9 +145,7 @@ func (c *Conclusion) rowNotes() (notes []string) {
 	addIf(tied > 0, "tied with %d", tied)
 	addIf(tied <= 0 && contenders > 0 && !c.ranking.isRankedByRace() && !c.IdenticalSeeds, "%s", plural.Count(contenders, "contender"))
 	if b := c.Baseline; b != nil && b.configuration.Count > 0 && b.configuration.InfeasibleTrials == 0 {
-		_, factor := c.namer.labels.Of(c.Metric)
-		addIf(b.Gain > 0, "%s better than the baseline", PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)))
-		addIf(!(b.Gain > 0), "none beat the baseline")
+		notes = append(notes, c.gainNote())
 	} else {
 		addIf(b != nil, "the baseline has no feasible result")
 	}

@@ -30,6 +30,8 @@ type SeedCheck struct {
 	Seeds   int     `json:"seeds"`
 	Trials  int     `json:"trials"`  // how many it adds
 	Indices []int64 `json:"indices"` // the trials of the configurations that it repeats
+	// Baseline is true if it repeats the baseline in addition to the best configurations.
+	Baseline bool `json:"baseline,omitempty"`
 }
 
 // SuggestSeedCheck returns the check that all views suggest, or nil if no winner rests on a single seed, or if seeds cannot help.
@@ -43,13 +45,39 @@ func (r Ranking) SuggestSeedCheck() *SeedCheck {
 	for _, part := range r.parts() {
 		check.Best = max(check.Best, min(part.candidateCount(), checkBest))
 	}
-	check.Indices = r.TopTrials(check.Best)
+	check.Indices, check.Baseline = r.WithBaselineTrials(r.TopTrials(check.Best))
 	added, err := PlanAddedSeeds(file, r.root.rows, sweeps.SeedRequest{Indices: check.Indices, Total: checkSeeds})
 	if err != nil || len(added) == 0 {
 		return nil
 	}
 	check.Trials = len(added)
 	return check
+}
+
+// WithBaselineTrials adds the baseline of each part to the trials of a check, which otherwise could not tell whether the winner is better.
+// It leaves out a baseline that has no result, has diverged or is infeasible.
+func (r Ranking) WithBaselineTrials(indices []int64) (_ []int64, isAdded bool) {
+	for _, part := range r.parts() {
+		s := part.findBaseline(part.configurations)
+		canWin := s != nil && s.Count > 0 && s.Diverged == 0 && s.InfeasibleTrials == 0
+		if canWin && !slices.Contains(indices, *s.BestTrial) {
+			indices, isAdded = append(indices, s.trialIndicesBestFirst()...), true
+		}
+	}
+	return indices, isAdded
+}
+
+// findBaseline returns the baseline among some configurations, or nil.
+func (p *partRanking) findBaseline(list []*Configuration) (found *Configuration) {
+	if p.file.Baseline == nil {
+		return nil
+	}
+	for _, s := range list { // a baseline that was extended is another configuration, with later trials
+		if p.file.IsBaseline(s.Params) && (found == nil || s.Trials[0] < found.Trials[0]) {
+			found = s
+		}
+	}
+	return found
 }
 
 // candidateCount returns how many configurations of a part could be the best one.

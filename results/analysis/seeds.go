@@ -181,6 +181,11 @@ func (e *candidate) seedsIn(phases ...spec.Phase) []*seedRun {
 	return slices.DeleteFunc(slices.Clone(e.seeds), func(s *seedRun) bool { return !slices.Contains(phases, s.phase) })
 }
 
+// addedSeeds returns the seeds that a check or settling has added to the candidate.
+func (e *candidate) addedSeeds() []*seedRun {
+	return slices.DeleteFunc(slices.Clone(e.seeds), func(s *seedRun) bool { return !s.rows[0].Origin.AddsSeed() })
+}
+
 // planSeeds plans n more seeds of a configuration, each with every fold. All configurations take the seeds of a phase in the same order,
 // so they are compared on equal seeds.
 func (t *seedTable) planSeeds(e *candidate, phase spec.Phase, n int) (list []spec.Repetition) {

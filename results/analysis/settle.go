@@ -1,13 +1,11 @@
 package analysis
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"strconv"
 
 	"swath/results"
-	"swath/sweeps"
 	"swath/sweeps/spec"
 )
 
@@ -115,7 +113,7 @@ func (r *race) rankAndPlanRound() {
 		candidates = r.finalists()
 	}
 	candidates = r.eligibleCandidates(candidates, spec.Planned, spec.Race)
-	r.standings = r.rank(candidates, r.decidingPhases()...)
+	r.standings = r.rank(candidates, func(e *candidate) []*seedRun { return e.seedsIn(r.decidingPhases()...) })
 	r.obstacle = r.findObstacle()
 	if r.obstacle != noObstacle {
 		return
@@ -216,76 +214,6 @@ func (r *race) eligibleCandidates(candidates []*candidate, phases ...spec.Phase)
 	}
 	r.divergedCount += len(candidates) - len(stable)
 	return stable
-}
-
-// rank orders configurations by their complete seeds of some phases, the best first, and sets their standing. It leaves out those without
-// such a seed. The folds are the same for all, so they are no noise: a seed counts once, with its mean over the folds.
-func (r *race) rank(candidates []*candidate, phases ...spec.Phase) (ranked []*candidate) {
-	seeds := map[string]int{}
-	objective := r.file.Objective
-	for _, e := range candidates {
-		s := &Configuration{Params: e.firstTrial.Params.Without(r.roles.average...)}
-		for _, run := range e.seedsIn(phases...) {
-			complete := !math.IsNaN(run.mean)
-			for _, row := range run.rows {
-				s.Trials = append(s.Trials, row.Index)
-				switch {
-				case complete:
-					s.Count++
-					s.Time += row.Duration
-					s.lastMean += row.Metrics[objective.Name] / float64(len(run.rows))
-				case row.Completion(objective.Name) == sweeps.CompletionDiverged:
-					s.Diverged++
-				case row.State == sweeps.TrialFailed:
-					s.Failed++
-				}
-			}
-			if complete {
-				if _, known := seeds[run.key]; !known {
-					seeds[run.key] = len(seeds)
-				}
-				s.values = append(s.values, run.mean)
-				s.seeds = append(s.seeds, seeds[run.key])
-			}
-		}
-		if s.Count > 0 {
-			s.rankedTrials = e.trialsWithResult(objective)
-			s.computeMeans()
-			e.configuration = s
-			ranked = append(ranked, e)
-		}
-	}
-	if len(ranked) == 0 {
-		return nil
-	}
-	byMean := func(a, b *candidate) int {
-		return cmp.Compare(objective.Goal.Cost(float64(a.configuration.Mean)), objective.Goal.Cost(float64(b.configuration.Mean)))
-	}
-	slices.SortStableFunc(ranked, byMean)
-	fitNoise(configurationsOf(ranked), len(seeds)) // may adjust the means
-	slices.SortStableFunc(ranked, byMean)
-	compareWithLeader(configurationsOf(ranked), objective.Goal, len(ranked)-1, 0)
-	return ranked
-}
-
-// trialsWithResult returns the candidate's trials that have a result, of all phases: any of them may have the best model.
-func (e *candidate) trialsWithResult(o sweeps.Objective) (list []rankedTrial) {
-	for _, run := range e.seeds {
-		for _, row := range run.rows {
-			if v, ok := row.FeasibleResult(o.Name); ok && !row.IsStoppedEarly() {
-				list = append(list, rankedTrial{row.Index, o.Goal.Cost(v), o.Goal.Cost(row.Metrics[o.Name])})
-			}
-		}
-	}
-	return list
-}
-
-func configurationsOf(ranked []*candidate) []*Configuration {
-	list := make([]*Configuration, len(ranked))
-	for i, e := range ranked {
-		list[i] = e.configuration
-	}
-	return list
 }
 
 // findObstacle returns why more seeds cannot help.

@@ -156,7 +156,7 @@ func TestSettle(t *testing.T) {
 	})
 	t.Run("the baseline joins the finalists", func(t *testing.T) {
 		s := newSettlingSweep(t, "method: random\nrun_cap: 20\nbaseline: {x: 5.0}\nsettle: {within: 0.1}\nparameters: {x: {min: 0.0, max: 0.3}}").run(noisy(x))
-		s.wantSummary("8 other finalists")
+		s.wantSummary("8 other finalists", "On the added seeds, the winner has", " better.")
 		c := Conclude(s.file, s.rows)
 		if b := c.Baseline; len(b.Trials) != 2 || b.Gain != b.Mean-c.Configurations[0].Mean || !(b.GainCI > 0) {
 			t.Errorf("the baseline is %+v, and the winner has %v", b, c.Configurations[0].Mean)

@@ -18,7 +18,7 @@ func TestLinesHaveNoConfigurations(t *testing.T) {
 	rows[0].Index, rows[1].Index = 0, 1
 	c := Conclude(file, rows)
 	contains(t, c.LeadSentence(), "The best configuration has acc 0.75 (one trial).")
-	want := []Line{{"baseline", "The best configuration is 0.25 better than the baseline (trial 0, acc 0.5)."}, {"ranking", oneSeedSentence}}
+	want := []Line{{"baseline", "The winner has acc 0.75 and the baseline (trial 0) has 0.5, but the best of 2 configurations may be ahead by luck."}, {"ranking", oneSeedSentence}}
 	if got := c.Lines(); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -25,7 +25,7 @@ func TestARangeSearchesAsWithANamedObjective(t *testing.T) {
 	if p.read("t.yaml") != "" {
 		t.Error("plan has saved the file")
 	}
-	p.swath("run"+line).Want(t, 0).WantStderr(t, "Bayesian search", "the objective is to minimize loss").WantStdout(t, "8 finished", "better than the baseline")
+	p.swath("run"+line).Want(t, 0).WantStderr(t, "Bayesian search", "the objective is to minimize loss").WantStdout(t, "8 finished", "the baseline (trial 0)")
 	p.swath("run --name named"+line).Want(t, 0)
 	const query = " --format csv --sort index --columns lr,loss,test_loss"
 	chosen, named := p.swath("results t"+query).Want(t, 0).Out, p.swath("results named"+query).Want(t, 0).Out
