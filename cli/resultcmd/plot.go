@@ -47,9 +47,10 @@ func (a *commands) plotCommand() *cobra.Command {
 		Use:   "plot SWEEP [KIND]",
 		Short: "Plot learning curves and parameter effects",
 		Long: `Plot a sweep in the terminal, or into an SVG, PNG or PDF file. By default, the figure has the learning curves of the best
-trials. With --x, or if each trial reported only one value, it is a scatter plot of the best value against a parameter. An
-axis that spans several orders of magnitude is logarithmic. SWEEP may also be a trial, such as SWEEP/best. The figure
-then has the curves of the objective and of the same quantity on other data, such as training and validation loss.
+trials. With --x, or if each trial reported only one value, it is a scatter plot of the best value against a parameter. A
+range has the scale of the search. Another axis is logarithmic if it spans several orders of magnitude. SWEEP may also be
+a trial, such as SWEEP/best. The figure then has the curves of the objective and of the same quantity on other data,
+such as training and validation loss.
 
 KIND is curves, scatter, configurations (the mean and interval of each), front (the Pareto front of two objectives),
 heatmap, histogram, parallel, importance, or images (those that trials saved). For role: compare, sensitivity shows each
@@ -186,6 +187,9 @@ func (a *commands) figureData(ctx context.Context, cl *home.Client, sweep string
 	d.Rows, d.EpochMetrics = found.Rows, st.EpochMetrics
 	d.Metric = cmp.Or(opt.metric, results.DefaultMetric(found.Objective, found.Rows))
 	d.Conclusion = analysis.Conclude(d.File, found.Rows)
+	if err := d.ReadRanges(st.Sweep, trialRecordReader(ctx, cl, st)); err != nil {
+		return st, d, err
+	}
 	return st, d.WithCache(), nil
 }
 
