@@ -76,7 +76,8 @@ type jsonBest struct {
 
 	params        sweeps.Params
 	configuration *analysis.Configuration
-	label         string // of the part
+	label         string   // of the part
+	omittedNames  []string // the parameters that a baseline leaves to the command
 }
 
 // formatResult returns the result that the summary states, and a remark on the trials behind it.
@@ -127,6 +128,12 @@ func (a *commands) printBest(ctx context.Context, sweep string, opt bestOptions)
 		if s := best.configuration; s.Count < len(s.Trials) && s.MissingTrialsText() != "" {
 			a.Warn("the mean of trial %d's configuration has only %s trials (%s), so it may be too good\nhint: `swath status %s` has the details",
 				best.Trial, s.TrialCountText(), s.MissingTrialsText(), shell.Quote(st.Name))
+		}
+		if file.IsBaseline(best.params) {
+			best.omittedNames = file.OmittedByBaseline()
+		}
+		if best.omittedNames != nil {
+			a.Note("the baseline has won, and passes no %s: run your line unchanged", strings.Join(best.omittedNames, " or "))
 		}
 		if err := a.printConfiguration(best, opt.format, i > 0); err != nil {
 			return err
@@ -201,6 +208,9 @@ func (a *commands) printConfiguration(best jsonBest, format string, needsSeparat
 	text, err := configfile.ParamsYAML(best.params, format == "parameters")
 	if err != nil {
 		return err
+	}
+	if format == "parameters" && len(best.params) == 0 && best.omittedNames != nil { // a sweep file needs a parameter
+		text = fmt.Appendf(nil, "parameters:\n  %s: {value: 0, when: \"false\"}  # passes nothing\n", spec.YAMLString(best.omittedNames[0]))
 	}
 	result, basis := best.formatResult()
 	values := []string{best.Metric + " " + result}

@@ -145,8 +145,15 @@ func (a *commands) printPlanNotes(ctx context.Context, f *sweepfile.File, opt pl
 	}
 }
 
+func (a *commands) reportScales(f *sweepfile.File) {
+	if note := f.ScaleNote(); note != "" {
+		a.Note("%s", note)
+	}
+}
+
 func (a *commands) printPlan(ctx context.Context, f *sweepfile.File, opt planOptions) error {
 	a.Note("%s", f.Summary(f.Spec.Name))
+	a.reportScales(f)
 	for _, note := range f.Spec.RoleNotes() {
 		a.Note("%s", note)
 	}

@@ -173,6 +173,7 @@ func (a *commands) beginRun(ctx context.Context, cl *home.Client, f *sweepfile.F
 			plan += fmt.Sprintf("; %d at a time", slots)
 		}
 		a.Note("%s", plan)
+		a.reportScales(f)
 	}
 	switch note, isWarning := gpuNote(); {
 	case note == "":

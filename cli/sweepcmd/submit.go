@@ -97,6 +97,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 		a.Note("another user has a sweep named %q, so this one is named %q", f.Spec.Name, st.Name)
 	}
 	a.Note("%s", f.Summary(st.Name))
+	a.reportScales(f)
 	a.warnOfMissingChannels(ctx, cl, f, st.ID)
 	if err := a.reportMultiNodeCapacity(ctx, cl, f); err != nil {
 		return err

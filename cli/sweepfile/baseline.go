@@ -2,8 +2,10 @@ package sweepfile
 
 import (
 	"cmp"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,13 +21,25 @@ import (
 )
 
 // withInferredDefaults returns a sweep file whose baseline has the defaults that can be read from the script, and which requests
-// the GPU that its device needs.
-func withInferredDefaults(source []byte, file string, opt Options) []byte {
+// the GPU that its device needs. hasLine says that the command was one line, whose known values the baseline already has.
+func withInferredDefaults(source []byte, file string, hasLine bool, opt Options) []byte {
 	source = spec.WithTrainerGPU(source, file, false)
 	if opt.hidesFiles {
 		return source
 	}
-	return spec.WithBaselineDefaults(source, file, func(s *spec.Spec) map[string]string { return scriptDefaults(file, s, opt, nil) })
+	return spec.WithBaselineDefaults(source, file, func(s *spec.Spec) map[string]string {
+		defaults := scriptDefaults(file, s, opt, nil)
+		f := &File{Path: file, Spec: s}
+		if len(defaults) == 0 || opt.guessesBaseline || f.setWorkDir(opt) != nil {
+			return defaults
+		}
+		program := f.script()
+		if program.WrapperMaySetValues() || (hasLine && s.Method != spec.Grid) { // a default could override the value that the command trains with
+			invocation := program.Parse(s.Task().Command)
+			maps.DeleteFunc(defaults, func(name, _ string) bool { return !invocation.Mentions(name) })
+		}
+		return defaults
+	})
 }
 
 // scriptDefaults returns the default values that the source of a sweep's script declares, by parameter, as YAML.
@@ -109,6 +123,44 @@ func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
 	return values
 }
 
+// baselineValues returns those of [File.valuesOfLine] that a baseline passes. A search leaves to a wrapper what it may set, because reading it
+// can go wrong. A grid needs the values to find the baseline among its points.
+func (f *File) baselineValues(line shell.Line, opt Options) map[string]string {
+	values := f.valuesOfLine(line, opt)
+	if f.Spec.Method != spec.Grid && !opt.guessesBaseline && f.script().WrapperMaySetValues() {
+		maps.DeleteFunc(values, func(name, _ string) bool { return f.canLeaveToLine(line, name) })
+	}
+	return values
+}
+
+// canLeaveToLine reports whether a trial without a parameter runs the line as it is written. It does not if the parameter replaces a part of
+// the line, or if the script may need a value.
+func (f *File) canLeaveToLine(line shell.Line, name string) bool {
+	macros := f.macroValues()
+	program := macros.Program
+	invocation := program.Target().Parse(line.Words)
+	if invocation.Mentions(name) || invocation.HasArgument(append(f.replacements()[name].ConfigKeys, name)...) || !program.CanOmit(name) {
+		return false
+	}
+	text := f.Program().Text()
+	for _, variable := range macros.ParamEnvVars(line.Words, sweeps.Params{name: ""}) {
+		variable = strings.TrimSuffix(variable, "=")
+		if cmp.Or(line.Env[variable], os.Getenv(variable)) != "" {
+			return false
+		}
+		// The pattern matches a variable with a default, as in ${LR:-0.1} and getenv("LR", 0.1).
+		return regexp.MustCompile(`\b` + regexp.QuoteMeta(variable) + `(?::?[-=]|["']\s*,)`).MatchString(text)
+	}
+	if program.Target().HasOption(name) {
+		return true
+	}
+	isMandatory := scriptDefaults(f.Path, f.Spec, Options{workDir: f.WorkDir}, line.Words)[name] == hydraMissingValue
+	return !command.MayAskForParameters(text) && (!isMandatory || program.WrapperMaySetValues())
+}
+
+// hydraMissingValue is the value, as YAML, of a key that the line must set.
+const hydraMissingValue = `"???"`
+
 // hydraConfigFlag matches the options that make Hydra read another config than the script names.
 var hydraConfigFlag = lazyregexp.New(`^(?:--config-(?:name|path|dir)|-c[npd])\b`)
 
@@ -131,7 +183,7 @@ func (f *File) configValue(name, scriptDefault string) string {
 			value = pyformat.JSON(found)
 		}
 	}
-	if strings.Contains(value, "${") || value == `"???"` { // Hydra resolves it
+	if strings.Contains(value, "${") || value == hydraMissingValue { // Hydra resolves it
 		return ""
 	}
 	return value

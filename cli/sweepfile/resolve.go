@@ -39,7 +39,7 @@ func resolve(file string, written []byte, opt Options) (r resolution, err error)
 		return r, err
 	}
 	r.warnings = append(includeWarnings, lineWarnings...)
-	withoutGoal := withInferredDefaults(listed, file, opt)
+	withoutGoal := withInferredDefaults(listed, file, r.sourceWithLine != nil, opt)
 	r.Source = spec.WithInferredGoal(withoutGoal)
 	if err := r.parse(isRequest); err != nil {
 		return r, err

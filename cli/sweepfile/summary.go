@@ -190,6 +190,23 @@ func (f *File) Summary(name string) string {
 	return b.String()
 }
 
+// ScaleNote names the ranges that are not searched on a linear scale. It is empty if there are none.
+func (f *File) ScaleNote() string {
+	namesByScale := map[spec.Scale][]string{}
+	for _, p := range f.Spec.Space.Parameters() {
+		scale := f.Spec.SearchScale(p.Name)
+		namesByScale[scale] = append(namesByScale[scale], p.Name)
+	}
+	var parts []string
+	if names := namesByScale[spec.LogScale]; names != nil {
+		parts = append(parts, "log scale: "+strings.Join(names, ", "))
+	}
+	if names := namesByScale[spec.NearOneScale]; names != nil {
+		parts = append(parts, "log scale of the distance from 1: "+strings.Join(names, ", "))
+	}
+	return strings.Join(parts, "; ")
+}
+
 // exclusionCause says what excludes points. It is empty if only a parameter's when does: such points differ only in
 // parameters that they do not have.
 func (f *File) exclusionCause() string {

@@ -18,7 +18,7 @@ type Replacement struct {
 	Examples      []any    // some of its values
 	IsNamed       bool     // the command has a macro of it, so ${args_rest} leaves it out
 	IsConditional bool     // some trials lack it
-	LacksMacro    bool     // it is conditional, or it is a seed that swath adds
+	LacksMacro    bool     // it is conditional, the baseline omits it, or it is a seed that swath adds
 	IsInGroup     bool     // ${args_rest} passes its group, even if the command has its macro
 	IsArgument    bool     // ${args} would pass it
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"swath/internal/lazyregexp"
+	"swath/sweeps"
 )
 
 // This file reads wrappers: shell scripts that start the training script.
@@ -169,4 +170,29 @@ func (w *closedWrapper) forwardingHint() string {
 		arguments = fmt.Sprintf(`"${@:%d}" (which needs bash)`, w.lastPosition+1)
 	}
 	return fmt.Sprintf("in %s, add %s after the options of %s", w.name, arguments, path.Base(cmp.Or(w.target, "the command that trains")))
+}
+
+// WrapperMaySetValues reports whether a wrapper gives its script arguments of its own. Any of them may change a value, as a config file does.
+func (p *Program) WrapperMaySetValues() bool {
+	hasArguments := func(l wrapperLine) bool { return len(l.before.arguments)+len(l.after.arguments) > 0 }
+	return p.hasUnreadWrapperLine || slices.ContainsFunc(p.wrapperLines, hasArguments)
+}
+
+// CanOmit reports whether a trial can run without a parameter that its line lacks, while other trials get it.
+func (p *Program) CanOmit(name string) bool {
+	o := p.Target().option(name)
+	if o == nil {
+		return p.wrappedProgram == nil || p.variables[strings.ToLower(name)] != ""
+	}
+	if o.IsPositional || (o.Required && !p.WrapperMaySetValues()) {
+		return false
+	}
+	if p.wrappedProgram == nil {
+		return true
+	}
+
+	// Only ${args} can leave a parameter out, and it does not know the options of a wrapped program.
+	const example = "1"
+	passed := p.expandArgs(nil, sweeps.Params{name: example}, []string{name})
+	return o.Switch == nil && o.Arity == One && slices.Equal(passed, o.formatArguments(p.wrappedProgram, example))
 }

@@ -24,6 +24,14 @@ type Baseline struct {
 // Omits reports whether the baseline leaves a parameter to the script's default.
 func (b *Baseline) Omits(name string) bool { return slices.Contains(b.omittedNames, name) }
 
+// OmittedByBaseline returns the parameters for which the baseline passes no value; none if there is no baseline.
+func (s *Spec) OmittedByBaseline() []string {
+	if s.Baseline == nil {
+		return nil
+	}
+	return s.Baseline.omittedNames
+}
+
 // IsBaseline reports whether a trial with these parameters runs the baseline.
 func (s *Spec) IsBaseline(params sweeps.Params) bool {
 	if s == nil || s.Baseline == nil {

@@ -16,7 +16,7 @@ import (
 // VaryFile returns a sweep file for the parameters of --vary: a Bayesian search if one is a range, and otherwise a grid.
 func (f Draft) VaryFile(varied []Variation) []byte {
 	var b strings.Builder
-	isSearch := slices.ContainsFunc(varied, func(v Variation) bool { return v.isRange })
+	isSearch := slices.ContainsFunc(varied, Variation.IsRange)
 	if isSearch {
 		f.writeProgram(&b, Bayes)
 		fmt.Fprintf(&b, "run_cap: %d  %s\n", suggestedRunCap(varied), runCapComment)
@@ -36,8 +36,7 @@ func (f Draft) VaryFile(varied []Variation) []byte {
 	for _, v := range varied {
 		definition := flowStyleCopy(nil)
 		if v.isRange {
-			setEntry(definition, "min", v.values[0])
-			setEntry(definition, "max", v.values[1])
+			definition = v.rangeDefinition()
 		} else {
 			setEntry(definition, "values", &yaml.Node{Kind: yaml.SequenceNode, Content: v.values})
 		}
@@ -56,7 +55,7 @@ func (f Draft) VaryFile(varied []Variation) []byte {
 func (v Variation) isTuned() bool { return v.role() == Tune && len(v.values) > 1 }
 
 // LacksLineValue reports whether a baseline would need the line's own value, which is unknown.
-func (v Variation) LacksLineValue() bool { return v.isTuned() && v.lineValue == nil }
+func (v Variation) LacksLineValue() bool { return v.isTuned() && v.lineValue == nil && !v.IsLeftToLine }
 
 // suggestedRunCap returns the number of trials of a first search.
 func suggestedRunCap(varied []Variation) int {
@@ -85,8 +84,8 @@ func WithoutSuggestedRunCap(source []byte) []byte {
 	return withTopLevelKey(source, "run_cap", "")
 }
 
-// lineConfiguration returns the line's values as a mapping, and whether all are listed. It is empty if a tuned value is unknown.
-func lineConfiguration(varied []Variation) (mapping string, isInGrid bool) {
+// lineConfiguration returns the line's values as a baseline, and whether all are listed. It is empty if the baseline needs an unknown value.
+func lineConfiguration(varied []Variation) (baseline string, isInGrid bool) {
 	point := flowStyleCopy(nil)
 	isInGrid = true
 	hasTuned := slices.ContainsFunc(varied, Variation.isTuned)
@@ -95,6 +94,7 @@ func lineConfiguration(varied []Variation) (mapping string, isInGrid bool) {
 		case v.role() != Tune: // the baseline runs with all of its values
 		case hasTuned && !v.isTuned():
 			setEntry(point, v.name, v.values[0])
+		case v.IsLeftToLine:
 		case v.lineValue == nil:
 			return "", false
 		default:
@@ -104,6 +104,9 @@ func lineConfiguration(varied []Variation) (mapping string, isInGrid bool) {
 	}
 	if !hasTuned && isInGrid { // there is nothing to compare
 		return "", false
+	}
+	if len(point.Content) == 0 {
+		return "defaults", false
 	}
 	return marshalNode(point), isInGrid
 }

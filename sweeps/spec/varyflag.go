@@ -26,6 +26,8 @@ type Variation struct {
 	values    []*yaml.Node // the list, or the two ends of a range
 	isRange   bool
 	lineValue *yaml.Node // what the user's own line trains with; nil if that is unknown
+	// IsLeftToLine says that the baseline of a search passes no value, so that the line trains as it does by hand.
+	IsLeftToLine bool
 }
 
 var (
@@ -228,4 +230,40 @@ func splitValues(text string) (values []string) {
 		}
 	}
 	return append(values, strings.TrimSpace(text[start:]))
+}
+
+// IsRange reports whether the parameter is a range, which makes the sweep a search.
+func (v Variation) IsRange() bool { return v.isRange }
+
+// ends returns the ends of a range.
+func (v Variation) ends() (low, high float64) {
+	return asNumber(valueOfNode(v.values[0])), asNumber(valueOfNode(v.values[1]))
+}
+
+// IsSmallRangeFromZero reports whether a range most likely needs the log scale that its start rules out, as that of a weight decay.
+func (v Variation) IsSmallRangeFromZero() bool {
+	if !v.isRange {
+		return false
+	}
+	low, high := v.ends()
+	return low == 0 && high <= 0.1
+}
+
+// rangeDefinition returns a range as a parameter of a sweep file. A wide one gets a log scale.
+func (v Variation) rangeDefinition() *yaml.Node {
+	const wideRatio = 30
+	definition := flowStyleCopy(nil)
+	setEntry(definition, "min", v.values[0])
+	setEntry(definition, "max", v.values[1])
+	low, high := v.ends()
+	_, hasIntegers := valueOfNode(v.values[0]).(int64)
+	switch {
+	case low <= 0, high/low < wideRatio*(1-sweeps.RoundingError):
+	case hasIntegers:
+		setEntry(definition, "distribution", parseNode(string(roundedPrefix+LogUniform)))
+		setEntry(definition, "q", parseNode("1"))
+	case high < 0.9 || high > 1: // in between, the values near 1 may matter most, as for a momentum
+		setEntry(definition, "distribution", parseNode(string(LogUniform)))
+	}
+	return definition
 }

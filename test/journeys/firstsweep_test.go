@@ -47,6 +47,12 @@ func TestAFirstSweepAfterTrainingByHand(t *testing.T) {
 	laptop.ok("swath checkpoints get train-2/1 --out loser && "+weight+"loser/storage/tuned/model.pkl").WantStdout(t, "10.4\n")
 	laptop.ok("swath run --run-cap 6 --vary lr=0.01..1 -- python3 train.py --lr 0.2").WantStdout(t, "6 finished", "No configuration beat the baseline")
 	laptop.ok("swath checkpoints get train-3/best --out own && "+weight+"own/storage/tuned/model.pkl").WantStdout(t, "10.2\n")
+
+	// A wrapper keeps the best rate in a variable, so only the unchanged line trains with it.
+	laptop.write("project/paper.sh", "RATE=0.2\npython3 train.py --lr $RATE \"$@\"\n")
+	laptop.ok("swath run --run-cap 3 --vary lr=0.3..30 -- sh paper.sh").WantStderr(t, "log scale: lr").WantStdout(t, "3 finished")
+	laptop.ok("swath best paper").WantStderr(t, "run your line unchanged")
+	laptop.ok("swath checkpoints get paper/best --out paper && "+weight+"paper/storage/tuned/model.pkl").WantStdout(t, "10.2\n")
 	laptop.ok("swath down")
 
 	if said := first.Err + second.Err; strings.Contains(said, "warning") {

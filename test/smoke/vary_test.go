@@ -144,3 +144,26 @@ echo val_acc=0.9
 `)
 	p.swath("run --slots 2 --run-cap 3 --vary lr=1e-5..0.1 -- LR=0.5 sh t.sh").WantStderr(t, "the objective is to maximize val_acc")
 }
+
+func TestTheUnchangedLineOfAWrapperIsTheBaseline(t *testing.T) {
+	t.Parallel()
+	p := lineProject{t, t.TempDir()}
+	p.write("t.py", `import argparse, sys
+p = argparse.ArgumentParser()
+p.add_argument("--lr", type=float, default=0.9)
+p.add_argument("--seed", type=int, default=0)
+a = p.parse_args()
+print(*sys.argv[1:], file=open("seen", "a"))
+print(f"epoch=1 val_loss={a.lr}")
+`)
+	p.write("w.sh", "RATE=0.01\npython3 t.py --lr $RATE \"$@\"\n")
+	p.swath("run --run-cap 2 --slots 1 --vary lr=0.1..10 -- sh w.sh").Want(t, 0).WantStderr(t, "log scale: lr")
+	p.swath("best w --format json").Want(t, 0).WantStdout(t, "{}").WantStderr(t, "run your line unchanged")
+	p.swath("extend w/0 --seeds 2").Want(t, 0)
+	p.swath("run w.yaml --from w/0").Want(t, 0)
+	lines := strings.Split(strings.TrimSpace(p.read("seen")), "\n")
+	if len(lines) != 4 || lines[0] != "--lr 0.01" || lines[2] != "--lr 0.01 --seed=1" || lines[3] != lines[0] {
+		t.Errorf("the script got %q", lines)
+	}
+	p.swath("plan --vary lr=0..0.1 -- sh w.sh").Want(t, 0).WantStderr(t, "for a log scale, start lr above 0")
+}
