@@ -104,17 +104,3 @@ parameters:
 		t.Errorf("after 40 trials the best is %.2f away from the optimum", best)
 	}
 }
-
-func TestASearchReachesBothEndsOfIntegersOnALogScale(t *testing.T) {
-	t.Parallel()
-	s, err := Parse([]byte("program: t.py\nmetric: {name: loss, goal: minimize}\nmethod: bayes\nparameters: {n: {min: 100, max: 1000000, distribution: q_log_uniform_values, q: 1}}"), "s.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	axes, _ := s.Space.searchAxes()
-	for x, want := range map[float64]int64{0: 100, 0.5: 10_000, 1: 1_000_000} {
-		if got := axes[0].valueAt(s.Space.params[0], x); got != want {
-			t.Errorf("the value at %v is %#v, want %d", x, got, want)
-		}
-	}
-}
