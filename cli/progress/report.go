@@ -199,6 +199,12 @@ func (e *sweepOutcome) firstWarningFix() string {
 	return ""
 }
 
+// hasOnlyBaselineFailed reports whether trials have failed, and all of them ran the baseline.
+func (e *sweepOutcome) hasOnlyBaselineFailed(file *spec.Spec) bool {
+	failed := slices.DeleteFunc(slices.Clone(e.rows), func(r results.Row) bool { return r.State != sweeps.TrialFailed })
+	return len(failed) > 0 && !slices.ContainsFunc(failed, func(r results.Row) bool { return !file.IsBaseline(r.Params) })
+}
+
 // nextStep returns the most useful thing to do next; empty if there is none.
 func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	name := shell.Quote(e.Name)
@@ -225,6 +231,9 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 		return "after fixing the script or the sweep file, run the file again" // unlike a rerun, that uses the edits
 	case canRunTrials && e.firstWarningFix() != "":
 		return e.firstWarningFix()
+	case canRunTrials && e.hasOnlyBaselineFailed(file) && file.OmittedByBaseline() != nil:
+		return fmt.Sprintf("the baseline passes no %s; if the script needs a value, add it to `baseline` in the sweep file, or remove that key",
+			strings.Join(file.OmittedByBaseline(), " or "))
 	case canRunTrials && hasFailures && !checkComesFirst && !e.allFailuresReplaced(file):
 		return fmt.Sprintf("after fixing the cause, run `swath rerun %s --failed`", name)
 	case len(e.rows) == 0:

@@ -148,3 +148,18 @@ func TestAWinnerWithOneSeedNeedsMore(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedBaselineMayNeedAValue(t *testing.T) {
+	file, err := spec.Parse([]byte("program: t.py\nmethod: grid\nmetric: loss\nbaseline: defaults\nparameters: {x: {values: [1]}}"), "s.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for other, want := range map[sweeps.TrialState]string{sweeps.TrialFinished: "the baseline passes no x", sweeps.TrialFailed: "swath rerun"} {
+		e := sweepOutcome{Progress: &sweeps.Progress{SweepStatus: sweeps.SweepStatus{Sweep: &sweeps.Sweep{Name: "s", State: sweeps.SweepFinished, Next: 2}}}}
+		e.rows = []results.Row{{State: sweeps.TrialFailed, Params: sweeps.Params{}}, {Index: 1, State: other, Params: sweeps.Params{"x": int64(1)}}}
+		e.summary = analysis.Conclude(file, e.rows)
+		if got := e.nextStep(file); !strings.Contains(got, want) {
+			t.Errorf("the next step is %q, want %q", got, want)
+		}
+	}
+}

@@ -34,9 +34,17 @@ func withInferredDefaults(source []byte, file string, hasLine bool, opt Options)
 			return defaults
 		}
 		program := f.script()
-		if program.WrapperMaySetValues() || (hasLine && s.Method != spec.Grid) { // a default could override the value that the command trains with
-			invocation := program.Parse(s.Task().Command)
-			maps.DeleteFunc(defaults, func(name, _ string) bool { return !invocation.Mentions(name) })
+		invocation := program.Parse(s.Task().Command)
+		for name := range defaults {
+			switch {
+			case invocation.Mentions(name): // its macro needs a value
+			case s.Method == spec.Grid && program.WrapperMaySetValues(): // it needs the values to find the baseline among its points
+				if value, isSet := givenValue(program, nil, name); isSet || program.MayHideValue(nil, name) {
+					defaults[name] = value
+				}
+			case s.Method != spec.Grid && hasLine, program.WrapperMaySetValues(): // a default could override the value that the command trains with
+				delete(defaults, name)
+			}
 		}
 		return defaults
 	})
@@ -106,21 +114,35 @@ func (f *File) valuesOfLine(line shell.Line, opt Options) map[string]string {
 	}
 	values := map[string]string{}
 	for name, r := range f.replacements() {
-		given, isSet := macros.Program.GivenWords(line.Words, append([]string{name}, r.ConfigKeys...)...)
+		value, isSet := givenValue(macros.Program, line.Words, append([]string{name}, r.ConfigKeys...)...)
 		for _, variable := range macros.ParamEnvVars(line.Words, sweeps.Params{name: ""}) {
 			variable = strings.TrimSuffix(variable, "=")
-			if value := cmp.Or(line.Env[variable], os.Getenv(variable)); value != "" && !isSet && !opt.hidesFiles {
-				given, isSet = []string{value}, true
+			if text := cmp.Or(line.Env[variable], os.Getenv(variable)); text != "" && !isSet && !opt.hidesFiles {
+				value, isSet = literalValue(macros.Program, name, []string{text}), true
 			}
 		}
 		switch {
-		case len(given) > 0 && !strings.Contains(strings.Join(given, " "), "$"):
-			values[name] = spec.ArgumentYAML(macros.Program.Target(), name, given)
+		case value != "":
+			values[name] = value
 		case !isSet && !opt.hidesFiles && !macros.Program.MayHideValue(line.Words, name):
 			values[name] = f.configValue(name, cmp.Or(defaults[name], defaults[strings.ReplaceAll(name, "-", "_")]))
 		}
 	}
 	return values
+}
+
+// givenValue returns the value that a line or its wrapper gives to a parameter, which is the first of some names. It is empty if it is unknown.
+func givenValue(program *command.Program, line []string, names ...string) (value string, isSet bool) {
+	words, isSet := program.GivenWords(line, names...)
+	return literalValue(program, names[0], words), isSet
+}
+
+// literalValue returns the words of an argument as YAML. It is empty if they have a variable.
+func literalValue(program *command.Program, name string, words []string) string {
+	if len(words) == 0 || strings.Contains(strings.Join(words, " "), "$") {
+		return ""
+	}
+	return spec.ArgumentYAML(program.Target(), name, words)
 }
 
 // baselineValues returns those of [File.valuesOfLine] that a baseline passes. A search leaves to a wrapper what it may set, because reading it

@@ -45,6 +45,8 @@ tune.add_argument("--n", type=int, default=4, choices=[4, 8])
 	"rest.sh":      "python t.py --layers $1 --lr $LR_OF_PAPER \"${@:2}\"\n",
 	"required.py":  "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr', type=float, required=True)\np.parse_args()\n",
 	"variables.sh": "echo ${LR:-$(cat rate)} $DEPTH\n",
+	"lacking.sh":   "python required.py --other 1 \"$@\"\n",
+	"giving.sh":    "python required.py --lr $RATE \"$@\"\n",
 	"plain.sh":     "python t.py \"$@\"\n",
 	"two.sh":       "python t.py --lr 0.25 \"$@\"\npython t.py \"$@\"\n",
 	"cfg.py":       "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr', default=0.1)\np.set_defaults(**load())\n",
@@ -112,6 +114,8 @@ func TestTheFileOfVary(t *testing.T) {
 		{"lr=0..0.5", "bash rest.sh 4", unchangedLine},
 		{"lr=0..1", "python t.py --lr $RATE", noBaseline},
 		{"lr=0..1", "python required.py", noBaseline},
+		{"lr=0..1", "sh lacking.sh", noBaseline},
+		{"lr=0..1", "sh giving.sh", unchangedLine},
 		{"lr=0..0.5", "sh variables.sh", unchangedLine},
 		{"depth=0..99", "sh variables.sh", noBaseline},
 		{"lr=0..1", "sh w.sh", unchangedLine},
@@ -182,6 +186,21 @@ func TestTheDefaultBaselineLeavesValuesToAWrapperOnlyInNewSweeps(t *testing.T) {
 		}
 		if differences := spec.Differences(released.Source, f.AsVersionOf(released.Spec).Source); differences != nil {
 			t.Errorf("%s: the file does not resume its earlier sweep: %v", start, differences)
+		}
+	}
+}
+
+func TestAGridFindsAWrappersValuesAmongItsPoints(t *testing.T) {
+	t.Parallel()
+	dir := writeProject(t, varyProject)
+	for _, start := range []string{"command: sh lines.sh", "program: lines.sh"} {
+		source := "method: grid\nmetric: loss\nbaseline: defaults\nparameters: {lr: {values: [0.5, 0.75]}, layers: {values: [2, 3]}}\n" + start
+		f, err := resolve("s.yaml", []byte(source), Options{workDir: dir})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if first, _ := f.firstTrial(); f.Count.Trials != 4 || string(first.Params.JSON()) != `{"layers":3,"lr":0.75}` {
+			t.Errorf("%s: %d trials, and the baseline is %s", start, f.Count.Trials, first.Params.JSON())
 		}
 	}
 }

@@ -21,12 +21,12 @@ type Baseline struct {
 	// winnerScore and baselineScore are the means behind the gain.
 	winnerScore, baselineScore NullFloat
 	usesAddedSeeds             bool
-	isNoiseKnown               bool
+	hasIdenticalSeeds          bool // the script may ignore the seed, so the noise is unknown
 }
 
 // isSignificant reports whether the difference from the winner is more than noise.
 func (b *Baseline) isSignificant() bool {
-	return b.isNoiseKnown && math.Abs(float64(b.Gain)) > float64(b.GainCI)
+	return !b.hasIdenticalSeeds && math.Abs(float64(b.Gain)) > float64(b.GainCI)
 }
 
 // isUnbeaten reports whether no configuration has a better score than the baseline.
@@ -64,7 +64,7 @@ func (c *Conclusion) setGainOverBaseline() {
 		b.GainCI = NullFloat(meanDifference(baseline, winner).HalfWidth(len(ranked) - 1))
 	}
 	b.winnerScore, b.baselineScore = winner.Mean, baseline.Mean
-	b.isNoiseKnown = isFinite(float64(b.GainCI)) && !winner.noise.hasIdenticalSeeds() // the script may ignore the seed
+	b.hasIdenticalSeeds = winner.noise.hasIdenticalSeeds()
 }
 
 // findSubset returns the entry of a list that has some of a configuration's trials, or nil.
@@ -93,7 +93,11 @@ func (c *Conclusion) baselineSentences() []string {
 	}
 	s := b.configuration
 	_, factor := c.namer.labels.Of(c.Metric)
-	name := fmt.Sprintf("the baseline (trial %d, %s %s)", s.Trials[0], c.namer.displayName(c.Metric), results.FormatNumber(factor*float64(b.Mean)))
+	score := c.namer.displayName(c.Metric) + " " + results.FormatNumber(factor*float64(b.Mean))
+	name := fmt.Sprintf("the baseline (trial %d, %s)", s.Trials[0], score)
+	if s.Count > 1 { // a table names the configuration by its best trial
+		name = fmt.Sprintf("the baseline (mean %s; its best trial is %d)", score, *s.BestTrial)
+	}
 	var sentence string
 	switch {
 	case s.Count == 0 && s.MissingTrialsText() == "":
@@ -121,10 +125,13 @@ func (c *Conclusion) gainSentence() string {
 	scores := fmt.Sprintf("%s has %s %s and the baseline (trial %d) has %s", subject, c.namer.displayName(c.Metric),
 		results.FormatNumber(factor*float64(b.winnerScore)), b.Trials[0], results.FormatNumber(factor*float64(b.baselineScore)))
 	difference := PlusMinus(factor*math.Abs(float64(b.Gain)), factor*float64(b.GainCI))
+	hasInterval := isFinite(float64(b.GainCI))
 	switch {
-	case !b.isNoiseKnown && b.Gain > 0:
+	case b.hasIdenticalSeeds: // a note says what that means
+		return scores + "."
+	case !hasInterval && b.Gain > 0:
 		return fmt.Sprintf("%s, but the best of %d configurations may be ahead by luck.", scores, len(c.Configurations))
-	case !b.isNoiseKnown:
+	case !hasInterval:
 		return scores + ", which may be luck."
 	case !b.isSignificant():
 		return fmt.Sprintf("%s, but the difference of %s is not significant, and may be luck.", scores, difference)
@@ -143,6 +150,8 @@ func (c *Conclusion) gainNote() string {
 		return "none beat the baseline"
 	case b.isSignificant() && b.Gain > 0:
 		return PlusMinus(factor*float64(b.Gain), factor*float64(b.GainCI)) + " better than the baseline"
+	case b.isSignificant():
+		return "worse than the baseline on the added seeds"
 	}
 	return fmt.Sprintf("may lead the baseline (%s) by luck", results.FormatNumber(factor*float64(b.Mean)))
 }

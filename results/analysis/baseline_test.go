@@ -42,7 +42,7 @@ func TestACheckComparesWithTheBaseline(t *testing.T) {
 		{2, 1, "On the added seeds, the winner has loss 1 and the baseline (trial 0) has 2, so the winner is 1.0 ± 0.2 better."},
 		{1.001, 0.001, "is not significant, and may be luck."},
 		{0.99, -0.01, "is not significant, and may be luck."},
-		{0.5, 0, "The best configuration is x=9"},
+		{0.5, 0, "No configuration beat the baseline (mean loss 0.618; its best trial is "},
 	} {
 		s := searchWithBaseline(t, "", c.baselineLoss)
 		s.wantSummary("The winner has loss 1 and the baseline (trial 0) has 1.09, but the best of 5 configurations may be ahead by luck.")
@@ -78,5 +78,18 @@ func TestPlannedSeedsCountForTheGain(t *testing.T) {
 func TestIgnoredSeedsProveNoGain(t *testing.T) {
 	s := newSettlingSweep(t, "method: grid\nbaseline: {x: 9}\nparameters: {x: {values: [0, 1]}}").run(func(p sweeps.Params) float64 { return numberOf(p, "x") })
 	s.runSuggestedCheck()
-	s.wantSummary("may be ahead by luck")
+	s.wantSummary("the winner has loss 0 and the baseline (trial 0) has 9. ", "identical results")
+}
+
+func TestTheEdgeOfAnIntegerRangeOnALogScale(t *testing.T) {
+	for best, want := range map[int64]string{2: "", 100: "n=100 (upper end)"} {
+		s := newSettlingSweep(t, "method: random\nparameters: {n: {min: 1, max: 100, distribution: q_log_uniform_values, q: 1}}")
+		s.result = func(p sweeps.Params) float64 { return math.Abs(numberOf(p, "n") - float64(best)) }
+		for i, n := range []int64{2, 9, 40, 100} {
+			s.add(sweeps.PlannedTrial{Index: int64(i), Params: sweeps.Params{"n": n}}, nil)
+		}
+		if got := Conclude(s.file, s.rows).formatRangeEdges(); got != want {
+			t.Errorf("with a best value of %d, the advice is %q, want %q", best, got, want)
+		}
+	}
 }

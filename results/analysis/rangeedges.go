@@ -73,6 +73,9 @@ func (c *Conclusion) findRangeEdges() (found []rangeEdge) {
 				bound = v
 			}
 		}
+		if _, isInteger := best.(int64); isInteger {
+			bound = sweeps.IntIfIntegral(bound)
+		}
 		if leadersAtEnd || modelPrefersEnd {
 			found = append(found, rangeEdge{name, end, best, bound})
 		}

@@ -184,7 +184,8 @@ func (p *Program) CanOmit(name string) bool {
 	if o == nil {
 		return p.wrappedProgram == nil || p.variables[strings.ToLower(name)] != ""
 	}
-	if o.IsPositional || (o.Required && !p.WrapperMaySetValues()) {
+	_, isSetByWrapper := p.GivenWords(nil, name)
+	if o.IsPositional || (o.Required && !isSetByWrapper && !p.MayHideValue(nil, name)) {
 		return false
 	}
 	if p.wrappedProgram == nil {

@@ -240,10 +240,10 @@ func (s *Space) Parameters() []ParameterInfo {
 	return out
 }
 
-// Bounds returns the range of a parameter that is sampled from a continuous interval.
+// Bounds returns the range of a parameter that is sampled from a continuous interval, or rounded on a log scale.
 func (s *Space) Bounds(name string) (low, high float64, bounded bool) {
 	for _, p := range s.params {
-		if p.name() == name && (p.dist == Uniform || p.dist == LogUniform) {
+		if p.name() == name && (p.dist == Uniform || p.dist == LogUniform || p.dist == roundedPrefix+LogUniform) {
 			return p.lo, p.hi, true
 		}
 	}
