@@ -218,6 +218,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 	check := e.suggestedRankingCheck(file)
 	mostSucceeded := 2*e.Counts.Finished > int64(len(e.rows))
 	checkComesFirst := check != nil && mostSucceeded && len(results.Failures(e.rows, e.commandStart)) == 0
+	mayLackValue := !preempted && file.OmittedByBaseline() != nil && e.hasOnlyBaselineFailed(file)
 	switch {
 	case file.OutOfTime(e.Sweep):
 		return "to continue the sweep, raise `time_limit` or --time-limit"
@@ -231,7 +232,7 @@ func (e *sweepOutcome) nextStep(file *spec.Spec) string {
 		return "after fixing the script or the sweep file, run the file again" // unlike a rerun, that uses the edits
 	case canRunTrials && e.firstWarningFix() != "":
 		return e.firstWarningFix()
-	case canRunTrials && e.hasOnlyBaselineFailed(file) && file.OmittedByBaseline() != nil:
+	case canRunTrials && mayLackValue && !checkComesFirst:
 		return fmt.Sprintf("the baseline passes no %s; if the script needs a value, add it to `baseline` in the sweep file, or remove that key",
 			strings.Join(file.OmittedByBaseline(), " or "))
 	case canRunTrials && hasFailures && !checkComesFirst && !e.allFailuresReplaced(file):

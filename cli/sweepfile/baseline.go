@@ -39,7 +39,7 @@ func withInferredDefaults(source []byte, file string, hasLine bool, opt Options)
 			switch {
 			case invocation.Mentions(name): // its macro needs a value
 			case s.Method == spec.Grid && program.WrapperMaySetValues(): // it needs the values to find the baseline among its points
-				if value, isSet := givenValue(program, nil, name); isSet || program.MayHideValue(nil, name) {
+				if value, isSet := givenValue(program, s.Task().Command, name); isSet || program.MayHideValue(nil, name) {
 					defaults[name] = value
 				}
 			case s.Method != spec.Grid && hasLine, program.WrapperMaySetValues(): // a default could override the value that the command trains with

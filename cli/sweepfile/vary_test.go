@@ -47,6 +47,7 @@ tune.add_argument("--n", type=int, default=4, choices=[4, 8])
 	"variables.sh": "echo ${LR:-$(cat rate)} $DEPTH\n",
 	"lacking.sh":   "python required.py --other 1 \"$@\"\n",
 	"giving.sh":    "python required.py --lr $RATE \"$@\"\n",
+	"config.sh":    "python t.py --config c.yaml \"$@\"\n",
 	"plain.sh":     "python t.py \"$@\"\n",
 	"two.sh":       "python t.py --lr 0.25 \"$@\"\npython t.py \"$@\"\n",
 	"cfg.py":       "import argparse\np = argparse.ArgumentParser()\np.add_argument('--lr', default=0.1)\np.set_defaults(**load())\n",
@@ -202,6 +203,14 @@ func TestAGridFindsAWrappersValuesAmongItsPoints(t *testing.T) {
 		if first, _ := f.firstTrial(); f.Count.Trials != 4 || string(first.Params.JSON()) != `{"layers":3,"lr":0.75}` {
 			t.Errorf("%s: %d trials, and the baseline is %s", start, f.Count.Trials, first.Params.JSON())
 		}
+	}
+	source := "method: grid\nmetric: loss\nbaseline: defaults\nparameters: {layers: {values: [2, 3]}}\nprogram: config.sh"
+	f, err := resolve("s.yaml", []byte(source), Options{workDir: dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if first, _ := f.firstTrial(); len(first.Params) > 0 {
+		t.Errorf("the baseline %s overrides the wrapper's config", first.Params.JSON())
 	}
 }
 

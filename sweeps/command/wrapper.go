@@ -185,7 +185,8 @@ func (p *Program) CanOmit(name string) bool {
 		return p.wrappedProgram == nil || p.variables[strings.ToLower(name)] != ""
 	}
 	_, isSetByWrapper := p.GivenWords(nil, name)
-	if o.IsPositional || (o.Required && !isSetByWrapper && !p.MayHideValue(nil, name)) {
+	mayComeFromWrapper := p.WrapperMaySetValues() && (isSetByWrapper || p.MayHideValue(nil, name))
+	if o.IsPositional || (o.Required && !mayComeFromWrapper) {
 		return false
 	}
 	if p.wrappedProgram == nil {
