@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -37,10 +39,10 @@ can also restart the coordinator at any time: running trials continue, and no re
 
 On a loopback address, it accepts only your account and root. On any other address, it requires TLS and
 authentication, and prints the command with which workers join. swath token create prints more such
-commands.`,
+commands. For swath ui on other machines, add --http 0.0.0.0:7421. Repeat both flags when you restart it.`,
 		Example: `  swath coordinator
   swath coordinator --listen 127.0.0.1:7420 --home /srv/swath
-  swath coordinator --listen 0.0.0.0:7420
+  swath coordinator --listen 0.0.0.0:7420 --http 0.0.0.0:7421
   swath coordinator --listen 0.0.0.0:7420 --advertise swath.lab:7420 --hide-tokens
   swath coordinator --listen 0.0.0.0:7420 --launch slurm -- -p gpu`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -130,11 +132,15 @@ func (a *commands) serveCoordinator(ctx context.Context, membersOnly bool, flags
 	a.host.ReportResumedSweeps(listCtx, cl)                     // before users learn that they can submit others
 	cancel()
 	cl.Close()
+	if err := a.warnOfStrandedMembers(s, flags.Changed("listen")); err != nil {
+		a.Warn("cannot check whether all workers and users can connect: %v", err)
+	}
 	_ = a.PrintResult(ready, "coordinator ready at %s (home %s)", s.Addr, a.Config.Home) // keep serving if nobody reads the output
 	dashboard.PrintAddress("")
 	if join != "" && !a.JSON {
 		fmt.Fprintln(a.Stdout, join)
 		fmt.Fprintln(a.Stdout, "to submit and query from another machine, log in there with the command that `swath token create --role user` prints")
+		fmt.Fprintln(a.Stdout, dashboard.RemoteAccessAdvice())
 	}
 	if err := notifySystemd("READY=1"); err != nil {
 		a.Warn("cannot notify systemd that the coordinator is ready: %s", err)
@@ -150,6 +156,42 @@ func (a *commands) serveCoordinator(ctx context.Context, membersOnly bool, flags
 		stop()
 	})
 	return s.Wait(serveCtx)
+}
+
+// warnOfStrandedMembers warns if the coordinator listens on loopback, although members last reached it at another address. If the
+// user chose loopback with the flag, later starts do not warn again.
+func (a *commands) warnOfStrandedMembers(s *home.Server, hasListenFlag bool) (err error) {
+	if !server.IsLoopbackAddress(s.Addr) || a.host.Advertise != "" || !home.HasAuthority(a.Config.Home) {
+		return nil
+	}
+	authority := s.Authority
+	if authority == nil {
+		if authority, err = home.OpenAuthority(a.Config.Home); err != nil {
+			return err
+		}
+	}
+	names, dialed := authority.StrandedMembers(s.Addr)
+	if len(names) == 0 {
+		return nil
+	}
+	_, port, _ := net.SplitHostPort(dialed) // it was a connection's address
+	a.Warn("the coordinator accepts only local connections, but %s last connected to it at %s\n"+
+		"hint: restart it with its earlier flags, such as --listen 0.0.0.0:%s, or confirm local use with --listen %s", describeMembers(names), dialed, port, s.Addr)
+	if hasListenFlag {
+		return authority.ForgetDialedAddresses()
+	}
+	return nil
+}
+
+// describeMembers names the members, or only the first few of a large cluster.
+func describeMembers(names []string) string {
+	const shown = 3
+	slices.Sort(names)
+	names = slices.Compact(names)
+	if len(names) <= shown {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 }
 
 // notifySystemd sends a message to systemd, if it started this process as a service of Type=notify.

@@ -204,6 +204,9 @@ func OpenAuthority(dir string) (*access.Authority, error) {
 	return access.Open(accessDir(dir), time.Now)
 }
 
+// HasAuthority reports whether the home can have members, without creating its authority.
+func HasAuthority(dir string) bool { return fileio.IsDir(accessDir(dir)) }
+
 // openAuthorityAsOwner opens the home's authority for a coordinator that other machines can reach, and makes the identity of
 // the home's own processes.
 func openAuthorityAsOwner(dir string) (*access.Authority, error) {

@@ -20,12 +20,20 @@ func IsLoopbackURL(address string) bool {
 	return err == nil && isLoopback(u.Hostname())
 }
 
+// RemoteAccessAdvice says how a user opens the dashboard after a token login, or which flag that needs. p is nil if there is no dashboard.
+func (p *Dashboard) RemoteAccessAdvice() string {
+	if p == nil || IsLoopbackURL(p.baseURL()) {
+		return "to let `swath ui` open the dashboard there, restart the coordinator and add --http 0.0.0.0:7421"
+	}
+	return "after that login, `swath ui` opens the dashboard there"
+}
+
 // ShowMemberDashboard serves the dashboard of a client's coordinator on a local port until ctx is done. Requests carry the client's
 // certificate, so the browser has the same role, and loses access with it. If the dashboard takes no certificate, only its address is shown.
 func (a *Host) ShowMemberDashboard(ctx context.Context, cl *home.Client, show func(url, key string)) error {
 	host, _, _ := net.SplitHostPort(cl.Addr) // without a host, the coordinator detects one
 	address, acceptsCertificates, err := cl.Dashboard(ctx, host)
-	const hint = "hint: ask its owner to restart it with --http 0.0.0.0:7421"
+	const hint = "hint: ask its owner to restart it with --http 0.0.0.0:7421 added to its flags"
 	switch {
 	case err != nil:
 		return err

@@ -19,6 +19,9 @@ import (
 type member struct {
 	sweeps.Member
 	Browser string `json:"browser,omitempty"` // SHA-256 of the secret that a browser sends; empty for a member with a certificate
+
+	// DialedAddress is the coordinator's HOST:PORT at which the member's last connection arrived; empty for localhost.
+	DialedAddress string `json:"dialed_address,omitempty"`
 }
 
 // Join makes a member of a caller with a token's secret, and returns the certificate for the caller's request.
@@ -222,6 +225,12 @@ func JoinHint(role sweeps.Role) string {
 		create += " --role " + string(role)
 	}
 	return "run `" + create + "` on the coordinator's machine, then run the printed command here"
+}
+
+// RoleError is the refusal of a member whose action requires another role.
+func RoleError(m sweeps.Member, required sweeps.Role) error {
+	return fmt.Errorf("%w: %s joined as %s, but this action requires the role %s\n"+
+		"hint: run `swath token create --role %s` on the coordinator's machine, and join with that token", sweeps.ErrForbidden, m.Name, m.Role, required, required)
 }
 
 // checkNotRevokedOrExpired says why the record of a member no longer gives access; nil if it does.

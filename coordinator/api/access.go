@@ -3,9 +3,12 @@ package api
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"fmt"
 	"math"
 	"time"
+
+	"google.golang.org/grpc/peer"
 
 	"swath/coordinator"
 	"swath/coordinator/access"
@@ -36,7 +39,7 @@ func (s *accessService) requireAuthority() (*access.Authority, error) {
 	return s.access, nil
 }
 
-func (s *accessService) Join(_ context.Context, r *pb.JoinRequest) (*pb.JoinResponse, error) {
+func (s *accessService) Join(ctx context.Context, r *pb.JoinRequest) (*pb.JoinResponse, error) {
 	a, err := s.requireAuthority()
 	if err != nil {
 		return nil, err
@@ -45,7 +48,18 @@ func (s *accessService) Join(_ context.Context, r *pb.JoinRequest) (*pb.JoinResp
 		return &pb.JoinResponse{}, a.DiscardToken(r.GetSecret())
 	}
 	cert, err := a.Join(r.GetSecret(), r.GetName(), r.GetRequest())
+	if err == nil {
+		recordJoinAddress(ctx, a, cert)
+	}
 	return &pb.JoinResponse{Certificate: cert}, err
+}
+
+// recordJoinAddress stores the address that a new member dialed, because a login makes no second connection.
+func recordJoinAddress(ctx context.Context, a *access.Authority, certificate []byte) {
+	cert, err := x509.ParseCertificate(certificate)
+	if p, ok := peer.FromContext(ctx); ok && err == nil {
+		_ = a.RecordDialedAddress(cert.Subject.SerialNumber, p.LocalAddr) // the member has joined, and the next connection tries again
+	}
 }
 
 func (s *accessService) Renew(ctx context.Context, r *pb.RenewRequest) (*pb.RenewResponse, error) {

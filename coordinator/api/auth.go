@@ -2,12 +2,11 @@ package api
 
 import (
 	"context"
-	"fmt"
-	"path"
 
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	reflectionpb "google.golang.org/grpc/reflection/grpc_reflection_v1"
 
+	"swath/coordinator/access"
 	pb "swath/proto/swath/v1"
 	"swath/sweeps"
 )
@@ -130,6 +129,16 @@ func rolesOf(r sweeps.Role) Roles {
 	return 0
 }
 
+// leastRole returns the allowed role with the fewest rights. It is the worker's only if no person's role is allowed.
+func leastRole(allowed Roles) sweeps.Role {
+	for _, r := range []sweeps.Role{sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin} {
+		if rolesOf(r)&allowed != 0 {
+			return r
+		}
+	}
+	return sweeps.RoleWorker
+}
+
 // authorizeCall returns an error if the caller may not call the method.
 func (o Options) authorizeCall(ctx context.Context, method string) error {
 	allowed := allowedRoles[method]
@@ -149,8 +158,7 @@ func (o Options) authorizeCall(ctx context.Context, method string) error {
 		who.err = o.Access.CheckMembership(who.Member)
 	}
 	if who.err == nil && rolesOf(who.Role)&allowed == 0 {
-		who.err = fmt.Errorf("%w: %s joined as %s, which may not call %s\nhint: join with a token for another role",
-			sweeps.ErrForbidden, who.Name, who.Role, path.Base(method))
+		who.err = access.RoleError(who.Member, leastRole(allowed))
 	}
 	return who.err
 }

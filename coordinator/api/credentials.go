@@ -64,6 +64,7 @@ func (s memberCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.
 	if who.err != nil {
 		return conn, who, nil //nolint:nilerr // each call gets the reason; a closed connection would tell nothing
 	}
+	_ = s.access.RecordDialedAddress(who.ID, raw.LocalAddr()) // it only serves a warning, so a full disk must not lock members out
 	attached := &memberConn{Conn: conn}
 	attached.detach = s.access.RegisterConnection(who.ID, attached)
 	return attached, who, nil

@@ -96,7 +96,7 @@ func (s *Server) requireRole(minRole sweeps.Role, next http.Handler) http.Handle
 			err = nil
 		}
 		if err == nil && slices.Index(roleOrder, m.Role) < slices.Index(roleOrder, minRole) {
-			err = fmt.Errorf("%w: %s joined as %s, but this action requires the role %s", sweeps.ErrForbidden, m.Name, m.Role, minRole)
+			err = access.RoleError(m, minRole)
 		}
 		if err != nil {
 			writeError(w, httpStatusOf(err), messageWithoutClass(err))
