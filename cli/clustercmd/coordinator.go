@@ -39,7 +39,7 @@ can also restart the coordinator at any time: running trials continue, and no re
 
 On a loopback address, it accepts only your account and root. On any other address, it requires TLS and
 authentication, and prints the command with which workers join. swath token create prints more such
-commands. For swath ui on other machines, add --http 0.0.0.0:7421. Repeat both flags when you restart it.`,
+commands. For swath ui on other machines, add --http 0.0.0.0:7421. Repeat --listen and --http at every start.`,
 		Example: `  swath coordinator
   swath coordinator --listen 127.0.0.1:7420 --home /srv/swath
   swath coordinator --listen 0.0.0.0:7420 --http 0.0.0.0:7421

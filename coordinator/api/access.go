@@ -34,7 +34,7 @@ type Dashboard interface {
 // requireAuthority returns the authority, or an error if the coordinator has no members.
 func (s *accessService) requireAuthority() (*access.Authority, error) {
 	if s.access == nil {
-		return nil, fmt.Errorf("%w: this coordinator accepts only local connections, so it has no tokens\nhint: to let other machines join, start it with --listen 0.0.0.0:7420", sweeps.ErrConflict)
+		return nil, fmt.Errorf("%w: this coordinator accepts only local connections, so it has no tokens\nhint: to let other machines join, start it with --listen 0.0.0.0:7420 --http 0.0.0.0:7421", sweeps.ErrConflict)
 	}
 	return s.access, nil
 }

@@ -129,7 +129,7 @@ func rolesOf(r sweeps.Role) Roles {
 	return 0
 }
 
-// leastRole returns the allowed role with the fewest rights. It is the worker's only if no person's role is allowed.
+// leastRole returns the allowed role with the fewest rights. It is the worker's only if no other role is allowed.
 func leastRole(allowed Roles) sweeps.Role {
 	for _, r := range []sweeps.Role{sweeps.RoleViewer, sweeps.RoleUser, sweeps.RoleAdmin} {
 		if rolesOf(r)&allowed != 0 {
