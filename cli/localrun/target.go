@@ -217,6 +217,9 @@ func checkResumable(ctx context.Context, cl *home.Client, f *sweepfile.File, sw 
 	if !ended {
 		hints = fmt.Sprintf("\nhint: %s has not ended; resume it with `swath resume %[1]s`", sw.Name)
 	}
+	if !ended && len(f.Spec.Data) > len(recordedSpec.Data) {
+		hints = fmt.Sprintf("\nhint: %s has not ended, and lacks the new data; cancel it with `swath cancel %[1]s --yes`", sw.Name)
+	}
 	editMayBeTheFix := sw.Counts.Finished == 0 && t.change.NewSweepReason != "" // a rerun would not use it
 	if ended && sw.Counts.Failed > 0 && !editMayBeTheFix {
 		hints = fmt.Sprintf("\nhint: `swath rerun %s --failed` runs only the %s that failed", sw.Name, console.TrialCount(sw.Counts.Failed))

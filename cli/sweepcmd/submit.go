@@ -1,15 +1,18 @@
 package sweepcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
-	"swath/cli/console"
 	"swath/cli/home"
 	"swath/cli/sweepfile"
+	"swath/internal/shell"
 	"swath/results/apijson"
 	"swath/sweeps"
 )
@@ -18,7 +21,8 @@ import (
 type submitOptions struct {
 	file    sweepfile.Options
 	reuse   sweepfile.ReuseOptions
-	hasName bool // --name was given
+	hasName bool     // --name was given
+	flags   []string // those that were given, except for --name and the global ones
 }
 
 func (a *commands) submitCommand() *cobra.Command {
@@ -31,6 +35,7 @@ func (a *commands) submitCommand() *cobra.Command {
 		Args: sweepfile.OneFileArg,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			opt.hasName = cmd.Flags().Changed("name")
+			opt.flags = flagsToRepeat(cmd)
 			return a.submit(cmd.Context(), args[0], opt)
 		},
 	}
@@ -89,7 +94,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 	st, err := a.files.Submit(ctx, cl, f, sweepfile.Submission{ID: sweepfile.NewSweepID(), Name: name, Reuse: reuse, MayRunRemotely: true})
 	if err != nil {
 		if errors.Is(err, sweeps.ErrExists) {
-			return fmt.Errorf("%w: %s: %s", sweeps.ErrExists, f.DisplayName(), console.ErrorLine(err))
+			return nameTakenError(ctx, cl, f, cmp.Or(name, f.Spec.Name), append([]string{file}, opt.flags...))
 		}
 		return err
 	}
@@ -98,6 +103,7 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 	}
 	a.Note("%s", f.Summary(st.Name))
 	a.reportScales(f)
+	a.files.NoteLocalTrials(ctx, cl, f, st.Name)
 	a.warnOfMissingChannels(ctx, cl, f, st.ID)
 	if err := a.reportMultiNodeCapacity(ctx, cl, f); err != nil {
 		return err
@@ -116,4 +122,38 @@ func (a *commands) submit(ctx context.Context, file string, opt submitOptions) e
 		status.WaitReasons = a.withConnFlags(why)
 	}
 	return a.PrintJSON(status)
+}
+
+// flagsToRepeat returns the flags that a hint needs to submit the same sweep under another name.
+func flagsToRepeat(cmd *cobra.Command) (words []string) {
+	cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
+		if !flag.Changed || flag.Name == "name" {
+			return
+		}
+		values := []string{flag.Value.String()}
+		if list, ok := flag.Value.(pflag.SliceValue); ok {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			words = append(words, "--"+flag.Name+"="+value)
+		}
+	})
+	return words
+}
+
+// nameTakenError gives the commands that submit a file whose name is taken. args are the arguments of submit.
+func nameTakenError(ctx context.Context, cl *home.Client, f *sweepfile.File, name string, args []string) error {
+	all, _ := cl.Sweeps(ctx) // without the list, the hint's name may be taken too
+	find := func(name string) int {
+		return slices.IndexFunc(all, func(st *sweeps.SweepStatus) bool { return st.Name == name })
+	}
+	unused := name
+	for n := 2; unused == name || find(unused) >= 0; n++ {
+		unused = fmt.Sprintf("%s-%d", name, n)
+	}
+	hints := fmt.Sprintf("\nhint: choose another name: `swath submit %s --name %s`", shell.Quote(args...), unused)
+	if i := find(name); i >= 0 && !all[i].State.Terminal() && f.WasSubmittedAs(cl, all[i]) {
+		hints += fmt.Sprintf("\nhint: %s has not ended; if this file replaces it, run `swath cancel %[1]s --yes`", name)
+	}
+	return fmt.Errorf("%w: %s: a sweep named %q already exists%s", sweeps.ErrExists, f.DisplayName(), name, hints)
 }

@@ -85,6 +85,13 @@ var hintScenarios = map[string]string{
 		! swath run wider.yaml`,
 	"interrupted sweep": interrupt + `
 		! swath watch s`,
+	"interrupted sweep that lacks data": interrupt + `
+		touch table; echo 'data: [table]' >> sweep.yaml
+		! swath run sweep.yaml`,
+	"submitted name is taken": `
+		swath coordinator &
+		swath submit sweep.yaml
+		! swath submit sweep.yaml --set x=3`,
 	"interrupted and changed sweep": interrupt + `
 		! swath run sweep.yaml --set x=3`,
 	"cancelled sweep": interrupt + `
@@ -301,6 +308,7 @@ var notProvoked = map[string]string{
 	"enable them with `swath edit`":       "needs a home of a released coordinator that ignored a key",
 	"it was deleted for a better":         "names commands without their arguments",
 	"trains it again":                     "needs a full checkpoint quota",
+	"to bring them along": "TestSubmitSaysHowToBringLocalTrials runs its commands",
 	"use `swath submit FILE`":             "only the dashboard shows it",
 	"run `swath reread %[1]s`":            "needs a storage error during an edit",
 	"check the connection with":           "needs a host that accepts connections and never responds",

@@ -144,6 +144,12 @@ func Open(ctx context.Context, name, dir string, opts Options) (*Dataset, error)
 	return d, nil
 }
 
+// ImageDirPath returns the path in the name of an image directory; empty for any other name.
+func ImageDirPath(name string) string {
+	_, path, _ := resolveName(name, "") // an invalid name has no path
+	return path
+}
+
 // resolveName returns the known set with a name, or else the path of an image directory.
 func resolveName(name, dir string) (set *builtinSet, root string, err error) {
 	for i := range registry {

@@ -214,6 +214,28 @@ func (t *Tree) add(name string, tracked bool) {
 	t.Size += st.Size()
 }
 
+// Omits reports whether neither the copy nor the data has a file, or some file of a directory. The path is relative to the program's directory.
+// Hidden and generated files do not count.
+func (t *Tree) Omits(name string) bool {
+	name = path.Join(t.Dir, name)
+	if _, isCopied := slices.BinarySearch(t.Files, name); isCopied || t.isData(name) {
+		return false
+	}
+	file := filepath.Join(t.Root, filepath.FromSlash(name))
+	if isHiddenOrGenerated(path.Base(name)) || isVenvOrSwathHome(file) {
+		return false
+	}
+	if filepath.IsLocal(name) && t.isInGeneratedDir(path.Dir(name), map[string]bool{}) {
+		return false
+	}
+	if info, err := os.Lstat(file); err != nil || !info.IsDir() {
+		return err == nil
+	}
+	entries, _ := os.ReadDir(file) // an unreadable directory cannot be sent either
+	inRoot := Tree{Root: t.Root, Files: t.Files, data: t.data}
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return inRoot.Omits(path.Join(name, e.Name())) })
+}
+
 // isData reports whether a file or directory belongs to the data.
 func (t *Tree) isData(name string) bool {
 	return slices.ContainsFunc(t.data, func(data string) bool { return name == data || strings.HasPrefix(name, data+"/") })
@@ -254,6 +276,17 @@ func DescribeLargest(list []SizedFile) string {
 		words = append(words, fmt.Sprintf("%s (%s)", l.Name, bytesize.Format(l.Size)))
 	}
 	return strings.Join(words, ", ")
+}
+
+// OmissionReason says why a copy may lack a file that the user has.
+func OmissionReason(name string) string {
+	switch extension := strings.ToLower(filepath.Ext(name)); {
+	case slices.Contains(checkpointExtensions, extension):
+		return extension + " files unless git tracks them"
+	case slices.ContainsFunc(strings.Split(filepath.ToSlash(name), "/"), func(part string) bool { return part != ".." && isHiddenOrGenerated(part) }):
+		return "hidden and generated files unless git tracks them"
+	}
+	return "files outside the project, files that git ignores and large files"
 }
 
 // checkpointExtensions are the extensions of files with trained models.

@@ -1,0 +1,57 @@
+package sweepfile
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"swath/sweeps/spec"
+)
+
+func TestUnsentInputs(t *testing.T) {
+	const script = "program: train.py\nparameters: {lr: {values: [1]}}\n"
+	const option = "import argparse\np = argparse.ArgumentParser()\np.add_argument('--table',\n  default='a.npz')\nargs = p.parse_args()\n"
+	for _, c := range []struct{ name, keys, source, want string }{
+		{"literal", script, `np.load("a.npz")`, "[a.npz]"},
+		{"comment", script, `# np.load("a.npz")`, "[]"},
+		{"default", script, option, "[a.npz]"},
+		{"overridden default", "program: train.py\nparameters: {table: {values: [b.npz]}}", option, "[b.npz]"},
+		{"option", "command: [python, train.py, --table=b.npz]\nparameters: {lr: {values: [1]}}", option, "[b.npz]"},
+		{"written option", script, option + "np.savez(args.table)", "[]"},
+		{"directory", script, `np.load(f"shards/{i}.npz")`, "[shards]"},
+		{"file of a named directory", script, `os.listdir("shards"); np.load("shards/0.npz")`, "[shards]"},
+		{"key", script, `config["shards"]`, "[]"},
+		{"copied directory", script, `os.listdir("pets")`, "[]"},
+		{"saved", script, "torch.save(m, 'm.pt')\ntorch.load('m.pt')", "[]"},
+		{"saved through a variable", script, "PATH = 'a.npz'\nnp.savez(PATH)", "[]"},
+		{"output", script + "outputs: [m.pt]", "keep('m.pt')", "[]"},
+		{"listed", script + "data: [./shards]", `np.load("shards/0.npz")`, "[]"},
+		{"odd name", script, `np.load("x, y.npz")`, `["x, y.npz"]`},
+		{"images", "trainer: vit\nparameters: {dataset: {values: [shapes, 'folder:./pets', 'folder:absent']}}", "", "[pets]"},
+		{"listed images", "trainer: vit\ndata: pets\nparameters: {dataset: {values: ['folder:pets/cat']}}", "", "[]"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			dir := writeProject(t, map[string]string{"train.py": c.source})
+			for _, name := range []string{"a.npz", "b.npz", "x, y.npz", "m.pt", "shards/0.npz", "pets/cat/0.png"} {
+				file := filepath.Join(dir, name)
+				if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+					t.Fatal(err)
+				}
+				if err := os.WriteFile(file, nil, 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			f := &File{WorkDir: dir}
+			var err error
+			if f.Spec, f.Plan, err = spec.Read([]byte("method: grid\nmetric: {name: loss}\n"+c.keys), "s.yaml"); err != nil {
+				t.Fatal(err)
+			}
+			if f.uploadedTree, err = f.snapshotTree(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if got := yamlList(f.unsentInputs()); got != c.want {
+				t.Errorf("got %s, want %s", got, c.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,85 @@
+package outputpaths
+
+import (
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"swath/internal/fileio"
+	"swath/internal/lazyregexp"
+	"swath/sweeps/command"
+	"swath/worker/code"
+)
+
+var (
+	comment = lazyregexp.New(`(?m)(?:^|\s)#.*$`)
+	// stringLiteral matches the name that a string is assigned to, if any, the string, and the sign that makes it a key of a mapping.
+	stringLiteral = lazyregexp.New(`(?:(\w+)\s*=\s*(?:[\w.]*(?:Path|join)\()?f?)?(?:"([^"\n]*)"|'([^'\n]*)')([\]:]?)`)
+	// writingLine matches a line that may write to the paths in it.
+	writingLine = lazyregexp.New(`.*(?:(?:(?:save|dump|write)\w*|makedirs|mkdir|\.to_\w+|Writer|Logger|FileHandler)\(|,\s*(?:mode\s*=\s*)?["'][wax][bt+]*["']).*`)
+	outputName  = lazyregexp.New(`(?i)(?:^|[_.-])(?:out|output|save|log|result)s?(?:$|[_.-]|dir|file|path)|dirpath`)
+)
+
+// NamedInputs returns the existing paths that the command, its config or the script names, and that the script does not seem to write. They
+// are relative to the working directory, with slashes.
+func (p Project) NamedInputs() (names []string) {
+	source := comment().ReplaceAllString(p.source, "")
+	writes := strings.Join(writingLine().FindAllString(source, -1), "\n")
+	// isOutput reports whether an option or a variable has a path that the script writes. prefix is what precedes its name in the source.
+	isOutput := func(prefix, name string) bool {
+		name = strings.ReplaceAll(strings.TrimLeft(name, "-"), "-", "_")
+		use := regexp.MustCompile(prefix + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `\b`)
+		return name != "" && (outputName().MatchString(name) || use.MatchString(writes))
+	}
+
+	var paths, written []string
+	for _, s := range p.settings {
+		if s.IsOutput || s.IsSaved || isOutput(`[."']`, s.Name) {
+			written = append(written, p.absolutePath(fixedPart(s.Path)))
+		} else {
+			paths = append(paths, s.Path)
+		}
+	}
+	for _, saved := range command.SavedPaths(p.source) {
+		written = append(written, p.absolutePath(saved.Pattern))
+	}
+	declarations := p.program.Declarations()
+	for _, m := range stringLiteral().FindAllStringSubmatch(source, -1) {
+		variable, text := m[1], m[2]+m[3]
+		isKey := m[4] != "" && !strings.ContainsAny(text, "./")
+		// The settings have the defaults that nothing overrides.
+		isDeclared := slices.ContainsFunc(declarations, func(d command.Declaration) bool {
+			return text == strings.Trim(d.Default, `"'`) || text == d.Parameter
+		})
+		switch {
+		case isKey || isDeclared:
+		case strings.Contains(writes, m[0]) || isOutput(`\b`, variable):
+			written = append(written, p.absolutePath(fixedPart(text)))
+		default:
+			paths = append(paths, text)
+			if beside := filepath.Join(filepath.Dir(code.ScriptPath(p.task)), text); fileio.IsFile(p.absolutePath(beside)) {
+				paths = append(paths, beside)
+			}
+		}
+	}
+
+	for _, text := range paths {
+		path := p.absolutePath(fixedPart(text))
+		isRelative := !filepath.IsAbs(text) && !strings.HasPrefix(text, "~")
+		isWritten := slices.Contains(written, path) || p.Outputs.Covers(p.name(path))
+		if isRelative && !isWritten && fileio.Exists(path) && !fileio.Contains(path, p.Dir) {
+			names = append(names, p.name(path))
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// fixedPart returns a path, or the directory before its first wildcard or placeholder.
+func fixedPart(path string) string {
+	if i := strings.IndexAny(path, "*{%$"); i >= 0 {
+		path, _ = filepath.Split(path[:i])
+	}
+	return path
+}
