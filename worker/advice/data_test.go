@@ -11,11 +11,12 @@ import (
 func TestAdviceAboutCopiedData(t *testing.T) {
 	const missing = "FileNotFoundError: [Errno 2] No such file or directory: "
 	for _, c := range []struct{ message, want string }{
-		{missing + "'data/ml-100k/u.data'", "data: [data]"},
-		{missing + "'COPY/data/u.data'", "data: [data]"},
+		{missing + "'data/ml-100k/u.data'", "data: [faces, data]"},
+		{missing + "'COPY/data/u.data'", "data: [faces, data]"},
 		{missing + "'../corpus/a.txt'", "../corpus"},
-		{"FileNotFoundError: ratings.csv not found.", "data: [ratings.csv]"},
-		{"cat: data/u.data: No such file or directory", "data: [data]"},
+		{"FileNotFoundError: ratings.csv not found.", "data: [faces, ratings.csv]"},
+		{"FileNotFoundError: ratings.npz not found.", "omits .npz files unless git tracks them"},
+		{"cat: data/u.data: No such file or directory", "data: [faces, data]"},
 		{missing + "'/mnt/u.data'", ""},
 		{missing + "'faces/typo.png'", ""},
 		{"KeyError: 'data'", ""},
