@@ -72,6 +72,28 @@ func SweepsNamed(ctx context.Context, cl *home.Client, names []string) (list []*
 	return list, nil
 }
 
+// SweepsSkippingUnended is like [SweepsNamed], but skips and reports the sweeps that only match a pattern and have not ended.
+func (a *Runner) SweepsSkippingUnended(ctx context.Context, cl *home.Client, names []string) ([]*sweeps.SweepStatus, error) {
+	all, err := SweepsNamed(ctx, cl, names)
+	if err != nil {
+		return nil, err
+	}
+	named, err := SweepsNamed(ctx, cl, slices.DeleteFunc(slices.Clone(names), isPattern))
+	if err != nil {
+		return nil, err
+	}
+	var list []*sweeps.SweepStatus
+	for _, st := range all {
+		isNamed := slices.ContainsFunc(named, func(other *sweeps.SweepStatus) bool { return other.ID == st.ID })
+		if isNamed || st.State.Terminal() {
+			list = append(list, st)
+		} else {
+			a.Note("note: skipping %s, which has not ended", st.Name)
+		}
+	}
+	return list, nil
+}
+
 // sweepsMatching returns the sweeps whose names match a pattern, the oldest first. There is at least one.
 func sweepsMatching(ctx context.Context, cl *home.Client, pattern string) (found []*sweeps.SweepStatus, err error) {
 	all, err := cl.Sweeps(ctx)

@@ -12,7 +12,6 @@ import (
 	"swath/cli/app"
 	"swath/cli/console"
 	"swath/cli/home"
-	"swath/cli/query"
 	"swath/sweeps"
 	"swath/worker"
 	"swath/worker/upload"
@@ -26,7 +25,7 @@ func (a *commands) cleanCommand() *cobra.Command {
 		Long: `Delete the checkpoints or artifacts of sweeps that have ended, including the best model, from the coordinator and the
 workers. Trials, curves and logs stay. The command asks for confirmation unless you pass --yes.
 
-An interrupted sweep must be named without a pattern, and is cancelled.
+A pattern skips the sweeps that have not ended. If you name an interrupted sweep without a pattern, it is cancelled.
 Checkpoints that another sweep needs stay. A worker that is offline deletes its files when it next connects.`,
 		Example: `  swath clean quickstart --checkpoints
   swath clean 'vit-*' --checkpoints --artifacts --dry-run`,
@@ -61,8 +60,8 @@ func (a *commands) clean(ctx context.Context, names []string, request sweeps.Cle
 		return err
 	}
 	defer cl.Close()
-	list, err := query.SweepsNamed(ctx, cl, names)
-	if err != nil {
+	list, err := a.query.SweepsSkippingUnended(ctx, cl, names)
+	if err != nil || len(list) == 0 {
 		return err
 	}
 	interrupted, err := interruptedSweeps(cl, list, names)
