@@ -113,9 +113,16 @@ func (g *grouping) scanGroups(q query, s *Selection, includeStopped bool) (hasRe
 		return false, nil
 	}
 
+	if unfinished > 0 || stopped > 0 || slices.ContainsFunc(lacking, func(n int) bool { return n > 0 }) {
+		g.addTrialCountToDefaults() // no other column counts these trials
+	}
 	s.Hints = append(s.Hints, copies.hints()...)
 	if stopped > 0 && slices.ContainsFunc(g.inputs, func(f field) bool { return f.dependsOnTrainingLength() }) {
-		s.Hints = append(s.Hints, strconv.Itoa(stopped)+" of "+strconv.Itoa(trials-unfinished)+" finished trials were stopped early, and count only in count(); to compare all, use a step that all reached, as in loss.at(3)")
+		effect := "their results are left out"
+		if g.hasTrialCount() {
+			effect = "count only in count()"
+		}
+		s.Hints = append(s.Hints, strconv.Itoa(stopped)+" of "+strconv.Itoa(trials-unfinished)+" finished trials were stopped early, and "+effect+"; to compare all, use a step that all reached, as in loss.at(3)")
 	}
 	s.Hints = append(s.Hints, g.omissionHints(trials, unfinished, lacking)...)
 	if err := g.weighConfigurationsEqually(q, s, &agg); err != nil {

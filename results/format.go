@@ -208,7 +208,11 @@ func WriteGroups(w io.Writer, format Format, t sweeps.TrialGroups, layout Layout
 		s.headings = append(s.headings, heading{name: name, rank: rankObjective})
 	}
 	for _, name := range t.Aggregates {
-		s.headings = append(s.headings, heading{name: name, style: styleMetric, rank: rankParam})
+		rank := rankParam
+		if name == TrialCount { // it may be the only number of a group
+			rank = rankObjective
+		}
+		s.headings = append(s.headings, heading{name: name, style: styleMetric, rank: rank})
 	}
 	out, err := newWriter(w, format, s, layout)
 	if err != nil {

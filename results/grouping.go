@@ -19,6 +19,7 @@ type grouping struct {
 	inputs         []field // the fields that the aggregates are computed from, without duplicates
 	needsQuantiles []bool  // whether the median or a quartile of the field is needed
 	order          []groupKey
+	isDefault      bool // the question names no aggregates
 }
 
 // aggregate is a computed column.
@@ -27,6 +28,9 @@ type aggregate struct {
 	function string
 	input    int // index in grouping.inputs; -1 for count(), which counts trials
 }
+
+// TrialCount is the name of the aggregate that counts all trials of a group, with or without a result.
+const TrialCount = "count()"
 
 // groupKey is a key that groups are sorted by.
 type groupKey struct {
@@ -48,8 +52,9 @@ func newGrouping(q Question, a *Answer) (*grouping, error) {
 		}
 	}
 	asked := splitNames(q.Agg)
-	if len(asked) == 0 {
-		asked = []string{"count()"}
+	g.isDefault = len(asked) == 0
+	if g.isDefault {
+		asked = []string{TrialCount}
 		if a.Objective.Name != "" {
 			best := qualifiedName(nsBest, a.Objective.Name)
 			asked = []string{"count(" + best + ")", "mean(" + best + ")", "sd(" + best + ")", "ci(" + best + ")"}
@@ -62,7 +67,21 @@ func newGrouping(q Question, a *Answer) (*grouping, error) {
 		}
 		g.columns = append(g.columns, c)
 	}
+	if strings.Contains(q.Sort, TrialCount) {
+		g.addTrialCountToDefaults()
+	}
 	return g, g.parseSortKeys(q.Sort, a)
+}
+
+func (g *grouping) hasTrialCount() bool {
+	return slices.ContainsFunc(g.columns, func(c aggregate) bool { return c.name == TrialCount })
+}
+
+// addTrialCountToDefaults adds count() to the default columns. It comes last, because scripts may read the others by position.
+func (g *grouping) addTrialCountToDefaults() {
+	if g.isDefault && !g.hasTrialCount() {
+		g.columns = append(g.columns, aggregate{name: TrialCount, function: "count", input: -1})
+	}
 }
 
 // exampleMetric returns a numeric column that the sweep has, for hints.
@@ -83,7 +102,7 @@ func invalidAggregateError(text string, fields Fields) error {
 		function, rest, _ := strings.Cut(candidate, "(")
 		f, err := fields.lookup(strings.TrimSuffix(rest, ")"))
 		aggregatesNumbers := aggregates[function] != nil && strings.HasSuffix(rest, ")") && err == nil && f.kind.isComparableTo(float)
-		return candidate == "count()" || aggregatesNumbers
+		return candidate == TrialCount || aggregatesNumbers
 	}
 	first, rest, _ := strings.Cut(text, " ")
 	example := exampleMetric(fields)
@@ -120,7 +139,7 @@ func (g *grouping) parseAggregate(text string, fields Fields) (aggregate, error)
 		return aggregate{}, invalidf("there is no function %s() for groups%s (known: %s)", function, hint, strings.Join(Aggregates(), ", "))
 	}
 	if argument == "" && function == "count" {
-		return aggregate{name: "count()", function: function, input: -1}, nil
+		return aggregate{name: TrialCount, function: function, input: -1}, nil
 	}
 	if argument == "" {
 		return aggregate{}, invalidf("%s() needs a column\nhint: write %s(%s)", function, function, exampleMetric(fields))
@@ -198,7 +217,11 @@ func (g *grouping) parseSortKeys(keys string, a *Answer) error {
 // omissionHints describes the trials that the aggregates leave out.
 func (g *grouping) omissionHints(trials, unfinished int, lacking []int) (notes []string) {
 	if unfinished > 0 && len(g.inputs) > 0 {
-		notes = append(notes, strconv.Itoa(unfinished)+" of "+strconv.Itoa(trials)+" trials did not finish: count() counts them, the other columns leave them out")
+		effect := ", and are left out"
+		if g.hasTrialCount() {
+			effect = ": count() counts them, the other columns leave them out"
+		}
+		notes = append(notes, strconv.Itoa(unfinished)+" of "+strconv.Itoa(trials)+" trials did not finish"+effect)
 	}
 	for i, n := range lacking {
 		why := ""

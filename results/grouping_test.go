@@ -205,3 +205,29 @@ func TestGroupsAreBounded(t *testing.T) {
 		t.Errorf("error %v, want %q", err, want)
 	}
 }
+
+func TestDefaultColumnsCountTrialsWithoutResult(t *testing.T) {
+	file, trials := repeated(t)
+	for _, c := range []struct {
+		Question
+		wantCount bool
+	}{
+		{Question{GroupBy: "state"}, true},
+		{Question{GroupBy: "error"}, true},
+		{Question{GroupBy: "state", Where: "best.acc > 0 && state == 'finished'"}, false},
+		{Question{GroupBy: "state", Where: "best.acc > 0 && state == 'finished'", Sort: "-count()"}, true},
+		{Question{GroupBy: "state", Agg: "mean(acc)"}, false},
+	} {
+		a, err := c.Ask(file, TrialsOf(trials), start0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		names := a.Groups.Aggregates
+		if hasCount := names[len(names)-1] == TrialCount; hasCount != c.wantCount {
+			t.Errorf("%+v has the columns %v", c.Question, names)
+		}
+		if hints := strings.Join(a.Hints, "\n"); !c.wantCount && strings.Contains(hints, TrialCount) {
+			t.Errorf("%+v names an absent column: %s", c.Question, hints)
+		}
+	}
+}

@@ -233,7 +233,7 @@ func (c *Conclusion) ApplyMeansToGroups(t sweeps.TrialGroups, opt GroupOptions) 
 	return t, note
 }
 
-// groupsForDisplay marks the leading groups. Unless the user chose the columns, it reduces them to the mean, its interval and the count.
+// groupsForDisplay marks the leading groups. Unless the user chose the columns, it reduces them to the mean, its interval and the counts.
 func (c *Conclusion) groupsForDisplay(t sweeps.TrialGroups, summaryOf func(sweeps.TrialGroup) *Configuration, hasUserAggregates bool) sweeps.TrialGroups {
 	out := sweeps.TrialGroups{By: t.By, Groups: make([]sweeps.TrialGroup, len(t.Groups))}
 	addColumn := func(name string, cell func(g sweeps.TrialGroup, s *Configuration) float64) {
@@ -264,12 +264,15 @@ func (c *Conclusion) groupsForDisplay(t sweeps.TrialGroups, summaryOf func(sweep
 		if !hasUserAggregates && function == "mean" {
 			addColumn("ci("+field, func(_ sweeps.TrialGroup, s *Configuration) float64 { return float64(s.CI) })
 		}
-		if function == "count" {
+		if function == "count" && name != results.TrialCount {
 			countColumn = at
 		}
 	}
 	if !hasUserAggregates && countColumn >= 0 {
 		addColumn("trials", func(g sweeps.TrialGroup, _ *Configuration) float64 { return g.Aggregates[countColumn] })
+	}
+	if at := slices.Index(t.Aggregates, results.TrialCount); !hasUserAggregates && at >= 0 {
+		addColumn(results.TrialCount, func(g sweeps.TrialGroup, _ *Configuration) float64 { return g.Aggregates[at] })
 	}
 	return out
 }
