@@ -41,6 +41,9 @@ func (a *invocation) registerCompletions(cmd *cobra.Command) {
 			_ = cmd.RegisterFlagCompletionFunc(flag, complete) // it fails for a flag that is not there
 		}
 	}
+	if cmd.Name() == "compare" { // elsewhere, --by may name a user
+		_ = cmd.RegisterFlagCompletionFunc("by", a.completeParamName) // the flag is there
+	}
 }
 
 // argumentCompleter completes the arguments that a usage names, such as "SWEEP FILE" or "TRIAL...".
@@ -145,6 +148,11 @@ func (a *invocation) sweepValueCompleter(choose func(*results.Fields, []results.
 // completeColumnName completes the last of the names in a list of columns or a sort key.
 func (a *invocation) completeColumnName(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	return a.completeLastName((*results.Fields).Names, cmd, args, typed)
+}
+
+// completeParamName completes the last of the names in a list of parameters.
+func (a *invocation) completeParamName(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	return a.completeLastName((*results.Fields).Params, cmd, args, typed)
 }
 
 // completeNameInExpression completes the last name in an expression.

@@ -36,12 +36,14 @@ objective between trials with the same parameters, which isolates the effect of 
 the sweep file follow as a unified diff.
 
 For one sweep, show the best configuration for each value of its parameters with role: compare or separate, and the
-differences between the compared values. With both roles, methods are rows and datasets are columns.
+differences between the compared values. With both roles, methods are rows and datasets are columns. With --by, the named
+parameters count as if they had role: separate, and the sweep does not change.
 
 With --metric, the objective still selects each winner and its step, and the table shows the named metric. Several sweeps
 get a row each, and accept --format and --where.`,
 		Example: `  swath compare quickstart/3 quickstart/7
   swath compare vit-before vit-after
+  swath compare vit --by patch_size
   swath compare optimizers --format latex
   swath compare optimizers --metric test_acc --format latex`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -52,6 +54,9 @@ get a row each, and accept --format and --where.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(opt.by) > 0 && len(args) > 1 {
+				return errors.New("--by applies only to the comparison within one sweep\nhint: remove it, or name one sweep")
+			}
 			if opt.metric != "" {
 				if slices.ContainsFunc(args, func(name string) bool { return strings.Contains(name, "/") }) {
 					return errors.New("--metric applies only to sweeps\nhint: remove it; a comparison of trials shows all listed metrics")
@@ -68,6 +73,7 @@ get a row each, and accept --format and --where.`,
 		},
 	}
 	cmd.Flags().StringVar(&opt.format, "format", string(results.Table), "output `format` for one sweep: table, csv, json, jsonl, markdown or latex")
+	cmd.Flags().StringSliceVar(&opt.by, "by", nil, "for one sweep, show the best configuration for each value of these comma-separated `parameters`")
 	cmd.Flags().BoolVar(&opt.long, "long", false, "for one sweep, print a row for each method and dataset, with its difference and configuration")
 	cmd.Flags().StringVar(&opt.where, "where", "", "for one sweep, use only the trials that match this `filter`")
 	cmd.Flags().StringVar(&opt.metric, "metric", "", "show this `metric` of each winner at its selected step, such as a test score")

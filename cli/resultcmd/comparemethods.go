@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"swath/cli/console"
 	"swath/cli/home"
@@ -20,7 +21,18 @@ import (
 // methodsOptions are the flags of `swath compare` for one sweep.
 type methodsOptions struct {
 	format, where, metric string
+	by                    []string
 	long                  bool
+}
+
+// removeInvalidSelectors removes the selectors from a table of --by. SWEEP/best knows only the roles in the sweep file.
+func (opt methodsOptions) removeInvalidSelectors(table *analysis.PartsTable) {
+	if len(opt.by) == 0 {
+		return
+	}
+	for i := range table.Rows {
+		table.Rows[i].Selector = nil
+	}
 }
 
 // methodsJSON is the output of `swath compare SWEEP --json`.
@@ -32,9 +44,9 @@ type methodsJSON struct {
 	*analysis.PartsTable
 }
 
-// summarize returns a sweep with its file, and the summary of the trials that match a filter.
-func (a *commands) summarize(ctx context.Context, cl *home.Client, sweep, where string) (*sweeps.SweepStatus, *spec.Spec, *analysis.Conclusion, error) {
-	st, found, err := a.query.Query(ctx, cl, sweep, results.Question{Where: where, Sort: "index"}, "", "")
+// summarize returns a sweep with its file, and the summary of the trials that --where selects, separated as --by asks.
+func (a *commands) summarize(ctx context.Context, cl *home.Client, sweep string, opt methodsOptions) (*sweeps.SweepStatus, *spec.Spec, *analysis.Conclusion, error) {
+	st, found, err := a.query.Query(ctx, cl, sweep, results.Question{Where: opt.where, Sort: "index"}, "", "")
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -42,7 +54,34 @@ func (a *commands) summarize(ctx context.Context, cl *home.Client, sweep, where 
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	return st, file, analysis.Conclude(file, found.Rows), nil
+	if len(opt.by) == 0 {
+		return st, file, analysis.Conclude(file, found.Rows), nil
+	}
+	separated, err := spec.ParseWithSeparate(st.Source, st.File, opt.by)
+	if err != nil {
+		return nil, nil, nil, fmt.Errorf("--by: %w", err)
+	}
+	rows := found.Rows
+	for _, name := range opt.by {
+		rows = a.dropBaselineWithout(name, file, rows)
+	}
+	summary := analysis.Conclude(separated, rows)
+	if summary.Parts == nil {
+		return nil, nil, nil, fmt.Errorf("%w: the selected trials of sweep %q do not differ in %s", sweeps.ErrNotFound, st.Name, strings.Join(opt.by, " or "))
+	}
+	return st, separated, summary, nil
+}
+
+// dropBaselineWithout removes the trials of a baseline that lacks a parameter, because they belong to none of its values.
+func (a *commands) dropBaselineWithout(name string, file *spec.Spec, rows []results.Row) []results.Row {
+	kept := slices.DeleteFunc(rows, func(r results.Row) bool {
+		_, has := r.Params.Get(name)
+		return !has && file.IsBaseline(r.Params)
+	})
+	if len(kept) < len(rows) {
+		a.Note("note: the baseline's run without a value of %s is left out", name)
+	}
+	return kept
 }
 
 // compareMethods prints the table of a sweep's winners, one for each value of its compared or separate parameters.
@@ -56,7 +95,7 @@ func (a *commands) compareMethods(ctx context.Context, sweep string, opt methods
 		return err
 	}
 	defer cl.Close()
-	st, file, summary, err := a.summarize(ctx, cl, sweep, opt.where)
+	st, file, summary, err := a.summarize(ctx, cl, sweep, opt)
 	if err != nil {
 		return err
 	}
@@ -68,11 +107,13 @@ func (a *commands) compareMethods(ctx context.Context, sweep string, opt methods
 		a.Warn("sweep %s has not ended, so the comparison may change", st.Name)
 	}
 	if a.JSON {
+		opt.removeInvalidSelectors(summary.Table)
 		return a.PrintJSON(methodsJSON{st.Name, summary.Metric, summary.Headline(), append([]string{}, summary.Notes...), summary.Table})
 	}
 	if format == results.Markdown || format == results.LaTeX {
 		summary = summary.WithLabels(file.Labels)
 	}
+	opt.removeInvalidSelectors(summary.Table)
 	width, out := console.SanitizingWriter(a.Stdout)
 	if err := summary.Table.Write(out, format, opt.long, width); err != nil {
 		return err
@@ -108,7 +149,9 @@ func checkComparable(st *sweeps.SweepStatus, file *spec.Spec, summary *analysis.
 			return err
 		}
 		example := slices.MinFunc(listed, func(a, b spec.ParameterInfo) int { return cmp.Compare(a.Size, b.Size) })
-		return fmt.Errorf("%w\nhint: give a parameter the role, as in `swath edit %s --role %s --yes`", err, shell.Quote(st.Name), shell.Quote(example.Name+"=compare"))
+		return fmt.Errorf("%w\nhint: for the best configuration for each value of a parameter, run `swath compare %s --by %s`\n"+
+			"hint: to also test their differences, give it the role, as in `swath edit %[2]s --role %[4]s --yes`",
+			err, shell.Quote(st.Name), shell.Quote(example.Name), shell.Quote(example.Name+"=compare"))
 	}
 	return fmt.Errorf("%w: sweep %q has no results of two values to compare", sweeps.ErrNotFound, st.Name)
 }

@@ -32,7 +32,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 	var sweepNames, notes []string
 	goal := sweeps.InferGoal(opt.metric)
 	for _, name := range names {
-		st, file, summary, err := a.summarize(ctx, cl, name, opt.where)
+		st, file, summary, err := a.summarize(ctx, cl, name, opt)
 		if err != nil {
 			return err
 		}
@@ -73,6 +73,7 @@ func (a *commands) compareByMetric(ctx context.Context, names []string, opt meth
 	if table == nil {
 		return noValueError(opt.metric, summaries[0])
 	}
+	opt.removeInvalidSelectors(table)
 	if a.JSON {
 		return a.PrintJSON(methodsJSON{sweepNames[0], opt.metric, table.Caption, append([]string{}, notes...), table})
 	}

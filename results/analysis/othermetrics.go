@@ -292,6 +292,7 @@ func WinnersTable(metric string, goal sweeps.Goal, names []string, summaries []*
 	} else {
 		for i, c := range summaries {
 			row := PartRow{PartName: "sweep " + names[i], Label: "sweep=" + names[i], Method: names[i], Values: sweeps.Params{"sweep": names[i]}, OtherMetrics: c.OtherMetrics}
+			row.Selector = new("") // SWEEP/best names the only winner
 			if len(c.winnerMetrics.trials) > 0 {
 				s := c.Configurations[0]
 				row.Configuration = c.configurationLabel(s)

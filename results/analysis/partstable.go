@@ -44,7 +44,7 @@ type PartRow struct {
 	Method   string        `json:"method"`   // the values of the compared parameters: "lion"
 	Problem  string        `json:"problem"`  // the values of the separate parameters: "mnist"
 	Values   sweeps.Params `json:"values"`   // of both kinds, by dotted name
-	Selector string        `json:"selector"` // the text after SWEEP/best that names this winner
+	Selector *string       `json:"selector"` // the text after SWEEP/best that names this winner; null if none does
 	// Mean is that of the fresh seeds if Fresh is set, and otherwise the optimistic mean by which the configuration was selected.
 	Mean  NullFloat `json:"mean"`
 	CI    NullFloat `json:"ci"`
@@ -91,7 +91,7 @@ func (c *Conclusion) buildPartsTable() *PartsTable {
 		w := part.ranking.winner()
 		found := part.tunedResult
 		row := PartRow{
-			PartName: part.PartName, Label: part.Label, Method: methods[i], Problem: problems[i], Values: w.Separate, Selector: w.Selector(),
+			PartName: part.PartName, Label: part.Label, Method: methods[i], Problem: problems[i], Values: w.Separate, Selector: new(w.Selector()),
 			Mean: NullFloat(factor * found.mean), CI: NullFloat(factor * found.halfWidth), Fresh: found.freshSeeds != nil,
 			Difference: NullFloat(factor * found.difference), DifferenceCI: NullFloat(factor * found.differenceHalfWidth), Verdict: found.verdict,
 			Configurations: found.configurations, Caveats: found.caveats, Notes: part.rowNotes(), OtherMetrics: part.OtherMetrics,

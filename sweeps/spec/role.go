@@ -157,12 +157,15 @@ func (p *param) ownRole() ParameterRole {
 		for i := range p.gridSize() {
 			values = append(values, p.gridValue(i))
 		}
-	case p.kind == kindFloat && p.distinct == nil && p.q.f == 0: // a range of real numbers
+	case p.isRealValued():
 		values = []any{0.5}
 	}
 	r.Role = InferRole(r.Name, values)
 	return r
 }
+
+// isRealValued reports whether the values are real numbers that are neither listed nor rounded.
+func (p *param) isRealValued() bool { return p.kind == kindFloat && p.distinct == nil && p.q.f == 0 }
 
 // roleOf returns the role of a parameter. A parameter without a role of its own may follow another one.
 func (s *Space) roleOf(p *param) ParameterRole {

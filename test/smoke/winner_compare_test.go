@@ -122,3 +122,16 @@ func (c *contest) checkComparedCost(trials []contestTrial) {
 		}
 	}
 }
+
+// checkComparedBy checks that compare --by names the winner of each dataset.
+func (c *contest) checkComparedBy() {
+	if c.twoGoals || !c.datasets || len(c.winners) < 2 {
+		return
+	}
+	out := c.swath("compare", "s", "--by", "dataset", "--json").Want(c.t, 0).Out
+	for _, part := range c.winners {
+		if want := part.winners[0].best.Index; !slices.Contains(numbersIn(out, `"best_trial":(\d+)`, -1), want) {
+			c.t.Errorf("compare --by does not show trial %d:\n%s", want, out)
+		}
+	}
+}

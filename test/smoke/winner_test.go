@@ -41,6 +41,7 @@ func TestEveryCommandNamesOneWinner(t *testing.T) {
 			trials := c.trials()
 			c.checkPruner(trials)
 			c.checkComparedCost(trials)
+			c.checkComparedBy()
 			if c.followsAdvice && !c.asha && !c.twoGoals && !c.target {
 				c.checkSettleAndTrainLonger()
 			} else {
