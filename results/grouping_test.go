@@ -112,10 +112,10 @@ func TestGroups(t *testing.T) {
 	}{
 		// The quantiles of Student's t at 0.975 are 12.7062 for one degree of freedom and 4.30265 for two.
 		{Question{GroupBy: "width"}, []sweeps.TrialGroup{
-			group(int64(8), 2, 6, math.Sqrt2, 12.7062047),
-			group(int64(16), 2, 4.25, math.Sqrt2/4, 12.7062047/4),
-			group(int64(4), 3, 2, 1, 4.30265273/math.Sqrt(3)),
-			group(int64(32), 0, nan, nan, nan),
+			group(int64(8), 2, 6, math.Sqrt2, 12.7062047, 3),
+			group(int64(16), 2, 4.25, math.Sqrt2/4, 12.7062047/4, 3),
+			group(int64(4), 3, 2, 1, 4.30265273/math.Sqrt(3), 3),
+			group(int64(32), 0, nan, nan, nan, 3),
 		}},
 		{Question{GroupBy: "width", Agg: "count(), median(acc),min( acc ),max(best.acc)", Sort: "-width", Limit: 3}, []sweeps.TrialGroup{
 			group(int64(32), 3, nan, nan, nan), group(int64(16), 3, 4.25, 4, 4.5), group(int64(8), 3, 6, 5, 7),

@@ -21,7 +21,7 @@ func TestGroupsForPapers(t *testing.T) {
 	for _, t := range trials {
 		rows = append(rows, results.FromTrial(t, results.ObjectivesOf(file), start0))
 	}
-	a, err := results.Question{GroupBy: "opt,width"}.Ask(file, results.TrialsOf(trials), start0)
+	a, err := results.Question{GroupBy: "opt,width", Agg: "count(best.acc), mean(best.acc), sd(best.acc), ci(best.acc)"}.Ask(file, results.TrialsOf(trials), start0)
 	if err != nil {
 		t.Fatal(err)
 	}
