@@ -59,7 +59,7 @@ func (a *commands) summarize(ctx context.Context, cl *home.Client, sweep string,
 	}
 	separated, err := spec.ParseWithSeparate(st.Source, st.File, opt.by)
 	if err != nil {
-		return nil, nil, nil, fmt.Errorf("--by: %w", err)
+		return nil, nil, nil, err
 	}
 	rows := found.Rows
 	for _, name := range opt.by {
